@@ -1,0 +1,88 @@
+// Generate writes each client's list of error codes, from the API's specification. Every template in
+// this folder starts with a comment that names its output, relative to this folder.
+package main
+
+//go:generate go run .
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"log"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"text/template"
+
+	"github.com/knadh/koanf/parsers/yaml"
+	"github.com/knadh/koanf/providers/file"
+	"github.com/knadh/koanf/v2"
+)
+
+// code is an error code of the API, such as ip_not_allowed.
+type code string
+
+// Camel returns the code as the name of a type: IpNotAllowed.
+func (c code) Camel() string {
+	words := strings.Split(string(c), "_")
+	for i, word := range words {
+		words[i] = strings.ToUpper(word[:1]) + word[1:]
+	}
+	return strings.Join(words, "")
+}
+
+// Upper returns the code as the name of a constant: IP_NOT_ALLOWED.
+func (c code) Upper() string { return strings.ToUpper(string(c)) }
+
+var output = regexp.MustCompile(`^\{\{/\* (\S+) \*/ -\}\}`)
+
+func main() {
+	if err := generate(); err != nil {
+		log.Fatal(err)
+	}
+}
+
+func generate() error {
+	spec := koanf.New(" ")
+	if err := spec.Load(file.Provider("../../api/openapi.yaml"), yaml.Parser()); err != nil {
+		return err
+	}
+	var codes []code
+	for _, name := range spec.Strings("components schemas Code enum") {
+		codes = append(codes, code(name))
+	}
+	if len(codes) == 0 {
+		return errors.New("openapi.yaml has no schema Code with an enum")
+	}
+	templates, err := filepath.Glob("*.tmpl")
+	if err != nil {
+		return err
+	}
+	for _, name := range templates {
+		if err := write(name, codes); err != nil {
+			return fmt.Errorf("%s: %w", name, err)
+		}
+	}
+	return nil
+}
+
+func write(name string, codes []code) error {
+	text, err := os.ReadFile(name) //nolint:gosec // a template of this folder
+	if err != nil {
+		return err
+	}
+	to := output.FindSubmatch(text)
+	if to == nil {
+		return errors.New("does not start with {{/* OUTPUT */ -}}")
+	}
+	parsed, err := template.New(name).Parse(string(text))
+	if err != nil {
+		return err
+	}
+	var out bytes.Buffer
+	if err := parsed.Execute(&out, codes); err != nil {
+		return err
+	}
+	return os.WriteFile(string(to[1]), out.Bytes(), 0o644) //nolint:gosec // source code
+}
