@@ -124,7 +124,7 @@ func (c *Client) Batch(ctx context.Context, operations []Operation) ([]Result, e
 		}
 		undecided, again := open[:0], calls[:0]
 		for n, i := range open {
-			results[i] = c.result(operations[i], raw[n], asked)
+			results[i] = c.result(operations[i], calls[n], raw[n], asked)
 			if results[i].Status == http.StatusServiceUnavailable {
 				undecided, again = append(undecided, i), append(again, calls[n])
 			}
@@ -157,7 +157,7 @@ func (op *Operation) call() (call, error) {
 }
 
 // result decodes the outcome of one operation.
-func (c *Client) result(op Operation, raw jsonValue, asked time.Time) Result {
+func (c *Client) result(op Operation, sent *call, raw jsonValue, asked time.Time) Result {
 	var g grant
 	var beat Beat
 	var receipt Receipt
@@ -182,7 +182,7 @@ func (c *Client) result(op Operation, raw jsonValue, asked time.Time) Result {
 	}
 	switch op.kind {
 	case "checkout":
-		r.Lease = c.newLease(&g, op.token, head.Replayed, asked)
+		r.Lease = c.newLease(&g, sent, op.token, head.Replayed, asked)
 	case "heartbeat":
 		r.Beat = &beat
 	default:

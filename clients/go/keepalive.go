@@ -37,13 +37,14 @@ func (l *Lease) Token() string {
 }
 
 // Lost is closed when the lease has ended without being returned: either the server said so,
-// or no heartbeat of KeepAlive succeeded within the TTL, counted from when the last successful
-// one was sent. Stop using the product then. A machine that was asleep notices when it wakes
-// up. Return does not close Lost if it succeeds.
+// or no heartbeat of KeepAlive succeeded within the TTL and Options.Grace, counted from when the
+// last successful one was sent. Stop using the product then. A machine that was asleep notices when
+// it wakes up. Return does not close Lost if it succeeds.
 func (l *Lease) Lost() <-chan struct{} { return l.lost }
 
 // Err returns why the lease was lost. It wraps ErrLeaseLapsed, or matches ErrLeaseExpired,
-// ErrLeaseReleased or ErrLeaseNotFound. It is nil until Lost is closed.
+// ErrLeaseReleased or ErrLeaseNotFound, or is the refusal of its replacement (Options.Grace). It is
+// nil until Lost is closed.
 func (l *Lease) Err() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -52,9 +53,9 @@ func (l *Lease) Err() error {
 
 // Heartbeat extends the lease once. KeepAlive does it in the background.
 func (l *Lease) Heartbeat(ctx context.Context) error {
-	beat, sentAt, err := l.client.heartbeat(ctx, l.ID, l.withToken)
+	beat, sentAt, err := l.client.heartbeat(ctx, l.CurrentID(), l.withToken)
 	if err != nil {
-		if gone(err) {
+		if gone(err) && !l.replaceable(err) {
 			l.lose(err)
 		}
 		return err
@@ -84,7 +85,7 @@ func (l *Lease) KeepAlive(ctx context.Context) {
 	if l.stop != nil || l.returned || l.cause != nil {
 		return
 	}
-	l.client.notes.add(l.ID)
+	l.client.notes.add(l.id)
 	ctx, l.stop = context.WithCancel(ctx)
 	l.stopped = make(chan struct{})
 	go l.beat(ctx, l.stop, l.stopped)
@@ -103,7 +104,7 @@ func (l *Lease) beat(ctx context.Context, cancel context.CancelFunc, stopped cha
 	var slept time.Duration // the sleep that a heartbeat has already been sent for
 	for l.rest(ctx, wait, slept) {
 		slept = l.slept()
-		lapsesAt := l.lapses()
+		lapsesAt := l.lapses().Add(l.client.options.Grace)
 		limit := time.Now().Add(l.client.options.Timeout)
 		if lapsesAt.Before(limit) {
 			limit = lapsesAt
@@ -111,11 +112,14 @@ func (l *Lease) beat(ctx context.Context, cancel context.CancelFunc, stopped cha
 		beating, cancelBeat := context.WithDeadline(ctx, limit)
 		err := l.Heartbeat(beating)
 		cancelBeat()
-		left := time.Until(l.lapses()) - l.slept()
+		if l.replaceable(err) && ctx.Err() == nil {
+			err = l.replace(ctx, limit)
+		}
+		left := time.Until(l.lapses().Add(l.client.options.Grace)) - l.slept()
 		switch {
 		case err == nil:
 			wait, slept = l.client.gather.untilBeat(spread(l.HeartbeatInterval), l.HeartbeatInterval), 0
-		case ctx.Err() != nil, gone(err):
+		case ctx.Err() != nil, l.Err() != nil:
 			return
 		case left <= 0:
 			l.lose(fmt.Errorf("%w: %w", ErrLeaseLapsed, err))
@@ -185,7 +189,7 @@ func (l *Lease) lose(cause error) {
 	}
 	l.cause = cause
 	close(l.lost)
-	l.client.notes.remove(l.ID)
+	l.client.notes.remove(l.id)
 }
 
 // Return stops the heartbeats and returns the lease; once it has succeeded, further calls do
@@ -208,9 +212,13 @@ func (l *Lease) giveBack(ctx context.Context, crashed bool) error {
 	}
 	if stop != nil {
 		stop()
-		<-stopped
+		select {
+		case <-stopped:
+		case <-ctx.Done(): // a replacement is on its way, and will expire
+		}
 	}
-	_, err := l.client.giveBack(ctx, leaseBody{id: l.ID, crashed: crashed})
+	id := l.CurrentID()
+	_, err := l.client.giveBack(ctx, leaseBody{id: id, crashed: crashed})
 	if gone(err) {
 		l.lose(err)
 	}
@@ -220,6 +228,6 @@ func (l *Lease) giveBack(ctx context.Context, crashed bool) error {
 	l.mu.Lock()
 	l.returned = true
 	l.mu.Unlock()
-	l.client.notes.remove(l.ID)
+	l.client.notes.remove(id)
 	return nil
 }

@@ -107,7 +107,7 @@ func (g *grant) set(name string, value jsonValue) bool {
 // Lease is a granted checkout. Its methods are safe for concurrent use; its fields do not
 // change.
 type Lease struct {
-	ID           string
+	ID           string // as it was granted; see CurrentID
 	LicenseID    string
 	ProductID    string
 	User         string
@@ -124,10 +124,12 @@ type Lease struct {
 
 	client    *Client
 	withToken bool
+	again     call // the checkout, for Options.Grace; its key is that of an undecided replacement, or empty
 	ttl       time.Duration
 	lost      chan struct{} // closed under mu when cause is set
 
 	mu        sync.Mutex
+	id        string    // ID, or that of the lease that has replaced it
 	expiresAt time.Time // by the server's clock
 	lapsesAt  time.Time // by this machine's monotonic clock, never later than expiresAt
 	// lapsesWall is lapsesAt by the wall clock, which goes on while the machine is asleep.
@@ -140,7 +142,7 @@ type Lease struct {
 }
 
 // newLease makes a Lease from a grant. asked is when its first request was sent.
-func (c *Client) newLease(g *grant, withToken, replayed bool, asked time.Time) *Lease {
+func (c *Client) newLease(g *grant, checkout *call, withToken, replayed bool, asked time.Time) *Lease {
 	ttl := g.ExpiresAt.Sub(g.IssuedAt)
 	lapsesAt := asked.Add(ttl)
 	l := &Lease{
@@ -152,10 +154,14 @@ func (c *Client) newLease(g *grant, withToken, replayed bool, asked time.Time) *
 		withToken:         withToken,
 		ttl:               ttl,
 		lost:              make(chan struct{}),
+		id:                g.LeaseID,
 		expiresAt:         g.ExpiresAt,
 		lapsesAt:          lapsesAt,
 		lapsesWall:        lapsesAt.Round(0),
 		token:             g.Token,
+	}
+	if c.options.Grace > 0 {
+		l.again = call{method: checkout.method, path: checkout.path, body: checkout.body, write: true}
 	}
 	if !g.EndedAt.IsZero() {
 		code := ErrLeaseReleased
@@ -185,7 +191,7 @@ func (c *Client) Checkout(ctx context.Context, request CheckoutRequest) (*Lease,
 	if err != nil {
 		return nil, err
 	}
-	return c.newLease(&g, request.Token, got.replayed, asked), nil
+	return c.newLease(&g, &one, request.Token, got.replayed, asked), nil
 }
 
 // Beat is the answer to a heartbeat.

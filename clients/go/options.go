@@ -67,6 +67,11 @@ type Options struct {
 	// cache folder, os.DevNull no file.
 	LeaseDir string
 
+	// Grace is how much longer than its TTL a lease that KeepAlive keeps is not lost while the server is
+	// away. With a grace period, a lease that turns out to have expired is checked out again, which may be
+	// charged as any checkout, and is lost only if that is refused. 0 means none.
+	Grace time.Duration
+
 	// Separate sends each call in a request of its own. Otherwise the checkouts, heartbeats and
 	// returns that concurrent callers want while a request is on its way go together, as the next one:
 	// many callers get more than twice as much done. A lone call always goes at once.
@@ -126,6 +131,9 @@ func (o Options) withDefaults() (Options, error) {
 	}
 	if o.Timeout < 0 || o.AttemptTimeout < 0 {
 		return o, fmt.Errorf("%w: a timeout is negative", ErrConfig)
+	}
+	if o.Grace < 0 {
+		return o, fmt.Errorf("%w: Grace is negative", ErrConfig)
 	}
 	if o.Timeout == 0 {
 		o.Timeout = DefaultTimeout

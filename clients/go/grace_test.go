@@ -1,0 +1,46 @@
+package licenseclient
+
+import (
+	"errors"
+	"testing"
+	"time"
+)
+
+// The conformance suite has the outages; it cannot put a machine to sleep.
+func TestSleepWithGrace(t *testing.T) {
+	start := func(t *testing.T) (*testServer, *Lease) {
+		s := newTestServer(t, 1)
+		lease := mustCheckout(t, s.client(func(o *Options) { o.Grace, o.Timeout = 2*time.Hour, 300*time.Millisecond }), ask("alice"))
+		lease.KeepAlive(t.Context())
+		return s, lease
+	}
+	t.Run("an expired lease is replaced, however long ago", func(t *testing.T) {
+		s, lease := start(t)
+		s.mu.Lock()
+		s.leases[lease.ID].ExpiresAt = time.Now().Add(-time.Second)
+		s.mu.Unlock()
+		if err := lease.Heartbeat(t.Context()); !errors.Is(err, ErrLeaseExpired) || isLost(lease) {
+			t.Fatalf("a heartbeat of the caller's own: %v, lost: %v", err, lease.Err())
+		}
+		fallAsleep(lease, 24*time.Hour)
+		waitFor(t, "a new lease", func() bool { return lease.CurrentID() != lease.ID })
+		if isLost(lease) || lease.slept() > clockSlack {
+			t.Errorf("lost: %v, asleep for %s", lease.Err(), lease.slept())
+		}
+		if err := lease.Return(t.Context()); err != nil {
+			t.Error(err)
+		}
+		if seats, _ := s.live(); seats != 0 {
+			t.Errorf("%d seats after the return", seats)
+		}
+	})
+	t.Run("sleep counts against the grace period", func(t *testing.T) {
+		s, lease := start(t)
+		s.setFault(func(testRequest, bool) testFault { return cut })
+		fallAsleep(lease, 3*time.Hour)
+		waitFor(t, "its loss", func() bool { return isLost(lease) })
+		if !errors.Is(lease.Err(), ErrLeaseLapsed) {
+			t.Error(lease.Err())
+		}
+	})
+}
