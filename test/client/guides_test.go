@@ -36,28 +36,37 @@ func TestGuides(t *testing.T) {
 	}
 }
 
-// step is a command of a guide and what it is to print.
+// step is a command of a guide and what it is to print, or a file to write and its text.
 type step struct {
 	line         int
 	command      string
+	file         string
 	expectedText string
 }
 
 // fence begins and ends what is to be run.
 const fence = "```"
 
-// stepsOf reads the console blocks of a guide. A command begins with "$ " and goes
+// titled is the start of a block that the reader saves as a file.
+var titled = regexp.MustCompile(`^` + fence + `.* title="([^"]+)"$`)
+
+// stepsOf reads the console blocks and the files of a guide. A command begins with "$ " and goes
 // on as long as the shell would read on.
 func stepsOf(t *testing.T, text string) (steps []step) {
 	t.Helper()
-	inside, open := false, false
+	inside, open, inFile := false, false, false
 	for i, line := range strings.Split(text, "\n") {
 		switch {
 		case strings.HasPrefix(line, fence):
 			if open {
 				t.Fatalf("line %d: the command is not finished", i+1)
 			}
-			inside = line == fence+"console"
+			name := titled.FindStringSubmatch(line)
+			if inside, inFile = line == fence+"console", name != nil; inFile {
+				steps = append(steps, step{line: i + 1, file: name[1]})
+			}
+		case inFile:
+			steps[len(steps)-1].expectedText += line + "\n"
 		case !inside:
 		case open:
 			last := &steps[len(steps)-1]
@@ -250,14 +259,19 @@ func startDev(t *testing.T) (port int, r *reader) {
 	}}
 }
 
-func followGuide(t *testing.T, file string) {
+// stepsAt reads a guide for a cluster at another port than 8080.
+func stepsAt(t *testing.T, file string, port int) []step {
 	text, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
 	}
+	return stepsOf(t, strings.ReplaceAll(string(text), ":8080", ":"+strconv.Itoa(port)))
+}
+
+func followGuide(t *testing.T, file string) {
 	port, r := startDev(t)
 	s := startShell(t)
-	for _, step := range stepsOf(t, strings.ReplaceAll(string(text), ":8080", ":"+strconv.Itoa(port))) {
+	for _, step := range stepsAt(t, file, port) {
 		typed := ""
 		if asked := prompt.FindStringSubmatch(step.command); asked != nil {
 			typed = r.answer(t, asked[1])

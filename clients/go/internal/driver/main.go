@@ -1,0 +1,220 @@
+// Driver uses the Go client as the conformance suite tells it to (clients/conformance/README.md).
+package main
+
+import (
+	"context"
+	"crypto/ed25519"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"log"
+	"net/http"
+	"os"
+	"sync"
+	"time"
+
+	licenseclient "github.com/cloudlicenses/cloudlicenses/clients/go"
+)
+
+type object = map[string]any
+
+// command has the members of every op.
+type command struct {
+	ID int
+	Op string
+
+	ServerURL            string `json:"server_url"`
+	APIKey               string `json:"api_key"`
+	LeaseDir             string `json:"lease_dir"`
+	Endpoints            []string
+	Hostname             string
+	LibVersion           string `json:"lib_version"`
+	Separate             bool
+	TimeoutMillis        int64  `json:"timeout_ms"`
+	AttemptTimeoutMillis int64  `json:"attempt_timeout_ms"`
+	GraceMillis          int64  `json:"grace_ms"`
+	CAFile               string `json:"ca_file"`
+	ClientCert           string `json:"client_cert"`
+	ClientKey            string `json:"client_key"`
+
+	User, Version  string
+	ProductID      string `json:"product_id"`
+	VendorID       string `json:"vendor_id"`
+	Count          int
+	TTLSeconds     int64 `json:"ttl_seconds"`
+	AllowOverage   *bool `json:"allow_overage"`
+	Token          any   // true in a checkout, the token in verify
+	Metadata       object
+	IdempotencyKey string `json:"idempotency_key"`
+
+	Lease   int
+	LeaseID string `json:"lease_id"`
+	Issuer  string
+	Keys    map[string]string
+}
+
+type application struct {
+	client   *licenseclient.Client
+	verifier *licenseclient.Verifier
+	product  string
+
+	mu     sync.Mutex // also of the standard output
+	leases map[int]*licenseclient.Lease
+}
+
+func main() {
+	app := &application{leases: map[int]*licenseclient.Lease{}}
+	for in := json.NewDecoder(os.Stdin); in.More(); {
+		var c command
+		if err := in.Decode(&c); err != nil {
+			log.Fatal(err)
+		}
+		go func() {
+			if ok, err := app.do(context.Background(), &c); err != nil {
+				app.say(object{"id": c.ID, "error": describe(err)})
+			} else {
+				app.say(object{"id": c.ID, "ok": ok})
+			}
+		}()
+	}
+	// What a Go program does by `defer lease.Return`.
+	for _, lease := range app.find(func(int, *licenseclient.Lease) bool { return true }) {
+		_ = lease.Return(context.Background()) // the next start tries again
+	}
+}
+
+func (a *application) say(line object) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if err := json.NewEncoder(os.Stdout).Encode(line); err != nil {
+		log.Fatal(err)
+	}
+}
+
+func (a *application) find(match func(int, *licenseclient.Lease) bool) (found []*licenseclient.Lease) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	for id, lease := range a.leases {
+		if match(id, lease) {
+			found = append(found, lease)
+		}
+	}
+	return found
+}
+
+func (a *application) do(ctx context.Context, c *command) (object, error) {
+	named := a.find(func(id int, lease *licenseclient.Lease) bool { return id == c.Lease || lease.CurrentID() == c.LeaseID })
+	switch {
+	case c.Op == "open":
+		return a.open(c)
+	case c.Op == "checkout":
+		return a.checkout(ctx, c)
+	case c.Op == "verify":
+		return a.verify(ctx, c)
+	case c.Op == "state":
+		return object{"id": named[0].CurrentID(), "token": named[0].Token(), "lost": named[0].Err() != nil}, nil
+	case len(named) > 0:
+		return object{}, named[0].Return(ctx)
+	default:
+		_, err := a.client.Return(ctx, c.LeaseID)
+		return object{}, err
+	}
+}
+
+func (a *application) open(c *command) (object, error) {
+	o := licenseclient.Options{
+		ServerURL: c.ServerURL, APIKey: c.APIKey, LeaseDir: c.LeaseDir, Endpoints: c.Endpoints, Hostname: c.Hostname,
+		LibVersion: c.LibVersion, Separate: c.Separate, ClientCert: c.ClientCert, ClientKey: c.ClientKey,
+		Timeout: millis(c.TimeoutMillis), AttemptTimeout: millis(c.AttemptTimeoutMillis), Grace: millis(c.GraceMillis),
+	}
+	if c.CAFile != "" {
+		roots := x509.NewCertPool()
+		roots.AppendCertsFromPEM(must(os.ReadFile(c.CAFile)))
+		o.HTTPClient = &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}}}
+	}
+	o.Fingerprint, o.BinaryHash = must(licenseclient.ExecutableFingerprint(c.LibVersion)), must(licenseclient.ExecutableHash())
+	client, err := licenseclient.New(o)
+	if err != nil {
+		return nil, err
+	}
+	a.client, a.verifier, a.product = client, client.Verifier(licenseclient.VerifierOptions{}), c.ProductID
+	return object{"application": must(os.Executable())}, nil
+}
+
+func (a *application) checkout(ctx context.Context, c *command) (object, error) {
+	if c.ProductID == "" {
+		c.ProductID = a.product
+	}
+	lease, err := a.client.Checkout(ctx, licenseclient.CheckoutRequest{
+		ProductID: c.ProductID, User: c.User, VendorID: c.VendorID, Count: c.Count, Version: c.Version,
+		TTL: millis(1000 * c.TTLSeconds), NoOverage: c.AllowOverage != nil && !*c.AllowOverage, Token: c.Token == true,
+		Metadata: c.Metadata, IdempotencyKey: c.IdempotencyKey,
+	})
+	if err != nil {
+		return nil, err
+	}
+	lease.KeepAlive(ctx)
+	a.mu.Lock()
+	a.leases[c.ID] = lease
+	a.mu.Unlock()
+	go func() {
+		<-lease.Lost()
+		a.say(object{"lost": c.ID, "error": describe(lease.Err())})
+	}()
+	return object{
+		"id": lease.ID, "license_id": lease.LicenseID, "product_id": lease.ProductID, "user": lease.User, "type": lease.Type,
+		"count": lease.Count, "overage_count": lease.OverageCount, "replayed": lease.Replayed, "token": lease.Token(),
+	}, nil
+}
+
+func (a *application) verify(ctx context.Context, c *command) (object, error) {
+	verifier := a.verifier
+	if c.Keys != nil {
+		keys := map[string]ed25519.PublicKey{}
+		for id, key := range c.Keys {
+			keys[id] = must(base64.RawURLEncoding.DecodeString(key))
+		}
+		verifier = licenseclient.NewVerifier(licenseclient.VerifierOptions{Issuer: c.Issuer, Keys: keys})
+	}
+	token, _ := c.Token.(string)
+	claims, err := verifier.Verify(ctx, token)
+	if err != nil {
+		return nil, err
+	}
+	return object{
+		"lease_id": claims.LeaseID, "user": claims.User, "issuer": claims.Issuer, "license_id": claims.LicenseID,
+		"product_id": claims.ProductID, "type": claims.Type, "count": claims.Count, "fingerprint": claims.Fingerprint,
+	}, nil
+}
+
+func describe(err error) object {
+	for kind, target := range map[string]error{
+		"lapsed": licenseclient.ErrLeaseLapsed, "config": licenseclient.ErrConfig, "token": licenseclient.ErrToken,
+		"token_expired": licenseclient.ErrTokenExpired, "token_not_yet": licenseclient.ErrTokenNotYet, "token_issuer": licenseclient.ErrTokenIssuer,
+	} {
+		if errors.Is(err, target) {
+			return object{"kind": kind, "message": err.Error()}
+		}
+	}
+	if e, ok := errors.AsType[*licenseclient.UnfinishedError](err); ok {
+		return object{"kind": "unfinished", "message": err.Error(), "unknown": e.Unknown, "idempotency_key": e.IdempotencyKey}
+	}
+	if e, ok := errors.AsType[*licenseclient.Error](err); ok {
+		return object{
+			"kind": "refused", "message": err.Error(), "type": codeName(e.Code), "code": e.Code, "status": e.Status,
+			"detail": e.Detail, "request_id": e.RequestID, "retryable": e.Retryable,
+		}
+	}
+	return object{"message": err.Error()}
+}
+
+func millis(n int64) time.Duration { return time.Duration(n) * time.Millisecond }
+
+func must[T any](value T, err error) T {
+	if err != nil {
+		log.Fatal(err)
+	}
+	return value
+}

@@ -1,0 +1,154 @@
+//go:build clients
+
+package client
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/json"
+	"io"
+	"maps"
+	"os/exec"
+	"sync"
+	"testing"
+	"time"
+)
+
+// answerWithin bounds whatever a scenario waits for.
+const answerWithin = 45 * time.Second
+
+// driver is a running application, which uses a client library as it is told to
+// (clients/conformance/README.md).
+type driver struct {
+	t      *testing.T
+	cmd    *exec.Cmd
+	in     io.WriteCloser
+	stderr bytes.Buffer // read only once ended is closed
+	ended  chan struct{}
+	err    error
+
+	mu      sync.Mutex
+	sent    int
+	answers map[int]*said
+	losses  map[int][]*said
+}
+
+// said is a line that a driver wrote.
+type said struct {
+	ID, Lost  int
+	OK, Error object
+	at        time.Time
+}
+
+func startDriver(t *testing.T, program string) *driver {
+	t.Helper()
+	d := &driver{t: t, cmd: exec.Command(program), ended: make(chan struct{}), answers: map[int]*said{}, losses: map[int][]*said{}}
+	d.cmd.Dir, d.cmd.Stderr = t.TempDir(), &d.stderr
+	out, err := d.cmd.StdoutPipe()
+	if err == nil {
+		d.in, err = d.cmd.StdinPipe()
+	}
+	if err == nil {
+		err = d.cmd.Start()
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	go d.listen(out)
+	t.Cleanup(func() {
+		d.kill()
+		if d.stderr.Len() > 0 {
+			t.Errorf("a library keeps off its host's standard error, but:\n%s", &d.stderr)
+		}
+		for lease, losses := range d.losses {
+			if len(losses) > 0 {
+				t.Errorf("the lease of command %d was reported lost: %v", lease, losses[0].Error)
+			}
+		}
+	})
+	return d
+}
+
+func (d *driver) listen(out io.Reader) {
+	for lines := bufio.NewScanner(out); lines.Scan(); {
+		line := &said{at: time.Now()}
+		if err := json.Unmarshal(lines.Bytes(), line); err != nil {
+			d.t.Errorf("the driver wrote %q: %v", lines.Bytes(), err)
+		}
+		d.mu.Lock()
+		if line.Lost != 0 {
+			d.losses[line.Lost] = append(d.losses[line.Lost], line)
+		} else {
+			d.answers[line.ID] = line
+		}
+		d.mu.Unlock()
+	}
+	d.err = d.cmd.Wait()
+	close(d.ended)
+}
+
+// send starts a command and returns its id.
+func (d *driver) send(op string, members object) int {
+	d.t.Helper()
+	d.sent++
+	command := object{"id": d.sent, "op": op}
+	maps.Copy(command, members)
+	if _, err := d.in.Write(append(jsonOf(command), '\n')); err != nil {
+		d.t.Fatal(err)
+	}
+	return d.sent
+}
+
+func (d *driver) answer(id int) *said {
+	d.t.Helper()
+	return d.await("an answer", func() *said { return d.answers[id] })
+}
+
+// loss waits for the report that a lease is lost. A report that no step takes fails the scenario.
+func (d *driver) loss(lease int) *said {
+	d.t.Helper()
+	return d.await("the loss of a lease", func() (first *said) {
+		if all := d.losses[lease]; len(all) > 0 {
+			first, d.losses[lease] = all[0], all[1:]
+		}
+		return first
+	})
+}
+
+func (d *driver) await(what string, find func() *said) (found *said) {
+	d.t.Helper()
+	waitFor(d.t, answerWithin, what, func() bool {
+		ended := d.hasEnded()
+		d.mu.Lock()
+		defer d.mu.Unlock()
+		if found = find(); found == nil && ended {
+			d.t.Fatalf("the driver ended without %s: %v", what, d.err)
+		}
+		return found != nil
+	})
+	return found
+}
+
+func (d *driver) hasEnded() bool {
+	select {
+	case <-d.ended:
+		return true
+	default:
+		return false
+	}
+}
+
+// end lets the application end in its ordinary way.
+func (d *driver) end() {
+	d.t.Helper()
+	_ = d.in.Close()
+	waitFor(d.t, answerWithin, "the driver's end", d.hasEnded)
+	if d.err != nil {
+		d.t.Fatal(d.err)
+	}
+}
+
+func (d *driver) kill() {
+	_ = d.cmd.Process.Kill() // it may have ended
+	<-d.ended
+}

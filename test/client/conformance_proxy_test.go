@@ -1,0 +1,293 @@
+//go:build clients
+
+package client
+
+import (
+	"bytes"
+	"context"
+	"crypto/tls"
+	"encoding/json"
+	"io"
+	"log"
+	"maps"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"path"
+	"slices"
+	"strconv"
+	"sync"
+	"testing"
+	"time"
+)
+
+type object = map[string]any
+
+// fault is what a proxy does instead of passing a request on and its reply back.
+type fault struct {
+	At    string // the proxy; empty: front
+	Op    string // only requests with such an operation, or "batch"; empty: all
+	Times int    // 0: until it is healed
+	After bool   // the cluster executes the request first
+	// Do is one of
+	//
+	//	cut      close the connection
+	//	hang     say nothing
+	//	half     send half of the cluster's reply, and close the connection
+	//	stall    send half of the cluster's reply, and nothing more
+	//	hold     pass the request on once the fault is healed
+	//	reply    answer with Status, Headers and Body
+	//	refuse   answer with Status and the problem in Body, for each operation of a batch
+	//	endless  answer with a body that does not end
+	//	hint     add Headers to the cluster's reply
+	Do      string
+	Status  int
+	Headers map[string]string
+	Body    any
+
+	healed chan struct{}
+	used   int
+}
+
+// operation is a call that a proxy saw, by itself or in a batch.
+type operation struct {
+	at, op, key string
+	request     int // its request's number
+	batch       bool
+	header      http.Header
+	body        object
+	arrived     time.Time
+	passed      bool // to the cluster and back, unharmed
+}
+
+// proxies stand between one scenario's applications and the cluster.
+type proxies struct {
+	t        *testing.T
+	upstream string // a node's address
+	scenario *scenario
+
+	mu       sync.Mutex
+	faults   []*fault
+	seen     []*operation
+	requests int
+	expired  map[any]bool // leases that were returned, and are said to have expired
+}
+
+// listen starts a proxy and returns its port.
+func (p *proxies) listen(name string, secure *tls.Config) string {
+	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { p.serve(name, w, r) }))
+	server.Config.ErrorLog = log.New(io.Discard, "", 0)
+	if server.TLS = secure; secure != nil {
+		server.StartTLS()
+	} else {
+		server.Start()
+	}
+	p.t.Cleanup(func() {
+		p.heal()
+		server.CloseClientConnections()
+		server.Close()
+	})
+	return strconv.Itoa(server.Listener.Addr().(*net.TCPAddr).Port)
+}
+
+func (p *proxies) add(f fault) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	f.healed = make(chan struct{})
+	p.faults = append(p.faults, &f)
+}
+
+func (p *proxies) heal() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, f := range p.faults {
+		close(f.healed)
+	}
+	p.faults = nil
+}
+
+func orFront(proxy string) string {
+	if proxy == "" {
+		return "front"
+	}
+	return proxy
+}
+
+// record notes a request's operations, and finds the fault that it meets, if any.
+func (p *proxies) record(at string, r *http.Request, body []byte) ([]*operation, *fault) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.requests++
+	one := operation{
+		at: at, op: path.Base(r.URL.Path), key: r.Header.Get("Idempotency-Key"),
+		request: p.requests, header: r.Header.Clone(), arrived: time.Now(),
+	}
+	one.header.Set("Host", r.Host)
+	if r.TLS != nil && len(r.TLS.PeerCertificates) > 0 {
+		one.header.Set("Client-Certificate", r.TLS.PeerCertificates[0].Subject.CommonName)
+	}
+	operations := []*operation{&one}
+	var batch struct{ Operations []object }
+	if one.op != "batch" {
+		_ = json.Unmarshal(body, &one.body) // a GET has none
+	} else if json.Unmarshal(body, &batch) == nil {
+		operations = nil
+		for _, members := range batch.Operations {
+			part := one
+			part.op, _ = members["op"].(string)
+			part.key, _ = members["idempotency_key"].(string)
+			part.batch, part.body = true, members
+			operations = append(operations, &part)
+		}
+	}
+	p.seen = append(p.seen, operations...)
+	for _, f := range p.faults {
+		meant := f.Op == "" || f.Op == one.op || slices.ContainsFunc(operations, func(o *operation) bool { return o.op == f.Op })
+		if orFront(f.At) == at && meant && (f.Times == 0 || f.used < f.Times) {
+			f.used++
+			return operations, f
+		}
+	}
+	return operations, nil
+}
+
+func (p *proxies) serve(at string, w http.ResponseWriter, r *http.Request) {
+	body, err := io.ReadAll(r.Body)
+	if err != nil {
+		return
+	}
+	operations, f := p.record(at, r, body)
+	if f == nil {
+		f = &fault{}
+	}
+	if f.Do == "hold" {
+		<-f.healed
+	}
+	unharmed := f.Do == "" || f.Do == "hold" || f.Do == "hint"
+	var status int
+	var reply []byte
+	if unharmed || f.After || f.Do == "half" || f.Do == "stall" {
+		status, reply = p.forward(w.Header(), r, body, operations)
+	}
+	if f.Do == "reply" || f.Do == "refuse" {
+		clear(w.Header())
+		status, reply = f.reply(operations)
+	}
+	for name, value := range f.Headers {
+		w.Header().Set(name, value)
+	}
+	p.mu.Lock()
+	for _, o := range operations {
+		o.passed = unharmed
+	}
+	p.mu.Unlock()
+	f.send(r.Context(), w, status, reply)
+}
+
+// forward asks the cluster. Its leader hints are dropped: they would lead around the proxies.
+func (p *proxies) forward(header http.Header, r *http.Request, body []byte, operations []*operation) (int, []byte) {
+	request, err := http.NewRequestWithContext(context.WithoutCancel(r.Context()), r.Method, "http://"+p.upstream+r.URL.RequestURI(), bytes.NewReader(body))
+	if err != nil {
+		panic(err)
+	}
+	request.Host, request.Header = r.Host, r.Header.Clone()
+	request.Header.Del("Accept-Encoding")
+	response, err := http.DefaultClient.Do(request)
+	if err != nil {
+		panic(http.ErrAbortHandler)
+	}
+	defer response.Body.Close()
+	var reply object
+	if err := json.NewDecoder(response.Body).Decode(&reply); err != nil {
+		panic(http.ErrAbortHandler)
+	}
+	maps.Copy(header, response.Header)
+	header.Del("X-Leader")
+	results, batch := reply["results"].([]any)
+	if !batch {
+		results = []any{reply}
+	}
+	for i, result := range results {
+		p.alter(operations[i], result.(object))
+	}
+	return response.StatusCode, jsonOf(reply)
+}
+
+// alter makes a lease as short as the scenario needs it: a real one lasts a minute at least.
+func (p *proxies) alter(o *operation, result object) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if result["code"] == "lease_released" && p.expired[o.body["lease_id"]] {
+		result["code"] = "lease_expired"
+	}
+	issued, granted := result["issued_at"].(string)
+	if granted && p.scenario.HeartbeatMillis > 0 {
+		result["heartbeat_seconds"] = float64(p.scenario.HeartbeatMillis) / 1000
+	}
+	if result["expires_at"] != nil && p.scenario.TTLMillis > 0 {
+		from := time.Now()
+		if granted {
+			from, _ = time.Parse(time.RFC3339, issued)
+		}
+		result["expires_at"] = from.Add(millis(p.scenario.TTLMillis)).UTC().Format("2006-01-02T15:04:05.000Z")
+	}
+}
+
+// reply makes up an answer.
+func (f *fault) reply(operations []*operation) (int, []byte) {
+	if text, ok := f.Body.(string); ok {
+		return f.Status, []byte(text)
+	}
+	if f.Do == "reply" {
+		return f.Status, jsonOf(f.Body)
+	}
+	problem := object{"status": f.Status, "title": "Refused", "detail": "the proxy says so", "request_id": "req-of-proxy", "retryable": false}
+	maps.Copy(problem, f.Body.(object))
+	if operations[0].batch {
+		return http.StatusOK, jsonOf(object{"results": slices.Repeat([]object{problem}, len(operations))})
+	}
+	return f.Status, jsonOf(problem)
+}
+
+// send writes a reply, or fails to.
+func (f *fault) send(ctx context.Context, w http.ResponseWriter, status int, reply []byte) {
+	w.Header().Set("Content-Length", strconv.Itoa(len(reply)))
+	switch f.Do {
+	case "", "hold", "hint", "reply", "refuse":
+		w.WriteHeader(status)
+		_, _ = w.Write(reply)
+		return
+	case "endless":
+		w.Header().Del("Content-Length")
+		spaces := bytes.Repeat([]byte(" "), 64<<10)
+		for range 1024 { // four times what a client may read
+			if _, err := w.Write(spaces); err != nil {
+				return
+			}
+		}
+	case "half", "stall":
+		w.WriteHeader(status)
+		_, _ = w.Write(reply[:len(reply)/2])
+		_ = http.NewResponseController(w).Flush()
+	case "cut", "hang":
+	default:
+		panic("no such fault: " + f.Do)
+	}
+	if f.Do != "cut" && f.Do != "half" {
+		select {
+		case <-ctx.Done():
+		case <-f.healed:
+		}
+	}
+	panic(http.ErrAbortHandler)
+}
+
+func jsonOf(v any) []byte {
+	text, err := json.Marshal(v)
+	if err != nil {
+		panic(err)
+	}
+	return text
+}
+
+func millis(n int) time.Duration { return time.Duration(n) * time.Millisecond }

@@ -1,0 +1,356 @@
+//go:build clients
+
+package client
+
+import (
+	"cmp"
+	"crypto/ed25519"
+	"crypto/sha256"
+	"encoding/base64"
+	"fmt"
+	"maps"
+	"os"
+	"regexp"
+	"strings"
+	"time"
+
+	licenseclient "github.com/cloudlicenses/cloudlicenses/clients/go"
+)
+
+// action is a step of a scenario. clients/conformance/README.md describes each.
+type action struct {
+	App string // the application that acts; empty: the only one
+
+	// A command for the driver.
+	Open, Checkout, State, Return, Verify object
+	ReturnID                              object `json:"return_id"`
+	As                                    string
+	Times                                 int
+	Later, Eventually                     bool
+	// Or one of these.
+	Await, Lost     string
+	End, Kill, Heal bool
+	Fault           *fault
+	Saw             *sighting
+	Seats           *int
+	Holder          string
+	Release, Expire string
+	Sign            *struct{ Header, Claims object }
+	KillNode        int      `json:"kill_node"`
+	StartNode       int      `json:"start_node"`
+	EachCode        []object `json:"each_code"`
+
+	OK, Error object
+	// SilentMillis bounds the time from the last answered request to a loss.
+	SilentMillis []int `json:"silent_ms"`
+}
+
+// calls are the commands that one step sent.
+type calls struct {
+	driver *driver
+	ids    []int
+}
+
+// sighting is what the proxies must have seen, of one kind of operation.
+type sighting struct {
+	At, Op       string
+	With         object // only those with these members
+	Count        *int
+	AtLeast      int `json:"at_least"`
+	Keys         int // different idempotency keys
+	MostRequests int `json:"most_requests"`
+	Batch        *bool
+	Headers      map[string]string // of each
+	Body         object            // of each
+	SpanMillis   int               `json:"span_ms"` // from the first to the last, at least
+}
+
+var variable = regexp.MustCompile(`\$\{([a-z0-9_.]+)\}`)
+
+func (p *play) steps(steps []object) {
+	for _, raw := range steps {
+		text := variable.ReplaceAllStringFunc(string(jsonOf(raw)), func(name string) string {
+			value, ok := p.values[name[2:len(name)-1]]
+			if !ok || raw["each_code"] != nil {
+				return name
+			}
+			quoted := jsonOf(value)
+			return string(quoted[1 : len(quoted)-1])
+		})
+		p.t.Log(text)
+		parsed, _ := parseJSON([]byte(text))
+		var a action
+		convert(p.t, parsed, &a)
+		p.act(&a)
+	}
+}
+
+func (p *play) act(a *action) {
+	for op, members := range map[string]object{
+		"open": a.Open, "checkout": a.Checkout, "state": a.State, "return": a.Return, "return_id": a.ReturnID, "verify": a.Verify,
+	} {
+		if members != nil {
+			p.command(a, op, members)
+			return
+		}
+	}
+	switch {
+	case a.Await != "":
+		p.expect(a, p.calls[a.Await], a.Await)
+	case a.Lost != "":
+		p.lost(a)
+	case a.End:
+		p.apps[a.App].end()
+	case a.Kill:
+		p.apps[a.App].kill()
+	case a.Heal:
+		p.proxies.heal()
+	case a.Fault != nil:
+		p.proxies.add(*a.Fault)
+	case a.Saw != nil:
+		p.saw(a.Saw)
+	case a.Seats != nil:
+		p.seats(*a.Seats)
+	case a.Holder != "":
+		p.holder(a.Holder)
+	case a.Release != "", a.Expire != "":
+		p.endLease(a.Release+a.Expire, a.Expire != "")
+	case a.Sign != nil:
+		p.values[a.As] = p.sign(a.Sign.Header, a.Sign.Claims)
+	case a.KillNode != 0:
+		p.cluster.processes[a.KillNode-1].kill()
+	case a.StartNode != 0:
+		p.cluster.start(a.StartNode - 1)
+		p.cluster.processes[a.StartNode-1].await()
+	case a.EachCode != nil:
+		schemas := readYAML(p.t, "../../api/openapi.yaml")["components"].(object)["schemas"].(object)
+		for _, code := range schemas["Code"].(object)["enum"].([]any) {
+			p.values["code"] = code.(string)
+			p.steps(a.EachCode)
+		}
+	default:
+		p.t.Fatal("this step does nothing")
+	}
+}
+
+func (p *play) command(a *action, op string, members object) {
+	if p.apps[a.App] == nil {
+		p.apps[a.App] = startDriver(p.t, p.program)
+	}
+	if op == "open" {
+		defaults := object{"server_url": p.values["front"], "api_key": p.values["key"], "lease_dir": p.values["lease_dir"], "product_id": "cad"}
+		maps.Copy(defaults, members)
+		members = defaults
+	}
+	send := func() *calls {
+		c := &calls{driver: p.apps[a.App]}
+		if name, ok := members["lease"].(string); ok {
+			for _, lease := range p.calls[name].ids {
+				c.ids = append(c.ids, c.driver.send(op, object{"lease": lease}))
+			}
+			return c
+		}
+		for range max(a.Times, 1) {
+			c.ids = append(c.ids, c.driver.send(op, members))
+		}
+		return c
+	}
+	if a.Eventually {
+		waitFor(p.t, answerWithin, "that state", func() bool {
+			c := send()
+			return len(lacks(a.OK, c.driver.answer(c.ids[0]).OK)) == 0
+		})
+		return
+	}
+	c := send()
+	p.calls[a.As] = c
+	if !a.Later {
+		p.expect(a, c, a.As)
+	}
+	if op == "open" && a.Error == nil && members["lib_version"] != nil {
+		p.fingerprint(c.driver.answer(c.ids[0]).OK["application"].(string), members["lib_version"].(string))
+	}
+}
+
+// expect waits for the answers to some calls, and keeps the last one's texts as ${name.member}.
+func (p *play) expect(a *action, c *calls, name string) {
+	for _, id := range c.ids {
+		got := c.driver.answer(id)
+		if (a.Error == nil) != (got.Error == nil) {
+			p.t.Fatalf("got %s", jsonOf(got))
+		}
+		want, members := a.OK, got.OK
+		if a.Error != nil {
+			want, members = a.Error, got.Error
+		}
+		p.compare(want, members)
+		for member, value := range members {
+			p.values[name+"."+member] = fmt.Sprint(value)
+		}
+	}
+}
+
+// decoration is what languages put around a code to name its type.
+var decoration = regexp.MustCompile(`^(err|cloudlicenses)|(error|exception)$`)
+
+func (p *play) compare(want, got object) {
+	if code, ok := want["code"].(string); ok && got["kind"] == "refused" && code != "" && code != "of_a_later_release" {
+		name, _ := got["type"].(string)
+		if decoration.ReplaceAllString(strings.ToLower(strings.ReplaceAll(name, "_", "")), "") != strings.ReplaceAll(code, "_", "") {
+			p.t.Fatalf("the error's type is %q", name)
+		}
+	}
+	if wrong := lacks(want, got); len(wrong) > 0 {
+		p.t.Fatalf("%s\nin %s", strings.Join(wrong, "\n"), jsonOf(got))
+	}
+	if strings.Contains(string(jsonOf(got["message"])), p.values["key"]) {
+		p.t.Fatal("the message shows the API key")
+	}
+}
+
+// lacks is differences, but got may have more members.
+func lacks(want, got object) (all []string) {
+	for name, value := range want {
+		all = append(all, differences(name, value, got[name])...)
+	}
+	return all
+}
+
+func (p *play) lost(a *action) {
+	c := p.calls[a.Lost]
+	loss := c.driver.loss(c.ids[0])
+	p.compare(a.Error, loss.Error)
+	if a.SilentMillis == nil {
+		return
+	}
+	var answered time.Time
+	for _, o := range p.proxies.operations() {
+		if o.passed {
+			answered = o.arrived
+		}
+	}
+	if silent := loss.at.Sub(answered); silent < millis(a.SilentMillis[0]) || silent > millis(a.SilentMillis[1]) {
+		p.t.Fatalf("lost %s after the last answer", silent)
+	}
+}
+
+// operations returns what the proxies have seen so far.
+func (p *proxies) operations() (all []operation) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, o := range p.seen {
+		all = append(all, *o)
+	}
+	return all
+}
+
+func (p *play) saw(want *sighting) {
+	var seen []operation
+	least := max(want.AtLeast, *cmp.Or(want.Count, new(0)))
+	waitFor(p.t, answerWithin, "such requests", func() bool {
+		seen = nil
+		for _, o := range p.proxies.operations() {
+			if o.at == orFront(want.At) && (want.Op == "" || o.op == want.Op) && len(lacks(want.With, o.body)) == 0 {
+				seen = append(seen, o)
+			}
+		}
+		if len(seen) == 0 {
+			return want.Count != nil && *want.Count == 0
+		}
+		return len(seen) >= least && seen[len(seen)-1].arrived.Sub(seen[0].arrived) >= millis(want.SpanMillis)
+	})
+	keys, requests := map[string]bool{}, map[int]bool{}
+	for _, o := range seen {
+		keys[o.key], requests[o.request] = true, true
+		wrong := lacks(want.Body, o.body)
+		for name, value := range want.Headers {
+			wrong = append(wrong, differences(name, value, o.header.Get(name))...)
+		}
+		if want.Batch != nil && *want.Batch != o.batch {
+			wrong = append(wrong, fmt.Sprint("in a batch: ", o.batch))
+		}
+		if len(wrong) > 0 {
+			p.t.Fatal(strings.Join(wrong, "\n"))
+		}
+	}
+	if (want.Count != nil && len(seen) != *want.Count) || (want.Keys > 0 && (len(keys) != want.Keys || keys[""])) ||
+		(want.MostRequests > 0 && len(requests) > want.MostRequests) {
+		p.t.Fatalf("saw %d operations with %d keys in %d requests", len(seen), len(keys), len(requests))
+	}
+}
+
+// observer asks the cluster itself, with the applications' key.
+func (p *play) observer() *licenseclient.Client {
+	return connect(p.t, licenseclient.Options{
+		ServerURL: "http://" + p.values["host"] + ":" + p.values["n1.port"], APIKey: p.values["key"], LeaseDir: os.DevNull,
+	})
+}
+
+func (p *play) seats(want int) {
+	last := -1
+	waitFor(p.t, answerWithin, "so many seats in use", func() bool {
+		observer := p.observer() // a new one asks the leader
+		defer observer.Close()
+		if inUse, _ := seatsInUse(p.t, observer); inUse != last {
+			last = inUse
+			p.t.Log("in use:", inUse)
+		}
+		return last == want
+	})
+}
+
+// holder checks the host name that the cluster has for the oldest lease.
+func (p *play) holder(want string) {
+	for lease, err := range p.observer().Leases(p.t.Context(), licenseclient.LeaseFilter{}) {
+		if err != nil || lease.Hostname != want {
+			p.t.Fatalf("held by %q: %v", lease.Hostname, err)
+		}
+		return
+	}
+	p.t.Fatal("no lease")
+}
+
+// endLease ends a lease behind its application's back.
+func (p *play) endLease(id string, expired bool) {
+	p.proxies.mu.Lock()
+	p.proxies.expired[id] = expired
+	p.proxies.mu.Unlock()
+	if _, err := p.observer().Return(p.t.Context(), id); err != nil {
+		p.t.Fatal(err)
+	}
+}
+
+// sign makes a token with the key of ${public_key}. The claims iat and exp are seconds from now.
+func (p *play) sign(header, claims object) string {
+	h := object{"alg": "EdDSA", "kid": "k1"}
+	c := object{"jti": "lease-7", "sub": "alice", "iss": "https://acme.example", "iat": 0.0, "exp": 600.0, "lic": "lic-1", "prd": "cad", "typ": "commit", "cnt": 1}
+	maps.Copy(h, header)
+	maps.Copy(c, claims)
+	for _, name := range []string{"iat", "exp"} {
+		if seconds, ok := c[name].(float64); ok {
+			c[name] = time.Now().Unix() + int64(seconds)
+		} else {
+			delete(c, name)
+		}
+	}
+	encode := base64.RawURLEncoding.EncodeToString
+	signed := encode(jsonOf(h)) + "." + encode(jsonOf(c))
+	return signed + "." + encode(ed25519.Sign(p.signer, []byte(signed)))
+}
+
+// fingerprint sets ${fingerprint} and ${binary} to what an application's file must give.
+func (p *play) fingerprint(application, libVersion string) {
+	content, err := os.ReadFile(application)
+	if err != nil {
+		p.t.Fatal(err)
+	}
+	machine, err := os.ReadFile("/etc/machine-id")
+	if err != nil {
+		machine, _ = os.ReadFile("/var/lib/dbus/machine-id") // some containers have neither
+	}
+	binary, all := sha256.Sum256(content), sha256.New()
+	for _, part := range []string{string(binary[:]), application, strings.TrimSpace(string(machine)), libVersion} {
+		fmt.Fprintf(all, "%d:%s", len(part), part)
+	}
+	p.values["binary"], p.values["fingerprint"] = fmt.Sprintf("sha256:%x", binary), fmt.Sprintf("sha256:%x", all.Sum(nil))
+}

@@ -1,0 +1,184 @@
+//go:build clients
+
+package client
+
+import (
+	"bytes"
+	"crypto/ecdsa"
+	"crypto/ed25519"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/knadh/koanf/parsers/yaml"
+)
+
+// drivers are the programs that the scenarios run, under clients/.
+var drivers = map[string]string{
+	"go":           "go/build/driver",
+	"python":       "python/build/driver",
+	"python-async": "python/build/driver-async",
+	"cpp":          "cpp/build/driver",
+	"rust":         "rust/build/driver",
+	"rust-async":   "rust/build/driver-async",
+	"typescript":   "typescript/build/driver",
+	"java":         "java/build/driver",
+}
+
+// scenario is an entry of a file in clients/conformance.
+type scenario struct {
+	// Commit and Overage are the seats of the product "cad".
+	Commit, Overage int
+	// TTLMillis and HeartbeatMillis replace those of every lease.
+	TTLMillis       int `json:"ttl_ms"`
+	HeartbeatMillis int `json:"heartbeat_ms"`
+	// TLS makes the proxies speak it, and ask for a client certificate.
+	TLS bool
+	// Direct gives the scenario a cluster of its own, without proxies.
+	Direct bool
+	Steps  []object
+}
+
+// TestConformance plays every scenario with every client.
+func TestConformance(t *testing.T) {
+	scenarios := readScenarios(t)
+	shared := startServers(t, insecure)
+	certs := t.TempDir()
+	run(t, nil, "cert", "create-ca", "--cert-dir", certs)
+	run(t, nil, "cert", "create-client", "--cert-dir", certs, "--name", "ws-042")
+	for _, language := range slices.Sorted(maps.Keys(drivers)) {
+		t.Run(language, func(t *testing.T) {
+			program, err := filepath.Abs("../../clients/" + drivers[language])
+			if err == nil {
+				_, err = os.Stat(program)
+			}
+			if err != nil {
+				t.Fatalf("%v: `make driver` in the client's folder builds it", err)
+			}
+			for name, s := range scenarios {
+				t.Run(name, func(t *testing.T) {
+					t.Parallel()
+					newPlay(t, s, shared, program, certs).steps(s.Steps)
+				})
+			}
+		})
+	}
+}
+
+func insecure(int) []string { return []string{"--insecure"} }
+
+func readYAML(t *testing.T, file string) object {
+	t.Helper()
+	text, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	parsed, err := yaml.Parser().Unmarshal(text)
+	if err != nil {
+		t.Fatalf("%s: %v", file, err)
+	}
+	return parsed
+}
+
+// convert fills a struct from parsed YAML, whose every member it must have.
+func convert(t *testing.T, from, to any) {
+	t.Helper()
+	decoder := json.NewDecoder(bytes.NewReader(jsonOf(from)))
+	decoder.DisallowUnknownFields()
+	if err := decoder.Decode(to); err != nil {
+		t.Fatalf("%s: %v", jsonOf(from), err)
+	}
+}
+
+func readScenarios(t *testing.T) (all map[string]*scenario) {
+	files, _ := filepath.Glob("../../clients/conformance/*.yaml")
+	for _, file := range files {
+		convert(t, readYAML(t, file), &all)
+	}
+	if len(all) == 0 {
+		t.Fatal("no scenarios")
+	}
+	return all
+}
+
+// play is one scenario with one client.
+type play struct {
+	t       *testing.T
+	program string
+	cluster *servers
+	proxies *proxies
+	apps    map[string]*driver
+	calls   map[string]*calls
+	values  map[string]string // what $names stand for
+	signer  ed25519.PrivateKey
+}
+
+var tenants atomic.Int64
+
+func newPlay(t *testing.T, s *scenario, shared *servers, program, certs string) *play {
+	cluster := *shared
+	if cluster.t = t; s.Direct {
+		cluster = *startServers(t, insecure)
+	}
+	tenant := fmt.Sprintf("tenant-%d", tenants.Add(1))
+	host, scheme := tenant+".localhost", "http"
+	public, signer, _ := ed25519.GenerateKey(nil)
+	p := &play{
+		t: t, program: program, cluster: &cluster, apps: map[string]*driver{}, calls: map[string]*calls{}, signer: signer,
+		proxies: &proxies{t: t, upstream: cluster.address(0, 0), scenario: s, expired: map[any]bool{}},
+		values: map[string]string{
+			"tenant": tenant, "host": host, "key": cluster.tenant(tenant, max(s.Commit, 1), s.Overage), "lease_dir": t.TempDir(),
+			"public_key": base64.RawURLEncoding.EncodeToString(public), "closed.port": strconv.Itoa(freePorts(t, 1)),
+			"ca_file": filepath.Join(certs, "ca.crt"), "client_cert": filepath.Join(certs, "ws-042.crt"), "client_key": filepath.Join(certs, "ws-042.key"),
+		},
+	}
+	var secure, stranger *tls.Config
+	if s.TLS {
+		scheme, secure, stranger = "https", serverTLS(t, certs, host), serverTLS(t, certs, "stranger.localhost")
+	}
+	for name, config := range map[string]*tls.Config{"front": secure, "other": secure, "stranger": stranger} {
+		p.values[name+".port"] = p.proxies.listen(name, config)
+	}
+	for i := range nodes {
+		_, p.values[fmt.Sprintf("n%d.port", i+1)], _ = strings.Cut(cluster.address(i, 0), ":")
+	}
+	for _, name := range []string{"front", "other", "stranger", "closed", "n1", "n2", "n3"} {
+		p.values[name] = scheme + "://" + host + ":" + p.values[name+".port"]
+		p.values[name+".address"] = scheme + "://127.0.0.1:" + p.values[name+".port"]
+	}
+	return p
+}
+
+// serverTLS makes a certificate for a host name alone, not for its address.
+func serverTLS(t *testing.T, certs, host string) *tls.Config {
+	ca, err := tls.LoadX509KeyPair(filepath.Join(certs, "ca.crt"), filepath.Join(certs, "ca.key"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	if err != nil {
+		t.Fatal(err)
+	}
+	der, err := x509.CreateCertificate(rand.Reader, &x509.Certificate{
+		Subject: pkix.Name{CommonName: host}, DNSNames: []string{host}, NotBefore: ca.Leaf.NotBefore, NotAfter: time.Now().Add(time.Hour),
+		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
+	}, ca.Leaf, key.Public(), ca.PrivateKey)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: key}}, ClientAuth: tls.RequestClientCert}
+}
