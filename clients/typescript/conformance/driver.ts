@@ -1,0 +1,136 @@
+// The driver of the conformance suite: see clients/conformance/README.md.
+
+import { createInterface } from 'node:readline';
+import * as cl from '../src/index.js';
+
+interface Command {
+  id: number;
+  op: keyof typeof operations;
+  server_url?: string;
+  api_key?: string;
+  lease_dir?: string;
+  product_id?: string;
+  endpoints?: string[];
+  hostname?: string;
+  lib_version?: string;
+  separate?: boolean;
+  timeout_ms?: number;
+  attempt_timeout_ms?: number;
+  grace_ms?: number;
+  ca_file?: string;
+  client_cert?: string;
+  client_key?: string;
+  user: string;
+  vendor_id?: string;
+  count?: number;
+  version?: string;
+  ttl_seconds?: number;
+  allow_overage?: boolean;
+  token?: boolean | string;
+  metadata?: Record<string, unknown>;
+  idempotency_key?: string;
+  lease: number;
+  lease_id: string;
+  issuer?: string;
+  keys?: Record<string, string>;
+}
+
+let client: cl.LicenseClient | undefined;
+const leases = new Map<number, cl.Lease>();
+
+const operations = {
+  open(c: Command) {
+    client = new cl.LicenseClient({
+      serverUrl: c.server_url,
+      apiKey: c.api_key,
+      leaseDir: c.lease_dir,
+      productId: c.product_id,
+      endpoints: c.endpoints,
+      hostname: c.hostname,
+      libVersion: c.lib_version,
+      separate: c.separate,
+      timeoutMs: c.timeout_ms,
+      attemptTimeoutMs: c.attempt_timeout_ms,
+      graceMs: c.grace_ms,
+      caFile: c.ca_file,
+      clientCert: c.client_cert,
+      clientKey: c.client_key,
+    });
+    return { application: client.application };
+  },
+
+  async checkout(c: Command) {
+    const lease = await present(client).checkout({
+      user: c.user,
+      productId: c.product_id,
+      vendorId: c.vendor_id,
+      count: c.count,
+      version: c.version,
+      ttlSeconds: c.ttl_seconds,
+      allowOverage: c.allow_overage,
+      token: c.token === true,
+      metadata: c.metadata,
+      idempotencyKey: c.idempotency_key,
+    });
+    leases.set(c.id, lease);
+    const report = () => write({ lost: c.id, error: explain(lease.signal.reason) });
+    if (lease.signal.aborted) setImmediate(report);
+    else lease.signal.addEventListener('abort', report);
+    const { id, user, type, count, replayed, token } = lease;
+    return { id, user, type, count, replayed, token, license_id: lease.licenseId, product_id: lease.productId, overage_count: lease.overageCount };
+  },
+
+  state(c: Command) {
+    const { id, token, signal } = present(leases.get(c.lease));
+    return { id, token, lost: signal.aborted };
+  },
+
+  return: (c: Command) => present(leases.get(c.lease)).return(),
+
+  return_id: (c: Command) => present(client).returnLicense(c.lease_id),
+
+  async verify({ token, issuer, keys }: Command) {
+    const verifier = client?.verifier({ issuer, keys }) ?? new cl.Verifier({ issuer: issuer ?? '', keys: keys ?? {} });
+    const claims = await verifier.verify(String(token));
+    return { ...claims, lease_id: claims.leaseId, license_id: claims.licenseId, product_id: claims.productId };
+  },
+};
+
+function present<T>(value: T | undefined): T {
+  if (value === undefined) throw new Error('the command names a client or lease that does not exist');
+  return value;
+}
+
+const kinds = [
+  [cl.LeaseLapsedError, 'lapsed'],
+  [cl.ConfigError, 'config'],
+  [cl.TokenExpiredError, 'token_expired'],
+  [cl.TokenNotYetError, 'token_not_yet'],
+  [cl.TokenIssuerError, 'token_issuer'],
+  [cl.TokenError, 'token'],
+] as const;
+
+function explain(error: unknown): object {
+  const message = String(error);
+  if (error instanceof cl.RefusalError) {
+    const { code, status, detail, retryable } = error;
+    return { kind: 'refused', message, type: error.constructor.name, code, status, detail, retryable, request_id: error.requestId };
+  }
+  if (error instanceof cl.UnfinishedError) {
+    return { kind: 'unfinished', message, unknown: error.unknown, idempotency_key: error.idempotencyKey };
+  }
+  return { kind: kinds.find(([type]) => error instanceof type)?.[1] ?? 'unexpected', message };
+}
+
+function write(line: object): void {
+  process.stdout.write(`${JSON.stringify(line)}\n`);
+}
+
+createInterface({ input: process.stdin }).on('line', async (line) => {
+  const command: Command = JSON.parse(line);
+  try {
+    write({ id: command.id, ok: (await operations[command.op](command)) ?? {} });
+  } catch (error) {
+    write({ id: command.id, error: explain(error) });
+  }
+});

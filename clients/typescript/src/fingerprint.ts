@@ -1,0 +1,82 @@
+import { execFileSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import { closeSync, openSync, readFileSync, readSync, realpathSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import path from 'node:path';
+import { ConfigError, describe } from './errors.js';
+
+/** Returns the application's file and the values of X-App-Fingerprint and X-App-Binary. */
+export function identify(application: string | undefined, libVersion: string): { file: string; fingerprint: string; binary: string } {
+  let file = application || mainFile();
+  let content: Buffer;
+  try {
+    file = realpathSync(file);
+    content = contentHash(file);
+  } catch (cause) {
+    if (application) throw new ConfigError(`application: ${describe(cause)}`, { cause });
+    // Whether a program that cannot read itself gets a seat is for the tenant to decide.
+    return { file, fingerprint: '', binary: '' };
+  }
+  const all = createHash('sha256');
+  for (const part of [content, file, machineId(), libVersion]) all.update(`${Buffer.byteLength(part)}:`).update(part);
+  return { file, fingerprint: `sha256:${all.digest('hex')}`, binary: `sha256:${content.toString('hex')}` };
+}
+
+/** Returns the main script, or Node's executable where there is none: in a REPL, or with --eval. */
+function mainFile(): string {
+  const script = process.argv[1];
+  const evaluates = process.execArgv.some((flag) => /^(-e|-p|-pe|--eval|--print)(=|$)/.test(flag));
+  if (!script || evaluates || !path.isAbsolute(script)) return process.execPath;
+  try {
+    return createRequire(script).resolve(script); // `node app` and `node .` name the file only in part
+  } catch {
+    return process.execPath;
+  }
+}
+
+function contentHash(file: string): Buffer {
+  const hash = createHash('sha256');
+  const buffer = Buffer.allocUnsafe(256 << 10);
+  const fd = openSync(file, 'r');
+  try {
+    for (let size; (size = readSync(fd, buffer)) > 0; ) hash.update(buffer.subarray(0, size));
+  } finally {
+    closeSync(fd);
+  }
+  return hash.digest();
+}
+
+let knownMachineId: string | undefined;
+
+/** Returns the machine's ID, or an empty string if it has none. */
+export function machineId(): string {
+  return (knownMachineId ??= readMachineId());
+}
+
+function readMachineId(): string {
+  if (process.platform === 'darwin') {
+    return ask('/usr/sbin/ioreg', ['-rd1', '-c', 'IOPlatformExpertDevice'], /"IOPlatformUUID" = "([^"]+)"/);
+  }
+  if (process.platform === 'win32') {
+    const reg = path.join(process.env.SystemRoot ?? 'C:\\Windows', 'System32', 'reg.exe');
+    return ask(reg, ['query', 'HKLM\\SOFTWARE\\Microsoft\\Cryptography', '/v', 'MachineGuid', '/reg:64'], /REG_SZ\s+(\S+)/);
+  }
+  return readLine('/etc/machine-id') ?? readLine('/var/lib/dbus/machine-id') ?? '';
+}
+
+function ask(program: string, args: string[], answer: RegExp): string {
+  try {
+    return answer.exec(execFileSync(program, args, { encoding: 'utf8', stdio: 'pipe', timeout: 5000, windowsHide: true }))?.[1] ?? '';
+  } catch {
+    return '';
+  }
+}
+
+/** Returns the text of a one-line file, if it can be read. */
+export function readLine(file: string): string | undefined {
+  try {
+    return readFileSync(file, 'utf8').trim();
+  } catch {
+    return undefined;
+  }
+}

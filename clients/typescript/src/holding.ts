@@ -1,0 +1,201 @@
+import { randomUUID } from 'node:crypto';
+import { LeaseExpiredError, LeaseNotFoundError, LeaseReleasedError } from './codes.js';
+import { describe, LeaseLapsedError, UnfinishedError, type LicenseError, type RefusalError } from './errors.js';
+import type { Keeper } from './keeper.js';
+import { FIRST_PAUSE_MS, isDefinite, retryAfterMs } from './sender.js';
+import { clock, jitter, Limit, SLACK_MS } from './time.js';
+import { heartbeatCall, returnCall, type Answer, type Grant, type Operation } from './wire.js';
+
+/** Bounds the pause after a failed heartbeat. */
+const LONGEST_PAUSE_MS = 5000;
+
+/** The checkout that replaces an expired lease. Its key stays until there is a definite answer. */
+interface Renewal {
+  call: Operation<Grant>;
+  askedAt: number;
+  /** An attempt may have been granted. */
+  unknown: boolean;
+}
+
+/** The seats of one checkout, from their grant until they are returned or lost. Its times are by `clock`. */
+export class Holding {
+  grant: Grant;
+  /** Every ID that the lease has had. */
+  readonly ids: string[] = [];
+  /** `returning` also after a return has failed: the heartbeats do not start again. */
+  state: 'held' | 'returning' | 'returned' | 'lost' = 'held';
+  readonly loss = new AbortController();
+  readonly #keeper: Keeper;
+  readonly #request: Operation<Grant>;
+  #ttlMs = 0;
+  #dueAt = 0;
+  #lapsesAt = 0;
+  /** The lease has had its last chance since it was extended. */
+  #reprieved = false;
+  #failures = 0;
+  #lastError: unknown;
+  #renewal: Renewal | undefined;
+  /** The heartbeat or renewal that is on its way. */
+  #step: { limit: Limit; done: Promise<void> } | undefined;
+
+  /** `askedAt` is when the first attempt of the request began. */
+  constructor(keeper: Keeper, request: Operation<Grant>, answer: Answer<Grant>, askedAt: number) {
+    this.#keeper = keeper;
+    this.#request = request;
+    this.grant = answer.value;
+    if (this.grant.ended) this.#lose(this.grant.ended);
+    else this.#adopt(answer, askedAt);
+  }
+
+  /** When `tick` has something to do. */
+  get nextAt(): number {
+    if (this.state !== 'held') return Infinity;
+    return this.#step ? this.#lapsesAt : Math.min(this.#dueAt, this.#lapsesAt);
+  }
+
+  tick(now: number): void {
+    if (now < this.nextAt) return;
+    if (now >= this.#lapsesAt) {
+      const cause = this.#lastError;
+      const why = cause ? `: ${describe(cause)}` : '';
+      this.#lose(new LeaseLapsedError(`no heartbeat came through before the lease expired${why}`, { cause }));
+      return;
+    }
+    const limit = new Limit(this.#keeper.settings.timeoutMs, { background: true });
+    const done = limit
+      .run(() => (this.#renewal ? this.#renew(this.#renewal, limit) : this.#beat(limit)))
+      .catch((error: unknown) => this.#failed(error, limit))
+      .finally(() => {
+        this.#step = undefined;
+        this.#keeper.schedule(this.nextAt);
+      });
+    this.#step = { limit, done };
+  }
+
+  /** Called after a time in which the process did not run. Only the server knows whether the lease has outlived it. */
+  resume(now: number, slept: boolean): void {
+    if (this.state !== 'held') return;
+    const lastChance = !this.#reprieved && this.#lapsesAt < now + SLACK_MS;
+    if (lastChance) this.#reprieve(now);
+    if (!lastChance && !slept) return;
+    this.#dueAt = now;
+    this.#failures = 0;
+    this.#step?.limit.cancel(new Error('the process was suspended'));
+  }
+
+  /** Stops the heartbeats and returns the seats. */
+  async giveBack(limit: Limit): Promise<void> {
+    if (this.state === 'returned') return;
+    if (this.state === 'held') this.state = 'returning';
+    if (this.#step) {
+      this.#step.limit.cancel(new Error('the lease is being returned'));
+      await this.#step.done;
+    }
+    // A seat that may have been granted can be returned only by its ID, which asking again reveals.
+    if (this.#renewal?.unknown && this.state === 'returning') await this.#renew(this.#renewal, limit);
+    try {
+      // With a renewal still open, the old lease has expired and there is no new one.
+      if (!this.#renewal || this.state === 'lost') await this.#keeper.gatherer.send(returnCall(this.grant.id), limit);
+    } catch (error) {
+      if (isGone(error)) this.#lose(error);
+      throw error;
+    }
+    this.state = 'returned';
+    this.#keeper.forget(this);
+  }
+
+  #adopt({ value: grant, replayed, sentAt }: Answer<Grant>, askedAt: number): void {
+    const before = this.ids.at(-1);
+    this.grant = grant;
+    this.#ttlMs = grant.expiresAt - grant.issuedAt;
+    this.ids.push(grant.id);
+    this.#extend(replayed ? askedAt : sentAt);
+    const now = clock.now();
+    // The age of a replayed grant is unknown, and any answer may have taken longer than the lease lives.
+    if (replayed) this.#dueAt = now;
+    if (this.#lapsesAt < now + SLACK_MS) this.#reprieve(now);
+    this.#keeper.keep(this, before);
+  }
+
+  /** The server has extended the lease by its TTL at some time after `sentAt`. */
+  #extend(sentAt: number): void {
+    this.#lapsesAt = sentAt + this.#ttlMs + this.#keeper.settings.graceMs;
+    this.#dueAt = this.#keeper.nextBeat(sentAt, this.grant.heartbeatMs);
+    this.#reprieved = false;
+    this.#failures = 0;
+    this.#lastError = undefined;
+  }
+
+  /** Puts the lapse off for as long as one attempt may take. */
+  #reprieve(now: number): void {
+    this.#reprieved = true;
+    this.#lapsesAt = Math.max(this.#lapsesAt, now + Math.min(this.#keeper.settings.attemptTimeoutMs, this.#ttlMs));
+  }
+
+  async #beat(limit: Limit): Promise<void> {
+    try {
+      const { value, sentAt } = await this.#keeper.gatherer.send(heartbeatCall(this.grant.id, this.grant.token !== undefined), limit);
+      this.grant = { ...this.grant, expiresAt: Math.max(this.grant.expiresAt, value.expiresAt), token: value.token || this.grant.token };
+      this.#extend(sentAt);
+    } catch (error) {
+      if (!isGone(error)) throw error;
+      if (this.state !== 'held') return;
+      if (this.#reprieved) this.#reprieve(clock.now()); // the last chance includes the checkout
+      this.#ended(error);
+    }
+  }
+
+  /** Acts on the server's word that the lease is over. */
+  #ended(why: RefusalError): void {
+    if (why instanceof LeaseReleasedError || this.#keeper.settings.graceMs === 0) return this.#lose(why);
+    this.#dueAt = clock.now();
+    this.#lastError = why;
+    this.#renewal = { call: { ...this.#request, idempotencyKey: randomUUID() }, askedAt: this.#dueAt, unknown: false };
+  }
+
+  /** Throws if there is no definite answer. */
+  async #renew(renewal: Renewal, limit: Limit): Promise<void> {
+    let answer;
+    try {
+      answer = await this.#keeper.gatherer.send(renewal.call, limit);
+    } catch (error) {
+      renewal.unknown ||= error instanceof UnfinishedError && error.unknown;
+      if (!isDefinite(error)) throw error;
+      renewal.unknown = false;
+      if (this.state === 'held') this.#lose(error);
+      return;
+    }
+    // Two returns may have asked at once.
+    if (this.#renewal !== renewal || this.state === 'lost') return;
+    renewal.unknown = false;
+    if (!answer.value.ended) {
+      this.#renewal = undefined;
+      this.#adopt(answer, renewal.askedAt);
+    } else if (this.state === 'held') {
+      this.#ended(answer.value.ended);
+    }
+  }
+
+  #failed(error: unknown, limit: Limit): void {
+    if (limit.ended === 'canceled') return;
+    const now = clock.now();
+    const mostMs = Math.min(FIRST_PAUSE_MS * 2 ** this.#failures++, this.grant.heartbeatMs / 2, LONGEST_PAUSE_MS);
+    // Half of the time that is left makes room for more tries, ever closer together.
+    const pauseMs = Math.min(jitter(mostMs), (this.#lapsesAt - now) / 2);
+    const askedMs = retryAfterMs(error);
+    this.#lastError = error;
+    this.#dueAt = now + (now + askedMs + pauseMs < this.#lapsesAt ? askedMs + pauseMs : (this.#lapsesAt - now) / 2);
+  }
+
+  #lose(why: LicenseError): void {
+    if (this.state === 'lost' || this.state === 'returned') return;
+    this.state = 'lost';
+    this.#step?.limit.cancel(why);
+    this.#keeper.forget(this);
+    this.loss.abort(why);
+  }
+}
+
+function isGone(error: unknown): error is RefusalError {
+  return error instanceof LeaseExpiredError || error instanceof LeaseReleasedError || error instanceof LeaseNotFoundError;
+}

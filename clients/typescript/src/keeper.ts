@@ -1,0 +1,127 @@
+import { Gatherer } from './gatherer.js';
+import type { Holding } from './holding.js';
+import { LeaseFile } from './leasefile.js';
+import { Sender } from './sender.js';
+import type { Settings } from './settings.js';
+import { clock, Limit, SLACK_MS } from './time.js';
+
+/** How long the end of a scope, a client or the program waits for a server that is away. */
+export const FAREWELL_MS = 3000;
+/** How often the clocks are compared, to notice sleep. */
+const LOOK_MS = 500;
+/** Each tick looks at all leases, so ticks keep this distance. */
+const LEAST_TICK_MS = 10;
+/** Heartbeats are sent at so many moments of an interval: those of many leases go together, and no moment has too many. */
+const MOMENTS = 64;
+
+/** The keepers that have seats to return when the program ends. */
+const unfinished = new Set<Keeper>();
+
+/** Node emits `beforeExit` again after the work that this starts, so each keeper gets one try. */
+function beforeExit(): void {
+  for (const keeper of unfinished) {
+    leave(keeper);
+    void new Limit(FAREWELL_MS).run((limit) => keeper.returnAll(limit));
+  }
+}
+
+function enlist(keeper: Keeper): void {
+  if (unfinished.size === 0) process.on('beforeExit', beforeExit);
+  unfinished.add(keeper);
+}
+
+function leave(keeper: Keeper): void {
+  if (unfinished.delete(keeper) && unfinished.size === 0) process.off('beforeExit', beforeExit);
+}
+
+/** Keeps all leases of a client, with one timer. */
+export class Keeper {
+  readonly settings: Settings;
+  readonly sender: Sender;
+  readonly gatherer: Gatherer;
+  readonly file: LeaseFile;
+  readonly #holdings = new Set<Holding>();
+  readonly #byId = new Map<string, Holding>();
+  /** Clients that were made at different times have different moments. */
+  readonly #bornAt = clock.now();
+  #timer: NodeJS.Timeout | undefined;
+  #tickAt = Infinity;
+  #tickedAt = -Infinity;
+  #sleptMs = 0;
+
+  constructor(settings: Settings, separate: boolean) {
+    this.settings = settings;
+    this.sender = new Sender(settings);
+    this.gatherer = new Gatherer(this.sender, settings.timeoutMs, separate);
+    this.file = new LeaseFile(settings);
+  }
+
+  find(id: string): Holding | undefined {
+    return this.#byId.get(id);
+  }
+
+  /** Takes on a holding, or its new lease in place of the one `before`. */
+  keep(holding: Holding, before: string | undefined): void {
+    if (this.#holdings.size === 0) this.#sleptMs = clock.sleptMs;
+    this.#holdings.add(holding);
+    this.#byId.set(holding.grant.id, holding);
+    this.file.add(holding.grant.id);
+    if (before !== undefined && before !== holding.grant.id) this.file.remove(before);
+    if (holding.state === 'held') enlist(this);
+    this.schedule(holding.nextAt);
+  }
+
+  forget(holding: Holding): void {
+    for (const id of holding.ids) {
+      if (this.#byId.get(id) !== holding) continue;
+      this.#byId.delete(id);
+      this.file.remove(id);
+    }
+    this.#holdings.delete(holding);
+    if (this.#holdings.size > 0) return;
+    clearTimeout(this.#timer);
+    this.#tickAt = Infinity;
+    leave(this);
+  }
+
+  /** Never throws: what cannot be returned stays in the lease file. */
+  async returnAll(limit: Limit): Promise<void> {
+    leave(this);
+    await Promise.allSettled(Array.from(this.#holdings, (holding) => holding.giveBack(limit)));
+  }
+
+  /** Returns when to send the next heartbeat: a little early, so that leases that began together drift apart. */
+  nextBeat(lastAt: number, intervalMs: number): number {
+    const at = lastAt + intervalMs * (1 - Math.random() / 5);
+    return at - ((at - this.#bornAt) % (intervalMs / MOMENTS));
+  }
+
+  /** Makes sure that there is a tick by a time. */
+  schedule(at: number): void {
+    if (at === Infinity) return;
+    const now = clock.now();
+    const tickAt = Math.max(Math.min(at, now + LOOK_MS), this.#tickedAt + LEAST_TICK_MS, now);
+    if (tickAt >= this.#tickAt) return;
+    clearTimeout(this.#timer);
+    this.#tickAt = tickAt;
+    this.#timer = setTimeout(() => this.#tick(), Math.ceil(tickAt - now)).unref();
+  }
+
+  #tick(): void {
+    const now = clock.now();
+    const slept = clock.sleptMs > this.#sleptMs;
+    // So it is after a stop, a blocked event loop, and sleep on systems whose monotonic clock goes on.
+    const late = now - this.#tickAt > SLACK_MS;
+    this.#sleptMs = clock.sleptMs;
+    this.#tickedAt = now;
+    this.#tickAt = Infinity;
+    if (slept) this.sender.transport.closeIdle();
+    let nextAt = Infinity;
+    for (const holding of this.#holdings) {
+      if (slept || late) holding.resume(now, slept);
+      holding.tick(now);
+      nextAt = Math.min(nextAt, holding.nextAt);
+    }
+    this.schedule(nextAt);
+  }
+}

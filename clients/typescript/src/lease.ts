@@ -1,0 +1,99 @@
+import { LeaseLapsedError } from './errors.js';
+import type { Holding } from './holding.js';
+import { FAREWELL_MS } from './keeper.js';
+import type { CallOptions, LeaseType } from './options.js';
+import { checkTimeout } from './settings.js';
+import { Limit } from './time.js';
+
+/**
+ * Seats that are checked out, and kept by heartbeats until they are returned or lost. With a grace period, a lease
+ * that has expired is checked out again, and this object then describes the new one.
+ */
+export class Lease implements AsyncDisposable {
+  /** Whether an earlier request with the same idempotency key made the grant. If that lease has ended, this one is lost. */
+  readonly replayed: boolean;
+  readonly #holding: Holding;
+  readonly #timeoutMs: number;
+
+  /** @internal */
+  constructor(holding: Holding, replayed: boolean, timeoutMs: number) {
+    this.replayed = replayed;
+    this.#holding = holding;
+    this.#timeoutMs = timeoutMs;
+  }
+
+  get id(): string {
+    return this.#holding.grant.id;
+  }
+
+  get licenseId(): string {
+    return this.#holding.grant.licenseId;
+  }
+
+  get productId(): string {
+    return this.#holding.grant.productId;
+  }
+
+  get user(): string {
+    return this.#holding.grant.user;
+  }
+
+  get type(): LeaseType {
+    return this.#holding.grant.type;
+  }
+
+  /** All seats, overage included. */
+  get count(): number {
+    return this.#holding.grant.count;
+  }
+
+  get overageCount(): number {
+    return this.#holding.grant.overageCount;
+  }
+
+  /** By the server's clock. */
+  get issuedAt(): Date {
+    return new Date(this.#holding.grant.issuedAt);
+  }
+
+  /** When the lease ends without another heartbeat, by the server's clock. */
+  get expiresAt(): Date {
+    return new Date(this.#holding.grant.expiresAt);
+  }
+
+  /** The latest signed token, if the checkout asked for one. */
+  get token(): string | undefined {
+    return this.#holding.grant.token;
+  }
+
+  /**
+   * Aborted when the lease is lost: stop using the product then. Its reason is a `LeaseLapsedError` or the server's
+   * `RefusalError`. A return that succeeds does not abort it.
+   */
+  get signal(): AbortSignal {
+    return this.#holding.loss.signal;
+  }
+
+  /**
+   * Stops the heartbeats and returns the seats. Once that has succeeded, further calls do nothing.
+   *
+   * @throws RefusalError such as `LeaseExpiredError` if the lease had ended
+   * @throws UnfinishedError if the server is away. Closing the client tries again.
+   */
+  async return({ signal, timeoutMs = this.#timeoutMs }: CallOptions = {}): Promise<void> {
+    await new Limit(checkTimeout('timeoutMs', timeoutMs), { signal }).run((limit) => this.#holding.giveBack(limit));
+  }
+
+  /** Returns the seats at the end of an `await using` scope. It takes 3 s at most and never throws. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    // After a lapse the server may still have the lease; after a refusal it has not.
+    if (this.signal.aborted && !(this.signal.reason instanceof LeaseLapsedError)) return;
+    await this.return({ timeoutMs: FAREWELL_MS }).catch(() => {});
+  }
+
+  /** What `console.log` shows, which would leave out all getters. */
+  [Symbol.for('nodejs.util.inspect.custom')](): object {
+    const { id, licenseId, productId, user, type, count, expiresAt } = this;
+    return { id, licenseId, productId, user, type, count, expiresAt, state: this.#holding.state };
+  }
+}

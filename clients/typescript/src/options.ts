@@ -1,0 +1,78 @@
+/** The version of this library. */
+export const VERSION = '0.1.0';
+
+/** How a lease's seats were granted: `overage` if at least one of them is. */
+export type LeaseType = 'commit' | 'overage';
+
+export interface ClientOptions {
+  /** The tenant's URL, such as `https://mercedes.cloudlicenses.com`. Default: `LICENSE_SERVER_URL`. */
+  serverUrl?: string | undefined;
+  /** A key of the tenant, `clsk_…`. Default: `LICENSE_API_KEY`. */
+  apiKey?: string | undefined;
+  /** The product of checkouts that name none. */
+  productId?: string | undefined;
+  /**
+   * How much longer than its TTL a lease lasts while the server is away. If this is above 0, a lease
+   * that has expired meanwhile is checked out again. Default: 0.
+   */
+  graceMs?: number | undefined;
+  /** URLs of single nodes, tried in turn when `serverUrl` does not answer. */
+  endpoints?: readonly string[] | undefined;
+  /** A PEM file with the CAs to trust instead of Node's own. */
+  caFile?: string | undefined;
+  /** A PEM file with a client certificate, read for each connection. Default: `LICENSE_CLIENT_CERT`. */
+  clientCert?: string | undefined;
+  /** A PEM file with that certificate's key. Default: `LICENSE_CLIENT_KEY`. */
+  clientKey?: string | undefined;
+  /** Sent as `X-Hostname`. Default: the machine's name. */
+  hostname?: string | undefined;
+  /** The file that the fingerprint is made of. Default: the main script, or else Node's executable. */
+  application?: string | undefined;
+  /** Sent as `X-App-Fingerprint` instead of the computed one. */
+  fingerprint?: string | undefined;
+  /** The version of a vendor's library that wraps this one. Default: this one's. */
+  libVersion?: string | undefined;
+  /** Put before this library's own `User-Agent`. */
+  userAgent?: string | undefined;
+  /**
+   * The folder for the file by which the next start returns the seats after a crash; `false` for no file.
+   * Default: `cloudlicenses/leases` in the user's cache folder.
+   */
+  leaseDir?: string | false | undefined;
+  /** Sends each call in a request of its own. Otherwise concurrent calls go together. */
+  separate?: boolean | undefined;
+  /** Bounds a call with all its retries. Default: 30,000. */
+  timeoutMs?: number | undefined;
+  /** Bounds one attempt. Default: 7,000, which is above the server's own limit. */
+  attemptTimeoutMs?: number | undefined;
+}
+
+export interface CallOptions {
+  /** Ends the call with an `UnfinishedError`. It has no effect on a lease that the call has delivered. */
+  signal?: AbortSignal | undefined;
+  /** Replaces the client's `timeoutMs` for this call. */
+  timeoutMs?: number | undefined;
+}
+
+export interface CheckoutOptions extends CallOptions {
+  /** Who uses the product: 1 to 256 characters. */
+  user: string;
+  /** Default: the client's `productId`. */
+  productId?: string | undefined;
+  /** Needed only if two vendors use the same product ID. */
+  vendorId?: string | undefined;
+  /** The number of seats, granted all or none. Default: 1. */
+  count?: number | undefined;
+  /** The application's version, checked against the license's range. */
+  version?: string | undefined;
+  /** How long the lease lives without a heartbeat: 60 to 86,400. Default: 300. */
+  ttlSeconds?: number | undefined;
+  /** `false` declines seats that cost extra. */
+  allowOverage?: boolean | undefined;
+  /** Asks for a signed token that proves the lease. */
+  token?: boolean | undefined;
+  /** Stored with the lease: up to 4 KiB as JSON. */
+  metadata?: Readonly<Record<string, unknown>> | undefined;
+  /** That of an `UnfinishedError`, to learn how its checkout ended. Default: a new one. */
+  idempotencyKey?: string | undefined;
+}

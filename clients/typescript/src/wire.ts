@@ -1,0 +1,189 @@
+import { randomUUID } from 'node:crypto';
+import { STATUS_CODES } from 'node:http';
+import { refusalClasses } from './codes.js';
+import { ConfigError, describe, RefusalError, type FieldError } from './errors.js';
+import type { CheckoutOptions, LeaseType } from './options.js';
+import { headerValue } from './settings.js';
+
+/** The most operations that a batch may have. */
+export const MAX_BATCH = 1000;
+
+export type Json = Record<string, unknown>;
+
+/** One request of the API, sent as often as needed. */
+export interface Call<T> {
+  path: string;
+  /** JSON. A call without a body is a read. */
+  body?: string;
+  idempotencyKey?: string;
+  /** Returns nothing if the reply lacks what the API promises, as that of a captive portal does. */
+  parse: (reply: Json) => T | undefined;
+}
+
+/** A call that can be part of a batch. */
+export interface Operation<T> extends Call<T> {
+  op: 'checkout' | 'heartbeat' | 'return';
+  body: string;
+}
+
+export interface Answer<T> {
+  value: T;
+  /** Whether it is an earlier reply, repeated for its idempotency key. */
+  replayed: boolean;
+  /** When the successful attempt began, by `clock`. */
+  sentAt: number;
+  requestId: string;
+}
+
+/** A granted checkout. Its times are the server's. */
+export interface Grant {
+  id: string;
+  licenseId: string;
+  productId: string;
+  user: string;
+  type: LeaseType;
+  count: number;
+  overageCount: number;
+  issuedAt: number;
+  expiresAt: number;
+  heartbeatMs: number;
+  token: string | undefined;
+  /** Of a replayed grant whose lease is over. */
+  ended: RefusalError | undefined;
+}
+
+export function isObject(value: unknown): value is Json {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}
+
+export function parseObject(json: string): Json | undefined {
+  try {
+    const value: unknown = JSON.parse(json);
+    return isObject(value) ? value : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+export function text(value: unknown): string {
+  return typeof value === 'string' ? value : '';
+}
+
+export function number(value: unknown): number {
+  return typeof value === 'number' ? value : 0;
+}
+
+export function checkoutCall(options: CheckoutOptions, defaultProduct: string | undefined): Operation<Grant> {
+  const productId = options.productId ?? defaultProduct;
+  if (productId === undefined) throw new ConfigError('productId is not set: give it to the client or to the checkout');
+  for (const name of ['count', 'ttlSeconds'] as const) {
+    // JSON would turn NaN into null.
+    if (!Number.isSafeInteger(options[name] ?? 0)) throw new ConfigError(`${name} must be a whole number`);
+  }
+  // A header arrives without the white space around it; a batch would keep it.
+  const idempotencyKey = options.idempotencyKey?.trim() || randomUUID();
+  headerValue('idempotencyKey', idempotencyKey);
+  let body: string;
+  try {
+    body = JSON.stringify({
+      product_id: productId,
+      user: options.user,
+      vendor_id: options.vendorId,
+      count: options.count,
+      version: options.version,
+      ttl_seconds: options.ttlSeconds,
+      allow_overage: options.allowOverage,
+      token: options.token,
+      metadata: options.metadata,
+    });
+  } catch (cause) {
+    throw new ConfigError(`metadata is not JSON: ${describe(cause)}`, { cause });
+  }
+  return { ...operation('checkout', body, parseGrant), idempotencyKey };
+}
+
+function parseGrant(reply: Json): Grant | undefined {
+  const grant: Grant = {
+    id: text(reply.lease_id),
+    licenseId: text(reply.license_id),
+    productId: text(reply.product_id),
+    user: text(reply.user),
+    type: reply.type === 'overage' ? 'overage' : 'commit',
+    count: number(reply.count),
+    overageCount: number(reply.overage_count),
+    issuedAt: Date.parse(text(reply.issued_at)),
+    expiresAt: Date.parse(text(reply.expires_at)),
+    heartbeatMs: number(reply.heartbeat_seconds) * 1000,
+    token: text(reply.token) || undefined,
+    ended: undefined,
+  };
+  if (text(reply.ended_at)) {
+    const code = reply.reason === 'expired' ? 'lease_expired' : 'lease_released';
+    const detail = `the lease was ${text(reply.reason)} at ${text(reply.ended_at)}; check out with a new idempotency key`;
+    grant.ended = refusalOf(410, { code, detail }, 0);
+  }
+  return grant.id && grant.expiresAt > grant.issuedAt && grant.heartbeatMs > 0 ? grant : undefined;
+}
+
+export function heartbeatCall(leaseId: string, token: boolean): Operation<{ expiresAt: number; token: string }> {
+  return operation('heartbeat', JSON.stringify({ lease_id: leaseId, token: token || undefined }), (reply) => {
+    const expiresAt = Date.parse(text(reply.expires_at));
+    return text(reply.lease_id) && expiresAt > 0 ? { expiresAt, token: text(reply.token) } : undefined;
+  });
+}
+
+export function returnCall(leaseId: string, crashed?: true): Operation<true> {
+  const body = JSON.stringify({ lease_id: String(leaseId), crashed });
+  return operation('return', body, (reply) => (text(reply.lease_id) && text(reply.returned_at) ? true : undefined));
+}
+
+function operation<T>(op: Operation<T>['op'], body: string, parse: Call<T>['parse']): Operation<T> {
+  return { op, path: `/api/v1/licenses/${op}`, body, parse };
+}
+
+/** Returns one call for several. Each operation is its own body with two more members. */
+export function batchCall(operations: Operation<unknown>[]): Call<Json[]> {
+  const parts = operations.map(({ op, body, idempotencyKey }) => {
+    const key = idempotencyKey ? `"idempotency_key":${JSON.stringify(idempotencyKey)},` : '';
+    return `{"op":"${op}",${key}${body.slice(1)}`;
+  });
+  return {
+    path: '/api/v1/licenses/batch',
+    body: `{"operations":[${parts.join(',')}]}`,
+    parse: ({ results }) => (Array.isArray(results) && results.length === parts.length && results.every(isObject) ? results : undefined),
+  };
+}
+
+/** Makes the error for one of the server's problems (RFC 9457). */
+export function refusalOf(status: number, problem: Json, retryAfterMs: number): RefusalError {
+  const code = text(problem.code);
+  return new (refusalClasses.get(code) ?? RefusalError)({
+    status,
+    code,
+    detail: text(problem.detail) || text(problem.title) || (STATUS_CODES[status] ?? ''),
+    requestId: text(problem.request_id),
+    // After a 408 the request has not arrived in time (RFC 9110, 15.5.9), as happens on an idle connection.
+    retryable: problem.retryable === true || status === 408,
+    retryAfterMs,
+    layer: text(problem.layer),
+    fields: Array.isArray(problem.errors) ? problem.errors.filter(isObject).map(fieldOf) : [],
+  });
+}
+
+function fieldOf(field: Json): FieldError {
+  const detail = text(field.detail);
+  if (text(field.header)) return { header: text(field.header), detail };
+  if (text(field.parameter)) return { parameter: text(field.parameter), detail };
+  // The caller does not know that its call was part of a batch.
+  return { pointer: text(field.pointer).replace(/^\/operations\/\d+/, ''), detail };
+}
+
+/** Makes the error for an unsuccessful response, which may be a gateway's. */
+export function parseRefusal(status: number, body: string, retryAfter = ''): RefusalError {
+  const waitMs = /^\d{1,9}$/.test(retryAfter) ? Number(retryAfter) * 1000 : Date.parse(retryAfter) - Date.now();
+  const retryAfterMs = waitMs > 0 ? waitMs : 0;
+  const problem = parseObject(body);
+  if (problem && text(problem.code)) return refusalOf(status, problem, retryAfterMs);
+  const detail = body.slice(0, 200).replace(/[\s\p{Cc}]+/gu, ' ').trim();
+  return refusalOf(status, { detail, retryable: [502, 503, 504].includes(status) }, retryAfterMs);
+}

@@ -1,0 +1,115 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import http from 'node:http';
+import type { AddressInfo } from 'node:net';
+import os from 'node:os';
+import path from 'node:path';
+import { json } from 'node:stream/consumers';
+import type { TestContext } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { LicenseClient, type ClientOptions } from '../src/index.js';
+import type { Json } from '../src/wire.js';
+
+/** An operation as the server saw it, alone or in a batch. */
+export type Seen = Json & { op: string };
+
+/** A license server in miniature, whose answers a test can hold back or replace. */
+export class Server {
+  url = '';
+  ttlMs = 300_000;
+  keys: Json[] = [];
+  readonly paths: string[] = [];
+  readonly seen: Seen[] = [];
+  readonly live = new Set<string>();
+  headers: http.IncomingHttpHeaders = {};
+  /** Runs before a request is carried out. A result is sent in place of the answer. */
+  before: (op: string) => Json | 'cut' | undefined = () => undefined;
+  /** Runs between carrying a request out and answering it. */
+  after: (op: string) => Promise<unknown> | undefined = () => undefined;
+  readonly #grants = new Map<unknown, Json>();
+
+  static async start(t: TestContext): Promise<Server> {
+    const server = new Server();
+    const listener = http.createServer((request, response) => void server.#serve(request, response).catch(() => response.destroy()));
+    await once(listener.listen(0, '127.0.0.1'), 'listening');
+    server.url = `http://mercedes.localhost:${(listener.address() as AddressInfo).port}`;
+    t.after(async () => {
+      server.before = server.after = () => undefined;
+      await Promise.all(server.#clients.map((client) => client.close()));
+      listener.close().closeAllConnections();
+    });
+    return server;
+  }
+
+  readonly #clients: LicenseClient[] = [];
+
+  client(options: ClientOptions = {}): LicenseClient {
+    const client = new LicenseClient({ serverUrl: this.url, apiKey: 'clsk_test', productId: 'p', leaseDir: false, ...options });
+    this.#clients.push(client);
+    return client;
+  }
+
+  all(op: string): Seen[] {
+    return this.seen.filter((seen) => seen.op === op);
+  }
+
+  async #serve(request: http.IncomingMessage, response: http.ServerResponse): Promise<void> {
+    const op = path.posix.basename(request.url ?? '');
+    const body = (request.method === 'POST' ? await json(request) : {}) as Json;
+    this.paths.push(op);
+    this.headers = request.headers;
+    let result = this.before(op);
+    if (result === 'cut') return void response.destroy();
+    if (op === 'jwks.json') result ??= { keys: this.keys };
+    if (op === 'batch') result ??= { results: (body.operations as Seen[]).map((one) => this.#apply(one)) };
+    result ??= this.#apply({ ...body, op, idempotency_key: request.headers['idempotency-key'] });
+    await this.after(op);
+    response.writeHead(Number(result.status ?? 200), { 'Idempotency-Replayed': String(result.replayed) }).end(JSON.stringify(result));
+  }
+
+  #apply(seen: Seen): Json {
+    this.seen.push(seen);
+    const now = new Date().toISOString();
+    const expires_at = new Date(Date.parse(now) + this.ttlMs).toISOString();
+    if (seen.op === 'checkout') {
+      const first = this.#grants.get(seen.idempotency_key);
+      if (first) return { ...first, replayed: true };
+      const lease_id = `lease-${this.#grants.size + 1}`;
+      const grant = { status: 201, lease_id, user: seen.user, issued_at: now, expires_at, heartbeat_seconds: this.ttlMs / 3000 };
+      this.#grants.set(seen.idempotency_key, grant);
+      this.live.add(lease_id);
+      return grant;
+    }
+    if (!this.live.has(String(seen.lease_id))) return { status: 410, code: 'lease_expired' };
+    if (seen.op === 'return') this.live.delete(String(seen.lease_id));
+    return { status: 200, lease_id: seen.lease_id, expires_at, returned_at: now };
+  }
+}
+
+export const never = new Promise<never>(() => {});
+
+export async function until(condition: () => unknown): Promise<void> {
+  const end = performance.now() + 20_000;
+  while (!condition()) {
+    assert.ok(performance.now() < end, `still false: ${String(condition)}`);
+    await sleep(5);
+  }
+}
+
+let ahead = 0;
+
+/** Moves the wall clock and leaves the monotonic one, as the machine's sleep does. */
+export function leap(ms: number): void {
+  if (ahead === 0) {
+    const now = Date.now;
+    Date.now = () => now() + ahead;
+  }
+  ahead += ms;
+}
+
+export function folder(t: TestContext): string {
+  const dir = mkdtempSync(path.join(os.tmpdir(), 'cloudlicenses-'));
+  t.after(() => rmSync(dir, { recursive: true, force: true }));
+  return dir;
+}
