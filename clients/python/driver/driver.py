@@ -1,0 +1,157 @@
+"""Drives the library for the conformance suite: see clients/conformance/README.md."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import os
+import sys
+import threading
+from typing import Any
+
+import cloudlicenses as cl
+
+Json = dict[str, Any]
+
+KINDS = {
+    cl.RefusalError: "refused",
+    cl.UnfinishedError: "unfinished",
+    cl.LeaseLapsedError: "lapsed",
+    cl.ConfigError: "config",
+    cl.TokenExpiredError: "token_expired",
+    cl.TokenNotYetError: "token_not_yet",
+    cl.TokenIssuerError: "token_issuer",
+    cl.TokenError: "token",
+}
+DURATIONS = {
+    "timeout_ms": "timeout",
+    "attempt_timeout_ms": "attempt_timeout",
+    "grace_ms": "grace_period",
+}
+
+output = threading.Lock()
+
+
+def say(message: Json) -> None:
+    # Not through sys.stdout, whose lock a daemon thread must not hold at exit.
+    with output:
+        os.write(1, json.dumps(message).encode() + b"\n")
+
+
+def pick(source: object, names: str) -> Json:
+    found = {name: getattr(source, name, None) for name in names.split()}
+    return {name: value for name, value in found.items() if value is not None}
+
+
+def describe(error: Exception | None) -> Json:
+    return {
+        "kind": next((kind for cls, kind in KINDS.items() if isinstance(error, cls)), "other"),
+        "message": str(error),
+        "type": type(error).__name__,
+        **pick(error, "code status detail request_id retryable unknown idempotency_key"),
+    }
+
+
+def arguments(command: Json) -> Json:
+    given = {name: value for name, value in command.items() if name not in ("id", "op")}
+    for wire, name in DURATIONS.items():
+        if wire in given:
+            given[name] = given.pop(wire) / 1000
+    if "ttl_seconds" in given:
+        given["ttl"] = given.pop("ttl_seconds")
+    return given
+
+
+def granted(lease: cl.Lease | cl.AsyncLease) -> Json:
+    return pick(lease, "id license_id product_id user type count overage_count replayed token lost")
+
+
+def verified(claims: cl.Claims) -> Json:
+    return pick(claims, "lease_id user issuer license_id product_id type count fingerprint")
+
+
+def lost(command: Json, lease: cl.Lease | cl.AsyncLease) -> None:
+    say({"lost": command["id"], "error": describe(lease.error)})
+
+
+class Blocking:
+    client: cl.LicenseClient
+
+    def __init__(self) -> None:
+        self.leases: dict[int, cl.Lease] = {}
+
+    def main(self) -> None:
+        for line in sys.stdin.buffer:
+            threading.Thread(target=self.answer, args=[json.loads(line)], daemon=True).start()
+
+    def answer(self, command: Json) -> None:
+        try:
+            say({"id": command["id"], "ok": self.run(command, arguments(command))})
+        except Exception as error:
+            say({"id": command["id"], "error": describe(error)})
+
+    def run(self, command: Json, given: Json) -> Json:
+        op = command["op"]
+        if op == "open":
+            self.client = cl.LicenseClient(**given)
+            return {"application": str(self.client.application)}
+        if op == "checkout":
+            lease = self.client.checkout(**given, on_lost=lambda lease: lost(command, lease))
+            self.leases[command["id"]] = lease
+            return granted(lease)
+        if op == "state":
+            return granted(self.leases[given["lease"]])
+        if op == "verify":
+            pinned = "keys" in given and "issuer" in given
+            return verified(cl.verify_token(**given) if pinned else self.client.verify(**given))
+        if op == "return":
+            self.leases[given["lease"]].return_license()
+        else:
+            self.client.return_license(given["lease_id"])
+        return {}
+
+
+class Asyncio:
+    client: cl.AsyncLicenseClient
+
+    def __init__(self) -> None:
+        self.leases: dict[int, cl.AsyncLease] = {}
+
+    async def main(self) -> None:
+        tasks = []
+        while line := await asyncio.to_thread(sys.stdin.buffer.readline):
+            tasks.append(asyncio.create_task(self.answer(json.loads(line))))
+
+    async def answer(self, command: Json) -> None:
+        try:
+            say({"id": command["id"], "ok": await self.run(command, arguments(command))})
+        except Exception as error:
+            say({"id": command["id"], "error": describe(error)})
+
+    async def run(self, command: Json, given: Json) -> Json:
+        op = command["op"]
+        if op == "open":
+            self.client = cl.AsyncLicenseClient(**given)
+            return {"application": str(self.client.application)}
+        if op == "checkout":
+            lease = await self.client.checkout(**given, on_lost=lambda lease: lost(command, lease))
+            self.leases[command["id"]] = lease
+            return granted(lease)
+        if op == "state":
+            return granted(self.leases[given["lease"]])
+        if op == "verify":
+            if "keys" in given and "issuer" in given:
+                return verified(cl.verify_token(**given))
+            return verified(await self.client.verify(**given))
+        if op == "return":
+            await self.leases[given["lease"]].return_license()
+        else:
+            await self.client.return_license(given["lease_id"])
+        return {}
+
+
+if __name__ == "__main__":
+    if sys.argv[1:] == ["driver-async"]:
+        asyncio.run(Asyncio().main())
+    else:
+        Blocking().main()

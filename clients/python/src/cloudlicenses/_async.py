@@ -1,0 +1,152 @@
+"""The asyncio interface. The work is done on the client's thread, as for the blocking one."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+from collections.abc import Callable, Coroutine, Generator, Mapping
+from typing import TYPE_CHECKING, Any
+
+from ._base import BaseClient, BaseLease
+from ._errors import ClientClosedError, LicenseError
+from ._keeper import Checkout
+from ._tokens import LEEWAY, Claims, Token
+from ._wire import whole_seconds
+from ._worker import CLOSE_LIMIT, bridge, post
+
+if TYPE_CHECKING:
+    from typing_extensions import Self
+
+# A loop keeps only weak references to its tasks.
+_callbacks: set[asyncio.Task[Any]] = set()
+
+
+class AsyncLease(BaseLease):
+    """Like Lease. A return goes on even if the task that waits for it is canceled."""
+
+    _ended: asyncio.Future[LicenseError | None] | None = None
+
+    async def __aenter__(self) -> Self:
+        self._check()
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        with contextlib.suppress(ClientClosedError):
+            await bridge(self._leave())
+
+    async def return_license(self) -> None:
+        """See Lease.return_license."""
+        await bridge(self._give_back())
+
+    async def wait_lost(self, timeout: float | None = None) -> LicenseError | None:
+        """Returns why the lease is lost; None if it is returned or the time is up before that."""
+        if self._ended is None or self._ended.get_loop() is not asyncio.get_running_loop():
+            self._ended = bridge(self._held.ended)
+        await asyncio.wait([self._ended], timeout=timeout)
+        return self.error
+
+
+class AsyncCheckout(Coroutine[Any, Any, AsyncLease]):
+    """A checkout that has not begun: await it, make a task of it, or use it in ``async with``."""
+
+    def __init__(self, coroutine: Coroutine[Any, Any, AsyncLease]) -> None:
+        self._coroutine = coroutine
+
+    def __await__(self) -> Generator[Any, None, AsyncLease]:
+        return self._coroutine.__await__()
+
+    def send(self, value: Any) -> Any:
+        return self._coroutine.send(value)
+
+    def throw(self, *args: Any) -> Any:
+        return self._coroutine.throw(*args)
+
+    def close(self) -> None:
+        self._coroutine.close()
+
+    async def __aenter__(self) -> AsyncLease:
+        self._lease = await self._coroutine
+        return await self._lease.__aenter__()
+
+    async def __aexit__(self, *details: object) -> None:
+        await self._lease.__aexit__(*details)
+
+
+class AsyncLicenseClient(BaseClient):
+    """Like LicenseClient. Heartbeats go on while the application's event loop is blocked."""
+
+    async def __aenter__(self) -> Self:
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        await self.aclose()
+
+    def checkout(
+        self,
+        user: str,
+        *,
+        product_id: str | None = None,
+        vendor_id: str | None = None,
+        count: int = 1,
+        version: str | None = None,
+        ttl: float | None = None,
+        allow_overage: bool = True,
+        token: bool = False,
+        metadata: Mapping[str, Any] | None = None,
+        idempotency_key: str | None = None,
+        on_lost: Callable[[AsyncLease], object] | None = None,
+    ) -> AsyncCheckout:
+        """See LicenseClient.checkout. Canceling it leaves no seat kept alive.
+
+        ``on_lost``, which may be a coroutine function, runs on the caller's event loop.
+        """
+        request = {
+            "product_id": product_id,
+            "user": user,
+            "vendor_id": vendor_id,
+            "count": count,
+            "version": version,
+            "ttl_seconds": whole_seconds(ttl),
+            "allow_overage": allow_overage,
+            "token": token,
+            "metadata": metadata,
+        }
+        return AsyncCheckout(self._checkout(self._prepare(request, idempotency_key), on_lost))
+
+    async def _checkout(
+        self, checkout: Checkout, on_lost: Callable[[AsyncLease], object] | None
+    ) -> AsyncLease:
+        loop = asyncio.get_running_loop()
+        with self._checking_out(checkout) as granted:
+            lease = AsyncLease(self._session, *await bridge(granted))
+            if on_lost is not None:
+                lease._when_lost(lambda: post(loop, lambda: _start(on_lost(lease))))
+            return lease
+
+    async def return_license(self, lease_id: str) -> None:
+        """See LicenseClient.return_license."""
+        await bridge(self._return_by_id(lease_id))
+
+    async def verify(
+        self,
+        token: str,
+        *,
+        issuer: str | None = None,
+        keys: Mapping[str, str | bytes] | None = None,
+        leeway: float = LEEWAY,
+    ) -> Claims:
+        """See LicenseClient.verify."""
+        parsed = Token(token)
+        key = await bridge(self._key(parsed, keys))
+        return parsed.verify(key, issuer or self._session.settings.homes[0], leeway)
+
+    async def aclose(self) -> None:
+        """See LicenseClient.close."""
+        await asyncio.wait([bridge(self._session.close())], timeout=CLOSE_LIMIT)
+
+
+def _start(result: object) -> None:
+    if asyncio.iscoroutine(result):
+        task = asyncio.ensure_future(result)
+        _callbacks.add(task)
+        task.add_done_callback(_callbacks.discard)

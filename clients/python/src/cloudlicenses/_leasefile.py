@@ -1,0 +1,210 @@
+"""The file of the leases that a process keeps alive.
+
+The process holds a lock on it, which the system frees however the process ends. So whoever starts
+next knows which leases were left. A line is ``+ID`` when a lease begins and ``-ID`` when it ends;
+the clients in other languages read and write the same files.
+
+Errors of the file system are ignored: without the file, those leases expire.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import hashlib
+import io
+import os
+import sys
+import threading
+import time
+import uuid
+from collections.abc import Iterator
+from pathlib import Path
+
+if sys.platform == "win32":
+    import msvcrt
+
+    _SUFFIX = ".locked"  # other clients would not see this kind of lock
+
+    def _lock(file: io.FileIO) -> None:
+        msvcrt.locking(file.fileno(), msvcrt.LK_NBLCK, 1)
+
+else:
+    import fcntl
+
+    _SUFFIX = ".leases"
+
+    def _lock(file: io.FileIO) -> None:
+        fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
+
+
+# The least size at which a file is written anew, with the live leases alone.
+_LONG = 64 << 10
+# When files about another server, key or machine are cleared away.
+_MEMORY = 30 * 24 * 3600
+
+# A forked child shares its parent's locks until it closes the files, so all of them are known here.
+_open_files: set[io.FileIO] = set()
+_opening = threading.RLock()
+
+
+def _close_inherited() -> None:
+    for file in _open_files:
+        file.close()
+    _open_files.clear()
+    _opening.release()
+
+
+if sys.platform != "win32":
+    os.register_at_fork(
+        before=_opening.acquire, after_in_parent=_opening.release, after_in_child=_close_inherited
+    )
+
+
+def _open_locked(path: str, mode: str) -> io.FileIO:
+    with _opening:
+        file = io.FileIO(path, mode, opener=lambda name, flags: os.open(name, flags, 0o600))
+        _open_files.add(file)
+    try:
+        _lock(file)
+    except OSError:
+        _close(file)
+        raise
+    return file
+
+
+def _close(file: io.FileIO) -> None:
+    with _opening, contextlib.suppress(OSError):
+        _open_files.discard(file)
+        file.close()
+
+
+def _discard(file: io.FileIO, path: str) -> None:
+    with contextlib.suppress(OSError):
+        os.remove(path)
+    _close(file)
+    with contextlib.suppress(OSError):
+        os.remove(path)  # Windows deletes no open file
+
+
+def folder_for(given: str | os.PathLike[str] | None) -> str | None:
+    if given:
+        return None if os.fspath(given) == os.devnull else os.path.abspath(given)
+    if sys.platform == "win32":
+        cache = os.environ.get("LOCALAPPDATA", "")
+    elif sys.platform == "darwin":
+        cache = os.path.expanduser("~/Library/Caches")
+    else:
+        cache = os.environ.get("XDG_CACHE_HOME") or os.path.expanduser("~/.cache")
+    return os.path.join(cache, "cloudlicenses", "leases") if os.path.isabs(cache) else None
+
+
+def prefix_for(server: str, api_key: str, hostname: str) -> str:
+    text = f"{server}\n{api_key}\n{hostname}"
+    return hashlib.sha256(text.encode(errors="replace")).hexdigest()[:16] + "-"
+
+
+class Leftover:
+    """The file of a process that has ended, locked by this one."""
+
+    def __init__(self, path: str) -> None:
+        self._path = path
+        self._file = _open_locked(path, "r+")
+
+    def leases(self) -> list[str]:
+        """Returns the IDs of those that were live, oldest first."""
+        live: dict[str, None] = {}
+        # What follows the last line break may be the start of an ID, and so another lease's.
+        for line in self._file.readall().decode(errors="replace").split("\n")[:-1]:
+            if line.startswith("+"):
+                live[line[1:].strip()] = None
+            elif line.startswith("-"):
+                live.pop(line[1:].strip(), None)
+        return list(live)
+
+    def close(self) -> None:
+        _close(self._file)
+
+    def discard(self) -> None:
+        _discard(self._file, self._path)
+
+
+class LeaseFile:
+    def __init__(self, folder: str | None, prefix: str) -> None:
+        self._folder = folder
+        self._prefix = prefix
+        self._live: dict[str, None] = {}
+        self._file: io.FileIO | None = None
+        self._path = ""
+        self._size = self._limit = 0
+
+    def add(self, lease_id: str) -> None:
+        if self._folder is None or lease_id in self._live:
+            return
+        with contextlib.suppress(OSError):
+            self._file = self._file or self._create(self._folder)
+            self._live[lease_id] = None
+            self._write(self._file, f"+{lease_id}\n")
+
+    def remove(self, lease_id: str) -> None:
+        if self._file is None or lease_id not in self._live:
+            return
+        del self._live[lease_id]
+        if self._live:
+            with contextlib.suppress(OSError):
+                self._write(self._file, f"-{lease_id}\n")
+        else:
+            _discard(self._file, self._path)
+            self._file = None
+
+    def close(self) -> None:
+        """Leaves the leases that are still noted to the next process."""
+        if self._file is not None:
+            _close(self._file)
+        self._file = self._folder = None
+
+    def leftovers(self) -> Iterator[Leftover]:
+        """Yields the files that ended processes left about the same server, key and machine."""
+        try:
+            paths = sorted(Path(self._folder).iterdir()) if self._folder else []
+        except OSError:
+            return
+        for path in paths:
+            own = path.name.startswith(self._prefix)
+            try:
+                if path.suffix != _SUFFIX or not path.is_file():
+                    continue
+                if not own and time.time() - path.stat().st_mtime < _MEMORY:
+                    continue
+                leftover = Leftover(str(path))
+            except OSError:
+                continue  # its process lives
+            if own:
+                yield leftover
+            else:
+                leftover.discard()
+
+    def _create(self, folder: str) -> io.FileIO:
+        os.makedirs(folder, 0o700, exist_ok=True)
+        name = f"{uuid.uuid4()}{_SUFFIX}"
+        self._path = os.path.join(folder, self._prefix + name)
+        self._size, self._limit = 0, _LONG
+        if sys.platform == "win32":
+            return _open_locked(self._path, "x")
+        # Under its real name, the file must be locked from the start.
+        hidden = os.path.join(folder, f".new-{name}")
+        file = _open_locked(hidden, "x")
+        try:
+            os.rename(hidden, self._path)
+        except OSError:
+            _discard(file, hidden)
+            raise
+        return file
+
+    def _write(self, file: io.FileIO, text: str) -> None:
+        self._size += len(text)
+        if self._size > self._limit:
+            text = "".join(f"+{lease_id}\n" for lease_id in self._live)
+            self._size, self._limit = len(text), max(_LONG, 2 * len(text))
+            file.truncate(0)
+            file.seek(0)
+        file.write(text.encode(errors="replace"))

@@ -1,0 +1,96 @@
+"""A client's options, checked and completed."""
+
+from __future__ import annotations
+
+import math
+import os
+import urllib.request
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+
+import httpx
+
+from ._errors import ConfigError
+from ._route import Base, is_loopback
+from ._tls import Tls
+
+VERSION = "0.1.0"
+
+
+@dataclass(frozen=True)
+class Settings:
+    homes: Sequence[Base]  # the server's URL, then the endpoints
+    headers: dict[bytes, bytes] = field(repr=False)
+    tls: Tls
+    proxy: httpx.Proxy | None
+    lease_dir: str | None
+    lease_prefix: str
+    separate: bool
+    timeout: float
+    attempt_timeout: float
+    grace_period: float
+
+
+def required(name: str, value: str | None, variable: str, what: str) -> str:
+    """Returns an option, or else its environment variable."""
+    if value is None:
+        value = os.environ.get(variable)
+    if not value:
+        raise ConfigError(f"{name} is missing: pass it, or set {variable}, to {what}")
+    return value
+
+
+def optional_path(value: str | os.PathLike[str] | None, variable: str = "") -> str | None:
+    """Returns a path that still holds after the application has changed its directory."""
+    if value is None and variable:
+        value = os.environ.get(variable)
+    return os.path.abspath(value) if value else None
+
+
+def header(name: str, value: str) -> bytes:
+    """Returns a header's value in UTF-8. The error does not quote it: it may be the key."""
+    if value != value.strip() or any(c < " " or c == "\x7f" for c in value):
+        raise ConfigError(f"{name} has white space around it or control characters in it")
+    return value.encode(errors="replace")
+
+
+def seconds(name: str, value: float, *, zero: bool = False) -> float:
+    if not isinstance(value, (int, float)) or not math.isfinite(value):
+        raise ConfigError(f"{name} must be a number of seconds")
+    if value < 0 or (value == 0 and not zero):
+        raise ConfigError(f"{name} must be {'0 or more' if zero else 'more than 0'} seconds")
+    return value
+
+
+def homes(server_url: str, endpoints: Sequence[str]) -> list[Base]:
+    if isinstance(endpoints, str):
+        raise ConfigError("endpoints must be a list of URLs")
+    named = {"server_url (LICENSE_SERVER_URL)": server_url}
+    named.update((f"endpoints[{i}]", text) for i, text in enumerate(endpoints))
+    found: list[Base] = []
+    for name, text in named.items():
+        try:
+            found.append(Base.parse(text))
+        except ValueError as error:
+            raise ConfigError(f"{name} {error}") from None
+        if found[-1].url.scheme != found[0].url.scheme:
+            raise ConfigError(f"{name} must use {found[0].url.scheme}, as server_url does")
+    return found
+
+
+def proxy_for(nodes: Sequence[Base]) -> httpx.Proxy | None:
+    """Returns the proxy that the environment or the system names for the server, if any."""
+    url = nodes[0].url
+    address = urllib.request.getproxies().get(url.scheme)
+    if not address or is_loopback(url.host) or urllib.request.proxy_bypass(url.netloc.decode()):
+        return None
+    name = f"{url.scheme.upper()}_PROXY"
+    if len(nodes) > 1:
+        raise ConfigError(f"endpoints need a direct connection, but {name} is set: see NO_PROXY")
+    try:
+        proxy = httpx.Proxy(address if "://" in address else f"http://{address}")
+    except (ValueError, httpx.InvalidURL):
+        proxy = None
+    if proxy is None or proxy.url.scheme not in ("http", "https"):
+        raise ConfigError(f"{name} is not the URL of an HTTP proxy")
+    return proxy

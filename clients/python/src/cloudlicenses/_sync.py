@@ -1,0 +1,186 @@
+"""The blocking interface."""
+
+from __future__ import annotations
+
+import concurrent.futures
+import contextlib
+import os
+import queue
+import sys
+import threading
+import time
+from collections.abc import Callable, Mapping
+from concurrent.futures import Future
+from typing import TYPE_CHECKING, Any, TypeVar
+
+from ._base import BaseClient, BaseLease
+from ._errors import ClientClosedError, LicenseError
+from ._keeper import log
+from ._tokens import LEEWAY, Claims, Token
+from ._wire import whole_seconds
+from ._worker import CLOSE_LIMIT
+
+if TYPE_CHECKING:
+    from typing_extensions import Self
+
+T = TypeVar("T")
+
+
+def _wait(future: Future[Any], timeout: float | None = None) -> bool:
+    deadline = time.monotonic() + (float("inf") if timeout is None else timeout)
+    while not future.done() and (left := deadline - time.monotonic()) > 0:
+        # In slices, since Ctrl-C does not interrupt a wait for a lock on Windows.
+        with contextlib.suppress(concurrent.futures.TimeoutError):
+            future.exception(min(left, 0.5))
+    return future.done()
+
+
+def _result(future: Future[T]) -> T:
+    _wait(future)
+    return future.result()
+
+
+class _Notifier:
+    """Runs callbacks on a thread of their own, where they may block or call the client."""
+
+    def __init__(self) -> None:
+        self.reset()
+
+    def reset(self) -> None:
+        self._queue: queue.SimpleQueue[Callable[[], object]] = queue.SimpleQueue()
+        self._unstarted = threading.Lock()
+
+    def call(self, callback: Callable[[], object]) -> None:
+        self._queue.put(callback)
+        if self._unstarted.acquire(blocking=False):
+            try:
+                threading.Thread(target=self._run, name="cloudlicenses-lost", daemon=True).start()
+            except RuntimeError:  # at exit, or out of threads
+                self._unstarted.release()
+
+    def _run(self) -> None:
+        while True:
+            try:
+                self._queue.get()()
+            except BaseException:  # sys.exit() too, which would end only this thread
+                log.exception("on_lost failed")
+
+
+_notifier = _Notifier()
+if sys.platform != "win32":
+    os.register_at_fork(after_in_child=_notifier.reset)
+
+
+class Lease(BaseLease):
+    """Seats that are kept by heartbeats until they are returned or lost.
+
+    The end of a ``with`` block returns them. It waits 3 s at most, and raises nothing.
+    """
+
+    def __enter__(self) -> Self:
+        self._check()
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        with contextlib.suppress(ClientClosedError):
+            _result(self._leave())
+
+    def return_license(self) -> None:
+        """Stops the heartbeats and returns the seats. Once that is done, it does nothing.
+
+        Raises:
+            RefusalError: The lease had ended already, or the key may not return it.
+            UnfinishedError: The server did not answer. The lease expires by itself.
+        """
+        _result(self._give_back())
+
+    def wait_lost(self, timeout: float | None = None) -> LicenseError | None:
+        """Returns why the lease is lost; None if it is returned or the time is up before that."""
+        _wait(self._held.ended, timeout)
+        return self.error
+
+
+class LicenseClient(BaseClient):
+    """The client of one tenant's server. Make one for the process: all threads may use it."""
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    def checkout(
+        self,
+        user: str,
+        *,
+        product_id: str | None = None,
+        vendor_id: str | None = None,
+        count: int = 1,
+        version: str | None = None,
+        ttl: float | None = None,
+        allow_overage: bool = True,
+        token: bool = False,
+        metadata: Mapping[str, Any] | None = None,
+        idempotency_key: str | None = None,
+        on_lost: Callable[[Lease], object] | None = None,
+    ) -> Lease:
+        """Checks seats out, and keeps them alive in the background.
+
+        Args:
+            user: Who uses the product.
+            product_id: Default: the client's.
+            vendor_id: Needed only if two vendors use the same product ID.
+            count: How many seats; all or none are granted.
+            version: The application's version, which the license must cover.
+            ttl: Seconds that the lease lives without a heartbeat, 60 to 86,400. Default: 300.
+            allow_overage: Whether to take seats that cost extra.
+            token: Whether to get a signed token of the lease.
+            metadata: Stored with the lease; up to 4 KiB as JSON.
+            idempotency_key: That of an UnfinishedError, to ask again for the same seats. If their
+                lease has ended since, it comes back lost.
+            on_lost: Called once if the lease is lost, on a thread of this package.
+
+        Raises:
+            RefusalError: The server said no, such as by LicenseUnavailableError.
+            UnfinishedError: There was no definite answer in time.
+        """
+        request = {
+            "product_id": product_id,
+            "user": user,
+            "vendor_id": vendor_id,
+            "count": count,
+            "version": version,
+            "ttl_seconds": whole_seconds(ttl),
+            "allow_overage": allow_overage,
+            "token": token,
+            "metadata": metadata,
+        }
+        with self._checking_out(self._prepare(request, idempotency_key)) as granted:
+            lease = Lease(self._session, *_result(granted))
+            if on_lost is not None:
+                lease._when_lost(lambda: _notifier.call(lambda: on_lost(lease)))
+            return lease
+
+    def return_license(self, lease_id: str) -> None:
+        """Returns a lease of this API key by its ID, as Lease.return_license does."""
+        _result(self._return_by_id(lease_id))
+
+    def verify(
+        self,
+        token: str,
+        *,
+        issuer: str | None = None,
+        keys: Mapping[str, str | bytes] | None = None,
+        leeway: float = LEEWAY,
+    ) -> Claims:
+        """Like verify_token, but by default for this tenant and with the keys that it publishes.
+
+        They are fetched once an hour. Without any, the error of that call is raised.
+        """
+        parsed = Token(token)
+        key = _result(self._key(parsed, keys))
+        return parsed.verify(key, issuer or self._session.settings.homes[0], leeway)
+
+    def close(self) -> None:
+        """Returns all seats, waiting 3 s at most for the server. The program's end does it too."""
+        _wait(self._session.close(), CLOSE_LIMIT)

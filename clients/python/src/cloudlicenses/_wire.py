@@ -1,0 +1,282 @@
+"""Requests and replies of the API. Parsers raise ValueError for what no server would send."""
+
+from __future__ import annotations
+
+import enum
+import json
+import math
+import re
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+from datetime import datetime, timedelta, timezone
+from email.utils import parsedate_to_datetime
+from typing import Any, Generic, NamedTuple, TypeVar
+
+import httpx
+
+from ._clock import Moment
+from ._codes import BY_CODE
+from ._errors import RefusalError
+
+T = TypeVar("T")
+Json = dict[str, Any]
+
+MAX_BATCH = 1000
+
+_PREFIX = "/api/v1/licenses/"
+_TIME = re.compile(r"(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)(\.\d+)?(Z|[+-]\d\d:\d\d)")
+
+
+class LeaseType(str, enum.Enum):
+    """How a lease's seats were granted. It is overage if one of them is."""
+
+    COMMIT = "commit"
+    OVERAGE = "overage"
+
+    # What the two inherited methods print differs between versions of Python.
+    def __str__(self) -> str:
+        return self.value
+
+    def __format__(self, format_spec: str) -> str:
+        return format(self.value, format_spec)
+
+
+@dataclass(eq=False)
+class Call(Generic[T]):
+    """One request, which is sent as often as needed."""
+
+    path: str
+    body: bytes | None  # None: a GET, which changes nothing
+    parse: Callable[[Json], T]
+    key: str | None = None
+    alone: bool = False  # never in a batch
+    unknown: bool = False  # an attempt may have been carried out unnoticed
+    abandoned: bool = False  # nobody waits for it, so no further attempt is made
+
+
+@dataclass
+class Answer(Generic[T]):
+    value: T
+    sent: Moment
+    replayed: bool
+    request_id: str
+
+
+class Failure(NamedTuple):
+    """What a failed attempt means for its call."""
+
+    error: Exception
+    unknown: bool = False  # it may have been carried out
+    final: bool = False  # another one is pointless
+    at_once: bool = False  # another one needs no pause
+
+    @classmethod
+    def refused(cls, refusal: RefusalError) -> Failure:
+        return cls(refusal, unknown=refusal.code == "outcome_unknown", final=not refusal.retryable)
+
+
+class Grant(NamedTuple):
+    id: str
+    license_id: str
+    product_id: str
+    user: str
+    type: LeaseType
+    seats: int
+    overage_count: int
+    issued_at: datetime
+    expires_at: datetime
+    ttl: float
+    interval: float
+    token: str | None
+    ended: RefusalError | None  # of a replayed grant whose lease is over
+
+
+class Beat(NamedTuple):
+    expires_at: datetime
+    token: str | None
+
+
+def encode(body: Json) -> bytes:
+    return json.dumps(body, separators=(",", ":"), allow_nan=False).encode()
+
+
+def decode(data: bytes) -> Json:
+    try:
+        return as_object(json.loads(data))
+    except RecursionError:
+        raise ValueError("nested too deeply") from None
+
+
+def as_object(value: object) -> Json:
+    if not isinstance(value, dict):
+        raise ValueError("not a JSON object")
+    return value
+
+
+def member(data: Json, name: str, kind: type[T], default: T | None = None) -> T:
+    """Returns a member of that type. One without a default is required."""
+    value = data.get(name)
+    if value is None:
+        value = default
+    if not isinstance(value, kind):
+        raise ValueError(f"{name} is missing or of the wrong type")
+    return value
+
+
+def number(data: Json, name: str) -> float:
+    value = data.get(name)
+    if not isinstance(value, (int, float)) or not -1e15 < value < 1e15:
+        raise ValueError(f"{name} is missing or not a number")
+    return value
+
+
+def timestamp(data: Json, name: str) -> datetime:
+    # Before Python 3.11, fromisoformat takes neither Z nor every length of fraction.
+    match = _TIME.fullmatch(member(data, name, str))
+    if match is None:
+        raise ValueError(f"{name} is not a time")
+    whole = datetime.fromisoformat(match[1] + match[3].replace("Z", "+00:00"))
+    return whole + timedelta(seconds=float(match[2] or 0))
+
+
+def lease_type(name: str) -> LeaseType:
+    return LeaseType.OVERAGE if name == "overage" else LeaseType.COMMIT
+
+
+def checkout_call(body: bytes | None, key: str) -> Call[Grant]:
+    return Call(_PREFIX + "checkout", body, parse_grant, key)
+
+
+def heartbeat_call(lease_id: str, *, token: bool) -> Call[Beat]:
+    body = {"lease_id": lease_id, **({"token": True} if token else {})}
+    return Call(_PREFIX + "heartbeat", encode(body), _parse_beat)
+
+
+def return_call(lease_id: str, *, crashed: bool = False) -> Call[datetime]:
+    body = {"lease_id": lease_id, **({"crashed": True} if crashed else {})}
+    return Call(_PREFIX + "return", encode(body), lambda data: timestamp(data, "returned_at"))
+
+
+def batch_call(calls: Sequence[Call[Any]]) -> Call[list[Json]]:
+    def operation(call: Call[Any]) -> bytes:
+        assert call.body is not None
+        head = {"op": call.path.removeprefix(_PREFIX)}
+        if call.key:
+            head["idempotency_key"] = call.key
+        return encode(head)[:-1] + b"," + call.body[1:]
+
+    def parse(data: Json) -> list[Json]:
+        results = [as_object(result) for result in member(data, "results", list)]
+        if len(results) != len(calls):
+            raise ValueError(f"{len(results)} results for {len(calls)} operations")
+        return results
+
+    body = b'{"operations":[%s]}' % b",".join(map(operation, calls))
+    return Call(_PREFIX + "batch", body, parse, alone=True)
+
+
+def parse_grant(data: Json) -> Grant:
+    issued_at, expires_at = timestamp(data, "issued_at"), timestamp(data, "expires_at")
+    grant = Grant(
+        id=member(data, "lease_id", str),
+        license_id=member(data, "license_id", str, ""),
+        product_id=member(data, "product_id", str, ""),
+        user=member(data, "user", str, ""),
+        type=lease_type(member(data, "type", str, "")),
+        seats=member(data, "count", int, 1),
+        overage_count=member(data, "overage_count", int, 0),
+        issued_at=issued_at,
+        expires_at=expires_at,
+        ttl=(expires_at - issued_at).total_seconds(),
+        interval=number(data, "heartbeat_seconds"),
+        token=member(data, "token", str, "") or None,
+        ended=_ended(data) if data.get("ended_at") else None,
+    )
+    if not grant.id or grant.ttl <= 0 or grant.interval <= 0:
+        raise ValueError("the grant has no ID, no TTL or no interval")
+    return grant
+
+
+def _ended(data: Json) -> RefusalError:
+    reason = data.get("reason")
+    code = "lease_expired" if reason == "expired" else "lease_released"
+    detail = f"the lease ended at {data['ended_at']} ({reason}); check out with a new key"
+    return parse_problem(410, {"code": code, "detail": detail})
+
+
+def _parse_beat(data: Json) -> Beat:
+    return Beat(timestamp(data, "expires_at"), member(data, "token", str, "") or None)
+
+
+def parse_problem(status: int, data: Json, after: float = 0, request_id: str = "") -> RefusalError:
+    """Returns the refusal that an RFC 9457 problem describes."""
+    code = member(data, "code", str)
+    if not code:
+        raise ValueError("code is empty")
+    detail = member(data, "detail", str, "")
+    request_id = member(data, "request_id", str, "") or request_id
+    fields = {}
+    for one in map(as_object, member(data, "errors", list, [])):
+        part = "".join(member(one, name, str, "") for name in ("pointer", "parameter", "header"))
+        fields[re.sub(r"^/operations/\d+", "", part)] = member(one, "detail", str, "")
+    text = detail or member(data, "title", str, "") or httpx.codes.get_reason_phrase(status)
+    text += "".join(f"; {part}: {wrong}" for part, wrong in fields.items())
+    request = f", request {request_id}" if request_id else ""
+    return BY_CODE.get(code, RefusalError)(
+        f"license server: {text} ({code}, HTTP {status}{request})",
+        code=code,
+        status=status,
+        detail=detail,
+        request_id=request_id,
+        # 408: the request did not arrive in time, as happens on a connection that was idle.
+        retryable=data.get("retryable") is True or status == 408,
+        retry_after=after,
+        fields=fields,
+    )
+
+
+def parse_refusal(status: int, body: bytes, after: float) -> RefusalError:
+    """Returns the refusal in an unsuccessful response, whoever sent it."""
+    try:
+        return parse_problem(status, decode(body), after)
+    except ValueError:
+        start = body[:200].decode(errors="ignore")
+    detail = " ".join("".join(c if c.isprintable() else " " for c in start).split())
+    return RefusalError(
+        f"license server: {detail or httpx.codes.get_reason_phrase(status)} (HTTP {status})",
+        status=status,
+        detail=detail,
+        retryable=status in (408, 502, 503, 504),
+        retry_after=after,
+    )
+
+
+def parse_retry_after(value: str) -> float:
+    """Returns the seconds in a Retry-After, which may also be a date."""
+    if re.fullmatch(r"[0-9]{1,10}", value):
+        return int(value)
+    try:
+        return max(0, (parsedate_to_datetime(value) - datetime.now(timezone.utc)).total_seconds())
+    except (TypeError, ValueError, OverflowError):
+        return 0
+
+
+def parse_result(call: Call[T], result: Json, batch: Answer[Any]) -> Answer[T] | Failure:
+    """Returns what a batch says of one of its operations."""
+    try:
+        status = member(result, "status", int)
+        if 200 <= status < 300:
+            replayed = result.get("replayed") is True
+            return Answer(call.parse(result), batch.sent, replayed, batch.request_id)
+        after = max(0, member(result, "retry_after_seconds", int, 0))
+        return Failure.refused(parse_problem(status, result, after, batch.request_id))
+    except ValueError as error:
+        return Failure(foreign(error), unknown=True)
+
+
+def foreign(error: Exception) -> ValueError:
+    return ValueError(f"the reply is not one of a license server: {error}")
+
+
+def whole_seconds(ttl: float | None) -> int | None:
+    return None if ttl is None else math.ceil(ttl)

@@ -1,0 +1,99 @@
+"""A license server for tests, on loopback."""
+
+import json
+import threading
+import time
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+
+PATIENCE = 60
+
+
+def until(condition):
+    deadline = time.monotonic() + PATIENCE
+    while not condition():
+        assert time.monotonic() < deadline, "the condition did not come true"
+        time.sleep(0.005)
+
+
+class Server(ThreadingHTTPServer):
+    request_queue_size = 128
+
+    def __init__(self):
+        super().__init__(("127.0.0.1", 0), Handler)
+        self.lock = threading.Lock()
+        self.open = threading.Event()  # replies are held back while it is clear
+        self.open.set()
+        self.interval = 100
+        self.refuse = {}  # operation: (status, code)
+        self.keys = []
+        self.live = set()
+        self.grants = {}  # by idempotency key
+        self.requests = []  # (path, headers)
+        self.operations = []  # (operation, body)
+
+    def server_bind(self):
+        self.socket.bind(self.server_address)  # without the look-up of its own name
+        self.server_address = self.socket.getsockname()
+        self.server_port = self.server_address[1]
+
+    def handle_error(self, request, client_address):
+        """Clients hang up on purpose."""
+
+    def seen(self, op):
+        return [body for name, body in self.operations if name == op]
+
+    def perform(self, op, body, key):
+        self.operations.append((op, body))
+        if op in self.refuse:
+            status, code = self.refuse[op]
+            return status, {"code": code, "retryable": status == 503}
+        if op == "jwks.json":
+            return 200, {"keys": self.keys}
+        if op == "batch":
+            each = (self.perform(o["op"], o, o.get("idempotency_key")) for o in body["operations"])
+            return 200, {"results": [{"status": status, **reply} for status, reply in each]}
+        if op == "checkout":
+            return 201, self.grant(body, key)
+        if body["lease_id"] not in self.live:
+            return 410, {"code": "lease_expired"}
+        if op == "return":
+            self.live.remove(body["lease_id"])
+        return 200, {"expires_at": "2030-01-01T00:09:00Z", "returned_at": "2030-01-01T00:04:00Z"}
+
+    def grant(self, body, key):
+        if key in self.grants:
+            grant = {**self.grants[key], "replayed": True}
+            if grant["lease_id"] not in self.live:
+                grant.update(ended_at="2030-01-01T00:05:00Z", reason="expired")
+            return grant
+        self.grants[key] = {
+            "lease_id": f"lease-{len(self.grants) + 1}",
+            "product_id": body["product_id"],
+            "user": body["user"],
+            "type": "commit",
+            "issued_at": "2030-01-01T00:00:00.25Z",
+            "expires_at": "2030-01-01T00:05:00.25Z",
+            "heartbeat_seconds": self.interval,
+        }
+        self.live.add(self.grants[key]["lease_id"])
+        return self.grants[key]
+
+
+class Handler(BaseHTTPRequestHandler):
+    def answer(self):
+        body = json.loads(self.rfile.read(int(self.headers.get("Content-Length", 0))) or "{}")
+        with self.server.lock:
+            self.server.requests.append((self.path, self.headers))
+            op = self.path.rpartition("/")[2]
+            status, reply = self.server.perform(op, body, self.headers["Idempotency-Key"])
+        self.server.open.wait(PATIENCE)
+        self.send_response(status)
+        if reply.get("replayed"):
+            self.send_header("Idempotency-Replayed", "true")
+        self.end_headers()
+        self.wfile.write(json.dumps(reply).encode())
+
+    do_GET = do_POST = answer
+
+    def log_message(self, *args):
+        pass

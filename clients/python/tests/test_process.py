@@ -1,0 +1,117 @@
+"""What happens at exit, at a fork and on Ctrl-C."""
+
+import contextlib
+import os
+import signal
+import subprocess
+import sys
+import textwrap
+from pathlib import Path
+
+from fake import PATIENCE, until
+
+import cloudlicenses as cl
+
+START = """
+import multiprocessing, os, socket, sys
+from cloudlicenses import LicenseClient
+client = LicenseClient(product_id="cad")
+"""
+
+
+@contextlib.contextmanager
+def program(code):
+    with subprocess.Popen(
+        [sys.executable, "-W", "ignore:This process", "-c", START + textwrap.dedent(code)],
+        env={**os.environ, "PYTHONPATH": str(Path(cl.__file__).parent.parent)},
+        stdin=subprocess.PIPE,
+        stdout=subprocess.PIPE,
+        stderr=subprocess.STDOUT,
+        text=True,
+    ) as process:
+        try:
+            yield process
+        finally:
+            process.kill()
+
+
+def output(process):
+    return process.communicate(timeout=PATIENCE)[0]
+
+
+def test_the_end_returns_seats_though_a_name_must_be_resolved(server):
+    with program(f"""
+        resolve = socket.getaddrinfo
+        socket.getaddrinfo = lambda host, *args, **more: resolve("127.0.0.1", *args, **more)
+        client = LicenseClient("http://acme.invalid:{server.server_port}", product_id="cad")
+        client.checkout("alice")
+    """) as process:
+        assert output(process) == ""
+    assert server.seen("return") == [{"lease_id": "lease-1"}]
+
+
+def test_children_return_their_own_seats_only(server):
+    with program("""
+        with client.checkout("parent") as lease:
+            if os.fork() == 0:
+                client.return_license(lease.id)
+                client.checkout("forked")
+                sys.exit()
+            os.wait()
+            child = multiprocessing.get_context("fork").Process(target=client.checkout, args=["mp"])
+            child.start()
+            child.join()
+    """) as process:
+        assert output(process) == ""
+    assert [body["lease_id"] for body in server.seen("return")] == ["lease-2", "lease-3", "lease-1"]
+
+
+def test_a_fork_waits_until_the_worker_is_idle(server):
+    with program("""
+        import threading, time
+        lock, locked = threading.Lock(), threading.Event()
+
+        async def work(_):
+            with lock:
+                locked.set()
+                time.sleep(0.1)
+
+        client._session.submit(work)
+        locked.wait()
+        if os.fork() == 0:
+            print(lock.locked())
+    """) as process:
+        assert output(process) == "False\n"
+
+
+def test_a_child_does_not_keep_a_crashed_parents_file_locked(server, connect):
+    with program("""
+        client.checkout("parent")
+        if os.fork() == 0:
+            print("forked", flush=True)
+            sys.stdin.read()
+        os._exit(0)
+    """) as process:
+        assert process.stdout.readline() == "forked\n"
+        process.wait(PATIENCE)
+        lease = connect().checkout(user="next")
+        assert server.live == {lease.id}
+
+
+def test_ctrl_c_in_a_checkout_gives_its_seat_back(server):
+    server.open.clear()
+    with program("""
+        import signal
+        signal.signal(signal.SIGINT, signal.default_int_handler)
+        try:
+            client.checkout("alice")
+        except KeyboardInterrupt:
+            print("interrupted", flush=True)
+            sys.stdin.read()
+    """) as process:
+        until(lambda: server.live)
+        process.send_signal(signal.SIGINT)
+        assert process.stdout.readline() == "interrupted\n"
+        server.open.set()
+        until(lambda: not server.live)
+        assert output(process) == ""

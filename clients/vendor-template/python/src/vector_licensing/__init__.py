@@ -1,0 +1,53 @@
+"""The cloudlicenses client with the settings of product.py, its leases and its errors."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import cloudlicenses
+from cloudlicenses import AsyncLease as AsyncLease
+from cloudlicenses import Lease as Lease
+from cloudlicenses import LeaseType as LeaseType
+from cloudlicenses.errors import *  # noqa: F403
+
+from . import product
+
+__version__ = product.VERSION
+
+
+def _options(given: dict[str, Any]) -> dict[str, Any]:
+    return {
+        "lib_version": product.VERSION,
+        "user_agent": f"{__name__}/{product.VERSION}",
+        "grace_period": product.GRACE_PERIOD,
+        "application": product.APPLICATION,
+        **given,
+    }
+
+
+class LicenseClient(cloudlicenses.LicenseClient):
+    def __init__(
+        self,
+        server_url: str | None = None,
+        api_key: str | None = None,
+        product_id: str = product.PRODUCT_ID,
+        **options: Any,
+    ) -> None:
+        super().__init__(server_url, api_key, product_id, **_options(options))
+
+
+class AsyncLicenseClient(cloudlicenses.AsyncLicenseClient):
+    def __init__(
+        self,
+        server_url: str | None = None,
+        api_key: str | None = None,
+        product_id: str = product.PRODUCT_ID,
+        **options: Any,
+    ) -> None:
+        super().__init__(server_url, api_key, product_id, **_options(options))
+
+
+def user_message(error: cloudlicenses.LicenseError) -> str:
+    """Returns what to tell the user. ``str(error)`` has the details, for a log."""
+    known = (product.MESSAGES[cls] for cls in type(error).__mro__ if cls in product.MESSAGES)
+    return next(known, str(error))

@@ -1,0 +1,29 @@
+"""Everything that a vendor decides. The rest of the package needs no change."""
+
+from __future__ import annotations
+
+import cloudlicenses as cl
+
+PRODUCT_ID = "davinci-configurator-se"
+
+# Of this package. The server records it, and refuses those below a product's minimum.
+VERSION = "1.2.3"
+
+# Seconds for which the application works on, beyond a lease's TTL, while the server is away.
+GRACE_PERIOD = 3600
+
+# The file that the fingerprint is made of. None: the main script or the frozen executable.
+APPLICATION: str | None = None
+
+# What users read. The entry for an error's nearest class counts.
+MESSAGES: dict[type[cl.LicenseError], str] = {
+    cl.LicenseUnavailableError: "No licenses available. Try again later.",
+    cl.OverageMaxExceededError: "Maximum overage exceeded. Contact your license admin.",
+    cl.VersionNotAllowedError: "Your license does not cover this version of DaVinci Configurator.",
+    cl.LeaseExpiredError: "Your license session has expired. Save your work and start again.",
+    cl.LeaseReleasedError: "Your license admin has ended this session. Save your work.",
+    cl.LeaseLapsedError: "The license server has been away for too long. Save your work.",
+    cl.UnfinishedError: "The license server does not answer. Check your network.",
+    cl.ConfigError: "Licensing is not set up. Check LICENSE_SERVER_URL and LICENSE_API_KEY.",
+    cl.LicenseError: "DaVinci Configurator has no license. Contact your license admin.",
+}
