@@ -1,0 +1,46 @@
+//! Uses the async interface, with a task for each command. All run on one thread, so a call that
+//! blocked would hold up the others.
+
+use std::sync::{Arc, mpsc};
+use std::task::{Context, Wake, Waker};
+use std::thread;
+
+use driver::{Application, Interface, commands};
+use serde_json::Value;
+
+enum Event {
+    Command(Value),
+    Woken(usize),
+    End,
+}
+
+struct TaskWaker(usize, mpsc::Sender<Event>);
+
+impl Wake for TaskWaker {
+    fn wake(self: Arc<Self>) {
+        let _ = self.1.send(Event::Woken(self.0));
+    }
+}
+
+fn main() {
+    let (sender, events) = mpsc::channel();
+    let input = sender.clone();
+    thread::spawn(move || {
+        commands().map(Event::Command).chain([Event::End]).try_for_each(|event| input.send(event))
+    });
+    let application = Application::default();
+    let mut tasks = Vec::new();
+    for event in events {
+        let index = match event {
+            Event::Command(command) => {
+                tasks.push(Some(Box::pin(application.obey(command, Interface::Async))));
+                tasks.len() - 1
+            }
+            Event::Woken(index) => index,
+            Event::End => break,
+        };
+        let waker = Waker::from(Arc::new(TaskWaker(index, sender.clone())));
+        let context = &mut Context::from_waker(&waker);
+        tasks[index].take_if(|task| task.as_mut().poll(context).is_ready());
+    }
+}

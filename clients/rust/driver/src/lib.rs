@@ -1,0 +1,195 @@
+//! Carries out the commands of the conformance suite (`../../conformance/README.md`).
+
+use std::collections::HashMap;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use cloudlicenses::{Builder, Checkout, Client, Error, Lease, Result, TokenError, Verifier};
+use serde_json::{Value, json};
+
+/// The lines of the standard input.
+pub fn commands() -> impl Iterator<Item = Value> {
+    std::io::stdin().lines().map(|line| serde_json::from_str(&line.unwrap()).unwrap())
+}
+
+/// What the application holds. Dropping it is all that it does to return its seats.
+#[derive(Default)]
+pub struct Application {
+    leases: Mutex<HashMap<String, Arc<Lease>>>,
+    client: Mutex<Option<Client>>,
+}
+
+/// Which of the library's two interfaces is used.
+#[derive(Clone, Copy)]
+pub enum Interface {
+    Blocking,
+    Async,
+}
+
+impl Application {
+    /// Answers a command. With `Interface::Blocking`, the future is ready when first polled.
+    pub async fn obey(&self, command: Value, interface: Interface) {
+        let id = &command["id"];
+        match self.perform(&command, interface).await {
+            Ok(ok) => println!("{}", json!({ "id": id, "ok": ok })),
+            Err(error) => return println!("{}", json!({ "id": id, "error": describe(&error) })),
+        }
+        if command["op"] == "checkout" {
+            let checkout = id.clone();
+            let report = move |why| {
+                println!("{}", json!({ "lost": checkout, "error": describe(&why) }));
+            };
+            match interface {
+                Interface::Blocking => self.lease(id).on_lost(report),
+                Interface::Async => {
+                    let lost = self.lease(id).lost();
+                    if let Some(why) = lost.await {
+                        report(why);
+                    }
+                }
+            }
+        }
+    }
+
+    async fn perform(&self, command: &Value, interface: Interface) -> Result<Value> {
+        let text = |name: &str| command[name].as_str().unwrap();
+        match text("op") {
+            "open" => {
+                let client = settings(command).build()?;
+                let ok = json!({ "application": client.application() });
+                *self.client.lock().unwrap() = Some(client);
+                Ok(ok)
+            }
+            "checkout" => {
+                let lease = match interface {
+                    Interface::Blocking => self.client().checkout(request(command)),
+                    Interface::Async => self.client().checkout_async(request(command)).await,
+                }?;
+                let ok = state(&lease);
+                self.leases.lock().unwrap().insert(command["id"].to_string(), Arc::new(lease));
+                Ok(ok)
+            }
+            "state" => Ok(state(&self.lease(&command["lease"]))),
+            "return" => match interface {
+                Interface::Blocking => self.lease(&command["lease"]).give_back(),
+                Interface::Async => self.lease(&command["lease"]).give_back_async().await,
+            }
+            .map(|()| json!({})),
+            "return_id" => match interface {
+                Interface::Blocking => self.client().give_back(text("lease_id")),
+                Interface::Async => self.client().give_back_async(text("lease_id")).await,
+            }
+            .map(|()| json!({})),
+            "verify" => self.verify(command, interface).await,
+            other => panic!("unknown op {other}"),
+        }
+    }
+
+    async fn verify(&self, command: &Value, interface: Interface) -> Result<Value> {
+        let verifier = match (command["keys"].as_object(), command["issuer"].as_str()) {
+            (Some(keys), issuer) => {
+                let keys = keys.iter().map(|(id, key)| (id.as_str(), key.as_str().unwrap()));
+                Verifier::pinned(issuer.unwrap_or_default(), keys)?
+            }
+            (None, Some(issuer)) => self.client().verifier().issuer(issuer),
+            (None, None) => self.client().verifier(),
+        };
+        let token = command["token"].as_str().unwrap();
+        let claims = match interface {
+            Interface::Blocking => verifier.verify(token),
+            Interface::Async => verifier.verify_async(token).await,
+        }?;
+        Ok(json!({
+            "lease_id": claims.lease_id, "user": claims.user, "issuer": claims.issuer,
+            "license_id": claims.license_id, "product_id": claims.product_id,
+            "type": claims.lease_type.to_string(), "count": claims.count,
+            "fingerprint": claims.fingerprint,
+        }))
+    }
+
+    fn client(&self) -> Client {
+        self.client.lock().unwrap().clone().expect("no client is open")
+    }
+
+    fn lease(&self, command_id: &Value) -> Arc<Lease> {
+        self.leases.lock().unwrap()[&command_id.to_string()].clone()
+    }
+}
+
+fn settings(command: &Value) -> Builder {
+    command.as_object().unwrap().iter().fold(Client::builder(), |builder, (name, value)| {
+        let text = || value.as_str().unwrap();
+        let millis = || Duration::from_millis(value.as_u64().unwrap());
+        match name.as_str() {
+            "server_url" => builder.server_url(text()),
+            "api_key" => builder.api_key(text()),
+            "lease_dir" => builder.lease_dir(text()),
+            "product_id" => builder.product_id(text()),
+            "endpoints" => {
+                builder.endpoints(value.as_array().unwrap().iter().flat_map(Value::as_str))
+            }
+            "hostname" => builder.hostname(text()),
+            "lib_version" => builder.lib_version(text()),
+            "separate" => builder.separate(value == true),
+            "timeout_ms" => builder.timeout(millis()),
+            "attempt_timeout_ms" => builder.attempt_timeout(millis()),
+            "grace_ms" => builder.grace(millis()),
+            "ca_file" => builder.ca_file(text()),
+            "client_cert" => builder.client_cert(text(), command["client_key"].as_str().unwrap()),
+            _ => builder,
+        }
+    })
+}
+
+fn request(command: &Value) -> Checkout {
+    let request = Checkout::new(command["user"].as_str().unwrap());
+    command.as_object().unwrap().iter().fold(request, |request, (name, value)| {
+        let text = || value.as_str().unwrap();
+        match name.as_str() {
+            "product_id" => request.product_id(text()),
+            "vendor_id" => request.vendor_id(text()),
+            "count" => request.count(value.as_u64().unwrap().try_into().unwrap()),
+            "version" => request.version(text()),
+            "ttl_seconds" => request.ttl(Duration::from_secs(value.as_u64().unwrap())),
+            "allow_overage" => request.allow_overage(value == true),
+            "token" => request.token(value == true),
+            "metadata" => {
+                let entries = value.as_object().unwrap().clone().into_iter();
+                entries.fold(request, |request, (name, value)| request.metadata(name, value))
+            }
+            "idempotency_key" => request.idempotency_key(text()),
+            _ => request,
+        }
+    })
+}
+
+fn state(lease: &Lease) -> Value {
+    json!({
+        "id": lease.id(), "license_id": lease.license_id(), "product_id": lease.product_id(),
+        "user": lease.user(), "type": lease.lease_type().to_string(), "count": lease.count(),
+        "overage_count": lease.overage_count(), "replayed": lease.replayed(),
+        "token": lease.token(), "lost": lease.loss().is_some(),
+    })
+}
+
+fn describe(error: &Error) -> Value {
+    let mut described = match error {
+        Error::Refused(refusal) => json!({
+            "kind": "refused", "type": refusal.code.map(|code| format!("{code:?}")),
+            "code": refusal.code_name, "status": refusal.status, "detail": refusal.detail,
+            "request_id": refusal.request_id, "retryable": refusal.retryable,
+        }),
+        Error::Unfinished(call) => json!({
+            "kind": "unfinished", "unknown": call.unknown, "idempotency_key": call.idempotency_key,
+        }),
+        Error::Lapsed(_) => json!({ "kind": "lapsed" }),
+        Error::Config(_) => json!({ "kind": "config" }),
+        Error::Token(TokenError::Expired) => json!({ "kind": "token_expired" }),
+        Error::Token(TokenError::NotYet) => json!({ "kind": "token_not_yet" }),
+        Error::Token(TokenError::Issuer(_)) => json!({ "kind": "token_issuer" }),
+        Error::Token(_) => json!({ "kind": "token" }),
+        _ => json!({ "kind": "other" }),
+    };
+    described["message"] = error.to_string().into();
+    described
+}

@@ -1,0 +1,285 @@
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+use std::{env, fmt};
+
+use ureq::Proxy;
+use ureq::http::{HeaderMap, HeaderValue};
+
+use crate::client::Inner;
+use crate::connect::{self, Dialer, Identity};
+use crate::engine::{Engine, Link, Settings};
+use crate::http::Http;
+use crate::lease_file::LeaseFile;
+use crate::machine::{self, Application};
+use crate::route::{Base, Router};
+use crate::{Client, Error, Result, VERSION};
+
+const TIMEOUT: Duration = Duration::from_secs(30);
+/// Above the server's own limit of 5 s.
+const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(7);
+/// Stands in for longer durations, with which sums could overflow.
+const CENTURY: Duration = Duration::from_secs(100 * 365 * 24 * 3600);
+
+/// The settings of a [`Client`].
+#[derive(Clone, Default)]
+#[must_use]
+pub struct Builder {
+    server_url: Option<String>,
+    api_key: Option<String>,
+    product_id: Option<String>,
+    endpoints: Vec<String>,
+    ca_file: Option<PathBuf>,
+    identity: Option<Identity>,
+    hostname: Option<String>,
+    lib_version: Option<String>,
+    user_agent: Option<String>,
+    application: Option<PathBuf>,
+    fingerprint: Option<String>,
+    lease_dir: Option<PathBuf>,
+    no_lease_file: bool,
+    separate: bool,
+    grace: Duration,
+    timeout: Option<Duration>,
+    attempt_timeout: Option<Duration>,
+}
+
+impl Builder {
+    /// Sets the tenant's URL, such as `https://mercedes.cloudlicenses.com`. Default:
+    /// `LICENSE_SERVER_URL`.
+    pub fn server_url(self, url: impl Into<String>) -> Self {
+        Self { server_url: Some(url.into()), ..self }
+    }
+
+    /// Sets the tenant's key, `clsk_…`. Default: `LICENSE_API_KEY`.
+    pub fn api_key(self, key: impl Into<String>) -> Self {
+        Self { api_key: Some(key.into()), ..self }
+    }
+
+    /// Sets the product of checkouts that name none.
+    pub fn product_id(self, id: impl Into<String>) -> Self {
+        Self { product_id: Some(id.into()), ..self }
+    }
+
+    /// Sets how long beyond its TTL a lease counts as held while the server is away. With more
+    /// than the default of zero, a lease that has expired meanwhile is checked out again.
+    pub fn grace(self, grace: Duration) -> Self {
+        Self { grace, ..self }
+    }
+
+    /// Sets the URLs of single nodes, which are tried in turn when the server's URL does not answer.
+    pub fn endpoints(self, urls: impl IntoIterator<Item = impl Into<String>>) -> Self {
+        Self { endpoints: urls.into_iter().map(Into::into).collect(), ..self }
+    }
+
+    /// Trusts the certificates in a PEM file instead of the system's.
+    pub fn ca_file(self, file: impl Into<PathBuf>) -> Self {
+        Self { ca_file: Some(file.into()), ..self }
+    }
+
+    /// Names the PEM files of a client certificate, followed by any intermediate ones, and of its
+    /// key. They are read for each connection, so they can be renewed at any time. Default:
+    /// `LICENSE_CLIENT_CERT` and `LICENSE_CLIENT_KEY`.
+    pub fn client_cert(self, certificate: impl Into<PathBuf>, key: impl Into<PathBuf>) -> Self {
+        Self {
+            identity: Some(Identity { certificate: certificate.into(), key: key.into() }),
+            ..self
+        }
+    }
+
+    /// Sets the name by which the server knows this machine. Default: the system's.
+    pub fn hostname(self, name: impl Into<String>) -> Self {
+        Self { hostname: Some(name.into()), ..self }
+    }
+
+    /// Sets the version of a vendor's own library around this crate. Default: [`VERSION`].
+    pub fn lib_version(self, version: impl Into<String>) -> Self {
+        Self { lib_version: Some(version.into()), ..self }
+    }
+
+    /// Puts a text in front of this crate's `User-Agent`.
+    pub fn user_agent(self, text: impl Into<String>) -> Self {
+        Self { user_agent: Some(text.into()), ..self }
+    }
+
+    /// Names the file that stands for the application. Default: the running executable.
+    pub fn application(self, file: impl Into<PathBuf>) -> Self {
+        Self { application: Some(file.into()), ..self }
+    }
+
+    /// Sends this fingerprint instead of one made of the application, its path and the machine.
+    pub fn fingerprint(self, fingerprint: impl Into<String>) -> Self {
+        Self { fingerprint: Some(fingerprint.into()), ..self }
+    }
+
+    /// Sets the folder of the file by which the next start frees the seats after a crash. Default:
+    /// `cloudlicenses/leases` in the user's cache folder.
+    pub fn lease_dir(self, dir: impl Into<PathBuf>) -> Self {
+        Self { lease_dir: Some(dir.into()), ..self }
+    }
+
+    /// With `false`, keeps no such file: after a crash, the seats come free when they expire.
+    pub fn lease_file(self, keep: bool) -> Self {
+        Self { no_lease_file: !keep, ..self }
+    }
+
+    /// With `true`, sends each call in a request of its own, even if several are waiting.
+    pub fn separate(self, separate: bool) -> Self {
+        Self { separate, ..self }
+    }
+
+    /// Bounds a call with all its retries. Default: 30 s.
+    pub fn timeout(self, timeout: Duration) -> Self {
+        Self { timeout: Some(timeout), ..self }
+    }
+
+    /// Bounds one attempt. Default: 7 s.
+    pub fn attempt_timeout(self, timeout: Duration) -> Self {
+        Self { attempt_timeout: Some(timeout), ..self }
+    }
+
+    /// Makes the client. It reads the application's file and the certificates, but sends nothing.
+    ///
+    /// # Errors
+    ///
+    /// [`Error::Config`] if a setting is missing or unusable.
+    pub fn build(self) -> Result<Client> {
+        self.assemble().map(|inner| Client(Arc::new(inner))).map_err(Error::Config)
+    }
+
+    fn assemble(self) -> Result<Inner, String> {
+        let url = required(&self.server_url, "the server URL", "LICENSE_SERVER_URL");
+        let api_key = required(&self.api_key, "the API key", "LICENSE_API_KEY");
+        let (url, api_key) = match (url, api_key) {
+            (Err(one), Err(other)) => return Err(format!("{one}; {other}")),
+            (url, api_key) => (url?, api_key?),
+        };
+        let home = base("the server URL", &url)?;
+        let proxy = connect::proxy_for(&home)?;
+        let router = self.router(&home, proxy.is_none())?;
+        let dialer = self.dialer(&home, proxy.as_ref())?;
+        let settings = self.settings()?;
+
+        let application =
+            match &self.application {
+                Some(file) => Some(Application::read(file).map_err(|error| {
+                    format!("the application's file {}: {error}", file.display())
+                })?),
+                // It may be deleted, or executable without being readable.
+                None => env::current_exe().and_then(|file| Application::read(&file)).ok(),
+            };
+        let version = self.lib_version.as_deref().unwrap_or(VERSION);
+        let own = || machine::fingerprint(application.as_ref(), &machine::id(), version);
+        let fingerprint = self.fingerprint.unwrap_or_else(own);
+        let binary = application.as_ref().map(Application::hash).unwrap_or_default();
+        let hostname = self.hostname.unwrap_or_else(machine::hostname);
+        let agent = format!("{} cloudlicenses-rust/{VERSION}", self.user_agent.unwrap_or_default());
+        let headers = headers(&[
+            ("host", "the server URL", "", home.authority.as_str()),
+            ("authorization", "the API key", "Bearer ", &api_key),
+            ("accept", "the media type", "", "application/json"),
+            ("user-agent", "the user agent", "", agent.trim_start()),
+            ("x-lib-version", "the library's version", "", version),
+            ("x-hostname", "the hostname", "", &hostname),
+            ("x-app-fingerprint", "the fingerprint", "", &fingerprint),
+            ("x-app-binary", "the application's hash", "", &binary),
+        ])?;
+
+        let default_dir = || Some(machine::cache_dir()?.join("cloudlicenses").join("leases"));
+        let dir = self.lease_dir.or_else(default_dir).filter(|_| !self.no_lease_file);
+        let file = LeaseFile::new(dir, &home.to_string(), &api_key, &hostname);
+        let link =
+            Link::start(Engine::new(settings, router, file), Http::new(headers, dialer, proxy));
+        let link = Arc::new(link.map_err(|error| format!("starting a thread: {error}"))?);
+        let application = application.map(|file| file.path);
+        Ok(Inner { link, home, product_id: self.product_id, application, fingerprint })
+    }
+
+    fn settings(&self) -> Result<Settings, String> {
+        let timeout = self.timeout.unwrap_or(TIMEOUT).min(CENTURY);
+        let attempt_timeout = self.attempt_timeout.unwrap_or(ATTEMPT_TIMEOUT).min(CENTURY);
+        if timeout.is_zero() || attempt_timeout.is_zero() {
+            return Err("a timeout is zero".into());
+        }
+        Ok(Settings {
+            timeout,
+            attempt_timeout,
+            grace: self.grace.min(CENTURY),
+            gather: !self.separate,
+        })
+    }
+
+    fn router(&self, home: &Base, direct: bool) -> Result<Router, String> {
+        if !direct && !self.endpoints.is_empty() {
+            return Err(
+                "endpoints need a direct connection, but the environment names a proxy".into()
+            );
+        }
+        let mut homes = vec![home.clone()];
+        for url in &self.endpoints {
+            let endpoint = base("an endpoint", url)?;
+            if endpoint.tls != home.tls {
+                return Err(format!("the endpoint {endpoint} has another scheme than {home}"));
+            }
+            homes.push(endpoint);
+        }
+        Ok(Router::new(homes, direct))
+    }
+
+    fn dialer(&self, home: &Base, proxy: Option<&Proxy>) -> Result<Dialer, String> {
+        let from_env = ["LICENSE_CLIENT_CERT", "LICENSE_CLIENT_KEY"].map(machine::variable);
+        let identity = match (self.identity.clone(), from_env) {
+            (None, [Some(certificate), Some(key)]) => Some(Identity { certificate, key }),
+            (None, [Some(_), None] | [None, Some(_)]) => {
+                return Err("only one of LICENSE_CLIENT_CERT and LICENSE_CLIENT_KEY is set".into());
+            }
+            (identity, _) => identity,
+        };
+        identity.as_ref().map(Identity::load).transpose()?;
+        let roots = self.ca_file.as_ref().map(|file| connect::certificates("the CA file", file));
+        let roots = roots.transpose()?;
+        let needed =
+            home.tls || proxy.is_some_and(|proxy| proxy.uri().scheme_str() == Some("https"));
+        let tls = needed.then(|| connect::tls_config(roots, identity)).transpose()?;
+        Ok(Dialer { tls, server_name: proxy.is_none().then(|| home.host().to_owned()) })
+    }
+}
+
+/// Leaves out the API key, and URLs that have not been checked for secrets.
+impl fmt::Debug for Builder {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Builder").field("product_id", &self.product_id).finish_non_exhaustive()
+    }
+}
+
+fn required(given: &Option<String>, what: &str, variable: &str) -> Result<String, String> {
+    let value = given.clone().or_else(|| env::var(variable).ok()).filter(|value| !value.is_empty());
+    value.ok_or_else(|| format!("{what} is missing: set {variable}, or give it to the builder"))
+}
+
+fn base(what: &str, url: &str) -> Result<Base, String> {
+    Base::parse(url).map_err(|want| {
+        // The key may have been put in the wrong place.
+        if url.contains(['@', '?']) || url.contains("clsk_") {
+            format!("{what} is unusable: {want}")
+        } else {
+            format!("{what} is {url:?}: {want}")
+        }
+    })
+}
+
+/// Takes each header's name, what an error calls it, a prefix and the value. Empty ones are left out.
+fn headers(all: &[(&'static str, &str, &str, &str)]) -> Result<HeaderMap, String> {
+    let mut headers = HeaderMap::new();
+    for &(name, what, prefix, text) in all.iter().filter(|(.., text)| !text.is_empty()) {
+        let clean = text == text.trim() && !text.contains(char::is_control);
+        let value =
+            HeaderValue::from_bytes(format!("{prefix}{text}").as_bytes()).ok().filter(|_| clean);
+        let mut value = value.ok_or_else(|| {
+            format!("{what} has white space around it or control characters in it")
+        })?;
+        value.set_sensitive(name == "authorization");
+        headers.insert(name, value);
+    }
+    Ok(headers)
+}

@@ -1,0 +1,120 @@
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use crate::engine::{Link, Message};
+use crate::lease::Claim;
+use crate::promise::block_on;
+use crate::route::Base;
+use crate::{Builder, Checkout, Lease, Result, Verifier};
+
+/// Talks to one tenant's license server with one API key. Make one for the process and clone it.
+///
+/// Each call that waits for the server has an `_async` twin, which works with any runtime: the
+/// client's own threads do the work.
+///
+/// Dropping the last clone waits up to 3 s for the returns of leases that were dropped before.
+/// Leases that are still held stay alive; [`close`](Self::close) returns those too.
+#[derive(Clone, Debug)]
+pub struct Client(pub(crate) Arc<Inner>);
+
+#[derive(Debug)]
+pub(crate) struct Inner {
+    pub link: Arc<Link>,
+    pub home: Base,
+    pub product_id: Option<String>,
+    pub application: Option<PathBuf>,
+    pub fingerprint: String,
+}
+
+impl Drop for Inner {
+    fn drop(&mut self) {
+        // The last owner of the link waits anyway, as it closes it.
+        if Arc::strong_count(&self.link) > 1 {
+            self.link.wind_up(Message::Flush);
+        }
+    }
+}
+
+impl Client {
+    /// Makes a client for a product, from `LICENSE_SERVER_URL` and `LICENSE_API_KEY`.
+    ///
+    /// # Errors
+    ///
+    /// As for [`Builder::build`].
+    pub fn from_env(product_id: impl Into<String>) -> Result<Self> {
+        Self::builder().product_id(product_id).build()
+    }
+
+    /// Begins a client with other settings.
+    pub fn builder() -> Builder {
+        Builder::default()
+    }
+
+    /// Checks seats out and keeps them alive. It retries until the answer is definite or the
+    /// client's timeout is over.
+    ///
+    /// # Errors
+    ///
+    /// [`Error::Refused`](crate::Error::Refused), such as with
+    /// [`Code::LicenseUnavailable`](crate::Code::LicenseUnavailable), or
+    /// [`Error::Unfinished`](crate::Error::Unfinished) if no definite answer came.
+    pub fn checkout(&self, request: impl Into<Checkout>) -> Result<Lease> {
+        block_on(self.checkout_async(request))
+    }
+
+    /// Is [`checkout`](Self::checkout) for async code. If the future is dropped after a request has
+    /// left, the client finds out what came of it and returns the seat.
+    pub async fn checkout_async(&self, request: impl Into<Checkout>) -> Result<Lease> {
+        let order = request.into().order(self.0.product_id.as_deref())?;
+        let link = &self.0.link;
+        let claim = Claim { link: link.clone(), seat: link.new_seat() };
+        let view = link.ask(|caller| Message::Checkout(claim.seat, order, caller)).await?;
+        Ok(Lease { view, claim })
+    }
+
+    /// Returns a lease of this API key by its ID. If this client keeps it, the heartbeats stop.
+    ///
+    /// # Errors
+    ///
+    /// As for [`Lease::give_back`].
+    pub fn give_back(&self, lease_id: &str) -> Result<()> {
+        block_on(self.give_back_async(lease_id))
+    }
+
+    /// Is [`give_back`](Self::give_back) for async code. The return goes on if the future is dropped.
+    pub async fn give_back_async(&self, lease_id: &str) -> Result<()> {
+        self.0.link.ask(|caller| Message::Return(lease_id.into(), None, caller)).await
+    }
+
+    /// Returns all seats of this client and its clones, within 3 s, and ends its threads. Later
+    /// calls fail with [`Error::Closed`](crate::Error::Closed). Call it before
+    /// [`std::process::exit`], which runs no destructors.
+    ///
+    /// # Errors
+    ///
+    /// Why a seat could not be returned. If the server was away, the next client on this machine
+    /// returns it.
+    pub fn close(&self) -> Result<()> {
+        block_on(self.close_async())
+    }
+
+    /// Is [`close`](Self::close) for async code. After it, no destructor waits.
+    pub async fn close_async(&self) -> Result<()> {
+        self.0.link.close().await
+    }
+
+    /// Returns a verifier for the tokens of this tenant, with the keys that the server publishes.
+    pub fn verifier(&self) -> Verifier {
+        Verifier::of(self.clone())
+    }
+
+    /// Returns the fingerprint that is sent with each request.
+    pub fn fingerprint(&self) -> &str {
+        &self.0.fingerprint
+    }
+
+    /// Returns the file that stands for the application, or `None` if the executable is unreadable.
+    pub fn application(&self) -> Option<&Path> {
+        self.0.application.as_deref()
+    }
+}

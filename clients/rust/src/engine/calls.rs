@@ -1,0 +1,378 @@
+//! Tries calls until they have a definite answer, and sends those that wait as one request.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
+use std::time::Duration;
+
+use super::clock::{Now, on_grid};
+use crate::http::MOST_REQUESTS;
+use crate::route::{Base, Router, Target};
+use crate::wire::{Failure, Kind, Operation, Outcome, Reply, Request};
+use crate::{Code, Error, Result, Unfinished, random};
+
+/// A healthy leader answers within milliseconds. After this long, the server's URL takes over from
+/// a hinted address, and a request no longer holds up the next.
+const PATIENCE: Duration = Duration::from_secs(1);
+/// The pause between attempts doubles. A new leader is usually elected within a second.
+const FIRST_PAUSE: Duration = Duration::from_millis(50);
+const LONGEST_PAUSE: Duration = Duration::from_secs(2);
+const PAUSE_GRID: Duration = Duration::from_millis(20);
+/// An attempt with less time would only turn a known outcome into an unknown one. An attempt that
+/// runs out with its call has as long to report whether it was sent at all.
+const MARGIN: Duration = Duration::from_millis(200);
+const MOST_OPERATIONS: usize = 1000;
+/// Servers take a megabyte.
+const MOST_BYTES: usize = 512 << 10;
+
+pub(super) type CallId = u64;
+
+#[derive(Clone, Copy, PartialEq)]
+enum Stage {
+    Paused,
+    Queued,
+    Sent,
+}
+
+/// An operation, its progress, and the `purpose` that its owner gets back with the result.
+pub(super) struct Call<P> {
+    pub operation: Operation,
+    pub purpose: P,
+    /// An attempt may have had an effect.
+    pub unknown: bool,
+    /// Give up once every configured address has failed.
+    pub once: bool,
+    deadline: Duration,
+    attempts: u32,
+    failures: u32,
+    cause: Option<String>,
+    alone: bool,
+    stage: Stage,
+    /// The end of the pause, or else of the call.
+    due: Duration,
+}
+
+impl<P> Call<P> {
+    pub fn new(operation: Operation, purpose: P, deadline: Duration) -> Self {
+        Self {
+            alone: operation.kind == Kind::Keys,
+            operation,
+            purpose,
+            unknown: false,
+            once: false,
+            deadline,
+            attempts: 0,
+            failures: 0,
+            cause: None,
+            stage: Stage::Paused,
+            due: Duration::ZERO,
+        }
+    }
+
+    /// Whether the server has or may yet carry the call out, even if it is not sent again.
+    pub fn may_take_effect(&self) -> bool {
+        self.operation.kind != Kind::Keys && (self.unknown || self.stage == Stage::Sent)
+    }
+
+    fn unfinished(&self) -> Error {
+        Error::Unfinished(Box::new(Unfinished {
+            unknown: self.may_take_effect(),
+            idempotency_key: self.operation.idempotency_key.clone(),
+            attempts: self.attempts,
+            cause: self.cause.clone().unwrap_or_else(|| "no answer in time".into()),
+        }))
+    }
+}
+
+pub(super) struct Answer {
+    pub reply: Reply,
+    /// When the attempt that succeeded was sent, in total time.
+    pub sent: Duration,
+}
+
+/// A request to send. Its outcome goes to `Calls::land`.
+pub(super) struct Trip {
+    pub id: u64,
+    pub to: Base,
+    pub request: Request,
+    pub timeout: Duration,
+}
+
+struct Flight {
+    calls: Vec<CallId>,
+    target: Target,
+    sent: Duration,
+}
+
+/// What a failed attempt means for its call.
+#[derive(Clone, Copy, PartialEq)]
+enum Verdict {
+    Final,
+    Later,
+    AtOnce,
+    /// The batch was refused, which says nothing about its parts.
+    Alone,
+}
+
+pub(super) struct Calls<P> {
+    router: Router,
+    attempt_timeout: Duration,
+    gather: bool,
+    last_id: u64,
+    open: BTreeMap<CallId, Call<P>>,
+    timers: BTreeSet<(Duration, CallId)>,
+    /// The queues may have IDs of calls that have ended.
+    together: VecDeque<CallId>,
+    alone: VecDeque<CallId>,
+    flights: HashMap<u64, Flight>,
+    /// The trip that `together` waits for, and until when.
+    gate: Option<(u64, Duration)>,
+    ended: VecDeque<(Call<P>, Result<Answer>)>,
+}
+
+impl<P> Calls<P> {
+    pub fn new(router: Router, attempt_timeout: Duration, gather: bool) -> Self {
+        Self {
+            router,
+            attempt_timeout,
+            gather,
+            last_id: 0,
+            open: BTreeMap::new(),
+            timers: BTreeSet::new(),
+            together: VecDeque::new(),
+            alone: VecDeque::new(),
+            flights: HashMap::new(),
+            gate: None,
+            ended: VecDeque::new(),
+        }
+    }
+
+    pub fn start(&mut self, call: Call<P>) -> CallId {
+        self.last_id += 1;
+        self.open.insert(self.last_id, call);
+        self.enqueue(self.last_id);
+        self.last_id
+    }
+
+    /// Starts a call that waits until `time` or `resume`.
+    pub fn start_at(&mut self, call: Call<P>, time: Duration) -> CallId {
+        self.last_id += 1;
+        self.open.insert(self.last_id, call);
+        self.set(self.last_id, Stage::Paused, time);
+        self.last_id
+    }
+
+    pub fn resume(&mut self, id: CallId) {
+        if self.open.get(&id).is_some_and(|call| call.stage == Stage::Paused && call.attempts == 0)
+        {
+            self.enqueue(id);
+        }
+    }
+
+    pub fn get_mut(&mut self, id: CallId) -> Option<&mut Call<P>> {
+        self.open.get_mut(&id)
+    }
+
+    pub fn iter(&self) -> impl Iterator<Item = &Call<P>> {
+        self.open.values()
+    }
+
+    /// Forgets a call. What comes of an attempt that is on its way is ignored.
+    pub fn cancel(&mut self, id: CallId) -> Option<Call<P>> {
+        let call = self.open.remove(&id)?;
+        self.timers.remove(&(call.due, id));
+        Some(call)
+    }
+
+    pub fn next_ended(&mut self) -> Option<(Call<P>, Result<Answer>)> {
+        self.ended.pop_front()
+    }
+
+    pub fn next_timer(&self) -> Option<Duration> {
+        let gate = self.gate.map(|(_, until)| until);
+        self.timers.first().map(|(due, _)| *due).into_iter().chain(gate).min()
+    }
+
+    /// Ends pauses, and the calls whose time is up.
+    pub fn tick(&mut self, now: Now) {
+        self.gate.take_if(|(_, until)| *until <= now.awake);
+        while let Some(&(due, id)) = self.timers.first().filter(|(due, _)| *due <= now.awake) {
+            let call = &self.open[&id];
+            if call.stage == Stage::Paused && due.max(now.awake) < call.deadline {
+                self.enqueue(id);
+            } else {
+                self.end(id, Err(call.unfinished()));
+            }
+        }
+    }
+
+    pub fn give_up_all(&mut self) {
+        while let Some((&id, call)) = self.open.first_key_value() {
+            self.end(id, Err(call.unfinished()));
+        }
+    }
+
+    /// Returns the next request that may leave. What is wanted while one is on its way makes up
+    /// the next; nothing waits for company.
+    pub fn depart(&mut self, now: Now) -> Option<Trip> {
+        if self.flights.len() >= MOST_REQUESTS {
+            return None;
+        }
+        if !self.gather {
+            self.alone.append(&mut self.together);
+        }
+        let mut ids = board(&mut self.alone, &self.open, 1);
+        let gathered = ids.is_empty() && self.gate.is_none();
+        if gathered {
+            ids = board(&mut self.together, &self.open, MOST_OPERATIONS);
+        }
+        let calls: Vec<_> = ids.iter().map(|id| &self.open[id]).collect();
+        let left = calls.iter().map(|call| call.deadline).max()?.saturating_sub(now.awake);
+        let request = Request::of(&calls.iter().map(|call| &call.operation).collect::<Vec<_>>());
+        let target = self.router.pick(request.body.is_some());
+        let timeout = self.attempt_timeout.min(left);
+        let timeout = if target.hinted { timeout.min(PATIENCE) } else { timeout };
+        for &id in &ids {
+            let Some(call) = self.open.get_mut(&id) else { continue };
+            call.attempts += 1;
+            // A heartbeat's deadline may be the lapse of its lease, which must not be put off.
+            let margin =
+                if call.operation.kind == Kind::Heartbeat { Duration::ZERO } else { MARGIN };
+            let due = call.deadline + margin;
+            self.set(id, Stage::Sent, due);
+        }
+        self.last_id += 1;
+        let trip = Trip { id: self.last_id, to: target.base.clone(), request, timeout };
+        self.flights.insert(trip.id, Flight { calls: ids, target, sent: now.total() });
+        if gathered {
+            self.gate = Some((trip.id, now.awake + PATIENCE));
+        }
+        Some(trip)
+    }
+
+    /// Settles the calls of a request, each by its own result.
+    pub fn land(&mut self, trip: u64, outcome: Outcome, now: Now) {
+        let Some(Flight { calls, target, sent }) = self.flights.remove(&trip) else { return };
+        self.gate.take_if(|(holder, _)| *holder == trip);
+        if let Some(hint) = &outcome.leader {
+            self.router.learn(hint, now.awake);
+        }
+        match outcome.results {
+            Ok(results) => {
+                for (id, result) in calls.into_iter().zip(results) {
+                    match result {
+                        Ok(reply) => self.end(id, Ok(Answer { reply, sent })),
+                        Err(failure) => self.fail(id, &failure, by_refusal(&failure), now),
+                    }
+                }
+            }
+            Err(failure) => {
+                let mut verdict = self.judge(&target, &failure, now);
+                if let (Some(refusal), Verdict::Final, 2..) =
+                    (failure.refusal(), verdict, calls.len())
+                {
+                    // Some keys may return leases, but use no batches.
+                    self.gather &= refusal.code != Some(Code::MissingScope);
+                    verdict = Verdict::Alone;
+                }
+                for id in calls {
+                    self.fail(id, &failure, verdict, now);
+                }
+            }
+        }
+    }
+
+    /// Decides how to go on after a request that failed as a whole, and tells the router.
+    fn judge(&mut self, target: &Target, failure: &Failure, now: Now) -> Verdict {
+        if let Some(refusal) = failure.refusal().filter(|refusal| refusal.is_from_server()) {
+            let stranger =
+                matches!(refusal.code, Some(Code::MisdirectedRequest | Code::TenantNotFound));
+            if !(target.hinted && stranger) {
+                if refusal.retryable {
+                    self.router.unsettled(target);
+                }
+                return by_refusal(failure);
+            }
+        }
+        self.router.failed(target, now.awake);
+        match failure {
+            _ if target.hinted => Verdict::AtOnce, // the server's own URL was not at fault
+            Failure::NotSent { hopeless: true, .. } if self.router.homes() == 1 => Verdict::Final,
+            _ => by_refusal(failure),
+        }
+    }
+
+    fn fail(&mut self, id: CallId, failure: &Failure, verdict: Verdict, now: Now) {
+        let Some(call) = self.open.get_mut(&id) else { return };
+        call.stage = Stage::Paused;
+        call.unknown |= failure.may_have_had_effect();
+        let left = call.deadline.saturating_sub(now.awake);
+        // An attempt that the deadline cut short says less than the one before.
+        if !left.is_zero() || call.cause.is_none() {
+            call.cause = Some(failure.describe());
+        }
+        if matches!(verdict, Verdict::AtOnce | Verdict::Alone) {
+            call.alone |= verdict == Verdict::Alone;
+            return self.set(id, Stage::Paused, now.awake);
+        }
+        call.failures += 1;
+        let asked = failure.refusal().and_then(|refusal| refusal.retry_after).unwrap_or_default();
+        let spent = call.once && call.failures as usize >= self.router.homes();
+        if verdict == Verdict::Final || spent || (!asked.is_zero() && asked >= left) {
+            let error = match failure.refusal().cloned().map(Error::from) {
+                Some(refusal) if refusal.is_definite() || !call.may_take_effect() => refusal,
+                _ => call.unfinished(),
+            };
+            return self.end(id, Err(error));
+        }
+        let spare = left.saturating_sub(asked);
+        let due = if spare < MARGIN {
+            call.deadline
+        } else {
+            let pause = LONGEST_PAUSE.min(FIRST_PAUSE * (1 << (call.failures - 1).min(8)));
+            on_grid(now.awake + asked + random::jitter(pause).min(spare / 2), PAUSE_GRID)
+        };
+        self.set(id, Stage::Paused, due);
+    }
+
+    fn enqueue(&mut self, id: CallId) {
+        let call = &self.open[&id];
+        if call.alone { &mut self.alone } else { &mut self.together }.push_back(id);
+        self.set(id, Stage::Queued, call.deadline);
+    }
+
+    fn set(&mut self, id: CallId, stage: Stage, due: Duration) {
+        let Some(call) = self.open.get_mut(&id) else { return };
+        self.timers.remove(&(call.due, id));
+        (call.stage, call.due) = (stage, due);
+        self.timers.insert((due, id));
+    }
+
+    fn end(&mut self, id: CallId, result: Result<Answer>) {
+        if let Some(call) = self.cancel(id) {
+            self.ended.push_back((call, result));
+        }
+    }
+}
+
+fn by_refusal(failure: &Failure) -> Verdict {
+    match failure.refusal() {
+        Some(refusal) if !refusal.retryable => Verdict::Final,
+        _ => Verdict::Later,
+    }
+}
+
+/// Takes from a queue what fits into one request.
+fn board<P>(
+    queue: &mut VecDeque<CallId>,
+    open: &BTreeMap<CallId, Call<P>>,
+    most: usize,
+) -> Vec<CallId> {
+    let (mut ids, mut bytes) = (Vec::new(), 0);
+    while ids.len() < most && bytes < MOST_BYTES {
+        let Some(id) = queue.pop_front() else { break };
+        if let Some(call) = open.get(&id) {
+            bytes += call.operation.body.len();
+            ids.push(id);
+        }
+    }
+    ids
+}

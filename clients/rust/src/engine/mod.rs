@@ -1,0 +1,209 @@
+//! All that a client does, as a state machine that is told the time and hands out requests. `Link`
+//! runs it on the client's thread.
+
+mod calls;
+mod clock;
+mod keys;
+mod link;
+mod returns;
+mod seats;
+#[cfg(test)]
+mod tests;
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::sync::Arc;
+use std::time::Duration;
+
+use self::calls::{Call, CallId, Calls, Trip};
+use self::clock::Now;
+use self::keys::KeySet;
+pub(crate) use self::link::Link;
+use self::returns::{Ending, Sweep};
+use self::seats::Seat;
+use crate::checkout::Order;
+use crate::lease::{Notice, View};
+use crate::lease_file::LeaseFile;
+use crate::promise::Promise;
+use crate::route::Router;
+use crate::verify::PublicKey;
+use crate::wire::{Operation, Outcome};
+use crate::{Error, Result};
+
+/// How long closing or dropping a client waits for returns.
+const CLOSE_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// Stands for one checkout and the `Lease` that comes of it, whichever IDs the server gives that.
+pub(crate) type SeatId = u64;
+
+pub(crate) enum Message {
+    Checkout(SeatId, Order, Promise<Result<Arc<View>>>),
+    /// The lease was dropped, or the future of its checkout.
+    Dropped(SeatId),
+    Return(String, Option<Arc<View>>, Promise<Result<()>>),
+    Key(String, Promise<Result<PublicKey>>),
+    /// Asks to be told when the returns that are under way have ended.
+    Flush(Promise<Result<()>>),
+    Close(Promise<Result<()>>),
+    Landed(u64, Outcome),
+}
+
+/// Why a call is made.
+enum Purpose {
+    Checkout {
+        seat: SeatId,
+        order: Order,
+        asked: Duration,
+        caller: Promise<Result<Arc<View>>>,
+    },
+    /// A heartbeat, or the checkout that replaces an expired lease.
+    Keep(SeatId),
+    /// A checkout that is no longer wanted, but may be granted.
+    Undo(Ending),
+    Return(String, Ending),
+    /// A return for the leftover file with this index.
+    Leftover(usize),
+    Keys,
+}
+
+pub(crate) struct Settings {
+    pub timeout: Duration,
+    pub attempt_timeout: Duration,
+    pub grace: Duration,
+    pub gather: bool,
+}
+
+pub(crate) struct Engine {
+    settings: Settings,
+    now: Now,
+    calls: Calls<Purpose>,
+    /// The checkouts that callers wait for, each with its idempotency key if the caller chose it.
+    asking: BTreeMap<SeatId, (CallId, Option<String>)>,
+    seats: BTreeMap<SeatId, Seat>,
+    /// The seats that have or had a lease ID: several if a checkout was repeated with its key.
+    holders: HashMap<String, Vec<SeatId>>,
+    beats: BTreeSet<(Duration, SeatId)>,
+    file: LeaseFile,
+    /// `None` until the first checkout.
+    sweep: Option<Sweep>,
+    keys: KeySet,
+    /// Callbacks that are due.
+    notices: Vec<Notice>,
+    /// Who waits for the returns, and until when.
+    flushes: Vec<(Duration, Promise<Result<()>>)>,
+    /// Once the client is closing: until when, and a return that has failed since.
+    closing: Option<(Duration, Result<()>)>,
+}
+
+impl Engine {
+    pub fn new(settings: Settings, router: Router, file: LeaseFile) -> Self {
+        Self {
+            calls: Calls::new(router, settings.attempt_timeout, settings.gather),
+            settings,
+            now: Now::default(),
+            asking: BTreeMap::new(),
+            seats: BTreeMap::new(),
+            holders: HashMap::new(),
+            beats: BTreeSet::new(),
+            file,
+            sweep: None,
+            keys: KeySet::default(),
+            notices: Vec::new(),
+            flushes: Vec::new(),
+            closing: None,
+        }
+    }
+
+    /// Moves on to `now`, handles the messages, and returns the requests to send.
+    fn turn(&mut self, now: Now, messages: impl IntoIterator<Item = Message>) -> Vec<Trip> {
+        let before = std::mem::replace(&mut self.now, now);
+        if now.woke_since(before) {
+            self.wake();
+        }
+        for message in messages {
+            self.handle(message);
+            self.settle();
+        }
+        self.beat_due();
+        self.calls.tick(now);
+        self.settle();
+        self.flush();
+        std::iter::from_fn(|| self.calls.depart(now)).collect()
+    }
+
+    /// When the next turn is due without a message.
+    fn next_timer(&self) -> Option<Duration> {
+        let beat = self.beats.first().map(|(due, _)| *due);
+        let flushes = self.flushes.iter().map(|(until, _)| *until);
+        flushes.chain(beat).chain(self.calls.next_timer()).min()
+    }
+
+    fn is_closed(&self) -> bool {
+        self.closing.is_some() && self.flushes.is_empty()
+    }
+
+    fn handle(&mut self, message: Message) {
+        match message {
+            Message::Checkout(.., caller) if self.closing.is_some() => {
+                caller.keep(Err(Error::Closed))
+            }
+            Message::Checkout(seat, order, caller) => self.check_out(seat, order, caller),
+            Message::Dropped(seat) => self.dropped(seat),
+            Message::Return(lease_id, view, caller) => self.return_by_id(lease_id, view, caller),
+            Message::Key(id, caller) => self.find_key(id, caller),
+            Message::Flush(caller) => self.flushes.push((self.now.awake + CLOSE_TIMEOUT, caller)),
+            Message::Close(caller) => {
+                if self.closing.is_none() {
+                    self.return_all();
+                }
+                let (until, _) =
+                    self.closing.get_or_insert((self.now.awake + CLOSE_TIMEOUT, Ok(())));
+                self.flushes.push((*until, caller));
+            }
+            Message::Landed(trip, outcome) => self.calls.land(trip, outcome, self.now),
+        }
+    }
+
+    fn call(&self, operation: Operation, purpose: Purpose) -> Call<Purpose> {
+        Call::new(operation, purpose, self.now.awake + self.settings.timeout)
+    }
+
+    /// Acts on the calls that have ended.
+    fn settle(&mut self) {
+        while let Some((call, result)) = self.calls.next_ended() {
+            let unknown = call.may_take_effect();
+            match call.purpose {
+                Purpose::Checkout { seat, order, asked, caller } => {
+                    self.asking.remove(&seat);
+                    caller.keep(result.map(|answer| self.seat(seat, order, asked, answer)));
+                }
+                Purpose::Keep(seat) => self.kept(seat, result, unknown),
+                Purpose::Undo(ending) => self.undo(&call.operation, result, ending),
+                Purpose::Return(lease_id, ending) => {
+                    self.returned(&lease_id, result.map(drop), ending)
+                }
+                Purpose::Leftover(index) => self.swept(index, result.err()),
+                Purpose::Keys => self.fetched_keys(result),
+            }
+        }
+    }
+
+    /// Answers those who wait for the returns, if there are none left or their time is up.
+    fn flush(&mut self) {
+        if self.flushes.is_empty() {
+            return;
+        }
+        let returns =
+            |call: &Call<_>| matches!(call.purpose, Purpose::Return(..) | Purpose::Undo(_));
+        let (busy, now) = (self.calls.iter().any(returns), self.now.awake);
+        if self.closing.as_ref().is_some_and(|(until, _)| !busy || *until <= now) {
+            self.calls.give_up_all();
+            self.settle();
+            self.file.unlock();
+            if let Some((_, result)) = &self.closing {
+                self.flushes.drain(..).for_each(|(_, caller)| caller.keep(result.clone()));
+            }
+        }
+        // A promise that is dropped wakes its caller too.
+        self.flushes.retain(|(until, _)| busy && now < *until);
+    }
+}

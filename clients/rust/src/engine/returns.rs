@@ -1,0 +1,194 @@
+//! Every way in which a seat goes back.
+
+use std::collections::HashSet;
+use std::mem;
+use std::sync::Arc;
+use std::time::Duration;
+
+use super::calls::{Answer, Call};
+use super::{Engine, Purpose, SeatId};
+use crate::lease::View;
+use crate::lease_file::Locked;
+use crate::promise::Promise;
+use crate::wire::{Operation, Reply};
+use crate::{Error, Result};
+
+/// How long the first checkouts wait for the leases that crashed programs left.
+const SWEEP_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// Who is told how a return went.
+#[derive(Default)]
+pub(super) struct Ending {
+    view: Option<Arc<View>>,
+    caller: Option<Promise<Result<()>>>,
+}
+
+/// The returning of what crashed programs left.
+pub(super) struct Sweep {
+    until: Duration,
+    /// Each with whether it must stay for another try.
+    files: Vec<(Locked, bool)>,
+    open_calls: usize,
+}
+
+impl Engine {
+    pub(super) fn dropped(&mut self, seat: SeatId) {
+        if let Some((id, _)) = self.asking.remove(&seat) {
+            match self.calls.get_mut(id) {
+                Some(call) if call.may_take_effect() => {
+                    call.purpose = Purpose::Undo(Ending::default())
+                }
+                _ => drop(self.calls.cancel(id)),
+            }
+        }
+        self.let_go(seat, None);
+    }
+
+    pub(super) fn return_by_id(
+        &mut self,
+        lease_id: String,
+        view: Option<Arc<View>>,
+        caller: Promise<Result<()>>,
+    ) {
+        let mut seats = self.holders.get(&lease_id).cloned().unwrap_or_default();
+        let Some(last) = seats.pop() else {
+            return self.give_back(lease_id, Ending { view, caller: Some(caller) });
+        };
+        for seat in seats {
+            self.let_go(seat, None);
+        }
+        self.let_go(last, Some(caller));
+    }
+
+    pub(super) fn return_all(&mut self) {
+        let seats: Vec<_> = self.asking.keys().chain(self.seats.keys()).copied().collect();
+        for seat in seats {
+            self.dropped(seat);
+        }
+        // The others in the file are those whose return has failed before.
+        let under_way = self.calls.iter().filter_map(|call| match &call.purpose {
+            Purpose::Return(lease_id, _) => Some(lease_id.clone()),
+            _ => None,
+        });
+        let under_way: HashSet<_> = under_way.collect();
+        for lease_id in self.file.ids() {
+            if !under_way.contains(&lease_id) {
+                self.give_back(lease_id, Ending::default());
+            }
+        }
+    }
+
+    /// Stops a seat's heartbeats and returns its lease, unless another seat has it too.
+    fn let_go(&mut self, id: SeatId, caller: Option<Promise<Result<()>>>) {
+        let Some(seat) = self.unseat(id) else { return };
+        seat.view.give_up();
+        let lease_id = seat.lease_id().to_owned();
+        let ending = Ending { view: Some(seat.view), caller };
+        let call = seat.call.and_then(|call| self.calls.get_mut(call).map(|open| (call, open)));
+        match (seat.again, call) {
+            (Some(_), Some((_, call))) if call.may_take_effect() => {
+                call.purpose = Purpose::Undo(ending);
+                return;
+            }
+            (Some(again), None) if again.unknown => {
+                let mut call = self.call(seat.order.operation(again.key), Purpose::Undo(ending));
+                call.unknown = true;
+                self.calls.start(call);
+            }
+            (Some(_), _) => self.conclude(ending, Ok(())),
+            (None, _) if self.holders.contains_key(&lease_id) => self.conclude(ending, Ok(())),
+            (None, _) => self.give_back(lease_id, ending),
+        }
+        if let Some(call) = seat.call {
+            self.calls.cancel(call);
+        }
+    }
+
+    fn give_back(&mut self, lease_id: String, ending: Ending) {
+        let operation = Operation::give_back(&lease_id, false);
+        self.calls.start(self.call(operation, Purpose::Return(lease_id, ending)));
+    }
+
+    /// Returns what a checkout was granted that nobody wants any more.
+    pub(super) fn undo(&mut self, checkout: &Operation, result: Result<Answer>, ending: Ending) {
+        match result {
+            Ok(Answer { reply: Reply::Grant(grant), .. }) if grant.ended().is_none() => {
+                // The caller may have asked again with the same key, and so for the same lease.
+                let wanted = self.holders.contains_key(&grant.lease_id)
+                    || self.asking.values().any(|(_, key)| *key == checkout.idempotency_key);
+                if !wanted {
+                    ending.view.iter().for_each(|view| view.replace(&grant));
+                    self.file.add(&grant.lease_id);
+                    self.give_back(grant.lease_id, ending);
+                }
+            }
+            Err(error) if !error.is_definite() => self.conclude(ending, Err(error)),
+            _ => self.conclude(ending, Ok(())),
+        }
+    }
+
+    pub(super) fn returned(&mut self, lease_id: &str, result: Result<()>, ending: Ending) {
+        if result.as_ref().err().is_none_or(Error::is_definite) {
+            self.file.remove(lease_id);
+        }
+        self.conclude(ending, result);
+    }
+
+    fn conclude(&mut self, Ending { view, caller }: Ending, result: Result<()>) {
+        match (&result, view, &mut self.closing) {
+            (Ok(()), Some(view), _) => view.confirm_return(),
+            (Err(error), Some(view), _) if error.is_gone() && caller.is_some() => {
+                self.notices.extend(view.lose(error.clone()));
+            }
+            (Err(error), _, Some((_, closed))) if !error.is_gone() => *closed = Err(error.clone()),
+            _ => {}
+        }
+        if let Some(caller) = caller {
+            caller.keep(result);
+        }
+    }
+
+    /// Returns until when checkouts have to wait for leftover leases. The first call looks for them.
+    pub(super) fn sweeping_until(&mut self) -> Option<Duration> {
+        if self.sweep.is_none() {
+            let until = self.now.awake + SWEEP_TIMEOUT.min(self.settings.timeout);
+            let mut sweep = Sweep { until, files: Vec::new(), open_calls: 0 };
+            for (file, lease_ids) in self.file.leftovers() {
+                for lease_id in &lease_ids {
+                    let purpose = Purpose::Leftover(sweep.files.len());
+                    self.calls.start(Call::new(
+                        Operation::give_back(lease_id, true),
+                        purpose,
+                        until,
+                    ));
+                }
+                sweep.open_calls += lease_ids.len();
+                if lease_ids.is_empty() {
+                    file.discard();
+                } else {
+                    sweep.files.push((file, false));
+                }
+            }
+            self.sweep = Some(sweep);
+        }
+        self.sweep.as_ref().filter(|sweep| sweep.open_calls > 0).map(|sweep| sweep.until)
+    }
+
+    pub(super) fn swept(&mut self, index: usize, error: Option<Error>) {
+        let Some(sweep) = &mut self.sweep else { return };
+        // After a definite refusal the lease has ended, or the server will let it expire.
+        sweep.files[index].1 |= error.is_some_and(|error| !error.is_definite());
+        sweep.open_calls -= 1;
+        if sweep.open_calls > 0 {
+            return;
+        }
+        for (file, stays) in mem::take(&mut sweep.files) {
+            if !stays {
+                file.discard();
+            }
+        }
+        for (call, _) in self.asking.values() {
+            self.calls.resume(*call);
+        }
+    }
+}

@@ -1,0 +1,258 @@
+//! Checkouts, and keeping their leases alive.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use super::calls::{Answer, Call, CallId};
+use super::clock::{SLACK, on_grid};
+use super::{Engine, Purpose, SeatId};
+use crate::checkout::Order;
+use crate::lease::View;
+use crate::promise::Promise;
+use crate::wire::{Grant, Operation, Reply};
+use crate::{Code, Error, Result, random};
+
+/// Bounds the pause after a failed heartbeat, whose cause may last, such as a key's restrictions.
+const LONGEST_PAUSE: Duration = Duration::from_secs(15);
+const SHORTEST_PAUSE: Duration = Duration::from_millis(10);
+/// Heartbeats leave at this many moments of an interval: together, but not too many at once.
+const MOMENTS: u32 = 64;
+
+/// A lease that is kept alive. It has either a call under way or an entry in `Engine::beats`.
+pub(super) struct Seat {
+    pub order: Order,
+    pub view: Arc<View>,
+    /// The lease's ID, after those that it had before.
+    ids: Vec<String>,
+    ttl: Duration,
+    interval: Duration,
+    /// In total time. It counts from when a request was sent, so it is never later than the
+    /// server's expiry and the grace period.
+    lapses: Duration,
+    pub call: Option<CallId>,
+    due: Duration,
+    /// The lease has had no chance to be extended, so the server is asked once even if it is late.
+    last_try: bool,
+    failure: Option<Error>,
+    /// Set while an expired lease is being replaced.
+    pub again: Option<Again>,
+}
+
+/// The checkout that replaces an expired lease. Its key stays until there is a definite answer.
+pub(super) struct Again {
+    pub key: String,
+    pub unknown: bool,
+    asked: Duration,
+}
+
+impl Again {
+    fn new(asked: Duration) -> Self {
+        Self { key: random::uuid(), unknown: false, asked }
+    }
+}
+
+impl Seat {
+    pub fn lease_id(&self) -> &str {
+        self.ids.last().map_or("", String::as_str)
+    }
+}
+
+impl Engine {
+    pub(super) fn check_out(
+        &mut self,
+        seat: SeatId,
+        order: Order,
+        caller: Promise<Result<Arc<View>>>,
+    ) {
+        let chosen_key = order.idempotency_key.clone();
+        let operation = order.operation(chosen_key.clone().unwrap_or_else(random::uuid));
+        let purpose = Purpose::Checkout { seat, order, asked: self.now.total(), caller };
+        let call = match self.sweeping_until() {
+            Some(end) => {
+                self.calls.start_at(Call::new(operation, purpose, end + self.settings.timeout), end)
+            }
+            None => self.calls.start(self.call(operation, purpose)),
+        };
+        self.asking.insert(seat, (call, chosen_key));
+    }
+
+    /// Begins to keep what a caller's checkout was granted.
+    pub(super) fn seat(
+        &mut self,
+        id: SeatId,
+        order: Order,
+        asked: Duration,
+        answer: Answer,
+    ) -> Arc<View> {
+        let Reply::Grant(grant) = answer.reply else { unreachable!("checkouts get grants") };
+        let view = Arc::new(View::new(&grant));
+        if let Some(ended) = grant.ended() {
+            self.notices.extend(view.lose(ended.into()));
+            return view;
+        }
+        let seat = Seat {
+            order,
+            view: view.clone(),
+            ids: Vec::new(),
+            ttl: Duration::ZERO,
+            interval: Duration::ZERO,
+            lapses: Duration::ZERO,
+            call: None,
+            due: Duration::ZERO,
+            last_try: false,
+            failure: None,
+            again: None,
+        };
+        self.seats.insert(id, seat);
+        self.adopt(id, &grant, if grant.replayed { asked } else { answer.sent });
+        view
+    }
+
+    /// Makes a grant the seat's lease. It was issued after `since`, as far as is known.
+    fn adopt(&mut self, id: SeatId, grant: &Grant, since: Duration) {
+        let Some(seat) = self.seats.get_mut(&id) else { return };
+        self.file.add(&grant.lease_id);
+        self.holders.entry(grant.lease_id.clone()).or_default().push(id);
+        seat.ids.push(grant.lease_id.clone());
+        seat.view.replace(grant);
+        seat.again = None;
+        seat.ttl = grant.ttl();
+        let asked = Duration::try_from_secs_f64(grant.heartbeat_seconds).unwrap_or(Duration::MAX);
+        seat.interval = asked.min(seat.ttl / 2).max(SHORTEST_PAUSE);
+        self.extended(id, since);
+        if grant.replayed {
+            self.schedule(id, self.now.awake); // its age is unknown
+        }
+    }
+
+    fn extended(&mut self, id: SeatId, since: Duration) {
+        let Some(seat) = self.seats.get_mut(&id) else { return };
+        seat.lapses = since + seat.ttl + self.settings.grace;
+        seat.last_try = seat.lapses < self.now.total() + SLACK;
+        seat.failure = None;
+        let due = since + seat.interval - random::up_to(seat.interval / 5);
+        let due = on_grid(due.saturating_sub(self.now.asleep), seat.interval / MOMENTS);
+        self.schedule(id, due);
+    }
+
+    fn schedule(&mut self, id: SeatId, due: Duration) {
+        let Some(seat) = self.seats.get_mut(&id) else { return };
+        self.beats.remove(&(seat.due, id));
+        seat.due = due;
+        self.beats.insert((due, id));
+    }
+
+    /// After a sleep, only the server knows which leases are alive.
+    pub(super) fn wake(&mut self) {
+        for id in self.seats.keys().copied().collect::<Vec<_>>() {
+            // A last try is not begun anew, or a process that keeps stalling would never lapse.
+            let trying = |seat: &&mut Seat| seat.last_try && seat.call.is_some();
+            let Some(seat) = self.seats.get_mut(&id).filter(|seat| !trying(seat)) else { continue };
+            let call = seat.call.take().and_then(|call| self.calls.cancel(call));
+            if let (Some(again), Some(call)) = (&mut seat.again, call) {
+                again.unknown = call.may_take_effect();
+            }
+            seat.last_try = seat.lapses < self.now.total() + SLACK;
+            self.schedule(id, self.now.awake);
+        }
+    }
+
+    pub(super) fn beat_due(&mut self) {
+        while let Some(&(_, id)) = self.beats.first().filter(|(due, _)| *due <= self.now.awake) {
+            self.beats.pop_first();
+            self.beat(id);
+        }
+    }
+
+    fn beat(&mut self, id: SeatId) {
+        let Some(seat) = self.seats.get_mut(&id) else { return };
+        let left = seat.lapses.saturating_sub(self.now.total());
+        if left.is_zero() && !seat.last_try {
+            let last = seat.failure.take().map(Box::new);
+            return self.lose(id, Error::Lapsed(last));
+        }
+        let operation = match &seat.again {
+            Some(again) => seat.order.operation(again.key.clone()),
+            None => Operation::heartbeat(seat.lease_id(), seat.order.token),
+        };
+        let limit =
+            if seat.last_try { self.settings.timeout } else { self.settings.timeout.min(left) };
+        let mut call = Call::new(operation, Purpose::Keep(id), self.now.awake + limit);
+        call.once = seat.last_try;
+        call.unknown = seat.again.as_ref().is_some_and(|again| again.unknown);
+        seat.call = Some(self.calls.start(call));
+    }
+
+    /// Acts on the end of a seat's call.
+    pub(super) fn kept(&mut self, id: SeatId, result: Result<Answer>, unknown: bool) {
+        let Some(seat) = self.seats.get_mut(&id) else { return };
+        seat.call = None;
+        match (result, &mut seat.again) {
+            (Ok(Answer { reply: Reply::Beat(beat), sent }), _) => {
+                seat.view.extend(beat);
+                self.extended(id, sent);
+            }
+            (Ok(Answer { reply: Reply::Grant(grant), sent }), Some(again)) => match grant.ended() {
+                None => {
+                    let since = if grant.replayed { again.asked } else { sent };
+                    self.adopt(id, &grant, since);
+                }
+                // It was granted unnoticed, so long ago that it has expired as well.
+                Some(ended) if ended.code == Some(Code::LeaseExpired) => {
+                    *again = Again::new(self.now.total());
+                    self.retry(id, ended.into());
+                }
+                Some(ended) => self.lose(id, ended.into()),
+            },
+            (Ok(_), _) => unreachable!("a seat sends heartbeats and checkouts"),
+            (Err(error), Some(_)) if error.is_definite() => self.lose(id, error),
+            (Err(error), Some(again)) => {
+                again.unknown = unknown;
+                self.retry(id, error);
+            }
+            (Err(error), None) if !error.is_gone() => self.retry(id, error),
+            (Err(error), None) => {
+                if self.settings.grace.is_zero() || error.code() == Some(Code::LeaseReleased) {
+                    return self.lose(id, error);
+                }
+                self.file.remove(seat.lease_id());
+                seat.again = Some(Again::new(self.now.total()));
+                seat.failure = Some(error);
+                self.schedule(id, self.now.awake);
+            }
+        }
+    }
+
+    fn retry(&mut self, id: SeatId, error: Error) {
+        let Some(seat) = self.seats.get_mut(&id) else { return };
+        let left = seat.lapses.saturating_sub(self.now.total());
+        // Half of what is left leaves room for more tries, ever closer together.
+        let pause = random::jitter(LONGEST_PAUSE.min(seat.interval / 2)).min(left / 2);
+        let asked = error.refusal().and_then(|refusal| refusal.retry_after);
+        let pause = pause.max(asked.filter(|asked| *asked < left).unwrap_or_default());
+        (seat.last_try, seat.failure) = (false, Some(error));
+        self.schedule(id, self.now.awake + pause.max(SHORTEST_PAUSE).min(left));
+    }
+
+    fn lose(&mut self, id: SeatId, why: Error) {
+        let Some(seat) = self.unseat(id) else { return };
+        if !self.holders.contains_key(seat.lease_id()) {
+            self.file.remove(seat.lease_id());
+        }
+        self.notices.extend(seat.view.lose(why));
+    }
+
+    /// Stops keeping a seat. Its call, if it has one, is left to the caller.
+    pub(super) fn unseat(&mut self, id: SeatId) -> Option<Seat> {
+        let seat = self.seats.remove(&id)?;
+        self.beats.remove(&(seat.due, id));
+        for lease_id in &seat.ids {
+            let Some(holders) = self.holders.get_mut(lease_id) else { continue };
+            holders.retain(|holder| *holder != id);
+            if holders.is_empty() {
+                self.holders.remove(lease_id);
+            }
+        }
+        Some(seat)
+    }
+}

@@ -1,0 +1,100 @@
+//! One HTTP exchange.
+
+use std::sync::Mutex;
+use std::time::Duration;
+
+use ureq::http::{self, HeaderMap, Method, Response};
+use ureq::{Agent, Proxy};
+
+use crate::connect::{Dialer, LateResolver, Unconnected};
+use crate::promise::lock;
+use crate::route::Base;
+use crate::wire::{Failure, Outcome, Request};
+
+/// The largest reply, to 1,000 checkouts with tokens, has about 1 MiB.
+const MOST_REPLY_BYTES: u64 = 16 << 20;
+/// With more, an address that drops packets would use up a whole attempt.
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
+/// Below the server's 120 s, so that no connection is used just as the server closes it.
+const IDLE_TIMEOUT: Duration = Duration::from_secs(90);
+/// How many requests may be on their way, each with a thread and a connection.
+pub(crate) const MOST_REQUESTS: usize = 64;
+
+pub(crate) struct Http {
+    /// Those of every request. `Host` is the tenant's, whichever node is asked.
+    headers: HeaderMap,
+    dialer: Dialer,
+    proxy: Option<Proxy>,
+    agent: Mutex<Option<Agent>>,
+}
+
+impl Http {
+    pub fn new(headers: HeaderMap, dialer: Dialer, proxy: Option<Proxy>) -> Self {
+        Self { headers, dialer, proxy, agent: Mutex::new(None) }
+    }
+
+    /// Drops the idle connections, which rarely survive a sleep of the machine.
+    pub fn disconnect(&self) {
+        *lock(&self.agent) = None;
+    }
+
+    pub fn send(&self, to: &Base, request: &Request, timeout: Duration) -> Outcome {
+        match self.exchange(to, request, timeout) {
+            Ok(response) => request.read(&response),
+            Err(error) => failure(to, error).into(),
+        }
+    }
+
+    fn agent(&self) -> Agent {
+        let new = || {
+            let config = Agent::config_builder()
+                .http_status_as_error(false)
+                .max_redirects(0) // the key must go to no other host
+                .proxy(self.proxy.clone())
+                .timeout_connect(Some(CONNECT_TIMEOUT))
+                .max_idle_age(IDLE_TIMEOUT)
+                .max_idle_connections(MOST_REQUESTS)
+                .max_idle_connections_per_host(MOST_REQUESTS)
+                .input_buffer_size(64 << 10)
+                .output_buffer_size(32 << 10);
+            Agent::with_parts(config.build(), self.dialer.clone(), LateResolver)
+        };
+        lock(&self.agent).get_or_insert_with(new).clone()
+    }
+
+    fn exchange(
+        &self,
+        to: &Base,
+        request: &Request,
+        timeout: Duration,
+    ) -> Result<Response<Vec<u8>>, ureq::Error> {
+        let mut head = http::Request::builder().uri(format!("{to}{}", request.path));
+        for (name, value) in &self.headers {
+            head = head.header(name, value);
+        }
+        if let Some(key) = &request.idempotency_key {
+            head = head.header("idempotency-key", key.as_bytes());
+        }
+        let agent = self.agent();
+        let timeout = Some(timeout);
+        let response = if let Some(body) = &request.body {
+            let post = head.method(Method::POST).header("content-type", "application/json");
+            agent.run(agent.configure_request(post.body(body)?).timeout_global(timeout).build())
+        } else {
+            agent.run(agent.configure_request(head.body(())?).timeout_global(timeout).build())
+        };
+        let (head, mut body) = response?.into_parts();
+        Ok(Response::from_parts(head, body.with_config().limit(MOST_REPLY_BYTES).read_to_vec()?))
+    }
+}
+
+fn failure(to: &Base, error: ureq::Error) -> Failure {
+    if let Some(Unconnected { why, hopeless }) = Unconnected::within(&error) {
+        return Failure::NotSent { why: format!("connecting to {to}: {why}"), hopeless: *hopeless };
+    }
+    match error {
+        ureq::Error::BodyExceedsLimit(most) => Failure::foreign(format!("it exceeds {most} bytes")),
+        ureq::Error::Timeout(_) => Failure::Unanswered(format!("{to} did not answer in time")),
+        error => Failure::Unanswered(format!("asking {to}: {error}")),
+    }
+}

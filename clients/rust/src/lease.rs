@@ -1,0 +1,273 @@
+use std::sync::{Arc, Mutex};
+use std::time::SystemTime;
+use std::{fmt, mem};
+
+use serde::Deserialize;
+
+use crate::engine::{Link, Message, SeatId};
+use crate::promise::{Promise, block_on, lock, promise};
+use crate::wire::{Beat, Grant};
+use crate::{Error, Result};
+
+/// How a lease's seats were granted.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Deserialize)]
+#[serde(rename_all = "lowercase")]
+#[non_exhaustive]
+pub enum LeaseType {
+    /// All are among those that the customer pays for anyway.
+    Commit,
+    /// At least one costs extra.
+    Overage,
+    /// A type that is newer than this crate.
+    #[serde(other)]
+    Other,
+}
+
+impl fmt::Display for LeaseType {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Commit => "commit",
+            Self::Overage => "overage",
+            Self::Other => "other",
+        })
+    }
+}
+
+/// Seats that are checked out. The client keeps them alive until this value is dropped.
+///
+/// Dropping it starts the return and does not wait, unless the [`Client`](crate::Client) and all its
+/// other leases are gone: then it closes the client.
+///
+/// With a grace period, a lease that expired while the server was away is checked out again. Its
+/// ID, type and token are then those of the new one.
+#[must_use = "dropping a lease returns its seat"]
+pub struct Lease {
+    pub(crate) view: Arc<View>,
+    pub(crate) claim: Claim,
+}
+
+impl Lease {
+    /// Returns the ID by which the server knows the lease.
+    pub fn id(&self) -> String {
+        self.grant(|grant| grant.lease_id.clone())
+    }
+
+    /// Returns the license that the seats are of.
+    pub fn license_id(&self) -> String {
+        self.grant(|grant| grant.license_id.clone())
+    }
+
+    /// Returns the product.
+    pub fn product_id(&self) -> String {
+        self.grant(|grant| grant.product_id.clone())
+    }
+
+    /// Returns who uses the seats.
+    pub fn user(&self) -> String {
+        self.grant(|grant| grant.user.clone())
+    }
+
+    /// Returns whether the seats cost extra.
+    pub fn lease_type(&self) -> LeaseType {
+        self.grant(|grant| grant.lease_type)
+    }
+
+    /// Returns the number of seats, with those of overage.
+    pub fn count(&self) -> u32 {
+        self.grant(|grant| grant.count)
+    }
+
+    /// Returns how many of the seats are overage.
+    pub fn overage_count(&self) -> u32 {
+        self.grant(|grant| grant.overage_count)
+    }
+
+    /// Returns when the lease expires without another heartbeat, by the server's clock.
+    pub fn expires_at(&self) -> SystemTime {
+        self.grant(|grant| grant.expires_at.0)
+    }
+
+    /// Returns the latest token, if the checkout asked for one. Each heartbeat renews it.
+    pub fn token(&self) -> Option<String> {
+        self.grant(|grant| grant.token.clone())
+    }
+
+    /// Returns whether an earlier request with the same idempotency key was granted this lease. If
+    /// it has ended since, it is lost from the start.
+    pub fn replayed(&self) -> bool {
+        self.grant(|grant| grant.replayed)
+    }
+
+    /// Returns whether the application may use the seats: they are neither lost nor given back.
+    pub fn is_held(&self) -> bool {
+        matches!(lock(&self.view.0).status, Status::Held)
+    }
+
+    /// Returns why the lease was lost, if it was: [`Error::Lapsed`], or the server's refusal.
+    pub fn loss(&self) -> Option<Error> {
+        match &lock(&self.view.0).status {
+            Status::Lost(why) => Some(why.clone()),
+            _ => None,
+        }
+    }
+
+    /// Has `callback` called once if the lease is lost: on another thread, where it may use the
+    /// client, or at once if it is lost already. A callback that owns the lease keeps it from being
+    /// dropped.
+    pub fn on_lost(&self, callback: impl FnOnce(Error) + Send + 'static) {
+        let mut state = lock(&self.view.0);
+        match state.status.clone() {
+            Status::Lost(why) => {
+                drop(state);
+                callback(why);
+            }
+            Status::Returned => drop(state),
+            Status::Held | Status::GivenUp => state.callbacks.push(Box::new(callback)),
+        }
+    }
+
+    /// Completes with the reason when the lease is lost, or with `None` when it is given back. The
+    /// future does not borrow the lease.
+    pub fn lost(&self) -> impl Future<Output = Option<Error>> + Send + use<> {
+        let (promise, pending) = promise();
+        let mut state = lock(&self.view.0);
+        match &state.status {
+            Status::Lost(why) => promise.keep(why.clone()),
+            Status::Held => {
+                state.waiting.retain(Promise::is_awaited);
+                state.waiting.push(promise);
+            }
+            Status::GivenUp | Status::Returned => {}
+        }
+        pending
+    }
+
+    /// Stops the heartbeats, returns the seats, and waits for the server to confirm it. Once that
+    /// has succeeded, further calls do nothing.
+    ///
+    /// # Errors
+    ///
+    /// A refusal if the lease had ended before. After [`Error::Unfinished`], closing the client
+    /// tries once more.
+    pub fn give_back(&self) -> Result<()> {
+        block_on(self.give_back_async())
+    }
+
+    /// Is [`give_back`](Self::give_back) for async code. The return goes on if the future is dropped.
+    pub async fn give_back_async(&self) -> Result<()> {
+        if matches!(lock(&self.view.0).status, Status::Returned) {
+            return Ok(());
+        }
+        let (id, view) = (self.id(), self.view.clone());
+        self.claim.link.ask(|caller| Message::Return(id, Some(view), caller)).await
+    }
+
+    fn grant<T>(&self, read: impl FnOnce(&Grant) -> T) -> T {
+        read(&lock(&self.view.0).grant)
+    }
+}
+
+impl fmt::Debug for Lease {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let state = lock(&self.view.0);
+        f.debug_struct("Lease")
+            .field("id", &state.grant.lease_id)
+            .field("user", &state.grant.user)
+            .field("status", &state.status)
+            .finish_non_exhaustive()
+    }
+}
+
+/// The caller's interest in a seat. It exists before the checkout is sent, so that a dropped
+/// future gives up the seat just as a dropped lease does.
+pub(crate) struct Claim {
+    pub link: Arc<Link>,
+    pub seat: SeatId,
+}
+
+impl Drop for Claim {
+    fn drop(&mut self) {
+        self.link.tell(Message::Dropped(self.seat));
+    }
+}
+
+/// A callback with its argument.
+pub(crate) type Notice = Box<dyn FnOnce() + Send>;
+
+#[derive(Clone, Debug)]
+pub(crate) enum Status {
+    Held,
+    /// The heartbeats have stopped, and the server has not confirmed a return.
+    GivenUp,
+    Returned,
+    Lost(Error),
+}
+
+struct State {
+    grant: Grant,
+    status: Status,
+    callbacks: Vec<Box<dyn FnOnce(Error) + Send>>,
+    waiting: Vec<Promise<Error>>,
+}
+
+/// What the engine shows the application of a lease. Neither wakers nor callbacks run or are
+/// dropped under its lock.
+pub(crate) struct View(Mutex<State>);
+
+impl View {
+    pub fn new(grant: &Grant) -> Self {
+        let (callbacks, waiting) = (Vec::new(), Vec::new());
+        Self(Mutex::new(State { grant: grant.clone(), status: Status::Held, callbacks, waiting }))
+    }
+
+    pub fn replace(&self, grant: &Grant) {
+        lock(&self.0).grant = grant.clone();
+    }
+
+    pub fn extend(&self, beat: Beat) {
+        let grant = &mut lock(&self.0).grant;
+        grant.expires_at = beat.expires_at;
+        grant.token = beat.token.or(grant.token.take());
+    }
+
+    pub fn give_up(&self) {
+        let mut state = lock(&self.0);
+        state.status = Status::GivenUp;
+        let waiting = mem::take(&mut state.waiting);
+        drop(state);
+        drop(waiting);
+    }
+
+    pub fn confirm_return(&self) {
+        let mut state = lock(&self.0);
+        if !matches!(state.status, Status::Lost(_)) {
+            state.status = Status::Returned;
+        }
+        let callbacks = mem::take(&mut state.callbacks);
+        drop(state);
+        drop(callbacks);
+    }
+
+    /// Records the first loss, and returns the callbacks to run.
+    pub fn lose(&self, why: Error) -> Vec<Notice> {
+        let mut state = lock(&self.0);
+        if matches!(state.status, Status::Returned | Status::Lost(_)) {
+            return Vec::new();
+        }
+        state.status = Status::Lost(why.clone());
+        let (callbacks, waiting) = (mem::take(&mut state.callbacks), mem::take(&mut state.waiting));
+        drop(state);
+        waiting.into_iter().for_each(|promise| promise.keep(why.clone()));
+        let bind = |callback: Box<dyn FnOnce(Error) + Send>| -> Notice {
+            let why = why.clone();
+            Box::new(move || callback(why))
+        };
+        callbacks.into_iter().map(bind).collect()
+    }
+
+    #[cfg(test)]
+    pub fn peek(&self) -> (String, Status) {
+        let state = lock(&self.0);
+        (state.grant.lease_id.clone(), state.status.clone())
+    }
+}

@@ -1,0 +1,48 @@
+//! Checks seats out of a cloudlicenses server, keeps them alive, and returns them.
+//!
+//! ```no_run
+//! use cloudlicenses::Client;
+//!
+//! # fn main() -> cloudlicenses::Result<()> {
+//! let client = Client::from_env("davinci-configurator-se")?;
+//! let lease = client.checkout("alice@mercedes.com")?;
+//! while lease.is_held() {
+//!     // Do some licensed work.
+//! }
+//! # Ok(())
+//! # }
+//! ```
+//!
+//! Heartbeats go on in the background, and dropping the [`Lease`] returns the seat. Every call that
+//! waits has an `_async` twin, which works with any runtime.
+
+mod builder;
+mod checkout;
+mod client;
+mod code;
+mod connect;
+mod date;
+mod engine;
+mod error;
+mod http;
+mod lease;
+mod lease_file;
+mod machine;
+mod promise;
+mod random;
+mod route;
+#[cfg(test)]
+mod tests;
+mod verify;
+mod wire;
+
+pub use builder::Builder;
+pub use checkout::Checkout;
+pub use client::Client;
+pub use code::Code;
+pub use error::{Error, FieldError, Refusal, Result, TokenError, Unfinished};
+pub use lease::{Lease, LeaseType};
+pub use verify::{Claims, Verifier};
+
+/// The version of this crate.
+pub const VERSION: &str = env!("CARGO_PKG_VERSION");
