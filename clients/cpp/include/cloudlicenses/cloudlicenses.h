@@ -1,0 +1,234 @@
+/* The C interface of the cloudlicenses client (C99).
+ *
+ * Errors   A function that can fail returns a cloudlicenses_error, which the caller frees, or NULL
+ *          on success. After a failure, the handle that it would have made is NULL.
+ * Strings  are UTF-8, except paths, and end with NUL. The library copies what it keeps.
+ * NULL     is an error unless a function says otherwise. Getters answer it with "" or 0, and the
+ *          _free functions ignore it.
+ * Threads  Clients, leases and verifiers may be used by several threads at once, but must not be
+ *          freed meanwhile. Options and requests may be shared once they no longer change. No
+ *          function is a cancellation point or may be called from a signal handler.
+ * fork     Handles belong to the process that made them. In a child they fail with
+ *          CLOUDLICENSES_KIND_CONFIG and leave the parent's seats alone.
+ * ABI      There are only opaque pointers, strings and integers. Later releases add functions.
+ */
+#ifndef CLOUDLICENSES_H
+#define CLOUDLICENSES_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+#include "codes.h"
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+typedef struct cloudlicenses_error cloudlicenses_error;
+typedef struct cloudlicenses_options cloudlicenses_options;
+typedef struct cloudlicenses_client cloudlicenses_client;
+typedef struct cloudlicenses_request cloudlicenses_request;
+typedef struct cloudlicenses_lease cloudlicenses_lease;
+typedef struct cloudlicenses_verifier cloudlicenses_verifier;
+typedef struct cloudlicenses_claims cloudlicenses_claims;
+
+/* The version of the library that is loaded, such as "0.1.0". */
+const char *cloudlicenses_version(void);
+
+/* ---- Errors. Their strings last as long as the error. ---- */
+
+enum {
+    CLOUDLICENSES_KIND_NONE = 0,          /* of NULL */
+    CLOUDLICENSES_KIND_REFUSED = 1,       /* the server said no: see the code */
+    CLOUDLICENSES_KIND_UNFINISHED = 2,    /* no definite answer came in time */
+    CLOUDLICENSES_KIND_LAPSED = 3,        /* no heartbeat came through within TTL and grace */
+    CLOUDLICENSES_KIND_CONFIG = 4,        /* a setting, argument or handle is unusable */
+    CLOUDLICENSES_KIND_TOKEN = 5,         /* malformed, tampered with, or of an unknown key */
+    CLOUDLICENSES_KIND_TOKEN_EXPIRED = 6, /* by this machine's clock */
+    CLOUDLICENSES_KIND_TOKEN_NOT_YET = 7, /* issued in this machine's future */
+    CLOUDLICENSES_KIND_TOKEN_ISSUER = 8,  /* of another tenant */
+    CLOUDLICENSES_KIND_SYSTEM = 9         /* out of memory, threads or descriptors */
+};
+
+int cloudlicenses_error_kind(const cloudlicenses_error *error);
+/* One line for a log. */
+const char *cloudlicenses_error_message(const cloudlicenses_error *error);
+/* 1 if this is a refusal with that code, such as CLOUDLICENSES_LICENSE_UNAVAILABLE. */
+int cloudlicenses_error_is(const cloudlicenses_error *error, const char *code);
+
+/* Of a refusal. The code is "" if a gateway answered in the server's place. */
+const char *cloudlicenses_error_code(const cloudlicenses_error *error);
+int cloudlicenses_error_status(const cloudlicenses_error *error);
+const char *cloudlicenses_error_detail(const cloudlicenses_error *error);
+const char *cloudlicenses_error_request_id(const cloudlicenses_error *error);
+int cloudlicenses_error_retryable(const cloudlicenses_error *error);
+int64_t cloudlicenses_error_retry_after_ms(const cloudlicenses_error *error);
+
+/* Of an unfinished call: 1 if the server may have carried it out. Repeat a checkout with this key
+ * to get that seat, charged once. Otherwise the seat comes free after its TTL. */
+int cloudlicenses_error_unknown(const cloudlicenses_error *error);
+const char *cloudlicenses_error_idempotency_key(const cloudlicenses_error *error);
+
+void cloudlicenses_error_free(cloudlicenses_error *error);
+
+/* ---- Options. cloudlicenses_client_new reports what is wrong with them. "" and 0 mean the
+ * default. ---- */
+
+/* NULL if there is no memory. */
+cloudlicenses_options *cloudlicenses_options_new(void);
+void cloudlicenses_options_free(cloudlicenses_options *options);
+
+/* The tenant's URL. Default: $LICENSE_SERVER_URL. */
+void cloudlicenses_options_set_server_url(cloudlicenses_options *options, const char *url);
+/* Default: $LICENSE_API_KEY. */
+void cloudlicenses_options_set_api_key(cloudlicenses_options *options, const char *key);
+/* The product of requests that name none. */
+void cloudlicenses_options_set_product_id(cloudlicenses_options *options, const char *id);
+/* The URL of a node, which is tried when the server's URL does not answer. */
+void cloudlicenses_options_add_endpoint(cloudlicenses_options *options, const char *url);
+/* A PEM file of authorities that are trusted instead of the system's. */
+void cloudlicenses_options_set_ca_file(cloudlicenses_options *options, const char *path);
+/* PEM files, read for each connection. Default: $LICENSE_CLIENT_CERT and $LICENSE_CLIENT_KEY. */
+void cloudlicenses_options_set_client_cert(cloudlicenses_options *options, const char *path);
+void cloudlicenses_options_set_client_key(cloudlicenses_options *options, const char *path);
+/* Default: this machine's name. */
+void cloudlicenses_options_set_hostname(cloudlicenses_options *options, const char *name);
+/* The version of a vendor's library that is built on this one. */
+void cloudlicenses_options_set_lib_version(cloudlicenses_options *options, const char *version);
+/* Goes before this library's own name in User-Agent. */
+void cloudlicenses_options_set_user_agent(cloudlicenses_options *options, const char *agent);
+/* The file that the fingerprint is made of. Default: the executable. */
+void cloudlicenses_options_set_application(cloudlicenses_options *options, const char *path);
+/* Is sent instead of the computed fingerprint. */
+void cloudlicenses_options_set_fingerprint(cloudlicenses_options *options, const char *value);
+/* Where leases are noted for recovery after a crash; "/dev/null" for nowhere. Default:
+ * cloudlicenses/leases in the user's cache folder. */
+void cloudlicenses_options_set_lease_dir(cloudlicenses_options *options, const char *path);
+/* How long a lease outlasts its TTL while the server is away. */
+void cloudlicenses_options_set_grace_ms(cloudlicenses_options *options, int64_t ms);
+/* Bounds a call with all its retries. Default: 30 s. */
+void cloudlicenses_options_set_timeout_ms(cloudlicenses_options *options, int64_t ms);
+/* Bounds one attempt. Default: 7 s. */
+void cloudlicenses_options_set_attempt_timeout_ms(cloudlicenses_options *options, int64_t ms);
+/* 1 sends each call by itself. Otherwise concurrent calls share a request. */
+void cloudlicenses_options_set_separate(cloudlicenses_options *options, int separate);
+
+/* ---- Clients. One for each process is enough. ---- */
+
+/* Checks the options and starts the thread that sends heartbeats. Sends nothing. */
+cloudlicenses_error *cloudlicenses_client_new(const cloudlicenses_options *options,
+                                              cloudlicenses_client **client);
+/* The file that the fingerprint is made of; "" if the executable cannot be read. */
+const char *cloudlicenses_client_application(const cloudlicenses_client *client);
+/* Returns all seats, waiting 3 s at most, and makes later calls fail. The program's ordinary end
+ * does this too. What could not be returned is left to the next program. */
+void cloudlicenses_client_close(cloudlicenses_client *client);
+/* Closes the client first. Its leases and verifiers may be freed afterwards. */
+void cloudlicenses_client_free(cloudlicenses_client *client);
+
+/* ---- Requests. cloudlicenses_checkout reports what is wrong with them. "" and 0 mean the
+ * default. ---- */
+
+/* A request for one seat of the client's product. NULL if there is no memory. */
+cloudlicenses_request *cloudlicenses_request_new(const char *user);
+void cloudlicenses_request_free(cloudlicenses_request *request);
+
+void cloudlicenses_request_set_product_id(cloudlicenses_request *request, const char *id);
+/* Needed only if two vendors use the same product ID. */
+void cloudlicenses_request_set_vendor_id(cloudlicenses_request *request, const char *id);
+/* Seats, granted all or none. */
+void cloudlicenses_request_set_count(cloudlicenses_request *request, int count);
+/* The application's version, which the license must cover. */
+void cloudlicenses_request_set_version(cloudlicenses_request *request, const char *version);
+/* How long the lease lives without a heartbeat: 60 to 86400. Default: 300. */
+void cloudlicenses_request_set_ttl_seconds(cloudlicenses_request *request, int64_t seconds);
+/* 0 declines seats that cost extra. Default: 1. */
+void cloudlicenses_request_set_allow_overage(cloudlicenses_request *request, int allow);
+/* 1 asks for a signed token. */
+void cloudlicenses_request_set_token(cloudlicenses_request *request, int token);
+/* A JSON object of up to 4 KiB, which is stored with the lease. */
+void cloudlicenses_request_set_metadata(cloudlicenses_request *request, const char *json);
+/* The key of an unfinished checkout. Default: a new one for each checkout. */
+void cloudlicenses_request_set_idempotency_key(cloudlicenses_request *request, const char *key);
+
+/* ---- Leases ---- */
+
+/* Takes seats and keeps them by heartbeats. Blocks until the answer is definite or the timeout has
+ * passed. With the key of an earlier checkout whose lease has ended, the lease is lost already. */
+cloudlicenses_error *cloudlicenses_checkout(cloudlicenses_client *client,
+                                            const cloudlicenses_request *request,
+                                            cloudlicenses_lease **lease);
+/* Returns a lease by its ID. If it is this client's own, its heartbeats stop. */
+cloudlicenses_error *cloudlicenses_return(cloudlicenses_client *client, const char *lease_id);
+
+/* These copy a string as snprintf does, and return its whole length without the NUL. The buffer
+ * may be NULL. All of them can change when the lease is checked out again in its grace period, and
+ * the token changes with each heartbeat. The type is "commit" or "overage". */
+size_t cloudlicenses_lease_id(const cloudlicenses_lease *lease, char *buffer, size_t size);
+size_t cloudlicenses_lease_license_id(const cloudlicenses_lease *lease, char *buffer, size_t size);
+size_t cloudlicenses_lease_product_id(const cloudlicenses_lease *lease, char *buffer, size_t size);
+size_t cloudlicenses_lease_user(const cloudlicenses_lease *lease, char *buffer, size_t size);
+size_t cloudlicenses_lease_type(const cloudlicenses_lease *lease, char *buffer, size_t size);
+size_t cloudlicenses_lease_token(const cloudlicenses_lease *lease, char *buffer, size_t size);
+int cloudlicenses_lease_count(const cloudlicenses_lease *lease);
+int cloudlicenses_lease_overage_count(const cloudlicenses_lease *lease);
+/* 1 if an earlier request with the same idempotency key was granted this lease. */
+int cloudlicenses_lease_replayed(const cloudlicenses_lease *lease);
+
+/* 1 while the product may be used: the lease is neither lost nor returned. Sends nothing. */
+int cloudlicenses_lease_held(const cloudlicenses_lease *lease);
+/* Why the lease was lost; NULL if it was not. Sends nothing. */
+cloudlicenses_error *cloudlicenses_lease_loss(const cloudlicenses_lease *lease);
+
+/* The library owns `why`, which lasts until the function returns. */
+typedef void (*cloudlicenses_lost_fn)(void *context, const cloudlicenses_error *why);
+/* Has `lost` called once when the lease is lost, or right away if it is already. It runs on a
+ * thread of the client that does nothing else, and may call any function, such as freeing its
+ * lease or client. It replaces an earlier one, and waits for that as cloudlicenses_lease_free
+ * does; NULL only removes it. */
+cloudlicenses_error *cloudlicenses_lease_on_lost(cloudlicenses_lease *lease, cloudlicenses_lost_fn lost,
+                                                 void *context);
+
+/* Stops the heartbeats and returns the seats. After a failure it may be called again; after a
+ * success, further calls do nothing. If the server ended the lease unnoticed, that is the error. */
+cloudlicenses_error *cloudlicenses_lease_return(cloudlicenses_lease *lease);
+/* Returns the seats first, waiting 3 s at most; the client goes on trying in the background. Waits
+ * for the lease's callback if another thread is running it, so do not hold a lock that it takes. */
+void cloudlicenses_lease_free(cloudlicenses_lease *lease);
+
+/* ---- Tokens ---- */
+
+/* With a client, keys are fetched from its server unless some are pinned, and `issuer` may be NULL
+ * for that server on any port. With a NULL client, the issuer (the tenant's URL, compared exactly)
+ * and pinned keys are needed, and nothing is ever sent. */
+cloudlicenses_error *cloudlicenses_verifier_new(cloudlicenses_client *client, const char *issuer,
+                                                cloudlicenses_verifier **verifier);
+/* Trusts a key: "kid" and "x" (base64url) of an entry of /.well-known/jwks.json. */
+cloudlicenses_error *cloudlicenses_verifier_pin_key(cloudlicenses_verifier *verifier,
+                                                    const char *key_id, const char *public_key);
+/* The tolerated difference between the two clocks. Default: 30 s; 0 is none. */
+cloudlicenses_error *cloudlicenses_verifier_set_leeway_ms(cloudlicenses_verifier *verifier, int64_t ms);
+void cloudlicenses_verifier_free(cloudlicenses_verifier *verifier);
+
+/* Checks a token's signature, issuer and times. */
+cloudlicenses_error *cloudlicenses_verify(cloudlicenses_verifier *verifier, const char *token,
+                                          cloudlicenses_claims **claims);
+
+/* The strings last as long as the claims. Times are since 1970, UTC. */
+const char *cloudlicenses_claims_lease_id(const cloudlicenses_claims *claims);
+const char *cloudlicenses_claims_user(const cloudlicenses_claims *claims);
+const char *cloudlicenses_claims_issuer(const cloudlicenses_claims *claims);
+const char *cloudlicenses_claims_license_id(const cloudlicenses_claims *claims);
+const char *cloudlicenses_claims_product_id(const cloudlicenses_claims *claims);
+const char *cloudlicenses_claims_type(const cloudlicenses_claims *claims);
+const char *cloudlicenses_claims_fingerprint(const cloudlicenses_claims *claims);
+int cloudlicenses_claims_count(const cloudlicenses_claims *claims);
+int64_t cloudlicenses_claims_issued_at_ms(const cloudlicenses_claims *claims);
+int64_t cloudlicenses_claims_expires_at_ms(const cloudlicenses_claims *claims);
+void cloudlicenses_claims_free(cloudlicenses_claims *claims);
+
+#ifdef __cplusplus
+}
+#endif
+
+#endif

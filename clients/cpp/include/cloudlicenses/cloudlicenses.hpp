@@ -1,0 +1,287 @@
+// The C++17 interface of the cloudlicenses client. It is all in headers, over cloudlicenses.h, so it
+// works with any compiler and standard library. The rules for threads and fork are given there.
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "errors.hpp"
+
+namespace cloudlicenses {
+
+/// The settings of a Client. Empty and zero mean the default.
+struct Options {
+    std::string server_url; ///< the tenant's URL; default: $LICENSE_SERVER_URL
+    std::string api_key;    ///< default: $LICENSE_API_KEY
+    std::string product_id; ///< of requests that name none
+
+    std::vector<std::string> endpoints; ///< nodes to try when server_url does not answer
+    std::string ca_file;                ///< PEM; trusted instead of the system's authorities
+    std::string client_cert;            ///< PEM file; default: $LICENSE_CLIENT_CERT
+    std::string client_key;             ///< PEM file; default: $LICENSE_CLIENT_KEY
+
+    std::string hostname;    ///< default: this machine's name
+    std::string lib_version; ///< of a vendor's library that is built on this one
+    std::string user_agent;  ///< goes before this library's own name
+    std::string application; ///< the file that the fingerprint is made of; default: the executable
+    std::string fingerprint; ///< is sent instead of the computed one
+    std::string lease_dir;   ///< for recovery after a crash; "/dev/null" for none
+
+    std::chrono::milliseconds grace{0};           ///< how long a lease outlasts its TTL offline
+    std::chrono::milliseconds timeout{0};         ///< of a call with its retries; default: 30 s
+    std::chrono::milliseconds attempt_timeout{0}; ///< default: 7 s
+    bool separate = false;                        ///< concurrent calls do not share a request
+};
+
+/// What a checkout asks for. Only the user is required.
+struct Request {
+    std::string user;
+    std::string product_id;      ///< default: the client's
+    std::string vendor_id;       ///< needed only if two vendors use the same product ID
+    int count = 1;               ///< seats, granted all or none
+    std::string version;         ///< the application's, which the license must cover
+    std::chrono::seconds ttl{0}; ///< life without a heartbeat, 60 s to 24 h; default: 5 min
+    bool allow_overage = true;   ///< false declines seats that cost extra
+    bool token = false;          ///< asks for a signed token
+    std::string metadata;        ///< a JSON object of up to 4 KiB, stored with the lease
+    std::string idempotency_key; ///< of an UnfinishedError; default: a new one
+};
+
+/// Seats, which are kept by heartbeats and returned by the destructor (waiting 3 s at most).
+class [[nodiscard]] Lease {
+public:
+    /// A lease that holds nothing, like one that was moved from.
+    Lease() = default;
+
+    /// These can change when the lease is checked out again in its grace period.
+    std::string id() const { return text(cloudlicenses_lease_id); }
+    std::string license_id() const { return text(cloudlicenses_lease_license_id); }
+    std::string product_id() const { return text(cloudlicenses_lease_product_id); }
+    std::string user() const { return text(cloudlicenses_lease_user); }
+    /// "commit", or "overage" if any seat costs extra.
+    std::string type() const { return text(cloudlicenses_lease_type); }
+    /// The latest token; empty unless the request asked for one.
+    std::string token() const { return text(cloudlicenses_lease_token); }
+    int count() const noexcept { return cloudlicenses_lease_count(handle()); }
+    int overage_count() const noexcept { return cloudlicenses_lease_overage_count(handle()); }
+    /// Whether an earlier request with the same idempotency key was granted this lease.
+    bool replayed() const noexcept { return cloudlicenses_lease_replayed(handle()) != 0; }
+
+    /// Whether the product may be used: the lease is neither lost nor returned. Sends nothing.
+    bool held() const noexcept { return cloudlicenses_lease_held(handle()) != 0; }
+    /// Throws the LapsedError or RefusedError by which the lease was lost, if it was.
+    void throw_if_lost() const { detail::check(cloudlicenses_lease_loss(handle())); }
+
+    /// Has `lost` called once when the lease is lost, or right away if it is already. It runs on a
+    /// thread of the client and may destroy the lease; what it throws is dropped. Other threads that
+    /// destroy the lease or call on_lost wait for it. Calls of on_lost must not overlap.
+    void on_lost(std::function<void(const Error &)> lost) {
+        auto next = lost ? std::make_unique<Callback>(std::move(lost)) : nullptr;
+        // The old callback is gone before the new one can run, and destroy this lease.
+        detail::check(cloudlicenses_lease_on_lost(handle(), nullptr, nullptr));
+        parts_->lost = std::move(next);
+        if (parts_->lost) {
+            detail::check(cloudlicenses_lease_on_lost(handle(), report, parts_->lost.get()));
+        }
+    }
+
+    /// Returns the seats now, and throws if that fails or the server ended the lease unnoticed.
+    void give_back() { detail::check(cloudlicenses_lease_return(handle())); }
+
+private:
+    friend class Client;
+    using Callback = std::function<void(const Error &)>;
+
+    // Destroyed from the last to the first: the lease goes while the others are still there.
+    struct Parts {
+        std::shared_ptr<cloudlicenses_client> client;
+        std::unique_ptr<Callback> lost;
+        detail::Handle<cloudlicenses_lease> lease{nullptr, cloudlicenses_lease_free};
+    };
+
+    cloudlicenses_lease *handle() const noexcept { return parts_ ? parts_->lease.get() : nullptr; }
+
+    std::string text(size_t (*get)(const cloudlicenses_lease *, char *, size_t)) const {
+        std::string value;
+        size_t length = get(handle(), nullptr, 0);
+        while (length > value.size()) { // more than once only if the value has just grown
+            value.resize(length);
+            length = get(handle(), value.data(), value.size() + 1);
+        }
+        value.resize(length);
+        return value;
+    }
+
+    static void report(void *context, const cloudlicenses_error *why) noexcept {
+        try {
+            // Moved here, as it may destroy the lease that owns it.
+            const Callback lost = std::move(*static_cast<Callback *>(context));
+            try {
+                detail::raise(why);
+            } catch (const Error &error) {
+                lost(error);
+            }
+        } catch (...) { // nobody is there to catch it
+        }
+    }
+
+    std::unique_ptr<Parts> parts_;
+};
+
+/// Talks to one tenant's server. Copies share one client, which closes when the last of them and
+/// of its leases and verifiers is destroyed.
+class Client {
+public:
+    /// Sends nothing. Throws ConfigError.
+    explicit Client(const Options &options = {}) {
+        using detail::c_str;
+        const detail::Handle<cloudlicenses_options> owned{cloudlicenses_options_new(),
+                                                          cloudlicenses_options_free};
+        cloudlicenses_options *o = owned.get();
+        cloudlicenses_options_set_server_url(o, c_str(options.server_url));
+        cloudlicenses_options_set_api_key(o, c_str(options.api_key));
+        cloudlicenses_options_set_product_id(o, c_str(options.product_id));
+        for (const std::string &endpoint : options.endpoints) {
+            cloudlicenses_options_add_endpoint(o, c_str(endpoint));
+        }
+        cloudlicenses_options_set_ca_file(o, c_str(options.ca_file));
+        cloudlicenses_options_set_client_cert(o, c_str(options.client_cert));
+        cloudlicenses_options_set_client_key(o, c_str(options.client_key));
+        cloudlicenses_options_set_hostname(o, c_str(options.hostname));
+        cloudlicenses_options_set_lib_version(o, c_str(options.lib_version));
+        cloudlicenses_options_set_user_agent(o, c_str(options.user_agent));
+        cloudlicenses_options_set_application(o, c_str(options.application));
+        cloudlicenses_options_set_fingerprint(o, c_str(options.fingerprint));
+        cloudlicenses_options_set_lease_dir(o, c_str(options.lease_dir));
+        cloudlicenses_options_set_grace_ms(o, options.grace.count());
+        cloudlicenses_options_set_timeout_ms(o, options.timeout.count());
+        cloudlicenses_options_set_attempt_timeout_ms(o, options.attempt_timeout.count());
+        cloudlicenses_options_set_separate(o, options.separate ? 1 : 0);
+        cloudlicenses_client *client = nullptr;
+        detail::check(cloudlicenses_client_new(o, &client));
+        client_.reset(client, cloudlicenses_client_free);
+    }
+
+    /// Takes one seat of the client's product.
+    Lease checkout(const std::string &user) const {
+        Request request;
+        request.user = user;
+        return checkout(request);
+    }
+
+    /// Takes seats. Throws a RefusedError if the server says no, and UnfinishedError if it says
+    /// nothing definite. With the key of a checkout whose lease has ended, the lease is lost already.
+    Lease checkout(const Request &request) const {
+        using detail::c_str;
+        const detail::Handle<cloudlicenses_request> owned{
+            cloudlicenses_request_new(c_str(request.user)), cloudlicenses_request_free};
+        cloudlicenses_request *r = owned.get();
+        cloudlicenses_request_set_product_id(r, c_str(request.product_id));
+        cloudlicenses_request_set_vendor_id(r, c_str(request.vendor_id));
+        cloudlicenses_request_set_count(r, request.count);
+        cloudlicenses_request_set_version(r, c_str(request.version));
+        cloudlicenses_request_set_ttl_seconds(r, request.ttl.count());
+        cloudlicenses_request_set_allow_overage(r, request.allow_overage ? 1 : 0);
+        cloudlicenses_request_set_token(r, request.token ? 1 : 0);
+        cloudlicenses_request_set_metadata(r, c_str(request.metadata));
+        cloudlicenses_request_set_idempotency_key(r, c_str(request.idempotency_key));
+
+        Lease lease;
+        lease.parts_ = std::make_unique<Lease::Parts>();
+        lease.parts_->client = client_;
+        cloudlicenses_lease *granted = nullptr;
+        detail::check(cloudlicenses_checkout(client_.get(), r, &granted));
+        lease.parts_->lease.reset(granted);
+        return lease;
+    }
+
+    /// Returns a lease by its ID. If it is this client's own, its heartbeats stop.
+    void give_back(const std::string &lease_id) const {
+        detail::check(cloudlicenses_return(client_.get(), detail::c_str(lease_id)));
+    }
+
+    /// The file that the fingerprint is made of.
+    std::string application() const { return cloudlicenses_client_application(client_.get()); }
+
+    /// Returns all seats, waiting 3 s at most, and makes later calls fail.
+    void close() const noexcept { cloudlicenses_client_close(client_.get()); }
+
+private:
+    friend class Verifier;
+    std::shared_ptr<cloudlicenses_client> client_;
+};
+
+/// What a token says.
+struct Claims {
+    using Time = std::chrono::time_point<std::chrono::system_clock, std::chrono::milliseconds>;
+
+    std::string lease_id, user, issuer, license_id, product_id, type, fingerprint;
+    int count = 0;
+    Time issued_at, expires_at;
+};
+
+/// Checks tokens without asking the server about their leases.
+class Verifier {
+public:
+    /// Fetches keys from the client's server, once an hour. Unless an issuer is given, tokens must be
+    /// of that server, on any port.
+    explicit Verifier(const Client &client, const std::string &issuer = {}) : client_(client.client_) {
+        open(issuer);
+    }
+
+    /// Never sends anything. `keys` maps "kid" to "x" of the entries of /.well-known/jwks.json.
+    Verifier(const std::string &issuer, const std::map<std::string, std::string> &keys) {
+        open(issuer);
+        for (const auto &[id, key] : keys) {
+            pin_key(id, key);
+        }
+    }
+
+    /// Trusts a key. From now on, only pinned keys are trusted.
+    void pin_key(const std::string &key_id, const std::string &public_key) {
+        detail::check(cloudlicenses_verifier_pin_key(verifier_.get(), detail::c_str(key_id),
+                                                     detail::c_str(public_key)));
+    }
+
+    /// Sets the tolerated difference between the two clocks, 30 s by default.
+    void set_leeway(std::chrono::milliseconds leeway) {
+        detail::check(cloudlicenses_verifier_set_leeway_ms(verifier_.get(), leeway.count()));
+    }
+
+    /// Checks the signature, issuer and times. Throws a TokenError, or why no keys could be fetched.
+    Claims verify(const std::string &token) const {
+        if (token.find('\0') != std::string::npos) {
+            throw TokenError("not a valid lease token: it has a NUL character in it");
+        }
+        cloudlicenses_claims *c = nullptr;
+        detail::check(cloudlicenses_verify(verifier_.get(), token.c_str(), &c));
+        const detail::Handle<cloudlicenses_claims> owned{c, cloudlicenses_claims_free};
+        return {cloudlicenses_claims_lease_id(c),
+                cloudlicenses_claims_user(c),
+                cloudlicenses_claims_issuer(c),
+                cloudlicenses_claims_license_id(c),
+                cloudlicenses_claims_product_id(c),
+                cloudlicenses_claims_type(c),
+                cloudlicenses_claims_fingerprint(c),
+                cloudlicenses_claims_count(c),
+                Claims::Time(std::chrono::milliseconds(cloudlicenses_claims_issued_at_ms(c))),
+                Claims::Time(std::chrono::milliseconds(cloudlicenses_claims_expires_at_ms(c)))};
+    }
+
+private:
+    void open(const std::string &issuer) {
+        cloudlicenses_verifier *verifier = nullptr;
+        detail::check(cloudlicenses_verifier_new(client_.get(), detail::c_str(issuer), &verifier));
+        verifier_.reset(verifier);
+    }
+
+    std::shared_ptr<cloudlicenses_client> client_;
+    detail::Handle<cloudlicenses_verifier> verifier_{nullptr, cloudlicenses_verifier_free};
+};
+
+} // namespace cloudlicenses

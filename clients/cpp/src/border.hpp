@@ -1,0 +1,81 @@
+// The handles of the C interface, and what keeps exceptions on this side of it.
+#pragma once
+
+#include <pthread.h>
+
+#include <memory>
+#include <new>
+
+#include "client.hpp"
+#include "verifier.hpp"
+
+namespace cloudlicenses::core {
+
+// Setters return nothing, so that C callers have one error to check. This keeps the first of theirs.
+template <class Value> struct Draft {
+    const Value &checked() const {
+        if (exhausted) {
+            throw std::bad_alloc();
+        }
+        if (null != nullptr) {
+            throw bad_config(std::string(null) + " is NULL");
+        }
+        return value;
+    }
+
+    Value value;
+    const char *null = nullptr; // the name of an argument that was NULL
+    bool exhausted = false;
+};
+
+// A cloudlicenses_error is a Failure under another name.
+cloudlicenses_error *error_of(const Failure &failure) noexcept;
+// For the exception that is being handled.
+cloudlicenses_error *current_error() noexcept;
+
+// Runs the body of a C function. Cancellation is put off until later: it unwinds like an
+// exception, and ends the process if it is caught.
+template <class Body> cloudlicenses_error *guarded(const Body &body) noexcept {
+    int before = 0;
+    pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, &before);
+    cloudlicenses_error *error = nullptr;
+    try {
+        body();
+    } catch (...) {
+        error = current_error();
+    }
+    pthread_setcancelstate(before, nullptr);
+    return error;
+}
+
+// For functions that have no way to report an error.
+template <class Body> void quietly(const Body &body) noexcept {
+    cloudlicenses_error_free(guarded(body));
+}
+
+template <class T> T *required(T *argument, const char *name) {
+    if (argument == nullptr) {
+        throw bad_config(std::string(name) + " is NULL");
+    }
+    return argument;
+}
+
+} // namespace cloudlicenses::core
+
+struct cloudlicenses_options : cloudlicenses::core::Draft<cloudlicenses::core::Wishes> {};
+struct cloudlicenses_request : cloudlicenses::core::Draft<cloudlicenses::core::Checkout> {};
+struct cloudlicenses_claims : cloudlicenses::core::TokenClaims {};
+
+struct cloudlicenses_client {
+    std::shared_ptr<cloudlicenses::core::Client> client;
+};
+
+struct cloudlicenses_lease {
+    std::shared_ptr<cloudlicenses::core::Client> client;
+    cloudlicenses::core::LeasePtr lease;
+};
+
+struct cloudlicenses_verifier {
+    std::shared_ptr<cloudlicenses::core::Client> client; // may be null
+    cloudlicenses::core::Verifier verifier;
+};

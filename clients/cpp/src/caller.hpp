@@ -1,0 +1,105 @@
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "route.hpp"
+#include "settings.hpp"
+#include "wire.hpp"
+
+namespace cloudlicenses::core {
+
+// One operation of the API, which is sent as often as needed.
+struct Call {
+    Op op = Op::checkout;
+    std::string members; // of its body
+    std::string key;     // a checkout's Idempotency-Key
+    Time deadline{0};
+    bool unknown = false; // an attempt may have had an effect that we were not told of
+    std::function<void(const Outcome &)> done;
+
+    // The rest is the Caller's.
+    int attempts = 0;
+    bool alone = false;    // a batch is of no use to it
+    bool flying = false;   // an attempt is on its way
+    bool unwanted = false; // it goes on only to learn an unknown outcome
+    bool ended = false;
+    Duration pause = 50ms; // doubles; a new leader is usually elected within a second
+    std::string trouble;   // of the last attempt
+    Timers::Id expiry, retry;
+};
+using CallPtr = std::shared_ptr<Call>;
+
+// One HTTP request. It is a GET if it has no body.
+struct Attempt {
+    uint64_t id = 0;
+    Origin to;
+    std::string path, body, key;
+    Duration limit{0};
+};
+
+// Turns calls into requests until each has a definite answer or its deadline has come. It does no
+// I/O and takes no locks.
+//
+// A call that finds no request on its way goes at once and by itself. Those that come meanwhile
+// wait, and are the next request: a batch.
+class Caller {
+public:
+    Caller(const Settings &settings, Timers &timers);
+
+    // The call's `done` is called once, and not before this function returns.
+    CallPtr start(Call call);
+    // Ends a call without calling its `done`.
+    void drop(const CallPtr &call);
+    // Ends a call unless that would leave its outcome unknown.
+    void withdraw(const CallPtr &call);
+    void withdraw_all(Op op);
+    // Ends all calls as unfinished.
+    void abort();
+    bool idle() const { return open_.empty(); }
+
+    // The requests to send now. Each must be answered.
+    std::vector<Attempt> depart();
+    void arrive(const Response &response);
+
+private:
+    struct Trip {
+        Target to;
+        std::vector<CallPtr> calls;
+        Time sent_at{0};
+    };
+    // What a failed attempt means for a call.
+    struct Verdict {
+        Failure failure; // a refusal, or only a message
+        bool unknown = false;
+        bool final = false;
+        bool at_once = false;
+    };
+
+    void enqueue(const CallPtr &call);
+    std::vector<CallPtr> gather();
+    Attempt launch(std::vector<CallPtr> calls);
+    bool settle(const Trip &trip, const Response &response, double chance);
+    Verdict judge(const Target &to, const Response &response);
+    void go_on(const CallPtr &call, const Verdict &verdict, double chance);
+    void give_up(const CallPtr &call, const std::string &cause);
+    void finish(const CallPtr &call, const Outcome &outcome);
+
+    const Settings &settings_;
+    Timers &timers_;
+    Router router_;
+    bool gathering_;
+    std::set<CallPtr> open_;
+    std::deque<CallPtr> together_, apart_; // ready for an attempt
+    std::map<uint64_t, Trip> trips_;
+    uint64_t last_trip_ = 0;
+    uint64_t awaited_trip_ = 0; // the one behind which calls gather; 0: none
+    Timers::Id patience_;
+};
+
+} // namespace cloudlicenses::core

@@ -1,0 +1,397 @@
+#include "client.hpp"
+
+#include <pthread.h>
+
+#include <algorithm>
+#include <csignal>
+#include <cstdlib>
+#include <set>
+
+#include "crypto.hpp"
+
+namespace cloudlicenses::core {
+namespace {
+
+// How long the application waits for seats to be returned when it has not asked for that.
+constexpr Duration farewell = 3s;
+// How long the first checkout waits for the leases of earlier programs to be returned.
+constexpr Duration recovery_limit = 2s;
+
+// The thread takes none of the host's signals, and a broken connection raises none.
+std::thread start_thread(std::function<void()> work) {
+    struct Blocked {
+        Blocked() {
+            sigset_t signals;
+            sigfillset(&signals);
+            for (const int fault : {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGTRAP, SIGSYS}) {
+                sigdelset(&signals, fault); // for the host's crash reporter
+            }
+            pthread_sigmask(SIG_BLOCK, &signals, &before);
+        }
+        ~Blocked() { pthread_sigmask(SIG_SETMASK, &before, nullptr); }
+        sigset_t before{};
+    } const blocked;
+    return std::thread([work = std::move(work)] {
+        pthread_setname_np(pthread_self(), "cloudlicenses");
+        work();
+    });
+}
+
+Failure is_closed() { return bad_config("the client is closed"); }
+
+} // namespace
+
+struct Client::Registry {
+    std::mutex mutex;
+    std::set<std::shared_ptr<Client>> open;
+    bool exiting = false;
+};
+
+// It is never destroyed, so static objects of the host may use clients in any order.
+Client::Registry &Client::registry() {
+    static Registry *const all = [] {
+        // Exit handlers run from the last to the first: ours, then those of the libraries it needs.
+        start_crypto();
+        start_curl();
+        auto made = std::make_unique<Registry>();
+        if (std::atexit(at_exit) != 0 ||
+            pthread_atfork([] { registry().mutex.lock(); }, [] { registry().mutex.unlock(); },
+                           after_fork_in_child) != 0) {
+            throw std::bad_alloc();
+        }
+        return made.release();
+    }();
+    return *all;
+}
+
+void Client::at_exit() noexcept try {
+    std::set<std::shared_ptr<Client>> open;
+    {
+        const std::lock_guard guard(registry().mutex);
+        registry().exiting = true;
+        open = registry().open;
+    }
+    for (const auto &client : open) { // all at once, so that their waits do not add up
+        client->begin_closing();
+    }
+    for (const auto &client : open) {
+        client->close();
+    }
+} catch (const std::exception &) { // the lease files remain
+}
+
+// A child that kept a lease file open would keep it locked after a crash of its parent.
+void Client::after_fork_in_child() {
+    for (const auto &client : registry().open) {
+        client->notes_.close();
+    }
+    registry().mutex.unlock();
+}
+
+std::shared_ptr<Client> Client::open(const Wishes &wishes) {
+    Registry &all = registry();
+    const auto check = [&all] {
+        if (all.exiting) {
+            throw bad_config("the program is ending");
+        }
+    };
+    Lock guard(all.mutex);
+    check(); // libcrypto may be gone
+    guard.unlock();
+    auto client = std::make_shared<Client>(wishes);
+    guard.lock();
+    check();
+    all.open.insert(client);
+    try {
+        client->thread_ = start_thread([raw = client.get()] { raw->run(); });
+    } catch (const std::exception &) {
+        all.open.erase(client);
+        throw;
+    }
+    return client;
+}
+
+Client::Client(const Wishes &wishes)
+    : settings_(wishes),
+      timers_(boot_time(), static_cast<uint32_t>(std::hash<std::string>()(random_bytes(8)))),
+      notes_(settings_), caller_(settings_, timers_), keeper_(settings_, timers_, caller_, notes_,
+                                                              [this](const LeasePtr &lease) {
+                                                                  if (listeners_.count(lease) != 0) {
+                                                                      losses_.push_back(lease);
+                                                                      news_.notify_one();
+                                                                  }
+                                                              }),
+      transport_(std::make_unique<Transport>(settings_)) {}
+
+void Client::check_process() const {
+    if (inherited()) {
+        throw bad_config("the client belongs to the parent of this process: make one after fork");
+    }
+}
+
+Client::Lock Client::lock() {
+    check_process();
+    return Lock(mutex_);
+}
+
+// Takes the lock for a call that is about to start.
+Client::Lock Client::enter() {
+    Lock held = lock();
+    if (stops_at_) {
+        throw is_closed();
+    }
+    keeper_.advance(boot_time(), unix_time());
+    return held;
+}
+
+void Client::wake() {
+    if (transport_) {
+        transport_->wake();
+    }
+}
+
+// Starts an operation, waits for its end, and throws its failure.
+void Client::await(Lock &lock, const std::function<void(Done)> &start) {
+    const auto result = std::make_shared<std::optional<std::optional<Failure>>>();
+    start([this, result](const std::optional<Failure> &failure) {
+        result->emplace(failure);
+        changed_.notify_all();
+    });
+    wake();
+    changed_.wait(lock, [&] { return result->has_value() || !transport_; });
+    if (const auto failure = result->value_or(is_closed())) {
+        throw Failure(*failure);
+    }
+}
+
+LeasePtr Client::checkout(const Checkout &request) {
+    Lock held = enter();
+    if (recovery_ != Recovery::over) {
+        end_leftovers(held);
+        held.unlock();
+        held = enter();
+    }
+    LeasePtr lease;
+    await(held, [&](Done done) { lease = keeper_.checkout(request, std::move(done)); });
+    return lease;
+}
+
+// Returned as crashed, their seats are free at once, and their use goes on without a second charge.
+void Client::end_leftovers(Lock &lock) {
+    if (recovery_ == Recovery::running) {
+        changed_.wait(lock, [this] { return recovery_ == Recovery::over; });
+        return;
+    }
+    recovery_ = Recovery::over; // in case of an exception
+    struct Progress {
+        size_t open = 0;
+        std::set<std::string> unsettled; // paths
+    };
+    const auto progress = std::make_shared<Progress>();
+    const std::vector<Leftover> leftovers = notes_.leftovers();
+    for (const Leftover &left : leftovers) {
+        for (const std::string &id : left.lease_ids) {
+            Call call;
+            call.op = Op::give_back;
+            call.members = lease_members(id, "crashed");
+            call.deadline = timers_.now() + recovery_limit;
+            call.done = [this, progress, path = left.path](const Outcome &got) {
+                // A final refusal will do: the lease has ended, or the server lets it expire.
+                if (got.failure && (!got.failure->refused() || got.failure->retryable)) {
+                    progress->unsettled.insert(path);
+                }
+                --progress->open;
+                changed_.notify_all();
+            };
+            caller_.start(std::move(call));
+            ++progress->open;
+        }
+    }
+    wake();
+    recovery_ = Recovery::running;
+    changed_.wait(lock, [&] { return progress->open == 0 || !transport_; });
+    recovery_ = Recovery::over;
+    changed_.notify_all();
+    for (const Leftover &left : leftovers) {
+        if (progress->open == 0 && progress->unsettled.count(left.path) == 0) {
+            unlink(left.path.c_str());
+        }
+    }
+}
+
+void Client::give_back(const LeasePtr &lease) {
+    if (const Lock held = lock(); lease->state == Lease::State::ended) {
+        return; // also after the client was closed
+    }
+    Lock held = enter();
+    await(held, [&](Done done) { keeper_.give_back(lease, std::move(done)); });
+}
+
+void Client::give_back(const std::string &lease_id) {
+    Lock held = enter();
+    await(held, [&](Done done) { keeper_.give_back(lease_id, std::move(done)); });
+}
+
+void Client::release(const LeasePtr &lease) {
+    Lock held = lock();
+    forget_listener(held, lease);
+    if (stops_at_) {
+        return;
+    }
+    keeper_.advance(boot_time(), unix_time());
+    keeper_.give_back(lease, [this](const auto & /*failure*/) { changed_.notify_all(); });
+    wake();
+    // A lease that has lapsed is not waited for: the server is known to be away.
+    changed_.wait_for(held, farewell, [&] { return lease->returners.empty() || lease->loss; });
+}
+
+Keys Client::fetch_keys(Duration limit) {
+    Lock held = enter();
+    const auto keys = std::make_shared<Keys>();
+    await(held, [&](Done done) {
+        Call call;
+        call.op = Op::keys;
+        call.deadline = timers_.now() + std::min(limit, settings_.timeout);
+        call.done = [keys, done = std::move(done)](const Outcome &got) {
+            *keys = got.keys;
+            done(got.failure);
+        };
+        caller_.start(std::move(call));
+    });
+    return *keys;
+}
+
+void Client::forget_listener(Lock &lock, const LeasePtr &lease) {
+    listeners_.erase(lease);
+    if (notifier_ != std::this_thread::get_id()) {
+        changed_.wait(lock, [&] { return reporting_ != lease; });
+    }
+}
+
+void Client::on_lost(const LeasePtr &lease, cloudlicenses_lost_fn function, void *context) {
+    Lock held = lock();
+    forget_listener(held, lease);
+    if (function == nullptr) {
+        return;
+    }
+    if (stops_at_) {
+        throw is_closed();
+    }
+    if (notifier_ == std::thread::id()) {
+        // Nobody joins it: a callback may close its client, or still be running at the program's end.
+        std::thread thread = start_thread([self = shared_from_this()] { self->notify(); });
+        notifier_ = thread.get_id();
+        thread.detach();
+    }
+    listeners_[lease] = {function, context};
+    if (lease->loss) {
+        losses_.push_back(lease);
+        news_.notify_one();
+    }
+}
+
+void Client::notify() noexcept {
+    Lock held(mutex_);
+    for (;;) {
+        news_.wait(held, [this] { return !losses_.empty() || stops_at_; });
+        if (losses_.empty()) {
+            notifier_ = {};
+            return;
+        }
+        const auto listener = listeners_.extract(losses_.front());
+        losses_.pop_front();
+        if (!listener) {
+            continue;
+        }
+        reporting_ = listener.key();
+        // A loss never changes once it is set.
+        const auto *why = reinterpret_cast<const cloudlicenses_error *>(&*reporting_->loss);
+        held.unlock();
+        try {
+            listener.mapped().function(listener.mapped().context, why);
+        } catch (...) { // nobody is there to catch it
+        }
+        held.lock();
+        reporting_ = nullptr;
+        changed_.notify_all();
+    }
+}
+
+void Client::begin_closing() {
+    if (inherited()) {
+        return;
+    }
+    const Lock held(mutex_);
+    if (!stops_at_) {
+        stops_at_ = boot_time() + farewell;
+        losses_.clear();
+        news_.notify_one();
+        wake();
+    }
+}
+
+void Client::close() {
+    if (inherited()) {
+        return;
+    }
+    begin_closing();
+    if (const std::lock_guard guard(joining_); thread_.joinable()) {
+        thread_.join();
+    }
+    const auto self = shared_from_this();
+    const std::lock_guard guard(registry().mutex);
+    registry().open.erase(self);
+}
+
+void Client::loop(Lock &lock) {
+    std::vector<Response> responses;
+    for (bool closing = false;;) {
+        keeper_.advance(boot_time(), unix_time());
+        if (stops_at_ && !std::exchange(closing, true)) {
+            keeper_.close();
+        }
+        for (const Response &response : responses) {
+            caller_.arrive(response);
+        }
+        timers_.run();
+        if (closing && (caller_.idle() || timers_.now() >= *stops_at_)) {
+            return;
+        }
+        std::vector<Attempt> attempts = caller_.depart();
+        const Time until = std::min(timers_.next(), stops_at_.value_or(Time::max()));
+        const Duration longest = keeper_.has_leases() ? Keeper::longest_rest : 1min;
+        const Duration rest = std::clamp(until - timers_.now(), 0ms, longest);
+        lock.unlock();
+        responses = transport_->exchange(std::move(attempts), rest);
+        lock.lock();
+    }
+}
+
+void Client::run() noexcept {
+    Lock held(mutex_);
+    bool broken = false;
+    try {
+        loop(held);
+    } catch (const std::exception &) {
+        broken = true;
+    }
+    if (!held) {
+        held.lock();
+    }
+    try {
+        if (broken) { // without heartbeats, nobody may go on believing in a lease
+            keeper_.fail({CLOUDLICENSES_KIND_SYSTEM, "license client: stopped, out of resources"});
+        }
+        caller_.abort();
+    } catch (const std::exception &) { // those who wait see that the transport is gone
+    }
+    timers_.clear();
+    notes_.close();
+    stops_at_ = timers_.now();
+    const auto transport = std::move(transport_);
+    changed_.notify_all();
+    news_.notify_one();
+    held.unlock();
+}
+
+} // namespace cloudlicenses::core

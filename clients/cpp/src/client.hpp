@@ -1,0 +1,86 @@
+#pragma once
+
+#include <sys/types.h>
+
+#include <condition_variable>
+#include <deque>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <thread>
+
+#include "keeper.hpp"
+#include "transport.hpp"
+
+namespace cloudlicenses::core {
+
+// Puts a Keeper and its Caller behind one lock and functions that block, and runs them on a thread.
+// A second thread is started for the application's callbacks, which must not delay heartbeats.
+class Client : public std::enable_shared_from_this<Client> {
+public:
+    // The client lives at least until it is closed, or the program ends.
+    static std::shared_ptr<Client> open(const Wishes &wishes);
+    explicit Client(const Wishes &wishes);
+
+    const Settings &settings() const { return settings_; }
+    // In the child of a fork the threads are gone, and a lock may be held forever.
+    bool inherited() const noexcept { return pid_ != getpid(); }
+    void check_process() const;
+
+    LeasePtr checkout(const Checkout &request);
+    void give_back(const LeasePtr &lease);
+    void give_back(const std::string &lease_id);
+    // Ends the application's use of a lease: its callback, and its seats.
+    void release(const LeasePtr &lease);
+    void on_lost(const LeasePtr &lease, cloudlicenses_lost_fn function, void *context);
+    Keys fetch_keys(Duration limit);
+    // Must be held to read a lease.
+    std::unique_lock<std::mutex> lock();
+    void close();
+
+private:
+    using Lock = std::unique_lock<std::mutex>;
+    struct Registry;
+    struct Listener {
+        cloudlicenses_lost_fn function;
+        void *context;
+    };
+
+    static Registry &registry();
+    static void at_exit() noexcept;
+    static void after_fork_in_child();
+
+    Lock enter();
+    void await(Lock &lock, const std::function<void(Done)> &start);
+    void end_leftovers(Lock &lock);
+    void forget_listener(Lock &lock, const LeasePtr &lease);
+    void wake();
+    void begin_closing();
+    void run() noexcept;
+    void loop(Lock &lock);
+    void notify() noexcept;
+
+    const pid_t pid_ = getpid();
+    const Settings settings_;
+
+    std::mutex mutex_;
+    std::condition_variable changed_; // a call or callback has ended, or the client
+    Timers timers_;
+    Notes notes_;
+    Caller caller_;
+    Keeper keeper_;
+    std::unique_ptr<Transport> transport_; // null once the thread has stopped
+    enum class Recovery { due, running, over } recovery_ = Recovery::due;
+    std::optional<Time> stops_at_; // once it is closing
+
+    std::condition_variable news_; // for the thread of the callbacks
+    std::map<LeasePtr, Listener> listeners_;
+    std::deque<LeasePtr> losses_;
+    LeasePtr reporting_; // whose callback is running
+    std::thread::id notifier_;
+
+    std::mutex joining_;
+    std::thread thread_;
+};
+
+} // namespace cloudlicenses::core

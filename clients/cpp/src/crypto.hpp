@@ -1,0 +1,24 @@
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "file.hpp"
+
+namespace cloudlicenses::core {
+
+// Sets libcrypto up, and so registers its exit handler, before the library registers its own.
+void start_crypto();
+// Both are the 32 raw bytes.
+std::string sha256(std::string_view bytes);
+std::optional<std::string> sha256(const File &file);
+bool ed25519_holds(std::string_view key, std::string_view message, std::string_view signature);
+bool has_certificate(std::string_view pem);
+// Whether the first certificate belongs to the key, which must have no passphrase.
+bool is_key_pair(std::string_view certificate_pem, std::string_view key_pem);
+std::string random_bytes(size_t count);
+// A version 7 UUID (RFC 9562, 5.7).
+std::string new_uuid();
+
+} // namespace cloudlicenses::core

@@ -1,0 +1,99 @@
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "caller.hpp"
+#include "notes.hpp"
+
+namespace cloudlicenses::core {
+
+// Is told the end of an operation: its failure, or nothing.
+using Done = std::function<void(const std::optional<Failure> &)>;
+
+struct Lease {
+    enum class State {
+        held,
+        leaving, // heartbeats have stopped, but the server may still count the seats
+        ended,
+    };
+
+    State state = State::ended;
+    Grant grant;
+    std::optional<Failure> loss;
+
+    // The rest is the Keeper's.
+    std::string members; // of its checkout
+    bool with_token = false;
+    std::vector<std::string> ids; // all that it has had
+    Time lapses_at{0};
+    std::string trouble; // with the last heartbeat
+    Timers::Id timer;
+    CallPtr call; // there is one at a time
+    std::vector<Done> returners;
+
+    // A new checkout in the grace period, from the news of the lease's end to a definite answer.
+    struct Renewal {
+        std::string key;
+        Time asked_at;
+        bool unknown;
+    };
+    std::optional<Renewal> renewal;
+};
+using LeasePtr = std::shared_ptr<Lease>;
+
+// Takes, keeps and returns a client's leases. It does no network I/O and takes no locks.
+class Keeper {
+public:
+    Keeper(const Settings &settings, Timers &timers, Caller &caller, Notes &notes,
+           std::function<void(const LeasePtr &)> lost);
+
+    // Moves the time on, and notices if the machine has been asleep. While leases are held, it must
+    // be called at least every `longest_rest`.
+    void advance(Time now, Duration wall_clock);
+    static constexpr Duration longest_rest = 500ms;
+    bool has_leases() const { return !leases_.empty(); }
+
+    // The lease is of use once `done` was told of a success.
+    LeasePtr checkout(Checkout request, Done done);
+    void give_back(const LeasePtr &lease, Done done);
+    void give_back(const std::string &lease_id, Done done);
+    // Returns all leases, and those that are still being granted.
+    void close();
+    // Loses all leases.
+    void fail(const Failure &cause);
+
+private:
+    void adopt(const LeasePtr &lease, const Outcome &outcome, Time asked_at);
+    void plan(const LeasePtr &lease, Duration pause);
+    void plan_beat(const LeasePtr &lease, Time extended_at);
+    void plan_retry(const LeasePtr &lease, const Failure &failure);
+    void spare(Lease &lease) const;
+    void hush(Lease &lease);
+    void send(const LeasePtr &lease, Op op, Time deadline);
+    void beat(const LeasePtr &lease);
+    void beaten(const LeasePtr &lease, const Outcome &outcome);
+    void renewed(const LeasePtr &lease, const Outcome &outcome);
+    void leave(const LeasePtr &lease);
+    void returned(const LeasePtr &lease, const std::optional<Failure> &failure);
+    void lose(const LeasePtr &lease, const Failure &cause);
+    void forget(const LeasePtr &lease);
+
+    const Settings &settings_;
+    Timers &timers_;
+    Caller &caller_;
+    Notes &notes_;
+    std::function<void(const LeasePtr &)> lost_;
+    Time born_;
+    Duration wall_clock_{0};
+    bool closed_ = false;
+    std::set<LeasePtr> leases_;
+    std::multimap<std::string, LeasePtr> by_id_; // a repeated idempotency key gives one ID twice
+};
+
+} // namespace cloudlicenses::core

@@ -1,0 +1,118 @@
+#include "verifier.hpp"
+
+#include <algorithm>
+
+#include "crypto.hpp"
+#include "text.hpp"
+
+namespace cloudlicenses::core {
+namespace {
+
+// While the server can be reached, a withdrawn key is trusted no longer than this.
+constexpr Duration keys_fresh = 1h;
+// Between two fetches, which limits the requests that made-up key IDs can cause.
+constexpr Duration keys_pause = 30s;
+// Bounds a fetch while an older key can be used instead.
+constexpr Duration keys_refresh = 2s;
+constexpr size_t most_token_bytes = 8U << 10U;
+
+Failure bad_token(const std::string &cause) {
+    return {CLOUDLICENSES_KIND_TOKEN, "not a valid lease token: " + cause};
+}
+
+std::string decoded(std::string_view part) {
+    if (auto bytes = from_base64url(part)) {
+        return *bytes;
+    }
+    throw bad_token("a part is not base64url");
+}
+
+std::string in_seconds(Duration duration) { return std::to_string(duration / 1s) + " s"; }
+
+} // namespace
+
+void Verifier::pin(const std::string &key_id, std::string_view base64url) {
+    check_utf8("key_id", key_id);
+    const auto bytes = from_base64url(base64url);
+    if (!bytes || bytes->size() != 32) {
+        throw bad_config("the key " + json_string(key_id) + " is not 32 bytes in base64url");
+    }
+    const std::lock_guard guard(mutex_);
+    if (std::exchange(fetch_, nullptr)) {
+        keys_.clear();
+    }
+    keys_[key_id] = *bytes;
+}
+
+void Verifier::set_leeway(Duration leeway) {
+    check_duration("leeway", leeway);
+    leeway_ = leeway;
+}
+
+std::string Verifier::key(const std::string &id, Time now) {
+    const std::lock_guard guard(mutex_);
+    const bool known = keys_.count(id) != 0;
+    if (fetch_ && (!fetched_at_ ||
+                   ((!known || now - *fetched_at_ > keys_fresh) && now - tried_at_ > keys_pause))) {
+        tried_at_ = now;
+        try {
+            keys_ = fetch_(known ? keys_refresh : longest_duration);
+            fetched_at_ = now;
+        } catch (const Failure &) {
+            if (!known) {
+                throw;
+            }
+        }
+    }
+    const auto found = keys_.find(id);
+    if (found == keys_.end()) {
+        throw bad_token("its key " + json_string(excerpt(id)) + " is neither published nor pinned");
+    }
+    return found->second;
+}
+
+bool Verifier::trusts(const std::string &issuer) const {
+    if (!issuer_.empty()) {
+        return issuer == issuer_;
+    }
+    const auto origin = Origin::parse(issuer); // its port differs between nodes
+    return origin && home_ && origin->scheme == home_->scheme && origin->host == home_->host;
+}
+
+TokenClaims Verifier::verify(std::string_view token, Duration unix_now, Time now) {
+    if (token.size() > most_token_bytes || std::count(token.begin(), token.end(), '.') != 2) {
+        throw bad_token("want three parts, and 8 KiB at most");
+    }
+    const size_t first = token.find('.');
+    const size_t second = token.rfind('.');
+    const TokenHeader header = parse_token_header(decoded(token.substr(0, first)));
+    // A token must not choose how it is verified.
+    if (header.algorithm != "EdDSA" || header.critical) {
+        throw bad_token("want the algorithm EdDSA without extensions");
+    }
+    const std::string signature = decoded(token.substr(second + 1));
+    if (!ed25519_holds(key(header.key_id, now), token.substr(0, second), signature)) {
+        throw bad_token("the signature does not hold");
+    }
+    const auto claims = parse_token_claims(decoded(token.substr(first + 1, second - first - 1)));
+    if (!claims) {
+        throw bad_token("iat, exp or jti is missing");
+    }
+    if (!trusts(claims->issuer)) {
+        throw Failure(CLOUDLICENSES_KIND_TOKEN_ISSUER,
+                      "the lease token is of another issuer: " + excerpt(claims->issuer));
+    }
+    const Duration leeway = leeway_;
+    if (unix_now >= claims->expires_at + leeway) {
+        throw Failure(CLOUDLICENSES_KIND_TOKEN_EXPIRED,
+                      "the lease token expired " + in_seconds(unix_now - claims->expires_at) + " ago");
+    }
+    if (unix_now + leeway < claims->issued_at) {
+        throw Failure(CLOUDLICENSES_KIND_TOKEN_NOT_YET, "the lease token is from " +
+                                                            in_seconds(claims->issued_at - unix_now) +
+                                                            " in the future");
+    }
+    return *claims;
+}
+
+} // namespace cloudlicenses::core

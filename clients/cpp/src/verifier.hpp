@@ -1,0 +1,42 @@
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <mutex>
+#include <optional>
+#include <string>
+
+#include "wire.hpp"
+
+namespace cloudlicenses::core {
+
+// Checks lease tokens: compact JWS (RFC 7515) with Ed25519 (RFC 8037).
+class Verifier {
+public:
+    // Fetches the published keys within a time limit, or throws.
+    using Fetch = std::function<Keys(Duration)>;
+
+    // An empty issuer accepts the scheme and host of `home`. Without `fetch`, keys must be pinned.
+    Verifier(std::string issuer, std::optional<Origin> home, Fetch fetch)
+        : issuer_(std::move(issuer)), home_(std::move(home)), fetch_(std::move(fetch)) {}
+
+    void pin(const std::string &key_id, std::string_view base64url);
+    void set_leeway(Duration leeway);
+    TokenClaims verify(std::string_view token, Duration unix_now, Time now);
+
+private:
+    std::string key(const std::string &id, Time now);
+    bool trusts(const std::string &issuer) const;
+
+    const std::string issuer_;
+    const std::optional<Origin> home_;
+    std::atomic<Duration> leeway_{30s};
+
+    std::mutex mutex_; // is held while fetching, so that concurrent callers share one fetch
+    Fetch fetch_;
+    Keys keys_;
+    std::optional<Time> fetched_at_;
+    Time tried_at_{0};
+};
+
+} // namespace cloudlicenses::core

@@ -1,0 +1,237 @@
+#include "wire.hpp"
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+
+#include "text.hpp"
+
+namespace cloudlicenses::core {
+namespace {
+
+using Json = nlohmann::json;
+
+Json parse_json(std::string_view text) { return Json::parse(text, nullptr, false); }
+
+// The getters take a member that is missing, or of another type, for an empty one.
+const Json *member_of(const Json &object, const char *name) {
+    const auto found = object.find(name);
+    return found == object.end() ? nullptr : &*found;
+}
+
+std::string text_of(const Json &object, const char *name) {
+    const Json *value = member_of(object, name);
+    return value != nullptr && value->is_string() ? value->get<std::string>() : "";
+}
+
+bool truth_of(const Json &object, const char *name) {
+    const Json *value = member_of(object, name);
+    return value != nullptr && value->is_boolean() && value->get<bool>();
+}
+
+std::optional<double> number_of(const Json &object, const char *name, double most) {
+    const Json *value = member_of(object, name);
+    if (value == nullptr || !value->is_number()) {
+        return std::nullopt;
+    }
+    return std::clamp(value->get<double>(), 0.0, most);
+}
+
+int integer_of(const Json &object, const char *name) {
+    return static_cast<int>(number_of(object, name, 2e9).value_or(0));
+}
+
+std::optional<Duration> seconds_of(const Json &object, const char *name) {
+    constexpr double end_of_9999 = 253402300799;
+    const auto seconds = number_of(object, name, end_of_9999);
+    return seconds ? std::optional(scaled(1s, *seconds)) : std::nullopt;
+}
+
+const Json::array_t *array_of(const Json &object, const char *name) {
+    const Json *value = member_of(object, name);
+    return value != nullptr ? value->get_ptr<const Json::array_t *>() : nullptr;
+}
+
+std::optional<Outcome> keys_of(const Json &reply) {
+    const auto *keys = array_of(reply, "keys");
+    if (keys == nullptr) {
+        return std::nullopt;
+    }
+    Outcome outcome;
+    for (const Json &key : *keys) { // RFC 8037; keys of other types are skipped
+        const auto bytes = from_base64url(text_of(key, "x"));
+        const std::string use = text_of(key, "use");
+        if (text_of(key, "kty") == "OKP" && text_of(key, "crv") == "Ed25519" && bytes &&
+            bytes->size() == 32 && (use.empty() || use == "sig")) {
+            outcome.keys[text_of(key, "kid")] = *bytes;
+        }
+    }
+    return outcome;
+}
+
+std::optional<Outcome> success_of(Op op, const Json &reply, bool replayed) {
+    if (op == Op::keys) {
+        return keys_of(reply);
+    }
+    Outcome outcome;
+    Grant &grant = outcome.grant;
+    grant.lease_id = text_of(reply, "lease_id");
+    grant.token = text_of(reply, "token");
+    const auto end = parse_time(text_of(reply, op == Op::give_back ? "returned_at" : "expires_at"));
+    if (grant.lease_id.empty() || has_controls(grant.lease_id) || !end) {
+        return std::nullopt;
+    }
+    if (op != Op::checkout) {
+        return outcome;
+    }
+    grant.license_id = text_of(reply, "license_id");
+    grant.product_id = text_of(reply, "product_id");
+    grant.user = text_of(reply, "user");
+    grant.type = text_of(reply, "type");
+    grant.count = integer_of(reply, "count");
+    grant.overage_count = integer_of(reply, "overage_count");
+    grant.ttl = *end - parse_time(text_of(reply, "issued_at")).value_or(*end);
+    grant.interval = seconds_of(reply, "heartbeat_seconds").value_or(0ms);
+    grant.replayed = replayed;
+    grant.ended_at = text_of(reply, "ended_at");
+    grant.reason = text_of(reply, "reason");
+    return grant.ttl > 0ms && grant.interval > 0ms ? std::optional(outcome) : std::nullopt;
+}
+
+// The invalid fields of a problem, named as if their call had gone by itself.
+std::string fields_of(const Json &problem) {
+    std::string text;
+    if (const auto *fields = array_of(problem, "errors")) {
+        for (const Json &field : *fields) {
+            std::string pointer = text_of(field, "pointer");
+            if (constexpr std::string_view batch = "/operations/"; starts_with(pointer, batch)) {
+                pointer.erase(0, pointer.find('/', batch.size()));
+            }
+            text += "; " + pointer + text_of(field, "parameter") + text_of(field, "header") + ": " +
+                    text_of(field, "detail");
+        }
+    }
+    return text;
+}
+
+// Makes a refusal of an RFC 9457 problem. Without a code, something in between has answered: a
+// gateway's 502, 503 and 504 are worth retrying, and so is anybody's 408 (RFC 9110, 15.5.9).
+Failure refusal_of(int status, const Json &problem, std::string_view body, std::string request_id) {
+    Failure refusal(CLOUDLICENSES_KIND_REFUSED, "license server: ");
+    refusal.status = status;
+    refusal.code = text_of(problem, "code");
+    if (refusal.code.empty()) {
+        refusal.detail = excerpt(body);
+        refusal.retryable = status == 408 || (status >= 502 && status <= 504);
+        refusal.message += (refusal.detail.empty() ? "no reason given" : refusal.detail) + " (";
+    } else {
+        refusal.detail = text_of(problem, "detail");
+        refusal.retryable = status == 408 || truth_of(problem, "retryable");
+        refusal.request_id = text_of(problem, "request_id");
+        if (refusal.request_id.empty()) {
+            refusal.request_id = std::move(request_id);
+        }
+        refusal.message += (refusal.detail.empty() ? text_of(problem, "title") : refusal.detail) +
+                           fields_of(problem) + " (" + refusal.code + ", ";
+    }
+    refusal.message += "HTTP " + std::to_string(status) +
+                       (refusal.request_id.empty() ? "" : ", request " + refusal.request_id) + ")";
+    return refusal;
+}
+
+std::optional<Outcome> result_of(Op op, const Json &result, const std::string &request_id) {
+    const int status = integer_of(result, "status");
+    if (status / 100 == 2) {
+        return success_of(op, result, truth_of(result, "replayed"));
+    }
+    if (text_of(result, "code").empty()) {
+        return std::nullopt;
+    }
+    Outcome outcome;
+    outcome.failure = refusal_of(status, result, "", request_id);
+    outcome.failure->retry_after = seconds_of(result, "retry_after_seconds").value_or(0ms);
+    return outcome;
+}
+
+std::string text_member(const char *name, const std::string &value) {
+    check_utf8(name, value);
+    return json_string(name) + ':' + json_string(value);
+}
+
+} // namespace
+
+std::string checkout_members(const Checkout &checkout) {
+    std::string members =
+        text_member("product_id", checkout.product_id) + ',' + text_member("user", checkout.user);
+    if (!checkout.vendor_id.empty()) {
+        members += ',' + text_member("vendor_id", checkout.vendor_id);
+    }
+    if (checkout.count != 0 && checkout.count != 1) {
+        members += ",\"count\":" + std::to_string(checkout.count);
+    }
+    if (!checkout.version.empty()) {
+        members += ',' + text_member("version", checkout.version);
+    }
+    if (checkout.ttl_seconds != 0) {
+        members += ",\"ttl_seconds\":" + std::to_string(checkout.ttl_seconds);
+    }
+    members += checkout.allow_overage ? "" : ",\"allow_overage\":false";
+    members += checkout.token ? ",\"token\":true" : "";
+    if (const std::string metadata = trimmed(checkout.metadata); !metadata.empty()) {
+        if (metadata[0] != '{' || !parse_json(metadata).is_object()) {
+            throw bad_config("metadata is not a JSON object in UTF-8");
+        }
+        members += ",\"metadata\":" + metadata;
+    }
+    return members;
+}
+
+std::string lease_members(const std::string &lease_id, const char *flag) {
+    return text_member("lease_id", lease_id) +
+           (flag != nullptr ? ',' + json_string(flag) + ":true" : "");
+}
+
+const char *name_of(Op op) {
+    return op == Op::checkout ? "checkout" : op == Op::heartbeat ? "heartbeat" : "return";
+}
+
+std::optional<Outcome> parse_reply(Op op, const Response &response) {
+    return success_of(op, parse_json(response.body), response.replayed);
+}
+
+std::vector<std::optional<Outcome>> parse_batch(const std::vector<Op> &ops, const Response &response) {
+    const Json reply = parse_json(response.body);
+    std::vector<std::optional<Outcome>> outcomes;
+    if (const auto *results = array_of(reply, "results");
+        results != nullptr && results->size() == ops.size()) {
+        for (size_t i = 0; i < ops.size(); ++i) {
+            outcomes.push_back(result_of(ops[i], (*results)[i], response.request_id));
+        }
+    }
+    return outcomes;
+}
+
+Failure parse_refusal(const Response &response) {
+    Failure refusal =
+        refusal_of(response.status, parse_json(response.body), response.body, response.request_id);
+    refusal.retry_after = response.retry_after;
+    return refusal;
+}
+
+TokenHeader parse_token_header(std::string_view text) {
+    const Json header = parse_json(text);
+    return {text_of(header, "alg"), text_of(header, "kid"), member_of(header, "crit") != nullptr};
+}
+
+std::optional<TokenClaims> parse_token_claims(std::string_view text) {
+    const Json c = parse_json(text);
+    const auto issued_at = seconds_of(c, "iat");
+    const auto expires_at = seconds_of(c, "exp");
+    if (!issued_at || !expires_at || text_of(c, "jti").empty()) {
+        return std::nullopt;
+    }
+    return TokenClaims{text_of(c, "jti"), text_of(c, "sub"), text_of(c, "iss"), text_of(c, "lic"),
+                       text_of(c, "prd"), text_of(c, "typ"), text_of(c, "fpr"), integer_of(c, "cnt"),
+                       *issued_at,        *expires_at};
+}
+
+} // namespace cloudlicenses::core

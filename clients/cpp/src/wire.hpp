@@ -1,0 +1,78 @@
+// The JSON of the API. Only wire.cpp knows the parser, which is slow to compile.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "failure.hpp"
+#include "settings.hpp"
+
+namespace cloudlicenses::core {
+
+enum class Op { checkout, heartbeat, give_back, keys };
+
+// Public keys by their IDs, as raw bytes.
+using Keys = std::map<std::string, std::string>;
+
+// A granted checkout. The replies to heartbeats and returns have some of its members.
+struct Grant {
+    std::string lease_id, license_id, product_id, user, type, token;
+    int count = 0;
+    int overage_count = 0;
+    Duration ttl{0};
+    Duration interval{0}; // between heartbeats
+    bool replayed = false;
+    std::string ended_at, reason; // of a replayed grant whose lease has ended since
+};
+
+// What came of a call. It is a success unless there is a failure.
+struct Outcome {
+    std::optional<Failure> failure;
+    Grant grant;
+    Keys keys;
+    Time sent_at{0}; // of the successful attempt
+};
+
+// What came of a request.
+struct Response {
+    uint64_t id = 0;
+    int status = 0; // 0: there was no complete response
+    std::string body, leader, request_id;
+    Duration retry_after{0};
+    bool replayed = false;
+
+    std::string trouble;   // why there was no response
+    bool sent = false;     // the request may have left this machine
+    bool hopeless = false; // waiting does not help, as with a bad certificate
+};
+
+// The members of a body, without the braces, so that a batch can add to them.
+std::string checkout_members(const Checkout &checkout);
+std::string lease_members(const std::string &lease_id, const char *flag = nullptr);
+// The operation's name in paths and batches.
+const char *name_of(Op op);
+
+// These give nothing for a success that is not the API's, such as a captive portal's page.
+std::optional<Outcome> parse_reply(Op op, const Response &response);
+// Empty unless there is a result for each operation.
+std::vector<std::optional<Outcome>> parse_batch(const std::vector<Op> &ops, const Response &response);
+Failure parse_refusal(const Response &response);
+
+struct TokenHeader {
+    std::string algorithm, key_id;
+    bool critical = false;
+};
+
+struct TokenClaims {
+    std::string lease_id, user, issuer, license_id, product_id, type, fingerprint;
+    int count = 0;
+    Duration issued_at{0}, expires_at{0};
+};
+
+TokenHeader parse_token_header(std::string_view text);
+std::optional<TokenClaims> parse_token_claims(std::string_view text);
+
+} // namespace cloudlicenses::core

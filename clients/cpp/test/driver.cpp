@@ -1,0 +1,224 @@
+// The application that the conformance suite runs: see clients/conformance/README.md.
+#include <cxxabi.h>
+
+#include <cloudlicenses/cloudlicenses.hpp>
+#include <cstdio>
+#include <cstdlib>
+#include <iostream>
+#include <list>
+#include <mutex>
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <thread>
+
+namespace {
+
+namespace cl = cloudlicenses;
+using Json = nlohmann::json;
+using std::chrono::milliseconds;
+
+std::string text(const Json &command, const char *name) { return command.value(name, ""); }
+
+template <class T> bool is(const cl::Error &error) {
+    return dynamic_cast<const T *>(&error) != nullptr;
+}
+
+std::string class_of(const cl::Error &error) {
+    const std::unique_ptr<char, void (*)(void *)> name(
+        abi::__cxa_demangle(typeid(error).name(), nullptr, nullptr, nullptr), std::free);
+    const std::string full = name.get();
+    return full.substr(full.rfind(':') + 1);
+}
+
+Json describe(const cl::Error &error) {
+    Json json{{"message", error.what()}};
+    if (const auto *refusal = dynamic_cast<const cl::RefusedError *>(&error)) {
+        json["kind"] = "refused";
+        json["type"] = class_of(error);
+        json["code"] = refusal->code();
+        json["status"] = refusal->status();
+        json["detail"] = refusal->detail();
+        json["request_id"] = refusal->request_id();
+        json["retryable"] = refusal->retryable();
+    } else if (const auto *unfinished = dynamic_cast<const cl::UnfinishedError *>(&error)) {
+        json["kind"] = "unfinished";
+        json["unknown"] = unfinished->unknown();
+        json["idempotency_key"] = unfinished->idempotency_key();
+    } else {
+        json["kind"] = is<cl::LapsedError>(error)         ? "lapsed"
+                       : is<cl::ConfigError>(error)       ? "config"
+                       : is<cl::TokenExpiredError>(error) ? "token_expired"
+                       : is<cl::TokenNotYetError>(error)  ? "token_not_yet"
+                       : is<cl::TokenIssuerError>(error)  ? "token_issuer"
+                       : is<cl::TokenError>(error)        ? "token"
+                                                          : "system";
+    }
+    return json;
+}
+
+void say(const Json &line) {
+    const std::string written = line.dump() + '\n';
+    std::fputs(written.c_str(), stdout); // locks the stream
+    std::fflush(stdout);
+}
+
+Json state_of(const cl::Lease &lease) {
+    Json state{{"id", lease.id()}};
+    if (!lease.token().empty()) {
+        state["token"] = lease.token();
+    }
+    return state;
+}
+
+class Driver {
+public:
+    void answer(const Json &command) {
+        Json line{{"id", command.at("id")}};
+        try {
+            line["ok"] = perform(command);
+        } catch (const cl::Error &error) {
+            line["error"] = describe(error);
+        }
+        say(line);
+    }
+
+private:
+    Json perform(const Json &command) {
+        const std::string op = text(command, "op");
+        if (op == "open") {
+            return open(command);
+        }
+        if (op == "checkout") {
+            return checkout(command);
+        }
+        if (op == "verify") {
+            return verify(command);
+        }
+        if (op == "state") {
+            return state(*lease(command));
+        }
+        if (op == "return") {
+            lease(command)->give_back();
+        } else if (op == "return_id") {
+            client().give_back(text(command, "lease_id"));
+        } else {
+            throw cl::Error("no such op: " + op);
+        }
+        return Json::object();
+    }
+
+    Json open(const Json &command) {
+        cl::Options options;
+        options.server_url = text(command, "server_url");
+        options.api_key = text(command, "api_key");
+        options.lease_dir = text(command, "lease_dir");
+        options.product_id = text(command, "product_id");
+        options.endpoints = command.value("endpoints", std::vector<std::string>());
+        options.hostname = text(command, "hostname");
+        options.lib_version = text(command, "lib_version");
+        options.separate = command.value("separate", false);
+        options.timeout = milliseconds(command.value("timeout_ms", 0));
+        options.attempt_timeout = milliseconds(command.value("attempt_timeout_ms", 0));
+        options.grace = milliseconds(command.value("grace_ms", 0));
+        options.ca_file = text(command, "ca_file");
+        options.client_cert = text(command, "client_cert");
+        options.client_key = text(command, "client_key");
+        const cl::Client opened(options);
+        const std::lock_guard guard(mutex_);
+        client_ = opened;
+        verifier_ = std::make_shared<cl::Verifier>(opened);
+        return {{"application", opened.application()}};
+    }
+
+    Json checkout(const Json &command) {
+        cl::Request request;
+        request.user = text(command, "user");
+        request.product_id = text(command, "product_id");
+        request.vendor_id = text(command, "vendor_id");
+        request.count = command.value("count", 1);
+        request.version = text(command, "version");
+        request.ttl = std::chrono::seconds(command.value("ttl_seconds", 0));
+        request.allow_overage = command.value("allow_overage", true);
+        request.token = command.value("token", false);
+        request.metadata = command.contains("metadata") ? command["metadata"].dump() : "";
+        request.idempotency_key = text(command, "idempotency_key");
+        const auto lease = std::make_shared<cl::Lease>(client().checkout(request));
+
+        const int id = command.at("id");
+        lease->on_lost([id](const cl::Error &why) { say({{"lost", id}, {"error", describe(why)}}); });
+        Json granted = state_of(*lease);
+        granted["license_id"] = lease->license_id();
+        granted["product_id"] = lease->product_id();
+        granted["user"] = lease->user();
+        granted["type"] = lease->type();
+        granted["count"] = lease->count();
+        granted["overage_count"] = lease->overage_count();
+        granted["replayed"] = lease->replayed();
+        const std::lock_guard guard(mutex_);
+        leases_[id] = lease;
+        return granted;
+    }
+
+    static Json state(const cl::Lease &lease) {
+        Json state = state_of(lease);
+        try {
+            lease.throw_if_lost();
+            state["lost"] = false;
+        } catch (const cl::Error &) {
+            state["lost"] = true;
+        }
+        return state;
+    }
+
+    Json verify(const Json &command) {
+        std::shared_ptr<cl::Verifier> verifier;
+        if (command.contains("keys")) {
+            verifier = std::make_shared<cl::Verifier>(
+                text(command, "issuer"), command["keys"].get<std::map<std::string, std::string>>());
+        } else if (command.contains("issuer")) {
+            verifier = std::make_shared<cl::Verifier>(client(), text(command, "issuer"));
+        } else {
+            const std::lock_guard guard(mutex_);
+            verifier = verifier_;
+        }
+        const cl::Claims claims = verifier->verify(text(command, "token"));
+        Json json{{"count", claims.count}};
+        json["lease_id"] = claims.lease_id;
+        json["user"] = claims.user;
+        json["issuer"] = claims.issuer;
+        json["license_id"] = claims.license_id;
+        json["product_id"] = claims.product_id;
+        json["type"] = claims.type;
+        json["fingerprint"] = claims.fingerprint;
+        return json;
+    }
+
+    cl::Client client() {
+        const std::lock_guard guard(mutex_);
+        return client_.value();
+    }
+
+    std::shared_ptr<cl::Lease> lease(const Json &command) {
+        const std::lock_guard guard(mutex_);
+        return leases_.at(command.at("lease"));
+    }
+
+    std::mutex mutex_;
+    std::optional<cl::Client> client_;
+    std::shared_ptr<cl::Verifier> verifier_;
+    std::map<int, std::shared_ptr<cl::Lease>> leases_;
+};
+
+} // namespace
+
+int main() { // NOLINT(bugprone-exception-escape): a command that is no JSON ends the driver
+    // Never destroyed, so that it is the library's exit handler that returns the seats.
+    static auto *const driver = new Driver;
+    std::list<std::thread> threads;
+    for (std::string line; std::getline(std::cin, line);) {
+        threads.emplace_back([command = Json::parse(line)] { driver->answer(command); });
+    }
+    for (std::thread &thread : threads) {
+        thread.join();
+    }
+}

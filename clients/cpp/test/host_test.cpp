@@ -1,0 +1,235 @@
+// The public interfaces, and what the library must never do to the program that it is in.
+#include <netinet/in.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+
+#include <cloudlicenses/cloudlicenses.hpp>
+#include <condition_variable>
+#include <mutex>
+#include <thread>
+
+#include "rig.hpp"
+
+namespace cloudlicenses::core {
+namespace {
+
+// Counts events, and lets a test wait for them.
+class Count {
+public:
+    void add() {
+        const std::lock_guard guard(mutex_);
+        ++count_;
+        changed_.notify_all();
+    }
+    bool reaches(int want, Duration limit = 60s) {
+        std::unique_lock lock(mutex_);
+        return changed_.wait_for(lock, limit, [&] { return count_ >= want; });
+    }
+
+private:
+    std::mutex mutex_;
+    std::condition_variable changed_;
+    int count_ = 0;
+};
+
+// A server on loopback that grants everything, and refuses heartbeats.
+class Server {
+public:
+    Server() {
+        sockaddr_in address{};
+        address.sin_family = AF_INET;
+        address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+        socklen_t size = sizeof address;
+        auto *generic = reinterpret_cast<sockaddr *>(&address);
+        EXPECT_TRUE(bind(socket_, generic, size) == 0 && listen(socket_, 16) == 0 &&
+                    getsockname(socket_, generic, &size) == 0);
+        options.server_url = "http://acme.localhost:" + std::to_string(ntohs(address.sin_port));
+        options.api_key = "clsk_acme_secret";
+        options.product_id = "cad";
+        options.lease_dir = folder.path;
+        options.application = __FILE__;
+        thread_ = std::thread([this] {
+            for (int peer = -1; (peer = accept(socket_, nullptr, nullptr)) >= 0; close(peer)) {
+                serve(peer);
+            }
+        });
+    }
+    ~Server() {
+        shutdown(socket_, SHUT_RDWR);
+        thread_.join();
+        close(socket_);
+    }
+
+    Folder folder;
+    Options options;
+    Count checkouts, returns;
+
+private:
+    void serve(int peer) {
+        std::string request;
+        for (char c = 0; !ends_with(request, "}") && read(peer, &c, 1) == 1;) {
+            request += c;
+        }
+        std::string head = "HTTP/1.1 200 OK\r\nConnection: close\r\n\r\n";
+        std::string body = grant("lease-1");
+        if (has(request, "/heartbeat")) {
+            head.replace(9, 6, "410 Gone");
+            body = problem("lease_released");
+        } else if (has(request, "/return")) {
+            returns.add();
+        } else {
+            checkouts.add();
+            if (has(request, "doomed")) { // a replayed grant gets a heartbeat at once
+                head.insert(head.size() - 2, "Idempotency-Replayed: true\r\n");
+            }
+        }
+        send(peer, (head + body).data(), head.size() + body.size(), MSG_NOSIGNAL);
+    }
+
+    int socket_ = socket(AF_INET, SOCK_STREAM, 0);
+    std::thread thread_;
+};
+
+std::string message_of(cloudlicenses_error *error) {
+    std::string message = cloudlicenses_error_message(error);
+    cloudlicenses_error_free(error);
+    return message;
+}
+
+int exit_code_of(const std::function<int()> &child) {
+    std::fflush(nullptr);
+    const pid_t pid = fork();
+    if (pid == 0) {
+        alarm(60);
+        std::exit(child());
+    }
+    int status = -1;
+    waitpid(pid, &status, 0);
+    return status;
+}
+
+TEST(Host, NullIsAnError) {
+    cloudlicenses_client *client = nullptr;
+    cloudlicenses_lease *lease = nullptr;
+    cloudlicenses_verifier *verifier = nullptr;
+    cloudlicenses_claims *claims = nullptr;
+    cloudlicenses_options *options = cloudlicenses_options_new();
+    cloudlicenses_options_set_hostname(options, nullptr);
+    cloudlicenses_options_set_hostname(nullptr, "ws-042");
+    EXPECT_TRUE(has(message_of(cloudlicenses_client_new(options, &client)), "hostname is NULL"));
+    for (cloudlicenses_error *error :
+         {cloudlicenses_client_new(nullptr, &client), cloudlicenses_client_new(options, nullptr),
+          cloudlicenses_checkout(nullptr, nullptr, &lease), cloudlicenses_return(nullptr, nullptr),
+          cloudlicenses_lease_return(nullptr), cloudlicenses_lease_loss(nullptr),
+          cloudlicenses_lease_on_lost(nullptr, nullptr, nullptr),
+          cloudlicenses_verifier_new(nullptr, nullptr, &verifier),
+          cloudlicenses_verifier_pin_key(nullptr, "", ""),
+          cloudlicenses_verify(nullptr, "", &claims)}) {
+        EXPECT_TRUE(cloudlicenses_error_kind(error) == CLOUDLICENSES_KIND_CONFIG);
+        cloudlicenses_error_free(error);
+    }
+    cloudlicenses_options_free(options);
+    cloudlicenses_client_free(client);
+    cloudlicenses_lease_free(lease);
+    EXPECT_TRUE(!cloudlicenses::Lease().held() && cloudlicenses::Lease().id().empty());
+}
+
+TEST(Host, ALeaseMayOutliveItsClientInC) {
+    Server server;
+    cloudlicenses_options *options = cloudlicenses_options_new();
+    cloudlicenses_options_set_server_url(options, server.options.server_url.c_str());
+    cloudlicenses_options_set_api_key(options, "clsk_acme_secret");
+    cloudlicenses_options_set_product_id(options, "cad");
+    cloudlicenses_options_set_lease_dir(options, "/dev/null");
+    cloudlicenses_request *request = cloudlicenses_request_new("alice");
+    cloudlicenses_client *client = nullptr;
+    cloudlicenses_lease *lease = nullptr;
+    EXPECT_EQ(message_of(cloudlicenses_client_new(options, &client)), "");
+    EXPECT_EQ(message_of(cloudlicenses_checkout(client, request, &lease)), "");
+    cloudlicenses_client_free(client);
+    EXPECT_TRUE(server.returns.reaches(1, 0s) && cloudlicenses_lease_held(lease) == 0);
+    char id[4] = "xxx";
+    EXPECT_TRUE(cloudlicenses_lease_id(lease, id, sizeof id) == 7 && std::string(id) == "lea");
+    EXPECT_EQ(message_of(cloudlicenses_lease_return(lease)), "");
+    cloudlicenses_lease_free(lease);
+    cloudlicenses_request_free(request);
+    cloudlicenses_options_free(options);
+}
+
+TEST(Host, ALeaseKeepsItsClientUntilTheEndOfItsScope) {
+    Server server;
+    {
+        const auto lease = cloudlicenses::Client(server.options).checkout("alice");
+        EXPECT_TRUE(lease.held() && !server.returns.reaches(1, 0s));
+    }
+    EXPECT_TRUE(server.returns.reaches(1, 0s) && server.folder.files().empty());
+}
+
+TEST(Host, BadTextIsNeverSent) {
+    Server server;
+    const cloudlicenses::Client client(server.options);
+    EXPECT_THROW((void)client.checkout("M\xfcller"), ConfigError);
+    EXPECT_THROW((void)client.checkout(std::string("a\0b", 3)), ConfigError);
+    EXPECT_THROW(client.give_back("\xff"), ConfigError);
+    client.close();
+    EXPECT_THROW((void)client.checkout("alice"), ConfigError);
+    EXPECT_FALSE(server.checkouts.reaches(1, 0s) || server.returns.reaches(1, 0s));
+}
+
+TEST(Host, ACallbackMayDestroyItsLeaseAndClientAndThrow) {
+    Server server;
+    Count destroyed;
+    auto *lease = new cloudlicenses::Lease(cloudlicenses::Client(server.options).checkout("doomed"));
+    lease->on_lost([lease, &destroyed](const Error &why) {
+        EXPECT_TRUE(dynamic_cast<const LeaseReleasedError *>(&why) != nullptr);
+        delete lease;
+        destroyed.add();
+        throw 7;
+    });
+    EXPECT_TRUE(destroyed.reaches(1));
+}
+
+TEST(Host, AChildLeavesItsParentsSeatsAlone) {
+    Server server;
+    const cloudlicenses::Client client(server.options);
+    auto lease = client.checkout("alice");
+    EXPECT_EQ(exit_code_of([&] {
+                  const bool held = lease.held();
+                  lease = {};
+                  try {
+                      (void)client.checkout("bob");
+                  } catch (const ConfigError &) {
+                      return held ? 1 : 0;
+                  }
+                  return 2;
+              }),
+              0);
+    EXPECT_TRUE(lease.held() && !server.returns.reaches(1, 0s) && server.folder.files().size() == 1);
+}
+
+// Made before any client, so it is destroyed after the exit handlers of the library and of OpenSSL.
+cloudlicenses::Lease static_lease;
+
+TEST(Host, StaticObjectsMayOutliveTheExitHandler) {
+    Server server;
+    EXPECT_EQ(exit_code_of([&] {
+                  static_lease = cloudlicenses::Client(server.options).checkout("alice");
+                  return 0;
+              }),
+              0);
+    EXPECT_TRUE(server.returns.reaches(1, 0s) && server.folder.files().empty());
+}
+
+TEST(Host, ACanceledThreadFinishesItsCallAndLeavesNoSeat) {
+    Server server;
+    const cloudlicenses::Client client(server.options);
+    std::thread([&client] {
+        pthread_cancel(pthread_self());
+        const auto lease = client.checkout("alice");
+        pthread_testcancel();
+    }).join();
+    EXPECT_TRUE(server.returns.reaches(1, 0s));
+}
+
+} // namespace
+} // namespace cloudlicenses::core

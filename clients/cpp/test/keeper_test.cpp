@@ -1,0 +1,154 @@
+#include "rig.hpp"
+
+namespace cloudlicenses::core {
+namespace {
+
+Wishes with_grace(Duration grace) {
+    Wishes wishes = usual_wishes();
+    wishes.grace = grace;
+    return wishes;
+}
+
+bool is_held(const LeasePtr &lease) { return lease->state == Lease::State::held; }
+
+TEST(Keeper, LapseCountsFromWhenTheHeartbeatWasSent) {
+    Rig rig(with_grace(1min));
+    const LeasePtr lease = rig.take();
+    const Attempt beat = rig.next();
+    const Time sent_at = rig.timers.now();
+    EXPECT_TRUE(sent_at > 78s && sent_at <= 100s);
+    rig.pass(6s);
+    rig.answer(beat, 200, grant("lease-1"));
+    rig.stay_offline(1h);
+    EXPECT_TRUE(rig.timers.now() >= sent_at + 6min && rig.timers.now() < sent_at + 6min + 20ms);
+    ASSERT_EQ(rig.losses, 1);
+    EXPECT_TRUE(lease->loss->kind == CLOUDLICENSES_KIND_LAPSED);
+    EXPECT_TRUE(has(lease->loss->message, "no network"));
+}
+
+TEST(Keeper, WakingIsFollowedByAHeartbeat) {
+    Rig rig;
+    rig.take();
+    rig.jump(5s);
+    EXPECT_TRUE(has(rig.sent().at(0).path, "heartbeat"));
+}
+
+TEST(Keeper, AWallClockThatJumpsCausesAHeartbeatButNoLoss) {
+    Rig rig;
+    const LeasePtr lease = rig.take();
+    rig.wall_clock += 24h;
+    rig.jump(1ms);
+    rig.cut(rig.sent().at(0), false);
+    rig.stay_offline(4min);
+    EXPECT_TRUE(is_held(lease));
+}
+
+TEST(Keeper, SleepCountsAgainstTheGracePeriod) {
+    Rig rig(with_grace(1h));
+    const LeasePtr lease = rig.take();
+    rig.next(); // on its way when the lid closes
+    rig.jump(8h);
+    const Attempt last = rig.sent().at(0);
+    EXPECT_TRUE(is_held(lease));
+    rig.cut(last, false);
+    rig.stay_offline(6s);
+    EXPECT_EQ(rig.losses, 1);
+}
+
+TEST(Keeper, ASeatIsTakenAgainAfterSleepUnderOneKey) {
+    Rig rig(with_grace(1h));
+    const LeasePtr lease = rig.take();
+    rig.jump(20min);
+    rig.answer(rig.next(), 410, problem("lease_expired"));
+    const Attempt first = rig.next();
+    rig.cut(first, true);
+    rig.stay_offline(2min);
+    rig.jump(10min);
+    const Attempt later = rig.next();
+    EXPECT_EQ(later.key, first.key);
+    rig.answer(later, 201, grant("lease-2"));
+    EXPECT_TRUE(is_held(lease));
+    rig.keeper.give_back("lease-1", rig.record()); // the ID that the application remembers
+    EXPECT_EQ(rig.next().body, R"({"lease_id":"lease-2"})");
+}
+
+TEST(Keeper, ARenewalThatExpiredUnnoticedGetsANewKey) {
+    Rig rig(with_grace(1h));
+    const LeasePtr lease = rig.take();
+    rig.answer(rig.next(), 404, problem("lease_not_found"));
+    const Attempt first = rig.next();
+    rig.answer(first, 201,
+               grant("lease-2", R"(,"ended_at":"2030-01-01T00:05:00Z","reason":"expired")"));
+    const Attempt second = rig.next();
+    EXPECT_TRUE(is_held(lease) && !second.key.empty() && second.key != first.key);
+}
+
+TEST(Keeper, AReturnLearnsTheOutcomeOfARenewal) {
+    Rig rig(with_grace(1h));
+    const LeasePtr lease = rig.take();
+    rig.answer(rig.next(), 410, problem("lease_expired"));
+    const Attempt first = rig.next();
+    rig.cut(first, true);
+    rig.keeper.give_back(lease, rig.record());
+    const Attempt again = rig.next();
+    EXPECT_EQ(again.key, first.key);
+    rig.answer(again, 201, grant("lease-2"));
+    const Attempt back = rig.next();
+    EXPECT_TRUE(has(back.path, "return") && has(back.body, "lease-2") && rig.results.empty());
+    rig.answer(back, 200, grant("lease-2"));
+    EXPECT_FALSE(rig.results.at(0));
+}
+
+TEST(Keeper, AReturnEndsARenewalThatNeverLeft) {
+    Rig rig(with_grace(1h));
+    const LeasePtr lease = rig.take();
+    rig.answer(rig.next(), 410, problem("lease_expired"));
+    rig.cut(rig.next(), false);
+    rig.keeper.give_back(lease, rig.record());
+    EXPECT_FALSE(rig.results.at(0));
+    EXPECT_TRUE(rig.pass(10min).empty());
+    EXPECT_EQ(rig.losses, 0);
+}
+
+TEST(Keeper, AGrantThatHasEndedIsLostAtOnce) {
+    Rig rig;
+    const LeasePtr lease = rig.ask();
+    rig.answer(rig.next(), 201,
+               grant("lease-1", R"(,"ended_at":"2030-01-01T00:01:00Z","reason":"returned")"));
+    EXPECT_TRUE(!is_held(lease) && lease->loss->is(CLOUDLICENSES_LEASE_RELEASED));
+    EXPECT_TRUE(rig.pass(10min).empty());
+}
+
+TEST(Keeper, AGrantThatArrivesWhileClosingIsReturned) {
+    Rig rig;
+    rig.ask();
+    const Attempt checkout = rig.next();
+    rig.keeper.close();
+    rig.answer(checkout, 201, grant("lease-1"));
+    EXPECT_TRUE(rig.results.at(0));
+    EXPECT_TRUE(has(rig.next().path, "return"));
+}
+
+TEST(Keeper, HeartbeatsOfManyLeasesGoTogether) {
+    constexpr size_t leases = 2000;
+    Rig rig;
+    for (size_t i = 0; i < leases; ++i) {
+        rig.take("lease-" + std::to_string(i));
+    }
+    size_t requests = 0;
+    for (size_t beats = 0; beats < leases && requests < leases; ++requests) {
+        const Attempt attempt = rig.next();
+        std::string results;
+        for (size_t at = 0; (at = attempt.body.find("lease_id", at + 1)) != std::string::npos;
+             ++beats) {
+            results += ',' + grant("any");
+        }
+        rig.answer(attempt, 200,
+                   has(attempt.path, "batch") ? "{\"results\":[" + results.substr(1) + "]}"
+                                              : grant("any"));
+    }
+    EXPECT_TRUE(requests <= 20) << requests;
+}
+
+} // namespace
+} // namespace cloudlicenses::core
