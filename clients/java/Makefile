@@ -1,0 +1,67 @@
+# Needs JDK 17 or newer. `check` also needs Maven, to fetch its tools, and openssl.
+
+VERSION := $(shell sed -n 's|^  <version>\(.*\)</version>|\1|p' pom.xml)
+JAR     := build/cloudlicenses-$(VERSION).jar
+SOURCES := build/cloudlicenses-$(VERSION)-sources.jar
+MAVEN   := build/classes/META-INF/maven/com.cloudlicenses/cloudlicenses
+TOOLS   := $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/cloudlicenses/java/$(shell sha256sum tools.sha256 | cut -c -12)
+
+MAIN   := $(shell find src/main -name '*.java')
+TESTS  := $(shell find src/test -name '*.java')
+DRIVER := $(shell find src/driver -name '*.java')
+# All but the generated file.
+WRITTEN := $(filter-out %/Refused.java,$(MAIN)) $(TESTS) $(DRIVER)
+
+# These JVMs run for seconds: the optimizing compiler would only cost time.
+QUICK := -XX:TieredStopAtLevel=1 -XX:+UseSerialGC
+JAVAC := javac $(QUICK:%=-J%) --release 17 -encoding UTF-8 -proc:none -Xlint:all -Werror
+
+.PHONY: check test format driver package
+.DELETE_ON_ERROR:
+
+check: $(TOOLS)/verified test
+	java $(QUICK) -jar $(TOOLS)/format.jar --dry-run --set-exit-if-changed $(WRITTEN)
+
+test: build/tests.jar
+	java $(QUICK) -cp $(TOOLS)/junit.jar:$(JAR):$< org.junit.platform.console.ConsoleLauncher execute \
+		--scan-classpath $< --fail-if-no-tests --disable-banner --disable-ansi-colors --details=summary \
+		--config=junit.jupiter.execution.timeout.default=90s
+
+format: $(TOOLS)/verified
+	java $(QUICK) -jar $(TOOLS)/format.jar --replace $(WRITTEN)
+
+driver: build/driver
+
+package: $(JAR) $(SOURCES)
+	mkdir -p ../../dist
+	cp $^ ../../dist/
+
+$(JAR): $(MAIN) pom.xml
+	rm -rf build/classes
+	$(JAVAC) -g -Xdoclint:all/protected --module-version $(VERSION) -d build/classes $(MAIN)
+	mkdir -p $(MAVEN)
+	cp pom.xml $(MAVEN)/
+	printf 'groupId=com.cloudlicenses\nartifactId=cloudlicenses\nversion=$(VERSION)\n' >$(MAVEN)/pom.properties
+	jar --create --file $@ -C build/classes .
+
+$(SOURCES): $(MAIN)
+	mkdir -p build
+	jar --create --file $@ -C src/main .
+
+build/tests.jar: $(TESTS) $(JAR) $(TOOLS)/verified
+	rm -rf build/tests
+	$(JAVAC) -cp $(TOOLS)/junit.jar:$(JAR) -d build/tests $(TESTS)
+	jar --create --file $@ -C build/tests .
+
+build/driver: $(DRIVER) $(JAR)
+	rm -rf build/conformance
+	$(JAVAC) -cp $(JAR) -d build/conformance $(DRIVER)
+	jar --create --file build/conformance.jar -C build/conformance .
+	printf '#!/bin/sh\nhere=$$(dirname "$$0")\nexec java $(QUICK) -cp "$$here/conformance.jar:$$here/$(notdir $(JAR))" com.cloudlicenses.Driver\n' >$@
+	chmod +x $@
+
+$(TOOLS)/verified:
+	MAVEN_OPTS="$(QUICK) $$MAVEN_OPTS" mvn --batch-mode --quiet --file tools.xml dependency:copy \
+		-DoutputDirectory=$(TOOLS) -DmarkersDirectory=$(TOOLS)
+	cd $(TOOLS) && sha256sum --check --quiet $(CURDIR)/tools.sha256
+	touch $@

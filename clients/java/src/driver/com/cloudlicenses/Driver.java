@@ -1,0 +1,244 @@
+package com.cloudlicenses;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+
+/** The driver of the conformance suite. It is in the library's package only to borrow its JSON. */
+final class Driver {
+  private final Map<Integer, Lease> leases = new ConcurrentHashMap<>();
+  private volatile LicenseClient client;
+
+  public static void main(String[] args) throws IOException {
+    Driver driver = new Driver();
+    BufferedReader in = new BufferedReader(new InputStreamReader(System.in, UTF_8));
+    for (String line = in.readLine(); line != null; line = in.readLine()) {
+      Json command = Json.parse(line.getBytes(UTF_8));
+      Thread thread = new Thread(() -> driver.answer(command));
+      thread.setDaemon(true);
+      thread.start();
+    }
+  }
+
+  private void answer(Json command) {
+    Object id = command.members().get("id");
+    try {
+      print(Map.of("id", id, "ok", run(command)));
+    } catch (LicenseException | InterruptedException | IOException | RuntimeException e) {
+      print(Map.of("id", id, "error", describe(e)));
+    }
+  }
+
+  private static synchronized void print(Map<String, ?> line) {
+    System.out.writeBytes((Json.write(line) + "\n").getBytes(UTF_8));
+    System.out.flush();
+  }
+
+  private Map<String, ?> run(Json command)
+      throws LicenseException, InterruptedException, IOException {
+    switch (command.text("op")) {
+      case "open":
+        client = open(command);
+        return Map.of("application", client.application().orElseThrow().toString());
+      case "checkout":
+        int id = command.integer("id");
+        Lease lease = client.checkout(request(command));
+        leases.put(id, lease);
+        lease.onLost(cause -> print(Map.of("lost", id, "error", describe(cause))));
+        return describe(lease);
+      case "state":
+        return describe(leases.get(command.integer("lease")));
+      case "return":
+        leases.get(command.integer("lease")).returnSeats();
+        return Map.of();
+      case "return_id":
+        client.returnLease(command.text("lease_id"));
+        return Map.of();
+      case "verify":
+        return describe(verifier(command).verify(command.text("token")));
+      default:
+        throw new IOException("unknown op " + command.text("op"));
+    }
+  }
+
+  private static LicenseClient open(Json command) throws IOException {
+    LicenseClient.Builder options =
+        LicenseClient.builder()
+            .serverUrl(command.text("server_url"))
+            .apiKey(command.text("api_key"))
+            .productId(command.text("product_id"))
+            .leaseDirectory(Path.of(command.text("lease_dir")))
+            .separateRequests(command.flag("separate"));
+    ifGiven(command, "hostname", options::hostname);
+    ifGiven(command, "lib_version", options::libVersion);
+    ifGiven(command, "ca_file", file -> options.caFile(Path.of(file)));
+    ifGiven(command, "timeout_ms", millis -> options.timeout(millis(millis)));
+    ifGiven(command, "attempt_timeout_ms", millis -> options.attemptTimeout(millis(millis)));
+    ifGiven(command, "grace_ms", millis -> options.gracePeriod(millis(millis)));
+    if (command.has("client_cert")) {
+      options.clientCertificate(
+          Path.of(command.text("client_cert")), Path.of(command.text("client_key")));
+    }
+    if (command.members().get("endpoints") instanceof List<?> urls) {
+      options.endpoints(urls.stream().map(String::valueOf).toList());
+    }
+    return options.build();
+  }
+
+  private static void ifGiven(Json command, String name, Consumer<String> option) {
+    if (command.has(name)) {
+      option.accept(command.members().get(name).toString());
+    }
+  }
+
+  private static Duration millis(String number) {
+    return Duration.ofMillis(Long.parseLong(number));
+  }
+
+  private static CheckoutRequest request(Json command) throws IOException {
+    CheckoutRequest request = CheckoutRequest.forUser(command.text("user"));
+    for (Object member : command.members().keySet()) {
+      String name = (String) member;
+      request =
+          switch (name) {
+            case "product_id" -> request.withProductId(command.text(name));
+            case "vendor_id" -> request.withVendorId(command.text(name));
+            case "count" -> request.withCount(command.integer(name));
+            case "version" -> request.withVersion(command.text(name));
+            case "ttl_seconds" -> request.withTtl(Duration.ofSeconds(command.integer(name)));
+            case "allow_overage" -> request.withOverage(command.flag(name));
+            case "token" -> command.flag(name) ? request.withToken() : request;
+            case "metadata" -> request.withMetadata(object(command, name));
+            case "idempotency_key" -> request.withIdempotencyKey(command.text(name));
+            default -> request;
+          };
+    }
+    return request;
+  }
+
+  private static Map<String, Object> object(Json command, String name) {
+    Map<String, Object> members = new HashMap<>();
+    if (command.members().get(name) instanceof Map<?, ?> map) {
+      map.forEach((key, value) -> members.put((String) key, value));
+    }
+    return members;
+  }
+
+  private TokenVerifier verifier(Json command) {
+    if (!command.has("issuer") && !command.has("keys")) {
+      return client.verifier();
+    }
+    TokenVerifier.Builder options = TokenVerifier.builder();
+    if (client != null) {
+      options.client(client);
+    }
+    ifGiven(command, "issuer", options::issuer);
+    object(command, "keys").forEach((id, key) -> options.key(id, (String) key));
+    return options.build();
+  }
+
+  private static Map<String, ?> describe(Lease lease) {
+    Map<String, Object> out =
+        new HashMap<>(
+            Map.of(
+                "id",
+                lease.id(),
+                "license_id",
+                lease.licenseId(),
+                "product_id",
+                lease.productId(),
+                "user",
+                lease.user(),
+                "type",
+                name(lease.type()),
+                "count",
+                lease.count(),
+                "overage_count",
+                lease.overageCount(),
+                "replayed",
+                lease.isReplayed(),
+                "lost",
+                lease.isLost()));
+    lease.token().ifPresent(token -> out.put("token", token));
+    return out;
+  }
+
+  private static Map<String, ?> describe(Claims claims) {
+    return Map.of(
+        "lease_id",
+        claims.leaseId(),
+        "user",
+        claims.user(),
+        "issuer",
+        claims.issuer(),
+        "license_id",
+        claims.licenseId(),
+        "product_id",
+        claims.productId(),
+        "type",
+        name(claims.type()),
+        "count",
+        claims.count(),
+        "fingerprint",
+        claims.fingerprint());
+  }
+
+  private static String name(LeaseType type) {
+    return type.name().toLowerCase(Locale.ROOT);
+  }
+
+  private static Map<String, ?> describe(Exception error) {
+    Map<String, Object> out = new HashMap<>(Map.of("message", String.valueOf(error.getMessage())));
+    if (error instanceof RefusedException e) {
+      out.putAll(
+          Map.of(
+              "kind",
+              "refused",
+              "type",
+              e.getClass().getSimpleName(),
+              "code",
+              e.code(),
+              "status",
+              e.status(),
+              "detail",
+              e.detail(),
+              "request_id",
+              e.requestId(),
+              "retryable",
+              e.isRetryable()));
+    } else if (error instanceof UnfinishedException e) {
+      out.putAll(
+          Map.of(
+              "kind",
+              "unfinished",
+              "unknown",
+              e.isOutcomeUnknown(),
+              "idempotency_key",
+              e.idempotencyKey().orElse("")));
+    } else if (error instanceof TokenException e) {
+      out.put(
+          "kind",
+          switch (e.reason()) {
+            case INVALID -> "token";
+            case EXPIRED -> "token_expired";
+            case NOT_YET_VALID -> "token_not_yet";
+            case WRONG_ISSUER -> "token_issuer";
+          });
+    } else if (error instanceof LapsedException) {
+      out.put("kind", "lapsed");
+    } else {
+      out.put("kind", error instanceof ConfigException ? "config" : error.getClass().getName());
+    }
+    return out;
+  }
+}

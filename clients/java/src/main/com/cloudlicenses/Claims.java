@@ -1,0 +1,29 @@
+package com.cloudlicenses;
+
+import java.time.Instant;
+
+/**
+ * What a verified token says about a lease.
+ *
+ * @param leaseId the ID of the lease
+ * @param user who uses the seats
+ * @param issuer the tenant's URL
+ * @param issuedAt when the token was issued
+ * @param expiresAt when the lease expires unless a heartbeat extends it
+ * @param licenseId the ID of the license
+ * @param productId the ID of the product
+ * @param type whether the seats cost extra
+ * @param count the number of seats
+ * @param fingerprint that of the application that checked them out, or an empty string
+ */
+public record Claims(
+    String leaseId,
+    String user,
+    String issuer,
+    Instant issuedAt,
+    Instant expiresAt,
+    String licenseId,
+    String productId,
+    LeaseType type,
+    int count,
+    String fingerprint) {}

@@ -1,0 +1,217 @@
+package com.cloudlicenses;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.nio.file.StandardOpenOption.CREATE_NEW;
+import static java.nio.file.StandardOpenOption.READ;
+import static java.nio.file.StandardOpenOption.WRITE;
+
+import java.io.IOException;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.FileAttribute;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+
+/**
+ * A file with a line {@code +ID} for each lease that was taken and {@code -ID} for each that has
+ * ended. The system frees its lock however the process ends, so the next program knows which leases
+ * were left. Errors are ignored: without the file, those leases expire.
+ *
+ * <p>Used on the loop only, which also matters because an interrupt would close the channel.
+ */
+final class LeaseFile {
+  /** Not ".leases": those are locked with flock, which neither sees nor is seen by Java's fcntl. */
+  static final String SUFFIX = ".java-leases";
+
+  /**
+   * Part of the names of this process's files. Closing any descriptor of a file drops the process's
+   * lock on it, so other clients in this JVM, of whatever class loader, must not even open them.
+   */
+  private static final String PROCESS =
+      "-"
+          + ProcessHandle.current().pid()
+          + "."
+          + ProcessHandle.current().info().startInstant().orElse(Instant.EPOCH).toEpochMilli()
+          + SUFFIX;
+
+  /** The least size at which the file is written anew, with the live leases alone. */
+  private static final int LONG = 64 << 10;
+
+  private static final int MAX_READ = 64 << 20;
+
+  /** After this long, files about another server, key or machine are cleared away. */
+  private static final Duration MEMORY = Duration.ofDays(30);
+
+  /** The file of a program that has ended, now locked by this one. */
+  record Leftover(Path path, FileChannel channel, List<String> ids) {
+    void release(boolean settled) {
+      if (settled) {
+        discard(path, channel);
+      } else {
+        Transport.closeQuietly(channel);
+      }
+    }
+  }
+
+  private final String prefix;
+  private final Set<String> live = new LinkedHashSet<>();
+  private Path directory; // null: keep no file
+  private Path path;
+  private FileChannel channel; // null while there is no file
+  private long rewriteAt;
+
+  LeaseFile(Path directory, String prefix) {
+    this.directory = directory;
+    this.prefix = prefix;
+  }
+
+  void add(String id) {
+    if (directory != null && live.add(id)) {
+      write("+" + id + "\n");
+    }
+  }
+
+  void remove(String id) {
+    if (!live.remove(id) || channel == null) {
+      return;
+    }
+    if (live.isEmpty()) {
+      discard(path, channel);
+      channel = null;
+    } else {
+      write("-" + id + "\n");
+    }
+  }
+
+  private void write(String line) {
+    try {
+      if (channel == null) {
+        create();
+      }
+      if (channel.position() >= rewriteAt) {
+        line = "+" + String.join("\n+", live) + "\n";
+        channel.truncate(0);
+        rewriteAt = Math.max(LONG, 2L * line.length());
+      }
+      Channels.newOutputStream(channel).write(line.getBytes(UTF_8));
+    } catch (IOException e) {
+      rewriteAt = 0; // the next change writes it all again
+    }
+  }
+
+  /** The file is locked by the time that others can see it under its name. */
+  private void create() throws IOException {
+    Files.createDirectories(directory, permissions("rwx------"));
+    String name = UUID.randomUUID() + PROCESS;
+    Path fresh = directory.resolve(".new-" + name);
+    FileChannel created =
+        FileChannel.open(fresh, Set.of(CREATE_NEW, WRITE), permissions("rw-------"));
+    try {
+      if (created.tryLock() == null) {
+        throw new IOException("cannot lock " + fresh);
+      }
+      path = Files.move(fresh, directory.resolve(prefix + name), StandardCopyOption.ATOMIC_MOVE);
+    } catch (IOException e) {
+      discard(fresh, created);
+      throw e;
+    }
+    channel = created;
+    rewriteAt = 0;
+  }
+
+  private FileAttribute<?>[] permissions(String mode) {
+    if (!directory.getFileSystem().supportedFileAttributeViews().contains("posix")) {
+      return new FileAttribute<?>[0];
+    }
+    return new FileAttribute<?>[] {
+      PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(mode))
+    };
+  }
+
+  /** Leaves what is still live to the next client, which may be one of this process. */
+  void close() {
+    if (channel != null) {
+      Transport.closeQuietly(channel);
+      try {
+        Files.move(path, directory.resolve(prefix + UUID.randomUUID() + SUFFIX));
+      } catch (IOException e) {
+        // Another process has been quicker, or will find it under its old name.
+      }
+    }
+    channel = null;
+    directory = null;
+  }
+
+  List<Leftover> claimLeftovers() {
+    List<Leftover> found = new ArrayList<>();
+    if (directory == null) {
+      return found;
+    }
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, "*" + SUFFIX)) {
+      for (Path file : files) {
+        if (!file.toString().endsWith(PROCESS) && Files.isRegularFile(file)) {
+          claim(file, found);
+        }
+      }
+    } catch (IOException | DirectoryIteratorException e) {
+      // Most likely there is no folder yet.
+    }
+    return found;
+  }
+
+  private void claim(Path file, List<Leftover> found) {
+    FileChannel claimed = null;
+    try {
+      boolean ours = file.getFileName().toString().startsWith(prefix);
+      if (!ours
+          && Files.getLastModifiedTime(file).toInstant().isAfter(Instant.now().minus(MEMORY))) {
+        return;
+      }
+      claimed = FileChannel.open(file, READ, WRITE);
+      if (claimed.tryLock() == null) {
+        claimed.close(); // its process lives
+      } else if (ours) {
+        byte[] text = Channels.newInputStream(claimed).readNBytes(MAX_READ);
+        found.add(new Leftover(file, claimed, parse(new String(text, UTF_8))));
+      } else {
+        discard(file, claimed);
+      }
+    } catch (IOException | OverlappingFileLockException e) {
+      // If another client of this JVM is at it, this drops its lock. Returning twice does no harm.
+      Transport.closeQuietly(claimed);
+    }
+  }
+
+  /** Returns the leases that were live, oldest first. A line that was cut short is ignored. */
+  static List<String> parse(String text) {
+    Set<String> ids = new LinkedHashSet<>();
+    for (String line : text.substring(0, text.lastIndexOf('\n') + 1).split("\n")) {
+      if (line.startsWith("+")) {
+        ids.add(line.substring(1).strip());
+      } else if (line.startsWith("-")) {
+        ids.remove(line.substring(1).strip());
+      }
+    }
+    return List.copyOf(ids);
+  }
+
+  private static void discard(Path path, FileChannel channel) {
+    try (channel) {
+      Files.deleteIfExists(path);
+    } catch (IOException e) {
+      // The next program returns its leases once more, which does no harm.
+    }
+  }
+}

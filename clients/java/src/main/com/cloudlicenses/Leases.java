@@ -1,0 +1,246 @@
+package com.cloudlicenses;
+
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+
+/** The leases of one client, and the checkouts that may become some. Used on the loop only. */
+final class Leases {
+  /** How long closing waits for a server that is away. */
+  static final long CLOSE_LIMIT = 3 * Loop.SECOND;
+
+  /** How long checkouts wait for the return of what a crashed program left. */
+  private static final long RECOVERY_LIMIT = 2 * Loop.SECOND;
+
+  private static final long LOOK_EVERY = 500 * Loop.MILLISECOND;
+
+  /** If two looks at the clocks are further apart, the machine or this process has slept. */
+  private static final long ASLEEP = LOOK_EVERY + Loop.SECOND;
+
+  /** After a longer sleep the network may be another one, where old connections only hang. */
+  private static final long LONG_ASLEEP = 30 * Loop.SECOND;
+
+  final Settings settings;
+  final Loop loop;
+  final Dispatcher dispatcher;
+  private final Transport transport;
+  private final LeaseFile file;
+  private final long born = System.nanoTime();
+  private final Set<Keeper> keepers = new LinkedHashSet<>();
+  private final Map<String, Keeper> byId = new HashMap<>();
+  private final Map<CompletableFuture<Lease>, Call<Grant>> checkouts = new HashMap<>();
+  private CompletableFuture<Void> recovered;
+  private CompletableFuture<Void> closing;
+  private Loop.Moment lastLook;
+  private Future<?> watch;
+
+  Leases(Settings settings) {
+    this.settings = settings;
+    loop = new Loop(settings.wallMillis());
+    transport = new Transport(settings, loop.workers);
+    transport.prepare();
+    dispatcher = new Dispatcher(settings, loop, transport);
+    file = new LeaseFile(settings.leaseDirectory(), settings.leasePrefix());
+  }
+
+  long age() {
+    return System.nanoTime() - born;
+  }
+
+  boolean isClosed() {
+    return closing != null;
+  }
+
+  /** The caller gives up by canceling the result. */
+  void checkout(CheckoutRequest request, String body, CompletableFuture<Lease> result) {
+    if (recovered == null && !isClosed()) {
+      recover();
+    }
+    if (isClosed()) {
+      result.completeExceptionally(LicenseClient.closedException());
+    } else if (!recovered.isDone()) {
+      recovered.thenRun(() -> loop.execute(() -> checkout(request, body, result)));
+    } else if (!result.isDone()) {
+      String key =
+          request.idempotencyKey != null ? request.idempotencyKey : UUID.randomUUID().toString();
+      Loop.Moment asked = loop.now();
+      checkouts.put(
+          result,
+          dispatcher.start(
+              Call.checkout(body, key),
+              settings.timeoutNanos(),
+              (answer, failure) -> {
+                checkouts.remove(result);
+                if (failure != null) {
+                  result.completeExceptionally(failure);
+                } else {
+                  deliver(new Keeper(this, body, request.token), answer, asked, result);
+                }
+              }));
+    }
+  }
+
+  private void deliver(
+      Keeper fresh, Call.Answer<Grant> answer, Loop.Moment asked, CompletableFuture<Lease> result) {
+    // A key that is used twice gives the same lease, which must have one keeper.
+    Keeper known = answer.value().ended() == null ? byId.get(answer.value().id()) : null;
+    if (known != null && known.isActive()) {
+      result.complete(new Lease(loop, known, answer.replayed()));
+      return;
+    }
+    if (known != null) {
+      forget(known); // it is being returned; the first heartbeat will tell whether that has worked
+    }
+    fresh.keep(answer, asked);
+    if (!result.complete(new Lease(loop, fresh, answer.replayed()))) {
+      fresh.giveBack();
+    }
+  }
+
+  /**
+   * Ends a canceled checkout. A seat that it gets is returned, unless the caller chose the key and
+   * may be about to ask for that very seat again.
+   */
+  void abandon(CheckoutRequest request, CompletableFuture<Lease> result) {
+    Call<Grant> call = checkouts.remove(result);
+    if (call != null && request.idempotencyKey != null) {
+      dispatcher.cancel(call);
+    } else if (call != null) {
+      dispatcher.windDown(call);
+    }
+  }
+
+  CompletableFuture<Void> giveBack(String leaseId) {
+    Keeper keeper = byId.get(leaseId);
+    if (keeper != null) {
+      return keeper.giveBack();
+    }
+    return call(Call.giveBack(leaseId, false), settings.timeoutNanos()).thenApply(at -> null);
+  }
+
+  <T> CompletableFuture<T> call(Call<T> call, long limitNanos) {
+    CompletableFuture<T> result = new CompletableFuture<>();
+    dispatcher.start(
+        call,
+        limitNanos,
+        (answer, failure) -> {
+          if (failure == null) {
+            result.complete(answer.value());
+          } else {
+            result.completeExceptionally(failure);
+          }
+        });
+    return result;
+  }
+
+  /** Notes a keeper's new grant, which replaces {@code previous} unless that is null. */
+  void hold(Keeper keeper, Grant previous) {
+    byId.put(keeper.grant.id(), keeper);
+    file.add(keeper.grant.id());
+    if (previous != null && !previous.id().equals(keeper.grant.id())) {
+      file.remove(previous.id());
+    }
+    if (keepers.add(keeper) && keepers.size() == 1) {
+      lastLook = loop.now();
+      watch();
+    }
+  }
+
+  void forget(Keeper keeper) {
+    if (keepers.remove(keeper)) {
+      keeper.ids.forEach(id -> byId.remove(id, keeper));
+      file.remove(keeper.grant.id());
+    }
+    if (keepers.isEmpty()) {
+      Loop.cancel(watch);
+    }
+  }
+
+  private void watch() {
+    noticeSleep();
+    if (!isClosed()) {
+      watch = loop.after(LOOK_EVERY, this::watch);
+    }
+  }
+
+  /** Tells whether there has been a sleep since the last look. If so, it wakes all keepers. */
+  boolean noticeSleep() {
+    long gap = loop.since(lastLook);
+    lastLook = loop.now();
+    if (gap > LONG_ASLEEP) {
+      transport.reconnect();
+    }
+    if (gap > ASLEEP) {
+      List.copyOf(keepers).forEach(Keeper::woke);
+    }
+    return gap > ASLEEP;
+  }
+
+  /** Returns the leases of programs that have ended without doing so. */
+  private void recover() {
+    recovered = new CompletableFuture<>();
+    Future<?> limit = loop.after(RECOVERY_LIMIT, () -> recovered.complete(null));
+    CompletableFuture<?>[] files =
+        file.claimLeftovers().stream().map(this::recover).toArray(CompletableFuture<?>[]::new);
+    CompletableFuture.allOf(files)
+        .thenRun(
+            () -> {
+              Loop.cancel(limit);
+              recovered.complete(null);
+            });
+  }
+
+  private CompletableFuture<?> recover(LeaseFile.Leftover leftover) {
+    Set<String> open = new HashSet<>(leftover.ids());
+    CompletableFuture<?>[] returns =
+        leftover.ids().stream()
+            .map(
+                id ->
+                    call(Call.giveBack(id, true).inBackground(), settings.timeoutNanos())
+                        // A refusal is final: the lease has ended, or the server will let it
+                        // expire.
+                        .handle(
+                            (at, failure) ->
+                                (failure == null
+                                        || (failure instanceof RefusedException e
+                                            && !e.isRetryable()))
+                                    && open.remove(id)))
+            .toArray(CompletableFuture<?>[]::new);
+    return CompletableFuture.allOf(returns).thenRun(() -> leftover.release(open.isEmpty()));
+  }
+
+  /** Returns all seats, as far as that is possible within {@link #CLOSE_LIMIT}. */
+  CompletableFuture<Void> close() {
+    if (closing != null) {
+      return closing;
+    }
+    closing = new CompletableFuture<>();
+    Loop.cancel(watch);
+    Map.copyOf(checkouts)
+        .forEach(
+            (result, call) -> {
+              result.completeExceptionally(LicenseClient.closedException());
+              dispatcher.windDown(call);
+            });
+    List.copyOf(keepers).forEach(Keeper::giveBack);
+    CompletableFuture<Void> idle = dispatcher.whenIdle();
+    Future<?> limit = loop.after(CLOSE_LIMIT, () -> idle.complete(null));
+    idle.thenRun(
+        () ->
+            loop.execute(
+                () -> {
+                  Loop.cancel(limit);
+                  dispatcher.close();
+                  transport.close();
+                  file.close();
+                  closing.complete(null);
+                }));
+    return closing;
+  }
+}

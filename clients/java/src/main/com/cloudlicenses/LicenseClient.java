@@ -1,0 +1,377 @@
+package com.cloudlicenses;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
+import javax.net.ssl.SSLContext;
+
+/**
+ * Checks seats out of one tenant's license server. Safe for concurrent use: make one for the whole
+ * application. Its seats are returned when it is closed, or else when the JVM shuts down.
+ *
+ * <pre>{@code
+ * try (LicenseClient client = LicenseClient.builder().productId("davinci-configurator-se").build();
+ *     Lease lease = client.checkout("alice@mercedes.com")) {
+ *   lease.onLost(cause -> saveAndStop());
+ *   work();
+ * }
+ * }</pre>
+ */
+public final class LicenseClient implements AutoCloseable {
+  /** The version of this library. */
+  public static final String VERSION = "0.1.0";
+
+  final Leases leases;
+  private final Loop loop;
+  private final TokenVerifier verifier;
+  private final Thread hook = new Thread(this::returnAll, "cloudlicenses-shutdown");
+
+  private LicenseClient(Settings settings) {
+    leases = new Leases(settings);
+    loop = leases.loop;
+    verifier = TokenVerifier.builder().client(this).build();
+    try {
+      Runtime.getRuntime().addShutdownHook(hook);
+    } catch (IllegalStateException e) {
+      // The JVM is shutting down already, so only close() can return the seats.
+    }
+  }
+
+  /** {@return a builder whose defaults come from the environment} */
+  public static Builder builder() {
+    return new Builder();
+  }
+
+  /**
+   * Checks out one seat of the client's product.
+   *
+   * @param user who uses it
+   * @return the lease, whose heartbeats have started
+   * @throws LicenseException see {@link #checkout(CheckoutRequest)}
+   * @throws InterruptedException see {@link #checkout(CheckoutRequest)}
+   */
+  public Lease checkout(String user) throws LicenseException, InterruptedException {
+    return checkout(CheckoutRequest.forUser(user));
+  }
+
+  /**
+   * Checks out seats. It retries until the answer is definite or the timeout is over.
+   *
+   * @param request what is wanted
+   * @return the lease, whose heartbeats have started
+   * @throws LicenseException a {@link RefusedException}, such as {@link
+   *     Refused.LicenseUnavailable}, or an {@link UnfinishedException} if there was no definite
+   *     answer
+   * @throws InterruptedException if the thread is interrupted. A seat that is granted all the same
+   *     is returned, or left to expire if the request has an idempotency key to ask again with
+   * @throws IllegalStateException if the client is closed
+   */
+  public Lease checkout(CheckoutRequest request) throws LicenseException, InterruptedException {
+    String body = request.body(leases.settings.productId());
+    if (Thread.interrupted()) {
+      throw new InterruptedException();
+    }
+    CompletableFuture<Lease> result = new CompletableFuture<>();
+    loop.execute(() -> leases.checkout(request, body, result));
+    try {
+      return Await.result(result);
+    } catch (InterruptedException e) {
+      if (result.cancel(false)) {
+        loop.execute(() -> leases.abandon(request, result));
+      } else if (!result.isCompletedExceptionally()) {
+        Thread.currentThread().interrupt(); // both at once: the lease must not be dropped
+        return result.join();
+      }
+      throw e;
+    }
+  }
+
+  /**
+   * Returns a lease that was checked out with the same API key, by this client or another. If it is
+   * this client's, its heartbeats stop.
+   *
+   * @param leaseId the ID of the lease
+   * @throws LicenseException if the lease is unknown or has expired, or the server did not answer
+   * @throws InterruptedException if the thread is interrupted; the return goes on regardless
+   */
+  public void returnLease(String leaseId) throws LicenseException, InterruptedException {
+    Objects.requireNonNull(leaseId, "leaseId");
+    Await.result(Await.start(loop, () -> leases.giveBack(leaseId)));
+  }
+
+  /** {@return a verifier of this tenant's tokens, which fetches the keys once an hour} */
+  public TokenVerifier verifier() {
+    return verifier;
+  }
+
+  /** {@return the file that the fingerprint is made of, if there is one} */
+  public Optional<Path> application() {
+    return Optional.ofNullable(leases.settings.application());
+  }
+
+  /**
+   * Returns all seats. It waits for about three seconds at most, also in a thread that is
+   * interrupted. What could not be returned stays in the lease file, for the next client.
+   */
+  @Override
+  public void close() {
+    returnAll();
+    try {
+      Runtime.getRuntime().removeShutdownHook(hook);
+    } catch (IllegalStateException e) {
+      // The JVM is shutting down, and the hook finds nothing left to do.
+    }
+  }
+
+  private void returnAll() {
+    Await.quietly(Await.start(loop, leases::close), Leases.CLOSE_LIMIT + Loop.SECOND);
+  }
+
+  static IllegalStateException closedException() {
+    return new IllegalStateException("the license client is closed");
+  }
+
+  /** The options of a client. */
+  public static final class Builder {
+    Map<String, String> environment = System.getenv();
+    LongSupplier wallMillis = System::currentTimeMillis;
+    String serverUrl;
+    String apiKey;
+    String productId;
+    Duration gracePeriod = Duration.ZERO;
+    List<String> endpoints = List.of();
+    Duration timeout = Duration.ofSeconds(30);
+    Duration attemptTimeout = Duration.ofSeconds(7);
+    Path caFile;
+    Path clientCert;
+    Path clientKey;
+    SSLContext sslContext;
+    String hostname;
+    Path application;
+    String fingerprint;
+    String libVersion = VERSION;
+    String userAgent;
+    Path leaseDirectory;
+    boolean leaseFile = true;
+    boolean separate;
+
+    private Builder() {}
+
+    /**
+     * Sets the tenant's URL. The default is {@code LICENSE_SERVER_URL}.
+     *
+     * @param url such as {@code https://mercedes.cloudlicenses.com}
+     * @return this builder
+     */
+    public Builder serverUrl(String url) {
+      serverUrl = Objects.requireNonNull(url, "url");
+      return this;
+    }
+
+    /**
+     * Sets the API key. The default is {@code LICENSE_API_KEY}.
+     *
+     * @param key a key of the tenant
+     * @return this builder
+     */
+    public Builder apiKey(String key) {
+      apiKey = Objects.requireNonNull(key, "key");
+      return this;
+    }
+
+    /**
+     * Sets the product of checkouts that name none.
+     *
+     * @param id the ID of the product
+     * @return this builder
+     */
+    public Builder productId(String id) {
+      productId = Objects.requireNonNull(id, "id");
+      return this;
+    }
+
+    /**
+     * Lets the application go on beyond the TTL while the server is away. A lease that has expired
+     * meanwhile is checked out again, and lost only if that is refused.
+     *
+     * @param period zero by default
+     * @return this builder
+     */
+    public Builder gracePeriod(Duration period) {
+      gracePeriod = Objects.requireNonNull(period, "period");
+      return this;
+    }
+
+    /**
+     * Names single nodes, which are tried in turn when the server's URL does not answer.
+     *
+     * @param urls their URLs, with the scheme of the server's
+     * @return this builder
+     */
+    public Builder endpoints(List<String> urls) {
+      endpoints = List.copyOf(urls);
+      return this;
+    }
+
+    /**
+     * Bounds a call with all its retries.
+     *
+     * @param limit 30 seconds by default
+     * @return this builder
+     */
+    public Builder timeout(Duration limit) {
+      timeout = Objects.requireNonNull(limit, "limit");
+      return this;
+    }
+
+    /**
+     * Bounds one attempt, up to the last byte of its reply.
+     *
+     * @param limit 7 seconds by default, which is above the server's own limit
+     * @return this builder
+     */
+    public Builder attemptTimeout(Duration limit) {
+      attemptTimeout = Objects.requireNonNull(limit, "limit");
+      return this;
+    }
+
+    /**
+     * Trusts these CAs instead of the JVM's.
+     *
+     * @param file certificates in PEM
+     * @return this builder
+     */
+    public Builder caFile(Path file) {
+      caFile = Objects.requireNonNull(file, "file");
+      return this;
+    }
+
+    /**
+     * Presents a certificate, for API keys that require one. The files may be renewed while the
+     * client runs. The defaults are {@code LICENSE_CLIENT_CERT} and {@code LICENSE_CLIENT_KEY}.
+     *
+     * @param certificate PEM, followed by intermediate certificates if there are any
+     * @param key unencrypted PEM: PKCS#8, PKCS#1 or SEC1
+     * @return this builder
+     */
+    public Builder clientCertificate(Path certificate, Path key) {
+      clientCert = Objects.requireNonNull(certificate, "certificate");
+      clientKey = Objects.requireNonNull(key, "key");
+      return this;
+    }
+
+    /**
+     * Takes trust and keys from a context instead of PEM files, as for a key in a smart card.
+     *
+     * @param context an initialized context
+     * @return this builder
+     */
+    public Builder sslContext(SSLContext context) {
+      sslContext = Objects.requireNonNull(context, "context");
+      return this;
+    }
+
+    /**
+     * Sets the name that the server is told for this machine.
+     *
+     * @param name the system's by default; empty for none
+     * @return this builder
+     */
+    public Builder hostname(String name) {
+      hostname = Objects.requireNonNull(name, "name");
+      return this;
+    }
+
+    /**
+     * Names the file that identifies the application.
+     *
+     * @param file the main jar by default
+     * @return this builder
+     */
+    public Builder application(Path file) {
+      application = Objects.requireNonNull(file, "file");
+      return this;
+    }
+
+    /**
+     * Sends a ready fingerprint instead of computing one.
+     *
+     * @param value the value of {@code X-App-Fingerprint}
+     * @return this builder
+     */
+    public Builder fingerprint(String value) {
+      fingerprint = Objects.requireNonNull(value, "value");
+      return this;
+    }
+
+    /**
+     * Sets the library version that the server is told, for a vendor's library built on this one.
+     *
+     * @param version {@link LicenseClient#VERSION} by default
+     * @return this builder
+     */
+    public Builder libVersion(String version) {
+      libVersion = Objects.requireNonNull(version, "version");
+      return this;
+    }
+
+    /**
+     * Puts a name in front of this library's in {@code User-Agent}.
+     *
+     * @param product such as {@code davinci/8.2}
+     * @return this builder
+     */
+    public Builder userAgent(String product) {
+      userAgent = Objects.requireNonNull(product, "product");
+      return this;
+    }
+
+    /**
+     * Sets the folder of the file that lets the next program return the seats after a crash.
+     *
+     * @param directory {@code cloudlicenses/leases} in the user's cache folder by default
+     * @return this builder
+     */
+    public Builder leaseDirectory(Path directory) {
+      leaseDirectory = Objects.requireNonNull(directory, "directory");
+      return this;
+    }
+
+    /**
+     * Turns that file on or off. Without it, the seats of a crashed program expire.
+     *
+     * @param keep true by default
+     * @return this builder
+     */
+    public Builder leaseFile(boolean keep) {
+      leaseFile = keep;
+      return this;
+    }
+
+    /**
+     * Sends each call in a request of its own, instead of gathering concurrent ones.
+     *
+     * @param separate false by default
+     * @return this builder
+     */
+    public Builder separateRequests(boolean separate) {
+      this.separate = separate;
+      return this;
+    }
+
+    /**
+     * Makes the client. It sends nothing yet, so a wrong key shows at the first call.
+     *
+     * @return the client
+     * @throws ConfigException if an option is missing or unusable
+     */
+    public LicenseClient build() {
+      return new LicenseClient(Settings.of(this));
+    }
+  }
+}

@@ -1,0 +1,101 @@
+package com.cloudlicenses;
+
+import java.time.Duration;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/**
+ * A client's threads and clocks. One thread owns all state of calls and leases, which therefore
+ * needs no locks. Requests and the application's listeners run on workers. All threads are daemons
+ * and end when they are idle, so nothing has to be shut down and no task is ever rejected.
+ */
+final class Loop {
+  static final long MILLISECOND = 1_000_000;
+  static final long SECOND = 1_000 * MILLISECOND;
+
+  /** Stands for anything longer, so that sums of nanoseconds cannot overflow. */
+  private static final Duration FOREVER = Duration.ofDays(20 * 365);
+
+  /** A point in time by both clocks. The monotonic one may stop while the machine sleeps. */
+  record Moment(long nanos, long wallMillis) {}
+
+  final ExecutorService workers =
+      new ThreadPoolExecutor(
+          0,
+          Integer.MAX_VALUE,
+          5,
+          TimeUnit.SECONDS,
+          new SynchronousQueue<>(),
+          daemons("cloudlicenses-worker"));
+  private final ScheduledThreadPoolExecutor thread =
+      new ScheduledThreadPoolExecutor(1, daemons("cloudlicenses-scheduler"));
+  private final LongSupplier wallMillis;
+
+  Loop(LongSupplier wallMillis) {
+    this.wallMillis = wallMillis;
+    thread.setRemoveOnCancelPolicy(true);
+    thread.setKeepAliveTime(5, TimeUnit.SECONDS);
+    thread.allowCoreThreadTimeOut(true);
+  }
+
+  private static ThreadFactory daemons(String name) {
+    return task -> {
+      Thread thread = new Thread(null, task, name, 0, false);
+      thread.setDaemon(true);
+      return thread;
+    };
+  }
+
+  void execute(Runnable task) {
+    after(0, task);
+  }
+
+  Future<?> after(long nanos, Runnable task) {
+    return thread.schedule(() -> runLoudly(task), nanos, TimeUnit.NANOSECONDS);
+  }
+
+  /** The executor would hide a failure in a future that nobody reads. */
+  private static void runLoudly(Runnable task) {
+    try {
+      task.run();
+    } catch (RuntimeException | Error e) {
+      Thread.currentThread()
+          .getUncaughtExceptionHandler()
+          .uncaughtException(Thread.currentThread(), e);
+    }
+  }
+
+  Moment now() {
+    return new Moment(System.nanoTime(), wallMillis.getAsLong());
+  }
+
+  /** Returns nanoseconds, time asleep included. Setting the clock forward looks like sleep. */
+  long since(Moment then) {
+    long byWall = nanos(Duration.ofMillis(wallMillis.getAsLong() - then.wallMillis()));
+    return Math.max(System.nanoTime() - then.nanos(), byWall);
+  }
+
+  static long nanos(Duration duration) {
+    return duration.isNegative()
+        ? 0
+        : (duration.compareTo(FOREVER) > 0 ? FOREVER : duration).toNanos();
+  }
+
+  /** Returns between half and all of it, so that clients that failed together retry apart. */
+  static long jitter(long most) {
+    return most / 2 + ThreadLocalRandom.current().nextLong(most / 2 + 1);
+  }
+
+  static void cancel(Future<?> timer) {
+    if (timer != null) {
+      timer.cancel(false);
+    }
+  }
+}

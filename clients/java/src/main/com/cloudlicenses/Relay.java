@@ -1,0 +1,179 @@
+package com.cloudlicenses;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import java.io.BufferedInputStream;
+import java.io.Closeable;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Proxy;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * A proxy on loopback that leads to one node and serves this client alone.
+ *
+ * <p>A proxy is the only way to make HttpClient connect to another address than that of its URL.
+ * The relay answers CONNECT and then copies bytes, so TLS runs from HttpClient to the node, and the
+ * JDK checks the certificate against the tenant's name as it always does.
+ *
+ * <p>Without TLS it is needed only for a host name beyond ASCII, which HttpClient would garble.
+ */
+final class Relay implements Closeable {
+  /** HttpClient sends headers with this prefix to its proxy, and not through a tunnel. */
+  static final String TICKET_HEADER = "Proxy-Ticket";
+
+  private static final int MAX_HEAD = 16 << 10;
+  private static final int HEAD_TIMEOUT_MILLIS = 10_000;
+  private static final Pattern LENGTH = Pattern.compile("(?i)\r\nContent-Length: (\\d{1,9})\r\n");
+
+  /** Keeps other processes of this machine out. */
+  final String ticket = UUID.randomUUID().toString();
+
+  private final String ticketLine = "\r\n" + TICKET_HEADER + ": " + ticket + "\r\n";
+  private final InetSocketAddress node;
+  private final String hostnameLine;
+  private final Executor workers;
+  private final ServerSocket listener;
+  private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
+  private volatile IOException failure;
+
+  Relay(InetSocketAddress node, String hostnameBytes, Executor workers) throws IOException {
+    this.node = node;
+    this.hostnameLine = "\r\nX-Hostname: " + hostnameBytes + "\r\n";
+    this.workers = workers;
+    listener = new ServerSocket(0, Dispatcher.MAX_REQUESTS, InetAddress.getLoopbackAddress());
+    workers.execute(this::accept);
+  }
+
+  InetSocketAddress address() {
+    return new InetSocketAddress(listener.getInetAddress(), listener.getLocalPort());
+  }
+
+  /** Returns why the latest connection to the node failed, or null if it did not. */
+  IOException failure() {
+    return failure;
+  }
+
+  boolean isClosed() {
+    return listener.isClosed();
+  }
+
+  private void accept() {
+    try {
+      while (!isClosed()) {
+        Socket client = listener.accept();
+        workers.execute(() -> serve(client));
+      }
+    } catch (IOException e) {
+      close(); // the transport makes a new relay if it needs one
+    }
+  }
+
+  private void serve(Socket client) {
+    Socket server = new Socket(Proxy.NO_PROXY);
+    sockets.add(client);
+    sockets.add(server);
+    try {
+      client.setTcpNoDelay(true);
+      client.setSoTimeout(HEAD_TIMEOUT_MILLIS);
+      InputStream in = new BufferedInputStream(client.getInputStream());
+      String head = readHead(in);
+      if (isClosed() || !head.contains(ticketLine)) {
+        return;
+      }
+      client.setSoTimeout(0);
+      if (!connect(server)) {
+        readBody(head, in); // closing with unread input would discard the reply
+        send(
+            client,
+            "HTTP/1.1 502 Bad Gateway"
+                + ticketLine
+                + "Connection: close\r\nContent-Length: 0\r\n\r\n");
+      } else if (head.startsWith("CONNECT ")) {
+        send(client, "HTTP/1.1 200 OK\r\n\r\n");
+        workers.execute(() -> copyReplies(server, client));
+        in.transferTo(server.getOutputStream());
+      } else {
+        workers.execute(() -> copyReplies(server, client));
+        for (; !isClosed(); head = readHead(in)) {
+          send(server, head.replace(ticketLine, hostnameLine) + readBody(head, in));
+        }
+      }
+    } catch (IOException e) {
+      // One side has hung up. Closing tells the other.
+    } finally {
+      drop(client);
+      drop(server);
+    }
+  }
+
+  private boolean connect(Socket server) {
+    try {
+      server.setTcpNoDelay(true);
+      server.connect(
+          new InetSocketAddress(node.getHostString(), node.getPort()),
+          (int) Transport.CONNECT_TIMEOUT.toMillis());
+      failure = null;
+      return true;
+    } catch (IOException e) {
+      failure = e;
+      return false;
+    }
+  }
+
+  private void copyReplies(Socket server, Socket client) {
+    try {
+      server.getInputStream().transferTo(client.getOutputStream());
+    } catch (IOException e) {
+      // As in serve.
+    } finally {
+      drop(client);
+      drop(server);
+    }
+  }
+
+  private static String readHead(InputStream in) throws IOException {
+    StringBuilder head = new StringBuilder();
+    while (head.indexOf("\r\n\r\n", head.length() - 4) < 0) {
+      int c = in.read();
+      if (c < 0 || head.length() == MAX_HEAD) {
+        throw new EOFException();
+      }
+      head.append((char) c);
+    }
+    return head.toString();
+  }
+
+  private static String readBody(String head, InputStream in) throws IOException {
+    Matcher length = LENGTH.matcher(head);
+    return new String(
+        in.readNBytes(length.find() ? Integer.parseInt(length.group(1)) : 0), ISO_8859_1);
+  }
+
+  private static void send(Socket to, String bytes) throws IOException {
+    OutputStream out = to.getOutputStream();
+    out.write(bytes.getBytes(ISO_8859_1));
+  }
+
+  private void drop(Socket socket) {
+    sockets.remove(socket);
+    Transport.closeQuietly(socket);
+  }
+
+  @Override
+  public void close() {
+    Transport.closeQuietly(listener);
+    sockets.forEach(this::drop);
+  }
+}

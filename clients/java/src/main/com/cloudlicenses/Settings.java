@@ -1,0 +1,258 @@
+package com.cloudlicenses;
+
+import java.io.IOException;
+import java.net.Proxy;
+import java.net.ProxySelector;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.function.LongSupplier;
+import javax.net.ssl.SSLContext;
+
+/**
+ * A builder's options, checked and with defaults. {@code homes} are the server's URL and the
+ * endpoints. The proxy, the product, the application and the lease directory may be null.
+ */
+record Settings(
+    List<URI> homes,
+    ProxySelector proxy,
+    SSLContext tls,
+    Map<String, String> headers,
+    String hostname,
+    String productId,
+    Path application,
+    Path leaseDirectory,
+    String leasePrefix,
+    boolean separate,
+    long timeoutNanos,
+    long attemptTimeoutNanos,
+    long graceNanos,
+    LongSupplier wallMillis) {
+
+  static Settings of(LicenseClient.Builder options) {
+    Map<String, String> environment = options.environment;
+    String url =
+        required(
+            options.serverUrl,
+            environment,
+            "serverUrl",
+            "LICENSE_SERVER_URL",
+            "the tenant's URL, such as https://mercedes.cloudlicenses.com");
+    String apiKey =
+        required(options.apiKey, environment, "apiKey", "LICENSE_API_KEY", "a key of the tenant");
+    URI server = base("serverUrl", url);
+    ProxySelector proxy = proxy(server);
+    List<URI> homes = homes(server, options.endpoints, proxy != null);
+    String hostname = options.hostname != null ? options.hostname : Machine.hostname();
+    if (!hostname.equals(hostname.strip()) || hostname.chars().anyMatch(Character::isISOControl)) {
+      throw new ConfigException("hostname has white space around it or control characters in it");
+    }
+    if (options.gracePeriod.isNegative()) {
+      throw new ConfigException("gracePeriod is negative");
+    }
+    long timeout = positive("timeout", options.timeout);
+    long attemptTimeout = positive("attemptTimeout", options.attemptTimeout);
+
+    Map<String, String> headers = new LinkedHashMap<>();
+    headers.put("Authorization", "Bearer " + ascii("apiKey", apiKey));
+    headers.put("Accept", "application/json");
+    headers.put(
+        "User-Agent",
+        (options.userAgent == null ? "" : ascii("userAgent", options.userAgent) + " ")
+            + "cloudlicenses-java/"
+            + LicenseClient.VERSION);
+    headers.put("X-Lib-Version", ascii("libVersion", options.libVersion));
+    Path application = identify(options, headers);
+
+    byte[] owner = (server + "\n" + apiKey + "\n" + hostname).getBytes(StandardCharsets.UTF_8);
+    String prefix = HexFormat.of().formatHex(Machine.sha256().digest(owner), 0, 8) + "-";
+    return new Settings(
+        homes,
+        proxy,
+        tls(options, server),
+        headers,
+        hostname,
+        options.productId,
+        application,
+        leaseDirectory(options),
+        prefix,
+        options.separate,
+        timeout,
+        attemptTimeout,
+        Loop.nanos(options.gracePeriod),
+        options.wallMillis);
+  }
+
+  URI server() {
+    return homes.get(0);
+  }
+
+  /** The record's own would print the API key. */
+  @Override
+  public String toString() {
+    return server().toString();
+  }
+
+  private static String required(
+      String given, Map<String, String> environment, String option, String variable, String want) {
+    String value = given != null ? given : environment.getOrDefault(variable, "");
+    if (value.isEmpty()) {
+      throw new ConfigException(
+          (given != null ? option + " is empty" : variable + " is not set") + ": want " + want);
+    }
+    return value;
+  }
+
+  /** Never prints the value: it may be the key. */
+  static String ascii(String name, String value) {
+    if (value.isEmpty()
+        || !value.equals(value.strip())
+        || value.chars().anyMatch(c -> c < ' ' || c > '~')) {
+      throw new ConfigException(name + " must be printable ASCII without white space around it");
+    }
+    return value;
+  }
+
+  private static long positive(String name, Duration value) {
+    if (value.isNegative() || value.isZero()) {
+      throw new ConfigException(name + " must be positive");
+    }
+    return Loop.nanos(value);
+  }
+
+  private static URI base(String name, String text) {
+    URI base = baseOrNull(text);
+    if (base == null) {
+      // A key may have been pasted into the wrong place.
+      String shown =
+          text.matches("(?s).*(clsk_|[@?#\\p{Cc}]).*") ? "not valid" : "\"" + text + "\"";
+      throw new ConfigException(
+          name
+              + " is "
+              + shown
+              + ": want https:// (or http://), a host and perhaps a port, and nothing after it");
+    }
+    return base;
+  }
+
+  /** Accepts a scheme, a host, a port and a trailing slash, and nothing else. */
+  static URI baseOrNull(String text) {
+    try {
+      URI url = new URI(text);
+      String scheme = String.valueOf(url.getScheme()).toLowerCase(Locale.ROOT);
+      boolean valid =
+          (scheme.equals("http") || scheme.equals("https"))
+              && url.getHost() != null
+              && url.getPort() != 0
+              && url.getPort() <= 0xffff
+              && url.getRawUserInfo() == null
+              && url.getRawQuery() == null
+              && url.getRawFragment() == null
+              && (url.getRawPath().isEmpty() || url.getRawPath().equals("/"));
+      return valid ? new URI(scheme + "://" + url.getRawAuthority()) : null;
+    } catch (URISyntaxException e) {
+      return null;
+    }
+  }
+
+  /** Returns the JVM's selector if it names an HTTP proxy for the server. */
+  private static ProxySelector proxy(URI server) {
+    ProxySelector selector = ProxySelector.getDefault();
+    if (selector == null || Router.isLoopback(server.getHost())) {
+      return null;
+    }
+    List<Proxy> proxies = selector.select(server);
+    return !proxies.isEmpty() && proxies.get(0).type() == Proxy.Type.HTTP ? selector : null;
+  }
+
+  private static List<URI> homes(URI server, List<String> endpoints, boolean proxied) {
+    if (proxied && !endpoints.isEmpty()) {
+      throw new ConfigException(
+          "endpoints need a direct connection, and the JVM has a proxy for " + server);
+    }
+    List<URI> homes = new ArrayList<>(List.of(server));
+    for (String text : endpoints) {
+      URI endpoint = base("one of the endpoints", text);
+      if (!endpoint.getScheme().equals(server.getScheme())) {
+        throw new ConfigException(
+            "endpoints must use "
+                + server.getScheme()
+                + " as serverUrl does, and "
+                + endpoint
+                + " does not");
+      }
+      homes.add(endpoint);
+    }
+    return List.copyOf(homes);
+  }
+
+  private static SSLContext tls(LicenseClient.Builder options, URI server) {
+    if (options.sslContext != null) {
+      if (options.caFile != null || options.clientCert != null) {
+        throw new ConfigException("sslContext cannot be combined with caFile or clientCertificate");
+      }
+      return options.sslContext;
+    }
+    return Tls.context(
+        server.getScheme().equals("https"),
+        options.caFile,
+        file(options.clientCert, options.environment, "LICENSE_CLIENT_CERT"),
+        file(options.clientKey, options.environment, "LICENSE_CLIENT_KEY"));
+  }
+
+  private static Path file(Path given, Map<String, String> environment, String variable) {
+    String name = environment.getOrDefault(variable, "");
+    try {
+      return given != null || name.isEmpty() ? given : Path.of(name);
+    } catch (InvalidPathException e) {
+      throw new ConfigException(variable + " is not the name of a file");
+    }
+  }
+
+  private static Path leaseDirectory(LicenseClient.Builder options) {
+    if (!options.leaseFile) {
+      return null;
+    }
+    try {
+      return options.leaseDirectory != null
+          ? options.leaseDirectory
+          : Machine.leaseDirectory(options.environment);
+    } catch (InvalidPathException e) {
+      return null; // a home folder that the JVM's locale cannot spell
+    }
+  }
+
+  /** Adds the headers that identify the application, and returns its file. */
+  private static Path identify(LicenseClient.Builder options, Map<String, String> headers) {
+    if (options.fingerprint != null) {
+      headers.put("X-App-Fingerprint", ascii("fingerprint", options.fingerprint));
+    }
+    Path file = options.application != null ? options.application : Machine.application();
+    if (file == null) {
+      return null;
+    }
+    try {
+      Path real = file.toRealPath();
+      byte[] content = Machine.hash(real);
+      headers.put("X-App-Binary", "sha256:" + HexFormat.of().formatHex(content));
+      headers.computeIfAbsent(
+          "X-App-Fingerprint",
+          name -> Machine.fingerprint(content, real.toString(), Machine.id(), options.libVersion));
+      return real;
+    } catch (IOException e) {
+      if (options.application != null) {
+        throw new ConfigException("the application " + file + " cannot be read: " + e, e);
+      }
+      return null;
+    }
+  }
+}

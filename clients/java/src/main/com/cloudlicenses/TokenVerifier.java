@@ -1,0 +1,237 @@
+package com.cloudlicenses;
+
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
+import java.security.PublicKey;
+import java.security.Signature;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+
+/**
+ * Checks lease tokens without asking the server about the lease. Take {@link
+ * LicenseClient#verifier()}, or pin the issuer and the keys to need no network at all. Safe for
+ * concurrent use.
+ */
+public final class TokenVerifier {
+  private static final int MAX_TOKEN = 8 << 10;
+  private static final double END_OF_9999 = 253402300799.0;
+
+  private final String issuer;
+  private final URI server;
+  private final long leewayNanos;
+  private final Clock clock;
+  private final KeySet keys;
+
+  private TokenVerifier(Builder options) {
+    issuer = options.issuer;
+    server = options.source == null ? null : options.source.settings.server();
+    leewayNanos = Loop.nanos(options.leeway);
+    clock = options.clock;
+    keys = new KeySet(options.keys, options.source, clock);
+  }
+
+  /** {@return a builder, which needs a client, or an issuer and keys} */
+  public static Builder builder() {
+    return new Builder();
+  }
+
+  /**
+   * Checks a token's signature, issuer and times. Whether its product, user and fingerprint are the
+   * expected ones is for the caller to check.
+   *
+   * @param token what {@link Lease#token()} returned
+   * @return what the token says
+   * @throws LicenseException a {@link TokenException}, or the failure to fetch the keys
+   * @throws InterruptedException if the thread is interrupted while the keys are fetched
+   */
+  public Claims verify(String token) throws LicenseException, InterruptedException {
+    if (token.length() > MAX_TOKEN) {
+      throw TokenException.invalid("longer than " + MAX_TOKEN + " characters");
+    }
+    String[] parts = token.split("\\.", -1);
+    if (parts.length != 3) {
+      throw TokenException.invalid("it does not have three parts");
+    }
+    try {
+      Json header = Json.parse(decode(parts[0]));
+      // A token must not choose how it is verified.
+      if (!header.text("alg").equals("EdDSA") || header.members().containsKey("crit")) {
+        throw TokenException.invalid("the algorithm is not EdDSA without extensions");
+      }
+      byte[] payload = decode(parts[1]);
+      byte[] signature = decode(parts[2]);
+      if (!holds(signature, parts[0] + "." + parts[1], keys.find(header.text("kid")))) {
+        throw TokenException.invalid("the signature does not hold");
+      }
+      return check(claims(Json.parse(payload)));
+    } catch (Json.Malformed e) {
+      throw TokenException.invalid(e.getMessage());
+    }
+  }
+
+  /** Accepts one spelling only. The JDK's decoder would also take padding and stray bits. */
+  private static byte[] decode(String part) throws TokenException {
+    try {
+      byte[] bytes = Base64.getUrlDecoder().decode(part);
+      if (Base64.getUrlEncoder().withoutPadding().encodeToString(bytes).equals(part)) {
+        return bytes;
+      }
+    } catch (IllegalArgumentException e) {
+      // Reported below.
+    }
+    throw TokenException.invalid("a part is not base64url");
+  }
+
+  private static boolean holds(byte[] signature, String signed, PublicKey key) {
+    try {
+      Signature ed25519 = Signature.getInstance("Ed25519");
+      ed25519.initVerify(key);
+      ed25519.update(signed.getBytes(StandardCharsets.US_ASCII));
+      // Some JDKs accept a signature with zeros appended.
+      return signature.length == 64 && ed25519.verify(signature);
+    } catch (GeneralSecurityException e) {
+      return false;
+    }
+  }
+
+  private static Claims claims(Json json) throws Json.Malformed, TokenException {
+    if (!json.has("iat") || !json.has("exp") || json.text("jti").isEmpty()) {
+      throw TokenException.invalid("iat, exp or jti is missing");
+    }
+    return new Claims(
+        json.text("jti"),
+        json.text("sub"),
+        json.text("iss"),
+        time(json.number("iat")),
+        time(json.number("exp")),
+        json.text("lic"),
+        json.text("prd"),
+        LeaseType.of(json.text("typ")),
+        json.integer("cnt"),
+        json.text("fpr"));
+  }
+
+  private static Instant time(double seconds) {
+    return Instant.ofEpochMilli((long) (Math.min(Math.max(seconds, 0), END_OF_9999) * 1000));
+  }
+
+  private Claims check(Claims claims) throws TokenException {
+    if (!trusts(claims.issuer())) {
+      throw new TokenException(
+          TokenException.Reason.WRONG_ISSUER,
+          "the lease token is of another issuer: " + claims.issuer());
+    }
+    Instant now = clock.instant();
+    if (!now.isBefore(claims.expiresAt().plusNanos(leewayNanos))) {
+      throw new TokenException(
+          TokenException.Reason.EXPIRED, "the lease token expired at " + claims.expiresAt());
+    }
+    if (now.plusNanos(leewayNanos).isBefore(claims.issuedAt())) {
+      throw new TokenException(
+          TokenException.Reason.NOT_YET_VALID,
+          "the lease token is from the future: " + claims.issuedAt());
+    }
+    return claims;
+  }
+
+  private boolean trusts(String claimed) {
+    if (issuer != null) {
+      return issuer.equals(claimed);
+    }
+    URI url = Settings.baseOrNull(claimed); // its port differs between nodes
+    return url != null
+        && url.getScheme().equals(server.getScheme())
+        && url.getHost().equalsIgnoreCase(server.getHost());
+  }
+
+  /** The options of a verifier. */
+  public static final class Builder {
+    private final Map<String, PublicKey> keys = new HashMap<>();
+    private Leases source;
+    private String issuer;
+    private Duration leeway = Duration.ofSeconds(30);
+    private Clock clock = Clock.systemUTC();
+
+    private Builder() {}
+
+    /**
+     * Trusts the keys and the name of a client's server, where none are pinned.
+     *
+     * @param client the client that fetches the keys
+     * @return this builder
+     */
+    public Builder client(LicenseClient client) {
+      source = client.leases;
+      return this;
+    }
+
+    /**
+     * Pins the issuer.
+     *
+     * @param url the tenant's URL, exactly as its tokens have it
+     * @return this builder
+     */
+    public Builder issuer(String url) {
+      issuer = Objects.requireNonNull(url, "url");
+      return this;
+    }
+
+    /**
+     * Pins a key. Call it for each one; no keys are fetched then.
+     *
+     * @param id the key's {@code kid} in {@code /.well-known/jwks.json}
+     * @param publicKey its {@code x}: 32 bytes in base64url
+     * @return this builder
+     * @throws ConfigException if that is no Ed25519 key
+     */
+    public Builder key(String id, String publicKey) {
+      PublicKey key = KeySet.decode(publicKey);
+      if (key == null) {
+        throw new ConfigException("the key " + id + " is not an Ed25519 key in base64url");
+      }
+      keys.put(Objects.requireNonNull(id, "id"), key);
+      return this;
+    }
+
+    /**
+     * Sets how far this machine's clock may be from the server's.
+     *
+     * @param leeway 30 seconds by default
+     * @return this builder
+     */
+    public Builder leeway(Duration leeway) {
+      this.leeway = Objects.requireNonNull(leeway, "leeway");
+      return this;
+    }
+
+    /**
+     * Sets the clock that tokens are checked against.
+     *
+     * @param clock the system's by default
+     * @return this builder
+     */
+    public Builder clock(Clock clock) {
+      this.clock = Objects.requireNonNull(clock, "clock");
+      return this;
+    }
+
+    /**
+     * Makes the verifier.
+     *
+     * @return the verifier
+     * @throws ConfigException if there is no client, and the issuer or the keys are missing
+     */
+    public TokenVerifier build() {
+      if (source == null && (issuer == null || keys.isEmpty())) {
+        throw new ConfigException("a verifier needs a client, or an issuer and a key");
+      }
+      return new TokenVerifier(this);
+    }
+  }
+}

@@ -1,0 +1,173 @@
+package com.cloudlicenses;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import com.sun.net.httpserver.HttpsExchange;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ProxySelector;
+import java.net.Socket;
+import java.nio.file.Path;
+import java.security.KeyStore;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManagerFactory;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class TransportTest {
+  @TempDir static Path pki;
+
+  private static void openssl(String arguments) throws Exception {
+    Process process =
+        new ProcessBuilder(("openssl " + arguments).split(" "))
+            .directory(pki.toFile())
+            .redirectErrorStream(true)
+            .start();
+    String output = new String(process.getInputStream().readAllBytes(), UTF_8);
+    assertEquals(0, process.waitFor(), output);
+  }
+
+  @BeforeAll
+  static void makeCertificates() throws Exception {
+    openssl("ecparam -genkey -name prime256v1 -out sec1.key");
+    openssl("genrsa -traditional -out pkcs1.key 2048");
+    openssl("genpkey -algorithm ed25519 -out pkcs8.key");
+    openssl("genpkey -algorithm ec -pkeyopt ec_paramgen_curve:P-256 -out server.key");
+    for (String name : List.of("sec1", "pkcs1", "pkcs8", "server")) {
+      openssl(
+          "req -x509 -days 1 -subj /CN="
+              + name
+              + " -addext subjectAltName=DNS:acme.localhost,IP:127.0.0.1 -key "
+              + name
+              + ".key -out "
+              + name
+              + ".crt");
+    }
+    openssl("pkcs12 -export -in server.crt -inkey server.key -passout pass:test -out server.p12");
+  }
+
+  /** Its clients may present the certificate with this name. */
+  private static FakeServer secureServer(String trusted) throws Exception {
+    char[] password = "test".toCharArray();
+    KeyStore store = KeyStore.getInstance(pki.resolve("server.p12").toFile(), password);
+    store.setCertificateEntry("client", Tls.certificates(pki.resolve(trusted + ".crt"))[0]);
+    KeyManagerFactory keys = KeyManagerFactory.getInstance("SunX509");
+    keys.init(store, password);
+    TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");
+    trust.init(store);
+    SSLContext context = SSLContext.getInstance("TLS");
+    context.init(keys.getKeyManagers(), trust.getTrustManagers(), null);
+    return new FakeServer(context);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"sec1", "pkcs1", "pkcs8"})
+  void presentsKeysOfEveryFormat(String name) throws Exception {
+    try (FakeServer server = secureServer(name);
+        LicenseClient client =
+            server
+                .client()
+                .caFile(pki.resolve("server.crt"))
+                .clientCertificate(pki.resolve(name + ".crt"), pki.resolve(name + ".key"))
+                .build()) {
+      AtomicReference<String> peer = new AtomicReference<>();
+      server.answers.put(
+          "checkout",
+          call -> {
+            try {
+              peer.set(
+                  ((HttpsExchange) call.request()).getSSLSession().getPeerPrincipal().getName());
+            } catch (IOException e) {
+              peer.set(e.toString());
+            }
+            return null;
+          });
+      client.checkout("alice");
+      assertEquals("CN=" + name, peer.get());
+      assertFalse(
+          server.seen.get(0).request().getRequestHeaders().containsKey(Relay.TICKET_HEADER));
+    }
+  }
+
+  @Test
+  void rejectsTheKeyOfAnotherCertificate() {
+    assertThrows(
+        ConfigException.class,
+        () -> Tls.context(true, null, pki.resolve("sec1.crt"), pki.resolve("server.key")));
+  }
+
+  @Test
+  void aCertificateForTheNodesAddressIsNotOneForTheTenant() throws Exception {
+    try (FakeServer server = secureServer("sec1");
+        LicenseClient client =
+            server
+                .client()
+                .serverUrl("https://other.localhost:" + server.port())
+                .caFile(pki.resolve("server.crt"))
+                .timeout(Duration.ofMinutes(5))
+                .build()) {
+      assertFalse(
+          assertThrows(UnfinishedException.class, () -> client.checkout("alice"))
+              .isOutcomeUnknown());
+      assertEquals(List.of(), server.seen);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"http", "https"})
+  void whatEndsAtTheRelayWasNotSent(String scheme) throws Exception {
+    try (Socket closed = new Socket()) {
+      closed.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+      try (LicenseClient client =
+          FakeServer.options(scheme + "://acme.localhost:" + closed.getLocalPort())
+              .hostname("MÜLLER-PC")
+              .build()) {
+        Exchange exchange = new Exchange(client.leases.settings.server(), "/", "{}", null);
+        Transport transport = new Transport(client.leases.settings, client.leases.loop.workers);
+        assertThrows(IOException.class, () -> transport.send(exchange));
+        assertFalse(exchange.end());
+        transport.close();
+      }
+    }
+  }
+
+  @Test
+  void theRelayServesNobodyWithoutItsTicket() throws Exception {
+    try (FakeServer server = new FakeServer();
+        Relay relay =
+            new Relay(
+                InetSocketAddress.createUnresolved("127.0.0.1", server.port()),
+                "",
+                task -> new Thread(task).start());
+        Socket socket = new Socket(relay.address().getAddress(), relay.address().getPort())) {
+      socket.getOutputStream().write("CONNECT acme.localhost:443 HTTP/1.1\r\n\r\n".getBytes(UTF_8));
+      assertEquals(-1, socket.getInputStream().read());
+    }
+  }
+
+  @Test
+  void usesTheProxyOfTheJvm() throws Exception {
+    ProxySelector before = ProxySelector.getDefault();
+    try (FakeServer proxy = new FakeServer()) {
+      ProxySelector.setDefault(ProxySelector.of(new InetSocketAddress("127.0.0.1", proxy.port())));
+      LicenseClient.Builder options = FakeServer.options("http://acme.invalid");
+      try (LicenseClient client = options.build()) {
+        assertEquals("lease-1", client.checkout("alice").id());
+      }
+      assertThrows(ConfigException.class, options.endpoints(List.of("http://127.0.0.1:1"))::build);
+    } finally {
+      ProxySelector.setDefault(before);
+    }
+  }
+}
