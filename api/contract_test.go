@@ -194,6 +194,10 @@ func TestOptionalMembersOfRequestsTakeNull(t *testing.T) {
 		if items := schema["items"]; items != nil {
 			look(at+"[]", items)
 		}
+		choices, _ := schema["anyOf"].([]any)
+		for _, choice := range choices {
+			look(at, choice)
+		}
 		required, _ := schema["required"].([]any)
 		members, _ := schema["properties"].(map[string]any)
 		for name, member := range members {
@@ -204,6 +208,7 @@ func TestOptionalMembersOfRequestsTakeNull(t *testing.T) {
 					require.Contains(t, m["enum"], nil, "%s.%s: enum: [A, B, null]", at, name)
 				}
 			}
+			require.NotContains(t, m, "default", "%s.%s: generated clients would require or always send it; describe it in words", at, name)
 			look(at+"."+name, m)
 		}
 	}
@@ -221,4 +226,28 @@ func TestOptionalMembersOfRequestsTakeNull(t *testing.T) {
 // an answer that fits two.
 func TestRepliesHaveOneSchema(t *testing.T) {
 	require.NotRegexp(t, `oneOf:\s+- (\{ )?\$ref`, string(openAPI))
+}
+
+// Generators make up a name for an enum or object that has none, and a new type wherever it is used.
+func TestEnumsAndObjectsHaveNames(t *testing.T) {
+	document, err := yaml.Parser().Unmarshal(openAPI)
+	require.NoError(t, err)
+	var look func(at []string, node any)
+	look = func(at []string, node any) {
+		switch node := node.(type) {
+		case []any:
+			for _, item := range node {
+				look(at, item)
+			}
+		case map[string]any:
+			named := len(at) == 3 && at[1] == "schemas"
+			if !named && (node["enum"] != nil || node["properties"] != nil) {
+				t.Errorf("%s: move it to components.schemas, and refer to it by $ref", strings.Join(at, "."))
+			}
+			for key, value := range node {
+				look(append(at, key), value)
+			}
+		}
+	}
+	look(nil, document)
 }
