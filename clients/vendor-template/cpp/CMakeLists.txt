@@ -1,0 +1,20 @@
+cmake_minimum_required(VERSION 3.18)
+project(vector_licensing LANGUAGES CXX)
+
+include(GNUInstallDirs)
+find_package(cloudlicenses 0.1 REQUIRED)
+
+# Static unless BUILD_SHARED_LIBS is on.
+add_library(vector_licensing src/product.cpp)
+add_library(vector_licensing::vector_licensing ALIAS vector_licensing)
+set_target_properties(vector_licensing PROPERTIES POSITION_INDEPENDENT_CODE ON)
+target_compile_features(vector_licensing PUBLIC cxx_std_17)
+target_include_directories(vector_licensing PUBLIC
+  $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/include> $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)
+target_link_libraries(vector_licensing PUBLIC cloudlicenses::cloudlicenses)
+
+set(package_dir ${CMAKE_INSTALL_LIBDIR}/cmake/vector_licensing)
+install(TARGETS vector_licensing EXPORT vector_licensing)
+install(DIRECTORY include/ TYPE INCLUDE)
+install(EXPORT vector_licensing NAMESPACE vector_licensing:: FILE targets.cmake DESTINATION ${package_dir})
+install(FILES vector_licensingConfig.cmake DESTINATION ${package_dir})
