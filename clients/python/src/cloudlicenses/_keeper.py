@@ -268,8 +268,8 @@ class Keeper:
     async def _return(self, held: Held) -> None:
         if held.returned:
             return
-        if held.beating is not None:
-            await asyncio.wait([held.beating])
+        if held.renewal is not None and held.beating is not None:
+            await asyncio.wait([held.beating])  # as it ends, it notes whether the checkout was sent
         if held.renewal is None or await self._settle_renewal(held, held.renewal):
             try:
                 await self._caller.perform(_wire.return_call(held.grant.id), self._settings.timeout)
