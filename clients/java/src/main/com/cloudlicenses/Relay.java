@@ -30,7 +30,10 @@ import java.util.regex.Pattern;
  * <p>Without TLS it is needed only for a host name beyond ASCII, which HttpClient would garble.
  */
 final class Relay implements Closeable {
-  /** HttpClient sends headers with this prefix to its proxy, and not through a tunnel. */
+  /**
+   * HttpClient sends headers with this prefix to its proxy. Over HTTP/2 the node sees it as well,
+   * which does no harm: the ticket leads to that node alone.
+   */
   static final String TICKET_HEADER = "Proxy-Ticket";
 
   private static final int MAX_HEAD = 16 << 10;
