@@ -69,6 +69,7 @@ LeasePtr Keeper::checkout(Checkout request, Done done) {
     call.key = trimmed(request.idempotency_key); // as a header arrives; a batch would keep the space
     check_header("idempotency_key", call.key);
     call.key = call.key.empty() ? new_uuid() : call.key;
+    lease->key = call.key;
     call.deadline = timers_.now() + settings_.timeout;
     call.done = [this, lease, asked_at = timers_.now(), done = std::move(done)](const Outcome &got) {
         if (got.failure) {
@@ -160,7 +161,7 @@ void Keeper::send(const LeasePtr &lease, Op op, Time deadline) {
     call.deadline = deadline;
     if (op == Op::checkout) {
         call.members = lease->members;
-        call.key = lease->renewal->key;
+        call.key = lease->key;
         call.unknown = lease->renewal->unknown;
     } else {
         const bool token = op == Op::heartbeat && lease->with_token;
@@ -211,10 +212,16 @@ void Keeper::beaten(const LeasePtr &lease, const Outcome &outcome) {
         lose(lease, *outcome.failure);
     } else {
         notes_.remove(lease->grant.lease_id);
-        lease->renewal = {new_uuid(), timers_.now(), false};
+        begin_renewal(*lease, lease->grant.lease_id);
         spare(*lease);
         beat(lease);
     }
+}
+
+// The key follows from the last one, so checkouts that shared a lease share its replacement too.
+void Keeper::begin_renewal(Lease &lease, const std::string &ended_id) const {
+    lease.key = hex(sha256(lease.key + '\n' + ended_id));
+    lease.renewal = {timers_.now(), false};
 }
 
 void Keeper::renewed(const LeasePtr &lease, const Outcome &outcome) {
@@ -235,7 +242,7 @@ void Keeper::renewed(const LeasePtr &lease, const Outcome &outcome) {
         returned(lease, failure.unknown ? std::optional(failure) : std::nullopt);
     } else if (!outcome.failure && failure.is(CLOUDLICENSES_LEASE_EXPIRED)) {
         // The seat was granted unnoticed and has expired as well, so this key is used up.
-        lease->renewal = {new_uuid(), timers_.now(), false};
+        begin_renewal(*lease, outcome.grant.lease_id);
         plan_retry(lease, failure);
     } else if (failure.refused() && !failure.retryable) {
         lose(lease, failure);
@@ -273,14 +280,22 @@ void Keeper::give_back(const std::string &lease_id, Done done) {
         own[0]->state = Lease::State::leaving;
         own[0]->grant.lease_id = lease_id;
     }
-    for (const LeasePtr &lease : own) {
-        give_back(lease, std::exchange(done, nullptr));
+    for (const LeasePtr &lease : own) { // the last one sends the return
+        give_back(lease, lease == own.back() ? std::exchange(done, nullptr) : nullptr);
     }
 }
 
+bool Keeper::is_held(const std::string &lease_id) const {
+    const auto [first, end] = by_id_.equal_range(lease_id);
+    return std::any_of(first, end,
+                       [](const auto &entry) { return entry.second->state == Lease::State::held; });
+}
+
 void Keeper::leave(const LeasePtr &lease) {
-    if (lease->renewal && !lease->renewal->unknown) {
-        returned(lease, std::nullopt); // the old seat is gone, and there is no new one
+    // Nothing is to be returned if the old seat is gone and there is no new one, or if another
+    // checkout with the same key still uses it.
+    if (lease->renewal ? !lease->renewal->unknown : is_held(lease->grant.lease_id)) {
+        returned(lease, std::nullopt);
     } else {
         send(lease, lease->renewal ? Op::checkout : Op::give_back, timers_.now() + settings_.timeout);
     }
@@ -311,9 +326,11 @@ void Keeper::lose(const LeasePtr &lease, const Failure &cause) {
 
 void Keeper::forget(const LeasePtr &lease) {
     for (const std::string &id : std::exchange(lease->ids, {})) {
-        notes_.remove(id);
         for (auto [entry, end] = by_id_.equal_range(id); entry != end;) {
             entry = entry->second == lease ? by_id_.erase(entry) : std::next(entry);
+        }
+        if (by_id_.count(id) == 0) {
+            notes_.remove(id);
         }
     }
     leases_.erase(lease);

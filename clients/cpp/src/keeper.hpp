@@ -29,6 +29,7 @@ struct Lease {
 
     // The rest is the Keeper's.
     std::string members; // of its checkout
+    std::string key;     // of its latest checkout
     bool with_token = false;
     std::vector<std::string> ids; // all that it has had
     Time lapses_at{0};
@@ -39,7 +40,6 @@ struct Lease {
 
     // A new checkout in the grace period, from the news of the lease's end to a definite answer.
     struct Renewal {
-        std::string key;
         Time asked_at;
         bool unknown;
     };
@@ -78,7 +78,9 @@ private:
     void send(const LeasePtr &lease, Op op, Time deadline);
     void beat(const LeasePtr &lease);
     void beaten(const LeasePtr &lease, const Outcome &outcome);
+    void begin_renewal(Lease &lease, const std::string &ended_id) const;
     void renewed(const LeasePtr &lease, const Outcome &outcome);
+    bool is_held(const std::string &lease_id) const;
     void leave(const LeasePtr &lease);
     void returned(const LeasePtr &lease, const std::optional<Failure> &failure);
     void lose(const LeasePtr &lease, const Failure &cause);

@@ -110,6 +110,40 @@ TEST(Keeper, AReturnEndsARenewalThatNeverLeft) {
     EXPECT_EQ(rig.losses, 0);
 }
 
+TEST(Keeper, CheckoutsWithOneKeyAreRenewedUnderOneKey) {
+    Wishes wishes = with_grace(1h);
+    wishes.separate = true;
+    Rig rig(wishes);
+    rig.take("lease-1", "door-42");
+    rig.take("lease-1", "door-42");
+    rig.jump(20min);
+    for (const Attempt &beat : rig.sent()) {
+        rig.answer(beat, 410, problem("lease_expired"));
+    }
+    const auto again = rig.sent();
+    ASSERT_EQ(again.size(), 2U);
+    EXPECT_EQ(again[0].key, again[1].key);
+    EXPECT_NE(again[0].key, "door-42");
+}
+
+TEST(Keeper, ALeaseStaysWhileAnyCheckoutWithItsKeyHoldsIt) {
+    const Folder folder;
+    Wishes wishes = usual_wishes();
+    wishes.lease_dir = folder.path;
+    Rig rig(wishes);
+    const LeasePtr first = rig.take("lease-1", "door-42");
+    const LeasePtr second = rig.take("lease-1", "door-42");
+    const LeasePtr third = rig.take("lease-1", "door-42");
+    rig.keeper.give_back(first, nullptr);
+    ASSERT_TRUE(rig.sent().empty());
+    EXPECT_TRUE(!is_held(first) && is_held(second) && folder.files().size() == 1);
+
+    rig.keeper.give_back("lease-1", rig.record());
+    EXPECT_TRUE(!is_held(second) && !is_held(third) && rig.results.empty());
+    rig.answer(rig.next(), 200, grant("lease-1"));
+    EXPECT_TRUE(!rig.results.at(0) && folder.files().empty());
+}
+
 TEST(Keeper, AGrantThatHasEndedIsLostAtOnce) {
     Rig rig;
     const LeasePtr lease = rig.ask();

@@ -132,14 +132,15 @@ struct Rig {
         return [this](const std::optional<Failure> &failure) { results.push_back(failure); };
     }
 
-    LeasePtr ask() {
+    LeasePtr ask(const std::string &key = "") {
         Checkout request;
         request.user = "alice";
+        request.idempotency_key = key;
         return keeper.checkout(request, record());
     }
 
-    LeasePtr take(const std::string &id = "lease-1") {
-        LeasePtr lease = ask();
+    LeasePtr take(const std::string &id = "lease-1", const std::string &key = "") {
+        LeasePtr lease = ask(key);
         answer(next(), 201, grant(id));
         results.clear();
         return lease;

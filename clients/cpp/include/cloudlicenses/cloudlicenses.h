@@ -190,7 +190,8 @@ cloudlicenses_error *cloudlicenses_lease_on_lost(cloudlicenses_lease *lease, clo
                                                  void *context);
 
 /* Stops the heartbeats and returns the seats. After a failure it may be called again; after a
- * success, further calls do nothing. If the server ended the lease unnoticed, that is the error. */
+ * success, further calls do nothing. If the server ended the lease unnoticed, that is the error.
+ * Seats that checkouts with one idempotency key share go back with the last of their leases. */
 cloudlicenses_error *cloudlicenses_lease_return(cloudlicenses_lease *lease);
 /* Returns the seats first, waiting 3 s at most; the client goes on trying in the background. Waits
  * for the lease's callback if another thread is running it, so do not hold a lock that it takes. */
