@@ -235,6 +235,7 @@ impl Builder {
             }
             (identity, _) => identity,
         };
+        let identity = identity.map(Identity::absolute);
         identity.as_ref().map(Identity::load).transpose()?;
         let roots = self.ca_file.as_ref().map(|file| connect::certificates("the CA file", file));
         let roots = roots.transpose()?;

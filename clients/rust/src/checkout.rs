@@ -1,9 +1,10 @@
 use std::time::Duration;
 
+use ring::digest::{SHA256, digest};
 use serde_json::{Map, Value};
 
 use crate::wire::{Kind, Operation};
-use crate::{Error, Result};
+use crate::{Error, Result, machine, random};
 
 /// What to check out. Where the defaults will do, a user's name stands in for it.
 ///
@@ -117,12 +118,20 @@ impl From<String> for Checkout {
 pub(crate) struct Order {
     body: String,
     pub token: bool,
-    /// The caller's choice.
+    /// The caller's choice, or what has followed from it.
     pub idempotency_key: Option<String>,
 }
 
 impl Order {
     pub fn operation(&self, key: String) -> Operation {
         Operation { kind: Kind::Checkout, body: self.body.clone(), idempotency_key: Some(key) }
+    }
+
+    /// Returns the key for replacing a lease that has ended. That of a chosen key follows from it,
+    /// so checkouts that shared a lease share its replacement too.
+    pub fn next_key(&mut self, ended_id: &str) -> String {
+        let Some(key) = &mut self.idempotency_key else { return random::uuid() };
+        *key = machine::hex(digest(&SHA256, format!("{key}\n{ended_id}").as_bytes()).as_ref());
+        key.clone()
     }
 }

@@ -56,6 +56,12 @@ pub(crate) struct Identity {
 }
 
 impl Identity {
+    /// The program may change its folder later.
+    pub fn absolute(self) -> Self {
+        let absolute = |path| std::path::absolute(&path).unwrap_or(path);
+        Self { certificate: absolute(self.certificate), key: absolute(self.key) }
+    }
+
     pub fn load(&self) -> Result<CertifiedKey, String> {
         let chain = certificates("the client certificate", &self.certificate)?;
         let unusable = |why: String| format!("the client key {}: {why}", self.key.display());

@@ -100,7 +100,7 @@ impl Lease {
 
     /// Returns whether the application may use the seats: they are neither lost nor given back.
     pub fn is_held(&self) -> bool {
-        matches!(lock(&self.view.0).status, Status::Held)
+        !self.claim.link.is_inherited() && matches!(lock(&self.view.0).status, Status::Held)
     }
 
     /// Returns why the lease was lost, if it was: [`Error::Lapsed`], or the server's refusal.
@@ -164,6 +164,15 @@ impl Lease {
 
     fn grant<T>(&self, read: impl FnOnce(&Grant) -> T) -> T {
         read(&lock(&self.view.0).grant)
+    }
+}
+
+/// A callback may own a clone of the client, which would keep the application's own from being the
+/// last one, and so from waiting for the return.
+impl Drop for Lease {
+    fn drop(&mut self) {
+        let callbacks = mem::take(&mut lock(&self.view.0).callbacks);
+        drop(callbacks);
     }
 }
 
@@ -238,14 +247,14 @@ impl View {
         drop(waiting);
     }
 
-    pub fn confirm_return(&self) {
+    /// Returns the dropping of the callbacks, which runs the application's code as calling them does.
+    pub fn confirm_return(&self) -> Option<Notice> {
         let mut state = lock(&self.0);
         if !matches!(state.status, Status::Lost(_)) {
             state.status = Status::Returned;
         }
         let callbacks = mem::take(&mut state.callbacks);
-        drop(state);
-        drop(callbacks);
+        (!callbacks.is_empty()).then(|| Box::new(move || drop(callbacks)) as Notice)
     }
 
     /// Records the first loss, and returns the callbacks to run.

@@ -176,6 +176,11 @@ impl LeaseFile {
             return None;
         }
         let mut left = Locked::open(entry.path(), false).ok()?;
+        // A file without a name was not left: its process has just replaced or deleted it.
+        #[cfg(unix)]
+        if std::os::unix::fs::MetadataExt::nlink(&left.file.metadata().ok()?) == 0 {
+            return None;
+        }
         let mut bytes = Vec::new();
         left.file.read_to_end(&mut bytes).ok()?;
         let mut live = Live::default();

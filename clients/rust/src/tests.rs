@@ -129,8 +129,44 @@ fn a_callback_may_use_the_client_although_another_panics() {
 }
 
 #[test]
+fn a_callback_that_owns_a_client_does_not_keep_it_from_waiting_for_the_return() {
+    let (server, client) = Server::start(2);
+    server.will_reply([(201, grant("lease-1"))]);
+    let (lease, clone) = (client.checkout("alice").unwrap(), client.clone());
+    lease.on_lost(move |_| drop(clone));
+    drop(lease);
+    assert_eq!(std::sync::Arc::strong_count(&client.0), 1);
+    server.will_reply([(200, receipt())]);
+    drop(client);
+    assert_eq!(server.seen(), ["checkout", "return"]);
+}
+
+#[test]
+fn what_a_callback_owns_may_use_the_client_when_it_is_dropped() {
+    struct App(Client, Sender<()>);
+    impl Drop for App {
+        fn drop(&mut self) {
+            self.0.close().unwrap();
+            self.1.send(()).unwrap();
+        }
+    }
+    let (server, client) = Server::start(2);
+    server.will_reply([(201, grant("lease-1")), (200, receipt())]);
+    let lease = client.checkout("alice").unwrap();
+    let (tell, told) = mpsc::channel();
+    let app = App(client, tell);
+    lease.on_lost(move |_| drop(app));
+    let returning = thread::spawn(move || lease.give_back());
+    told.recv_timeout(PATIENCE / 6).unwrap();
+    returning.join().unwrap().unwrap();
+}
+
+#[test]
 fn wrong_settings_are_named_without_the_key() {
     let good = || builder("https://acme.localhost/");
+    // It is read again later, when the program may be in another folder.
+    let certificate = env::current_dir().unwrap().join("missing");
+    let certificate = format!("the client certificate {}", certificate.display());
     for (settings, cause) in [
         (builder("").api_key(""), "set LICENSE_SERVER_URL, or give it to the builder; the API key"),
         (builder("acme.localhost"), r#"the server URL is "acme.localhost": want https://"#),
@@ -146,7 +182,7 @@ fn wrong_settings_are_named_without_the_key() {
         (builder("http://acme.localhost").application("missing"), "the application's file missing"),
         (good().endpoints(["http://127.0.0.1:1"]), "has another scheme"),
         (good().ca_file("Cargo.toml"), "the CA file Cargo.toml has no certificate"),
-        (good().client_cert("missing", "missing"), "the client certificate missing"),
+        (good().client_cert("missing", "missing"), &certificate),
     ] {
         let shown = format!("{settings:?} {}", settings.clone().build().unwrap_err());
         assert!(shown.contains(cause) && !shown.contains("secret"), "{shown}");
@@ -221,4 +257,19 @@ fn a_lease_file_stays_short_and_is_taken_over_only_when_unlocked() {
     assert_eq!(ids, ["lease-9", "lease-10"]);
     left.discard();
     assert_eq!(fs::read_dir(&folder.0).unwrap().count(), 0);
+}
+
+/// A live program may replace its file between another's opening and locking of it.
+#[cfg(target_os = "linux")]
+#[test]
+fn a_lease_file_that_has_lost_its_name_is_not_taken_over() {
+    use std::os::fd::AsRawFd;
+    let folder = Folder(env::temp_dir().join(random::uuid()));
+    let open = || LeaseFile::new(Some(folder.0.clone()), "http://acme.localhost", KEY, "ws");
+    open().add("lease-1");
+    let path = fs::read_dir(&folder.0).unwrap().next().unwrap().unwrap().path();
+    let replaced = fs::File::open(&path).unwrap();
+    fs::remove_file(&path).unwrap();
+    std::os::unix::fs::symlink(format!("/proc/self/fd/{}", replaced.as_raw_fd()), &path).unwrap();
+    assert!(open().leftovers().is_empty());
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::{self, Receiver, Sender};
 use std::thread::{self, ThreadId};
-use std::{io, mem};
+use std::{io, mem, process};
 
 use super::calls::Trip;
 use super::clock::{Clock, LOOK_EVERY};
@@ -23,6 +23,7 @@ const MOST_MESSAGES_A_TURN: usize = 4096;
 #[derive(Debug)]
 pub(crate) struct Link {
     inbox: Sender<Message>,
+    process: u32,
     thread: ThreadId,
     seats: AtomicU64,
 }
@@ -32,16 +33,23 @@ impl Link {
         let (inbox, messages) = mpsc::channel();
         let runner = Runner { engine, http: Arc::new(http), inbox: inbox.clone() };
         let thread = spawn("cloudlicenses", move || runner.run(&messages))?;
-        Ok(Self { inbox, thread, seats: AtomicU64::new(0) })
+        Ok(Self { inbox, process: process::id(), thread, seats: AtomicU64::new(0) })
     }
 
     pub fn new_seat(&self) -> SeatId {
         self.seats.fetch_add(1, Ordering::Relaxed)
     }
 
+    /// In the child of a fork, the engine's thread is gone and nobody would answer.
+    pub fn is_inherited(&self) -> bool {
+        self.process != process::id()
+    }
+
     /// A closed engine drops the message, and with it any promise.
     pub fn tell(&self, message: Message) {
-        let _ = self.inbox.send(message);
+        if !self.is_inherited() {
+            let _ = self.inbox.send(message);
+        }
     }
 
     fn send<T>(&self, message: impl FnOnce(Promise<T>) -> Message) -> Pending<T> {
@@ -137,5 +145,25 @@ fn notify(notices: Vec<Notice>) {
                 let _ = catch_unwind(AssertUnwindSafe(notice));
             }
         });
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use super::*;
+
+    #[test]
+    fn the_child_of_a_fork_waits_for_no_engine() {
+        let ((inbox, _unread), (tell, told)) = (mpsc::channel(), mpsc::channel());
+        let (process, thread) = (process::id() + 1, thread::current().id());
+        let link = Link { inbox, process, thread, seats: AtomicU64::new(0) };
+        thread::spawn(move || {
+            let answer = block_on(link.ask(Message::Flush));
+            drop(link);
+            tell.send(answer).unwrap();
+        });
+        assert!(matches!(told.recv_timeout(Duration::from_secs(10)), Ok(Err(Error::Closed))));
     }
 }

@@ -136,7 +136,7 @@ impl Engine {
 
     fn conclude(&mut self, Ending { view, caller }: Ending, result: Result<()>) {
         match (&result, view, &mut self.closing) {
-            (Ok(()), Some(view), _) => view.confirm_return(),
+            (Ok(()), Some(view), _) => self.notices.extend(view.confirm_return()),
             (Err(error), Some(view), _) if error.is_gone() && caller.is_some() => {
                 self.notices.extend(view.lose(error.clone()));
             }

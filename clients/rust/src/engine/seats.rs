@@ -46,8 +46,8 @@ pub(super) struct Again {
 }
 
 impl Again {
-    fn new(asked: Duration) -> Self {
-        Self { key: random::uuid(), unknown: false, asked }
+    fn new(order: &mut Order, ended_id: &str, asked: Duration) -> Self {
+        Self { key: order.next_key(ended_id), unknown: false, asked }
     }
 }
 
@@ -199,7 +199,7 @@ impl Engine {
                 }
                 // It was granted unnoticed, so long ago that it has expired as well.
                 Some(ended) if ended.code == Some(Code::LeaseExpired) => {
-                    *again = Again::new(self.now.total());
+                    *again = Again::new(&mut seat.order, &grant.lease_id, self.now.total());
                     self.retry(id, ended.into());
                 }
                 Some(ended) => self.lose(id, ended.into()),
@@ -215,8 +215,9 @@ impl Engine {
                 if self.settings.grace.is_zero() || error.code() == Some(Code::LeaseReleased) {
                     return self.lose(id, error);
                 }
-                self.file.remove(seat.lease_id());
-                seat.again = Some(Again::new(self.now.total()));
+                let ended_id = seat.lease_id().to_owned();
+                self.file.remove(&ended_id);
+                seat.again = Some(Again::new(&mut seat.order, &ended_id, self.now.total()));
                 seat.failure = Some(error);
                 self.schedule(id, self.now.awake);
             }

@@ -237,6 +237,21 @@ fn a_lease_stays_while_any_checkout_with_its_key_wants_it() {
 }
 
 #[test]
+fn checkouts_with_one_key_are_replaced_under_one_key() {
+    let mut rig = Rig::new(HOUR);
+    for seat in [0, 1] {
+        drop(rig.check_out(seat, Checkout::new("alice").idempotency_key("door-42")));
+        rig.answer("checkout", 201, grant("lease-1"));
+    }
+    rig.sleep(HOUR / 2);
+    let expired = json!({ "status": 410, "code": "lease_expired" });
+    rig.answer("batch", 200, json!({ "results": [expired, expired] }));
+    let again = &body(&rig.next("batch"))["operations"];
+    assert_eq!(again[0]["idempotency_key"], again[1]["idempotency_key"]);
+    assert_ne!(again[0]["idempotency_key"], "door-42");
+}
+
+#[test]
 fn a_replayed_grant_that_has_ended_is_lost_from_the_start() {
     let mut rig = Rig::new(Duration::ZERO);
     let (mut lease, mut ended) = (rig.check_out(0, "alice"), grant("lease-1"));
