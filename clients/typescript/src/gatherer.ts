@@ -7,11 +7,11 @@ import { batchCall, MAX_BATCH, number, refusalOf, text, type Answer, type Json, 
 /** How much a request may have before the rest goes with the next one. Servers take a megabyte. */
 const BATCH_BYTES = 512 << 10;
 
-/** How a call's wait ends. */
+/** How a call's wait ends. With `unknown`, an attempt of its batch went unanswered, whatever came of the next. */
 type Outcome =
   | { kind: 'alone'; release: () => void }
-  | { kind: 'answered'; answer: Answer<Json> }
-  | { kind: 'failed'; error: unknown }
+  | { kind: 'answered'; answer: Answer<Json>; unknown: boolean }
+  | { kind: 'failed'; error: unknown; unknown: boolean }
   | { kind: 'left'; sent: boolean };
 
 interface Waiter {
@@ -62,15 +62,15 @@ export class Gatherer {
     } else {
       error = outcome.error;
     }
-    return this.#goOn(call, limit, error);
+    return this.#goOn(call, limit, error, outcome.unknown);
   }
 
   /** Repeats a call by itself after a batch has not settled it. */
-  async #goOn<T>(call: Operation<T>, limit: Limit, error: unknown): Promise<Answer<T>> {
+  async #goOn<T>(call: Operation<T>, limit: Limit, error: unknown, unknown: boolean): Promise<Answer<T>> {
     const progress = new Progress(call);
     progress.attempts = 1;
     progress.cause = error instanceof UnfinishedError ? error.cause : error;
-    if (error instanceof RefusalError) progress.unknown = error.code === 'outcome_unknown';
+    if (error instanceof RefusalError) progress.unknown = unknown || error.code === 'outcome_unknown';
     else progress.unknown = !(error instanceof UnfinishedError) || error.unknown;
     // The refusal of a whole batch says nothing of its parts.
     const refused = progress.cause instanceof RefusalError && !progress.cause.retryable;
@@ -133,14 +133,15 @@ export class Gatherer {
     const limit = new Limit(this.#timeoutMs, { background: waiters.every((waiter) => waiter.background) });
     const trip = { limit, callers: waiters.length };
     for (const waiter of waiters) waiter.trip = trip;
+    const batch = batchCall(waiters.map((waiter) => waiter.call));
+    const progress = new Progress(batch);
     try {
-      const batch = batchCall(waiters.map((waiter) => waiter.call));
-      const answer = await limit.run(() => this.#sender.send(batch, limit, { once: true }));
-      answer.value.forEach((value, i) => waiters[i]?.settle({ kind: 'answered', answer: { ...answer, value } }));
+      const answer = await limit.run(() => this.#sender.send(batch, limit, { once: true, progress }));
+      answer.value.forEach((value, i) => waiters[i]?.settle({ kind: 'answered', answer: { ...answer, value }, unknown: progress.unknown }));
     } catch (error) {
       // Some keys may return leases, but use no batches.
       this.#off ||= error instanceof MissingScopeError;
-      for (const waiter of waiters) waiter.settle({ kind: 'failed', error });
+      for (const waiter of waiters) waiter.settle({ kind: 'failed', error, unknown: progress.unknown });
     }
   }
 }

@@ -150,6 +150,18 @@ test('the checkouts, heartbeats and returns of many leases take few requests', a
   assert.deepEqual(warnings, []);
 });
 
+test('a checkout stays unknown if an earlier attempt of its batch went unanswered', async (t) => {
+  const server = await Server.start(t);
+  server.leader = server.url.replace('mercedes', 'leader');
+  const client = server.client();
+  await client.checkout({ user });
+  const busy = { status: 429, code: 'rate_limited', retryable: true, retry_after_seconds: 600 };
+  server.before = (op) => (op === 'batch' && server.live.size === 4 ? { results: [busy, busy] } : undefined);
+  server.after = (op) => (op === 'batch' && server.paths.length === 3 ? never : undefined);
+  const unknown = { name: 'UnfinishedError', unknown: true };
+  await Promise.all([client.checkout({ user }), assert.rejects(client.checkout({ user }), unknown), assert.rejects(client.checkout({ user }), unknown)]);
+});
+
 test('the calls of a batch that is refused go on by themselves, more than may be on their way at once', async (t) => {
   const server = await Server.start(t);
   server.before = (op) => (op === 'batch' ? { status: 403, code: 'missing_scope' } : undefined);

@@ -18,6 +18,8 @@ export type Seen = Json & { op: string };
 export class Server {
   url = '';
   ttlMs = 300_000;
+  /** Is sent as X-Leader. */
+  leader = '';
   keys: Json[] = [];
   readonly paths: string[] = [];
   readonly seen: Seen[] = [];
@@ -65,7 +67,8 @@ export class Server {
     if (op === 'batch') result ??= { results: (body.operations as Seen[]).map((one) => this.#apply(one)) };
     result ??= this.#apply({ ...body, op, idempotency_key: request.headers['idempotency-key'] });
     await this.after(op);
-    response.writeHead(Number(result.status ?? 200), { 'Idempotency-Replayed': String(result.replayed) }).end(JSON.stringify(result));
+    const headers = { 'Idempotency-Replayed': String(result.replayed), 'X-Leader': this.leader };
+    response.writeHead(Number(result.status ?? 200), headers).end(JSON.stringify(result));
   }
 
   #apply(seen: Seen): Json {
