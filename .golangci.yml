@@ -5,6 +5,7 @@ version: "2"
 run:
   timeout: 40m
   relative-path-mode: cfg
+  build-tags: [clients]
 
 linters:
   default: none

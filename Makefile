@@ -12,6 +12,7 @@ VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo deve
 LDFLAGS := -s -w -X main.version=$(VERSION) -X main.commit=$(COMMIT)
 # Every module of the workspace.
 MODULES := . clients/go bench/peers
+CLIENTS := go python cpp rust typescript java
 
 WEB       := portal/web
 INSTALLED := $(WEB)/node_modules/.installed
@@ -21,7 +22,7 @@ DURATION ?= 3m
 FUZZTIME ?= 20s
 ARGS     ?=
 
-.PHONY: build portal run tour check test tools lint race golden fuzz chaos prove upgrade soak bench generate clean help
+.PHONY: build portal packages run tour check test tools lint race golden fuzz chaos prove upgrade soak bench generate clean help
 
 build: ## build bin/cloudlicenses, portal included
 	@$(GO) run ./portal/pack -check 2>/dev/null || $(MAKE) portal
@@ -35,6 +36,9 @@ $(INSTALLED): $(WEB)/package-lock.json
 portal: $(INSTALLED) ## build the portal into portal/built.zip, which belongs into the commit
 	cd $(WEB) && npm run build
 	$(GO) run ./portal/pack
+
+packages: ## build the client libraries' packages into dist/ (CLIENTS: some of them; `make tools` installs the compilers)
+	for client in $(CLIENTS); do $(MAKE) -C clients/$$client package; done
 
 run: build ## build, and start a three-node cluster with demo data on this machine (ARGS: flags of dev)
 	$(BIN) dev $(ARGS)
@@ -80,11 +84,11 @@ bench: build ## measure the whole performance table into bench/results (ARGS: fl
 soak: ## chaos for an hour, with a new seed, in a secured cluster whose keys are replaced
 	$(GO) run ./test/faults --seed $(SEED) --duration 1h --secure $(ARGS)
 
-generate: ## regenerate the codecs of commands and records
+generate: ## regenerate the codecs of commands and records, and the clients' error codes
 	for m in $(MODULES); do (cd $$m && $(GO) generate ./...); done
 
 clean: ## remove what was built; data folders stay
-	rm -rf bin
+	rm -rf bin dist clients/*/build test/openapi/build
 	rm -rf $(WEB)/dist
 
 help: ## this list

@@ -2,8 +2,11 @@ module github.com/cloudlicenses/cloudlicenses
 
 go 1.26.0
 
-// Some packages of npm hold Go code.
-ignore ./portal/web/node_modules
+// Some packages of npm hold Go code, and so may what the clients' Makefiles build.
+ignore (
+	build
+	node_modules
+)
 
 require (
 	codeberg.org/go-pdf/fpdf v0.12.0

@@ -84,5 +84,8 @@ func write(name string, codes []code) error {
 	if err := parsed.Execute(&out, codes); err != nil {
 		return err
 	}
+	if old, err := os.ReadFile(string(to[1])); err == nil && bytes.Equal(old, out.Bytes()) {
+		return nil // a new time would make the client build again
+	}
 	return os.WriteFile(string(to[1]), out.Bytes(), 0o644) //nolint:gosec // source code
 }

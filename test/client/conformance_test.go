@@ -56,7 +56,8 @@ type scenario struct {
 // TestConformance plays every scenario with every client.
 func TestConformance(t *testing.T) {
 	scenarios := readScenarios(t)
-	shared := startServers(t, insecure)
+	// The proxies make the faults: a busy machine must not add elections to them.
+	shared := startServers(t, func(int) []string { return []string{"--insecure", "--election-timeout", "2s"} })
 	certs := t.TempDir()
 	run(t, nil, "cert", "create-ca", "--cert-dir", certs)
 	run(t, nil, "cert", "create-client", "--cert-dir", certs, "--name", "ws-042")
@@ -78,8 +79,6 @@ func TestConformance(t *testing.T) {
 		})
 	}
 }
-
-func insecure(int) []string { return []string{"--insecure"} }
 
 func readYAML(t *testing.T, file string) object {
 	t.Helper()
@@ -132,7 +131,7 @@ var tenants atomic.Int64
 func newPlay(t *testing.T, s *scenario, shared *servers, program, certs string) *play {
 	cluster := *shared
 	if cluster.t = t; s.Direct {
-		cluster = *startServers(t, insecure)
+		cluster = *startServers(t, func(int) []string { return []string{"--insecure"} })
 	}
 	tenant := fmt.Sprintf("tenant-%d", tenants.Add(1))
 	host, scheme := tenant+".localhost", "http"

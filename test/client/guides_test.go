@@ -233,7 +233,7 @@ func (r *reader) mailedToken(t *testing.T, address string) (token string) {
 // startDev starts the cluster that `make run` does, and reads what it prints.
 func startDev(t *testing.T) (port int, r *reader) {
 	t.Helper()
-	port = freePorts(t, nodes)
+	port = freePorts(t, 2*nodes) // the admin addresses follow
 	dev := start(t, "dev", "--data-dir", filepath.Join(t.TempDir(), "data"), "--http", "127.0.0.1:"+strconv.Itoa(port))
 	dev.await()
 	text, err := os.ReadFile(dev.ready)
