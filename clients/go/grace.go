@@ -21,40 +21,73 @@ func (l *Lease) replaceable(err error) bool {
 	return l.client.options.Grace > 0 && l.stop != nil && gone(err) && !errors.Is(err, ErrLeaseReleased)
 }
 
-// replace checks an expired lease out again, and loses it if that is refused for good. Only KeepAlive's
-// goroutine calls it.
+// replace checks an expired lease out again. Only KeepAlive's goroutine calls it.
 func (l *Lease) replace(ctx context.Context, limit time.Time) error {
 	// Return waits for this checkout rather than canceling it, so that it knows which seat to give back.
 	ctx, cancel := context.WithDeadline(context.WithoutCancel(ctx), limit)
 	defer cancel()
+	l.mu.Lock()
 	if l.again.key == "" {
 		l.again.key = NewIdempotencyKey()
 	}
+	again := l.again
+	l.mu.Unlock()
+	replayed, err := l.askAgain(ctx, again)
+	if err == nil && replayed {
+		return l.Heartbeat(ctx) // the grant's age is unknown
+	}
+	return err
+}
+
+// settleReplacement finds out whether a replacement that was never answered has got a seat. It fails if
+// that is still unknown.
+func (l *Lease) settleReplacement(ctx context.Context) error {
+	l.mu.Lock()
+	again, open := l.again, l.unanswered && l.cause == nil
+	l.mu.Unlock()
+	if !open {
+		return nil
+	}
+	if _, err := l.askAgain(ctx, again); !gone(err) {
+		return err
+	}
+	return nil
+}
+
+// askAgain sends the checkout of a replacement and takes its grant over. The lease is lost if that is
+// refused for good, or has been released.
+func (l *Lease) askAgain(ctx context.Context, again call) (replayed bool, err error) {
 	var g grant
 	asked := time.Now()
-	got, err := l.client.send(ctx, l.again, &g)
+	got, err := l.client.send(ctx, again, &g)
 	if err != nil {
 		var refusal *Error
 		if errors.As(err, &refusal) && refusal.Code != "" && !refusal.Retryable {
 			l.lose(err)
 		}
-		return err
+		l.mu.Lock()
+		l.unanswered = l.again.key != "" && (l.unanswered || errors.Is(err, ErrOutcomeUnknown))
+		l.mu.Unlock()
+		return false, err
 	}
-	l.again.key = ""
-	if !g.EndedAt.IsZero() {
-		return ErrLeaseExpired // granted to an attempt long ago; the next one has a new key
+	ended := g.ended() // granted to an attempt long ago; the next one has a new key
+	if errors.Is(ended, ErrLeaseReleased) {
+		l.lose(ended)
 	}
 	l.mu.Lock()
-	l.client.notes.add(g.LeaseID)
-	l.client.notes.remove(l.id)
+	defer l.mu.Unlock()
+	l.again.key, l.unanswered = "", false
+	if ended != nil {
+		return false, ended
+	}
+	if g.LeaseID != l.id {
+		l.client.notes.add(g.LeaseID)
+		l.client.notes.remove(l.id)
+	}
 	l.id, l.token, l.expiresAt = g.LeaseID, g.Token, g.ExpiresAt
 	if !got.replayed {
 		l.lapsesAt = asked.Add(l.ttl)
 		l.lapsesWall = l.lapsesAt.Round(0)
 	}
-	l.mu.Unlock()
-	if got.replayed {
-		return l.Heartbeat(ctx) // the grant's age is unknown
-	}
-	return nil
+	return got.replayed, nil
 }

@@ -217,6 +217,9 @@ func (l *Lease) giveBack(ctx context.Context, crashed bool) error {
 		case <-ctx.Done(): // a replacement is on its way, and will expire
 		}
 	}
+	if err := l.settleReplacement(ctx); err != nil {
+		return err
+	}
 	id := l.CurrentID()
 	_, err := l.client.giveBack(ctx, leaseBody{id: id, crashed: crashed})
 	if gone(err) {

@@ -124,7 +124,6 @@ type Lease struct {
 
 	client    *Client
 	withToken bool
-	again     call // the checkout, for Options.Grace; its key is that of an undecided replacement, or empty
 	ttl       time.Duration
 	lost      chan struct{} // closed under mu when cause is set
 
@@ -139,6 +138,8 @@ type Lease struct {
 	cause      error              // why the lease was lost
 	stop       context.CancelFunc // stops KeepAlive's goroutine; nil if none is running
 	stopped    chan struct{}      // closed when that goroutine ends
+	again      call               // the checkout, for Options.Grace; its key is that of an undecided replacement, or empty
+	unanswered bool               // that replacement may have been granted
 }
 
 // newLease makes a Lease from a grant. asked is when its first request was sent.
@@ -163,14 +164,22 @@ func (c *Client) newLease(g *grant, checkout *call, withToken, replayed bool, as
 	if c.options.Grace > 0 {
 		l.again = call{method: checkout.method, path: checkout.path, body: checkout.body, write: true}
 	}
-	if !g.EndedAt.IsZero() {
-		code := ErrLeaseReleased
-		if g.Reason == "expired" {
-			code = ErrLeaseExpired
-		}
-		l.lose(fmt.Errorf("%w: it was %s at %s; check out with a new IdempotencyKey", code, g.Reason, g.EndedAt.Format(time.RFC3339)))
+	if err := g.ended(); err != nil {
+		l.lose(err)
 	}
 	return l
+}
+
+// ended returns why the lease of a replayed grant is over; nil if it is not.
+func (g *grant) ended() error {
+	if g.EndedAt.IsZero() {
+		return nil
+	}
+	code := ErrLeaseReleased
+	if g.Reason == "expired" {
+		code = ErrLeaseExpired
+	}
+	return fmt.Errorf("%w: it was %s at %s; check out with a new IdempotencyKey", code, g.Reason, g.EndedAt.Format(time.RFC3339))
 }
 
 // Checkout checks out a license. It retries until the server's answer is definite or ctx ends;
