@@ -122,6 +122,7 @@ func noted(text string) []string {
 	live, place := make(map[string]int), 0
 	for line := range strings.Lines(text) {
 		switch id := strings.TrimSpace(line); {
+		case !strings.HasSuffix(line, "\n"): // cut short, and so perhaps the ID of another lease
 		case strings.HasPrefix(id, "+"):
 			live[id[1:]] = place
 			place++

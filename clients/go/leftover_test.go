@@ -214,3 +214,10 @@ func TestNoNotes(t *testing.T) {
 		}
 	}
 }
+
+// The start of one ID may be all of another, whose program lives.
+func TestALineCutShortIsIgnored(t *testing.T) {
+	if ids := noted("+lease-11\n+lease-1"); len(ids) != 1 || ids[0] != "lease-11" {
+		t.Errorf("noted: %q", ids)
+	}
+}
