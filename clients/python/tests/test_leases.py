@@ -1,12 +1,13 @@
 import gc
 import queue
+import socket
 import threading
 
 import pytest
 from fake import PATIENCE, until
 
 import cloudlicenses as cl
-from cloudlicenses import _keeper
+from cloudlicenses import _keeper, _worker
 
 
 def test_round_trip(server, connect):
@@ -138,3 +139,50 @@ def test_a_server_without_tls_is_not_waited_for(server, connect):
     with pytest.raises(cl.UnfinishedError) as caught:
         client.checkout(user="alice")
     assert (caught.value.attempts, caught.value.unknown) == (1, False)
+
+
+@pytest.mark.parametrize("end", ["scope", "lease", "id", "client"])
+def test_a_finalizer_on_the_worker_may_return_a_seat(server, connect, end):
+    client = connect()
+    lease = client.checkout(user="alice")
+    finalizer = {
+        "scope": lease.__exit__,
+        "lease": lease.return_license,
+        "id": lambda: client.return_license(lease.id),
+        "client": client.close,
+    }[end]
+
+    async def collect(_):  # the garbage collector runs on whichever thread allocates
+        finalizer()
+
+    client._session.submit(collect).result(_worker.CLOSE_LIMIT - 1)
+    until(lambda: not server.live)
+
+
+def test_a_checkout_on_the_worker_fails_instead_of_hanging(server, connect):
+    client = connect()
+
+    async def collect(_):
+        client.checkout(user="alice")
+
+    assert isinstance(client._session.submit(collect).exception(4), RuntimeError)
+    until(lambda: not client._session._worker.keeper.jobs)
+    assert not server.live
+
+
+def test_the_network_may_be_late_after_a_long_sleep(server, connect, sleep_machine, monkeypatch):
+    resolve, failures = socket.getaddrinfo, []
+
+    def look_up(host, *args, **more):
+        if failures:
+            raise failures.pop()
+        return resolve("127.0.0.1", *args, **more)
+
+    monkeypatch.setattr(socket, "getaddrinfo", look_up)
+    client = connect(server_url=f"http://acme.invalid:{server.server_port}", grace_period=60)
+    lease = client.checkout(user="alice")
+    server.live.clear()
+    failures.append(socket.gaierror(socket.EAI_NONAME, "no network yet"))
+    sleep_machine(3600)
+    until(lambda: lease.lost or lease.id == "lease-2")
+    assert not lease.lost

@@ -17,7 +17,13 @@ from . import _wire
 from ._calls import Caller
 from ._clock import Alarm, Moment, between
 from ._codes import LeaseExpiredError, LeaseNotFoundError, LeaseReleasedError
-from ._errors import ClientClosedError, LeaseLapsedError, LicenseError, RefusalError
+from ._errors import (
+    ClientClosedError,
+    LeaseLapsedError,
+    LicenseError,
+    RefusalError,
+    UnfinishedError,
+)
 from ._leasefile import LeaseFile, Leftover
 from ._settings import Settings
 from ._wire import Answer, Call, Grant
@@ -32,6 +38,7 @@ FAREWELL = 3.0
 _GONE = (LeaseExpiredError, LeaseReleasedError, LeaseNotFoundError)
 _LEFTOVER_LIMIT = 2.0
 _LONGEST_BEAT_PAUSE = 15.0
+_LAST_CHANCE_PAUSE = 0.5
 # Heartbeats are sent at so many moments of their interval, so that those of many leases gather.
 _BEAT_MOMENTS = 64
 
@@ -176,15 +183,17 @@ class Keeper:
     async def _beat(self, held: Held, pause: float) -> None:
         """Keeps a lease alive until it is lost, or this task is canceled."""
         failure: Exception | None = None
+        chance = 0.0  # until when the server may answer, though the lease has run out
         with self._alarm:
             wakings = self._alarm.wakings()
             while held.active:
                 await self._alarm.rest(pause, wakings)
                 before, wakings = wakings, self._alarm.wakings()
-                limit = left = self._left(held)
+                left = self._left(held)
                 if wakings != before or (left <= 0 and failure is None):
                     # Time has passed without a try, and only the server knows what is left.
-                    limit = max(left, min(self._settings.attempt_timeout, held.grant.ttl))
+                    chance = time.monotonic() + min(self._settings.attempt_timeout, held.grant.ttl)
+                limit = max(left, chance - time.monotonic())
                 try:
                     if limit > 0:
                         pause = await self._extend(held, min(limit, self._settings.timeout))
@@ -194,6 +203,10 @@ class Keeper:
                     log.info("no heartbeat for %s: %s", held.grant.id, error)
                     if failure is None or self._left(held) > 0:
                         failure = error
+                    # After a sleep, even names may be unknown until the network is back.
+                    pause = _LAST_CHANCE_PAUSE
+                    if isinstance(error, UnfinishedError) and time.monotonic() + pause < chance:
+                        continue
                 if left <= 0:
                     lapse = LeaseLapsedError(f"no heartbeat came through in time: {failure}")
                     lapse.__cause__ = failure

@@ -18,7 +18,7 @@ from ._errors import ClientClosedError, LicenseError
 from ._keeper import log
 from ._tokens import LEEWAY, Claims, Token
 from ._wire import whole_seconds
-from ._worker import CLOSE_LIMIT
+from ._worker import CLOSE_LIMIT, on_worker
 
 if TYPE_CHECKING:
     from typing_extensions import Self
@@ -27,6 +27,8 @@ T = TypeVar("T")
 
 
 def _wait(future: Future[Any], timeout: float | None = None) -> bool:
+    if on_worker():
+        return future.done()  # it would wait for itself, and all heartbeats would stop
     deadline = time.monotonic() + (float("inf") if timeout is None else timeout)
     while not future.done() and (left := deadline - time.monotonic()) > 0:
         # In slices, since Ctrl-C does not interrupt a wait for a lock on Windows.
@@ -36,8 +38,15 @@ def _wait(future: Future[Any], timeout: float | None = None) -> bool:
 
 
 def _result(future: Future[T]) -> T:
-    _wait(future)
+    if not _wait(future):
+        raise RuntimeError("a finalizer or a log handler cannot wait for the license server")
     return future.result()
+
+
+def _returned(future: Future[None]) -> None:
+    """Waits for a return. On a worker, it goes on in the background instead."""
+    if _wait(future):
+        future.result()
 
 
 class _Notifier:
@@ -83,7 +92,7 @@ class Lease(BaseLease):
 
     def __exit__(self, *_: object) -> None:
         with contextlib.suppress(ClientClosedError):
-            _result(self._leave())
+            _returned(self._leave())
 
     def return_license(self) -> None:
         """Stops the heartbeats and returns the seats. Once that is done, it does nothing.
@@ -92,7 +101,7 @@ class Lease(BaseLease):
             RefusalError: The lease had ended already, or the key may not return it.
             UnfinishedError: The server did not answer. The lease expires by itself.
         """
-        _result(self._give_back())
+        _returned(self._give_back())
 
     def wait_lost(self, timeout: float | None = None) -> LicenseError | None:
         """Returns why the lease is lost; None if it is returned or the time is up before that."""
@@ -163,7 +172,7 @@ class LicenseClient(BaseClient):
 
     def return_license(self, lease_id: str) -> None:
         """Returns a lease of this API key by its ID, as Lease.return_license does."""
-        _result(self._return_by_id(lease_id))
+        _returned(self._return_by_id(lease_id))
 
     def verify(
         self,

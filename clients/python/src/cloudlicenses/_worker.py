@@ -42,6 +42,15 @@ _inherited: list[Worker] = []
 _forking = threading.local()
 
 
+class _Thread(threading.Thread):
+    """That of a worker."""
+
+
+def on_worker() -> bool:
+    """Whether this is a worker's thread, where finalizers and log handlers may run too."""
+    return isinstance(threading.current_thread(), _Thread)
+
+
 def finished() -> Future[None]:
     future: Future[None] = Future()
     future.set_result(None)
@@ -129,7 +138,7 @@ class Worker:
         self._closing = False
         self._closed: Future[None] = Future()
         self._serving = contextvars.Context().run(self._loop.create_task, self._serve())
-        threading.Thread(target=self._run, name="cloudlicenses", daemon=True).start()
+        _Thread(target=self._run, name="cloudlicenses", daemon=True).start()
         _workers.add(self)
         _close_with_process()
 
