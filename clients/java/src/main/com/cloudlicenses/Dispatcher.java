@@ -202,7 +202,11 @@ final class Dispatcher {
                     new HttpTimeoutException(trip.target.node() + ": no answer in time")));
     trip.sentAt = loop.now();
     trips.add(trip);
-    trip.worker = loop.workers.submit(() -> travel(trip));
+    try {
+      trip.worker = loop.workers.submit(() -> travel(trip));
+    } catch (OutOfMemoryError e) { // the process has all the threads that it may have
+      loop.execute(() -> land(trip, null, new IOException("cannot start a thread", e)));
+    }
     return trip;
   }
 
@@ -225,7 +229,9 @@ final class Dispatcher {
     boolean sent = trip.exchange.end();
     Loop.cancel(trip.timeout);
     Loop.cancel(trip.overdue);
-    trip.worker.cancel(reply == null);
+    if (trip.worker != null) {
+      trip.worker.cancel(reply == null);
+    }
     try {
       if (reply == null) {
         throw failure;

@@ -79,7 +79,7 @@ final class Leases {
                 checkouts.remove(result);
                 if (failure != null) {
                   result.completeExceptionally(failure);
-                } else {
+                } else if (request.idempotencyKey == null || !result.isCancelled()) { // see abandon
                   deliver(new Keeper(this, body, request.token), answer, asked, result);
                 }
               }));

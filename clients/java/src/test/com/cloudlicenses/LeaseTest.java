@@ -13,7 +13,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -139,6 +142,42 @@ class LeaseTest {
           assertThrows(ExecutionException.class, checkout::get).getCause());
       answer.countDown();
       FakeServer.await(() -> server.returned().contains("lease-1"));
+    }
+  }
+
+  @Test
+  void aKeyOfTheCallersKeepsItsSeatIfTheGrantOvertakesAnInterrupt() throws Exception {
+    CountDownLatch answer = server.hold("checkout");
+    try (LicenseClient client = server.client().build()) {
+      CheckoutRequest request = CheckoutRequest.forUser("alice").withIdempotencyKey("k");
+      CompletableFuture<Lease> result = new CompletableFuture<>();
+      Leases leases = client.leases;
+      leases.loop.execute(() -> leases.checkout(request, request.body("cad"), result));
+      FakeServer.await(() -> !server.seen.isEmpty());
+      result.cancel(false);
+      answer.countDown();
+      Await.start(leases.loop, leases.dispatcher::whenIdle).get();
+      assertEquals(List.of(), server.returned());
+    }
+  }
+
+  @Test
+  void aCallGoesOnIfNoThreadCanBeStartedForAMoment() throws Exception {
+    try (LicenseClient client = server.client().build()) {
+      ThreadPoolExecutor workers = (ThreadPoolExecutor) client.leases.loop.workers;
+      ThreadFactory usual = workers.getThreadFactory();
+      AtomicBoolean failed = new AtomicBoolean();
+      workers.setThreadFactory(
+          task -> {
+            if (!failed.getAndSet(true)) {
+              throw new OutOfMemoryError("unable to create native thread");
+            }
+            return usual.newThread(task);
+          });
+      FutureTask<Lease> checkout = new FutureTask<>(() -> client.checkout("alice"));
+      new Thread(checkout).start();
+      assertEquals("lease-1", checkout.get(35, TimeUnit.SECONDS).id());
+      assertTrue(failed.get());
     }
   }
 
