@@ -64,6 +64,14 @@ wrong settings are named at once:
       error: {kind: config}
     - open: {api_key: "${key}\nX-Other: 1"}
       error: {kind: config}
+    - open: {api_key: "${key}\u200b"}
+      error: {kind: config, message: …ASCII…}
+    - open: {server_url: "${key}"} # no message shows the key
+      error: {kind: config}
+    - open: {server_url: "https://${key}:port"}
+      error: {kind: config}
+    - open: {server_url: "${front}/?key=${key}"}
+      error: {kind: config}
     - open: {hostname: "a\r\nX-Other: 1"}
       error: {kind: config}
     - open: {api_key: "clsk_${tenant}_0000000000000000000000000000"}

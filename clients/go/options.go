@@ -7,6 +7,7 @@ import (
 	"os"
 	"strings"
 	"time"
+	"unicode"
 )
 
 // Version is the version of this package, sent as X-Lib-Version.
@@ -108,6 +109,9 @@ func (o Options) withDefaults() (Options, error) {
 	if o.APIKey == "" {
 		return o, fmt.Errorf("%w: APIKey is empty", ErrConfig)
 	}
+	if strings.ContainsFunc(o.APIKey, func(r rune) bool { return r > unicode.MaxASCII }) {
+		return o, fmt.Errorf("%w: APIKey has a character that is not ASCII, as no key has: copy it again", ErrConfig)
+	}
 	if o.Hostname == "" {
 		// Without a hostname the server decides by the other facts it has.
 		o.Hostname, _ = os.Hostname()
@@ -146,6 +150,9 @@ func (o Options) withDefaults() (Options, error) {
 
 // parseBase parses the URL of a server: only a scheme, a host and a port.
 func parseBase(name, text string) (*url.URL, error) {
+	if strings.Contains(text, "clsk_") { // the messages below would show it
+		return nil, fmt.Errorf("%w: %s has an API key in it: want https://<tenant>.<domain>", ErrConfig, name)
+	}
 	if text != "" && !strings.Contains(text, "://") {
 		return nil, fmt.Errorf("%w: %s is %q: want https://%s, or http://%s of a server without TLS", ErrConfig, name, text, text, text)
 	}

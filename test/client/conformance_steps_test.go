@@ -203,7 +203,7 @@ func (p *play) compare(want, got object) {
 	if wrong := lacks(want, got); len(wrong) > 0 {
 		p.t.Fatalf("%s\nin %s", strings.Join(wrong, "\n"), jsonOf(got))
 	}
-	if strings.Contains(string(jsonOf(got["message"])), p.values["key"]) {
+	if strings.Contains(strings.ToLower(fmt.Sprint(got["message"])), strings.ToLower(p.values["key"])) {
 		p.t.Fatal("the message shows the API key")
 	}
 }

@@ -2,6 +2,7 @@
 
 #include <sys/stat.h>
 
+#include <algorithm>
 #include <array>
 #include <climits>
 #include <cstdlib>
@@ -33,6 +34,7 @@ Origin origin_of(const std::string &name, const std::string &url) {
     if (auto origin = Origin::parse(url)) {
         return *origin;
     }
+    check_header(name, url);
     const bool has_scheme = url.find("://") != std::string::npos;
     throw bad_config(name + " is " + shown(url) +
                      (has_scheme ? ": want https://<tenant>.<domain>, with a port at most after it"
@@ -140,6 +142,9 @@ Settings::Settings(const Wishes &wishes) : Wishes(wishes) {
             "neither api_key nor LICENSE_API_KEY is set: want a key of the tenant, clsk_…");
     }
     check_header("the API key", api_key);
+    if (std::any_of(api_key.begin(), api_key.end(), [](unsigned char c) { return c > 0x7f; })) {
+        throw bad_config("the API key has a character that is not ASCII, as no key has: copy it again");
+    }
     check_utf8("product_id", product_id);
     check_header("hostname", hostname);
     check_header("lib_version", lib_version);

@@ -273,6 +273,11 @@ fn base(what: &str, url: &str) -> Result<Base, String> {
 fn headers(all: &[(&'static str, &str, &str, &str)]) -> Result<HeaderMap, String> {
     let mut headers = HeaderMap::new();
     for &(name, what, prefix, text) in all.iter().filter(|(.., text)| !text.is_empty()) {
+        if name == "authorization" && !text.is_ascii() {
+            return Err(format!(
+                "{what} has a character that is not ASCII, as no key has: copy it again"
+            ));
+        }
         let clean = text == text.trim() && !text.contains(char::is_control);
         let value =
             HeaderValue::from_bytes(format!("{prefix}{text}").as_bytes()).ok().filter(|_| clean);

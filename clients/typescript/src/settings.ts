@@ -34,6 +34,7 @@ export function readSettings(options: ClientOptions, env: NodeJS.ProcessEnv = pr
     throw new ConfigError("serverUrl (LICENSE_SERVER_URL) is not set: want the tenant's URL, such as https://mercedes.cloudlicenses.com");
   }
   if (!apiKey) throw new ConfigError('apiKey (LICENSE_API_KEY) is not set: want a key of the tenant, clsk_…');
+  if (/\P{ASCII}/u.test(apiKey)) throw new ConfigError('apiKey (LICENSE_API_KEY) has a character that is not ASCII, as no key has: copy it again');
   const home = parseBase('serverUrl (LICENSE_SERVER_URL)', serverUrl);
   const endpoints = (options.endpoints ?? []).map((text, i) => {
     const url = parseBase(`endpoints[${i}]`, text);

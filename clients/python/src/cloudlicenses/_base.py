@@ -163,6 +163,11 @@ class BaseClient:
         """
         server_url = required("server_url", server_url, "LICENSE_SERVER_URL", "the tenant's URL")
         api_key = required("api_key", api_key, "LICENSE_API_KEY", "a key of the tenant")
+        if not api_key.isascii():
+            raise ConfigError(
+                "api_key (LICENSE_API_KEY) has a character that is not ASCII, as no key has: "
+                "copy it again"
+            )
         homes = _settings.homes(server_url, endpoints)
         hostname = socket.gethostname() if hostname is None else hostname
         self._product_id = product_id

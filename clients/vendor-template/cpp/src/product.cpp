@@ -45,7 +45,7 @@ std::string user_message(const Error &error) {
         return "Your license has ended. Save your work and start DaVinci Configurator again.";
     }
     if (is_one_of<UnfinishedError>(error)) {
-        return "The license server cannot be reached. Check your network.";
+        return "The license server cannot be reached. Check its URL and your network.";
     }
     return std::string("Licensing failed. Contact your license admin: ") + error.what();
 }

@@ -23,7 +23,10 @@ MESSAGES: dict[type[cl.LicenseError], str] = {
     cl.LeaseExpiredError: "Your license session has expired. Save your work and start again.",
     cl.LeaseReleasedError: "Your license admin has ended this session. Save your work.",
     cl.LeaseLapsedError: "The license server has been away for too long. Save your work.",
-    cl.UnfinishedError: "The license server does not answer. Check your network.",
+    cl.UnauthenticatedError: "The license server does not know this key. Check LICENSE_API_KEY.",
+    cl.KeyExpiredError: "Your API key has expired. Ask your license admin for a new one.",
+    cl.KeyRevokedError: "Your API key was revoked. Ask your license admin for a new one.",
+    cl.UnfinishedError: "No answer from the license server. Check LICENSE_SERVER_URL and network.",
     cl.ConfigError: "Licensing is not set up. Check LICENSE_SERVER_URL and LICENSE_API_KEY.",
     cl.LicenseError: "DaVinci Configurator has no license. Contact your license admin.",
 }
