@@ -100,6 +100,23 @@ the new seat is the one that is returned:
     - saw: {op: return, with: {lease_id: lease-2}}
     - seats: 0
 
+a new seat whose grant was never heard of is returned:
+  heartbeat_ms: 300
+  steps:
+    - open: {grace_ms: 3600000, timeout_ms: 4000}
+    - checkout: {user: alice}
+      as: a
+    - fault: {op: checkout, do: cut, after: true}
+    - expire: "${a.id}"
+    - saw: {op: checkout, at_least: 4}
+    - {return: {lease: a}, as: returning, later: true}
+    - {state: {lease: a}}
+    - heal: true
+    - await: returning
+    - saw: {op: checkout, keys: 2}
+    - saw: {op: return, with: {lease_id: lease-2}}
+    - seats: 0
+
 a seat that somebody else has taken meanwhile is lost:
   heartbeat_ms: 300
   steps:
