@@ -55,7 +55,7 @@ type operation struct {
 	request     int // its request's number
 	batch       bool
 	header      http.Header
-	body        object
+	body, reply object // reply: the cluster's
 	arrived     time.Time
 	passed      bool // to the cluster and back, unharmed
 }
@@ -121,6 +121,9 @@ func (p *proxies) record(at string, r *http.Request, body []byte) ([]*operation,
 	one := operation{
 		at: at, op: path.Base(r.URL.Path), key: r.Header.Get("Idempotency-Key"),
 		request: p.requests, header: r.Header.Clone(), arrived: time.Now(),
+	}
+	if r.Method == http.MethodDelete {
+		one.op = "leave"
 	}
 	one.header.Set("Host", r.Host)
 	if r.TLS != nil && len(r.TLS.PeerCertificates) > 0 {
@@ -197,6 +200,9 @@ func (p *proxies) forward(header http.Header, r *http.Request, body []byte, oper
 		panic(http.ErrAbortHandler)
 	}
 	defer response.Body.Close()
+	if response.StatusCode == http.StatusNoContent {
+		return response.StatusCode, nil
+	}
 	var reply object
 	if err := json.NewDecoder(response.Body).Decode(&reply); err != nil {
 		panic(http.ErrAbortHandler)
@@ -217,6 +223,7 @@ func (p *proxies) forward(header http.Header, r *http.Request, body []byte, oper
 func (p *proxies) alter(o *operation, result object) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	o.reply = maps.Clone(result)
 	if result["code"] == "lease_released" && p.expired[o.body["lease_id"]] {
 		result["code"] = "lease_expired"
 	}
@@ -224,7 +231,7 @@ func (p *proxies) alter(o *operation, result object) {
 	if granted && p.scenario.HeartbeatMillis > 0 {
 		result["heartbeat_seconds"] = float64(p.scenario.HeartbeatMillis) / 1000
 	}
-	if result["expires_at"] != nil && p.scenario.TTLMillis > 0 {
+	if result["lease_id"] != nil && result["expires_at"] != nil && p.scenario.TTLMillis > 0 {
 		from := time.Now()
 		if granted {
 			from, _ = time.Parse(time.RFC3339, issued)

@@ -24,6 +24,8 @@ type action struct {
 	// A command for the driver.
 	Open, Checkout, State, Return, Verify object
 	ReturnID                              object `json:"return_id"`
+	Idle, Borrow, Borrowed, Extend        object
+	ReturnBorrowed                        object `json:"return_borrowed"`
 	As                                    string
 	Times                                 int
 	Later, Eventually                     bool
@@ -32,7 +34,9 @@ type action struct {
 	End, Kill, Heal bool
 	Fault           *fault
 	Saw             *sighting
-	Seats           *int
+	Seats, Waiting  *int
+	Dequeue         bool
+	KillLeader      bool `json:"kill_leader"`
 	Holder          string
 	Release, Expire string
 	Sign            *struct{ Header, Claims object }
@@ -43,6 +47,8 @@ type action struct {
 	OK, Error object
 	// SilentMillis bounds the time from the last answered request to a loss.
 	SilentMillis []int `json:"silent_ms"`
+	// RemainingSeconds bounds that member of an answer.
+	RemainingSeconds []float64 `json:"remaining_seconds"`
 }
 
 // calls are the commands that one step sent.
@@ -55,6 +61,7 @@ type calls struct {
 type sighting struct {
 	At, Op       string
 	With         object // only those with these members
+	Reply        object // only those that the cluster has answered with these
 	Count        *int
 	AtLeast      int `json:"at_least"`
 	Keys         int // different idempotency keys
@@ -88,6 +95,7 @@ func (p *play) steps(steps []object) {
 func (p *play) act(a *action) {
 	for op, members := range map[string]object{
 		"open": a.Open, "checkout": a.Checkout, "state": a.State, "return": a.Return, "return_id": a.ReturnID, "verify": a.Verify,
+		"idle": a.Idle, "borrow": a.Borrow, "borrowed": a.Borrowed, "extend": a.Extend, "return_borrowed": a.ReturnBorrowed,
 	} {
 		if members != nil {
 			p.command(a, op, members)
@@ -111,6 +119,12 @@ func (p *play) act(a *action) {
 		p.saw(a.Saw)
 	case a.Seats != nil:
 		p.seats(*a.Seats)
+	case a.Waiting != nil:
+		p.waiting(*a.Waiting)
+	case a.Dequeue:
+		p.dequeue()
+	case a.KillLeader:
+		p.killLeader()
 	case a.Holder != "":
 		p.holder(a.Holder)
 	case a.Release != "", a.Expire != "":
@@ -146,7 +160,9 @@ func (p *play) command(a *action, op string, members object) {
 		c := &calls{driver: p.apps[a.App]}
 		if name, ok := members["lease"].(string); ok {
 			for _, lease := range p.calls[name].ids {
-				c.ids = append(c.ids, c.driver.send(op, object{"lease": lease}))
+				named := maps.Clone(members)
+				named["lease"] = lease
+				c.ids = append(c.ids, c.driver.send(op, named))
 			}
 			return c
 		}
@@ -184,6 +200,9 @@ func (p *play) expect(a *action, c *calls, name string) {
 			want, members = a.Error, got.Error
 		}
 		p.compare(want, members)
+		if left, _ := members["remaining_seconds"].(float64); a.RemainingSeconds != nil && (left < a.RemainingSeconds[0] || left > a.RemainingSeconds[1]) {
+			p.t.Fatalf("%v seconds remain", left)
+		}
 		for member, value := range members {
 			p.values[name+"."+member] = fmt.Sprint(value)
 		}
@@ -250,7 +269,7 @@ func (p *play) saw(want *sighting) {
 	waitFor(p.t, answerWithin, "such requests", func() bool {
 		seen = nil
 		for _, o := range p.proxies.operations() {
-			if o.at == orFront(want.At) && (want.Op == "" || o.op == want.Op) && len(lacks(want.With, o.body)) == 0 {
+			if o.at == orFront(want.At) && (want.Op == "" || o.op == want.Op) && len(lacks(want.With, o.body))+len(lacks(want.Reply, o.reply)) == 0 {
 				seen = append(seen, o)
 			}
 		}
@@ -282,7 +301,7 @@ func (p *play) saw(want *sighting) {
 // observer asks the cluster itself, with the applications' key.
 func (p *play) observer() *licenseclient.Client {
 	return connect(p.t, licenseclient.Options{
-		ServerURL: "http://" + p.values["host"] + ":" + p.values["n1.port"], APIKey: p.values["key"], LeaseDir: os.DevNull,
+		ServerURL: "http://" + p.values["host"] + ":" + p.values[fmt.Sprintf("n%d.port", p.living+1)], APIKey: p.values["key"], LeaseDir: os.DevNull,
 	})
 }
 

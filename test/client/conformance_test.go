@@ -43,6 +43,10 @@ var drivers = map[string]string{
 type scenario struct {
 	// Commit and Overage are the seats of the product "cad".
 	Commit, Overage int
+	// Licenses makes so many products instead, from "cad-0000" on, each with these seats.
+	Licenses int
+	// BorrowDays is how long seats may be borrowed.
+	BorrowDays int `json:"borrow_days"`
 	// TTLMillis and HeartbeatMillis replace those of every lease.
 	TTLMillis       int `json:"ttl_ms"`
 	HeartbeatMillis int `json:"heartbeat_ms"`
@@ -58,6 +62,7 @@ func TestConformance(t *testing.T) {
 	scenarios := readScenarios(t)
 	// The proxies make the faults: a busy machine must not add elections to them.
 	shared := startServers(t, func(int) []string { return []string{"--insecure", "--election-timeout", "2s"} })
+	vendorKey := shared.vendorKey()
 	certs := t.TempDir()
 	run(t, nil, "cert", "create-ca", "--cert-dir", certs)
 	run(t, nil, "cert", "create-client", "--cert-dir", certs, "--name", "ws-042")
@@ -73,7 +78,11 @@ func TestConformance(t *testing.T) {
 			for name, s := range scenarios {
 				t.Run(name, func(t *testing.T) {
 					t.Parallel()
-					newPlay(t, s, shared, program, certs).steps(s.Steps)
+					p := newPlay(t, s, shared, program, certs)
+					if s.BorrowDays > 0 {
+						p.lend(vendorKey, s.BorrowDays)
+					}
+					p.steps(s.Steps)
 				})
 			}
 		})
@@ -119,6 +128,7 @@ type play struct {
 	t       *testing.T
 	program string
 	cluster *servers
+	living  int // the node that the runner itself asks
 	proxies *proxies
 	apps    map[string]*driver
 	calls   map[string]*calls
@@ -135,12 +145,16 @@ func newPlay(t *testing.T, s *scenario, shared *servers, program, certs string) 
 	}
 	tenant := fmt.Sprintf("tenant-%d", tenants.Add(1))
 	host, scheme := tenant+".localhost", "http"
+	var flags []string
+	if s.Licenses > 0 {
+		flags = []string{"--count", strconv.Itoa(s.Licenses)}
+	}
 	public, signer, _ := ed25519.GenerateKey(nil)
 	p := &play{
 		t: t, program: program, cluster: &cluster, apps: map[string]*driver{}, calls: map[string]*calls{}, signer: signer,
 		proxies: &proxies{t: t, upstream: cluster.address(0, 0), scenario: s, expired: map[any]bool{}},
 		values: map[string]string{
-			"tenant": tenant, "host": host, "key": cluster.tenant(tenant, max(s.Commit, 1), s.Overage), "lease_dir": t.TempDir(),
+			"tenant": tenant, "host": host, "key": cluster.tenant(tenant, max(s.Commit, 1), s.Overage, flags...), "lease_dir": t.TempDir(),
 			"public_key": base64.RawURLEncoding.EncodeToString(public), "closed.port": strconv.Itoa(freePorts(t, 1)),
 			"ca_file": filepath.Join(certs, "ca.crt"), "client_cert": filepath.Join(certs, "ws-042.crt"), "client_key": filepath.Join(certs, "ws-042.key"),
 		},

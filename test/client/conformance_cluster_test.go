@@ -1,0 +1,100 @@
+//go:build clients
+
+package client
+
+import (
+	"bytes"
+	"encoding/json"
+	"io"
+	"net/http"
+	"strings"
+)
+
+// request asks a node itself, and returns the reply if it is JSON. The status is 0 if the node is away.
+func (p *play) request(node int, method, host, key, path string, body any) (status int, header http.Header, reply object) {
+	var content io.Reader
+	if body != nil {
+		content = bytes.NewReader(jsonOf(body))
+	}
+	request, err := http.NewRequestWithContext(p.t.Context(), method, "http://"+p.cluster.address(node, 0)+"/api/v1/"+path, content)
+	if err != nil {
+		p.t.Fatal(err)
+	}
+	request.Host = host
+	request.Header.Set("Authorization", "Bearer "+key)
+	request.Header.Set("Content-Type", "application/json")
+	response, err := http.DefaultClient.Do(request)
+	if err != nil {
+		return 0, nil, nil
+	}
+	defer response.Body.Close()
+	_ = json.NewDecoder(response.Body).Decode(&reply) // a 204 has none
+	return response.StatusCode, response.Header, reply
+}
+
+// ask is a request with the applications' key, to a node that lives.
+func (p *play) ask(method, path string) (reply object) {
+	waitFor(p.t, answerWithin, "an answer to "+method+" "+path, func() bool {
+		var status int
+		status, _, reply = p.request(p.living, method, p.values["host"], p.values["key"], path, nil)
+		return status/100 == 2
+	})
+	return reply
+}
+
+// vendorKey makes a key of the vendor whose licenses `tenant create` gives out.
+func (s *servers) vendorKey() string {
+	out := run(s.t, []string{"CLOUDLICENSES_ADMIN_TOKEN=" + s.ready[0].AdminToken}, "vendor", "create", "--admin", s.ready[0].Nodes[0].Admin,
+		"--id", "operator", "--name", "Operator", "--license-prefix", "operator", "--with-key", "--output", "json")
+	var made struct {
+		APIKey string `json:"api_key"`
+	}
+	if err := json.Unmarshal(out, &made); err != nil || made.APIKey == "" {
+		s.t.Fatalf("vendor create printed %q: %v", out, err)
+	}
+	return made.APIKey
+}
+
+// lend lets the seats of the tenant's license be borrowed.
+func (p *play) lend(vendorKey string, days int) {
+	license := func() object {
+		return p.ask(http.MethodGet, "licenses?consistency=linearizable")["items"].([]any)[0].(object)
+	}
+	terms := object{"entitlement": object{"seat_terms": object{"max_borrow_days": days}}}
+	if status, _, reply := p.request(0, http.MethodPatch, "vendors.localhost", vendorKey, "licenses/"+license()["license_id"].(string), terms); status/100 != 2 {
+		p.t.Fatalf("amending the license: %d %v", status, reply)
+	}
+	waitFor(p.t, answerWithin, "the amended license", func() bool { return license()["seat_terms"] != nil })
+}
+
+func (p *play) tickets() []any {
+	return p.ask(http.MethodGet, "queue?consistency=linearizable")["items"].([]any)
+}
+
+func (p *play) waiting(want int) {
+	waitFor(p.t, answerWithin, "so many tickets", func() bool { return len(p.tickets()) == want })
+}
+
+// dequeue ends all tickets behind their applications' backs.
+func (p *play) dequeue() {
+	for _, ticket := range p.tickets() {
+		p.ask(http.MethodDelete, "queue/"+ticket.(object)["ticket_id"].(string))
+	}
+}
+
+// killLeader kills the node that leads the tenant's group. The others name it when they pass a write on.
+func (p *play) killLeader() {
+	waitFor(p.t, answerWithin, "a leader", func() bool {
+		for node := range nodes {
+			_, header, _ := p.request(node, http.MethodPost, p.values["host"], p.values["key"], "licenses/heartbeat", object{"lease_id": "lease-1"})
+			for leader := range nodes {
+				if _, port, _ := strings.Cut(p.cluster.address(leader, 0), ":"); strings.HasSuffix(header.Get("X-Leader"), ":"+port) {
+					p.cluster.processes[leader].kill()
+					p.living = (leader + 1) % nodes
+					return true
+				}
+			}
+		}
+		return false
+	})
+}
