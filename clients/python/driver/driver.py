@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import itertools
 import json
 import os
 import sys
@@ -18,6 +19,7 @@ KINDS = {
     cl.UnfinishedError: "unfinished",
     cl.LeaseLapsedError: "lapsed",
     cl.ConfigError: "config",
+    cl.NotBorrowedError: "not_borrowed",
     cl.TokenExpiredError: "token_expired",
     cl.TokenNotYetError: "token_not_yet",
     cl.TokenIssuerError: "token_issuer",
@@ -27,6 +29,7 @@ DURATIONS = {
     "timeout_ms": "timeout",
     "attempt_timeout_ms": "attempt_timeout",
     "grace_ms": "grace_period",
+    "wait_ms": "wait",
 }
 
 output = threading.Lock()
@@ -59,11 +62,22 @@ def arguments(command: Json) -> Json:
             given[name] = given.pop(wire) / 1000
     if "ttl_seconds" in given:
         given["ttl"] = given.pop("ttl_seconds")
+    if "seconds" in given:
+        given["duration"] = given.pop("seconds")
     return given
 
 
 def granted(lease: cl.Lease | cl.AsyncLease) -> Json:
-    return pick(lease, "id license_id product_id user type count overage_count replayed token lost")
+    names = "id license_id product_id user type count overage_count shared_count replayed token"
+    return pick(lease, f"{names} lost")
+
+
+def places(tickets: list[cl.Ticket]) -> Json:
+    return {"places": [place for place, _ in itertools.groupby(one.place for one in tickets)]}
+
+
+def lent(seat: cl.BorrowedSeat | cl.AsyncBorrowedSeat) -> Json:
+    return {**pick(seat, "id product_id user count"), "remaining_seconds": int(seat.remaining)}
 
 
 def verified(claims: cl.Claims) -> Json:
@@ -96,9 +110,19 @@ class Blocking:
             self.client = cl.LicenseClient(**given)
             return {"application": str(self.client.application)}
         if op == "checkout":
-            lease = self.client.checkout(**given, on_lost=lambda lease: lost(command, lease))
+            tickets: list[cl.Ticket] = []
+            lease = self.client.checkout(
+                **given, on_wait=tickets.append, on_lost=lambda lease: lost(command, lease)
+            )
             self.leases[command["id"]] = lease
-            return granted(lease)
+            return granted(lease) | places(tickets)
+        if op == "borrow":
+            return lent(self.client.borrow(**given))
+        if op in ("borrowed", "extend"):
+            seat = self.client.borrowed(given.get("product_id"))
+            if op == "extend":
+                seat.extend(given["duration"])
+            return lent(seat)
         if op == "state":
             return granted(self.leases[given["lease"]])
         if op == "verify":
@@ -106,6 +130,10 @@ class Blocking:
             return verified(cl.verify_token(**given) if pinned else self.client.verify(**given))
         if op == "return":
             self.leases[given["lease"]].return_license()
+        elif op == "idle":
+            self.leases[given["lease"]].set_idle(given["idle"])
+        elif op == "return_borrowed":
+            self.client.return_borrowed(**given)
         else:
             self.client.return_license(given["lease_id"])
         return {}
@@ -134,9 +162,19 @@ class Asyncio:
             self.client = cl.AsyncLicenseClient(**given)
             return {"application": str(self.client.application)}
         if op == "checkout":
-            lease = await self.client.checkout(**given, on_lost=lambda lease: lost(command, lease))
+            tickets: list[cl.Ticket] = []
+            lease = await self.client.checkout(
+                **given, on_wait=tickets.append, on_lost=lambda lease: lost(command, lease)
+            )
             self.leases[command["id"]] = lease
-            return granted(lease)
+            return granted(lease) | places(tickets)
+        if op == "borrow":
+            return lent(await self.client.borrow(**given))
+        if op in ("borrowed", "extend"):
+            seat = self.client.borrowed(given.get("product_id"))
+            if op == "extend":
+                await seat.extend(given["duration"])
+            return lent(seat)
         if op == "state":
             return granted(self.leases[given["lease"]])
         if op == "verify":
@@ -145,6 +183,10 @@ class Asyncio:
             return verified(await self.client.verify(**given))
         if op == "return":
             await self.leases[given["lease"]].return_license()
+        elif op == "idle":
+            self.leases[given["lease"]].set_idle(given["idle"])
+        elif op == "return_borrowed":
+            await self.client.return_borrowed(**given)
         else:
             await self.client.return_license(given["lease_id"])
         return {}

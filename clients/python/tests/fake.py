@@ -1,9 +1,14 @@
 """A license server for tests, on loopback."""
 
+import base64
 import json
 import threading
 import time
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+
+from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
+
+from cloudlicenses import _clock
 
 PATIENCE = 60
 
@@ -15,6 +20,27 @@ def until(condition):
         time.sleep(0.005)
 
 
+def base64url(data):
+    return base64.urlsafe_b64encode(data).rstrip(b"=").decode()
+
+
+class Signer:
+    def __init__(self, key_id="k1"):
+        self.key = Ed25519PrivateKey.generate()
+        self.public = self.key.public_key().public_bytes_raw()
+        self.published = {
+            "kty": "OKP",
+            "crv": "Ed25519",
+            "kid": key_id,
+            "x": base64url(self.public),
+        }
+
+    def sign(self, claims):
+        parts = ({"alg": "EdDSA", "kid": self.published["kid"]}, claims)
+        signed = ".".join(base64url(json.dumps(part).encode()) for part in parts)
+        return f"{signed}.{base64url(self.key.sign(signed.encode()))}"
+
+
 class Server(ThreadingHTTPServer):
     request_queue_size = 128
 
@@ -23,9 +49,13 @@ class Server(ThreadingHTTPServer):
         self.lock = threading.Lock()
         self.open = threading.Event()  # replies are held back while it is clear
         self.open.set()
+        self.held = False  # whether one has been
         self.interval = 100
         self.refuse = {}  # operation: (status, code)
         self.keys = []
+        self.signer = Signer()
+        self.loans = {}  # the claims of borrowed seats
+        self.place = None  # with one, checkouts get a ticket
         self.live = set()
         self.grants = {}  # by idempotency key
         self.requests = []  # (path, headers)
@@ -52,13 +82,33 @@ class Server(ThreadingHTTPServer):
         if op == "batch":
             each = (self.perform(o["op"], o, o.get("idempotency_key")) for o in body["operations"])
             return 200, {"results": [{"status": status, **reply} for status, reply in each]}
+        if op == "ticket-1":
+            return 204, {}
+        if op == "checkout" and self.place:
+            return 202, {
+                "ticket_id": "ticket-1",
+                "place": self.place,
+                "estimated_wait_seconds": 840,
+            }
         if op == "checkout":
-            return 201, self.grant(body, key)
+            grant = self.grant(body, key)
+            return 201, grant | self.lend(grant["lease_id"], body)
         if body["lease_id"] not in self.live:
             return 410, {"code": "lease_expired"}
+        if "borrow_seconds" in body:
+            return 200, self.lend(body["lease_id"], body)
         if op == "return":
             self.live.remove(body["lease_id"])
         return 200, {"expires_at": "2030-01-01T00:09:00Z", "returned_at": "2030-01-01T00:04:00Z"}
+
+    def lend(self, lease_id, body):
+        if "borrow_seconds" not in body:
+            return {}
+        now, fingerprint = int(_clock.wall()), self.requests[-1][1]["X-App-Fingerprint"]
+        claims = {"jti": lease_id, "iss": "http://acme.localhost", "prd": "cad", "brw": True}
+        claims.update(fpr=fingerprint, iat=now, exp=now + body["borrow_seconds"])
+        self.loans[lease_id] = claims
+        return {"lease_id": lease_id, "token": self.signer.sign(claims)}
 
     def grant(self, body, key):
         if key in self.grants:
@@ -86,14 +136,17 @@ class Handler(BaseHTTPRequestHandler):
             self.server.requests.append((self.path, self.headers))
             op = self.path.rpartition("/")[2]
             status, reply = self.server.perform(op, body, self.headers["Idempotency-Key"])
-        self.server.open.wait(PATIENCE)
+        if not self.server.open.is_set():
+            self.server.held = True
+            self.server.open.wait(PATIENCE)
         self.send_response(status)
         if reply.get("replayed"):
             self.send_header("Idempotency-Replayed", "true")
         self.end_headers()
-        self.wfile.write(json.dumps(reply).encode())
+        if status != 204:
+            self.wfile.write(json.dumps(reply).encode())
 
-    do_GET = do_POST = answer
+    do_GET = do_POST = do_DELETE = answer
 
     def log_message(self, *args):
         pass

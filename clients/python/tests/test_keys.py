@@ -1,7 +1,5 @@
 """Keys of tokens and of client certificates, as they change."""
 
-import base64
-import json
 import sys
 import time
 from datetime import datetime
@@ -10,24 +8,17 @@ import pytest
 from cryptography import x509
 from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
+from fake import Signer
 
 import cloudlicenses as cl
 from cloudlicenses._tls import Tls
 
 
-def base64url(data):
-    return base64.urlsafe_b64encode(data).rstrip(b"=").decode()
-
-
 def issue(key_id):
     """Returns a token, and the key to publish for it."""
-    key = Ed25519PrivateKey.generate()
+    signer = Signer(key_id)
     claims = {"jti": "lease-1", "iss": "http://acme.localhost", "iat": 0, "exp": time.time() + 1e6}
-    parts = ({"alg": "EdDSA", "kid": key_id}, claims)
-    signed = ".".join(base64url(json.dumps(part).encode()) for part in parts)
-    x = base64url(key.public_key().public_bytes_raw())
-    published = {"kty": "OKP", "crv": "Ed25519", "kid": key_id, "x": x}
-    return f"{signed}.{base64url(key.sign(signed.encode()))}", published
+    return signer.sign(claims), signer.published
 
 
 def test_published_keys_are_followed_and_outlast_an_outage(server, connect, sleep_machine):

@@ -4,14 +4,15 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-from collections.abc import Callable, Coroutine, Generator, Mapping
+from collections.abc import Callable, Coroutine, Generator, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
-from ._base import BaseClient, BaseLease
+from ._base import BaseBorrowedSeat, BaseClient, BaseLease
+from ._borrowfile import Trust
 from ._errors import ClientClosedError, LicenseError
 from ._keeper import Checkout
 from ._tokens import LEEWAY, Claims, Token
-from ._wire import whole_seconds
+from ._wire import Ticket, whole_seconds
 from ._worker import CLOSE_LIMIT, bridge, post
 
 if TYPE_CHECKING:
@@ -44,6 +45,18 @@ class AsyncLease(BaseLease):
             self._ended = bridge(self._held.ended)
         await asyncio.wait([self._ended], timeout=timeout)
         return self.error
+
+
+class AsyncBorrowedSeat(BaseBorrowedSeat):
+    """Like BorrowedSeat. A call goes on even if the task that waits for it is canceled."""
+
+    async def extend(self, duration: float) -> None:
+        """See BorrowedSeat.extend."""
+        self._proof = await bridge(self._extend(duration))
+
+    async def return_license(self) -> None:
+        """See BorrowedSeat.return_license."""
+        await bridge(self._give_back())
 
 
 class AsyncCheckout(Coroutine[Any, Any, AsyncLease]):
@@ -90,15 +103,19 @@ class AsyncLicenseClient(BaseClient):
         count: int = 1,
         version: str | None = None,
         ttl: float | None = None,
-        allow_overage: bool = True,
+        allow_overage: bool | None = None,
         token: bool = False,
         metadata: Mapping[str, Any] | None = None,
+        fallbacks: Sequence[str] = (),
+        project: str | None = None,
+        wait: float = 0,
+        on_wait: Callable[[Ticket], object] | None = None,
         idempotency_key: str | None = None,
         on_lost: Callable[[AsyncLease], object] | None = None,
     ) -> AsyncCheckout:
-        """See LicenseClient.checkout. Canceling it leaves no seat kept alive.
+        """See LicenseClient.checkout. Canceling it leaves no seat kept alive, and no ticket.
 
-        ``on_lost``, which may be a coroutine function, runs on the caller's event loop.
+        ``on_wait`` and ``on_lost``, which may be coroutine functions, run on the caller's loop.
         """
         request = {
             "product_id": product_id,
@@ -110,14 +127,28 @@ class AsyncLicenseClient(BaseClient):
             "allow_overage": allow_overage,
             "token": token,
             "metadata": metadata,
+            "fallbacks": fallbacks,
+            "project": project,
         }
-        return AsyncCheckout(self._checkout(self._prepare(request, idempotency_key), on_lost))
+        checkout = self._prepare(request, idempotency_key, wait)
+        return AsyncCheckout(self._checkout(checkout, on_wait, on_lost))
 
     async def _checkout(
-        self, checkout: Checkout, on_lost: Callable[[AsyncLease], object] | None
+        self,
+        checkout: Checkout,
+        on_wait: Callable[[Ticket], object] | None,
+        on_lost: Callable[[AsyncLease], object] | None,
     ) -> AsyncLease:
         loop = asyncio.get_running_loop()
-        with self._checking_out(checkout) as granted:
+        tickets: asyncio.Queue[Ticket | None] = asyncio.Queue()
+
+        def tell(ticket: Ticket | None) -> None:
+            post(loop, lambda: tickets.put_nowait(ticket))
+
+        with self._checking_out(checkout, tell if on_wait else None) as granted:
+            while on_wait and (ticket := await tickets.get()):
+                if asyncio.iscoroutine(result := on_wait(ticket)):
+                    await result
             lease = AsyncLease(self._session, *await bridge(granted))
             if on_lost is not None:
                 lease._when_lost(lambda: post(loop, lambda: _start(on_lost(lease))))
@@ -126,6 +157,49 @@ class AsyncLicenseClient(BaseClient):
     async def return_license(self, lease_id: str) -> None:
         """See LicenseClient.return_license."""
         await bridge(self._return_by_id(lease_id))
+
+    async def borrow(
+        self,
+        user: str,
+        duration: float,
+        *,
+        product_id: str | None = None,
+        vendor_id: str | None = None,
+        count: int = 1,
+        version: str | None = None,
+        project: str | None = None,
+        metadata: Mapping[str, Any] | None = None,
+        issuer: str | None = None,
+        keys: Mapping[str, str | bytes] | None = None,
+    ) -> AsyncBorrowedSeat:
+        """See LicenseClient.borrow. It goes on even if the task that waits for it is canceled."""
+        request = {
+            "product_id": product_id,
+            "user": user,
+            "vendor_id": vendor_id,
+            "count": count,
+            "version": version,
+            "project": project,
+            "metadata": metadata,
+        }
+        trust = Trust(issuer, keys)
+        proof = await bridge(self._borrow(request, duration, trust))
+        return AsyncBorrowedSeat(self._session, proof, trust)
+
+    def borrowed(
+        self,
+        product_id: str | None = None,
+        *,
+        issuer: str | None = None,
+        keys: Mapping[str, str | bytes] | None = None,
+    ) -> AsyncBorrowedSeat:
+        """See LicenseClient.borrowed. It reads one small file, and is not awaited."""
+        trust = Trust(issuer, keys)
+        return AsyncBorrowedSeat(self._session, self._prove(product_id, trust), trust)
+
+    async def return_borrowed(self, product_id: str | None = None) -> None:
+        """See LicenseClient.return_borrowed."""
+        await bridge(self._return_borrowed(product_id))
 
     async def verify(
         self,

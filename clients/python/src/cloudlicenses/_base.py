@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import math
 import os
 import socket
 import uuid
@@ -12,14 +13,15 @@ from datetime import datetime
 from pathlib import Path
 from typing import Any
 
-from . import _fingerprint, _leasefile, _settings, _wire
+from . import _borrowfile, _fingerprint, _leasefile, _settings, _wire
+from ._borrowfile import BorrowFile, Proof, Trust
 from ._errors import ClientClosedError, ConfigError, LicenseError
 from ._keeper import Checkout, Held
 from ._route import Base
 from ._settings import VERSION, Settings, header, optional_path, required, seconds
 from ._tls import Tls
 from ._tokens import Token
-from ._wire import LeaseType
+from ._wire import LeaseType, Ticket
 from ._worker import Session, finished
 
 
@@ -64,6 +66,11 @@ class BaseLease:
         return self._held.grant.overage_count
 
     @property
+    def shared_count(self) -> int:
+        """How many of its seats another lease held at the checkout. Those cost nothing."""
+        return self._held.grant.shared_count
+
+    @property
     def issued_at(self) -> datetime:
         """By the server's clock."""
         return self._held.grant.issued_at
@@ -98,6 +105,21 @@ class BaseLease:
         """Why it is lost: a LeaseLapsedError, or the server's refusal."""
         return self._held.error
 
+    @property
+    def idle(self) -> bool:
+        return self._held.idle
+
+    def set_idle(self, idle: bool = True) -> None:
+        """Says whether nobody uses the application. An idle lease may be lost to one who waits.
+
+        A change is sent at once, in the background.
+        """
+        held = self._held
+        changed, held.idle = held.idle != bool(idle), bool(idle)
+        if changed and held.active and held.pid == os.getpid():
+            with contextlib.suppress(ClientClosedError):
+                self._session.submit(lambda worker: worker.keeper.report_idle(held))
+
     def _when_lost(self, callback: Callable[[], None]) -> None:
         self._held.ended.add_done_callback(lambda ended: callback() if ended.result() else None)
 
@@ -116,6 +138,65 @@ class BaseLease:
         if held.returned or held.pid != os.getpid():
             return finished()
         return self._session.submit(lambda worker: worker.keeper.leave(held))
+
+
+class BaseBorrowedSeat:
+    """What the verified token of a borrowed seat says."""
+
+    def __init__(self, session: Session, proof: Proof, trust: Trust) -> None:
+        self._session = session
+        self._proof = proof
+        self._trust = trust
+        self._given_up = False
+
+    def __repr__(self) -> str:
+        return f"<{type(self).__name__} {self.id} of {self.product_id} until {self.expires_at}>"
+
+    @property
+    def id(self) -> str:
+        return self._proof.claims.lease_id
+
+    @property
+    def license_id(self) -> str:
+        return self._proof.claims.license_id
+
+    @property
+    def product_id(self) -> str:
+        return self._proof.claims.product_id
+
+    @property
+    def user(self) -> str:
+        return self._proof.claims.user
+
+    @property
+    def count(self) -> int:
+        return self._proof.claims.count
+
+    @property
+    def expires_at(self) -> datetime:
+        """By the server's clock."""
+        return self._proof.claims.expires_at
+
+    @property
+    def token(self) -> str:
+        return self._proof.token
+
+    @property
+    def remaining(self) -> float:
+        """Seconds until it expires; 0 after that, and once this object has begun its return."""
+        return 0 if self._given_up else self._proof.remaining()
+
+    def _extend(self, duration: float) -> Future[Proof]:
+        whole = math.ceil(seconds("duration", duration))
+        return self._session.submit(
+            lambda worker: worker.borrower.extend(self.product_id, self.id, whole, self._trust)
+        )
+
+    def _give_back(self) -> Future[None]:
+        self._given_up = True
+        return self._session.submit(
+            lambda worker: worker.borrower.give_back(self.product_id, self.id)
+        )
 
 
 class BaseClient:
@@ -156,7 +237,7 @@ class BaseClient:
             ca_file: The CAs to trust instead of the system's, in PEM.
             client_cert: For keys that require one, in PEM. Default: LICENSE_CLIENT_CERT.
             client_key: Its private key. Default: LICENSE_CLIENT_KEY.
-            lease_dir: The folder of the file for recovery from a crash; ``os.devnull`` for none.
+            lease_dir: For borrowed seats and recovery from a crash; ``os.devnull`` for none.
             separate: Sends each call by itself, not together with concurrent ones.
             timeout: Seconds for a call with all its retries.
             attempt_timeout: Seconds for one attempt.
@@ -172,9 +253,9 @@ class BaseClient:
         hostname = socket.gethostname() if hostname is None else hostname
         self._product_id = product_id
         self._application = _fingerprint.find_application(application)
+        machine = _fingerprint.machine_id()
         if fingerprint is None:
-            fingerprint = self._application.fingerprint(_fingerprint.machine_id(), lib_version)
-        self._fingerprint = fingerprint
+            fingerprint = self._application.fingerprint(machine, lib_version)
         agent = b"%s cloudlicenses-python/%s" % (header("user_agent", user_agent), VERSION.encode())
         headers = {
             b"Host": homes[0].url.netloc,
@@ -193,6 +274,8 @@ class BaseClient:
             proxy=_settings.proxy_for(homes),
             lease_dir=_leasefile.folder_for(lease_dir),
             lease_prefix=_leasefile.prefix_for(homes[0].text, api_key, hostname),
+            borrow_prefix=_borrowfile.prefix_for(homes[0].url.host, machine),
+            fingerprint=fingerprint,
             separate=separate,
             timeout=seconds("timeout", timeout),
             attempt_timeout=seconds("attempt_timeout", attempt_timeout),
@@ -215,29 +298,46 @@ class BaseClient:
     @property
     def fingerprint(self) -> str:
         """What identifies this installation to the server."""
-        return self._fingerprint
+        return self._session.settings.fingerprint
 
-    def _prepare(self, request: dict[str, Any], key: str | None) -> Checkout:
-        request["product_id"] = request["product_id"] or self._product_id
-        if not request["product_id"]:
-            raise ConfigError("product_id is missing: pass it to the client or to checkout")
-        defaults = {"count": 1, "allow_overage": True, "token": False}
+    def _product(self, given: str | None) -> str:
+        if product_id := given or self._product_id:
+            return product_id
+        raise ConfigError("product_id is missing: pass it to the client or to the call")
+
+    def _body(self, request: dict[str, Any]) -> dict[str, Any]:
+        """Leaves out what is not used: older servers refuse members that they do not know."""
+        request["product_id"] = self._product(request["product_id"])
+        if isinstance(request.get("fallbacks"), str):
+            raise ConfigError("fallbacks must be a list of products or licenses")
+        request["fallbacks"] = list(request.get("fallbacks") or ()) or None
+        defaults = {"count": 1, "token": False}
         body = {name: value for name, value in request.items() if value != defaults.get(name)}
         if "metadata" in body:
             body["metadata"] = dict(body["metadata"])
+        return body
+
+    def _prepare(self, request: dict[str, Any], key: str | None, wait: float) -> Checkout:
+        body = _wire.encode(self._body(request))
+        wait = wait if wait == math.inf else seconds("wait", wait, zero=True)
         # As a header arrives; a batch would keep the space.
         key = header("idempotency_key", (key or "").strip()).decode()
-        return Checkout(
-            _wire.checkout_call(_wire.encode(body), key or str(uuid.uuid4())), bool(key)
-        )
+        return Checkout(_wire.checkout_call(body, key or str(uuid.uuid4())), bool(key), wait)
 
     @contextlib.contextmanager
-    def _checking_out(self, checkout: Checkout) -> Iterator[Future[tuple[Held, bool]]]:
-        """Starts a checkout, and undoes it if the caller is canceled or interrupted."""
+    def _checking_out(
+        self, checkout: Checkout, tell: Callable[[Ticket | None], object] | None
+    ) -> Iterator[Future[tuple[Held, bool]]]:
+        """Starts a checkout, and undoes it if the caller is canceled or interrupted.
+
+        ``tell`` gets each ticket on the worker, and None when the checkout is over.
+        """
+        checkout.tell = tell or checkout.tell
         try:
-            yield self._session.submit(lambda worker: worker.keeper.checkout(checkout))
-        except LicenseError:
-            raise
+            granted = self._session.submit(lambda worker: worker.keeper.checkout(checkout))
+            if tell is not None:
+                granted.add_done_callback(lambda _: tell(None))
+            yield granted
         except BaseException:
             with contextlib.suppress(ClientClosedError):
                 self._session.submit(lambda worker: worker.keeper.abandon(checkout))
@@ -248,7 +348,21 @@ class BaseClient:
             raise TypeError(f"lease_id must be a str, not {type(lease_id).__name__}")
         if lease_id in self._session.parents_leases:
             return finished()
-        return self._session.submit(lambda worker: worker.keeper.return_by_id(lease_id))
+        return self._session.submit(lambda worker: worker.borrower.return_by_id(lease_id))
+
+    def _borrow(self, request: dict[str, Any], duration: float, trust: Trust) -> Future[Proof]:
+        body, whole = self._body(request), math.ceil(seconds("duration", duration))
+        return self._session.submit(lambda worker: worker.borrower.borrow(body, whole, trust))
+
+    def _prove(self, product_id: str | None, trust: Trust) -> Proof:
+        settings, product = self._session.settings, self._product(product_id)
+        if settings.lease_dir is None:
+            raise _borrowfile.missing(product)
+        return BorrowFile(settings, product).prove(trust)
+
+    def _return_borrowed(self, product_id: str | None) -> Future[None]:
+        product = self._product(product_id)
+        return self._session.submit(lambda worker: worker.borrower.give_back(product))
 
     def _key(self, token: Token, pinned: Mapping[str, str | bytes] | None) -> Future[bytes | None]:
         if pinned is None:

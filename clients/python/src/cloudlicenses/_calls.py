@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import copy
+import math
 import time
 from collections import deque
 from dataclasses import dataclass
@@ -17,13 +18,25 @@ from ._wire import Answer, Call, Failure
 
 T = TypeVar("T")
 
-_FIRST_PAUSE = 0.05
-_LONGEST_PAUSE = 2.0
+FIRST_PAUSE = 0.05
+LONGEST_PAUSE = 2.0
 _BATCH_BYTES = 512 << 10  # servers take a megabyte
 # A call is retried by itself, unless so many requests are on their way: the heartbeats of ten
 # thousand leases must not open a connection each after one failure.
 _CROWD = 16
 _MOST_REQUESTS = 64
+
+
+def unfinished(call: Call[Any], attempts: int, cause: Exception | None) -> UnfinishedError:
+    error = UnfinishedError(
+        f"license server: {'outcome unknown' if call.unknown else 'not done'} after "
+        f"{attempts} attempt{'' if attempts == 1 else 's'}: {cause or 'the time ran out'}",
+        unknown=call.unknown,
+        idempotency_key=call.key,
+        attempts=attempts,
+    )
+    error.__cause__ = cause
+    return error
 
 
 @dataclass(eq=False)
@@ -61,7 +74,7 @@ class Caller:
     async def perform(self, call: Call[T], seconds: float) -> Answer[T]:
         """Returns the answer, or raises a RefusalError or an UnfinishedError."""
         deadline = time.monotonic() + seconds
-        attempts, pause = 0, _FIRST_PAUSE
+        attempts, pause = 0, FIRST_PAUSE
         error: Exception | None = None
         while (outcome := await self._attempt(call, deadline, again=attempts > 0)) is not None:
             if isinstance(outcome, Answer):
@@ -84,16 +97,14 @@ class Caller:
                 break
             # A last attempt without the time to be answered would only leave the outcome unknown.
             left -= after
-            wait = min(between(pause / 2, pause), left / 2) if left > 4 * _FIRST_PAUSE else left
+            wait = min(between(pause / 2, pause), left / 2) if left > 4 * FIRST_PAUSE else left
             await asyncio.sleep(after + wait)
-            pause = min(2 * pause, _LONGEST_PAUSE)
-        raise UnfinishedError(
-            f"license server: {'outcome unknown' if call.unknown else 'not done'} after "
-            f"{attempts} attempt{'' if attempts == 1 else 's'}: {error or 'the time ran out'}",
-            unknown=call.unknown,
-            idempotency_key=call.key,
-            attempts=attempts,
-        ) from error
+            pause = min(2 * pause, LONGEST_PAUSE)
+        raise unfinished(call, attempts, error)
+
+    async def attempt_apart(self, call: Call[T]) -> Answer[T] | Failure:
+        """Sends a call that the server holds, once. It takes no other call's turn."""
+        return await self._transport.attempt(call, math.inf)
 
     async def _attempt(
         self, call: Call[T], deadline: float, *, again: bool

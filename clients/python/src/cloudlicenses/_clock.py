@@ -65,21 +65,19 @@ class Alarm:
         if slept:
             self._wakings += 1
             for future in self._resting:
-                _ring(future)
+                ring(future)
         return self._wakings
 
-    async def rest(self, seconds: float, wakings: int) -> None:
-        """Waits for so long, or until there have been more sleeps than ``wakings``."""
+    async def rest(self, seconds: float, wakings: int, bell: asyncio.Future[None]) -> None:
+        """Waits for so long, for the bell, or for more sleeps than ``wakings``."""
         if self.wakings() != wakings:
             return
-        loop = asyncio.get_running_loop()
-        future: asyncio.Future[None] = loop.create_future()
-        timer = loop.call_later(seconds, _ring, future)
-        self._resting.add(future)
+        timer = asyncio.get_running_loop().call_later(seconds, ring, bell)
+        self._resting.add(bell)
         try:
-            await future
+            await bell
         finally:
-            self._resting.discard(future)
+            self._resting.discard(bell)
             timer.cancel()
 
     def _tick(self) -> None:
@@ -88,6 +86,6 @@ class Alarm:
         self._timer = loop.call_later(_LOOK_EVERY, self._tick) if self._users else None
 
 
-def _ring(future: asyncio.Future[None]) -> None:
+def ring(future: asyncio.Future[None]) -> None:
     if not future.done():
         future.set_result(None)

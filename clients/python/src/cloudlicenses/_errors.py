@@ -88,6 +88,10 @@ class LeaseLapsedError(LicenseError):
     """No heartbeat came through within the lease's TTL and the grace period."""
 
 
+class NotBorrowedError(LicenseError):
+    """No usable seat of a product is borrowed. If its token is why, that is ``__cause__``."""
+
+
 class TokenError(LicenseError):
     """A token is malformed, was changed, or is signed by a key that is not trusted."""
 

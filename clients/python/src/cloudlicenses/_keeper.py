@@ -8,14 +8,14 @@ import logging
 import os
 import time
 import uuid
-from collections.abc import Coroutine
+from collections.abc import Callable, Coroutine
 from concurrent.futures import Future
 from dataclasses import dataclass
 from typing import Any, TypeVar
 
 from . import _wire
 from ._calls import Caller
-from ._clock import Alarm, Moment, between
+from ._clock import Alarm, Moment, between, ring
 from ._codes import LeaseExpiredError, LeaseNotFoundError, LeaseReleasedError
 from ._errors import (
     ClientClosedError,
@@ -25,8 +25,9 @@ from ._errors import (
     UnfinishedError,
 )
 from ._leasefile import LeaseFile, Leftover
+from ._queue import Wait
 from ._settings import Settings
-from ._wire import Answer, Call, Grant
+from ._wire import Answer, Call, Grant, Ticket
 
 T = TypeVar("T")
 
@@ -35,7 +36,7 @@ log = logging.getLogger("cloudlicenses")
 # How long the end of a scope, of a client or of the program waits for the server.
 FAREWELL = 3.0
 
-_GONE = (LeaseExpiredError, LeaseReleasedError, LeaseNotFoundError)
+GONE = (LeaseExpiredError, LeaseReleasedError, LeaseNotFoundError)
 _LEFTOVER_LIMIT = 2.0
 _LONGEST_BEAT_PAUSE = 15.0
 _LAST_CHANCE_PAUSE = 0.5
@@ -44,15 +45,18 @@ _BEAT_MOMENTS = 64
 
 
 class Held:
-    """A lease as the worker knows it. Other threads only read it."""
+    """A lease as the worker knows it. Other threads only read it, and set ``idle``."""
 
-    def __init__(self, request: bytes | None, grant: Grant, extended: Moment) -> None:
+    def __init__(self, checkout: Checkout, grant: Grant, extended: Moment) -> None:
         self.pid = os.getpid()
-        self.request = request
+        self.request = checkout.call.body
+        self.waited = checkout.wait_seconds > 0
         self.grant = grant  # replaced as a whole
         self.ids = [grant.id]  # all that it has had
         self.extended = extended  # no later than when the server last extended it
         self.holders = 0
+        self.idle = False
+        self.bell = asyncio.get_running_loop().create_future()  # rung for a heartbeat at once
         self.error: LicenseError | None = None
         self.returned = False
         self.active = True
@@ -72,7 +76,15 @@ class Held:
 class Checkout:
     call: Call[Grant]
     own_key: bool  # the application chose it, and may ask again with it
+    wait_seconds: float = 0
+    tell: Callable[[Ticket], object] = lambda _: None
+    wait: Wait | None = None
     held: Held | None = None
+
+    def stop(self) -> None:
+        self.call.abandoned = True
+        if self.wait is not None:
+            self.wait.stop()
 
 
 class Keeper:
@@ -98,7 +110,7 @@ class Keeper:
     async def close(self) -> None:
         self._closing = True
         for checkout in self._pending:
-            checkout.call.abandoned = True
+            checkout.stop()
         for held in dict.fromkeys(self.held.values()):
             self._start_return(held)
         deadline = time.monotonic() + FAREWELL
@@ -106,17 +118,20 @@ class Keeper:
             await asyncio.wait(self.jobs, timeout=left)
         self._file.close()
 
+    async def recover(self) -> None:
+        """Returns the seats that crashed processes have left, once."""
+        self._leftovers = self._leftovers or self.spawn(self._end_leftovers())
+        await asyncio.shield(self._leftovers)
+
     async def checkout(self, checkout: Checkout) -> tuple[Held, bool]:
         """Returns the lease, and whether its grant was replayed."""
         self._pending.add(checkout)
         try:
-            self._leftovers = self._leftovers or self.spawn(self._end_leftovers())
-            await asyncio.shield(self._leftovers)
-            asked = Moment.now()
-            answer = await self._caller.perform(checkout.call, self._settings.timeout)
+            await self.recover()
+            answer, asked = await self._ask(checkout)
         finally:
             self._pending.discard(checkout)
-        held = checkout.held = self._hold(checkout.call, answer, asked)
+        held = checkout.held = self._hold(checkout, answer, asked)
         held.holders += 1
         if self._closing:
             self._start_return(held)
@@ -127,7 +142,7 @@ class Keeper:
 
     async def abandon(self, checkout: Checkout) -> None:
         """Undoes a checkout whose caller has left, now or when its attempt is answered."""
-        checkout.call.abandoned = True
+        checkout.stop()
         held, checkout.held = checkout.held, None
         if held is None or not held.active:
             return
@@ -153,15 +168,28 @@ class Keeper:
 
     async def leave(self, held: Held) -> None:
         """Ends a lease's scope. If the server is slow, the return goes on in the background."""
-        if not isinstance(held.error, _GONE):
+        if not isinstance(held.error, GONE):
             await asyncio.wait([self._start_return(held)], timeout=FAREWELL)
 
-    def _hold(self, call: Call[Grant], answer: Answer[Grant], asked: Moment) -> Held:
+    async def report_idle(self, held: Held) -> None:
+        ring(held.bell)
+
+    async def _ask(self, checkout: Checkout) -> tuple[Answer[Grant], Moment]:
+        """Returns the grant, and a moment before the request that got it."""
+        call, settings, asked = checkout.call, self._settings, Moment.now()
+        if not checkout.wait_seconds or call.abandoned:
+            return await self._caller.perform(call, settings.timeout), asked
+        wait = checkout.wait = Wait(
+            call, checkout.wait_seconds, checkout.tell, self._caller, settings.attempt_timeout
+        )
+        return await wait.run(), wait.asked
+
+    def _hold(self, checkout: Checkout, answer: Answer[Grant], asked: Moment) -> Held:
         grant = answer.value
         known = self.held.get(grant.id)
         if known is not None and known.active and known.returning is None and not grant.ended:
             return known
-        held = Held(call.body, grant, asked if answer.replayed else answer.sent)
+        held = Held(checkout, grant, asked if answer.replayed else answer.sent)
         if grant.ended is not None:
             self._lose(held, grant.ended)
             return held
@@ -187,7 +215,8 @@ class Keeper:
         with self._alarm:
             wakings = self._alarm.wakings()
             while held.active:
-                await self._alarm.rest(pause, wakings)
+                await self._alarm.rest(pause, wakings, held.bell)
+                held.bell = asyncio.get_running_loop().create_future()
                 before, wakings = wakings, self._alarm.wakings()
                 left = self._left(held)
                 if wakings != before or (left <= 0 and failure is None):
@@ -220,10 +249,10 @@ class Keeper:
         if held.renewal is not None:
             return await self._renew(held, held.renewal, limit)
         grant = held.grant
-        call = _wire.heartbeat_call(grant.id, token=grant.token is not None)
+        call = _wire.heartbeat_call(grant.id, token=grant.token is not None, idle=held.idle)
         try:
             answer = await self._caller.perform(call, limit)
-        except _GONE as error:
+        except GONE as error:
             self._gone(held, error)
             return 0
         beat = answer.value
@@ -235,7 +264,8 @@ class Keeper:
         if self._settings.grace_period == 0 or isinstance(error, LeaseReleasedError):
             self._lose(held, error)
             return
-        held.renewal = _wire.checkout_call(held.request, str(uuid.uuid4()))
+        body = _wire.renewal_body(held.request, held.grant.product_id, waited=held.waited)
+        held.renewal = _wire.checkout_call(body, str(uuid.uuid4()))
         held.renewal_asked = Moment.now()
 
     async def _renew(self, held: Held, call: Call[Grant], limit: float) -> float:
@@ -250,7 +280,7 @@ class Keeper:
             self._gone(held, answer.value.ended)
             return 0
         self._adopt(held, answer)
-        return 0 if answer.replayed else self._until_beat(held)
+        return 0 if answer.replayed or held.idle else self._until_beat(held)
 
     def _adopt(self, held: Held, answer: Answer[Grant]) -> None:
         old, new = held.grant.id, answer.value.id
@@ -286,7 +316,7 @@ class Keeper:
         if held.renewal is None or await self._settle_renewal(held, held.renewal):
             try:
                 await self._caller.perform(_wire.return_call(held.grant.id), self._settings.timeout)
-            except _GONE as error:
+            except GONE as error:
                 self._lose(held, error)
                 raise
         held.returned = True

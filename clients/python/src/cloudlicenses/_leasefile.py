@@ -24,6 +24,7 @@ if sys.platform == "win32":
     import msvcrt
 
     _SUFFIX = ".locked"  # other clients would not see this kind of lock
+    _Taken = PermissionError
 
     def _lock(file: io.FileIO) -> None:
         msvcrt.locking(file.fileno(), msvcrt.LK_NBLCK, 1)
@@ -32,6 +33,7 @@ else:
     import fcntl
 
     _SUFFIX = ".leases"
+    _Taken = BlockingIOError
 
     def _lock(file: io.FileIO) -> None:
         fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
@@ -76,6 +78,20 @@ def _close(file: io.FileIO) -> None:
     with _opening, contextlib.suppress(OSError):
         _open_files.discard(file)
         file.close()
+
+
+@contextlib.contextmanager
+def try_lock(path: str) -> Iterator[bool]:
+    """Yields whether it has got the lock of a file, which is made if need be."""
+    try:
+        file = _open_locked(path, "a")
+    except _Taken:
+        file = None
+    try:
+        yield file is not None
+    finally:
+        if file is not None:
+            _close(file)
 
 
 def _discard(file: io.FileIO, path: str) -> None:

@@ -25,6 +25,8 @@ class Settings:
     proxy: httpx.Proxy | None
     lease_dir: str | None
     lease_prefix: str
+    borrow_prefix: str
+    fingerprint: str
     separate: bool
     timeout: float
     attempt_timeout: float

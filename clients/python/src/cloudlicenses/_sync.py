@@ -9,15 +9,16 @@ import queue
 import sys
 import threading
 import time
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from concurrent.futures import Future
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from ._base import BaseClient, BaseLease
+from ._base import BaseBorrowedSeat, BaseClient, BaseLease
+from ._borrowfile import Trust
 from ._errors import ClientClosedError, LicenseError
 from ._keeper import log
 from ._tokens import LEEWAY, Claims, Token
-from ._wire import whole_seconds
+from ._wire import Ticket, whole_seconds
 from ._worker import CLOSE_LIMIT, on_worker
 
 if TYPE_CHECKING:
@@ -47,6 +48,13 @@ def _returned(future: Future[None]) -> None:
     """Waits for a return. On a worker, it goes on in the background instead."""
     if _wait(future):
         future.result()
+
+
+def _next(tickets: queue.SimpleQueue[Ticket | None]) -> Ticket | None:
+    while not on_worker():  # as in _wait
+        with contextlib.suppress(queue.Empty):
+            return tickets.get(timeout=0.5)
+    return None
 
 
 class _Notifier:
@@ -109,6 +117,18 @@ class Lease(BaseLease):
         return self.error
 
 
+class BorrowedSeat(BaseBorrowedSeat):
+    """Seats for use without a network. They outlast the program, and need no heartbeats."""
+
+    def extend(self, duration: float) -> None:
+        """Has the server keep them for so many seconds from now."""
+        self._proof = _result(self._extend(duration))
+
+    def return_license(self) -> None:
+        """See LicenseClient.return_borrowed. Once that is done, it does nothing."""
+        _returned(self._give_back())
+
+
 class LicenseClient(BaseClient):
     """The client of one tenant's server. Make one for the process: all threads may use it."""
 
@@ -127,9 +147,13 @@ class LicenseClient(BaseClient):
         count: int = 1,
         version: str | None = None,
         ttl: float | None = None,
-        allow_overage: bool = True,
+        allow_overage: bool | None = None,
         token: bool = False,
         metadata: Mapping[str, Any] | None = None,
+        fallbacks: Sequence[str] = (),
+        project: str | None = None,
+        wait: float = 0,
+        on_wait: Callable[[Ticket], object] | None = None,
         idempotency_key: str | None = None,
         on_lost: Callable[[Lease], object] | None = None,
     ) -> Lease:
@@ -142,15 +166,19 @@ class LicenseClient(BaseClient):
             count: How many seats; all or none are granted.
             version: The application's version, which the license must cover.
             ttl: Seconds that the lease lives without a heartbeat, 60 to 86,400. Default: 300.
-            allow_overage: Whether to take seats that cost extra.
+            allow_overage: Whether to take seats that cost extra. Default: unless it waits.
             token: Whether to get a signed token of the lease.
             metadata: Stored with the lease; up to 4 KiB as JSON.
+            fallbacks: Products or licenses that may serve it instead, in this order.
+            project: What the seats are used for; the tenant's rules may name it.
+            wait: Seconds to wait in the queue if no seat is free; may be ``math.inf``.
+            on_wait: Told the place every few seconds, on this thread. An exception ends the wait.
             idempotency_key: That of an UnfinishedError, to ask again for the same seats. If their
                 lease has ended since, it comes back lost.
             on_lost: Called once if the lease is lost, on a thread of this package.
 
         Raises:
-            RefusalError: The server said no, such as by LicenseUnavailableError.
+            RefusalError: The server said no, or the wait is over (LicenseUnavailableError).
             UnfinishedError: There was no definite answer in time.
         """
         request = {
@@ -163,8 +191,14 @@ class LicenseClient(BaseClient):
             "allow_overage": allow_overage,
             "token": token,
             "metadata": metadata,
+            "fallbacks": fallbacks,
+            "project": project,
         }
-        with self._checking_out(self._prepare(request, idempotency_key)) as granted:
+        checkout = self._prepare(request, idempotency_key, wait)
+        tickets: queue.SimpleQueue[Ticket | None] = queue.SimpleQueue()
+        with self._checking_out(checkout, tickets.put if on_wait else None) as granted:
+            while on_wait and (ticket := _next(tickets)):
+                on_wait(ticket)
             lease = Lease(self._session, *_result(granted))
             if on_lost is not None:
                 lease._when_lost(lambda: _notifier.call(lambda: on_lost(lease)))
@@ -173,6 +207,69 @@ class LicenseClient(BaseClient):
     def return_license(self, lease_id: str) -> None:
         """Returns a lease of this API key by its ID, as Lease.return_license does."""
         _returned(self._return_by_id(lease_id))
+
+    def borrow(
+        self,
+        user: str,
+        duration: float,
+        *,
+        product_id: str | None = None,
+        vendor_id: str | None = None,
+        count: int = 1,
+        version: str | None = None,
+        project: str | None = None,
+        metadata: Mapping[str, Any] | None = None,
+        issuer: str | None = None,
+        keys: Mapping[str, str | bytes] | None = None,
+    ) -> BorrowedSeat:
+        """Borrows committed seats, and saves their proof. Needs ``cloudlicenses[verify]``.
+
+        If the product is borrowed already, that seat is extended, with its user and count.
+
+        Args:
+            duration: Seconds from now: 60 up to what the license allows, 30 days at most.
+            issuer, keys: As for ``verify``. The others are as for ``checkout``.
+
+        Raises:
+            RefusalError: The server said no, such as by BorrowNotAllowedError.
+            UnfinishedError: There was no definite answer. Borrow again, or call return_borrowed.
+        """
+        request = {
+            "product_id": product_id,
+            "user": user,
+            "vendor_id": vendor_id,
+            "count": count,
+            "version": version,
+            "project": project,
+            "metadata": metadata,
+        }
+        trust = Trust(issuer, keys)
+        return BorrowedSeat(self._session, _result(self._borrow(request, duration, trust)), trust)
+
+    def borrowed(
+        self,
+        product_id: str | None = None,
+        *,
+        issuer: str | None = None,
+        keys: Mapping[str, str | bytes] | None = None,
+    ) -> BorrowedSeat:
+        """Proves a borrowed seat without a network. ``keys`` win over the key that was saved.
+
+        Raises:
+            NotBorrowedError: There is none, it has expired, it is another installation's, its
+                file was changed, or the clock was set back by more than an hour.
+        """
+        trust = Trust(issuer, keys)
+        return BorrowedSeat(self._session, self._prove(product_id, trust), trust)
+
+    def return_borrowed(self, product_id: str | None = None) -> None:
+        """Returns a borrowed seat early, also one that ``borrowed`` does not accept.
+
+        Raises:
+            NotBorrowedError: There is none.
+            UnfinishedError: The server did not answer. The proof is gone; call this again.
+        """
+        _returned(self._return_borrowed(product_id))
 
     def verify(
         self,

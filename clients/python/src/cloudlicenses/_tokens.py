@@ -51,6 +51,7 @@ class Claims:
     fingerprint: str
     issued_at: datetime
     expires_at: datetime
+    borrowed: bool = False
 
 
 def verify_token(
@@ -95,9 +96,11 @@ class Token:
         except ValueError as error:
             raise ConfigError(f"the key {self.key_id!r} is unusable: {error}") from None
 
-    def verify(self, key: bytes | None, issuer: str | Base, leeway: float) -> Claims:
-        """An issuer given as a Base matches on any port: those of a tenant's nodes differ."""
-        seconds("leeway", leeway, zero=True)
+    def claims(self, key: bytes | None, issuer: str | Base) -> Claims:
+        """Checks all but the times.
+
+        An issuer given as a Base matches on any port: those of a tenant's nodes differ.
+        """
         if key is None:
             raise TokenError(f"the lease token's key {self.key_id!r} is not trusted")
         _check_signature(key, self._signature, self._signed)
@@ -107,6 +110,11 @@ class Token:
             raise TokenError(f"not a lease token: {error}") from None
         if not _trusted(claims.issuer, issuer):
             raise TokenIssuerError(f"the lease token is of another issuer: {claims.issuer!r}")
+        return claims
+
+    def verify(self, key: bytes | None, issuer: str | Base, leeway: float) -> Claims:
+        seconds("leeway", leeway, zero=True)
+        claims = self.claims(key, issuer)
         now = _clock.wall()
         if now >= claims.expires_at.timestamp() + leeway:
             raise TokenExpiredError(f"the lease token expired at {claims.expires_at}")
@@ -115,12 +123,18 @@ class Token:
         return claims
 
 
-def _check_signature(key: bytes, signature: bytes, signed: bytes) -> None:
+def need_cryptography() -> None:
     try:
-        from cryptography.exceptions import InvalidSignature
-        from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PublicKey
+        import cryptography.exceptions  # noqa: F401
     except ImportError as error:
         raise ConfigError("verifying tokens needs the extra cloudlicenses[verify]") from error
+
+
+def _check_signature(key: bytes, signature: bytes, signed: bytes) -> None:
+    need_cryptography()
+    from cryptography.exceptions import InvalidSignature
+    from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PublicKey
+
     try:
         Ed25519PublicKey.from_public_bytes(key).verify(signature, signed)
     except InvalidSignature:
@@ -159,6 +173,7 @@ def _claims(data: Json) -> Claims:
         fingerprint=member(data, "fpr", str, ""),
         issued_at=moment("iat"),
         expires_at=moment("exp"),
+        borrowed=data.get("brw") is True,
     )
 
 
@@ -208,7 +223,7 @@ class KeyCache:
         return self._keys.get(key_id)
 
     async def _fetch(self, limit: float) -> LicenseError | None:
-        call = Call("/.well-known/jwks.json", None, _parse_keys, alone=True)
+        call = Call("/.well-known/jwks.json", None, _parse_keys, method="GET", alone=True)
         try:
             self._keys = (await self._caller.perform(call, limit)).value
         except LicenseError as error:

@@ -61,8 +61,10 @@ class Transport:
 
     async def attempt(self, call: Call[T], limit: float) -> Answer[T] | Failure:
         """Sends a call once, and waits for at most ``limit`` seconds."""
-        target = self._router.pick(write=call.body is not None)
-        limit = min(limit, self._settings.attempt_timeout, PATIENCE if target.hinted else limit)
+        target = self._router.pick(write=call.method != "GET")
+        patience = call.hold + PATIENCE
+        longest = max(self._settings.attempt_timeout, patience if call.hold else 0)
+        limit = min(limit, longest, patience if target.hinted else limit)
         progress, sent = _Progress(), Moment.now()
         # httpx's timeouts are for each read, so a reply that trickles would never meet them.
         exchange = asyncio.ensure_future(self._exchange(call, target, progress, limit))
@@ -101,10 +103,9 @@ class Transport:
 
         async def send(host: str) -> httpx.Response:
             url = target.base.url.copy_with(host=host, path=call.path)
-            method = "GET" if call.body is None else "POST"
             return await self._http.handle_async_request(
                 httpx.Request(
-                    method, url, headers=headers, content=call.body, extensions=extensions
+                    call.method, url, headers=headers, content=call.body, extensions=extensions
                 )
             )
 
@@ -127,7 +128,7 @@ class Transport:
                 self._router.learn(response.headers.get("X-Leader"))
             raise refusal
         try:
-            value = call.parse(_wire.decode(body))
+            value = call.parse({} if response.status_code == 204 else _wire.decode(body))
         except ValueError as error:
             raise _wire.foreign(error) from None
         self._router.learn(response.headers.get("X-Leader"))

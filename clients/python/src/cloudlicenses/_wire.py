@@ -46,9 +46,11 @@ class Call(Generic[T]):
     """One request, which is sent as often as needed."""
 
     path: str
-    body: bytes | None  # None: a GET, which changes nothing
+    body: bytes | None
     parse: Callable[[Json], T]
     key: str | None = None
+    method: str = "POST"
+    hold: int = 0  # seconds for which the server may keep the answer back
     alone: bool = False  # never in a batch
     unknown: bool = False  # an attempt may have been carried out unnoticed
     abandoned: bool = False  # nobody waits for it, so no further attempt is made
@@ -83,6 +85,7 @@ class Grant(NamedTuple):
     type: LeaseType
     seats: int
     overage_count: int
+    shared_count: int
     issued_at: datetime
     expires_at: datetime
     ttl: float
@@ -94,6 +97,27 @@ class Grant(NamedTuple):
 class Beat(NamedTuple):
     expires_at: datetime
     token: str | None
+
+
+@dataclass(frozen=True)
+class Ticket:
+    """Where a checkout stands in the queue.
+
+    Attributes:
+        place: 1 is the next to be served.
+        estimated_wait: Seconds until then; None while the server cannot tell.
+    """
+
+    id: str
+    place: int
+    estimated_wait: float | None
+
+
+class Loan(NamedTuple):
+    """The reply to a borrowing or its extension. The token says the rest."""
+
+    lease_id: str
+    token: str
 
 
 def encode(body: Json) -> bytes:
@@ -147,9 +171,44 @@ def checkout_call(body: bytes | None, key: str) -> Call[Grant]:
     return Call(_PREFIX + "checkout", body, parse_grant, key)
 
 
-def heartbeat_call(lease_id: str, *, token: bool) -> Call[Beat]:
-    body = {"lease_id": lease_id, **({"token": True} if token else {})}
-    return Call(_PREFIX + "heartbeat", encode(body), _parse_beat)
+def waiting_call(checkout: Call[Grant], hold: int, ticket: Ticket | None) -> Call[Grant | Ticket]:
+    def parse(data: Json) -> Grant | Ticket:
+        return parse_grant(data) if data.get("lease_id") else _parse_ticket(data)
+
+    assert checkout.body is not None
+    body = {**decode(checkout.body), "wait_seconds": hold}
+    if ticket is not None:
+        body["ticket_id"] = ticket.id
+    return Call(checkout.path, encode(body), parse, checkout.key, hold=hold, alone=True)
+
+
+def leave_call(ticket: Ticket) -> Call[None]:
+    return Call(f"/api/v1/queue/{ticket.id}", None, lambda _: None, method="DELETE", alone=True)
+
+
+def renewal_body(request: bytes | None, product_id: str, *, waited: bool) -> bytes:
+    """Returns the checkout that replaces an expired lease: of the product that is in use."""
+    assert request is not None
+    body = decode(request)
+    if body.pop("fallbacks", None) and product_id:
+        body["product_id"] = product_id
+    if waited:
+        body.setdefault("allow_overage", False)  # as it was while waiting
+    return encode(body)
+
+
+def borrow_call(body: bytes, key: str) -> Call[Loan]:
+    return Call(_PREFIX + "checkout", body, _parse_loan, key)
+
+
+def extend_call(lease_id: str, seconds: int) -> Call[Loan]:
+    body = {"lease_id": lease_id, "borrow_seconds": seconds}
+    return Call(_PREFIX + "heartbeat", encode(body), _parse_loan)
+
+
+def heartbeat_call(lease_id: str, *, token: bool, idle: bool) -> Call[Beat]:
+    flags = {name: True for name, on in (("token", token), ("idle", idle)) if on}
+    return Call(_PREFIX + "heartbeat", encode({"lease_id": lease_id, **flags}), _parse_beat)
 
 
 def return_call(lease_id: str, *, crashed: bool = False) -> Call[datetime]:
@@ -185,6 +244,7 @@ def parse_grant(data: Json) -> Grant:
         type=lease_type(member(data, "type", str, "")),
         seats=member(data, "count", int, 1),
         overage_count=member(data, "overage_count", int, 0),
+        shared_count=member(data, "shared_count", int, 0),
         issued_at=issued_at,
         expires_at=expires_at,
         ttl=(expires_at - issued_at).total_seconds(),
@@ -206,6 +266,18 @@ def _ended(data: Json) -> RefusalError:
 
 def _parse_beat(data: Json) -> Beat:
     return Beat(timestamp(data, "expires_at"), member(data, "token", str, "") or None)
+
+
+def _parse_ticket(data: Json) -> Ticket:
+    ticket_id, estimate = member(data, "ticket_id", str), "estimated_wait_seconds"
+    if not re.fullmatch(r"[A-Za-z0-9_-]+", ticket_id):  # it becomes part of a path
+        raise ValueError("ticket_id is not an ID")
+    seconds = None if data.get(estimate) is None else number(data, estimate)
+    return Ticket(ticket_id, member(data, "place", int), seconds)
+
+
+def _parse_loan(data: Json) -> Loan:
+    return Loan(member(data, "lease_id", str), member(data, "token", str, ""))
 
 
 def parse_problem(status: int, data: Json, after: float = 0, request_id: str = "") -> RefusalError:

@@ -23,6 +23,7 @@ from typing import Any, TypeVar
 
 import anyio
 
+from ._borrower import Borrower
 from ._calls import Caller
 from ._errors import ClientClosedError
 from ._keeper import FAREWELL, Keeper, log
@@ -131,6 +132,7 @@ class Worker:
         caller = Caller(self._transport, separate=settings.separate)
         self.keeper = Keeper(settings, caller)
         self.keys = KeyCache(caller, settings.timeout)
+        self.borrower = Borrower(settings, caller, self.keeper, self.keys)
         self.busy = threading.RLock()
         self._loop = _Loop(self.busy)
         self._stop: asyncio.Future[None] = self._loop.create_future()

@@ -5,9 +5,12 @@ from __future__ import annotations
 from typing import Any
 
 import cloudlicenses
+from cloudlicenses import AsyncBorrowedSeat as AsyncBorrowedSeat
 from cloudlicenses import AsyncLease as AsyncLease
+from cloudlicenses import BorrowedSeat as BorrowedSeat
 from cloudlicenses import Lease as Lease
 from cloudlicenses import LeaseType as LeaseType
+from cloudlicenses import Ticket as Ticket
 from cloudlicenses.errors import *  # noqa: F403
 
 from . import product

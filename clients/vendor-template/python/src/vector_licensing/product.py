@@ -23,6 +23,7 @@ MESSAGES: dict[type[cl.LicenseError], str] = {
     cl.LeaseExpiredError: "Your license session has expired. Save your work and start again.",
     cl.LeaseReleasedError: "Your license admin has ended this session. Save your work.",
     cl.LeaseLapsedError: "The license server has been away for too long. Save your work.",
+    cl.NotBorrowedError: "No license is borrowed on this machine. Connect, and borrow one.",
     cl.UnauthenticatedError: "The license server does not know this key. Check LICENSE_API_KEY.",
     cl.KeyExpiredError: "Your API key has expired. Ask your license admin for a new one.",
     cl.KeyRevokedError: "Your API key was revoked. Ask your license admin for a new one.",

@@ -1,0 +1,166 @@
+"""What a borrowed seat's file proves, and what becomes of calls that are cut short."""
+
+import asyncio
+import json
+import os
+import stat
+import sys
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+from fake import Signer, until
+
+import cloudlicenses as cl
+from cloudlicenses import _keeper
+
+HOUR = 3600
+DAY = 24 * HOUR
+
+
+@pytest.fixture
+def client(server, connect):
+    server.keys = [server.signer.published]
+    return connect()
+
+
+@pytest.fixture
+def seat(client):
+    return client.borrow("alice", DAY)
+
+
+@pytest.fixture
+def file(seat, tmp_path):
+    (path,) = tmp_path.glob("cloudlicenses/leases/borrowed-*.python")
+    return path
+
+
+def change(file, **members):
+    time, record = file.read_text().split("\n")
+    file.write_text(f"{time}\n{json.dumps(json.loads(record) | members)}")
+
+
+def test_the_file_is_private_and_outlasts_the_client(server, client, seat, file):
+    client.close()
+    assert stat.S_IMODE(file.stat().st_mode) == 0o600
+    assert "clsk_" not in file.read_text()
+    assert client.borrowed().id == seat.id
+    assert server.live == {seat.id}
+
+
+def test_another_fingerprint_proves_nothing_and_borrows_in_its_place(server, connect, seat):
+    other = connect(fingerprint="sha256:other")
+    with pytest.raises(cl.NotBorrowedError, match="fingerprint"):
+        other.borrowed()
+    new = other.borrow("alice", DAY)
+    assert server.live == {new.id} != {seat.id}
+    with pytest.raises(cl.NotBorrowedError):
+        seat.extend(DAY)
+    seat.return_license()
+    assert other.borrowed().id == new.id
+
+
+def test_a_clock_that_is_set_back_gains_no_time(client, seat, sleep_machine):
+    sleep_machine(10 * HOUR)
+    client.borrowed()
+    sleep_machine(-HOUR / 2)
+    assert 13.9 * HOUR < client.borrowed().remaining < 14.1 * HOUR
+    sleep_machine(-HOUR)
+    with pytest.raises(cl.NotBorrowedError, match="clock"):
+        client.borrowed()
+    seat.extend(DAY)  # the server's word on the time
+    assert client.borrowed().remaining > 23.9 * HOUR
+
+
+def test_no_noted_time_allows_a_clock_before_the_token(client, file, sleep_machine):
+    file.write_text("0" * 12 + file.read_text()[12:])
+    sleep_machine(-2 * HOUR)
+    with pytest.raises(cl.NotBorrowedError, match="clock"):
+        client.borrowed()
+
+
+def test_an_expired_seat_stays_expired_and_is_borrowed_anew(server, client, seat, sleep_machine):
+    for step in (DAY + 1, -600):
+        sleep_machine(step)
+        with pytest.raises(cl.NotBorrowedError) as caught:
+            client.borrowed()
+        assert isinstance(caught.value.__cause__, cl.TokenExpiredError)
+    sleep_machine(600)
+    assert seat.remaining == 0
+    server.live.clear()
+    assert client.borrow("alice", DAY).id == "lease-2"
+
+
+def test_a_changed_file_proves_nothing(server, client, seat, file):
+    claims, (head, _, signature) = server.loans[seat.id], seat.token.split(".")
+    more = Signer().sign(claims | {"cnt": 9}).split(".")[1]
+    wrong = [{"brw": False}, {"prd": "cam"}, {"iss": "http://other.localhost"}, {"jti": "lease-9"}]
+    for token in [f"{head}.{more}.{signature}", *(server.signer.sign(claims | w) for w in wrong)]:
+        change(file, token=token)
+        with pytest.raises(cl.NotBorrowedError) as caught:
+            client.borrowed()
+        assert isinstance(caught.value.__cause__, cl.TokenError)
+    for content in (b"", b"\xff" * 12 + b"\n{}", file.read_bytes()[:-9]):
+        file.write_bytes(content)
+        with pytest.raises(cl.NotBorrowedError, match="unusable"):
+            client.borrowed()
+
+
+def test_pinned_keys_win_over_the_saved_one(server, client, seat, file):
+    pinned, other = {"k1": server.signer.published["x"]}, Signer()
+    assert client.borrowed(keys=pinned).id == seat.id
+    change(file, token=other.sign(server.loans[seat.id]), public_key=other.public.hex())
+    assert client.borrowed().id == seat.id
+    with pytest.raises(cl.NotBorrowedError, match="signature"):
+        client.borrowed(keys=pinned)
+
+
+def test_a_return_by_id_ends_the_proof(server, client, seat, file):
+    client.return_license(seat.id)
+    assert not server.live
+    assert not file.exists()
+
+
+def test_a_seat_whose_grant_was_never_heard_of_is_returned(server, connect, client, monkeypatch):
+    monkeypatch.setattr(_keeper, "FAREWELL", 0.01)
+    server.open.clear()
+    with ThreadPoolExecutor() as pool:
+        borrowing = pool.submit(client.borrow, "alice", DAY)
+        until(lambda: server.live)
+        client.close()
+    assert isinstance(borrowing.exception(), cl.ClientClosedError)
+    server.open.set()
+    connect().return_borrowed()
+    assert (len(server.grants), server.live) == (1, set())
+
+
+def test_clients_that_borrow_at_once_get_one_seat(server, connect, client):
+    with ThreadPoolExecutor() as pool:
+        ids = set(pool.map(lambda one: one.borrow("alice", DAY).id, [client, client, connect()]))
+    assert ids == server.live == {"lease-1"}
+
+
+def test_nothing_is_borrowed_that_could_not_be_kept(server, connect, tmp_path, monkeypatch):
+    (tmp_path / "file").touch()
+    for folder in (os.devnull, tmp_path / "file"):
+        with pytest.raises(cl.ConfigError, match="lease_dir"):
+            connect(lease_dir=folder).borrow("alice", DAY)
+        with pytest.raises(cl.NotBorrowedError):
+            connect(lease_dir=folder).borrowed()
+    monkeypatch.setitem(sys.modules, "cryptography.exceptions", None)
+    with pytest.raises(cl.ConfigError, match="verify"):
+        connect().borrow("alice", DAY)
+    assert not server.requests
+
+
+def test_in_asyncio(server, seat):
+    async def main():
+        async with cl.AsyncLicenseClient(product_id="cad") as client:
+            same = client.borrowed()
+            await same.extend(2 * DAY)
+            assert same.remaining > DAY
+            for _ in range(2):
+                await same.return_license()
+            assert same.remaining == 0
+
+    asyncio.run(main())
+    assert server.seen("return") == [{"lease_id": seat.id}]
