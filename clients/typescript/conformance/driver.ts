@@ -29,6 +29,11 @@ interface Command {
   token?: boolean | string;
   metadata?: Record<string, unknown>;
   idempotency_key?: string;
+  wait_ms?: number;
+  fallbacks?: string[];
+  project?: string;
+  idle: boolean;
+  seconds: number;
   lease: number;
   lease_id: string;
   issuer?: string;
@@ -60,6 +65,7 @@ const operations = {
   },
 
   async checkout(c: Command) {
+    const places: number[] = [];
     const lease = await present(client).checkout({
       user: c.user,
       productId: c.product_id,
@@ -71,14 +77,35 @@ const operations = {
       token: c.token === true,
       metadata: c.metadata,
       idempotencyKey: c.idempotency_key,
+      fallbacks: c.fallbacks,
+      project: c.project,
+      waitMs: c.wait_ms,
+      onWait: ({ place }) => place === places.at(-1) || places.push(place),
     });
     leases.set(c.id, lease);
     const report = () => write({ lost: c.id, error: explain(lease.signal.reason) });
     if (lease.signal.aborted) setImmediate(report);
     else lease.signal.addEventListener('abort', report);
     const { id, user, type, count, replayed, token } = lease;
-    return { id, user, type, count, replayed, token, license_id: lease.licenseId, product_id: lease.productId, overage_count: lease.overageCount };
+    const counts = { overage_count: lease.overageCount, shared_count: lease.sharedCount };
+    return { id, user, type, count, replayed, token, places, license_id: lease.licenseId, product_id: lease.productId, ...counts };
   },
+
+  idle: (c: Command) => present(leases.get(c.lease)).setIdle(c.idle),
+
+  async borrow(c: Command) {
+    return lent(await present(client).borrow({ user: c.user, productId: c.product_id, count: c.count, durationMs: c.seconds * 1000 }));
+  },
+
+  borrowed: async (c: Command) => lent(await present(client).borrowed(c.product_id)),
+
+  async extend(c: Command) {
+    const seat = await present(client).borrowed(c.product_id);
+    await seat.extend(c.seconds * 1000);
+    return lent(seat);
+  },
+
+  return_borrowed: (c: Command) => present(client).returnBorrowed(c.product_id),
 
   state(c: Command) {
     const { id, token, signal } = present(leases.get(c.lease));
@@ -96,6 +123,10 @@ const operations = {
   },
 };
 
+function lent({ id, productId, user, count, remainingMs }: cl.BorrowedSeat): object {
+  return { id, user, count, product_id: productId, remaining_seconds: Math.floor(remainingMs / 1000) };
+}
+
 function present<T>(value: T | undefined): T {
   if (value === undefined) throw new Error('the command names a client or lease that does not exist');
   return value;
@@ -104,6 +135,7 @@ function present<T>(value: T | undefined): T {
 const kinds = [
   [cl.LeaseLapsedError, 'lapsed'],
   [cl.ConfigError, 'config'],
+  [cl.NotBorrowedError, 'not_borrowed'],
   [cl.TokenExpiredError, 'token_expired'],
   [cl.TokenNotYetError, 'token_not_yet'],
   [cl.TokenIssuerError, 'token_issuer'],

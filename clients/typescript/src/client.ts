@@ -1,13 +1,17 @@
+import { BorrowedSeat } from './borrowed.js';
+import { Borrower, type Proof } from './borrower.js';
+import { BorrowFile } from './borrowfile.js';
 import { ConfigError } from './errors.js';
 import { Holding } from './holding.js';
 import { FAREWELL_MS, Keeper } from './keeper.js';
 import { PublishedKeys } from './keys.js';
 import { Lease } from './lease.js';
-import type { CallOptions, CheckoutOptions, ClientOptions } from './options.js';
-import { checkTimeout, readSettings } from './settings.js';
+import type { BorrowOptions, CallOptions, CheckoutOptions, ClientOptions, TrustOptions } from './options.js';
+import { Wait } from './queue.js';
+import { checkTimeout, LONGEST_TIMER_MS, readSettings } from './settings.js';
 import { clock, Limit } from './time.js';
 import { Verifier, type VerifierOptions } from './verifier.js';
-import { checkoutCall, returnCall } from './wire.js';
+import { borrowBody, borrowCall, borrowSeconds, checkoutCall, productOf, returnCall, type Answer, type Grant, type Operation } from './wire.js';
 
 /** Talks to one tenant's license server with one API key. Make one for the whole process. */
 export class LicenseClient implements AsyncDisposable {
@@ -18,6 +22,8 @@ export class LicenseClient implements AsyncDisposable {
   readonly #productId: string | undefined;
   readonly #keeper: Keeper;
   readonly #keys: PublishedKeys;
+  readonly #borrower: Borrower;
+  readonly #waits = new Set<Limit>();
   readonly #calls = new Map<Limit, Promise<unknown>>();
   #recovery: Promise<void> | undefined;
   #closing: Promise<void> | undefined;
@@ -34,30 +40,64 @@ export class LicenseClient implements AsyncDisposable {
     this.#productId = options.productId;
     this.#keeper = new Keeper(settings, options.separate ?? false);
     this.#keys = new PublishedKeys(this.#keeper.sender, settings.timeoutMs);
+    this.#borrower = new Borrower(this.#keeper, this.#keys);
   }
 
   /**
    * Checks seats out and starts their heartbeats. All attempts share an idempotency key: one lease, one charge.
    *
-   * @throws RefusalError such as `LicenseUnavailableError` or `OverageMaxExceededError`
+   * @throws RefusalError such as `LicenseUnavailableError`, also at the end of a wait, or `OverageMaxExceededError`
    * @throws UnfinishedError if there is no definite answer in time, or the signal is aborted
    */
   async checkout(options: CheckoutOptions): Promise<Lease> {
-    const keeper = this.#keeper;
     const call = checkoutCall(options, this.#productId);
+    if ((options.waitMs ?? 0) !== 0) return this.#waitFor(call, options);
     return this.#call(options, async (limit) => {
-      await limit.wait((this.#recovery ??= keeper.file.recover(keeper.sender)));
-      if (this.#closing) throw closed();
+      await this.#recover(limit);
       const askedAt = clock.now();
-      const answer = await keeper.gatherer.send(call, limit);
-      // A replayed grant may be one that is kept already. Kept twice, it would be checked out again twice.
-      const known = keeper.find(answer.value.id);
-      const same = known?.state === 'held' && !answer.value.ended;
-      const holding = same ? known : new Holding(keeper, call, answer, askedAt);
-      if (!this.#closing) return new Lease(holding, answer.replayed, keeper.settings.timeoutMs);
+      const answer = await this.#keeper.gatherer.send(call, limit);
+      const holding = this.#known(answer) ?? new Holding(this.#keeper, call, answer, askedAt);
+      if (!this.#closing) return new Lease(holding, answer.replayed, this.#keeper.settings.timeoutMs);
       await holding.giveBack(limit).catch(() => {});
       throw closed();
     });
+  }
+
+  /**
+   * Borrows committed seats, and saves their proof. If the product is borrowed already, that seat is extended, with its
+   * user and count.
+   *
+   * @throws RefusalError such as `BorrowNotAllowedError`
+   * @throws UnfinishedError if there is no definite answer: borrow again, or call `returnBorrowed`
+   */
+  async borrow(options: BorrowOptions): Promise<BorrowedSeat> {
+    const productId = productOf(options.productId, this.#productId);
+    const seconds = borrowSeconds(options.durationMs);
+    const call = borrowCall(borrowBody(options, productId, seconds));
+    return this.#call(options, async (limit) => {
+      await this.#recover(limit);
+      return this.#seat(await this.#borrower.borrow(productId, call, seconds, options, limit), options);
+    });
+  }
+
+  /**
+   * Proves a borrowed seat without a network. Pinned keys win over the key that was saved.
+   *
+   * @throws NotBorrowedError if there is none, it has expired, it is another installation's, its file was changed, or the
+   * clock was set back by more than an hour
+   */
+  async borrowed(productId?: string, trust: TrustOptions = {}): Promise<BorrowedSeat> {
+    return this.#seat(await this.#borrower.prove(productOf(productId, this.#productId), trust), trust);
+  }
+
+  /**
+   * Returns a borrowed seat early, also one that `borrowed` does not accept.
+   *
+   * @throws NotBorrowedError if there is none
+   * @throws UnfinishedError if the server is away. The proof is gone; call this again.
+   */
+  async returnBorrowed(productId?: string, options: CallOptions = {}): Promise<void> {
+    await this.#call(options, (limit) => this.#borrower.giveBack(productOf(productId, this.#productId), undefined, limit));
   }
 
   /**
@@ -68,7 +108,11 @@ export class LicenseClient implements AsyncDisposable {
    */
   async returnLicense(leaseId: string, options: CallOptions = {}): Promise<void> {
     await this.#call<unknown>(options, (limit) => {
-      return this.#keeper.find(leaseId)?.giveBack(limit) ?? this.#keeper.gatherer.send(returnCall(leaseId), limit);
+      const holding = this.#keeper.find(leaseId);
+      if (holding) return holding.giveBack(limit);
+      // The token of a borrowed seat must not stay behind.
+      const productId = BorrowFile.productOf(this.#keeper.settings, leaseId);
+      return productId ? this.#borrower.giveBack(productId, leaseId, limit) : this.#keeper.gatherer.send(returnCall(leaseId), limit);
     });
   }
 
@@ -77,9 +121,10 @@ export class LicenseClient implements AsyncDisposable {
     return Verifier.forServer(options, this.#keeper.settings.home, this.#keys);
   }
 
-  /** Returns all seats. It takes 3 s at most and never throws: what is left is returned by the next start, or expires. */
+  /** Ends all waits, and returns all seats but the borrowed ones. It takes 3 s at most and never throws: what is left is returned by the next start, or expires. */
   close(): Promise<void> {
     return (this.#closing ??= new Limit(FAREWELL_MS).run(async (limit) => {
+      for (const wait of this.#waits) wait.cancel(closed());
       // A checkout that is on its way returns its own seat.
       await Promise.all([this.#keeper.returnAll(limit), limit.wait(Promise.allSettled(this.#calls.values()))]);
       for (const call of this.#calls.keys()) call.cancel(closed());
@@ -89,6 +134,40 @@ export class LicenseClient implements AsyncDisposable {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
+  }
+
+  #waitFor(call: Operation<Grant>, options: CheckoutOptions): Promise<Lease> {
+    const { sender, settings } = this.#keeper;
+    const wait = new Wait(sender, call, options.waitMs ?? 0, settings.attemptTimeoutMs);
+    // A checkout in the grace period takes no overage that the waiting one would have declined.
+    const request = checkoutCall({ ...options, allowOverage: options.allowOverage ?? false }, this.#productId);
+    return this.#call({ signal: options.signal, timeoutMs: LONGEST_TIMER_MS }, async (limit) => {
+      await this.#recover(limit);
+      this.#waits.add(limit);
+      if (this.#closing) limit.cancel(closed());
+      const answer = await wait.run(limit, options.onWait).finally(() => this.#waits.delete(limit));
+      const known = this.#known(answer);
+      const holding = known ?? new Holding(this.#keeper, request, answer, wait.askedAt);
+      if (!limit.ended) return new Lease(holding, answer.replayed, settings.timeoutMs);
+      if (!known) await new Limit(FAREWELL_MS).run((farewell) => holding.giveBack(farewell)).catch(() => {});
+      throw wait.progress.endedBy(limit);
+    });
+  }
+
+  /** Returns the seats that crashed processes have left, once. */
+  async #recover(limit: Limit): Promise<void> {
+    await limit.wait((this.#recovery ??= this.#keeper.file.recover(this.#keeper.sender)));
+    if (this.#closing) throw closed();
+  }
+
+  /** A replayed grant may be one that is kept already. Kept twice, it would be checked out again twice. */
+  #known({ value: grant }: Answer<Grant>): Holding | undefined {
+    const known = this.#keeper.find(grant.id);
+    return known?.state === 'held' && !grant.ended ? known : undefined;
+  }
+
+  #seat(proof: Proof, trust: TrustOptions): BorrowedSeat {
+    return new BorrowedSeat(proof, trust, this.#borrower, (options, work) => this.#call(options, work));
   }
 
   async #call<T>({ signal, timeoutMs = this.#keeper.settings.timeoutMs }: CallOptions, work: (limit: Limit) => Promise<T>): Promise<T> {

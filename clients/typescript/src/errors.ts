@@ -88,6 +88,11 @@ export class LeaseLapsedError extends LicenseError {
   override name = 'LeaseLapsedError';
 }
 
+/** No usable seat of a product is borrowed. If its token is why, that error is the `cause`. */
+export class NotBorrowedError extends LicenseError {
+  override name = 'NotBorrowedError';
+}
+
 /** A lease token is not valid. Unless it is of a subclass: malformed, altered, or signed by an unknown key. */
 export class TokenError extends LicenseError {
   override name = 'TokenError';

@@ -1,10 +1,9 @@
-import { randomUUID } from 'node:crypto';
 import { LeaseExpiredError, LeaseNotFoundError, LeaseReleasedError } from './codes.js';
 import { describe, LeaseLapsedError, UnfinishedError, type LicenseError, type RefusalError } from './errors.js';
 import type { Keeper } from './keeper.js';
 import { FIRST_PAUSE_MS, isDefinite, retryAfterMs } from './sender.js';
 import { clock, jitter, Limit, SLACK_MS } from './time.js';
-import { heartbeatCall, returnCall, type Answer, type Grant, type Operation } from './wire.js';
+import { heartbeatCall, renewalCall, returnCall, type Answer, type Grant, type Operation } from './wire.js';
 
 /** Bounds the pause after a failed heartbeat. */
 const LONGEST_PAUSE_MS = 5000;
@@ -27,6 +26,9 @@ export class Holding {
   readonly loss = new AbortController();
   readonly #keeper: Keeper;
   readonly #request: Operation<Grant>;
+  #idle = false;
+  /** No heartbeat has left with the present value of `idle`. */
+  #idleUnsent = false;
   #ttlMs = 0;
   #dueAt = 0;
   #lapsesAt = 0;
@@ -51,6 +53,18 @@ export class Holding {
   get nextAt(): number {
     if (this.state !== 'held') return Infinity;
     return this.#step ? this.#lapsesAt : Math.min(this.#dueAt, this.#lapsesAt);
+  }
+
+  get idle(): boolean {
+    return this.#idle;
+  }
+
+  set idle(idle: boolean) {
+    if (idle === this.#idle) return;
+    this.#idle = idle;
+    this.#idleUnsent = true;
+    this.#dueAt = clock.now();
+    this.#keeper.schedule(this.nextAt);
   }
 
   tick(now: number): void {
@@ -109,6 +123,7 @@ export class Holding {
     this.grant = grant;
     this.#ttlMs = grant.expiresAt - grant.issuedAt;
     this.ids.push(grant.id);
+    this.#idleUnsent = this.#idle;
     this.#extend(replayed ? askedAt : sentAt);
     const now = clock.now();
     // The age of a replayed grant is unknown, and any answer may have taken longer than the lease lives.
@@ -120,7 +135,7 @@ export class Holding {
   /** The server has extended the lease by its TTL at some time after `sentAt`. */
   #extend(sentAt: number): void {
     this.#lapsesAt = sentAt + this.#ttlMs + this.#keeper.settings.graceMs;
-    this.#dueAt = this.#keeper.nextBeat(sentAt, this.grant.heartbeatMs);
+    this.#dueAt = this.#idleUnsent ? sentAt : this.#keeper.nextBeat(sentAt, this.grant.heartbeatMs);
     this.#reprieved = false;
     this.#failures = 0;
     this.#lastError = undefined;
@@ -133,8 +148,10 @@ export class Holding {
   }
 
   async #beat(limit: Limit): Promise<void> {
+    const call = heartbeatCall(this.grant.id, this.grant.token !== undefined, this.#idle);
+    this.#idleUnsent = false;
     try {
-      const { value, sentAt } = await this.#keeper.gatherer.send(heartbeatCall(this.grant.id, this.grant.token !== undefined), limit);
+      const { value, sentAt } = await this.#keeper.gatherer.send(call, limit);
       this.grant = { ...this.grant, expiresAt: Math.max(this.grant.expiresAt, value.expiresAt), token: value.token || this.grant.token };
       this.#extend(sentAt);
     } catch (error) {
@@ -150,7 +167,7 @@ export class Holding {
     if (why instanceof LeaseReleasedError || this.#keeper.settings.graceMs === 0) return this.#lose(why);
     this.#dueAt = clock.now();
     this.#lastError = why;
-    this.#renewal = { call: { ...this.#request, idempotencyKey: randomUUID() }, askedAt: this.#dueAt, unknown: false };
+    this.#renewal = { call: renewalCall(this.#request, this.grant.productId), askedAt: this.#dueAt, unknown: false };
   }
 
   /** Throws if there is no definite answer. */
@@ -196,6 +213,6 @@ export class Holding {
   }
 }
 
-function isGone(error: unknown): error is RefusalError {
+export function isGone(error: unknown): error is RefusalError {
   return error instanceof LeaseExpiredError || error instanceof LeaseReleasedError || error instanceof LeaseNotFoundError;
 }

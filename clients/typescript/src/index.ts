@@ -1,11 +1,13 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 
+export type { BorrowedSeat } from './borrowed.js';
 export { LicenseClient } from './client.js';
 export * from './codes.js';
 export {
   ConfigError,
   LeaseLapsedError,
   LicenseError,
+  NotBorrowedError,
   RefusalError,
   TokenError,
   TokenExpiredError,
@@ -16,6 +18,6 @@ export {
 export type { FieldError, Problem } from './errors.js';
 export type { Lease } from './lease.js';
 export { VERSION } from './options.js';
-export type { CallOptions, CheckoutOptions, ClientOptions, LeaseType } from './options.js';
+export type { BorrowOptions, CallOptions, CheckoutOptions, ClientOptions, LeaseType, Ticket, TrustOptions } from './options.js';
 export { Verifier } from './verifier.js';
 export type { Claims, VerifierOptions } from './verifier.js';

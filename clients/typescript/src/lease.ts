@@ -51,6 +51,11 @@ export class Lease implements AsyncDisposable {
     return this.#holding.grant.overageCount;
   }
 
+  /** How many of its seats another lease held at the checkout. Those cost nothing. */
+  get sharedCount(): number {
+    return this.#holding.grant.sharedCount;
+  }
+
   /** By the server's clock. */
   get issuedAt(): Date {
     return new Date(this.#holding.grant.issuedAt);
@@ -72,6 +77,15 @@ export class Lease implements AsyncDisposable {
    */
   get signal(): AbortSignal {
     return this.#holding.loss.signal;
+  }
+
+  get idle(): boolean {
+    return this.#holding.idle;
+  }
+
+  /** Says whether nobody uses the application. An idle lease may be lost to one who waits. A change is sent at once, in the background. */
+  setIdle(idle = true): void {
+    this.#holding.idle = Boolean(idle);
   }
 
   /**

@@ -103,7 +103,7 @@ export class LeaseFile {
   }
 }
 
-function quietly(act: () => void): void {
+export function quietly(act: () => void): void {
   try {
     act();
   } catch {

@@ -35,7 +35,7 @@ export interface ClientOptions {
   /** Put before this library's own `User-Agent`. */
   userAgent?: string | undefined;
   /**
-   * The folder for the file by which the next start returns the seats after a crash; `false` for no file.
+   * The folder for borrowed seats, and for the file by which the next start returns seats after a crash; `false` for none.
    * Default: `cloudlicenses/leases` in the user's cache folder.
    */
   leaseDir?: string | false | undefined;
@@ -67,7 +67,7 @@ export interface CheckoutOptions extends CallOptions {
   version?: string | undefined;
   /** How long the lease lives without a heartbeat: 60 to 86,400. Default: 300. */
   ttlSeconds?: number | undefined;
-  /** `false` declines seats that cost extra. */
+  /** Whether to take seats that cost extra. Default: unless the checkout waits. */
   allowOverage?: boolean | undefined;
   /** Asks for a signed token that proves the lease. */
   token?: boolean | undefined;
@@ -75,4 +75,36 @@ export interface CheckoutOptions extends CallOptions {
   metadata?: Readonly<Record<string, unknown>> | undefined;
   /** That of an `UnfinishedError`, to learn how its checkout ended. Default: a new one. */
   idempotencyKey?: string | undefined;
+  /** Products or licenses that may serve the checkout instead, in this order. */
+  fallbacks?: readonly string[] | undefined;
+  /** What the seats are used for. The tenant's rules may name it. */
+  project?: string | undefined;
+  /** How long to wait in the queue if no seat is free. It takes the place of `timeoutMs`. Default: 0. */
+  waitMs?: number | undefined;
+  /** Is told the place every few seconds while the checkout waits. What it throws ends the wait. */
+  onWait?: ((ticket: Ticket) => void) | undefined;
+}
+
+/** Where a checkout stands in the queue. */
+export interface Ticket {
+  id: string;
+  /** 1 is the next to be served. */
+  place: number;
+  /** Is missing while the server cannot tell. */
+  estimatedWaitMs: number | undefined;
+}
+
+/** Which tokens are trusted. */
+export interface TrustOptions {
+  /** The tenant's URL, which a token must name exactly. Default: the scheme and host of the client's, with any port. */
+  issuer?: string | undefined;
+  /** Pins the trusted keys: the `x` for each `kid` of `/.well-known/jwks.json`. None are fetched then. */
+  keys?: Readonly<Record<string, string>> | undefined;
+}
+
+type Borrowable = 'user' | 'productId' | 'vendorId' | 'count' | 'version' | 'project' | 'metadata';
+
+export interface BorrowOptions extends CallOptions, TrustOptions, Pick<CheckoutOptions, Borrowable> {
+  /** Counted from now: a minute up to what the license allows, 30 days at most. */
+  durationMs: number;
 }

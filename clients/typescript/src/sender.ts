@@ -9,7 +9,7 @@ import { parseObject, parseRefusal, text, type Answer, type Call } from './wire.
 export const HINTED_ATTEMPT_MS = 1000;
 /** The pause between attempts doubles. A new leader is usually elected within a second. */
 export const FIRST_PAUSE_MS = 50;
-const LONGEST_PAUSE_MS = 2000;
+export const LONGEST_PAUSE_MS = 2000;
 
 /** What has come of a call so far. */
 export class Progress {
@@ -18,6 +18,8 @@ export class Progress {
   unknown = false;
   /** The last attempt's error. */
   cause: unknown;
+  /** Another attempt would fail like the last. */
+  final = false;
   readonly #idempotencyKey: string | undefined;
 
   constructor(call: Call<unknown>) {
@@ -81,10 +83,12 @@ export class Sender {
 
   /** Throws a RefusalError or an UnfinishedError. */
   async send<T>(call: Call<T>, limit: Limit, { once, tried, progress = new Progress(call) }: Manner = {}): Promise<Answer<T>> {
-    const write = call.body !== undefined;
+    const write = call.body !== undefined || call.method === 'DELETE';
+    const patienceMs = (call.holdMs ?? 0) + HINTED_ATTEMPT_MS;
+    const longestMs = Math.max(this.#settings.attemptTimeoutMs, call.holdMs ? patienceMs : 0);
     for (let pauseMs = FIRST_PAUSE_MS; !limit.ended; pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS)) {
       const target = this.#router.pick(write);
-      const timeoutMs = Math.min(this.#settings.attemptTimeoutMs, target.hinted ? HINTED_ATTEMPT_MS : Infinity);
+      const timeoutMs = Math.min(longestMs, target.hinted ? patienceMs : Infinity);
       const attempt: Attempt = { target, timeoutMs };
       let next;
       progress.attempts++;
@@ -99,7 +103,8 @@ export class Sender {
         tried?.();
       }
       if (limit.ended || next === 'now') continue;
-      if (next === 'never' || once) throw progress.givenUp();
+      progress.final = next === 'never';
+      if (progress.final || once) throw progress.givenUp();
       // oxlint-disable-next-line no-await-in-loop
       await progress.pause(pauseMs, limit);
     }
@@ -114,7 +119,7 @@ export class Sender {
       if (refusal.code) this.#router.learn(headers['x-leader']);
       throw refusal;
     }
-    const reply = parseObject(body);
+    const reply = status === 204 ? {} : parseObject(body);
     const value = reply && call.parse(reply);
     if (value === undefined) throw new Error('the reply is not one of a license server');
     this.#router.learn(headers['x-leader']);

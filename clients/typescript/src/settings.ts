@@ -8,7 +8,7 @@ import { identify } from './fingerprint.js';
 import { VERSION, type ClientOptions } from './options.js';
 
 /** A longer timer would fire at once. */
-const LONGEST_TIMER_MS = 2 ** 31 - 1;
+export const LONGEST_TIMER_MS = 2 ** 31 - 1;
 
 /** A client's options, checked and with their defaults. */
 export interface Settings {
@@ -17,6 +17,7 @@ export interface Settings {
   apiKey: string;
   hostname: string;
   application: string;
+  fingerprint: string;
   /** Those that all requests have. */
   headers: Record<string, string>;
   /** Reads what a TLS connection needs. */
@@ -46,6 +47,7 @@ export function readSettings(options: ClientOptions, env: NodeJS.ProcessEnv = pr
   const hostname = options.hostname || os.hostname().trim();
   const libVersion = options.libVersion || VERSION;
   const identity = identify(options.application, libVersion);
+  const fingerprint = options.fingerprint || identity.fingerprint;
   const agent = options.userAgent ? `${headerValue('userAgent', options.userAgent)} ` : '';
   const headers = {
     Host: home.host,
@@ -54,7 +56,7 @@ export function readSettings(options: ClientOptions, env: NodeJS.ProcessEnv = pr
     'User-Agent': `${agent}cloudlicenses-typescript/${VERSION}`,
     'X-Lib-Version': headerValue('libVersion', libVersion),
     'X-Hostname': headerValue('hostname', hostname),
-    'X-App-Fingerprint': headerValue('fingerprint', options.fingerprint || identity.fingerprint),
+    'X-App-Fingerprint': headerValue('fingerprint', fingerprint),
     'X-App-Binary': identity.binary,
   };
   return {
@@ -63,6 +65,7 @@ export function readSettings(options: ClientOptions, env: NodeJS.ProcessEnv = pr
     apiKey,
     hostname,
     application: identity.file,
+    fingerprint,
     headers: Object.fromEntries(Object.entries(headers).filter(([, value]) => value !== '')),
     credentials: credentials(options.caFile, options.clientCert ?? env.LICENSE_CLIENT_CERT, options.clientKey ?? env.LICENSE_CLIENT_KEY),
     leaseDir: leaseDir(options.leaseDir, env),

@@ -61,6 +61,8 @@ export class Transport {
     // Node does not end while it connects. Without this gap, the overlapping heartbeats of many leases
     // would keep a program that is done alive for as long as their packets are dropped.
     if (limit.background && performance.now() < (this.#silentUntil.get(attempt.target.url) ?? 0)) throw noConnection(attempt);
+    // Requests that the server holds would take the turns of heartbeats.
+    if (call.holdMs) return this.#exchange(call, attempt, limit);
     if (this.#running < MOST_REQUESTS) this.#running++;
     else await this.#turn(limit);
     try {
@@ -132,7 +134,7 @@ export class Transport {
     if (call.idempotencyKey) headers['Idempotency-Key'] = headerValue('idempotencyKey', call.idempotencyKey);
     const options: http.RequestOptions & Pick<net.TcpNetConnectOpts, 'autoSelectFamilyAttemptTimeout'> = {
       agent: this.#agent,
-      method: call.body === undefined ? 'GET' : 'POST',
+      method: call.method ?? (call.body === undefined ? 'GET' : 'POST'),
       host: bare(url),
       port: url.port,
       path: call.path,

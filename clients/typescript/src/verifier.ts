@@ -1,7 +1,7 @@
 import { verify, type KeyObject } from 'node:crypto';
 import { ConfigError, TokenError, TokenExpiredError, TokenIssuerError, TokenNotYetError } from './errors.js';
 import { decodeStrictly, publicKey, type PublishedKeys } from './keys.js';
-import type { CallOptions, LeaseType } from './options.js';
+import type { CallOptions, LeaseType, TrustOptions } from './options.js';
 import { number, parseObject, text, type Json } from './wire.js';
 
 /** A token normally has a few hundred characters. */
@@ -9,11 +9,7 @@ const LONGEST_TOKEN = 8 << 10;
 /** The end of the year 9999. */
 const LATEST_SECONDS = 253_402_300_799;
 
-export interface VerifierOptions {
-  /** The tenant's URL, which a token must name exactly. Default: the scheme and host of the client's, with any port. */
-  issuer?: string | undefined;
-  /** Pins the trusted keys: the `x` for each `kid` of `/.well-known/jwks.json`. None are fetched then. */
-  keys?: Readonly<Record<string, string>> | undefined;
+export interface VerifierOptions extends TrustOptions {
   /** The tolerated difference between this machine's clock and the server's. Default: 30,000. */
   leewayMs?: number | undefined;
 }
@@ -32,6 +28,8 @@ export interface Claims {
   count: number;
   /** That of the application which checked the lease out. */
   fingerprint: string;
+  /** Whether the seats are borrowed for use without a network. */
+  borrowed: boolean;
 }
 
 /** Checks lease tokens without asking the server about the lease. */
@@ -74,6 +72,16 @@ export class Verifier {
    * @throws UnfinishedError if the keys cannot be fetched
    */
   async verify(token: string, options: CallOptions = {}): Promise<Claims> {
+    const { claims } = await this.inspect(token, options);
+    const { issuedAt, expiresAt } = claims;
+    const now = Date.now();
+    if (now >= expiresAt.getTime() + this.#leewayMs) throw new TokenExpiredError(`lease token has expired: at ${expiresAt.toISOString()}`);
+    if (now + this.#leewayMs < issuedAt.getTime()) throw new TokenNotYetError(`lease token is from the future: ${issuedAt.toISOString()}`);
+    return claims;
+  }
+
+  /** @internal Checks all but the times. */
+  async inspect(token: string, options: CallOptions = {}): Promise<{ claims: Claims; keyId: string; key: KeyObject }> {
     if (typeof token !== 'string') throw invalid('not a string');
     if (token.length > LONGEST_TOKEN) throw invalid(`longer than ${LONGEST_TOKEN} characters`);
     const parts = token.split('.');
@@ -90,12 +98,9 @@ export class Verifier {
     if (!verify(null, Buffer.from(`${head}.${payload}`), key, signature)) throw invalid('the signature does not hold');
 
     const claims = claimsOf(decodePart(payload));
-    const { issuer, issuedAt, expiresAt } = claims;
+    const { issuer } = claims;
     if (!this.#trusts(issuer)) throw new TokenIssuerError(`lease token is of another issuer: ${JSON.stringify(issuer)}`);
-    const now = Date.now();
-    if (now >= expiresAt.getTime() + this.#leewayMs) throw new TokenExpiredError(`lease token has expired: at ${expiresAt.toISOString()}`);
-    if (now + this.#leewayMs < issuedAt.getTime()) throw new TokenNotYetError(`lease token is from the future: ${issuedAt.toISOString()}`);
-    return claims;
+    return { claims, keyId: id, key };
   }
 
   #trusts(issuer: string): boolean {
@@ -131,6 +136,7 @@ function claimsOf(payload: Json): Claims {
     type: payload.typ === 'overage' ? 'overage' : 'commit',
     count: number(payload.cnt),
     fingerprint: text(payload.fpr),
+    borrowed: payload.brw === true,
   };
 }
 

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { STATUS_CODES } from 'node:http';
 import { refusalClasses } from './codes.js';
 import { ConfigError, describe, RefusalError, type FieldError } from './errors.js';
-import type { CheckoutOptions, LeaseType } from './options.js';
+import type { BorrowOptions, CheckoutOptions, LeaseType, Ticket } from './options.js';
 import { headerValue } from './settings.js';
 
 /** The most operations that a batch may have. */
@@ -13,8 +13,11 @@ export type Json = Record<string, unknown>;
 /** One request of the API, sent as often as needed. */
 export interface Call<T> {
   path: string;
-  /** JSON. A call without a body is a read. */
+  /** JSON. A call without a body or a method is a read. */
   body?: string;
+  method?: 'DELETE';
+  /** For how long the server may keep the answer back. */
+  holdMs?: number;
   idempotencyKey?: string;
   /** Returns nothing if the reply lacks what the API promises, as that of a captive portal does. */
   parse: (reply: Json) => T | undefined;
@@ -44,12 +47,19 @@ export interface Grant {
   type: LeaseType;
   count: number;
   overageCount: number;
+  sharedCount: number;
   issuedAt: number;
   expiresAt: number;
   heartbeatMs: number;
   token: string | undefined;
   /** Of a replayed grant whose lease is over. */
   ended: RefusalError | undefined;
+}
+
+/** The reply to a borrowing or its extension. The token says the rest. */
+export interface Loan {
+  leaseId: string;
+  token: string;
 }
 
 export function isObject(value: unknown): value is Json {
@@ -73,9 +83,16 @@ export function number(value: unknown): number {
   return typeof value === 'number' ? value : 0;
 }
 
+export function productOf(given: string | undefined, defaultProduct: string | undefined): string {
+  const productId = given ?? defaultProduct;
+  if (productId === undefined) throw new ConfigError('productId is not set: give it to the client or to the call');
+  return productId;
+}
+
+/** Leaves out what is not used: older servers refuse members that they do not know. */
 export function checkoutCall(options: CheckoutOptions, defaultProduct: string | undefined): Operation<Grant> {
-  const productId = options.productId ?? defaultProduct;
-  if (productId === undefined) throw new ConfigError('productId is not set: give it to the client or to the checkout');
+  const productId = productOf(options.productId, defaultProduct);
+  if (!Array.isArray(options.fallbacks ?? [])) throw new ConfigError('fallbacks must be a list of products or licenses');
   for (const name of ['count', 'ttlSeconds'] as const) {
     // JSON would turn NaN into null.
     if (!Number.isSafeInteger(options[name] ?? 0)) throw new ConfigError(`${name} must be a whole number`);
@@ -95,11 +112,66 @@ export function checkoutCall(options: CheckoutOptions, defaultProduct: string | 
       allow_overage: options.allowOverage,
       token: options.token,
       metadata: options.metadata,
+      fallbacks: options.fallbacks?.length ? options.fallbacks : undefined,
+      project: options.project || undefined,
     });
   } catch (cause) {
     throw new ConfigError(`metadata is not JSON: ${describe(cause)}`, { cause });
   }
   return { ...operation('checkout', body, parseGrant), idempotencyKey };
+}
+
+/** Returns a body with other members. Those that are undefined go. */
+function amended(body: string, members: Json): string {
+  return JSON.stringify({ ...parseObject(body), ...members });
+}
+
+export function waitingCall({ path, body, idempotencyKey }: Operation<Grant>, holdSeconds: number, ticket?: Ticket): Call<Grant | Ticket> {
+  return {
+    path,
+    idempotencyKey,
+    body: amended(body, { wait_seconds: holdSeconds, ticket_id: ticket?.id }),
+    holdMs: holdSeconds * 1000,
+    parse: (reply) => parseGrant(reply) ?? parseTicket(reply),
+  };
+}
+
+function parseTicket({ ticket_id, place, estimated_wait_seconds: seconds }: Json): Ticket | undefined {
+  const id = text(ticket_id);
+  // The ID becomes part of a path.
+  if (!/^[\w-]+$/.test(id) || typeof place !== 'number') return undefined;
+  return { id, place, estimatedWaitMs: typeof seconds === 'number' ? seconds * 1000 : undefined };
+}
+
+export function leaveCall(ticket: Ticket): Call<true> {
+  return { path: `/api/v1/queue/${ticket.id}`, method: 'DELETE', parse: () => true };
+}
+
+/** Returns the checkout that replaces an expired lease: of the product that is in use. */
+export function renewalCall(request: Operation<Grant>, productId: string): Operation<Grant> {
+  const body = productId ? amended(request.body, { product_id: productId, fallbacks: undefined }) : request.body;
+  return { ...request, body, idempotencyKey: randomUUID() };
+}
+
+export function borrowSeconds(durationMs: number): number {
+  if (Number.isFinite(durationMs) && durationMs > 0) return Math.ceil(durationMs / 1000);
+  throw new ConfigError('durationMs must be a number of milliseconds above 0');
+}
+
+export function borrowBody({ user, vendorId, count, version, project, metadata }: BorrowOptions, productId: string, seconds: number): string {
+  return amended(checkoutCall({ user, vendorId, count, version, project, metadata }, productId).body, { borrow_seconds: seconds });
+}
+
+export function borrowCall(body: string, idempotencyKey: string = randomUUID()): Operation<Loan> {
+  return { ...operation('checkout', body, parseLoan), idempotencyKey };
+}
+
+export function extendCall(leaseId: string, seconds: number): Operation<Loan> {
+  return operation('heartbeat', JSON.stringify({ lease_id: leaseId, borrow_seconds: seconds }), parseLoan);
+}
+
+function parseLoan(reply: Json): Loan | undefined {
+  return text(reply.lease_id) ? { leaseId: text(reply.lease_id), token: text(reply.token) } : undefined;
 }
 
 function parseGrant(reply: Json): Grant | undefined {
@@ -111,6 +183,7 @@ function parseGrant(reply: Json): Grant | undefined {
     type: reply.type === 'overage' ? 'overage' : 'commit',
     count: number(reply.count),
     overageCount: number(reply.overage_count),
+    sharedCount: number(reply.shared_count),
     issuedAt: Date.parse(text(reply.issued_at)),
     expiresAt: Date.parse(text(reply.expires_at)),
     heartbeatMs: number(reply.heartbeat_seconds) * 1000,
@@ -125,8 +198,8 @@ function parseGrant(reply: Json): Grant | undefined {
   return grant.id && grant.expiresAt > grant.issuedAt && grant.heartbeatMs > 0 ? grant : undefined;
 }
 
-export function heartbeatCall(leaseId: string, token: boolean): Operation<{ expiresAt: number; token: string }> {
-  return operation('heartbeat', JSON.stringify({ lease_id: leaseId, token: token || undefined }), (reply) => {
+export function heartbeatCall(leaseId: string, token: boolean, idle: boolean): Operation<{ expiresAt: number; token: string }> {
+  return operation('heartbeat', JSON.stringify({ lease_id: leaseId, token: token || undefined, idle: idle || undefined }), (reply) => {
     const expiresAt = Date.parse(text(reply.expires_at));
     return text(reply.lease_id) && expiresAt > 0 ? { expiresAt, token: text(reply.token) } : undefined;
   });

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { generateKeyPairSync, sign } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import http from 'node:http';
@@ -14,6 +15,16 @@ import type { Json } from '../src/wire.js';
 /** An operation as the server saw it, alone or in a batch. */
 export type Seen = Json & { op: string };
 
+export class Signer {
+  readonly #pair = generateKeyPairSync('ed25519');
+  readonly published = { kty: 'OKP', crv: 'Ed25519', kid: 'k1', x: String(this.#pair.publicKey.export({ format: 'jwk' }).x) };
+
+  sign(claims: Json): string {
+    const signed = [{ alg: 'EdDSA', kid: 'k1' }, claims].map((part) => Buffer.from(JSON.stringify(part)).toString('base64url')).join('.');
+    return `${signed}.${sign(null, Buffer.from(signed), this.#pair.privateKey).toString('base64url')}`;
+  }
+}
+
 /** A license server in miniature, whose answers a test can hold back or replace. */
 export class Server {
   url = '';
@@ -21,6 +32,11 @@ export class Server {
   /** Is sent as X-Leader. */
   leader = '';
   keys: Json[] = [];
+  /** Unless it is 0, checkouts get a ticket. */
+  place = 0;
+  readonly signer = new Signer();
+  /** The claims of borrowed seats. */
+  readonly loans = new Map<unknown, Json>();
   readonly paths: string[] = [];
   readonly seen: Seen[] = [];
   readonly live = new Set<string>();
@@ -64,15 +80,25 @@ export class Server {
     let result = this.before(op);
     if (result === 'cut') return void response.destroy();
     if (op === 'jwks.json') result ??= { keys: this.keys };
+    if (request.method === 'DELETE') result ??= { status: 204 };
     if (op === 'batch') result ??= { results: (body.operations as Seen[]).map((one) => this.#apply(one)) };
     result ??= this.#apply({ ...body, op, idempotency_key: request.headers['idempotency-key'] });
+    if (body.borrow_seconds && result.lease_id) result = { ...result, token: this.#lend(result.lease_id, Number(body.borrow_seconds)) };
     await this.after(op);
     const headers = { 'Idempotency-Replayed': String(result.replayed), 'X-Leader': this.leader };
     response.writeHead(Number(result.status ?? 200), headers).end(JSON.stringify(result));
   }
 
+  #lend(jti: unknown, seconds: number): string {
+    const iat = Math.floor(Date.now() / 1000);
+    const claims = { jti, iss: this.url, prd: 'p', brw: true, fpr: this.headers['x-app-fingerprint'], iat, exp: iat + seconds };
+    this.loans.set(jti, claims);
+    return this.signer.sign(claims);
+  }
+
   #apply(seen: Seen): Json {
     this.seen.push(seen);
+    if (seen.op === 'checkout' && this.place) return { status: 202, ticket_id: 'ticket-1', place: this.place, estimated_wait_seconds: 840 };
     const now = new Date().toISOString();
     const expires_at = new Date(Date.parse(now) + this.ttlMs).toISOString();
     if (seen.op === 'checkout') {

@@ -1,0 +1,81 @@
+import type { Borrower, Proof } from './borrower.js';
+import type { CallOptions, TrustOptions } from './options.js';
+import { clock, type Limit } from './time.js';
+import { borrowSeconds } from './wire.js';
+
+/** Makes a call of the client's. */
+type Run = <T>(options: CallOptions, work: (limit: Limit) => Promise<T>) => Promise<T>;
+
+/** Seats for use without a network, as their verified token states them. They outlast the program, and need no heartbeats. */
+export class BorrowedSeat {
+  readonly #trust: TrustOptions;
+  readonly #borrower: Borrower;
+  readonly #run: Run;
+  #proof: Proof;
+  #givenUp = false;
+
+  /** @internal */
+  constructor(proof: Proof, { issuer, keys }: TrustOptions, borrower: Borrower, run: Run) {
+    this.#proof = proof;
+    this.#trust = { issuer, keys };
+    this.#borrower = borrower;
+    this.#run = run;
+  }
+
+  get id(): string {
+    return this.#proof.claims.leaseId;
+  }
+
+  get licenseId(): string {
+    return this.#proof.claims.licenseId;
+  }
+
+  get productId(): string {
+    return this.#proof.claims.productId;
+  }
+
+  get user(): string {
+    return this.#proof.claims.user;
+  }
+
+  get count(): number {
+    return this.#proof.claims.count;
+  }
+
+  /** By the server's clock. */
+  get expiresAt(): Date {
+    return new Date(this.#proof.claims.expiresAt);
+  }
+
+  get token(): string {
+    return this.#proof.token;
+  }
+
+  /** Until it expires; 0 after that, and once this object has begun its return. */
+  get remainingMs(): number {
+    return this.#givenUp ? 0 : Math.max(0, Math.floor(this.#proof.endsAt - clock.now()));
+  }
+
+  /**
+   * Has the server keep the seats for so long from now.
+   *
+   * @throws RefusalError such as `BorrowNotAllowedError`
+   * @throws UnfinishedError
+   */
+  async extend(durationMs: number, options: CallOptions = {}): Promise<void> {
+    const seconds = borrowSeconds(durationMs);
+    this.#proof = await this.#run(options, (limit) => this.#borrower.extend(this.#proof.claims, seconds, this.#trust, limit));
+  }
+
+  /** See `LicenseClient.returnBorrowed`. Once that has succeeded, further calls do nothing. */
+  async return(options: CallOptions = {}): Promise<void> {
+    this.#givenUp = true;
+    await this.#run(options, (limit) => this.#borrower.giveBack(this.productId, this.id, limit));
+  }
+
+  /** What `console.log` shows, which would leave out all getters. */
+  [Symbol.for('nodejs.util.inspect.custom')](): object {
+    const { id, licenseId, productId, user, count, expiresAt } = this;
+    return { id, licenseId, productId, user, count, expiresAt };
+  }
+}

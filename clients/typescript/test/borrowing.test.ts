@@ -1,0 +1,155 @@
+// What a borrowed seat's file proves, and what becomes of calls that are cut short.
+
+import assert from 'node:assert/strict';
+import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, utimesSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { test, type TestContext } from 'node:test';
+import { ConfigError, NotBorrowedError, TokenError, TokenExpiredError, UnfinishedError } from '../src/index.js';
+import type { Json } from '../src/wire.js';
+import { folder, leap, never, Server, Signer, until } from './server.js';
+
+const HOUR = 3600_000;
+const DAY = 24 * HOUR;
+const request = { user: 'alice', durationMs: DAY };
+
+async function start(t: TestContext) {
+  const server = await Server.start(t);
+  const leaseDir = folder(t);
+  server.keys = [server.signer.published];
+  return { server, leaseDir, client: server.client({ leaseDir }) };
+}
+
+async function borrow(t: TestContext) {
+  const started = await start(t);
+  const seat = await started.client.borrow(request);
+  return { ...started, seat, file: path.join(started.leaseDir, String(readdirSync(started.leaseDir))) };
+}
+
+function change(file: string, members: Json): void {
+  const [time, entry = ''] = readFileSync(file, 'utf8').split('\n');
+  writeFileSync(file, `${time}\n${JSON.stringify({ ...JSON.parse(entry), ...members })}`);
+}
+
+function because(type: typeof TokenError): (error: unknown) => boolean {
+  return (error) => error instanceof NotBorrowedError && error.cause instanceof type;
+}
+
+test('the file is private, and outlasts the client', async (t) => {
+  const { server, client, seat, file } = await borrow(t);
+  await client.close();
+  assert.equal(statSync(file).mode & 0o777, 0o600);
+  assert.doesNotMatch(readFileSync(file, 'utf8'), /clsk_/);
+  assert.equal((await client.borrowed()).id, seat.id);
+  assert.deepEqual([...server.live], [seat.id]);
+});
+
+test('another fingerprint proves nothing, and borrows in its place', async (t) => {
+  const { server, leaseDir, seat } = await borrow(t);
+  const other = server.client({ leaseDir, fingerprint: 'sha256:other' });
+  await assert.rejects(other.borrowed(), /NotBorrowedError.*fingerprint/);
+  await other.borrow(request);
+  assert.deepEqual([...server.live], ['lease-2']);
+  await assert.rejects(seat.extend(DAY), NotBorrowedError);
+  await seat.return();
+  assert.equal((await other.borrowed()).id, 'lease-2');
+});
+
+test('a clock that is set back gains no time', async (t) => {
+  const { client, seat } = await borrow(t);
+  leap(10 * HOUR);
+  await client.borrowed();
+  leap(-HOUR / 2);
+  assert.ok(Math.abs((await client.borrowed()).remainingMs - 14 * HOUR) < HOUR / 10);
+  leap(-HOUR);
+  await assert.rejects(client.borrowed(), /NotBorrowedError.*clock/);
+  await seat.extend(DAY); // the server's word on the time
+  assert.ok((await client.borrowed()).remainingMs > 23.9 * HOUR);
+});
+
+test('no noted time allows a clock before the token', async (t) => {
+  const { client, file } = await borrow(t);
+  writeFileSync(file, '0'.repeat(12), { flag: 'r+' });
+  leap(-2 * HOUR);
+  await assert.rejects(client.borrowed(), /NotBorrowedError.*clock/);
+});
+
+test('an expired seat stays expired, and is borrowed anew', async (t) => {
+  const { server, client, seat } = await borrow(t);
+  for (const ms of [DAY + 1000, -600_000]) {
+    leap(ms);
+    await assert.rejects(client.borrowed(), because(TokenExpiredError));
+    assert.equal(seat.remainingMs, 0);
+  }
+  server.live.clear();
+  assert.equal((await client.borrow(request)).id, 'lease-2');
+});
+
+test('a changed file proves nothing', async (t) => {
+  const { server, client, seat, file } = await borrow(t);
+  const claims = server.loans.get(seat.id);
+  const more = new Signer().sign({ ...claims, cnt: 9 }).split('.')[1] ?? '';
+  const wrong = [{ brw: false }, { prd: 'cam' }, { iss: 'http://other.localhost' }, { jti: 'lease-9' }];
+  for (const token of [seat.token.split('.').with(1, more).join('.'), ...wrong.map((one) => server.signer.sign({ ...claims, ...one }))]) {
+    change(file, { token });
+    await assert.rejects(client.borrowed(), because(TokenError));
+  }
+  for (const content of ['', 'yesterday---\n{}', readFileSync(file, 'utf8').slice(0, -9)]) {
+    writeFileSync(file, content);
+    await assert.rejects(client.borrowed(), /NotBorrowedError.*damaged/);
+  }
+});
+
+test('pinned keys win over the saved one', async (t) => {
+  const { server, client, seat, file } = await borrow(t);
+  const pinned = { keys: { k1: server.signer.published.x } };
+  const other = new Signer();
+  assert.equal((await client.borrowed('p', pinned)).id, seat.id);
+  change(file, { token: other.sign({ ...server.loans.get(seat.id) }), publicKey: other.published.x });
+  assert.equal((await client.borrowed()).id, seat.id);
+  await assert.rejects(client.borrowed('p', pinned), /NotBorrowedError.*signature/);
+});
+
+test('a return by ID ends the proof', async (t) => {
+  const { server, client, seat, file } = await borrow(t);
+  await client.returnLicense(seat.id);
+  assert.equal(server.live.size, 0);
+  assert.equal(existsSync(file), false);
+});
+
+test('a seat whose grant was never heard of is returned', async (t) => {
+  const { server, client } = await start(t);
+  const abort = new AbortController();
+  server.after = () => never;
+  const borrowing = client.borrow({ ...request, signal: abort.signal });
+  await until(() => server.live.size > 0);
+  abort.abort();
+  await assert.rejects(borrowing, UnfinishedError);
+  server.after = () => undefined;
+  await client.returnBorrowed();
+  assert.equal(server.live.size, 0);
+});
+
+test('clients that borrow at once get one seat', async (t) => {
+  const { server, client, leaseDir } = await start(t);
+  const seats = await Promise.all([client, client, server.client({ leaseDir })].map((one) => one.borrow(request)));
+  assert.deepEqual([...server.live, ...seats.map((seat) => seat.id)], Array(4).fill('lease-1'));
+});
+
+test('the lock of a process that has died is taken over', async (t) => {
+  const { server, seat, file } = await borrow(t);
+  mkdirSync(`${file}.lock`);
+  utimesSync(`${file}.lock`, 1, 1);
+  await seat.return();
+  assert.deepEqual([server.live.size, seat.remainingMs], [0, 0]);
+});
+
+test('nothing is borrowed that could not be kept', async (t) => {
+  const server = await Server.start(t);
+  const file = path.join(folder(t), 'file');
+  writeFileSync(file, '');
+  for (const leaseDir of [false as const, file]) {
+    await assert.rejects(server.client({ leaseDir }).borrow(request), ConfigError);
+    await assert.rejects(server.client({ leaseDir }).borrowed(), NotBorrowedError);
+  }
+  assert.deepEqual(server.paths, []);
+});
