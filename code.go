@@ -25,6 +25,7 @@ const (
 	FingerprintBlocked        Code = "fingerprint_blocked"         // 403
 	ForbiddenRole             Code = "forbidden_role"              // 403
 	VendorMismatch            Code = "vendor_mismatch"             // 403
+	SeatNotAllowed            Code = "seat_not_allowed"            // 403
 	VerificationFailed        Code = "verification_failed"         // 403
 
 	NotFound        Code = "not_found"         // 404
@@ -45,7 +46,11 @@ const (
 	VerificationPending Code = "verification_pending" // 409
 	LicenseNotActive    Code = "license_not_active"   // 409
 	RegionUnavailable   Code = "region_unavailable"   // 409
+	SeatLimitReached    Code = "seat_limit_reached"   // 409
+	BorrowNotAllowed    Code = "borrow_not_allowed"   // 409
+	LeaseBorrowed       Code = "lease_borrowed"       // 409
 
+	TicketExpired Code = "ticket_expired" // 410
 	LeaseExpired  Code = "lease_expired"  // 410
 	LeaseReleased Code = "lease_released" // 410
 

@@ -10,6 +10,9 @@ import (
 // restricted to.
 func LowerHostname(name string) string { return strings.Map(lowerLetter, name) }
 
+// LowerName returns the name of a user, host, project or group in the form in which seat rules compare it.
+func LowerName(name string) string { return strings.Map(lowerLetter, name) }
+
 // SameHostname reports whether name is the one that lower stands for, whatever its case and with
 // or without the dot at the end of a full name. It does not allocate.
 func SameHostname(name, lower string) bool {

@@ -3,8 +3,8 @@ package cloudlicenses
 import "time"
 
 // All limits that clients and operators can run into are in this file, each with the refusal
-// it causes. The limits of the Raft engine are in cluster/limits.go; those that concern a
-// single file only are in that file.
+// it causes. The limits of the Raft engine are in cluster/limits.go, and those of the queue and
+// of seat rules in seats.go; those that concern a single file only are in that file.
 const (
 	// MaxBodyBytes bounds a request body (413 body_too_large).
 	MaxBodyBytes = 1 << 20

@@ -207,6 +207,29 @@ const (
 	WhyLaterTryRefused   Why = "later_try_refused"
 )
 
+// The queue, borrowing and seat rules.
+const (
+	WhyMeteringFixed    Why = "metering_fixed"
+	WhySeatsKept        Why = "seats_kept"
+	WhyNeverEnough      Why = "never_enough"
+	WhyQueueFull        Why = "queue_full"
+	WhyExcluded         Why = "excluded" // the rule's trait and name
+	WhyNotIncluded      Why = "not_included"
+	WhyOverLimit        Why = "over_limit"   // the seats, and whose limit it is
+	WhyNotNamed         Why = "not_named"    // how many named users there may be
+	WhyNamedLately      Why = "named_lately" // the user, and when the name can go
+	WhyNoNamedUsers     Why = "no_named_users"
+	WhyNoBorrowing      Why = "no_borrowing"
+	WhyBorrowTooLong    Why = "borrow_too_long" // the most days
+	WhyBorrowFloor      Why = "borrow_floor"    // how many seats can be borrowed
+	WhyNotBorrowed      Why = "not_borrowed"
+	WhyOtherFingerprint Why = "other_fingerprint"
+	WhyReclaimed        Why = "reclaimed"
+	WhyGroupMissing     Why = "group_missing"     // its name
+	WhyGroupInUse       Why = "group_in_use"      // a product whose rules name it
+	WhyReservesTooMany  Why = "reserves_too_many" // how many seats are reserved, and how many are committed
+)
+
 // Tenants and vendors.
 const (
 	WhyTenantUnverified    Why = "tenant_unverified"

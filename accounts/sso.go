@@ -7,6 +7,7 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
+	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
@@ -145,6 +146,17 @@ type Person struct {
 	AuthMillis int64
 }
 
+// keptGroups returns a person's groups in the form in which the tenant's own groups name them.
+func keptGroups(claimed []string) (kept []string) {
+	for _, name := range claimed {
+		if len(name) <= cloudlicenses.MaxUserLength && len(kept) < cloudlicenses.MaxSSOGroups {
+			kept = append(kept, cloudlicenses.LowerName(name))
+		}
+	}
+	slices.Sort(kept)
+	return kept
+}
+
 // FinishSSO opens a session for the person that the provider has confirmed for p.
 func FinishSSO(ctx context.Context, s *shard.Shard, tenant cloudlicenses.TenantID, p PendingSSO, person Person) (LoggedIn, shard.Written, error) {
 	if p.Confirms && !p.confirmed(person.AuthMillis, s.Now().UnixMilli()) {
@@ -161,6 +173,7 @@ func FinishSSO(ctx context.Context, s *shard.Shard, tenant cloudlicenses.TenantI
 	}
 	if s.Format() >= 2 {
 		login.Browser, login.AuthMillis = person.Browser, person.AuthMillis
+		login.Groups = keptGroups(person.Groups)
 	}
 	result, w, err := shard.Do(ctx, s, tenant, license.OpSSOLogin, login)
 	if err != nil {

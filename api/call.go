@@ -89,6 +89,8 @@ type call struct {
 	weight int64                  // number of operations counted in load
 	// entered is when the request was admitted.
 	entered time.Time
+	// waited is how long it has waited for a seat, which is not the server being slow.
+	waited time.Duration
 	// decided reports that the cluster has decided a write of this call.
 	decided bool
 	// traced is the server's context with the request's span; nil: it is not sampled.
@@ -124,7 +126,7 @@ const maxPooledReply = 64 << 10
 func (s *Server) release(c *call) {
 	c.ctx, c.route, c.pathID, c.tenant, c.code, c.err, c.user = nil, nil, nil, "", "", nil, nil
 	c.site, c.vendor, c.key = site{}, "", nil
-	c.load, c.weight, c.decided, c.traced = nil, 0, false, nil
+	c.load, c.weight, c.decided, c.traced, c.waited = nil, 0, false, nil, 0
 	c.dec.Reset(nil)
 	c.op = body.Operation{}
 	c.caller, c.session = license.Caller{}, [32]byte{}
@@ -143,7 +145,7 @@ func (s *Server) handle(ctx *fasthttp.RequestCtx) {
 	c.serve()
 	c.recognize()
 	now := time.Now()
-	took := now.Sub(start)
+	took := now.Sub(start) - c.waited
 	c.leave(now)
 	c.count(now, took)
 	s.metrics.inFlight.Add(-1)

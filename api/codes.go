@@ -103,6 +103,12 @@ var problemTypes = [...]problemType{
 		"Leave X-Vendor-ID out, or use a key of that vendor.",
 	},
 	{
+		cloudlicenses.SeatNotAllowed, 403, 0, "Not allowed to use the product",
+		"",
+		"The tenant's seat rules close the product to this user, host, project or API key, or the license is for other named users.",
+		"Ask an administrator of the tenant to change the seat rules or the named users.",
+	},
+	{
 		cloudlicenses.VerificationFailed, 403, 0, "Verification failed",
 		"",
 		"The registration, or the token that its domain is verified by, is not valid or has expired.",
@@ -203,6 +209,30 @@ var problemTypes = [...]problemType{
 		"",
 		"No nodes of the cluster are in that region.",
 		"Choose another region.",
+	},
+	{
+		cloudlicenses.SeatLimitReached, 409, 0, "Seat limit reached",
+		"",
+		"The user, group, host, project or API key holds as many seats as the tenant's seat rules allow.",
+		"Return one of those seats, wait for it with wait_seconds, or ask an administrator of the tenant to raise the limit.",
+	},
+	{
+		cloudlicenses.BorrowNotAllowed, 409, 0, "Borrowing not allowed",
+		"",
+		"The license can't be borrowed from, not for so long, or the remaining seats stay for those who are online.",
+		"Borrow for a shorter time or later, as the detail says, or check a seat out while online.",
+	},
+	{
+		cloudlicenses.LeaseBorrowed, 409, 0, "Lease is borrowed",
+		"the lease is borrowed, and its token may still be in use without a network: only its holder can end it early",
+		"A borrowed lease can't be released, or returned as crashed: its token would stay valid while somebody else has the seat.",
+		"Ask its user to return it, or wait until it expires.",
+	},
+	{
+		cloudlicenses.TicketExpired, 410, 0, "Ticket expired",
+		"the ticket is no longer in the queue: check out again without ticket_id",
+		"The ticket was not continued in time, its offer was not taken, or it has left the queue.",
+		"Check out again without ticket_id, which joins the queue at its end.",
 	},
 	{
 		cloudlicenses.LeaseExpired, 410, 0, "Lease expired",

@@ -102,11 +102,30 @@ func appendGrant(b []byte, l *license.Lease) []byte {
 	b = appendTime(append(b, `,"issued_at":`...), l.IssuedMillis)
 	b = appendTime(append(b, `,"expires_at":`...), l.ExpiresMillis)
 	b = appendNumber(b, `,"heartbeat_seconds":`, l.TTLMillis/3000)
+	if l.Extra != nil {
+		b = appendExtra(b, l.Extra)
+	}
 	if l.End != cloudlicenses.EndNone { // a repeated request, for a lease that is over
 		b = appendTime(append(b, `,"ended_at":`...), l.EndedMillis)
 		b = appendMember(b, `,"reason":`, l.End.String())
 	}
 	return b
+}
+
+// appendUnlessZero is appendNumber for a member that is left out while it is 0.
+func appendUnlessZero(b []byte, name string, value int64) []byte {
+	if value == 0 {
+		return b
+	}
+	return appendNumber(b, name, value)
+}
+
+// appendExtra appends the members that say how a lease has its seats.
+func appendExtra(b []byte, x *license.LeaseExtra) []byte {
+	if x.Borrowed {
+		b = append(b, `,"borrowed":true`...)
+	}
+	return appendUnlessZero(b, `,"shared_count":`, x.SharedCount)
 }
 
 // appendBeat appends the members of a heartbeat's reply.
@@ -137,6 +156,14 @@ func appendLease(b []byte, l *license.Lease) []byte {
 	b = appendMember(b, `,"api_key_id":`, string(l.KeyID))
 	b = appendTime(append(b, `,"issued_at":`...), l.IssuedMillis)
 	b = appendTime(append(b, `,"expires_at":`...), l.ExpiresMillis)
+	if x := l.Extra; x != nil {
+		if b = appendExtra(b, x); x.Project != "" {
+			b = appendMember(b, `,"project":`, x.Project)
+		}
+		if x.IdleMillis != 0 {
+			b = appendTime(append(b, `,"idle_since":`...), x.IdleMillis)
+		}
+	}
 	return append(b, '}')
 }
 
@@ -145,7 +172,6 @@ func appendLease(b []byte, l *license.Lease) []byte {
 func appendLicense(b []byte, s *license.LicenseState, prices *shownPricing) []byte {
 	l := &s.License
 	pool := cloudlicenses.Pool{Commit: s.CommitInUse, Overage: s.OverageInUse}
-	entitlement := cloudlicenses.Entitlement{Total: l.Total, CommitQty: l.CommitQty, MaxOverage: l.MaxOverage}
 	b = appendMember(b, `{"license_id":`, string(l.ID))
 	b = appendMember(b, `,"vendor_id":`, string(l.VendorID))
 	b = appendMember(b, `,"product_id":`, string(l.ProductID))
@@ -162,21 +188,33 @@ func appendLicense(b []byte, s *license.LicenseState, prices *shownPricing) []by
 	b = appendNumber(b, `,"in_use":`, pool.InUse())
 	b = appendNumber(b, `,"commit_in_use":`, pool.Commit)
 	b = appendNumber(b, `,"overage_in_use":`, pool.Overage)
-	b = appendNumber(b, `,"available":`, pool.Available(entitlement))
+	b = appendNumber(b, `,"available":`, s.Available())
+	b = appendUnlessZero(b, `,"waiting":`, s.Waiting)
+	b = appendUnlessZero(b, `,"held":`, s.Held)
+	b = appendUnlessZero(b, `,"reserved":`, s.Reserved)
+	b = appendUnlessZero(b, `,"borrowed":`, s.Borrowed)
 	b = appendDate(append(b, `,"start_date":`...), l.StartMillis)
 	end := l.EndMillis
 	if end != 0 {
 		end-- // the last millisecond of the contract
 	}
 	b = appendDate(append(b, `,"end_date":`...), end)
-	if prices != nil {
-		text, err := json.Marshal(prices)
-		if err != nil {
-			panic("encode prices: " + err.Error()) // they are numbers and dates
-		}
-		b = append(append(b, `,"pricing":`...), text...)
+	terms := showSeatTerms(&l.Seats)
+	b = appendUnlessNil(b, `,"seat_terms":`, terms.SeatTerms)
+	b = appendUnlessNil(b, `,"metering":`, terms.Metering)
+	return append(appendUnlessNil(b, `,"pricing":`, prices), '}')
+}
+
+// appendUnlessNil appends a member whose value consists of numbers and texts.
+func appendUnlessNil[T any](b []byte, name string, value *T) []byte {
+	if value == nil {
+		return b
 	}
-	return append(b, '}')
+	b, err := appendJSON(append(b, name...), value)
+	if err != nil {
+		panic("encode " + name + err.Error())
+	}
+	return b
 }
 
 // appendJSON appends v as encoding/json does, but without escaping <, > and &, which would

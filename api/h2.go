@@ -166,6 +166,7 @@ func (s *Server) handleH2(w http.ResponseWriter, r *http.Request) {
 		}
 		request.SetBodyRaw(body)
 	}
+	ctx.SetUserValue(streamKey{}, r.Context())
 	conn.guard.Answering.Add(1)
 	defer conn.guard.Answering.Add(-1)
 	s.front(&ctx)

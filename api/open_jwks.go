@@ -133,13 +133,17 @@ func (s *Server) signer() *signer {
 }
 
 // appendToken appends a signed token for a lease. It is valid from when the lease was granted
-// or last extended until it expires.
+// or, unless it is borrowed, last extended, until it expires.
 func (c *call) appendToken(b []byte, l *license.Lease) []byte {
 	s := c.server.signer()
 	claims := appendLeaseID(append(make([]byte, 0, 512), `{"jti":`...), l.ID)
 	claims = appendMember(claims, `,"sub":`, l.User)
 	claims = appendMember(claims, `,"iss":`, c.server.TenantURL(c.tenant))
-	claims = appendNumber(claims, `,"iat":`, (l.ExpiresMillis-l.TTLMillis)/1000)
+	from := l.ExpiresMillis - l.TTLMillis
+	if l.Borrowed() {
+		claims, from = append(claims, `,"brw":true`...), l.IssuedMillis
+	}
+	claims = appendNumber(claims, `,"iat":`, from/1000)
 	claims = appendNumber(claims, `,"exp":`, l.ExpiresMillis/1000)
 	claims = appendMember(claims, `,"lic":`, string(l.LicenseID))
 	claims = appendMember(claims, `,"prd":`, string(l.ProductID))

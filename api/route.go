@@ -78,7 +78,8 @@ func routeTable() []route {
 		{"GET", "/healthz", "health", everywhere, 0, (*call).serveHealth, 0, 0},
 		{"GET", "/", "welcome", everywhere, 0, (*call).serveWelcome, 0, 0},
 	}, userRoutes(), lifeRoutes(), keyRoutes(), clientCARoutes(), auditRoutes(), webhookRoutes(), ssoRoutes(), vendorRoutes(), vendorLicenseRoutes(), customerRoutes(), linkedVendorRoutes(),
-		costRoutes(), billingRoutes(), invoiceRoutes(), analyticsRoutes(), eventRoutes(), fingerprintRoutes(), alertRoutes(), recordRoutes(), vendorMonthRoutes(), metricsRoutes())
+		costRoutes(), billingRoutes(), invoiceRoutes(), analyticsRoutes(), eventRoutes(), fingerprintRoutes(), alertRoutes(), recordRoutes(), vendorMonthRoutes(), metricsRoutes(),
+		queueRoutes(), seatRuleRoutes())
 }
 
 // router finds routes by path.

@@ -94,6 +94,7 @@ type Config struct {
 
 // Server is the API server of one node. It is safe for concurrent use.
 type Server struct {
+	waiters waiters
 	cfg     Config
 	shard   *shard.Shard
 	hosts   *platform.Hosts
@@ -269,6 +270,7 @@ func (s *Server) Shutdown(ctx context.Context) error {
 	defer stop()
 	defer s.lines.sum()
 	s.events.close() // event streams never end by themselves
+	s.waiters.close()
 	// HTTP/2 first, since fasthttp waits for the connections that it handed over.
 	err := s.h2.shutdown(ctx)
 	return errors.Join(err, s.http.ShutdownWithContext(ctx), s.admin.Shutdown(ctx))

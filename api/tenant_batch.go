@@ -111,6 +111,9 @@ func (c *call) fillBatch(header []byte) {
 	now := time.Now()
 	for i := range b.ops {
 		o := &b.ops[i]
+		if c.lacksFingerprint(o) {
+			o.Invalid = append(o.Invalid, problemNoFingerprint.invalid...)
+		}
 		if len(o.Invalid) > 0 {
 			continue
 		}
@@ -120,14 +123,12 @@ func (c *call) fillBatch(header []byte) {
 			b.checkouts = append(b.checkouts, license.Checkout{})
 			checkout := &b.checkouts[len(b.checkouts)-1]
 			c.fillCheckout(checkout, o)
-			checkout.Intent, checkout.IntentByClient = batchIntent(o.Key, header, i, now)
-			if checkout.IntentByClient {
-				checkout.BodyHash = o.Hash()
-			}
+			intent, byClient := batchIntent(o.Key, header, i, now)
+			identify(checkout, o, intent, byClient)
 			checkout.Request = c.operationID(i)
 			command = shard.CommandOf(license.OpCheckout, checkout, &b.results[i])
 		case body.Heartbeat:
-			b.heartbeats = append(b.heartbeats, license.Heartbeat{Caller: c.caller, LeaseID: o.Lease})
+			b.heartbeats = append(b.heartbeats, c.heartbeatOf(o))
 			command = shard.CommandOf(license.OpHeartbeat, &b.heartbeats[len(b.heartbeats)-1], &b.results[i])
 		case body.Return:
 			b.returns = append(b.returns, license.Return{Caller: c.caller, LeaseID: o.Lease, Crashed: o.Crashed})
@@ -174,6 +175,8 @@ func (c *call) appendOutcomes() {
 			c.appendRefused(&problem{code: cloudlicenses.InvalidField, detail: "the operation has invalid fields", invalid: o.Invalid})
 		case result.Code != cloudlicenses.OK:
 			c.appendRefused(decided(result.Code, result.Layer, result.Detail, "/operations/"+strconv.Itoa(i)).after(&result.Rate))
+		case result.Ticket != nil:
+			c.out = append(appendTicket(append(c.out, `{"status":202,"ticket":`...), result.Ticket), '}', '}')
 		default:
 			c.appendOutcome(o, result)
 		}
@@ -188,7 +191,7 @@ func (c *call) appendOutcome(o *body.Operation, result *license.LeaseResult) {
 	switch o.Kind {
 	case body.Checkout:
 		c.out = appendGrant(append(c.out, `{"status":201,`...), lease)
-		if result.Replayed && (len(o.Key) > 0 || c.batch.keyed) {
+		if result.Replayed && (len(o.Key) > 0 || c.batch.keyed || o.Seats.Continues()) {
 			c.out = append(c.out, `,"replayed":true`...)
 		}
 	case body.Heartbeat:
@@ -196,7 +199,7 @@ func (c *call) appendOutcome(o *body.Operation, result *license.LeaseResult) {
 	case body.Return, body.None:
 		c.out = appendReturned(append(c.out, `{"status":200,`...), lease)
 	}
-	if o.Token && lease.End == cloudlicenses.EndNone {
+	if hasToken(o, lease) {
 		c.out = c.appendToken(append(c.out, `,"token":"`...), lease)
 		c.out = append(c.out, '"')
 	}

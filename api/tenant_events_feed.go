@@ -373,6 +373,16 @@ func eventOf(a *license.Audit) (name, reason string) {
 		return "lease.returned", "returned"
 	case a.Action == "release":
 		return "lease.returned", "released"
+	case a.Action == "reclaim":
+		return "lease.returned", "idle"
+	case a.Action == "queue.join":
+		return "queue.joined", ""
+	case a.Action == "queue.offer":
+		return "queue.offered", ""
+	case a.Action == "queue.leave":
+		return "queue.left", "left"
+	case a.Action == "queue.expire":
+		return "queue.left", "expired"
 	case a.Action == "expire":
 		return "lease.expired", ""
 	case alertRule(a) != "":

@@ -24,15 +24,17 @@ func (c *call) serveCheckout() {
 		return
 	}
 	c.fillCheckout(&c.checkout, &c.op)
-	if c.checkout.Intent, c.checkout.IntentByClient = intent, byClient; byClient {
-		c.checkout.BodyHash = c.op.Hash()
-	}
+	identify(&c.checkout, &c.op, intent, byClient)
 	c.checkout.Request = c.id.raw
-	if !commit(c, license.OpCheckout, &c.checkout) {
+	if c.lacksFingerprint(&c.op) {
+		c.refuse(problemNoFingerprint)
+		return
+	}
+	if !commit(c, license.OpCheckout, &c.checkout) || c.lease.Ticket != nil && !c.awaitSeat() {
 		return
 	}
 	// Not if only this node retried, to resolve an unknown outcome.
-	if c.lease.Replayed && c.checkout.IntentByClient {
+	if c.lease.Replayed && (byClient || c.op.Seats.Continues()) {
 		c.ctx.Response.Header.Set(headerReplayed, "true")
 	}
 	c.out = appendGrant(append(c.out[:0], '{'), &c.lease.Lease)
@@ -45,7 +47,7 @@ func (c *call) serveHeartbeat() {
 	if !c.decoded() {
 		return
 	}
-	c.heartbeat = license.Heartbeat{Caller: c.caller, LeaseID: c.op.Lease}
+	c.heartbeat = c.heartbeatOf(&c.op)
 	if !commit(c, license.OpHeartbeat, &c.heartbeat) {
 		return
 	}
@@ -85,14 +87,49 @@ func commit[P any, PM fsm.Message[P]](c *call, op license.Command[P, license.Lea
 	return true
 }
 
-// finishLease adds the token if requested and the lease lives, closes the object and sends the reply.
+// finishLease adds the token if there is to be one, closes the object and sends the reply.
 func (c *call) finishLease(status int) {
-	if c.op.Token && c.lease.Lease.End == cloudlicenses.EndNone {
+	if hasToken(&c.op, &c.lease.Lease) {
 		c.out = c.appendToken(append(c.out, `,"token":"`...), &c.lease.Lease)
 		c.out = append(c.out, '"')
 	}
 	c.out = append(c.out, '}')
 	c.reply(status)
+}
+
+// hasToken reports whether the reply to an operation has the lease's token.
+func hasToken(o *body.Operation, l *license.Lease) bool {
+	return (o.Token || l.Borrowed()) && l.End == cloudlicenses.EndNone
+}
+
+// heartbeatOf converts a decoded body into a command.
+func (c *call) heartbeatOf(o *body.Operation) license.Heartbeat {
+	h := license.Heartbeat{Caller: c.caller, LeaseID: o.Lease}
+	if s := o.Seats; s != nil {
+		// A cluster that can't note yet that a lease is idle must still extend it.
+		h.Idle, h.BorrowMillis = s.Idle && c.server.shard.Format() > fsm.FirstFormat, s.BorrowSeconds*1000
+	}
+	return h
+}
+
+// identify gives a checkout its intent. That of one that waits is also its ticket, which its caller gets to know.
+func identify(c *license.Checkout, o *body.Operation, intent [16]byte, byClient bool) {
+	if o.Seats.Continues() {
+		intent = o.Seats.Ticket
+	}
+	if c.Intent, c.IntentByClient = intent, byClient || o.Seats.Waits(); c.IntentByClient {
+		c.BodyHash = o.Hash()
+	}
+}
+
+var problemNoFingerprint = &problem{
+	code: cloudlicenses.InvalidField, detail: "a borrowed seat is bound to " + headerFingerprint + ", and the request has none",
+	invalid: []body.FieldError{{Header: headerFingerprint, Detail: "is required with borrow_seconds"}},
+}
+
+// lacksFingerprint reports whether a checkout borrows without saying for which machine.
+func (c *call) lacksFingerprint(o *body.Operation) bool {
+	return o.Kind == body.Checkout && o.Seats != nil && o.Seats.BorrowSeconds > 0 && c.caller.Fingerprint == ""
 }
 
 // fillCheckout converts a decoded body into a command, without its intent. It copies
@@ -111,6 +148,11 @@ func (c *call) fillCheckout(to *license.Checkout, o *body.Operation) {
 	}
 	if o.Metadata != nil {
 		to.Metadata = append([]byte(nil), o.Metadata...)
+	}
+	if s := o.Seats; s != nil {
+		to.Options = &license.CheckoutOptions{
+			Project: string(s.Project), Fallbacks: s.Fallbacks, BorrowMillis: s.BorrowSeconds * 1000, Waits: s.Waits(), Continues: s.Continues(),
+		}
 	}
 }
 

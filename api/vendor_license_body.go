@@ -27,10 +27,12 @@ type (
 		Currency   *string          `json:"currency"`
 	}
 	bodyEntitlement struct {
-		Total      *int64      `json:"total_licenses"`
-		CommitQty  *int64      `json:"commit_qty"`
-		MaxOverage *int64      `json:"max_overage"`
-		Pricing    bodyPricing `json:"pricing"`
+		Total      *int64         `json:"total_licenses"`
+		CommitQty  *int64         `json:"commit_qty"`
+		MaxOverage *int64         `json:"max_overage"`
+		Pricing    bodyPricing    `json:"pricing"`
+		SeatTerms  bodySeatTerms  `json:"seat_terms"`
+		Metering   *shownMetering `json:"metering"`
 	}
 	bodyContract struct {
 		Start     *string         `json:"start_date"`
@@ -100,6 +102,7 @@ func (n *newLicense) check() (g directory.GenerateLicense, contact license.Notic
 	t.EndMillis, _ = w.end(n.Contract.End)
 	t.AutoRenew = n.Contract.AutoRenew != nil && *n.Contract.AutoRenew
 	t.Cycle = w.cycle(n.Contract.Cycle)
+	t.Seats, _ = w.seatTerms(&n.Entitlement)
 	return g, contact, w
 }
 
@@ -107,10 +110,15 @@ func (n *newLicense) check() (g directory.GenerateLicense, contact license.Notic
 // may be compared with hashes made long ago, so its format must never change.
 func hashGeneration(g *directory.GenerateLicense, contact license.Notice) [32]byte {
 	t := &g.Terms
-	return sha256.Sum256(fmt.Appendf(nil, "1 %q %q %q %q %q %q %q %q %d %d %d %d %d %q %d %d %t %q %t",
+	text := fmt.Appendf(nil, "1 %q %q %q %q %q %q %q %q %d %d %d %d %d %q %d %d %t %q %t",
 		g.VendorID, g.OpportunityID, g.ProductID, g.ProductName, g.CRMAccount, g.Company, g.TenantID,
 		t.Constraint, t.Total, t.CommitQty, t.MaxOverage, t.CommitFeeMinor, t.OverageFeeMinor, t.Currency,
-		t.StartMillis, t.EndMillis, t.AutoRenew, string(t.Cycle)+" "+contact.Email, g.AutoProvision))
+		t.StartMillis, t.EndMillis, t.AutoRenew, string(t.Cycle)+" "+contact.Email, g.AutoProvision)
+	if s := &t.Seats; *s != (license.SeatTerms{}) {
+		text = fmt.Appendf(text, " %d %d %d %d %d %d %d %d", s.Share, s.LingerSeconds, s.BorrowDays, s.NamedUsers, s.NamedChangeDays,
+			s.Metering.Unit, s.Metering.FreeMinutes, s.Metering.IncludedUses)
+	}
+	return sha256.Sum256(text)
 }
 
 // changedLicense is the body of PATCH /api/v1/licenses/{id}.
@@ -125,6 +133,7 @@ type changedLicense struct {
 // check returns the amendment, and the errors in its fields.
 func (n *changedLicense) check(currency cloudlicenses.Currency) (a directory.AmendLicense, w fieldErrors) {
 	t := &a.Terms
+	t.Seats, a.Fields = w.seatTerms(&n.Entitlement)
 	if v := n.Product.Version; v != nil {
 		w.name(*v, "product/version", false)
 		t.Constraint, a.Fields = *v, a.Fields|license.AmendConstraint
@@ -202,6 +211,7 @@ type shownEntitlement struct {
 	CommitQty  int64        `json:"commit_qty"`
 	MaxOverage int64        `json:"max_overage"`
 	Pricing    shownPricing `json:"pricing"`
+	shownTerms
 }
 
 type shownPricing struct {
@@ -242,6 +252,10 @@ type shownPool struct {
 	CommitInUse  int64 `json:"commit_in_use"`
 	OverageInUse int64 `json:"overage_in_use"`
 	Available    int64 `json:"available"`
+	Waiting      int64 `json:"waiting,omitempty"`
+	Held         int64 `json:"held,omitempty"`
+	Reserved     int64 `json:"reserved,omitempty"`
+	Borrowed     int64 `json:"borrowed,omitempty"`
 }
 
 // shownMonth is the overage charged so far in the current month (UTC), less what was taken
@@ -258,7 +272,7 @@ func (c *call) showLicense(l *directory.License) shownLicense {
 		LicenseID: l.ID, OpportunityID: l.OpportunityID, Status: l.Status,
 		Customer:    shownLicensee{l.Account(), l.Company, l.TenantID, c.server.TenantURL(l.TenantID)},
 		Product:     licensedProduct{ID: l.ProductID, Name: l.ProductName},
-		Entitlement: shownEntitlement{t.Total, t.CommitQty, t.MaxOverage, *pricing},
+		Entitlement: shownEntitlement{t.Total, t.CommitQty, t.MaxOverage, *pricing, showSeatTerms(&t.Seats)},
 		Contract:    shownContract{dateText(t.StartMillis), nil, t.AutoRenew, t.Cycle},
 		PackageURL:  c.packageURL(l.ID),
 		CreatedAt:   timeText(l.CreatedMillis), ProvisionedAt: timeText(l.ProvisionedMillis),

@@ -336,6 +336,5 @@ func (c *call) inUse(l *directory.License, shown *shownLicense, o listOptions) b
 
 func showPool(s *license.LicenseState) shownPool {
 	pool := cloudlicenses.Pool{Commit: s.CommitInUse, Overage: s.OverageInUse}
-	entitlement := cloudlicenses.Entitlement{Total: s.License.Total, CommitQty: s.License.CommitQty, MaxOverage: s.License.MaxOverage}
-	return shownPool{pool.InUse(), pool.Commit, pool.Overage, pool.Available(entitlement)}
+	return shownPool{pool.InUse(), pool.Commit, pool.Overage, s.Available(), s.Waiting, s.Held, s.Reserved, s.Borrowed}
 }

@@ -33,9 +33,10 @@ type packageClaims struct {
 
 // packageEntitlement omits the price, since packages are passed on to others.
 type packageEntitlement struct {
-	Total      int64 `json:"total_licenses"`
-	CommitQty  int64 `json:"commit_qty"`
-	MaxOverage int64 `json:"max_overage"`
+	Total      int64           `json:"total_licenses"`
+	CommitQty  int64           `json:"commit_qty"`
+	MaxOverage int64           `json:"max_overage"`
+	SeatTerms  *shownSeatTerms `json:"seat_terms,omitempty"`
 }
 
 // servePackage handles GET /packages/{id} on the vendors' host: it returns the license, signed
@@ -77,7 +78,7 @@ func (c *call) claims(l *directory.License) packageClaims {
 		ID: l.ID, Issuer: c.server.VendorsURL(), Subject: l.TenantID, Audience: shown.Customer.TenantURL,
 		IssuedAt: c.server.shard.Now().Unix(), NotBefore: l.Terms.StartMillis / 1000,
 		VendorID: l.VendorID, Opportunity: l.OpportunityID, CRMAccount: l.Account(), Status: l.Status, Product: shown.Product,
-		Entitlement: packageEntitlement{l.Terms.Total, l.Terms.CommitQty, l.Terms.MaxOverage}, Contract: shown.Contract,
+		Entitlement: packageEntitlement{l.Terms.Total, l.Terms.CommitQty, l.Terms.MaxOverage, shown.Entitlement.SeatTerms}, Contract: shown.Contract,
 	}
 	if !l.Terms.AutoRenew {
 		claims.Expires = l.Terms.EndMillis / 1000

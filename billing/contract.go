@@ -55,6 +55,7 @@ type ContractLine struct {
 	Prices       []Price // in ascending order of From; the first is in force at Start
 	Start, End   Day     // both inclusive
 	Cycle        Cycle
+	Unit         cloudlicenses.OverageUnit // what one overage use is
 	// RevokedOn is the license's last day, which is billed in full; the contract does not
 	// cover the days after it. Zero: not revoked.
 	RevokedOn Day
@@ -83,6 +84,8 @@ func (c *ContractLine) Validate() error {
 		return refuse("it ends before it begins")
 	case c.Cycle.months() == 0:
 		return refuse("unknown billing cycle")
+	case !c.Unit.Valid():
+		return refuse("unknown unit of overage")
 	case len(c.Prices) == 0 || c.Prices[0].From > c.Start:
 		return refuse("no price is in force at its start")
 	}
@@ -95,6 +98,14 @@ func (c *ContractLine) Validate() error {
 		}
 	}
 	return nil
+}
+
+// appendUnit appends the member that says what the license's overage uses are, unless they are checkouts.
+func (c *ContractLine) appendUnit(b []byte) []byte {
+	if c.Unit == cloudlicenses.UnitUse {
+		return b
+	}
+	return appendTextField(b, "overage_unit", c.Unit.Noun())
 }
 
 // covered returns the days that the contract covers, up to a revocation.

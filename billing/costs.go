@@ -197,6 +197,7 @@ func (l *CostLine) append(b []byte, period Month) ([]byte, error) {
 	b = strconv.AppendInt(appendName(b, "commit_qty"), l.Contract.commitQty(period), 10)
 	b = appendMoneyField(b, "commit_fee", l.CommitFee, count)
 	b = strconv.AppendInt(appendName(b, "overage_checkouts"), l.OverageUses, 10)
+	b = l.Contract.appendUnit(b)
 	b = appendMoneyField(b, "overage_cost", l.OverageCost, count)
 	b = appendMoneyField(b, "total", l.Total, count)
 	b = appendTextField(b, "currency", l.Currency)

@@ -111,6 +111,7 @@ func (j *jsonExport) appendEntry(b []byte, entry cell) ([]byte, error) {
 	b = appendTextField(b, "product_name", entry.contract.ProductName)
 	b = appendTextField(b, "license_id", entry.contract.License)
 	b = strconv.AppendInt(appendName(b, "overage_checkouts"), entry.uses, 10)
+	b = entry.contract.appendUnit(b)
 	b = appendMoneyField(b, "overage_cost", entry.minor, count)
 	b = appendMoneyField(b, "commit_fee", fee, count)
 	b = appendMoneyField(b, "total_billable", billable, count)

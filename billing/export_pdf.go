@@ -109,9 +109,13 @@ func (e *Export) pdfLines(s *statement, charges iter.Seq2[Charge, error]) ([]pdf
 			return nil, err
 		}
 		c := row.contract
+		product := c.ProductName
+		if c.Unit != cloudlicenses.UnitUse {
+			product += " (" + c.Unit.Noun() + "s)"
+		}
 		lines = append(lines, pdfLine{texts: [...]string{
 			s.fit(c.CustomerName, pdfColumns[0].width), s.fit(c.CRMAccount, pdfColumns[1].width),
-			s.fit(c.ProductName, pdfColumns[2].width), row.month.String(),
+			s.fit(product, pdfColumns[2].width), row.month.String(),
 			strconv.FormatInt(row.uses, 10), string(appendMoney(nil, row.minor, count)), string(row.currency),
 		}})
 	}

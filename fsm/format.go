@@ -37,7 +37,8 @@ const (
 	//	   from, and accounts say how their users log in; raised prices begin with a month;
 	//	   the key that signs tokens can be replaced; people have passkeys; tenants have CAs of
 	//	   their own for client certificates; keys can be for metrics; users can ask
-	//	   for a seat back
+	//	   for a seat back; checkouts can wait, borrow and fall back; tenants have seat rules, and
+	//	   licenses seat terms
 	LatestFormat Format = 2
 )
 

@@ -38,7 +38,7 @@ func contractOf(l *directory.License, vendorName string) billing.ContractLine {
 	c := billing.ContractLine{
 		License: l.ID, Vendor: l.VendorID, VendorName: vendorName, Tenant: l.TenantID, CRMAccount: l.CRMAccount, CustomerName: l.Company,
 		Product: l.ProductID, ProductName: cmp.Or(l.ProductName, string(l.ProductID)), Currency: t.Currency,
-		Start: billing.DayAt(t.StartMillis), End: billing.LastDay, Cycle: billing.Cycle(t.Cycle),
+		Start: billing.DayAt(t.StartMillis), End: billing.LastDay, Cycle: billing.Cycle(t.Cycle), Unit: t.Seats.Metering.Unit,
 	}
 	if t.EndMillis != 0 {
 		c.End = billing.DayAt(t.EndMillis - 1)

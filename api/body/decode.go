@@ -19,7 +19,7 @@ const (
 )
 
 // field is a set of an Operation's members.
-type field uint16
+type field uint32
 
 const (
 	fieldOp field = 1 << iota
@@ -35,17 +35,24 @@ const (
 	fieldMetadata
 	fieldLease
 	fieldCrashed
+	fieldWait
+	fieldTicket
+	fieldFallbacks
+	fieldProject
+	fieldBorrow
+	fieldIdle
 )
 
 var fieldNames = [...]string{"op", "idempotency_key", "product_id", "user", "vendor_id", "count",
-	"version", "ttl_seconds", "allow_overage", "token", "metadata", "lease_id", "crashed"}
+	"version", "ttl_seconds", "allow_overage", "token", "metadata", "lease_id", "crashed",
+	"wait_seconds", "ticket_id", "fallbacks", "project", "borrow_seconds", "idle"}
 
 // fieldsOf are the members that an Operation may have, requiredOf those that it must have.
 var (
 	fieldsOf = [...]field{
 		None:      ^field(0),
-		Checkout:  fieldProduct | fieldUser | fieldVendor | fieldCount | fieldVersion | fieldTTL | fieldOverage | fieldToken | fieldMetadata,
-		Heartbeat: fieldLease | fieldToken,
+		Checkout:  fieldProduct | fieldUser | fieldVendor | fieldCount | fieldVersion | fieldTTL | fieldOverage | fieldToken | fieldMetadata | fieldsOfSeats,
+		Heartbeat: fieldLease | fieldToken | fieldBorrow | fieldIdle,
 		Return:    fieldLease | fieldCrashed,
 	}
 	requiredOf = [...]field{
@@ -71,6 +78,8 @@ type Operation struct {
 	Version      []byte
 	Key          []byte // idempotency_key in a batch
 	Metadata     []byte // the JSON object as sent
+	// Seats is nil unless the body has a member that a plain checkout or heartbeat doesn't.
+	Seats *SeatOptions
 	// Lease is 0 if the text is not a lease id.
 	Lease cloudlicenses.LeaseID
 	// Invalid holds the errors of an operation in a batch.
@@ -159,6 +168,9 @@ func (d *Decoder) operation(kind Kind, o *Operation) {
 	for missing := requiredOf[o.Kind] &^ o.seen; missing != 0; missing &= missing - 1 {
 		d.complain("/"+missing.first(), "is required")
 	}
+	if o.Seats != nil {
+		d.finishSeats(o)
+	}
 }
 
 // first names the lowest member of the set.
@@ -211,6 +223,8 @@ func (d *Decoder) member(f field, o *Operation) {
 		// A text that is not a lease id becomes lease 0, which never exists. That way the key
 		// is checked first, and the lease is then not found.
 		o.Lease, _ = cloudlicenses.ParseLeaseID(string(d.text("/lease_id", cloudlicenses.MaxIDLength, byteCount)))
+	default:
+		d.seatMember(f, o)
 	}
 }
 

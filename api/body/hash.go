@@ -45,6 +45,12 @@ func (o *Operation) Hash() uint64 {
 		r.Reset(o.Metadata)
 		h = h.number(uint64(r.hash()))
 	}
+	if s := o.Seats; s != nil && (s.Project != nil || s.BorrowSeconds > 0 || len(s.Fallbacks) > 0) { // how long it waits may differ
+		h = h.bytes(s.Project).number(uint64(s.BorrowSeconds))
+		for _, name := range s.Fallbacks {
+			h = h.bytes([]byte(name))
+		}
+	}
 	return uint64(h)
 }
 

@@ -42,6 +42,7 @@ const (
 	ErrForbiddenRole             Code = "forbidden_role"
 	ErrVendorMismatch            Code = "vendor_mismatch"
 	ErrVerificationFailed        Code = "verification_failed"
+	ErrSeatNotAllowed            Code = "seat_not_allowed"
 	// 404.
 	ErrNotFound        Code = "not_found"
 	ErrProductNotFound Code = "product_not_found"
@@ -61,7 +62,11 @@ const (
 	ErrVerificationPending Code = "verification_pending"
 	ErrLicenseNotActive    Code = "license_not_active"
 	ErrRegionUnavailable   Code = "region_unavailable"
+	ErrSeatLimitReached    Code = "seat_limit_reached"
+	ErrBorrowNotAllowed    Code = "borrow_not_allowed"
+	ErrLeaseBorrowed       Code = "lease_borrowed"
 	// 410.
+	ErrTicketExpired Code = "ticket_expired"
 	ErrLeaseExpired  Code = "lease_expired"
 	ErrLeaseReleased Code = "lease_released"
 	// 413 and 422.

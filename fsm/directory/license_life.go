@@ -78,6 +78,10 @@ func (s *state) refuseAmendment(l *License, terms *license.Contract) *LicenseRes
 	if terms.StartMillis != l.Terms.StartMillis && l.Terms.StartMillis < s.meta.ClockMillis {
 		return refuseLicense(cloudlicenses.InvalidField, cloudlicenses.WhyHasBegun.In("contract/start_date"))
 	}
+	unused := l.Terms.StartMillis >= s.meta.ClockMillis || l.Status == cloudlicenses.LicenseGenerated || l.Status == cloudlicenses.LicenseWaitingForTenant
+	if terms.Seats.Metering != l.Terms.Seats.Metering && !unused { // it would be a new price, at once and unannounced
+		return refuseLicense(cloudlicenses.InvalidField, cloudlicenses.WhyMeteringFixed.In("entitlement/metering"))
+	}
 	ends := terms.EndMillis != 0 && terms.EndMillis != l.Terms.EndMillis
 	if ends && terms.EndMillis <= s.meta.ClockMillis && s.out.Format() >= 2 { // those days may be invoiced
 		return refuseLicense(cloudlicenses.InvalidField, cloudlicenses.WhyEndPassed.In("contract/end_date"))

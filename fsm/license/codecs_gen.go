@@ -2334,8 +2334,8 @@ func (z Changed) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *Checkout) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 14
-	o = append(o, 0x9e)
+	// array header, size 15
+	o = append(o, 0x9f)
 	o, err = z.Caller.MarshalMsg(o)
 	if err != nil {
 		err = msgp.WrapError(err, "Caller")
@@ -2354,6 +2354,15 @@ func (z *Checkout) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendBytes(o, z.Metadata)
 	o = msgp.AppendBytes(o, (z.Request)[:])
 	o = msgp.AppendUint8(o, z.Try)
+	if z.Options == nil {
+		o = msgp.AppendNil(o)
+	} else {
+		o, err = z.Options.MarshalMsg(o)
+		if err != nil {
+			err = msgp.WrapError(err, "Options")
+			return
+		}
+	}
 	return
 }
 
@@ -2365,103 +2374,169 @@ func (z *Checkout) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err)
 		return
 	}
-	if zb0001 != 14 {
-		err = msgp.ArrayError{Wanted: 14, Got: zb0001}
-		return
-	}
-	bts, err = z.Caller.UnmarshalMsg(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Caller")
-		return
-	}
-	bts, err = msgp.ReadExactBytes(bts, (z.Intent)[:])
-	if err != nil {
-		err = msgp.WrapError(err, "Intent")
-		return
-	}
-	z.IntentByClient, bts, err = msgp.ReadBoolBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "IntentByClient")
-		return
-	}
-	z.BodyHash, bts, err = msgp.ReadUint64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "BodyHash")
-		return
-	}
-	{
-		var zb0002 string
-		zb0002, bts, err = msgp.ReadStringBytes(bts)
+	for zb0001 > 0 {
+		bts, err = z.Caller.UnmarshalMsg(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "VendorID")
+			err = msgp.WrapError(err, "Caller")
 			return
 		}
-		z.VendorID = cloudlicenses.VendorID(zb0002)
-	}
-	{
-		var zb0003 string
-		zb0003, bts, err = msgp.ReadStringBytes(bts)
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		bts, err = msgp.ReadExactBytes(bts, (z.Intent)[:])
 		if err != nil {
-			err = msgp.WrapError(err, "ProductID")
+			err = msgp.WrapError(err, "Intent")
 			return
 		}
-		z.ProductID = cloudlicenses.ProductID(zb0003)
-	}
-	z.User, bts, err = msgp.ReadStringBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "User")
-		return
-	}
-	z.Count, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Count")
-		return
-	}
-	z.AppVersion, bts, err = msgp.ReadStringBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "AppVersion")
-		return
-	}
-	z.TTLMillis, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "TTLMillis")
-		return
-	}
-	z.AllowOverage, bts, err = msgp.ReadBoolBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "AllowOverage")
-		return
-	}
-	var zb0004 uint32
-	zb0004, bts, err = msgp.ReadBytesHeader(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Metadata")
-		return
-	}
-	if zb0004 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
-		return
-	}
-	if z.Metadata == nil || uint32(cap(z.Metadata)) < zb0004 {
-		z.Metadata = make([]byte, zb0004)
-	} else {
-		z.Metadata = z.Metadata[:zb0004]
-	}
-	if uint32(len(bts)) < zb0004 {
-		err = msgp.ErrShortBytes
-		return
-	}
-	copy(z.Metadata, bts[:zb0004])
-	bts = bts[zb0004:]
-	bts, err = msgp.ReadExactBytes(bts, (z.Request)[:])
-	if err != nil {
-		err = msgp.WrapError(err, "Request")
-		return
-	}
-	z.Try, bts, err = msgp.ReadUint8Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Try")
-		return
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.IntentByClient, bts, err = msgp.ReadBoolBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "IntentByClient")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.BodyHash, bts, err = msgp.ReadUint64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "BodyHash")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		{
+			var zb0002 string
+			zb0002, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "VendorID")
+				return
+			}
+			z.VendorID = cloudlicenses.VendorID(zb0002)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		{
+			var zb0003 string
+			zb0003, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "ProductID")
+				return
+			}
+			z.ProductID = cloudlicenses.ProductID(zb0003)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.User, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "User")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Count, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Count")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.AppVersion, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "AppVersion")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.TTLMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "TTLMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.AllowOverage, bts, err = msgp.ReadBoolBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "AllowOverage")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		var zb0004 uint32
+		zb0004, bts, err = msgp.ReadBytesHeader(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Metadata")
+			return
+		}
+		if zb0004 > zf95c3605limitArrays {
+			err = msgp.ErrLimitExceeded
+			return
+		}
+		if z.Metadata == nil || uint32(cap(z.Metadata)) < zb0004 {
+			z.Metadata = make([]byte, zb0004)
+		} else {
+			z.Metadata = z.Metadata[:zb0004]
+		}
+		if uint32(len(bts)) < zb0004 {
+			err = msgp.ErrShortBytes
+			return
+		}
+		copy(z.Metadata, bts[:zb0004])
+		bts = bts[zb0004:]
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		bts, err = msgp.ReadExactBytes(bts, (z.Request)[:])
+		if err != nil {
+			err = msgp.WrapError(err, "Request")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Try, bts, err = msgp.ReadUint8Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Try")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		if msgp.IsNil(bts) {
+			bts, err = msgp.ReadNilBytes(bts)
+			if err != nil {
+				return
+			}
+			z.Options = nil
+		} else {
+			if z.Options == nil {
+				z.Options = new(CheckoutOptions)
+			}
+			bts, err = z.Options.UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Options")
+				return
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
 	}
 	o = bts
 	return
@@ -2470,6 +2545,115 @@ func (z *Checkout) UnmarshalMsg(bts []byte) (o []byte, err error) {
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Checkout) Msgsize() (s int) {
 	s = 1 + z.Caller.Msgsize() + msgp.ArrayHeaderSize + (16 * (msgp.ByteSize)) + msgp.BoolSize + msgp.Uint64Size + msgp.StringPrefixSize + len(string(z.VendorID)) + msgp.StringPrefixSize + len(string(z.ProductID)) + msgp.StringPrefixSize + len(z.User) + msgp.Int64Size + msgp.StringPrefixSize + len(z.AppVersion) + msgp.Int64Size + msgp.BoolSize + msgp.BytesPrefixSize + len(z.Metadata) + msgp.ArrayHeaderSize + (16 * (msgp.ByteSize)) + msgp.Uint8Size
+	if z.Options == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Options.Msgsize()
+	}
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *CheckoutOptions) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 5
+	o = append(o, 0x95)
+	o = msgp.AppendString(o, z.Project)
+	o = msgp.AppendArrayHeader(o, uint32(len(z.Fallbacks)))
+	for za0001 := range z.Fallbacks {
+		o = msgp.AppendString(o, z.Fallbacks[za0001])
+	}
+	o = msgp.AppendInt64(o, z.BorrowMillis)
+	o = msgp.AppendBool(o, z.Waits)
+	o = msgp.AppendBool(o, z.Continues)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *CheckoutOptions) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		z.Project, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Project")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		var zb0002 uint32
+		zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Fallbacks")
+			return
+		}
+		if zb0002 > zf95c3605limitArrays {
+			err = msgp.ErrLimitExceeded
+			return
+		}
+		if cap(z.Fallbacks) >= int(zb0002) {
+			z.Fallbacks = (z.Fallbacks)[:zb0002]
+		} else {
+			z.Fallbacks = make([]string, zb0002)
+		}
+		for za0001 := range z.Fallbacks {
+			z.Fallbacks[za0001], bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Fallbacks", za0001)
+				return
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.BorrowMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "BorrowMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Waits, bts, err = msgp.ReadBoolBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Waits")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Continues, bts, err = msgp.ReadBoolBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Continues")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *CheckoutOptions) Msgsize() (s int) {
+	s = 1 + msgp.StringPrefixSize + len(z.Project) + msgp.ArrayHeaderSize
+	for za0001 := range z.Fallbacks {
+		s += msgp.StringPrefixSize + len(z.Fallbacks[za0001])
+	}
+	s += msgp.Int64Size + msgp.BoolSize + msgp.BoolSize
 	return
 }
 
@@ -2685,8 +2869,8 @@ func (z *ConfirmSession) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *Contract) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 12
-	o = append(o, 0x9c)
+	// array header, size 13
+	o = append(o, 0x9d)
 	o = msgp.AppendString(o, z.Constraint)
 	o = msgp.AppendInt64(o, z.Total)
 	o = msgp.AppendInt64(o, z.CommitQty)
@@ -2703,6 +2887,11 @@ func (z *Contract) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendInt64(o, z.Former.UntilMillis)
 	o = msgp.AppendInt64(o, z.Former.CommitFeeMinor)
 	o = msgp.AppendInt64(o, z.Former.OverageFeeMinor)
+	o, err = z.Seats.MarshalMsg(o)
+	if err != nil {
+		err = msgp.WrapError(err, "Seats")
+		return
+	}
 	return
 }
 
@@ -2839,6 +3028,14 @@ func (z *Contract) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		bts, err = z.Seats.UnmarshalMsg(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Seats")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -2853,7 +3050,7 @@ func (z *Contract) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Contract) Msgsize() (s int) {
-	s = 1 + msgp.StringPrefixSize + len(z.Constraint) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.StringPrefixSize + len(string(z.Currency)) + msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.StringPrefixSize + len(string(z.Cycle)) + 1 + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size
+	s = 1 + msgp.StringPrefixSize + len(z.Constraint) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.StringPrefixSize + len(string(z.Currency)) + msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.StringPrefixSize + len(string(z.Cycle)) + 1 + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + z.Seats.Msgsize()
 	return
 }
 
@@ -5571,6 +5768,261 @@ func (z GetTerms) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z *Group) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 5
+	o = append(o, 0x95)
+	o = msgp.AppendString(o, z.Name)
+	o = msgp.AppendArrayHeader(o, uint32(len(z.Users)))
+	for za0001 := range z.Users {
+		o = msgp.AppendString(o, z.Users[za0001])
+	}
+	o = msgp.AppendArrayHeader(o, uint32(len(z.Hosts)))
+	for za0002 := range z.Hosts {
+		o = msgp.AppendString(o, z.Hosts[za0002])
+	}
+	o = msgp.AppendArrayHeader(o, uint32(len(z.EmailDomains)))
+	for za0003 := range z.EmailDomains {
+		o = msgp.AppendString(o, z.EmailDomains[za0003])
+	}
+	o = msgp.AppendArrayHeader(o, uint32(len(z.SSOGroups)))
+	for za0004 := range z.SSOGroups {
+		o = msgp.AppendString(o, z.SSOGroups[za0004])
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *Group) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		z.Name, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Name")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		var zb0002 uint32
+		zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Users")
+			return
+		}
+		if zb0002 > zf95c3605limitArrays {
+			err = msgp.ErrLimitExceeded
+			return
+		}
+		if cap(z.Users) >= int(zb0002) {
+			z.Users = (z.Users)[:zb0002]
+		} else {
+			z.Users = make([]string, zb0002)
+		}
+		for za0001 := range z.Users {
+			z.Users[za0001], bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Users", za0001)
+				return
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		var zb0003 uint32
+		zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Hosts")
+			return
+		}
+		if zb0003 > zf95c3605limitArrays {
+			err = msgp.ErrLimitExceeded
+			return
+		}
+		if cap(z.Hosts) >= int(zb0003) {
+			z.Hosts = (z.Hosts)[:zb0003]
+		} else {
+			z.Hosts = make([]string, zb0003)
+		}
+		for za0002 := range z.Hosts {
+			z.Hosts[za0002], bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Hosts", za0002)
+				return
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		var zb0004 uint32
+		zb0004, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "EmailDomains")
+			return
+		}
+		if zb0004 > zf95c3605limitArrays {
+			err = msgp.ErrLimitExceeded
+			return
+		}
+		if cap(z.EmailDomains) >= int(zb0004) {
+			z.EmailDomains = (z.EmailDomains)[:zb0004]
+		} else {
+			z.EmailDomains = make([]string, zb0004)
+		}
+		for za0003 := range z.EmailDomains {
+			z.EmailDomains[za0003], bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "EmailDomains", za0003)
+				return
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		var zb0005 uint32
+		zb0005, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "SSOGroups")
+			return
+		}
+		if zb0005 > zf95c3605limitArrays {
+			err = msgp.ErrLimitExceeded
+			return
+		}
+		if cap(z.SSOGroups) >= int(zb0005) {
+			z.SSOGroups = (z.SSOGroups)[:zb0005]
+		} else {
+			z.SSOGroups = make([]string, zb0005)
+		}
+		for za0004 := range z.SSOGroups {
+			z.SSOGroups[za0004], bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "SSOGroups", za0004)
+				return
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *Group) Msgsize() (s int) {
+	s = 1 + msgp.StringPrefixSize + len(z.Name) + msgp.ArrayHeaderSize
+	for za0001 := range z.Users {
+		s += msgp.StringPrefixSize + len(z.Users[za0001])
+	}
+	s += msgp.ArrayHeaderSize
+	for za0002 := range z.Hosts {
+		s += msgp.StringPrefixSize + len(z.Hosts[za0002])
+	}
+	s += msgp.ArrayHeaderSize
+	for za0003 := range z.EmailDomains {
+		s += msgp.StringPrefixSize + len(z.EmailDomains[za0003])
+	}
+	s += msgp.ArrayHeaderSize
+	for za0004 := range z.SSOGroups {
+		s += msgp.StringPrefixSize + len(z.SSOGroups[za0004])
+	}
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *GroupPage) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 3
+	o = append(o, 0x93)
+	o = msgp.AppendString(o, string(z.Code))
+	o = msgp.AppendArrayHeader(o, uint32(len(z.Items)))
+	for za0001 := range z.Items {
+		o, err = z.Items[za0001].MarshalMsg(o)
+		if err != nil {
+			err = msgp.WrapError(err, "Items", za0001)
+			return
+		}
+	}
+	o = msgp.AppendString(o, z.Next)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *GroupPage) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 3 {
+		err = msgp.ArrayError{Wanted: 3, Got: zb0001}
+		return
+	}
+	{
+		var zb0002 string
+		zb0002, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Code")
+			return
+		}
+		z.Code = cloudlicenses.Code(zb0002)
+	}
+	var zb0003 uint32
+	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Items")
+		return
+	}
+	if zb0003 > zf95c3605limitArrays {
+		err = msgp.ErrLimitExceeded
+		return
+	}
+	if cap(z.Items) >= int(zb0003) {
+		z.Items = (z.Items)[:zb0003]
+	} else {
+		z.Items = make([]Group, zb0003)
+	}
+	for za0001 := range z.Items {
+		bts, err = z.Items[za0001].UnmarshalMsg(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Items", za0001)
+			return
+		}
+	}
+	z.Next, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Next")
+		return
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *GroupPage) Msgsize() (s int) {
+	s = 1 + msgp.StringPrefixSize + len(string(z.Code)) + msgp.ArrayHeaderSize
+	for za0001 := range z.Items {
+		s += z.Items[za0001].Msgsize()
+	}
+	s += msgp.StringPrefixSize + len(z.Next)
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z *Habit) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// array header, size 5
@@ -5697,14 +6149,16 @@ func (z *HandleAlert) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *Heartbeat) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 2
-	o = append(o, 0x92)
+	// array header, size 4
+	o = append(o, 0x94)
 	o, err = z.Caller.MarshalMsg(o)
 	if err != nil {
 		err = msgp.WrapError(err, "Caller")
 		return
 	}
 	o = msgp.AppendUint64(o, uint64(z.LeaseID))
+	o = msgp.AppendBool(o, z.Idle)
+	o = msgp.AppendInt64(o, z.BorrowMillis)
 	return
 }
 
@@ -5716,23 +6170,50 @@ func (z *Heartbeat) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err)
 		return
 	}
-	if zb0001 != 2 {
-		err = msgp.ArrayError{Wanted: 2, Got: zb0001}
-		return
-	}
-	bts, err = z.Caller.UnmarshalMsg(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Caller")
-		return
-	}
-	{
-		var zb0002 uint64
-		zb0002, bts, err = msgp.ReadUint64Bytes(bts)
+	for zb0001 > 0 {
+		bts, err = z.Caller.UnmarshalMsg(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "LeaseID")
+			err = msgp.WrapError(err, "Caller")
 			return
 		}
-		z.LeaseID = cloudlicenses.LeaseID(zb0002)
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		{
+			var zb0002 uint64
+			zb0002, bts, err = msgp.ReadUint64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "LeaseID")
+				return
+			}
+			z.LeaseID = cloudlicenses.LeaseID(zb0002)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Idle, bts, err = msgp.ReadBoolBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Idle")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.BorrowMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "BorrowMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
 	}
 	o = bts
 	return
@@ -5740,7 +6221,7 @@ func (z *Heartbeat) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Heartbeat) Msgsize() (s int) {
-	s = 1 + z.Caller.Msgsize() + msgp.Uint64Size
+	s = 1 + z.Caller.Msgsize() + msgp.Uint64Size + msgp.BoolSize + msgp.Int64Size
 	return
 }
 
@@ -7417,8 +7898,8 @@ func (z Lead) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *Lease) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 15
-	o = append(o, 0x9f)
+	// array header, size 16
+	o = append(o, 0xdc, 0x0, 0x10)
 	o = msgp.AppendUint64(o, uint64(z.ID))
 	o = msgp.AppendString(o, string(z.LicenseID))
 	o = msgp.AppendString(o, string(z.VendorID))
@@ -7434,6 +7915,15 @@ func (z *Lease) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendInt64(o, z.ExpiresMillis)
 	o = msgp.AppendInt64(o, z.EndedMillis)
 	o = msgp.AppendUint8(o, uint8(z.End))
+	if z.Extra == nil {
+		o = msgp.AppendNil(o)
+	} else {
+		o, err = z.Extra.MarshalMsg(o)
+		if err != nil {
+			err = msgp.WrapError(err, "Extra")
+			return
+		}
+	}
 	return
 }
 
@@ -7445,108 +7935,177 @@ func (z *Lease) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err)
 		return
 	}
-	if zb0001 != 15 {
-		err = msgp.ArrayError{Wanted: 15, Got: zb0001}
-		return
-	}
-	{
-		var zb0002 uint64
-		zb0002, bts, err = msgp.ReadUint64Bytes(bts)
+	for zb0001 > 0 {
+		{
+			var zb0002 uint64
+			zb0002, bts, err = msgp.ReadUint64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "ID")
+				return
+			}
+			z.ID = cloudlicenses.LeaseID(zb0002)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		{
+			var zb0003 string
+			zb0003, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "LicenseID")
+				return
+			}
+			z.LicenseID = cloudlicenses.LicenseID(zb0003)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		{
+			var zb0004 string
+			zb0004, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "VendorID")
+				return
+			}
+			z.VendorID = cloudlicenses.VendorID(zb0004)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		{
+			var zb0005 string
+			zb0005, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "ProductID")
+				return
+			}
+			z.ProductID = cloudlicenses.ProductID(zb0005)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		{
+			var zb0006 string
+			zb0006, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "KeyID")
+				return
+			}
+			z.KeyID = cloudlicenses.KeyID(zb0006)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.User, bts, err = msgp.ReadStringBytes(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "ID")
+			err = msgp.WrapError(err, "User")
 			return
 		}
-		z.ID = cloudlicenses.LeaseID(zb0002)
-	}
-	{
-		var zb0003 string
-		zb0003, bts, err = msgp.ReadStringBytes(bts)
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Hostname, bts, err = msgp.ReadStringBytes(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "LicenseID")
+			err = msgp.WrapError(err, "Hostname")
 			return
 		}
-		z.LicenseID = cloudlicenses.LicenseID(zb0003)
-	}
-	{
-		var zb0004 string
-		zb0004, bts, err = msgp.ReadStringBytes(bts)
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Fingerprint, bts, err = msgp.ReadStringBytes(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "VendorID")
+			err = msgp.WrapError(err, "Fingerprint")
 			return
 		}
-		z.VendorID = cloudlicenses.VendorID(zb0004)
-	}
-	{
-		var zb0005 string
-		zb0005, bts, err = msgp.ReadStringBytes(bts)
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Count, bts, err = msgp.ReadInt64Bytes(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "ProductID")
+			err = msgp.WrapError(err, "Count")
 			return
 		}
-		z.ProductID = cloudlicenses.ProductID(zb0005)
-	}
-	{
-		var zb0006 string
-		zb0006, bts, err = msgp.ReadStringBytes(bts)
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.OverageCount, bts, err = msgp.ReadInt64Bytes(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "KeyID")
+			err = msgp.WrapError(err, "OverageCount")
 			return
 		}
-		z.KeyID = cloudlicenses.KeyID(zb0006)
-	}
-	z.User, bts, err = msgp.ReadStringBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "User")
-		return
-	}
-	z.Hostname, bts, err = msgp.ReadStringBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Hostname")
-		return
-	}
-	z.Fingerprint, bts, err = msgp.ReadStringBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Fingerprint")
-		return
-	}
-	z.Count, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Count")
-		return
-	}
-	z.OverageCount, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "OverageCount")
-		return
-	}
-	z.TTLMillis, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "TTLMillis")
-		return
-	}
-	z.IssuedMillis, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "IssuedMillis")
-		return
-	}
-	z.ExpiresMillis, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "ExpiresMillis")
-		return
-	}
-	z.EndedMillis, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "EndedMillis")
-		return
-	}
-	{
-		var zb0007 uint8
-		zb0007, bts, err = msgp.ReadUint8Bytes(bts)
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.TTLMillis, bts, err = msgp.ReadInt64Bytes(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "End")
+			err = msgp.WrapError(err, "TTLMillis")
 			return
 		}
-		z.End = cloudlicenses.EndReason(zb0007)
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.IssuedMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "IssuedMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.ExpiresMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "ExpiresMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.EndedMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "EndedMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		{
+			var zb0007 uint8
+			zb0007, bts, err = msgp.ReadUint8Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "End")
+				return
+			}
+			z.End = cloudlicenses.EndReason(zb0007)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		if msgp.IsNil(bts) {
+			bts, err = msgp.ReadNilBytes(bts)
+			if err != nil {
+				return
+			}
+			z.Extra = nil
+		} else {
+			if z.Extra == nil {
+				z.Extra = new(LeaseExtra)
+			}
+			bts, err = z.Extra.UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Extra")
+				return
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
 	}
 	o = bts
 	return
@@ -7554,7 +8113,83 @@ func (z *Lease) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Lease) Msgsize() (s int) {
-	s = 1 + msgp.Uint64Size + msgp.StringPrefixSize + len(string(z.LicenseID)) + msgp.StringPrefixSize + len(string(z.VendorID)) + msgp.StringPrefixSize + len(string(z.ProductID)) + msgp.StringPrefixSize + len(string(z.KeyID)) + msgp.StringPrefixSize + len(z.User) + msgp.StringPrefixSize + len(z.Hostname) + msgp.StringPrefixSize + len(z.Fingerprint) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Uint8Size
+	s = 3 + msgp.Uint64Size + msgp.StringPrefixSize + len(string(z.LicenseID)) + msgp.StringPrefixSize + len(string(z.VendorID)) + msgp.StringPrefixSize + len(string(z.ProductID)) + msgp.StringPrefixSize + len(string(z.KeyID)) + msgp.StringPrefixSize + len(z.User) + msgp.StringPrefixSize + len(z.Hostname) + msgp.StringPrefixSize + len(z.Fingerprint) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Uint8Size
+	if z.Extra == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Extra.Msgsize()
+	}
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *LeaseExtra) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 4
+	o = append(o, 0x94)
+	o = msgp.AppendString(o, z.Project)
+	o = msgp.AppendInt64(o, z.SharedCount)
+	o = msgp.AppendBool(o, z.Borrowed)
+	o = msgp.AppendInt64(o, z.IdleMillis)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *LeaseExtra) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		z.Project, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Project")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.SharedCount, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "SharedCount")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Borrowed, bts, err = msgp.ReadBoolBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Borrowed")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.IdleMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "IdleMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *LeaseExtra) Msgsize() (s int) {
+	s = 1 + msgp.StringPrefixSize + len(z.Project) + msgp.Int64Size + msgp.BoolSize + msgp.Int64Size
 	return
 }
 
@@ -7667,8 +8302,8 @@ func (z *LeasePage) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *LeaseResult) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 6
-	o = append(o, 0x96)
+	// array header, size 7
+	o = append(o, 0x97)
 	o = msgp.AppendString(o, string(z.Code))
 	o = msgp.AppendString(o, string(z.Layer))
 	o = msgp.AppendString(o, z.Detail)
@@ -7683,6 +8318,15 @@ func (z *LeaseResult) MarshalMsg(b []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Rate")
 		return
 	}
+	if z.Ticket == nil {
+		o = msgp.AppendNil(o)
+	} else {
+		o, err = z.Ticket.MarshalMsg(o)
+		if err != nil {
+			err = msgp.WrapError(err, "Ticket")
+			return
+		}
+	}
 	return
 }
 
@@ -7694,47 +8338,89 @@ func (z *LeaseResult) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err)
 		return
 	}
-	if zb0001 != 6 {
-		err = msgp.ArrayError{Wanted: 6, Got: zb0001}
-		return
-	}
-	{
-		var zb0002 string
-		zb0002, bts, err = msgp.ReadStringBytes(bts)
+	for zb0001 > 0 {
+		{
+			var zb0002 string
+			zb0002, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Code")
+				return
+			}
+			z.Code = cloudlicenses.Code(zb0002)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		{
+			var zb0003 string
+			zb0003, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Layer")
+				return
+			}
+			z.Layer = cloudlicenses.Layer(zb0003)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Detail, bts, err = msgp.ReadStringBytes(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "Code")
+			err = msgp.WrapError(err, "Detail")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
-	}
-	{
-		var zb0003 string
-		zb0003, bts, err = msgp.ReadStringBytes(bts)
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Replayed, bts, err = msgp.ReadBoolBytes(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "Layer")
+			err = msgp.WrapError(err, "Replayed")
 			return
 		}
-		z.Layer = cloudlicenses.Layer(zb0003)
-	}
-	z.Detail, bts, err = msgp.ReadStringBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Detail")
-		return
-	}
-	z.Replayed, bts, err = msgp.ReadBoolBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Replayed")
-		return
-	}
-	bts, err = z.Lease.UnmarshalMsg(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Lease")
-		return
-	}
-	bts, err = z.Rate.UnmarshalMsg(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Rate")
-		return
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		bts, err = z.Lease.UnmarshalMsg(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Lease")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		bts, err = z.Rate.UnmarshalMsg(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Rate")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		if msgp.IsNil(bts) {
+			bts, err = msgp.ReadNilBytes(bts)
+			if err != nil {
+				return
+			}
+			z.Ticket = nil
+		} else {
+			if z.Ticket == nil {
+				z.Ticket = new(Ticket)
+			}
+			bts, err = z.Ticket.UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Ticket")
+				return
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
 	}
 	o = bts
 	return
@@ -7743,14 +8429,65 @@ func (z *LeaseResult) UnmarshalMsg(bts []byte) (o []byte, err error) {
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *LeaseResult) Msgsize() (s int) {
 	s = 1 + msgp.StringPrefixSize + len(string(z.Code)) + msgp.StringPrefixSize + len(string(z.Layer)) + msgp.StringPrefixSize + len(z.Detail) + msgp.BoolSize + z.Lease.Msgsize() + z.Rate.Msgsize()
+	if z.Ticket == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Ticket.Msgsize()
+	}
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *LeaveQueue) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 2
+	o = append(o, 0x92)
+	o, err = z.Caller.MarshalMsg(o)
+	if err != nil {
+		err = msgp.WrapError(err, "Caller")
+		return
+	}
+	o = msgp.AppendBytes(o, (z.Intent)[:])
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *LeaveQueue) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 2 {
+		err = msgp.ArrayError{Wanted: 2, Got: zb0001}
+		return
+	}
+	bts, err = z.Caller.UnmarshalMsg(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Caller")
+		return
+	}
+	bts, err = msgp.ReadExactBytes(bts, (z.Intent)[:])
+	if err != nil {
+		err = msgp.WrapError(err, "Intent")
+		return
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *LeaveQueue) Msgsize() (s int) {
+	s = 1 + z.Caller.Msgsize() + msgp.ArrayHeaderSize + (16 * (msgp.ByteSize))
 	return
 }
 
 // MarshalMsg implements msgp.Marshaler
 func (z *License) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 18
-	o = append(o, 0xdc, 0x0, 0x12)
+	// array header, size 19
+	o = append(o, 0xdc, 0x0, 0x13)
 	o = msgp.AppendString(o, string(z.ID))
 	o = msgp.AppendString(o, string(z.VendorID))
 	o = msgp.AppendString(o, string(z.ProductID))
@@ -7773,6 +8510,11 @@ func (z *License) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendInt64(o, z.Former.UntilMillis)
 	o = msgp.AppendInt64(o, z.Former.CommitFeeMinor)
 	o = msgp.AppendInt64(o, z.Former.OverageFeeMinor)
+	o, err = z.Seats.MarshalMsg(o)
+	if err != nil {
+		err = msgp.WrapError(err, "Seats")
+		return
+	}
 	return
 }
 
@@ -7969,6 +8711,14 @@ func (z *License) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		bts, err = z.Seats.UnmarshalMsg(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Seats")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -7983,7 +8733,7 @@ func (z *License) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *License) Msgsize() (s int) {
-	s = 3 + msgp.StringPrefixSize + len(string(z.ID)) + msgp.StringPrefixSize + len(string(z.VendorID)) + msgp.StringPrefixSize + len(string(z.ProductID)) + msgp.StringPrefixSize + len(z.ProductName) + msgp.StringPrefixSize + len(z.Constraint) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.StringPrefixSize + len(string(z.Currency)) + msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.StringPrefixSize + len(string(z.Status)) + msgp.Uint64Size + msgp.BoolSize + 1 + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size
+	s = 3 + msgp.StringPrefixSize + len(string(z.ID)) + msgp.StringPrefixSize + len(string(z.VendorID)) + msgp.StringPrefixSize + len(string(z.ProductID)) + msgp.StringPrefixSize + len(z.ProductName) + msgp.StringPrefixSize + len(z.Constraint) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.StringPrefixSize + len(string(z.Currency)) + msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.StringPrefixSize + len(string(z.Status)) + msgp.Uint64Size + msgp.BoolSize + 1 + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + z.Seats.Msgsize()
 	return
 }
 
@@ -8096,8 +8846,8 @@ func (z *LicensePage) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *LicenseState) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 5
-	o = append(o, 0x95)
+	// array header, size 9
+	o = append(o, 0x99)
 	o, err = z.License.MarshalMsg(o)
 	if err != nil {
 		err = msgp.WrapError(err, "License")
@@ -8107,6 +8857,10 @@ func (z *LicenseState) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendInt64(o, z.OverageInUse)
 	o = msgp.AppendInt64(o, z.OverageUses)
 	o = msgp.AppendInt64(o, z.OverageMinor)
+	o = msgp.AppendInt64(o, z.Waiting)
+	o = msgp.AppendInt64(o, z.Held)
+	o = msgp.AppendInt64(o, z.Reserved)
+	o = msgp.AppendInt64(o, z.Borrowed)
 	return
 }
 
@@ -8118,34 +8872,86 @@ func (z *LicenseState) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err)
 		return
 	}
-	if zb0001 != 5 {
-		err = msgp.ArrayError{Wanted: 5, Got: zb0001}
-		return
-	}
-	bts, err = z.License.UnmarshalMsg(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "License")
-		return
-	}
-	z.CommitInUse, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "CommitInUse")
-		return
-	}
-	z.OverageInUse, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "OverageInUse")
-		return
-	}
-	z.OverageUses, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "OverageUses")
-		return
-	}
-	z.OverageMinor, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "OverageMinor")
-		return
+	for zb0001 > 0 {
+		bts, err = z.License.UnmarshalMsg(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "License")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.CommitInUse, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "CommitInUse")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.OverageInUse, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "OverageInUse")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.OverageUses, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "OverageUses")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.OverageMinor, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "OverageMinor")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Waiting, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Waiting")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Held, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Held")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Reserved, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Reserved")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Borrowed, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Borrowed")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
 	}
 	o = bts
 	return
@@ -8153,7 +8959,7 @@ func (z *LicenseState) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *LicenseState) Msgsize() (s int) {
-	s = 1 + z.License.Msgsize() + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size
+	s = 1 + z.License.Msgsize() + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size
 	return
 }
 
@@ -8614,6 +9420,54 @@ func (z *ListBilled) UnmarshalMsg(bts []byte) (o []byte, err error) {
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z ListBilled) Msgsize() (s int) {
 	s = 1 + msgp.StringPrefixSize + len(z.Cursor) + msgp.Int64Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z ListByName) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 3
+	o = append(o, 0x93)
+	o = msgp.AppendString(o, z.Name)
+	o = msgp.AppendString(o, z.Cursor)
+	o = msgp.AppendInt64(o, z.Limit)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *ListByName) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 3 {
+		err = msgp.ArrayError{Wanted: 3, Got: zb0001}
+		return
+	}
+	z.Name, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Name")
+		return
+	}
+	z.Cursor, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Cursor")
+		return
+	}
+	z.Limit, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Limit")
+		return
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z ListByName) Msgsize() (s int) {
+	s = 1 + msgp.StringPrefixSize + len(z.Name) + msgp.StringPrefixSize + len(z.Cursor) + msgp.Int64Size
 	return
 }
 
@@ -9534,6 +10388,74 @@ func (z *ListProducts) UnmarshalMsg(bts []byte) (o []byte, err error) {
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z ListProducts) Msgsize() (s int) {
 	s = 1 + msgp.StringPrefixSize + len(string(z.ID)) + msgp.StringPrefixSize + len(z.Cursor) + msgp.Int64Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *ListQueue) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 5
+	o = append(o, 0x95)
+	o, err = z.Access.MarshalMsg(o)
+	if err != nil {
+		err = msgp.WrapError(err, "Access")
+		return
+	}
+	o = msgp.AppendBytes(o, (z.Intent)[:])
+	o = msgp.AppendString(o, string(z.LicenseID))
+	o = msgp.AppendString(o, z.Cursor)
+	o = msgp.AppendInt64(o, z.Limit)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *ListQueue) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 5 {
+		err = msgp.ArrayError{Wanted: 5, Got: zb0001}
+		return
+	}
+	bts, err = z.Access.UnmarshalMsg(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Access")
+		return
+	}
+	bts, err = msgp.ReadExactBytes(bts, (z.Intent)[:])
+	if err != nil {
+		err = msgp.WrapError(err, "Intent")
+		return
+	}
+	{
+		var zb0002 string
+		zb0002, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "LicenseID")
+			return
+		}
+		z.LicenseID = cloudlicenses.LicenseID(zb0002)
+	}
+	z.Cursor, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Cursor")
+		return
+	}
+	z.Limit, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Limit")
+		return
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *ListQueue) Msgsize() (s int) {
+	s = 1 + z.Access.Msgsize() + msgp.ArrayHeaderSize + (16 * (msgp.ByteSize)) + msgp.StringPrefixSize + len(string(z.LicenseID)) + msgp.StringPrefixSize + len(z.Cursor) + msgp.Int64Size
 	return
 }
 
@@ -10502,6 +11424,72 @@ func (z *MailToken) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z Metering) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 3
+	o = append(o, 0x93)
+	o = msgp.AppendUint8(o, uint8(z.Unit))
+	o = msgp.AppendInt32(o, z.FreeMinutes)
+	o = msgp.AppendInt32(o, z.IncludedUses)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *Metering) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		{
+			var zb0002 uint8
+			zb0002, bts, err = msgp.ReadUint8Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Unit")
+				return
+			}
+			z.Unit = cloudlicenses.OverageUnit(zb0002)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.FreeMinutes, bts, err = msgp.ReadInt32Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "FreeMinutes")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.IncludedUses, bts, err = msgp.ReadInt32Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "IncludedUses")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z Metering) Msgsize() (s int) {
+	s = 1 + msgp.Uint8Size + msgp.Int32Size + msgp.Int32Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z *MinClientVersion) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// array header, size 5
@@ -10649,6 +11637,153 @@ func (z *MinClientVersion) Msgsize() (s int) {
 		for za0002 := range z.Releases[za0001].Files {
 			s += msgp.StringPrefixSize + len(z.Releases[za0001].Files[za0002])
 		}
+	}
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z NamedUser) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 2
+	o = append(o, 0x92)
+	o = msgp.AppendString(o, z.User)
+	o = msgp.AppendInt64(o, z.SinceMillis)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *NamedUser) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 2 {
+		err = msgp.ArrayError{Wanted: 2, Got: zb0001}
+		return
+	}
+	z.User, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "User")
+		return
+	}
+	z.SinceMillis, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "SinceMillis")
+		return
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z NamedUser) Msgsize() (s int) {
+	s = 1 + msgp.StringPrefixSize + len(z.User) + msgp.Int64Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *NamedUsers) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 5
+	o = append(o, 0x95)
+	o = msgp.AppendString(o, string(z.Code))
+	o = msgp.AppendString(o, z.Detail)
+	o = msgp.AppendInt64(o, z.Max)
+	o = msgp.AppendInt64(o, z.ChangeDays)
+	o = msgp.AppendArrayHeader(o, uint32(len(z.Users)))
+	for za0001 := range z.Users {
+		// array header, size 2
+		o = append(o, 0x92)
+		o = msgp.AppendString(o, z.Users[za0001].User)
+		o = msgp.AppendInt64(o, z.Users[za0001].SinceMillis)
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *NamedUsers) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 5 {
+		err = msgp.ArrayError{Wanted: 5, Got: zb0001}
+		return
+	}
+	{
+		var zb0002 string
+		zb0002, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Code")
+			return
+		}
+		z.Code = cloudlicenses.Code(zb0002)
+	}
+	z.Detail, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Detail")
+		return
+	}
+	z.Max, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Max")
+		return
+	}
+	z.ChangeDays, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "ChangeDays")
+		return
+	}
+	var zb0003 uint32
+	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Users")
+		return
+	}
+	if zb0003 > zf95c3605limitArrays {
+		err = msgp.ErrLimitExceeded
+		return
+	}
+	if cap(z.Users) >= int(zb0003) {
+		z.Users = (z.Users)[:zb0003]
+	} else {
+		z.Users = make([]NamedUser, zb0003)
+	}
+	for za0001 := range z.Users {
+		var zb0004 uint32
+		zb0004, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Users", za0001)
+			return
+		}
+		if zb0004 != 2 {
+			err = msgp.ArrayError{Wanted: 2, Got: zb0004}
+			return
+		}
+		z.Users[za0001].User, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Users", za0001, "User")
+			return
+		}
+		z.Users[za0001].SinceMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Users", za0001, "SinceMillis")
+			return
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *NamedUsers) Msgsize() (s int) {
+	s = 1 + msgp.StringPrefixSize + len(string(z.Code)) + msgp.StringPrefixSize + len(z.Detail) + msgp.Int64Size + msgp.Int64Size + msgp.ArrayHeaderSize
+	for za0001 := range z.Users {
+		s += 1 + msgp.StringPrefixSize + len(z.Users[za0001].User) + msgp.Int64Size
 	}
 	return
 }
@@ -13717,6 +14852,62 @@ func (z *PutEndpoint) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z *PutGroup) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 3
+	o = append(o, 0x93)
+	o, err = z.By.MarshalMsg(o)
+	if err != nil {
+		err = msgp.WrapError(err, "By")
+		return
+	}
+	o, err = z.Group.MarshalMsg(o)
+	if err != nil {
+		err = msgp.WrapError(err, "Group")
+		return
+	}
+	o = msgp.AppendBool(o, z.Delete)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *PutGroup) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 3 {
+		err = msgp.ArrayError{Wanted: 3, Got: zb0001}
+		return
+	}
+	bts, err = z.By.UnmarshalMsg(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "By")
+		return
+	}
+	bts, err = z.Group.UnmarshalMsg(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Group")
+		return
+	}
+	z.Delete, bts, err = msgp.ReadBoolBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Delete")
+		return
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *PutGroup) Msgsize() (s int) {
+	s = 1 + z.By.Msgsize() + z.Group.Msgsize() + msgp.BoolSize
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z *PutKey) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// array header, size 2
@@ -13825,6 +15016,85 @@ func (z *PutLicenses) Msgsize() (s int) {
 	s = 1 + msgp.ArrayHeaderSize
 	for za0001 := range z.Licenses {
 		s += z.Licenses[za0001].Msgsize()
+	}
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *PutNamedUsers) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 3
+	o = append(o, 0x93)
+	o, err = z.By.MarshalMsg(o)
+	if err != nil {
+		err = msgp.WrapError(err, "By")
+		return
+	}
+	o = msgp.AppendString(o, string(z.LicenseID))
+	o = msgp.AppendArrayHeader(o, uint32(len(z.Users)))
+	for za0001 := range z.Users {
+		o = msgp.AppendString(o, z.Users[za0001])
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *PutNamedUsers) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 3 {
+		err = msgp.ArrayError{Wanted: 3, Got: zb0001}
+		return
+	}
+	bts, err = z.By.UnmarshalMsg(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "By")
+		return
+	}
+	{
+		var zb0002 string
+		zb0002, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "LicenseID")
+			return
+		}
+		z.LicenseID = cloudlicenses.LicenseID(zb0002)
+	}
+	var zb0003 uint32
+	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Users")
+		return
+	}
+	if zb0003 > zf95c3605limitArrays {
+		err = msgp.ErrLimitExceeded
+		return
+	}
+	if cap(z.Users) >= int(zb0003) {
+		z.Users = (z.Users)[:zb0003]
+	} else {
+		z.Users = make([]string, zb0003)
+	}
+	for za0001 := range z.Users {
+		z.Users[za0001], bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Users", za0001)
+			return
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *PutNamedUsers) Msgsize() (s int) {
+	s = 1 + z.By.Msgsize() + msgp.StringPrefixSize + len(string(z.LicenseID)) + msgp.ArrayHeaderSize
+	for za0001 := range z.Users {
+		s += msgp.StringPrefixSize + len(z.Users[za0001])
 	}
 	return
 }
@@ -14107,6 +15377,56 @@ func (z *PutSSO) Msgsize() (s int) {
 		s += msgp.StringPrefixSize + len(z.EmailDomains[za0001])
 	}
 	s += msgp.StringPrefixSize + len(string(z.DefaultRole)) + msgp.BoolSize + msgp.BoolSize
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *PutSeatRules) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 2
+	o = append(o, 0x92)
+	o, err = z.By.MarshalMsg(o)
+	if err != nil {
+		err = msgp.WrapError(err, "By")
+		return
+	}
+	o, err = z.Rules.MarshalMsg(o)
+	if err != nil {
+		err = msgp.WrapError(err, "Rules")
+		return
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *PutSeatRules) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 2 {
+		err = msgp.ArrayError{Wanted: 2, Got: zb0001}
+		return
+	}
+	bts, err = z.By.UnmarshalMsg(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "By")
+		return
+	}
+	bts, err = z.Rules.UnmarshalMsg(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Rules")
+		return
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *PutSeatRules) Msgsize() (s int) {
+	s = 1 + z.By.Msgsize() + z.Rules.Msgsize()
 	return
 }
 
@@ -15917,6 +17237,34 @@ func (z *RotateKey) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z RuleKind) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	o = msgp.AppendString(o, string(z))
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *RuleKind) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	{
+		var zb0001 string
+		zb0001, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		(*z) = RuleKind(zb0001)
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z RuleKind) Msgsize() (s int) {
+	s = msgp.StringPrefixSize + len(string(z))
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z RuleParts) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	o = msgp.AppendUint8(o, uint8(z))
@@ -16358,8 +17706,8 @@ func (z *SSO) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *SSOLogin) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 11
-	o = append(o, 0x9b)
+	// array header, size 12
+	o = append(o, 0x9c)
 	o = msgp.AppendInt64(o, z.Revision)
 	o = msgp.AppendString(o, z.Subject)
 	o = msgp.AppendString(o, z.Email)
@@ -16371,6 +17719,10 @@ func (z *SSOLogin) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendString(o, z.Address)
 	o = msgp.AppendString(o, z.Browser)
 	o = msgp.AppendInt64(o, z.AuthMillis)
+	o = msgp.AppendArrayHeader(o, uint32(len(z.Groups)))
+	for za0003 := range z.Groups {
+		o = msgp.AppendString(o, z.Groups[za0003])
+	}
 	return
 }
 
@@ -16475,6 +17827,31 @@ func (z *SSOLogin) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		var zb0003 uint32
+		zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Groups")
+			return
+		}
+		if zb0003 > zf95c3605limitArrays {
+			err = msgp.ErrLimitExceeded
+			return
+		}
+		if cap(z.Groups) >= int(zb0003) {
+			z.Groups = (z.Groups)[:zb0003]
+		} else {
+			z.Groups = make([]string, zb0003)
+		}
+		for za0003 := range z.Groups {
+			z.Groups[za0003], bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Groups", za0003)
+				return
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -16489,7 +17866,10 @@ func (z *SSOLogin) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *SSOLogin) Msgsize() (s int) {
-	s = 1 + msgp.Int64Size + msgp.StringPrefixSize + len(z.Subject) + msgp.StringPrefixSize + len(z.Email) + msgp.StringPrefixSize + len(string(z.UserID)) + msgp.StringPrefixSize + len(z.Name) + msgp.ArrayHeaderSize + (32 * (msgp.ByteSize)) + msgp.Int64Size + msgp.ArrayHeaderSize + (32 * (msgp.ByteSize)) + msgp.StringPrefixSize + len(z.Address) + msgp.StringPrefixSize + len(z.Browser) + msgp.Int64Size
+	s = 1 + msgp.Int64Size + msgp.StringPrefixSize + len(z.Subject) + msgp.StringPrefixSize + len(z.Email) + msgp.StringPrefixSize + len(string(z.UserID)) + msgp.StringPrefixSize + len(z.Name) + msgp.ArrayHeaderSize + (32 * (msgp.ByteSize)) + msgp.Int64Size + msgp.ArrayHeaderSize + (32 * (msgp.ByteSize)) + msgp.StringPrefixSize + len(z.Address) + msgp.StringPrefixSize + len(z.Browser) + msgp.Int64Size + msgp.ArrayHeaderSize
+	for za0003 := range z.Groups {
+		s += msgp.StringPrefixSize + len(z.Groups[za0003])
+	}
 	return
 }
 
@@ -16546,6 +17926,416 @@ func (z *SSOResult) UnmarshalMsg(bts []byte) (o []byte, err error) {
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *SSOResult) Msgsize() (s int) {
 	s = 1 + msgp.StringPrefixSize + len(string(z.Code)) + msgp.StringPrefixSize + len(z.Detail) + z.SSO.Msgsize()
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *SeatRule) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 5
+	o = append(o, 0x95)
+	o = msgp.AppendString(o, string(z.Kind))
+	o = msgp.AppendString(o, string(z.By))
+	o = msgp.AppendString(o, z.Name)
+	o = msgp.AppendString(o, string(z.Per))
+	o = msgp.AppendInt64(o, z.Number)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *SeatRule) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		{
+			var zb0002 string
+			zb0002, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Kind")
+				return
+			}
+			z.Kind = RuleKind(zb0002)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		{
+			var zb0003 string
+			zb0003, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "By")
+				return
+			}
+			z.By = Trait(zb0003)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Name, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Name")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		{
+			var zb0004 string
+			zb0004, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Per")
+				return
+			}
+			z.Per = Trait(zb0004)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Number, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Number")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *SeatRule) Msgsize() (s int) {
+	s = 1 + msgp.StringPrefixSize + len(string(z.Kind)) + msgp.StringPrefixSize + len(string(z.By)) + msgp.StringPrefixSize + len(z.Name) + msgp.StringPrefixSize + len(string(z.Per)) + msgp.Int64Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *SeatRules) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 4
+	o = append(o, 0x94)
+	o = msgp.AppendString(o, string(z.ProductID))
+	o = msgp.AppendArrayHeader(o, uint32(len(z.Rules)))
+	for za0001 := range z.Rules {
+		o, err = z.Rules[za0001].MarshalMsg(o)
+		if err != nil {
+			err = msgp.WrapError(err, "Rules", za0001)
+			return
+		}
+	}
+	o = msgp.AppendInt64(o, z.BorrowLowWater)
+	o = msgp.AppendInt64(o, z.IdleMillis)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *SeatRules) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		{
+			var zb0002 string
+			zb0002, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "ProductID")
+				return
+			}
+			z.ProductID = cloudlicenses.ProductID(zb0002)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		var zb0003 uint32
+		zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Rules")
+			return
+		}
+		if zb0003 > zf95c3605limitArrays {
+			err = msgp.ErrLimitExceeded
+			return
+		}
+		if cap(z.Rules) >= int(zb0003) {
+			z.Rules = (z.Rules)[:zb0003]
+		} else {
+			z.Rules = make([]SeatRule, zb0003)
+		}
+		for za0001 := range z.Rules {
+			bts, err = z.Rules[za0001].UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Rules", za0001)
+				return
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.BorrowLowWater, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "BorrowLowWater")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.IdleMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "IdleMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *SeatRules) Msgsize() (s int) {
+	s = 1 + msgp.StringPrefixSize + len(string(z.ProductID)) + msgp.ArrayHeaderSize
+	for za0001 := range z.Rules {
+		s += z.Rules[za0001].Msgsize()
+	}
+	s += msgp.Int64Size + msgp.Int64Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *SeatRulesPage) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 3
+	o = append(o, 0x93)
+	o = msgp.AppendString(o, string(z.Code))
+	o = msgp.AppendArrayHeader(o, uint32(len(z.Items)))
+	for za0001 := range z.Items {
+		o, err = z.Items[za0001].MarshalMsg(o)
+		if err != nil {
+			err = msgp.WrapError(err, "Items", za0001)
+			return
+		}
+	}
+	o = msgp.AppendString(o, z.Next)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *SeatRulesPage) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 3 {
+		err = msgp.ArrayError{Wanted: 3, Got: zb0001}
+		return
+	}
+	{
+		var zb0002 string
+		zb0002, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Code")
+			return
+		}
+		z.Code = cloudlicenses.Code(zb0002)
+	}
+	var zb0003 uint32
+	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Items")
+		return
+	}
+	if zb0003 > zf95c3605limitArrays {
+		err = msgp.ErrLimitExceeded
+		return
+	}
+	if cap(z.Items) >= int(zb0003) {
+		z.Items = (z.Items)[:zb0003]
+	} else {
+		z.Items = make([]SeatRules, zb0003)
+	}
+	for za0001 := range z.Items {
+		bts, err = z.Items[za0001].UnmarshalMsg(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Items", za0001)
+			return
+		}
+	}
+	z.Next, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Next")
+		return
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *SeatRulesPage) Msgsize() (s int) {
+	s = 1 + msgp.StringPrefixSize + len(string(z.Code)) + msgp.ArrayHeaderSize
+	for za0001 := range z.Items {
+		s += z.Items[za0001].Msgsize()
+	}
+	s += msgp.StringPrefixSize + len(z.Next)
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *SeatTerms) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 6
+	o = append(o, 0x96)
+	o = msgp.AppendUint8(o, uint8(z.Share))
+	o = msgp.AppendInt32(o, z.LingerSeconds)
+	o = msgp.AppendInt32(o, z.BorrowDays)
+	o = msgp.AppendInt32(o, z.NamedUsers)
+	o = msgp.AppendInt32(o, z.NamedChangeDays)
+	// array header, size 3
+	o = append(o, 0x93)
+	o = msgp.AppendUint8(o, uint8(z.Metering.Unit))
+	o = msgp.AppendInt32(o, z.Metering.FreeMinutes)
+	o = msgp.AppendInt32(o, z.Metering.IncludedUses)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *SeatTerms) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		{
+			var zb0002 uint8
+			zb0002, bts, err = msgp.ReadUint8Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Share")
+				return
+			}
+			z.Share = cloudlicenses.Share(zb0002)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.LingerSeconds, bts, err = msgp.ReadInt32Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "LingerSeconds")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.BorrowDays, bts, err = msgp.ReadInt32Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "BorrowDays")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.NamedUsers, bts, err = msgp.ReadInt32Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "NamedUsers")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.NamedChangeDays, bts, err = msgp.ReadInt32Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "NamedChangeDays")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		var zb0003 uint32
+		zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Metering")
+			return
+		}
+		for zb0003 > 0 {
+			{
+				var zb0004 uint8
+				zb0004, bts, err = msgp.ReadUint8Bytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Metering", "Unit")
+					return
+				}
+				z.Metering.Unit = cloudlicenses.OverageUnit(zb0004)
+			}
+			if zb0003--; zb0003 == 0 {
+				break
+			}
+			z.Metering.FreeMinutes, bts, err = msgp.ReadInt32Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Metering", "FreeMinutes")
+				return
+			}
+			if zb0003--; zb0003 == 0 {
+				break
+			}
+			z.Metering.IncludedUses, bts, err = msgp.ReadInt32Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Metering", "IncludedUses")
+				return
+			}
+			if zb0003--; zb0003 == 0 {
+				break
+			}
+			for ; zb0003 > 0; zb0003-- {
+				bts, err = msgp.Skip(bts)
+				if err != nil {
+					err = msgp.WrapError(err)
+					return
+				}
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *SeatTerms) Msgsize() (s int) {
+	s = 1 + msgp.Uint8Size + msgp.Int32Size + msgp.Int32Size + msgp.Int32Size + msgp.Int32Size + 1 + msgp.Uint8Size + msgp.Int32Size + msgp.Int32Size
 	return
 }
 
@@ -18460,6 +20250,276 @@ func (z Tick) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z *Ticket) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 13
+	o = append(o, 0x9d)
+	o = msgp.AppendBytes(o, (z.Intent)[:])
+	o = msgp.AppendString(o, string(z.LicenseID))
+	o = msgp.AppendString(o, string(z.ProductID))
+	o = msgp.AppendString(o, string(z.KeyID))
+	o = msgp.AppendString(o, z.User)
+	o = msgp.AppendString(o, z.Hostname)
+	o = msgp.AppendString(o, z.Project)
+	o = msgp.AppendInt64(o, z.Count)
+	o = msgp.AppendInt64(o, z.Priority)
+	o = msgp.AppendInt64(o, z.Place)
+	o = msgp.AppendInt64(o, z.EstimateMillis)
+	o = msgp.AppendInt64(o, z.QueuedMillis)
+	o = msgp.AppendInt64(o, z.ExpiresMillis)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *Ticket) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		bts, err = msgp.ReadExactBytes(bts, (z.Intent)[:])
+		if err != nil {
+			err = msgp.WrapError(err, "Intent")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		{
+			var zb0002 string
+			zb0002, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "LicenseID")
+				return
+			}
+			z.LicenseID = cloudlicenses.LicenseID(zb0002)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		{
+			var zb0003 string
+			zb0003, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "ProductID")
+				return
+			}
+			z.ProductID = cloudlicenses.ProductID(zb0003)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		{
+			var zb0004 string
+			zb0004, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "KeyID")
+				return
+			}
+			z.KeyID = cloudlicenses.KeyID(zb0004)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.User, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "User")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Hostname, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Hostname")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Project, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Project")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Count, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Count")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Priority, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Priority")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Place, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Place")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.EstimateMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "EstimateMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.QueuedMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "QueuedMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.ExpiresMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "ExpiresMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *Ticket) Msgsize() (s int) {
+	s = 1 + msgp.ArrayHeaderSize + (16 * (msgp.ByteSize)) + msgp.StringPrefixSize + len(string(z.LicenseID)) + msgp.StringPrefixSize + len(string(z.ProductID)) + msgp.StringPrefixSize + len(string(z.KeyID)) + msgp.StringPrefixSize + len(z.User) + msgp.StringPrefixSize + len(z.Hostname) + msgp.StringPrefixSize + len(z.Project) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *TicketPage) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 6
+	o = append(o, 0x96)
+	o = msgp.AppendString(o, string(z.Code))
+	o = msgp.AppendString(o, string(z.Layer))
+	o = msgp.AppendString(o, z.Detail)
+	o = msgp.AppendArrayHeader(o, uint32(len(z.Items)))
+	for za0001 := range z.Items {
+		o, err = z.Items[za0001].MarshalMsg(o)
+		if err != nil {
+			err = msgp.WrapError(err, "Items", za0001)
+			return
+		}
+	}
+	o = msgp.AppendString(o, z.Next)
+	o, err = z.Rate.MarshalMsg(o)
+	if err != nil {
+		err = msgp.WrapError(err, "Rate")
+		return
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *TicketPage) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 6 {
+		err = msgp.ArrayError{Wanted: 6, Got: zb0001}
+		return
+	}
+	{
+		var zb0002 string
+		zb0002, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Code")
+			return
+		}
+		z.Code = cloudlicenses.Code(zb0002)
+	}
+	{
+		var zb0003 string
+		zb0003, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Layer")
+			return
+		}
+		z.Layer = cloudlicenses.Layer(zb0003)
+	}
+	z.Detail, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Detail")
+		return
+	}
+	var zb0004 uint32
+	zb0004, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Items")
+		return
+	}
+	if zb0004 > zf95c3605limitArrays {
+		err = msgp.ErrLimitExceeded
+		return
+	}
+	if cap(z.Items) >= int(zb0004) {
+		z.Items = (z.Items)[:zb0004]
+	} else {
+		z.Items = make([]Ticket, zb0004)
+	}
+	for za0001 := range z.Items {
+		bts, err = z.Items[za0001].UnmarshalMsg(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Items", za0001)
+			return
+		}
+	}
+	z.Next, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Next")
+		return
+	}
+	bts, err = z.Rate.UnmarshalMsg(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Rate")
+		return
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *TicketPage) Msgsize() (s int) {
+	s = 1 + msgp.StringPrefixSize + len(string(z.Code)) + msgp.StringPrefixSize + len(string(z.Layer)) + msgp.StringPrefixSize + len(z.Detail) + msgp.ArrayHeaderSize
+	for za0001 := range z.Items {
+		s += z.Items[za0001].Msgsize()
+	}
+	s += msgp.StringPrefixSize + len(z.Next) + z.Rate.Msgsize()
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z TokenFacts) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// array header, size 3
@@ -18606,6 +20666,34 @@ func (z *TouchSession) UnmarshalMsg(bts []byte) (o []byte, err error) {
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *TouchSession) Msgsize() (s int) {
 	s = 1 + msgp.ArrayHeaderSize + (32 * (msgp.ByteSize)) + msgp.StringPrefixSize + len(z.Address)
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z Trait) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	o = msgp.AppendString(o, string(z))
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *Trait) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	{
+		var zb0001 string
+		zb0001, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		(*z) = Trait(zb0001)
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z Trait) Msgsize() (s int) {
+	s = msgp.StringPrefixSize + len(string(z))
 	return
 }
 

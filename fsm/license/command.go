@@ -56,7 +56,7 @@ type Caller struct {
 
 // Checkout requests seats. The sender has already validated each field on its own.
 //
-//msgp:tuple Checkout
+//msgp:vartuple Checkout
 type Checkout struct {
 	Caller Caller
 	// Intent identifies the request for deduplication: the first 16 bytes of SHA-256 over the
@@ -82,14 +82,18 @@ type Checkout struct {
 	// refused, earlier ones have no effect.
 	Request [16]byte
 	Try     uint8
+	Options *CheckoutOptions `since:"2"` // nil: a plain checkout
 }
 
 // Heartbeat extends a lease to the entry's time plus its TTL.
 //
-//msgp:tuple Heartbeat
+//msgp:vartuple Heartbeat
 type Heartbeat struct {
 	Caller  Caller
 	LeaseID cloudlicenses.LeaseID
+	Idle    bool `since:"2"` // nobody uses its program
+	// BorrowMillis extends a borrowed lease to the entry's time plus so much; its TTL doesn't.
+	BorrowMillis int64 `since:"2"`
 }
 
 // Return ends a lease at its holder's request.
@@ -152,6 +156,7 @@ type License struct {
 	Revision uint64
 	Notified bool       // a mail to its contact is, or was, in the outbox
 	Former   FormerFees `since:"2"`
+	Seats    SeatTerms  `since:"2"`
 }
 
 // PutLicenses provisions licenses, all or none. Idempotent by license id: existing licenses
@@ -290,7 +295,7 @@ func (r *Ack) Refusal() (cloudlicenses.Code, string) { return r.Code, r.Detail }
 // LeaseResult is the result of Checkout, Heartbeat, Return and Release. Which fields are set
 // depends on the command and the Code.
 //
-//msgp:tuple LeaseResult
+//msgp:vartuple LeaseResult
 type LeaseResult struct {
 	Code     cloudlicenses.Code
 	Layer    cloudlicenses.Layer
@@ -298,6 +303,8 @@ type LeaseResult struct {
 	Replayed bool // a repeated checkout, answered with its original reply
 	Lease    Lease
 	Rate     Rate // of a checkout that was counted or rate-limited
+	// Ticket is set in place of Lease if the checkout waits.
+	Ticket *Ticket `since:"2"`
 }
 
 // Refusal implements fsm.Result.
@@ -326,7 +333,7 @@ type Rate struct {
 
 // Lease is the public view of a lease. Times are Unix milliseconds.
 //
-//msgp:tuple Lease
+//msgp:vartuple Lease
 type Lease struct {
 	ID            cloudlicenses.LeaseID
 	LicenseID     cloudlicenses.LicenseID
@@ -343,7 +350,21 @@ type Lease struct {
 	ExpiresMillis int64 // in a checkout's result the initial expiry, even if replayed
 	EndedMillis   int64
 	End           cloudlicenses.EndReason
+	Extra         *LeaseExtra `since:"2"` // nil: a plain lease
 }
+
+// LeaseExtra is what a plain lease doesn't have.
+//
+//msgp:vartuple LeaseExtra
+type LeaseExtra struct {
+	Project     string
+	SharedCount int64 // of Count: held by another lease
+	Borrowed    bool
+	IdleMillis  int64 // since when; 0: it is in use
+}
+
+// Borrowed reports whether the lease is for use without a network.
+func (l *Lease) Borrowed() bool { return l.Extra != nil && l.Extra.Borrowed }
 
 // Type is LeaseOverage if at least one seat is overage.
 func (l *Lease) Type() cloudlicenses.LeaseType {

@@ -13,6 +13,8 @@ package license
 //msgp:shim RatePolicy as:uint8 using:uint8/RatePolicy mode:cast
 //msgp:shim Restricted as:uint8 using:uint8/Restricted mode:cast
 //msgp:shim RuleParts as:uint8 using:uint8/RuleParts mode:cast
+//msgp:shim RuleKind as:string using:string/RuleKind mode:cast
+//msgp:shim Trait as:string using:string/Trait mode:cast
 //msgp:shim News as:uint8 using:uint8/News mode:cast
 //msgp:shim cloudlicenses.AlertID as:uint64 using:uint64/cloudlicenses.AlertID mode:cast
 //msgp:shim cloudlicenses.AlertRule as:string using:string/cloudlicenses.AlertRule mode:cast
@@ -36,10 +38,12 @@ package license
 //msgp:shim cloudlicenses.LeaseType as:string using:string/cloudlicenses.LeaseType mode:cast
 //msgp:shim cloudlicenses.LicenseID as:string using:string/cloudlicenses.LicenseID mode:cast
 //msgp:shim cloudlicenses.LicenseStatus as:string using:string/cloudlicenses.LicenseStatus mode:cast
+//msgp:shim cloudlicenses.OverageUnit as:uint8 using:uint8/cloudlicenses.OverageUnit mode:cast
 //msgp:shim cloudlicenses.Plan as:string using:string/cloudlicenses.Plan mode:cast
 //msgp:shim cloudlicenses.ProductID as:string using:string/cloudlicenses.ProductID mode:cast
 //msgp:shim cloudlicenses.Role as:string using:string/cloudlicenses.Role mode:cast
 //msgp:shim cloudlicenses.Scope as:uint8 using:uint8/cloudlicenses.Scope mode:cast
+//msgp:shim cloudlicenses.Share as:uint8 using:uint8/cloudlicenses.Share mode:cast
 //msgp:shim cloudlicenses.TenantID as:string using:string/cloudlicenses.TenantID mode:cast
 //msgp:shim cloudlicenses.TenantStatus as:string using:string/cloudlicenses.TenantStatus mode:cast
 //msgp:shim cloudlicenses.TokenPurpose as:string using:string/cloudlicenses.TokenPurpose mode:cast

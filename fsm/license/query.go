@@ -47,13 +47,22 @@ type ListLicenses struct {
 
 // LicenseState is a license with the current use of its pool.
 //
-//msgp:tuple LicenseState
+//msgp:vartuple LicenseState
 type LicenseState struct {
 	License      License
 	CommitInUse  int64
 	OverageInUse int64
 	OverageUses  int64 // charged in the current month, less those of them that were taken back
 	OverageMinor int64 // their cost, less what was taken back in the month of earlier ones
+	Waiting      int64 `since:"2"` // tickets in its queue
+	Held         int64 `since:"2"` // seats that are offered or linger
+	Reserved     int64 `since:"2"` // reserved seats that are free
+	Borrowed     int64 `since:"2"` // of CommitInUse
+}
+
+// Available returns the seats that are neither in use, held nor reserved.
+func (s *LicenseState) Available() int64 {
+	return max(0, s.License.Total-s.CommitInUse-s.OverageInUse-s.Held-s.Reserved)
 }
 
 // LicensePage is a page of licenses. Next is the cursor of the next page, empty on the last.

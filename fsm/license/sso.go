@@ -82,6 +82,8 @@ type SSOLogin struct {
 	Address     string
 	Browser     string `since:"2"` // in plain words
 	AuthMillis  int64  `since:"2"` // when the provider last asked the person to log in; 0: it doesn't say
+	// Groups are the values of the `groups` claim, in lower case and sorted.
+	Groups []string `since:"2"`
 }
 
 // GetSSO asks for the single sign-on settings.

@@ -17,7 +17,7 @@ const (
 
 // Terms define what a license grants, at what price and for how long. Times are Unix
 // milliseconds. A later format can't add to Terms, which is followed by other fields wherever it
-// is embedded: embed a second struct with the new fields at the end of License and Contract.
+// is embedded: new terms go into SeatTerms, or at the end of License and Contract.
 type Terms struct {
 	Constraint string // a VersionRange; empty: any version
 	Total      int64
@@ -60,6 +60,7 @@ type Contract struct {
 	Terms  `msg:",flatten"`
 	Cycle  cloudlicenses.BillingCycle
 	Former FormerFees `since:"2"`
+	Seats  SeatTerms  `since:"2"`
 }
 
 // AmendFields is the set of fields that an amendment changes.
@@ -78,6 +79,12 @@ const (
 	AmendAutoRenew
 	AmendCycle
 	AmendFormer // since format 2: the tenant accepts the fees given, which count at once
+	AmendShare  // this and the following: since format 2
+	AmendLinger
+	AmendBorrow
+	AmendNamedUsers
+	AmendNamedChange
+	AmendMetering
 )
 
 // Amended returns c with these fields taken from to.
@@ -116,6 +123,7 @@ func (c Contract) Amended(fields AmendFields, to *Contract) Contract {
 	if set(AmendFormer) {
 		c.Former = FormerFees{}
 	}
+	c.Seats = c.Seats.amended(fields, &to.Seats)
 	return c
 }
 
@@ -139,6 +147,9 @@ func (c *Contract) Check(f fsm.Format) (cloudlicenses.Code, string) {
 	}
 	if _, err := c.Currency.Decimals(); err != nil {
 		return cloudlicenses.InvalidField, cloudlicenses.WhyNotACurrency.In("entitlement/pricing/currency")
+	}
+	if detail := c.Seats.Check(); detail != "" {
+		return cloudlicenses.InvalidField, detail
 	}
 	if c.Constraint != "" {
 		if _, err := ParseVersionRange(c.Constraint, f); err != nil {

@@ -92,6 +92,9 @@ func (m *Machine) freeCaps(t *tenant, l *pool, o *license.Overage, uses, minor i
 	month := m.state.now[grainMonth].number
 	taken := l.takenIn(month)
 	taken.Uses, taken.Minor = taken.Uses+uses, addUp(taken.Minor, minor)
+	if o.PriceMinor == 0 {
+		taken.Included = max(0, taken.Included-uses)
+	}
 	m.state.touchLicense(l)
 	if k := t.keyByID[o.KeyID]; k != nil && k.spent.Month == month {
 		k.spend(month, o.Currency, -uses, -minor)

@@ -13,7 +13,7 @@ func init() {
 	handleInto(license.OpCheckout, func(m *Machine) *license.Checkout { return &m.checkout }, (*Machine).applyCheckout).byKey = true
 }
 
-// applyCheckout checks, in this order: access, a repeated intent, the rate limits, the
+// applyCheckout checks, in this order: access, a repeated intent, a ticket, the rate limits, the
 // license, the versions, the seats. Seats are taken only after every check has passed.
 func (m *Machine) applyCheckout(t *tenant, c *license.Checkout) (*license.LeaseResult, error) {
 	s := m.state
@@ -42,32 +42,24 @@ func (m *Machine) applyCheckout(t *tenant, c *license.Checkout) (*license.LeaseR
 		return &m.result, nil
 	}
 	m.use(k)
+	if (c.Options != nil || len(t.seats.tickets) > 0) && m.continueTicket(t, k, c) {
+		return &m.result, nil
+	}
 	rate, refused := m.takeRate(t, k)
 	if refused {
 		return m.refuseRate(k, rate), nil
 	}
-	lic, code, detail := s.findLicense(t, c.VendorID, c.ProductID)
-	if code == cloudlicenses.LicenseNotActive && m.store.Format() >= 2 {
-		detail = lic.whyInactive(s.clock)
-	}
-	if code == cloudlicenses.OK {
-		code, detail = t.refuseStanding()
-	}
-	if code == cloudlicenses.OK {
-		code, detail = lic.acceptsVersion(c.AppVersion, m.store.Format())
-	}
-	if code == cloudlicenses.OK {
-		if detail = lic.refuses(c.Caller.LibVersion, m.store.Format()); detail != "" {
-			code = cloudlicenses.VersionNotAllowed
-		}
-	}
-	if code != cloudlicenses.OK {
+	var err error
+	switch lic, code, detail := m.licenseFor(t, c, c.ProductID); {
+	case c.Options != nil, code == cloudlicenses.OK && lic.seating != nil:
+		err = m.seatCheckout(t, k, c)
+	case code != cloudlicenses.OK:
 		m.refuseCheckout(t, k, lic, code, cloudlicenses.LayerNone, detail)
-	} else if err := m.takeSeats(t, k, lic, c); err != nil {
-		return nil, err
+	default:
+		err = m.takeSeats(t, k, lic, c)
 	}
 	m.result.Rate = rate
-	return &m.result, nil
+	return &m.result, err
 }
 
 // checkNumbers rejects values that no sender may send, so that they never end up in a lease.
@@ -77,11 +69,15 @@ func checkNumbers(c *license.Checkout) (detail string) {
 		return cloudlicenses.WhyOutOfRange.In("count", 1, cloudlicenses.MaxSeatsPerCheckout)
 	case c.TTLMillis < 1 || c.TTLMillis > int64(cloudlicenses.MaxTTL/time.Millisecond):
 		return cloudlicenses.WhyOutOfRange.In("ttl_seconds", 1, int64(cloudlicenses.MaxTTL/time.Second))
+	case c.Options != nil && len(c.Options.Fallbacks) > cloudlicenses.MaxFallbacks:
+		return cloudlicenses.WhyTooMany.In("fallbacks", cloudlicenses.MaxFallbacks)
+	case c.Options != nil && c.Options.BorrowMillis > 0 && c.Options.Waits:
+		return cloudlicenses.WhyContradictory.In("wait_seconds")
 	}
 	return ""
 }
 
-// takeSeats grants the seats, or refuses the checkout.
+// takeSeats grants the seats of a pool without a seating, or refuses the checkout.
 func (m *Machine) takeSeats(t *tenant, k *key, lic *pool, c *license.Checkout) error {
 	s := m.state
 	s.accrue(m.store, lic)
@@ -104,7 +100,7 @@ func (m *Machine) takeSeats(t *tenant, k *key, lic *pool, c *license.Checkout) e
 		m.refuseCheckout(t, k, lic, code, cloudlicenses.LayerNone, "")
 		return nil
 	}
-	l := m.grant(t, k, lic, c, commit, overage)
+	l := m.grant(t, k, lic, c, commit, overage, nil)
 	if credited > 0 {
 		m.spendCredit(l, credited)
 	}
@@ -136,8 +132,8 @@ func (m *Machine) seats(t *tenant, k *key, lic *pool, c *license.Checkout) (comm
 // firstExpiry is the expiry promised in a checkout's reply.
 func firstExpiry(issued, ttl int64) int64 { return issued + ttl }
 
-// grant creates the lease.
-func (m *Machine) grant(t *tenant, k *key, lic *pool, c *license.Checkout, commit, overage int64) *lease {
+// grant creates the lease. x may be nil.
+func (m *Machine) grant(t *tenant, k *key, lic *pool, c *license.Checkout, commit, overage int64, x *leaseExtra) *lease {
 	s := m.state
 	t.leaseSequence++
 	l := &lease{
@@ -145,7 +141,10 @@ func (m *Machine) grant(t *tenant, k *key, lic *pool, c *license.Checkout, commi
 		user: c.User, hostname: c.Caller.Hostname, fingerprint: c.Caller.Fingerprint, metadata: string(c.Metadata),
 		issued: s.clock, expires: firstExpiry(s.clock, c.TTLMillis), ttl: int32(c.TTLMillis),
 		intent: c.Intent, byClient: c.IntentByClient, bodyHash: c.BodyHash,
-		commit: int32(commit), overage: int32(overage),
+		commit: int32(commit), overage: int32(overage), extra: x,
+	}
+	if l.borrowed() {
+		l.expires = s.lentUntil(lic, c.Options.BorrowMillis)
 	}
 	s.admitLease(t, l)
 	s.intents.granted(l)
@@ -170,6 +169,7 @@ func (m *Machine) grant(t *tenant, k *key, lic *pool, c *license.Checkout, commi
 func (s *state) admitLease(t *tenant, l *lease) {
 	t.leases.add(l)
 	t.hold(l)
+	l.track()
 	s.schedule(l)
 }
 

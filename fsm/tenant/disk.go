@@ -315,7 +315,10 @@ func (t *tenant) checkLease(r *leaseRecord) error {
 		r.CommitSeats < 0 || r.OverageSeats < 0 || r.CommitSeats+r.OverageSeats > cloudlicenses.MaxSeatsPerCheckout {
 		return fmt.Errorf("lease %d makes no sense", r.ID)
 	}
-	_, _, err := t.parts(r.License, r.Key)
+	lic, _, err := t.parts(r.License, r.Key)
+	if x := r.Extra; err == nil && x != nil && x.Counting && lic.seated().meters[x.Person] == nil {
+		return fmt.Errorf("lease %d has no meter", r.ID)
+	}
 	return err
 }
 
@@ -326,7 +329,7 @@ func (l *loader) admitLease(t *tenant, r *leaseRecord) {
 		id: r.ID, pool: lic, key: t.keyByNumber[r.Key-1], user: r.User, hostname: r.Hostname, fingerprint: r.Fingerprint, metadata: r.Metadata,
 		issued: r.IssuedMillis, expires: r.ExpiresMillis, ttl: int32(r.TTLMillis),
 		intent: r.Intent, byClient: r.IntentByClient, bodyHash: r.BodyHash,
-		commit: int32(r.CommitSeats), overage: int32(r.OverageSeats), takenOver: int32(r.TakenOver), stored: true,
+		commit: int32(r.CommitSeats), overage: int32(r.OverageSeats), takenOver: int32(r.TakenOver), stored: true, extra: r.Extra,
 	})
 	lic.seats.Commit += r.CommitSeats
 	lic.seats.Overage += r.OverageSeats
@@ -423,6 +426,7 @@ func (l *loader) finish() error {
 		if err := t.loaded(&r); err != nil {
 			return err
 		}
+		s.timeTenant(t)
 		if t.place == placeFenced {
 			s.suspend(t)
 		} else if !t.removed && t.reviewed.Sequence < t.audit.sequence {

@@ -36,11 +36,14 @@ func (s *state) expiry(l *lease) int64 {
 	return max(l.expires, s.leadSince+int64(l.ttl)/3)
 }
 
-// bound returns a lower bound of the time when a lease or an intent is next due.
-func (s *state) bound() int64 { return min(s.due.bound(), s.intentsDue()) }
+// bound returns a lower bound of the time when anything is next due.
+func (s *state) bound() int64 { return min(s.due.bound(), s.othersDue()) }
 
-// Due returns an Expire command to propose if a lease or an intent is due, or nil. (Every
-// entry starts by writing overdue intents to the audit log.)
+// othersDue returns when something other than a lease is next due.
+func (s *state) othersDue() int64 { return min(s.intentsDue(), s.timers.next(), s.ticketsDue()) }
+
+// Due returns an Expire command to propose if anything is due, or nil. (Every entry starts by
+// running the timers, and writing overdue intents to the audit log.)
 func (m *Machine) Due(nowMillis int64) []byte {
 	at := max(nowMillis, m.clock.Load())
 	if m.nextDue.Load() > at || !m.someDue(at) {
@@ -56,7 +59,7 @@ func (m *Machine) someDue(at int64) bool {
 	defer m.mu.Unlock()
 	s := m.state
 	defer func() { m.nextDue.Store(s.bound()) }()
-	if s.intentsDue() <= at {
+	if s.othersDue() <= at {
 		return true
 	}
 	for range lookAhead {
@@ -81,6 +84,7 @@ func (m *Machine) applyExpire(e *license.Expire) (*license.Ack, error) {
 			left--
 		}
 	}
+	m.expireTickets(e.Limit)
 	return m.acked(cloudlicenses.OK, ""), nil
 }
 
@@ -107,6 +111,7 @@ func (m *Machine) expire(l *lease, by *license.Caller) error {
 	if overage > 0 {
 		m.addCredit(l, overage)
 	}
+	m.linger(l, 0)
 	m.describeLease(actionExpire, resultSuccess, l)
 	if by != nil {
 		m.entry.Address, m.entry.LibVersion = by.Address, by.LibVersion

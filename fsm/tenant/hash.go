@@ -104,6 +104,7 @@ func (s *state) hashTenant(h *stateHasher, t *tenant) {
 		h.add(c.record())
 	}
 	h.openCharges(t)
+	h.seats(t)
 	h.users(&t.users)
 	if t.sso.Revision > 0 {
 		h.add(&t.sso)

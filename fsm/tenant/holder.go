@@ -143,7 +143,7 @@ const openCharges = 1000
 // counted by user alone, which is cheap.
 func (m *Machine) openCharge(l *lease, uses int64) {
 	t := l.pool.tenant
-	if m.store.Format() < 2 || t.held[l.user] < 2 {
+	if m.store.Format() < 2 || t.held[l.user] < 2 || l.pool.Seats.Metering.Unit != cloudlicenses.UnitUse {
 		return
 	}
 	c := &openCharge{sequence: t.overageSequence, holder: l.holder(), lease: l.id, at: m.state.clock, uses: uses}
@@ -214,17 +214,18 @@ func (m *Machine) letGo(l *lease) {
 // followed each other could have had it.
 func (m *Machine) handOver(l *lease) (overage int64, err error) {
 	t, lastSign := l.pool.tenant, l.expires-int64(l.ttl)
-	overage = int64(l.overage)
+	m.unseat(l)
+	committed, overage := m.continueMetered(l, int64(l.commit), l.paidOverage())
 	if len(t.openCharges[l.user]) == 0 {
 		return overage, nil
 	}
-	heir := uint64(0)                                       // the lease that continued the last overage seat
-	free := slices.Repeat([]int64{lastSign}, int(l.commit)) // since when each committed seat is free, ascending
+	heir := uint64(0)                                        // the lease that continued the last overage seat
+	free := slices.Repeat([]int64{lastSign}, int(committed)) // since when each committed seat is free, ascending
 	for _, c := range t.openCharges[l.user] {
 		if overage == 0 && (len(free) == 0 || free[0] == stillHeld) {
 			break
 		}
-		if c.holder != l.holder() || c.at <= lastSign {
+		if c.holder != l.holder() || c.at <= lastSign || !l.leavesTo(t.leases.byID[c.lease]) {
 			continue
 		}
 		commit, _ := slices.BinarySearch(free, c.at+1)
@@ -320,6 +321,10 @@ func (m *Machine) takeBack(l *lease, c *openCharge, uses int64) (int64, error) {
 // commitSeats turns overage seats of a live lease into committed ones.
 func (m *Machine) commitSeats(l *lease, seats int64) {
 	m.state.accrue(m.store, l.pool)
+	if l.tracked {
+		m.stopCounting(l, m.state.clock)
+		l.untrack()
+	}
 	l.commit += int32(seats)
 	l.overage -= int32(seats)
 	l.takenOver += int32(seats)
@@ -327,4 +332,8 @@ func (m *Machine) commitSeats(l *lease, seats int64) {
 	l.pool.seats.Overage -= seats
 	m.state.touchLease(l)
 	m.state.touchLicense(l.pool)
+	if l.pool.seating != nil {
+		m.retrack(l)
+		m.meterLease(l, m.state.clock)
+	}
 }

@@ -172,7 +172,9 @@ func (m *Machine) replay(t *tenant, k *key, c *license.Checkout) (bool, error) {
 	if m.store.Format() < 2 {
 		r.EndedMillis, r.End = 0, cloudlicenses.EndNone
 	}
-	r.ExpiresMillis = firstExpiry(r.IssuedMillis, r.TTLMillis)
+	if r.Extra == nil || !r.Extra.Borrowed {
+		r.ExpiresMillis = firstExpiry(r.IssuedMillis, r.TTLMillis)
+	}
 	r.CommitSeats, r.OverageSeats = r.CommitSeats-r.TakenOver, r.OverageSeats+r.TakenOver
 	m.result = license.LeaseResult{Replayed: true, Lease: t.publicRecord(r)}
 	return true, nil

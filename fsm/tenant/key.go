@@ -230,7 +230,7 @@ func (m *Machine) applyRotateKey(t *tenant, p *license.RotateKey) (*license.KeyR
 }
 
 // applyRevokeKey permanently revokes a key and, if requested, releases its leases in the order
-// in which they were granted.
+// in which they were granted, except for borrowed ones.
 func (m *Machine) applyRevokeKey(t *tenant, r *license.RevokeKey) (*license.KeyResult, error) {
 	_, actor, code := m.asker(t, &r.By, cloudlicenses.ActManageKeys)
 	k := t.keyByID[r.ID]
@@ -248,7 +248,7 @@ func (m *Machine) applyRevokeKey(t *tenant, r *license.RevokeKey) (*license.KeyR
 	}
 	if r.ReleaseLeases {
 		for _, slot := range slices.Clone(t.leases.order) {
-			if slot.lease != nil && slot.lease.key == k {
+			if slot.lease != nil && slot.lease.key == k && !slot.lease.borrowed() {
 				m.release(slot.lease, actorRevocation)
 			}
 		}

@@ -30,6 +30,11 @@ const (
 	prefixKey         = 'K' // tenant(4) key(4): Key
 	prefixSpend       = 'S' // tenant(4) key(4): spendRecord of the latest month charged
 	prefixKeyUse      = 'Y' // tenant(4) key(4): keyUseRecord
+	prefixGroup       = 'e' // tenant(4) number(8): Group
+	prefixSeatRules   = 'j' // tenant(4) number(8): SeatRules of a product
+	prefixNamed       = 'x' // tenant(4) number(8): namedRecord
+	prefixMeter       = 'z' // tenant(4) number(8): meterRecord
+	prefixHold        = '1' // tenant(4) number(8): holdRecord
 	prefixLease       = 'L' // tenant(4) lease(8): leaseRecord, live
 	prefixEnded       = 'E' // hour(4) tenant(4) lease/64(8): leaseRecords, ended in that hour: a list
 	prefixCredit      = 'C' // tenant(4) credit(8): creditRecord
@@ -98,6 +103,11 @@ var recordKinds = []recordKind{
 	{prefix: prefixKey, tenantAt: 1, sealed: true, load: (*loader).key},
 	{prefix: prefixSpend, tenantAt: 1, load: (*loader).spend},
 	{prefix: prefixKeyUse, tenantAt: 1, load: (*loader).use},
+	{prefix: prefixGroup, tenantAt: 1, sealed: true, load: (*loader).group},
+	{prefix: prefixSeatRules, tenantAt: 1, sealed: true, load: (*loader).seatRules},
+	{prefix: prefixNamed, tenantAt: 1, sealed: true, load: (*loader).named},
+	{prefix: prefixMeter, tenantAt: 1, sealed: true, load: (*loader).meter},
+	{prefix: prefixHold, tenantAt: 1, sealed: true, load: (*loader).hold},
 	{prefix: prefixLease, tenantAt: 1, sealed: true, load: (*loader).lease},
 	{prefix: prefixEnded, tenantAt: 5, sealed: true}, // of the latest, finish loads the intents
 	{prefix: prefixCredit, tenantAt: 1, sealed: true, load: (*loader).credit},

@@ -32,8 +32,18 @@ func (m *Machine) applyHeartbeat(t *tenant, h *license.Heartbeat) (*license.Leas
 	if done || err != nil {
 		return &m.result, err
 	}
-	l.expires = max(l.expires, m.state.clock+int64(l.ttl))
-	m.state.touchLease(l)
+	if h.BorrowMillis > 0 {
+		m.extendBorrowing(l, h)
+		return &m.result, nil
+	}
+	if !l.borrowed() {
+		l.expires = max(l.expires, m.state.clock+int64(l.ttl))
+		m.state.touchLease(l)
+		m.setIdle(l, h.Idle)
+		if l.tracked || l.overage > 0 && l.pool.seating != nil {
+			m.meterLease(l, m.state.clock)
+		}
+	}
 	m.result = license.LeaseResult{Lease: m.state.public(l)}
 	return &m.result, nil
 }
@@ -50,6 +60,10 @@ func (m *Machine) applyReturn(t *tenant, r *license.Return) (*license.LeaseResul
 	if done || err != nil {
 		return &m.result, err
 	}
+	if r.Crashed && l.borrowed() {
+		m.refuseLease(t, actionReturn, l.key, &r.Caller, r.LeaseID, l.pool, cloudlicenses.LeaseBorrowed, cloudlicenses.LayerNone)
+		return &m.result, nil
+	}
 	if r.Crashed {
 		if err := m.expire(l, &r.Caller); err != nil {
 			return nil, err
@@ -58,6 +72,9 @@ func (m *Machine) applyReturn(t *tenant, r *license.Return) (*license.LeaseResul
 		return &m.result, nil
 	}
 	m.endLease(l, cloudlicenses.EndReturned)
+	if l.pool.Seats.LingerSeconds > 0 {
+		m.linger(l, int64(l.overage)-l.extras().Uncounted)
+	}
 	m.describeLease(actionReturn, resultSuccess, l)
 	m.entry.Address, m.entry.LibVersion = r.Caller.Address, r.Caller.LibVersion
 	m.recordAudit(t)
@@ -92,6 +109,9 @@ func (m *Machine) ownLease(t *tenant, action string, c *license.Caller, id cloud
 			}
 			code = endCode(m.record.End)
 			m.refuseLease(t, action, k, c, id, t.licenseByNumber[m.record.License-1], code, layer)
+			if x := m.record.Extra; x != nil && x.Reclaimed {
+				m.result.Detail = cloudlicenses.WhyReclaimed.Text()
+			}
 			return nil, true, nil
 		}
 	}
@@ -122,6 +142,10 @@ func endCode(end cloudlicenses.EndReason) cloudlicenses.Code {
 // applyRelease ends a lease at the request of the tenant's administrator.
 func (m *Machine) applyRelease(t *tenant, r *license.Release) (*license.LeaseResult, error) {
 	if l := t.leases.byID[uint64(r.LeaseID)]; l != nil {
+		if l.borrowed() {
+			m.result = license.LeaseResult{Code: cloudlicenses.LeaseBorrowed}
+			return &m.result, nil
+		}
 		if _, err := m.handOver(l); err != nil { // it may be what a dead program left
 			return nil, err
 		}
@@ -153,6 +177,8 @@ func (m *Machine) endLease(l *lease, reason cloudlicenses.EndReason) {
 	s, lic := m.state, l.pool
 	t := lic.tenant
 	s.accrue(m.store, lic)
+	m.unseat(l)
+	m.stir(lic)
 	lic.seats.Commit -= int64(l.commit)
 	lic.seats.Overage -= int64(l.overage)
 	s.touchLicense(lic)
@@ -261,15 +287,19 @@ func (l *lease) record(r *leaseRecord) {
 		TTLMillis: int64(l.ttl), IssuedMillis: l.issued, ExpiresMillis: l.expires,
 		Intent: l.intent, IntentByClient: l.byClient, BodyHash: l.bodyHash, TakenOver: int64(l.takenOver),
 	}
+	if l.extra != nil && !l.extra.empty() {
+		r.Extra = l.extra
+	}
 }
 
 // public returns the public view of a live lease, with its effective expiry.
 func (s *state) public(l *lease) license.Lease {
+	extra, _ := l.extra.public()
 	return license.Lease{
 		ID: cloudlicenses.LeaseID(l.id), LicenseID: l.pool.ID, VendorID: l.pool.VendorID, ProductID: l.pool.ProductID,
 		KeyID: l.key.ID, User: l.user, Hostname: l.hostname, Fingerprint: l.fingerprint,
 		Count: l.seats(), OverageCount: int64(l.overage), TTLMillis: int64(l.ttl),
-		IssuedMillis: l.issued, ExpiresMillis: s.expiry(l),
+		IssuedMillis: l.issued, ExpiresMillis: s.expiry(l), Extra: extra,
 	}
 }
 
@@ -283,10 +313,11 @@ func (m *Machine) endedPublic(l *lease, reason cloudlicenses.EndReason) license.
 // publicRecord returns the public view of a lease record.
 func (t *tenant) publicRecord(r *leaseRecord) license.Lease {
 	lic, k := t.licenseByNumber[r.License-1], t.keyByNumber[r.Key-1]
+	extra, shared := r.Extra.public()
 	return license.Lease{
 		ID: cloudlicenses.LeaseID(r.ID), LicenseID: lic.ID, VendorID: lic.VendorID, ProductID: lic.ProductID,
 		KeyID: k.ID, User: r.User, Hostname: r.Hostname, Fingerprint: r.Fingerprint,
-		Count: r.CommitSeats + r.OverageSeats, OverageCount: r.OverageSeats, TTLMillis: r.TTLMillis,
-		IssuedMillis: r.IssuedMillis, ExpiresMillis: r.ExpiresMillis, EndedMillis: r.EndedMillis, End: r.End,
+		Count: r.CommitSeats + r.OverageSeats + shared, OverageCount: r.OverageSeats, TTLMillis: r.TTLMillis,
+		IssuedMillis: r.IssuedMillis, ExpiresMillis: r.ExpiresMillis, EndedMillis: r.EndedMillis, End: r.End, Extra: extra,
 	}
 }

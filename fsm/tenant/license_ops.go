@@ -81,6 +81,9 @@ func (m *Machine) checkLicense(l *license.License) (cloudlicenses.Code, string) 
 	case l.CommitFeeMinor < 0 || l.OverageFeeMinor < 0:
 		return cloudlicenses.InvalidField, cloudlicenses.WhyNegative.In("entitlement/pricing")
 	}
+	if detail := l.Seats.Check(); detail != "" {
+		return cloudlicenses.InvalidField, detail
+	}
 	if _, err := m.state.constraint(l.Constraint, m.store.Format()); err != nil {
 		return cloudlicenses.InvalidField, cloudlicenses.WhyNotAVersionRange.In("version")
 	}
@@ -140,6 +143,7 @@ func (s *state) admitLicense(t *tenant, l *pool) {
 	t.licenses[l.ID] = l
 	l.minClient = t.minClientOf(l.VendorID, l.ProductID)
 	t.products[l.ProductID] = append(t.products[l.ProductID], l)
+	l.adoptTerms()
 }
 
 // order merges new licenses into the order by id.

@@ -74,6 +74,7 @@ type Machine struct {
 	bytes     []byte
 	keyBytes  []byte
 	audited   []*tenant // tenants with audit records in this entry
+	stirred   []*pool   // whose queues are served at the end of this command
 	blocks    [][]byte  // free buffers for audit blocks
 	replySize int       // average size of a result in the previous entry
 }
@@ -154,6 +155,7 @@ func (m *Machine) applyLocked(index uint64, stampMillis int64, commands [][]byte
 	}
 	s.setClock(stampMillis)
 	m.forget()
+	m.runTimers()
 	s.keepUp(2 + len(commands))
 	var buffer []byte
 	var ends []int
@@ -166,6 +168,9 @@ func (m *Machine) applyLocked(index uint64, stampMillis int64, commands [][]byte
 		if err == nil && wantResults {
 			buffer, err = fsm.Append(buffer, result, fsm.FormatOf(command))
 			ends = append(ends, len(buffer))
+		}
+		if len(m.stirred) > 0 && err == nil {
+			m.serveQueues()
 		}
 		if err != nil {
 			// The entry is half applied: none of it may reach the disk.

@@ -116,6 +116,7 @@ func (m *Machine) resume(t *tenant) {
 			s.due.rise(int(pool.heapPos))
 		}
 	}
+	s.timeTenant(t)
 	if len(t.notes) > 0 {
 		s.noting = append(s.noting, t)
 	}

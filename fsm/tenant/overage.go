@@ -47,10 +47,23 @@ func (k *key) spend(month uint32, currency cloudlicenses.Currency, uses, minor i
 	k.spent.Sums = append(k.spent.Sums, spend{currency, uses, minor})
 }
 
-// charge writes an immutable overage record for a new lease.
+// charge charges uses to a lease. Those that the license includes have the price 0.
 func (m *Machine) charge(t *tenant, k *key, l *pool, lease *lease, uses int64) {
 	s := m.state
-	fee := l.overageFee(s.clock)
+	s.accrue(m.store, l)
+	included := min(uses, l.includedLeft(s.now[grainMonth].number))
+	if included > 0 {
+		l.takenIn(s.now[grainMonth].number).Included += included
+		m.book(t, k, l, lease, included, 0)
+	}
+	if uses > included {
+		m.book(t, k, l, lease, uses-included, l.overageFee(s.clock))
+	}
+}
+
+// book writes an immutable overage record.
+func (m *Machine) book(t *tenant, k *key, l *pool, lease *lease, uses, fee int64) {
+	s := m.state
 	minor := license.Price(fee, uses)
 	l.usage.charged(uses, minor)
 	r := s.recentOf(l)

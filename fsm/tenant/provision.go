@@ -119,9 +119,14 @@ func (t *tenant) foreign(l *license.License) cloudlicenses.LicenseID {
 func (m *Machine) revise(t *tenant, l *pool, next *license.License, vendor string) {
 	m.state.accrue(m.store, l)
 	next.VendorID, next.ProductID, next.Notified = l.VendorID, l.ProductID, l.Notified
+	if len(l.leases) > 0 || l.seating != nil && len(l.seating.meters) > 0 { // the contract began while the amendment was on its way
+		next.Seats.Metering = l.Seats.Metering
+	}
 	before := l.License
 	l.License = *next
 	m.state.shareTexts(l)
+	l.adoptTerms()
+	m.stir(l)
 	m.storeLicense(l)
 	m.statusEvent(t, before.Status, &l.License)
 	before.Status, before.Revision = l.Status, l.Revision

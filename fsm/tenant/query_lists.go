@@ -61,6 +61,9 @@ func (t *tenant) licensesAfter(cursor string) int {
 
 func (s *state) shown(l *pool) license.LicenseState {
 	shown := license.LicenseState{License: l.License, CommitInUse: l.seats.Commit, OverageInUse: l.seats.Overage}
+	if l.seating != nil {
+		l.seating.show(l, &shown)
+	}
 	shown.License.Status = l.statusAt(s.clock)
 	month := s.now[grainMonth].number
 	if u, running := s.usageIn(l, grainMonth, month); running {

@@ -76,6 +76,7 @@ type tenantRecord struct {
 	Logins             license.LoginRules `since:"2"`
 	Place              uint8              `since:"2"` // a presence, see move.go
 	Pages              uint64             `since:"2"` // received, of a tenant that moves here
+	SeatSequence       uint64             `since:"2"` // the last number of a hold, meter, named user, group or product's rules
 }
 
 // auditMark is a place in an audit log: before the first record since a time.
@@ -130,7 +131,7 @@ type latestRecord struct {
 	Taken takenRecord
 }
 
-// takenRecord sums what was reversed in a month.
+// takenRecord sums what was reversed in a month, and what was free.
 //
 //msgp:vartuple takenRecord
 type takenRecord struct {
@@ -139,6 +140,7 @@ type takenRecord struct {
 	Minor int64
 	// EarlierMinor sums charges of earlier months, which do not count toward this month's caps.
 	EarlierMinor int64 `since:"2"`
+	Included     int64 `since:"2"` // how many of the license's included uses are spent
 }
 
 // usersRecord is a userSet as stored.
@@ -208,7 +210,83 @@ type leaseRecord struct {
 	Intent         [16]byte
 	IntentByClient bool
 	BodyHash       uint64
-	TakenOver      int64 `since:"2"` // of CommitSeats: granted as overage
+	TakenOver      int64       `since:"2"` // of CommitSeats: granted as overage
+	Extra          *leaseExtra `since:"2"` // nil: a plain lease
+}
+
+// leaseExtra is what a plain lease doesn't have.
+//
+//msgp:vartuple leaseExtra
+type leaseExtra struct {
+	Project    string
+	Borrowed   bool
+	IdleMillis int64  // since when; 0: it is in use
+	Reclaimed  bool   // it ended because it was idle
+	ShareKey   string // leases with the same one share their seats; empty: it doesn't share
+	Shared     int64  // seats that it has from them, beside its own
+	Tallies    []tally
+	// The lease's overage is free before FreeUntilMillis (0: no longer), and Uncounted seats of it are yet
+	// to be charged then. From then on it may be Counting in a meter.
+	FreeUntilMillis int64
+	Uncounted       int64
+	Counting        bool
+	Person          string // whose meter that is; empty: the license's
+}
+
+// tally is what a lease or a hold counts for in a rule that reserves or limits seats.
+//
+//msgp:tuple tally
+type tally struct {
+	Rule  uint32 // index in the product's rules
+	Name  string // of a rule that counts each user, host or project alone
+	Seats int64
+}
+
+// holdRecord is a ticket, or seats that linger; see hold.go.
+//
+//msgp:vartuple holdRecord
+type holdRecord struct {
+	Key         uint32
+	User        string
+	Hostname    string
+	Project     string
+	SinceMillis int64
+	UntilMillis int64
+
+	// Only a ticket has these.
+	Count        int64
+	AllowOverage bool
+	Priority     int64
+	Intent       [16]byte
+	BodyHash     uint64
+	Licenses     []uint32 // that can serve it
+
+	License uint32 // whose seats are set aside; 0: none yet
+	Commit  int64
+	Overage int64
+	Paid    int64 // of Overage: uses that go on
+	Tallies []tally
+}
+
+// meterRecord is the running period of a person's or a license's overage, see meter.go.
+//
+//msgp:vartuple meterRecord
+type meterRecord struct {
+	License       uint32
+	Person        string
+	UntilMillis   int64
+	Paid          int64 // uses charged for the period
+	SeatMillis    int64 // in the period, up to ChangedMillis; only if hours are counted
+	ChangedMillis int64
+}
+
+// namedRecord is a named user of a license.
+//
+//msgp:tuple namedRecord
+type namedRecord struct {
+	License     uint32
+	User        string // in lower case
+	SinceMillis int64
 }
 
 // creditRecord is a number of overage seats whose expired use can be continued.
@@ -363,6 +441,7 @@ type userRecord struct {
 	Logins       []loginRecord   // oldest first
 	Identity     identityRecord
 	Passkeys     []license.Passkey `since:"2"` // oldest first
+	Groups       []string          `since:"2"` // as in the latest license.SSOLogin
 }
 
 // identityRecord is the user's identity at an OpenID provider, recorded at the first single

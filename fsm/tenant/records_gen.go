@@ -810,6 +810,261 @@ func (z *guardRecord) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z *holdRecord) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 17
+	o = append(o, 0xdc, 0x0, 0x11)
+	o = msgp.AppendUint32(o, z.Key)
+	o = msgp.AppendString(o, z.User)
+	o = msgp.AppendString(o, z.Hostname)
+	o = msgp.AppendString(o, z.Project)
+	o = msgp.AppendInt64(o, z.SinceMillis)
+	o = msgp.AppendInt64(o, z.UntilMillis)
+	o = msgp.AppendInt64(o, z.Count)
+	o = msgp.AppendBool(o, z.AllowOverage)
+	o = msgp.AppendInt64(o, z.Priority)
+	o = msgp.AppendBytes(o, (z.Intent)[:])
+	o = msgp.AppendUint64(o, z.BodyHash)
+	o = msgp.AppendArrayHeader(o, uint32(len(z.Licenses)))
+	for za0002 := range z.Licenses {
+		o = msgp.AppendUint32(o, z.Licenses[za0002])
+	}
+	o = msgp.AppendUint32(o, z.License)
+	o = msgp.AppendInt64(o, z.Commit)
+	o = msgp.AppendInt64(o, z.Overage)
+	o = msgp.AppendInt64(o, z.Paid)
+	o = msgp.AppendArrayHeader(o, uint32(len(z.Tallies)))
+	for za0003 := range z.Tallies {
+		// array header, size 3
+		o = append(o, 0x93)
+		o = msgp.AppendUint32(o, z.Tallies[za0003].Rule)
+		o = msgp.AppendString(o, z.Tallies[za0003].Name)
+		o = msgp.AppendInt64(o, z.Tallies[za0003].Seats)
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *holdRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		z.Key, bts, err = msgp.ReadUint32Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Key")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.User, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "User")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Hostname, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Hostname")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Project, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Project")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.SinceMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "SinceMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.UntilMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "UntilMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Count, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Count")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.AllowOverage, bts, err = msgp.ReadBoolBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "AllowOverage")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Priority, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Priority")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		bts, err = msgp.ReadExactBytes(bts, (z.Intent)[:])
+		if err != nil {
+			err = msgp.WrapError(err, "Intent")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.BodyHash, bts, err = msgp.ReadUint64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "BodyHash")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		var zb0002 uint32
+		zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Licenses")
+			return
+		}
+		if zb0002 > z0b4f9ce8limitArrays {
+			err = msgp.ErrLimitExceeded
+			return
+		}
+		if cap(z.Licenses) >= int(zb0002) {
+			z.Licenses = (z.Licenses)[:zb0002]
+		} else {
+			z.Licenses = make([]uint32, zb0002)
+		}
+		for za0002 := range z.Licenses {
+			z.Licenses[za0002], bts, err = msgp.ReadUint32Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Licenses", za0002)
+				return
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.License, bts, err = msgp.ReadUint32Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "License")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Commit, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Commit")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Overage, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Overage")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Paid, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Paid")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		var zb0003 uint32
+		zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Tallies")
+			return
+		}
+		if zb0003 > z0b4f9ce8limitArrays {
+			err = msgp.ErrLimitExceeded
+			return
+		}
+		if cap(z.Tallies) >= int(zb0003) {
+			z.Tallies = (z.Tallies)[:zb0003]
+		} else {
+			z.Tallies = make([]tally, zb0003)
+		}
+		for za0003 := range z.Tallies {
+			var zb0004 uint32
+			zb0004, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Tallies", za0003)
+				return
+			}
+			if zb0004 != 3 {
+				err = msgp.ArrayError{Wanted: 3, Got: zb0004}
+				return
+			}
+			z.Tallies[za0003].Rule, bts, err = msgp.ReadUint32Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Tallies", za0003, "Rule")
+				return
+			}
+			z.Tallies[za0003].Name, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Tallies", za0003, "Name")
+				return
+			}
+			z.Tallies[za0003].Seats, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Tallies", za0003, "Seats")
+				return
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *holdRecord) Msgsize() (s int) {
+	s = 3 + msgp.Uint32Size + msgp.StringPrefixSize + len(z.User) + msgp.StringPrefixSize + len(z.Hostname) + msgp.StringPrefixSize + len(z.Project) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.Int64Size + msgp.ArrayHeaderSize + (16 * (msgp.ByteSize)) + msgp.Uint64Size + msgp.ArrayHeaderSize + (len(z.Licenses) * (msgp.Uint32Size)) + msgp.Uint32Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.ArrayHeaderSize
+	for za0003 := range z.Tallies {
+		s += 1 + msgp.Uint32Size + msgp.StringPrefixSize + len(z.Tallies[za0003].Name) + msgp.Int64Size
+	}
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z identityRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// array header, size 2
@@ -1174,10 +1429,192 @@ func (z *latestRecord) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z *leaseExtra) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 11
+	o = append(o, 0x9b)
+	o = msgp.AppendString(o, z.Project)
+	o = msgp.AppendBool(o, z.Borrowed)
+	o = msgp.AppendInt64(o, z.IdleMillis)
+	o = msgp.AppendBool(o, z.Reclaimed)
+	o = msgp.AppendString(o, z.ShareKey)
+	o = msgp.AppendInt64(o, z.Shared)
+	o = msgp.AppendArrayHeader(o, uint32(len(z.Tallies)))
+	for za0001 := range z.Tallies {
+		// array header, size 3
+		o = append(o, 0x93)
+		o = msgp.AppendUint32(o, z.Tallies[za0001].Rule)
+		o = msgp.AppendString(o, z.Tallies[za0001].Name)
+		o = msgp.AppendInt64(o, z.Tallies[za0001].Seats)
+	}
+	o = msgp.AppendInt64(o, z.FreeUntilMillis)
+	o = msgp.AppendInt64(o, z.Uncounted)
+	o = msgp.AppendBool(o, z.Counting)
+	o = msgp.AppendString(o, z.Person)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *leaseExtra) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		z.Project, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Project")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Borrowed, bts, err = msgp.ReadBoolBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Borrowed")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.IdleMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "IdleMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Reclaimed, bts, err = msgp.ReadBoolBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Reclaimed")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.ShareKey, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "ShareKey")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Shared, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Shared")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		var zb0002 uint32
+		zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Tallies")
+			return
+		}
+		if zb0002 > z0b4f9ce8limitArrays {
+			err = msgp.ErrLimitExceeded
+			return
+		}
+		if cap(z.Tallies) >= int(zb0002) {
+			z.Tallies = (z.Tallies)[:zb0002]
+		} else {
+			z.Tallies = make([]tally, zb0002)
+		}
+		for za0001 := range z.Tallies {
+			var zb0003 uint32
+			zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Tallies", za0001)
+				return
+			}
+			if zb0003 != 3 {
+				err = msgp.ArrayError{Wanted: 3, Got: zb0003}
+				return
+			}
+			z.Tallies[za0001].Rule, bts, err = msgp.ReadUint32Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Tallies", za0001, "Rule")
+				return
+			}
+			z.Tallies[za0001].Name, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Tallies", za0001, "Name")
+				return
+			}
+			z.Tallies[za0001].Seats, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Tallies", za0001, "Seats")
+				return
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.FreeUntilMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "FreeUntilMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Uncounted, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Uncounted")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Counting, bts, err = msgp.ReadBoolBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Counting")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Person, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Person")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *leaseExtra) Msgsize() (s int) {
+	s = 1 + msgp.StringPrefixSize + len(z.Project) + msgp.BoolSize + msgp.Int64Size + msgp.BoolSize + msgp.StringPrefixSize + len(z.ShareKey) + msgp.Int64Size + msgp.ArrayHeaderSize
+	for za0001 := range z.Tallies {
+		s += 1 + msgp.Uint32Size + msgp.StringPrefixSize + len(z.Tallies[za0001].Name) + msgp.Int64Size
+	}
+	s += msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.StringPrefixSize + len(z.Person)
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z *leaseRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 18
-	o = append(o, 0xdc, 0x0, 0x12)
+	// array header, size 19
+	o = append(o, 0xdc, 0x0, 0x13)
 	o = msgp.AppendUint64(o, z.ID)
 	o = msgp.AppendUint32(o, z.License)
 	o = msgp.AppendUint32(o, z.Key)
@@ -1196,6 +1633,15 @@ func (z *leaseRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendBool(o, z.IntentByClient)
 	o = msgp.AppendUint64(o, z.BodyHash)
 	o = msgp.AppendInt64(o, z.TakenOver)
+	if z.Extra == nil {
+		o = msgp.AppendNil(o)
+	} else {
+		o, err = z.Extra.MarshalMsg(o)
+		if err != nil {
+			err = msgp.WrapError(err, "Extra")
+			return
+		}
+	}
 	return
 }
 
@@ -1356,6 +1802,25 @@ func (z *leaseRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		if msgp.IsNil(bts) {
+			bts, err = msgp.ReadNilBytes(bts)
+			if err != nil {
+				return
+			}
+			z.Extra = nil
+		} else {
+			if z.Extra == nil {
+				z.Extra = new(leaseExtra)
+			}
+			bts, err = z.Extra.UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Extra")
+				return
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -1371,6 +1836,11 @@ func (z *leaseRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *leaseRecord) Msgsize() (s int) {
 	s = 3 + msgp.Uint64Size + msgp.Uint32Size + msgp.Uint32Size + msgp.StringPrefixSize + len(z.User) + msgp.StringPrefixSize + len(z.Hostname) + msgp.StringPrefixSize + len(z.Fingerprint) + msgp.StringPrefixSize + len(z.Metadata) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Uint8Size + msgp.ArrayHeaderSize + (16 * (msgp.ByteSize)) + msgp.BoolSize + msgp.Uint64Size + msgp.Int64Size
+	if z.Extra == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Extra.Msgsize()
+	}
 	return
 }
 
@@ -1535,6 +2005,143 @@ func (z *metaRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *metaRecord) Msgsize() (s int) {
 	s = 1 + msgp.Int64Size + msgp.Int64Size + msgp.Uint32Size + msgp.Uint64Size + z.Outbox.Msgsize() + msgp.Int64Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *meterRecord) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 6
+	o = append(o, 0x96)
+	o = msgp.AppendUint32(o, z.License)
+	o = msgp.AppendString(o, z.Person)
+	o = msgp.AppendInt64(o, z.UntilMillis)
+	o = msgp.AppendInt64(o, z.Paid)
+	o = msgp.AppendInt64(o, z.SeatMillis)
+	o = msgp.AppendInt64(o, z.ChangedMillis)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *meterRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		z.License, bts, err = msgp.ReadUint32Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "License")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Person, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Person")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.UntilMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "UntilMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Paid, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Paid")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.SeatMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "SeatMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.ChangedMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "ChangedMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *meterRecord) Msgsize() (s int) {
+	s = 1 + msgp.Uint32Size + msgp.StringPrefixSize + len(z.Person) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z namedRecord) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 3
+	o = append(o, 0x93)
+	o = msgp.AppendUint32(o, z.License)
+	o = msgp.AppendString(o, z.User)
+	o = msgp.AppendInt64(o, z.SinceMillis)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *namedRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 3 {
+		err = msgp.ArrayError{Wanted: 3, Got: zb0001}
+		return
+	}
+	z.License, bts, err = msgp.ReadUint32Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "License")
+		return
+	}
+	z.User, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "User")
+		return
+	}
+	z.SinceMillis, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "SinceMillis")
+		return
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z namedRecord) Msgsize() (s int) {
+	s = 1 + msgp.Uint32Size + msgp.StringPrefixSize + len(z.User) + msgp.Int64Size
 	return
 }
 
@@ -2200,12 +2807,13 @@ func (z staleAttemptRecord) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *takenRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 4
-	o = append(o, 0x94)
+	// array header, size 5
+	o = append(o, 0x95)
 	o = msgp.AppendUint32(o, z.Month)
 	o = msgp.AppendInt64(o, z.Uses)
 	o = msgp.AppendInt64(o, z.Minor)
 	o = msgp.AppendInt64(o, z.EarlierMinor)
+	o = msgp.AppendInt64(o, z.Included)
 	return
 }
 
@@ -2250,6 +2858,14 @@ func (z *takenRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		z.Included, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Included")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -2264,15 +2880,63 @@ func (z *takenRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *takenRecord) Msgsize() (s int) {
-	s = 1 + msgp.Uint32Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size
+	s = 1 + msgp.Uint32Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z tally) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 3
+	o = append(o, 0x93)
+	o = msgp.AppendUint32(o, z.Rule)
+	o = msgp.AppendString(o, z.Name)
+	o = msgp.AppendInt64(o, z.Seats)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *tally) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 3 {
+		err = msgp.ArrayError{Wanted: 3, Got: zb0001}
+		return
+	}
+	z.Rule, bts, err = msgp.ReadUint32Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Rule")
+		return
+	}
+	z.Name, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Name")
+		return
+	}
+	z.Seats, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Seats")
+		return
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z tally) Msgsize() (s int) {
+	s = 1 + msgp.Uint32Size + msgp.StringPrefixSize + len(z.Name) + msgp.Int64Size
 	return
 }
 
 // MarshalMsg implements msgp.Marshaler
 func (z *tenantRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 26
-	o = append(o, 0xdc, 0x0, 0x1a)
+	// array header, size 27
+	o = append(o, 0xdc, 0x0, 0x1b)
 	o = msgp.AppendString(o, string(z.Name))
 	o = msgp.AppendUint32(o, z.Epoch)
 	o = msgp.AppendString(o, z.URL)
@@ -2331,6 +2995,7 @@ func (z *tenantRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	}
 	o = msgp.AppendUint8(o, z.Place)
 	o = msgp.AppendUint64(o, z.Pages)
+	o = msgp.AppendUint64(o, z.SeatSequence)
 	return
 }
 
@@ -2629,6 +3294,14 @@ func (z *tenantRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		z.SeatSequence, bts, err = msgp.ReadUint64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "SeatSequence")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -2651,7 +3324,7 @@ func (z *tenantRecord) Msgsize() (s int) {
 	for za0004 := range z.AuditMarks {
 		s += z.AuditMarks[za0004].Msgsize()
 	}
-	s += z.Logins.Msgsize() + msgp.Uint8Size + msgp.Uint64Size
+	s += z.Logins.Msgsize() + msgp.Uint8Size + msgp.Uint64Size + msgp.Uint64Size
 	return
 }
 
@@ -2926,8 +3599,8 @@ func (z *usageRecord) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *userRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 11
-	o = append(o, 0x9b)
+	// array header, size 12
+	o = append(o, 0x9c)
 	o, err = z.User.MarshalMsg(o)
 	if err != nil {
 		err = msgp.WrapError(err, "User")
@@ -2975,6 +3648,10 @@ func (z *userRecord) MarshalMsg(b []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Passkeys", za0007)
 			return
 		}
+	}
+	o = msgp.AppendArrayHeader(o, uint32(len(z.Groups)))
+	for za0008 := range z.Groups {
+		o = msgp.AppendString(o, z.Groups[za0008])
 	}
 	return
 }
@@ -3237,6 +3914,31 @@ func (z *userRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		var zb0012 uint32
+		zb0012, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Groups")
+			return
+		}
+		if zb0012 > z0b4f9ce8limitArrays {
+			err = msgp.ErrLimitExceeded
+			return
+		}
+		if cap(z.Groups) >= int(zb0012) {
+			z.Groups = (z.Groups)[:zb0012]
+		} else {
+			z.Groups = make([]string, zb0012)
+		}
+		for za0008 := range z.Groups {
+			z.Groups[za0008], bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Groups", za0008)
+				return
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -3262,6 +3964,10 @@ func (z *userRecord) Msgsize() (s int) {
 	s += msgp.ArrayHeaderSize + (len(z.Logins) * (19 + (32 * (msgp.ByteSize)) + msgp.Int64Size)) + 1 + msgp.StringPrefixSize + len(z.Identity.Issuer) + msgp.StringPrefixSize + len(z.Identity.Subject) + msgp.ArrayHeaderSize
 	for za0007 := range z.Passkeys {
 		s += z.Passkeys[za0007].Msgsize()
+	}
+	s += msgp.ArrayHeaderSize
+	for za0008 := range z.Groups {
+		s += msgp.StringPrefixSize + len(z.Groups[za0008])
 	}
 	return
 }

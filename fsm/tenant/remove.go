@@ -37,6 +37,8 @@ func (s *state) suspend(t *tenant) {
 			s.due.remove(int(pool.heapPos))
 		}
 	}
+	s.timers.dropTenant(t.number)
+	s.tickets.dropTenant(t.number)
 	s.noting = slices.DeleteFunc(s.noting, func(other *tenant) bool { return other == t })
 	s.unreviewed = slices.DeleteFunc(s.unreviewed, func(other *tenant) bool { return other == t })
 	t.unreviewed = false

@@ -62,7 +62,7 @@ func (o *lookout) request(a *license.Audit) {
 			f.Asker, f.LeaseID, o.wanted[a.LeaseID] = a.Actor, a.LeaseID, true
 			f.KeyID, f.Address, f.Fingerprint = "", "", "" // it is not about the key
 		}
-	case actionReturn, actionExpire, actionRelease:
+	case actionReturn, actionExpire, actionRelease, actionReclaim:
 		if o.wanted[a.LeaseID] {
 			o.decided(cloudlicenses.AlertSeatWanted, a.LeaseID.String(), a)
 		}

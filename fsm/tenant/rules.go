@@ -120,7 +120,8 @@ func (s *state) capPassed(t *tenant, k *key, l *pool, charged int64) bool {
 		if c.MaxUses >= 0 && uses+charged > c.MaxUses {
 			return true
 		}
-		if countsMoney(c, l.Currency) && addUp(minor, license.Price(l.overageFee(s.clock), charged)) > c.MaxMinor {
+		priced := max(0, charged-l.includedLeft(s.now[grainMonth].number))
+		if countsMoney(c, l.Currency) && addUp(minor, license.Price(l.overageFee(s.clock), priced)) > c.MaxMinor {
 			return true
 		}
 	}

@@ -28,7 +28,7 @@ func init() {
 		"mails": (*session).mails, "notice": (*session).notice, "contracts": (*session).contracts,
 		"sums": (*session).sums, "rules-now": (*session).rulesNow, "show-terms": (*session).terms,
 		"records": (*session).records, "review": (*session).review, "fingerprints": (*session).fingerprints,
-		"alerts": (*session).alerts, "burst": (*session).burst, "heads": (*session).heads,
+		"alerts": (*session).alerts, "burst": (*session).burst, "heads": (*session).heads, "queue": (*session).queue,
 	}
 }
 
@@ -62,6 +62,10 @@ func (s *session) showLease(out *strings.Builder, op fsm.Op, l license.LeaseResu
 		showRate(out, l.Rate)
 		return
 	}
+	if l.Ticket != nil {
+		out.WriteString(ticketLine(l.Ticket))
+		return
+	}
 	fmt.Fprintf(out, "%s ", l.Lease.ID)
 	switch op {
 	case license.OpCheckout.Op:
@@ -71,6 +75,9 @@ func (s *session) showLease(out *strings.Builder, op fsm.Op, l license.LeaseResu
 		fmt.Fprintf(out, "until %s", clock(l.Lease.ExpiresMillis))
 	default:
 		fmt.Fprintf(out, "%s %s at %s", l.Lease.LicenseID, endName(l.Lease.End), clock(l.Lease.EndedMillis))
+	}
+	if x := l.Lease.Extra; x != nil && x.SharedCount > 0 && op != license.OpReturn.Op {
+		fmt.Fprintf(out, ", %d shared", x.SharedCount)
 	}
 	if l.Replayed {
 		fmt.Fprint(out, " (replayed)")
@@ -97,7 +104,7 @@ func (s *session) showPools(out *strings.Builder) {
 func poolLine(l license.LicenseState) string {
 	p := cl.Pool{Commit: l.CommitInUse, Overage: l.OverageInUse}
 	e := cl.Entitlement{Total: l.License.Total, CommitQty: l.License.CommitQty, MaxOverage: l.License.MaxOverage}
-	line := fmt.Sprintf("%s: %d+%d of %d/%d/%d, %d free", l.License.ID, p.Commit, p.Overage, e.Total, e.CommitQty, e.MaxOverage, p.Available(e))
+	line := fmt.Sprintf("%s: %d+%d of %d/%d/%d, %d free", l.License.ID, p.Commit, p.Overage, e.Total, e.CommitQty, e.MaxOverage, l.Available()) + seatCounts(&l)
 	if l.License.Status != cl.LicenseProvisioned {
 		line += ", " + string(l.License.Status)
 	}

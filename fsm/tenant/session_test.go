@@ -148,7 +148,7 @@ func (s *session) propose(ops []fsm.Op, bodies []msgp.Marshaler, a arguments) st
 				s.showDecided(&out, result)
 				continue
 			}
-			if s.showLife(&out, ops[i], result) {
+			if s.showLife(&out, ops[i], result) || s.showSeats(&out, ops[i], result) {
 				continue
 			}
 			ack := decodeAck(s.r.t, result)
@@ -179,7 +179,7 @@ func (s *session) command(name string, a arguments) (fsm.Op, msgp.Marshaler) {
 	case "checkout":
 		return license.OpCheckout.Op, s.checkout(a)
 	case "heartbeat":
-		return license.OpHeartbeat.Op, &license.Heartbeat{Caller: s.caller(a), LeaseID: cl.LeaseID(a.number("lease", 0))}
+		return license.OpHeartbeat.Op, &license.Heartbeat{Caller: s.caller(a), LeaseID: cl.LeaseID(a.number("lease", 0)), Idle: a.has("idle"), BorrowMillis: a.duration("borrow", 0)}
 	case "return":
 		return license.OpReturn.Op, &license.Return{Caller: s.caller(a), LeaseID: cl.LeaseID(a.number("lease", 0)), Crashed: a.has("crashed")}
 	case "release":
@@ -231,6 +231,9 @@ func (s *session) command(name string, a arguments) (fsm.Op, msgp.Marshaler) {
 	if op, body, known := s.reviewCommand(name, a); known {
 		return op, body
 	}
+	if op, body, known := s.seatCommand(name, a); known {
+		return op, body
+	}
 	s.r.t.Fatalf("%s: unknown command %q", a.line, name)
 	return 0, nil
 }
@@ -241,7 +244,7 @@ func (s *session) license(a arguments) license.License {
 		former = license.FormerFees{UntilMillis: until, CommitFeeMinor: 500_000, OverageFeeMinor: a.number("former", 50_000)}
 	}
 	return license.License{
-		Former: former, ID: cl.LicenseID(a.text("id", "lic-1")), VendorID: cl.VendorID(a.text("vendor", "vector")),
+		Seats: a.seatTerms(), Former: former, ID: cl.LicenseID(a.text("id", "lic-1")), VendorID: cl.VendorID(a.text("vendor", "vector")),
 		ProductID: cl.ProductID(a.text("product", "cad")), ProductName: "CAD", Terms: license.Terms{Constraint: a.text("constraint", ""),
 			Total: a.number("total", 20), CommitQty: a.number("commit", 5), MaxOverage: a.number("overage", 15),
 			CommitFeeMinor: 500_000, OverageFeeMinor: a.number("fee", 50_000), Currency: cl.Currency(a.text("currency", "EUR")),
@@ -265,6 +268,7 @@ func (s *session) checkout(a arguments) *license.Checkout {
 		ProductID: cl.ProductID(a.text("product", "cad")), User: a.text("user", "alice"), Count: a.number("count", 1),
 		AppVersion: a.text("version", ""), TTLMillis: a.duration("ttl", cl.DefaultTTL.Milliseconds()), AllowOverage: !a.has("no-overage"),
 	}
+	a.addOptions(c)
 	c.BodyHash = bodyHash(c)
 	if text := a.text("intent", ""); text != "" {
 		c.Intent, c.IntentByClient = intentOf(text), true

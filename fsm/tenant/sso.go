@@ -193,7 +193,7 @@ func (m *Machine) applySSOLogin(t *tenant, p *license.SSOLogin) (*license.UserRe
 		u.Identity, u.User.SSO = identityRecord{t.sso.Issuer, p.Subject}, true
 		m.auditUser(t, actionUserBind, resultSuccess, actorSSO, p.Address, u)
 	}
-	u.User.Status = cloudlicenses.UserActive
+	u.User.Status, u.Groups = cloudlicenses.UserActive, p.Groups
 	u.Logins = append(u.Logins, loginRecord{State: p.State, UntilMillis: p.UntilMillis})
 	m.forgive(t, sha256.Sum256([]byte(u.User.Email)), license.Source{})
 	return m.logIn(t, u, actionSSOLogin, p.Session, license.Session{

@@ -25,7 +25,7 @@ func (s *session) ssoCommand(name string, a arguments) (op fsm.Op, body msgp.Mar
 		return license.OpSSOLogin.Op, &license.SSOLogin{
 			Revision: a.number("revision", 1), Subject: a.text("sub", a.text("email", "ann@acme")), Email: a.text("email", "ann@acme"), UserID: cl.UserID("user-" + a.text("id", "1")), Name: a.text("name", "Ann"),
 			State: sum(a.text("state", a.text("session", ""))), UntilMillis: s.r.now + a.duration("life", 10*minute),
-			Session: sum(a.text("session", "")), Address: "10.0.0.1", AuthMillis: s.authTime(a),
+			Session: sum(a.text("session", "")), Address: "10.0.0.1", AuthMillis: s.authTime(a), Groups: a.list("groups"),
 		}, true
 	}
 	return 0, nil, false

@@ -28,6 +28,8 @@ type state struct {
 
 	due           poolHeap // by lower bound of their next expiry; includes idle pools
 	idle          int      // number of pools in due without leases
+	timers        timers   // of meters, metered leases and lingering seats
+	tickets       timers
 	intents       intents
 	staleAttempts staleAttempts
 	credits       fifo[*credit] // ordered by expiry
@@ -90,6 +92,7 @@ type tenant struct {
 	keyByNumber []*key // [number − 1]
 
 	leases leaseTable
+	seats  seatTables
 	users  userTable
 	sso    license.SSO
 	hooks  []*endpoint // ordered by number, which is creation order
@@ -133,10 +136,11 @@ type pool struct {
 	number uint32
 	tenant *tenant
 
-	seats  cloudlicenses.Pool
-	usage  usageRecord // for the current month
-	taken  takenRecord // charges reversed in a month
-	recent *recent     // nil: never used
+	seats   cloudlicenses.Pool
+	usage   usageRecord // for the current month
+	taken   takenRecord // charges reversed in a month
+	recent  *recent     // nil: never used
+	seating *seating    // nil: it has only ever had plain leases
 
 	minClient   *minClientVersion     // nil: any client library
 	constraint  *license.VersionRange // nil: any version
@@ -175,9 +179,10 @@ type key struct {
 
 // lease is a live lease. There are often a million of them, so it has no maps or slices.
 type lease struct {
-	id   uint64
-	pool *pool
-	key  *key
+	id    uint64
+	pool  *pool
+	key   *key
+	extra *leaseExtra // nil: a plain lease
 
 	user        string
 	hostname    string
@@ -203,9 +208,19 @@ type lease struct {
 	ended    bool
 	dirty    bool
 	stored   bool // has been written to the store
+	tracked  bool // its extra counts in its pool's seating
 }
 
-func (l *lease) seats() int64 { return int64(l.commit) + int64(l.overage) }
+// ownSeats returns the seats that a lease takes from its pool.
+func (l *lease) ownSeats() int64 { return int64(l.commit) + int64(l.overage) }
+
+// seats returns those that it was granted, including shared ones.
+func (l *lease) seats() int64 {
+	if l.extra != nil {
+		return l.ownSeats() + l.extra.Shared
+	}
+	return l.ownSeats()
+}
 
 // setClock advances the clock to now. It never moves it back.
 func (s *state) setClock(now int64) {

@@ -63,7 +63,7 @@ func (t *tenant) record() *tenantRecord {
 		CheckoutsPerMinute: t.checkoutsPerMinute, Minute: t.minute.record(),
 		Plan: t.plan, Status: t.status, Revision: t.revision, Country: t.country, TaxID: t.taxID, Removed: t.removed,
 		Notes: t.notes, AuditDays: t.audit.days, AuditFrom: t.audit.from, AuditMarks: t.audit.marks, Logins: t.logins,
-		Place: uint8(t.place),
+		Place: uint8(t.place), SeatSequence: t.seats.sequence,
 	}
 	if t.arrival != nil {
 		r.Pages = t.arrival.pages
@@ -76,6 +76,7 @@ func tenantOf(r *tenantRecord, number uint32) *tenant {
 	t := newTenant(r.Name, number)
 	t.epoch, t.url, t.rules, t.logins, t.notes = r.Epoch, r.URL, r.Rules, r.Logins, r.Notes
 	t.leaseSequence, t.overageSequence, t.creditSequence = r.LeaseSequence, r.OverageSequence, r.CreditSequence
+	t.seats.sequence = r.SeatSequence
 	t.audit = auditChain{sequence: r.AuditSequence, head: r.AuditHead, days: r.AuditDays, from: r.AuditFrom, marks: r.AuditMarks}
 	t.checkoutsPerMinute, t.minute = r.CheckoutsPerMinute, newWindow(r.Minute)
 	t.plan, t.status, t.revision, t.country, t.taxID, t.removed = r.Plan, r.Status, r.Revision, r.Country, r.TaxID, r.Removed

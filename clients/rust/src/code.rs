@@ -98,6 +98,16 @@ pub enum Code {
     NotCaughtUp,
     /// `outcome_unknown`
     OutcomeUnknown,
+    /// `seat_not_allowed`
+    SeatNotAllowed,
+    /// `seat_limit_reached`
+    SeatLimitReached,
+    /// `borrow_not_allowed`
+    BorrowNotAllowed,
+    /// `lease_borrowed`
+    LeaseBorrowed,
+    /// `ticket_expired`
+    TicketExpired,
 }
 
 impl Code {
@@ -151,6 +161,11 @@ impl Code {
             Self::StorageFull => "storage_full",
             Self::NotCaughtUp => "not_caught_up",
             Self::OutcomeUnknown => "outcome_unknown",
+            Self::SeatNotAllowed => "seat_not_allowed",
+            Self::SeatLimitReached => "seat_limit_reached",
+            Self::BorrowNotAllowed => "borrow_not_allowed",
+            Self::LeaseBorrowed => "lease_borrowed",
+            Self::TicketExpired => "ticket_expired",
         }
     }
 
@@ -203,6 +218,11 @@ impl Code {
             "storage_full" => Some(Self::StorageFull),
             "not_caught_up" => Some(Self::NotCaughtUp),
             "outcome_unknown" => Some(Self::OutcomeUnknown),
+            "seat_not_allowed" => Some(Self::SeatNotAllowed),
+            "seat_limit_reached" => Some(Self::SeatLimitReached),
+            "borrow_not_allowed" => Some(Self::BorrowNotAllowed),
+            "lease_borrowed" => Some(Self::LeaseBorrowed),
+            "ticket_expired" => Some(Self::TicketExpired),
             _ => None,
         }
     }

@@ -237,6 +237,31 @@ export class OutcomeUnknownError extends RefusalError {
   override name = 'OutcomeUnknownError';
 }
 
+/** The server refused with `seat_not_allowed`. */
+export class SeatNotAllowedError extends RefusalError {
+  override name = 'SeatNotAllowedError';
+}
+
+/** The server refused with `seat_limit_reached`. */
+export class SeatLimitReachedError extends RefusalError {
+  override name = 'SeatLimitReachedError';
+}
+
+/** The server refused with `borrow_not_allowed`. */
+export class BorrowNotAllowedError extends RefusalError {
+  override name = 'BorrowNotAllowedError';
+}
+
+/** The server refused with `lease_borrowed`. */
+export class LeaseBorrowedError extends RefusalError {
+  override name = 'LeaseBorrowedError';
+}
+
+/** The server refused with `ticket_expired`. */
+export class TicketExpiredError extends RefusalError {
+  override name = 'TicketExpiredError';
+}
+
 /** @internal The class of each code that this version knows. */
 export const refusalClasses: ReadonlyMap<string, typeof RefusalError> = new Map([
   ['malformed_request', MalformedRequestError],
@@ -286,4 +311,9 @@ export const refusalClasses: ReadonlyMap<string, typeof RefusalError> = new Map(
   ['storage_full', StorageFullError],
   ['not_caught_up', NotCaughtUpError],
   ['outcome_unknown', OutcomeUnknownError],
+  ['seat_not_allowed', SeatNotAllowedError],
+  ['seat_limit_reached', SeatLimitReachedError],
+  ['borrow_not_allowed', BorrowNotAllowedError],
+  ['lease_borrowed', LeaseBorrowedError],
+  ['ticket_expired', TicketExpiredError],
 ]);

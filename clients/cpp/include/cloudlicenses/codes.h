@@ -52,6 +52,11 @@
 #define CLOUDLICENSES_STORAGE_FULL "storage_full"
 #define CLOUDLICENSES_NOT_CAUGHT_UP "not_caught_up"
 #define CLOUDLICENSES_OUTCOME_UNKNOWN "outcome_unknown"
+#define CLOUDLICENSES_SEAT_NOT_ALLOWED "seat_not_allowed"
+#define CLOUDLICENSES_SEAT_LIMIT_REACHED "seat_limit_reached"
+#define CLOUDLICENSES_BORROW_NOT_ALLOWED "borrow_not_allowed"
+#define CLOUDLICENSES_LEASE_BORROWED "lease_borrowed"
+#define CLOUDLICENSES_TICKET_EXPIRED "ticket_expired"
 
 /* Expands X(class, code) for each code. cloudlicenses.hpp declares its exceptions with it. */
 #define CLOUDLICENSES_FOR_EACH_CODE(X) \
@@ -101,6 +106,11 @@
     X(TenantMovingError, CLOUDLICENSES_TENANT_MOVING) \
     X(StorageFullError, CLOUDLICENSES_STORAGE_FULL) \
     X(NotCaughtUpError, CLOUDLICENSES_NOT_CAUGHT_UP) \
-    X(OutcomeUnknownError, CLOUDLICENSES_OUTCOME_UNKNOWN)
+    X(OutcomeUnknownError, CLOUDLICENSES_OUTCOME_UNKNOWN) \
+    X(SeatNotAllowedError, CLOUDLICENSES_SEAT_NOT_ALLOWED) \
+    X(SeatLimitReachedError, CLOUDLICENSES_SEAT_LIMIT_REACHED) \
+    X(BorrowNotAllowedError, CLOUDLICENSES_BORROW_NOT_ALLOWED) \
+    X(LeaseBorrowedError, CLOUDLICENSES_LEASE_BORROWED) \
+    X(TicketExpiredError, CLOUDLICENSES_TICKET_EXPIRED)
 
 #endif

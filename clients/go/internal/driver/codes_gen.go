@@ -101,6 +101,16 @@ func codeName(code licenseclient.Code) string {
 		return "ErrNotCaughtUp"
 	case licenseclient.ErrOutcomeUnknown:
 		return "ErrOutcomeUnknown"
+	case licenseclient.ErrSeatNotAllowed:
+		return "ErrSeatNotAllowed"
+	case licenseclient.ErrSeatLimitReached:
+		return "ErrSeatLimitReached"
+	case licenseclient.ErrBorrowNotAllowed:
+		return "ErrBorrowNotAllowed"
+	case licenseclient.ErrLeaseBorrowed:
+		return "ErrLeaseBorrowed"
+	case licenseclient.ErrTicketExpired:
+		return "ErrTicketExpired"
 	}
 	return ""
 }

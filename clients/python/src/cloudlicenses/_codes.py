@@ -51,6 +51,11 @@ __all__ = [
     "StorageFullError",
     "NotCaughtUpError",
     "OutcomeUnknownError",
+    "SeatNotAllowedError",
+    "SeatLimitReachedError",
+    "BorrowNotAllowedError",
+    "LeaseBorrowedError",
+    "TicketExpiredError",
 ]
 
 
@@ -336,6 +341,36 @@ class OutcomeUnknownError(RefusalError):
     code = "outcome_unknown"
 
 
+class SeatNotAllowedError(RefusalError):
+    """The server refused with the code ``seat_not_allowed``."""
+
+    code = "seat_not_allowed"
+
+
+class SeatLimitReachedError(RefusalError):
+    """The server refused with the code ``seat_limit_reached``."""
+
+    code = "seat_limit_reached"
+
+
+class BorrowNotAllowedError(RefusalError):
+    """The server refused with the code ``borrow_not_allowed``."""
+
+    code = "borrow_not_allowed"
+
+
+class LeaseBorrowedError(RefusalError):
+    """The server refused with the code ``lease_borrowed``."""
+
+    code = "lease_borrowed"
+
+
+class TicketExpiredError(RefusalError):
+    """The server refused with the code ``ticket_expired``."""
+
+    code = "ticket_expired"
+
+
 BY_CODE: dict[str, type[RefusalError]] = {
     "malformed_request": MalformedRequestError,
     "unauthenticated": UnauthenticatedError,
@@ -384,4 +419,9 @@ BY_CODE: dict[str, type[RefusalError]] = {
     "storage_full": StorageFullError,
     "not_caught_up": NotCaughtUpError,
     "outcome_unknown": OutcomeUnknownError,
+    "seat_not_allowed": SeatNotAllowedError,
+    "seat_limit_reached": SeatLimitReachedError,
+    "borrow_not_allowed": BorrowNotAllowedError,
+    "lease_borrowed": LeaseBorrowedError,
+    "ticket_expired": TicketExpiredError,
 }

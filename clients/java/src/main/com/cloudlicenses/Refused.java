@@ -58,6 +58,11 @@ public final class Refused {
       case "storage_full" -> new StorageFull(problem);
       case "not_caught_up" -> new NotCaughtUp(problem);
       case "outcome_unknown" -> new OutcomeUnknown(problem);
+      case "seat_not_allowed" -> new SeatNotAllowed(problem);
+      case "seat_limit_reached" -> new SeatLimitReached(problem);
+      case "borrow_not_allowed" -> new BorrowNotAllowed(problem);
+      case "lease_borrowed" -> new LeaseBorrowed(problem);
+      case "ticket_expired" -> new TicketExpired(problem);
       default -> new RefusedException(problem);
     };
   }
@@ -481,6 +486,51 @@ public final class Refused {
     private static final long serialVersionUID = 1L;
 
     private OutcomeUnknown(Problem problem) {
+      super(problem);
+    }
+  }
+
+  /** The refusal {@code seat_not_allowed}. */
+  public static final class SeatNotAllowed extends RefusedException {
+    private static final long serialVersionUID = 1L;
+
+    private SeatNotAllowed(Problem problem) {
+      super(problem);
+    }
+  }
+
+  /** The refusal {@code seat_limit_reached}. */
+  public static final class SeatLimitReached extends RefusedException {
+    private static final long serialVersionUID = 1L;
+
+    private SeatLimitReached(Problem problem) {
+      super(problem);
+    }
+  }
+
+  /** The refusal {@code borrow_not_allowed}. */
+  public static final class BorrowNotAllowed extends RefusedException {
+    private static final long serialVersionUID = 1L;
+
+    private BorrowNotAllowed(Problem problem) {
+      super(problem);
+    }
+  }
+
+  /** The refusal {@code lease_borrowed}. */
+  public static final class LeaseBorrowed extends RefusedException {
+    private static final long serialVersionUID = 1L;
+
+    private LeaseBorrowed(Problem problem) {
+      super(problem);
+    }
+  }
+
+  /** The refusal {@code ticket_expired}. */
+  public static final class TicketExpired extends RefusedException {
+    private static final long serialVersionUID = 1L;
+
+    private TicketExpired(Problem problem) {
       super(problem);
     }
   }

@@ -1,0 +1,6 @@
+//go:build !linux
+
+package guard
+
+// Gone reports whether the client is known to have closed the connection, which only Linux tells.
+func (c *Conn) Gone() bool { return c.closed.Load() }

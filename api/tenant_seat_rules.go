@@ -1,0 +1,217 @@
+package api
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/valyala/fasthttp"
+
+	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+)
+
+// seatRuleRoutes returns the routes that say who gets a tenant's seats.
+func seatRuleRoutes() []route {
+	const view, manage = cloudlicenses.ActViewLeases, cloudlicenses.ActManageSettings
+	return []route{
+		{method: "GET", path: "/api/v1/seat-rules", name: "seat_rules", on: forUsers, action: view, handle: (*call).serveAllSeatRules},
+		{method: "GET", path: "/api/v1/seat-rules/{id}", name: "seat_rules_get", on: forUsers, action: view, handle: (*call).serveSeatRules},
+		{method: "PUT", path: "/api/v1/seat-rules/{id}", name: "seat_rules_put", on: forUsers, action: manage, handle: (*call).servePutSeatRules},
+		{method: "DELETE", path: "/api/v1/seat-rules/{id}", name: "seat_rules_delete", on: forUsers, action: manage, handle: (*call).serveDeleteSeatRules},
+		{method: "GET", path: "/api/v1/groups", name: "groups", on: forUsers, action: view, handle: (*call).serveGroups},
+		{method: "GET", path: "/api/v1/groups/{id}", name: "group", on: forUsers, action: view, handle: (*call).serveGroup},
+		{method: "PUT", path: "/api/v1/groups/{id}", name: "group_put", on: forUsers, action: manage, handle: (*call).servePutGroup},
+		{method: "DELETE", path: "/api/v1/groups/{id}", name: "group_delete", on: forUsers, action: manage, handle: (*call).serveDeleteGroup},
+		{method: "GET", path: "/api/v1/licenses/{id}/named-users", name: "named_users", on: forUsers, action: view, handle: (*call).serveNamedUsers},
+		{method: "PUT", path: "/api/v1/licenses/{id}/named-users", name: "named_users_put", on: forUsers, action: manage, handle: (*call).servePutNamedUsers},
+	}
+}
+
+// shownSeatRules are a product's rules, in bodies too: what was read can be sent again.
+type shownSeatRules struct {
+	ProductID      cloudlicenses.ProductID `json:"product_id"`
+	Reserve        []shownSeatRule         `json:"reserve"`
+	Max            []shownSeatRule         `json:"max"`
+	Include        []shownSeatRule         `json:"include"`
+	Exclude        []shownSeatRule         `json:"exclude"`
+	Priority       []shownSeatRule         `json:"priority"`
+	BorrowLowWater int64                   `json:"borrow_lowwater"`
+	IdleSeconds    int64                   `json:"idle_timeout_seconds"`
+}
+
+type shownSeatRule struct {
+	User    string        `json:"user,omitempty"`
+	Host    string        `json:"host,omitempty"`
+	Project string        `json:"project,omitempty"`
+	KeyID   string        `json:"key_id,omitempty"`
+	Group   string        `json:"group,omitempty"`
+	Per     license.Trait `json:"per,omitempty"`
+	Seats   *int64        `json:"seats,omitempty"`
+	Level   *int64        `json:"level,omitempty"`
+}
+
+var (
+	ruleKinds = []license.RuleKind{license.RuleReserve, license.RuleMax, license.RuleInclude, license.RuleExclude, license.RulePriority}
+	// traits begins with those that a limit can be per.
+	traits = []license.Trait{license.TraitUser, license.TraitHost, license.TraitProject, license.TraitKey, license.TraitGroup}
+)
+
+func (s *shownSeatRules) list(kind license.RuleKind) *[]shownSeatRule {
+	return []*[]shownSeatRule{&s.Reserve, &s.Max, &s.Include, &s.Exclude, &s.Priority}[slices.Index(ruleKinds, kind)]
+}
+
+func (s *shownSeatRule) name(by license.Trait) *string {
+	return []*string{&s.User, &s.Host, &s.Project, &s.KeyID, &s.Group}[slices.Index(traits, by)]
+}
+
+func showSeatRules(r *license.SeatRules) shownSeatRules {
+	shown := shownSeatRules{ProductID: r.ProductID, BorrowLowWater: r.BorrowLowWater, IdleSeconds: r.IdleMillis / 1000}
+	for _, kind := range ruleKinds {
+		*shown.list(kind) = []shownSeatRule{}
+	}
+	for i := range r.Rules {
+		rule, one := &r.Rules[i], shownSeatRule{Per: r.Rules[i].Per}
+		if rule.By != "" {
+			*one.name(rule.By) = rule.Name
+		}
+		switch rule.Kind {
+		case license.RuleReserve, license.RuleMax:
+			one.Seats = &rule.Number
+		case license.RulePriority:
+			one.Level = &rule.Number
+		case license.RuleInclude, license.RuleExclude:
+		}
+		list := shown.list(rule.Kind)
+		*list = append(*list, one)
+	}
+	return shown
+}
+
+// check returns the rules of a body, and the errors in its fields.
+func (s *shownSeatRules) check(product cloudlicenses.ProductID) (r license.SeatRules, w fieldErrors) {
+	r = license.SeatRules{ProductID: product, BorrowLowWater: s.BorrowLowWater, IdleMillis: s.IdleSeconds * 1000}
+	w.check(s.ProductID != "" && s.ProductID != product, "product_id", "is not the one in the path")
+	w.within(&s.BorrowLowWater, "borrow_lowwater", 0, cloudlicenses.MaxSeats)
+	w.within(&s.IdleSeconds, "idle_timeout_seconds", 0, int64(cloudlicenses.MaxTTL.Seconds()))
+	for _, kind := range ruleKinds {
+		for i, sent := range *s.list(kind) {
+			if len(r.Rules) == cloudlicenses.MaxSeatRules {
+				w.check(true, string(kind), "makes it more than "+strconv.Itoa(cloudlicenses.MaxSeatRules)+" rules: put users and hosts into groups")
+				return r, w
+			}
+			r.Rules = append(r.Rules, sent.check(&w, kind, string(kind)+"/"+strconv.Itoa(i)))
+		}
+	}
+	return r, w
+}
+
+func (s *shownSeatRule) check(w *fieldErrors, kind license.RuleKind, at string) license.SeatRule {
+	r, names := license.SeatRule{Kind: kind, Per: s.Per}, 0
+	for _, by := range traits {
+		if name := *s.name(by); name != "" {
+			w.text(at+"/"+string(by), name, cloudlicenses.MaxUserLength)
+			r.By, r.Name, names = by, ruleName(by, name), names+1
+		}
+	}
+	w.check(names > 1 || names == 0 && s.Per == "", at, "must name one user, host, project, key_id or group")
+	w.check(s.Per != "" && kind != license.RuleMax, at+"/per", "is only for max")
+	w.check(s.Per != "" && !slices.Contains(traits[:3], s.Per), at+"/per", "must be user, host or project")
+	if kind == license.RuleMax && r.Name == "*" && r.Per == "" && slices.Contains(traits[:3], r.By) { // nobody means all of them together
+		r.By, r.Name, r.Per = "", "", r.By
+	}
+	seats := kind == license.RuleReserve || kind == license.RuleMax
+	w.check(!seats && s.Seats != nil, at+"/seats", "is only for reserve and max")
+	w.check(kind != license.RulePriority && s.Level != nil, at+"/level", "is only for priority")
+	if seats {
+		r.Number = w.within(s.Seats, at+"/seats", 0, cloudlicenses.MaxSeats)
+	} else if kind == license.RulePriority {
+		r.Number = w.within(s.Level, at+"/level", -cloudlicenses.MaxPriority, cloudlicenses.MaxPriority)
+	}
+	return r
+}
+
+// ruleName returns a name in the form in which rules compare it.
+func ruleName(by license.Trait, name string) string {
+	switch by {
+	case license.TraitKey:
+		return name
+	case license.TraitHost:
+		name = strings.TrimSuffix(name, ".")
+	default:
+	}
+	return cloudlicenses.LowerName(name)
+}
+
+// within checks a number that is required.
+func (w *fieldErrors) within(sent *int64, member string, least, most int64) int64 {
+	if sent == nil {
+		w.check(true, member, "is missing")
+		return 0
+	}
+	w.check(*sent < least || *sent > most, member, "must be "+strconv.FormatInt(least, 10)+" to "+strconv.FormatInt(most, 10))
+	return *sent
+}
+
+// pathName returns the path's {id}, which names a product or a group. If it returns false, the refusal has been sent.
+func (c *call) pathName(what string) (string, bool) {
+	name := string(c.pathID)
+	if cloudlicenses.ValidateID(name) != nil {
+		c.refuse(&problem{code: cloudlicenses.InvalidField, detail: what + " " + cloudlicenses.ErrID.Error()})
+		return "", false
+	}
+	return name, true
+}
+
+const productInPath = "the product's id in the path"
+
+// serveAllSeatRules handles GET /api/v1/seat-rules.
+func (c *call) serveAllSeatRules() {
+	o, ok := c.options()
+	if !ok {
+		return
+	}
+	if found, ok := read(c, license.QuerySeatRules, &license.ListByName{Cursor: o.cursor, Limit: o.limit}, o); ok {
+		c.send(fasthttp.StatusOK, newPage(found.Items, found.Next, showSeatRules))
+	}
+}
+
+// serveSeatRules handles GET /api/v1/seat-rules/{id}.
+func (c *call) serveSeatRules() {
+	o, ok := c.options()
+	if !ok {
+		return
+	}
+	product, ok := c.pathName(productInPath)
+	if !ok {
+		return
+	}
+	if found, ok := read(c, license.QuerySeatRules, &license.ListByName{Name: product}, o); ok {
+		found.Items = append(found.Items, license.SeatRules{ProductID: cloudlicenses.ProductID(product)})
+		c.send(fasthttp.StatusOK, showSeatRules(&found.Items[0]))
+	}
+}
+
+// servePutSeatRules handles PUT /api/v1/seat-rules/{id}.
+func (c *call) servePutSeatRules() {
+	var in shownSeatRules
+	product, ok := c.pathName(productInPath)
+	if !ok || !c.decode(&in) {
+		return
+	}
+	rules, w := in.check(cloudlicenses.ProductID(product))
+	if !c.valid(w) {
+		return
+	}
+	if _, ok := do(c, license.OpSeatRules, &license.PutSeatRules{By: c.by(), Rules: rules}); ok {
+		c.send(fasthttp.StatusOK, showSeatRules(&rules))
+	}
+}
+
+// serveDeleteSeatRules handles DELETE /api/v1/seat-rules/{id}.
+func (c *call) serveDeleteSeatRules() {
+	none := license.SeatRules{ProductID: cloudlicenses.ProductID(c.pathID)}
+	if _, ok := do(c, license.OpSeatRules, &license.PutSeatRules{By: c.by(), Rules: none}); ok {
+		c.done()
+	}
+}

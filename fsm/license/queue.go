@@ -1,0 +1,76 @@
+package license
+
+import (
+	"github.com/cloudlicenses/cloudlicenses"
+)
+
+// A ticket is a checkout that waits. It goes by the checkout's Intent, so that repeating the checkout
+// continues it, and once it has its seats, repeats the reply.
+var (
+	OpLeaveQueue = Command[LeaveQueue, LeaseResult]{Op: 170, Since: 2}
+	QueryQueue   = Query[ListQueue, TicketPage]{Op: 170, Since: 2}
+)
+
+// CheckoutOptions are what a plain checkout doesn't have.
+//
+//msgp:vartuple CheckoutOptions
+type CheckoutOptions struct {
+	Project      string
+	Fallbacks    []string // ids of licenses or products
+	BorrowMillis int64    // 0: an ordinary lease
+	Waits        bool     // joins the queue if there is no seat
+	Continues    bool     // is refused unless it has a ticket, or has had its seats
+}
+
+// Ticket is the public view of a waiting checkout. Times are Unix milliseconds.
+//
+//msgp:vartuple Ticket
+type Ticket struct {
+	Intent         [16]byte
+	LicenseID      cloudlicenses.LicenseID // whose seats are offered, or in whose queue it is furthest
+	ProductID      cloudlicenses.ProductID
+	KeyID          cloudlicenses.KeyID
+	User           string
+	Hostname       string
+	Project        string
+	Count          int64
+	Priority       int64
+	Place          int64 // from 1; 0: seats are offered to it
+	EstimateMillis int64 // how long it may still wait; −1: unknown
+	QueuedMillis   int64
+	ExpiresMillis  int64
+}
+
+// LeaveQueue ends a ticket of the caller's key. Idempotent.
+//
+//msgp:tuple LeaveQueue
+type LeaveQueue struct {
+	Caller Caller
+	Intent [16]byte
+}
+
+// ListQueue lists tickets in order of arrival, after Cursor (a decimal number). A key sees only its own.
+//
+//msgp:tuple ListQueue
+type ListQueue struct {
+	Access    Access
+	Intent    [16]byte                // if set, only the key's ticket with it
+	LicenseID cloudlicenses.LicenseID // empty: all
+	Cursor    string
+	Limit     int64
+}
+
+// TicketPage is a page of tickets.
+//
+//msgp:tuple TicketPage
+type TicketPage struct {
+	Code   cloudlicenses.Code
+	Layer  cloudlicenses.Layer
+	Detail string
+	Items  []Ticket
+	Next   string
+	Rate   Rate // the limit that refused the query
+}
+
+// Refusal implements fsm.Result.
+func (p *TicketPage) Refusal() (cloudlicenses.Code, string) { return p.Code, p.Detail }

@@ -1,0 +1,153 @@
+package license
+
+import (
+	"github.com/cloudlicenses/cloudlicenses"
+)
+
+// The commands and queries about who gets a tenant's seats; numbers 171–179 are reserved for them.
+var (
+	OpSeatRules  = Command[PutSeatRules, Ack]{Op: 171, Since: 2}
+	OpGroup      = Command[PutGroup, Ack]{Op: 172, Since: 2}
+	OpNamedUsers = Command[PutNamedUsers, NamedUsers]{Op: 173, Since: 2}
+
+	QuerySeatRules  = Query[ListByName, SeatRulesPage]{Op: 171, Since: 2}
+	QueryGroups     = Query[ListByName, GroupPage]{Op: 172, Since: 2}
+	QueryNamedUsers = Query[ListByName, NamedUsers]{Op: 173, Since: 2}
+)
+
+// RuleKind says what a seat rule does. It is also the name of its list in the API.
+type RuleKind string
+
+// The kinds of seat rules.
+const (
+	RuleReserve  RuleKind = "reserve"
+	RuleMax      RuleKind = "max"
+	RuleInclude  RuleKind = "include"
+	RuleExclude  RuleKind = "exclude"
+	RulePriority RuleKind = "priority"
+)
+
+// Trait is what a rule knows a checkout by. It is also the name of a rule's member in the API.
+type Trait string
+
+// The traits of a checkout.
+const (
+	TraitUser    Trait = "user"
+	TraitHost    Trait = "host"
+	TraitProject Trait = "project"
+	TraitKey     Trait = "key_id"
+	TraitGroup   Trait = "group"
+)
+
+// SeatRule is one rule of a product.
+//
+//msgp:vartuple SeatRule
+type SeatRule struct {
+	Kind   RuleKind
+	By     Trait  // empty: everybody
+	Name   string // in lower case, unless it is a key's id; * stands for any text
+	Per    Trait  // of a max: each value has a count of its own; empty: all together
+	Number int64  // seats, or the level of a priority
+}
+
+// SeatRules are a tenant's rules for the licenses of a product.
+//
+//msgp:vartuple SeatRules
+type SeatRules struct {
+	ProductID      cloudlicenses.ProductID
+	Rules          []SeatRule
+	BorrowLowWater int64 // committed seats that can't be borrowed
+	IdleMillis     int64 // for how long a lease must be idle to be reclaimed
+}
+
+// Empty reports whether the rules change nothing.
+func (r *SeatRules) Empty() bool {
+	return len(r.Rules) == 0 && r.BorrowLowWater == 0 && r.IdleMillis == 0
+}
+
+// PutSeatRules replaces a product's rules; empty ones delete them. The sender has validated each rule on
+// its own.
+//
+//msgp:tuple PutSeatRules
+type PutSeatRules struct {
+	By    By
+	Rules SeatRules
+}
+
+// Group is a set of users and hosts that rules can name. All of its texts are in lower case.
+//
+//msgp:vartuple Group
+type Group struct {
+	Name         string
+	Users        []string // * stands for any text, also in Hosts
+	Hosts        []string
+	EmailDomains []string
+	SSOGroups    []string
+}
+
+// PutGroup makes, replaces or deletes a group. Idempotent.
+//
+//msgp:tuple PutGroup
+type PutGroup struct {
+	By     By
+	Group  Group
+	Delete bool
+}
+
+// ListByName lists products' rules or groups in order of name, after Cursor, or asks for those of one name.
+//
+//msgp:tuple ListByName
+type ListByName struct {
+	Name   string
+	Cursor string
+	Limit  int64
+}
+
+// SeatRulesPage is a page of products' rules.
+//
+//msgp:tuple SeatRulesPage
+type SeatRulesPage struct {
+	Code  cloudlicenses.Code
+	Items []SeatRules
+	Next  string
+}
+
+// GroupPage is a page of groups. The Code is not_found if the one that was asked for is missing.
+//
+//msgp:tuple GroupPage
+type GroupPage struct {
+	Code  cloudlicenses.Code
+	Items []Group
+	Next  string
+}
+
+// PutNamedUsers replaces the named users of a license.
+//
+//msgp:tuple PutNamedUsers
+type PutNamedUsers struct {
+	By        By
+	LicenseID cloudlicenses.LicenseID
+	Users     []string // in lower case
+}
+
+// NamedUser is somebody who may use a license with named users.
+//
+//msgp:tuple NamedUser
+type NamedUser struct {
+	User        string
+	SinceMillis int64
+}
+
+// NamedUsers are those of a license, by name.
+//
+//msgp:tuple NamedUsers
+type NamedUsers struct {
+	Code       cloudlicenses.Code
+	Detail     string
+	Max        int64
+	ChangeDays int64
+	Users      []NamedUser
+}
+
+// Refusal implements fsm.Result.
+func (n *NamedUsers) Refusal() (cloudlicenses.Code, string) { return n.Code, n.Detail }

@@ -1,0 +1,77 @@
+package license
+
+import (
+	"time"
+
+	"github.com/cloudlicenses/cloudlicenses"
+)
+
+// SeatTerms are what a vendor says about how the seats of a license are used, and how its overage
+// counts. The zero value is a plain floating license.
+//
+//msgp:vartuple SeatTerms
+type SeatTerms struct {
+	Share           cloudlicenses.Share
+	LingerSeconds   int32
+	BorrowDays      int32 // 0: no borrowing
+	NamedUsers      int32 // 0: anybody
+	NamedChangeDays int32
+	Metering        Metering
+}
+
+// Metering says which overage is charged.
+//
+//msgp:vartuple Metering
+type Metering struct {
+	Unit         cloudlicenses.OverageUnit
+	FreeMinutes  int32
+	IncludedUses int32 // of each month
+}
+
+func (s SeatTerms) amended(fields AmendFields, to *SeatTerms) SeatTerms {
+	if fields&AmendShare != 0 {
+		s.Share = to.Share
+	}
+	if fields&AmendLinger != 0 {
+		s.LingerSeconds = to.LingerSeconds
+	}
+	if fields&AmendBorrow != 0 {
+		s.BorrowDays = to.BorrowDays
+	}
+	if fields&AmendNamedUsers != 0 {
+		s.NamedUsers = to.NamedUsers
+	}
+	if fields&AmendNamedChange != 0 {
+		s.NamedChangeDays = to.NamedChangeDays
+	}
+	if fields&AmendMetering != 0 {
+		s.Metering = to.Metering
+	}
+	return s
+}
+
+// Check returns the Reason why the terms are not valid, or "".
+func (s *SeatTerms) Check() string {
+	switch {
+	case s.Share > cloudlicenses.ShareUserHost:
+		return cloudlicenses.WhyUnknown.In("entitlement/seat_terms/share")
+	case !s.Metering.Unit.Valid():
+		return cloudlicenses.WhyUnknown.In("entitlement/metering/by")
+	}
+	for _, term := range []struct {
+		field       string
+		value, most int32
+	}{
+		{"seat_terms/linger_seconds", s.LingerSeconds, int32(cloudlicenses.MaxLinger / time.Second)},
+		{"seat_terms/max_borrow_days", s.BorrowDays, cloudlicenses.MaxBorrowDays},
+		{"seat_terms/named_users", s.NamedUsers, cloudlicenses.MaxNamedUsers},
+		{"seat_terms/named_user_change_days", s.NamedChangeDays, cloudlicenses.MaxNamedChangeDays},
+		{"metering/free_minutes", s.Metering.FreeMinutes, cloudlicenses.MaxFreeMinutes},
+		{"metering/included_uses", s.Metering.IncludedUses, cloudlicenses.MaxIncludedUses},
+	} {
+		if term.value < 0 || term.value > term.most {
+			return cloudlicenses.WhyOutOfRange.In("entitlement/"+term.field, 0, term.most)
+		}
+	}
+	return ""
+}

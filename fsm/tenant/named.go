@@ -1,0 +1,107 @@
+package tenant
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+)
+
+func init() {
+	handle(license.OpNamedUsers, (*Machine).applyNamedUsers)
+	answer(license.QueryNamedUsers, (*question).namedUsers)
+}
+
+const actionNamedUsers = "named_users.set"
+
+// namedUser is somebody who may use a license with named users.
+type namedUser struct {
+	namedRecord
+	number uint64
+}
+
+// hasRoomFor reports whether a user is among a license's named users, or can become one.
+func (l *pool) hasRoomFor(user string) bool {
+	return l.Seats.NamedUsers == 0 || l.seating.named[user] != nil || len(l.seating.named) < int(l.Seats.NamedUsers)
+}
+
+// name adds a user to a license's named users, if it has such.
+func (m *Machine) name(l *pool, user string) {
+	if l.Seats.NamedUsers == 0 || l.seating.named[user] != nil {
+		return
+	}
+	u := &namedUser{namedRecord{l.number, user, m.state.clock}, m.nextNumber(l.tenant)}
+	l.seating.named[user] = u
+	m.put(key48(nil, prefixNamed, l.tenant.number, u.number), &u.namedRecord)
+}
+
+func (st *seating) sortedNamed() (all []*namedUser) {
+	for _, user := range slices.Sorted(maps.Keys(st.named)) {
+		all = append(all, st.named[user])
+	}
+	return all
+}
+
+func (l *pool) namedUsers() *license.NamedUsers {
+	shown := &license.NamedUsers{Max: int64(l.Seats.NamedUsers), ChangeDays: int64(l.Seats.NamedChangeDays)}
+	if shown.Max > 0 {
+		for _, u := range l.seating.sortedNamed() {
+			shown.Users = append(shown.Users, license.NamedUser{User: u.User, SinceMillis: u.SinceMillis})
+		}
+	}
+	return shown
+}
+
+// applyNamedUsers replaces a license's named users. Those who stay keep the time since when they are named.
+func (m *Machine) applyNamedUsers(t *tenant, p *license.PutNamedUsers) (*license.NamedUsers, error) {
+	_, actor, code := m.asker(t, &p.By, cloudlicenses.ActManageSettings)
+	l, users := t.licenses[p.LicenseID], slices.Compact(slices.Sorted(slices.Values(p.Users)))
+	switch {
+	case code != cloudlicenses.OK:
+		return &license.NamedUsers{Code: code}, nil
+	case l == nil:
+		return &license.NamedUsers{Code: cloudlicenses.NotFound, Detail: cloudlicenses.WhyLicenseMissing.Text()}, nil
+	case l.Seats.NamedUsers == 0:
+		return &license.NamedUsers{Code: cloudlicenses.InvalidField, Detail: cloudlicenses.WhyNoNamedUsers.Text()}, nil
+	case len(users) > int(l.Seats.NamedUsers):
+		return &license.NamedUsers{Code: cloudlicenses.InvalidField, Detail: cloudlicenses.WhyTooMany.In("users", l.Seats.NamedUsers)}, nil
+	}
+	leaving := slices.DeleteFunc(l.seating.sortedNamed(), func(u *namedUser) bool {
+		_, stays := slices.BinarySearch(users, u.User)
+		return stays
+	})
+	for _, u := range leaving {
+		if until := u.SinceMillis + int64(l.Seats.NamedChangeDays)*millisPerDay; until > m.state.clock {
+			return &license.NamedUsers{Code: cloudlicenses.InvalidField, Detail: cloudlicenses.WhyNamedLately.In("users", u.User, rfc3339(until))}, nil
+		}
+	}
+	for _, u := range leaving {
+		delete(l.seating.named, u.User)
+		m.store.Delete(key48(nil, prefixNamed, t.number, u.number))
+	}
+	for _, user := range users {
+		m.name(l, user)
+	}
+	m.entry = license.Audit{
+		Action: actionNamedUsers, Result: resultSuccess, LicenseID: l.ID, ProductID: l.ProductID, Count: int64(len(users)), Actor: actor, Address: p.By.Address,
+	}
+	m.recordAudit(t)
+	m.stir(l)
+	return l.namedUsers(), nil
+}
+
+// namedUsers answers QueryNamedUsers; the name is a license's id.
+func (q *question) namedUsers(ask *license.ListByName) (*license.NamedUsers, error) {
+	shown := &license.NamedUsers{Code: cloudlicenses.NotFound, Detail: cloudlicenses.WhyLicenseMissing.Text()}
+	code, err := q.read(func(v view) error {
+		if l := v.tenant.licenses[cloudlicenses.LicenseID(ask.Name)]; l != nil {
+			shown = l.namedUsers()
+		}
+		return nil
+	})
+	if code != cloudlicenses.OK {
+		shown = &license.NamedUsers{Code: code}
+	}
+	return shown, err
+}

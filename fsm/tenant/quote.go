@@ -1,0 +1,169 @@
+package tenant
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/cloudlicenses/cloudlicenses"
+)
+
+// want is a checkout or a ticket, as far as seats are concerned.
+type want struct {
+	*asker
+	count   int64
+	overage bool // it may have overage seats
+	borrows bool
+	ticket  *hold // its own; nil: it has none
+}
+
+// ahead says which free seats of a pool are kept for tickets that come earlier.
+type ahead struct {
+	commit, overage bool
+	reserves        []uint32
+}
+
+// quote is what a pool would give to a want, or why it would not.
+type quote struct {
+	commit, overage int64
+	shared          int64 // seats of other leases
+	paid            int64 // of overage: uses that have lingered
+	credited        int64 // of overage: uses whose leases have expired
+	fit             fit
+
+	code   cloudlicenses.Code
+	detail string
+}
+
+func (q quote) refused(code cloudlicenses.Code, detail string) quote {
+	return quote{fit: q.fit, code: code, detail: detail}
+}
+
+// noSeat reports whether a refusal may end when others return their seats.
+func noSeat(code cloudlicenses.Code) bool {
+	return code.NoSeat() || code == cloudlicenses.OverageDeclined || code == cloudlicenses.OverageCapReached || code == cloudlicenses.SeatLimitReached
+}
+
+// ownHolds returns the holds in a pool whose seats are a want's.
+func (l *pool) ownHolds(w *want) []*hold {
+	own := l.seating.lingering[w.user]
+	if w.ticket != nil && w.ticket.License == l.number {
+		return append([]*hold{w.ticket}, own...)
+	}
+	return own
+}
+
+// quote decides a want without changing anything. The pool has a seating, and its counters are up to date.
+func (m *Machine) quote(l *pool, w *want, before *ahead) quote {
+	st, own := l.seating, l.ownHolds(w)
+	q := quote{fit: st.rules.fit(l.tenant, w.asker)}
+	switch {
+	case q.fit.refusal != "":
+		return q.refused(cloudlicenses.SeatNotAllowed, q.fit.refusal)
+	case !l.hasRoomFor(w.user):
+		return q.refused(cloudlicenses.SeatNotAllowed, cloudlicenses.WhyNotNamed.Text(l.Seats.NamedUsers))
+	case w.borrows && st.rules.BorrowLowWater > 0 && st.borrowed+w.count > l.borrowable():
+		return q.refused(cloudlicenses.BorrowNotAllowed, cloudlicenses.WhyBorrowFloor.Text(l.borrowable()))
+	}
+	if set := st.shares[l.shareKey(w)]; set != nil {
+		q.shared = min(w.count, set.seats)
+	}
+	n := w.count - q.shared
+	if n == 0 {
+		return q
+	}
+	if detail := st.overLimit(&q.fit, own, n); detail != "" {
+		return q.refused(cloudlicenses.SeatLimitReached, detail)
+	}
+	e, allow := l.entitlement(), w.overage && !l.tenant.rules.DenyOverage
+	if q.commit, q.overage, q.code = l.takenFrom(&q.fit, own, before).Grant(e, n, allow); q.code != cloudlicenses.OK {
+		if _, _, code := l.seats.Grant(e, n, allow); code == cloudlicenses.OK {
+			q.detail = cloudlicenses.WhySeatsKept.Text()
+		}
+		if w.borrows {
+			q.code = cloudlicenses.LicenseUnavailable
+		}
+		return q.refused(q.code, q.detail)
+	}
+	for _, h := range own {
+		q.paid = min(q.overage, q.paid+h.Paid)
+	}
+	q.credited = min(q.overage-q.paid, m.credit(holder{l, w.key, w.sent}, w.sentHost))
+	if uses := l.usesFor(w, &q); uses > 0 && m.state.capPassed(l.tenant, w.key, l, uses+st.uncounted) {
+		return q.refused(cloudlicenses.OverageCapReached, "")
+	}
+	return q
+}
+
+// takenFrom returns the seats that somebody can't have: those in use, and those that are set aside, reserved
+// or kept for others.
+func (l *pool) takenFrom(f *fit, own []*hold, before *ahead) cloudlicenses.Pool {
+	st := l.seating
+	taken := cloudlicenses.Pool{Commit: l.seats.Commit + st.aside.Commit, Overage: l.seats.Overage + st.aside.Overage}
+	free, open := max(0, l.CommitQty-taken.Commit), int64(0)
+	if !before.commit {
+		open = max(0, free-st.unusedOf(st.rules.reserves))
+	}
+	for _, rule := range f.reserves {
+		if !slices.Contains(before.reserves, rule) {
+			open += st.unused(rule)
+		}
+	}
+	taken.Commit += free - min(free, open)
+	if before.overage {
+		taken.Overage = max(taken.Overage, l.entitlement().OverageCapacity())
+	}
+	for _, h := range own {
+		taken.Commit, taken.Overage = taken.Commit-h.Commit, taken.Overage-h.Overage
+	}
+	return taken
+}
+
+// overLimit returns the Reason why so many more seats would pass a limit, or "". The seats of one's own
+// holds don't count, as the new ones replace them.
+func (st *seating) overLimit(f *fit, own []*hold, n int64) string {
+	for _, limit := range f.limits {
+		has := st.tallies[limit]
+		for _, h := range own {
+			for _, t := range h.Tallies {
+				if (tallyKey{t.Rule, t.Name}) == limit {
+					has -= t.Seats
+				}
+			}
+		}
+		if r := &st.rules.Rules[limit.rule]; has+n > r.Number {
+			whom := string(r.By) + " " + r.Name
+			if r.Per != "" {
+				whom = string(r.Per) + " " + cmp.Or(limit.name, "unknown")
+			}
+			return cloudlicenses.WhyOverLimit.Text(r.Number, whom)
+		}
+	}
+	return ""
+}
+
+// mayHaveOverage reports whether a want could have a free overage seat of a pool.
+func (m *Machine) mayHaveOverage(l *pool, w *want) bool {
+	return w.overage && !l.tenant.rules.DenyOverage && !m.state.capPassed(l.tenant, w.key, l, 1)
+}
+
+// withinReach reports whether a want could be served if everybody who is online returned their seats.
+func (m *Machine) withinReach(l *pool, w *want, f *fit) bool {
+	st := l.seating
+	for _, limit := range f.limits {
+		if w.count > st.rules.Rules[limit.rule].Number {
+			return false
+		}
+	}
+	others := int64(0) // reserved, and not borrowed
+	for _, rule := range st.rules.reserves {
+		if !slices.Contains(f.reserves, rule) {
+			others += st.rules.Rules[rule].Number - st.borrowedFor[rule]
+		}
+	}
+	online := max(0, l.CommitQty-st.borrowed)
+	seats := max(online-others, min(online, st.unusedOf(f.reserves)))
+	if m.mayHaveOverage(l, w) {
+		seats += l.entitlement().OverageCapacity()
+	}
+	return w.count <= seats
+}

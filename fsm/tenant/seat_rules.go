@@ -1,0 +1,218 @@
+package tenant
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strconv"
+
+	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+)
+
+func init() {
+	handle(license.OpSeatRules, (*Machine).applySeatRules)
+	handle(license.OpGroup, (*Machine).applyGroup)
+	answer(license.QuerySeatRules, (*question).seatRules)
+	answer(license.QueryGroups, (*question).groups)
+}
+
+// Actions in audit records. User is the name of a group.
+const (
+	actionSetRules    = "seat_rules.set"
+	actionDeleteRules = "seat_rules.delete"
+	actionSetGroup    = "group.set"
+	actionDeleteGroup = "group.delete"
+)
+
+// applySeatRules replaces a product's rules. Its leases and holds count for the new ones at once.
+func (m *Machine) applySeatRules(t *tenant, p *license.PutSeatRules) (*license.Ack, error) {
+	_, actor, code := m.asker(t, &p.By, cloudlicenses.ActManageSettings)
+	if code != cloudlicenses.OK {
+		return m.acked(code, ""), nil
+	}
+	if detail := m.state.refuseSeatRules(t, &p.Rules); detail != "" {
+		return m.acked(cloudlicenses.InvalidField, detail), nil
+	}
+	product, action := p.Rules.ProductID, actionDeleteRules
+	if old := t.seats.rules[product]; old != nil {
+		m.store.Delete(key48(nil, prefixSeatRules, t.number, old.number))
+		delete(t.seats.rules, product)
+	} else if p.Rules.Empty() {
+		return m.acked(cloudlicenses.OK, ""), nil
+	}
+	if !p.Rules.Empty() {
+		rules := newProductRules(&p.Rules, m.nextNumber(t))
+		setIn(&t.seats.rules, product, rules)
+		m.put(key48(nil, prefixSeatRules, t.number, rules.number), &p.Rules)
+		action = actionSetRules
+	}
+	m.entry = license.Audit{Action: action, Result: resultSuccess, ProductID: product, Actor: actor, Address: p.By.Address}
+	if lic, _, _ := m.state.findLicense(t, "", product); lic != nil {
+		m.entry.LicenseID = lic.ID
+	}
+	m.recordAudit(t)
+	m.recount(t, product)
+	return m.acked(cloudlicenses.OK, ""), nil
+}
+
+// refuseSeatRules returns the Reason why rules don't fit the tenant, or "".
+func (s *state) refuseSeatRules(t *tenant, r *license.SeatRules) string {
+	old := t.seats.rules[r.ProductID]
+	switch {
+	case len(r.Rules) > cloudlicenses.MaxSeatRules:
+		return cloudlicenses.WhyTooMany.In("rules", cloudlicenses.MaxSeatRules)
+	case old == nil && !r.Empty() && len(t.seats.rules) >= cloudlicenses.MaxRuledProducts:
+		return cloudlicenses.WhyTooMany.In("products", cloudlicenses.MaxRuledProducts)
+	}
+	seen := make(map[license.RuleKind]int)
+	for i := range r.Rules {
+		rule := &r.Rules[i]
+		at := string(rule.Kind) + "/" + strconv.Itoa(seen[rule.Kind]) + "/"
+		seen[rule.Kind]++
+		switch {
+		case rule.By == license.TraitGroup && t.seats.groups[rule.Name] == nil:
+			return cloudlicenses.WhyGroupMissing.In(at+"group", rule.Name)
+		case rule.By == license.TraitKey && t.keyByID[cloudlicenses.KeyID(rule.Name)] == nil:
+			return cloudlicenses.WhyKeyMissing.In(at + "key_id")
+		case rule.Kind != license.RulePriority && (rule.Number < 0 || rule.Number > cloudlicenses.MaxSeats):
+			return cloudlicenses.WhyOutOfRange.In(at+"seats", 0, cloudlicenses.MaxSeats)
+		}
+	}
+	// A license may shrink below what is reserved; other changes of its rules must still be possible.
+	lic, code, _ := s.findLicense(t, "", r.ProductID)
+	if seats := reservedBy(r); code == cloudlicenses.OK && seats > lic.CommitQty && seats > reservedBy(&cmp.Or(old, noRules).SeatRules) {
+		return cloudlicenses.WhyReservesTooMany.In("reserve", seats, lic.CommitQty)
+	}
+	return ""
+}
+
+func reservedBy(r *license.SeatRules) (seats int64) {
+	for i := range r.Rules {
+		if r.Rules[i].Kind == license.RuleReserve {
+			seats += r.Rules[i].Number
+		}
+	}
+	return seats
+}
+
+// recount tallies the leases and holds of a product anew, oldest first, and puts its tickets in order.
+func (m *Machine) recount(t *tenant, product cloudlicenses.ProductID) {
+	holds := t.seats.sortedHolds()
+	for _, lic := range t.products[product] {
+		lic.adoptTerms()
+		st := lic.seated()
+		leases := slices.SortedFunc(slices.Values(lic.leases), func(a, b *lease) int { return cmp.Compare(a.id, b.id) })
+		for _, l := range leases {
+			l.untrack()
+		}
+		own := slices.DeleteFunc(slices.Clone(holds), func(h *hold) bool {
+			return h.License != lic.number && (!h.waits() || h.Licenses[0] != lic.number)
+		})
+		for _, h := range own {
+			h.untrack()
+		}
+		for _, l := range leases {
+			m.retrack(l)
+		}
+		for _, h := range own {
+			if f := st.rules.fit(t, h.asker); h.waits() {
+				h.Priority = f.priority
+			} else {
+				h.Tallies = st.talliesFor(&f, h.Commit, h.Overage)
+			}
+			m.keepHold(h)
+		}
+		m.stir(lic)
+	}
+}
+
+// applyGroup makes, replaces or deletes a group.
+func (m *Machine) applyGroup(t *tenant, p *license.PutGroup) (*license.Ack, error) {
+	_, actor, code := m.asker(t, &p.By, cloudlicenses.ActManageSettings)
+	name, action := p.Group.Name, actionDeleteGroup
+	old, products := t.seats.groups[name], t.seats.naming(name)
+	switch {
+	case code != cloudlicenses.OK:
+		return m.acked(code, ""), nil
+	case p.Delete && old == nil:
+		return m.acked(cloudlicenses.OK, ""), nil
+	case p.Delete && len(products) > 0:
+		return m.acked(cloudlicenses.InvalidField, cloudlicenses.WhyGroupInUse.Text(products[0])), nil
+	case old == nil && len(t.seats.groups) >= cloudlicenses.MaxGroups:
+		return m.acked(cloudlicenses.InvalidField, cloudlicenses.WhyTooMany.In("groups", cloudlicenses.MaxGroups)), nil
+	}
+	if old != nil {
+		m.store.Delete(key48(nil, prefixGroup, t.number, old.number))
+		delete(t.seats.groups, name)
+	}
+	if !p.Delete {
+		g := newGroup(&p.Group, m.nextNumber(t))
+		setIn(&t.seats.groups, name, g)
+		m.put(key48(nil, prefixGroup, t.number, g.number), &p.Group)
+		action = actionSetGroup
+	}
+	m.entry = license.Audit{Action: action, Result: resultSuccess, User: name, Actor: actor, Address: p.By.Address}
+	m.recordAudit(t)
+	for _, product := range products {
+		m.recount(t, product)
+	}
+	return m.acked(cloudlicenses.OK, ""), nil
+}
+
+// naming returns the products whose rules name a group, in order.
+func (s *seatTables) naming(group string) (products []cloudlicenses.ProductID) {
+	for product, rules := range s.rules {
+		if slices.ContainsFunc(rules.Rules, func(r license.SeatRule) bool { return r.By == license.TraitGroup && r.Name == group }) {
+			products = append(products, product)
+		}
+	}
+	slices.Sort(products)
+	return products
+}
+
+// maxPageEntries ends a page of rules or groups early, so that it stays small.
+const maxPageEntries = 10_000
+
+// pageByName answers a ListByName from a map. show returns an item, and how many entries it has.
+func pageByName[K ~string, V, T any](all map[K]V, ask *license.ListByName, show func(V) (T, int)) (items []T, next string) {
+	last, entries := "", 0
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		if string(name) <= ask.Cursor || ask.Name != "" && string(name) != ask.Name {
+			continue
+		}
+		if len(items) == pageSize(ask.Limit) || entries >= maxPageEntries {
+			return items, last
+		}
+		item, size := show(all[name])
+		items, last, entries = append(items, item), string(name), entries+size
+	}
+	return items, ""
+}
+
+// seatRules answers QuerySeatRules. Rules and groups are only ever replaced, so replies can refer to them.
+func (q *question) seatRules(ask *license.ListByName) (page *license.SeatRulesPage, err error) {
+	page = &license.SeatRulesPage{}
+	page.Code, err = q.read(func(v view) error {
+		page.Items, page.Next = pageByName(v.tenant.seats.rules, ask, func(r *productRules) (license.SeatRules, int) {
+			return r.SeatRules, len(r.Rules)
+		})
+		return nil
+	})
+	return page, err
+}
+
+// groups answers QueryGroups.
+func (q *question) groups(ask *license.ListByName) (page *license.GroupPage, err error) {
+	page = &license.GroupPage{}
+	page.Code, err = q.read(func(v view) error {
+		page.Items, page.Next = pageByName(v.tenant.seats.groups, ask, func(g *group) (license.Group, int) {
+			return g.Group, len(g.Users) + len(g.Hosts) + len(g.EmailDomains) + len(g.SSOGroups)
+		})
+		return nil
+	})
+	if page.Code == cloudlicenses.OK && ask.Name != "" && len(page.Items) == 0 {
+		page.Code = cloudlicenses.NotFound
+	}
+	return page, err
+}

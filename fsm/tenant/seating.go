@@ -1,0 +1,258 @@
+package tenant
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+)
+
+// seating is what a pool needs once it is more than a count of seats. A pool without one takes the short way
+// through a checkout, which must decide as the long one does with an empty seating.
+//
+// Only meters and named users have records. The rest follows from the pool's leases and holds.
+type seating struct {
+	rules       *productRules
+	tallies     map[tallyKey]int64
+	aside       cloudlicenses.Pool // seats of holds
+	borrowed    int64
+	borrowedFor map[uint32]int64 // by rule, of the tallies
+
+	waiting   []*hold            // tickets without an offer, in their order
+	lingering map[string][]*hold // by user in lower case, oldest first
+	shares    map[string]*leaseSet
+	idle      map[*lease]struct{}
+	named     map[string]*namedUser
+
+	meters    map[string]*meter    // by person
+	counting  map[string]*leaseSet // by person
+	metered   map[*lease]struct{}  // those that count, or will
+	uncounted int64
+
+	stirred bool // in Machine.stirred
+}
+
+type tallyKey struct {
+	rule uint32
+	name string
+}
+
+// leaseSet is some leases, and a sum of their seats. Nothing may depend on their order.
+type leaseSet struct {
+	leases map[*lease]struct{}
+	seats  int64
+}
+
+var noRules = &productRules{}
+
+// seated returns a pool's seating, to be added to.
+func (l *pool) seated() *seating {
+	if l.seating == nil {
+		l.seating = &seating{
+			rules: noRules, tallies: map[tallyKey]int64{}, borrowedFor: map[uint32]int64{},
+			lingering: map[string][]*hold{}, shares: map[string]*leaseSet{},
+			idle: map[*lease]struct{}{}, named: map[string]*namedUser{},
+			meters: map[string]*meter{}, counting: map[string]*leaseSet{}, metered: map[*lease]struct{}{},
+		}
+	}
+	return l.seating
+}
+
+// adoptTerms gives a pool a seating if its terms or its product's rules need one.
+func (l *pool) adoptTerms() {
+	switch rules := l.tenant.seats.rules[l.ProductID]; {
+	case rules != nil:
+		l.seated().rules = rules
+	case l.seating != nil || l.Seats != license.SeatTerms{}:
+		l.seated().rules = noRules
+	}
+}
+
+// seatTables are a tenant's holds, meters, rules and groups. Each has a number of the same sequence.
+type seatTables struct {
+	sequence uint64
+	holds    map[uint64]*hold
+	tickets  map[ticketKey]*hold
+	meters   map[uint64]*meter
+	rules    map[cloudlicenses.ProductID]*productRules
+	groups   map[string]*group
+}
+
+func (m *Machine) nextNumber(t *tenant) uint64 {
+	t.seats.sequence++
+	m.state.touchTenant(t)
+	return t.seats.sequence
+}
+
+// setIn adds to a map that may be nil.
+func setIn[K comparable, V any](to *map[K]V, key K, value V) {
+	if *to == nil {
+		*to = make(map[K]V)
+	}
+	(*to)[key] = value
+}
+
+// extras returns what a lease has beyond a plain one, to be added to. Between such a change and track, the
+// lease must not be tracked.
+func (l *lease) extras() *leaseExtra {
+	if l.extra == nil {
+		l.extra = &leaseExtra{}
+	}
+	return l.extra
+}
+
+func (x *leaseExtra) empty() bool {
+	return x.Project == "" && !x.Borrowed && x.IdleMillis == 0 && !x.Reclaimed && x.ShareKey == "" && len(x.Tallies) == 0 &&
+		x.FreeUntilMillis == 0 && x.Uncounted == 0 && !x.Counting
+}
+
+// public returns what callers see of x, and how many seats it adds to the lease's own.
+func (x *leaseExtra) public() (*license.LeaseExtra, int64) {
+	if x == nil {
+		return nil, 0
+	}
+	shown := license.LeaseExtra{Project: x.Project, SharedCount: x.Shared, Borrowed: x.Borrowed, IdleMillis: x.IdleMillis}
+	if shown == (license.LeaseExtra{}) {
+		return nil, 0
+	}
+	return &shown, x.Shared
+}
+
+// track adds a lease to its pool's seating.
+func (l *lease) track() {
+	if l.extra != nil && !l.tracked {
+		l.tracked = true
+		l.pool.seated().count(l, 1)
+	}
+}
+
+// untrack is the reverse of track. It comes before any change of the lease's seats or extras.
+func (l *lease) untrack() {
+	if l.tracked {
+		l.tracked = false
+		l.pool.seating.count(l, -1)
+	}
+}
+
+// count adds a lease, or with the sign −1 removes it.
+func (st *seating) count(l *lease, sign int64) {
+	x := l.extra
+	st.addTallies(x.Tallies, sign)
+	st.uncounted += sign * x.Uncounted
+	if x.Borrowed {
+		st.borrowed += sign * int64(l.commit)
+		for _, t := range x.Tallies {
+			if st.borrowedFor[t.Rule] += sign * t.Seats; st.borrowedFor[t.Rule] == 0 {
+				delete(st.borrowedFor, t.Rule)
+			}
+		}
+	}
+	if x.IdleMillis != 0 {
+		mark(st.idle, l, sign)
+	}
+	if x.Counting || x.FreeUntilMillis != 0 {
+		mark(st.metered, l, sign)
+	}
+	if x.ShareKey != "" {
+		addToSet(st.shares, x.ShareKey, l, l.ownSeats(), sign)
+	}
+	if x.Counting {
+		addToSet(st.counting, x.Person, l, int64(l.overage), sign)
+	}
+}
+
+func mark(set map[*lease]struct{}, l *lease, sign int64) {
+	if sign > 0 {
+		set[l] = struct{}{}
+	} else {
+		delete(set, l)
+	}
+}
+
+func addToSet(sets map[string]*leaseSet, key string, l *lease, seats, sign int64) {
+	set := sets[key]
+	if set == nil {
+		set = &leaseSet{leases: make(map[*lease]struct{})}
+		sets[key] = set
+	}
+	mark(set.leases, l, sign)
+	if set.seats += sign * seats; len(set.leases) == 0 {
+		delete(sets, key)
+	}
+}
+
+// byID returns a set's leases in the order in which they were granted.
+func byID(set map[*lease]struct{}) []*lease {
+	return slices.SortedFunc(maps.Keys(set), func(a, b *lease) int { return cmp.Compare(a.id, b.id) })
+}
+
+func (st *seating) addTallies(tallies []tally, sign int64) {
+	for _, t := range tallies {
+		key := tallyKey{t.Rule, t.Name}
+		if st.tallies[key] += sign * t.Seats; st.tallies[key] == 0 {
+			delete(st.tallies, key)
+		}
+	}
+}
+
+// unused returns how many seats of a reservation nobody has.
+func (st *seating) unused(rule uint32) int64 {
+	return max(0, st.rules.Rules[rule].Number-st.tallies[tallyKey{rule: rule}])
+}
+
+// unusedOf adds that up for some reservations.
+func (st *seating) unusedOf(rules []uint32) (seats int64) {
+	for _, rule := range rules {
+		seats += st.unused(rule)
+	}
+	return seats
+}
+
+// talliesFor returns what seats that are not tallied yet count for. Reserved seats are used first.
+func (st *seating) talliesFor(f *fit, commit, overage int64) (tallies []tally) {
+	if commit+overage == 0 {
+		return nil
+	}
+	for _, limit := range f.limits {
+		tallies = append(tallies, tally{limit.rule, limit.name, commit + overage})
+	}
+	for _, rule := range f.reserves {
+		if seats := min(commit, st.unused(rule)); seats > 0 {
+			tallies, commit = append(tallies, tally{Rule: rule, Seats: seats}), commit-seats
+		}
+	}
+	return tallies
+}
+
+// retrack tallies an untracked lease anew, and tracks it.
+func (m *Machine) retrack(l *lease) {
+	st := l.pool.seated()
+	f := st.rules.fit(l.pool.tenant, l.asker())
+	if tallies := st.talliesFor(&f, int64(l.commit), int64(l.overage)); l.extra != nil || tallies != nil {
+		l.extras().Tallies = tallies
+	}
+	l.track()
+	m.state.touchLease(l)
+}
+
+// unseat begins the end of a lease: it passes on the seats that others share, and stops its meter. Calling
+// it again does nothing.
+func (m *Machine) unseat(l *lease) {
+	if !l.tracked {
+		return
+	}
+	m.state.accrue(m.store, l.pool)
+	counted := l.extra.FreeUntilMillis == 0
+	m.stopCounting(l, m.state.clock)
+	l.untrack()
+	m.state.timers.set(l.timerID(), never)
+	m.passSeats(l, counted)
+}
+
+// show adds the seating's numbers to a license's state.
+func (st *seating) show(l *pool, to *license.LicenseState) {
+	to.Waiting, to.Held, to.Borrowed = int64(len(st.waiting)), st.aside.InUse(), st.borrowed
+	to.Reserved = min(st.unusedOf(st.rules.reserves), max(0, l.CommitQty-l.seats.Commit-st.aside.Commit))
+}

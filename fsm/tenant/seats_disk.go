@@ -1,0 +1,127 @@
+package tenant
+
+import (
+	"cmp"
+	"encoding/binary"
+	"errors"
+	"maps"
+	"slices"
+
+	"github.com/tinylib/msgp/msgp"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+)
+
+var errSeatRecord = errors.New("names a number, license or key that is missing")
+
+// numbered decodes a record of a tenant's seatTables.
+func (l *loader) numbered(key, value []byte, into msgp.Unmarshaler) (t *tenant, number uint64, err error) {
+	if t, _, err = l.keyNumbers(key, 13); err != nil {
+		return nil, 0, err
+	}
+	if number = binary.BigEndian.Uint64(key[5:]); number > t.seats.sequence {
+		return nil, 0, errSeatRecord
+	}
+	return t, number, decode(into, value)
+}
+
+func (t *tenant) lacksLicense(number uint32) bool {
+	return number == 0 || int(number) > len(t.licenseByNumber)
+}
+
+func (l *loader) group(key, value []byte) error {
+	var r license.Group
+	t, number, err := l.numbered(key, value, &r)
+	if err == nil {
+		setIn(&t.seats.groups, r.Name, newGroup(&r, number))
+	}
+	return err
+}
+
+func (l *loader) seatRules(key, value []byte) error {
+	var r license.SeatRules
+	t, number, err := l.numbered(key, value, &r)
+	if err != nil {
+		return err
+	}
+	setIn(&t.seats.rules, r.ProductID, newProductRules(&r, number))
+	for _, lic := range t.products[r.ProductID] {
+		lic.adoptTerms()
+	}
+	return nil
+}
+
+func (l *loader) named(key, value []byte) error {
+	var r namedRecord
+	t, number, err := l.numbered(key, value, &r)
+	if err != nil || t.lacksLicense(r.License) {
+		return cmp.Or(err, errSeatRecord)
+	}
+	t.licenseByNumber[r.License-1].seated().named[r.User] = &namedUser{r, number}
+	return nil
+}
+
+func (l *loader) meter(key, value []byte) error {
+	var r meterRecord
+	t, number, err := l.numbered(key, value, &r)
+	if err != nil || t.lacksLicense(r.License) {
+		return cmp.Or(err, errSeatRecord)
+	}
+	(&meter{r, number, t.licenseByNumber[r.License-1]}).admit()
+	return nil
+}
+
+func (l *loader) hold(key, value []byte) error {
+	h := &hold{}
+	t, number, err := l.numbered(key, value, &h.holdRecord)
+	switch {
+	case err != nil:
+		return err
+	case h.Key == 0 || int(h.Key) > len(t.keyByNumber), slices.ContainsFunc(h.Licenses, t.lacksLicense),
+		h.isTicket() && len(h.Licenses) == 0, (!h.isTicket() || !h.waits()) && t.lacksLicense(h.License):
+		return errSeatRecord
+	}
+	h.number, h.asker = number, newAsker(t.keyByNumber[h.Key-1], h.User, h.Hostname, h.Project)
+	h.track()
+	return nil
+}
+
+// seats adds a tenant's seatTables, and what its pools have counted of its leases and holds.
+func (h *stateHasher) seats(t *tenant) {
+	for _, one := range t.seats.sortedHolds() {
+		h.number(one.number)
+		h.add(&one.holdRecord)
+	}
+	for _, number := range slices.Sorted(maps.Keys(t.seats.meters)) {
+		h.number(number)
+		h.add(&t.seats.meters[number].meterRecord)
+	}
+	for _, name := range slices.Sorted(maps.Keys(t.seats.groups)) {
+		h.add(&t.seats.groups[name].Group)
+	}
+	for _, product := range slices.Sorted(maps.Keys(t.seats.rules)) {
+		h.add(&t.seats.rules[product].SeatRules)
+	}
+	for _, l := range t.licenseByNumber {
+		if l.seating != nil {
+			h.seating(l.seating)
+		}
+	}
+}
+
+// seating adds nothing for an empty one, which only some replicas may have.
+func (h *stateHasher) seating(st *seating) {
+	for _, u := range st.sortedNamed() {
+		h.add(&u.namedRecord)
+	}
+	tallied := int64(0)
+	for key, seats := range st.tallies {
+		tallied += seats * int64(key.rule+1)
+	}
+	for i, n := range []int64{tallied, st.aside.Commit, st.aside.Overage, st.borrowed, st.uncounted, int64(len(st.waiting))} {
+		if n != 0 {
+			h.number(uint64(i))
+			h.number(uint64(n))
+		}
+	}
+}

@@ -1,0 +1,60 @@
+package tenant
+
+import (
+	"github.com/cloudlicenses/cloudlicenses"
+)
+
+// The leases of a set that shares own, between them, as many seats as the largest of them counts. What a lease
+// counts beyond its own seats is Shared.
+
+// shareKey returns what the leases have in common whose seats a want can share; empty: none.
+func (l *pool) shareKey(w *want) string {
+	share := l.Seats.Share
+	switch {
+	case share == cloudlicenses.ShareNone, w.borrows, share&cloudlicenses.ShareHost != 0 && w.host == "":
+		return ""
+	case share == cloudlicenses.ShareUser:
+		return "u" + w.user
+	case share == cloudlicenses.ShareHost:
+		return "h" + w.host
+	}
+	return "b" + w.user + "\x00" + w.host
+}
+
+// passSeats gives the seats of an untracked lease that is about to end to the largest of those that shared them,
+// as far as that needs them, committed ones first. counted says whether the overage's free minutes are over.
+func (m *Machine) passSeats(l *lease, counted bool) {
+	x := l.extra
+	set := l.pool.seating.shares[x.ShareKey]
+	if set == nil || l.ownSeats() == 0 {
+		return
+	}
+	var heir *lease
+	for other := range set.leases { // in any order: the result is the same
+		if heir == nil || other.seats() > heir.seats() || other.seats() == heir.seats() && other.id < heir.id {
+			heir = other
+		}
+	}
+	lacks := max(0, heir.seats()-set.seats)
+	commit := min(lacks, int64(l.commit))
+	overage := min(lacks-commit, int64(l.overage))
+	if commit+overage == 0 {
+		return
+	}
+	uncounted := max(0, overage-(int64(l.overage)-x.Uncounted)) // seats that are paid for pass first
+	l.commit, l.overage, x.Shared, x.Uncounted = l.commit-int32(commit), l.overage-int32(overage), x.Shared+commit+overage, x.Uncounted-uncounted
+	l.takenOver = min(l.takenOver, l.commit)
+
+	m.stopCounting(heir, m.state.clock)
+	heir.untrack()
+	to := heir.extra
+	if overage > 0 && !counted && (heir.overage == 0 || to.FreeUntilMillis != 0) {
+		to.FreeUntilMillis = x.FreeUntilMillis
+	} else if overage > 0 && l.pool.Seats.Metering.Unit != cloudlicenses.UnitUse {
+		to.FreeUntilMillis = 0
+	}
+	heir.commit, heir.overage = heir.commit+int32(commit), heir.overage+int32(overage)
+	to.Shared, to.Uncounted = to.Shared-commit-overage, to.Uncounted+uncounted
+	m.retrack(heir)
+	m.meterLease(heir, m.state.clock)
+}
