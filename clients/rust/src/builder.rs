@@ -1,11 +1,12 @@
 use std::path::PathBuf;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use std::{env, fmt};
 
 use ureq::Proxy;
 use ureq::http::{HeaderMap, HeaderValue};
 
+use crate::borrow_file::BorrowFiles;
 use crate::client::Inner;
 use crate::connect::{self, Dialer, Identity};
 use crate::engine::{Engine, Link, Settings};
@@ -13,13 +14,13 @@ use crate::http::Http;
 use crate::lease_file::LeaseFile;
 use crate::machine::{self, Application};
 use crate::route::{Base, Router};
-use crate::{Client, Error, Result, VERSION};
+use crate::{Client, Error, Result, VERSION, verify};
 
 const TIMEOUT: Duration = Duration::from_secs(30);
 /// Above the server's own limit of 5 s.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(7);
 /// Stands in for longer durations, with which sums could overflow.
-const CENTURY: Duration = Duration::from_secs(100 * 365 * 24 * 3600);
+pub(crate) const CENTURY: Duration = Duration::from_secs(100 * 365 * 24 * 3600);
 
 /// The settings of a [`Client`].
 #[derive(Clone, Default)]
@@ -36,6 +37,7 @@ pub struct Builder {
     user_agent: Option<String>,
     application: Option<PathBuf>,
     fingerprint: Option<String>,
+    pinned_keys: Vec<(String, String)>,
     lease_dir: Option<PathBuf>,
     no_lease_file: bool,
     separate: bool,
@@ -112,13 +114,20 @@ impl Builder {
         Self { fingerprint: Some(fingerprint.into()), ..self }
     }
 
-    /// Sets the folder of the file by which the next start frees the seats after a crash. Default:
-    /// `cloudlicenses/leases` in the user's cache folder.
+    /// Trusts only these keys, for borrowed seats and in [`Client::verifier`]: pairs of `kid` and `x`
+    /// from `/.well-known/jwks.json`. Without them, a borrowed seat rests on the key in its own file.
+    pub fn pinned_keys<'a>(self, keys: impl IntoIterator<Item = (&'a str, &'a str)>) -> Self {
+        let pinned_keys = keys.into_iter().map(|(id, key)| (id.into(), key.into())).collect();
+        Self { pinned_keys, ..self }
+    }
+
+    /// Sets the folder of borrowed seats, and of the file by which the next start frees the seats
+    /// after a crash. Default: `cloudlicenses/leases` in the user's cache folder.
     pub fn lease_dir(self, dir: impl Into<PathBuf>) -> Self {
         Self { lease_dir: Some(dir.into()), ..self }
     }
 
-    /// With `false`, keeps no such file: after a crash, the seats come free when they expire.
+    /// With `false`, keeps no file for a crash: the seats then come free when they expire.
     pub fn lease_file(self, keep: bool) -> Self {
         Self { no_lease_file: !keep, ..self }
     }
@@ -159,6 +168,7 @@ impl Builder {
         let router = self.router(&home, proxy.is_none())?;
         let dialer = self.dialer(&home, proxy.as_ref())?;
         let settings = self.settings()?;
+        let pinned = verify::pin(self.pinned_keys.iter().map(|(id, key)| (&**id, &**key)))?;
 
         let application =
             match &self.application {
@@ -186,13 +196,24 @@ impl Builder {
         ])?;
 
         let default_dir = || Some(machine::cache_dir()?.join("cloudlicenses").join("leases"));
-        let dir = self.lease_dir.or_else(default_dir).filter(|_| !self.no_lease_file);
+        let dir = self.lease_dir.or_else(default_dir);
+        let borrowed = BorrowFiles::new(dir.as_deref(), home.host());
+        let dir = dir.filter(|_| !self.no_lease_file);
         let file = LeaseFile::new(dir, &home.to_string(), &api_key, &hostname);
         let link =
             Link::start(Engine::new(settings, router, file), Http::new(headers, dialer, proxy));
         let link = Arc::new(link.map_err(|error| format!("starting a thread: {error}"))?);
         let application = application.map(|file| file.path);
-        Ok(Inner { link, home, product_id: self.product_id, application, fingerprint })
+        Ok(Inner {
+            link,
+            home,
+            product_id: self.product_id,
+            application,
+            fingerprint,
+            pinned,
+            borrowed,
+            borrowing: Mutex::default(),
+        })
     }
 
     fn settings(&self) -> Result<Settings, String> {

@@ -3,8 +3,9 @@ use std::time::Duration;
 use ring::digest::{SHA256, digest};
 use serde_json::{Map, Value};
 
+use crate::queue::Listener;
 use crate::wire::{Kind, Operation};
-use crate::{Error, Result, machine, random};
+use crate::{Error, Place, Result, machine, random};
 
 /// What to check out. Where the defaults will do, a user's name stands in for it.
 ///
@@ -17,12 +18,15 @@ use crate::{Error, Result, machine, random};
 pub struct Checkout {
     members: Map<String, Value>,
     idempotency_key: Option<String>,
+    wait: Duration,
+    pub(crate) listener: Option<Listener>,
 }
 
 impl Checkout {
     /// Asks for one seat of the client's product for `user`, a name of 1 to 256 characters.
     pub fn new(user: impl Into<String>) -> Self {
-        Self { members: Map::new(), idempotency_key: None }.with("user", user.into())
+        Self { members: Map::new(), idempotency_key: None, wait: Duration::ZERO, listener: None }
+            .with("user", user.into())
     }
 
     /// Asks for another product than the client's.
@@ -47,12 +51,38 @@ impl Checkout {
 
     /// Sets how long the lease lives without a heartbeat: 60 s to 24 h, by default 5 minutes.
     pub fn ttl(self, ttl: Duration) -> Self {
-        self.with("ttl_seconds", ttl.as_secs().saturating_add((ttl.subsec_nanos() > 0).into()))
+        self.with("ttl_seconds", whole_seconds(ttl))
     }
 
-    /// With `false`, declines seats that would be charged as overage.
+    /// With `false`, declines seats that would be charged as overage. That is the default only for
+    /// a checkout that [waits](Self::wait).
     pub fn allow_overage(self, allow: bool) -> Self {
         self.with("allow_overage", allow)
+    }
+
+    /// Waits in the license's queue for up to this long if no seat is free, also through outages.
+    /// Then the checkout is refused with [`LicenseUnavailable`](crate::Code::LicenseUnavailable).
+    pub fn wait(self, limit: Duration) -> Self {
+        Self { wait: limit, ..self }
+    }
+
+    /// Has `callback` told the place in the queue every few seconds. It runs in the thread or task
+    /// that waits.
+    pub fn on_waiting(self, callback: impl FnMut(Place) + Send + 'static) -> Self {
+        Self { listener: Some(Listener::new(callback)), ..self }
+    }
+
+    /// Names up to 16 products or licenses that may serve the checkout instead, best first.
+    /// [`Lease::product_id`](crate::Lease::product_id) tells which did.
+    pub fn fallbacks(mut self, ids: impl IntoIterator<Item = impl Into<String>>) -> Self {
+        let ids: Vec<String> = ids.into_iter().map(Into::into).collect();
+        self.members.remove("fallbacks");
+        if ids.is_empty() { self } else { self.with("fallbacks", ids) }
+    }
+
+    /// Names the project that the seats are for, which the tenant's seat rules may refer to.
+    pub fn project(self, name: impl Into<String>) -> Self {
+        self.with("project", name.into())
     }
 
     /// With `true`, asks for a signed token that proves the lease to a [`Verifier`](crate::Verifier).
@@ -74,7 +104,7 @@ impl Checkout {
         self
     }
 
-    fn with(mut self, name: &str, value: impl Into<Value>) -> Self {
+    pub(crate) fn with(mut self, name: &str, value: impl Into<Value>) -> Self {
         self.members.insert(name.into(), value.into());
         self
     }
@@ -90,7 +120,8 @@ impl Checkout {
         }
         Ok(Order {
             token: self.members.get("token") == Some(&Value::Bool(true)),
-            body: Value::Object(self.members).to_string(),
+            members: Value::Object(self.members),
+            wait: self.wait,
             idempotency_key: self.idempotency_key,
         })
     }
@@ -114,9 +145,16 @@ impl From<String> for Checkout {
     }
 }
 
+/// Rounds up.
+pub(crate) fn whole_seconds(time: Duration) -> u64 {
+    time.as_secs().saturating_add((time.subsec_nanos() > 0).into())
+}
+
 /// A checkout that is ready to be sent.
 pub(crate) struct Order {
-    body: String,
+    members: Value,
+    /// Zero if it does not wait.
+    pub wait: Duration,
     pub token: bool,
     /// The caller's choice, or what has followed from it.
     pub idempotency_key: Option<String>,
@@ -124,7 +162,40 @@ pub(crate) struct Order {
 
 impl Order {
     pub fn operation(&self, key: String) -> Operation {
-        Operation { kind: Kind::Checkout, body: self.body.clone(), idempotency_key: Some(key) }
+        let operation = Operation::new(Kind::Checkout, self.members.to_string());
+        Operation { idempotency_key: Some(key), ..operation }
+    }
+
+    /// Returns the checkout that joins the queue, or keeps a ticket's place.
+    pub fn waiting(&self, key: String, ticket_id: Option<&str>, wait_seconds: u64) -> Operation {
+        let mut members = self.members.clone();
+        if let Some(id) = ticket_id {
+            members["ticket_id"] = id.into();
+        }
+        let body = members.to_string();
+        Operation { kind: Kind::Wait, body, idempotency_key: Some(key), wait_seconds }
+    }
+
+    pub fn product_id(&self) -> &str {
+        self.members["product_id"].as_str().unwrap_or_default()
+    }
+
+    /// Returns the product, and then the fallbacks.
+    pub fn choices(&self) -> impl Iterator<Item = &str> {
+        let fallbacks = self.members["fallbacks"].as_array().into_iter().flatten();
+        [self.product_id()].into_iter().chain(fallbacks.filter_map(Value::as_str))
+    }
+
+    /// Makes it the order for replacing a lease: the application has settled on that product.
+    pub fn narrow_to(&mut self, product_id: &str) {
+        let Some(members) = self.members.as_object_mut() else { return };
+        if members.remove("fallbacks").is_some() {
+            members.insert("product_id".into(), product_id.into());
+        }
+        // Without the wait, the server's default would be overage that the caller never accepted.
+        if !self.wait.is_zero() {
+            members.entry("allow_overage").or_insert(false.into());
+        }
     }
 
     /// Returns the key for replacing a lease that has ended. That of a chosen key follows from it,

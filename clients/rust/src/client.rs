@@ -1,11 +1,15 @@
+use std::collections::HashMap;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 
+use crate::borrow_file::BorrowFiles;
 use crate::engine::{Link, Message};
 use crate::lease::Claim;
 use crate::promise::block_on;
+use crate::queue;
 use crate::route::Base;
-use crate::{Builder, Checkout, Lease, Result, Verifier};
+use crate::verify::{PublicKey, unknown_key};
+use crate::{Builder, Checkout, Error, Lease, Result, Verifier};
 
 /// Talks to one tenant's license server with one API key. Make one for the process and clone it.
 ///
@@ -24,6 +28,11 @@ pub(crate) struct Inner {
     pub product_id: Option<String>,
     pub application: Option<PathBuf>,
     pub fingerprint: String,
+    /// Unless it is empty, no other keys are trusted.
+    pub pinned: HashMap<String, PublicKey>,
+    pub borrowed: BorrowFiles,
+    /// Held while a seat is borrowed, extended or returned, so that a product is borrowed once.
+    pub borrowing: Mutex<()>,
 }
 
 impl Drop for Inner {
@@ -51,24 +60,33 @@ impl Client {
     }
 
     /// Checks seats out and keeps them alive. It retries until the answer is definite or the
-    /// client's timeout is over.
+    /// client's timeout is over, or else the request's [`wait`](Checkout::wait).
     ///
     /// # Errors
     ///
-    /// [`Error::Refused`](crate::Error::Refused), such as with
+    /// [`Error::Refused`], such as with
     /// [`Code::LicenseUnavailable`](crate::Code::LicenseUnavailable), or
-    /// [`Error::Unfinished`](crate::Error::Unfinished) if no definite answer came.
+    /// [`Error::Unfinished`] if no definite answer came.
     pub fn checkout(&self, request: impl Into<Checkout>) -> Result<Lease> {
         block_on(self.checkout_async(request))
     }
 
     /// Is [`checkout`](Self::checkout) for async code. If the future is dropped after a request has
-    /// left, the client finds out what came of it and returns the seat.
+    /// left, the client finds out what came of it, and returns the seat or leaves the queue.
     pub async fn checkout_async(&self, request: impl Into<Checkout>) -> Result<Lease> {
-        let order = request.into().order(self.0.product_id.as_deref())?;
+        let mut request = request.into();
+        let listener = request.listener.take();
+        let order = request.order(self.0.product_id.as_deref())?;
         let link = &self.0.link;
         let claim = Claim { link: link.clone(), seat: link.new_seat() };
-        let view = link.ask(|caller| Message::Checkout(claim.seat, order, caller)).await?;
+        let view = if order.wait.is_zero() {
+            link.ask(|caller| Message::Checkout(claim.seat, order, caller)).await?
+        } else {
+            let (reporter, reports) = queue::reports();
+            let answer = link.send(|caller| Message::Wait(claim.seat, order, reporter, caller));
+            reports.pass_to(listener).await;
+            answer.await.unwrap_or(Err(Error::Closed))?
+        };
         Ok(Lease { view, claim })
     }
 
@@ -83,11 +101,12 @@ impl Client {
 
     /// Is [`give_back`](Self::give_back) for async code. The return goes on if the future is dropped.
     pub async fn give_back_async(&self, lease_id: &str) -> Result<()> {
+        self.0.borrowed.void_lease(lease_id)?;
         self.0.link.ask(|caller| Message::Return(lease_id.into(), None, caller)).await
     }
 
     /// Returns all seats of this client and its clones, within 3 s, and ends its threads. Later
-    /// calls fail with [`Error::Closed`](crate::Error::Closed). Call it before
+    /// calls fail with [`Error::Closed`]. Call it before
     /// [`std::process::exit`], which runs no destructors.
     ///
     /// # Errors
@@ -103,9 +122,17 @@ impl Client {
         self.0.link.close().await
     }
 
-    /// Returns a verifier for the tokens of this tenant, with the keys that the server publishes.
+    /// Returns a verifier for the tokens of this tenant, with the pinned keys or else those that
+    /// the server publishes.
     pub fn verifier(&self) -> Verifier {
         Verifier::of(self.clone())
+    }
+
+    pub(crate) async fn key(&self, id: &str) -> Result<PublicKey> {
+        if self.0.pinned.is_empty() {
+            return self.0.link.ask(|caller| Message::Key(id.into(), caller)).await;
+        }
+        self.0.pinned.get(id).copied().ok_or_else(|| unknown_key(id))
     }
 
     /// Returns the fingerprint that is sent with each request.

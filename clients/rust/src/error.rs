@@ -2,6 +2,7 @@ use std::fmt;
 use std::time::Duration;
 
 use serde::Deserialize;
+use ureq::http::StatusCode;
 
 use crate::Code;
 
@@ -23,6 +24,8 @@ pub enum Error {
     Lapsed(Option<Box<Error>>),
     /// A token did not pass verification.
     Token(TokenError),
+    /// This machine has no borrowed seat that it may use. Holds the reason, for people.
+    NotBorrowed(String),
     /// The client has been closed.
     Closed,
 }
@@ -63,6 +66,7 @@ impl fmt::Display for Error {
                 last.iter().try_for_each(|last| write!(f, ": {last}"))
             }
             Self::Token(error) => error.fmt(f),
+            Self::NotBorrowed(why) => write!(f, "no borrowed seat: {why}"),
             Self::Closed => f.write_str("the license client is closed"),
         }
     }
@@ -107,6 +111,12 @@ pub struct Refusal {
 }
 
 impl Refusal {
+    /// Makes one that follows from the server's answers, although none of them was a refusal.
+    pub(crate) fn implied(code: Code, status: StatusCode, detail: String) -> Self {
+        let (code_name, status) = (code.to_string(), status.as_u16());
+        Self { code: Some(code), code_name, status, detail, ..Self::default() }
+    }
+
     pub(crate) fn is_from_server(&self) -> bool {
         !self.code_name.is_empty()
     }

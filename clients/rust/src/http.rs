@@ -3,7 +3,7 @@
 use std::sync::Mutex;
 use std::time::Duration;
 
-use ureq::http::{self, HeaderMap, Method, Response};
+use ureq::http::{self, HeaderMap, Response};
 use ureq::{Agent, Proxy};
 
 use crate::connect::{Dialer, LateResolver, Unconnected};
@@ -17,7 +17,8 @@ const MOST_REPLY_BYTES: u64 = 16 << 20;
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
 /// Below the server's 120 s, so that no connection is used just as the server closes it.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(90);
-/// How many requests may be on their way, each with a thread and a connection.
+/// How many requests may be on their way, each with a thread and a connection. Those of checkouts
+/// that wait come on top.
 pub(crate) const MOST_REQUESTS: usize = 64;
 
 pub(crate) struct Http {
@@ -68,7 +69,8 @@ impl Http {
         request: &Request,
         timeout: Duration,
     ) -> Result<Response<Vec<u8>>, ureq::Error> {
-        let mut head = http::Request::builder().uri(format!("{to}{}", request.path));
+        let mut head =
+            http::Request::builder().method(&request.method).uri(format!("{to}{}", request.path));
         for (name, value) in &self.headers {
             head = head.header(name, value);
         }
@@ -78,7 +80,7 @@ impl Http {
         let agent = self.agent();
         let timeout = Some(timeout);
         let response = if let Some(body) = &request.body {
-            let post = head.method(Method::POST).header("content-type", "application/json");
+            let post = head.header("content-type", "application/json");
             agent.run(agent.configure_request(post.body(body)?).timeout_global(timeout).build())
         } else {
             agent.run(agent.configure_request(head.body(())?).timeout_global(timeout).build())

@@ -57,7 +57,7 @@ impl Lease {
         self.grant(|grant| grant.license_id.clone())
     }
 
-    /// Returns the product.
+    /// Returns the product, which may be one of the fallbacks.
     pub fn product_id(&self) -> String {
         self.grant(|grant| grant.product_id.clone())
     }
@@ -80,6 +80,17 @@ impl Lease {
     /// Returns how many of the seats are overage.
     pub fn overage_count(&self) -> u32 {
         self.grant(|grant| grant.overage_count)
+    }
+
+    /// Returns how many of the seats another lease held when this one was granted. They cost nothing.
+    pub fn shared_count(&self) -> u32 {
+        self.grant(|grant| grant.shared_count)
+    }
+
+    /// Says whether nobody uses the application. An idle lease is released when somebody waits for
+    /// its seats, and is then lost. A change is sent at once, in the background.
+    pub fn set_idle(&self, idle: bool) {
+        self.claim.link.tell(Message::Idle(self.claim.seat, idle));
     }
 
     /// Returns when the lease expires without another heartbeat, by the server's clock.

@@ -22,6 +22,14 @@ const LONG_BYTES: usize = 64 << 10;
 /// When abandoned files about another server, key or machine are cleared away.
 const FORGET_AFTER: Duration = Duration::from_secs(30 * 24 * 3600);
 
+/// Creates a folder for this user alone, unless it is there.
+pub(crate) fn create_folder(dir: &Path) -> io::Result<()> {
+    let mut folder = DirBuilder::new();
+    #[cfg(unix)]
+    std::os::unix::fs::DirBuilderExt::mode(&mut folder, 0o700);
+    folder.recursive(true).create(dir)
+}
+
 /// A file that no other process can lock while this value lives.
 pub(crate) struct Locked {
     file: File,
@@ -51,10 +59,7 @@ impl Locked {
 
     /// Creates a file that is locked as soon as others can see it under its prefix.
     fn create(dir: &Path, prefix: &str) -> io::Result<Self> {
-        let mut folder = DirBuilder::new();
-        #[cfg(unix)]
-        std::os::unix::fs::DirBuilderExt::mode(&mut folder, 0o700);
-        folder.recursive(true).create(dir)?;
+        create_folder(dir)?;
         let name = random::uuid() + SUFFIX;
         let path = dir.join(format!("{prefix}{name}"));
         if cfg!(windows) {

@@ -16,6 +16,8 @@
 //! Heartbeats go on in the background, and dropping the [`Lease`] returns the seat. Every call that
 //! waits has an `_async` twin, which works with any runtime.
 
+mod borrow;
+mod borrow_file;
 mod builder;
 mod checkout;
 mod client;
@@ -29,6 +31,7 @@ mod lease;
 mod lease_file;
 mod machine;
 mod promise;
+mod queue;
 mod random;
 mod route;
 #[cfg(test)]
@@ -36,12 +39,14 @@ mod tests;
 mod verify;
 mod wire;
 
+pub use borrow::BorrowedSeat;
 pub use builder::Builder;
 pub use checkout::Checkout;
 pub use client::Client;
 pub use code::Code;
 pub use error::{Error, FieldError, Refusal, Result, TokenError, Unfinished};
 pub use lease::{Lease, LeaseType};
+pub use queue::Place;
 pub use verify::{Claims, Verifier};
 
 /// The version of this crate.

@@ -1,5 +1,7 @@
 //! Settings, formats, and the public interface against a server on loopback.
 
+mod borrowing;
+
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpListener;
 use std::path::PathBuf;
@@ -13,7 +15,7 @@ use ureq::http::Response;
 
 use crate::lease_file::LeaseFile;
 use crate::wire::{Failure, Operation, Request};
-use crate::{Builder, Checkout, Client, Code, Error, random};
+use crate::{Builder, Checkout, Client, Code, Error, Place, random};
 
 const KEY: &str = "clsk_acme_secret";
 const PATIENCE: Duration = Duration::from_secs(60);
@@ -24,6 +26,10 @@ pub(crate) fn grant(id: &str) -> Value {
         "type": "commit", "count": 1, "overage_count": 0, "heartbeat_seconds": 100,
         "issued_at": "2030-01-01T00:00:00Z", "expires_at": "2030-01-01T00:05:00Z",
     })
+}
+
+pub(crate) fn ticket(place: u32) -> Value {
+    json!({ "ticket_id": "ticket-1", "place": place, "estimated_wait_seconds": 840 })
 }
 
 pub(crate) fn receipt() -> Value {
@@ -42,6 +48,11 @@ struct Server {
 
 impl Server {
     fn start(requests: usize) -> (Self, Client) {
+        let (server, settings) = Self::listen(requests);
+        (server, settings.build().unwrap())
+    }
+
+    fn listen(requests: usize) -> (Self, Builder) {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let url = format!("http://acme.localhost:{}", listener.local_addr().unwrap().port());
         let ((seen, paths), (replies, script)) = (mpsc::channel(), mpsc::channel::<(u16, Value)>());
@@ -51,14 +62,14 @@ impl Server {
                 let lines = (&mut stream).lines().map(Result::unwrap);
                 let head: Vec<_> = lines.take_while(|line| !line.is_empty()).collect();
                 let length = head.iter().find_map(|line| line.strip_prefix("content-length: "));
-                stream.read_exact(&mut vec![0; length.unwrap().parse().unwrap()]).unwrap();
+                stream.read_exact(&mut vec![0; length.unwrap_or("0").parse().unwrap()]).unwrap();
                 seen.send(head[0].split(' ').nth(1).unwrap().to_owned()).unwrap();
                 let (status, body) = script.recv_timeout(PATIENCE).unwrap();
                 let reply = format!("HTTP/1.1 {status} \r\nConnection: close\r\n\r\n{body}");
                 stream.get_mut().write_all(reply.as_bytes()).unwrap();
             }
         });
-        (Self { paths, replies }, builder(&url).build().unwrap())
+        (Self { paths, replies }, builder(&url))
     }
 
     fn will_reply(&self, replies: impl IntoIterator<Item = (u16, Value)>) {
@@ -83,6 +94,34 @@ fn a_dropped_future_leaves_no_seat() {
     server.will_reply([(201, grant("lease-1")), (200, receipt())]);
     drop(client);
     assert_eq!(server.seen(), ["return"]);
+}
+
+#[test]
+fn a_dropped_wait_leaves_the_queue() {
+    let (server, client) = Server::start(2);
+    let (tell, told) = mpsc::channel();
+    let request =
+        Checkout::new("alice").wait(PATIENCE).on_waiting(move |at| tell.send(at).unwrap());
+    let mut checkout = Box::pin(client.checkout_async(request));
+    assert!(checkout.as_mut().poll(&mut Context::from_waker(Waker::noop())).is_pending());
+    server.paths.recv_timeout(PATIENCE).unwrap();
+    drop(checkout);
+    server.will_reply([(202, ticket(3)), (204, Value::Null)]);
+    drop(client);
+    assert_eq!(server.seen(), ["/api/v1/queue/ticket-1"]);
+    assert!(told.try_recv().is_err());
+}
+
+#[test]
+fn a_callback_is_told_place_and_estimate_in_the_thread_that_waits() {
+    let (server, client) = Server::start(3);
+    server.will_reply([(202, ticket(3)), (201, grant("lease-1")), (200, receipt())]);
+    let (tell, told) = mpsc::channel();
+    let note =
+        move |at: Place| tell.send((at.number, at.estimated_wait, thread::current().id())).unwrap();
+    drop(client.checkout(Checkout::new("alice").wait(Duration::MAX).on_waiting(note)).unwrap());
+    let told: Vec<_> = told.try_iter().collect();
+    assert_eq!(told, [(3, Some(Duration::from_secs(840)), thread::current().id())]);
 }
 
 #[test]
@@ -205,7 +244,7 @@ fn a_checkout_needs_a_product_and_rounds_its_ttl_up() {
 
 #[test]
 fn a_refusal_in_a_batch_reads_like_one_of_a_lone_call() {
-    let operation = Operation::heartbeat("lease-1", false);
+    let operation = Operation::heartbeat("lease-1", false, false);
     let refused = json!({
         "status": 422, "code": "invalid_field", "detail": "no", "retry_after_seconds": 2,
         "errors": [{ "pointer": "/operations/10/lease_id", "detail": "too long" }],

@@ -8,7 +8,6 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Deserializer};
 use serde_json::Value;
 
-use crate::engine::Message;
 use crate::promise::block_on;
 use crate::route::Base;
 use crate::{Client, Error, LeaseType, Result, TokenError};
@@ -21,6 +20,17 @@ pub(crate) type PublicKey = [u8; 32];
 
 pub(crate) fn public_key(base64url: &str) -> Option<PublicKey> {
     URL_SAFE_NO_PAD.decode(base64url).ok()?.try_into().ok()
+}
+
+/// Decodes pairs of `kid` and `x`.
+pub(crate) fn pin<'a>(
+    keys: impl IntoIterator<Item = (&'a str, &'a str)>,
+) -> Result<HashMap<String, PublicKey>, String> {
+    let decode = |(id, key): (&str, &str)| match public_key(key) {
+        Some(key) => Ok((id.to_owned(), key)),
+        None => Err(format!("the key {id:?} is not 32 bytes in base64url")),
+    };
+    keys.into_iter().map(decode).collect()
 }
 
 pub(crate) fn unknown_key(id: &str) -> Error {
@@ -65,6 +75,9 @@ pub struct Claims {
     /// The fingerprint of the application that checked out. Empty if it sent none.
     #[serde(rename = "fpr", default)]
     pub fingerprint: String,
+    /// Whether the seats are borrowed for use without a network.
+    #[serde(rename = "brw", default)]
+    pub borrowed: bool,
 }
 
 fn other_type() -> LeaseType {
@@ -111,11 +124,7 @@ impl Verifier {
         issuer: impl Into<String>,
         keys: impl IntoIterator<Item = (&'a str, &'a str)>,
     ) -> Result<Self> {
-        let decode = |(id, key): (&str, &str)| match public_key(key) {
-            Some(key) => Ok((id.to_owned(), key)),
-            None => Err(Error::Config(format!("the key {id:?} is not 32 bytes in base64url"))),
-        };
-        let keys = Keys::Pinned(keys.into_iter().map(decode).collect::<Result<_>>()?);
+        let keys = Keys::Pinned(pin(keys).map_err(Error::Config)?);
         Ok(Self { keys, issuer: Some(issuer.into()), leeway: LEEWAY })
     }
 
@@ -141,27 +150,13 @@ impl Verifier {
 
     /// Is [`verify`](Self::verify) for async code.
     pub async fn verify_async(&self, token: &str) -> Result<Claims> {
-        if token.len() > MOST_TOKEN_BYTES {
-            return Err(invalid(format!("longer than {MOST_TOKEN_BYTES} bytes")));
-        }
-        let [head, payload, signature] = token.split('.').collect::<Vec<_>>()[..] else {
-            return Err(invalid("it does not have three parts"));
-        };
-        let header: Value = decode(head)?;
-        // A token must not choose how it is verified.
-        if header["alg"] != "EdDSA" || header.get("crit").is_some() {
-            return Err(invalid("want the algorithm EdDSA, without extensions"));
-        }
-        let signature = URL_SAFE_NO_PAD.decode(signature).map_err(invalid)?;
-        let id = header["kid"].as_str().unwrap_or_default();
+        let signed = Signed::parse(token)?;
+        let id = &signed.key_id;
         let key = match &self.keys {
             Keys::Pinned(keys) => *keys.get(id).ok_or_else(|| unknown_key(id))?,
-            Keys::Published(client) => client.0.link.ask(|to| Message::Key(id.into(), to)).await?,
+            Keys::Published(client) => client.key(id).await?,
         };
-        let signed = &token.as_bytes()[..head.len() + 1 + payload.len()];
-        let holds = UnparsedPublicKey::new(&ED25519, key).verify(signed, &signature);
-        holds.map_err(|_| invalid("the signature does not hold"))?;
-        self.check(decode(payload)?)
+        self.check(signed.claims(key)?)
     }
 
     fn check(&self, claims: Claims) -> Result<Claims> {
@@ -180,14 +175,55 @@ impl Verifier {
     }
 
     fn trusts(&self, issuer: &str) -> bool {
-        match (&self.issuer, &self.keys, Base::parse(issuer)) {
-            (Some(exact), ..) => issuer == exact,
-            (None, Keys::Published(Client(client)), Ok(named)) => {
-                named.tls == client.home.tls
-                    && named.host().eq_ignore_ascii_case(client.home.host())
-            }
-            _ => false,
+        match (&self.issuer, &self.keys) {
+            (Some(exact), _) => issuer == exact,
+            (None, Keys::Published(client)) => is_issuer(&client.0.home, issuer),
+            (None, Keys::Pinned(_)) => false,
         }
+    }
+}
+
+/// Whether a token's issuer is this server, on whichever port.
+pub(crate) fn is_issuer(home: &Base, issuer: &str) -> bool {
+    Base::parse(issuer)
+        .is_ok_and(|named| named.tls == home.tls && named.host().eq_ignore_ascii_case(home.host()))
+}
+
+/// A token whose signature is yet to be checked.
+pub(crate) struct Signed<'a> {
+    pub key_id: String,
+    text: &'a str,
+    payload: &'a str,
+    signature: Vec<u8>,
+}
+
+impl<'a> Signed<'a> {
+    pub fn parse(token: &'a str) -> Result<Self> {
+        if token.len() > MOST_TOKEN_BYTES {
+            return Err(invalid(format!("longer than {MOST_TOKEN_BYTES} bytes")));
+        }
+        let [head, payload, signature] = token.split('.').collect::<Vec<_>>()[..] else {
+            return Err(invalid("it does not have three parts"));
+        };
+        let header: Value = decode(head)?;
+        // A token must not choose how it is verified.
+        if header["alg"] != "EdDSA" || header.get("crit").is_some() {
+            return Err(invalid("want the algorithm EdDSA, without extensions"));
+        }
+        Ok(Self {
+            key_id: header["kid"].as_str().unwrap_or_default().to_owned(),
+            text: &token[..head.len() + 1 + payload.len()],
+            payload,
+            signature: URL_SAFE_NO_PAD.decode(signature).map_err(invalid)?,
+        })
+    }
+
+    /// Returns what it says, if the key has signed that.
+    pub fn claims(&self, key: PublicKey) -> Result<Claims> {
+        let key = UnparsedPublicKey::new(&ED25519, key);
+        let holds = key.verify(self.text.as_bytes(), &self.signature);
+        holds.map_err(|_| invalid("the signature does not hold"))?;
+        decode(self.payload)
     }
 }
 

@@ -6,14 +6,19 @@ use std::time::{Duration, SystemTime};
 use serde::de::{DeserializeOwned, Error as _};
 use serde::{Deserialize, Deserializer};
 use serde_json::{Value, json};
-use ureq::http::{Response, StatusCode};
+use ureq::http::{Method, Response, StatusCode};
 
+use crate::queue::Ticket;
 use crate::verify::PublicKey;
 use crate::{Code, FieldError, LeaseType, Refusal, date};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Kind {
     Checkout,
+    /// A checkout that the server may hold back, and answer with a ticket.
+    Wait,
+    /// Gives a ticket up.
+    Leave,
     Heartbeat,
     Return,
     Keys,
@@ -23,38 +28,58 @@ pub(crate) enum Kind {
 #[derive(Clone, Debug)]
 pub(crate) struct Operation {
     pub kind: Kind,
-    /// A JSON object with at least one member. Empty for `Keys`.
+    /// A JSON object with at least one member. Empty for `Keys`; the ticket's ID for `Leave`.
     pub body: String,
     pub idempotency_key: Option<String>,
+    /// How long the server may hold a `Wait` back. It joins the body anew for each attempt.
+    pub wait_seconds: u64,
 }
 
 impl Operation {
-    pub fn heartbeat(lease_id: &str, token: bool) -> Self {
-        Self::on_lease(Kind::Heartbeat, lease_id, token.then_some("token"))
+    pub fn new(kind: Kind, body: String) -> Self {
+        Self { kind, body, idempotency_key: None, wait_seconds: 0 }
+    }
+
+    pub fn heartbeat(lease_id: &str, token: bool, idle: bool) -> Self {
+        Self::on_lease(Kind::Heartbeat, lease_id, &[("token", token), ("idle", idle)])
+    }
+
+    pub fn extend(lease_id: &str, borrow_seconds: u64) -> Self {
+        let body = json!({ "lease_id": lease_id, "borrow_seconds": borrow_seconds });
+        Self::new(Kind::Heartbeat, body.to_string())
     }
 
     pub fn give_back(lease_id: &str, crashed: bool) -> Self {
-        Self::on_lease(Kind::Return, lease_id, crashed.then_some("crashed"))
+        Self::on_lease(Kind::Return, lease_id, &[("crashed", crashed)])
     }
 
     pub fn keys() -> Self {
-        Self { kind: Kind::Keys, body: String::new(), idempotency_key: None }
+        Self::new(Kind::Keys, String::new())
     }
 
-    fn on_lease(kind: Kind, lease_id: &str, flag: Option<&str>) -> Self {
+    /// Leaves out the flags that are not set: older servers refuse members that they don't know.
+    fn on_lease(kind: Kind, lease_id: &str, flags: &[(&str, bool)]) -> Self {
         let mut body = json!({ "lease_id": lease_id });
-        if let Some(flag) = flag {
+        for (flag, _) in flags.iter().filter(|(_, set)| *set) {
             body[flag] = true.into();
         }
-        Self { kind, body: body.to_string(), idempotency_key: None }
+        Self::new(kind, body.to_string())
     }
 
     fn name(&self) -> &'static str {
         match self.kind {
-            Kind::Checkout => "checkout",
+            Kind::Checkout | Kind::Wait => "checkout",
+            Kind::Leave => "leave",
             Kind::Heartbeat => "heartbeat",
             Kind::Return => "return",
             Kind::Keys => "keys",
+        }
+    }
+
+    fn alone(&self) -> String {
+        match self.wait_seconds {
+            0 => self.body.clone(),
+            seconds => format!(r#"{{"wait_seconds":{seconds},{}"#, &self.body[1..]),
         }
     }
 
@@ -66,8 +91,9 @@ impl Operation {
     }
 }
 
-/// One HTTP request: a GET if it has no body.
+/// One HTTP request.
 pub(crate) struct Request {
+    pub method: Method,
     pub path: String,
     pub body: Option<String>,
     pub idempotency_key: Option<String>,
@@ -76,19 +102,29 @@ pub(crate) struct Request {
 
 impl Request {
     pub fn of(operations: &[&Operation]) -> Self {
-        let (path, body, idempotency_key) = match operations {
-            [one] if one.kind == Kind::Keys => ("/.well-known/jwks.json".into(), None, None),
-            [one] => {
-                let path = format!("/api/v1/licenses/{}", one.name());
-                (path, Some(one.body.clone()), one.idempotency_key.clone())
+        let (method, path, body) = match operations {
+            [one] if one.kind == Kind::Keys => (Method::GET, "/.well-known/jwks.json".into(), None),
+            [one] if one.kind == Kind::Leave => {
+                (Method::DELETE, format!("/api/v1/queue/{}", one.body), None)
             }
+            [one] => (Method::POST, format!("/api/v1/licenses/{}", one.name()), Some(one.alone())),
             many => {
                 let parts: Vec<_> = many.iter().map(|one| one.in_batch()).collect();
                 let body = format!(r#"{{"operations":[{}]}}"#, parts.join(","));
-                ("/api/v1/licenses/batch".into(), Some(body), None)
+                (Method::POST, "/api/v1/licenses/batch".into(), Some(body))
             }
         };
-        Self { path, body, idempotency_key, kinds: operations.iter().map(|one| one.kind).collect() }
+        let idempotency_key = match operations {
+            [one] => one.idempotency_key.clone(),
+            _ => None,
+        };
+        Self {
+            method,
+            path,
+            body,
+            idempotency_key,
+            kinds: operations.iter().map(|one| one.kind).collect(),
+        }
     }
 
     /// Makes sense of the response to this request.
@@ -179,6 +215,7 @@ impl Failure {
 
 pub(crate) enum Reply {
     Grant(Box<Grant>),
+    Ticket(Ticket),
     Beat(Beat),
     Receipt,
     Keys(HashMap<String, PublicKey>),
@@ -204,6 +241,8 @@ pub(crate) struct Grant {
     pub lease_type: LeaseType,
     pub count: u32,
     pub overage_count: u32,
+    #[serde(default)]
+    pub shared_count: u32,
     pub issued_at: Time,
     pub expires_at: Time,
     pub heartbeat_seconds: f64,
@@ -224,13 +263,9 @@ impl Grant {
     pub fn ended(&self) -> Option<Refusal> {
         let (at, reason) = (self.ended_at.as_ref()?, self.reason.as_deref().unwrap_or("ended"));
         let code = if reason == "expired" { Code::LeaseExpired } else { Code::LeaseReleased };
-        Some(Refusal {
-            code: Some(code),
-            code_name: code.to_string(),
-            status: StatusCode::GONE.as_u16(),
-            detail: format!("the lease was {reason} at {at}; check out with a new idempotency key"),
-            ..Refusal::default()
-        })
+        let detail =
+            format!("the lease was {reason} at {at}; check out with a new idempotency key");
+        Some(Refusal::implied(code, StatusCode::GONE, detail))
     }
 }
 
@@ -252,10 +287,15 @@ fn reply(kind: Kind, body: &Value, replayed: bool) -> Result<Reply, Failure> {
             let keys = body["keys"].as_array().ok_or_else(|| Failure::foreign("it has no keys"))?;
             Ok(Reply::Keys(keys.iter().filter_map(signing_key).collect()))
         }
+        Kind::Leave => Ok(Reply::Receipt),
+        Kind::Wait if body["lease_id"].is_null() => {
+            let ticket = Some(decode(body)?).filter(Ticket::fits_a_path);
+            ticket.map(Reply::Ticket).ok_or_else(|| Failure::foreign("it names no ticket"))
+        }
         _ if !body["lease_id"].as_str().is_some_and(is_id) => {
             Err(Failure::foreign("it names no lease"))
         }
-        Kind::Checkout => {
+        Kind::Checkout | Kind::Wait => {
             let grant = Grant { replayed, ..decode(body)? };
             if grant.ttl().is_zero() || grant.heartbeat_seconds <= 0.0 {
                 return Err(Failure::foreign("its lease has no duration"));

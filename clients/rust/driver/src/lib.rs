@@ -1,10 +1,12 @@
 //! Carries out the commands of the conformance suite (`../../conformance/README.md`).
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, mpsc};
 use std::time::Duration;
 
-use cloudlicenses::{Builder, Checkout, Client, Error, Lease, Result, TokenError, Verifier};
+use cloudlicenses::{
+    BorrowedSeat, Builder, Checkout, Client, Error, Lease, Result, TokenError, Verifier,
+};
 use serde_json::{Value, json};
 
 /// The lines of the standard input.
@@ -60,15 +62,25 @@ impl Application {
                 *self.client.lock().unwrap() = Some(client);
                 Ok(ok)
             }
-            "checkout" => {
-                let lease = match interface {
-                    Interface::Blocking => self.client().checkout(request(command)),
-                    Interface::Async => self.client().checkout_async(request(command)).await,
-                }?;
-                let ok = state(&lease);
-                self.leases.lock().unwrap().insert(command["id"].to_string(), Arc::new(lease));
-                Ok(ok)
+            "checkout" => self.checkout(command, interface).await,
+            "idle" => {
+                self.lease(&command["lease"]).set_idle(command["idle"] == true);
+                Ok(json!({}))
             }
+            "borrow" | "borrowed" | "extend" => {
+                let seat = self.borrowed(command, interface).await?;
+                Ok(json!({
+                    "id": seat.id(), "product_id": seat.product_id(), "user": seat.user(),
+                    "count": seat.count(), "remaining_seconds": seat.remaining().as_secs(),
+                }))
+            }
+            "return_borrowed" => match (interface, command["product_id"].as_str()) {
+                (Interface::Blocking, product) => self.client().give_back_borrowed(product),
+                (Interface::Async, product) => {
+                    self.client().give_back_borrowed_async(product).await
+                }
+            }
+            .map(|()| json!({})),
             "state" => Ok(state(&self.lease(&command["lease"]))),
             "return" => match interface {
                 Interface::Blocking => self.lease(&command["lease"]).give_back(),
@@ -83,6 +95,40 @@ impl Application {
             "verify" => self.verify(command, interface).await,
             other => panic!("unknown op {other}"),
         }
+    }
+
+    async fn checkout(&self, command: &Value, interface: Interface) -> Result<Value> {
+        let (tell, told) = mpsc::channel();
+        let request = request(command).on_waiting(move |place| tell.send(place.number).unwrap());
+        let lease = match interface {
+            Interface::Blocking => self.client().checkout(request),
+            Interface::Async => self.client().checkout_async(request).await,
+        }?;
+        let mut places: Vec<_> = told.try_iter().collect();
+        places.dedup();
+        let mut ok = state(&lease);
+        ok["places"] = places.into();
+        self.leases.lock().unwrap().insert(command["id"].to_string(), Arc::new(lease));
+        Ok(ok)
+    }
+
+    async fn borrowed(&self, command: &Value, interface: Interface) -> Result<BorrowedSeat> {
+        let client = self.client();
+        let duration = || Duration::from_secs(command["seconds"].as_u64().unwrap());
+        if command["op"] == "borrow" {
+            return match interface {
+                Interface::Blocking => client.borrow(request(command), duration()),
+                Interface::Async => client.borrow_async(request(command), duration()).await,
+            };
+        }
+        let seat = client.borrowed(command["product_id"].as_str())?;
+        if command["op"] == "extend" {
+            match interface {
+                Interface::Blocking => seat.extend(duration()),
+                Interface::Async => seat.extend_async(duration()).await,
+            }?;
+        }
+        Ok(seat)
     }
 
     async fn verify(&self, command: &Value, interface: Interface) -> Result<Value> {
@@ -158,6 +204,11 @@ fn request(command: &Value) -> Checkout {
                 entries.fold(request, |request, (name, value)| request.metadata(name, value))
             }
             "idempotency_key" => request.idempotency_key(text()),
+            "wait_ms" => request.wait(Duration::from_millis(value.as_u64().unwrap())),
+            "fallbacks" => {
+                request.fallbacks(value.as_array().unwrap().iter().flat_map(Value::as_str))
+            }
+            "project" => request.project(text()),
             _ => request,
         }
     })
@@ -168,7 +219,7 @@ fn state(lease: &Lease) -> Value {
         "id": lease.id(), "license_id": lease.license_id(), "product_id": lease.product_id(),
         "user": lease.user(), "type": lease.lease_type().to_string(), "count": lease.count(),
         "overage_count": lease.overage_count(), "replayed": lease.replayed(),
-        "token": lease.token(), "lost": lease.loss().is_some(),
+        "token": lease.token(), "lost": lease.loss().is_some(), "shared_count": lease.shared_count(),
     })
 }
 
@@ -183,6 +234,7 @@ fn describe(error: &Error) -> Value {
             "kind": "unfinished", "unknown": call.unknown, "idempotency_key": call.idempotency_key,
         }),
         Error::Lapsed(_) => json!({ "kind": "lapsed" }),
+        Error::NotBorrowed(_) => json!({ "kind": "not_borrowed" }),
         Error::Config(_) => json!({ "kind": "config" }),
         Error::Token(TokenError::Expired) => json!({ "kind": "token_expired" }),
         Error::Token(TokenError::NotYet) => json!({ "kind": "token_not_yet" }),

@@ -3,11 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 use std::time::Duration;
 
+pub(super) use super::call::Call;
+use super::call::Stage;
 use super::clock::{Now, on_grid};
+use crate::checkout::whole_seconds;
 use crate::http::MOST_REQUESTS;
 use crate::route::{Base, Router, Target};
-use crate::wire::{Failure, Kind, Operation, Outcome, Reply, Request};
-use crate::{Code, Error, Result, Unfinished, random};
+use crate::wire::{Failure, Kind, Outcome, Reply, Request};
+use crate::{Code, Error, Result, random};
 
 /// A healthy leader answers within milliseconds. After this long, the server's URL takes over from
 /// a hinted address, and a request no longer holds up the next.
@@ -19,68 +22,13 @@ const PAUSE_GRID: Duration = Duration::from_millis(20);
 /// An attempt with less time would only turn a known outcome into an unknown one. An attempt that
 /// runs out with its call has as long to report whether it was sent at all.
 const MARGIN: Duration = Duration::from_millis(200);
+/// How far beyond its end a wait may go for the answer to its last request.
+const OVERTIME: Duration = Duration::from_secs(3);
 const MOST_OPERATIONS: usize = 1000;
 /// Servers take a megabyte.
 const MOST_BYTES: usize = 512 << 10;
 
 pub(super) type CallId = u64;
-
-#[derive(Clone, Copy, PartialEq)]
-enum Stage {
-    Paused,
-    Queued,
-    Sent,
-}
-
-/// An operation, its progress, and the `purpose` that its owner gets back with the result.
-pub(super) struct Call<P> {
-    pub operation: Operation,
-    pub purpose: P,
-    /// An attempt may have had an effect.
-    pub unknown: bool,
-    /// Give up once every configured address has failed.
-    pub once: bool,
-    deadline: Duration,
-    attempts: u32,
-    failures: u32,
-    cause: Option<String>,
-    alone: bool,
-    stage: Stage,
-    /// The end of the pause, or else of the call.
-    due: Duration,
-}
-
-impl<P> Call<P> {
-    pub fn new(operation: Operation, purpose: P, deadline: Duration) -> Self {
-        Self {
-            alone: operation.kind == Kind::Keys,
-            operation,
-            purpose,
-            unknown: false,
-            once: false,
-            deadline,
-            attempts: 0,
-            failures: 0,
-            cause: None,
-            stage: Stage::Paused,
-            due: Duration::ZERO,
-        }
-    }
-
-    /// Whether the server has or may yet carry the call out, even if it is not sent again.
-    pub fn may_take_effect(&self) -> bool {
-        self.operation.kind != Kind::Keys && (self.unknown || self.stage == Stage::Sent)
-    }
-
-    fn unfinished(&self) -> Error {
-        Error::Unfinished(Box::new(Unfinished {
-            unknown: self.may_take_effect(),
-            idempotency_key: self.operation.idempotency_key.clone(),
-            attempts: self.attempts,
-            cause: self.cause.clone().unwrap_or_else(|| "no answer in time".into()),
-        }))
-    }
-}
 
 pub(super) struct Answer {
     pub reply: Reply,
@@ -100,6 +48,7 @@ struct Flight {
     calls: Vec<CallId>,
     target: Target,
     sent: Duration,
+    waits: bool,
 }
 
 /// What a failed attempt means for its call.
@@ -122,7 +71,10 @@ pub(super) struct Calls<P> {
     /// The queues may have IDs of calls that have ended.
     together: VecDeque<CallId>,
     alone: VecDeque<CallId>,
+    waiting: VecDeque<CallId>,
     flights: HashMap<u64, Flight>,
+    /// How many flights are not those of waits, which must hold nothing up.
+    busy: usize,
     /// The trip that `together` waits for, and until when.
     gate: Option<(u64, Duration)>,
     ended: VecDeque<(Call<P>, Result<Answer>)>,
@@ -139,7 +91,9 @@ impl<P> Calls<P> {
             timers: BTreeSet::new(),
             together: VecDeque::new(),
             alone: VecDeque::new(),
+            waiting: VecDeque::new(),
             flights: HashMap::new(),
+            busy: 0,
             gate: None,
             ended: VecDeque::new(),
         }
@@ -160,9 +114,11 @@ impl<P> Calls<P> {
         self.last_id
     }
 
-    pub fn resume(&mut self, id: CallId) {
-        if self.open.get(&id).is_some_and(|call| call.stage == Stage::Paused && call.attempts == 0)
-        {
+    pub fn resume(&mut self) {
+        let held = |(id, call): (&CallId, &Call<P>)| {
+            (call.stage == Stage::Paused && call.attempts == 0).then_some(*id)
+        };
+        for id in self.open.iter().filter_map(held).collect::<Vec<_>>() {
             self.enqueue(id);
         }
     }
@@ -213,7 +169,10 @@ impl<P> Calls<P> {
     /// Returns the next request that may leave. What is wanted while one is on its way makes up
     /// the next; nothing waits for company.
     pub fn depart(&mut self, now: Now) -> Option<Trip> {
-        if self.flights.len() >= MOST_REQUESTS {
+        if let Some(id) = board(&mut self.waiting, &self.open, 1).pop() {
+            return self.depart_waiting(id, now);
+        }
+        if self.busy >= MOST_REQUESTS {
             return None;
         }
         if !self.gather {
@@ -227,7 +186,7 @@ impl<P> Calls<P> {
         let calls: Vec<_> = ids.iter().map(|id| &self.open[id]).collect();
         let left = calls.iter().map(|call| call.deadline).max()?.saturating_sub(now.awake);
         let request = Request::of(&calls.iter().map(|call| &call.operation).collect::<Vec<_>>());
-        let target = self.router.pick(request.body.is_some());
+        let target = self.router.pick(calls[0].operation.kind != Kind::Keys);
         let timeout = self.attempt_timeout.min(left);
         let timeout = if target.hinted { timeout.min(PATIENCE) } else { timeout };
         for &id in &ids {
@@ -241,16 +200,39 @@ impl<P> Calls<P> {
         }
         self.last_id += 1;
         let trip = Trip { id: self.last_id, to: target.base.clone(), request, timeout };
-        self.flights.insert(trip.id, Flight { calls: ids, target, sent: now.total() });
+        self.flights
+            .insert(trip.id, Flight { calls: ids, target, sent: now.total(), waits: false });
+        self.busy += 1;
         if gathered {
             self.gate = Some((trip.id, now.awake + PATIENCE));
         }
         Some(trip)
     }
 
+    /// Sends a checkout that waits. The server is slow on purpose, so the attempt gets that time too.
+    fn depart_waiting(&mut self, id: CallId, now: Now) -> Option<Trip> {
+        let call = self.open.get_mut(&id)?;
+        let left = call.deadline.saturating_sub(now.awake);
+        call.attempts += 1;
+        call.operation.wait_seconds = call.operation.wait_seconds.min(whole_seconds(left)).max(1);
+        let least = Duration::from_secs(call.operation.wait_seconds) + PATIENCE;
+        let (request, target) = (Request::of(&[&call.operation]), self.router.pick(true));
+        let timeout = if target.hinted { least } else { self.attempt_timeout.max(least) };
+        let timeout = timeout.min(left + OVERTIME);
+        self.set(id, Stage::Sent, now.awake + timeout.max(left) + MARGIN);
+        self.last_id += 1;
+        let trip = Trip { id: self.last_id, to: target.base.clone(), request, timeout };
+        let flight = Flight { calls: vec![id], target, sent: now.total(), waits: true };
+        self.flights.insert(trip.id, flight);
+        Some(trip)
+    }
+
     /// Settles the calls of a request, each by its own result.
     pub fn land(&mut self, trip: u64, outcome: Outcome, now: Now) {
-        let Some(Flight { calls, target, sent }) = self.flights.remove(&trip) else { return };
+        let Some(Flight { calls, target, sent, waits }) = self.flights.remove(&trip) else {
+            return;
+        };
+        self.busy -= usize::from(!waits);
         self.gate.take_if(|(holder, _)| *holder == trip);
         if let Some(hint) = &outcome.leader {
             self.router.learn(hint, now.awake);
@@ -335,7 +317,11 @@ impl<P> Calls<P> {
 
     fn enqueue(&mut self, id: CallId) {
         let call = &self.open[&id];
-        if call.alone { &mut self.alone } else { &mut self.together }.push_back(id);
+        match call.operation.kind {
+            Kind::Wait => self.waiting.push_back(id),
+            _ if call.alone => self.alone.push_back(id),
+            _ => self.together.push_back(id),
+        }
         self.set(id, Stage::Queued, call.deadline);
     }
 

@@ -52,7 +52,7 @@ impl Link {
         }
     }
 
-    fn send<T>(&self, message: impl FnOnce(Promise<T>) -> Message) -> Pending<T> {
+    pub fn send<T>(&self, message: impl FnOnce(Promise<T>) -> Message) -> Pending<T> {
         let (promise, pending) = promise();
         self.tell(message(promise));
         pending
@@ -82,7 +82,7 @@ impl Drop for Link {
     }
 }
 
-fn spawn(name: &str, work: impl FnOnce() + Send + 'static) -> io::Result<ThreadId> {
+pub(crate) fn spawn(name: &str, work: impl FnOnce() + Send + 'static) -> io::Result<ThreadId> {
     Ok(thread::Builder::new().name(name.into()).spawn(work)?.thread().id())
 }
 

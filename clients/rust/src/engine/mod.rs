@@ -1,6 +1,7 @@
 //! All that a client does, as a state machine that is told the time and hands out requests. `Link`
 //! runs it on the client's thread.
 
+mod call;
 mod calls;
 mod clock;
 mod keys;
@@ -9,6 +10,7 @@ mod returns;
 mod seats;
 #[cfg(test)]
 mod tests;
+mod waits;
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
@@ -17,16 +19,18 @@ use std::time::Duration;
 use self::calls::{Call, CallId, Calls, Trip};
 use self::clock::Now;
 use self::keys::KeySet;
-pub(crate) use self::link::Link;
+pub(crate) use self::link::{Link, spawn};
 use self::returns::{Ending, Sweep};
 use self::seats::Seat;
+use self::waits::Wait;
 use crate::checkout::Order;
 use crate::lease::{Notice, View};
 use crate::lease_file::LeaseFile;
 use crate::promise::Promise;
+use crate::queue::Reporter;
 use crate::route::Router;
 use crate::verify::PublicKey;
-use crate::wire::{Operation, Outcome};
+use crate::wire::{Kind, Operation, Outcome, Reply};
 use crate::{Error, Result};
 
 /// How long closing or dropping a client waits for returns.
@@ -37,6 +41,10 @@ pub(crate) type SeatId = u64;
 
 pub(crate) enum Message {
     Checkout(SeatId, Order, Promise<Result<Arc<View>>>),
+    Wait(SeatId, Order, Reporter, Promise<Result<Arc<View>>>),
+    Idle(SeatId, bool),
+    /// A call about a borrowed seat, which the engine neither keeps alive nor returns.
+    Borrowing(Operation, Promise<Result<Reply>>),
     /// The lease was dropped, or the future of its checkout.
     Dropped(SeatId),
     Return(String, Option<Arc<View>>, Promise<Result<()>>),
@@ -55,6 +63,10 @@ enum Purpose {
         asked: Duration,
         caller: Promise<Result<Arc<View>>>,
     },
+    /// One of the requests by which a checkout waits.
+    Wait(Box<Wait>),
+    Leave,
+    Borrowing(Promise<Result<Reply>>),
     /// A heartbeat, or the checkout that replaces an expired lease.
     Keep(SeatId),
     /// A checkout that is no longer wanted, but may be granted.
@@ -143,10 +155,23 @@ impl Engine {
 
     fn handle(&mut self, message: Message) {
         match message {
-            Message::Checkout(.., caller) if self.closing.is_some() => {
+            Message::Checkout(.., caller) | Message::Wait(.., caller) if self.closing.is_some() => {
                 caller.keep(Err(Error::Closed))
             }
             Message::Checkout(seat, order, caller) => self.check_out(seat, order, caller),
+            Message::Wait(seat, order, reporter, caller) => {
+                self.join(seat, order, reporter, caller)
+            }
+            Message::Idle(seat, idle) => self.set_idle(seat, idle),
+            Message::Borrowing(operation, caller) if operation.kind != Kind::Checkout => {
+                self.calls.start(self.call(operation, Purpose::Borrowing(caller)));
+            }
+            Message::Borrowing(_, caller) if self.closing.is_some() => {
+                caller.keep(Err(Error::Closed))
+            }
+            Message::Borrowing(operation, caller) => {
+                self.start_checkout(operation, Purpose::Borrowing(caller));
+            }
             Message::Dropped(seat) => self.dropped(seat),
             Message::Return(lease_id, view, caller) => self.return_by_id(lease_id, view, caller),
             Message::Key(id, caller) => self.find_key(id, caller),
@@ -176,6 +201,9 @@ impl Engine {
                     self.asking.remove(&seat);
                     caller.keep(result.map(|answer| self.seat(seat, order, asked, answer)));
                 }
+                Purpose::Wait(wait) => self.waited(wait, result, unknown),
+                Purpose::Leave => {}
+                Purpose::Borrowing(caller) => caller.keep(result.map(|answer| answer.reply)),
                 Purpose::Keep(seat) => self.kept(seat, result, unknown),
                 Purpose::Undo(ending) => self.undo(&call.operation, result, ending),
                 Purpose::Return(lease_id, ending) => {
@@ -192,8 +220,12 @@ impl Engine {
         if self.flushes.is_empty() {
             return;
         }
-        let returns =
-            |call: &Call<_>| matches!(call.purpose, Purpose::Return(..) | Purpose::Undo(_));
+        let returns = |call: &Call<_>| {
+            matches!(
+                call.purpose,
+                Purpose::Return(..) | Purpose::Undo(_) | Purpose::Leave | Purpose::Borrowing(_)
+            )
+        };
         let (busy, now) = (self.calls.iter().any(returns), self.now.awake);
         if self.closing.as_ref().is_some_and(|(until, _)| !busy || *until <= now) {
             self.calls.give_up_all();

@@ -34,11 +34,15 @@ pub(super) struct Sweep {
 impl Engine {
     pub(super) fn dropped(&mut self, seat: SeatId) {
         if let Some((id, _)) = self.asking.remove(&seat) {
-            match self.calls.get_mut(id) {
+            let purpose = match self.calls.get_mut(id) {
                 Some(call) if call.may_take_effect() => {
-                    call.purpose = Purpose::Undo(Ending::default())
+                    call.hurry(self.now.awake + self.settings.timeout);
+                    Some(mem::replace(&mut call.purpose, Purpose::Undo(Ending::default())))
                 }
-                _ => drop(self.calls.cancel(id)),
+                _ => self.calls.cancel(id).map(|call| call.purpose),
+            };
+            if let Some(Purpose::Wait(wait)) = purpose {
+                self.leave(wait.ticket_id);
             }
         }
         self.let_go(seat, None);
@@ -122,6 +126,7 @@ impl Engine {
                     self.give_back(grant.lease_id, ending);
                 }
             }
+            Ok(Answer { reply: Reply::Ticket(ticket), .. }) => self.leave(Some(ticket.ticket_id)),
             Err(error) if !error.is_definite() => self.conclude(ending, Err(error)),
             _ => self.conclude(ending, Ok(())),
         }
@@ -187,8 +192,6 @@ impl Engine {
                 file.discard();
             }
         }
-        for (call, _) in self.asking.values() {
-            self.calls.resume(*call);
-        }
+        self.calls.resume();
     }
 }

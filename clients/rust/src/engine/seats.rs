@@ -34,6 +34,9 @@ pub(super) struct Seat {
     /// The lease has had no chance to be extended, so the server is asked once even if it is late.
     last_try: bool,
     failure: Option<Error>,
+    idle: bool,
+    /// No heartbeat has been begun since `idle` changed.
+    untold: bool,
     /// Set while an expired lease is being replaced.
     pub again: Option<Again>,
 }
@@ -55,6 +58,10 @@ impl Seat {
     pub fn lease_id(&self) -> &str {
         self.ids.last().map_or("", String::as_str)
     }
+
+    fn heartbeat(&self) -> Operation {
+        Operation::heartbeat(self.lease_id(), self.order.token, self.idle)
+    }
 }
 
 impl Engine {
@@ -67,20 +74,25 @@ impl Engine {
         let chosen_key = order.idempotency_key.clone();
         let operation = order.operation(chosen_key.clone().unwrap_or_else(random::uuid));
         let purpose = Purpose::Checkout { seat, order, asked: self.now.total(), caller };
-        let call = match self.sweeping_until() {
+        let call = self.start_checkout(operation, purpose);
+        self.asking.insert(seat, (call, chosen_key));
+    }
+
+    /// Starts a checkout as soon as what crashed programs left has been returned.
+    pub(super) fn start_checkout(&mut self, operation: Operation, purpose: Purpose) -> CallId {
+        match self.sweeping_until() {
             Some(end) => {
                 self.calls.start_at(Call::new(operation, purpose, end + self.settings.timeout), end)
             }
             None => self.calls.start(self.call(operation, purpose)),
-        };
-        self.asking.insert(seat, (call, chosen_key));
+        }
     }
 
     /// Begins to keep what a caller's checkout was granted.
     pub(super) fn seat(
         &mut self,
         id: SeatId,
-        order: Order,
+        mut order: Order,
         asked: Duration,
         answer: Answer,
     ) -> Arc<View> {
@@ -90,6 +102,7 @@ impl Engine {
             self.notices.extend(view.lose(ended.into()));
             return view;
         }
+        order.narrow_to(&grant.product_id);
         let seat = Seat {
             order,
             view: view.clone(),
@@ -101,6 +114,8 @@ impl Engine {
             due: Duration::ZERO,
             last_try: false,
             failure: None,
+            idle: false,
+            untold: false,
             again: None,
         };
         self.seats.insert(id, seat);
@@ -116,6 +131,7 @@ impl Engine {
         seat.ids.push(grant.lease_id.clone());
         seat.view.replace(grant);
         seat.again = None;
+        seat.untold = seat.idle; // a new lease is not idle
         seat.ttl = grant.ttl();
         let asked = Duration::try_from_secs_f64(grant.heartbeat_seconds).unwrap_or(Duration::MAX);
         seat.interval = asked.min(seat.ttl / 2).max(SHORTEST_PAUSE);
@@ -132,7 +148,19 @@ impl Engine {
         seat.failure = None;
         let due = since + seat.interval - random::up_to(seat.interval / 5);
         let due = on_grid(due.saturating_sub(self.now.asleep), seat.interval / MOMENTS);
+        let due = if seat.untold { self.now.awake } else { due };
         self.schedule(id, due);
+    }
+
+    pub(super) fn set_idle(&mut self, id: SeatId, idle: bool) {
+        let Some(seat) = self.seats.get_mut(&id).filter(|seat| seat.idle != idle) else { return };
+        (seat.idle, seat.untold) = (idle, true);
+        // A heartbeat that is under way ends first, or it could arrive after the next and undo it.
+        match (&seat.again, seat.call.and_then(|call| self.calls.get_mut(call))) {
+            (Some(_), _) => {}
+            (None, Some(call)) => call.operation = seat.heartbeat(),
+            (None, None) => self.schedule(id, self.now.awake),
+        }
     }
 
     fn schedule(&mut self, id: SeatId, due: Duration) {
@@ -173,8 +201,9 @@ impl Engine {
         }
         let operation = match &seat.again {
             Some(again) => seat.order.operation(again.key.clone()),
-            None => Operation::heartbeat(seat.lease_id(), seat.order.token),
+            None => seat.heartbeat(),
         };
+        seat.untold = false;
         let limit =
             if seat.last_try { self.settings.timeout } else { self.settings.timeout.min(left) };
         let mut call = Call::new(operation, Purpose::Keep(id), self.now.awake + limit);

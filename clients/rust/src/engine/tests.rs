@@ -1,5 +1,7 @@
 //! The engine with a clock and a server that the tests play.
 
+mod waiting;
+
 use std::pin::Pin;
 use std::task::{Context, Poll, Waker};
 

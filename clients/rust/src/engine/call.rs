@@ -1,0 +1,70 @@
+//! One operation through all of its attempts.
+
+use std::time::Duration;
+
+use crate::wire::{Kind, Operation};
+use crate::{Error, Unfinished};
+
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Stage {
+    Paused,
+    Queued,
+    Sent,
+}
+
+/// An operation, its progress, and the `purpose` that its owner gets back with the result.
+pub(super) struct Call<P> {
+    pub operation: Operation,
+    pub purpose: P,
+    /// An attempt may have had an effect.
+    pub unknown: bool,
+    /// Give up once every configured address has failed.
+    pub once: bool,
+    pub deadline: Duration,
+    pub attempts: u32,
+    pub failures: u32,
+    pub cause: Option<String>,
+    pub alone: bool,
+    pub stage: Stage,
+    /// The end of the pause, or else of the call.
+    pub due: Duration,
+}
+
+impl<P> Call<P> {
+    pub fn new(operation: Operation, purpose: P, deadline: Duration) -> Self {
+        Self {
+            alone: matches!(operation.kind, Kind::Keys | Kind::Leave),
+            operation,
+            purpose,
+            unknown: false,
+            once: false,
+            deadline,
+            attempts: 0,
+            failures: 0,
+            cause: None,
+            stage: Stage::Paused,
+            due: Duration::ZERO,
+        }
+    }
+
+    /// Whether the server has or may yet carry the call out, even if it is not sent again.
+    pub fn may_take_effect(&self) -> bool {
+        self.operation.kind != Kind::Keys && (self.unknown || self.stage == Stage::Sent)
+    }
+
+    /// Cuts a wait short, whose outcome is all that is still wanted.
+    pub fn hurry(&mut self, deadline: Duration) {
+        if self.operation.kind == Kind::Wait {
+            (self.deadline, self.operation.wait_seconds) = (deadline, 1);
+        }
+    }
+
+    pub fn unfinished(&self) -> Error {
+        Error::Unfinished(Box::new(Unfinished {
+            unknown: self.may_take_effect(),
+            idempotency_key: self.operation.idempotency_key.clone(),
+            attempts: self.attempts,
+            cause: self.cause.clone().unwrap_or_else(|| "no answer in time".into()),
+        }))
+    }
+}
