@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -18,6 +19,7 @@ import java.util.function.Consumer;
 final class Driver {
   private final Map<Integer, Lease> leases = new ConcurrentHashMap<>();
   private volatile LicenseClient client;
+  private volatile String productId;
 
   public static void main(String[] args) throws IOException {
     Driver driver = new Driver();
@@ -48,14 +50,34 @@ final class Driver {
       throws LicenseException, InterruptedException, IOException {
     switch (command.text("op")) {
       case "open":
+        productId = command.text("product_id");
         client = open(command);
         return Map.of("application", client.application().orElseThrow().toString());
       case "checkout":
         int id = command.integer("id");
-        Lease lease = client.checkout(request(command));
+        List<Integer> places = new ArrayList<>();
+        Lease lease =
+            client.checkout(
+                request(command).withQueueListener(place -> note(places, place.number())));
         leases.put(id, lease);
         lease.onLost(cause -> print(Map.of("lost", id, "error", describe(cause))));
-        return describe(lease);
+        Map<String, Object> ok = describe(lease);
+        ok.put("places", places);
+        return ok;
+      case "idle":
+        leases.get(command.integer("lease")).setIdle(command.flag("idle"));
+        return Map.of();
+      case "borrow":
+        return describe(client.borrow(request(command), seconds(command)));
+      case "borrowed":
+        return describe(client.borrowed(product(command)));
+      case "extend":
+        BorrowedSeat seat = client.borrowed(product(command));
+        seat.extend(seconds(command));
+        return describe(seat);
+      case "return_borrowed":
+        client.returnBorrowed(product(command));
+        return Map.of();
       case "state":
         return describe(leases.get(command.integer("lease")));
       case "return":
@@ -69,6 +91,26 @@ final class Driver {
       default:
         throw new IOException("unknown op " + command.text("op"));
     }
+  }
+
+  private static void note(List<Integer> places, int place) {
+    if (places.isEmpty() || places.get(places.size() - 1) != place) {
+      places.add(place);
+    }
+  }
+
+  private String product(Json command) throws IOException {
+    return command.has("product_id") ? command.text("product_id") : productId;
+  }
+
+  private static Duration seconds(Json command) throws IOException {
+    return Duration.ofSeconds(command.integer("seconds"));
+  }
+
+  private static List<String> texts(Json command, String name) {
+    return command.members().get(name) instanceof List<?> items
+        ? items.stream().map(String::valueOf).toList()
+        : List.of();
   }
 
   private static LicenseClient open(Json command) throws IOException {
@@ -89,10 +131,7 @@ final class Driver {
       options.clientCertificate(
           Path.of(command.text("client_cert")), Path.of(command.text("client_key")));
     }
-    if (command.members().get("endpoints") instanceof List<?> urls) {
-      options.endpoints(urls.stream().map(String::valueOf).toList());
-    }
-    return options.build();
+    return options.endpoints(texts(command, "endpoints")).build();
   }
 
   private static void ifGiven(Json command, String name, Consumer<String> option) {
@@ -120,6 +159,9 @@ final class Driver {
             case "token" -> command.flag(name) ? request.withToken() : request;
             case "metadata" -> request.withMetadata(object(command, name));
             case "idempotency_key" -> request.withIdempotencyKey(command.text(name));
+            case "wait_ms" -> request.withWait(Duration.ofMillis(command.integer(name)));
+            case "fallbacks" -> request.withFallbacks(texts(command, name));
+            case "project" -> request.withProject(command.text(name));
             default -> request;
           };
     }
@@ -147,7 +189,21 @@ final class Driver {
     return options.build();
   }
 
-  private static Map<String, ?> describe(Lease lease) {
+  private static Map<String, ?> describe(BorrowedSeat seat) {
+    return Map.of(
+        "id",
+        seat.id(),
+        "product_id",
+        seat.productId(),
+        "user",
+        seat.user(),
+        "count",
+        seat.count(),
+        "remaining_seconds",
+        seat.remaining().toSeconds());
+  }
+
+  private static Map<String, Object> describe(Lease lease) {
     Map<String, Object> out =
         new HashMap<>(
             Map.of(
@@ -165,6 +221,8 @@ final class Driver {
                 lease.count(),
                 "overage_count",
                 lease.overageCount(),
+                "shared_count",
+                lease.sharedCount(),
                 "replayed",
                 lease.isReplayed(),
                 "lost",
@@ -234,6 +292,8 @@ final class Driver {
             case NOT_YET_VALID -> "token_not_yet";
             case WRONG_ISSUER -> "token_issuer";
           });
+    } else if (error instanceof NotBorrowedException) {
+      out.put("kind", "not_borrowed");
     } else if (error instanceof LapsedException) {
       out.put("kind", "lapsed");
     } else {

@@ -1,5 +1,6 @@
 package com.cloudlicenses;
 
+import java.net.URI;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -21,13 +22,17 @@ final class Call<T> {
   record Answer<T>(T value, boolean replayed, Loop.Moment sentAt) {}
 
   final String path;
-  final String body; // null for a read
+  String body; // null for a read or a deletion
   final String idempotencyKey; // null except for a checkout
   private final Decoder<T> decoder;
 
   /** No thread waits for it, so there may be thousands. Its retries are gathered, too. */
   boolean background;
 
+  /** How long the server may hold a checkout back. It joins the body anew for each attempt. */
+  long waitSeconds;
+
+  boolean deletes;
   boolean alone;
   boolean unknown;
   boolean windingDown;
@@ -52,31 +57,66 @@ final class Call<T> {
     return new Call<>("/api/v1/licenses/checkout", body, idempotencyKey, Grant::read);
   }
 
-  static Call<Grant.Beat> heartbeat(String leaseId, boolean token) {
-    return new Call<>(
-        "/api/v1/licenses/heartbeat", body(leaseId, "token", token), null, Grant.Beat::read);
+  static Call<Waiter.Turn> waiting(String body, String idempotencyKey, long waitSeconds) {
+    Call<Waiter.Turn> call =
+        new Call<>("/api/v1/licenses/checkout", body, idempotencyKey, Waiter.Turn::read);
+    call.waitSeconds = waitSeconds;
+    return call;
+  }
+
+  static Call<Void> leave(String ticketId) {
+    Call<Void> call = new Call<>("/api/v1/queue/" + ticketId, null, null, reply -> null);
+    call.deletes = true;
+    return call;
+  }
+
+  static Call<Grant.Beat> heartbeat(String leaseId, boolean token, boolean idle) {
+    return heartbeat(body(leaseId, Map.of("token", token, "idle", idle)));
+  }
+
+  static Call<Grant.Beat> extend(String leaseId, long borrowSeconds) {
+    return heartbeat(body(leaseId, Map.of("borrow_seconds", borrowSeconds)));
+  }
+
+  private static Call<Grant.Beat> heartbeat(String body) {
+    return new Call<>("/api/v1/licenses/heartbeat", body, null, Grant.Beat::read);
   }
 
   static Call<Instant> giveBack(String leaseId, boolean crashed) {
     return new Call<>(
-        "/api/v1/licenses/return", body(leaseId, "crashed", crashed), null, Grant::returnedAt);
+        "/api/v1/licenses/return",
+        body(leaseId, Map.of("crashed", crashed)),
+        null,
+        Grant::returnedAt);
   }
 
   static <T> Call<T> read(String path, Decoder<T> decoder) {
     return new Call<>(path, null, null, decoder);
   }
 
-  private static String body(String leaseId, String flag, boolean set) {
+  /** Leaves out the flags that are not set: older servers refuse members that they don't know. */
+  private static String body(String leaseId, Map<String, ?> members) {
     Map<String, Object> body = new LinkedHashMap<>(Map.of("lease_id", leaseId));
-    if (set) {
-      body.put(flag, true);
-    }
+    body.putAll(members);
+    body.values().removeIf(Boolean.FALSE::equals);
     return Json.write(body);
   }
 
   Call<T> inBackground() {
     background = true;
     return this;
+  }
+
+  /** Returns the next attempt as a request of its own. */
+  Exchange exchange(URI node) {
+    String sent = body;
+    if (waitSeconds > 0) {
+      waitSeconds = Math.max(1, Math.min(waitSeconds, -Math.floorDiv(-timeLeft(), Loop.SECOND)));
+      sent = "{\"wait_seconds\":" + waitSeconds + "," + body.substring(1);
+    }
+    Exchange exchange = new Exchange(node, path, sent, idempotencyKey);
+    exchange.deletes = deletes;
+    return exchange;
   }
 
   /** Returns the call as an operation of a batch: its own body with up to two more members. */

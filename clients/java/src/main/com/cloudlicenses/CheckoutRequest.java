@@ -2,8 +2,12 @@ package com.cloudlicenses;
 
 import java.time.Duration;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * What a checkout asks for. It is immutable: each method returns a changed copy. The server checks
@@ -16,9 +20,17 @@ import java.util.Objects;
 public final class CheckoutRequest {
   final String idempotencyKey; // null: a new one for each checkout
   final boolean token;
+  final long waitNanos;
+  final Consumer<? super QueuePlace> listener;
   private final Map<String, Object> members;
 
-  private CheckoutRequest(Map<String, Object> members, String idempotencyKey) {
+  private CheckoutRequest(
+      Map<String, Object> members,
+      String idempotencyKey,
+      long waitNanos,
+      Consumer<? super QueuePlace> listener) {
+    this.waitNanos = waitNanos;
+    this.listener = listener;
     this.members = members;
     this.idempotencyKey = idempotencyKey;
     token = Boolean.TRUE.equals(members.get("token"));
@@ -31,7 +43,7 @@ public final class CheckoutRequest {
    * @return the request
    */
   public static CheckoutRequest forUser(String user) {
-    return new CheckoutRequest(Map.of(), null).with("user", user);
+    return new CheckoutRequest(Map.of(), null, 0, place -> {}).with("user", user);
   }
 
   /**
@@ -85,13 +97,60 @@ public final class CheckoutRequest {
   }
 
   /**
-   * Accepts or declines seats that cost extra. The default is to accept them.
+   * Accepts or declines seats that cost extra. The default is to accept them, unless the request
+   * {@linkplain #withWait waits}.
    *
    * @param allowed false to decline them
    * @return a changed copy
    */
   public CheckoutRequest withOverage(boolean allowed) {
     return with("allow_overage", allowed);
+  }
+
+  /**
+   * Waits in the license's queue if no seat is free, also through outages. When the time is over,
+   * the checkout fails with {@link Refused.LicenseUnavailable}. An interrupt ends it sooner.
+   *
+   * @param limit the longest wait in all; zero for none
+   * @return a changed copy
+   * @throws ConfigException if the limit is negative
+   */
+  public CheckoutRequest withWait(Duration limit) {
+    if (limit.isNegative()) {
+      throw new ConfigException("the wait is negative");
+    }
+    return new CheckoutRequest(members, idempotencyKey, Loop.nanos(limit), listener);
+  }
+
+  /**
+   * Has the place in the queue told every few seconds while the checkout waits.
+   *
+   * @param listener runs in the thread that waits. If it throws, so does the checkout
+   * @return a changed copy
+   */
+  public CheckoutRequest withQueueListener(Consumer<? super QueuePlace> listener) {
+    return new CheckoutRequest(
+        members, idempotencyKey, waitNanos, Objects.requireNonNull(listener, "listener"));
+  }
+
+  /**
+   * Names what may serve the checkout instead. {@link Lease#productId()} tells which did.
+   *
+   * @param ids up to 16 products or licenses, best first
+   * @return a changed copy
+   */
+  public CheckoutRequest withFallbacks(List<String> ids) {
+    return ids.isEmpty() ? without("fallbacks") : with("fallbacks", List.copyOf(ids));
+  }
+
+  /**
+   * Names the project that the seats are for, which the tenant's seat rules may refer to.
+   *
+   * @param project its name
+   * @return a changed copy
+   */
+  public CheckoutRequest withProject(String project) {
+    return with("project", project);
   }
 
   /**
@@ -124,22 +183,57 @@ public final class CheckoutRequest {
    */
   public CheckoutRequest withIdempotencyKey(String key) {
     // A header loses the space around it, and a batch would keep it.
-    return new CheckoutRequest(members, Settings.ascii("the idempotency key", key.strip()));
+    return new CheckoutRequest(
+        members, Settings.ascii("the idempotency key", key.strip()), waitNanos, listener);
   }
 
-  private CheckoutRequest with(String name, Object value) {
+  CheckoutRequest with(String name, Object value) {
     Map<String, Object> changed = new LinkedHashMap<>(members);
     changed.put(name, Objects.requireNonNull(value, name));
-    return new CheckoutRequest(changed, idempotencyKey);
+    return new CheckoutRequest(changed, idempotencyKey, waitNanos, listener);
   }
 
-  String body(String defaultProductId) {
+  private CheckoutRequest without(String name) {
+    Map<String, Object> changed = new LinkedHashMap<>(members);
+    changed.remove(name);
+    return new CheckoutRequest(changed, idempotencyKey, waitNanos, listener);
+  }
+
+  /** Returns a request that names a product. */
+  CheckoutRequest orProduct(String defaultProductId) {
     if (members.containsKey("product_id")) {
-      return Json.write(members);
+      return this;
     }
     if (defaultProductId == null) {
       throw new ConfigException("neither the client nor the request has a productId");
     }
-    return withProductId(defaultProductId).body(null);
+    return withProductId(defaultProductId);
+  }
+
+  /** Returns the product, and then the fallbacks. */
+  List<String> choices() {
+    List<?> fallbacks = (List<?>) members.getOrDefault("fallbacks", List.of());
+    return Stream.concat(Stream.of(members.get("product_id")), fallbacks.stream())
+        .map(String::valueOf)
+        .toList();
+  }
+
+  /** Returns the request for replacing a lease: the application has settled on that product. */
+  CheckoutRequest narrowedTo(String productId) {
+    CheckoutRequest request =
+        members.containsKey("fallbacks") ? without("fallbacks").withProductId(productId) : this;
+    // Without the wait, the server's default would be overage that the caller never accepted.
+    return waitNanos > 0 && !members.containsKey("allow_overage")
+        ? request.withOverage(false)
+        : request;
+  }
+
+  /** Returns the caller's key, or a new one. */
+  String key() {
+    return idempotencyKey != null ? idempotencyKey : UUID.randomUUID().toString();
+  }
+
+  String body() {
+    return Json.write(members);
   }
 }

@@ -15,6 +15,7 @@ import java.time.Instant;
  * @param type whether the seats cost extra
  * @param count the number of seats
  * @param fingerprint that of the application that checked them out, or an empty string
+ * @param borrowed whether the seats are borrowed for use without a network
  */
 public record Claims(
     String leaseId,
@@ -26,4 +27,44 @@ public record Claims(
     String productId,
     LeaseType type,
     int count,
-    String fingerprint) {}
+    String fingerprint,
+    boolean borrowed) {
+  /**
+   * Makes the claims of seats that are not borrowed.
+   *
+   * @param leaseId the ID of the lease
+   * @param user who uses the seats
+   * @param issuer the tenant's URL
+   * @param issuedAt when the token was issued
+   * @param expiresAt when the lease expires
+   * @param licenseId the ID of the license
+   * @param productId the ID of the product
+   * @param type whether the seats cost extra
+   * @param count the number of seats
+   * @param fingerprint that of the application
+   */
+  public Claims(
+      String leaseId,
+      String user,
+      String issuer,
+      Instant issuedAt,
+      Instant expiresAt,
+      String licenseId,
+      String productId,
+      LeaseType type,
+      int count,
+      String fingerprint) {
+    this(
+        leaseId,
+        user,
+        issuer,
+        issuedAt,
+        expiresAt,
+        licenseId,
+        productId,
+        type,
+        count,
+        fingerprint,
+        false);
+  }
+}

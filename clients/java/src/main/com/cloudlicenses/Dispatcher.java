@@ -9,6 +9,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -20,7 +21,10 @@ import java.util.stream.Collectors;
  * once. Those that come meanwhile are the next request, a batch. Used on the loop only.
  */
 final class Dispatcher {
-  /** Bounds threads and connections when many calls go by themselves. */
+  /**
+   * Bounds threads and connections when many calls go by themselves. Checkouts that wait come on
+   * top.
+   */
   static final int MAX_REQUESTS = 64;
 
   private static final int MAX_BATCH = 1000;
@@ -30,6 +34,9 @@ final class Dispatcher {
 
   /** A healthy node answers far sooner. Neither a hint nor the next batch waits longer for one. */
   private static final long OVERDUE = Loop.SECOND;
+
+  /** How far beyond its end a wait may go for the answer to its last request. */
+  private static final long OVERTIME = 3 * Loop.SECOND;
 
   private static final long FIRST_PAUSE = 50 * Loop.MILLISECOND;
   private static final long LONGEST_PAUSE = 2 * Loop.SECOND;
@@ -53,6 +60,7 @@ final class Dispatcher {
   private final Set<Trip> trips = new HashSet<>();
   private final Queue<Call<?>> gathered = new ArrayDeque<>();
   private final Queue<Call<?>> singles = new ArrayDeque<>();
+  private int busy; // trips other than those of checkouts that wait
   private Trip ahead; // what the gathered calls wait for
   private boolean separate;
   private boolean closed;
@@ -90,6 +98,12 @@ final class Dispatcher {
   /** Lets a call go on only for as long as it takes to learn whether it had an effect. */
   void windDown(Call<?> call) {
     call.windingDown = true;
+    if (call.waitSeconds > 0 && !call.done) {
+      call.waitSeconds = 1;
+      Loop.cancel(call.expiry);
+      call.deadline = System.nanoTime() + attemptTimeout;
+      call.expiry = loop.after(attemptTimeout, () -> expire(call));
+    }
     if (!call.mayHaveArrived()) {
       finish(call, null, call.unfinished(new IOException("canceled")));
     }
@@ -132,12 +146,16 @@ final class Dispatcher {
   }
 
   private void enqueue(Call<?> call) {
-    (call.alone || separate ? singles : gathered).add(call);
-    depart();
+    if (call.waitSeconds == 0) {
+      (call.alone || separate ? singles : gathered).add(call);
+      depart();
+    } else if (!call.done && !closed) {
+      launch(List.of(call));
+    }
   }
 
   private void depart() {
-    if (ahead == null && trips.size() < MAX_REQUESTS) {
+    if (ahead == null && busy < MAX_REQUESTS) {
       List<Call<?>> calls = take(gathered, MAX_BATCH);
       if (!calls.isEmpty()) {
         Trip trip = launch(calls);
@@ -145,7 +163,7 @@ final class Dispatcher {
         ahead = trip;
       }
     }
-    while (trips.size() < MAX_REQUESTS && !singles.isEmpty()) {
+    while (busy < MAX_REQUESTS && !singles.isEmpty()) {
       take(singles, 1).forEach(call -> launch(List.of(call)));
     }
   }
@@ -175,8 +193,7 @@ final class Dispatcher {
     trip.calls = calls;
     trip.target = router.pick(first.body != null);
     if (calls.size() == 1) {
-      trip.exchange =
-          new Exchange(trip.target.node(), first.path, first.body, first.idempotencyKey);
+      trip.exchange = first.exchange(trip.target.node());
     } else {
       String body =
           calls.stream()
@@ -190,11 +207,16 @@ final class Dispatcher {
       call.travelers = calls.size();
       wanted = Math.max(wanted, call.timeLeft());
     }
-    long limit =
-        Math.min(wanted, trip.target.hinted() ? Math.min(attemptTimeout, OVERDUE) : attemptTimeout);
+    long limit = trip.target.hinted() ? Math.min(attemptTimeout, OVERDUE) : attemptTimeout;
+    if (first.waitSeconds > 0) { // the server is slow on purpose
+      limit = Math.max(limit, first.waitSeconds * Loop.SECOND + OVERDUE);
+      wanted += OVERTIME;
+    } else {
+      busy++;
+    }
     trip.timeout =
         loop.after(
-            limit,
+            Math.min(limit, wanted),
             () ->
                 land(
                     trip,
@@ -226,6 +248,7 @@ final class Dispatcher {
     if (!trips.remove(trip)) {
       return;
     }
+    busy -= trip.calls.get(0).waitSeconds > 0 ? 0 : 1;
     boolean sent = trip.exchange.end();
     Loop.cancel(trip.timeout);
     Loop.cancel(trip.overdue);
@@ -254,7 +277,7 @@ final class Dispatcher {
       }
       throw refusal;
     }
-    Json json = Json.parse(reply.body());
+    Json json = trip.exchange.deletes ? new Json(Map.of()) : Json.parse(reply.body());
     if (trip.calls.size() == 1) {
       succeed(
           trip,

@@ -20,11 +20,12 @@ final class Exchange {
   final URI node;
   final String path;
   final String idempotencyKey;
+  boolean deletes;
   private final String body;
   private boolean sent;
   private boolean over;
 
-  /** Without a body, it is a GET. The key may be null, too. */
+  /** Without a body, it is a GET or a DELETE. The key may be null, too. */
   Exchange(URI node, String path, String body, String idempotencyKey) {
     this.node = node;
     this.path = path;
@@ -49,6 +50,9 @@ final class Exchange {
   }
 
   void addBody(HttpRequest.Builder request) {
+    if (deletes) {
+      request.DELETE();
+    }
     if (body == null) {
       return;
     }

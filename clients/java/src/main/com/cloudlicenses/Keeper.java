@@ -48,6 +48,8 @@ final class Keeper {
   private Loop.Moment confirmed; // the server has extended the lease at some time after this
   private long reprieveEnd = System.nanoTime();
   private int reprieves;
+  private boolean idle;
+  private boolean untold; // no heartbeat has been begun since idle changed
   private LicenseException lastFailure;
   private Future<?> timer;
   private Call<?> call;
@@ -75,8 +77,26 @@ final class Keeper {
     leases.hold(this, previous);
     confirm(answer.replayed() ? asked : answer.sentAt());
     reprieve();
-    // Nobody knows how old a replayed grant is.
-    schedule(answer.replayed() ? 0 : untilBeat());
+    // Nobody knows how old a replayed grant is, and a new lease is not idle.
+    schedule(answer.replayed() || idle ? 0 : untilBeat());
+  }
+
+  void setIdle(boolean idle) {
+    if (this.idle == idle) {
+      return;
+    }
+    this.idle = idle;
+    untold = true;
+    // A heartbeat that is under way ends first, or it could arrive after the next and undo it.
+    if (replacement == null && call != null) {
+      call.body = heartbeat().body;
+    } else if (replacement == null) {
+      schedule(0);
+    }
+  }
+
+  private Call<Grant.Beat> heartbeat() {
+    return Call.heartbeat(grant.id(), withToken, idle).inBackground();
   }
 
   /** Only the server knows what has become of the lease, and an open request is probably dead. */
@@ -138,9 +158,8 @@ final class Keeper {
     } else if (replacement != null) {
       replace(limit);
     } else {
-      call =
-          dispatcher.start(
-              Call.heartbeat(grant.id(), withToken).inBackground(), limit, this::beaten);
+      untold = false;
+      call = dispatcher.start(heartbeat(), limit, this::beaten);
     }
   }
 
@@ -149,7 +168,7 @@ final class Keeper {
     if (failure == null) {
       grant = grant.extendedBy(answer.value());
       confirm(answer.sentAt());
-      schedule(untilBeat());
+      schedule(untold ? 0 : untilBeat());
     } else if (!isGone(failure)) {
       tryAgain(failure);
     } else if (settings.graceNanos() == 0 || failure instanceof Refused.LeaseReleased) {
@@ -216,7 +235,7 @@ final class Keeper {
     }
   }
 
-  private static boolean isGone(LicenseException failure) {
+  static boolean isGone(LicenseException failure) {
     return failure instanceof Refused.LeaseExpired
         || failure instanceof Refused.LeaseReleased
         || failure instanceof Refused.LeaseNotFound;

@@ -7,6 +7,7 @@ import java.security.spec.X509EncodedKeySpec;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.HexFormat;
@@ -100,6 +101,22 @@ final class KeySet {
       }
     }
     return keys;
+  }
+
+  static PublicKey pin(String id, String x) {
+    PublicKey key = decode(x);
+    if (key == null) {
+      throw new ConfigException("the key " + id + " is not an Ed25519 key in base64url");
+    }
+    return key;
+  }
+
+  /** The reverse of {@link #decode}. */
+  static String encode(PublicKey key) {
+    byte[] info = key.getEncoded();
+    return Base64.getUrlEncoder()
+        .withoutPadding()
+        .encodeToString(Arrays.copyOfRange(info, info.length - 32, info.length));
   }
 
   /** Returns null unless the text is an Ed25519 key in base64url. */

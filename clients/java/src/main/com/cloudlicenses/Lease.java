@@ -33,7 +33,7 @@ public final class Lease implements AutoCloseable {
     return keeper.grant.licenseId();
   }
 
-  /** {@return the ID of the product} */
+  /** {@return the ID of the product, which may be one of the fallbacks} */
   public String productId() {
     return keeper.grant.productId();
   }
@@ -56,6 +56,21 @@ public final class Lease implements AutoCloseable {
   /** {@return the number of seats that are overage} */
   public int overageCount() {
     return keeper.grant.overageCount();
+  }
+
+  /** {@return how many of the seats another lease held when this one was granted} */
+  public int sharedCount() {
+    return keeper.grant.sharedCount();
+  }
+
+  /**
+   * Says whether nobody uses the application. An idle lease is released when somebody waits for its
+   * seats, and is then lost. A change is sent at once, in the background.
+   *
+   * @param idle false when the user is back
+   */
+  public void setIdle(boolean idle) {
+    loop.execute(() -> keeper.setIdle(idle));
   }
 
   /** {@return when the lease was granted, by the server's clock} */

@@ -113,11 +113,11 @@ final class LeaseFile {
 
   /** The file is locked by the time that others can see it under its name. */
   private void create() throws IOException {
-    Files.createDirectories(directory, permissions("rwx------"));
+    Files.createDirectories(directory, permissions(directory, "rwx------"));
     String name = UUID.randomUUID() + PROCESS;
     Path fresh = directory.resolve(".new-" + name);
     FileChannel created =
-        FileChannel.open(fresh, Set.of(CREATE_NEW, WRITE), permissions("rw-------"));
+        FileChannel.open(fresh, Set.of(CREATE_NEW, WRITE), permissions(directory, "rw-------"));
     try {
       if (created.tryLock() == null) {
         throw new IOException("cannot lock " + fresh);
@@ -131,7 +131,7 @@ final class LeaseFile {
     rewriteAt = 0;
   }
 
-  private FileAttribute<?>[] permissions(String mode) {
+  static FileAttribute<?>[] permissions(Path directory, String mode) {
     if (!directory.getFileSystem().supportedFileAttributeViews().contains("posix")) {
       return new FileAttribute<?>[0];
     }

@@ -6,9 +6,9 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
+import java.util.function.Consumer;
 
 /** The leases of one client, and the checkouts that may become some. Used on the loop only. */
 final class Leases {
@@ -35,6 +35,7 @@ final class Leases {
   private final Set<Keeper> keepers = new LinkedHashSet<>();
   private final Map<String, Keeper> byId = new HashMap<>();
   private final Map<CompletableFuture<Lease>, Call<Grant>> checkouts = new HashMap<>();
+  private final Map<CompletableFuture<Lease>, Waiter> waiters = new HashMap<>();
   private CompletableFuture<Void> recovered;
   private CompletableFuture<Void> closing;
   private Loop.Moment lastLook;
@@ -57,33 +58,65 @@ final class Leases {
     return closing != null;
   }
 
-  /** The caller gives up by canceling the result. */
-  void checkout(CheckoutRequest request, String body, CompletableFuture<Lease> result) {
+  /** Begins a checkout once what crashed programs left has been returned, unless it is given up. */
+  private void whenRecovered(CompletableFuture<?> result, Runnable checkout) {
     if (recovered == null && !isClosed()) {
       recover();
     }
     if (isClosed()) {
       result.completeExceptionally(LicenseClient.closedException());
     } else if (!recovered.isDone()) {
-      recovered.thenRun(() -> loop.execute(() -> checkout(request, body, result)));
+      recovered.thenRun(() -> loop.execute(() -> whenRecovered(result, checkout)));
     } else if (!result.isDone()) {
-      String key =
-          request.idempotencyKey != null ? request.idempotencyKey : UUID.randomUUID().toString();
-      Loop.Moment asked = loop.now();
-      checkouts.put(
-          result,
-          dispatcher.start(
-              Call.checkout(body, key),
-              settings.timeoutNanos(),
-              (answer, failure) -> {
-                checkouts.remove(result);
-                if (failure != null) {
-                  result.completeExceptionally(failure);
-                } else if (request.idempotencyKey == null || !result.isCancelled()) { // see abandon
-                  deliver(new Keeper(this, body, request.token), answer, asked, result);
-                }
-              }));
+      checkout.run();
     }
+  }
+
+  /** The caller gives up by canceling the result. {@code places} is told on the loop. */
+  void checkout(
+      CheckoutRequest request, Consumer<QueuePlace> places, CompletableFuture<Lease> result) {
+    whenRecovered(
+        result,
+        () -> {
+          if (request.waitNanos > 0) {
+            Waiter waiter = new Waiter(this, request, places);
+            waiters.put(result, waiter);
+            waiter.start(
+                (answer, failure) -> ended(request, waiter.asked, result, answer, failure));
+            return;
+          }
+          Loop.Moment asked = loop.now();
+          checkouts.put(
+              result,
+              dispatcher.start(
+                  Call.checkout(request.body(), request.key()),
+                  settings.timeoutNanos(),
+                  (answer, failure) -> ended(request, asked, result, answer, failure)));
+        });
+  }
+
+  private void ended(
+      CheckoutRequest request,
+      Loop.Moment asked,
+      CompletableFuture<Lease> result,
+      Call.Answer<Grant> answer,
+      LicenseException failure) {
+    checkouts.remove(result);
+    waiters.remove(result);
+    if (failure != null) {
+      result.completeExceptionally(failure);
+    } else if (request.idempotencyKey == null || !result.isCancelled()) { // see abandon
+      String again = request.narrowedTo(answer.value().productId()).body();
+      deliver(new Keeper(this, again, request.token), answer, asked, result);
+    }
+  }
+
+  /** Checks out seats that are neither kept alive nor returned. */
+  CompletableFuture<Grant> borrow(CheckoutRequest request) {
+    CompletableFuture<Void> ready = new CompletableFuture<>();
+    whenRecovered(ready, () -> ready.complete(null));
+    return ready.thenCompose(
+        now -> call(Call.checkout(request.body(), request.key()), settings.timeoutNanos()));
   }
 
   private void deliver(
@@ -108,6 +141,10 @@ final class Leases {
    * may be about to ask for that very seat again.
    */
   void abandon(CheckoutRequest request, CompletableFuture<Lease> result) {
+    Waiter waiter = waiters.remove(result);
+    if (waiter != null) {
+      waiter.cancel();
+    }
     Call<Grant> call = checkouts.remove(result);
     if (call != null && request.idempotencyKey != null) {
       dispatcher.cancel(call);
@@ -227,6 +264,12 @@ final class Leases {
             (result, call) -> {
               result.completeExceptionally(LicenseClient.closedException());
               dispatcher.windDown(call);
+            });
+    Map.copyOf(waiters)
+        .forEach(
+            (result, waiter) -> {
+              result.completeExceptionally(LicenseClient.closedException());
+              waiter.cancel();
             });
     List.copyOf(keepers).forEach(Keeper::giveBack);
     CompletableFuture<Void> idle = dispatcher.whenIdle();

@@ -1,12 +1,13 @@
 package com.cloudlicenses;
 
 import java.nio.file.Path;
+import java.security.PublicKey;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 import javax.net.ssl.SSLContext;
 
@@ -29,12 +30,14 @@ public final class LicenseClient implements AutoCloseable {
   final Leases leases;
   private final Loop loop;
   private final TokenVerifier verifier;
+  private final Borrower borrower;
   private final Thread hook = new Thread(this::returnAll, "cloudlicenses-shutdown");
 
   private LicenseClient(Settings settings) {
     leases = new Leases(settings);
     loop = leases.loop;
     verifier = TokenVerifier.builder().client(this).build();
+    borrower = new Borrower(leases, verifier);
     try {
       Runtime.getRuntime().addShutdownHook(hook);
     } catch (IllegalStateException e) {
@@ -60,7 +63,8 @@ public final class LicenseClient implements AutoCloseable {
   }
 
   /**
-   * Checks out seats. It retries until the answer is definite or the timeout is over.
+   * Checks out seats. It retries until the answer is definite or the timeout is over, or else the
+   * request's {@linkplain CheckoutRequest#withWait wait}.
    *
    * @param request what is wanted
    * @return the lease, whose heartbeats have started
@@ -72,23 +76,45 @@ public final class LicenseClient implements AutoCloseable {
    * @throws IllegalStateException if the client is closed
    */
   public Lease checkout(CheckoutRequest request) throws LicenseException, InterruptedException {
-    String body = request.body(leases.settings.productId());
-    if (Thread.interrupted()) {
-      throw new InterruptedException();
-    }
-    CompletableFuture<Lease> result = new CompletableFuture<>();
-    loop.execute(() -> leases.checkout(request, body, result));
-    try {
-      return Await.result(result);
-    } catch (InterruptedException e) {
-      if (result.cancel(false)) {
-        loop.execute(() -> leases.abandon(request, result));
-      } else if (!result.isCompletedExceptionally()) {
-        Thread.currentThread().interrupt(); // both at once: the lease must not be dropped
-        return result.join();
-      }
-      throw e;
-    }
+    return Await.checkout(leases, request.orProduct(leases.settings.productId()));
+  }
+
+  /**
+   * Borrows seats for use without a network, and saves their proof in the lease directory. If the
+   * product is borrowed already, those seats are extended instead.
+   *
+   * @param request what is wanted; it must not wait
+   * @param duration a minute to 30 days
+   * @return the seats, which stay borrowed when the program ends
+   * @throws LicenseException as for a checkout, such as {@link Refused.BorrowNotAllowed}
+   * @throws InterruptedException if the thread is interrupted; the borrowing goes on regardless
+   */
+  public BorrowedSeat borrow(CheckoutRequest request, Duration duration)
+      throws LicenseException, InterruptedException {
+    return borrower.borrow(request.orProduct(leases.settings.productId()), duration);
+  }
+
+  /**
+   * Finds the borrowed seats of a product, without a network.
+   *
+   * @param productId the ID of the product
+   * @return the seats
+   * @throws NotBorrowedException if there are none that this application may use now
+   */
+  public BorrowedSeat borrowed(String productId) throws NotBorrowedException {
+    return new BorrowedSeat(borrower, borrower.prove(productId).claims());
+  }
+
+  /**
+   * Returns the borrowed seats of a product early, even those that {@link #borrowed} does not
+   * accept. Their proof is deleted before the server is asked.
+   *
+   * @param productId the ID of the product
+   * @throws LicenseException a {@link NotBorrowedException} if there are none; else call it again
+   * @throws InterruptedException if the thread is interrupted; the return goes on regardless
+   */
+  public void returnBorrowed(String productId) throws LicenseException, InterruptedException {
+    borrower.giveBack(productId, null);
   }
 
   /**
@@ -101,10 +127,11 @@ public final class LicenseClient implements AutoCloseable {
    */
   public void returnLease(String leaseId) throws LicenseException, InterruptedException {
     Objects.requireNonNull(leaseId, "leaseId");
+    BorrowFile.voidLease(leases.settings, leaseId);
     Await.result(Await.start(loop, () -> leases.giveBack(leaseId)));
   }
 
-  /** {@return a verifier of this tenant's tokens, which fetches the keys once an hour} */
+  /** {@return a verifier of this tenant's tokens, with the pinned keys or the published ones} */
   public TokenVerifier verifier() {
     return verifier;
   }
@@ -140,6 +167,7 @@ public final class LicenseClient implements AutoCloseable {
   public static final class Builder {
     Map<String, String> environment = System.getenv();
     LongSupplier wallMillis = System::currentTimeMillis;
+    final Map<String, PublicKey> pinnedKeys = new HashMap<>();
     String serverUrl;
     String apiKey;
     String productId;
@@ -332,7 +360,21 @@ public final class LicenseClient implements AutoCloseable {
     }
 
     /**
-     * Sets the folder of the file that lets the next program return the seats after a crash.
+     * Pins a key, for borrowed seats and the client's verifier. Call it for each one. Without any,
+     * a borrowed seat rests on the key in its own file.
+     *
+     * @param id the key's {@code kid} in {@code /.well-known/jwks.json}
+     * @param publicKey its {@code x}: 32 bytes in base64url
+     * @return this builder
+     */
+    public Builder pinnedKey(String id, String publicKey) {
+      pinnedKeys.put(Objects.requireNonNull(id, "id"), KeySet.pin(id, publicKey));
+      return this;
+    }
+
+    /**
+     * Sets the folder of borrowed seats, and of the file that lets the next program return the
+     * seats after a crash.
      *
      * @param directory {@code cloudlicenses/leases} in the user's cache folder by default
      * @return this builder
@@ -343,7 +385,7 @@ public final class LicenseClient implements AutoCloseable {
     }
 
     /**
-     * Turns that file on or off. Without it, the seats of a crashed program expire.
+     * Turns the file for a crash on or off. Without it, the seats of a crashed program expire.
      *
      * @param keep true by default
      * @return this builder

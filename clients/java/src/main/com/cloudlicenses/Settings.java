@@ -8,6 +8,7 @@ import java.net.URISyntaxException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
+import java.security.PublicKey;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -20,7 +21,7 @@ import javax.net.ssl.SSLContext;
 
 /**
  * A builder's options, checked and with defaults. {@code homes} are the server's URL and the
- * endpoints. The proxy, the product, the application and the lease directory may be null.
+ * endpoints. The proxy, the product, the application and the directories may be null.
  */
 record Settings(
     List<URI> homes,
@@ -31,6 +32,8 @@ record Settings(
     String productId,
     Path application,
     Path leaseDirectory,
+    Path borrowDirectory,
+    Map<String, PublicKey> pinnedKeys,
     String leasePrefix,
     boolean separate,
     long timeoutNanos,
@@ -75,6 +78,7 @@ record Settings(
 
     byte[] owner = (server + "\n" + apiKey + "\n" + hostname).getBytes(StandardCharsets.UTF_8);
     String prefix = HexFormat.of().formatHex(Machine.sha256().digest(owner), 0, 8) + "-";
+    Path directory = leaseDirectory(options);
     return new Settings(
         homes,
         proxy,
@@ -83,7 +87,9 @@ record Settings(
         hostname,
         options.productId,
         application,
-        leaseDirectory(options),
+        options.leaseFile ? directory : null,
+        directory == null ? null : directory.resolve("borrowed"),
+        Map.copyOf(options.pinnedKeys),
         prefix,
         options.separate,
         timeout,
@@ -219,9 +225,6 @@ record Settings(
   }
 
   private static Path leaseDirectory(LicenseClient.Builder options) {
-    if (!options.leaseFile) {
-      return null;
-    }
     try {
       return options.leaseDirectory != null
           ? options.leaseDirectory

@@ -33,7 +33,10 @@ public final class TokenVerifier {
     server = options.source == null ? null : options.source.settings.server();
     leewayNanos = Loop.nanos(options.leeway);
     clock = options.clock;
-    keys = new KeySet(options.keys, options.source, clock);
+    boolean own = options.source == null || !options.keys.isEmpty();
+    keys =
+        new KeySet(
+            own ? options.keys : options.source.settings.pinnedKeys(), options.source, clock);
   }
 
   /** {@return a builder, which needs a client, or an issuer and keys} */
@@ -51,6 +54,16 @@ public final class TokenVerifier {
    * @throws InterruptedException if the thread is interrupted while the keys are fetched
    */
   public Claims verify(String token) throws LicenseException, InterruptedException {
+    return checkTimes(authenticate(token, findKey(token)));
+  }
+
+  /** Returns the trusted key that a token names. */
+  PublicKey findKey(String token) throws LicenseException, InterruptedException {
+    return keys.find(keyId(token));
+  }
+
+  /** Checks a token's form, and returns the key that it names. */
+  static String keyId(String token) throws TokenException {
     if (token.length() > MAX_TOKEN) {
       throw TokenException.invalid("longer than " + MAX_TOKEN + " characters");
     }
@@ -64,12 +77,28 @@ public final class TokenVerifier {
       if (!header.text("alg").equals("EdDSA") || header.members().containsKey("crit")) {
         throw TokenException.invalid("the algorithm is not EdDSA without extensions");
       }
-      byte[] payload = decode(parts[1]);
-      byte[] signature = decode(parts[2]);
-      if (!holds(signature, parts[0] + "." + parts[1], keys.find(header.text("kid")))) {
-        throw TokenException.invalid("the signature does not hold");
+      decode(parts[1]);
+      decode(parts[2]);
+      return header.text("kid");
+    } catch (Json.Malformed e) {
+      throw TokenException.invalid(e.getMessage());
+    }
+  }
+
+  /** Checks the signature and the issuer of a token that has passed {@link #keyId}. */
+  Claims authenticate(String token, PublicKey key) throws TokenException {
+    String[] parts = token.split("\\.", -1);
+    if (!holds(decode(parts[2]), parts[0] + "." + parts[1], key)) {
+      throw TokenException.invalid("the signature does not hold");
+    }
+    try {
+      Claims claims = claims(Json.parse(decode(parts[1])));
+      if (!trusts(claims.issuer())) {
+        throw new TokenException(
+            TokenException.Reason.WRONG_ISSUER,
+            "the lease token is of another issuer: " + claims.issuer());
       }
-      return check(claims(Json.parse(payload)));
+      return claims;
     } catch (Json.Malformed e) {
       throw TokenException.invalid(e.getMessage());
     }
@@ -114,19 +143,15 @@ public final class TokenVerifier {
         json.text("prd"),
         LeaseType.of(json.text("typ")),
         json.integer("cnt"),
-        json.text("fpr"));
+        json.text("fpr"),
+        json.flag("brw"));
   }
 
   private static Instant time(double seconds) {
     return Instant.ofEpochMilli((long) (Math.min(Math.max(seconds, 0), END_OF_9999) * 1000));
   }
 
-  private Claims check(Claims claims) throws TokenException {
-    if (!trusts(claims.issuer())) {
-      throw new TokenException(
-          TokenException.Reason.WRONG_ISSUER,
-          "the lease token is of another issuer: " + claims.issuer());
-    }
+  private Claims checkTimes(Claims claims) throws TokenException {
     Instant now = clock.instant();
     if (!now.isBefore(claims.expiresAt().plusNanos(leewayNanos))) {
       throw new TokenException(
@@ -191,11 +216,7 @@ public final class TokenVerifier {
      * @throws ConfigException if that is no Ed25519 key
      */
     public Builder key(String id, String publicKey) {
-      PublicKey key = KeySet.decode(publicKey);
-      if (key == null) {
-        throw new ConfigException("the key " + id + " is not an Ed25519 key in base64url");
-      }
-      keys.put(Objects.requireNonNull(id, "id"), key);
+      keys.put(Objects.requireNonNull(id, "id"), KeySet.pin(id, publicKey));
       return this;
     }
 

@@ -152,7 +152,7 @@ class LeaseTest {
       CheckoutRequest request = CheckoutRequest.forUser("alice").withIdempotencyKey("k");
       CompletableFuture<Lease> result = new CompletableFuture<>();
       Leases leases = client.leases;
-      leases.loop.execute(() -> leases.checkout(request, request.body("cad"), result));
+      leases.loop.execute(() -> leases.checkout(request.orProduct("cad"), place -> {}, result));
       FakeServer.await(() -> !server.seen.isEmpty());
       result.cancel(false);
       answer.countDown();
@@ -217,7 +217,8 @@ class LeaseTest {
       CheckoutRequest request = CheckoutRequest.forUser("alice");
       client.leases.loop.execute(
           () ->
-              leases.forEach(lease -> client.leases.checkout(request, request.body("cad"), lease)));
+              leases.forEach(
+                  lease -> client.leases.checkout(request.orProduct("cad"), place -> {}, lease)));
       leases.forEach(CompletableFuture::join);
       server.sleptMillis.addAndGet(60_000);
       FakeServer.await(() -> server.all("heartbeat").size() >= count);

@@ -1,0 +1,21 @@
+package com.cloudlicenses;
+
+/**
+ * This machine has no borrowed seat that it may use: there is none, it has expired, its file was
+ * changed or is of another application or machine, or the clock was set back by more than an hour.
+ */
+public final class NotBorrowedException extends LicenseException {
+  private static final long serialVersionUID = 1L;
+
+  NotBorrowedException(String why, Throwable cause) {
+    super("no borrowed seat: " + why, cause);
+  }
+
+  NotBorrowedException(String why) {
+    this(why, null);
+  }
+
+  static NotBorrowedException noneOf(String productId) {
+    return new NotBorrowedException("none of " + Json.write(productId) + " is on this machine");
+  }
+}
