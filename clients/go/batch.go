@@ -20,9 +20,9 @@ type Operation struct {
 	token    bool
 }
 
-// CheckoutOp is a checkout in a batch.
+// CheckoutOp is a checkout in a batch. It can't have a Wait.
 func CheckoutOp(request CheckoutRequest) Operation {
-	return Operation{kind: "checkout", checkout: request, token: request.Token}
+	return Operation{kind: "checkout", checkout: request}
 }
 
 // HeartbeatOp is a heartbeat in a batch.
@@ -124,7 +124,7 @@ func (c *Client) Batch(ctx context.Context, operations []Operation) ([]Result, e
 		}
 		undecided, again := open[:0], calls[:0]
 		for n, i := range open {
-			results[i] = c.result(operations[i], calls[n], raw[n], asked)
+			results[i] = c.result(&operations[i], raw[n], asked)
 			if results[i].Status == http.StatusServiceUnavailable {
 				undecided, again = append(undecided, i), append(again, calls[n])
 			}
@@ -146,6 +146,9 @@ func (c *Client) batch(ctx context.Context, calls []*call) ([]jsonValue, error) 
 func (op *Operation) call() (call, error) {
 	switch op.kind {
 	case "checkout":
+		if op.checkout.Wait != 0 {
+			return call{}, fmt.Errorf("%w: a checkout in a batch can't wait", ErrConfig)
+		}
 		return op.checkout.call()
 	case "heartbeat":
 		return leaseBody{id: op.leaseID, token: op.token}.call(pathHeartbeat), nil
@@ -157,7 +160,7 @@ func (op *Operation) call() (call, error) {
 }
 
 // result decodes the outcome of one operation.
-func (c *Client) result(op Operation, sent *call, raw jsonValue, asked time.Time) Result {
+func (c *Client) result(op *Operation, raw jsonValue, asked time.Time) Result {
 	var g grant
 	var beat Beat
 	var receipt Receipt
@@ -182,7 +185,7 @@ func (c *Client) result(op Operation, sent *call, raw jsonValue, asked time.Time
 	}
 	switch op.kind {
 	case "checkout":
-		r.Lease = c.newLease(&g, sent, op.token, head.Replayed, asked)
+		r.Lease = c.newLease(&g, &op.checkout, head.Replayed, asked)
 	case "heartbeat":
 		r.Beat = &beat
 	default:

@@ -17,8 +17,11 @@ type members interface {
 	set(name string, value jsonValue) bool
 }
 
-// decodeReply decodes a successful reply.
+// decodeReply decodes a successful reply, unless reply is nil.
 func decodeReply(body string, reply checked) error {
+	if reply == nil {
+		return nil
+	}
 	if plain, ok := reply.(members); ok && readObject(body, plain.set) && plain.complete() {
 		return nil
 	}

@@ -21,6 +21,8 @@
 //   - Heartbeats stop when the lease is returned. If the lease is lost,
 //     Lease.Lost is closed.
 //   - A token requested with the checkout is verified offline by a Verifier.
+//   - A checkout with Wait keeps its place in the server's queue through outages.
+//   - A seat that Borrow has taken is proved by Borrowed without a network.
 //
 // Refusals are *Error values. They match the server's code with errors.Is, such as
 // ErrLicenseUnavailable. The package depends only on the standard library, not on the server's

@@ -13,6 +13,9 @@ import (
 
 // call returns a checkout as a request of its own.
 func (r *CheckoutRequest) call() (call, error) {
+	if r.Wait < 0 {
+		return call{}, fmt.Errorf("%w: Wait is negative", ErrConfig)
+	}
 	key := strings.TrimSpace(r.IdempotencyKey) // as a header arrives; a batch would keep the space
 	if key == "" {
 		key = NewIdempotencyKey()
@@ -29,11 +32,23 @@ func (r *CheckoutRequest) call() (call, error) {
 	if r.Version != "" {
 		b = appendText(append(b, `,"version":`...), r.Version)
 	}
-	if seconds := int64((r.TTL + time.Second - 1) / time.Second); seconds != 0 {
+	if seconds := wholeSeconds(r.TTL); seconds != 0 {
 		b = strconv.AppendInt(append(b, `,"ttl_seconds":`...), seconds, 10)
 	}
 	if r.NoOverage {
 		b = append(b, `,"allow_overage":false`...)
+	} else if r.AllowOverage {
+		b = append(b, `,"allow_overage":true`...)
+	}
+	if r.Project != "" {
+		b = appendText(append(b, `,"project":`...), r.Project)
+	}
+	if len(r.Fallbacks) > 0 {
+		b = append(b, `,"fallbacks":[`...)
+		for _, name := range r.Fallbacks {
+			b = append(appendText(b, name), ',')
+		}
+		b[len(b)-1] = ']'
 	}
 	if r.Token {
 		b = append(b, `,"token":true`...)
@@ -48,11 +63,15 @@ func (r *CheckoutRequest) call() (call, error) {
 	return call{method: http.MethodPost, path: pathCheckout, body: append(b, '}'), key: key, write: true}, nil
 }
 
+// wholeSeconds rounds up.
+func wholeSeconds(d time.Duration) int64 { return int64((d + time.Second - 1) / time.Second) }
+
 // leaseBody is the body of a heartbeat or a return.
 type leaseBody struct {
-	id      string
-	token   bool // in a heartbeat
-	crashed bool // in a return
+	id          string
+	token, idle bool          // in a heartbeat
+	borrow      time.Duration // in a heartbeat that extends a borrowed seat
+	crashed     bool          // in a return
 }
 
 // call returns a heartbeat or a return as a request of its own.
@@ -60,6 +79,12 @@ func (l leaseBody) call(path string) call {
 	b := appendText(append(make([]byte, 0, 48), `{"lease_id":`...), l.id)
 	if l.token {
 		b = append(b, `,"token":true`...)
+	}
+	if l.idle {
+		b = append(b, `,"idle":true`...)
+	}
+	if l.borrow > 0 {
+		b = strconv.AppendInt(append(b, `,"borrow_seconds":`...), wholeSeconds(l.borrow), 10)
 	}
 	if l.crashed {
 		b = append(b, `,"crashed":true`...)

@@ -158,3 +158,37 @@ func connect() *licenseclient.Client {
 	}
 	return client
 }
+
+// Wait for a seat of either product, and give it up to others while nobody works.
+func ExampleClient_Checkout_wait() {
+	ctx, client := context.Background(), connect()
+	lease, err := client.Checkout(ctx, licenseclient.CheckoutRequest{
+		ProductID: "davinci-configurator-se",
+		Fallbacks: []string{"davinci-configurator-pro"},
+		User:      "alice@mercedes.com",
+		Project:   "eq-2027",
+		Wait:      30 * time.Minute,
+		OnWait:    func(t licenseclient.Ticket) { fmt.Println("place", t.Place) },
+	})
+	if err != nil {
+		log.Fatal(err)
+	}
+	lease.KeepAlive(ctx)
+	if err := lease.SetIdle(ctx, true); err != nil {
+		log.Print(err) // the next heartbeat tells it
+	}
+}
+
+// Start on a borrowed seat, and borrow one for a week if there is none.
+func ExampleClient_Borrow() {
+	ctx, client := context.Background(), connect()
+	seat, err := client.Borrowed("davinci-configurator-se") // needs no network
+	if errors.Is(err, licenseclient.ErrNotBorrowed) {
+		request := licenseclient.CheckoutRequest{ProductID: "davinci-configurator-se", User: "alice@mercedes.com"}
+		seat, err = client.Borrow(ctx, request, 7*24*time.Hour)
+	}
+	if err != nil {
+		log.Fatal(err)
+	}
+	fmt.Println(seat.Remaining(), "left")
+}

@@ -21,14 +21,27 @@ func ExecutableFingerprint(libVersion string) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("fingerprint: %w", err)
 	}
-	machine := ""
+	return fingerprint(path, machineID(), libVersion)
+}
+
+// MachineFingerprint returns a fingerprint of an application's name and the machine's id or, if it has none,
+// its host name. Unlike ExecutableFingerprint it outlasts an update, and so do seats that were borrowed with it.
+func MachineFingerprint(application string) string {
+	machine := machineID()
+	if machine == "" {
+		machine, _ = os.Hostname()
+	}
+	return fmt.Sprintf("sha256:%x", sha256.Sum256([]byte(machine+"\n"+application)))
+}
+
+// machineID is empty if the machine has none.
+func machineID() string {
 	for _, name := range machineIDFiles {
 		if id, err := os.ReadFile(name); err == nil { //nolint:gosec // fixed names
-			machine = strings.TrimSpace(string(id))
-			break
+			return strings.TrimSpace(string(id))
 		}
 	}
-	return fingerprint(path, machine, libVersion)
+	return ""
 }
 
 // ExecutableHash returns the hash of the running executable's content for Options.BinaryHash:

@@ -3,8 +3,25 @@ package licenseclient
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 )
+
+// replacement returns the checkout, without a key, that replaces a grant. The application runs as that
+// product by then, and can't wait.
+func (r *CheckoutRequest) replacement(g *grant) call {
+	again := *r
+	if len(r.Fallbacks) > 0 {
+		again.ProductID, again.Fallbacks = g.ProductID, nil
+		if g.ProductID != r.ProductID && slices.Contains(r.Fallbacks, g.LicenseID) {
+			again.VendorID = "" // a license that is named may be of any vendor
+		}
+	}
+	again.Wait, again.NoOverage = 0, r.NoOverage || (r.Wait > 0 && !r.AllowOverage)
+	one, _ := again.call() // its metadata have just been encoded
+	one.key = ""
+	return one
+}
 
 // CurrentID returns the id under which the server knows the lease now. It is ID unless the lease has
 // expired and was checked out again (Options.Grace).

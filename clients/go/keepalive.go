@@ -53,7 +53,17 @@ func (l *Lease) Err() error {
 
 // Heartbeat extends the lease once. KeepAlive does it in the background.
 func (l *Lease) Heartbeat(ctx context.Context) error {
-	beat, sentAt, err := l.client.heartbeat(ctx, l.CurrentID(), l.withToken)
+	for {
+		// One that SetIdle has overtaken may have arrived last, and left the server with the wrong state.
+		body := l.nextBeat()
+		if err := l.extend(ctx, body); err != nil || l.toldIdle(body.idle) {
+			return err
+		}
+	}
+}
+
+func (l *Lease) extend(ctx context.Context, body leaseBody) error {
+	beat, sentAt, err := l.client.heartbeat(ctx, body)
 	if err != nil {
 		if gone(err) && !l.replaceable(err) {
 			l.lose(err)

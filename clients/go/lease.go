@@ -48,6 +48,21 @@ type CheckoutRequest struct {
 	// the outcome of an unfinished checkout, repeat the request with the key from its
 	// UnfinishedError: it returns the same lease, charged once.
 	IdempotencyKey string
+	// Project is what the seats are used for. The tenant's seat rules can reserve and limit by it.
+	Project string
+	// Fallbacks are up to 16 products or licenses that may serve the checkout in place of ProductID, in
+	// this order. The lease says which one did.
+	Fallbacks []string
+
+	// Wait is how long to wait in the server's queue if no seat is free, to the second. Outages are
+	// retried for as long. At its end the error is ErrLicenseUnavailable. A server that has no queue
+	// refuses it (ErrMalformedRequest), as does one in the middle of an upgrade (ErrNotCaughtUp).
+	Wait time.Duration
+	// OnWait is told the place in the queue after a second, and then every few seconds. It runs in
+	// Checkout's goroutine, and the ticket ends if it takes long.
+	OnWait func(Ticket)
+	// AllowOverage lets a checkout with Wait take overage, as others do unless they have NoOverage.
+	AllowOverage bool
 }
 
 // grant is the wire form of a granted checkout.
@@ -59,6 +74,7 @@ type grant struct {
 	Type             LeaseType `json:"type"`
 	Count            int       `json:"count"`
 	OverageCount     int       `json:"overage_count"`
+	SharedCount      int       `json:"shared_count,omitempty"`
 	IssuedAt         time.Time `json:"issued_at"`
 	ExpiresAt        time.Time `json:"expires_at"`
 	HeartbeatSeconds float64   `json:"heartbeat_seconds"`
@@ -88,6 +104,8 @@ func (g *grant) set(name string, value jsonValue) bool {
 		return value.number(&g.Count)
 	case "overage_count":
 		return value.number(&g.OverageCount)
+	case "shared_count":
+		return value.number(&g.SharedCount)
 	case "issued_at":
 		return value.moment(&g.IssuedAt)
 	case "expires_at":
@@ -109,11 +127,12 @@ func (g *grant) set(name string, value jsonValue) bool {
 type Lease struct {
 	ID           string // as it was granted; see CurrentID
 	LicenseID    string
-	ProductID    string
+	ProductID    string // the request's, or that of a fallback
 	User         string
 	Type         LeaseType
 	Count        int // all seats, including overage
 	OverageCount int
+	SharedCount  int       // seats that another lease of the same user or host held already
 	IssuedAt     time.Time // by the server's clock
 	// HeartbeatInterval is how often the server expects a heartbeat: a third of the TTL.
 	HeartbeatInterval time.Duration
@@ -140,19 +159,21 @@ type Lease struct {
 	stopped    chan struct{}      // closed when that goroutine ends
 	again      call               // the checkout, for Options.Grace; its key is that of an undecided replacement, or empty
 	unanswered bool               // that replacement may have been granted
+	idle       bool
+	idleUntold bool // the server may not know of idle's last change
 }
 
 // newLease makes a Lease from a grant. asked is when its first request was sent.
-func (c *Client) newLease(g *grant, checkout *call, withToken, replayed bool, asked time.Time) *Lease {
+func (c *Client) newLease(g *grant, request *CheckoutRequest, replayed bool, asked time.Time) *Lease {
 	ttl := g.ExpiresAt.Sub(g.IssuedAt)
 	lapsesAt := asked.Add(ttl)
 	l := &Lease{
 		ID: g.LeaseID, LicenseID: g.LicenseID, ProductID: g.ProductID, User: g.User,
-		Type: g.Type, Count: g.Count, OverageCount: g.OverageCount, IssuedAt: g.IssuedAt,
+		Type: g.Type, Count: g.Count, OverageCount: g.OverageCount, SharedCount: g.SharedCount, IssuedAt: g.IssuedAt,
 		HeartbeatInterval: time.Duration(g.HeartbeatSeconds * float64(time.Second)),
 		Replayed:          replayed,
 		client:            c,
-		withToken:         withToken,
+		withToken:         request.Token,
 		ttl:               ttl,
 		lost:              make(chan struct{}),
 		id:                g.LeaseID,
@@ -162,7 +183,7 @@ func (c *Client) newLease(g *grant, checkout *call, withToken, replayed bool, as
 		token:             g.Token,
 	}
 	if c.options.Grace > 0 {
-		l.again = call{method: checkout.method, path: checkout.path, body: checkout.body, write: true}
+		l.again = request.replacement(g)
 	}
 	if err := g.ended(); err != nil {
 		l.lose(err)
@@ -187,6 +208,9 @@ func (g *grant) ended() error {
 // ErrLicenseUnavailable, ErrOverageMaxExceeded, ErrOverageDeclined, ErrProductNotFound and
 // others. Without a definite answer the error is an *UnfinishedError.
 //
+// With request.Wait, that bounds the call in place of Options.Timeout. If ctx ends first, Checkout takes
+// up to a few seconds to leave the queue, and returns a lease that was granted at that moment.
+//
 // The lease ends after its TTL unless it is kept alive: see Lease.KeepAlive.
 func (c *Client) Checkout(ctx context.Context, request CheckoutRequest) (*Lease, error) {
 	one, err := request.call()
@@ -194,13 +218,20 @@ func (c *Client) Checkout(ctx context.Context, request CheckoutRequest) (*Lease,
 		return nil, err
 	}
 	c.endLeft(ctx)
+	if request.Wait > 0 {
+		got, err := c.wait(ctx, &request, one)
+		if err != nil {
+			return nil, err
+		}
+		return c.newLease(&got.grant, &request, got.answer.replayed, got.answer.sentAt), nil
+	}
 	var g grant
 	asked := time.Now()
 	got, err := c.send(ctx, one, &g)
 	if err != nil {
 		return nil, err
 	}
-	return c.newLease(&g, &one, request.Token, got.replayed, asked), nil
+	return c.newLease(&g, &request, got.replayed, asked), nil
 }
 
 // Beat is the answer to a heartbeat.
@@ -227,13 +258,13 @@ func (b *Beat) set(name string, value jsonValue) bool {
 // Heartbeat extends a lease by its TTL. If the lease has ended, the error matches
 // ErrLeaseExpired, ErrLeaseReleased or ErrLeaseNotFound.
 func (c *Client) Heartbeat(ctx context.Context, leaseID string, withToken bool) (*Beat, error) {
-	beat, _, err := c.heartbeat(ctx, leaseID, withToken)
+	beat, _, err := c.heartbeat(ctx, leaseBody{id: leaseID, token: withToken})
 	return beat, err
 }
 
-func (c *Client) heartbeat(ctx context.Context, leaseID string, withToken bool) (*Beat, time.Time, error) {
+func (c *Client) heartbeat(ctx context.Context, lease leaseBody) (*Beat, time.Time, error) {
 	var beat Beat
-	got, err := c.send(ctx, leaseBody{id: leaseID, token: withToken}.call(pathHeartbeat), &beat)
+	got, err := c.send(ctx, lease.call(pathHeartbeat), &beat)
 	if err != nil {
 		return nil, time.Time{}, err
 	}
@@ -268,7 +299,7 @@ func (r *Receipt) set(name string, value jsonValue) bool {
 }
 
 // Return returns a lease by its id. For a lease that this process checked out, use
-// Lease.Return instead. Repeating it returns the same receipt.
+// Lease.Return instead, and for a borrowed seat ReturnBorrowed. Repeating it returns the same receipt.
 func (c *Client) Return(ctx context.Context, leaseID string) (*Receipt, error) {
 	return c.giveBack(ctx, leaseBody{id: leaseID})
 }

@@ -22,7 +22,11 @@ type LicenseInfo struct {
 	InUse         int    `json:"in_use"`
 	CommitInUse   int    `json:"commit_in_use"`
 	OverageInUse  int    `json:"overage_in_use"`
-	Available     int    `json:"available"`
+	Available     int    `json:"available"`          // neither in use, held nor reserved
+	Waiting       int    `json:"waiting,omitempty"`  // tickets in the queue
+	Held          int    `json:"held,omitempty"`     // seats that are offered to a ticket, or linger
+	Reserved      int    `json:"reserved,omitempty"` // and not in use
+	Borrowed      int    `json:"borrowed,omitempty"` // part of InUse
 	// StartDate and EndDate (inclusive) are whole UTC days in the form 2006-01-02. EndDate is
 	// empty if the contract is open-ended.
 	StartDate string `json:"start_date"`
@@ -44,6 +48,10 @@ type LeaseInfo struct {
 	APIKeyID     string    `json:"api_key_id"` // the key that took it, if known
 	IssuedAt     time.Time `json:"issued_at"`
 	ExpiresAt    time.Time `json:"expires_at"`
+	Project      string    `json:"project,omitempty"`
+	SharedCount  int       `json:"shared_count,omitempty"`
+	Borrowed     bool      `json:"borrowed,omitempty"`
+	IdleSince    time.Time `json:"idle_since,omitzero"` // zero unless it is idle
 }
 
 // LeaseFilter narrows a list of leases; the zero value matches all of them.

@@ -65,8 +65,11 @@ type Options struct {
 	// LeaseDir is the folder for a small file with the leases that KeepAlive keeps. If this
 	// process crashes, the next one on this machine ends them, so that their seats are free at
 	// once and nobody pays for starting again. Empty means cloudlicenses/leases in the user's
-	// cache folder, os.DevNull no file.
+	// cache folder, os.DevNull no file. Borrowed seats are kept there too.
 	LeaseDir string
+	// BorrowTrust pins the issuer and the keys of borrowed seats. Without Keys, those count that were saved
+	// with the seat, which whoever owns the machine can replace. Its Leeway is not used.
+	BorrowTrust VerifierOptions
 
 	// Grace is how much longer than its TTL a lease that KeepAlive keeps is not lost while the server is
 	// away. With a grace period, a lease that turns out to have expired is checked out again, which may be

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"net"
 	"net/http"
 	"net/http/httptrace"
@@ -51,7 +50,9 @@ type call struct {
 	seen *sighting
 	// once: one attempt has to do, and another where a leader's address was of no use.
 	once bool
-	// before is what came of an attempt in a batch; nil: there was none.
+	// hold is how long the server may keep the request before it answers.
+	hold time.Duration
+	// before is what came of earlier attempts, as in a batch; nil: there was none.
 	before *UnfinishedError
 	// deadline is when Options.Timeout ends for a call that has waited for a batch; zero: its context says.
 	deadline time.Time
@@ -251,6 +252,9 @@ func (c *Client) attempt(
 	if to.hinted {
 		limit = min(limit, hintedAttemptTimeout)
 	}
+	if call.hold > 0 {
+		limit = max(limit, call.hold+hintedAttemptTimeout)
+	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
@@ -374,28 +378,4 @@ func (c *Client) request(ctx context.Context, to target, call call) (*http.Reque
 		header.Set("Idempotency-Key", call.key)
 	}
 	return req, nil
-}
-
-// jitter returns a random duration between half of most and most, so that clients that failed
-// together do not all retry together.
-func jitter(most time.Duration) time.Duration {
-	return most/2 + rand.N(most/2+1)
-}
-
-// timeLeft returns how long ctx, which has a deadline, still lasts.
-func timeLeft(ctx context.Context) time.Duration {
-	deadline, _ := ctx.Deadline()
-	return time.Until(deadline)
-}
-
-// sleep waits for d. It reports false if ctx ended first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-ctx.Done():
-		return false
-	case <-timer.C:
-		return true
-	}
 }

@@ -37,6 +37,7 @@ type Claims struct {
 	Type        LeaseType // typ
 	Count       int       // cnt: seats
 	Fingerprint string    // fpr: X-App-Fingerprint of the checkout
+	Borrowed    bool      // brw
 }
 
 // DefaultLeeway is the tolerated difference between this machine's clock and the server's.
@@ -118,6 +119,7 @@ type tokenClaims struct {
 	Type        LeaseType `json:"typ"`
 	Count       int       `json:"cnt"`
 	Fingerprint string    `json:"fpr"`
+	Borrowed    bool      `json:"brw"`
 }
 
 // Verify checks the token's signature, issuer and times, and returns its claims. ctx bounds
@@ -166,7 +168,7 @@ func (v *Verifier) check(t *tokenClaims) (*Claims, error) {
 		LeaseID: t.LeaseID, User: t.User, Issuer: t.Issuer,
 		IssuedAt: unixTime(*t.IssuedAt), ExpiresAt: unixTime(*t.ExpiresAt),
 		LicenseID: t.LicenseID, ProductID: t.ProductID, Type: t.Type, Count: t.Count,
-		Fingerprint: t.Fingerprint,
+		Fingerprint: t.Fingerprint, Borrowed: t.Borrowed,
 	}
 	if !v.trusts(c.Issuer) {
 		return nil, fmt.Errorf("%w: %q", ErrTokenIssuer, c.Issuer)

@@ -12,6 +12,7 @@ import (
 	"log"
 	"net/http"
 	"os"
+	"slices"
 	"sync"
 	"time"
 
@@ -48,6 +49,11 @@ type command struct {
 	Token          any   // true in a checkout, the token in verify
 	Metadata       object
 	IdempotencyKey string `json:"idempotency_key"`
+	WaitMillis     int64  `json:"wait_ms"`
+	Fallbacks      []string
+	Project        string
+	Seconds        int64
+	Idle           bool
 
 	Lease   int
 	LeaseID string `json:"lease_id"`
@@ -106,6 +112,9 @@ func (a *application) find(match func(int, *licenseclient.Lease) bool) (found []
 
 func (a *application) do(ctx context.Context, c *command) (object, error) {
 	named := a.find(func(id int, lease *licenseclient.Lease) bool { return id == c.Lease || lease.CurrentID() == c.LeaseID })
+	if c.ProductID == "" && c.Op != "open" {
+		c.ProductID = a.product
+	}
 	switch {
 	case c.Op == "open":
 		return a.open(c)
@@ -113,6 +122,12 @@ func (a *application) do(ctx context.Context, c *command) (object, error) {
 		return a.checkout(ctx, c)
 	case c.Op == "verify":
 		return a.verify(ctx, c)
+	case c.Op == "borrow", c.Op == "borrowed", c.Op == "extend":
+		return a.borrowed(ctx, c)
+	case c.Op == "return_borrowed":
+		return object{}, a.client.ReturnBorrowed(ctx, c.ProductID)
+	case c.Op == "idle":
+		return object{}, named[0].SetIdle(ctx, c.Idle)
 	case c.Op == "state":
 		return object{"id": named[0].CurrentID(), "token": named[0].Token(), "lost": named[0].Err() != nil}, nil
 	case len(named) > 0:
@@ -144,13 +159,13 @@ func (a *application) open(c *command) (object, error) {
 }
 
 func (a *application) checkout(ctx context.Context, c *command) (object, error) {
-	if c.ProductID == "" {
-		c.ProductID = a.product
-	}
+	places := []int{}
 	lease, err := a.client.Checkout(ctx, licenseclient.CheckoutRequest{
 		ProductID: c.ProductID, User: c.User, VendorID: c.VendorID, Count: c.Count, Version: c.Version,
 		TTL: millis(1000 * c.TTLSeconds), NoOverage: c.AllowOverage != nil && !*c.AllowOverage, Token: c.Token == true,
-		Metadata: c.Metadata, IdempotencyKey: c.IdempotencyKey,
+		Metadata: c.Metadata, IdempotencyKey: c.IdempotencyKey, Fallbacks: c.Fallbacks, Project: c.Project,
+		Wait: millis(c.WaitMillis), AllowOverage: c.AllowOverage != nil && *c.AllowOverage,
+		OnWait: func(t licenseclient.Ticket) { places = append(places, t.Place) },
 	})
 	if err != nil {
 		return nil, err
@@ -166,6 +181,7 @@ func (a *application) checkout(ctx context.Context, c *command) (object, error) 
 	return object{
 		"id": lease.ID, "license_id": lease.LicenseID, "product_id": lease.ProductID, "user": lease.User, "type": lease.Type,
 		"count": lease.Count, "overage_count": lease.OverageCount, "replayed": lease.Replayed, "token": lease.Token(),
+		"shared_count": lease.SharedCount, "places": slices.Compact(places),
 	}, nil
 }
 
@@ -190,6 +206,9 @@ func (a *application) verify(ctx context.Context, c *command) (object, error) {
 }
 
 func describe(err error) object {
+	if errors.Is(err, licenseclient.ErrNotBorrowed) { // which may wrap an error of the token
+		return object{"kind": "not_borrowed", "message": err.Error()}
+	}
 	for kind, target := range map[string]error{
 		"lapsed": licenseclient.ErrLeaseLapsed, "config": licenseclient.ErrConfig, "token": licenseclient.ErrToken,
 		"token_expired": licenseclient.ErrTokenExpired, "token_not_yet": licenseclient.ErrTokenNotYet, "token_issuer": licenseclient.ErrTokenIssuer,

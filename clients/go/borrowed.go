@@ -1,0 +1,194 @@
+package licenseclient
+
+import (
+	"context"
+	"crypto/ed25519"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+)
+
+const (
+	// clockSetback is how far the clock may be behind the latest time that is known. Clocks are corrected, and
+	// some are on the wrong side of summer time.
+	clockSetback = time.Hour
+	// noteEvery keeps frequent checks from writing to the disk each time.
+	noteEvery = time.Minute
+)
+
+// BorrowedSeat is a lease that is proved by a file on this machine. Its methods are safe for concurrent use;
+// its fields do not change.
+type BorrowedSeat struct {
+	ID        string // of the lease
+	LicenseID string
+	ProductID string
+	User      string
+	Count     int
+
+	client *Client
+
+	mu        sync.Mutex
+	token     string // empty unless the last check has proved the seat
+	expiresAt time.Time
+	latest    time.Time // that was known at that check
+	checked   time.Time // by the monotonic clock
+}
+
+// Borrowed returns the borrowed seat of a product, without a network. It verifies the token's signature,
+// issuer, product, fingerprint and expiry, and that the clock has not been set back by more than an hour.
+// Errors wrap ErrNotBorrowed.
+func (c *Client) Borrowed(productID string) (*BorrowedSeat, error) {
+	seat := &BorrowedSeat{ProductID: productID, client: c}
+	if err := seat.load(); err != nil {
+		return nil, err
+	}
+	return seat, nil
+}
+
+// BorrowedSeats lists what this machine has borrowed from the tenant, by product and without a network. It
+// includes seats that are of no use, or not yet returned: these have only ID and ProductID, and Check says why.
+func (c *Client) BorrowedSeats() ([]*BorrowedSeat, error) {
+	loans, err := c.loans()
+	seats := make([]*BorrowedSeat, len(loans))
+	for i, l := range loans {
+		seats[i] = &BorrowedSeat{ID: l.LeaseID, ProductID: l.ProductID, client: c}
+		_ = seats[i].load() // Check tells
+	}
+	slices.SortFunc(seats, func(a, b *BorrowedSeat) int { return strings.Compare(a.ProductID, b.ProductID) })
+	return seats, err
+}
+
+// load fills in a seat that nobody else has yet.
+func (s *BorrowedSeat) load() error {
+	claims, err := s.check()
+	if err == nil {
+		s.ID, s.LicenseID, s.User, s.Count = claims.LeaseID, claims.LicenseID, claims.User, claims.Count
+	}
+	return err
+}
+
+// Check verifies the seat again, as Borrowed does, and so learns if another process has extended or returned
+// it. A program that runs for long calls it now and then, which also notes the time in the file.
+func (s *BorrowedSeat) Check() error {
+	_, err := s.check()
+	return err
+}
+
+func (s *BorrowedSeat) check() (*Claims, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.token = ""
+	c := s.client
+	l, err := c.noteTime(s.ProductID)
+	switch {
+	case err != nil:
+		return nil, fmt.Errorf("%w: %w", ErrNotBorrowed, err)
+	case l == nil || (s.ID != "" && l.LeaseID != s.ID):
+		return nil, ErrNotBorrowed
+	case l.LeaseID == "":
+		return nil, fmt.Errorf("%w: the request was not answered", ErrNotBorrowed)
+	case l.Token == "":
+		return nil, fmt.Errorf("%w: the return of %s is not finished", ErrNotBorrowed, l.LeaseID)
+	}
+	claims, err := c.prove(l)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrNotBorrowed, err)
+	}
+	s.token, s.expiresAt, s.latest, s.checked = l.Token, claims.ExpiresAt, latestOf(c.now(), l.Seen, claims.IssuedAt), time.Now()
+	return claims, nil
+}
+
+// prove returns the claims of a loan's token if that is valid here and now.
+func (c *Client) prove(l *loan) (*Claims, error) {
+	trust := c.options.BorrowTrust
+	if trust.Keys == nil {
+		trust.Keys = l.Keys
+	}
+	if trust.Keys == nil {
+		trust.Keys = map[string]ed25519.PublicKey{} // with nil they would be fetched
+	}
+	trust.Leeway = clockSetback
+	claims, err := c.Verifier(trust).Verify(context.Background(), l.Token)
+	if err != nil {
+		return nil, err
+	}
+	now := c.now()
+	latest := latestOf(now, l.Seen, claims.IssuedAt)
+	switch {
+	case !claims.Borrowed || claims.LeaseID != l.LeaseID || claims.ProductID != l.ProductID:
+		return nil, fmt.Errorf("%w: it is not that of this borrowed seat", ErrToken)
+	case claims.Fingerprint == "" || claims.Fingerprint != c.options.Fingerprint:
+		return nil, fmt.Errorf("%w: it has the fingerprint of another installation", ErrToken)
+	case latest.Sub(now) > clockSetback:
+		return nil, fmt.Errorf("%w: the clock was at %s before", ErrTokenNotYet, latest.UTC().Format(time.RFC3339))
+	case !latest.Before(claims.ExpiresAt): // without leeway: the server gives the seat to others then
+		return nil, fmt.Errorf("%w: at %s", ErrTokenExpired, claims.ExpiresAt.Format(time.RFC3339))
+	}
+	return claims, nil
+}
+
+// now returns the time by the wall clock alone, which goes on while the machine is asleep.
+func (c *Client) now() time.Time {
+	if now := c.options.BorrowTrust.Now; now != nil {
+		return now().Round(0)
+	}
+	return time.Now().Round(0)
+}
+
+func latestOf(times ...time.Time) time.Time { return slices.MaxFunc(times, time.Time.Compare) }
+
+// Token returns the signed token; empty if the seat is returned or its last Check has failed.
+func (s *BorrowedSeat) Token() string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.token
+}
+
+// ExpiresAt returns when the seat ends unless it is extended.
+func (s *BorrowedSeat) ExpiresAt() time.Time {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.expiresAt
+}
+
+// Remaining counts down to ExpiresAt; setting the clock back does not add to it. It is 0 if the seat is
+// returned or its last Check has failed.
+func (s *BorrowedSeat) Remaining() time.Duration {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.token == "" {
+		return 0
+	}
+	return max(0, s.expiresAt.Sub(latestOf(s.client.now(), s.latest.Add(time.Since(s.checked)))))
+}
+
+// Extend borrows the seat until d from now, unless it lasts longer already. It needs the server.
+func (s *BorrowedSeat) Extend(ctx context.Context, d time.Duration) error {
+	if err := s.client.mayBorrow(d); err != nil {
+		return err
+	}
+	err := s.client.changeLoan(ctx, s.ProductID, func(ctx context.Context, file loanFile, old *loan) error {
+		if old == nil || old.LeaseID != s.ID || old.Token == "" {
+			return ErrNotBorrowed
+		}
+		return s.client.extendLoan(ctx, file, old, d)
+	})
+	if checked := s.Check(); err == nil {
+		return checked
+	}
+	return err
+}
+
+// Return is Client.ReturnBorrowed for this seat. Once it has succeeded, further calls do nothing.
+func (s *BorrowedSeat) Return(ctx context.Context) error {
+	err := s.client.changeLoan(ctx, s.ProductID, func(ctx context.Context, file loanFile, old *loan) error {
+		if old == nil || old.LeaseID != s.ID {
+			return nil
+		}
+		return s.client.returnLoan(ctx, file, old)
+	})
+	_ = s.Check() // which fails now, and ends the countdown
+	return err
+}
