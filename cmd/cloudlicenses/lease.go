@@ -7,7 +7,6 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"net/url"
 	"os"
@@ -20,7 +19,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	licenseclient "github.com/cloudlicenses/cloudlicenses/clients/go"
 )
 
@@ -54,7 +52,10 @@ func (w *workstation) addTo(cmd *cobra.Command) {
 }
 
 // connect creates the client. It sends nothing.
-func (w *workstation) connect() (*licenseclient.Client, error) {
+func (w *workstation) connect() (*licenseclient.Client, error) { return w.connectAs("") }
+
+// connectAs is connect with an application's fingerprint.
+func (w *workstation) connectAs(fingerprint string) (*licenseclient.Client, error) {
 	const wantURL, wantKey = "the tenant's URL (https://<tenant>.<domain>)", "an API key of the tenant (clsk_…)"
 	switch url, key := os.Getenv(licenseclient.EnvServerURL), os.Getenv(licenseclient.EnvAPIKey); {
 	case url == "" && key == "":
@@ -73,11 +74,12 @@ func (w *workstation) connect() (*licenseclient.Client, error) {
 	}
 	v, _ := buildVersion()
 	client, err := licenseclient.New(licenseclient.Options{
-		ServerURL:  os.Getenv(licenseclient.EnvServerURL),
-		APIKey:     os.Getenv(licenseclient.EnvAPIKey),
-		HTTPClient: &http.Client{Transport: transport},
-		UserAgent:  "cloudlicenses/" + v,
-		Timeout:    w.timeout,
+		ServerURL:   os.Getenv(licenseclient.EnvServerURL),
+		APIKey:      os.Getenv(licenseclient.EnvAPIKey),
+		HTTPClient:  &http.Client{Transport: transport},
+		UserAgent:   "cloudlicenses/" + v,
+		Timeout:     w.timeout,
+		Fingerprint: fingerprint,
 	})
 	if err != nil {
 		named := strings.NewReplacer("ServerURL", licenseclient.EnvServerURL, "APIKey", licenseclient.EnvAPIKey)
@@ -106,71 +108,6 @@ func presentCertificate(transport *http.Transport, certFile, keyFile string) err
 	return nil
 }
 
-// checkoutFlags are the flags shared by checkout and run.
-type checkoutFlags struct {
-	request licenseclient.CheckoutRequest
-	wait    time.Duration
-}
-
-func (f *checkoutFlags) addTo(cmd *cobra.Command) {
-	fs := cmd.Flags()
-	fs.StringVar(&f.request.ProductID, "product", "", "product to check out (required)")
-	fs.StringVar(&f.request.VendorID, "vendor", "", "vendor of the product, if several vendors use the same product ID")
-	fs.StringVar(&f.request.User, "user", currentUser(), "user of the license")
-	fs.IntVar(&f.request.Count, "count", 1, "number of seats; either all are granted or none")
-	fs.StringVar(&f.request.Version, "app-version", "", "application version, if the license is limited to certain versions")
-	fs.DurationVar(&f.request.TTL, "ttl", 0, "lifetime of the lease without a heartbeat: 1m to 24h (default 5m)")
-	fs.DurationVar(&f.wait, "wait", 0, "if no seat is free, wait this long for one, such as 30m")
-	fs.BoolVar(&f.request.NoOverage, "no-overage", false, "do not accept seats that are charged as overage")
-}
-
-func (f *checkoutFlags) check() error {
-	switch {
-	case f.request.ProductID == "":
-		return usagef("--product is missing: set the product to check out")
-	case f.request.Count < 1:
-		return usagef("--count %d: want 1 or more", f.request.Count)
-	case f.wait < 0:
-		return usagef("--wait %s: want a time such as 30m", f.wait)
-	case f.request.TTL != 0 && (f.request.TTL < cloudlicenses.MinTTL || f.request.TTL > cloudlicenses.MaxTTL):
-		return usagef("--ttl %s: want 1m to 24h", f.request.TTL)
-	}
-	return nil
-}
-
-// checkoutFlag maps JSON pointers to fields of a checkout to the flags that set them.
-var checkoutFlag = map[string]string{
-	"/product_id": "--product", "/vendor_id": "--vendor", "/user": "--user",
-	"/count": "--count", "/version": "--app-version", "/ttl_seconds": "--ttl",
-}
-
-// The time between two tries while waiting for a seat grows from firstPause to lastPause, well
-// below the checkouts that a key has each minute.
-const (
-	firstPause = time.Second
-	lastPause  = 10 * time.Second
-)
-
-// checkout checks a seat out, and waits for one if the user asked for that.
-func (f *checkoutFlags) checkout(ctx context.Context, client *licenseclient.Client, stderr io.Writer) (*licenseclient.Lease, error) {
-	until := time.Now().Add(f.wait)
-	for pause := firstPause; ; pause = min(2*pause, lastPause) {
-		lease, err := client.Checkout(ctx, f.request)
-		left := time.Until(until)
-		if err == nil || exitCodeOf(err) != exitNoSeat || left <= 0 {
-			return lease, err
-		}
-		if pause == firstPause {
-			_, _ = fmt.Fprintf(stderr, "cloudlicenses: no seat of %s is free, waiting for one for up to %s\n", f.request.ProductID, f.wait)
-		}
-		select {
-		case <-time.After(min(pause, left)):
-		case <-ctx.Done():
-			return nil, context.Cause(ctx)
-		}
-	}
-}
-
 // exitCodeOf tells a script whether another try may help, and when.
 func exitCodeOf(err error) int {
 	var refusal *licenseclient.Error
@@ -179,7 +116,7 @@ func exitCodeOf(err error) int {
 	case errors.As(err, &refusal):
 		switch refusal.Code {
 		case licenseclient.ErrLicenseUnavailable, licenseclient.ErrOverageMaxExceeded, licenseclient.ErrOverageDeclined, licenseclient.ErrOverageCapReached,
-			licenseclient.ErrRateLimited:
+			licenseclient.ErrSeatLimitReached, licenseclient.ErrRateLimited:
 			return exitNoSeat
 		default:
 		}
@@ -206,7 +143,7 @@ func explainFields(client *licenseclient.Client, request *licenseclient.Checkout
 	}
 	var wrong []string
 	for _, field := range refusal.Fields {
-		flag := checkoutFlag[field.Pointer]
+		flag := checkoutFlag[strings.TrimRight(field.Pointer, "/0123456789")] // without the index in a list
 		if flag == "" {
 			flag = field.Pointer + field.Parameter + field.Header
 		}
@@ -273,9 +210,9 @@ as a program runs, use 'cloudlicenses run'.
 				return err
 			}
 			defer client.Close()
-			lease, err := flags.checkout(cmd.Context(), client, cmd.ErrOrStderr())
+			lease, err := checkoutAlone(cmd.Context(), client, &flags, cmd.ErrOrStderr())
 			if err != nil {
-				return explainCheckout(client, &flags.request, err)
+				return err
 			}
 			return printLease(cmd, output, lease)
 		},
@@ -297,12 +234,13 @@ func printLease(cmd *cobra.Command, output outputFormat, lease *licenseclient.Le
 			Type             string    `json:"type"`
 			Count            int       `json:"count"`
 			OverageCount     int       `json:"overage_count"`
+			SharedCount      int       `json:"shared_count,omitempty"`
 			IssuedAt         time.Time `json:"issued_at"`
 			ExpiresAt        time.Time `json:"expires_at"`
 			HeartbeatSeconds float64   `json:"heartbeat_seconds"`
 			Token            string    `json:"token,omitempty"`
 		}{
-			lease.ID, lease.LicenseID, lease.ProductID, lease.User, string(lease.Type), lease.Count, lease.OverageCount,
+			lease.ID, lease.LicenseID, lease.ProductID, lease.User, string(lease.Type), lease.Count, lease.OverageCount, lease.SharedCount,
 			lease.IssuedAt, lease.ExpiresAt(), lease.HeartbeatInterval.Seconds(), lease.Token(),
 		})
 	}
@@ -348,7 +286,7 @@ code 1. With --output json, it prints one object for each returned lease.
 			var failed error
 			t := table{header: []string{"LEASE", "LICENSE", "TYPE", "RETURNED"}}
 			for _, id := range args {
-				receipt, err := client.Return(ctx, id)
+				receipt, err := returnLease(ctx, client, id)
 				switch {
 				case err != nil:
 					failed = errors.Join(failed, fmt.Errorf("return of %s: %w", id, explainServer(client, err)))
@@ -372,11 +310,13 @@ code 1. With --output json, it prints one object for each returned lease.
 func newLeasesCommand() *cobra.Command {
 	var w workstation
 	var filter licenseclient.LeaseFilter
+	var waiting bool
 	var output outputFormat
 	cmd := &cobra.Command{
 		Use:   "leases",
 		Short: "List live leases",
-		Long: `Lists the live leases that were checked out with the API key.
+		Long: `Lists the live leases that were checked out with the API key or, with --waiting, its
+checkouts that are in the queue.
 ` + workstationEnvironment,
 		Example: `  cloudlicenses leases
   cloudlicenses leases --user alice@mercedes.com --output json`,
@@ -389,6 +329,9 @@ func newLeasesCommand() *cobra.Command {
 			defer client.Close()
 			ctx, cancel := context.WithTimeout(cmd.Context(), w.timeout)
 			defer cancel()
+			if waiting {
+				return printQueue(ctx, cmd, client, filter, output)
+			}
 			leases := []licenseclient.LeaseInfo{}
 			for lease, err := range client.Leases(ctx, filter) {
 				if err != nil {
@@ -410,6 +353,25 @@ func newLeasesCommand() *cobra.Command {
 	w.addTo(cmd)
 	cmd.Flags().StringVar(&filter.LicenseID, "license", "", "list only leases of this license ID")
 	cmd.Flags().StringVar(&filter.User, "user", "", "list only leases of this user")
+	cmd.Flags().BoolVar(&waiting, "waiting", false, "list who waits for a seat instead")
 	output.addTo(cmd.Flags())
 	return cmd
+}
+
+func printQueue(ctx context.Context, cmd *cobra.Command, client *licenseclient.Client, filter licenseclient.LeaseFilter, output outputFormat) error {
+	tickets := []licenseclient.Ticket{}
+	t := table{header: []string{"PLACE", "PRODUCT", "STATUS", "SEATS", "USER", "HOSTNAME", "SINCE"}}
+	for ticket, err := range client.Queue(ctx, filter.LicenseID) {
+		if err != nil {
+			return codedError{fmt.Errorf("list the queue: %w", explainServer(client, err)), exitCodeOf(err)}
+		}
+		if filter.User == "" || filter.User == ticket.User {
+			tickets = append(tickets, ticket)
+			t.add(strconv.Itoa(ticket.Place), ticket.ProductID, ticket.Status, strconv.Itoa(ticket.Count), ticket.User, ticket.Hostname, ticket.QueuedAt.UTC().Format(time.RFC3339))
+		}
+	}
+	if output == outputJSON {
+		return printJSON(cmd.OutOrStdout(), tickets)
+	}
+	return t.print(cmd.OutOrStdout())
 }

@@ -31,7 +31,7 @@ licenses on workstations.
 	root.AddCommand(
 		newDevCommand(), newServerCommand(), newClusterCommand(), newCertCommand(),
 		newVendorCommand(), newTenantCommand(), newPlanCommand(), newBillingCommand(), newAuditCommand(), newSQLSyncCommand(),
-		newCheckoutCommand(), newReturnCommand(), newLeasesCommand(), newRunCommand(),
+		newCheckoutCommand(), newReturnCommand(), newLeasesCommand(), newRunCommand(), newBorrowCommand(),
 		newBenchCommand(), newDebugCommand(), newVersionCommand(),
 	)
 	root.InitDefaultHelpCmd()

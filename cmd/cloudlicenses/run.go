@@ -26,8 +26,11 @@ const (
 	returnSilence = time.Second
 )
 
-// leaseIDEnv is the variable that tells the program the id of its lease.
-const leaseIDEnv = "CLOUDLICENSES_LEASE_ID"
+// These variables tell the program its lease, and the product that it has got.
+const (
+	leaseIDEnv   = "CLOUDLICENSES_LEASE_ID"
+	productIDEnv = "CLOUDLICENSES_PRODUCT_ID"
+)
 
 // What `run` does when its lease is lost.
 const (
@@ -42,18 +45,14 @@ const (
 	exitSignalBase    = 128
 )
 
-func newRunCommand() *cobra.Command {
-	var w workstation
-	var flags checkoutFlags
-	var onLost string
-	var behind, returnAtExit bool
-	cmd := &cobra.Command{
-		Use:   "run --product P -- CMD [ARGS…]",
-		Short: "Run a program while holding a license",
-		Long: `Checks out a license, runs CMD, and returns the license when CMD ends. The lease is
+const runHelp = `Checks out a license, runs CMD, and returns the license when CMD ends. The lease is
 renewed while CMD runs, and its ID is in CMD's environment as CLOUDLICENSES_LEASE_ID. If
 it expires all the same, as while the computer sleeps, a license is checked out anew,
 unless only one is free that costs extra.
+
+With --wait, run takes a place in the server's queue, and tells it. With --fallback,
+CLOUDLICENSES_PRODUCT_ID tells CMD which product it has got. A seat that this user has
+taken by 'cloudlicenses borrow' is used first, and without a network.
 
 On Linux the license is kept for as long as CMD runs, or anything that it has started in its
 session, as a launcher does: also if run itself is killed. --return-at-exit turns that off.
@@ -63,7 +62,17 @@ beyond the committed seats each use is charged.
 
 Signals are forwarded to CMD, and run exits with CMD's exit code. If no license is
 granted, CMD is not started.
-` + checkoutExitCodes + workstationEnvironment,
+`
+
+func newRunCommand() *cobra.Command {
+	var w workstation
+	var flags checkoutFlags
+	var onLost string
+	var behind, returnAtExit bool
+	cmd := &cobra.Command{
+		Use:   "run --product P -- CMD [ARGS…]",
+		Short: "Run a program while holding a license",
+		Long:  runHelp + checkoutExitCodes + workstationEnvironment,
 		Example: `  export LICENSE_SERVER_URL=https://mercedes.cloudlicenses.com LICENSE_API_KEY=clsk_mercedes_…
   cloudlicenses run --product davinci-configurator-se -- davinci --project door.dpa
   cloudlicenses run --product davinci-configurator-se --wait 30m -- make -j8`,
@@ -101,7 +110,8 @@ granted, CMD is not started.
 					return err
 				}
 			}
-			return runLicensed(ctx, client, &flags, program, started, onLost)
+			r := &licensedRun{client: client, flags: &flags, program: program, started: started, onLost: onLost}
+			return r.run(ctx, &w)
 		},
 	}
 	cmd.Flags().SetInterspersed(false)
@@ -131,53 +141,84 @@ func forwarded() []os.Signal {
 	return slices.DeleteFunc(slices.Clone(programSignals), signal.Ignored)
 }
 
-// runLicensed runs program under a lease.
-func runLicensed(ctx context.Context, client *licenseclient.Client, flags *checkoutFlags, program *exec.Cmd, started child, onLost string) error {
+// licensedRun is a program that is to run under a license.
+type licensedRun struct {
+	client  *licenseclient.Client
+	flags   *checkoutFlags
+	program *exec.Cmd
+	started child
+	onLost  string
+	product string // that the program was started with
+}
+
+// run runs the program on a borrowed seat if there is one, and else under a lease.
+func (r *licensedRun) run(ctx context.Context, w *workstation) error {
+	borrower, err := w.borrower()
+	if err != nil {
+		return err
+	}
+	defer borrower.Close()
+	if seat := borrowedFor(borrower, &r.flags.request, r.program.Stderr); seat != nil {
+		return r.runBorrowed(ctx, seat)
+	}
+	return r.runLeased(ctx)
+}
+
+func (r *licensedRun) runLeased(ctx context.Context) error {
 	// Handle signals from here on: one that arrives during the checkout cancels it.
 	signals := make(chan os.Signal, 16)
 	signal.Notify(signals, forwarded()...)
 	defer signal.Stop(signals)
 
-	lease, err := checkoutUnlessSignaled(ctx, client, flags, program.Stderr, signals)
+	lease, err := checkoutUnlessSignaled(ctx, r.client, r.flags, r.program.Stderr, signals)
 	if err != nil {
-		return explainCheckout(client, &flags.request, err)
+		return explainCheckout(r.client, &r.flags.request, err)
 	}
 	keep, stopKeeping := context.WithCancel(context.WithoutCancel(ctx))
 	defer stopKeeping()
 	lease.KeepAlive(keep)
 
-	program.Env = append(os.Environ(), leaseIDEnv+"="+lease.ID)
-	if err := program.Start(); err != nil {
-		giveBack(context.WithoutCancel(ctx), lease, false, program.Stderr)
-		return notStarted(program.Stderr, err)
+	if err := r.start(lease.ID, lease.ProductID); err != nil {
+		giveBack(context.WithoutCancel(ctx), lease, false, r.program.Stderr)
+		return notStarted(r.program.Stderr, err)
 	}
-	regain := func(lost *licenseclient.Lease) <-chan *licenseclient.Lease {
-		return regain(keep, client, flags, lost, program.Stderr)
-	}
-	lease, regained, err := attend(started, program.Stderr, lease, signals, onLost, regain)
+	return r.see(keep, stopKeeping, lease, nil, signals)
+}
+
+func (r *licensedRun) start(leaseID, productID string) error {
+	r.product = productID
+	r.program.Env = append(os.Environ(), leaseIDEnv+"="+leaseID, productIDEnv+"="+productID)
+	return r.program.Start()
+}
+
+// see sees the program through to its end, and returns the lease that it has then. It starts with a lease,
+// or with a borrowed seat whose end over tells of.
+func (r *licensedRun) see(keep context.Context, stopKeeping func(), lease *licenseclient.Lease, over <-chan error, signals <-chan os.Signal) error {
+	lease, regained, err := r.attend(keep, lease, over, signals)
 	if regained != nil {
 		stopKeeping()
 		lease = <-regained // it may have been granted at the same moment
 	}
 	if lease != nil {
-		giveBack(context.WithoutCancel(ctx), lease, crashed(err), program.Stderr)
+		giveBack(context.WithoutCancel(keep), lease, crashed(err), r.program.Stderr)
 	}
 	return err
 }
 
 // regain checks a seat out for a program that has lost its own while it runs, as after the machine's
 // sleep, if that costs nothing extra: nobody has started anything. It tries until ctx ends, or until the
-// license server refuses for good, which closes the channel.
-func regain(ctx context.Context, client *licenseclient.Client, flags *checkoutFlags, lost *licenseclient.Lease, stderr io.Writer) <-chan *licenseclient.Lease {
+// license server refuses for good, which closes the channel. lost is nil for a borrowed seat.
+func (r *licensedRun) regain(ctx context.Context, lost *licenseclient.Lease) <-chan *licenseclient.Lease {
 	regained := make(chan *licenseclient.Lease, 1)
 	go func() {
 		defer close(regained)
 		for pause := firstPause; ; pause = min(2*pause, lastPause) {
-			request := flags.request
-			if lost.OverageCount == 0 || time.Since(lost.ExpiresAt()) > cloudlicenses.ContinueUseWithin-time.Minute {
+			request := r.flags.request
+			request.ProductID, request.Fallbacks = r.product, nil
+			if lost == nil || lost.OverageCount == 0 || time.Since(lost.ExpiresAt()) > cloudlicenses.ContinueUseWithin-time.Minute {
 				request.NoOverage = true // an overage use that has just ended is continued without a charge
 			}
-			lease, err := client.Checkout(ctx, request)
+			lease, err := r.client.Checkout(ctx, request)
 			if err == nil {
 				lease.KeepAlive(ctx)
 				regained <- lease
@@ -187,7 +228,7 @@ func regain(ctx context.Context, client *licenseclient.Client, flags *checkoutFl
 				return
 			}
 			if code := exitCodeOf(err); pause == firstPause || code == exitForbidden {
-				_, _ = fmt.Fprintf(stderr, "cloudlicenses: the program runs without a license: %v\n", err)
+				_, _ = fmt.Fprintf(r.program.Stderr, "cloudlicenses: the program runs without a license: %v\n", err)
 				if code == exitForbidden {
 					return
 				}
@@ -232,41 +273,27 @@ func giveBack(ctx context.Context, lease *licenseclient.Lease, crashed bool, std
 	}
 }
 
-// checkoutUnlessSignaled is Checkout, canceled by signals that would end the process.
-func checkoutUnlessSignaled(ctx context.Context, client *licenseclient.Client, flags *checkoutFlags, stderr io.Writer, signals <-chan os.Signal) (*licenseclient.Lease, error) {
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	type outcome struct {
-		lease *licenseclient.Lease
-		err   error
-	}
-	done := make(chan outcome, 1)
-	go func() {
-		lease, err := flags.checkout(ctx, client, stderr)
-		done <- outcome{lease, err}
-	}()
-	select {
-	case o := <-done:
-		return o.lease, o.err
-	case s := <-signals:
-		stopped := fmt.Errorf("stopped by %s", s)
-		cancel(stopped)
-		if o := <-done; o.err == nil { // granted at the same moment
-			returning, cancelReturn := context.WithTimeout(context.WithoutCancel(ctx), returnTimeout)
-			defer cancelReturn()
-			return nil, errors.Join(stopped, o.lease.Return(returning))
-		}
-		return nil, stopped
-	}
-}
-
 // attend waits for the program, forwards signals to it and watches the lease. One that has expired is
 // regained, unless the program is to be stopped; one that an administrator has released is not. It
 // returns the lease that the program had at its end, if any, or where one may still come from.
-func attend(program child, stderr io.Writer, lease *licenseclient.Lease, signals <-chan os.Signal, onLost string, regain func(*licenseclient.Lease) <-chan *licenseclient.Lease) (has *licenseclient.Lease, regained <-chan *licenseclient.Lease, ended error) {
+func (r *licensedRun) attend(keep context.Context, lease *licenseclient.Lease, over <-chan error, signals <-chan os.Signal) (has *licenseclient.Lease, regained <-chan *licenseclient.Lease, ended error) {
+	program, stderr := r.started, r.program.Stderr
 	exited := make(chan error, 1)
 	go func() { exited <- program.Wait() }()
-	lost := lease.Lost()
+	var lost <-chan struct{}
+	if lease != nil {
+		lost = lease.Lost()
+	}
+	lose := func(why error) {
+		_, _ = fmt.Fprintf(stderr, "cloudlicenses: %v\n", why)
+		switch {
+		case r.onLost == lostStop:
+			_ = program.Signal(stopSignal)
+		case !errors.Is(why, licenseclient.ErrLeaseReleased):
+			regained = r.regain(keep, lease)
+		}
+		lost, lease = nil, nil
+	}
 	for {
 		select {
 		case err := <-exited:
@@ -277,14 +304,9 @@ func attend(program child, stderr io.Writer, lease *licenseclient.Lease, signals
 			}
 			_ = program.Signal(s) // it may just have ended
 		case <-lost:
-			_, _ = fmt.Fprintf(stderr, "cloudlicenses: %s is lost: %v\n", lease.ID, lease.Err())
-			switch {
-			case onLost == lostStop:
-				_ = program.Signal(stopSignal)
-			case !errors.Is(lease.Err(), licenseclient.ErrLeaseReleased):
-				regained = regain(lease)
-			}
-			lost, lease = nil, nil
+			lose(fmt.Errorf("%s is lost: %w", lease.ID, lease.Err()))
+		case why := <-over:
+			lose(why)
 		case again, ok := <-regained:
 			regained = nil
 			if ok {

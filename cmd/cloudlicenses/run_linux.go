@@ -46,7 +46,15 @@ func runInFront(cmd *cobra.Command, args []string) error {
 	}
 	defer reader.Close()
 	behind := exec.Command(thisProgram, "run", "--"+behindFlag)
-	cmd.Flags().Visit(func(f *pflag.Flag) { behind.Args = append(behind.Args, "--"+f.Name+"="+f.Value.String()) })
+	cmd.Flags().Visit(func(f *pflag.Flag) {
+		values := []string{f.Value.String()}
+		if list, ok := f.Value.(pflag.SliceValue); ok {
+			values = list.GetSlice()
+		}
+		for _, value := range values {
+			behind.Args = append(behind.Args, "--"+f.Name+"="+value)
+		}
+	})
 	behind.Args = append(append(behind.Args, "--"), args...)
 	behind.Args[0] = os.Args[0]
 	behind.Stdin, behind.Stdout, behind.Stderr = cmd.InOrStdin(), cmd.OutOrStdout(), cmd.ErrOrStderr()

@@ -1,0 +1,154 @@
+package main
+
+import (
+	"encoding/json"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+// generateSeat gives the demo tenant a license with one seat, which can be borrowed for a week.
+func generateSeat(t *testing.T, file *readyFile, product string) {
+	t.Helper()
+	request, err := http.NewRequestWithContext(t.Context(), http.MethodPost, file.Nodes[0].HTTP+"/api/v1/licenses/generate", strings.NewReader(`{
+		"crm_opportunity_id": "SF-`+product+`", "customer": {"crm_account_id": "ACC-98765", "name": "Mercedes-Benz AG", "tenant_id": "mercedes"},
+		"product": {"id": "`+product+`", "name": "`+product+`"}, "contract": {"start_date": "2025-01-01", "end_date": null}, "auto_provision": true,
+		"entitlement": {"total_licenses": 1, "commit_qty": 1, "max_overage": 0, "seat_terms": {"max_borrow_days": 7},
+			"pricing": {"commit_fee_monthly": 1, "overage_per_use": 0, "currency": "EUR"}}}`))
+	require.NoError(t, err)
+	request.Host = "vendors.localhost"
+	request.Header.Set("Authorization", "Bearer "+file.Demo.VendorAPIKey)
+	response, err := http.DefaultClient.Do(request)
+	require.NoError(t, err)
+	defer response.Body.Close()
+	reply, _ := io.ReadAll(response.Body)
+	require.Equal(t, http.StatusCreated, response.StatusCode, string(reply))
+}
+
+// background is a command line in a process of its own, which signals can be sent to.
+type background struct {
+	*exec.Cmd
+	stdout, stderr lockedBuffer
+}
+
+func inBackground(t *testing.T, args ...string) *background {
+	t.Helper()
+	binary, err := os.Executable()
+	require.NoError(t, err)
+	b := &background{Cmd: exec.CommandContext(t.Context(), binary, args...)}
+	b.Stdout, b.Stderr = &b.stdout, &b.stderr
+	require.NoError(t, b.Start())
+	return b
+}
+
+func (b *background) says(t *testing.T, text string) {
+	t.Helper()
+	require.Eventually(t, func() bool { return strings.Contains(b.stderr.String(), text) }, time.Minute, 10*time.Millisecond, "%s in %s", text, &b.stderr)
+}
+
+func TestQueueAndBorrow(t *testing.T) {
+	dir := t.TempDir()
+	dev, file := startCommand(t, filepath.Join(dir, "ready.json"), "dev", "--data-dir", filepath.Join(dir, "data"), "--http", "127.0.0.1:0", "--nodes", "1")
+	defer dev.drain(t)
+	t.Setenv("XDG_CACHE_HOME", dir)
+	t.Setenv("LICENSE_SERVER_URL", file.Demo.TenantURL)
+	t.Setenv("LICENSE_API_KEY", file.Demo.APIKey)
+	for _, product := range []string{"cad", "cam", "sim"} {
+		generateSeat(t, &file, product)
+	}
+	t.Run("queue", waitInTheQueue)
+	t.Run("borrow", borrowAndRunOffline)
+}
+
+func waitInTheQueue(t *testing.T) {
+	mustRun(t, "checkout", "--product", "cad")
+	second := strings.Fields(strings.Split(mustRun(t, "checkout", "--product", "cad", "--fallback", "cam", "--project", "doors"), "\n")[1])[0]
+	require.Contains(t, mustRun(t, "leases", "-o", "json"), `"project": "doors"`)
+
+	ann := inBackground(t, "checkout", "--product", "cam", "--user", "ann", "--wait", "1m")
+	ann.says(t, "place 1 in the queue")
+	ben := inBackground(t, "run", "--product", "unknown", "--fallback", "other,cam", "--user", "ben", "--wait", "1m", "--", "sh", "-c", "echo $CLOUDLICENSES_PRODUCT_ID")
+	ben.says(t, "place 2 in the queue")
+	require.Regexp(t, `(?m)^1 +cam +waiting +1 +ann .*\n2 +cam +waiting +1 +ben `, mustRun(t, "leases", "--waiting"))
+
+	require.NoError(t, ann.Process.Signal(os.Interrupt))
+	require.EqualError(t, ann.Wait(), "exit status 130")
+	require.NotContains(t, mustRun(t, "leases", "--waiting"), " ann ")
+	mustRun(t, "return", second)
+	require.NoError(t, ben.Wait(), ben.stderr.String())
+	require.Equal(t, "cam\n", ben.stdout.String())
+}
+
+func borrowAndRunOffline(t *testing.T) {
+	fails := func(want int, text string, args ...string) {
+		t.Helper()
+		code, _, errs := runCommand(t, args...)
+		require.Equal(t, want, code, errs)
+		require.Contains(t, errs, text)
+	}
+	fails(exitUsage, "--for is missing", "borrow", "--product", "sim")
+	fails(exitUsage, "want 1m to 30d", "borrow", "--product", "sim", "--for", "31d")
+	fails(exitForbidden, "borrow_not_allowed", "borrow", "--product", "sim", "--for", "8d")
+	fails(exitFailed, "no seat is borrowed", "borrow", "extend", "--product", "sim", "--for", "1d")
+	var seat borrowedRow
+	require.NoError(t, json.Unmarshal([]byte(mustRun(t, "borrow", "--product", "sim", "--for", "2h", "-o", "json")), &seat))
+	require.InDelta(t, 7200, seat.RemainingSeconds, 60)
+	require.Regexp(t, seat.LeaseID+` +sim +1 .* 2d23h\n`, mustRun(t, "borrow", "extend", "--product", "sim", "--for", "3d"))
+
+	online := os.Getenv("LICENSE_SERVER_URL")
+	var asked atomic.Int32
+	away := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
+		asked.Add(1)
+		panic(http.ErrAbortHandler)
+	}))
+	defer away.Close()
+	t.Setenv("LICENSE_SERVER_URL", strings.Replace(away.URL, "127.0.0.1", "mercedes.localhost", 1))
+	require.Equal(t, seat.LeaseID+"\n", mustRun(t, "run", "--product", "sim", "--", "sh", "-c", "echo $CLOUDLICENSES_LEASE_ID"))
+	require.Regexp(t, seat.LeaseID+` +sim +1 .* 2d23h\n`, mustRun(t, "borrow", "list"))
+	require.Zero(t, asked.Load())
+	fails(exitNoServer, "it is for --count 1", "run", "--product", "sim", "--count", "2", "--timeout", "100ms", "--", "true")
+	fails(exitNoServer, "it is for --user", "run", "--product", "sim", "--user", "somebody else", "--timeout", "100ms", "--", "true")
+
+	program := inBackground(t, "run", "--product", "sim", "--on-lost", "stop", "--", "sleep", "60")
+	program.says(t, "sim is borrowed for 2d23h more")
+	fails(exitNoServer, "return of sim", "borrow", "return", "--product", "sim", "--timeout", "300ms")
+	require.EqualError(t, program.Wait(), "exit status 143")
+	require.Contains(t, mustRun(t, "borrow", "list"), "none: the return of "+seat.LeaseID+" is not finished")
+
+	t.Setenv("LICENSE_SERVER_URL", online)
+	mustRun(t, "borrow", "return", "--product", "sim")
+	require.NoError(t, json.Unmarshal([]byte(mustRun(t, "borrow", "--product", "sim", "--for", "1h", "-o", "json")), &seat))
+	mustRun(t, "return", seat.LeaseID)
+	require.JSONEq(t, "[]", mustRun(t, "borrow", "list", "-o", "json"))
+}
+
+// TestWaitWithoutAQueue: a server of an earlier release is asked again and again, as is one in an upgrade.
+func TestWaitWithoutAQueue(t *testing.T) {
+	for status, refusal := range map[int]string{400: `{"code":"malformed_request"}`, 503: `{"code":"not_caught_up","retryable":true}`} {
+		var refused atomic.Bool
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			switch body, _ := io.ReadAll(r.Body); {
+			case strings.Contains(string(body), "wait_seconds"):
+				refused.Store(strings.Contains(string(body), `"allow_overage":true`)) // as without a queue
+				http.Error(w, refusal, status)
+			case !refused.Load():
+				http.Error(w, `{"code":"license_unavailable"}`, http.StatusConflict)
+			default:
+				_, _ = io.WriteString(w, `{"lease_id":"lease-1","issued_at":"2026-01-02T03:04:05Z","expires_at":"2026-01-02T03:09:05Z","heartbeat_seconds":100}`)
+			}
+		}))
+		t.Setenv("LICENSE_SERVER_URL", server.URL)
+		t.Setenv("LICENSE_API_KEY", "clsk_acme_x")
+		require.Contains(t, mustRun(t, "checkout", "--product", "cad", "--wait", "30s"), "lease-1")
+		server.Close()
+	}
+}

@@ -1,0 +1,174 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/signal"
+	"syscall"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cloudlicenses/cloudlicenses"
+	licenseclient "github.com/cloudlicenses/cloudlicenses/clients/go"
+)
+
+// checkoutFlags are the flags shared by checkout and run.
+type checkoutFlags struct {
+	request licenseclient.CheckoutRequest
+	wait    time.Duration
+}
+
+// addSeatFlags adds the flags that say which seats are wanted, and for whom.
+func addSeatFlags(cmd *cobra.Command, request *licenseclient.CheckoutRequest, productUsage string) {
+	fs := cmd.Flags()
+	fs.StringVar(&request.ProductID, "product", "", productUsage)
+	fs.StringVar(&request.VendorID, "vendor", "", "vendor of the product, if several vendors use the same product ID")
+	fs.StringVar(&request.User, "user", currentUser(), "user of the license")
+	fs.IntVar(&request.Count, "count", 1, "number of seats; either all are granted or none")
+	fs.StringVar(&request.Version, "app-version", "", "application version, if the license is limited to certain versions")
+	fs.StringVar(&request.Project, "project", "", "project that the seats are for, as the tenant's seat rules name it")
+}
+
+func (f *checkoutFlags) addTo(cmd *cobra.Command) {
+	addSeatFlags(cmd, &f.request, "product to check out (required)")
+	fs := cmd.Flags()
+	fs.StringSliceVar(&f.request.Fallbacks, "fallback", nil, "product or license ID to take if --product has no seat; several are tried in order")
+	fs.DurationVar(&f.request.TTL, "ttl", 0, "lifetime of the lease without a heartbeat: 1m to 24h (default 5m)")
+	fs.DurationVar(&f.wait, "wait", 0, "if no seat is free, wait this long in the queue, such as 30m")
+	fs.BoolVar(&f.request.NoOverage, "no-overage", false, "do not accept seats that are charged as overage")
+}
+
+func (f *checkoutFlags) check() error {
+	switch {
+	case f.request.ProductID == "":
+		return usagef("--product is missing: set the product to check out")
+	case f.request.Count < 1:
+		return usagef("--count %d: want 1 or more", f.request.Count)
+	case f.wait < 0:
+		return usagef("--wait %s: want a time such as 30m", f.wait)
+	case f.request.TTL != 0 && (f.request.TTL < cloudlicenses.MinTTL || f.request.TTL > cloudlicenses.MaxTTL):
+		return usagef("--ttl %s: want 1m to 24h", f.request.TTL)
+	}
+	return nil
+}
+
+// checkoutFlag maps JSON pointers to fields of a checkout to the flags that set them.
+var checkoutFlag = map[string]string{
+	"/product_id": "--product", "/vendor_id": "--vendor", "/user": "--user",
+	"/count": "--count", "/version": "--app-version", "/ttl_seconds": "--ttl",
+	"/project": "--project", "/fallbacks": "--fallback", "/borrow_seconds": "--for",
+}
+
+// The time between two tries while waiting for a seat grows from firstPause to lastPause, well
+// below the checkouts that a key has each minute.
+const (
+	firstPause = time.Second
+	lastPause  = 10 * time.Second
+)
+
+// checkout checks a seat out, and waits for one if the user asked for that: in the server's queue or, where
+// there is none or it takes no such checkout now, by asking again and again.
+//
+// It asks without waiting first. That overtakes nobody, every server understands it, and one that is away
+// is given up after --timeout rather than after --wait.
+func (f *checkoutFlags) checkout(ctx context.Context, client *licenseclient.Client, stderr io.Writer) (*licenseclient.Lease, error) {
+	until, hasQueue := time.Now().Add(f.wait), true
+	for pause := firstPause; ; pause = min(2*pause, lastPause) {
+		lease, err := client.Checkout(ctx, f.request)
+		left := time.Until(until)
+		if err == nil || exitCodeOf(err) != exitNoSeat || left <= 0 {
+			return lease, err
+		}
+		if pause == firstPause {
+			_, _ = fmt.Fprintf(stderr, "cloudlicenses: no seat of %s is free, waiting for one for up to %s\n", f.request.ProductID, f.wait)
+		}
+		if hasQueue {
+			waiting := f.request
+			waiting.Wait, waiting.AllowOverage, waiting.OnWait = left, !f.request.NoOverage, tellPlace(stderr)
+			lease, err = client.Checkout(ctx, waiting)
+			switch left = time.Until(until); {
+			case errors.Is(err, licenseclient.ErrMalformedRequest):
+				hasQueue = false
+			case errors.Is(err, licenseclient.ErrNotCaughtUp) && !errors.Is(err, licenseclient.ErrOutcomeUnknown): // until its upgrade is finished
+			case err == nil || exitCodeOf(err) != exitNoSeat || left <= 0:
+				return lease, err
+			}
+		}
+		select {
+		case <-time.After(min(pause, left)):
+		case <-ctx.Done():
+			return nil, context.Cause(ctx)
+		}
+	}
+}
+
+// tellPlace returns a function that prints the place in the queue whenever that has changed.
+func tellPlace(stderr io.Writer) func(licenseclient.Ticket) {
+	told := 0
+	return func(ticket licenseclient.Ticket) {
+		if ticket.Place == told {
+			return
+		}
+		told = ticket.Place
+		about := ""
+		if wait, known := ticket.Estimate(); known {
+			about = ", about " + roughSpan(wait)
+		}
+		_, _ = fmt.Fprintf(stderr, "cloudlicenses: place %d in the queue%s\n", told, about)
+	}
+}
+
+// stoppedError says that a signal has ended a checkout.
+type stoppedError struct{ signal os.Signal }
+
+func (e stoppedError) Error() string { return "stopped by " + e.signal.String() }
+
+// checkoutUnlessSignaled is Checkout, canceled by signals that would end the process.
+func checkoutUnlessSignaled(ctx context.Context, client *licenseclient.Client, flags *checkoutFlags, stderr io.Writer, signals <-chan os.Signal) (*licenseclient.Lease, error) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	type outcome struct {
+		lease *licenseclient.Lease
+		err   error
+	}
+	done := make(chan outcome, 1)
+	go func() {
+		lease, err := flags.checkout(ctx, client, stderr)
+		done <- outcome{lease, err}
+	}()
+	select {
+	case o := <-done:
+		return o.lease, o.err
+	case s := <-signals:
+		stopped := stoppedError{s}
+		cancel(stopped)
+		if o := <-done; o.err == nil { // granted at the same moment
+			returning, cancelReturn := context.WithTimeout(context.WithoutCancel(ctx), returnTimeout)
+			defer cancelReturn()
+			return nil, errors.Join(stopped, o.lease.Return(returning))
+		}
+		return nil, stopped
+	}
+}
+
+// checkoutAlone is the checkout of the command of that name. If a signal ends its wait, it leaves the queue,
+// or a seat would be held for nobody, and exits as a shell reports that signal.
+func checkoutAlone(ctx context.Context, client *licenseclient.Client, flags *checkoutFlags, stderr io.Writer) (*licenseclient.Lease, error) {
+	signals := make(chan os.Signal, 1)
+	if flags.wait > 0 {
+		signal.Notify(signals, forwarded()...)
+		defer signal.Stop(signals)
+	}
+	lease, err := checkoutUnlessSignaled(ctx, client, flags, stderr, signals)
+	if stopped, ok := errors.AsType[stoppedError](err); ok {
+		number, _ := stopped.signal.(syscall.Signal)
+		return nil, codedError{err, exitSignalBase + int(number)}
+	} else if err != nil {
+		return nil, explainCheckout(client, &flags.request, err)
+	}
+	return lease, nil
+}
