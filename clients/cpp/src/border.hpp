@@ -6,6 +6,7 @@
 #include <memory>
 #include <new>
 
+#include "borrower.hpp"
 #include "client.hpp"
 #include "verifier.hpp"
 
@@ -60,11 +61,33 @@ template <class T> T *required(T *argument, const char *name) {
     return argument;
 }
 
+// Makes the handle for an argument that takes one, which is NULL after a failure.
+template <class Handle, class Make>
+cloudlicenses_error *make_handle(Handle **out, const char *name, const Make &make) {
+    return guarded([&] {
+        *required(out, name) = nullptr;
+        *out = make();
+    });
+}
+
+// It must not outlive the client.
+inline Borrower borrower_of(Client &client) {
+    client.check_open(); // at the end of the program, libcrypto may be gone
+    return {client.settings(), [&client](Call call) { return client.perform(std::move(call)); },
+            unix_time};
+}
+
 } // namespace cloudlicenses::core
 
 struct cloudlicenses_options : cloudlicenses::core::Draft<cloudlicenses::core::Wishes> {};
-struct cloudlicenses_request : cloudlicenses::core::Draft<cloudlicenses::core::Checkout> {};
+struct cloudlicenses_request : cloudlicenses::core::Draft<cloudlicenses::core::Checkout> {
+    cloudlicenses::core::Watch watch;
+};
 struct cloudlicenses_claims : cloudlicenses::core::TokenClaims {};
+
+struct cloudlicenses_canceler {
+    std::shared_ptr<std::atomic<bool>> canceled = std::make_shared<std::atomic<bool>>(false);
+};
 
 struct cloudlicenses_client {
     std::shared_ptr<cloudlicenses::core::Client> client;

@@ -5,15 +5,6 @@ using namespace cloudlicenses::core;
 
 namespace {
 
-// Makes the handle for an argument that takes one, which is NULL after a failure.
-template <class Handle, class Make>
-cloudlicenses_error *make_handle(Handle **out, const char *name, const Make &make) {
-    return guarded([&] {
-        *required(out, name) = nullptr;
-        *out = make();
-    });
-}
-
 // Reads a lease under its client's lock. A NULL or inherited one leaves the result as it is.
 template <class Read> void read_lease(const cloudlicenses_lease *lease, const Read &read) {
     if (lease != nullptr) {
@@ -90,14 +81,19 @@ cloudlicenses_error *cloudlicenses_checkout(cloudlicenses_client *client,
                                             cloudlicenses_lease **lease) {
     return make_handle(lease, "lease", [&] {
         const auto &own = required(client, "client")->client;
+        const Checkout &wanted = required(request, "request")->checked();
         // The handle is allocated first, so that no seat is taken that nobody could return.
-        return new cloudlicenses_lease{own, own->checkout(required(request, "request")->checked())};
+        return new cloudlicenses_lease{own, own->checkout(wanted, request->watch)};
     });
 }
 
 cloudlicenses_error *cloudlicenses_return(cloudlicenses_client *client, const char *lease_id) {
     return guarded([&] {
-        required(client, "client")->client->give_back(std::string(required(lease_id, "lease_id")));
+        Client &own = *required(client, "client")->client;
+        const std::string id = required(lease_id, "lease_id");
+        if (!borrower_of(own).give_back_if_borrowed(id)) {
+            own.give_back(id);
+        }
     });
 }
 
@@ -133,6 +129,10 @@ int cloudlicenses_lease_overage_count(const cloudlicenses_lease *lease) {
     return grant_number(lease, &Grant::overage_count);
 }
 
+int cloudlicenses_lease_shared_count(const cloudlicenses_lease *lease) {
+    return grant_number(lease, &Grant::shared_count);
+}
+
 int cloudlicenses_lease_replayed(const cloudlicenses_lease *lease) {
     return grant_number(lease, &Grant::replayed);
 }
@@ -160,6 +160,10 @@ cloudlicenses_error *cloudlicenses_lease_on_lost(cloudlicenses_lease *lease, clo
     });
 }
 
+cloudlicenses_error *cloudlicenses_lease_set_idle(cloudlicenses_lease *lease, int idle) {
+    return guarded([&] { required(lease, "lease")->client->set_idle(lease->lease, idle != 0); });
+}
+
 cloudlicenses_error *cloudlicenses_lease_return(cloudlicenses_lease *lease) {
     return guarded([&] { required(lease, "lease")->client->give_back(lease->lease); });
 }
@@ -178,8 +182,12 @@ cloudlicenses_error *cloudlicenses_verifier_new(cloudlicenses_client *client, co
         check_utf8("issuer", trusted);
         if (client != nullptr) {
             const auto &own = client->client;
-            const auto fetch = [own](Duration limit) { return own->fetch_keys(limit); };
-            return new cloudlicenses_verifier{own, {trusted, own->settings().homes.front(), fetch}};
+            const Settings &settings = own->settings();
+            const auto fetch = [own](Duration limit) {
+                return own->settings().pinned.empty() ? own->fetch_keys(limit) : own->settings().pinned;
+            };
+            return new cloudlicenses_verifier{
+                own, {trusted.empty() ? settings.issuer : trusted, settings.homes.front(), fetch}};
         }
         if (trusted.empty()) {
             throw bad_config("a verifier needs a client or an issuer");
@@ -244,6 +252,10 @@ const char *cloudlicenses_claims_fingerprint(const cloudlicenses_claims *claims)
 
 int cloudlicenses_claims_count(const cloudlicenses_claims *claims) {
     return claims != nullptr ? claims->count : 0;
+}
+
+int cloudlicenses_claims_borrowed(const cloudlicenses_claims *claims) {
+    return claims != nullptr && claims->borrowed ? 1 : 0;
 }
 
 int64_t cloudlicenses_claims_issued_at_ms(const cloudlicenses_claims *claims) {

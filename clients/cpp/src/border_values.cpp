@@ -1,4 +1,4 @@
-// The C functions for errors, options and requests.
+// The C functions for errors, options, requests and cancelers.
 #include "border.hpp"
 
 namespace cloudlicenses::core {
@@ -182,6 +182,16 @@ void cloudlicenses_options_set_lease_dir(cloudlicenses_options *options, const c
     set_text(options, &Wishes::lease_dir, "lease_dir", path);
 }
 
+void cloudlicenses_options_set_issuer(cloudlicenses_options *options, const char *url) {
+    set_text(options, &Wishes::issuer, "issuer", url);
+}
+
+void cloudlicenses_options_pin_key(cloudlicenses_options *options, const char *key_id,
+                                   const char *public_key) {
+    use_text(options, "a pinned key or its ID", key_id != nullptr ? public_key : nullptr,
+             [&](Wishes &wishes) { wishes.pins[key_id] = public_key; });
+}
+
 void cloudlicenses_options_set_grace_ms(cloudlicenses_options *options, int64_t ms) {
     set_plain(options, &Wishes::grace, Duration(ms));
 }
@@ -235,9 +245,53 @@ void cloudlicenses_request_set_ttl_seconds(cloudlicenses_request *request, int64
 }
 
 void cloudlicenses_request_set_allow_overage(cloudlicenses_request *request, int allow) {
-    set_plain(request, &Checkout::allow_overage, allow != 0);
+    set_plain(request, &Checkout::allow_overage, std::optional(allow != 0));
 }
 
 void cloudlicenses_request_set_token(cloudlicenses_request *request, int token) {
     set_plain(request, &Checkout::token, token != 0);
 }
+
+void cloudlicenses_request_set_project(cloudlicenses_request *request, const char *project) {
+    set_text(request, &Checkout::project, "project", project);
+}
+
+void cloudlicenses_request_add_fallback(cloudlicenses_request *request, const char *id) {
+    use_text(request, "a fallback", id, [id](Checkout &wanted) { wanted.fallbacks.emplace_back(id); });
+}
+
+void cloudlicenses_request_set_wait_ms(cloudlicenses_request *request, int64_t ms) {
+    set_plain(request, &Checkout::wait, Duration(ms));
+}
+
+void cloudlicenses_request_on_waiting(cloudlicenses_request *request, cloudlicenses_waiting_fn waiting,
+                                      void *context) {
+    if (request != nullptr) {
+        request->watch.function = waiting;
+        request->watch.context = context;
+    }
+}
+
+void cloudlicenses_request_set_canceler(cloudlicenses_request *request,
+                                        const cloudlicenses_canceler *canceler) {
+    if (request != nullptr && canceler != nullptr) {
+        request->watch.canceled = canceler->canceled;
+    } else if (request != nullptr && request->null == nullptr) {
+        request->null = "canceler";
+    }
+}
+
+cloudlicenses_canceler *cloudlicenses_canceler_new() try {
+    return new cloudlicenses_canceler;
+} catch (const std::exception &) {
+    return nullptr;
+}
+
+void cloudlicenses_canceler_cancel(cloudlicenses_canceler *canceler) {
+    static_assert(std::atomic<bool>::is_always_lock_free, "signal handlers call this");
+    if (canceler != nullptr) {
+        *canceler->canceled = true;
+    }
+}
+
+void cloudlicenses_canceler_free(cloudlicenses_canceler *canceler) { delete canceler; }

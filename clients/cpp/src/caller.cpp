@@ -41,7 +41,7 @@ Caller::Caller(const Settings &settings, Timers &timers)
 
 CallPtr Caller::start(Call call) {
     auto shared = std::make_shared<Call>(std::move(call));
-    shared->alone = shared->op == Op::keys;
+    shared->alone = shared->op == Op::keys || shared->op == Op::leave_queue;
     shared->expiry = timers_.at(shared->deadline, [this, shared] { give_up(shared, "timed out"); });
     open_.insert(shared);
     enqueue(shared);
@@ -78,21 +78,35 @@ void Caller::abort() {
 }
 
 void Caller::enqueue(const CallPtr &call) {
-    (gathering_ && !call->alone ? together_ : apart_).push_back(call);
+    if (call->op == Op::wait) {
+        waiting_.push_back(call);
+    } else {
+        (gathering_ && !call->alone ? together_ : apart_).push_back(call);
+    }
 }
+
+// Checkouts that wait do not count, or they could keep heartbeats out. Each blocks a thread of the
+// host, which bounds their number.
+bool Caller::has_room() const { return trips_.size() - waiting_trips_ < most_trips; }
 
 std::vector<Attempt> Caller::depart() {
     std::vector<Attempt> attempts;
-    if (awaited_trip_ == 0 && trips_.size() < most_trips) {
+    if (awaited_trip_ == 0 && has_room()) {
         if (auto calls = gather(); !calls.empty()) {
             attempts.push_back(launch(std::move(calls)));
             awaited_trip_ = last_trip_;
             patience_ = timers_.at(timers_.now() + patience, [this] { awaited_trip_ = 0; });
         }
     }
-    for (; !apart_.empty() && trips_.size() < most_trips; apart_.pop_front()) {
+    for (; !apart_.empty() && has_room(); apart_.pop_front()) {
         if (!apart_.front()->ended) {
             attempts.push_back(launch({apart_.front()}));
+        }
+    }
+    for (const CallPtr &call : std::exchange(waiting_, {})) {
+        if (!call->ended) {
+            attempts.push_back(launch({call}));
+            ++waiting_trips_;
         }
     }
     return attempts;
@@ -122,6 +136,9 @@ Attempt Caller::launch(std::vector<CallPtr> calls) {
     attempt.to = to.origin;
     if (first.op == Op::keys) {
         attempt.path = "/.well-known/jwks.json";
+    } else if (first.op == Op::leave_queue) {
+        attempt.path = "/api/v1/queue/" + first.ticket_id;
+        attempt.deletes = true;
     } else if (calls.size() == 1) {
         attempt.path = std::string("/api/v1/licenses/") + name_of(first.op);
         attempt.body = '{' + first.members + '}';
@@ -140,8 +157,9 @@ Attempt Caller::launch(std::vector<CallPtr> calls) {
         // Its request ends at the same time, and knows whether anything was sent.
         timers_.cancel(first.expiry);
     }
-    attempt.limit = std::min(
-        {settings_.attempt_timeout, deadline - timers_.now(), to.hinted ? patience : Duration::max()});
+    const Duration prompt = first.hold + patience;
+    const Duration usual = std::max(settings_.attempt_timeout, first.op == Op::wait ? prompt : 0ms);
+    attempt.limit = std::min({usual, deadline - timers_.now(), to.hinted ? prompt : usual});
     trips_[attempt.id] = {to, std::move(calls), timers_.now()};
     return attempt;
 }
@@ -149,6 +167,9 @@ Attempt Caller::launch(std::vector<CallPtr> calls) {
 void Caller::arrive(const Response &response) {
     const Trip trip = std::move(trips_.at(response.id));
     trips_.erase(response.id);
+    if (trip.calls.front()->op == Op::wait) {
+        --waiting_trips_;
+    }
     if (awaited_trip_ == response.id) {
         awaited_trip_ = 0;
         timers_.cancel(patience_);

@@ -17,8 +17,10 @@ namespace cloudlicenses::core {
 // One operation of the API, which is sent as often as needed.
 struct Call {
     Op op = Op::checkout;
-    std::string members; // of its body
-    std::string key;     // a checkout's Idempotency-Key
+    std::string members;   // of its body
+    std::string key;       // a checkout's Idempotency-Key
+    std::string ticket_id; // of the queue that it leaves
+    Duration hold{0};      // how long the server may keep a waiting checkout unanswered
     Time deadline{0};
     bool unknown = false; // an attempt may have had an effect that we were not told of
     std::function<void(const Outcome &)> done;
@@ -35,11 +37,12 @@ struct Call {
 };
 using CallPtr = std::shared_ptr<Call>;
 
-// One HTTP request. It is a GET if it has no body.
+// One HTTP request. Without a body it is a GET, or a DELETE.
 struct Attempt {
     uint64_t id = 0;
     Origin to;
     std::string path, body, key;
+    bool deletes = false;
     Duration limit{0};
 };
 
@@ -47,7 +50,7 @@ struct Attempt {
 // I/O and takes no locks.
 //
 // A call that finds no request on its way goes at once and by itself. Those that come meanwhile
-// wait, and are the next request: a batch.
+// wait, and are the next request: a batch. A checkout that waits in the queue is outside of all that.
 class Caller {
 public:
     Caller(const Settings &settings, Timers &timers);
@@ -82,6 +85,7 @@ private:
     };
 
     void enqueue(const CallPtr &call);
+    bool has_room() const;
     std::vector<CallPtr> gather();
     Attempt launch(std::vector<CallPtr> calls);
     bool settle(const Trip &trip, const Response &response, double chance);
@@ -95,8 +99,9 @@ private:
     Router router_;
     bool gathering_;
     std::set<CallPtr> open_;
-    std::deque<CallPtr> together_, apart_; // ready for an attempt
+    std::deque<CallPtr> together_, apart_, waiting_; // ready for an attempt
     std::map<uint64_t, Trip> trips_;
+    size_t waiting_trips_ = 0;
     uint64_t last_trip_ = 0;
     uint64_t awaited_trip_ = 0; // the one behind which calls gather; 0: none
     Timers::Id patience_;

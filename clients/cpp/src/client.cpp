@@ -12,11 +12,6 @@
 namespace cloudlicenses::core {
 namespace {
 
-// How long the application waits for seats to be returned when it has not asked for that.
-constexpr Duration farewell = 3s;
-// How long the first checkout waits for the leases of earlier programs to be returned.
-constexpr Duration recovery_limit = 2s;
-
 // The thread takes none of the host's signals, and a broken connection raises none.
 std::thread start_thread(std::function<void()> work) {
     struct Blocked {
@@ -36,8 +31,6 @@ std::thread start_thread(std::function<void()> work) {
         work();
     });
 }
-
-Failure is_closed() { return bad_config("the client is closed"); }
 
 } // namespace
 
@@ -129,6 +122,12 @@ void Client::check_process() const {
     }
 }
 
+void Client::check_open() {
+    if (const Lock held = lock(); stops_at_) {
+        throw is_closed();
+    }
+}
+
 Client::Lock Client::lock() {
     check_process();
     return Lock(mutex_);
@@ -148,117 +147,6 @@ void Client::wake() {
     if (transport_) {
         transport_->wake();
     }
-}
-
-// Starts an operation, waits for its end, and throws its failure.
-void Client::await(Lock &lock, const std::function<void(Done)> &start) {
-    const auto result = std::make_shared<std::optional<std::optional<Failure>>>();
-    start([this, result](const std::optional<Failure> &failure) {
-        result->emplace(failure);
-        changed_.notify_all();
-    });
-    wake();
-    changed_.wait(lock, [&] { return result->has_value() || !transport_; });
-    if (const auto failure = result->value_or(is_closed())) {
-        throw Failure(*failure);
-    }
-}
-
-LeasePtr Client::checkout(const Checkout &request) {
-    Lock held = enter();
-    if (recovery_ != Recovery::over) {
-        end_leftovers(held);
-        held.unlock();
-        held = enter();
-    }
-    LeasePtr lease;
-    await(held, [&](Done done) { lease = keeper_.checkout(request, std::move(done)); });
-    return lease;
-}
-
-// Returned as crashed, their seats are free at once, and their use goes on without a second charge.
-void Client::end_leftovers(Lock &lock) {
-    if (recovery_ == Recovery::running) {
-        changed_.wait(lock, [this] { return recovery_ == Recovery::over; });
-        return;
-    }
-    recovery_ = Recovery::over; // in case of an exception
-    struct Progress {
-        size_t open = 0;
-        std::set<std::string> unsettled; // paths
-    };
-    const auto progress = std::make_shared<Progress>();
-    const std::vector<Leftover> leftovers = notes_.leftovers();
-    for (const Leftover &left : leftovers) {
-        for (const std::string &id : left.lease_ids) {
-            Call call;
-            call.op = Op::give_back;
-            call.members = lease_members(id, "crashed");
-            call.deadline = timers_.now() + recovery_limit;
-            call.done = [this, progress, path = left.path](const Outcome &got) {
-                // A final refusal will do: the lease has ended, or the server lets it expire.
-                if (got.failure && (!got.failure->refused() || got.failure->retryable)) {
-                    progress->unsettled.insert(path);
-                }
-                --progress->open;
-                changed_.notify_all();
-            };
-            caller_.start(std::move(call));
-            ++progress->open;
-        }
-    }
-    wake();
-    recovery_ = Recovery::running;
-    changed_.wait(lock, [&] { return progress->open == 0 || !transport_; });
-    recovery_ = Recovery::over;
-    changed_.notify_all();
-    for (const Leftover &left : leftovers) {
-        if (progress->open == 0 && progress->unsettled.count(left.path) == 0) {
-            unlink(left.path.c_str());
-        }
-    }
-}
-
-void Client::give_back(const LeasePtr &lease) {
-    if (const Lock held = lock(); lease->state == Lease::State::ended) {
-        return; // also after the client was closed
-    }
-    Lock held = enter();
-    await(held, [&](Done done) { keeper_.give_back(lease, std::move(done)); });
-}
-
-void Client::give_back(const std::string &lease_id) {
-    Lock held = enter();
-    await(held, [&](Done done) { keeper_.give_back(lease_id, std::move(done)); });
-}
-
-void Client::release(const LeasePtr &lease) {
-    Lock held = lock();
-    forget_listener(held, lease);
-    if (stops_at_) {
-        return;
-    }
-    keeper_.advance(boot_time(), unix_time());
-    keeper_.give_back(lease, [this](const auto & /*failure*/) { changed_.notify_all(); });
-    wake();
-    // A lease that has lapsed is not waited for: the server is known to be away.
-    changed_.wait_for(held, farewell, [&] { return lease->returners.empty() || lease->loss; });
-}
-
-Keys Client::fetch_keys(Duration limit) {
-    Lock held = enter();
-    const auto keys = std::make_shared<Keys>();
-    await(held, [&](Done done) {
-        Call call;
-        call.op = Op::keys;
-        call.deadline = timers_.now() + std::min(limit, settings_.timeout);
-        call.done = [keys, done = std::move(done)](const Outcome &got) {
-            *keys = got.keys;
-            done(got.failure);
-        };
-        caller_.start(std::move(call));
-    });
-    return *keys;
 }
 
 void Client::forget_listener(Lock &lock, const LeasePtr &lease) {

@@ -2,6 +2,7 @@
 
 #include <sys/types.h>
 
+#include <atomic>
 #include <condition_variable>
 #include <deque>
 #include <map>
@@ -13,6 +14,15 @@
 #include "transport.hpp"
 
 namespace cloudlicenses::core {
+
+// How the application follows a wait, and ends it.
+struct Watch {
+    bool is_canceled() const { return canceled && *canceled; }
+
+    cloudlicenses_waiting_fn function = nullptr;
+    void *context = nullptr;
+    std::shared_ptr<const std::atomic<bool>> canceled;
+};
 
 // Puts a Keeper and its Caller behind one lock and functions that block, and runs them on a thread.
 // A second thread is started for the application's callbacks, which must not delay heartbeats.
@@ -26,13 +36,17 @@ public:
     // In the child of a fork the threads are gone, and a lock may be held forever.
     bool inherited() const noexcept { return pid_ != getpid(); }
     void check_process() const;
+    void check_open();
 
-    LeasePtr checkout(const Checkout &request);
+    LeasePtr checkout(const Checkout &request, const Watch &watch);
+    void set_idle(const LeasePtr &lease, bool idle);
     void give_back(const LeasePtr &lease);
     void give_back(const std::string &lease_id);
     // Ends the application's use of a lease: its callback, and its seats.
     void release(const LeasePtr &lease);
     void on_lost(const LeasePtr &lease, cloudlicenses_lost_fn function, void *context);
+    // Makes a call that the Keeper has no part in, and throws its failure.
+    Outcome perform(Call call, Duration limit = longest_duration);
     Keys fetch_keys(Duration limit);
     // Must be held to read a lease.
     std::unique_lock<std::mutex> lock();
@@ -40,6 +54,8 @@ public:
 
 private:
     using Lock = std::unique_lock<std::mutex>;
+    // How long the application waits for seats to be returned when it has not asked for that.
+    static constexpr Duration farewell = 3s;
     struct Registry;
     struct Listener {
         cloudlicenses_lost_fn function;
@@ -51,6 +67,8 @@ private:
     static void after_fork_in_child();
 
     Lock enter();
+    Lock enter_recovered();
+    LeasePtr wait_for_seat(Lock &lock, const Checkout &request, const Watch &watch);
     void await(Lock &lock, const std::function<void(Done)> &start);
     void end_leftovers(Lock &lock);
     void forget_listener(Lock &lock, const LeasePtr &lease);

@@ -39,4 +39,6 @@ inline Failure bad_config(const std::string &cause) {
     return {CLOUDLICENSES_KIND_CONFIG, "license client configuration: " + cause};
 }
 
+inline Failure is_closed() { return bad_config("the client is closed"); }
+
 } // namespace cloudlicenses::core

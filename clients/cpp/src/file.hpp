@@ -1,6 +1,8 @@
 #pragma once
 
 #include <fcntl.h>
+#include <sys/file.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <atomic>
@@ -66,5 +68,18 @@ public:
 private:
     std::atomic<int> fd_{-1};
 };
+
+inline void make_directories(const std::string &path) {
+    for (size_t end = 0; end != std::string::npos;) {
+        end = path.find('/', end + 1);
+        mkdir(path.substr(0, end).c_str(), 0700);
+    }
+}
+
+inline bool lock_file(const File &file) { return file && flock(file.fd(), LOCK_EX | LOCK_NB) == 0; }
+
+inline bool write_whole(const File &file, const std::string &text) {
+    return write(file.fd(), text.data(), text.size()) == static_cast<ssize_t>(text.size());
+}
 
 } // namespace cloudlicenses::core

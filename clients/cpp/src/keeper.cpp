@@ -28,6 +28,11 @@ Failure ended_before(const Grant &grant) {
     return failure;
 }
 
+std::string beat_members(const Lease &lease) {
+    return lease_members(lease.grant.lease_id, lease.request.token ? "token" : nullptr) +
+           (lease.idle ? ",\"idle\":true" : "");
+}
+
 } // namespace
 
 Keeper::Keeper(const Settings &settings, Timers &timers, Caller &caller, Notes &notes,
@@ -53,43 +58,67 @@ void Keeper::advance(Time now, Duration wall_clock) {
     }
 }
 
-LeasePtr Keeper::checkout(Checkout request, Done done) {
-    if (request.product_id.empty()) {
-        request.product_id = settings_.product_id;
-    }
-    if (request.product_id.empty()) {
-        throw bad_config("neither the request nor the client has a product_id");
-    }
-    auto lease = std::make_shared<Lease>();
-    lease->members = checkout_members(request);
-    lease->with_token = request.token;
-
+LeasePtr Keeper::checkout(Checkout request, Done done, Wait::Told told) {
+    check_duration("wait", request.wait);
+    request.product_id = product_of(request.product_id, settings_);
     Call call;
-    call.members = lease->members;
+    call.members = checkout_members(request);
     call.key = trimmed(request.idempotency_key); // as a header arrives; a batch would keep the space
     check_header("idempotency_key", call.key);
     call.key = call.key.empty() ? new_uuid() : call.key;
+    auto lease = std::make_shared<Lease>();
     lease->key = call.key;
-    call.deadline = timers_.now() + settings_.timeout;
-    call.done = [this, lease, asked_at = timers_.now(), done = std::move(done)](const Outcome &got) {
+    lease->request = request;
+
+    const auto ended = [this, lease, done = std::move(done)](const Outcome &got, Time asked_at) {
+        waits_.erase(lease);
         if (got.failure) {
             done(got.failure);
             return;
         }
-        lease->state = Lease::State::held;
-        if (got.grant.ended_at.empty()) {
-            adopt(lease, got, asked_at);
-        } else {
-            lease->grant = got.grant;
-            lose(lease, ended_before(got.grant));
-        }
+        take(lease, got, asked_at);
         if (closed_) {
             give_back(lease, nullptr);
         }
-        done(closed_ ? std::optional(bad_config("the client is closed")) : std::nullopt);
+        done(closed_ ? std::optional(is_closed()) : std::nullopt);
     };
-    caller_.start(std::move(call));
+    if (request.wait == 0ms) {
+        call.deadline = timers_.now() + settings_.timeout;
+        call.done = [ended, asked_at = timers_.now()](const Outcome &got) { ended(got, asked_at); };
+        caller_.start(std::move(call));
+        return lease;
+    }
+    const auto too_late = [this, lease](const Outcome &got, Time asked_at) {
+        take(lease, got, asked_at);
+        give_back(lease, nullptr);
+    };
+    const auto wait = std::make_shared<Wait>(settings_, timers_, caller_, std::move(call),
+                                             Wait::Listener{std::move(told), ended, too_late});
+    waits_[lease] = wait;
+    wait->start(request.wait);
     return lease;
+}
+
+void Keeper::stop_waiting(const LeasePtr &lease, const Failure &cause) {
+    if (const auto found = waits_.find(lease); found != waits_.end()) {
+        found->second->stop(cause);
+    }
+}
+
+void Keeper::take(const LeasePtr &lease, const Outcome &outcome, Time asked_at) {
+    // The application goes on with the product that it got, and pays no more than it agreed to.
+    Checkout &again = lease->request;
+    again.product_id = again.fallbacks.empty() ? again.product_id : outcome.grant.product_id;
+    again.allow_overage = again.allow_overage.value_or(again.wait == 0ms);
+    again.fallbacks.clear();
+    again.wait = 0ms;
+    lease->state = Lease::State::held;
+    if (outcome.grant.ended_at.empty()) {
+        adopt(lease, outcome, asked_at);
+    } else {
+        lease->grant = outcome.grant;
+        lose(lease, ended_before(outcome.grant));
+    }
 }
 
 void Keeper::adopt(const LeasePtr &lease, const Outcome &outcome, Time asked_at) {
@@ -107,7 +136,7 @@ void Keeper::adopt(const LeasePtr &lease, const Outcome &outcome, Time asked_at)
     if (lease->lapses_at - timers_.now() < grant.interval) {
         spare(*lease);
     }
-    if (grant.replayed) {
+    if (grant.replayed || lease->idle) {
         plan(lease, 0ms);
     } else {
         plan_beat(lease, outcome.sent_at);
@@ -126,7 +155,7 @@ void Keeper::plan(const LeasePtr &lease, Duration pause) {
 void Keeper::plan_beat(const LeasePtr &lease, Time extended_at) {
     const Duration pause = scaled(lease->grant.interval, 1 - timers_.chance() / 5);
     lease->trouble.clear();
-    plan(lease, std::max(0ms, extended_at + pause - timers_.now()));
+    plan(lease, lease->idle_unsent ? 0ms : std::max(0ms, extended_at + pause - timers_.now()));
 }
 
 void Keeper::plan_retry(const LeasePtr &lease, const Failure &failure) {
@@ -160,12 +189,14 @@ void Keeper::send(const LeasePtr &lease, Op op, Time deadline) {
     call.op = op;
     call.deadline = deadline;
     if (op == Op::checkout) {
-        call.members = lease->members;
+        call.members = checkout_members(lease->request);
         call.key = lease->key;
         call.unknown = lease->renewal->unknown;
+    } else if (op == Op::heartbeat) {
+        call.members = beat_members(*lease);
+        lease->idle_unsent = false;
     } else {
-        const bool token = op == Op::heartbeat && lease->with_token;
-        call.members = lease_members(lease->grant.lease_id, token ? "token" : nullptr);
+        call.members = lease_members(lease->grant.lease_id);
     }
     call.done = [this, lease, op](const Outcome &outcome) {
         lease->call = nullptr;
@@ -178,6 +209,20 @@ void Keeper::send(const LeasePtr &lease, Op op, Time deadline) {
         }
     };
     lease->call = caller_.start(std::move(call));
+}
+
+void Keeper::set_idle(const LeasePtr &lease, bool idle) {
+    if (std::exchange(lease->idle, idle) == idle || lease->state != Lease::State::held ||
+        lease->renewal) {
+        return;
+    }
+    lease->idle_unsent = true;
+    if (lease->call) { // a second heartbeat could overtake it, so that one follows its answer
+        lease->call->members = beat_members(*lease);
+    } else {
+        timers_.cancel(lease->timer);
+        plan(lease, 0ms);
+    }
 }
 
 void Keeper::beat(const LeasePtr &lease) {
@@ -248,108 +293,6 @@ void Keeper::renewed(const LeasePtr &lease, const Outcome &outcome) {
         lose(lease, failure);
     } else {
         plan_retry(lease, failure);
-    }
-}
-
-void Keeper::give_back(const LeasePtr &lease, Done done) {
-    if (done) {
-        lease->returners.push_back(std::move(done));
-    }
-    if (lease->state == Lease::State::ended) {
-        returned(lease, std::nullopt);
-        return;
-    }
-    const bool held = std::exchange(lease->state, Lease::State::leaving) == Lease::State::held;
-    if (held && lease->call && lease->renewal) {
-        // Its answer says whether there is a new seat to return.
-        timers_.cancel(lease->timer);
-        caller_.withdraw(CallPtr(lease->call));
-    } else if (held || !lease->call) {
-        hush(*lease);
-        leave(lease);
-    }
-}
-
-void Keeper::give_back(const std::string &lease_id, Done done) {
-    std::vector<LeasePtr> own;
-    for (auto [entry, end] = by_id_.equal_range(lease_id); entry != end; ++entry) {
-        own.push_back(entry->second);
-    }
-    if (own.empty()) {
-        own.push_back(std::make_shared<Lease>());
-        own[0]->state = Lease::State::leaving;
-        own[0]->grant.lease_id = lease_id;
-    }
-    for (const LeasePtr &lease : own) { // the last one sends the return
-        give_back(lease, lease == own.back() ? std::exchange(done, nullptr) : nullptr);
-    }
-}
-
-bool Keeper::is_held(const std::string &lease_id) const {
-    const auto [first, end] = by_id_.equal_range(lease_id);
-    return std::any_of(first, end,
-                       [](const auto &entry) { return entry.second->state == Lease::State::held; });
-}
-
-void Keeper::leave(const LeasePtr &lease) {
-    // Nothing is to be returned if the old seat is gone and there is no new one, or if another
-    // checkout with the same key still uses it.
-    if (lease->renewal ? !lease->renewal->unknown : is_held(lease->grant.lease_id)) {
-        returned(lease, std::nullopt);
-    } else {
-        send(lease, lease->renewal ? Op::checkout : Op::give_back, timers_.now() + settings_.timeout);
-    }
-}
-
-void Keeper::returned(const LeasePtr &lease, const std::optional<Failure> &failure) {
-    if (!failure || failure->gone()) {
-        lease->state = Lease::State::ended;
-    }
-    // After a final refusal, the next program would be refused as well.
-    if (!failure || (failure->refused() && !failure->retryable)) {
-        forget(lease);
-    }
-    for (const Done &done : std::exchange(lease->returners, {})) {
-        done(failure);
-    }
-}
-
-void Keeper::lose(const LeasePtr &lease, const Failure &cause) {
-    hush(*lease);
-    // If only the answers to its heartbeats were lost, a lapsed lease is still worth returning.
-    const bool may_live = cause.kind == CLOUDLICENSES_KIND_LAPSED && !lease->renewal;
-    lease->state = may_live ? Lease::State::leaving : Lease::State::ended;
-    lease->loss = cause;
-    forget(lease);
-    lost_(lease);
-}
-
-void Keeper::forget(const LeasePtr &lease) {
-    for (const std::string &id : std::exchange(lease->ids, {})) {
-        for (auto [entry, end] = by_id_.equal_range(id); entry != end;) {
-            entry = entry->second == lease ? by_id_.erase(entry) : std::next(entry);
-        }
-        if (by_id_.count(id) == 0) {
-            notes_.remove(id);
-        }
-    }
-    leases_.erase(lease);
-}
-
-void Keeper::close() {
-    closed_ = true;
-    for (const LeasePtr &lease : std::set(leases_)) {
-        give_back(lease, nullptr);
-    }
-    caller_.withdraw_all(Op::checkout);
-    caller_.withdraw_all(Op::keys);
-}
-
-void Keeper::fail(const Failure &cause) {
-    for (const LeasePtr &lease : std::set(leases_)) {
-        if (lease->state == Lease::State::held) {
-            lose(lease, cause);
-        }
     }
 }
 

@@ -10,6 +10,7 @@
 
 #include "caller.hpp"
 #include "notes.hpp"
+#include "wait.hpp"
 
 namespace cloudlicenses::core {
 
@@ -28,9 +29,10 @@ struct Lease {
     std::optional<Failure> loss;
 
     // The rest is the Keeper's.
-    std::string members; // of its checkout
-    std::string key;     // of its latest checkout
-    bool with_token = false;
+    Checkout request; // as it is made again in the grace period
+    std::string key;  // of its latest checkout
+    bool idle = false;
+    bool idle_unsent = false;     // no heartbeat has been started since it changed
     std::vector<std::string> ids; // all that it has had
     Time lapses_at{0};
     std::string trouble; // with the last heartbeat
@@ -60,7 +62,10 @@ public:
     bool has_leases() const { return !leases_.empty(); }
 
     // The lease is of use once `done` was told of a success.
-    LeasePtr checkout(Checkout request, Done done);
+    LeasePtr checkout(Checkout request, Done done, Wait::Told told = nullptr);
+    // Ends a checkout's wait with a failure, unless it is over.
+    void stop_waiting(const LeasePtr &lease, const Failure &cause);
+    void set_idle(const LeasePtr &lease, bool idle);
     void give_back(const LeasePtr &lease, Done done);
     void give_back(const std::string &lease_id, Done done);
     // Returns all leases, and those that are still being granted.
@@ -69,6 +74,7 @@ public:
     void fail(const Failure &cause);
 
 private:
+    void take(const LeasePtr &lease, const Outcome &outcome, Time asked_at);
     void adopt(const LeasePtr &lease, const Outcome &outcome, Time asked_at);
     void plan(const LeasePtr &lease, Duration pause);
     void plan_beat(const LeasePtr &lease, Time extended_at);
@@ -95,6 +101,7 @@ private:
     Duration wall_clock_{0};
     bool closed_ = false;
     std::set<LeasePtr> leases_;
+    std::map<LeasePtr, std::shared_ptr<Wait>> waits_;
     std::multimap<std::string, LeasePtr> by_id_; // a repeated idempotency key gives one ID twice
 };
 

@@ -1,7 +1,6 @@
 #include "notes.hpp"
 
 #include <dirent.h>
-#include <sys/file.h>
 #include <sys/stat.h>
 
 #include <algorithm>
@@ -45,19 +44,6 @@ std::vector<std::string> noted(std::string_view text) {
         }
     }
     return in_order(live);
-}
-
-void make_directories(const std::string &path) {
-    for (size_t end = 0; end != std::string::npos;) {
-        end = path.find('/', end + 1);
-        mkdir(path.substr(0, end).c_str(), 0700);
-    }
-}
-
-bool lock_file(const File &file) { return file && flock(file.fd(), LOCK_EX | LOCK_NB) == 0; }
-
-bool write_whole(const File &file, const std::string &text) {
-    return write(file.fd(), text.data(), text.size()) == static_cast<ssize_t>(text.size());
 }
 
 } // namespace

@@ -134,7 +134,24 @@ void check_duration(const std::string &name, Duration value) {
     }
 }
 
-Settings::Settings(const Wishes &wishes) : Wishes(wishes) {
+std::string product_of(const std::string &named, const Settings &settings) {
+    if (named.empty() && settings.product_id.empty()) {
+        throw bad_config("neither the request nor the client has a product_id");
+    }
+    check_utf8("product_id", named);
+    return named.empty() ? settings.product_id : named;
+}
+
+std::string checked_key(const std::string &key_id, std::string_view base64url) {
+    check_utf8("key_id", key_id);
+    const auto bytes = from_base64url(base64url);
+    if (!bytes || bytes->size() != 32) {
+        throw bad_config("the key " + json_string(key_id) + " is not 32 bytes in base64url");
+    }
+    return *bytes;
+}
+
+Settings::Settings(const Wishes &wishes) : Wishes(wishes), machine(machine_id()) {
     locate_server();
     fill(api_key, environment("LICENSE_API_KEY"));
     if (api_key.empty()) {
@@ -153,6 +170,10 @@ Settings::Settings(const Wishes &wishes) : Wishes(wishes) {
     check_duration("grace", grace);
     check_duration("timeout", timeout);
     check_duration("attempt_timeout", attempt_timeout);
+    check_utf8("issuer", issuer);
+    for (const auto &[id, key] : pins) {
+        pinned[id] = checked_key(id, key);
+    }
 
     fill(hostname, machine_name());
     fill(lib_version, library_version);
@@ -251,7 +272,7 @@ void Settings::identify_application() {
 
     // Each part follows its length, so that no two ways of splitting the same bytes collide.
     std::string parts;
-    for (const std::string &part : {content.value_or(""), path, machine_id(), lib_version}) {
+    for (const std::string &part : {content.value_or(""), path, machine, lib_version}) {
         parts += std::to_string(part.size()) + ':' + part;
     }
     fill(fingerprint, "sha256:" + hex(sha256(parts)));

@@ -122,6 +122,21 @@ std::string hex(std::string_view bytes) {
     return text;
 }
 
+std::string to_base64url(std::string_view bytes) {
+    constexpr std::string_view digits =
+        "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
+    std::string text;
+    unsigned bits = 0;
+    unsigned count = 0;
+    for (const char byte : bytes) {
+        bits = bits << 8U | static_cast<unsigned char>(byte);
+        for (count += 8; count >= 6; count -= 6) {
+            text += digits[bits >> (count - 6) & 63U];
+        }
+    }
+    return count == 0 ? text : text + digits[bits << (6 - count) & 63U];
+}
+
 std::optional<std::string> from_base64url(std::string_view text) {
     constexpr std::string_view alphabet =
         "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";

@@ -19,6 +19,7 @@ std::string excerpt(std::string_view text);
 // A JSON string of a text in UTF-8.
 std::string json_string(std::string_view text);
 std::string hex(std::string_view bytes);
+std::string to_base64url(std::string_view bytes);
 // Accepts only the canonical form without padding.
 std::optional<std::string> from_base64url(std::string_view text);
 // An RFC 3339 time, since 1970.

@@ -209,6 +209,9 @@ void Transport::begin(Attempt attempt) {
         append_to(t.headers, "Expect:"); // saves a large batch one round trip
         set_option(t, CURLOPT_POSTFIELDS, t.attempt.body.c_str());
     }
+    if (t.attempt.deletes) {
+        set_option(t, CURLOPT_CUSTOMREQUEST, "DELETE");
+    }
     set_option(t, CURLOPT_HTTPHEADER, t.headers.get());
     configure(t);
     transfers_[t.easy.get()] = std::move(owned);

@@ -32,16 +32,12 @@ std::string in_seconds(Duration duration) { return std::to_string(duration / 1s)
 } // namespace
 
 void Verifier::pin(const std::string &key_id, std::string_view base64url) {
-    check_utf8("key_id", key_id);
-    const auto bytes = from_base64url(base64url);
-    if (!bytes || bytes->size() != 32) {
-        throw bad_config("the key " + json_string(key_id) + " is not 32 bytes in base64url");
-    }
+    const std::string bytes = checked_key(key_id, base64url);
     const std::lock_guard guard(mutex_);
     if (std::exchange(fetch_, nullptr)) {
         keys_.clear();
     }
-    keys_[key_id] = *bytes;
+    keys_[key_id] = bytes;
 }
 
 void Verifier::set_leeway(Duration leeway) {
@@ -79,7 +75,7 @@ bool Verifier::trusts(const std::string &issuer) const {
     return origin && home_ && origin->scheme == home_->scheme && origin->host == home_->host;
 }
 
-TokenClaims Verifier::verify(std::string_view token, Duration unix_now, Time now) {
+TokenClaims Verifier::authenticate(std::string_view token, Time now) {
     if (token.size() > most_token_bytes || std::count(token.begin(), token.end(), '.') != 2) {
         throw bad_token("want three parts, and 8 KiB at most");
     }
@@ -94,7 +90,7 @@ TokenClaims Verifier::verify(std::string_view token, Duration unix_now, Time now
     if (!ed25519_holds(key(header.key_id, now), token.substr(0, second), signature)) {
         throw bad_token("the signature does not hold");
     }
-    const auto claims = parse_token_claims(decoded(token.substr(first + 1, second - first - 1)));
+    auto claims = parse_token_claims(decoded(token.substr(first + 1, second - first - 1)));
     if (!claims) {
         throw bad_token("iat, exp or jti is missing");
     }
@@ -102,17 +98,23 @@ TokenClaims Verifier::verify(std::string_view token, Duration unix_now, Time now
         throw Failure(CLOUDLICENSES_KIND_TOKEN_ISSUER,
                       "the lease token is of another issuer: " + excerpt(claims->issuer));
     }
+    claims->key_id = header.key_id;
+    return *claims;
+}
+
+TokenClaims Verifier::verify(std::string_view token, Duration unix_now, Time now) {
+    TokenClaims claims = authenticate(token, now);
     const Duration leeway = leeway_;
-    if (unix_now >= claims->expires_at + leeway) {
+    if (unix_now >= claims.expires_at + leeway) {
         throw Failure(CLOUDLICENSES_KIND_TOKEN_EXPIRED,
-                      "the lease token expired " + in_seconds(unix_now - claims->expires_at) + " ago");
+                      "the lease token expired " + in_seconds(unix_now - claims.expires_at) + " ago");
     }
-    if (unix_now + leeway < claims->issued_at) {
+    if (unix_now + leeway < claims.issued_at) {
         throw Failure(CLOUDLICENSES_KIND_TOKEN_NOT_YET, "the lease token is from " +
-                                                            in_seconds(claims->issued_at - unix_now) +
+                                                            in_seconds(claims.issued_at - unix_now) +
                                                             " in the future");
     }
-    return *claims;
+    return claims;
 }
 
 } // namespace cloudlicenses::core

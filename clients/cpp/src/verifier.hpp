@@ -22,6 +22,8 @@ public:
 
     void pin(const std::string &key_id, std::string_view base64url);
     void set_leeway(Duration leeway);
+    // Checks the signature and the issuer, and leaves the times to the caller.
+    TokenClaims authenticate(std::string_view token, Time now);
     TokenClaims verify(std::string_view token, Duration unix_now, Time now);
 
 private:

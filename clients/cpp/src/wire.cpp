@@ -1,6 +1,7 @@
 #include "wire.hpp"
 
 #include <algorithm>
+#include <array>
 #include <nlohmann/json.hpp>
 
 #include "text.hpp"
@@ -68,6 +69,20 @@ std::optional<Outcome> keys_of(const Json &reply) {
     return outcome;
 }
 
+std::optional<Outcome> ticket_of(const Json &reply) {
+    const std::string id = text_of(reply, "ticket_id");
+    const auto is_plain = [](char c) { // it becomes part of a path
+        return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' ||
+               c == '_';
+    };
+    if (id.empty() || !std::all_of(id.begin(), id.end(), is_plain)) {
+        return std::nullopt;
+    }
+    Outcome outcome;
+    outcome.ticket = {id, integer_of(reply, "place"), seconds_of(reply, "estimated_wait_seconds")};
+    return outcome;
+}
+
 std::optional<Outcome> success_of(Op op, const Json &reply, bool replayed) {
     if (op == Op::keys) {
         return keys_of(reply);
@@ -80,7 +95,7 @@ std::optional<Outcome> success_of(Op op, const Json &reply, bool replayed) {
     if (grant.lease_id.empty() || has_controls(grant.lease_id) || !end) {
         return std::nullopt;
     }
-    if (op != Op::checkout) {
+    if (op != Op::checkout && op != Op::wait) {
         return outcome;
     }
     grant.license_id = text_of(reply, "license_id");
@@ -89,12 +104,14 @@ std::optional<Outcome> success_of(Op op, const Json &reply, bool replayed) {
     grant.type = text_of(reply, "type");
     grant.count = integer_of(reply, "count");
     grant.overage_count = integer_of(reply, "overage_count");
+    grant.shared_count = integer_of(reply, "shared_count");
     grant.ttl = *end - parse_time(text_of(reply, "issued_at")).value_or(*end);
     grant.interval = seconds_of(reply, "heartbeat_seconds").value_or(0ms);
     grant.replayed = replayed;
     grant.ended_at = text_of(reply, "ended_at");
     grant.reason = text_of(reply, "reason");
-    return grant.ttl > 0ms && grant.interval > 0ms ? std::optional(outcome) : std::nullopt;
+    const bool usable = truth_of(reply, "borrowed") || (grant.ttl > 0ms && grant.interval > 0ms);
+    return usable ? std::optional(outcome) : std::nullopt;
 }
 
 // The invalid fields of a problem, named as if their call had gone by itself.
@@ -157,6 +174,17 @@ std::string text_member(const char *name, const std::string &value) {
     return json_string(name) + ':' + json_string(value);
 }
 
+constexpr std::array<std::pair<const char *, std::string SeatRecord::*>, 8> seat_members{{
+    {"product_id", &SeatRecord::product_id},
+    {"request", &SeatRecord::request},
+    {"idempotency_key", &SeatRecord::idempotency_key},
+    {"lease_id", &SeatRecord::lease_id},
+    {"fingerprint", &SeatRecord::fingerprint},
+    {"token", &SeatRecord::token},
+    {"key_id", &SeatRecord::key_id},
+    {"public_key", &SeatRecord::public_key},
+}};
+
 } // namespace
 
 std::string checkout_members(const Checkout &checkout) {
@@ -174,7 +202,20 @@ std::string checkout_members(const Checkout &checkout) {
     if (checkout.ttl_seconds != 0) {
         members += ",\"ttl_seconds\":" + std::to_string(checkout.ttl_seconds);
     }
-    members += checkout.allow_overage ? "" : ",\"allow_overage\":false";
+    if (const bool usual = checkout.wait == 0ms; checkout.allow_overage.value_or(usual) != usual) {
+        members += usual ? ",\"allow_overage\":false" : ",\"allow_overage\":true";
+    }
+    if (!checkout.project.empty()) {
+        members += ',' + text_member("project", checkout.project);
+    }
+    if (!checkout.fallbacks.empty()) {
+        members += ",\"fallbacks\":[";
+        for (const std::string &fallback : checkout.fallbacks) {
+            check_utf8("a fallback", fallback);
+            members += json_string(fallback) + ',';
+        }
+        members.back() = ']';
+    }
     members += checkout.token ? ",\"token\":true" : "";
     if (const std::string metadata = trimmed(checkout.metadata); !metadata.empty()) {
         if (metadata[0] != '{' || !parse_json(metadata).is_object()) {
@@ -190,12 +231,30 @@ std::string lease_members(const std::string &lease_id, const char *flag) {
            (flag != nullptr ? ',' + json_string(flag) + ":true" : "");
 }
 
+std::string wait_members(Duration hold, const std::string &ticket_id) {
+    return ",\"wait_seconds\":" + std::to_string(hold / 1s) +
+           (ticket_id.empty() ? "" : ',' + text_member("ticket_id", ticket_id));
+}
+
+std::string borrow_members(int64_t seconds) {
+    if (seconds < 60 || seconds > 30 * 24h / 1s) {
+        throw bad_config("a seat can be borrowed for a minute to 30 days, not for " +
+                         std::to_string(seconds) + " s");
+    }
+    return ",\"borrow_seconds\":" + std::to_string(seconds);
+}
+
 const char *name_of(Op op) {
-    return op == Op::checkout ? "checkout" : op == Op::heartbeat ? "heartbeat" : "return";
+    return op == Op::give_back ? "return" : op == Op::heartbeat ? "heartbeat" : "checkout";
 }
 
 std::optional<Outcome> parse_reply(Op op, const Response &response) {
-    return success_of(op, parse_json(response.body), response.replayed);
+    if (op == Op::leave_queue) {
+        return response.status == 204 ? std::optional(Outcome()) : std::nullopt;
+    }
+    const Json reply = parse_json(response.body);
+    return op == Op::wait && response.status == 202 ? ticket_of(reply)
+                                                    : success_of(op, reply, response.replayed);
 }
 
 std::vector<std::optional<Outcome>> parse_batch(const std::vector<Op> &ops, const Response &response) {
@@ -229,9 +288,27 @@ std::optional<TokenClaims> parse_token_claims(std::string_view text) {
     if (!issued_at || !expires_at || text_of(c, "jti").empty()) {
         return std::nullopt;
     }
-    return TokenClaims{text_of(c, "jti"), text_of(c, "sub"), text_of(c, "iss"), text_of(c, "lic"),
-                       text_of(c, "prd"), text_of(c, "typ"), text_of(c, "fpr"), integer_of(c, "cnt"),
-                       *issued_at,        *expires_at};
+    return TokenClaims{text_of(c, "jti"), text_of(c, "sub"), text_of(c, "iss"),  text_of(c, "lic"),
+                       text_of(c, "prd"), text_of(c, "typ"), text_of(c, "fpr"),  integer_of(c, "cnt"),
+                       *issued_at,        *expires_at,       truth_of(c, "brw"), ""};
+}
+
+std::string to_json(const SeatRecord &record) {
+    std::string text = "{";
+    for (const auto &[name, member] : seat_members) {
+        text += text_member(name, record.*member) + ',';
+    }
+    text.back() = '}';
+    return text;
+}
+
+std::optional<SeatRecord> parse_seat_record(std::string_view text) {
+    const Json saved = parse_json(text);
+    SeatRecord record;
+    for (const auto &[name, member] : seat_members) {
+        record.*member = text_of(saved, name);
+    }
+    return record.lease_id.empty() && record.request.empty() ? std::nullopt : std::optional(record);
 }
 
 } // namespace cloudlicenses::core

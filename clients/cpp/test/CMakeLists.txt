@@ -5,7 +5,7 @@ add_compile_options(-O0) # nothing here is worth the optimizer's time
 add_executable(driver driver.cpp)
 target_link_libraries(driver PRIVATE cloudlicenses nlohmann_json::nlohmann_json)
 
-add_executable(unit caller_test.cpp host_test.cpp keeper_test.cpp notes_test.cpp settings_test.cpp
-  verifier_test.cpp wire_test.cpp)
-set_target_properties(unit PROPERTIES UNITY_BUILD ON)
+add_executable(unit borrower_test.cpp caller_test.cpp host_test.cpp keeper_test.cpp notes_test.cpp
+  settings_test.cpp verifier_test.cpp wait_test.cpp wire_test.cpp)
+set_target_properties(unit PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 0)
 target_link_libraries(unit PRIVATE cloudlicenses_objects GTest::gtest_main)

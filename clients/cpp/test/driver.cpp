@@ -47,6 +47,7 @@ Json describe(const cl::Error &error) {
     } else {
         json["kind"] = is<cl::LapsedError>(error)         ? "lapsed"
                        : is<cl::ConfigError>(error)       ? "config"
+                       : is<cl::NotBorrowedError>(error)  ? "not_borrowed"
                        : is<cl::TokenExpiredError>(error) ? "token_expired"
                        : is<cl::TokenNotYetError>(error)  ? "token_not_yet"
                        : is<cl::TokenIssuerError>(error)  ? "token_issuer"
@@ -68,6 +69,34 @@ Json state_of(const cl::Lease &lease) {
         state["token"] = lease.token();
     }
     return state;
+}
+
+Json state_of(const cl::BorrowedSeat &seat) {
+    Json state{{"id", seat.id()}};
+    state["product_id"] = seat.product_id();
+    state["user"] = seat.user();
+    state["count"] = seat.count();
+    state["remaining_seconds"] = seat.remaining().count() / 1000;
+    return state;
+}
+
+cl::Request request_of(const Json &command) {
+    cl::Request request;
+    request.user = text(command, "user");
+    request.product_id = text(command, "product_id");
+    request.vendor_id = text(command, "vendor_id");
+    request.count = command.value("count", 1);
+    request.version = text(command, "version");
+    request.ttl = std::chrono::seconds(command.value("ttl_seconds", 0));
+    request.allow_overage = command.value("allow_overage", true);
+    request.token = command.value("token", false);
+    request.metadata = command.contains("metadata") ? command["metadata"].dump() : "";
+    request.idempotency_key = text(command, "idempotency_key");
+    request.overage_when_waiting = command.value("allow_overage", false);
+    request.wait = milliseconds(command.value("wait_ms", 0));
+    request.fallbacks = command.value("fallbacks", std::vector<std::string>());
+    request.project = text(command, "project");
+    return request;
 }
 
 class Driver {
@@ -97,8 +126,23 @@ private:
         if (op == "state") {
             return state(*lease(command));
         }
+        const std::chrono::seconds duration(command.value("seconds", 0));
+        if (op == "borrow") {
+            return state_of(client().borrow(request_of(command), duration));
+        }
+        if (op == "borrowed" || op == "extend") {
+            cl::BorrowedSeat seat = client().borrowed(text(command, "product_id"));
+            if (op == "extend") {
+                seat.extend(duration);
+            }
+            return state_of(seat);
+        }
         if (op == "return") {
             lease(command)->give_back();
+        } else if (op == "idle") {
+            lease(command)->set_idle(command.at("idle"));
+        } else if (op == "return_borrowed") {
+            client().give_back_borrowed(text(command, "product_id"));
         } else if (op == "return_id") {
             client().give_back(text(command, "lease_id"));
         } else {
@@ -131,17 +175,13 @@ private:
     }
 
     Json checkout(const Json &command) {
-        cl::Request request;
-        request.user = text(command, "user");
-        request.product_id = text(command, "product_id");
-        request.vendor_id = text(command, "vendor_id");
-        request.count = command.value("count", 1);
-        request.version = text(command, "version");
-        request.ttl = std::chrono::seconds(command.value("ttl_seconds", 0));
-        request.allow_overage = command.value("allow_overage", true);
-        request.token = command.value("token", false);
-        request.metadata = command.contains("metadata") ? command["metadata"].dump() : "";
-        request.idempotency_key = text(command, "idempotency_key");
+        cl::Request request = request_of(command);
+        std::vector<int> places;
+        request.on_waiting = [&places](const cl::Waiting &waiting) {
+            if (places.empty() || places.back() != waiting.place) {
+                places.push_back(waiting.place);
+            }
+        };
         const auto lease = std::make_shared<cl::Lease>(client().checkout(request));
 
         const int id = command.at("id");
@@ -153,6 +193,8 @@ private:
         granted["type"] = lease->type();
         granted["count"] = lease->count();
         granted["overage_count"] = lease->overage_count();
+        granted["shared_count"] = lease->shared_count();
+        granted["places"] = places;
         granted["replayed"] = lease->replayed();
         const std::lock_guard guard(mutex_);
         leases_[id] = lease;

@@ -32,7 +32,7 @@ private:
     int count_ = 0;
 };
 
-// A server on loopback that grants everything, and refuses heartbeats.
+// A server on loopback that grants everything but to those who wait, and refuses heartbeats.
 class Server {
 public:
     Server() {
@@ -62,12 +62,13 @@ public:
 
     Folder folder;
     Options options;
-    Count checkouts, returns;
+    Count checkouts, returns, leaves;
 
 private:
     void serve(int peer) {
         std::string request;
-        for (char c = 0; !ends_with(request, "}") && read(peer, &c, 1) == 1;) {
+        const auto end = [&request] { return starts_with(request, "DELETE") ? "\r\n\r\n" : "}"; };
+        for (char c = 0; !ends_with(request, end()) && read(peer, &c, 1) == 1;) {
             request += c;
         }
         std::string head = "HTTP/1.1 200 OK\r\nConnection: close\r\n\r\n";
@@ -77,6 +78,13 @@ private:
             body = problem("lease_released");
         } else if (has(request, "/return")) {
             returns.add();
+        } else if (starts_with(request, "DELETE /api/v1/queue/ticket-1 ")) {
+            head.replace(9, 6, "204 No Content");
+            body.clear();
+            leaves.add();
+        } else if (has(request, "wait_seconds")) {
+            head.replace(9, 6, "202 Accepted");
+            body = ticket(3, "840");
         } else {
             checkouts.add();
             if (has(request, "doomed")) { // a replayed grant gets a heartbeat at once
@@ -113,6 +121,7 @@ TEST(Host, NullIsAnError) {
     cloudlicenses_lease *lease = nullptr;
     cloudlicenses_verifier *verifier = nullptr;
     cloudlicenses_claims *claims = nullptr;
+    cloudlicenses_borrowed *seat = nullptr;
     cloudlicenses_options *options = cloudlicenses_options_new();
     cloudlicenses_options_set_hostname(options, nullptr);
     cloudlicenses_options_set_hostname(nullptr, "ws-042");
@@ -122,6 +131,9 @@ TEST(Host, NullIsAnError) {
           cloudlicenses_checkout(nullptr, nullptr, &lease), cloudlicenses_return(nullptr, nullptr),
           cloudlicenses_lease_return(nullptr), cloudlicenses_lease_loss(nullptr),
           cloudlicenses_lease_on_lost(nullptr, nullptr, nullptr),
+          cloudlicenses_lease_set_idle(nullptr, 1), cloudlicenses_borrow(nullptr, nullptr, 60, &seat),
+          cloudlicenses_find_borrowed(nullptr, "", &seat), cloudlicenses_return_borrowed(nullptr, ""),
+          cloudlicenses_borrowed_extend(nullptr, 60), cloudlicenses_borrowed_return(nullptr),
           cloudlicenses_verifier_new(nullptr, nullptr, &verifier),
           cloudlicenses_verifier_pin_key(nullptr, "", ""),
           cloudlicenses_verify(nullptr, "", &claims)}) {
@@ -132,6 +144,7 @@ TEST(Host, NullIsAnError) {
     cloudlicenses_client_free(client);
     cloudlicenses_lease_free(lease);
     EXPECT_TRUE(!cloudlicenses::Lease().held() && cloudlicenses::Lease().id().empty());
+    EXPECT_TRUE(BorrowedSeat().remaining() == 0ms && BorrowedSeat().id().empty());
 }
 
 TEST(Host, ALeaseMayOutliveItsClientInC) {
@@ -187,6 +200,52 @@ TEST(Host, ACallbackMayDestroyItsLeaseAndClientAndThrow) {
         throw 7;
     });
     EXPECT_TRUE(destroyed.reaches(1));
+}
+
+Request patient_request(std::function<void(const Waiting &)> on_waiting) {
+    Request request;
+    request.user = "alice";
+    request.wait = 1min;
+    request.on_waiting = std::move(on_waiting);
+    return request;
+}
+
+TEST(Host, AnotherThreadCancelsAWait) {
+    Server server;
+    const cloudlicenses::Client client(server.options);
+    Count told;
+    Request request = patient_request([&told](const Waiting &waiting) {
+        EXPECT_TRUE(waiting.place == 3 && waiting.estimate == 14min);
+        told.add();
+    });
+    std::thread other([&told, canceler = request.canceler.emplace()] {
+        EXPECT_TRUE(told.reaches(1));
+        canceler.cancel();
+    });
+    EXPECT_THROW((void)client.checkout(request), CanceledError);
+    other.join();
+    EXPECT_TRUE(server.leaves.reaches(1));
+    EXPECT_THROW((void)client.checkout(request), CanceledError);
+    EXPECT_FALSE(server.leaves.reaches(2, 0s));
+}
+
+TEST(Host, TheCallbackOfAWaitMayUseTheClientAndThrow) {
+    Server server;
+    const cloudlicenses::Client client(server.options);
+    const Request request = patient_request([&client](const Waiting & /*waiting*/) {
+        EXPECT_TRUE(client.checkout("bob").held());
+        throw 7;
+    });
+    EXPECT_THROW((void)client.checkout(request), int);
+    EXPECT_TRUE(server.leaves.reaches(1));
+}
+
+TEST(Host, ClosingTheClientLeavesTheQueue) {
+    Server server;
+    const cloudlicenses::Client client(server.options);
+    const Request request = patient_request([&client](const Waiting & /*waiting*/) { client.close(); });
+    EXPECT_THROW((void)client.checkout(request), ConfigError);
+    EXPECT_TRUE(server.leaves.reaches(1));
 }
 
 TEST(Host, AChildLeavesItsParentsSeatsAlone) {

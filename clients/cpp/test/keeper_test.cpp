@@ -26,6 +26,28 @@ TEST(Keeper, LapseCountsFromWhenTheHeartbeatWasSent) {
     EXPECT_TRUE(has(lease->loss->message, "no network"));
 }
 
+TEST(Keeper, AChangeOfIdlenessFollowsTheHeartbeatOnItsWay) {
+    Rig rig;
+    const LeasePtr lease = rig.take();
+    rig.keeper.set_idle(lease, true);
+    const Attempt idle = rig.sent().at(0);
+    rig.keeper.set_idle(lease, false);
+    EXPECT_TRUE(has(idle.body, R"("idle":true)") && rig.pass(2s).empty());
+    rig.answer(idle, 200, grant("lease-1"));
+    const Attempt busy = rig.sent().at(0);
+    rig.answer(busy, 200, grant("lease-1"));
+    rig.keeper.set_idle(lease, false);
+    EXPECT_TRUE(!has(busy.body, "idle") && rig.pass(1min).empty());
+}
+
+TEST(Keeper, ASeatThatIsTakenAgainIsIdleAgain) {
+    Rig rig(with_grace(1h));
+    rig.keeper.set_idle(rig.take(), true);
+    rig.answer(rig.next(), 410, problem("lease_expired"));
+    rig.answer(rig.next(), 201, grant("lease-2"));
+    EXPECT_EQ(rig.sent().at(0).body, R"({"lease_id":"lease-2","idle":true})");
+}
+
 TEST(Keeper, WakingIsFollowedByAHeartbeat) {
     Rig rig;
     rig.take();

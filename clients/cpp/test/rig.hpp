@@ -75,6 +75,11 @@ inline std::string grant(const std::string &id, const std::string &more = "") {
            more + "}";
 }
 
+inline std::string ticket(int place, const std::string &estimate = "null") {
+    return R"({"ticket_id":"ticket-1","place":)" + std::to_string(place) +
+           R"(,"estimated_wait_seconds":)" + estimate + "}";
+}
+
 inline std::string problem(const std::string &code) { return R"({"code":")" + code + R"("})"; }
 
 // A client's logic, with the test in the place of its clock and its network.

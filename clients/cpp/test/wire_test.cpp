@@ -14,6 +14,8 @@ TEST(Text, OnlyWellFormedUtf8Passes) {
 
 TEST(Text, Base64HasOneSpelling) {
     EXPECT_EQ(from_base64url("_-8").value(), "\xff\xef");
+    EXPECT_EQ(to_base64url("\xff\xef") + ' ' + to_base64url("a") + ' ' + to_base64url("abc"),
+              "_-8 YQ YWJj");
     for (const char *text : {"_-9", "_-8=", "/+8", "A"}) {
         EXPECT_FALSE(from_base64url(text)) << text;
     }
@@ -45,6 +47,15 @@ TEST(Wire, ARefusalInABatchReadsLikeOneOfItsOwn) {
     EXPECT_EQ(outcomes.at(0)->failure->message,
               "license server: no; /user: is empty (invalid_field, HTTP 422, request req-1)");
     EXPECT_TRUE(outcomes.at(0)->failure->retry_after == 2s && !outcomes.at(1));
+}
+
+TEST(Wire, ATicketCannotNameAnotherPath) {
+    Response response;
+    response.status = 202;
+    response.body = ticket(1);
+    EXPECT_TRUE(parse_reply(Op::wait, response) && !parse_reply(Op::checkout, response));
+    response.body = R"({"ticket_id":"../keys/1","place":1})";
+    EXPECT_FALSE(parse_reply(Op::wait, response));
 }
 
 TEST(Wire, DeepNestingDoesNotOverflowTheStack) {

@@ -5,9 +5,9 @@
  * Strings  are UTF-8, except paths, and end with NUL. The library copies what it keeps.
  * NULL     is an error unless a function says otherwise. Getters answer it with "" or 0, and the
  *          _free functions ignore it.
- * Threads  Clients, leases and verifiers may be used by several threads at once, but must not be
- *          freed meanwhile. Options and requests may be shared once they no longer change. No
- *          function is a cancellation point or may be called from a signal handler.
+ * Threads  Handles may be used by several threads at once, but must not be freed meanwhile. Options
+ *          and requests may be shared once they no longer change. No function is a cancellation
+ *          point, and only cloudlicenses_canceler_cancel may be called from a signal handler.
  * fork     Handles belong to the process that made them. In a child they fail with
  *          CLOUDLICENSES_KIND_CONFIG and leave the parent's seats alone.
  * ABI      There are only opaque pointers, strings and integers. Later releases add functions.
@@ -28,7 +28,9 @@ typedef struct cloudlicenses_error cloudlicenses_error;
 typedef struct cloudlicenses_options cloudlicenses_options;
 typedef struct cloudlicenses_client cloudlicenses_client;
 typedef struct cloudlicenses_request cloudlicenses_request;
+typedef struct cloudlicenses_canceler cloudlicenses_canceler;
 typedef struct cloudlicenses_lease cloudlicenses_lease;
+typedef struct cloudlicenses_borrowed cloudlicenses_borrowed;
 typedef struct cloudlicenses_verifier cloudlicenses_verifier;
 typedef struct cloudlicenses_claims cloudlicenses_claims;
 
@@ -47,7 +49,9 @@ enum {
     CLOUDLICENSES_KIND_TOKEN_EXPIRED = 6, /* by this machine's clock */
     CLOUDLICENSES_KIND_TOKEN_NOT_YET = 7, /* issued in this machine's future */
     CLOUDLICENSES_KIND_TOKEN_ISSUER = 8,  /* of another tenant */
-    CLOUDLICENSES_KIND_SYSTEM = 9         /* out of memory, threads or descriptors */
+    CLOUDLICENSES_KIND_SYSTEM = 9,        /* out of memory, threads or descriptors */
+    CLOUDLICENSES_KIND_NOT_BORROWED = 10, /* no borrowed seat can be proved; the message says why */
+    CLOUDLICENSES_KIND_CANCELED = 11      /* the application has ended a wait */
 };
 
 int cloudlicenses_error_kind(const cloudlicenses_error *error);
@@ -101,9 +105,14 @@ void cloudlicenses_options_set_user_agent(cloudlicenses_options *options, const 
 void cloudlicenses_options_set_application(cloudlicenses_options *options, const char *path);
 /* Is sent instead of the computed fingerprint. */
 void cloudlicenses_options_set_fingerprint(cloudlicenses_options *options, const char *value);
-/* Where leases are noted for recovery after a crash; "/dev/null" for nowhere. Default:
- * cloudlicenses/leases in the user's cache folder. */
+/* Where leases are noted for recovery after a crash, and borrowed seats are kept; "/dev/null" for
+ * nowhere. Default: cloudlicenses/leases in the user's cache folder. */
 void cloudlicenses_options_set_lease_dir(cloudlicenses_options *options, const char *path);
+/* What borrowed seats and the client's verifiers trust: the issuer, compared exactly, and "kid" and
+ * "x" of entries of /.well-known/jwks.json. Default: the server on any port, and its keys. */
+void cloudlicenses_options_set_issuer(cloudlicenses_options *options, const char *url);
+void cloudlicenses_options_pin_key(cloudlicenses_options *options, const char *key_id,
+                                   const char *public_key);
 /* How long a lease outlasts its TTL while the server is away. */
 void cloudlicenses_options_set_grace_ms(cloudlicenses_options *options, int64_t ms);
 /* Bounds a call with all its retries. Default: 30 s. */
@@ -123,7 +132,7 @@ const char *cloudlicenses_client_application(const cloudlicenses_client *client)
 /* Returns all seats, waiting 3 s at most, and makes later calls fail. The program's ordinary end
  * does this too. What could not be returned is left to the next program. */
 void cloudlicenses_client_close(cloudlicenses_client *client);
-/* Closes the client first. Its leases and verifiers may be freed afterwards. */
+/* Closes the client first. Its other handles may be freed afterwards. */
 void cloudlicenses_client_free(cloudlicenses_client *client);
 
 /* ---- Requests. cloudlicenses_checkout reports what is wrong with them. "" and 0 mean the
@@ -142,7 +151,7 @@ void cloudlicenses_request_set_count(cloudlicenses_request *request, int count);
 void cloudlicenses_request_set_version(cloudlicenses_request *request, const char *version);
 /* How long the lease lives without a heartbeat: 60 to 86400. Default: 300. */
 void cloudlicenses_request_set_ttl_seconds(cloudlicenses_request *request, int64_t seconds);
-/* 0 declines seats that cost extra. Default: 1. */
+/* 0 declines seats that cost extra. Default: 1, but 0 for a request that waits. */
 void cloudlicenses_request_set_allow_overage(cloudlicenses_request *request, int allow);
 /* 1 asks for a signed token. */
 void cloudlicenses_request_set_token(cloudlicenses_request *request, int token);
@@ -150,15 +159,43 @@ void cloudlicenses_request_set_token(cloudlicenses_request *request, int token);
 void cloudlicenses_request_set_metadata(cloudlicenses_request *request, const char *json);
 /* The key of an unfinished checkout. Default: a new one for each checkout. */
 void cloudlicenses_request_set_idempotency_key(cloudlicenses_request *request, const char *key);
+/* What the seats are for. The tenant's rules may reserve and limit seats by it. */
+void cloudlicenses_request_set_project(cloudlicenses_request *request, const char *project);
+/* A product or license that may serve in the product's place. Up to 16 are tried in order. */
+void cloudlicenses_request_add_fallback(cloudlicenses_request *request, const char *id);
+
+/* ---- Waiting ---- */
+
+/* How long the checkout waits in the queue if no seat is free, also through outages. After that it
+ * leaves the queue and is refused with CLOUDLICENSES_LICENSE_UNAVAILABLE. */
+void cloudlicenses_request_set_wait_ms(cloudlicenses_request *request, int64_t ms);
+
+/* The first place is 1. The estimate is -1 if there is none. Returns 0 to go on, or 1 to cancel. */
+typedef int (*cloudlicenses_waiting_fn)(void *context, int place, int64_t estimated_wait_ms);
+/* Has `waiting` called every few seconds while the checkout is in the queue, on the thread that
+ * called cloudlicenses_checkout. NULL removes it. */
+void cloudlicenses_request_on_waiting(cloudlicenses_request *request, cloudlicenses_waiting_fn waiting,
+                                      void *context);
+
+/* Ends waits from another thread or a signal handler. NULL if there is no memory. */
+cloudlicenses_canceler *cloudlicenses_canceler_new(void);
+void cloudlicenses_request_set_canceler(cloudlicenses_request *request,
+                                        const cloudlicenses_canceler *canceler);
+/* Its requests leave the queue and fail with CLOUDLICENSES_KIND_CANCELED, unless they have their
+ * seats already. So do those that wait with it later. */
+void cloudlicenses_canceler_cancel(cloudlicenses_canceler *canceler);
+/* May be called while requests still have it. */
+void cloudlicenses_canceler_free(cloudlicenses_canceler *canceler);
 
 /* ---- Leases ---- */
 
-/* Takes seats and keeps them by heartbeats. Blocks until the answer is definite or the timeout has
- * passed. With the key of an earlier checkout whose lease has ended, the lease is lost already. */
+/* Takes seats and keeps them by heartbeats. Blocks until the answer is definite or the timeout or
+ * wait is over. With the key of an earlier checkout whose lease has ended, it is lost already. */
 cloudlicenses_error *cloudlicenses_checkout(cloudlicenses_client *client,
                                             const cloudlicenses_request *request,
                                             cloudlicenses_lease **lease);
-/* Returns a lease by its ID. If it is this client's own, its heartbeats stop. */
+/* Returns a lease by its ID. If it is this client's own, its heartbeats stop. If it is borrowed
+ * on this machine, its proof ends. */
 cloudlicenses_error *cloudlicenses_return(cloudlicenses_client *client, const char *lease_id);
 
 /* These copy a string as snprintf does, and return its whole length without the NUL. The buffer
@@ -172,6 +209,8 @@ size_t cloudlicenses_lease_type(const cloudlicenses_lease *lease, char *buffer, 
 size_t cloudlicenses_lease_token(const cloudlicenses_lease *lease, char *buffer, size_t size);
 int cloudlicenses_lease_count(const cloudlicenses_lease *lease);
 int cloudlicenses_lease_overage_count(const cloudlicenses_lease *lease);
+/* How many of its seats another lease of the same user or host holds, where the license shares. */
+int cloudlicenses_lease_shared_count(const cloudlicenses_lease *lease);
 /* 1 if an earlier request with the same idempotency key was granted this lease. */
 int cloudlicenses_lease_replayed(const cloudlicenses_lease *lease);
 
@@ -179,6 +218,10 @@ int cloudlicenses_lease_replayed(const cloudlicenses_lease *lease);
 int cloudlicenses_lease_held(const cloudlicenses_lease *lease);
 /* Why the lease was lost; NULL if it was not. Sends nothing. */
 cloudlicenses_error *cloudlicenses_lease_loss(const cloudlicenses_lease *lease);
+
+/* 1 says that nobody uses the application, until 0 is set. If somebody waits for its seats, the
+ * lease is then lost with CLOUDLICENSES_LEASE_RELEASED. A change is sent at once, in the background. */
+cloudlicenses_error *cloudlicenses_lease_set_idle(cloudlicenses_lease *lease, int idle);
 
 /* The library owns `why`, which lasts until the function returns. */
 typedef void (*cloudlicenses_lost_fn)(void *context, const cloudlicenses_error *why);
@@ -196,6 +239,39 @@ cloudlicenses_error *cloudlicenses_lease_return(cloudlicenses_lease *lease);
 /* Returns the seats first, waiting 3 s at most; the client goes on trying in the background. Waits
  * for the lease's callback if another thread is running it, so do not hold a lock that it takes. */
 void cloudlicenses_lease_free(cloudlicenses_lease *lease);
+
+/* ---- Borrowed seats. A file in the lease folder proves them without a network. They have no
+ * heartbeats, and stay borrowed when the program ends. A product ID of "" means the client's. ---- */
+
+/* Borrows seats for 60 s to 30 days. If the product is borrowed already, that seat is extended,
+ * whatever else the request says. The request cannot wait or have fallbacks, and its TTL and key are
+ * not used: after an unfinished call, borrow again or return the product. */
+cloudlicenses_error *cloudlicenses_borrow(cloudlicenses_client *client,
+                                          const cloudlicenses_request *request, int64_t seconds,
+                                          cloudlicenses_borrowed **seat);
+/* Proves a borrowed seat, or fails with CLOUDLICENSES_KIND_NOT_BORROWED. Sends nothing. */
+cloudlicenses_error *cloudlicenses_find_borrowed(cloudlicenses_client *client, const char *product_id,
+                                                 cloudlicenses_borrowed **seat);
+/* Returns a product's seat, also one that cannot be proved any more, as after an update. The proof
+ * ends before anything is sent. After a failure it may be called again. */
+cloudlicenses_error *cloudlicenses_return_borrowed(cloudlicenses_client *client,
+                                                   const char *product_id);
+
+/* The strings last as long as the handle. */
+const char *cloudlicenses_borrowed_id(const cloudlicenses_borrowed *seat);
+const char *cloudlicenses_borrowed_license_id(const cloudlicenses_borrowed *seat);
+const char *cloudlicenses_borrowed_product_id(const cloudlicenses_borrowed *seat);
+const char *cloudlicenses_borrowed_user(const cloudlicenses_borrowed *seat);
+int cloudlicenses_borrowed_count(const cloudlicenses_borrowed *seat);
+/* Proves the seat again, and so sees what other programs have done with it: 0 once it has expired,
+ * is returned or cannot be proved, or its client is closed. Sends nothing. */
+int64_t cloudlicenses_borrowed_remaining_ms(const cloudlicenses_borrowed *seat);
+/* Keeps the seat for at least so long from now. */
+cloudlicenses_error *cloudlicenses_borrowed_extend(cloudlicenses_borrowed *seat, int64_t seconds);
+/* Like cloudlicenses_return_borrowed, but does nothing if this seat has been returned. */
+cloudlicenses_error *cloudlicenses_borrowed_return(cloudlicenses_borrowed *seat);
+/* The seat stays borrowed. */
+void cloudlicenses_borrowed_free(cloudlicenses_borrowed *seat);
 
 /* ---- Tokens ---- */
 
@@ -224,6 +300,7 @@ const char *cloudlicenses_claims_product_id(const cloudlicenses_claims *claims);
 const char *cloudlicenses_claims_type(const cloudlicenses_claims *claims);
 const char *cloudlicenses_claims_fingerprint(const cloudlicenses_claims *claims);
 int cloudlicenses_claims_count(const cloudlicenses_claims *claims);
+int cloudlicenses_claims_borrowed(const cloudlicenses_claims *claims);
 int64_t cloudlicenses_claims_issued_at_ms(const cloudlicenses_claims *claims);
 int64_t cloudlicenses_claims_expires_at_ms(const cloudlicenses_claims *claims);
 void cloudlicenses_claims_free(cloudlicenses_claims *claims);

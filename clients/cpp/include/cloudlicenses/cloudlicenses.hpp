@@ -10,7 +10,9 @@
 #include <utility>
 #include <vector>
 
+#include "borrowed.hpp"
 #include "errors.hpp"
+#include "request.hpp"
 
 namespace cloudlicenses {
 
@@ -30,26 +32,17 @@ struct Options {
     std::string user_agent;  ///< goes before this library's own name
     std::string application; ///< the file that the fingerprint is made of; default: the executable
     std::string fingerprint; ///< is sent instead of the computed one
-    std::string lease_dir;   ///< for recovery after a crash; "/dev/null" for none
+    std::string lease_dir;   ///< for recovery after a crash, and borrowed seats; "/dev/null" for none
 
     std::chrono::milliseconds grace{0};           ///< how long a lease outlasts its TTL offline
     std::chrono::milliseconds timeout{0};         ///< of a call with its retries; default: 30 s
     std::chrono::milliseconds attempt_timeout{0}; ///< default: 7 s
     bool separate = false;                        ///< concurrent calls do not share a request
-};
 
-/// What a checkout asks for. Only the user is required.
-struct Request {
-    std::string user;
-    std::string product_id;      ///< default: the client's
-    std::string vendor_id;       ///< needed only if two vendors use the same product ID
-    int count = 1;               ///< seats, granted all or none
-    std::string version;         ///< the application's, which the license must cover
-    std::chrono::seconds ttl{0}; ///< life without a heartbeat, 60 s to 24 h; default: 5 min
-    bool allow_overage = true;   ///< false declines seats that cost extra
-    bool token = false;          ///< asks for a signed token
-    std::string metadata;        ///< a JSON object of up to 4 KiB, stored with the lease
-    std::string idempotency_key; ///< of an UnfinishedError; default: a new one
+    /// What borrowed seats and the client's verifiers trust. Default: the server on any port.
+    std::string issuer{};
+    /// Maps "kid" to "x" of entries of /.well-known/jwks.json. Default: the server's keys.
+    std::map<std::string, std::string> pinned_keys{};
 };
 
 /// Seats, which are kept by heartbeats and returned by the destructor (waiting 3 s at most).
@@ -69,6 +62,8 @@ public:
     std::string token() const { return text(cloudlicenses_lease_token); }
     int count() const noexcept { return cloudlicenses_lease_count(handle()); }
     int overage_count() const noexcept { return cloudlicenses_lease_overage_count(handle()); }
+    /// How many of its seats another lease of the same user or host holds, where the license shares.
+    int shared_count() const noexcept { return cloudlicenses_lease_shared_count(handle()); }
     /// Whether an earlier request with the same idempotency key was granted this lease.
     bool replayed() const noexcept { return cloudlicenses_lease_replayed(handle()) != 0; }
 
@@ -76,6 +71,10 @@ public:
     bool held() const noexcept { return cloudlicenses_lease_held(handle()) != 0; }
     /// Throws the LapsedError or RefusedError by which the lease was lost, if it was.
     void throw_if_lost() const { detail::check(cloudlicenses_lease_loss(handle())); }
+
+    /// Says whether nobody uses the application. If somebody waits for the seats of an idle lease,
+    /// it is lost with LeaseReleasedError. A change is sent at once, in the background.
+    void set_idle(bool idle) { detail::check(cloudlicenses_lease_set_idle(handle(), idle ? 1 : 0)); }
 
     /// Has `lost` called once when the lease is lost, or right away if it is already. It runs on a
     /// thread of the client and may destroy the lease; what it throws is dropped. Other threads that
@@ -134,7 +133,7 @@ private:
 };
 
 /// Talks to one tenant's server. Copies share one client, which closes when the last of them and
-/// of its leases and verifiers is destroyed.
+/// of its leases, borrowed seats and verifiers is destroyed.
 class Client {
 public:
     /// Sends nothing. Throws ConfigError.
@@ -162,6 +161,10 @@ public:
         cloudlicenses_options_set_timeout_ms(o, options.timeout.count());
         cloudlicenses_options_set_attempt_timeout_ms(o, options.attempt_timeout.count());
         cloudlicenses_options_set_separate(o, options.separate ? 1 : 0);
+        cloudlicenses_options_set_issuer(o, c_str(options.issuer));
+        for (const auto &[id, key] : options.pinned_keys) {
+            cloudlicenses_options_pin_key(o, c_str(id), c_str(key));
+        }
         cloudlicenses_client *client = nullptr;
         detail::check(cloudlicenses_client_new(o, &client));
         client_.reset(client, cloudlicenses_client_free);
@@ -177,30 +180,43 @@ public:
     /// Takes seats. Throws a RefusedError if the server says no, and UnfinishedError if it says
     /// nothing definite. With the key of a checkout whose lease has ended, the lease is lost already.
     Lease checkout(const Request &request) const {
-        using detail::c_str;
-        const detail::Handle<cloudlicenses_request> owned{
-            cloudlicenses_request_new(c_str(request.user)), cloudlicenses_request_free};
-        cloudlicenses_request *r = owned.get();
-        cloudlicenses_request_set_product_id(r, c_str(request.product_id));
-        cloudlicenses_request_set_vendor_id(r, c_str(request.vendor_id));
-        cloudlicenses_request_set_count(r, request.count);
-        cloudlicenses_request_set_version(r, c_str(request.version));
-        cloudlicenses_request_set_ttl_seconds(r, request.ttl.count());
-        cloudlicenses_request_set_allow_overage(r, request.allow_overage ? 1 : 0);
-        cloudlicenses_request_set_token(r, request.token ? 1 : 0);
-        cloudlicenses_request_set_metadata(r, c_str(request.metadata));
-        cloudlicenses_request_set_idempotency_key(r, c_str(request.idempotency_key));
-
+        detail::CRequest c_request(request);
         Lease lease;
         lease.parts_ = std::make_unique<Lease::Parts>();
         lease.parts_->client = client_;
         cloudlicenses_lease *granted = nullptr;
-        detail::check(cloudlicenses_checkout(client_.get(), r, &granted));
+        cloudlicenses_error *error = cloudlicenses_checkout(client_.get(), c_request.get(), &granted);
         lease.parts_->lease.reset(granted);
+        c_request.check(error);
         return lease;
     }
 
-    /// Returns a lease by its ID. If it is this client's own, its heartbeats stop.
+    /// Borrows seats for a minute to 30 days. If the product is borrowed already, that seat is
+    /// extended, whatever else the request says. The request cannot wait or have fallbacks, and its
+    /// TTL and key are not used: after an UnfinishedError, borrow again or return the product.
+    BorrowedSeat borrow(const Request &request, std::chrono::seconds duration) const {
+        const detail::CRequest c_request(request);
+        cloudlicenses_borrowed *seat = nullptr;
+        detail::check(cloudlicenses_borrow(client_.get(), c_request.get(), duration.count(), &seat));
+        return {client_, seat};
+    }
+
+    /// Proves the borrowed seat of a product, by default the client's, or throws NotBorrowedError.
+    /// Sends nothing.
+    BorrowedSeat borrowed(const std::string &product_id = {}) const {
+        cloudlicenses_borrowed *seat = nullptr;
+        detail::check(cloudlicenses_find_borrowed(client_.get(), detail::c_str(product_id), &seat));
+        return {client_, seat};
+    }
+
+    /// Returns a product's borrowed seat, also one that cannot be proved any more, as after an
+    /// update. The proof ends before anything is sent. After a failure it may be called again.
+    void give_back_borrowed(const std::string &product_id = {}) const {
+        detail::check(cloudlicenses_return_borrowed(client_.get(), detail::c_str(product_id)));
+    }
+
+    /// Returns a lease by its ID. If it is this client's own, its heartbeats stop. If it is borrowed
+    /// on this machine, its proof ends.
     void give_back(const std::string &lease_id) const {
         detail::check(cloudlicenses_return(client_.get(), detail::c_str(lease_id)));
     }
@@ -223,6 +239,7 @@ struct Claims {
     std::string lease_id, user, issuer, license_id, product_id, type, fingerprint;
     int count = 0;
     Time issued_at, expires_at;
+    bool borrowed = false;
 };
 
 /// Checks tokens without asking the server about their leases.
@@ -270,7 +287,8 @@ public:
                 cloudlicenses_claims_fingerprint(c),
                 cloudlicenses_claims_count(c),
                 Claims::Time(std::chrono::milliseconds(cloudlicenses_claims_issued_at_ms(c))),
-                Claims::Time(std::chrono::milliseconds(cloudlicenses_claims_expires_at_ms(c)))};
+                Claims::Time(std::chrono::milliseconds(cloudlicenses_claims_expires_at_ms(c))),
+                cloudlicenses_claims_borrowed(c) != 0};
     }
 
 private:

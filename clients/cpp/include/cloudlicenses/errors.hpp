@@ -30,6 +30,18 @@ public:
     using Error::Error;
 };
 
+/// No borrowed seat can be proved. what() says why.
+class NotBorrowedError : public Error {
+public:
+    using Error::Error;
+};
+
+/// The application has ended a wait.
+class CanceledError : public Error {
+public:
+    using Error::Error;
+};
+
 /// A token is malformed, tampered with, or signed by an unknown key; also the base of the next three.
 class TokenError : public Error {
 public:
@@ -133,6 +145,8 @@ template <class T> using Handle = std::unique_ptr<T, void (*)(T *)>;
     case CLOUDLICENSES_KIND_TOKEN_EXPIRED: throw TokenExpiredError(message);
     case CLOUDLICENSES_KIND_TOKEN_NOT_YET: throw TokenNotYetError(message);
     case CLOUDLICENSES_KIND_TOKEN_ISSUER: throw TokenIssuerError(message);
+    case CLOUDLICENSES_KIND_NOT_BORROWED: throw NotBorrowedError(message);
+    case CLOUDLICENSES_KIND_CANCELED: throw CanceledError(message);
     default: throw Error(message);
     }
 }

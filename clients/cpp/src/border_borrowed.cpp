@@ -1,0 +1,98 @@
+// The C functions for borrowed seats.
+#include "border.hpp"
+
+using namespace cloudlicenses::core;
+
+struct cloudlicenses_borrowed {
+    cloudlicenses_borrowed(std::shared_ptr<Client> own, const Proof &proof)
+        : client(std::move(own)), claims(proof.claims), booted_at(proof.latest - boot_time()) {}
+
+    const std::shared_ptr<Client> client;
+    const TokenClaims claims; // its times are outdated by an extension
+    // Since 1970, by the last proof. With it the seat runs down even if the clock is held back.
+    std::atomic<Duration> booted_at;
+};
+
+namespace {
+
+const char *seat_claim(const cloudlicenses_borrowed *seat, std::string TokenClaims::*member) {
+    return seat != nullptr ? (seat->claims.*member).c_str() : "";
+}
+
+} // namespace
+
+cloudlicenses_error *cloudlicenses_borrow(cloudlicenses_client *client,
+                                          const cloudlicenses_request *request, int64_t seconds,
+                                          cloudlicenses_borrowed **seat) {
+    return make_handle(seat, "seat", [&] {
+        const auto &own = required(client, "client")->client;
+        return new cloudlicenses_borrowed(
+            own, borrower_of(*own).borrow(required(request, "request")->checked(), seconds));
+    });
+}
+
+cloudlicenses_error *cloudlicenses_find_borrowed(cloudlicenses_client *client, const char *product_id,
+                                                 cloudlicenses_borrowed **seat) {
+    return make_handle(seat, "seat", [&] {
+        const auto &own = required(client, "client")->client;
+        return new cloudlicenses_borrowed(own,
+                                          borrower_of(*own).prove(required(product_id, "product_id")));
+    });
+}
+
+cloudlicenses_error *cloudlicenses_return_borrowed(cloudlicenses_client *client,
+                                                   const char *product_id) {
+    return guarded([&] {
+        borrower_of(*required(client, "client")->client).give_back(required(product_id, "product_id"));
+    });
+}
+
+const char *cloudlicenses_borrowed_id(const cloudlicenses_borrowed *seat) {
+    return seat_claim(seat, &TokenClaims::lease_id);
+}
+
+const char *cloudlicenses_borrowed_license_id(const cloudlicenses_borrowed *seat) {
+    return seat_claim(seat, &TokenClaims::license_id);
+}
+
+const char *cloudlicenses_borrowed_product_id(const cloudlicenses_borrowed *seat) {
+    return seat_claim(seat, &TokenClaims::product_id);
+}
+
+const char *cloudlicenses_borrowed_user(const cloudlicenses_borrowed *seat) {
+    return seat_claim(seat, &TokenClaims::user);
+}
+
+int cloudlicenses_borrowed_count(const cloudlicenses_borrowed *seat) {
+    return seat != nullptr ? seat->claims.count : 0;
+}
+
+int64_t cloudlicenses_borrowed_remaining_ms(const cloudlicenses_borrowed *seat) {
+    Duration remaining{0};
+    quietly([&] {
+        const Borrower borrower = borrower_of(*required(seat, "seat")->client);
+        remaining = borrower.remaining({seat->claims, seat->booted_at.load()}, boot_time());
+    });
+    return remaining.count();
+}
+
+cloudlicenses_error *cloudlicenses_borrowed_extend(cloudlicenses_borrowed *seat, int64_t seconds) {
+    return guarded([&] {
+        const Borrower borrower = borrower_of(*required(seat, "seat")->client);
+        const Proof proof = borrower.extend(seat->claims, seconds);
+        seat->booted_at = proof.latest - boot_time();
+    });
+}
+
+cloudlicenses_error *cloudlicenses_borrowed_return(cloudlicenses_borrowed *seat) {
+    return guarded([&] {
+        const Borrower borrower = borrower_of(*required(seat, "seat")->client);
+        borrower.give_back(seat->claims.product_id, seat->claims.lease_id);
+    });
+}
+
+void cloudlicenses_borrowed_free(cloudlicenses_borrowed *seat) {
+    if (seat != nullptr && !seat->client->inherited()) {
+        delete seat;
+    }
+}

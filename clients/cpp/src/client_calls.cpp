@@ -1,0 +1,199 @@
+// The Client's functions that block until the server has answered.
+#include <algorithm>
+#include <set>
+
+#include "client.hpp"
+
+namespace cloudlicenses::core {
+namespace {
+
+// How long the first checkout waits for the leases of earlier programs to be returned.
+constexpr Duration recovery_limit = 2s;
+// A signal handler can set a flag but wake nobody, so the thread that waits looks at it this often.
+constexpr Duration cancel_pause = 50ms;
+
+bool goes_on(const Watch &watch, const Ticket &ticket) noexcept try {
+    return watch.function == nullptr ||
+           watch.function(watch.context, ticket.place, ticket.estimate.value_or(-1ms).count()) == 0;
+} catch (...) { // it must not pass through the C interface
+    return false;
+}
+
+Failure was_canceled() { return {CLOUDLICENSES_KIND_CANCELED, "the wait for a seat was canceled"}; }
+
+} // namespace
+
+// Starts an operation, waits for its end, and throws its failure.
+void Client::await(Lock &lock, const std::function<void(Done)> &start) {
+    const auto result = std::make_shared<std::optional<std::optional<Failure>>>();
+    start([this, result](const std::optional<Failure> &failure) {
+        result->emplace(failure);
+        changed_.notify_all();
+    });
+    wake();
+    changed_.wait(lock, [&] { return result->has_value() || !transport_; });
+    if (const auto failure = result->value_or(is_closed())) {
+        throw Failure(*failure);
+    }
+}
+
+Client::Lock Client::enter_recovered() {
+    Lock held = enter();
+    if (recovery_ != Recovery::over) {
+        end_leftovers(held);
+        held.unlock();
+        held = enter();
+    }
+    return held;
+}
+
+LeasePtr Client::checkout(const Checkout &request, const Watch &watch) {
+    Lock held = enter_recovered();
+    if (request.wait != 0ms) {
+        return wait_for_seat(held, request, watch);
+    }
+    LeasePtr lease;
+    await(held, [&](Done done) { lease = keeper_.checkout(request, std::move(done)); });
+    return lease;
+}
+
+// The application's callback runs on its own thread and without the lock, so it delays nobody else.
+LeasePtr Client::wait_for_seat(Lock &lock, const Checkout &request, const Watch &watch) {
+    if (watch.is_canceled()) {
+        throw was_canceled();
+    }
+    struct Progress {
+        std::optional<Ticket> news;
+        bool over = false;
+        std::optional<Failure> failure;
+    };
+    const auto progress = std::make_shared<Progress>();
+    const auto done = [this, progress](const std::optional<Failure> &failure) {
+        progress->over = true;
+        progress->failure = failure;
+        changed_.notify_all();
+    };
+    LeasePtr lease = keeper_.checkout(request, done, [this, progress](const Ticket &ticket) {
+        progress->news = ticket;
+        changed_.notify_all();
+    });
+    wake();
+    for (bool wanted = true; progress->news || (!progress->over && transport_);) {
+        bool cancel = watch.is_canceled();
+        if (const auto ticket = std::exchange(progress->news, std::nullopt); ticket && wanted) {
+            lock.unlock();
+            cancel = cancel || !goes_on(watch, *ticket);
+            lock.lock();
+        } else if (!ticket && !(cancel && wanted)) {
+            changed_.wait_for(lock, cancel_pause);
+        }
+        if (cancel && std::exchange(wanted, false) && !stops_at_) {
+            keeper_.advance(boot_time(), unix_time());
+            keeper_.stop_waiting(lease, was_canceled());
+            wake();
+        }
+    }
+    if (!progress->over || progress->failure) {
+        throw progress->failure.value_or(is_closed());
+    }
+    return lease;
+}
+
+void Client::set_idle(const LeasePtr &lease, bool idle) {
+    if (const Lock held = lock(); !stops_at_) {
+        keeper_.advance(boot_time(), unix_time());
+        keeper_.set_idle(lease, idle);
+        wake();
+    }
+}
+
+// Returned as crashed, their seats are free at once, and their use goes on without a second charge.
+void Client::end_leftovers(Lock &lock) {
+    if (recovery_ == Recovery::running) {
+        changed_.wait(lock, [this] { return recovery_ == Recovery::over; });
+        return;
+    }
+    recovery_ = Recovery::over; // in case of an exception
+    struct Progress {
+        size_t open = 0;
+        std::set<std::string> unsettled; // paths
+    };
+    const auto progress = std::make_shared<Progress>();
+    const std::vector<Leftover> leftovers = notes_.leftovers();
+    for (const Leftover &left : leftovers) {
+        for (const std::string &id : left.lease_ids) {
+            Call call;
+            call.op = Op::give_back;
+            call.members = lease_members(id, "crashed");
+            call.deadline = timers_.now() + recovery_limit;
+            call.done = [this, progress, path = left.path](const Outcome &got) {
+                // A final refusal will do: the lease has ended, or the server lets it expire.
+                if (got.failure && (!got.failure->refused() || got.failure->retryable)) {
+                    progress->unsettled.insert(path);
+                }
+                --progress->open;
+                changed_.notify_all();
+            };
+            caller_.start(std::move(call));
+            ++progress->open;
+        }
+    }
+    wake();
+    recovery_ = Recovery::running;
+    changed_.wait(lock, [&] { return progress->open == 0 || !transport_; });
+    recovery_ = Recovery::over;
+    changed_.notify_all();
+    for (const Leftover &left : leftovers) {
+        if (progress->open == 0 && progress->unsettled.count(left.path) == 0) {
+            unlink(left.path.c_str());
+        }
+    }
+}
+
+void Client::give_back(const LeasePtr &lease) {
+    if (const Lock held = lock(); lease->state == Lease::State::ended) {
+        return; // also after the client was closed
+    }
+    Lock held = enter();
+    await(held, [&](Done done) { keeper_.give_back(lease, std::move(done)); });
+}
+
+void Client::give_back(const std::string &lease_id) {
+    Lock held = enter();
+    await(held, [&](Done done) { keeper_.give_back(lease_id, std::move(done)); });
+}
+
+void Client::release(const LeasePtr &lease) {
+    Lock held = lock();
+    forget_listener(held, lease);
+    if (stops_at_) {
+        return;
+    }
+    keeper_.advance(boot_time(), unix_time());
+    keeper_.give_back(lease, [this](const auto & /*failure*/) { changed_.notify_all(); });
+    wake();
+    // A lease that has lapsed is not waited for: the server is known to be away.
+    changed_.wait_for(held, farewell, [&] { return lease->returners.empty() || lease->loss; });
+}
+
+Outcome Client::perform(Call call, Duration limit) {
+    Lock held = call.op == Op::checkout ? enter_recovered() : enter();
+    const auto outcome = std::make_shared<Outcome>();
+    await(held, [&](Done done) {
+        call.deadline = timers_.now() + std::min(limit, settings_.timeout);
+        call.done = [outcome, done = std::move(done)](const Outcome &got) {
+            *outcome = got;
+            done(got.failure);
+        };
+        caller_.start(std::move(call));
+    });
+    return *outcome;
+}
+
+Keys Client::fetch_keys(Duration limit) {
+    Call call;
+    call.op = Op::keys;
+    return perform(std::move(call), limit).keys;
+}
+
+} // namespace cloudlicenses::core
