@@ -46,6 +46,22 @@ func (m *model) counted(t *modelTenant, l *modelLicense, key cl.KeyID, c *licens
 	return uses, minor
 }
 
+// capPassed reports whether so many more uses would be more than a cap allows.
+func (m *model) capPassed(t *modelTenant, l *modelLicense, key cl.KeyID, more int64) bool {
+	for _, limit := range t.rules.Caps {
+		if (limit.LicenseID != "" && limit.LicenseID != l.ID) || (limit.KeyID != "" && limit.KeyID != key) {
+			continue
+		}
+		uses, minor := m.counted(t, l, key, &limit)
+		uses, minor = uses+more, minor+max(0, more-m.included(t, l))*m.price(l)
+		ofMoney := limit.MaxMinor >= 0 && (limit.Currency == "" || limit.Currency == l.Currency)
+		if (limit.MaxUses >= 0 && uses > limit.MaxUses) || (ofMoney && minor > limit.MaxMinor) {
+			return m.reach(true, "cap reached")
+		}
+	}
+	return false
+}
+
 // atMark returns how many of the marks an amount has reached.
 func atMark(n, limit int64) (marks int) {
 	for _, percent := range []int64{50, 80, 100} {
@@ -67,7 +83,8 @@ func (m *model) warnSeats(t *modelTenant, l *modelLicense, overage int64) {
 	l.peaks[month] = max(l.peaks[month], now)
 }
 
-func (m *model) warnCaps(t *modelTenant, l *modelLicense, key cl.KeyID, charged int64) {
+func (m *model) warnCaps(t *modelTenant, l *modelLicense, o *license.Overage) {
+	key, charged := o.KeyID, o.Uses
 	for _, c := range t.rules.Caps {
 		if (c.LicenseID != "" && c.LicenseID != l.ID) || (c.KeyID != "" && c.KeyID != key) {
 			continue
@@ -77,7 +94,7 @@ func (m *model) warnCaps(t *modelTenant, l *modelLicense, key cl.KeyID, charged 
 			m.event(t)
 		}
 		ofMoney := c.Currency == "" || c.Currency == l.Currency
-		if ofMoney && atMark(minor, c.MaxMinor) > atMark(minor-charged*m.price(l), c.MaxMinor) {
+		if ofMoney && atMark(minor, c.MaxMinor) > atMark(minor-charged*o.PriceMinor, c.MaxMinor) {
 			m.event(t)
 		}
 	}

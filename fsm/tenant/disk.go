@@ -410,7 +410,7 @@ func (l *loader) openCharge(key, value []byte) error {
 		return err
 	}
 	t.admitOpenCharge(&openCharge{
-		sequence: binary.BigEndian.Uint64(key[5:]), holder: holder{lic, k, r.User}, lease: r.Lease, at: r.AtMillis, uses: r.Uses,
+		sequence: binary.BigEndian.Uint64(key[5:]), holder: holder{lic, k, r.User}, lease: r.Lease, at: r.AtMillis, issued: r.IssuedMillis, uses: r.Uses,
 	})
 	return nil
 }

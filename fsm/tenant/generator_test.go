@@ -30,6 +30,7 @@ type generator struct {
 	secrets  map[string]string // of "<tenant> k<i>": the latest secret's name
 	// The latest revision of a license, by tenant and id.
 	revisions map[string]int
+	seats     *seatWorld // nil: licenses and checkouts are plain
 }
 
 func newGenerator(pick func(int) int) *generator {
@@ -56,6 +57,9 @@ func (g *generator) founding() (entries [][]step) {
 		for i := range 3 {
 			steps = append(steps, g.to(license.OpLicenses.Op, tenant, &license.PutLicenses{Licenses: []license.License{g.license(i)}}))
 			steps = append(steps, g.to(license.OpKey.Op, tenant, &license.PutKey{By: platform, Key: g.key(tenant, i)}))
+		}
+		if g.seats != nil {
+			steps = g.seatFounding(tenant, steps)
 		}
 		entries = append(entries, steps)
 	}
@@ -151,6 +155,9 @@ func (g *generator) caller(tenant cl.TenantID) license.Caller {
 
 // entry lets some time pass and generates an entry of one to five commands.
 func (g *generator) entry() (stamp int64, steps []step) {
+	if g.seats != nil {
+		return g.seatEntry()
+	}
 	switch n := g.pick(40); {
 	case n < 24:
 		g.now += int64(g.pick(5000))
@@ -286,8 +293,16 @@ func (g *generator) checkout(tenant cl.TenantID) *license.Checkout {
 	return c
 }
 
+// aboutLease reports whether a step has a result for saw.
+func (s step) aboutLease() bool {
+	return s.op == license.OpCheckout.Op || s.op == license.OpReturn.Op || s.op == license.OpHeartbeat.Op
+}
+
 // saw passes the result of a step to the generator, so that it can refer to existing leases.
 func (g *generator) saw(s step, result license.LeaseResult) {
+	if g.seats != nil {
+		g.seats.saw(s, result)
+	}
 	if s.op == license.OpCheckout.Op && result.Code == cl.OK {
 		// No new charge if the use of an earlier lease continues.
 		if int(result.Lease.ID) > g.leases[s.tenant] && result.Lease.OverageCount > 0 {
@@ -330,7 +345,7 @@ func (g *generator) adjust(tenant cl.TenantID) *license.Adjust {
 // after index i, from a machine that does nothing but apply them.
 func stream(t rapid.TB, seed uint64, n int) (log []entry, hashes []license.StateHash) {
 	t.Helper()
-	g := newGenerator(seeded(seed))
+	g := generatorFor(seed)
 	r := newRig(t, fsm.Options{WriteEvery: -1, FlushEvery: -1})
 	hashes = append(hashes, hashOf(t, r.m))
 	founding := g.founding()
@@ -348,7 +363,7 @@ func stream(t rapid.TB, seed uint64, n int) (log []entry, hashes []license.State
 		}
 		r.now = stamp
 		for j, result := range r.apply(commands...) {
-			if steps[j].op == license.OpCheckout.Op {
+			if steps[j].aboutLease() {
 				g.saw(steps[j], decodeLease(t, result))
 			}
 			if steps[j].op == license.OpAdjust.Op {

@@ -166,10 +166,20 @@ func (m *Machine) linger(l *lease, overage int64) {
 	m.keepHold(h)
 }
 
+// lingeringFor returns the lingering seats that a user can come back to. Reserved ones are there only for a checkout
+// that the reservation names: it may be for a host, a project or a key.
+func (st *seating) lingeringFor(user string, f *fit) []*hold {
+	return slices.DeleteFunc(slices.Clone(st.lingering[user]), func(h *hold) bool {
+		return slices.ContainsFunc(h.Tallies, func(t tally) bool {
+			return slices.Contains(st.rules.reserves, t.Rule) && !slices.Contains(f.reserves, t.Rule)
+		})
+	})
+}
+
 // stopLingering takes as many lingering seats from a user as are granted or offered to them: those of the same
 // type first, and the oldest first.
-func (m *Machine) stopLingering(lic *pool, user string, commit, overage int64) {
-	holds := slices.Clone(lic.seating.lingering[user])
+func (m *Machine) stopLingering(lic *pool, user string, q *quote) {
+	holds, commit, overage := lic.seating.lingeringFor(user, &q.fit), q.commit, q.overage
 	for _, h := range holds {
 		h.untrack()
 	}

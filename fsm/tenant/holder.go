@@ -133,6 +133,7 @@ type openCharge struct {
 	holder   holder
 	lease    uint64 // that has the use, or had it last
 	at       int64  // Unix ms
+	issued   int64  // Unix ms, of the lease that was charged
 	uses     int64  // not taken back
 }
 
@@ -146,7 +147,7 @@ func (m *Machine) openCharge(l *lease, uses int64) {
 	if m.store.Format() < 2 || t.held[l.user] < 2 || l.pool.Seats.Metering.Unit != cloudlicenses.UnitUse {
 		return
 	}
-	c := &openCharge{sequence: t.overageSequence, holder: l.holder(), lease: l.id, at: m.state.clock, uses: uses}
+	c := &openCharge{sequence: t.overageSequence, holder: l.holder(), lease: l.id, at: m.state.clock, issued: l.issued, uses: uses}
 	t.admitOpenCharge(c)
 	m.storeOpenCharge(c)
 	if list := t.openCharges[l.user]; len(list) > openCharges {
@@ -180,7 +181,7 @@ func (m *Machine) settle(c *openCharge) {
 func (c *openCharge) record() *openChargeRecord {
 	return &openChargeRecord{
 		License: c.holder.pool.number, Key: c.holder.key.number, User: c.holder.user,
-		Lease: c.lease, AtMillis: c.at, Uses: c.uses,
+		Lease: c.lease, AtMillis: c.at, Uses: c.uses, IssuedMillis: c.issued,
 	}
 }
 
@@ -214,7 +215,9 @@ func (m *Machine) letGo(l *lease) {
 // followed each other could have had it.
 func (m *Machine) handOver(l *lease) (overage int64, err error) {
 	t, lastSign := l.pool.tenant, l.expires-int64(l.ttl)
-	m.unseat(l)
+	if m.unseat(l); l.borrowed() { // it gives no signs of life, and has merely run out
+		return 0, nil
+	}
 	committed, overage := m.continueMetered(l, int64(l.commit), l.paidOverage())
 	if len(t.openCharges[l.user]) == 0 {
 		return overage, nil
@@ -225,10 +228,13 @@ func (m *Machine) handOver(l *lease) (overage int64, err error) {
 		if overage == 0 && (len(free) == 0 || free[0] == stillHeld) {
 			break
 		}
-		if c.holder != l.holder() || c.at <= lastSign || !l.leavesTo(t.leases.byID[c.lease]) {
+		if c.holder != l.holder() || c.issued <= lastSign || !l.leavesTo(t.leases.byID[c.lease]) {
 			continue
 		}
-		commit, _ := slices.BinarySearch(free, c.at+1)
+		commit, _ := slices.BinarySearch(free, c.issued+1)
+		if commit == 0 && overage == 0 {
+			continue // it stays open for another dead lease
+		}
 		uses, err := m.takeBack(l, c, min(c.uses, int64(commit)+overage))
 		if err != nil {
 			return 0, err
@@ -286,7 +292,7 @@ func (m *Machine) heldUntil(t *tenant, id uint64) (int64, error) {
 // seats, or, if it has ended, nobody can continue it any more.
 func (m *Machine) endCharge(t *tenant, c *openCharge, uses, committed int64) {
 	if later := t.leases.byID[c.lease]; later != nil {
-		m.commitSeats(later, min(committed, int64(later.overage)))
+		m.commitSeats(later, min(committed, later.paidOverage()))
 		return
 	}
 	for _, credit := range t.credits[c.holder] {

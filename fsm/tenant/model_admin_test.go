@@ -16,6 +16,10 @@ func (m *model) administer(t *modelTenant, body any) license.Ack {
 		return m.revise(t, b)
 	case *license.SetRules:
 		return m.setRules(t, b)
+	case *license.PutSeatRules:
+		return m.putSeatRules(t, b.Rules)
+	case *license.PutGroup:
+		return m.putGroup(t, b)
 	case *license.LimitTenant:
 		t.perMinute = b.CheckoutsPerMinute
 	}
@@ -47,7 +51,7 @@ func (t *modelTenant) refuseOverlap(l license.License, among func(*modelLicense)
 }
 
 func newModelLicense(l license.License) *modelLicense {
-	return &modelLicense{License: l, hours: map[uint32]*modelHour{}, peaks: map[string]int64{}}
+	return &modelLicense{License: l, hours: map[uint32]*modelHour{}, peaks: map[string]int64{}, named: map[string]int64{}}
 }
 
 func (m *model) provision(t *modelTenant, b *license.PutLicenses) license.Ack {

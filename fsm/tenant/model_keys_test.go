@@ -166,8 +166,8 @@ func (m *model) manageKeys(t *modelTenant, body any) license.KeyResult {
 			k.RevokedMillis = m.clock
 		}
 		for _, l := range t.leases {
-			if b.ReleaseLeases && l.KeyID == k.ID && l.End == cl.EndNone {
-				m.end(l, cl.EndReleased)
+			if b.ReleaseLeases && l.KeyID == k.ID && l.End == cl.EndNone && !l.extra.Borrowed {
+				m.end(t, l, cl.EndReleased)
 			}
 		}
 		return k.result()

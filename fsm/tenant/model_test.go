@@ -30,6 +30,8 @@ type model struct {
 	tenants   map[cl.TenantID]*modelTenant
 	sequence  uint64
 	pending   map[uint64]int64 // attempts made, by sequence
+	reached   map[string]int   // how often each case has come about
+	broken    []string         // invariants
 }
 
 type modelTenant struct {
@@ -47,12 +49,21 @@ type modelTenant struct {
 	perMinute int64
 	checkouts []int64 // when one was counted
 	hook      bool    // has an endpoint that gets everything
+
+	seatRules map[cl.ProductID]license.SeatRules
+	groups    map[string]license.Group
+	ssoGroups map[string][]string // by e-mail address
+	holds     []*modelHold        // as they came
+	stirred   []*modelLicense
+	periods   []*modelPeriod
+	spans     []*modelSpan
 }
 
 type modelLicense struct {
 	license.License
 	hours map[uint32]*modelHour // what it was used for, by Unix hour
 	peaks map[string]int64      // overage seats in use after a grant, by month
+	named map[string]int64      // since when, by user
 }
 
 type modelLease struct {
@@ -61,6 +72,14 @@ type modelLease struct {
 	credit  int64 // overage seats that may still be continued without a charge
 	// continuedBy is the lease that took the last of them.
 	continuedBy *modelLease
+
+	extra     license.LeaseExtra
+	shareKey  modelShareKey
+	reserved  map[int]int64 // committed seats, by the index of the rule
+	ruled     bool          // rules counted its seats when it ended
+	freeUntil int64         // 0: its free minutes are over
+	uncounted int64         // uses that wait for that
+	span      *modelSpan    // nil: it doesn't count by time
 }
 
 type modelIntent struct {
@@ -72,15 +91,25 @@ type modelIntent struct {
 }
 
 func newModel() *model {
-	return &model{tenants: map[cl.TenantID]*modelTenant{}, pending: map[uint64]int64{}}
+	return &model{tenants: map[cl.TenantID]*modelTenant{}, pending: map[uint64]int64{}, reached: map[string]int{}}
 }
 
 // apply applies an entry and returns a result per command: an Ack or a
 // LeaseResult, without Detail.
 func (m *model) apply(stamp int64, steps []step) (results []any) {
 	m.advance(max(m.clock, stamp))
+	m.checked(nil, func() {
+		for _, t := range m.tenants {
+			m.pass(t)
+		}
+	})
 	for _, s := range steps {
-		results = append(results, m.one(s))
+		m.checked(s.body, func() {
+			results = append(results, m.one(s))
+			for _, t := range m.tenants {
+				m.serveQueues(t)
+			}
+		})
 	}
 	return results
 }
@@ -112,7 +141,10 @@ func (m *model) one(s step) any {
 		m.leadSince = m.clock
 		return license.Ack{}
 	case *license.Expire:
-		m.expire(b.Limit)
+		for _, t := range m.tenants { // tests with the model never reach the limit
+			m.collect(t, t.licenses...)
+			m.expireTickets(t)
+		}
 		return license.Ack{}
 	case *license.OutboxTried:
 		made, pending := m.pending[b.Sequence]
@@ -127,7 +159,10 @@ func (m *model) one(s step) any {
 	case *license.PutTenant:
 		t := m.tenants[s.tenant]
 		if t == nil {
-			t = &modelTenant{perMinute: b.CheckoutsPerMinute, refused: map[cl.LicenseID]modelRefusal{}}
+			t = &modelTenant{
+				perMinute: b.CheckoutsPerMinute, refused: map[cl.LicenseID]modelRefusal{},
+				seatRules: map[cl.ProductID]license.SeatRules{}, groups: map[string]license.Group{}, ssoGroups: map[string][]string{},
+			}
 			m.tenants[s.tenant] = t
 		}
 		t.epoch = max(t.epoch, b.Epoch)
@@ -136,11 +171,18 @@ func (m *model) one(s step) any {
 	t := m.tenants[s.tenant]
 	stale := t == nil || t.epoch != s.epoch
 	switch b := s.body.(type) {
-	case *license.Checkout, *license.Heartbeat, *license.Return, *license.Release:
+	case *license.Checkout, *license.Heartbeat, *license.Return, *license.Release, *license.LeaveQueue:
 		if stale {
 			return license.LeaseResult{Code: cl.StalePlacement}
 		}
 		return m.lease(t, b)
+	case *license.PutNamedUsers:
+		return m.putNamedUsers(t, b)
+	case *license.PutSSO:
+		return nil
+	case *license.SSOLogin:
+		t.ssoGroups[b.Email] = b.Groups
+		return nil
 	case *license.Adjust:
 		if stale {
 			return license.Ack{Code: cl.StalePlacement}
@@ -173,8 +215,16 @@ func (m *model) lease(t *modelTenant, body any) license.LeaseResult {
 			m.countLease(l, refusal)
 			return *refusal
 		}
-		l.ExpiresMillis = m.clock + l.TTLMillis
-		return license.LeaseResult{Lease: l.Lease}
+		return m.beat(t, l, b)
+	case *license.LeaveQueue:
+		key, refusal := m.access(t, b.Caller, cl.ScopeCheckout)
+		if refusal != nil {
+			return *refusal
+		}
+		if h := t.ticket(key, b.Intent); m.reach(h != nil, "ticket left") {
+			m.giveUp(t, h)
+		}
+		return license.LeaseResult{}
 	case *license.Return:
 		key, refusal := m.access(t, b.Caller, cl.ScopeReturn)
 		if refusal != nil {
@@ -182,7 +232,10 @@ func (m *model) lease(t *modelTenant, body any) license.LeaseResult {
 		}
 		l, refusal := m.find(t, b.LeaseID, key)
 		if l != nil && (l.End == cl.EndReturned && !b.Crashed || l.End == cl.EndExpired && b.Crashed) {
-			return license.LeaseResult{Lease: l.Lease}
+			return license.LeaseResult{Lease: l.shown()}
+		}
+		if refusal == nil && m.reach(b.Crashed && l.extra.Borrowed, "borrowed lease stays") {
+			refusal = &license.LeaseResult{Code: cl.LeaseBorrowed}
 		}
 		if refusal != nil {
 			m.countLease(l, refusal)
@@ -191,17 +244,22 @@ func (m *model) lease(t *modelTenant, body any) license.LeaseResult {
 		if b.Crashed {
 			m.expireLease(t, l)
 		} else {
-			m.end(l, cl.EndReturned)
+			m.end(t, l, cl.EndReturned)
+			m.linger(t, l, l.OverageCount-l.uncounted)
+			m.reach(l.extra.Borrowed, "returned early")
 		}
-		return license.LeaseResult{Lease: l.Lease}
+		return license.LeaseResult{Lease: l.shown()}
 	case *license.Release:
 		l, refusal := m.find(t, b.LeaseID, "")
 		if refusal != nil {
 			return *refusal
 		}
+		if l.extra.Borrowed {
+			return license.LeaseResult{Code: cl.LeaseBorrowed}
+		}
+		m.end(t, l, cl.EndReleased)
 		m.settle(t, l)
-		m.end(l, cl.EndReleased)
-		return license.LeaseResult{Lease: l.Lease}
+		return license.LeaseResult{Lease: l.shown()}
 	}
 	panic("no such command")
 }
@@ -237,7 +295,7 @@ type modelVoid struct {
 
 func (m *model) checkout(t *modelTenant, c *license.Checkout) license.LeaseResult {
 	r := m.decide(t, c)
-	if key, _ := m.access(t, c.Caller, cl.ScopeCheckout); key != "" && r.Code != cl.OK && r.Code != cl.OutcomeUnknown && c.Try > 0 {
+	if key, _ := m.access(t, c.Caller, cl.ScopeCheckout); key != "" && (r.Code != cl.OK || r.Ticket != nil) && r.Code != cl.OutcomeUnknown && c.Try > 0 {
 		t.voids = append(t.voids, modelVoid{key, c.Request, c.Try, m.clock + cl.RequestIDMemory.Milliseconds()})
 	}
 	return r
@@ -270,61 +328,39 @@ func (m *model) decide(t *modelTenant, c *license.Checkout) license.LeaseResult 
 			t.leases[in.first.ID-1].license.hour(m.clock).refuse(cl.IdempotencyKeyReused)
 			return license.LeaseResult{Code: cl.IdempotencyKeyReused}
 		}
-		first, now := in.first, t.leases[in.first.ID-1]
-		first.EndedMillis, first.End = now.EndedMillis, now.End
-		return license.LeaseResult{Replayed: true, Lease: first}
+		return license.LeaseResult{Replayed: true, Lease: t.leases[in.first.ID-1].replayed(in.first)}
 	}
 	if m.void(t, key, c) {
 		return license.LeaseResult{Code: cl.OutcomeUnknown}
+	}
+	if h := t.ticket(key, c.Intent); h != nil {
+		return m.goOn(t, h, c)
+	}
+	if m.reach(c.Options != nil && c.Options.Continues, "ticket is gone") {
+		return license.LeaseResult{Code: cl.TicketExpired}
 	}
 	rate, limited := m.limit(t, key)
 	if limited {
 		return license.LeaseResult{Code: cl.RateLimited, Layer: cl.LayerRate, Rate: rate}
 	}
-	l, code := m.licenseFor(t, c)
-	if code != cl.OK {
-		if l != nil {
-			l.hour(m.clock).refuse(code)
-		}
-		return license.LeaseResult{Code: code, Rate: rate}
+	r := m.place(t, m.attempt(t, key, c))
+	r.Rate = rate
+	return r
+}
+
+// unsaid stands for a number that the model leaves open.
+const unsaid = -1
+
+// replayed repeats a lease's first reply. What only some leases have is as of now.
+func (l *modelLease) replayed(first license.Lease) license.Lease {
+	first.EndedMillis, first.End, first.Extra = l.EndedMillis, l.End, l.shown().Extra
+	if l.extra.Borrowed {
+		first.ExpiresMillis = l.ExpiresMillis
 	}
-	commit, overage, credit, code := m.grant(t, l, key, c)
-	if code != cl.OK && m.collect(t, l) {
-		commit, overage, credit, code = m.grant(t, l, key, c)
+	if l.shareKey != (modelShareKey{}) {
+		first.OverageCount = unsaid
 	}
-	u := l.hour(m.clock)
-	if code != cl.OK {
-		u.refuse(code)
-		if code == cl.LicenseUnavailable || code == cl.OverageMaxExceeded {
-			u.turnedAway[c.User] = true
-		}
-		return license.LeaseResult{Code: code, Rate: rate}
-	}
-	lease := &modelLease{license: l, Lease: license.Lease{
-		ID: cl.LeaseID(len(t.leases) + 1), LicenseID: l.ID, VendorID: l.VendorID, ProductID: l.ProductID, KeyID: key,
-		User: c.User, Hostname: c.Caller.Hostname, Fingerprint: c.Caller.Fingerprint, Count: commit + overage, OverageCount: overage,
-		TTLMillis: c.TTLMillis, IssuedMillis: m.clock, ExpiresMillis: m.clock + c.TTLMillis,
-	}}
-	m.spend(t, lease, credit)
-	t.leases = append(t.leases, lease)
-	t.intents = append(t.intents, modelIntent{key, c.Intent, c.IntentByClient, c.BodyHash, lease.Lease})
-	if overage == 0 {
-		u.CommitCheckouts++
-	} else {
-		u.OverageCheckouts++
-	}
-	u.peaks(t.pool(l))
-	u.users[c.User] = true
-	m.warnSeats(t, l, overage)
-	if charged := overage - credit; charged > 0 {
-		u.OverageUses += charged
-		t.overage = append(t.overage, license.Overage{
-			Sequence: uint64(len(t.overage) + 1), LicenseID: l.ID, LeaseID: lease.ID, KeyID: key, Uses: charged,
-			PriceMinor: m.price(l), Currency: l.Currency, AtMillis: m.clock,
-		})
-		m.warnCaps(t, l, key, charged)
-	}
-	return license.LeaseResult{Lease: lease.Lease, Rate: rate}
+	return first
 }
 
 func (m *model) remembered(t *modelTenant, in modelIntent) bool {
@@ -351,7 +387,7 @@ func (m *model) licenseFor(t *modelTenant, c *license.Checkout) (*modelLicense, 
 			if latest == nil || l.StartMillis >= latest.StartMillis {
 				latest = l
 			}
-			if l.Status == cl.LicenseProvisioned && m.clock >= l.StartMillis && (l.EndMillis == 0 || l.AutoRenew || m.clock < l.EndMillis) {
+			if m.inForce(l) {
 				if current != nil && current.VendorID != l.VendorID {
 					return nil, cl.InvalidField
 				}
@@ -368,35 +404,16 @@ func (m *model) licenseFor(t *modelTenant, c *license.Checkout) (*modelLicense, 
 	return current, cl.OK
 }
 
+func (m *model) inForce(l *modelLicense) bool {
+	return l.Status == cl.LicenseProvisioned && m.clock >= l.StartMillis && (l.EndMillis == 0 || l.AutoRenew || m.clock < l.EndMillis)
+}
+
 // price is what an overage use costs now.
 func (m *model) price(l *modelLicense) int64 {
 	if m.clock < l.Former.UntilMillis {
 		return l.Former.OverageFeeMinor
 	}
 	return l.OverageFeeMinor
-}
-
-// grant asks the seat table, the rules and the caps.
-func (m *model) grant(t *modelTenant, l *modelLicense, key cl.KeyID, c *license.Checkout) (commit, overage, credit int64, code cl.Code) {
-	e := cl.Entitlement{Total: l.Total, CommitQty: l.CommitQty, MaxOverage: l.MaxOverage}
-	commit, overage, code = grantByTable(e, t.pool(l), c.Count, c.AllowOverage && !t.rules.DenyOverage)
-	if code != cl.OK {
-		return 0, 0, 0, code
-	}
-	credit = min(overage, m.credit(t, l, key, c))
-	charged := overage - credit
-	for _, limit := range t.rules.Caps {
-		if charged == 0 || (limit.LicenseID != "" && limit.LicenseID != l.ID) || (limit.KeyID != "" && limit.KeyID != key) {
-			continue
-		}
-		uses, minor := m.counted(t, l, key, &limit)
-		uses, minor = uses+charged, minor+charged*m.price(l)
-		ofMoney := limit.MaxMinor >= 0 && (limit.Currency == "" || limit.Currency == l.Currency)
-		if (limit.MaxUses >= 0 && uses > limit.MaxUses) || (ofMoney && minor > limit.MaxMinor) {
-			return 0, 0, 0, cl.OverageCapReached
-		}
-	}
-	return commit, overage, credit, cl.OK
 }
 
 // grantByTable is the rule of who gets which seat.
@@ -437,8 +454,8 @@ func (m *model) continuable(t *modelTenant, id cl.LicenseID, key cl.KeyID, user 
 	return found
 }
 
-func (m *model) credit(t *modelTenant, l *modelLicense, key cl.KeyID, c *license.Checkout) (sum int64) {
-	for _, ended := range m.continuable(t, l.ID, key, c.User) {
+func (m *model) credit(t *modelTenant, l *modelLicense, a modelAsker) (sum int64) {
+	for _, ended := range m.continuable(t, l.ID, a.key, a.user) {
 		sum += ended.credit
 	}
 	return sum
@@ -459,13 +476,11 @@ func (m *model) effective(l *modelLease) int64 {
 	return max(l.ExpiresMillis, m.leadSince+l.TTLMillis/3)
 }
 
-// collect ends what is due in one pool, in the order in which it became due.
-func (m *model) collect(t *modelTenant, of *modelLicense) (some bool) {
+// collect ends what is due in some pools, in the order in which it became due.
+func (m *model) collect(t *modelTenant, of ...*modelLicense) (some bool) {
 	var due []*modelLease
-	for _, l := range t.leases {
-		if l.license == of && l.End == cl.EndNone && m.effective(l) <= m.clock {
-			due = append(due, l)
-		}
+	for _, l := range of {
+		due = append(due, slices.DeleteFunc(t.live(l), func(l *modelLease) bool { return m.effective(l) > m.clock })...)
 	}
 	slices.SortStableFunc(due, func(a, b *modelLease) int { return cmp.Compare(m.effective(a), m.effective(b)) })
 	for _, l := range due {
@@ -476,9 +491,9 @@ func (m *model) collect(t *modelTenant, of *modelLicense) (some bool) {
 
 // expireLease ends a lease whose program has died. Its overage seats can be continued.
 func (m *model) expireLease(t *modelTenant, l *modelLease) {
-	overage := m.settle(t, l)
-	m.end(l, cl.EndExpired)
-	l.credit = overage
+	m.end(t, l, cl.EndExpired)
+	l.credit = m.settle(t, l)
+	m.linger(t, l, 0)
 }
 
 // settle takes back what a lease's holder was charged since its last sign of life: as long as one of its
@@ -486,17 +501,19 @@ func (m *model) expireLease(t *modelTenant, l *modelLease) {
 // use holds the committed seats from now on or, if that lease has ended, can't continue it any more. It
 // returns the overage seats that nobody has continued.
 func (m *model) settle(t *modelTenant, l *modelLease) int64 {
-	overage := l.OverageCount
+	commit, overage := m.continueMetered(t, l)
 	var heir *modelLease
-	seats := make([][]*modelLease, l.Count-l.OverageCount) // who could have had each committed seat
+	seats := make([][]*modelLease, commit) // who could have had each committed seat
 	for _, o := range slices.Clone(t.overage) {
 		charged := t.leases[o.LeaseID-1]
-		if o.Adjusts != 0 || o.AtMillis <= l.ExpiresMillis-l.TTLMillis || charged.license != l.license || charged.KeyID != l.KeyID || charged.User != l.User {
+		if o.Adjusts != 0 || !charged.succeeds(l) || !t.whoHas(&o).mayInherit(l) || l.license.Seats.Metering.Unit != cl.UnitUse {
 			continue
 		}
 		has, taken := t.whoHas(&o), int64(0)
 		for i, had := range seats {
-			busy := slices.ContainsFunc(had, func(l *modelLease) bool { return l.End == cl.EndNone || l.EndedMillis > o.AtMillis })
+			busy := slices.ContainsFunc(had, func(l *modelLease) bool { // of a lease that is forgotten, nobody knows how early it ended
+				return l.End == cl.EndNone || max(l.EndedMillis, m.clock-cl.EndedLeaseMemory.Milliseconds()) > charged.IssuedMillis
+			})
 			if !busy && taken < t.left(&o) {
 				seats[i], taken = append(had, has), taken+1
 			}
@@ -509,7 +526,7 @@ func (m *model) settle(t *modelTenant, l *modelLease) int64 {
 			heir = has
 		}
 		if has.End == cl.EndNone {
-			has.OverageCount -= min(taken, has.OverageCount)
+			m.takeOver(t, has, min(taken, has.OverageCount-has.uncounted))
 		} else {
 			has.credit -= min(uses, has.credit)
 		}
@@ -533,25 +550,19 @@ func (t *modelTenant) whoHas(o *license.Overage) *modelLease {
 	return l
 }
 
-// expire ends all leases that are due. It ignores the limit, which tests with the model never
-// reach.
-func (m *model) expire(limit int64) {
-	for _, t := range m.tenants {
-		for _, l := range t.licenses {
-			m.collect(t, l)
-		}
-	}
-	_ = limit
-}
-
-func (m *model) end(l *modelLease, reason cl.EndReason) {
+func (m *model) end(t *modelTenant, l *modelLease, reason cl.EndReason) {
+	m.stopCounting(t, l, m.clock)
+	m.reach(l.uncounted > 0, "ended within its free minutes")
+	l.ruled = seatsIn(l.reserved) > 0 || l.extra.SharedCount < l.Count && m.fitting(t, l.license, license.RuleMax, l.asker()) != nil
 	l.End, l.EndedMillis = reason, m.clock
+	m.passSeats(t, l)
+	t.stir(l.license)
 }
 
 func (t *modelTenant) pool(of *modelLicense) (p cl.Pool) {
 	for _, l := range t.leases {
 		if l.license == of && l.End == cl.EndNone {
-			p.Commit, p.Overage = p.Commit+l.Count-l.OverageCount, p.Overage+l.OverageCount
+			p.Commit, p.Overage = p.Commit+l.commit(), p.Overage+l.OverageCount
 		}
 	}
 	return p

@@ -171,7 +171,7 @@ func TestEverythingMoves(t *testing.T) {
 func TestMovesChangeNothing(t *testing.T) {
 	for seed := range uint64(atRace(5)) {
 		slow := fsm.Options{WriteEvery: -1, FlushEvery: -1} // many steps of a move then share a cut
-		w := &movingWorld{t: t, g: newGenerator(seeded(seed)), still: newRig(t, fastStore()), home: newRig(t, fastStore()), other: emptyGroup(t, slow), epoch: 1}
+		w := &movingWorld{t: t, g: generatorFor(seed), still: newRig(t, fastStore()), home: newRig(t, fastStore()), other: emptyGroup(t, slow), epoch: 1}
 		for _, steps := range w.g.founding() {
 			w.apply(epochStart, steps)
 		}
@@ -244,7 +244,7 @@ func (w *movingWorld) apply(stamp int64, steps []step) {
 	}
 	require.Equal(w.t, results[0], results[1])
 	for i, s := range steps {
-		if s.op == license.OpCheckout.Op {
+		if s.aboutLease() {
 			w.g.saw(s, decodeLease(w.t, results[0][i]))
 		}
 	}

@@ -118,7 +118,7 @@ func (m *Machine) serve(lic *pool) {
 // offer sets seats aside for a ticket, which leaves its queues.
 func (m *Machine) offer(lic *pool, h *hold, q *quote) {
 	h.untrack()
-	m.stopLingering(lic, h.asker.user, q.commit, q.overage)
+	m.stopLingering(lic, h.asker.user, q)
 	h.License, h.Commit, h.Overage, h.Paid = lic.number, q.commit, q.overage, q.paid
 	h.Tallies, h.UntilMillis = lic.seating.talliesFor(&q.fit, q.commit, q.overage), m.state.clock+offerLife
 	m.keepHold(h)

@@ -44,18 +44,18 @@ func noSeat(code cloudlicenses.Code) bool {
 }
 
 // ownHolds returns the holds in a pool whose seats are a want's.
-func (l *pool) ownHolds(w *want) []*hold {
-	own := l.seating.lingering[w.user]
-	if w.ticket != nil && w.ticket.License == l.number {
-		return append([]*hold{w.ticket}, own...)
+func (l *pool) ownHolds(w *want, f *fit) []*hold {
+	if w.ticket != nil && w.ticket.License == l.number { // its offer has taken what lingered
+		return []*hold{w.ticket}
 	}
-	return own
+	return l.seating.lingeringFor(w.user, f)
 }
 
 // quote decides a want without changing anything. The pool has a seating, and its counters are up to date.
 func (m *Machine) quote(l *pool, w *want, before *ahead) quote {
-	st, own := l.seating, l.ownHolds(w)
+	st := l.seating
 	q := quote{fit: st.rules.fit(l.tenant, w.asker)}
+	own := l.ownHolds(w, &q.fit)
 	switch {
 	case q.fit.refusal != "":
 		return q.refused(cloudlicenses.SeatNotAllowed, q.fit.refusal)

@@ -314,6 +314,8 @@ type openChargeRecord struct {
 	Lease    uint64
 	AtMillis int64
 	Uses     int64 // not taken back
+	// IssuedMillis is when the lease began that was charged: before AtMillis, if it had free minutes.
+	IssuedMillis int64
 }
 
 // adjustedRecord holds the adjustments to an overage record.

@@ -2148,14 +2148,15 @@ func (z namedRecord) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *openChargeRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 6
-	o = append(o, 0x96)
+	// array header, size 7
+	o = append(o, 0x97)
 	o = msgp.AppendUint32(o, z.License)
 	o = msgp.AppendUint32(o, z.Key)
 	o = msgp.AppendString(o, z.User)
 	o = msgp.AppendUint64(o, z.Lease)
 	o = msgp.AppendInt64(o, z.AtMillis)
 	o = msgp.AppendInt64(o, z.Uses)
+	o = msgp.AppendInt64(o, z.IssuedMillis)
 	return
 }
 
@@ -2167,8 +2168,8 @@ func (z *openChargeRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err)
 		return
 	}
-	if zb0001 != 6 {
-		err = msgp.ArrayError{Wanted: 6, Got: zb0001}
+	if zb0001 != 7 {
+		err = msgp.ArrayError{Wanted: 7, Got: zb0001}
 		return
 	}
 	z.License, bts, err = msgp.ReadUint32Bytes(bts)
@@ -2201,13 +2202,18 @@ func (z *openChargeRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Uses")
 		return
 	}
+	z.IssuedMillis, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "IssuedMillis")
+		return
+	}
 	o = bts
 	return
 }
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *openChargeRecord) Msgsize() (s int) {
-	s = 1 + msgp.Uint32Size + msgp.Uint32Size + msgp.StringPrefixSize + len(z.User) + msgp.Uint64Size + msgp.Int64Size + msgp.Int64Size
+	s = 1 + msgp.Uint32Size + msgp.Uint32Size + msgp.StringPrefixSize + len(z.User) + msgp.Uint64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size
 	return
 }
 

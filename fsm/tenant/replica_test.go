@@ -33,45 +33,7 @@ func TestModel(t *testing.T) {
 			} else {
 				stamp, steps = g.entry()
 			}
-			r.now = stamp
-			commands := make([][]byte, len(steps))
-			for j, s := range steps {
-				commands[j] = s.encode()
-			}
-			results := r.apply(commands...)
-			for j, want := range m.apply(stamp, steps) {
-				switch want := want.(type) {
-				case license.LeaseResult:
-					got := decodeLease(rt, results[j])
-					g.saw(steps[j], got)
-					got.Detail = ""
-					if got.Code != cl.OK {
-						got.Lease, want.Lease = license.Lease{}, license.Lease{}
-					}
-					require.Equal(rt, want, got, "entry %d, command %d: %+v", i, j, steps[j].body)
-				case license.AdjustResult:
-					var got license.AdjustResult
-					decode(rt, results[j], &got)
-					g.sawAdjustment(steps[j].tenant, got.Code == cl.OK && !got.Replayed)
-					got.Detail = ""
-					require.Equal(rt, want, got, "entry %d, command %d: %+v", i, j, steps[j].body)
-				case license.KeyResult:
-					got := decodeKey(rt, results[j])
-					got.Detail, got.Key.LastUsedMillis = "", 0
-					if got.Code != cl.OK {
-						got.Key = license.KeyState{}
-					}
-					// As text, in which an empty list is like none.
-					require.Equal(rt, fmt.Sprintf("%+v", want), fmt.Sprintf("%+v", got), "entry %d, command %d: %+v", i, j, steps[j].body)
-				case license.Ack:
-					if isEndpointOp(steps[j].op) {
-						continue // it made one
-					}
-					got := decodeAck(rt, results[j])
-					got.Detail = ""
-					require.Equal(rt, want, got, "entry %d, command %d: %+v", i, j, steps[j].body)
-				}
-			}
+			applyLikeModel(rt, g, r, m, stamp, steps)
 			// Under the race detector Pebble keeps a stack trace of every table it reads.
 			if !raced || i%5 == 0 || i == entries-1 {
 				requireLikeModel(rt, r.m, m)
@@ -81,8 +43,9 @@ func TestModel(t *testing.T) {
 }
 
 // requireLikeModel compares what can be seen.
-func requireLikeModel(t *rapid.T, machine *tenant.Machine, m *model) {
+func requireLikeModel(t rapid.TB, machine *tenant.Machine, m *model) {
 	t.Helper()
+	requireSeats(t, machine, m)
 	for _, name := range worldTenants {
 		tenant := m.tenants[name]
 		if tenant == nil {
@@ -94,8 +57,6 @@ func requireLikeModel(t *rapid.T, machine *tenant.Machine, m *model) {
 		months := map[string][]license.Usage{}
 		for _, got := range licenses.Items {
 			want := tenant.license(got.License.ID)
-			pool := tenant.pool(want)
-			require.Equal(t, pool, cl.Pool{Commit: got.CommitInUse, Overage: got.OverageInUse}, "%s %s", name, want.ID)
 			shown := want.License
 			if shown.Status != cl.LicenseRevoked && shown.EndMillis != 0 && !shown.AutoRenew && m.clock >= shown.EndMillis {
 				shown.Status = cl.LicenseExpired
@@ -105,32 +66,13 @@ func requireLikeModel(t *rapid.T, machine *tenant.Machine, m *model) {
 				months[u.Month] = append(months[u.Month], u) // the page's order is that of the licenses
 			}
 		}
-		var live []license.Lease
-		for _, l := range tenant.leases {
-			if l.End == cl.EndNone {
-				shown := l.Lease
-				shown.ExpiresMillis = m.effective(l)
-				live = append(live, shown)
-			}
-		}
-		var leases license.LeasePage
-		ask(t, machine, name, license.QueryLeases.Op, &license.ListLeases{Limit: 100}, &leases)
-		require.Equal(t, live, leases.Items, "live leases of %s", name)
 		requireSums(t, machine, name, tenant, m.clock)
 		requireSeries(t, machine, name, tenant, m.clock)
 		for month, want := range months {
 			var usage license.UsagePage
 			ask(t, machine, name, license.QueryUsage.Op, &license.ListUsage{Month: month, Limit: 100}, &usage)
 			requireUsage(t, want, usage.Items, fmt.Sprint(name, " ", month))
-			var overage license.OveragePage
-			ask(t, machine, name, license.QueryOverage.Op, &license.ListOverage{Month: month, Limit: 100}, &overage)
-			var records []license.Overage
-			for _, o := range tenant.overage {
-				if monthOf(o.AtMillis) == month {
-					records = append(records, o)
-				}
-			}
-			require.Equal(t, records, append([]license.Overage(nil), overage.Items...), "overage of %s in %s", name, month)
+			requireCharges(t, machine, name, tenant, month)
 		}
 	}
 	pending := map[uint64]int64{}
@@ -144,7 +86,7 @@ func requireLikeModel(t *rapid.T, machine *tenant.Machine, m *model) {
 }
 
 // requireUsage compares usage, leaving out records that say nothing.
-func requireUsage(t *rapid.T, want, got []license.Usage, of string) {
+func requireUsage(t rapid.TB, want, got []license.Usage, of string) {
 	t.Helper()
 	said := func(all []license.Usage) map[cl.LicenseID]license.Usage {
 		kept := map[cl.LicenseID]license.Usage{}

@@ -142,8 +142,9 @@ func (m *Machine) seat(lic *pool, a *attempt, q *quote) {
 	s, t := m.state, lic.tenant
 	if a.ticket != nil {
 		m.dropHold(a.ticket)
+	} else {
+		m.stopLingering(lic, a.user, q)
 	}
-	m.stopLingering(lic, a.user, q.commit, q.overage)
 	m.name(lic, a.user)
 	x := &leaseExtra{
 		Project: a.options.Project, Borrowed: a.borrows, ShareKey: lic.shareKey(&a.want), Shared: q.shared,

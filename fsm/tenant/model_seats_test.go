@@ -1,0 +1,408 @@
+package tenant_test
+
+import (
+	"cmp"
+	"slices"
+
+	cl "github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+)
+
+// The model has one way through a checkout, so the machine's short way for plain ones is held to the same rules.
+
+// modelTaker is a lease or a hold, as far as it keeps seats from others.
+type modelTaker struct {
+	modelAsker
+	cl.Pool
+	reserved map[int]int64 // of Commit, by the index of the rule
+	borrowed bool
+	hold     *modelHold // nil: a lease
+}
+
+func (t *modelTenant) takers(of *modelLicense) (all []modelTaker) {
+	for _, l := range t.live(of) {
+		all = append(all, modelTaker{l.asker(), cl.Pool{Commit: l.commit(), Overage: l.OverageCount}, l.reserved, l.extra.Borrowed, nil})
+	}
+	for _, h := range t.holds {
+		if h.at == of {
+			all = append(all, modelTaker{h.modelAsker, h.Pool, h.reserved, false, h})
+		}
+	}
+	return all
+}
+
+// seatsOf adds up the seats of the takers that count; with nil, all do.
+func seatsOf(takers []modelTaker, counts func(modelTaker) bool) (p cl.Pool) {
+	for _, o := range takers {
+		if counts == nil || counts(o) {
+			p.Commit, p.Overage = p.Commit+o.Commit, p.Overage+o.Overage
+		}
+	}
+	return p
+}
+
+func (t *modelTenant) live(of *modelLicense) (live []*modelLease) {
+	for _, l := range t.leases {
+		if l.license == of && l.End == cl.EndNone {
+			live = append(live, l)
+		}
+	}
+	return live
+}
+
+func (t *modelTenant) borrowed(l *modelLicense) int64 {
+	return seatsOf(t.takers(l), func(o modelTaker) bool { return o.borrowed }).Commit
+}
+
+func (t *modelTenant) borrowable(l *modelLicense) int64 {
+	return max(0, l.CommitQty-t.seatRules[l.ProductID].BorrowLowWater)
+}
+
+func (l *modelLicense) capacity() int64 { return min(l.MaxOverage, l.Total-l.CommitQty) }
+
+func (l *modelLease) asker() modelAsker {
+	return modelAsker{l.KeyID, l.User, l.Hostname, l.extra.Project}
+}
+
+func (l *modelLease) commit() int64 { return l.Count - l.OverageCount - l.extra.SharedCount }
+
+// shown is the lease as callers see it.
+func (l *modelLease) shown() license.Lease {
+	shown, extra := l.Lease, l.extra
+	if extra != (license.LeaseExtra{}) {
+		shown.Extra = &extra
+	}
+	return shown
+}
+
+// modelWant is what a checkout or a ticket asks for.
+type modelWant struct {
+	modelAsker
+	count            int64
+	overage, borrows bool
+	ticket           *modelHold
+}
+
+// modelKept says which free seats are kept for tickets further ahead.
+type modelKept struct {
+	commit, overage bool
+	reserves        []int
+}
+
+// modelQuote is what a license gives to a want.
+type modelQuote struct {
+	cl.Pool
+	shared   int64
+	lingered int64 // of Overage: uses that go on after a return
+	credit   int64 // of Overage: uses that go on after an expiry
+	code     cl.Code
+}
+
+// owns reports whether the seats of a taker are there for a want: those that are offered to it, or else those
+// that linger for its user, unless they are of a reservation that doesn't name it.
+func (m *model) owns(t *modelTenant, l *modelLicense, w modelWant, o modelTaker) bool {
+	if w.ticket != nil && w.ticket.at == l {
+		return o.hold == w.ticket
+	}
+	if o.hold == nil || o.hold.count > 0 || !o.same(w.modelAsker, license.TraitUser) {
+		return false
+	}
+	for i, seats := range o.reserved {
+		if m.reach(seats > 0 && !m.names(t, t.rulesOf(l)[i], w.modelAsker), "lingering seat is reserved") {
+			return false
+		}
+	}
+	return true
+}
+
+// closedTo returns the seats that somebody can't have unless they are their own already.
+func (m *model) closedTo(t *modelTenant, l *modelLicense, a modelAsker, kept modelKept) cl.Pool {
+	taken, unused := seatsOf(t.takers(l), nil), t.unused(l)
+	free, open := max(0, l.CommitQty-taken.Commit), int64(0)
+	if !kept.commit {
+		open = max(0, free-seatsIn(unused))
+	}
+	for _, i := range m.fitting(t, l, license.RuleReserve, a) {
+		if !slices.Contains(kept.reserves, i) {
+			open += unused[i]
+		}
+	}
+	if taken.Commit += max(0, free-open); kept.overage {
+		taken.Overage = max(taken.Overage, l.capacity())
+	}
+	return taken
+}
+
+// quote asks the rules, the seat table and the caps.
+func (m *model) quote(t *modelTenant, l *modelLicense, w modelWant, kept modelKept) (q modelQuote) {
+	switch {
+	case !m.allowed(t, l, w.modelAsker):
+		return modelQuote{code: cl.SeatNotAllowed}
+	case w.borrows && m.reach(t.seatRules[l.ProductID].BorrowLowWater > 0 && t.borrowed(l)+w.count > t.borrowable(l), "borrowing below the floor"):
+		return modelQuote{code: cl.BorrowNotAllowed}
+	}
+	for _, o := range t.sharing(l, l.shareKey(w)) {
+		q.shared = max(q.shared, min(w.count, o.Count))
+	}
+	if q.shared == w.count {
+		return q
+	}
+	owned := func(o modelTaker) bool { return m.owns(t, l, w, o) }
+	if m.overLimit(t, l, w.modelAsker, slices.DeleteFunc(t.takers(l), owned), w.count-q.shared) {
+		return modelQuote{code: cl.SeatLimitReached}
+	}
+	closed, own := m.closedTo(t, l, w.modelAsker, kept), seatsOf(t.takers(l), owned)
+	closed.Commit, closed.Overage = closed.Commit-own.Commit, closed.Overage-own.Overage
+	e := cl.Entitlement{Total: l.Total, CommitQty: l.CommitQty, MaxOverage: l.MaxOverage}
+	if q.Commit, q.Overage, q.code = grantByTable(e, closed, w.count-q.shared, w.overage && !t.rules.DenyOverage); q.code != cl.OK {
+		if w.borrows {
+			q.code = cl.LicenseUnavailable
+		}
+		return modelQuote{code: q.code}
+	}
+	for _, o := range t.takers(l) {
+		if owned(o) {
+			q.lingered = min(q.Overage, q.lingered+o.hold.paid)
+		}
+	}
+	q.credit = min(q.Overage-q.lingered, m.credit(t, l, w.modelAsker))
+	if uses := t.usesAtOnce(l, w, q); uses > 0 && m.capPassed(t, l, w.key, uses+t.uncounted(l)) {
+		return modelQuote{code: cl.OverageCapReached}
+	}
+	return q
+}
+
+// modelAttempt is a checkout with the licenses that may serve it, and what it is told if none does.
+type modelAttempt struct {
+	modelWant
+	checkout *license.Checkout
+	options  license.CheckoutOptions
+	licenses []*modelLicense
+	refuser  *modelLicense // may be nil
+	code     cl.Code
+}
+
+func (m *model) attempt(t *modelTenant, key cl.KeyID, c *license.Checkout) *modelAttempt {
+	a := &modelAttempt{checkout: c}
+	if c.Options != nil {
+		a.options = *c.Options
+	}
+	borrows := a.options.BorrowMillis > 0
+	a.modelWant = modelWant{modelAsker{key, c.User, c.Caller.Hostname, a.options.Project}, c.Count, c.AllowOverage && !borrows, borrows, nil}
+	for i, name := range append([]string{string(c.ProductID)}, a.options.Fallbacks...) {
+		l, code := m.licenseFor(t, &license.Checkout{VendorID: c.VendorID, ProductID: cl.ProductID(name)})
+		if byID := t.license(cl.LicenseID(name)); i > 0 && byID != nil && m.inForce(byID) {
+			l, code = byID, cl.OK
+		}
+		if code == cl.OK && m.reach(!l.lends(a.options.BorrowMillis), "borrowing against the terms") {
+			code = cl.BorrowNotAllowed
+		}
+		if i == 0 {
+			a.refuser, a.code = l, code
+		}
+		if a.code != cl.InvalidField && code == cl.OK && !slices.Contains(a.licenses, l) {
+			a.licenses = append(a.licenses, l)
+		}
+	}
+	return a
+}
+
+// mayPass reports whether a refusal may end when others return seats.
+func mayPass(code cl.Code) bool {
+	return slices.Contains([]cl.Code{cl.LicenseUnavailable, cl.OverageMaxExceeded, cl.OverageDeclined, cl.OverageCapReached, cl.SeatLimitReached}, code)
+}
+
+// place grants a checkout that has no ticket, queues it or refuses it.
+func (m *model) place(t *modelTenant, a *modelAttempt) license.LeaseResult {
+	if r, granted := m.try(t, a); granted {
+		return r
+	}
+	freed := false
+	for _, l := range a.licenses {
+		freed = m.collect(t, l) || freed
+	}
+	if m.serveQueues(t); freed {
+		if r, granted := m.try(t, a); granted {
+			return r
+		}
+	}
+	if a.options.Waits {
+		return m.wait(t, a)
+	}
+	return m.refuse(a)
+}
+
+// try takes the first license that needs no overage, or else the first.
+func (m *model) try(t *modelTenant, a *modelAttempt) (r license.LeaseResult, granted bool) {
+	quotes := make([]modelQuote, len(a.licenses))
+	for i, l := range a.licenses {
+		quotes[i] = m.quote(t, l, a.modelWant, m.keptFrom(t, l, m.rank(t, a)))
+		code := quotes[i].code
+		if code != cl.OK && (l == a.refuser || mayPass(code) && !mayPass(a.code)) {
+			a.refuser, a.code = l, code
+		}
+		m.reach(code != cl.OK && m.quote(t, l, a.modelWant, modelKept{}).code == cl.OK, "seats kept for a ticket")
+	}
+	first := slices.IndexFunc(quotes, func(q modelQuote) bool { return q.code == cl.OK })
+	if first < 0 {
+		return r, false
+	}
+	i := max(first, slices.IndexFunc(quotes, func(q modelQuote) bool { return q.code == cl.OK && q.Overage == 0 }))
+	m.reach(a.licenses[i].ProductID != a.checkout.ProductID, "fallback")
+	m.reach(i > first, "fallback before overage")
+	m.reach(t.queue(a.licenses[i]) != nil, "ticket passed by right")
+	return m.grant(t, a.licenses[i], a, quotes[i]), true
+}
+
+func (m *model) refuse(a *modelAttempt) license.LeaseResult {
+	if a.refuser != nil {
+		a.refuser.hour(m.clock).refuse(a.code)
+	}
+	if a.code == cl.LicenseUnavailable || a.code == cl.OverageMaxExceeded {
+		a.refuser.hour(m.clock).turnedAway[a.user] = true
+	}
+	m.reach(a.code == cl.SeatLimitReached, "over a limit")
+	return license.LeaseResult{Code: a.code}
+}
+
+func (m *model) grant(t *modelTenant, l *modelLicense, a *modelAttempt, q modelQuote) license.LeaseResult {
+	if a.ticket != nil {
+		t.drop(a.ticket)
+	} else {
+		m.takeLingering(t, l, a.modelAsker, q.Pool)
+	}
+	m.name(l, a.user)
+	c := a.checkout
+	lease := &modelLease{license: l, shareKey: l.shareKey(a.modelWant), Lease: license.Lease{
+		ID: cl.LeaseID(len(t.leases) + 1), LicenseID: l.ID, VendorID: l.VendorID, ProductID: l.ProductID, KeyID: a.key,
+		User: c.User, Hostname: c.Caller.Hostname, Fingerprint: c.Caller.Fingerprint, Count: c.Count, OverageCount: q.Overage,
+		TTLMillis: c.TTLMillis, IssuedMillis: m.clock, ExpiresMillis: m.clock + c.TTLMillis,
+	}, extra: license.LeaseExtra{Project: a.project, SharedCount: q.shared, Borrowed: a.borrows}}
+	if m.reach(a.borrows, "borrowed") {
+		lease.ExpiresMillis = m.lentUntil(l, a.options.BorrowMillis)
+	}
+	m.spend(t, lease, q.credit)
+	t.leases = append(t.leases, lease)
+	m.useReserved(t, l, a.modelAsker, q.Commit, &lease.reserved)
+	t.intents = append(t.intents, modelIntent{a.key, c.Intent, c.IntentByClient, c.BodyHash, lease.Lease})
+	u := l.hour(m.clock)
+	if q.Overage == 0 {
+		u.CommitCheckouts++
+	} else {
+		u.OverageCheckouts++
+	}
+	u.peaks(t.pool(l))
+	u.users[c.User] = true
+	m.warnSeats(t, l, q.Overage)
+	m.beginUse(t, lease, q)
+	t.stir(l)
+	m.reach(seatsIn(lease.reserved) > 0, "reserved seat")
+	m.reach(q.shared > 0, "shared by "+cl.ShareNames[l.Seats.Share])
+	m.checkLimits(t, lease)
+	return license.LeaseResult{Lease: lease.shown()}
+}
+
+func (l *modelLicense) lends(millis int64) bool { return millis <= int64(l.Seats.BorrowDays)*24*hour }
+
+func (m *model) lentUntil(l *modelLicense, millis int64) int64 {
+	if m.reach(m.clock < l.EndMillis && l.EndMillis < m.clock+millis, "borrowed until the contract ends") {
+		return l.EndMillis
+	}
+	return m.clock + millis
+}
+
+// beat is a heartbeat of a live lease.
+func (m *model) beat(t *modelTenant, l *modelLease, b *license.Heartbeat) license.LeaseResult {
+	switch {
+	case b.BorrowMillis > 0:
+		if code := m.refuseExtension(t, l, b); m.reach(code != cl.OK, "extension refused") {
+			l.license.hour(m.clock).refuse(code)
+			return license.LeaseResult{Code: code}
+		}
+		m.name(l.license, l.User)
+		m.reach(true, "extended")
+		l.ExpiresMillis = max(l.ExpiresMillis, m.lentUntil(l.license, b.BorrowMillis)) // the earlier token stays valid
+	case !l.extra.Borrowed:
+		l.ExpiresMillis = m.clock + l.TTLMillis
+		if !b.Idle {
+			l.extra.IdleMillis = 0
+		} else if l.extra.IdleMillis == 0 {
+			l.extra.IdleMillis = m.clock
+			t.stir(l.license)
+		}
+		if l.OverageCount > 0 {
+			m.meter(t, l, m.clock)
+		}
+	}
+	shown := l.shown()
+	shown.ExpiresMillis = m.effective(l)
+	return license.LeaseResult{Lease: shown}
+}
+
+func (m *model) refuseExtension(t *modelTenant, l *modelLease, b *license.Heartbeat) cl.Code {
+	switch {
+	case !l.extra.Borrowed || b.Caller.Fingerprint != l.Fingerprint:
+		return cl.BorrowNotAllowed
+	case !m.inForce(l.license):
+		return cl.LicenseNotActive
+	case !l.license.lends(b.BorrowMillis):
+		return cl.BorrowNotAllowed
+	case !m.allowed(t, l.license, l.asker()):
+		return cl.SeatNotAllowed
+	case t.borrowed(l.license) > t.borrowable(l.license):
+		return cl.BorrowNotAllowed
+	}
+	return cl.OK
+}
+
+// modelShareKey is what leases that share have in common; the zero value shares with none.
+type modelShareKey struct{ user, host string }
+
+func (l *modelLicense) shareKey(w modelWant) (key modelShareKey) {
+	user, host := w.trait(license.TraitUser), w.trait(license.TraitHost)
+	switch share := l.Seats.Share; {
+	case w.borrows:
+	case share == cl.ShareUser:
+		key.user = user
+	case share == cl.ShareHost:
+		key.host = host
+	case share == cl.ShareUserHost && host != "":
+		key = modelShareKey{user, host}
+	}
+	return key
+}
+
+func (t *modelTenant) sharing(of *modelLicense, key modelShareKey) []*modelLease {
+	return slices.DeleteFunc(t.live(of), func(l *modelLease) bool { return key == modelShareKey{} || l.shareKey != key })
+}
+
+// passSeats gives the largest of the leases that shared with one that has ended the seats that they lack now:
+// committed ones first, then overage that is paid for.
+func (m *model) passSeats(t *modelTenant, l *modelLease) {
+	others := t.sharing(l.license, l.shareKey)
+	if len(others) == 0 {
+		return
+	}
+	heir := slices.MaxFunc(others, func(a, b *modelLease) int { return cmp.Compare(a.Count, b.Count) })
+	lack := heir.Count
+	for _, o := range others {
+		lack -= o.Count - o.extra.SharedCount
+	}
+	if !m.reach(lack > 0, "shared seats pass on") {
+		return
+	}
+	overage := max(0, lack-l.commit())
+	uncounted := max(0, overage-(l.OverageCount-l.uncounted))
+	m.stopCounting(t, heir, m.clock)
+	switch {
+	case overage == 0:
+	case l.freeUntil != 0 && (heir.OverageCount == 0 || heir.freeUntil != 0):
+		heir.freeUntil = l.freeUntil
+	case l.license.Seats.Metering.Unit != cl.UnitUse:
+		heir.freeUntil = 0
+	}
+	l.extra.SharedCount, l.OverageCount, l.uncounted = l.extra.SharedCount+lack, l.OverageCount-overage, l.uncounted-uncounted
+	heir.extra.SharedCount, heir.OverageCount, heir.uncounted = heir.extra.SharedCount-lack, heir.OverageCount+overage, heir.uncounted+uncounted
+	m.useReserved(t, l.license, heir.asker(), heir.commit(), &heir.reserved)
+	m.meter(t, heir, m.clock)
+}
