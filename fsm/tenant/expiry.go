@@ -3,6 +3,7 @@ package tenant
 import (
 	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/plant"
 )
 
 func init() {
@@ -27,6 +28,9 @@ func (m *Machine) Lead(node string) []byte {
 // be extended while there was no leader.
 func (m *Machine) applyLead(*license.Lead) (*license.Ack, error) {
 	m.state.leadSince = m.state.clock
+	for s := m.state; plant.On(plant.TicketsLost) && len(s.tickets.heap) > 0; {
+		m.dropHold(s.byNumber[s.tickets.heap[0].tenant-1].seats.holds[s.tickets.heap[0].number])
+	}
 	return m.acked(cloudlicenses.OK, ""), nil
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/plant"
 )
 
 // want is a checkout or a ticket, as far as seats are concerned.
@@ -99,6 +100,9 @@ func (m *Machine) quote(l *pool, w *want, before *ahead) quote {
 func (l *pool) takenFrom(f *fit, own []*hold, before *ahead) cloudlicenses.Pool {
 	st := l.seating
 	taken := cloudlicenses.Pool{Commit: l.seats.Commit + st.aside.Commit, Overage: l.seats.Overage + st.aside.Overage}
+	if plant.On(plant.OfferNotKept) && len(own) == 0 && len(st.lingering) == 0 {
+		taken = l.seats
+	}
 	free, open := max(0, l.CommitQty-taken.Commit), int64(0)
 	if !before.commit {
 		open = max(0, free-st.unusedOf(st.rules.reserves))

@@ -20,4 +20,6 @@ const (
 	HalfVote        = "half-vote"         // a vote takes two writes, with a crash in between
 	SkippedEntries  = "skipped-entries"   // stopping a node during log replay skips entries
 	TrustedTail     = "trusted-tail"      // the log's end is trusted as the page cache has it
+	OfferNotKept    = "offer-not-kept"    // seats that are offered to a ticket count as free
+	TicketsLost     = "tickets-lost"      // a new leader empties the queues
 )

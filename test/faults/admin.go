@@ -122,6 +122,10 @@ type licenseRow struct {
 	CommitInUse    int64  `json:"commit_in_use"`
 	OverageInUse   int64  `json:"overage_in_use"`
 	AvailableSeats int64  `json:"available"`
+	Waiting        int64  `json:"waiting"`
+	Held           int64  `json:"held"`
+	Reserved       int64  `json:"reserved"`
+	Borrowed       int64  `json:"borrowed"`
 }
 
 // leaseRow is a live lease in a replica's list.
@@ -131,6 +135,8 @@ type leaseRow struct {
 	User         string    `json:"user"`
 	Count        int64     `json:"count"`
 	OverageCount int64     `json:"overage_count"`
+	SharedCount  int64     `json:"shared_count"`
+	Borrowed     bool      `json:"borrowed"`
 	ExpiresAt    time.Time `json:"expires_at"`
 }
 
@@ -157,6 +163,7 @@ type auditRecord struct {
 	LicenseID    string `json:"license_id"`
 	LeaseID      string `json:"lease_id"`
 	User         string `json:"user"`
+	Hostname     string `json:"hostname"`
 	Count        int64  `json:"count"`
 	OverageCount int64  `json:"overage_count"`
 }

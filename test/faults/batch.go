@@ -71,7 +71,7 @@ func (c *client) sendBatch(ops []*operation) []answer {
 		tenant: ops[0].pool.tenant, method: "POST", path: "/api/v1/licenses/batch", body: map[string]any{"operations": bodies},
 	}, attemptTimeout)
 	c.w.tally.attempts.Add(1)
-	answers := c.split(ops, whole)
+	answers := c.w.split(len(ops), whole)
 	for i, op := range ops {
 		op.first, op.last, op.tries = call, call, 1
 		op.open = answers[i].fate == unknown
@@ -81,8 +81,8 @@ func (c *client) sendBatch(ops []*operation) []answer {
 }
 
 // split takes a batch's answer apart; one without a body is that of all.
-func (c *client) split(ops []*operation, whole answer) []answer {
-	answers := make([]answer, len(ops))
+func (w *workload) split(n int, whole answer) []answer {
+	answers := make([]answer, n)
 	for i := range answers {
 		answers[i] = whole
 	}
@@ -90,16 +90,16 @@ func (c *client) split(ops []*operation, whole answer) []answer {
 		return answers
 	}
 	var body struct{ Results []json.RawMessage }
-	if whole.status != http.StatusOK || json.Unmarshal(whole.body, &body) != nil || len(body.Results) != len(ops) {
-		c.w.found.add(flawReply, "batch of %d: %d %.400s", len(ops), whole.status, whole.body)
+	if whole.status != http.StatusOK || json.Unmarshal(whole.body, &body) != nil || len(body.Results) != n {
+		w.found.add(flawReply, "batch of %d: %d %.400s", n, whole.status, whole.body)
 		return answers
 	}
 	for i, raw := range body.Results {
 		var slot struct{ Status int }
 		if err := json.Unmarshal(raw, &slot); err != nil {
-			c.w.found.add(flawReply, "batch result %.300s: %v", raw, err)
+			w.found.add(flawReply, "batch result %.300s: %v", raw, err)
 		}
-		answers[i] = answer{status: slot.Status, body: raw, applied: whole.applied}
+		answers[i] = answer{status: slot.Status, body: raw, applied: whole.applied, leader: whole.leader}
 		if slot.Status >= 300 {
 			answers[i].code, answers[i].fate = refusal(slot.Status, raw)
 		}

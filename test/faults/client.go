@@ -44,6 +44,8 @@ type attempt struct {
 	key      string // Idempotency-Key
 	minIndex string // X-Min-Index
 	hostname string // X-Hostname
+	// fingerprint is X-App-Fingerprint.
+	fingerprint string
 }
 
 // answer is what came back.
@@ -54,6 +56,7 @@ type answer struct {
 	body     []byte
 	replayed bool
 	applied  string // X-Applied-Index
+	leader   string // X-Leader
 	err      error  // why the fate is not definite
 }
 
@@ -117,8 +120,10 @@ func (g *gateway) do(node int, a attempt, within time.Duration) answer {
 	req.UseHostHeader = true
 	req.Header.SetHost(a.tenant.id + "." + g.domain)
 	req.Header.SetMethod(a.method)
-	req.Header.Set("Authorization", "Bearer "+a.tenant.apiKey)
-	for name, value := range map[string]string{"Idempotency-Key": a.key, "X-Min-Index": a.minIndex, "X-Hostname": a.hostname} {
+	if a.tenant.apiKey != "" {
+		req.Header.Set("Authorization", "Bearer "+a.tenant.apiKey)
+	}
+	for name, value := range map[string]string{"Idempotency-Key": a.key, "X-Min-Index": a.minIndex, "X-Hostname": a.hostname, "X-App-Fingerprint": a.fingerprint} {
 		if value != "" {
 			req.Header.Set(name, value)
 		}
@@ -152,6 +157,7 @@ func classify(resp *fasthttp.Response) answer {
 		body:     append([]byte(nil), resp.Body()...),
 		replayed: string(resp.Header.Peek("Idempotency-Replayed")) == "true",
 		applied:  string(resp.Header.Peek("X-Applied-Index")),
+		leader:   string(resp.Header.Peek("X-Leader")),
 	}
 	if ans.status < 300 {
 		return ans

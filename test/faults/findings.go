@@ -30,6 +30,9 @@ const (
 	flawUnsettled flaw = "unsettled"       // an outcome stayed unknown after healing
 	flawPromise   flaw = "false-no-effect" // told "nothing happened", and it had
 	flawOperation flaw = "operation"       // a procedure of the operators' manual failed
+	flawOvertaken flaw = "overtaken"       // a seat went past a ticket
+	flawPlace     flaw = "place-lost"      // a ticket that was kept alive is gone, or further back
+	flawKept      flaw = "not-kept"        // a reserved or lingering seat was not there for its user
 	// maxFlawsShown of a kind are printed as they are found.
 	maxFlawsShown  = 5
 	maxFlawsOfKind = 1000

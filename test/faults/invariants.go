@@ -112,7 +112,7 @@ func (j *judge) acknowledgedAreThere(at string, v *replicaView, granted map[stri
 func (j *judge) poolsAddUp(at string, v *replicaView) {
 	commit, overage := map[string]int64{}, map[string]int64{}
 	for _, l := range v.leases {
-		commit[l.LicenseID] += l.Count - l.OverageCount
+		commit[l.LicenseID] += l.Count - l.OverageCount - l.SharedCount
 		overage[l.LicenseID] += l.OverageCount
 	}
 	for _, p := range j.tenant.pools {
@@ -122,7 +122,7 @@ func (j *judge) poolsAddUp(at string, v *replicaView) {
 			continue
 		}
 		c, o, e := commit[p.license], overage[p.license], p.entitlement
-		if row.CommitInUse != c || row.OverageInUse != o || row.InUse != c+o || row.AvailableSeats != e.Commit+e.Overage-c-o {
+		if row.CommitInUse != c || row.OverageInUse != o || row.InUse != c+o || row.AvailableSeats != e.Commit+e.Overage-c-o-row.Held-row.Reserved {
 			j.found.add(flawOver, "%s: live leases of %s hold %d+%d seats, its counters say %+v", at, p.license, c, o, row)
 		}
 		if c > e.Commit || o > e.Overage {

@@ -83,6 +83,7 @@ func execute(ctx context.Context, opt options) error {
 // chaos is the main run: build, start, hurt, judge, report.
 func chaos(ctx context.Context, opt options, dir string) error {
 	fmt.Printf("seed %d\n", opt.seed)
+	seats := opt.release == "" // an earlier one knows no queue
 	binary, err := build(opt, dir)
 	if err == nil && opt.upgrade {
 		if opt.release == "" {
@@ -100,6 +101,11 @@ func chaos(ctx context.Context, opt options, dir string) error {
 	pools := int(opt.duration.Seconds())*opt.rate/opt.perPool + windowPools
 	if err := f.open(ctx, binary, pools); err != nil {
 		return err
+	}
+	if seats {
+		if f.seats, err = newSeatWork(ctx, f.rig, f.work); err != nil {
+			return err
+		}
 	}
 	fmt.Printf("%s %d nodes serve, %d pools of %d tenants, data in %s\n", f.stamp(), len(f.rig.nodes), len(f.work.pools), len(f.tenants), dir)
 	if err := f.storm(ctx); err != nil {

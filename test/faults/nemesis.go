@@ -53,6 +53,7 @@ type nemesis struct {
 	gauges  []*gauge
 	work    *workload
 	tenants []*tenant // of work
+	seated  *tenant   // of the guests who wait and borrow; nil: none
 	found   *findings
 	rng     *rand.Rand
 	clock   clock

@@ -37,6 +37,8 @@ var trials = []trial{
 	{plant.StaleRead, (*faultRun).sceneStaleRead, []flaw{flawStale, flawHistory}, false},
 	{plant.WrongNode, (*faultRun).sceneWrongNode, []flaw{flawRecovery}, false},
 	{plant.LateReplies, (*faultRun).sceneLateReplies, []flaw{flawStale}, true},
+	{plant.TicketsLost, (*faultRun).sceneTicketsLost, []flaw{flawPlace}, false},
+	{plant.OfferNotKept, (*faultRun).sceneOfferNotKept, []flaw{flawOvertaken, flawOver}, false},
 }
 
 // prove runs every trial with its bug planted, and with --control without:

@@ -38,6 +38,8 @@ type report struct {
 	Late     int   `json:"took_effect_untold"`
 	Expiries int64 `json:"expiries_watched"`
 
+	Seats *seatTally `json:"seats,omitempty"`
+
 	// StuckDisk counts nodes that ended because the machine's disk took more
 	// than two seconds for a write, as they must, and were started again.
 	StuckDisk int64 `json:"stuck_disk_exits"`
@@ -140,6 +142,10 @@ func (r *report) print(w io.Writer) {
 		r.Granted+r.Returned+r.Heartbeats+r.Reads+r.OwnReads+r.Replays, r.Granted, r.Overage, r.Returned, r.Heartbeats, r.Reads, r.OwnReads, r.Replays)
 	p("             refused %d · unknown, then settled %d · doubtful %d, of which took effect %d · expiries %d", r.Refused, r.Settled, r.Doubtful, r.Late, r.Expiries)
 	p("gauges       %d reads of known counters, at every node and group", r.GaugeReads)
+	if s := r.Seats; s != nil {
+		p("seats        %d granted, %d refused, %d reads · %d tickets: %d served, %d left, %d continued by another leader", s.Granted, s.Refused, s.Reads, s.Tickets, s.Waited, s.Left, s.AcrossLeaders)
+		p("             %d borrowed, %d extended, %d returned early · %d reserved · %d over a limit · %d shared · %d lingering", s.Borrowed, s.Extended, s.ReturnedEarly, s.Reserved, s.Limited, s.Shared, s.Lingered)
+	}
 	p("histories    %d pools, %d operations checked", r.Pools, r.Operations)
 	p("faults       effective/injected · longest time in which a group acknowledged no write · how long it lasted: median, longest")
 	for _, kind := range slices.Sorted(maps.Keys(r.Injected)) {

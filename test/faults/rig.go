@@ -121,6 +121,7 @@ func (r *rig) newProcess(i int, edge, admin string) *process {
 		r.cfg.binary, "server", "--node-id", id, "--data-dir", dir, "--http", edge, "--admin", admin,
 		"--bootstrap-expect", strconv.Itoa(expect), "--groups", strconv.Itoa(r.cfg.groups),
 		"--replicas", "3", "--domain", rigDomain, "--ready-file", r.readyFile(id), clockFlag, r.clockFile(id),
+		"--mail-dir", r.mailDir(),
 	}
 	if r.cfg.secured() && r.cfg.release == "" { // the one before reads no such file
 		argv = append(argv, "--join-token-file", r.tokenFile())
@@ -147,6 +148,7 @@ func (r *rig) newProcess(i int, edge, admin string) *process {
 func (r *rig) clockFile(id string) string { return filepath.Join(r.cfg.dir, id+".clock") }
 func (r *rig) readyFile(id string) string { return filepath.Join(r.cfg.dir, id+".ready.json") }
 func (r *rig) backupDir() string          { return filepath.Join(r.cfg.dir, "backups") }
+func (r *rig) mailDir() string            { return filepath.Join(r.cfg.dir, "mail") }
 func (r *rig) certDir() string            { return filepath.Join(r.cfg.dir, "certs") }
 
 // stuckDisk is the complaint of a node whose disk does not finish a write: where

@@ -62,6 +62,8 @@ type faultRun struct {
 	prober   *prober
 	gauges   []*gauge
 	watchers *expiryWatch
+	seats    *seatWork     // nil: none
+	stormed  time.Duration // for about how long clients worked under faults
 	report   report
 }
 
@@ -179,6 +181,9 @@ func (f *faultRun) storm(parent context.Context) error {
 	}
 	nem := &nemesis{rig: f.rig, prober: f.prober, gauges: f.gauges, work: f.work, tenants: f.tenants, found: f.found, clock: f.clock, kinds: f.kinds(),
 		rng: rand.New(rand.NewPCG(f.opt.seed, 1)), struck: func(s strike) { fmt.Println(tellStrike(s)) }, inOrder: f.opt.upgrade}
+	if f.seats != nil {
+		nem.seated = f.seats.tenant
+	}
 	if len(nem.kinds) == 0 {
 		return fmt.Errorf("no fault is called %q", f.opt.only)
 	}
@@ -188,6 +193,7 @@ func (f *faultRun) storm(parent context.Context) error {
 		}
 	}
 	clients := f.work.start(ctx, hard, f.opt.clients, f.opt.rate, f.opt.seed)
+	guests, began := f.seats.start(ctx, hard, f.opt.seed), time.Now()
 	watching := f.watchers.start(ctx, hard)
 	gauging := f.startGauges(ctx, hard, nem.outage)
 	var striking sync.WaitGroup
@@ -198,8 +204,10 @@ func (f *faultRun) storm(parent context.Context) error {
 		stop() // before its time where the cluster did not come back
 	}()
 	f.progress(ctx)
+	f.stormed = time.Since(began).Round(time.Minute / 4)
 	striking.Wait()
 	clients.Wait()
+	guests.Wait()
 	gauging.Wait()
 	fmt.Printf("%s clients have settled; waiting for the last expiries\n", f.stamp())
 	watching.Wait()
@@ -295,6 +303,11 @@ const lastWords = 6 * time.Second
 // judge reads every replica and checks every promise.
 func (f *faultRun) judge(ctx context.Context, months []string) {
 	sleep(ctx, lastWords)
+	if f.seats != nil {
+		if err := f.seats.emptyQueue(ctx); err != nil {
+			f.found.add(flawRecovery, "%v", err)
+		}
+	}
 	f.rig.quiesce(ctx)
 	for _, t := range f.tenants {
 		late, read := f.judgeTenant(ctx, t, months)
@@ -312,6 +325,9 @@ func (f *faultRun) judge(ctx context.Context, months []string) {
 		f.judgeTenant(ctx, f.watchers.tenant, months)
 		f.report.Expiries = f.watchers.seen.Load()
 	}
+	if f.seats != nil {
+		f.judgeSeats(ctx, months)
+	}
 	f.report.StuckDisk = f.rig.stuckDisk.Load()
 	if f.report.Granted = f.work.tally.granted.Load(); f.report.Granted == 0 {
 		f.found.add(flawNoFault, "nothing was granted: the run tested nothing")
@@ -320,7 +336,8 @@ func (f *faultRun) judge(ctx context.Context, months []string) {
 
 // judgeTenant compares every replica with what clients were told and returns
 // what took effect without anybody being told; false: a replica can't be read.
-func (f *faultRun) judgeTenant(ctx context.Context, t *tenant, months []string) (late map[string]auditRecord, read bool) {
+// Each of first gets every replica before.
+func (f *faultRun) judgeTenant(ctx context.Context, t *tenant, months []string, first ...func(string, *replicaView)) (late map[string]auditRecord, read bool) {
 	views, err := f.rig.readAll(ctx, t, months)
 	if err != nil {
 		f.found.add(flawRecovery, "read %s on every replica: %v", t.id, err)
@@ -331,6 +348,9 @@ func (f *faultRun) judgeTenant(ctx context.Context, t *tenant, months []string) 
 	f.work.mu.Unlock()
 	var head proof
 	for node, v := range views {
+		for _, look := range first {
+			look(node, v)
+		}
 		late = j.look(node, v)
 		if head != (proof{}) && v.proof != head {
 			f.found.add(flawDiverged, "%s: audit heads differ between replicas: %+v, %+v", t.id, head, v.proof)

@@ -21,8 +21,8 @@ type tenantSpec struct {
 }
 
 // createTenant makes a tenant with the command line, as an operator would, and
-// learns the ids of its licenses through its own API.
-func (r *rig) createTenant(ctx context.Context, spec tenantSpec) (*tenant, error) {
+// learns the ids of its licenses through its own API. flags are more of `tenant create`.
+func (r *rig) createTenant(ctx context.Context, spec tenantSpec, flags ...string) (*tenant, error) {
 	args := []string{
 		"tenant", "create", "--admin", r.nodes[0].admin, "--id", spec.id, "--license", "cad",
 		"--commit", strconv.FormatInt(spec.entitlement.Commit, 10), "--max-overage", strconv.FormatInt(spec.entitlement.Overage, 10),
@@ -31,7 +31,7 @@ func (r *rig) createTenant(ctx context.Context, spec tenantSpec) (*tenant, error
 	if r.ca != "" {
 		args = append(args, "--ca-file", r.ca)
 	}
-	out, err := r.run(args...)
+	out, err := r.run(append(args, flags...)...)
 	if err != nil {
 		return nil, err
 	}
