@@ -153,6 +153,15 @@ linters:
             - $gostd
             - github.com/cloudlicenses/cloudlicenses$
             - github.com/jackc/pgx/v5/pgconn
+        "agent (a client of the public address)":
+          list-mode: strict
+          files: ["${base-path}/agent/*.go", "!$test"]
+          allow:
+            - $gostd
+            - github.com/cloudlicenses/cloudlicenses$
+            - github.com/cloudlicenses/cloudlicenses/internal/
+            - go.etcd.io/bbolt
+            - golang.org/x/sys/unix$
         "notify (records in, outcomes out; knows the root and how to send)":
           list-mode: strict
           files: ["**/notify/*.go", "!$test"]

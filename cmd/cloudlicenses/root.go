@@ -32,6 +32,7 @@ licenses on workstations.
 		newDevCommand(), newServerCommand(), newClusterCommand(), newCertCommand(),
 		newVendorCommand(), newTenantCommand(), newPlanCommand(), newBillingCommand(), newAuditCommand(), newSQLSyncCommand(),
 		newCheckoutCommand(), newReturnCommand(), newLeasesCommand(), newRunCommand(), newBorrowCommand(),
+		newAgentCommand(),
 		newBenchCommand(), newDebugCommand(), newVersionCommand(),
 	)
 	root.InitDefaultHelpCmd()

@@ -1,0 +1,134 @@
+package agent
+
+import (
+	"crypto/ed25519"
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/url"
+	"strings"
+	"time"
+)
+
+var base64url = base64.RawURLEncoding.Strict()
+
+// Allotment is a borrowed lease that is bound to an agent's key.
+type Allotment struct {
+	ID        string    `json:"lease_id"`
+	LicenseID string    `json:"license_id"`
+	ProductID string    `json:"product_id"`
+	Seats     int64     `json:"seats"`
+	IssuedAt  time.Time `json:"issued_at"`
+	EndsAt    time.Time `json:"ends_at"`
+	Token     string    `json:"token"`
+	Settled   bool      `json:"settled,omitempty"`
+}
+
+// claims are those of a lease's token.
+type claims struct {
+	ID          string `json:"jti"`
+	User        string `json:"sub"`
+	Issuer      string `json:"iss"`
+	IssuedAt    int64  `json:"iat"`
+	ExpiresAt   int64  `json:"exp"`
+	LicenseID   string `json:"lic"`
+	ProductID   string `json:"prd"`
+	Type        string `json:"typ"`
+	Count       int64  `json:"cnt"`
+	Fingerprint string `json:"fpr"`
+	Borrowed    bool   `json:"brw,omitempty"`
+}
+
+type tokenHeader struct {
+	Algorithm string `json:"alg"`
+	Type      string `json:"typ"`
+	KeyID     string `json:"kid"`
+}
+
+// jwk is a public key (RFC 8037).
+type jwk struct {
+	Type      string `json:"kty"`
+	Curve     string `json:"crv"`
+	Use       string `json:"use"`
+	Algorithm string `json:"alg"`
+	ID        string `json:"kid"`
+	X         string `json:"x"`
+}
+
+// jwkOf returns the public half of a key. Its id is its thumbprint (RFC 7638).
+func jwkOf(key ed25519.PrivateKey) jwk {
+	x := base64url.EncodeToString(publicOf(key))
+	sum := sha256.Sum256([]byte(`{"crv":"Ed25519","kty":"OKP","x":"` + x + `"}`))
+	return jwk{Type: "OKP", Curve: "Ed25519", Use: "sig", Algorithm: "EdDSA", ID: base64url.EncodeToString(sum[:]), X: x}
+}
+
+func publicOf(key ed25519.PrivateKey) ed25519.PublicKey {
+	return ed25519.PublicKey(key[ed25519.SeedSize:])
+}
+
+// fingerprintOf returns the X-App-Fingerprint of the agent that has a key.
+func fingerprintOf(key ed25519.PublicKey) string { return "agent:" + hash(string(key)) }
+
+func signToken(key ed25519.PrivateKey, c *claims) string {
+	text := base64url.EncodeToString(encode(tokenHeader{"EdDSA", "JWT", jwkOf(key).ID})) + "." + base64url.EncodeToString(encode(c))
+	return text + "." + base64url.EncodeToString(ed25519.Sign(key, []byte(text)))
+}
+
+// Trust says whose allotments count. The keys alone don't, since a cluster signs for all its tenants.
+type Trust struct {
+	tenant *url.URL
+	keys   map[string]ed25519.PublicKey
+}
+
+// NewTrust trusts the tokens of a tenant that are signed by a key of a JWKS.
+func NewTrust(tenant *url.URL, jwks []byte) (*Trust, error) {
+	var set struct{ Keys []jwk }
+	t := &Trust{tenant: tenant, keys: map[string]ed25519.PublicKey{}}
+	if json.Unmarshal(jwks, &set) == nil {
+		for _, k := range set.Keys {
+			if x, err := base64url.DecodeString(k.X); err == nil && k.Curve == "Ed25519" && len(x) == ed25519.PublicKeySize {
+				t.keys[k.ID] = x
+			}
+		}
+	}
+	if len(t.keys) == 0 {
+		return nil, errors.New("no Ed25519 key: want what the server has at " + pathJWKS)
+	}
+	return t, nil
+}
+
+func decodePart(part string, into any) bool {
+	text, err := base64url.DecodeString(part)
+	return err == nil && json.Unmarshal(text, into) == nil
+}
+
+// allotment verifies that a token is an allotment for the agent with this key. It may have ended.
+func (t *Trust) allotment(token string, agent ed25519.PublicKey) (*Allotment, error) {
+	var header tokenHeader
+	var c claims
+	parts := strings.Split(token, ".")
+	if len(parts) != 3 || !decodePart(parts[0], &header) || !decodePart(parts[1], &c) || header.Algorithm != "EdDSA" || header.Type != "JWT" {
+		return nil, errors.New("the allotment is not the token of a lease")
+	}
+	key := t.keys[header.KeyID]
+	if key == nil {
+		return nil, fmt.Errorf("the allotment is signed by the key %q, which is not among the server's that are known here", header.KeyID)
+	}
+	if signature, err := base64url.DecodeString(parts[2]); err != nil || !ed25519.Verify(key, []byte(parts[0]+"."+parts[1]), signature) {
+		return nil, errors.New("the allotment's signature does not hold")
+	}
+	switch issuer, err := url.Parse(c.Issuer); {
+	case err != nil || !strings.EqualFold(issuer.Hostname(), t.tenant.Hostname()): // the port differs between nodes
+		return nil, fmt.Errorf("the allotment is of %s, not of %s", c.Issuer, t.tenant)
+	case !c.Borrowed || c.Count < 1:
+		return nil, fmt.Errorf("%s is not a borrowed lease", c.ID)
+	case c.Fingerprint != fingerprintOf(agent):
+		return nil, fmt.Errorf("%s is for another agent", c.ID)
+	}
+	return &Allotment{
+		ID: c.ID, LicenseID: c.LicenseID, ProductID: c.ProductID, Seats: c.Count, Token: token,
+		IssuedAt: time.Unix(c.IssuedAt, 0).UTC(), EndsAt: time.Unix(c.ExpiresAt, 0).UTC(),
+	}, nil
+}
