@@ -208,6 +208,18 @@ linters:
               desc: billing reads nothing but its arguments
             - pkg: github.com/cloudlicenses/cloudlicenses/
               desc: billing imports the root only; its callers turn their records into its types
+        "importer (files in, a plan out: the root, and text encodings only)":
+          list-mode: strict
+          files: ["**/importer/*.go", "!$test"]
+          allow:
+            - $gostd
+            - github.com/cloudlicenses/cloudlicenses$
+            - golang.org/x/text/
+          deny:
+            - pkg: net
+              desc: a server that a license file names is never contacted; cmd carries the plan out
+            - pkg: os
+              desc: importer reads nothing but its arguments
         "server (only cmd imports the client)":
           list-mode: lax
           files: ["**/cluster/*.go", "**/shard/*.go", "**/accounts/*.go", "**/invoicing/*.go", "**/platform/*.go", "**/fsm/*.go", "**/fsm/**/*.go", "${base-path}/*.go", "!$test"]

@@ -30,6 +30,7 @@ licenses on workstations.
 	})
 	root.AddCommand(
 		newDevCommand(), newServerCommand(), newClusterCommand(), newCertCommand(),
+		newImportCommand(),
 		newVendorCommand(), newTenantCommand(), newPlanCommand(), newBillingCommand(), newAuditCommand(), newSQLSyncCommand(),
 		newCheckoutCommand(), newReturnCommand(), newLeasesCommand(), newRunCommand(), newBorrowCommand(),
 		newAgentCommand(),
