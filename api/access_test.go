@@ -80,6 +80,8 @@ func accessRows(p *pool) map[string]accessRow {
 		"GET /api/v1/licenses":          {ok: 200, body: none},
 		"GET /api/v1/licenses/{id}":     {ok: 200, body: none, path: "/api/v1/licenses/" + string(p.license), missing: "/api/v1/licenses/lic-none"},
 		"GET /api/v1/leases":            {ok: 200, body: none},
+		"GET /api/v1/queue":             {ok: 200, body: none},
+		"DELETE /api/v1/queue/{id}":     {ok: 204, body: none, path: pathQueue + "/ticket-" + strings.Repeat("0a", 16), missing: pathQueue + "/none"},
 		"GET /api/v1/metrics":           {ok: 200, body: none},
 		"POST /api/v1/tenants/register": {ok: 422, body: none},
 		"POST /api/v1/tenants/verify":   {ok: 422, body: none},
@@ -219,6 +221,9 @@ func TestAccess(t *testing.T) {
 			}
 			ask(p.tenant, path, "bearer  "+key+" ").wants(t, row.ok, "")
 			for _, method := range []string{"PUT", "DELETE", "PATCH", "OPTIONS"} {
+				if method == route.method {
+					continue
+				}
 				r := send(t, live.edge, string(p.tenant)+".localhost", method, path, "", header{"Authorization", "Bearer " + p.key})
 				require.NotEmpty(t, r.wants(t, 405, "method_not_allowed").Header.Get("Allow"))
 			}

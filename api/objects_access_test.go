@@ -2,6 +2,7 @@ package api
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -12,7 +13,7 @@ import (
 )
 
 // ownNames are the routes whose ids each account counts or chooses by itself: another's may be one's own.
-var ownNames = []string{"/api/v1/leases/", "/api/v1/products/"}
+var ownNames = []string{"/api/v1/leases/", "/api/v1/products/", "/api/v1/seat-rules/", "/api/v1/groups/"}
 
 // TestObjectsOfOthers asks every route that has an id for an object of another account, and for one that
 // does not exist. Nobody can tell the two apart.
@@ -45,7 +46,7 @@ func TestObjectsOfOthers(t *testing.T) {
 		asked := 0
 		for _, route := range routeTable() {
 			before, after, hasID := strings.Cut(route.path, "{id}")
-			if route.action == 0 || !host.serves(route.on) || !hasID || strings.HasPrefix(route.path, ownNames[0]) || strings.HasPrefix(route.path, ownNames[1]) {
+			if route.action == 0 || !host.serves(route.on) || !hasID || slices.Contains(ownNames, before) {
 				continue
 			}
 			asked++

@@ -157,7 +157,7 @@ func (c *call) serveQueue() {
 // serveLeaveQueue handles DELETE /api/v1/queue/{id}.
 func (c *call) serveLeaveQueue() {
 	ticket, ok := body.ParseTicketID(string(c.pathID)) // the key is checked first
-	if !commit(c, license.OpLeaveQueue, &license.LeaveQueue{Caller: c.caller, Intent: ticket}) {
+	if !commit(c, license.OpLeaveQueue, &license.LeaveQueue{Caller: c.caller, Intent: ticket[:]}) {
 		return
 	}
 	if !ok {

@@ -161,6 +161,7 @@ func userRows(p *pool, fresh func() license.User) map[string]userRow {
 		"DELETE /api/v1/deletion":              {path("/api/v1/deletion"), path(""), 200},
 	}
 	maps.Copy(rows, linkedVendorRows(p))
+	maps.Copy(rows, seatRows(p))
 	return rows
 }
 

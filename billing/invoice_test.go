@@ -37,6 +37,18 @@ func shortly(t testing.TB, v Invoice) (lines []string) {
 	return append(lines, string(appendMoney(nil, v.Total, count)))
 }
 
+// TestInvoiceNamesTheUnit checks that a line says what its uses are, and that included ones have their own.
+func TestInvoiceNamesTheUnit(t *testing.T) {
+	m := mercedes(t)
+	m.Unit = cl.UnitSeatHour
+	included := uses(t, m, "2025-11", 1)
+	included.UnitPrice, included.Minor = 0, 0
+	list := invoices(t, "2025-11", []*ContractLine{m}, uses(t, m, "2025-11", 3), included)
+	require.Equal(t, []string{
+		"DaVinci Configurator SE - Overage (1 seat-hour): 0.00", "DaVinci Configurator SE - Overage (3 seat-hours): 1500.00", "6500.00",
+	}, shortly(t, list[0])[1:])
+}
+
 // TestInvoiceDocument checks that the webhook's body is exactly what billing systems
 // expect.
 func TestInvoiceDocument(t *testing.T) {

@@ -8447,7 +8447,7 @@ func (z *LeaveQueue) MarshalMsg(b []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Caller")
 		return
 	}
-	o = msgp.AppendBytes(o, (z.Intent)[:])
+	o = msgp.AppendBytes(o, z.Intent)
 	return
 }
 
@@ -8468,18 +8468,34 @@ func (z *LeaveQueue) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Caller")
 		return
 	}
-	bts, err = msgp.ReadExactBytes(bts, (z.Intent)[:])
+	var zb0002 uint32
+	zb0002, bts, err = msgp.ReadBytesHeader(bts)
 	if err != nil {
 		err = msgp.WrapError(err, "Intent")
 		return
 	}
+	if zb0002 > zf95c3605limitArrays {
+		err = msgp.ErrLimitExceeded
+		return
+	}
+	if z.Intent == nil || uint32(cap(z.Intent)) < zb0002 {
+		z.Intent = make([]byte, zb0002)
+	} else {
+		z.Intent = z.Intent[:zb0002]
+	}
+	if uint32(len(bts)) < zb0002 {
+		err = msgp.ErrShortBytes
+		return
+	}
+	copy(z.Intent, bts[:zb0002])
+	bts = bts[zb0002:]
 	o = bts
 	return
 }
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *LeaveQueue) Msgsize() (s int) {
-	s = 1 + z.Caller.Msgsize() + msgp.ArrayHeaderSize + (16 * (msgp.ByteSize))
+	s = 1 + z.Caller.Msgsize() + msgp.BytesPrefixSize + len(z.Intent)
 	return
 }
 

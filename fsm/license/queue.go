@@ -46,7 +46,7 @@ type Ticket struct {
 //msgp:tuple LeaveQueue
 type LeaveQueue struct {
 	Caller Caller
-	Intent [16]byte
+	Intent []byte // 16 bytes
 }
 
 // ListQueue lists tickets in order of arrival, after Cursor (a decimal number). A key sees only its own.

@@ -84,7 +84,7 @@ func TestImpossibleRecordsAreRefused(t *testing.T) {
 			"also under the next":  {next, of.value},
 			"of an unknown tenant": {slices.Concat([]byte{kind, 0xff, 0, 0, 1}, of.key[min(5, len(of.key)):]), of.value},
 		} {
-			if how == "also under the next" && strings.ContainsRune("CJNSfhnrsvw", rune(kind)) || how == "of an unknown tenant" && kind == 'f' {
+			if how == "also under the next" && strings.ContainsRune("1CJNSfhnrsvw", rune(kind)) || how == "of an unknown tenant" && kind == 'f' {
 				continue // such a record may be there
 			}
 			fs := vfs.NewMem()

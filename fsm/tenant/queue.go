@@ -221,7 +221,9 @@ func (m *Machine) worthWaitingFor(a *attempt) (licenses []uint32) {
 // applyLeaveQueue ends a ticket at its caller's request.
 func (m *Machine) applyLeaveQueue(t *tenant, p *license.LeaveQueue) (*license.LeaseResult, error) {
 	k, layer, code := t.admitted(&p.Caller, cloudlicenses.ScopeCheckout, m.state.clock, m.store.Format())
-	if h := t.seats.tickets[ticketKey{k, p.Intent}]; h != nil && code == cloudlicenses.OK {
+	ticket := ticketKey{key: k}
+	copy(ticket.intent[:], p.Intent)
+	if h := t.seats.tickets[ticket]; h != nil && code == cloudlicenses.OK {
 		m.giveUp(actionLeave, h)
 	}
 	return &license.LeaseResult{Code: code, Layer: layer, Detail: k.refusal(code, &p.Caller, m.state.clock)}, nil

@@ -250,6 +250,6 @@ func TestCursorsAreChecked(t *testing.T) {
 		}
 	}
 	require.Equal(t, []string{
-		"QueryLeases", "QueryOverage", "QueryAudit", "QueryDeliveries", "QueryOverageSums", "QueryInvoices", "QueryOverageDays", "QueryKept", "QueryAlerts", "QueryFingerprints",
+		"QueryLeases", "QueryOverage", "QueryAudit", "QueryDeliveries", "QueryOverageSums", "QueryInvoices", "QueryOverageDays", "QueryKept", "QueryAlerts", "QueryFingerprints", "QueryQueue",
 	}, refused)
 }

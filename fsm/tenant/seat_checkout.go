@@ -70,7 +70,7 @@ func (m *Machine) newAttempt(t *tenant, k *key, c *license.Checkout, ticket *hol
 	}
 	for _, name := range a.options.Fallbacks {
 		lic, code := t.licenses[cloudlicenses.LicenseID(name)], cloudlicenses.OK
-		if lic != nil {
+		if lic != nil && (c.VendorID == "" || c.VendorID == lic.VendorID) {
 			code, _ = m.accepts(lic, c)
 		} else {
 			lic, code, _ = m.licenseFor(t, c, cloudlicenses.ProductID(name))

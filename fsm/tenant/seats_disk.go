@@ -12,7 +12,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 )
 
-var errSeatRecord = errors.New("names a number, license or key that is missing")
+var errSeatRecord = errors.New("names a number, license or key that is missing, or repeats a name")
 
 // numbered decodes a record of a tenant's seatTables.
 func (l *loader) numbered(key, value []byte, into msgp.Unmarshaler) (t *tenant, number uint64, err error) {
@@ -32,17 +32,18 @@ func (t *tenant) lacksLicense(number uint32) bool {
 func (l *loader) group(key, value []byte) error {
 	var r license.Group
 	t, number, err := l.numbered(key, value, &r)
-	if err == nil {
-		setIn(&t.seats.groups, r.Name, newGroup(&r, number))
+	if err != nil || t.seats.groups[r.Name] != nil {
+		return cmp.Or(err, errSeatRecord)
 	}
-	return err
+	setIn(&t.seats.groups, r.Name, newGroup(&r, number))
+	return nil
 }
 
 func (l *loader) seatRules(key, value []byte) error {
 	var r license.SeatRules
 	t, number, err := l.numbered(key, value, &r)
-	if err != nil {
-		return err
+	if err != nil || t.seats.rules[r.ProductID] != nil {
+		return cmp.Or(err, errSeatRecord)
 	}
 	setIn(&t.seats.rules, r.ProductID, newProductRules(&r, number))
 	for _, lic := range t.products[r.ProductID] {
@@ -54,7 +55,7 @@ func (l *loader) seatRules(key, value []byte) error {
 func (l *loader) named(key, value []byte) error {
 	var r namedRecord
 	t, number, err := l.numbered(key, value, &r)
-	if err != nil || t.lacksLicense(r.License) {
+	if err != nil || t.lacksLicense(r.License) || t.licenseByNumber[r.License-1].seated().named[r.User] != nil {
 		return cmp.Or(err, errSeatRecord)
 	}
 	t.licenseByNumber[r.License-1].seated().named[r.User] = &namedUser{r, number}
@@ -64,7 +65,7 @@ func (l *loader) named(key, value []byte) error {
 func (l *loader) meter(key, value []byte) error {
 	var r meterRecord
 	t, number, err := l.numbered(key, value, &r)
-	if err != nil || t.lacksLicense(r.License) {
+	if err != nil || t.lacksLicense(r.License) || t.licenseByNumber[r.License-1].seated().meters[r.Person] != nil {
 		return cmp.Or(err, errSeatRecord)
 	}
 	(&meter{r, number, t.licenseByNumber[r.License-1]}).admit()

@@ -15,7 +15,7 @@ import (
 
 func seatSamples() []sample {
 	return []sample{
-		{"OpLeaveQueue", license.OpLeaveQueue.Op, true, &license.LeaveQueue{Caller: sampleCaller(), Intent: intentOf("a")}},
+		{"OpLeaveQueue", license.OpLeaveQueue.Op, true, &license.LeaveQueue{Caller: sampleCaller(), Intent: []byte("0123456789abcdef")}},
 		{"OpGroup", license.OpGroup.Op, true, &license.PutGroup{By: platform, Group: license.Group{
 			Name: "adas", Users: []string{"alice"}, Hosts: []string{"hil-*"}, EmailDomains: []string{"acme.example"}, SSOGroups: []string{"cae"},
 		}}},
@@ -65,7 +65,8 @@ func (a arguments) addOptions(c *license.Checkout) {
 func (s *session) seatCommand(name string, a arguments) (fsm.Op, msgp.Marshaler, bool) {
 	switch name {
 	case "leave":
-		return license.OpLeaveQueue.Op, &license.LeaveQueue{Caller: s.caller(a), Intent: intentOf(a.text("user", "alice"))}, true
+		ticket := intentOf(a.text("user", "alice"))
+		return license.OpLeaveQueue.Op, &license.LeaveQueue{Caller: s.caller(a), Intent: ticket[:]}, true
 	case "group":
 		return license.OpGroup.Op, &license.PutGroup{By: a.by(), Delete: a.has("delete"), Group: license.Group{
 			Name: a.text("name", ""), Users: a.list("users"), Hosts: a.list("hosts"), EmailDomains: a.list("domains"), SSOGroups: a.list("sso"),

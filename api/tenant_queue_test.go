@@ -1,0 +1,167 @@
+package api
+
+import (
+	"context"
+	"crypto/tls"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+const pathQueue = "/api/v1/queue"
+
+// items returns the items of a list.
+func (r *reply) items() (items []map[string]any) {
+	for _, item := range r.body["items"].([]any) {
+		items = append(items, item.(map[string]any))
+	}
+	return items
+}
+
+// awaitQueue waits until the tickets of the pool's key are these, each as user:place.
+func (p *pool) awaitQueue(want ...string) {
+	p.t.Helper()
+	require.Eventually(p.t, func() bool {
+		var have []string
+		for _, ticket := range p.do("GET", pathQueue+"?consistency=linearizable", "").wants(p.t, 200, "").items() {
+			have = append(have, fmt.Sprint(ticket["user"], ":", ticket["place"]))
+		}
+		return fmt.Sprint(have) == fmt.Sprint(want)
+	}, 15*time.Second, 10*time.Millisecond)
+}
+
+func (p *pool) giveBack(lease *reply) {
+	p.t.Helper()
+	p.post("/api/v1/licenses/return", member("lease_id", lease.text("lease_id"))).wants(p.t, 200, "")
+}
+
+// queued joins the queue by a batch, which doesn't wait, and returns the ticket's id.
+func (p *pool) queued(user string) string {
+	p.t.Helper()
+	r := p.post("/api/v1/licenses/batch", fmt.Sprintf(`{"operations":[{"op":"checkout","product_id":%q,"user":%q,"wait_seconds":3600}]}`, p.product, user))
+	result := r.wants(p.t, 200, "").body["results"].([]any)[0].(map[string]any)
+	require.Equal(p.t, json.Number("202"), result["status"])
+	return result["ticket"].(map[string]any)["ticket_id"].(string)
+}
+
+// TestQueue follows tickets from 202 to their seats. None takes the overage that is free.
+func TestQueue(t *testing.T) {
+	t.Parallel()
+	p := newPool(t, 1, 1)
+	held := p.checkout("holder").wants(t, 201, "")
+	began := time.Now()
+	first := p.post(pathCheckout, `{"product_id":"cad","user":"anna","wait_seconds":1}`).wants(t, 202, "")
+	require.GreaterOrEqual(t, time.Since(began), time.Second)
+	require.Equal(t, "waiting 1 <nil>", fmt.Sprint(first.body["status"], " ", first.body["place"], " ", first.body["estimated_wait_seconds"]))
+	again := func(user, ticket string, wait int) *reply {
+		return p.post(pathCheckout, fmt.Sprintf(`{"product_id":"cad","user":%q,"ticket_id":%q,"wait_seconds":%d}`, user, ticket, wait))
+	}
+	second, third := p.queued("ben"), p.queued("carl")
+	again("somebody", second, 0).wants(t, 422, "idempotency_key_reused")
+	require.Equal(t, json.Number("3"), p.do("GET", "/api/v1/licenses/"+string(p.license)+"?consistency=linearizable", "").body["waiting"])
+
+	other := *p
+	other.key, _ = p.newKey(3, time.Time{})
+	other.awaitQueue()
+	require.Len(t, p.as(p.admin(), "GET", pathQueue+"?license_id="+string(p.license), "").wants(t, 200, "").items(), 3)
+
+	replies := make(chan *reply)
+	go func() { replies <- again("ben", second, 15) }()
+	p.giveBack(held)
+	p.awaitQueue("anna:0", "ben:1", "carl:2")
+	granted := again("anna", first.text("ticket_id"), 0).wants(t, 201, "")
+	require.Empty(t, granted.Header.Get(headerReplayed))
+	repeated := again("anna", first.text("ticket_id"), 0).wants(t, 201, "")
+	require.Equal(t, granted.raw, repeated.raw)
+	require.Equal(t, "true", repeated.Header.Get(headerReplayed))
+	p.giveBack(granted)
+	require.Equal(t, "commit", (<-replies).wants(t, 201, "").text("type"))
+
+	go func() { replies <- again("carl", third, 15) }()
+	p.do("DELETE", pathQueue+"/"+third, "").wants(t, 204, "")
+	(<-replies).wants(t, 410, "ticket_expired")
+	p.awaitQueue()
+	require.Equal(t, "overage", p.post(pathCheckout, `{"product_id":"cad","user":"dora","wait_seconds":15,"allow_overage":true}`).wants(t, 201, "").text("type"))
+}
+
+// TestQueueTakesNoSeatForWhoHasGone checks that a request whose connection or stream has ended takes no offer.
+func TestQueueTakesNoSeatForWhoHasGone(t *testing.T) {
+	addr, roots, _ := serveH2(t)
+	secure := func(h2 bool) *http.Client {
+		return &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots, ServerName: "any.localhost"}, ForceAttemptHTTP2: h2}}
+	}
+	for name, way := range map[string]struct {
+		url    string
+		client *http.Client
+	}{"plain": {"http://" + live.edge, client}, "TLS": {"https://" + addr, secure(false)}, "HTTP/2": {"https://" + addr, secure(true)}} {
+		t.Run(name, func(t *testing.T) {
+			p := newPool(t, 1, 0)
+			held := p.checkout("holder").wants(t, 201, "")
+			ctx, cancel := context.WithCancel(t.Context())
+			defer cancel()
+			request, err := http.NewRequestWithContext(ctx, "POST", way.url+pathCheckout, strings.NewReader(`{"product_id":"cad","user":"gone","wait_seconds":600}`))
+			require.NoError(t, err)
+			request.Host, request.Header = string(p.tenant)+".localhost", http.Header{"Authorization": {"Bearer " + p.key}, "Content-Type": {typeJSON}}
+			ended := make(chan error)
+			go func() {
+				_, err := way.client.Do(request) //nolint:bodyclose // it is canceled
+				ended <- err
+			}()
+			p.awaitQueue("gone:1")
+			cancel()
+			require.ErrorIs(t, <-ended, context.Canceled)
+			p.post(pathCheckout, `{"product_id":"cad","user":"next","wait_seconds":1}`).wants(t, 202, "")
+			p.giveBack(held)
+			p.post(pathCheckout, `{"product_id":"cad","user":"last","wait_seconds":1}`).wants(t, 202, "")
+			p.awaitQueue("gone:0", "next:1", "last:2")
+		})
+	}
+}
+
+// TestShutdownSendsWaitersOn checks that a node does not wait for those who wait.
+func TestShutdownSendsWaitersOn(t *testing.T) {
+	addr, roots, stop := serveH2(t)
+	p := newPool(t, 1, 0)
+	p.checkout("holder").wants(t, 201, "")
+	request, err := http.NewRequestWithContext(t.Context(), "POST", "https://"+addr+pathCheckout, strings.NewReader(`{"product_id":"cad","user":"anna","wait_seconds":600}`))
+	require.NoError(t, err)
+	request.Host, request.Header = string(p.tenant)+".localhost", http.Header{"Authorization": {"Bearer " + p.key}, "Content-Type": {typeJSON}}
+	status := make(chan any, 1)
+	go func() {
+		response, err := (&http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots, ServerName: "any.localhost"}}).RoundTrip(request)
+		if err != nil {
+			status <- err
+			return
+		}
+		_ = response.Body.Close()
+		status <- response.StatusCode
+	}()
+	p.awaitQueue("anna:1")
+	stop()
+	require.Equal(t, 202, <-status)
+	p.awaitQueue("anna:1")
+}
+
+func TestSeatOptionsAreChecked(t *testing.T) {
+	p := newPool(t, 1, 0)
+	for members, cause := range map[string]string{
+		`"wait_seconds":3601`:                                 "0 to 3600",
+		`"ticket_id":"ticket-7"`:                              "is not a ticket's id",
+		`"fallbacks":"pro"`:                                   "must be a list",
+		`"fallbacks":["pro","a b"]`:                           "/fallbacks/1",
+		`"project":""`:                                        "/project",
+		`"borrow_seconds":2592001`:                            "60 to 2592000",
+		`"borrow_seconds":60`:                                 headerFingerprint,
+		`"borrow_seconds":60,"wait_seconds":1`:                "doesn't wait",
+		`"fallbacks":[` + strings.Repeat(`"a",`, 16) + `"a"]`: "at most 16",
+	} {
+		require.Contains(t, string(p.post(pathCheckout, `{"product_id":"cad","user":"u",`+members+`}`).wants(t, 422, "invalid_field").raw), cause)
+	}
+	require.Equal(t, "cad", p.post(pathCheckout, `{"product_id":"other","user":"u","fallbacks":["cad"],"wait_seconds":null}`).wants(t, 201, "").text("product_id"))
+	p.post(pathCheckout, `{"product_id":"cad","user":"u","wait_seconds":0}`).wants(t, 409, "license_unavailable")
+}

@@ -1,0 +1,158 @@
+package api
+
+import (
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+)
+
+// seatRows are the rows of userRows for the queue, seat rules, groups and named users.
+func seatRows(p *pool) map[string]userRow {
+	path := func(text string) func() string { return func() string { return text } }
+	group := func() string {
+		committed(p, license.OpGroup, &license.PutGroup{By: license.By{Platform: true}, Group: license.Group{Name: "adas"}})
+		return "/api/v1/groups/adas"
+	}
+	named := sync.OnceValue(func() string {
+		vendor, _ := newVendor(p.t)
+		made := vendor.newLicense(generation(p.tenant, "named", "/entitlement/seat_terms", `{"named_users":2}`)).wants(p.t, 201, "")
+		return "/api/v1/licenses/" + made.text("license_id") + "/named-users"
+	})
+	return map[string]userRow{
+		"GET /api/v1/queue":                     {path(pathQueue), path(""), 200},
+		"GET /api/v1/seat-rules":                {path("/api/v1/seat-rules"), path(""), 200},
+		"GET /api/v1/seat-rules/{id}":           {path("/api/v1/seat-rules/sim"), path(""), 200},
+		"PUT /api/v1/seat-rules/{id}":           {path("/api/v1/seat-rules/sim"), path(`{"borrow_lowwater":1}`), 200},
+		"DELETE /api/v1/seat-rules/{id}":        {path("/api/v1/seat-rules/sim"), path(""), 204},
+		"GET /api/v1/groups":                    {path("/api/v1/groups"), path(""), 200},
+		"GET /api/v1/groups/{id}":               {group, path(""), 200},
+		"PUT /api/v1/groups/{id}":               {group, path(`{"users":["anna"]}`), 200},
+		"DELETE /api/v1/groups/{id}":            {group, path(""), 204},
+		"GET /api/v1/licenses/{id}/named-users": {named, path(""), 200},
+		"PUT /api/v1/licenses/{id}/named-users": {named, path(`{"users":["anna"]}`), 200},
+	}
+}
+
+func TestSeatRules(t *testing.T) {
+	p, other := newPool(t, 3, 0), newPool(t, 1, 0)
+	admin, stranger := p.admin(), other.admin()
+	put := func(path, body string) *reply { return p.as(admin, "PUT", "/api/v1/"+path, body) }
+	group := put("groups/ADAS", `{"users":["Jürgen","jürgen"],"hosts":["HIL-*."],"email_domains":["@RD.Acme.example"]}`).wants(t, 200, "")
+	require.JSONEq(t, `{"name":"adas","users":["jürgen"],"hosts":["hil-*"],"email_domains":["rd.acme.example"],"sso_groups":[]}`, string(group.raw))
+	rules := put("seat-rules/cad", `{"reserve":[{"group":"Adas","seats":1}],"max":[{"user":"*","seats":1}],"exclude":[{"project":"Side*"}]}`).wants(t, 200, "")
+	require.JSONEq(t, `{"product_id":"cad","reserve":[{"group":"adas","seats":1}],"max":[{"per":"user","seats":1}],"include":[],
+		"exclude":[{"project":"side*"}],"priority":[],"borrow_lowwater":0,"idle_timeout_seconds":0}`, string(rules.raw))
+	require.Equal(t, rules.raw, put("seat-rules/cad", string(rules.raw)).wants(t, 200, "").raw, "what was read can be sent again")
+	require.Equal(t, rules.raw, p.as(admin, "GET", "/api/v1/seat-rules/cad?consistency=linearizable", "").raw)
+	for _, list := range []string{"seat-rules", "groups"} {
+		require.Len(t, p.as(admin, "GET", "/api/v1/"+list+"?consistency=linearizable", "").items(), 1)
+		require.Empty(t, other.as(stranger, "GET", "/api/v1/"+list+"?consistency=linearizable", "").items())
+	}
+
+	require.Contains(t, p.post(pathCheckout, `{"product_id":"cad","user":"a","project":"sideline"}`).wants(t, 403, "seat_not_allowed").text("detail"), "exclude the project side*")
+	p.checkout("a").wants(t, 201, "")
+	require.Contains(t, p.checkout("A").wants(t, 409, "seat_limit_reached").text("detail"), "maximum of 1 for user a")
+	p.checkout("b").wants(t, 201, "")
+	require.Contains(t, p.checkout("c").wants(t, 409, "license_unavailable").text("detail"), "reserved for others")
+	shown := p.do("GET", "/api/v1/licenses/"+string(p.license)+"?consistency=linearizable", "")
+	require.Equal(t, "2 1 0", fmt.Sprint(shown.body["in_use"], " ", shown.body["reserved"], " ", shown.body["available"]))
+	p.checkout("JÜRGEN").wants(t, 201, "")
+	require.Contains(t, p.as(admin, "DELETE", "/api/v1/groups/adas", "").wants(t, 422, "invalid_field").text("detail"), "cad")
+
+	for body, pointer := range map[string]string{
+		`{"reserve":[{"seats":1}]}`:                                               "/reserve/0",
+		`{"reserve":[{"user":"a"}]}`:                                              "/reserve/0/seats",
+		`{"reserve":[{"user":"a","seats":4}]}`:                                    "/reserve",
+		`{"max":[{"user":"a","host":"b","seats":1}]}`:                             "/max/0",
+		`{"max":[{"per":"group","seats":1}]}`:                                     "/max/0/per",
+		`{"include":[{"user":"a"},{"group":"none"}]}`:                             "/include/1/group",
+		`{"exclude":[{"key_id":"key-none"}]}`:                                     "/exclude/0/key_id",
+		`{"exclude":[{"user":"a","seats":1}]}`:                                    "/exclude/0/seats",
+		`{"priority":[{"user":"a","level":101}]}`:                                 "/priority/0/level",
+		`{"idle_timeout_seconds":-1}`:                                             "/idle_timeout_seconds",
+		`{"product_id":"other"}`:                                                  "/product_id",
+		`{"include":[` + strings.Repeat(`{"user":"a"},`, 1000) + `{"user":"a"}]}`: "/include",
+	} {
+		require.Contains(t, string(put("seat-rules/cad", body).wants(t, 422, "invalid_field").raw), `"`+pointer+`"`)
+	}
+}
+
+// TestSeatTerms follows a vendor's terms to the tenant's seats.
+func TestSeatTerms(t *testing.T) {
+	const terms = `{"share":"user_host","linger_seconds":0,"max_borrow_days":7,"named_users":2,"named_user_change_days":30}`
+	vendor, p, id := licensed(t, "/entitlement/seat_terms", terms)
+	p.product = "davinci"
+	path, ws := "/api/v1/licenses/"+id, header{headerHostname, "ws-1"}
+	termsAt := func() string {
+		text, err := json.Marshal(p.do("GET", path+"?consistency=linearizable", "").wants(t, 200, "").body["seat_terms"])
+		require.NoError(t, err)
+		return string(text)
+	}
+	require.JSONEq(t, terms, termsAt())
+	vendor.newLicense(generation(p.tenant, "davinci")).wants(t, 409, "opportunity_conflict")
+	first := p.checkout("anna", ws).wants(t, 201, "")
+	require.Equal(t, json.Number("1"), p.checkout("anna", ws).wants(t, 201, "").body["shared_count"])
+	p.post("/api/v1/licenses/heartbeat", `{"idle":true,"lease_id":"`+first.text("lease_id")+`"}`).wants(t, 200, "")
+	require.NotEmpty(t, p.do("GET", "/api/v1/leases?consistency=linearizable", "").items()[0]["idle_since"])
+
+	machine := header{headerFingerprint, "sha256:ab"}
+	borrowed := p.post(pathCheckout, `{"product_id":"davinci","user":"ben","borrow_seconds":3600}`, machine).wants(t, 201, "")
+	require.Equal(t, true, borrowed.body["borrowed"])
+	claims := func(r *reply) (c struct {
+		Brw      bool
+		Fpr      string
+		Iat, Exp int64
+	}) {
+		text, err := base64.RawURLEncoding.DecodeString(strings.Split(r.text("token"), ".")[1])
+		require.NoError(t, err)
+		require.NoError(t, json.Unmarshal(text, &c))
+		return c
+	}
+	c := claims(borrowed)
+	require.Equal(t, "true sha256:ab 3600", fmt.Sprint(c.Brw, " ", c.Fpr, " ", c.Exp-c.Iat))
+	extend := `{"borrow_seconds":7200,"lease_id":"` + borrowed.text("lease_id") + `"}`
+	p.post("/api/v1/licenses/heartbeat", extend).wants(t, 409, "borrow_not_allowed")
+	require.InDelta(t, time.Now().Unix()+7200, claims(p.post("/api/v1/licenses/heartbeat", extend, machine).wants(t, 200, "")).Exp, 60)
+	admin := p.admin()
+	p.as(admin, "POST", "/api/v1/leases/"+borrowed.text("lease_id")+"/release", "").wants(t, 409, "lease_borrowed")
+
+	p.checkout("carl").wants(t, 403, "seat_not_allowed")
+	require.Contains(t, p.as(admin, "PUT", path+"/named-users", `{"users":["Anna","carl"]}`).wants(t, 422, "invalid_field").text("detail"), "must keep ben until")
+	vendorDo(t, vendor.key, "PATCH", path, `{"entitlement":{"seat_terms":{"named_user_change_days":0}}}`).wants(t, 200, "")
+	require.JSONEq(t, strings.Replace(terms, "30", "0", 1), termsAt())
+	p.as(admin, "PUT", path+"/named-users", `{"users":["Anna","carl"]}`).wants(t, 200, "")
+	p.checkout("carl").wants(t, 201, "")
+
+	for change, pointer := range map[string]string{
+		`"seat_terms":{"share":"display"}`:           "/entitlement/seat_terms/share",
+		`"seat_terms":{"max_borrow_days":31}`:        "/entitlement/seat_terms/max_borrow_days",
+		`"seat_terms":{"linger_seconds":4294967297}`: "/entitlement/seat_terms/linger_seconds",
+		`"metering":{"by":"peak"}`:                   "/entitlement/metering/period",
+		`"metering":{"by":"tokens"}`:                 "/entitlement/metering/by",
+		`"metering":{"by":"hours"}`:                  "/entitlement/metering", // the contract has begun
+	} {
+		require.Contains(t, string(vendorDo(t, vendor.key, "PATCH", path, `{"entitlement":{`+change+`}}`).wants(t, 422, "invalid_field").raw), `"`+pointer+`"`)
+	}
+}
+
+// TestMeteredOverageIsBilled checks that costs and exports count what the license's metering says.
+func TestMeteredOverageIsBilled(t *testing.T) {
+	vendor, p, _ := licensed(t, "/entitlement/commit_qty", "0", "/entitlement/total_licenses", "15", "/entitlement/metering", `{"by":"person","period":"24h","included_uses":1}`)
+	p.product = "davinci"
+	for _, user := range []string{"anna", "ben", "anna", "carl", "ben"} {
+		p.giveBack(p.checkout(user).wants(t, 201, ""))
+	}
+	const want = `"overage_checkouts":3,"overage_unit":"person-day","overage_cost":1000.00`
+	require.Contains(t, string(p.as(p.admin(), "GET", "/api/v1/costs?consistency=linearizable&period="+thisMonth().String(), "").wants(t, 200, "").raw), want)
+	days := thisMonth().Days()
+	export := vendorDo(t, vendor.key, "GET", fmt.Sprintf("/api/v1/billing/overage?consistency=linearizable&start_date=%s&end_date=%s", days.Start, days.End), "")
+	require.Contains(t, string(export.wants(t, 200, "").raw), want)
+}
