@@ -156,3 +156,26 @@ func TestMeteredOverageIsBilled(t *testing.T) {
 	export := vendorDo(t, vendor.key, "GET", fmt.Sprintf("/api/v1/billing/overage?consistency=linearizable&start_date=%s&end_date=%s", days.Start, days.End), "")
 	require.Contains(t, string(export.wants(t, 200, "").raw), want)
 }
+
+// TestGroupsOfTheProvider checks that the provider is asked for groups once they matter, and that its word counts.
+func TestGroupsOfTheProvider(t *testing.T) {
+	i, p := newIssuer(t), newPool(t, 5, 0)
+	const ida = "ida@acme.example"
+	i.set(func(i *issuer) {
+		i.config = map[string]any{"scopes_supported": []string{"openid", "groups"}}
+		i.claims = map[string]any{"sub": "s", "email": ida, "email_verified": true, "groups": []string{"Staff", "CAE-Engineers"}}
+	})
+	p.setSSO(i)
+	asked := func() string {
+		return send(t, live.edge, string(p.tenant)+".localhost", "GET", pathSSOStart, "").Header.Get("Location")
+	}
+	require.Contains(t, asked(), "openid")
+	require.NotContains(t, asked(), "groups")
+	admin := p.admin()
+	p.as(admin, "PUT", "/api/v1/groups/cae", `{"sso_groups":["cae-engineers"]}`).wants(t, 200, "")
+	p.as(admin, "PUT", "/api/v1/seat-rules/cad", `{"include":[{"group":"cae"}]}`).wants(t, 200, "")
+	require.Contains(t, asked(), "groups")
+	p.checkout(ida).wants(t, 403, "seat_not_allowed")
+	require.Equal(t, 302, p.browser().login().StatusCode)
+	p.checkout(ida).wants(t, 201, "")
+}

@@ -72,7 +72,7 @@ func (c *call) redirectURI() string { return c.server.TenantURL(c.tenant) + path
 // client returns what the tenant is to its provider.
 func (c *call) client(s *license.SSO) *openIDClient {
 	return &openIDClient{
-		issuer: s.Issuer, id: s.ClientID, secret: s.ClientSecret, redirect: c.redirectURI(),
+		issuer: s.Issuer, id: s.ClientID, secret: s.ClientSecret, redirect: c.redirectURI(), groups: s.UsesGroups,
 		trustEmail: s.TrustEmail, trusts: "an owner can set trust_email in the single sign-on settings",
 	}
 }

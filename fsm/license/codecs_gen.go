@@ -17560,8 +17560,8 @@ func (z *RulesResult) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *SSO) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 11
-	o = append(o, 0x9b)
+	// array header, size 12
+	o = append(o, 0x9c)
 	o = msgp.AppendInt64(o, z.Revision)
 	o = msgp.AppendString(o, z.Issuer)
 	o = msgp.AppendString(o, z.ClientID)
@@ -17576,6 +17576,7 @@ func (z *SSO) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendInt64(o, z.UpdatedMillis)
 	o = msgp.AppendString(o, z.UpdatedBy)
 	o = msgp.AppendBool(o, z.TrustEmail)
+	o = msgp.AppendBool(o, z.UsesGroups)
 	return
 }
 
@@ -17697,6 +17698,14 @@ func (z *SSO) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		z.UsesGroups, bts, err = msgp.ReadBoolBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "UsesGroups")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -17715,7 +17724,7 @@ func (z *SSO) Msgsize() (s int) {
 	for za0001 := range z.EmailDomains {
 		s += msgp.StringPrefixSize + len(z.EmailDomains[za0001])
 	}
-	s += msgp.StringPrefixSize + len(string(z.DefaultRole)) + msgp.BoolSize + msgp.BoolSize + msgp.Int64Size + msgp.StringPrefixSize + len(z.UpdatedBy) + msgp.BoolSize
+	s += msgp.StringPrefixSize + len(string(z.DefaultRole)) + msgp.BoolSize + msgp.BoolSize + msgp.Int64Size + msgp.StringPrefixSize + len(z.UpdatedBy) + msgp.BoolSize + msgp.BoolSize
 	return
 }
 

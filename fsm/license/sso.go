@@ -37,6 +37,8 @@ type SSO struct {
 	// TrustEmail is set if an owner has said that the issuer's addresses count although it says
 	// nothing about having verified them.
 	TrustEmail bool `since:"2"`
+	// UsesGroups is only set in answers to GetSSO: a Group of the tenant names groups of the provider.
+	UsesGroups bool `since:"2"`
 }
 
 // PutSSO creates or changes the settings. The sender has validated every field. If the issuer

@@ -216,6 +216,9 @@ func (q *question) sso(*license.GetSSO) (*license.SSOResult, error) {
 	code, err := q.read(func(v view) error {
 		r.SSO = v.tenant.sso
 		r.SSO.EmailDomains = slices.Clone(r.SSO.EmailDomains)
+		for _, g := range v.tenant.seats.groups {
+			r.SSO.UsesGroups = r.SSO.UsesGroups || len(g.SSOGroups) > 0
+		}
 		return nil
 	})
 	if r.Code = code; code == cloudlicenses.OK && r.SSO.Issuer == "" {

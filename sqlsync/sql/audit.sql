@@ -12,7 +12,7 @@ WITH page AS (
     -- A return that is repeated may be recorded again.
     SELECT DISTINCT ON (borrow_id) borrow_id, at,
         CASE action WHEN 'return' THEN 'returned' WHEN 'expire' THEN 'expired' ELSE 'released' END AS reason
-    FROM page WHERE result = 'success' AND action IN ('return', 'expire', 'release')
+    FROM page WHERE result = 'success' AND action IN ('return', 'expire', 'release', 'reclaim')
     ORDER BY borrow_id, sequence
 ), begun AS (
     INSERT INTO borrows
