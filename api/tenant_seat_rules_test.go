@@ -167,7 +167,7 @@ func TestGroupsOfTheProvider(t *testing.T) {
 	})
 	p.setSSO(i)
 	asked := func() string {
-		return send(t, live.edge, string(p.tenant)+".localhost", "GET", pathSSOStart, "").Header.Get("Location")
+		return send(t, live.edge, string(p.tenant)+".localhost", "GET", pathSSOLogin, "").Header.Get("Location")
 	}
 	require.Contains(t, asked(), "openid")
 	require.NotContains(t, asked(), "groups")

@@ -215,7 +215,7 @@ func (g *generator) seatCheckout(tenant cl.TenantID) *license.Checkout {
 func (g *generator) ticketStep(s step) step {
 	first, _ := s.body.(*license.Checkout)
 	if g.chance(8) {
-		return g.to(license.OpLeaveQueue.Op, s.tenant, &license.LeaveQueue{Caller: first.Caller, Intent: first.Intent})
+		return g.to(license.OpLeaveQueue.Op, s.tenant, &license.LeaveQueue{Caller: first.Caller, Intent: first.Intent[:]})
 	}
 	c, options := *first, *first.Options
 	g.serial++

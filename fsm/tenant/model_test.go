@@ -221,7 +221,7 @@ func (m *model) lease(t *modelTenant, body any) license.LeaseResult {
 		if refusal != nil {
 			return *refusal
 		}
-		if h := t.ticket(key, b.Intent); m.reach(h != nil, "ticket left") {
+		if h := t.ticket(key, [16]byte(b.Intent)); m.reach(h != nil, "ticket left") {
 			m.giveUp(t, h)
 		}
 		return license.LeaseResult{}
