@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"encoding/json"
 	"net/http"
 	"strconv"
@@ -74,6 +75,8 @@ type leaseView struct {
 	Type         cloudlicenses.LeaseType `json:"type"`
 	Count        int64                   `json:"count"`
 	OverageCount int64                   `json:"overage_count"`
+	SharedCount  int64                   `json:"shared_count,omitempty"`
+	Borrowed     bool                    `json:"borrowed,omitempty"`
 	Hostname     string                  `json:"hostname"`
 	Fingerprint  string                  `json:"fingerprint"`
 	IssuedAt     *string                 `json:"issued_at"`
@@ -81,7 +84,9 @@ type leaseView struct {
 }
 
 func showLease(l *license.Lease) leaseView {
+	extra := cmp.Or(l.Extra, &license.LeaseExtra{})
 	return leaseView{
+		SharedCount: extra.SharedCount, Borrowed: extra.Borrowed,
 		ID: l.ID.String(), LicenseID: l.LicenseID, VendorID: l.VendorID, ProductID: l.ProductID, KeyID: l.KeyID,
 		User: l.User, Type: l.Type(), Count: l.Count, OverageCount: l.OverageCount, Hostname: l.Hostname,
 		Fingerprint: l.Fingerprint, IssuedAt: timeText(l.IssuedMillis), ExpiresAt: timeText(l.ExpiresMillis),

@@ -178,8 +178,10 @@ func (i *issuer) userInfo(w http.ResponseWriter, r *http.Request) {
 // authorize has the one who logs in agree to everything.
 func (i *issuer) authorize(w http.ResponseWriter, r *http.Request) {
 	ask := r.URL.Query()
+	scopes, groups := strings.CutSuffix(ask.Get("scope"), " groups")
+	known := scopes == "openid email profile" && (!groups || i.config["scopes_supported"] != nil)
 	if ask.Get("response_type") != "code" || ask.Get("client_id") != testClientID || ask.Get("code_challenge_method") != "S256" ||
-		len(ask.Get("code_challenge")) != 43 || ask.Get("nonce") == "" || ask.Get("state") == "" || ask.Get("scope") != "openid email profile" {
+		len(ask.Get("code_challenge")) != 43 || ask.Get("nonce") == "" || ask.Get("state") == "" || !known {
 		w.WriteHeader(http.StatusBadRequest)
 		return
 	}

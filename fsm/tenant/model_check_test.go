@@ -222,6 +222,9 @@ func (t *modelTenant) excess(l *modelLicense) modelExcess {
 	}
 }
 
+// passedUnderNewRules is where leases still share although a reservation made since names only one of them.
+const passedUnderNewRules = "shared seats pass on under new rules"
+
 // checked runs a command or the passing of time. Only new terms or rules may add to an excess, and leases that
 // share take as many seats as the largest of them.
 func (m *model) checked(body any, run func()) {
@@ -231,7 +234,7 @@ func (m *model) checked(body any, run func()) {
 			before[l] = t.excess(l)
 		}
 	}
-	passed := m.reached["shared seats pass on"]
+	passed := m.reached[passedUnderNewRules]
 	run()
 	switch body.(type) {
 	case *license.Provision, *license.PutLicenses, *license.PutSeatRules, *license.PutGroup:
@@ -240,8 +243,8 @@ func (m *model) checked(body any, run func()) {
 	for _, t := range m.tenants {
 		for _, l := range t.licenses {
 			was, is := before[l], t.excess(l)
-			if m.reached["shared seats pass on"] > passed {
-				is.reserved = 0 // also to a lease that the reservation doesn't name, which then gets the next seat
+			if m.reached[passedUnderNewRules] > passed {
+				is.reserved = 0 // the reservation gets the next seat
 			}
 			if is.commit > was.commit || is.overage > was.overage || is.reserved > was.reserved || is.borrowed > was.borrowed {
 				m.broken = append(m.broken, fmt.Sprintf("%s %+v: the excess grew from %+v to %+v by %T%+v", l.ID, l.Seats, was, is, body, body))

@@ -38,7 +38,7 @@ func (l *modelLicense) person(a modelAsker, key modelShareKey) modelPerson {
 	case key != modelShareKey{}:
 		return modelPerson{modelShareKey: key}
 	}
-	return modelPerson{modelShareKey{a.trait(license.TraitUser), a.trait(license.TraitHost)}, true}
+	return modelPerson{modelShareKey{user: a.trait(license.TraitUser), host: a.trait(license.TraitHost)}, true}
 }
 
 func (l *modelLease) person() modelPerson { return l.license.person(l.asker(), l.shareKey) }
@@ -89,14 +89,14 @@ func (t *modelTenant) uncounted(of *modelLicense) (uses int64) {
 }
 
 // usesAtOnce returns what the caps take a grant to cost.
-func (t *modelTenant) usesAtOnce(l *modelLicense, w modelWant, q modelQuote) int64 {
+func (m *model) usesAtOnce(t *modelTenant, l *modelLicense, w modelWant, q modelQuote) int64 {
 	if l.Seats.Metering.Unit == cl.UnitUse || q.Overage == 0 {
 		return q.Overage - q.lingered - q.credit
 	}
 	if l.Seats.Metering.Unit == cl.UnitSeatHour {
 		return 1
 	}
-	person, uses := l.person(w.modelAsker, l.shareKey(w)), q.Overage
+	person, uses := l.person(w.modelAsker, m.shareKey(t, l, w)), q.Overage
 	if _, seats := t.counting(l, person); !person.alone {
 		uses += seats
 	}

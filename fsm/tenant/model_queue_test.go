@@ -333,7 +333,7 @@ func (m *model) idle(t *modelTenant, l *modelLicense, w modelWant) (sets [][]*mo
 		switch set := t.sharing(l, lease.shareKey); {
 		case len(set) == 0:
 			sets = append(sets, []*modelLease{lease})
-		case lease.shareKey != l.shareKey(w) && !slices.ContainsFunc(set, busy) && !slices.Contains(slices.Concat(sets...), lease):
+		case lease.shareKey != m.shareKey(t, l, w) && !slices.ContainsFunc(set, busy) && !slices.Contains(slices.Concat(sets...), lease):
 			sets = append(sets, set)
 		}
 	}

@@ -141,7 +141,7 @@ func (m *model) quote(t *modelTenant, l *modelLicense, w modelWant, kept modelKe
 	case w.borrows && m.reach(t.seatRules[l.ProductID].BorrowLowWater > 0 && t.borrowed(l)+w.count > t.borrowable(l), "borrowing below the floor"):
 		return modelQuote{code: cl.BorrowNotAllowed}
 	}
-	for _, o := range t.sharing(l, l.shareKey(w)) {
+	for _, o := range t.sharing(l, m.shareKey(t, l, w)) {
 		q.shared = max(q.shared, min(w.count, o.Count))
 	}
 	if q.shared == w.count {
@@ -166,7 +166,7 @@ func (m *model) quote(t *modelTenant, l *modelLicense, w modelWant, kept modelKe
 		}
 	}
 	q.credit = min(q.Overage-q.lingered, m.credit(t, l, w.modelAsker))
-	if uses := t.usesAtOnce(l, w, q); uses > 0 && m.capPassed(t, l, w.key, uses+t.uncounted(l)) {
+	if uses := m.usesAtOnce(t, l, w, q); uses > 0 && m.capPassed(t, l, w.key, uses+t.uncounted(l)) {
 		return modelQuote{code: cl.OverageCapReached}
 	}
 	return q
@@ -191,7 +191,7 @@ func (m *model) attempt(t *modelTenant, key cl.KeyID, c *license.Checkout) *mode
 	a.modelWant = modelWant{modelAsker{key, c.User, c.Caller.Hostname, a.options.Project}, c.Count, c.AllowOverage && !borrows, borrows, nil}
 	for i, name := range append([]string{string(c.ProductID)}, a.options.Fallbacks...) {
 		l, code := m.licenseFor(t, &license.Checkout{VendorID: c.VendorID, ProductID: cl.ProductID(name)})
-		if byID := t.license(cl.LicenseID(name)); i > 0 && byID != nil && m.inForce(byID) {
+		if byID := t.license(cl.LicenseID(name)); i > 0 && byID != nil && m.inForce(byID) && (c.VendorID == "" || c.VendorID == byID.VendorID) {
 			l, code = byID, cl.OK
 		}
 		if code == cl.OK && m.reach(!l.lends(a.options.BorrowMillis), "borrowing against the terms") {
@@ -273,7 +273,7 @@ func (m *model) grant(t *modelTenant, l *modelLicense, a *modelAttempt, q modelQ
 	}
 	m.name(l, a.user)
 	c := a.checkout
-	lease := &modelLease{license: l, shareKey: l.shareKey(a.modelWant), Lease: license.Lease{
+	lease := &modelLease{license: l, shareKey: m.shareKey(t, l, a.modelWant), Lease: license.Lease{
 		ID: cl.LeaseID(len(t.leases) + 1), LicenseID: l.ID, VendorID: l.VendorID, ProductID: l.ProductID, KeyID: a.key,
 		User: c.User, Hostname: c.Caller.Hostname, Fingerprint: c.Caller.Fingerprint, Count: c.Count, OverageCount: q.Overage,
 		TTLMillis: c.TTLMillis, IssuedMillis: m.clock, ExpiresMillis: m.clock + c.TTLMillis,
@@ -356,9 +356,9 @@ func (m *model) refuseExtension(t *modelTenant, l *modelLease, b *license.Heartb
 }
 
 // modelShareKey is what leases that share have in common; the zero value shares with none.
-type modelShareKey struct{ user, host string }
+type modelShareKey struct{ user, host, reservations string }
 
-func (l *modelLicense) shareKey(w modelWant) (key modelShareKey) {
+func (m *model) shareKey(t *modelTenant, l *modelLicense, w modelWant) (key modelShareKey) {
 	user, host := w.trait(license.TraitUser), w.trait(license.TraitHost)
 	switch share := l.Seats.Share; {
 	case w.borrows:
@@ -367,9 +367,20 @@ func (l *modelLicense) shareKey(w modelWant) (key modelShareKey) {
 	case share == cl.ShareHost:
 		key.host = host
 	case share == cl.ShareUserHost && host != "":
-		key = modelShareKey{user, host}
+		key = modelShareKey{user: user, host: host}
+	}
+	if key != (modelShareKey{}) {
+		key.reservations = m.reservations(t, l, w.modelAsker)
 	}
 	return key
+}
+
+// reservations says whom the reservations are for that name an asker.
+func (m *model) reservations(t *modelTenant, l *modelLicense, a modelAsker) (names string) {
+	for _, i := range m.fitting(t, l, license.RuleReserve, a) {
+		names += string(t.rulesOf(l)[i].By) + " " + t.rulesOf(l)[i].Name + ";"
+	}
+	return names
 }
 
 func (t *modelTenant) sharing(of *modelLicense, key modelShareKey) []*modelLease {
@@ -401,6 +412,7 @@ func (m *model) passSeats(t *modelTenant, l *modelLease) {
 	case l.license.Seats.Metering.Unit != cl.UnitUse:
 		heir.freeUntil = 0
 	}
+	m.reach(m.reservations(t, l.license, l.asker()) != m.reservations(t, l.license, heir.asker()), passedUnderNewRules)
 	l.extra.SharedCount, l.OverageCount, l.uncounted = l.extra.SharedCount+lack, l.OverageCount-overage, l.uncounted-uncounted
 	heir.extra.SharedCount, heir.OverageCount, heir.uncounted = heir.extra.SharedCount-lack, heir.OverageCount+overage, heir.uncounted+uncounted
 	m.useReserved(t, l.license, heir.asker(), heir.commit(), &heir.reserved)

@@ -7,8 +7,20 @@ import (
 // The leases of a set that shares own, between them, as many seats as the largest of them counts. What a lease
 // counts beyond its own seats is Shared.
 
-// shareKey returns what the leases have in common whose seats a want can share; empty: none.
+// shareKey returns what the leases have in common whose seats a want can share; empty: none. That includes the
+// reservations that name them, or a reserved seat could pass to somebody whom it is not for.
 func (l *pool) shareKey(w *want) string {
+	key, rules := l.sharers(w), l.seating.rules
+	for _, i := range rules.reserves {
+		if r := &rules.Rules[i]; key != "" && l.tenant.names(r, w.asker) {
+			key += "\x00" + string(r.By) + " " + r.Name
+		}
+	}
+	return key
+}
+
+// sharers names those who share with a want by the license's terms.
+func (l *pool) sharers(w *want) string {
 	share := l.Seats.Share
 	switch {
 	case share == cloudlicenses.ShareNone, w.borrows, share&cloudlicenses.ShareHost != 0 && w.host == "":
