@@ -28,7 +28,7 @@ func TestGuides(t *testing.T) {
 		}
 	}
 	files, err := filepath.Glob("../../docs/guides/*.md")
-	if err != nil || len(files) != 3 {
+	if err != nil || len(files) != 4 {
 		t.Fatalf("%d guides: %v", len(files), err)
 	}
 	for _, file := range files {
@@ -103,6 +103,7 @@ func startShell(t *testing.T) *shell {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), "bash", "--norc", "--noprofile")
 	cmd.Dir = t.TempDir()
+	cmd.Env = append(os.Environ(), "PATH="+filepath.Dir(binary)+string(os.PathListSeparator)+os.Getenv("PATH"))
 	in, err := cmd.StdinPipe()
 	if err != nil {
 		t.Fatal(err)
