@@ -179,7 +179,7 @@ test('both dashboards say the same of the overage, and what it costs', async () 
   await vendor.page.getByRole('navigation', { name: 'Main navigation' }).getByRole('link', { name: 'Dashboard' }).click();
   const row = vendor.page.getByRole('table').getByRole('row').filter({ hasText: company.name });
   await row.getByText('7 / 20').waitFor();
-  await row.getByText('44 (€22,000.00)').waitFor();
+  await row.getByText('44 uses (€22,000.00)').waitFor();
   const seen = (await askVendor(`/api/v1/licenses/${licenseId}`)).json();
   expect(seen).toMatchObject({ this_month: { overage_checkouts: overageUses, overage_cost: 22_000 } });
   customer.noErrors();

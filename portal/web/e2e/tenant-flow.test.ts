@@ -76,9 +76,9 @@ async function invite(email: string, role: string): Promise<void> {
 }
 
 const links = {
-  viewer: ['Home', 'Licenses', 'Alerts'],
-  billing: ['Home', 'Licenses', 'Alerts', 'Costs'],
-  admin: ['Home', 'Licenses', 'API keys', 'Fingerprints', 'Alerts', 'Costs', 'Users', 'Audit', 'Webhooks', 'Settings'],
+  viewer: ['Home', 'Licenses', 'Seat rules', 'Alerts'],
+  billing: ['Home', 'Licenses', 'Seat rules', 'Alerts', 'Costs'],
+  admin: ['Home', 'Licenses', 'Seat rules', 'API keys', 'Fingerprints', 'Alerts', 'Costs', 'Users', 'Audit', 'Webhooks', 'Settings'],
 };
 
 test.each(Object.entries(links))('a user with the role %s sees what is theirs', async (role, pages) => {

@@ -46,6 +46,8 @@ export const colorVariables: CSSVariablesResolver = (t) => ({
     '--portal-commit': '#3b6fd4',
     '--portal-overage': '#d9730d',
     '--portal-refused': '#d64545',
+    '--portal-held': '#9a6bd6',
+    '--portal-reserved': '#2a9d9a',
   },
   light: {
     '--mantine-color-dimmed': '#5a6270',

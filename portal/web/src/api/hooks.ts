@@ -89,6 +89,8 @@ interface ListOptions<T> {
   enabled?: boolean;
   /** The page is read again and again while it has such an item: one that changes without an event. */
   pollWhile?: (item: T) => boolean;
+  /** Or it is read again at this interval, whatever it has. */
+  refetchInterval?: number;
 }
 
 const pollMillis = 3000;
@@ -100,7 +102,7 @@ const pollMillis = 3000;
 export function useList<T>(
   key: QueryKey,
   call: (page: { cursor?: string; limit: number }, signal: AbortSignal) => Promise<Answer<Page<T>>>,
-  { limit = 50, enabled = true, pollWhile }: ListOptions<T> = {},
+  { limit = 50, enabled = true, pollWhile, refetchInterval }: ListOptions<T> = {},
 ): List<T> {
   const [params, setParams] = useSearchParams();
   const navigate = useNavigate();
@@ -111,6 +113,7 @@ export function useList<T>(
     queryFn: ({ signal }) => unwrap(call(cursor === '' ? { limit } : { cursor, limit }, signal)),
     placeholderData: (previous, former) => (sameSubject(former?.queryKey, key) ? previous : undefined),
     enabled,
+    refetchInterval,
     ...(pollWhile && { refetchInterval: ({ state }) => (state.data?.items.some(pollWhile) ? pollMillis : false) }),
   });
   const pageNumber = pageOf(location.state);

@@ -1,10 +1,11 @@
 import { Group, Skeleton, Stack, Text, Title } from '@mantine/core';
-import { IconArrowDownLeft, IconArrowUpRight, IconBan, IconClockX } from '@tabler/icons-react';
+import { IconArrowDownLeft, IconArrowUpRight, IconBan, IconClockX, IconHourglass, IconHourglassOff, IconTicket } from '@tabler/icons-react';
 
 import { useMay } from '../api/session';
 import { ProblemAlert } from '../parts/ProblemAlert';
 import { When } from '../parts/When';
-import { text } from '../text/en';
+import { text as shared } from '../text/en';
+import { activityText as text } from '../text/en-activity';
 import { useActivity } from './activity';
 import type { Activity } from './live';
 
@@ -13,6 +14,9 @@ const icons = {
   'lease.returned': IconArrowDownLeft,
   'lease.expired': IconClockX,
   'checkout.denied': IconBan,
+  'queue.joined': IconHourglass,
+  'queue.offered': IconTicket,
+  'queue.left': IconHourglassOff,
 } as const;
 
 /** A product's name by its ID, where one is known. */
@@ -22,13 +26,20 @@ function sentence(a: Activity, named: Named): string {
   const product = named(a.product_id) || a.product_id;
   switch (a.type) {
     case 'lease.granted':
-      return text.live.granted(a.user, product);
+      return text.granted(a.user, product);
     case 'lease.returned':
-      return a.reason === 'released' ? text.live.released(a.user, product) : text.live.returned(a.user, product);
+      if (a.reason === 'idle') return text.reclaimed(a.user, product);
+      return a.reason === 'released' ? text.released(a.user, product) : text.returned(a.user, product);
     case 'lease.expired':
-      return text.live.expired(a.user, product);
+      return text.expired(a.user, product);
+    case 'queue.joined':
+      return text.joined(a.user, product);
+    case 'queue.offered':
+      return text.offered(a.user, product);
+    case 'queue.left':
+      return a.reason === 'expired' ? text.lapsed(a.user, product) : text.left(a.user, product);
     case 'checkout.denied':
-      return text.live.denied(a.user, product, text.live.reasons[a.reason ?? ''] ?? a.reason ?? '');
+      return text.denied(a.user, product, text.reasons[a.reason ?? ''] ?? a.reason ?? '');
   }
 }
 
@@ -37,17 +48,17 @@ export function RecentActivity({ named, license, most = 12 }: { named: Named; li
   const { items, pending, error, retry } = useActivity(license, most);
   const seesAudit = useMay('view_audit');
   return (
-    <Stack className="card" p="md" gap="sm" component="section" aria-label={text.live.recent}>
-      <Title order={2} size="h3">{text.live.recent}</Title>
+    <Stack className="card" p="md" gap="sm" component="section" aria-label={text.recent}>
+      <Title order={2} size="h3">{text.recent}</Title>
       {error !== null && <ProblemAlert error={error} onRetry={retry} />}
-      {items.length === 0 && error === null && (pending ? <Skeleton h={120} aria-label={text.shell.loading} /> : <Text size="sm" c="dimmed">{seesAudit ? text.live.recentNone : text.live.recentEmpty}</Text>)}
+      {items.length === 0 && error === null && (pending ? <Skeleton h={120} aria-label={shared.shell.loading} /> : <Text size="sm" c="dimmed">{seesAudit ? text.recentNone : text.recentEmpty}</Text>)}
       {items.map((a) => {
         const Icon = icons[a.type];
         return (
           <Group key={a.id} gap="xs" wrap="nowrap" align="flex-start">
             <Icon size={16} stroke={1.6} aria-hidden style={{ flex: 'none', marginTop: 2, color: a.type === 'checkout.denied' ? 'var(--portal-bad)' : 'var(--mantine-color-dimmed)' }} />
             <Text size="sm" flex={1} component="div" style={{ overflowWrap: 'anywhere' }}>
-              {sentence(a, named)}{(a.overage_count ?? 0) > 0 && a.type === 'lease.granted' && <Text span inherit c="var(--portal-warn)"> · {text.live.overage}</Text>}
+              {sentence(a, named)}{(a.overage_count ?? 0) > 0 && a.type === 'lease.granted' && <Text span inherit c="var(--portal-warn)"> · {text.overage}</Text>}
               <Text size="xs" c="dimmed" component="div"><When at={a.at} /></Text>
             </Text>
           </Group>

@@ -17,6 +17,9 @@ test('a record of the audit log is the event that the stream makes of it', () =>
   };
   expect(typeOf({ action: 'return' })).toEqual(['lease.returned', undefined]);
   expect(typeOf({ action: 'release' })).toEqual(['lease.returned', 'released']);
+  expect(typeOf({ action: 'reclaim' })).toEqual(['lease.returned', 'idle']);
+  expect(typeOf({ action: 'queue.join' })).toEqual(['queue.joined', undefined]);
+  expect(typeOf({ action: 'queue.expire' })).toEqual(['queue.left', 'expired']);
   expect(typeOf({ action: 'expire' })).toEqual(['lease.expired', undefined]);
   expect(typeOf({ result: 'overage_max_exceeded' })).toEqual(['checkout.denied', 'overage_max_exceeded']);
   for (const other of [{ action: 'return', result: 'lease_expired' }, { action: 'login' }, { action: 'key.generate' }]) expect(typeOf(other)).toEqual([undefined, undefined]);

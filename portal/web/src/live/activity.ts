@@ -9,14 +9,18 @@ import { activityKey, useLive, type Activity } from './live';
 
 type Entry = Schemas['Audit'];
 
-const types: Readonly<Record<string, Activity['type']>> = { checkout: 'lease.granted', return: 'lease.returned', release: 'lease.returned', expire: 'lease.expired' };
+const types: Readonly<Record<string, Activity['type']>> = {
+  checkout: 'lease.granted', return: 'lease.returned', release: 'lease.returned', reclaim: 'lease.returned', expire: 'lease.expired',
+  'queue.join': 'queue.joined', 'queue.offer': 'queue.offered', 'queue.leave': 'queue.left', 'queue.expire': 'queue.left',
+};
+const reasons: Readonly<Record<string, string>> = { release: 'released', reclaim: 'idle', 'queue.leave': 'left', 'queue.expire': 'expired' };
 
 /** The event that the stream makes of a record of the audit log; of other records there is none. */
 export function activityOf(e: Entry): Activity | undefined {
   const granted = e.result === 'success';
   const type = granted ? types[e.action] : e.action === 'checkout' ? 'checkout.denied' : undefined;
   if (type === undefined || e.timestamp === null) return undefined;
-  const reason = !granted ? e.result : e.action === 'release' ? 'released' : undefined;
+  const reason = granted ? reasons[e.action] : e.result;
   const { license_id, user, overage_count, timestamp: at, product: product_id } = e;
   return { id: `${Date.parse(at)}-${e.sequence}`, type, at, license_id, product_id, user, overage_count, ...(reason === undefined ? {} : { reason }) };
 }

@@ -18,21 +18,28 @@ test('a pool is put into lists and pages of its license alone', () => {
 test('where events keep coming, lists are read ever more seldom', () => {
   vi.useFakeTimers();
   const read = vi.spyOn(queryClient, 'invalidateQueries').mockResolvedValue();
-  const granted = { id: '1-1', type: 'lease.granted', data: '{"license_id":"a","overage_count":0}' };
-  onEvent(granted);
+  const returned = { id: '1-1', type: 'lease.returned', data: '{"license_id":"a","overage_count":0}' };
+  onEvent(returned);
   vi.advanceTimersByTime(500);
   expect(read.mock.calls).toEqual([[{ queryKey: ['leases'], refetchType: 'active' }]]);
   for (let seconds = 0; seconds < 60; seconds += 0.1) {
-    onEvent(granted);
+    onEvent(returned);
     vi.advanceTimersByTime(100);
   }
   expect(read.mock.calls.length).toBeGreaterThan(5);
   expect(read.mock.calls.length).toBeLessThan(12);
   vi.advanceTimersByTime(60_000);
   read.mockClear();
-  onEvent(granted);
+  onEvent(returned);
   vi.advanceTimersByTime(500);
   expect(read).toHaveBeenCalledTimes(1);
   vi.restoreAllMocks();
   vi.useRealTimers();
+});
+
+test('numbers that an event leaves out are 0 again', () => {
+  const client = new QueryClient();
+  client.setQueryData(['license', 'a'], { ...license('a'), waiting: 2, reserved: 3, borrowed: 1 });
+  putPool(client, { license_id: 'a', total_licenses: 20, in_use: 6, commit_in_use: 5, overage_in_use: 1, available: 13, held: 1 });
+  expect(client.getQueryData(['license', 'a'])).toMatchObject({ waiting: 0, held: 1, reserved: 0, borrowed: 0 });
 });

@@ -5,10 +5,12 @@ import { meKey, queryClient } from '../api/hooks';
 import type { Schemas } from '../api/client';
 import { openStream, type StreamEvent, type StreamState } from './stream';
 
-/** What happened to a lease, or a refusal (docs/events.md). */
+const activityTypes = ['lease.granted', 'lease.returned', 'lease.expired', 'checkout.denied', 'queue.joined', 'queue.offered', 'queue.left'] as const;
+
+/** What happened to a lease or a ticket, or a refusal (docs/events.md). */
 export interface Activity {
   id: string;
-  type: 'lease.granted' | 'lease.returned' | 'lease.expired' | 'checkout.denied';
+  type: (typeof activityTypes)[number];
   at: string;
   license_id: string;
   product_id: string;
@@ -20,7 +22,10 @@ export interface Activity {
   lease_id?: string;
 }
 
-type Pool = Pick<Schemas['License'], 'license_id' | 'total_licenses' | 'in_use' | 'commit_in_use' | 'overage_in_use' | 'available'>;
+type Pool = Pick<Schemas['License'], 'license_id' | 'total_licenses' | 'in_use' | 'commit_in_use' | 'overage_in_use' | 'available' | keyof typeof zeros>;
+
+/** An event leaves these out when they are 0. */
+const zeros = { waiting: 0, held: 0, reserved: 0, borrowed: 0 };
 
 export interface Live {
   state: StreamState;
@@ -33,7 +38,6 @@ export interface Live {
 export const activityKey = ['activity'] as const;
 
 const maxRecent = 50;
-const activityTypes: ReadonlySet<string> = new Set(['lease.granted', 'lease.returned', 'lease.expired', 'checkout.denied']);
 /** A hidden tab lets its connection go: a browser has six of them per host. */
 const hiddenMillis = 5_000;
 
@@ -47,7 +51,7 @@ function set(change: Partial<Live>): void {
 
 /** Puts a pool into every list and page that shows its license. */
 export function putPool(client: QueryClient, pool: Pool): void {
-  const merge = <T extends { license_id: string }>(l: T): T => (l.license_id === pool.license_id ? { ...l, ...pool } : l);
+  const merge = <T extends { license_id: string }>(l: T): T => (l.license_id === pool.license_id ? { ...l, ...zeros, ...pool } : l);
   client.setQueriesData<{ items: Schemas['License'][] }>({ queryKey: ['licenses'] }, (page) =>
     page === undefined || !Array.isArray(page.items) ? page : { ...page, items: page.items.map(merge) },
   );
@@ -105,10 +109,13 @@ export function onEvent(event: StreamEvent): void {
     readAnew('alerts');
     return;
   }
-  if (activityTypes.has(event.type)) {
-    const activity = { ...(JSON.parse(event.data) as Omit<Activity, 'id' | 'type'>), id: event.id, type: event.type as Activity['type'] };
+  const type = activityTypes.find((t) => t === event.type);
+  if (type !== undefined) {
+    const activity = { ...(JSON.parse(event.data) as Omit<Activity, 'id' | 'type'>), id: event.id, type };
     set({ recent: [activity, ...live.recent].slice(0, maxRecent) });
-    readAnew('leases');
+    if (!type.startsWith('queue.')) readAnew('leases');
+    if (type.startsWith('queue.') || type === 'lease.granted') readAnew('queue');
+    if (type === 'lease.granted') readAnew('named-users');
     if ((activity.overage_count ?? 0) > 0) readAnew('costs');
   }
 }

@@ -3,19 +3,21 @@ import { useState } from 'react';
 
 import { formatNumber, parseNumber, type NumberRule, type Typed } from '../numbers';
 
-interface Props extends NumberRule, Pick<TextInputProps, 'label' | 'description' | 'required' | 'error'> {
+interface Props extends NumberRule, Pick<TextInputProps, 'label' | 'description' | 'required' | 'error' | 'disabled' | 'flex'> {
   'data-autofocus'?: boolean;
   value: Typed;
   onChange: (value: Typed) => void;
   /** What is counted, at the end of the field. */
   unit?: string;
+  /** The description stands under the input, so that inputs side by side are level. */
+  below?: boolean;
 }
 
 /**
  * A number as the reader writes it. What is none is kept as it was typed, with
  * what is wrong with it, and is NaN to the form.
  */
-export function NumberField({ value, onChange, decimals, least, most, unit, error, ...rest }: Props) {
+export function NumberField({ value, onChange, decimals, least, most, unit, below = false, error, ...rest }: Props) {
   const rule = { decimals, least, most };
   const [own, setOwn] = useState<{ typed: string; value: Typed }>({ typed: '', value: '' });
   const [left, setLeft] = useState(false); // nobody is told off while typing
@@ -36,6 +38,7 @@ export function NumberField({ value, onChange, decimals, least, most, unit, erro
       value={shown}
       error={(left || shown === '' ? wrong : undefined) ?? error}
       {...(unit === undefined ? {} : { rightSection: <Text size="xs" c="dimmed">{unit}</Text>, rightSectionWidth: 48 })}
+      {...(below ? { inputWrapperOrder: ['label', 'input', 'description', 'error'] } : {})}
       onBlur={leave}
       onKeyDown={(e) => e.key === 'Enter' && setLeft(true)}
       onChange={(e) => {

@@ -1,7 +1,8 @@
 import { Box, Group, Text } from '@mantine/core';
 
 import { formatCount } from '../format';
-import { text } from '../text/en';
+import { text as shared } from '../text/en';
+import { poolText as text } from '../text/en-seats';
 
 export interface Pool {
   total_licenses: number;
@@ -9,48 +10,67 @@ export interface Pool {
   commit_in_use: number;
   overage_in_use: number;
   available: number;
+  waiting?: number;
+  held?: number;
+  reserved?: number;
 }
 
-/** A pool's seats as a bar: commit, then overage, then what is free. */
+type Part = readonly [name: string, seats: number, color: string];
+
+const freeColor = 'var(--mantine-color-default-border)';
+
+/** The seats that are not free; held and reserved ones only where there are some. */
+function takenOf(pool: Pool): Part[] {
+  const kept: Part[] = [[text.held, pool.held ?? 0, 'var(--portal-held)'], [text.reserved, pool.reserved ?? 0, 'var(--portal-reserved)']];
+  return [[shared.chart.commit, pool.commit_in_use, 'var(--portal-commit)'], [shared.chart.overage, pool.overage_in_use, 'var(--portal-overage)'], ...kept.filter(([, seats]) => seats > 0)];
+}
+
+function partsOf(pool: Pool): Part[] {
+  return [...takenOf(pool), [text.free, pool.available, freeColor]];
+}
+
+/** A pool's seats as a bar: commit, overage, held and reserved, then what is free. */
 export function PoolBar({ pool, height = 6 }: { pool: Pool; height?: number }) {
   const all = Math.max(pool.total_licenses, pool.in_use, 1);
-  const part = (n: number): string => `${(n / all) * 100}%`;
   return (
     <Box
       h={height}
       role="img"
-      aria-label={text.pool.bar(formatCount(pool.commit_in_use), formatCount(pool.overage_in_use), formatCount(pool.available))}
-      style={{ display: 'flex', gap: 1, overflow: 'hidden', borderRadius: height / 2, background: 'var(--mantine-color-default-border)' }}
+      aria-label={text.bar(partsOf(pool).map(([name, seats]) => `${formatCount(seats)} ${name.toLowerCase()}`).join(', '))}
+      style={{ display: 'flex', gap: 1, overflow: 'hidden', borderRadius: height / 2, background: freeColor }}
     >
-      <Box w={part(pool.commit_in_use)} style={{ background: 'var(--portal-commit)', transition: 'width 150ms' }} />
-      <Box w={part(pool.overage_in_use)} style={{ background: 'var(--portal-overage)', transition: 'width 150ms' }} />
+      {takenOf(pool).map(([name, seats, color]) => <Box key={name} w={`${(seats / all) * 100}%`} style={{ background: color, transition: 'width 150ms' }} />)}
     </Box>
   );
 }
 
-/** Seats in use of all, as numbers, with a bar beside them where there is room. */
+/** How many wait for a seat. */
+export function Waiting({ count }: { count: number }) {
+  return <Text span inherit className="num" c="var(--portal-warn)" fw={500} style={{ whiteSpace: 'nowrap' }}>{text.waiting(formatCount(count))}</Text>;
+}
+
+/** Seats in use of all, as numbers, with a bar beside them where there is room, and how many wait. */
 export function PoolUse({ pool }: { pool: Pool }) {
+  const { waiting = 0 } = pool;
   return (
-    <Group gap="sm" wrap="nowrap" justify="flex-end">
-      <Box w={72} visibleFrom="sm"><PoolBar pool={pool} /></Box>
-      <Text span inherit className="num" miw={56} ta="right" style={{ whiteSpace: 'nowrap' }}>{formatCount(pool.in_use)} / {formatCount(pool.total_licenses)}</Text>
-    </Group>
+    <div>
+      <Group gap="sm" wrap="nowrap" justify="flex-end">
+        <Box w={72} visibleFrom="sm"><PoolBar pool={pool} /></Box>
+        <Text span inherit className="num" miw={56} ta="right" style={{ whiteSpace: 'nowrap' }}>{formatCount(pool.in_use)} / {formatCount(pool.total_licenses)}</Text>
+      </Group>
+      {waiting > 0 && <Text size="xs" ta="right"><Waiting count={waiting} /></Text>}
+    </div>
   );
 }
 
 /** What the colors of a pool's bar stand for, with their numbers. */
 export function PoolLegend({ pool }: { pool: Pool }) {
-  const parts: [string, number, string][] = [
-    [text.chart.commit, pool.commit_in_use, 'var(--portal-commit)'],
-    [text.chart.overage, pool.overage_in_use, 'var(--portal-overage)'],
-    [text.pool.free, pool.available, 'var(--mantine-color-default-border)'],
-  ];
   return (
-    <Group gap="md">
-      {parts.map(([name, value, color]) => (
+    <Group gap="md" style={{ rowGap: 4 }}>
+      {partsOf(pool).map(([name, seats, color]) => (
         <Group key={name} gap={6} wrap="nowrap">
           <Box w={10} h={10} aria-hidden style={{ borderRadius: 2, background: color }} />
-          <Text size="sm" className="num">{name} <Text span inherit fw={600}>{formatCount(value)}</Text></Text>
+          <Text size="sm" className="num">{name} <Text span inherit fw={600}>{formatCount(seats)}</Text></Text>
         </Group>
       ))}
     </Group>

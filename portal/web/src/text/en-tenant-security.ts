@@ -1,7 +1,6 @@
 // Texts about what guards a customer’s licenses: application fingerprints and alerts.
 
 export const fingerprintsText = {
-  nav: 'Fingerprints',
   title: 'Application fingerprints',
   description: 'The installations that check out your licenses. Each identifies a program on a machine.',
   mode: 'Unknown fingerprints',
@@ -43,7 +42,6 @@ export const fingerprintsText = {
 };
 
 export const alertsText = {
-  nav: 'Alerts',
   title: 'Alerts',
   description: 'Unusual use of your licenses, and limits that are near. The same again is counted while an alert is open.',
   rules: {

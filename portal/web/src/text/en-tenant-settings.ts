@@ -1,7 +1,6 @@
 // Texts of a customer's settings.
 
 export const settingsText = {
-  nav: 'Settings',
   title: 'Settings',
   description: 'Your company, its plan and company-wide rules.',
   tabs: { plan: 'Company & plan', overage: 'Overage rules', alerts: 'Alerts', login: 'Login', sso: 'Single sign-on', vendors: 'Vendors', deletion: 'Delete tenant' },
@@ -43,13 +42,13 @@ export const settingsText = {
   overage: {
     rule: 'Overage',
     deny: 'Refuse all overage',
-    denyText: 'Checkouts beyond the committed seats are refused with overage_declined. Seats already in use are not affected.',
+    denyText: 'Checkouts beyond the committed seats are refused. Seats already in use are not affected.',
     denied: 'Overage is refused from now on.',
     allowed: 'Overage is allowed from now on.',
     warnings: 'Warnings',
     warningsText: 'Owners and billing users get an e-mail when overage reaches 50, 80 or 100% of a cap or of a license’s maximum overage, once a month per threshold. Webhooks receive overage.warning.',
     caps: 'Monthly caps',
-    capsText: 'Checkouts that would exceed a cap are refused with overage_cap_reached. Caps apply per calendar month (UTC).',
+    capsText: 'Checkouts that would exceed a cap are refused. Caps apply per calendar month (UTC).',
     add: 'Add cap',
     addTitle: 'Add a cap',
     editTitle: 'Change the cap',
@@ -63,11 +62,11 @@ export const settingsText = {
     license: 'A license',
     key: 'An API key',
     which: 'Which',
-    uses: 'Uses, at most',
+    uses: (unit: string) => `${unit}, at most`,
     cost: 'Cost, at most',
     currency: 'Currency',
     currencyHint: 'License currency',
-    one: 'Limit the number of uses, the cost, or both.',
+    one: 'Limit the quantity, the cost, or both.',
     saved: 'The cap is saved.',
     removed: 'The cap is removed.',
     none: 'No caps',

@@ -2,7 +2,6 @@
 
 export const tenantText = {
   home: {
-    nav: 'Home',
     title: 'Home',
     description: 'What your company uses right now, and what it costs this month.',
     descriptionUse: 'What your company uses right now.',
@@ -11,8 +10,8 @@ export const tenantText = {
     freeSeats: (free: string) => `${free} free`,
     overageNow: 'Overage now',
     overageNowHint: 'seats in use beyond your commitment',
-    overageUses: 'Overage uses',
-    overageUsesHint: 'charged this month',
+    overageUsesHint: 'counted this month',
+    overageUsesAlso: (others: string) => `this month, plus ${others}`,
     cost: 'This month’s cost',
     costParts: (commit: string, overage: string) => `${commit} commit + ${overage} overage`,
     products: 'Licensed products',
@@ -23,7 +22,6 @@ export const tenantText = {
   },
 
   licenses: {
-    nav: 'Licenses',
     title: 'Licenses',
     description: 'Your company’s licenses from all vendors.',
     search: 'Product or license ID',
@@ -54,6 +52,12 @@ export const tenantText = {
     count: 'Seats',
     since: 'Since',
     expires: 'Expires',
+    borrowed: 'Borrowed',
+    due: 'Due back',
+    shared: 'Shared',
+    sharedSome: (n: string) => `${n} shared`,
+    idle: 'Went idle',
+    project: (name: string) => `Project ${name}`,
     askBack: 'Ask back',
     asked: 'Asked',
     askBackOf: (user: string) => `Ask ${user} for the seat`,
@@ -68,7 +72,6 @@ export const tenantText = {
     holdersEmptyText: 'Checkouts appear here as they happen.',
     history: 'Peak seats in use',
     checkouts: 'Checkouts',
-    overageUses: 'Overage uses',
     turnedAway: 'Found no seat',
     seatHours: 'Seat hours',
     entitlement: 'Entitlement',
@@ -77,11 +80,11 @@ export const tenantText = {
     maxOverage: 'Maximum overage',
     version: 'Versions',
     commitPrice: 'Commit fee a month',
-    overagePrice: 'Price of an overage use',
+    overagePrice: (unit: string) => `Per ${unit}`,
     raise: {
       title: (until: string) => `The vendor raises the price. The present one counts until ${until}.`,
       fee: (now: string, next: string) => (now === next ? `Commit fee: ${now} a month, as before` : `Commit fee: ${now} a month now, ${next} after that`),
-      use: (now: string, next: string) => (now === next ? `Overage: ${now} per use, as before` : `Overage: ${now} per use now, ${next} after that`),
+      use: (now: string, next: string, unit: string) => (now === next ? `Overage: ${now} per ${unit}, as before` : `Overage: ${now} per ${unit} now, ${next} after that`),
       accept: 'Accept the new price now',
       accepted: 'The new price counts from now on.',
     },
@@ -94,6 +97,8 @@ export const tenantText = {
     status: 'Status',
     monthCosts: 'This month',
     commitFee: 'Commit fee',
+    included: 'Included',
+    includedUsed: (used: string, all: string) => `${used} of ${all} used`,
     overageCost: 'Overage so far',
     costTotal: 'Total',
   },
@@ -101,7 +106,6 @@ export const tenantText = {
 
 // A part of its own: the wizard alone has a page of texts.
 export const keysText = {
-  nav: 'API keys',
   title: 'API keys',
   description: 'Applications use these keys to check out licenses. Keys only work at your company’s address.',
   generate: 'Generate key',
@@ -175,7 +179,7 @@ export const keysText = {
   revokeTitle: (name: string) => `Revoke ${name}?`,
   revokeText: 'The key stops working for good. This cannot be undone.',
   releaseLeases: 'Release its leases too',
-  releaseLeasesHint: 'Otherwise they stay active until they expire.',
+  releaseLeasesHint: 'Otherwise they stay active until they expire. Borrowed seats always do.',
   revoked: (name: string) => `${name} is revoked.`,
 };
 
@@ -185,7 +189,7 @@ const checkoutsRefused = (n: string): string => (n === '1' ? '1 checkout refused
 export const askingText = {
   title: (name: string, domain: string) => `${name} (${domain}) asks to provide licenses to you`,
   text: 'Until you accept this vendor, its licenses do not count: nothing is checked out or charged. If you don’t know it, refuse it.',
-  offer: (product: string, seats: string, fee: string, use: string) => `${product}: ${seats === '1' ? '1 seat' : `${seats} seats`}, ${fee} a month, ${use} per overage use`,
+  offer: (product: string, seats: string, fee: string, use: string, unit: string) => `${product}: ${seats === '1' ? '1 seat' : `${seats} seats`}, ${fee} a month, ${use} per ${unit}`,
   accept: 'Accept',
   refuse: 'Refuse',
   accepted: (name: string) => `${name} is accepted.`,
@@ -215,7 +219,6 @@ export const limitedText = {
 };
 
 export const costsText = {
-  nav: 'Costs',
   title: 'Costs',
   description: 'Commit fees and overage by vendor and product. Calendar months in UTC.',
   month: 'Month',
@@ -229,30 +232,28 @@ export const costsText = {
   totalSoFar: 'commit fees and overage so far',
   forecast: 'Forecast to month’s end',
   forecastHint: 'Commit fees in full, plus overage at this month’s rate so far.',
+  forecastMonthly: 'The forecast takes monthly peak seats and person-months as they stand today. They can still rise.',
   forecastLater: 'Available from the second day of the month.',
   vendor: 'Vendor',
   product: 'Product',
   commitSeats: 'Commit',
   commitFee: 'Commit fee',
-  overageUses: 'Overage uses',
   overageCost: 'Overage cost',
   share: 'Commit and overage',
   shareOf: (commit: string, overage: string) => `${commit} commit, ${overage} overage`,
   suspended: (day: string) => `Suspended on ${day}`,
   emptyTitle: 'No costs in this month',
-  emptyText: 'Licenses with a commit fee or overage uses appear here.',
+  emptyText: 'Licenses with a commit fee or overage appear here.',
   caps: 'Overage rules',
-  capsText: 'Checkouts that would exceed a cap are refused with overage_cap_reached.',
+  capsText: 'Checkouts that would exceed a cap are refused.',
   denied: 'All overage is refused.',
   noCaps: 'No caps. Overage is charged up to each license’s maximum.',
   change: 'Change',
-  capUses: (n: string) => (n === '1' ? '1 use per month' : `${n} uses per month`),
-  capCost: (amount: string) => `${amount} per month`,
+  capMonthly: (amount: string) => `${amount} per month`,
   capOf: (name: string) => `Cap of ${name}`,
 };
 
 export const auditText = {
-  nav: 'Audit',
   title: 'Audit log',
   description: 'Who did what and when, newest first. Records are hash-chained and cannot be changed.',
   from: 'From',
@@ -286,6 +287,9 @@ export const auditText = {
   codes: 'Codes',
   actions: {
     checkout: 'Checkout', heartbeat: 'Heartbeat', return: 'Return', expire: 'Lease expired', release: 'Lease released',
+    'queue.join': 'Joined the queue', 'queue.offer': 'Seat offered', 'queue.leave': 'Left the queue', 'queue.expire': 'Place in the queue expired',
+    'linger.end': 'Held seat freed', borrow: 'Borrowing extended', reclaim: 'Idle seat taken back',
+    'seat_rules.set': 'Seat rules changed', 'seat_rules.delete': 'Seat rules removed', 'group.set': 'Group saved', 'group.delete': 'Group deleted', 'named_users.set': 'Named users changed',
     'overage.continue': 'Charge for a restart taken back', 'overage.adjust': 'Overage charge taken back',
     login: 'Login', 'login.sso': 'Login by single sign-on', 'login.passkey': 'Login with a passkey', logout: 'Logout', 'session.end': 'Session ended', 'login.rules': 'Login rules changed',
     'license.provisioned': 'License provisioned', 'license.amended': 'License amended', 'license.accept_price': 'Raised price accepted', 'license.suspended': 'License suspended', 'license.resumed': 'License resumed', 'license.revoked': 'License revoked',

@@ -5,7 +5,9 @@ import { api, type Schemas } from '../../api/client';
 import { useApi, useWrite } from '../../api/hooks';
 import { useMay } from '../../api/session';
 import { formatCount, formatMoney } from '../../format';
+import { pricedUnit, unitOf } from '../../parts/metering';
 import { Notice } from '../../parts/Notice';
+import { meteringSentences, seatSentences } from '../../parts/seat-terms';
 import { askingText as text } from '../../text/en-tenant';
 
 type Vendor = Schemas['LinkedVendor'];
@@ -33,7 +35,8 @@ function Asking({ vendor }: { vendor: Vendor }) {
         <List size="sm">
           {vendor.waiting_licenses.map(({ license_id: id, product, entitlement: e }) => (
             <List.Item key={id}>
-              {text.offer(product.name, formatCount(e.total_licenses), formatMoney(e.pricing.commit_fee_monthly, e.pricing.currency), formatMoney(e.pricing.overage_per_use, e.pricing.currency))}
+              {text.offer(product.name, formatCount(e.total_licenses), formatMoney(e.pricing.commit_fee_monthly, e.pricing.currency), formatMoney(e.pricing.overage_per_use, e.pricing.currency), pricedUnit(unitOf(e.metering)))}
+              <Text span display="block" size="xs" c="dimmed">{[...(e.seat_terms ? seatSentences(e) : []), ...(e.metering ? meteringSentences(e) : [])].join(' ')}</Text>
             </List.Item>
           ))}
         </List>

@@ -15,7 +15,7 @@ import { PageHeader } from '../../parts/PageHeader';
 import { StatusBadge } from '../../parts/StatusBadge';
 import { UrlFilters, useFilters, useSetFilters, type Filter } from '../../parts/UrlFilters';
 import { When, useNow } from '../../parts/When';
-import { text as shared } from '../../text/en';
+import { activityText } from '../../text/en-activity';
 import { auditText as text } from '../../text/en-tenant';
 import { nameOfAction, nameOfResult } from './audit-names';
 import { AuditChain } from './AuditChain';
@@ -25,7 +25,7 @@ type Entry = Schemas['Audit'];
 
 const names = ['from', 'to', 'user', 'key_id', 'result'] as const;
 // Any code can stand in the URL.
-const results = ['success', ...Object.keys(shared.live.reasons)];
+const results = ['success', ...Object.keys(activityText.reasons)];
 
 /** The audit log: filters in the URL, every record's details, CSV and the chain's proof. */
 export default function Audit() {

@@ -4,9 +4,10 @@ import { Link } from 'react-router';
 import { useMay } from '../../api/session';
 import { formatCount, formatMoney } from '../../format';
 import { Facts } from '../../parts/Facts';
+import { formatUses, unitOf } from '../../parts/metering';
 import { ProblemAlert } from '../../parts/ProblemAlert';
 import { costsText as text } from '../../text/en-tenant';
-import { useCapName, useSettings, type Cap } from './data';
+import { useCapName, useLicenseOf, useSettings, type Cap } from './data';
 
 /** The tenant's own rules on overage, for those who may see its settings. */
 export function CapFacts() {
@@ -28,8 +29,9 @@ export function CapFacts() {
 }
 
 export function CapLimits({ cap }: { cap: Cap }) {
+  const unit = unitOf(useLicenseOf()(cap.license_id)?.metering);
   return [
-    ...(cap.max_uses === null ? [] : [text.capUses(formatCount(cap.max_uses))]),
-    ...(cap.max_cost === null ? [] : [text.capCost(cap.currency === undefined ? formatCount(cap.max_cost) : formatMoney(cap.max_cost, cap.currency))]),
+    ...(cap.max_uses === null ? [] : [text.capMonthly(formatUses(cap.max_uses, unit))]),
+    ...(cap.max_cost === null ? [] : [text.capMonthly(cap.currency === undefined ? formatCount(cap.max_cost) : formatMoney(cap.max_cost, cap.currency))]),
   ].join(' · ');
 }

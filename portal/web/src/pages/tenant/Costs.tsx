@@ -3,22 +3,25 @@ import { IconDownload } from '@tabler/icons-react';
 import { useMemo } from 'react';
 import { Link } from 'react-router';
 
-import { formatCount, formatDay, formatMoney } from '../../format';
+import { formatDay, formatMoney } from '../../format';
 import { DataTable, type Column } from '../../parts/DataTable';
 import { DownloadButton } from '../../parts/DownloadButton';
 import { ExcelButton } from '../../parts/ExcelButton';
+import { formatUses, unitNamed } from '../../parts/metering';
 import { useMonth } from '../../parts/month';
 import { PageHeader } from '../../parts/PageHeader';
 import { Stat } from '../../parts/Stat';
 import { useSetFilters } from '../../parts/UrlFilters';
+import { Uses } from '../../parts/Uses';
 import { useNow } from '../../parts/When';
 import { Count, Money } from '../../parts/numbers';
 import { month as thisMonth } from '../../parts/period';
+import { seatsText } from '../../text/en-seats';
 import { costsText as text } from '../../text/en-tenant';
 import { CapFacts } from './CapFacts';
 import { costsCSV } from './costs-csv';
-import { useCosts, type Costs, type ProductCost } from './data';
-import { forecast } from './forecast';
+import { useCosts, useLicenseOf, useLicenses, type Costs, type ProductCost } from './data';
+import { forecast, isMonthly, type Charged } from './forecast';
 import { licensePath } from './license-columns';
 import { useShownList } from './shown-list';
 
@@ -40,7 +43,8 @@ export default function CostsPage() {
       {wrong}
       <TextInput mb="sm" w={200} size="sm" type="month" label={text.month} value={month} max={thisMonth()} onChange={(e) => set({ month: e.currentTarget.value === thisMonth() ? null : e.currentTarget.value })} />
       <Stack gap="lg">
-        {(costs.data?.totals ?? []).map((t) => <Totals key={t.currency} total={t} month={month} />)}
+        {(costs.data?.totals ?? []).map((t) => <Totals key={t.currency} total={t} rows={rows} month={month} />)}
+        {month === thisMonth() && rows.some((r) => isMonthly(unitNamed(r.overage_unit))) && <Text size="xs" c="dimmed" mt={-12}>{text.forecastMonthly}</Text>}
         <DataTable<Row> label={text.title} list={list} columns={columns} id={(r) => r.license_id} empty={{ title: text.emptyTitle, text: text.emptyText }} />
         <CapFacts />
       </Stack>
@@ -59,16 +63,29 @@ function Download({ costs }: { costs: Costs }) {
   );
 }
 
-function Totals({ total, month }: { total: Costs['totals'][number]; month: string }) {
+function Forecast({ rows, currency, month }: { rows: readonly Row[]; currency: string; month: string }) {
+  const licenses = useLicenses();
+  const licenseOf = useLicenseOf();
+  const now = useNow();
+  // Without the licenses' metering it would be wrong.
+  if (licenses.data === undefined) return <Stat label={text.forecast} pending={licenses.isPending} value="–" hint={licenses.error?.message} />;
+  const charged = rows.filter((r) => r.currency === currency).map((r): Charged => {
+    const { metering, pricing } = licenseOf(r.license_id) ?? {};
+    return { commit_fee: r.commit_fee, overage_checkouts: r.overage_checkouts, overage_cost: r.overage_cost, metering, pricing };
+  });
+  const ahead = forecast(charged, currency, month, now);
+  return <Stat label={text.forecast} value={<Money amount={ahead ?? null} currency={currency} />} hint={ahead === undefined ? text.forecastLater : text.forecastHint} />;
+}
+
+function Totals({ total, rows, month }: { total: Costs['totals'][number]; rows: readonly Row[]; month: string }) {
   const running = month === thisMonth();
-  const ahead = forecast(total, month, useNow());
   const { currency } = total;
   return (
     <SimpleGrid cols={{ base: 2, md: running ? 4 : 3 }} spacing="md">
       <Stat label={text.commit} value={<Money amount={total.commit_fee} currency={currency} />} hint={text.commitHint} />
       <Stat label={text.overage} value={<Money amount={total.overage_cost} currency={currency} />} hint={running ? text.soFar : text.inMonth} />
       <Stat label={text.total} value={<Money amount={total.total} currency={currency} />} hint={running ? text.totalSoFar : undefined} />
-      {running && <Stat label={text.forecast} value={<Money amount={ahead ?? null} currency={currency} />} hint={ahead === undefined ? text.forecastLater : text.forecastHint} />}
+      {running && <Forecast rows={rows} currency={currency} month={month} />}
     </SimpleGrid>
   );
 }
@@ -78,7 +95,7 @@ const columns: Column<Row>[] = [
   { accessor: 'product_name', title: text.product, render: (r) => <Product row={r} /> },
   { accessor: 'commit_qty', title: text.commitSeats, number: true, wide: true, render: (r) => <Count value={r.commit_qty} dimZero /> },
   { accessor: 'commit_fee', title: text.commitFee, number: true, wide: true, render: (r) => <Money amount={r.commit_fee} currency={r.currency} /> },
-  { accessor: 'overage_checkouts', title: text.overageUses, number: true, wide: true, render: (r) => <Count value={r.overage_checkouts} dimZero /> },
+  { accessor: 'overage_checkouts', title: seatsText.usage, number: true, wide: true, render: (r) => <Uses value={r.overage_checkouts} unit={unitNamed(r.overage_unit)} /> },
   { accessor: 'overage_cost', title: text.overageCost, number: true, wide: true, render: (r) => <Money amount={r.overage_cost} currency={r.currency} /> },
   { accessor: 'share', title: text.share, wide: true, render: (r) => <Share row={r} /> },
   { accessor: 'total', title: text.total, number: true, render: (r) => <Text span inherit fw={600}><Money amount={r.total} currency={r.currency} /></Text> },
@@ -89,7 +106,7 @@ function Product({ row }: { row: Row }) {
     <>
       <Anchor component={Link} to={licensePath(row.license_id)} size="sm" fw={500} style={{ overflowWrap: 'anywhere' }}>{row.product_name || row.product_id}</Anchor>
       {row.suspended_on !== undefined && <Text size="xs" c="var(--portal-warn)">{text.suspended(formatDay(row.suspended_on))}</Text>}
-      <Text size="xs" c="dimmed" hiddenFrom="sm" className="num">{formatMoney(row.commit_fee, row.currency)} + {formatMoney(row.overage_cost, row.currency)} ({formatCount(row.overage_checkouts)})</Text>
+      <Text size="xs" c="dimmed" hiddenFrom="sm" className="num">{formatMoney(row.commit_fee, row.currency)} + {formatMoney(row.overage_cost, row.currency)} ({formatUses(row.overage_checkouts, unitNamed(row.overage_unit))})</Text>
     </>
   );
 }

@@ -7,18 +7,22 @@ import { useMay } from '../../api/session';
 import { formatCount, formatMoney } from '../../format';
 import { RecentActivity } from '../../live/RecentActivity';
 import { DataTable } from '../../parts/DataTable';
+import { formatUses, unitOf } from '../../parts/metering';
 import { PageHeader } from '../../parts/PageHeader';
+import { Waiting } from '../../parts/PoolBar';
 import { ProblemAlert } from '../../parts/ProblemAlert';
 import { Restricted } from '../../parts/Restricted';
 import { Stat } from '../../parts/Stat';
 import { Count, Money } from '../../parts/numbers';
 import { month } from '../../parts/period';
+import { unitsText } from '../../text/en-seats';
 import { tenantText as text } from '../../text/en-tenant';
 import { AskingVendors } from './AskingVendors';
 import { LimitedKeys } from './LimitedKeys';
 import { overageUses, useCosts, useLicenses, type License } from './data';
 import { licensePath, useLicenseColumns } from './license-columns';
 import { noLicenses } from './no-licenses';
+import { useWaiting } from './queue';
 import { useShownList } from './shown-list';
 
 /** The tenant's dashboard: what is in use, what it costs, and what happens now. */
@@ -66,6 +70,7 @@ function Figures() {
   const seesCosts = useMay('view_costs');
   const costs = useCosts(month());
   const sum = (of: (l: License) => number): number => (licenses.data?.items ?? []).reduce((n, l) => n + of(l), 0);
+  const waiting = useWaiting(licenses.data?.items ?? []);
   const pending = licenses.data === undefined; // an error is told by the table
   return (
     <>
@@ -75,17 +80,32 @@ function Figures() {
           label={text.home.active}
           pending={pending}
           value={<Count value={sum((l) => l.in_use)} />}
-          hint={<>{text.home.ofSeats(formatCount(sum((l) => l.total_licenses)))} · {text.home.freeSeats(formatCount(sum((l) => l.available)))}</>}
+          hint={<>{text.home.ofSeats(formatCount(sum((l) => l.total_licenses)))} · {text.home.freeSeats(formatCount(sum((l) => l.available)))}{waiting > 0 && <> · <Waiting count={waiting} /></>}</>}
         />
         <Stat label={text.home.overageNow} pending={pending} value={<Count value={sum((l) => l.overage_in_use)} />} hint={text.home.overageNowHint} />
         {seesCosts && (
           <>
-            <Stat label={text.home.overageUses} pending={costs.data === undefined} value={costs.data && <Count value={overageUses(costs.data)} />} hint={text.home.overageUsesHint} />
+            <MonthUses />
             <MonthCost />
           </>
         )}
       </SimpleGrid>
     </>
+  );
+}
+
+function MonthUses() {
+  const costs = useCosts(month());
+  const licenses = useLicenses().data?.items;
+  const [first, ...others] = costs.data === undefined ? [] : overageUses(costs.data);
+  const unit = first?.unit ?? unitOf(licenses?.find((l) => l.max_overage > 0)?.metering);
+  return (
+    <Stat
+      label={unitsText[unit].heading}
+      pending={costs.data === undefined}
+      value={<Count value={first?.uses ?? 0} />}
+      hint={others.length === 0 ? text.home.overageUsesHint : text.home.overageUsesAlso(others.map((o) => formatUses(o.uses, o.unit)).join(', '))}
+    />
   );
 }
 

@@ -1,4 +1,4 @@
-import { Anchor, Button, Grid, SimpleGrid, Stack, Text, Title } from '@mantine/core';
+import { Anchor, Button, Grid, Group, SimpleGrid, Stack, Text, Title } from '@mantine/core';
 import { IconArrowLeft } from '@tabler/icons-react';
 import { Link, useParams } from 'react-router';
 
@@ -9,17 +9,23 @@ import { formatCount, formatDay, formatMoney } from '../../format';
 import { RecentActivity } from '../../live/RecentActivity';
 import { Facts } from '../../parts/Facts';
 import { Loading } from '../../parts/Loading';
+import { pricedUnit, unitOf } from '../../parts/metering';
 import { Notice } from '../../parts/Notice';
 import { PageHeader } from '../../parts/PageHeader';
-import { PoolBar, PoolLegend } from '../../parts/PoolBar';
+import { PoolBar, PoolLegend, Waiting } from '../../parts/PoolBar';
 import { ProblemAlert } from '../../parts/ProblemAlert';
 import { Restricted } from '../../parts/Restricted';
 import { StatusBadge } from '../../parts/StatusBadge';
+import { TermsCard } from '../../parts/TermsCard';
 import { Count, Money } from '../../parts/numbers';
+import { poolText, unitsText } from '../../text/en-seats';
 import { tenantText as text } from '../../text/en-tenant';
 import { LeaseTable } from './LeaseTable';
 import { LicenseUsage } from './LicenseUsage';
+import { NamedUsers } from './NamedUsers';
+import { QueueTable } from './QueueTable';
 import { useCostsByLicense, useLicense, useVendorName, type License } from './data';
+import { RulesCard } from './rules/RulesCard';
 
 /** One license: its pool as it is now, who holds seats, its history and its terms. */
 export default function LicensePage() {
@@ -45,13 +51,19 @@ function Body({ license }: { license: License }) {
         <Stack gap="md">
           <RaisedPrice license={license} />
           <PoolCard license={license} />
-          <Restricted to="view_leases"><LeaseTable license={license} /></Restricted>
+          <Restricted to="view_leases">
+            <QueueTable license={license} />
+            <LeaseTable license={license} />
+            {(license.seat_terms?.named_users ?? 0) > 0 && <NamedUsers license={license.license_id} />}
+          </Restricted>
           <LicenseUsage license={license} />
         </Stack>
       </Grid.Col>
       <Grid.Col span={{ base: 12, lg: 4 }}>
         <SimpleGrid cols={{ base: 1, sm: 2, lg: 1 }} spacing="md">
           <Terms license={license} />
+          <TermsCard terms={license} />
+          <Restricted to="view_leases"><RulesCard product={license.product_id} /></Restricted>
           <MonthCosts license={license} />
           <Restricted to="view_events"><RecentActivity named={() => license.product_name} license={license.license_id} most={8} /></Restricted>
         </SimpleGrid>
@@ -63,7 +75,7 @@ function Body({ license }: { license: License }) {
 type Accepted = Pick<NonNullable<License['pricing']>, 'commit_fee_monthly' | 'overage_per_use'>;
 
 /** A raise that does not count yet. */
-function RaisedPrice({ license: { license_id: id, pricing } }: { license: License }) {
+function RaisedPrice({ license: { license_id: id, pricing, metering } }: { license: License }) {
   const manages = useMay('manage_settings');
   const accept = useWrite((body: Accepted) => api.POST('/api/v1/licenses/{id}/accept-price', { params: { path: { id } }, body }), { stale: ['licenses', 'costs'], done: text.license.raise.accepted });
   if (pricing?.former === undefined) return null;
@@ -72,7 +84,7 @@ function RaisedPrice({ license: { license_id: id, pricing } }: { license: Licens
     <Notice mood="warn" title={text.license.raise.title(formatDay(former.until))}>
       <Stack gap="xs" align="flex-start">
         <Text size="sm">{text.license.raise.fee(formatMoney(former.commit_fee_monthly, currency), formatMoney(pricing.commit_fee_monthly, currency))}</Text>
-        <Text size="sm">{text.license.raise.use(formatMoney(former.overage_per_use, currency), formatMoney(pricing.overage_per_use, currency))}</Text>
+        <Text size="sm">{text.license.raise.use(formatMoney(former.overage_per_use, currency), formatMoney(pricing.overage_per_use, currency), unitsText[unitOf(metering)].one)}</Text>
         {manages && <Button size="xs" variant="default" loading={accept.isPending} onClick={() => accept.mutate({ commit_fee_monthly: pricing.commit_fee_monthly, overage_per_use: pricing.overage_per_use })}>{text.license.raise.accept}</Button>}
       </Stack>
     </Notice>
@@ -81,11 +93,16 @@ function RaisedPrice({ license: { license_id: id, pricing } }: { license: Licens
 
 function PoolCard({ license }: { license: License }) {
   const excess = license.in_use - license.total_licenses;
+  const { waiting = 0, held = 0, borrowed = 0 } = license;
   return (
     <Stack className="card" p="md" gap="sm" component="section" aria-label={text.license.pool}>
-      <Title order={2} size="h3" className="num">{text.license.inUseOf(formatCount(license.in_use), formatCount(license.total_licenses))}</Title>
+      <Group justify="space-between" gap="xs">
+        <Title order={2} size="h3" className="num">{text.license.inUseOf(formatCount(license.in_use), formatCount(license.total_licenses))}</Title>
+        {waiting > 0 && <Text size="sm"><Waiting count={waiting} /></Text>}
+      </Group>
       <PoolBar pool={license} height={12} />
       <PoolLegend pool={license} />
+      {borrowed + held > 0 && <Text size="sm" c="dimmed">{borrowed > 0 && poolText.borrowed(formatCount(borrowed))} {held > 0 && poolText.heldText}</Text>}
       {excess > 0 && <Text size="sm" c="var(--portal-warn)">{text.license.over(formatCount(excess))}</Text>}
     </Stack>
   );
@@ -104,7 +121,7 @@ function Terms({ license }: { license: License }) {
           [text.license.version, license.version ?? text.license.anyVersion],
           ...(license.pricing === undefined ? [] : [
             [text.license.commitPrice, <Money key="f" amount={(license.pricing.former ?? license.pricing).commit_fee_monthly} currency={license.pricing.currency} />],
-            [text.license.overagePrice, <Money key="u" amount={(license.pricing.former ?? license.pricing).overage_per_use} currency={license.pricing.currency} />],
+            [text.license.overagePrice(pricedUnit(unitOf(license.metering))), <Money key="u" amount={(license.pricing.former ?? license.pricing).overage_per_use} currency={license.pricing.currency} />],
           ] as const),
         ]}
       />
@@ -125,12 +142,14 @@ function Terms({ license }: { license: License }) {
 function MonthCosts({ license }: { license: License }) {
   const cost = useCostsByLicense().of.get(license.license_id);
   if (cost === undefined) return null;
+  const included = license.metering?.included_uses ?? 0;
   return (
     <Facts
       title={text.license.monthCosts}
       facts={[
         [text.license.commitFee, <Money key="c" amount={cost.commit_fee} currency={cost.currency} />],
-        [text.license.overageUses, <Count key="n" value={cost.overage_checkouts} />],
+        [unitsText[unitOf(license.metering)].heading, <Count key="n" value={cost.overage_checkouts} />],
+        [text.license.included, included === 0 ? undefined : text.license.includedUsed(formatCount(Math.min(included, Math.max(0, cost.overage_checkouts))), formatCount(included))],
         [text.license.overageCost, <Money key="o" amount={cost.overage_cost} currency={cost.currency} />],
         [text.license.costTotal, <Money key="t" amount={cost.total} currency={cost.currency} />],
       ]}

@@ -1,5 +1,5 @@
 import { formatSentence } from '../../format';
-import { text as shared } from '../../text/en';
+import { activityText } from '../../text/en-activity';
 import { auditText as text } from '../../text/en-tenant';
 import { alertsText as alerts } from '../../text/en-tenant-security';
 
@@ -18,5 +18,5 @@ export function nameOfAction(action: string): string {
 
 /** A result in words: success, or why not. */
 export function nameOfResult(result: string): string {
-  return result === 'success' ? text.success : formatSentence(shared.live.reasons[result] ?? result);
+  return result === 'success' ? text.success : formatSentence(activityText.reasons[result] ?? result);
 }

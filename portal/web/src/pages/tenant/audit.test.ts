@@ -16,6 +16,7 @@ test('what was chosen stands beside the action, and an unknown code stays as it 
   expect(nameOfAction('tenant.plan startup')).toBe('Plan changed: startup');
   expect(nameOfAction('alert.lock_out')).toBe('Alert: User locked out');
   expect(nameOfAction('something.new')).toBe('something.new');
+  for (const code of ['seat_not_allowed', 'seat_limit_reached', 'borrow_not_allowed', 'lease_borrowed', 'ticket_expired']) expect(nameOfResult(code)).not.toContain('_');
   expect(nameOfResult('success')).toBe('Success');
   expect(nameOfResult('overage_cap_reached')).toBe('Overage cap reached');
 });

@@ -6,6 +6,7 @@ import { useApi, type Page } from '../../api/hooks';
 import type { Answer, Problem } from '../../api/problem';
 import { useMay } from '../../api/session';
 import { walk } from '../../api/walk';
+import { allUnits, unitNamed, type Unit } from '../../parts/metering';
 import { month } from '../../parts/period';
 
 // What several pages of a tenant read. On a tenant's host licenses and settings
@@ -45,10 +46,13 @@ export function useLicense(id: string): UseQueryResult<License, Problem> {
   return useApi<License>(['license', id], (signal) => api.GET('/api/v1/licenses/{id}', { params: { path: { id } }, signal }) as Promise<Answer<License>>, { refetchInterval: licensesMillis });
 }
 
+// Overage that is counted by time is charged without an event.
+const costsMillis = 60_000;
+
 /** A month's costs, for those who may see them. */
 export function useCosts(period: string): UseQueryResult<Costs, Problem> {
   const sees = useMay('view_costs');
-  return useApi<Costs>(['costs', period], (signal) => api.GET('/api/v1/costs', { params: { query: { period } }, signal }), { enabled: sees });
+  return useApi<Costs>(['costs', period], (signal) => api.GET('/api/v1/costs', { params: { query: { period } }, signal }), { enabled: sees, refetchInterval: period === month() && costsMillis });
 }
 
 export function useSettings(): UseQueryResult<Settings, Problem> {
@@ -93,9 +97,20 @@ export function useVendorName(): (vendorId: string) => string {
   }, [data]);
 }
 
-/** Costs count overage uses as well; a sum of counts is exact. */
-export function overageUses(costs: Costs): number {
-  return costs.vendors.reduce((sum, v) => sum + v.products.reduce((n, p) => n + p.overage_checkouts, 0), 0);
+/** A license by its id, once the licenses are read. */
+export function useLicenseOf(): (id: string | undefined) => License | undefined {
+  const { data } = useLicenses();
+  return useMemo(() => {
+    const byId = new Map((data?.items ?? []).map((l) => [l.license_id, l] as const));
+    return (id) => byId.get(id ?? '');
+  }, [data]);
+}
+
+/** A month's overage for each unit that has any: hours and persons don't add up. */
+export function overageUses(costs: Costs): { unit: Unit; uses: number }[] {
+  const products = costs.vendors.flatMap((v) => v.products);
+  const usesOf = (unit: Unit): number => products.filter((p) => unitNamed(p.overage_unit) === unit).reduce((n, p) => n + p.overage_checkouts, 0);
+  return allUnits.map((unit) => ({ unit, uses: usesOf(unit) })).filter(({ uses }) => uses !== 0);
 }
 
 /** What a cap is about: a license by its product, a key by its application. */

@@ -1,4 +1,4 @@
-import { Alert, Button, Group, Stack, Text } from '@mantine/core';
+import { Alert, Button, Divider, Group, Stack, Text } from '@mantine/core';
 import { IconUsers } from '@tabler/icons-react';
 import { useState, type FormEvent } from 'react';
 
@@ -11,6 +11,7 @@ import { text as shared } from '../../text/en';
 import { vendorText as text } from '../../text/en-vendors';
 import { changedIn, changeOf, consequenceOf, mergeInto } from './amend';
 import type { License } from './data';
+import { isMeteringFixed, SeatFields } from './seat-terms';
 import { areTerms, ContractFields, EntitlementFields, shown, termsOf, type Terms } from './terms';
 
 /** A license was changed by somebody else while its form was open. */
@@ -19,7 +20,7 @@ interface Meanwhile {
   now: Terms;
 }
 
-/** Changes quantities, dates and prices of a license. */
+/** Changes quantities, dates, prices and seat terms of a license. */
 export function AmendLicense({ license, onClose }: { license: License; onClose: () => void }) {
   const id = license.license_id;
   const [was, setWas] = useState(() => termsOf(license));
@@ -68,7 +69,10 @@ export function AmendLicense({ license, onClose }: { license: License; onClose: 
         <Stack gap="md">
           <Text size="sm" c="dimmed">{text.license.amendText}</Text>
           {meanwhile !== undefined && <Changed meanwhile={meanwhile} form={form} onTake={() => setForm(was)} />}
-          <EntitlementFields value={form} onChange={set} wrong={wrong} amending />
+          <EntitlementFields value={form} onChange={set} wrong={wrong} amending meteringFixed={isMeteringFixed(license)} />
+          <Divider />
+          <SeatFields value={form} onChange={set} wrong={wrong} />
+          <Divider />
           <ContractFields value={form} onChange={set} wrong={wrong} amending />
           {error !== null && <ProblemAlert error={error} />}
           <Group justify="flex-end" gap="xs">

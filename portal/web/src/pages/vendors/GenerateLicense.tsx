@@ -13,6 +13,7 @@ import { text as shared } from '../../text/en';
 import { vendorText as text } from '../../text/en-vendors';
 import { GeneratedCard } from './GeneratedCard';
 import { CustomerFields, ProductFields, type WhatFor } from './GenerateFields';
+import { SeatFields } from './seat-terms';
 import { areTerms, bodyOf, ContractFields, EntitlementFields, newTerms, type Terms } from './terms';
 
 type Body = Schemas['NewLicense'];
@@ -103,6 +104,7 @@ function GenerateForm({ form, onChange, busy, error, onSubmit }: GenerateFormPro
         <Section title={text.generate.customer}><CustomerFields form={form} onChange={onChange} wrong={wrong} /></Section>
         <Section title={text.generate.product}><ProductFields form={form} onChange={onChange} wrong={wrong} /></Section>
         <Section title={text.generate.entitlement}><EntitlementFields value={form} onChange={onChange} wrong={wrong} /></Section>
+        <Section title={text.generate.seats}><SeatFields value={form} onChange={onChange} wrong={wrong} /></Section>
         <Section title={text.generate.contract}>
           <ContractFields value={form} onChange={onChange} wrong={wrong}>
             <TextInput label={text.generate.opportunity} description={text.generate.opportunityHint} inputWrapperOrder={['label', 'input', 'description', 'error']} required maxLength={100} value={form.opportunity} error={wrong('crm_opportunity_id')} onChange={(e) => onChange({ opportunity: e.currentTarget.value })} />

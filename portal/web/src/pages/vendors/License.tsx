@@ -2,6 +2,7 @@ import { Anchor, Button, Group, SimpleGrid, Skeleton, Stack, Text, Timeline } fr
 import { Link, useParams } from 'react-router';
 
 import { useApi, type Page } from '../../api/hooks';
+import { formatCount } from '../../format';
 import { AreaCommitOverage } from '../../parts/charts';
 import { Facts } from '../../parts/Facts';
 import { PageHeader } from '../../parts/PageHeader';
@@ -11,7 +12,9 @@ import { RangeBar } from '../../parts/RangeBar';
 import { formatPeriod, seatsOver } from '../../parts/series';
 import { useMay } from '../../api/session';
 import { StatusBadge } from '../../parts/StatusBadge';
+import { TermsCard } from '../../parts/TermsCard';
 import { When } from '../../parts/When';
+import { poolText } from '../../text/en-seats';
 import { vendorText as text } from '../../text/en-vendors';
 import { useLicense, type License } from './data';
 import { Overage, Seats } from './license-columns';
@@ -45,6 +48,7 @@ export default function LicensePage() {
             <History license={license} />
           </Stack>
         </SimpleGrid>
+        <TermsCard terms={license.entitlement} />
         <UsageChart license={license} />
       </Stack>
     </>
@@ -82,6 +86,10 @@ function Contract({ license }: { license: License }) {
   );
 }
 
+function some(seats = 0): string | undefined {
+  return seats === 0 ? undefined : formatCount(seats);
+}
+
 function InUse({ license }: { license: License }) {
   const mayCosts = useMay('view_costs');
   const records = `/billing/records/${encodeURIComponent(license.license_id)}`;
@@ -90,6 +98,9 @@ function InUse({ license }: { license: License }) {
       title={text.license.pool}
       facts={[
         [text.licenses.use, license.pool === undefined ? text.licenses.notThere : <Group key="seats" justify="flex-start"><Seats license={license} /></Group>],
+        [text.license.borrowed, some(license.pool?.borrowed)],
+        [poolText.held, some(license.pool?.held)],
+        [poolText.reserved, some(license.pool?.reserved)],
         [text.licenses.overage, license.this_month && <Overage key="overage" license={license} />],
       ]}
     >

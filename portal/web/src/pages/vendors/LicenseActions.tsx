@@ -43,7 +43,7 @@ export function LicenseActions({ license }: { license: License }) {
           <Menu.Item c="var(--portal-bad)" leftSection={<IconBan size={16} />} onClick={() => setAsked('revoke')}>{text.license.revoke}</Menu.Item>
         </Menu.Dropdown>
       </Menu>
-      <Modal opened={asked === 'amend'} onClose={close} title={text.license.amendTitle(id)} size="lg"><AmendLicense license={license} onClose={close} /></Modal>
+      <Modal opened={asked === 'amend'} onClose={close} title={text.license.amendTitle(id)} size="xl"><AmendLicense license={license} onClose={close} /></Modal>
       <ConfirmByName opened={asked === 'suspend'} onClose={close} title={text.license.suspendTitle(id)} name={id} action={text.license.suspend} busy={suspend.isPending} error={suspend.error} onConfirm={() => suspend.mutate(undefined)}>
         {text.license.suspendText}
       </ConfirmByName>

@@ -2,8 +2,10 @@ import { Anchor, Group, SimpleGrid, Stack, Text } from '@mantine/core';
 import { Link } from 'react-router';
 
 import { DataTable, type Column } from '../../parts/DataTable';
-import { Count, Money } from '../../parts/numbers';
+import { Money } from '../../parts/numbers';
 import { Stat } from '../../parts/Stat';
+import { Uses } from '../../parts/Uses';
+import { seatsText } from '../../text/en-seats';
 import { billingText as text } from '../../text/en-vendors-billing';
 import { customerPath } from './Customers';
 import { licensePath } from './license-columns';
@@ -50,7 +52,7 @@ function Total({ charge: c }: { charge: Charge }) {
 }
 
 const numbers: readonly Column<Charge>[] = [
-  { accessor: 'uses', title: text.uses, number: true, wide: true, render: (c) => <Count value={c.uses} dimZero /> },
+  { accessor: 'uses', title: seatsText.usage, number: true, wide: true, render: (c) => <Uses value={c.uses} unit={c.unit} /> },
   { accessor: 'cost', title: text.cost, number: true, wide: true, render: (c) => <Money amount={c.cost} currency={c.currency} /> },
   { accessor: 'fee', title: text.fee, number: true, wide: true, render: (c) => <Money amount={c.fee} currency={c.currency} /> },
   { accessor: 'total', title: text.total, number: true, render: (c) => <Total charge={c} /> },

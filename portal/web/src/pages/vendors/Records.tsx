@@ -5,10 +5,11 @@ import { useParams } from 'react-router';
 import { api, type Schemas } from '../../api/client';
 import { useList, useWrite } from '../../api/hooks';
 import { useMay } from '../../api/session';
-import { formatCount, formatMoney, formatMonth } from '../../format';
+import { formatMoney, formatMonth, formatSentence } from '../../format';
 import { DataTable, type Column } from '../../parts/DataTable';
 import { isNumber, type Typed } from '../../numbers';
 import { FormProblem } from '../../parts/form';
+import { formatUses, unitOf, type Unit } from '../../parts/metering';
 import { Count, Money } from '../../parts/numbers';
 import { NumberField } from '../../parts/NumberField';
 import { useMonth } from '../../parts/month';
@@ -17,7 +18,9 @@ import { lastMonths, month } from '../../parts/period';
 import { useSetFilters } from '../../parts/UrlFilters';
 import { When } from '../../parts/When';
 import { text as shared } from '../../text/en';
+import { unitsText } from '../../text/en-seats';
 import { billingText as text } from '../../text/en-vendors-billing';
+import { useLicense } from './data';
 
 type Charged = Schemas['OverageRecord'];
 const months = 24;
@@ -31,7 +34,8 @@ export default function Records() {
   const [adjusted, setAdjusted] = useState<Charged>();
   const query = { license_id: id, ...(period === undefined ? {} : { period }) };
   const list = useList<Charged>(['records', query], (page, signal) => api.GET('/api/v1/billing/overage/records', { params: { query: { ...query, ...page } }, signal }));
-  const columns = useMemo(() => (manages ? [...facts, takeBack(setAdjusted)] : facts), [manages]);
+  const unit = unitOf(useLicense(id).data?.entitlement.metering);
+  const columns = useMemo(() => [...factsIn(unit), ...(manages ? [takeBack(setAdjusted)] : [])], [manages, unit]);
   return (
     <>
       <PageHeader title={text.recordsOf(id)} description={text.recordsText} />
@@ -47,13 +51,13 @@ export default function Records() {
       />
       <DataTable<Charged> label={text.records} list={list} columns={columns} id={(r) => r.record_id} empty={{ title: text.noRecords, text: text.noRecordsText }} />
       <Modal opened={adjusted !== undefined} onClose={() => setAdjusted(undefined)} title={text.adjustTitle}>
-        {adjusted !== undefined && <Adjust record={adjusted} onClose={() => setAdjusted(undefined)} />}
+        {adjusted !== undefined && <Adjust record={adjusted} unit={unit} onClose={() => setAdjusted(undefined)} />}
       </Modal>
     </>
   );
 }
 
-const facts: readonly Column<Charged>[] = [
+const factsIn = (unit: Unit): Column<Charged>[] => [
   {
     accessor: 'record_id',
     title: text.record,
@@ -67,7 +71,7 @@ const facts: readonly Column<Charged>[] = [
   },
   { accessor: 'charged_at', title: text.charged, wide: true, render: (r) => <When at={r.charged_at} /> },
   { accessor: 'lease_id', title: text.lease, wide: true, render: (r) => <Text span className="mono" style={{ overflowWrap: 'anywhere' }}>{r.lease_id}</Text> },
-  { accessor: 'uses', title: text.uses, number: true, wide: true, render: (r) => <Count value={r.uses} /> },
+  { accessor: 'uses', title: unitsText[unit].heading, number: true, wide: true, render: (r) => <Count value={r.uses} /> },
   { accessor: 'unit_price', title: text.unitPrice, number: true, wide: true, render: (r) => <Money amount={r.unit_price} currency={r.currency} /> },
   { accessor: 'amount', title: text.amount, number: true, render: (r) => <Money amount={r.amount} currency={r.currency} /> },
 ];
@@ -81,7 +85,7 @@ function takeBack(onAsk: (r: Charged) => void): Column<Charged> {
   };
 }
 
-function Adjust({ record, onClose }: { record: Charged; onClose: () => void }) {
+function Adjust({ record, unit, onClose }: { record: Charged; unit: Unit; onClose: () => void }) {
   const [uses, setUses] = useState<Typed>(record.uses);
   const [reason, setReason] = useState('');
   const [intent] = useState(() => crypto.randomUUID());
@@ -91,7 +95,7 @@ function Adjust({ record, onClose }: { record: Charged; onClose: () => void }) {
         params: { path: { id: record.record_id }, header: { 'Idempotency-Key': intent } },
         body: { license_id: record.license_id, uses: Number(uses), reason: reason.trim() },
       }),
-    { stale: ['records', 'overage', 'overview', 'licenses'], done: text.adjusted, failed: 'self', onSuccess: onClose },
+    { stale: ['records', 'overage', 'overview', 'licenses'], done: text.adjusted(unitsText[unit].many), failed: 'self', onSuccess: onClose },
   );
   const ready = reason.trim() !== '' && isNumber(uses);
   const submit = (event: FormEvent): void => {
@@ -101,8 +105,8 @@ function Adjust({ record, onClose }: { record: Charged; onClose: () => void }) {
   return (
     <form onSubmit={submit}>
       <Stack gap="md">
-        <Text size="sm" c="dimmed">{text.adjustText(formatCount(record.uses), formatMoney(record.amount, record.currency))}</Text>
-        <NumberField label={text.adjustUses} decimals={0} least={1} most={record.uses} value={uses} onChange={setUses} error={adjust.error?.field('uses')} />
+        <Text size="sm" c="dimmed">{text.adjustText(formatUses(record.uses, unit), formatMoney(record.amount, record.currency))}</Text>
+        <NumberField label={text.adjustUses(formatSentence(unitsText[unit].many))} decimals={0} least={1} most={record.uses} value={uses} onChange={setUses} error={adjust.error?.field('uses')} />
         <TextInput data-autofocus label={text.reason} description={text.reasonHint} maxLength={200} value={reason} onChange={(e) => setReason(e.currentTarget.value)} error={adjust.error?.field('reason')} />
         <FormProblem error={adjust.error} shown={['uses', 'reason']} />
         <Group justify="flex-end" gap="xs">

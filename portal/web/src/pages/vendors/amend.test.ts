@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 
 import { changeOf, mergeInto } from './amend';
-import { newTerms, shown, type Terms } from './terms';
+import { areTerms, newTerms, shown, type Terms } from './terms';
 
 const was: Terms = { ...newTerms(), fee: 5_000, use: 500, version: '>=8.0.0', start: '2026-01-01', end: '2026-12-31', renew: true };
 
@@ -10,6 +10,19 @@ test('an amendment has what was changed, and nothing else', () => {
   expect(changeOf({ ...was, use: 450 }, was)).toEqual({ entitlement: { pricing: { overage_per_use: 450 } } });
   expect(changeOf({ ...was, total: 18, version: '' }, was)).toEqual({ entitlement: { total_licenses: 18 }, product: { version: '' } });
   expect(changeOf({ ...was, renew: false, end: '2027-12-31' }, was)).toEqual({ contract: { auto_renew: false, end_date: '2027-12-31' } });
+});
+
+test('seat terms are amended one by one, and the metering as a whole', () => {
+  const hourly: Terms = { ...was, share: 'user', unit: 'personHour', freeMinutes: 5 };
+  expect(changeOf({ ...hourly, borrowDays: 7 }, hourly)).toEqual({ entitlement: { seat_terms: { max_borrow_days: 7 } } });
+  expect(changeOf({ ...hourly, included: 10 }, hourly)).toEqual({ entitlement: { metering: { by: 'person', period: '1h', free_minutes: 5, included_uses: 10 } } });
+  expect(changeOf({ ...hourly, unit: 'seatHour' }, hourly)).toEqual({ entitlement: { metering: { by: 'hours', free_minutes: 5, included_uses: 0 } } });
+});
+
+test('seat terms may be left empty, but not be too large or no number', () => {
+  expect(areTerms({ ...was, linger: '', borrowDays: 30 })).toBe(true);
+  expect(areTerms({ ...was, linger: 31 * 86_400 })).toBe(false);
+  expect(areTerms({ ...was, namedUsers: Number.NaN })).toBe(false);
 });
 
 test('what somebody else changed meanwhile goes into the form, and is not sent back', () => {
@@ -23,6 +36,8 @@ test('changes are said as they are read elsewhere', () => {
   expect(shown('fee', was)).toBe('€5,000.00');
   expect(shown('end', was)).toBe('Dec 31, 2026');
   expect(shown('cycle', was)).toBe('Monthly');
+  expect(shown('linger', { ...was, linger: 5_400 })).toBe('90 minutes');
+  expect(shown('unit', { ...was, unit: 'seatHour' })).toBe('By hours of use');
   expect(shown('renew', was)).toBe('Yes');
   expect(shown('version', { ...was, version: '' })).toBe('Any');
 });

@@ -11,7 +11,10 @@ export function changedIn(form: Terms, was: Terms): (keyof Terms)[] {
 
 /** The body that changes what differs, and nothing else. */
 export function changeOf(form: Terms, was: Terms): Schemas['LicenseChange'] {
-  return differing(bodyOf(form), bodyOf(was)) ?? {};
+  const body = bodyOf(form);
+  const change = differing(body, bodyOf(was)) ?? {};
+  // The API replaces the metering as a whole.
+  return change.entitlement?.metering === undefined ? change : { ...change, entitlement: { ...change.entitlement, metering: body.entitlement.metering } };
 }
 
 /** What of a body is not the same in another; undefined if all is. */

@@ -4,6 +4,7 @@ import { Link } from 'react-router';
 import { formatCount, formatDay } from '../../format';
 import { Clip } from '../../parts/Clip';
 import type { Column } from '../../parts/DataTable';
+import { formatUses, unitOf } from '../../parts/metering';
 import { Money } from '../../parts/numbers';
 import { PoolUse } from '../../parts/PoolBar';
 import { StatusBadge } from '../../parts/StatusBadge';
@@ -62,14 +63,14 @@ function Named({ license: l, own = false }: { license: License; own?: boolean })
   );
 }
 
-/** "44 (€22,000.00)": uses of the running month and what they cost. */
+/** "44 uses (€22,000.00)": the overage of the running month and what it costs. */
 export function Overage({ license }: { license: License }) {
   const charged = license.this_month;
   if (charged === undefined) return <Text span inherit c="dimmed">–</Text>;
   if (charged.overage_checkouts === 0 && charged.overage_cost === 0) return <Text span inherit c="dimmed">0</Text>;
   return (
-    <Text span inherit style={{ whiteSpace: 'nowrap' }}>
-      {formatCount(charged.overage_checkouts)} (<Money amount={charged.overage_cost} currency={license.entitlement.pricing.currency} />)
+    <Text span inherit>
+      {formatUses(charged.overage_checkouts, unitOf(license.entitlement.metering))} <span style={{ whiteSpace: 'nowrap' }}>(<Money amount={charged.overage_cost} currency={license.entitlement.pricing.currency} />)</span>
     </Text>
   );
 }

@@ -4,17 +4,19 @@ import type { ReactNode } from 'react';
 import type { Schemas } from '../../api/client';
 import { formatCount, formatDay, formatMoney } from '../../format';
 import { decimalsOf, fitsCurrency, type Typed } from '../../numbers';
+import { pricedUnit } from '../../parts/metering';
 import { NumberField } from '../../parts/NumberField';
 import { addDays, today } from '../../parts/period';
 import { vendorText as text } from '../../text/en-vendors';
 import type { License } from './data';
 import { meaningOf, wrongQuantities, type Quantities } from './entitlement';
+import { areSeatTerms, MeteringFields, seatBodyOf, seatTermsOf, shownSeatTerms, type SeatTerms } from './seat-terms';
 
 // The terms of a license: how each is read from it, sent, shown and typed. What
-// the quantities among them mean is in entitlement.ts.
+// the quantities among them mean is in entitlement.ts; seat terms and metering are in seat-terms.tsx.
 
 /** The terms as a form has them. */
-export interface Terms extends Quantities {
+export interface Terms extends Quantities, SeatTerms {
   fee: Typed;
   use: Typed;
   currency: string;
@@ -31,6 +33,7 @@ export function newTerms(): Terms {
   return {
     total: 20, commit: 5, overage: 15, fee: 0, use: 0, currency: 'EUR',
     version: '', start: today(), end: addDays(today(), yearDays), renew: false, cycle: 'monthly',
+    ...seatTermsOf({}),
   };
 }
 
@@ -39,6 +42,7 @@ export function termsOf({ entitlement: e, product, contract: c }: License): Term
     total: e.total_licenses, commit: e.commit_qty, overage: e.max_overage,
     fee: e.pricing.commit_fee_monthly, use: e.pricing.overage_per_use, currency: e.pricing.currency,
     version: product.version ?? '', start: c.start_date ?? '', end: c.end_date ?? '', renew: c.auto_renew, cycle: c.billing_cycle,
+    ...seatTermsOf(e),
   };
 }
 
@@ -51,6 +55,7 @@ export function bodyOf(t: Terms) {
       commit_qty: Number(t.commit),
       max_overage: Number(t.overage),
       pricing: { commit_fee_monthly: Number(t.fee), overage_per_use: Number(t.use), currency: t.currency },
+      ...seatBodyOf(t),
     },
     contract: { start_date: t.start, end_date: t.end, auto_renew: t.renew, billing_cycle: t.cycle },
   } satisfies Schemas['LicenseChange'];
@@ -58,7 +63,7 @@ export function bodyOf(t: Terms) {
 
 /** A term as it is read. */
 export function shown(name: keyof Terms, t: Terms): string {
-  const value = t[name];
+  const value = shownSeatTerms(t)[name] ?? t[name];
   if (value === '') return name === 'version' ? text.license.anyVersion : '–';
   if (typeof value === 'boolean') return value ? text.license.yes : text.license.no;
   if (typeof value === 'number') return name === 'fee' || name === 'use' ? formatMoney(value, t.currency) : formatCount(value);
@@ -73,17 +78,17 @@ export function factsOf(license: License) {
   const end = t.end === '' ? text.licenses.openEnd : shown('end', t);
   const { former, currency } = license.entitlement.pricing;
   const raised = former === undefined ? [] : [
-    [text.license.former(formatDay(former.until)), text.license.formerPrice(formatMoney(former.commit_fee_monthly, currency), formatMoney(former.overage_per_use, currency))] as const,
+    [text.license.former(formatDay(former.until)), text.license.formerPrice(formatMoney(former.commit_fee_monthly, currency), formatMoney(former.overage_per_use, currency), pricedUnit(t.unit))] as const,
   ];
   return {
-    entitlement: [fact('version'), fact('total'), fact('commit'), fact('overage'), fact('fee'), fact('use', text.license.use), ...raised],
+    entitlement: [fact('version'), fact('total'), fact('commit'), fact('overage'), fact('fee'), fact('use', text.license.use(pricedUnit(t.unit))), ...raised],
     contract: [[text.license.period, `${shown('start', t)} – ${end}`] as const, fact('renew', text.license.renew), fact('cycle', text.license.cycle)],
   };
 }
 
-/** Whether the server would take quantities and prices. */
+/** Whether the server would take quantities, prices and seat terms. */
 export function areTerms(t: Terms): boolean {
-  return wrongQuantities(t) === undefined && fitsCurrency(t.fee, t.currency) && fitsCurrency(t.use, t.currency);
+  return wrongQuantities(t) === undefined && fitsCurrency(t.fee, t.currency) && fitsCurrency(t.use, t.currency) && areSeatTerms(t);
 }
 
 interface Props {
@@ -95,8 +100,8 @@ interface Props {
   amending?: boolean;
 }
 
-/** Quantities and prices, with a check of T ≤ C + M while they are typed. */
-export function EntitlementFields({ value, onChange, wrong, amending = false }: Props) {
+/** Quantities, prices and metering, with a check of T ≤ C + M while they are typed. */
+export function EntitlementFields({ value, onChange, wrong, amending = false, meteringFixed = false }: Props & { meteringFixed?: boolean }) {
   const refused = wrongQuantities(value);
   const seats = { required: true, decimals: 0, most: 100_000_000 } as const;
   const price = { required: true, decimals: decimalsOf(value.currency), unit: value.currency } as const;
@@ -110,9 +115,10 @@ export function EntitlementFields({ value, onChange, wrong, amending = false }: 
       <Text size="sm" role="status" c={refused === undefined ? 'dimmed' : 'var(--portal-bad)'}>{refused ?? meaningOf(value)}</Text>
       <SimpleGrid cols={{ base: 1, xs: 3 }} spacing="sm">
         <NumberField {...price} label={text.generate.fee} value={value.fee} error={wrong('entitlement/pricing/commit_fee_monthly')} onChange={(fee) => onChange({ fee })} />
-        <NumberField {...price} label={text.generate.use} value={value.use} error={wrong('entitlement/pricing/overage_per_use')} onChange={(use) => onChange({ use })} />
+        <NumberField {...price} label={text.generate.usePer(pricedUnit(value.unit))} value={value.use} error={wrong('entitlement/pricing/overage_per_use')} onChange={(use) => onChange({ use })} />
         <TextInput label={text.generate.currency} required maxLength={3} disabled={amending} value={value.currency} error={wrong('entitlement/pricing/currency')} onChange={(e) => onChange({ currency: e.currentTarget.value.toUpperCase() })} />
       </SimpleGrid>
+      <MeteringFields value={value} onChange={onChange} wrong={wrong} fixed={meteringFixed} />
     </Stack>
   );
 }

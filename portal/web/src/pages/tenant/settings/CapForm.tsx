@@ -1,12 +1,15 @@
 import { Button, Group, Modal, SegmentedControl, Select, SimpleGrid, Stack, Text, TextInput } from '@mantine/core';
 import { useState, type FormEvent } from 'react';
 
+import { formatSentence } from '../../../format';
 import { decimalsOf, fitsCurrency, isNumber, type Typed } from '../../../numbers';
+import { unitOf } from '../../../parts/metering';
 import { NumberField } from '../../../parts/NumberField';
 import { ProblemAlert } from '../../../parts/ProblemAlert';
 import { text as shared } from '../../../text/en';
+import { unitsText } from '../../../text/en-seats';
 import { settingsText } from '../../../text/en-tenant-settings';
-import { useAllKeys, useLicenses, type Cap } from '../data';
+import { useAllKeys, useLicenseOf, useLicenses, type Cap } from '../data';
 import { capId, toChange, useChangeRules } from './caps';
 
 const text = settingsText.overage;
@@ -38,6 +41,7 @@ function Form({ was, caps, onClose }: { was: Cap | undefined; caps: Cap[]; onClo
   const [currency, setCurrency] = useState(was?.currency ?? '');
   const others = was === undefined ? caps : caps.filter((c) => capId(c) !== capId(was));
   const choices = useChoices(kind, others.map(capId));
+  const unit = unitOf(useLicenseOf()(kind === 'license' ? (which ?? undefined) : undefined)?.metering);
   const save = useChangeRules({ done: text.saved, failed: 'self', onSuccess: onClose });
   const complete = which !== null && (uses !== '' || cost !== '') && (uses === '' || isNumber(uses)) && (cost === '' || fitsCurrency(cost, currency.trim()));
   const submit = (event: FormEvent): void => {
@@ -56,7 +60,7 @@ function Form({ was, caps, onClose }: { was: Cap | undefined; caps: Cap[]; onClo
       <Stack gap="md">
         <SegmentedControl aria-label={text.subject} disabled={was !== undefined} value={kind} onChange={(k) => { setKind(k); setWhich(null); }} data={[{ value: 'license', label: text.license }, { value: 'key', label: text.key }]} />
         <Select data-autofocus label={text.which} searchable disabled={was !== undefined} data={choices} value={which} onChange={setWhich} />
-        <NumberField label={text.uses} value={uses} onChange={setUses} decimals={0} />
+        <NumberField label={text.uses(formatSentence(unitsText[unit].many))} value={uses} onChange={setUses} decimals={0} />
         <SimpleGrid cols={2} spacing="md">
           <NumberField label={text.cost} value={cost} onChange={setCost} decimals={decimalsOf(currency.trim())} />
           <TextInput label={text.currency} placeholder={kind === 'license' ? text.currencyHint : undefined} maxLength={3} value={currency} onChange={(e) => setCurrency(e.currentTarget.value)} />

@@ -1,0 +1,194 @@
+import type { Browser, Locator, Page } from 'playwright-core';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+
+import { axe, enter, fits, laptop, openBrowser, openPage, phone, shoot } from './browser';
+import { Cluster, until, type Reply } from './cluster';
+import { ownerToken, read, type Granted } from './tenant-data';
+
+// One license with every seat term, from the vendor's form to the customer's queue and costs.
+
+const product = { id: 'canoe-pro', name: 'CANoe Pro' };
+
+let cluster: Cluster;
+let browser: Browser;
+let token: string;
+
+beforeAll(async () => {
+  [cluster, browser] = await Promise.all([Cluster.start(), openBrowser()]);
+  token = await ownerToken(cluster);
+});
+
+afterAll(async () => {
+  await browser?.close();
+  await cluster?.stop();
+});
+
+function asApplication(path: string, body: object, user = 'anna'): Promise<Reply> {
+  const { tenant_id: tenant, api_key: key } = cluster.ready.demo;
+  return cluster.ask(tenant, 'POST', `/api/v1/licenses/${path}`, { token: key, body, headers: { 'X-Hostname': `ws-${user}.mercedes.com`, 'X-App-Fingerprint': 'ab'.repeat(32) } });
+}
+
+async function take(user: string, status: number, more: object = { ttl_seconds: 3_600 }): Promise<Granted & { ticket_id: string }> {
+  const reply = await asApplication('checkout', { product_id: product.id, user, ...more }, user);
+  expect(reply.status, reply.body).toBe(status);
+  return reply.json();
+}
+
+function rowOf(page: Page, region: string, text: string): Locator {
+  return page.getByRole('region', { name: region }).getByRole('row').filter({ hasText: text });
+}
+
+/** Submits the open dialog, and waits until it has closed. */
+async function submit(page: Page, button = 'Save'): Promise<void> {
+  await page.getByRole('dialog').getByRole('button', { name: button, exact: true }).click();
+  await page.getByRole('dialog').waitFor({ state: 'detached' });
+}
+
+async function generate(page: Page): Promise<string> {
+  await enter(page, cluster, 'vendor', `/licenses/new?crm=ACC-98765&name=Mercedes-Benz+AG&tenant=${cluster.ready.demo.tenant_id}`);
+  await page.getByRole('combobox', { name: 'Product ID' }).fill(product.id);
+  await page.getByLabel('Charge overage').selectOption('By the month’s peak');
+  await page.getByLabel('Checkouts that share a seat').selectOption('Those of one user');
+  const typed = {
+    'Product name': product.name, 'Total seats': '6', 'Committed seats': '4', 'Maximum overage': '2', 'Commit fee per month': '2000',
+    'Price per monthly peak seat': '300', 'Included each month': '1', 'Named users': '12', 'Longest borrowing': '7',
+  };
+  for (const [name, value] of Object.entries(typed)) await page.getByRole('textbox', { name }).fill(value);
+  await page.getByText('Each month includes 1 monthly peak seat at no charge.').waitFor();
+  await page.getByRole('button', { name: 'Generate license' }).click();
+  await page.getByRole('link', { name: 'Open the license' }).click();
+  await page.getByText('Committed seats can be borrowed for offline use for up to 7 days.').waitFor();
+  return new URL(page.url()).pathname;
+}
+
+async function amend(page: Page): Promise<void> {
+  await page.reload();
+  await page.getByText('2 monthly peak seats (€300.00)').waitFor();
+  await page.getByRole('button', { name: 'Actions' }).click();
+  await page.getByRole('menuitem', { name: 'Amend' }).click();
+  await page.getByText('This can’t be changed once the license is in force.').waitFor();
+  expect(await page.getByLabel('Charge overage').count()).toBe(0);
+  await page.getByRole('textbox', { name: 'Hold a returned seat for' }).fill('2');
+  await page.getByLabel('Unit of “Hold a returned seat for”').selectOption('hours');
+  await page.getByLabel('Names can change after').fill('30');
+  await submit(page, 'Amend');
+  await page.getByText('A returned seat is held for its user for 2 hours.').waitFor();
+  await page.getByText('All checkouts of one user share their seats.').waitFor();
+  await page.getByRole('link', { name: 'Billing', exact: true }).click();
+  await page.getByRole('row').filter({ hasText: product.name }).getByText('2 monthly peak seats').waitFor();
+}
+
+async function setRules(page: Page): Promise<void> {
+  const dialog = page.getByRole('dialog');
+  await enter(page, cluster, 'tenant', '/seat-rules?tab=groups');
+  await page.getByRole('button', { name: 'Add group' }).click();
+  await dialog.getByLabel('Name').fill('ADAS');
+  await dialog.getByLabel('Users').fill('Greta\nhana');
+  await dialog.getByLabel('E-mail domains').fill('no domain');
+  await dialog.getByRole('button', { name: 'Save' }).click();
+  await dialog.getByText('“no domain”:').waitFor();
+  await dialog.getByLabel('E-mail domains').fill('adas.mercedes.com');
+  await submit(page);
+  await page.getByRole('cell', { name: 'Users: greta, hana' }).waitFor();
+
+  await page.getByRole('tab', { name: 'Products' }).click();
+  await page.getByRole('link', { name: product.name }).click();
+  await page.getByRole('button', { name: 'Add reservation' }).click();
+  await dialog.getByRole('combobox', { name: 'Group' }).click();
+  await page.getByRole('option', { name: 'adas' }).click();
+  await dialog.getByLabel('Seats').fill('5');
+  await dialog.getByRole('button', { name: 'Save' }).click();
+  await dialog.getByText('the license has only 4 committed').waitFor();
+  await dialog.getByLabel('Seats').fill('1');
+  await submit(page);
+
+  // What somebody else saves meanwhile stays.
+  const path = `/api/v1/seat-rules/${product.id}`;
+  const theirs = { exclude: [{ user: 'intern*' }], priority: [{ project: 'release', level: 10 }, { user: 'nightly', level: -5 }] };
+  const put = await cluster.ask(cluster.ready.demo.tenant_id, 'PUT', path, { token, body: { ...(await read<object>(cluster, token, path)), ...theirs } });
+  expect(put.status, put.body).toBe(200);
+  await page.getByRole('button', { name: 'Add limit' }).click();
+  await dialog.getByLabel('Seats').fill('2');
+  await submit(page);
+  await page.getByRole('textbox', { name: 'Idle timeout' }).fill('15');
+  await page.keyboard.press('Enter');
+  await until('the idle timeout', async () => (await read<{ idle_timeout_seconds: number }>(cluster, token, path)).idle_timeout_seconds === 900);
+  expect(await read(cluster, token, path)).toMatchObject({ ...theirs, reserve: [{ group: 'adas', seats: 1 }], max: [{ per: 'user', seats: 2 }] });
+  await page.getByText('Users matching intern*').waitFor();
+  await axe(page);
+  await shoot(page, 'tenant', 'seat-rules', { fullPage: true });
+  await page.getByRole('link', { name: 'All seat rules' }).click();
+  await page.getByText('1 seat reserved, 1 limit').waitFor();
+}
+
+async function watchSeats(page: Page, license: string): Promise<void> {
+  await take('anna', 201, { borrow_seconds: 3 * 86_400 });
+  await take('ben', 201, { ttl_seconds: 3_600, project: 'eq-2027' });
+  await take('ben', 201);
+  const chen = await take('chen', 201);
+  expect((await asApplication('heartbeat', { lease_id: chen.lease_id, idle: true }, 'chen')).status).toBe(200);
+  await take('dario', 201);
+  await take('elif', 201);
+  await page.goto(cluster.url(cluster.ready.demo.tenant_id, license));
+  await page.locator('[data-live="live"]').waitFor();
+  await page.getByText('Reserved 1').waitFor();
+  const borrowed = rowOf(page, 'Current leases', 'anna');
+  await borrowed.getByRole('cell', { name: 'Borrowed', exact: true }).waitFor();
+  expect(await borrowed.getByRole('button', { name: /^Release/ }).count()).toBe(0);
+  await rowOf(page, 'Current leases', 'Project eq-2027').waitFor();
+  await rowOf(page, 'Current leases', 'Shared').waitFor();
+  await rowOf(page, 'Current leases', 'Went idle').filter({ hasText: 'chen' }).waitFor();
+
+  // The queue comes without a reload, by priority, and a seat that is freed is offered to its first.
+  const [farid] = await Promise.all([take('farid', 202, { wait_seconds: 1 }), take('ines', 202, { wait_seconds: 1, project: 'release' })]);
+  await page.getByText('2 waiting').waitFor();
+  await rowOf(page, 'Waiting for a seat', 'farid').getByRole('cell', { name: '2', exact: true }).waitFor();
+  await page.getByText('ines joined the queue for CANoe Pro').waitFor();
+  await page.getByRole('button', { name: 'Release the lease of chen' }).click();
+  await submit(page, 'Release');
+  await rowOf(page, 'Waiting for a seat', 'ines').getByText('Offered').waitFor();
+  await page.getByText('Held 1').waitFor();
+  await shoot(page, 'tenant', 'queue', { fullPage: true });
+  await page.getByRole('link', { name: 'Home', exact: true }).click();
+  await page.getByRole('row').filter({ hasText: product.name }).getByText('1 waiting').waitFor();
+  await cluster.ask(cluster.ready.demo.tenant_id, 'DELETE', `/api/v1/queue/${farid.ticket_id}`, { token: cluster.ready.demo.api_key });
+  await page.getByText('1 waiting').first().waitFor({ state: 'detached' });
+  await page.goBack();
+}
+
+async function nameUsers(page: Page): Promise<void> {
+  await page.getByRole('button', { name: 'Remove chen' }).click();
+  await submit(page, 'Remove');
+  await page.getByRole('button', { name: 'Add user' }).click();
+  await page.getByRole('dialog').getByLabel('User').fill('Jonas');
+  await submit(page, 'Add user');
+  await rowOf(page, 'Named users', 'jonas').waitFor();
+  expect(await rowOf(page, 'Named users', 'chen').count()).toBe(0);
+  await fits(page, laptop);
+  await fits(page, phone);
+  await axe(page);
+}
+
+test('a vendor sets seat terms, and its customer sets rules and sees who holds and who waits', async () => {
+  const [vendor, tenant] = await Promise.all([openPage(browser), openPage(browser)]);
+  const { page } = tenant;
+  const license = await generate(vendor.page);
+  await setRules(page);
+  await watchSeats(page, license);
+  await nameUsers(page);
+
+  // A month's peak does not grow with the days: two seats, of which one is included, and the fees of two licenses.
+  await page.clock.setFixedTime(new Date(`${new Date().toISOString().slice(0, 7)}-10T12:00:00Z`));
+  await page.goto(cluster.url(cluster.ready.demo.tenant_id, '/costs'));
+  await page.getByRole('cell', { name: '2 monthly peak seats', exact: true }).waitFor();
+  const { totals } = await read<{ totals: { total: number; overage_cost: number }[] }>(cluster, token, '/api/v1/costs');
+  expect(totals[0]?.overage_cost).toBe(300);
+  const total = new Intl.NumberFormat('en-US', { style: 'currency', currency: 'EUR' }).format(totals[0]?.total ?? 0);
+  await page.locator('.card').filter({ hasText: 'Forecast to month’s end' }).getByText(total).waitFor();
+
+  await amend(vendor.page);
+  await page.goto(cluster.url(cluster.ready.demo.tenant_id, license));
+  await until('the names to be locked', () => page.getByRole('button', { name: 'Remove jonas' }).isDisabled());
+  vendor.noErrors();
+  tenant.noErrors();
+}, 240_000);

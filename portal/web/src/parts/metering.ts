@@ -1,0 +1,39 @@
+import type { Schemas } from '../api/client';
+import { seatsText as text, unitsText } from '../text/en-seats';
+import { counted } from './duration';
+
+/** How a license's overage counts. Replies leave it out where that is by use, with nothing free. */
+export type Metering = Schemas['Metering'];
+export type Unit = keyof typeof unitsText;
+
+/** The units of overage as the API has them. */
+export const units: Readonly<Record<Unit, Pick<Metering, 'by' | 'period'>>> = {
+  use: { by: 'use' },
+  personHour: { by: 'person', period: '1h' },
+  personDay: { by: 'person', period: '24h' },
+  personMonth: { by: 'person', period: 'month' },
+  peakDay: { by: 'peak', period: 'day' },
+  peakMonth: { by: 'peak', period: 'month' },
+  seatHour: { by: 'hours' },
+};
+
+export const allUnits = Object.keys(units) as readonly Unit[];
+
+export function unitOf(metering: Metering | undefined): Unit {
+  return allUnits.find((u) => units[u].by === metering?.by && units[u].period === metering.period) ?? 'use';
+}
+
+/** The unit that costs and exports name in `overage_unit`. */
+export function unitNamed(name: string | undefined): Unit {
+  return allUnits.find((u) => unitsText[u].one === name) ?? 'use';
+}
+
+/** "44 uses", "12 seat-hours". */
+export function formatUses(n: number, unit: Unit): string {
+  return counted(n, unitsText[unit]);
+}
+
+/** What the price of overage is for: "overage use", "seat-hour". */
+export function pricedUnit(unit: Unit): string {
+  return text.priced(unitsText[unit].one);
+}
