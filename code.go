@@ -25,7 +25,6 @@ const (
 	FingerprintBlocked        Code = "fingerprint_blocked"         // 403
 	ForbiddenRole             Code = "forbidden_role"              // 403
 	VendorMismatch            Code = "vendor_mismatch"             // 403
-	SeatNotAllowed            Code = "seat_not_allowed"            // 403
 	VerificationFailed        Code = "verification_failed"         // 403
 
 	NotFound        Code = "not_found"         // 404
@@ -46,11 +45,7 @@ const (
 	VerificationPending Code = "verification_pending" // 409
 	LicenseNotActive    Code = "license_not_active"   // 409
 	RegionUnavailable   Code = "region_unavailable"   // 409
-	SeatLimitReached    Code = "seat_limit_reached"   // 409
-	BorrowNotAllowed    Code = "borrow_not_allowed"   // 409
-	LeaseBorrowed       Code = "lease_borrowed"       // 409
 
-	TicketExpired Code = "ticket_expired" // 410
 	LeaseExpired  Code = "lease_expired"  // 410
 	LeaseReleased Code = "lease_released" // 410
 
@@ -73,6 +68,30 @@ const (
 	NotCaughtUp    Code = "not_caught_up"   // 503
 	OutcomeUnknown Code = "outcome_unknown" // 503
 )
+
+// Programs that are generated from a release's specification fail on a code that it lacks, so the list above
+// doesn't grow. A later code is a subcode: replies have it beside the one above that comes closest.
+const (
+	SeatNotAllowed   Code = "seat_not_allowed"
+	LeaseBorrowed    Code = "lease_borrowed"
+	SeatLimitReached Code = "seat_limit_reached"
+	BorrowNotAllowed Code = "borrow_not_allowed"
+	TicketExpired    Code = "ticket_expired"
+)
+
+// Public returns the members "code" and "subcode" of a reply with c. Most have no subcode.
+func (c Code) Public() (code, subcode Code) {
+	switch c {
+	case SeatNotAllowed, LeaseBorrowed:
+		return ForbiddenRole, c
+	case SeatLimitReached, BorrowNotAllowed:
+		return LicenseUnavailable, c
+	case TicketExpired:
+		return LeaseExpired, c
+	default:
+		return c, ""
+	}
+}
 
 // NoSeat reports whether a checkout with this code found no seat: demand that more seats would
 // have met. Overage that the customer itself declined or capped is none.

@@ -2,6 +2,7 @@ package agent
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"maps"
 	"net/http"
@@ -176,9 +177,11 @@ type reply struct {
 	sentAt time.Time   // when its request left for the server
 }
 
-func (r reply) ok() bool                 { return r.status >= 200 && r.status <= 299 }
-func (r reply) code() cloudlicenses.Code { return cloudlicenses.Code(r.body.text("code")) }
-func (r reply) replayed() bool           { return r.header.Get(headerReplayed) == "true" }
+func (r reply) ok() bool { return r.status >= 200 && r.status <= 299 }
+func (r reply) code() cloudlicenses.Code {
+	return cloudlicenses.Code(cmp.Or(r.body.text("subcode"), r.body.text("code")))
+}
+func (r reply) replayed() bool { return r.header.Get(headerReplayed) == "true" }
 
 // outage reports whether the server has decided nothing that is known.
 func (r reply) outage() bool { return r.status >= http.StatusInternalServerError }
@@ -206,10 +209,15 @@ func (r reply) about(id string) reply {
 
 // refuse returns a refusal of the agent's own (RFC 9457).
 func refuse(status int, code cloudlicenses.Code, detail string) reply {
-	r := reply{status: status, body: objectOf(map[string]any{
+	code, subcode := code.Public()
+	members := map[string]any{
 		"title": http.StatusText(status), "status": status, "code": code, "detail": detail,
 		"retryable": status == http.StatusServiceUnavailable,
-	})}
+	}
+	if subcode != "" {
+		members["subcode"] = subcode
+	}
+	r := reply{status: status, body: objectOf(members)}
 	if status == http.StatusServiceUnavailable {
 		return r.withHeader(headerRetryAfter, "1")
 	}

@@ -223,7 +223,7 @@ var problemTypes = [...]problemType{
 		"Borrow for a shorter time or later, as the detail says, or check a seat out while online.",
 	},
 	{
-		cloudlicenses.LeaseBorrowed, 409, 0, "Lease is borrowed",
+		cloudlicenses.LeaseBorrowed, 403, 0, "Lease is borrowed",
 		"the lease is borrowed, and its token may still be in use without a network: only its holder can end it early",
 		"A borrowed lease can't be released, or returned as crashed: its token would stay valid while somebody else has the seat.",
 		"Ask its user to return it, or wait until it expires.",

@@ -155,8 +155,13 @@ func TestCodesAreTheSpec(t *testing.T) {
 	for _, node := range model.Model.Components.Schemas.GetOrZero("Code").Schema().Enum {
 		described = append(described, node.Value)
 	}
+	for _, node := range model.Model.Components.Schemas.GetOrZero("Subcode").Schema().Extensions.GetOrZero("x-extensible-enum").Content {
+		described = append(described, node.Value)
+	}
 	for i := range problemTypes {
 		known = append(known, string(problemTypes[i].code))
+		code, _ := problemTypes[i].code.Public()
+		require.Equal(t, problemTypes[problemTypeOf(code)].status, problemTypes[i].status, "a subcode has the status of its code")
 	}
 	sort.Strings(described)
 	sort.Strings(known)

@@ -56,6 +56,15 @@ func decided(code cloudlicenses.Code, layer cloudlicenses.Layer, detail, where s
 	return p
 }
 
+// appendCode appends the members that name a code.
+func appendCode(b []byte, c cloudlicenses.Code) []byte {
+	code, subcode := c.Public()
+	if b = appendMember(b, `,"code":`, string(code)); subcode != "" {
+		b = appendMember(b, `,"subcode":`, string(subcode))
+	}
+	return b
+}
+
 // codeOf maps an error of the system to a code. Only errors that are not expected in a running
 // cluster are internal, and worth logging. Clients don't see the errors themselves, which contain
 // names and addresses of nodes.
@@ -109,9 +118,7 @@ func appendProblem(b []byte, urls problemURLs, p *problem, requestID []byte) []b
 		detail += ": use " + urls.tenant
 	}
 	b = appendString(b, detail)
-	b = append(b, `,"code":"`...)
-	b = append(b, m.code...)
-	b = append(b, `","request_id":"`...)
+	b = append(appendCode(b, m.code), `,"request_id":"`...)
 	b = append(b, requestID...)
 	b = append(b, `","retryable":`...)
 	b = strconv.AppendBool(b, m.retryable() || status == fasthttp.StatusRequestTimeout) // RFC 9110, 15.5.9

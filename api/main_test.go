@@ -269,7 +269,9 @@ func (r *reply) wants(t testing.TB, status int, code string) *reply {
 		return r
 	}
 	require.Equal(t, typeProblem, r.Header.Get("Content-Type"))
-	require.Equal(t, code, r.body["code"], string(r.raw))
+	general, subcode := cloudlicenses.Code(code).Public()
+	require.Equal(t, string(general), r.body["code"], string(r.raw))
+	require.Equal(t, string(subcode), r.text("subcode"), string(r.raw))
 	require.Equal(t, json.Number(fmt.Sprint(status)), r.body["status"])
 	require.Equal(t, r.Header.Get(headerRequestID), r.body["request_id"])
 	require.True(t, strings.HasSuffix(r.body["type"].(string), "/problems/"+code), r.body["type"])

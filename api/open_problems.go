@@ -11,6 +11,7 @@ import (
 // shownExplanation is the reply to a problem type's URL.
 type shownExplanation struct {
 	Code      cloudlicenses.Code `json:"code"`
+	Subcode   cloudlicenses.Code `json:"subcode,omitempty"`
 	Title     string             `json:"title"`
 	Status    int                `json:"status"`
 	Retryable bool               `json:"retryable"`
@@ -49,7 +50,8 @@ func explain(code cloudlicenses.Code) (shownExplanation, *problem) {
 	if m.code != code {
 		return shownExplanation{}, &problem{code: cloudlicenses.NotFound, detail: "no problem has this code"}
 	}
-	return shownExplanation{m.code, m.title, m.status, m.retryable(), m.meaning, m.toDo}, nil
+	code, subcode := code.Public()
+	return shownExplanation{code, subcode, m.title, m.status, m.retryable(), m.meaning, m.toDo}, nil
 }
 
 // servePlans handles GET /api/v1/plans.

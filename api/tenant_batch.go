@@ -211,7 +211,7 @@ func (c *call) appendRefused(p *problem) {
 	m := &problemTypes[problemTypeOf(p.code)]
 	b := append(c.out, `{"status":`...)
 	b = strconv.AppendInt(b, int64(m.status), 10)
-	b = appendMember(b, `,"code":`, string(m.code))
+	b = appendCode(b, m.code)
 	b = appendMember(b, `,"title":`, m.title)
 	if p.detail != "" {
 		b = appendMember(b, `,"detail":`, p.detail)

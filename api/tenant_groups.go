@@ -38,9 +38,7 @@ func (s *shownGroup) check(name string) (g license.Group, w fieldErrors) {
 	}
 	for i, text := range s.EmailDomains {
 		domain, err := platform.NormalizeDomain(strings.TrimPrefix(strings.TrimSpace(text), "@"))
-		if err != nil {
-			w.check(true, "email_domains/"+strconv.Itoa(i), err.Error())
-		}
+		w.check(err != nil, "email_domains/"+strconv.Itoa(i), "must be the part of an address after the @, such as rd.mercedes.com")
 		g.EmailDomains = append(g.EmailDomains, domain)
 	}
 	g.EmailDomains = slices.Compact(slices.Sorted(slices.Values(g.EmailDomains)))

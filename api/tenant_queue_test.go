@@ -109,7 +109,7 @@ func TestQueueTakesNoSeatForWhoHasGone(t *testing.T) {
 			request.Host, request.Header = string(p.tenant)+".localhost", http.Header{"Authorization": {"Bearer " + p.key}, "Content-Type": {typeJSON}}
 			ended := make(chan error)
 			go func() {
-				_, err := way.client.Do(request) //nolint:bodyclose // it is canceled
+				_, err := way.client.Do(request)
 				ended <- err
 			}()
 			p.awaitQueue("gone:1")

@@ -122,7 +122,7 @@ func TestSeatTerms(t *testing.T) {
 	p.post("/api/v1/licenses/heartbeat", extend).wants(t, 409, "borrow_not_allowed")
 	require.InDelta(t, time.Now().Unix()+7200, claims(p.post("/api/v1/licenses/heartbeat", extend, machine).wants(t, 200, "")).Exp, 60)
 	admin := p.admin()
-	p.as(admin, "POST", "/api/v1/leases/"+borrowed.text("lease_id")+"/release", "").wants(t, 409, "lease_borrowed")
+	p.as(admin, "POST", "/api/v1/leases/"+borrowed.text("lease_id")+"/release", "").wants(t, 403, "lease_borrowed")
 
 	p.checkout("carl").wants(t, 403, "seat_not_allowed")
 	require.Contains(t, p.as(admin, "PUT", path+"/named-users", `{"users":["Anna","carl"]}`).wants(t, 422, "invalid_field").text("detail"), "must keep ben until")

@@ -8,8 +8,8 @@ import (
 )
 
 // Gone reports whether the client has closed its side of the connection. It reads nothing.
-func (c *Conn) Gone() (gone bool) {
-	conn := c.Conn
+func (g *Conn) Gone() (gone bool) {
+	conn := g.Conn
 	if secure, ok := conn.(interface{ NetConn() net.Conn }); ok {
 		conn = secure.NetConn()
 	}

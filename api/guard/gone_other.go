@@ -3,4 +3,4 @@
 package guard
 
 // Gone reports whether the client is known to have closed the connection, which only Linux tells.
-func (c *Conn) Gone() bool { return c.closed.Load() }
+func (g *Conn) Gone() bool { return g.closed.Load() }

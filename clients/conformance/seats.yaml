@@ -52,6 +52,9 @@ every code has its type:
         - fault: {do: refuse, times: 1, status: 409, body: {code: "${code}"}}
         - checkout: {user: alice}
           error: {kind: refused, code: "${code}", detail: the proxy says so, request_id: req-of-proxy}
+    - fault: {do: refuse, times: 1, status: 409, body: {code: license_unavailable, subcode: seat_limit_reached}}
+    - checkout: {user: alice}
+      error: {kind: refused, code: seat_limit_reached}
     - fault: {do: refuse, times: 1, status: 409, body: {code: of_a_later_release, new_member: [1]}}
     - checkout: {user: alice}
       error: {kind: refused, code: of_a_later_release, status: 409}

@@ -49,7 +49,7 @@ func generate() error {
 		return err
 	}
 	var codes []code
-	for _, name := range spec.Strings("components schemas Code enum") {
+	for _, name := range append(spec.Strings("components schemas Code enum"), spec.Strings("components schemas Subcode x-extensible-enum")...) {
 		codes = append(codes, code(name))
 	}
 	if len(codes) == 0 {

@@ -1,6 +1,7 @@
 package licenseclient
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -12,7 +13,7 @@ import (
 	"unicode/utf8"
 )
 
-// Code is the stable name of a refusal, as the server gives it in "code". A Code is itself an
+// Code is the stable name of a refusal, as the server gives it in "subcode" or else "code". A Code is itself an
 // error, so that it can be matched with errors.Is:
 //
 //	if errors.Is(err, licenseclient.ErrLicenseUnavailable) { … }
@@ -43,6 +44,7 @@ const (
 	ErrVendorMismatch            Code = "vendor_mismatch"
 	ErrVerificationFailed        Code = "verification_failed"
 	ErrSeatNotAllowed            Code = "seat_not_allowed"
+	ErrLeaseBorrowed             Code = "lease_borrowed"
 	// 404.
 	ErrNotFound        Code = "not_found"
 	ErrProductNotFound Code = "product_not_found"
@@ -64,7 +66,6 @@ const (
 	ErrRegionUnavailable   Code = "region_unavailable"
 	ErrSeatLimitReached    Code = "seat_limit_reached"
 	ErrBorrowNotAllowed    Code = "borrow_not_allowed"
-	ErrLeaseBorrowed       Code = "lease_borrowed"
 	// 410.
 	ErrTicketExpired Code = "ticket_expired"
 	ErrLeaseExpired  Code = "lease_expired"
@@ -201,6 +202,7 @@ type problem struct {
 	Title     string       `json:"title"`
 	Detail    string       `json:"detail"`
 	Code      Code         `json:"code"`
+	Subcode   Code         `json:"subcode"`
 	RequestID string       `json:"request_id"`
 	Retryable bool         `json:"retryable"`
 	Layer     string       `json:"layer"`
@@ -216,7 +218,7 @@ func parseError(status int, header http.Header, body []byte) *Error {
 	e := &Error{Status: status, RetryAfter: retryAfter(header.Get("Retry-After"), time.Now())}
 	var p problem
 	if err := json.Unmarshal(body, &p); err == nil && p.Code != "" {
-		e.Code, e.Title, e.Detail, e.RequestID = p.Code, p.Title, p.Detail, p.RequestID
+		e.Code, e.Title, e.Detail, e.RequestID = cmp.Or(p.Subcode, p.Code), p.Title, p.Detail, p.RequestID
 		e.Retryable = p.Retryable || status == http.StatusRequestTimeout
 		e.Layer, e.LicenseID, e.Fields = p.Layer, p.LicenseID, p.Errors
 		return e

@@ -69,7 +69,8 @@ func (m *Machine) newAttempt(t *tenant, k *key, c *license.Checkout, ticket *hol
 	default:
 	}
 	for _, name := range a.options.Fallbacks {
-		lic, code := t.licenses[cloudlicenses.LicenseID(name)], cloudlicenses.OK
+		var code cloudlicenses.Code
+		lic := t.licenses[cloudlicenses.LicenseID(name)]
 		if lic != nil && (c.VendorID == "" || c.VendorID == lic.VendorID) {
 			code, _ = m.accepts(lic, c)
 		} else {

@@ -93,7 +93,8 @@ func (s *session) seatCommand(name string, a arguments) (fsm.Op, msgp.Marshaler,
 
 // showSeats shows the results of those commands, and reports whether it was one.
 func (s *session) showSeats(out *strings.Builder, op fsm.Op, result []byte) bool {
-	code, detail := cl.OK, ""
+	var code cl.Code
+	var detail string
 	switch op {
 	case license.OpLeaveQueue.Op:
 		code = decodeLease(s.r.t, result).Code

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -114,7 +115,7 @@ func (s *importSite) checkout(t *testing.T, product, user, more string) any {
 	if status == http.StatusCreated {
 		return "granted"
 	}
-	return reply["code"]
+	return cmp.Or(reply["subcode"], reply["code"])
 }
 
 func (s *importSite) put(t *testing.T, path, body string) {

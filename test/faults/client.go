@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"encoding/json"
@@ -173,7 +174,7 @@ func classify(resp *fasthttp.Response) answer {
 // conclude from it: only outcome_unknown (and what is no proper answer at all)
 // leaves the effect open.
 func refusal(status int, body []byte) (code string, f fate) {
-	var problem struct{ Code string }
+	var problem struct{ Code, Subcode string }
 	if err := json.Unmarshal(body, &problem); err != nil || problem.Code == "" {
 		return "no problem body", unknown
 	}
@@ -183,7 +184,7 @@ func refusal(status int, body []byte) (code string, f fate) {
 	case status == fasthttp.StatusServiceUnavailable:
 		return problem.Code, denied
 	}
-	return problem.Code, definite
+	return cmp.Or(problem.Subcode, problem.Code), definite
 }
 
 // sleep waits for d or until ctx ends, whichever comes first.

@@ -135,7 +135,7 @@ std::string fields_of(const Json &problem) {
 Failure refusal_of(int status, const Json &problem, std::string_view body, std::string request_id) {
     Failure refusal(CLOUDLICENSES_KIND_REFUSED, "license server: ");
     refusal.status = status;
-    refusal.code = text_of(problem, "code");
+    refusal.code = text_of(problem, text_of(problem, "subcode").empty() ? "code" : "subcode");
     if (refusal.code.empty()) {
         refusal.detail = excerpt(body);
         refusal.retryable = status == 408 || (status >= 502 && status <= 504);

@@ -335,7 +335,8 @@ fn in_batch(kind: Kind, result: &Value, request_id: &str) -> Result<Reply, Failu
 
 fn problem(status: StatusCode, body: &Value) -> Option<Refusal> {
     let text = |name: &str| body[name].as_str().unwrap_or_default().to_owned();
-    let code = body["code"].as_str().filter(|code| !code.is_empty())?;
+    let named = |name: &str| body[name].as_str().filter(|code| !code.is_empty());
+    let code = named("subcode").or_else(|| named("code"))?;
     Some(Refusal {
         code: Code::from_name(code),
         code_name: code.to_owned(),

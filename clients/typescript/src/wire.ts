@@ -229,7 +229,7 @@ export function batchCall(operations: Operation<unknown>[]): Call<Json[]> {
 
 /** Makes the error for one of the server's problems (RFC 9457). */
 export function refusalOf(status: number, problem: Json, retryAfterMs: number): RefusalError {
-  const code = text(problem.code);
+  const code = text(problem.subcode) || text(problem.code);
   return new (refusalClasses.get(code) ?? RefusalError)({
     status,
     code,

@@ -282,7 +282,7 @@ def _parse_loan(data: Json) -> Loan:
 
 def parse_problem(status: int, data: Json, after: float = 0, request_id: str = "") -> RefusalError:
     """Returns the refusal that an RFC 9457 problem describes."""
-    code = member(data, "code", str)
+    code = member(data, "subcode", str, "") or member(data, "code", str)
     if not code:
         raise ValueError("code is empty")
     detail = member(data, "detail", str, "")

@@ -21,7 +21,7 @@ export class Problem extends Error {
   constructor(from: Refusal, status: number, retryAfterSeconds = 0) {
     super(formatSentence(from.detail ?? text.problem.noDetail(status)));
     this.name = 'Problem';
-    this.code = from.code ?? 'internal';
+    this.code = from.subcode ?? from.code ?? 'internal';
     this.status = status;
     this.title = from.title ?? text.problem.title;
     this.requestId = from.request_id ?? '';

@@ -20,7 +20,7 @@ export default function ProblemPage() {
   const e = found.data;
   if (typeof e !== 'object') return <OpenPage title={text.problem.title(code)}><Skeleton h={120} /></OpenPage>;
   return (
-    <OpenPage width={560} title={e.title} description={<span className="mono">{e.code}</span>}>
+    <OpenPage width={560} title={e.title} description={<span className="mono">{e.subcode ?? e.code}</span>}>
       <Text size="sm">{e.meaning}</Text>
       <Text size="sm">{e.to_do}</Text>
       <Stack component="dl" gap={4} m={0}>

@@ -51,7 +51,7 @@ record Problem(
     String detail = json.text(json.text("detail").isEmpty() ? "title" : "detail");
     return new Problem(
         status,
-        json.text("code"),
+        json.text(json.text("subcode").isEmpty() ? "code" : "subcode"),
         detail,
         requestId,
         json.flag("retryable") || status == 408,
