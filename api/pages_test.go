@@ -131,8 +131,8 @@ func TestProblemsAreExplained(t *testing.T) {
 	for i := range problemTypes {
 		code := string(problemTypes[i].code)
 		r := send(t, live.edge, "localhost", "GET", "/problems/"+code, "").wants(t, 200, "")
-		code, subcode := m.code.Public()
-		require.Equal(t, string(code)+" "+string(subcode), r.text("code")+" "+r.text("subcode"))
+		general, subcode := problemTypes[i].code.Public()
+		require.Equal(t, string(general)+" "+string(subcode), r.text("code")+" "+r.text("subcode"))
 		require.Equal(t, json.Number(fmt.Sprint(problemTypes[i].status)), r.body["status"])
 		require.Equal(t, problemTypes[i].retryable(), r.body["retryable"])
 		require.NotEmpty(t, r.text("meaning"))

@@ -56,6 +56,10 @@ func (c *call) abandoned() bool {
 
 // awaitSeat waits with the ticket in c.lease. It returns true once that has a lease; otherwise the reply has been sent.
 func (c *call) awaitSeat() bool {
+	if !c.op.Seats.Waits() { // it has found a ticket by its Idempotency-Key
+		c.sendTicket(c.lease.Ticket)
+		return false
+	}
 	began, w := time.Now(), &c.server.waiters
 	c.leave(began) // waiting is no load
 	c.load = nil
@@ -89,9 +93,13 @@ func (c *call) awaitSeat() bool {
 			return true
 		}
 	}
-	c.out = append(appendTicket(c.out[:0], ticket), '}')
-	c.reply(fasthttp.StatusAccepted)
+	c.sendTicket(ticket)
 	return false
+}
+
+func (c *call) sendTicket(t *license.Ticket) {
+	c.out = append(appendTicket(c.out[:0], t), '}')
+	c.reply(fasthttp.StatusAccepted)
 }
 
 // lookAt returns a ticket as it is now, and whether its checkout has to be decided again: seats are offered, or

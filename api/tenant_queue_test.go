@@ -89,6 +89,22 @@ func TestQueue(t *testing.T) {
 	require.Equal(t, "overage", p.post(pathCheckout, `{"product_id":"cad","user":"dora","wait_seconds":15,"allow_overage":true}`).wants(t, 201, "").text("type"))
 }
 
+// TestTicketByIdempotencyKey checks that a repeated request finds its ticket, also if it would not wait.
+func TestTicketByIdempotencyKey(t *testing.T) {
+	t.Parallel()
+	p := newPool(t, 1, 0)
+	held := p.checkout("holder").wants(t, 201, "")
+	ask := func(wait string) *reply {
+		return p.post(pathCheckout, `{"product_id":"cad","user":"anna","allow_overage":false`+wait+`}`, header{headerIdempotency, "one"})
+	}
+	ticket := ask(`,"wait_seconds":1`).wants(t, 202, "").text("ticket_id")
+	for _, wait := range []string{`,"wait_seconds":0`, ""} {
+		require.Equal(t, ticket, ask(wait).wants(t, 202, "").text("ticket_id"))
+	}
+	p.giveBack(held)
+	ask("").wants(t, 201, "")
+}
+
 // TestQueueTakesNoSeatForWhoHasGone checks that a request whose connection or stream has ended takes no offer.
 func TestQueueTakesNoSeatForWhoHasGone(t *testing.T) {
 	addr, roots, _ := serveH2(t)
