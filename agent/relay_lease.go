@@ -243,6 +243,8 @@ func (r *Relay) renew(l *kept, fields object) func() (got reply, expired string)
 			return got, id
 		case got.expired() || got.code() == cloudlicenses.LeaseReleased:
 			l.finish(got)
+		case !got.outage(): // such as a key that is revoked, and may have lost its leases
+			l.confirmed = time.Time{}
 		}
 		return got, ""
 	}

@@ -227,3 +227,24 @@ func TestRelayOverTime(t *testing.T) {
 		s.do(201, opCheckout, oneSeat)
 	})
 }
+
+// A key that is revoked may have lost its leases, and the server then says no more than 401.
+func TestRelayVouchesForNothingAfterARefusal(t *testing.T) {
+	inBubble(t, func(t *testing.T, s *testSite) {
+		s.allot("lease-1", 1, 24*time.Hour)
+		relay := serve(t, NewRelay(tenantURL, s.door, 15*time.Minute, quiet))
+		defer relay.stop()
+		lease := relay.do(201, opCheckout, oneSeat)
+		for _, key := range []struct {
+			owners     map[string]bool
+			up, outage int
+		}{{map[string]bool{}, 401, 503}, {nil, 200, 200}} {
+			synctest.Wait()
+			s.owners = key.owners
+			s.down.Store(false)
+			relay.do(key.up, opHeartbeat, about(lease))
+			s.down.Store(true)
+			relay.do(key.outage, opHeartbeat, about(lease))
+		}
+	})
+}

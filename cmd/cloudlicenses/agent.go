@@ -130,7 +130,11 @@ func (cfg *agentConfig) openSite(server *url.URL, logger *slog.Logger) (*agent.S
 		if err != nil {
 			return nil, missingFile("--api-keys", err)
 		}
-		if options.APIKeys = strings.Fields(string(keys)); len(options.APIKeys) == 0 {
+		for line := range strings.Lines(string(keys)) {
+			line, _, _ = strings.Cut(line, "#") // or a key that is commented out would go on working
+			options.APIKeys = append(options.APIKeys, strings.Fields(line)...)
+		}
+		if len(options.APIKeys) == 0 {
 			return nil, usagef("--api-keys %s has no key", cfg.apiKeys)
 		}
 	}

@@ -102,7 +102,7 @@ func startAgentSite(t *testing.T) *agentSite {
 	jwks, err := json.Marshal(s.direct.ask("GET", "/.well-known/jwks.json", "").body)
 	require.NoError(t, err)
 	require.NoError(t, os.WriteFile(s.file("jwks"), jwks, 0o600))
-	require.NoError(t, os.WriteFile(s.file("keys"), []byte(demo.APIKey+"\n"), 0o600))
+	require.NoError(t, os.WriteFile(s.file("keys"), []byte("# clsk_mercedes_other\n"+demo.APIKey+" # the lab\n"), 0o600))
 	s.restart()
 	return s
 }
