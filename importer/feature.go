@@ -38,22 +38,25 @@ func (r *reader) settleGrants() {
 	best := r.bestOrigins(grants)
 	grants = r.withoutSuperseded(r.unpack(grants))
 	first := map[string]*grant{}
-	var outranked []*grant
+	var outranked, counted []*grant
 	for _, g := range grants {
 		switch name := lower(g.name); {
 		case g.origin < best[name]:
 			outranked = append(outranked, g)
-		case !r.countable(g):
-		case g.exclusive && first[name] != nil:
-			r.note(g.Place, LeftOut, "only the first FEATURE line of %s counts (%s); INCREMENT lines add up", g.name, first[name].Place)
-		default:
-			if g.exclusive {
+		case r.countable(g):
+			if counted = append(counted, g); g.exclusive && (first[name] == nil || r.sortsBefore(g, first[name])) {
 				first[name] = g
 			}
-			r.noteAttributes(g)
-			f := r.feature(g.name)
-			f.grants = append(f.grants, g)
 		}
+	}
+	for _, g := range counted {
+		if served := first[lower(g.name)]; g.exclusive && served != g {
+			r.note(g.Place, LeftOut, "only one FEATURE line of %s counts (%s); INCREMENT lines add up", g.name, served.Place)
+			continue
+		}
+		r.noteAttributes(g)
+		f := r.feature(g.name)
+		f.grants = append(f.grants, g)
 	}
 	for _, u := range upgrades {
 		r.upgrade(u)
@@ -63,6 +66,12 @@ func (r *reader) settleGrants() {
 			r.note(g.Place, Differs, "the server had %d seats of %s, but the other files give %d, which count", g.seats, g.name, r.seatsToday(f))
 		}
 	}
+}
+
+// sortsBefore reports whether FlexNet moves a FEATURE line before an earlier one. Its releases differ in how
+// they order versions, but all put the newest line of a version first.
+func (r *reader) sortsBefore(g, earlier *grant) bool {
+	return g.File == earlier.File && decimal(g.version) == decimal(earlier.version) && g.issued > earlier.issued && g.start <= r.today
 }
 
 func (r *reader) seatsToday(f *feature) (seats int64) {
@@ -129,7 +138,7 @@ func (r *reader) unpack(grants []*grant) (unpacked []*grant) {
 		default:
 			for _, c := range b.components {
 				part := *g
-				part.pack, part.name, part.version = g.name, c.name, cmp.Or(c.version, g.version)
+				part.pack, part.name, part.version = g, c.name, cmp.Or(c.version, g.version)
 				part.seats = min(g.seats, cloudlicenses.MaxSeats+1) * c.times
 				unpacked = append(unpacked, &part)
 			}
@@ -144,39 +153,64 @@ func (r *reader) unpack(grants []*grant) (unpacked []*grant) {
 	return unpacked
 }
 
-// withoutSuperseded applies SUPERSEDE and replace: lines that were issued earlier end when the new one begins.
+// withoutSuperseded applies SUPERSEDE, SUPERSEDE_SIGN and replace: the lines that they name end when the new
+// one begins.
 func (r *reader) withoutSuperseded(grants []*grant) []*grant {
 	byName := map[string][]*grant{}
 	for _, g := range grants {
 		byName[lower(g.name)] = append(byName[lower(g.name)], g)
-		if g.pack != "" {
-			byName[lower(g.pack)] = append(byName[lower(g.pack)], g)
+		if g.pack != nil {
+			byName[lower(g.pack.name)] = append(byName[lower(g.pack.name)], g)
+		}
+		if r.Dialect == RLM {
+			byName["* "+lower(g.daemon)] = append(byName["* "+lower(g.daemon)], g)
 		}
 	}
 	gone := map[*grant]bool{}
 	for _, g := range grants {
-		list, supersedes := g.attributes["SUPERSEDE"]
-		if replaced, ok := g.attributes["REPLACE"]; ok {
-			list, supersedes = replaced, true
-		}
-		if !supersedes {
-			continue
-		}
-		for name := range strings.FieldsSeq(strings.ReplaceAll(cmp.Or(list, g.pack, g.name), ",", " ")) {
-			name, version, _ := strings.Cut(name, ":")
-			for _, old := range byName[lower(name)] {
-				switch {
-				case gone[old], old.origin != fromLicense, old.issued >= g.issued, version != "" && decimal(version) != decimal(old.version):
-				case g.start > max(r.today, old.start):
-					old.end = min(old.end, addDays(g.start, -1))
-				default:
-					gone[old] = true
-					r.note(old.Place, LeftOut, "is superseded by %s", g.Place)
-				}
+		for _, old := range g.superseded(byName) {
+			switch {
+			case gone[old], old.origin != fromLicense:
+			case g.start > max(r.today, old.start):
+				old.end = min(old.end, addDays(g.start, -1))
+			default:
+				gone[old] = true
+				r.note(old.Place, LeftOut, "is superseded by %s", g.Place)
 			}
 		}
 	}
 	return slices.DeleteFunc(grants, func(g *grant) bool { return gone[g] })
+}
+
+// superseded returns the lines that g names by their signature, or by their name if they were issued earlier.
+func (g *grant) superseded(byName map[string][]*grant) (lines []*grant) {
+	for entry := range strings.SplitSeq(squeezed(g.attributes["SUPERSEDE_SIGN"]), ",") {
+		name, signature, _ := strings.Cut(entry, ":")
+		for _, old := range byName[lower(name)] {
+			if signature != "" && signature == squeezed(cmp.Or(old.attributes["SIGN"], old.attributes["SIGN2"], old.attributes["KEY"])) {
+				lines = append(lines, old)
+			}
+		}
+	}
+	list, supersedes := g.attributes["SUPERSEDE"]
+	if replaced, ok := g.attributes["REPLACE"]; ok {
+		list, supersedes = replaced, true
+	}
+	if !supersedes {
+		return lines
+	}
+	for name := range strings.FieldsSeq(strings.ReplaceAll(cmp.Or(list, cmp.Or(g.pack, g).name), ",", " ")) {
+		name, version, _ := strings.Cut(name, ":")
+		if name == "*" { // all of its ISV
+			name += " " + g.daemon
+		}
+		for _, old := range byName[lower(name)] {
+			if old.issued < g.issued && (version == "" || decimal(version) == decimal(old.version)) {
+				lines = append(lines, old)
+			}
+		}
+	}
+	return lines
 }
 
 const byTokens = "tokens: let the application check out the product that they stand for, with a count"
@@ -324,6 +358,9 @@ func (r *reader) versionOf(f *feature, grants, upgrades []*grant) string {
 	}
 	if older > 0 {
 		r.note(highest.Place, Differs, "the versions of %s become one pool: its older seats serve version %s too", f.name, highest.version)
+	}
+	if whole, fraction, _ := strings.Cut(highest.version, "."); len(whole) != 4 && paddedFraction.MatchString(fraction) {
+		r.note(highest.Place, Differs, "versions compare part by part, so %s becomes %s", highest.version, versionRange(highest.version))
 	}
 	return versionRange(highest.version)
 }

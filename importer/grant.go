@@ -32,7 +32,7 @@ type grant struct {
 	Place
 	origin        origin
 	name, daemon  string
-	pack          string // the package that it is a component of
+	pack          *grant // the line of the package that it is a component of
 	version, from string // from: the lowest version that an upgrade takes
 	start, end    string
 	seats         int64             // 0: uncounted
@@ -89,7 +89,6 @@ func (r *reader) readLicenseLine(s *statement, words []string) error {
 
 func (r *reader) parseGrant(s *statement, words []string) (g *grant, err error) {
 	g = &grant{Place: s.Place, origin: fromLicense, name: words[0], daemon: words[1], exclusive: s.keyword == "FEATURE" && r.Dialect == FlexNet}
-	g.identity = s.keyword + strings.ToUpper(strings.ReplaceAll(strings.Join(words, "\n"), " ", ""))
 	if r.Dialect == RLM {
 		g.name, g.daemon = g.daemon, g.name
 	}
@@ -108,8 +107,22 @@ func (r *reader) parseGrant(s *statement, words []string) (g *grant, err error) 
 	if g.attributes, err = parseAttributes(words[3:]); err != nil {
 		return nil, err
 	}
+	var signed []string
+	for _, word := range words[3:] {
+		if name, _, _ := strings.Cut(squeezed(word), "="); !slices.Contains(unsigned, name) {
+			signed = append(signed, squeezed(word))
+		}
+	}
+	slices.Sort(signed)
+	g.identity = strings.ToUpper(strings.Join(append(signed, s.keyword, g.name, g.daemon, g.from, g.version, g.end, words[2]), "\n"))
 	return g, errors.Join(checkName(g.name), g.readTerms())
 }
+
+// unsigned are the attributes that a customer may edit: they make no new line of a copy.
+var unsigned = strings.Fields("ASSET_INFO DIST_INFO USER_INFO VENDOR_INFO SORT CK _CK _ID _LINE_ITEM _PASSWORD")
+
+// squeezed returns a text as attributes are compared: wrapping a line puts spaces into a signature.
+func squeezed(text string) string { return strings.ToUpper(strings.ReplaceAll(text, " ", "")) }
 
 // licenseKey matches the signature of old lines, which has no name.
 var licenseKey = regexp.MustCompile(`^(?:\d|[0-9A-Za-z+*=]*\d|[A-Fa-f]{12,}$)`)
@@ -122,6 +135,9 @@ func parseAttributes(words []string) (map[string]string, error) {
 		switch {
 		case !named && grantFields[word] > 0 && grantShape.MatchString(strings.Join(words[i:min(len(words), i+7)], " ")):
 			return nil, fmt.Errorf("another %s begins within the line: put it on a line of its own", word)
+		case name == "SUPERSEDE_SIGN": // {"feature:signature" …}
+			list, _, _ := strings.Cut(strings.Join(append([]string{value}, words[i+1:]...), ","), "}")
+			attributes[name] = strings.ReplaceAll(list, "{", "")
 		case !named && i == 0 && licenseKey.MatchString(word):
 			attributes["KEY"] = word
 		case named || attributeUses[name] != "":
@@ -196,6 +212,8 @@ func parseSeats(text string) (int64, error) {
 var (
 	versionShape = regexp.MustCompile(`^\d{1,9}(?:\.\d{0,9}){0,3}$`)
 	dayShape     = regexp.MustCompile(`^(\d{1,2})-([A-Za-z]{3,9})-(\d{1,4})$`)
+	// paddedFraction matches the end of 1.05, which as a decimal is less than 1.1.
+	paddedFraction = regexp.MustCompile(`^0+[1-9]\d*$`)
 )
 
 // parseDay returns a date as 2027-12-31.

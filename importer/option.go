@@ -204,11 +204,13 @@ func (o *option) selects(g *grant) bool {
 	case "":
 		return true
 	case "VERSION":
+		if g.pack != nil && strings.EqualFold(g.pack.name, o.feature) {
+			g = g.pack
+		}
 		return decimal(o.value) == decimal(g.version)
 	case "EXPDATE":
 		day, _ := parseDay(o.value) // what is no date selects nothing
 		return day == g.end
 	}
-	squeezed := func(text string) string { return strings.ReplaceAll(text, " ", "") }
-	return strings.EqualFold(squeezed(o.value), squeezed(g.attributes[o.attribute]))
+	return squeezed(o.value) == squeezed(g.attributes[o.attribute])
 }

@@ -95,8 +95,11 @@ func (r *reader) rulesOf(f *feature, p *Product) (rules Rules) {
 	var reserved int64
 	for _, a := range f.rules {
 		if !r.coversAll(f, a) {
-			r.note(a.Place, NoCounterpart, "%s for some of the seats of %s, whose pools become one; a reservation keeps seats for somebody", a.keyword, f.name)
+			r.note(a.Place, NoCounterpart, "%s for some of the seats of %s, whose pools become one, restricts nobody; a reservation keeps seats for somebody", a.keyword, f.name)
 			continue
+		}
+		if a.kind == ruleInclude && len(a.grants) < len(f.grants) {
+			r.note(a.Place, Differs, "is for all seats of %s, whose pools become one", f.name)
 		}
 		for _, who := range r.whoOf(a.option) {
 			r.addRule(&rules, f, a.option, who)

@@ -32,7 +32,9 @@ var (
 	innerGrant = regexp.MustCompile(` ` + grantHead)
 	// ruleShape matches a line that ends by naming somebody.
 	ruleShape = regexp.MustCompile(`(?i) (?:user|host|group|host_group|project|internet|display) +\S+$`)
-	capitals  = regexp.MustCompile(`^[A-Z][A-Z_]{2,}$`)
+	// namesSomebody matches one that may go on after that.
+	namesSomebody = regexp.MustCompile(`(?i) (?:user|host|group|host_group|project|internet|display) +\S`)
+	capitals      = regexp.MustCompile(`^[A-Z][A-Z_]{2,}$`)
 	// attributeShape matches what a mail program has wrapped from the end of a line that grants seats.
 	attributeShape = regexp.MustCompile(`^(?:[0-9A-F]{4,}(?: |"|$)|\w+=|\S+ \w+=|\\$|(?i:BORROW|SUPERSEDE|USER_BASED|HOST_BASED|TS_OK|FLOAT_OK|replace|named_user)(?: +\w+=| +[A-Z_]+\b| *\\?$))`)
 	comment        = regexp.MustCompile(`^(?:#|//|;|(?i:rem) )`)
@@ -98,7 +100,8 @@ func (s *statement) isGroup() bool { return groupKinds[s.keyword] != "" }
 // endsBefore reports whether the backslash before l is one too many.
 func (s *statement) endsBefore(l line) bool {
 	first, rest, _ := strings.Cut(l.text, " ")
-	return grantShape.MatchString(l.text) || grantStart.MatchString(l.text) || s.quotes%2 == 0 && rest != "" && isKeyword(first)
+	return grantShape.MatchString(l.text) || grantStart.MatchString(l.text) || s.quotes%2 == 0 && rest != "" && isKeyword(first) ||
+		s.quotes%2 == 0 && ruleForms[strings.ToUpper(first)].who && namesSomebody.MatchString(l.text)
 }
 
 // wrapsTo reports whether l continues s although no backslash says so: RLM needs none, and mail
@@ -176,8 +179,10 @@ func (r *reader) readStatements(statements []*statement) (kind string, err error
 
 // isProse tells the text of a mail from a statement with a mistake.
 func (s *statement) isProse() bool {
-	text := s.text()
+	text, _, _ := strings.Cut(s.text(), " #")
+	text = strings.TrimSpace(text)
 	return !capitals.MatchString(s.first) && !grantShape.MatchString(text) && !ruleShape.MatchString(text) &&
+		(!ruleForms[s.keyword].who || !namesSomebody.MatchString(text)) &&
 		!(isKeyword(s.keyword) && s.first == strings.ToLower(s.first))
 }
 

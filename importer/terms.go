@@ -42,7 +42,7 @@ var attributeUses = func() map[string]string {
 	uses := map[string]string{}
 	for use, names := range map[string]string{
 		imported: "DUP_GROUP SHARE BORROW MAX_ROAM MAX_ROAM_COUNT LINGER HOLD USER_BASED NAMED_USER OVERDRAFT SOFT_LIMIT START ISSUED SUPERSEDE REPLACE " +
-			"HOSTID TOKEN METER_COUNTER SUITE_DUP_GROUP",
+			"HOSTID TOKEN METER_COUNTER SUITE_DUP_GROUP SUPERSEDE_SIGN",
 		label: "KEY SIGN SIGN2 SIG AUTH CK _CK SN ISSUER NOTICE ASSET_INFO DIST_INFO USER_INFO VENDOR_INFO SORT CUSTOMER CONTRACT AKEY TYPE _ID _LINE_ITEM",
 		"nothing hands a text to the application":                      "VENDOR_STRING OPTIONS",
 		"only users can be named; include the hosts by a seat rule":    "HOST_BASED",

@@ -115,10 +115,15 @@ func (j *importJob) compare(ctx context.Context, vendor, tenant *publicAPI) erro
 			return err
 		}
 	}
-	if tenant != nil {
-		return j.compareTenant(ctx, tenant, vendor != nil)
+	if tenant == nil {
+		return nil
 	}
-	return nil
+	// Rules are made before licenses, so that a run that stops half way leaves no product open to everybody.
+	licenses := j.changes
+	j.changes = nil
+	err := j.compareTenant(ctx, tenant, vendor != nil)
+	j.changes = append(j.changes, licenses...)
+	return err
 }
 
 func (j *importJob) settleConflicts() error {

@@ -250,7 +250,8 @@ func (s *importSite) testRLM(t *testing.T) {
 	s.write(t, "r.lic", "LICENSE acme paint 2.0 permanent 3 soft_limit=2 share=h hold=60\n max_roam=7 named_user sig=A0\n")
 	s.write(t, "r.opt", "include paint project Film\nmax 2 paint user *\nmax 0 paint user eve\nPRIORITY 1 paint user anna\nTIMEOUT 600\nROAM_MAX_COUNT 1 paint\n")
 	const args = "rlm r.lic r.opt --product paint=paint-pro"
-	require.Equal(t, "product Paint-Pro unchanged, license Paint-Pro created, seat rules Paint-Pro created", s.applies(t, s.both(), args))
+	require.Equal(t, "seat rules Paint-Pro created, product Paint-Pro unchanged, license Paint-Pro created", s.applies(t, s.both(), args),
+		"no license is there before its rules")
 	require.Equal(t, 3, strings.Count(s.applies(t, s.both(), args), "unchanged"))
 	require.Equal(t, "seat_not_allowed", s.checkout(t, "Paint-Pro", "anna", ""))
 	require.Equal(t, "granted", s.checkout(t, "Paint-Pro", "anna", `, "project": "film"`))
