@@ -80,3 +80,35 @@ borrowing needs the vendor's leave:
     - {borrow: {user: alice, seconds: 3600}, error: {kind: refused, code: borrow_not_allowed, status: 409}}
     - {borrowed: {}, error: {kind: not_borrowed}}
     - seats: 0
+
+a seat whose grant was never heard of is found again:
+  borrow_days: 1
+  steps:
+    - {app: first, open: {timeout_ms: 2000}}
+    - fault: {op: checkout, do: cut, after: true}
+    - {app: first, borrow: {user: alice, seconds: 3600}, error: {kind: unfinished, unknown: true}}
+    - {app: first, kill: true}
+    - heal: true
+    - seats: 1
+    - open: {}
+    - {borrowed: {}, error: {kind: not_borrowed}}
+    - fault: {op: checkout, do: refuse, times: 1, status: 403, body: {code: ip_not_allowed}} # says nothing of the seat
+    - {return_borrowed: {}, error: {kind: refused, code: ip_not_allowed}}
+    - {borrow: {user: alice, seconds: 3600}, ok: {id: lease-2}}
+    - seats: 1
+
+a borrowed seat is not forgotten because another API key does not know it:
+  commit: 2
+  borrow_days: 1
+  steps:
+    - open: {}
+    - {borrow: {user: alice, seconds: 3600}, as: a}
+    - fault: {op: heartbeat, do: refuse, status: 404, body: {code: lease_not_found}}
+    - fault: {op: return, do: refuse, status: 404, body: {code: lease_not_found}}
+    - {extend: {seconds: 7200}, error: {kind: refused, code: lease_not_found}}
+    - {borrow: {user: alice, seconds: 7200}, error: {kind: refused, code: lease_not_found}}
+    - {borrowed: {}, ok: {id: "${a.id}"}}
+    - {return_borrowed: {}, error: {kind: refused, code: lease_not_found}}
+    - heal: true
+    - return_borrowed: {}
+    - seats: 0

@@ -153,7 +153,7 @@ func (c *Client) returnLoan(ctx context.Context, file loanFile, old *loan) error
 	if old.LeaseID == "" { // never answered: the same checkout again tells what it has got
 		var g grant
 		_, err := c.do(ctx, call{method: http.MethodPost, path: pathCheckout, body: []byte(old.Request), key: old.Key, write: true}, &g)
-		if refusal, ok := errors.AsType[*Error](err); ok && refusal.Code != "" && !refusal.Retryable && refusal.Status != http.StatusUnauthorized {
+		if refusal, ok := errors.AsType[*Error](err); ok && deniesSeat(refusal) {
 			return file.remove()
 		} else if err != nil {
 			return err
@@ -168,4 +168,11 @@ func (c *Client) returnLoan(ctx context.Context, file loanFile, old *loan) error
 		return err
 	}
 	return file.remove()
+}
+
+// deniesSeat reports whether the server has judged a checkout itself. A refusal of the key or the machine says
+// nothing of the seat.
+func deniesSeat(refusal *Error) bool {
+	barred := refusal.Status == http.StatusUnauthorized || (refusal.Status == http.StatusForbidden && refusal.Code != ErrSeatNotAllowed)
+	return refusal.Code != "" && !refusal.Retryable && !barred
 }

@@ -197,6 +197,14 @@ func TestNoBorrowedSeatIsLeftBehind(t *testing.T) {
 	}
 }
 
+func TestNothingRemainsOfASeatThatAnotherHasReturned(t *testing.T) {
+	l := newLender(t)
+	seat := borrowCAD(t, clientOf(t, l.options))
+	if err := clientOf(t, l.options).ReturnBorrowed(t.Context(), "cad"); err != nil || seat.Remaining() != 0 {
+		t.Errorf("%s remain: %v", seat.Remaining(), err)
+	}
+}
+
 func TestWhatCannotBeBorrowed(t *testing.T) {
 	l := newLender(t)
 	for name, change := range map[string]func(*Options, *CheckoutRequest, *time.Duration){

@@ -153,12 +153,15 @@ func (s *BorrowedSeat) ExpiresAt() time.Time {
 	return s.expiresAt
 }
 
-// Remaining counts down to ExpiresAt; setting the clock back does not add to it. It is 0 if the seat is
-// returned or its last Check has failed.
+// Remaining counts down to ExpiresAt; setting the clock back does not add to it. It is 0 if any call or
+// process has returned the seat, or its last Check has failed.
 func (s *BorrowedSeat) Remaining() time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.token == "" {
+		return 0
+	}
+	if l, _ := s.client.loanFile(s.ProductID).read(); l == nil || l.LeaseID != s.ID || l.Token == "" {
 		return 0
 	}
 	return max(0, s.expiresAt.Sub(latestOf(s.client.now(), s.latest.Add(time.Since(s.checked)))))

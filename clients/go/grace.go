@@ -3,7 +3,6 @@ package licenseclient
 import (
 	"context"
 	"errors"
-	"slices"
 	"time"
 )
 
@@ -13,9 +12,6 @@ func (r *CheckoutRequest) replacement(g *grant) call {
 	again := *r
 	if len(r.Fallbacks) > 0 {
 		again.ProductID, again.Fallbacks = g.ProductID, nil
-		if g.ProductID != r.ProductID && slices.Contains(r.Fallbacks, g.LicenseID) {
-			again.VendorID = "" // a license that is named may be of any vendor
-		}
 	}
 	again.Wait, again.NoOverage = 0, r.NoOverage || (r.Wait > 0 && !r.AllowOverage)
 	one, _ := again.call() // its metadata have just been encoded

@@ -190,3 +190,12 @@ func TestIdleIsNotOvertaken(t *testing.T) {
 		t.Errorf("%v, %v", applied, err)
 	}
 }
+
+// Several vendors may use one product ID.
+func TestTheReplacementOfAFallbackKeepsItsVendor(t *testing.T) {
+	request := CheckoutRequest{ProductID: "cad", VendorID: "vector", User: "ann", Fallbacks: []string{"LIC-7"}}
+	again := request.replacement(&grant{LicenseID: "LIC-7", ProductID: "cam"})
+	if want := `{"product_id":"cam","user":"ann","vendor_id":"vector"}`; string(again.body) != want {
+		t.Errorf("%s, want %s", again.body, want)
+	}
+}

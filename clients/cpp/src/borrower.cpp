@@ -24,6 +24,11 @@ bool denies_seat(const Failure &failure) {
     return !failure.code.empty() && !failure.retryable && !barred;
 }
 
+// A lease that the server does not know may be that of another API key.
+bool has_ended(const Failure &failure) {
+    return failure.gone() && !failure.is(CLOUDLICENSES_LEASE_NOT_FOUND);
+}
+
 } // namespace
 
 Outcome Borrower::send(Op op, const std::string &members, const std::string &key) const {
@@ -45,16 +50,18 @@ Proof Borrower::borrow(Checkout request, int64_t seconds) const {
     const SeatFile file(settings_, request.product_id);
     const SeatFile::Lock lock(file, settings_.timeout);
     const auto found = file.read(wall_clock_());
-    if (found && !found->record.token.empty() && found->record.fingerprint == settings_.fingerprint) {
-        try {
+    try {
+        if (found && !found->record.token.empty() &&
+            found->record.fingerprint == settings_.fingerprint) {
             return prolong(file, found->record.lease_id, term);
-        } catch (const Failure &failure) {
-            if (!failure.gone()) {
-                throw;
-            }
         }
-    } else if (found) {
-        settle(file, found->record);
+        if (found) {
+            settle(file, found->record);
+        }
+    } catch (const Failure &failure) {
+        if (!failure.gone() || proves(request.product_id)) {
+            throw;
+        }
     }
     return borrow_anew(file, members);
 }
@@ -100,7 +107,7 @@ Proof Borrower::prolong(const SeatFile &file, const std::string &lease_id,
     try {
         return save(file, send(Op::heartbeat, lease_members(lease_id) + term).grant);
     } catch (const Failure &failure) {
-        if (failure.gone()) {
+        if (has_ended(failure)) {
             file.remove();
         }
         throw;
@@ -169,6 +176,13 @@ Proof Borrower::prove(const std::string &product_id) const {
     throw not_borrowed(file);
 }
 
+bool Borrower::proves(const std::string &product_id) const try {
+    prove(product_id);
+    return true;
+} catch (const Failure &) {
+    return false;
+}
+
 Duration Borrower::remaining(const Proof &earlier, Duration since) const try {
     const Proof proof = prove(earlier.claims.product_id);
     if (proof.claims.lease_id != earlier.claims.lease_id) {
@@ -225,7 +239,7 @@ void Borrower::surrender(const SeatFile &file, const std::string &lease_id) cons
     try {
         send(Op::give_back, lease_members(lease_id));
     } catch (const Failure &failure) {
-        if (!failure.gone()) {
+        if (!has_ended(failure)) {
             throw;
         }
     }

@@ -37,6 +37,7 @@ public:
     bool give_back_if_borrowed(const std::string &lease_id) const;
 
 private:
+    bool proves(const std::string &product_id) const;
     Outcome send(Op op, const std::string &members, const std::string &key = "") const;
     Proof borrow_anew(const SeatFile &file, const std::string &members) const;
     Proof prolong(const SeatFile &file, const std::string &lease_id, const std::string &term) const;

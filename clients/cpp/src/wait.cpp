@@ -99,6 +99,14 @@ void Wait::failed(const Failure &failure) {
 }
 
 void Wait::run_out() {
+    if (call_ ? call_->unknown : checkout_.unknown) { // a refusal would promise that nothing is charged
+        Failure open(CLOUDLICENSES_KIND_UNFINISHED,
+                     "license server: outcome unknown: the wait ended during an outage");
+        open.unknown = true;
+        open.idempotency_key = checkout_.key;
+        stop(open);
+        return;
+    }
     Failure refusal(CLOUDLICENSES_KIND_REFUSED, "license server: ");
     refusal.status = 409;
     refusal.code = CLOUDLICENSES_LICENSE_UNAVAILABLE;

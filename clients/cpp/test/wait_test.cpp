@@ -103,6 +103,17 @@ TEST(Wait, AServerThatNeverAnswersIsNoRefusal) {
     EXPECT_TRUE(rig.results.at(0)->kind == CLOUDLICENSES_KIND_UNFINISHED);
 }
 
+TEST(Wait, AnAnswerThatWasLostIsNoRefusal) {
+    Rig rig;
+    queue_up(rig, 20s);
+    rig.answer(rig.next(), 202, ticket(1));
+    rig.cut(rig.next(), true);
+    rig.stay_offline(30s);
+    const Failure failure = rig.results.at(0).value();
+    EXPECT_TRUE(failure.kind == CLOUDLICENSES_KIND_UNFINISHED && failure.unknown);
+    EXPECT_FALSE(failure.idempotency_key.empty());
+}
+
 TEST(Wait, TheLeasesTimeCountsFromTheRequestThatGotIt) {
     Rig rig;
     const LeasePtr lease = queue_up(rig, 1h);

@@ -164,3 +164,8 @@ def test_in_asyncio(server, seat):
 
     asyncio.run(main())
     assert server.seen("return") == [{"lease_id": seat.id}]
+
+
+def test_nothing_remains_of_a_seat_that_another_client_has_returned(connect, seat):
+    connect().return_borrowed()
+    assert seat.remaining == 0

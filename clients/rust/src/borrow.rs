@@ -10,8 +10,8 @@ use crate::checkout::{Order, whole_seconds};
 use crate::engine::{Message, spawn};
 use crate::promise::{block_on, lock, promise};
 use crate::verify::{Signed, is_issuer, public_key, unknown_key};
-use crate::wire::{Operation, Reply};
-use crate::{Checkout, Claims, Client, Error, Result, TokenError, random};
+use crate::wire::{Kind, Operation, Reply};
+use crate::{Checkout, Claims, Client, Code, Error, Result, TokenError, Unfinished, random};
 
 const BORROW_SECONDS: std::ops::RangeInclusive<u64> = 60..=30 * 24 * 3600;
 /// How far the clock may be behind the latest time that was seen: clocks do get corrected.
@@ -94,32 +94,42 @@ impl BorrowedSeat {
 
 impl Client {
     /// Borrows seats for a minute to 30 days, and saves their proof in the lease folder. If the
-    /// product is borrowed already, those seats are extended instead.
+    /// product is borrowed already, those seats are extended instead. The request's idempotency key
+    /// is not used: after an unfinished call, borrow again or give the product back.
     ///
     /// # Errors
     ///
     /// As for [`checkout`](Self::checkout), such as with
     /// [`Code::BorrowNotAllowed`](crate::Code::BorrowNotAllowed). [`Error::Config`] if the request
-    /// waits, the duration is out of range, or the folder can't be written.
+    /// waits or has fallbacks, the duration is out of range, or the folder can't be written.
     pub fn borrow(&self, request: impl Into<Checkout>, duration: Duration) -> Result<BorrowedSeat> {
         let seconds = borrow_seconds(duration)?;
         let request = request.into().with("borrow_seconds", seconds);
         let order = request.order(self.0.product_id.as_deref())?;
-        if !order.wait.is_zero() {
-            return Err(Error::Config("a checkout that borrows cannot wait".into()));
+        if !order.wait.is_zero() || order.has_fallbacks() {
+            return Err(Error::Config("borrowing takes neither a wait nor fallbacks".into()));
         }
         let _turn = lock(&self.0.borrowing);
-        for product_id in order.choices() {
-            let record = self.0.borrowed.of(product_id)?.read();
+        let product_id = order.product_id();
+        let file = self.0.borrowed.of(product_id)?;
+        let old = file.read();
+        match &old {
             // Whatever the clock says: the server knows whether the lease is alive.
-            if let Some(Ok(claims)) = record.map(|record| self.claims_of(product_id, &record)) {
-                match self.extend_lease(product_id, &claims.lease_id, seconds) {
-                    Err(error) if error.is_gone() => {}
+            Some(old) if self.claims_of(product_id, old).is_ok() => {
+                let over = || self.prove(product_id, SystemTime::now()).is_err();
+                match self.extend_lease(product_id, &old.lease_id, seconds) {
+                    Err(error) if error.is_gone() && over() => {}
                     extended => return extended,
                 }
             }
+            // It proves nothing here, but may hold the very seat that is wanted.
+            Some(old) => match self.settle(&file, old) {
+                Err(error) if !error.is_gone() => return Err(error),
+                _ => {}
+            },
+            None => {}
         }
-        self.borrow_anew(&order)
+        self.borrow_anew(&order, &file, &old.unwrap_or_default().lease_id)
     }
 
     /// Is [`borrow`](Self::borrow) for async code. It goes on if the future is dropped.
@@ -153,7 +163,7 @@ impl Client {
         let product_id = self.product(product_id.into())?;
         let _turn = lock(&self.0.borrowing);
         let file = self.0.borrowed.of(&product_id)?;
-        self.return_lease(&file, &file.read().ok_or_else(|| none_of(&product_id))?.lease_id)
+        self.settle(&file, &file.read().ok_or_else(|| none_of(&product_id))?)
     }
 
     /// Is [`give_back_borrowed`](Self::give_back_borrowed) for async code. It goes on if the future
@@ -175,31 +185,52 @@ impl Client {
         block_on(self.0.link.ask(|caller| Message::Borrowing(operation, caller)))
     }
 
-    fn borrow_anew(&self, order: &Order) -> Result<BorrowedSeat> {
-        // What is left in the file proves nothing here, but may hold the very seat that is wanted.
-        let file = self.0.borrowed.of(order.product_id())?;
-        match file.read().map(|left| self.return_lease(&file, &left.lease_id)) {
-            Some(Err(error)) if !error.is_definite() => return Err(error),
-            _ => {}
+    /// Nobody can release a borrowed seat, so the file knows of it before the server does.
+    fn borrow_anew(&self, order: &Order, file: &BorrowFile, old_id: &str) -> Result<BorrowedSeat> {
+        let key = random::uuid();
+        let asking =
+            Record { request: order.operation(key.clone()).body, key, ..Record::default() };
+        if !file.put(|is| !old_id.is_empty() && is.lease_id == old_id, &asking)? {
+            return Err(busy());
         }
-        let key = order.idempotency_key.clone().unwrap_or_else(random::uuid);
-        let Reply::Grant(grant) = self.call(order.operation(key))? else {
-            unreachable!("checkouts get grants")
-        };
-        if let Some(ended) = grant.ended() {
-            return Err(ended.into());
-        }
-        // The ID is noted first, so that the seat can be returned whatever goes wrong from here on.
-        let (file, id) = (self.0.borrowed.of(&grant.product_id)?, &grant.lease_id);
-        let displaced = file.put(&Record::void(id)).inspect_err(|_| {
-            let _ = self.call(Operation::give_back(id, false));
+        let (id, token) = self.ask(&asking).inspect_err(|error| {
+            if !matches!(error, Error::Unfinished(call) if call.unknown) {
+                let _ = file.replace(|is| *is == asking, None);
+            }
         })?;
-        if let Some(other) = displaced.filter(|other| other.lease_id != *id) {
-            let _ = self.call(Operation::give_back(&other.lease_id, false));
+        let bare = Record::void(&id);
+        let noted = file.replace(|is| *is == asking, Some(&bare));
+        if !matches!(noted, Ok(true)) {
+            let _ = self.call(Operation::give_back(&id, false));
+            return noted.and(Err(busy()));
         }
-        self.save(&grant.product_id, &Record::void(id), grant.token).inspect_err(|_| {
-            let _ = self.return_lease(&file, id);
+        self.save(order.product_id(), &bare, token).inspect_err(|_| {
+            let _ = self.return_lease(file, &id);
         })
+    }
+
+    /// Sends a record's checkout, and returns the lease's ID and token.
+    fn ask(&self, asking: &Record) -> Result<(String, Option<String>)> {
+        let checkout = Operation::new(Kind::Checkout, asking.request.clone());
+        match self.call(Operation { idempotency_key: Some(asking.key.clone()), ..checkout })? {
+            Reply::Grant(grant) => Ok((grant.lease_id, grant.token)),
+            _ => unreachable!("checkouts get grants"),
+        }
+    }
+
+    /// Returns what a record is about. A checkout that was never answered is repeated, to learn its seat.
+    fn settle(&self, file: &BorrowFile, record: &Record) -> Result<()> {
+        if !record.lease_id.is_empty() {
+            return self.return_lease(file, &record.lease_id);
+        }
+        match self.ask(record) {
+            Ok((id, _)) if file.replace(|is| is == record, Some(&Record::void(&id)))? => {
+                self.return_lease(file, &id)
+            }
+            Ok(_) => Err(busy()),
+            Err(error) if denies_seat(&error) => file.replace(|is| is == record, None).map(drop),
+            Err(error) => Err(error),
+        }
     }
 
     fn extend_lease(&self, product_id: &str, id: &str, seconds: u64) -> Result<BorrowedSeat> {
@@ -209,7 +240,7 @@ impl Client {
         match self.call(Operation::extend(id, seconds)) {
             Ok(Reply::Beat(beat)) => self.save(product_id, &old, beat.token),
             Ok(_) => unreachable!("heartbeats get beats"),
-            Err(error) if error.is_gone() => {
+            Err(error) if has_ended(&error) => {
                 file.replace(|old| old.lease_id == id, None).and(Err(error))
             }
             Err(error) => Err(error),
@@ -221,7 +252,13 @@ impl Client {
         let (token, now) = (token.unwrap_or_default(), SystemTime::now());
         let key = block_on(self.key(&Signed::parse(&token)?.key_id))?;
         let public_key = URL_SAFE_NO_PAD.encode(key);
-        let new = Record { lease_id: old.lease_id.clone(), token, public_key, seen: unix(now) };
+        let new = Record {
+            lease_id: old.lease_id.clone(),
+            token,
+            public_key,
+            seen: unix(now),
+            ..Record::default()
+        };
         let claims = self.claims_of(product_id, &new)?;
         time_left(&claims, new.seen, now)?;
         let fits = |is: &Record| {
@@ -239,7 +276,7 @@ impl Client {
             return Ok(());
         }
         match self.call(Operation::give_back(id, false)) {
-            Err(error) if !error.is_gone() => Err(error),
+            Err(error) if !has_ended(&error) => Err(error),
             _ => file.replace(fits, None).map(drop),
         }
     }
@@ -283,6 +320,22 @@ impl Client {
         };
         Err(Error::NotBorrowed(why.into()))
     }
+}
+
+/// A lease that the server does not know may be that of another API key.
+fn has_ended(error: &Error) -> bool {
+    error.is_gone() && error.code() != Some(Code::LeaseNotFound)
+}
+
+/// A refusal of the key or the machine says nothing of the seat.
+fn denies_seat(error: &Error) -> bool {
+    let barred = error.refusal().is_some_and(|refusal| matches!(refusal.status, 401 | 403));
+    error.is_definite() && (!barred || error.code() == Some(Code::SeatNotAllowed))
+}
+
+fn busy() -> Error {
+    let cause = "another program is busy with the borrowed seat".into();
+    Error::Unfinished(Box::new(Unfinished { cause, ..Unfinished::default() }))
 }
 
 /// Counts from the latest time that is known to have come, so a clock that is set back gains nothing.

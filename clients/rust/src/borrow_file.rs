@@ -1,7 +1,7 @@
-//! The files of borrowed seats: `borrowed/<hash of host and product>.json` in the lease folder.
+//! The files of borrowed seats: `borrowed/<hash of host, machine and product>.json` in the lease folder.
 //!
 //! Neither the API key nor the fingerprint is part of the name, so a seat is still found when they
-//! have changed.
+//! have changed. Machines may share a home folder, and clients in other languages lock in other ways.
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, ErrorKind, Write};
@@ -15,7 +15,8 @@ use crate::lease_file::create_folder;
 use crate::promise::lock;
 use crate::{Error, Result, machine, random};
 
-/// Without a token, it proves nothing, and only names a lease that is yet to be returned.
+/// Without a token, it proves nothing, and only names a lease that is yet to be returned, or a
+/// checkout that is yet to be answered.
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Record {
@@ -25,6 +26,9 @@ pub(crate) struct Record {
     pub public_key: String,
     /// The latest time that was seen, in Unix seconds.
     pub seen: u64,
+    /// The body of that checkout, and its idempotency key.
+    pub request: String,
+    pub key: String,
 }
 
 impl Record {
@@ -37,28 +41,30 @@ impl Record {
 pub(crate) struct BorrowFiles {
     /// `None` if the user has no cache folder.
     dir: Option<PathBuf>,
-    host: String,
+    owner: String,
 }
 
 impl BorrowFiles {
-    pub fn new(lease_dir: Option<&Path>, host: &str) -> Self {
-        Self { dir: lease_dir.map(|dir| dir.join("borrowed")), host: host.to_ascii_lowercase() }
+    pub fn new(lease_dir: Option<&Path>, host: &str, machine: &str) -> Self {
+        let owner = format!("rust\n{}\n{machine}", host.to_ascii_lowercase());
+        Self { dir: lease_dir.map(|dir| dir.join("borrowed")), owner }
     }
 
     pub fn of(&self, product_id: &str) -> Result<BorrowFile> {
         let missing =
             || Error::Config("there is no folder for borrowed seats: set lease_dir".into());
-        let sum = digest(&SHA256, format!("{}\n{product_id}", self.host).as_bytes());
+        let sum = digest(&SHA256, format!("{}\n{product_id}", self.owner).as_bytes());
         let name = machine::hex(&sum.as_ref()[..16]) + ".json";
         Ok(BorrowFile(self.dir.as_ref().ok_or_else(missing)?.join(name)))
     }
 
     /// Takes the proof from a lease that is about to be returned by its ID, if it is borrowed.
     pub fn void_lease(&self, lease_id: &str) -> Result<()> {
+        let fits = |old: &Record| !lease_id.is_empty() && old.lease_id == lease_id;
         let entries = self.dir.iter().flat_map(fs::read_dir).flatten().flatten();
         let files = entries.map(|entry| BorrowFile(entry.path()));
-        for file in files.filter(|file| file.read().is_some_and(|old| old.lease_id == lease_id)) {
-            file.replace(|old| old.lease_id == lease_id, Some(&Record::void(lease_id)))?;
+        for file in files.filter(|file| file.read().is_some_and(|old| fits(&old))) {
+            file.replace(fits, Some(&Record::void(lease_id)))?;
         }
         Ok(())
     }
@@ -70,14 +76,14 @@ pub(crate) struct BorrowFile(pub PathBuf);
 impl BorrowFile {
     pub fn read(&self) -> Option<Record> {
         let record: Record = serde_json::from_slice(&fs::read(&self.0).ok()?).ok()?;
-        Some(record).filter(|record| !record.lease_id.is_empty())
+        Some(record).filter(|record| !record.lease_id.is_empty() || !record.request.is_empty())
     }
 
-    /// Writes a record whatever was there, and returns that.
-    pub fn put(&self, new: &Record) -> Result<Option<Record>> {
-        self.locked(|| {
-            let old = self.read();
-            self.write(Some(new)).map(|()| old)
+    /// Writes a record if there is none or one that `fits`, and tells whether it did.
+    pub fn put(&self, fits: impl Fn(&Record) -> bool, new: &Record) -> Result<bool> {
+        self.locked(|| match self.read() {
+            Some(old) if !fits(&old) => Ok(false),
+            _ => self.write(Some(new)).map(|()| true),
         })
     }
 

@@ -37,7 +37,7 @@ pub struct Builder {
     user_agent: Option<String>,
     application: Option<PathBuf>,
     fingerprint: Option<String>,
-    pinned_keys: Vec<(String, String)>,
+    pinned_keys: Option<Vec<(String, String)>>,
     lease_dir: Option<PathBuf>,
     no_lease_file: bool,
     separate: bool,
@@ -118,7 +118,7 @@ impl Builder {
     /// from `/.well-known/jwks.json`. Without them, a borrowed seat rests on the key in its own file.
     pub fn pinned_keys<'a>(self, keys: impl IntoIterator<Item = (&'a str, &'a str)>) -> Self {
         let pinned_keys = keys.into_iter().map(|(id, key)| (id.into(), key.into())).collect();
-        Self { pinned_keys, ..self }
+        Self { pinned_keys: Some(pinned_keys), ..self }
     }
 
     /// Sets the folder of borrowed seats, and of the file by which the next start frees the seats
@@ -168,7 +168,11 @@ impl Builder {
         let router = self.router(&home, proxy.is_none())?;
         let dialer = self.dialer(&home, proxy.as_ref())?;
         let settings = self.settings()?;
-        let pinned = verify::pin(self.pinned_keys.iter().map(|(id, key)| (&**id, &**key)))?;
+        if self.pinned_keys.as_ref().is_some_and(Vec::is_empty) {
+            return Err("pinned_keys has no key".into()); // which must not mean any key
+        }
+        let pinned =
+            verify::pin(self.pinned_keys.iter().flatten().map(|(id, key)| (&**id, &**key)))?;
 
         let application =
             match &self.application {
@@ -179,7 +183,8 @@ impl Builder {
                 None => env::current_exe().and_then(|file| Application::read(&file)).ok(),
             };
         let version = self.lib_version.as_deref().unwrap_or(VERSION);
-        let own = || machine::fingerprint(application.as_ref(), &machine::id(), version);
+        let machine_id = machine::id();
+        let own = || machine::fingerprint(application.as_ref(), &machine_id, version);
         let fingerprint = self.fingerprint.unwrap_or_else(own);
         let binary = application.as_ref().map(Application::hash).unwrap_or_default();
         let hostname = self.hostname.unwrap_or_else(machine::hostname);
@@ -197,7 +202,7 @@ impl Builder {
 
         let default_dir = || Some(machine::cache_dir()?.join("cloudlicenses").join("leases"));
         let dir = self.lease_dir.or_else(default_dir);
-        let borrowed = BorrowFiles::new(dir.as_deref(), home.host());
+        let borrowed = BorrowFiles::new(dir.as_deref(), home.host(), &machine_id);
         let dir = dir.filter(|_| !self.no_lease_file);
         let file = LeaseFile::new(dir, &home.to_string(), &api_key, &hostname);
         let link =

@@ -180,10 +180,8 @@ impl Order {
         self.members["product_id"].as_str().unwrap_or_default()
     }
 
-    /// Returns the product, and then the fallbacks.
-    pub fn choices(&self) -> impl Iterator<Item = &str> {
-        let fallbacks = self.members["fallbacks"].as_array().into_iter().flatten();
-        [self.product_id()].into_iter().chain(fallbacks.filter_map(Value::as_str))
+    pub fn has_fallbacks(&self) -> bool {
+        self.members.get("fallbacks").is_some()
     }
 
     /// Makes it the order for replacing a lease: the application has settled on that product.

@@ -51,9 +51,10 @@ export class BorrowedSeat {
     return this.#proof.token;
   }
 
-  /** Until it expires; 0 after that, and once this object has begun its return. */
+  /** Until it expires; 0 after that, and once any call or process has begun its return. */
   get remainingMs(): number {
-    return this.#givenUp ? 0 : Math.max(0, Math.floor(this.#proof.endsAt - clock.now()));
+    if (this.#givenUp || !this.#borrower.keeps(this.#proof.claims)) return 0;
+    return Math.max(0, Math.floor(this.#proof.endsAt - clock.now()));
   }
 
   /**

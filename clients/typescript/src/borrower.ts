@@ -1,4 +1,5 @@
 import { BorrowFile, type Entry } from './borrowfile.js';
+import { LeaseNotFoundError } from './codes.js';
 import { describe, NotBorrowedError, systemCode, TokenError, TokenExpiredError, TokenNotYetError, UnfinishedError, type RefusalError } from './errors.js';
 import { isGone } from './holding.js';
 import { FAREWELL_MS, type Keeper } from './keeper.js';
@@ -39,13 +40,14 @@ export class Borrower {
     const file = new BorrowFile(this.#keeper.settings, productId);
     return file.locked(limit, async () => {
       const entry = file.read();
-      if (entry?.token && entry.fingerprint === this.#keeper.settings.fingerprint) {
-        try {
+      try {
+        if (entry?.token && entry.fingerprint === this.#keeper.settings.fingerprint) {
           return await this.#extend(file, entry.leaseId, seconds, verifier, limit);
-        } catch (error) {
-          if (!isGone(error)) throw error;
         }
-      } else if (entry) await this.#return(file, entry, limit);
+        if (entry) await this.#return(file, entry, limit);
+      } catch (error) {
+        if (!isGone(error) || (await this.prove(productId, trust).catch(() => {}))) throw error;
+      }
       return this.#borrowAnew(file, call, verifier, limit);
     });
   }
@@ -83,6 +85,13 @@ export class Borrower {
     } catch (cause) {
       throw systemCode(cause) === 'ENOENT' ? missing(productId) : missing(productId, describe(cause), { cause });
     }
+  }
+
+  /** Whether the file still has a token of this lease: any call or process may have returned it. */
+  keeps({ productId, leaseId }: Claims): boolean {
+    let entry: Entry | undefined;
+    quietly(() => (entry = new BorrowFile(this.#keeper.settings, productId).read()));
+    return entry?.leaseId === leaseId && entry.token !== '';
   }
 
   #verifier({ issuer, keys }: TrustOptions): Verifier {
@@ -123,7 +132,7 @@ export class Borrower {
 
   async #extend(file: BorrowFile, leaseId: string, seconds: number, verifier: Verifier, limit: Limit): Promise<Proof> {
     const { value: loan } = await this.#keeper.gatherer.send(extendCall(leaseId, seconds), limit).catch((error: unknown) => {
-      if (isGone(error)) file.remove();
+      if (hasEnded(error)) file.remove();
       throw error;
     });
     return this.#save(file, loan, verifier, limit);
@@ -146,7 +155,7 @@ export class Borrower {
 
   async #sendReturn(file: BorrowFile, leaseId: string, limit: Limit): Promise<void> {
     await this.#keeper.gatherer.send(returnCall(leaseId), limit).catch((error: unknown) => {
-      if (!isGone(error)) throw error;
+      if (!hasEnded(error)) throw error;
     });
     file.remove();
   }
@@ -161,6 +170,11 @@ export class Borrower {
       return undefined;
     }
   }
+}
+
+/** A lease that the server does not know may be that of another API key. */
+function hasEnded(error: unknown): boolean {
+  return isGone(error) && !(error instanceof LeaseNotFoundError);
 }
 
 /** A refusal of the key or the machine says nothing of the seat. */

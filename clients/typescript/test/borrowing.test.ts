@@ -153,3 +153,9 @@ test('nothing is borrowed that could not be kept', async (t) => {
   }
   assert.deepEqual(server.paths, []);
 });
+
+test('nothing remains of a seat that another client has returned', async (t) => {
+  const { server, leaseDir, seat } = await borrow(t);
+  await server.client({ leaseDir }).returnBorrowed();
+  assert.equal(seat.remainingMs, 0);
+});

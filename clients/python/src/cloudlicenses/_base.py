@@ -183,8 +183,9 @@ class BaseBorrowedSeat:
 
     @property
     def remaining(self) -> float:
-        """Seconds until it expires; 0 after that, and once this object has begun its return."""
-        return 0 if self._given_up else self._proof.remaining()
+        """Seconds until it expires; 0 after that, and once anybody has begun its return."""
+        file = BorrowFile(self._session.settings, self.product_id)
+        return self._proof.remaining() if not self._given_up and file.keeps(self.id) else 0
 
     def _extend(self, duration: float) -> Future[Proof]:
         whole = math.ceil(seconds("duration", duration))

@@ -16,6 +16,7 @@ from collections.abc import AsyncIterator
 from . import _leasefile, _wire
 from ._borrowfile import BorrowFile, Proof, Record, Trust, missing, product_of
 from ._calls import Caller
+from ._codes import LeaseExpiredError, LeaseReleasedError
 from ._errors import ConfigError, LicenseError, RefusalError, UnfinishedError
 from ._keeper import GONE, Keeper
 from ._settings import Settings
@@ -23,6 +24,8 @@ from ._tokens import KeyCache, Token, need_cryptography
 from ._wire import Json, Loan
 
 _LOCK_PAUSE = 0.05
+# A lease that the server does not know may be that of another API key.
+_ENDED = (LeaseExpiredError, LeaseReleasedError)
 
 
 class Borrower:
@@ -38,11 +41,14 @@ class Borrower:
         async with self._locked(request["product_id"]) as file:
             await self._keeper.recover()
             record = file.read()
-            if record and record.token and record.fingerprint == self._settings.fingerprint:
-                with contextlib.suppress(*GONE):
+            try:
+                if record and record.token and record.fingerprint == self._settings.fingerprint:
                     return await self._extend(file, record, seconds, trust)
-            elif record:
-                await self._return(file, record)
+                if record:
+                    await self._return(file, record)
+            except GONE:
+                if file.proves(trust):
+                    raise
             return await self._borrow_anew(file, body, trust)
 
     async def extend(self, product_id: str, lease_id: str, seconds: int, trust: Trust) -> Proof:
@@ -111,7 +117,7 @@ class Borrower:
         call = _wire.extend_call(record.lease_id, seconds)
         try:
             loan = (await self._caller.perform(call, self._settings.timeout)).value
-        except GONE:
+        except _ENDED:
             file.remove()
             raise
         return await self._save(file, loan, trust)
@@ -143,7 +149,7 @@ class Borrower:
         await self._send_return(file, lease_id)
 
     async def _send_return(self, file: BorrowFile, lease_id: str) -> None:
-        with contextlib.suppress(*GONE):
+        with contextlib.suppress(*_ENDED):
             await self._caller.perform(_wire.return_call(lease_id), self._settings.timeout)
         file.remove()
 

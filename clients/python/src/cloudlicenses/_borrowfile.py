@@ -131,6 +131,21 @@ class BorrowFile:
         with contextlib.suppress(FileNotFoundError):
             os.remove(self.path)
 
+    def keeps(self, lease_id: str) -> bool:
+        """Whether it still has a token of this lease: any call or process may have returned it."""
+        try:
+            record = self.read()
+        except OSError:
+            return False
+        return record is not None and record.lease_id == lease_id and bool(record.token)
+
+    def proves(self, trust: Trust) -> bool:
+        try:
+            self.prove(trust)
+        except NotBorrowedError:
+            return False
+        return True
+
     def prove(self, trust: Trust) -> Proof:
         """Notes the time in the file, and raises NotBorrowedError unless it proves a seat."""
         try:

@@ -7,7 +7,7 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use ring::signature::{Ed25519KeyPair, KeyPair};
 
 use super::*;
-use crate::borrow_file::{BorrowFile, Record};
+use crate::borrow_file::{BorrowFile, BorrowFiles, Record};
 use crate::{BorrowedSeat, Result};
 
 const MINUTE: Duration = Duration::from_secs(60);
@@ -73,7 +73,7 @@ impl Laptop {
 
     fn plant(&self, token: String, signer: u8) {
         let record = Record { token, public_key: public_key(signer), ..Record::void("lease-1") };
-        self.file.put(&record).unwrap();
+        self.file.put(|_| true, &record).unwrap();
     }
 }
 
@@ -131,6 +131,14 @@ fn pinned_keys_win_over_the_saved_one() {
     assert!(pinned.verifier().verify(&token(SERVER, json!({}))).unwrap().borrowed);
     laptop.plant(token(FORGER, json!({})), FORGER);
     assert_rejected(pinned.borrowed(None), "signature");
+    assert!(matches!(laptop.settings.clone().pinned_keys([]).build(), Err(Error::Config(_))));
+}
+
+#[test]
+fn machines_that_share_a_home_folder_have_a_file_each() {
+    let path =
+        |machine| BorrowFiles::new(Some("home".as_ref()), "acme", machine).of("cad").unwrap().0;
+    assert_ne!(path("laptop"), path("desktop"));
 }
 
 #[test]
@@ -181,4 +189,6 @@ fn what_cannot_be_borrowed_is_not_asked_for() {
         let refused = client.borrow(Checkout::new("alice").wait(wait), duration);
         assert!(matches!(refused, Err(Error::Config(_))), "{refused:?}");
     }
+    let refused = client.borrow(Checkout::new("alice").fallbacks(["cam"]), DAY);
+    assert!(matches!(refused, Err(Error::Config(_))), "{refused:?}");
 }

@@ -23,20 +23,41 @@ import java.util.UUID;
 import java.util.function.Predicate;
 
 /**
- * The file of a product's borrowed seats, which may not exist: {@code borrowed/<hash of host and
- * product>.json} in the lease directory. Neither the API key nor the fingerprint is part of the
- * name, so a seat is still found when they have changed.
+ * The file of a product's borrowed seats, which may not exist: {@code borrowed/<hash of host,
+ * machine and product>.json} in the lease directory. Neither the API key nor the fingerprint is
+ * part of the name, so a seat is still found when they have changed. Machines may share a home
+ * folder, and clients in other languages lock in other ways.
  */
 record BorrowFile(Path path) {
   /** A literal, so that it is one object for all class loaders: file locks are the process's. */
   private static final Object THREADS = "com.cloudlicenses.BorrowFile";
 
+  /** Some systems run a program to tell it, so it is asked for once, and only if needed. */
+  private static final class ThisMachine {
+    static final String ID = Machine.id();
+  }
+
   /**
    * What the file holds. {@code seenSeconds} is the latest time that was seen. Without a token, it
-   * proves nothing, and only names a lease that is yet to be returned.
+   * proves nothing, and only names a lease that is yet to be returned, or the body and idempotency
+   * key of a checkout that is yet to be answered.
    */
-  record Entry(String leaseId, String token, String publicKey, long seenSeconds) {
+  record Entry(
+      String leaseId,
+      String token,
+      String publicKey,
+      long seenSeconds,
+      String request,
+      String key) {
     static final Entry NONE = voided("");
+
+    Entry(String leaseId, String token, String publicKey, long seenSeconds) {
+      this(leaseId, token, publicKey, seenSeconds, "", "");
+    }
+
+    static Entry asking(String request) {
+      return new Entry("", "", "", 0, request, UUID.randomUUID().toString());
+    }
 
     static Entry voided(String leaseId) {
       return new Entry(leaseId, "", "", 0);
@@ -51,7 +72,8 @@ record BorrowFile(Path path) {
     if (settings.borrowDirectory() == null) {
       throw new ConfigException("there is no folder for borrowed seats: set leaseDirectory");
     }
-    String owner = settings.server().getHost().toLowerCase(Locale.ROOT) + "\n" + productId;
+    String host = settings.server().getHost().toLowerCase(Locale.ROOT);
+    String owner = String.join("\n", "java", host, ThisMachine.ID, productId);
     String name = HexFormat.of().formatHex(Machine.sha256().digest(owner.getBytes(UTF_8)), 0, 16);
     return new BorrowFile(settings.borrowDirectory().resolve(name + ".json"));
   }
@@ -79,9 +101,15 @@ record BorrowFile(Path path) {
     try {
       Json json = Json.parse(Files.readAllBytes(path));
       long seen = (long) Math.max(0, json.number("seen"));
-      return json.text("lease_id").isEmpty()
+      return json.text("lease_id").isEmpty() && json.text("request").isEmpty()
           ? Entry.NONE
-          : new Entry(json.text("lease_id"), json.text("token"), json.text("public_key"), seen);
+          : new Entry(
+              json.text("lease_id"),
+              json.text("token"),
+              json.text("public_key"),
+              seen,
+              json.text("request"),
+              json.text("key"));
     } catch (IOException e) {
       return Entry.NONE;
     }
@@ -128,7 +156,11 @@ record BorrowFile(Path path) {
                 "public_key",
                 entry.publicKey(),
                 "seen",
-                entry.seenSeconds()));
+                entry.seenSeconds(),
+                "request",
+                entry.request(),
+                "key",
+                entry.key()));
     Path fresh = path.resolveSibling(".new-" + UUID.randomUUID());
     try {
       try (FileChannel channel = open(fresh, CREATE_NEW)) {

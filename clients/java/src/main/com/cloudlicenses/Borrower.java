@@ -35,8 +35,8 @@ final class Borrower {
   BorrowedSeat borrow(CheckoutRequest request, Duration duration)
       throws LicenseException, InterruptedException {
     long seconds = seconds(duration);
-    if (request.waitNanos > 0) {
-      throw new ConfigException("a checkout that borrows cannot wait");
+    if (request.waitNanos > 0 || request.hasFallbacks()) {
+      throw new ConfigException("borrowing takes neither a wait nor fallbacks");
     }
     return new BorrowedSeat(this, onWorker(() -> extendOrBorrow(request, seconds)));
   }
@@ -52,11 +52,11 @@ final class Borrower {
     BorrowFile file = BorrowFile.of(settings, Objects.requireNonNull(productId, "productId"));
     onWorker(
         () -> {
-          String id = leaseId != null ? leaseId : file.read().leaseId();
-          if (id.isEmpty()) {
+          Entry entry = leaseId != null ? Entry.voided(leaseId) : file.read();
+          if (entry == Entry.NONE) {
             throw NotBorrowedException.noneOf(productId);
           }
-          returnLease(file, id);
+          settle(file, entry);
           return null;
         });
   }
@@ -102,54 +102,101 @@ final class Borrower {
 
   private Claims extendOrBorrow(CheckoutRequest request, long seconds)
       throws LicenseException, InterruptedException {
-    for (String productId : request.choices()) {
-      Claims claims;
-      try {
-        // Whatever the clock says: the server knows whether the lease is alive.
-        claims = claimsOf(productId, BorrowFile.of(settings, productId).read());
-      } catch (NotBorrowedException e) {
-        continue;
-      }
-      try {
-        return extendLease(productId, claims.leaseId(), seconds);
-      } catch (RefusedException e) {
-        if (!Keeper.isGone(e)) {
-          throw e;
-        }
-      }
-    }
-    // What is left in the file proves nothing here, but may hold the very seat that is wanted.
-    BorrowFile file = BorrowFile.of(settings, request.choices().get(0));
+    String productId = request.productId();
+    BorrowFile file = BorrowFile.of(settings, productId);
+    Entry old = file.read();
+    // Whatever the clock says: the server knows whether the lease is alive.
+    boolean own = holds(() -> claimsOf(productId, old));
     try {
-      returnLease(file, file.read().leaseId());
+      if (own) {
+        return extendLease(productId, old.leaseId(), seconds);
+      }
+      settle(file, old); // it proves nothing here, but may hold the very seat that is wanted
     } catch (RefusedException e) {
-      if (e.code().isEmpty() || e.isRetryable()) {
+      if (!Keeper.isGone(e) || holds(() -> prove(productId))) {
         throw e;
       }
     }
-    return borrowAnew(request.with("borrow_seconds", seconds));
+    // Nobody can release a borrowed seat, so the file knows of it before the server does.
+    Entry asking = Entry.asking(request.with("borrow_seconds", seconds).body());
+    if (file.replace(is -> is == Entry.NONE || is.isOf(old.leaseId()), asking) == null) {
+      throw busy();
+    }
+    return borrowAnew(productId, file, asking);
   }
 
-  private Claims borrowAnew(CheckoutRequest request) throws LicenseException, InterruptedException {
-    Grant grant = Await.result(Await.start(leases.loop, () -> leases.borrow(request)));
-    if (grant.ended() != null) {
-      throw grant.ended();
+  private interface Check {
+    void run() throws NotBorrowedException;
+  }
+
+  private static boolean holds(Check check) {
+    try {
+      check.run();
+      return true;
+    } catch (NotBorrowedException e) {
+      return false;
     }
-    BorrowFile file = BorrowFile.of(settings, grant.productId());
+  }
+
+  private Claims borrowAnew(String productId, BorrowFile file, Entry asking)
+      throws LicenseException, InterruptedException {
+    Grant grant;
+    try {
+      grant = ask(asking);
+    } catch (LicenseException e) {
+      if (!(e instanceof UnfinishedException unfinished && unfinished.isOutcomeUnknown())) {
+        file.replace(asking::equals, Entry.NONE);
+      }
+      throw e;
+    }
     Entry bare = Entry.voided(grant.id());
     try {
-      // The ID is noted first, so that the seat can be returned whatever goes wrong from here on.
-      Entry displaced = file.replace(any -> true, bare);
-      if (displaced != Entry.NONE && !displaced.isOf(grant.id())) {
-        tryToReturn(displaced.leaseId());
+      if (file.replace(asking::equals, bare) == null) {
+        throw busy();
       }
-      return save(grant.productId(), bare, grant.token());
+      return save(productId, bare, grant.token());
     } catch (LicenseException | ConfigException e) {
       if (tryToReturn(grant.id()) && file.read().equals(bare)) {
         file.replace(bare::equals, Entry.NONE);
       }
       throw e;
     }
+  }
+
+  private Grant ask(Entry asking) throws LicenseException, InterruptedException {
+    return Await.result(
+        Await.start(leases.loop, () -> leases.borrow(asking.request(), asking.key())));
+  }
+
+  /** Returns an entry's seats. A checkout that was never answered is repeated, to learn of them. */
+  private void settle(BorrowFile file, Entry entry) throws LicenseException, InterruptedException {
+    String leaseId = entry.leaseId();
+    if (!entry.request().isEmpty()) {
+      try {
+        leaseId = ask(entry).id();
+      } catch (RefusedException e) {
+        // A refusal of the key or the machine says nothing of the seat.
+        boolean barred =
+            e.status() == 401 || (e.status() == 403 && !(e instanceof Refused.SeatNotAllowed));
+        if (barred || e.code().isEmpty() || e.isRetryable()) {
+          throw e;
+        }
+      }
+      if (file.replace(entry::equals, leaseId.isEmpty() ? Entry.NONE : Entry.voided(leaseId))
+          == null) {
+        throw busy();
+      }
+    }
+    returnLease(file, leaseId);
+  }
+
+  private static NotBorrowedException busy() {
+    return new NotBorrowedException("another program is busy with the seat");
+  }
+
+  /** A lease that the server does not know may be that of another API key. */
+  private static boolean hasEnded(RefusedException e) {
+    return Keeper.isGone(e) && !(e instanceof Refused.LeaseNotFound);
   }
 
   private boolean tryToReturn(String leaseId) throws InterruptedException {
@@ -171,7 +218,7 @@ final class Borrower {
     try {
       return save(productId, old, call(Call.extend(leaseId, seconds)).token());
     } catch (RefusedException e) {
-      if (Keeper.isGone(e)) {
+      if (hasEnded(e)) {
         file.replace(is -> is.isOf(leaseId), Entry.NONE);
       }
       throw e;
@@ -207,7 +254,7 @@ final class Borrower {
     try {
       call(Call.giveBack(leaseId, false));
     } catch (RefusedException e) {
-      if (!Keeper.isGone(e)) {
+      if (!hasEnded(e)) {
         throw e;
       }
     }

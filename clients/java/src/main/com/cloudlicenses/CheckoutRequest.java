@@ -7,7 +7,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 
 /**
  * What a checkout asks for. It is immutable: each method returns a changed copy. The server checks
@@ -210,12 +209,12 @@ public final class CheckoutRequest {
     return withProductId(defaultProductId);
   }
 
-  /** Returns the product, and then the fallbacks. */
-  List<String> choices() {
-    List<?> fallbacks = (List<?>) members.getOrDefault("fallbacks", List.of());
-    return Stream.concat(Stream.of(members.get("product_id")), fallbacks.stream())
-        .map(String::valueOf)
-        .toList();
+  String productId() {
+    return (String) members.get("product_id");
+  }
+
+  boolean hasFallbacks() {
+    return members.containsKey("fallbacks");
   }
 
   /** Returns the request for replacing a lease: the application has settled on that product. */

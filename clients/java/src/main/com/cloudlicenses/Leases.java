@@ -112,11 +112,10 @@ final class Leases {
   }
 
   /** Checks out seats that are neither kept alive nor returned. */
-  CompletableFuture<Grant> borrow(CheckoutRequest request) {
+  CompletableFuture<Grant> borrow(String body, String key) {
     CompletableFuture<Void> ready = new CompletableFuture<>();
     whenRecovered(ready, () -> ready.complete(null));
-    return ready.thenCompose(
-        now -> call(Call.checkout(request.body(), request.key()), settings.timeoutNanos()));
+    return ready.thenCompose(now -> call(Call.checkout(body, key), settings.timeoutNanos()));
   }
 
   private void deliver(

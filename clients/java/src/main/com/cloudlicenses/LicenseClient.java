@@ -81,9 +81,10 @@ public final class LicenseClient implements AutoCloseable {
 
   /**
    * Borrows seats for use without a network, and saves their proof in the lease directory. If the
-   * product is borrowed already, those seats are extended instead.
+   * product is borrowed already, those seats are extended instead. After an unfinished call, borrow
+   * again or return the product.
    *
-   * @param request what is wanted; it must not wait
+   * @param request what is wanted, without a wait or fallbacks; its idempotency key is not used
    * @param duration a minute to 30 days
    * @return the seats, which stay borrowed when the program ends
    * @throws LicenseException as for a checkout, such as {@link Refused.BorrowNotAllowed}

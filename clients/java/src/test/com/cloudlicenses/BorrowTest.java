@@ -186,17 +186,19 @@ class BorrowTest {
   }
 
   @Test
-  void aSeatThatCannotBeSavedIsReturned() throws Exception {
+  void aSeatThatCannotBeSavedIsNotAskedFor() throws Exception {
     Path noFolder = Files.createFile(folder.resolve("file"));
     try (LicenseClient homeless = options().leaseDirectory(noFolder).build()) {
       assertThrows(ConfigException.class, () -> homeless.borrow(ALICE, DAY));
     }
-    assertEquals(List.of("lease-2"), server.returned());
+    assertEquals(2, server.requests.get());
   }
 
   @Test
   void whatCannotBeBorrowedIsNotAskedFor() {
     assertThrows(ConfigException.class, () -> client.borrow(ALICE.withWait(DAY), DAY));
+    assertThrows(
+        ConfigException.class, () -> client.borrow(ALICE.withFallbacks(List.of("cam")), DAY));
     assertThrows(ConfigException.class, () -> client.borrow(ALICE, Duration.ofSeconds(59)));
     assertThrows(ConfigException.class, () -> seat.extend(Duration.ofDays(31)));
     assertEquals(2, server.requests.get());
