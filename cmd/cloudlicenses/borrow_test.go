@@ -152,3 +152,34 @@ func TestWaitWithoutAQueue(t *testing.T) {
 		server.Close()
 	}
 }
+
+// TestAWaitIsNoRefusal: the server would count one as lost demand. One that is away has only --timeout.
+func TestAWaitIsNoRefusal(t *testing.T) {
+	var plain atomic.Int32
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch body, _ := io.ReadAll(r.Body); {
+		case !strings.Contains(string(body), "wait_seconds"):
+			plain.Add(1)
+			http.Error(w, `{"code":"license_unavailable"}`, http.StatusConflict)
+		case !strings.Contains(string(body), "ticket_id"):
+			w.WriteHeader(http.StatusAccepted)
+			_, _ = io.WriteString(w, `{"ticket_id":"ticket-1","place":3}`)
+		default:
+			_, _ = io.WriteString(w, `{"lease_id":"lease-1","issued_at":"2026-01-02T03:04:05Z","expires_at":"2026-01-02T03:09:05Z","heartbeat_seconds":100}`)
+		}
+	}))
+	defer server.Close()
+	t.Setenv("LICENSE_SERVER_URL", server.URL)
+	t.Setenv("LICENSE_API_KEY", "clsk_acme_x")
+	code, _, errs := runCommand(t, "checkout", "--product", "cad", "--wait", "1m")
+	require.Equal(t, exitOK, code, errs)
+	require.Contains(t, errs, "waiting for one for up to 1m0s\ncloudlicenses: place 3")
+	require.Zero(t, plain.Load())
+
+	server.Close()
+	began := time.Now()
+	code, _, errs = runCommand(t, "checkout", "--product", "cad", "--wait", "1m", "--timeout", "100ms")
+	require.Equal(t, exitNoServer, code, errs)
+	require.Contains(t, errs, "nothing listens")
+	require.Less(t, time.Since(began), 30*time.Second)
+}

@@ -210,6 +210,7 @@ as a program runs, use 'cloudlicenses run'.
 				return err
 			}
 			defer client.Close()
+			flags.timeout = w.timeout
 			lease, err := checkoutAlone(cmd.Context(), client, &flags, cmd.ErrOrStderr())
 			if err != nil {
 				return err

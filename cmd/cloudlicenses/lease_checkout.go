@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"sync"
 	"syscall"
 	"time"
 
@@ -20,6 +21,7 @@ import (
 type checkoutFlags struct {
 	request licenseclient.CheckoutRequest
 	wait    time.Duration
+	timeout time.Duration // the workstation's
 }
 
 // addSeatFlags adds the flags that say which seats are wanted, and for whom.
@@ -72,38 +74,57 @@ const (
 
 // checkout checks a seat out, and waits for one if the user asked for that: in the server's queue or, where
 // there is none or it takes no such checkout now, by asking again and again.
-//
-// It asks without waiting first. That overtakes nobody, every server understands it, and one that is away
-// is given up after --timeout rather than after --wait.
 func (f *checkoutFlags) checkout(ctx context.Context, client *licenseclient.Client, stderr io.Writer) (*licenseclient.Lease, error) {
+	announce := sync.OnceFunc(func() {
+		_, _ = fmt.Fprintf(stderr, "cloudlicenses: no seat of %s is free, waiting for one for up to %s\n", f.request.ProductID, f.wait)
+	})
+	tell := tellPlace(stderr)
+	// The server counts a refusal as lost demand, so the queue comes first, unless the wait would end
+	// before --timeout does: an outage is retried for that long.
 	until, hasQueue := time.Now().Add(f.wait), true
-	for pause := firstPause; ; pause = min(2*pause, lastPause) {
-		lease, err := client.Checkout(ctx, f.request)
+	queues := f.wait > 0 && f.wait >= f.timeout
+	for pause := firstPause; ; {
+		var lease *licenseclient.Lease
+		var err error
+		if queues {
+			lease, err = f.queue(ctx, client, time.Until(until), func(ticket licenseclient.Ticket) { announce(); tell(ticket) })
+			hasQueue = !errors.Is(err, licenseclient.ErrMalformedRequest)
+		}
+		upgrading := errors.Is(err, licenseclient.ErrNotCaughtUp) && !errors.Is(err, licenseclient.ErrOutcomeUnknown)
+		if !queues || !hasQueue || upgrading {
+			lease, err = client.Checkout(ctx, f.request)
+		}
 		left := time.Until(until)
 		if err == nil || exitCodeOf(err) != exitNoSeat || left <= 0 {
 			return lease, err
 		}
-		if pause == firstPause {
-			_, _ = fmt.Fprintf(stderr, "cloudlicenses: no seat of %s is free, waiting for one for up to %s\n", f.request.ProductID, f.wait)
-		}
-		if hasQueue {
-			waiting := f.request
-			waiting.Wait, waiting.AllowOverage, waiting.OnWait = left, !f.request.NoOverage, tellPlace(stderr)
-			lease, err = client.Checkout(ctx, waiting)
-			switch left = time.Until(until); {
-			case errors.Is(err, licenseclient.ErrMalformedRequest):
-				hasQueue = false
-			case errors.Is(err, licenseclient.ErrNotCaughtUp) && !errors.Is(err, licenseclient.ErrOutcomeUnknown): // until its upgrade is finished
-			case err == nil || exitCodeOf(err) != exitNoSeat || left <= 0:
-				return lease, err
+		announce()
+		if queues || !hasQueue {
+			select {
+			case <-time.After(min(pause, left)):
+			case <-ctx.Done():
+				return nil, context.Cause(ctx)
 			}
+			pause = min(2*pause, lastPause)
 		}
-		select {
-		case <-time.After(min(pause, left)):
-		case <-ctx.Done():
-			return nil, context.Cause(ctx)
-		}
+		queues = hasQueue
 	}
+}
+
+// queue is a checkout that waits in the queue. A server that gives no place is given up after --timeout.
+func (f *checkoutFlags) queue(ctx context.Context, client *licenseclient.Client, wait time.Duration, tell func(licenseclient.Ticket)) (*licenseclient.Lease, error) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	const least = 2 * time.Second // the server keeps the first request for one
+	silence := time.AfterFunc(max(f.timeout, least), func() { cancel(context.DeadlineExceeded) })
+	defer silence.Stop()
+	request := f.request
+	request.Wait, request.AllowOverage = max(wait, time.Millisecond), !request.NoOverage
+	request.OnWait = func(ticket licenseclient.Ticket) {
+		silence.Stop()
+		tell(ticket)
+	}
+	return client.Checkout(ctx, request)
 }
 
 // tellPlace returns a function that prints the place in the queue whenever that has changed.

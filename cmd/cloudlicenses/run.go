@@ -110,6 +110,7 @@ func newRunCommand() *cobra.Command {
 					return err
 				}
 			}
+			flags.timeout = w.timeout
 			r := &licensedRun{client: client, flags: &flags, program: program, started: started, onLost: onLost}
 			return r.run(ctx, &w)
 		},
