@@ -84,10 +84,13 @@ func (c *seatClient) upTo(d time.Duration) time.Duration {
 
 // rest lets a queue run empty at times, and a lingering seat pass to another user.
 func (c *seatClient) rest(ctx context.Context) {
-	if c.pool.terms.lingers {
-		sleep(ctx, c.upTo(2*lingerTime))
-	} else {
+	switch {
+	case !c.pool.terms.lingers:
 		sleep(ctx, c.upTo(1500*time.Millisecond))
+	case c.rng.IntN(4) == 0:
+		sleep(ctx, lingerTime+c.upTo(time.Second))
+	default:
+		sleep(ctx, c.upTo(500*time.Millisecond))
 	}
 }
 
@@ -140,7 +143,7 @@ func (c *seatClient) visit(ctx, hard context.Context) {
 		return
 	}
 	sleep(ctx, 100*time.Millisecond+c.upTo(1500*time.Millisecond))
-	if v.manner == borrows && c.rng.IntN(2) == 0 {
+	if v.manner == borrows && c.rng.IntN(4) > 0 {
 		c.extend(hard, v)
 	}
 	if ctx.Err() != nil {
