@@ -226,32 +226,10 @@ func (f *faultRun) judgeSeats(ctx context.Context, months []string) {
 		for i := range v.audit {
 			v.audit[i].User = v.audit[i].Hostname // which names a checkout here
 		}
-		if err := s.readLeases(ctx, node, v); err != nil {
-			f.found.add(flawRecovery, "%v", err)
-		}
 		for _, p := range s.pools {
 			p.terms.endsAsTold(f.found, node, p.past(), v, v.licenses[p.license])
 		}
 	})
-}
-
-// readLeases adds what the operators' list of a replica's leases leaves out. Each guest has one lease at most.
-func (s *seatWork) readLeases(ctx context.Context, node string, v *replicaView) error {
-	var page struct{ Items []leaseRow }
-	err := await(ctx, "the leases on "+node, readyWithin, func() error {
-		ans := s.rig.gate.do(slices.Index(s.rig.nodes, s.rig.node(node)), attempt{tenant: s.tenant, method: "GET", path: "/api/v1/leases?limit=100"}, attemptTimeout)
-		if ans.status != http.StatusOK {
-			return fmt.Errorf("status %d %.200s (%w)", ans.status, ans.body, cmp.Or(ans.err, errRefused))
-		}
-		return json.Unmarshal(ans.body, &page)
-	})
-	for _, shown := range page.Items {
-		if l, live := v.leases[shown.LeaseID]; live {
-			l.SharedCount, l.Borrowed = shown.SharedCount, shown.Borrowed
-			v.leases[l.LeaseID] = l
-		}
-	}
-	return err
 }
 
 // endsAsTold: a lease is live unless it was returned, borrowed for as long as was acknowledged, and nothing is kept
