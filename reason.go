@@ -222,6 +222,9 @@ const (
 	WhyNoBorrowing      Why = "no_borrowing"
 	WhyBorrowTooLong    Why = "borrow_too_long" // the most days
 	WhyBorrowFloor      Why = "borrow_floor"    // how many seats can be borrowed
+	WhyNoneToBorrow     Why = "none_to_borrow"
+	WhyReservationLacks Why = "reservation_lacks"
+	WhyTooManyPatterns  Why = "too_many_patterns" // how many there may be
 	WhyNotBorrowed      Why = "not_borrowed"
 	WhyOtherFingerprint Why = "other_fingerprint"
 	WhyReclaimed        Why = "reclaimed"

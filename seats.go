@@ -34,6 +34,11 @@ const (
 	// MaxGroups bounds a tenant's groups, and MaxGroupEntries the entries of one (422).
 	MaxGroups       = 1000
 	MaxGroupEntries = 10_000
+	// MaxGroupPatterns bounds the entries of all of a tenant's groups that a checkout has to try one by one:
+	// names with *, and groups of the OpenID provider (422).
+	MaxGroupPatterns = 5000
+	// MaxSharing bounds the leases that share seats with each other; one more takes seats of its own.
+	MaxSharing = 1000
 	// MaxSSOGroups bounds the groups that are kept of a user's log-in; the rest are ignored.
 	MaxSSOGroups = 500
 )

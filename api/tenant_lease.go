@@ -78,6 +78,11 @@ func commit[P any, PM fsm.Message[P]](c *call, op license.Command[P, license.Lea
 		c.fail(err)
 		return false
 	}
+	return c.accepted(w)
+}
+
+// accepted sets the headers for the result in c.lease. If it returns false, the refusal has been sent.
+func (c *call) accepted(w shard.Written) bool {
 	c.written(w)
 	c.rate(&c.lease.Rate)
 	if c.lease.Code != cloudlicenses.OK {

@@ -85,11 +85,15 @@ func (c *call) awaitSeat() bool {
 		if c.abandoned() { // a look can take seconds while there is no leader
 			break
 		}
-		c.checkout.Request, renewed = newUUID(time.Now()), time.Now()
-		if !commit(c, license.OpCheckout, &c.checkout) {
+		c.checkout.Request, c.lease = newUUID(time.Now()), license.LeaseResult{}
+		written, err := c.server.shard.Commit(c.context(), c.tenant, shard.CommandOf(license.OpCheckout, &c.checkout, &c.lease))
+		if err != nil { // a 503 would not tell the caller its ticket
+			continue
+		}
+		if !c.accepted(written) {
 			return false
 		}
-		if ticket, applied = c.lease.Ticket, string(c.ctx.Response.Header.Peek(headerApplied)); ticket == nil {
+		if ticket, applied, renewed = c.lease.Ticket, written.Applied, time.Now(); ticket == nil {
 			return true
 		}
 	}

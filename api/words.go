@@ -183,7 +183,7 @@ var words = map[cloudlicenses.Why]string{
 
 	cloudlicenses.WhyMeteringFixed:    "cannot change once the contract has begun: end this license, and generate one that follows it",
 	cloudlicenses.WhySeatsKept:        "the free seats are reserved for others, linger for their last users, or are kept for the queue",
-	cloudlicenses.WhyNeverEnough:      "waiting would not help: the license has fewer seats than were asked for, apart from those that are borrowed or reserved for others. Overage counts only with allow_overage",
+	cloudlicenses.WhyNeverEnough:      "waiting would not help: the license has fewer seats than were asked for, apart from those that are borrowed or reserved for others. Overage counts only with allow_overage, and within the caps",
 	cloudlicenses.WhyQueueFull:        "no seat is free, and the license's queue is full",
 	cloudlicenses.WhyExcluded:         "the product's seat rules exclude the %s %s",
 	cloudlicenses.WhyNotIncluded:      "the product's seat rules say who may use it, and include neither this user, host, project nor API key",
@@ -194,6 +194,9 @@ var words = map[cloudlicenses.Why]string{
 	cloudlicenses.WhyNoBorrowing:      "the vendor does not allow borrowing from this license",
 	cloudlicenses.WhyBorrowTooLong:    "that is longer than the license allows: its max_borrow_days is %s",
 	cloudlicenses.WhyBorrowFloor:      "the other seats stay for those who are online: at most %s can be borrowed at a time",
+	cloudlicenses.WhyNoneToBorrow:     "only committed seats can be borrowed, and too few of them are free",
+	cloudlicenses.WhyReservationLacks: "a reservation is waiting for this seat",
+	cloudlicenses.WhyTooManyPatterns:  "all groups together can have at most %s names with * and sso_groups",
 	cloudlicenses.WhyNotBorrowed:      "the lease is not a borrowed one",
 	cloudlicenses.WhyOtherFingerprint: "the lease was borrowed with another X-App-Fingerprint",
 	cloudlicenses.WhyReclaimed:        "the application was idle, and its seat went to somebody who waited",

@@ -53,6 +53,7 @@ func (m *model) capPassed(t *modelTenant, l *modelLicense, key cl.KeyID, more in
 			continue
 		}
 		uses, minor := m.counted(t, l, key, &limit)
+		more := more + t.uncounted(l, limit.KeyID)
 		uses, minor = uses+more, minor+max(0, more-m.included(t, l))*m.price(l)
 		ofMoney := limit.MaxMinor >= 0 && (limit.Currency == "" || limit.Currency == l.Currency)
 		if (limit.MaxUses >= 0 && uses > limit.MaxUses) || (ofMoney && minor > limit.MaxMinor) {

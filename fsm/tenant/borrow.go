@@ -61,6 +61,25 @@ func (m *Machine) refuseExtension(l *lease, h *license.Heartbeat) (cloudlicenses
 	case lic.seating.borrowed > lic.borrowable():
 		return cloudlicenses.BorrowNotAllowed, cloudlicenses.WhyBorrowFloor.Text(lic.borrowable())
 	}
+	return lic.refuseKeeping(l)
+}
+
+// refuseKeeping refuses more time to a borrowed lease that is over a limit, or has seats that a reservation lacks.
+func (l *pool) refuseKeeping(borrowed *lease) (cloudlicenses.Code, string) {
+	st := l.seating
+	f := st.rules.fit(l.tenant, borrowed.asker())
+	if _, detail := st.overLimit(&f, nil, 0, &ahead{}); detail != "" {
+		return cloudlicenses.SeatLimitReached, detail
+	}
+	unreserved := int64(borrowed.commit)
+	for _, t := range borrowed.extra.Tallies {
+		if t.Reserved {
+			unreserved -= t.Seats
+		}
+	}
+	if lacking := st.unusedInAll(); unreserved > 0 && lacking > max(0, l.CommitQty-l.seats.Commit-st.aside.Commit) {
+		return cloudlicenses.BorrowNotAllowed, cloudlicenses.WhyReservationLacks.Text()
+	}
 	return cloudlicenses.OK, ""
 }
 

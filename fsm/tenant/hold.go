@@ -105,6 +105,7 @@ func (h *hold) count(sign int64) {
 	st.aside.Overage += sign * h.Overage
 	st.addTallies(h.Tallies, sign)
 	if !h.isTicket() {
+		st.lingered += sign * h.Commit
 		setList(st.lingering, h.asker.user, placed(st.lingering[h.asker.user], byNumber))
 	}
 }
@@ -171,7 +172,7 @@ func (m *Machine) linger(l *lease, overage int64) {
 func (st *seating) lingeringFor(user string, f *fit) []*hold {
 	return slices.DeleteFunc(slices.Clone(st.lingering[user]), func(h *hold) bool {
 		return slices.ContainsFunc(h.Tallies, func(t tally) bool {
-			return slices.Contains(st.rules.reserves, t.Rule) && !slices.Contains(f.reserves, t.Rule)
+			return t.Reserved && !slices.Contains(f.reserves, t.Rule)
 		})
 	})
 }
@@ -180,20 +181,24 @@ func (st *seating) lingeringFor(user string, f *fit) []*hold {
 // type first, and the oldest first.
 func (m *Machine) stopLingering(lic *pool, user string, q *quote) {
 	holds, commit, overage := lic.seating.lingeringFor(user, &q.fit), q.commit, q.overage
-	for _, h := range holds {
-		h.untrack()
-	}
-	take := func(from, wanted *int64) {
-		seats := min(*from, *wanted)
-		*from, *wanted = *from-seats, *wanted-seats
-	}
-	for _, h := range holds {
-		take(&h.Commit, &commit)
-		take(&h.Overage, &overage)
+	take := func(h *hold, from, wanted *int64) {
+		if seats := min(*from, *wanted); seats > 0 {
+			h.untrack()
+			*from, *wanted = *from-seats, *wanted-seats
+		}
 	}
 	for _, h := range holds {
-		take(&h.Commit, &overage)
-		take(&h.Overage, &commit)
+		take(h, &h.Commit, &commit)
+		take(h, &h.Overage, &overage)
+	}
+	for _, h := range holds {
+		take(h, &h.Commit, &overage)
+		take(h, &h.Overage, &commit)
+	}
+	for _, h := range holds {
+		if h.tracked {
+			continue
+		}
 		if h.Commit+h.Overage == 0 {
 			m.dropHold(h)
 			continue
@@ -201,5 +206,31 @@ func (m *Machine) stopLingering(lic *pool, user string, q *quote) {
 		f := lic.seating.rules.fit(lic.tenant, h.asker)
 		h.Paid, h.Tallies = h.Overage, lic.seating.talliesFor(&f, h.Commit, h.Overage)
 		m.keepHold(h)
+	}
+}
+
+// endLingering ends a hold of lingering seats.
+func (m *Machine) endLingering(h *hold) {
+	m.auditHold(actionLingerEnd, h)
+	m.dropHold(h)
+}
+
+// limitLingering ends what lingers for users who may no longer come back to it, and what would for longer than
+// the license now says.
+func (m *Machine) limitLingering(lic *pool) {
+	if lic.seating == nil || len(lic.seating.lingering) == 0 {
+		return
+	}
+	for _, h := range lic.tenant.seats.sortedHolds() {
+		if h.isTicket() || h.License != lic.number {
+			continue
+		}
+		switch until := h.SinceMillis + int64(lic.Seats.LingerSeconds)*1000; {
+		case until <= m.state.clock || lic.seating.rules.fit(lic.tenant, h.asker).refusal != "":
+			m.endLingering(h)
+		case until < h.UntilMillis:
+			h.UntilMillis = until
+			m.keepHold(h)
+		}
 	}
 }

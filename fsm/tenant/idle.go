@@ -2,6 +2,7 @@ package tenant
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses"
@@ -24,8 +25,8 @@ func (m *Machine) setIdle(l *lease, idle bool) {
 
 // reclaim releases idle leases if that serves a want, the longest idle first, and no more than it takes. It
 // reports whether it did.
-func (m *Machine) reclaim(lic *pool, w *want) bool {
-	served := func() bool { return m.quote(lic, w, &ahead{}).code == cloudlicenses.OK }
+func (m *Machine) reclaim(lic *pool, w *want, kept *ahead) bool {
+	served := func() bool { return m.quote(lic, w, kept).code == cloudlicenses.OK }
 	var taken [][]*lease
 	enough := false
 	for _, leases := range m.reclaimable(lic, w) {
@@ -69,8 +70,10 @@ func (m *Machine) reclaimable(lic *pool, w *want) (all [][]*lease) {
 	busy := func(l *lease) bool {
 		return l.extra.IdleMillis == 0 || m.state.clock-l.extra.IdleMillis < st.rules.IdleMillis
 	}
-	idle := slices.DeleteFunc(byID(st.idle), busy)
-	slices.SortStableFunc(idle, func(a, b *lease) int { return cmp.Compare(a.extra.IdleMillis, b.extra.IdleMillis) })
+	idle := slices.DeleteFunc(slices.Collect(maps.Keys(st.idle)), busy)
+	slices.SortFunc(idle, func(a, b *lease) int {
+		return cmp.Or(cmp.Compare(a.extra.IdleMillis, b.extra.IdleMillis), cmp.Compare(a.id, b.id))
+	})
 	seen := map[string]bool{lic.shareKey(w): true}
 	for _, l := range idle {
 		key := l.extra.ShareKey

@@ -252,6 +252,11 @@ func (m *Machine) applyRevokeKey(t *tenant, r *license.RevokeKey) (*license.KeyR
 				m.release(slot.lease, actorRevocation)
 			}
 		}
+		for _, h := range t.seats.sortedHolds() {
+			if h.asker.key == k && !h.isTicket() {
+				m.endLingering(h)
+			}
+		}
 	}
 	return k.result(), nil
 }

@@ -1,6 +1,8 @@
 package tenant
 
 import (
+	"strings"
+
 	"github.com/cloudlicenses/cloudlicenses"
 )
 
@@ -27,7 +29,7 @@ func (l *pool) personOf(a *asker, shareKey string) string {
 	case !l.Seats.Metering.Unit.ByPerson():
 		return ""
 	case shareKey != "":
-		return shareKey
+		return sharersOf(shareKey)
 	}
 	return alone + a.user + "\x00" + a.host
 }
@@ -42,7 +44,7 @@ func (st *seating) countedSeats(person string) (seats int64) {
 	switch {
 	case set == nil:
 		return 0
-	case person == "" || person[:1] != alone:
+	case !strings.HasPrefix(person, alone):
 		return set.seats
 	}
 	for l := range set.leases {
@@ -51,7 +53,7 @@ func (st *seating) countedSeats(person string) (seats int64) {
 	return seats
 }
 
-// usesFor returns how many uses a quote's overage would be charged as at once.
+// usesFor returns how many uses the caps take a quote's overage for.
 func (l *pool) usesFor(w *want, q *quote) int64 {
 	unit := l.Seats.Metering.Unit
 	if unit == cloudlicenses.UnitUse || q.overage == 0 {
@@ -59,10 +61,10 @@ func (l *pool) usesFor(w *want, q *quote) int64 {
 	}
 	person := l.personOf(w.asker, l.shareKey(w))
 	mt, seats := l.seating.meters[person], q.overage
-	if unit == cloudlicenses.UnitSeatHour {
-		return 1
+	if unit == cloudlicenses.UnitSeatHour { // an hour for each seat, of which one has been charged if any counts
+		return seats + max(0, l.seating.countedSeats(person)-1)
 	}
-	if person == "" || person[:1] != alone {
+	if !strings.HasPrefix(person, alone) {
 		seats += l.seating.countedSeats(person)
 	}
 	if mt == nil {
@@ -138,7 +140,7 @@ func (m *Machine) startCounting(l *lease, at int64) {
 	l.untrack()
 	x.Counting, x.Person = true, person
 	l.track()
-	m.topUp(mt, l, true)
+	m.topUp(mt, l, at, true)
 }
 
 func (m *Machine) stopCounting(l *lease, at int64) {
@@ -152,7 +154,7 @@ func (m *Machine) stopCounting(l *lease, at int64) {
 	x.Counting, x.Person = false, ""
 	l.track()
 	m.state.touchLease(l)
-	m.topUp(mt, l, false)
+	m.topUp(mt, l, at, false)
 }
 
 func (mt *meter) admit() {
@@ -187,22 +189,28 @@ func (mt *meter) run(at int64) {
 }
 
 // topUp charges what a meter's period needs beyond what is paid, to a lease, or with nil to the oldest that counts.
-// If the seats go on, an hour that is just complete begins the next.
-func (m *Machine) topUp(mt *meter, l *lease, goesOn bool) {
-	lic := mt.pool
-	needs := lic.seating.countedSeats(mt.Person)
-	if mt.byHours() {
-		if needs = (mt.SeatMillis + millisPerHour - 1) / millisPerHour; goesOn {
-			needs = mt.SeatMillis/millisPerHour + 1
-		}
+// If the seats go on, an hour that is just complete begins the next. Leases outlive their license, but nothing is
+// charged while that is not in force.
+func (m *Machine) topUp(mt *meter, l *lease, at int64, goesOn bool) {
+	lic, needs := mt.pool, int64(0)
+	switch {
+	case mt.byHours() && goesOn:
+		needs = mt.SeatMillis/millisPerHour + 1
+	case mt.byHours():
+		needs = (mt.SeatMillis + millisPerHour - 1) / millisPerHour
+	case !goesOn:
+	case l != nil && strings.HasPrefix(mt.Person, alone): // the person's other leases are paid for
+		needs = int64(l.overage)
+	default:
+		needs = lic.seating.countedSeats(mt.Person)
 	}
-	if needs > mt.Paid {
+	if needs > mt.Paid && lic.inForce(at) {
 		if l == nil {
 			l = lic.seating.counting[mt.Person].oldest()
 		}
 		m.charge(lic.tenant, l.key, lic, l, needs-mt.Paid)
-		mt.Paid = needs
 	}
+	mt.Paid = max(mt.Paid, needs)
 	m.put(key48(nil, prefixMeter, lic.tenant.number, mt.number), &mt.meterRecord)
 	m.state.timers.set(mt.timerID(), mt.due())
 }
@@ -218,10 +226,10 @@ func (s *leaseSet) oldest() (first *lease) {
 
 // due returns when a meter's period ends, or its paid hours are used up.
 func (mt *meter) due() int64 {
-	seats := mt.pool.seating.countedSeats(mt.Person)
-	if !mt.byHours() || seats == 0 {
+	if !mt.byHours() || mt.pool.seating.counting[mt.Person] == nil {
 		return mt.UntilMillis
 	}
+	seats := mt.pool.seating.countedSeats(mt.Person)
 	left := (mt.Paid*millisPerHour - mt.SeatMillis + seats - 1) / seats
 	return min(mt.UntilMillis, mt.ChangedMillis+max(left, meterPause))
 }
@@ -231,13 +239,13 @@ func (m *Machine) turnMeter(mt *meter, at int64) {
 	lic := mt.pool
 	mt.run(at)
 	if at < mt.UntilMillis {
-		m.topUp(mt, nil, true)
+		m.topUp(mt, nil, at, true)
 		return
 	}
 	if lic.seating.countedSeats(mt.Person) > 0 {
-		m.topUp(mt, nil, false)
+		m.topUp(mt, nil, at, false)
 		mt.UntilMillis, mt.Paid, mt.SeatMillis = lic.periodEnd(at), 0, 0
-		m.topUp(mt, nil, true)
+		m.topUp(mt, nil, at, true)
 		return
 	}
 	delete(lic.seating.meters, mt.Person)
@@ -252,8 +260,8 @@ func (m *Machine) continueMetered(l *lease, commit, overage int64) (commitLeft, 
 	if l.pool.seating == nil || l.pool.tenant.held[l.user] < 2 {
 		return commit, overage
 	}
-	for _, later := range byID(l.pool.seating.metered) {
-		if later.holder() != l.holder() || later.issued <= l.expires-int64(l.ttl) || !l.leavesTo(later) {
+	for _, later := range byID(l.pool.seating.metered[l.holder()]) {
+		if later.issued <= l.expires-int64(l.ttl) || !l.leavesTo(later) {
 			continue
 		}
 		seats := int64(later.overage)

@@ -28,6 +28,7 @@ var seatCases = []string{
 	"reserved seat", "over a limit", "excluded", "not included", "group by user", "group by host", "group by domain", "group by claim", "group in use",
 	"shared by user", "shared by host", "shared by user_host", "shared seats pass on",
 	"back ahead of the queue", "lingering overage goes on", "lingering seat is reserved", "lingers after an expiry", "lingering ends for a ticket",
+	"room kept under a limit", "lingering cut short", "sharing goes on under new rules", "counts beyond its license",
 	"reclaimed", "not idle for long enough", "not named", "named too lately", "name taken off",
 	"charged: checkout", "free minutes are over", "ended within its free minutes", "partly included", "metered use continued", "cap reached",
 }

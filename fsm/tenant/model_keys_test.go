@@ -170,6 +170,11 @@ func (m *model) manageKeys(t *modelTenant, body any) license.KeyResult {
 				m.end(t, l, cl.EndReleased)
 			}
 		}
+		for _, h := range slices.Clone(t.holds) {
+			if b.ReleaseLeases && h.key == k.ID && h.count == 0 {
+				t.drop(h)
+			}
+		}
 		return k.result()
 	}
 	panic("no such command")

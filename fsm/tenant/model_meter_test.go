@@ -36,7 +36,7 @@ func (l *modelLicense) person(a modelAsker, key modelShareKey) modelPerson {
 	case by != "person":
 		return modelPerson{}
 	case key != modelShareKey{}:
-		return modelPerson{modelShareKey: key}
+		return modelPerson{modelShareKey: modelShareKey{user: key.user, host: key.host}}
 	}
 	return modelPerson{modelShareKey{user: a.trait(license.TraitUser), host: a.trait(license.TraitHost)}, true}
 }
@@ -80,10 +80,12 @@ func (t *modelTenant) counting(of *modelLicense, person modelPerson) (leases []*
 	return leases, seats
 }
 
-// uncounted returns the uses that leases in their free minutes will cost.
-func (t *modelTenant) uncounted(of *modelLicense) (uses int64) {
+// uncounted returns the uses that leases in their free minutes will cost: those of a key, or with none all.
+func (t *modelTenant) uncounted(of *modelLicense, key cl.KeyID) (uses int64) {
 	for _, l := range t.live(of) {
-		uses += l.uncounted
+		if key == "" || l.KeyID == key {
+			uses += l.uncounted
+		}
 	}
 	return uses
 }
@@ -94,7 +96,8 @@ func (m *model) usesAtOnce(t *modelTenant, l *modelLicense, w modelWant, q model
 		return q.Overage - q.lingered - q.credit
 	}
 	if l.Seats.Metering.Unit == cl.UnitSeatHour {
-		return 1
+		_, seats := t.counting(l, modelPerson{})
+		return q.Overage + max(0, seats-1)
 	}
 	person, uses := l.person(w.modelAsker, m.shareKey(t, l, w)), q.Overage
 	if _, seats := t.counting(l, person); !person.alone {
@@ -173,7 +176,9 @@ func (m *model) topUp(t *modelTenant, p *modelPeriod, l *modelLease, at int64, g
 		}
 	}
 	p.paid = max(needs, paid)
-	m.charge(t, l, p.paid-paid)
+	if !m.reach(!p.license.inForceAt(at), "counts beyond its license") {
+		m.charge(t, l, p.paid-paid)
+	}
 	return p.paid > paid
 }
 

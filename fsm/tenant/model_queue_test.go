@@ -58,7 +58,7 @@ func (t *modelTenant) queue(l *modelLicense) (queue []*modelHold) {
 	return queue
 }
 
-// stir has queues served at the end of the command. What time alone changes, a ticket finds at its next request.
+// stir has queues served at the end of the command. What time alone changes, the first ticket finds at its next request.
 func (t *modelTenant) stir(licenses ...*modelLicense) {
 	for _, l := range licenses {
 		if l != nil && t.queue(l) != nil && !slices.Contains(t.stirred, l) {
@@ -87,14 +87,14 @@ func (m *model) heard(t *modelTenant, h *modelHold) bool {
 	return k.RevokedMillis == 0 && (k.ExpiresMillis == 0 || m.clock < k.ExpiresMillis)
 }
 
-func (m *model) mayHaveOverage(t *modelTenant, l *modelLicense, w modelWant) bool {
-	return w.overage && !t.rules.DenyOverage && !m.capPassed(t, l, w.key, 1)
+func (m *model) mayHaveOverage(t *modelTenant, l *modelLicense, w modelWant, seats int64) bool {
+	return w.overage && !t.rules.DenyOverage && seats <= l.capacity() && !m.capPassed(t, l, w.key, seats)
 }
 
-// waitingHelps reports whether a want is within its limits, and within the seats that are neither borrowed nor
+// waitingHelps reports whether a want is within its limits, and within the seats that are neither borrowed, gone nor
 // reserved for others.
-func (m *model) waitingHelps(t *modelTenant, l *modelLicense, w modelWant) bool {
-	online, unused := max(0, l.CommitQty-t.borrowed(l)), t.unused(l)
+func (m *model) waitingHelps(t *modelTenant, l *modelLicense, w modelWant, gone int64) bool {
+	online, unused := max(0, l.CommitQty-t.borrowed(l)-gone), t.unused(l)
 	seats, own := online, int64(0)
 	for i := range unused {
 		if m.names(t, t.rulesOf(l)[i], w.modelAsker) {
@@ -108,19 +108,26 @@ func (m *model) waitingHelps(t *modelTenant, l *modelLicense, w modelWant) bool 
 			}
 		}
 	}
-	if seats = max(seats, min(online, own)); m.mayHaveOverage(t, l, w) { // more may be reserved than there is
-		seats += l.capacity()
-	}
-	return w.count <= seats && !m.overLimit(t, l, w.modelAsker, nil, w.count)
+	seats = max(seats, min(online, own)) // more may be reserved than there is
+	borrowers := slices.DeleteFunc(t.takers(l), func(o modelTaker) bool { return !o.borrowed })
+	return (w.count <= seats || m.mayHaveOverage(t, l, w, w.count-seats)) && !m.overLimit(t, l, w.modelAsker, borrowers, w.count)
 }
 
 // keep adds the free seats that a ticket can use to those that are kept, unless it waits for something else.
 func (m *model) keep(t *modelTenant, l *modelLicense, h *modelHold, kept modelKept) modelKept {
-	code := m.quote(t, l, h.want(), kept).code
-	if !m.heard(t, h) || code == cl.SeatNotAllowed || m.reach(code == cl.SeatLimitReached, "waits for its limit") || !m.waitingHelps(t, l, h.want()) {
-		return kept
+	q := m.quote(t, l, h.want(), kept)
+	gone := seatsOf(t.takers(l), func(o modelTaker) bool {
+		return l.Seats.LingerSeconds > 3600 && o.hold != nil && o.hold.count == 0 && !o.same(h.modelAsker, license.TraitUser)
+	})
+	switch {
+	case !m.heard(t, h) || q.code == cl.SeatNotAllowed || !m.waitingHelps(t, l, h.want(), gone.Commit):
+	case !m.reach(q.code == cl.SeatLimitReached, "waits for its limit"):
+		kept.commit, kept.overage = true, kept.overage || m.mayHaveOverage(t, l, h.want(), 1)
+		kept.reserves = append(kept.reserves, m.fitting(t, l, license.RuleReserve, h.modelAsker)...)
+	case !kept.commit:
+		kept.room = append(kept.room, modelRoom{q.over, h})
 	}
-	return modelKept{true, kept.overage || m.mayHaveOverage(t, l, h.want()), append(kept.reserves, m.fitting(t, l, license.RuleReserve, h.modelAsker)...)}
+	return kept
 }
 
 // keptFrom returns what is kept from a newcomer of a priority.
@@ -141,7 +148,7 @@ func (m *model) serveQueues(t *modelTenant) {
 				continue
 			}
 			if code := m.quote(t, l, h.want(), kept).code; !kept.commit && mayPass(code) && code != cl.SeatLimitReached {
-				m.reclaim(t, l, h.want())
+				m.reclaim(t, l, h.want(), kept)
 			}
 			q := m.quote(t, l, h.want(), kept)
 			if q.code != cl.OK {
@@ -191,7 +198,7 @@ func (m *model) wait(t *modelTenant, a *modelAttempt) license.LeaseResult {
 	for _, l := range a.licenses {
 		code := m.quote(t, l, a.modelWant, modelKept{commit: true, overage: true}).code
 		switch {
-		case code == cl.OK || mayPass(code) && m.waitingHelps(t, l, a.modelWant):
+		case code == cl.OK || mayPass(code) && m.waitingHelps(t, l, a.modelWant, 0):
 			queues = append(queues, l)
 		case l == a.refuser && m.reach(mayPass(code) && code != cl.SeatLimitReached, "waiting can't help"):
 			a.code = cl.LicenseUnavailable
@@ -205,13 +212,18 @@ func (m *model) wait(t *modelTenant, a *modelAttempt) license.LeaseResult {
 		}
 		return m.refuse(a)
 	}
+	same := a.ticket != nil && a.ticket.at == nil && slices.Equal(a.ticket.queues, queues)
 	if a.ticket == nil {
 		a.ticket = &modelHold{since: m.clock, count: a.count, overage: a.overage, priority: m.rank(t, a), intent: a.checkout.Intent, bodyHash: a.checkout.BodyHash}
 		t.holds = append(t.holds, a.ticket)
 	}
 	h, before := a.ticket, a.ticket.queues
 	h.modelAsker, h.queues, h.at, h.until = a.modelAsker, queues, nil, m.clock+ticketLife
-	t.stir(slices.Concat(queues, before)...)
+	for _, l := range slices.Concat(queues, before) {
+		if !same || t.queue(l)[0] == h {
+			t.stir(l)
+		}
+	}
 	m.serveQueues(t)
 	if r, granted := m.claim(t, a); granted {
 		return r
@@ -261,7 +273,7 @@ func (m *model) linger(t *modelTenant, l *modelLease, overage int64) {
 	if of.Seats.LingerSeconds == 0 || l.extra.Borrowed || seats.InUse() == 0 {
 		return
 	}
-	h := &modelHold{modelAsker: l.asker(), until: m.clock + int64(of.Seats.LingerSeconds)*second, at: of, Pool: seats, paid: seats.Overage}
+	h := &modelHold{modelAsker: l.asker(), since: m.clock, until: m.clock + int64(of.Seats.LingerSeconds)*second, at: of, Pool: seats, paid: seats.Overage}
 	t.holds = append(t.holds, h)
 	m.useReserved(t, of, h.modelAsker, h.Commit, &h.reserved)
 	m.reach(l.End == cl.EndExpired, "lingers after an expiry")
@@ -270,22 +282,26 @@ func (m *model) linger(t *modelTenant, l *modelLease, overage int64) {
 // takeLingering takes as many lingering seats from a user as they get: of the same type first, and the oldest first.
 func (m *model) takeLingering(t *modelTenant, l *modelLicense, a modelAsker, got cl.Pool) {
 	var holds []*modelHold
-	take := func(from, wanted *int64) {
-		n := min(*from, *wanted)
-		*from, *wanted = *from-n, *wanted-n
+	changed := map[*modelHold]bool{}
+	take := func(h *modelHold, from, wanted *int64) {
+		if n := min(*from, *wanted); n > 0 {
+			*from, *wanted, changed[h], h.reserved = *from-n, *wanted-n, true, nil
+		}
 	}
 	for _, o := range t.takers(l) {
 		if m.owns(t, l, modelWant{modelAsker: a}, o) {
 			m.reach(got.Overage > 0 && o.Overage > 0, "lingering overage goes on")
 			m.reach(got.InUse() > 0 && t.queue(l) != nil, "back ahead of the queue")
-			take(&o.hold.Commit, &got.Commit)
-			take(&o.hold.Overage, &got.Overage)
-			o.hold.reserved, holds = nil, append(holds, o.hold)
+			take(o.hold, &o.hold.Commit, &got.Commit)
+			take(o.hold, &o.hold.Overage, &got.Overage)
+			holds = append(holds, o.hold)
 		}
 	}
 	for _, h := range holds {
-		take(&h.Commit, &got.Overage)
-		take(&h.Overage, &got.Commit)
+		take(h, &h.Commit, &got.Overage)
+		take(h, &h.Overage, &got.Commit)
+	}
+	for _, h := range slices.DeleteFunc(holds, func(h *modelHold) bool { return !changed[h] }) {
 		m.useReserved(t, l, h.modelAsker, h.Commit, &h.reserved)
 		if h.paid = h.Overage; h.InUse() == 0 {
 			t.drop(h)
@@ -294,13 +310,13 @@ func (m *model) takeLingering(t *modelTenant, l *modelLicense, a modelAsker, got
 }
 
 // reclaim releases idle leases if that serves a want: the longest idle first, and none that it can do without.
-func (m *model) reclaim(t *modelTenant, l *modelLicense, w modelWant) {
+func (m *model) reclaim(t *modelTenant, l *modelLicense, w modelWant, kept modelKept) {
 	servedWithout := func(sets [][]*modelLease) bool {
 		for _, lease := range slices.Concat(sets...) {
 			lease.End = cl.EndReleased
 			defer func() { lease.End = cl.EndNone }()
 		}
-		return m.quote(t, l, w, modelKept{}).code == cl.OK
+		return m.quote(t, l, w, kept).code == cl.OK
 	}
 	idle := m.idle(t, l, w)
 	for n := range idle {

@@ -70,11 +70,14 @@ func (m *model) fitting(t *modelTenant, l *modelLicense, kind license.RuleKind, 
 
 // allowed reports whether somebody may use a license at all.
 func (m *model) allowed(t *modelTenant, l *modelLicense, a modelAsker) bool {
-	closed := slices.ContainsFunc(t.rulesOf(l), func(r license.SeatRule) bool { return r.Kind == license.RuleInclude })
 	_, named := l.named[a.trait(license.TraitUser)]
-	return !m.reach(m.fitting(t, l, license.RuleExclude, a) != nil, "excluded") &&
-		!m.reach(closed && m.fitting(t, l, license.RuleInclude, a) == nil, "not included") &&
-		!m.reach(l.Seats.NamedUsers > 0 && !named && len(l.named) >= int(l.Seats.NamedUsers), "not named")
+	return !m.shutOut(t, l, a) && !m.reach(l.Seats.NamedUsers > 0 && !named && len(l.named) >= int(l.Seats.NamedUsers), "not named")
+}
+
+func (m *model) shutOut(t *modelTenant, l *modelLicense, a modelAsker) bool {
+	closed := slices.ContainsFunc(t.rulesOf(l), func(r license.SeatRule) bool { return r.Kind == license.RuleInclude })
+	return m.reach(m.fitting(t, l, license.RuleExclude, a) != nil, "excluded") ||
+		m.reach(closed && m.fitting(t, l, license.RuleInclude, a) == nil, "not included")
 }
 
 func (m *model) priority(t *modelTenant, l *modelLicense, a modelAsker) int64 {
@@ -86,6 +89,11 @@ func (m *model) priority(t *modelTenant, l *modelLicense, a modelAsker) int64 {
 
 // overLimit reports whether so many more seats would be too many, beside those of some takers.
 func (m *model) overLimit(t *modelTenant, l *modelLicense, a modelAsker, takers []modelTaker, more int64) bool {
+	return m.limitPassed(t, l, a, takers, more, nil) >= 0
+}
+
+// limitPassed returns the first such limit, or −1. It also counts the room that is kept for tickets.
+func (m *model) limitPassed(t *modelTenant, l *modelLicense, a modelAsker, takers []modelTaker, more int64, room []modelRoom) int {
 	for _, i := range m.fitting(t, l, license.RuleMax, a) {
 		r, seats := t.rulesOf(l)[i], more
 		for _, o := range takers {
@@ -93,11 +101,16 @@ func (m *model) overLimit(t *modelTenant, l *modelLicense, a modelAsker, takers 
 				seats += o.InUse()
 			}
 		}
+		for _, o := range room {
+			if m.reach(o.rule == i && o.ticket.same(a, r.Per), "room kept under a limit") {
+				seats += o.ticket.count
+			}
+		}
 		if seats > r.Number {
-			return true
+			return i
 		}
 	}
-	return false
+	return -1
 }
 
 // unused returns the seats of each reservation that nobody has, by the index of its rule.
@@ -166,6 +179,7 @@ func (m *model) applyRules(t *modelTenant, product cl.ProductID) {
 		for _, o := range t.takers(l) {
 			clear(o.reserved)
 		}
+		m.rekey(t, l)
 		for _, lease := range t.live(l) {
 			m.useReserved(t, l, lease.asker(), lease.commit(), &lease.reserved)
 		}
@@ -176,7 +190,21 @@ func (m *model) applyRules(t *modelTenant, product cl.ProductID) {
 				h.priority = m.priority(t, l, h.modelAsker)
 			}
 		}
+		m.limitLingering(t, l)
 		t.stir(l)
+	}
+}
+
+// limitLingering keeps lingering seats within the license's term, and to those whom the rules let in.
+func (m *model) limitLingering(t *modelTenant, l *modelLicense) {
+	for _, h := range slices.Clone(t.holds) {
+		if h.count > 0 || h.at != l {
+			continue
+		}
+		h.until = min(h.until, h.since+int64(l.Seats.LingerSeconds)*second)
+		if m.reach(h.until <= m.clock || m.shutOut(t, l, h.modelAsker), "lingering cut short") {
+			t.drop(h)
+		}
 	}
 }
 

@@ -86,6 +86,13 @@ type modelWant struct {
 type modelKept struct {
 	commit, overage bool
 	reserves        []int
+	room            []modelRoom
+}
+
+// modelRoom is kept under a limit for a ticket.
+type modelRoom struct {
+	rule   int
+	ticket *modelHold
 }
 
 // modelQuote is what a license gives to a want.
@@ -94,6 +101,7 @@ type modelQuote struct {
 	shared   int64
 	lingered int64 // of Overage: uses that go on after a return
 	credit   int64 // of Overage: uses that go on after an expiry
+	over     int   // the limit that refuses
 	code     cl.Code
 }
 
@@ -147,8 +155,11 @@ func (m *model) quote(t *modelTenant, l *modelLicense, w modelWant, kept modelKe
 		return q
 	}
 	owned := func(o modelTaker) bool { return m.owns(t, l, w, o) }
-	if m.overLimit(t, l, w.modelAsker, slices.DeleteFunc(t.takers(l), owned), w.count-q.shared) {
-		return modelQuote{code: cl.SeatLimitReached}
+	if seatsOf(t.takers(l), owned).InUse() >= w.count-q.shared {
+		kept.room = nil
+	}
+	if over := m.limitPassed(t, l, w.modelAsker, slices.DeleteFunc(t.takers(l), owned), w.count-q.shared, kept.room); over >= 0 {
+		return modelQuote{code: cl.SeatLimitReached, over: over}
 	}
 	closed, own := m.closedTo(t, l, w.modelAsker, kept), seatsOf(t.takers(l), owned)
 	closed.Commit, closed.Overage = closed.Commit-own.Commit, closed.Overage-own.Overage
@@ -165,7 +176,7 @@ func (m *model) quote(t *modelTenant, l *modelLicense, w modelWant, kept modelKe
 		}
 	}
 	q.credit = min(q.Overage-q.lingered, m.credit(t, l, w.modelAsker))
-	if uses := m.usesAtOnce(t, l, w, q); uses > 0 && m.capPassed(t, l, w.key, uses+t.uncounted(l)) {
+	if uses := m.usesAtOnce(t, l, w, q); uses > 0 && m.capPassed(t, l, w.key, uses) {
 		return modelQuote{code: cl.OverageCapReached}
 	}
 	return q
@@ -349,6 +360,10 @@ func (m *model) refuseExtension(t *modelTenant, l *modelLease, b *license.Heartb
 	case !m.allowed(t, l.license, l.asker()):
 		return cl.SeatNotAllowed
 	case t.borrowed(l.license) > t.borrowable(l.license):
+		return cl.BorrowNotAllowed
+	case m.overLimit(t, l.license, l.asker(), t.takers(l.license), 0):
+		return cl.SeatLimitReached
+	case seatsIn(l.reserved) < l.Count && seatsIn(t.unused(l.license)) > max(0, l.license.CommitQty-seatsOf(t.takers(l.license), nil).Commit):
 		return cl.BorrowNotAllowed
 	}
 	return cl.OK

@@ -36,6 +36,20 @@ func (m *model) reservations(t *modelTenant, l *modelLicense, a modelAsker) (nam
 	return names
 }
 
+// rekey gives those who share the key that new rules would, if that is the same for all of them and nobody else has it.
+func (m *model) rekey(t *modelTenant, l *modelLicense) {
+	for _, first := range t.live(l) {
+		set, key := t.sharing(l, first.shareKey), first.shareKey
+		key.reservations = m.reservations(t, l, first.asker())
+		divided := slices.ContainsFunc(set, func(o *modelLease) bool { return m.reservations(t, l, o.asker()) != key.reservations })
+		if m.reach(len(set) > 0 && set[0] == first && !divided && len(t.sharing(l, key)) == 0, "sharing goes on under new rules") {
+			for _, o := range set {
+				o.shareKey = key
+			}
+		}
+	}
+}
+
 func (t *modelTenant) sharing(of *modelLicense, key modelShareKey) []*modelLease {
 	return slices.DeleteFunc(t.live(of), func(l *modelLease) bool { return key == modelShareKey{} || l.shareKey != key })
 }

@@ -405,7 +405,11 @@ func (m *model) licenseFor(t *modelTenant, c *license.Checkout) (*modelLicense, 
 }
 
 func (m *model) inForce(l *modelLicense) bool {
-	return l.Status == cl.LicenseProvisioned && m.clock >= l.StartMillis && (l.EndMillis == 0 || l.AutoRenew || m.clock < l.EndMillis)
+	return l.inForceAt(m.clock)
+}
+
+func (l *modelLicense) inForceAt(at int64) bool {
+	return l.Status == cl.LicenseProvisioned && at >= l.StartMillis && (l.EndMillis == 0 || l.AutoRenew || at < l.EndMillis)
 }
 
 // price is what an overage use costs now.

@@ -126,6 +126,7 @@ func (m *Machine) revise(t *tenant, l *pool, next *license.License, vendor strin
 	l.License = *next
 	m.state.shareTexts(l)
 	l.adoptTerms()
+	m.limitLingering(l)
 	m.stir(l)
 	m.storeLicense(l)
 	m.statusEvent(t, before.Status, &l.License)

@@ -155,6 +155,7 @@ func (m *model) revise(t *modelTenant, b *license.Provision) license.Ack {
 	before := known.License
 	next.VendorID, next.ProductID = before.VendorID, before.ProductID
 	known.License = next
+	m.limitLingering(t, known)
 	t.stir(known)
 	if before.Status != next.Status {
 		m.event(t)

@@ -54,17 +54,40 @@ func (m *Machine) aheadOf(lic *pool, priority int64) *ahead {
 // looked at more closely.
 func (m *Machine) hasChance(lic *pool, h *hold, kept *ahead) bool {
 	st := lic.seating
-	open := !kept.commit || h.AllowOverage && !kept.overage || len(kept.reserves) < len(st.rules.reserves) && st.unusedOf(st.rules.reserves) > 0 ||
-		len(st.lingering[h.asker.user]) > 0 || len(st.shares) > 0 && st.shares[lic.shareKey(h.want())] != nil
-	return open && !h.asker.key.ended(m.state.clock)
+	switch {
+	case h.asker.key.ended(m.state.clock):
+		return false
+	case !kept.commit, h.AllowOverage && !kept.overage && m.mayHaveOverage(lic, h.want(), 1),
+		len(st.lingering) > 0 && st.lingering[h.asker.user] != nil, len(st.shares) > 0 && st.shares[lic.shareKey(h.want())] != nil:
+		return true
+	case st.unusedInAll() == 0 || lic.seats.Commit+st.aside.Commit >= lic.CommitQty:
+		return false
+	}
+	return slices.ContainsFunc(st.rules.fit(lic.tenant, h.asker).reserves, func(rule uint32) bool {
+		return st.unused(rule) > 0 && !slices.Contains(kept.reserves, rule)
+	})
 }
 
-// keepFor keeps the free seats that a ticket can use, unless it waits for something other than seats.
+// keepFor keeps for a ticket what it waits for: room under a limit, or the free seats that it can use. Nothing is kept
+// while it depends on seats that linger for hours.
 func (m *Machine) keepFor(lic *pool, h *hold, q *quote, kept *ahead) {
-	if q.code == cloudlicenses.SeatNotAllowed || q.code == cloudlicenses.SeatLimitReached || !m.withinReach(lic, h.want(), &q.fit) {
+	w, gone := h.want(), int64(0)
+	if int64(lic.Seats.LingerSeconds) > int64(cloudlicenses.MaxWait.Seconds()) {
+		gone = lic.seating.lingered
+		for _, own := range lic.seating.lingering[h.asker.user] {
+			gone -= own.Commit
+		}
+	}
+	if q.code == cloudlicenses.SeatNotAllowed || !m.withinReach(lic, w, &q.fit, gone) {
 		return
 	}
-	kept.commit, kept.overage = true, kept.overage || m.mayHaveOverage(lic, h.want())
+	if q.code == cloudlicenses.SeatLimitReached {
+		if !kept.commit {
+			setIn(&kept.room, q.over, kept.room[q.over]+h.Count)
+		}
+		return
+	}
+	kept.commit, kept.overage = true, kept.overage || m.mayHaveOverage(lic, w, 1)
 	for _, rule := range q.fit.reserves {
 		if !slices.Contains(kept.reserves, rule) {
 			kept.reserves = append(kept.reserves, rule)
@@ -103,7 +126,7 @@ func (m *Machine) serve(lic *pool) {
 			continue
 		}
 		q := m.quote(lic, h.want(), kept)
-		if !kept.commit && noSeat(q.code) && q.code != cloudlicenses.SeatLimitReached && m.reclaim(lic, h.want()) {
+		if !kept.commit && noSeat(q.code) && q.code != cloudlicenses.SeatLimitReached && m.reclaim(lic, h.want(), kept) {
 			q = m.quote(lic, h.want(), kept)
 		}
 		if q.code == cloudlicenses.OK {
@@ -172,6 +195,7 @@ func (m *Machine) wait(a *attempt) {
 		m.refuseAttempt(a)
 		return
 	}
+	same := h != nil && h.waits() && slices.Equal(h.Licenses, licenses)
 	if h == nil {
 		h = m.newHold(a.asker)
 		h.Count, h.AllowOverage, h.Priority, h.Licenses = a.count, a.overage, m.rank(a), licenses
@@ -184,8 +208,10 @@ func (m *Machine) wait(a *attempt) {
 	h.Licenses, h.License, h.Commit, h.Overage, h.Paid, h.Tallies = licenses, 0, 0, 0, 0, nil
 	h.UntilMillis = m.state.clock + ticketLife
 	m.keepHold(h)
-	for _, number := range slices.Concat(licenses, before) { // time alone may have made a difference
-		m.stir(h.pool(number))
+	for _, number := range slices.Concat(licenses, before) {
+		if lic := h.pool(number); !same || lic.seating.waiting[0] == h { // the first looks whether time has made a difference
+			m.stir(lic)
+		}
 	}
 	if m.serveQueues(); !m.claim(a) {
 		m.refuseEarlierAttempts(a.key, a.checkout)
@@ -201,7 +227,7 @@ func (m *Machine) worthWaitingFor(a *attempt) (licenses []uint32) {
 		q := m.quote(lic, &a.want, &ahead{commit: true, overage: true})
 		switch {
 		case q.code != cloudlicenses.OK && !noSeat(q.code):
-		case q.code != cloudlicenses.OK && !m.withinReach(lic, &a.want, &q.fit):
+		case q.code != cloudlicenses.OK && !m.withinReach(lic, &a.want, &q.fit, 0):
 			if q.code != cloudlicenses.SeatLimitReached {
 				q = q.refused(cloudlicenses.LicenseUnavailable, cloudlicenses.WhyNeverEnough.Text())
 			}

@@ -85,6 +85,7 @@ func (l *pool) estimate(place, count int64) int64 {
 	case ended <= 0:
 		return -1
 	}
-	held := l.usage.SeatMillis/ended + int64(l.Seats.LingerSeconds)*1000
-	return license.Price(held/max(1, l.seats.InUse()+l.seating.aside.InUse()), place-1+count) // which can't overflow
+	taken := l.seats.InUse() + l.seating.aside.InUse()
+	held, wanted := l.usage.SeatMillis/ended+int64(l.Seats.LingerSeconds)*1000, max(1, place-1+count-max(0, l.CommitQty-taken))
+	return license.Price(held/max(1, taken), wanted) // which can't overflow
 }

@@ -21,6 +21,7 @@ type want struct {
 type ahead struct {
 	commit, overage bool
 	reserves        []uint32
+	room            map[tallyKey]int64 // under limits
 }
 
 // quote is what a pool would give to a want, or why it would not.
@@ -31,12 +32,13 @@ type quote struct {
 	credited        int64 // of overage: uses whose leases have expired
 	fit             fit
 
+	over   tallyKey // the limit that refuses it
 	code   cloudlicenses.Code
 	detail string
 }
 
 func (q quote) refused(code cloudlicenses.Code, detail string) quote {
-	return quote{fit: q.fit, code: code, detail: detail}
+	return quote{fit: q.fit, over: q.over, code: code, detail: detail}
 }
 
 // noSeat reports whether a refusal may end when others return their seats.
@@ -72,8 +74,8 @@ func (m *Machine) quote(l *pool, w *want, before *ahead) quote {
 	if n == 0 {
 		return q
 	}
-	if detail := st.overLimit(&q.fit, own, n); detail != "" {
-		return q.refused(cloudlicenses.SeatLimitReached, detail)
+	if q.over, q.detail = st.overLimit(&q.fit, own, n, before); q.detail != "" {
+		return q.refused(cloudlicenses.SeatLimitReached, q.detail)
 	}
 	e, allow := l.entitlement(), w.overage && !l.tenant.rules.DenyOverage
 	if q.commit, q.overage, q.code = l.takenFrom(&q.fit, own, before).Grant(e, n, allow); q.code != cloudlicenses.OK {
@@ -81,7 +83,7 @@ func (m *Machine) quote(l *pool, w *want, before *ahead) quote {
 			q.detail = cloudlicenses.WhySeatsKept.Text()
 		}
 		if w.borrows {
-			q.code = cloudlicenses.LicenseUnavailable
+			q.code, q.detail = cloudlicenses.LicenseUnavailable, cmp.Or(q.detail, cloudlicenses.WhyNoneToBorrow.Text())
 		}
 		return q.refused(q.code, q.detail)
 	}
@@ -89,7 +91,7 @@ func (m *Machine) quote(l *pool, w *want, before *ahead) quote {
 		q.paid = min(q.overage, q.paid+h.Paid)
 	}
 	q.credited = min(q.overage-q.paid, m.credit(holder{l, w.key, w.sent}, w.sentHost))
-	if uses := l.usesFor(w, &q); uses > 0 && m.state.capPassed(l.tenant, w.key, l, uses+st.uncounted) {
+	if uses := l.usesFor(w, &q); uses > 0 && m.state.capPassed(l.tenant, w.key, l, uses) {
 		return q.refused(cloudlicenses.OverageCapReached, "")
 	}
 	return q
@@ -105,7 +107,7 @@ func (l *pool) takenFrom(f *fit, own []*hold, before *ahead) cloudlicenses.Pool 
 	}
 	free, open := max(0, l.CommitQty-taken.Commit), int64(0)
 	if !before.commit {
-		open = max(0, free-st.unusedOf(st.rules.reserves))
+		open = max(0, free-st.unusedInAll())
 	}
 	for _, rule := range f.reserves {
 		if !slices.Contains(before.reserves, rule) {
@@ -122,11 +124,18 @@ func (l *pool) takenFrom(f *fit, own []*hold, before *ahead) cloudlicenses.Pool 
 	return taken
 }
 
-// overLimit returns the Reason why so many more seats would pass a limit, or "". The seats of one's own
-// holds don't count, as the new ones replace them.
-func (st *seating) overLimit(f *fit, own []*hold, n int64) string {
+// overLimit returns a limit that so many more seats would pass, and the Reason; "": none. The seats of one's own
+// holds don't count, as the new ones replace them, and who has enough of those needs no room from earlier tickets.
+func (st *seating) overLimit(f *fit, own []*hold, n int64, before *ahead) (tallyKey, string) {
+	owned := int64(0)
+	for _, h := range own {
+		owned += h.Commit + h.Overage
+	}
 	for _, limit := range f.limits {
 		has := st.tallies[limit]
+		if owned < n {
+			has += before.room[limit]
+		}
 		for _, h := range own {
 			for _, t := range h.Tallies {
 				if (tallyKey{t.Rule, t.Name}) == limit {
@@ -139,35 +148,31 @@ func (st *seating) overLimit(f *fit, own []*hold, n int64) string {
 			if r.Per != "" {
 				whom = string(r.Per) + " " + cmp.Or(limit.name, "unknown")
 			}
-			return cloudlicenses.WhyOverLimit.Text(r.Number, whom)
+			return limit, cloudlicenses.WhyOverLimit.Text(r.Number, whom)
 		}
 	}
-	return ""
+	return tallyKey{}, ""
 }
 
-// mayHaveOverage reports whether a want could have a free overage seat of a pool.
-func (m *Machine) mayHaveOverage(l *pool, w *want) bool {
-	return w.overage && !l.tenant.rules.DenyOverage && !m.state.capPassed(l.tenant, w.key, l, 1)
+// mayHaveOverage reports whether a want could have so many overage seats of a pool, if they were free.
+func (m *Machine) mayHaveOverage(l *pool, w *want, seats int64) bool {
+	return w.overage && !l.tenant.rules.DenyOverage && seats <= l.entitlement().OverageCapacity() && !m.state.capPassed(l.tenant, w.key, l, seats)
 }
 
-// withinReach reports whether a want could be served if everybody who is online returned their seats.
-func (m *Machine) withinReach(l *pool, w *want, f *fit) bool {
+// withinReach reports whether a want could be served if everybody who is online returned their seats, apart
+// from so many committed ones.
+func (m *Machine) withinReach(l *pool, w *want, f *fit, gone int64) bool {
 	st := l.seating
 	for _, limit := range f.limits {
-		if w.count > st.rules.Rules[limit.rule].Number {
+		if w.count > st.rules.Rules[limit.rule].Number-st.borrowedFor[limit] {
 			return false
 		}
 	}
-	others := int64(0) // reserved, and not borrowed
-	for _, rule := range st.rules.reserves {
-		if !slices.Contains(f.reserves, rule) {
-			others += st.rules.Rules[rule].Number - st.borrowedFor[rule]
-		}
+	others := st.rules.reservedSeats - st.borrowedReserved // reserved, and not borrowed
+	for _, rule := range f.reserves {
+		others -= st.rules.Rules[rule].Number - st.borrowedFor[tallyKey{rule: rule}]
 	}
-	online := max(0, l.CommitQty-st.borrowed)
-	seats := max(online-others, min(online, st.unusedOf(f.reserves)))
-	if m.mayHaveOverage(l, w) {
-		seats += l.entitlement().OverageCapacity()
-	}
-	return w.count <= seats
+	online := max(0, l.CommitQty-st.borrowed-gone)
+	lacks := w.count - max(online-others, min(online, st.unusedOf(f.reserves)))
+	return lacks <= 0 || m.mayHaveOverage(l, w, lacks)
 }

@@ -237,9 +237,10 @@ type leaseExtra struct {
 //
 //msgp:tuple tally
 type tally struct {
-	Rule  uint32 // index in the product's rules
-	Name  string // of a rule that counts each user, host or project alone
-	Seats int64
+	Rule     uint32 // index in the product's rules
+	Name     string // of a rule that counts each user, host or project alone
+	Seats    int64
+	Reserved bool // the rule is a reservation
 }
 
 // holdRecord is a ticket, or seats that linger; see hold.go.

@@ -835,11 +835,11 @@ func (z *holdRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendInt64(o, z.Paid)
 	o = msgp.AppendArrayHeader(o, uint32(len(z.Tallies)))
 	for za0003 := range z.Tallies {
-		// array header, size 3
-		o = append(o, 0x93)
-		o = msgp.AppendUint32(o, z.Tallies[za0003].Rule)
-		o = msgp.AppendString(o, z.Tallies[za0003].Name)
-		o = msgp.AppendInt64(o, z.Tallies[za0003].Seats)
+		o, err = z.Tallies[za0003].MarshalMsg(o)
+		if err != nil {
+			err = msgp.WrapError(err, "Tallies", za0003)
+			return
+		}
 	}
 	return
 }
@@ -1014,29 +1014,9 @@ func (z *holdRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			z.Tallies = make([]tally, zb0003)
 		}
 		for za0003 := range z.Tallies {
-			var zb0004 uint32
-			zb0004, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			bts, err = z.Tallies[za0003].UnmarshalMsg(bts)
 			if err != nil {
 				err = msgp.WrapError(err, "Tallies", za0003)
-				return
-			}
-			if zb0004 != 3 {
-				err = msgp.ArrayError{Wanted: 3, Got: zb0004}
-				return
-			}
-			z.Tallies[za0003].Rule, bts, err = msgp.ReadUint32Bytes(bts)
-			if err != nil {
-				err = msgp.WrapError(err, "Tallies", za0003, "Rule")
-				return
-			}
-			z.Tallies[za0003].Name, bts, err = msgp.ReadStringBytes(bts)
-			if err != nil {
-				err = msgp.WrapError(err, "Tallies", za0003, "Name")
-				return
-			}
-			z.Tallies[za0003].Seats, bts, err = msgp.ReadInt64Bytes(bts)
-			if err != nil {
-				err = msgp.WrapError(err, "Tallies", za0003, "Seats")
 				return
 			}
 		}
@@ -1059,7 +1039,7 @@ func (z *holdRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 func (z *holdRecord) Msgsize() (s int) {
 	s = 3 + msgp.Uint32Size + msgp.StringPrefixSize + len(z.User) + msgp.StringPrefixSize + len(z.Hostname) + msgp.StringPrefixSize + len(z.Project) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.Int64Size + msgp.ArrayHeaderSize + (16 * (msgp.ByteSize)) + msgp.Uint64Size + msgp.ArrayHeaderSize + (len(z.Licenses) * (msgp.Uint32Size)) + msgp.Uint32Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.ArrayHeaderSize
 	for za0003 := range z.Tallies {
-		s += 1 + msgp.Uint32Size + msgp.StringPrefixSize + len(z.Tallies[za0003].Name) + msgp.Int64Size
+		s += z.Tallies[za0003].Msgsize()
 	}
 	return
 }
@@ -1441,11 +1421,11 @@ func (z *leaseExtra) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendInt64(o, z.Shared)
 	o = msgp.AppendArrayHeader(o, uint32(len(z.Tallies)))
 	for za0001 := range z.Tallies {
-		// array header, size 3
-		o = append(o, 0x93)
-		o = msgp.AppendUint32(o, z.Tallies[za0001].Rule)
-		o = msgp.AppendString(o, z.Tallies[za0001].Name)
-		o = msgp.AppendInt64(o, z.Tallies[za0001].Seats)
+		o, err = z.Tallies[za0001].MarshalMsg(o)
+		if err != nil {
+			err = msgp.WrapError(err, "Tallies", za0001)
+			return
+		}
 	}
 	o = msgp.AppendInt64(o, z.FreeUntilMillis)
 	o = msgp.AppendInt64(o, z.Uncounted)
@@ -1527,29 +1507,9 @@ func (z *leaseExtra) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			z.Tallies = make([]tally, zb0002)
 		}
 		for za0001 := range z.Tallies {
-			var zb0003 uint32
-			zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			bts, err = z.Tallies[za0001].UnmarshalMsg(bts)
 			if err != nil {
 				err = msgp.WrapError(err, "Tallies", za0001)
-				return
-			}
-			if zb0003 != 3 {
-				err = msgp.ArrayError{Wanted: 3, Got: zb0003}
-				return
-			}
-			z.Tallies[za0001].Rule, bts, err = msgp.ReadUint32Bytes(bts)
-			if err != nil {
-				err = msgp.WrapError(err, "Tallies", za0001, "Rule")
-				return
-			}
-			z.Tallies[za0001].Name, bts, err = msgp.ReadStringBytes(bts)
-			if err != nil {
-				err = msgp.WrapError(err, "Tallies", za0001, "Name")
-				return
-			}
-			z.Tallies[za0001].Seats, bts, err = msgp.ReadInt64Bytes(bts)
-			if err != nil {
-				err = msgp.WrapError(err, "Tallies", za0001, "Seats")
 				return
 			}
 		}
@@ -1604,7 +1564,7 @@ func (z *leaseExtra) UnmarshalMsg(bts []byte) (o []byte, err error) {
 func (z *leaseExtra) Msgsize() (s int) {
 	s = 1 + msgp.StringPrefixSize + len(z.Project) + msgp.BoolSize + msgp.Int64Size + msgp.BoolSize + msgp.StringPrefixSize + len(z.ShareKey) + msgp.Int64Size + msgp.ArrayHeaderSize
 	for za0001 := range z.Tallies {
-		s += 1 + msgp.Uint32Size + msgp.StringPrefixSize + len(z.Tallies[za0001].Name) + msgp.Int64Size
+		s += z.Tallies[za0001].Msgsize()
 	}
 	s += msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.StringPrefixSize + len(z.Person)
 	return
@@ -2891,13 +2851,14 @@ func (z *takenRecord) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
-func (z tally) MarshalMsg(b []byte) (o []byte, err error) {
+func (z *tally) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 3
-	o = append(o, 0x93)
+	// array header, size 4
+	o = append(o, 0x94)
 	o = msgp.AppendUint32(o, z.Rule)
 	o = msgp.AppendString(o, z.Name)
 	o = msgp.AppendInt64(o, z.Seats)
+	o = msgp.AppendBool(o, z.Reserved)
 	return
 }
 
@@ -2909,8 +2870,8 @@ func (z *tally) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err)
 		return
 	}
-	if zb0001 != 3 {
-		err = msgp.ArrayError{Wanted: 3, Got: zb0001}
+	if zb0001 != 4 {
+		err = msgp.ArrayError{Wanted: 4, Got: zb0001}
 		return
 	}
 	z.Rule, bts, err = msgp.ReadUint32Bytes(bts)
@@ -2928,13 +2889,18 @@ func (z *tally) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Seats")
 		return
 	}
+	z.Reserved, bts, err = msgp.ReadBoolBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Reserved")
+		return
+	}
 	o = bts
 	return
 }
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
-func (z tally) Msgsize() (s int) {
-	s = 1 + msgp.Uint32Size + msgp.StringPrefixSize + len(z.Name) + msgp.Int64Size
+func (z *tally) Msgsize() (s int) {
+	s = 1 + msgp.Uint32Size + msgp.StringPrefixSize + len(z.Name) + msgp.Int64Size + msgp.BoolSize
 	return
 }
 

@@ -103,6 +103,17 @@ func (s *state) under(c *license.Cap, k *key, l *pool) (uses, minor int64, conce
 	return 0, 0, false
 }
 
+// uncountedUnder returns the uses that will count against a cap once their free minutes are over.
+func (l *pool) uncountedUnder(c *license.Cap, k *key) int64 {
+	switch {
+	case l.seating == nil:
+		return 0
+	case c.KeyID != "":
+		return l.seating.uncountedOf[k]
+	}
+	return l.seating.uncounted
+}
+
 // countsMoney reports whether charges in a currency count against the cap's amount.
 func countsMoney(c *license.Cap, in cloudlicenses.Currency) bool {
 	return c.MaxMinor >= 0 && (c.Currency == "" || c.Currency == in)
@@ -117,6 +128,7 @@ func (s *state) capPassed(t *tenant, k *key, l *pool, charged int64) bool {
 		if !concerned {
 			continue
 		}
+		charged := charged + l.uncountedUnder(c, k)
 		if c.MaxUses >= 0 && uses+charged > c.MaxUses {
 			return true
 		}

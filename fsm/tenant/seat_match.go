@@ -47,14 +47,31 @@ func (a *asker) trait(t license.Trait) string {
 // productRules are a product's seat rules in memory.
 type productRules struct {
 	license.SeatRules
-	number   uint64
-	reserves []uint32 // indexes of the reservations
-	closed   bool     // it has a rule that includes
+	number        uint64
+	reserves      []uint32 // indexes of the reservations
+	closed        bool     // it has a rule that includes
+	reservedSeats int64
+
+	// The indexes of the rules by whom they name, so that a checkout needn't read a thousand rules for others. Those in
+	// tried name groups, patterns or everybody.
+	naming map[ruleSubject][]uint32
+	tried  []ruleSubject
+}
+
+// ruleSubject is whom a rule names.
+type ruleSubject struct {
+	by   license.Trait
+	name string
 }
 
 func newProductRules(r *license.SeatRules, number uint64) *productRules {
-	p := &productRules{SeatRules: *r, number: number}
+	p := &productRules{SeatRules: *r, number: number, reservedSeats: reservedBy(r), naming: make(map[ruleSubject][]uint32)}
 	for i := range p.Rules {
+		s := ruleSubject{p.Rules[i].By, p.Rules[i].Name}
+		if p.naming[s] == nil && (s.by == "" || s.by == license.TraitGroup || strings.Contains(s.name, "*")) {
+			p.tried = append(p.tried, s)
+		}
+		p.naming[s] = append(p.naming[s], uint32(i))
 		if p.Rules[i].Kind == license.RuleReserve {
 			p.reserves = append(p.reserves, uint32(i))
 		}
@@ -71,19 +88,35 @@ type fit struct {
 	priority int64
 }
 
+// about returns the indexes of the rules that name an asker, in order.
+func (p *productRules) about(t *tenant, a *asker) (rules []uint32) {
+	if len(p.Rules) == 0 {
+		return nil
+	}
+	for _, by := range [...]license.Trait{license.TraitUser, license.TraitHost, license.TraitProject, license.TraitKey} {
+		if name := a.trait(by); name != "" && !strings.Contains(name, "*") {
+			rules = append(rules, p.naming[ruleSubject{by, name}]...)
+		}
+	}
+	for _, s := range p.tried {
+		if t.names(s, a) {
+			rules = append(rules, p.naming[s]...)
+		}
+	}
+	slices.Sort(rules)
+	return rules
+}
+
 func (p *productRules) fit(t *tenant, a *asker) (f fit) {
 	included, ranked := !p.closed, false
-	for i := range p.Rules {
+	for _, i := range p.about(t, a) {
 		r := &p.Rules[i]
-		if !t.names(r, a) {
-			continue
-		}
 		switch r.Kind {
 		case license.RuleReserve:
-			f.reserves = append(f.reserves, uint32(i))
+			f.reserves = append(f.reserves, i)
 		case license.RuleMax:
 			if name := a.trait(r.Per); name != "" || r.Per != license.TraitProject { // without a project, it is in none
-				f.limits = append(f.limits, tallyKey{uint32(i), name})
+				f.limits = append(f.limits, tallyKey{i, name})
 			}
 		case license.RuleInclude:
 			included = true
@@ -101,16 +134,16 @@ func (p *productRules) fit(t *tenant, a *asker) (f fit) {
 	return f
 }
 
-// names reports whether a rule is about an asker.
-func (t *tenant) names(r *license.SeatRule, a *asker) bool {
-	switch r.By {
+// names reports whether an asker is, or belongs to, a rule's subject.
+func (t *tenant) names(s ruleSubject, a *asker) bool {
+	switch s.by {
 	case "":
 		return true
 	case license.TraitGroup:
-		g := t.seats.groups[r.Name]
+		g := t.seats.groups[s.name]
 		return g != nil && g.has(t, a)
 	default:
-		return matches(r.Name, a.trait(r.By))
+		return matches(s.name, a.trait(s.by))
 	}
 }
 
@@ -136,12 +169,16 @@ func matches(pattern, name string) bool {
 // group is a license.Group in memory.
 type group struct {
 	license.Group
-	number       uint64
-	users, hosts nameSet
+	number                uint64
+	users, hosts, domains nameSet
 }
 
 func newGroup(g *license.Group, number uint64) *group {
-	return &group{*g, number, newNameSet(g.Users), newNameSet(g.Hosts)}
+	return &group{*g, number, newNameSet(g.Users), newNameSet(g.Hosts), newNameSet(g.EmailDomains)}
+}
+
+func (g *group) patterns() int {
+	return len(g.users.patterns) + len(g.hosts.patterns) + len(g.SSOGroups)
 }
 
 func (g *group) has(t *tenant, a *asker) bool {
@@ -153,7 +190,7 @@ func (g *group) has(t *tenant, a *asker) bool {
 		return false
 	}
 	for domain, more := a.user[at+1:], true; more; _, domain, more = strings.Cut(domain, ".") {
-		if slices.Contains(g.EmailDomains, domain) {
+		if g.domains.plain[domain] {
 			return true
 		}
 	}

@@ -81,7 +81,7 @@ func (s *state) refuseSeatRules(t *tenant, r *license.SeatRules) string {
 	}
 	// A license may shrink below what is reserved; other changes of its rules must still be possible.
 	lic, code, _ := s.findLicense(t, "", r.ProductID)
-	if seats := reservedBy(r); code == cloudlicenses.OK && seats > lic.CommitQty && seats > reservedBy(&cmp.Or(old, noRules).SeatRules) {
+	if seats := reservedBy(r); code == cloudlicenses.OK && seats > lic.CommitQty && seats > cmp.Or(old, noRules).reservedSeats {
 		return cloudlicenses.WhyReservesTooMany.In("reserve", seats, lic.CommitQty)
 	}
 	return ""
@@ -98,7 +98,6 @@ func reservedBy(r *license.SeatRules) (seats int64) {
 
 // recount tallies the leases and holds of a product anew, oldest first, and puts its tickets in order.
 func (m *Machine) recount(t *tenant, product cloudlicenses.ProductID) {
-	holds := t.seats.sortedHolds()
 	for _, lic := range t.products[product] {
 		lic.adoptTerms()
 		st := lic.seated()
@@ -106,12 +105,13 @@ func (m *Machine) recount(t *tenant, product cloudlicenses.ProductID) {
 		for _, l := range leases {
 			l.untrack()
 		}
-		own := slices.DeleteFunc(slices.Clone(holds), func(h *hold) bool {
+		own := slices.DeleteFunc(t.seats.sortedHolds(), func(h *hold) bool {
 			return h.License != lic.number && (!h.waits() || h.Licenses[0] != lic.number)
 		})
 		for _, h := range own {
 			h.untrack()
 		}
+		lic.rekeyShares(leases)
 		for _, l := range leases {
 			m.retrack(l)
 		}
@@ -123,6 +123,7 @@ func (m *Machine) recount(t *tenant, product cloudlicenses.ProductID) {
 			}
 			m.keepHold(h)
 		}
+		m.limitLingering(lic)
 		m.stir(lic)
 	}
 }
@@ -141,6 +142,8 @@ func (m *Machine) applyGroup(t *tenant, p *license.PutGroup) (*license.Ack, erro
 		return m.acked(cloudlicenses.InvalidField, cloudlicenses.WhyGroupInUse.Text(products[0])), nil
 	case old == nil && len(t.seats.groups) >= cloudlicenses.MaxGroups:
 		return m.acked(cloudlicenses.InvalidField, cloudlicenses.WhyTooMany.In("groups", cloudlicenses.MaxGroups)), nil
+	case !p.Delete && t.seats.patternsWith(&p.Group) > cloudlicenses.MaxGroupPatterns:
+		return m.acked(cloudlicenses.InvalidField, cloudlicenses.WhyTooManyPatterns.Text(cloudlicenses.MaxGroupPatterns)), nil
 	}
 	if old != nil {
 		m.store.Delete(key48(nil, prefixGroup, t.number, old.number))
@@ -158,6 +161,17 @@ func (m *Machine) applyGroup(t *tenant, p *license.PutGroup) (*license.Ack, erro
 		m.recount(t, product)
 	}
 	return m.acked(cloudlicenses.OK, ""), nil
+}
+
+// patternsWith returns how many entries of all groups a checkout may have to try one by one, if g were among them.
+func (s *seatTables) patternsWith(g *license.Group) int {
+	count := newGroup(g, 0).patterns()
+	for name, other := range s.groups {
+		if name != g.Name {
+			count += other.patterns()
+		}
+	}
+	return count
 }
 
 // naming returns the products whose rules name a group, in order.

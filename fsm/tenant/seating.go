@@ -14,11 +14,14 @@ import (
 //
 // Only meters and named users have records. The rest follows from the pool's leases and holds.
 type seating struct {
-	rules       *productRules
-	tallies     map[tallyKey]int64
-	aside       cloudlicenses.Pool // seats of holds
-	borrowed    int64
-	borrowedFor map[uint32]int64 // by rule, of the tallies
+	rules            *productRules
+	tallies          map[tallyKey]int64
+	aside            cloudlicenses.Pool // seats of holds
+	borrowed         int64
+	borrowedFor      map[tallyKey]int64 // of the tallies
+	borrowedReserved int64
+	reserved         int64 // reserved seats that are taken
+	lingered         int64 // committed seats that linger
 
 	waiting   []*hold            // tickets without an offer, in their order
 	lingering map[string][]*hold // by user in lower case, oldest first
@@ -26,10 +29,11 @@ type seating struct {
 	idle      map[*lease]struct{}
 	named     map[string]*namedUser
 
-	meters    map[string]*meter    // by person
-	counting  map[string]*leaseSet // by person
-	metered   map[*lease]struct{}  // those that count, or will
-	uncounted int64
+	meters      map[string]*meter              // by person
+	counting    map[string]*leaseSet           // by person
+	metered     map[holder]map[*lease]struct{} // those that count, or will
+	uncounted   int64                          // overage seats in their free minutes
+	uncountedOf map[*key]int64
 
 	stirred bool // in Machine.stirred
 }
@@ -51,10 +55,10 @@ var noRules = &productRules{}
 func (l *pool) seated() *seating {
 	if l.seating == nil {
 		l.seating = &seating{
-			rules: noRules, tallies: map[tallyKey]int64{}, borrowedFor: map[uint32]int64{},
+			rules: noRules, tallies: map[tallyKey]int64{}, borrowedFor: map[tallyKey]int64{}, uncountedOf: map[*key]int64{},
 			lingering: map[string][]*hold{}, shares: map[string]*leaseSet{},
 			idle: map[*lease]struct{}{}, named: map[string]*namedUser{},
-			meters: map[string]*meter{}, counting: map[string]*leaseSet{}, metered: map[*lease]struct{}{},
+			meters: map[string]*meter{}, counting: map[string]*leaseSet{}, metered: map[holder]map[*lease]struct{}{},
 		}
 	}
 	return l.seating
@@ -141,11 +145,12 @@ func (st *seating) count(l *lease, sign int64) {
 	x := l.extra
 	st.addTallies(x.Tallies, sign)
 	st.uncounted += sign * x.Uncounted
+	addTo(st.uncountedOf, l.key, sign*x.Uncounted)
 	if x.Borrowed {
 		st.borrowed += sign * int64(l.commit)
 		for _, t := range x.Tallies {
-			if st.borrowedFor[t.Rule] += sign * t.Seats; st.borrowedFor[t.Rule] == 0 {
-				delete(st.borrowedFor, t.Rule)
+			if addTo(st.borrowedFor, tallyKey{t.Rule, t.Name}, sign*t.Seats); t.Reserved {
+				st.borrowedReserved += sign * t.Seats
 			}
 		}
 	}
@@ -153,7 +158,12 @@ func (st *seating) count(l *lease, sign int64) {
 		mark(st.idle, l, sign)
 	}
 	if x.Counting || x.FreeUntilMillis != 0 {
-		mark(st.metered, l, sign)
+		if st.metered[l.holder()] == nil {
+			st.metered[l.holder()] = make(map[*lease]struct{})
+		}
+		if mark(st.metered[l.holder()], l, sign); len(st.metered[l.holder()]) == 0 {
+			delete(st.metered, l.holder())
+		}
 	}
 	if x.ShareKey != "" {
 		addToSet(st.shares, x.ShareKey, l, l.ownSeats(), sign)
@@ -190,12 +200,21 @@ func byID(set map[*lease]struct{}) []*lease {
 
 func (st *seating) addTallies(tallies []tally, sign int64) {
 	for _, t := range tallies {
-		key := tallyKey{t.Rule, t.Name}
-		if st.tallies[key] += sign * t.Seats; st.tallies[key] == 0 {
-			delete(st.tallies, key)
+		if addTo(st.tallies, tallyKey{t.Rule, t.Name}, sign*t.Seats); t.Reserved {
+			st.reserved += sign * t.Seats
 		}
 	}
 }
+
+// addTo changes a count, and removes one that becomes 0.
+func addTo[K comparable](counts map[K]int64, key K, n int64) {
+	if counts[key] += n; counts[key] == 0 {
+		delete(counts, key)
+	}
+}
+
+// unusedInAll returns how many reserved seats nobody has.
+func (st *seating) unusedInAll() int64 { return st.rules.reservedSeats - st.reserved }
 
 // unused returns how many seats of a reservation nobody has.
 func (st *seating) unused(rule uint32) int64 {
@@ -216,11 +235,11 @@ func (st *seating) talliesFor(f *fit, commit, overage int64) (tallies []tally) {
 		return nil
 	}
 	for _, limit := range f.limits {
-		tallies = append(tallies, tally{limit.rule, limit.name, commit + overage})
+		tallies = append(tallies, tally{Rule: limit.rule, Name: limit.name, Seats: commit + overage})
 	}
 	for _, rule := range f.reserves {
 		if seats := min(commit, st.unused(rule)); seats > 0 {
-			tallies, commit = append(tallies, tally{Rule: rule, Seats: seats}), commit-seats
+			tallies, commit = append(tallies, tally{Rule: rule, Seats: seats, Reserved: true}), commit-seats
 		}
 	}
 	return tallies
@@ -254,5 +273,5 @@ func (m *Machine) unseat(l *lease) {
 // show adds the seating's numbers to a license's state.
 func (st *seating) show(l *pool, to *license.LicenseState) {
 	to.Waiting, to.Held, to.Borrowed = int64(len(st.waiting)), st.aside.InUse(), st.borrowed
-	to.Reserved = min(st.unusedOf(st.rules.reserves), max(0, l.CommitQty-l.seats.Commit-st.aside.Commit))
+	to.Reserved = min(st.unusedInAll(), max(0, l.CommitQty-l.seats.Commit-st.aside.Commit))
 }

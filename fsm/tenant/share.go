@@ -1,6 +1,9 @@
 package tenant
 
 import (
+	"slices"
+	"strings"
+
 	"github.com/cloudlicenses/cloudlicenses"
 )
 
@@ -10,13 +13,60 @@ import (
 // shareKey returns what the leases have in common whose seats a want can share; empty: none. That includes the
 // reservations that name them, or a reserved seat could pass to somebody whom it is not for.
 func (l *pool) shareKey(w *want) string {
-	key, rules := l.sharers(w), l.seating.rules
-	for _, i := range rules.reserves {
-		if r := &rules.Rules[i]; key != "" && l.tenant.names(r, w.asker) {
-			key += "\x00" + string(r.By) + " " + r.Name
+	sharers := l.sharers(w)
+	if sharers == "" {
+		return ""
+	}
+	key := l.withReservations(sharers, w.asker)
+	if set := l.seating.shares[key]; set != nil && len(set.leases) >= cloudlicenses.MaxSharing {
+		return ""
+	}
+	return key
+}
+
+// beforeReservations divides a share key. No name has a control character.
+const beforeReservations = "\x01"
+
+func (l *pool) withReservations(sharers string, a *asker) string {
+	key, rules := sharers, l.seating.rules
+	if len(rules.reserves) > 0 {
+		for _, i := range rules.fit(l.tenant, a).reserves {
+			key += beforeReservations + string(rules.Rules[i].By) + " " + rules.Rules[i].Name
 		}
 	}
 	return key
+}
+
+func sharersOf(shareKey string) string {
+	sharers, _, _ := strings.Cut(shareKey, beforeReservations)
+	return sharers
+}
+
+// rekeyShares lets untracked leases go on sharing with later ones under new rules. A set keeps its key if the rules
+// divide it, or another has the new one.
+func (l *pool) rekeyShares(leases []*lease) {
+	var keys []string
+	sets := make(map[string][]*lease)
+	for _, one := range leases {
+		if x := one.extra; x != nil && x.ShareKey != "" {
+			if sets[x.ShareKey] == nil {
+				keys = append(keys, x.ShareKey)
+			}
+			sets[x.ShareKey] = append(sets[x.ShareKey], one)
+		}
+	}
+	for _, old := range keys {
+		keyOf := func(one *lease) string { return l.withReservations(sharersOf(old), one.asker()) }
+		set := sets[old]
+		key := keyOf(set[0])
+		if sets[key] != nil || slices.ContainsFunc(set, func(one *lease) bool { return keyOf(one) != key }) {
+			continue
+		}
+		sets[key], sets[old] = set, nil
+		for _, one := range set {
+			one.extra.ShareKey = key
+		}
+	}
 }
 
 // sharers names those who share with a want by the license's terms.

@@ -111,8 +111,11 @@ func (s *state) timeTenant(t *tenant) {
 		s.timers.set(mt.timerID(), mt.due())
 	}
 	for _, lic := range t.licenseByNumber {
-		if lic.seating != nil {
-			for l := range lic.seating.metered {
+		if lic.seating == nil {
+			continue
+		}
+		for _, leases := range lic.seating.metered {
+			for l := range leases {
 				s.timers.set(l.timerID(), l.meterDue())
 			}
 		}
@@ -135,9 +138,7 @@ func (m *Machine) runTimers() {
 		case timerMeter:
 			m.turnMeter(t.seats.meters[due.number], due.at)
 		case timerHold:
-			h := t.seats.holds[due.number]
-			m.auditHold(actionLingerEnd, h)
-			m.dropHold(h)
+			m.endLingering(t.seats.holds[due.number])
 		}
 	}
 	m.serveQueues()
