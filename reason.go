@@ -211,6 +211,8 @@ const (
 const (
 	WhyMeteringFixed    Why = "metering_fixed"
 	WhySeatsKept        Why = "seats_kept"
+	WhySeatsReserved    Why = "seats_reserved"
+	WhySeatsLinger      Why = "seats_linger" // for how many seconds
 	WhyNeverEnough      Why = "never_enough"
 	WhyQueueFull        Why = "queue_full"
 	WhyExcluded         Why = "excluded" // the rule's trait and name

@@ -67,6 +67,11 @@ func TestSeatRules(t *testing.T) {
 	p.checkout("JÜRGEN").wants(t, 201, "")
 	require.Contains(t, p.as(admin, "DELETE", "/api/v1/groups/adas", "").wants(t, 422, "invalid_field").text("detail"), "cad")
 
+	patterns := make([]string, 5000)
+	for i := range patterns {
+		patterns[i] = fmt.Sprintf(`"ws%d-*"`, i)
+	}
+	require.Contains(t, put("groups/many", `{"hosts":[`+strings.Join(patterns, ",")+`]}`).wants(t, 422, "invalid_field").text("detail"), "at most 5000")
 	for body, pointer := range map[string]string{
 		`{"reserve":[{"seats":1}]}`:                                               "/reserve/0",
 		`{"reserve":[{"user":"a"}]}`:                                              "/reserve/0/seats",

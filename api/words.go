@@ -182,7 +182,9 @@ var words = map[cloudlicenses.Why]string{
 	cloudlicenses.WhyEndpointDisabled: "the endpoint is disabled: enable it first",
 
 	cloudlicenses.WhyMeteringFixed:    "cannot change once the contract has begun: end this license, and generate one that follows it",
-	cloudlicenses.WhySeatsKept:        "the free seats are reserved for others, linger for their last users, or are kept for the queue",
+	cloudlicenses.WhySeatsKept:        "the free seats are kept for those who wait in the queue",
+	cloudlicenses.WhySeatsReserved:    "the free seats are reserved for others",
+	cloudlicenses.WhySeatsLinger:      "the free seats linger for their last users, for %s seconds after each return",
 	cloudlicenses.WhyNeverEnough:      "waiting would not help: the license has fewer seats than were asked for, apart from those that are borrowed or reserved for others. Overage counts only with allow_overage, and within the caps",
 	cloudlicenses.WhyQueueFull:        "no seat is free, and the license's queue is full",
 	cloudlicenses.WhyExcluded:         "the product's seat rules exclude the %s %s",

@@ -96,12 +96,12 @@ and 69 if no server answers.
 	cmd.Example = `  cloudlicenses borrow --product davinci-configurator-se --for 7d
   cloudlicenses run --product davinci-configurator-se -- davinci`
 	cmd.RunE = f.runE(func(cmd *cobra.Command, client *licenseclient.Client) error {
+		if has, err := client.Borrowed(f.request.ProductID); err == nil && (has.User != f.request.User || has.Count != f.request.Count) {
+			return fmt.Errorf("%s is borrowed already, with --user %s --count %d: return it first", has.ProductID, has.User, has.Count)
+		}
 		seat, err := client.Borrow(cmd.Context(), f.request, time.Duration(f.span))
 		if err != nil {
 			return explainCheckout(client, &f.request, err)
-		}
-		if seat.User != f.request.User || seat.Count != f.request.Count {
-			_, _ = fmt.Fprintf(cmd.ErrOrStderr(), "cloudlicenses: %s was borrowed already and is extended; to change --user or --count, return it first\n", seat.ID)
 		}
 		return printBorrowed(cmd.OutOrStdout(), f.output, seat)
 	})

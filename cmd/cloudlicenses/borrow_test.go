@@ -102,6 +102,7 @@ func borrowAndRunOffline(t *testing.T) {
 	var seat borrowedRow
 	require.NoError(t, json.Unmarshal([]byte(mustRun(t, "borrow", "--product", "sim", "--for", "2h", "-o", "json")), &seat))
 	require.InDelta(t, 7200, seat.RemainingSeconds, 60)
+	fails(exitFailed, "--count 1: return it first", "borrow", "--product", "sim", "--for", "3h", "--count", "2")
 	require.Regexp(t, seat.LeaseID+` +sim +1 .* 2d23h\n`, mustRun(t, "borrow", "extend", "--product", "sim", "--for", "3d"))
 
 	online := os.Getenv("LICENSE_SERVER_URL")

@@ -40,7 +40,7 @@ func (f *checkoutFlags) addTo(cmd *cobra.Command) {
 	fs := cmd.Flags()
 	fs.StringSliceVar(&f.request.Fallbacks, "fallback", nil, "product or license ID to take if --product has no seat; several are tried in order")
 	fs.DurationVar(&f.request.TTL, "ttl", 0, "lifetime of the lease without a heartbeat: 1m to 24h (default 5m)")
-	fs.DurationVar(&f.wait, "wait", 0, "if no seat is free, wait this long in the queue, such as 30m")
+	fs.DurationVar(&f.wait, "wait", 0, "if no seat is free, wait this long in the queue, such as 30m; overage is taken first, unless --no-overage")
 	fs.BoolVar(&f.request.NoOverage, "no-overage", false, "do not accept seats that are charged as overage")
 }
 

@@ -72,7 +72,8 @@ Applications connect to the tenant's URL, so its host name must resolve to the n
 --license adds a license issued by the operator's own vendor, with --commit seats
 at no extra charge and up to --max-overage more. With --count K, the tenant gets K
 licenses, for products PRODUCT-0000, PRODUCT-0001, and so on. To change or revoke them
-later, use the vendors' API with a key from 'vendor create --id operator --with-key'.
+later, use the vendors' API with a key from
+'vendor create --id operator --name Operator --with-key'.
 
 --owner-email sends an invitation to the tenant's owner, who can then create API keys
 and invite other users. Without an owner, nobody can log in.

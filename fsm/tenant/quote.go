@@ -79,10 +79,7 @@ func (m *Machine) quote(l *pool, w *want, before *ahead) quote {
 	}
 	e, allow := l.entitlement(), w.overage && !l.tenant.rules.DenyOverage
 	if q.commit, q.overage, q.code = l.takenFrom(&q.fit, own, before).Grant(e, n, allow); q.code != cloudlicenses.OK {
-		if _, _, code := l.seats.Grant(e, n, allow); code == cloudlicenses.OK {
-			q.detail = cloudlicenses.WhySeatsKept.Text()
-		}
-		if w.borrows {
+		if q.detail = l.whoHas(&q.fit, own, n, allow); w.borrows {
 			q.code, q.detail = cloudlicenses.LicenseUnavailable, cmp.Or(q.detail, cloudlicenses.WhyNoneToBorrow.Text())
 		}
 		return q.refused(q.code, q.detail)
@@ -95,6 +92,25 @@ func (m *Machine) quote(l *pool, w *want, before *ahead) quote {
 		return q.refused(cloudlicenses.OverageCapReached, "")
 	}
 	return q
+}
+
+// whoHas returns the Reason why seats are refused although they are not in use; "": they are in use.
+func (l *pool) whoHas(f *fit, own []*hold, n int64, allowOverage bool) string {
+	enough := func(taken cloudlicenses.Pool) bool {
+		_, _, code := taken.Grant(l.entitlement(), n, allowOverage)
+		return code == cloudlicenses.OK
+	}
+	switch st := l.seating; {
+	case !enough(l.seats):
+		return ""
+	case enough(l.takenFrom(f, own, &ahead{})):
+		return cloudlicenses.WhySeatsKept.Text()
+	case enough(cloudlicenses.Pool{Commit: l.seats.Commit + st.aside.Commit, Overage: l.seats.Overage + st.aside.Overage}):
+		return cloudlicenses.WhySeatsReserved.Text()
+	case len(st.lingering) > 0:
+		return cloudlicenses.WhySeatsLinger.Text(l.Seats.LingerSeconds)
+	}
+	return cloudlicenses.WhySeatsKept.Text()
 }
 
 // takenFrom returns the seats that somebody can't have: those in use, and those that are set aside, reserved
