@@ -34,10 +34,12 @@ func TestMetricsOfProducts(t *testing.T) {
 		p.checkout(fmt.Sprint("user", i)).wants(t, 201, "")
 	}
 	p.checkout("late").wants(t, 409, "overage_max_exceeded")
+	p.queued("patient")
 
 	want := strings.Split(strings.NewReplacer("$T", `tenant="`+string(p.tenant)+`"`, "$V", `vendor="`+string(vendor)+`"`).Replace(
 		`cloudlicenses_checkouts_total{product="cam",$T,type="commit",$V} 2
 cloudlicenses_checkouts_total{product="cam",$T,type="overage",$V} 3
+cloudlicenses_checkouts_waiting{product="cam",$T,$V} 1
 cloudlicenses_month_overage_cost{currency="EUR",product="cam",$T,$V} 150.75
 cloudlicenses_month_overage_uses{product="cam",$T,$V} 3
 cloudlicenses_refusals_total{product="cam",reason="no_seat",$T,$V} 1
@@ -63,7 +65,7 @@ cloudlicenses_seats_in_use{product="cam",$T,type="overage",$V} 3`), "\n")
 	node := adminDo(t, "GET", "/metrics", "")
 	require.Empty(t, samples(node, "overage_cost"), "no token is needed here")
 	if page.Omitted == 0 { // else other tests' products may have been asked for more
-		require.Equal(t, append(want[:2:2], want[3:]...), samples(node, `tenant="`+string(p.tenant)+`"`))
+		require.Equal(t, append(want[:3:3], want[4:]...), samples(node, `tenant="`+string(p.tenant)+`"`))
 	}
 	require.Len(t, samples(node, "cloudlicenses_replica_lag_seconds{"), 3)
 	require.Contains(t, samples(node, "cloudlicenses_members{"), `cloudlicenses_members{state="alive"} 1`)

@@ -91,6 +91,30 @@ func keptIsReadAsOfNow(t *testing.T, format fsm.Format) {
 	}
 	require.ElementsMatch(t, []cloudlicenses.TenantID{"mercedes", "bmw"}, billed)
 	everyReadCounts(t, c, month)
+	if format == fsm.FirstFormat {
+		require.ElementsMatch(t, v.Contracts, contractsAfterUpgrade(t, c, month))
+	}
+}
+
+// contractsAfterUpgrade returns the operator's contracts of a month once the directory knows all licenses.
+func contractsAfterUpgrade(t *testing.T, c *shardtest.Trio, month billing.Month) []billing.ContractLine {
+	for i := range c.Nodes {
+		c.Stop(i)
+	}
+	c.Format = fsm.LatestFormat
+	c.Start(0, 1, 2)
+	ctx, now := t.Context(), shard.ReadOptions{Linearizable: true}
+	require.Eventually(t, func() bool { return c.Shards[0].FinishUpgrade(ctx) == nil }, 30*time.Second, 20*time.Millisecond)
+	for _, s := range c.Shards {
+		go platform.EnterLicenses(ctx, s)
+	}
+	require.Eventually(t, func() bool {
+		known, _, err := shard.ReadDirectory(ctx, c.Shards[0], directory.QueryCluster, nil, now)
+		return err == nil && known.Init.AllLicenses
+	}, 30*time.Second, 20*time.Millisecond)
+	v, _, err := invoicing.ReadVendorCharges(ctx, c.Shards[0], cloudlicenses.OperatorVendor, "", month.Days(), now)
+	require.NoError(t, err)
+	return v.Contracts
 }
 
 var errBroken = errors.New("the disk is broken")

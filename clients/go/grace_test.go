@@ -10,12 +10,15 @@ import (
 func TestSleepWithGrace(t *testing.T) {
 	start := func(t *testing.T) (*testServer, *Lease) {
 		s := newTestServer(t, 1)
-		lease := mustCheckout(t, s.client(func(o *Options) { o.Grace, o.Timeout = 2*time.Hour, 300*time.Millisecond }), ask("alice"))
+		request := ask("alice")
+		request.Token = true
+		lease := mustCheckout(t, s.client(func(o *Options) { o.Grace, o.Timeout = 2*time.Hour, 300*time.Millisecond }), request)
 		lease.KeepAlive(t.Context())
 		return s, lease
 	}
 	t.Run("an expired lease is replaced, however long ago", func(t *testing.T) {
 		s, lease := start(t)
+		first := lease.Token()
 		s.mu.Lock()
 		s.leases[lease.ID].ExpiresAt = time.Now().Add(-time.Second)
 		s.mu.Unlock()
@@ -24,6 +27,9 @@ func TestSleepWithGrace(t *testing.T) {
 		}
 		fallAsleep(lease, 24*time.Hour)
 		waitFor(t, "a new lease", func() bool { return lease.CurrentID() != lease.ID })
+		if token := lease.Token(); token == "" || token == first {
+			t.Errorf("the new lease has the token %q", token)
+		}
 		if isLost(lease) || lease.slept() > clockSlack {
 			t.Errorf("lost: %v, asleep for %s", lease.Err(), lease.slept())
 		}

@@ -180,7 +180,11 @@ answer: in that case run the command again, so that others can have the seat.
 		Args:    noArgs,
 		RunE: f.runE(func(cmd *cobra.Command, client *licenseclient.Client) error {
 			if err := client.ReturnBorrowed(cmd.Context(), f.request.ProductID); err != nil {
-				return codedError{fmt.Errorf("return of %s: %w", f.request.ProductID, explainServer(client, err)), exitCodeOf(err)}
+				code, failed := exitCodeOf(err), fmt.Errorf("return of %s: %w", f.request.ProductID, explainServer(client, err))
+				if code == exitNoServer {
+					failed = fmt.Errorf("%w\nThe seat can't be used here any more. Run this again when you are online, so that others can have it", failed)
+				}
+				return codedError{failed, code}
 			}
 			_, err := fmt.Fprintf(cmd.OutOrStdout(), "The borrowed seat of %s is returned.\n", f.request.ProductID)
 			return err

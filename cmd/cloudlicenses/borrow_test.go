@@ -121,12 +121,12 @@ func borrowAndRunOffline(t *testing.T) {
 
 	program := inBackground(t, "run", "--product", "sim", "--on-lost", "stop", "--", "sleep", "60")
 	program.says(t, "sim is borrowed for 2d23h more")
-	fails(exitNoServer, "return of sim", "borrow", "return", "--product", "sim", "--timeout", "300ms")
+	fails(exitNoServer, "Run this again when you are online", "borrow", "return", "--product", "sim", "--timeout", "300ms")
 	require.EqualError(t, program.Wait(), "exit status 143")
 	require.Contains(t, mustRun(t, "borrow", "list"), "none: the return of "+seat.LeaseID+" is not finished")
 
+	mustRun(t, "borrow", "return", "--product", "sim", "--endpoint", online)
 	t.Setenv("LICENSE_SERVER_URL", online)
-	mustRun(t, "borrow", "return", "--product", "sim")
 	require.NoError(t, json.Unmarshal([]byte(mustRun(t, "borrow", "--product", "sim", "--for", "1h", "-o", "json")), &seat))
 	mustRun(t, "return", seat.LeaseID)
 	require.JSONEq(t, "[]", mustRun(t, "borrow", "list", "-o", "json"))

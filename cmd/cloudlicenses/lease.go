@@ -42,13 +42,15 @@ const (
 // workstation connects to a tenant's license server. It holds the flags shared by checkout,
 // return, leases and run.
 type workstation struct {
-	caFile  string
-	timeout time.Duration
+	caFile    string
+	timeout   time.Duration
+	endpoints []string
 }
 
 func (w *workstation) addTo(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&w.caFile, "ca-file", "", "CA certificate of a cluster with its own CA: ca.crt from 'cert create-ca'")
 	cmd.Flags().DurationVar(&w.timeout, "timeout", licenseclient.DefaultTimeout, "time limit for requests, including retries")
+	cmd.Flags().StringSliceVar(&w.endpoints, "endpoint", nil, "URL of another node, tried when LICENSE_SERVER_URL doesn't answer; can be repeated")
 }
 
 // connect creates the client. It sends nothing.
@@ -79,10 +81,11 @@ func (w *workstation) connectAs(fingerprint string) (*licenseclient.Client, erro
 		HTTPClient:  &http.Client{Transport: transport},
 		UserAgent:   "cloudlicenses/" + v,
 		Timeout:     w.timeout,
+		Endpoints:   w.endpoints,
 		Fingerprint: fingerprint,
 	})
 	if err != nil {
-		named := strings.NewReplacer("ServerURL", licenseclient.EnvServerURL, "APIKey", licenseclient.EnvAPIKey)
+		named := strings.NewReplacer("ServerURL", licenseclient.EnvServerURL, "APIKey", licenseclient.EnvAPIKey, "Endpoints", "--endpoint")
 		return nil, usagef("%s", named.Replace(strings.TrimPrefix(err.Error(), licenseclient.ErrConfig.Error()+": ")))
 	}
 	return client, nil

@@ -14204,8 +14204,8 @@ func (z *ProductResult) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *ProductUse) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 13
-	o = append(o, 0x9d)
+	// array header, size 14
+	o = append(o, 0x9e)
 	o = msgp.AppendString(o, string(z.TenantID))
 	o = msgp.AppendString(o, string(z.VendorID))
 	o = msgp.AppendString(o, string(z.ProductID))
@@ -14213,6 +14213,7 @@ func (z *ProductUse) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendInt64(o, z.CommitQty)
 	o = msgp.AppendInt64(o, z.CommitInUse)
 	o = msgp.AppendInt64(o, z.OverageInUse)
+	o = msgp.AppendInt64(o, z.Waiting)
 	o = msgp.AppendInt64(o, z.CommitCheckouts)
 	o = msgp.AppendInt64(o, z.OverageCheckouts)
 	o = msgp.AppendInt64(o, z.NoSeat)
@@ -14236,8 +14237,8 @@ func (z *ProductUse) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err)
 		return
 	}
-	if zb0001 != 13 {
-		err = msgp.ArrayError{Wanted: 13, Got: zb0001}
+	if zb0001 != 14 {
+		err = msgp.ArrayError{Wanted: 14, Got: zb0001}
 		return
 	}
 	{
@@ -14285,6 +14286,11 @@ func (z *ProductUse) UnmarshalMsg(bts []byte) (o []byte, err error) {
 	z.OverageInUse, bts, err = msgp.ReadInt64Bytes(bts)
 	if err != nil {
 		err = msgp.WrapError(err, "OverageInUse")
+		return
+	}
+	z.Waiting, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Waiting")
 		return
 	}
 	z.CommitCheckouts, bts, err = msgp.ReadInt64Bytes(bts)
@@ -14359,7 +14365,7 @@ func (z *ProductUse) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *ProductUse) Msgsize() (s int) {
-	s = 1 + msgp.StringPrefixSize + len(string(z.TenantID)) + msgp.StringPrefixSize + len(string(z.VendorID)) + msgp.StringPrefixSize + len(string(z.ProductID)) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.ArrayHeaderSize
+	s = 1 + msgp.StringPrefixSize + len(string(z.TenantID)) + msgp.StringPrefixSize + len(string(z.VendorID)) + msgp.StringPrefixSize + len(string(z.ProductID)) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.ArrayHeaderSize
 	for za0001 := range z.OverageCosts {
 		s += 1 + msgp.StringPrefixSize + len(string(z.OverageCosts[za0001].Currency)) + msgp.Int64Size
 	}

@@ -33,6 +33,7 @@ type ProductUse struct {
 	CommitQty    int64
 	CommitInUse  int64
 	OverageInUse int64
+	Waiting      int64 // tickets
 
 	// These only grow within a month.
 	CommitCheckouts  int64
@@ -44,9 +45,9 @@ type ProductUse struct {
 	OverageCosts []Cost
 }
 
-// Asked returns the number of checkouts in the month, granted or not.
+// Asked returns the number of checkouts in the month, granted, refused or waiting.
 func (u *ProductUse) Asked() int64 {
-	return u.CommitCheckouts + u.OverageCheckouts + u.NoSeat + u.OtherRefusals
+	return u.CommitCheckouts + u.OverageCheckouts + u.NoSeat + u.OtherRefusals + u.Waiting
 }
 
 // Cost is an amount of money.

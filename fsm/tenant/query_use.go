@@ -106,6 +106,9 @@ func (s *state) addUse(sum *license.ProductUse, l *pool, now int64) {
 	}
 	sum.CommitInUse += l.seats.Commit
 	sum.OverageInUse += l.seats.Overage
+	if l.seating != nil {
+		sum.Waiting += int64(len(l.seating.waiting))
+	}
 	at := slices.IndexFunc(sum.OverageCosts, func(c license.Cost) bool { return c.Currency == l.Currency })
 	if at < 0 {
 		at, sum.OverageCosts = len(sum.OverageCosts), append(sum.OverageCosts, license.Cost{Currency: l.Currency})
