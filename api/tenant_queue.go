@@ -22,6 +22,7 @@ func queueRoutes() []route {
 	return []route{
 		{method: "GET", path: "/api/v1/queue", name: "queue", on: onTenant, scope: cloudlicenses.ScopeCheckout, action: cloudlicenses.ActViewLeases, handle: (*call).serveQueue},
 		{method: "DELETE", path: "/api/v1/queue/{id}", name: "queue_leave", on: onTenant, scope: cloudlicenses.ScopeCheckout, handle: (*call).serveLeaveQueue},
+		{method: "GET", path: "/api/v1/licenses/{id}/lingering", name: "lingering", on: forUsers, action: cloudlicenses.ActViewLeases, handle: (*call).serveLingering},
 	}
 }
 
@@ -177,4 +178,29 @@ func (c *call) serveLeaveQueue() {
 		return
 	}
 	c.done()
+}
+
+// shownLingering is seats that linger, in replies.
+type shownLingering struct {
+	User     string  `json:"user"`
+	Hostname string  `json:"hostname"`
+	Count    int64   `json:"count"`
+	Since    *string `json:"since"`
+	Until    *string `json:"until"`
+}
+
+func showLingering(t *license.Ticket) shownLingering {
+	return shownLingering{t.User, t.Hostname, t.Count, timeText(t.QueuedMillis), timeText(t.ExpiresMillis)}
+}
+
+// serveLingering handles GET /api/v1/licenses/{id}/lingering.
+func (c *call) serveLingering() {
+	o, ok := c.options()
+	if !ok {
+		return
+	}
+	query := &license.ListQueue{LicenseID: cloudlicenses.LicenseID(c.pathID), Lingering: true, Cursor: o.cursor, Limit: o.limit}
+	if found, ok := read(c, license.QueryQueue, query, o); ok {
+		c.send(fasthttp.StatusOK, newPage(found.Items, found.Next, showLingering))
+	}
 }

@@ -28,6 +28,7 @@ func seatRows(p *pool) map[string]userRow {
 	})
 	return map[string]userRow{
 		"GET /api/v1/queue":                     {path(pathQueue), path(""), 200},
+		"GET /api/v1/licenses/{id}/lingering":   {path("/api/v1/licenses/" + string(p.license) + "/lingering"), path(""), 200},
 		"GET /api/v1/seat-rules":                {path("/api/v1/seat-rules"), path(""), 200},
 		"GET /api/v1/seat-rules/{id}":           {path("/api/v1/seat-rules/sim"), path(""), 200},
 		"PUT /api/v1/seat-rules/{id}":           {path("/api/v1/seat-rules/sim"), path(`{"borrow_lowwater":1}`), 200},
@@ -146,6 +147,29 @@ func TestSeatTerms(t *testing.T) {
 	} {
 		require.Contains(t, string(vendorDo(t, vendor.key, "PATCH", path, `{"entitlement":{`+change+`}}`).wants(t, 422, "invalid_field").raw), `"`+pointer+`"`)
 	}
+}
+
+// TestLingeringSeatsAreListed checks that they are listed apart from the queue, until a shorter term ends them.
+func TestLingeringSeatsAreListed(t *testing.T) {
+	vendor, p, id := licensed(t, "/entitlement/commit_qty", "1", "/entitlement/total_licenses", "1", "/entitlement/seat_terms", `{"linger_seconds":600}`)
+	p.product = "davinci"
+	p.giveBack(p.checkout("Anna", header{headerHostname, "ws-1"}).wants(t, 201, ""))
+	require.Contains(t, p.checkout("ben").wants(t, 409, "license_unavailable").text("detail"), "linger for their last users, for 600 seconds")
+	p.queued("ben")
+	p.awaitQueue("ben:1")
+	admin := p.admin()
+	lingering := func() []map[string]any {
+		return p.as(admin, "GET", "/api/v1/licenses/"+id+"/lingering?consistency=linearizable", "").wants(t, 200, "").items()
+	}
+	seats := lingering()
+	require.Len(t, seats, 1)
+	require.Equal(t, "Anna ws-1 1", fmt.Sprint(seats[0]["user"], " ", seats[0]["hostname"], " ", seats[0]["count"]))
+	until, err := time.Parse(time.RFC3339, seats[0]["until"].(string))
+	require.NoError(t, err)
+	require.WithinDuration(t, time.Now().Add(10*time.Minute), until, time.Minute)
+	vendorDo(t, vendor.key, "PATCH", "/api/v1/licenses/"+id, `{"entitlement":{"seat_terms":{"linger_seconds":0}}}`).wants(t, 200, "")
+	require.Empty(t, lingering())
+	p.awaitQueue("ben:0")
 }
 
 // TestMeteredOverageIsBilled checks that costs and exports count what the license's metering says.

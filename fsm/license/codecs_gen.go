@@ -10410,8 +10410,8 @@ func (z ListProducts) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *ListQueue) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 5
-	o = append(o, 0x95)
+	// array header, size 6
+	o = append(o, 0x96)
 	o, err = z.Access.MarshalMsg(o)
 	if err != nil {
 		err = msgp.WrapError(err, "Access")
@@ -10419,6 +10419,7 @@ func (z *ListQueue) MarshalMsg(b []byte) (o []byte, err error) {
 	}
 	o = msgp.AppendBytes(o, (z.Intent)[:])
 	o = msgp.AppendString(o, string(z.LicenseID))
+	o = msgp.AppendBool(o, z.Lingering)
 	o = msgp.AppendString(o, z.Cursor)
 	o = msgp.AppendInt64(o, z.Limit)
 	return
@@ -10432,8 +10433,8 @@ func (z *ListQueue) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err)
 		return
 	}
-	if zb0001 != 5 {
-		err = msgp.ArrayError{Wanted: 5, Got: zb0001}
+	if zb0001 != 6 {
+		err = msgp.ArrayError{Wanted: 6, Got: zb0001}
 		return
 	}
 	bts, err = z.Access.UnmarshalMsg(bts)
@@ -10455,6 +10456,11 @@ func (z *ListQueue) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		}
 		z.LicenseID = cloudlicenses.LicenseID(zb0002)
 	}
+	z.Lingering, bts, err = msgp.ReadBoolBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Lingering")
+		return
+	}
 	z.Cursor, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
 		err = msgp.WrapError(err, "Cursor")
@@ -10471,7 +10477,7 @@ func (z *ListQueue) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *ListQueue) Msgsize() (s int) {
-	s = 1 + z.Access.Msgsize() + msgp.ArrayHeaderSize + (16 * (msgp.ByteSize)) + msgp.StringPrefixSize + len(string(z.LicenseID)) + msgp.StringPrefixSize + len(z.Cursor) + msgp.Int64Size
+	s = 1 + z.Access.Msgsize() + msgp.ArrayHeaderSize + (16 * (msgp.ByteSize)) + msgp.StringPrefixSize + len(string(z.LicenseID)) + msgp.BoolSize + msgp.StringPrefixSize + len(z.Cursor) + msgp.Int64Size
 	return
 }
 

@@ -56,6 +56,7 @@ type ListQueue struct {
 	Access    Access
 	Intent    [16]byte                // if set, only the key's ticket with it
 	LicenseID cloudlicenses.LicenseID // empty: all
+	Lingering bool                    // lists that license's lingering seats instead, each like a ticket that is offered them
 	Cursor    string
 	Limit     int64
 }

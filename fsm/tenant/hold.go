@@ -34,6 +34,9 @@ func (h *hold) isTicket() bool  { return h.Count > 0 }
 func (h *hold) waits() bool     { return h.License == 0 }
 func (h *hold) tenant() *tenant { return h.asker.key.tenant }
 
+// seats returns those that a ticket wants, or that linger.
+func (h *hold) seats() int64 { return max(h.Count, h.Commit+h.Overage) }
+
 func (h *hold) pool(number uint32) *pool { return h.tenant().licenseByNumber[number-1] }
 
 func (h *hold) want() *want {
@@ -134,14 +137,14 @@ func (m *Machine) dropHold(h *hold) {
 
 // auditHold records what has happened to a hold.
 func (m *Machine) auditHold(action string, h *hold) {
-	number, seats := h.License, max(h.Count, h.Commit+h.Overage)
+	number := h.License
 	if h.waits() {
 		number = h.Licenses[0]
 	}
 	lic := h.pool(number)
 	m.entry = license.Audit{
 		Action: action, Result: resultSuccess, KeyID: h.asker.key.ID, LicenseID: lic.ID, ProductID: lic.ProductID,
-		User: h.User, Hostname: h.Hostname, Count: seats, OverageCount: h.Overage,
+		User: h.User, Hostname: h.Hostname, Count: h.seats(), OverageCount: h.Overage,
 	}
 	m.recordAudit(lic.tenant)
 }

@@ -24,6 +24,10 @@ func (q *question) queue(ask *license.ListQueue) (*license.TicketPage, error) {
 			page.Detail = v.refusal(k, page.Code, &ask.Access)
 			return nil
 		}
+		if ask.Lingering && v.tenant.licenses[ask.LicenseID] == nil {
+			page.Code, page.Detail = cloudlicenses.NotFound, cloudlicenses.WhyLicenseMissing.Text()
+			return nil
+		}
 		found := v.tenant.findTickets(k, ask, after)
 		if limit := pageSize(ask.Limit); len(found) > limit {
 			found, page.Next = found[:limit], strconv.FormatUint(found[limit-1].number, 10)
@@ -48,9 +52,9 @@ func (t *tenant) findTickets(k *key, ask *license.ListQueue, after uint64) (foun
 		return found
 	}
 	lic := t.licenses[ask.LicenseID]
-	for _, h := range t.seats.tickets {
+	for _, h := range t.seats.holds {
 		of := ask.LicenseID == "" || lic != nil && (h.License == lic.number || h.waits() && slices.Contains(h.Licenses, lic.number))
-		if of && h.number > after && (k == nil || h.asker.key == k) {
+		if of && h.isTicket() != ask.Lingering && h.number > after && (k == nil || h.asker.key == k) {
 			found = append(found, h)
 		}
 	}
@@ -67,11 +71,14 @@ func (s *state) publicTicket(h *hold) license.Ticket {
 			}
 		}
 	}
-	lic := h.pool(number)
+	lic, until := h.pool(number), h.UntilMillis
+	if h.isTicket() {
+		until = max(until, s.leadSince+offerLife)
+	}
 	return license.Ticket{
 		Intent: h.Intent, LicenseID: lic.ID, ProductID: lic.ProductID, KeyID: h.asker.key.ID, User: h.User, Hostname: h.Hostname, Project: h.Project,
-		Count: h.Count, Priority: h.Priority, Place: int64(place), EstimateMillis: lic.estimate(int64(place), h.Count),
-		QueuedMillis: h.SinceMillis, ExpiresMillis: max(h.UntilMillis, s.leadSince+offerLife),
+		Count: h.seats(), Priority: h.Priority, Place: int64(place), EstimateMillis: lic.estimate(int64(place), h.Count),
+		QueuedMillis: h.SinceMillis, ExpiresMillis: until,
 	}
 }
 

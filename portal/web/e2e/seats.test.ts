@@ -121,13 +121,14 @@ async function setRules(page: Page): Promise<void> {
   await page.getByText('1 seat reserved, 1 limit').waitFor();
 }
 
-async function watchSeats(page: Page, license: string): Promise<void> {
+/** Returns the id of Dario's lease. */
+async function watchSeats(page: Page, license: string): Promise<string> {
   await take('anna', 201, { borrow_seconds: 3 * 86_400 });
   await take('ben', 201, { ttl_seconds: 3_600, project: 'eq-2027' });
   await take('ben', 201);
   const chen = await take('chen', 201);
   expect((await asApplication('heartbeat', { lease_id: chen.lease_id, idle: true }, 'chen')).status).toBe(200);
-  await take('dario', 201);
+  const dario = await take('dario', 201);
   await take('elif', 201);
   await page.goto(cluster.url(cluster.ready.demo.tenant_id, license));
   await page.locator('[data-live="live"]').waitFor();
@@ -154,6 +155,7 @@ async function watchSeats(page: Page, license: string): Promise<void> {
   await cluster.ask(cluster.ready.demo.tenant_id, 'DELETE', `/api/v1/queue/${farid.ticket_id}`, { token: cluster.ready.demo.api_key });
   await page.getByText('1 waiting').first().waitFor({ state: 'detached' });
   await page.goBack();
+  return dario.lease_id;
 }
 
 async function nameUsers(page: Page): Promise<void> {
@@ -174,7 +176,7 @@ test('a vendor sets seat terms, and its customer sets rules and sees who holds a
   const { page } = tenant;
   const license = await generate(vendor.page);
   await setRules(page);
-  await watchSeats(page, license);
+  const dario = await watchSeats(page, license);
   await nameUsers(page);
 
   // A month's peak does not grow with the days: two seats, of which one is included, and the fees of two licenses.
@@ -189,6 +191,10 @@ test('a vendor sets seat terms, and its customer sets rules and sees who holds a
   await amend(vendor.page);
   await page.goto(cluster.url(cluster.ready.demo.tenant_id, license));
   await until('the names to be locked', () => page.getByRole('button', { name: 'Remove jonas' }).isDisabled());
+  await page.locator('[data-live="live"]').waitFor();
+  expect((await asApplication('return', { lease_id: dario }, 'dario')).status).toBe(200);
+  const freeAgain = await rowOf(page, 'Kept for their last user', 'ws-dario.mercedes.com').locator('time').getAttribute('datetime');
+  expect((Date.parse(freeAgain ?? '') - Date.now()) / 3_600_000).toBeCloseTo(2, 1);
   vendor.noErrors();
   tenant.noErrors();
 }, 240_000);

@@ -17,6 +17,14 @@ export const queueText = {
   emptyText: 'Applications that wait for a seat appear here.',
 };
 
+export const lingeringText = {
+  title: 'Kept for their last user',
+  until: 'Free again',
+  more: (n: string) => `Only the oldest ${n} are listed.`,
+  emptyTitle: 'No seats are kept',
+  emptyText: 'Returned seats appear here while they stay their user’s.',
+};
+
 export const namedText = {
   title: 'Named users',
   taken: (n: string, max: string) => `${n} of ${max} places taken. Whoever checks out while a place is free is added automatically.`,

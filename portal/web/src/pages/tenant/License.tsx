@@ -22,6 +22,7 @@ import { poolText, unitsText } from '../../text/en-seats';
 import { tenantText as text } from '../../text/en-tenant';
 import { LeaseTable } from './LeaseTable';
 import { LicenseUsage } from './LicenseUsage';
+import { LingeringTable } from './LingeringTable';
 import { NamedUsers } from './NamedUsers';
 import { QueueTable } from './QueueTable';
 import { useCostsByLicense, useLicense, useVendorName, type License } from './data';
@@ -54,6 +55,7 @@ function Body({ license }: { license: License }) {
           <Restricted to="view_leases">
             <QueueTable license={license} />
             <LeaseTable license={license} />
+            <LingeringTable license={license} />
             {(license.seat_terms?.named_users ?? 0) > 0 && <NamedUsers license={license.license_id} />}
           </Restricted>
           <LicenseUsage license={license} />

@@ -1,0 +1,58 @@
+import { Stack, Text, Title } from '@mantine/core';
+import { useQuery } from '@tanstack/react-query';
+
+import { api, type Schemas } from '../../api/client';
+import type { Problem } from '../../api/problem';
+import { walk } from '../../api/walk';
+import { formatCount } from '../../format';
+import { Clip } from '../../parts/Clip';
+import { DataTable, type Column } from '../../parts/DataTable';
+import { When } from '../../parts/When';
+import { Count } from '../../parts/numbers';
+import { tenantText } from '../../text/en-tenant';
+import { lingeringText as text } from '../../text/en-tenant-seats';
+import type { License } from './data';
+import { useSideList } from './shown-list';
+
+type Lingering = Schemas['Lingering'];
+
+const mostRows = 1_000;
+const refreshMillis = 30_000;
+
+const columns: Column<Lingering>[] = [
+  {
+    accessor: 'user',
+    title: tenantText.license.userAtHost,
+    render: (l) => (
+      <>
+        <Clip size="sm" fw={500} maw={240}>{l.user}</Clip>
+        {l.hostname ? <Clip size="xs" c="dimmed" maw={240}>{l.hostname}</Clip> : null}
+      </>
+    ),
+  },
+  { accessor: 'count', title: tenantText.license.count, number: true, wide: true, render: (l) => <Count value={l.count} /> },
+  { accessor: 'until', title: text.until, number: true, render: (l) => <When at={l.until} /> },
+];
+
+/** Whose returned seats linger; nothing while none do. */
+export function LingeringTable({ license: { license_id: id, held = 0 } }: { license: License }) {
+  // No event says that a seat has stopped lingering, but the pool's count of held seats changes.
+  const query = useQuery<{ items: Lingering[]; more: boolean }, Problem>({
+    queryKey: ['lingering', id, held],
+    queryFn: ({ signal }) => walk<Lingering>((cursor) => api.GET('/api/v1/licenses/{id}/lingering', { params: { path: { id }, query: { limit: 100, cursor } }, signal }), { enough: mostRows }),
+    enabled: held > 0,
+    placeholderData: (before, of) => (held > 0 && of?.queryKey[1] === id ? before : undefined),
+    gcTime: 0,
+    refetchInterval: refreshMillis,
+  });
+  const seats = query.data?.items ?? [];
+  const list = useSideList(query, seats);
+  if (seats.length === 0 && query.error === null) return null;
+  return (
+    <Stack gap="xs" component="section" aria-label={text.title}>
+      <Title order={2}>{text.title}</Title>
+      <DataTable<Lingering> label={text.title} list={list} columns={columns} id={(l) => String(seats.indexOf(l))} empty={{ title: text.emptyTitle, text: text.emptyText }} />
+      {query.data?.more === true && <Text size="sm" c="dimmed">{text.more(formatCount(seats.length))}</Text>}
+    </Stack>
+  );
+}
