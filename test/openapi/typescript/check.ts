@@ -17,6 +17,7 @@ const wanted: components['schemas']['Checkout'] = { product_id: demo('PRODUCT_ID
 
 const { data: grant, error } = await api.POST('/api/v1/licenses/checkout', { body: wanted });
 assert(grant, error?.detail);
+assert('lease_id' in grant); // a ticket comes only with wait_seconds
 assert.deepEqual([grant.license_id, grant.type, grant.count, grant.heartbeat_seconds], [demo('LICENSE_ID'), 'commit', 1, 100]);
 const body = { lease_id: grant.lease_id };
 
