@@ -99,7 +99,7 @@ test("the wait has a limit", async () => {
   const job = new Job({ wait: "1s" });
   const main = job.main();
   assert.equal(await main.code, 1);
-  assert.match(main.log, /^::error::.*overage_max_exceeded/m);
+  assert.match(main.log, /^::error::.*no seat came free in time/m);
   assert.equal(await job.post(), "");
   await cluster.giveBack(others);
 });
