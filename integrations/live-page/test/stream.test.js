@@ -14,12 +14,13 @@ before(() => cluster.start());
 after(() => cluster.remove());
 
 /**
- * The names in the first column of one of the manual's tables.
+ * The names in the first column of one of the manual's tables, but for those that are not always sent.
  * @param {string} heading
  */
 function documented(heading) {
   const rows = manual.split(`| ${heading}`)[1].split("\n\n")[0].split("\n").slice(2);
-  return rows.flatMap((row) => row.split("|")[1].match(/\w+/g) ?? []).sort();
+  const always = rows.filter((row) => !row.includes("left out while"));
+  return always.flatMap((row) => row.split("|")[1].match(/\w+/g) ?? []).sort();
 }
 
 async function open(lastId = "") {
