@@ -1,6 +1,7 @@
 package tenant
 
 import (
+	"maps"
 	"slices"
 	"strconv"
 
@@ -43,7 +44,7 @@ func (q *question) queue(ask *license.ListQueue) (*license.TicketPage, error) {
 	return page, err
 }
 
-// findTickets returns the tickets that a key, or with nil a user, asks for, in order of arrival.
+// findTickets returns the tickets or lingering seats that a key, or with nil a user, asks for, in order of arrival.
 func (t *tenant) findTickets(k *key, ask *license.ListQueue, after uint64) (found []*hold) {
 	if ask.Intent != [16]byte{} {
 		if h := t.seats.tickets[ticketKey{k, ask.Intent}]; h != nil {
@@ -51,8 +52,11 @@ func (t *tenant) findTickets(k *key, ask *license.ListQueue, after uint64) (foun
 		}
 		return found
 	}
-	lic := t.licenses[ask.LicenseID]
-	for _, h := range t.seats.holds {
+	lic, holds := t.licenses[ask.LicenseID], maps.Values(t.seats.tickets)
+	if ask.Lingering {
+		holds = maps.Values(t.seats.holds)
+	}
+	for h := range holds {
 		of := ask.LicenseID == "" || lic != nil && (h.License == lic.number || h.waits() && slices.Contains(h.Licenses, lic.number))
 		if of && h.isTicket() != ask.Lingering && h.number > after && (k == nil || h.asker.key == k) {
 			found = append(found, h)
