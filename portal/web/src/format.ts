@@ -1,8 +1,7 @@
 // Numbers, money and times in the reader's locale. Sums come from the API:
 // nothing here adds amounts.
 
-/** The reader's language, which the page's own need not be. */
-export const locale = typeof navigator === 'undefined' ? 'en' : navigator.language;
+import { locale } from './language';
 
 const counts = new Intl.NumberFormat(locale);
 const percents = new Intl.NumberFormat(locale, { style: 'percent', maximumFractionDigits: 0 });

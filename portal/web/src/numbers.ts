@@ -1,5 +1,5 @@
-import { locale } from './format';
-import { text } from './text/en';
+import { locale } from './language';
+import { text } from './text/common';
 
 /** What was typed: a number, nothing, or NaN for what is no number of the locale. */
 export type Typed = number | '';

@@ -1,6 +1,6 @@
 import { startAuthentication, startRegistration, WebAuthnError } from '@simplewebauthn/browser';
 
-import { passkeysText as text } from '../text/en-passkeys';
+import { passkeysText as text } from '../text/passkeys';
 import { api, type Schemas } from './client';
 import { Problem, unwrap } from './problem';
 

@@ -4,7 +4,7 @@ import { useEffect } from 'react';
 import { meKey, queryClient } from '../api/hooks';
 import { useReach } from '../api/reach';
 import { Notice } from '../parts/Notice';
-import { text } from '../text/en';
+import { text } from '../text/common';
 
 /** How often a server that is away is asked again. */
 const askMillis = 5_000;

@@ -1,6 +1,6 @@
 import { useLive } from '../live/live';
 import { Notice } from '../parts/Notice';
-import { text } from '../text/en';
+import { text } from '../text/common';
 
 /** Above every page while nobody in the company can check out. */
 export function Interrupted() {

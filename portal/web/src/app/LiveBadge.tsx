@@ -2,7 +2,7 @@ import { Box, Tooltip } from '@mantine/core';
 
 import { useLive } from '../live/live';
 import { StatusBadge } from '../parts/StatusBadge';
-import { text } from '../text/en';
+import { text } from '../text/common';
 
 const moods = { connecting: 'quiet', live: 'good', interrupted: 'bad', reconnecting: 'warn', offline: 'bad', ended: 'quiet' } as const;
 

@@ -6,7 +6,7 @@ import { IconSearch } from '@tabler/icons-react';
 import { useNavigate } from 'react-router';
 
 import { may, useSession } from '../api/session';
-import { text } from '../text/en';
+import { text } from '../text/common';
 import type { SiteDefinition } from './pages';
 
 /** Opens the palette, for those who do not know Ctrl-K. */

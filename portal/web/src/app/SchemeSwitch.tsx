@@ -1,7 +1,7 @@
 import { ActionIcon, useMantineColorScheme } from '@mantine/core';
 import { IconDeviceDesktop, IconMoon, IconSun } from '@tabler/icons-react';
 
-import { text } from '../text/en';
+import { text } from '../text/common';
 
 const schemes = [
   { value: 'light', Icon: IconSun },

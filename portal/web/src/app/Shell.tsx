@@ -6,7 +6,7 @@ import { NavLink as RouterNavLink, Outlet, useLocation } from 'react-router';
 import { may, useSession } from '../api/session';
 import { useLiveStream } from '../live/live';
 import { site } from '../site';
-import { text } from '../text/en';
+import { text } from '../text/common';
 import { Away } from './Away';
 import { Interrupted } from './Interrupted';
 import { LiveBadge } from './LiveBadge';

@@ -2,7 +2,7 @@ import { IconPlayerPause } from '@tabler/icons-react';
 
 import { useSession } from '../api/session';
 import { Notice } from '../parts/Notice';
-import { text } from '../text/en';
+import { text } from '../text/common';
 
 /** Above every page of a company that the operator has suspended. */
 export function Suspended() {

@@ -4,7 +4,7 @@ import { Link } from 'react-router';
 
 import { notifyFailure } from '../api/hooks';
 import { useSession } from '../api/session';
-import { text } from '../text/en';
+import { text } from '../text/common';
 import { logOut } from './log-out';
 
 export function UserMenu() {

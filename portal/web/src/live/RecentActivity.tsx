@@ -4,8 +4,8 @@ import { IconArrowDownLeft, IconArrowUpRight, IconBan, IconClockX, IconHourglass
 import { useMay } from '../api/session';
 import { ProblemAlert } from '../parts/ProblemAlert';
 import { When } from '../parts/When';
-import { text as shared } from '../text/en';
-import { activityText as text } from '../text/en-activity';
+import { text as shared } from '../text/common';
+import { activityText as text } from '../text/activity';
 import { useActivity } from './activity';
 import type { Activity } from './live';
 

@@ -3,7 +3,7 @@ import { useId } from 'react';
 import { Area, Bar, CartesianGrid, ComposedChart, Legend, ReferenceLine, ResponsiveContainer, Tooltip, XAxis, YAxis } from 'recharts';
 
 import { formatCount } from '../format';
-import { text } from '../text/en';
+import { text } from '../text/common';
 import { chartHeight, stripHeight, type UsePoint } from './charts';
 
 // More points than this are drawn as an area: bars would be hairlines.

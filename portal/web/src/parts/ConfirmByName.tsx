@@ -2,7 +2,7 @@ import { Button, Group, Modal, Stack, Text, TextInput } from '@mantine/core';
 import { useState, type FormEvent, type ReactNode } from 'react';
 
 import type { Problem } from '../api/problem';
-import { text } from '../text/en';
+import { text } from '../text/common';
 import { ProblemAlert } from './ProblemAlert';
 
 interface Props {

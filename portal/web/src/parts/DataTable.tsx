@@ -6,7 +6,7 @@ import { DataTable as MantineDataTable, type DataTableColumn } from 'mantine-dat
 import type { MouseEvent, ReactNode } from 'react';
 
 import type { List } from '../api/hooks';
-import { text } from '../text/en';
+import { text } from '../text/common';
 import { EmptyState } from './EmptyState';
 import { ProblemAlert } from './ProblemAlert';
 import { useFilters, useSetFilters } from './UrlFilters';

@@ -2,7 +2,7 @@ import { Group, Input, NativeSelect, Stack } from '@mantine/core';
 import { useState } from 'react';
 
 import { isNumber, type Typed } from '../numbers';
-import { seatsText as text } from '../text/en-seats';
+import { seatsText as text } from '../text/seats';
 import { formatDuration, timeUnits, wholeUnit, type TimeUnit } from './duration';
 import { NumberField } from './NumberField';
 

@@ -1,7 +1,7 @@
 import { IconFileSpreadsheet } from '@tabler/icons-react';
 
 import type { Answer } from '../api/problem';
-import { text } from '../text/en';
+import { text } from '../text/common';
 import { DownloadButton } from './DownloadButton';
 
 /** Saves a CSV file of the API as one for Excel, which in many languages reads CSV wrongly. */

@@ -1,6 +1,6 @@
 import { Center, Loader } from '@mantine/core';
 
-import { text } from '../text/en';
+import { text } from '../text/common';
 
 /** Holds the place of a page whose file or session is on its way. */
 export function Loading({ height = '50vh' }: { height?: string }) {

@@ -1,8 +1,8 @@
 import { Box, Group, Text } from '@mantine/core';
 
 import { formatCount } from '../format';
-import { text as shared } from '../text/en';
-import { poolText as text } from '../text/en-seats';
+import { text as shared } from '../text/common';
+import { poolText as text } from '../text/seats';
 
 export interface Pool {
   total_licenses: number;

@@ -1,7 +1,7 @@
 import { Group, SegmentedControl, Select, TextInput } from '@mantine/core';
 
 import { formatCount } from '../format';
-import { text } from '../text/en';
+import { text } from '../text/common';
 import { addDays, today } from './period';
 import { daysIn, fits, useRange } from './range';
 import type { Resolution } from './series';

@@ -2,7 +2,7 @@ import { Alert, Button, Group, Modal, Stack } from '@mantine/core';
 import { IconKey } from '@tabler/icons-react';
 import type { ReactNode } from 'react';
 
-import { text } from '../text/en';
+import { text } from '../text/common';
 import { Snippet } from './Snippet';
 
 /**

@@ -1,7 +1,7 @@
 import { ActionIcon, Box, CopyButton, Group, ScrollArea, Tooltip } from '@mantine/core';
 import { IconCheck, IconCopy } from '@tabler/icons-react';
 
-import { text } from '../text/en';
+import { text } from '../text/common';
 
 /** Text to copy: a value or a piece of a shell, as it is pasted. */
 export function Snippet({ children, label }: { children: string; label: string }) {

@@ -1,6 +1,6 @@
 import { Box, Group, Text } from '@mantine/core';
 
-import { text } from '../text/en';
+import { text } from '../text/common';
 
 type Mood = 'good' | 'warn' | 'bad' | 'quiet';
 

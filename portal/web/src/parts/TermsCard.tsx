@@ -1,6 +1,6 @@
 import { List } from '@mantine/core';
 
-import { seatsText as text } from '../text/en-seats';
+import { seatsText as text } from '../text/seats';
 import { Facts } from './Facts';
 import { meteringSentences, seatSentences, type TermsOfUse } from './seat-terms';
 

@@ -4,7 +4,7 @@ import { IconSearch, IconX } from '@tabler/icons-react';
 import { useState, type ReactNode } from 'react';
 import { useSearchParams } from 'react-router';
 
-import { text } from '../text/en';
+import { text } from '../text/common';
 
 /** One filter of a table; its name is that of the parameter in URL and API. */
 export interface Filter {

@@ -1,8 +1,9 @@
 import { Text, Tooltip } from '@mantine/core';
 import { useSyncExternalStore } from 'react';
 
-import { formatRelative, formatTime, formatUTC, locale } from '../format';
-import { text } from '../text/en';
+import { formatRelative, formatTime, formatUTC } from '../format';
+import { locale } from '../language';
+import { text } from '../text/common';
 
 // One clock for every time that is shown: it ticks twice a minute.
 const tickMillis = 30_000;

@@ -2,7 +2,7 @@ import { Button, Group, Skeleton, Stack, Table, Text, Title } from '@mantine/cor
 import { lazy, Suspense, useState, type ReactNode } from 'react';
 
 import { formatCount } from '../format';
-import { text } from '../text/en';
+import { text } from '../text/common';
 
 // recharts comes with the first chart, not with the first page.
 const Area = lazy(() => import('./ChartArea'));

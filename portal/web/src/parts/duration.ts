@@ -1,5 +1,5 @@
 import { formatCount } from '../format';
-import { seatsText as text } from '../text/en-seats';
+import { seatsText as text } from '../text/seats';
 
 /** The units of a length of time, in seconds. */
 export const timeUnits = { second: 1, minute: 60, hour: 3_600, day: 86_400 } as const;

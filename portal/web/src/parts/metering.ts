@@ -1,5 +1,5 @@
 import type { Schemas } from '../api/client';
-import { seatsText as text, unitsText } from '../text/en-seats';
+import { seatsText as text, unitsText } from '../text/seats';
 import { counted } from './duration';
 
 /** How a license's overage counts. Replies leave it out where that is by use, with nothing free. */

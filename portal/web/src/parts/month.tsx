@@ -3,7 +3,7 @@ import { IconAlertTriangle } from '@tabler/icons-react';
 import type { ReactNode } from 'react';
 
 import { formatMonth } from '../format';
-import { text } from '../text/en';
+import { text } from '../text/common';
 import { month } from './period';
 import { useFilters } from './UrlFilters';
 

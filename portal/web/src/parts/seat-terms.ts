@@ -1,6 +1,6 @@
 import type { Schemas } from '../api/client';
 import { formatCount } from '../format';
-import { seatsText as text, unitsText } from '../text/en-seats';
+import { seatsText as text, unitsText } from '../text/seats';
 import { formatDuration, timeUnits } from './duration';
 import { formatUses, unitOf } from './metering';
 

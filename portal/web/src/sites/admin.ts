@@ -1,7 +1,7 @@
 import { IconBuilding, IconBuildingStore, IconListCheck, IconReceipt, IconSend, IconServer2, IconShieldX } from '@tabler/icons-react';
 
 import type { SiteDefinition } from '../app/pages';
-import { adminText as text } from '../text/en-admin';
+import { adminText as text } from '../text/admin';
 
 /** The operators' portal, on the admin address. */
 export const definition: SiteDefinition = {

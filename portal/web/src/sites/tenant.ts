@@ -2,9 +2,9 @@ import { IconAdjustmentsHorizontal, IconBell, IconCoins, IconFingerprint, IconHo
 
 import { logInPages } from '../app/open-pages';
 import type { SiteDefinition } from '../app/pages';
-import { text } from '../text/en';
-import { navText as nav } from '../text/en-tenant-nav';
-import { webhooksText } from '../text/en-webhooks';
+import { text } from '../text/common';
+import { navText as nav } from '../text/tenant-nav';
+import { webhooksText } from '../text/webhooks';
 
 /** A customer's portal, on <tenant>.<domain>. */
 export const definition: SiteDefinition = {

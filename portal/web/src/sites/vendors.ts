@@ -2,11 +2,11 @@ import { IconBuilding, IconCertificate, IconChartBar, IconFileInvoice, IconKey, 
 
 import { logInPages } from '../app/open-pages';
 import type { SiteDefinition } from '../app/pages';
-import { text } from '../text/en';
-import { vendorText } from '../text/en-vendors';
-import { billingText } from '../text/en-vendors-billing';
-import { settingsText } from '../text/en-vendors-settings';
-import { webhooksText } from '../text/en-webhooks';
+import { text } from '../text/common';
+import { vendorText } from '../text/vendors';
+import { billingText } from '../text/vendors-billing';
+import { settingsText } from '../text/vendors-settings';
+import { webhooksText } from '../text/webhooks';
 
 /** The vendors' portal, on vendors.<domain> and white-label hosts. */
 export const definition: SiteDefinition = {

@@ -8,7 +8,7 @@ import { DataTable, type Column } from '../../parts/DataTable';
 import { PageHeader } from '../../parts/PageHeader';
 import { StatusBadge } from '../../parts/StatusBadge';
 import { When } from '../../parts/When';
-import { adminText } from '../../text/en-admin';
+import { adminText } from '../../text/admin';
 
 const text = adminText.audit;
 

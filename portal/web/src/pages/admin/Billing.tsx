@@ -8,7 +8,7 @@ import { PageHeader } from '../../parts/PageHeader';
 import { useSetFilters } from '../../parts/UrlFilters';
 import { useMonth } from '../../parts/month';
 import { Money } from '../../parts/numbers';
-import { adminText } from '../../text/en-admin';
+import { adminText } from '../../text/admin';
 import { formatBasisPoints } from './basis-points';
 import type { Fee, Share } from './data';
 import { planName } from './plan-name';

@@ -10,7 +10,7 @@ import { PageHeader } from '../../parts/PageHeader';
 import { Stat } from '../../parts/Stat';
 import { StatusBadge } from '../../parts/StatusBadge';
 import { Count } from '../../parts/numbers';
-import { adminText } from '../../text/en-admin';
+import { adminText } from '../../text/admin';
 import { groupName, largestLag, troubles, type Cluster as ClusterView, type Group, type Node } from './health';
 import { Past } from './Past';
 import { Replicas } from './Replicas';

@@ -7,7 +7,7 @@ import { PageHeader } from '../../parts/PageHeader';
 import { useFilters, useSetFilters } from '../../parts/UrlFilters';
 import { When } from '../../parts/When';
 import { Count } from '../../parts/numbers';
-import { adminText } from '../../text/en-admin';
+import { adminText } from '../../text/admin';
 import { useOutbox, type Outbox } from './data';
 import { groupName } from './health';
 import { wholeList } from './whole-list';

@@ -4,7 +4,7 @@ import { useState, type CSSProperties } from 'react';
 import { formatClock, formatTime } from '../../format';
 import { ChartCard } from '../../parts/charts';
 import { StatusBadge } from '../../parts/StatusBadge';
-import { adminText } from '../../text/en-admin';
+import { adminText } from '../../text/admin';
 import { useHistory } from './data';
 import { linesOf, type Bar, type Line } from './past';
 

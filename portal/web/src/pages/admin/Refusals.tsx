@@ -6,7 +6,7 @@ import { formatTime, formatUTC } from '../../format';
 import { DataTable, type Column } from '../../parts/DataTable';
 import { PageHeader } from '../../parts/PageHeader';
 import { Count } from '../../parts/numbers';
-import { adminText } from '../../text/en-admin';
+import { adminText } from '../../text/admin';
 import { wholeList } from './whole-list';
 
 const text = adminText.refusals;

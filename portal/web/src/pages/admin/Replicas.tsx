@@ -2,7 +2,7 @@ import { Text } from '@mantine/core';
 
 import { formatCount } from '../../format';
 import { StatusBadge } from '../../parts/StatusBadge';
-import { adminText } from '../../text/en-admin';
+import { adminText } from '../../text/admin';
 import { laggingEntries, lagOf, type Group, type Replica } from './health';
 
 const text = adminText.cluster;

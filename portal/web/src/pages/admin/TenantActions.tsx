@@ -7,8 +7,8 @@ import { useApi, useWrite } from '../../api/hooks';
 import { formatMoney } from '../../format';
 import { ConfirmByName } from '../../parts/ConfirmByName';
 import { ProblemAlert } from '../../parts/ProblemAlert';
-import { text as shared } from '../../text/en';
-import { adminText } from '../../text/en-admin';
+import { text as shared } from '../../text/common';
+import { adminText } from '../../text/admin';
 import type { Tenant } from './data';
 import { planName } from './plan-name';
 

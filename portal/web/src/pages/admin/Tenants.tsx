@@ -10,7 +10,7 @@ import { PageHeader } from '../../parts/PageHeader';
 import { ProblemAlert } from '../../parts/ProblemAlert';
 import { StatusBadge } from '../../parts/StatusBadge';
 import { When } from '../../parts/When';
-import { adminText } from '../../text/en-admin';
+import { adminText } from '../../text/admin';
 import { useTenantCounts, type Tenant } from './data';
 import { groupName } from './health';
 import { planName } from './plan-name';

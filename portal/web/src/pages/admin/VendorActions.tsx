@@ -8,8 +8,8 @@ import { type Typed } from '../../numbers';
 import { ConfirmByName } from '../../parts/ConfirmByName';
 import { NumberField } from '../../parts/NumberField';
 import { ProblemAlert } from '../../parts/ProblemAlert';
-import { text as shared } from '../../text/en';
-import { adminText } from '../../text/en-admin';
+import { text as shared } from '../../text/common';
+import { adminText } from '../../text/admin';
 import { formatBasisPoints } from './basis-points';
 import type { Vendor } from './data';
 

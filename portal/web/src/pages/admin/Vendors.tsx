@@ -6,8 +6,8 @@ import { DataTable, type Column } from '../../parts/DataTable';
 import { PageHeader } from '../../parts/PageHeader';
 import { StatusBadge } from '../../parts/StatusBadge';
 import { When } from '../../parts/When';
-import { text as shared } from '../../text/en';
-import { adminText } from '../../text/en-admin';
+import { text as shared } from '../../text/common';
+import { adminText } from '../../text/admin';
 import type { Vendor } from './data';
 import { VendorActions } from './VendorActions';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { adminText } from '../../text/en-admin';
+import { adminText } from '../../text/admin';
 
 const sources: Readonly<Record<string, string>> = import.meta.glob(['../../../../../api/admin*.go', '!**/*_test.go'], { query: '?raw', import: 'default', eager: true });
 

@@ -1,6 +1,6 @@
 import type { Schemas } from '../../api/client';
 import { formatCount } from '../../format';
-import { adminText } from '../../text/en-admin';
+import { adminText } from '../../text/admin';
 
 const text = adminText.cluster;
 

@@ -1,5 +1,5 @@
 import type { Schemas } from '../../api/client';
-import { adminText } from '../../text/en-admin';
+import { adminText } from '../../text/admin';
 import { groupName } from './health';
 
 const text = adminText.past;

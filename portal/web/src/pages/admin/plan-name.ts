@@ -1,4 +1,4 @@
-import { apexText } from '../../text/en-apex';
+import { apexText } from '../../text/apex';
 
 /** A plan as the price list names it. */
 export function planName(plan: string): string {

@@ -2,7 +2,7 @@ import { Box, Text } from '@mantine/core';
 import { IconArrowRight, IconBuildingStore, IconChartAreaLine, IconCpu, IconServer2 } from '@tabler/icons-react';
 import { Fragment } from 'react';
 
-import { apexText as text } from '../../text/en-apex';
+import { apexText as text } from '../../text/apex';
 import classes from './FlowPicture.module.css';
 
 const icons = [IconBuildingStore, IconServer2, IconCpu, IconChartAreaLine] as const;

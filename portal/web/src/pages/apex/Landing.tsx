@@ -6,8 +6,8 @@ import { Logo } from '../../app/Logo';
 import { SchemeSwitch } from '../../app/SchemeSwitch';
 import { usePageTitle } from '../../parts/PageHeader';
 import { hostURL } from '../../site';
-import { text as common } from '../../text/en';
-import { apexText as text } from '../../text/en-apex';
+import { text as common } from '../../text/common';
+import { apexText as text } from '../../text/apex';
 import { FlowPicture } from './FlowPicture';
 import { Plans } from './Plans';
 

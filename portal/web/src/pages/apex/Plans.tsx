@@ -4,7 +4,7 @@ import { Link } from 'react-router';
 import { usePlans, type Plan } from '../../api/plans';
 import { formatCount, formatMoney, formatSentence } from '../../format';
 import { ProblemAlert } from '../../parts/ProblemAlert';
-import { apexText as text } from '../../text/en-apex';
+import { apexText as text } from '../../text/apex';
 
 const planCards = 4;
 

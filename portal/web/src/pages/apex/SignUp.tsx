@@ -8,7 +8,7 @@ import { usePlans, type Plan } from '../../api/plans';
 import { formatCount } from '../../format';
 import { bindTo, FormProblem } from '../../parts/form';
 import { hostURL } from '../../site';
-import { apexText as text } from '../../text/en-apex';
+import { apexText as text } from '../../text/apex';
 import { OpenPage } from '../shared/OpenPage';
 import { CompanyFields, companyOf, companyPointers, emptyCompany, idOf, withDomain, type CompanyValues } from '../signup/CompanyFields';
 import { tokenOf, usePending, type Pending } from '../signup/pending';

@@ -13,8 +13,8 @@ import { FormProblem } from '../../parts/form';
 import { Loading } from '../../parts/Loading';
 import { ProblemAlert } from '../../parts/ProblemAlert';
 import { hasPasskeys } from '../../site';
-import { text } from '../../text/en';
-import { passkeysText } from '../../text/en-passkeys';
+import { text } from '../../text/common';
+import { passkeysText } from '../../text/passkeys';
 
 /** Asks for the proof that a write waits for, above whatever dialog began it. */
 export default function ConfirmIdentity() {

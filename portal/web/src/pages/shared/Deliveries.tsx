@@ -12,7 +12,7 @@ import { Snippet } from '../../parts/Snippet';
 import { StatusBadge } from '../../parts/StatusBadge';
 import { UrlFilters, useFilters } from '../../parts/UrlFilters';
 import { When } from '../../parts/When';
-import { webhooksText as text } from '../../text/en-webhooks';
+import { webhooksText as text } from '../../text/webhooks';
 
 type Delivery = Schemas['Delivery'];
 const filters = ['endpoint_id'] as const;

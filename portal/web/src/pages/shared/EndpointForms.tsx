@@ -8,8 +8,8 @@ import type { Problem } from '../../api/problem';
 import { ConfirmByName } from '../../parts/ConfirmByName';
 import { FormProblem } from '../../parts/form';
 import { site } from '../../site';
-import { text as shared } from '../../text/en';
-import { webhooksText as text } from '../../text/en-webhooks';
+import { text as shared } from '../../text/common';
+import { webhooksText as text } from '../../text/webhooks';
 
 type Endpoint = Schemas['Webhook'];
 type Kind = Schemas['EventKind'];

@@ -6,7 +6,7 @@ import { api } from '../../api/client';
 import { useWrite } from '../../api/hooks';
 import { FormProblem } from '../../parts/form';
 import { Snippet } from '../../parts/Snippet';
-import { text } from '../../text/en';
+import { text } from '../../text/common';
 
 /** Dark on white in both themes, with the four free modules around it that scanners need. */
 const codePixels = 192;

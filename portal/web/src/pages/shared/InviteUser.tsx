@@ -4,7 +4,7 @@ import { useForm } from '@mantine/form';
 import { api, type Schemas } from '../../api/client';
 import { useWrite } from '../../api/hooks';
 import { bindTo, FormProblem } from '../../parts/form';
-import { text } from '../../text/en';
+import { text } from '../../text/common';
 import { RoleSelect } from './RoleSelect';
 
 type Invitation = Schemas['Invitation'];

@@ -8,7 +8,7 @@ import { isNumber, type Typed } from '../../numbers';
 import { FormProblem } from '../../parts/form';
 import { NumberField } from '../../parts/NumberField';
 import { ProblemAlert } from '../../parts/ProblemAlert';
-import { text as shared } from '../../text/en';
+import { text as shared } from '../../text/common';
 
 const text = shared.loginRules;
 type Rules = Schemas['LoginRules'];

@@ -3,8 +3,8 @@ import { Stack, Text, Title } from '@mantine/core';
 import { notifyFailure } from '../../api/hooks';
 import { useSession } from '../../api/session';
 import { logOut } from '../../app/log-out';
-import { text } from '../../text/en';
-import { passkeysText } from '../../text/en-passkeys';
+import { text } from '../../text/common';
+import { passkeysText } from '../../text/passkeys';
 import { SetUpFactor } from './FactorModal';
 
 /** In place of every page: the account demands a second factor that its user does not have yet. */

@@ -3,7 +3,7 @@ import { Link } from 'react-router';
 
 import { useSession } from '../../api/session';
 import { PageHeader } from '../../parts/PageHeader';
-import { text } from '../../text/en';
+import { text } from '../../text/common';
 import { OpenPage } from './OpenPage';
 
 /** An address that is no page: inside the shell for who is logged in. */

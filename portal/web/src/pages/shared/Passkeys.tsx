@@ -9,8 +9,8 @@ import { FormProblem } from '../../parts/form';
 import { ProblemAlert } from '../../parts/ProblemAlert';
 import { When } from '../../parts/When';
 import { hasPasskeys } from '../../site';
-import { text as shared } from '../../text/en';
-import { passkeysText as text } from '../../text/en-passkeys';
+import { text as shared } from '../../text/common';
+import { passkeysText as text } from '../../text/passkeys';
 
 type Passkey = Schemas['Passkey'];
 

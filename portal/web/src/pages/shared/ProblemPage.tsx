@@ -6,7 +6,7 @@ import { api } from '../../api/client';
 import { useApi } from '../../api/hooks';
 import { isProblem } from '../../api/problem';
 import { ProblemAlert } from '../../parts/ProblemAlert';
-import { apexText as text } from '../../text/en-apex';
+import { apexText as text } from '../../text/apex';
 import { OpenPage } from './OpenPage';
 
 /** Where the type of a problem leads: what its code means, and what to do. */

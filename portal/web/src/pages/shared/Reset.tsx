@@ -6,7 +6,7 @@ import { Link } from 'react-router';
 import { api } from '../../api/client';
 import { useWrite } from '../../api/hooks';
 import { bindTo, FormProblem } from '../../parts/form';
-import { text } from '../../text/en';
+import { text } from '../../text/common';
 import { OpenPage } from './OpenPage';
 import { asksVendor, rememberedVendor, vendorMember } from './vendor-id';
 

@@ -3,7 +3,7 @@ import type { ReactNode } from 'react';
 
 import type { Schemas } from '../../api/client';
 import { useMay } from '../../api/session';
-import { text } from '../../text/en';
+import { text } from '../../text/common';
 
 type Role = Schemas['Role'];
 

@@ -4,7 +4,7 @@ import { api, type Schemas } from '../../api/client';
 import { useApi, useWrite } from '../../api/hooks';
 import { ProblemAlert } from '../../parts/ProblemAlert';
 import { When } from '../../parts/When';
-import { text } from '../../text/en';
+import { text } from '../../text/common';
 
 type Session = Schemas['SessionPage']['items'][number];
 

@@ -7,7 +7,7 @@ import { useWrite } from '../../api/hooks';
 import { useMay } from '../../api/session';
 import { ConfirmByName } from '../../parts/ConfirmByName';
 import { ProblemAlert } from '../../parts/ProblemAlert';
-import { text } from '../../text/en';
+import { text } from '../../text/common';
 import { RoleSelect } from './RoleSelect';
 
 type User = Schemas['User'];

@@ -11,7 +11,7 @@ import { PageHeader } from '../../parts/PageHeader';
 import { Restricted } from '../../parts/Restricted';
 import { StatusBadge } from '../../parts/StatusBadge';
 import { When } from '../../parts/When';
-import { text } from '../../text/en';
+import { text } from '../../text/common';
 import { InviteUser } from './InviteUser';
 import { UserActions } from './UserActions';
 

@@ -13,8 +13,8 @@ import { SecretOnce } from '../../parts/SecretOnce';
 import { StatusBadge } from '../../parts/StatusBadge';
 import { When } from '../../parts/When';
 import { site } from '../../site';
-import { text as shared } from '../../text/en';
-import { webhooksText as text } from '../../text/en-webhooks';
+import { text as shared } from '../../text/common';
+import { webhooksText as text } from '../../text/webhooks';
 import { Deliveries } from './Deliveries';
 import { EndpointActions, EndpointForm } from './EndpointForms';
 

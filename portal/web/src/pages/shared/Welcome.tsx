@@ -9,7 +9,7 @@ import { notifyFailure, useWrite } from '../../api/hooks';
 import { useSession } from '../../api/session';
 import { endSession } from '../../app/log-out';
 import { FormProblem } from '../../parts/form';
-import { text } from '../../text/en';
+import { text } from '../../text/common';
 import { OpenPage } from './OpenPage';
 import { rememberVendor } from './vendor-id';
 

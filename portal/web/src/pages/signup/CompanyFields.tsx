@@ -4,7 +4,7 @@ import { useMemo, type ReactNode } from 'react';
 import { countries } from '../../countries';
 import type { Filled, Schemas } from '../../api/client';
 import type { Bind } from '../../parts/form';
-import { apexText as text } from '../../text/en-apex';
+import { apexText as text } from '../../text/apex';
 
 export interface CompanyValues {
   company: Filled<Schemas['Company']>;

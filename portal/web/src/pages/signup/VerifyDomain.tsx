@@ -7,7 +7,7 @@ import { isProblem, unwrap, type Answer, type Problem } from '../../api/problem'
 import { ProblemAlert } from '../../parts/ProblemAlert';
 import { Snippet } from '../../parts/Snippet';
 import { When } from '../../parts/When';
-import { apexText as text } from '../../text/en-apex';
+import { apexText as text } from '../../text/apex';
 import { OpenPage } from '../shared/OpenPage';
 import { forgetPending, type Pending } from './pending';
 

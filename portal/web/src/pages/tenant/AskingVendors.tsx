@@ -8,7 +8,7 @@ import { formatCount, formatMoney } from '../../format';
 import { pricedUnit, unitOf } from '../../parts/metering';
 import { Notice } from '../../parts/Notice';
 import { meteringSentences, seatSentences } from '../../parts/seat-terms';
-import { askingText as text } from '../../text/en-tenant';
+import { askingText as text } from '../../text/tenant';
 
 type Vendor = Schemas['LinkedVendor'];
 

@@ -6,7 +6,7 @@ import { formatCount, formatMoney } from '../../format';
 import { Facts } from '../../parts/Facts';
 import { formatUses, unitOf } from '../../parts/metering';
 import { ProblemAlert } from '../../parts/ProblemAlert';
-import { costsText as text } from '../../text/en-tenant';
+import { costsText as text } from '../../text/tenant';
 import { useCapName, useLicenseOf, useSettings, type Cap } from './data';
 
 /** The tenant's own rules on overage, for those who may see its settings. */

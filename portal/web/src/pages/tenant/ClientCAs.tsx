@@ -10,7 +10,7 @@ import { ProblemAlert } from '../../parts/ProblemAlert';
 import { Restricted } from '../../parts/Restricted';
 import { StatusBadge } from '../../parts/StatusBadge';
 import { When } from '../../parts/When';
-import { clientCAsText as text } from '../../text/en-tenant-security';
+import { clientCAsText as text } from '../../text/tenant-security';
 
 type CA = Schemas['ClientCA'];
 

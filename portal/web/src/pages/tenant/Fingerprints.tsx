@@ -12,8 +12,8 @@ import { PageHeader } from '../../parts/PageHeader';
 import { StatusBadge } from '../../parts/StatusBadge';
 import { UrlFilters, useFilters, type Filter } from '../../parts/UrlFilters';
 import { When } from '../../parts/When';
-import { text as shared } from '../../text/en';
-import { fingerprintsText as text } from '../../text/en-tenant-security';
+import { text as shared } from '../../text/common';
+import { fingerprintsText as text } from '../../text/tenant-security';
 import { useAllKeys, useSettings, type Settings } from './data';
 
 type Fingerprint = Schemas['Fingerprint'];

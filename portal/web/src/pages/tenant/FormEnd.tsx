@@ -2,7 +2,7 @@ import { Button, Group, Text } from '@mantine/core';
 
 import type { Problem } from '../../api/problem';
 import { ProblemAlert } from '../../parts/ProblemAlert';
-import { text } from '../../text/en';
+import { text } from '../../text/common';
 
 /**
  * The refusal and the buttons of a dialog that changes one entry of a list. The API points into

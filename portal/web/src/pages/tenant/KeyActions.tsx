@@ -7,8 +7,8 @@ import { useWrite } from '../../api/hooks';
 import type { Answer } from '../../api/problem';
 import { ConfirmByName } from '../../parts/ConfirmByName';
 import { ProblemAlert } from '../../parts/ProblemAlert';
-import { text as shared } from '../../text/en';
-import { keysText as text } from '../../text/en-tenant';
+import { text as shared } from '../../text/common';
+import { keysText as text } from '../../text/tenant';
 import { areRates, RestrictionFields, toRestrictions, type RestrictionValues } from './RestrictionFields';
 import type { Key } from './data';
 

@@ -5,8 +5,8 @@ import { api, type Schemas } from '../../api/client';
 import { useWrite } from '../../api/hooks';
 import type { Answer } from '../../api/problem';
 import { ProblemAlert } from '../../parts/ProblemAlert';
-import { text as shared } from '../../text/en';
-import { keysText as text } from '../../text/en-tenant';
+import { text as shared } from '../../text/common';
+import { keysText as text } from '../../text/tenant';
 import { areRates, RestrictionFields, toRestrictions, type RestrictionValues } from './RestrictionFields';
 
 type Made = Schemas['GeneratedKey'];

@@ -11,8 +11,8 @@ import { DataTable, type Column } from '../../parts/DataTable';
 import { StatusBadge } from '../../parts/StatusBadge';
 import { When } from '../../parts/When';
 import { Count } from '../../parts/numbers';
-import { text as shared } from '../../text/en';
-import { tenantText as text } from '../../text/en-tenant';
+import { text as shared } from '../../text/common';
+import { tenantText as text } from '../../text/tenant';
 import type { License } from './data';
 
 type Lease = Schemas['Lease'];

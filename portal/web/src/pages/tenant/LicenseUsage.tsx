@@ -10,9 +10,9 @@ import { unitOf } from '../../parts/metering';
 import { Count } from '../../parts/numbers';
 import { useRange } from '../../parts/range';
 import { formatPeriod, seatsOver } from '../../parts/series';
-import { text as shared } from '../../text/en';
-import { unitsText } from '../../text/en-seats';
-import { tenantText as text } from '../../text/en-tenant';
+import { text as shared } from '../../text/common';
+import { unitsText } from '../../text/seats';
+import { tenantText as text } from '../../text/tenant';
 import type { License } from './data';
 
 /** What a license was used for: a chart over days that stand in the URL. */

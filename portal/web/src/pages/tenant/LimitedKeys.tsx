@@ -10,8 +10,8 @@ import { isNumber, type Typed } from '../../numbers';
 import { ConfirmByName } from '../../parts/ConfirmByName';
 import { Notice } from '../../parts/Notice';
 import { NumberField } from '../../parts/NumberField';
-import { text as shared } from '../../text/en';
-import { limitedText as text } from '../../text/en-tenant';
+import { text as shared } from '../../text/common';
+import { limitedText as text } from '../../text/tenant';
 import { useLimitedKeys, type LimitedKey } from './data';
 
 /** More notices than this would push the page out of sight. */

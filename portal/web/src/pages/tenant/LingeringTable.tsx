@@ -9,8 +9,8 @@ import { Clip } from '../../parts/Clip';
 import { DataTable, type Column } from '../../parts/DataTable';
 import { When } from '../../parts/When';
 import { Count } from '../../parts/numbers';
-import { tenantText } from '../../text/en-tenant';
-import { lingeringText as text } from '../../text/en-tenant-seats';
+import { tenantText } from '../../text/tenant';
+import { lingeringText as text } from '../../text/tenant-seats';
 import type { License } from './data';
 import { useSideList } from './shown-list';
 

@@ -12,8 +12,8 @@ import { ConfirmByName } from '../../parts/ConfirmByName';
 import { DataTable, type Column } from '../../parts/DataTable';
 import { formatDuration, timeUnits } from '../../parts/duration';
 import { useNow, When } from '../../parts/When';
-import { text as shared } from '../../text/en';
-import { namedText as text } from '../../text/en-tenant-seats';
+import { text as shared } from '../../text/common';
+import { namedText as text } from '../../text/tenant-seats';
 import { FormEnd } from './FormEnd';
 import { useSideList } from './shown-list';
 

@@ -5,7 +5,7 @@ import { useSearchParams } from 'react-router';
 import { useMay } from '../../api/session';
 import { Loading } from '../../parts/Loading';
 import { PageHeader } from '../../parts/PageHeader';
-import { settingsText as text } from '../../text/en-tenant-settings';
+import { settingsText as text } from '../../text/tenant-settings';
 
 const sections = {
   plan: lazy(() => import('./settings/Plan')),

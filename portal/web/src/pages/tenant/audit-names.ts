@@ -1,7 +1,7 @@
 import { formatSentence } from '../../format';
-import { activityText } from '../../text/en-activity';
-import { auditText as text } from '../../text/en-tenant';
-import { alertsText as alerts } from '../../text/en-tenant-security';
+import { activityText } from '../../text/activity';
+import { auditText as text } from '../../text/tenant';
+import { alertsText as alerts } from '../../text/tenant-security';
 
 // Followed by the rule that raised it.
 const alert = 'alert.';

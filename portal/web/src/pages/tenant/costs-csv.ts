@@ -1,4 +1,4 @@
-import { unitsText } from '../../text/en-seats';
+import { unitsText } from '../../text/seats';
 import type { Costs } from './data';
 import { decimalsOf } from './forecast';
 

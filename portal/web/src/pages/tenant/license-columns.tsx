@@ -9,7 +9,7 @@ import type { Column } from '../../parts/DataTable';
 import { PoolUse } from '../../parts/PoolBar';
 import { StatusBadge } from '../../parts/StatusBadge';
 import { Money } from '../../parts/numbers';
-import { tenantText as text } from '../../text/en-tenant';
+import { tenantText as text } from '../../text/tenant';
 import { useCostsByLicense, useVendorName, type License } from './data';
 
 export function licensePath(id: string): string {

@@ -1,6 +1,6 @@
 import { CopyIcon } from '../../parts/CopyIcon';
 import { site } from '../../site';
-import { tenantText } from '../../text/en-tenant';
+import { tenantText } from '../../text/tenant';
 
 const text = tenantText.licenses;
 

@@ -1,7 +1,7 @@
 import { Button } from '@mantine/core';
 
 import { hostURL } from '../../site';
-import { apexText as text } from '../../text/en-apex';
+import { apexText as text } from '../../text/apex';
 import { OpenPage } from '../shared/OpenPage';
 
 /** Shown at a host below the domain that no tenant has. */

@@ -15,7 +15,7 @@ import { daysIn, useRange, type Range } from '../../parts/range';
 import { RangeBar } from '../../parts/RangeBar';
 import { checkoutsOver, formatPeriod } from '../../parts/series';
 import { useFilters, useSetFilters } from '../../parts/UrlFilters';
-import { vendorText as text } from '../../text/en-vendors';
+import { vendorText as text } from '../../text/vendors';
 import { CustomerSelect } from './CustomerSelect';
 import { useProducts } from './data';
 import { LostDemand } from './LostDemand';

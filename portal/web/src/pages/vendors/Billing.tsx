@@ -7,7 +7,7 @@ import { ExcelButton } from '../../parts/ExcelButton';
 import { PageHeader } from '../../parts/PageHeader';
 import { firstDay, lastDay, month } from '../../parts/period';
 import { useFilters, useSetFilters } from '../../parts/UrlFilters';
-import { billingText as text } from '../../text/en-vendors-billing';
+import { billingText as text } from '../../text/vendors-billing';
 import { BillingTabs } from './BillingTabs';
 import { CustomerSelect } from './CustomerSelect';
 import { exportQuery } from './overage';

@@ -1,7 +1,7 @@
 import { Tabs } from '@mantine/core';
 import { useLocation, useNavigate } from 'react-router';
 
-import { billingText as text } from '../../text/en-vendors-billing';
+import { billingText as text } from '../../text/vendors-billing';
 
 const paths = { overage: '/billing', invoices: '/billing/invoices' } as const;
 

@@ -12,7 +12,7 @@ import { Restricted } from '../../parts/Restricted';
 import { StatusBadge } from '../../parts/StatusBadge';
 import { UrlFilters, useFilters, useSetFilters } from '../../parts/UrlFilters';
 import { When } from '../../parts/When';
-import { vendorText as text } from '../../text/en-vendors';
+import { vendorText as text } from '../../text/vendors';
 import { useSettings, type Customer, type FoundCustomer } from './data';
 
 export function customerPath(crm: string): string {

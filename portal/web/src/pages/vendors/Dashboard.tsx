@@ -12,8 +12,8 @@ import { month } from '../../parts/period';
 import { ProblemAlert } from '../../parts/ProblemAlert';
 import { Restricted } from '../../parts/Restricted';
 import { Stat } from '../../parts/Stat';
-import { text as shared } from '../../text/en';
-import { vendorText as text } from '../../text/en-vendors';
+import { text as shared } from '../../text/common';
+import { vendorText as text } from '../../text/vendors';
 import { useLicenses, type License } from './data';
 import { activeColumns, licensePath } from './license-columns';
 

@@ -1,6 +1,6 @@
 import { Autocomplete, SegmentedControl, SimpleGrid, TextInput } from '@mantine/core';
 
-import { vendorText as text } from '../../text/en-vendors';
+import { vendorText as text } from '../../text/vendors';
 import { CustomerSelect } from './CustomerSelect';
 import { useProducts } from './data';
 

@@ -3,7 +3,7 @@ import { IconCheck, IconClock } from '@tabler/icons-react';
 import { Link } from 'react-router';
 
 import type { Schemas } from '../../api/client';
-import { vendorText as text } from '../../text/en-vendors';
+import { vendorText as text } from '../../text/vendors';
 import { licensePath } from './license-columns';
 import { PackageLink } from './PackageLink';
 

@@ -13,7 +13,7 @@ import { Count, Money } from '../../parts/numbers';
 import { PageHeader } from '../../parts/PageHeader';
 import { ProblemAlert } from '../../parts/ProblemAlert';
 import { When } from '../../parts/When';
-import { billingText as text } from '../../text/en-vendors-billing';
+import { billingText as text } from '../../text/vendors-billing';
 import { customerPath } from './Customers';
 import type { Invoice as Kept } from './data';
 import { DeliveryState, InvoiceState, invoicePath } from './InvoiceTable';

@@ -8,7 +8,7 @@ import { DataTable, type Column } from '../../parts/DataTable';
 import { Money } from '../../parts/numbers';
 import { StatusBadge } from '../../parts/StatusBadge';
 import { When } from '../../parts/When';
-import { billingText as text } from '../../text/en-vendors-billing';
+import { billingText as text } from '../../text/vendors-billing';
 import type { Invoice } from './data';
 
 export function invoicePath(id: string): string {

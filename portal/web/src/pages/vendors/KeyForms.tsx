@@ -4,8 +4,8 @@ import { useState, type FormEvent } from 'react';
 import { api, type Schemas } from '../../api/client';
 import { useWrite } from '../../api/hooks';
 import { ProblemAlert } from '../../parts/ProblemAlert';
-import { text as shared } from '../../text/en';
-import { settingsText } from '../../text/en-vendors-settings';
+import { text as shared } from '../../text/common';
+import { settingsText } from '../../text/vendors-settings';
 
 const text = settingsText.keys;
 type Key = Schemas['Key'];

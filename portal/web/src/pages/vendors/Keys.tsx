@@ -14,8 +14,8 @@ import { SecretOnce } from '../../parts/SecretOnce';
 import { Snippet } from '../../parts/Snippet';
 import { StatusBadge } from '../../parts/StatusBadge';
 import { When } from '../../parts/When';
-import { text as shared } from '../../text/en';
-import { settingsText } from '../../text/en-vendors-settings';
+import { text as shared } from '../../text/common';
+import { settingsText } from '../../text/vendors-settings';
 import { GenerateKey, RotateKey } from './KeyForms';
 
 const text = settingsText.keys;

@@ -6,8 +6,8 @@ import { api } from '../../api/client';
 import { useWrite } from '../../api/hooks';
 import { useMay } from '../../api/session';
 import { ConfirmByName } from '../../parts/ConfirmByName';
-import { text as shared } from '../../text/en';
-import { vendorText as text } from '../../text/en-vendors';
+import { text as shared } from '../../text/common';
+import { vendorText as text } from '../../text/vendors';
 import { AmendLicense } from './AmendLicense';
 import type { License } from './data';
 

@@ -2,8 +2,8 @@ import { Box, Stack, Table, Text, Title } from '@mantine/core';
 
 import { formatCount } from '../../format';
 import type { Resolution } from '../../parts/series';
-import { text as shared } from '../../text/en';
-import { vendorText as text } from '../../text/en-vendors';
+import { text as shared } from '../../text/common';
+import { vendorText as text } from '../../text/vendors';
 import type { Usage } from './usage';
 import { hatched } from './UsageChart';
 

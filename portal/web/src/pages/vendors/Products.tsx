@@ -11,8 +11,8 @@ import { FormProblem } from '../../parts/form';
 import { PageHeader } from '../../parts/PageHeader';
 import { StatusBadge } from '../../parts/StatusBadge';
 import { When } from '../../parts/When';
-import { text as shared } from '../../text/en';
-import { settingsText } from '../../text/en-vendors-settings';
+import { text as shared } from '../../text/common';
+import { settingsText } from '../../text/vendors-settings';
 import type { Product } from './data';
 
 const text = settingsText.products;

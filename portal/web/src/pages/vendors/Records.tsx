@@ -17,9 +17,9 @@ import { PageHeader } from '../../parts/PageHeader';
 import { lastMonths, month } from '../../parts/period';
 import { useSetFilters } from '../../parts/UrlFilters';
 import { When } from '../../parts/When';
-import { text as shared } from '../../text/en';
-import { unitsText } from '../../text/en-seats';
-import { billingText as text } from '../../text/en-vendors-billing';
+import { text as shared } from '../../text/common';
+import { unitsText } from '../../text/seats';
+import { billingText as text } from '../../text/vendors-billing';
 import { useLicense } from './data';
 
 type Charged = Schemas['OverageRecord'];

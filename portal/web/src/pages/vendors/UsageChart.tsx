@@ -3,8 +3,8 @@ import { Box, Group, Stack, Table, Text } from '@mantine/core';
 import { formatCount } from '../../format';
 import { ChartCard } from '../../parts/charts';
 import type { Resolution } from '../../parts/series';
-import { text as shared } from '../../text/en';
-import { vendorText as text } from '../../text/en-vendors';
+import { text as shared } from '../../text/common';
+import { vendorText as text } from '../../text/vendors';
 import type { Usage } from './usage';
 
 const most = 12;

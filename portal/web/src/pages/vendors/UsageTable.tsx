@@ -4,7 +4,7 @@ import { Link } from 'react-router';
 import type { Problem } from '../../api/problem';
 import { DataTable, type Column } from '../../parts/DataTable';
 import { Count } from '../../parts/numbers';
-import { vendorText as text } from '../../text/en-vendors';
+import { vendorText as text } from '../../text/vendors';
 import { licensePath } from './license-columns';
 import type { Usage } from './usage';
 

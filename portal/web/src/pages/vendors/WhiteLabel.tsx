@@ -7,7 +7,7 @@ import { useMay } from '../../api/session';
 import { ProblemAlert } from '../../parts/ProblemAlert';
 import { Snippet } from '../../parts/Snippet';
 import { StatusBadge } from '../../parts/StatusBadge';
-import { settingsText } from '../../text/en-vendors-settings';
+import { settingsText } from '../../text/vendors-settings';
 import type { Settings } from './data';
 import { SettingsCard, useSettingsChange } from './Settings';
 

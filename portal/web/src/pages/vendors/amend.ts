@@ -1,7 +1,7 @@
 import type { Schemas } from '../../api/client';
 import { formatCount } from '../../format';
 import { isNumber } from '../../numbers';
-import { vendorText as text } from '../../text/en-vendors';
+import { vendorText as text } from '../../text/vendors';
 import type { Quantities } from './entitlement';
 import { bodyOf, type Terms } from './terms';
 

@@ -1,6 +1,6 @@
 import { formatCount } from '../../format';
 import { isNumber, type Typed } from '../../numbers';
-import { vendorText as text } from '../../text/en-vendors';
+import { vendorText as text } from '../../text/vendors';
 
 export interface Quantities {
   total: Typed;

@@ -8,7 +8,7 @@ import { formatUses, unitOf } from '../../parts/metering';
 import { Money } from '../../parts/numbers';
 import { PoolUse } from '../../parts/PoolBar';
 import { StatusBadge } from '../../parts/StatusBadge';
-import { vendorText as text } from '../../text/en-vendors';
+import { vendorText as text } from '../../text/vendors';
 import type { License } from './data';
 
 export function licensePath(id: string): string {

@@ -8,8 +8,8 @@ import { allUnits, unitOf, units, type Unit } from '../../parts/metering';
 import { NumberField } from '../../parts/NumberField';
 import { today } from '../../parts/period';
 import { meteringSentences } from '../../parts/seat-terms';
-import { unitsText } from '../../text/en-seats';
-import { vendorText as text } from '../../text/en-vendors';
+import { unitsText } from '../../text/seats';
+import { vendorText as text } from '../../text/vendors';
 import type { License } from './data';
 
 // The terms of docs/seats.md: how a license's seats are used, and how its overage counts.

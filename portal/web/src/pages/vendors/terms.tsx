@@ -7,7 +7,7 @@ import { decimalsOf, fitsCurrency, type Typed } from '../../numbers';
 import { pricedUnit } from '../../parts/metering';
 import { NumberField } from '../../parts/NumberField';
 import { addDays, today } from '../../parts/period';
-import { vendorText as text } from '../../text/en-vendors';
+import { vendorText as text } from '../../text/vendors';
 import type { License } from './data';
 import { meaningOf, wrongQuantities, type Quantities } from './entitlement';
 import { areSeatTerms, MeteringFields, seatBodyOf, seatTermsOf, shownSeatTerms, type SeatTerms } from './seat-terms';

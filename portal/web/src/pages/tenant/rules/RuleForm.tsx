@@ -2,7 +2,7 @@ import { Modal, NativeSelect, Select, Stack, Text, TextInput } from '@mantine/co
 import { useState, type FormEvent } from 'react';
 
 import { NumberField } from '../../../parts/NumberField';
-import { rulesText as text } from '../../../text/en-tenant-seats';
+import { rulesText as text } from '../../../text/tenant-seats';
 import { useAllKeys } from '../data';
 import { FormEnd } from '../FormEnd';
 import { useChangeRules, useGroups } from './data';

@@ -4,7 +4,7 @@ import { useState } from 'react';
 
 import { useMay } from '../../../api/session';
 import { ConfirmByName } from '../../../parts/ConfirmByName';
-import { rulesText as text } from '../../../text/en-tenant-seats';
+import { rulesText as text } from '../../../text/tenant-seats';
 import { useAllKeys } from '../data';
 import { useChangeRules } from './data';
 import { RuleForm } from './RuleForm';

@@ -4,7 +4,7 @@ import { Link } from 'react-router';
 import { useMay } from '../../../api/session';
 import { Facts } from '../../../parts/Facts';
 import { ProblemAlert } from '../../../parts/ProblemAlert';
-import { rulesText as text } from '../../../text/en-tenant-seats';
+import { rulesText as text } from '../../../text/tenant-seats';
 import { useRules } from './data';
 import { rulesPath, summaryOf } from './rules';
 

@@ -4,7 +4,7 @@ import { Link, useNavigate, useSearchParams } from 'react-router';
 
 import { DataTable, type Column } from '../../../parts/DataTable';
 import { PageHeader } from '../../../parts/PageHeader';
-import { rulesText as text } from '../../../text/en-tenant-seats';
+import { rulesText as text } from '../../../text/tenant-seats';
 import { useLicenses } from '../data';
 import { noLicenses } from '../no-licenses';
 import { useShownList } from '../shown-list';

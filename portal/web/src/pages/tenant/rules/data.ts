@@ -5,7 +5,7 @@ import { api, type Schemas } from '../../../api/client';
 import { useApi, useWrite } from '../../../api/hooks';
 import { Problem, unwrap } from '../../../api/problem';
 import { walk } from '../../../api/walk';
-import { rulesText as text } from '../../../text/en-tenant-seats';
+import { rulesText as text } from '../../../text/tenant-seats';
 import { useLicenses } from '../data';
 import type { Change, Rules } from './rules';
 

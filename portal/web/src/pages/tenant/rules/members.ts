@@ -1,6 +1,6 @@
 import type { Problem } from '../../../api/problem';
 import { formatCount } from '../../../format';
-import { groupsText as text } from '../../../text/en-tenant-seats';
+import { groupsText as text } from '../../../text/tenant-seats';
 import type { Group } from './data';
 import { kinds, type Rules } from './rules';
 

@@ -2,7 +2,7 @@ import type { Schemas } from '../../../api/client';
 import { formatCount } from '../../../format';
 import { isNumber, type Typed } from '../../../numbers';
 import { formatDuration } from '../../../parts/duration';
-import { rulesText as text } from '../../../text/en-tenant-seats';
+import { rulesText as text } from '../../../text/tenant-seats';
 
 // A product's seat rules (docs/seats.md): how each is read, typed and put among the others.
 

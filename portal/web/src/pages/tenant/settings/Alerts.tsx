@@ -7,7 +7,7 @@ import type { Answer } from '../../../api/problem';
 import { useMay } from '../../../api/session';
 import { FormProblem } from '../../../parts/form';
 import { ProblemAlert } from '../../../parts/ProblemAlert';
-import { alertsText } from '../../../text/en-tenant-security';
+import { alertsText } from '../../../text/tenant-security';
 import { useSettings, type Settings } from '../data';
 
 const text = alertsText.settings;

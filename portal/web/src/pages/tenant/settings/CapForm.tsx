@@ -6,9 +6,9 @@ import { decimalsOf, fitsCurrency, isNumber, type Typed } from '../../../numbers
 import { unitOf } from '../../../parts/metering';
 import { NumberField } from '../../../parts/NumberField';
 import { ProblemAlert } from '../../../parts/ProblemAlert';
-import { text as shared } from '../../../text/en';
-import { unitsText } from '../../../text/en-seats';
-import { settingsText } from '../../../text/en-tenant-settings';
+import { text as shared } from '../../../text/common';
+import { unitsText } from '../../../text/seats';
+import { settingsText } from '../../../text/tenant-settings';
 import { useAllKeys, useLicenseOf, useLicenses, type Cap } from '../data';
 import { capId, toChange, useChangeRules } from './caps';
 

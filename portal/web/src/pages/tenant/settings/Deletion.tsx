@@ -8,7 +8,7 @@ import { ConfirmByName } from '../../../parts/ConfirmByName';
 import { ProblemAlert } from '../../../parts/ProblemAlert';
 import { When } from '../../../parts/When';
 import { site } from '../../../site';
-import { settingsText } from '../../../text/en-tenant-settings';
+import { settingsText } from '../../../text/tenant-settings';
 
 const text = settingsText.deletion;
 const stale = ['deletion', 'plan', 'licenses'];

@@ -12,8 +12,8 @@ import { Facts } from '../../../parts/Facts';
 import { ProblemAlert } from '../../../parts/ProblemAlert';
 import { StatusBadge } from '../../../parts/StatusBadge';
 import { hostURL, site } from '../../../site';
-import { text as shared } from '../../../text/en';
-import { settingsText } from '../../../text/en-tenant-settings';
+import { text as shared } from '../../../text/common';
+import { settingsText } from '../../../text/tenant-settings';
 import { useShownList } from '../shown-list';
 
 const text = settingsText.plan;

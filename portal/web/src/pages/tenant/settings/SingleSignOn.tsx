@@ -14,8 +14,8 @@ import { ProblemAlert } from '../../../parts/ProblemAlert';
 import { Snippet } from '../../../parts/Snippet';
 import { When } from '../../../parts/When';
 import { hostURL, site } from '../../../site';
-import { text as shared } from '../../../text/en';
-import { settingsText } from '../../../text/en-tenant-settings';
+import { text as shared } from '../../../text/common';
+import { settingsText } from '../../../text/tenant-settings';
 import { useTenantPlan } from './Plan';
 
 const text = settingsText.sso;

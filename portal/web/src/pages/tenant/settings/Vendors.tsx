@@ -9,8 +9,8 @@ import { ConfirmByName } from '../../../parts/ConfirmByName';
 import { DataTable, type Column } from '../../../parts/DataTable';
 import { StatusBadge } from '../../../parts/StatusBadge';
 import { When } from '../../../parts/When';
-import { text as shared } from '../../../text/en';
-import { settingsText } from '../../../text/en-tenant-settings';
+import { text as shared } from '../../../text/common';
+import { settingsText } from '../../../text/tenant-settings';
 import { AskingVendors } from '../AskingVendors';
 
 const text = settingsText.vendors;

@@ -1,5 +1,4 @@
-// Every text that all portals share. Texts of one site alone stand beside it
-// (en-tenant.ts, en-vendors.ts, en-apex.ts, en-admin.ts), and those of webhooks.
+// Texts that all portals share. Those of one site or subject stand beside this file.
 
 export const text = {
   product: 'cloudlicenses',
