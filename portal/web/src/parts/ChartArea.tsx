@@ -4,21 +4,13 @@ import { Area, Bar, CartesianGrid, ComposedChart, Legend, ReferenceLine, Respons
 
 import { formatCount } from '../format';
 import { text } from '../text/common';
+import { axis, legend, tooltip, widestBar } from './chart-style';
 import { chartHeight, stripHeight, type UsePoint } from './charts';
 
 // More points than this are drawn as an area: bars would be hairlines.
 const mostBars = 62;
-const widestBar = 32;
 const margin = { right: 12, left: 0 };
 const axisWidth = 52;
-const axis = { fill: 'var(--mantine-color-dimmed)', fontSize: 12 };
-
-const tooltip = {
-  formatter: (value: unknown) => formatCount(Number(value)),
-  contentStyle: { background: 'var(--portal-card)', border: '1px solid var(--mantine-color-default-border)', borderRadius: 8, fontSize: 13 },
-  labelStyle: { color: 'var(--mantine-color-text)' },
-  itemStyle: { color: 'var(--mantine-color-text)' },
-};
 
 /** Drawn by AreaCommitOverage alone, which says the same as a table. */
 export default function ChartArea({ points, capacity, unit, formatAt, turnedAway }: {
@@ -39,7 +31,7 @@ export default function ChartArea({ points, capacity, unit, formatAt, turnedAway
           <YAxis allowDecimals={false} tick={axis} tickFormatter={formatCount} tickLine={false} axisLine={false} width={axisWidth}
             label={{ value: unit, angle: -90, position: 'insideLeft', style: { ...axis, textAnchor: 'middle' } }} />
           <Tooltip {...tooltip} labelFormatter={(at) => formatAt(String(at))} />
-          <Legend iconType="square" iconSize={10} formatter={(name: string) => <span style={{ color: 'var(--mantine-color-text)', fontSize: 13 }}>{name}</span>} />
+          <Legend {...legend} />
           {bars && <Bar dataKey="commit" name={text.chart.commit} stackId="use" fill="var(--portal-commit)" maxBarSize={widestBar} isAnimationActive={false} />}
           {bars && <Bar dataKey="overage" name={text.chart.overage} stackId="use" fill="var(--portal-overage)" maxBarSize={widestBar} isAnimationActive={false} />}
           {!bars && <Area type="step" dataKey="commit" name={text.chart.commit} stackId="use" stroke="var(--portal-commit)" fill="var(--portal-commit)" fillOpacity={0.35} isAnimationActive={false} />}

@@ -1,11 +1,13 @@
-import { Button, Group, Skeleton, Stack, Table, Text, Title } from '@mantine/core';
+import { Button, Center, Group, Skeleton, Stack, Table, Text, Title } from '@mantine/core';
 import { lazy, Suspense, useState, type ReactNode } from 'react';
 
-import { formatCount } from '../format';
+import { formatCount, formatMoney, formatMonth } from '../format';
+import { chartText } from '../text/charts';
 import { text } from '../text/common';
 
 // recharts comes with the first chart, not with the first page.
 const Area = lazy(() => import('./ChartArea'));
+const Months = lazy(() => import('./ChartMonths'));
 
 /** A period: seats in use at the most, or checkouts, and people who found no seat. */
 export interface UsePoint {
@@ -17,12 +19,13 @@ export interface UsePoint {
 }
 
 /** A chart with its name, and the same numbers as a table. */
-export function ChartCard({ title, children, table }: { title: string; children: ReactNode; table: ReactNode }) {
+export function ChartCard({ title, aside, children, table }: { title: string; aside?: ReactNode; children: ReactNode; table: ReactNode }) {
   const [asTable, setAsTable] = useState(false);
   return (
     <Stack className="card" p="md" gap="sm" component="section" aria-label={title}>
-      <Group justify="space-between">
-        <Title order={2} size="h3">{title}</Title>
+      <Group gap="xs">
+        <Title order={2} size="h3" flex={1}>{title}</Title>
+        {aside}
         <Button size="compact-xs" variant="subtle" onClick={() => setAsTable(!asTable)}>{asTable ? text.chart.asChart : text.chart.asTable}</Button>
       </Group>
       {asTable ? table : children}
@@ -72,6 +75,48 @@ export function AreaCommitOverage({ title, points, capacity, unit = text.chart.s
           <Area points={points} capacity={capacity} unit={unit} formatAt={formatAt} turnedAway={turnedAway} />
         </Suspense>
       )}
+    </ChartCard>
+  );
+}
+
+/** What a month came to, as the API sums it. */
+export interface MoneyPoint {
+  /** YYYY-MM. */
+  month: string;
+  commit: number;
+  overage: number;
+  total: number;
+}
+
+/** Commit fees below overage, a bar for each month, in one currency. Without points they are still being read. */
+export function MonthlyMoney({ title, points, currency, aside }: { title: string; points: readonly MoneyPoint[] | undefined; currency: string; aside?: ReactNode }) {
+  const table = (
+    <Table.ScrollContainer minWidth={320} type="native" tabIndex={0} role="group" aria-label={title}>
+      <Table className="num" striped>
+        <Table.Thead>
+          <Table.Tr>
+            <Table.Th>{chartText.month}</Table.Th>
+            {[chartText.fees, chartText.overage, chartText.total].map((name) => <Table.Th key={name} ta="right">{name}</Table.Th>)}
+          </Table.Tr>
+        </Table.Thead>
+        <Table.Tbody>
+          {points?.toReversed().map((p) => (
+            <Table.Tr key={p.month}>
+              <Table.Th scope="row" fw={400}>{formatMonth(p.month)}</Table.Th>
+              {[p.commit, p.overage, p.total].map((amount, i) => <Table.Td key={i} ta="right">{formatMoney(amount, currency)}</Table.Td>)}
+            </Table.Tr>
+          ))}
+        </Table.Tbody>
+      </Table>
+    </Table.ScrollContainer>
+  );
+  const waiting = <Skeleton h={chartHeight} />;
+  const charged = points?.some((p) => p.commit !== 0 || p.overage !== 0);
+  return (
+    <ChartCard title={title} aside={aside} table={table}>
+      {points === undefined && waiting}
+      {charged === false && <Center h={chartHeight}><Text c="dimmed" size="sm">{chartText.empty}</Text></Center>}
+      {points !== undefined && charged === true && <Suspense fallback={waiting}><Months points={points} currency={currency} /></Suspense>}
     </ChartCard>
   );
 }
