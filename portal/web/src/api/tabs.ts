@@ -1,6 +1,8 @@
 // The tabs of a browser share one cookie: who logs in or out in one of them
 // does so in all. A tab that shows another person's data begins anew.
 
+import { forgetDrafts } from './drafts';
+
 const channel = typeof BroadcastChannel === 'undefined' ? undefined : new BroadcastChannel('cloudlicenses.session');
 
 /** Whose data this tab shows; null: nobody's. */
@@ -22,6 +24,7 @@ export function sessionRead(user: string): void {
 export function followTabs(onReturn: () => void): void {
   channel?.addEventListener('message', ({ data }: MessageEvent<unknown>) => {
     const user = typeof data === 'string' ? data : null;
+    if (user === null) forgetDrafts();
     if (shown !== null && shown !== user) window.location.reload();
     else if (user !== null) onReturn();
   });

@@ -1,4 +1,5 @@
 import { api, operatorToken } from '../api/client';
+import { forgetDrafts } from '../api/drafts';
 import { meKey, queryClient } from '../api/hooks';
 import { isProblem, unwrap } from '../api/problem';
 import { announceSession } from '../api/tabs';
@@ -30,5 +31,6 @@ export async function endSession(): Promise<void> {
 /** Logs out, and leaves no page to come back to. */
 export async function logOut(): Promise<void> {
   await endSession();
+  forgetDrafts();
   window.location.replace('/login');
 }

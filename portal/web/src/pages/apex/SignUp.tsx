@@ -6,6 +6,7 @@ import { api, type Schemas } from '../../api/client';
 import { useWrite } from '../../api/hooks';
 import { usePlans, type Plan } from '../../api/plans';
 import { formatCount } from '../../format';
+import { useDraft } from '../../parts/draft';
 import { bindTo, FormProblem } from '../../parts/form';
 import { hostURL } from '../../site';
 import { apexText as text } from '../../text/apex';
@@ -41,14 +42,17 @@ function Register({ onRegistered }: { onRegistered: (pending: Pending) => void }
   const [params] = useSearchParams();
   const plans = usePlans().data?.items ?? [];
   const wanted = (Object.keys(text.plans.names) as PlanName[]).find((name) => name === params.get('plan')) ?? 'free';
-  const form = useForm<Values>({ transformValues: withDomain, initialValues: { ...emptyCompany, tenant: { id: '', region: 'eu-central', plan: wanted } } });
+  const [draft, keep, forget] = useDraft<Values>(`sign-up ${wanted}`, () => ({ ...emptyCompany, tenant: { id: '', region: 'eu-central', plan: wanted } }));
+  const form = useForm<Values>({ transformValues: withDomain, initialValues: draft, onValuesChange: keep });
   const register = useWrite(
     ({ company, tenant, admin }: Values) => api.POST('/api/v1/tenants/register', { body: { company: companyOf(company), tenant, admin } }),
     {
       failed: 'self',
       open: true,
-      onSuccess: ({ tenant_id, verification: { dns_record } }, { company, admin }) =>
-        onRegistered({ id: tenant_id, domain: company.domain, email: admin.email, recordName: dns_record.name, recordValue: dns_record.value }),
+      onSuccess: ({ tenant_id, verification: { dns_record } }, { company, admin }) => {
+        forget();
+        onRegistered({ id: tenant_id, domain: company.domain, email: admin.email, recordName: dns_record.name, recordValue: dns_record.value });
+      },
     },
   );
   const { error } = register;

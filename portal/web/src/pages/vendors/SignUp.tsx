@@ -4,6 +4,7 @@ import { Link } from 'react-router';
 
 import { api, type Schemas } from '../../api/client';
 import { useWrite } from '../../api/hooks';
+import { useDraft } from '../../parts/draft';
 import { bindTo, FormProblem } from '../../parts/form';
 import { text as common } from '../../text/common';
 import { apexText as text } from '../../text/apex';
@@ -35,13 +36,15 @@ function vendorOf({ license_prefix, ...vendor }: Values['vendor']): Schemas['Ven
 }
 
 function Register({ onRegistered }: { onRegistered: (pending: Pending) => void }) {
-  const form = useForm<Values>({ transformValues: withDomain, initialValues: { ...emptyCompany, vendor: { id: '', region: 'eu-central', license_prefix: '' } } });
+  const [draft, keep, forget] = useDraft<Values>('sign-up', () => ({ ...emptyCompany, vendor: { id: '', region: 'eu-central', license_prefix: '' } }));
+  const form = useForm<Values>({ transformValues: withDomain, initialValues: draft, onValuesChange: keep });
   const register = useWrite(
     ({ company, vendor, admin }: Values) => api.POST('/api/v1/vendors/register', { body: { company: companyOf(company), vendor: vendorOf(vendor), admin } }),
     {
       failed: 'self',
       open: true,
       onSuccess: ({ vendor_id, verification: { dns_record } }, { company, admin }) => {
+        forget();
         rememberVendor(vendor_id);
         onRegistered({ id: vendor_id, domain: company.domain, email: admin.email, recordName: dns_record.name, recordValue: dns_record.value });
       },
