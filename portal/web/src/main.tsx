@@ -11,7 +11,7 @@ import { App } from './app/App';
 import { renew, watchParts } from './app/new-version';
 import type { SiteDefinition } from './app/pages';
 import { site } from './site';
-import { text } from './text/common';
+import { entryText as text } from './text/entry';
 
 const definitions: Readonly<Record<typeof site.name, () => Promise<{ definition: SiteDefinition }>>> = {
   tenant: () => import('./sites/tenant'),

@@ -1,5 +1,7 @@
 import { createTheme, type CSSVariablesResolver, type MantineColorsTuple } from '@mantine/core';
 
+import { entryText as text } from './text/entry';
+
 const accent: MantineColorsTuple = [
   '#eef2ff', '#dfe5fd', '#bcc8fa', '#94a7f6', '#7189f2', '#566fee', '#4a60e6', '#3f51d3', '#3646b3', '#2c3a92',
 ];
@@ -31,9 +33,9 @@ export const theme = createTheme({
   components: {
     Card: { defaultProps: { withBorder: true, padding: 'md' } },
     // Mantine's <header> in a dialog would be a second banner of the page.
-    Modal: { defaultProps: { centered: true, attributes: { header: { role: 'none' } }, overlayProps: { backgroundOpacity: 0.4 }, closeButtonProps: { 'aria-label': 'Close' } } },
-    Drawer: { defaultProps: { attributes: { header: { role: 'none' } }, closeButtonProps: { 'aria-label': 'Close' } } },
-    Notification: { defaultProps: { closeButtonProps: { 'aria-label': 'Dismiss' } } },
+    Modal: { defaultProps: { centered: true, attributes: { header: { role: 'none' } }, overlayProps: { backgroundOpacity: 0.4 }, closeButtonProps: { 'aria-label': text.close } } },
+    Drawer: { defaultProps: { attributes: { header: { role: 'none' } }, closeButtonProps: { 'aria-label': text.close } } },
+    Notification: { defaultProps: { closeButtonProps: { 'aria-label': text.dismiss } } },
     Tooltip: { defaultProps: { events: { hover: true, focus: true, touch: true }, openDelay: 250 } },
     Fieldset: { defaultProps: { mx: 0 } },
     Anchor: { defaultProps: { underline: 'hover' } },

@@ -1,5 +1,5 @@
 import { formatSentence } from '../format';
-import { text } from '../text/common';
+import { entryText as text } from '../text/entry';
 import type { Schemas } from './client';
 
 /** A problem of the API, or one with a code of the portal's own. */

@@ -5,7 +5,7 @@ import { useRouteError } from 'react-router';
 
 import { EmptyState } from '../parts/EmptyState';
 import { Loading } from '../parts/Loading';
-import { text } from '../text/common';
+import { entryText as text } from '../text/entry';
 import { useMissingPart } from './new-version';
 
 const reload = (): void => window.location.reload();

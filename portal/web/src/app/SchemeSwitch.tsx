@@ -1,7 +1,7 @@
 import { ActionIcon, useMantineColorScheme } from '@mantine/core';
 import { IconDeviceDesktop, IconMoon, IconSun } from '@tabler/icons-react';
 
-import { text } from '../text/common';
+import { entryText as text } from '../text/entry';
 
 const schemes = [
   { value: 'light', Icon: IconSun },
@@ -15,7 +15,7 @@ export function SchemeSwitch() {
   const at = Math.max(0, schemes.findIndex((s) => s.value === colorScheme));
   const { value, Icon } = schemes[at] ?? schemes[0];
   const next = schemes[(at + 1) % schemes.length] ?? schemes[0];
-  const label = text.shell.scheme.label(text.shell.scheme[value], text.shell.scheme[next.value]);
+  const label = text.scheme.label(text.scheme[value], text.scheme[next.value]);
   return (
     <ActionIcon variant="default" size="lg" aria-label={label} title={label} onClick={() => setColorScheme(next.value)}>
       <Icon size={18} stroke={1.6} />

@@ -1,8 +1,8 @@
 import { Center, Loader } from '@mantine/core';
 
-import { text } from '../text/common';
+import { entryText as text } from '../text/entry';
 
 /** Holds the place of a page whose file or session is on its way. */
 export function Loading({ height = '50vh' }: { height?: string }) {
-  return <Center h={height} role="status" aria-label={text.shell.loading}><Loader size="sm" /></Center>;
+  return <Center h={height} role="status" aria-label={text.loading}><Loader size="sm" /></Center>;
 }

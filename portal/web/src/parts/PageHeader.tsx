@@ -3,7 +3,7 @@ import { useDocumentTitle } from '@mantine/hooks';
 import type { ReactNode } from 'react';
 
 import { useSession } from '../api/session';
-import { text } from '../text/common';
+import { entryText as text } from '../text/entry';
 
 export function usePageTitle(title: string): void {
   const session = useSession().data;

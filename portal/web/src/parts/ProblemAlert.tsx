@@ -3,7 +3,7 @@ import { IconAlertCircle } from '@tabler/icons-react';
 
 import { Problem } from '../api/problem';
 import { site } from '../site';
-import { text } from '../text/common';
+import { entryText as text } from '../text/entry';
 import { CopyIcon } from './CopyIcon';
 
 // A vendor meets its customer's limits, and cannot lift them.

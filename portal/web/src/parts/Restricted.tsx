@@ -2,7 +2,7 @@ import { IconLock } from '@tabler/icons-react';
 import type { ReactNode } from 'react';
 
 import { useMay, type Permission } from '../api/session';
-import { text } from '../text/common';
+import { entryText as text } from '../text/entry';
 import { EmptyState } from './EmptyState';
 
 /** Shows its children to those alone whose role allows it. */

@@ -2,9 +2,7 @@ import { IconAdjustmentsHorizontal, IconBell, IconCoins, IconFingerprint, IconHo
 
 import { logInPages } from '../app/open-pages';
 import type { SiteDefinition } from '../app/pages';
-import { text } from '../text/common';
 import { navText as nav } from '../text/tenant-nav';
-import { webhooksText } from '../text/webhooks';
 
 /** A customer's portal, on <tenant>.<domain>. */
 export const definition: SiteDefinition = {
@@ -20,14 +18,14 @@ export const definition: SiteDefinition = {
     { path: 'fingerprints', permission: 'view_fingerprints', nav: { label: nav.fingerprints, icon: IconFingerprint }, load: () => import('../pages/tenant/Fingerprints') },
     { path: 'alerts', permission: 'view_alerts', nav: { label: nav.alerts, icon: IconBell }, load: () => import('../pages/tenant/Alerts') },
     { path: 'costs', permission: 'view_costs', nav: { label: nav.costs, icon: IconCoins }, load: () => import('../pages/tenant/Costs') },
-    { path: 'users', permission: 'view_users', nav: { label: text.users.nav, icon: IconUsers }, load: () => import('../pages/shared/Users') },
+    { path: 'users', permission: 'view_users', nav: { label: nav.users, icon: IconUsers }, load: () => import('../pages/shared/Users') },
     { path: 'audit', permission: 'view_audit', nav: { label: nav.audit, icon: IconListSearch }, load: () => import('../pages/tenant/Audit') },
-    { path: 'webhooks', permission: 'view_settings', nav: { label: webhooksText.nav, icon: IconWebhook }, load: () => import('../pages/shared/Webhooks') },
+    { path: 'webhooks', permission: 'view_settings', nav: { label: nav.webhooks, icon: IconWebhook }, load: () => import('../pages/shared/Webhooks') },
     { path: 'settings', permission: 'view_settings', nav: { label: nav.settings, icon: IconSettings }, load: () => import('../pages/tenant/Settings') },
     { path: 'account', load: () => import('../pages/shared/Account') },
   ],
   actions: [
     { id: 'generate-key', label: nav.generateKey, icon: IconKey, permission: 'manage_keys', to: '/keys?new=1' },
-    { id: 'invite', label: text.users.invite, icon: IconUserPlus, permission: 'manage_users', to: '/users?invite=1' },
+    { id: 'invite', label: nav.invite, icon: IconUserPlus, permission: 'manage_users', to: '/users?invite=1' },
   ],
 };

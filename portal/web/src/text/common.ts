@@ -1,12 +1,14 @@
 // Texts that all portals share. Those of one site or subject stand beside this file.
 
+import { entryText } from './entry';
+
 export const text = {
-  product: 'cloudlicenses',
+  ...entryText,
   sites: { apex: 'Sign-up', tenant: 'License portal', vendors: 'Vendor portal', admin: 'Operators', unknown: 'Unknown host' },
   excel: 'Download Excel',
 
   shell: {
-    skip: 'Skip to content',
+    skip: entryText.skip,
     navigation: 'Main navigation',
     openNavigation: 'Open navigation',
     closeNavigation: 'Close navigation',
@@ -15,18 +17,12 @@ export const text = {
     searchEmpty: 'Nothing found. Try the name of a page.',
     pages: 'Pages',
     actions: 'Actions',
-    scheme: {
-      label: (now: string, next: string) => `Color scheme: ${now}. Switch to: ${next}`,
-      light: 'Light',
-      dark: 'Dark',
-      auto: 'System',
-    },
     account: 'Your account',
     accountMenu: (name: string) => `Account of ${name}`,
     password: 'Change password',
     passwordMailed: (email: string) => `A link to set a new password is on its way to ${email}.`,
     logout: 'Log out',
-    loading: 'Loading',
+    loading: entryText.loading,
   },
 
   live: {
@@ -59,32 +55,6 @@ export const text = {
   suspended: {
     title: 'Your company is suspended',
     text: 'New checkouts are refused. Existing leases keep working. Contact the platform’s operator.',
-  },
-
-  login: {
-    title: 'Log in',
-    tenant: (company: string) => `Log in to ${company}`,
-    vendors: 'Log in to the vendor portal',
-    admin: 'Operator login',
-    vendorId: 'Vendor ID',
-    vendorIdHint: 'The ID your company signed up with, such as vector-de.',
-    email: 'E-mail address',
-    password: 'Password',
-    submit: 'Log in', passkey: 'Log in with a passkey', vendorIdMissing: 'Enter your vendor ID first.',
-    sso: (name: string) => `Log in with ${name}`,
-    or: 'or with your password',
-    ownersOnly: 'passwords are for owners only',
-    forgot: 'Forgot your password?',
-    totpTitle: 'Second factor',
-    totpText: 'Enter the six digits that your authenticator app shows.',
-    totp: 'Code',
-    totpWrong: 'That code is wrong or has expired. Enter the current one.',
-    back: 'Back',
-    token: 'Operator token',
-    tokenHint: 'Your own, or the first one from admin.token in any node’s data folder. It is kept until you log out or close this tab.',
-    tokenWrong: 'This token is unknown, expired or revoked.',
-    noAccount: 'No account yet?',
-    vendorSignUp: 'Sign up as a vendor',
   },
 
   welcome: {
@@ -174,46 +144,6 @@ export const text = {
     text: 'The address may be mistyped, or the page has moved.',
     home: 'Go home',
   },
-  crash: {
-    title: 'Something went wrong',
-    text: 'This is our fault, not yours. Reload the page. If that does not help, contact support.',
-    reload: 'Reload',
-  },
-  missingPart: {
-    new: { title: 'A new version is here', text: 'The portal was updated after you opened this page. Reload it to continue.', reload: 'Reload' },
-    away: { title: 'The server cannot be reached', text: 'This page loads automatically once the server is back.', reload: 'Try again' },
-    same: { title: 'This page did not load', text: 'Some files are missing. Reload the page. If that does not help, wait a moment and try again.', reload: 'Reload' },
-  },
-  startFailed: 'The portal could not be loaded. Check your connection, then reload this page.',
-  restricted: {
-    title: 'Your role does not allow this',
-    text: 'Ask an owner or an administrator of your company if you need it.',
-  },
-
-  problem: {
-    title: 'That did not work',
-    noDetail: (status: number) => `The server answered with status ${status}.`,
-    offlineTitle: 'The server cannot be reached',
-    offline: 'Check your connection.',
-    answerLost: 'The server’s response was lost. It may have happened anyway, so check before you try again.',
-    requestId: 'Request ID',
-    copyRequestId: 'Copy request ID',
-    retry: 'Retry',
-    advice: {
-      rate_limited: 'Wait a moment, then try again.',
-      login_locked: 'Too many attempts failed. Wait, or reset your password.',
-      forbidden_role: 'Ask an owner or an administrator of your company.',
-      plan_limit_exceeded: 'Choose a larger plan, or end a license first.',
-      outcome_unknown: 'It may have happened anyway, so check before you try again.',
-      no_leader: 'The cluster is choosing a leader; this takes a few seconds.',
-      overloaded: 'The server is busy; try again in a moment.',
-      tenant_moving: 'Your data is moving to other machines; try again in a moment.',
-      storage_full: 'The operator has to free up space. Nothing was changed.',
-      internal: 'Contact support with the request ID.',
-    } as Readonly<Record<string, string>>,
-    adviceVendors: { plan_limit_exceeded: 'Ask the customer to choose a larger plan, then try again.' },
-  },
-
   table: {
     loading: 'Loading rows',
     retry: 'Retry',

@@ -1,6 +1,8 @@
 // The customers' navigation. It is apart from their pages' texts because the log-in page loads it.
 
-export const navText = {
+import { inLanguage } from '../language';
+
+const en = {
   home: 'Home',
   licenses: 'Licenses',
   rules: 'Seat rules',
@@ -8,7 +10,28 @@ export const navText = {
   fingerprints: 'Fingerprints',
   alerts: 'Alerts',
   costs: 'Costs',
+  users: 'Users',
   audit: 'Audit',
+  webhooks: 'Webhooks',
   settings: 'Settings',
   generateKey: 'Generate key',
+  invite: 'Invite user',
 };
+
+const de: typeof en = {
+  home: 'Start',
+  licenses: 'Lizenzen',
+  rules: 'Platzregeln',
+  keys: 'API-Schlüssel',
+  fingerprints: 'Fingerabdrücke',
+  alerts: 'Warnungen',
+  costs: 'Kosten',
+  users: 'Benutzer',
+  audit: 'Audit-Protokoll',
+  webhooks: 'Webhooks',
+  settings: 'Einstellungen',
+  generateKey: 'Schlüssel erstellen',
+  invite: 'Benutzer einladen',
+};
+
+export const navText = inLanguage({ en, de });

@@ -6,7 +6,7 @@ import { Logo } from '../../app/Logo';
 import { SchemeSwitch } from '../../app/SchemeSwitch';
 import { usePageTitle } from '../../parts/PageHeader';
 import { hostURL } from '../../site';
-import { text as common } from '../../text/common';
+import { entryText as common } from '../../text/entry';
 import { apexText as text } from '../../text/apex';
 import { FlowPicture } from './FlowPicture';
 import { Plans } from './Plans';
@@ -19,7 +19,7 @@ export default function Landing() {
   useEffect(() => document.getElementById(hash.slice(1))?.scrollIntoView(), [hash]);
   return (
     <>
-      <a className="skip-link" href="#main">{common.shell.skip}</a>
+      <a className="skip-link" href="#main">{common.skip}</a>
       <Header />
       <main id="main">
         <Container size="lg" py={{ base: 40, sm: 72 }}>

@@ -13,7 +13,7 @@ import { nextPath, returnPath } from '../../app/guards';
 import { bindTo, FormProblem } from '../../parts/form';
 import { ProblemAlert } from '../../parts/ProblemAlert';
 import { hasPasskeys, site } from '../../site';
-import { text } from '../../text/common';
+import { entryText as text } from '../../text/entry';
 import { OpenPage } from './OpenPage';
 import { OperatorLogIn } from './OperatorLogIn';
 import { asksVendor, rememberVendor, rememberedVendor, vendorMember } from './vendor-id';

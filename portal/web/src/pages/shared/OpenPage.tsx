@@ -5,7 +5,7 @@ import { useLoginWays } from '../../api/login-ways';
 import { Logo } from '../../app/Logo';
 import { SchemeSwitch } from '../../app/SchemeSwitch';
 import { usePageTitle } from '../../parts/PageHeader';
-import { text } from '../../text/common';
+import { entryText as text } from '../../text/entry';
 
 /** A page without shell: one card in the middle, such as the log-in. */
 export function OpenPage({ title, description, children, width = 420 }: {

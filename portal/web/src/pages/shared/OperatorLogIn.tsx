@@ -7,7 +7,7 @@ import { meKey, queryClient, useApi, useWrite } from '../../api/hooks';
 import { leaveFor, takeAnswer } from '../../api/openid';
 import { nextPath, returnPath } from '../../app/guards';
 import { ProblemAlert } from '../../parts/ProblemAlert';
-import { text } from '../../text/common';
+import { entryText as text } from '../../text/entry';
 import { OpenPage } from './OpenPage';
 
 /** A token, and whether the log-in at the OpenID provider has given it. */
