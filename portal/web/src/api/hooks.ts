@@ -3,15 +3,16 @@ import {
   MutationCache,
   QueryCache,
   QueryClient,
+  useInfiniteQuery,
   useMutation,
   useQuery,
   useQueryClient,
+  type InfiniteData,
   type QueryKey,
   type UseMutationResult,
   type UseQueryResult,
 } from '@tanstack/react-query';
-import { useCallback, useMemo } from 'react';
-import { useLocation, useNavigate, useSearchParams } from 'react-router';
+import { useEffect, useMemo, useState } from 'react';
 
 import { isProblem, unwrap, type Answer, type Problem } from './problem';
 import { askProof, proofPath } from './proof';
@@ -70,85 +71,87 @@ export interface Page<T> {
   next_cursor: string | null;
 }
 
-/** A list that is read page by page; which page stands in the URL. */
+/** The rows of a table. The table sorts, searches and pages them. */
 export interface List<T> {
   items: T[];
   pending: boolean;
   fetching: boolean;
   error: Problem | null;
   retry: () => void;
-  next: (() => void) | undefined;
-  previous: (() => void) | undefined;
-  pageNumber: number;
+  /** The server has rows that are not here. */
+  more?: boolean;
+  /** Reads some of those; missing while they come by themselves, or if they can't be read. */
+  loadMore?: () => void;
+  next?: undefined;
+  previous?: undefined;
+  pageNumber?: number;
+  pageSize?: number;
 }
 
-const pageParam = 'cursor';
+const noItems: never[] = [];
+
+/** The list of rows that a query has brought. */
+export function listOf<T>(query: UseQueryResult<unknown, Problem>, items: T[] = noItems, more = false): List<T> {
+  return { items, more, pending: query.isPending, fetching: query.isFetching, error: query.error, retry: () => void query.refetch() };
+}
 
 interface ListOptions<T> {
+  /** How many rows a request asks for. */
   limit?: number;
+  /** How many rows are read before the user has to ask for more: `logRows` for a list without an end. */
+  most?: number;
   enabled?: boolean;
-  /** The page is read again and again while it has such an item: one that changes without an event. */
+  /** The list is read again and again while it has such an item: one that changes without an event. */
   pollWhile?: (item: T) => boolean;
   /** Or it is read again at this interval, whatever it has. */
   refetchInterval?: number;
 }
 
 const pollMillis = 3000;
+const wholeRows = 20_000;
 
-/**
- * Reads a page of a list. Filters belong into the key; a changed filter begins
- * at the first page (UrlFilters takes the cursor out of the URL).
- */
+/** How many rows of a log are read at a time. */
+export const logRows = 500;
+
+/** Reads a whole list, page after page; the first rows are shown while the others come. Filters belong into the key. */
 export function useList<T>(
   key: QueryKey,
   call: (page: { cursor?: string; limit: number }, signal: AbortSignal) => Promise<Answer<Page<T>>>,
-  { limit = 50, enabled = true, pollWhile, refetchInterval }: ListOptions<T> = {},
+  { limit = 100, most = wholeRows, enabled = true, pollWhile, refetchInterval }: ListOptions<T> = {},
 ): List<T> {
-  const [params, setParams] = useSearchParams();
-  const navigate = useNavigate();
-  const location = useLocation();
-  const cursor = params.get(pageParam) ?? '';
-  const query = useQuery<Page<T>, Problem>({
-    queryKey: [...key, { cursor, limit }],
-    queryFn: ({ signal }) => unwrap(call(cursor === '' ? { limit } : { cursor, limit }, signal)),
+  const { data, error, isPending, isFetching, isPlaceholderData, hasNextPage, isFetchNextPageError, fetchNextPage, refetch } = useInfiniteQuery<Page<T>, Problem, InfiniteData<Page<T>, string>, QueryKey, string>({
+    queryKey: [...key, { limit }],
+    queryFn: ({ pageParam: cursor, signal }) => unwrap(call(cursor === '' ? { limit } : { cursor, limit }, signal)),
+    initialPageParam: '',
+    getNextPageParam: (page) => page.next_cursor || undefined,
     placeholderData: (previous, former) => (sameSubject(former?.queryKey, key) ? previous : undefined),
     enabled,
     refetchInterval,
-    ...(pollWhile && { refetchInterval: ({ state }) => (state.data?.items.some(pollWhile) ? pollMillis : false) }),
+    ...(pollWhile && { refetchInterval: ({ state }) => (state.data?.pages.some((page) => page.items.some(pollWhile)) ? pollMillis : false) }),
   });
-  const pageNumber = pageOf(location.state);
   // What one may no longer read is not shown either.
-  const denied = query.error?.status === 401 || query.error?.status === 403;
-  const data = denied ? undefined : query.data;
-  const next = data?.next_cursor ?? null;
-  const { refetch } = query;
-  const turnTo = useCallback(
-    (to: string | null, page: number) => {
-      setParams(
-        (old) => {
-          const now = new URLSearchParams(old);
-          if (to === null) now.delete(pageParam);
-          else now.set(pageParam, to);
-          return now;
-        },
-        { state: { page } },
-      );
-    },
-    [setParams],
-  );
-  return useMemo(
-    () => ({
-      items: data?.items ?? [],
-      pending: query.isPending,
-      fetching: query.isFetching,
-      error: query.error,
-      retry: () => void refetch(),
-      next: next === null || next === '' ? undefined : () => turnTo(next, pageNumber + 1),
-      previous: cursor === '' ? undefined : () => (pageNumber > 1 ? void navigate(-1) : turnTo(null, 1)),
-      pageNumber,
-    }),
-    [data, query.isPending, query.isFetching, query.error, refetch, next, cursor, pageNumber, turnTo, navigate],
-  );
+  const pages = error?.status === 401 || error?.status === 403 ? undefined : data?.pages;
+  const items = useMemo(() => pages?.flatMap((page) => page.items) ?? noItems, [pages]);
+
+  // Requests are counted, not rows: with a filter, the server may answer with an empty page and a cursor.
+  const subject = JSON.stringify(key);
+  const [asked, setAsked] = useState({ subject, requests: 0 });
+  const read = pages?.length ?? 0;
+  const step = Math.ceil(most / limit);
+  const goesOn = enabled && hasNextPage && !isPlaceholderData && error === null && read < Math.max(step, asked.subject === subject ? asked.requests : 0);
+  useEffect(() => {
+    if (goesOn && !isFetching && read > 0) void fetchNextPage({ cancelRefetch: false });
+  }, [goesOn, isFetching, read, fetchNextPage]);
+
+  return {
+    items,
+    pending: isPending,
+    fetching: isFetching || goesOn,
+    error,
+    retry: () => void (isFetchNextPageError ? fetchNextPage() : refetch()),
+    more: hasNextPage,
+    loadMore: hasNextPage && !goesOn && error === null ? () => setAsked({ subject, requests: read + step }) : undefined,
+  };
 }
 
 /** Whether two keys name the same thing, by filters or pages that may differ: the old rows stay until the new ones are there. */
@@ -160,11 +163,6 @@ function namesOf(key: QueryKey): string {
   return JSON.stringify(key.filter((part) => typeof part !== 'object'));
 }
 
-function pageOf(state: unknown): number {
-  const page = typeof state === 'object' && state !== null && 'page' in state ? state.page : 1;
-  return typeof page === 'number' ? page : 1;
-}
-
 /** Where a write's refusal is shown: by a notification, or by who asked. */
 type Shown = 'notify' | 'self';
 
@@ -173,6 +171,16 @@ type Shown = 'notify' | 'self';
  * that is asked may not have it yet: it has after this long, unless it is cut off.
  */
 const replicaMillis = 1_000;
+
+/** Makes a write, and once more after the user's proof of identity if the server asks for one. */
+export async function withProof<T>(call: () => Promise<Answer<T>>): Promise<T> {
+  try {
+    return await unwrap(call());
+  } catch (error) {
+    if (!isProblem(error) || error.remedy !== proofPath || !(await askProof())) throw error;
+    return unwrap(call());
+  }
+}
 
 /**
  * Changes something by the API. What `stale` names is read anew before the
@@ -197,14 +205,7 @@ export function useWrite<V, T>(
 ): UseMutationResult<T, Problem, V> {
   const client = useQueryClient();
   return useMutation<T, Problem, V>({
-    mutationFn: async (variables) => {
-      try {
-        return await unwrap(call(variables));
-      } catch (error) {
-        if (!isProblem(error) || error.remedy !== proofPath || !(await askProof())) throw error;
-        return unwrap(call(variables));
-      }
-    },
+    mutationFn: (variables) => withProof(() => call(variables)),
     meta: { open },
     onSuccess: async (data, variables) => {
       await Promise.all(stale.map((name) => client.invalidateQueries({ queryKey: [name] })));

@@ -1,117 +1,123 @@
-import 'mantine-datatable/styles.layer.css';
-
-import { Box, Button, Group, Skeleton, Stack, Text } from '@mantine/core';
+import { Box, Button, Group, Stack, Text } from '@mantine/core';
 import { IconChevronLeft, IconChevronRight } from '@tabler/icons-react';
-import { DataTable as MantineDataTable, type DataTableColumn } from 'mantine-datatable';
-import type { MouseEvent, ReactNode } from 'react';
+import { useState, type ReactNode } from 'react';
 
 import type { List } from '../api/hooks';
-import { text } from '../text/common';
+import { text as shared } from '../text/common';
+import { tableText as text } from '../text/table';
 import { EmptyState } from './EmptyState';
 import { ProblemAlert } from './ProblemAlert';
-import { useFilters, useSetFilters } from './UrlFilters';
+import { useFilters, useSetFilters, type Filter } from './UrlFilters';
+import { Placeholder, Rows } from './table/Rows';
+import { BulkDialog, SelectionBar, type Asked } from './table/Selection';
+import { Toolbar, isLoading } from './table/Toolbar';
+import type { BulkAction } from './table/bulk';
+import { valueOf, type Column } from './table/columns';
+import classes from './table/table.module.css';
+import { usePrinting, useView, type View } from './table/view';
 
-export type Column<T> = DataTableColumn<T> & {
-  /** Right-aligned, tabular digits. */
-  number?: boolean;
-  /** Left out below 768 px. */
-  wide?: boolean;
-};
+export type { BulkAction } from './table/bulk';
+export { currencyFact, type Column } from './table/columns';
 
 interface Props<T> {
-  /** What the table holds, for screen readers. */
+  /** What the table holds, for screen readers and as the name of its export. */
   label: string;
   list: List<T>;
   columns: readonly Column<T>[];
   id: (row: T) => string;
   empty: { title: string; text: ReactNode; action?: ReactNode };
-  /** Names of the filters in the URL: with one set, "nothing" means another thing. */
-  filters?: readonly string[];
+  /** Where a page has several tables: "queue" makes `q`, `sort` and `page` in the URL `queue.q` and so on. */
+  name?: string;
+  /** The order until the user chooses one: a column's accessor, after "-" if descending. Default: the list's own. */
+  sorted?: string;
+  pageSize?: number;
+  /** Filters in the URL, which the caller applies. A `Filter` is shown in the toolbar; of one shown elsewhere, give the name. */
+  filters?: readonly (Filter | string)[];
+  /** With any, rows can be selected. */
+  actions?: readonly BulkAction<T>[];
+  /** Names a row in the dialog of an action. Default: the first column's value. */
+  nameOf?: (row: T) => string;
+  /** Without the toolbar: for a few rows that never become more. */
+  bare?: boolean;
+  /** The height in pixels of what stands for the heading and the rows while they load. */
+  placeholder?: number;
   onRowClick?: (row: T) => void;
 }
 
-const noFilters: readonly string[] = [];
+const none: readonly never[] = [];
+const printedRows = 1_000;
 
-/** A table of the portal: skeleton, error with retry, empty state and pages. */
-export function DataTable<T extends object>({ label, list, columns, id, empty, filters = noFilters, onRowClick }: Props<T>) {
-  const set = useFilters(filters);
-  const setFilters = useSetFilters();
-  if (list.error !== null && list.items.length === 0) {
-    return <ProblemAlert title={text.table.failed} error={list.error} onRetry={list.retry} />;
-  }
-  if (list.pending) return <Rows />;
-  if (list.items.length === 0 && list.previous === undefined) {
-    return (
-      <Box className="card">
-        {Object.keys(set).length > 0 ? (
-          <EmptyState
-            title={text.table.nothingMatches}
-            action={<Button mt="xs" variant="default" onClick={() => setFilters(Object.fromEntries(filters.map((f) => [f, null])))}>{text.table.clear}</Button>}
-          >
-            {text.table.nothingMatchesText}
-          </EmptyState>
-        ) : (
-          <EmptyState title={empty.title} action={empty.action}>{empty.text}</EmptyState>
-        )}
-      </Box>
-    );
+/** A table of the portal: sorted, searched, paged and exported in the browser, with actions on several rows. */
+export function DataTable<T extends object>(props: Props<T>) {
+  const { label, list, columns, id, empty, name, sorted, pageSize = list.pageSize ?? 25, filters = none, actions = none, bare = false, placeholder = 260, onRowClick } = props;
+  const view = useView(list.items, columns, { name, sorted, pageSize });
+  const clear = useClear([view.searchParam, ...filters.map((f) => (typeof f === 'string' ? f : f.name))]);
+  const selection = useSelection(id);
+  const [asked, setAsked] = useState<Asked<T>>();
+  const printing = usePrinting();
+  // Nothing is done to a row that a search or a filter has taken out of sight.
+  const selected = actions.length === 0 ? [] : view.rows.filter(selection.has);
+  const rows = printing ? view.rows.slice(0, printedRows) : view.rows.slice(view.page * pageSize, (view.page + 1) * pageSize);
+  const nameOf = props.nameOf ?? ((row: T) => String((columns[0] && valueOf(columns[0], row)) || id(row)));
+  const nothing = list.items.length === 0 && !isLoading(list);
+  const unfilled = nothing && clear === undefined && list.more !== true;
+
+  let body: ReactNode = <Rows label={label} rows={rows} view={view} id={id} selection={actions.length === 0 ? undefined : selection} onRowClick={onRowClick} />;
+  if (rows.length === 0) {
+    if (isLoading(list)) body = <Placeholder height={placeholder} />;
+    else if (nothing && list.error !== null) body = null;
+    else if (unfilled) body = <EmptyState title={empty.title} action={empty.action}>{empty.text}</EmptyState>;
+    else body = <EmptyState title={shared.table.nothingMatches} action={clear && <Button mt="xs" variant="default" onClick={clear}>{shared.table.clear}</Button>}>{shared.table.nothingMatchesText}</EmptyState>;
   }
   return (
     <Stack gap="sm">
-      {list.error !== null && <ProblemAlert error={list.error} onRetry={list.retry} />}
-      <Box className="card" style={{ overflow: 'hidden' }}>
-        <MantineDataTable<T>
-          records={list.items}
-          columns={columns.map(plain)}
-          idAccessor={(row) => id(row)}
-          highlightOnHover={onRowClick !== undefined}
-          verticalSpacing="xs"
-          horizontalSpacing="md"
-          withTableBorder={false}
-          minHeight={0}
-          noRecordsText=""
-          backgroundColor="var(--portal-card)"
-          scrollAreaProps={{ viewportProps: { tabIndex: 0, role: 'group', 'aria-label': label } }}
-          {...(onRowClick === undefined ? {} : { onRowClick: ({ record, event }: { record: T; event: MouseEvent }) => { if (isForRow(event)) onRowClick(record); } })}
-        />
-      </Box>
-      <Pages list={list} />
+      {list.error !== null && <ProblemAlert title={nothing ? shared.table.failed : undefined} error={list.error} onRetry={list.retry} />}
+      {!(unfilled && list.error !== null) && (
+        <Box className={`card ${classes['frame']}`}>
+          {!bare && !unfilled && <Toolbar label={label} list={list} columns={columns} view={view} filters={filters.filter((f) => typeof f !== 'string')} clear={rows.length > 0 ? clear : undefined} />}
+          {body}
+          {selected.length > 0 && <SelectionBar selected={selected} matching={view.rows} actions={actions} onSelect={selection.set} onAsk={setAsked} />}
+          {printing ? rows.length < view.rows.length && <Text size="xs">{text.printed(rows.length, view.rows.length)}</Text> : <Pages view={view} pageSize={pageSize} />}
+          {list.more === true && !isLoading(list) && (
+            <Group gap="xs" justify="space-between" className={classes['foot']}>
+              <Text size="xs" c="dimmed">{text.partial(list.items.length)}</Text>
+              {list.loadMore !== undefined && <Button size="xs" variant="default" onClick={list.loadMore}>{text.loadMore}</Button>}
+            </Group>
+          )}
+        </Box>
+      )}
+      {asked !== undefined && <BulkDialog asked={asked} nameOf={nameOf} onDone={(done) => selection.set(done, false)} onClose={() => setAsked(undefined)} />}
     </Stack>
   );
 }
 
-/** Whether a click is meant for the row: not for a link in it, a new tab or a text to be copied. */
-function isForRow(event: MouseEvent): boolean {
-  const onControl = event.target instanceof Element && event.target.closest('a, button, input, label') !== null;
-  const modified = event.ctrlKey || event.metaKey || event.shiftKey || event.altKey;
-  return !onControl && !modified && (window.getSelection()?.isCollapsed ?? true);
+/** Clears some filters of the URL; missing while none of them is set. */
+function useClear(names: readonly string[]): (() => void) | undefined {
+  const set = useSetFilters();
+  return Object.keys(useFilters(names)).length === 0 ? undefined : () => set(Object.fromEntries(names.map((name) => [name, null])));
 }
 
-function plain<T>({ number, wide, ...column }: Column<T>): DataTableColumn<T> {
+function useSelection<T>(id: (row: T) => string) {
+  const [ids, setIds] = useState<ReadonlySet<string>>(new Set());
   return {
-    ...column,
-    ...(number === true ? { textAlign: 'right' as const, cellsClassName: 'num' } : {}),
-    ...(wide === true ? { visibleMediaQuery: '(min-width: 48em)' } : {}),
-  } as DataTableColumn<T>;
+    has: (row: T) => ids.has(id(row)),
+    set: (rows: readonly T[], on: boolean) =>
+      setIds((old) => {
+        const now = new Set(old);
+        for (const row of rows) now[on ? 'add' : 'delete'](id(row));
+        return now;
+      }),
+  };
 }
 
-function Pages<T>({ list }: { list: List<T> }) {
-  if (list.next === undefined && list.previous === undefined) return null;
+function Pages<T>({ view: { rows, page, turnTo }, pageSize }: { view: View<T>; pageSize: number }) {
+  if (rows.length <= pageSize) return null;
+  const end = Math.min(rows.length, (page + 1) * pageSize);
   return (
-    <Group justify="flex-end" gap="xs" component="nav" aria-label={text.table.paging}>
-      <Text size="sm" c="dimmed" className="num">{text.table.page(list.pageNumber)}</Text>
-      <Button size="xs" variant="default" disabled={list.previous === undefined} onClick={list.previous} leftSection={<IconChevronLeft size={14} />}>{text.table.previous}</Button>
-      <Button size="xs" variant="default" disabled={list.next === undefined} onClick={list.next} rightSection={<IconChevronRight size={14} />}>{text.table.next}</Button>
+    <Group justify="flex-end" gap="xs" className={classes['foot']} role="group" aria-label={shared.table.paging}>
+      <Text size="xs" c="dimmed" className="num" aria-live="polite">{text.range(page * pageSize + 1, end, rows.length)}</Text>
+      <Button size="xs" variant="default" disabled={page === 0} onClick={() => turnTo(page - 1)} leftSection={<IconChevronLeft size={14} />}>{shared.table.previous}</Button>
+      <Button size="xs" variant="default" disabled={end === rows.length} onClick={() => turnTo(page + 1)} rightSection={<IconChevronRight size={14} />}>{shared.table.next}</Button>
     </Group>
-  );
-}
-
-const skeletonRows = 6;
-
-function Rows() {
-  return (
-    <Stack className="card" gap="md" p="md" role="status" aria-label={text.table.loading}>
-      {Array.from({ length: skeletonRows }, (_, i) => <Skeleton key={i} h={16} />)}
-    </Stack>
   );
 }

@@ -3,7 +3,8 @@ import { Button, type ButtonProps } from '@mantine/core';
 import { useWrite } from '../api/hooks';
 import type { Answer } from '../api/problem';
 
-function save(blob: Blob, name: string): void {
+/** Hands a file to the browser's downloads. */
+export function save(blob: Blob, name: string): void {
   const url = URL.createObjectURL(blob);
   const link = document.createElement('a');
   link.href = url;

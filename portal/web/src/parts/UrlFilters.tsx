@@ -1,4 +1,4 @@
-import { Button, Group, Select, TextInput } from '@mantine/core';
+import { Button, Group, Select, Text, TextInput, type TextInputProps } from '@mantine/core';
 import { useDebouncedCallback } from '@mantine/hooks';
 import { IconSearch, IconX } from '@tabler/icons-react';
 import { useState, type ReactNode } from 'react';
@@ -14,7 +14,10 @@ export interface Filter {
   options?: readonly { value: string; label: string }[];
 }
 
-const typingMillis = 300;
+const typingMillis = 200;
+const mostTyped = 300;
+const manyOptions = 12;
+const mostOptions = 200;
 const noNames: readonly string[] = [];
 
 /** What the URL says of some filters; what is not set is left out. */
@@ -28,7 +31,7 @@ export function useFilters<N extends string>(names: readonly N[]): Partial<Recor
   return set;
 }
 
-/** Changes filters in the URL; the list begins at its first page then. */
+/** Changes filters in the URL; tables begin at their first page then. */
 export function useSetFilters(): (change: Readonly<Record<string, string | null>>) => void {
   const [, setParams] = useSearchParams();
   return (change) =>
@@ -37,7 +40,7 @@ export function useSetFilters(): (change: Readonly<Record<string, string | null>
         // The URL itself: what the hook has is as old as the last rendering, and
         // would bring back a filter that was cleared just before.
         const now = new URLSearchParams(window.location.search);
-        now.delete('cursor');
+        for (const name of Array.from(now.keys())) if (name === 'page' || name.endsWith('.page')) now.delete(name);
         for (const [name, value] of Object.entries(change)) {
           if (value === null || value === '') now.delete(name);
           else now.set(name, value);
@@ -61,7 +64,7 @@ export function UrlFilters({ filters, also = noNames, children }: {
   const any = Object.keys(values).length > 0;
   return (
     <Group gap="xs" mb="sm" align="flex-end" role="search">
-      {filters.map((f) => <Field key={f.name} filter={f} value={values[f.name] ?? ''} onChange={(v) => set({ [f.name]: v })} />)}
+      {filters.map((f) => <FilterField key={f.name} filter={f} value={values[f.name] ?? ''} onChange={(v) => set({ [f.name]: v })} />)}
       {children}
       {any && (
         <Button variant="subtle" color="gray" c="dimmed" size="sm" leftSection={<IconX size={14} />} onClick={() => set(Object.fromEntries(names.map((name) => [name, null])))}>
@@ -72,19 +75,27 @@ export function UrlFilters({ filters, also = noNames, children }: {
   );
 }
 
-function Field({ filter, value, onChange }: { filter: Filter; value: string; onChange: (value: string | null) => void }) {
+/** The input of one filter. A compact one, in a table's toolbar, has its label inside. */
+export function FilterField({ filter, value, onChange, compact = false }: { filter: Filter; value: string; onChange: (value: string | null) => void; compact?: boolean }) {
+  const look: Look = compact ? { size: 'xs', 'aria-label': filter.label, placeholder: filter.label } : { size: 'sm', label: filter.label };
   if (filter.kind === 'select') {
+    const options = filter.options ?? [];
+    // A link may name what is not among the options; it has to show, or the rows would be filtered unseen.
+    const data = value === '' || options.some((o) => o.value === value) ? [...options] : [...options, { value, label: value }];
     return (
-      <Select size="sm" w={180} clearable placeholder={text.table.any} label={filter.label} data={[...(filter.options ?? [])]} value={value === '' ? null : value} onChange={onChange} />
+      <Select w={compact ? 150 : 180} clearable searchable={options.length > manyOptions} limit={mostOptions} placeholder={text.table.any} comboboxProps={{ width: 260, position: 'bottom-start' }} {...look} data={data} value={value === '' ? null : value} onChange={onChange} />
     );
   }
-  if (filter.kind === 'text') return <Typed label={filter.label} value={value} onChange={onChange} />;
-  return <TextInput size="sm" w={160} type={filter.kind} label={filter.label} value={value} onChange={(e) => onChange(e.currentTarget.value)} />;
+  if (filter.kind === 'text') return <Typed look={look} value={value} onChange={onChange} />;
+  const title = compact ? { leftSection: <Text size="xs" c="dimmed" aria-hidden>{filter.label}</Text>, leftSectionWidth: 14 + 7 * filter.label.length } : {};
+  return <TextInput w={compact ? 175 : 160} type={filter.kind} {...look} {...title} value={value} onChange={(e) => onChange(e.currentTarget.value)} />;
 }
+
+type Look = Pick<TextInputProps, 'size' | 'label' | 'aria-label' | 'placeholder'>;
 
 // What is typed goes into the URL after a pause; what the URL says otherwise
 // (back, clear) takes its place.
-function Typed({ label, value, onChange }: { label: string; value: string; onChange: (value: string | null) => void }) {
+function Typed({ look, value, onChange }: { look: Look; value: string; onChange: (value: string | null) => void }) {
   const [typed, setTyped] = useState(value);
   const [sent, setSent] = useState(value);
   const send = useDebouncedCallback((v: string) => {
@@ -97,9 +108,9 @@ function Typed({ label, value, onChange }: { label: string; value: string; onCha
   }
   return (
     <TextInput
-      size="sm"
-      w={220}
-      label={label}
+      w={200}
+      maxLength={mostTyped}
+      {...look}
       value={typed}
       leftSection={<IconSearch size={14} />}
       onChange={(e) => {

@@ -1,4 +1,4 @@
-import { csvParseRows } from 'd3-dsv';
+import { csvFormatRows, csvParseRows } from 'd3-dsv';
 import writeExcelFile, { type Cell } from 'write-excel-file/universal';
 
 /** Columns of the exports that have numbers; an id of digits stays a text, with its zeros. */
@@ -17,22 +17,54 @@ const guard = /^'(?=['\s\u200b]*[=+\-@＝＋－＠\t\r\n\v\f])/;
 // Excel reads _x0041_ in a text as A (ECMA-376, ST_Xstring), and _x005F_ as the underscore.
 const escapeLike = /_(?=x[0-9A-Fa-f]{4}_)/g;
 
-function cell(column: string, text: string): Cell {
-  if (text === '') return null;
-  const number = Number(text);
-  if (numbers.has(column) && Number.isFinite(number)) {
-    const decimals = text.split('.')[1]?.length ?? 0;
-    return { value: number, type: Number, format: decimals === 0 ? '0' : `#,##0.${'0'.repeat(decimals)}` };
-  }
+const formulaLike = /^['\s\u200b]*[=+\-@＝＋－＠\t\r\n\v\f]/;
+
+function textCell(text: string): Cell {
+  return text === '' ? null : { value: text.replace(escapeLike, '_x005F_'), type: String, format: '@' };
+}
+
+function numberCell(text: string): Cell {
+  const decimals = text.split('.')[1]?.length ?? 0;
+  return { value: Number(text), type: Number, format: decimals === 0 ? '0' : `#,##0.${'0'.repeat(Math.min(decimals, 6))}` };
+}
+
+function dateCell(text: string): Cell {
   const date = new Date(text);
-  if (dates.has(column) && !Number.isNaN(date.getTime())) return { value: date, type: Date, format: dateFormats[text.length] ?? 'yyyy-mm-dd hh:mm:ss' };
-  return { value: text.replace(guard, '').replace(escapeLike, '_x005F_'), type: String, format: '@' };
+  return Number.isNaN(date.getTime()) ? textCell(text) : { value: date, type: Date, format: dateFormats[text.length] ?? 'yyyy-mm-dd hh:mm:ss' };
+}
+
+function workbook<V>(header: readonly string[], rows: readonly (readonly V[])[], cell: (value: V, column: number) => Cell): Promise<Blob> {
+  const columns = header.map((name, i) => ({ width: Math.min(60, 2 + rows.reduce((most, row) => Math.max(most, String(row[i] ?? '').length), name.length)) }));
+  const data = [header.map((value) => ({ value, type: String, fontWeight: 'bold' as const })), ...rows.map((row) => row.map(cell))];
+  return writeExcelFile(data, { columns, stickyRowsCount: 1 }).toBlob();
 }
 
 /** One of our CSV files as a workbook, which Excel opens alike in every language. */
 export function toExcel(csv: string): Promise<Blob> {
   const [header = [], ...rows] = csvParseRows(csv);
-  const columns = header.map((name, i) => ({ width: Math.min(60, 2 + rows.reduce((most, row) => Math.max(most, row[i]?.length ?? 0), name.length)) }));
-  const data = [header.map((value) => ({ value, type: String, fontWeight: 'bold' as const })), ...rows.map((row) => row.map((text, i) => cell(header[i] ?? '', text)))];
-  return writeExcelFile(data, { columns, stickyRowsCount: 1 }).toBlob();
+  return workbook(header, rows, (text, i) => {
+    const column = header[i] ?? '';
+    if (text !== '' && numbers.has(column) && Number.isFinite(Number(text))) return numberCell(text);
+    return (dates.has(column) ? dateCell : textCell)(text.replace(guard, ''));
+  });
+}
+
+/** What a table shows, as plain values. */
+export interface Sheet {
+  columns: readonly { title: string; date?: boolean }[];
+  rows: readonly (readonly (string | number | null)[])[];
+}
+
+/** A table as a workbook, with numbers and dates as such. Times are in UTC. */
+export function sheetToExcel({ columns, rows }: Sheet): Promise<Blob> {
+  return workbook(columns.map((c) => c.title), rows, (value, i) => {
+    if (typeof value === 'number') return numberCell(String(value));
+    return (columns[i]?.date === true ? dateCell : textCell)(value ?? '');
+  });
+}
+
+/** A table as a CSV file; the byte order mark tells spreadsheets that it is UTF-8. */
+export function sheetToCSV({ columns, rows }: Sheet): Blob {
+  const fields = [columns.map((c) => c.title), ...rows].map((row) => row.map((value) => (typeof value === 'string' && formulaLike.test(value) ? `'${value}` : String(value ?? ''))));
+  return new Blob(['\ufeff', ...fields.map((row) => `${csvFormatRows([row])}\r\n`)], { type: 'text/csv' });
 }

@@ -1,7 +1,7 @@
 import { Text } from '@mantine/core';
 
 import { api, type Schemas } from '../../api/client';
-import { useList, type Page } from '../../api/hooks';
+import { logRows, useList, type Page } from '../../api/hooks';
 import type { Answer } from '../../api/problem';
 import { Clip } from '../../parts/Clip';
 import { DataTable, type Column } from '../../parts/DataTable';
@@ -16,7 +16,7 @@ type Entry = Schemas['Audit'];
 
 /** What operators have changed, with their names and addresses. */
 export default function Audit() {
-  const list = useList<Entry>(['audit'], (page, signal) => api.GET('/v1/audit', { params: { query: { ...page, order: 'desc' } }, signal }) as Promise<Answer<Page<Entry>>>);
+  const list = useList<Entry>(['audit'], (page, signal) => api.GET('/v1/audit', { params: { query: { ...page, order: 'desc' } }, signal }) as Promise<Answer<Page<Entry>>>, { most: logRows });
   return (
     <>
       <PageHeader title={text.title} description={text.description} />

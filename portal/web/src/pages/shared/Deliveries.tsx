@@ -3,7 +3,7 @@ import { IconSend } from '@tabler/icons-react';
 import { useState } from 'react';
 
 import { api, type Schemas } from '../../api/client';
-import { useList, useWrite } from '../../api/hooks';
+import { logRows, useList, useWrite } from '../../api/hooks';
 import { useMay } from '../../api/session';
 import { formatCount } from '../../format';
 import { DataTable, type Column } from '../../parts/DataTable';
@@ -21,7 +21,7 @@ const filters = ['endpoint_id'] as const;
 export function Deliveries({ endpoints }: { endpoints: readonly Schemas['Webhook'][] }) {
   const filter = useFilters(filters);
   const [opened, setOpened] = useState<string>();
-  const list = useList<Delivery>(['deliveries', filter], (page, signal) => api.GET('/api/v1/webhooks/deliveries', { params: { query: { ...filter, ...page } }, signal }));
+  const list = useList<Delivery>(['deliveries', filter], (page, signal) => api.GET('/api/v1/webhooks/deliveries', { params: { query: { ...filter, ...page } }, signal }), { most: logRows });
   const shown = list.items.find((d) => d.id === opened);
   return (
     <Stack gap="sm" component="section" aria-label={text.deliveries}>

@@ -3,7 +3,7 @@ import { IconDownload } from '@tabler/icons-react';
 import { useMemo, useState } from 'react';
 
 import { api, type Schemas } from '../../api/client';
-import { useList, type Page } from '../../api/hooks';
+import { logRows, useList, type Page } from '../../api/hooks';
 import type { Answer } from '../../api/problem';
 import { formatCount, formatTime, formatUTC } from '../../format';
 import { Clip } from '../../parts/Clip';
@@ -34,7 +34,7 @@ export default function Audit() {
   const [more, setMore] = useState(false);
   const keys = useAllKeys();
   const query = useMemo(() => toQuery(set), [set]);
-  const list = useList<Entry>(['audit', query], (page, signal) => api.GET('/api/v1/audit', { params: { query: { ...query, ...page, order: 'desc' } }, signal }) as Promise<Answer<Page<Entry>>>);
+  const list = useList<Entry>(['audit', query], (page, signal) => api.GET('/api/v1/audit', { params: { query: { ...query, ...page, order: 'desc' } }, signal }) as Promise<Answer<Page<Entry>>>, { most: logRows });
   const keyName = useMemo(() => {
     const apps = new Map((keys.data ?? []).map((k) => [k.key_id, k.app_name] as const));
     return (id: string): string => apps.get(id) ?? id;

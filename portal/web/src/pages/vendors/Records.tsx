@@ -3,7 +3,7 @@ import { useMemo, useState, type FormEvent } from 'react';
 import { useParams } from 'react-router';
 
 import { api, type Schemas } from '../../api/client';
-import { useList, useWrite } from '../../api/hooks';
+import { logRows, useList, useWrite } from '../../api/hooks';
 import { useMay } from '../../api/session';
 import { formatMoney, formatMonth, formatSentence } from '../../format';
 import { DataTable, type Column } from '../../parts/DataTable';
@@ -33,7 +33,7 @@ export default function Records() {
   const manages = useMay('manage_billing');
   const [adjusted, setAdjusted] = useState<Charged>();
   const query = { license_id: id, ...(period === undefined ? {} : { period }) };
-  const list = useList<Charged>(['records', query], (page, signal) => api.GET('/api/v1/billing/overage/records', { params: { query: { ...query, ...page } }, signal }));
+  const list = useList<Charged>(['records', query], (page, signal) => api.GET('/api/v1/billing/overage/records', { params: { query: { ...query, ...page } }, signal }), { most: logRows });
   const unit = unitOf(useLicense(id).data?.entitlement.metering);
   const columns = useMemo(() => [...factsIn(unit), ...(manages ? [takeBack(setAdjusted)] : [])], [manages, unit]);
   return (

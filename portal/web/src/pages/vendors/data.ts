@@ -27,7 +27,7 @@ export function useLicenses(filter: LicenseFilter, limit?: number): List<License
   return useList<License>(
     ['licenses', filter],
     (page, signal) => api.GET('/api/v1/licenses', { params: { query: { ...filter, ...page } }, signal }) as Promise<Answer<Page<License>>>,
-    limit === undefined ? {} : { limit },
+    limit === undefined ? {} : { limit, most: limit },
   );
 }
 
