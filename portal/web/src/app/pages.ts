@@ -28,12 +28,28 @@ export interface QuickAction {
   to: string;
 }
 
+/** Something that the palette has found. */
+export interface Found {
+  /** The heading that it stands under: "People". */
+  group: string;
+  label: string;
+  description?: string;
+  icon: Icon;
+  /** A page that shows it. */
+  to: string;
+}
+
+/** Finds what matches two or more typed characters, as far as the role may see it. Throws a `Problem`. */
+export type Finder = (query: string, signal: AbortSignal) => Promise<Found[]>;
+
 export interface SiteDefinition {
   /** Pages in the order of the navigation; the first one permitted is home. */
   pages: readonly ShellPage[];
   /** Pages that need no session. */
   open: readonly Page[];
   actions: readonly QuickAction[];
+  /** What the palette finds besides pages and actions; its file comes with the first search. */
+  finder?: () => Promise<{ find: Finder }>;
   /** Whether there is a stream of events. */
   live: boolean;
 }
