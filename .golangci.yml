@@ -188,7 +188,7 @@ linters:
           deny:
             - pkg: github.com/cloudlicenses/cloudlicenses
               desc: portal is told what a host is; tenants and routes belong to api
-        "billing (pure functions: the root, and the libraries for PDF and fonts only)":
+        "billing (pure functions: the root, and the libraries for PDF, fonts and country names only)":
           list-mode: strict
           files: ["**/billing/*.go", "!$test"]
           allow:
@@ -197,6 +197,7 @@ linters:
             - codeberg.org/go-pdf/fpdf$
             - github.com/go-text/typesetting/
             - golang.org/x/image/math/fixed$
+            - golang.org/x/text/language
           deny:
             - pkg: math/rand
               desc: the same records make the same bytes; take what is random as an argument

@@ -72,7 +72,7 @@ type DocumentTax struct {
 	Category TaxCategory
 	Rate     BasisPoints // above 0 for TaxStandard, else 0
 	Amount   int64
-	Reason   string // replaces the usual sentence of a category without tax
+	Reason   string // why there is no tax, in place of the usual sentence; that of reverse charge stays
 }
 
 // LineKind says what a line bills, and so how it is worded.

@@ -146,21 +146,27 @@ type statement struct {
 	ellipsis float64     // its width in parts of the font's size
 }
 
-func newStatement(day Day, compressed bool) *statement {
+// newPDF begins a PDF whose dates are day, in the text font.
+func newPDF(page fpdf.SizeType, day Day, compressed bool) *fpdf.Fpdf {
 	// A page in landscape would have the library's templates in the wrong place.
-	pdf := fpdf.NewCustom(&fpdf.InitType{OrientationStr: "P", UnitStr: "mm", Size: fpdf.SizeType{Wd: pageWidth, Ht: pageHeight}})
+	pdf := fpdf.NewCustom(&fpdf.InitType{OrientationStr: "P", UnitStr: "mm", Size: page})
 	pdf.SetCompression(compressed)
 	pdf.SetCatalogSort(true)
 	pdf.SetCreationDate(day.date())
 	pdf.SetModificationDate(day.date())
 	pdf.SetProducer("cloudlicenses", true)
+	pdf.SetAutoPageBreak(false, 0)
+	pdf.AddUTF8FontFromBytes(textFont, "", readFont(textFont))
+	pdf.SetFont(textFont, "", fontSize)
+	return pdf
+}
+
+func newStatement(day Day, compressed bool) *statement {
+	pdf := newPDF(fpdf.SizeType{Wd: pageWidth, Ht: pageHeight}, day, compressed)
 	pdf.SetTitle("Overage statement", true)
 	pdf.SetLang("en")
 	pdf.SetMargins(margin, margin, margin)
-	pdf.SetAutoPageBreak(false, 0)
 	pdf.SetCellMargin(1)
-	pdf.AddUTF8FontFromBytes(textFont, "", readFont(textFont))
-	pdf.SetFont(textFont, "", fontSize)
 	others := newTypesetter()
 	return &statement{pdf: pdf, others: others, ellipsis: others.widths([]rune("…"))[0]}
 }

@@ -138,8 +138,9 @@ func (t *typesetter) widths(letters []rune) []float64 {
 	return widths
 }
 
-// write writes a text in the size of names. It begins at x, on the line y.
+// write writes a text in the current size. It begins at x, on the line y.
 func (t *typesetter) write(pdf *fpdf.Fpdf, x, y float64, text string) {
+	points, _ := pdf.GetFontSize()
 	for _, p := range t.pieces(text) {
 		if p.letters == "" {
 			x = t.draw(pdf, x, y, &p)
@@ -150,12 +151,12 @@ func (t *typesetter) write(pdf *fpdf.Fpdf, x, y float64, text string) {
 				pdf.AddUTF8FontFromBytes(eastFont, "", readFont(eastFont))
 				t.east = true
 			}
-			pdf.SetFont(eastFont, "", fontSize)
+			pdf.SetFont(eastFont, "", points)
 		}
 		pdf.Text(x, y, p.letters)
 		x += pdf.GetStringWidth(p.letters)
 		if p.face != t.faces[0] {
-			pdf.SetFont(textFont, "", fontSize)
+			pdf.SetFont(textFont, "", points)
 		}
 	}
 }
