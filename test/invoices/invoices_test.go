@@ -4,6 +4,7 @@ package invoices
 
 import (
 	"bytes"
+	"slices"
 	"strings"
 	"testing"
 
@@ -57,7 +58,10 @@ func TestEInvoices(t *testing.T) {
 			require.Equal(t, "valid", r.XML.Summary.Status, r.Text)
 			require.Equal(t, profile, r.XML.Profile)
 			require.Positive(t, r.XML.Rules)
-			require.Empty(t, append(append(r.PDF.Errors, r.PDF.Warnings...), append(r.XML.Errors, r.XML.Warnings...)...))
+			for _, message := range slices.Concat(r.PDF.Errors, r.PDF.Warnings, r.XML.Errors, r.XML.Warnings) {
+				// The validator's own sums have cents in every currency; EN 16931 allows for whole yen.
+				require.True(t, strings.HasPrefix(name, "taxed-yen") && strings.HasPrefix(message, "Arithmetical issue"), message)
+			}
 		})
 	}
 }

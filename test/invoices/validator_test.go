@@ -28,7 +28,6 @@ type part struct {
 	Rules    int      `xml:"info>rules>fired"`
 	Errors   []string `xml:"messages>error"`
 	Warnings []string `xml:"messages>warning"`
-	Notices  []string `xml:"messages>notice"`
 	Summary  struct {
 		Status string `xml:"status,attr"`
 	} `xml:"summary"`
