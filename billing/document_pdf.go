@@ -118,7 +118,7 @@ func (l *letter) paragraph(in style, text string) {
 func (l *letter) address(p *Party) string {
 	country := ""
 	if l.Seller.Country != l.Buyer.Country {
-		country = countryName(l.words.countries, p.Country)
+		country = l.country(p.Country)
 	}
 	return joined("\n", p.Street, joined(" ", p.PostalCode, p.City), country)
 }

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"golang.org/x/text/language"
 	"golang.org/x/text/language/display"
 
 	"github.com/cloudlicenses/cloudlicenses"
@@ -156,6 +157,14 @@ func (w *worded) days(r Range) string {
 		return w.date(r.Start)
 	}
 	return w.date(r.Start) + " – " + w.date(r.End)
+}
+
+// country returns the name of a country, or its code if it has none.
+func (w *worded) country(code string) string {
+	if region, err := language.ParseRegion(code); err == nil {
+		return cmp.Or(w.words.countries.Regions().Name(region), code)
+	}
+	return code
 }
 
 // served returns the days from the first to the last that the document bills.

@@ -71,10 +71,11 @@ func only(condition bool, e element) element {
 	return ""
 }
 
-func compact(d Day) string { return strings.ReplaceAll(d.String(), "-", "") }
+// basicDay returns YYYYMMDD.
+func basicDay(d Day) string { return strings.ReplaceAll(d.String(), "-", "") }
 
 func ciiDay(tag string, d Day) element {
-	return group(tag, leaf(`udt:DateTimeString format="102"`, compact(d)))
+	return group(tag, leaf(`udt:DateTimeString format="102"`, basicDay(d)))
 }
 
 func ciiPeriod(r Range) element {
@@ -194,7 +195,7 @@ func (w *worded) ciiSettlement() element {
 			w.ciiAmount(`ram:TaxTotalAmount currencyID="`+string(w.Currency)+`"`, w.Tax.Amount),
 			w.ciiAmount("ram:GrandTotalAmount", w.Total), w.ciiAmount("ram:DuePayableAmount", w.Total)),
 		only(w.Cancels != "", group("ram:InvoiceReferencedDocument", leaf("ram:IssuerAssignedID", w.Cancels),
-			group("ram:FormattedIssueDateTime", leaf(`qdt:DateTimeString format="102"`, compact(w.CancelsIssued))))))
+			group("ram:FormattedIssueDateTime", leaf(`qdt:DateTimeString format="102"`, basicDay(w.CancelsIssued))))))
 }
 
 // ciiPaymentMeans uses the codes of UNTDID 4461.

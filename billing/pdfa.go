@@ -52,7 +52,7 @@ func (a *archived) appendTo(pdf []byte) ([]byte, error) {
 		a.language, object("/Type /Metadata /Subtype /XML", a.xmp()), object("/N 1", grayProfile()))
 	if a.invoice != nil {
 		content := object(fmt.Sprintf("/Type /EmbeddedFile /Subtype /text#2Fxml /Params << /Size %d /ModDate (D:%s000000Z) >>",
-			len(a.invoice), compact(a.day)), a.invoice)
+			len(a.invoice), basicDay(a.day)), a.invoice)
 		file := object(fmt.Sprintf("/Type /Filespec /F (%[1]s) /UF (%[1]s) /Desc (Factur-X) /AFRelationship /Alternative "+
 			"/EF << /F %[2]s /UF %[2]s >>", invoiceFile, content), nil)
 		catalog += fmt.Sprintf(" /AF [%[1]s] /Names << /EmbeddedFiles << /Names [(%[2]s) %[1]s] >> >>", file, invoiceFile)
