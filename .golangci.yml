@@ -108,9 +108,9 @@ linters:
               desc: accounts and invoicing don't need each other; platform brings them together
             - pkg: github.com/cloudlicenses/cloudlicenses/platform
               desc: platform calls accounts and invoicing, not the other way round
-        "accounts, invoicing, platform (stand on shard, below api)":
+        "accounts, invoicing, platform, today (stand on shard, below api)":
           list-mode: lax
-          files: ["**/accounts/*.go", "**/invoicing/*.go", "**/platform/*.go", "!$test"]
+          files: ["**/accounts/*.go", "**/invoicing/*.go", "**/platform/*.go", "${base-path}/today/*.go", "!$test"]
           deny:
             - pkg: github.com/cloudlicenses/cloudlicenses/api
               desc: HTTP belongs to api, which calls these packages

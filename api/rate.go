@@ -22,12 +22,10 @@ type ratePolicy struct {
 
 func policyOf(p license.RatePolicy) ratePolicy {
 	switch p {
-	case license.RateKeyMinute:
-		return ratePolicy{"key-minute", 60}
-	case license.RateTenantMinute:
-		return ratePolicy{"tenant-minute", 60}
+	case license.RateKeyMinute, license.RateTenantMinute:
+		return ratePolicy{p.Name(), 60}
 	case license.RateKeyHour:
-		return ratePolicy{"key-hour", 3600}
+		return ratePolicy{p.Name(), 3600}
 	case license.RateNone:
 	}
 	return ratePolicy{}

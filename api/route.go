@@ -61,7 +61,7 @@ type route struct {
 // routeTable returns all routes of the public address. A route that is missing here is not
 // served, and one that is missing in the access test fails it.
 func routeTable() []route {
-	return slices.Concat([]route{
+	return slices.Concat(todayRoutes(), []route{
 		{"POST", "/api/v1/licenses/checkout", "checkout", onTenant, cloudlicenses.ScopeCheckout, (*call).serveCheckout, 0, 0},
 		{"POST", "/api/v1/licenses/heartbeat", "heartbeat", onTenant, cloudlicenses.ScopeCheckout, (*call).serveHeartbeat, 0, 0},
 		{"POST", "/api/v1/licenses/return", "return", onTenant, cloudlicenses.ScopeReturn, (*call).serveReturn, 0, 0},

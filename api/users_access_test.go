@@ -113,6 +113,8 @@ func userRows(p *pool, fresh func() license.User) map[string]userRow {
 			return "/api/v1/leases/" + p.checkout("held").wants(p.t, 201, "").text("lease_id") + "/release"
 		}, path(""), 200},
 		"GET /api/v1/keys":                    {path("/api/v1/keys"), path(""), 200},
+		"GET /api/v1/today":                   {path("/api/v1/today"), path(""), 200},
+		"GET /api/v1/today/seats":             {path("/api/v1/today/seats"), path(""), 200},
 		"GET /api/v1/keys/limited":            {path("/api/v1/keys/limited"), path(""), 200},
 		"POST /api/v1/keys/generate":          {path("/api/v1/keys/generate"), path(`{"app_name":"CI"}`), 201},
 		"POST /api/v1/keys/{id}/restrictions": {key("/api/v1/keys/%s/restrictions"), path(`{"allowed_hostnames":["ws-1"]}`), 200},

@@ -2,6 +2,7 @@ package shard
 
 import (
 	"context"
+	"maps"
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/cluster"
@@ -45,4 +46,9 @@ func (s *Shard) Within(ctx context.Context, group uint32, region string) bool {
 func (s *Shard) Spans(group uint32, region string) bool {
 	nodes := s.node.Placement()[cluster.GroupID(group)]
 	return slices.ContainsFunc(s.node.Members(), func(m cluster.Member) bool { return m.Region != region && slices.Contains(nodes, m.ID) })
+}
+
+// LicenseGroups returns all groups but the directory, in order.
+func (s *Shard) LicenseGroups() []cluster.GroupID {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(s.node.Placement())), func(g cluster.GroupID) bool { return g == DirectoryGroup })
 }

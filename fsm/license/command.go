@@ -382,3 +382,17 @@ var OpSkipIDs = Command[SkipIDs, Ack]{Op: 141, Since: 2}
 //
 //msgp:tuple SkipIDs
 type SkipIDs struct{}
+
+// Name returns the policy's name in replies, or "" for RateNone.
+func (p RatePolicy) Name() string {
+	switch p {
+	case RateKeyMinute:
+		return "key-minute"
+	case RateTenantMinute:
+		return "tenant-minute"
+	case RateKeyHour:
+		return "key-hour"
+	default:
+		return ""
+	}
+}

@@ -62,8 +62,7 @@ func (q *question) endingsOf(name cloudlicenses.TenantID, ask *license.ListUnrev
 // that end on the same day share one.
 func (o *lookout) ending(l *pool) {
 	left := l.EndMillis - o.now
-	if l.EndMillis == 0 || l.AutoRenew || left <= 0 || left > endingDays[len(endingDays)-1]*millisPerDay || l.Status != cloudlicenses.LicenseProvisioned ||
-		slices.ContainsFunc(o.tenant.products[l.ProductID], func(next *pool) bool { return next.VendorID == l.VendorID && next.StartMillis >= l.EndMillis }) {
+	if l.EndMillis == 0 || l.AutoRenew || left <= 0 || left > endingDays[len(endingDays)-1]*millisPerDay || l.Status != cloudlicenses.LicenseProvisioned || l.followed() {
 		return
 	}
 	at := slices.IndexFunc(endingDays[:], func(days int64) bool { return left <= days*millisPerDay })

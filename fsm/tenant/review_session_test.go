@@ -36,6 +36,8 @@ func reviewQuerySamples() []sample {
 		{"QueryAlerts", license.QueryAlerts.Op, true, &license.ListAlerts{Status: cl.AlertOpen, Rule: cl.AlertOffHours, Cursor: "7", Limit: 50}},
 		{"QueryFingerprints", license.QueryFingerprints.Op, true, &license.ListFingerprints{Status: cl.StatusWaiting, KeyID: "key-1", ProductID: "cad", Cursor: "7", Limit: 50}},
 		{"QueryDataKeys", license.QueryDataKeys.Op, false, &license.ListDataKeys{From: 1, Limit: 10}},
+		{"QueryConcerns", license.QueryConcerns.Op, true, &license.ListConcerns{VendorID: "vector", NowMillis: epochStart}},
+		{"QueryLastDay", license.QueryLastDay.Op, true, &license.SumLastDay{NowMillis: epochStart}},
 		{"QueryDueHeads", license.QueryDueHeads.Op, false, &license.ListDueHeads{Day: 20_000}},
 	}
 }

@@ -86,7 +86,7 @@ test('the company signs up: a record in its DNS, a mail, a password', async () =
   await page.getByLabel('Password', { exact: true }).fill(admin.password);
   await page.keyboard.press('Enter');
   await page.getByRole('heading', { name: 'Home', level: 1 }).waitFor();
-  await page.getByText('No licenses yet').waitFor();
+  await page.getByRole('region', { name: 'Get started' }).getByText('Get your first license').waitFor();
   noErrors();
 });
 

@@ -139,6 +139,7 @@ test('a customer sees what that vendor offers, and accepts it', async () => {
 
   const { context, page, noErrors } = await openPage(browser);
   await enter(page, cluster, 'tenant');
+  await page.getByRole('listitem').filter({ hasText: 'Green Hills Software (greenhills.example) wants to provide licenses to you' }).getByRole('button', { name: 'Review' }).click();
   await page.getByText('Green Hills Software (greenhills.example) asks to provide licenses to you').waitFor();
   await page.getByText('MULTI: 8 seats, €900.00 a month, €0.00 per overage use').waitFor();
   await axe(page);

@@ -141,7 +141,7 @@ test('checkouts refused by a limit stand on top, until the limit is raised', asy
     // oxlint-disable-next-line no-await-in-loop -- as an application tries again
     expect((await checkout(cluster, user, hourly)).status).toBe(429);
   }
-  await alarm.getByText(/^3 checkouts refused by the limit of “Nightly build” since /).waitFor();
+  await page.getByRole('region', { name: 'Today' }).getByText(/^“Nightly build” is at its rate limit: 3 checkouts were refused · since /).waitFor();
   await axe(page);
   await fits(page, phone);
 

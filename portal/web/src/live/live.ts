@@ -107,6 +107,7 @@ export function onEvent(event: StreamEvent): void {
   }
   if (event.type === 'alert.raised') {
     readAnew('alerts');
+    readAnew('today');
     return;
   }
   const type = activityTypes.find((t) => t === event.type);
@@ -116,6 +117,7 @@ export function onEvent(event: StreamEvent): void {
     if (!type.startsWith('queue.')) readAnew('leases');
     if (type.startsWith('queue.') || type === 'lease.granted') readAnew('queue');
     if (type === 'lease.granted') readAnew('named-users');
+    if (type === 'checkout.denied' || type === 'queue.joined') readAnew('today');
     if ((activity.overage_count ?? 0) > 0) readAnew('costs');
   }
 }

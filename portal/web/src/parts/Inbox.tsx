@@ -33,7 +33,7 @@ const patienceMillis = 1_500;
  * What needs the reader, in the order given. How high that is nobody knows before, so `children`,
  * the rest of the page, load at once but show with the lines: nothing jumps.
  */
-export function Inbox({ lines, error, onRetry, calm = text.calm, shown = 5, omitted = 0, children }: {
+export function Inbox({ lines, error, onRetry, calm = text.calm, shown = 5, omitted = 0, waiting = false, children }: {
   /** Undefined while they are read. */
   lines: readonly InboxLine[] | undefined;
   /** Is shown if there are no lines to show. */
@@ -45,6 +45,8 @@ export function Inbox({ lines, error, onRetry, calm = text.calm, shown = 5, omit
   shown?: number;
   /** How many more there are than `lines`. */
   omitted?: number;
+  /** The rest of the page is still reading what decides its own height. */
+  waiting?: boolean;
   children?: ReactNode;
 }) {
   const [unfolded, setUnfolded] = useState(false);
@@ -74,7 +76,7 @@ export function Inbox({ lines, error, onRetry, calm = text.calm, shown = 5, omit
         )}
         {omitted > 0 && (unfolded || folded <= 0) && <Plain color="transparent">{text.omitted(formatCount(omitted))}</Plain>}
       </Box>
-      {children !== undefined && <div style={{ visibility: pending && !late ? 'hidden' : undefined }}>{children}</div>}
+      {children !== undefined && <div style={{ visibility: (pending || waiting) && !late ? 'hidden' : undefined }}>{children}</div>}
     </>
   );
 }

@@ -1,12 +1,16 @@
-import { Button, Group, List, Stack, Text } from '@mantine/core';
+import { Button, Group, List, Modal, Stack, Text } from '@mantine/core';
 import { IconBuildingStore } from '@tabler/icons-react';
+import type { UseQueryResult } from '@tanstack/react-query';
 
 import { api, type Schemas } from '../../api/client';
-import { useApi, useWrite } from '../../api/hooks';
+import { useApi, useWrite, type Page } from '../../api/hooks';
+import type { Problem } from '../../api/problem';
 import { useMay } from '../../api/session';
 import { formatCount, formatMoney } from '../../format';
+import { Loading } from '../../parts/Loading';
 import { pricedUnit, unitOf } from '../../parts/metering';
 import { Notice } from '../../parts/Notice';
+import { ProblemAlert } from '../../parts/ProblemAlert';
 import { meteringSentences, seatSentences } from '../../parts/seat-terms';
 import { askingText as text } from '../../text/tenant';
 
@@ -15,36 +19,55 @@ type Vendor = Schemas['LinkedVendor'];
 // A page of vendors; those that wait are few.
 const most = 100;
 
-/** Above a page: the vendors whose licenses wait until somebody accepts or refuses them. */
-export function AskingVendors() {
+function useAsking(): UseQueryResult<Page<Vendor>, Problem> {
   const manages = useMay('manage_settings');
-  const { data } = useApi(['vendors', 'asking'], (signal) => api.GET('/api/v1/vendors', { params: { query: { limit: most } }, signal }), { enabled: manages });
-  return (data?.items ?? []).filter((v) => v.status === 'waiting').map((v) => <Asking key={v.vendor_id} vendor={v} />);
+  return useApi(['vendors', 'asking'], (signal) => api.GET('/api/v1/vendors', { params: { query: { limit: most } }, signal }), { enabled: manages, staleTime: 0 });
 }
 
-function Asking({ vendor }: { vendor: Vendor }) {
+/** Above a page: the vendors whose licenses wait until somebody accepts or refuses them. */
+export function AskingVendors() {
+  return (useAsking().data?.items ?? []).filter((v) => v.status === 'waiting').map((v) => (
+    <Notice key={v.vendor_id} mood="warn" icon={<IconBuildingStore />} title={titleOf(v)}><Offer vendor={v} /></Notice>
+  ));
+}
+
+/** The same for one vendor, in a dialog. `title` stands there until the vendor is read. */
+export function VendorOffer({ id, title, onClose }: { id: string; title: string; onClose: () => void }) {
+  const { data, error, refetch } = useAsking();
+  const vendor = data?.items.find((v) => v.vendor_id === id);
+  return (
+    <Modal opened onClose={onClose} size="lg" title={vendor === undefined ? title : titleOf(vendor)}>
+      {vendor !== undefined && <Offer vendor={vendor} onDecided={onClose} />}
+      {vendor === undefined && (error === null ? <Loading height="120px" /> : <ProblemAlert error={error} onRetry={() => void refetch()} />)}
+    </Modal>
+  );
+}
+
+function titleOf(vendor: Vendor): string {
+  return text.title(vendor.name || vendor.vendor_id, vendor.domain ?? vendor.vendor_id);
+}
+
+function Offer({ vendor, onDecided }: { vendor: Vendor; onDecided?: () => void }) {
   const params = { path: { id: vendor.vendor_id } };
   const name = vendor.name || vendor.vendor_id;
-  const stale = ['vendors', 'licenses'];
-  const accept = useWrite(() => api.POST('/api/v1/vendors/{id}/accept', { params }), { stale, done: text.accepted(name) });
-  const refuse = useWrite(() => api.POST('/api/v1/vendors/{id}/refuse', { params }), { stale, done: text.refused(name) });
+  const stale = ['vendors', 'licenses', 'today'];
+  const accept = useWrite(() => api.POST('/api/v1/vendors/{id}/accept', { params }), { stale, done: text.accepted(name), onSuccess: onDecided });
+  const refuse = useWrite(() => api.POST('/api/v1/vendors/{id}/refuse', { params }), { stale, done: text.refused(name), onSuccess: onDecided });
   return (
-    <Notice mood="warn" icon={<IconBuildingStore />} title={text.title(name, vendor.domain ?? vendor.vendor_id)}>
-      <Stack gap="xs" align="flex-start">
-        <Text size="sm">{text.text}</Text>
-        <List size="sm">
-          {vendor.waiting_licenses.map(({ license_id: id, product, entitlement: e }) => (
-            <List.Item key={id}>
-              {text.offer(product.name, formatCount(e.total_licenses), formatMoney(e.pricing.commit_fee_monthly, e.pricing.currency), formatMoney(e.pricing.overage_per_use, e.pricing.currency), pricedUnit(unitOf(e.metering)))}
-              <Text span display="block" size="xs" c="dimmed">{[...(e.seat_terms ? seatSentences(e) : []), ...(e.metering ? meteringSentences(e) : [])].join(' ')}</Text>
-            </List.Item>
-          ))}
-        </List>
-        <Group gap="xs">
-          <Button size="xs" loading={accept.isPending} disabled={refuse.isPending} onClick={() => accept.mutate(undefined)}>{text.accept}</Button>
-          <Button size="xs" variant="default" loading={refuse.isPending} disabled={accept.isPending} onClick={() => refuse.mutate(undefined)}>{text.refuse}</Button>
-        </Group>
-      </Stack>
-    </Notice>
+    <Stack gap="xs" align="flex-start">
+      <Text size="sm">{text.text}</Text>
+      <List size="sm">
+        {vendor.waiting_licenses.map(({ license_id: id, product, entitlement: e }) => (
+          <List.Item key={id}>
+            {text.offer(product.name, formatCount(e.total_licenses), formatMoney(e.pricing.commit_fee_monthly, e.pricing.currency), formatMoney(e.pricing.overage_per_use, e.pricing.currency), pricedUnit(unitOf(e.metering)))}
+            <Text span display="block" size="xs" c="dimmed">{[...(e.seat_terms ? seatSentences(e) : []), ...(e.metering ? meteringSentences(e) : [])].join(' ')}</Text>
+          </List.Item>
+        ))}
+      </List>
+      <Group gap="xs">
+        <Button size="xs" loading={accept.isPending} disabled={refuse.isPending} onClick={() => accept.mutate(undefined)}>{text.accept}</Button>
+        <Button size="xs" variant="default" loading={refuse.isPending} disabled={accept.isPending} onClick={() => refuse.mutate(undefined)}>{text.refuse}</Button>
+      </Group>
+    </Stack>
   );
 }

@@ -1,11 +1,14 @@
-import { Anchor, Button, Grid, Group, SimpleGrid, Stack, Text, Title } from '@mantine/core';
+import { Anchor, Button, Grid, Group, SimpleGrid, Skeleton, Stack, Text, Title } from '@mantine/core';
 import { IconPlus } from '@tabler/icons-react';
-import { Fragment } from 'react';
 import { Link, useNavigate } from 'react-router';
 
+import { api } from '../../api/client';
+import { listOf, useApi } from '../../api/hooks';
 import { useMay } from '../../api/session';
 import { formatCount, formatMoney } from '../../format';
+import { locale } from '../../language';
 import { RecentActivity } from '../../live/RecentActivity';
+import { AreaCommitOverage, chartHeight } from '../../parts/charts';
 import { DataTable } from '../../parts/DataTable';
 import { formatUses, unitOf } from '../../parts/metering';
 import { PageHeader } from '../../parts/PageHeader';
@@ -15,39 +18,50 @@ import { Restricted } from '../../parts/Restricted';
 import { Stat } from '../../parts/Stat';
 import { Count, Money } from '../../parts/numbers';
 import { month } from '../../parts/period';
+import { homeText as text } from '../../text/home';
 import { unitsText } from '../../text/seats';
-import { tenantText as text } from '../../text/tenant';
-import { AskingVendors } from './AskingVendors';
-import { LimitedKeys } from './LimitedKeys';
+import { HomeSteps } from './HomeSteps';
+import { Today } from './Today';
 import { overageUses, useCosts, useLicenses, type License } from './data';
+import { mainCurrencyFirst, useFullestFirst } from './home-order';
 import { licensePath, useLicenseColumns } from './license-columns';
 import { noLicenses } from './no-licenses';
 import { useWaiting } from './queue';
-import { useShownList } from './shown-list';
 
-/** The tenant's dashboard: what is in use, what it costs, and what happens now. */
+/** The tenant's dashboard: what needs the reader, what is in use, what it costs, and what happens now. */
 export default function Home() {
+  const licenses = useLicenses();
+  const waiting = [licenses, useCosts(month()), useLastDay()].some((query) => query.isLoading);
+  return (
+    <>
+      <PageHeader title={text.title} description={useMay('view_costs') ? text.description : text.descriptionUse} />
+      <Today waiting={waiting}>{licenses.data?.items.length === 0 ? <HomeSteps /> : <Overview />}</Today>
+    </>
+  );
+}
+
+function Overview() {
   const navigate = useNavigate();
   const licenses = useLicenses();
-  const list = useShownList(licenses, licenses.data?.items ?? [], 10);
+  const list = listOf(licenses, useFullestFirst(licenses.data?.items ?? []));
   const columns = useLicenseColumns(false);
   return (
     <>
-      <LimitedKeys />
-      <AskingVendors />
-      <PageHeader title={text.home.title} description={useMay('view_costs') ? text.home.description : text.home.descriptionUse} />
       <Figures />
       <Grid gap="md">
         <Grid.Col span={{ base: 12, lg: 9 }}>
           <Stack gap="md">
-            <Stack gap="xs" component="section" aria-label={text.home.products}>
+            <LastDay />
+            <Stack gap="xs" component="section" aria-label={text.products}>
               <Group justify="space-between">
-                <Title order={2}>{text.home.products}</Title>
-                <Anchor component={Link} to="/licenses" size="sm">{text.home.allLicenses}</Anchor>
+                <Title order={2}>{text.products}</Title>
+                <Anchor component={Link} to="/licenses" size="sm">{text.allLicenses}</Anchor>
               </Group>
               <DataTable<License>
-                label={text.home.products}
+                label={text.products}
                 list={list}
+                pageSize={10}
+                bare
                 columns={columns}
                 id={(l) => l.license_id}
                 empty={noLicenses}
@@ -65,6 +79,21 @@ export default function Home() {
   );
 }
 
+const chartCardHeight = chartHeight + 68;
+const lastDayMillis = 60_000;
+const hours = new Intl.DateTimeFormat(locale, { weekday: 'short', hour: 'numeric', minute: '2-digit' });
+
+function useLastDay() {
+  return useApi(['last-day'], (signal) => api.GET('/api/v1/today/seats', { signal }), { refetchInterval: lastDayMillis });
+}
+
+function LastDay() {
+  const { data, error, refetch } = useLastDay();
+  if (data === undefined) return error === null ? <Skeleton h={chartCardHeight} /> : <ProblemAlert error={error} onRetry={() => void refetch()} />;
+  const points = data.items.map((p) => ({ at: p.start, commit: p.peak_in_use - p.overage_peak, overage: p.overage_peak, turnedAway: p.turned_away }));
+  return <AreaCommitOverage title={text.lastDay} points={points} formatAt={(at) => hours.format(new Date(at))} />;
+}
+
 function Figures() {
   const licenses = useLicenses();
   const seesCosts = useMay('view_costs');
@@ -77,12 +106,12 @@ function Figures() {
       {costs.error !== null && <ProblemAlert error={costs.error} onRetry={() => void costs.refetch()} />}
       <SimpleGrid cols={{ base: 2, md: seesCosts ? 4 : 2 }} spacing="md" mb="lg">
         <Stat
-          label={text.home.active}
+          label={text.inUse}
           pending={pending}
           value={<Count value={sum((l) => l.in_use)} />}
-          hint={<>{text.home.ofSeats(formatCount(sum((l) => l.total_licenses)))} · {text.home.freeSeats(formatCount(sum((l) => l.available)))}{waiting > 0 && <> · <Waiting count={waiting} /></>}</>}
+          hint={<>{text.ofSeats(formatCount(sum((l) => l.total_licenses)))} · {text.freeSeats(formatCount(sum((l) => l.available)))}{waiting > 0 && <> · <Waiting count={waiting} /></>}</>}
         />
-        <Stat label={text.home.overageNow} pending={pending} value={<Count value={sum((l) => l.overage_in_use)} />} hint={text.home.overageNowHint} />
+        <Stat label={text.overageNow} pending={pending} value={<Count value={sum((l) => l.overage_in_use)} />} hint={text.overageNowHint} />
         {seesCosts && (
           <>
             <MonthUses />
@@ -104,32 +133,37 @@ function MonthUses() {
       label={unitsText[unit].heading}
       pending={costs.data === undefined}
       value={<Count value={first?.uses ?? 0} />}
-      hint={others.length === 0 ? text.home.overageUsesHint : text.home.overageUsesAlso(others.map((o) => formatUses(o.uses, o.unit)).join(', '))}
+      hint={others.length === 0 ? text.overageUsesHint : text.overageUsesAlso(others.map((o) => formatUses(o.uses, o.unit)).join(', '))}
     />
   );
 }
 
 function MonthCost() {
   const costs = useCosts(month());
-  const totals = costs.data?.totals ?? [];
+  const [main, ...others] = costs.data === undefined ? [] : mainCurrencyFirst(costs.data);
   return (
     <Stat
-      label={text.home.cost}
+      label={text.cost}
       pending={costs.data === undefined}
-      value={totals.length === 0 ? '–' : totals.map((t, i) => <Fragment key={t.currency}>{i > 0 && ' + '}<Money amount={t.total} currency={t.currency} /></Fragment>)}
-      hint={totals.map((t) => <div key={t.currency}>{text.home.costParts(formatMoney(t.commit_fee, t.currency), formatMoney(t.overage_cost, t.currency))}</div>)}
+      value={<Money amount={main?.total ?? null} currency={main?.currency ?? null} />}
+      hint={main === undefined ? '' : (
+        <>
+          <div>{text.costParts(formatMoney(main.commit_fee, main.currency), formatMoney(main.overage_cost, main.currency))}</div>
+          {others.length > 0 && <div>{text.costAlso(others.map((t) => formatMoney(t.total, t.currency)).join(', '))}</div>}
+        </>
+      )}
     />
   );
 }
 
 function Keys() {
   return (
-    <Group className="card" p="md" justify="space-between" component="section" aria-label={text.home.keysTitle}>
+    <Group className="card" p="md" justify="space-between" component="section" aria-label={text.keysTitle}>
       <Stack gap={2}>
-        <Title order={2} size="h3">{text.home.keysTitle}</Title>
-        <Text size="sm" c="dimmed">{text.home.keysText}</Text>
+        <Title order={2} size="h3">{text.keysTitle}</Title>
+        <Text size="sm" c="dimmed">{text.keysText}</Text>
       </Stack>
-      <Button component={Link} to="/keys?new=1" leftSection={<IconPlus size={16} />}>{text.home.generate}</Button>
+      <Button component={Link} to="/keys?new=1" leftSection={<IconPlus size={16} />}>{text.generate}</Button>
     </Group>
   );
 }

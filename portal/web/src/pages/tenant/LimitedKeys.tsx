@@ -39,16 +39,19 @@ export function LimitedKeys() {
   );
 }
 
-function nameOf(key: LimitedKey): string {
+type Limited = Pick<LimitedKey, 'key_id' | 'app_name' | 'policy' | 'limit'>;
+
+function nameOf(key: Limited): string {
   return key.app_name || key.key_id;
 }
 
-function RaiseLimit({ limited, onClose }: { limited: LimitedKey; onClose: () => void }) {
+/** Asks for a key's new limit. */
+export function RaiseLimit({ limited, onClose }: { limited: Limited; onClose: () => void }) {
   const [limit, setLimit] = useState<Typed>(limited.limit);
   const hourly = limited.policy === 'key-hour';
   const save = useWrite(
     (n: number) => api.POST('/api/v1/keys/{id}/restrictions', { params: { path: { id: limited.key_id } }, body: hourly ? { requests_per_hour: n } : { checkouts_per_minute: n } }),
-    { stale: ['keys'], done: text.saved(nameOf(limited)), failed: 'self', onSuccess: onClose },
+    { stale: ['keys', 'today'], done: text.saved(nameOf(limited)), failed: 'self', onSuccess: onClose },
   );
   return (
     <ConfirmByName opened onClose={onClose} title={text.raiseTitle(nameOf(limited))} action={shared.actions.save} danger={false} busy={save.isPending} error={save.error} onConfirm={() => { if (isNumber(limit)) save.mutate(limit); }}>

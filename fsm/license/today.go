@@ -1,0 +1,76 @@
+package license
+
+import "github.com/cloudlicenses/cloudlicenses"
+
+// The queries about what needs somebody's attention.
+var (
+	// QueryConcerns covers its tenant or, if it names none, a vendor's licenses in the whole group.
+	QueryConcerns = Query[ListConcerns, Concerns]{Op: 213, Since: 2}
+	QueryLastDay  = Query[SumLastDay, Series]{Op: 214, Since: 2}
+)
+
+// ListConcerns asks for what needs attention.
+//
+//msgp:tuple ListConcerns
+type ListConcerns struct {
+	VendorID  cloudlicenses.VendorID // if the query names no tenant
+	NowMillis int64                  // the asking node's clock: the machine's own stands still without writes
+}
+
+// Concerns is what needs attention. A vendor gets only Licenses.
+//
+//msgp:tuple Concerns
+type Concerns struct {
+	Code     cloudlicenses.Code
+	Licenses []Concern
+	Caps     []CapUse // that are nearly used
+	Wanted   int64    // open alerts about a seat that somebody asks for
+	Alerts   int64    // other open alerts, but those about seats, contracts and vendors
+}
+
+// Concern is what is the matter with a license in force. Days are those of UTC.
+//
+//msgp:tuple Concern
+type Concern struct {
+	TenantID  cloudlicenses.TenantID
+	LicenseID cloudlicenses.LicenseID
+	VendorID  cloudlicenses.VendorID
+	Product   string // its name, or else its id
+	Total     int64
+
+	// These are for the tenant alone.
+	Full        bool
+	Waiting     int64
+	TurnedAway  int64 // users who found no seat today
+	Denied      int64 // checkouts refused today for overage, while the tenant's rules deny it
+	SinceMillis int64 // start of the hour in which the first of those was refused
+	RaiseMillis int64 // from when a raised price counts; 0: none is ahead
+
+	// Of the last cloudlicenses.LostDemandDays:
+	LostDays   int64 // those on which users found no seat
+	LostPeople int64 // the most users on one of them
+	Missing    int64 // by how much the peak and those users of a day exceed Total
+
+	EndMillis int64 // 0: the contract doesn't end soon, or another follows it
+	Renews    bool
+}
+
+// CapUse is how much of a cap is used, in uses or, with a Currency, in its minor units.
+//
+//msgp:tuple CapUse
+type CapUse struct {
+	LicenseID cloudlicenses.LicenseID
+	KeyID     cloudlicenses.KeyID
+	Name      string // of the product or the application
+	Used      int64
+	Limit     int64
+	Currency  cloudlicenses.Currency
+}
+
+// SumLastDay asks for the 24 hours up to the current one. Each point has the sums of the licenses'
+// peaks and of their users who found no seat.
+//
+//msgp:tuple SumLastDay
+type SumLastDay struct {
+	NowMillis int64
+}

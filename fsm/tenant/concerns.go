@@ -1,0 +1,251 @@
+package tenant
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/fsm"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+)
+
+func init() {
+	answer(license.QueryConcerns, (*question).concerns)
+	answer(license.QueryLastDay, (*question).lastDay)
+}
+
+// concernWeight is how many records of a stretch a license counts for that is looked at: that may
+// take reads from disk.
+const concernWeight = 32
+
+// concerns answers QueryConcerns.
+func (q *question) concerns(ask *license.ListConcerns) (*license.Concerns, error) {
+	scan := &concernScan{ListConcerns: ask}
+	if q.name != "" {
+		code, err := q.read(func(v view) error {
+			scan.only, scan.tenant = v.tenant, int(v.tenant.number)-1
+			scan.found.Caps = v.capsNearlyUsed(max(v.state.clock, ask.NowMillis))
+			scan.found.Wanted, scan.found.Alerts = v.tenant.openAlerts()
+			return nil
+		})
+		if err != nil || code != cloudlicenses.OK {
+			return &license.Concerns{Code: code}, err
+		}
+	}
+	for more := true; more; {
+		var err error
+		if more, err = scan.advance(q.m); err != nil {
+			return nil, err
+		}
+	}
+	if q.name != "" && q.gone() {
+		return &license.Concerns{Code: cloudlicenses.StalePlacement}, nil
+	}
+	return &scan.found, nil
+}
+
+// concernScan is a QueryConcerns on its way through the licenses of tenants, by their indexes.
+type concernScan struct {
+	*license.ListConcerns
+	found           license.Concerns
+	only            *tenant // nil: all, for the vendor
+	tenant, license int
+}
+
+// advance looks at a stretch of licenses.
+func (c *concernScan) advance(m *Machine) (more bool, err error) {
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	if m.closed {
+		return false, fsm.ErrClosed
+	}
+	s := m.state
+	for n := 0; n < stretch; n++ {
+		if c.tenant >= len(s.byNumber) || c.only != nil && s.byNumber[c.tenant].name != c.only.name {
+			return false, nil
+		}
+		t := s.byNumber[c.tenant]
+		if c.license >= len(t.licenseByNumber) || s.tenants[t.name] != t {
+			c.tenant, c.license = c.tenant+1, 0
+			continue
+		}
+		l, now := t.licenseByNumber[c.license], max(s.clock, c.NowMillis)
+		if c.license++; c.only == nil && l.VendorID != c.VendorID || !l.inForce(now) {
+			continue
+		}
+		if err := c.look(view{s, t, m.store}, l, now); err != nil {
+			return false, err
+		}
+		n += concernWeight
+	}
+	return true, nil
+}
+
+// look adds a license if anything is the matter with it.
+func (c *concernScan) look(v view, l *pool, now int64) error {
+	var found license.Concern
+	if l.EndMillis != 0 && l.EndMillis-now <= cloudlicenses.ContractEndsDays*millisPerDay && !l.followed() {
+		found.EndMillis, found.Renews = l.EndMillis, l.AutoRenew
+	}
+	if err := v.lostDemand(l, now, &found); err != nil {
+		return err
+	}
+	if c.only != nil {
+		if err := v.shortage(l, now, &found); err != nil {
+			return err
+		}
+		if l.Former.UntilMillis > now {
+			found.RaiseMillis = l.Former.UntilMillis
+		}
+	}
+	if found != (license.Concern{}) {
+		found.TenantID, found.LicenseID, found.VendorID, found.Total = v.tenant.name, l.ID, l.VendorID, l.Total
+		found.Product = cmp.Or(l.ProductName, string(l.ProductID))
+		c.found.Licenses = append(c.found.Licenses, found)
+	}
+	return nil
+}
+
+// followed reports whether the vendor has another license for the product that begins after this one.
+func (l *pool) followed() bool {
+	return slices.ContainsFunc(l.tenant.products[l.ProductID], func(next *pool) bool {
+		return next.VendorID == l.VendorID && next.StartMillis >= l.EndMillis && next.Status != cloudlicenses.LicenseRevoked
+	})
+}
+
+// lostDemand fills in who found no seat lately. Most licenses are ruled out by their month's counters.
+func (v view) lostDemand(l *pool, now int64, c *license.Concern) error {
+	from := max(0, now-(cloudlicenses.LostDemandDays-1)*millisPerDay)
+	refused := false
+	for month := grainMonth.number(from); l.recent != nil && !refused && month <= grainMonth.number(now); month++ {
+		u, err := v.usageOf(l, grainMonth, month)
+		if err != nil {
+			return err
+		}
+		refused = u.turnedAway() > 0
+	}
+	for day := grainDay.number(from); refused && day <= grainDay.number(now); day++ {
+		u, err := v.usageOf(l, grainDay, day)
+		if err != nil {
+			return err
+		}
+		if people := u.turnedAway(); people > 0 {
+			c.LostDays++
+			c.LostPeople, c.Missing = max(c.LostPeople, people), max(c.Missing, u.PeakInUse+people-l.Total)
+		}
+	}
+	return nil
+}
+
+// shortage fills in whether seats are short now, or were today.
+func (v view) shortage(l *pool, now int64, c *license.Concern) error {
+	state := v.state.shown(l)
+	c.Full, c.Waiting = l.seats.InUse() > 0 && state.Available() == 0, state.Waiting
+	today := grainDay.number(now)
+	u, err := v.usageOf(l, grainDay, today)
+	if err != nil {
+		return err
+	}
+	c.TurnedAway, c.Denied = u.turnedAway(), v.denied(&u)
+	for hour := today * 24; c.TurnedAway+c.Denied > 0 && c.SinceMillis == 0 && hour <= grainHour.number(now); hour++ {
+		if u, err = v.usageOf(l, grainHour, hour); err != nil {
+			return err
+		}
+		if u.turnedAway()+v.denied(&u) > 0 {
+			c.SinceMillis, _ = grainHour.bounds(hour)
+		}
+	}
+	return nil
+}
+
+// denied returns the checkouts that were refused overage, if the tenant's rules still deny it.
+func (v view) denied(u *usageRecord) int64 {
+	at := slices.IndexFunc(u.Refusals, func(r license.Refusals) bool { return r.Code == cloudlicenses.OverageDeclined })
+	if at < 0 || !v.tenant.rules.DenyOverage {
+		return 0
+	}
+	return u.Refusals[at].Count
+}
+
+// capsNearlyUsed returns the caps of which the month has used most.
+func (v view) capsNearlyUsed(now int64) (near []license.CapUse) {
+	month := grainMonth.number(now)
+	for i := range v.tenant.rules.Caps {
+		c := &v.tenant.rules.Caps[i]
+		name, sums := v.spentUnder(c, month, now)
+		add := func(used, limit int64, currency cloudlicenses.Currency) {
+			if reached(0, used, limit) >= cloudlicenses.NearlyUsed {
+				near = append(near, license.CapUse{LicenseID: c.LicenseID, KeyID: c.KeyID, Name: name, Used: used, Limit: limit, Currency: currency})
+			}
+		}
+		var uses int64
+		for _, sum := range sums {
+			if uses += sum.Uses; countsMoney(c, sum.Currency) {
+				add(sum.Minor, c.MaxMinor, sum.Currency)
+			}
+		}
+		add(uses, c.MaxUses, "")
+	}
+	return near
+}
+
+// spentUnder returns the name of what a cap is about, and its charges in a month by currency.
+func (v view) spentUnder(c *license.Cap, month uint32, now int64) (string, []spend) {
+	if k := v.tenant.keyByID[c.KeyID]; k != nil && k.spent.Month == month && !k.ended(now) {
+		return cmp.Or(k.AppName, string(k.ID)), k.spent.Sums
+	}
+	if l := v.tenant.licenses[c.LicenseID]; l != nil && l.usage.Period == month && l.inForce(now) {
+		uses, minor, _ := v.state.under(c, &key{}, l)
+		return cmp.Or(l.ProductName, string(l.ProductID)), []spend{{Currency: l.Currency, Uses: uses, Minor: minor}}
+	}
+	return "", nil
+}
+
+// openAlerts counts the open alerts about wanted seats, and those that no Concern or link tells of.
+func (t *tenant) openAlerts() (wanted, others int64) {
+	told := []cloudlicenses.AlertRule{cloudlicenses.AlertSeatsRefused, cloudlicenses.AlertLicenseEnds, cloudlicenses.AlertVendorWaits}
+	for _, a := range t.alerts {
+		switch {
+		case a.Status != cloudlicenses.AlertOpen, slices.Contains(told, a.Rule):
+		case a.Rule == cloudlicenses.AlertSeatWanted:
+			wanted++
+		default:
+			others++
+		}
+	}
+	return wanted, others
+}
+
+// lastDay answers QueryLastDay.
+func (q *question) lastDay(ask *license.SumLastDay) (*license.Series, error) {
+	const hours = 24
+	sum := &license.Series{Points: make([]license.SeriesPoint, hours)}
+	var used []cloudlicenses.LicenseID
+	var first, counted uint32 // the first hour, and the first that the machine's clock has not reached
+	code, err := q.read(func(v view) error {
+		first = max(hours, grainHour.number(max(v.state.clock, ask.NowMillis))+1) - hours
+		counted = v.state.now[grainHour].number + 1
+		var held cloudlicenses.Pool
+		for _, l := range v.tenant.licenseByNumber {
+			if l.recent != nil && (l.recent.hour.Period >= first || l.seats.InUse() > 0) {
+				used = append(used, l.ID)
+				held.Commit, held.Overage = held.Commit+l.seats.Commit, held.Overage+l.seats.Overage
+			}
+		}
+		for i := range sum.Points {
+			p := &sum.Points[i]
+			if p.Period = first + uint32(i); p.Period >= counted { // nothing has happened since
+				p.PeakInUse, p.OveragePeak = held.InUse(), held.Overage
+			}
+		}
+		return nil
+	})
+	sum.Code = code
+	for i := 0; i < len(used) && first < counted && err == nil && sum.Code == cloudlicenses.OK; i++ {
+		err = q.periods(&license.GetSeries{LicenseID: used[i], Grain: license.ByHour, From: first, To: counted}, &sum.Code, func(u *usageRecord) {
+			p, one := &sum.Points[u.Period-first], u.point()
+			p.PeakInUse, p.OveragePeak, p.TurnedAway = p.PeakInUse+one.PeakInUse, p.OveragePeak+one.OveragePeak, p.TurnedAway+one.TurnedAway
+		})
+	}
+	return sum, err
+}

@@ -1,0 +1,25 @@
+import type { ReactNode } from 'react';
+
+import { api, type Schemas } from '../../api/client';
+import { useApi } from '../../api/hooks';
+import { Inbox, type InboxLine } from '../../parts/Inbox';
+
+const zeros = { count: 0, seats: 0, people: 0, waiting: 0, days: 0, percent: 0, used: 0, limit: 0, full: false };
+const blanks = { license_id: '', product_name: '', vendor_id: '', vendor_name: '', crm_account_id: '', customer_name: '', key_id: '', app_name: '', date: '' };
+
+/** An item with what the API leaves out when it is 0 or empty. */
+export type TodayItem = Schemas['TodayItem'] & typeof zeros & typeof blanks;
+
+/** A site's words and actions for an item; undefined for a kind of a later release. */
+export type Wording = (item: TodayItem) => Pick<InboxLine, 'text' | 'detail' | 'actions'> | undefined;
+
+/** What needs the reader, as the server has ordered it, above the rest of a home page. */
+export function TodayInbox({ word, everyMillis, waiting, children }: { word: Wording; everyMillis: number; waiting?: boolean; children: ReactNode }) {
+  const { data, error, refetch } = useApi(['today'], (signal) => api.GET('/api/v1/today', { signal }), { refetchInterval: everyMillis, staleTime: 0 });
+  const lines = data?.items.flatMap((item): InboxLine[] => {
+    const words = word({ ...zeros, ...blanks, ...item });
+    const id = [item.kind, item.license_id, item.key_id, item.vendor_id, item.date, item.currency, item.limit].join(' ');
+    return words === undefined ? [] : [{ id, severity: item.severity, since: item.since, ...words }];
+  });
+  return <Inbox lines={lines} omitted={data?.omitted} error={error} onRetry={() => void refetch()} waiting={waiting}>{children}</Inbox>;
+}

@@ -1,0 +1,80 @@
+import { useState, type ReactNode } from 'react';
+
+import { may, useSession, type Permission } from '../../api/session';
+import { InboxAction as Action } from '../../parts/Inbox';
+import { todayText as text } from '../../text/today';
+import { TodayInbox, type TodayItem, type Wording } from '../shared/Today';
+import { VendorOffer } from './AskingVendors';
+import { RaiseLimit } from './LimitedKeys';
+import { licensePath } from './license-columns';
+
+// Refusals by a rate limit are no events.
+const everyMillis = 10_000;
+
+type May = (permission: Permission) => boolean;
+
+/** What needs a customer's people, above `children`. These show with it, and once they are no longer `waiting`. */
+export function Today({ waiting, children }: { waiting: boolean; children: ReactNode }) {
+  const session = useSession().data;
+  const allowed: May = (permission) => may(session, permission);
+  const [opened, open] = useState<TodayItem>();
+  const close = (): void => open(undefined);
+  return (
+    <>
+      <TodayInbox word={(item) => aboutSeats(item, allowed) ?? aboutAccount(item, allowed, () => open(item))} everyMillis={everyMillis} waiting={waiting}>{children}</TodayInbox>
+      {opened?.kind === 'key_limited' && <RaiseLimit limited={{ ...opened, policy: opened.policy ?? 'key-minute' }} onClose={close} />}
+      {opened?.kind === 'vendor_waits' && <VendorOffer id={opened.vendor_id} title={opened.vendor_name} onClose={close} />}
+    </>
+  );
+}
+
+function aboutSeats(item: TodayItem, allowed: May): ReturnType<Wording> {
+  const product = item.product_name;
+  const path = licensePath(item.license_id);
+  const holders = <Action to={path}>{allowed('release_lease') && item.full ? text.actions.release : item.full ? text.actions.holders : text.actions.license}</Action>;
+  switch (item.kind) {
+    case 'seats_short':
+      return { text: text.seatsShort(product, item.full, item.people, item.waiting), actions: holders };
+    case 'seats_full':
+      return { text: text.seatsFull(product, item.seats), actions: <Action to={path}>{text.actions.holders}</Action> };
+    case 'demand_lost':
+      return { text: text.youNeed(product, item.seats), detail: text.lost(item.people, item.days), actions: holders };
+    case 'overage_denied':
+      return {
+        text: text.overageDenied(product, item.count),
+        actions: allowed('manage_settings') ? <><Action to="/settings?tab=overage">{text.actions.allowOverage}</Action><Action to={path}>{text.actions.release}</Action></> : <Action to={path}>{text.actions.holders}</Action>,
+      };
+    case 'seats_wanted':
+      return { text: text.seatsWanted(item.count), actions: <Action to="/alerts?status=open&rule=seat_wanted">{text.actions.review}</Action> };
+    default:
+      return undefined;
+  }
+}
+
+function aboutAccount(item: TodayItem, allowed: May, open: () => void): ReturnType<Wording> {
+  const { product_name: product, vendor_name: vendor, count } = item;
+  const view = count > 1
+    ? <Action to={`/licenses?vendor=${encodeURIComponent(item.vendor_id)}`}>{text.actions.licenses}</Action>
+    : <Action to={licensePath(item.license_id)}>{text.actions.license}</Action>;
+  switch (item.kind) {
+    case 'key_limited':
+      return item.policy === 'tenant-minute'
+        ? { text: text.companyLimited(item.app_name, count), actions: <Action to="/keys">{text.actions.keys}</Action> }
+        : { text: text.keyLimited(item.app_name, count), actions: <Action onClick={open}>{text.actions.raiseLimit}</Action> };
+    case 'cap_near':
+      return {
+        text: text.capNear(product || item.app_name, { ...item, currency: item.currency }),
+        actions: <>{allowed('manage_settings') && <Action to="/settings?tab=overage">{text.actions.changeCap}</Action>}<Action to="/costs">{text.actions.costs}</Action></>,
+      };
+    case 'contract_ends':
+      return { text: text.licenseEnds(vendor, product, count, item.days), actions: view };
+    case 'price_raised':
+      return { text: text.priceRaised(vendor, product, count, item.date), actions: view };
+    case 'vendor_waits':
+      return { text: text.vendorWaits(`${vendor} (${item.vendor_domain ?? item.vendor_id})`), actions: <Action onClick={open}>{text.actions.review}</Action> };
+    case 'alerts_open':
+      return { text: text.alertsOpen(count), actions: <Action to="/alerts?status=open">{text.actions.review}</Action> };
+    default:
+      return undefined;
+  }
+}

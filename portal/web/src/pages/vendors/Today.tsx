@@ -1,0 +1,46 @@
+import type { ReactNode } from 'react';
+
+import { may, useSession, type Session } from '../../api/session';
+import { InboxAction as Action } from '../../parts/Inbox';
+import { todayText as text } from '../../text/today';
+import { TodayInbox, type TodayItem, type Wording } from '../shared/Today';
+
+const everyMillis = 60_000;
+
+/** What needs a vendor's people, above `children`. These show with it, and once they are no longer `waiting`. */
+export function Today({ waiting, children }: { waiting?: boolean; children: ReactNode }) {
+  const session = useSession().data;
+  return <TodayInbox word={(item) => word(item, session)} everyMillis={everyMillis} waiting={waiting}>{children}</TodayInbox>;
+}
+
+function word(item: TodayItem, session: Session | null | undefined): ReturnType<Wording> {
+  const { customer_name: customer, product_name: product, count } = item;
+  const manages = may(session, 'manage_licenses');
+  const id = encodeURIComponent(item.license_id);
+  const view = count > 1
+    ? <Action to={`/licenses?crm_account_id=${encodeURIComponent(item.crm_account_id)}`}>{text.actions.licenses}</Action>
+    : <Action to={`/licenses/${id}`}>{text.actions.license}</Action>;
+  switch (item.kind) {
+    case 'demand_lost':
+      return {
+        text: text.customerNeeds(customer, product, item.seats),
+        detail: text.lost(item.people, item.days),
+        actions: <>{view}<Action to={`/customers/${encodeURIComponent(item.crm_account_id)}`}>{text.actions.customer}</Action></>,
+      };
+    case 'contract_ends':
+      return {
+        text: text.contractEnds(customer, product, count, item.days),
+        actions: <>{manages && count === 1 && <Action to={`/licenses/new?renew=${id}`}>{text.actions.renew}</Action>}{view}</>,
+      };
+    case 'contract_renews':
+      return { text: text.contractRenews(customer, product, count, item.days), actions: view };
+    case 'not_signed_up':
+      return { text: text.notSignedUp(customer, count), actions: manages ? <Action to="/customers/waiting">{text.actions.invite}</Action> : view };
+    case 'not_accepted':
+      return { text: text.notAccepted(customer, count), actions: view };
+    case 'invoices_failed':
+      return { text: text.invoicesFailed(count), actions: <Action to="/billing/invoices">{text.actions.invoices}</Action> };
+    default:
+      return undefined;
+  }
+}

@@ -1,0 +1,103 @@
+import { formatCount, formatDay, formatMoney, formatPercent } from '../format';
+import { inLanguage } from '../language';
+
+// The sentences about the items of GET /api/v1/today, and their actions.
+
+/** "1 seat", "4 seats". */
+const some = (n: number, one: string, many: string): string => `${formatCount(n)} ${n === 1 ? one : many}`;
+const amount = (n: number, currency: string | undefined): string => (currency === undefined ? formatCount(n) : formatMoney(n, currency));
+const joined = (parts: (string | false)[], and: string): string => parts.filter((p) => p !== false).join(and);
+
+interface Use {
+  percent: number;
+  used: number;
+  limit: number;
+  currency: string | undefined;
+}
+
+const when = (days: number): string => ['today', 'tomorrow'][days] ?? `in ${days} days`;
+const wann = (days: number): string => ['heute', 'morgen'][days] ?? `in ${days} Tagen`;
+
+const en = {
+  seatsShort: (product: string, full: boolean, people: number, waiting: number) =>
+    `${product}${full ? ' is full' : ''}: ${joined([people > 0 && `${some(people, 'person was', 'people were')} turned away today`, waiting > 0 && `${some(waiting, 'is', 'are')} waiting`], ' and ')}`,
+  seatsFull: (product: string, seats: number) => (seats === 1 ? `The only seat of ${product} is taken` : `All ${formatCount(seats)} seats of ${product} are taken`),
+  overageDenied: (product: string, n: number) => `${product}: ${some(n, 'checkout was', 'checkouts were')} refused today because overage is turned off`,
+  keyLimited: (key: string, n: number) => `“${key}” is at its rate limit: ${some(n, 'checkout was', 'checkouts were')} refused`,
+  companyLimited: (key: string, n: number) => `Your company is at its rate limit: ${some(n, 'checkout', 'checkouts')} by “${key}” ${n === 1 ? 'was' : 'were'} refused`,
+  capNear: (name: string, u: Use) => `${name} has used ${formatPercent(u.percent / 100)} of this month’s overage cap: ${amount(u.used, u.currency)} of ${amount(u.limit, u.currency)}`,
+  seatsWanted: (n: number) => (n === 1 ? 'A colleague is asking for a seat that someone else holds' : `Colleagues are asking for ${formatCount(n)} seats that others hold`),
+  vendorWaits: (vendor: string) => `${vendor} wants to provide licenses to you`,
+  priceRaised: (vendor: string, product: string, n: number, day: string) => `${vendor} is raising the price of ${n === 1 ? product : `${formatCount(n)} licenses`} on ${formatDay(day)}`,
+  alertsOpen: (n: number) => `${some(n, 'alert is', 'alerts are')} open`,
+  youNeed: (product: string, seats: number) => `${product} is ${some(seats, 'seat', 'seats')} short`,
+  customerNeeds: (customer: string, product: string, seats: number) => `${customer} needs ${some(seats, 'more seat', 'more seats')} of ${product}`,
+  lost: (people: number, days: number) => (days === 1 ? `${some(people, 'person was', 'people were')} turned away on one of the last 7 days.` : `Up to ${some(people, 'person', 'people')} a day ${people === 1 ? 'was' : 'were'} turned away on ${days} of the last 7 days.`),
+  licenseEnds: (vendor: string, product: string, n: number, days: number) => `${n === 1 ? `${product} ends` : `${formatCount(n)} licenses from ${vendor} end`} ${when(days)}, without renewal`,
+  contractEnds: (customer: string, product: string, n: number, days: number) => `${customer}: ${n === 1 ? `the contract for ${product} ends` : `${formatCount(n)} contracts end`} ${when(days)}, without renewal`,
+  contractRenews: (customer: string, product: string, n: number, days: number) => `${customer}: ${n === 1 ? `the contract for ${product} renews` : `${formatCount(n)} contracts renew`} automatically ${when(days + 1)}`,
+  notSignedUp: (customer: string, n: number) => `${customer} has not signed up yet: ${some(n, 'license is', 'licenses are')} waiting`,
+  notAccepted: (customer: string, n: number) => `${customer} has not accepted you as a vendor yet: ${some(n, 'license is', 'licenses are')} waiting`,
+  invoicesFailed: (n: number) => `${some(n, 'invoice', 'invoices')} could not be delivered to your billing system`,
+  actions: {
+    release: 'Release a seat',
+    holders: 'See who has one',
+    askVendor: 'Ask the vendor for more',
+    allowOverage: 'Allow overage',
+    raiseLimit: 'Raise limit',
+    keys: 'View keys',
+    changeCap: 'Change cap',
+    costs: 'View costs',
+    review: 'Review',
+    license: 'View license',
+    licenses: 'View licenses',
+    addSeats: 'Add seats',
+    customer: 'View customer',
+    renew: 'Renew',
+    invite: 'Invite',
+    invoices: 'View invoices',
+  },
+};
+
+const de: typeof en = {
+  seatsShort: (product, full, people, waiting) =>
+    `${product}${full ? ' ist voll belegt' : ''}: ${joined([people > 0 && `${some(people, 'Person wurde', 'Personen wurden')} heute abgewiesen`, waiting > 0 && some(waiting, 'wartet', 'warten')], ' und ')}`,
+  seatsFull: (product, seats) => (seats === 1 ? `Der einzige Platz von ${product} ist belegt` : `Alle ${formatCount(seats)} Plätze von ${product} sind belegt`),
+  overageDenied: (product, n) => `${product}: ${some(n, 'Belegung wurde', 'Belegungen wurden')} heute abgewiesen, weil Mehrnutzung ausgeschaltet ist`,
+  keyLimited: (key, n) => `„${key}“ hat sein Anfragelimit erreicht: ${some(n, 'Belegung wurde', 'Belegungen wurden')} abgewiesen`,
+  companyLimited: (key, n) => `Ihr Unternehmen hat sein Anfragelimit erreicht: ${some(n, 'Belegung', 'Belegungen')} von „${key}“ ${n === 1 ? 'wurde' : 'wurden'} abgewiesen`,
+  capNear: (name, u) => `${name} hat ${formatPercent(u.percent / 100)} der monatlichen Obergrenze für Mehrnutzung verbraucht: ${amount(u.used, u.currency)} von ${amount(u.limit, u.currency)}`,
+  seatsWanted: (n) => (n === 1 ? 'Jemand bittet um einen Platz, der belegt ist' : `Es gibt ${formatCount(n)} Bitten um Plätze, die belegt sind`),
+  vendorWaits: (vendor) => `${vendor} möchte Ihnen Lizenzen bereitstellen`,
+  priceRaised: (vendor, product, n, day) => `${vendor} erhöht zum ${formatDay(day)} den Preis von ${n === 1 ? product : `${formatCount(n)} Lizenzen`}`,
+  alertsOpen: (n) => `${some(n, 'Warnung ist', 'Warnungen sind')} offen`,
+  youNeed: (product, seats) => `Bei ${product} ${seats === 1 ? 'fehlt' : 'fehlen'} ${some(seats, 'Platz', 'Plätze')}`,
+  customerNeeds: (customer, product, seats) => `${customer} braucht ${some(seats, 'weiteren Platz', 'weitere Plätze')} für ${product}`,
+  lost: (people, days) => (days === 1 ? `An einem der letzten 7 Tage ${people === 1 ? 'wurde' : 'wurden'} ${some(people, 'Person', 'Personen')} abgewiesen.` : `An ${days} der letzten 7 Tage ${people === 1 ? 'wurde je eine Person' : `wurden bis zu ${formatCount(people)} Personen`} abgewiesen.`),
+  licenseEnds: (vendor, product, n, days) => `${n === 1 ? `${product} endet` : `${formatCount(n)} Lizenzen von ${vendor} enden`} ${wann(days)}, ohne Verlängerung`,
+  contractEnds: (customer, product, n, days) => `${customer}: ${n === 1 ? `Der Vertrag für ${product} endet` : `${formatCount(n)} Verträge enden`} ${wann(days)}, ohne Verlängerung`,
+  contractRenews: (customer, product, n, days) => `${customer}: ${n === 1 ? `Der Vertrag für ${product} verlängert` : `${formatCount(n)} Verträge verlängern`} sich ${wann(days + 1)} automatisch`,
+  notSignedUp: (customer, n) => `${customer} hat sich noch nicht registriert: ${some(n, 'Lizenz wartet', 'Lizenzen warten')}`,
+  notAccepted: (customer, n) => `${customer} hat Sie noch nicht als Hersteller angenommen: ${some(n, 'Lizenz wartet', 'Lizenzen warten')}`,
+  invoicesFailed: (n) => `${some(n, 'Rechnung konnte', 'Rechnungen konnten')} nicht an Ihr Abrechnungssystem übermittelt werden`,
+  actions: {
+    release: 'Platz freigeben',
+    holders: 'Belegungen ansehen',
+    askVendor: 'Mehr Plätze anfragen',
+    allowOverage: 'Mehrnutzung erlauben',
+    raiseLimit: 'Limit erhöhen',
+    keys: 'Schlüssel ansehen',
+    changeCap: 'Obergrenze ändern',
+    costs: 'Kosten ansehen',
+    review: 'Prüfen',
+    license: 'Lizenz ansehen',
+    licenses: 'Lizenzen ansehen',
+    addSeats: 'Plätze hinzufügen',
+    customer: 'Kunden ansehen',
+    renew: 'Verlängern',
+    invite: 'Einladen',
+    invoices: 'Rechnungen ansehen',
+  },
+};
+
+export const todayText = inLanguage({ en, de });
