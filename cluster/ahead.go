@@ -182,7 +182,8 @@ func (t cappedTransport) AppendEntries(id raft.ServerID, target raft.ServerAddre
 // unreached reports whether a call failed without reaching a replica of the group.
 func unreached(err error) bool {
 	var network net.Error
-	return errors.As(err, &network) || errors.Is(err, errNoReplica) || errors.Is(err, errOtherNode) || errors.Is(err, errOtherTime)
+	return errors.As(err, &network) || errors.Is(err, errNoReplica) || errors.Is(err, errNoAddress) ||
+		errors.Is(err, errOtherNode) || errors.Is(err, errOtherTime)
 }
 
 // isHeartbeat is Raft's own test for the calls that it handles outside its main goroutine.

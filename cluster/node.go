@@ -455,7 +455,8 @@ func (n *Node) storeIdentity(id identity) error {
 }
 
 // ServerAddr implements raft.ServerAddressProvider. A node's address is the one gossip
-// currently reports, or, until gossip reports one, its address when the cluster was formed.
+// currently reports, or, until gossip reports one, its address when the cluster was formed. An unknown
+// one is empty, and no error: Raft would then call the address in its configuration, whoever has that now.
 func (n *Node) ServerAddr(id raft.ServerID) (raft.ServerAddress, error) {
 	node := string(id)
 	if node == n.cfg.NodeID {
@@ -466,10 +467,10 @@ func (n *Node) ServerAddr(id raft.ServerID) (raft.ServerAddress, error) {
 	if m := n.members[node]; m != nil {
 		return nodeAddress(node, m.meta.Raft), nil
 	}
-	if n.placed != nil && n.placed.Nodes[node] != "" {
-		return nodeAddress(node, n.placed.Nodes[node]), nil
+	if n.placed == nil {
+		return nodeAddress(node, ""), nil
 	}
-	return "", errors.New("not known by gossip")
+	return nodeAddress(node, n.placed.Nodes[node]), nil
 }
 
 // RaftAddr returns the bound address of the cluster port.

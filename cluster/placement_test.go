@@ -303,3 +303,29 @@ func TestGroupIsAdded(t *testing.T) {
 	r.leader(3)
 	require.EqualValues(t, 6, r.propose("n3", 3, add("b", 1)))
 }
+
+// TestRemovedNodeIsNotSoughtAtItsFirstAddress: Raft's configuration has the address with which a node founded
+// the cluster. The leader has that address by now, and would depose itself by calling it.
+func TestRemovedNodeIsNotSoughtAtItsFirstAddress(t *testing.T) {
+	r := newRig(t, 3)
+	r.start(r.names...)
+	r.ready(r.names...)
+	alone := map[cluster.GroupID][]string{0: {"n1"}, 1: {"n1"}, 2: {"n1"}}
+	r.place(cluster.Placement{Revision: 1, Groups: alone})
+	r.stop("n3")
+	r.stop("n1")
+	r.raft["n1"] = r.raft["n3"]
+	r.start("n1")
+	r.ready("n1")
+	n1 := r.nodes["n1"]
+	require.Eventually(t, func() bool { return n1.Leads(0) }, 20*time.Second, 10*time.Millisecond)
+	term := n1.Groups(t.Context())[0].Term
+
+	// It is still placed, so that it stays in the configuration while the leader sends heartbeats.
+	gone := map[string]cluster.Folder{"n3": {Gone: true}}
+	require.NoError(t, n1.Place(cluster.Placement{Revision: 2, Groups: map[cluster.GroupID][]string{0: {"n1", "n3"}}, Folders: gone}))
+	require.Never(t, func() bool { return !n1.Leads(0) }, 2*time.Second, time.Millisecond)
+	require.NoError(t, n1.Place(cluster.Placement{Revision: 3, Groups: alone, Folders: gone}))
+	require.Eventually(t, func() bool { return len(n1.Groups(t.Context())[0].Replicas) == 2 }, 20*time.Second, 10*time.Millisecond)
+	require.Equal(t, term, n1.Groups(t.Context())[0].Term)
+}

@@ -79,6 +79,9 @@ var errNoReplica = errors.New("peer has no replica of the group")
 // address.
 var errOtherNode = errors.New("another node is at this address")
 
+// errNoAddress is returned for a node that was removed, and for one that gossip has not reported yet.
+var errNoAddress = errors.New("the node's address is not known")
+
 var errKind = errors.New("peer does not know this kind of connection")
 
 var errVerdicts = map[byte]error{
@@ -412,9 +415,9 @@ func (s *raftStream) Addr() net.Addr { return s.port.listener.Addr() }
 func (s *raftStream) Dial(address raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	s.doubts.Add(1)
 	timeout = min(timeout, dialTimeout)
-	node, addr, named := strings.Cut(string(address), "@")
-	if !named {
-		return s.port.dial(string(address), connRaft, s.group, "", timeout)
+	node, addr, _ := strings.Cut(string(address), "@")
+	if addr == "" {
+		return nil, errNoAddress
 	}
 	if plant.On(plant.WrongNode) {
 		return s.port.dial(addr, connRaft, s.group, "", timeout)
