@@ -166,6 +166,11 @@ func (r *report) print(w io.Writer) {
 	}
 	p("promises     lost %d · doubled %d · over-granted %d · stale %d · all findings %d", r.Lost, r.Doubled, r.OverGranted, r.Stale, len(r.Findings))
 	if r.Failed {
+		// Once more, for whoever has only the end of the output.
+		p("first        %.400s", r.Findings[0].Detail)
+		if len(r.Strikes) > 0 {
+			p("last fault %.400s", tellStrike(r.Strikes[len(r.Strikes)-1]))
+		}
 		p("FAILED: repeat with --seed %d", r.Seed)
 		return
 	}
