@@ -3,12 +3,15 @@ package api
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"net/http"
 	"runtime"
+	runtimemetrics "runtime/metrics"
 	"slices"
 	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/cluster"
+	"github.com/cloudlicenses/cloudlicenses/internal/monitor"
 )
 
 // About is what only the program knows about its node, for whoever looks after it.
@@ -57,7 +60,7 @@ func (c *adminCall) showNode() error {
 	}
 	for i := range view.Troubles {
 		trouble := &view.Troubles[i]
-		if since := node.Since(cluster.Subject{What: trouble.What, Of: view.Node}, stateTrouble); !since.IsZero() {
+		if since := node.Since(cluster.Subject{What: trouble.What, Of: view.Node}, monitor.Trouble); !since.IsZero() {
 			trouble.Since = timeText(since.UnixMilli())
 		}
 	}
@@ -74,6 +77,46 @@ func (c *adminCall) showNode() error {
 	}
 	slices.SortFunc(view.Certificates, func(a, b certificateExpiry) int { return cmp.Compare(a.Path, b.Path) })
 	return c.reply(http.StatusOK, &view)
+}
+
+// machineView is a node in the reply to GET /v1/machines.
+type machineView struct {
+	Node         string  `json:"node"`
+	Started      *string `json:"started_at"`
+	DiskFree     uint64  `json:"disk_free_bytes"`
+	Memory       uint64  `json:"memory_bytes"`
+	ClockAhead   float64 `json:"clock_ahead_seconds"`
+	BackedUp     *string `json:"backed_up_at"`
+	Certificates *string `json:"certificates_expire_at"` // the first of them
+}
+
+func (s *Server) machine() *machineView {
+	view := &machineView{Node: s.cfg.NodeID, Started: timeText(started.UnixMilli()), BackedUp: timeText(s.backedUpMillis.Load())}
+	view.DiskFree, _, _ = s.cfg.Node.Space()
+	ahead, _ := s.cfg.Node.ClockOffset()
+	view.ClockAhead = float64(ahead.Milliseconds()) / 1000
+	memory := []runtimemetrics.Sample{{Name: "/memory/classes/total:bytes"}, {Name: "/memory/classes/heap/released:bytes"}}
+	runtimemetrics.Read(memory)
+	view.Memory = memory[0].Value.Uint64() - memory[1].Value.Uint64()
+	if s.cfg.About.Certificates != nil {
+		if ends := slices.SortedFunc(maps.Values(s.cfg.About.Certificates()), time.Time.Compare); len(ends) > 0 {
+			view.Certificates = timeText(ends[0].UnixMilli())
+		}
+	}
+	return view
+}
+
+// listMachines handles GET /v1/machines: how each node's machine is.
+func (c *adminCall) listMachines() error {
+	answers, err := c.server.askNodes(c.r.Context(), &nodeQuestion{Machine: true})
+	if err != nil {
+		return err
+	}
+	var machines page[*machineView]
+	for _, node := range slices.Sorted(maps.Keys(answers)) {
+		machines.Items = append(machines.Items, answers[node].Machine)
+	}
+	return c.reply(http.StatusOK, machines)
 }
 
 // showLog handles GET /v1/log: the last lines of this node's log.

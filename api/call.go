@@ -91,6 +91,8 @@ type call struct {
 	entered time.Time
 	// waited is how long it has waited for a seat, which is not the server being slow.
 	waited time.Duration
+	// granted counts the checkouts that the reply grants.
+	granted int
 	// decided reports that the cluster has decided a write of this call.
 	decided bool
 	// traced is the server's context with the request's span; nil: it is not sampled.
@@ -126,7 +128,7 @@ const maxPooledReply = 64 << 10
 func (s *Server) release(c *call) {
 	c.ctx, c.route, c.pathID, c.tenant, c.code, c.err, c.user = nil, nil, nil, "", "", nil, nil
 	c.site, c.vendor, c.key = site{}, "", nil
-	c.load, c.weight, c.decided, c.traced, c.waited = nil, 0, false, nil, 0
+	c.load, c.weight, c.decided, c.traced, c.waited, c.granted = nil, 0, false, nil, 0, 0
 	c.dec.Reset(nil)
 	c.op = body.Operation{}
 	c.caller, c.session = license.Caller{}, [32]byte{}

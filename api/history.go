@@ -10,18 +10,7 @@ import (
 	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/cluster"
-)
-
-// What nodes observe of each other, and of themselves alone.
-const (
-	seesNode     = "node"   // its state
-	seesLeader   = "leader" // of a group; empty: none
-	seesDisk     = "disk"
-	seesClock    = "clock"
-	seesExpiry   = "certificates"
-	seesBackups  = "backups"
-	stateWell    = "ok"
-	stateTrouble = "trouble"
+	"github.com/cloudlicenses/cloudlicenses/internal/monitor"
 )
 
 // observeEvery is how often a node looks at the cluster. Elections are often over sooner.
@@ -51,12 +40,12 @@ func (s *Server) ownTroubles() []ownTrouble {
 		}
 	}
 	if s.cfg.Warnings != nil {
-		add(seesExpiry, s.cfg.Warnings()...)
+		add(monitor.Certificates, s.cfg.Warnings()...)
 	}
-	add(seesDisk, s.diskWarning()...)
-	add(seesClock, s.clockWarning()...)
+	add(monitor.Disk, s.diskWarning()...)
+	add(monitor.Clock, s.clockWarning()...)
 	if failed := s.backupFailed.Load(); failed != nil && time.Since(failed.at) < failedBackupLife {
-		add(seesBackups, "a backup failed here at "+failed.at.Format(time.RFC3339)+", and none has worked here since: "+failed.why)
+		add(monitor.Backups, "a backup failed here at "+failed.at.Format(time.RFC3339)+", and none has worked here since: "+failed.why)
 	}
 	return troubles
 }
@@ -78,22 +67,23 @@ func (s *Server) Observe(ctx context.Context) {
 func (s *Server) observe() {
 	node, states := s.cfg.Node, map[cluster.Subject]string{}
 	for _, m := range node.Members() {
-		states[cluster.Subject{What: seesNode, Of: m.ID}] = m.State
+		states[cluster.Subject{What: monitor.Node, Of: m.ID}] = m.State
 	}
 	groups := node.Placement()
 	if len(groups) > 0 {
-		states[cluster.Subject{What: seesLeader, Of: "0"}] = node.LeaderOf(0)
+		states[cluster.Subject{What: monitor.Leader, Of: "0"}] = node.LeaderOf(0)
 	}
 	for group := range groups {
-		states[cluster.Subject{What: seesLeader, Of: strconv.FormatUint(uint64(group), 10)}] = node.LeaderOf(group)
+		states[cluster.Subject{What: monitor.Leader, Of: strconv.FormatUint(uint64(group), 10)}] = node.LeaderOf(group)
 	}
-	for _, what := range []string{seesDisk, seesClock, seesExpiry, seesBackups} {
-		states[cluster.Subject{What: what, Of: s.cfg.NodeID}] = stateWell
+	for _, what := range []string{monitor.Disk, monitor.Clock, monitor.Certificates, monitor.Backups} {
+		states[cluster.Subject{What: what, Of: s.cfg.NodeID}] = monitor.Well
 	}
 	for _, trouble := range s.ownTroubles() {
-		states[cluster.Subject{What: trouble.What, Of: s.cfg.NodeID}] = stateTrouble
+		states[cluster.Subject{What: trouble.What, Of: s.cfg.NodeID}] = monitor.Trouble
 	}
 	node.Observe(states)
+	s.replies.meter.Collect(time.Now())
 }
 
 // spanView is a span in the reply to GET /v1/history.
@@ -104,12 +94,10 @@ type spanView struct {
 	To    *string `json:"to"` // nil: it lasts
 }
 
-// history handles GET /v1/history: nodes and leaders as the node has seen them that is up longest, and
-// what each node knows of itself alone.
-func (c *adminCall) history() error {
-	past := c.server.cfg.Node.Past(c.r.Context())
-	var seenBy string
-	var since time.Time
+// past returns nodes and leaders as the node has seen them that is up longest, and what each node knows of
+// itself alone: by subject, and the oldest first.
+func (s *Server) past(ctx context.Context) (seenBy string, since time.Time, all []cluster.Span) {
+	past := s.cfg.Node.Past(ctx)
 	for node, spans := range past {
 		if len(spans) == 0 {
 			continue
@@ -118,22 +106,34 @@ func (c *adminCall) history() error {
 			seenBy, since = node, began
 		}
 	}
-	items := []spanView{}
 	for node, spans := range past {
 		for _, span := range spans {
-			if shared := span.What == seesNode || span.What == seesLeader; shared && node != seenBy {
-				continue
+			if shared := span.What == monitor.Node || span.What == monitor.Leader; !shared || node == seenBy {
+				all = append(all, span)
 			}
-			view := spanView{Subject: span.Subject, State: span.State, From: timeText(span.From.UnixMilli())}
-			if !span.To.IsZero() {
-				view.To = timeText(span.To.UnixMilli())
-			}
-			items = append(items, view)
 		}
 	}
-	slices.SortFunc(items, func(a, b spanView) int {
-		return cmp.Or(cmp.Compare(a.What, b.What), cmp.Compare(a.Of, b.Of), cmp.Compare(*a.From, *b.From))
+	slices.SortFunc(all, func(a, b cluster.Span) int {
+		return cmp.Or(cmp.Compare(a.What, b.What), cmp.Compare(a.Of, b.Of), a.From.Compare(b.From))
 	})
+	return seenBy, since, all
+}
+
+// endText is timeText for a time that is zero while it has not come.
+func endText(t time.Time) *string {
+	if t.IsZero() {
+		return nil
+	}
+	return timeText(t.UnixMilli())
+}
+
+// history handles GET /v1/history.
+func (c *adminCall) history() error {
+	seenBy, _, spans := c.server.past(c.r.Context())
+	items := make([]spanView, len(spans))
+	for i, span := range spans {
+		items[i] = spanView{Subject: span.Subject, State: span.State, From: timeText(span.From.UnixMilli()), To: endText(span.To)}
+	}
 	return c.reply(http.StatusOK, struct {
 		SeenBy string     `json:"seen_by"`
 		Items  []spanView `json:"items"`
@@ -146,6 +146,7 @@ func (s *Server) backedUp(err error) {
 	switch {
 	case err == nil:
 		s.backupFailed.Store(nil)
+		s.backedUpMillis.Store(time.Now().UnixMilli())
 	case !errors.As(err, &refused):
 		s.backupFailed.Store(&failedBackup{time.Now().UTC(), oneLine(err)})
 	}

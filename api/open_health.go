@@ -12,6 +12,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
+	"github.com/cloudlicenses/cloudlicenses/internal/monitor"
 )
 
 const (
@@ -128,7 +129,7 @@ func (h *hub) ended() bool {
 // the Troubles.
 func (s *Server) warnings() (all []string) {
 	for _, trouble := range s.ownTroubles() {
-		if trouble.What != seesClock {
+		if trouble.What != monitor.Clock {
 			all = append(all, trouble.Text)
 		}
 	}

@@ -106,6 +106,7 @@ type Server struct {
 	portal  *portal.App
 	refused refusals
 	traffic traffic
+	replies replies
 	lines   *lines
 	loads   sync.Map // *load by cluster.GroupID
 	proxies proxies
@@ -115,7 +116,8 @@ type Server struct {
 
 	operatorsID *providers
 
-	backupFailed atomic.Pointer[failedBackup] // nil: the last one worked here
+	backupFailed   atomic.Pointer[failedBackup] // nil: the last one worked here
+	backedUpMillis atomic.Int64                 // when one last did; 0: none since the start
 
 	registrations registrations
 	contactMails  contactMails
@@ -184,6 +186,9 @@ func New(cfg Config) *Server {
 		if table[i].on == everywhere {
 			s.everywhere = append(s.everywhere, &table[i])
 		}
+	}
+	if cfg.Node != nil {
+		cfg.Node.AnswerWith(s.answerNode)
 	}
 	s.events = newHub(s)
 	s.metrics.streams(cfg.Metrics, s.events)

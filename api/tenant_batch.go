@@ -190,6 +190,7 @@ func (c *call) appendOutcome(o *body.Operation, result *license.LeaseResult) {
 	lease := &result.Lease
 	switch o.Kind {
 	case body.Checkout:
+		c.granted++
 		c.out = appendGrant(append(c.out, `{"status":201,`...), lease)
 		if result.Replayed && (len(o.Key) > 0 || c.batch.keyed || o.Seats.Continues()) {
 			c.out = append(c.out, `,"replayed":true`...)

@@ -37,6 +37,7 @@ func (c *call) serveCheckout() {
 	if c.lease.Replayed && (byClient || c.op.Seats.Continues()) {
 		c.ctx.Response.Header.Set(headerReplayed, "true")
 	}
+	c.granted++
 	c.out = appendGrant(append(c.out[:0], '{'), &c.lease.Lease)
 	c.finishLease(fasthttp.StatusCreated)
 }

@@ -93,9 +93,11 @@ func (c *call) count(now time.Time, took time.Duration) {
 	s.metrics.observe(c.routeIndex(), reply, took)
 	t := s.traffic.at(now).current.of(cmp.Or(c.tenant, c.site.tenant), s.looksUp)
 	t.count(reply, took)
+	s.replies.meter.Count(c.granted, took)
 	if reply != okIndex {
 		address := c.address()
 		t.refused.Store(&address)
+		c.rememberProblem(now, took, address)
 	}
 }
 

@@ -106,6 +106,7 @@ type Node struct {
 	guard      clockGuard
 	space      space
 	past       past
+	answerer   atomic.Pointer[Answerer] // nil: nobody answers
 	metrics    *metrics
 	directory  atomic.Pointer[group] // nil until it is open
 

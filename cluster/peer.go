@@ -42,6 +42,7 @@ const (
 	methodReleased   method = 12 // id of a node → OK if the group has no replica there any more
 	methodVoid       method = 13 // incarnation of the callee's data folder, which may not be used
 	methodPast       method = 16 // → JSON of the spans that this node has observed
+	methodAsk        method = 17 // the program's own question → its answer
 	methodHistory    method = 20 // history, id of the caller → history
 	methodTraced     method = 21 // a proposal or query in an envelope (trace.go) → its reply
 )

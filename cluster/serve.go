@@ -164,6 +164,8 @@ func (n *Node) answer(ctx context.Context, m method, group GroupID, payload []by
 		return n.statusJSON()
 	case methodPast:
 		return json.Marshal(n.past.spans())
+	case methodAsk:
+		return n.answerAsked(payload)
 	case methodPlacement:
 		return n.placementJSON()
 	case methodPromise:

@@ -202,14 +202,14 @@ func (n *Node) Groups(ctx context.Context) []GroupStatus {
 }
 
 // askPeers asks every other node the same (briefly). take gets their replies, several at a time.
-func (n *Node) askPeers(ctx context.Context, m method, take func(id string, reply []byte)) {
+func (n *Node) askPeers(ctx context.Context, m method, take func(id string, reply []byte), payload ...[]byte) {
 	const patience = 500 * time.Millisecond
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	var asked sync.WaitGroup
 	for id, p := range n.alivePeers() {
 		asked.Go(func() {
-			if reply, err := p.call(ctx, m, 0); err == nil {
+			if reply, err := p.call(ctx, m, 0, payload...); err == nil {
 				take(id, reply)
 			}
 		})

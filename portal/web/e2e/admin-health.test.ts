@@ -1,5 +1,5 @@
 import type { Browser } from 'playwright-core';
-import { afterAll, beforeAll, test } from 'vitest';
+import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import { axe, openBrowser, openPage, shoot } from './browser';
 import { Servers } from './servers';
@@ -19,15 +19,19 @@ afterAll(async () => {
 
 const failover = { timeout: 45_000 }; // gossip's suspicion, an election, a start
 
-test('a node that is away and groups without leader stand on top, until all is well again', { timeout: 240_000 }, async () => {
+test('a node that is away and groups without leader stand on top, and afterwards whom that hurt', { timeout: 240_000 }, async () => {
   const { context, page, noErrors } = await openPage(browser);
   await page.goto(servers.adminURL('n1', '/'));
   await page.getByLabel('Operator token').fill(servers.adminToken);
   await page.keyboard.press('Enter');
   await page.getByText('Everything is healthy').waitFor(failover);
 
+  const made = await servers.admin('POST', '/v1/tenants', { id: 'hella', company: 'HELLA GmbH & Co. KGaA', licenses: { product: 'cad', commit: 5, max_overage: 0 } });
+  const checkOut = () => servers.ask('hella', 'POST', '/api/v1/licenses/checkout', made.json<{ api_key: string }>().api_key, { product_id: 'cad', user: 'ann' });
+  expect((await checkOut()).status).toBe(201);
+
   await servers.kill('n3');
-  const alert = page.getByRole('main').getByRole('alert');
+  const alert = page.getByRole('region', { name: 'Today' }).getByRole('alert');
   await alert.getByText(/^Node n3 is (suspect|dead)\. /).waitFor(failover);
   await page.getByRole('region', { name: 'Groups', exact: true }).getByText('no answer').first().waitFor(failover);
   await page.getByRole('region', { name: 'Nodes' }).getByRole('row').filter({ hasText: 'n3' }).getByText('Dead').waitFor(failover);
@@ -37,11 +41,24 @@ test('a node that is away and groups without leader stand on top, until all is w
 
   await servers.kill('n2'); // one of three is no quorum
   await alert.getByText(/^2 of 3 nodes are down: nobody can check out/).waitFor(failover);
+  const failed = await checkOut(); // the balancer leads to n1
+  expect(failed.status).toBe(503);
 
   servers.run('n2');
   servers.run('n3');
-  await page.getByText('Everything is healthy').waitFor({ timeout: 90_000 });
+  const outage = page.getByRole('listitem').filter({ hasText: /^For .* there was no leader in: .*License group/ }).filter({ hasText: '1 request failed' });
+  await outage.getByRole('link', { name: 'HELLA GmbH & Co. KGaA' }).waitFor({ timeout: 90_000 });
+  await alert.first().waitFor({ state: 'detached', ...failover });
   await page.getByRole('img', { name: /^Node n3: Alive since / }).waitFor(failover);
+  await page.getByRole('region', { name: 'Errors per second' }).locator('.recharts-line').waitFor(failover);
+  await axe(page);
+  await shoot(page, 'admin', 'cluster-after');
+
+  const id = failed.json<{ request_id: string }>().request_id;
+  await page.keyboard.press('Control+k');
+  await page.getByRole('dialog').getByRole('textbox').fill(id);
+  await page.getByRole('dialog').getByRole('button', { name: id }).click();
+  await page.getByRole('region', { name: /^Reply: 503 / }).getByRole('link', { name: 'HELLA GmbH & Co. KGaA' }).waitFor();
   noErrors();
   await context.close();
 });

@@ -139,12 +139,13 @@ test('a tenant is found, suspended, resumed and put on another plan', async () =
   await axe(page);
   await shoot(page, 'admin', 'tenants');
 
-  await page.getByLabel('Tenant ID').fill('no-such-tenant');
-  await page.keyboard.press('Enter');
+  await page.goto(adminURL('/tenants/no-such-tenant'));
   await page.getByText('there is no such tenant').waitFor();
-  await page.goBack();
-  await page.getByLabel('Tenant ID').fill(cluster.ready.demo.tenant_id);
-  await page.keyboard.press('Enter');
+  await page.keyboard.press('Control+k');
+  await page.getByRole('dialog').getByRole('textbox').fill('robert bos');
+  await page.getByRole('dialog').getByText('bosch', { exact: true }).click();
+  await page.getByRole('heading', { level: 1, name: 'Robert Bosch GmbH' }).waitFor();
+  await page.goto(adminURL(`/tenants/${cluster.ready.demo.tenant_id}`));
   await page.getByRole('region', { name: 'Live leases' }).getByText('developer-1', { exact: true }).waitFor();
   await page.getByRole('button', { name: 'Verify the chain' }).click();
   const proof = (await cluster.admin('GET', `/v1/tenants/${cluster.ready.demo.tenant_id}/audit/verify`)).json<{ valid: boolean; head: string }>();

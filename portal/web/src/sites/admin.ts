@@ -11,6 +11,7 @@ export const definition: SiteDefinition = {
     { path: 'cluster', nav: { label: nav.cluster, icon: IconServer2 }, load: () => import('../pages/admin/Cluster') },
     { path: 'tenants', nav: { label: nav.tenants, icon: IconBuilding }, load: () => import('../pages/admin/Tenants') },
     { path: 'tenants/:id', load: () => import('../pages/admin/Tenant') },
+    { path: 'requests/:id', load: () => import('../pages/admin/Request') },
     { path: 'vendors', nav: { label: nav.vendors, icon: IconBuildingStore }, load: () => import('../pages/admin/Vendors') },
     { path: 'billing', nav: { label: nav.billing, icon: IconReceipt }, load: () => import('../pages/admin/Billing') },
     { path: 'deliveries', nav: { label: nav.deliveries, icon: IconSend }, load: () => import('../pages/admin/Deliveries') },
@@ -18,4 +19,5 @@ export const definition: SiteDefinition = {
     { path: 'audit', nav: { label: nav.audit, icon: IconListCheck }, load: () => import('../pages/admin/Audit') },
   ],
   actions: [],
+  finder: () => import('../pages/admin/find'),
 };

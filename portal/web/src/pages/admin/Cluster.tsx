@@ -1,32 +1,39 @@
-import { Alert, Group as Row, List, SimpleGrid, Stack, Text, Title } from '@mantine/core';
-import { IconAlertTriangle, IconCircleCheck } from '@tabler/icons-react';
-import { useMemo } from 'react';
+import { Group as Row, SegmentedControl, SimpleGrid, Stack, Text, Title } from '@mantine/core';
+import { useMemo, type ReactNode } from 'react';
 
-import { api } from '../../api/client';
-import { useApi } from '../../api/hooks';
+import { api, type Schemas } from '../../api/client';
+import { listOf, useApi } from '../../api/hooks';
 import { formatCount } from '../../format';
 import { DataTable, type Column } from '../../parts/DataTable';
 import { PageHeader } from '../../parts/PageHeader';
 import { Stat } from '../../parts/Stat';
 import { StatusBadge } from '../../parts/StatusBadge';
+import { useFilters, useSetFilters } from '../../parts/UrlFilters';
+import { When } from '../../parts/When';
 import { Count } from '../../parts/numbers';
 import { adminText } from '../../text/admin';
-import { groupName, largestLag, troubles, type Cluster as ClusterView, type Group, type Node } from './health';
+import { watchText } from '../../text/admin-watch';
+import { groupName, largestLag, type Cluster as ClusterView, type Group, type Node } from './health';
+import { Load } from './Load';
 import { Past } from './Past';
 import { Replicas } from './Replicas';
-import { useHistory, useOutbox } from './data';
-import { wholeList } from './whole-list';
+import { Today } from './Today';
+import { useOutbox } from './data';
+import { formatBytes, formatMillis } from './measures';
 
 const text = adminText.cluster;
 const refreshMillis = 2_000;
+const machinesMillis = 10_000;
+
+type Machine = Schemas['Machine'];
 
 /** Nodes and groups, read anew every two seconds; what is wrong stands on top. */
 export default function Cluster() {
   const query = useApi<ClusterView>(['cluster'], (signal) => api.GET('/v1/cluster', { signal }), { refetchInterval: refreshMillis, staleTime: 0 });
-  const nodeColumns = useMemo(() => columnsOfNodes(query.data?.groups ?? []), [query.data]);
-  const nodes = wholeList(query, (c) => c.nodes.toSorted((a, b) => a.id.localeCompare(b.id, undefined, { numeric: true })));
-  const groups = wholeList(query, (c) => c.groups);
+  const machines = useApi(['machines'], (signal) => api.GET('/v1/machines', { signal }), { refetchInterval: machinesMillis }).data;
+  const nodeColumns = useMemo(() => columnsOfNodes(query.data?.groups ?? [], machines?.items ?? []), [query.data, machines]);
   const failing = query.error !== null;
+  const empty = { title: text.emptyTitle, text: text.emptyText };
   return (
     <>
       <PageHeader
@@ -34,41 +41,45 @@ export default function Cluster() {
         description={text.description}
         actions={<Text size="sm" component="div" role="status"><StatusBadge status={failing ? 'stale' : 'fresh'} mood={failing ? 'bad' : 'good'} label={failing ? text.stale : text.every(refreshMillis / 1000)} /></Text>}
       />
-      <Stack gap="xl">
-        {query.data !== undefined && query.data.nodes.length > 0 && <Health cluster={query.data} />}
-        <Figures cluster={query.data} />
-        <Stack gap="sm" component="section" aria-label={text.nodes}>
-          <Title order={2}>{text.nodes}</Title>
-          <DataTable<Node> label={text.nodes} list={nodes} columns={nodeColumns} id={(n) => n.id} empty={{ title: text.emptyTitle, text: text.emptyText }} />
+      <Today cluster={query.data} failed={query.error}>
+        <Stack gap="xl">
+          <Figures cluster={query.data} />
+          <OverTime />
+          <Section id="nodes" title={text.nodes}>
+            <DataTable<Node> label={text.nodes} name="nodes" sorted="id" list={listOf(query, query.data?.nodes)} columns={nodeColumns} id={(n) => n.id} empty={empty} />
+          </Section>
+          {query.data !== undefined && (
+            <Section id="groups" title={text.groups}>
+              <DataTable<Group> label={text.groups} name="groups" list={listOf(query, query.data.groups)} columns={groupColumns} id={(g) => String(g.id)} empty={empty} />
+            </Section>
+          )}
         </Stack>
-        {query.data !== undefined && (
-          <Stack gap="sm" component="section" aria-label={text.groups}>
-            <Title order={2}>{text.groups}</Title>
-            <DataTable<Group> label={text.groups} list={groups} columns={groupColumns} id={(g) => String(g.id)} empty={{ title: text.emptyTitle, text: text.emptyText }} />
-          </Stack>
-        )}
-        <Past />
-      </Stack>
+      </Today>
     </>
   );
 }
 
-function Health({ cluster }: { cluster: ClusterView }) {
-  const found = troubles(cluster, useHistory().data?.items);
-  if (found.length === 0) {
-    return (
-      <Alert variant="outline" color="teal" icon={<IconCircleCheck />} title={text.healthy} styles={{ title: { color: 'var(--portal-good)' } }} role="status">
-        <Text size="sm">{text.healthyText(cluster.nodes.length)}</Text>
-      </Alert>
-    );
-  }
-  const bad = found.some((t) => t.severity === 'bad');
+/** The lines of the inbox lead here by `id`. */
+function Section({ id, title, aside, children }: { id: string; title: string; aside?: ReactNode; children: ReactNode }) {
   return (
-    <Alert variant="outline" color={bad ? 'red' : 'yellow'} icon={<IconAlertTriangle />} title={text.problems(found.length)} styles={{ title: { color: bad ? 'var(--portal-bad)' : 'var(--portal-warn)' } }} role="alert">
-      <List size="sm" spacing={4}>
-        {found.map((t) => <List.Item key={t.text}>{t.text}</List.Item>)}
-      </List>
-    </Alert>
+    <Stack id={id} tabIndex={-1} gap="sm" component="section" aria-label={title} style={{ outline: 'none', scrollMarginTop: 72 }}>
+      <Row justify="space-between"><Title order={2}>{title}</Title>{aside}</Row>
+      {children}
+    </Stack>
+  );
+}
+
+const periods = Object.entries(watchText.load.periods).map(([value, label]) => ({ value, label }));
+
+function OverTime() {
+  const { hours: asked } = useFilters(['hours']);
+  const setFilters = useSetFilters();
+  const hours = periods.find((p) => p.value === asked)?.value ?? '24';
+  return (
+    <Section id="load" title={watchText.load.title} aside={<SegmentedControl size="xs" aria-label={watchText.load.period} value={hours} onChange={(value) => setFilters({ hours: value })} data={periods} />}>
+      <Load hours={Number(hours)} />
+      <Past hours={Number(hours)} />
+    </Section>
   );
 }
 
@@ -93,16 +104,28 @@ function Figures({ cluster }: { cluster: ClusterView | undefined }) {
 
 const nodeMoods = { alive: 'good', suspect: 'warn', dead: 'bad', left: 'quiet' } as const;
 
-function columnsOfNodes(groups: readonly Group[]): Column<Node>[] {
+function columnsOfNodes(groups: readonly Group[], machines: readonly Machine[]): Column<Node>[] {
   const led = (n: Node): number => groups.filter((g) => g.leader === n.id).length;
+  const of = (n: Node): Machine | undefined => machines.find((m) => m.node === n.id);
+  const measured = (field: 'disk_free_bytes' | 'memory_bytes' | 'clock_ahead_seconds', title: string, format: (value: number) => string): Column<Node> =>
+    ({ accessor: field, title, number: true, wide: true, value: (n) => of(n)?.[field], render: (n) => { const value = of(n)?.[field]; return value === undefined ? place('') : format(value); } });
+  const time = (field: 'started_at' | 'backed_up_at' | 'certificates_expire_at', title: string): Column<Node> =>
+    ({ accessor: field, title, date: true, wide: true, value: (n) => of(n)?.[field], render: (n) => <When at={of(n)?.[field] ?? null} never="–" /> });
+  const words = watchText.machine;
   return [
     { accessor: 'id', title: text.node, render: (n) => <Text span inherit fw={500}>{n.id}</Text> },
-    { accessor: 'state', title: text.state, render: (n) => <StatusBadge status={n.state} mood={nodeMoods[n.state]} label={text.states[n.state]} /> },
-    { accessor: 'leads', title: text.leads, render: (n) => (led(n) === 0 ? <Text span inherit c="dimmed">{text.leadsNone}</Text> : <span className="num">{text.leadsGroups(formatCount(led(n)))}</span>) },
-    { accessor: 'region', title: text.region, wide: true, render: (n) => place(n.region) },
-    { accessor: 'zone', title: text.zone, wide: true, render: (n) => place(n.zone) },
+    { accessor: 'state', title: text.state, value: (n) => text.states[n.state], render: (n) => <StatusBadge status={n.state} mood={nodeMoods[n.state]} label={text.states[n.state]} /> },
+    { accessor: 'leads', title: text.leads, value: led, render: (n) => (led(n) === 0 ? <Text span inherit c="dimmed">{text.leadsNone}</Text> : <span className="num">{text.leadsGroups(formatCount(led(n)))}</span>) },
+    measured('disk_free_bytes', words.disk, formatBytes),
+    measured('memory_bytes', words.memory, formatBytes),
+    { ...measured('clock_ahead_seconds', words.clock, (seconds) => formatMillis(seconds * 1000)), optional: true },
+    { ...time('started_at', words.started), optional: true },
+    time('backed_up_at', words.backup),
+    time('certificates_expire_at', words.certificates),
+    { accessor: 'region', title: text.region, optional: true, render: (n) => place(n.region) },
+    { accessor: 'zone', title: text.zone, optional: true, render: (n) => place(n.zone) },
     { accessor: 'version', title: text.version, wide: true, render: (n) => <span className="mono">{n.version}</span> },
-    { accessor: 'http', title: text.http, wide: true, render: (n) => <span className="mono">{n.http}</span> },
+    { accessor: 'http', title: text.http, optional: true, render: (n) => <span className="mono">{n.http}</span> },
   ];
 }
 
@@ -111,9 +134,9 @@ function place(name: string) {
 }
 
 const groupColumns: readonly Column<Group>[] = [
-  { accessor: 'id', title: text.group, render: (g) => <Text span inherit fw={500} style={{ whiteSpace: 'nowrap' }}>{groupName(g)}</Text> },
+  { accessor: 'id', title: text.group, value: groupName, render: (g) => <Text span inherit fw={500} style={{ whiteSpace: 'nowrap' }}>{groupName(g)}</Text> },
   { accessor: 'leader', title: text.leader, render: (g) => (g.leader === null ? <StatusBadge status="leaderless" mood="bad" label={text.leaderNone} /> : g.leader) },
   { accessor: 'term', title: text.term, number: true, wide: true, render: (g) => <Count value={g.term} /> },
   { accessor: 'commit_index', title: text.commit, number: true, wide: true, render: (g) => <Count value={g.commit_index} /> },
-  { accessor: 'replicas', title: text.replicas, render: (g) => <Row gap="xs"><Replicas group={g} /></Row> },
+  { accessor: 'replicas', title: text.replicas, value: (g) => g.replicas.map((r) => r.node).join(', '), render: (g) => <Row gap="xs"><Replicas group={g} /></Row> },
 ];

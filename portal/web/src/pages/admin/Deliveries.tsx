@@ -1,7 +1,7 @@
 import { Box, Code, Select, Stack, Text, Title } from '@mantine/core';
 
 import { api, type Schemas } from '../../api/client';
-import { useList } from '../../api/hooks';
+import { listOf, useList } from '../../api/hooks';
 import { DataTable, type Column } from '../../parts/DataTable';
 import { PageHeader } from '../../parts/PageHeader';
 import { useFilters, useSetFilters } from '../../parts/UrlFilters';
@@ -10,7 +10,7 @@ import { Count } from '../../parts/numbers';
 import { adminText } from '../../text/admin';
 import { useOutbox, type Outbox } from './data';
 import { groupName } from './health';
-import { wholeList } from './whole-list';
+import { TenantLink } from './TenantLink';
 
 const text = adminText.deliveries;
 
@@ -25,7 +25,7 @@ export default function Deliveries() {
       <PageHeader title={text.title} description={text.description} />
       <Stack gap="xl">
         <Stack gap="xs">
-          <DataTable<OutboxGroup> label={text.title} list={wholeList(outbox, (o) => o.groups)} columns={columns} id={(g) => String(g.id)} empty={{ title: text.emptyTitle, text: text.emptyText }} />
+          <DataTable<OutboxGroup> label={text.title} name="groups" list={listOf(outbox, outbox.data?.groups)} columns={columns} id={(g) => String(g.id)} empty={{ title: text.emptyTitle, text: text.emptyText }} />
           <Text size="xs" c="dimmed">{text.webhooksHint}</Text>
         </Stack>
         {outbox.data !== undefined && outbox.data.groups.length > 0 && <DeadMails groups={outbox.data.groups} />}
@@ -71,20 +71,20 @@ function NextMail({ next }: { next: NonNullable<OutboxGroup['next_mail']> }) {
 }
 
 const columns: readonly Column<OutboxGroup>[] = [
-  { accessor: 'id', title: text.group, render: (g) => <Text span inherit fw={500} style={{ whiteSpace: 'nowrap' }}>{groupName(g)}</Text> },
-  { accessor: 'pending.mails', title: text.pendingMails, number: true, render: (g) => <><Count value={g.pending.mails} dimZero />{g.next_mail !== undefined && <Box hiddenFrom="sm"><NextMail next={g.next_mail} /></Box>}</> },
-  { accessor: 'next_mail', title: text.next, wide: true, render: (g) => (g.next_mail === undefined ? <Text span inherit c="dimmed">–</Text> : <NextMail next={g.next_mail} />) },
-  { accessor: 'pending.webhooks', title: text.pendingWebhooks, number: true, render: (g) => <Count value={g.pending.webhooks} dimZero /> },
-  { accessor: 'oldest_at', title: text.oldest, wide: true, render: (g) => <When at={g.oldest_at} never={text.oldestNone} /> },
-  { accessor: 'dead.mails', title: text.deadMails, number: true, render: (g) => <Count value={g.dead.mails} dimZero /> },
-  { accessor: 'dead.webhooks', title: text.deadWebhooks, number: true, render: (g) => <Count value={g.dead.webhooks} dimZero /> },
+  { accessor: 'id', title: text.group, value: groupName, render: (g) => <Text span inherit fw={500} style={{ whiteSpace: 'nowrap' }}>{groupName(g)}</Text> },
+  { accessor: 'pending.mails', title: text.pendingMails, number: true, value: (g) => g.pending.mails, render: (g) => <><Count value={g.pending.mails} dimZero />{g.next_mail !== undefined && <Box hiddenFrom="sm"><NextMail next={g.next_mail} /></Box>}</> },
+  { accessor: 'next_mail', title: text.next, wide: true, date: true, value: (g) => g.next_mail?.at, render: (g) => (g.next_mail === undefined ? <Text span inherit c="dimmed">–</Text> : <NextMail next={g.next_mail} />) },
+  { accessor: 'pending.webhooks', title: text.pendingWebhooks, number: true, value: (g) => g.pending.webhooks, render: (g) => <Count value={g.pending.webhooks} dimZero /> },
+  { accessor: 'oldest_at', title: text.oldest, date: true, wide: true, render: (g) => <When at={g.oldest_at} never={text.oldestNone} /> },
+  { accessor: 'dead.mails', title: text.deadMails, number: true, value: (g) => g.dead.mails, render: (g) => <Count value={g.dead.mails} dimZero /> },
+  { accessor: 'dead.webhooks', title: text.deadWebhooks, number: true, value: (g) => g.dead.webhooks, render: (g) => <Count value={g.dead.webhooks} dimZero /> },
 ];
 
 const deadColumns: readonly Column<DeadMail>[] = [
-  { accessor: 'tenant_id', title: text.tenant, render: (m) => m.tenant_id },
+  { accessor: 'tenant_id', title: text.tenant, render: (m) => <TenantLink id={m.tenant_id} /> },
   { accessor: 'kind', title: text.kind, wide: true, render: (m) => <Code>{m.kind}</Code> },
   { accessor: 'email', title: text.to, render: (m) => <span style={{ overflowWrap: 'anywhere' }}>{m.email || m.user_id || '–'}</span> },
   { accessor: 'attempts', title: text.attempts, number: true, wide: true, render: (m) => <Count value={m.attempts} /> },
   { accessor: 'error', title: text.error, render: (m) => <span style={{ overflowWrap: 'anywhere' }}>{m.status_code === null ? m.error : `${m.status_code} ${m.error}`}</span> },
-  { accessor: 'failed_at', title: text.failed, wide: true, render: (m) => <When at={m.failed_at} /> },
+  { accessor: 'failed_at', title: text.failed, date: true, wide: true, render: (m) => <When at={m.failed_at} /> },
 ];

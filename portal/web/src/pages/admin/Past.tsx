@@ -1,5 +1,5 @@
-import { Flex, Group, SegmentedControl, Stack, Table, Text } from '@mantine/core';
-import { useState, type CSSProperties } from 'react';
+import { Flex, Skeleton, Stack, Table, Text } from '@mantine/core';
+import type { CSSProperties } from 'react';
 
 import { formatClock, formatTime } from '../../format';
 import { ChartCard } from '../../parts/charts';
@@ -10,22 +10,18 @@ import { linesOf, type Bar, type Line } from './past';
 
 const text = adminText.past;
 const hourMillis = 3_600_000;
-const periods = ['1', '6', '24'] as const;
 
 /** What became of nodes and groups in the last hours. */
-export function Past() {
-  const [hours, setHours] = useState<string>(periods[1]);
+export function Past({ hours }: { hours: number }) {
   const query = useHistory();
+  if (query.isPending) return <Skeleton h={340} />;
   if (query.data === undefined || query.data.items.length === 0) return null;
   const to = query.dataUpdatedAt;
-  const from = to - Number(hours) * hourMillis;
+  const from = to - hours * hourMillis;
   const lines = linesOf(query.data, from, to);
   return (
     <ChartCard title={text.title} table={<Changes lines={lines} />}>
-      <Group justify="space-between">
-        <Text size="sm" c="dimmed">{text.seenBy(query.data.seen_by)}</Text>
-        <SegmentedControl size="xs" aria-label={text.period} value={hours} onChange={setHours} data={periods.map((value) => ({ value, label: text.hours(value) }))} />
-      </Group>
+      <Text size="sm" c="dimmed">{text.seenBy(query.data.seen_by)}</Text>
       <Stack gap="xs">
         {lines.map((line) => <TimeLine key={line.name} line={line} />)}
         <Flex justify="space-between" pl={{ sm: nameWidth }}>

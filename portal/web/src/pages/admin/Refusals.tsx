@@ -1,13 +1,13 @@
 import { Text } from '@mantine/core';
 
 import { api, type Schemas } from '../../api/client';
-import { useApi } from '../../api/hooks';
+import { listOf, useApi } from '../../api/hooks';
 import { formatTime, formatUTC } from '../../format';
 import { DataTable, type Column } from '../../parts/DataTable';
 import { PageHeader } from '../../parts/PageHeader';
 import { Count } from '../../parts/numbers';
 import { adminText } from '../../text/admin';
-import { wholeList } from './whole-list';
+import { TenantLink } from './TenantLink';
 
 const text = adminText.refusals;
 const refreshMillis = 10_000;
@@ -20,15 +20,15 @@ export default function Refusals() {
   return (
     <>
       <PageHeader title={text.title} description={text.description} />
-      <DataTable<Refusal> label={text.title} list={wholeList(query, (p) => p.items)} columns={columns} id={(r) => `${r.minute} ${r.layer} ${r.ip_address} ${r.code ?? ''} ${r.tenant_id ?? ''}`} empty={{ title: text.emptyTitle, text: text.emptyText }} />
+      <DataTable<Refusal> label={text.title} list={listOf(query, query.data?.items)} columns={columns} id={(r) => `${r.minute} ${r.layer} ${r.ip_address} ${r.code ?? ''} ${r.tenant_id ?? ''}`} empty={{ title: text.emptyTitle, text: text.emptyText }} />
     </>
   );
 }
 
 const columns: readonly Column<Refusal>[] = [
-  { accessor: 'minute', title: text.minute, render: (r) => <time dateTime={r.minute} className="num" title={formatUTC(r.minute)}>{formatTime(r.minute)}</time> },
-  { accessor: 'layer', title: text.layer, render: (r) => text.layers[r.layer] },
+  { accessor: 'minute', title: text.minute, date: true, render: (r) => <time dateTime={r.minute} className="num" title={formatUTC(r.minute)}>{formatTime(r.minute)}</time> },
+  { accessor: 'layer', title: text.layer, value: (r) => text.layers[r.layer] },
   { accessor: 'ip_address', title: text.address, render: (r) => (r.ip_address === 'other' ? <Text span inherit c="dimmed">{text.other}</Text> : <span className="mono">{r.ip_address}</span>) },
-  { accessor: 'tenant_id', title: text.tenant, render: (r) => <span className="mono">{r.tenant_id}</span> },
+  { accessor: 'tenant_id', title: text.tenant, render: (r) => r.tenant_id !== undefined && <TenantLink id={r.tenant_id} /> },
   { accessor: 'count', title: text.count, number: true, render: (r) => <Count value={r.count} /> },
 ];

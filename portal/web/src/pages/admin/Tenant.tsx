@@ -3,7 +3,7 @@ import { IconArrowLeft } from '@tabler/icons-react';
 import { Link, useParams } from 'react-router';
 
 import { api, type Schemas } from '../../api/client';
-import { useApi, useList, useWrite } from '../../api/hooks';
+import { logRows, useApi, useList, useWrite } from '../../api/hooks';
 import { formatCount, formatDay } from '../../format';
 import { DataTable, type Column } from '../../parts/DataTable';
 import { Facts } from '../../parts/Facts';
@@ -19,15 +19,13 @@ import type { Tenant as TenantView } from './data';
 import { groupName } from './health';
 import { planName } from './plan-name';
 import { TenantActions } from './TenantActions';
-import { wholeList } from './whole-list';
 
 const text = adminText.tenant;
 
 type License = Schemas['License'];
 type Lease = Schemas['TenantLease'];
 
-const leaseMillis = 5_000;
-const leasesShown = 50;
+const leaseMillis = 10_000;
 
 /** One tenant: what it is, its licenses, and what is checked out. */
 export default function Tenant() {
@@ -103,16 +101,12 @@ function Licenses({ tenant }: { tenant: string }) {
   );
 }
 
-// The newest page alone: the URL's page is that of the licenses.
 function Leases({ tenant }: { tenant: string }) {
-  const query = useApi(['tenant-leases', tenant], (signal) => api.GET('/v1/tenants/{tenant}/leases', { params: { path: { tenant }, query: { limit: leasesShown } }, signal }), { refetchInterval: leaseMillis });
+  const list = useList<Lease>(['tenant-leases', tenant], (page, signal) => api.GET('/v1/tenants/{tenant}/leases', { params: { path: { tenant }, query: page }, signal }), { most: logRows, refetchInterval: leaseMillis });
   return (
     <Stack gap="sm" component="section" aria-label={text.leases}>
-      <Group gap="xs">
-        <Title order={2}>{text.leases}</Title>
-        {query.data?.next_cursor && <Text size="sm" c="dimmed">{text.leasesFirst(leasesShown)}</Text>}
-      </Group>
-      <DataTable<Lease> label={text.leases} list={wholeList(query, (p) => p.items)} columns={leaseColumns} id={(l) => l.lease_id} empty={{ title: text.leasesEmptyTitle, text: text.leasesEmptyText }} />
+      <Title order={2}>{text.leases}</Title>
+      <DataTable<Lease> label={text.leases} name="leases" list={list} columns={leaseColumns} id={(l) => l.lease_id} empty={{ title: text.leasesEmptyTitle, text: text.leasesEmptyText }} />
     </Stack>
   );
 }
@@ -121,18 +115,18 @@ const licenseColumns: readonly Column<License>[] = [
   { accessor: 'license_id', title: text.license, render: (l) => <span className="mono" style={{ overflowWrap: 'anywhere' }}>{l.license_id}</span> },
   { accessor: 'product_name', title: text.product, wide: true, render: (l) => l.product_name },
   { accessor: 'vendor_id', title: text.vendor, wide: true, render: (l) => l.vendor_id },
-  { accessor: 'status', title: text.status, wide: true, render: (l) => <StatusBadge status={l.status} /> },
+  { accessor: 'status', title: text.status, wide: true, value: (l) => shared.status[l.status] ?? l.status, render: (l) => <StatusBadge status={l.status} /> },
   { accessor: 'in_use', title: text.inUse, number: true, render: (l) => <span style={{ whiteSpace: 'nowrap' }}>{formatCount(l.in_use)} / {formatCount(l.total_licenses)}</span> },
   { accessor: 'overage_in_use', title: text.overage, number: true, render: (l) => <Count value={l.overage_in_use} dimZero /> },
-  { accessor: 'end_date', title: text.until, wide: true, render: (l) => (l.end_date === null ? <Text span inherit c="dimmed">{text.openEnd}</Text> : formatDay(l.end_date)) },
+  { accessor: 'end_date', title: text.until, date: true, wide: true, render: (l) => (l.end_date === null ? <Text span inherit c="dimmed">{text.openEnd}</Text> : formatDay(l.end_date)) },
 ];
 
 const leaseColumns: readonly Column<Lease>[] = [
   { accessor: 'user', title: text.user, render: (l) => l.user },
   { accessor: 'product_id', title: text.product, render: (l) => l.product_id },
   { accessor: 'hostname', title: text.hostname, wide: true, render: (l) => l.hostname || '–' },
-  { accessor: 'type', title: text.type, render: (l) => <Badge variant="dot" miw="max-content" color={l.type === 'overage' ? 'var(--portal-overage)' : 'var(--portal-commit)'} tt="none" fw={500}>{shared.status[l.type] ?? l.type}</Badge> },
+  { accessor: 'type', title: text.type, value: (l) => shared.status[l.type] ?? l.type, render: (l) => <Badge variant="dot" miw="max-content" color={l.type === 'overage' ? 'var(--portal-overage)' : 'var(--portal-commit)'} tt="none" fw={500}>{shared.status[l.type] ?? l.type}</Badge> },
   { accessor: 'count', title: text.seats, number: true, wide: true, render: (l) => <Count value={l.count} /> },
-  { accessor: 'issued_at', title: text.issued, wide: true, render: (l) => <When at={l.issued_at} /> },
-  { accessor: 'expires_at', title: text.expires, render: (l) => <When at={l.expires_at} /> },
+  { accessor: 'issued_at', title: text.issued, date: true, wide: true, render: (l) => <When at={l.issued_at} /> },
+  { accessor: 'expires_at', title: text.expires, date: true, render: (l) => <When at={l.expires_at} /> },
 ];

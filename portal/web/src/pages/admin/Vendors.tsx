@@ -27,12 +27,12 @@ export default function Vendors() {
 const columns: readonly Column<Vendor>[] = [
   { accessor: 'id', title: text.vendor, render: (v) => <Text span inherit fw={500}>{v.id}</Text> },
   { accessor: 'name', title: text.name, wide: true, render: (v) => v.name },
-  { accessor: 'status', title: text.status, render: (v) => <StatusBadge status={v.status} /> },
+  { accessor: 'status', title: text.status, value: (v) => shared.status[v.status] ?? v.status, render: (v) => <StatusBadge status={v.status} /> },
   { accessor: 'license_prefix', title: text.prefix, wide: true, render: (v) => <span className="mono">{v.license_prefix}</span> },
-  { accessor: 'auto_provision', title: text.auto, wide: true, render: (v) => <StatusBadge status={v.auto_provision ? 'on' : 'off'} mood={v.auto_provision ? 'good' : 'quiet'} label={v.auto_provision ? text.on : text.off} /> },
+  { accessor: 'auto_provision', title: text.auto, wide: true, value: (v) => (v.auto_provision ? text.on : text.off), render: (v) => <StatusBadge status={v.auto_provision ? 'on' : 'off'} mood={v.auto_provision ? 'good' : 'quiet'} label={v.auto_provision ? text.on : text.off} /> },
   { accessor: 'white_label_host', title: text.host, wide: true, render: (v) => (v.white_label_host === undefined ? <Text span inherit c="dimmed">{text.hostNone}</Text> : v.white_label_host) },
   { accessor: 'group', title: text.group, number: true, render: (v) => (v.group === 0 ? '–' : v.group) },
-  { accessor: 'created_at', title: text.since, wide: true, render: (v) => <When at={v.created_at} /> },
+  { accessor: 'created_at', title: text.since, date: true, wide: true, render: (v) => <When at={v.created_at} /> },
   {
     accessor: 'actions',
     title: <span className="visually-hidden">{shared.table.actions}</span>,

@@ -16,9 +16,8 @@ test('a cluster that is well has no troubles', () => {
   const well: Cluster = { nodes: [node('n1'), node('n2')], groups: [group(0, 'n1', [5_000, 4_990]), group(1, 'n2', [4_999, 5_003])] };
   expect(troubles(well)).toEqual([]);
   expect(largestLag(well.groups)).toBe(10);
-  const disk = { what: 'disk', of: 'n2', from: '2026-12-24T20:00:00Z' } as const;
-  expect(troubles(well, [{ ...disk, state: 'trouble', to: '2026-12-24T21:00:00Z' }, { ...disk, state: 'ok', to: null }])).toEqual([]);
-  expect(troubles(well, [{ ...disk, state: 'trouble', to: null }]).map((t) => t.text)).toEqual([expect.stringMatching(/^The disk of n2 is nearly full/)]);
+  const disk = { kind: 'disk' as const, of: ['n2'], from: '2026-12-24T20:00:00Z', to: null, failed_requests: 0, tenants_hurt: 0, hurt_most: [] };
+  expect(troubles(well, [disk]).map((t) => [t.text, t.incident])).toEqual([[expect.stringMatching(/^The disk of n2 is nearly full/), disk]]);
 });
 
 test('a group without leader comes before a replica that lags', () => {

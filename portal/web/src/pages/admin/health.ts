@@ -32,32 +32,38 @@ export function largestLag(groups: readonly Group[]): number {
 export interface Trouble {
   severity: 'bad' | 'warn';
   text: string;
+  /** The table that says more. */
+  about: 'nodes' | 'groups';
+  /** Since when, and whom it hurts. */
+  incident?: Schemas['Incident'];
 }
 
-/** What an operator has to look at, the worst first. `past` has what is wrong with a node alone. */
-export function troubles({ nodes, groups }: Cluster, past: Schemas['History']['items'] = []): Trouble[] {
+/** What an operator has to look at, the worst first. `lasting` has the incidents that are not over. */
+export function troubles({ nodes, groups }: Cluster, lasting: readonly Schemas['Incident'][] = []): Trouble[] {
   const bad: Trouble[] = [];
   const warn: Trouble[] = [];
+  const incidentOf = (kind: string, of: string | number) => lasting.find((i) => i.kind === kind && i.of.includes(String(of)));
   const away = new Set(nodes.filter((n) => n.state !== 'alive').map((n) => n.id));
   // Groups that have lost most of their replicas can't elect a leader: that is one trouble, not many.
   const lost = groups.filter((g) => g.leader === null && 2 * g.replicas.filter((r) => away.has(r.node)).length >= g.replicas.length && away.size > 0);
-  if (lost.length > 0) bad.push({ severity: 'bad', text: text.outage(away.size, nodes.length, lost.filter((g) => g.id !== 0 || lost.length === 1).map((g) => groupName(g).toLowerCase()).join(', ')) });
+  if (lost[0] !== undefined) bad.push({ severity: 'bad', about: 'nodes', incident: incidentOf('outage', lost[0].id), text: text.outage(away.size, nodes.length, lost.filter((g) => g.id !== 0 || lost.length === 1).map((g) => groupName(g).toLowerCase()).join(', ')) });
   for (const group of groups) {
-    if (group.leader === null && !lost.includes(group)) bad.push({ severity: 'bad', text: text.noLeader(groupName(group)) });
+    if (group.leader === null && !lost.includes(group)) bad.push({ severity: 'bad', about: 'groups', incident: incidentOf('outage', group.id), text: text.noLeader(groupName(group)) });
   }
   for (const node of nodes) {
-    if (node.state !== 'alive' && lost.length === 0) bad.push({ severity: 'bad', text: text.nodeAway(node.id, text.states[node.state].toLowerCase()) });
+    if (node.state !== 'alive' && lost.length === 0) bad.push({ severity: 'bad', about: 'nodes', incident: incidentOf('node', node.id), text: text.nodeAway(node.id, text.states[node.state].toLowerCase()) });
   }
   for (const group of groups) {
     for (const replica of group.replicas) {
       const lag = lagOf(group, replica);
       // Of a node that is away it is said already.
-      if (lag === undefined && !away.has(replica.node)) warn.push({ severity: 'warn', text: text.unreachable(groupName(group), replica.node) });
-      if (lag !== undefined && lag >= laggingEntries) warn.push({ severity: 'warn', text: text.lagging(groupName(group), replica.node, formatCount(lag)) });
+      if (lag === undefined && !away.has(replica.node)) warn.push({ severity: 'warn', about: 'groups', text: text.unreachable(groupName(group), replica.node) });
+      if (lag !== undefined && lag >= laggingEntries) warn.push({ severity: 'warn', about: 'groups', text: text.lagging(groupName(group), replica.node, formatCount(lag)) });
     }
   }
-  for (const { what, of, state, to } of past) {
-    if (state === 'trouble' && to === null && what !== 'node' && what !== 'leader') warn.push({ severity: 'warn', text: text.own[what](of) });
+  for (const incident of lasting) {
+    const { kind, of: [node = ''] } = incident;
+    if (kind === 'disk' || kind === 'clock' || kind === 'certificates' || kind === 'backups') warn.push({ severity: 'warn', about: 'nodes', incident, text: text.own[kind](node) });
   }
   return [...bad, ...warn];
 }

@@ -1,0 +1,118 @@
+package monitor
+
+import (
+	"fmt"
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/cluster"
+)
+
+var midnight = time.Date(2026, 3, 2, 0, 0, 0, 0, time.UTC)
+
+// at is a time of that day; empty: the zero time.
+func at(clock string) time.Time {
+	if clock == "" {
+		return time.Time{}
+	}
+	t, err := time.Parse(time.DateTime, "2026-03-02 "+clock)
+	if err != nil {
+		panic(err)
+	}
+	return t
+}
+
+func TestMeter(t *testing.T) {
+	var m Meter
+	for range 98 {
+		m.Count(1, time.Millisecond)
+	}
+	m.Count(100, 100*time.Millisecond)
+	m.Count(1, time.Hour)
+	m.Count(0, time.Second)
+	m.Collect(at("00:00:30"))
+	m.Collect(at("00:01:30"))
+	m.Count(0, 0)
+	m.Fail(at("00:07:00"), "bmw")
+	m.Collect(at("00:07:01"))
+
+	minutes := m.Since(midnight, time.Minute)
+	require.Len(t, minutes, 2)
+	require.Equal(t, []int64{101, 199, 0}, []int64{minutes[0].Requests, minutes[0].Checkouts, minutes[0].Failures})
+	require.InEpsilon(t, time.Millisecond, minutes[0].Quantile(.5), .42)
+	require.InEpsilon(t, 100*time.Millisecond, minutes[0].Quantile(.99), .42)
+	require.Zero(t, minutes[1].Quantile(.5))
+	require.Equal(t, []Load{{From: at("00:07:00"), Requests: 1, Failures: 1}}, m.Since(at("00:01:00"), time.Minute))
+	require.EqualValues(t, 102, m.Since(midnight, time.Hour)[0].Requests)
+	require.Equal(t, []Load{{From: at("00:07:00"), Failures: 1, Failed: map[cloudlicenses.TenantID]int64{"bmw": 1}}}, m.Failures(midnight))
+
+	m.Collect(at("00:03:00").Add(Memory))
+	require.Len(t, m.Since(midnight, time.Minute), 1)
+}
+
+func TestMeterBoundsItsTenants(t *testing.T) {
+	var m Meter
+	for i := range 2 * maxTenants {
+		m.Fail(midnight, cloudlicenses.TenantID(strconv.Itoa(i)))
+	}
+	m.Fail(midnight, "7")
+	minute := m.Failures(midnight)[0]
+	require.EqualValues(t, 2*maxTenants+1, minute.Failures)
+	require.Len(t, minute.Failed, maxTenants)
+	require.EqualValues(t, "7", minute.MostFailed()[0])
+}
+
+func TestRequestsKeepsTheLatest(t *testing.T) {
+	var r Requests
+	id := func(i int) [16]byte { return [16]byte{byte(i), byte(i >> 8)} }
+	for i := range maxRequests + 2 {
+		r.Add(&Request{ID: id(i), Status: i})
+	}
+	require.Nil(t, r.Find(id(1)))
+	require.Equal(t, 2, r.Find(id(2)).Status)
+	require.Equal(t, maxRequests+1, r.Find(id(maxRequests+1)).Status)
+}
+
+func TestIncidents(t *testing.T) {
+	var spans []cluster.Span
+	// Times and states take turns.
+	observe := func(what, of string, changes ...string) {
+		changes = append(changes, "")
+		for i := 0; i+2 < len(changes); i += 2 {
+			spans = append(spans, cluster.Span{Subject: cluster.Subject{What: what, Of: of}, From: at(changes[i]), State: changes[i+1], To: at(changes[i+2])})
+		}
+	}
+	observe(Leader, "10", "00:00:00", "", "00:00:09", "n1", "03:00:10", "", "03:02:00", "n2", "05:00:00", "", "05:00:01", "n1")
+	observe(Leader, "2", "00:00:00", "n1", "00:30:00", "", "00:31:00", "n1", "03:00:11", "", "03:02:05", "n1")
+	var flapping []string
+	for i := range manyElections {
+		flapping = append(flapping, fmt.Sprintf("06:%02d:00", i), fmt.Sprint("n", i%2))
+	}
+	observe(Leader, "3", flapping...)
+	observe(Leader, "4", flapping[2:]...)
+	observe(Node, "n2", "00:00:00", "alive", "03:00:12", "dead", "03:10:00", "alive", "04:00:00", "left", "04:01:00", "alive")
+	observe(Certificates, "n1", "00:00:00", Well, "02:00:00", Trouble)
+	failed := func(clock string, tenant cloudlicenses.TenantID, n int64) Load {
+		return Load{From: at(clock), Failures: n, Failed: map[cloudlicenses.TenantID]int64{tenant: n}}
+	}
+	failures := []Load{
+		failed("03:00:00", "bmw", 100), failed("03:02:00", "audi", 150), failed("03:00:00", "bmw", 60), failed("03:05:00", "bmw", 1),
+		failed("07:00:00", "zf", 5), failed("07:01:00", "zf", 5), failed("07:59:00", "zf", 2),
+	}
+	var got []string
+	for _, in := range Incidents(spans, failures, at("01:00:00"), at("07:59:30")) {
+		got = append(got, fmt.Sprint(in.Kind, in.Of, " ", in.From.Format(time.TimeOnly), " ", in.To.Format(time.TimeOnly), " ", in.Hurt.Failures, in.Hurt.MostFailed()))
+	}
+	require.Equal(t, []string{
+		"failures[] 07:59:00 00:00:00 2 [zf]",
+		"certificates[n1] 02:00:00 00:00:00 0 []",
+		"outage[2 10] 03:00:10 03:02:05 310 [bmw audi]",
+		"failures[] 07:00:00 07:02:00 10 [zf]",
+		"node[n2] 03:00:12 03:10:00 1 [bmw]",
+		"elections[3] 06:00:00 06:09:00 0 []",
+	}, got)
+}

@@ -1,0 +1,78 @@
+import { Fragment, type ReactNode } from 'react';
+
+import { api, type Schemas } from '../../api/client';
+import { useApi } from '../../api/hooks';
+import { formatClock, formatCount } from '../../format';
+import { Inbox, InboxAction, type InboxLine } from '../../parts/Inbox';
+import { formatDuration, formatRoughly } from '../../parts/duration';
+import { watchText as text } from '../../text/admin-watch';
+import { useOutbox } from './data';
+import { groupName, troubles, type Cluster } from './health';
+import { TenantLink } from './TenantLink';
+
+type Incident = Schemas['Incident'];
+
+const refreshMillis = 5_000;
+const dayMillis = 24 * 3_600_000;
+
+/** What is wrong now, then what went wrong in the last 24 hours, and whom it hurt. */
+export function Today({ cluster, failed, children }: { cluster: Cluster | undefined; failed: unknown; children: ReactNode }) {
+  const query = useApi(['incidents'], (signal) => api.GET('/v1/incidents', { signal }), { refetchInterval: refreshMillis });
+  const outbox = useOutbox();
+  const incidents = query.data?.items ?? [];
+  const undeliverable = outbox.data?.groups.reduce((sum, g) => sum + g.dead.mails, 0) ?? 0;
+  const known = query.data?.known_since ?? undefined;
+  const recent = known !== undefined && query.dataUpdatedAt - Date.parse(known) < dayMillis;
+  const lines = cluster === undefined || query.isPending ? undefined : [
+    ...present(cluster, incidents),
+    ...(undeliverable === 0 ? [] : [{ id: 'mail', severity: 'warning', text: text.undeliverable(formatCount(undeliverable), undeliverable === 1), actions: <InboxAction to="/deliveries">{text.deliveries}</InboxAction> } as const]),
+    ...incidents.flatMap((incident) => (incident.to === null ? [] : [ended(incident, incident.to)])),
+  ];
+  return <Inbox lines={lines} error={failed} calm={recent ? text.calmSince(formatClock(known)) : text.calm}>{children}</Inbox>;
+}
+
+function present(cluster: Cluster, incidents: readonly Incident[]): InboxLine[] {
+  const lasting = incidents.filter((incident) => incident.to === null);
+  const lines = troubles(cluster, lasting).map((trouble): InboxLine => ({
+    id: trouble.text,
+    severity: trouble.severity === 'bad' ? 'urgent' : 'warning',
+    text: <span role="alert">{trouble.text}</span>,
+    since: trouble.incident?.from,
+    detail: trouble.incident?.failed_requests ? <Hurt incident={trouble.incident} /> : undefined,
+    actions: <Jump to={trouble.about}>{text[trouble.about]}</Jump>,
+  }));
+  const failing = lasting.find((incident) => incident.kind === 'failures');
+  if (failing !== undefined) {
+    lines.push({ id: 'failing', severity: 'urgent', text: text.failing, since: failing.from, detail: <Hurt incident={failing} />, actions: <InboxAction to="/refusals">{text.refusals}</InboxAction> });
+  }
+  return lines;
+}
+
+function ended(incident: Incident, to: string): InboxLine {
+  const { kind, of, from } = incident;
+  const seconds = Math.max(1, Math.round((Date.parse(to) - Date.parse(from)) / 1000));
+  const names = kind === 'outage' || kind === 'elections' ? of.map((id) => groupName({ id: Number(id) })) : of;
+  return {
+    id: `${kind} ${of.join()} ${from}`,
+    severity: incident.failed_requests > 0 || kind === 'outage' ? 'warning' : 'info',
+    text: text.ended[kind](names.join(', '), seconds < 120 ? formatDuration(seconds) : formatRoughly(seconds)),
+    detail: <>{text.between(formatClock(from), formatClock(to))} · <Hurt incident={incident} /></>,
+    actions: <Jump to="load">{text.timeLine}</Jump>,
+  };
+}
+
+function Hurt({ incident: { failed_requests: failed, hurt_most: most, tenants_hurt: tenants } }: { incident: Incident }) {
+  if (failed === 0) return text.noneFailed;
+  return (
+    <>
+      {text.failed(formatCount(failed), failed === 1)}
+      {most.map((t, i) => <Fragment key={t.tenant_id}>{i === 0 ? ': ' : ', '}<TenantLink id={t.tenant_id} company={t.company} /> ({formatCount(t.failed_requests)})</Fragment>)}
+      {tenants > most.length && ` ${text.others(formatCount(tenants - most.length))}`}
+    </>
+  );
+}
+
+/** Leads to a section of this page. */
+function Jump({ to, children }: { to: 'nodes' | 'groups' | 'load'; children: ReactNode }) {
+  return <InboxAction onClick={() => document.getElementById(to)?.focus()}>{children}</InboxAction>;
+}
