@@ -51,7 +51,7 @@ const de: typeof en = {
   allLicenses: 'Alle Lizenzen',
   keysTitle: 'API-Schlüssel',
   keysText: 'Jede Anwendung belegt Lizenzen mit ihrem eigenen Schlüssel.',
-  generate: 'Schlüssel für Anwendung erstellen',
+  generate: 'Neuen Schlüssel erstellen',
   steps: {
     license: 'Erste Lizenz erhalten',
     licenseText: 'Nennen Sie Ihrem Hersteller Ihre Mandanten-ID. Lizenzen erscheinen hier, sobald sie ausgestellt sind.',

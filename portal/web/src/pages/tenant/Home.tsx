@@ -113,10 +113,10 @@ function Figures() {
         />
         <Stat label={text.overageNow} pending={pending} value={<Count value={sum((l) => l.overage_in_use)} />} hint={text.overageNowHint} />
         {seesCosts && (
-          <>
+          <SimpleGrid cols={{ base: 1, xs: 2 }} spacing="md" style={{ gridColumn: 'span 2' }}>
             <MonthUses />
             <MonthCost />
-          </>
+          </SimpleGrid>
         )}
       </SimpleGrid>
     </>

@@ -1,0 +1,69 @@
+import type { Browser, Page } from 'playwright-core';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+
+import { axe, enter, fits, openBrowser, openPage, phone, shoot } from './browser';
+import { Cluster } from './cluster';
+import { checkout, makeLicenses } from './tenant-data';
+import { asVendor } from './vendor-data';
+
+let cluster: Cluster;
+let browser: Browser;
+
+beforeAll(async () => {
+  [cluster, browser] = await Promise.all([Cluster.start(), openBrowser()]);
+  await makeLicenses(cluster);
+  const ends = new Date(Date.now() + 10 * 86_400_000).toISOString().slice(0, 10);
+  const made = await asVendor(cluster, 'POST', '/api/v1/licenses/generate', {
+    crm_opportunity_id: 'SF-preevision',
+    customer: { crm_account_id: 'ACC-98765', name: 'Mercedes-Benz AG', tenant_id: cluster.ready.demo.tenant_id },
+    product: { id: 'preevision', name: 'PREEvision' },
+    entitlement: { total_licenses: 4, commit_qty: 4, max_overage: 0, pricing: { commit_fee_monthly: 900_000, overage_per_use: 0, currency: 'JPY' } },
+    contract: { start_date: '2026-01-01', end_date: ends },
+    auto_provision: true,
+  });
+  expect(made.status, made.body).toBe(201);
+  for (const user of ['xenia', 'yann']) expect((await checkout(cluster, `${user}@mercedes.com`, undefined, 'davinci-ide')).status).toBe(409);
+});
+
+afterAll(async () => {
+  await browser?.close();
+  await cluster?.stop();
+});
+
+/** The sum of all layout shifts since the page began to load. */
+function shifted(page: Page): Promise<number> {
+  return page.evaluate(() => {
+    const observer = new PerformanceObserver(() => undefined);
+    observer.observe({ type: 'layout-shift', buffered: true });
+    return observer.takeRecords().reduce((sum, shift) => sum + (shift as unknown as { value: number }).value, 0);
+  });
+}
+
+test('a customer’s home says what to do, the most pressing first, and nothing jumps', async () => {
+  const { context, page, noErrors } = await openPage(browser);
+  await enter(page, cluster);
+  const lines = page.getByRole('region', { name: 'Today' }).getByRole('listitem');
+  await lines.first().getByText('DaVinci IDE is full: 2 people were turned away today').waitFor();
+  await lines.getByText('PREEvision ends in 10 days, without renewal').waitFor();
+  const chart = page.getByRole('region', { name: 'Peak seats, last 24 hours' });
+  await chart.locator('.recharts-surface').first().waitFor();
+  const shift = await shifted(page);
+  console.log(`layout shift of Home: ${shift.toFixed(4)}`);
+  expect(shift).toBeLessThan(0.05);
+
+  expect((await page.getByRole('region', { name: 'Licensed products' }).getByRole('row').getByRole('link').allTextContents()).slice(0, 2)).toEqual(['DaVinci IDE', 'Multi 8.2']);
+  await page.getByText(/^plus ¥[\d,]+$/).waitFor();
+  await axe(page);
+  await fits(page, phone);
+  await shoot(page, 'tenant', 'today');
+  await chart.getByRole('button', { name: /table/i }).click();
+  expect(await chart.getByRole('row').count()).toBe(25);
+  expect(await chart.getByRole('row').last().getByRole('cell').nth(1).textContent()).toBe('18');
+
+  await checkout(cluster, 'zoe@mercedes.com', undefined, 'davinci-ide');
+  await lines.first().getByText('3 people were turned away today').waitFor();
+  await lines.first().getByRole('link', { name: 'Release a seat' }).click();
+  await page.getByRole('heading', { name: 'DaVinci IDE', level: 1 }).waitFor();
+  noErrors();
+  await context.close();
+});
