@@ -290,6 +290,12 @@ const (
 	// contact to be notified, per node and ContactMailWindow (429 rate_limited).
 	MaxContactMails   = 3000
 	ContactMailWindow = time.Hour
+	// MaxSignUpInvitations bounds how many customers a vendor can invite to sign up, per node and
+	// SignUpInvitationWindow (429 rate_limited).
+	MaxSignUpInvitations   = 200
+	SignUpInvitationWindow = 24 * time.Hour
+	// SignUpInvitationPause is how long the same invitation is not sent again.
+	SignUpInvitationPause = time.Minute
 	// NoticeLife is how long such a notice is kept waiting, as it contains personal data.
 	NoticeLife = 365 * 24 * time.Hour
 	// MaxNoticeMessage bounds a notification's message, in characters (422).

@@ -133,6 +133,7 @@ const (
 	WhyFingerprintMissing  Why = "fingerprint_missing"
 	WhyAlertMissing        Why = "alert_missing"
 	WhyUnsigned            Why = "unsigned"
+	WhyAlertsOnly          Why = "alerts_only"
 	WhyTokenMissing        Why = "token_missing"
 	WhyPasskeyMissing      Why = "passkey_missing"
 )

@@ -26,6 +26,7 @@ const (
 	EventAlertAcknowledged  EventKind = "alert.acknowledged"
 	EventAlertResolved      EventKind = "alert.resolved"
 	EventAuditHead          EventKind = "audit.head"     // once a day
+	EventTest               EventKind = "webhook.test"   // on request, to one endpoint
 	EventInvoiceIssued      EventKind = "invoice.issued" // vendor accounts only
 	EventInvoiceVoided      EventKind = "invoice.voided"
 	EventLicenseExpired     EventKind = "license.expired" // vendor accounts only, like the rest
@@ -39,7 +40,7 @@ var EventKinds = []EventKind{
 	EventLicenseProvisioned, EventLicenseAmended, EventLicenseSuspended, EventLicenseResumed, EventLicenseRevoked,
 	EventUserCreated, EventUserRemoved, EventOverageWarning, EventInvoiceIssued, EventInvoiceVoided,
 	EventLicenseExpired, EventLicenseRenewed, EventCustomerLinked, EventCustomerBlocked,
-	EventAlertRaised, EventAlertAcknowledged, EventAlertResolved, EventAuditHead,
+	EventAlertRaised, EventAlertAcknowledged, EventAlertResolved, EventAuditHead, EventTest,
 }
 
 // OfAlert reports whether the event is about an alert.

@@ -121,6 +121,7 @@ type Server struct {
 
 	registrations registrations
 	contactMails  contactMails
+	invitations   window[cloudlicenses.VendorID] // to sign up
 	proofs        proofs
 	events        *hub
 

@@ -89,6 +89,7 @@ func vendorRows(v *pool, fresh func() license.User) map[string]userRow {
 		"POST /api/v1/products/{id}/releases":      {path("/api/v1/products/cad/releases"), path(`{"version":"8.2.0","hashes":["` + testBinary + `"]}`), 201},
 	})
 	maps.Copy(rows, vendorLicenseRows(v))
+	maps.Copy(rows, salesRows(v))
 	return rows
 }
 

@@ -90,6 +90,8 @@ func (c *call) serveGenerate() {
 	l.Status = statusAt(l, c.server.shard.Now().UnixMilli())
 	if r.Replayed {
 		status = fasthttp.StatusOK
+	} else {
+		c.keepContact(l, contact.Email)
 	}
 	c.send(status, struct {
 		LicenseID     cloudlicenses.LicenseID     `json:"license_id"`

@@ -29,6 +29,7 @@ func webhookRoutes() []route {
 		{method: "PATCH", path: "/api/v1/webhooks/{id}", name: "webhook_update", on: forUsers, action: manage, handle: (*call).serveUpdateEndpoint},
 		{method: "DELETE", path: "/api/v1/webhooks/{id}", name: "webhook_remove", on: forUsers, action: manage, handle: (*call).serveRemoveEndpoint},
 		{method: "POST", path: "/api/v1/webhooks/{id}/rotate", name: "webhook_rotate", on: forUsers, action: manage, handle: (*call).serveRotateEndpoint},
+		{method: "POST", path: "/api/v1/webhooks/{id}/test", name: "webhook_test", on: forUsers, action: manage, handle: (*call).serveTestEndpoint},
 		{method: "GET", path: "/api/v1/webhooks/deliveries", name: "deliveries", on: forUsers, action: view, handle: (*call).serveDeliveries},
 		{method: "POST", path: "/api/v1/webhooks/deliveries/{id}/replay", name: "delivery_replay", on: forUsers, action: manage, handle: (*call).serveReplay},
 	}
@@ -286,6 +287,13 @@ func (c *call) serveRotateEndpoint() {
 		shown := showEndpoint(&result.Endpoint)
 		shown.Secret = &rotate.Secret
 		c.send(fasthttp.StatusOK, shown)
+	}
+}
+
+// serveTestEndpoint handles POST /api/v1/webhooks/{id}/test.
+func (c *call) serveTestEndpoint() {
+	if result, ok := do(c, license.OpTestEndpoint, &license.TestEndpoint{By: c.by(), ID: cloudlicenses.EndpointID(c.pathID)}); ok {
+		c.send(fasthttp.StatusAccepted, showDelivery(&result.Delivery))
 	}
 }
 

@@ -53,6 +53,7 @@ var words = map[cloudlicenses.Why]string{
 	cloudlicenses.WhyFingerprintMissing:  "there is no such fingerprint",
 	cloudlicenses.WhyAlertMissing:        "there is no such alert",
 	cloudlicenses.WhyUnsigned:            "messages to this endpoint aren't signed, so it has no secret",
+	cloudlicenses.WhyAlertsOnly:          "Slack and PagerDuty get alerts only, and no test events",
 	cloudlicenses.WhyTokenMissing:        "there is no admin token with this name",
 	cloudlicenses.WhyPasskeyMissing:      "you have no such passkey",
 

@@ -115,6 +115,8 @@ type letter struct {
 	At        time.Time               `json:"at"`
 	Passkeys  []string                `json:"passkeys"` // names
 	From      string                  `json:"from"`
+	BaseURL   string                  `json:"base_url"`
+	Customer  cloudlicenses.TenantID  `json:"customer_tenant_id"`
 	// fees of a license
 	CommitFee       json.Number `json:"commit_fee_monthly"`
 	CommitFeeBefore json.Number `json:"commit_fee_before"`
@@ -179,6 +181,8 @@ func (in *letter) words(kind string, account cloudlicenses.VendorID) (notify.Let
 		return notify.AccountNotice{TenantURL: in.TenantURL, Event: in.Event, Address: in.Address, At: in.At, Passkeys: in.Passkeys}.Letter()
 	case "mail.vendor_asks":
 		return notify.VendorAsks{TenantURL: in.TenantURL, Vendor: in.Vendor, Domain: in.Domain}.Letter()
+	case license.MailSignUpInvitation:
+		return notify.SignUpInvitation{BaseURL: in.BaseURL, Tenant: in.Customer, Company: in.Company, Name: in.Name, Vendor: in.Vendor, Count: in.Count}.Letter()
 	case license.MailOverage:
 		return in.overage().Letter()
 	case license.MailAlert:

@@ -22,18 +22,18 @@ func refuseLicense(code cloudlicenses.Code, detail string) *LicenseResult {
 	return &LicenseResult{Code: code, Detail: detail}
 }
 
-// generateLicense creates a license and, if it is to be provisioned immediately, the intent of
-// the saga that does so.
-func (s *state) generateLicense(c *GenerateLicense) *LicenseResult {
+// checkGeneration returns the result of a generation that makes no new license, or else whether the
+// new one is to be provisioned immediately. It completes c from a customer that is known.
+func (s *state) checkGeneration(c *GenerateLicense) (settled *LicenseResult, provision bool) {
 	vendor := s.vendors[c.VendorID]
 	if vendor == nil {
-		return refuseLicense(cloudlicenses.NotFound, cloudlicenses.WhyVendorMissing.Text())
+		return refuseLicense(cloudlicenses.NotFound, cloudlicenses.WhyVendorMissing.Text()), false
 	}
 	if known := s.ofOpportunity(c); known != nil {
 		if known.RequestHash != c.RequestHash {
-			return &LicenseResult{Code: cloudlicenses.OpportunityConflict, Other: known.ID, Detail: cloudlicenses.WhyOpportunityUsed.Text()}
+			return &LicenseResult{Code: cloudlicenses.OpportunityConflict, Other: known.ID, Detail: cloudlicenses.WhyOpportunityUsed.Text()}, false
 		}
-		return s.licensed(known, true)
+		return s.licensed(known, true), false
 	}
 	customer := s.customer(c.VendorID, c.CRMAccount)
 	if customer != nil {
@@ -41,13 +41,23 @@ func (s *state) generateLicense(c *GenerateLicense) *LicenseResult {
 		c.TenantID = cmp.Or(c.TenantID, customer.TenantID)
 	}
 	if refusal := s.refuseGeneration(c, customer); refusal != nil {
-		return refusal
+		return refusal, false
 	}
-	provision := c.AutoProvision && s.provisionsAlone(vendor, customer)
+	provision = c.AutoProvision && s.provisionsAlone(vendor, customer)
 	if s.licenses.waiting[c.VendorID] >= cloudlicenses.MaxWaitingLicenses && !(provision && s.takesLicenses(c.TenantID, c.VendorID)) {
-		return refuseLicense(cloudlicenses.PlanLimitExceeded, cloudlicenses.WhyLicensesWait.Text(cloudlicenses.MaxWaitingLicenses))
+		return refuseLicense(cloudlicenses.PlanLimitExceeded, cloudlicenses.WhyLicensesWait.Text(cloudlicenses.MaxWaitingLicenses)), false
 	}
-	l := s.newLicense(vendor, c)
+	return nil, provision
+}
+
+// generateLicense creates a license and, if it is to be provisioned immediately, the intent of
+// the saga that does so.
+func (s *state) generateLicense(c *GenerateLicense) *LicenseResult {
+	settled, provision := s.checkGeneration(c)
+	if settled != nil {
+		return settled
+	}
+	l := s.newLicense(s.vendors[c.VendorID], c)
 	s.supersede(l, &l.Terms)
 	l.Terms.AutoRenew = l.Terms.AutoRenew && !s.superseded(l, &l.Terms)
 	s.licenses.add(l)

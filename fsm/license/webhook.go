@@ -14,6 +14,7 @@ var (
 	OpRotateEndpoint = Command[RotateEndpoint, EndpointResult]{Op: 73}
 	OpReplay         = Command[Replay, EndpointResult]{Op: 74}
 	OpOutboxTried    = Command[OutboxTried, Ack]{Op: 75}
+	OpTestEndpoint   = Command[TestEndpoint, TestedEndpoint]{Op: 229, Since: 2}
 )
 
 // Endpoint is the public view of a webhook endpoint. Times are Unix milliseconds.
@@ -96,6 +97,26 @@ type Replay struct {
 	EndpointID cloudlicenses.EndpointID
 	Sequence   uint64 // the delivery's latest sequence number
 }
+
+// TestEndpoint sends one signed endpoint a test event, whichever kinds it subscribes to.
+//
+//msgp:tuple TestEndpoint
+type TestEndpoint struct {
+	By By
+	ID cloudlicenses.EndpointID
+}
+
+// TestedEndpoint holds the pending delivery of a test event.
+//
+//msgp:tuple TestedEndpoint
+type TestedEndpoint struct {
+	Code     cloudlicenses.Code
+	Detail   string
+	Delivery Outgoing
+}
+
+// Refusal implements fsm.Result.
+func (r *TestedEndpoint) Refusal() (cloudlicenses.Code, string) { return r.Code, r.Detail }
 
 // Outcomes of a delivery attempt.
 const (

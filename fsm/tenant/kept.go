@@ -37,6 +37,9 @@ func (m *Machine) applyKeepOverage(t *tenant, p *license.KeepOverage) (*license.
 	}
 	for i := range p.Items {
 		m.put(keptKey(&p.Items[i], t), &p.Items[i])
+		if k := &p.Items[i]; k.LicenseID == "" { // the marker: nobody is left to talk to
+			m.store.Delete(contactKey(t, k.TenantID))
+		}
 	}
 	return m.acked(cloudlicenses.OK, ""), nil
 }

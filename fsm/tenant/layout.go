@@ -62,6 +62,7 @@ const (
 	prefixInvoice     = 'I' // account(4) ^month(4) id: Invoice
 	prefixBilled      = 'c' // account(4) license: Billed
 	prefixProduct     = 'D' // account(4) product(4): Product
+	prefixContact     = '7' // account(4) tenant: Contact
 	prefixTold        = 'g' // account(4): toldRecord
 	prefixReviewed    = 's' // tenant(4): reviewRecord
 	prefixFingerprint = 'p' // tenant(4) fingerprint(8): Fingerprint
@@ -135,6 +136,7 @@ var recordKinds = []recordKind{
 	{prefix: prefixInvoice, tenantAt: 1, sealed: true},
 	{prefix: prefixBilled, tenantAt: 1},
 	{prefix: prefixProduct, tenantAt: 1, load: (*loader).product},
+	{prefix: prefixContact, tenantAt: 1, sealed: true},
 	{prefix: prefixTold, tenantAt: 1, load: (*loader).told},
 	{prefix: prefixReviewed, tenantAt: 1, sealed: true, load: (*loader).reviewed}, // has the facts' salt
 	{prefix: prefixFingerprint, tenantAt: 1, sealed: true, load: (*loader).fingerprint},

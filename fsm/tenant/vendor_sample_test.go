@@ -18,6 +18,10 @@ func vendorSamples() []sample {
 			},
 		}},
 		{"OpTouchKey", license.OpTouchKey.Op, true, &license.TouchKey{Hash: keyHash("k1"), Address: "10.0.0.1"}},
+		{"OpPutContact", license.OpPutContact.Op, true, &license.PutContact{By: by, TenantID: "bmw", Name: "Ann", Email: "ann@bmw.example", Phone: "+49 89 1", IfMissing: true}},
+		{"OpInviteContact", license.OpInviteContact.Op, true, &license.InviteContact{
+			By: by, TenantID: "bmw", VendorName: "Vector", Company: "BMW", BaseURL: "https://localhost", Language: "de", Licenses: 2,
+		}},
 		{"OpTellVendor", license.OpTellVendor.Op, true, &license.TellVendor{Events: []license.VendorEvent{{
 			Sequence: 7, AtMillis: epochStart, Kind: cl.EventLicenseRenewed, TenantID: "acme", CRMAccount: "ACC-1", LicenseID: "lic-1", ProductID: "cad",
 		}}}},
@@ -30,5 +34,6 @@ func vendorQuerySamples() []sample {
 		{"QueryKey", license.QueryKey.Op, true, &license.FindKey{Caller: sampleCaller(), NowMillis: epochStart}},
 		{"QueryInvoiceHook", license.QueryInvoiceHook.Op, true, &license.GetInvoiceHook{Reserved: true}},
 		{"QueryProducts", license.QueryProducts.Op, true, &license.ListProducts{ID: "cad", Cursor: "caa", Limit: 50}},
+		{"QueryContacts", license.QueryContacts.Op, true, &license.ListContacts{Cursor: "acme", Limit: 50}},
 	}
 }

@@ -13,6 +13,7 @@ func init() {
 	handle(license.OpUpdateEndpoint, (*Machine).applyUpdateEndpoint)
 	handle(license.OpRemoveEndpoint, (*Machine).applyRemoveEndpoint)
 	handle(license.OpRotateEndpoint, (*Machine).applyRotateEndpoint)
+	handle(license.OpTestEndpoint, (*Machine).applyTestEndpoint)
 }
 
 // Actions in audit records about webhooks. User is the endpoint's id.
@@ -22,6 +23,7 @@ const (
 	actionHookRemove = "webhook.remove"
 	actionHookRotate = "webhook.rotate"
 	actionHookReplay = "webhook.replay"
+	actionHookTest   = "webhook.test"
 )
 
 // endpoint is a webhook endpoint of an account.
@@ -204,6 +206,28 @@ func (m *Machine) applyRotateEndpoint(t *tenant, p *license.RotateEndpoint) (*li
 	m.auditEndpoint(t, actionHookRotate, actor, &p.By, p.ID)
 	m.storeEndpoint(t, e)
 	return e.result(), nil
+}
+
+func (m *Machine) applyTestEndpoint(t *tenant, p *license.TestEndpoint) (*license.TestedEndpoint, error) {
+	e, actor, refusal := m.managed(t, &p.By, p.ID)
+	switch {
+	case refusal != nil:
+		return &license.TestedEndpoint{Code: refusal.Code, Detail: refusal.Detail}, nil
+	case e.Endpoint.Format != cloudlicenses.FormatStandard:
+		return &license.TestedEndpoint{Code: cloudlicenses.InvalidField, Detail: cloudlicenses.WhyAlertsOnly.Text()}, nil
+	case e.Endpoint.Disabled != "":
+		return &license.TestedEndpoint{Code: cloudlicenses.InvalidField, Detail: cloudlicenses.WhyEndpointDisabled.Text()}, nil
+	case e.Pending >= cloudlicenses.MaxPendingDeliveries:
+		return &license.TestedEndpoint{Code: cloudlicenses.InvalidField, Detail: cloudlicenses.WhyDeliveriesWait.Text()}, nil
+	}
+	m.auditEndpoint(t, actionHookTest, actor, &p.By, p.ID)
+	e.Deliveries++
+	r := &license.TestedEndpoint{Delivery: license.Outgoing{
+		TenantID: t.name, Kind: string(cloudlicenses.EventTest), AtMillis: m.state.clock, EndpointID: p.ID, Number: e.Deliveries,
+		Payload: mustJSON(map[string]cloudlicenses.EndpointID{"endpoint_id": p.ID}),
+	}}
+	m.enqueue(t, e, &r.Delivery)
+	return r, nil
 }
 
 func (l *loader) endpoint(key, value []byte) error {

@@ -17,6 +17,7 @@ func webhookSamples() []sample {
 		{"OpRemoveEndpoint", license.OpRemoveEndpoint.Op, true, &license.RemoveEndpoint{By: by, ID: "wh-2"}},
 		{"OpRotateEndpoint", license.OpRotateEndpoint.Op, true, &license.RotateEndpoint{By: by, ID: "wh-1", Secret: "whsec_2", OverlapMillis: hour}},
 		{"OpReplay", license.OpReplay.Op, true, &license.Replay{By: by, EndpointID: "wh-1", Sequence: 1}},
+		{"OpTestEndpoint", license.OpTestEndpoint.Op, true, &license.TestEndpoint{By: by, ID: "wh-1"}},
 		{"OpOutboxTried", license.OpOutboxTried.Op, false, &license.OutboxTried{
 			Sequence: 1, Attempt: 1, Result: license.TriedRetry, Status: 503, NextMillis: epochStart + hour, Error: "the receiver answered 503",
 		}},

@@ -1,0 +1,36 @@
+package billing
+
+// Quote is what the commit fee of a contract that is about to be made comes to, in minor units.
+type Quote struct {
+	Year int64 // twelve whole months
+	Term int64 // from its first day to its last; 0 if it has no end
+	// FirstInvoice is the day on which the first invoice with a commit fee is made, if that is
+	// still to come; else zero. FirstFee is that fee.
+	FirstInvoice Day
+	FirstFee     int64
+}
+
+// QuoteOf returns the quote for a contract with one price. Errors: ErrContract, ErrOverflow.
+func QuoteOf(c *ContractLine, today Day) (q Quote, err error) {
+	if err := c.Validate(); err != nil {
+		return q, err
+	}
+	if q.Year, err = multiply(c.Prices[0].CommitFeeMonthly, int64(CycleYearly.months())); err != nil {
+		return q, err
+	}
+	if c.End != LastDay {
+		if q.Term, err = commitFeeTotal(c, Range{c.Start, c.End.Month().Last()}); err != nil {
+			return q, err
+		}
+	}
+	from := max(today.Month(), c.Start.Month()-1)
+	for period := from; period <= from+CycleYearly.months() && period < LastDay.Month(); period++ {
+		due := Due(c, period, &Books{From: today.Month()})
+		if len(due) > 0 {
+			q.FirstInvoice = period.Last() + 1
+			q.FirstFee, err = commitFeeTotal(c, Range{due[0].First(), due[len(due)-1].Last()})
+			break
+		}
+	}
+	return q, err
+}

@@ -1,0 +1,83 @@
+package license
+
+import (
+	"github.com/cloudlicenses/cloudlicenses"
+)
+
+// The messages about a vendor's contacts, which its account keeps.
+var (
+	OpPutContact    = Command[PutContact, ContactResult]{Op: 227, Since: 2}
+	OpInviteContact = Command[InviteContact, ContactResult]{Op: 228, Since: 2}
+
+	QueryContacts = Query[ListContacts, ContactPage]{Op: 227, Since: 2}
+)
+
+// MailSignUpInvitation is the kind of the mail that invites a vendor's customer to sign up.
+const MailSignUpInvitation = MailPrefix + "sign_up_invitation"
+
+// Contact is whom a vendor talks to at a customer. The tenant need not exist.
+//
+//msgp:tuple Contact
+type Contact struct {
+	TenantID      cloudlicenses.TenantID
+	Name          string
+	Email         string
+	Phone         string
+	InvitedMillis int64 // when Email was last invited to sign up; 0: never
+}
+
+// PutContact replaces a customer's contact, or removes it if name, email and phone are empty. The
+// sender has validated them.
+//
+//msgp:tuple PutContact
+type PutContact struct {
+	By        By
+	TenantID  cloudlicenses.TenantID
+	Name      string
+	Email     string
+	Phone     string
+	IfMissing bool // a contact that is there stays
+}
+
+// InviteContact mails a customer's contact an invitation to sign up. Repeated within
+// SignUpInvitationPause, it sends nothing.
+//
+//msgp:tuple InviteContact
+type InviteContact struct {
+	By         By
+	TenantID   cloudlicenses.TenantID
+	VendorName string
+	Company    string // the customer's, as the vendor calls it
+	BaseURL    string // of the platform's own host
+	Language   string
+	Licenses   int64 // how many wait
+}
+
+// ContactResult is the result of the commands about contacts.
+//
+//msgp:tuple ContactResult
+type ContactResult struct {
+	Code    cloudlicenses.Code
+	Detail  string
+	Contact Contact
+}
+
+// Refusal implements fsm.Result.
+func (r *ContactResult) Refusal() (cloudlicenses.Code, string) { return r.Code, r.Detail }
+
+// ListContacts lists a vendor's contacts in order of tenant, after Cursor.
+//
+//msgp:tuple ListContacts
+type ListContacts struct {
+	Cursor string
+	Limit  int64
+}
+
+// ContactPage is a page of contacts.
+//
+//msgp:tuple ContactPage
+type ContactPage struct {
+	Code  cloudlicenses.Code
+	Items []Contact
+	Next  string // empty on the last page
+}
