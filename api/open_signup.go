@@ -116,6 +116,7 @@ func (c *call) serveRegister() {
 	if !c.mayRegister() {
 		return
 	}
+	in.Language = c.newUsersLanguage()
 	r, err := platform.Register(c.context(), c.server.shard, in)
 	if err != nil {
 		c.refuseSignUp(err, "/tenant")

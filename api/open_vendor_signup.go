@@ -59,6 +59,7 @@ func (c *call) serveVendorRegister() {
 	if !c.valid(w) || !c.mayRegister() {
 		return
 	}
+	in.Language = c.newUsersLanguage()
 	r, err := platform.Register(c.context(), c.server.shard, in)
 	if err != nil {
 		c.refuseSignUp(err, "/vendor")

@@ -43,10 +43,11 @@ type shownUser struct {
 	LastLogin *string                  `json:"last_login_at"`
 	SSO       bool                     `json:"sso"`
 	Passkeys  int64                    `json:"passkeys"`
+	Language  cloudlicenses.Language   `json:"language,omitempty"`
 }
 
 func showUser(u *license.User) shownUser {
-	return shownUser{u.ID, u.Email, u.Name, u.Role, u.Status, u.SecondFactor, timeText(u.CreatedMillis), timeText(u.LastLoginMillis), u.SSO, u.Passkeys}
+	return shownUser{u.ID, u.Email, u.Name, u.Role, u.Status, u.SecondFactor, timeText(u.CreatedMillis), timeText(u.LastLoginMillis), u.SSO, u.Passkeys, u.Language}
 }
 
 // send replies with v as JSON that must not be cached.
@@ -137,7 +138,8 @@ func (c *call) serveInvite() {
 		return
 	}
 	result, ok := do(c, license.OpPutUser, &license.PutUser{
-		By: c.by(), ID: id, Email: email, Name: *in.Name, Role: in.Role, Mail: accounts.NewMail(c.server.shard, cloudlicenses.TokenInvite),
+		By: c.by(), ID: id, Email: email, Name: *in.Name, Role: in.Role, Language: c.newUsersLanguage(),
+		Mail: accounts.NewMail(c.server.shard, cloudlicenses.TokenInvite),
 	})
 	switch {
 	case !ok:

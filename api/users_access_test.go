@@ -93,6 +93,7 @@ func userRows(p *pool, fresh func() license.User) map[string]userRow {
 		"POST /api/v1/me/totp/confirm":     {path("/api/v1/me/totp/confirm"), path(`{"code":"000000"}`), 422},
 		"POST /api/v1/me/password":         {path("/api/v1/me/password"), path(`{"old_password":"wrong password","password":"a fresh password"}`), 422},
 		"POST /api/v1/me/confirm":          {path("/api/v1/me/confirm"), path(`{}`), 422},
+		"PATCH /api/v1/me":                 {path("/api/v1/me"), path(`{"language":"en"}`), 200},
 		"GET /api/v1/me/sessions":          {path("/api/v1/me/sessions"), path(""), 200},
 		"DELETE /api/v1/me/sessions":       {path("/api/v1/me/sessions"), path(""), 204},
 		"DELETE /api/v1/me/sessions/{id}":  {path("/api/v1/me/sessions/session-0011223344556677"), path(""), 404},

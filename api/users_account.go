@@ -22,6 +22,7 @@ const (
 func accountRoutes() []route {
 	const own, view, manage = cloudlicenses.ActOwnAccount, cloudlicenses.ActViewSettings, cloudlicenses.ActManageSettings
 	return []route{
+		{method: "PATCH", path: "/api/v1/me", name: "preferences", on: forUsers, action: own, handle: (*call).servePreferences},
 		{method: "POST", path: pathFactor, name: "totp_begin", on: forUsers, action: own, handle: (*call).serveBeginFactor},
 		{method: "DELETE", path: pathFactor, name: "totp_remove", on: forUsers, action: own, handle: (*call).serveRemoveFactor},
 		{method: "POST", path: "/api/v1/me/totp/confirm", name: "totp_confirm", on: forUsers, action: own, handle: (*call).serveConfirmFactor},

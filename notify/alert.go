@@ -54,9 +54,14 @@ func either(a, b string) string {
 // newNames are the words for what was new.
 var newNames = map[string]string{"ip_address": "IP address", "hostname": "hostname", "fingerprint": "application fingerprint"}
 
+// subjects returns the names of the API key and the product, for a title.
+func (a *Alert) subjects() (key, product string) {
+	return Line(either(a.AppName, string(a.KeyID))), Line(either(a.Product, either(string(a.ProductID), string(a.LicenseID))))
+}
+
 // title says in a line what happened.
 func (a *Alert) title() string {
-	key, product := Line(either(a.AppName, string(a.KeyID))), Line(either(a.Product, either(string(a.ProductID), string(a.LicenseID))))
+	key, product := a.subjects()
 	switch a.Rule {
 	case cloudlicenses.AlertNewSource:
 		var fresh []string
@@ -129,7 +134,7 @@ func (a *Alert) address() (string, error) {
 }
 
 // Letter returns the mail's content, or an error if the URL is invalid.
-func (a Alert) Letter() (Letter, error) {
+func (a Alert) Letter(lang cloudlicenses.Language) (Letter, error) {
 	letter := alertLetter
 	if a.ofKey() {
 		letter = keyAlertLetter
@@ -138,10 +143,10 @@ func (a Alert) Letter() (Letter, error) {
 	}
 	items := make([]fields, 0, 8)
 	for _, fact := range a.facts() {
-		items = append(items, fields{"Fact": fact.name + ": " + fact.value})
+		items = append(items, fields{"Fact": cloudlicenses.In(lang, fact.name, germanFactNames[fact.name]) + ": " + fact.value})
 	}
 	_, query := a.link()
-	return letter.render(a.TenantURL, "/alerts", query, fields{"Title": a.title(), "At": a.At}, items)
+	return letter.render(lang, a.TenantURL, "/alerts", query, fields{"Title": words(cloudlicenses.In(lang, a.title, a.germanTitle)()), "At": a.At}, items)
 }
 
 // slackEscapes are the characters that Slack wants escaped in its markup.

@@ -17,7 +17,7 @@ func TestAlerts(t *testing.T) {
 		var a Alert
 		require.NoError(t, json.Unmarshal([]byte(d.Input), &a))
 		if d.Cmd == "title" {
-			return a.title() + "\n"
+			return a.title() + "\n" + a.germanTitle() + "\n"
 		}
 		body, err := a.SlackBody()
 		if d.Cmd == "pagerduty" {

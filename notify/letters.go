@@ -110,7 +110,7 @@ type AccountNotice struct {
 }
 
 // Letter returns the mail's content, or an error if the URL is invalid or the event is unknown.
-func (a AccountNotice) Letter() (Letter, error) {
+func (a AccountNotice) Letter(lang cloudlicenses.Language) (Letter, error) {
 	l := accountLetters[a.Event]
 	if l == nil {
 		return Letter{}, fmt.Errorf("account notice: event %q", a.Event)
@@ -119,7 +119,7 @@ func (a AccountNotice) Letter() (Letter, error) {
 	for _, name := range a.Passkeys {
 		items = append(items, fields{"Name": name})
 	}
-	return l.render(a.TenantURL, "/reset", nil, fields{"Address": a.Address, "At": a.At, "Passkeys": len(items)}, items)
+	return l.render(lang, a.TenantURL, "/reset", nil, fields{"Address": a.Address, "At": a.At, "Passkeys": len(items)}, items)
 }
 
 // VendorAsks tells a tenant that a vendor asks to be accepted.
@@ -142,120 +142,130 @@ type PriceRaise struct {
 }
 
 // Letter returns the mail's content, or an error if the URL is invalid.
-func (w TenantWelcome) Letter() (Letter, error) {
+func (w TenantWelcome) Letter(lang cloudlicenses.Language) (Letter, error) {
 	l := welcomeLetter
 	if w.VendorID != "" {
 		l = vendorWelcomeLetter
 	}
-	return l.render(w.TenantURL, "/welcome", oneTime(w.VendorID, w.Token), fields{"Company": w.Company, "Expires": w.Expires}, nil)
+	return l.render(lang, w.TenantURL, "/welcome", oneTime(w.VendorID, w.Token), fields{"Company": w.Company, "Expires": w.Expires}, nil)
 }
 
 // Letter returns the mail's content, or an error if the URL is invalid.
-func (i UserInvitation) Letter() (Letter, error) {
-	return invitationLetter.render(i.TenantURL, "/welcome", oneTime(i.VendorID, i.Token),
-		fields{"Name": i.Name, "InvitedBy": i.InvitedBy, "Role": i.Role, "Expires": i.Expires}, nil)
+func (i UserInvitation) Letter(lang cloudlicenses.Language) (Letter, error) {
+	return invitationLetter.render(lang, i.TenantURL, "/welcome", oneTime(i.VendorID, i.Token),
+		fields{"Name": i.Name, "InvitedBy": i.InvitedBy, "Role": cloudlicenses.In(lang, i.Role, germanRoles[cloudlicenses.Role(i.Role)]), "Expires": i.Expires}, nil)
 }
 
 // Letter returns the mail's content, or an error if the URL is invalid.
-func (p PasswordReset) Letter() (Letter, error) {
-	return resetLetter.render(p.TenantURL, "/welcome", oneTime(p.VendorID, p.Token), fields{"Expires": p.Expires}, nil)
+func (p PasswordReset) Letter(lang cloudlicenses.Language) (Letter, error) {
+	return resetLetter.render(lang, p.TenantURL, "/welcome", oneTime(p.VendorID, p.Token), fields{"Expires": p.Expires}, nil)
 }
 
 // Letter returns the mail's content, or an error if the URL is invalid.
-func (p LicenseProvisioned) Letter() (Letter, error) {
+func (p LicenseProvisioned) Letter(lang cloudlicenses.Language) (Letter, error) {
 	var items []fields
 	for _, l := range p.Licenses {
-		items = append(items, fields{"ID": string(l.ID), "Product": l.Product, "Seats": l.Seats, "Commit": l.Commit, "MaxOverage": l.MaxOverage, "CommitFee": l.CommitFee, "UseFee": l.UseFee})
+		items = append(items, fields{"ID": string(l.ID), "Product": l.Product, "Seats": l.Seats, "Commit": l.Commit, "MaxOverage": l.MaxOverage, "CommitFee": amount(l.CommitFee), "UseFee": amount(l.UseFee)})
 	}
 	count, product := max(p.Count, len(p.Licenses)), ""
 	if count == 1 && len(p.Licenses) == 1 {
 		product = p.Licenses[0].Product
 	}
-	return provisionedLetter.render(p.TenantURL, "/licenses", nil,
+	return provisionedLetter.render(lang, p.TenantURL, "/licenses", nil,
 		fields{"Vendor": p.Vendor, "Product": product, "Message": words(p.Message), "Count": count, "More": count - len(p.Licenses)}, items)
 }
 
 // Letter returns the mail's content, or an error if the URL is invalid or the threshold
 // or meter is unknown.
-func (o OverageWarning) Letter() (Letter, error) {
+func (o OverageWarning) Letter(lang cloudlicenses.Language) (Letter, error) {
 	if meterTexts[o.Meter] == "" || o.Percent != 50 && o.Percent != 80 && o.Percent != 100 {
 		return Letter{}, fmt.Errorf("overage warning: meter %d at %d %%", o.Meter, o.Percent)
 	}
-	return overageLetter.render(o.TenantURL, "/licenses", nil, fields{
+	return overageLetter.render(lang, o.TenantURL, "/licenses", nil, fields{
 		"Percent": o.Percent, "License": string(o.License), "Product": o.Product,
-		"Meter": meterTexts[o.Meter], "Used": o.Used, "Limit": o.Limit,
+		"Meter": cloudlicenses.In(lang, meterTexts, germanMeterTexts)[o.Meter], "Used": amount(o.Used), "Limit": amount(o.Limit),
 	}, nil)
 }
 
 // Letter returns the mail's content, or an error if the URL is invalid.
-func (v VendorLinked) Letter() (Letter, error) {
-	return vendorLetter.render(v.TenantURL, "/settings", url.Values{"tab": {"vendors"}}, fields{"Vendor": v.Vendor, "VendorID": string(v.VendorID), "Domain": v.Domain}, nil)
+func (v VendorLinked) Letter(lang cloudlicenses.Language) (Letter, error) {
+	return vendorLetter.render(lang, v.TenantURL, "/settings", url.Values{"tab": {"vendors"}}, fields{"Vendor": v.Vendor, "VendorID": string(v.VendorID), "Domain": v.Domain}, nil)
 }
 
 // Letter returns the mail's content, or an error if the URL is invalid.
-func (v VendorAsks) Letter() (Letter, error) {
-	return askingVendorLetter.render(v.TenantURL, "/settings", url.Values{"tab": {"vendors"}}, fields{"Vendor": v.Vendor, "Domain": v.Domain}, nil)
+func (v VendorAsks) Letter(lang cloudlicenses.Language) (Letter, error) {
+	return askingVendorLetter.render(lang, v.TenantURL, "/settings", url.Values{"tab": {"vendors"}}, fields{"Vendor": v.Vendor, "Domain": v.Domain}, nil)
 }
 
 // Letter returns the mail's content, or an error if the URL is invalid.
-func (r PriceRaise) Letter() (Letter, error) {
-	return raiseLetter.render(r.TenantURL, "/licenses/"+url.PathEscape(string(r.License)), nil,
-		fields{"Vendor": r.Vendor, "License": string(r.License), "Product": r.Product, "From": r.From},
+func (r PriceRaise) Letter(lang cloudlicenses.Language) (Letter, error) {
+	return raiseLetter.render(lang, r.TenantURL, "/licenses/"+url.PathEscape(string(r.License)), nil,
+		fields{"Vendor": r.Vendor, "License": string(r.License), "Product": r.Product, "From": day(r.From)},
 		[]fields{
-			{"Fee": "Commit fee per month", "Price": r.CommitFee, "Before": r.CommitFeeBefore},
-			{"Fee": "Each overage use", "Price": r.UseFee, "Before": r.UseFeeBefore},
+			{"Monthly": true, "Price": amount(r.CommitFee), "Before": amount(r.CommitFeeBefore)},
+			{"Monthly": false, "Price": amount(r.UseFee), "Before": amount(r.UseFeeBefore)},
 		})
 }
 
 // The parsed texts. A mistake in one of them makes the process, and every test, fail at
 // startup.
 var (
-	welcomeLetter       = parse(welcomeText, needsToken)
-	vendorWelcomeLetter = parse(vendorWelcomeText, needsToken)
-	invitationLetter    = parse(invitationText, needsToken)
-	resetLetter         = parse(resetText, needsToken)
-	provisionedLetter   = parse(provisionedText, needsNone)
-	overageLetter       = parse(overageText, needsNone)
-	raiseLetter         = parse(raiseText, needsNone)
-	vendorLetter        = parse(vendorText, needsNone)
+	welcomeLetter       = parse(welcomeText, germanWelcomeText, needsToken)
+	vendorWelcomeLetter = parse(vendorWelcomeText, germanVendorWelcomeText, needsToken)
+	invitationLetter    = parse(invitationText, germanInvitationText, needsToken)
+	resetLetter         = parse(resetText, germanResetText, needsToken)
+	provisionedLetter   = parse(provisionedText, germanProvisionedText, needsNone)
+	overageLetter       = parse(overageText, germanOverageText, needsNone)
+	raiseLetter         = parse(raiseText, germanRaiseText, needsNone)
+	vendorLetter        = parse(vendorText, germanVendorText, needsNone)
 	accountLetters      = func() map[string]*letter {
 		letters := make(map[string]*letter, len(accountTexts))
 		for event, t := range accountTexts {
-			letters[event] = parse(t, needsNone)
+			letters[event] = parse(t, germanAccountTexts[event], needsNone)
 		}
 		return letters
 	}()
-	askingVendorLetter = parse(askingVendorText, needsNone)
-	alertLetter        = parse(alertText, needsNone)
-	seatWantedLetter   = parse(seatWantedText, needsNone)
-	keyAlertLetter     = parse(keyAlertText, needsNone)
+	askingVendorLetter = parse(askingVendorText, germanAskingVendorText, needsNone)
+	alertLetter        = parse(alertText, germanAlertText, needsNone)
+	seatWantedLetter   = parse(seatWantedText, germanSeatWantedText, needsNone)
+	keyAlertLetter     = parse(keyAlertText, germanKeyAlertText, needsNone)
 )
 
 const needsToken, needsNone = true, false
 
-// fields are the values that a text can refer to: strings, numbers, times.
+// fields are the values that a text can refer to: strings, numbers, times, amounts and days.
 type fields map[string]any
 
-// letter is a parsed text.
+// letter is a kind of mail, in both languages.
 type letter struct {
+	english, german *wording
+	token           bool // whether the link carries a token
+}
+
+// wording is a parsed text.
+type wording struct {
+	language            cloudlicenses.Language
 	subject, item, more *template.Template
 	before, after       []*template.Template
 	link                string
-	token               bool // whether the link carries a token
 }
 
-func parse(t text, token bool) *letter {
+func parse(english, german text, token bool) *letter {
+	return &letter{english.parse(cloudlicenses.English, footer), german.parse(cloudlicenses.German, germanFooter), token}
+}
+
+func (t text) parse(lang cloudlicenses.Language, end string) *wording {
 	one := func(s string) *template.Template {
 		return template.Must(template.New("").Option("missingkey=error").Parse(s))
 	}
-	l := &letter{subject: one(t.subject), item: one(t.item), more: one(t.more), link: t.link, token: token}
+	w := &wording{language: lang, subject: one(t.subject), item: one(t.item), more: one(t.more), link: t.link}
 	for _, s := range t.before {
-		l.before = append(l.before, one(s))
+		w.before = append(w.before, one(s))
 	}
-	for _, s := range append(t.after, footer) {
-		l.after = append(l.after, one(s))
+	for _, s := range append(t.after, end) {
+		w.after = append(w.after, one(s))
 	}
-	return l
+	return w
 }
 
 // page holds the filled-in parts of a letter for the HTML layout.
@@ -277,7 +287,7 @@ func oneTime(vendor cloudlicenses.VendorID, token string) url.Values {
 }
 
 // render fills in the letter, with a link to path under base.
-func (l *letter) render(base, path string, query url.Values, f fields, items []fields) (Letter, error) {
+func (l *letter) render(lang cloudlicenses.Language, base, path string, query url.Values, f fields, items []fields) (Letter, error) {
 	u, err := parseBase(base)
 	if err != nil {
 		return Letter{}, err
@@ -287,28 +297,29 @@ func (l *letter) render(base, path string, query url.Values, f fields, items []f
 	}
 	f["Site"] = u.Host
 	u.Path, u.RawQuery = path, query.Encode()
-	p := page{Language: language, Label: l.link, URL: u.String()}
-	clean(f)
-	subject, err := fill([]*template.Template{l.subject}, f)
+	w := cloudlicenses.In(lang, l.english, l.german)
+	p := page{Language: string(w.language), Label: w.link, URL: u.String()}
+	clean(lang, f)
+	subject, err := fill([]*template.Template{w.subject}, f)
 	if err != nil || len(subject) == 0 {
 		return Letter{}, errors.Join(errors.New("a letter without a subject"), err)
 	}
 	p.Subject = shorten(subject[0], maxSubject)
-	if p.Before, err = fill(l.before, f); err != nil {
+	if p.Before, err = fill(w.before, f); err != nil {
 		return Letter{}, err
 	}
-	if p.After, err = fill(l.after, f); err != nil {
+	if p.After, err = fill(w.after, f); err != nil {
 		return Letter{}, err
 	}
 	for _, item := range items {
-		clean(item)
-		line, err := fill([]*template.Template{l.item}, item)
+		clean(lang, item)
+		line, err := fill([]*template.Template{w.item}, item)
 		if err != nil {
 			return Letter{}, err
 		}
 		p.Items = append(p.Items, line...)
 	}
-	more, err := fill([]*template.Template{l.more}, f)
+	more, err := fill([]*template.Template{w.more}, f)
 	if err != nil {
 		return Letter{}, err
 	}
@@ -333,18 +344,6 @@ func fill(templates []*template.Template, f fields) ([]string, error) {
 		}
 	}
 	return out, nil
-}
-
-// clean reduces every field to a single line that is safe in a header.
-func clean(f fields) {
-	for key, value := range f {
-		switch v := value.(type) {
-		case string:
-			f[key] = Line(v)
-		case time.Time:
-			f[key] = v.UTC().Format(dateFormat)
-		}
-	}
 }
 
 // words is a paragraph written by a user, which may be longer than a line.

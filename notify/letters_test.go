@@ -18,8 +18,12 @@ var expires = time.Date(2026, 11, 30, 10, 0, 0, 0, time.FixedZone("", 3600))
 
 const tenantURL = "https://mercedes.cloudlicenses.com"
 
+var languages = []cloudlicenses.Language{cloudlicenses.English, cloudlicenses.German}
+
 // letterer is implemented by every kind of mail.
-type letterer interface{ Letter() (Letter, error) }
+type letterer interface {
+	Letter(cloudlicenses.Language) (Letter, error)
+}
 
 var letters = map[string]letterer{
 	"welcome":           TenantWelcome{TenantURL: tenantURL, Company: "Mercedes-Benz AG", Token: "t0k-en_A", Expires: expires},
@@ -66,13 +70,18 @@ var letters = map[string]letterer{
 
 // TestLetters compares the plain part of every mail, and the HTML part of one, with the
 // expected text.
-func TestLetters(t *testing.T) {
+func TestLetters(t *testing.T) { compareLetters(t, "testdata/letters", cloudlicenses.English) }
+
+func TestGermanLetters(t *testing.T) { compareLetters(t, "testdata/letters_de", cloudlicenses.German) }
+
+func compareLetters(t *testing.T, file string, lang cloudlicenses.Language) {
+	t.Helper()
 	seen := map[string]bool{}
-	datadriven.RunTest(t, "testdata/letters", func(t *testing.T, d *datadriven.TestData) string {
+	datadriven.RunTest(t, file, func(t *testing.T, d *datadriven.TestData) string {
 		name := d.CmdArgs[0].Key
 		seen[name] = true
 		require.Contains(t, letters, name)
-		l, err := letters[name].Letter()
+		l, err := letters[name].Letter(lang)
 		require.NoError(t, err)
 		if d.Cmd == "html" {
 			return l.HTML
@@ -85,13 +94,16 @@ func TestLetters(t *testing.T) {
 // TestLettersAreMessages checks that every rendered letter can be sent.
 func TestLettersAreMessages(t *testing.T) {
 	for name, of := range letters {
-		l, err := of.Letter()
-		require.NoError(t, err, name)
-		m := testMessage()
-		m.Subject, m.Text, m.HTML = l.Subject, l.Text, l.HTML
-		require.NoError(t, m.check(), name)
-		require.NotContains(t, l.Text+l.HTML, "<no value>")
-		require.NotContains(t, l.Text+l.HTML, "ZgotmplZ", "html/template has refused something")
+		for _, lang := range languages {
+			l, err := of.Letter(lang)
+			require.NoError(t, err, name)
+			m := testMessage()
+			m.Subject, m.Text, m.HTML = l.Subject, l.Text, l.HTML
+			require.NoError(t, m.check(), name)
+			require.NotContains(t, l.Text+l.HTML, "<no value>")
+			require.NotContains(t, l.Text+l.HTML, "ZgotmplZ", "html/template has refused something")
+			require.Contains(t, l.HTML, `<html lang="`+string(lang)+`">`)
+		}
 	}
 }
 
@@ -106,7 +118,7 @@ func TestLettersLeadToPages(t *testing.T) {
 	}
 	settings := readSource(t, source+"pages/tenant/Settings.tsx")
 	for name, of := range letters {
-		l, err := of.Letter()
+		l, err := of.Letter(cloudlicenses.English)
 		require.NoError(t, err, name)
 		link, err := url.Parse(regexp.MustCompile(`(?m)^https?://\S+$`).FindString(l.Text))
 		require.NoError(t, err, name)
@@ -140,26 +152,28 @@ func TestLettersOfHostileNames(t *testing.T) {
 		VendorAsks{TenantURL: tenantURL, Vendor: evil, Domain: "evil.example"},
 		PriceRaise{TenantURL: tenantURL, Vendor: evil, License: cloudlicenses.LicenseID(evil), Product: evil, From: evil, CommitFee: evil, UseFee: evil},
 	} {
-		l, err := of.Letter()
-		require.NoError(t, err)
-		require.NotContains(t, l.HTML, "<script")
-		require.NotContains(t, l.Text, "\nBcc")
-		m := testMessage()
-		m.Subject, m.Text, m.HTML = l.Subject, l.Text, l.HTML
-		require.NoError(t, m.check())
+		for _, lang := range languages {
+			l, err := of.Letter(lang)
+			require.NoError(t, err)
+			require.NotContains(t, l.HTML, "<script")
+			require.NotContains(t, l.Text, "\nBcc")
+			m := testMessage()
+			m.Subject, m.Text, m.HTML = l.Subject, l.Text, l.HTML
+			require.NoError(t, m.check())
+		}
 	}
 }
 
 func TestLettersNeedWhatTheySay(t *testing.T) {
 	for _, base := range []string{"", "mercedes.cloudlicenses.com", "javascript:alert(1)", "ftp://x", "https://", "https://u:p@x", "https://x/path", "https://x?q", "https://x#f"} {
-		_, err := VendorLinked{TenantURL: base, Vendor: "V", VendorID: "v"}.Letter()
+		_, err := VendorLinked{TenantURL: base, Vendor: "V", VendorID: "v"}.Letter(cloudlicenses.English)
 		require.Error(t, err, base)
 	}
 	for _, of := range []letterer{
 		TenantWelcome{TenantURL: tenantURL}, UserInvitation{TenantURL: tenantURL}, PasswordReset{TenantURL: tenantURL},
 		AccountNotice{TenantURL: tenantURL, Event: "renamed"}, OverageWarning{TenantURL: tenantURL, Percent: 80}, OverageWarning{TenantURL: tenantURL, Percent: 60, Meter: OverageSeats},
 	} {
-		_, err := of.Letter()
+		_, err := of.Letter(cloudlicenses.English)
 		require.Error(t, err)
 	}
 }

@@ -24,10 +24,18 @@ var signUpInvitationLetter = parse(text{
 	},
 	link:  "Sign up",
 	after: []string{"You confirm your company’s domain with a DNS record, which your IT can set. If you don’t know this vendor, ignore this email."},
+}, text{
+	subject: "{{.Vendor}} hält {{if eq .Count 1}}eine Lizenz{{else}}{{.Count}} Lizenzen{{end}} für {{.Company}} bereit",
+	before: []string{
+		"Guten Tag{{with .Name}} {{.}}{{end}},",
+		"{{.Vendor}} stellt Lizenzen über {{.Site}} bereit. Um Ihre zu nutzen, registrieren Sie {{.Company}} dort mit der Mandanten-ID „{{.Tenant}}“.",
+	},
+	link:  "Registrieren",
+	after: []string{"Die Domain Ihres Unternehmens bestätigen Sie mit einem DNS-Eintrag, den Ihre IT anlegen kann. Wenn Sie diesen Hersteller nicht kennen, ignorieren Sie diese E-Mail."},
 }, needsNone)
 
 // Letter returns the mail's content, or an error if the URL is invalid.
-func (i SignUpInvitation) Letter() (Letter, error) {
-	return signUpInvitationLetter.render(i.BaseURL, "/signup", url.Values{"tenant": {string(i.Tenant)}, "company": {i.Company}},
+func (i SignUpInvitation) Letter(lang cloudlicenses.Language) (Letter, error) {
+	return signUpInvitationLetter.render(lang, i.BaseURL, "/signup", url.Values{"tenant": {string(i.Tenant)}, "company": {i.Company}},
 		fields{"Tenant": string(i.Tenant), "Company": i.Company, "Name": i.Name, "Vendor": i.Vendor, "Count": i.Count}, nil)
 }

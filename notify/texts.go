@@ -1,14 +1,11 @@
 package notify
 
-// This file contains the wording of all mails; both parts of a mail are generated from
+// This file contains the English wording of all mails; both parts of a mail are generated from
 // it. Texts are templates for text/template, with the fields provided by letters.go, each
 // reduced to a single line. Empty paragraphs are omitted.
 
-// language is the BCP 47 tag of the texts.
-const language = "en"
-
-// dateFormat is the format of times, which are shown in UTC.
-const dateFormat = "2006-01-02 15:04 UTC"
+// timeFormat is the format of times, which are shown in UTC.
+const timeFormat = "2006-01-02 15:04 UTC"
 
 // footer ends every mail.
 const footer = "This mail was sent by the license server of {{.Site}}. Answers to it are not read."
@@ -141,7 +138,7 @@ var raiseText = text{
 	before: []string{
 		"{{.Vendor}} has changed the price of {{.Product}} ({{.License}}) for {{.Site}}. The new price counts from {{.From}}.",
 	},
-	item:  "{{.Fee}}: {{.Price}}{{if ne .Price .Before}} instead of {{.Before}}{{else}}, as before{{end}}",
+	item:  "{{if .Monthly}}Commit fee per month{{else}}Each overage use{{end}}: {{.Price}}{{if ne .Price .Before}} instead of {{.Before}}{{else}}, as before{{end}}",
 	link:  "Show the license",
 	after: []string{"If you want the new price to count earlier, accept it there. If you do not agree with it, talk to the vendor."},
 }

@@ -704,7 +704,7 @@ func TestLetters(t *testing.T) {
 		require.NoError(t, json.Unmarshal([]byte(d.Input), &in))
 		var account string
 		d.MaybeScanArgs(t, "account", &account)
-		words, err := in.words(d.Cmd, cloudlicenses.VendorID(account))
+		words, err := in.words(d.Cmd, cloudlicenses.VendorID(account), cloudlicenses.English)
 		if errors.Is(err, errUnknown) {
 			return "unknown\n"
 		}

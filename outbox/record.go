@@ -31,7 +31,7 @@ func (g *drain) record(it *license.Delivery) (notify.Record, error) {
 		webhook, err := webhookOf(it)
 		return notify.Record{Webhook: webhook}, err
 	default:
-		mail, err := g.mailOf(o)
+		mail, err := g.mailOf(o, it.Language)
 		return notify.Record{Mail: mail}, err
 	}
 }
@@ -135,7 +135,7 @@ type letter struct {
 	} `json:"licenses"`
 }
 
-func (g *drain) mailOf(o *license.Outgoing) (*notify.Message, error) {
+func (g *drain) mailOf(o *license.Outgoing, lang cloudlicenses.Language) (*notify.Message, error) {
 	var in letter
 	err := json.Unmarshal(o.Payload, &in)
 	if err == nil && o.Kind == license.MailAlert {
@@ -149,7 +149,7 @@ func (g *drain) mailOf(o *license.Outgoing) (*notify.Message, error) {
 		return nil, errExpired
 	}
 	account, _ := o.TenantID.Vendor() // links for a vendor's users must name the vendor
-	words, err := in.words(o.Kind, account)
+	words, err := in.words(o.Kind, account, lang)
 	if err != nil {
 		return nil, err
 	}
@@ -165,34 +165,34 @@ func (g *drain) mailOf(o *license.Outgoing) (*notify.Message, error) {
 
 // words returns the letter for a kind of mail; account is the vendor whose account sends
 // it, if any.
-func (in *letter) words(kind string, account cloudlicenses.VendorID) (notify.Letter, error) {
+func (in *letter) words(kind string, account cloudlicenses.VendorID, lang cloudlicenses.Language) (notify.Letter, error) {
 	switch kind {
 	case "mail." + string(cloudlicenses.TokenWelcome):
-		return notify.TenantWelcome{TenantURL: in.TenantURL, VendorID: account, Company: in.Company, Token: in.Token, Expires: in.ExpiresAt}.Letter()
+		return notify.TenantWelcome{TenantURL: in.TenantURL, VendorID: account, Company: in.Company, Token: in.Token, Expires: in.ExpiresAt}.Letter(lang)
 	case "mail." + string(cloudlicenses.TokenInvite):
 		return notify.UserInvitation{
 			TenantURL: in.TenantURL, VendorID: account, Name: in.Name, InvitedBy: in.InvitedBy, Role: in.Role, Token: in.Token, Expires: in.ExpiresAt,
-		}.Letter()
+		}.Letter(lang)
 	case "mail." + string(cloudlicenses.TokenReset):
-		return notify.PasswordReset{TenantURL: in.TenantURL, VendorID: account, Token: in.Token, Expires: in.ExpiresAt}.Letter()
+		return notify.PasswordReset{TenantURL: in.TenantURL, VendorID: account, Token: in.Token, Expires: in.ExpiresAt}.Letter(lang)
 	case "mail.vendor_linked":
-		return notify.VendorLinked{TenantURL: in.TenantURL, Vendor: in.Vendor, VendorID: in.VendorID, Domain: in.Domain}.Letter()
+		return notify.VendorLinked{TenantURL: in.TenantURL, Vendor: in.Vendor, VendorID: in.VendorID, Domain: in.Domain}.Letter(lang)
 	case license.MailAccount:
-		return notify.AccountNotice{TenantURL: in.TenantURL, Event: in.Event, Address: in.Address, At: in.At, Passkeys: in.Passkeys}.Letter()
+		return notify.AccountNotice{TenantURL: in.TenantURL, Event: in.Event, Address: in.Address, At: in.At, Passkeys: in.Passkeys}.Letter(lang)
 	case "mail.vendor_asks":
-		return notify.VendorAsks{TenantURL: in.TenantURL, Vendor: in.Vendor, Domain: in.Domain}.Letter()
+		return notify.VendorAsks{TenantURL: in.TenantURL, Vendor: in.Vendor, Domain: in.Domain}.Letter(lang)
 	case license.MailSignUpInvitation:
-		return notify.SignUpInvitation{BaseURL: in.BaseURL, Tenant: in.Customer, Company: in.Company, Name: in.Name, Vendor: in.Vendor, Count: in.Count}.Letter()
+		return notify.SignUpInvitation{BaseURL: in.BaseURL, Tenant: in.Customer, Company: in.Company, Name: in.Name, Vendor: in.Vendor, Count: in.Count}.Letter(lang)
 	case license.MailOverage:
-		return in.overage().Letter()
+		return in.overage().Letter(lang)
 	case license.MailAlert:
-		return in.Alert.Letter()
+		return in.Alert.Letter(lang)
 	case license.MailPriceRaise:
 		shown := func(n json.Number) string { return string(in.Currency) + " " + n.String() }
 		return notify.PriceRaise{
 			TenantURL: in.TenantURL, Vendor: cmp.Or(in.Vendor, string(in.VendorID)), License: in.LicenseID, Product: in.Product, From: in.From,
 			CommitFee: shown(in.CommitFee), CommitFeeBefore: shown(in.CommitFeeBefore), UseFee: shown(in.UseFee), UseFeeBefore: shown(in.UseFeeBefore),
-		}.Letter()
+		}.Letter(lang)
 	case license.MailProvisioned:
 		w := notify.LicenseProvisioned{TenantURL: in.TenantURL, Vendor: cmp.Or(in.Vendor, string(in.VendorID)), Message: in.Message, Count: in.Count}
 		for _, l := range in.Licenses {
@@ -202,7 +202,7 @@ func (in *letter) words(kind string, account cloudlicenses.VendorID) (notify.Let
 			}
 			w.Licenses = append(w.Licenses, one)
 		}
-		return w.Letter()
+		return w.Letter(lang)
 	}
 	return notify.Letter{}, fmt.Errorf("%w: %q", errUnknown, kind)
 }

@@ -46,8 +46,9 @@ type SignUp struct {
 	Plan   string // for tenants only
 	Prefix string // for vendors only: the prefix of its license ids
 
-	Email string
-	Name  string
+	Email    string
+	Name     string
+	Language cloudlicenses.Language
 }
 
 // Registered is what an applicant needs to prove ownership of the domain.
@@ -89,7 +90,7 @@ func Register(ctx context.Context, s *shard.Shard, in SignUp) (Registered, error
 	}
 	r := &result.Registration
 	_, _, err = shard.DoPlaced(ctx, s, signingUp(r), license.OpPutSignUp, &license.PutSignUp{
-		TokenHash: tokenHash, Country: in.Country, TaxID: in.TaxID, Email: in.Email, Name: in.Name, ExpiresMillis: r.ExpiresMillis,
+		TokenHash: tokenHash, Country: in.Country, TaxID: in.TaxID, Email: in.Email, Name: in.Name, Language: in.Language, ExpiresMillis: r.ExpiresMillis,
 	})
 	if err != nil {
 		unregister(s, r)

@@ -4031,8 +4031,8 @@ func (z DefaultVendor) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *Delivery) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 9
-	o = append(o, 0x99)
+	// array header, size 10
+	o = append(o, 0x9a)
 	o = msgp.AppendString(o, string(z.Code))
 	o, err = z.Outgoing.MarshalMsg(o)
 	if err != nil {
@@ -4049,6 +4049,7 @@ func (z *Delivery) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendString(o, string(z.Disabled))
 	o = msgp.AppendInt64(o, z.Failures)
 	o = msgp.AppendString(o, string(z.Format))
+	o = msgp.AppendString(o, string(z.Language))
 	return
 }
 
@@ -4162,6 +4163,18 @@ func (z *Delivery) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		{
+			var zb0006 string
+			zb0006, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Language")
+				return
+			}
+			z.Language = cloudlicenses.Language(zb0006)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -4180,7 +4193,7 @@ func (z *Delivery) Msgsize() (s int) {
 	for za0001 := range z.Secrets {
 		s += msgp.StringPrefixSize + len(z.Secrets[za0001])
 	}
-	s += msgp.StringPrefixSize + len(z.Bearer) + msgp.StringPrefixSize + len(string(z.Disabled)) + msgp.Int64Size + msgp.StringPrefixSize + len(string(z.Format))
+	s += msgp.StringPrefixSize + len(z.Bearer) + msgp.StringPrefixSize + len(string(z.Disabled)) + msgp.Int64Size + msgp.StringPrefixSize + len(string(z.Format)) + msgp.StringPrefixSize + len(string(z.Language))
 	return
 }
 
@@ -16239,14 +16252,15 @@ func (z *PutSeatRules) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *PutSignUp) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 6
-	o = append(o, 0x96)
+	// array header, size 7
+	o = append(o, 0x97)
 	o = msgp.AppendBytes(o, (z.TokenHash)[:])
 	o = msgp.AppendString(o, z.Country)
 	o = msgp.AppendString(o, z.TaxID)
 	o = msgp.AppendString(o, z.Email)
 	o = msgp.AppendString(o, z.Name)
 	o = msgp.AppendInt64(o, z.ExpiresMillis)
+	o = msgp.AppendString(o, string(z.Language))
 	return
 }
 
@@ -16258,39 +16272,74 @@ func (z *PutSignUp) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err)
 		return
 	}
-	if zb0001 != 6 {
-		err = msgp.ArrayError{Wanted: 6, Got: zb0001}
-		return
-	}
-	bts, err = msgp.ReadExactBytes(bts, (z.TokenHash)[:])
-	if err != nil {
-		err = msgp.WrapError(err, "TokenHash")
-		return
-	}
-	z.Country, bts, err = msgp.ReadStringBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Country")
-		return
-	}
-	z.TaxID, bts, err = msgp.ReadStringBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "TaxID")
-		return
-	}
-	z.Email, bts, err = msgp.ReadStringBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Email")
-		return
-	}
-	z.Name, bts, err = msgp.ReadStringBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Name")
-		return
-	}
-	z.ExpiresMillis, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "ExpiresMillis")
-		return
+	for zb0001 > 0 {
+		bts, err = msgp.ReadExactBytes(bts, (z.TokenHash)[:])
+		if err != nil {
+			err = msgp.WrapError(err, "TokenHash")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Country, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Country")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.TaxID, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "TaxID")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Email, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Email")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Name, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Name")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.ExpiresMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "ExpiresMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		{
+			var zb0002 string
+			zb0002, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Language")
+				return
+			}
+			z.Language = cloudlicenses.Language(zb0002)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
 	}
 	o = bts
 	return
@@ -16298,7 +16347,7 @@ func (z *PutSignUp) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *PutSignUp) Msgsize() (s int) {
-	s = 1 + msgp.ArrayHeaderSize + (32 * (msgp.ByteSize)) + msgp.StringPrefixSize + len(z.Country) + msgp.StringPrefixSize + len(z.TaxID) + msgp.StringPrefixSize + len(z.Email) + msgp.StringPrefixSize + len(z.Name) + msgp.Int64Size
+	s = 1 + msgp.ArrayHeaderSize + (32 * (msgp.ByteSize)) + msgp.StringPrefixSize + len(z.Country) + msgp.StringPrefixSize + len(z.TaxID) + msgp.StringPrefixSize + len(z.Email) + msgp.StringPrefixSize + len(z.Name) + msgp.Int64Size + msgp.StringPrefixSize + len(string(z.Language))
 	return
 }
 
@@ -16385,8 +16434,8 @@ func (z *PutTenant) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *PutUser) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 7
-	o = append(o, 0x97)
+	// array header, size 8
+	o = append(o, 0x98)
 	o, err = z.By.MarshalMsg(o)
 	if err != nil {
 		err = msgp.WrapError(err, "By")
@@ -16402,6 +16451,7 @@ func (z *PutUser) MarshalMsg(b []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Mail")
 		return
 	}
+	o = msgp.AppendString(o, string(z.Language))
 	return
 }
 
@@ -16413,68 +16463,106 @@ func (z *PutUser) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err)
 		return
 	}
-	if zb0001 != 7 {
-		err = msgp.ArrayError{Wanted: 7, Got: zb0001}
-		return
-	}
-	bts, err = z.By.UnmarshalMsg(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "By")
-		return
-	}
-	{
-		var zb0002 string
-		zb0002, bts, err = msgp.ReadStringBytes(bts)
+	for zb0001 > 0 {
+		bts, err = z.By.UnmarshalMsg(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "ID")
+			err = msgp.WrapError(err, "By")
 			return
 		}
-		z.ID = cloudlicenses.UserID(zb0002)
-	}
-	z.Email, bts, err = msgp.ReadStringBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Email")
-		return
-	}
-	z.Name, bts, err = msgp.ReadStringBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Name")
-		return
-	}
-	{
-		var zb0003 string
-		zb0003, bts, err = msgp.ReadStringBytes(bts)
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		{
+			var zb0002 string
+			zb0002, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "ID")
+				return
+			}
+			z.ID = cloudlicenses.UserID(zb0002)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Email, bts, err = msgp.ReadStringBytes(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "Role")
+			err = msgp.WrapError(err, "Email")
 			return
 		}
-		z.Role = cloudlicenses.Role(zb0003)
-	}
-	var zb0004 uint32
-	zb0004, bts, err = msgp.ReadBytesHeader(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "PasswordHash")
-		return
-	}
-	if zb0004 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
-		return
-	}
-	if z.PasswordHash == nil || uint32(cap(z.PasswordHash)) < zb0004 {
-		z.PasswordHash = make([]byte, zb0004)
-	} else {
-		z.PasswordHash = z.PasswordHash[:zb0004]
-	}
-	if uint32(len(bts)) < zb0004 {
-		err = msgp.ErrShortBytes
-		return
-	}
-	copy(z.PasswordHash, bts[:zb0004])
-	bts = bts[zb0004:]
-	bts, err = z.Mail.UnmarshalMsg(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Mail")
-		return
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Name, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Name")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		{
+			var zb0003 string
+			zb0003, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Role")
+				return
+			}
+			z.Role = cloudlicenses.Role(zb0003)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		var zb0004 uint32
+		zb0004, bts, err = msgp.ReadBytesHeader(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "PasswordHash")
+			return
+		}
+		if zb0004 > zf95c3605limitArrays {
+			err = msgp.ErrLimitExceeded
+			return
+		}
+		if z.PasswordHash == nil || uint32(cap(z.PasswordHash)) < zb0004 {
+			z.PasswordHash = make([]byte, zb0004)
+		} else {
+			z.PasswordHash = z.PasswordHash[:zb0004]
+		}
+		if uint32(len(bts)) < zb0004 {
+			err = msgp.ErrShortBytes
+			return
+		}
+		copy(z.PasswordHash, bts[:zb0004])
+		bts = bts[zb0004:]
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		bts, err = z.Mail.UnmarshalMsg(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Mail")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		{
+			var zb0005 string
+			zb0005, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Language")
+				return
+			}
+			z.Language = cloudlicenses.Language(zb0005)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
 	}
 	o = bts
 	return
@@ -16482,7 +16570,7 @@ func (z *PutUser) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *PutUser) Msgsize() (s int) {
-	s = 1 + z.By.Msgsize() + msgp.StringPrefixSize + len(string(z.ID)) + msgp.StringPrefixSize + len(z.Email) + msgp.StringPrefixSize + len(z.Name) + msgp.StringPrefixSize + len(string(z.Role)) + msgp.BytesPrefixSize + len(z.PasswordHash) + z.Mail.Msgsize()
+	s = 1 + z.By.Msgsize() + msgp.StringPrefixSize + len(string(z.ID)) + msgp.StringPrefixSize + len(z.Email) + msgp.StringPrefixSize + len(z.Name) + msgp.StringPrefixSize + len(string(z.Role)) + msgp.BytesPrefixSize + len(z.PasswordHash) + z.Mail.Msgsize() + msgp.StringPrefixSize + len(string(z.Language))
 	return
 }
 
@@ -20044,6 +20132,56 @@ func (z *SetPassword) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z *SetPreferences) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 2
+	o = append(o, 0x92)
+	o, err = z.By.MarshalMsg(o)
+	if err != nil {
+		err = msgp.WrapError(err, "By")
+		return
+	}
+	o = msgp.AppendString(o, string(z.Language))
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *SetPreferences) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 2 {
+		err = msgp.ArrayError{Wanted: 2, Got: zb0001}
+		return
+	}
+	bts, err = z.By.UnmarshalMsg(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "By")
+		return
+	}
+	{
+		var zb0002 string
+		zb0002, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Language")
+			return
+		}
+		z.Language = cloudlicenses.Language(zb0002)
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *SetPreferences) Msgsize() (s int) {
+	s = 1 + z.By.Msgsize() + msgp.StringPrefixSize + len(string(z.Language))
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z *SetRules) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// array header, size 3
@@ -22219,8 +22357,8 @@ func (z *UsePage) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *User) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 10
-	o = append(o, 0x9a)
+	// array header, size 11
+	o = append(o, 0x9b)
 	o = msgp.AppendString(o, string(z.ID))
 	o = msgp.AppendString(o, z.Email)
 	o = msgp.AppendString(o, z.Name)
@@ -22231,6 +22369,7 @@ func (z *User) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendInt64(o, z.LastLoginMillis)
 	o = msgp.AppendBool(o, z.SSO)
 	o = msgp.AppendInt64(o, z.Passkeys)
+	o = msgp.AppendString(o, string(z.Language))
 	return
 }
 
@@ -22335,6 +22474,18 @@ func (z *User) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		{
+			var zb0005 string
+			zb0005, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Language")
+				return
+			}
+			z.Language = cloudlicenses.Language(zb0005)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -22349,7 +22500,7 @@ func (z *User) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *User) Msgsize() (s int) {
-	s = 1 + msgp.StringPrefixSize + len(string(z.ID)) + msgp.StringPrefixSize + len(z.Email) + msgp.StringPrefixSize + len(z.Name) + msgp.StringPrefixSize + len(string(z.Role)) + msgp.StringPrefixSize + len(string(z.Status)) + msgp.BoolSize + msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.Int64Size
+	s = 1 + msgp.StringPrefixSize + len(string(z.ID)) + msgp.StringPrefixSize + len(z.Email) + msgp.StringPrefixSize + len(z.Name) + msgp.StringPrefixSize + len(string(z.Role)) + msgp.StringPrefixSize + len(string(z.Status)) + msgp.BoolSize + msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.Int64Size + msgp.StringPrefixSize + len(string(z.Language))
 	return
 }
 

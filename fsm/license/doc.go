@@ -41,6 +41,7 @@ package license
 //msgp:shim cloudlicenses.OverageUnit as:uint8 using:uint8/cloudlicenses.OverageUnit mode:cast
 //msgp:shim cloudlicenses.Plan as:string using:string/cloudlicenses.Plan mode:cast
 //msgp:shim cloudlicenses.ProductID as:string using:string/cloudlicenses.ProductID mode:cast
+//msgp:shim cloudlicenses.Language as:string using:string/cloudlicenses.Language mode:cast
 //msgp:shim cloudlicenses.Role as:string using:string/cloudlicenses.Role mode:cast
 //msgp:shim cloudlicenses.Scope as:uint8 using:uint8/cloudlicenses.Scope mode:cast
 //msgp:shim cloudlicenses.Share as:uint8 using:uint8/cloudlicenses.Share mode:cast

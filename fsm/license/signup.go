@@ -1,5 +1,7 @@
 package license
 
+import "github.com/cloudlicenses/cloudlicenses"
+
 // The commands about sign-ups; numbers 30–39 are reserved for them. Append only. They name a
 // tenant that need not exist yet.
 var (
@@ -11,7 +13,7 @@ var (
 // PutSignUp stores the personal data of a sign-up, in its region, until the token expires. It
 // replaces any other sign-up for the same tenant: the directory decides who gets the id.
 //
-//msgp:tuple PutSignUp
+//msgp:vartuple PutSignUp
 type PutSignUp struct {
 	TokenHash     [32]byte // keyed
 	Country       string
@@ -19,6 +21,7 @@ type PutSignUp struct {
 	Email         string
 	Name          string
 	ExpiresMillis int64
+	Language      cloudlicenses.Language `since:"2"`
 }
 
 // TrySignUp verifies a token. It is refused with verification_failed, also if there is no

@@ -38,9 +38,10 @@ type User struct {
 	Status          cloudlicenses.UserStatus
 	SecondFactor    bool // log-in requires a code
 	CreatedMillis   int64
-	LastLoginMillis int64 // 0: never
-	SSO             bool  // bound to an identity at an OpenID provider
-	Passkeys        int64 `since:"2"` // how many the user has
+	LastLoginMillis int64                  // 0: never
+	SSO             bool                   // bound to an identity at an OpenID provider
+	Passkeys        int64                  `since:"2"` // how many the user has
+	Language        cloudlicenses.Language `since:"2"` // of mails
 }
 
 // PutUser creates a user. Idempotent by id. The sender has validated e-mail and name. A user
@@ -48,15 +49,16 @@ type User struct {
 // was invited but hasn't accepted yet, that user keeps the id and is invited again with the
 // new token.
 //
-//msgp:tuple PutUser
+//msgp:vartuple PutUser
 type PutUser struct {
 	By           By
 	ID           cloudlicenses.UserID
 	Email        string
 	Name         string
 	Role         cloudlicenses.Role
-	PasswordHash []byte // computed by the sender; empty: none yet
-	Mail         Mail   // no mail if Token is empty
+	PasswordHash []byte                 // computed by the sender; empty: none yet
+	Mail         Mail                   // no mail if Token is empty
+	Language     cloudlicenses.Language `since:"2"` // empty: English, or unchanged
 }
 
 // Mail is a one-time token to be sent by mail. The machine keeps only its hash; the token

@@ -243,6 +243,7 @@ type Delivery struct {
 	Disabled cloudlicenses.DisabledReason
 	Failures int64
 	Format   cloudlicenses.EndpointFormat `since:"2"`
+	Language cloudlicenses.Language       `since:"2"` // of a mail's recipient
 }
 
 // OutboxState counts the group's pending and permanently failed deliveries.

@@ -123,7 +123,7 @@ func (m *Machine) applyOwnSignUp(t *tenant, p *license.OwnSignUp) (*license.Ack,
 		u := &user{number: t.users.next()}
 		u.User = license.User{
 			ID: cloudlicenses.UserID(p.UserID), Email: who.Email, Name: who.Name, Role: cloudlicenses.RoleOwner,
-			Status: cloudlicenses.UserInvited, CreatedMillis: s.clock,
+			Status: cloudlicenses.UserInvited, CreatedMillis: s.clock, Language: who.Language,
 		}
 		t.users.admit(u)
 		m.auditUser(t, actionUserCreate, resultSuccess, actorPlatform, "", u)

@@ -202,7 +202,7 @@ func (m *Machine) applyPutUser(t *tenant, p *license.PutUser) (*license.UserResu
 	u := &user{number: t.users.next()}
 	u.User = license.User{
 		ID: p.ID, Email: p.Email, Name: p.Name, Role: p.Role,
-		Status: cloudlicenses.UserInvited, CreatedMillis: m.state.clock,
+		Status: cloudlicenses.UserInvited, CreatedMillis: m.state.clock, Language: p.Language,
 	}
 	if len(p.PasswordHash) > 0 {
 		u.PasswordHash, u.User.Status = bytes.Clone(p.PasswordHash), cloudlicenses.UserActive

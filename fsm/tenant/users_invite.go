@@ -1,6 +1,7 @@
 package tenant
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"slices"
 	"time"
@@ -44,6 +45,7 @@ func (m *Machine) inviteAgain(t *tenant, u *user, p *license.PutUser) (*license.
 			return nil, err
 		}
 	}
+	u.User.Language = cmp.Or(p.Language, u.User.Language)
 	t.users.dropTokens(u, everyToken)
 	m.mail(t, u, &p.Mail, actor)
 	m.storeUser(t, u)

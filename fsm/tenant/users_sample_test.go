@@ -28,6 +28,7 @@ func userSamples() []sample {
 		{"OpSecondFactor", license.OpSecondFactor.Op, true, &license.SecondFactor{By: by, Step: 59_000_000, Secret: []byte("sealed")}},
 		{"OpChangePassword", license.OpChangePassword.Op, true, &license.ChangePassword{By: by, PasswordSum: sum("$argon2id$"), PasswordHash: []byte("$argon2id$")}},
 		{"OpConfirmSession", license.OpConfirmSession.Op, true, &license.ConfirmSession{By: by, PasswordSum: sum("$argon2id$")}},
+		{"OpSetPreferences", license.OpSetPreferences.Op, true, &license.SetPreferences{By: by, Language: "de"}},
 		{"OpEndSessions", license.OpEndSessions.Op, true, &license.EndSessions{By: by, ID: "session-0011223344556677"}},
 		{"OpLoginRules", license.OpLoginRules.Op, true, &license.SetLoginRules{By: by, LifeMillis: 12 * hour, IdleMillis: hour / 2, NeedsFactor: true, KeepFactor: true}},
 		{"OpAddPasskey", license.OpAddPasskey.Op, true, &license.AddPasskey{By: by, Challenge: challenge, Passkey: license.Passkey{

@@ -105,7 +105,7 @@ func (s *session) userCommand(name string, a arguments) (op fsm.Op, body msgp.Ma
 }
 
 func isUserOp(op fsm.Op) bool {
-	return op >= license.OpPutUser.Op && op <= license.OpEndSessions.Op || op == license.OpSSOLogin.Op || isPasskeyOp(op)
+	return op >= license.OpPutUser.Op && op <= license.OpEndSessions.Op || op == license.OpSetPreferences.Op || op == license.OpSSOLogin.Op || isPasskeyOp(op)
 }
 
 func decodeUser(t rapid.TB, b []byte) license.UserResult {

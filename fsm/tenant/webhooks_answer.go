@@ -172,8 +172,11 @@ func (q *question) delivery(ask *license.GetDelivery) (*license.Delivery, error)
 	}
 	d := &license.Delivery{Outgoing: *o}
 	t := m.state.tenants[o.TenantID]
-	if t == nil || o.EndpointID == "" {
-		d.Gone = t == nil
+	if d.Gone = t == nil; d.Gone {
+		return d, nil
+	}
+	if o.EndpointID == "" {
+		d.Language = t.users.languageOf(o.Payload)
 		return d, nil
 	}
 	e := t.endpoint(o.EndpointID)

@@ -1,0 +1,43 @@
+package tenant
+
+import (
+	"encoding/json"
+	"slices"
+
+	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+)
+
+func init() {
+	handle(license.OpSetPreferences, (*Machine).applySetPreferences)
+}
+
+func (m *Machine) applySetPreferences(t *tenant, p *license.SetPreferences) (*license.UserResult, error) {
+	u, s := t.users.session(p.By.Session, m.state.clock)
+	switch {
+	case s == nil:
+		return refusedUser(cloudlicenses.Unauthenticated, ""), nil
+	case p.Language != "" && !p.Language.Valid():
+		return refusedUser(cloudlicenses.InvalidField, cloudlicenses.WhyNotOneOf.In("language", cloudlicenses.English, cloudlicenses.German)), nil
+	}
+	if p.Language != "" {
+		u.User.Language = p.Language
+	}
+	m.storeUser(t, u)
+	return u.result(), nil
+}
+
+// languageOf returns the language for a mail, by the member "email" of its payload. Somebody who is
+// no user, such as a license's contact, is written to in that of the account's first owner.
+func (t *userTable) languageOf(payload []byte) cloudlicenses.Language {
+	var to struct {
+		Email string `json:"email"`
+	}
+	if json.Unmarshal(payload, &to) == nil && t.byEmail[to.Email] != nil {
+		return t.byEmail[to.Email].User.Language
+	}
+	if first := slices.IndexFunc(t.order, (*user).owns); first >= 0 {
+		return t.order[first].User.Language
+	}
+	return ""
+}
