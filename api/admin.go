@@ -292,7 +292,7 @@ func (c *adminCall) refuse(p *problem) {
 		h.Set("WWW-Authenticate", `Bearer realm="admin"`)
 	}
 	c.w.WriteHeader(status)
-	_, _ = c.w.Write(appendProblem(nil, c.server.problemType, p, c.id.text[:]))
+	_, _ = c.w.Write(appendProblem(nil, c.server.problemType, p, c.id.text[:], cloudlicenses.Language(c.r.Header.Get(headerLanguage))))
 }
 
 // reply sends v as JSON.

@@ -281,7 +281,7 @@ func (c *call) refuse(p *problem) {
 	if p.code == cloudlicenses.HostnameNotAllowed && p.detail == "" {
 		p.detail = c.whichHostname()
 	}
-	c.out = appendProblem(c.out[:0], c.server.problemType, p, c.id.text[:])
+	c.out = appendProblem(c.out[:0], c.server.problemType, p, c.id.text[:], c.language())
 	h := &c.ctx.Response.Header
 	h.SetContentType(typeProblem)
 	h.SetBytesV(headerRequestID, c.id.text[:])

@@ -98,9 +98,9 @@ type problemURLs struct {
 	tenant string // pattern of a tenant's URL: https://{tenant}.<domain>
 }
 
-// appendProblem appends the JSON of a problem.
-func appendProblem(b []byte, urls problemURLs, p *problem, requestID []byte) []byte {
-	m := &problemTypes[problemTypeOf(p.code)]
+// appendProblem appends the JSON of a problem, for a request that asked for a language or for none.
+func appendProblem(b []byte, urls problemURLs, p *problem, requestID []byte, asked cloudlicenses.Language) []byte {
+	m, book := &problemTypes[problemTypeOf(p.code)], phrasebookOf(asked)
 	status := p.status
 	if status == 0 {
 		status = m.status
@@ -109,12 +109,12 @@ func appendProblem(b []byte, urls problemURLs, p *problem, requestID []byte) []b
 	b = append(b, urls.prefix...)
 	b = append(b, m.code...)
 	b = append(b, `","title":"`...)
-	b = append(b, m.title...)
+	b = append(b, book.say(m.title)...)
 	b = append(b, `","status":`...)
 	b = strconv.AppendInt(b, int64(status), 10)
 	b = append(b, `,"detail":`...)
-	detail := cmp.Or(p.detail, m.detail, m.title)
-	if p.code == cloudlicenses.TenantNotFound && p.layer == cloudlicenses.LayerHost {
+	detail, invalid := book.reword(p, cmp.Or(p.detail, m.detail, m.title))
+	if p.code == cloudlicenses.TenantNotFound && p.layer == cloudlicenses.LayerHost && asked != cloudlicenses.German {
 		detail += ": use " + urls.tenant
 	}
 	b = appendString(b, detail)
@@ -139,7 +139,7 @@ func appendProblem(b []byte, urls problemURLs, p *problem, requestID []byte) []b
 		b = append(b, `,"remedy":`...)
 		b = appendString(b, p.remedy)
 	}
-	b = appendFieldErrors(b, p.invalid)
+	b = appendFieldErrors(b, invalid)
 	return append(b, '}')
 }
 

@@ -320,7 +320,7 @@ func (s *Server) handleError(ctx *fasthttp.RequestCtx, err error) {
 func (s *Server) refuseRaw(r *guard.Refusal) []byte {
 	var id requestID
 	id.next()
-	body := appendProblem(nil, s.problemType, &problem{code: r.Code, status: r.Status, detail: r.Detail}, id.text[:])
+	body := appendProblem(nil, s.problemType, &problem{code: r.Code, status: r.Status, detail: r.Detail}, id.text[:], "")
 	b := make([]byte, 0, 256+len(body))
 	b = append(b, "HTTP/1.1 "...)
 	b = strconv.AppendInt(b, int64(r.Status), 10)

@@ -4,9 +4,12 @@ import (
 	"encoding/json"
 	"html/template"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 
 	"github.com/valyala/fasthttp"
 
+	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/accounts"
 	"github.com/cloudlicenses/cloudlicenses/secrets"
 )
@@ -35,21 +38,22 @@ func (c *call) loggedIn() string {
 // ssoPage is what a person sees whose log-in can't go on. It needs nothing but itself, and names
 // no scripts.
 var ssoPage = template.Must(template.New("sso").Parse(`<!doctype html>
-<html lang="en">
+<html lang="{{if .German}}de{{else}}en{{end}}">
 <head>
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width">
-<title>The login did not work</title>
+<title>{{.Title}}</title>
 <style>
 :root { color-scheme: light dark }
 body { font: 1rem/1.5 system-ui, sans-serif; max-width: 34rem; margin: 15vh auto; padding: 0 1rem }
 </style>
 </head>
 <body>
-<h1>The login did not work</h1>
+<h1>{{.Title}}</h1>
 <p>{{.Why}}.</p>
-<p><a href="{{.Again}}">Log in again</a> or <a href="/">go to the start page</a>.</p>
-<p><small>Request {{.Request}}</small></p>
+{{if .German}}<p><a href="{{.Again}}">Erneut anmelden</a> oder <a href="/">zur Startseite</a>.</p>
+{{else}}<p><a href="{{.Again}}">Log in again</a> or <a href="/">go to the start page</a>.</p>
+{{end}}<p><small>{{if .German}}Anfrage{{else}}Request{{end}} {{.Request}}</small></p>
 </body>
 </html>
 `))
@@ -69,9 +73,15 @@ func (c *call) tellPerson() {
 		return
 	}
 	why, _, _ := strings.Cut(sent.Detail, ": start with GET ") // which the link does
+	// A browser that comes by itself can't send X-Language.
+	title, german := "The login did not work", strings.HasPrefix(string(c.ctx.Request.Header.Peek("Accept-Language")), string(cloudlicenses.German))
+	if german {
+		title, why = "Die Anmeldung hat nicht geklappt", germanBook().say(why)
+	}
+	first, size := utf8.DecodeRuneInString(why)
 	var page strings.Builder
-	err := ssoPage.Execute(&page, struct{ Why, Again, Request string }{
-		strings.ToUpper(why[:1]) + why[1:], pathSSOLogin, string(c.id.text[:]),
+	err := ssoPage.Execute(&page, map[string]any{
+		"German": german, "Title": title, "Why": string(unicode.ToUpper(first)) + why[size:], "Again": pathSSOLogin, "Request": string(c.id.text[:]),
 	})
 	if err != nil {
 		return

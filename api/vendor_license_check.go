@@ -41,7 +41,7 @@ func (c *call) serveCheckLicenses() {
 			return
 		}
 		if results[i].LicenseID = known; p != nil {
-			results[i].Problem = appendProblem(nil, c.server.problemType, p, c.id.text[:])
+			results[i].Problem = appendProblem(nil, c.server.problemType, p, c.id.text[:], c.language())
 		}
 	}
 	c.send(fasthttp.StatusOK, struct {

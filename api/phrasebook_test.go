@@ -1,0 +1,126 @@
+package api
+
+import (
+	"encoding/json"
+	"go/ast"
+	"go/token"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses"
+)
+
+// forPrograms are the files whose refusals no portal can provoke.
+var forPrograms = []string{
+	"access.go", "admin_backup.go", "admin_cluster.go", "admin_dev.go", "admin_keks.go", "admin_members.go", "audit_head.go", "content.go",
+	"h2.go", "server.go", "tenant_batch.go", "tenant_events.go", "tenant_lease.go",
+}
+
+// programsOnly are the beginnings of such refusals in other files.
+var programsOnly = []string{
+	"this requires a user's session", "the cookie counts only", "the API key is not valid", "this key is only for",
+}
+
+var sevens = strings.NewReplacer("%s", "7", "%d", "7", "%q", "7")
+
+// sampleText returns a text that an expression may have, with 7 for all that is computed.
+func sampleText(e ast.Expr) string {
+	switch e := e.(type) {
+	case *ast.BasicLit:
+		if text, err := strconv.Unquote(e.Value); err == nil && e.Kind == token.STRING {
+			return text
+		}
+	case *ast.BinaryExpr:
+		return sampleText(e.X) + sampleText(e.Y)
+	case *ast.CallExpr:
+		if f, ok := e.Fun.(*ast.SelectorExpr); ok && f.Sel.Name == "Sprintf" {
+			return sevens.Replace(sampleText(e.Args[0]))
+		}
+	}
+	return "7"
+}
+
+// detailArgument returns the expression that a node gives to a problem as a detail, or nil.
+func detailArgument(n ast.Node) ast.Expr {
+	switch n := n.(type) {
+	case *ast.KeyValueExpr:
+		if key, ok := n.Key.(*ast.Ident); ok && strings.EqualFold(key.Name, "detail") {
+			return n.Value
+		}
+	case *ast.CallExpr:
+		name, _ := n.Fun.(*ast.Ident)
+		if method, ok := n.Fun.(*ast.SelectorExpr); ok {
+			name = method.Sel
+		}
+		if name != nil && len(n.Args) > 1 && slices.Contains([]string{"check", "invalid", "badParameter", "refuseQuery", "tokenProblem"}, name.Name) {
+			return n.Args[len(n.Args)-1]
+		}
+	}
+	return nil
+}
+
+// TestProblemsHaveGerman checks that no code, Why or detail of a handler lacks its German.
+func TestProblemsHaveGerman(t *testing.T) {
+	book := germanBook()
+	for _, m := range problemTypes {
+		german := germanTypes[m.code]
+		assert.True(t, german.title != "" && (german.detail == "") == (m.detail == ""), "%s needs its German in codes_de.go", m.code)
+	}
+	for why, english := range words {
+		if assert.Contains(t, germanWords, why, "add it to words_de.go") {
+			assert.Equal(t, sevens.Replace(germanWords[why]), book.say(sevens.Replace(english)), why)
+		}
+	}
+	files, err := filepath.Glob("*.go")
+	require.NoError(t, err)
+	for _, file := range slices.DeleteFunc(files, func(f string) bool { return slices.Contains(forPrograms, f) }) {
+		inspect(t, func(n ast.Node) bool {
+			english := sampleText(detailArgument(n))
+			if strings.Contains(strings.Trim(english, "7:; "), " ") && !slices.ContainsFunc(programsOnly, func(p string) bool { return strings.HasPrefix(english, p) }) {
+				_, ok := book.find(english)
+				assert.True(t, ok, "%s: %q needs its German in details_de.go", file, english)
+			}
+			return true
+		}, file)
+	}
+	for _, err := range []error{cloudlicenses.ErrEmail, cloudlicenses.ErrPersonName, cloudlicenses.ErrPassword} {
+		assert.NotEqual(t, err.Error(), book.say(err.Error()))
+	}
+}
+
+func TestProblemsAreReworded(t *testing.T) {
+	type told struct {
+		Title, Detail string
+		Errors        []struct{ Detail string }
+	}
+	tell := func(asked cloudlicenses.Language, p *problem) (said []string) {
+		var got told
+		require.NoError(t, json.Unmarshal(appendProblem(nil, problemURLs{}, p, nil, asked), &got))
+		said = []string{got.Title, got.Detail}
+		for _, e := range got.Errors {
+			said = append(said, e.Detail)
+		}
+		return said
+	}
+	role := decided(cloudlicenses.InvalidField, cloudlicenses.LayerNone, cloudlicenses.WhyNotOneOf.In("role", "owner", "admin", "viewer"), "")
+	require.Equal(t, []string{"Ungültige Angabe", "einige Angaben sind ungültig", "muss owner, admin oder viewer sein"}, tell(cloudlicenses.German, role))
+	require.Equal(t, []string{"Invalid field", "some entries are not valid", "must be owner, admin or viewer"}, tell(cloudlicenses.English, role))
+	for _, asked := range []cloudlicenses.Language{"", "fr"} {
+		require.Equal(t, []string{"Invalid field", "role: must be owner, admin or viewer", "must be owner, admin or viewer"}, tell(asked, role))
+	}
+	for english, german := range map[string]string{
+		"the license is revoked: generate a new one": "die Lizenz ist widerrufen: Erstellen Sie eine neue",
+		"the license is in EUR":                      "die Lizenz wird in EUR abgerechnet",
+		"must be at most 200 characters":             "darf höchstens 200 Zeichen lang sein",
+		"must be something that no book knows":       "must be something that no book knows",
+		"":                                           "Nicht gefunden",
+	} {
+		require.Equal(t, []string{"Nicht gefunden", german}, tell(cloudlicenses.German, &problem{code: cloudlicenses.NotFound, detail: english}))
+	}
+}
