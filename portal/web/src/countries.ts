@@ -1,5 +1,7 @@
 // Countries by their codes of ISO 3166-1 alpha-2; the browser knows their names.
 
+import { locale as readersLocale } from './language';
+
 const codes =
   'AD AE AF AG AI AL AM AO AQ AR AS AT AU AW AX AZ BA BB BD BE BF BG BH BI BJ BL BM BN BO BQ BR BS BT ' +
   'BV BW BY BZ CA CC CD CF CG CH CI CK CL CM CN CO CR CU CV CW CX CY CZ DE DJ DK DM DO DZ EC EE EG EH ' +
@@ -16,7 +18,7 @@ export interface Country {
 }
 
 /** Every country in the reader's language, in its order. */
-export function countries(locale = navigator.language): Country[] {
+export function countries(locale = readersLocale): Country[] {
   const names = new Intl.DisplayNames([locale], { type: 'region' });
   return codes
     .split(' ')

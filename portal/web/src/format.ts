@@ -1,7 +1,7 @@
 // Numbers, money and times in the reader's locale. Sums come from the API:
 // nothing here adds amounts.
 
-import { locale } from './language';
+import { language, locale } from './language';
 
 const counts = new Intl.NumberFormat(locale);
 const percents = new Intl.NumberFormat(locale, { style: 'percent', maximumFractionDigits: 0 });
@@ -78,7 +78,12 @@ export function formatRelative(time: string, now: number): string {
   return relatives.format(0, 'second');
 }
 
-/** A clause of the API, in English whoever reads it, as a sentence of the page. */
+/** A label in the middle of a sentence. German nouns keep their capitals. */
+export function formatMidSentence(label: string): string {
+  return language === 'de' ? label : label.toLowerCase();
+}
+
+/** A clause of the API as a sentence of the page. */
 export function formatSentence(clause: string): string {
   return clause.slice(0, 1).toUpperCase() + clause.slice(1);
 }

@@ -28,6 +28,19 @@ function chosenLanguage(): string | null {
 
 export const { language, locale } = decideLanguage(chosenLanguage(), typeof navigator === 'undefined' ? [] : navigator.languages);
 
+/** Each language in itself, so that those who can't read the page find theirs. */
+export const languageNames: Readonly<Record<Language, string>> = { en: 'English', de: 'Deutsch' };
+
+/** The language that a switch leads to. */
+export const otherLanguage: Language = language === 'en' ? 'de' : 'en';
+
+/** Keeps the choice in this browser, and loads the page in that language. `query` is what the page took out of its address. */
+export function chooseLanguage(chosen: Language, query?: string): void {
+  localStorage.setItem(storageKey, chosen);
+  if (query !== undefined) window.history.replaceState(null, '', `?${query}`);
+  window.location.reload();
+}
+
 /** Picks the texts of the portal's language. The compiler makes German have all that English has. */
 export function inLanguage<T>(texts: { en: T; de: NoInfer<T> }): T {
   return texts[language];

@@ -1,5 +1,6 @@
 import createClient, { type Middleware } from 'openapi-fetch';
 
+import { language } from '../language';
 import { site } from '../site';
 import { unreachable } from './problem';
 import { reach } from './reach';
@@ -71,5 +72,5 @@ const lost: Middleware = {
 };
 
 /** The public API, as api/openapi.yaml describes it. */
-export const api = createClient<paths>({ baseUrl: window.location.origin });
+export const api = createClient<paths>({ baseUrl: window.location.origin, headers: { 'X-Language': language } });
 api.use(ownWrites, operator, lost, reach);

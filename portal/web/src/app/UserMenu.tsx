@@ -1,14 +1,17 @@
 import { Avatar, Menu, Text, UnstyledButton } from '@mantine/core';
-import { IconLogout, IconUserCircle } from '@tabler/icons-react';
+import { IconLanguage, IconLogout, IconUserCircle } from '@tabler/icons-react';
 import { Link } from 'react-router';
 
 import { notifyFailure } from '../api/hooks';
 import { useSession } from '../api/session';
+import { chooseLanguage, languageNames, otherLanguage } from '../language';
 import { text } from '../text/common';
 import { logOut } from './log-out';
+import { useMailLanguage } from './mail-language';
 
 export function UserMenu() {
   const user = useSession().data?.user;
+  useMailLanguage(user);
   const name = user?.name ?? text.sites.admin;
   return (
     <Menu position="bottom-end" width={240}>
@@ -25,9 +28,10 @@ export function UserMenu() {
               <Text size="xs" truncate>{user.email}</Text>
             </Menu.Label>
             <Menu.Item component={Link} to="/account" leftSection={<IconUserCircle size={16} />}>{text.shell.account}</Menu.Item>
-            <Menu.Divider />
           </>
         )}
+        <Menu.Item lang={otherLanguage} leftSection={<IconLanguage size={16} />} onClick={() => chooseLanguage(otherLanguage)}>{languageNames[otherLanguage]}</Menu.Item>
+        <Menu.Divider />
         <Menu.Item leftSection={<IconLogout size={16} />} onClick={() => void logOut().catch(notifyFailure)}>{text.shell.logout}</Menu.Item>
       </Menu.Dropdown>
     </Menu>

@@ -1,6 +1,6 @@
 import { Box, Group, Text } from '@mantine/core';
 
-import { formatCount } from '../format';
+import { formatCount, formatMidSentence } from '../format';
 import { text as shared } from '../text/common';
 import { poolText as text } from '../text/seats';
 
@@ -36,7 +36,7 @@ export function PoolBar({ pool, height = 6 }: { pool: Pool; height?: number }) {
     <Box
       h={height}
       role="img"
-      aria-label={text.bar(partsOf(pool).map(([name, seats]) => `${formatCount(seats)} ${name.toLowerCase()}`).join(', '))}
+      aria-label={text.bar(partsOf(pool).map(([name, seats]) => `${formatCount(seats)} ${formatMidSentence(name)}`).join(', '))}
       style={{ display: 'flex', gap: 1, overflow: 'hidden', borderRadius: height / 2, background: freeColor }}
     >
       {takenOf(pool).map(([name, seats, color]) => <Box key={name} w={`${(seats / all) * 100}%`} style={{ background: color, transition: 'width 150ms' }} />)}

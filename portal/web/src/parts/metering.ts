@@ -23,9 +23,14 @@ export function unitOf(metering: Metering | undefined): Unit {
   return allUnits.find((u) => units[u].by === metering?.by && units[u].period === metering.period) ?? 'use';
 }
 
+const apiNames: Readonly<Record<Unit, string>> = {
+  use: 'use', personHour: 'person-hour', personDay: 'person-day', personMonth: 'person-month',
+  peakDay: 'daily peak seat', peakMonth: 'monthly peak seat', seatHour: 'seat-hour',
+};
+
 /** The unit that costs and exports name in `overage_unit`. */
 export function unitNamed(name: string | undefined): Unit {
-  return allUnits.find((u) => unitsText[u].one === name) ?? 'use';
+  return allUnits.find((u) => apiNames[u] === name) ?? 'use';
 }
 
 /** "44 uses", "12 seat-hours". */

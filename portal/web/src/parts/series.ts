@@ -1,5 +1,6 @@
 import type { Schemas } from '../api/client';
 import { formatDay, formatMonth } from '../format';
+import { locale } from '../language';
 import type { UsePoint } from './charts';
 
 export type Resolution = 'hour' | 'day' | 'month';
@@ -48,7 +49,6 @@ function everyPeriod(points: readonly UsePoint[], from: string, to: string, by: 
   return all;
 }
 
-const locale = typeof navigator === 'undefined' ? 'en' : navigator.language;
 const hours = new Intl.DateTimeFormat(locale, { month: 'short', day: 'numeric', hour: '2-digit', minute: '2-digit', timeZone: 'UTC' });
 
 /** A period's name, in UTC. */

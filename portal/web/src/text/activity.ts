@@ -1,6 +1,8 @@
 // What happens to a customer's seats, as recent activity and the audit log say it.
 
-export const activityText = {
+import { inLanguage } from '../language';
+
+const en = {
   recent: 'Recent activity',
   recentEmpty: 'No activity since you opened this page. Checkouts and returns appear here as they happen.',
   recentNone: 'No activity yet. Checkouts and returns appear here as they happen.',
@@ -49,3 +51,54 @@ export const activityText = {
     outcome_unknown: 'outcome unknown',
   } as Readonly<Record<string, string>>,
 };
+
+const de: typeof en = {
+  recent: 'Letzte Aktivität',
+  recentEmpty: 'Seit dem Öffnen der Seite ist nichts passiert. Belegungen und Freigaben erscheinen hier sofort.',
+  recentNone: 'Noch keine Aktivität. Belegungen und Freigaben erscheinen hier sofort.',
+  granted: (user, product) => `${user} hat ${product} belegt`,
+  returned: (user, product) => `${user} hat ${product} freigegeben`,
+  released: (user, product) => `${product} von ${user} wurde freigegeben`,
+  expired: (user, product) => `${product} von ${user} ist abgelaufen`,
+  denied: (user, product, reason) => `${user} wurde bei ${product} abgewiesen: ${reason}`,
+  reclaimed: (user, product) => `${product} von ${user} war ungenutzt und ging an die Warteschlange`,
+  joined: (user, product) => `${user} wartet auf ${product}`,
+  offered: (user, product) => `${user} wurde ${product} angeboten`,
+  left: (user, product) => `${user} wartet nicht mehr auf ${product}`,
+  lapsed: (user, product) => `${user} hat die Position in der Warteschlange für ${product} verloren`,
+  overage: 'Mehrnutzung',
+  reasons: {
+    license_unavailable: 'kein Platz frei',
+    overage_max_exceeded: 'alle Plätze für Mehrnutzung belegt',
+    overage_declined: 'Mehrnutzung abgelehnt',
+    overage_cap_reached: 'Obergrenze der Mehrnutzung erreicht',
+    seat_not_allowed: 'Nutzung nicht erlaubt',
+    seat_limit_reached: 'Platzlimit erreicht',
+    borrow_not_allowed: 'Ausleihen nicht erlaubt',
+    lease_borrowed: 'Platz ist ausgeliehen',
+    ticket_expired: 'Position in der Warteschlange verfallen',
+    rate_limited: 'zu viele Anfragen',
+    product_not_found: 'keine Lizenz dafür',
+    license_not_active: 'Lizenz nicht aktiv',
+    version_not_allowed: 'Version oder Client-Bibliothek nicht erlaubt',
+    key_expired: 'API-Schlüssel abgelaufen',
+    key_revoked: 'API-Schlüssel widerrufen',
+    missing_scope: 'API-Schlüssel ohne Berechtigung',
+    hostname_not_allowed: 'Hostname nicht erlaubt',
+    ip_not_allowed: 'IP-Adresse nicht erlaubt',
+    client_certificate_required: 'kein Client-Zertifikat',
+    client_certificate_mismatch: 'falsches Client-Zertifikat',
+    fingerprint_blocked: 'Fingerabdruck der Anwendung nicht erlaubt',
+    lease_expired: 'Belegung war abgelaufen',
+    lease_released: 'Belegung war beendet',
+    lease_not_found: 'unbekannte Belegung',
+    invalid_field: 'ungültige Anfrage',
+    idempotency_key_reused: 'Wiederholung mit anderem Inhalt',
+    unauthenticated: 'Anmeldung abgewiesen',
+    not_found: 'Single Sign-on ist ausgeschaltet',
+    plan_limit_exceeded: 'Tarif zu klein',
+    outcome_unknown: 'Ergebnis unbekannt',
+  },
+};
+
+export const activityText = inLanguage({ en, de });

@@ -1,6 +1,8 @@
 // Texts of the platform's own host, and of sign-up there and on the vendors' host.
 
-export const apexText = {
+import { inLanguage } from '../language';
+
+const en = {
   nav: { label: 'Main navigation', plans: 'Plans', vendors: 'For vendors', api: 'API', login: 'Log in', signUp: 'Sign up' },
 
   hero: {
@@ -33,6 +35,8 @@ export const apexText = {
     title: 'Plans',
     text: 'For customers. Vendors use cloudlicenses for free.',
     names: { free: 'Free', startup: 'Startup', professional: 'Professional', enterprise: 'Enterprise' } as Readonly<Record<string, string>>,
+    /** By the API's words for it. */
+    support: { 'community support': 'Community support', 'email support': 'Email support', 'priority support': 'Priority support', 'SLA, dedicated support, on-call': 'SLA, dedicated support, on-call' } as Readonly<Record<string, string>>,
     month: 'per month',
     custom: 'Custom',
     vendors: (n: number | null) => (n === null ? 'Unlimited vendors' : n === 1 ? '1 vendor' : `${n} vendors`),
@@ -117,3 +121,124 @@ export const apexText = {
     unknown: 'Unknown problem',
   },
 };
+
+const de: typeof en = {
+  nav: { label: 'Hauptnavigation', plans: 'Tarife', vendors: 'Für Hersteller', api: 'API', login: 'Anmelden', signUp: 'Registrieren' },
+
+  hero: {
+    title: 'Jeder Lizenzplatz für alle, die ihn gerade brauchen',
+    text: 'Hersteller stellen Lizenzen mit einem API-Aufruf bereit. Ihre Anwendungen belegen Plätze und geben sie wieder frei. Sie sehen Nutzung und Kosten in Echtzeit.',
+    signUp: 'Unternehmen registrieren',
+    vendor: 'Ich verkaufe Software',
+    pageTitle: 'Lizenzen als Service',
+  },
+
+  flow: {
+    title: 'So funktioniert es',
+    alt: 'Ein Hersteller stellt dem Mandanten eines Kunden eine Lizenz bereit. Anwendungen belegen dort Plätze und geben sie frei. Beide Seiten sehen Nutzung und Kosten.',
+    steps: [
+      { title: 'Hersteller', text: 'Schließt den Vertrag, das CRM liefert die Lizenz' },
+      { title: 'Ihr Mandant', text: '20 Plätze: 5 fest, 15 als Mehrnutzung' },
+      { title: 'Ihre Anwendungen', text: 'Belegen, halten, freigeben' },
+      { title: 'Nutzung & Kosten', text: 'Live für Sie, abgerechnet vom Hersteller' },
+    ],
+    arrows: ['liefern', 'belegen', 'erfassen'],
+  },
+
+  facts: [
+    { title: 'Kein Platz doppelt vergeben', text: 'Belegungen liegen auf drei Servern. Fällt einer aus, geht kein Platz verloren und keiner wird doppelt vergeben.' },
+    { title: 'Zahlen, was Sie nutzen', text: 'Feste Plätze werden zuerst belegt. Mehrnutzung beginnt erst danach und endet an Ihrer Obergrenze. Jede Mehrnutzung wird mit ihrem Preis erfasst.' },
+    { title: 'Von Grund auf getrennt', text: 'Jedes Unternehmen hat einen eigenen Host, eigene API-Schlüssel, eine eigene Verschlüsselung und ein eigenes Audit-Protokoll. API-Schlüssel lassen sich auf Hostnamen und Netze beschränken.' },
+  ],
+
+  plans: {
+    title: 'Tarife',
+    text: 'Für Kunden. Hersteller nutzen cloudlicenses kostenlos.',
+    names: { free: 'Free', startup: 'Startup', professional: 'Professional', enterprise: 'Enterprise' },
+    support: { 'community support': 'Community-Support', 'email support': 'Support per E-Mail', 'priority support': 'Bevorzugter Support', 'SLA, dedicated support, on-call': 'SLA, fester Ansprechpartner, Rufbereitschaft' },
+    month: 'pro Monat',
+    custom: 'Individuell',
+    vendors: (n) => (n === null ? 'Beliebig viele Hersteller' : `${n} Hersteller`),
+    seats: (n) => (n === null ? 'Beliebig viele Plätze' : `${n} Plätze`),
+    choose: (name) => `${name} wählen`,
+  },
+
+  find: {
+    title: 'Bei Ihrem Mandanten anmelden',
+    label: 'Mandanten-ID',
+    hint: (example) => `Ihr Portal finden Sie unter ${example}.`,
+    submit: 'Zur Anmeldung',
+    vendors: 'Anmeldung für Hersteller',
+  },
+
+  signUp: {
+    title: 'Unternehmen registrieren',
+    description: 'Sie brauchen Zugriff auf die DNS-Einstellungen Ihres Unternehmens, um nachzuweisen, dass die Domain Ihnen gehört.',
+    vendorTitle: 'Als Hersteller registrieren',
+    vendorDescription: 'Stellen Sie Ihren Kunden Lizenzen bereit und rechnen Sie die Nutzung ab. Für Hersteller kostenlos. Sie brauchen Zugriff auf die DNS-Einstellungen Ihrer Domain.',
+    company: 'Unternehmen',
+    companyName: 'Name',
+    domain: 'Domain',
+    domainHint: 'Zum Beispiel mercedes.com',
+    country: 'Land',
+    taxId: 'USt-IdNr. (optional)',
+    tenant: 'Mandant',
+    tenantId: 'Mandanten-ID',
+    tenantIdHint: (url) => `Adresse Ihres Portals und Ihrer API: ${url}`,
+    vendor: 'Herstellerkonto',
+    vendorId: 'Hersteller-ID',
+    vendorIdHint: 'Kleinbuchstaben, Ziffern und Bindestriche. Ihre Benutzer melden sich damit an.',
+    prefix: 'Lizenzpräfix (optional)',
+    prefixHint: (prefix) => `Ihre Lizenz-IDs beginnen mit lic-${prefix}-…`,
+    region: 'Region',
+    regionHint: 'Hier werden Ihre Daten gespeichert, und hier bleiben sie.',
+    plan: 'Tarif',
+    planOption: (name, vendors, seats) => `${name}: ${vendors}, ${seats}`.replaceAll('Beliebig', 'beliebig'),
+    admin: 'Erster Administrator',
+    adminName: 'Name',
+    adminEmail: 'E-Mail-Adresse',
+    adminEmailHint: 'Sobald Ihre Domain bestätigt ist, senden wir an diese Adresse einen Link zum Festlegen des Passworts.',
+    submit: 'Weiter',
+    haveAccount: 'Sie haben schon ein Konto?',
+  },
+
+  verify: {
+    title: 'Domain bestätigen',
+    description: (domain) => `Tragen Sie diesen Eintrag im DNS von ${domain} ein. Wir prüfen alle paar Sekunden, ob er da ist. Meist dauert das wenige Minuten.`,
+    type: 'Typ',
+    name: 'Name',
+    value: 'Wert',
+    waiting: 'Warten auf den Eintrag',
+    waitingText: (email) => `Sie können diese Seite schließen. Wir prüfen sieben Tage lang weiter und schreiben an ${email}, sobald der Eintrag da ist.`,
+    mailIT: 'Per E-Mail an die IT senden',
+    mailSubject: (domain) => `DNS-Eintrag für ${domain}`,
+    mailBody: (domain, name, value) =>
+      `Guten Tag,\n\nbitte tragen Sie diesen Eintrag im DNS von ${domain} ein. Er weist unserem Lizenzserver nach, dass die Domain uns gehört.\n\nTyp: TXT\nName: ${name}\nWert: ${value}\n\nEr wird innerhalb von sieben Tagen benötigt und kann entfernt werden, sobald ich Zugang habe.\n`,
+    checked: 'Zuletzt geprüft:',
+    checkNow: 'Jetzt prüfen',
+    verified: 'Domain bestätigt',
+    mailed: (email) => `Ihr Konto ist bereit. Eine E-Mail mit dem Link zum Festlegen Ihres Passworts ist unterwegs an ${email}.`,
+    open: 'Portal öffnen',
+    over: 'Diese Registrierung ist bereits abgeschlossen oder abgelaufen. Melden Sie sich an oder beginnen Sie von vorn.',
+    again: 'Von vorn beginnen',
+    steps: { register: 'Registriert', record: 'DNS-Eintrag', found: 'Bestätigt', mail: 'E-Mail gesendet' },
+    stepsLabel: 'Schritte der Registrierung',
+  },
+
+  unknown: {
+    title: 'Unternehmen nicht gefunden',
+    text: (host) => `${host} gehört hier zu keinem Unternehmen. Prüfen Sie die Schreibweise Ihrer Mandanten-ID.`,
+    home: 'Mandanten finden',
+  },
+
+  problem: {
+    title: (code) => `Problem: ${code}`,
+    status: 'HTTP-Status',
+    retryable: 'Wiederholen',
+    yes: 'Ja, mit demselben Idempotency-Key',
+    no: 'Nein, zuerst die Ursache beheben',
+    unknown: 'Unbekanntes Problem',
+  },
+};
+
+export const apexText = inLanguage({ en, de });

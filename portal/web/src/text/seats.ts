@@ -1,9 +1,10 @@
 // A license's seat terms and its metering in words, for customers and vendors alike.
 
+import { inLanguage } from '../language';
+
 const peakSeats = 'the most overage seats in use at once';
 
-/** What overage is counted in. `one` is also the API's `overage_unit`, and the word on invoices. */
-export const unitsText = {
+const unitsEn = {
   use: {
     one: 'use', many: 'uses', heading: 'Overage uses', choice: 'By use',
     means: 'Overage is charged once for each seat checked out, however long it is held.',
@@ -34,7 +35,41 @@ export const unitsText = {
   },
 };
 
-export const seatsText = {
+const unitsDe: typeof unitsEn = {
+  use: {
+    one: 'Nutzung', many: 'Nutzungen', heading: 'Mehrnutzungen', choice: 'Je Nutzung',
+    means: 'Mehrnutzung wird einmal je belegtem Platz berechnet, unabhängig von der Dauer.',
+  },
+  personHour: {
+    one: 'Personenstunde', many: 'Personenstunden', heading: 'Mehrnutzung in Personenstunden', choice: 'Je Person und Stunde',
+    means: 'Mehrnutzung wird je Person für eine Stunde ab der ersten Belegung berechnet. Weitere Belegungen in dieser Stunde sind kostenlos, danach wird erneut berechnet.',
+  },
+  personDay: {
+    one: 'Personentag', many: 'Personentage', heading: 'Mehrnutzung in Personentagen', choice: 'Je Person und 24 Stunden',
+    means: 'Mehrnutzung wird je Person für 24 Stunden ab der ersten Belegung berechnet. Weitere Belegungen in dieser Zeit sind kostenlos, danach wird erneut berechnet.',
+  },
+  personMonth: {
+    one: 'Personenmonat', many: 'Personenmonate', heading: 'Mehrnutzung in Personenmonaten', choice: 'Je Person und Monat',
+    means: 'Mehrnutzung wird einmal je Person und Kalendermonat (UTC) berechnet, unabhängig von der Zahl der Belegungen.',
+  },
+  peakDay: {
+    one: 'Platz (Tagesspitze)', many: 'Plätze (Tagesspitze)', heading: 'Plätze in der Tagesspitze', choice: 'Nach Tagesspitze',
+    means: 'Mehrnutzung wird nach der Spitze jedes Tages (UTC) berechnet: der höchsten Zahl gleichzeitig belegter zusätzlicher Plätze.',
+  },
+  peakMonth: {
+    one: 'Platz (Monatsspitze)', many: 'Plätze (Monatsspitze)', heading: 'Plätze in der Monatsspitze', choice: 'Nach Monatsspitze',
+    means: 'Mehrnutzung wird nach der Spitze jedes Monats (UTC) berechnet: der höchsten Zahl gleichzeitig belegter zusätzlicher Plätze.',
+  },
+  seatHour: {
+    one: 'Platzstunde', many: 'Platzstunden', heading: 'Mehrnutzung in Platzstunden', choice: 'Nach Nutzungsstunden',
+    means: 'Mehrnutzung wird nach Stunden berechnet. Die Zeiten aller zusätzlichen Plätze eines Monats werden addiert und auf eine volle Stunde aufgerundet.',
+  },
+};
+
+/** What overage is counted in. */
+export const unitsText = inLanguage({ en: unitsEn, de: unitsDe });
+
+const seatsEn = {
   title: 'Seat and overage terms',
   shares: {
     none: 'Every checkout takes its own seats.',
@@ -69,7 +104,43 @@ export const seatsText = {
   atMost: (time: string) => `At most ${time}.`,
 };
 
-export const poolText = {
+const seatsDe: typeof seatsEn = {
+  title: 'Bedingungen für Plätze und Mehrnutzung',
+  shares: {
+    none: 'Jede Belegung braucht eigene Plätze.',
+    user: 'Alle Belegungen eines Benutzers teilen sich ihre Plätze.',
+    host: 'Alle Belegungen auf einem Host teilen sich ihre Plätze.',
+    user_host: 'Alle Belegungen eines Benutzers auf einem Host teilen sich ihre Plätze.',
+  },
+  linger: (time) => `Ein freigegebener Platz wird ${time} lang für seinen Benutzer freigehalten.`,
+  borrow: (time) => `Feste Plätze können für höchstens ${time} zur Offline-Nutzung ausgeliehen werden.`,
+  noBorrow: 'Plätze können nicht zur Offline-Nutzung ausgeliehen werden.',
+  named: (n) => (n === '1' ? 'Nur 1 benannter Benutzer kann die Lizenz nutzen.' : `Nur ${n} benannte Benutzer können die Lizenz nutzen.`),
+  namedChange: (time) => `Ein Name bleibt mindestens ${time} eingetragen.`,
+  person: {
+    none: 'Ein Benutzer zählt auf jedem Host einmal.',
+    user: 'Ein Benutzer zählt einmal, egal auf wie vielen Hosts.',
+    host: 'Alle auf einem Host zählen als eine Person.',
+    user_host: 'Ein Benutzer zählt auf jedem Host einmal.',
+  },
+  free: (time) => `Mehrnutzung ist kostenlos, bis eine Belegung ${time} gedauert hat.`,
+  included: (amount) => `Jeder Monat enthält ${amount} ohne Aufpreis.`,
+  priced: (one) => (one === 'Nutzung' ? 'Mehrnutzung' : one),
+  usage: 'Umfang der Mehrnutzung',
+  times: {
+    second: { one: 'Sekunde', many: 'Sekunden' },
+    minute: { one: 'Minute', many: 'Minuten' },
+    hour: { one: 'Stunde', many: 'Stunden' },
+    day: { one: 'Tag', many: 'Tage' },
+  },
+  timeUnit: 'Einheit',
+  timeUnitOf: (field) => `Einheit für „${field}“`,
+  atMost: (time) => `Höchstens ${time}.`,
+};
+
+export const seatsText = inLanguage({ en: seatsEn, de: seatsDe });
+
+const poolEn = {
   bar: (parts: string) => `Seats: ${parts}`,
   free: 'Free',
   held: 'Held',
@@ -78,3 +149,15 @@ export const poolText = {
   heldText: 'Held seats are offered to someone in the queue, or kept for their last user.',
   borrowed: (n: string) => (n === '1' ? '1 of the seats in use is borrowed for offline use.' : `${n} of the seats in use are borrowed for offline use.`),
 };
+
+const poolDe: typeof poolEn = {
+  bar: (parts) => `Plätze: ${parts}`,
+  free: 'Frei',
+  held: 'Freigehalten',
+  reserved: 'Reserviert',
+  waiting: (n) => (n === '1' ? '1 wartet' : `${n} warten`),
+  heldText: 'Freigehaltene Plätze sind jemandem in der Warteschlange angeboten oder bleiben ihrem letzten Benutzer vorbehalten.',
+  borrowed: (n) => `${n} der belegten Plätze ${n === '1' ? 'ist' : 'sind'} zur Offline-Nutzung ausgeliehen.`,
+};
+
+export const poolText = inLanguage({ en: poolEn, de: poolDe });

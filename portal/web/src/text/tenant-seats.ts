@@ -1,8 +1,11 @@
 // Texts about who gets a customer's seats: the queue, named users, seat rules and groups.
 
-const seats = (n: string): string => (n === '1' ? '1 seat' : `${n} seats`);
+import { inLanguage } from '../language';
 
-export const queueText = {
+const seats = (n: string): string => (n === '1' ? '1 seat' : `${n} seats`);
+const plaetze = (n: string): string => (n === '1' ? '1 Platz' : `${n} Plätze`);
+
+const queueEn = {
   title: 'Waiting for a seat',
   place: 'Place',
   offered: 'Offered',
@@ -17,7 +20,24 @@ export const queueText = {
   emptyText: 'Applications that wait for a seat appear here.',
 };
 
-export const lingeringText = {
+const queueDe: typeof queueEn = {
+  title: 'Warteschlange',
+  place: 'Position',
+  offered: 'Angeboten',
+  offeredHint: 'Platz ist bereit',
+  since: 'Eingereiht',
+  estimate: (time) => `Noch etwa ${time}`,
+  priority: (level) => `Priorität ${level}`,
+  elsewhere: (product) => `in der Warteschlange von ${product}`,
+  seats: plaetze,
+  more: (n) => `Nur die ersten ${n} werden angezeigt.`,
+  emptyTitle: 'Niemand wartet',
+  emptyText: 'Anwendungen, die auf einen Platz warten, erscheinen hier.',
+};
+
+export const queueText = inLanguage({ en: queueEn, de: queueDe });
+
+const lingeringEn = {
   title: 'Kept for their last user',
   until: 'Free again',
   more: (n: string) => `Only the oldest ${n} are listed.`,
@@ -25,7 +45,17 @@ export const lingeringText = {
   emptyText: 'Returned seats appear here while they stay their user’s.',
 };
 
-export const namedText = {
+const lingeringDe: typeof lingeringEn = {
+  title: 'Für den letzten Benutzer freigehalten',
+  until: 'Wieder frei',
+  more: (n) => `Nur die ältesten ${n} werden angezeigt.`,
+  emptyTitle: 'Keine Plätze freigehalten',
+  emptyText: 'Freigegebene Plätze erscheinen hier, solange sie ihrem Benutzer vorbehalten sind.',
+};
+
+export const lingeringText = inLanguage({ en: lingeringEn, de: lingeringDe });
+
+const namedEn = {
   title: 'Named users',
   taken: (n: string, max: string) => `${n} of ${max} places taken. Whoever checks out while a place is free is added automatically.`,
   user: 'User',
@@ -48,7 +78,32 @@ export const namedText = {
   emptyText: 'The list fills as people check out.',
 };
 
-export const rulesText = {
+const namedDe: typeof namedEn = {
+  title: 'Benannte Benutzer',
+  taken: (n, max) => `${n} von ${max} Namen vergeben. Solange die Liste nicht voll ist, wird automatisch eingetragen, wer die Lizenz belegt.`,
+  user: 'Benutzer',
+  since: 'Hinzugefügt',
+  removable: 'Entfernbar',
+  now: 'Jetzt',
+  staysUntil: 'Bleibt bis',
+  add: 'Benutzer hinzufügen',
+  addTitle: 'Benannten Benutzer hinzufügen',
+  userHint: 'Der Name, den die Anwendung beim Belegen sendet.',
+  stays: (time) => `Der Name lässt sich ${time} lang nicht entfernen. Prüfen Sie die Schreibweise.`,
+  listed: 'Dieser Benutzer steht bereits auf der Liste.',
+  added: (user) => `${user} ist jetzt benannter Benutzer.`,
+  remove: 'Entfernen',
+  removeOf: (user) => `${user} entfernen`,
+  removeTitle: (user) => `${user} entfernen?`,
+  removeText: 'Der Eintrag wird frei. Laufende Belegungen bleiben bestehen. Belegt die Person die Lizenz erneut, solange die Liste nicht voll ist, wird sie wieder eingetragen.',
+  removed: (user) => `${user} ist kein benannter Benutzer mehr.`,
+  emptyTitle: 'Noch keine benannten Benutzer',
+  emptyText: 'Die Liste füllt sich mit den ersten Belegungen.',
+};
+
+export const namedText = inLanguage({ en: namedEn, de: namedDe });
+
+const rulesEn = {
   title: 'Seat rules',
   description: 'Who can use a product, whose seats are reserved, and who goes first in the queue.',
   tabsLabel: 'Seat rules and groups',
@@ -122,7 +177,83 @@ export const rulesText = {
   atOnce: 'No delay',
 };
 
-export const groupsText = {
+const rulesDe: typeof rulesEn = {
+  title: 'Platzregeln',
+  description: 'Wer ein Produkt nutzen darf, für wen Plätze reserviert sind und wer in der Warteschlange Vorrang hat.',
+  tabsLabel: 'Platzregeln und Gruppen',
+  tabs: { products: 'Produkte', groups: 'Gruppen' },
+  product: 'Produkt',
+  rules: 'Regeln',
+  none: 'Keine Regeln',
+  noLicense: 'Keine Lizenz',
+  back: 'Alle Platzregeln',
+  of: (product) => `Platzregeln für ${product}`,
+  productText: 'Änderungen gelten sofort für neue Belegungen. Belegte Plätze werden nicht entzogen.',
+  unlicensed: 'Ihr Unternehmen hat keine Lizenz für dieses Produkt',
+  unlicensedText: 'Diese Regeln gelten, sobald es eine hat.',
+  open: 'Platzregeln ansehen',
+  edit: 'Platzregeln bearbeiten',
+  summary: {
+    reserve: (n) => `${plaetze(n)} reserviert`,
+    max: (n) => (n === '1' ? '1 Limit' : `${n} Limits`),
+    include: 'Beschränkter Zugang',
+    exclude: (n) => (n === '1' ? '1 Ausschluss' : `${n} Ausschlüsse`),
+    priority: (n) => (n === '1' ? '1 Priorität' : `${n} Prioritäten`),
+    floor: (n) => `${plaetze(n)} nicht ausleihbar`,
+    idle: (time) => `Leerlaufzeit ${time}`,
+  },
+
+  kinds: {
+    reserve: { title: 'Reservierungen', text: 'Feste Plätze, die nur bestimmte Personen nutzen können. Diese belegen zuerst ihre reservierten Plätze, dann andere freie.', none: 'Keine Plätze reserviert.', add: 'Reservierung hinzufügen', change: 'Reservierung ändern' },
+    max: { title: 'Limits', text: 'Wie viele Plätze jemand höchstens gleichzeitig belegen darf.', none: 'Alle dürfen so viele Plätze belegen, wie frei sind.', add: 'Limit hinzufügen', change: 'Limit ändern' },
+    include: { title: 'Zugelassen', text: 'Steht hier jemand, kann niemand sonst das Produkt nutzen.', none: 'Alle sind zugelassen.', add: 'Jemanden zulassen', change: 'Zulassung ändern' },
+    exclude: { title: 'Ausgeschlossen', text: 'Wer hier steht, kann das Produkt auch mit Zulassung nicht nutzen.', none: 'Niemand ist ausgeschlossen.', add: 'Jemanden ausschließen', change: 'Ausschluss ändern' },
+    priority: { title: 'Priorität in der Warteschlange', text: 'Höhere Stufen kommen zuerst dran. Es gilt die erste passende Regel, ohne Regel Stufe 0.', none: 'Es geht der Reihe nach.', add: 'Priorität hinzufügen', change: 'Priorität ändern' },
+  },
+  traits: { group: 'Gruppe', user: 'Benutzer', host: 'Host', project: 'Projekt', key_id: 'API-Schlüssel' },
+  matching: { user: 'Benutzer mit Muster', host: 'Hosts mit Muster', project: 'Projekte mit Muster' },
+  everyone: 'Alle',
+  seats: plaetze,
+  together: (n) => `${plaetze(n)} insgesamt`,
+  each: (n, per) => `${plaetze(n)} je ${{ user: 'Benutzer', host: 'Host', project: 'Projekt' }[per] ?? per}`,
+  level: (n) => `Stufe ${n}`,
+  change: 'Ändern',
+  changeOf: (who) => `Regel für ${who} ändern`,
+  remove: 'Entfernen',
+  removeOf: (who) => `Regel für ${who} entfernen`,
+  removeTitle: (who) => `Regel für ${who} entfernen?`,
+  removeText: 'Laufende Belegungen sind nicht betroffen.',
+  removeLastAllowed: 'Das ist der letzte Eintrag. Danach können wieder alle das Produkt nutzen, die nicht ausgeschlossen sind.',
+  up: (who) => `Regel für ${who} nach oben schieben`,
+  saved: 'Die Platzregeln wurden gespeichert.',
+  goneTitle: 'Inzwischen geändert',
+  gone: 'Jemand anderes hat diese Regel geändert oder entfernt. Die Liste zeigt jetzt den aktuellen Stand.',
+
+  appliesTo: 'Gilt für',
+  patternHint: 'So, wie die Anwendung es sendet. Groß- und Kleinschreibung spielt keine Rolle, * steht für beliebigen Text.',
+  noGroups: 'Es gibt noch keine Gruppen. Legen Sie eine unter Platzregeln → Gruppen an.',
+  nothingFound: 'Nichts gefunden',
+  seatsLabel: 'Plätze',
+  counted: 'Gezählt',
+  pers: { '': 'Für alle zusammen', user: 'Je Benutzer', host: 'Je Host', project: 'Je Projekt' },
+  direction: 'Position in der Warteschlange',
+  directions: { ahead: 'Vor anderen', behind: 'Hinter anderen' },
+  levelLabel: 'Stufen',
+  levelHint: 'Von 0 bis 100.',
+  firstAllowed: 'Nach dem Speichern kann niemand sonst das Produkt belegen, bis Sie weitere zulassen.',
+  exists: 'Dafür gibt es schon eine Regel. Ändern Sie stattdessen diese.',
+
+  other: 'Ausleihen und ungenutzte Plätze',
+  floor: 'Nicht ausleihbare Plätze',
+  floorHint: 'So viele feste Plätze bleiben immer für Personen, die online sind.',
+  idle: 'Leerlaufzeit',
+  idleHint: 'Meldet eine Anwendung so lange Leerlauf, geht ihr Platz an jemanden, der wartet.',
+  atOnce: 'Ohne Wartezeit',
+};
+
+export const rulesText = inLanguage({ en: rulesEn, de: rulesDe });
+
+const groupsEn = {
   text: 'A group lets one rule cover many users or hosts. Matching any one entry is enough.',
   name: 'Name',
   members: 'Members',
@@ -156,3 +287,40 @@ export const groupsText = {
   emptyTitle: 'No groups yet',
   emptyText: 'Put a team or a set of machines into a group, then reserve seats for it or limit it.',
 };
+
+const groupsDe: typeof groupsEn = {
+  text: 'Mit einer Gruppe gilt eine Regel für viele Benutzer oder Hosts. Ein passender Eintrag genügt.',
+  name: 'Name',
+  members: 'Mitglieder',
+  noMembers: 'Keine Mitglieder',
+  andMore: (n) => ` und ${n} weitere`,
+  usedBy: 'Verwendet für',
+  unused: 'Keine Regel',
+  add: 'Gruppe hinzufügen',
+  addTitle: 'Gruppe hinzufügen',
+  title: (name) => `Gruppe ${name}`,
+  nameHint: 'Buchstaben, Ziffern, Punkte, Binde- und Unterstriche.',
+  nameWrong: 'Erlaubt sind nur Buchstaben ohne Umlaute, Ziffern, Punkte, Binde- und Unterstriche.',
+  nameTaken: 'Es gibt schon eine Gruppe mit diesem Namen.',
+  lists: {
+    users: { label: 'Benutzer', hint: 'Einer pro Zeile. * steht für beliebigen Text.' },
+    hosts: { label: 'Hosts', hint: 'Einer pro Zeile, z. B. hil-*.' },
+    email_domains: { label: 'E-Mail-Domains', hint: 'Eine pro Zeile. Gilt für Benutzer, deren Name eine Adresse dieser Domain oder einer Subdomain ist.' },
+    sso_groups: { label: 'Single-Sign-on-Gruppen', hint: 'Eine pro Zeile, wie Ihr Anbieter sie bei der letzten Anmeldung gesendet hat.' },
+  },
+  entryWrong: (entry, why) => `„${entry}“: ${why}`,
+  saved: (name) => `Die Gruppe ${name} wurde gespeichert.`,
+  change: 'Ändern',
+  view: 'Ansehen',
+  changeOf: (name) => `Gruppe ${name} ändern`,
+  viewOf: (name) => `Gruppe ${name} ansehen`,
+  remove: 'Löschen',
+  removeOf: (name) => `Gruppe ${name} löschen`,
+  removeTitle: (name) => `Gruppe ${name} löschen?`,
+  removeText: 'Ihre Benutzer und deren Belegungen sind nicht betroffen. Eine Gruppe lässt sich nur löschen, wenn keine Platzregel sie verwendet.',
+  removed: (name) => `Die Gruppe ${name} wurde gelöscht.`,
+  emptyTitle: 'Noch keine Gruppen',
+  emptyText: 'Fassen Sie ein Team oder mehrere Rechner zu einer Gruppe zusammen, um Plätze für sie zu reservieren oder zu begrenzen.',
+};
+
+export const groupsText = inLanguage({ en: groupsEn, de: groupsDe });

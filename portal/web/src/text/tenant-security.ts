@@ -1,6 +1,8 @@
 // Texts about what guards a customer’s licenses: application fingerprints and alerts.
 
-export const fingerprintsText = {
+import { inLanguage } from '../language';
+
+const fingerprintsEn = {
   title: 'Application fingerprints',
   description: 'The installations that check out your licenses. Each identifies a program on a machine.',
   mode: 'Unknown fingerprints',
@@ -41,7 +43,50 @@ export const fingerprintsText = {
   emptyText: 'They appear here seconds after an application with a fingerprint checks out a license.',
 };
 
-export const alertsText = {
+const fingerprintsDe: typeof fingerprintsEn = {
+  title: 'Fingerabdrücke',
+  description: 'Die Installationen, die Ihre Lizenzen belegen. Jeder Fingerabdruck steht für ein Programm auf einem Rechner.',
+  mode: 'Unbekannte Fingerabdrücke',
+  modes: { learn: 'Erlauben und lernen', alert: 'Erlauben und fragen', enforce: 'Abweisen' },
+  modeHints: {
+    learn: 'Jeder Fingerabdruck ist ab seiner ersten Verwendung erlaubt.',
+    alert: 'Neue Fingerabdrücke funktionieren und warten auf Ihre Entscheidung.',
+    enforce: 'Neue Fingerabdrücke werden abgewiesen, bis Sie sie erlauben. Vom Hersteller registrierte Programme sind immer erlaubt.',
+  },
+  modeSaved: 'Die Regel für unbekannte Fingerabdrücke wurde geändert.',
+  enforceTitle: 'Unbekannte Fingerabdrücke abweisen?',
+  enforceText: 'Auch Anwendungen ohne Fingerabdruck werden abgewiesen. Bereits erlaubte Fingerabdrücke bleiben erlaubt.',
+  enforce: 'Unbekannte abweisen',
+  fingerprint: 'Fingerabdruck',
+  none: 'Kein Fingerabdruck',
+  noneHint: 'Belegungen mit diesem API-Schlüssel und Produkt, die keinen senden.',
+  status: 'Status',
+  statuses: { allowed: 'Erlaubt', blocked: 'Blockiert', waiting: 'Wartet' },
+  program: 'Programm',
+  genuine: (release) => `Original, Version ${release}`,
+  unregistered: 'Nicht registriert',
+  host: 'Hostname',
+  key: 'API-Schlüssel',
+  product: 'Produkt',
+  lastSeen: 'Zuletzt verwendet',
+  allow: 'Erlauben',
+  block: 'Blockieren',
+  allowOf: (name) => `${name} erlauben`,
+  blockOf: (name) => `${name} blockieren`,
+  blockText: 'Seine Belegungen werden mit jedem API-Schlüssel abgewiesen. Belegte Plätze bleiben bis zur Freigabe oder zum Ablauf bestehen.',
+  allowText: 'Seine Belegungen werden mit jedem API-Schlüssel angenommen.',
+  noneText: 'Das gilt für Belegungen mit diesem API-Schlüssel und Produkt, die keinen Fingerabdruck senden.',
+  name: 'Name',
+  nameHint: 'Optional, z. B. der Rechner oder sein Benutzer',
+  allowed: (name) => `${name} ist jetzt erlaubt.`,
+  blocked: (name) => `${name} ist jetzt blockiert.`,
+  emptyTitle: 'Noch keine Fingerabdrücke',
+  emptyText: 'Sie erscheinen hier wenige Sekunden, nachdem eine Anwendung mit Fingerabdruck eine Lizenz belegt hat.',
+};
+
+export const fingerprintsText = inLanguage({ en: fingerprintsEn, de: fingerprintsDe });
+
+const alertsEn = {
   title: 'Alerts',
   description: 'Unusual use of your licenses, and limits that are near. The same again is counted while an alert is open.',
   rules: {
@@ -113,7 +158,81 @@ export const alertsText = {
   },
 };
 
-export const clientCAsText = {
+const alertsDe: typeof alertsEn = {
+  title: 'Warnungen',
+  description: 'Ungewöhnliche Nutzung Ihrer Lizenzen und fast erreichte Grenzen. Solange eine Warnung offen ist, werden Wiederholungen mitgezählt.',
+  rules: {
+    new_source: 'API-Schlüssel von neuem Ort verwendet',
+    unusual_rate: 'Ungewöhnlich viele Belegungen',
+    off_hours: 'Nutzung außerhalb der Geschäftszeiten',
+    lock_out: 'Benutzer gesperrt',
+    new_login: 'Anmeldung von neuer Adresse',
+    overage: 'Mehrnutzung fast ausgeschöpft',
+    license_ends: 'Lizenz endet bald',
+    seats_refused: 'Kein Platz frei',
+    seat_wanted: 'Jemand bittet um einen Platz',
+    vendor_waits: 'Hersteller wartet auf Annahme',
+  },
+  ruleHints: {
+    new_source: 'IP-Adresse, Hostname oder Fingerabdruck sind für den Schlüssel neu. An seinem ersten Tag wird nur gelernt.',
+    unusual_rate: 'Mehr als 60 Belegungen in einer Stunde und mehr als dreimal so viele wie je zuvor.',
+    off_hours: 'Nur wenn Geschäftszeiten eingetragen sind.',
+    lock_out: 'Nach fünf falschen Passwörtern.',
+    new_login: 'Ein Benutzer meldet sich von einer neuen IP-Adresse an. Die allererste Anmeldung zählt nicht.',
+    overage: 'Bei 50, 80 und 100 % der maximalen Mehrnutzung einer Lizenz.',
+    license_ends: '30 und 7 Tage vor dem Ende, sofern sie nicht verlängert wird.',
+    seats_refused: 'Jemand hat keine Lizenz bekommen.',
+    seat_wanted: 'Ein Benutzer bittet um einen Platz, den jemand anderes belegt.',
+    vendor_waits: 'Seine Lizenzen warten auf Ihre Entscheidung.',
+  },
+  alert: 'Warnung',
+  about: 'Betrifft',
+  status: 'Status',
+  statuses: { open: 'Offen', acknowledged: 'Bestätigt', resolved: 'Erledigt' },
+  count: 'Anzahl',
+  last: 'Zuletzt',
+  isNew: (what) => `${what} (neu)`,
+  atOnce: (n, usual) => `${n} in einer Stunde, zuvor höchstens ${usual}`,
+  percent: (n) => `${n} % belegt`,
+  days: (n) => (n === '1' ? 'noch 1 Tag' : `noch ${n} Tage`),
+  by: (who) => `von ${who}`,
+  asksFor: (who, holder) => `${who} bittet um den Platz von ${holder}.`,
+  whoReleases: 'Wenn es Ihr Platz ist und Sie ihn entbehren können, schließen Sie die Anwendung. Inhaber und Administratoren können ihn hier freigeben.',
+  askedBy: (who) => `angefragt von ${who}`,
+  acknowledge: 'Bestätigen',
+  acknowledgeOf: (id) => `${id} bestätigen`,
+  acknowledged: 'Die Warnung wurde bestätigt.',
+  resolve: 'Erledigen',
+  resolveOf: (id) => `${id} erledigen`,
+  resolved: 'Die Warnung ist erledigt.',
+  revoke: 'Schlüssel widerrufen',
+  revokeOf: (name) => `${name} widerrufen`,
+  revokeTitle: (name) => `${name} widerrufen?`,
+  revokeText: 'Keine Anwendung kann mit diesem Schlüssel mehr Lizenzen belegen. Seine Plätze werden sofort frei. Das lässt sich nicht rückgängig machen.',
+  revoked: (name) => `${name} wurde widerrufen.`,
+  emptyTitle: 'Keine Warnungen',
+  emptyText: 'Es ist nichts Ungewöhnliches passiert.',
+
+  settings: {
+    when: 'Was Warnungen auslöst',
+    how: 'Wie Sie benachrichtigt werden',
+    mail: 'E-Mail an Inhaber und Administratoren',
+    others: 'Für Slack, PagerDuty und eigene Systeme fügen Sie unter Webhooks einen Endpunkt hinzu.',
+    zone: 'Zeitzone',
+    business: 'Geschäftszeiten, Montag bis Freitag',
+    businessHint: 'Belegungen außerhalb dieser Zeiten lösen eine Warnung aus. Lassen Sie beide Felder leer, wenn bei Ihnen rund um die Uhr gearbeitet wird.',
+    quiet: 'Ruhezeiten',
+    quietHint: 'E-Mails und Nachrichten an Slack und PagerDuty werden erst danach gesendet.',
+    from: 'Von',
+    to: 'Bis',
+    save: 'Speichern',
+    saved: 'Die Einstellungen für Warnungen wurden gespeichert.',
+  },
+};
+
+export const alertsText = inLanguage({ en: alertsEn, de: alertsDe });
+
+const clientCAsEn = {
   title: 'Client certificates',
   text: 'Keys that require a client certificate accept only those of your own CAs. While you have none, they accept those of the platform’s CA.',
   add: 'Add CA',
@@ -133,3 +252,26 @@ export const clientCAsText = {
   removeText: 'Keys that require a client certificate refuse those of this CA at once. Its revocation list is removed, too.',
   removed: (name: string) => `${name} is removed.`,
 };
+
+const clientCAsDe: typeof clientCAsEn = {
+  title: 'Client-Zertifikate',
+  text: 'Schlüssel, die ein Client-Zertifikat verlangen, akzeptieren nur Zertifikate Ihrer eigenen CAs. Solange Sie keine haben, gilt die CA der Plattform.',
+  add: 'CA hinzufügen',
+  added: 'Die CA wurde hinzugefügt.',
+  revoke: 'Sperrliste hochladen',
+  revoked: 'Die Sperrliste ist in Kraft.',
+  expired: 'Abgelaufen',
+  active: 'Aktiv',
+  expires: 'Läuft ab',
+  fingerprint: 'SHA-256',
+  noList: 'Keine Sperrliste',
+  list: (n) => (n === '1' ? '1 Zertifikat widerrufen' : `${n} Zertifikate widerrufen`),
+  overdue: 'Eine neuere Sperrliste der CA ist überfällig',
+  remove: 'Entfernen',
+  removeOf: (name) => `${name} entfernen`,
+  removeTitle: (name) => `${name} entfernen?`,
+  removeText: 'Schlüssel, die ein Client-Zertifikat verlangen, weisen Zertifikate dieser CA sofort ab. Auch ihre Sperrliste wird entfernt.',
+  removed: (name) => `${name} wurde entfernt.`,
+};
+
+export const clientCAsText = inLanguage({ en: clientCAsEn, de: clientCAsDe });

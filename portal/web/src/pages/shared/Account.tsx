@@ -3,6 +3,8 @@ import { useState, type ReactNode } from 'react';
 
 import type { Schemas } from '../../api/client';
 import { useSession } from '../../api/session';
+import { LanguageSwitch } from '../../app/LanguageSwitch';
+import { language, languageNames } from '../../language';
 import { PageHeader } from '../../parts/PageHeader';
 import { When } from '../../parts/When';
 import { text } from '../../text/common';
@@ -21,6 +23,7 @@ export default function Account() {
       <PageHeader title={text.account.title} description={text.account.description} />
       <Stack gap="md" maw={640}>
         <Profile user={user} />
+        <Language />
         <Password user={user} vendorId={vendorId ?? ''} />
         <Factor user={user} />
         <Section title={passkeysText.title}><Passkeys /></Section>
@@ -58,6 +61,20 @@ function Profile({ user }: { user: User }) {
           </Group>
         ))}
       </Stack>
+    </Section>
+  );
+}
+
+function Language() {
+  return (
+    <Section title={text.language}>
+      <Group justify="space-between" wrap="nowrap">
+        <div>
+          <Text size="sm">{languageNames[language]}</Text>
+          <Text size="sm" c="dimmed">{text.account.languageText}</Text>
+        </div>
+        <LanguageSwitch />
+      </Group>
     </Section>
   );
 }

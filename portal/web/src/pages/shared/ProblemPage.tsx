@@ -21,8 +21,8 @@ export default function ProblemPage() {
   if (typeof e !== 'object') return <OpenPage title={text.problem.title(code)}><Skeleton h={120} /></OpenPage>;
   return (
     <OpenPage width={560} title={e.title} description={<span className="mono">{e.subcode ?? e.code}</span>}>
-      <Text size="sm">{e.meaning}</Text>
-      <Text size="sm">{e.to_do}</Text>
+      <Text size="sm" lang="en">{e.meaning}</Text>
+      <Text size="sm" lang="en">{e.to_do}</Text>
       <Stack component="dl" gap={4} m={0}>
         <Row name={text.problem.status}><span className="num">{e.status}</span></Row>
         <Row name={text.problem.retryable}>{e.retryable ? text.problem.yes : text.problem.no}</Row>

@@ -28,7 +28,7 @@ export function Sessions() {
 
 function One({ session: s }: { session: Session }) {
   const end = useWrite(() => api.DELETE('/api/v1/me/sessions/{id}', { params: { path: { id: s.id } } }), { stale: ['sessions'], done: text.account.sessionEnded });
-  const browser = s.browser === '' ? text.account.sessionUnknown : s.browser;
+  const browser = s.browser === '' ? text.account.sessionUnknown : text.account.sessionBrowser(s.browser);
   return (
     <Group component="li" justify="space-between" wrap="nowrap">
       <div>

@@ -19,7 +19,7 @@ const minPassword = 12;
 export default function Welcome() {
   const [params] = useSearchParams();
   const navigate = useNavigate();
-  const [{ token, vendor }] = useState(() => ({ token: params.get('token') ?? '', vendor: params.get('vendor_id') }));
+  const [{ token, vendor, query }] = useState(() => ({ token: params.get('token') ?? '', vendor: params.get('vendor_id'), query: params.toString() }));
   const other = useSession().data?.user;
   const [password, setPassword] = useState('');
   const [touched, setTouched] = useState(false);
@@ -56,7 +56,7 @@ export default function Welcome() {
   const short = touched && password.length < minPassword ? text.welcome.tooShort : undefined;
   const over = set.error?.field('token') !== undefined;
   return (
-    <OpenPage title={text.welcome.title} description={text.welcome.text}>
+    <OpenPage title={text.welcome.title} description={text.welcome.text} query={query}>
       {other !== undefined && <Alert variant="outline" color="yellow" icon={<IconUserCircle />}>{text.welcome.loggedIn(other.name, other.email)}</Alert>}
       <form onSubmit={submit} noValidate>
         <Stack gap="md">
