@@ -154,9 +154,7 @@ var germanDetails = []phrase{
 	{"must be the id of this tenant, to confirm that it is meant: %s", "muss zur Bestätigung die ID dieses Mandanten sein: %s"},
 	{"must be success or the code of a refusal", "muss „success“ oder der Code einer Abweisung sein"},
 	{"must be asc (oldest first) or desc (newest first)", "muss asc (älteste zuerst) oder desc (neueste zuerst) sein"},
-	{"by hour, a reply covers at most %d hours", "stundenweise sind höchstens %s Stunden möglich"},
-	{"by day, a reply covers at most %d days", "tageweise sind höchstens %s Tage möglich"},
-	{"by month, a reply covers at most %d months", "monatsweise sind höchstens %s Monate möglich"},
+	{"by %s, a reply covers at most %d %ss", "je %s sind höchstens %s Werte möglich"},
 	{"a heat map covers at most %d days", "Spitzenzeiten gibt es für höchstens %s Tage"},
 
 	// Webhooks.
@@ -191,6 +189,7 @@ var germanDetails = []phrase{
 	{"must be a string, or null for a contract without an end", "muss ein Tag sein oder für einen unbefristeten Vertrag leer bleiben"},
 	{"has at most %d characters of text", "darf höchstens %s Zeichen lang sein"},
 	{"is no state of a license", "ist kein Status einer Lizenz"},
+	{"must be %s with %s", "muss %s sein (bei %s)"},
 	{"must be left out with %s", "muss bei %s entfallen"},
 	{"specify what to search for", "geben Sie an, wonach Sie suchen"},
 	{"send this, tenant_id or name", "geben Sie CRM-Konto, Mandanten-ID oder Name an"},
@@ -215,6 +214,8 @@ var germanDetails = []phrase{
 	{"there is no such record: GET /api/v1/billing/overage/records lists them", "diesen Eintrag gibt es nicht"},
 
 	// Operators.
+	{"nothing is served at this path of the admin address", "unter dieser Adresse gibt es nichts"},
+	{"must be the id of a license group, from 1", "muss die Nummer einer Lizenzgruppe sein, ab 1"},
 	{"no such group", "diese Gruppe gibt es nicht"},
 	{"no such license group", "diese Lizenzgruppe gibt es nicht"},
 	{"send Authorization: Bearer <admin token>", "melden Sie sich mit einem Betreiber-Token an"},
@@ -238,5 +239,5 @@ var germanDetails = []phrase{
 var germanArguments = map[string]string{
 	"generated": "erstellt", "waiting_for_tenant": "noch ohne Mandant", "provisioned": "bereitgestellt", "active": "aktiv",
 	"suspended": "gesperrt", "revoked": "widerrufen", "expired": "abgelaufen", "pending_verification": "noch nicht bestätigt",
-	"user": "Benutzer", "host": "Host", "project": "Projekt", "group": "Gruppe",
+	"user": "Benutzer", "host": "Host", "project": "Projekt", "group": "Gruppe", "hour": "Stunde", "day": "Tag", "month": "Monat",
 }

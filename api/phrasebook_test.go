@@ -25,6 +25,8 @@ var forPrograms = []string{
 // programsOnly are the beginnings of such refusals in other files.
 var programsOnly = []string{
 	"this requires a user's session", "the cookie counts only", "the API key is not valid", "this key is only for",
+	`may only be "linearizable"`, "that is not a ticket's id", "7: PUT it here", "7: start with GET",
+	"must be a record's sequence", "can't be set together with email", "is for one person",
 }
 
 var sevens = strings.NewReplacer("%s", "7", "%d", "7", "%q", "7")
@@ -83,8 +85,9 @@ func TestProblemsHaveGerman(t *testing.T) {
 		inspect(t, func(n ast.Node) bool {
 			english := sampleText(detailArgument(n))
 			if strings.Contains(strings.Trim(english, "7:; "), " ") && !slices.ContainsFunc(programsOnly, func(p string) bool { return strings.HasPrefix(english, p) }) {
-				_, ok := book.find(english)
-				assert.True(t, ok, "%s: %q needs its German in details_de.go", file, english)
+				if _, ok := book.find(english); !ok {
+					t.Errorf("%s: %q needs its German in details_de.go", file, english)
+				}
 			}
 			return true
 		}, file)
