@@ -48,6 +48,7 @@ var germanWords = map[cloudlicenses.Why]string{
 	cloudlicenses.WhyFingerprintMissing:  "diesen Fingerabdruck gibt es nicht",
 	cloudlicenses.WhyAlertMissing:        "diese Warnung gibt es nicht",
 	cloudlicenses.WhyUnsigned:            "Nachrichten an diesen Endpunkt werden nicht signiert, daher hat er keinen Signaturschlüssel",
+	cloudlicenses.WhyAlertsOnly:          "Slack und PagerDuty erhalten nur Warnungen und keine Testereignisse",
 	cloudlicenses.WhyTokenMissing:        "es gibt kein Betreiber-Token mit diesem Namen",
 	cloudlicenses.WhyPasskeyMissing:      "Sie haben keinen solchen Passkey",
 
