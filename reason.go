@@ -116,6 +116,11 @@ const (
 	WhyLinkMissing         Why = "link_missing"
 	WhyLicenseMissing      Why = "license_missing"
 	WhyPriceChanged        Why = "price_changed"
+	WhyLicenseChanged      Why = "license_changed"
+	WhyRequestMissing      Why = "request_missing"
+	WhyRequestOver         Why = "request_over"
+	WhyVendorAway          Why = "vendor_away"
+	WhySeatsUnchanged      Why = "seats_unchanged"
 	WhyRecordsGone         Why = "records_gone"
 	WhyProductMissing      Why = "product_missing"
 	WhyKeyMissing          Why = "key_missing"
@@ -170,7 +175,8 @@ const (
 	WhyClientCAsFull       Why = "client_cas_full" // how many there may be
 	WhyDeliveriesWait      Why = "deliveries_wait"
 	WhyNoticesWait         Why = "notices_wait"
-	WhyLicensesWait        Why = "licenses_wait" // how many may wait
+	WhyRequestedTooOften   Why = "requested_too_often" // how often a day it may be
+	WhyLicensesWait        Why = "licenses_wait"       // how many may wait
 	WhyRegistrationsWait   Why = "registrations_wait"
 	WhyActionsWait         Why = "actions_wait"
 	WhyTooManyTries        Why = "too_many_tries"

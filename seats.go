@@ -41,6 +41,13 @@ const (
 	MaxSharing = 1000
 	// MaxSSOGroups bounds the groups that are kept of a user's log-in; the rest are ignored.
 	MaxSSOGroups = 500
+
+	// MaxSeatRequestsADay bounds how often a vendor is asked about one license (422), and
+	// MaxSeatRequestsListed the requests in a list, which has the open ones first.
+	MaxSeatRequestsADay   = 10
+	MaxSeatRequestsListed = 5000
+	// WatchLife is how long a user waits for a mail about a license's next free seat.
+	WatchLife = 7 * 24 * time.Hour
 )
 
 // Share says whose leases of a license share their seats.

@@ -79,7 +79,7 @@ func routeTable() []route {
 		{"GET", "/", "welcome", everywhere, 0, (*call).serveWelcome, 0, 0},
 	}, userRoutes(), lifeRoutes(), keyRoutes(), clientCARoutes(), auditRoutes(), webhookRoutes(), ssoRoutes(), vendorRoutes(), vendorLicenseRoutes(), customerRoutes(), linkedVendorRoutes(),
 		costRoutes(), billingRoutes(), invoiceRoutes(), analyticsRoutes(), eventRoutes(), fingerprintRoutes(), alertRoutes(), recordRoutes(), vendorMonthRoutes(), metricsRoutes(),
-		queueRoutes(), seatRuleRoutes())
+		queueRoutes(), seatRequestRoutes(), freeSeatRoutes(), rightSizeRoutes(), seatRuleRoutes())
 }
 
 // router finds routes by path.

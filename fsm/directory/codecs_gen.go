@@ -727,8 +727,8 @@ func (z *AdvanceMove) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *AmendLicense) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 4
-	o = append(o, 0x94)
+	// array header, size 5
+	o = append(o, 0x95)
 	o = msgp.AppendString(o, string(z.VendorID))
 	o = msgp.AppendString(o, string(z.ID))
 	o = msgp.AppendUint32(o, uint32(z.Fields))
@@ -737,6 +737,7 @@ func (z *AmendLicense) MarshalMsg(b []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Terms")
 		return
 	}
+	o = msgp.AppendUint64(o, z.Revision)
 	return
 }
 
@@ -748,41 +749,66 @@ func (z *AmendLicense) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err)
 		return
 	}
-	if zb0001 != 4 {
-		err = msgp.ArrayError{Wanted: 4, Got: zb0001}
-		return
-	}
-	{
-		var zb0002 string
-		zb0002, bts, err = msgp.ReadStringBytes(bts)
+	for zb0001 > 0 {
+		{
+			var zb0002 string
+			zb0002, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "VendorID")
+				return
+			}
+			z.VendorID = cloudlicenses.VendorID(zb0002)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		{
+			var zb0003 string
+			zb0003, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "ID")
+				return
+			}
+			z.ID = cloudlicenses.LicenseID(zb0003)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		{
+			var zb0004 uint32
+			zb0004, bts, err = msgp.ReadUint32Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Fields")
+				return
+			}
+			z.Fields = license.AmendFields(zb0004)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		bts, err = z.Terms.UnmarshalMsg(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "VendorID")
+			err = msgp.WrapError(err, "Terms")
 			return
 		}
-		z.VendorID = cloudlicenses.VendorID(zb0002)
-	}
-	{
-		var zb0003 string
-		zb0003, bts, err = msgp.ReadStringBytes(bts)
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Revision, bts, err = msgp.ReadUint64Bytes(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "ID")
+			err = msgp.WrapError(err, "Revision")
 			return
 		}
-		z.ID = cloudlicenses.LicenseID(zb0003)
-	}
-	{
-		var zb0004 uint32
-		zb0004, bts, err = msgp.ReadUint32Bytes(bts)
-		if err != nil {
-			err = msgp.WrapError(err, "Fields")
-			return
+		if zb0001--; zb0001 == 0 {
+			break
 		}
-		z.Fields = license.AmendFields(zb0004)
-	}
-	bts, err = z.Terms.UnmarshalMsg(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Terms")
-		return
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
 	}
 	o = bts
 	return
@@ -790,7 +816,7 @@ func (z *AmendLicense) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *AmendLicense) Msgsize() (s int) {
-	s = 1 + msgp.StringPrefixSize + len(string(z.VendorID)) + msgp.StringPrefixSize + len(string(z.ID)) + msgp.Uint32Size + z.Terms.Msgsize()
+	s = 1 + msgp.StringPrefixSize + len(string(z.VendorID)) + msgp.StringPrefixSize + len(string(z.ID)) + msgp.Uint32Size + z.Terms.Msgsize() + msgp.Uint64Size
 	return
 }
 

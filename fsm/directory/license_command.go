@@ -186,12 +186,14 @@ type LicenseFailed struct {
 
 // AmendLicense changes terms, effective immediately. The currency can't be changed.
 //
-//msgp:tuple AmendLicense
+//msgp:vartuple AmendLicense
 type AmendLicense struct {
 	VendorID cloudlicenses.VendorID
 	ID       cloudlicenses.LicenseID
 	Fields   license.AmendFields
 	Terms    license.Contract
+	// Revision is the one that the terms were worked out from, which must still be the license's; 0: any.
+	Revision uint64 `since:"2"`
 }
 
 // SetLicenseStatus suspends, resumes (provisioned) or revokes a license.

@@ -38,6 +38,9 @@ func (s *state) amendLicense(c *AmendLicense) *LicenseResult {
 		s.delayRaise(l, &terms)
 	}
 	if terms != l.Terms {
+		if c.Revision != 0 && c.Revision != l.Revision {
+			return refuseLicense(cloudlicenses.InvalidField, cloudlicenses.WhyLicenseChanged.In("license_revision"))
+		}
 		if refusal := s.refuseAmendment(l, &terms); refusal != nil {
 			return refusal
 		}

@@ -11,6 +11,7 @@ package license
 //msgp:shim AmendFields as:uint32 using:uint32/AmendFields mode:cast
 //msgp:shim Changed as:uint8 using:uint8/Changed mode:cast
 //msgp:shim RatePolicy as:uint8 using:uint8/RatePolicy mode:cast
+//msgp:shim RequestStatus as:string using:string/RequestStatus mode:cast
 //msgp:shim Restricted as:uint8 using:uint8/Restricted mode:cast
 //msgp:shim RuleParts as:uint8 using:uint8/RuleParts mode:cast
 //msgp:shim RuleKind as:string using:string/RuleKind mode:cast

@@ -82,6 +82,12 @@ func (s *state) hashTenant(h *stateHasher, t *tenant) {
 		if l.recent != nil {
 			h.people(l.recent)
 		}
+		if r := t.seatRequests[l]; r != nil {
+			h.add(r)
+		}
+		if l.watchers != nil {
+			h.add(l.watchers)
+		}
 	}
 	for _, k := range t.keyByNumber {
 		h.add(&k.Key)

@@ -35,6 +35,8 @@ const (
 	prefixNamed       = 'x' // tenant(4) number(8): namedRecord
 	prefixMeter       = 'z' // tenant(4) number(8): meterRecord
 	prefixHold        = '1' // tenant(4) number(8): holdRecord
+	prefixSeatRequest = '?' // tenant(4) license(4): SeatRequest, the latest
+	prefixWatchers    = '!' // tenant(4) license(4): Watchers
 	prefixLease       = 'L' // tenant(4) lease(8): leaseRecord, live
 	prefixEnded       = 'E' // hour(4) tenant(4) lease/64(8): leaseRecords, ended in that hour: a list
 	prefixCredit      = 'C' // tenant(4) credit(8): creditRecord
@@ -109,6 +111,8 @@ var recordKinds = []recordKind{
 	{prefix: prefixNamed, tenantAt: 1, sealed: true, load: (*loader).named},
 	{prefix: prefixMeter, tenantAt: 1, sealed: true, load: (*loader).meter},
 	{prefix: prefixHold, tenantAt: 1, sealed: true, load: (*loader).hold},
+	{prefix: prefixSeatRequest, tenantAt: 1, sealed: true, load: (*loader).seatRequest},
+	{prefix: prefixWatchers, tenantAt: 1, sealed: true, load: (*loader).watchers},
 	{prefix: prefixLease, tenantAt: 1, sealed: true, load: (*loader).lease},
 	{prefix: prefixEnded, tenantAt: 5, sealed: true}, // of the latest, finish loads the intents
 	{prefix: prefixCredit, tenantAt: 1, sealed: true, load: (*loader).credit},

@@ -75,6 +75,7 @@ type Machine struct {
 	keyBytes  []byte
 	audited   []*tenant // tenants with audit records in this entry
 	stirred   []*pool   // whose queues are served at the end of this command
+	watched   []*pool   // stirred, and with watchers; may have repetitions
 	blocks    [][]byte  // free buffers for audit blocks
 	replySize int       // average size of a result in the previous entry
 }
@@ -171,6 +172,9 @@ func (m *Machine) applyLocked(index uint64, stampMillis int64, commands [][]byte
 		}
 		if len(m.stirred) > 0 && err == nil {
 			m.serveQueues()
+		}
+		if len(m.watched) > 0 && err == nil {
+			m.tellWatchers()
 		}
 		if err != nil {
 			// The entry is half applied: none of it may reach the disk.

@@ -136,6 +136,7 @@ func (m *Machine) revise(t *tenant, l *pool, next *license.License, vendor strin
 	}
 	price := m.priceChange(&before, &l.License)
 	m.licenseEvent(t, cloudlicenses.EventLicenseAmended, &l.License, price)
+	m.answerRequest(l, vendor)
 	raised := l.CommitFeeMinor > before.CommitFeeMinor || l.OverageFeeMinor > before.OverageFeeMinor
 	if price != nil && raised && l.Status != cloudlicenses.LicenseRevoked {
 		m.mailRaise(t, &l.License, vendor, price)

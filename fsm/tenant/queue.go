@@ -95,8 +95,12 @@ func (m *Machine) keepFor(lic *pool, h *hold, q *quote, kept *ahead) {
 	}
 }
 
-// stir notes that tickets of a pool may be served now. That happens at the end of the command.
+// stir notes that tickets of a pool may be served now, or its watchers told. That happens at the end of the
+// command.
 func (m *Machine) stir(lic *pool) {
+	if lic.watchers != nil {
+		m.watched = append(m.watched, lic)
+	}
 	if st := lic.seating; st != nil && len(st.waiting) > 0 && !st.stirred {
 		st.stirred = true
 		m.stirred = append(m.stirred, lic)

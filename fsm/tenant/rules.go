@@ -43,6 +43,7 @@ func (m *Machine) applyRules(t *tenant, r *license.SetRules) (*license.Ack, erro
 		seen[subject] = true
 	}
 	t.rules = r.Over(&t.rules)
+	m.stirWatched(t)
 	m.state.touchTenant(t)
 	m.entry = license.Audit{Action: actionSettings, Result: resultSuccess, Actor: actor, Address: r.By.Address}
 	m.recordAudit(t)

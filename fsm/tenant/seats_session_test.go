@@ -16,6 +16,14 @@ import (
 func seatSamples() []sample {
 	return []sample{
 		{"OpLeaveQueue", license.OpLeaveQueue.Op, true, &license.LeaveQueue{Caller: sampleCaller(), Intent: []byte("0123456789abcdef")}},
+		{"OpRequestSeats", license.OpRequestSeats.Op, true, &license.RequestSeats{By: platform, ID: "request-1", LicenseID: sampleLicense().ID, CommitQty: 8, Note: "n"}},
+		{"OpDeclineRequest", license.OpDeclineRequest.Op, true, &license.DeclineRequest{VendorID: "vector", VendorName: "Vector", LicenseID: sampleLicense().ID, ID: "request-1", Answer: "a"}},
+		{"OpWithdrawRequest", license.OpWithdrawRequest.Op, true, &license.WithdrawRequest{By: platform, LicenseID: sampleLicense().ID, ID: "request-1"}},
+		{"OpAnnounceRequest", license.OpAnnounceRequest.Op, true, &license.AnnounceRequest{Company: "Acme", Request: license.SeatRequest{
+			ID: "request-1", LicenseID: "lic-1", VendorID: "vector", ProductName: "CAD", Status: license.RequestOpen, BeforeQty: 5, CommitQty: 8, Note: "n",
+			AskedBy: "ann@acme.example", AskedMillis: 1, OfDay: 2, AnsweredMillis: 3, GrantedQty: 7, Answer: "a",
+		}}},
+		{"OpWatchSeats", license.OpWatchSeats.Op, true, &license.WatchSeats{By: platform, LicenseID: "lic-1", Off: true}},
 		{"OpGroup", license.OpGroup.Op, true, &license.PutGroup{By: platform, Group: license.Group{
 			Name: "adas", Users: []string{"alice"}, Hosts: []string{"hil-*"}, EmailDomains: []string{"acme.example"}, SSOGroups: []string{"cae"},
 		}}},
@@ -30,6 +38,8 @@ func seatSamples() []sample {
 func seatQuerySamples() []sample {
 	return []sample{
 		{"QueryQueue", license.QueryQueue.Op, true, &license.ListQueue{Intent: intentOf("a"), LicenseID: "lic-1", Cursor: "7", Limit: 50}},
+		{"QuerySeatRequests", license.QuerySeatRequests.Op, true, &license.ListSeatRequests{VendorID: "vector", LicenseID: "lic-1"}},
+		{"QueryFreeSeats", license.QueryFreeSeats.Op, true, &license.ListFreeSeats{UserID: "user-1", ID: "lic-1", Cursor: "lic-0", Limit: 50}},
 		{"QuerySeatRules", license.QuerySeatRules.Op, true, &license.ListByName{Name: "cad", Cursor: "a", Limit: 50}},
 		{"QueryGroups", license.QueryGroups.Op, true, &license.ListByName{Name: "adas", Cursor: "a", Limit: 50}},
 		{"QueryNamedUsers", license.QueryNamedUsers.Op, true, &license.ListByName{Name: "lic-1"}},

@@ -86,6 +86,7 @@ type tenant struct {
 	products        map[cloudlicenses.ProductID][]*pool // in order of creation
 	licenseByNumber []*pool                             // [number − 1]
 	licenseOrder    []*pool                             // by id
+	seatRequests    map[*pool]*license.SeatRequest      // the latest of each license
 
 	keyByHash   map[[32]byte]*key // also guarded by admission
 	keyByID     map[cloudlicenses.KeyID]*key
@@ -141,6 +142,8 @@ type pool struct {
 	taken   takenRecord // charges reversed in a month
 	recent  *recent     // nil: never used
 	seating *seating    // nil: it has only ever had plain leases
+
+	watchers *license.Watchers // nil: nobody waits for a mail about a free seat
 
 	minClient   *minClientVersion     // nil: any client library
 	constraint  *license.VersionRange // nil: any version

@@ -1,0 +1,86 @@
+package license
+
+import (
+	"github.com/cloudlicenses/cloudlicenses"
+)
+
+// The messages about free seats, and the users who want to be told of one.
+var (
+	OpWatchSeats   = Command[WatchSeats, WatchResult]{Op: 199, Since: 2}
+	QueryFreeSeats = Query[ListFreeSeats, FreeSeatsPage]{Op: 199, Since: 2}
+)
+
+// MailSeatFree is the kind of mail that ends a watch.
+const MailSeatFree = MailPrefix + "seat_free"
+
+// WatchSeats has a user mailed once when a license has a free seat, or with Off not any more. If it has one
+// now, nothing is watched.
+//
+//msgp:tuple WatchSeats
+type WatchSeats struct {
+	By        By
+	LicenseID cloudlicenses.LicenseID
+	Off       bool
+}
+
+// FreeSeats says what anybody could check out of a license in force now.
+//
+//msgp:tuple FreeSeats
+type FreeSeats struct {
+	LicenseID   cloudlicenses.LicenseID
+	VendorID    cloudlicenses.VendorID
+	ProductID   cloudlicenses.ProductID
+	ProductName string
+	InUse       int64
+	Waiting     int64 // tickets
+	Commit      int64 // free committed seats
+	Overage     int64 // free overage seats, if the tenant's rules allow one
+	// WatchedMillis is when the watch of the user who asks ends; 0: there is none.
+	WatchedMillis int64
+}
+
+// WatchResult holds a license's free seats after a change of a watch, or the reason for a refusal.
+//
+//msgp:tuple WatchResult
+type WatchResult struct {
+	Code   cloudlicenses.Code
+	Detail string
+	Seats  FreeSeats
+}
+
+// Refusal implements fsm.Result.
+func (r *WatchResult) Refusal() (cloudlicenses.Code, string) { return r.Code, r.Detail }
+
+// ListFreeSeats lists the licenses in force after Cursor, in order of id.
+//
+//msgp:tuple ListFreeSeats
+type ListFreeSeats struct {
+	UserID cloudlicenses.UserID    // whose watches are shown
+	ID     cloudlicenses.LicenseID // empty: all
+	Cursor string
+	Limit  int64
+}
+
+// FreeSeatsPage is a page of licenses; Next is empty on the last page.
+//
+//msgp:tuple FreeSeatsPage
+type FreeSeatsPage struct {
+	Code  cloudlicenses.Code
+	Items []FreeSeats
+	Next  string
+}
+
+// Watchers is the record of the users who watch a license.
+//
+//msgp:tuple Watchers
+type Watchers struct {
+	Users []Watcher // oldest first
+}
+
+// Watcher is a user who watches a license until a time in Unix milliseconds.
+//
+//msgp:tuple Watcher
+type Watcher struct {
+	UserID      cloudlicenses.UserID
+	UntilMillis int64
+}

@@ -1,0 +1,226 @@
+package tenant
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"unicode/utf8"
+
+	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+)
+
+func init() {
+	handle(license.OpRequestSeats, (*Machine).applyRequestSeats)
+	handle(license.OpWithdrawRequest, (*Machine).applyWithdrawRequest)
+	handle(license.OpDeclineRequest, (*Machine).applyDeclineRequest)
+	handle(license.OpAnnounceRequest, (*Machine).applyAnnounceRequest)
+	answer(license.QuerySeatRequests, (*question).seatRequests)
+}
+
+// Actions in audit records. That a request is granted shows as the license's amendment.
+const (
+	actionRequestSeats    = "seats.request"
+	actionWithdrawRequest = "seats.withdraw"
+	actionDeclineRequest  = "seats.decline"
+)
+
+// seatRequestMail is the JSON payload of mail.seat_request and mail.seat_answer.
+type seatRequestMail struct {
+	TenantURL  string                  `json:"tenant_url"`
+	UserID     cloudlicenses.UserID    `json:"user_id"`
+	Email      string                  `json:"email"`
+	Name       string                  `json:"name"`
+	Party      string                  `json:"party"` // the customer or the vendor
+	LicenseID  cloudlicenses.LicenseID `json:"license_id"`
+	Product    string                  `json:"product_name"`
+	Status     license.RequestStatus   `json:"status"`
+	BeforeQty  int64                   `json:"commit_qty_before"`
+	CommitQty  int64                   `json:"commit_qty"`
+	GrantedQty int64                   `json:"granted_commit_qty,omitempty"`
+	AskedBy    string                  `json:"asked_by"`
+	Message    string                  `json:"message,omitempty"`
+	Currency   cloudlicenses.Currency  `json:"currency,omitempty"`
+	CommitFee  json.Number             `json:"commit_fee_monthly,omitempty"`
+	From       string                  `json:"from,omitempty"` // the day from which a raised fee counts
+}
+
+func refusedRequest(code cloudlicenses.Code, detail string) *license.SeatRequestResult {
+	return &license.SeatRequestResult{Code: code, Detail: detail}
+}
+
+// over reports whether a license has ended for good.
+func (l *pool) over(clock int64) bool {
+	return l.Status == cloudlicenses.LicenseRevoked || l.ended(clock)
+}
+
+// shownRequest returns a license's request, which ends with the license; without one its ID is empty.
+func (s *state) shownRequest(l *pool) (r license.SeatRequest) {
+	if kept := l.tenant.seatRequests[l]; kept != nil {
+		r = *kept
+	}
+	if r.Status == license.RequestOpen && l.over(s.clock) {
+		r.Status = license.RequestClosed
+	}
+	return r
+}
+
+func (m *Machine) storeRequest(l *pool, r license.SeatRequest) *license.SeatRequestResult {
+	setIn(&l.tenant.seatRequests, l, &r)
+	m.put(key44(nil, prefixSeatRequest, l.tenant.number, l.number), &r)
+	return &license.SeatRequestResult{Request: r}
+}
+
+func (m *Machine) auditRequest(action string, l *pool, actor, address string) {
+	m.entry = license.Audit{Action: action, Result: resultSuccess, LicenseID: l.ID, ProductID: l.ProductID, Actor: actor, Address: address}
+	m.recordAudit(l.tenant)
+}
+
+func (m *Machine) applyRequestSeats(t *tenant, p *license.RequestSeats) (*license.SeatRequestResult, error) {
+	_, actor, code := m.asker(t, &p.By, cloudlicenses.ActManageSettings)
+	l, now := t.licenses[p.LicenseID], m.state.clock
+	switch {
+	case code != cloudlicenses.OK:
+		return refusedRequest(code, ""), nil
+	case l == nil:
+		return refusedRequest(cloudlicenses.NotFound, ""), nil
+	case cloudlicenses.ValidateID(p.ID) != nil:
+		return refusedRequest(cloudlicenses.InvalidField, cloudlicenses.WhyNotAnID.In("request_id")), nil
+	case p.CommitQty < 0 || p.CommitQty > cloudlicenses.MaxSeats:
+		return refusedRequest(cloudlicenses.InvalidField, cloudlicenses.WhyOutOfRange.In("commit_qty", 0, cloudlicenses.MaxSeats)), nil
+	case utf8.RuneCountInString(p.Note) > cloudlicenses.MaxNoticeMessage:
+		return refusedRequest(cloudlicenses.InvalidField, cloudlicenses.WhyTooLong.In("note")), nil
+	}
+	last, today := m.state.shownRequest(l), int64(0)
+	if last.AskedMillis/millisPerDay == now/millisPerDay {
+		today = last.OfDay
+	}
+	switch {
+	case last.ID == p.ID, last.Status == license.RequestOpen && last.CommitQty == p.CommitQty && last.Note == p.Note:
+		return &license.SeatRequestResult{Request: last}, nil
+	case l.over(now):
+		return refusedRequest(cloudlicenses.LicenseNotActive, l.whyInactive(now)), nil
+	case p.CommitQty == l.CommitQty:
+		return refusedRequest(cloudlicenses.InvalidField, cloudlicenses.WhySeatsUnchanged.In("commit_qty")), nil
+	case today >= cloudlicenses.MaxSeatRequestsADay:
+		return refusedRequest(cloudlicenses.InvalidField, cloudlicenses.WhyRequestedTooOften.Text(cloudlicenses.MaxSeatRequestsADay)), nil
+	}
+	m.auditRequest(actionRequestSeats, l, actor, p.By.Address)
+	return m.storeRequest(l, license.SeatRequest{
+		ID: p.ID, LicenseID: l.ID, VendorID: l.VendorID, ProductName: cmp.Or(l.ProductName, string(l.ProductID)), Status: license.RequestOpen,
+		BeforeQty: l.CommitQty, CommitQty: p.CommitQty, Note: p.Note, AskedBy: actor, AskedMillis: now, OfDay: today + 1,
+	}), nil
+}
+
+func (m *Machine) applyWithdrawRequest(t *tenant, p *license.WithdrawRequest) (*license.SeatRequestResult, error) {
+	_, actor, code := m.asker(t, &p.By, cloudlicenses.ActManageSettings)
+	l := t.licenses[p.LicenseID]
+	switch {
+	case code != cloudlicenses.OK:
+		return refusedRequest(code, ""), nil
+	case t.seatRequests[l] == nil:
+		return refusedRequest(cloudlicenses.NotFound, cloudlicenses.WhyRequestMissing.Text()), nil
+	}
+	r := m.state.shownRequest(l)
+	if r.Status != license.RequestOpen || p.ID != "" && p.ID != r.ID {
+		return &license.SeatRequestResult{Request: r}, nil
+	}
+	r.Status, r.AnsweredMillis = license.RequestWithdrawn, m.state.clock
+	m.auditRequest(actionWithdrawRequest, l, actor, p.By.Address)
+	return m.storeRequest(l, r), nil
+}
+
+func (m *Machine) applyDeclineRequest(t *tenant, p *license.DeclineRequest) (*license.SeatRequestResult, error) {
+	l := t.licenses[p.LicenseID]
+	if t.seatRequests[l] == nil || l.VendorID != p.VendorID {
+		return refusedRequest(cloudlicenses.NotFound, cloudlicenses.WhyRequestMissing.Text()), nil
+	}
+	r := m.state.shownRequest(l)
+	switch {
+	case r.ID == p.ID && r.Status == license.RequestDeclined:
+		return &license.SeatRequestResult{Request: r}, nil
+	case r.ID != p.ID || r.Status != license.RequestOpen:
+		return refusedRequest(cloudlicenses.InvalidField, cloudlicenses.WhyRequestOver.In("request_id")), nil
+	case utf8.RuneCountInString(p.Answer) > cloudlicenses.MaxNoticeMessage:
+		return refusedRequest(cloudlicenses.InvalidField, cloudlicenses.WhyTooLong.In("answer")), nil
+	}
+	r.Status, r.Answer, r.AnsweredMillis = license.RequestDeclined, p.Answer, m.state.clock
+	m.auditRequest(actionDeclineRequest, l, string(l.VendorID), "")
+	m.mailRequest(t, license.MailSeatAnswer, &r, seatRequestMail{Party: cmp.Or(p.VendorName, string(l.VendorID)), Message: r.Answer})
+	return m.storeRequest(l, r), nil
+}
+
+// answerRequest ends a license's open request if a revision has changed the committed seats, whether or
+// not the vendor had the request in mind. So a request can't outlive the number that it was about.
+func (m *Machine) answerRequest(l *pool, vendor string) {
+	r := m.state.shownRequest(l)
+	if r.Status != license.RequestOpen || l.CommitQty == r.BeforeQty {
+		return
+	}
+	r.Status, r.GrantedQty, r.AnsweredMillis = license.RequestGranted, l.CommitQty, m.state.clock
+	if (l.CommitQty > r.BeforeQty) != (r.CommitQty > r.BeforeQty) {
+		r.Status = license.RequestClosed
+	}
+	letter := seatRequestMail{Party: cmp.Or(vendor, string(l.VendorID)), Currency: l.Currency, CommitFee: amount(l.CommitFeeMinor, l.Currency)}
+	if l.Former.UntilMillis > m.state.clock && l.Former.CommitFeeMinor < l.CommitFeeMinor {
+		letter.From = day(l.Former.UntilMillis)
+	}
+	m.mailRequest(l.tenant, license.MailSeatAnswer, &r, letter)
+	m.storeRequest(l, r)
+}
+
+func (m *Machine) applyAnnounceRequest(t *tenant, p *license.AnnounceRequest) (*license.Ack, error) {
+	if _, isVendor := t.name.Vendor(); !isVendor {
+		return m.acked(cloudlicenses.InvalidField, cloudlicenses.WhyVendorsOnly.Text()), nil
+	}
+	m.mailRequest(t, license.MailSeatRequest, &p.Request, seatRequestMail{Party: p.Company, Message: p.Request.Note})
+	return m.acked(cloudlicenses.OK, ""), nil
+}
+
+// mailRequest completes a letter about a request, and sends it to an account's owners and administrators.
+func (m *Machine) mailRequest(t *tenant, kind string, r *license.SeatRequest, letter seatRequestMail) {
+	letter.TenantURL, letter.LicenseID, letter.Product, letter.Status, letter.AskedBy = t.url, r.LicenseID, r.ProductName, r.Status, r.AskedBy
+	letter.BeforeQty, letter.CommitQty, letter.GrantedQty = r.BeforeQty, r.CommitQty, r.GrantedQty
+	for _, u := range t.mailed((*user).leads) {
+		letter.UserID, letter.Email, letter.Name = u.User.ID, u.User.Email, u.User.Name
+		m.send(t, kind, mustJSON(&letter))
+	}
+}
+
+// seatRequests answers QuerySeatRequests.
+func (q *question) seatRequests(ask *license.ListSeatRequests) (*license.SeatRequests, error) {
+	var all []license.SeatRequest
+	code, err := q.read(func(v view) error {
+		for l := range v.tenant.seatRequests { // sorted below
+			if (ask.VendorID == "" || ask.VendorID == l.VendorID) && (ask.LicenseID == "" || ask.LicenseID == l.ID) {
+				all = append(all, v.state.shownRequest(l))
+			}
+		}
+		return nil
+	})
+	slices.SortFunc(all, func(a, b license.SeatRequest) int { return license.CompareRequests(&a, &b) })
+	return &license.SeatRequests{Code: code, Items: all[:min(len(all), cloudlicenses.MaxSeatRequestsListed)]}, err
+}
+
+// poolOf returns the license that a record's key names after its tenant.
+func (l *loader) poolOf(key []byte) (*pool, error) {
+	t, number, err := l.keyNumbers(key, 9)
+	if err != nil {
+		return nil, err
+	}
+	if number == 0 || int(number) > len(t.licenseByNumber) {
+		return nil, fmt.Errorf("no license %d", number)
+	}
+	return t.licenseByNumber[number-1], nil
+}
+
+func (l *loader) seatRequest(key, value []byte) error {
+	lic, err := l.poolOf(key)
+	if err != nil {
+		return err
+	}
+	r := &license.SeatRequest{}
+	setIn(&lic.tenant.seatRequests, lic, r)
+	return decode(r, value)
+}

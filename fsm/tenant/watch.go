@@ -1,0 +1,165 @@
+package tenant
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+)
+
+// A user who finds no seat can watch the license. The command that frees one mails everybody who does, and
+// ends their watches. No seat is kept for them: that is what the queue is for.
+
+func init() {
+	handle(license.OpWatchSeats, (*Machine).applyWatchSeats)
+	answer(license.QueryFreeSeats, (*question).freeSeats)
+}
+
+// seatFreeMail is the JSON payload of mail.seat_free.
+type seatFreeMail struct {
+	TenantURL string                  `json:"tenant_url"`
+	UserID    cloudlicenses.UserID    `json:"user_id"`
+	Email     string                  `json:"email"`
+	Name      string                  `json:"name"`
+	LicenseID cloudlicenses.LicenseID `json:"license_id"`
+	Product   string                  `json:"product_name"`
+	Overage   bool                    `json:"overage"` // no committed seat is free
+}
+
+// freeSeats returns what somebody whom no rule names could check out of a license in force, and until when a
+// user watches it.
+func (s *state) freeSeats(l *pool, id cloudlicenses.UserID) license.FreeSeats {
+	free := license.FreeSeats{
+		LicenseID: l.ID, VendorID: l.VendorID, ProductID: l.ProductID, ProductName: cmp.Or(l.ProductName, string(l.ProductID)), InUse: l.seats.InUse(),
+	}
+	taken := l.seats
+	if st := l.seating; st != nil {
+		free.Waiting = int64(len(st.waiting))
+		taken = l.takenFrom(&fit{}, nil, &ahead{
+			commit: free.Waiting > 0, overage: slices.ContainsFunc(st.waiting, func(h *hold) bool { return h.AllowOverage }),
+		})
+	}
+	room := taken.Available(l.entitlement())
+	free.Commit = min(room, max(0, l.CommitQty-taken.Commit))
+	if !l.tenant.rules.DenyOverage && !s.capped(l) {
+		free.Overage = min(room-free.Commit, max(0, l.entitlement().OverageCapacity()-taken.Overage))
+	}
+	if l.watchers != nil {
+		for _, w := range l.watchers.Users {
+			if w.UserID == id && w.UntilMillis > s.clock {
+				free.WatchedMillis = w.UntilMillis
+			}
+		}
+	}
+	return free
+}
+
+// capped reports whether a cap on a license refuses another overage use. Its counters may be of an earlier month.
+func (s *state) capped(l *pool) bool {
+	if len(l.tenant.rules.Caps) == 0 {
+		return false
+	}
+	now := *l
+	now.usage, _ = s.usageIn(l, grainMonth, s.now[grainMonth].number)
+	return s.capPassed(l.tenant, &key{}, &now, 1)
+}
+
+func (m *Machine) applyWatchSeats(t *tenant, p *license.WatchSeats) (*license.WatchResult, error) {
+	u, _, code := m.asker(t, &p.By, cloudlicenses.ActViewLeases)
+	l, now := t.licenses[p.LicenseID], m.state.clock
+	switch {
+	case code != cloudlicenses.OK:
+		return &license.WatchResult{Code: code}, nil
+	case u == nil:
+		return &license.WatchResult{Code: cloudlicenses.ForbiddenRole}, nil
+	case l == nil:
+		return &license.WatchResult{Code: cloudlicenses.NotFound}, nil
+	case !p.Off && !l.inForce(now):
+		return &license.WatchResult{Code: cloudlicenses.LicenseNotActive, Detail: l.whyInactive(now)}, nil
+	}
+	var users []license.Watcher
+	if l.watchers != nil {
+		users = slices.DeleteFunc(slices.Clone(l.watchers.Users), func(w license.Watcher) bool {
+			return w.UserID == u.User.ID || w.UntilMillis <= now || t.users.byID[w.UserID] == nil
+		})
+	}
+	if free := m.state.freeSeats(l, ""); !p.Off && free.Commit+free.Overage == 0 {
+		users = append(users, license.Watcher{UserID: u.User.ID, UntilMillis: now + cloudlicenses.WatchLife.Milliseconds()})
+	}
+	m.setWatchers(l, users)
+	return &license.WatchResult{Seats: m.state.freeSeats(l, u.User.ID)}, nil
+}
+
+func (m *Machine) setWatchers(l *pool, users []license.Watcher) {
+	at := key44(nil, prefixWatchers, l.tenant.number, l.number)
+	switch {
+	case len(users) > 0:
+		l.watchers = &license.Watchers{Users: users}
+		m.put(at, l.watchers)
+	case l.watchers != nil:
+		l.watchers = nil
+		m.store.Delete(at)
+	}
+}
+
+// tellWatchers looks at the watched licenses that a command has stirred. It runs after the queues are served.
+func (m *Machine) tellWatchers() {
+	s := m.state
+	for _, l := range m.watched {
+		t := l.tenant
+		if code, _ := t.refuseStanding(); code != cloudlicenses.OK || l.watchers == nil || s.tenants[t.name] != t || !l.inForce(s.clock) {
+			continue
+		}
+		free := s.freeSeats(l, "")
+		if free.Commit+free.Overage == 0 {
+			continue
+		}
+		for _, w := range l.watchers.Users {
+			if u := t.users.byID[w.UserID]; u != nil && u.User.Status == cloudlicenses.UserActive && w.UntilMillis > s.clock {
+				m.send(t, license.MailSeatFree, mustJSON(&seatFreeMail{
+					TenantURL: t.url, UserID: u.User.ID, Email: u.User.Email, Name: u.User.Name, LicenseID: l.ID, Product: free.ProductName, Overage: free.Commit == 0,
+				}))
+			}
+		}
+		m.setWatchers(l, nil)
+	}
+	m.watched = reuse(m.watched)
+}
+
+// stirWatched notes that a change of a tenant's rules may have freed seats.
+func (m *Machine) stirWatched(t *tenant) {
+	for _, l := range t.licenseByNumber {
+		if l.watchers != nil {
+			m.watched = append(m.watched, l)
+		}
+	}
+}
+
+// freeSeats answers QueryFreeSeats.
+func (q *question) freeSeats(ask *license.ListFreeSeats) (*license.FreeSeatsPage, error) {
+	page, limit := &license.FreeSeatsPage{}, pageSize(ask.Limit)
+	code, err := q.read(func(v view) error {
+		for _, l := range v.tenant.licenseOrder[v.tenant.licensesAfter(ask.Cursor):] {
+			if len(page.Items) == limit {
+				page.Next = string(page.Items[limit-1].LicenseID)
+				break
+			}
+			if l.inForce(v.state.clock) && (ask.ID == "" || ask.ID == l.ID) {
+				page.Items = append(page.Items, v.state.freeSeats(l, ask.UserID))
+			}
+		}
+		return nil
+	})
+	page.Code = code
+	return page, err
+}
+
+func (l *loader) watchers(key, value []byte) error {
+	lic, err := l.poolOf(key)
+	if err != nil {
+		return err
+	}
+	lic.watchers = &license.Watchers{}
+	return decode(lic.watchers, value)
+}
