@@ -72,11 +72,12 @@ export const returnPath = {
   },
 };
 
-/** The first page that the role permits, or the one before single sign-on. */
+/** The role's own page or the first that it permits, or the one before single sign-on. */
 export function Home({ definition }: { definition: SiteDefinition }) {
   const [next] = useState(returnPath.take);
   const session = useSession().data;
-  const first = definition.pages.find((p) => p.nav !== undefined && may(session, p.permission)) ?? definition.pages.find((p) => may(session, p.permission));
+  const own = definition.pages.find((p) => p.startOf !== undefined && p.startOf === session?.user?.role);
+  const first = own ?? definition.pages.find((p) => p.nav !== undefined && may(session, p.permission)) ?? definition.pages.find((p) => may(session, p.permission));
   if (next !== '/') return <Navigate replace to={next} />;
   return first === undefined ? <RestrictedPage /> : <Navigate replace to={`/${first.path}`} />;
 }

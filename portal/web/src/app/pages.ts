@@ -16,6 +16,8 @@ export interface ShellPage extends Page {
   permission?: Permission;
   /** In the navigation and the palette; missing: reached from another page. */
   nav?: { label: string; icon: Icon };
+  /** Users of this role start here instead of on the first page. */
+  startOf?: 'viewer';
 }
 
 /** Something to do at once, from the palette (Ctrl-K). */

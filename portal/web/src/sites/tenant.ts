@@ -1,4 +1,4 @@
-import { IconAdjustmentsHorizontal, IconBell, IconCoins, IconFingerprint, IconHome, IconKey, IconListSearch, IconSettings, IconLicense, IconUserPlus, IconUsers, IconWebhook } from '@tabler/icons-react';
+import { IconAdjustmentsHorizontal, IconArmchair, IconBell, IconCoins, IconFingerprint, IconHome, IconKey, IconListSearch, IconScale, IconSettings, IconLicense, IconUserPlus, IconUsers, IconWebhook } from '@tabler/icons-react';
 
 import { logInPages } from '../app/open-pages';
 import type { SiteDefinition } from '../app/pages';
@@ -10,8 +10,11 @@ export const definition: SiteDefinition = {
   open: logInPages,
   pages: [
     { path: 'home', permission: 'view_licenses', nav: { label: nav.home, icon: IconHome }, load: () => import('../pages/tenant/Home') },
+    { path: 'seats', permission: 'view_leases', startOf: 'viewer', nav: { label: nav.seats, icon: IconArmchair }, load: () => import('../pages/tenant/seats/Products') },
+    { path: 'seats/:id', permission: 'view_leases', load: () => import('../pages/tenant/seats/Holders') },
     { path: 'licenses', permission: 'view_licenses', nav: { label: nav.licenses, icon: IconLicense }, load: () => import('../pages/tenant/Licenses') },
     { path: 'licenses/:id', permission: 'view_licenses', load: () => import('../pages/tenant/License') },
+    { path: 'right-size', permission: 'view_costs', nav: { label: nav.rightSize, icon: IconScale }, load: () => import('../pages/tenant/size/RightSize') },
     { path: 'seat-rules', permission: 'view_leases', nav: { label: nav.rules, icon: IconAdjustmentsHorizontal }, load: () => import('../pages/tenant/rules/SeatRules') },
     { path: 'seat-rules/:id', permission: 'view_leases', load: () => import('../pages/tenant/rules/ProductRules') },
     { path: 'keys', permission: 'view_keys', nav: { label: nav.keys, icon: IconKey }, load: () => import('../pages/tenant/Keys') },

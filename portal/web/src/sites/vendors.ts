@@ -1,4 +1,4 @@
-import { IconBuilding, IconCertificate, IconChartBar, IconFileInvoice, IconKey, IconLayoutDashboard, IconPackage, IconPlus, IconSettings, IconUsers, IconWebhook } from '@tabler/icons-react';
+import { IconBuilding, IconCertificate, IconChartBar, IconFileInvoice, IconInbox, IconKey, IconLayoutDashboard, IconPackage, IconPlus, IconSettings, IconUsers, IconWebhook } from '@tabler/icons-react';
 
 import { logInPages } from '../app/open-pages';
 import type { SiteDefinition } from '../app/pages';
@@ -13,6 +13,7 @@ export const definition: SiteDefinition = {
     { path: 'licenses', permission: 'view_licenses', nav: { label: nav.licenses, icon: IconCertificate }, load: () => import('../pages/vendors/Licenses') },
     { path: 'licenses/new', permission: 'manage_licenses', load: () => import('../pages/vendors/GenerateLicense') },
     { path: 'licenses/:id', permission: 'view_licenses', load: () => import('../pages/vendors/License') },
+    { path: 'requests', permission: 'view_licenses', nav: { label: nav.requests, icon: IconInbox }, load: () => import('../pages/vendors/Requests') },
     { path: 'customers', permission: 'view_licenses', nav: { label: nav.customers, icon: IconBuilding }, load: () => import('../pages/vendors/Customers') },
     { path: 'customers/:id', permission: 'view_licenses', load: () => import('../pages/vendors/Customer') },
     { path: 'billing', permission: 'view_costs', nav: { label: nav.billing, icon: IconFileInvoice }, load: () => import('../pages/vendors/Billing') },

@@ -5,6 +5,8 @@ import { inLanguage } from '../language';
 const en = {
   home: 'Home',
   licenses: 'Licenses',
+  seats: 'Seats',
+  rightSize: 'Right size',
   rules: 'Seat rules',
   keys: 'API keys',
   fingerprints: 'Fingerprints',
@@ -21,6 +23,8 @@ const en = {
 const de: typeof en = {
   home: 'Start',
   licenses: 'Lizenzen',
+  seats: 'Plätze',
+  rightSize: 'Bedarf',
   rules: 'Platzregeln',
   keys: 'API-Schlüssel',
   fingerprints: 'Fingerabdrücke',

@@ -5,6 +5,7 @@ import { inLanguage } from '../language';
 const en = {
   dashboard: 'Dashboard',
   licenses: 'Licenses',
+  requests: 'Requests',
   customers: 'Customers',
   billing: 'Billing',
   analytics: 'Analytics',
@@ -22,6 +23,7 @@ const en = {
 const de: typeof en = {
   dashboard: 'Dashboard',
   licenses: 'Lizenzen',
+  requests: 'Anfragen',
   customers: 'Kunden',
   billing: 'Abrechnung',
   analytics: 'Auswertungen',

@@ -1,6 +1,7 @@
 import { Anchor, Button, Grid, Group, SimpleGrid, Stack, Text, Title } from '@mantine/core';
 import { IconArrowLeft } from '@tabler/icons-react';
-import { Link, useParams } from 'react-router';
+import { useState } from 'react';
+import { Link, useParams, useSearchParams } from 'react-router';
 
 import { api } from '../../api/client';
 import { useWrite } from '../../api/hooks';
@@ -17,48 +18,77 @@ import { ProblemAlert } from '../../parts/ProblemAlert';
 import { Restricted } from '../../parts/Restricted';
 import { StatusBadge } from '../../parts/StatusBadge';
 import { TermsCard } from '../../parts/TermsCard';
+import { useSetFilters } from '../../parts/UrlFilters';
 import { Count, Money } from '../../parts/numbers';
+import { sizeText } from '../../text/right-size';
 import { poolText, unitsText } from '../../text/seats';
 import { tenantText as text } from '../../text/tenant';
 import { LeaseTable } from './LeaseTable';
-import { LicenseUsage } from './LicenseUsage';
+import { LicenseUsage, useUsage } from './LicenseUsage';
 import { LingeringTable } from './LingeringTable';
 import { NamedUsers } from './NamedUsers';
 import { QueueTable } from './QueueTable';
 import { useCostsByLicense, useLicense, useVendorName, type License } from './data';
 import { RulesCard } from './rules/RulesCard';
+import { AskVendor } from './size/AskVendor';
+import { RequestState } from './size/RequestState';
+import { useSeatRequests, type SeatRequest } from './size/data';
 
-/** One license: its pool as it is now, who holds seats, its history and its terms. */
+/** One license: its pool as it is now, its history, who holds seats, and its terms. */
 export default function LicensePage() {
   const { id = '' } = useParams();
   const { data: license, error, refetch } = useLicense(id);
+  const requests = useSeatRequests();
+  const usage = useUsage(id);
+  // Both decide how high the top of the page is, so it waits for them, once.
+  const [shown, setShown] = useState<string>();
+  if (shown !== id && [requests, usage].every((query) => !query.isLoading || query.failureCount > 0)) setShown(id);
   return (
     <>
       <Anchor component={Link} to="/licenses" size="sm" mb="xs" display="inline-flex" style={{ alignItems: 'center', gap: 4 }}><IconArrowLeft size={14} aria-hidden />{text.license.back}</Anchor>
-      <PageHeader title={license === undefined ? id : license.product_name || license.product_id} description={license && <span className="mono">{license.license_id}</span>} />
-      {license === undefined ? (
-        error === null ? <Loading /> : <ProblemAlert title={error.status === 404 ? text.license.missing : undefined} error={error} onRetry={() => void refetch()} />
+      {license !== undefined && shown === id ? (
+        <>
+          <PageHeader title={license.product_name || license.product_id} description={<span className="mono">{license.license_id}</span>} actions={<ChangeSeats license={license} />} />
+          <Body license={license} request={requests.data?.items.find((r) => r.license_id === id)} />
+        </>
       ) : (
-        <Body license={license} />
+        <div>
+          <PageHeader title={id} />
+          {error === null ? <Loading /> : <ProblemAlert title={error.status === 404 ? text.license.missing : undefined} error={error} onRetry={() => void refetch()} />}
+        </div>
       )}
     </>
   );
 }
 
-function Body({ license }: { license: License }) {
+/** Asks the vendor for other seats. `?ask=8` opens it for eight, `?ask=` for the suggested number. */
+function ChangeSeats({ license }: { license: License }) {
+  const ask = useSearchParams()[0].get('ask');
+  const set = useSetFilters();
+  if (!useMay('manage_settings') || !['provisioned', 'suspended'].includes(license.status)) return null;
+  return (
+    <>
+      <Button variant="default" onClick={() => set({ ask: 'seats' })}>{sizeText.ask.open}</Button>
+      {ask !== null && <AskVendor id={license.license_id} product={license.product_name || license.product_id} seats={/^\d{1,9}$/.test(ask) ? Number(ask) : undefined} onClose={() => set({ ask: null })} />}
+    </>
+  );
+}
+
+function Body({ license, request }: { license: License; request: SeatRequest | undefined }) {
   return (
     <Grid gap="md">
       <Grid.Col span={{ base: 12, lg: 8 }}>
         <Stack gap="md">
           <RaisedPrice license={license} />
+          {request !== undefined && <RequestState request={request} />}
           <PoolCard license={license} />
+          <LicenseUsage license={license} />
           <Restricted to="view_leases">
             <QueueTable license={license} />
             <LeaseTable license={license} />
             <LingeringTable license={license} />
             {(license.seat_terms?.named_users ?? 0) > 0 && <NamedUsers license={license.license_id} />}
           </Restricted>
-          <LicenseUsage license={license} />
         </Stack>
       </Grid.Col>
       <Grid.Col span={{ base: 12, lg: 4 }}>
@@ -79,7 +109,7 @@ type Accepted = Pick<NonNullable<License['pricing']>, 'commit_fee_monthly' | 'ov
 /** A raise that does not count yet. */
 function RaisedPrice({ license: { license_id: id, pricing, metering } }: { license: License }) {
   const manages = useMay('manage_settings');
-  const accept = useWrite((body: Accepted) => api.POST('/api/v1/licenses/{id}/accept-price', { params: { path: { id } }, body }), { stale: ['licenses', 'costs'], done: text.license.raise.accepted });
+  const accept = useWrite((body: Accepted) => api.POST('/api/v1/licenses/{id}/accept-price', { params: { path: { id } }, body }), { stale: ['license', 'licenses', 'costs'], done: text.license.raise.accepted });
   if (pricing?.former === undefined) return null;
   const { former, currency } = pricing;
   return (

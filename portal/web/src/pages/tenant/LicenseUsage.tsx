@@ -15,14 +15,20 @@ import { unitsText } from '../../text/seats';
 import { tenantText as text } from '../../text/tenant';
 import type { License } from './data';
 
-/** What a license was used for: a chart over days that stand in the URL. */
-export function LicenseUsage({ license }: { license: License }) {
+/** A license's use over the days that stand in the URL. */
+export function useUsage(id: string) {
   const range = useRange();
-  const usage = useApi(
-    ['usage', license.license_id, range],
-    (signal) => api.GET('/api/v1/licenses/{id}/usage', { params: { path: { id: license.license_id }, query: { start_date: range.from, end_date: range.to, resolution: range.by } }, signal }),
+  return useApi(
+    ['usage', id, range],
+    (signal) => api.GET('/api/v1/licenses/{id}/usage', { params: { path: { id }, query: { start_date: range.from, end_date: range.to, resolution: range.by } }, signal }),
     { refetchInterval: 60_000 },
   );
+}
+
+/** That use as a chart, and its sums. */
+export function LicenseUsage({ license }: { license: License }) {
+  const range = useRange();
+  const usage = useUsage(license.license_id);
   const totals = usage.data?.totals;
   const pending = usage.isPending;
   return (

@@ -16,6 +16,7 @@ import { TermsCard } from '../../parts/TermsCard';
 import { When } from '../../parts/When';
 import { poolText } from '../../text/seats';
 import { vendorText as text } from '../../text/vendors';
+import { AnswerButton } from './AnswerRequest';
 import { useLicense, type License } from './data';
 import { Overage, Seats } from './license-columns';
 import { LicenseActions } from './LicenseActions';
@@ -37,7 +38,7 @@ export default function LicensePage() {
       <PageHeader
         title={license.license_id}
         description={<Group gap="sm" component="span"><span>{license.product.name} · {license.customer.name}</span><StatusBadge status={license.status} /></Group>}
-        actions={<LicenseActions license={license} />}
+        actions={<><AnswerButton license={id} /><LicenseActions license={license} /></>}
       />
       <Stack gap="md">
         <SimpleGrid cols={{ base: 1, md: 2, lg: 3 }} spacing="md">

@@ -1,0 +1,98 @@
+import { Anchor, Button, Group, Stack, Text, Title } from '@mantine/core';
+import { IconArrowLeft } from '@tabler/icons-react';
+import { useMemo } from 'react';
+import { Link, useParams } from 'react-router';
+
+import { api, type Schemas } from '../../../api/client';
+import { useList, useWrite } from '../../../api/hooks';
+import { useSession } from '../../../api/session';
+import { formatTime } from '../../../format';
+import { Clip } from '../../../parts/Clip';
+import { DataTable, type Column } from '../../../parts/DataTable';
+import { EmptyState } from '../../../parts/EmptyState';
+import { Loading } from '../../../parts/Loading';
+import { PageHeader } from '../../../parts/PageHeader';
+import { ProblemAlert } from '../../../parts/ProblemAlert';
+import { When } from '../../../parts/When';
+import { text as shared } from '../../../text/common';
+import { freeText as text } from '../../../text/free-seats';
+import { Availability, Watch, seatsMillis, useFreeSeats, type FreeSeats } from './free';
+
+type Lease = Schemas['Lease'];
+
+/** Idle seats are the easiest to get back, then those held longest. */
+function byEase(a: Lease, b: Lease): number {
+  return Number(a.idle_since === undefined) - Number(b.idle_since === undefined) || Date.parse(a.issued_at) - Date.parse(b.issued_at);
+}
+
+/** Whether a product has a free seat, and who holds the others. */
+export default function Holders() {
+  const { id = '' } = useParams();
+  const free = useFreeSeats(id);
+  const leases = useList<Lease>(['leases', 'holders', id], (page, signal) => api.GET('/api/v1/leases', { params: { query: { license_id: id, ...page } }, signal }), { refetchInterval: seatsMillis });
+  const me = useSession().data?.user?.email;
+  const items = useMemo(() => leases.items.toSorted(byEase), [leases.items]);
+  const columns = useMemo(() => holderColumns(me), [me]);
+  const [seats] = free.items;
+  return (
+    <>
+      <Anchor component={Link} to="/seats" size="sm" mb="xs" display="inline-flex" style={{ alignItems: 'center', gap: 4 }}><IconArrowLeft size={14} aria-hidden />{text.all}</Anchor>
+      <PageHeader title={seats?.product_name ?? text.title} />
+      {free.pending && <Loading />}
+      {seats === undefined && !free.pending && (free.error === null ? <EmptyState title={text.missing}>{text.missingText}</EmptyState> : <ProblemAlert error={free.error} onRetry={free.retry} />)}
+      {seats !== undefined && (
+        <Stack gap="md">
+          <Summary seats={seats} />
+          <Stack gap={2}>
+            <Title order={2}>{text.holders}</Title>
+            <Text size="xs" c="dimmed">{text.askBackText}</Text>
+          </Stack>
+          <DataTable<Lease> label={text.holders} list={{ ...leases, items }} columns={columns} id={(l) => l.lease_id} empty={{ title: text.nobody, text: text.nobodyText }} />
+        </Stack>
+      )}
+    </>
+  );
+}
+
+function Summary({ seats }: { seats: FreeSeats }) {
+  return (
+    <Group className="card" p="md" justify="space-between" gap="sm" component="section" aria-label={text.freeSeats}>
+      <Stack gap={2} role="status">
+        <Text component="div" fz="lg" fw={600}><Availability seats={seats} /></Text>
+        <Text size="sm" c="dimmed">{text.used(seats.in_use)}{seats.waiting > 0 && ` · ${text.waiting(seats.waiting)}`}</Text>
+        {seats.watched_until !== null && <Text size="sm">{text.watchedUntil(formatTime(seats.watched_until))}</Text>}
+      </Stack>
+      <Watch seats={seats} />
+    </Group>
+  );
+}
+
+function holderColumns(me: string | undefined): Column<Lease>[] {
+  const mine = (l: Lease): boolean => l.user.toLowerCase() === me;
+  return [
+    {
+      accessor: 'user', title: text.person, also: [{ title: text.project, value: (l) => l.project }],
+      render: (l) => (
+        <>
+          <Clip size="sm" fw={500}>{mine(l) ? `${l.user} (${text.you})` : l.user}</Clip>
+          <Text size="xs" c="dimmed" hiddenFrom="sm" component="div"><When at={l.issued_at} />{l.hostname !== '' && <Clip>{l.hostname}</Clip>}</Text>
+          <Marks lease={l} />
+        </>
+      ),
+    },
+    { accessor: 'hostname', title: text.host, wide: true, render: (l) => <Clip>{l.hostname}</Clip> },
+    { accessor: 'issued_at', title: text.since, date: true, number: true, wide: true, render: (l) => <When at={l.issued_at} /> },
+    { accessor: 'actions', title: <span className="visually-hidden">{shared.table.actions}</span>, textAlign: 'right', width: 120, render: (l) => !mine(l) && <AskBack key={l.lease_id} lease={l} /> },
+  ];
+}
+
+function Marks({ lease }: { lease: Lease }) {
+  const marks = [lease.idle_since !== undefined && text.idle, lease.borrowed === true && text.borrowed, lease.count > 1 && text.seats(lease.count), lease.project].filter(Boolean);
+  return marks.length > 0 && <Clip size="xs" c={lease.idle_since === undefined ? 'dimmed' : 'var(--portal-warn)'}>{marks.join(' · ')}</Clip>;
+}
+
+function AskBack({ lease }: { lease: Lease }) {
+  const ask = useWrite(() => api.POST('/api/v1/leases/{id}/ask-back', { params: { path: { id: lease.lease_id } } }), { stale: ['alerts'], done: text.askedBack(lease.user) });
+  const label = ask.isSuccess ? text.asked : text.askBack;
+  return <Button size="xs" variant="default" loading={ask.isPending} disabled={ask.isSuccess} aria-label={text.of(label, lease.user)} onClick={() => ask.mutate(undefined)}>{label}</Button>;
+}

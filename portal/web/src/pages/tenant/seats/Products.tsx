@@ -1,0 +1,48 @@
+import { Anchor, Text } from '@mantine/core';
+import { useMemo } from 'react';
+import { Link, useNavigate } from 'react-router';
+
+import { DataTable, type Column } from '../../../parts/DataTable';
+import { PageHeader } from '../../../parts/PageHeader';
+import { Count } from '../../../parts/numbers';
+import { text as shared } from '../../../text/common';
+import { freeText as text } from '../../../text/free-seats';
+import { Availability, Watch, freeOf, useFreeSeats, type FreeSeats } from './free';
+
+const pathOf = (seats: FreeSeats): string => `/seats/${encodeURIComponent(seats.license_id)}`;
+
+const columns: Column<FreeSeats>[] = [
+  {
+    accessor: 'product_name', title: text.product, also: [{ title: text.productId, value: (s) => s.product_id }],
+    render: (s) => (
+      <>
+        <Anchor component={Link} to={pathOf(s)} size="sm" fw={500} style={{ overflowWrap: 'anywhere' }}>{s.product_name}</Anchor>
+        <Text size="xs" hiddenFrom="sm" component="div"><Availability seats={s} /></Text>
+      </>
+    ),
+  },
+  { accessor: 'free', title: text.freeSeats, wide: true, value: freeOf, render: (s) => <Availability seats={s} /> },
+  {
+    accessor: 'in_use', title: text.inUse, number: true, wide: true,
+    render: (s) => <><Count value={s.in_use} dimZero />{s.waiting > 0 && <Text size="xs" c="dimmed">{text.waiting(s.waiting)}</Text>}</>,
+  },
+  { accessor: 'actions', title: <span className="visually-hidden">{shared.table.actions}</span>, textAlign: 'right', render: (s) => <Watch seats={s} compact /> },
+];
+
+/** Those without a free seat first, then those in use. */
+function byNeed(a: FreeSeats, b: FreeSeats): number {
+  return Number(freeOf(a) > 0) - Number(freeOf(b) > 0) || Number(a.in_use === 0) - Number(b.in_use === 0) || a.product_name.localeCompare(b.product_name);
+}
+
+/** Which products have a free seat. */
+export default function Products() {
+  const list = useFreeSeats();
+  const navigate = useNavigate();
+  const items = useMemo(() => list.items.toSorted(byNeed), [list.items]);
+  return (
+    <>
+      <PageHeader title={text.title} description={text.description} />
+      <DataTable<FreeSeats> label={text.products} list={{ ...list, items }} columns={columns} id={(s) => s.license_id} empty={{ title: text.empty, text: text.emptyText }} onRowClick={(s) => void navigate(pathOf(s))} />
+    </>
+  );
+}
