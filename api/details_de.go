@@ -17,6 +17,14 @@ var germanDetails = []phrase{
 	{"DNS does not answer at the moment; nothing was done, try again", "das DNS antwortet gerade nicht. Es wurde nichts geändert"},
 	{"no problem has this code", "kein Problem hat diesen Code"},
 
+	// Of requests for seats.
+	{"must be more than the license had", "muss größer sein als bisher"},
+	{"must be less than the license had", "muss kleiner sein als bisher"},
+	{"must be 1 or more", "muss mindestens 1 sein"},
+	{"must be open, granted, declined, withdrawn or closed", "muss open, granted, declined, withdrawn oder closed sein"},
+	{"would cost more than an amount can be", "ergäbe einen zu großen Betrag"},
+	{"the tenant has no such license that is running", "diese Lizenz gibt es nicht, oder sie läuft nicht"},
+
 	// Of any field.
 	{"is required", "ist erforderlich"},
 	{"is empty", "ist leer"},

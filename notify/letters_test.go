@@ -52,6 +52,19 @@ var letters = map[string]letterer{
 		Hostname: "thief", Address: "203.0.113.9", New: []string{"ip_address", "hostname"}, At: expires,
 	},
 	"alert-license": Alert{TenantURL: tenantURL, ID: "alert-8", Rule: cloudlicenses.AlertLicenseEnds, Product: "CAD", LicenseID: "lic-1", Count: 3, Value: 7, At: expires},
+	"seats-request": Seats{
+		TenantURL: "https://vendors.cloudlicenses.com", Status: "open", Party: "Mercedes-Benz AG", LicenseID: "lic-1", Product: "CANoe", BeforeQty: 5, CommitQty: 13,
+		AskedBy: "ann@mercedes.com", Message: "Two <b>new</b>\nteams",
+	},
+	"seats-granted": Seats{
+		TenantURL: tenantURL, Status: "granted", Party: "Vector", LicenseID: "lic-1", Product: "CANoe", BeforeQty: 5, CommitQty: 13, GrantedQty: 12,
+		AskedBy: "ann@mercedes.com", Currency: "EUR", CommitFee: "12000.00", From: "2027-01-01",
+	},
+	"seats-declined": Seats{
+		TenantURL: tenantURL, Status: "declined", Party: "Vector", LicenseID: "lic-1", Product: "CANoe", BeforeQty: 5, CommitQty: 2,
+		AskedBy: "ann@mercedes.com", Message: "At the renewal.",
+	},
+	"seats-free": Seats{TenantURL: tenantURL, LicenseID: "lic-1", Product: "CANoe", Overage: true},
 	"raise": PriceRaise{
 		TenantURL: tenantURL, Vendor: "Vector Informatik GmbH", License: "lic-vector-mercedes-2025-001", Product: "CANoe", From: "2026-01-01",
 		CommitFee: "EUR 5000.00", CommitFeeBefore: "EUR 5000.00", UseFee: "EUR 600.00", UseFeeBefore: "EUR 500.00",

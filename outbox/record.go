@@ -110,6 +110,7 @@ type letter struct {
 	Limit     json.Number             `json:"limit"`
 	Currency  cloudlicenses.Currency  `json:"currency"`
 	Alert     notify.Alert            `json:"-"` // of mail.alert, whose payload has its members
+	Seats     notify.Seats            `json:"-"` // of the mails about seats, likewise
 	Event     string                  `json:"event"`
 	Address   string                  `json:"address"`
 	At        time.Time               `json:"at"`
@@ -140,6 +141,9 @@ func (g *drain) mailOf(o *license.Outgoing, lang cloudlicenses.Language) (*notif
 	err := json.Unmarshal(o.Payload, &in)
 	if err == nil && o.Kind == license.MailAlert {
 		err = json.Unmarshal(o.Payload, &in.Alert)
+	}
+	if err == nil && (o.Kind == license.MailSeatRequest || o.Kind == license.MailSeatAnswer || o.Kind == license.MailSeatFree) {
+		err = json.Unmarshal(o.Payload, &in.Seats)
 	}
 	if err != nil {
 		// don't wrap the error: it may quote the payload
@@ -187,6 +191,8 @@ func (in *letter) words(kind string, account cloudlicenses.VendorID, lang cloudl
 		return in.overage().Letter(lang)
 	case license.MailAlert:
 		return in.Alert.Letter(lang)
+	case license.MailSeatRequest, license.MailSeatAnswer, license.MailSeatFree:
+		return in.Seats.Letter(lang)
 	case license.MailPriceRaise:
 		shown := func(n json.Number) string { return string(in.Currency) + " " + n.String() }
 		return notify.PriceRaise{

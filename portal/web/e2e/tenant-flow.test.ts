@@ -76,9 +76,9 @@ async function invite(email: string, role: string): Promise<void> {
 }
 
 const links = {
-  viewer: ['Home', 'Licenses', 'Seat rules', 'Alerts'],
-  billing: ['Home', 'Licenses', 'Seat rules', 'Alerts', 'Costs'],
-  admin: ['Home', 'Licenses', 'Seat rules', 'API keys', 'Fingerprints', 'Alerts', 'Costs', 'Users', 'Audit', 'Webhooks', 'Settings'],
+  viewer: ['Home', 'Seats', 'Licenses', 'Seat rules', 'Alerts'],
+  billing: ['Home', 'Seats', 'Licenses', 'Right size', 'Seat rules', 'Alerts', 'Costs'],
+  admin: ['Home', 'Seats', 'Licenses', 'Right size', 'Seat rules', 'API keys', 'Fingerprints', 'Alerts', 'Costs', 'Users', 'Audit', 'Webhooks', 'Settings'],
 };
 
 test.each(Object.entries(links))('a user with the role %s sees what is theirs', async (role, pages) => {
@@ -92,7 +92,7 @@ test.each(Object.entries(links))('a user with the role %s sees what is theirs', 
   await page.getByLabel('Password', { exact: true }).fill(password);
   await page.keyboard.press('Enter');
   const navigation = page.getByRole('navigation', { name: 'Main navigation' });
-  await navigation.getByRole('link', { name: 'Home' }).waitFor();
+  await navigation.getByRole('link', { name: 'Home' }).click(); // viewers start elsewhere
   expect(await navigation.getByRole('link').allInnerTexts()).toEqual(pages);
   await page.getByText('Licensed products').waitFor(); // the page is there
   expect(await page.getByText('This month’s cost').count()).toBe(role === 'viewer' ? 0 : 1);

@@ -1,6 +1,7 @@
 import { Stack, Text, Title } from '@mantine/core';
 import { useMemo } from 'react';
 
+import { listOf } from '../../api/hooks';
 import { formatCount } from '../../format';
 import { Clip } from '../../parts/Clip';
 import { DataTable, type Column } from '../../parts/DataTable';
@@ -8,11 +9,11 @@ import { formatRoughly } from '../../parts/duration';
 import { StatusBadge } from '../../parts/StatusBadge';
 import { When } from '../../parts/When';
 import { Count } from '../../parts/numbers';
+import { freeText } from '../../text/free-seats';
 import { tenantText } from '../../text/tenant';
 import { queueText as text } from '../../text/tenant-seats';
 import type { License } from './data';
 import { useQueue, type Ticket } from './queue';
-import { useSideList } from './shown-list';
 
 /** Who waits for a license's seats, in their order; nothing while nobody does. */
 export function QueueTable({ license }: { license: License }) {
@@ -24,13 +25,13 @@ function Queue({ license }: { license: License }) {
   const id = license.license_id;
   const queue = useQueue(id);
   const tickets = queue.data?.items ?? [];
-  const list = useSideList(queue, tickets);
+  const list = listOf(queue, tickets);
   const columns = useMemo(() => ticketColumns(id), [id]);
   if (tickets.length === 0 && queue.error === null) return null;
   return (
     <Stack gap="xs" component="section" aria-label={text.title}>
       <Title order={2}>{text.title}</Title>
-      <DataTable<Ticket> label={text.title} list={list} columns={columns} id={(t) => t.ticket_id} empty={{ title: text.emptyTitle, text: text.emptyText }} />
+      <DataTable<Ticket> name="queue" pageSize={10} label={text.title} list={list} columns={columns} id={(t) => t.ticket_id} empty={{ title: text.emptyTitle, text: text.emptyText }} />
       {queue.data?.more === true && <Text size="sm" c="dimmed">{text.more(formatCount(tickets.length))}</Text>}
     </Stack>
   );
@@ -39,9 +40,9 @@ function Queue({ license }: { license: License }) {
 function ticketColumns(license: string): Column<Ticket>[] {
   return [
     { accessor: 'place', title: text.place, render: (t) => <Place ticket={t} license={license} /> },
-    { accessor: 'user', title: tenantText.license.userAtHost, render: (t) => <Waiter ticket={t} /> },
+    { accessor: 'user', title: tenantText.license.userAtHost, also: [{ title: freeText.host, value: (t) => t.hostname }], render: (t) => <Waiter ticket={t} /> },
     { accessor: 'count', title: tenantText.license.count, number: true, wide: true, render: (t) => <Count value={t.count} /> },
-    { accessor: 'queued_at', title: text.since, number: true, wide: true, render: (t) => <Times ticket={t} /> },
+    { accessor: 'queued_at', title: text.since, date: true, number: true, wide: true, render: (t) => <Times ticket={t} /> },
   ];
 }
 
