@@ -28,7 +28,8 @@ func (c *call) newUsersLanguage() cloudlicenses.Language {
 // servePreferences handles PATCH /api/v1/me. Omitted members remain unchanged.
 func (c *call) servePreferences() {
 	var in struct {
-		Language *cloudlicenses.Language `json:"language"`
+		Language   *cloudlicenses.Language `json:"language"`
+		WeeklyMail *bool                   `json:"weekly_mail"`
 	}
 	if !c.decode(&in) {
 		return
@@ -38,6 +39,9 @@ func (c *call) servePreferences() {
 	if in.Language != nil {
 		set.Language = *in.Language
 		w.check(!set.Language.Valid(), "language", "must be en or de")
+	}
+	if in.WeeklyMail != nil {
+		set.SetWeeklyMail, set.WeeklyMail = true, *in.WeeklyMail
 	}
 	if !c.valid(w) {
 		return

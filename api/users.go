@@ -44,10 +44,11 @@ type shownUser struct {
 	SSO       bool                     `json:"sso"`
 	Passkeys  int64                    `json:"passkeys"`
 	Language  cloudlicenses.Language   `json:"language,omitempty"`
+	Weekly    bool                     `json:"weekly_mail"`
 }
 
 func showUser(u *license.User) shownUser {
-	return shownUser{u.ID, u.Email, u.Name, u.Role, u.Status, u.SecondFactor, timeText(u.CreatedMillis), timeText(u.LastLoginMillis), u.SSO, u.Passkeys, u.Language}
+	return shownUser{u.ID, u.Email, u.Name, u.Role, u.Status, u.SecondFactor, timeText(u.CreatedMillis), timeText(u.LastLoginMillis), u.SSO, u.Passkeys, u.Language, !u.NoWeeklyMail}
 }
 
 // send replies with v as JSON that must not be cached.

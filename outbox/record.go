@@ -118,6 +118,7 @@ type letter struct {
 	From      string                  `json:"from"`
 	BaseURL   string                  `json:"base_url"`
 	Customer  cloudlicenses.TenantID  `json:"customer_tenant_id"`
+	Today     cloudlicenses.Today     `json:"today"`
 	// fees of a license
 	CommitFee       json.Number `json:"commit_fee_monthly"`
 	CommitFeeBefore json.Number `json:"commit_fee_before"`
@@ -189,6 +190,8 @@ func (in *letter) words(kind string, account cloudlicenses.VendorID, lang cloudl
 		return notify.SignUpInvitation{BaseURL: in.BaseURL, Tenant: in.Customer, Company: in.Company, Name: in.Name, Vendor: in.Vendor, Count: in.Count}.Letter(lang)
 	case license.MailOverage:
 		return in.overage().Letter(lang)
+	case license.MailWeekly:
+		return notify.Weekly{TenantURL: in.TenantURL, VendorID: account, Today: in.Today}.Letter(lang)
 	case license.MailAlert:
 		return in.Alert.Letter(lang)
 	case license.MailSeatRequest, license.MailSeatAnswer, license.MailSeatFree:

@@ -32,6 +32,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/platform"
 	"github.com/cloudlicenses/cloudlicenses/secrets"
 	"github.com/cloudlicenses/cloudlicenses/shard"
+	"github.com/cloudlicenses/cloudlicenses/today"
 )
 
 const (
@@ -237,6 +238,7 @@ func (n *node) startSagas() {
 	go platform.EnterLicenses(sagas, n.door)
 	go platform.TellVendors(sagas, n.door)
 	go invoicing.RunInvoicesMonthly(sagas, n.door)
+	go today.MailWeekly(sagas, n.door)
 	go platform.ResumeLives(sagas, n.door)
 	go platform.MoveTenants(sagas, n.door)
 	go n.edge.Observe(sagas)

@@ -63,6 +63,11 @@ func (r *AlertRules) OffHours(millis int64) bool {
 	return r.BusinessDays>>at.Weekday()&1 == 0 || !within(int64(at.Hour()*60+at.Minute()), r.BusinessFrom, r.BusinessTo)
 }
 
+// HourOn returns when an hour of a calendar day begins, in Unix milliseconds.
+func (r *AlertRules) HourOn(day time.Time, hour int) int64 {
+	return time.Date(day.Year(), day.Month(), day.Day(), hour, 0, 0, 0, r.local(0).Location()).UnixMilli()
+}
+
 // QuietUntil returns the end of the quiet hours that a time is in, or 0.
 func (r *AlertRules) QuietUntil(millis int64) int64 {
 	at := r.local(millis)

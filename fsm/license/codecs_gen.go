@@ -4640,6 +4640,162 @@ func (z *DuePage) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z DueWeek) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 3
+	o = append(o, 0x93)
+	o = msgp.AppendString(o, string(z.TenantID))
+	o = msgp.AppendInt64(o, z.Monday)
+	o = msgp.AppendInt64(o, z.DueMillis)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *DueWeek) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 3 {
+		err = msgp.ArrayError{Wanted: 3, Got: zb0001}
+		return
+	}
+	{
+		var zb0002 string
+		zb0002, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "TenantID")
+			return
+		}
+		z.TenantID = cloudlicenses.TenantID(zb0002)
+	}
+	z.Monday, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Monday")
+		return
+	}
+	z.DueMillis, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "DueMillis")
+		return
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z DueWeek) Msgsize() (s int) {
+	s = 1 + msgp.StringPrefixSize + len(string(z.TenantID)) + msgp.Int64Size + msgp.Int64Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *DueWeeks) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 3
+	o = append(o, 0x93)
+	o = msgp.AppendString(o, string(z.Code))
+	o = msgp.AppendArrayHeader(o, uint32(len(z.Items)))
+	for za0001 := range z.Items {
+		// array header, size 3
+		o = append(o, 0x93)
+		o = msgp.AppendString(o, string(z.Items[za0001].TenantID))
+		o = msgp.AppendInt64(o, z.Items[za0001].Monday)
+		o = msgp.AppendInt64(o, z.Items[za0001].DueMillis)
+	}
+	o = msgp.AppendInt64(o, z.Next)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *DueWeeks) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 3 {
+		err = msgp.ArrayError{Wanted: 3, Got: zb0001}
+		return
+	}
+	{
+		var zb0002 string
+		zb0002, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Code")
+			return
+		}
+		z.Code = cloudlicenses.Code(zb0002)
+	}
+	var zb0003 uint32
+	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Items")
+		return
+	}
+	if zb0003 > zf95c3605limitArrays {
+		err = msgp.ErrLimitExceeded
+		return
+	}
+	if cap(z.Items) >= int(zb0003) {
+		z.Items = (z.Items)[:zb0003]
+	} else {
+		z.Items = make([]DueWeek, zb0003)
+	}
+	for za0001 := range z.Items {
+		var zb0004 uint32
+		zb0004, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Items", za0001)
+			return
+		}
+		if zb0004 != 3 {
+			err = msgp.ArrayError{Wanted: 3, Got: zb0004}
+			return
+		}
+		{
+			var zb0005 string
+			zb0005, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Items", za0001, "TenantID")
+				return
+			}
+			z.Items[za0001].TenantID = cloudlicenses.TenantID(zb0005)
+		}
+		z.Items[za0001].Monday, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Items", za0001, "Monday")
+			return
+		}
+		z.Items[za0001].DueMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Items", za0001, "DueMillis")
+			return
+		}
+	}
+	z.Next, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Next")
+		return
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *DueWeeks) Msgsize() (s int) {
+	s = 1 + msgp.StringPrefixSize + len(string(z.Code)) + msgp.ArrayHeaderSize
+	for za0001 := range z.Items {
+		s += 1 + msgp.StringPrefixSize + len(string(z.Items[za0001].TenantID)) + msgp.Int64Size + msgp.Int64Size
+	}
+	s += msgp.Int64Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z *EndSessions) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// array header, size 2
@@ -10793,6 +10949,48 @@ func (z ListDueHeads) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z ListDueWeeks) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 2
+	o = append(o, 0x92)
+	o = msgp.AppendInt64(o, z.NowMillis)
+	o = msgp.AppendInt64(o, z.From)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *ListDueWeeks) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 2 {
+		err = msgp.ArrayError{Wanted: 2, Got: zb0001}
+		return
+	}
+	z.NowMillis, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "NowMillis")
+		return
+	}
+	z.From, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "From")
+		return
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z ListDueWeeks) Msgsize() (s int) {
+	s = 1 + msgp.Int64Size + msgp.Int64Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z ListEndpoints) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// array header, size 1
@@ -12561,6 +12759,70 @@ func (z *MailToken) UnmarshalMsg(bts []byte) (o []byte, err error) {
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *MailToken) Msgsize() (s int) {
 	s = 1 + z.By.Msgsize() + msgp.StringPrefixSize + len(string(z.ID)) + msgp.StringPrefixSize + len(z.Email) + z.Mail.Msgsize()
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *MailWeek) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 3
+	o = append(o, 0x93)
+	o = msgp.AppendInt64(o, z.Monday)
+	o = msgp.AppendInt64(o, z.DueMillis)
+	o = msgp.AppendBytes(o, z.Today)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *MailWeek) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 3 {
+		err = msgp.ArrayError{Wanted: 3, Got: zb0001}
+		return
+	}
+	z.Monday, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Monday")
+		return
+	}
+	z.DueMillis, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "DueMillis")
+		return
+	}
+	var zb0002 uint32
+	zb0002, bts, err = msgp.ReadBytesHeader(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Today")
+		return
+	}
+	if zb0002 > zf95c3605limitArrays {
+		err = msgp.ErrLimitExceeded
+		return
+	}
+	if z.Today == nil || uint32(cap(z.Today)) < zb0002 {
+		z.Today = make([]byte, zb0002)
+	} else {
+		z.Today = z.Today[:zb0002]
+	}
+	if uint32(len(bts)) < zb0002 {
+		err = msgp.ErrShortBytes
+		return
+	}
+	copy(z.Today, bts[:zb0002])
+	bts = bts[zb0002:]
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *MailWeek) Msgsize() (s int) {
+	s = 1 + msgp.Int64Size + msgp.Int64Size + msgp.BytesPrefixSize + len(z.Today)
 	return
 }
 
@@ -20934,14 +21196,16 @@ func (z *SetPassword) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *SetPreferences) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 2
-	o = append(o, 0x92)
+	// array header, size 4
+	o = append(o, 0x94)
 	o, err = z.By.MarshalMsg(o)
 	if err != nil {
 		err = msgp.WrapError(err, "By")
 		return
 	}
 	o = msgp.AppendString(o, string(z.Language))
+	o = msgp.AppendBool(o, z.SetWeeklyMail)
+	o = msgp.AppendBool(o, z.WeeklyMail)
 	return
 }
 
@@ -20953,8 +21217,8 @@ func (z *SetPreferences) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err)
 		return
 	}
-	if zb0001 != 2 {
-		err = msgp.ArrayError{Wanted: 2, Got: zb0001}
+	if zb0001 != 4 {
+		err = msgp.ArrayError{Wanted: 4, Got: zb0001}
 		return
 	}
 	bts, err = z.By.UnmarshalMsg(bts)
@@ -20971,13 +21235,23 @@ func (z *SetPreferences) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		}
 		z.Language = cloudlicenses.Language(zb0002)
 	}
+	z.SetWeeklyMail, bts, err = msgp.ReadBoolBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "SetWeeklyMail")
+		return
+	}
+	z.WeeklyMail, bts, err = msgp.ReadBoolBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "WeeklyMail")
+		return
+	}
 	o = bts
 	return
 }
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *SetPreferences) Msgsize() (s int) {
-	s = 1 + z.By.Msgsize() + msgp.StringPrefixSize + len(string(z.Language))
+	s = 1 + z.By.Msgsize() + msgp.StringPrefixSize + len(string(z.Language)) + msgp.BoolSize + msgp.BoolSize
 	return
 }
 
@@ -23157,8 +23431,8 @@ func (z *UsePage) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *User) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 11
-	o = append(o, 0x9b)
+	// array header, size 12
+	o = append(o, 0x9c)
 	o = msgp.AppendString(o, string(z.ID))
 	o = msgp.AppendString(o, z.Email)
 	o = msgp.AppendString(o, z.Name)
@@ -23170,6 +23444,7 @@ func (z *User) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendBool(o, z.SSO)
 	o = msgp.AppendInt64(o, z.Passkeys)
 	o = msgp.AppendString(o, string(z.Language))
+	o = msgp.AppendBool(o, z.NoWeeklyMail)
 	return
 }
 
@@ -23286,6 +23561,14 @@ func (z *User) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		z.NoWeeklyMail, bts, err = msgp.ReadBoolBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "NoWeeklyMail")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -23300,7 +23583,7 @@ func (z *User) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *User) Msgsize() (s int) {
-	s = 1 + msgp.StringPrefixSize + len(string(z.ID)) + msgp.StringPrefixSize + len(z.Email) + msgp.StringPrefixSize + len(z.Name) + msgp.StringPrefixSize + len(string(z.Role)) + msgp.StringPrefixSize + len(string(z.Status)) + msgp.BoolSize + msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.Int64Size + msgp.StringPrefixSize + len(string(z.Language))
+	s = 1 + msgp.StringPrefixSize + len(string(z.ID)) + msgp.StringPrefixSize + len(z.Email) + msgp.StringPrefixSize + len(z.Name) + msgp.StringPrefixSize + len(string(z.Role)) + msgp.StringPrefixSize + len(string(z.Status)) + msgp.BoolSize + msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.Int64Size + msgp.StringPrefixSize + len(string(z.Language)) + msgp.BoolSize
 	return
 }
 

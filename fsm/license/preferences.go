@@ -11,6 +11,8 @@ var OpSetPreferences = Command[SetPreferences, UserResult]{Op: 233, Since: 2}
 //
 //msgp:tuple SetPreferences
 type SetPreferences struct {
-	By       By
-	Language cloudlicenses.Language // empty: unchanged
+	By            By
+	Language      cloudlicenses.Language // empty: unchanged
+	SetWeeklyMail bool
+	WeeklyMail    bool // with SetWeeklyMail
 }

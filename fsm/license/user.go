@@ -42,6 +42,7 @@ type User struct {
 	SSO             bool                   // bound to an identity at an OpenID provider
 	Passkeys        int64                  `since:"2"` // how many the user has
 	Language        cloudlicenses.Language `since:"2"` // of mails
+	NoWeeklyMail    bool                   `since:"2"`
 }
 
 // PutUser creates a user. Idempotent by id. The sender has validated e-mail and name. A user

@@ -420,6 +420,7 @@ type reviewRecord struct {
 	Salt         [16]byte
 	Facts        int64 // how many are known
 	HeadDay      int64 // when the head was last sent, see audit_head.go
+	MailedMonday int64 // the last week that is done, see weekly.go
 }
 
 // factRecord is a fact that is known, see lookout.go.

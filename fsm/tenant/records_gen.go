@@ -2348,14 +2348,15 @@ func (z *rejectedRecord) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *reviewRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 6
-	o = append(o, 0x96)
+	// array header, size 7
+	o = append(o, 0x97)
 	o = msgp.AppendUint64(o, z.Sequence)
 	o = msgp.AppendInt64(o, z.Millis)
 	o = msgp.AppendInt64(o, z.ForgotMillis)
 	o = msgp.AppendBytes(o, (z.Salt)[:])
 	o = msgp.AppendInt64(o, z.Facts)
 	o = msgp.AppendInt64(o, z.HeadDay)
+	o = msgp.AppendInt64(o, z.MailedMonday)
 	return
 }
 
@@ -2367,8 +2368,8 @@ func (z *reviewRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err)
 		return
 	}
-	if zb0001 != 6 {
-		err = msgp.ArrayError{Wanted: 6, Got: zb0001}
+	if zb0001 != 7 {
+		err = msgp.ArrayError{Wanted: 7, Got: zb0001}
 		return
 	}
 	z.Sequence, bts, err = msgp.ReadUint64Bytes(bts)
@@ -2401,13 +2402,18 @@ func (z *reviewRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "HeadDay")
 		return
 	}
+	z.MailedMonday, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "MailedMonday")
+		return
+	}
 	o = bts
 	return
 }
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *reviewRecord) Msgsize() (s int) {
-	s = 1 + msgp.Uint64Size + msgp.Int64Size + msgp.Int64Size + msgp.ArrayHeaderSize + (16 * (msgp.ByteSize)) + msgp.Int64Size + msgp.Int64Size
+	s = 1 + msgp.Uint64Size + msgp.Int64Size + msgp.Int64Size + msgp.ArrayHeaderSize + (16 * (msgp.ByteSize)) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size
 	return
 }
 

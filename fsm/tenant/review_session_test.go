@@ -22,6 +22,7 @@ func reviewSamples() []sample {
 		}}, Salt: [16]byte{1}, More: true}},
 		{"OpHandleAlert", license.OpHandleAlert.Op, true, &license.HandleAlert{By: platform, ID: 1, Status: cl.AlertAcknowledged}},
 		{"OpDecideFingerprint", license.OpDecideFingerprint.Op, true, &license.DecideFingerprint{By: platform, ID: 1, Status: cl.StatusBlocked, SetName: true, Name: "Lab"}},
+		{"OpMailWeek", license.OpMailWeek.Op, true, &license.MailWeek{Monday: 20_003, DueMillis: epochStart, Today: []byte(`{"items":[]}`)}},
 		{"OpSendHeads", license.OpSendHeads.Op, false, &license.AuditHeads{Day: 20_000, Heads: []license.AuditHead{{TenantID: "acme", Records: 1, Head: [32]byte{1}, Signed: "a.b.c"}}, More: true}},
 		{"OpReplaceDataKey", license.OpReplaceDataKey.Op, true, &license.ReplaceDataKey{DataKey: []byte("wrapped")}},
 		{"OpDataKeys", license.OpDataKeys.Op, false, &license.PutDataKeys{Keys: []license.NewDataKey{{Number: 1, Old: []byte("old"), New: []byte("new")}}}},
@@ -37,6 +38,7 @@ func reviewQuerySamples() []sample {
 		{"QueryFingerprints", license.QueryFingerprints.Op, true, &license.ListFingerprints{Status: cl.StatusWaiting, KeyID: "key-1", ProductID: "cad", Cursor: "7", Limit: 50}},
 		{"QueryDataKeys", license.QueryDataKeys.Op, false, &license.ListDataKeys{From: 1, Limit: 10}},
 		{"QueryConcerns", license.QueryConcerns.Op, true, &license.ListConcerns{VendorID: "vector", NowMillis: epochStart}},
+		{"QueryDueWeeks", license.QueryDueWeeks.Op, false, &license.ListDueWeeks{NowMillis: epochStart, From: 1}},
 		{"QueryLastDay", license.QueryLastDay.Op, true, &license.SumLastDay{NowMillis: epochStart}},
 		{"QueryDueHeads", license.QueryDueHeads.Op, false, &license.ListDueHeads{Day: 20_000}},
 	}

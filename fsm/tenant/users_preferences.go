@@ -23,6 +23,9 @@ func (m *Machine) applySetPreferences(t *tenant, p *license.SetPreferences) (*li
 	if p.Language != "" {
 		u.User.Language = p.Language
 	}
+	if p.SetWeeklyMail {
+		u.User.NoWeeklyMail = !p.WeeklyMail
+	}
 	m.storeUser(t, u)
 	return u.result(), nil
 }

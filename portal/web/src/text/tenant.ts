@@ -6,26 +6,6 @@ export { auditText } from './tenant-audit';
 export { keysText } from './tenant-keys';
 
 const tenantEn = {
-  home: {
-    title: 'Home',
-    description: 'What your company uses right now, and what it costs this month.',
-    descriptionUse: 'What your company uses right now.',
-    active: 'Active licenses',
-    ofSeats: (total: string) => `of ${total} seats`,
-    freeSeats: (free: string) => `${free} free`,
-    overageNow: 'Overage now',
-    overageNowHint: 'seats in use beyond your commitment',
-    overageUsesHint: 'counted this month',
-    overageUsesAlso: (others: string) => `this month, plus ${others}`,
-    cost: 'This month’s cost',
-    costParts: (commit: string, overage: string) => `${commit} commit + ${overage} overage`,
-    products: 'Licensed products',
-    allLicenses: 'All licenses',
-    keysTitle: 'API keys',
-    keysText: 'Each application uses its own key to check out licenses.',
-    generate: 'Generate new key for application',
-  },
-
   licenses: {
     title: 'Licenses',
     description: 'Your company’s licenses from all vendors.',
@@ -110,26 +90,6 @@ const tenantEn = {
 };
 
 const tenantDe: typeof tenantEn = {
-  home: {
-    title: 'Start',
-    description: 'Was Ihr Unternehmen gerade nutzt und was es diesen Monat kostet.',
-    descriptionUse: 'Was Ihr Unternehmen gerade nutzt.',
-    active: 'Belegte Plätze',
-    ofSeats: (total) => `von ${total} Plätzen`,
-    freeSeats: (free) => `${free} frei`,
-    overageNow: 'Mehrnutzung jetzt',
-    overageNowHint: 'über die festen Plätze hinaus',
-    overageUsesHint: 'in diesem Monat',
-    overageUsesAlso: (others) => `in diesem Monat, dazu ${others}`,
-    cost: 'Kosten dieses Monats',
-    costParts: (commit, overage) => `${commit} Grundgebühr + ${overage} Mehrnutzung`,
-    products: 'Lizenzierte Produkte',
-    allLicenses: 'Alle Lizenzen',
-    keysTitle: 'API-Schlüssel',
-    keysText: 'Jede Anwendung belegt Lizenzen mit ihrem eigenen Schlüssel.',
-    generate: 'Schlüssel für eine Anwendung erstellen',
-  },
-
   licenses: {
     title: 'Lizenzen',
     description: 'Die Lizenzen Ihres Unternehmens von allen Herstellern.',

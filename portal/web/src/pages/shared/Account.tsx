@@ -13,6 +13,7 @@ import { ChangePassword } from './ChangePassword';
 import { FactorModal, RemoveFactorModal } from './FactorModal';
 import { Passkeys } from './Passkeys';
 import { Sessions } from './Sessions';
+import { WeeklyMail } from './WeeklyMail';
 
 /** Who one is here, how one logs in, and where one has. */
 export default function Account() {
@@ -24,6 +25,7 @@ export default function Account() {
       <Stack gap="md" maw={640}>
         <Profile user={user} />
         <Language />
+        <WeeklyMail user={user} />
         <Password user={user} vendorId={vendorId ?? ''} />
         <Factor user={user} />
         <Section title={passkeysText.title}><Passkeys /></Section>

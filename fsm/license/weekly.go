@@ -1,0 +1,50 @@
+package license
+
+import "github.com/cloudlicenses/cloudlicenses"
+
+// The weekly mail. A group's leader asks which accounts are due, finds out what there is to say, and
+// proposes that. An account's week is done by the first such command, so a mail is queued once however
+// leaders change.
+var (
+	OpMailWeek    = Command[MailWeek, Ack]{Op: 213, Since: 2}
+	QueryDueWeeks = Query[ListDueWeeks, DueWeeks]{Op: 215, Since: 2} // no tenant
+)
+
+// MailWeekly is the kind of the weekly mail.
+const MailWeekly = MailPrefix + "weekly"
+
+// ListDueWeeks asks for the accounts whose weekly mail is due.
+//
+//msgp:tuple ListDueWeeks
+type ListDueWeeks struct {
+	NowMillis int64
+	From      int64 // the Next of the page before
+}
+
+// DueWeeks is a page of accounts whose weekly mail is due.
+//
+//msgp:tuple DueWeeks
+type DueWeeks struct {
+	Code  cloudlicenses.Code
+	Items []DueWeek
+	Next  int64 // 0 on the last page
+}
+
+// DueWeek is an account whose weekly mail is due.
+//
+//msgp:tuple DueWeek
+type DueWeek struct {
+	TenantID  cloudlicenses.TenantID
+	Monday    int64 // in Unix days
+	DueMillis int64 // when that day's morning was for the account
+}
+
+// MailWeek ends an account's week, unless that has been done. It mails Today to the owners and
+// administrators who were there at DueMillis and have not turned it off.
+//
+//msgp:tuple MailWeek
+type MailWeek struct {
+	Monday    int64
+	DueMillis int64
+	Today     []byte // a cloudlicenses.Today as JSON; empty: there is nothing to say, and no mail
+}

@@ -1,0 +1,88 @@
+package tenant
+
+import (
+	"encoding/json"
+	"slices"
+	"time"
+
+	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+)
+
+func init() {
+	handle(license.OpMailWeek, (*Machine).applyMailWeek)
+	answer(license.QueryDueWeeks, (*question).dueWeeks)
+}
+
+// The weekly mail is due on Monday at weeklyHour, in the time zone of the account's alerts. One that
+// is weeklyLate late is left out.
+const (
+	weeklyHour = 6
+	weeklyLate = millisPerDay
+)
+
+// weeklyMail is the JSON payload of mail.weekly.
+type weeklyMail struct {
+	TenantURL string               `json:"tenant_url"`
+	UserID    cloudlicenses.UserID `json:"user_id"`
+	Email     string               `json:"email"`
+	Name      string               `json:"name"`
+	Today     json.RawMessage      `json:"today"`
+}
+
+// readsWeekly returns whether a user gets the weekly mail that was due at a time.
+func readsWeekly(dueMillis int64) func(*user) bool {
+	return func(u *user) bool {
+		return u.leads() && u.User.Status == cloudlicenses.UserActive && !u.User.NoWeeklyMail && u.User.CreatedMillis < dueMillis
+	}
+}
+
+// dueWeeks answers QueryDueWeeks.
+func (q *question) dueWeeks(ask *license.ListDueWeeks) (*license.DueWeeks, error) {
+	m, due := q.m, &license.DueWeeks{}
+	// The epoch was a Thursday. Sunday counts to the next week: in the east it is Monday already.
+	monday := (ask.NowMillis/millisPerDay+4)/7*7 - 3
+	mornings := make(map[string]int64) // by time zone
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	all := m.state.byNumber
+	from := int(min(max(0, ask.From), int64(len(all))))
+	if from+stretch < len(all) {
+		all, due.Next = all[:from+stretch], int64(from+stretch)
+	}
+	for _, t := range all[from:] {
+		if m.state.tenants[t.name] != t || t.status != cloudlicenses.TenantActive || t.reviewed.MailedMonday >= monday {
+			continue
+		}
+		if _, vendor := t.name.Vendor(); !vendor && !t.isCustomer() {
+			continue // the operators' account
+		}
+		zone := t.rules.Alerts.TimeZone
+		if mornings[zone] == 0 {
+			mornings[zone] = t.rules.Alerts.HourOn(time.UnixMilli(monday*millisPerDay).UTC(), weeklyHour)
+		}
+		at := mornings[zone]
+		if at <= ask.NowMillis && ask.NowMillis < at+weeklyLate && slices.ContainsFunc(t.users.order, readsWeekly(at)) {
+			due.Items = append(due.Items, license.DueWeek{TenantID: t.name, Monday: monday, DueMillis: at})
+		}
+	}
+	return due, nil
+}
+
+// applyMailWeek ends an account's week. Idempotent.
+func (m *Machine) applyMailWeek(t *tenant, p *license.MailWeek) (*license.Ack, error) {
+	switch {
+	case len(p.Today) > 0 && !json.Valid(p.Today):
+		return m.acked(cloudlicenses.InvalidField, cloudlicenses.WhyUnknown.In("today")), nil
+	case p.Monday <= t.reviewed.MailedMonday:
+		return m.acked(cloudlicenses.OK, ""), nil
+	}
+	t.reviewed.MailedMonday = p.Monday
+	m.put(key4(prefixReviewed, t.number), &t.reviewed)
+	if len(p.Today) > 0 {
+		for _, u := range t.mailed(readsWeekly(p.DueMillis)) {
+			m.send(t, license.MailWeekly, mustJSON(&weeklyMail{t.url, u.User.ID, u.User.Email, u.User.Name, p.Today}))
+		}
+	}
+	return m.acked(cloudlicenses.OK, ""), nil
+}

@@ -1,0 +1,64 @@
+package notify
+
+import (
+	"maps"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/cockroachdb/datadriven"
+	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses"
+)
+
+// weeklyOfAll returns a mail with an item of every kind, in which all counts are n and all names the same.
+func weeklyOfAll(vendor bool, n int64, name string) Weekly {
+	w, known, of := Weekly{TenantURL: tenantURL}, tenantLines, cloudlicenses.VendorID("vector-de")
+	if vendor {
+		w, known, of = Weekly{TenantURL: "https://vendors.cloudlicenses.com", VendorID: "vector-de"}, vendorLines, ""
+	}
+	for _, kind := range append(slices.Sorted(maps.Keys(known)), "of_a_later_release") {
+		w.Today.Items = append(w.Today.Items, cloudlicenses.TodayItem{
+			Kind: kind, Severity: cloudlicenses.SeverityWarning, LicenseID: "lic-1", Product: "CANoe" + name, VendorID: of, Vendor: "Vector" + name,
+			Domain: "vector.com", CRMAccount: "ACC 1" + name, Customer: "HELLA" + name, AppName: "CI" + name, Count: n, Seats: n, People: n, Waiting: n, Days: n,
+			Date: "2026-12-31", Percent: 83, Used: "1000.00", Limit: "1200.00", Currency: "EUR",
+		})
+	}
+	return w
+}
+
+// TestWeekly compares the plain part with the expected text, and checks that its links lead to pages.
+func TestWeekly(t *testing.T) {
+	datadriven.RunTest(t, "testdata/weekly", func(t *testing.T, d *datadriven.TestData) string {
+		var lang string
+		var n int64
+		d.ScanArgs(t, "lang", &lang)
+		d.ScanArgs(t, "n", &n)
+		l, err := weeklyOfAll(d.Cmd == "vendors", n, "").Letter(cloudlicenses.Language(lang))
+		require.NoError(t, err)
+		pages := readSource(t, "../portal/web/src/sites/"+d.Cmd+".ts")
+		for _, text := range regexp.MustCompile(`https://\S+`).FindAllString(l.Text, -1) {
+			link, err := url.Parse(text)
+			require.NoError(t, err)
+			require.Contains(t, pages, "{ path: '"+strings.Replace(link.Path[1:], "lic-1", ":id", 1)+"'")
+		}
+		return "Subject: " + l.Subject + "\n" + strings.ReplaceAll(l.Text, "\n\n", "\n")
+	})
+}
+
+// TestWeeklyOfHostileNames checks that text chosen by people remains text, on its own line.
+func TestWeeklyOfHostileNames(t *testing.T) {
+	for _, vendor := range []bool{false, true} {
+		l, err := weeklyOfAll(vendor, 2, "<script>alert(1)</script>\r\nBcc: x@y.com\n\n{{.Count}} \"'"+strings.Repeat("x", 500)).Letter(cloudlicenses.German)
+		require.NoError(t, err)
+		require.NotContains(t, l.HTML, "<script")
+		require.NotContains(t, l.HTML, "ZgotmplZ", "html/template has refused something")
+		require.NotContains(t, l.Text, "\nBcc")
+		m := testMessage()
+		m.Subject, m.Text, m.HTML = l.Subject, l.Text, l.HTML
+		require.NoError(t, m.check())
+	}
+}
