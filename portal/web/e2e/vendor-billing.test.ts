@@ -37,14 +37,13 @@ test('customers are found by name, CRM account and tenant; auto-provisioning is 
   await table.getByText('Mercedes-Benz AG').waitFor();
   await axe(page);
   await shoot(page, 'vendors', 'customers');
-  await page.getByLabel('Name', { exact: true }).last().fill('bosch');
-  await page.waitForURL('**/customers?name=bosch');
+  const search = page.getByRole('main').getByRole('searchbox').or(page.getByRole('main').getByRole('textbox'));
+  await search.fill('bosch');
+  await page.waitForURL('**/customers?q=bosch');
   await table.getByText('Mercedes-Benz AG').waitFor({ state: 'detached' });
-  await page.getByText('Tenant ID').click();
-  await page.getByLabel('Tenant ID').last().fill('nobody');
+  await search.fill('nobody');
   await page.getByText('Nothing matches these filters').waitFor();
-  await page.getByText('CRM account ID').click();
-  await page.getByLabel('CRM account ID').last().fill('ACC-98765');
+  await search.fill('ACC-98765');
   await table.getByText('Mercedes-Benz AG').click();
 
   await page.getByRole('heading', { name: 'Mercedes-Benz AG', level: 1 }).waitFor();

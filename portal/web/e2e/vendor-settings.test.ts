@@ -200,8 +200,8 @@ test('each role sees its pages alone', async () => {
   const login = await cluster.ask('vendors', 'POST', '/api/v1/login', { body: { vendor_id: demo.vendor_id, email: demo.vendor_email, password: demo.vendor_password } });
   const { token } = login.json<{ token: string }>();
   const roles = {
-    viewer: ['Dashboard', 'Licenses', 'Requests', 'Customers', 'Analytics', 'Products'],
-    billing: ['Dashboard', 'Licenses', 'Requests', 'Customers', 'Billing', 'Analytics', 'Products'],
+    viewer: ['Dashboard', 'Licenses', 'Requests', 'Customers', 'Renewals', 'Lost demand', 'Analytics', 'Products'],
+    billing: ['Dashboard', 'Licenses', 'Requests', 'Customers', 'Renewals', 'Lost demand', 'Billing', 'Analytics', 'Products'],
   } as const;
   for (const [role, pages] of Object.entries(roles)) {
     const email = `${role}@vector.example`;

@@ -1,7 +1,8 @@
-import { IconBuilding, IconCertificate, IconChartBar, IconFileInvoice, IconInbox, IconKey, IconLayoutDashboard, IconPackage, IconPlus, IconSettings, IconUsers, IconWebhook } from '@tabler/icons-react';
+import { IconBuilding, IconCertificate, IconChartBar, IconFileInvoice, IconFileSpreadsheet, IconHistory, IconInbox, IconKey, IconLayoutDashboard, IconPackage, IconPhone, IconPlus, IconRepeat, IconSettings, IconUsers, IconWebhook } from '@tabler/icons-react';
 
 import { logInPages } from '../app/open-pages';
 import type { SiteDefinition } from '../app/pages';
+import { salesNav } from '../text/sales-nav';
 import { navText as nav } from '../text/vendors-nav';
 
 /** The vendors' portal, on vendors.<domain> and white-label hosts. */
@@ -12,10 +13,14 @@ export const definition: SiteDefinition = {
     { path: 'dashboard', permission: 'view_licenses', nav: { label: nav.dashboard, icon: IconLayoutDashboard }, load: () => import('../pages/vendors/Dashboard') },
     { path: 'licenses', permission: 'view_licenses', nav: { label: nav.licenses, icon: IconCertificate }, load: () => import('../pages/vendors/Licenses') },
     { path: 'licenses/new', permission: 'manage_licenses', load: () => import('../pages/vendors/GenerateLicense') },
+    { path: 'licenses/import', permission: 'manage_licenses', load: () => import('../pages/vendors/import/ImportLicenses') },
     { path: 'licenses/:id', permission: 'view_licenses', load: () => import('../pages/vendors/License') },
     { path: 'requests', permission: 'view_licenses', nav: { label: nav.requests, icon: IconInbox }, load: () => import('../pages/vendors/Requests') },
     { path: 'customers', permission: 'view_licenses', nav: { label: nav.customers, icon: IconBuilding }, load: () => import('../pages/vendors/Customers') },
+    { path: 'customers/waiting', permission: 'view_licenses', load: () => import('../pages/vendors/WaitingCustomers') },
     { path: 'customers/:id', permission: 'view_licenses', load: () => import('../pages/vendors/Customer') },
+    { path: 'renewals', permission: 'view_licenses', nav: { label: salesNav.renewals, icon: IconRepeat }, load: () => import('../pages/vendors/RenewalsPage') },
+    { path: 'demand', permission: 'view_licenses', nav: { label: salesNav.demand, icon: IconPhone }, load: () => import('../pages/vendors/Demand') },
     { path: 'billing', permission: 'view_costs', nav: { label: nav.billing, icon: IconFileInvoice }, load: () => import('../pages/vendors/Billing') },
     { path: 'billing/invoices', permission: 'view_costs', load: () => import('../pages/vendors/Invoices') },
     { path: 'billing/invoices/:id', permission: 'view_costs', load: () => import('../pages/vendors/Invoice') },
@@ -24,12 +29,14 @@ export const definition: SiteDefinition = {
     { path: 'products', permission: 'view_licenses', nav: { label: nav.products, icon: IconPackage }, load: () => import('../pages/vendors/Products') },
     { path: 'keys', permission: 'view_keys', nav: { label: nav.keys, icon: IconKey }, load: () => import('../pages/vendors/Keys') },
     { path: 'webhooks', permission: 'view_settings', nav: { label: nav.webhooks, icon: IconWebhook }, load: () => import('../pages/shared/Webhooks') },
+    { path: 'audit', permission: 'view_audit', nav: { label: salesNav.audit, icon: IconHistory }, load: () => import('../pages/vendors/Audit') },
     { path: 'users', permission: 'view_users', nav: { label: nav.users, icon: IconUsers }, load: () => import('../pages/shared/Users') },
     { path: 'settings', permission: 'view_settings', nav: { label: nav.settings, icon: IconSettings }, load: () => import('../pages/vendors/Settings') },
     { path: 'account', load: () => import('../pages/shared/Account') },
   ],
   actions: [
     { id: 'generate', label: nav.generateLicense, icon: IconPlus, permission: 'manage_licenses', to: '/licenses/new' },
+    { id: 'import', label: salesNav.import, icon: IconFileSpreadsheet, permission: 'manage_licenses', to: '/licenses/import' },
     { id: 'export', label: nav.exportBilling, icon: IconFileInvoice, permission: 'view_costs', to: '/billing' },
     { id: 'key', label: nav.generateKey, icon: IconKey, permission: 'manage_keys', to: '/keys?new=1' },
     { id: 'invite', label: nav.invite, icon: IconUsers, permission: 'manage_users', to: '/users?invite=1' },

@@ -21,7 +21,7 @@ const filters = ['endpoint_id'] as const;
 export function Deliveries({ endpoints }: { endpoints: readonly Schemas['Webhook'][] }) {
   const filter = useFilters(filters);
   const [opened, setOpened] = useState<string>();
-  const list = useList<Delivery>(['deliveries', filter], (page, signal) => api.GET('/api/v1/webhooks/deliveries', { params: { query: { ...filter, ...page } }, signal }), { most: logRows });
+  const list = useList<Delivery>(['deliveries', filter], (page, signal) => api.GET('/api/v1/webhooks/deliveries', { params: { query: { ...filter, ...page } }, signal }), { most: logRows, pollWhile: (d) => d.state === 'pending' && d.attempts === 0 });
   const shown = list.items.find((d) => d.id === opened);
   return (
     <Stack gap="sm" component="section" aria-label={text.deliveries}>

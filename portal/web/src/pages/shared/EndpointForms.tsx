@@ -1,5 +1,5 @@
 import { ActionIcon, Button, Group, Menu, Modal, MultiSelect, Select, Stack, TextInput } from '@mantine/core';
-import { IconDots, IconEdit, IconPlayerPause, IconPlayerPlay, IconRefresh, IconTrash } from '@tabler/icons-react';
+import { IconDots, IconEdit, IconPlayerPause, IconPlayerPlay, IconRefresh, IconSend, IconTrash } from '@tabler/icons-react';
 import { useState, type FormEvent, type ReactNode } from 'react';
 
 import { api, type Schemas } from '../../api/client';
@@ -9,6 +9,7 @@ import { ConfirmByName } from '../../parts/ConfirmByName';
 import { FormProblem } from '../../parts/form';
 import { site } from '../../site';
 import { text as shared } from '../../text/common';
+import { salesText } from '../../text/sales';
 import { webhooksText as text } from '../../text/webhooks';
 
 type Endpoint = Schemas['Webhook'];
@@ -93,13 +94,15 @@ export function EndpointActions({ endpoint, onSecret }: { endpoint: Endpoint; on
   const close = (): void => setAsked(undefined);
   const path = { params: { path: { id: endpoint.id } } };
   const enable = useWrite((enabled: boolean) => api.PATCH('/api/v1/webhooks/{id}', { ...path, body: { enabled } }), { stale, done: text.changed });
+  const test = useWrite(() => api.POST('/api/v1/webhooks/{id}/test', path), { stale, done: salesText.test.sent });
   const rotate = useWrite(() => api.POST('/api/v1/webhooks/{id}/rotate', path), { stale, failed: 'self', onSuccess: (made) => { close(); onSecret(made.secret); } });
   const remove = useWrite(() => api.DELETE('/api/v1/webhooks/{id}', path), { stale, done: text.removed, failed: 'self', onSuccess: close });
   return (
     <>
       <Menu position="bottom-end">
-        <Menu.Target><ActionIcon variant="subtle" color="gray" c="dimmed" loading={enable.isPending} aria-label={shared.table.actionsOf(endpoint.url)}><IconDots size={18} /></ActionIcon></Menu.Target>
+        <Menu.Target><ActionIcon variant="subtle" color="gray" c="dimmed" loading={enable.isPending || test.isPending} aria-label={shared.table.actionsOf(endpoint.url)}><IconDots size={18} /></ActionIcon></Menu.Target>
         <Menu.Dropdown>
+          {endpoint.format === 'standard' && <Menu.Item leftSection={<IconSend size={16} />} disabled={!endpoint.enabled} onClick={() => test.mutate(undefined)}>{salesText.test.send}</Menu.Item>}
           <Menu.Item leftSection={<IconEdit size={16} />} onClick={() => setAsked('edit')}>{text.edit}</Menu.Item>
           {endpoint.format === 'standard' && <Menu.Item leftSection={<IconRefresh size={16} />} onClick={() => setAsked('rotate')}>{text.rotate}</Menu.Item>}
           {endpoint.enabled ? (

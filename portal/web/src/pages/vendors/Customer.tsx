@@ -20,6 +20,7 @@ import { When } from '../../parts/When';
 import { text as shared } from '../../text/common';
 import { vendorText as text } from '../../text/vendors';
 import { billingText } from '../../text/vendors-billing';
+import { ContactCard } from './Contact';
 import { useLicenses, type Customer as Linked, type FoundCustomer, type License } from './data';
 import { provisioningText } from './Customers';
 import { InvoiceTable } from './InvoiceTable';
@@ -49,7 +50,7 @@ export default function Customer() {
         actions={<Restricted to="manage_licenses"><Button component={Link} to={`/licenses/new?${new URLSearchParams({ crm: c.crm_account_id, name: c.company_name, tenant: c.tenant_id }).toString()}`}>{text.generate.action}</Button></Restricted>}
       />
       <Stack gap="xl">
-        <SimpleGrid cols={{ base: 1, md: 2 }} spacing="md">
+        <SimpleGrid cols={{ base: 1, md: 2, lg: 3 }} spacing="md">
           <Facts
             title={text.customers.customer}
             facts={[
@@ -59,6 +60,7 @@ export default function Customer() {
               [text.customers.since, <When key="since" at={c.registered_at} />],
             ]}
           />
+          <ContactCard tenant={c.tenant_id} company={c.company_name} />
           <Provisioning crm={c.crm_account_id} />
         </SimpleGrid>
         <CustomerLicenses crm={c.crm_account_id} />

@@ -1,103 +1,80 @@
-import { Anchor, Button, Group, SegmentedControl, Switch, Text } from '@mantine/core';
-import { IconPlus } from '@tabler/icons-react';
-import { useState } from 'react';
-import { Link, useNavigate } from 'react-router';
+import { Group, Switch } from '@mantine/core';
+import { useMemo } from 'react';
+import { useNavigate } from 'react-router';
 
 import { api } from '../../api/client';
-import { useApi, useList, useWrite, type List, type Page } from '../../api/hooks';
+import { useList, useWrite } from '../../api/hooks';
 import { useMay } from '../../api/session';
-import { DataTable, type Column } from '../../parts/DataTable';
-import { PageHeader } from '../../parts/PageHeader';
+import { formatMoney } from '../../format';
+import { Clip } from '../../parts/Clip';
+import { currencyFact, DataTable, type Column } from '../../parts/DataTable';
 import { Restricted } from '../../parts/Restricted';
 import { StatusBadge } from '../../parts/StatusBadge';
-import { UrlFilters, useFilters, useSetFilters } from '../../parts/UrlFilters';
 import { When } from '../../parts/When';
+import { text as shared } from '../../text/common';
+import { salesText } from '../../text/sales';
 import { vendorText as text } from '../../text/vendors';
-import { useSettings, type Customer, type FoundCustomer } from './data';
+import { CustomerTabs, LinkCustomer } from './CustomerTabs';
+import { useSettings, type Customer } from './data';
+import { customerPath, useRevenue } from './sales';
+import { NameLink, TwoLines } from './TwoLines';
 
-export function customerPath(crm: string): string {
-  return `/customers/${encodeURIComponent(crm)}`;
-}
+export { customerPath };
 
-const kinds = ['name', 'crm_account_id', 'tenant_id'] as const;
-type Kind = (typeof kinds)[number];
+/** Revenue is by currency, the vendor's usual one first. */
+type Row = Customer & { revenue: { total: number; currency: string }[] };
 
-function kindOf(set: Partial<Record<Kind, string>>): Kind {
-  return kinds.find((k) => set[k] !== undefined) ?? 'name';
-}
-
-type Row = FoundCustomer & Partial<Pick<Customer, 'linked_at' | 'auto_provision' | 'blocked'>>;
-
-/** Linked customers: all of them, or who is found by name, CRM account or tenant. */
+/** Linked customers, by what they are worth. */
 export default function Customers() {
-  const set = useFilters(kinds);
-  const [kind, setKind] = useState<Kind>(kindOf(set));
-  const found = useFound(set);
-  const all = useList<Row>(['customers'], (query, signal) => api.GET('/api/v1/customers', { params: { query }, signal }), { enabled: found === undefined });
-  const setFilters = useSetFilters();
+  const list = useList<Customer>(['customers'], (query, signal) => api.GET('/api/v1/customers', { params: { query }, signal }));
+  const mayCosts = useMay('view_costs');
+  const report = useRevenue();
   const navigate = useNavigate();
-  const labels: Record<Kind, string> = { name: text.customers.byName, crm_account_id: text.customers.byCRM, tenant_id: text.customers.byTenant };
-  const generate = (
-    <Restricted to="manage_licenses">
-      <Button component={Link} to="/licenses/new" variant="default" leftSection={<IconPlus size={16} />}>{text.customers.link}</Button>
-    </Restricted>
-  );
+  const rows = useMemo(() => {
+    const revenue = new Map<string, Row['revenue']>();
+    for (const { currency, customers } of report.data?.currencies ?? []) {
+      for (const { crm_account_id: crm, total } of customers) revenue.set(crm, [...(revenue.get(crm) ?? []), { total, currency }]);
+    }
+    // The report's order: amounts of two currencies can't be compared.
+    const ranks = new Map([...revenue.keys()].map((crm, rank) => [crm, rank]));
+    const rankOf = (c: Customer): number => ranks.get(c.crm_account_id) ?? ranks.size;
+    return list.items.map((c): Row => Object.assign({ revenue: revenue.get(c.crm_account_id) ?? [] }, c)).toSorted((a, b) => rankOf(a) - rankOf(b));
+  }, [list.items, report.data]);
   return (
-    <>
-      <PageHeader title={text.customers.title} description={text.customers.description} actions={generate} />
-      <Group align="flex-end" gap="xs">
-        <SegmentedControl
-          mb="sm"
-          aria-label={text.customers.by}
-          value={kind}
-          onChange={(k) => { setKind(k as Kind); setFilters(Object.fromEntries(kinds.map((name) => [name, null]))); }}
-          data={kinds.map((value) => ({ value, label: labels[value] }))}
-        />
-        <UrlFilters filters={[{ name: kind, label: labels[kind], kind: 'text' }]} />
-      </Group>
+    <CustomerTabs here="linked">
       <DataTable<Row>
         label={text.customers.title}
-        list={found ?? all}
-        columns={columns(found !== undefined)}
+        list={report.isLoading ? { ...list, items: [], pending: true } : { ...list, items: rows }}
+        columns={mayCosts ? columns : columns.filter((c) => c.accessor !== 'revenue')}
         id={(c) => c.crm_account_id}
-        filters={kinds}
-        empty={{ title: text.customers.emptyTitle, text: text.customers.emptyText, action: generate }}
+        empty={{ title: text.customers.emptyTitle, text: text.customers.emptyText, action: <LinkCustomer /> }}
         onRowClick={(c) => void navigate(customerPath(c.crm_account_id))}
       />
-      <Restricted to="view_settings"><ForAll /></Restricted>
-    </>
+      {!list.pending && !report.isLoading && <Restricted to="view_settings"><ForAll /></Restricted>}
+    </CustomerTabs>
   );
 }
 
-/** What a search found, as a list; undefined while nothing is looked for. */
-function useFound(set: Partial<Record<Kind, string>>): List<Row> | undefined {
-  const looks = Object.keys(set).length > 0;
-  const query = useApi<Page<Row>>(['customers', 'search', set], async (signal) => {
-    const { data, ...rest } = await api.GET('/api/v1/customers/search', { params: { query: set }, signal });
-    const one = data?.customer === undefined ? [] : [data.customer];
-    return { ...rest, data: { items: data?.customers ?? one, next_cursor: null } };
-  }, { enabled: looks });
-  if (!looks) return undefined;
-  return {
-    items: query.data?.items ?? [], pending: query.isPending, fetching: query.isFetching, error: query.error,
-    retry: () => void query.refetch(), next: undefined, previous: undefined, pageNumber: 1,
-  };
-}
-
-function columns(found: boolean): Column<Row>[] {
-  const known: Column<Row>[] = [
-    { accessor: 'company_name', title: text.customers.customer, width: 200, render: (c) => <><Anchor component={Link} to={customerPath(c.crm_account_id)} size="sm" fw={500} c="var(--mantine-color-text)">{c.company_name}</Anchor><Text size="xs" c="dimmed" className="mono" hiddenFrom="sm">{c.crm_account_id}</Text></> },
-    { accessor: 'crm_account_id', title: text.customers.crm, wide: true, render: (c) => <Text span inherit className="mono" style={{ whiteSpace: 'nowrap' }}>{c.crm_account_id}</Text> },
-    { accessor: 'tenant_id', title: text.customers.tenant, wide: true, render: (c) => c.tenant_id },
-    { accessor: 'status', title: text.customers.status, render: (c) => <StatusBadge status={c.blocked === true ? 'blocked' : c.status} label={c.blocked === true ? text.customers.blocked : undefined} /> },
-  ];
-  if (found) return [...known, { accessor: 'registered_at', title: text.customers.since, wide: true, render: (c) => <When at={c.registered_at} /> }];
-  return [
-    ...known,
-    { accessor: 'auto_provision', title: text.customers.provisioning, wide: true, render: (c) => provisioningText(c.auto_provision ?? null) },
-    { accessor: 'linked_at', title: text.customers.linked, wide: true, render: (c) => <When at={c.linked_at} /> },
-  ];
-}
+const columns: readonly Column<Row>[] = [
+  {
+    accessor: 'company_name', title: text.customers.customer, also: [{ title: text.customers.crm, value: (c) => c.crm_account_id }],
+    render: (c) => <NameLink to={customerPath(c.crm_account_id)} below={c.crm_account_id}>{c.company_name}</NameLink>,
+  },
+  { accessor: 'tenant_id', title: text.customers.tenant, wide: true, render: (c) => <Clip maw={160}>{c.tenant_id}</Clip> },
+  {
+    accessor: 'status', title: text.customers.status, wide: true, value: (c) => (c.blocked ? text.customers.blocked : shared.status[c.status]),
+    render: (c) => <StatusBadge status={c.blocked ? 'blocked' : c.status} label={c.blocked ? text.customers.blocked : undefined} />,
+  },
+  { accessor: 'auto_provision', title: text.customers.provisioning, wide: true, value: (c) => provisioningText(c.auto_provision) },
+  { accessor: 'linked_at', title: text.customers.linked, date: true, wide: true, render: (c) => <When at={c.linked_at} /> },
+  {
+    accessor: 'revenue', title: salesText.twelveMonths, number: true, value: (c) => c.revenue[0]?.total, also: [currencyFact((c) => c.revenue[0]?.currency)],
+    render: (c) => {
+      const [main = '–', ...others] = c.revenue.map((r) => formatMoney(r.total, r.currency));
+      return <TwoLines below={others.length > 0 && others.map((amount) => <div key={amount}>{amount}</div>)}>{main}</TwoLines>;
+    },
+  },
+];
 
 export function provisioningText(set: boolean | null): string {
   if (set === null) return text.customers.asVendor;

@@ -1,94 +1,105 @@
-import { Button, Group, SimpleGrid, Stack, Title } from '@mantine/core';
-import { IconBuilding, IconFileExport, IconPlus } from '@tabler/icons-react';
+import { Button, Group, Stack, Title } from '@mantine/core';
+import { IconBuilding, IconFileExport, IconFileSpreadsheet, IconPlus } from '@tabler/icons-react';
+import { useMemo } from 'react';
 import { Link, useNavigate } from 'react-router';
 
-import { api, type Schemas } from '../../api/client';
+import { api } from '../../api/client';
 import { useApi } from '../../api/hooks';
-import { formatCount, formatMoney, formatMonth, formatPercent } from '../../format';
-import { DataTable } from '../../parts/DataTable';
-import { Count, Money } from '../../parts/numbers';
+import { useMay } from '../../api/session';
+import { formatMonth } from '../../format';
+import { currencyFact, DataTable, type Column } from '../../parts/DataTable';
+import { Money } from '../../parts/numbers';
 import { PageHeader } from '../../parts/PageHeader';
 import { month } from '../../parts/period';
-import { ProblemAlert } from '../../parts/ProblemAlert';
 import { Restricted } from '../../parts/Restricted';
-import { Stat } from '../../parts/Stat';
-import { text as shared } from '../../text/common';
+import { salesText } from '../../text/sales';
+import { salesNav } from '../../text/sales-nav';
 import { vendorText as text } from '../../text/vendors';
+import { Figures, RevenueTable, useOverview } from './DashboardFigures';
+import { Steps } from './DashboardSteps';
+import { Year } from './DashboardYear';
 import { useLicenses, type License } from './data';
 import { activeColumns, licensePath } from './license-columns';
+import { Today } from './Today';
 
-const refreshMillis = 30_000;
-
-/** The vendor's month: customers, overage, revenue, and what is in use now. */
+/** What needs the vendor today, its month beside the last, its year, and what is in use now. */
 export default function Dashboard() {
-  const navigate = useNavigate();
-  const list = useLicenses({ status: 'provisioned' }, 25);
-  const generate = (
-    <Restricted to="manage_licenses">
-      <Button component={Link} to="/licenses/new" leftSection={<IconPlus size={16} />}>{text.generate.action}</Button>
-    </Restricted>
-  );
+  const manages = useMay('manage_licenses');
+  const mayCosts = useMay('view_costs');
+  const any = useApi(['licenses', 'any'], (signal) => api.GET('/api/v1/licenses', { params: { query: { limit: 1 } }, signal }));
+  const overview = useOverview(0, mayCosts); // its currencies decide how high the page is
+  const empty = manages && any.data?.items.length === 0;
   return (
     <>
-      <PageHeader title={text.dashboard.title} description={text.dashboard.description(formatMonth(month()))} actions={generate} />
-      <Stack gap="xl">
-        <Restricted to="view_costs"><Overview /></Restricted>
-        <Stack gap="sm" component="section" aria-label={text.dashboard.active}>
-          <Title order={2}>{text.dashboard.active}</Title>
-          <DataTable<License>
-            label={text.dashboard.active}
-            list={list}
-            columns={activeColumns}
-            id={(l) => l.license_id}
-            onRowClick={(l) => void navigate(licensePath(l.license_id))}
-            empty={{ title: text.dashboard.emptyTitle, text: text.dashboard.emptyText, action: generate }}
-          />
-        </Stack>
-        <Stack gap="sm" component="section" aria-label={text.dashboard.actions}>
-          <Title order={2}>{text.dashboard.actions}</Title>
-          <Group gap="xs">
-            {generate}
-            <Restricted to="view_costs">
-              <Button component={Link} to="/billing" variant="default" leftSection={<IconFileExport size={16} />}>{text.dashboard.exportBilling}</Button>
-            </Restricted>
-            <Button component={Link} to="/customers" variant="default" leftSection={<IconBuilding size={16} />}>{text.customers.nav}</Button>
-          </Group>
-        </Stack>
-      </Stack>
+      <PageHeader title={text.dashboard.title} description={text.dashboard.description(formatMonth(month()))} actions={<Generate />} />
+      {empty ? <Steps /> : (
+        <Today waiting={any.isPending || overview.isLoading}>
+          <Stack gap="xl">
+            {mayCosts && <><Stack gap="sm"><Figures /><Year /></Stack><RevenueTable /></>}
+            <Active />
+            <Stack gap="sm" component="section" aria-label={text.dashboard.actions} className="no-print">
+              <Title order={2}>{text.dashboard.actions}</Title>
+              <Group gap="xs">
+                <Generate />
+                {manages && <Button component={Link} to="/licenses/import" variant="default" leftSection={<IconFileSpreadsheet size={16} />}>{salesNav.import}</Button>}
+                {mayCosts && <Button component={Link} to="/billing" variant="default" leftSection={<IconFileExport size={16} />}>{text.dashboard.exportBilling}</Button>}
+                <Button component={Link} to="/customers" variant="default" leftSection={<IconBuilding size={16} />}>{text.customers.title}</Button>
+              </Group>
+            </Stack>
+          </Stack>
+        </Today>
+      )}
     </>
   );
 }
 
-const otherStats = 3;
-const mostColumns = 5;
-
-type Month = Schemas['VendorMonth'];
-
-function Overview() {
-  const query = useApi<Month>(['overview', month()], (signal) => api.GET('/api/v1/billing/overview', { params: { query: { period: month() } }, signal }), { refetchInterval: refreshMillis });
-  if (query.error !== null && query.data === undefined) return <ProblemAlert error={query.error} onRetry={() => void query.refetch()} />;
-  const m = query.data;
-  const pending = m === undefined;
+function Generate() {
   return (
-    <SimpleGrid cols={{ base: 1, xs: 2, lg: Math.min(mostColumns, otherStats + Math.max(1, m?.revenue.length ?? 1)) }} spacing="sm">
-      <Stat label={text.dashboard.customers} pending={pending} value={<Count value={m?.customers ?? 0} />} hint={m && text.dashboard.customersHint(formatCount(m.licenses))} />
-      <Stat
-        label={text.dashboard.rate}
-        pending={pending}
-        value={m === undefined || m.checkouts === 0 ? '–' : formatPercent(m.overage_checkouts / m.checkouts)}
-        hint={m && (m.checkouts === 0 ? text.dashboard.rateNone : text.dashboard.rateHint(formatCount(m.overage_checkouts), formatCount(m.checkouts)))}
+    <Restricted to="manage_licenses">
+      <Button component={Link} to="/licenses/new" leftSection={<IconPlus size={16} />}>{text.generate.action}</Button>
+    </Restricted>
+  );
+}
+
+const fee: Column<License> = {
+  accessor: 'fee', title: salesText.perMonth, number: true, wide: true, value: (l) => l.entitlement.pricing.commit_fee_monthly,
+  also: [currencyFact((l) => l.entitlement.pricing.currency)],
+  render: ({ entitlement: { pricing } }) => <Money amount={pricing.commit_fee_monthly} currency={pricing.currency} />,
+};
+const columns = [...activeColumns, fee];
+
+function currencyOf(l: License): string {
+  return l.entitlement.pricing.currency;
+}
+
+function worthOf(l: License): number {
+  return l.entitlement.pricing.commit_fee_monthly + (l.this_month?.overage_cost ?? 0);
+}
+
+/** What brings most this month first. Currencies can't be compared, so the usual one leads. */
+function byWorth(licenses: readonly License[]): License[] {
+  const counts = new Map<string, number>();
+  for (const l of licenses) counts.set(currencyOf(l), (counts.get(currencyOf(l)) ?? 0) + 1);
+  const usual = (l: License): number => counts.get(currencyOf(l)) ?? 0;
+  return licenses.toSorted((a, b) => usual(b) - usual(a) || currencyOf(a).localeCompare(currencyOf(b)) || worthOf(b) - worthOf(a));
+}
+
+function Active() {
+  const navigate = useNavigate();
+  const list = useLicenses({ status: 'provisioned' });
+  const items = useMemo(() => byWorth(list.items), [list.items]);
+  return (
+    <Stack gap="sm" component="section" aria-label={text.dashboard.active}>
+      <Title order={2}>{text.dashboard.active}</Title>
+      <DataTable<License>
+        label={text.dashboard.active}
+        list={{ ...list, items }}
+        columns={columns}
+        id={(l) => l.license_id}
+        pageSize={10}
+        onRowClick={(l) => void navigate(licensePath(l.license_id))}
+        empty={{ title: text.dashboard.emptyTitle, text: text.dashboard.emptyText, action: <Generate /> }}
       />
-      <Stat label={shared.chart.turnedAway} pending={pending} value={<Count value={m?.turned_away ?? 0} />} hint={text.dashboard.turnedAwayHint} />
-      {pending && <Stat label={text.dashboard.revenue} pending value="" />}
-      {m?.revenue.length === 0 && <Stat label={text.dashboard.revenue} value="–" hint={text.dashboard.revenueNone} />}
-      {m?.revenue.map((r) => (
-        <Stat
-          key={r.currency}
-          label={m.revenue.length === 1 ? text.dashboard.revenue : text.dashboard.revenueIn(r.currency)}
-          value={<Money amount={r.total} currency={r.currency} />}
-          hint={text.dashboard.revenueHint(formatMoney(r.commit_fee, r.currency), formatMoney(r.overage_cost, r.currency))}
-        />
-      ))}
-    </SimpleGrid>
+    </Stack>
   );
 }

@@ -1,73 +1,68 @@
-import { Button, Checkbox, Group, Stack, TextInput, Title } from '@mantine/core';
-import { useState, type FormEvent, type ReactNode } from 'react';
-import { useNavigate, useSearchParams } from 'react-router';
+import { Button, Checkbox, Group, Skeleton, Stack, Text, TextInput, Title } from '@mantine/core';
+import type { FormEvent, ReactNode } from 'react';
+import { Link, useNavigate, useSearchParams } from 'react-router';
 
-import { api, type Schemas } from '../../api/client';
+import { api } from '../../api/client';
 import { useWrite } from '../../api/hooks';
 import { formatDay } from '../../format';
+import { useDraft } from '../../parts/draft';
 import { Notice } from '../../parts/Notice';
 import { PageHeader } from '../../parts/PageHeader';
 import { today } from '../../parts/period';
 import { ProblemAlert } from '../../parts/ProblemAlert';
 import { text as shared } from '../../text/common';
+import { salesText } from '../../text/sales';
+import { salesNav } from '../../text/sales-nav';
 import { vendorText as text } from '../../text/vendors';
+import { useLicense, type License } from './data';
 import { GeneratedCard } from './GeneratedCard';
-import { CustomerFields, ProductFields, type WhatFor } from './GenerateFields';
+import { CustomerFields, ProductFields } from './GenerateFields';
+import classes from './GenerateLicense.module.css';
+import { copyOf, lacking, newForm, renewalOf, requestOf, type Body, type Form } from './license-form';
+import { Quote } from './Quote';
+import { staleByLicenses } from './sales';
 import { SeatFields } from './seat-terms';
-import { areTerms, bodyOf, ContractFields, EntitlementFields, newTerms, type Terms } from './terms';
+import { ContractFields, EntitlementFields } from './terms';
 
-type Body = Schemas['NewLicense'];
-
-interface Form extends WhatFor, Terms {
-  opportunity: string;
-  provision: boolean;
-}
-
-// A person without a CRM has no opportunity: this one says where it came from.
-function newForm(customer: Partial<WhatFor> = {}): Form {
-  const now = new Date().toISOString();
-  return {
-    ...newTerms(),
-    kind: 'linked', crm: '', name: '', tenant: '', email: '', productId: '', productName: '', provision: true,
-    opportunity: `portal-${now.slice(0, 19).replace(/\D/g, '')}`,
-    ...customer,
-  };
-}
-
-function requestOf(f: Form): Body {
-  const terms = bodyOf(f);
-  return {
-    crm_opportunity_id: f.opportunity.trim(),
-    customer: {
-      crm_account_id: f.crm.trim(),
-      name: f.name.trim(),
-      tenant_id: f.tenant.trim() || undefined,
-      contact_email: f.email.trim() || undefined,
-    },
-    ...terms,
-    product: { id: f.productId.trim(), name: f.productName.trim() || undefined, ...terms.product, version: f.version.trim() || undefined },
-    auto_provision: f.provision,
-  };
-}
-
-/** A license by hand, as a CRM generates it by the API. */
+/** A license by hand, as a CRM generates it by the API. The URL may name a customer, or a license to copy or renew. */
 export default function GenerateLicense() {
-  const [params] = useSearchParams(); // a customer's page names the customer
-  const [form, setForm] = useState(() => newForm({ crm: params.get('crm') ?? '', name: params.get('name') ?? '', tenant: params.get('tenant') ?? '' }));
-  const generate = useWrite((body: Body) => api.POST('/api/v1/licenses/generate', { body }), { stale: ['licenses', 'customers', 'overview', 'usage'], failed: 'self' });
-  if (generate.data !== undefined) {
-    return (
-      <>
-        <PageHeader title={text.generate.title} description={text.generate.description} />
-        <GeneratedCard generated={generate.data} customer={form.name} tenant={form.tenant} onAnother={() => { generate.reset(); setForm(newForm()); }} />
-      </>
-    );
-  }
+  const [params] = useSearchParams();
+  const [copy, renew, link] = [params.get('copy'), params.get('renew'), params.toString()];
+  if (renew !== null) return <><PageHeader title={salesText.form.renewTitle} description={salesText.form.renewalOf(renew)} /><From key={link} link={link} id={renew} take={renewalOf} /></>;
+  if (copy !== null) return <><PageHeader title={text.generate.title} description={salesText.form.copyOf(copy)} /><From key={link} link={link} id={copy} take={copyOf} /></>;
   return (
     <>
-      <PageHeader title={text.generate.title} description={text.generate.description} />
-      <GenerateForm form={form} onChange={(change) => setForm((old) => ({ ...old, ...change }))} busy={generate.isPending} error={generate.error} onSubmit={() => generate.mutate(requestOf(form))} />
+      <PageHeader title={text.generate.title} description={text.generate.description} actions={<Button component={Link} to="/licenses/import" variant="default">{salesNav.import}</Button>} />
+      <Generate key={link} link={link} given={{ crm: params.get('crm') ?? '', name: params.get('name') ?? '', tenant: params.get('tenant') ?? '' }} />
     </>
+  );
+}
+
+function From({ link, id, take }: { link: string; id: string; take: (license: License) => Partial<Form> }) {
+  const query = useLicense(id);
+  if (query.data !== undefined) return <Generate link={link} given={take(query.data)} />;
+  return query.error === null ? <Skeleton h={720} maw={880} /> : <ProblemAlert error={query.error} onRetry={() => void query.refetch()} />;
+}
+
+function Generate({ link, given }: { link: string; given: Partial<Form> }) {
+  const navigate = useNavigate();
+  const [form, setForm, forget] = useDraft(`generate ${link}`, () => newForm(given));
+  const generate = useWrite((body: Body) => api.POST('/api/v1/licenses/generate', { body }), { stale: staleByLicenses, failed: 'self', onSuccess: forget });
+  const another = (): void => {
+    if (link !== '') return void navigate('/licenses/new');
+    generate.reset();
+    setForm(newForm());
+  };
+  if (generate.data !== undefined) return <GeneratedCard generated={generate.data} customer={form.name} tenant={form.tenant} onAnother={another} />;
+  return (
+    <GenerateForm
+      form={form}
+      onChange={(change) => setForm((old) => ({ ...old, ...change }))}
+      busy={generate.isPending}
+      error={generate.error}
+      onSubmit={() => generate.mutate(requestOf(form))}
+      onCancel={() => { forget(); void navigate(-1); }}
+    />
   );
 }
 
@@ -86,20 +81,21 @@ interface GenerateFormProps {
   busy: boolean;
   error: ReturnType<typeof useWrite<Body, unknown>>['error'];
   onSubmit: () => void;
+  onCancel: () => void;
 }
 
-function GenerateForm({ form, onChange, busy, error, onSubmit }: GenerateFormProps) {
-  const navigate = useNavigate();
-  const backwards = form.end < form.start;
-  const over = !backwards && !form.renew && form.end < today(); // as in an import: the server takes it
-  const ready = areTerms(form) && !backwards && form.crm.trim() !== '' && form.productId.trim() !== '';
+function GenerateForm({ form, onChange, busy, error, onSubmit, onCancel }: GenerateFormProps) {
+  const backwards = form.end !== '' && form.end < form.start;
+  const over = form.end !== '' && !backwards && !form.renew && form.end < today(); // as in an import: the server takes it
+  const lacks = lacking(form);
+  const ready = lacks.length === 0;
   const submit = (event: FormEvent): void => {
     event.preventDefault();
     if (ready) onSubmit();
   };
   const wrong = (pointer: string): string | undefined => (backwards && pointer === 'contract/end_date' ? text.generate.endBefore : error?.field(pointer));
   return (
-    <form onSubmit={submit}>
+    <form onSubmit={submit} className={classes['form']}>
       <Stack gap="md" maw={880}>
         <Section title={text.generate.customer}><CustomerFields form={form} onChange={onChange} wrong={wrong} /></Section>
         <Section title={text.generate.product}><ProductFields form={form} onChange={onChange} wrong={wrong} /></Section>
@@ -113,9 +109,15 @@ function GenerateForm({ form, onChange, busy, error, onSubmit }: GenerateFormPro
         </Section>
         {over && <Notice mood="warn" title={text.generate.over(formatDay(form.end))}>{text.generate.overText}</Notice>}
         {error !== null && <ProblemAlert error={error} />}
-        <Group justify="flex-end" gap="xs">
-          <Button variant="default" onClick={() => void navigate(-1)}>{shared.actions.cancel}</Button>
-          <Button type="submit" loading={busy} disabled={!ready}>{text.generate.action}</Button>
+        <Group className="card" p="md" justify="space-between" gap="sm" pos={{ base: 'static', sm: 'sticky' }} bottom={8} style={{ zIndex: 2, boxShadow: 'var(--mantine-shadow-md)' }}>
+          <Stack gap={2} flex={1} miw={260} mih={62}>
+            <Quote terms={form} />
+            <Text size="xs" id="lacking" c="var(--portal-warn)">{!ready && salesText.form.missing(lacks.join(', '))}</Text>
+          </Stack>
+          <Group gap="xs">
+            <Button variant="default" onClick={onCancel}>{shared.actions.cancel}</Button>
+            <Button type="submit" loading={busy} disabled={!ready} aria-describedby="lacking">{text.generate.action}</Button>
+          </Group>
         </Group>
       </Stack>
     </form>

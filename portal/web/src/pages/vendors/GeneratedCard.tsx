@@ -3,6 +3,7 @@ import { IconCheck, IconClock } from '@tabler/icons-react';
 import { Link } from 'react-router';
 
 import type { Schemas } from '../../api/client';
+import { salesText } from '../../text/sales';
 import { vendorText as text } from '../../text/vendors';
 import { licensePath } from './license-columns';
 import { PackageLink } from './PackageLink';
@@ -37,7 +38,8 @@ export function GeneratedCard({ generated, customer, tenant, onAnother }: {
       <Text size="sm" c="dimmed" maw={480}>{says}</Text>
       {there && <Anchor href={generated.customer_tenant} size="sm">{generated.customer_tenant}</Anchor>}
       <Group justify="center" gap="xs" mt="sm">
-        <Button component={Link} to={licensePath(generated.license_id)}>{text.generate.open}</Button>
+        {generated.reason === 'tenant_missing' && <Button component={Link} to={`/customers/waiting?q=${encodeURIComponent(tenant.trim())}`}>{salesText.waiting.invite}</Button>}
+        <Button variant={generated.reason === 'tenant_missing' ? 'default' : 'filled'} component={Link} to={licensePath(generated.license_id)}>{text.generate.open}</Button>
         {generated.status !== 'expired' && <PackageLink id={generated.license_id}>{text.generate.package}</PackageLink>}
         <Button variant="default" onClick={onAnother}>{text.generate.another}</Button>
       </Group>

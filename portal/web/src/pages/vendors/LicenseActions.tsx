@@ -1,13 +1,16 @@
 import { Button, Menu, Modal } from '@mantine/core';
-import { IconBan, IconChevronDown, IconEdit, IconPlayerPause, IconPlayerPlay, IconSend } from '@tabler/icons-react';
+import { IconBan, IconChevronDown, IconCopy, IconEdit, IconHistory, IconPlayerPause, IconPlayerPlay, IconRepeat, IconSend } from '@tabler/icons-react';
 import { useState } from 'react';
+import { Link } from 'react-router';
 
 import { api } from '../../api/client';
 import { useWrite } from '../../api/hooks';
 import { useMay } from '../../api/session';
 import { ConfirmByName } from '../../parts/ConfirmByName';
 import { text as shared } from '../../text/common';
+import { salesText } from '../../text/sales';
 import { vendorText as text } from '../../text/vendors';
+import { vendorAuditText } from '../../text/vendors-audit';
 import { AmendLicense } from './AmendLicense';
 import type { License } from './data';
 
@@ -28,8 +31,9 @@ export function LicenseActions({ license }: { license: License }) {
   const resume = useWrite(() => api.POST('/api/v1/licenses/{id}/resume', path), { stale, done: text.license.resumed(id) });
   const suspend = useWrite(() => api.POST('/api/v1/licenses/{id}/suspend', path), { stale, done: text.license.suspended(id), failed: 'self', onSuccess: close });
   const revoke = useWrite(() => api.POST('/api/v1/licenses/{id}/revoke', path), { stale, done: text.license.revoked(id), failed: 'self', onSuccess: close });
-  if (!manages || license.status === 'revoked') return null;
+  if (!manages) return null;
   const { status } = license;
+  const inLink = encodeURIComponent(id);
   return (
     <>
       {status === 'generated' && <Button leftSection={<IconSend size={16} />} loading={provision.isPending} onClick={() => provision.mutate(undefined)}>{text.license.provision}</Button>}
@@ -37,10 +41,13 @@ export function LicenseActions({ license }: { license: License }) {
       <Menu position="bottom-end">
         <Menu.Target><Button variant="default" rightSection={<IconChevronDown size={14} />}>{shared.table.actions}</Button></Menu.Target>
         <Menu.Dropdown>
-          <Menu.Item leftSection={<IconEdit size={16} />} onClick={() => setAsked('amend')}>{text.license.amend}</Menu.Item>
+          {status !== 'revoked' && <Menu.Item leftSection={<IconEdit size={16} />} onClick={() => setAsked('amend')}>{text.license.amend}</Menu.Item>}
+          {license.contract.end_date !== null && <Menu.Item component={Link} to={`/licenses/new?renew=${inLink}`} leftSection={<IconRepeat size={16} />}>{salesText.renewals.renew}</Menu.Item>}
+          <Menu.Item component={Link} to={`/licenses/new?copy=${inLink}`} leftSection={<IconCopy size={16} />}>{salesText.form.copy}</Menu.Item>
+          <Menu.Item component={Link} to={`/audit?license_id=${inLink}`} leftSection={<IconHistory size={16} />}>{vendorAuditText.ofLicense}</Menu.Item>
+          {status !== 'revoked' && <Menu.Divider />}
           {status === 'provisioned' && <Menu.Item leftSection={<IconPlayerPause size={16} />} onClick={() => setAsked('suspend')}>{text.license.suspend}</Menu.Item>}
-          <Menu.Divider />
-          <Menu.Item c="var(--portal-bad)" leftSection={<IconBan size={16} />} onClick={() => setAsked('revoke')}>{text.license.revoke}</Menu.Item>
+          {status !== 'revoked' && <Menu.Item c="var(--portal-bad)" leftSection={<IconBan size={16} />} onClick={() => setAsked('revoke')}>{text.license.revoke}</Menu.Item>}
         </Menu.Dropdown>
       </Menu>
       <Modal opened={asked === 'amend'} onClose={close} title={text.license.amendTitle(id)} size="xl"><AmendLicense license={license} onClose={close} /></Modal>

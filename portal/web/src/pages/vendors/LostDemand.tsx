@@ -1,8 +1,10 @@
-import { Box, Stack, Table, Text, Title } from '@mantine/core';
+import { Box, Button, Group, Stack, Table, Text, Title } from '@mantine/core';
+import { Link } from 'react-router';
 
 import { formatCount } from '../../format';
 import type { Resolution } from '../../parts/series';
 import { text as shared } from '../../text/common';
+import { salesText } from '../../text/sales';
 import { vendorText as text } from '../../text/vendors';
 import type { Usage } from './usage';
 import { hatched } from './UsageChart';
@@ -24,10 +26,13 @@ export function LostDemand({ used, by }: { used: readonly Usage[]; by: Resolutio
   const most = Math.max(1, ...lost.map((u) => u.totals.turned_away));
   return (
     <Stack className="card" p="md" gap="sm" component="section" aria-label={text.analytics.lost}>
-      <div>
-        <Title order={2} size="h3">{text.analytics.lost}</Title>
-        <Text size="sm" c="dimmed">{lost.length === 0 ? text.analytics.lostNone : text.analytics.lostText}</Text>
-      </div>
+      <Group justify="space-between" align="flex-start" gap="xs">
+        <div>
+          <Title order={2} size="h3">{text.analytics.lost}</Title>
+          <Text size="sm" c="dimmed">{lost.length === 0 ? text.analytics.lostNone : text.analytics.lostText}</Text>
+        </div>
+        <Button component={Link} to="/demand" size="xs" variant="default">{salesText.demand.open}</Button>
+      </Group>
       {lost.length > 0 && (
         <Table>
           <Table.Thead>

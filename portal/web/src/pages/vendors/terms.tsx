@@ -3,10 +3,11 @@ import type { ReactNode } from 'react';
 
 import type { Schemas } from '../../api/client';
 import { formatCount, formatDay, formatMoney } from '../../format';
-import { decimalsOf, fitsCurrency, type Typed } from '../../numbers';
+import { decimalsOf, fitsCurrency, isNumber, type Typed } from '../../numbers';
 import { pricedUnit } from '../../parts/metering';
 import { NumberField } from '../../parts/NumberField';
 import { addDays, today } from '../../parts/period';
+import { salesText } from '../../text/sales';
 import { vendorText as text } from '../../text/vendors';
 import type { License } from './data';
 import { meaningOf, wrongQuantities, type Quantities } from './entitlement';
@@ -114,7 +115,7 @@ export function EntitlementFields({ value, onChange, wrong, amending = false, me
       </SimpleGrid>
       <Text size="sm" role="status" c={refused === undefined ? 'dimmed' : 'var(--portal-bad)'}>{refused ?? meaningOf(value)}</Text>
       <SimpleGrid cols={{ base: 1, xs: 3 }} spacing="sm">
-        <NumberField {...price} label={text.generate.fee} value={value.fee} error={wrong('entitlement/pricing/commit_fee_monthly')} onChange={(fee) => onChange({ fee })} />
+        <NumberField {...price} label={text.generate.fee} below description={isNumber(value.commit) && value.commit > 0 ? salesText.form.covers(value.commit) : undefined} value={value.fee} error={wrong('entitlement/pricing/commit_fee_monthly')} onChange={(fee) => onChange({ fee })} />
         <NumberField {...price} label={text.generate.usePer(pricedUnit(value.unit))} value={value.use} error={wrong('entitlement/pricing/overage_per_use')} onChange={(use) => onChange({ use })} />
         <TextInput label={text.generate.currency} required maxLength={3} disabled={amending} value={value.currency} error={wrong('entitlement/pricing/currency')} onChange={(e) => onChange({ currency: e.currentTarget.value.toUpperCase() })} />
       </SimpleGrid>
