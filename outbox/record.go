@@ -118,6 +118,7 @@ type letter struct {
 	From      string                  `json:"from"`
 	BaseURL   string                  `json:"base_url"`
 	Customer  cloudlicenses.TenantID  `json:"customer_tenant_id"`
+	Language  cloudlicenses.Language  `json:"language"` // for a recipient who is no user
 	Today     cloudlicenses.Today     `json:"today"`
 	// fees of a license
 	CommitFee       json.Number `json:"commit_fee_monthly"`
@@ -187,7 +188,7 @@ func (in *letter) words(kind string, account cloudlicenses.VendorID, lang cloudl
 	case "mail.vendor_asks":
 		return notify.VendorAsks{TenantURL: in.TenantURL, Vendor: in.Vendor, Domain: in.Domain}.Letter(lang)
 	case license.MailSignUpInvitation:
-		return notify.SignUpInvitation{BaseURL: in.BaseURL, Tenant: in.Customer, Company: in.Company, Name: in.Name, Vendor: in.Vendor, Count: in.Count}.Letter(lang)
+		return notify.SignUpInvitation{BaseURL: in.BaseURL, Tenant: in.Customer, Company: in.Company, Name: in.Name, Vendor: in.Vendor, Count: in.Count}.Letter(cmp.Or(in.Language, lang))
 	case license.MailOverage:
 		return in.overage().Letter(lang)
 	case license.MailWeekly:

@@ -81,7 +81,7 @@ function CustomerLicenses({ crm }: { crm: string }) {
   return (
     <Stack gap="sm" component="section" aria-label={text.customers.licenses}>
       <Title order={2}>{text.customers.licenses}</Title>
-      <DataTable<License> label={text.customers.licenses} list={list} columns={ownColumns} id={(l) => l.license_id} empty={{ title: text.licenses.emptyTitle, text: text.licenses.emptyText }} />
+      <DataTable<License> name="licenses" label={text.customers.licenses} list={list} columns={ownColumns} id={(l) => l.license_id} empty={{ title: text.licenses.emptyTitle, text: text.licenses.emptyText }} />
     </Stack>
   );
 }
