@@ -84,7 +84,7 @@ test('long after logging in, a new owner takes a proof of who one is', async () 
     await page.keyboard.press('Enter');
   };
   await invite();
-  const proof = page.getByRole('dialog', { name: 'Is it you?' });
+  const proof = page.getByRole('dialog', { name: 'Confirm it’s you' });
   await proof.getByLabel('Password', { exact: true }).fill('not the password');
   await page.keyboard.press('Enter');
   await proof.getByText('is not the one of this account').waitFor();
@@ -119,7 +119,7 @@ test('a company demands the second factor: who has none sets it up at the log-in
   await axe(page);
   await servers.restart('33m');
   await page.reload();
-  const proof = page.getByRole('dialog', { name: 'Is it you?' });
+  const proof = page.getByRole('dialog', { name: 'Confirm it’s you' });
   await proof.getByLabel('Password', { exact: true }).fill(password);
   await page.keyboard.press('Enter');
   const secret = await page.getByRole('group', { name: 'Secret' }).innerText();

@@ -76,7 +76,7 @@ test('a passkey proves who one is, and one that is removed opens nothing', async
   await page.reload();
   await passkeys().getByRole('button', { name: 'Remove Work laptop' }).click();
   await page.getByRole('dialog', { name: 'Remove Work laptop?' }).getByRole('button', { name: 'Remove' }).click();
-  const proof = page.getByRole('dialog', { name: 'Is it you?' });
+  const proof = page.getByRole('dialog', { name: 'Confirm it’s you' });
   await proof.getByLabel('Password', { exact: true }).waitFor();
   await axe(page);
   await proof.getByRole('button', { name: 'Use a passkey' }).click();

@@ -51,7 +51,7 @@ async function generate(page: Page): Promise<string> {
   await page.getByLabel('Checkouts that share a seat').selectOption('Those of one user');
   const typed = {
     'Product name': product.name, 'Total seats': '6', 'Committed seats': '4', 'Maximum overage': '2', 'Commit fee per month': '2000',
-    'Price per monthly peak seat': '300', 'Included each month': '1', 'Named users': '12', 'Longest borrowing': '7',
+    'Price per monthly peak seat': '300', 'Included each month': '1', 'Named users': '12', 'Maximum borrow period': '7',
   };
   for (const [name, value] of Object.entries(typed)) await page.getByRole('textbox', { name }).fill(value);
   await page.getByText('Each month includes 1 monthly peak seat at no charge.').waitFor();

@@ -162,7 +162,7 @@ test('the record may be set by somebody else, when the page is long closed', asy
   await admin.getByLabel('Name').fill('Pia Persson');
   await admin.getByLabel('E-mail address').fill('pia@polestar.example');
   await page.getByRole('button', { name: 'Continue' }).click();
-  const link = await page.getByRole('link', { name: 'Mail these lines to my IT' }).getAttribute('href');
+  const link = await page.getByRole('link', { name: 'E-mail this to your IT team' }).getAttribute('href');
   noErrors();
   await context.close();
 

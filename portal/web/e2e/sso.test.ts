@@ -35,7 +35,7 @@ test('the provider confirms who one is, and leads back to where one was', async 
   await page.getByRole('link', { name: 'Log in with 127.0.0.1' }).click();
   await page.waitForURL('**/account'); // the provider has asked nobody
   await page.getByRole('button', { name: 'Set up' }).click();
-  const proof = page.getByRole('dialog', { name: 'Is it you?' });
+  const proof = page.getByRole('dialog', { name: 'Confirm it’s you' });
   const confirm = proof.getByRole('link', { name: 'Confirm with 127.0.0.1' });
   await confirm.waitFor();
   await axe(page);

@@ -148,7 +148,7 @@ test('analytics tell who uses what, when, and what was refused', async () => {
   await page.getByRole('combobox', { name: 'Product' }).click();
   await page.getByRole('option', { name: 'CANoe' }).click();
   await page.waitForURL('**/analytics?product_id=canoe');
-  await lost.getByText('Nobody lacked a seat in this period.').waitFor();
+  await lost.getByText('Everyone got a seat in this period.').waitFor();
   await page.getByText('Hour', { exact: true }).click();
   await page.waitForURL('**by=hour**');
   const overTime = page.getByRole('region', { name: 'Checkouts over time' });

@@ -133,7 +133,7 @@ test('the catalog and the settings are changed, and a white-label host verified'
   await enter(page, cluster, 'vendor');
   await page.getByRole('link', { name: 'Products' }).click();
   await page.getByRole('button', { name: 'Edit: CANoe' }).click();
-  await page.getByLabel('Lowest client library').fill('2.4.0');
+  await page.getByLabel('Oldest client library').fill('2.4.0');
   await page.keyboard.press('Enter');
   await page.getByRole('table').getByText('2.4.0').waitFor();
   expect((await asVendor(cluster, 'GET', '/api/v1/products/canoe?consistency=linearizable')).json()).toMatchObject({ min_lib_version: '2.4.0' });

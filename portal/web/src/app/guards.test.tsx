@@ -58,10 +58,10 @@ test.each([
   await shows('Home');
   const answered = vi.fn<(proved: boolean) => void>();
   void askProof().then(answered);
-  await shows('Is it you?');
+  await shows('Confirm it’s you');
   expect(answered).not.toHaveBeenCalled();
   queryClient.setQueryData(meKey, next);
   await vi.waitFor(() => expect(answered).toHaveBeenCalledExactlyOnceWith(false));
-  await vi.waitFor(() => expect(document.body.textContent).not.toContain('Is it you?'));
+  await vi.waitFor(() => expect(document.body.textContent).not.toContain('Confirm it’s you'));
   root.unmount();
 });

@@ -91,7 +91,7 @@ const en = {
     value: 'Value',
     waiting: 'Waiting for the record',
     waitingText: (email: string) => `You can close this page. We keep checking for seven days and e-mail ${email} as soon as the record is there.`,
-    mailIT: 'Mail these lines to my IT',
+    mailIT: 'E-mail this to your IT team',
     mailSubject: (domain: string) => `DNS record for ${domain}`,
     mailBody: (domain: string, name: string, value: string) =>
       `Hello,\n\nplease add this record to the DNS of ${domain}. It proves to our license server that the domain is ours.\n\nType: TXT\nName: ${name}\nValue: ${value}\n\nIt is needed within seven days and can be removed once I have access.\n`,

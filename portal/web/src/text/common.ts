@@ -45,12 +45,12 @@ const en = {
 
   interrupted: {
     title: 'Checkouts are interrupted',
-    text: 'The license servers can’t grant seats right now. Seats that are already checked out stay so. Checkouts resume automatically. If this lasts for more than a few minutes, contact the platform’s operator.',
+    text: 'The license servers can’t grant seats right now. Seats that are already checked out stay in use. Checkouts resume automatically. If this lasts for more than a few minutes, contact the platform’s operator.',
   },
 
   away: {
     title: 'The server cannot be reached',
-    text: 'What you see may be out of date. This page tries again by itself.',
+    text: 'What you see may be out of date. This page retries automatically.',
   },
 
   suspended: {
@@ -124,9 +124,9 @@ const en = {
   },
 
   proof: {
-    title: 'Is it you?',
+    title: 'Confirm it’s you',
     text: 'Enter your password to continue. You won’t be asked again for ten minutes.',
-    ssoText: 'You logged in more than ten minutes ago. You will come back to this page; then repeat what you began.',
+    ssoText: 'You logged in more than ten minutes ago. You’ll return to this page and can then try again.',
     sso: (name: string) => `Confirm with ${name}`,
     logIn: 'Log in again instead',
     action: 'Continue',
@@ -137,8 +137,8 @@ const en = {
     description: 'Changes apply from each person’s next login.',
     factor: 'Require a second factor',
     factorText: 'People without one set it up when they log in. For single sign-on, your provider takes care of it.',
-    idle: 'Log out without use after',
-    life: 'Log out in any case after',
+    idle: 'Log out when idle for',
+    life: 'Always log out after',
     minutes: 'min',
     saved: 'The login rules are saved.',
   },

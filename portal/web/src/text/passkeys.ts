@@ -5,10 +5,10 @@ import { inLanguage } from '../language';
 const en = {
   title: 'Passkeys',
   text: 'Log in with your fingerprint, face or device PIN instead of a password and code.',
-  none: 'This browser has no passkeys, or the page is not served securely.',
+  none: 'This browser doesn’t support passkeys, or the connection isn’t secure.',
   add: 'Add a passkey',
   name: 'Name',
-  nameHint: 'For you to recognize it, such as “Phone” or “Work laptop”.',
+  nameHint: 'So you can recognize it, such as “Phone” or “Work laptop”.',
   create: 'Continue',
   added: 'Your passkey is added. Log in with it next time.',
   created: 'added',

@@ -42,7 +42,7 @@ const en = {
     'overage.continue': 'Charge for a restart taken back', 'overage.adjust': 'Overage charge taken back',
     login: 'Login', 'login.sso': 'Login by single sign-on', 'login.passkey': 'Login with a passkey', logout: 'Logout', 'session.end': 'Session ended', 'login.rules': 'Login rules changed',
     'seats.request': 'Other seats requested', 'seats.withdraw': 'Request for seats withdrawn', 'seats.decline': 'Request for seats declined',
-    'license.provisioned': 'License provisioned', 'license.amended': 'License amended', 'license.accept_price': 'Raised price accepted', 'license.suspended': 'License suspended', 'license.resumed': 'License resumed', 'license.revoked': 'License revoked',
+    'license.provisioned': 'License provisioned', 'license.amended': 'License amended', 'license.accept_price': 'Price increase accepted', 'license.suspended': 'License suspended', 'license.resumed': 'License resumed', 'license.revoked': 'License revoked',
     'license.generate': 'License generated', 'license.provision': 'License provisioned', 'license.amend': 'License amended', 'license.suspend': 'License suspended', 'license.resume': 'License resumed', 'license.revoke': 'License revoked',
     'client_ca.add': 'CA of client certificates added', 'client_ca.remove': 'CA of client certificates removed', 'client_ca.revocations': 'Client certificates revoked',
     'key.generate': 'Key generated', 'key.restrict': 'Key restricted', 'key.rotate': 'Key rotated', 'key.revoke': 'Key revoked',

@@ -15,7 +15,7 @@ const queueEn = {
   priority: (level: string) => `Priority ${level}`,
   elsewhere: (product: string) => `in the queue of ${product}`,
   seats,
-  more: (n: string) => `Only the ${n} who came first are listed.`,
+  more: (n: string) => `Only the first ${n} are listed.`,
   emptyTitle: 'Nobody is waiting',
   emptyText: 'Applications that wait for a seat appear here.',
 };
@@ -42,7 +42,7 @@ const lingeringEn = {
   until: 'Free again',
   more: (n: string) => `Only the oldest ${n} are listed.`,
   emptyTitle: 'No seats are kept',
-  emptyText: 'Returned seats appear here while they stay their user’s.',
+  emptyText: 'Returned seats appear here while they are held for their last user.',
 };
 
 const lingeringDe: typeof lingeringEn = {
@@ -167,7 +167,7 @@ const rulesEn = {
   levelLabel: 'Levels',
   levelHint: 'From 0 to 100.',
   firstAllowed: 'Once you save this, nobody else can check the product out until you allow them too.',
-  exists: 'There already is a rule for this. Change that one instead.',
+  exists: 'There is already a rule for this. Change that one instead.',
 
   other: 'Borrowing and idle seats',
   floor: 'Seats that can’t be borrowed',
@@ -266,7 +266,7 @@ const groupsEn = {
   title: (name: string) => `Group ${name}`,
   nameHint: 'Letters, digits, dots, hyphens and underscores.',
   nameWrong: 'Use only letters, digits, dots, hyphens and underscores.',
-  nameTaken: 'There already is a group with this name.',
+  nameTaken: 'There is already a group with this name.',
   lists: {
     users: { label: 'Users', hint: 'One per line. * stands for any text.' },
     hosts: { label: 'Hosts', hint: 'One per line, such as hil-*.' },

@@ -64,14 +64,14 @@ const tenantEn = {
     commit: 'Committed seats',
     maxOverage: 'Maximum overage',
     version: 'Versions',
-    commitPrice: 'Commit fee a month',
+    commitPrice: 'Commit fee per month',
     overagePrice: (unit: string) => `Per ${unit}`,
     raise: {
-      title: (until: string) => `The vendor raises the price. The present one counts until ${until}.`,
+      title: (until: string) => `The vendor is raising the price. The current one applies until ${until}.`,
       fee: (now: string, next: string) => (now === next ? `Commit fee: ${now} a month, as before` : `Commit fee: ${now} a month now, ${next} after that`),
       use: (now: string, next: string, unit: string) => (now === next ? `Overage: ${now} per ${unit}, as before` : `Overage: ${now} per ${unit} now, ${next} after that`),
       accept: 'Accept the new price now',
-      accepted: 'The new price counts from now on.',
+      accepted: 'The new price applies from now on.',
     },
     anyVersion: 'Any',
     contract: 'Contract',
@@ -180,7 +180,7 @@ const checkoutsRefused = (n: string): string => (n === '1' ? '1 checkout refused
 
 const askingEn = {
   title: (name: string, domain: string) => `${name} (${domain}) asks to provide licenses to you`,
-  text: 'Until you accept this vendor, its licenses do not count: nothing is checked out or charged. If you don’t know it, refuse it.',
+  text: 'Until you accept this vendor, its licenses are inactive: nothing is checked out or charged. If you don’t know it, refuse it.',
   offer: (product: string, seats: string, fee: string, use: string, unit: string) => `${product}: ${seats === '1' ? '1 seat' : `${seats} seats`}, ${fee} a month, ${use} per ${unit}`,
   accept: 'Accept',
   refuse: 'Refuse',

@@ -54,7 +54,7 @@ const en = {
     name: 'Name',
     version: 'Versions',
     versionHint: 'A range such as >=8.0.0. It pre-fills the form for new licenses.',
-    lib: 'Lowest client library',
+    lib: 'Oldest client library',
     libHint: 'Older client libraries are refused. Leave empty to allow any.',
     any: 'Any',
     status: 'Status',
