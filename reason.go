@@ -334,4 +334,9 @@ const (
 	WhyDoesNotCancel   Why = "does_not_cancel"
 	WhyMonthsInvalid   Why = "months_invalid"
 	WhyAlreadyBilled   Why = "already_billed" // the license
+
+	WhyNotANumberPrefix Why = "not_a_number_prefix"
+	WhySeriesBegun      Why = "series_begun" // its first number
+	WhyDraftMissing     Why = "draft_missing"
+	WhyDraftChanged     Why = "draft_changed"
 )

@@ -47,7 +47,7 @@ const (
 	ActManageSettings                       // change settings
 	ActViewEvents                           // the stream of events
 	ActManageLicenses                       // vendors: manage licenses and customers
-	ActManageBilling                        // vendors: run, resend and void invoices
+	ActManageBilling                        // billing details; vendors: issue and void invoices
 	ActDeleteTenant                         // delete the tenant, and cancel its deletion
 )
 

@@ -29,7 +29,7 @@ type adminRoute struct {
 
 // adminTable returns every route of the admin address.
 func adminTable() []adminRoute {
-	return []adminRoute{
+	return append(platformInvoiceRoutes(), []adminRoute{
 		{"GET /healthz", true, (*adminCall).health},
 		{"GET /readyz", true, (*adminCall).ready},
 		{"GET /problems/{id}", true, (*adminCall).problem},
@@ -99,7 +99,7 @@ func adminTable() []adminRoute {
 		{"POST /v1/tokens", false, (*adminCall).createToken},
 		{patternRevoke, false, (*adminCall).revokeToken},
 		{"DELETE /v1/tokens/{token}/sessions/{id}", false, (*adminCall).endSession},
-	}
+	}...)
 }
 
 // newAdmin returns the server for the admin address. It sets no limit on how long an answer
@@ -309,8 +309,8 @@ func (c *adminCall) reply(status int, v any) error {
 	return nil
 }
 
-// decode reads the body into v, as strictly as the public API does.
-func (c *adminCall) decode(v any) error {
+// body reads the body, and unpacks it.
+func (c *adminCall) body() ([]byte, *problem) {
 	text, p := readBody(c.r, cloudlicenses.MaxBodyBytes)
 	if p == nil && len(text) > 0 {
 		text, p = unpacked(c.r.Header.Get("Content-Encoding"), text, cloudlicenses.MaxBodyBytes)
@@ -318,6 +318,12 @@ func (c *adminCall) decode(v any) error {
 	if p == problemCoding {
 		c.w.Header().Set("Accept-Encoding", "gzip") // RFC 9110, 15.5.16
 	}
+	return text, p
+}
+
+// decode reads the body into v, as strictly as the public API does.
+func (c *adminCall) decode(v any) error {
+	text, p := c.body()
 	if p != nil {
 		return p
 	}

@@ -44,6 +44,7 @@ func newTestSession(t *testing.T) *session {
 		"," + month, ",{month}", `"` + month + `"`, `"{month}"`,
 		`"` + year + `-01-01"`, `"{year}-01-01"`, `"` + year + `-12-31"`, `"{year}-12-31"`, "-" + year + "-0", "-{year}-0",
 	}
+	names = append(names, `"issue_date":"`+time.Now().UTC().Format(time.DateOnly), `"issue_date":"{today}`)
 	for n := 1; n < 10; n++ { // records of overage
 		names = append(names, fmt.Sprintf(`"%s-%d"`, month, n), fmt.Sprintf(`"{month}-%d"`, n))
 	}

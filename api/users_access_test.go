@@ -164,6 +164,7 @@ func userRows(p *pool, fresh func() license.User) map[string]userRow {
 		"POST /api/v1/deletion":                {path("/api/v1/deletion"), path(`{"tenant_id":"` + string(p.tenant) + `"}`), 202},
 		"DELETE /api/v1/deletion":              {path("/api/v1/deletion"), path(""), 200},
 	}
+	maps.Copy(rows, buyerRows())
 	maps.Copy(rows, linkedVendorRows(p))
 	maps.Copy(rows, seatRows(p))
 	maps.Copy(rows, seatRequestRows(p))

@@ -91,6 +91,7 @@ func vendorRows(v *pool, fresh func() license.User) map[string]userRow {
 	maps.Copy(rows, vendorLicenseRows(v))
 	maps.Copy(rows, salesRows(v))
 	maps.Copy(rows, vendorSeatRequestRows(v))
+	maps.Copy(rows, sellerRows(v))
 	return rows
 }
 

@@ -236,6 +236,11 @@ var words = map[cloudlicenses.Why]string{
 	cloudlicenses.WhyDoesNotCancel:   "does not cancel the invoice",
 	cloudlicenses.WhyMonthsInvalid:   "must be months of a license, up to the invoice's month",
 	cloudlicenses.WhyAlreadyBilled:   "%s is already on another invoice",
+
+	cloudlicenses.WhyNotANumberPrefix: "must be at most 20 of A–Z, a–z, 0–9 and -_./ and not end in a digit",
+	cloudlicenses.WhySeriesBegun:      "can't be changed: invoices with this prefix began at %s. Choose another prefix",
+	cloudlicenses.WhyDraftMissing:     "there is no such draft; it may have been issued",
+	cloudlicenses.WhyDraftChanged:     "the draft was corrected in the meantime",
 }
 
 // reworded returns the field that the Detail of a refusal is about, if any, and the words for what is

@@ -30,8 +30,8 @@ const (
 	KindCreditNote InvoiceKind = "credit_note"
 )
 
-// InvoiceState is the state of an invoice. There are no drafts: an invoice is computed
-// when it is due.
+// InvoiceState is the state of an invoice. A draft has none: it is computed
+// whenever it is looked at.
 type InvoiceState string
 
 // The states of an invoice.
@@ -49,6 +49,31 @@ type LineItem struct {
 	UnitPrice   int64  // minor units; if PerUnit is set, Amount = Quantity × UnitPrice
 	PerUnit     bool   // whether UnitPrice is shown
 	Fee         Month  // the month of a commit fee; zero: overage of the invoice's month
+	// Prepaid marks a fee that is or was billed in advance, and Before is what its month has been
+	// billed with so far.
+	Prepaid bool
+	Before  int64
+
+	// What it bills, as in DocumentLine.
+	Kind    LineKind
+	Product cloudlicenses.ProductID
+	Name    string
+	Seats   int64
+	Days    Range
+	Unit    cloudlicenses.OverageUnit
+	Revenue int64
+	Rate    BasisPoints
+}
+
+// line returns a line of the license, with the seats that are committed at the end of its days.
+func (c *ContractLine) line(kind LineKind, days Range) LineItem {
+	item := LineItem{License: c.License, Kind: kind, Product: c.Product, Name: c.ProductName, Days: days}
+	for i, p := range c.Prices {
+		if i == 0 || p.From <= days.End {
+			item.Seats = p.CommitQty
+		}
+	}
+	return item
 }
 
 // Mark records the billing of a license's commit fee or overage for a month.
@@ -71,10 +96,14 @@ type Books struct {
 	Through Month
 	Fees    map[cloudlicenses.LicenseID]map[Month]Mark
 	Overage map[cloudlicenses.LicenseID]Mark // for the month being run
+
+	InAdvance bool // commit fees are billed when their cycle begins
+	// Prepaid has the months that were billed in advance. In Fees they are MarkBilled.
+	Prepaid map[cloudlicenses.LicenseID]map[Month]Prepaid
 }
 
-// Invoice is what a vendor bills a customer for a month in one currency. The platform
-// computes it and the vendor's billing system sends it, so it does not deal with taxes.
+// Invoice is what a vendor bills a customer for a month in one currency. Its amounts
+// are net: tax is added when it is issued, see TaxOn.
 type Invoice struct {
 	ID    InvoiceID
 	Kind  InvoiceKind
@@ -180,21 +209,25 @@ func (d *draft) account() customer {
 }
 
 func (ds *drafts) addCommit(period Month, c *ContractLine, books *Books) error {
-	for _, m := range Due(c, period, books) {
-		fees, err := appendCommitFees(nil, c, m)
-		if err != nil {
+	for _, m := range append(Due(c, period, books), dueInAdvance(c, period, books)...) {
+		if err := ds.addFees(period, c, m, m > period); err != nil {
 			return err
 		}
-		for _, f := range fees {
-			if f.Minor == 0 {
-				continue
-			}
-			*ds = append(*ds, draft{contract: c, currency: c.Currency, rank: rankCommit, from: int64(f.Days.Start), item: LineItem{
-				License: c.License, Description: commitText(c.ProductName, f, period), Amount: f.Minor, Quantity: 1, Fee: m,
-			}})
+	}
+	return ds.addPrepaid(period, c, books)
+}
+
+// addFees adds the commit fees of a month.
+func (ds *drafts) addFees(period Month, c *ContractLine, m Month, prepaid bool) error {
+	fees, err := appendCommitFees(nil, c, m)
+	for _, f := range fees {
+		if f.Minor != 0 {
+			item := c.line(LineCommit, f.Days)
+			item.Description, item.Amount, item.Quantity, item.Fee, item.Prepaid = commitText(c.ProductName, f, period), f.Minor, 1, m, prepaid
+			*ds = append(*ds, draft{contract: c, currency: c.Currency, rank: rankCommit, from: int64(f.Days.Start), item: item})
 		}
 	}
-	return nil
+	return err
 }
 
 // commitText describes a commit fee, including its days or month if it is not for the
@@ -218,11 +251,10 @@ func counted(n int64, noun string) string {
 }
 
 func (ds *drafts) addOverage(c *ContractLine, s OverageSum) {
-	d := draft{contract: c, currency: s.Currency, rank: rankOverage, from: s.UnitPrice, uses: s.Uses, item: LineItem{
-		License: c.License, Amount: s.Minor, Quantity: s.Uses, UnitPrice: s.UnitPrice, PerUnit: true,
-	}}
+	d := draft{contract: c, currency: s.Currency, rank: rankOverage, from: s.UnitPrice, uses: s.Uses, item: c.line(LineOverage, s.Month.Days())}
+	d.item.Amount, d.item.Quantity, d.item.UnitPrice, d.item.PerUnit, d.item.Unit = s.Minor, s.Uses, s.UnitPrice, true, c.Unit
 	if s.Adjustment { // all adjustments of a license share a line, whatever their price
-		d.rank, d.from = rankAdjustment, 0
+		d.rank, d.from, d.item.Kind = rankAdjustment, 0, LineAdjustment
 		d.item.Quantity, d.item.UnitPrice, d.item.PerUnit = 1, 0, false
 	}
 	if s.Uses != 0 || s.Minor != 0 {
@@ -328,19 +360,28 @@ func (v Invoice) appendParts(all []Invoice) ([]Invoice, error) {
 			return nil, fmt.Errorf("%w: license %s: one month of it has more lines than an invoice", ErrContract, lines[0].License)
 		}
 		p := v
-		p.Lines, p.Total, lines = lines[:end:end], 0, lines[end:]
-		for i := range p.Lines {
-			var err error
-			if p.Total, err = add(p.Total, p.Lines[i].Amount); err != nil {
-				return nil, err
-			}
+		if err := p.SetLines(lines[:end:end]); err != nil {
+			return nil, err
 		}
-		if p.Total < 0 {
-			p.Kind = KindCreditNote
-		}
+		lines = lines[end:]
 		all = append(all, p.WithPart(part))
 	}
 	return all, nil
+}
+
+// SetLines gives a new invoice its lines, and the total and the kind that follow from them. Error:
+// ErrOverflow.
+func (v *Invoice) SetLines(lines []LineItem) (err error) {
+	v.Lines, v.Total, v.Kind = lines, 0, KindInvoice
+	for i := range lines {
+		if v.Total, err = add(v.Total, lines[i].Amount); err != nil {
+			return err
+		}
+	}
+	if v.Total < 0 {
+		v.Kind = KindCreditNote
+	}
+	return nil
 }
 
 // size returns the maximum number of bytes that a line takes up in the message that is

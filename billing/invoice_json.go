@@ -17,27 +17,6 @@ func (v *Invoice) AppendWebhook(b []byte, source string) ([]byte, error) {
 		}
 	}
 	b = appendTextField(b, "period", v.Period.String())
-	return v.appendBody(b)
-}
-
-// AppendJSON appends the invoice as an entry of a list of invoices: the body of the
-// webhook plus id, kind, state and customer. Error: cloudlicenses.ErrCurrency.
-func (v *Invoice) AppendJSON(b []byte) ([]byte, error) {
-	b = append(b, '{')
-	b = appendTextField(b, "invoice_id", v.ID)
-	b = appendTextField(b, "kind", v.Kind)
-	b = appendTextField(b, "state", v.State)
-	b = appendOptional(appendName(b, "voids"), v.Voids)
-	b = appendOptional(appendName(b, "void_reason"), v.VoidReason)
-	b = appendTextField(b, "vendor_id", v.Vendor)
-	b = appendTextField(b, "customer_name", v.CustomerName)
-	b = appendTextField(b, "period", v.Period.String())
-	return v.appendBody(b)
-}
-
-// appendBody appends the fields that both formats share, from the customer on, and the
-// closing brace.
-func (v *Invoice) appendBody(b []byte) ([]byte, error) {
 	count, err := v.Currency.Decimals()
 	if err != nil {
 		return nil, err

@@ -59,14 +59,6 @@ func TestInvoiceDocument(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, golden(t, "seed_invoice.json"), pretty(t, body)+"\n")
 	require.Equal(t, InvoiceID("inv-2025-11-42342056bb9ae2ee642e"), list[0].ID)
-
-	shown, err := list[0].AppendJSON(nil)
-	require.NoError(t, err)
-	require.Equal(t, `{"invoice_id":"inv-2025-11-42342056bb9ae2ee642e","kind":"invoice","state":"issued","voids":null,"void_reason":null,"vendor_id":"vector-de",`+
-		`"customer_name":"Mercedes-Benz AG","period":"2025-11","crm_account_id":"ACC-98765",`+
-		`"line_items":[{"description":"DaVinci Configurator SE - Commit (5 licenses)","amount":5000.00,"quantity":1},`+
-		`{"description":"DaVinci Configurator SE - Overage (44 checkouts)","amount":22000.00,"unit_price":500.00,"quantity":44}],`+
-		`"total":27000.00,"currency":"EUR"}`, string(shown))
 }
 
 func TestInvoiceCycles(t *testing.T) {
@@ -161,9 +153,6 @@ func TestVoid(t *testing.T) {
 	body, err := note.AppendWebhook(nil, "cloudlicenses.com")
 	require.NoError(t, err)
 	require.Contains(t, string(body), `{"source":"cloudlicenses.com","voids":"`+string(v.ID)+`","void_reason":"canceled","period":"2025-11",`)
-	shown, err := note.AppendJSON(nil)
-	require.NoError(t, err)
-	require.Contains(t, string(shown), `"voids":"`+string(v.ID)+`","void_reason":"canceled",`)
 	require.Equal(t, InvoiceIssued, v.State)
 	require.Equal(t, InvoiceVoid, void.State)
 	require.Equal(t, v.ID, void.ID)

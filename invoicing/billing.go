@@ -26,10 +26,13 @@ const reportRecords = 2000
 type reader struct {
 	*shard.Reader
 	ends int64 // Unix ms when the first active contract ends; 0: none
+
+	month     billing.Month // the running one
+	formatOne bool          // invoices have no details yet
 }
 
 func newReader(s *shard.Shard, opt shard.ReadOptions) *reader {
-	return &reader{Reader: s.NewReader(opt)}
+	return &reader{Reader: s.NewReader(opt), month: today(s).Month(), formatOne: !hasDetails(s)}
 }
 
 // contractOf returns the billing contract of a license in the directory.
@@ -291,7 +294,7 @@ func RevenueShare(ctx context.Context, s *shard.Shard, month billing.Month, opt 
 		}
 		for i := range page.Items {
 			v := &page.Items[i]
-			rates[v.ID] = billing.BasisPoints(cmp.Or(v.ShareAt(month.First().UnixMillis()), cloudlicenses.DefaultShareRate))
+			rates[v.ID] = shareRate(v, month)
 			found, behind, err := r.vendorCharges(ctx, v.ID, "", month.Days())
 			if err != nil {
 				return billing.ShareStatement{}, shard.Freshness{}, err
@@ -302,11 +305,7 @@ func RevenueShare(ctx context.Context, s *shard.Shard, month billing.Month, opt 
 			if behind {
 				return RevenueShare(ctx, s, month, shard.ReadOptions{Linearizable: true, MinIndex: opt.MinIndex})
 			}
-			for j := range found.Charges {
-				if sum := found.Charges[j].Sum; sum.Uses != 0 || sum.Minor != 0 {
-					sums = append(sums, billing.VendorSum{Vendor: v.ID, Sum: sum})
-				}
-			}
+			sums = vendorSums(sums, v.ID, &found)
 		}
 		list.Cursor, more = page.Next, page.Next != ""
 	}

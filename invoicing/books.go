@@ -19,10 +19,14 @@ func sharesOf(v *billing.Invoice) (shares []license.Share) {
 		line := &v.Lines[i]
 		month := uint32(cmp.Or(line.Fee, v.Period))
 		share := license.Share{LicenseID: line.License, Overage: line.Fee == 0, First: month, Last: month}
+		reach := uint32(1)
+		if line.Prepaid { // each month is a share of its own, with its amount
+			share.Prepaid, share.Minor, share.Before, reach = true, line.Amount, line.Before, 0
+		}
 		if n := len(shares); n > 0 {
 			last := &shares[n-1]
-			if last.LicenseID == share.LicenseID && last.Overage == share.Overage && last.Last+1 >= month {
-				last.Last = month
+			if last.LicenseID == share.LicenseID && last.Overage == share.Overage && last.Prepaid == share.Prepaid && last.Last+reach >= month {
+				last.Last, last.Minor = month, last.Minor+share.Minor
 				continue
 			}
 		}
@@ -44,6 +48,7 @@ func (r *reader) books(ctx context.Context, vendor cloudlicenses.VendorID, month
 	b = billing.Books{
 		From: billing.DayAt(of.Vendor.CreatedMillis).Month(), Through: next - 1,
 		Fees: make(map[cloudlicenses.LicenseID]map[billing.Month]billing.Mark), Overage: make(map[cloudlicenses.LicenseID]billing.Mark),
+		Prepaid: make(map[cloudlicenses.LicenseID]map[billing.Month]billing.Prepaid),
 	}
 	list := license.ListBilled{Limit: cloudlicenses.MaxListLimit}
 	for more := true; more; {
@@ -63,6 +68,7 @@ func (r *reader) books(ctx context.Context, vendor cloudlicenses.VendorID, month
 // month's void invoices are billed again.
 func markBilled(b *billing.Books, of *license.Billed, month billing.Month, byHand bool) {
 	fees := make(map[billing.Month]billing.Mark)
+	prepaid := make(map[billing.Month]billing.Prepaid)
 	again := "inv-" + month.String() + "-"
 	// if a month was voided and billed again, the new invoice counts
 	for _, void := range []bool{true, false} {
@@ -77,6 +83,14 @@ func markBilled(b *billing.Books, of *license.Billed, month billing.Month, byHan
 			}
 			for m := billing.Month(span.First); m <= billing.Month(span.Last); m++ {
 				switch {
+				case span.Prepaid:
+					paid := prepaid[m]
+					if void {
+						paid.Mark = max(paid.Mark, mark)
+					} else {
+						paid.Minor += span.Minor
+					}
+					prepaid[m], fees[m] = paid, billing.MarkBilled
 				case span.Overage && m == month:
 					b.Overage[of.LicenseID] = mark
 				case !span.Overage && (!void || fees[m] != billing.MarkAgain):
@@ -85,7 +99,7 @@ func markBilled(b *billing.Books, of *license.Billed, month billing.Month, byHan
 			}
 		}
 	}
-	b.Fees[of.LicenseID] = fees
+	b.Fees[of.LicenseID], b.Prepaid[of.LicenseID] = fees, prepaid
 }
 
 // invoicesOf reads a vendor's invoices of a month.

@@ -41,9 +41,14 @@ var errBilledBeside = errors.New("another run of invoices goes on; ask again")
 // RunInvoices creates a vendor's invoices for a month, and resends those that could not
 // be sent. A void invoice is replaced by its next revision only if byHand is set.
 func RunInvoices(ctx context.Context, s *shard.Shard, vendor cloudlicenses.VendorID, month billing.Month, by license.By, byHand bool) (InvoiceRun, error) {
+	return retried(func() (InvoiceRun, error) { return runInvoices(ctx, s, vendor, month, by, byHand) })
+}
+
+// retried repeats a run that met another one.
+func retried(once func() (InvoiceRun, error)) (InvoiceRun, error) {
 	var issued []license.Invoice
 	for try := 0; ; try++ {
-		run, err := runInvoices(ctx, s, vendor, month, by, byHand)
+		run, err := once()
 		issued = append(issued, run.Issued...)
 		if try == 3 || !errors.Is(err, errBilledBeside) {
 			run.Issued = issued
@@ -54,55 +59,24 @@ func RunInvoices(ctx context.Context, s *shard.Shard, vendor cloudlicenses.Vendo
 
 func runInvoices(ctx context.Context, s *shard.Shard, vendor cloudlicenses.VendorID, month billing.Month, by license.By, byHand bool) (InvoiceRun, error) {
 	run := InvoiceRun{Month: month}
-	if monthOver(s) < month {
-		return run, ErrMonthRuns
-	}
-	found, err := finalCharges(ctx, s, vendor, month)
+	p, err := planMonth(ctx, s, vendor, month, byHand)
 	if err != nil {
 		return run, err
 	}
-	r := newReader(s, shard.ReadOptions{Linearizable: true})
-	books, err := r.books(ctx, vendor, month, byHand)
-	if err != nil {
-		return run, err
+	run.Known = p.known()
+	errs := p.failed // a failure for one customer does not hold up the others
+	for i := 0; i < len(p.there) && !stops(errs); i++ {
+		errs = append(errs, resendInvoice(ctx, s, vendor, &p.there[i], by))
 	}
-	there, err := r.invoicesOf(ctx, vendor, month)
-	if err != nil {
-		return run, err
-	}
-	kept := make(map[string]*license.Invoice, len(there))
-	var errs []error // a failure for one customer does not hold up the others
-	for i := range there {
-		v := &there[i]
-		if kept[v.ID] = v; !v.Void && v.Voids == "" {
-			run.Known++
-		}
-		errs = append(errs, resendInvoice(ctx, s, vendor, v, by))
-		if stops(errs) {
-			return run, errors.Join(errs...)
-		}
-	}
-	for _, bill := range billsOf(&found) {
-		invoices, err := billing.Invoices(month, bill.contracts, bill.sums, &books)
-		if err != nil {
-			errs = append(errs, fmt.Errorf("invoices of %s for %s: %w", vendor, month, err))
-		}
-		for i := range invoices {
-			errs = append(errs, putInvoice(ctx, s, &run, &invoices[i], by, kept))
-			if stops(errs) {
-				break
-			}
-		}
-		if stops(errs) {
-			break
-		}
+	for i := 0; i < len(p.due) && !stops(errs); i++ {
+		errs = append(errs, p.issue(ctx, &run, &p.due[i], by))
 	}
 	if err := errors.Join(errs...); err != nil {
 		return run, err
 	}
 	through := month
-	if month > max(books.Through+1, books.From) { // earlier months still have to be run
-		through = books.Through
+	if month > max(p.books.Through+1, p.books.From) { // earlier months still have to be run
+		through = p.books.Through
 	}
 	_, run.Written, err = doAccount(ctx, s, vendor, license.OpInvoiced, &license.Invoiced{Month: uint32(through)})
 	return run, err
@@ -195,34 +169,6 @@ func resendInvoice(ctx context.Context, s *shard.Shard, vendor cloudlicenses.Ven
 	return nil
 }
 
-// putInvoice stores an invoice: as the next revision of a void one, or as the next part
-// if there is a valid one.
-func putInvoice(ctx context.Context, s *shard.Shard, run *InvoiceRun, v *billing.Invoice, by license.By, kept map[string]*license.Invoice) error {
-	for known := kept[string(v.ID)]; known != nil; known = kept[string(v.ID)] {
-		if known.Void {
-			*v = v.WithRevision(v.Revision + 1)
-		} else {
-			*v = v.WithPart(v.Part + 1)
-		}
-	}
-	body, err := v.AppendWebhook(nil, s.Domain())
-	if err != nil {
-		return fmt.Errorf("invoice %s: %w", v.ID, err)
-	}
-	result, _, err := doAccount(ctx, s, v.Vendor, license.OpIssueInvoice, &license.IssueInvoice{By: by, Invoice: keptInvoice(v), Body: body, Shares: sharesOf(v)})
-	if shard.RefusedWith(err, cloudlicenses.AlreadyExists) || err == nil && !result.Fresh && v.Total != 0 {
-		err = errBilledBeside
-	}
-	if err != nil {
-		return fmt.Errorf("put invoice %s: %w", v.ID, err)
-	}
-	if result.Fresh {
-		run.Issued = append(run.Issued, result.Invoice)
-		kept[string(v.ID)] = &result.Invoice
-	}
-	return nil
-}
-
 // finalCharges gathers a month's charges once every group's clock is past the end of the
 // month, when no more charges can arrive. It uses the contracts as the directory has them
 // now, whichever replica answers, after contracts due at the end of the month have been
@@ -292,79 +238,6 @@ func tick(ctx context.Context, s *shard.Shard, group cluster.GroupID) (index str
 	return w.Applied, nil
 }
 
-// keptInvoice converts an invoice to the form that the vendor's account stores.
-func keptInvoice(v *billing.Invoice) license.Invoice {
-	kept := license.Invoice{
-		ID: string(v.ID), CreditNote: v.Kind == billing.KindCreditNote, Void: v.State == billing.InvoiceVoid, Revision: int64(v.Revision),
-		Voids: string(v.Voids), VoidReason: v.VoidReason, CRMAccount: v.CRMAccount, TenantID: v.Tenant, CustomerName: v.CustomerName, Month: uint32(v.Period),
-		Currency: v.Currency, Total: v.Total,
-	}
-	for _, l := range v.Lines {
-		kept.Lines = append(kept.Lines, license.InvoiceLine{
-			LicenseID: l.License, Description: l.Description, Amount: l.Amount, Quantity: l.Quantity, UnitPrice: l.UnitPrice, PerUnit: l.PerUnit,
-		})
-	}
-	return kept
-}
-
-// BilledInvoice is the reverse: it converts a stored invoice to package billing's form.
-func BilledInvoice(vendor cloudlicenses.VendorID, kept *license.Invoice) billing.Invoice {
-	v := billing.Invoice{
-		ID: billing.InvoiceID(kept.ID), Kind: billing.KindInvoice, State: billing.InvoiceIssued, Revision: int(kept.Revision),
-		Voids: billing.InvoiceID(kept.Voids), VoidReason: kept.VoidReason, Vendor: vendor, CRMAccount: kept.CRMAccount, Tenant: kept.TenantID, CustomerName: kept.CustomerName,
-		Period: billing.Month(kept.Month), Currency: kept.Currency, Total: kept.Total,
-	}
-	if kept.CreditNote {
-		v.Kind = billing.KindCreditNote
-	}
-	if kept.Void {
-		v.State = billing.InvoiceVoid
-	}
-	for _, l := range kept.Lines {
-		v.Lines = append(v.Lines, billing.LineItem{
-			License: l.LicenseID, Description: l.Description, Amount: l.Amount, Quantity: l.Quantity, UnitPrice: l.UnitPrice, PerUnit: l.PerUnit,
-		})
-	}
-	return v
-}
-
-// VoidInvoice voids a vendor's invoice by issuing its mirror image, and returns both. If
-// repeated, it returns the same result, with the original reason, and resends a mirror
-// that could not be sent. Refusals: not_found, invalid_field (a mirror can't be voided).
-func VoidInvoice(ctx context.Context, s *shard.Shard, vendor cloudlicenses.VendorID, id string, by license.By, reason string) (void license.Invoice, mirror billing.Invoice, w shard.Written, err error) {
-	kept, err := invoice(ctx, s, vendor, id)
-	if err != nil {
-		return void, mirror, w, err
-	}
-	billed := BilledInvoice(vendor, &kept)
-	// so that a repeated call yields the same mirror
-	billed.State, billed.VoidReason = billing.InvoiceIssued, reason
-	if _, mirror, err = billed.Void(); err != nil {
-		return void, mirror, w, &shard.Refusal{Code: cloudlicenses.InvalidField, Detail: cloudlicenses.WhyCreditNote.In("id")}
-	}
-	body, err := mirror.AppendWebhook(nil, s.Domain())
-	if err != nil {
-		return void, mirror, w, fmt.Errorf("void invoice %s: %w", id, err)
-	}
-	result, w, err := shard.Do(ctx, s, vendor.Account(), license.OpVoidInvoice, &license.VoidInvoice{By: by, ID: id, Mirror: keptInvoice(&mirror), Body: body})
-	mirror.VoidReason = result.Invoice.VoidReason
-	if err == nil && !result.Fresh {
-		if kept, err = invoice(ctx, s, vendor, string(mirror.ID)); err == nil {
-			err = resendInvoice(ctx, s, vendor, &kept, by)
-		}
-	}
-	return result.Invoice, mirror, w, err
-}
-
-// invoice reads one of a vendor's invoices. Refusal: not_found.
-func invoice(ctx context.Context, s *shard.Shard, vendor cloudlicenses.VendorID, id string) (license.Invoice, error) {
-	page, err := shard.ReadNow(ctx, s, vendor.Account(), license.QueryInvoices, &license.ListInvoices{ID: id})
-	if err != nil {
-		return license.Invoice{}, shard.WithDetail(err, cloudlicenses.WhyInvoiceMissing.Text())
-	}
-	return page.Items[0], nil
-}
-
 // billEvery is how often the directory's leader checks whether a month is over, and
 // billAgain how long it waits after a failure.
 const (
@@ -412,6 +285,8 @@ func invoiceVendors(ctx context.Context, s *shard.Shard, last billing.Month, thr
 		for i := range due {
 			if failed[i] == nil {
 				through[due[i].ID] = last
+			} else if errors.Is(failed[i], errDraftsWait) {
+				failed[i] = nil
 			}
 		}
 		errs = append(errs, failed...)
@@ -420,15 +295,26 @@ func invoiceVendors(ctx context.Context, s *shard.Shard, last billing.Month, thr
 	return shard.Failures(errs)
 }
 
+// errDraftsWait means that nothing failed, but a month is not run yet since its invoices are drafts.
+var errDraftsWait = errors.New("the invoices are still drafts")
+
 // invoiceVendor runs a vendor's months up to last. A month that fails, because a
 // customer's invoice can't be made, does not hold up later ones.
 func invoiceVendor(ctx context.Context, s *shard.Shard, v *directory.Vendor, last billing.Month) error {
-	next, err := newReader(s, shard.ReadOptions{Linearizable: true}).invoicedBefore(ctx, v.ID)
+	r := newReader(s, shard.ReadOptions{Linearizable: true})
+	next, err := r.invoicedBefore(ctx, v.ID)
+	if err != nil {
+		return err
+	}
+	settings, err := r.settings(ctx, v.ID)
 	if err != nil {
 		return err
 	}
 	var errs []error
 	for next = max(next, billing.DayAt(v.CreatedMillis).Month()); next <= last; next++ {
+		if settings.DraftDays > 0 && today(s) < issueDay(next, &settings) {
+			return cmp.Or(errors.Join(errs...), errDraftsWait)
+		}
 		run, err := RunInvoices(ctx, s, v.ID, next, license.By{Platform: true}, false)
 		if err != nil {
 			errs = append(errs, fmt.Errorf("invoices of %s: %w", v.ID, err))

@@ -405,7 +405,7 @@ func TestCreditNoteIsSentAgain(t *testing.T) {
 	void := func(id string) {
 		_, mirror, _, err := invoicing.VoidInvoice(t.Context(), y.s, "vector-de", id, byPlatform, "")
 		require.NoError(t, err)
-		notes = append(notes, string(mirror.ID))
+		notes = append(notes, mirror.ID)
 	}
 	kept := y.kept(t) // February's and January's
 	void(kept[0].ID)

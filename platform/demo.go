@@ -109,6 +109,8 @@ const (
 	DemoVendor  cloudlicenses.VendorID  = "vector-de"
 	DemoTenant  cloudlicenses.TenantID  = "mercedes"
 	DemoProduct cloudlicenses.ProductID = "davinci-configurator-se"
+
+	demoAccount = "ACC-98765"
 )
 
 // Demo provisions the demo: 20 seats, 5 of them committed, at EUR 5000.00 a month and EUR
@@ -120,7 +122,7 @@ func Demo(ctx context.Context, s *shard.Shard, apiKey, vendorKey string) (Provis
 		VendorID:      DemoVendor,
 		VendorName:    "Vector Informatik GmbH",
 		LicensePrefix: "vector",
-		CRMAccount:    "ACC-98765",
+		CRMAccount:    demoAccount,
 		Licenses: []LicenseSpec{{
 			ProductID:   DemoProduct,
 			ProductName: "DaVinci Configurator SE",

@@ -15,6 +15,15 @@ import (
 // operatorVendor is what CreateTenant creates, with the first licenses of its own.
 var operatorVendor = CreateVendorRequest{ID: cloudlicenses.OperatorVendor, Name: "Operator", LicensePrefix: "operator"}
 
+// EnsureOperatorVendor makes the operator's own vendor, which also issues the platform's invoices, unless it is there.
+func EnsureOperatorVendor(ctx context.Context, s *shard.Shard) error {
+	vendor, _, err := Vendor(ctx, s, cloudlicenses.OperatorVendor, shard.ReadOptions{Linearizable: true})
+	if shard.RefusedWith(err, cloudlicenses.NotFound) || err == nil && vendor.Status == cloudlicenses.TenantPending {
+		_, err = ensureVendor(ctx, s, operatorVendor)
+	}
+	return err
+}
+
 // bothScopes are the scopes of a tenant's first key.
 const bothScopes = cloudlicenses.ScopeCheckout | cloudlicenses.ScopeReturn
 

@@ -64,6 +64,7 @@ func makeDemo(ctx context.Context, door *shard.Shard, dataDir string) (*readyDem
 		return errors.Join(
 			accounts.PutOwner(ctx, door, demoTenant, demoAdminID, demoAdminEmail, demoAdminName, kept.AdminPassword),
 			accounts.PutOwner(ctx, door, platform.DemoVendor.Account(), demoVendorAdminID, demoVendorAdminEmail, demoVendorAdminName, kept.VendorAdminPassword),
+			platform.DemoInvoices(ctx, door),
 		)
 	})
 	if err != nil {

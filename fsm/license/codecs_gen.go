@@ -1805,6 +1805,170 @@ func (z *BilledPage) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z *Buyer) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 7
+	o = append(o, 0x97)
+	o, err = z.Party.MarshalMsg(o)
+	if err != nil {
+		err = msgp.WrapError(err, "Party")
+		return
+	}
+	o = msgp.AppendString(o, z.Reference)
+	o = msgp.AppendString(o, z.Language)
+	o = msgp.AppendString(o, z.PurchaseOrder)
+	o = msgp.AppendArrayHeader(o, uint32(len(z.Orders)))
+	for za0001 := range z.Orders {
+		// array header, size 2
+		o = append(o, 0x92)
+		o = msgp.AppendString(o, string(z.Orders[za0001].LicenseID))
+		o = msgp.AppendString(o, z.Orders[za0001].PurchaseOrder)
+	}
+	// array header, size 2
+	o = append(o, 0x92)
+	o = msgp.AppendBool(o, z.Payment.Stated)
+	o = msgp.AppendInt64(o, z.Payment.Days)
+	// array header, size 3
+	o = append(o, 0x93)
+	o = msgp.AppendString(o, z.Tax.Category)
+	o = msgp.AppendInt64(o, z.Tax.Rate)
+	o = msgp.AppendString(o, z.Tax.Note)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *Buyer) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 7 {
+		err = msgp.ArrayError{Wanted: 7, Got: zb0001}
+		return
+	}
+	bts, err = z.Party.UnmarshalMsg(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Party")
+		return
+	}
+	z.Reference, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Reference")
+		return
+	}
+	z.Language, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Language")
+		return
+	}
+	z.PurchaseOrder, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "PurchaseOrder")
+		return
+	}
+	var zb0002 uint32
+	zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Orders")
+		return
+	}
+	if zb0002 > zf95c3605limitArrays {
+		err = msgp.ErrLimitExceeded
+		return
+	}
+	if cap(z.Orders) >= int(zb0002) {
+		z.Orders = (z.Orders)[:zb0002]
+	} else {
+		z.Orders = make([]LicenseOrder, zb0002)
+	}
+	for za0001 := range z.Orders {
+		var zb0003 uint32
+		zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Orders", za0001)
+			return
+		}
+		if zb0003 != 2 {
+			err = msgp.ArrayError{Wanted: 2, Got: zb0003}
+			return
+		}
+		{
+			var zb0004 string
+			zb0004, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Orders", za0001, "LicenseID")
+				return
+			}
+			z.Orders[za0001].LicenseID = cloudlicenses.LicenseID(zb0004)
+		}
+		z.Orders[za0001].PurchaseOrder, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Orders", za0001, "PurchaseOrder")
+			return
+		}
+	}
+	var zb0005 uint32
+	zb0005, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Payment")
+		return
+	}
+	if zb0005 != 2 {
+		err = msgp.ArrayError{Wanted: 2, Got: zb0005}
+		return
+	}
+	z.Payment.Stated, bts, err = msgp.ReadBoolBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Payment", "Stated")
+		return
+	}
+	z.Payment.Days, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Payment", "Days")
+		return
+	}
+	var zb0006 uint32
+	zb0006, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Tax")
+		return
+	}
+	if zb0006 != 3 {
+		err = msgp.ArrayError{Wanted: 3, Got: zb0006}
+		return
+	}
+	z.Tax.Category, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Tax", "Category")
+		return
+	}
+	z.Tax.Rate, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Tax", "Rate")
+		return
+	}
+	z.Tax.Note, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Tax", "Note")
+		return
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *Buyer) Msgsize() (s int) {
+	s = 1 + z.Party.Msgsize() + msgp.StringPrefixSize + len(z.Reference) + msgp.StringPrefixSize + len(z.Language) + msgp.StringPrefixSize + len(z.PurchaseOrder) + msgp.ArrayHeaderSize
+	for za0001 := range z.Orders {
+		s += 1 + msgp.StringPrefixSize + len(string(z.Orders[za0001].LicenseID)) + msgp.StringPrefixSize + len(z.Orders[za0001].PurchaseOrder)
+	}
+	s += 1 + msgp.BoolSize + msgp.Int64Size + 1 + msgp.StringPrefixSize + len(z.Tax.Category) + msgp.Int64Size + msgp.StringPrefixSize + len(z.Tax.Note)
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z *By) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// array header, size 3
@@ -3637,6 +3801,48 @@ func (z *Contract) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z Correction) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 2
+	o = append(o, 0x92)
+	o = msgp.AppendString(o, z.Description)
+	o = msgp.AppendInt64(o, z.Amount)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *Correction) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 2 {
+		err = msgp.ArrayError{Wanted: 2, Got: zb0001}
+		return
+	}
+	z.Description, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Description")
+		return
+	}
+	z.Amount, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Amount")
+		return
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z Correction) Msgsize() (s int) {
+	s = 1 + msgp.StringPrefixSize + len(z.Description) + msgp.Int64Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z Cost) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// array header, size 2
@@ -5451,6 +5657,65 @@ func (z *ExternalAction) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z *FindInvoices) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 1
+	o = append(o, 0x91)
+	o = msgp.AppendArrayHeader(o, uint32(len(z.IDs)))
+	for za0001 := range z.IDs {
+		o = msgp.AppendString(o, z.IDs[za0001])
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *FindInvoices) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 1 {
+		err = msgp.ArrayError{Wanted: 1, Got: zb0001}
+		return
+	}
+	var zb0002 uint32
+	zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "IDs")
+		return
+	}
+	if zb0002 > zf95c3605limitArrays {
+		err = msgp.ErrLimitExceeded
+		return
+	}
+	if cap(z.IDs) >= int(zb0002) {
+		z.IDs = (z.IDs)[:zb0002]
+	} else {
+		z.IDs = make([]string, zb0002)
+	}
+	for za0001 := range z.IDs {
+		z.IDs[za0001], bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "IDs", za0001)
+			return
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *FindInvoices) Msgsize() (s int) {
+	s = 1 + msgp.ArrayHeaderSize
+	for za0001 := range z.IDs {
+		s += msgp.StringPrefixSize + len(z.IDs[za0001])
+	}
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z *FindKey) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// array header, size 2
@@ -6463,6 +6728,48 @@ func (z GetInvoiceHook) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z GetInvoiceTerms) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 2
+	o = append(o, 0x92)
+	o = msgp.AppendString(o, z.Customer)
+	o = msgp.AppendString(o, z.ID)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *GetInvoiceTerms) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 2 {
+		err = msgp.ArrayError{Wanted: 2, Got: zb0001}
+		return
+	}
+	z.Customer, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Customer")
+		return
+	}
+	z.ID, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "ID")
+		return
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z GetInvoiceTerms) Msgsize() (s int) {
+	s = 1 + msgp.StringPrefixSize + len(z.Customer) + msgp.StringPrefixSize + len(z.ID)
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z GetInvoiced) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// array header, size 1
@@ -7430,8 +7737,8 @@ func (z *InviteContact) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *Invoice) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 16
-	o = append(o, 0xdc, 0x0, 0x10)
+	// array header, size 17
+	o = append(o, 0xdc, 0x0, 0x11)
 	o = msgp.AppendString(o, z.ID)
 	o = msgp.AppendBool(o, z.CreditNote)
 	o = msgp.AppendBool(o, z.Void)
@@ -7459,6 +7766,11 @@ func (z *Invoice) MarshalMsg(b []byte) (o []byte, err error) {
 		return
 	}
 	o = msgp.AppendString(o, z.VoidReason)
+	o, err = z.Details.MarshalMsg(o)
+	if err != nil {
+		err = msgp.WrapError(err, "Details")
+		return
+	}
 	return
 }
 
@@ -7470,114 +7782,175 @@ func (z *Invoice) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err)
 		return
 	}
-	if zb0001 != 16 {
-		err = msgp.ArrayError{Wanted: 16, Got: zb0001}
-		return
-	}
-	z.ID, bts, err = msgp.ReadStringBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "ID")
-		return
-	}
-	z.CreditNote, bts, err = msgp.ReadBoolBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "CreditNote")
-		return
-	}
-	z.Void, bts, err = msgp.ReadBoolBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Void")
-		return
-	}
-	z.Revision, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Revision")
-		return
-	}
-	z.Voids, bts, err = msgp.ReadStringBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Voids")
-		return
-	}
-	z.CRMAccount, bts, err = msgp.ReadStringBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "CRMAccount")
-		return
-	}
-	{
-		var zb0002 string
-		zb0002, bts, err = msgp.ReadStringBytes(bts)
+	for zb0001 > 0 {
+		z.ID, bts, err = msgp.ReadStringBytes(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "TenantID")
+			err = msgp.WrapError(err, "ID")
 			return
 		}
-		z.TenantID = cloudlicenses.TenantID(zb0002)
-	}
-	z.CustomerName, bts, err = msgp.ReadStringBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "CustomerName")
-		return
-	}
-	z.Month, bts, err = msgp.ReadUint32Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Month")
-		return
-	}
-	{
-		var zb0003 string
-		zb0003, bts, err = msgp.ReadStringBytes(bts)
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.CreditNote, bts, err = msgp.ReadBoolBytes(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "Currency")
+			err = msgp.WrapError(err, "CreditNote")
 			return
 		}
-		z.Currency = cloudlicenses.Currency(zb0003)
-	}
-	var zb0004 uint32
-	zb0004, bts, err = msgp.ReadArrayHeaderBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Lines")
-		return
-	}
-	if zb0004 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
-		return
-	}
-	if cap(z.Lines) >= int(zb0004) {
-		z.Lines = (z.Lines)[:zb0004]
-	} else {
-		z.Lines = make([]InvoiceLine, zb0004)
-	}
-	for za0001 := range z.Lines {
-		bts, err = z.Lines[za0001].UnmarshalMsg(bts)
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Void, bts, err = msgp.ReadBoolBytes(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "Lines", za0001)
+			err = msgp.WrapError(err, "Void")
 			return
 		}
-	}
-	z.Total, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Total")
-		return
-	}
-	z.CreatedMillis, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "CreatedMillis")
-		return
-	}
-	z.VoidedMillis, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "VoidedMillis")
-		return
-	}
-	bts, err = z.Sent.UnmarshalMsg(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Sent")
-		return
-	}
-	z.VoidReason, bts, err = msgp.ReadStringBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "VoidReason")
-		return
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Revision, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Revision")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Voids, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Voids")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.CRMAccount, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "CRMAccount")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		{
+			var zb0002 string
+			zb0002, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "TenantID")
+				return
+			}
+			z.TenantID = cloudlicenses.TenantID(zb0002)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.CustomerName, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "CustomerName")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Month, bts, err = msgp.ReadUint32Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Month")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		{
+			var zb0003 string
+			zb0003, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Currency")
+				return
+			}
+			z.Currency = cloudlicenses.Currency(zb0003)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		var zb0004 uint32
+		zb0004, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Lines")
+			return
+		}
+		if zb0004 > zf95c3605limitArrays {
+			err = msgp.ErrLimitExceeded
+			return
+		}
+		if cap(z.Lines) >= int(zb0004) {
+			z.Lines = (z.Lines)[:zb0004]
+		} else {
+			z.Lines = make([]InvoiceLine, zb0004)
+		}
+		for za0001 := range z.Lines {
+			bts, err = z.Lines[za0001].UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Lines", za0001)
+				return
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Total, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Total")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.CreatedMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "CreatedMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.VoidedMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "VoidedMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		bts, err = z.Sent.UnmarshalMsg(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Sent")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.VoidReason, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "VoidReason")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		bts, err = z.Details.UnmarshalMsg(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Details")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
 	}
 	o = bts
 	return
@@ -7589,7 +7962,7 @@ func (z *Invoice) Msgsize() (s int) {
 	for za0001 := range z.Lines {
 		s += z.Lines[za0001].Msgsize()
 	}
-	s += msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + z.Sent.Msgsize() + msgp.StringPrefixSize + len(z.VoidReason)
+	s += msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + z.Sent.Msgsize() + msgp.StringPrefixSize + len(z.VoidReason) + z.Details.Msgsize()
 	return
 }
 
@@ -7660,6 +8033,170 @@ func (z *InvoiceDelivery) UnmarshalMsg(bts []byte) (o []byte, err error) {
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *InvoiceDelivery) Msgsize() (s int) {
 	s = 1 + msgp.StringPrefixSize + len(string(z.State)) + msgp.Int64Size + msgp.Int64Size + msgp.StringPrefixSize + len(z.Error) + msgp.Int64Size + msgp.Int64Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *InvoiceDetails) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 14
+	o = append(o, 0x9e)
+	o = msgp.AppendString(o, z.Number)
+	o, err = z.Seller.MarshalMsg(o)
+	if err != nil {
+		err = msgp.WrapError(err, "Seller")
+		return
+	}
+	o, err = z.Buyer.MarshalMsg(o)
+	if err != nil {
+		err = msgp.WrapError(err, "Buyer")
+		return
+	}
+	o = msgp.AppendString(o, z.IBAN)
+	o = msgp.AppendString(o, z.BIC)
+	o = msgp.AppendString(o, z.Note)
+	o = msgp.AppendString(o, z.Reference)
+	o = msgp.AppendString(o, z.Language)
+	o = msgp.AppendString(o, z.PurchaseOrder)
+	// array header, size 2
+	o = append(o, 0x92)
+	o = msgp.AppendBool(o, z.Payment.Stated)
+	o = msgp.AppendInt64(o, z.Payment.Days)
+	// array header, size 3
+	o = append(o, 0x93)
+	o = msgp.AppendString(o, z.Tax.Category)
+	o = msgp.AppendInt64(o, z.Tax.Rate)
+	o = msgp.AppendString(o, z.Tax.Note)
+	o = msgp.AppendInt64(o, z.TaxMinor)
+	o = msgp.AppendString(o, z.VoidsNumber)
+	o = msgp.AppendInt64(o, z.VoidsMillis)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *InvoiceDetails) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 14 {
+		err = msgp.ArrayError{Wanted: 14, Got: zb0001}
+		return
+	}
+	z.Number, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Number")
+		return
+	}
+	bts, err = z.Seller.UnmarshalMsg(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Seller")
+		return
+	}
+	bts, err = z.Buyer.UnmarshalMsg(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Buyer")
+		return
+	}
+	z.IBAN, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "IBAN")
+		return
+	}
+	z.BIC, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "BIC")
+		return
+	}
+	z.Note, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Note")
+		return
+	}
+	z.Reference, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Reference")
+		return
+	}
+	z.Language, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Language")
+		return
+	}
+	z.PurchaseOrder, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "PurchaseOrder")
+		return
+	}
+	var zb0002 uint32
+	zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Payment")
+		return
+	}
+	if zb0002 != 2 {
+		err = msgp.ArrayError{Wanted: 2, Got: zb0002}
+		return
+	}
+	z.Payment.Stated, bts, err = msgp.ReadBoolBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Payment", "Stated")
+		return
+	}
+	z.Payment.Days, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Payment", "Days")
+		return
+	}
+	var zb0003 uint32
+	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Tax")
+		return
+	}
+	if zb0003 != 3 {
+		err = msgp.ArrayError{Wanted: 3, Got: zb0003}
+		return
+	}
+	z.Tax.Category, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Tax", "Category")
+		return
+	}
+	z.Tax.Rate, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Tax", "Rate")
+		return
+	}
+	z.Tax.Note, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Tax", "Note")
+		return
+	}
+	z.TaxMinor, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "TaxMinor")
+		return
+	}
+	z.VoidsNumber, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "VoidsNumber")
+		return
+	}
+	z.VoidsMillis, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "VoidsMillis")
+		return
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *InvoiceDetails) Msgsize() (s int) {
+	s = 1 + msgp.StringPrefixSize + len(z.Number) + z.Seller.Msgsize() + z.Buyer.Msgsize() + msgp.StringPrefixSize + len(z.IBAN) + msgp.StringPrefixSize + len(z.BIC) + msgp.StringPrefixSize + len(z.Note) + msgp.StringPrefixSize + len(z.Reference) + msgp.StringPrefixSize + len(z.Language) + msgp.StringPrefixSize + len(z.PurchaseOrder) + 1 + msgp.BoolSize + msgp.Int64Size + 1 + msgp.StringPrefixSize + len(z.Tax.Category) + msgp.Int64Size + msgp.StringPrefixSize + len(z.Tax.Note) + msgp.Int64Size + msgp.StringPrefixSize + len(z.VoidsNumber) + msgp.Int64Size
 	return
 }
 
@@ -7772,14 +8309,19 @@ func (z *InvoiceHookResult) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *InvoiceLine) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 6
-	o = append(o, 0x96)
+	// array header, size 7
+	o = append(o, 0x97)
 	o = msgp.AppendString(o, string(z.LicenseID))
 	o = msgp.AppendString(o, z.Description)
 	o = msgp.AppendInt64(o, z.Amount)
 	o = msgp.AppendInt64(o, z.Quantity)
 	o = msgp.AppendInt64(o, z.UnitPrice)
 	o = msgp.AppendBool(o, z.PerUnit)
+	o, err = z.Facts.MarshalMsg(o)
+	if err != nil {
+		err = msgp.WrapError(err, "Facts")
+		return
+	}
 	return
 }
 
@@ -7791,43 +8333,74 @@ func (z *InvoiceLine) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err)
 		return
 	}
-	if zb0001 != 6 {
-		err = msgp.ArrayError{Wanted: 6, Got: zb0001}
-		return
-	}
-	{
-		var zb0002 string
-		zb0002, bts, err = msgp.ReadStringBytes(bts)
+	for zb0001 > 0 {
+		{
+			var zb0002 string
+			zb0002, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "LicenseID")
+				return
+			}
+			z.LicenseID = cloudlicenses.LicenseID(zb0002)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Description, bts, err = msgp.ReadStringBytes(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "LicenseID")
+			err = msgp.WrapError(err, "Description")
 			return
 		}
-		z.LicenseID = cloudlicenses.LicenseID(zb0002)
-	}
-	z.Description, bts, err = msgp.ReadStringBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Description")
-		return
-	}
-	z.Amount, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Amount")
-		return
-	}
-	z.Quantity, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Quantity")
-		return
-	}
-	z.UnitPrice, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "UnitPrice")
-		return
-	}
-	z.PerUnit, bts, err = msgp.ReadBoolBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "PerUnit")
-		return
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Amount, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Amount")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Quantity, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Quantity")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.UnitPrice, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "UnitPrice")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.PerUnit, bts, err = msgp.ReadBoolBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "PerUnit")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		bts, err = z.Facts.UnmarshalMsg(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Facts")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
 	}
 	o = bts
 	return
@@ -7835,7 +8408,7 @@ func (z *InvoiceLine) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *InvoiceLine) Msgsize() (s int) {
-	s = 1 + msgp.StringPrefixSize + len(string(z.LicenseID)) + msgp.StringPrefixSize + len(z.Description) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.BoolSize
+	s = 1 + msgp.StringPrefixSize + len(string(z.LicenseID)) + msgp.StringPrefixSize + len(z.Description) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + z.Facts.Msgsize()
 	return
 }
 
@@ -7978,6 +8551,296 @@ func (z *InvoiceResult) UnmarshalMsg(bts []byte) (o []byte, err error) {
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *InvoiceResult) Msgsize() (s int) {
 	s = 1 + msgp.StringPrefixSize + len(string(z.Code)) + msgp.StringPrefixSize + len(z.Detail) + z.Invoice.Msgsize() + msgp.BoolSize
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *InvoiceSettings) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 9
+	o = append(o, 0x99)
+	o, err = z.Seller.MarshalMsg(o)
+	if err != nil {
+		err = msgp.WrapError(err, "Seller")
+		return
+	}
+	o = msgp.AppendString(o, z.IBAN)
+	o = msgp.AppendString(o, z.BIC)
+	o = msgp.AppendString(o, z.Note)
+	// array header, size 3
+	o = append(o, 0x93)
+	o = msgp.AppendString(o, z.Tax.Category)
+	o = msgp.AppendInt64(o, z.Tax.Rate)
+	o = msgp.AppendString(o, z.Tax.Note)
+	// array header, size 2
+	o = append(o, 0x92)
+	o = msgp.AppendBool(o, z.Payment.Stated)
+	o = msgp.AppendInt64(o, z.Payment.Days)
+	o = msgp.AppendInt64(o, z.DraftDays)
+	o = msgp.AppendBool(o, z.InAdvance)
+	o = msgp.AppendArrayHeader(o, uint32(len(z.Series)))
+	for za0001 := range z.Series {
+		// array header, size 3
+		o = append(o, 0x93)
+		o = msgp.AppendString(o, z.Series[za0001].Prefix)
+		o = msgp.AppendInt64(o, z.Series[za0001].First)
+		o = msgp.AppendInt64(o, z.Series[za0001].Issued)
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *InvoiceSettings) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 9 {
+		err = msgp.ArrayError{Wanted: 9, Got: zb0001}
+		return
+	}
+	bts, err = z.Seller.UnmarshalMsg(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Seller")
+		return
+	}
+	z.IBAN, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "IBAN")
+		return
+	}
+	z.BIC, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "BIC")
+		return
+	}
+	z.Note, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Note")
+		return
+	}
+	var zb0002 uint32
+	zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Tax")
+		return
+	}
+	if zb0002 != 3 {
+		err = msgp.ArrayError{Wanted: 3, Got: zb0002}
+		return
+	}
+	z.Tax.Category, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Tax", "Category")
+		return
+	}
+	z.Tax.Rate, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Tax", "Rate")
+		return
+	}
+	z.Tax.Note, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Tax", "Note")
+		return
+	}
+	var zb0003 uint32
+	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Payment")
+		return
+	}
+	if zb0003 != 2 {
+		err = msgp.ArrayError{Wanted: 2, Got: zb0003}
+		return
+	}
+	z.Payment.Stated, bts, err = msgp.ReadBoolBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Payment", "Stated")
+		return
+	}
+	z.Payment.Days, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Payment", "Days")
+		return
+	}
+	z.DraftDays, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "DraftDays")
+		return
+	}
+	z.InAdvance, bts, err = msgp.ReadBoolBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "InAdvance")
+		return
+	}
+	var zb0004 uint32
+	zb0004, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Series")
+		return
+	}
+	if zb0004 > zf95c3605limitArrays {
+		err = msgp.ErrLimitExceeded
+		return
+	}
+	if cap(z.Series) >= int(zb0004) {
+		z.Series = (z.Series)[:zb0004]
+	} else {
+		z.Series = make([]NumberSeries, zb0004)
+	}
+	for za0001 := range z.Series {
+		var zb0005 uint32
+		zb0005, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Series", za0001)
+			return
+		}
+		if zb0005 != 3 {
+			err = msgp.ArrayError{Wanted: 3, Got: zb0005}
+			return
+		}
+		z.Series[za0001].Prefix, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Series", za0001, "Prefix")
+			return
+		}
+		z.Series[za0001].First, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Series", za0001, "First")
+			return
+		}
+		z.Series[za0001].Issued, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Series", za0001, "Issued")
+			return
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *InvoiceSettings) Msgsize() (s int) {
+	s = 1 + z.Seller.Msgsize() + msgp.StringPrefixSize + len(z.IBAN) + msgp.StringPrefixSize + len(z.BIC) + msgp.StringPrefixSize + len(z.Note) + 1 + msgp.StringPrefixSize + len(z.Tax.Category) + msgp.Int64Size + msgp.StringPrefixSize + len(z.Tax.Note) + 1 + msgp.BoolSize + msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.ArrayHeaderSize
+	for za0001 := range z.Series {
+		s += 1 + msgp.StringPrefixSize + len(z.Series[za0001].Prefix) + msgp.Int64Size + msgp.Int64Size
+	}
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *InvoiceTerms) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 5
+	o = append(o, 0x95)
+	o = msgp.AppendString(o, string(z.Code))
+	o = msgp.AppendString(o, z.Detail)
+	o, err = z.Settings.MarshalMsg(o)
+	if err != nil {
+		err = msgp.WrapError(err, "Settings")
+		return
+	}
+	o, err = z.Buyer.MarshalMsg(o)
+	if err != nil {
+		err = msgp.WrapError(err, "Buyer")
+		return
+	}
+	o = msgp.AppendArrayHeader(o, uint32(len(z.Corrections)))
+	for za0001 := range z.Corrections {
+		// array header, size 2
+		o = append(o, 0x92)
+		o = msgp.AppendString(o, z.Corrections[za0001].Description)
+		o = msgp.AppendInt64(o, z.Corrections[za0001].Amount)
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *InvoiceTerms) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 5 {
+		err = msgp.ArrayError{Wanted: 5, Got: zb0001}
+		return
+	}
+	{
+		var zb0002 string
+		zb0002, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Code")
+			return
+		}
+		z.Code = cloudlicenses.Code(zb0002)
+	}
+	z.Detail, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Detail")
+		return
+	}
+	bts, err = z.Settings.UnmarshalMsg(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Settings")
+		return
+	}
+	bts, err = z.Buyer.UnmarshalMsg(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Buyer")
+		return
+	}
+	var zb0003 uint32
+	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Corrections")
+		return
+	}
+	if zb0003 > zf95c3605limitArrays {
+		err = msgp.ErrLimitExceeded
+		return
+	}
+	if cap(z.Corrections) >= int(zb0003) {
+		z.Corrections = (z.Corrections)[:zb0003]
+	} else {
+		z.Corrections = make([]Correction, zb0003)
+	}
+	for za0001 := range z.Corrections {
+		var zb0004 uint32
+		zb0004, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Corrections", za0001)
+			return
+		}
+		if zb0004 != 2 {
+			err = msgp.ArrayError{Wanted: 2, Got: zb0004}
+			return
+		}
+		z.Corrections[za0001].Description, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Corrections", za0001, "Description")
+			return
+		}
+		z.Corrections[za0001].Amount, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Corrections", za0001, "Amount")
+			return
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *InvoiceTerms) Msgsize() (s int) {
+	s = 1 + msgp.StringPrefixSize + len(string(z.Code)) + msgp.StringPrefixSize + len(z.Detail) + z.Settings.Msgsize() + z.Buyer.Msgsize() + msgp.ArrayHeaderSize
+	for za0001 := range z.Corrections {
+		s += 1 + msgp.StringPrefixSize + len(z.Corrections[za0001].Description) + msgp.Int64Size
+	}
 	return
 }
 
@@ -9829,6 +10692,52 @@ func (z *License) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z LicenseOrder) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 2
+	o = append(o, 0x92)
+	o = msgp.AppendString(o, string(z.LicenseID))
+	o = msgp.AppendString(o, z.PurchaseOrder)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *LicenseOrder) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 2 {
+		err = msgp.ArrayError{Wanted: 2, Got: zb0001}
+		return
+	}
+	{
+		var zb0002 string
+		zb0002, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "LicenseID")
+			return
+		}
+		z.LicenseID = cloudlicenses.LicenseID(zb0002)
+	}
+	z.PurchaseOrder, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "PurchaseOrder")
+		return
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z LicenseOrder) Msgsize() (s int) {
+	s = 1 + msgp.StringPrefixSize + len(string(z.LicenseID)) + msgp.StringPrefixSize + len(z.PurchaseOrder)
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z *LicensePage) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// array header, size 6
@@ -10250,6 +11159,104 @@ func (z *LimitedPage) Msgsize() (s int) {
 	for za0001 := range z.Items {
 		s += z.Items[za0001].Msgsize()
 	}
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *LineFacts) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 10
+	o = append(o, 0x9a)
+	o = msgp.AppendString(o, z.Kind)
+	o = msgp.AppendString(o, string(z.ProductID))
+	o = msgp.AppendString(o, z.Name)
+	o = msgp.AppendInt64(o, z.Seats)
+	o = msgp.AppendUint32(o, z.FirstDay)
+	o = msgp.AppendUint32(o, z.LastDay)
+	o = msgp.AppendUint8(o, uint8(z.Unit))
+	o = msgp.AppendInt64(o, z.Revenue)
+	o = msgp.AppendInt64(o, z.Rate)
+	o = msgp.AppendString(o, z.PurchaseOrder)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *LineFacts) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 10 {
+		err = msgp.ArrayError{Wanted: 10, Got: zb0001}
+		return
+	}
+	z.Kind, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Kind")
+		return
+	}
+	{
+		var zb0002 string
+		zb0002, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "ProductID")
+			return
+		}
+		z.ProductID = cloudlicenses.ProductID(zb0002)
+	}
+	z.Name, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Name")
+		return
+	}
+	z.Seats, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Seats")
+		return
+	}
+	z.FirstDay, bts, err = msgp.ReadUint32Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "FirstDay")
+		return
+	}
+	z.LastDay, bts, err = msgp.ReadUint32Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "LastDay")
+		return
+	}
+	{
+		var zb0003 uint8
+		zb0003, bts, err = msgp.ReadUint8Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Unit")
+			return
+		}
+		z.Unit = cloudlicenses.OverageUnit(zb0003)
+	}
+	z.Revenue, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Revenue")
+		return
+	}
+	z.Rate, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Rate")
+		return
+	}
+	z.PurchaseOrder, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "PurchaseOrder")
+		return
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *LineFacts) Msgsize() (s int) {
+	s = 1 + msgp.StringPrefixSize + len(z.Kind) + msgp.StringPrefixSize + len(string(z.ProductID)) + msgp.StringPrefixSize + len(z.Name) + msgp.Int64Size + msgp.Uint32Size + msgp.Uint32Size + msgp.Uint8Size + msgp.Int64Size + msgp.Int64Size + msgp.StringPrefixSize + len(z.PurchaseOrder)
 	return
 }
 
@@ -13406,6 +14413,54 @@ func (z *NoticeResult) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z NumberSeries) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 3
+	o = append(o, 0x93)
+	o = msgp.AppendString(o, z.Prefix)
+	o = msgp.AppendInt64(o, z.First)
+	o = msgp.AppendInt64(o, z.Issued)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *NumberSeries) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 3 {
+		err = msgp.ArrayError{Wanted: 3, Got: zb0001}
+		return
+	}
+	z.Prefix, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Prefix")
+		return
+	}
+	z.First, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "First")
+		return
+	}
+	z.Issued, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Issued")
+		return
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z NumberSeries) Msgsize() (s int) {
+	s = 1 + msgp.StringPrefixSize + len(z.Prefix) + msgp.Int64Size + msgp.Int64Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z *OutboxState) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// array header, size 6
@@ -14558,6 +15613,102 @@ func (z *PageResult) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z *Party) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 11
+	o = append(o, 0x9b)
+	o = msgp.AppendString(o, z.ID)
+	o = msgp.AppendString(o, z.Name)
+	o = msgp.AppendString(o, z.Street)
+	o = msgp.AppendString(o, z.PostalCode)
+	o = msgp.AppendString(o, z.City)
+	o = msgp.AppendString(o, z.Country)
+	o = msgp.AppendString(o, z.VATID)
+	o = msgp.AppendString(o, z.TaxNumber)
+	o = msgp.AppendString(o, z.Contact)
+	o = msgp.AppendString(o, z.Email)
+	o = msgp.AppendString(o, z.Phone)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *Party) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 11 {
+		err = msgp.ArrayError{Wanted: 11, Got: zb0001}
+		return
+	}
+	z.ID, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "ID")
+		return
+	}
+	z.Name, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Name")
+		return
+	}
+	z.Street, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Street")
+		return
+	}
+	z.PostalCode, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "PostalCode")
+		return
+	}
+	z.City, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "City")
+		return
+	}
+	z.Country, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Country")
+		return
+	}
+	z.VATID, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "VATID")
+		return
+	}
+	z.TaxNumber, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "TaxNumber")
+		return
+	}
+	z.Contact, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Contact")
+		return
+	}
+	z.Email, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Email")
+		return
+	}
+	z.Phone, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Phone")
+		return
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *Party) Msgsize() (s int) {
+	s = 1 + msgp.StringPrefixSize + len(z.ID) + msgp.StringPrefixSize + len(z.Name) + msgp.StringPrefixSize + len(z.Street) + msgp.StringPrefixSize + len(z.PostalCode) + msgp.StringPrefixSize + len(z.City) + msgp.StringPrefixSize + len(z.Country) + msgp.StringPrefixSize + len(z.VATID) + msgp.StringPrefixSize + len(z.TaxNumber) + msgp.StringPrefixSize + len(z.Contact) + msgp.StringPrefixSize + len(z.Email) + msgp.StringPrefixSize + len(z.Phone)
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z *Passkey) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// array header, size 10
@@ -15063,6 +16214,48 @@ func (z *PasskeyProof) UnmarshalMsg(bts []byte) (o []byte, err error) {
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *PasskeyProof) Msgsize() (s int) {
 	s = 1 + msgp.StringPrefixSize + len(string(z.UserID)) + msgp.BytesPrefixSize + len(z.Credential) + msgp.Uint32Size + msgp.BoolSize + 1 + msgp.ArrayHeaderSize + (32 * (msgp.ByteSize)) + msgp.Int64Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z PaymentTerms) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 2
+	o = append(o, 0x92)
+	o = msgp.AppendBool(o, z.Stated)
+	o = msgp.AppendInt64(o, z.Days)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *PaymentTerms) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 2 {
+		err = msgp.ArrayError{Wanted: 2, Got: zb0001}
+		return
+	}
+	z.Stated, bts, err = msgp.ReadBoolBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Stated")
+		return
+	}
+	z.Days, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Days")
+		return
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z PaymentTerms) Msgsize() (s int) {
+	s = 1 + msgp.BoolSize + msgp.Int64Size
 	return
 }
 
@@ -21066,6 +22259,217 @@ func (z *SessionList) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z *SetBuyer) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 3
+	o = append(o, 0x93)
+	o, err = z.By.MarshalMsg(o)
+	if err != nil {
+		err = msgp.WrapError(err, "By")
+		return
+	}
+	o = msgp.AppendString(o, z.Customer)
+	o, err = z.Buyer.MarshalMsg(o)
+	if err != nil {
+		err = msgp.WrapError(err, "Buyer")
+		return
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *SetBuyer) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 3 {
+		err = msgp.ArrayError{Wanted: 3, Got: zb0001}
+		return
+	}
+	bts, err = z.By.UnmarshalMsg(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "By")
+		return
+	}
+	z.Customer, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Customer")
+		return
+	}
+	bts, err = z.Buyer.UnmarshalMsg(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Buyer")
+		return
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *SetBuyer) Msgsize() (s int) {
+	s = 1 + z.By.Msgsize() + msgp.StringPrefixSize + len(z.Customer) + z.Buyer.Msgsize()
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *SetCorrections) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 3
+	o = append(o, 0x93)
+	o, err = z.By.MarshalMsg(o)
+	if err != nil {
+		err = msgp.WrapError(err, "By")
+		return
+	}
+	o = msgp.AppendString(o, z.ID)
+	o = msgp.AppendArrayHeader(o, uint32(len(z.Items)))
+	for za0001 := range z.Items {
+		// array header, size 2
+		o = append(o, 0x92)
+		o = msgp.AppendString(o, z.Items[za0001].Description)
+		o = msgp.AppendInt64(o, z.Items[za0001].Amount)
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *SetCorrections) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 3 {
+		err = msgp.ArrayError{Wanted: 3, Got: zb0001}
+		return
+	}
+	bts, err = z.By.UnmarshalMsg(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "By")
+		return
+	}
+	z.ID, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "ID")
+		return
+	}
+	var zb0002 uint32
+	zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Items")
+		return
+	}
+	if zb0002 > zf95c3605limitArrays {
+		err = msgp.ErrLimitExceeded
+		return
+	}
+	if cap(z.Items) >= int(zb0002) {
+		z.Items = (z.Items)[:zb0002]
+	} else {
+		z.Items = make([]Correction, zb0002)
+	}
+	for za0001 := range z.Items {
+		var zb0003 uint32
+		zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Items", za0001)
+			return
+		}
+		if zb0003 != 2 {
+			err = msgp.ArrayError{Wanted: 2, Got: zb0003}
+			return
+		}
+		z.Items[za0001].Description, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Items", za0001, "Description")
+			return
+		}
+		z.Items[za0001].Amount, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Items", za0001, "Amount")
+			return
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *SetCorrections) Msgsize() (s int) {
+	s = 1 + z.By.Msgsize() + msgp.StringPrefixSize + len(z.ID) + msgp.ArrayHeaderSize
+	for za0001 := range z.Items {
+		s += 1 + msgp.StringPrefixSize + len(z.Items[za0001].Description) + msgp.Int64Size
+	}
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *SetInvoiceSettings) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 4
+	o = append(o, 0x94)
+	o, err = z.By.MarshalMsg(o)
+	if err != nil {
+		err = msgp.WrapError(err, "By")
+		return
+	}
+	o, err = z.Settings.MarshalMsg(o)
+	if err != nil {
+		err = msgp.WrapError(err, "Settings")
+		return
+	}
+	o = msgp.AppendString(o, z.Prefix)
+	o = msgp.AppendInt64(o, z.First)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *SetInvoiceSettings) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 4 {
+		err = msgp.ArrayError{Wanted: 4, Got: zb0001}
+		return
+	}
+	bts, err = z.By.UnmarshalMsg(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "By")
+		return
+	}
+	bts, err = z.Settings.UnmarshalMsg(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Settings")
+		return
+	}
+	z.Prefix, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Prefix")
+		return
+	}
+	z.First, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "First")
+		return
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *SetInvoiceSettings) Msgsize() (s int) {
+	s = 1 + z.By.Msgsize() + z.Settings.Msgsize() + msgp.StringPrefixSize + len(z.Prefix) + msgp.Int64Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z *SetLoginRules) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// array header, size 5
@@ -21458,12 +22862,15 @@ func (z *Settle) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *Share) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 4
-	o = append(o, 0x94)
+	// array header, size 7
+	o = append(o, 0x97)
 	o = msgp.AppendString(o, string(z.LicenseID))
 	o = msgp.AppendBool(o, z.Overage)
 	o = msgp.AppendUint32(o, z.First)
 	o = msgp.AppendUint32(o, z.Last)
+	o = msgp.AppendBool(o, z.Prepaid)
+	o = msgp.AppendInt64(o, z.Minor)
+	o = msgp.AppendInt64(o, z.Before)
 	return
 }
 
@@ -21475,33 +22882,74 @@ func (z *Share) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err)
 		return
 	}
-	if zb0001 != 4 {
-		err = msgp.ArrayError{Wanted: 4, Got: zb0001}
-		return
-	}
-	{
-		var zb0002 string
-		zb0002, bts, err = msgp.ReadStringBytes(bts)
+	for zb0001 > 0 {
+		{
+			var zb0002 string
+			zb0002, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "LicenseID")
+				return
+			}
+			z.LicenseID = cloudlicenses.LicenseID(zb0002)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Overage, bts, err = msgp.ReadBoolBytes(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "LicenseID")
+			err = msgp.WrapError(err, "Overage")
 			return
 		}
-		z.LicenseID = cloudlicenses.LicenseID(zb0002)
-	}
-	z.Overage, bts, err = msgp.ReadBoolBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Overage")
-		return
-	}
-	z.First, bts, err = msgp.ReadUint32Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "First")
-		return
-	}
-	z.Last, bts, err = msgp.ReadUint32Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Last")
-		return
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.First, bts, err = msgp.ReadUint32Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "First")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Last, bts, err = msgp.ReadUint32Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Last")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Prepaid, bts, err = msgp.ReadBoolBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Prepaid")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Minor, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Minor")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Before, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Before")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
 	}
 	o = bts
 	return
@@ -21509,7 +22957,7 @@ func (z *Share) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Share) Msgsize() (s int) {
-	s = 1 + msgp.StringPrefixSize + len(string(z.LicenseID)) + msgp.BoolSize + msgp.Uint32Size + msgp.Uint32Size
+	s = 1 + msgp.StringPrefixSize + len(string(z.LicenseID)) + msgp.BoolSize + msgp.Uint32Size + msgp.Uint32Size + msgp.BoolSize + msgp.Int64Size + msgp.Int64Size
 	return
 }
 
@@ -21588,13 +23036,15 @@ func (z *Source) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *Span) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 5
-	o = append(o, 0x95)
+	// array header, size 7
+	o = append(o, 0x97)
 	o = msgp.AppendBool(o, z.Overage)
 	o = msgp.AppendUint32(o, z.First)
 	o = msgp.AppendUint32(o, z.Last)
 	o = msgp.AppendString(o, z.Invoice)
 	o = msgp.AppendBool(o, z.Void)
+	o = msgp.AppendBool(o, z.Prepaid)
+	o = msgp.AppendInt64(o, z.Minor)
 	return
 }
 
@@ -21606,34 +23056,70 @@ func (z *Span) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err)
 		return
 	}
-	if zb0001 != 5 {
-		err = msgp.ArrayError{Wanted: 5, Got: zb0001}
-		return
-	}
-	z.Overage, bts, err = msgp.ReadBoolBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Overage")
-		return
-	}
-	z.First, bts, err = msgp.ReadUint32Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "First")
-		return
-	}
-	z.Last, bts, err = msgp.ReadUint32Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Last")
-		return
-	}
-	z.Invoice, bts, err = msgp.ReadStringBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Invoice")
-		return
-	}
-	z.Void, bts, err = msgp.ReadBoolBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Void")
-		return
+	for zb0001 > 0 {
+		z.Overage, bts, err = msgp.ReadBoolBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Overage")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.First, bts, err = msgp.ReadUint32Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "First")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Last, bts, err = msgp.ReadUint32Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Last")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Invoice, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Invoice")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Void, bts, err = msgp.ReadBoolBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Void")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Prepaid, bts, err = msgp.ReadBoolBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Prepaid")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Minor, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Minor")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
 	}
 	o = bts
 	return
@@ -21641,7 +23127,7 @@ func (z *Span) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Span) Msgsize() (s int) {
-	s = 1 + msgp.BoolSize + msgp.Uint32Size + msgp.Uint32Size + msgp.StringPrefixSize + len(z.Invoice) + msgp.BoolSize
+	s = 1 + msgp.BoolSize + msgp.Uint32Size + msgp.Uint32Size + msgp.StringPrefixSize + len(z.Invoice) + msgp.BoolSize + msgp.BoolSize + msgp.Int64Size
 	return
 }
 
@@ -22091,6 +23577,54 @@ func (z *TailAudit) UnmarshalMsg(bts []byte) (o []byte, err error) {
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z TailAudit) Msgsize() (s int) {
 	s = 1 + msgp.Int64Size + msgp.Uint64Size + msgp.Int64Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z Tax) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 3
+	o = append(o, 0x93)
+	o = msgp.AppendString(o, z.Category)
+	o = msgp.AppendInt64(o, z.Rate)
+	o = msgp.AppendString(o, z.Note)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *Tax) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 3 {
+		err = msgp.ArrayError{Wanted: 3, Got: zb0001}
+		return
+	}
+	z.Category, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Category")
+		return
+	}
+	z.Rate, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Rate")
+		return
+	}
+	z.Note, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Note")
+		return
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z Tax) Msgsize() (s int) {
+	s = 1 + msgp.StringPrefixSize + len(z.Category) + msgp.Int64Size + msgp.StringPrefixSize + len(z.Note)
 	return
 }
 

@@ -22,7 +22,7 @@ var (
 
 // InvoiceLine is one line of an invoice. Amounts are in minor units.
 //
-//msgp:tuple InvoiceLine
+//msgp:vartuple InvoiceLine
 type InvoiceLine struct {
 	LicenseID   cloudlicenses.LicenseID
 	Description string
@@ -30,12 +30,13 @@ type InvoiceLine struct {
 	Quantity    int64
 	UnitPrice   int64
 	PerUnit     bool
+	Facts       LineFacts `since:"2"`
 }
 
 // Invoice is a stored invoice or credit note; its amounts are computed by the sender. ID is
 // derived from customer, month, currency and revision, and contains Month.
 //
-//msgp:tuple Invoice
+//msgp:vartuple Invoice
 type Invoice struct {
 	ID            string
 	CreditNote    bool
@@ -52,7 +53,8 @@ type Invoice struct {
 	CreatedMillis int64 // set by the machine
 	VoidedMillis  int64 // set by the machine; 0: not void
 	Sent          InvoiceDelivery
-	VoidReason    string // why it was voided, or empty; a credit note has the same reason
+	VoidReason    string         // why it was voided, or empty; a credit note has the same reason
+	Details       InvoiceDetails `since:"2"`
 }
 
 // InvoiceDelivery is the state of an invoice's delivery to the vendor's billing system. State
@@ -164,17 +166,22 @@ var (
 // Share is the part of a license that an invoice bills: either the commit fees of whole months
 // or the overage of the invoice's own month.
 //
-//msgp:tuple Share
+//msgp:vartuple Share
 type Share struct {
 	LicenseID cloudlicenses.LicenseID
 	Overage   bool
 	First     uint32 // year × 12 + month, January = 0
 	Last      uint32 // inclusive
+	// Prepaid marks one month's fee that is or was billed in advance. Such a month can be billed
+	// again, by the difference: Minor is added to Before, which is what the sender found billed.
+	Prepaid bool  `since:"2"`
+	Minor   int64 `since:"2"`
+	Before  int64 `since:"2"`
 }
 
 // IssueInvoice stores an invoice, records what it bills and sends it. Idempotent by invoice
 // id. It is refused with already_exists if another invoice, not void, has billed any of the
-// same shares. If the total is 0, no invoice is stored, but its shares are recorded as billed.
+// same shares, or if the corrections of its draft are others. If the total is 0, no invoice is stored, but its shares are recorded as billed.
 // A revision after the first requires the previous one to be void.
 //
 //msgp:tuple IssueInvoice
@@ -197,13 +204,15 @@ type ResendInvoice struct {
 
 // Span is a Share as stored in its license's record.
 //
-//msgp:tuple Span
+//msgp:vartuple Span
 type Span struct {
 	Overage bool
 	First   uint32
 	Last    uint32
 	Invoice string // that billed it; empty: its total was 0, so it was not stored
 	Void    bool   // Invoice was voided, so this is to be billed again, along with its month
+	Prepaid bool   `since:"2"`
+	Minor   int64  `since:"2"` // if Prepaid
 }
 
 // Billed lists what an account has billed for a license.

@@ -33,10 +33,30 @@ func billed(store *fsm.Store, t *tenant, id cloudlicenses.LicenseID) (*license.B
 }
 
 // isBilled reports whether any part of a share has been billed by an invoice that is not void.
+// For a prepaid one, that is anything but the amount that its sender knew of.
 func isBilled(b *license.Billed, s *license.Share) bool {
-	return slices.ContainsFunc(b.Spans, func(o license.Span) bool {
-		return !o.Void && o.Overage == s.Overage && o.First <= s.Last && s.First <= o.Last
-	})
+	prepaid := int64(0)
+	for _, o := range b.Spans {
+		switch {
+		case o.Void || o.Overage != s.Overage || o.First > s.Last || s.First > o.Last:
+		case o.Prepaid && s.Prepaid:
+			prepaid += o.Minor
+		default:
+			return true
+		}
+	}
+	return prepaid != s.Before
+}
+
+// validShare reports whether an invoice of a month may bill a share. Only prepaid fees are of later months.
+func validShare(s *license.Share, month uint32) bool {
+	if s.LicenseID == "" || len(s.LicenseID) > cloudlicenses.MaxIDLength {
+		return false
+	}
+	if s.Prepaid {
+		return !s.Overage && s.First == s.Last && s.Last <= month+12
+	}
+	return s.First <= s.Last && s.Last <= month
 }
 
 // addBilled adds a share, replacing the void spans that it covers.
@@ -44,7 +64,7 @@ func addBilled(b *license.Billed, s *license.Share, invoice string) {
 	b.Spans = slices.DeleteFunc(b.Spans, func(o license.Span) bool {
 		return o.Void && o.Overage == s.Overage && s.First <= o.First && o.Last <= s.Last
 	})
-	b.Spans = append(b.Spans, license.Span{Overage: s.Overage, First: s.First, Last: s.Last, Invoice: invoice})
+	b.Spans = append(b.Spans, license.Span{Overage: s.Overage, First: s.First, Last: s.Last, Invoice: invoice, Prepaid: s.Prepaid, Minor: s.Minor})
 }
 
 // applyIssueInvoice stores an invoice together with what it bills, and sends it.
@@ -64,6 +84,9 @@ func (m *Machine) applyIssueInvoice(t *tenant, p *license.IssueInvoice) (*licens
 	if refusal, err = m.refuseUnlessVoided(t, v); refusal != nil || err != nil {
 		return refusal, err
 	}
+	if same, err := m.hasCorrections(t, v); !same || err != nil {
+		return refusedInvoice(cloudlicenses.AlreadyExists, cloudlicenses.WhyDraftChanged.Text()), err
+	}
 	billedBy := v.ID
 	if v.Total == 0 {
 		billedBy = "" // it is not stored, so it can't be voided
@@ -71,7 +94,7 @@ func (m *Machine) applyIssueInvoice(t *tenant, p *license.IssueInvoice) (*licens
 	records := make(map[cloudlicenses.LicenseID]*license.Billed, len(p.Shares))
 	for i := range p.Shares {
 		s := &p.Shares[i]
-		if len(s.LicenseID) > cloudlicenses.MaxIDLength || s.LicenseID == "" || s.First > s.Last || s.Last > v.Month {
+		if !validShare(s, v.Month) {
 			return refusedInvoice(cloudlicenses.InvalidField, cloudlicenses.WhyMonthsInvalid.In("shares")), nil
 		}
 		b := records[s.LicenseID]
@@ -90,11 +113,16 @@ func (m *Machine) applyIssueInvoice(t *tenant, p *license.IssueInvoice) (*licens
 		id := p.Shares[i].LicenseID
 		m.put(billedKey(t, id), records[id])
 	}
+	if slices.ContainsFunc(v.Lines, func(l license.InvoiceLine) bool { return l.Facts.Kind == license.LineCorrection }) {
+		m.store.Delete(correctionsKey(t, v.ID))
+	}
 	if v.Total == 0 {
 		return &license.InvoiceResult{Invoice: *v}, nil
 	}
 	v.Void, v.VoidedMillis, v.VoidReason = false, 0, ""
-	m.issue(t, v, p.Body, actionInvoiceIssue, actor, &p.By)
+	if err := m.issue(t, v, p.Body, actionInvoiceIssue, actor, &p.By); err != nil {
+		return nil, err
+	}
 	m.emit(t, cloudlicenses.EventInvoiceIssued, dataOf(v))
 	return &license.InvoiceResult{Invoice: *v, Fresh: true}, nil
 }

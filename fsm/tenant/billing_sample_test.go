@@ -29,6 +29,8 @@ func billingQuerySamples() []sample {
 		{"QueryKept", license.QueryKept.Op, true, &license.ListKept{From: 24322, To: 24323, Cursor: "00005f02", Limit: 2}},
 		{"QueryBilled", license.QueryBilled.Op, true, &license.ListBilled{Cursor: "lic-1", Limit: 2}},
 		{"QueryHeatmap", license.QueryHeatmap.Op, true, &license.SumHeatmap{VendorID: "vector", LicenseID: "lic-1", From: 490000, To: 490100}},
+		{"QueryInvoiceTerms", license.QueryInvoiceTerms.Op, true, &license.GetInvoiceTerms{Customer: "ACC-98765", ID: sampleInvoice().ID}},
+		{"QueryInvoicesLike", license.QueryInvoicesLike.Op, true, &license.FindInvoices{IDs: []string{sampleInvoice().ID}}},
 	}
 }
 
@@ -45,6 +47,10 @@ func invoiceSamples() []sample {
 	by, mirror := license.By{Platform: true, Session: sum("s"), Address: "10.0.0.1"}, sampleInvoice()
 	mirror.ID, mirror.Voids, mirror.CreditNote, mirror.Total = "void-"+mirror.ID, mirror.ID, true, -mirror.Total
 	mirror.Lines[0].Amount, mirror.Lines[0].Quantity = mirror.Total, -44
+	party := license.Party{
+		ID: "1", Name: "Acme", Street: "Weg 1", PostalCode: "70499", City: "Ulm", Country: "DE", VATID: "DE123456789", TaxNumber: "1/2", Contact: "Ann", Email: "a@acme.example", Phone: "123",
+	}
+	tax, payment := license.Tax{Category: "S", Rate: 19_00, Note: "n"}, license.PaymentTerms{Stated: true, Days: 30}
 	return []sample{
 		{"OpVoidInvoice", license.OpVoidInvoice.Op, true, &license.VoidInvoice{By: by, ID: mirror.Voids, Mirror: mirror, Body: []byte(`{"total":-22000.00}`)}},
 		{"OpInvoiced", license.OpInvoiced.Op, true, &license.Invoiced{Month: 2026*12 + 9}},
@@ -54,6 +60,15 @@ func invoiceSamples() []sample {
 			Shares: []license.Share{{LicenseID: "lic-1", Overage: true, First: 2026*12 + 9, Last: 2026*12 + 9}, {LicenseID: "lic-1", First: 2026*12 + 7, Last: 2026*12 + 9}},
 		}},
 		{"OpResendInvoice", license.OpResendInvoice.Op, true, &license.ResendInvoice{By: by, ID: mirror.Voids, Body: []byte(`{"total":22000.00}`)}},
+		{"OpInvoiceSettings", license.OpInvoiceSettings.Op, true, &license.SetInvoiceSettings{By: by, Prefix: "RE-", First: 1001, Settings: license.InvoiceSettings{
+			Seller: party, IBAN: "DE89370400440532013000", BIC: "COBADEFF", Note: "HRB 1", Tax: tax, Payment: payment, DraftDays: 5, InAdvance: true,
+			Series: []license.NumberSeries{{Prefix: "INV-", First: 1, Issued: 2}},
+		}}},
+		{"OpBuyer", license.OpBuyer.Op, true, &license.SetBuyer{By: by, Customer: "ACC-98765", Buyer: license.Buyer{
+			Party: party, Reference: "04011000-12345-03", Language: "de", PurchaseOrder: "PO-1", Payment: payment, Tax: tax,
+			Orders: []license.LicenseOrder{{LicenseID: "lic-1", PurchaseOrder: "PO-2"}},
+		}}},
+		{"OpCorrections", license.OpCorrections.Op, true, &license.SetCorrections{By: by, ID: mirror.Voids, Items: []license.Correction{{Description: "Goodwill", Amount: -100}}}},
 	}
 }
 

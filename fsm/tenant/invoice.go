@@ -158,6 +158,7 @@ func (m *Machine) refuseUnlessVoided(t *tenant, v *license.Invoice) (refusal *li
 // credit note that cancels it.
 type invoiceData struct {
 	InvoiceID    string                 `json:"invoice_id"`
+	Number       string                 `json:"number,omitempty"`
 	Voids        *string                `json:"voids"` // the invoice it cancels
 	VoidReason   *string                `json:"void_reason"`
 	Period       string                 `json:"period"`
@@ -170,7 +171,7 @@ type invoiceData struct {
 
 func dataOf(v *license.Invoice) *invoiceData {
 	d := &invoiceData{
-		InvoiceID: v.ID, Period: monthText(v.Month), CRMAccount: v.CRMAccount, TenantID: v.TenantID, CustomerName: v.CustomerName,
+		InvoiceID: v.ID, Number: v.Details.Number, Period: monthText(v.Month), CRMAccount: v.CRMAccount, TenantID: v.TenantID, CustomerName: v.CustomerName,
 		Total: amount(v.Total, v.Currency), Currency: v.Currency,
 	}
 	if v.Voids != "" {
@@ -182,8 +183,13 @@ func dataOf(v *license.Invoice) *invoiceData {
 	return d
 }
 
-// issue stores a new invoice, sends it and records it in the audit log.
-func (m *Machine) issue(t *tenant, v *license.Invoice, body []byte, action, actor string, by *license.By) {
+// issue numbers and stores a new invoice, sends it and records it in the audit log.
+func (m *Machine) issue(t *tenant, v *license.Invoice, body []byte, action, actor string, by *license.By) error {
+	if v.Details.Seller.Name != "" {
+		if err := m.number(t, v); err != nil {
+			return err
+		}
+	}
 	v.CreatedMillis, v.Sent = m.state.clock, license.InvoiceDelivery{}
 	m.sendInvoice(t, v, body)
 	m.storeInvoice(t, v)
@@ -193,6 +199,7 @@ func (m *Machine) issue(t *tenant, v *license.Invoice, body []byte, action, acto
 	}
 	m.entry = license.Audit{Action: action, Result: resultSuccess, User: about, Actor: actor, Address: by.Address}
 	m.recordAudit(t)
+	return nil
 }
 
 // sendInvoice adds an invoice to the outbox if the vendor has set up where invoices go.
@@ -249,7 +256,8 @@ func (m *Machine) applyVoidInvoice(t *tenant, p *license.VoidInvoice) (*license.
 		return &license.InvoiceResult{Invoice: *v}, nil
 	case v.Voids != "":
 		return refusedInvoice(cloudlicenses.InvalidField, cloudlicenses.WhyCreditNote.In("id")), nil
-	case invalidInvoice(mirror) != "" || mirror.ID != "void-"+v.ID || mirror.Voids != v.ID || mirror.Total != -v.Total || mirror.Month != v.Month:
+	case invalidInvoice(mirror) != "" || mirror.ID != "void-"+v.ID || mirror.Voids != v.ID || mirror.Total != -v.Total ||
+		mirror.Details.TaxMinor != -v.Details.TaxMinor || mirror.Month != v.Month:
 		return refusedInvoice(cloudlicenses.InvalidField, cloudlicenses.WhyDoesNotCancel.In("mirror")), nil
 	}
 	if err := m.unbill(t, v); err != nil {
@@ -257,7 +265,9 @@ func (m *Machine) applyVoidInvoice(t *tenant, p *license.VoidInvoice) (*license.
 	}
 	v.Void, v.VoidedMillis, v.VoidReason = true, m.state.clock, mirror.VoidReason
 	m.storeInvoice(t, v)
-	m.issue(t, mirror, p.Body, actionInvoiceVoid, actor, &p.By)
+	if err := m.issue(t, mirror, p.Body, actionInvoiceVoid, actor, &p.By); err != nil {
+		return nil, err
+	}
 	m.emit(t, cloudlicenses.EventInvoiceVoided, dataOf(mirror))
 	return &license.InvoiceResult{Invoice: *v, Fresh: true}, nil
 }

@@ -63,6 +63,9 @@ const (
 	prefixBook        = 'F' // account(4): bookRecord
 	prefixInvoice     = 'I' // account(4) ^month(4) id: Invoice
 	prefixBilled      = 'c' // account(4) license: Billed
+	prefixInvoicing   = '$' // account(4): InvoiceSettings
+	prefixBuyer       = '%' // tenant(4) customer: Buyer
+	prefixCorrections = '&' // account(4) id: SetCorrections of a draft
 	prefixProduct     = 'D' // account(4) product(4): Product
 	prefixContact     = '7' // account(4) tenant: Contact
 	prefixTold        = 'g' // account(4): toldRecord
@@ -139,6 +142,9 @@ var recordKinds = []recordKind{
 	{prefix: prefixBook, tenantAt: 1, sealed: true, load: (*loader).book},
 	{prefix: prefixInvoice, tenantAt: 1, sealed: true},
 	{prefix: prefixBilled, tenantAt: 1},
+	{prefix: prefixInvoicing, tenantAt: 1, sealed: true},
+	{prefix: prefixBuyer, tenantAt: 1, sealed: true},
+	{prefix: prefixCorrections, tenantAt: 1, sealed: true},
 	{prefix: prefixProduct, tenantAt: 1, load: (*loader).product},
 	{prefix: prefixContact, tenantAt: 1, sealed: true},
 	{prefix: prefixTold, tenantAt: 1, load: (*loader).told},

@@ -1,0 +1,215 @@
+package license
+
+import (
+	"fmt"
+
+	"github.com/cloudlicenses/cloudlicenses"
+)
+
+// The messages about what invoices say besides their amounts; numbers 180–194 are reserved for them.
+var (
+	OpInvoiceSettings = Command[SetInvoiceSettings, InvoiceTerms]{Op: 180, Since: 2}
+	OpBuyer           = Command[SetBuyer, InvoiceTerms]{Op: 181, Since: 2}
+	OpCorrections     = Command[SetCorrections, InvoiceTerms]{Op: 182, Since: 2}
+
+	QueryInvoiceTerms = Query[GetInvoiceTerms, InvoiceTerms]{Op: 180, Since: 2}
+	QueryInvoicesLike = Query[FindInvoices, InvoicePage]{Op: 181, Since: 2}
+)
+
+// Party is the seller or the buyer of an invoice.
+//
+//msgp:tuple Party
+type Party struct {
+	ID         string // of an invoice's buyer, the customer number
+	Name       string
+	Street     string
+	PostalCode string
+	City       string
+	Country    string // ISO 3166-1 alpha-2
+	VATID      string
+	TaxNumber  string
+	Contact    string
+	Email      string
+	Phone      string
+}
+
+// Tax is the VAT on an invoice.
+//
+//msgp:tuple Tax
+type Tax struct {
+	Category string // of UNTDID 5305; empty: nothing is said about tax
+	Rate     int64  // hundredths of a percent
+	Note     string // why there is none
+}
+
+// PaymentTerms say when an invoice is due.
+//
+//msgp:tuple PaymentTerms
+type PaymentTerms struct {
+	Stated bool
+	Days   int64 // after the day of issue
+}
+
+// InvoiceSettings are how a vendor's invoices are made. The zero value is a vendor that has set nothing.
+//
+//msgp:tuple InvoiceSettings
+type InvoiceSettings struct {
+	Seller    Party
+	IBAN      string
+	BIC       string
+	Note      string
+	Tax       Tax // at home
+	Payment   PaymentTerms
+	DraftDays int64
+	InAdvance bool           // commit fees are billed when their cycle begins
+	Series    []NumberSeries // kept by the machine: the one in use, then earlier ones that have invoices
+}
+
+// NumberSeries numbers invoices and credit notes. Its prefix does not end in a digit, so no two
+// series have a number in common.
+//
+//msgp:tuple NumberSeries
+type NumberSeries struct {
+	Prefix string
+	First  int64
+	Issued int64 // how many numbers it has given
+}
+
+// Next returns the number of the series' next invoice, such as "INV-0042".
+func (s NumberSeries) Next() string { return fmt.Sprintf("%s%04d", s.Prefix, s.First+s.Issued) }
+
+// Numbering returns the series in use.
+func (s *InvoiceSettings) Numbering() NumberSeries {
+	if len(s.Series) == 0 {
+		return NumberSeries{Prefix: cloudlicenses.DefaultNumberPrefix, First: 1}
+	}
+	return s.Series[0]
+}
+
+// SetInvoiceSettings replaces a vendor's settings. It is refused if it changes the first number of a
+// series that has invoices.
+//
+//msgp:tuple SetInvoiceSettings
+type SetInvoiceSettings struct {
+	By       By
+	Settings InvoiceSettings // its Series is ignored
+	Prefix   string
+	First    int64 // 0: as it is, or 1
+}
+
+// Buyer is what a vendor has entered about a customer, or a tenant about itself.
+//
+//msgp:tuple Buyer
+type Buyer struct {
+	Party         Party
+	Reference     string // such as a Leitweg-ID
+	Language      string
+	PurchaseOrder string
+	Orders        []LicenseOrder
+	Payment       PaymentTerms // unless stated, the vendor's
+	Tax           Tax          // without a category, by the rules
+}
+
+// LicenseOrder is the purchase order of a license that has one of its own.
+//
+//msgp:tuple LicenseOrder
+type LicenseOrder struct {
+	LicenseID     cloudlicenses.LicenseID
+	PurchaseOrder string
+}
+
+// SetBuyer replaces a Buyer.
+//
+//msgp:tuple SetBuyer
+type SetBuyer struct {
+	By       By
+	Customer string // its CRM account, or its tenant if it has none; empty: the tenant itself
+	Buyer    Buyer
+}
+
+// LineCorrection is the kind of the line that a Correction becomes.
+const LineCorrection = "correction"
+
+// Correction is a line that a vendor adds to a draft.
+//
+//msgp:tuple Correction
+type Correction struct {
+	Description string
+	Amount      int64 // minor units
+}
+
+// SetCorrections replaces the corrections of a draft, which are kept until it is issued. It is refused
+// with not_found once it has been.
+//
+//msgp:tuple SetCorrections
+type SetCorrections struct {
+	By    By
+	ID    string
+	Items []Correction
+}
+
+// GetInvoiceTerms asks for the settings, a Buyer and the corrections of a draft.
+//
+//msgp:tuple GetInvoiceTerms
+type GetInvoiceTerms struct {
+	Customer string // as in SetBuyer
+	ID       string // of the draft, or empty
+}
+
+// InvoiceTerms holds what was asked for or set. What nobody has entered is zero.
+//
+//msgp:tuple InvoiceTerms
+type InvoiceTerms struct {
+	Code        cloudlicenses.Code
+	Detail      string
+	Settings    InvoiceSettings
+	Buyer       Buyer
+	Corrections []Correction
+}
+
+// Refusal implements fsm.Result.
+func (r *InvoiceTerms) Refusal() (cloudlicenses.Code, string) { return r.Code, r.Detail }
+
+// InvoiceDetails are what held when an invoice was issued. They never change. The machine numbers every
+// invoice that names its seller.
+//
+//msgp:tuple InvoiceDetails
+type InvoiceDetails struct {
+	Number        string // set by the machine
+	Seller        Party
+	Buyer         Party
+	IBAN          string
+	BIC           string
+	Note          string
+	Reference     string
+	Language      string
+	PurchaseOrder string // of lines without one of their own
+	Payment       PaymentTerms
+	Tax           Tax
+	TaxMinor      int64
+	VoidsNumber   string // of the invoice that it cancels, if that has one
+	VoidsMillis   int64  // when that invoice was issued
+}
+
+// LineFacts say what a line bills. Lines of format 1 have none.
+//
+//msgp:tuple LineFacts
+type LineFacts struct {
+	Kind          string // a billing.LineKind, or LineCorrection
+	ProductID     cloudlicenses.ProductID
+	Name          string // of the product or plan
+	Seats         int64
+	FirstDay      uint32 // Unix days
+	LastDay       uint32
+	Unit          cloudlicenses.OverageUnit
+	Revenue       int64 // of a share: the amount is Rate of it
+	Rate          int64
+	PurchaseOrder string
+}
+
+// FindInvoices asks for all parts and revisions of some invoices, and the credit notes that cancel them.
+//
+//msgp:tuple FindInvoices
+type FindInvoices struct {
+	IDs []string // of first parts in their first revision; at most MaxListLimit
+}
