@@ -1,10 +1,15 @@
 package api
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 )
 
 func TestOperatorsFindARefusedRequest(t *testing.T) {
@@ -56,4 +61,32 @@ func TestIncidentsNameWhomTheyHurt(t *testing.T) {
 	}
 	incidents := adminDo(t, "GET", "/v1/incidents", "").wants(t, 200, "")
 	require.Regexp(t, `"hurt_most":\[\{"tenant_id":"`+string(p.tenant)+`","company":"[^"]+","failed_requests":\d+\}`, string(incidents.raw))
+}
+
+// weeksMailed gives each run of the test a week of its own.
+var weeksMailed int
+
+func TestOperatorsGetOneMailAWeek(t *testing.T) {
+	ctx, address := t.Context(), fmt.Sprintf("ops-%x@example.com", newUUID(time.Now()))
+	weeksMailed++
+	due := time.Now().AddDate(0, 0, 7*weeksMailed)
+	for range 2 {
+		require.NoError(t, live.server.mailWeek(ctx, due, address, "http://127.0.0.1:8081"))
+	}
+	group, mails := live.shard.Group(cloudlicenses.OperatorsAccount), 0
+	ask := license.ListDue{Lane: license.LaneMail, NowMillis: due.UnixMilli(), Limit: 100}
+	for more := true; more; more = len(ask.Cursor) > 0 {
+		page, err := live.shard.Due(ctx, group, &ask)
+		require.NoError(t, err)
+		for _, item := range page.Items {
+			found, err := live.shard.Delivery(ctx, group, item.Sequence)
+			if err == nil && strings.Contains(string(found.Outgoing.Payload), address) {
+				require.Equal(t, license.MailOperatorsWeek, found.Outgoing.Kind)
+				require.Contains(t, string(found.Outgoing.Payload), `"week":{"portal_url":"http://127.0.0.1:8081"`)
+				mails++
+			}
+		}
+		ask.Cursor = page.Cursor
+	}
+	require.Equal(t, 1, mails)
 }

@@ -120,6 +120,7 @@ type letter struct {
 	Customer  cloudlicenses.TenantID  `json:"customer_tenant_id"`
 	Language  cloudlicenses.Language  `json:"language"` // for a recipient who is no user
 	Today     cloudlicenses.Today     `json:"today"`
+	Week      notify.OperatorsWeek    `json:"week"`
 	// fees of a license
 	CommitFee       json.Number `json:"commit_fee_monthly"`
 	CommitFeeBefore json.Number `json:"commit_fee_before"`
@@ -193,6 +194,8 @@ func (in *letter) words(kind string, account cloudlicenses.VendorID, lang cloudl
 		return in.overage().Letter(lang)
 	case license.MailWeekly:
 		return notify.Weekly{TenantURL: in.TenantURL, VendorID: account, Today: in.Today}.Letter(lang)
+	case license.MailOperatorsWeek:
+		return in.Week.Letter()
 	case license.MailAlert:
 		return in.Alert.Letter(lang)
 	case license.MailSeatRequest, license.MailSeatAnswer, license.MailSeatFree:

@@ -7,15 +7,20 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
-// TellOperatorsLog tells the operators' audit log what is about to be done. It opens the log if this
-// is the first change.
+// TellOperatorsLog tells the operators' audit log what is about to be done.
 func TellOperatorsLog(ctx context.Context, s *shard.Shard, intent *license.ExternalAction) error {
-	_, _, err := shard.Do(ctx, s, cloudlicenses.OperatorsAccount, license.OpLogIntent, intent)
+	return DoForOperators(ctx, s, license.OpLogIntent, intent)
+}
+
+// DoForOperators runs a command in the operators' account, which it opens if this is the first.
+func DoForOperators[P any, PM fsm.Message[P]](ctx context.Context, s *shard.Shard, op license.Command[P, license.Ack], payload PM) error {
+	_, _, err := shard.Do(ctx, s, cloudlicenses.OperatorsAccount, op, payload)
 	if !errors.Is(err, shard.ErrTenantMoving) { // it never moves: its group doesn't know it yet
 		return err
 	}
@@ -24,7 +29,7 @@ func TellOperatorsLog(ctx context.Context, s *shard.Shard, intent *license.Exter
 		err = openAccount(ctx, s, &account, 0)
 	}
 	if err == nil {
-		_, _, err = shard.Do(ctx, s, cloudlicenses.OperatorsAccount, license.OpLogIntent, intent)
+		_, _, err = shard.Do(ctx, s, cloudlicenses.OperatorsAccount, op, payload)
 	}
 	return err
 }

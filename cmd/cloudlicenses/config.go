@@ -80,6 +80,7 @@ type serverConfig struct {
 	SMTPCAFile          string        `koanf:"smtp_ca_file"`
 	SMTPHello           string        `koanf:"smtp_hello"`
 	MailFrom            string        `koanf:"mail_from"`
+	OperatorsMail       string        `koanf:"operators_mail"`
 	MailDir             string        `koanf:"mail_dir"`
 	WebhookAllowPrivate bool          `koanf:"webhook_allow_private"`
 	DeletionGrace       time.Duration `koanf:"deletion_grace"`

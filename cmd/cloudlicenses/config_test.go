@@ -216,7 +216,7 @@ func TestServerWiring(t *testing.T) {
 		--join 127.0.0.1:1 --bootstrap-expect 2 --groups 4 --replicas 5 --region eu --zone a --domain example.com --join-token j --admin-token-file f
 		--trusted-proxies 10.0.0.9/8 --proxy-client-certs --idle-timeout 7s --max-anonymous 8 --max-anonymous-per-client 9 --dns-resolver 127.0.0.1:53
 		--deletion-grace 11h --min-free-disk 12 --election-timeout 900ms --clock-offset 13s --clock-offset-file c --snapshot-entries 14
-		--otlp-endpoint http://127.0.0.1:1 --trace-sample 0.5 --trace-limit 15
+		--otlp-endpoint http://127.0.0.1:1 --trace-sample 0.5 --trace-limit 15 --operators-mail ops@example.com
 		--openid-issuer http://id --openid-client-id id --openid-trust-email --openid-secret-file `+secret+" --data-dir "+dir)...)
 	require.NoError(t, err)
 	require.NoError(t, cfg.validate())
@@ -232,7 +232,7 @@ func TestServerWiring(t *testing.T) {
 		resolver: "127.0.0.1:53", deletionGrace: 11 * time.Hour, minFreeDisk: 12, clockOffset: 13 * time.Second, clockOffsetFile: "c",
 		tuning: cluster.Tuning{SnapshotEntries: 14, ElectionTimeout: 900 * time.Millisecond}, mailFrom: notify.Address{Email: "no-reply@example.com"},
 		operators: api.OperatorsOpenID{Issuer: "http://id", ClientID: "id", ClientSecret: "s", TrustEmail: true, Network: privateWebhooks()},
-		traces:    traceConfig{OTLPEndpoint: "http://127.0.0.1:1", TraceSample: 0.5, TraceLimit: 15},
+		traces:    traceConfig{OTLPEndpoint: "http://127.0.0.1:1", TraceSample: 0.5, TraceLimit: 15}, operatorsMail: "ops@example.com",
 	}, w)
 	cfg.AdvertiseHTTP, cfg.AdvertiseAdmin = "https://a", "https://b"
 	advertised, err := cfg.wire(time.Now())

@@ -24,6 +24,7 @@ func addMailFlags(fs *pflag.FlagSet) {
 	fs.String("smtp-ca-file", "", "certificates (PEM) to trust for the mail server instead of the system's: its CA's, or its own")
 	fs.String("smtp-hello", "", "fully qualified name by which the node greets the mail server (default: the machine's, or its address if it has none)")
 	fs.String("mail-from", "", "sender of all mails: an address or 'Name <address>' (default: no-reply@<domain>)")
+	fs.String("operators-mail", "", "address that gets a mail about the cluster's incidents every Monday (default: none)")
 	fs.String("mail-dir", "", "write mails to this folder as .eml files instead of sending them")
 	fs.Bool("webhook-allow-private", false, "allow webhooks and single sign-on to use private addresses and http:// URLs, for tests and private networks")
 }
@@ -43,6 +44,9 @@ func (c *serverConfig) checkMail() error {
 		return usagef("--smtp-user and --smtp-password-file must be set together")
 	}
 	if _, err := c.sender(); err != nil {
+		return err
+	}
+	if _, err := c.operatorsAddress(); err != nil {
 		return err
 	}
 	if c.SMTPAddr == "" {
@@ -65,6 +69,18 @@ func (c *serverConfig) sender() (notify.Address, error) {
 		return from, usagef("--mail-from %q: want 'Name <address>' or an address", c.MailFrom)
 	}
 	return from, nil
+}
+
+// operatorsAddress returns the address of the operators' weekly mail; empty: they get none.
+func (c *serverConfig) operatorsAddress() (string, error) {
+	if c.OperatorsMail == "" {
+		return "", nil
+	}
+	to, err := notify.ParseAddress(c.OperatorsMail)
+	if err != nil {
+		return "", usagef("--operators-mail %q: want one address, such as that of a mailing list", c.OperatorsMail)
+	}
+	return to.Email, nil
 }
 
 // smtp returns the configured mail server, whose certificate roots verify (nil: the system's). It
@@ -95,6 +111,9 @@ func (c *serverConfig) smtp(password string, roots *x509.CertPool) (*notify.SMTP
 func (c *serverConfig) wireMail(w *nodeConfig) error {
 	var err error
 	if w.mailFrom, err = c.sender(); err != nil {
+		return err
+	}
+	if w.operatorsMail, err = c.operatorsAddress(); err != nil {
 		return err
 	}
 	if c.WebhookAllowPrivate {

@@ -80,6 +80,7 @@ type nodeConfig struct {
 	resolver             string         // host:port of the DNS resolver
 	dns                  *dnstxt.Server // of the dev command; nil: none
 	mailer               notify.Mailer  // nil: mails stay in the outbox
+	operatorsMail        string         // empty: they get no weekly mail
 	mailFrom             notify.Address
 	webhooks             notify.WebhookConfig
 	operators            api.OperatorsOpenID // where they log in; empty: by tokens alone
@@ -242,6 +243,9 @@ func (n *node) startSagas() {
 	go platform.ResumeLives(sagas, n.door)
 	go platform.MoveTenants(sagas, n.door)
 	go n.edge.Observe(sagas)
+	if n.cfg.operatorsMail != "" {
+		go n.edge.MailOperators(sagas, n.cfg.operatorsMail, n.cfg.adminURL)
+	}
 	go n.door.RaiseFormats(sagas)
 	go n.door.KeepPlaced(sagas)
 	go n.door.ReviewLogs(sagas, n.edge.SignHead)

@@ -13772,11 +13772,12 @@ func (z *MailToken) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *MailWeek) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 3
-	o = append(o, 0x93)
+	// array header, size 4
+	o = append(o, 0x94)
 	o = msgp.AppendInt64(o, z.Monday)
 	o = msgp.AppendInt64(o, z.DueMillis)
 	o = msgp.AppendBytes(o, z.Today)
+	o = msgp.AppendString(o, z.To)
 	return
 }
 
@@ -13788,8 +13789,8 @@ func (z *MailWeek) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err)
 		return
 	}
-	if zb0001 != 3 {
-		err = msgp.ArrayError{Wanted: 3, Got: zb0001}
+	if zb0001 != 4 {
+		err = msgp.ArrayError{Wanted: 4, Got: zb0001}
 		return
 	}
 	z.Monday, bts, err = msgp.ReadInt64Bytes(bts)
@@ -13823,13 +13824,18 @@ func (z *MailWeek) UnmarshalMsg(bts []byte) (o []byte, err error) {
 	}
 	copy(z.Today, bts[:zb0002])
 	bts = bts[zb0002:]
+	z.To, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "To")
+		return
+	}
 	o = bts
 	return
 }
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *MailWeek) Msgsize() (s int) {
-	s = 1 + msgp.Int64Size + msgp.Int64Size + msgp.BytesPrefixSize + len(z.Today)
+	s = 1 + msgp.Int64Size + msgp.Int64Size + msgp.BytesPrefixSize + len(z.Today) + msgp.StringPrefixSize + len(z.To)
 	return
 }
 

@@ -10,8 +10,11 @@ var (
 	QueryDueWeeks = Query[ListDueWeeks, DueWeeks]{Op: 215, Since: 2} // no tenant
 )
 
-// MailWeekly is the kind of the weekly mail.
-const MailWeekly = MailPrefix + "weekly"
+// The kinds of the weekly mails.
+const (
+	MailWeekly        = MailPrefix + "weekly"
+	MailOperatorsWeek = MailPrefix + "operators_week"
+)
 
 // ListDueWeeks asks for the accounts whose weekly mail is due.
 //
@@ -47,4 +50,6 @@ type MailWeek struct {
 	Monday    int64
 	DueMillis int64
 	Today     []byte // a cloudlicenses.Today as JSON; empty: there is nothing to say, and no mail
+	// To is the address of the operators, whose account has no users. Today is then a notify.OperatorsWeek.
+	To string
 }

@@ -30,6 +30,12 @@ type weeklyMail struct {
 	Today     json.RawMessage      `json:"today"`
 }
 
+// operatorsMail is the JSON payload of mail.operators_week.
+type operatorsMail struct {
+	Email string          `json:"email"`
+	Week  json.RawMessage `json:"week"`
+}
+
 // readsWeekly returns whether a user gets the weekly mail that was due at a time.
 func readsWeekly(dueMillis int64) func(*user) bool {
 	return func(u *user) bool {
@@ -79,7 +85,11 @@ func (m *Machine) applyMailWeek(t *tenant, p *license.MailWeek) (*license.Ack, e
 	}
 	t.reviewed.MailedMonday = p.Monday
 	m.put(key4(prefixReviewed, t.number), &t.reviewed)
-	if len(p.Today) > 0 {
+	switch {
+	case len(p.Today) == 0:
+	case p.To != "":
+		m.send(t, license.MailOperatorsWeek, mustJSON(&operatorsMail{p.To, p.Today}))
+	default:
 		for _, u := range t.mailed(readsWeekly(p.DueMillis)) {
 			m.send(t, license.MailWeekly, mustJSON(&weeklyMail{t.url, u.User.ID, u.User.Email, u.User.Name, p.Today}))
 		}

@@ -46,7 +46,7 @@ test('a node that is away and groups without leader stand on top, and afterwards
 
   servers.run('n2');
   servers.run('n3');
-  const outage = page.getByRole('listitem').filter({ hasText: /^For .* there was no leader in: .*License group/ }).filter({ hasText: '1 request failed' });
+  const outage = page.getByRole('listitem').filter({ hasText: /^Checkouts were interrupted for .*: License group/ }).filter({ hasText: '1 request failed' });
   await outage.getByRole('link', { name: 'HELLA GmbH & Co. KGaA' }).waitFor({ timeout: 90_000 });
   await alert.first().waitFor({ state: 'detached', ...failover });
   await page.getByRole('img', { name: /^Node n3: Alive since / }).waitFor(failover);

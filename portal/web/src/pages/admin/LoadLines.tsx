@@ -1,10 +1,12 @@
 import { CartesianGrid, Legend, Line, LineChart, ResponsiveContainer, Tooltip, XAxis, YAxis } from 'recharts';
 
 import { formatClock } from '../../format';
+import { locale } from '../../language';
 import { axis, legend, tooltip } from '../../parts/chart-style';
 import type { Series, Step } from './Load';
 import { formatFigure } from './measures';
 
+const ticks = new Intl.DateTimeFormat(locale, { weekday: 'short', hour: 'numeric', minute: 'numeric' });
 const grid = 'var(--mantine-color-default-border)';
 
 /** Drawn by Load alone, which says the same as a table. */
@@ -14,8 +16,8 @@ export default function LoadLines({ steps, series, height }: { steps: readonly S
       <ResponsiveContainer width="100%" height={height}>
         <LineChart data={[...steps]} syncId="load" margin={{ top: 8, right: 12, bottom: 0, left: 0 }} accessibilityLayer={false}>
           <CartesianGrid vertical={false} stroke={grid} />
-          <XAxis dataKey="from" tickFormatter={(at: string) => formatClock(at)} tick={axis} tickLine={false} stroke={grid} minTickGap={40} />
-          <YAxis tick={axis} tickFormatter={formatFigure} tickLine={false} axisLine={false} width={52} />
+          <XAxis dataKey="from" tickFormatter={(at: string) => ticks.format(new Date(at))} tick={axis} tickLine={false} stroke={grid} minTickGap={24} />
+          <YAxis tick={axis} tickFormatter={formatFigure} tickLine={false} axisLine={false} width="auto" tickCount={3} />
           <Tooltip {...tooltip} labelFormatter={(at) => formatClock(String(at))} formatter={(value) => formatFigure(Number(value))} />
           {series.length > 1 && <Legend {...legend} />}
           {series.map((s) => (

@@ -51,18 +51,19 @@ function present(cluster: Cluster, incidents: readonly Incident[]): InboxLine[] 
 function ended(incident: Incident, to: string): InboxLine {
   const { kind, of, from } = incident;
   const seconds = Math.max(1, Math.round((Date.parse(to) - Date.parse(from)) / 1000));
-  const names = kind === 'outage' || kind === 'elections' ? of.map((id) => groupName({ id: Number(id) })) : of;
+  const names = kind === 'outage' || kind === 'elections' ? of.filter((id) => id !== '0' || of.length === 1).map((id) => groupName({ id: Number(id) })) : of;
+  const words = kind === 'outage' && of.join() === '0' ? text.ended.directory : text.ended[kind];
+  const [began, over] = [formatClock(from), formatClock(to)];
   return {
     id: `${kind} ${of.join()} ${from}`,
     severity: incident.failed_requests > 0 || kind === 'outage' ? 'warning' : 'info',
-    text: text.ended[kind](names.join(', '), seconds < 120 ? formatDuration(seconds) : formatRoughly(seconds)),
-    detail: <>{text.between(formatClock(from), formatClock(to))} · <Hurt incident={incident} /></>,
+    text: words(names.join(', '), seconds < 120 ? formatDuration(seconds) : formatRoughly(seconds)),
+    detail: <>{began === over ? began : text.between(began, over)}{incident.failed_requests > 0 && <> · <Hurt incident={incident} /></>}</>,
     actions: <Jump to="load">{text.timeLine}</Jump>,
   };
 }
 
 function Hurt({ incident: { failed_requests: failed, hurt_most: most, tenants_hurt: tenants } }: { incident: Incident }) {
-  if (failed === 0) return text.noneFailed;
   return (
     <>
       {text.failed(formatCount(failed), failed === 1)}
