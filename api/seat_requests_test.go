@@ -134,7 +134,7 @@ func TestSeatRequestIsGranted(t *testing.T) {
 	answers := a.tenant.mailsOf(t, license.MailSeatAnswer)
 	require.Len(t, answers, 1)
 	require.Contains(t, answers[0], `"commit_fee_monthly":13000.00,"from":"`)
-	require.Equal(t, "none", a.get(a.at + "/right-size")["advice"], "the overage of the smaller commitment asks for no more seats")
+	require.Equal(t, "too_early", a.get(a.at + "/right-size")["advice"], "the overage of the smaller commitment asks for no more seats")
 }
 
 // TestSeatRequestMeetsChanges: no answer is given to a request or a license other than the vendor has seen.

@@ -91,7 +91,7 @@ const (
 	AdviceOverage    Advice = "overage"     // more seats cost less than the overage that they replace
 	AdviceTurnedAway Advice = "turned_away" // more seats for those who found none
 	AdviceUnused     Advice = "unused"      // fewer seats cost less
-	AdviceTooEarly   Advice = "too_early"   // fewer may do, but the history is short
+	AdviceTooEarly   Advice = "too_early"   // nothing asks for more seats yet, and the history is short
 	AdviceNoPrice    Advice = "no_price"    // without committed seats or their fee, a seat has no price
 )
 
@@ -124,6 +124,7 @@ func (h *History) Priced() bool { return h.Today.CommitQty > 0 && h.Today.Commit
 type stretch struct {
 	DayUse
 	commit int64 // the least commitment in force
+	month  Month
 }
 
 // replay is a history, prepared for trying commitments.
@@ -152,8 +153,8 @@ func (h *History) replay() *replay {
 		commit := h.commitOn(d.Day)
 		r.peak, r.steady, gross = max(r.peak, d.Peak), r.steady && commit == h.Today.CommitQty, gross+d.OverageUses
 		n := len(r.periods)
-		if n == 0 || !monthly(h.Unit) || r.periods[n-1].Day.Month() != d.Day.Month() {
-			r.periods = append(r.periods, stretch{d, commit})
+		if n == 0 || !monthly(h.Unit) || r.periods[n-1].month != d.Day.Month() {
+			r.periods = append(r.periods, stretch{d, commit, d.Day.Month()})
 			continue
 		}
 		p := &r.periods[n-1]
@@ -242,7 +243,7 @@ func (r *replay) try(seats int64) (c Commitment, err error) {
 	priced, ofMonth := int64(0), 0.0
 	for i := 0; i < len(r.periods) && (!covers || r.steady && seats == r.Today.CommitQty); i++ {
 		p := &r.periods[i]
-		if ofMonth += r.usesOf(p, seats); i+1 == len(r.periods) || r.periods[i+1].Day.Month() != p.Day.Month() {
+		if ofMonth += r.usesOf(p, seats); i+1 == len(r.periods) || r.periods[i+1].month != p.month {
 			uses := int64(math.Round(ofMonth))
 			c.OverageUses, priced, ofMonth = c.OverageUses+uses, priced+max(0, uses-r.IncludedUses), 0
 		}
@@ -321,16 +322,11 @@ func RightSize(h *History) (s Size, err error) {
 		return s, err
 	}
 	least, lacking := min(today, max(1, h.Reserved, r.peak-h.OverageSeats)), h.lacking()
-	if lacking > 0 {
+	short := h.Within.Count() < settledDays
+	if lacking > 0 || short {
 		least = today
 	}
 	best := r.cheapest(least, most, &s.Current)
-	if best != nil && best.Seats < today && h.Within.Count() < settledDays {
-		if best = r.cheapest(today, most, &s.Current); best == nil {
-			s.Advice = AdviceTooEarly
-			return s, nil
-		}
-	}
 	seats := min(today+lacking, cloudlicenses.MaxSeats)
 	switch {
 	case best != nil && best.Seats > today:
@@ -339,6 +335,9 @@ func RightSize(h *History) (s Size, err error) {
 		s.Advice, seats = AdviceUnused, best.Seats
 	case seats > today:
 		s.Advice = AdviceTurnedAway
+	case short:
+		s.Advice = AdviceTooEarly
+		return s, nil
 	default:
 		s.Advice = AdviceNone
 		return s, nil

@@ -126,3 +126,17 @@ func TestSizingRange(t *testing.T) {
 	require.Equal(t, NewDay(2026, time.March, 1), SizingRange(long, today, cloudlicenses.UnitUse, 10).Start)
 	require.Equal(t, today-3, SizingRange(today-3, today, cloudlicenses.UnitPeakMonth, 0).Start)
 }
+
+// BenchmarkRightSize is a license whose peak differs on each of its days.
+func BenchmarkRightSize(b *testing.B) {
+	h := quarter(cloudlicenses.UnitUse, SizingDays, DayUse{CommitCheckouts: 20})
+	for i := range h.Days {
+		h.Days[i].Peak, h.Days[i].OverageUses = int64(5+3*i), int64(4*i)
+		h.NetUses += h.Days[i].OverageUses
+	}
+	for b.Loop() {
+		if _, err := RightSize(h); err != nil {
+			b.Fatal(err)
+		}
+	}
+}

@@ -26,7 +26,7 @@ const columns: Column<SeatRequest>[] = [
       <>
         <Text size="sm" fw={500} lineClamp={2}>{customerOf(r)}</Text>
         <Anchor component={Link} to={`/licenses/${encodeURIComponent(r.license_id)}`} size="xs">{r.product_name}</Anchor>
-        <Text size="xs" hiddenFrom="sm" component="div" className="num">{seatsOf(r)} · <Status request={r} /></Text>
+        <Text size="xs" hiddenFrom="sm" component="div" className="num">{seatsOf(r)}<br /><Status request={r} /></Text>
       </>
     ),
   },

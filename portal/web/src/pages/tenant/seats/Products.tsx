@@ -38,7 +38,9 @@ function byNeed(a: FreeSeats, b: FreeSeats): number {
 export default function Products() {
   const list = useFreeSeats();
   const navigate = useNavigate();
-  const items = useMemo(() => list.items.toSorted(byNeed), [list.items]);
+  // Rows of later pages would push the first ones around.
+  const coming = list.more === true && list.fetching && list.loadMore === undefined;
+  const items = useMemo(() => (coming ? [] : list.items.toSorted(byNeed)), [coming, list.items]);
   return (
     <>
       <PageHeader title={text.title} description={text.description} />

@@ -49,7 +49,7 @@ function Form({ size, first, onClose }: { size: Size; first: number; onClose: ()
     if (isNumber(seats) && !same) ask.mutate({ commit_qty: seats, note });
   };
   return (
-    <form onSubmit={submit}>
+    <form ref={focusSeats} onSubmit={submit}>
       <Stack gap="sm">
         <NumberField data-autofocus required label={text.committed} description={text.ask.now(current.commit_qty, size.peak)} decimals={0} most={mostSeats} value={seats} onChange={setSeats} error={same ? text.ask.same : ask.error?.field('commit_qty')} />
         <Text size="sm" mih={size.advice === 'no_price' ? 0 : 82} aria-live="polite">
@@ -65,4 +65,9 @@ function Form({ size, first, onClose }: { size: Size; first: number; onClose: ()
       </Stack>
     </form>
   );
+}
+
+/** The form may come after its dialog has placed the focus. */
+function focusSeats(form: HTMLFormElement | null): void {
+  form?.querySelector('input')?.focus();
 }

@@ -26,9 +26,10 @@ const filters = [{ name: 'advice', label: text.advice, kind: 'select', options: 
 
 // Overage and unused seats are both money, and are ordered together.
 const rank = ({ advice }: Size): number => advices.indexOf(advice === 'unused' ? 'overage' : advice);
+const worth = (s: Size): number => (s.advice === 'turned_away' ? s.turned_away : (s.alternative?.saving ?? s.overage_cost));
 
 function byWorth(a: Size, b: Size): number {
-  return rank(a) - rank(b) || (a.advice === 'turned_away' ? b.turned_away - a.turned_away : (b.alternative?.saving ?? 0) - (a.alternative?.saving ?? 0));
+  return rank(a) - rank(b) || worth(b) - worth(a) || a.product_name.localeCompare(b.product_name);
 }
 
 /** Every license's commitment against its use, with the way to another one. */
@@ -60,7 +61,7 @@ function sizeColumns(action: (size: Size) => ReactNode): Column<Size>[] {
       also: [{ title: text.vendor, value: (s) => s.vendor_name }, { title: text.license, value: (s) => s.license_id }],
       render: (s) => (
         <>
-          <Anchor component={Link} to={`/licenses/${encodeURIComponent(s.license_id)}`} size="sm" fw={500} lineClamp={2}>{s.product_name}</Anchor>
+          <Anchor component={Link} to={`/licenses/${encodeURIComponent(s.license_id)}`} size="sm" fw={500} miw={150} lineClamp={2}>{s.product_name}</Anchor>
           <Clip size="xs" c="dimmed" maw={200}>{s.vendor_name}</Clip>
           <Stack hiddenFrom="sm" gap={6} mt={6} align="flex-start"><Peak size={s} /><Advice size={s} />{action(s)}</Stack>
         </>
@@ -125,7 +126,7 @@ function Peak({ size: { peak, weekly_peaks: peaks, days, current } }: { size: Si
         <line x2={weeks * step} y1={y(seats)} y2={y(seats)} stroke="var(--portal-quiet)" strokeDasharray="2 2" />
       </svg>
       <Box style={{ whiteSpace: 'nowrap' }} className="num">
-        {text.peakOf(peak, seats)}
+        {formatCount(peak)} / {formatCount(seats)}
         {days < 90 && <Text size="xs" c="dimmed">{text.ofDays(days)}</Text>}
       </Box>
     </Group>
@@ -135,7 +136,7 @@ function Peak({ size: { peak, weekly_peaks: peaks, days, current } }: { size: Si
 function Action({ size, request, onAsk }: { size: Size; request: SeatRequest | undefined; onAsk: ((size: Size) => void) | undefined }) {
   if (request !== undefined) {
     return (
-      <Stack gap={2} align="center" display="inline-flex">
+      <Stack gap={2} align="flex-start" display="inline-flex">
         <Text size="xs" c="dimmed" style={{ whiteSpace: 'nowrap' }}>{text.request.asked(request.commit_qty)}</Text>
         <Withdraw request={request} />
       </Stack>

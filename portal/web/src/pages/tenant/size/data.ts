@@ -4,10 +4,9 @@ import { api, type Schemas } from '../../../api/client';
 import { useApi } from '../../../api/hooks';
 import type { Problem } from '../../../api/problem';
 import { useMay } from '../../../api/session';
-import { formatCount, formatMoney } from '../../../format';
-import { unitOf, type Unit } from '../../../parts/metering';
+import { formatMoney } from '../../../format';
+import { formatUses, unitOf, type Unit } from '../../../parts/metering';
 import { sizeText as text } from '../../../text/right-size';
-import { unitsText } from '../../../text/seats';
 
 export type Size = Schemas['RightSize'];
 export type Commitment = Schemas['Commitment'];
@@ -36,8 +35,10 @@ export function formatResting(amount: number, currency: string, ...on: Commitmen
 export function comparison(size: Size, other: Commitment): string {
   const { current, currency } = size;
   const seats = other.commit_qty - current.commit_qty;
-  const noun = unitsText[unitOfSize(size)][current.overage_uses === 1 ? 'one' : 'many'];
-  const was = current.overage_cost > 0 ? `${text.overageCost(formatCount(current.overage_uses), noun, formatResting(current.overage_cost, currency, current))}; ` : '';
+  const unit = unitOfSize(size);
+  const cost = formatResting(current.overage_cost, currency, current);
+  const overage = unit === 'use' ? text.usesCost(current.overage_uses, cost) : text.overageCost(formatUses(current.overage_uses, unit), cost);
+  const was = current.overage_cost > 0 ? `${overage}; ` : '';
   const change = (seats > 0 ? text.more : text.fewer)(Math.abs(seats), formatMoney(Math.abs(other.extra_commit_fee), currency));
   const left = other.overage_cost > 0 || other.accuracy === 'estimate' ? text.withOverage(formatResting(other.overage_cost, currency, other)) : '';
   return [`${was}${change}${left}.`, other.accuracy === 'at_least' && text.atLeast, other.turns_away && text.turnsAway].filter(Boolean).join(' ');
