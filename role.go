@@ -47,7 +47,7 @@ const (
 	ActManageSettings                       // change settings
 	ActViewEvents                           // the stream of events
 	ActManageLicenses                       // vendors: manage licenses and customers
-	ActManageBilling                        // billing details; vendors: issue and void invoices
+	ActManageBilling                        // budgets and billing details; vendors: issue and void invoices
 	ActDeleteTenant                         // delete the tenant, and cancel its deletion
 )
 

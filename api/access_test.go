@@ -90,6 +90,7 @@ func accessRows(p *pool) map[string]accessRow {
 		"GET /.well-known/jwks.json":    {ok: 200, body: none},
 		"GET /openapi.yaml":             {ok: 200, body: none},
 		"GET /healthz":                  {ok: 200, body: none},
+		"GET /api/v1/regions":           {ok: 200, body: none},
 		"GET /api/v1/plans":             {ok: 200, body: none},
 		"GET /problems/{id}":            {ok: 200, body: none, path: "/problems/overage_cap_reached", missing: "/problems/none"},
 		"GET /":                         {ok: 200, body: none},

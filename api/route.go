@@ -74,6 +74,7 @@ func routeTable() []route {
 		{"GET", "/.well-known/jwks.json", "jwks", onAnywhere, 0, (*call).serveJWKS, 0, 0},
 		{"GET", "/openapi.yaml", "openapi", everywhere, 0, (*call).serveOpenAPI, 0, 0},
 		{"GET", "/api/v1/plans", "plans", onAnywhere, 0, (*call).servePlans, 0, 0},
+		{"GET", "/api/v1/regions", "regions", onAnywhere, 0, (*call).serveRegions, 0, 0},
 		{"GET", "/problems/{id}", "problem", onAnywhere, 0, (*call).serveProblem, 0, 0},
 		{"GET", "/healthz", "health", everywhere, 0, (*call).serveHealth, 0, 0},
 		{"GET", "/", "welcome", everywhere, 0, (*call).serveWelcome, 0, 0},

@@ -8,10 +8,17 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/billing"
 )
 
-// costRoutes returns the routes for a tenant's costs and its overage rules.
+// costRoutes returns the routes for a tenant's costs, budgets and overage rules.
 func costRoutes() []route {
+	view, manage := cloudlicenses.ActViewCosts, cloudlicenses.ActManageBilling
 	return []route{
-		{method: "GET", path: "/api/v1/costs", name: "costs", on: forUsers, action: cloudlicenses.ActViewCosts, handle: (*call).serveCosts},
+		{method: "GET", path: "/api/v1/costs", name: "costs", on: forUsers, action: view, handle: (*call).serveCosts},
+		{method: "GET", path: "/api/v1/costs/breakdown", name: "cost_breakdown", on: forUsers, action: view, handle: (*call).serveCostBreakdown},
+		{method: "GET", path: "/api/v1/costs/months", name: "cost_months", on: forUsers, action: view, handle: (*call).serveCostMonths},
+		{method: "GET", path: "/api/v1/costs/next-use", name: "next_uses", on: forUsers, action: view, handle: (*call).serveNextUses},
+		{method: "GET", path: "/api/v1/budgets", name: "budgets", on: forUsers, action: view, handle: (*call).serveBudgets},
+		{method: "PUT", path: "/api/v1/budgets", name: "budget_put", on: forUsers, action: manage, handle: (*call).servePutBudget},
+		{method: "DELETE", path: "/api/v1/budgets/{id}", name: "budget_delete", on: forUsers, action: manage, handle: (*call).serveDeleteBudget},
 		{method: "GET", path: "/api/v1/settings", name: "settings", on: forUsers, action: cloudlicenses.ActViewSettings, handle: (*call).serveTenantSettings},
 		{method: "PATCH", path: "/api/v1/settings", name: "settings_update", on: forUsers, action: cloudlicenses.ActManageSettings, handle: (*call).serveChangeTenantSettings},
 	}

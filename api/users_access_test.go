@@ -166,6 +166,7 @@ func userRows(p *pool, fresh func() license.User) map[string]userRow {
 	}
 	maps.Copy(rows, buyerRows())
 	maps.Copy(rows, linkedVendorRows(p))
+	maps.Copy(rows, budgetRows())
 	maps.Copy(rows, seatRows(p))
 	maps.Copy(rows, seatRequestRows(p))
 	return rows

@@ -65,6 +65,12 @@ var letters = map[string]letterer{
 		AskedBy: "ann@mercedes.com", Message: "At the renewal.",
 	},
 	"seats-free": Seats{TenantURL: tenantURL, LicenseID: "lic-1", Product: "CANoe", Overage: true},
+	"budget": BudgetWarning{TenantURL: tenantURL, Count: 1, Budgets: []ReachedBudget{
+		{Axis: cloudlicenses.CostByDepartment, Name: "ADAS", Percent: 80, Spent: "EUR 4200.00", Amount: "EUR 5000.00"},
+	}},
+	"budgets": BudgetWarning{TenantURL: tenantURL, Count: 3, Budgets: []ReachedBudget{
+		{Axis: cloudlicenses.CostByKey, Name: "Nightly build", Percent: 100, Spent: "JPY 1200", Amount: "JPY 1000"},
+	}},
 	"raise": PriceRaise{
 		TenantURL: tenantURL, Vendor: "Vector Informatik GmbH", License: "lic-vector-mercedes-2025-001", Product: "CANoe", From: "2026-01-01",
 		CommitFee: "EUR 5000.00", CommitFeeBefore: "EUR 5000.00", UseFee: "EUR 600.00", UseFeeBefore: "EUR 500.00",
@@ -138,7 +144,9 @@ func TestLettersLeadToPages(t *testing.T) {
 		ofVendors := strings.HasPrefix(link.Host, "vendors.")
 		path := regexp.MustCompile(`/lic-[^/]+$`).ReplaceAllString(strings.TrimPrefix(link.Path, "/"), "/:id")
 		require.Contains(t, pages[ofVendors], "{ path: '"+path+"'", name)
-		if tab := link.Query().Get("tab"); tab != "" {
+		if tab := link.Query().Get("tab"); path == "costs" {
+			require.Contains(t, readSource(t, source+"pages/tenant/Costs.tsx"), tab, name)
+		} else if tab != "" {
 			require.Contains(t, settings, "  "+tab+": lazy(", name)
 		}
 	}
@@ -163,6 +171,7 @@ func TestLettersOfHostileNames(t *testing.T) {
 		VendorLinked{TenantURL: tenantURL, Vendor: evil, VendorID: cloudlicenses.VendorID(evil)},
 		AccountNotice{TenantURL: tenantURL, Event: "login_locked", Address: evil},
 		VendorAsks{TenantURL: tenantURL, Vendor: evil, Domain: "evil.example"},
+		BudgetWarning{TenantURL: tenantURL, Count: 1, Budgets: []ReachedBudget{{Name: evil, Spent: evil}}},
 		PriceRaise{TenantURL: tenantURL, Vendor: evil, License: cloudlicenses.LicenseID(evil), Product: evil, From: evil, CommitFee: evil, UseFee: evil},
 	} {
 		for _, lang := range languages {

@@ -121,6 +121,7 @@ type letter struct {
 	Language  cloudlicenses.Language  `json:"language"` // for a recipient who is no user
 	Today     cloudlicenses.Today     `json:"today"`
 	Week      notify.OperatorsWeek    `json:"week"`
+	Budgets   []budgetLine            `json:"budgets"`
 	// fees of a license
 	CommitFee       json.Number `json:"commit_fee_monthly"`
 	CommitFeeBefore json.Number `json:"commit_fee_before"`
@@ -200,6 +201,8 @@ func (in *letter) words(kind string, account cloudlicenses.VendorID, lang cloudl
 		return in.Alert.Letter(lang)
 	case license.MailSeatRequest, license.MailSeatAnswer, license.MailSeatFree:
 		return in.Seats.Letter(lang)
+	case license.MailBudget:
+		return in.budgets().Letter(lang)
 	case license.MailPriceRaise:
 		shown := func(n json.Number) string { return string(in.Currency) + " " + n.String() }
 		return notify.PriceRaise{

@@ -14,6 +14,22 @@ func (s *Shard) GroupsWithin(region string) []uint32 {
 	return groupsWithin(region, s.node.Placement(), s.node.Members())
 }
 
+// Regions returns the regions in which accounts can sign up: this node's first, then by name.
+func (s *Shard) Regions() []string {
+	regions := []string{}
+	placement, members := s.node.Placement(), s.node.Members()
+	for _, m := range members {
+		if m.Region != "" && !slices.Contains(regions, m.Region) && len(groupsWithin(m.Region, placement, members)) > 0 {
+			regions = append(regions, m.Region)
+		}
+	}
+	slices.Sort(regions)
+	if at := slices.Index(regions, s.Region()); at > 0 {
+		regions = slices.Insert(slices.Delete(regions, at, at+1), 0, s.Region())
+	}
+	return regions
+}
+
 func groupsWithin(region string, placement map[cluster.GroupID][]string, members []cluster.Member) []uint32 {
 	inside := make(map[string]bool, len(members))
 	for _, m := range members {

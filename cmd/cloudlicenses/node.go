@@ -240,6 +240,7 @@ func (n *node) startSagas() {
 	go platform.TellVendors(sagas, n.door)
 	go invoicing.RunInvoicesMonthly(sagas, n.door)
 	go today.MailWeekly(sagas, n.door)
+	go invoicing.WatchBudgets(sagas, n.door)
 	go platform.ResumeLives(sagas, n.door)
 	go platform.MoveTenants(sagas, n.door)
 	go n.edge.Observe(sagas)

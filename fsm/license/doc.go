@@ -23,6 +23,7 @@ package license
 //msgp:shim cloudlicenses.BillingCycle as:string using:string/cloudlicenses.BillingCycle mode:cast
 //msgp:shim cloudlicenses.ClientCAID as:string using:string/cloudlicenses.ClientCAID mode:cast
 //msgp:shim cloudlicenses.Code as:string using:string/cloudlicenses.Code mode:cast
+//msgp:shim cloudlicenses.CostAxis as:string using:string/cloudlicenses.CostAxis mode:cast
 //msgp:shim cloudlicenses.Currency as:string using:string/cloudlicenses.Currency mode:cast
 //msgp:shim cloudlicenses.DeliveryState as:string using:string/cloudlicenses.DeliveryState mode:cast
 //msgp:shim cloudlicenses.DisabledReason as:string using:string/cloudlicenses.DisabledReason mode:cast

@@ -177,7 +177,7 @@ type ListOverage struct {
 // Overage is an immutable overage record: a charge for Uses seats or, if it is an adjustment,
 // a credit for uses charged earlier.
 //
-//msgp:tuple Overage
+//msgp:vartuple Overage
 type Overage struct {
 	Sequence   uint64 // per tenant, from 1
 	LicenseID  cloudlicenses.LicenseID
@@ -191,6 +191,8 @@ type Overage struct {
 	// of that record; Uses is then negative. 0: this is a charge.
 	Adjusts      uint64
 	AdjustsMonth uint32
+	// Cause is the number of the Cause that it was charged for; 0: unknown.
+	Cause uint64 `since:"2"`
 }
 
 // Price returns the price of a number of uses. It saturates at the largest amount instead of

@@ -71,6 +71,7 @@ func (m *Machine) adjust(t *tenant, l *pool, o *license.Overage, p *license.Adju
 	record := license.Overage{
 		Sequence: t.overageSequence, LicenseID: o.LicenseID, LeaseID: o.LeaseID, KeyID: o.KeyID,
 		Uses: -p.Uses, PriceMinor: o.PriceMinor, Currency: o.Currency, AtMillis: m.state.clock, Adjusts: o.Sequence, AdjustsMonth: p.Month,
+		Cause: o.Cause,
 	}
 	m.put(key448(nil, prefixOverage, t.number, month, t.overageSequence), &record)
 	minor := license.Price(o.PriceMinor, p.Uses)

@@ -53,7 +53,7 @@ func TestAdjust(t *testing.T) {
 	require.Equal(t, cl.OK, first.Code, first.Detail)
 	require.Equal(t, int64(3), first.Left)
 	require.Equal(t, license.Overage{
-		Sequence: 2, LicenseID: "lic-1", LeaseID: 1, KeyID: "key-1", Uses: -2, PriceMinor: 50_000, Currency: "EUR", AtMillis: r.now, Adjusts: 1, AdjustsMonth: month,
+		Sequence: 2, LicenseID: "lic-1", LeaseID: 1, KeyID: "key-1", Uses: -2, PriceMinor: 50_000, Currency: "EUR", AtMillis: r.now, Adjusts: 1, AdjustsMonth: month, Cause: 1,
 	}, first.Record)
 	r.reopen()
 	again := adjust(1, 2, nil)

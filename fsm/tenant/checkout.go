@@ -105,7 +105,7 @@ func (m *Machine) takeSeats(t *tenant, k *key, lic *pool, c *license.Checkout) e
 		m.spendCredit(l, credited)
 	}
 	if charged := overage - credited; charged > 0 {
-		m.charge(t, k, lic, l, charged)
+		m.charge(t, k, lic, l, l.cause(), charged)
 	}
 	m.result.Lease = s.public(l)
 	// excludes the grace period after a time without a leader

@@ -110,6 +110,8 @@ func (s *state) hashTenant(h *stateHasher, t *tenant) {
 		h.add(c.record())
 	}
 	h.openCharges(t)
+	h.causes(t)
+	h.budgets(t)
 	h.seats(t)
 	h.users(&t.users)
 	if t.sso.Revision > 0 {

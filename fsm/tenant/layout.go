@@ -42,6 +42,8 @@ const (
 	prefixCredit      = 'C' // tenant(4) credit(8): creditRecord
 	prefixOpenCharge  = 'o' // tenant(4) overage(8): openChargeRecord
 	prefixOverage     = 'O' // tenant(4) month(4) sequence(8): Overage
+	prefixCause       = '3' // tenant(4) overage(8): Cause, first charged by that record
+	prefixBudget      = '4' // tenant(4) number(8): Budget
 	prefixAdjusted    = 'a' // tenant(4) record(8): adjustedRecord
 	prefixKept        = 'b' // account(4) month(4) tenant 0 license: Kept, of a removed tenant
 	prefixAudit       = 'A' // tenant(4) millis(8) sequence(8): audit block, see audit.go
@@ -121,6 +123,8 @@ var recordKinds = []recordKind{
 	{prefix: prefixCredit, tenantAt: 1, sealed: true, load: (*loader).credit},
 	{prefix: prefixOpenCharge, tenantAt: 1, sealed: true, load: (*loader).openCharge},
 	{prefix: prefixOverage, tenantAt: 1},
+	{prefix: prefixCause, tenantAt: 1, sealed: true, load: (*loader).cause},
+	{prefix: prefixBudget, tenantAt: 1, sealed: true, load: (*loader).budget},
 	{prefix: prefixAdjusted, tenantAt: 1},
 	{prefix: prefixKept, tenantAt: 1, sealed: true},
 	{prefix: prefixAudit, tenantAt: 1, sealed: true},

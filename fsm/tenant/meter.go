@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 )
 
 // Unless overage is counted by use, a meter charges it. It knows until when its period runs and how many uses of
@@ -108,7 +109,7 @@ func (m *Machine) meterLease(l *lease, at int64) {
 		if lic.Seats.Metering.Unit != cloudlicenses.UnitUse {
 			m.startCounting(l, at)
 		} else if uses > 0 {
-			m.charge(lic.tenant, l.key, lic, l, uses)
+			m.charge(lic.tenant, l.key, lic, l, l.cause(), uses)
 		}
 	}
 	m.state.timers.set(l.timerID(), l.meterDue())
@@ -205,14 +206,28 @@ func (m *Machine) topUp(mt *meter, l *lease, at int64, goesOn bool) {
 		needs = lic.seating.countedSeats(mt.Person)
 	}
 	if needs > mt.Paid && lic.inForce(at) {
+		cause := license.Cause{Shared: true}
+		shared := mt.isShared(l, goesOn)
 		if l == nil {
 			l = lic.seating.counting[mt.Person].oldest()
 		}
-		m.charge(lic.tenant, l.key, lic, l, needs-mt.Paid)
+		if !shared {
+			cause = l.cause()
+		}
+		m.charge(lic.tenant, l.key, lic, l, cause, needs-mt.Paid)
 	}
 	mt.Paid = max(mt.Paid, needs)
 	m.put(key48(nil, prefixMeter, lic.tenant.number, mt.number), &mt.meterRecord)
 	m.state.timers.set(mt.timerID(), mt.due())
+}
+
+// isShared reports whether what topUp charges is for several leases at once. Who raises a peak causes that charge alone.
+func (mt *meter) isShared(l *lease, goesOn bool) bool {
+	set := mt.pool.seating.counting[mt.Person]
+	if mt.Person != "" || set == nil || l != nil && !mt.byHours() {
+		return false
+	}
+	return len(set.leases) > 1 || l != nil && !goesOn // l has just left the others
 }
 
 func (s *leaseSet) oldest() (first *lease) {

@@ -133,7 +133,7 @@ func (m *model) meter(t *modelTenant, l *modelLease, at int64) {
 	uses := l.uncounted
 	l.freeUntil, l.uncounted = 0, 0
 	if l.license.Seats.Metering.Unit == cl.UnitUse {
-		m.charge(t, l, uses)
+		m.charge(t, l, uses, false)
 		return
 	}
 	if l.OverageCount == 0 {
@@ -144,20 +144,20 @@ func (m *model) meter(t *modelTenant, l *modelLease, at int64) {
 	if t.period(l.license, l.person()) == nil {
 		t.periods = append(t.periods, &modelPeriod{license: l.license, person: l.person(), from: at, until: l.license.periodEnd(at)})
 	}
-	m.reach(!m.topUp(t, t.period(l.license, l.person()), l, at, true), "paid already: "+l.license.Seats.Metering.Unit.Noun())
+	m.reach(!m.topUp(t, t.period(l.license, l.person()), l, at, true, false), "paid already: "+l.license.Seats.Metering.Unit.Noun())
 }
 
 func (m *model) stopCounting(t *modelTenant, l *modelLease, at int64) {
 	if l.span != nil {
 		l.span.until, l.span = at, nil
-		m.topUp(t, t.period(l.license, l.person()), l, at, false)
+		m.topUp(t, t.period(l.license, l.person()), l, at, false, false)
 	}
 }
 
 // topUp charges a lease with what a period needs beyond what is paid, and reports whether that was anything. If
 // seats go on, they begin the hour after one that is just complete.
-func (m *model) topUp(t *modelTenant, p *modelPeriod, l *modelLease, at int64, goOn bool) bool {
-	_, seats := t.counting(p.license, p.person)
+func (m *model) topUp(t *modelTenant, p *modelPeriod, l *modelLease, at int64, goOn, turns bool) bool {
+	leases, seats := t.counting(p.license, p.person)
 	needs, paid := seats, p.paid
 	p.next = p.until
 	if p.license.Seats.Metering.Unit == cl.UnitSeatHour {
@@ -177,7 +177,8 @@ func (m *model) topUp(t *modelTenant, p *modelPeriod, l *modelLease, at int64, g
 	}
 	p.paid = max(needs, paid)
 	if !m.reach(!p.license.inForceAt(at), "counts beyond its license") {
-		m.charge(t, l, p.paid-paid)
+		unit, others := p.license.Seats.Metering.Unit, slices.ContainsFunc(leases, func(other *modelLease) bool { return other != l })
+		m.charge(t, l, p.paid-paid, others && !unit.ByPerson() && (turns || unit == cl.UnitSeatHour))
 	}
 	return p.paid > paid
 }
@@ -191,10 +192,10 @@ func (m *model) turn(t *modelTenant, p *modelPeriod) {
 		return
 	}
 	if at == p.until {
-		m.topUp(t, p, leases[0], at, false)
+		m.topUp(t, p, leases[0], at, false, true)
 		p.from, p.until, p.paid = at, p.license.periodEnd(at), 0
 	}
-	m.reach(m.topUp(t, p, leases[0], at, true), "charged again: "+p.license.Seats.Metering.Unit.Noun())
+	m.reach(m.topUp(t, p, leases[0], at, true, true), "charged again: "+p.license.Seats.Metering.Unit.Noun())
 }
 
 // pass does what time has made due, in its order: of one moment first leases, then periods, then lingering seats.
@@ -240,7 +241,11 @@ func (m *model) included(t *modelTenant, l *modelLicense) int64 {
 }
 
 // charge books uses to a lease, those that are included apart from the others.
-func (m *model) charge(t *modelTenant, lease *modelLease, uses int64) {
+func (m *model) charge(t *modelTenant, lease *modelLease, uses int64, shared bool) {
+	cause := license.Cause{User: lease.User, Project: lease.extra.Project}
+	if m.reach(shared && uses > 0, "charged for several") {
+		cause = license.Cause{Shared: true}
+	}
 	l := lease.license
 	included := min(uses, m.included(t, l))
 	m.reach(0 < included && included < uses, "partly included")
@@ -249,7 +254,11 @@ func (m *model) charge(t *modelTenant, lease *modelLease, uses int64) {
 			continue
 		}
 		o.Sequence, o.LicenseID, o.LeaseID, o.KeyID = uint64(len(t.overage)+1), l.ID, lease.ID, lease.KeyID
-		o.Currency, o.AtMillis = l.Currency, m.clock
+		if t.causes == nil {
+			t.causes = map[license.Cause]uint64{}
+		}
+		t.causes[cause] = cmp.Or(t.causes[cause], o.Sequence)
+		o.Currency, o.AtMillis, o.Cause = l.Currency, m.clock, t.causes[cause]
 		t.overage = append(t.overage, o)
 		l.hour(m.clock).OverageUses += o.Uses
 		m.warnCaps(t, l, &o)

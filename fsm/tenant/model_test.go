@@ -42,6 +42,7 @@ type modelTenant struct {
 	intents  []modelIntent
 	rules    license.Rules
 	overage  []license.Overage
+	causes   map[license.Cause]uint64
 	voids    []modelVoid
 	adjusted []modelAdjustment
 	refused  map[cl.LicenseID]modelRefusal

@@ -48,21 +48,21 @@ func (k *key) spend(month uint32, currency cloudlicenses.Currency, uses, minor i
 }
 
 // charge charges uses to a lease. Those that the license includes have the price 0.
-func (m *Machine) charge(t *tenant, k *key, l *pool, lease *lease, uses int64) {
+func (m *Machine) charge(t *tenant, k *key, l *pool, lease *lease, cause license.Cause, uses int64) {
 	s := m.state
 	s.accrue(m.store, l)
 	included := min(uses, l.includedLeft(s.now[grainMonth].number))
 	if included > 0 {
 		l.takenIn(s.now[grainMonth].number).Included += included
-		m.book(t, k, l, lease, included, 0)
+		m.book(t, k, l, lease, cause, included, 0)
 	}
 	if uses > included {
-		m.book(t, k, l, lease, uses-included, l.overageFee(s.clock))
+		m.book(t, k, l, lease, cause, uses-included, l.overageFee(s.clock))
 	}
 }
 
 // book writes an immutable overage record.
-func (m *Machine) book(t *tenant, k *key, l *pool, lease *lease, uses, fee int64) {
+func (m *Machine) book(t *tenant, k *key, l *pool, lease *lease, cause license.Cause, uses, fee int64) {
 	s := m.state
 	minor := license.Price(fee, uses)
 	l.usage.charged(uses, minor)
@@ -76,7 +76,7 @@ func (m *Machine) book(t *tenant, k *key, l *pool, lease *lease, uses, fee int64
 	s.touchTenant(t)
 	m.overage = license.Overage{
 		Sequence: t.overageSequence, LicenseID: l.ID, LeaseID: cloudlicenses.LeaseID(lease.id), KeyID: k.ID,
-		Uses: uses, PriceMinor: fee, Currency: l.Currency, AtMillis: s.clock,
+		Uses: uses, PriceMinor: fee, Currency: l.Currency, AtMillis: s.clock, Cause: m.causeNumber(t, cause),
 	}
 	m.keyBytes = key448(m.keyBytes, prefixOverage, t.number, s.now[grainMonth].number, t.overageSequence)
 	m.put(m.keyBytes, &m.overage)

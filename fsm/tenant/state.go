@@ -115,6 +115,8 @@ type tenant struct {
 	held            map[string]int32         // live leases by user
 	credits         map[holder][]*credit     // oldest first
 	openCharges     map[string][]*openCharge // by user, oldest first
+	causes          map[license.Cause]uint64 // their numbers, see cause.go
+	budgets         []license.Budget         // by number
 
 	audit        auditChain
 	reviewed     reviewRecord

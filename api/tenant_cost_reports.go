@@ -1,0 +1,147 @@
+package api
+
+import (
+	"encoding/json"
+	"slices"
+	"strconv"
+
+	"github.com/valyala/fasthttp"
+
+	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/billing"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/invoicing"
+)
+
+// A tenant's costs by who caused them, over months, and of the next use.
+
+// costNumber returns minor units as a JSON number with the currency's decimals.
+func costNumber(minor int64, currency cloudlicenses.Currency) json.Number {
+	return json.Number(cloudlicenses.Money{Minor: minor, Currency: currency}.String())
+}
+
+type shownOverageTotal struct {
+	Currency    cloudlicenses.Currency `json:"currency"`
+	OverageCost json.Number            `json:"overage_cost"`
+}
+
+func showOverageTotal(t *billing.CurrencyTotal) shownOverageTotal {
+	return shownOverageTotal{t.Currency, costNumber(t.Minor, t.Currency)}
+}
+
+type shownBreakdownRow struct {
+	Kind billing.RowKind `json:"kind"`
+	ID   string          `json:"id"`
+	Name string          `json:"name"`
+	shownOverageTotal
+}
+
+func showBreakdownRow(r *billing.BreakdownRow) shownBreakdownRow {
+	return shownBreakdownRow{r.Kind, r.ID, r.Name, shownOverageTotal{r.Currency, costNumber(r.Minor, r.Currency)}}
+}
+
+// serveCostBreakdown handles GET /api/v1/costs/breakdown?by=&period=.
+func (c *call) serveCostBreakdown() {
+	o, ok := c.options()
+	if !ok {
+		return
+	}
+	period, ok := c.period()
+	if !ok {
+		return
+	}
+	axis := cloudlicenses.CostAxis(c.ctx.QueryArgs().Peek("by"))
+	if !slices.Contains(cloudlicenses.CostAxes, axis) {
+		c.refuseQuery("by", mustBeAxis)
+		return
+	}
+	caused, fresh, err := invoicing.ReadCaused(c.context(), c.server.shard, c.tenant, period, o.read)
+	if !c.answered(&fresh, err) {
+		return
+	}
+	rows, totals, err := billing.Breakdown(axis, caused, cloudlicenses.MaxBreakdownRows)
+	if err != nil {
+		c.fail(err)
+		return
+	}
+	c.send(fasthttp.StatusOK, struct {
+		Period string                 `json:"period"`
+		By     cloudlicenses.CostAxis `json:"by"`
+		Items  []shownBreakdownRow    `json:"items"`
+		Totals []shownOverageTotal    `json:"totals"`
+	}{period.String(), axis, newPage(rows, "", showBreakdownRow).Items, newPage(totals, "", showOverageTotal).Items})
+}
+
+type shownCostTotal struct {
+	shownOverageTotal
+	CommitFee json.Number `json:"commit_fee"`
+	Total     json.Number `json:"total"`
+}
+
+type shownCostMonth struct {
+	Period string           `json:"period"`
+	Totals []shownCostTotal `json:"totals"`
+}
+
+func showCostMonth(costs *billing.Costs) shownCostMonth {
+	return shownCostMonth{costs.Period.String(), newPage(costs.Totals, "", func(t *billing.CostTotal) shownCostTotal {
+		return shownCostTotal{shownOverageTotal{t.Currency, costNumber(t.OverageCost, t.Currency)}, costNumber(t.CommitFee, t.Currency), costNumber(t.Total, t.Currency)}
+	}).Items}
+}
+
+// serveCostMonths handles GET /api/v1/costs/months?period=&months=.
+func (c *call) serveCostMonths() {
+	o, ok := c.options()
+	if !ok {
+		return
+	}
+	last, ok := c.period()
+	if !ok {
+		return
+	}
+	months, err := 12, error(nil)
+	if args := c.ctx.QueryArgs(); args.Has("months") {
+		months, err = strconv.Atoi(string(args.Peek("months")))
+	}
+	if err != nil || months < 1 || months > cloudlicenses.MaxCostMonths {
+		c.refuseQuery("months", "must be 1 to "+strconv.Itoa(cloudlicenses.MaxCostMonths))
+		return
+	}
+	first := max(last+1-billing.Month(months), billing.NewMonth(1, 1))
+	all, fresh, err := invoicing.ReadCostMonths(c.context(), c.server.shard, c.tenant, first, last, o.read)
+	if c.answered(&fresh, err) {
+		c.send(fasthttp.StatusOK, struct {
+			Items []shownCostMonth `json:"items"`
+		}{newPage(all, "", showCostMonth).Items})
+	}
+}
+
+type shownNextUse struct {
+	LicenseID    cloudlicenses.LicenseID `json:"license_id"`
+	Outcome      string                  `json:"outcome"`
+	Price        json.Number             `json:"overage_per_use"`
+	Currency     cloudlicenses.Currency  `json:"currency"`
+	IncludedLeft int64                   `json:"included_uses_left"`
+	Metering     *shownMetering          `json:"metering,omitempty"`
+}
+
+func showNextUse(n *license.NextUse) shownNextUse {
+	return shownNextUse{n.LicenseID, n.Outcome, costNumber(n.PriceMinor, n.Currency), n.Currency, n.IncludedLeft, showSeatTerms(&license.SeatTerms{Metering: n.Metering}).Metering}
+}
+
+// serveNextUses handles GET /api/v1/costs/next-use?license_id=.
+func (c *call) serveNextUses() {
+	o, ok := c.options()
+	if !ok {
+		return
+	}
+	id := c.ctx.QueryArgs().Peek("license_id")
+	if len(id) > cloudlicenses.MaxIDLength {
+		c.refuseQuery("license_id", "must be a license's id")
+		return
+	}
+	ask := license.ListNextUses{LicenseID: cloudlicenses.LicenseID(id), Cursor: o.cursor, Limit: o.limit, NowMillis: c.server.shard.Now().UnixMilli()}
+	if found, ok := read(c, license.QueryNextUses, &ask, o); ok {
+		c.send(fasthttp.StatusOK, newPage(found.Items, found.Next, showNextUse))
+	}
+}

@@ -1,0 +1,183 @@
+package tenant
+
+import (
+	"cmp"
+	"encoding/json"
+	"slices"
+
+	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+)
+
+// No checkout looks at a budget. The group's leader adds up the overage records of tenants that have
+// any, and reports what it has found (invoicing/budgets.go).
+
+func init() {
+	handle(license.OpBudget, (*Machine).applyBudget)
+	handle(license.OpDeleteBudget, (*Machine).applyDeleteBudget)
+	handle(license.OpBudgetsSpent, (*Machine).applyBudgetsSpent)
+	answer(license.QueryBudgets, (*question).budgets)
+	answer(license.QueryBudgeted, (*question).budgeted)
+}
+
+// Actions in audit records. User is the budget's name, unless it is a key's.
+const (
+	actionSetBudget    = "budget.set"
+	actionDeleteBudget = "budget.delete"
+)
+
+// mailedBudgets limits how many budgets one mail lists.
+const mailedBudgets = 20
+
+// budgetMail is the JSON payload of mail.budget.
+type budgetMail struct {
+	TenantID  cloudlicenses.TenantID `json:"tenant_id"`
+	TenantURL string                 `json:"tenant_url"`
+	UserID    cloudlicenses.UserID   `json:"user_id"`
+	Email     string                 `json:"email"`
+	Name      string                 `json:"name"`
+	Budgets   []budgetLine           `json:"budgets"` // the first mailedBudgets
+	Count     int                    `json:"count"`   // of all that have reached a mark
+}
+
+type budgetLine struct {
+	Axis     cloudlicenses.CostAxis `json:"by"`
+	Name     string                 `json:"name"`
+	Percent  int64                  `json:"percent"`
+	Spent    json.Number            `json:"spent"`
+	Amount   json.Number            `json:"amount"`
+	Currency cloudlicenses.Currency `json:"currency"`
+}
+
+func (m *Machine) applyBudget(t *tenant, p *license.PutBudget) (*license.BudgetResult, error) {
+	_, actor, code := m.asker(t, &p.By, cloudlicenses.ActManageBilling)
+	if code != cloudlicenses.OK {
+		return &license.BudgetResult{Code: code}, nil
+	}
+	want, name := &p.Budget, cloudlicenses.LowerName(p.Budget.Name)
+	at := slices.IndexFunc(t.budgets, func(b license.Budget) bool {
+		return b.Axis == want.Axis && b.Currency == want.Currency && cloudlicenses.LowerName(b.Name) == name
+	})
+	switch {
+	case want.Axis == cloudlicenses.CostByKey && t.keyByID[cloudlicenses.KeyID(want.Name)] == nil:
+		return &license.BudgetResult{Code: cloudlicenses.InvalidField, Detail: cloudlicenses.WhyKeyMissing.In("id")}, nil
+	case at >= 0 && t.budgets[at].Minor == want.Minor:
+		return &license.BudgetResult{Number: t.budgets[at].Number}, nil
+	case at < 0 && len(t.budgets) >= cloudlicenses.MaxBudgets:
+		return &license.BudgetResult{Code: cloudlicenses.InvalidField, Detail: cloudlicenses.WhyTooMany.In("budgets", cloudlicenses.MaxBudgets)}, nil
+	}
+	// A change takes a number too, by which the leader notices it.
+	number := m.nextNumber(t)
+	if at < 0 {
+		at, t.budgets = len(t.budgets), append(t.budgets, license.Budget{Number: number, Axis: want.Axis, Name: want.Name, Currency: want.Currency})
+	}
+	b := &t.budgets[at]
+	b.Minor, b.MailedMonth, b.MailedPercent = want.Minor, 0, 0 // another amount has other marks
+	m.put(key48(nil, prefixBudget, t.number, b.Number), b)
+	m.auditBudget(t, actionSetBudget, b, actor, &p.By)
+	return &license.BudgetResult{Number: b.Number}, nil
+}
+
+func (m *Machine) applyDeleteBudget(t *tenant, p *license.DeleteBudget) (*license.Ack, error) {
+	_, actor, code := m.asker(t, &p.By, cloudlicenses.ActManageBilling)
+	if at, found := t.findBudget(p.Number); found && code == cloudlicenses.OK {
+		m.store.Delete(key48(nil, prefixBudget, t.number, p.Number))
+		m.auditBudget(t, actionDeleteBudget, &t.budgets[at], actor, &p.By)
+		t.budgets = slices.Delete(t.budgets, at, at+1)
+	}
+	return m.acked(code, ""), nil
+}
+
+func (m *Machine) auditBudget(t *tenant, action string, b *license.Budget, actor string, by *license.By) {
+	m.entry = license.Audit{Action: action, Result: resultSuccess, User: b.Name, Actor: actor, Address: by.Address}
+	if b.Axis == cloudlicenses.CostByKey {
+		m.entry.User, m.entry.KeyID = "", cloudlicenses.KeyID(b.Name)
+	}
+	m.recordAudit(t)
+}
+
+func (t *tenant) findBudget(number uint64) (at int, found bool) {
+	return slices.BinarySearchFunc(t.budgets, number, func(b license.Budget, n uint64) int { return cmp.Compare(b.Number, n) })
+}
+
+func (t *tenant) budgetLabel(b *license.Budget) string {
+	if k := t.keyByID[cloudlicenses.KeyID(b.Name)]; k != nil && b.Axis == cloudlicenses.CostByKey {
+		return cmp.Or(k.AppName, b.Name)
+	}
+	return b.Name
+}
+
+// applyBudgetsSpent sends those who pay one mail about the budgets that have reached a new mark.
+func (m *Machine) applyBudgetsSpent(t *tenant, p *license.BudgetsSpent) (*license.Ack, error) {
+	letter := budgetMail{TenantID: t.name, TenantURL: t.url}
+	for _, spent := range p.Items {
+		at, found := t.findBudget(spent.Number)
+		if !found || p.Month != m.state.now[grainMonth].number {
+			continue
+		}
+		b := &t.budgets[at]
+		mark := b.Mark(spent.Minor)
+		if mark <= b.Mailed(p.Month) {
+			continue
+		}
+		b.MailedMonth, b.MailedPercent = p.Month, mark
+		m.put(key48(nil, prefixBudget, t.number, b.Number), b)
+		if letter.Count++; letter.Count <= mailedBudgets {
+			letter.Budgets = append(letter.Budgets, budgetLine{b.Axis, t.budgetLabel(b), mark, amount(spent.Minor, b.Currency), amount(b.Minor, b.Currency), b.Currency})
+		}
+	}
+	if letter.Count > 0 {
+		for _, u := range t.mailed((*user).pays) {
+			letter.UserID, letter.Email, letter.Name = u.User.ID, u.User.Email, u.User.Name
+			m.send(t, license.MailBudget, mustJSON(&letter))
+		}
+	}
+	return m.acked(cloudlicenses.OK, ""), nil
+}
+
+func (l *loader) budget(key, value []byte) error {
+	var b license.Budget
+	t, number, err := l.numbered(key, value, &b)
+	if err != nil || b.Number != number {
+		return cmp.Or(err, errSeatRecord)
+	}
+	t.budgets = append(t.budgets, b)
+	return nil
+}
+
+func (h *stateHasher) budgets(t *tenant) {
+	for i := range t.budgets {
+		h.add(&t.budgets[i])
+	}
+}
+
+// budgets answers QueryBudgets.
+func (q *question) budgets(*license.ListBudgets) (all *license.Budgets, err error) {
+	all = &license.Budgets{}
+	all.Code, err = q.read(func(v view) error {
+		for i := range v.tenant.budgets {
+			b := &v.tenant.budgets[i]
+			all.Items = append(all.Items, license.NamedBudget{Budget: *b, Label: v.tenant.budgetLabel(b)})
+		}
+		return nil
+	})
+	return all, err
+}
+
+// maxBudgeted is the longest list that a message can have.
+const maxBudgeted = 1 << 16
+
+// budgeted answers QueryBudgeted.
+func (q *question) budgeted(*license.ListBudgets) (*license.Budgeted, error) {
+	q.m.mu.RLock()
+	defer q.m.mu.RUnlock()
+	s := q.m.state
+	found := &license.Budgeted{Month: s.now[grainMonth].number}
+	open := func(b license.Budget) bool { return b.Mailed(found.Month) < 100 }
+	for _, t := range s.byNumber {
+		if slices.ContainsFunc(t.budgets, open) && s.tenants[t.name] == t && len(found.Items) < maxBudgeted {
+			found.Items = append(found.Items, license.BudgetedTenant{TenantID: t.name, Revision: t.overageSequence + t.seats.sequence})
+		}
+	}
+	return found, nil
+}
