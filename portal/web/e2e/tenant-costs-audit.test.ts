@@ -5,6 +5,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import { axe, enter, openBrowser, openPage, shoot } from './browser';
 import { Cluster, until } from './cluster';
+import { linkInMail } from './mail';
 import { checkout, checkouts, giveBack, makeLicenses, ownerToken, people, read } from './tenant-data';
 
 interface AuditPage {
@@ -54,10 +55,48 @@ test('costs are shown by product, as a forecast and as a file', async () => {
   expect((await readFile(await workbook.path())).subarray(0, 2).toString()).toBe('PK'); // a zip file
 
   // Months before have no forecast; which one is shown stands in the URL.
-  await page.getByLabel('Month').fill('2026-01');
+  await page.getByLabel('Month', { exact: true }).fill('2026-01');
   await page.waitForURL('**month=2026-01*');
   await page.getByText('Forecast to month’s end').waitFor({ state: 'detached' });
   await row.getByText('€5,000.00').last().waitFor();
+  noErrors();
+  await context.close();
+});
+
+test('overage is broken down, and a budget set in its row is mailed about', async () => {
+  const { context, page, noErrors } = await openPage(browser);
+  await enter(page, cluster, 'tenant', '/costs');
+  const rowOf = (text: string) => page.getByRole('row').filter({ hasText: text });
+  await rowOf('DaVinci IDE').getByText('Would be refused').waitFor();
+  await rowOf('Multi 8.2').getByText('A committed seat is available').waitFor();
+
+  await page.getByRole('tab', { name: 'Breakdown' }).click();
+  await page.getByText('Overage in total: €1,000.00.').waitFor();
+  await rowOf('farid@mercedes.com').getByText('€500.00').waitFor();
+  await page.getByRole('button', { name: 'Set budget for greta@mercedes.com' }).click();
+  await page.getByLabel('Overage per month').fill('600');
+  await axe(page);
+  await page.getByRole('button', { name: 'Save' }).click();
+  await rowOf('greta@mercedes.com').getByText('83% of €600.00').waitFor();
+  await axe(page);
+  await shoot(page, 'tenant', 'costs-breakdown');
+  await page.getByRole('radiogroup', { name: 'Group by' }).getByText('Project').click();
+  await rowOf('No project').getByText('€1,000.00').waitFor();
+
+  await page.goto(await linkInMail(cluster.ready.mail_dir, cluster.ready.demo.admin_email, '/costs'));
+  await page.getByRole('button', { name: 'Add budget' }).click();
+  await page.getByRole('combobox', { name: 'Department' }).fill('Powertrain');
+  await page.getByLabel('Overage per month').fill('2000');
+  await page.getByRole('button', { name: 'Save' }).click();
+  await rowOf('Powertrain').getByText('0% of €2,000.00').waitFor();
+  await axe(page);
+  await page.getByRole('button', { name: 'Edit budget for greta@mercedes.com' }).click();
+  await page.getByRole('button', { name: 'Delete budget' }).click();
+  await rowOf('greta@mercedes.com').waitFor({ state: 'detached' });
+
+  await page.getByRole('tab', { name: 'Months' }).click();
+  await rowOf('so far').getByText('€17,000.00').waitFor();
+  await axe(page);
   noErrors();
   await context.close();
 });

@@ -10,6 +10,7 @@ import { followTabs } from './api/tabs';
 import { App } from './app/App';
 import { renew, watchParts } from './app/new-version';
 import type { SiteDefinition } from './app/pages';
+import { printInLight } from './app/paper';
 import { language } from './language';
 import { site } from './site';
 import { entryText as text } from './text/entry';
@@ -25,6 +26,7 @@ const definitions: Readonly<Record<typeof site.name, () => Promise<{ definition:
 async function start(root: HTMLElement): Promise<void> {
   document.documentElement.lang = language;
   watchParts();
+  printInLight();
   const { definition } = await definitions[site.name]();
   followTabs(() => void queryClient.invalidateQueries({ queryKey: meKey }));
   createRoot(root).render(

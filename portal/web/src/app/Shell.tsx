@@ -1,6 +1,6 @@
 import { AppShell, Burger, Group, NavLink, ScrollArea, Stack, Text } from '@mantine/core';
 import { useDisclosure } from '@mantine/hooks';
-import { useEffect, useRef } from 'react';
+import { useEffect, useMemo, useRef } from 'react';
 import { NavLink as RouterNavLink, Outlet, useLocation } from 'react-router';
 
 import { may, useSession } from '../api/session';
@@ -11,6 +11,7 @@ import { Away } from './Away';
 import { Interrupted } from './Interrupted';
 import { LiveBadge } from './LiveBadge';
 import { Logo } from './Logo';
+import { useLoadAhead } from './page-files';
 import { Palette, PaletteButton } from './Palette';
 import type { SiteDefinition } from './pages';
 import { SchemeSwitch } from './SchemeSwitch';
@@ -25,7 +26,8 @@ export default function Shell({ definition }: { definition: SiteDefinition }) {
   const main = useMainFocus(pathname);
   useLiveStream(definition.live);
   useEffect(close, [close, pathname]);
-  const pages = definition.pages.filter((p) => may(session, p.permission));
+  const pages = useMemo(() => definition.pages.filter((p) => p.nav !== undefined && may(session, p.permission)), [definition, session]);
+  useLoadAhead(pages);
   return (
     <>
       <a className="skip-link" href="#main">{text.shell.skip}</a>

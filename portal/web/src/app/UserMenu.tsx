@@ -16,8 +16,8 @@ export function UserMenu() {
   return (
     <Menu position="bottom-end" width={240}>
       <Menu.Target>
-        <UnstyledButton aria-label={text.shell.accountMenu(name)} style={{ borderRadius: '50%' }}>
-          <Avatar size={34} radius="xl" name={name} color="accent" variant="filled" alt="" />
+        <UnstyledButton aria-label={`${text.shell.accountMenu(name)} (${initialsOf(name)})`} style={{ borderRadius: '50%' }}>
+          <Avatar size={34} radius="xl" color="accent" variant="filled" alt="">{initialsOf(name)}</Avatar>
         </UnstyledButton>
       </Menu.Target>
       <Menu.Dropdown>
@@ -36,4 +36,10 @@ export function UserMenu() {
       </Menu.Dropdown>
     </Menu>
   );
+}
+
+/** They are in the button's name too, so that voice control finds it by what it shows. */
+function initialsOf(name: string): string {
+  const words = name.trim().split(/\s+/).map((word) => Array.from(word));
+  return (words.length > 1 ? [words[0]?.[0], words.at(-1)?.[0]] : words.flat().slice(0, 2)).join('').toUpperCase();
 }

@@ -1,9 +1,10 @@
 import { lazy, Suspense, type ReactNode } from 'react';
 import { createBrowserRouter, type RouteObject } from 'react-router';
 
-import { expected } from '../api/reach';
 import { Loading } from '../parts/Loading';
+import { entryText as text } from '../text/entry';
 import { Broken } from './Broken';
+import { componentOf } from './page-files';
 import type { Page, ShellPage, SiteDefinition } from './pages';
 import { Home, Permitted, RequireSession, WithSession } from './guards';
 
@@ -15,15 +16,19 @@ function Waiting({ children }: { children: ReactNode }) {
   return <Suspense fallback={<Loading />}>{children}</Suspense>;
 }
 
-function openRoute({ path, load }: Page): RouteObject {
-  const Component = lazy(() => expected(load()));
+function openRoute(page: Page): RouteObject {
+  const { path } = page;
+  const Component = componentOf(page);
   const element = <Waiting><Component /></Waiting>;
   return path === '' ? { index: true, element } : { path, element };
 }
 
-function shellRoute({ path, load, permission }: ShellPage): RouteObject {
-  const Component = lazy(() => expected(load()));
-  return { path, errorElement: <Broken inside />, element: <Waiting><Permitted permission={permission}><Component /></Permitted></Waiting> };
+// With a boundary of its own a page takes the place of the last one at once, and its entry is marked, however long its file takes.
+function shellRoute(page: ShellPage): RouteObject {
+  const { path, permission } = page;
+  const Component = componentOf(page);
+  const bar = <div className="page-bar" role="status" aria-label={text.loading} />;
+  return { path, errorElement: <Broken inside />, element: <Suspense key={path} fallback={bar}><Permitted permission={permission}><Component /></Permitted></Suspense> };
 }
 
 /** The routes of a site: open pages, and pages inside the shell. */

@@ -11,8 +11,9 @@ import { bindTo, FormProblem } from '../../parts/form';
 import { hostURL } from '../../site';
 import { apexText as text } from '../../text/apex';
 import { OpenPage } from '../shared/OpenPage';
-import { CompanyFields, companyOf, companyPointers, emptyCompany, idOf, withDomain, type CompanyValues } from '../signup/CompanyFields';
+import { CompanyFields, companyOf, companyPointers, emptyCompany, idOf, tidied, type CompanyValues } from '../signup/CompanyFields';
 import { tokenOf, usePending, type Pending } from '../signup/pending';
+import { RegionSelect } from '../signup/RegionSelect';
 import { VerifyDomain } from '../signup/VerifyDomain';
 
 interface Values extends CompanyValues {
@@ -42,8 +43,12 @@ function Register({ onRegistered }: { onRegistered: (pending: Pending) => void }
   const [params] = useSearchParams();
   const plans = usePlans().data?.items ?? [];
   const wanted = (Object.keys(text.plans.names) as PlanName[]).find((name) => name === params.get('plan')) ?? 'free';
-  const [draft, keep, forget] = useDraft<Values>(`sign-up ${wanted}`, () => ({ ...emptyCompany, tenant: { id: '', region: 'eu-central', plan: wanted } }));
-  const form = useForm<Values>({ transformValues: withDomain, initialValues: draft, onValuesChange: keep });
+  const [draft, keep, forget] = useDraft<Values>(`sign-up ${params}`, () => ({
+    ...emptyCompany,
+    company: { ...emptyCompany.company, name: params.get('company') ?? '' }, // a vendor's invitation names both
+    tenant: { id: params.get('tenant') ?? '', region: 'eu-central', plan: wanted },
+  }));
+  const form = useForm<Values>({ transformValues: tidied, initialValues: draft, onValuesChange: keep });
   const register = useWrite(
     ({ company, tenant, admin }: Values) => api.POST('/api/v1/tenants/register', { body: { company: companyOf(company), tenant, admin } }),
     {
@@ -70,7 +75,7 @@ function Register({ onRegistered }: { onRegistered: (pending: Pending) => void }
             <Fieldset legend={text.signUp.tenant}>
               <SimpleGrid cols={{ base: 1, xs: 2 }} spacing="md">
                 <TextInput label={text.signUp.tenantId} description={text.signUp.tenantIdHint(hostURL(id === '' ? '…' : id, ''))} inputWrapperOrder={['label', 'input', 'description', 'error']} required withAsterisk={false} autoCapitalize="none" spellCheck={false} maxLength={50} {...bind('tenant.id')} />
-                <TextInput label={text.signUp.region} description={text.signUp.regionHint} inputWrapperOrder={['label', 'input', 'description', 'error']} required withAsterisk={false} {...bind('tenant.region')} />
+                <RegionSelect {...bind('tenant.region')} />
                 <Select label={text.signUp.plan} required withAsterisk={false} allowDeselect={false} data={plans.length > 0 ? plans.map(planOption) : [{ value: wanted, label: text.plans.names[wanted] ?? wanted }]} {...bind('tenant.plan')} />
               </SimpleGrid>
             </Fieldset>

@@ -17,6 +17,8 @@ test.each([
   ['https://www.Mercedes.com/', 'mercedes.com'],
   [' http://acme.co.uk ', 'acme.co.uk'],
   ['www.bmw.de', 'bmw.de'],
+  ['https://www.hella.com:443/de/kontakt?to=a@b.de#top', 'hella.com'],
+  ['anna@Hella.com.\u200b', 'hella.com'],
   ['wwwhat.com', 'wwwhat.com'],
   ['mercedes.com', 'mercedes.com'],
 ])('the domain of %s is %s', (typed, domain) => expect(domainOf(typed)).toBe(domain));

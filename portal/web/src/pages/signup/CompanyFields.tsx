@@ -24,14 +24,22 @@ export function companyOf({ tax_id, ...company }: CompanyValues['company']): Sch
   return tax_id.trim() === '' ? company : { ...company, tax_id: tax_id.trim() };
 }
 
-/** The name alone, where an address of the company's site was pasted. */
+/** The name alone, where the address of a page or a mailbox was pasted. */
 export function domainOf(typed: string): string {
-  return typed.trim().toLowerCase().replace(/^https?:\/\//, '').replace(/^www\./, '').replace(/\/+$/, '');
+  const [host = ''] = trimmed(typed).toLowerCase().replace(/^[a-z]+:\/\//, '').split(/[/?#]/);
+  return host.slice(host.lastIndexOf('@') + 1).replace(/^www\./, '').replace(/\.?(:\d+)?$/, '');
 }
 
-/** A form's values with the domain as it is sent. */
-export function withDomain<V extends CompanyValues>(values: V): V {
-  return { ...values, company: { ...values.company, domain: domainOf(values.company.domain) } };
+/** Without what comes along when text is copied: spaces around it, line breaks, and marks that have no width. */
+function trimmed(typed: string): string {
+  return typed.replaceAll(/[\u200b\u200e\u200f\u2060\ufeff]/g, '').replaceAll(/\s+/g, ' ').trim();
+}
+
+/** A form's values as they are sent. Each is a group of texts. */
+export function tidied<V extends CompanyValues>(values: V): V {
+  const groups = Object.entries(values) as [string, Record<string, string>][];
+  const tidy = (field: string, typed: string): string => (field === 'domain' ? domainOf(typed) : field === 'id' ? trimmed(typed).toLowerCase() : trimmed(typed));
+  return Object.fromEntries(groups.map(([name, group]) => [name, Object.fromEntries(Object.entries(group).map(([field, typed]) => [field, tidy(field, typed)]))])) as unknown as V;
 }
 
 /** What all sign-ups ask for: the company, and who administers first. */

@@ -23,6 +23,9 @@ function Snippets({ made, snippet }: { made: Made; snippet: NonNullable<Made['in
   }
   const snippets = {
     env: Object.entries(env).map(([name, value]) => `export ${name}=${value}`).join('\n'),
+    powershell: Object.entries(env).map(([name, value]) => `$env:${name} = '${value}'`).join('\n'),
+    // Programs that are started from the desktop see only what is stored for the user.
+    windows: Object.entries(env).map(([name, value]) => `setx ${name} "${value}"`).join('\n'),
     file: JSON.stringify(file, null, 2),
     curl: [
       `curl -X POST ${made.tenant_url}/api/v1/licenses/checkout \\`,
@@ -31,15 +34,15 @@ function Snippets({ made, snippet }: { made: Made; snippet: NonNullable<Made['in
       `  -d '{"product_id": "PRODUCT", "user": "you@example.com"}'`,
     ].join('\n'),
   };
+  const labels = { env: 'Linux, macOS', windows: 'Windows', powershell: 'PowerShell', file: text.snippets.file, curl: text.snippets.curl };
+  const kinds = Object.keys(labels) as (keyof typeof labels)[];
   return (
-    <Tabs defaultValue="env" keepMounted={false}>
+    <Tabs defaultValue={navigator.userAgent.includes('Windows') ? 'windows' : 'env'} keepMounted={false}>
       <Tabs.List mb="xs">
-        <Tabs.Tab value="env">{text.snippets.env}</Tabs.Tab>
-        <Tabs.Tab value="file">{text.snippets.file}</Tabs.Tab>
-        <Tabs.Tab value="curl">{text.snippets.curl}</Tabs.Tab>
+        {kinds.map((kind) => <Tabs.Tab key={kind} value={kind} px="xs">{labels[kind]}</Tabs.Tab>)}
       </Tabs.List>
-      {(['env', 'file', 'curl'] as const).map((kind) => (
-        <Tabs.Panel key={kind} value={kind}><Snippet label={text.snippets[kind]}>{snippets[kind]}</Snippet></Tabs.Panel>
+      {kinds.map((kind) => (
+        <Tabs.Panel key={kind} value={kind}><Snippet label={kind === 'env' ? text.snippets.env : labels[kind]}>{snippets[kind]}</Snippet></Tabs.Panel>
       ))}
     </Tabs>
   );

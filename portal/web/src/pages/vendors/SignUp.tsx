@@ -10,8 +10,9 @@ import { text as common } from '../../text/common';
 import { apexText as text } from '../../text/apex';
 import { OpenPage } from '../shared/OpenPage';
 import { rememberVendor } from '../shared/vendor-id';
-import { CompanyFields, companyOf, companyPointers, emptyCompany, idOf, withDomain, type CompanyValues } from '../signup/CompanyFields';
+import { CompanyFields, companyOf, companyPointers, emptyCompany, idOf, tidied, type CompanyValues } from '../signup/CompanyFields';
 import { tokenOf, usePending, type Pending } from '../signup/pending';
+import { RegionSelect } from '../signup/RegionSelect';
 import { VerifyDomain } from '../signup/VerifyDomain';
 
 interface Values extends CompanyValues {
@@ -37,7 +38,7 @@ function vendorOf({ license_prefix, ...vendor }: Values['vendor']): Schemas['Ven
 
 function Register({ onRegistered }: { onRegistered: (pending: Pending) => void }) {
   const [draft, keep, forget] = useDraft<Values>('sign-up', () => ({ ...emptyCompany, vendor: { id: '', region: 'eu-central', license_prefix: '' } }));
-  const form = useForm<Values>({ transformValues: withDomain, initialValues: draft, onValuesChange: keep });
+  const form = useForm<Values>({ transformValues: tidied, initialValues: draft, onValuesChange: keep });
   const register = useWrite(
     ({ company, vendor, admin }: Values) => api.POST('/api/v1/vendors/register', { body: { company: companyOf(company), vendor: vendorOf(vendor), admin } }),
     {
@@ -65,7 +66,7 @@ function Register({ onRegistered }: { onRegistered: (pending: Pending) => void }
             <Fieldset legend={text.signUp.vendor}>
               <SimpleGrid cols={{ base: 1, xs: 2 }} spacing="md">
                 <TextInput label={text.signUp.vendorId} description={text.signUp.vendorIdHint} inputWrapperOrder={['label', 'input', 'description', 'error']} required withAsterisk={false} autoCapitalize="none" spellCheck={false} maxLength={50} {...bind('vendor.id')} />
-                <TextInput label={text.signUp.region} description={text.signUp.regionHint} inputWrapperOrder={['label', 'input', 'description', 'error']} required withAsterisk={false} {...bind('vendor.region')} />
+                <RegionSelect {...bind('vendor.region')} />
                 <TextInput label={text.signUp.prefix} description={text.signUp.prefixHint(prefix)} inputWrapperOrder={['label', 'input', 'description', 'error']} autoCapitalize="none" spellCheck={false} maxLength={30} {...bind('vendor.license_prefix')} />
               </SimpleGrid>
             </Fieldset>

@@ -1,0 +1,91 @@
+import { Button, Group, SegmentedControl, Stack, Text } from '@mantine/core';
+import { useMemo, useState, type ReactNode } from 'react';
+
+import type { Schemas } from '../../../api/client';
+import { listOf } from '../../../api/hooks';
+import { formatMoney, formatPercent } from '../../../format';
+import { currencyFact, DataTable, type Column } from '../../../parts/DataTable';
+import { Money } from '../../../parts/numbers';
+import { month as thisMonth } from '../../../parts/period';
+import { useFilters, useSetFilters } from '../../../parts/UrlFilters';
+import { spendingText as text } from '../../../text/costs';
+import { costsText } from '../../../text/tenant';
+import { BudgetForm, type Subject } from './BudgetForm';
+import { axes, useBreakdown, useBudgets, type Axis, type Budget } from './data';
+import { BudgetMeter, Meter } from './Meter';
+
+type Row = Schemas['CostBreakdownRow'] & { label: string; why: string; share: number | null; budget: Budget | undefined };
+
+function wordsOf({ kind, id, name }: Schemas['CostBreakdownRow'], by: Axis): { label: string; why: string } {
+  const words = text.breakdown;
+  if (kind === 'named') return { label: name, why: by === 'key' ? id : '' };
+  if (kind === 'unassigned') return { label: words.unassigned[by], why: words.unassignedWhy[by] };
+  return kind === 'shared' ? { label: words.shared, why: words.sharedWhy } : { label: words.others, why: '' };
+}
+
+/** Who has caused a month's overage. */
+export function Breakdown({ month, monthField }: { month: string; monthField: ReactNode }) {
+  const asked = useFilters(['by']).by;
+  const by = axes.find((axis) => axis === asked) ?? 'person';
+  const set = useSetFilters();
+  const breakdown = useBreakdown(by, month);
+  const budgets = useBudgets();
+  const [subject, setSubject] = useState<Subject>();
+  const running = month === thisMonth();
+  const pending = breakdown.isPending || budgets.isPending;
+  const rows = useMemo(() => {
+    const totals = new Map(breakdown.data?.totals.map((t) => [t.currency, t.overage_cost]));
+    const budgetOf = new Map(budgets.data?.items.filter((b) => b.by === by).map((b) => [`${b.currency} ${b.id}`, b]));
+    return breakdown.data?.items.map((item): Row => {
+      const total = totals.get(item.currency) ?? 0;
+      return Object.assign(wordsOf(item, by), item, { share: total > 0 ? item.overage_cost / total : null, budget: budgetOf.get(`${item.currency} ${item.id}`) });
+    });
+  }, [breakdown.data, budgets.data, by]);
+  const columns = useMemo(() => columnsOf(by, running ? setSubject : undefined), [by, running]);
+  const totals = breakdown.data?.totals ?? [];
+  return (
+    <Stack gap="md">
+      <Group gap="xs">
+        {monthField}
+        <SegmentedControl size="xs" className="no-print" aria-label={text.by} value={by} onChange={(to) => set({ by: to === 'person' ? null : to, q: null })} data={axes.map((axis) => ({ value: axis, label: text.axes[axis] }))} />
+      </Group>
+      <DataTable<Row>
+        label={text.breakdown.title}
+        list={{ ...listOf(breakdown, pending ? undefined : rows), pending }}
+        columns={columns}
+        id={(r) => `${r.kind} ${r.currency} ${r.id}`}
+        empty={{ title: text.breakdown.emptyTitle, text: text.breakdown.emptyText }}
+      />
+      {!pending && totals.length > 0 && <Text size="sm" c="dimmed" className="num">{text.breakdown.sum(totals.map((t) => formatMoney(t.overage_cost, t.currency)).join(' · '))}</Text>}
+      {subject !== undefined && <BudgetForm subject={subject} onClose={() => setSubject(undefined)} />}
+    </Stack>
+  );
+}
+
+/** Budgets are of the running month: without `onBudget` they are left out. */
+function columnsOf(by: Axis, onBudget: ((subject: Subject) => void) | undefined): Column<Row>[] {
+  const columns: Column<Row>[] = [
+    {
+      accessor: 'label', title: text.axes[by],
+      render: (r) => (
+        <>
+          <Text size="sm" fw={r.kind === 'named' ? 500 : undefined} fs={r.kind === 'named' ? undefined : 'italic'} style={{ overflowWrap: 'anywhere' }}>{r.label}</Text>
+          {r.why !== '' && <Text size="xs" c="dimmed" style={{ overflowWrap: 'anywhere' }}>{r.why}</Text>}
+        </>
+      ),
+    },
+    { accessor: 'overage_cost', title: costsText.overageCost, number: true, also: [currencyFact((r) => r.currency)], render: (r) => <Money amount={r.overage_cost} currency={r.currency} /> },
+    {
+      accessor: 'share', title: text.breakdown.share, wide: true, width: '22%', value: (r) => (r.share === null ? null : Math.round(r.share * 1000) / 10),
+      render: (r) => r.share !== null && <Meter part={r.share} color="var(--portal-overage)">{formatPercent(r.share)}</Meter>,
+    },
+  ];
+  if (onBudget === undefined) return columns;
+  return [...columns, {
+    accessor: 'budget', title: text.budget.one, width: '22%', value: (r) => r.budget?.amount,
+    render: ({ kind, id, name, currency, budget }) => {
+      if (budget !== undefined) return <BudgetMeter budget={budget} />;
+      return kind === 'named' && <Button size="compact-xs" variant="subtle" aria-label={text.budget.setFor(name)} onClick={() => onBudget({ by, id, name, currency })}>{text.budget.set}</Button>;
+    },
+  }];
+}

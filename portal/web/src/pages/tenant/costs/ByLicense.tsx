@@ -1,0 +1,158 @@
+import { Anchor, Box, Group, Skeleton, Stack, Table, Text } from '@mantine/core';
+import { IconDownload } from '@tabler/icons-react';
+import { useMemo, type ReactNode } from 'react';
+import { Link } from 'react-router';
+
+import { api } from '../../../api/client';
+import { listOf } from '../../../api/hooks';
+import { unwrap } from '../../../api/problem';
+import { formatDay, formatMoney } from '../../../format';
+import { currencyFact, DataTable, type Column } from '../../../parts/DataTable';
+import { DownloadButton } from '../../../parts/DownloadButton';
+import { ExcelButton } from '../../../parts/ExcelButton';
+import { formatUses, unitNamed } from '../../../parts/metering';
+import { Count, Money } from '../../../parts/numbers';
+import { month as thisMonth } from '../../../parts/period';
+import { Uses } from '../../../parts/Uses';
+import { useNow } from '../../../parts/When';
+import { spendingText } from '../../../text/costs';
+import { seatsText } from '../../../text/seats';
+import { costsText as text } from '../../../text/tenant';
+import { CapFacts } from '../CapFacts';
+import { costsCSV } from '../costs-csv';
+import { useCosts, useLicenseOf, useLicenses, type Costs, type ProductCost } from '../data';
+import { forecast, isMonthly, type Charged } from '../forecast';
+import { licensePath } from '../license-columns';
+import { useNextUses, type NextUse } from './data';
+import { nextUseInWords } from './next-use';
+
+interface Row extends ProductCost {
+  vendor: string;
+  next: NextUse | undefined;
+}
+
+/** A month's totals, and what each license costs. */
+export function ByLicense({ month, monthField }: { month: string; monthField: ReactNode }) {
+  const costs = useCosts(month);
+  const next = useNextUses();
+  const running = month === thisMonth();
+  const rows = useMemo(
+    () => costs.data?.vendors.flatMap((v) => v.products.map((p): Row => ({ ...p, vendor: v.vendor_name || v.vendor_id, next: next.data?.get(p.license_id) }))),
+    [costs.data, next.data],
+  );
+  // The table comes with all its columns, and after the totals that stand above it.
+  const ready = !costs.isPending && !(running && next.isPending);
+  return (
+    <Stack gap="md">
+      <Group gap="xs">
+        <Box flex={1} miw={190}>{monthField}</Box>
+        <Download month={month} />
+      </Group>
+      {(costs.isPending || (rows?.length ?? 0) > 0) && <Totals totals={costs.data?.totals} rows={rows ?? []} month={month} />}
+      {ready ? (
+        <>
+          <DataTable<Row> label={text.title} list={listOf(costs, rows)} columns={running ? runningColumns : columns} sorted="-total" id={(r) => `${r.license_id} ${r.currency}`} empty={{ title: text.emptyTitle, text: text.emptyText }} />
+          <CapFacts />
+        </>
+      ) : <Skeleton key={String(costs.isPending)} h={260} />}
+    </Stack>
+  );
+}
+
+function Download({ month }: { month: string }) {
+  const read = async () => ({ data: new Blob([costsCSV(await unwrap(api.GET('/api/v1/costs', { params: { query: { period: month } } })))], { type: 'text/csv' }), response: new Response() });
+  const name = `costs-${month}`;
+  return (
+    <Group gap="xs">
+      <DownloadButton variant="default" leftSection={<IconDownload size={16} />} name={`${name}.csv`} read={read}>{text.download}</DownloadButton>
+      <ExcelButton name={name} read={read} />
+    </Group>
+  );
+}
+
+function Forecast({ rows, currency, month }: { rows: readonly Row[]; currency: string; month: string }) {
+  const licenses = useLicenses();
+  const licenseOf = useLicenseOf();
+  const now = useNow();
+  // Without the licenses' metering it would be wrong.
+  if (licenses.isPending) return waiting;
+  const charged = rows.filter((r) => r.currency === currency).map((r): Charged => {
+    const { metering, pricing } = licenseOf(r.license_id) ?? {};
+    return { commit_fee: r.commit_fee, overage_checkouts: r.overage_checkouts, overage_cost: r.overage_cost, metering, pricing };
+  });
+  return <Money amount={(licenses.data && forecast(charged, currency, month, now)) ?? null} currency={currency} />;
+}
+
+const waiting = <Skeleton h={14} w={72} ml="auto" />;
+
+/** A row for each currency. On a phone the total and its forecast remain. */
+function Totals({ totals, rows, month }: { totals: Costs['totals'] | undefined; rows: readonly Row[]; month: string }) {
+  const running = month === thisMonth();
+  const firstDay = new Date(useNow()).getUTCDate() === 1;
+  const monthly = rows.some((r) => isMonthly(unitNamed(r.overage_unit)));
+  return (
+    <Stack className="card" component="section" aria-label={spendingText.totals} px="md" py="xs" gap={4}>
+      <Table layout="fixed" verticalSpacing={6} ta="right" borderColor="var(--mantine-color-default-border)">
+        <Table.Thead>
+          <Table.Tr>
+            <Table.Th w={72}>{spendingText.currency}</Table.Th>
+            <Table.Th ta="right" visibleFrom="xs">{text.commit}</Table.Th>
+            <Table.Th ta="right" visibleFrom="xs">{text.overage}</Table.Th>
+            <Table.Th ta="right">{text.total}</Table.Th>
+            {running && <Table.Th ta="right">{text.forecast}</Table.Th>}
+          </Table.Tr>
+        </Table.Thead>
+        <Table.Tbody fz={{ base: 'sm', sm: 'lg' }}>
+          {totals === undefined && <Table.Tr h={40}><Table.Td><Skeleton h={14} w={40} /></Table.Td></Table.Tr>}
+          {totals?.map(({ currency, commit_fee: commit, overage_cost: overage, total }) => (
+            <Table.Tr key={currency} h={40}>
+              <Table.Th scope="row" fz="sm" fw={500}>{currency}</Table.Th>
+              <Table.Td visibleFrom="xs"><Money amount={commit} currency={currency} /></Table.Td>
+              <Table.Td visibleFrom="xs"><Money amount={overage} currency={currency} /></Table.Td>
+              <Table.Td fw={600}><Money amount={total} currency={currency} /></Table.Td>
+              {running && <Table.Td><Forecast rows={rows} currency={currency} month={month} /></Table.Td>}
+            </Table.Tr>
+          ))}
+        </Table.Tbody>
+      </Table>
+      {running && <Text size="xs" c="dimmed">{firstDay ? text.forecastLater : text.forecastHint} {monthly && text.forecastMonthly}</Text>}
+    </Stack>
+  );
+}
+
+const columns: Column<Row>[] = [
+  { accessor: 'product_name', title: text.product, value: (r) => r.product_name || r.product_id, also: [{ title: text.vendor, value: (r) => r.vendor }], render: (r) => <Product row={r} /> },
+  { accessor: 'commit_qty', title: text.commitSeats, number: true, wide: true, render: (r) => <Count value={r.commit_qty} dimZero /> },
+  { accessor: 'commit_fee', title: text.commitFee, number: true, wide: true, render: (r) => <Money amount={r.commit_fee} currency={r.currency} /> },
+  { accessor: 'overage_checkouts', title: seatsText.usage, number: true, wide: true, render: (r) => <Uses value={r.overage_checkouts} unit={unitNamed(r.overage_unit)} /> },
+  { accessor: 'overage_cost', title: text.overageCost, number: true, wide: true, render: (r) => <Money amount={r.overage_cost} currency={r.currency} /> },
+  { accessor: 'total', title: text.total, number: true, also: [currencyFact((r) => r.currency)], render: (r) => <Text span inherit fw={600}><Money amount={r.total} currency={r.currency} /></Text> },
+];
+
+const runningColumns: Column<Row>[] = [
+  ...columns,
+  {
+    accessor: 'next', title: spendingText.next.title, number: true, wide: true, render: (r) => <Next next={r.next} />,
+    value: ({ next }) => (next === undefined || next.outcome === 'refused' ? null : next.outcome === 'charged' ? next.overage_per_use : 0),
+  },
+];
+
+function Product({ row }: { row: Row }) {
+  return (
+    <>
+      <Anchor component={Link} to={licensePath(row.license_id)} size="sm" fw={500} style={{ overflowWrap: 'anywhere' }}>{row.product_name || row.product_id}</Anchor>
+      <Text size="xs" c="dimmed" lineClamp={1} style={{ overflowWrap: 'anywhere' }}>{row.vendor}</Text>
+      {row.suspended_on !== undefined && <Text size="xs" c="var(--portal-warn)">{text.suspended(formatDay(row.suspended_on))}</Text>}
+      <Text size="xs" c="dimmed" hiddenFrom="sm" className="num">
+        {formatMoney(row.commit_fee, row.currency)} + {formatMoney(row.overage_cost, row.currency)} ({formatUses(row.overage_checkouts, unitNamed(row.overage_unit))})
+        {row.next !== undefined && <><br />{spendingText.next.title}: {nextUseInWords(row.next).value}</>}
+      </Text>
+    </>
+  );
+}
+
+function Next({ next }: { next: NextUse | undefined }) {
+  if (next === undefined) return <Text span inherit c="dimmed">–</Text>;
+  const { value, hint } = nextUseInWords(next);
+  return <>{value}<Text size="xs" c="dimmed">{hint}</Text></>;
+}
