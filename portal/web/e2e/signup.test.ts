@@ -50,8 +50,8 @@ test('the landing page says what this is and what it costs', async () => {
 test('a company signs up, proves its domain and logs in', async () => {
   const { context, page, noErrors } = await openPage(browser);
   await page.goto(cluster.url('', '/signup?plan=startup'));
-  await page.getByRole('group', { name: 'Company' }).getByLabel('Name').fill('Bayerische Motoren Werke AG');
-  await page.getByLabel('Domain').fill('https://www.bmw.example/');
+  await page.getByRole('group', { name: 'Company' }).getByLabel('Name').fill(' Bayerische Motoren Werke AG\u00a0');
+  await page.getByLabel('Domain').fill('https://www.bmw.example/de/index.html?a=1');
   expect(await page.getByLabel('Tenant ID').inputValue()).toBe('bmw');
   await page.getByLabel('Tenant ID').fill('mercedes');
   await page.getByRole('combobox', { name: 'Country' }).fill('Germany');
@@ -59,6 +59,11 @@ test('a company signs up, proves its domain and logs in', async () => {
   const admin = page.getByRole('group', { name: 'First administrator' });
   await admin.getByLabel('Name').fill('Bea Becker');
   await admin.getByLabel('E-mail address').fill('bea@bmw.example');
+  await page.reload(); // what was typed stays
+  expect(await page.getByLabel('Tenant ID').inputValue()).toBe('mercedes');
+  await page.getByRole('combobox', { name: 'Region' }).click();
+  await page.getByRole('option', { name: 'eu-central' }).click();
+  expect((await cluster.ask('', 'GET', '/api/v1/regions')).json()).toEqual({ items: ['eu-central'] });
   await page.getByRole('button', { name: 'Continue' }).click();
   await page.getByText('Is taken, or looks like one that is').waitFor();
   await axe(page);
@@ -67,6 +72,7 @@ test('a company signs up, proves its domain and logs in', async () => {
   await page.getByRole('button', { name: 'Continue' }).click();
 
   await page.getByText('Waiting for the record').waitFor();
+  expect(await page.evaluate(() => JSON.stringify(sessionStorage))).not.toContain('Becker');
   await axe(page);
   await shoot(page, 'apex', 'verify');
   await page.reload(); // what was begun goes on

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import { axe, enter, openBrowser, openPage, shoot } from './browser';
 import { Cluster, until } from './cluster';
-import { linkInMail } from './mail';
+import { mailTo } from './mail';
 import { checkout, checkouts, giveBack, makeLicenses, ownerToken, people, read } from './tenant-data';
 
 interface AuditPage {
@@ -83,7 +83,9 @@ test('overage is broken down, and a budget set in its row is mailed about', asyn
   await page.getByRole('radiogroup', { name: 'Group by' }).getByText('Project').click();
   await rowOf('No project').getByText('€1,000.00').waitFor();
 
-  await page.goto(await linkInMail(cluster.ready.mail_dir, cluster.ready.demo.admin_email, '/costs'));
+  const mail = await mailTo(cluster.ready.mail_dir, cluster.ready.demo.admin_email, '80% of the budget for greta');
+  expect(mail).toContain('Person greta@mercedes.com: EUR 500.00 of EUR 600.00');
+  await page.getByRole('tab', { name: 'Budgets' }).click();
   await page.getByRole('button', { name: 'Add budget' }).click();
   await page.getByRole('combobox', { name: 'Department' }).fill('Powertrain');
   await page.getByLabel('Overage per month').fill('2000');

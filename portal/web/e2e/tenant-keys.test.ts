@@ -75,6 +75,8 @@ test('a key is generated, restricted, rotated and revoked', async () => {
   expect(apiKey).toMatch(/^clsk_mercedes_/);
   await axe(page);
   await shoot(page, 'tenant', 'key-secret');
+  await secret.getByRole('tab', { name: 'Windows' }).click();
+  await secret.getByText(/setx \w+ "clsk_/).waitFor();
   await secret.getByRole('tab', { name: 'curl' }).click();
   await secret.getByRole('group', { name: 'curl' }).getByText('/api/v1/licenses/checkout').waitFor();
   await secret.getByRole('button', { name: 'I have stored it safely' }).click();

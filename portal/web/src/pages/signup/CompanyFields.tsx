@@ -35,10 +35,14 @@ function trimmed(typed: string): string {
   return typed.replaceAll(/[\u200b\u200e\u200f\u2060\ufeff]/g, '').replaceAll(/\s+/g, ' ').trim();
 }
 
+function tidy(field: string, typed: string): string {
+  if (field === 'domain') return domainOf(typed);
+  return field === 'id' ? trimmed(typed).toLowerCase() : trimmed(typed);
+}
+
 /** A form's values as they are sent. Each is a group of texts. */
 export function tidied<V extends CompanyValues>(values: V): V {
   const groups = Object.entries(values) as [string, Record<string, string>][];
-  const tidy = (field: string, typed: string): string => (field === 'domain' ? domainOf(typed) : field === 'id' ? trimmed(typed).toLowerCase() : trimmed(typed));
   return Object.fromEntries(groups.map(([name, group]) => [name, Object.fromEntries(Object.entries(group).map(([field, typed]) => [field, tidy(field, typed)]))])) as unknown as V;
 }
 
