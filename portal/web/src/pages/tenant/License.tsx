@@ -20,6 +20,7 @@ import { StatusBadge } from '../../parts/StatusBadge';
 import { TermsCard } from '../../parts/TermsCard';
 import { useSetFilters } from '../../parts/UrlFilters';
 import { Count, Money } from '../../parts/numbers';
+import { spendingText } from '../../text/costs';
 import { sizeText } from '../../text/right-size';
 import { poolText, unitsText } from '../../text/seats';
 import { tenantText as text } from '../../text/tenant';
@@ -28,6 +29,8 @@ import { LicenseUsage, useUsage } from './LicenseUsage';
 import { LingeringTable } from './LingeringTable';
 import { NamedUsers } from './NamedUsers';
 import { QueueTable } from './QueueTable';
+import { useNextUses } from './costs/data';
+import { NextPrice } from './costs/NextPrice';
 import { useCostsByLicense, useLicense, useVendorName, type License } from './data';
 import { RulesCard } from './rules/RulesCard';
 import { AskVendor } from './size/AskVendor';
@@ -173,6 +176,7 @@ function Terms({ license }: { license: License }) {
 
 function MonthCosts({ license }: { license: License }) {
   const cost = useCostsByLicense().of.get(license.license_id);
+  const next = useNextUses(license.license_id).data?.get(license.license_id);
   if (cost === undefined) return null;
   const included = license.metering?.included_uses ?? 0;
   return (
@@ -184,6 +188,7 @@ function MonthCosts({ license }: { license: License }) {
         [text.license.included, included === 0 ? undefined : text.license.includedUsed(formatCount(Math.min(included, Math.max(0, cost.overage_checkouts))), formatCount(included))],
         [text.license.overageCost, <Money key="o" amount={cost.overage_cost} currency={cost.currency} />],
         [text.license.costTotal, <Money key="t" amount={cost.total} currency={cost.currency} />],
+        [spendingText.next.title, next && <NextPrice key="p" next={next} />],
       ]}
     />
   );

@@ -24,7 +24,7 @@ import { useCosts, useLicenseOf, useLicenses, type Costs, type ProductCost } fro
 import { forecast, isMonthly, type Charged } from '../forecast';
 import { licensePath } from '../license-columns';
 import { useNextUses, type NextUse } from './data';
-import { nextUseInWords } from './next-use';
+import { NextPrice, nextUseInWords } from './NextPrice';
 
 interface Row extends ProductCost {
   vendor: string;
@@ -132,7 +132,7 @@ const columns: Column<Row>[] = [
 const runningColumns: Column<Row>[] = [
   ...columns,
   {
-    accessor: 'next', title: spendingText.next.title, number: true, wide: true, render: (r) => <Next next={r.next} />,
+    accessor: 'next', title: spendingText.next.title, number: true, wide: true, render: (r) => r.next && <NextPrice next={r.next} />,
     value: ({ next }) => (next === undefined || next.outcome === 'refused' ? null : next.outcome === 'charged' ? next.overage_per_use : 0),
   },
 ];
@@ -149,10 +149,4 @@ function Product({ row }: { row: Row }) {
       </Text>
     </>
   );
-}
-
-function Next({ next }: { next: NextUse | undefined }) {
-  if (next === undefined) return <Text span inherit c="dimmed">–</Text>;
-  const { value, hint } = nextUseInWords(next);
-  return <>{value}<Text size="xs" c="dimmed">{hint}</Text></>;
 }

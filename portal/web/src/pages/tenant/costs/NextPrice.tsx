@@ -1,3 +1,5 @@
+import { Text } from '@mantine/core';
+
 import { formatCount, formatMoney } from '../../../format';
 import { unitOf } from '../../../parts/metering';
 import { spendingText } from '../../../text/costs';
@@ -21,4 +23,9 @@ export function nextUseInWords(next: NextUse): { value: string; hint: string } {
     default:
       return { value: text.refused, hint: text.refusedWhy };
   }
+}
+
+export function NextPrice({ next }: { next: NextUse }) {
+  const { value, hint } = nextUseInWords(next);
+  return <>{value}<Text size="xs" c="dimmed">{hint}</Text></>;
 }
