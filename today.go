@@ -28,11 +28,14 @@ const (
 	TodaySeatsWanted   TodayKind = "seats_wanted"   // Count users ask for seats that others hold
 	TodayVendorWaits   TodayKind = "vendor_waits"   // a vendor waits to be accepted
 	TodayPriceRaised   TodayKind = "price_raised"   // the prices of Count licenses rise on Date
+	TodaySeatsGranted  TodayKind = "seats_granted"  // the vendor has answered a request for Wanted committed seats with Seats
+	TodaySeatsDeclined TodayKind = "seats_declined" // the vendor has declined a request for Wanted committed seats
 	TodayAlertsOpen    TodayKind = "alerts_open"    // Count alerts are open that are no item of their own
 )
 
 // What needs a vendor's people.
 const (
+	TodaySeatsRequested TodayKind = "seats_requested" // a customer asks for Wanted committed seats in place of Seats
 	TodayNotSignedUp    TodayKind = "not_signed_up"   // Count licenses wait for their customer to sign up
 	TodayNotAccepted    TodayKind = "not_accepted"    // Count licenses wait for their customer to accept the vendor
 	TodayInvoicesFailed TodayKind = "invoices_failed" // Count invoices could not be delivered
@@ -53,6 +56,7 @@ const (
 const (
 	LostDemandDays   = 7  // back, including today
 	ContractEndsDays = 30 // ahead
+	AnswerDays       = 7  // after a vendor has answered a request
 	NearlyUsed       = 80 // percent of a cap or budget
 	MaxTodayOfAKind  = 20 // items; more are only counted
 )
@@ -77,7 +81,8 @@ type TodayItem struct {
 
 	Count   int64  `json:"count,omitempty"`
 	Seats   int64  `json:"seats,omitempty"`
-	Full    bool   `json:"full,omitempty"` // no seat is free now
+	Wanted  int64  `json:"wanted,omitempty"` // committed seats, by the license's request
+	Full    bool   `json:"full,omitempty"`   // no seat is free now
 	People  int64  `json:"people,omitempty"`
 	Waiting int64  `json:"waiting,omitempty"`
 	Days    int64  `json:"days,omitempty"`

@@ -111,3 +111,24 @@ func TestTodayOfContracts(t *testing.T) {
 	require.Equal(t, []cloudlicenses.TodayKind{"contract_ends", "not_signed_up", "contract_renews"}, kindsOf(todayOf(t, vendorDo(t, vendor.key, "GET", pathToday, ""))))
 	require.Equal(t, []cloudlicenses.TodayKind{"not_accepted"}, kindsOf(todayOf(t, vendorDo(t, stranger.key, "GET", pathToday, ""))))
 }
+
+// TestTodayOfRequests: the vendor sees a request until it answers, and the customer then sees the answer.
+func TestTodayOfRequests(t *testing.T) {
+	a := newAsking(t, "/contract/end_date", `"2099-12-31"`)
+	leads := func() []cloudlicenses.TodayItem { return todayOf(t, vendorDo(t, a.vendor.key, "GET", pathToday, "")) }
+	facts := func(items []cloudlicenses.TodayItem) []any {
+		require.Len(t, items, 1)
+		return []any{string(items[0].Kind), int(items[0].Seats), int(items[0].Wanted)}
+	}
+	id := a.ask(8).wants(t, 200, "").text("request_id")
+	require.Equal(t, []any{"seats_requested", 5, 8}, facts(leads()))
+	require.Empty(t, todayOf(t, a.tenant.as(a.session, "GET", pathToday, "")))
+	a.answer("decline", id, "").wants(t, 200, "")
+	require.Empty(t, leads())
+	require.Equal(t, []any{"seats_declined", 5, 8}, facts(todayOf(t, a.tenant.as(a.session, "GET", pathToday, ""))))
+
+	a.ask(9).wants(t, 200, "")
+	vendorDo(t, a.vendor.key, "PATCH", a.at, `{"entitlement":{"commit_qty":9}}`).wants(t, 200, "")
+	require.Equal(t, []any{"seats_granted", 9, 9}, facts(todayOf(t, a.tenant.as(a.session, "GET", pathToday, ""))))
+	require.Empty(t, todayOf(t, a.tenant.as(a.tenant.newSession(a.tenant.newUser("vera", cloudlicenses.RoleViewer)), "GET", pathToday, "")))
+}

@@ -63,6 +63,14 @@ var tenantLines = map[cloudlicenses.TodayKind]weeklyLine{
 		`{{if eq .Count 1}}{{.Product}} ends{{else}}{{.Count}} licenses from {{.Vendor}} end{{end}} on {{.Date}}, without renewal`,
 		`{{if eq .Count 1}}{{.Product}} endet{{else}}{{.Count}} Lizenzen von {{.Vendor}} enden{{end}} am {{.Date}}, ohne Verlängerung`,
 	), viewLicense, toLicenses},
+	cloudlicenses.TodaySeatsGranted: {inBoth(
+		`{{.Vendor}} has answered your request: {{.Product}} now has {{some .Seats "committed seat" "committed seats"}}`,
+		`{{.Vendor}} hat Ihre Anfrage beantwortet: {{.Product}} hat jetzt {{some .Seats "festen Platz" "feste Plätze"}}`,
+	), viewLicense, toLicense},
+	cloudlicenses.TodaySeatsDeclined: {inBoth(
+		`{{.Vendor}} has declined your request for {{some .Wanted "committed seat" "committed seats"}} of {{.Product}}`,
+		`{{.Vendor}} hat Ihre Anfrage über {{some .Wanted "festen Platz" "feste Plätze"}} für {{.Product}} abgelehnt`,
+	), viewLicense, toLicense},
 	cloudlicenses.TodayAlertsOpen: {inBoth(
 		`{{some .Count "alert is" "alerts are"}} open`,
 		`{{some .Count "Warnung ist" "Warnungen sind"}} offen`,
@@ -70,6 +78,10 @@ var tenantLines = map[cloudlicenses.TodayKind]weeklyLine{
 }
 
 var vendorLines = map[cloudlicenses.TodayKind]weeklyLine{
+	cloudlicenses.TodaySeatsRequested: {inBoth(
+		`{{.Customer}} is asking for {{some .Wanted "committed seat" "committed seats"}} of {{.Product}} instead of {{.Seats}}`,
+		`{{.Customer}} bittet um {{some .Wanted "festen Platz" "feste Plätze"}} für {{.Product}} statt {{.Seats}}`,
+	), inBoth("Answer", "Beantworten"), to("/requests")},
 	cloudlicenses.TodayDemandLost: {inBoth(
 		`{{.Customer}} needs {{some .Seats "more seat" "more seats"}} of {{.Product}}: `+lostText,
 		`{{.Customer}} braucht {{some .Seats "weiteren Platz" "weitere Plätze"}} für {{.Product}}: `+germanLostText,

@@ -74,6 +74,7 @@ func (t *tenantList) addConcerns(ctx context.Context) error {
 		c := &found.Licenses[i]
 		about := item{LicenseID: c.LicenseID, Product: c.Product, VendorID: c.VendorID}
 		t.addSeats(about, c)
+		t.addAnswer(about, c)
 		if c.EndMillis != 0 && !c.Renews {
 			t.ending(about, string(c.VendorID), c.EndMillis, false)
 		}
@@ -97,6 +98,9 @@ func (t *tenantList) addConcerns(ctx context.Context) error {
 // addSeats adds the most pressing thing that there is to say about a license's seats.
 func (t *tenantList) addSeats(it item, c *license.Concern) {
 	it.Severity, it.Since, it.Seats, it.Full = cloudlicenses.SeverityWarning, timeAt(c.SinceMillis), c.Total, c.Full
+	if c.Request == license.RequestOpen && t.may(cloudlicenses.ActViewCosts) {
+		it.Wanted = c.WantedQty
+	}
 	switch {
 	case c.TurnedAway > 0 || c.Waiting > 0:
 		it.Kind, it.People, it.Waiting = cloudlicenses.TodaySeatsShort, c.TurnedAway, c.Waiting
@@ -113,6 +117,18 @@ func (t *tenantList) addSeats(it item, c *license.Concern) {
 		it.Kind, it.Severity = cloudlicenses.TodaySeatsFull, cloudlicenses.SeverityInfo
 		t.add(it, c.Total)
 	}
+}
+
+// addAnswer adds what a vendor has made of a request for seats.
+func (t *tenantList) addAnswer(it item, c *license.Concern) {
+	if c.Request == "" || c.Request == license.RequestOpen || !t.may(cloudlicenses.ActViewCosts) {
+		return
+	}
+	it.Kind, it.Severity, it.Seats, it.Wanted = cloudlicenses.TodaySeatsGranted, cloudlicenses.SeverityInfo, c.CommitQty, c.WantedQty
+	if c.Request == license.RequestDeclined {
+		it.Kind = cloudlicenses.TodaySeatsDeclined
+	}
+	t.add(it, c.RequestMillis)
 }
 
 // lostDemand adds that a license has too few seats.

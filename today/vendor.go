@@ -37,7 +37,7 @@ type vendorList struct {
 	may    May
 }
 
-// addConcerns adds lost demand and contracts that end, with one query for each group.
+// addConcerns adds requests, lost demand and contracts that end, with one query for each group.
 func (v *vendorList) addConcerns(ctx context.Context) error {
 	for _, group := range v.shard.LicenseGroups() {
 		found, err := shard.FromGroup(ctx, v.reader, group, license.QueryConcerns, &license.ListConcerns{VendorID: v.id, NowMillis: v.now.UnixMilli()})
@@ -47,7 +47,9 @@ func (v *vendorList) addConcerns(ctx context.Context) error {
 		for i := range found.Licenses {
 			c := &found.Licenses[i]
 			about := item{LicenseID: c.LicenseID, Product: c.Product, Customer: string(c.TenantID)}
-			if c.Missing > 0 {
+			if c.Request == license.RequestOpen {
+				v.addRequest(about, c)
+			} else if c.Missing > 0 {
 				v.lostDemand(about, c)
 			}
 			if c.EndMillis != 0 {
@@ -56,6 +58,13 @@ func (v *vendorList) addConcerns(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// addRequest adds a request for seats, the oldest first, with the demand that speaks for it.
+func (v *vendorList) addRequest(it item, c *license.Concern) {
+	it.Kind, it.Severity, it.Since = cloudlicenses.TodaySeatsRequested, cloudlicenses.SeverityWarning, timeAt(c.RequestMillis)
+	it.Seats, it.Wanted, it.People, it.Days = c.CommitQty, c.WantedQty, c.LostPeople, c.LostDays
+	v.add(it, -c.RequestMillis)
 }
 
 // addWaiting adds the customers whose licenses wait for them, the longest first.

@@ -3946,8 +3946,8 @@ func (z *ClientCAs) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *Concern) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 16
-	o = append(o, 0xdc, 0x0, 0x10)
+	// array header, size 20
+	o = append(o, 0xdc, 0x0, 0x14)
 	o = msgp.AppendString(o, string(z.TenantID))
 	o = msgp.AppendString(o, string(z.LicenseID))
 	o = msgp.AppendString(o, string(z.VendorID))
@@ -3964,6 +3964,10 @@ func (z *Concern) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendInt64(o, z.Missing)
 	o = msgp.AppendInt64(o, z.EndMillis)
 	o = msgp.AppendBool(o, z.Renews)
+	o = msgp.AppendString(o, string(z.Request))
+	o = msgp.AppendInt64(o, z.RequestMillis)
+	o = msgp.AppendInt64(o, z.WantedQty)
+	o = msgp.AppendInt64(o, z.CommitQty)
 	return
 }
 
@@ -3975,8 +3979,8 @@ func (z *Concern) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err)
 		return
 	}
-	if zb0001 != 16 {
-		err = msgp.ArrayError{Wanted: 16, Got: zb0001}
+	if zb0001 != 20 {
+		err = msgp.ArrayError{Wanted: 20, Got: zb0001}
 		return
 	}
 	{
@@ -4071,13 +4075,37 @@ func (z *Concern) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Renews")
 		return
 	}
+	{
+		var zb0005 string
+		zb0005, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Request")
+			return
+		}
+		z.Request = RequestStatus(zb0005)
+	}
+	z.RequestMillis, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "RequestMillis")
+		return
+	}
+	z.WantedQty, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "WantedQty")
+		return
+	}
+	z.CommitQty, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "CommitQty")
+		return
+	}
 	o = bts
 	return
 }
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Concern) Msgsize() (s int) {
-	s = 3 + msgp.StringPrefixSize + len(string(z.TenantID)) + msgp.StringPrefixSize + len(string(z.LicenseID)) + msgp.StringPrefixSize + len(string(z.VendorID)) + msgp.StringPrefixSize + len(z.Product) + msgp.Int64Size + msgp.BoolSize + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.BoolSize
+	s = 3 + msgp.StringPrefixSize + len(string(z.TenantID)) + msgp.StringPrefixSize + len(string(z.LicenseID)) + msgp.StringPrefixSize + len(string(z.VendorID)) + msgp.StringPrefixSize + len(z.Product) + msgp.Int64Size + msgp.BoolSize + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.StringPrefixSize + len(string(z.Request)) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size
 	return
 }
 

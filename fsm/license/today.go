@@ -28,7 +28,7 @@ type Concerns struct {
 	Alerts   int64    // other open alerts, but those about seats, contracts and vendors
 }
 
-// Concern is what is the matter with a license in force. Days are those of UTC.
+// Concern is what is the matter with a license. Days are those of UTC.
 //
 //msgp:tuple Concern
 type Concern struct {
@@ -53,6 +53,12 @@ type Concern struct {
 
 	EndMillis int64 // 0: the contract doesn't end soon, or another follows it
 	Renews    bool
+
+	// The request for seats, while it is open, and for the tenant also cloudlicenses.AnswerDays after its answer.
+	Request       RequestStatus
+	RequestMillis int64 // when it was made, or answered
+	WantedQty     int64
+	CommitQty     int64 // now
 }
 
 // CapUse is how much of a cap is used, in uses or, with a Currency, in its minor units.

@@ -70,7 +70,7 @@ func (c *concernScan) advance(m *Machine) (more bool, err error) {
 			continue
 		}
 		l, now := t.licenseByNumber[c.license], max(s.clock, c.NowMillis)
-		if c.license++; c.only == nil && l.VendorID != c.VendorID || !l.inForce(now) {
+		if c.license++; c.only == nil && l.VendorID != c.VendorID || l.over(now) {
 			continue
 		}
 		if err := c.look(view{s, t, m.store}, l, now); err != nil {
@@ -84,18 +84,10 @@ func (c *concernScan) advance(m *Machine) (more bool, err error) {
 // look adds a license if anything is the matter with it.
 func (c *concernScan) look(v view, l *pool, now int64) error {
 	var found license.Concern
-	if l.EndMillis != 0 && l.EndMillis-now <= cloudlicenses.ContractEndsDays*millisPerDay && !l.followed() {
-		found.EndMillis, found.Renews = l.EndMillis, l.AutoRenew
-	}
-	if err := v.lostDemand(l, now, &found); err != nil {
-		return err
-	}
-	if c.only != nil {
-		if err := v.shortage(l, now, &found); err != nil {
+	c.request(v.state.shownRequest(l), l, now, &found)
+	if l.inForce(now) {
+		if err := c.inForce(v, l, now, &found); err != nil {
 			return err
-		}
-		if l.Former.UntilMillis > now {
-			found.RaiseMillis = l.Former.UntilMillis
 		}
 	}
 	if found != (license.Concern{}) {
@@ -104,6 +96,28 @@ func (c *concernScan) look(v view, l *pool, now int64) error {
 		c.found.Licenses = append(c.found.Licenses, found)
 	}
 	return nil
+}
+
+// request fills in a request for seats that is open, or was answered lately.
+func (c *concernScan) request(r license.SeatRequest, l *pool, now int64, found *license.Concern) {
+	answered := r.Status == license.RequestGranted || r.Status == license.RequestDeclined
+	if r.Status == license.RequestOpen || answered && c.only != nil && now-r.AnsweredMillis < cloudlicenses.AnswerDays*millisPerDay {
+		found.Request, found.RequestMillis, found.WantedQty, found.CommitQty = r.Status, max(r.AskedMillis, r.AnsweredMillis), r.CommitQty, l.CommitQty
+	}
+}
+
+// inForce fills in what can be the matter with a license in force.
+func (c *concernScan) inForce(v view, l *pool, now int64, found *license.Concern) error {
+	if l.EndMillis != 0 && l.EndMillis-now <= cloudlicenses.ContractEndsDays*millisPerDay && !l.followed() {
+		found.EndMillis, found.Renews = l.EndMillis, l.AutoRenew
+	}
+	if err := v.lostDemand(l, now, found); err != nil || c.only == nil {
+		return err
+	}
+	if l.Former.UntilMillis > now {
+		found.RaiseMillis = l.Former.UntilMillis
+	}
+	return v.shortage(l, now, found)
 }
 
 // followed reports whether the vendor has another license for the product that begins after this one.

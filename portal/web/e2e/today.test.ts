@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import { axe, enter, fits, openBrowser, openPage, phone, shoot } from './browser';
 import { Cluster } from './cluster';
-import { checkout, makeLicenses } from './tenant-data';
+import { checkout, makeLicenses, ownerToken, read } from './tenant-data';
 import { asVendor } from './vendor-data';
 
 let cluster: Cluster;
@@ -62,8 +62,29 @@ test('a customer’s home says what to do, the most pressing first, and nothing 
 
   await checkout(cluster, 'zoe@mercedes.com', undefined, 'davinci-ide');
   await lines.first().getByText('3 people were turned away today').waitFor();
-  await lines.first().getByRole('link', { name: 'Release a seat' }).click();
-  await page.getByRole('heading', { name: 'DaVinci IDE', level: 1 }).waitFor();
+  await lines.first().getByRole('link', { name: 'Ask the vendor for more' }).click();
+  await page.getByRole('dialog', { name: /DaVinci IDE/ }).waitFor();
+  noErrors();
+  await context.close();
+});
+
+test('a vendor’s dashboard says who needs seats, and whose contract ends', async () => {
+  const { context, page, noErrors } = await openPage(browser);
+  await enter(page, cluster, 'vendor');
+  const lines = page.getByRole('region', { name: 'Today' }).getByRole('listitem');
+  await lines.first().getByText('Mercedes-Benz AG needs 3 more seats of DaVinci IDE').waitFor();
+  await lines.filter({ hasText: 'Mercedes-Benz AG: the contract for PREEvision ends in 10 days, without renewal' }).getByRole('link', { name: 'Renew' }).click();
+  await page.waitForURL('**/licenses/new?renew=*');
+  noErrors();
+  await context.close();
+});
+
+test('an owner turns the weekly mail off', async () => {
+  const { context, page, noErrors } = await openPage(browser);
+  await enter(page, cluster, 'tenant', '/account');
+  await page.getByText('Send me what needs attention on Monday mornings').click();
+  await page.getByText('The weekly email is off.').waitFor();
+  expect(await read(cluster, await ownerToken(cluster), '/api/v1/me')).toMatchObject({ user: { weekly_mail: false } });
   noErrors();
   await context.close();
 });

@@ -31,18 +31,26 @@ export function Today({ waiting, children }: { waiting: boolean; children: React
 function aboutSeats(item: TodayItem, allowed: May): ReturnType<Wording> {
   const product = item.product_name;
   const path = licensePath(item.license_id);
-  const holders = <Action to={path}>{allowed('release_lease') && item.full ? text.actions.release : item.full ? text.actions.holders : text.actions.license}</Action>;
+  const holders = <Action to={`/seats?q=${encodeURIComponent(product)}`}>{text.actions.holders}</Action>;
+  const release = allowed('release_lease') ? <Action to={path}>{text.actions.release}</Action> : holders;
+  const view = <Action to={path}>{text.actions.license}</Action>;
+  const ask = allowed('manage_settings') && item.wanted === 0 && <Action to={`${path}?ask=`}>{text.actions.askVendor}</Action>;
+  const asked = item.wanted > 0 ? text.asked(item.wanted) : undefined;
   switch (item.kind) {
     case 'seats_short':
-      return { text: text.seatsShort(product, item.full, item.people, item.waiting), actions: holders };
+      return { text: text.seatsShort(product, item.full, item.people, item.waiting), detail: asked, actions: <>{item.full ? release : view}{ask}</> };
     case 'seats_full':
-      return { text: text.seatsFull(product, item.seats), actions: <Action to={path}>{text.actions.holders}</Action> };
+      return { text: text.seatsFull(product, item.seats), actions: holders };
     case 'demand_lost':
-      return { text: text.youNeed(product, item.seats), detail: text.lost(item.people, item.days), actions: holders };
+      return { text: text.youNeed(product, item.seats), detail: <>{text.lost(item.people, item.days)} {asked}</>, actions: <>{ask}{view}</> };
+    case 'seats_granted':
+      return { text: text.seatsGranted(item.vendor_name, product, item.seats), actions: view };
+    case 'seats_declined':
+      return { text: text.seatsDeclined(item.vendor_name, product, item.wanted), actions: view };
     case 'overage_denied':
       return {
         text: text.overageDenied(product, item.count),
-        actions: allowed('manage_settings') ? <><Action to="/settings?tab=overage">{text.actions.allowOverage}</Action><Action to={path}>{text.actions.release}</Action></> : <Action to={path}>{text.actions.holders}</Action>,
+        actions: <>{allowed('manage_settings') && <Action to="/settings?tab=overage">{text.actions.allowOverage}</Action>}{release}</>,
       };
     case 'seats_wanted':
       return { text: text.seatsWanted(item.count), actions: <Action to="/alerts?status=open&rule=seat_wanted">{text.actions.review}</Action> };
