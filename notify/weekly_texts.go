@@ -97,7 +97,7 @@ var vendorLines = map[cloudlicenses.TodayKind]weeklyLine{
 	cloudlicenses.TodayNotSignedUp: {inBoth(
 		`{{.Customer}} has not signed up yet: {{some .Count "license is" "licenses are"}} waiting`,
 		`{{.Customer}} hat sich noch nicht registriert: {{some .Count "Lizenz wartet" "Lizenzen warten"}}`,
-	), viewLicense, toLicenses},
+	), inBoth("Invite", "Einladen"), to("/customers/waiting")},
 	cloudlicenses.TodayNotAccepted: {inBoth(
 		`{{.Customer}} has not accepted you as a vendor yet: {{some .Count "license is" "licenses are"}} waiting`,
 		`{{.Customer}} hat Sie noch nicht als Hersteller angenommen: {{some .Count "Lizenz wartet" "Lizenzen warten"}}`,

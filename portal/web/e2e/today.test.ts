@@ -82,7 +82,7 @@ test('a vendor’s dashboard says who needs seats, and whose contract ends', asy
 test('an owner turns the weekly mail off', async () => {
   const { context, page, noErrors } = await openPage(browser);
   await enter(page, cluster, 'tenant', '/account');
-  await page.getByText('Send me what needs attention on Monday mornings').click();
+  await page.getByRole('switch', { name: 'Send me what needs attention on Monday mornings' }).click();
   await page.getByText('The weekly email is off.').waitFor();
   expect(await read(cluster, await ownerToken(cluster), '/api/v1/me')).toMatchObject({ user: { weekly_mail: false } });
   noErrors();
