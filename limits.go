@@ -140,6 +140,8 @@ const (
 	// DefaultListLimit and MaxListLimit bound the page size of a list.
 	DefaultListLimit = 50
 	MaxListLimit     = 100
+	// MaxSearchLength bounds the characters that a list is searched for (422).
+	MaxSearchLength = 300
 
 	// EndedLeaseMemory is how long requests for an ended lease get 410 (or, if it was
 	// returned, the same reply again) before they get 404.

@@ -82,10 +82,13 @@ func showProof(p *license.AuditProof) auditProof {
 	return auditProof{p.Valid, p.Records, hex.EncodeToString(p.Head[:]), p.Detail}
 }
 
-// parseAuditQuery reads from, to, user, key_id, result and order. value returns a query
+// parseAuditQuery reads the filters and the order. value returns a query
 // parameter, or "" if it is missing.
 func parseAuditQuery(value func(string) string) (license.ListAudit, []body.FieldError) {
-	query := license.ListAudit{User: value("user"), KeyID: cloudlicenses.KeyID(value("key_id")), Result: value("result")}
+	query := license.ListAudit{
+		User: value("user"), KeyID: cloudlicenses.KeyID(value("key_id")), Result: value("result"), Action: value("action"),
+		ProductID: cloudlicenses.ProductID(value("product_id")), LicenseID: cloudlicenses.LicenseID(value("license_id")),
+	}
 	var invalid []body.FieldError
 	check := func(bad bool, name, detail string) {
 		if bad {
@@ -93,7 +96,9 @@ func parseAuditQuery(value func(string) string) (license.ListAudit, []body.Field
 		}
 	}
 	check(utf8.RuneCountInString(query.User) > cloudlicenses.MaxUserLength, "user", "must be at most "+strconv.Itoa(cloudlicenses.MaxUserLength)+" characters")
-	check(len(query.KeyID) > cloudlicenses.MaxIDLength, "key_id", "must be at most "+strconv.Itoa(cloudlicenses.MaxIDLength)+" bytes")
+	for _, name := range [...]string{"key_id", "action", "product_id", "license_id"} {
+		check(len(value(name)) > cloudlicenses.MaxIDLength, name, "must be at most "+strconv.Itoa(cloudlicenses.MaxIDLength)+" bytes")
+	}
 	check(len(query.Result) > cloudlicenses.MaxIDLength, "result", "must be success or the code of a refusal")
 	for _, bound := range [...]struct {
 		name string
@@ -146,6 +151,9 @@ func (c *call) serveAudit() {
 		c.refuseParameters(invalid)
 		return
 	}
+	if query.Search, ok = c.search(); !ok {
+		return
+	}
 	query.Cursor, query.Limit = o.cursor, o.limit
 	c.ctx.Response.Header.Set("Vary", "Accept")
 	if kind := c.preferred(typeCSV, typeLines); kind != "" {
@@ -159,6 +167,9 @@ func (c *call) serveAudit() {
 
 // auditPage reads one page. If it returns false, the refusal has been sent.
 func (c *call) auditPage(query *license.ListAudit, o listOptions) (*license.AuditPage, bool) {
+	if query.Search != "" {
+		return c.searchAudit(*query, o)
+	}
 	return read(c, license.QueryAudit, query, o)
 }
 

@@ -130,7 +130,11 @@ func (c *call) serveKeys() {
 	if !ok {
 		return
 	}
-	if list, ok := read(c, license.QueryKeys, &license.ListKeys{Cursor: o.cursor, Limit: o.limit}, o); ok {
+	search, ok := c.search()
+	if !ok {
+		return
+	}
+	if list, ok := read(c, license.QueryKeys, &license.ListKeys{Cursor: o.cursor, Limit: o.limit, Search: search}, o); ok {
 		c.send(fasthttp.StatusOK, newPage(list.Items, list.Next, c.server.showKey))
 	}
 }

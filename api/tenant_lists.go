@@ -207,6 +207,10 @@ func (c *call) serveLeases() {
 	if !ok {
 		return
 	}
+	search, ok := c.search()
+	if !ok {
+		return
+	}
 	args := c.ctx.QueryArgs()
 	query := &license.ListLeases{
 		Access:    c.access(),
@@ -214,6 +218,7 @@ func (c *call) serveLeases() {
 		User:      string(args.Peek("user")),
 		Cursor:    o.cursor,
 		Limit:     o.limit,
+		Search:    search,
 	}
 	page, fresh, err := shard.Read(c.context(), c.server.shard, c.tenant, license.QueryLeases, query, o.read)
 	if !c.admitted(&fresh, err, page.Layer, &page.Rate) {

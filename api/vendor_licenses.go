@@ -281,8 +281,12 @@ func (c *call) serveVendorLicenses() {
 		c.refuseQuery("status", "is no state of a license")
 		return
 	}
+	search, ok := c.search()
+	if !ok {
+		return
+	}
 	list := &directory.ListLicenses{
-		VendorID: c.vendor, TenantID: cloudlicenses.TenantID(args.Peek("tenant_id")), Status: status,
+		VendorID: c.vendor, TenantID: cloudlicenses.TenantID(args.Peek("tenant_id")), Status: status, Search: search,
 		ProductID: cloudlicenses.ProductID(args.Peek("product_id")), CRMAccount: string(args.Peek("crm_account_id")), Cursor: o.cursor, Limit: o.limit,
 	}
 	if page, ok := readDirectory(c, directory.QueryLicenses, list, o); ok {

@@ -332,7 +332,7 @@ type GetLicense struct {
 // ListLicenses queries a vendor's licenses or, if only TenantID is set, a tenant's, after
 // Cursor, ordered by id. Empty filters match everything.
 //
-//msgp:tuple ListLicenses
+//msgp:vartuple ListLicenses
 type ListLicenses struct {
 	VendorID   cloudlicenses.VendorID
 	TenantID   cloudlicenses.TenantID
@@ -341,6 +341,7 @@ type ListLicenses struct {
 	CRMAccount string
 	Cursor     string
 	Limit      int64
+	Search     string `since:"2"` // words in the ids of license and opportunity, the customer or the product
 }
 
 // LicensePage is a page of licenses; Next is empty on the last page.

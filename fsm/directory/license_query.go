@@ -5,12 +5,15 @@ import (
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/fsm"
 )
 
 const (
 	// maxScanned bounds how many records are scanned for one page of a filtered list. The page
 	// then ends early, and its cursor continues from there.
 	maxScanned = 10_000
+	// maxSearched is the same for a search for words, which takes longer for each record.
+	maxSearched = 2_000
 	// maxUntold bounds the links in an Unprovisioned.
 	maxUntold = 100
 )
@@ -49,13 +52,15 @@ func (s *state) licensePage(q *ListLicenses) *LicensePage {
 	if found {
 		from++
 	}
+	search := fsm.ParseSearch(q.Search)
 	for n, l := range of[from:] {
-		if len(page.Items) == pageSize(q.Limit) || n == maxScanned {
+		if len(page.Items) == pageSize(q.Limit) || n == maxScanned || n == maxSearched && len(search) > 0 {
 			page.Next = string(of[from+n-1].ID)
 			break
 		}
 		if (q.VendorID == "" || l.VendorID == q.VendorID) && (q.Status == "" || l.Status == q.Status) &&
-			(q.ProductID == "" || l.ProductID == q.ProductID) && (q.CRMAccount == "" || cloudlicenses.SameCRMID(l.Account(), q.CRMAccount)) {
+			(q.ProductID == "" || l.ProductID == q.ProductID) && (q.CRMAccount == "" || cloudlicenses.SameCRMID(l.Account(), q.CRMAccount)) &&
+			search.Finds(string(l.ID), l.OpportunityID, l.Company, l.Account(), string(l.TenantID), string(l.ProductID), l.ProductName) {
 			page.Items = append(page.Items, *l)
 		}
 	}

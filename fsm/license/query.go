@@ -83,13 +83,14 @@ func (p *LicensePage) Refusal() (cloudlicenses.Code, string) { return p.Code, p.
 // ListLeases lists live leases in order of lease id, after Cursor (a decimal number). A key
 // sees only its own leases.
 //
-//msgp:tuple ListLeases
+//msgp:vartuple ListLeases
 type ListLeases struct {
 	Access    Access
 	LicenseID cloudlicenses.LicenseID // empty: all
 	User      string                  // empty: all
 	Cursor    string
 	Limit     int64
+	Search    string `since:"2"` // words in the user or the hostname
 }
 
 // LeasePage is a page of leases.
@@ -109,10 +110,11 @@ func (p *LeasePage) Refusal() (cloudlicenses.Code, string) { return p.Code, p.De
 
 // ListKeys lists the tenant's keys in order of id, after Cursor.
 //
-//msgp:tuple ListKeys
+//msgp:vartuple ListKeys
 type ListKeys struct {
 	Cursor string
 	Limit  int64
+	Search string `since:"2"` // words in the id or the application's name
 }
 
 // KeyPage is a page of keys.
@@ -224,7 +226,7 @@ type OveragePage struct {
 
 // ListAudit lists audit records, oldest first unless Newest is set.
 //
-//msgp:tuple ListAudit
+//msgp:vartuple ListAudit
 type ListAudit struct {
 	FromMillis int64
 	ToMillis   int64 // 0: no upper bound
@@ -234,6 +236,13 @@ type ListAudit struct {
 	Newest     bool
 	Cursor     string
 	Limit      int64
+
+	Action    string                  `since:"2"` // or its family: "key" has "key.revoke"
+	ProductID cloudlicenses.ProductID `since:"2"`
+	LicenseID cloudlicenses.LicenseID `since:"2"`
+	Search    string                  `since:"2"` // words in the names, addresses and ids of a record
+	// MostScanned ends the page early, once so many records have been looked at; 0: the machine's own bound.
+	MostScanned int64 `since:"2"`
 }
 
 // AuditCursor returns the cursor of ListAudit that follows a record. The time is that of its block; for

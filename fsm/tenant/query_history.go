@@ -1,6 +1,7 @@
 package tenant
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
 	"fmt"
@@ -154,7 +155,8 @@ func scanAudit(ask *license.ListAudit, v view, at int64, after uint64) (*fsm.Sca
 // auditPage fills a page from a scan of blocks. Its items are appended to room, which is empty.
 func auditPage(ask *license.ListAudit, scan *fsm.Scan, after uint64, room []license.Audit) (*license.AuditPage, error) {
 	page := &license.AuditPage{Items: room}
-	limit := pageSize(ask.Limit)
+	limit, search := pageSize(ask.Limit), fsm.ParseSearch(ask.Search)
+	most := int(min(cmp.Or(ask.MostScanned, maxScanned), maxScanned))
 	scanned, full := 0, false
 	var last auditPosition // of the last record looked at
 	var at int64           // the time of the block
@@ -162,7 +164,7 @@ func auditPage(ask *license.ListAudit, scan *fsm.Scan, after uint64, room []lice
 		if after != 0 && (a.Sequence == after || a.Sequence > after == ask.Newest) {
 			return true
 		}
-		if wantsRecord(ask, a) {
+		if wantsRecord(ask, a) && findsRecord(search, a) {
 			if full = len(page.Items) == limit; full {
 				page.Next = last.cursor()
 				return false
@@ -182,7 +184,7 @@ func auditPage(ask *license.ListAudit, scan *fsm.Scan, after uint64, room []lice
 		if !ask.Newest && ask.ToMillis != 0 && block.at > ask.ToMillis {
 			return page, nil
 		}
-		if scanned >= maxScanned {
+		if scanned >= most {
 			page.Next = last.cursor()
 			return page, nil
 		}
@@ -220,7 +222,25 @@ func (p auditPosition) cursor() string {
 
 func wantsRecord(ask *license.ListAudit, a *license.Audit) bool {
 	return (ask.User == "" || a.User == ask.User) && (ask.KeyID == "" || a.KeyID == ask.KeyID) &&
-		(ask.Result == "" || a.Result == ask.Result)
+		(ask.Result == "" || a.Result == ask.Result) && (ask.Action == "" || isAction(a.Action, ask.Action)) &&
+		(ask.ProductID == "" || a.ProductID == ask.ProductID) && (ask.LicenseID == "" || a.LicenseID == ask.LicenseID)
+}
+
+// isAction reports whether an action is the wanted one, or of its family. Some name what was chosen after a space.
+func isAction(action, wanted string) bool {
+	rest, begins := strings.CutPrefix(action, wanted)
+	return begins && (rest == "" || rest[0] == '.' || rest[0] == ' ')
+}
+
+func findsRecord(search fsm.Search, a *license.Audit) bool {
+	if len(search) == 0 {
+		return true
+	}
+	lease := ""
+	if a.LeaseID != 0 {
+		lease = a.LeaseID.String()
+	}
+	return search.Finds(a.User, a.Actor, a.Hostname, a.Address, a.Fingerprint, string(a.ProductID), string(a.LicenseID), string(a.KeyID), lease)
 }
 
 func parseAuditCursor(text string) (millis int64, sequence uint64, ok bool) {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 )
 
@@ -84,7 +85,7 @@ func (q *question) leases(ask *license.ListLeases) (*license.LeasePage, error) {
 		page.Code, page.Detail = cloudlicenses.InvalidField, cloudlicenses.WhyNotACursor.In("cursor")
 		return page, nil
 	}
-	limit := pageSize(ask.Limit)
+	limit, search := pageSize(ask.Limit), fsm.ParseSearch(ask.Search)
 	for scanned, more := 0, true; more; {
 		code, err := q.read(func(v view) error {
 			var k *key
@@ -102,7 +103,7 @@ func (q *question) leases(ask *license.ListLeases) (*license.LeasePage, error) {
 			order := table.order[table.after(after):]
 			for _, slot := range order[:min(len(order), stretch)] {
 				l := slot.lease
-				if l != nil && (k == nil || l.key == k) && wantsLease(ask, l) {
+				if l != nil && (k == nil || l.key == k) && wantsLease(ask, l) && search.Finds(l.user, l.hostname) {
 					if len(page.Items) == limit {
 						page.Next = strconv.FormatUint(after, 10)
 						more = false
@@ -145,20 +146,55 @@ func parseCursor(text string) (uint64, bool) {
 
 // keys answers QueryKeys.
 func (q *question) keys(ask *license.ListKeys) (*license.KeyPage, error) {
-	page := &license.KeyPage{}
-	code, err := q.read(func(v view) error {
-		for _, k := range v.tenant.keyByNumber {
-			if string(k.ID) > ask.Cursor {
+	limit := pageSize(ask.Limit)
+	ids, code, err := q.firstKeys(ask, limit+1)
+	page := &license.KeyPage{Code: code}
+	if err != nil || code != cloudlicenses.OK {
+		return page, err
+	}
+	if len(ids) > limit {
+		ids, page.Next = ids[:limit], string(ids[limit-1])
+	}
+	page.Items = make([]license.KeyState, 0, len(ids))
+	page.Code, err = q.read(func(v view) error {
+		for _, id := range ids {
+			if k := v.tenant.keyByID[id]; k != nil {
 				page.Items = append(page.Items, k.state())
 			}
 		}
 		return nil
 	})
-	page.Code = code
-	slices.SortFunc(page.Items, func(a, b license.KeyState) int { return strings.Compare(string(a.Key.ID), string(b.Key.ID)) })
-	if limit := pageSize(ask.Limit); len(page.Items) > limit {
-		page.Items = page.Items[:limit]
-		page.Next = string(page.Items[limit-1].Key.ID)
-	}
 	return page, err
+}
+
+// firstKeys returns the n smallest ids after the cursor that the search finds, in order. The keys are not kept
+// in that order, so it goes through all of them, and holds the lock only to copy their names.
+func (q *question) firstKeys(ask *license.ListKeys, n int) (ids []cloudlicenses.KeyID, code cloudlicenses.Code, err error) {
+	type named struct {
+		id  cloudlicenses.KeyID
+		app string
+	}
+	var names []named
+	search := fsm.ParseSearch(ask.Search)
+	for from := 0; from == 0 || len(names) == stretch; from += stretch {
+		code, err = q.read(func(v view) error {
+			all := v.tenant.keyByNumber
+			names = names[:0]
+			for _, k := range all[min(from, len(all)):min(from+stretch, len(all))] {
+				names = append(names, named{k.ID, k.AppName})
+			}
+			return nil
+		})
+		if err != nil || code != cloudlicenses.OK {
+			return nil, code, err
+		}
+		for _, k := range names {
+			if string(k.id) > ask.Cursor && (len(ids) < n || k.id < ids[n-1]) && search.Finds(string(k.id), k.app) {
+				at, _ := slices.BinarySearch(ids, k.id)
+				ids = slices.Insert(ids, at, k.id)
+				ids = ids[:min(len(ids), n)]
+			}
+		}
+	}
+	return ids, code, nil
 }
