@@ -105,6 +105,7 @@ interface ListOptions<T> {
   pollWhile?: (item: T) => boolean;
   /** Or it is read again at this interval, whatever it has. */
   refetchInterval?: number;
+  staleTime?: number;
 }
 
 const pollMillis = 3000;
@@ -117,7 +118,7 @@ export const logRows = 500;
 export function useList<T>(
   key: QueryKey,
   call: (page: { cursor?: string; limit: number }, signal: AbortSignal) => Promise<Answer<Page<T>>>,
-  { limit = 100, most = wholeRows, enabled = true, pollWhile, refetchInterval }: ListOptions<T> = {},
+  { limit = 100, most = wholeRows, enabled = true, pollWhile, ...timing }: ListOptions<T> = {},
 ): List<T> {
   const { data, error, isPending, isFetching, isPlaceholderData, hasNextPage, isFetchNextPageError, fetchNextPage, refetch } = useInfiniteQuery<Page<T>, Problem, InfiniteData<Page<T>, string>, QueryKey, string>({
     queryKey: [...key, { limit }],
@@ -126,7 +127,7 @@ export function useList<T>(
     getNextPageParam: (page) => page.next_cursor || undefined,
     placeholderData: (previous, former) => (sameSubject(former?.queryKey, key) ? previous : undefined),
     enabled,
-    refetchInterval,
+    ...timing,
     ...(pollWhile && { refetchInterval: ({ state }) => (state.data?.pages.some((page) => page.items.some(pollWhile)) ? pollMillis : false) }),
   });
   // What one may no longer read is not shown either.
@@ -172,6 +173,15 @@ type Shown = 'notify' | 'self';
  */
 const replicaMillis = 1_000;
 
+/** A list of thousands takes longer to read than anybody should wait for a dialog to close. */
+const rereadMillis = 2_000;
+
+/** Reads the named queries anew after a write, and waits a while for them. */
+export async function readAnew(client: QueryClient, names: readonly string[]): Promise<void> {
+  const read = Promise.all(names.map((name) => client.invalidateQueries({ queryKey: [name] })));
+  await Promise.race([read, new Promise((resolve) => setTimeout(resolve, rereadMillis))]);
+}
+
 /** Makes a write, and once more after the user's proof of identity if the server asks for one. */
 export async function withProof<T>(call: () => Promise<Answer<T>>): Promise<T> {
   try {
@@ -208,7 +218,7 @@ export function useWrite<V, T>(
     mutationFn: (variables) => withProof(() => call(variables)),
     meta: { open },
     onSuccess: async (data, variables) => {
-      await Promise.all(stale.map((name) => client.invalidateQueries({ queryKey: [name] })));
+      await readAnew(client, stale);
       if (done !== undefined) {
         notifications.show({ message: typeof done === 'string' ? done : done(data, variables), color: 'teal' });
       }

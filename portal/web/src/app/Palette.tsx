@@ -1,13 +1,17 @@
 import '@mantine/spotlight/styles.layer.css';
 
-import { ActionIcon, Kbd, Text, UnstyledButton } from '@mantine/core';
-import { Spotlight, spotlight, type SpotlightActionData } from '@mantine/spotlight';
+import { ActionIcon, Kbd, Loader, Text, UnstyledButton } from '@mantine/core';
+import { useDebouncedValue } from '@mantine/hooks';
+import { Spotlight, spotlight } from '@mantine/spotlight';
 import { IconSearch } from '@tabler/icons-react';
+import { useQuery } from '@tanstack/react-query';
+import { useEffect, useState } from 'react';
 import { useNavigate } from 'react-router';
 
 import { may, useSession } from '../api/session';
 import { text } from '../text/common';
-import type { SiteDefinition } from './pages';
+import { findText } from '../text/find';
+import type { Found, SiteDefinition } from './pages';
 
 /** Opens the palette, for those who do not know Ctrl-K. */
 export function PaletteButton() {
@@ -15,7 +19,7 @@ export function PaletteButton() {
     <>
       <UnstyledButton visibleFrom="md" onClick={spotlight.open} className="card" px="sm" h={34} w={240} aria-keyshortcuts="Control+K" style={{ display: 'flex', alignItems: 'center', gap: 8 }}>
         <IconSearch size={15} aria-hidden />
-        <Text size="sm" c="dimmed" flex={1}>{text.shell.search}</Text>
+        <Text size="sm" c="dimmed" flex={1} truncate>{findText.search}</Text>
         <Kbd size="xs" aria-hidden>Ctrl K</Kbd>
       </UnstyledButton>
       <ActionIcon hiddenFrom="md" variant="default" size="lg" aria-label={text.shell.searchShort} onClick={spotlight.open}><IconSearch size={18} stroke={1.6} /></ActionIcon>
@@ -23,31 +27,70 @@ export function PaletteButton() {
   );
 }
 
-/** Ctrl-K: every page and quick action that the role permits. */
+const typingMillis = 150;
+const leastTyped = 2;
+const mostTyped = 300;
+
+/** Ctrl-K: the pages and quick actions that the role permits, and what the site's finder finds. */
 export function Palette({ definition }: { definition: SiteDefinition }) {
   const session = useSession().data;
   const navigate = useNavigate();
-  const pages: SpotlightActionData[] = definition.pages.flatMap(({ path, nav, permission }) =>
-    nav === undefined || !may(session, permission)
-      ? []
-      : [{ id: path, label: nav.label, leftSection: <nav.icon size={18} stroke={1.6} />, onClick: () => void navigate(`/${path}`) }],
-  );
-  const actions: SpotlightActionData[] = definition.actions
-    .filter((a) => may(session, a.permission))
-    .map((a) => ({ id: a.id, label: a.label, leftSection: <a.icon size={18} stroke={1.6} />, onClick: () => void navigate(a.to) }));
+  const [typed, setTyped] = useState('');
+  const query = typed.trim();
+  const { found, searching, error } = useFound(definition.finder, query);
+  const own: Found[] = [
+    ...definition.pages.flatMap(({ path, nav, permission }) => (nav === undefined || !may(session, permission) ? [] : [{ group: text.shell.pages, ...nav, to: `/${path}` }])),
+    ...definition.actions.filter((a) => may(session, a.permission)).map((a) => ({ group: text.shell.actions, label: a.label, icon: a.icon, to: a.to })),
+  ];
+  const all = [...own.filter(({ label }) => label.toLowerCase().includes(query.toLowerCase())), ...found];
+  // Enter opens the first result, also if it is pressed before that has come.
+  const [entered, setEntered] = useState(false);
+  const first = all[0]?.to;
+  useEffect(() => {
+    if (!entered || first === undefined) return;
+    spotlight.close();
+    void navigate(first);
+  }, [entered, first, navigate]);
+  const change = (now: string): void => {
+    setTyped(now);
+    setEntered(false);
+  };
   return (
-    <Spotlight
-      shortcut={['mod + K']}
-      tagsToIgnore={[]}
-      highlightQuery
-      scrollable
-      nothingFound={text.shell.searchEmpty}
-      attributes={{ content: { 'aria-label': text.shell.searchShort } }}
-      actions={[
-        { group: text.shell.pages, actions: pages },
-        ...(actions.length > 0 ? [{ group: text.shell.actions, actions }] : []),
-      ]}
-      searchProps={{ leftSection: <IconSearch size={18} aria-hidden />, placeholder: text.shell.search, 'aria-label': text.shell.search }}
-    />
+    <Spotlight.Root shortcut={['mod + K']} tagsToIgnore={[]} scrollable query={typed} onQueryChange={change} onSpotlightClose={() => setEntered(false)} attributes={{ content: { 'aria-label': text.shell.searchShort } }}>
+      <Spotlight.Search
+        leftSection={searching ? <Loader size={16} aria-hidden /> : <IconSearch size={18} aria-hidden />}
+        placeholder={findText.search}
+        aria-label={findText.search}
+        maxLength={mostTyped}
+        onKeyDown={(e) => e.key === 'Enter' && !e.nativeEvent.isComposing && document.querySelector('[data-action][data-selected]') === null && setEntered(true)}
+      />
+      <Spotlight.ActionsList>
+        {[...new Set(all.map((f) => f.group))].map((group) => (
+          <Spotlight.ActionsGroup key={group} label={group}>
+            {all.filter((f) => f.group === group).map((f) => (
+              <Spotlight.Action key={`${f.to} ${f.label}`} label={f.label} description={f.description} leftSection={<f.icon size={18} stroke={1.6} />} style={{ overflowWrap: 'anywhere' }} onClick={() => void navigate(f.to)} />
+            ))}
+          </Spotlight.ActionsGroup>
+        ))}
+        <div aria-live="polite">
+          {error !== null && <Spotlight.Empty>{findText.failed(error.message)}</Spotlight.Empty>}
+          {error === null && all.length === 0 && <Spotlight.Empty>{searching ? findText.searching : findText.nothing}</Spotlight.Empty>}
+        </div>
+      </Spotlight.ActionsList>
+    </Spotlight.Root>
   );
+}
+
+/** What a finder finds for the typed words. Results of earlier words are not shown: Enter would open the wrong one. */
+function useFound(finder: SiteDefinition['finder'], query: string): { found: Found[]; searching: boolean; error: Error | null } {
+  const [settled] = useDebouncedValue(query, typingMillis);
+  const searches = finder !== undefined && query.length >= leastTyped;
+  const { data, error } = useQuery({
+    queryKey: ['found', query],
+    queryFn: async ({ signal }) => (await finder?.())?.find(query, signal) ?? [],
+    enabled: searches && settled === query,
+    staleTime: 0,
+    gcTime: 0,
+  });
+  return { found: data ?? [], searching: searches && data === undefined && error === null, error };
 }

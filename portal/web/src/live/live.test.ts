@@ -21,7 +21,7 @@ test('where events keep coming, lists are read ever more seldom', () => {
   const returned = { id: '1-1', type: 'lease.returned', data: '{"license_id":"a","overage_count":0}' };
   onEvent(returned);
   vi.advanceTimersByTime(500);
-  expect(read.mock.calls).toEqual([[{ queryKey: ['leases'], refetchType: 'active' }]]);
+  expect(read.mock.calls).toMatchObject([[{ queryKey: ['leases'], refetchType: 'active' }]]);
   for (let seconds = 0; seconds < 60; seconds += 0.1) {
     onEvent(returned);
     vi.advanceTimersByTime(100);

@@ -1,4 +1,4 @@
-import { focusManager, type QueryClient } from '@tanstack/react-query';
+import { focusManager, type InfiniteData, type Query, type QueryClient } from '@tanstack/react-query';
 import { useEffect, useSyncExternalStore } from 'react';
 
 import { meKey, queryClient } from '../api/hooks';
@@ -82,8 +82,14 @@ function readAnew(name: string): void {
     pace.due = false;
     pace.read = Date.now();
     const refetchType = focusManager.isFocused() ? 'active' : 'none'; // else it is read once somebody is back
-    void queryClient.invalidateQueries(name === everything ? { refetchType } : { queryKey: [name], refetchType });
+    void queryClient.invalidateQueries(name === everything ? { refetchType } : { queryKey: [name], refetchType, predicate: isQuick });
   }, pace.wait <= 2 * firstMillis ? pace.wait : pace.wait * (0.75 + Math.random() / 2));
+}
+
+/** A long list that is being read would begin again with each event, and never end. It has an interval of its own. */
+function isQuick({ state }: Query): boolean {
+  const pages = (state.data as Partial<InfiniteData<unknown>> | undefined)?.pages?.length ?? 1;
+  return pages === 1 || state.fetchStatus === 'idle';
 }
 
 export function onEvent(event: StreamEvent): void {

@@ -17,6 +17,7 @@ import classes from './table/table.module.css';
 import { usePrinting, useView, type View } from './table/view';
 
 export type { BulkAction } from './table/bulk';
+export { buttonsColumn } from './table/Rows';
 export { currencyFact, type Column } from './table/columns';
 
 interface Props<T> {
@@ -30,6 +31,8 @@ interface Props<T> {
   name?: string;
   /** The order until the user chooses one: a column's accessor, after "-" if descending. Default: the list's own. */
   sorted?: string;
+  /** The caller has the server search for `q`, over more rows than are here. */
+  searched?: boolean;
   pageSize?: number;
   /** Filters in the URL, which the caller applies. A `Filter` is shown in the toolbar; of one shown elsewhere, give the name. */
   filters?: readonly (Filter | string)[];
@@ -49,11 +52,12 @@ const printedRows = 1_000;
 
 /** A table of the portal: sorted, searched, paged and exported in the browser, with actions on several rows. */
 export function DataTable<T extends object>(props: Props<T>) {
-  const { label, list, columns, id, empty, name, sorted, pageSize = list.pageSize ?? 25, filters = none, actions = none, bare = false, placeholder = 260, onRowClick } = props;
-  const view = useView(list.items, columns, { name, sorted, pageSize });
+  const { label, list, columns, id, empty, name, sorted, searched = false, pageSize = list.pageSize ?? 25, filters = none, actions = none, bare = false, placeholder = 260, onRowClick } = props;
+  const view = useView(list.items, columns, { name, sorted, searched, pageSize });
   const clear = useClear([view.searchParam, ...filters.map((f) => (typeof f === 'string' ? f : f.name))]);
   const selection = useSelection(id);
   const [asked, setAsked] = useState<Asked<T>>();
+  const action = actions.find((a) => a.label === asked?.label);
   const printing = usePrinting();
   // Nothing is done to a row that a search or a filter has taken out of sight.
   const selected = actions.length === 0 ? [] : view.rows.filter(selection.has);
@@ -80,13 +84,13 @@ export function DataTable<T extends object>(props: Props<T>) {
           {printing ? rows.length < view.rows.length && <Text size="xs">{text.printed(rows.length, view.rows.length)}</Text> : <Pages view={view} pageSize={pageSize} />}
           {list.more === true && !isLoading(list) && (
             <Group gap="xs" justify="space-between" className={classes['foot']}>
-              <Text size="xs" c="dimmed">{text.partial(list.items.length)}</Text>
+              <Text size="xs" c="dimmed">{(searched ? text.partialSearched : text.partial)(list.items.length)}</Text>
               {list.loadMore !== undefined && <Button size="xs" variant="default" onClick={list.loadMore}>{text.loadMore}</Button>}
             </Group>
           )}
         </Box>
       )}
-      {asked !== undefined && <BulkDialog asked={asked} nameOf={nameOf} onDone={(done) => selection.set(done, false)} onClose={() => setAsked(undefined)} />}
+      {asked !== undefined && action !== undefined && <BulkDialog action={action} asked={asked} nameOf={nameOf} onDone={(done) => selection.set(done, false)} onClose={() => setAsked(undefined)} />}
     </Stack>
   );
 }

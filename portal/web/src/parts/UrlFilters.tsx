@@ -5,6 +5,7 @@ import { useState, type ReactNode } from 'react';
 import { useSearchParams } from 'react-router';
 
 import { text } from '../text/common';
+import { collator } from './table/columns';
 
 /** One filter of a table; its name is that of the parameter in URL and API. */
 export interface Filter {
@@ -12,6 +13,13 @@ export interface Filter {
   label: string;
   kind: 'text' | 'select' | 'date' | 'month';
   options?: readonly { value: string; label: string }[];
+}
+
+/** A filter's options: the values that some rows have, in the order of their labels. */
+export function optionsOf<T>(rows: readonly T[], value: (row: T) => string, label: (row: T) => string = value): { value: string; label: string }[] {
+  const labels = new Map(rows.map((row) => [value(row), label(row)]));
+  labels.delete('');
+  return Array.from(labels, ([v, l]) => ({ value: v, label: l })).toSorted((a, b) => collator.compare(a.label, b.label));
 }
 
 const typingMillis = 200;

@@ -1,19 +1,22 @@
-import { IconAdjustmentsHorizontal, IconArmchair, IconBell, IconCoins, IconFingerprint, IconHome, IconKey, IconListSearch, IconScale, IconSettings, IconLicense, IconUserPlus, IconUsers, IconWebhook } from '@tabler/icons-react';
+import { IconAdjustmentsHorizontal, IconArmchair, IconBell, IconCoins, IconFingerprint, IconHome, IconKey, IconListSearch, IconScale, IconSettings, IconLicense, IconUserCheck, IconUserPlus, IconUsers, IconWebhook } from '@tabler/icons-react';
 
 import { logInPages } from '../app/open-pages';
 import type { SiteDefinition } from '../app/pages';
+import { leasesNav } from '../text/leases-nav';
 import { navText as nav } from '../text/tenant-nav';
 
 /** A customer's portal, on <tenant>.<domain>. */
 export const definition: SiteDefinition = {
   live: true,
   open: logInPages,
+  finder: () => import('../pages/tenant/find'),
   pages: [
     { path: 'home', permission: 'view_licenses', nav: { label: nav.home, icon: IconHome }, load: () => import('../pages/tenant/Home') },
     { path: 'seats', permission: 'view_leases', startOf: 'viewer', nav: { label: nav.seats, icon: IconArmchair }, load: () => import('../pages/tenant/seats/Products') },
     { path: 'seats/:id', permission: 'view_leases', load: () => import('../pages/tenant/seats/Holders') },
     { path: 'licenses', permission: 'view_licenses', nav: { label: nav.licenses, icon: IconLicense }, load: () => import('../pages/tenant/Licenses') },
     { path: 'licenses/:id', permission: 'view_licenses', load: () => import('../pages/tenant/License') },
+    { path: 'leases', permission: 'view_leases', nav: { label: leasesNav.leases, icon: IconUserCheck }, load: () => import('../pages/tenant/Leases') },
     { path: 'right-size', permission: 'view_costs', nav: { label: nav.rightSize, icon: IconScale }, load: () => import('../pages/tenant/size/RightSize') },
     { path: 'seat-rules', permission: 'view_leases', nav: { label: nav.rules, icon: IconAdjustmentsHorizontal }, load: () => import('../pages/tenant/rules/SeatRules') },
     { path: 'seat-rules/:id', permission: 'view_leases', load: () => import('../pages/tenant/rules/ProductRules') },

@@ -9,6 +9,7 @@ import { navText as nav } from '../text/vendors-nav';
 export const definition: SiteDefinition = {
   live: false,
   open: [...logInPages, { path: 'signup', load: () => import('../pages/vendors/SignUp') }],
+  finder: () => import('../pages/vendors/find'),
   pages: [
     { path: 'dashboard', permission: 'view_licenses', nav: { label: nav.dashboard, icon: IconLayoutDashboard }, load: () => import('../pages/vendors/Dashboard') },
     { path: 'licenses', permission: 'view_licenses', nav: { label: nav.licenses, icon: IconCertificate }, load: () => import('../pages/vendors/Licenses') },

@@ -6,7 +6,7 @@ import { useSearchParams } from 'react-router';
 import { api, type Schemas } from '../../api/client';
 import { useList } from '../../api/hooks';
 import { useMay, useSession } from '../../api/session';
-import { DataTable, type Column } from '../../parts/DataTable';
+import { DataTable, buttonsColumn, type Column } from '../../parts/DataTable';
 import { PageHeader } from '../../parts/PageHeader';
 import { Restricted } from '../../parts/Restricted';
 import { StatusBadge } from '../../parts/StatusBadge';
@@ -47,6 +47,7 @@ export default function Users() {
         list={list}
         columns={columns}
         id={(u) => u.id}
+        sorted="name"
         empty={{ title: text.users.emptyTitle, text: text.users.emptyText, action: invite }}
       />
       <InviteUser opened={manages && params.has('invite')} onClose={() => showInvite(false)} />
@@ -56,22 +57,13 @@ export default function Users() {
 
 function userColumns(own: string | undefined, manages: boolean): Column<User>[] {
   const columns: Column<User>[] = [
-    { accessor: 'name', title: text.users.name, render: (u) => <Person user={u} own={u.id === own} /> },
-    { accessor: 'role', title: text.users.role, render: (u) => text.roles[u.role].name },
-    { accessor: 'status', title: text.users.status, wide: true, render: (u) => <StatusBadge status={u.status} /> },
-    { accessor: 'totp', title: text.users.factor, wide: true, render: (u) => <StatusBadge status={u.totp ? 'on' : 'off'} mood={u.totp ? 'good' : 'quiet'} label={u.totp ? text.users.factorOn : text.users.factorOff} /> },
-    { accessor: 'last_login_at', title: text.users.lastLogin, wide: true, render: (u) => <When at={u.last_login_at} /> },
+    { accessor: 'name', title: text.users.name, also: [{ title: text.users.email, value: (u) => u.email }], render: (u) => <Person user={u} own={u.id === own} /> },
+    { accessor: 'role', title: text.users.role, value: (u) => text.roles[u.role].name },
+    { accessor: 'status', title: text.users.status, wide: true, value: (u) => text.status[u.status], render: (u) => <StatusBadge status={u.status} /> },
+    { accessor: 'totp', title: text.users.factor, wide: true, value: (u) => (u.totp ? text.users.factorOn : text.users.factorOff), render: (u) => <StatusBadge status={u.totp ? 'on' : 'off'} mood={u.totp ? 'good' : 'quiet'} label={u.totp ? text.users.factorOn : text.users.factorOff} /> },
+    { accessor: 'last_login_at', title: text.users.lastLogin, date: true, wide: true, render: (u) => <When at={u.last_login_at} /> },
   ];
-  if (manages) {
-    columns.push({
-      accessor: 'actions',
-      title: <span className="visually-hidden">{text.table.actions}</span>,
-      width: 60,
-      textAlign: 'right',
-      render: (u) => <UserActions user={u} own={u.id === own} />,
-    });
-  }
-  return columns;
+  return manages ? [...columns, buttonsColumn((u) => <UserActions user={u} own={u.id === own} />, 60)] : columns;
 }
 
 function Person({ user, own }: { user: User; own: boolean }) {

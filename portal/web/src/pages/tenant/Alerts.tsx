@@ -8,18 +8,18 @@ import { useMay } from '../../api/session';
 import { formatCount } from '../../format';
 import { Clip } from '../../parts/Clip';
 import { ConfirmByName } from '../../parts/ConfirmByName';
-import { DataTable, type Column } from '../../parts/DataTable';
+import { DataTable, buttonsColumn, type BulkAction, type Column } from '../../parts/DataTable';
 import { Notice } from '../../parts/Notice';
 import { PageHeader } from '../../parts/PageHeader';
 import { StatusBadge } from '../../parts/StatusBadge';
-import { UrlFilters, useFilters, useSetFilters, type Filter } from '../../parts/UrlFilters';
+import { useFilters, useSetFilters, type Filter } from '../../parts/UrlFilters';
 import { When } from '../../parts/When';
-import { text as shared } from '../../text/common';
+import { listsText } from '../../text/lists';
 import { tenantText } from '../../text/tenant';
 import { alertsText as text } from '../../text/tenant-security';
 import { AskingVendors } from './AskingVendors';
 import { Release } from './LeaseTable';
-import { useAllKeys } from './data';
+import { useKeyNames } from './key-names';
 
 type Alert = Schemas['Alert'];
 
@@ -29,6 +29,14 @@ const moods = { open: 'bad', acknowledged: 'warn', resolved: 'good' } as const;
 /** A request ends by itself, seconds after its decision. */
 const waits = (a: Alert): boolean => a.asked_by !== null && a.status !== 'resolved';
 
+const acknowledgeAlert = (a: Alert) => api.POST('/api/v1/alerts/{id}/acknowledge', { params: { path: { id: a.id } } });
+const resolveAlert = (a: Alert) => api.POST('/api/v1/alerts/{id}/resolve', { params: { path: { id: a.id } } });
+
+const handlings: BulkAction<Alert>[] = [
+  { ...listsText.alerts.acknowledge, label: text.acknowledge, applies: (a) => a.status === 'open', run: acknowledgeAlert, stale: ['alerts'] },
+  { ...listsText.alerts.resolve, label: text.resolve, applies: (a) => a.status !== 'resolved', run: resolveAlert, stale: ['alerts'] },
+];
+
 /** The tenant's alerts. With ?revoke=KEY or ?release=LEASE, as messages have them, it asks at once whether to do so. */
 export default function Alerts() {
   const manages = useMay('manage_alerts');
@@ -36,13 +44,9 @@ export default function Alerts() {
   const { revoke } = useFilters(['revoke']);
   const set = useFilters(names);
   const setFilters = useSetFilters();
-  const keys = useAllKeys();
+  const { keyName } = useKeyNames();
   const query = set as { status?: Alert['status']; rule?: Alert['rule'] };
   const list = useList<Alert>(['alerts', query], (page, signal) => api.GET('/api/v1/alerts', { params: { query: { ...query, ...page } }, signal }), { pollWhile: waits });
-  const keyName = useMemo(() => {
-    const apps = new Map((keys.data ?? []).map((k) => [k.key_id, k.app_name] as const));
-    return (id: string): string => apps.get(id) || id;
-  }, [keys.data]);
   const [asked, setAsked] = useState<string>();
   const key = asked ?? revoke;
   const close = (): void => {
@@ -59,8 +63,7 @@ export default function Alerts() {
       <PageHeader title={text.title} description={text.description} />
       <AskingVendors />
       <ReleaseAsked />
-      <UrlFilters filters={filters} />
-      <DataTable<Alert> label={text.title} list={list} columns={columns} id={(a) => a.id} filters={names} empty={{ title: text.emptyTitle, text: text.emptyText }} />
+      <DataTable<Alert> label={text.title} list={list} columns={columns} id={(a) => a.id} filters={filters} actions={manages ? handlings : []} empty={{ title: text.emptyTitle, text: text.emptyText }} />
       {revokes && key !== undefined && <Revoke id={key} name={keyName(key)} onClose={close} />}
     </>
   );
@@ -81,24 +84,17 @@ function ReleaseAsked() {
 
 function alertColumns(keyName: (id: string) => string, manages: boolean, revoke: ((key: string) => void) | undefined): Column<Alert>[] {
   const columns: Column<Alert>[] = [
-    { accessor: 'rule', title: text.alert, render: (a) => <><Text size="sm" fw={500}>{text.rules[a.rule]}</Text><Text size="xs" c="dimmed" className="mono">{a.id}</Text></> },
-    { accessor: 'about', title: text.about, wide: true, render: (a) => <About alert={a} keyName={keyName} /> },
-    { accessor: 'status', title: text.status, render: (a) => <><StatusBadge status={a.status} mood={moods[a.status]} label={text.statuses[a.status]} />{a.handled_by !== null && <Clip size="xs" c="dimmed" maw={168}>{text.by(a.handled_by)}</Clip>}</> },
-    { accessor: 'count', title: text.count, number: true, wide: true, render: (a) => formatCount(a.count) },
-    { accessor: 'last_at', title: text.last, number: true, wide: true, render: (a) => <When at={a.last_at} /> },
+    { accessor: 'rule', title: text.alert, value: (a) => text.rules[a.rule], also: [{ title: listsText.id, value: (a) => a.id }], render: (a) => <><Text size="sm" fw={500}>{text.rules[a.rule]}</Text><Text size="xs" c="dimmed" className="mono">{a.id}</Text></> },
+    { accessor: 'about', title: text.about, wide: true, value: (a) => about(a, keyName), render: (a) => <Text size="sm" maw={360} style={{ overflowWrap: 'anywhere' }}>{about(a, keyName)}</Text> },
+    { accessor: 'status', title: text.status, value: (a) => text.statuses[a.status], also: [{ title: listsText.handledBy, value: (a) => a.handled_by }], render: (a) => <><StatusBadge status={a.status} mood={moods[a.status]} label={text.statuses[a.status]} />{a.handled_by !== null && <Clip size="xs" c="dimmed" maw={168}>{text.by(a.handled_by)}</Clip>}</> },
+    { accessor: 'count', title: text.count, number: true, wide: true },
+    { accessor: 'first_at', title: listsText.firstSeen, number: true, date: true, optional: true, render: (a) => <When at={a.first_at} /> },
+    { accessor: 'last_at', title: text.last, number: true, date: true, wide: true, render: (a) => <When at={a.last_at} /> },
   ];
-  if (manages) {
-    columns.push({
-      accessor: 'actions',
-      title: <span className="visually-hidden">{shared.table.actions}</span>,
-      textAlign: 'right',
-      render: (a) => <Actions alert={a} keyName={keyName} revoke={revoke} />,
-    });
-  }
-  return columns;
+  return manages ? [...columns, buttonsColumn((a) => <Actions alert={a} keyName={keyName} revoke={revoke} />)] : columns;
 }
 
-function About({ alert: a, keyName }: { alert: Alert; keyName: (id: string) => string }) {
+function about(a: Alert, keyName: (id: string) => string): string {
   const fresh = (member: Alert['new'][number], value: string): string => (a.new.includes(member) ? text.isNew(value) : value);
   const facts = [
     a.api_key_id === null ? '' : keyName(a.api_key_id),
@@ -112,13 +108,12 @@ function About({ alert: a, keyName }: { alert: Alert; keyName: (id: string) => s
     a.rule === 'overage' ? text.percent(formatCount(a.value)) : '',
     a.rule === 'license_ends' ? text.days(formatCount(a.value)) : '',
   ];
-  return <Text size="sm" maw={360} style={{ overflowWrap: 'anywhere' }}>{facts.filter((fact) => fact !== '').join(' · ')}</Text>;
+  return facts.filter((fact) => fact !== '').join(' · ');
 }
 
 function Actions({ alert: a, keyName, revoke }: { alert: Alert; keyName: (id: string) => string; revoke: ((key: string) => void) | undefined }) {
-  const path = { params: { path: { id: a.id } } };
-  const acknowledge = useWrite(() => api.POST('/api/v1/alerts/{id}/acknowledge', path), { stale: ['alerts'], done: text.acknowledged });
-  const resolve = useWrite(() => api.POST('/api/v1/alerts/{id}/resolve', path), { stale: ['alerts'], done: text.resolved });
+  const acknowledge = useWrite(() => acknowledgeAlert(a), { stale: ['alerts'], done: text.acknowledged });
+  const resolve = useWrite(() => resolveAlert(a), { stale: ['alerts'], done: text.resolved });
   const ofKey = a.rule === 'new_source' || a.rule === 'unusual_rate' || a.rule === 'off_hours';
   const key = a.api_key_id;
   const setFilters = useSetFilters();

@@ -1,4 +1,4 @@
-import { Button, Drawer, Text, TextInput, UnstyledButton } from '@mantine/core';
+import { Button, Drawer, Group, Text, TextInput, UnstyledButton } from '@mantine/core';
 import { IconDownload } from '@tabler/icons-react';
 import { useMemo, useState } from 'react';
 
@@ -13,17 +13,18 @@ import { ExcelButton } from '../../parts/ExcelButton';
 import { Facts } from '../../parts/Facts';
 import { PageHeader } from '../../parts/PageHeader';
 import { StatusBadge } from '../../parts/StatusBadge';
-import { UrlFilters, useFilters, useSetFilters, type Filter } from '../../parts/UrlFilters';
+import { optionsOf, useFilters, useSetFilters, type Filter } from '../../parts/UrlFilters';
 import { When, useNow } from '../../parts/When';
 import { activityText } from '../../text/activity';
 import { auditText as text } from '../../text/tenant';
-import { nameOfAction, nameOfResult } from './audit-names';
+import { actionOptions, nameOfAction, nameOfResult } from './audit-names';
 import { AuditChain } from './AuditChain';
-import { useAllKeys } from './data';
+import { useLicenses } from './data';
+import { useKeyNames } from './key-names';
 
 type Entry = Schemas['Audit'];
 
-const names = ['from', 'to', 'user', 'key_id', 'result'] as const;
+const names = ['from', 'to', 'q', 'user', 'action', 'product_id', 'key_id', 'result'] as const;
 // Any code can stand in the URL.
 const results = ['success', ...Object.keys(activityText.reasons)];
 
@@ -32,21 +33,20 @@ export default function Audit() {
   const set = useFilters(names);
   const [opened, setOpened] = useState<Entry>();
   const [more, setMore] = useState(false);
-  const keys = useAllKeys();
+  const { keyName, keyOptions } = useKeyNames();
+  const licenses = useLicenses().data?.items;
   const query = useMemo(() => toQuery(set), [set]);
   const list = useList<Entry>(['audit', query], (page, signal) => api.GET('/api/v1/audit', { params: { query: { ...query, ...page, order: 'desc' } }, signal }) as Promise<Answer<Page<Entry>>>, { most: logRows });
-  const keyName = useMemo(() => {
-    const apps = new Map((keys.data ?? []).map((k) => [k.key_id, k.app_name] as const));
-    return (id: string): string => apps.get(id) ?? id;
-  }, [keys.data]);
   const download = async () => {
     const answer = await api.GET('/api/v1/audit', { params: { query }, headers: { Accept: 'text/csv' }, parseAs: 'blob' });
     setMore(answer.response.headers.has('Link'));
     return answer;
   };
   const filters: Filter[] = [
-    { name: 'user', label: text.userFilter, kind: 'text' },
-    { name: 'key_id', label: text.key, kind: 'select', options: (keys.data ?? []).map((k) => ({ value: k.key_id, label: k.app_name || k.key_id })) },
+    ...(set.user === undefined ? [] : [{ name: 'user', label: text.user, kind: 'select' } as const]),
+    { name: 'action', label: text.action, kind: 'select', options: actionOptions },
+    { name: 'product_id', label: text.product, kind: 'select', options: optionsOf(licenses ?? [], (l) => l.product_id, (l) => l.product_name || l.product_id) },
+    { name: 'key_id', label: text.key, kind: 'select', options: keyOptions },
     { name: 'result', label: text.result, kind: 'select', options: results.map((r) => ({ value: r, label: nameOfResult(r) })) },
   ];
   return (
@@ -63,13 +63,15 @@ export default function Audit() {
         }
       />
       {more && <Text size="sm" c="var(--portal-warn)" mb="sm">{text.downloadPart(formatCount(text.csvRecords))}</Text>}
-      <UrlFilters filters={filters} also={['from', 'to']}><Times /></UrlFilters>
+      <Times />
       <DataTable<Entry>
         label={text.title}
         list={list}
         columns={useMemo(() => auditColumns(keyName, setOpened), [keyName])}
         id={(e) => String(e.sequence)}
-        filters={names}
+        searched
+        pageSize={50}
+        filters={[...filters, 'from', 'to']}
         empty={{ title: text.emptyTitle, text: text.emptyText }}
         onRowClick={setOpened}
       />
@@ -106,14 +108,14 @@ function Times() {
   const since = (at: number): void => set({ from: new Date(at).toISOString(), to: null });
   const midnight = new Date(now).setHours(0, 0, 0, 0);
   return (
-    <>
+    <Group gap="xs" mb="sm" align="flex-end" className="no-print">
       <TextInput size="sm" w={200} type="datetime-local" label={text.from} value={toLocal(from)} onChange={(e) => put('from')(e.currentTarget.value)} />
       <TextInput size="sm" w={200} type="datetime-local" label={text.to} value={toLocal(to)} onChange={(e) => put('to')(e.currentTarget.value)} />
       <Button.Group>
         <Button size="sm" variant="default" onClick={() => since(now - hourMillis)}>{text.ranges.hour}</Button>
         <Button size="sm" variant="default" onClick={() => since(midnight)}>{text.ranges.day}</Button>
       </Button.Group>
-    </>
+    </Group>
   );
 }
 
@@ -123,20 +125,23 @@ function Result({ result }: { result: string }) {
 
 function auditColumns(keyName: (id: string) => string, open: (entry: Entry) => void): Column<Entry>[] {
   return [
-    { accessor: 'timestamp', title: text.time, render: (e) => <When at={e.timestamp} /> },
-    { accessor: 'action', title: text.action, render: (e) => <Action entry={e} open={open} /> },
-    { accessor: 'result', title: text.result, wide: true, render: (e) => <Result result={e.result} /> },
-    { accessor: 'user', title: text.user, wide: true, render: (e) => <Clip maw={200}>{e.user || e.actor}</Clip> },
+    { accessor: 'timestamp', title: text.time, date: true, render: (e) => <When at={e.timestamp} /> },
+    { accessor: 'action', title: text.action, value: (e) => nameOfAction(e.action), render: (e) => <Action entry={e} open={open} /> },
+    { accessor: 'result', title: text.result, wide: true, value: (e) => nameOfResult(e.result), render: (e) => <Result result={e.result} /> },
+    { accessor: 'user', title: text.user, wide: true, value: (e) => e.user || e.actor, render: (e) => <Clip maw={200}>{e.user || e.actor}</Clip> },
     { accessor: 'product', title: text.product, wide: true, render: (e) => <Clip maw={176}>{e.product}</Clip> },
-    { accessor: 'api_key_id', title: text.key, wide: true, render: (e) => <Clip maw={120}>{keyName(e.api_key_id)}</Clip> },
-    { accessor: 'ip_address', title: text.where, wide: true, render: (e) => <Where entry={e} /> },
+    { accessor: 'api_key_id', title: text.key, wide: true, value: (e) => keyName(e.api_key_id), render: (e) => <Clip maw={120}>{keyName(e.api_key_id)}</Clip> },
+    { accessor: 'ip_address', title: text.where, wide: true, value: (e) => e.hostname || e.ip_address, also: [{ title: text.address, value: (e) => e.ip_address }], render: (e) => <Where entry={e} /> },
+    { accessor: 'license_id', title: text.license, optional: true },
+    { accessor: 'count', title: text.seats, number: true, optional: true, value: (e) => e.count || null },
+    { accessor: 'sequence', title: text.sequence, number: true, optional: true },
   ];
 }
 
 function Action({ entry, open }: { entry: Entry; open: (entry: Entry) => void }) {
   return (
     <>
-      <UnstyledButton fz="sm" fw={500} style={{ whiteSpace: 'nowrap' }} title={entry.action} onClick={(event) => { event.stopPropagation(); open(entry); }}>{nameOfAction(entry.action)}</UnstyledButton>
+      <UnstyledButton className="print-text" fz="sm" fw={500} style={{ whiteSpace: 'nowrap' }} title={entry.action} onClick={(event) => { event.stopPropagation(); open(entry); }}>{nameOfAction(entry.action)}</UnstyledButton>
       <Text size="xs" component="div" hiddenFrom="sm"><Result result={entry.result} /></Text>
       <Clip size="xs" c="dimmed" hiddenFrom="sm" maw={200}>{entry.user || entry.actor}</Clip>
     </>

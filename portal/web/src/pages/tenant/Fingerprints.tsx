@@ -7,14 +7,15 @@ import type { Answer } from '../../api/problem';
 import { useMay } from '../../api/session';
 import { Clip } from '../../parts/Clip';
 import { ConfirmByName } from '../../parts/ConfirmByName';
-import { DataTable, type Column } from '../../parts/DataTable';
+import { DataTable, buttonsColumn, type BulkAction, type Column } from '../../parts/DataTable';
 import { PageHeader } from '../../parts/PageHeader';
 import { StatusBadge } from '../../parts/StatusBadge';
-import { UrlFilters, useFilters, type Filter } from '../../parts/UrlFilters';
+import { useFilters, type Filter } from '../../parts/UrlFilters';
 import { When } from '../../parts/When';
-import { text as shared } from '../../text/common';
+import { listsText } from '../../text/lists';
 import { fingerprintsText as text } from '../../text/tenant-security';
-import { useAllKeys, useSettings, type Settings } from './data';
+import { useSettings, type Settings } from './data';
+import { useKeyNames } from './key-names';
 
 type Fingerprint = Schemas['Fingerprint'];
 type Mode = Schemas['FingerprintMode'];
@@ -28,29 +29,34 @@ function nameOf(f: Fingerprint): string {
   return f.name || (f.fingerprint === null ? text.none : f.hostname || f.fingerprint);
 }
 
+function send(f: Fingerprint, decision: Decision, name: string) {
+  const request = { params: { path: { id: f.id } }, body: { name } };
+  return decision === 'allow' ? api.POST('/api/v1/fingerprints/{id}/allow', request) : api.POST('/api/v1/fingerprints/{id}/block', request);
+}
+
+const decisions: BulkAction<Fingerprint>[] = [
+  { ...listsText.fingerprints.allow, label: text.allow, applies: (f) => f.status !== 'allowed', run: (f) => send(f, 'allow', f.name), stale: ['fingerprints'] },
+  { ...listsText.fingerprints.block, label: text.block, applies: (f) => f.status !== 'blocked', run: (f) => send(f, 'block', f.name), stale: ['fingerprints'], danger: true },
+];
+
 /** The application fingerprints that have been used, and what is allowed or blocked. */
 export default function Fingerprints() {
   const manages = useMay('manage_fingerprints');
   const set = useFilters(names);
-  const keys = useAllKeys();
+  const { keyName, keyOptions } = useKeyNames();
   const [asked, setAsked] = useState<{ of: Fingerprint; decision: Decision }>();
   const query = set as { status?: Fingerprint['status']; key_id?: string };
   const list = useList<Fingerprint>(['fingerprints', query], (page, signal) => api.GET('/api/v1/fingerprints', { params: { query: { ...query, ...page } }, signal }));
-  const keyName = useMemo(() => {
-    const apps = new Map((keys.data ?? []).map((k) => [k.key_id, k.app_name] as const));
-    return (id: string): string => apps.get(id) || id;
-  }, [keys.data]);
   const columns = useMemo(() => fingerprintColumns(keyName, manages ? (of, decision) => setAsked({ of, decision }) : undefined), [keyName, manages]);
   const filters: Filter[] = [
     { name: 'status', label: text.status, kind: 'select', options: (['waiting', 'allowed', 'blocked'] as const).map((s) => ({ value: s, label: text.statuses[s] })) },
-    { name: 'key_id', label: text.key, kind: 'select', options: (keys.data ?? []).map((k) => ({ value: k.key_id, label: k.app_name || k.key_id })) },
+    { name: 'key_id', label: text.key, kind: 'select', options: keyOptions },
   ];
   return (
     <>
       <PageHeader title={text.title} description={text.description} />
       <Rule />
-      <UrlFilters filters={filters} />
-      <DataTable<Fingerprint> label={text.title} list={list} columns={columns} id={(f) => f.id} filters={names} empty={{ title: text.emptyTitle, text: text.emptyText }} />
+      <DataTable<Fingerprint> label={text.title} list={list} columns={columns} id={(f) => f.id} filters={filters} actions={manages ? decisions : []} empty={{ title: text.emptyTitle, text: text.emptyText }} />
       {asked !== undefined && <Decide {...asked} onClose={() => setAsked(undefined)} />}
     </>
   );
@@ -92,27 +98,24 @@ function Rule() {
 }
 
 function fingerprintColumns(keyName: (id: string) => string, decide: ((of: Fingerprint, decision: Decision) => void) | undefined): Column<Fingerprint>[] {
+  const uses = (f: Fingerprint): string[] => f.uses.map((u) => `${keyName(u.api_key_id)} · ${u.product_id}`);
+  const program = (f: Fingerprint): string => (f.release === null ? text.unregistered : text.genuine(f.release));
   const columns: Column<Fingerprint>[] = [
-    { accessor: 'fingerprint', title: text.fingerprint, render: (f) => <Which of={f} /> },
-    { accessor: 'status', title: text.status, render: (f) => <StatusBadge status={f.status} mood={moods[f.status]} label={text.statuses[f.status]} /> },
-    { accessor: 'genuine', title: text.program, wide: true, render: (f) => (f.release === null ? <Text size="sm" c="dimmed">{text.unregistered}</Text> : text.genuine(f.release)) },
-    { accessor: 'uses', title: text.key, wide: true, render: (f) => f.uses.map((u) => <Clip key={`${u.api_key_id} ${u.product_id}`} maw={240}>{`${keyName(u.api_key_id)} · ${u.product_id}`}</Clip>) },
-    { accessor: 'last_seen_at', title: text.lastSeen, number: true, wide: true, render: (f) => <When at={f.last_seen_at} /> },
+    { accessor: 'fingerprint', title: text.fingerprint, value: nameOf, also: [{ title: listsText.id, value: (f) => f.fingerprint }], render: (f) => <Which of={f} /> },
+    { accessor: 'hostname', title: text.host, optional: true },
+    { accessor: 'status', title: text.status, value: (f) => text.statuses[f.status], render: (f) => <StatusBadge status={f.status} mood={moods[f.status]} label={text.statuses[f.status]} /> },
+    { accessor: 'genuine', title: text.program, wide: true, value: program, render: (f) => <Text size="sm" c={f.release === null ? 'dimmed' : undefined}>{program(f)}</Text> },
+    { accessor: 'uses', title: text.key, wide: true, value: (f) => uses(f).join(', '), render: (f) => uses(f).map((use, i) => <Clip key={i} maw={240}>{use}</Clip>) },
+    { accessor: 'first_seen_at', title: listsText.firstSeen, number: true, date: true, optional: true, render: (f) => <When at={f.first_seen_at} /> },
+    { accessor: 'last_seen_at', title: text.lastSeen, number: true, date: true, wide: true, render: (f) => <When at={f.last_seen_at} /> },
   ];
-  if (decide !== undefined) {
-    columns.push({
-      accessor: 'actions',
-      title: <span className="visually-hidden">{shared.table.actions}</span>,
-      textAlign: 'right',
-      render: (f) => (
-        <Group gap="xs" justify="flex-end">
-          {f.status !== 'allowed' && <Button size="compact-sm" variant="default" aria-label={text.allowOf(nameOf(f))} onClick={() => decide(f, 'allow')}>{text.allow}</Button>}
-          {f.status !== 'blocked' && <Button size="compact-sm" variant="default" aria-label={text.blockOf(nameOf(f))} onClick={() => decide(f, 'block')}>{text.block}</Button>}
-        </Group>
-      ),
-    });
-  }
-  return columns;
+  if (decide === undefined) return columns;
+  return [...columns, buttonsColumn((f) => (
+    <Group gap="xs" justify="flex-end">
+      {f.status !== 'allowed' && <Button size="compact-sm" variant="default" aria-label={text.allowOf(nameOf(f))} onClick={() => decide(f, 'allow')}>{text.allow}</Button>}
+      {f.status !== 'blocked' && <Button size="compact-sm" variant="default" aria-label={text.blockOf(nameOf(f))} onClick={() => decide(f, 'block')}>{text.block}</Button>}
+    </Group>
+  ))];
 }
 
 function Which({ of: f }: { of: Fingerprint }) {
@@ -128,10 +131,7 @@ function Decide({ of: f, decision, onClose }: { of: Fingerprint; decision: Decis
   const [name, setName] = useState(f.name);
   const shown = nameOf(f);
   const decide = useWrite(
-    () => {
-      const request = { params: { path: { id: f.id } }, body: { name: name.trim() } };
-      return decision === 'allow' ? api.POST('/api/v1/fingerprints/{id}/allow', request) : api.POST('/api/v1/fingerprints/{id}/block', request);
-    },
+    () => send(f, decision, name.trim()),
     { stale: ['fingerprints'], done: decision === 'allow' ? text.allowed(shown) : text.blocked(shown), failed: 'self', onSuccess: onClose },
   );
   const about = decision === 'allow' ? text.allowText : text.blockText;

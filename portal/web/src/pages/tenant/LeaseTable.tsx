@@ -1,58 +1,81 @@
 import { Button, Group, Stack, Text, Title } from '@mantine/core';
-import { useMemo, useState } from 'react';
+import { useMemo, useState, type ReactNode } from 'react';
 
 import { api, type Schemas } from '../../api/client';
-import { useList, useWrite } from '../../api/hooks';
+import { useWrite } from '../../api/hooks';
 import { useMay } from '../../api/session';
 import { formatCount } from '../../format';
 import { Clip } from '../../parts/Clip';
 import { ConfirmByName } from '../../parts/ConfirmByName';
-import { DataTable, type Column } from '../../parts/DataTable';
+import { DataTable, buttonsColumn, type BulkAction, type Column } from '../../parts/DataTable';
 import { StatusBadge } from '../../parts/StatusBadge';
 import { When } from '../../parts/When';
-import { Count } from '../../parts/numbers';
+import { useSearchedList } from '../../parts/table/searched';
 import { text as shared } from '../../text/common';
-import { tenantText as text } from '../../text/tenant';
+import { listsText } from '../../text/lists';
+import { auditText, tenantText as text } from '../../text/tenant';
 import type { License } from './data';
 
-type Lease = Schemas['Lease'];
+export type Lease = Schemas['Lease'];
 
-// A lease becomes idle, or is borrowed for longer, without an event.
-const leasesMillis = 30_000;
+/** A lease becomes idle, or is borrowed for longer, without an event. */
+export const leasesMillis = 30_000;
+
+export const leaseId = (lease: Lease): string => lease.lease_id;
 
 /** The live leases of a license; anybody can ask for one, and those who may end it can. */
 export function LeaseTable({ license }: { license: License }) {
-  const releases = useMay('release_lease');
-  const [asked, setAsked] = useState<Lease>();
-  const list = useList<Lease>(['leases', license.license_id], (page, signal) => api.GET('/api/v1/leases', { params: { query: { license_id: license.license_id, ...page } }, signal }), { limit: 10, refetchInterval: leasesMillis });
-  const columns = useMemo(() => leaseColumns(releases ? setAsked : undefined), [releases]);
+  const list = useSearchedList<Lease>(['leases', license.license_id], (page, signal) => api.GET('/api/v1/leases', { params: { query: { license_id: license.license_id, ...page } }, signal }), leaseId, { refetchInterval: leasesMillis });
+  const { columns, actions, dialog } = useLeaseParts(() => license.product_name || license.product_id);
   return (
     <Stack gap="xs" component="section" aria-label={text.license.holders}>
       <Title order={2}>{text.license.holders}</Title>
-      <DataTable<Lease> label={text.license.holders} list={list} columns={columns} id={(l) => l.lease_id} empty={{ title: text.license.holdersEmpty, text: text.license.holdersEmptyText }} />
-      <Release lease={asked} product={license.product_name || license.product_id} onClose={() => setAsked(undefined)} />
+      <DataTable<Lease> label={text.license.holders} list={list} columns={columns} id={leaseId} pageSize={10} actions={actions} empty={{ title: text.license.holdersEmpty, text: text.license.holdersEmptyText }} />
+      {dialog}
     </Stack>
   );
 }
 
+const stale = ['leases', 'license', 'licenses', 'alerts'];
+
+const releaseAll: BulkAction<Lease> = {
+  ...listsText.leases,
+  label: text.license.release,
+  applies: (l) => l.borrowed !== true,
+  run: (l) => api.POST('/api/v1/leases/{id}/release', { params: { path: { id: l.lease_id } } }),
+  stale,
+  danger: true,
+};
+
+/** What tables of leases have in common, as far as the role allows it. */
+export function useLeaseParts(productOf: (lease: Lease) => string): { columns: Column<Lease>[]; actions: BulkAction<Lease>[]; dialog: ReactNode } {
+  const releases = useMay('release_lease');
+  const [asked, setAsked] = useState<Lease>();
+  return {
+    columns: useMemo(() => leaseColumns(releases ? setAsked : undefined), [releases]),
+    actions: releases ? [releaseAll] : [],
+    dialog: asked && <Release lease={asked} product={productOf(asked)} onClose={() => setAsked(undefined)} />,
+  };
+}
+
 function leaseColumns(release: ((lease: Lease) => void) | undefined): Column<Lease>[] {
+  const also = [{ title: auditText.host, value: (l: Lease) => l.hostname }, { title: listsText.project, value: (l: Lease) => l.project }];
   return [
-    { accessor: 'user', title: text.license.userAtHost, render: (l) => <Holder lease={l} /> },
-    { accessor: 'type', title: text.license.type, wide: true, render: (l) => <><LeaseType lease={l} /><Marks lease={l} /></> },
-    { accessor: 'count', title: text.license.count, number: true, wide: true, render: (l) => <Count value={l.count} /> },
-    { accessor: 'issued_at', title: text.license.since, number: true, wide: true, render: (l) => <Times lease={l} /> },
-    {
-      accessor: 'actions',
-      title: <span className="visually-hidden">{shared.table.actions}</span>,
-      textAlign: 'right',
-      width: 116, // one button above the other: the names need the room
-      render: (l) => (
-        <Group gap={4} justify="flex-end">
-          <AskBack lease={l} />
-          {release !== undefined && l.borrowed !== true && <Button size="compact-xs" variant="default" aria-label={text.license.releaseOf(l.user)} onClick={() => release(l)}>{text.license.release}</Button>}
-        </Group>
-      ),
-    },
+    { accessor: 'user', title: text.license.userAtHost, also, render: (l) => <Holder lease={l} /> },
+    { accessor: 'hostname', title: auditText.host, optional: true },
+    { accessor: 'project', title: listsText.project, optional: true },
+    { accessor: 'type', title: text.license.type, wide: true, value: (l) => (l.borrowed === true ? text.license.borrowed : shared.status[l.type]), render: (l) => <><LeaseType lease={l} /><Marks lease={l} /></> },
+    { accessor: 'count', title: text.license.count, number: true, wide: true },
+    { accessor: 'issued_at', title: text.license.since, number: true, date: true, wide: true, render: (l) => <Times lease={l} /> },
+    { accessor: 'expires_at', title: text.license.expires, number: true, date: true, optional: true, render: (l) => <When at={l.expires_at} /> },
+    { accessor: 'idle_since', title: text.license.idle, number: true, date: true, optional: true, render: (l) => <When at={l.idle_since} never="–" /> },
+    { accessor: 'lease_id', title: listsText.id, optional: true },
+    buttonsColumn((l) => (
+      <Group gap={4} justify="flex-end">
+        <AskBack lease={l} />
+        {release !== undefined && l.borrowed !== true && <Button size="compact-xs" variant="default" aria-label={text.license.releaseOf(l.user)} onClick={() => release(l)}>{text.license.release}</Button>}
+      </Group>
+    )),
   ];
 }
 
@@ -103,7 +126,7 @@ function Holder({ lease }: { lease: Lease }) {
 /** Asks whether to end a lease. */
 export function Release({ lease, product, why, onClose }: { lease: Pick<Lease, 'lease_id' | 'user' | 'hostname'> | undefined; product: string; why?: string; onClose: () => void }) {
   const release = useWrite((id: string) => api.POST('/api/v1/leases/{id}/release', { params: { path: { id } } }), {
-    stale: ['leases', 'license', 'licenses', 'alerts'],
+    stale,
     done: text.license.released(lease?.user ?? ''),
     failed: 'self',
     onSuccess: onClose,

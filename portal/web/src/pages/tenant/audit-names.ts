@@ -1,5 +1,6 @@
 import { formatSentence } from '../../format';
 import { activityText } from '../../text/activity';
+import { listsText } from '../../text/lists';
 import { auditText as text } from '../../text/tenant';
 import { alertsText as alerts } from '../../text/tenant-security';
 
@@ -15,6 +16,15 @@ export function nameOfAction(action: string): string {
   if (name === undefined) return action;
   return chosen === undefined ? name : `${name}: ${chosen}`;
 }
+
+// What vendors do is in their own logs.
+const ofVendors = /^(product|invoice|customer)\.|^license\.(generate|provision|amend|suspend|resume|revoke)$/;
+
+/** What a customer's log can be filtered by: families of actions, then each one. */
+export const actionOptions = [
+  ...Object.entries(listsText.families),
+  ...Object.keys(text.actions).filter((code) => !ofVendors.test(code) && !(code in listsText.families)).map((code) => [code, nameOfAction(code)] as const),
+].map(([value, label]) => ({ value, label }));
 
 /** A result in words: success, or why not. */
 export function nameOfResult(result: string): string {

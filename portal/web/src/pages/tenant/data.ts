@@ -1,4 +1,4 @@
-import { useQuery, type UseQueryResult } from '@tanstack/react-query';
+import { queryOptions, useQuery, type UseQueryResult } from '@tanstack/react-query';
 import { useMemo } from 'react';
 
 import { api, type Schemas } from '../../api/client';
@@ -22,10 +22,10 @@ export type Key = Schemas['Key'];
 export type LimitedKey = Schemas['LimitedKey'];
 
 const pageLimit = 100;
-const mostLicenses = 2_000;
+const mostLicenses = 10_000;
 const mostKeys = 1_000;
 
-/** All licenses of the tenant; `more` where there are more than 2,000. */
+/** All licenses of the tenant; `more` where there are more than 10,000. */
 export interface AllLicenses {
   items: License[];
   more: boolean;
@@ -34,12 +34,14 @@ export interface AllLicenses {
 // Pools move by events; a license that is new or amended has none.
 const licensesMillis = 30_000;
 
+export const allLicenses = queryOptions<AllLicenses, Problem>({
+  queryKey: ['licenses', 'all'],
+  queryFn: ({ signal }) => walk((cursor) => api.GET('/api/v1/licenses', { params: { query: { limit: pageLimit, cursor } }, signal }) as Promise<Answer<Page<License>>>, { enough: mostLicenses, mostPages: mostLicenses / pageLimit }),
+  refetchInterval: licensesMillis,
+});
+
 export function useLicenses(): UseQueryResult<AllLicenses, Problem> {
-  return useQuery<AllLicenses, Problem>({
-    queryKey: ['licenses', 'all'],
-    queryFn: ({ signal }) => walk((cursor) => api.GET('/api/v1/licenses', { params: { query: { limit: pageLimit, cursor } }, signal }) as Promise<Answer<Page<License>>>, { enough: mostLicenses }),
-    refetchInterval: licensesMillis,
-  });
+  return useQuery(allLicenses);
 }
 
 export function useLicense(id: string): UseQueryResult<License, Problem> {

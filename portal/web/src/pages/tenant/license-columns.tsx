@@ -5,10 +5,12 @@ import { Link } from 'react-router';
 import { useMay } from '../../api/session';
 import { formatDay } from '../../format';
 import { Clip } from '../../parts/Clip';
-import type { Column } from '../../parts/DataTable';
+import { currencyFact, type Column } from '../../parts/DataTable';
 import { PoolUse } from '../../parts/PoolBar';
 import { StatusBadge } from '../../parts/StatusBadge';
 import { Money } from '../../parts/numbers';
+import { text as shared } from '../../text/common';
+import { listsText } from '../../text/lists';
 import { tenantText as text } from '../../text/tenant';
 import { useCostsByLicense, useVendorName, type License } from './data';
 
@@ -22,19 +24,30 @@ export function useLicenseColumns(catalog: boolean): Column<License>[] {
   const { of: costs } = useCostsByLicense();
   const seesCosts = useMay('view_costs');
   return useMemo(() => {
+    const vendor = { title: text.licenses.vendor, value: (l: License) => vendorName(l.vendor_id) };
+    const seats = { title: text.licenses.seats, value: (l: License) => l.total_licenses };
     const columns: Column<License>[] = [
-      { accessor: 'product_name', title: text.licenses.product, render: (l) => <Product license={l} status={!catalog} vendor={vendorName(l.vendor_id)} /> },
+      {
+        accessor: 'product_name', title: text.licenses.product, value: (l) => l.product_name || l.product_id, also: [vendor, { title: listsText.licenseId, value: (l) => l.license_id }],
+        render: (l) => <Product license={l} status={!catalog} vendor={vendorName(l.vendor_id)} />,
+      },
+      { accessor: 'vendor', ...vendor, optional: true },
+      { accessor: 'product_id', title: text.license.product, optional: true },
+      { accessor: 'vendor_id', title: listsText.vendorId, optional: true },
+      { accessor: 'status', title: text.licenses.status, wide: true, optional: !catalog, value: (l) => shared.status[l.status], render: (l) => <StatusBadge status={l.status} /> },
+      { accessor: 'in_use', title: text.licenses.inUse, number: true, also: [seats], render: (l) => <PoolUse pool={l} /> },
+      { accessor: 'seats', ...seats, number: true, optional: true },
+      { accessor: 'commit_qty', title: text.license.commit, number: true, optional: true },
     ];
-    if (catalog) columns.push({ accessor: 'status', title: text.licenses.status, wide: true, render: (l) => <StatusBadge status={l.status} /> });
-    columns.push({ accessor: 'in_use', title: text.licenses.inUse, number: true, render: (l) => <PoolUse pool={l} /> });
     if (seesCosts) {
-      const cost = (l: License) => costs.get(l.license_id);
-      columns.push(
-        { accessor: 'overage', title: text.licenses.overageMonth, number: true, wide: true, render: (l) => <Money amount={cost(l)?.overage_cost ?? null} currency={cost(l)?.currency ?? null} /> },
-        { accessor: 'cost', title: text.licenses.cost, number: true, wide: !catalog ? undefined : true, render: (l) => <Money amount={cost(l)?.total ?? null} currency={cost(l)?.currency ?? null} /> },
-      );
+      const amount = (accessor: string, title: string, of: 'overage_cost' | 'total', wide: boolean): Column<License> => {
+        const value = (l: License) => costs.get(l.license_id)?.[of] ?? null;
+        const currency = (l: License) => costs.get(l.license_id)?.currency ?? null;
+        return { accessor, title, number: true, wide, value, also: [currencyFact(currency)], render: (l) => <Money amount={value(l)} currency={currency(l)} /> };
+      };
+      columns.push(amount('overage', text.licenses.overageMonth, 'overage_cost', true), amount('cost', text.licenses.cost, 'total', catalog));
     }
-    if (catalog) columns.push({ accessor: 'end_date', title: text.licenses.until, number: true, wide: true, render: (l) => (l.end_date === null ? <Text span inherit c="dimmed">{text.licenses.openEnd}</Text> : <Text span inherit style={{ whiteSpace: 'nowrap' }}>{formatDay(l.end_date)}</Text>) });
+    if (catalog) columns.push({ accessor: 'end_date', title: text.licenses.until, number: true, date: true, wide: true, render: (l) => (l.end_date === null ? <Text span inherit c="dimmed">{text.licenses.openEnd}</Text> : <Text span inherit style={{ whiteSpace: 'nowrap' }}>{formatDay(l.end_date)}</Text>) });
     return columns;
   }, [catalog, costs, seesCosts, vendorName]);
 }

@@ -7,14 +7,16 @@ import { api, type Schemas } from '../../api/client';
 import { useList, useWrite } from '../../api/hooks';
 import { useMay } from '../../api/session';
 import { ConfirmByName } from '../../parts/ConfirmByName';
-import { DataTable, type Column } from '../../parts/DataTable';
+import { DataTable, type BulkAction, type Column } from '../../parts/DataTable';
 import { PageHeader } from '../../parts/PageHeader';
 import { Restricted } from '../../parts/Restricted';
 import { SecretOnce } from '../../parts/SecretOnce';
 import { Snippet } from '../../parts/Snippet';
 import { StatusBadge } from '../../parts/StatusBadge';
+import { useSetFilters } from '../../parts/UrlFilters';
 import { When } from '../../parts/When';
 import { text as shared } from '../../text/common';
+import { listsText } from '../../text/lists';
 import { settingsText } from '../../text/vendors-settings';
 import { GenerateKey, RotateKey } from './KeyForms';
 
@@ -25,21 +27,25 @@ type Secret = { title: string; secret: string; metricsOnly: boolean };
 
 const forMetrics = (key: Key): boolean => key.scopes.includes('metrics:read');
 
+const revokeKey = (key: Key) => api.POST('/api/v1/keys/{id}/revoke', { params: { path: { id: key.key_id } }, body: { release_leases: false } });
+const revokeAll: BulkAction<Key> = { ...listsText.keys, label: text.revoke, applies: (k) => k.status !== 'revoked', run: revokeKey, stale: ['keys'], danger: true, typed: true };
+
 /** The vendor's API keys: generate, rotate with an overlap, revoke. */
 export default function Keys() {
   const manages = useMay('manage_keys');
-  const [params, setParams] = useSearchParams();
+  const [params] = useSearchParams();
+  const setFilters = useSetFilters();
   const [asked, setAsked] = useState<Asked>();
   const [secret, setSecret] = useState<Secret>();
   const list = useList<Key>(['keys'], (query, signal) => api.GET('/api/v1/keys', { params: { query }, signal }));
   const columns = useMemo(() => (manages ? [...facts, actions(setAsked)] : facts), [manages]);
-  const showForm = (shown: boolean): void => setParams(shown ? { new: '1' } : {}, { replace: true });
+  const showForm = (shown: boolean): void => setFilters({ new: shown ? '1' : null });
   const close = (): void => setAsked(undefined);
   const generate = <Restricted to="manage_keys"><Button leftSection={<IconPlus size={16} />} onClick={() => showForm(true)}>{text.generate}</Button></Restricted>;
   return (
     <>
       <PageHeader title={text.title} description={text.description} actions={generate} />
-      <DataTable<Key> label={text.title} list={list} columns={columns} id={(k) => k.key_id} empty={{ title: text.emptyTitle, text: text.emptyText, action: generate }} />
+      <DataTable<Key> label={text.title} list={list} columns={columns} id={(k) => k.key_id} sorted="-created_at" actions={manages ? [revokeAll] : []} empty={{ title: text.emptyTitle, text: text.emptyText, action: generate }} />
       <GenerateKey opened={manages && params.has('new')} onClose={() => showForm(false)} onSecret={(s, metricsOnly) => { showForm(false); setSecret({ title: text.generated, secret: s, metricsOnly }); }} />
       {asked?.what === 'rotate' && <RotateKey apiKey={asked.key} onClose={close} onSecret={(s) => { close(); setSecret({ title: text.rotated, secret: s, metricsOnly: forMetrics(asked.key) }); }} />}
       {asked?.what === 'revoke' && <Revoke apiKey={asked.key} onClose={close} />}
@@ -52,12 +58,12 @@ export default function Keys() {
 }
 
 const facts: readonly Column<Key>[] = [
-  { accessor: 'app_name', title: text.name, render: (k) => <><Text size="sm" fw={500}>{k.app_name}</Text>{forMetrics(k) && <Text size="xs" c="dimmed">{text.metricsOnly}</Text>}<Text size="xs" c="dimmed" className="mono" visibleFrom="sm">{k.key_id}</Text></> },
-  { accessor: 'status', title: text.status, render: (k) => <StatusBadge status={k.status} label={text.statuses[k.status]} /> },
-  { accessor: 'last_used_at', title: text.used, render: (k) => <When at={k.last_used_at} /> },
-  { accessor: 'created_at', title: text.created, wide: true, render: (k) => <When at={k.created_at} /> },
-  { accessor: 'expires_at', title: text.expires, wide: true, render: (k) => <When at={k.expires_at} never={text.never} /> },
-  { accessor: 'previous_valid_until', title: text.previous, wide: true, render: (k) => <When at={k.previous_valid_until} never="–" /> },
+  { accessor: 'app_name', title: text.name, also: [{ title: listsText.id, value: (k) => k.key_id }], render: (k) => <><Text size="sm" fw={500}>{k.app_name}</Text>{forMetrics(k) && <Text size="xs" c="dimmed">{text.metricsOnly}</Text>}<Text size="xs" c="dimmed" className="mono" visibleFrom="sm">{k.key_id}</Text></> },
+  { accessor: 'status', title: text.status, value: (k) => text.statuses[k.status], render: (k) => <StatusBadge status={k.status} label={text.statuses[k.status]} /> },
+  { accessor: 'last_used_at', title: text.used, date: true, render: (k) => <When at={k.last_used_at} /> },
+  { accessor: 'created_at', title: text.created, date: true, wide: true, render: (k) => <When at={k.created_at} /> },
+  { accessor: 'expires_at', title: text.expires, date: true, wide: true, render: (k) => <When at={k.expires_at} never={text.never} /> },
+  { accessor: 'previous_valid_until', title: text.previous, date: true, wide: true, render: (k) => <When at={k.previous_valid_until} never="–" /> },
 ];
 
 function actions(onAsk: (asked: Asked) => void): Column<Key> {
@@ -82,7 +88,7 @@ function actions(onAsk: (asked: Asked) => void): Column<Key> {
 }
 
 function Revoke({ apiKey, onClose }: { apiKey: Key; onClose: () => void }) {
-  const revoke = useWrite(() => api.POST('/api/v1/keys/{id}/revoke', { params: { path: { id: apiKey.key_id } }, body: { release_leases: false } }), {
+  const revoke = useWrite(() => revokeKey(apiKey), {
     stale: ['keys'], done: text.revoked(apiKey.app_name), failed: 'self', onSuccess: onClose,
   });
   return (

@@ -1,66 +1,60 @@
 import { Button } from '@mantine/core';
 import { IconPlus } from '@tabler/icons-react';
+import { useMemo } from 'react';
 import { Link, useNavigate } from 'react-router';
 
-import { DataTable } from '../../parts/DataTable';
+import { api } from '../../api/client';
+import type { Page } from '../../api/hooks';
+import type { Answer } from '../../api/problem';
+import { useMay } from '../../api/session';
+import { DataTable, type BulkAction } from '../../parts/DataTable';
 import { PageHeader } from '../../parts/PageHeader';
-import { Restricted } from '../../parts/Restricted';
-import { UrlFilters, useFilters, useSetFilters } from '../../parts/UrlFilters';
+import { optionsOf, useFilters, type Filter } from '../../parts/UrlFilters';
+import { useSearchedList } from '../../parts/table/searched';
 import { text as shared } from '../../text/common';
+import { listsText } from '../../text/lists';
 import { vendorText as text } from '../../text/vendors';
-import { CustomerSelect } from './CustomerSelect';
-import { licenseStatuses, useLicenses, useProducts, type License, type LicenseStatus } from './data';
+import { licenseStatuses, type License } from './data';
 import { allColumns, licensePath } from './license-columns';
 
-const filters = ['status', 'crm_account_id', 'product_id'] as const;
+const names = ['status', 'crm_account_id', 'product_id'] as const;
 
-function statusOf(name: string | undefined): LicenseStatus | undefined {
-  return licenseStatuses.find((s) => s === name);
-}
+const licenseId = (l: License): string => l.license_id;
+const pathOf = (l: License) => ({ params: { path: { id: l.license_id } } });
+const stale = ['licenses', 'overview'];
+
+const actions: BulkAction<License>[] = [
+  { ...listsText.licenses.suspend, label: text.license.suspend, applies: (l) => l.status === 'provisioned', run: (l) => api.POST('/api/v1/licenses/{id}/suspend', pathOf(l)), stale, danger: true, typed: true },
+  { ...listsText.licenses.resume, label: text.license.resume, applies: (l) => l.status === 'suspended', run: (l) => api.POST('/api/v1/licenses/{id}/resume', pathOf(l)), stale },
+];
 
 /** All licenses of the vendor. */
 export default function Licenses() {
-  const set = useFilters(filters);
-  const list = useLicenses({ ...set, status: statusOf(set.status) });
+  const set = useFilters(names);
+  const filter = { ...set, status: licenseStatuses.find((s) => s === set.status) };
+  const list = useSearchedList(['licenses', filter], (page, signal) => api.GET('/api/v1/licenses', { params: { query: { ...filter, ...page } }, signal }) as Promise<Answer<Page<License>>>, licenseId);
   const navigate = useNavigate();
-  const generate = (
-    <Restricted to="manage_licenses">
-      <Button component={Link} to="/licenses/new" leftSection={<IconPlus size={16} />}>{text.generate.action}</Button>
-    </Restricted>
-  );
+  const manages = useMay('manage_licenses');
+  const filters = useMemo((): Filter[] => [
+    { name: 'status', label: text.licenses.status, kind: 'select', options: licenseStatuses.map((s) => ({ value: s, label: shared.status[s] ?? s })) },
+    { name: 'product_id', label: text.licenses.product, kind: 'select', options: optionsOf(list.items, (l) => l.product.id, (l) => l.product.name) },
+    { name: 'crm_account_id', label: text.licenses.customer, kind: 'select', options: optionsOf(list.items, (l) => l.customer.crm_account_id, (l) => l.customer.name) },
+  ], [list.items]);
+  const generate = manages && <Button component={Link} to="/licenses/new" leftSection={<IconPlus size={16} />}>{text.generate.action}</Button>;
   return (
     <>
       <PageHeader title={text.licenses.title} description={text.licenses.description} actions={generate} />
-      <LicenseFilters shown={list.items} />
       <DataTable<License>
         label={text.licenses.title}
         list={list}
         columns={allColumns}
-        id={(l) => l.license_id}
+        id={licenseId}
         filters={filters}
+        actions={manages ? actions : []}
+        nameOf={(l) => `${l.product.name}, ${l.customer.name} (${l.license_id})`}
         empty={{ title: text.licenses.emptyTitle, text: text.licenses.emptyText, action: generate }}
         onRowClick={(l) => void navigate(licensePath(l.license_id))}
       />
     </>
-  );
-}
-
-// Products are those of the catalog, and others that licenses have.
-function LicenseFilters({ shown }: { shown: readonly License[] }) {
-  const { crm_account_id: crm, product_id: product } = useFilters(filters);
-  const setFilters = useSetFilters();
-  const products = new Map((useProducts().data?.items ?? []).map((p) => [p.product_id, p.name] as const));
-  for (const l of shown) products.set(l.product.id, l.product.name);
-  if (product !== undefined && !products.has(product)) products.set(product, product);
-  return (
-    <UrlFilters
-      also={['crm_account_id']}
-      filters={[
-        { name: 'status', label: text.licenses.status, kind: 'select', options: licenseStatuses.map((s) => ({ value: s, label: shared.status[s] ?? s })) },
-        { name: 'product_id', label: text.licenses.product, kind: 'select', options: [...products].map(([value, label]) => ({ value, label })) },
-      ]}
-    >
-      <CustomerSelect w={260} value={crm ?? null} onChange={(value) => setFilters({ crm_account_id: value })} />
-    </UrlFilters>
   );
 }

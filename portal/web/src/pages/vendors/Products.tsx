@@ -6,12 +6,13 @@ import { api } from '../../api/client';
 import { useList, useWrite } from '../../api/hooks';
 import { useMay } from '../../api/session';
 import { Clip } from '../../parts/Clip';
-import { DataTable, type Column } from '../../parts/DataTable';
+import { DataTable, buttonsColumn, type Column } from '../../parts/DataTable';
 import { FormProblem } from '../../parts/form';
 import { PageHeader } from '../../parts/PageHeader';
 import { StatusBadge } from '../../parts/StatusBadge';
 import { When } from '../../parts/When';
 import { text as shared } from '../../text/common';
+import { listsText } from '../../text/lists';
 import { settingsText } from '../../text/vendors-settings';
 import type { Product } from './data';
 
@@ -29,7 +30,7 @@ export default function Products() {
   return (
     <>
       <PageHeader title={text.title} description={text.description} actions={add} />
-      <DataTable<Product> label={text.title} list={list} columns={columns} id={(p) => p.product_id} empty={{ title: text.emptyTitle, text: text.emptyText, action: add }} />
+      <DataTable<Product> label={text.title} list={list} columns={columns} id={(p) => p.product_id} sorted="name" empty={{ title: text.emptyTitle, text: text.emptyText, action: add }} />
       <Modal opened={edited !== undefined} onClose={close} title={edited === 'new' || edited === undefined ? text.addTitle : text.editTitle(edited.name)}>
         {edited !== undefined && <ProductForm product={edited === 'new' ? undefined : edited} onClose={close} />}
       </Modal>
@@ -38,21 +39,15 @@ export default function Products() {
 }
 
 const facts: readonly Column<Product>[] = [
-  { accessor: 'name', title: text.name, render: (p) => <><Text size="sm" fw={500} style={{ overflowWrap: 'anywhere' }}>{p.name}</Text><Clip fz="xs" c="dimmed" className="mono" maw={{ base: 184, sm: 320 }}>{p.product_id}</Clip></> },
+  { accessor: 'name', title: text.name, also: [{ title: listsText.productId, value: (p) => p.product_id }], render: (p) => <><Text size="sm" fw={500} style={{ overflowWrap: 'anywhere' }}>{p.name}</Text><Clip fz="xs" c="dimmed" className="mono" maw={{ base: 184, sm: 320 }}>{p.product_id}</Clip></> },
   { accessor: 'version', title: text.version, wide: true, render: (p) => p.version || <Text span inherit c="dimmed">{text.any}</Text> },
   { accessor: 'min_lib_version', title: text.lib, wide: true, render: (p) => p.min_lib_version || <Text span inherit c="dimmed">{text.any}</Text> },
-  { accessor: 'archived', title: text.status, render: (p) => <StatusBadge status={p.archived ? 'archived' : 'sold'} mood={p.archived ? 'quiet' : 'good'} label={p.archived ? text.archived : text.sold} /> },
-  { accessor: 'updated_at', title: text.updated, wide: true, render: (p) => <When at={p.updated_at} /> },
+  { accessor: 'archived', title: text.status, value: (p) => (p.archived ? text.archived : text.sold), render: (p) => <StatusBadge status={p.archived ? 'archived' : 'sold'} mood={p.archived ? 'quiet' : 'good'} label={p.archived ? text.archived : text.sold} /> },
+  { accessor: 'updated_at', title: text.updated, date: true, wide: true, render: (p) => <When at={p.updated_at} /> },
 ];
 
 function edit(onEdit: (p: Product) => void): Column<Product> {
-  return {
-    accessor: 'actions',
-    title: <span className="visually-hidden">{shared.table.actions}</span>,
-    width: 60,
-    textAlign: 'right',
-    render: (p) => <ActionIcon variant="subtle" color="gray" c="dimmed" aria-label={`${text.edit}: ${p.name}`} onClick={() => onEdit(p)}><IconPencil size={18} /></ActionIcon>,
-  };
+  return buttonsColumn((p) => <ActionIcon variant="subtle" color="gray" c="dimmed" aria-label={`${text.edit}: ${p.name}`} onClick={() => onEdit(p)}><IconPencil size={18} /></ActionIcon>, 60);
 }
 
 function ProductForm({ product, onClose }: { product: Product | undefined; onClose: () => void }) {

@@ -3,11 +3,14 @@ import { Link } from 'react-router';
 
 import { formatCount, formatDay } from '../../format';
 import { Clip } from '../../parts/Clip';
-import type { Column } from '../../parts/DataTable';
+import { currencyFact, type Column } from '../../parts/DataTable';
 import { formatUses, unitOf } from '../../parts/metering';
 import { Money } from '../../parts/numbers';
 import { PoolUse } from '../../parts/PoolBar';
 import { StatusBadge } from '../../parts/StatusBadge';
+import { text as shared } from '../../text/common';
+import { listsText } from '../../text/lists';
+import { tableText } from '../../text/table';
 import { vendorText as text } from '../../text/vendors';
 import type { License } from './data';
 
@@ -18,9 +21,14 @@ export function licensePath(id: string): string {
 /** A name may be one long word. */
 const breaks = { overflowWrap: 'anywhere' } as const;
 
+const productName = { title: text.licenses.product, value: (l: License) => l.product.name };
+const seats = { title: listsText.seats, value: (l: License) => l.entitlement.total_licenses };
+const currency = currencyFact((l: License) => l.entitlement.pricing.currency);
+
 const customer: Column<License> = {
   accessor: 'customer',
   title: text.licenses.customer,
+  value: (l) => l.customer.name,
   render: (l) => (
     <>
       <Anchor component={Link} to={licensePath(l.license_id)} fw={500} size="sm" c="var(--mantine-color-text)" style={breaks}>{l.customer.name}</Anchor>
@@ -28,28 +36,44 @@ const customer: Column<License> = {
     </>
   ),
 };
-const id: Column<License> = {
-  accessor: 'license_id',
-  title: text.licenses.id,
-  render: (l) => <Named license={l} />,
+const id: Column<License> = { accessor: 'license_id', title: text.licenses.id, also: [productName], render: (l) => <Named license={l} /> };
+const product: Column<License> = { accessor: 'product', ...productName, wide: true, render: (l) => <Text span inherit style={breaks}>{l.product.name}</Text> };
+const use: Column<License> = { accessor: 'pool', title: text.licenses.use, number: true, value: (l) => l.pool?.in_use, also: [seats], render: (l) => <Seats license={l} /> };
+const overage: Column<License> = {
+  accessor: 'this_month', title: text.licenses.overage, number: true, wide: true, value: (l) => l.this_month?.overage_cost, also: [currency], render: (l) => <Overage license={l} />,
 };
-const product: Column<License> = { accessor: 'product', title: text.licenses.product, wide: true, render: (l) => <Text span inherit style={breaks}>{l.product.name}</Text> };
-const use: Column<License> = { accessor: 'pool', title: text.licenses.use, number: true, render: (l) => <Seats license={l} /> };
-const overage: Column<License> = { accessor: 'this_month', title: text.licenses.overage, number: true, wide: true, render: (l) => <Overage license={l} /> };
-const status: Column<License> = { accessor: 'status', title: text.licenses.status, wide: true, render: (l) => <StatusBadge status={l.status} /> };
+const status: Column<License> = { accessor: 'status', title: text.licenses.status, wide: true, value: (l) => shared.status[l.status], render: (l) => <StatusBadge status={l.status} /> };
 const until: Column<License> = {
-  accessor: 'contract',
+  accessor: 'until',
   title: text.licenses.until,
   wide: true,
+  date: true,
+  value: (l) => l.contract.end_date,
   render: (l) => (l.contract.end_date === null ? <Text span inherit c="dimmed">{text.licenses.openEnd}</Text> : <Text span inherit className="num" style={{ whiteSpace: 'nowrap' }}>{formatDay(l.contract.end_date)}</Text>),
 };
+const opportunity: Column<License> = { accessor: 'crm_opportunity_id', title: text.license.opportunity, wide: true, render: (l) => <Clip className="mono" maw={160}>{l.crm_opportunity_id}</Clip> };
+
+const details: readonly Column<License>[] = [
+  { accessor: 'start', title: text.generate.start, optional: true, date: true, value: (l) => l.contract.start_date, render: (l) => l.contract.start_date && formatDay(l.contract.start_date) },
+  { accessor: 'renews', title: text.license.renew, optional: true, value: (l) => (l.contract.auto_renew ? tableText.yes : tableText.no) },
+  { accessor: 'commit', title: listsText.committed, optional: true, number: true, value: (l) => l.entitlement.commit_qty },
+  {
+    accessor: 'fee', title: listsText.commitFee, optional: true, number: true, value: (l) => l.entitlement.pricing.commit_fee_monthly, also: [currency],
+    render: ({ entitlement: { pricing } }) => <Money amount={pricing.commit_fee_monthly} currency={pricing.currency} />,
+  },
+  { accessor: 'product_id', title: listsText.productId, optional: true, value: (l) => l.product.id },
+  { accessor: 'crm_account_id', title: text.license.crm, optional: true, value: (l) => l.customer.crm_account_id },
+  { accessor: 'tenant_id', title: listsText.tenantId, optional: true, value: (l) => l.customer.tenant_id },
+];
 
 /** Licenses as the dashboard has them. */
 export const activeColumns: readonly Column<License>[] = [customer, product, use, overage];
 /** Licenses with everything that tells one from another. */
-export const allColumns: readonly Column<License>[] = [id, { ...customer, wide: true, render: (l) => <Clip maw={240}>{l.customer.name}</Clip> }, status, use, overage, until];
+export const allColumns: readonly Column<License>[] = [
+  id, { ...product, optional: true }, { ...customer, wide: true, render: (l) => <Clip maw={240}>{l.customer.name}</Clip> }, opportunity, status, use, overage, until, ...details,
+];
 /** Licenses of a customer. */
-export const ownColumns: readonly Column<License>[] = [{ ...id, render: (l) => <Named license={l} own /> }, status, use, overage, until];
+export const ownColumns: readonly Column<License>[] = [{ ...id, render: (l) => <Named license={l} own /> }, { ...opportunity, optional: true }, status, use, overage, until, ...details];
 
 /** A license's ID above its product; on a phone its customer, unless the page is its own, and its status as well. */
 function Named({ license: l, own = false }: { license: License; own?: boolean }) {

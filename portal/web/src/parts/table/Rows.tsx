@@ -1,6 +1,6 @@
 import { Checkbox, Skeleton, Stack, Table, UnstyledButton } from '@mantine/core';
 import { IconArrowDown, IconArrowUp } from '@tabler/icons-react';
-import { useId, type MouseEvent } from 'react';
+import { useId, type MouseEvent, type ReactNode } from 'react';
 
 import { formatCount } from '../../format';
 import { text as shared } from '../../text/common';
@@ -82,6 +82,11 @@ function isForRow(event: MouseEvent): boolean {
   const onRow = target instanceof Element && event.currentTarget.contains(target) && target.closest(`a, button, input, label, .${classes['check']}`) === null;
   const modified = event.ctrlKey || event.metaKey || event.shiftKey || event.altKey;
   return onRow && !modified && (window.getSelection()?.isCollapsed ?? true);
+}
+
+/** The column of a row's buttons. */
+export function buttonsColumn<T>(render: (row: T) => ReactNode, width?: number): Column<T> {
+  return { accessor: 'actions', title: <span className="visually-hidden">{shared.table.actions}</span>, textAlign: 'right', width, render };
 }
 
 /** Stands for a table's rows while they load. */

@@ -1,8 +1,9 @@
-import { Button, CloseButton, Group, List, Modal, Progress, Stack, Text } from '@mantine/core';
+import { Button, CloseButton, Group, List, Modal, Progress, Stack, Text, TextInput } from '@mantine/core';
 import { notifications } from '@mantine/notifications';
 import { useMutation, useQueryClient } from '@tanstack/react-query';
-import { useEffect, useRef, useState } from 'react';
+import { useEffect, useRef, useState, type FormEvent } from 'react';
 
+import { readAnew } from '../../api/hooks';
 import { text as shared } from '../../text/common';
 import { tableText as text } from '../../text/table';
 import { runOnRows, type BulkAction, type Outcome } from './bulk';
@@ -10,7 +11,8 @@ import classes from './table.module.css';
 
 /** An action with the rows that were selected when it was asked for: what is confirmed does not change under the dialog. */
 export interface Asked<T> {
-  action: BulkAction<T>;
+  /** Of the action. */
+  label: string;
   rows: T[];
   skipped: number;
 }
@@ -30,7 +32,7 @@ export function SelectionBar<T>({ selected, matching, actions, onSelect, onAsk }
       <Group gap="xs" ml="auto">
         {actions.map((action) => {
           const rows = selected.filter((row) => action.applies?.(row) ?? true);
-          return <Button key={action.label} variant="default" size="xs" disabled={rows.length === 0} onClick={() => onAsk({ action, rows, skipped: selected.length - rows.length })}>{action.label}</Button>;
+          return <Button key={action.label} variant="default" size="xs" disabled={rows.length === 0} onClick={() => onAsk({ label: action.label, rows, skipped: selected.length - rows.length })}>{action.label}</Button>;
         })}
         <CloseButton aria-label={text.unselect} onClick={() => onSelect(selected, false)} />
       </Group>
@@ -42,16 +44,18 @@ const namedRows = 5;
 const namedFailures = 10;
 
 /** Asks once, shows the progress, and says which rows failed and why. */
-export function BulkDialog<T>({ asked: { action, rows, skipped }, nameOf, onDone, onClose }: { asked: Asked<T>; nameOf: (row: T) => string; onDone: (rows: T[]) => void; onClose: () => void }) {
+export function BulkDialog<T>({ action, asked: { rows, skipped }, nameOf, onDone, onClose }: { action: BulkAction<T>; asked: Asked<T>; nameOf: (row: T) => string; onDone: (rows: T[]) => void; onClose: () => void }) {
   const client = useQueryClient();
   const [tried, setTried] = useState(0);
+  const [typed, setTyped] = useState('');
+  const ready = action.typed !== true || typed.trim() === String(rows.length);
   const stop = useRef<AbortController>(undefined);
   useEffect(() => () => stop.current?.abort(), []);
   const work = useMutation({
     mutationFn: async () => {
       stop.current = new AbortController();
       const outcome = await runOnRows(rows, action.run, stop.current.signal, setTried);
-      await Promise.all(action.stale.map((name) => client.invalidateQueries({ queryKey: [name] })));
+      await readAnew(client, action.stale);
       return outcome;
     },
     onSuccess: ({ done }) => {
@@ -61,17 +65,22 @@ export function BulkDialog<T>({ asked: { action, rows, skipped }, nameOf, onDone
     },
     throwOnError: true, // refusals are in the outcome
   });
+  const submit = (event: FormEvent): void => {
+    event.preventDefault();
+    if (ready && work.isIdle) work.mutate();
+  };
   return (
     <Modal opened onClose={work.isPending ? () => stop.current?.abort() : onClose} title={action.question(rows.length)} closeOnClickOutside={!work.isPending}>
       {work.data === undefined ? (
-        <Stack gap="md">
+        <Stack gap="md" component="form" onSubmit={submit}>
           <Text size="sm" component="div">{action.text}</Text>
           <Names names={rows.slice(0, namedRows).map(nameOf)} all={rows.length} />
           {skipped > 0 && <Text size="sm" c="dimmed">{text.skipped(skipped)}</Text>}
+          {action.typed === true && <TextInput data-autofocus label={shared.confirm.typeName(String(rows.length))} inputMode="numeric" autoComplete="off" value={typed} onChange={(e) => setTyped(e.currentTarget.value)} />}
           {work.isPending && <Progress value={(100 * tried) / rows.length} aria-label={text.progress(tried, rows.length)} />}
           <Group justify="flex-end" gap="xs">
             <Button variant="default" data-autofocus onClick={work.isPending ? () => stop.current?.abort() : onClose}>{work.isPending ? text.stop : shared.actions.cancel}</Button>
-            <Button color={action.danger === true ? 'red.9' : undefined} loading={work.isPending} onClick={() => work.mutate()}>{action.label}</Button>
+            <Button type="submit" color={action.danger === true ? 'red.9' : undefined} disabled={!ready} loading={work.isPending}>{action.label}</Button>
           </Group>
         </Stack>
       ) : (

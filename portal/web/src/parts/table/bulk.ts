@@ -19,6 +19,8 @@ export interface BulkAction<T> {
   /** The queries to read anew, as for `useWrite`. */
   stale: readonly string[];
   danger?: boolean;
+  /** The number of rows has to be typed, as a name has to be for one row. */
+  typed?: boolean;
 }
 
 /** How far an action has come. Rows that are in neither list were not attempted. */

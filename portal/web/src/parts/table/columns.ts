@@ -99,7 +99,8 @@ export function parseOrder(param: string | undefined): Order | undefined {
   return param ? { accessor: param.replace(/^-/, ''), descending: param.startsWith('-') } : undefined;
 }
 
-const collator = new Intl.Collator(locale, { numeric: true });
+/** Orders names as the reader expects them: Ä beside A, 2 before 10. */
+export const collator = new Intl.Collator(locale, { numeric: true });
 
 /** The rows in an order. Those without a value come last in both directions, and equal ones keep their order. */
 export function sort<T>(rows: T[], columns: readonly Column<T>[], order: Order | undefined): T[] {

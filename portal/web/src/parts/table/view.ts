@@ -25,12 +25,12 @@ export interface View<T> {
 
 const noChoice: Readonly<Record<string, boolean>> = {};
 
-export function useView<T>(items: T[], columns: readonly Column<T>[], { name, sorted, pageSize }: { name?: string; sorted?: string; pageSize: number }): View<T> {
+export function useView<T>(items: T[], columns: readonly Column<T>[], { name, sorted, searched, pageSize }: { name?: string; sorted?: string; searched: boolean; pageSize: number }): View<T> {
   const prefix = name === undefined ? '' : `${name}.`;
   const [searchParam, sortParam, pageParam] = [`${prefix}q`, `${prefix}sort`, `${prefix}page`];
   const params = useFilters([searchParam, sortParam, pageParam]);
   const set = useSetFilters();
-  const query = params[searchParam] ?? '';
+  const query = searched ? '' : (params[searchParam] ?? '');
   const orderParam = params[sortParam] ?? sorted;
   const order = useMemo(() => parseOrder(orderParam), [orderParam]);
   const ordered = useMemo(() => sort(items, columns, order), [items, columns, order]);
