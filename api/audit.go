@@ -23,6 +23,7 @@ func auditRoutes() []route {
 		{method: "GET", path: "/api/v1/audit", name: "audit", on: forUsers, action: cloudlicenses.ActViewAudit, handle: (*call).serveAudit},
 		{method: "GET", path: "/api/v1/audit/head", name: "audit_head", on: forUsers, action: cloudlicenses.ActViewAudit, handle: (*call).serveAuditHead},
 		{method: "GET", path: "/api/v1/audit/verify", name: "audit_verify", on: forUsers, action: cloudlicenses.ActViewAudit, handle: (*call).serveVerifyAudit},
+		{method: "GET", path: "/api/v1/requests/{id}", name: "request", on: forUsers, action: cloudlicenses.ActViewAudit, handle: (*call).serveRequest},
 	}
 }
 

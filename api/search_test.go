@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses"
@@ -100,5 +101,26 @@ func TestSearchOfAVendorsLicenses(t *testing.T) {
 		path := "/api/v1/licenses?q=" + url.QueryEscape(search)
 		require.ElementsMatch(t, want, listed(t, func(path string) *reply { return vendorDo(t, vendor.key, "GET", path, "") }, path, "license_id"), search)
 		require.Empty(t, listed(t, func(path string) *reply { return vendorDo(t, stranger.key, "GET", path, "") }, path, "license_id"), search)
+	}
+}
+
+// refusedRequest makes a request of the account that is refused, and returns its id.
+func (p *pool) refusedRequest() string {
+	p.t.Helper()
+	if _, isVendor := p.tenant.Vendor(); isVendor {
+		return vendorDo(p.t, p.key, "GET", "/api/v1/licenses/none", "").wants(p.t, 404, "not_found").text("request_id")
+	}
+	return p.do("GET", "/api/v1/licenses/none", "").wants(p.t, 404, "not_found").text("request_id")
+}
+
+func TestATenantFindsItsRefusedRequest(t *testing.T) {
+	p := newPool(t, 1, 0)
+	session := p.admin()
+	granted := p.checkout("ann").wants(t, 201, "").Header.Get(headerRequestID)
+	refused := p.checkout("bob").wants(t, 409, "license_unavailable").text("request_id")
+	found := p.as(session, "GET", "/api/v1/requests/"+refused, "").wants(t, 200, "")
+	require.Equal(t, []string{"checkout", "license_unavailable", "127.0.0.1"}, []string{found.text("route"), found.text("code"), found.text("ip_address")})
+	for _, id := range []string{granted, "no-id", uuid.Nil.String()} {
+		p.as(session, "GET", "/api/v1/requests/"+id, "").wants(t, 404, "not_found")
 	}
 }

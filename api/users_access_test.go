@@ -128,6 +128,7 @@ func userRows(p *pool, fresh func() license.User) map[string]userRow {
 		}, 200},
 		"DELETE /api/v1/client-cas/{id}":    {func() string { return pathClientCAs + "/" + string(p.putCA(ca)) }, path(""), 204},
 		"GET /api/v1/audit":                 {path("/api/v1/audit"), path(""), 200},
+		"GET /api/v1/requests/{id}":         {func() string { return "/api/v1/requests/" + p.refusedRequest() }, path(""), 200},
 		"GET /api/v1/audit/head":            {path("/api/v1/audit/head"), path(""), 200},
 		"GET /api/v1/audit/verify":          {path("/api/v1/audit/verify"), path(""), 200},
 		"GET /api/v1/licenses":              {path("/api/v1/licenses"), path(""), 200},

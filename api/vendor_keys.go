@@ -26,6 +26,7 @@ func vendorKeyRoutes() []route {
 		{method: "GET", path: "/api/v1/audit", name: "vendor_audit", on: onVendors, action: cloudlicenses.ActViewAudit, handle: (*call).serveAudit},
 		{method: "GET", path: "/api/v1/audit/head", name: "vendor_audit_head", on: onVendors, action: cloudlicenses.ActViewAudit, handle: (*call).serveAuditHead},
 		{method: "GET", path: "/api/v1/audit/verify", name: "vendor_audit_verify", on: onVendors, action: cloudlicenses.ActViewAudit, handle: (*call).serveVerifyAudit},
+		{method: "GET", path: "/api/v1/requests/{id}", name: "vendor_request", on: onVendors, action: cloudlicenses.ActViewAudit, handle: (*call).serveRequest},
 	}
 }
 

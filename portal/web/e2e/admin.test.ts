@@ -244,7 +244,7 @@ test('deliveries and refusals are counted', async () => {
   await axe(page);
   await shoot(page, 'admin', 'deliveries');
   await page.keyboard.press('Control+k');
-  await page.getByPlaceholder('Go to page…').fill('refus');
+  await page.getByPlaceholder('Search…').fill('refus');
   await page.keyboard.press('Enter');
   await page.getByRole('heading', { level: 1, name: 'Refusals' }).waitFor();
   const seen = (await cluster.admin('GET', '/v1/refusals')).json<{ items: { layer: string; count: number }[] }>();

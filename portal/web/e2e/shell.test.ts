@@ -73,7 +73,7 @@ test('a role sees what it may, and is told of what it may not', async () => {
   await page.goto(cluster.url(demo.tenant_id, '/users'));
   await page.getByText('Your role does not allow this').waitFor();
   await page.keyboard.press('Control+k');
-  await page.getByPlaceholder('Go to page…').fill('invite');
+  await page.getByPlaceholder('Search…').fill('invite');
   await page.getByText('Nothing found.').waitFor();
   noErrors();
   await context.close();

@@ -29,7 +29,7 @@ const count = (n: number): string => n.toLocaleString('en-US');
 const rows = (page: Page): Locator => page.locator('main tbody tr');
 const button = (within: Page | Locator, name: string): Locator => within.getByRole('button', { name, exact: true });
 const says = (page: Page, text: string): Promise<void> => page.getByText(text, { exact: true }).waitFor();
-const firstRowHas = (page: Page, text: string): Promise<void> => rows(page).first().getByText(text, { exact: true }).first().waitFor();
+const firstRowHas = (page: Page, text: string): Promise<void> => rows(page).first().getByText(text, { exact: true }).filter({ visible: true }).first().waitFor();
 const search = (page: Page, words: string): Promise<void> => page.getByLabel('Search rows').fill(words);
 
 /** With large lists, prints how long a step took. */
@@ -121,14 +121,14 @@ test('keys are sorted, searched, exported and revoked over the whole list', asyn
 
 test('the palette leads to a person’s seats, which are released together', async () => {
   const { page, noErrors } = await openPage(browser);
-  expect((await checkout(cluster, 'refused@mercedes.com', undefined, 'unlicensed')).status).toBeGreaterThanOrEqual(400);
+  const refusal = await checkout(cluster, 'refused@mercedes.com', undefined, 'unlicensed');
   await enter(page, cluster, 'tenant', '/account');
   await timed('licenses, all', async () => {
     await page.getByRole('link', { name: 'Licenses', exact: true }).click();
     await says(page, `${count(sizes.licenses + 1)} rows`);
   });
   await timed('leases, all', async () => {
-    await page.getByRole('link', { name: 'Seats in use' }).click();
+    await page.getByRole('link', { name: 'Leases' }).click();
     await says(page, `${count(sizes.leases)} rows`);
   });
   await page.evaluate(() => window.dispatchEvent(new Event('beforeprint')));
@@ -163,7 +163,13 @@ test('the palette leads to a person’s seats, which are released together', asy
   await timed('the key that was found', () => firstRowHas(page, `Workstation ${sizes.keys - 2}`));
   await find(page, 'refused@', /^refused@mercedes.com No seat right now/);
   await firstRowHas(page, 'refused@mercedes.com');
-  await search(page, '');
+  await find(page, `failed (${refusal.json<{ request_id: string }>().request_id})`, /^Look up this request/);
+  await page.getByRole('region', { name: refusal.json<{ title: string }>().title }).getByText('checkout', { exact: true }).waitFor();
+  await axe(page);
+  await page.getByRole('link', { name: 'Show the audit log at that time' }).click();
+  await search(page, 'refused');
+  await says(page, '1 row');
+  await button(page, 'Clear filters').click();
   await choose(page, 'Action', 'Lease released');
   await says(page, '3 rows');
   await choose(page, 'Product', 'Tool 0');
@@ -211,7 +217,7 @@ test('a vendor finds licenses by opportunity, sorts them by their end, and suspe
     await says(page, '25 licenses suspended.');
   });
   expect(await suspended()).toHaveLength(25);
-  await rows(page).last().getByText('Suspended').last().waitFor();
+  await rows(page).last().getByText('Suspended').filter({ visible: true }).waitFor();
   await page.getByRole('checkbox', { name: 'Select row' }).first().check();
   await button(page, `Select all ${sizes.licenses}`).click();
   await button(page, 'Resume').click();

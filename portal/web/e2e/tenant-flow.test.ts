@@ -29,7 +29,7 @@ test('from the log-in to a key, a checkout, its release and the audit log', asyn
 
   // Ctrl-K, a name and Enter: a key.
   await page.keyboard.press('Control+k');
-  await page.getByPlaceholder('Go to page…').fill('generate key');
+  await page.getByPlaceholder('Search…').fill('generate key');
   await page.keyboard.press('Enter');
   const wizard = page.getByRole('dialog', { name: 'Generate an API key' });
   await wizard.getByLabel('Name').fill('Pipeline 7');

@@ -56,7 +56,7 @@ test('an owner invites, changes and removes a user', async () => {
 
   // Ctrl-K lists what can be done; Enter does it.
   await page.keyboard.press('Control+k');
-  await page.getByPlaceholder('Go to page…').fill('invite');
+  await page.getByPlaceholder('Search…').fill('invite');
   await axe(page);
   await page.keyboard.press('Enter');
   await page.getByLabel('Name', { exact: true }).fill('Bea Becker');

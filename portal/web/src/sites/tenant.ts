@@ -26,6 +26,7 @@ export const definition: SiteDefinition = {
     { path: 'costs', permission: 'view_costs', nav: { label: nav.costs, icon: IconCoins }, load: () => import('../pages/tenant/Costs') },
     { path: 'users', permission: 'view_users', nav: { label: nav.users, icon: IconUsers }, load: () => import('../pages/shared/Users') },
     { path: 'audit', permission: 'view_audit', nav: { label: nav.audit, icon: IconListSearch }, load: () => import('../pages/tenant/Audit') },
+    { path: 'request/:id', permission: 'view_audit', load: () => import('../pages/shared/Request') },
     { path: 'webhooks', permission: 'view_settings', nav: { label: nav.webhooks, icon: IconWebhook }, load: () => import('../pages/shared/Webhooks') },
     { path: 'settings', permission: 'view_settings', nav: { label: nav.settings, icon: IconSettings }, load: () => import('../pages/tenant/Settings') },
     { path: 'account', load: () => import('../pages/shared/Account') },

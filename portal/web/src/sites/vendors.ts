@@ -29,6 +29,7 @@ export const definition: SiteDefinition = {
     { path: 'analytics', permission: 'view_licenses', nav: { label: nav.analytics, icon: IconChartBar }, load: () => import('../pages/vendors/Analytics') },
     { path: 'products', permission: 'view_licenses', nav: { label: nav.products, icon: IconPackage }, load: () => import('../pages/vendors/Products') },
     { path: 'keys', permission: 'view_keys', nav: { label: nav.keys, icon: IconKey }, load: () => import('../pages/vendors/Keys') },
+    { path: 'request/:id', permission: 'view_audit', load: () => import('../pages/shared/Request') },
     { path: 'webhooks', permission: 'view_settings', nav: { label: nav.webhooks, icon: IconWebhook }, load: () => import('../pages/shared/Webhooks') },
     { path: 'audit', permission: 'view_audit', nav: { label: salesNav.audit, icon: IconHistory }, load: () => import('../pages/vendors/Audit') },
     { path: 'users', permission: 'view_users', nav: { label: nav.users, icon: IconUsers }, load: () => import('../pages/shared/Users') },

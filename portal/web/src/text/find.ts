@@ -2,7 +2,7 @@ import { formatCount } from '../format';
 import { inLanguage } from '../language';
 
 const en = {
-  search: 'Search or jump to…',
+  search: 'Search…',
   searching: 'Searching…',
   nothing: 'Nothing found.',
   failed: (why: string) => `The search failed. ${why}`,
@@ -13,11 +13,21 @@ const en = {
   andMore: (names: string, more: number) => `${names} and ${formatCount(more)} more`,
   showAll: 'Show all matches',
   inAudit: (words: string) => `Search the audit log for “${words}”`,
-  request: 'Look up this request',
+  request: {
+    find: 'Look up this request',
+    title: 'Request',
+    at: 'Time',
+    route: 'Operation',
+    reply: 'Reply',
+    address: 'IP address',
+    unknownTitle: 'No failed request with this ID',
+    unknownText: 'Only recent requests that failed or were refused are remembered.',
+    audit: 'Show the audit log at that time',
+  },
 };
 
 const de: typeof en = {
-  search: 'Suchen oder aufrufen …',
+  search: 'Suchen …',
   searching: 'Suche läuft …',
   nothing: 'Nichts gefunden.',
   failed: (why) => `Die Suche ist fehlgeschlagen. ${why}`,
@@ -28,7 +38,17 @@ const de: typeof en = {
   andMore: (names, more) => `${names} und ${formatCount(more)} weitere`,
   showAll: 'Alle Treffer anzeigen',
   inAudit: (words) => `Im Audit-Protokoll nach „${words}“ suchen`,
-  request: 'Diese Anfrage nachschlagen',
+  request: {
+    find: 'Diese Anfrage nachschlagen',
+    title: 'Anfrage',
+    at: 'Zeit',
+    route: 'Vorgang',
+    reply: 'Antwort',
+    address: 'IP-Adresse',
+    unknownTitle: 'Keine fehlgeschlagene Anfrage mit dieser ID',
+    unknownText: 'Gespeichert werden nur die letzten Anfragen, die fehlgeschlagen sind oder abgelehnt wurden.',
+    audit: 'Audit-Protokoll zu dieser Zeit anzeigen',
+  },
 };
 
 export const findText = inLanguage({ en, de });

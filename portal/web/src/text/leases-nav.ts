@@ -1,3 +1,3 @@
 import { inLanguage } from '../language';
 
-export const leasesNav = inLanguage({ en: { leases: 'Seats in use' }, de: { leases: 'Belegungen' } });
+export const leasesNav = inLanguage({ en: { leases: 'Leases' }, de: { leases: 'Belegungen' } });

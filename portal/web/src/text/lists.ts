@@ -113,14 +113,14 @@ const de: typeof en = {
   },
   fingerprints: {
     allow: {
-      question: (count) => `${abdruecke(count)} zulassen?`,
+      question: (count) => `${abdruecke(count)} erlauben?`,
       text: 'Ihre Belegungen werden angenommen.',
-      done: (count) => `${abdruecke(count)} zugelassen.`,
+      done: (count) => `${abdruecke(count)} erlaubt.`,
     },
     block: {
-      question: (count) => `${abdruecke(count)} sperren?`,
+      question: (count) => `${abdruecke(count)} blockieren?`,
       text: 'Neue Belegungen werden abgelehnt. Belegte Plätze bleiben belegt, bis sie freigegeben werden oder ablaufen.',
-      done: (count) => `${abdruecke(count)} gesperrt.`,
+      done: (count) => `${abdruecke(count)} blockiert.`,
     },
   },
   alerts: {
@@ -130,21 +130,21 @@ const de: typeof en = {
       done: (count) => `${warnungen(count)} bestätigt.`,
     },
     resolve: {
-      question: (count) => `${warnungen(count)} abschließen?`,
+      question: (count) => `${warnungen(count)} erledigen?`,
       text: 'Passiert dasselbe noch einmal, erhalten Sie eine neue Warnung.',
-      done: (count) => `${warnungen(count)} abgeschlossen.`,
+      done: (count) => `${warnungen(count)} erledigt.`,
     },
   },
   licenses: {
     suspend: {
-      question: (count) => `${lizenzen(count)} aussetzen?`,
-      text: 'Neue Belegungen werden abgelehnt, bis Sie die Lizenzen fortsetzen. Laufende Belegungen bleiben bestehen.',
-      done: (count) => `${lizenzen(count)} ausgesetzt.`,
+      question: (count) => `${lizenzen(count)} sperren?`,
+      text: 'Neue Belegungen werden abgelehnt, bis Sie die Lizenzen entsperren. Laufende Belegungen bleiben bestehen.',
+      done: (count) => `${lizenzen(count)} gesperrt.`,
     },
     resume: {
-      question: (count) => `${lizenzen(count)} fortsetzen?`,
+      question: (count) => `${lizenzen(count)} entsperren?`,
       text: 'Ihre Kunden können wieder Plätze belegen.',
-      done: (count) => `${lizenzen(count)} fortgesetzt.`,
+      done: (count) => `${lizenzen(count)} entsperrt.`,
     },
   },
   families: {

@@ -57,5 +57,5 @@ const requestId = /[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[0-9a-f]{4}-[0-9a-f]{12}
 /** A request's ID is known by its form, even within a pasted error message. */
 export function findRequest(query: string): Found[] {
   const id = requestId.exec(query)?.[0].toLowerCase();
-  return id === undefined || !allowed('view_audit') ? [] : [{ group: text.groups.requests, label: text.request, description: id, icon: IconHash, to: `/request/${id}` }];
+  return id === undefined || !allowed('view_audit') ? [] : [{ group: text.groups.requests, label: text.request.find, description: id, icon: IconHash, to: `/request/${id}` }];
 }

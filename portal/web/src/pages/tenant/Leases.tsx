@@ -3,6 +3,7 @@ import { useMemo } from 'react';
 import { Link } from 'react-router';
 
 import { api } from '../../api/client';
+import { Clip } from '../../parts/Clip';
 import { DataTable, type Column } from '../../parts/DataTable';
 import { PageHeader } from '../../parts/PageHeader';
 import { optionsOf, useFilters, type Filter } from '../../parts/UrlFilters';
@@ -29,7 +30,7 @@ export default function Leases() {
   const licenseOf = useLicenseOf();
   const productOf = useMemo(() => (l: Lease): string => licenseOf(l.license_id)?.product_name || l.product_id, [licenseOf]);
   const { columns: ofLease, actions, dialog } = useLeaseParts(productOf);
-  const columns = useMemo(() => ofLease.toSpliced(1, 0, productColumn(productOf)), [ofLease, productOf]);
+  const columns = useMemo(() => ofLease.flatMap((c) => (c.accessor === 'user' ? [withProduct(c, productOf), productColumn(productOf)] : c)), [ofLease, productOf]);
   const filters = useMemo((): Filter[] => [
     { name: 'user', label: auditText.user, kind: 'select', options: optionsOf(all.items, (l) => l.user) },
     { name: 'host', label: auditText.host, kind: 'select', options: optionsOf(all.items, (l) => l.hostname) },
@@ -54,10 +55,16 @@ export default function Leases() {
   );
 }
 
+/** A phone has no room for a column of products. */
+function withProduct(column: Column<Lease>, productOf: (lease: Lease) => string): Column<Lease> {
+  return { ...column, render: (l) => <><Clip size="xs" fw={500} hiddenFrom="sm">{productOf(l)}</Clip>{column.render?.(l)}</> };
+}
+
 function productColumn(productOf: (lease: Lease) => string): Column<Lease> {
   return {
     accessor: 'product',
     title: text.licenses.product,
+    wide: true,
     value: productOf,
     also: [{ title: listsText.licenseId, value: (l) => l.license_id }],
     render: (l) => <Anchor component={Link} to={licensePath(l.license_id)} size="sm" style={{ overflowWrap: 'anywhere' }}>{productOf(l)}</Anchor>,

@@ -40,9 +40,9 @@ export function useLicenseColumns(catalog: boolean): Column<License>[] {
       { accessor: 'commit_qty', title: text.license.commit, number: true, optional: true },
     ];
     if (seesCosts) {
+      const currency = (l: License) => costs.get(l.license_id)?.currency ?? null;
       const amount = (accessor: string, title: string, of: 'overage_cost' | 'total', wide: boolean): Column<License> => {
         const value = (l: License) => costs.get(l.license_id)?.[of] ?? null;
-        const currency = (l: License) => costs.get(l.license_id)?.currency ?? null;
         return { accessor, title, number: true, wide, value, also: [currencyFact(currency)], render: (l) => <Money amount={value(l)} currency={currency(l)} /> };
       };
       columns.push(amount('overage', text.licenses.overageMonth, 'overage_cost', true), amount('cost', text.licenses.cost, 'total', catalog));

@@ -79,7 +79,7 @@ export const ownColumns: readonly Column<License>[] = [{ ...id, render: (l) => <
 function Named({ license: l, own = false }: { license: License; own?: boolean }) {
   return (
     <>
-      <Anchor component={Link} to={licensePath(l.license_id)} className="mono" style={{ whiteSpace: 'nowrap' }}>{l.license_id}</Anchor>
+      <Anchor component={Link} to={licensePath(l.license_id)} className="mono" display="inline-block" w={{ sm: 'max-content' }} style={breaks}>{l.license_id}</Anchor>
       <Text size="xs" c="dimmed" style={breaks}>{l.product.name}</Text>
       {!own && <Text size="xs" c="dimmed" component="div" hiddenFrom="sm" style={breaks}>{l.customer.name}</Text>}
       <Text size="xs" component="div" hiddenFrom="sm"><StatusBadge status={l.status} /></Text>

@@ -1,4 +1,4 @@
-import { ActionIcon, Button, Checkbox, Group, Menu, Popover, Stack, Text, Tooltip } from '@mantine/core';
+import { ActionIcon, Button, Checkbox, Group, Menu, Popover, Stack, Text } from '@mantine/core';
 import { notifications } from '@mantine/notifications';
 import { IconArrowDown, IconArrowUp, IconArrowsSort, IconColumns3, IconDownload, IconX } from '@tabler/icons-react';
 import { useState } from 'react';
@@ -28,13 +28,13 @@ export function Toolbar<T>({ label, list, columns, view, filters, clear }: Props
   const values = useFilters(fields.map((f) => f.name));
   const set = useSetFilters();
   return (
-    <Group gap="xs" className={classes['bar']}>
+    <Group gap="xs" className={`${classes['bar']} ${classes['tools']}`}>
       {fields.map((f) => <FilterField key={f.name} compact filter={f} value={values[f.name] ?? ''} onChange={(value) => set({ [f.name]: value })} />)}
       {clear !== undefined && filters.length > 0 && (
         <Button variant="subtle" color="gray" c="dimmed" size="compact-xs" leftSection={<IconX size={12} />} onClick={clear}>{shared.table.clear}</Button>
       )}
-      <Group gap={2} flex={1} wrap="nowrap" justify="flex-end">
-        <Text size="xs" c="dimmed" className="num" mr={6} aria-live="polite" aria-busy={list.fetching} style={{ whiteSpace: 'nowrap' }}>{countOf(list, view.rows.length)}</Text>
+      <Group gap={2} ml="auto" wrap="nowrap">
+        <Text size="xs" c="dimmed" className="num" mr={6} aria-live="polite" aria-busy={list.fetching} ta="right" lh={1.2}>{countOf(list, view.rows.length)}</Text>
         <SortMenu columns={columns} view={view} />
         <ColumnChoice columns={columns} view={view} />
         <ExportMenu label={label} view={view} ready={view.rows.length > 0 && !isLoading(list)} />
@@ -74,7 +74,7 @@ function ColumnChoice<T>({ columns, view }: Pick<Props<T>, 'columns' | 'view'>) 
   return (
     <Popover position="bottom-end" shadow="md" trapFocus returnFocus>
       <Popover.Target>
-        <Tooltip label={text.columns}><ActionIcon {...iconButton} visibleFrom="sm" aria-label={text.columns}><IconColumns3 size={16} /></ActionIcon></Tooltip>
+        <ActionIcon {...iconButton} visibleFrom="sm" title={text.columns} aria-label={text.columns}><IconColumns3 size={16} /></ActionIcon>
       </Popover.Target>
       <Popover.Dropdown>
         <Stack gap="xs" align="flex-start">
@@ -106,7 +106,7 @@ function ExportMenu<T>({ label, view, ready }: { label: string; view: View<T>; r
   return (
     <Menu position="bottom-end" withInitialFocusPlaceholder={false}>
       <Menu.Target>
-        <Tooltip label={text.export}><ActionIcon {...iconButton} bg="transparent" opacity={ready ? 1 : 0.4} disabled={!ready} loading={busy} aria-label={text.export}><IconDownload size={16} /></ActionIcon></Tooltip>
+        <ActionIcon {...iconButton} style={ready ? undefined : { background: 'none', opacity: 0.4 }} disabled={!ready} loading={busy} title={text.export} aria-label={text.export}><IconDownload size={16} /></ActionIcon>
       </Menu.Target>
       <Menu.Dropdown>
         <Menu.Label>{text.exportRows(text.rows(view.rows.length))}</Menu.Label>
