@@ -14,6 +14,7 @@ const licenses = counted('license', 'licenses');
 const en = {
   id: 'ID',
   project: 'Project',
+  unit: 'Unit',
   created: 'Created',
   firstSeen: 'First seen',
   handledBy: 'Handled by',
@@ -88,6 +89,7 @@ const lizenzen = counted('Lizenz', 'Lizenzen');
 const de: typeof en = {
   id: 'ID',
   project: 'Projekt',
+  unit: 'Einheit',
   created: 'Erstellt',
   firstSeen: 'Zuerst gesehen',
   handledBy: 'Bearbeitet von',

@@ -12,6 +12,7 @@ import { Snippet } from '../../parts/Snippet';
 import { StatusBadge } from '../../parts/StatusBadge';
 import { UrlFilters, useFilters } from '../../parts/UrlFilters';
 import { When } from '../../parts/When';
+import { text as shared } from '../../text/common';
 import { webhooksText as text } from '../../text/webhooks';
 
 type Delivery = Schemas['Delivery'];
@@ -44,11 +45,11 @@ function answerOf(d: Delivery): string {
 
 const columns: readonly Column<Delivery>[] = [
   { accessor: 'event', title: text.event, render: (d) => <Text size="sm" fw={500} style={{ whiteSpace: 'nowrap' }}>{d.event}</Text> },
-  { accessor: 'state', title: text.state, render: (d) => <StatusBadge status={d.state} /> },
+  { accessor: 'state', title: text.state, value: (d) => shared.status[d.state], render: (d) => <StatusBadge status={d.state} /> },
   { accessor: 'attempts', title: text.attempts, number: true, wide: true, render: (d) => formatCount(d.attempts) },
-  { accessor: 'status_code', title: text.answer, wide: true, render: (d) => <Text size="sm" truncate maw={320}>{answerOf(d)}</Text> },
-  { accessor: 'occurred_at', title: text.occurred, render: (d) => <When at={d.occurred_at} /> },
-  { accessor: 'next_attempt_at', title: text.next, wide: true, render: (d) => <When at={d.next_attempt_at} never="–" /> },
+  { accessor: 'status_code', title: text.answer, wide: true, value: (d) => d.error ?? d.status_code, render: (d) => <Text size="sm" truncate maw={320}>{answerOf(d)}</Text> },
+  { accessor: 'occurred_at', title: text.occurred, date: true, render: (d) => <When at={d.occurred_at} /> },
+  { accessor: 'next_attempt_at', title: text.next, date: true, wide: true, render: (d) => <When at={d.next_attempt_at} never="–" /> },
 ];
 
 function Detail({ delivery: d, url }: { delivery: Delivery; url: string }) {

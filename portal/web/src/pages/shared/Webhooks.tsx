@@ -33,7 +33,7 @@ export default function Webhooks() {
     <>
       <PageHeader title={text.title} description={text.description} actions={add} />
       <Stack gap="xl">
-        <DataTable<Endpoint> label={text.title} list={{ ...list, previous: undefined, next: undefined }} columns={columns} id={(e) => e.id} empty={{ title: text.emptyTitle, text: site.name === 'tenant' ? text.emptyTextCustomer : text.emptyText, action: add }} />
+        <DataTable<Endpoint> label={text.title} name="endpoints" list={list} columns={columns} id={(e) => e.id} empty={{ title: text.emptyTitle, text: site.name === 'tenant' ? text.emptyTextCustomer : text.emptyText, action: add }} />
         {list.items.length > 0 && <Deliveries endpoints={list.items} />}
       </Stack>
       <EndpointForm opened={adding} onClose={() => setAdding(false)} onSecret={(s) => { setAdding(false); setSecret({ title: text.added, secret: s }); }} />
@@ -42,16 +42,21 @@ export default function Webhooks() {
   );
 }
 
+function stateOf(e: Endpoint): string {
+  return e.enabled ? text.on : (text.reasons[e.disabled_reason ?? ''] ?? text.off);
+}
+
 const facts: readonly Column<Endpoint>[] = [
   { accessor: 'url', title: text.url, render: (e) => <Clip className="mono" maw={{ base: 152, sm: 440 }}>{e.url}</Clip> },
-  { accessor: 'events', title: text.events, wide: true, render: (e) => (e.events.length === 0 ? text.all : <Text size="sm" c="dimmed">{e.events.join(', ')}</Text>) },
+  { accessor: 'events', title: text.events, wide: true, value: (e) => e.events.join(', ') || text.all, render: (e) => (e.events.length === 0 ? text.all : <Text size="sm" c="dimmed">{e.events.join(', ')}</Text>) },
   {
     accessor: 'enabled',
     title: text.state,
-    render: (e) => <StatusBadge status={e.enabled ? 'on' : 'off'} mood={e.enabled ? 'good' : e.disabled_reason === 'by_user' ? 'quiet' : 'bad'} label={e.enabled ? text.on : (text.reasons[e.disabled_reason ?? ''] ?? text.off)} />,
+    value: stateOf,
+    render: (e) => <StatusBadge status={e.enabled ? 'on' : 'off'} mood={e.enabled ? 'good' : e.disabled_reason === 'by_user' ? 'quiet' : 'bad'} label={stateOf(e)} />,
   },
   { accessor: 'consecutive_failures', title: text.failures, number: true, wide: true, render: (e) => formatCount(e.consecutive_failures) },
-  { accessor: 'created_at', title: text.created, wide: true, render: (e) => <When at={e.created_at} /> },
+  { accessor: 'created_at', title: text.created, date: true, wide: true, render: (e) => <When at={e.created_at} /> },
 ];
 
 function actions(onSecret: (secret: string) => void): Column<Endpoint> {

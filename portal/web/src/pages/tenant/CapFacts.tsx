@@ -14,12 +14,13 @@ export function CapFacts() {
   const sees = useMay('view_settings');
   const { data, error, refetch } = useSettings();
   const nameOf = useCapName();
+  const limitsOf = useCapLimits();
   if (!sees) return null;
   if (error !== null && data === undefined) return <ProblemAlert error={error} onRetry={() => void refetch()} />;
   if (data === undefined) return null;
   const { deny, caps } = data.overage;
   return (
-    <Facts title={text.caps} facts={caps.map((cap) => [text.capOf(nameOf(cap)), <CapLimits key="cap" cap={cap} />] as const)}>
+    <Facts title={text.caps} facts={caps.map((cap) => [text.capOf(nameOf(cap)), limitsOf(cap)] as const)}>
       <Text size="sm" c="dimmed">
         {deny ? text.denied : caps.length === 0 ? text.noCaps : text.capsText}{' '}
         <Anchor component={Link} to="/settings?tab=overage" underline="always">{text.change}</Anchor>
@@ -28,10 +29,11 @@ export function CapFacts() {
   );
 }
 
-export function CapLimits({ cap }: { cap: Cap }) {
-  const unit = unitOf(useLicenseOf()(cap.license_id)?.metering);
-  return [
-    ...(cap.max_uses === null ? [] : [text.capMonthly(formatUses(cap.max_uses, unit))]),
+/** Puts a cap's limits into words. */
+export function useCapLimits(): (cap: Cap) => string {
+  const licenseOf = useLicenseOf();
+  return (cap) => [
+    ...(cap.max_uses === null ? [] : [text.capMonthly(formatUses(cap.max_uses, unitOf(licenseOf(cap.license_id)?.metering)))]),
     ...(cap.max_cost === null ? [] : [text.capMonthly(cap.currency === undefined ? formatCount(cap.max_cost) : formatMoney(cap.max_cost, cap.currency))]),
   ].join(' · ');
 }

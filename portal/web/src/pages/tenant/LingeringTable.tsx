@@ -2,6 +2,7 @@ import { Stack, Text, Title } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 
 import { api, type Schemas } from '../../api/client';
+import { listOf } from '../../api/hooks';
 import type { Problem } from '../../api/problem';
 import { walk } from '../../api/walk';
 import { formatCount } from '../../format';
@@ -9,10 +10,9 @@ import { Clip } from '../../parts/Clip';
 import { DataTable, type Column } from '../../parts/DataTable';
 import { When } from '../../parts/When';
 import { Count } from '../../parts/numbers';
-import { tenantText } from '../../text/tenant';
+import { auditText, tenantText } from '../../text/tenant';
 import { lingeringText as text } from '../../text/tenant-seats';
 import type { License } from './data';
-import { useSideList } from './shown-list';
 
 type Lingering = Schemas['Lingering'];
 
@@ -23,6 +23,7 @@ const columns: Column<Lingering>[] = [
   {
     accessor: 'user',
     title: tenantText.license.userAtHost,
+    also: [{ title: auditText.host, value: (l) => l.hostname }],
     render: (l) => (
       <>
         <Clip size="sm" fw={500} maw={240}>{l.user}</Clip>
@@ -31,7 +32,7 @@ const columns: Column<Lingering>[] = [
     ),
   },
   { accessor: 'count', title: tenantText.license.count, number: true, wide: true, render: (l) => <Count value={l.count} /> },
-  { accessor: 'until', title: text.until, number: true, render: (l) => <When at={l.until} /> },
+  { accessor: 'until', title: text.until, number: true, date: true, render: (l) => <When at={l.until} /> },
 ];
 
 /** Whose returned seats linger; nothing while none do. */
@@ -46,12 +47,12 @@ export function LingeringTable({ license: { license_id: id, held = 0 } }: { lice
     refetchInterval: refreshMillis,
   });
   const seats = query.data?.items ?? [];
-  const list = useSideList(query, seats);
+  const list = listOf(query, seats);
   if (seats.length === 0 && query.error === null) return null;
   return (
     <Stack gap="xs" component="section" aria-label={text.title}>
       <Title order={2}>{text.title}</Title>
-      <DataTable<Lingering> label={text.title} list={list} columns={columns} id={(l) => String(seats.indexOf(l))} empty={{ title: text.emptyTitle, text: text.emptyText }} />
+      <DataTable<Lingering> label={text.title} name="lingering" pageSize={10} list={list} columns={columns} id={(l) => String(seats.indexOf(l))} empty={{ title: text.emptyTitle, text: text.emptyText }} />
       {query.data?.more === true && <Text size="sm" c="dimmed">{text.more(formatCount(seats.length))}</Text>}
     </Stack>
   );

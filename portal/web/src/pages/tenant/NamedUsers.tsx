@@ -3,7 +3,7 @@ import { IconPlus } from '@tabler/icons-react';
 import { useMemo, useState, type FormEvent } from 'react';
 
 import { api, type Schemas } from '../../api/client';
-import { useApi, useWrite } from '../../api/hooks';
+import { listOf, useApi, useWrite } from '../../api/hooks';
 import { unwrap } from '../../api/problem';
 import { useMay } from '../../api/session';
 import { formatClock, formatCount } from '../../format';
@@ -15,7 +15,6 @@ import { useNow, When } from '../../parts/When';
 import { text as shared } from '../../text/common';
 import { namedText as text } from '../../text/tenant-seats';
 import { FormEnd } from './FormEnd';
-import { useSideList } from './shown-list';
 
 type Named = Schemas['NamedUsers'];
 type NamedUser = Named['users'][number];
@@ -41,7 +40,7 @@ export function NamedUsers({ license }: { license: string }) {
   const [removing, setRemoving] = useState<string>();
   const now = useNow();
   const named = query.data;
-  const list = useSideList(query, named?.users ?? []);
+  const list = listOf(query, named?.users);
   const locks = (named?.change_days ?? 0) > 0;
   const columns = useMemo(() => userColumns(locks, now, manages ? setRemoving : undefined), [locks, now, manages]);
   return (
@@ -51,7 +50,7 @@ export function NamedUsers({ license }: { license: string }) {
         {manages && named && <Button size="xs" variant="default" leftSection={<IconPlus size={14} />} disabled={named.users.length >= named.max} onClick={() => setAdding(true)}>{text.add}</Button>}
       </Group>
       {named && <Text size="sm" c="dimmed">{text.taken(formatCount(named.users.length), formatCount(named.max))}</Text>}
-      <DataTable<NamedUser> label={text.title} list={list} columns={columns} id={(u) => u.user} empty={{ title: text.emptyTitle, text: text.emptyText }} />
+      <DataTable<NamedUser> label={text.title} name="named" pageSize={10} list={list} columns={columns} id={(u) => u.user} empty={{ title: text.emptyTitle, text: text.emptyText }} />
       {adding && named && <Add license={license} named={named} onClose={() => setAdding(false)} />}
       {removing !== undefined && <Remove license={license} user={removing} onClose={() => setRemoving(undefined)} />}
     </Stack>
@@ -71,9 +70,9 @@ function userColumns(locks: boolean, now: number, remove: ((user: string) => voi
         </>
       ),
     },
-    { accessor: 'since', title: text.since, wide: true, render: (u) => <When at={u.since} /> },
+    { accessor: 'since', title: text.since, date: true, wide: true, render: (u) => <When at={u.since} /> },
   ];
-  if (locks) columns.push({ accessor: 'changeable_at', title: text.removable, wide: true, render: (u) => lockedUntil(u) ?? text.now });
+  if (locks) columns.push({ accessor: 'changeable_at', title: text.removable, date: true, wide: true, render: (u) => lockedUntil(u) ?? text.now });
   if (remove !== undefined) {
     columns.push({
       accessor: 'actions',

@@ -1,11 +1,13 @@
 import { Anchor, Group, SimpleGrid, Stack, Text } from '@mantine/core';
 import { Link } from 'react-router';
 
-import { DataTable, type Column } from '../../parts/DataTable';
+import { listOf } from '../../api/hooks';
+import { DataTable, currencyFact, type Column } from '../../parts/DataTable';
 import { Money } from '../../parts/numbers';
 import { Stat } from '../../parts/Stat';
 import { Uses } from '../../parts/Uses';
-import { seatsText } from '../../text/seats';
+import { listsText } from '../../text/lists';
+import { seatsText, unitsText } from '../../text/seats';
 import { billingText as text } from '../../text/vendors-billing';
 import { customerPath } from './Customers';
 import { licensePath } from './license-columns';
@@ -20,7 +22,8 @@ export function OverageTable({ from, to, crm, totals = false }: { from: string; 
       {totals && <Totals found={query.data} />}
       <DataTable<Charge>
         label={text.overage}
-        list={{ items, pending: query.isPending, fetching: query.isFetching, error: query.error, retry: () => void query.refetch(), next: undefined, previous: undefined, pageNumber: 1 }}
+        name="overage"
+        list={listOf(query, items)}
         columns={crm === undefined || totals ? allColumns : ownColumns}
         id={(c) => `${c.license} ${c.currency}`}
         empty={{ title: text.emptyTitle, text: text.emptyText }}
@@ -51,16 +54,19 @@ function Total({ charge: c }: { charge: Charge }) {
   );
 }
 
+const currency = currencyFact((c: Charge) => c.currency);
+
 const numbers: readonly Column<Charge>[] = [
-  { accessor: 'uses', title: seatsText.usage, number: true, wide: true, render: (c) => <Uses value={c.uses} unit={c.unit} /> },
-  { accessor: 'cost', title: text.cost, number: true, wide: true, render: (c) => <Money amount={c.cost} currency={c.currency} /> },
-  { accessor: 'fee', title: text.fee, number: true, wide: true, render: (c) => <Money amount={c.fee} currency={c.currency} /> },
-  { accessor: 'total', title: text.total, number: true, render: (c) => <Total charge={c} /> },
+  { accessor: 'uses', title: seatsText.usage, also: [{ title: listsText.unit, value: (c) => unitsText[c.unit].heading }], number: true, wide: true, render: (c) => <Uses value={c.uses} unit={c.unit} /> },
+  { accessor: 'cost', title: text.cost, also: [currency], number: true, wide: true, render: (c) => <Money amount={c.cost} currency={c.currency} /> },
+  { accessor: 'fee', title: text.fee, also: [currency], number: true, wide: true, render: (c) => <Money amount={c.fee} currency={c.currency} /> },
+  { accessor: 'total', title: text.total, also: [currency], number: true, render: (c) => <Total charge={c} /> },
 ];
 
 const product: Column<Charge> = {
   accessor: 'product',
   title: text.product,
+  also: [{ title: listsText.licenseId, value: (c) => c.license }],
   render: (c) => (
     <>
       <Text size="xs" c="dimmed" hiddenFrom="sm">{c.customer}</Text>
@@ -77,6 +83,7 @@ const allColumns: readonly Column<Charge>[] = [
   {
     accessor: 'customer',
     title: text.customer,
+    also: [{ title: listsText.id, value: (c) => c.crm ?? c.tenant }],
     wide: true,
     render: (c) => (
       <>

@@ -6,7 +6,7 @@ import { api, type Schemas } from '../../api/client';
 import { logRows, useList, useWrite } from '../../api/hooks';
 import { useMay } from '../../api/session';
 import { formatMoney, formatMonth, formatSentence } from '../../format';
-import { DataTable, type Column } from '../../parts/DataTable';
+import { DataTable, currencyFact, type Column } from '../../parts/DataTable';
 import { isNumber, type Typed } from '../../numbers';
 import { FormProblem } from '../../parts/form';
 import { formatUses, unitOf, type Unit } from '../../parts/metering';
@@ -69,11 +69,11 @@ const factsIn = (unit: Unit): Column<Charged>[] => [
       </>
     ),
   },
-  { accessor: 'charged_at', title: text.charged, wide: true, render: (r) => <When at={r.charged_at} /> },
+  { accessor: 'charged_at', title: text.charged, date: true, wide: true, render: (r) => <When at={r.charged_at} /> },
   { accessor: 'lease_id', title: text.lease, wide: true, render: (r) => <Text span className="mono" style={{ overflowWrap: 'anywhere' }}>{r.lease_id}</Text> },
   { accessor: 'uses', title: unitsText[unit].heading, number: true, wide: true, render: (r) => <Count value={r.uses} /> },
   { accessor: 'unit_price', title: text.unitPrice, number: true, wide: true, render: (r) => <Money amount={r.unit_price} currency={r.currency} /> },
-  { accessor: 'amount', title: text.amount, number: true, render: (r) => <Money amount={r.amount} currency={r.currency} /> },
+  { accessor: 'amount', title: text.amount, number: true, also: [currencyFact((r) => r.currency)], render: (r) => <Money amount={r.amount} currency={r.currency} /> },
 ];
 
 function takeBack(onAsk: (r: Charged) => void): Column<Charged> {

@@ -17,7 +17,7 @@ export function UsageTable({ used, pending, error, onRetry }: { used: readonly U
   return (
     <DataTable<Usage>
       label={text.analytics.who}
-      list={{ items, pending, fetching: pending, error: items.length > 0 ? error : null, retry: onRetry, next: undefined, previous: undefined, pageNumber: 1 }}
+      list={{ items, pending, fetching: pending, error: items.length > 0 ? error : null, retry: onRetry }}
       columns={columns}
       id={(u) => u.license_id}
       empty={{ title: text.analytics.emptyTitle, text: text.analytics.emptyText }}
@@ -28,8 +28,8 @@ export function UsageTable({ used, pending, error, onRetry }: { used: readonly U
 const columns: readonly Column<Usage>[] = [
   { accessor: 'customer_name', title: text.analytics.customer, render: (u) => <><Anchor component={Link} to={licensePath(u.license_id)} size="sm" fw={500} c="var(--mantine-color-text)">{u.customer_name}</Anchor><Text size="xs" c="dimmed" hiddenFrom="sm">{u.product_name}</Text></> },
   { accessor: 'product_name', title: text.analytics.product, wide: true, render: (u) => <Text size="sm">{u.product_name}</Text> },
-  { accessor: 'totals.seat_hours', title: text.analytics.seatHours, number: true, wide: true, render: (u) => hours.format(u.totals.seat_hours) },
-  { accessor: 'totals.checkouts', title: text.analytics.checkouts, number: true, render: (u) => <Count value={u.totals.checkouts} /> },
-  { accessor: 'totals.overage_checkouts', title: text.analytics.overage, number: true, wide: true, render: (u) => <Count value={u.totals.overage_checkouts} dimZero /> },
-  { accessor: 'totals.peak_in_use', title: text.analytics.peak, number: true, wide: true, render: (u) => <Count value={u.totals.peak_in_use} /> },
+  { accessor: 'seat_hours', value: (u) => u.totals.seat_hours, title: text.analytics.seatHours, number: true, wide: true, render: (u) => hours.format(u.totals.seat_hours) },
+  { accessor: 'checkouts', value: (u) => u.totals.checkouts, title: text.analytics.checkouts, number: true, render: (u) => <Count value={u.totals.checkouts} /> },
+  { accessor: 'overage_checkouts', value: (u) => u.totals.overage_checkouts, title: text.analytics.overage, number: true, wide: true, render: (u) => <Count value={u.totals.overage_checkouts} dimZero /> },
+  { accessor: 'peak_in_use', value: (u) => u.totals.peak_in_use, title: text.analytics.peak, number: true, wide: true, render: (u) => <Count value={u.totals.peak_in_use} /> },
 ];

@@ -3,14 +3,13 @@ import { IconPlus } from '@tabler/icons-react';
 import { useState, type FormEvent } from 'react';
 
 import { api } from '../../../api/client';
-import { useWrite } from '../../../api/hooks';
+import { listOf, useWrite } from '../../../api/hooks';
 import { useMay } from '../../../api/session';
 import { ConfirmByName } from '../../../parts/ConfirmByName';
 import { DataTable, type Column } from '../../../parts/DataTable';
 import { text as shared } from '../../../text/common';
 import { groupsText as text, rulesText } from '../../../text/tenant-seats';
 import { FormEnd } from '../FormEnd';
-import { useShownList } from '../shown-list';
 import { useAllRules, useGroups, useProductNames, type Group } from './data';
 import { entriesOf, lists, productsUsing, someOf, wrongIn, type ListName } from './members';
 
@@ -27,12 +26,12 @@ export function Groups() {
   const [form, setForm] = useState<{ group: Group | undefined }>();
   const [removing, setRemoving] = useState<string>();
   const all = groups.data ?? [];
-  const list = useShownList(groups, all);
+  const list = listOf(groups, all);
   const usedBy = (g: Group): string | undefined => rules && someOf(productsUsing(g.name, rules).map((id) => names?.get(id) ?? id));
   const columns: Column<Group>[] = [
     { accessor: 'name', title: text.name, render: (g) => <><Text size="sm" fw={500} style={breaks}>{g.name}</Text><Stack gap={0} hiddenFrom="sm"><Members group={g} size="xs" /></Stack></> },
-    { accessor: 'members', title: text.members, wide: true, render: (g) => <Members group={g} size="sm" /> },
-    { accessor: 'used', title: text.usedBy, wide: true, render: (g) => (usedBy(g) === '' ? <Text span inherit c="dimmed">{text.unused}</Text> : usedBy(g)) },
+    { accessor: 'members', title: text.members, wide: true, value: (g) => lists.flatMap((kind) => g[kind]).join(', '), render: (g) => <Members group={g} size="sm" /> },
+    { accessor: 'used', title: text.usedBy, wide: true, value: usedBy, render: (g) => (usedBy(g) === '' ? <Text span inherit c="dimmed">{text.unused}</Text> : usedBy(g)) },
     {
       accessor: 'actions',
       title: <span className="visually-hidden">{shared.table.actions}</span>,

@@ -2,12 +2,13 @@ import { Anchor, Tabs, Text } from '@mantine/core';
 import { Fragment, useMemo } from 'react';
 import { Link, useNavigate, useSearchParams } from 'react-router';
 
+import { listOf } from '../../../api/hooks';
 import { DataTable, type Column } from '../../../parts/DataTable';
 import { PageHeader } from '../../../parts/PageHeader';
+import { listsText } from '../../../text/lists';
 import { rulesText as text } from '../../../text/tenant-seats';
 import { useLicenses } from '../data';
 import { noLicenses } from '../no-licenses';
-import { useShownList } from '../shown-list';
 import { useAllRules, useProductNames } from './data';
 import { Groups } from './Groups';
 import { rulesPath, summaryOf } from './rules';
@@ -49,7 +50,7 @@ function Products() {
       .map((id): Row => ({ id, name: names.get(id), summary: summaryOf(rules.get(id)) }))
       .toSorted((a, b) => (a.name ?? a.id).localeCompare(b.name ?? b.id));
   }, [names, all.data]);
-  const list = useShownList(names === undefined ? licenses : all, rows);
+  const list = listOf(names === undefined ? licenses : all, rows);
   return <DataTable<Row> label={text.tabs.products} list={list} columns={columns} id={(r) => r.id} empty={noLicenses} onRowClick={(r) => void navigate(rulesPath(r.id))} />;
 }
 
@@ -63,6 +64,8 @@ const columns: Column<Row>[] = [
     accessor: 'name',
     title: text.product,
     width: '45%',
+    value: (r) => r.name ?? r.id,
+    also: [{ title: listsText.productId, value: (r) => r.id }],
     render: (r) => (
       <div style={{ overflowWrap: 'anywhere' }}>
         <Anchor component={Link} to={rulesPath(r.id)} size="sm" fw={500}>{r.name ?? r.id}</Anchor>

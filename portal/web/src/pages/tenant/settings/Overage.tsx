@@ -1,7 +1,8 @@
 import { Button, Group, Skeleton, Stack, Switch, Text, Title } from '@mantine/core';
 import { IconPlus } from '@tabler/icons-react';
-import { useMemo, useState } from 'react';
+import { useState } from 'react';
 
+import { listOf } from '../../../api/hooks';
 import { useMay } from '../../../api/session';
 import { ConfirmByName } from '../../../parts/ConfirmByName';
 import { DataTable, type Column } from '../../../parts/DataTable';
@@ -9,9 +10,8 @@ import { Facts } from '../../../parts/Facts';
 import { ProblemAlert } from '../../../parts/ProblemAlert';
 import { text as shared } from '../../../text/common';
 import { settingsText } from '../../../text/tenant-settings';
-import { CapLimits } from '../CapFacts';
+import { useCapLimits } from '../CapFacts';
 import { useCapName, useSettings, type Cap } from '../data';
-import { useShownList } from '../shown-list';
 import { CapForm } from './CapForm';
 import { capId, toChange, useChangeRules } from './caps';
 
@@ -48,8 +48,8 @@ function Caps({ caps }: { caps: Cap[] }) {
   const nameOf = useCapName();
   const [form, setForm] = useState<{ cap: Cap | undefined }>();
   const [removing, setRemoving] = useState<Cap>();
-  const columns = useMemo(() => capColumns(nameOf, manages ? { edit: (cap) => setForm({ cap }), remove: setRemoving } : undefined), [nameOf, manages]);
-  const list = useShownList(settings, caps);
+  const columns = capColumns(nameOf, useCapLimits(), manages ? { edit: (cap) => setForm({ cap }), remove: setRemoving } : undefined);
+  const list = listOf(settings, caps);
   const add = manages ? <Button leftSection={<IconPlus size={16} />} variant="default" onClick={() => setForm({ cap: undefined })}>{text.add}</Button> : undefined;
   return (
     <Stack gap="sm" component="section" aria-label={text.caps}>
@@ -65,11 +65,11 @@ function Caps({ caps }: { caps: Cap[] }) {
   );
 }
 
-function capColumns(nameOf: (cap: Cap) => string, ask: { edit: (cap: Cap) => void; remove: (cap: Cap) => void } | undefined): Column<Cap>[] {
+function capColumns(nameOf: (cap: Cap) => string, limitsOf: (cap: Cap) => string, ask: { edit: (cap: Cap) => void; remove: (cap: Cap) => void } | undefined): Column<Cap>[] {
   const columns: Column<Cap>[] = [
-    { accessor: 'name', title: text.name, render: (c) => <Text size="sm" fw={500}>{nameOf(c)}</Text> },
-    { accessor: 'kind', title: text.kind, wide: true, render: (c) => (c.license_id === undefined ? text.key : text.license) },
-    { accessor: 'limits', title: text.caps, number: true, render: (c) => <CapLimits cap={c} /> },
+    { accessor: 'name', title: text.name, value: nameOf, render: (c) => <Text size="sm" fw={500}>{nameOf(c)}</Text> },
+    { accessor: 'kind', title: text.kind, wide: true, value: (c) => (c.license_id === undefined ? text.key : text.license) },
+    { accessor: 'limits', title: text.caps, number: true, value: limitsOf },
   ];
   if (ask !== undefined) {
     columns.push({

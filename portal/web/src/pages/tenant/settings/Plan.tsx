@@ -2,7 +2,7 @@ import { Button, Group, Progress, SimpleGrid, Stack, Text, Title } from '@mantin
 import { useMemo, useState } from 'react';
 
 import { api, type Schemas } from '../../../api/client';
-import { useApi, useWrite } from '../../../api/hooks';
+import { listOf, useApi, useWrite } from '../../../api/hooks';
 import { usePlans, type Plan } from '../../../api/plans';
 import { useMay, useSession } from '../../../api/session';
 import { formatCount, formatMoney, formatSentence } from '../../../format';
@@ -14,7 +14,6 @@ import { StatusBadge } from '../../../parts/StatusBadge';
 import { hostURL, site } from '../../../site';
 import { text as shared } from '../../../text/common';
 import { settingsText } from '../../../text/tenant-settings';
-import { useShownList } from '../shown-list';
 
 const text = settingsText.plan;
 type PlanName = Schemas['PlanName'];
@@ -84,12 +83,12 @@ function Plans({ current }: { current: PlanName | undefined }) {
   const manages = useMay('manage_settings');
   const plans = usePlans();
   const [asked, setAsked] = useState<Plan>();
-  const list = useShownList(plans, plans.data?.items ?? []);
+  const list = listOf(plans, plans.data?.items);
   const columns = useMemo(() => planColumns(current, manages ? setAsked : undefined), [current, manages]);
   return (
     <Stack gap="xs" component="section" aria-label={text.plans}>
       <Title order={2}>{text.plans}</Title>
-      <DataTable<Plan> label={text.plans} list={list} columns={columns} id={(p) => p.plan} empty={{ title: text.plans, text: '' }} />
+      <DataTable<Plan> label={text.plans} bare list={list} columns={columns} id={(p) => p.plan} empty={{ title: text.plans, text: '' }} />
       {asked !== undefined && <ChangePlan plan={asked} onClose={() => setAsked(undefined)} />}
     </Stack>
   );

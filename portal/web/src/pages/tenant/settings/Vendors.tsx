@@ -10,6 +10,7 @@ import { DataTable, type Column } from '../../../parts/DataTable';
 import { StatusBadge } from '../../../parts/StatusBadge';
 import { When } from '../../../parts/When';
 import { text as shared } from '../../../text/common';
+import { listsText } from '../../../text/lists';
 import { settingsText } from '../../../text/tenant-settings';
 import { AskingVendors } from '../AskingVendors';
 
@@ -36,10 +37,10 @@ const badges = { accepted: 'linked', waiting: 'pending', blocked: 'blocked' } as
 
 function vendorColumns(block: ((vendor: Vendor) => void) | undefined): Column<Vendor>[] {
   const columns: Column<Vendor>[] = [
-    { accessor: 'name', title: text.vendor, render: (v) => <><Text size="sm" fw={500}>{v.name || v.vendor_id}</Text><Text size="xs" c="dimmed" className="mono">{v.domain ?? v.vendor_id}</Text></> },
-    { accessor: 'status', title: text.status, render: (v) => <StatusBadge status={badges[v.status]} label={text.statuses[v.status]} /> },
+    { accessor: 'name', title: text.vendor, value: (v) => v.name || v.vendor_id, also: [{ title: listsText.id, value: (v) => v.domain ?? v.vendor_id }], render: (v) => <><Text size="sm" fw={500}>{v.name || v.vendor_id}</Text><Text size="xs" c="dimmed" className="mono">{v.domain ?? v.vendor_id}</Text></> },
+    { accessor: 'status', title: text.status, value: (v) => text.statuses[v.status], render: (v) => <StatusBadge status={badges[v.status]} label={text.statuses[v.status]} /> },
     { accessor: 'licenses', title: text.licenses, number: true, wide: true, render: (v) => formatCount(v.licenses) },
-    { accessor: 'linked_at', title: text.linked, wide: true, render: (v) => <When at={v.linked_at} never="–" /> },
+    { accessor: 'linked_at', title: text.linked, date: true, wide: true, render: (v) => <When at={v.linked_at} never="–" /> },
   ];
   if (block !== undefined) {
     columns.push({
