@@ -1,5 +1,5 @@
 import { Button } from '@mantine/core';
-import { IconPlus } from '@tabler/icons-react';
+import { IconFileImport, IconPlus } from '@tabler/icons-react';
 import { useMemo } from 'react';
 import { Link, useNavigate } from 'react-router';
 
@@ -13,6 +13,7 @@ import { optionsOf, useFilters, type Filter } from '../../parts/UrlFilters';
 import { useSearchedList } from '../../parts/table/searched';
 import { text as shared } from '../../text/common';
 import { listsText } from '../../text/lists';
+import { salesNav } from '../../text/sales-nav';
 import { vendorText as text } from '../../text/vendors';
 import { licenseStatuses, type License } from './data';
 import { allColumns, licensePath } from './license-columns';
@@ -41,9 +42,10 @@ export default function Licenses() {
     { name: 'crm_account_id', label: text.licenses.customer, kind: 'select', options: optionsOf(list.items, (l) => l.customer.crm_account_id, (l) => l.customer.name) },
   ], [list.items]);
   const generate = manages && <Button component={Link} to="/licenses/new" leftSection={<IconPlus size={16} />}>{text.generate.action}</Button>;
+  const importing = <Button component={Link} to="/licenses/import" variant="default" leftSection={<IconFileImport size={16} />}>{salesNav.import}</Button>;
   return (
     <>
-      <PageHeader title={text.licenses.title} description={text.licenses.description} actions={generate} />
+      <PageHeader title={text.licenses.title} description={text.licenses.description} actions={manages && <>{importing}{generate}</>} />
       <DataTable<License>
         label={text.licenses.title}
         list={list}
