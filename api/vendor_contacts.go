@@ -160,7 +160,7 @@ func (c *call) serveInviteContact() {
 		return
 	}
 	var w fieldErrors
-	w.check(in.Language != "" && in.Language != "en" && in.Language != "de", "language", "must be en or de")
+	w.check(in.Language != "" && !cloudlicenses.Language(in.Language).Valid(), "language", "must be en or de")
 	if !c.valid(w) {
 		return
 	}

@@ -3,12 +3,14 @@ package api
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
 
 	"github.com/valyala/fasthttp"
 
 	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/api/body"
 	"github.com/cloudlicenses/cloudlicenses/billing"
+	"github.com/cloudlicenses/cloudlicenses/invoicing"
 )
 
 // shownQuote is what a commit fee comes to.
@@ -51,9 +53,16 @@ func (c *call) serveQuote() {
 		c.refuseParameters(invalid)
 		return
 	}
-	q, err := billing.QuoteOf(&line, billing.DayAt(c.server.shard.Now().UnixMilli()))
-	if err != nil {
+	o, ok := c.options()
+	if !ok {
+		return
+	}
+	q, fresh, err := invoicing.ReadQuote(c.context(), c.server.shard, &line, o.read)
+	if errors.Is(err, billing.ErrOverflow) {
 		c.refuseQuery("commit_fee_monthly", "is too large")
+		return
+	}
+	if !c.answered(&fresh, err) {
 		return
 	}
 	shown := shownQuote{Year: moneyText(q.Year, line.Currency), FirstFee: moneyText(q.FirstFee, line.Currency)}

@@ -1,5 +1,7 @@
 package billing
 
+import "slices"
+
 // Quote is what the commit fee of a contract that is about to be made comes to, in minor units.
 type Quote struct {
 	Year int64 // twelve whole months
@@ -10,8 +12,9 @@ type Quote struct {
 	FirstFee     int64
 }
 
-// QuoteOf returns the quote for a contract with one price. Errors: ErrContract, ErrOverflow.
-func QuoteOf(c *ContractLine, today Day) (q Quote, err error) {
+// QuoteOf returns the quote for a contract with one price. A month's invoices are made draftDays after
+// it, and may have fees in advance. Errors: ErrContract, ErrOverflow.
+func QuoteOf(c *ContractLine, today, draftDays Day, inAdvance bool) (q Quote, err error) {
 	if err := c.Validate(); err != nil {
 		return q, err
 	}
@@ -23,12 +26,14 @@ func QuoteOf(c *ContractLine, today Day) (q Quote, err error) {
 			return q, err
 		}
 	}
-	from := max(today.Month(), c.Start.Month()-1)
+	next := (today - draftDays).Month() // the month that is invoiced next
+	books := &Books{From: next, InAdvance: inAdvance}
+	from := max(next, c.Start.Month()-1)
 	for period := from; period <= from+CycleYearly.months() && period < LastDay.Month(); period++ {
-		due := Due(c, period, &Books{From: today.Month()})
+		due := append(Due(c, period, books), dueInAdvance(c, period, books)...)
 		if len(due) > 0 {
-			q.FirstInvoice = period.Last() + 1
-			q.FirstFee, err = commitFeeTotal(c, Range{due[0].First(), due[len(due)-1].Last()})
+			q.FirstInvoice = period.Last() + 1 + draftDays
+			q.FirstFee, err = commitFeeTotal(c, Range{slices.Min(due).First(), slices.Max(due).Last()})
 			break
 		}
 	}

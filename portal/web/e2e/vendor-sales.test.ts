@@ -154,7 +154,7 @@ test('a customer that has not signed up is invited, and the link fills in the si
   await row('Polestar').getByRole('button', { name: 'Invite again' }).waitFor();
   const mail = (await mailTo(cluster.ready.mail_dir, 'it@polestar.example')).replaceAll(/=\r?\n/g, '').replaceAll('=3D', '=');
   await page.goto(/https?:\/\/\S+\/signup\?\S+/.exec(mail)?.[0] ?? '');
-  expect(await page.getByLabel('Company name').inputValue()).toBe('Polestar AB');
+  expect(await page.getByLabel('Name', { exact: true }).first().inputValue()).toBe('Polestar AB');
   expect(await page.getByLabel('Tenant ID').inputValue()).toBe('polestar');
 });
 

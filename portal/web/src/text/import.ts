@@ -83,7 +83,7 @@ const de: typeof en = {
   repeat: 'Ein erneuter Import derselben Datei verdoppelt keine Lizenz.',
   columns: {
     name: 'Kunde', crm: 'CRM-Konto-ID', tenant: 'Mandanten-ID', email: 'Kontakt-E-Mail', productId: 'Produkt-ID', productName: 'Produktname', version: 'Versionen',
-    commit: 'Feste Plätze', overage: 'Maximale Mehrnutzung', total: 'Plätze gesamt', fee: 'Grundgebühr pro Monat', use: 'Preis der Mehrnutzung', currency: 'Währung',
+    commit: 'Feste Plätze', overage: 'Maximale Mehrnutzung', total: 'Plätze insgesamt', fee: 'Grundgebühr pro Monat', use: 'Preis der Mehrnutzung', currency: 'Währung',
     start: 'Erster Tag', end: 'Letzter Tag', renew: 'Automatische Verlängerung', cycle: 'Abrechnung', opportunity: 'Opportunity-ID',
   },
   example: { name: 'Beispiel GmbH', yes: 'ja', cycle: 'monatlich' },

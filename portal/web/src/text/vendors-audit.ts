@@ -3,6 +3,7 @@ import { inLanguage } from '../language';
 const en = {
   description: 'Who changed what in your account, the latest first.',
   ofLicense: 'Who changed it',
+  only: (id: string) => `Who changed ${id}, the latest first.`,
   time: 'When',
   who: 'Who',
   key: (name: string) => `API key “${name}”`,
@@ -39,6 +40,7 @@ const en = {
 const de: typeof en = {
   description: 'Wer was in Ihrem Konto geändert hat, das Neueste zuerst.',
   ofLicense: 'Wer sie geändert hat',
+  only: (id) => `Wer ${id} geändert hat, das Neueste zuerst.`,
   time: 'Wann',
   who: 'Wer',
   key: (name) => `API-Schlüssel „${name}“`,

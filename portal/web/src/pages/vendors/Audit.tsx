@@ -14,11 +14,12 @@ import { salesNav } from '../../text/sales-nav';
 import { auditText } from '../../text/tenant-audit';
 import { vendorAuditText as text } from '../../text/vendors-audit';
 import { licensePath } from './license-columns';
+import { isComing, joined } from './sales';
 
 type Entry = Schemas['Audit'];
 
-const filters: readonly Filter[] = [
-  { name: 'license_id', label: text.license, kind: 'text' },
+const filters: readonly (Filter | string)[] = [
+  'license_id',
   { name: 'from', label: text.from, kind: 'date' },
   { name: 'to', label: text.to, kind: 'date' },
 ];
@@ -35,8 +36,8 @@ export default function Audit() {
   const keyNames = new Map(keys.items.map((k) => [k.key_id, k.app_name]));
   return (
     <>
-      <PageHeader title={salesNav.audit} description={text.description} />
-      <DataTable<Entry> label={salesNav.audit} list={list} columns={columns(keyNames)} id={(e) => String(e.sequence)} filters={filters} empty={{ title: text.emptyTitle, text: text.emptyText }} />
+      <PageHeader title={salesNav.audit} description={filter.license_id === undefined ? text.description : text.only(filter.license_id)} />
+      <DataTable<Entry> label={salesNav.audit} list={joined(list, list.items, isComing(keys))} columns={columns(keyNames)} id={(e) => String(e.sequence)} filters={filters} empty={{ title: text.emptyTitle, text: text.emptyText }} />
     </>
   );
 }

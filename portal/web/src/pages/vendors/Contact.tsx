@@ -57,7 +57,7 @@ export function contactColumn<T>(of: (row: T) => Addressee, onEdit: ((to: Addres
 /** A customer's contact on the customer's page. */
 export function ContactCard({ tenant, company }: { tenant: string; company: string }) {
   const manages = useMay('manage_licenses');
-  const contacts = useContacts();
+  const { contacts, coming } = useContacts();
   const [editing, setEditing] = useState(false);
   const contact = contacts?.get(tenant);
   const { name = '', email = '', phone = '' } = contact ?? {};
@@ -70,7 +70,7 @@ export function ContactCard({ tenant, company }: { tenant: string; company: stri
         [text.phone, phone === '' ? undefined : <Anchor key="phone" size="sm" href={phoneLink(phone)}>{phone}</Anchor>],
       ]}
     >
-      {contacts === undefined && <Skeleton h={58} />}
+      {coming && <Skeleton h={58} />}
       {contacts !== undefined && contact === undefined && <Text size="sm" c="dimmed">{text.none}</Text>}
       {contacts !== undefined && manages && <Group><Button size="xs" variant="default" onClick={() => setEditing(true)}>{contact === undefined ? text.add : text.edit}</Button></Group>}
       <ContactDialog to={editing ? { tenant, company, contact } : undefined} onClose={() => setEditing(false)} />

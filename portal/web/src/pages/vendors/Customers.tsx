@@ -5,7 +5,7 @@ import { useNavigate } from 'react-router';
 import { api } from '../../api/client';
 import { useList, useWrite } from '../../api/hooks';
 import { useMay } from '../../api/session';
-import { formatMoney } from '../../format';
+import { formatMidSentence, formatMoney } from '../../format';
 import { Clip } from '../../parts/Clip';
 import { currencyFact, DataTable, type Column } from '../../parts/DataTable';
 import { Restricted } from '../../parts/Restricted';
@@ -16,7 +16,7 @@ import { salesText } from '../../text/sales';
 import { vendorText as text } from '../../text/vendors';
 import { CustomerTabs, LinkCustomer } from './CustomerTabs';
 import { useSettings, type Customer } from './data';
-import { customerPath, useRevenue } from './sales';
+import { customerPath, joined, useRevenue } from './sales';
 import { NameLink, TwoLines } from './TwoLines';
 
 export { customerPath };
@@ -44,7 +44,7 @@ export default function Customers() {
     <CustomerTabs here="linked">
       <DataTable<Row>
         label={text.customers.title}
-        list={report.isLoading ? { ...list, items: [], pending: true } : { ...list, items: rows }}
+        list={joined(list, rows, report.isLoading)}
         columns={mayCosts ? columns : columns.filter((c) => c.accessor !== 'revenue')}
         id={(c) => c.crm_account_id}
         empty={{ title: text.customers.emptyTitle, text: text.customers.emptyText, action: <LinkCustomer /> }}
@@ -92,7 +92,7 @@ function ForAll() {
   return (
     <Group className="card" p="md" mt="md" justify="space-between" wrap="nowrap" component="section" aria-label={text.customers.provisioning}>
       <Switch
-        label={`${text.customers.provisioning}: ${text.customers.forAll.toLowerCase()}`}
+        label={`${text.customers.provisioning}: ${formatMidSentence(text.customers.forAll)}`}
         description={text.customers.forAllText}
         checked={change.isPending ? change.variables : settings.auto_provision}
         disabled={!manages || change.isPending}

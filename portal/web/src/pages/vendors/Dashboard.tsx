@@ -27,13 +27,13 @@ export default function Dashboard() {
   const manages = useMay('manage_licenses');
   const mayCosts = useMay('view_costs');
   const any = useApi(['licenses', 'any'], (signal) => api.GET('/api/v1/licenses', { params: { query: { limit: 1 } }, signal }));
-  const overview = useOverview(0, mayCosts); // its currencies decide how high the page is
+  const months = [useOverview(0, mayCosts), useOverview(-1, mayCosts)]; // their currencies decide how high the page is
   const empty = manages && any.data?.items.length === 0;
   return (
     <>
       <PageHeader title={text.dashboard.title} description={text.dashboard.description(formatMonth(month()))} actions={<Generate />} />
       {empty ? <Steps /> : (
-        <Today waiting={any.isPending || overview.isLoading}>
+        <Today waiting={any.isPending || months.some((m) => m.isLoading)}>
           <Stack gap="xl">
             {mayCosts && <><Stack gap="sm"><Figures /><Year /></Stack><RevenueTable /></>}
             <Active />

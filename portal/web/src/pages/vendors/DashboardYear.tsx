@@ -30,9 +30,9 @@ export function Year() {
       <Grid.Col span={{ base: 12, lg: 7.5 }}><MonthlyMoney title={text.chart} points={points} currency={shown?.currency ?? ''} aside={choice} /></Grid.Col>
       <Grid.Col span={{ base: 12, lg: 4.5 }}>
         <Stack className="card" p="md" gap="sm" component="section" aria-label={text.top}>
-          <Group justify="space-between" gap="xs">
+          <Group justify="space-between" gap="xs" wrap="nowrap">
             <Title order={2} size="h3">{text.top}</Title>
-            <Button component={Link} to="/customers" size="compact-xs" variant="subtle">{text.all}</Button>
+            <Button component={Link} to="/customers" size="compact-xs" variant="subtle" flex="none">{text.all}</Button>
           </Group>
           {all === undefined ? <Skeleton h={chartHeight} /> : <Largest of={shown} />}
         </Stack>

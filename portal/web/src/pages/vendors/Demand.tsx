@@ -17,7 +17,7 @@ import { contactColumn, ContactDialog, ContactLines, type Addressee } from './Co
 import { useLicenses, type License } from './data';
 import { licensePath } from './license-columns';
 import { actionColumn, AmendDialog } from './row-actions';
-import { useContacts } from './sales';
+import { isComing, joined, useContacts } from './sales';
 import { NameLink, TwoLines } from './TwoLines';
 
 const text = salesText.demand;
@@ -30,11 +30,13 @@ export default function Demand() {
   const { asked: period = month(), wrong } = useMonth('period');
   const setFilters = useSetFilters();
   const query = useApi(['usage', 'demand', period], (signal) => api.GET('/api/v1/analytics/demand', { params: { query: { period } }, signal }));
-  const contacts = useContacts();
-  const licenses = new Map(useLicenses({ status: 'provisioned' }).items.map((l) => [l.license_id, l]));
+  const { contacts, coming } = useContacts();
+  const active = useLicenses({ status: 'provisioned' });
+  const licenses = new Map(active.items.map((l) => [l.license_id, l]));
   const [amended, setAmended] = useState<License>();
   const [edited, setEdited] = useState<Addressee>();
   const rows = query.data?.licenses.map((d): Row => Object.assign({ license: licenses.get(d.license_id), to: { tenant: d.tenant_id, company: d.customer_name, contact: contacts?.get(d.tenant_id) } }, d));
+  const list = joined(listOf(query), rows ?? [], coming || isComing(active));
   const amend = actionColumn<Row>(({ license }) => license && <InboxAction onClick={() => setAmended(license)}>{salesText.amend}</InboxAction>);
   const months = [...new Set([...lastMonths(12), period])].map((value) => ({ value, label: formatMonth(value) }));
   return (
@@ -47,12 +49,12 @@ export default function Demand() {
       {wrong}
       <DataTable<Row>
         label={salesNav.demand}
-        list={listOf(query, rows)}
+        list={list}
         columns={[...facts(manages && contacts !== undefined ? setEdited : undefined), ...(manages ? [amend] : [])]}
         id={(r) => r.license_id}
         empty={{ title: text.emptyTitle, text: text.emptyText }}
       />
-      {rows !== undefined && rows.length > 0 && <Text size="xs" c="dimmed" mt="xs" visibleFrom="sm">{text.how}</Text>}
+      {list.items.length > 0 && <Text size="xs" c="dimmed" mt="xs" visibleFrom="sm">{text.how}</Text>}
       <AmendDialog license={amended} onClose={() => setAmended(undefined)} />
       <ContactDialog to={edited} onClose={() => setEdited(undefined)} />
     </>

@@ -19,14 +19,14 @@ import { useLicenses, type License } from './data';
 import { licensePath } from './license-columns';
 import { renewalsOf, type Renewal, type Sequel } from './renewals';
 import { actionColumn, AmendDialog } from './row-actions';
-import { useRevenue } from './sales';
+import { isComing, joined, useRevenue } from './sales';
 import { NameLink, TwoLines } from './TwoLines';
 import { askUsage } from './usage';
 
 const text = salesText.renewals;
 
 interface Row extends Renewal {
-  /** Undefined while it is read, or for a license that its customer does not have yet. */
+  /** Undefined for a license that its customer does not have yet. */
   peak: number | undefined;
   revenue: number | undefined;
 }
@@ -46,8 +46,8 @@ const renewAutomatically: BulkAction<Row> = {
 export default function RenewalsPage() {
   const manages = useMay('manage_licenses');
   const list = useLicenses({});
-  const peaks = usePeaks();
-  const report = useRevenue().data;
+  const { data: peaks, isLoading: peaksComing } = usePeaks();
+  const { data: report, isLoading: reportComing } = useRevenue();
   const { within, renewal } = useFilters(['within', 'renewal']);
   const [amended, setAmended] = useState<License>();
   const rows = useMemo(() => {
@@ -62,7 +62,7 @@ export default function RenewalsPage() {
       <PageHeader title={salesNav.renewals} description={text.description} />
       <DataTable<Row>
         label={salesNav.renewals}
-        list={{ ...list, items: rows }}
+        list={joined(list, rows, isComing(list) || peaksComing || reportComing)}
         columns={columns}
         id={(r) => r.license.license_id}
         nameOf={(r) => r.license.license_id}
@@ -78,7 +78,7 @@ export default function RenewalsPage() {
 const peakDays = 90;
 const mostLicenses = 20_000;
 
-function usePeaks(): ReadonlyMap<string, number> | undefined {
+function usePeaks() {
   return useQuery({
     queryKey: ['usage', 'peaks'],
     queryFn: async ({ signal }) => {
@@ -88,7 +88,7 @@ function usePeaks(): ReadonlyMap<string, number> | undefined {
     },
     retry: retryWhereItHelps,
     staleTime: 300_000,
-  }).data;
+  });
 }
 
 const moods = { ends: 'warn', ended: 'bad', renews: 'quiet', renewed: 'good' } as const satisfies Record<Sequel, string>;
@@ -114,7 +114,7 @@ const facts: readonly Column<Row>[] = [
     accessor: 'fee', title: salesText.perMonth, number: true, wide: true, value: (r) => r.license.entitlement.pricing.commit_fee_monthly,
     also: [{ title: salesText.twelveMonths, value: (r) => r.revenue }, currencyFact((r) => r.license.entitlement.pricing.currency)],
     render: ({ license: { entitlement: { pricing } }, revenue }) => (
-      <TwoLines below={revenue === undefined ? '\u00a0' : text.inTwelve(formatMoney(revenue, pricing.currency))}>{formatMoney(pricing.commit_fee_monthly, pricing.currency)}</TwoLines>
+      <TwoLines below={revenue !== undefined && text.inTwelve(formatMoney(revenue, pricing.currency))}>{formatMoney(pricing.commit_fee_monthly, pricing.currency)}</TwoLines>
     ),
   },
   {

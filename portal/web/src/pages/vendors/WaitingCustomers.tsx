@@ -11,7 +11,7 @@ import { vendorText } from '../../text/vendors';
 import { contactColumn, ContactDialog, type Addressee } from './Contact';
 import { CustomerTabs } from './CustomerTabs';
 import { actionColumn } from './row-actions';
-import { useContacts, useWaiting, type Waiting } from './sales';
+import { joined, useContacts, useWaiting, type Waiting } from './sales';
 import { NameLink, TwoLines } from './TwoLines';
 
 const text = salesText.waiting;
@@ -22,7 +22,7 @@ type Row = Waiting & { to: Addressee };
 export default function WaitingCustomers() {
   const manages = useMay('manage_licenses');
   const list = useWaiting();
-  const contacts = useContacts();
+  const { contacts, coming } = useContacts();
   const [asked, setAsked] = useState<{ to: Addressee; invite: boolean }>();
   const rows = list.items.map((w): Row => Object.assign({ to: { tenant: w.tenant_id, company: w.name, contact: contacts?.get(w.tenant_id) } }, w));
   const invite = actionColumn<Row>(({ reason, to }) => reason === 'tenant_missing' && (
@@ -33,7 +33,7 @@ export default function WaitingCustomers() {
     <CustomerTabs here="waiting">
       <DataTable<Row>
         label={text.title}
-        list={{ ...list, items: rows }}
+        list={joined(list, rows, coming)}
         columns={[customer, contact, ...progress, ...(manages ? [invite] : [])]}
         id={(r) => r.tenant_id}
         sorted="waiting_since"

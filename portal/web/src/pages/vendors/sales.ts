@@ -26,10 +26,21 @@ export function useRevenue(): UseQueryResult<Schemas['RevenueReport'], Problem> 
   return useApi(['overview', 'revenue'], (signal) => api.GET('/api/v1/billing/revenue', { signal }), { enabled, staleTime: revenueMillis });
 }
 
-/** The contacts by their customers' tenants; undefined until all are read. */
-export function useContacts(): ReadonlyMap<string, Contact> | undefined {
+/** Whether more of a list is on its way. */
+export function isComing(list: List<unknown>): boolean {
+  return list.error === null && (list.pending || (list.more === true && list.loadMore === undefined));
+}
+
+/** A list with other rows, which show once all that they are made of is there: columns would jump. */
+export function joined<T>(list: List<unknown>, rows: T[], waiting: boolean): List<T> {
+  return waiting ? { ...list, items: [], pending: true } : { ...list, items: rows };
+}
+
+/** The contacts by their customers' tenants; undefined unless all are read. */
+export function useContacts(): { contacts: ReadonlyMap<string, Contact> | undefined; coming: boolean } {
   const list = useList<Contact>(['contacts'], (query, signal) => api.GET('/api/v1/contacts', { params: { query }, signal }));
-  return list.pending || list.more === true || list.error !== null ? undefined : new Map(list.items.map((c) => [c.tenant_id, c]));
+  const coming = isComing(list);
+  return { coming, contacts: coming || list.error !== null ? undefined : new Map(list.items.map((c) => [c.tenant_id, c])) };
 }
 
 export function useWaiting(): List<Waiting> {
