@@ -73,6 +73,7 @@ func (l *letter) write() {
 	l.layOutFooter()
 	l.pdf.AddPage()
 	l.head()
+	l.room(40) // the longest names and addresses fill a page
 	l.y = l.block(letterLeft, l.y, letterWidth, headingStyle, l.title()) + 2
 	if l.Draft {
 		l.paragraph(strongStyle, l.words.draftNote)
@@ -93,7 +94,7 @@ func (l *letter) write() {
 	}
 }
 
-// room begins another page unless this one has a height left, and reports whether it did.
+// room begins another page if this one has less than height left, and reports whether it did.
 func (l *letter) room(height float64) bool {
 	if l.y+height <= l.footerTop-8 {
 		return false

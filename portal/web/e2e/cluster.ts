@@ -97,12 +97,14 @@ export class Cluster {
     this.folder = folder;
   }
 
-  static async start(): Promise<Cluster> {
+  /** `at` is the time on the cluster's clock. */
+  static async start({ at, data }: { at?: Date; data?: string } = {}): Promise<Cluster> {
     if (!existsSync(binary)) throw new Error(`${binary} is missing: run make build`);
-    const folder = await mkdtemp(join(tmpdir(), 'cloudlicenses-e2e-'));
+    const folder = data ?? await mkdtemp(join(tmpdir(), 'cloudlicenses-e2e-'));
     const file = join(folder, 'ready.json');
     const port = await freePorts();
     const args = ['dev', '--data-dir', join(folder, 'data'), '--http', `127.0.0.1:${port}`, '--ready-file', file];
+    if (at !== undefined) args.push(`--clock-offset=${at.getTime() - Date.now()}ms`);
     const child = spawn(binary, args, { stdio: ['ignore', 'ignore', 'pipe'] });
     let log = '';
     child.stderr.on('data', (chunk: Buffer) => {
@@ -153,7 +155,19 @@ export class Cluster {
     this.process.kill('SIGCONT');
   }
 
+  /** Stops the cluster, and starts it again with its data at a later time. */
+  async later(at: Date): Promise<Cluster> {
+    await this.end();
+    await rm(join(this.folder, 'ready.json'), { force: true });
+    return Cluster.start({ at, data: this.folder });
+  }
+
   async stop(): Promise<void> {
+    await this.end();
+    await rm(this.folder, { recursive: true, force: true });
+  }
+
+  private async end(): Promise<void> {
     if (this.process.exitCode === null) {
       this.thaw();
       const ended = new Promise((done) => this.process.once('exit', done));
@@ -162,7 +176,6 @@ export class Cluster {
       await ended;
       clearTimeout(timer);
     }
-    await rm(this.folder, { recursive: true, force: true });
   }
 }
 

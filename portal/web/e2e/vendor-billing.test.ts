@@ -105,19 +105,19 @@ test('a month is invoiced, and an invoice voided by a credit note', async () => 
   const invoices = page.getByRole('table');
   await invoices.getByRole('cell', { name: 'Robert Bosch GmbH', exact: true }).waitFor();
   await axe(page);
-  await shoot(page, 'vendors', 'invoices');
 
   await invoices.getByRole('row').filter({ hasText: 'Mercedes-Benz AG' }).getByRole('link').click();
   const lines = page.getByRole('region', { name: 'Lines' });
-  await lines.getByText('DaVinci Configurator SE - Commit (5 licenses)').waitFor();
+  await lines.getByText('DaVinci Configurator SE: commit fee').waitFor();
   await lines.getByRole('cell', { name: '€5,000.00' }).last().waitFor();
   await axe(page);
-  await shoot(page, 'vendors', 'invoice');
-  const id = (await page.getByRole('heading', { level: 1 }).textContent()) ?? '';
+  const id = page.url().split('/').at(-1) ?? '';
+  const number = (await page.getByRole('heading', { level: 1 }).textContent()) ?? '';
+  expect(number).toMatch(/-000\d$/);
   await page.getByRole('button', { name: 'Void' }).click();
   await page.getByLabel('Reason').fill('The contract was canceled');
   await axe(page);
-  await page.getByLabel(`Type ${id} to confirm`).fill(id);
+  await page.getByLabel(`Type ${number} to confirm`).fill(number);
   await page.keyboard.press('Enter');
   await page.getByText('A credit note was created.').waitFor();
   await page.getByText('Cancels').waitFor();

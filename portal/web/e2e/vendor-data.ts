@@ -41,8 +41,7 @@ export function people(count: number): string[] {
 }
 
 /** Other customers of the demo's vendor, so that lists have something to tell. */
-export async function makeCustomers(cluster: Cluster): Promise<Customer[]> {
-  const year = new Date().getUTCFullYear();
+export async function makeCustomers(cluster: Cluster, year = new Date().getUTCFullYear()): Promise<Customer[]> {
   const made: Customer[] = [];
   for (const c of customers) {
     await asVendor(cluster, 'POST', '/api/v1/products', { product_id: c.product, name: c.name, version: '>=8.0.0' });

@@ -1,4 +1,4 @@
-import { IconAdjustmentsHorizontal, IconArmchair, IconBell, IconCoins, IconFingerprint, IconHome, IconKey, IconListSearch, IconScale, IconSettings, IconLicense, IconUserCheck, IconUserPlus, IconUsers, IconWebhook } from '@tabler/icons-react';
+import { IconAdjustmentsHorizontal, IconArmchair, IconBell, IconCoins, IconFileInvoice, IconFingerprint, IconHome, IconKey, IconListSearch, IconScale, IconSettings, IconLicense, IconUserCheck, IconUserPlus, IconUsers, IconWebhook } from '@tabler/icons-react';
 
 import { logInPages } from '../app/open-pages';
 import type { SiteDefinition } from '../app/pages';
@@ -24,6 +24,9 @@ export const definition: SiteDefinition = {
     { path: 'fingerprints', permission: 'view_fingerprints', nav: { label: nav.fingerprints, icon: IconFingerprint }, load: () => import('../pages/tenant/Fingerprints') },
     { path: 'alerts', permission: 'view_alerts', nav: { label: nav.alerts, icon: IconBell }, load: () => import('../pages/tenant/Alerts') },
     { path: 'costs', permission: 'view_costs', nav: { label: nav.costs, icon: IconCoins }, load: () => import('../pages/tenant/Costs') },
+    { path: 'invoices', permission: 'view_costs', nav: { label: nav.invoices, icon: IconFileInvoice }, load: () => import('../pages/shared/invoices/Received') },
+    { path: 'invoices/:id', permission: 'view_costs', load: () => import('../pages/shared/invoices/ReceivedInvoice') },
+    { path: 'billing-details', permission: 'view_costs', load: () => import('../pages/tenant/BillingDetails') },
     { path: 'users', permission: 'view_users', nav: { label: nav.users, icon: IconUsers }, load: () => import('../pages/shared/Users') },
     { path: 'audit', permission: 'view_audit', nav: { label: nav.audit, icon: IconListSearch }, load: () => import('../pages/tenant/Audit') },
     { path: 'request/:id', permission: 'view_audit', load: () => import('../pages/shared/Request') },

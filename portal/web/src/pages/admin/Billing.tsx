@@ -1,18 +1,19 @@
 import { Stack, Text, TextInput, Title } from '@mantine/core';
+import { useMemo } from 'react';
 
 import { api } from '../../api/client';
-import { useApi, useList } from '../../api/hooks';
+import { listOf, useApi, useList } from '../../api/hooks';
 import { formatDay, formatMoney, formatMonth } from '../../format';
-import { DataTable, type Column } from '../../parts/DataTable';
+import { currencyFact, DataTable, type Column } from '../../parts/DataTable';
 import { PageHeader } from '../../parts/PageHeader';
 import { useSetFilters } from '../../parts/UrlFilters';
 import { useMonth } from '../../parts/month';
 import { Money } from '../../parts/numbers';
 import { adminText } from '../../text/admin';
+import { BillingTabs } from '../shared/invoices/BillingTabs';
 import { formatBasisPoints } from './basis-points';
 import type { Fee, Share } from './data';
 import { planName } from './plan-name';
-import { wholeList } from './whole-list';
 
 const text = adminText.billing;
 
@@ -32,12 +33,14 @@ export default function Billing() {
         description={text.description(formatMonth(month))}
         actions={<TextInput size="sm" type="month" aria-label={text.month} value={month} max={thisMonth()} onChange={(e) => setFilters({ period: e.currentTarget.value })} />}
       />
-      {wrong}
-      <Stack gap="xl">
-        {month === thisMonth() && <Text size="sm" c="dimmed">{text.running}</Text>}
-        <Shares month={month} />
-        <Fees month={month} />
-      </Stack>
+      <BillingTabs>
+        {wrong}
+        <Stack gap="xl">
+          {month === thisMonth() && <Text size="sm" c="dimmed">{text.running}</Text>}
+          <Shares month={month} />
+          <Fees month={month} />
+        </Stack>
+      </BillingTabs>
     </>
   );
 }
@@ -49,7 +52,7 @@ function Shares({ month }: { month: string }) {
   return (
     <Stack gap="sm" component="section" aria-label={text.share}>
       <Title order={2}>{text.share}</Title>
-      <DataTable<Share> label={text.share} list={wholeList(query, (s) => s.vendors)} columns={shareColumns} id={(s) => `${s.vendor_id} ${s.currency}`} empty={{ title: text.shareEmptyTitle, text: text.shareEmptyText }} />
+      <DataTable<Share> label={text.share} sorted="-share" list={listOf(query, query.data?.vendors)} columns={shareColumns} id={(s) => `${s.vendor_id} ${s.currency}`} empty={{ title: text.shareEmptyTitle, text: text.shareEmptyText }} />
       {failed.length > 0 && <Text size="sm" c="var(--portal-bad)">{text.shareFailed(failed.join(', '))}</Text>}
       {totals.length > 0 && (
         <Text size="sm" ta="right" className="num" pr="md">
@@ -63,10 +66,11 @@ function Shares({ month }: { month: string }) {
 
 function Fees({ month }: { month: string }) {
   const list = useList<Fee>(['plan-fees', month], (query, signal) => api.GET('/v1/billing/plans', { params: { query: { ...query, period: month } }, signal }));
+  const paid = useMemo(() => list.items.filter((f) => f.total !== 0), [list.items]);
   return (
     <Stack gap="sm" component="section" aria-label={text.fees}>
       <Title order={2}>{text.fees}</Title>
-      <DataTable<Fee> label={text.fees} list={list} columns={feeColumns} id={(f) => f.tenant_id} empty={{ title: text.feesEmptyTitle, text: text.feesEmptyText }} />
+      <DataTable<Fee> label={text.fees} name="fees" sorted="-total" list={{ ...list, items: paid }} columns={feeColumns} id={(f) => f.tenant_id} empty={{ title: text.feesEmptyTitle, text: text.feesEmptyText }} />
       <Text size="xs" c="dimmed">{text.feesHint}</Text>
     </Stack>
   );
@@ -75,8 +79,8 @@ function Fees({ month }: { month: string }) {
 const shareColumns: readonly Column<Share>[] = [
   { accessor: 'vendor_id', title: text.vendor, render: (s) => <Text span inherit fw={500}>{s.vendor_id}</Text> },
   { accessor: 'overage_revenue', title: text.revenue, number: true, render: (s) => <Money amount={s.overage_revenue} currency={s.currency} /> },
-  { accessor: 'basis_points', title: text.rate, number: true, render: (s) => formatBasisPoints(s.basis_points) },
-  { accessor: 'share', title: text.amount, number: true, render: (s) => <Money amount={s.share} currency={s.currency} /> },
+  { accessor: 'basis_points', title: text.rate, number: true, value: (s) => s.basis_points / 100, render: (s) => formatBasisPoints(s.basis_points) },
+  { accessor: 'share', title: text.amount, number: true, also: [currencyFact((s) => s.currency)], render: (s) => <Money amount={s.share} currency={s.currency} /> },
 ];
 
 const feeColumns: readonly Column<Fee>[] = [
@@ -84,9 +88,10 @@ const feeColumns: readonly Column<Fee>[] = [
   {
     accessor: 'lines',
     title: text.lines,
+    value: (f) => f.lines.map((l) => planName(l.plan)).join(', '),
     render: (f) => f.lines.map((l) => (
       <Text size="sm" key={`${l.plan} ${l.start}`}>{text.line(planName(l.plan), formatDay(l.start), formatDay(l.end))}</Text>
     )),
   },
-  { accessor: 'total', title: text.fee, number: true, render: (f) => <Money amount={f.total} currency={f.currency} /> },
+  { accessor: 'total', title: text.fee, number: true, also: [currencyFact((f) => f.currency)], render: (f) => <Money amount={f.total} currency={f.currency} /> },
 ];

@@ -8,7 +8,7 @@ import { PageHeader } from '../../parts/PageHeader';
 import { firstDay, lastDay, month } from '../../parts/period';
 import { useFilters, useSetFilters } from '../../parts/UrlFilters';
 import { billingText as text } from '../../text/vendors-billing';
-import { BillingTabs } from './BillingTabs';
+import { BillingTabs } from '../shared/invoices/BillingTabs';
 import { CustomerSelect } from './CustomerSelect';
 import { exportQuery } from './overage';
 import { OverageTable } from './OverageTable';
@@ -27,8 +27,7 @@ export default function Billing() {
   return (
     <>
       <PageHeader title={text.title} description={text.description} />
-      <BillingTabs />
-      <div id="billing-part" role="tabpanel" aria-label={text.overage}>
+      <BillingTabs>
         <Group justify="space-between" align="flex-end" gap="sm" mb="md">
           <Group gap="xs" align="flex-end" role="search">
             <TextInput w={160} type="date" label={text.from} value={from} onChange={(e) => setFilters({ start_date: e.currentTarget.value })} />
@@ -52,7 +51,7 @@ export default function Billing() {
           </Group>
         </Group>
         <OverageTable from={from} to={to} crm={crm} totals />
-      </div>
+      </BillingTabs>
     </>
   );
 }

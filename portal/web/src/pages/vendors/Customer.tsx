@@ -19,13 +19,11 @@ import { StatusBadge } from '../../parts/StatusBadge';
 import { When } from '../../parts/When';
 import { text as shared } from '../../text/common';
 import { vendorText as text } from '../../text/vendors';
-import { billingText } from '../../text/vendors-billing';
 import { ContactCard } from './Contact';
 import { useLicenses, type Customer as Linked, type FoundCustomer, type License } from './data';
 import { provisioningText } from './Customers';
-import { InvoiceTable } from './InvoiceTable';
+import { CustomerInvoices } from './CustomerInvoices';
 import { ownColumns } from './license-columns';
-import { useInvoicesOf } from './invoices';
 import { OverageTable } from './OverageTable';
 
 /** A customer: its licenses, this month's overage, its invoices. */
@@ -69,7 +67,7 @@ export default function Customer() {
             <Title order={2}>{text.customers.months(formatMonth(month()))}</Title>
             <OverageTable from={firstDay(month())} to={lastDay(month())} crm={c.crm_account_id} />
           </Stack>
-          <Invoices crm={c.crm_account_id} />
+          <CustomerInvoices crm={c.crm_account_id} />
         </Restricted>
       </Stack>
     </>
@@ -82,20 +80,6 @@ function CustomerLicenses({ crm }: { crm: string }) {
     <Stack gap="sm" component="section" aria-label={text.customers.licenses}>
       <Title order={2}>{text.customers.licenses}</Title>
       <DataTable<License> name="licenses" label={text.customers.licenses} list={list} columns={ownColumns} id={(l) => l.license_id} empty={{ title: text.licenses.emptyTitle, text: text.licenses.emptyText }} />
-    </Stack>
-  );
-}
-
-function Invoices({ crm }: { crm: string }) {
-  const query = useInvoicesOf(crm);
-  const list = {
-    items: query.data?.items ?? [], pending: query.isPending, fetching: query.isFetching, error: query.error,
-    retry: () => void query.refetch(), next: undefined, previous: undefined, pageNumber: 1,
-  };
-  return (
-    <Stack gap="sm" component="section" aria-label={text.customers.invoices}>
-      <Title order={2}>{text.customers.invoices}</Title>
-      <InvoiceTable list={list} empty={{ title: billingText.noInvoices, text: billingText.noInvoicesText }} />
     </Stack>
   );
 }

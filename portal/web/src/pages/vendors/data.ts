@@ -10,7 +10,6 @@ import type { Answer, Problem } from '../../api/problem';
 export type License = Schemas['VendorLicense'];
 export type Customer = Schemas['Customer'];
 export type Product = Schemas['Product'];
-export type Invoice = Schemas['Invoice'];
 export type Settings = Schemas['VendorSettings'];
 export type LicenseStatus = Schemas['LicenseStatus'];
 

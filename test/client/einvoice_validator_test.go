@@ -1,6 +1,6 @@
 //go:build integrations
 
-package invoices
+package client
 
 import (
 	"encoding/xml"
@@ -14,16 +14,16 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-var keep = flag.String("keep", "", "a folder for the files and their reports")
+var keepInvoices = flag.String("invoices", "", "a folder for the files and their reports")
 
 // report is the validator's verdict on a file.
 type report struct {
-	PDF  part   `xml:"pdf"`
-	XML  part   `xml:"xml"`
-	Text string `xml:",innerxml"`
+	PDF  reportPart `xml:"pdf"`
+	XML  reportPart `xml:"xml"`
+	Text string     `xml:",innerxml"`
 }
 
-type part struct {
+type reportPart struct {
 	Profile  string   `xml:"info>profile"`
 	Rules    int      `xml:"info>rules>fired"`
 	Errors   []string `xml:"messages>error"`
@@ -33,13 +33,13 @@ type part struct {
 	} `xml:"summary"`
 }
 
-// validate returns the reports on files by their names.
-func validate(t *testing.T, files map[string][]byte) map[string]report {
+// validateInvoices returns the reports on files by their names.
+func validateInvoices(t *testing.T, files map[string][]byte) map[string]report {
 	tool := exec.Command("../../.ci/tool", "mustang")
 	tool.Stderr = os.Stderr
 	java, err := tool.Output()
 	require.NoError(t, err, "the validator can't be had")
-	folder := *keep
+	folder := *keepInvoices
 	if folder == "" {
 		folder = t.TempDir()
 	}

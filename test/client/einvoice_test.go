@@ -1,6 +1,6 @@
 //go:build integrations
 
-package invoices
+package client
 
 import (
 	"bytes"
@@ -13,16 +13,18 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/billing"
 )
 
+// TestEInvoices has e-invoices checked by the validator of the Mustang project, which has the schemas and rules
+// of EN 16931, XRechnung and Factur-X, and veraPDF for PDF/A. It needs Java and Maven.
 func TestEInvoices(t *testing.T) {
-	files := map[string][]byte{}
-	for name, change := range samples {
+	files := servedInvoices(t)
+	for name, change := range sampleInvoices {
 		var pdf, cii bytes.Buffer
-		require.NoError(t, sample(change).WritePDF(&pdf))
-		require.NoError(t, sample(change).WriteXRechnung(&cii), name)
+		require.NoError(t, sampleInvoice(change).WritePDF(&pdf))
+		require.NoError(t, sampleInvoice(change).WriteXRechnung(&cii), name)
 		files[name+".pdf"], files[name+".xml"] = pdf.Bytes(), cii.Bytes()
 	}
 	var draft bytes.Buffer
-	require.NoError(t, sample(func(d *billing.Document) { d.Draft, d.Number = true, "" }).WritePDF(&draft))
+	require.NoError(t, sampleInvoice(func(d *billing.Document) { d.Draft, d.Number = true, "" }).WritePDF(&draft))
 	files["draft.pdf"] = draft.Bytes()
 
 	// Each of the validator's parts refuses what breaks its rules.
@@ -36,7 +38,7 @@ func TestEInvoices(t *testing.T) {
 		files[name] = bytes.Replace(files[s.from], []byte(s.old), []byte(s.new), 1)
 	}
 
-	for name, r := range validate(t, files) {
+	for name, r := range validateInvoices(t, files) {
 		t.Run(name, func(t *testing.T) {
 			if s, ok := spoiled[name]; ok {
 				require.Contains(t, []string{r.PDF.Summary.Status, r.XML.Summary.Status}, "invalid")

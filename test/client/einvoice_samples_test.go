@@ -1,6 +1,6 @@
 //go:build integrations
 
-package invoices
+package client
 
 import (
 	"fmt"
@@ -11,8 +11,8 @@ import (
 
 var november = billing.NewMonth(2026, 11).Days()
 
-// sample returns a German invoice with every detail, after a change. Its sums are those of its lines.
-func sample(change func(*billing.Document)) *billing.Document {
+// sampleInvoice returns a German invoice with every detail, after a change. Its sums are those of its lines.
+func sampleInvoice(change func(*billing.Document)) *billing.Document {
 	d := &billing.Document{
 		Number: "RE-2026-0042", Kind: billing.KindInvoice, Language: "de", Issued: november.End + 1, Due: november.End + 31,
 		Seller: billing.Party{
@@ -43,8 +43,8 @@ func sample(change func(*billing.Document)) *billing.Document {
 	return d
 }
 
-// samples are e-invoices.
-var samples = map[string]func(*billing.Document){
+// sampleInvoices are e-invoices.
+var sampleInvoices = map[string]func(*billing.Document){
 	"standard": func(*billing.Document) {},
 	"credit-note": func(d *billing.Document) {
 		d.Kind, d.Number, d.Cancels, d.CancelsIssued, d.CancelReason = billing.KindCreditNote, "RE-2026-0043", d.Number, d.Issued, "Falsche Bestellnummer"

@@ -1,0 +1,188 @@
+import { readFile } from 'node:fs/promises';
+
+import type { Browser, Locator, Page } from 'playwright-core';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+
+import { axe, enter, fits, openBrowser, openPage, phone, shoot } from './browser';
+import { Cluster } from './cluster';
+import { asVendor, checkOut, makeCustomers, people } from './vendor-data';
+
+let cluster: Cluster;
+let browser: Browser;
+
+/** A day of this month; 0 and less are in the month before. */
+function day(of: number): Date {
+  const now = new Date();
+  return new Date(Date.UTC(now.getUTCFullYear(), now.getUTCMonth(), of));
+}
+
+// A month with overage has passed, and its invoices wait as drafts.
+beforeAll(async () => {
+  cluster = await Cluster.start({ at: day(-10) });
+  browser = await openBrowser();
+  await makeCustomers(cluster, day(-10).getUTCFullYear());
+  const { demo } = cluster.ready;
+  await checkOut(cluster, demo.tenant_id, demo.api_key, demo.product_id, people(7));
+  // Nothing is left of the demo's details.
+  for (const [path, body] of [['settings', { draft_days: 10 }], ['buyer?customer=ACC-98765', {}]] as const) {
+    const set = await asVendor(cluster, 'PUT', `/api/v1/billing/${path}`, body);
+    expect(set.status, set.body).toBe(200);
+  }
+  expect((await cluster.admin('PATCH', `/v1/tenants/${demo.tenant_id}`, { plan: 'professional' })).status).toBe(200);
+  cluster = await cluster.later(day(2));
+});
+
+afterAll(async () => {
+  await browser?.close();
+  await cluster?.stop();
+});
+
+async function download(page: Page, button: Locator): Promise<{ file: string; content: string }> {
+  const [got] = await Promise.all([page.waitForEvent('download'), button.click()]);
+  return { file: got.suggestedFilename(), content: await readFile(await got.path(), 'utf8') };
+}
+
+async function fillIn(page: Page, values: Record<string, string>): Promise<void> {
+  for (const [label, value] of Object.entries(values)) await page.getByLabel(label, { exact: true }).fill(value);
+}
+
+async function save(page: Page): Promise<void> {
+  const [reply] = await Promise.all([page.waitForResponse((r) => r.request().method() === 'PUT'), page.getByRole('button', { name: 'Save' }).click()]);
+  expect(reply.status(), await reply.text()).toBe(200);
+  await page.locator('button[type=submit][data-loading]').waitFor({ state: 'detached' });
+}
+
+async function look(page: Page, site: string, name: string): Promise<void> {
+  await axe(page);
+  await fits(page, phone);
+  await shoot(page, site, name, { fullPage: true });
+}
+
+const address = { 'Street address': 'Ingersheimer Straße 24', 'Postal code': '70499', City: 'Stuttgart' };
+
+test('a customer enters its billing details, and sees no drafts', async () => {
+  const { context, page, noErrors } = await openPage(browser);
+  await enter(page, cluster, 'tenant', '/invoices');
+  await page.getByText('No invoices yet').waitFor();
+  await page.getByRole('link', { name: 'Billing details' }).click();
+  await fillIn(page, { 'Legal name': 'Mercedes-Benz AG', 'Street address': 'Mercedesstraße 120', 'Postal code': '70372', City: 'Stuttgart', Email: 'kreditoren@mercedes.example' });
+  await page.reload(); // what was typed stays
+  await page.getByLabel('Country', { exact: true }).selectOption('Germany');
+  expect(await page.getByLabel('Postal code').inputValue()).toBe('70372');
+  await save(page);
+  await look(page, 'tenant', 'billing-details');
+  noErrors();
+  await context.close();
+});
+
+test('a vendor completes a draft, corrects it and issues it', async () => {
+  const { context, page, noErrors } = await openPage(browser);
+  await enter(page, cluster, 'vendor', '/billing/invoices');
+  const drafts = page.getByRole('region', { name: 'Drafts' });
+  await drafts.getByRole('link', { name: 'Mercedes-Benz AG' }).click();
+  const gaps = page.getByRole('region', { name: 'Missing for an e-invoice' });
+  await gaps.waitFor();
+  expect(await gaps.getByRole('link').allTextContents()).toEqual(['Your address', 'Your VAT ID or tax number', 'Your email address and phone number', 'Your VAT rate']);
+  await look(page, 'vendors', 'invoice-draft');
+
+  await gaps.getByRole('link', { name: 'Your address' }).click();
+  await fillIn(page, { ...address, 'Legal name': 'Vector Informatik GmbH', Email: 'rechnung@vector.example', Phone: '+49 711 555 0100', 'VAT ID': 'de 123 456 789', 'VAT rate': '19', IBAN: 'DE03 1203 0000 0000 2020 51', 'Payment due after': '30', Prefix: 'RE-', 'First number': '41' });
+  await page.getByLabel('Country', { exact: true }).selectOption('Germany');
+  await page.getByRole('button', { name: 'Save' }).click();
+  await page.locator('[aria-invalid=true]:focus').fill('DE02 1203 0000 0000 2020 51');
+  await save(page);
+  await page.getByText('Next: RE-0041').waitFor();
+  expect(await page.getByLabel('VAT ID').inputValue()).toBe('DE123456789');
+  await look(page, 'vendors', 'invoice-settings');
+
+  await page.goBack();
+  await page.getByRole('link', { name: 'Edit billing details' }).click();
+  await page.getByPlaceholder('Mercedesstraße 120').waitFor();
+  await fillIn(page, { 'Purchase order': '4500012345' });
+  await save(page);
+  await look(page, 'vendors', 'billing-details');
+
+  await page.goBack();
+  await page.getByRole('button', { name: 'Add lines' }).click();
+  await page.getByRole('dialog').getByLabel('Description').fill('Goodwill');
+  await page.getByRole('dialog').getByLabel('Amount').fill('500');
+  await axe(page);
+  await save(page);
+  const lines = page.getByRole('region', { name: 'Lines' });
+  await lines.getByText('-€500.00').waitFor();
+  expect(await lines.getByRole('definition').allTextContents()).toEqual(['€5,500.00', '€1,045.00', '€6,545.00']);
+  expect(await gaps.count()).toBe(0);
+
+  await page.getByRole('button', { name: 'Issue now' }).click();
+  await page.getByRole('dialog').getByRole('button', { name: 'Issue' }).click();
+  await page.getByRole('heading', { level: 1, name: 'RE-0041' }).waitFor();
+  const pdf = await download(page, page.getByRole('button', { name: 'Download RE-0041 as PDF' }));
+  expect(pdf.file).toBe('RE-0041.pdf');
+  expect(pdf.content).toContain('<ram:GrandTotalAmount>6545.00<');
+  await look(page, 'vendors', 'invoice');
+
+  await page.goto(cluster.url('vendors', '/billing/invoices'));
+  for (const customer of ['BMW AG', 'Tesla Inc']) await drafts.getByRole('row').filter({ hasText: customer }).getByRole('checkbox').check();
+  await drafts.getByRole('button', { name: 'Issue', exact: true }).click();
+  await page.getByRole('dialog').getByRole('button', { name: 'Issue', exact: true }).click();
+  await page.getByRole('link', { name: 'RE-0043' }).waitFor();
+  const total = page.getByRole('group', { name: 'Total' });
+  await total.getByText('€12,257.00').waitFor();
+  await total.getByText('+ $2,975.00').waitFor();
+  await page.getByRole('dialog').waitFor({ state: 'detached' });
+  await look(page, 'vendors', 'invoices');
+  await page.getByRole('combobox', { name: 'Customer' }).click();
+  await page.getByRole('option', { name: 'Mercedes-Benz AG' }).click();
+  await total.getByText('€6,545.00').waitFor();
+  await page.getByRole('link', { name: 'RE-0043' }).waitFor({ state: 'detached' });
+  noErrors();
+  await context.close();
+});
+
+test('the operator invoices plans and shares, and the vendor finds its invoice', async () => {
+  const { context, page, noErrors } = await openPage(browser);
+  const admin = cluster.ready.nodes[0]?.admin ?? '';
+  await page.goto(`${admin}/login`);
+  await page.getByLabel('Operator token').fill(cluster.ready.admin_token);
+  await page.keyboard.press('Enter');
+  await page.getByRole('navigation', { name: 'Main navigation' }).getByRole('link', { name: 'Billing' }).click();
+  await page.getByRole('tab', { name: 'Invoices' }).click();
+  await page.getByRole('link', { name: 'Add details' }).click();
+  await fillIn(page, { 'Legal name': 'Plattform GmbH', Prefix: 'PF-' });
+  await save(page);
+  await page.getByRole('tab', { name: 'Invoices' }).click();
+  await page.getByRole('button', { name: 'Run a month' }).click();
+  await page.getByRole('dialog').getByRole('button', { name: 'Run a month' }).click();
+  await page.getByRole('row').filter({ hasText: 'Vector Informatik GmbH' }).getByRole('link').waitFor();
+  await page.getByRole('dialog').waitFor({ state: 'detached' });
+  await look(page, 'admin', 'invoices');
+
+  await enter(page, cluster, 'vendor', '/billing/received');
+  await page.getByRole('link', { name: /^PF-/ }).click();
+  await page.getByRole('region', { name: 'Lines' }).getByText(/% of €3,180\.00/).waitFor();
+  noErrors();
+  await context.close();
+});
+
+test('the customer downloads its invoice, in German', async () => {
+  const { context, page, noErrors } = await openPage(browser);
+  await enter(page, cluster, 'tenant', '/invoices');
+  const german = await openPage(browser, 'de-DE');
+  await german.context.addCookies(await context.cookies());
+  await german.page.goto(page.url());
+  await german.page.getByRole('cell', { name: 'Plattform GmbH', exact: true }).waitFor();
+  expect(await german.page.getByRole('link', { name: /^RE-/ }).allTextContents()).toEqual(['RE-0041']);
+  const xml = await download(german.page, german.page.getByRole('button', { name: 'RE-0041 als XRechnung herunterladen' }));
+  expect(xml.file).toBe('RE-0041.xml');
+  expect(xml.content).toMatch(/xrechnung_3\.0.*Mercedesstraße 120.*4500012345.*<ram:DuePayableAmount>6545\.00</s);
+  await german.page.getByRole('link', { name: 'RE-0041' }).click();
+  await german.page.getByText('DaVinci Configurator SE: Grundgebühr').waitFor();
+  await german.page.getByText('6.545,00 €').waitFor();
+  await look(german.page, 'tenant', 'invoice-german');
+  await page.getByRole('link', { name: 'RE-0041' }).waitFor();
+  await look(page, 'tenant', 'invoices');
+  noErrors();
+  german.noErrors();
+  await context.close();
+  await german.context.close();
+});

@@ -1,0 +1,52 @@
+import { Anchor, Stack, Title } from '@mantine/core';
+import { Link, useNavigate } from 'react-router';
+
+import { api } from '../../../api/client';
+import type { List } from '../../../api/hooks';
+import { useMay } from '../../../api/session';
+import { DataTable, type BulkAction, type Column } from '../../../parts/DataTable';
+import { StatusBadge } from '../../../parts/StatusBadge';
+import { invoicesText as text } from '../../../text/invoices';
+import { columns as c } from './columns';
+import { issuing, pathTo, type Invoice } from './data';
+
+const completeness = (i: Invoice): string => (i.gaps.length === 0 ? text.complete : text.incomplete);
+
+const columns: readonly Column<Invoice>[] = [
+  { ...c.customer, wide: false, render: (i) => <Anchor component={Link} to={pathTo('drafts', i.invoice_id)} inherit fw={500}>{i.buyer.name}</Anchor> },
+  c.month,
+  { ...c.date, title: text.issueDate },
+  c.order,
+  c.net,
+  c.total,
+  { accessor: 'gaps', title: text.eInvoice, wide: true, value: completeness, render: (i) => <StatusBadge status="gaps" mood={i.gaps.length === 0 ? 'good' : 'warn'} label={completeness(i)} /> },
+];
+
+export function issueDraft(draft: Invoice) {
+  return api.POST(issuing('/drafts/{id}/issue'), { params: { path: { id: draft.invoice_id } } });
+}
+
+const actions: readonly BulkAction<Invoice>[] = [{ label: text.issue, question: text.issueQuestion, text: text.issueText, done: text.issuedSome, run: issueDraft, stale: ['invoices'] }];
+
+/** The invoices that are about to be issued, while there are any. */
+export function Drafts({ list }: { list: List<Invoice> }) {
+  const navigate = useNavigate();
+  const manages = useMay('manage_billing');
+  if (list.items.length === 0 && list.error === null) return null;
+  return (
+    <Stack gap="sm" mb="xl" component="section" aria-label={text.drafts}>
+      <Title order={2}>{text.drafts}</Title>
+      <DataTable<Invoice>
+        label={text.drafts}
+        name="drafts"
+        list={list}
+        columns={columns}
+        id={(i) => i.invoice_id}
+        pageSize={10}
+        actions={manages ? actions : undefined}
+        empty={{ title: text.drafts, text: '' }}
+        onRowClick={(i) => void navigate(pathTo('drafts', i.invoice_id))}
+      />
+    </Stack>
+  );
+}

@@ -1,0 +1,138 @@
+import { Anchor, Box, SimpleGrid, Stack, Table, Text, Title } from '@mantine/core';
+import type { ReactNode } from 'react';
+import { Link } from 'react-router';
+
+import { formatCount, formatDay, formatMoney, formatMonth } from '../../../format';
+import { locale } from '../../../language';
+import { Facts } from '../../../parts/Facts';
+import { formatUses, unitNamed } from '../../../parts/metering';
+import { Money } from '../../../parts/numbers';
+import { detailsText } from '../../../text/invoice-details';
+import { invoicesText as text } from '../../../text/invoices';
+import { billingText } from '../../../text/vendors-billing';
+import { dueOf, InvoiceStatus } from './columns';
+import { formatRate, pathTo, type Invoice, type Party } from './data';
+
+type Line = Invoice['line_items'][number];
+
+/** An invoice as both its parties see it. `buyer` stands under the buyer's address. */
+export function Sheet({ invoice: i, received = false, buyer }: { invoice: Invoice; received?: boolean; buyer?: ReactNode }) {
+  const due = dueOf(i);
+  return (
+    <>
+      <SimpleGrid cols={{ base: 1, md: 2 }} spacing="md">
+        <SimpleGrid className="card" p="md" cols={{ base: 1, xs: 2 }} spacing="md">
+          <Side title={text.seller} party={i.seller} />
+          <Side title={text.buyer} party={i.buyer}>{buyer}</Side>
+        </SimpleGrid>
+        <Facts
+          title={text.details}
+          facts={[
+            [text.status, <InvoiceStatus key="status" invoice={i} />],
+            [text.date, formatDay(i.issue_date)],
+            [text.due, due === null ? undefined : formatDay(due)],
+            [text.order, i.purchase_order || undefined],
+            [text.reference, i.buyer_reference || undefined],
+            [detailsText.iban, i.iban.replaceAll(/(.{4})(?=.)/g, '$1 ') || undefined],
+            [billingText.voids, i.voids === null ? undefined : <Anchor key="voids" component={Link} size="sm" to={pathTo(received ? 'received' : 'issued', i.voids)}>{i.voids_number ?? i.voids}</Anchor>],
+            [billingText.reason, i.void_reason ?? undefined],
+            [text.eInvoice, i.gaps.length === 0 && !i.draft ? text.eInvoiceFormats : undefined],
+          ]}
+        />
+      </SimpleGrid>
+      <Lines invoice={i} />
+    </>
+  );
+}
+
+/** Such as "Invoice · BMW AG · November 2026". */
+export function subtitleOf(invoice: Invoice, other: Party): string {
+  return [billingText.kinds[invoice.kind], other.name, formatMonth(invoice.period)].join(' · ');
+}
+
+function Side({ title, party, children }: { title: string; party: Party; children?: ReactNode }) {
+  return (
+    <Stack gap="xs" component="section" aria-label={title} align="flex-start">
+      <Title order={2} size="h3">{title}</Title>
+      <Address party={party} />
+      {children}
+    </Stack>
+  );
+}
+
+const regions = new Intl.DisplayNames([locale], { type: 'region' });
+
+export function Address({ party: p }: { party: Party }) {
+  const lines = [p.contact, p.street, `${p.postal_code} ${p.city}`.trim(), p.country && regions.of(p.country), p.vat_id && `${detailsText.party.vat_id} ${p.vat_id}`, p.email];
+  return (
+    <Text size="sm" style={{ whiteSpace: 'pre-line', overflowWrap: 'anywhere' }}>
+      <Text span inherit fw={500} display="block">{p.name}</Text>
+      {lines.filter(Boolean).join('\n')}
+    </Text>
+  );
+}
+
+/** The API's description is English. It is shown for lines that have no facts to word. */
+function nameOf({ kind, product_name: product, description }: Line): string {
+  if (kind === 'share') return text.lines.share;
+  return product !== undefined && (kind === 'commit' || kind === 'overage' || kind === 'adjustment' || kind === 'plan') ? text.lines[kind](product) : description;
+}
+
+function factsOf(l: Line, { currency, purchase_order: order }: Invoice): string {
+  return [
+    l.period_start !== undefined && l.period_end !== undefined && `${formatDay(l.period_start)} – ${formatDay(l.period_end)}`,
+    l.kind === 'commit' && l.seats !== undefined && text.lines.seats(l.seats),
+    l.kind === 'overage' && formatUses(Math.abs(l.quantity), unitNamed(l.overage_unit)),
+    l.rate !== undefined && l.revenue !== undefined && text.lines.shareOf(formatRate(l.rate), formatMoney(l.revenue, currency)),
+    l.license_id,
+    l.purchase_order !== undefined && l.purchase_order !== order && `${text.order} ${l.purchase_order}`,
+  ].filter(Boolean).join(' · ');
+}
+
+function Lines({ invoice }: { invoice: Invoice }) {
+  const { currency, tax } = invoice;
+  return (
+    <Stack className="card" gap="sm" p="md" component="section" aria-label={billingText.lines}>
+      <Title order={2} size="h3">{billingText.lines}</Title>
+      <Table className="num" horizontalSpacing={0}>
+        <Table.Thead>
+          <Table.Tr>
+            <Table.Th>{billingText.line}</Table.Th>
+            <Table.Th ta="right" pl="md" visibleFrom="sm">{billingText.quantity}</Table.Th>
+            <Table.Th ta="right" pl="md" visibleFrom="sm">{billingText.unitPrice}</Table.Th>
+            <Table.Th ta="right" pl="md">{billingText.amount}</Table.Th>
+          </Table.Tr>
+        </Table.Thead>
+        <Table.Tbody>
+          {invoice.line_items.map((l, n) => (
+            <Table.Tr key={n} style={{ verticalAlign: 'top' }}>
+              <Table.Td style={{ overflowWrap: 'anywhere' }}>
+                {nameOf(l)}
+                <Text size="xs" c="dimmed">{factsOf(l, invoice)}</Text>
+              </Table.Td>
+              <Table.Td ta="right" pl="md" visibleFrom="sm">{l.unit_price !== undefined && formatCount(l.quantity)}</Table.Td>
+              <Table.Td ta="right" pl="md" visibleFrom="sm">{l.unit_price !== undefined && <Money amount={l.unit_price} currency={currency} />}</Table.Td>
+              <Table.Td ta="right" pl="md"><Money amount={l.amount} currency={currency} /></Table.Td>
+            </Table.Tr>
+          ))}
+        </Table.Tbody>
+      </Table>
+      <Box component="dl" m={0} ml="auto" fz="sm" display="grid" style={{ gridTemplateColumns: 'auto auto', gap: '6px 48px' }}>
+        {tax !== null && <Sum label={text.net} amount={invoice.total} currency={currency} />}
+        {tax !== null && <Sum label={tax.category === 'standard' ? text.taxAt(formatRate(tax.rate)) : text.tax} amount={tax.amount} currency={currency} />}
+        <Sum label={text.total} amount={invoice.total_with_tax} currency={currency} strong />
+      </Box>
+      {tax !== null && tax.category !== 'standard' && <Text size="sm" c="dimmed" ta="right">{tax.note || text.noTax[tax.category]}</Text>}
+    </Stack>
+  );
+}
+
+function Sum({ label, amount, currency, strong = false }: { label: string; amount: number; currency: string; strong?: boolean }) {
+  const fw = strong ? 600 : undefined;
+  return (
+    <>
+      <Box component="dt" fw={fw}>{label}</Box>
+      <Box component="dd" m={0} ta="right" fw={fw}><Money amount={amount} currency={currency} /></Box>
+    </>
+  );
+}

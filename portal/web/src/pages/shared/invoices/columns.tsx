@@ -1,0 +1,81 @@
+import { Anchor, Text, VisuallyHidden } from '@mantine/core';
+import { Link } from 'react-router';
+
+import { formatDay, formatMonth } from '../../../format';
+import { Clip } from '../../../parts/Clip';
+import { currencyFact, type Column } from '../../../parts/DataTable';
+import { Money } from '../../../parts/numbers';
+import { StatusBadge } from '../../../parts/StatusBadge';
+import { invoicesText as text } from '../../../text/invoices';
+import { billingText } from '../../../text/vendors-billing';
+import { numberOf, pathTo, type Invoice } from './data';
+import { Downloads } from './Downloads';
+
+function statusOf(i: Invoice): keyof typeof text.statuses {
+  if (i.draft) return 'draft';
+  return i.state === 'issued' && i.kind === 'credit_note' ? 'credit_note' : i.state;
+}
+
+const moods = { draft: 'warn', issued: 'good', void: 'quiet', credit_note: 'quiet' } as const;
+
+export function InvoiceStatus({ invoice }: { invoice: Invoice }) {
+  const status = statusOf(invoice);
+  return <StatusBadge status={status} mood={moods[status]} label={text.statuses[status]} />;
+}
+
+export function DeliveryState({ invoice }: { invoice: Invoice }) {
+  const state = invoice.delivery?.state ?? 'not_sent';
+  return <StatusBadge status={state} label={billingText.deliveries[state]} />;
+}
+
+/** Nothing is due for what is void, or in the buyer's favor. */
+export function dueOf(i: Invoice): string | null {
+  return ['issued', 'draft'].includes(statusOf(i)) ? i.due_date : null;
+}
+
+const unbroken = (words: string) => <Text span inherit style={{ whiteSpace: 'nowrap' }}>{words}</Text>;
+const currency = [currencyFact<Invoice>((i) => i.currency)];
+
+function day(accessor: string, title: string, value: (i: Invoice) => string | null): Column<Invoice> {
+  return { accessor, title, value, date: true, wide: true, render: (i) => { const at = value(i); return at === null ? '' : unbroken(formatDay(at)); } };
+}
+
+function amount(accessor: string, title: string, value: (i: Invoice) => number): Column<Invoice> {
+  return { accessor, title, value, number: true, also: currency, render: (i) => <Money amount={value(i)} currency={i.currency} /> };
+}
+
+/** An invoice's number; on a phone the other party, the month and the status as well. */
+export function numberColumn(list: 'issued' | 'received'): Column<Invoice> {
+  return {
+    accessor: 'number',
+    title: text.number,
+    value: numberOf,
+    render: (i) => (
+      <>
+        <Anchor component={Link} to={pathTo(list, i.invoice_id)} inherit fw={500} display="block" maw={180} truncate title={numberOf(i)}>{numberOf(i)}</Anchor>
+        <Text size="xs" c="dimmed" hiddenFrom="sm" style={{ whiteSpace: 'normal', overflowWrap: 'anywhere' }}>{list === 'issued' ? i.buyer.name : i.seller.name} · {formatMonth(i.period)}</Text>
+        <Text size="xs" component="div" hiddenFrom="sm"><InvoiceStatus invoice={i} /></Text>
+      </>
+    ),
+  };
+}
+
+export function downloadsColumn(received: boolean): Column<Invoice> {
+  return { accessor: 'downloads', title: <VisuallyHidden>{text.downloads}</VisuallyHidden>, wide: true, render: (i) => <Downloads invoice={i} received={received} small /> };
+}
+
+/** The columns that tables of invoices choose from. */
+export const columns = {
+  customer: { accessor: 'customer', title: text.customer, wide: true, value: (i) => i.buyer.name, also: [{ title: billingText.crm, value: (i) => i.crm_account_id }], render: (i) => <Clip maw={180}>{i.buyer.name}</Clip> },
+  seller: { accessor: 'seller', title: text.seller, wide: true, value: (i) => i.seller.name, render: (i) => <Clip maw={200}>{i.seller.name}</Clip> },
+  month: { accessor: 'period', title: text.month, date: true, wide: true, render: (i) => unbroken(formatMonth(i.period)) },
+  date: day('date', text.date, (i) => i.issue_date),
+  due: day('due', text.due, dueOf),
+  order: { accessor: 'purchase_order', title: text.order, wide: true, optional: true },
+  licenses: { accessor: 'licenses', title: text.licenses, wide: true, optional: true, value: (i) => [...new Set(i.line_items.flatMap((l) => l.license_id ?? []))].join(', ') },
+  net: { ...amount('net', text.net, (i) => i.total), wide: true, optional: true },
+  tax: { ...amount('tax', text.tax, (i) => i.tax?.amount ?? 0), wide: true, optional: true },
+  total: amount('total', text.total, (i) => i.total_with_tax),
+  status: { accessor: 'status', title: text.status, wide: true, value: (i) => text.statuses[statusOf(i)], render: (i) => <InvoiceStatus invoice={i} /> },
+  delivery: { accessor: 'delivery', title: billingText.delivery, wide: true, value: (i) => billingText.deliveries[i.delivery?.state ?? 'not_sent'], render: (i) => <DeliveryState invoice={i} /> },
+} satisfies Record<string, Column<Invoice>>;
