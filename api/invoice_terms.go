@@ -256,10 +256,10 @@ func (w *fieldErrors) buyerTax(in *buyerTax) (tax license.Tax) {
 		tax.Rate = w.taxRate("tax/rate", *in.Rate)
 	}
 	if tax.Category == string(billing.TaxStandard) {
-		w.check(len(*w) == known && tax.Rate == 0, "tax/rate", "must be above 0 with standard")
+		w.check(len(*w) == known && tax.Rate == 0, "tax/rate", "must be above 0")
 		return tax
 	}
-	w.check(len(*w) == known && tax.Rate != 0, "tax/rate", "must be 0 unless the category is standard")
+	w.check(len(*w) == known && tax.Rate != 0, "tax/rate", "must be 0 if no tax is charged")
 	tax.Note = w.optional("tax/note", in.Note, cloudlicenses.MaxNameLength)
 	return tax
 }

@@ -231,4 +231,9 @@ var germanWords = map[cloudlicenses.Why]string{
 	cloudlicenses.WhyDoesNotCancel:   "hebt die Rechnung nicht auf",
 	cloudlicenses.WhyMonthsInvalid:   "müssen Monate einer Lizenz bis zum Monat der Rechnung sein",
 	cloudlicenses.WhyAlreadyBilled:   "%s steht schon auf einer anderen Rechnung",
+
+	cloudlicenses.WhyNotANumberPrefix: "darf höchstens 20 Zeichen aus A–Z, a–z, 0–9 und -_./ haben und nicht auf eine Ziffer enden",
+	cloudlicenses.WhySeriesBegun:      "lässt sich nicht mehr ändern: Rechnungen mit diesem Präfix begannen bei %s. Wählen Sie ein anderes Präfix",
+	cloudlicenses.WhyDraftMissing:     "diesen Entwurf gibt es nicht. Vielleicht wurde die Rechnung schon gestellt",
+	cloudlicenses.WhyDraftChanged:     "der Entwurf wurde inzwischen korrigiert",
 }

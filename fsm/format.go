@@ -38,7 +38,7 @@ const (
 	//	   the key that signs tokens can be replaced; people have passkeys; tenants have CAs of
 	//	   their own for client certificates; keys can be for metrics; users can ask
 	//	   for a seat back; checkouts can wait, borrow and fall back; tenants have seat rules, and
-	//	   licenses seat terms
+	//	   licenses seat terms; invoices have numbers, parties and tax, and bill fees in advance
 	LatestFormat Format = 2
 )
 

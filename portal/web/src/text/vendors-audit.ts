@@ -33,6 +33,9 @@ const en = {
     'overage.adjust': 'Took back overage',
     'invoice.issue': 'Issued an invoice',
     'invoice.void': 'Voided an invoice',
+    'invoice.correct': 'Corrected a draft',
+    'invoice.settings': 'Changed the invoice settings',
+    'invoice.buyer': 'Changed billing details',
     'webhook.test': 'Sent a test event',
   },
 };
@@ -70,6 +73,9 @@ const de: typeof en = {
     'overage.adjust': 'Mehrnutzung storniert',
     'invoice.issue': 'Rechnung ausgestellt',
     'invoice.void': 'Rechnung storniert',
+    'invoice.correct': 'Entwurf korrigiert',
+    'invoice.settings': 'Rechnungseinstellungen geändert',
+    'invoice.buyer': 'Rechnungsdaten geändert',
     'webhook.test': 'Testereignis gesendet',
   },
 };
