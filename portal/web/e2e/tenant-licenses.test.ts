@@ -84,7 +84,7 @@ test('the catalog is filtered by its URL', async () => {
   await fits(page, laptop);
   await axe(page);
   await shoot(page, 'tenant', 'licenses');
-  await page.getByLabel('Product or license ID').fill('no such thing');
+  await page.getByLabel('Search rows').fill('no such thing');
   await page.getByText('Nothing matches these filters').waitFor();
   expect(new URL(page.url()).searchParams.get('q')).toBe('no such thing');
   await page.goto(cluster.url(cluster.ready.demo.tenant_id, '/licenses?q=davinci&status=provisioned'));

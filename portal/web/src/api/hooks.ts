@@ -85,7 +85,6 @@ export interface List<T> {
   next?: undefined;
   previous?: undefined;
   pageNumber?: number;
-  pageSize?: number;
 }
 
 const noItems: never[] = [];

@@ -52,7 +52,7 @@ const printedRows = 1_000;
 
 /** A table of the portal: sorted, searched, paged and exported in the browser, with actions on several rows. */
 export function DataTable<T extends object>(props: Props<T>) {
-  const { label, list, columns, id, empty, name, sorted, searched = false, pageSize = list.pageSize ?? 25, filters = none, actions = none, bare = false, placeholder = 260, onRowClick } = props;
+  const { label, list, columns, id, empty, name, sorted, searched = false, pageSize = 25, filters = none, actions = none, bare = false, placeholder = 260, onRowClick } = props;
   const view = useView(list.items, columns, { name, sorted, searched, pageSize });
   const clear = useClear([view.searchParam, ...filters.map((f) => (typeof f === 'string' ? f : f.name))]);
   const selection = useSelection(id);

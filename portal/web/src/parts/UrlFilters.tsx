@@ -24,7 +24,6 @@ export function optionsOf<T>(rows: readonly T[], value: (row: T) => string, labe
 
 const typingMillis = 200;
 const mostTyped = 300;
-const manyOptions = 12;
 const mostOptions = 200;
 const noNames: readonly string[] = [];
 
@@ -91,7 +90,7 @@ export function FilterField({ filter, value, onChange, compact = false }: { filt
     // A link may name what is not among the options; it has to show, or the rows would be filtered unseen.
     const data = value === '' || options.some((o) => o.value === value) ? [...options] : [...options, { value, label: value }];
     return (
-      <Select w={compact && value === '' ? 140 : 180} clearable searchable={options.length > manyOptions} limit={mostOptions} placeholder={text.table.any} comboboxProps={{ width: 260, position: 'bottom-start' }} {...look} data={data} value={value === '' ? null : value} onChange={onChange} />
+      <Select w={compact && value === '' ? 140 : 180} clearable searchable limit={mostOptions} placeholder={text.table.any} comboboxProps={{ width: 260, position: 'bottom-start' }} {...look} data={data} value={value === '' ? null : value} onChange={onChange} />
     );
   }
   if (filter.kind === 'text') return <Typed look={look} value={value} onChange={onChange} />;

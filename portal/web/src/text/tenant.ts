@@ -9,7 +9,6 @@ const tenantEn = {
   licenses: {
     title: 'Licenses',
     description: 'Your company’s licenses from all vendors.',
-    search: 'Product or license ID',
     vendor: 'Vendor',
     product: 'Product',
     status: 'Status',
@@ -22,7 +21,6 @@ const tenantEn = {
     emptyTitle: 'No licenses yet',
     emptyText: 'Licenses appear here as soon as a vendor provisions them. Give your vendor your tenant ID:',
     copyTenant: 'Copy tenant ID',
-    more: 'Only the first 2,000 licenses are listed here.',
   },
 
   license: {
@@ -93,7 +91,6 @@ const tenantDe: typeof tenantEn = {
   licenses: {
     title: 'Lizenzen',
     description: 'Die Lizenzen Ihres Unternehmens von allen Herstellern.',
-    search: 'Produkt oder Lizenz-ID',
     vendor: 'Hersteller',
     product: 'Produkt',
     status: 'Status',
@@ -106,7 +103,6 @@ const tenantDe: typeof tenantEn = {
     emptyTitle: 'Noch keine Lizenzen',
     emptyText: 'Lizenzen erscheinen hier, sobald ein Hersteller sie bereitstellt. Nennen Sie ihm Ihre Mandanten-ID:',
     copyTenant: 'Mandanten-ID kopieren',
-    more: 'Hier stehen nur die ersten 2.000 Lizenzen.',
   },
 
   license: {
