@@ -61,7 +61,7 @@ function Heading<T>({ column, view }: { column: Column<T>; view: View<T> }) {
   const Arrow = order?.descending === true ? IconArrowDown : IconArrowUp;
   return (
     <Table.Th scope="col" w={column.width} aria-sort={order && (order.descending ? 'descending' : 'ascending')} {...cellProps(column)}>
-      {isData(column) ? <UnstyledButton className={classes['sort']} onClick={() => view.sortBy(column)}>{column.title}<Arrow size={12} aria-hidden /></UnstyledButton> : column.title}
+      {isData(column) ? <UnstyledButton className={`${classes['sort']} print-text`} onClick={() => view.sortBy(column)}>{column.title}<Arrow size={12} aria-hidden /></UnstyledButton> : column.title}
     </Table.Th>
   );
 }
