@@ -82,9 +82,6 @@ export interface List<T> {
   more?: boolean;
   /** Reads some of those; missing while they come by themselves, or if they can't be read. */
   loadMore?: () => void;
-  next?: undefined;
-  previous?: undefined;
-  pageNumber?: number;
 }
 
 const noItems: never[] = [];
