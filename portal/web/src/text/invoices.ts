@@ -26,6 +26,7 @@ const en = {
   statuses: { draft: 'Draft', issued: 'Issued', void: 'Void', credit_note: 'Credit note' },
   noTax: { reverse_charge: 'Reverse charge: the buyer is liable for VAT.', outside_scope: 'Not subject to VAT in the seller’s country.', exempt: 'Exempt from VAT.' },
   details: 'Details',
+  voidReasonHint: 'Optional. The customer sees it on the credit note.',
   lines: {
     commit: (product: string) => `${product}: commit fee`,
     overage: (product: string) => `${product}: overage`,
@@ -107,6 +108,7 @@ const de: typeof en = {
   statuses: { draft: 'Entwurf', issued: 'Ausgestellt', void: 'Storniert', credit_note: 'Rechnungskorrektur' },
   noTax: { reverse_charge: 'Steuerschuldnerschaft des Leistungsempfängers (Reverse Charge).', outside_scope: 'Nicht im Inland steuerbare Leistung.', exempt: 'Steuerfreie Leistung.' },
   details: 'Angaben',
+  voidReasonHint: 'Optional. Der Kunde sieht den Grund auf der Rechnungskorrektur.',
   lines: {
     commit: (product) => `${product}: Grundgebühr`,
     overage: (product) => `${product}: Mehrnutzung`,

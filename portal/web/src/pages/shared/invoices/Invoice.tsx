@@ -12,6 +12,7 @@ import { PageHeader } from '../../../parts/PageHeader';
 import { Restricted } from '../../../parts/Restricted';
 import { When } from '../../../parts/When';
 import { detailsText } from '../../../text/invoice-details';
+import { invoicesText } from '../../../text/invoices';
 import { billingText as text } from '../../../text/vendors-billing';
 import { DeliveryState } from './columns';
 import { customerOf, isOperator, issuing, numberOf, pathTo, type Invoice as Issued } from './data';
@@ -87,7 +88,7 @@ function Void({ invoice }: { invoice: Issued }) {
       <ConfirmByName opened={asked} onClose={() => setAsked(false)} title={text.voidTitle(number)} name={number} action={text.void} busy={cancel.isPending} error={cancel.error} onConfirm={() => cancel.mutate(undefined)}>
         <Stack gap="md">
           {text.voidText}
-          <TextInput label={text.reason} description={text.voidReasonHint} maxLength={200} value={reason} onChange={(e) => setReason(e.currentTarget.value)} error={cancel.error?.field('reason')} />
+          <TextInput label={text.reason} description={invoicesText.voidReasonHint} maxLength={200} value={reason} onChange={(e) => setReason(e.currentTarget.value)} error={cancel.error?.field('reason')} />
         </Stack>
       </ConfirmByName>
     </>
