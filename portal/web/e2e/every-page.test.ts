@@ -88,12 +88,13 @@ async function shiftsWhenWhole(): Promise<Watched['shifts'] | undefined> {
 /** In the page: what is wrong with it on paper. */
 function faultsOnPaper(): string[] {
   window.dispatchEvent(new Event('beforeprint'));
-  const shown = [...document.querySelectorAll('body *')].filter((e) => e.getBoundingClientRect().width > 1 && !e.closest('svg, .visually-hidden') && e.checkVisibility({ visibilityProperty: true }));
+  const shown = [...document.querySelectorAll('body *')].filter((e) => e.getBoundingClientRect().width > 1 && !e.closest('svg, [role="img"], .visually-hidden') && e.checkVisibility({ visibilityProperty: true }));
   const faults = shown.flatMap((e) => {
     const words = e.textContent.trim().slice(0, 40);
     const { overflowX, overflowY } = getComputedStyle(e);
     if (e.matches('nav, .mantine-Button-root, .mantine-ActionIcon-root')) return [`is printed: ${words}`];
     if (words === '') return [];
+    if (e instanceof HTMLTableCellElement && e.matches('thead th') && e.innerText.trim() === '' && !e.querySelector('.visually-hidden')) return [`lacks the heading: ${words}`];
     if (e.getBoundingClientRect().right > document.documentElement.clientWidth + 1) return [`is beyond the edge: ${words}`];
     const clipped = (overflowX !== 'visible' && e.scrollWidth > e.clientWidth + 1) || (overflowY !== 'visible' && e.scrollHeight > e.clientHeight + 2);
     return clipped ? [`is cut off: ${words}`] : [];

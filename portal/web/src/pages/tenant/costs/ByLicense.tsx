@@ -63,7 +63,7 @@ function Download({ month }: { month: string }) {
   const read = async () => ({ data: new Blob([costsCSV(await unwrap(api.GET('/api/v1/costs', { params: { query: { period: month } } })))], { type: 'text/csv' }), response: new Response() });
   const name = `costs-${month}`;
   return (
-    <Group gap="xs">
+    <Group gap="xs" visibleFrom="xs">
       <DownloadButton variant="default" leftSection={<IconDownload size={16} />} name={`${name}.csv`} read={read}>{text.download}</DownloadButton>
       <ExcelButton name={name} read={read} />
     </Group>
