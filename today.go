@@ -25,6 +25,7 @@ const (
 	TodayOverageDenied TodayKind = "overage_denied" // Count checkouts were refused today by the tenant's own rule
 	TodayKeyLimited    TodayKind = "key_limited"    // a rate limit has refused Count checkouts
 	TodayCapNear       TodayKind = "cap_near"       // a monthly cap on overage is Percent used
+	TodayBudgetNear    TodayKind = "budget_near"    // the month's Budget is Percent spent
 	TodaySeatsWanted   TodayKind = "seats_wanted"   // Count users ask for seats that others hold
 	TodayVendorWaits   TodayKind = "vendor_waits"   // a vendor waits to be accepted
 	TodayPriceRaised   TodayKind = "price_raised"   // the prices of Count licenses rise on Date
@@ -38,6 +39,7 @@ const (
 	TodaySeatsRequested TodayKind = "seats_requested" // a customer asks for Wanted committed seats in place of Seats
 	TodayNotSignedUp    TodayKind = "not_signed_up"   // Count licenses wait for their customer to sign up
 	TodayNotAccepted    TodayKind = "not_accepted"    // Count licenses wait for their customer to accept the vendor
+	TodayDraftsOpen     TodayKind = "drafts_open"     // the invoices of the month that begins on Date wait as drafts
 	TodayInvoicesFailed TodayKind = "invoices_failed" // Count invoices could not be delivered
 )
 
@@ -77,7 +79,8 @@ type TodayItem struct {
 	Customer   string    `json:"customer_name,omitempty"`
 	KeyID      KeyID     `json:"key_id,omitempty"`
 	AppName    string    `json:"app_name,omitempty"`
-	Policy     string    `json:"policy,omitempty"` // of a rate limit, as in the RateLimit-Policy header
+	Budget     string    `json:"budget_name,omitempty"` // the person, key, project or department
+	Policy     string    `json:"policy,omitempty"`      // of a rate limit, as in the RateLimit-Policy header
 
 	Count   int64  `json:"count,omitempty"`
 	Seats   int64  `json:"seats,omitempty"`

@@ -158,6 +158,9 @@ func TestBudgets(t *testing.T) {
 	spend(2, 2) // beyond the budget: nothing is refused
 	require.Contains(t, mails()[0], `[{"by":"person","name":"Anna","percent":80,"spent":2000.00,"amount":2500.00,"currency":"EUR"}]`)
 	require.Contains(t, mails()[1], `"percent":100`)
+	require.Contains(t, todayOf(t, p.as(session, "GET", pathToday, "")), cloudlicenses.TodayItem{
+		Kind: "budget_near", Severity: "warning", Budget: "Anna", Percent: 120, Used: "3000.00", Limit: "2500.00", Currency: "EUR",
+	})
 	budgets := func() []string {
 		return p.listed(session, "/api/v1/budgets?", "id", "name", "spent", "amount", "percent")
 	}

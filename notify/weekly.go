@@ -54,7 +54,7 @@ func (w Weekly) Letter(lang cloudlicenses.Language) (Letter, error) {
 func fieldsOf(it *cloudlicenses.TodayItem) fields {
 	shown := func(n string) amount { return amount(strings.TrimSpace(string(it.Currency) + " " + n)) }
 	return fields{
-		"Product": it.Product, "Vendor": it.Vendor, "Domain": it.Domain, "Customer": it.Customer, "App": it.AppName, "Policy": it.Policy,
+		"Product": it.Product, "Vendor": it.Vendor, "Domain": it.Domain, "Customer": it.Customer, "App": it.AppName, "Budget": it.Budget,
 		"Count": it.Count, "Seats": it.Seats, "Wanted": it.Wanted, "People": it.People, "Waiting": it.Waiting, "Days": it.Days, "Date": day(it.Date),
 		"Percent": it.Percent, "Used": shown(it.Used.String()), "Limit": shown(it.Limit.String()),
 	}

@@ -24,7 +24,7 @@ func weeklyOfAll(vendor bool, n int64, name string) Weekly {
 		w.Today.Items = append(w.Today.Items, cloudlicenses.TodayItem{
 			Kind: kind, Severity: cloudlicenses.SeverityWarning, LicenseID: "lic-1", Product: "CANoe" + name, VendorID: of, Vendor: "Vector" + name,
 			Domain: "vector.com", CRMAccount: "ACC 1" + name, Customer: "HELLA" + name, AppName: "CI" + name, Count: n, Seats: n, Wanted: n + 2, People: n, Waiting: n, Days: n,
-			Date: "2026-12-31", Percent: 83, Used: "1000.00", Limit: "1200.00", Currency: "EUR",
+			Date: "2026-12-31", Budget: "Chassis" + name, Percent: 83, Used: "1000.00", Limit: "1200.00", Currency: "EUR",
 		})
 	}
 	return w

@@ -47,6 +47,10 @@ var tenantLines = map[cloudlicenses.TodayKind]weeklyLine{
 		`{{or .Product .App}} has used {{.Percent}}% of this month’s overage cap: {{.Used}} of {{.Limit}}`,
 		`{{or .Product .App}} hat {{.Percent}} % der monatlichen Obergrenze für Mehrnutzung verbraucht: {{.Used}} von {{.Limit}}`,
 	), inBoth("Change cap", "Obergrenze ändern"), to("/settings?tab=overage")},
+	cloudlicenses.TodayBudgetNear: {inBoth(
+		`{{.Budget}} has used {{.Percent}}% of this month’s budget: {{.Used}} of {{.Limit}}`,
+		`{{.Budget}} hat {{.Percent}} % des Monatsbudgets verbraucht: {{.Used}} von {{.Limit}}`,
+	), inBoth("View costs", "Kosten ansehen"), to("/costs")},
 	cloudlicenses.TodaySeatsWanted: {inBoth(
 		`Colleagues are asking for {{some .Count "seat" "seats"}} that others hold`,
 		`Es gibt {{some .Count "Bitte um einen Platz, der belegt ist" "Bitten um Plätze, die belegt sind"}}`,
@@ -102,6 +106,10 @@ var vendorLines = map[cloudlicenses.TodayKind]weeklyLine{
 		`{{.Customer}} has not accepted you as a vendor yet: {{some .Count "license is" "licenses are"}} waiting`,
 		`{{.Customer}} hat Sie noch nicht als Hersteller angenommen: {{some .Count "Lizenz wartet" "Lizenzen warten"}}`,
 	), viewLicense, toLicenses},
+	cloudlicenses.TodayDraftsOpen: {inBoth(
+		`Last month’s invoices are ready as drafts`,
+		`Die Rechnungen des letzten Monats liegen als Entwürfe bereit`,
+	), review, to("/billing/invoices")},
 	cloudlicenses.TodayInvoicesFailed: {inBoth(
 		`{{some .Count "invoice" "invoices"}} could not be delivered to your billing system`,
 		`{{some .Count "Rechnung konnte" "Rechnungen konnten"}} nicht an Ihr Abrechnungssystem übermittelt werden`,

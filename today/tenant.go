@@ -6,19 +6,22 @@ import (
 	"encoding/json"
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"time"
 
 	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/billing"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/invoicing"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
 // OfTenant returns what needs a customer's people.
 func OfTenant(ctx context.Context, s *shard.Shard, id cloudlicenses.TenantID, may May, opt shard.ReadOptions) (cloudlicenses.Today, shard.Freshness, error) {
-	t := &tenantList{list: list{now: s.Now()}, reader: s.NewReader(opt), id: id, may: may}
-	for _, add := range []func(context.Context) error{t.addVendors, t.addConcerns, t.addLimited} {
+	t := &tenantList{list: list{now: s.Now()}, shard: s, reader: s.NewReader(opt), id: id, may: may}
+	for _, add := range []func(context.Context) error{t.addVendors, t.addConcerns, t.addLimited, t.addBudgets} {
 		if err := add(ctx); err != nil {
 			return cloudlicenses.Today{}, shard.Freshness{}, fmt.Errorf("what needs %s: %w", id, err)
 		}
@@ -34,6 +37,7 @@ func OfTenant(ctx context.Context, s *shard.Shard, id cloudlicenses.TenantID, ma
 // tenantList gathers a customer's items.
 type tenantList struct {
 	list
+	shard   *shard.Shard
 	reader  *shard.Reader
 	id      cloudlicenses.TenantID
 	may     May
@@ -183,4 +187,24 @@ func (t *tenantList) addLimited(ctx context.Context) error {
 		}, k.Refused)
 	}
 	return nil
+}
+
+// addBudgets adds the budgets that are nearly spent. The month is only added up once the group's leader
+// has found one that is.
+func (t *tenantList) addBudgets(ctx context.Context) error {
+	if !t.may(cloudlicenses.ActViewCosts) {
+		return nil
+	}
+	month := billing.DayAt(t.now.UnixMilli()).Month()
+	known, err := shard.FromAccount(ctx, t.reader, t.id, license.QueryBudgets, &license.ListBudgets{})
+	if err != nil || !slices.ContainsFunc(known.Items, func(b license.NamedBudget) bool { return b.Budget.Mailed(uint32(month)) > 0 }) {
+		return err
+	}
+	all, _, err := invoicing.ReadBudgets(ctx, t.shard, t.id, month, t.reader.Options)
+	for i := range all {
+		if b := &all[i]; b.Budget.Mark(b.Spent) > 0 {
+			t.addUsed(item{Kind: cloudlicenses.TodayBudgetNear, Severity: cloudlicenses.SeverityWarning, Budget: b.Label}, b.Spent, b.Budget.Minor, b.Budget.Currency)
+		}
+	}
+	return err
 }

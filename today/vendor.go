@@ -8,13 +8,14 @@ import (
 	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/invoicing"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
 // OfVendor returns what needs a vendor's people.
 func OfVendor(ctx context.Context, s *shard.Shard, id cloudlicenses.VendorID, may May, opt shard.ReadOptions) (cloudlicenses.Today, shard.Freshness, error) {
 	v := &vendorList{list: list{now: s.Now()}, shard: s, reader: s.NewReader(opt), id: id, may: may}
-	for _, add := range []func(context.Context) error{v.addConcerns, v.addWaiting, v.addInvoices} {
+	for _, add := range []func(context.Context) error{v.addConcerns, v.addWaiting, v.addInvoices, v.addDrafts} {
 		if err := add(ctx); err != nil {
 			return cloudlicenses.Today{}, shard.Freshness{}, fmt.Errorf("what needs %s: %w", id, err)
 		}
@@ -131,4 +132,16 @@ func (v *vendorList) addInvoices(ctx context.Context) error {
 		v.add(failed, 0)
 	}
 	return nil
+}
+
+// addDrafts adds the month whose invoices wait to be looked at.
+func (v *vendorList) addDrafts(ctx context.Context) error {
+	if !v.may(cloudlicenses.ActManageBilling) {
+		return nil
+	}
+	month, _, err := invoicing.DraftMonth(ctx, v.shard, v.id, v.reader.Options)
+	if month != 0 {
+		v.add(item{Kind: cloudlicenses.TodayDraftsOpen, Severity: cloudlicenses.SeverityWarning, Date: month.First().String()}, 0)
+	}
+	return err
 }

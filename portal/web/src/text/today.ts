@@ -1,4 +1,4 @@
-import { formatCount, formatDay, formatMoney, formatPercent } from '../format';
+import { formatCount, formatDay, formatMoney, formatMonth, formatPercent } from '../format';
 import { inLanguage } from '../language';
 
 // The sentences about the items of GET /api/v1/today, and their actions.
@@ -33,6 +33,8 @@ const en = {
   seatsGranted: (vendor: string, product: string, seats: number) => `${vendor} has answered your request: ${product} now has ${some(seats, 'committed seat', 'committed seats')}`,
   seatsDeclined: (vendor: string, product: string, wanted: number) => `${vendor} has declined your request for ${some(wanted, 'committed seat', 'committed seats')} of ${product}`,
   seatsRequested: (customer: string, product: string, wanted: number, seats: number) => `${customer} is asking for ${some(wanted, 'committed seat', 'committed seats')} of ${product} instead of ${formatCount(seats)}`,
+  budgetNear: (name: string, u: Use) => `${name} has used ${formatPercent(u.percent / 100)} of this month’s budget: ${amount(u.used, u.currency)} of ${amount(u.limit, u.currency)}`,
+  draftsOpen: (month: string) => `The invoices for ${formatMonth(month)} are ready as drafts`,
   alertsOpen: (n: number) => `${some(n, 'alert is', 'alerts are')} open`,
   youNeed: (product: string, seats: number) => `${product} is ${some(seats, 'seat', 'seats')} short`,
   customerNeeds: (customer: string, product: string, seats: number) => `${customer} needs ${some(seats, 'more seat', 'more seats')} of ${product}`,
@@ -78,6 +80,8 @@ const de: typeof en = {
   seatsGranted: (vendor, product, seats) => `${vendor} hat Ihre Anfrage beantwortet: ${product} hat jetzt ${some(seats, 'festen Platz', 'feste Plätze')}`,
   seatsDeclined: (vendor, product, wanted) => `${vendor} hat Ihre Anfrage über ${some(wanted, 'festen Platz', 'feste Plätze')} für ${product} abgelehnt`,
   seatsRequested: (customer, product, wanted, seats) => `${customer} bittet um ${some(wanted, 'festen Platz', 'feste Plätze')} für ${product} statt ${formatCount(seats)}`,
+  budgetNear: (name, u) => `${name} hat ${formatPercent(u.percent / 100)} des Monatsbudgets verbraucht: ${amount(u.used, u.currency)} von ${amount(u.limit, u.currency)}`,
+  draftsOpen: (month) => `Die Rechnungen für ${formatMonth(month)} liegen als Entwürfe bereit`,
   alertsOpen: (n) => `${some(n, 'Warnung ist', 'Warnungen sind')} offen`,
   youNeed: (product, seats) => `Bei ${product} ${seats === 1 ? 'fehlt' : 'fehlen'} ${some(seats, 'Platz', 'Plätze')}`,
   customerNeeds: (customer, product, seats) => `${customer} braucht ${some(seats, 'weiteren Platz', 'weitere Plätze')} für ${product}`,

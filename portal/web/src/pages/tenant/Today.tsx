@@ -74,6 +74,8 @@ function aboutAccount(item: TodayItem, allowed: May, open: () => void): ReturnTy
         text: text.capNear(product || item.app_name, { ...item, currency: item.currency }),
         actions: <>{allowed('manage_settings') && <Action to="/settings?tab=overage">{text.actions.changeCap}</Action>}<Action to="/costs">{text.actions.costs}</Action></>,
       };
+    case 'budget_near':
+      return { text: text.budgetNear(item.budget_name, { ...item, currency: item.currency }), actions: <Action to="/costs">{text.actions.costs}</Action> };
     case 'contract_ends':
       return { text: text.licenseEnds(vendor, product, count, item.days), actions: view };
     case 'price_raised':

@@ -44,6 +44,8 @@ function word(item: TodayItem, session: Session | null | undefined): ReturnType<
       return { text: text.notSignedUp(customer, count), actions: manages ? <Action to="/customers/waiting">{text.actions.invite}</Action> : view };
     case 'not_accepted':
       return { text: text.notAccepted(customer, count), actions: view };
+    case 'drafts_open':
+      return { text: text.draftsOpen(item.date), actions: <Action to="/billing/invoices">{text.actions.review}</Action> };
     case 'invoices_failed':
       return { text: text.invoicesFailed(count), actions: <Action to="/billing/invoices">{text.actions.invoices}</Action> };
     default:
