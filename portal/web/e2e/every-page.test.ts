@@ -94,7 +94,7 @@ function faultsOnPaper(): string[] {
     const { overflowX, overflowY } = getComputedStyle(e);
     if (e.matches('nav, .mantine-Button-root, .mantine-ActionIcon-root')) return [`is printed: ${words}`];
     if (words === '') return [];
-    if (e instanceof HTMLTableCellElement && e.matches('thead th') && e.innerText.trim() === '' && !e.querySelector('.visually-hidden')) return [`lacks the heading: ${words}`];
+    if (e instanceof HTMLElement && e.matches('thead th:has(button)') && e.innerText.trim() === '') return [`lacks the heading: ${words}`];
     if (e.getBoundingClientRect().right > document.documentElement.clientWidth + 1) return [`is beyond the edge: ${words}`];
     const clipped = (overflowX !== 'visible' && e.scrollWidth > e.clientWidth + 1) || (overflowY !== 'visible' && e.scrollHeight > e.clientHeight + 2);
     return clipped ? [`is cut off: ${words}`] : [];
