@@ -111,7 +111,7 @@ test('licenses are filtered in the URL; one is amended, suspended, resumed and r
   await page.waitForURL('**/licenses?status=waiting_for_tenant');
   await table.getByRole('cell', { name: 'BMW AG', exact: true }).waitFor({ state: 'detached' });
   await page.getByRole('button', { name: 'Clear filters' }).click();
-  await page.getByRole('combobox', { name: 'Customer' }).fill('bmw');
+  await page.getByRole('combobox', { name: 'Customer' }).click();
   await page.getByRole('option', { name: /BMW AG/ }).click();
   await page.waitForURL('**/licenses?crm_account_id=ACC-20117');
   await table.getByRole('cell', { name: 'Polestar AB', exact: true }).waitFor({ state: 'detached' });
@@ -157,7 +157,7 @@ test('licenses are filtered in the URL; one is amended, suspended, resumed and r
 });
 
 test('amounts are what the reader’s language makes of them, or are refused as they were typed', async () => {
-  const { context, page, noErrors } = await openPage(browser, 'de-DE');
+  const { context, page, noErrors } = await openPage(browser, 'en-DE');
   await enter(page, cluster, 'vendor', '/licenses/new?crm=ACC-20117&name=BMW%20AG&tenant=bmw');
   await page.getByRole('combobox', { name: 'Product ID' }).fill('canoe');
   await page.getByLabel('Opportunity ID').fill('SF-numbers');

@@ -19,8 +19,6 @@ import { useSettings, type Customer } from './data';
 import { customerPath, joined, useRevenue } from './sales';
 import { NameLink, TwoLines } from './TwoLines';
 
-export { customerPath };
-
 /** Revenue is by currency, the vendor's usual one first. */
 type Row = Customer & { revenue: { total: number; currency: string }[] };
 

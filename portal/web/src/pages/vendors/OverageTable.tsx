@@ -9,7 +9,7 @@ import { Uses } from '../../parts/Uses';
 import { listsText } from '../../text/lists';
 import { seatsText, unitsText } from '../../text/seats';
 import { billingText as text } from '../../text/vendors-billing';
-import { customerPath } from './Customers';
+import { customerPath } from './sales';
 import { licensePath } from './license-columns';
 import { chargesOf, exportQuery, useOverage, type Charge, type Export } from './overage';
 

@@ -1,20 +1,14 @@
 import { Group, Modal } from '@mantine/core';
 import type { ReactNode } from 'react';
 
-import type { Column } from '../../parts/DataTable';
-import { text as shared } from '../../text/common';
+import { buttonsColumn, type Column } from '../../parts/DataTable';
 import { vendorText } from '../../text/vendors';
 import { AmendLicense } from './AmendLicense';
 import type { License } from './data';
 
 /** The last column of a table: what to do about each row. */
 export function actionColumn<T>(render: (row: T) => ReactNode): Column<T> {
-  return {
-    accessor: 'actions',
-    title: <span className="visually-hidden">{shared.table.actions}</span>,
-    textAlign: 'right',
-    render: (row) => <Group gap={6} justify="flex-end" wrap="nowrap">{render(row)}</Group>,
-  };
+  return buttonsColumn((row) => <Group gap={6} justify="flex-end" wrap="nowrap">{render(row)}</Group>);
 }
 
 /** Amends a row's license without leaving its table. It is closed without one. */

@@ -42,6 +42,7 @@ export function Preview({ sheet, productNames }: { sheet: Sheet; productNames: R
   const count = (state: State): number => shown.filter((row) => row.outcome.state === state).length;
   const ready = shown.filter((row): row is Shown & SoundRow => row.outcome.state === 'ready');
   const ended = ready.filter(({ request: { contract } }) => contract.auto_renew !== true && contract.end_date !== null && contract.end_date < today()).length;
+  const strangers = productNames.size === 0 ? [] : [...new Set(ready.map((row) => row.request.product.id))].filter((id) => !productNames.has(id));
   const fixed = run.progress !== undefined || count('made') > 0;
   return (
     <Stack gap="md">
@@ -69,6 +70,7 @@ export function Preview({ sheet, productNames }: { sheet: Sheet; productNames: R
           </Group>
         )}
         {count('wrong') > 0 && <Text size="sm" c="dimmed">{text.leftOut}</Text>}
+        {strangers.length > 0 && <Text size="sm" c="dimmed" lineClamp={2}>{text.strangers(strangers.join(', '))}</Text>}
         {sheet.ignored.length > 0 && <Text size="sm" c="dimmed" lineClamp={2}>{text.ignored(sheet.ignored.join(', '))}</Text>}
       </Stack>
       {run.halt !== undefined && <ProblemAlert error={run.halt} />}
