@@ -102,7 +102,7 @@ const de: typeof en = {
   total: 'Gesamt',
   totalOverage: 'Mehrnutzung gesamt',
   totalIn: (currency) => `Mehrnutzung in ${currency}`,
-  records: 'Einzelnachweis',
+  records: 'Details',
   recordsOf: (id) => `Einzelnachweis der Mehrnutzung für ${id}`,
   feeNote: 'Enthalten sind die Grundgebühren der Monate, die in diesem Zeitraum enden.',
   emptyTitle: 'In diesem Zeitraum ist nichts abzurechnen',

@@ -2,6 +2,7 @@ import { Anchor, Box, Button, Container, Group, SimpleGrid, Stack, Text, TextInp
 import { useEffect, useState, type FormEvent } from 'react';
 import { Link, useLocation } from 'react-router';
 
+import { LanguageSwitch } from '../../app/LanguageSwitch';
 import { Logo } from '../../app/Logo';
 import { SchemeSwitch } from '../../app/SchemeSwitch';
 import { usePageTitle } from '../../parts/PageHeader';
@@ -57,7 +58,8 @@ function Header() {
             <Anchor href={hostURL('vendors')} size="sm" c="var(--mantine-color-text)" visibleFrom="sm">{text.nav.vendors}</Anchor>
             <Anchor href="/openapi.yaml" size="sm" c="var(--mantine-color-text)" visibleFrom="sm">{text.nav.api}</Anchor>
             <Anchor href="#login" size="sm" c="var(--mantine-color-text)">{text.nav.login}</Anchor>
-            <Button component={Link} to="/signup" size="xs">{text.nav.signUp}</Button>
+            <Button component={Link} to="/signup" size="xs" visibleFrom="xs">{text.nav.signUp}</Button>
+            <LanguageSwitch />
             <SchemeSwitch />
           </Group>
         </Group>

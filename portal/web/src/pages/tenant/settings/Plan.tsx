@@ -5,13 +5,14 @@ import { api, type Schemas } from '../../../api/client';
 import { listOf, useApi, useWrite } from '../../../api/hooks';
 import { usePlans, type Plan } from '../../../api/plans';
 import { useMay, useSession } from '../../../api/session';
-import { formatCount, formatMoney, formatSentence } from '../../../format';
+import { formatCount, formatMoney } from '../../../format';
 import { ConfirmByName } from '../../../parts/ConfirmByName';
 import { DataTable, type Column } from '../../../parts/DataTable';
 import { Facts } from '../../../parts/Facts';
 import { ProblemAlert } from '../../../parts/ProblemAlert';
 import { StatusBadge } from '../../../parts/StatusBadge';
 import { hostURL, site } from '../../../site';
+import { apexText } from '../../../text/apex';
 import { text as shared } from '../../../text/common';
 import { settingsText } from '../../../text/tenant-settings';
 
@@ -109,7 +110,7 @@ function planColumns(current: PlanName | undefined, choose: ((plan: Plan) => voi
     { accessor: 'max_seats', title: text.maxSeats, number: true, wide: true, render: (p) => limitText(p.max_seats) },
     { accessor: 'price_monthly', title: text.price, number: true, wide: true, render: tablePrice },
     { accessor: 'audit_days', title: text.audit, wide: true, render: (p) => (p.audit_days === null || p.audit_days === undefined ? text.auditForGood : text.auditDays(formatCount(p.audit_days))) },
-    { accessor: 'support', title: text.support, wide: true, render: (p) => formatSentence(p.support) },
+    { accessor: 'support', title: text.support, wide: true, render: (p) => apexText.plans.support[p.support] ?? p.support },
   ];
   if (choose !== undefined) {
     columns.push({
