@@ -148,7 +148,6 @@ const en = {
   },
   table: {
     loading: 'Loading rows',
-    retry: 'Retry',
     failed: 'These rows could not be loaded',
     nothingMatches: 'Nothing matches these filters',
     nothingMatchesText: 'Change them, or clear them to see everything.',
@@ -202,7 +201,6 @@ const en = {
   actions: {
     cancel: 'Cancel',
     save: 'Save',
-    close: 'Close',
     copy: 'Copy',
     copied: 'Copied',
   },
@@ -250,7 +248,6 @@ const en = {
   },
 
   users: {
-    nav: 'Users',
     title: 'Users',
     description: 'Who can use this portal, and what they can do.',
     invite: 'Invite user',
@@ -431,7 +428,6 @@ const de: typeof en = {
   },
   table: {
     loading: 'Zeilen werden geladen',
-    retry: 'Erneut versuchen',
     failed: 'Diese Zeilen konnten nicht geladen werden',
     nothingMatches: 'Keine Treffer für diese Filter',
     nothingMatchesText: 'Ändern Sie die Filter oder setzen Sie sie zurück, um alles zu sehen.',
@@ -485,7 +481,6 @@ const de: typeof en = {
   actions: {
     cancel: 'Abbrechen',
     save: 'Speichern',
-    close: 'Schließen',
     copy: 'Kopieren',
     copied: 'Kopiert',
   },
@@ -533,7 +528,6 @@ const de: typeof en = {
   },
 
   users: {
-    nav: 'Benutzer',
     title: 'Benutzer',
     description: 'Wer dieses Portal nutzen kann und mit welchen Rechten.',
     invite: 'Benutzer einladen',

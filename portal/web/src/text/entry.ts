@@ -17,7 +17,6 @@ const en = {
   },
 
   login: {
-    title: 'Log in',
     tenant: (company: string) => `Log in to ${company}`,
     vendors: 'Log in to the vendor portal',
     admin: 'Operator login',
@@ -100,7 +99,6 @@ const de: typeof en = {
   },
 
   login: {
-    title: 'Anmelden',
     tenant: (company) => `Bei ${company} anmelden`,
     vendors: 'Im Herstellerportal anmelden',
     admin: 'Anmeldung für Betreiber',

@@ -14,7 +14,7 @@ vi.mock('../language', async (original) => ({
 
 const files = import.meta.glob<Record<string, unknown>>(['./**/*.ts', '!./**/*.test.ts'], { eager: true });
 const tables = Object.entries(files).flatMap(([file, exports]) =>
-  Object.entries(exports).filter(([, value]) => typeof value === 'object').map(([name, value]) => [`${file} ${name}`, value] as const));
+  Object.entries(exports).filter(([, value]) => typeof value === 'object' && !Array.isArray(value)).map(([name, value]) => [`${file} ${name}`, value] as const));
 
 /** Every text of a table, by its path. */
 function leaves(value: unknown, path = ''): [string, unknown][] {

@@ -2,9 +2,6 @@
 
 import { inLanguage } from '../language';
 
-export { auditText } from './tenant-audit';
-export { keysText } from './tenant-keys';
-
 const tenantEn = {
   licenses: {
     title: 'Licenses',
@@ -244,16 +241,11 @@ export const limitedText = inLanguage({ en: limitedEn, de: limitedDe });
 
 const costsEn = {
   title: 'Costs',
-  description: 'Commit fees and overage by vendor and product. Calendar months in UTC.',
   month: 'Month',
   download: 'Download CSV',
   commit: 'Commit fees',
-  commitHint: 'charged whether or not seats are used',
   overage: 'Overage',
-  soFar: 'charged so far',
-  inMonth: 'charged in this month',
   total: 'Total',
-  totalSoFar: 'commit fees and overage so far',
   forecast: 'Forecast to month’s end',
   forecastHint: 'Commit fees in full, plus overage at this month’s rate so far.',
   forecastMonthly: 'The forecast takes monthly peak seats and person-months as they stand today. They can still rise.',
@@ -263,8 +255,6 @@ const costsEn = {
   commitSeats: 'Commit',
   commitFee: 'Commit fee',
   overageCost: 'Overage cost',
-  share: 'Commit and overage',
-  shareOf: (commit: string, overage: string) => `${commit} commit, ${overage} overage`,
   suspended: (day: string) => `Suspended on ${day}`,
   emptyTitle: 'No costs in this month',
   emptyText: 'Licenses with a commit fee or overage appear here.',
@@ -279,16 +269,11 @@ const costsEn = {
 
 const costsDe: typeof costsEn = {
   title: 'Kosten',
-  description: 'Grundgebühren und Mehrnutzung nach Hersteller und Produkt. Kalendermonate in UTC.',
   month: 'Monat',
   download: 'CSV herunterladen',
   commit: 'Grundgebühren',
-  commitHint: 'unabhängig von der Nutzung',
   overage: 'Mehrnutzung',
-  soFar: 'bisher berechnet',
-  inMonth: 'in diesem Monat berechnet',
   total: 'Gesamt',
-  totalSoFar: 'Grundgebühren und bisherige Mehrnutzung',
   forecast: 'Prognose zum Monatsende',
   forecastHint: 'Volle Grundgebühren plus hochgerechnete Mehrnutzung.',
   forecastMonthly: 'Die Prognose nimmt Monatsspitzen und Personenmonate mit dem heutigen Stand. Sie können noch steigen.',
@@ -298,8 +283,6 @@ const costsDe: typeof costsEn = {
   commitSeats: 'Feste Plätze',
   commitFee: 'Grundgebühr',
   overageCost: 'Kosten der Mehrnutzung',
-  share: 'Grundgebühr und Mehrnutzung',
-  shareOf: (commit, overage) => `${commit} Grundgebühr, ${overage} Mehrnutzung`,
   suspended: (day) => `Gesperrt am ${day}`,
   emptyTitle: 'Keine Kosten in diesem Monat',
   emptyText: 'Lizenzen mit Grundgebühr oder Mehrnutzung erscheinen hier.',

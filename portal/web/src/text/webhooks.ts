@@ -3,7 +3,6 @@
 import { inLanguage } from '../language';
 
 const en = {
-  nav: 'Webhooks',
   title: 'Webhooks',
   description: 'Notify your systems of events with signed requests.',
   add: 'Add endpoint',
@@ -62,7 +61,6 @@ const en = {
 };
 
 const de: typeof en = {
-  nav: 'Webhooks',
   title: 'Webhooks',
   description: 'Benachrichtigen Sie Ihre Systeme mit signierten Anfragen über Ereignisse.',
   add: 'Endpunkt hinzufügen',

@@ -1,4 +1,5 @@
-const locale = typeof navigator === 'undefined' ? 'en' : navigator.language;
+import { locale } from '../../language';
+
 const percents = new Intl.NumberFormat(locale, { style: 'percent', minimumFractionDigits: 1, maximumFractionDigits: 2 });
 
 /** Hundredths of a percent as a percentage: 250 is 2.5%. */

@@ -1,5 +1,5 @@
 import type { Schemas } from '../../api/client';
-import { formatCount } from '../../format';
+import { formatCount, formatMidSentence } from '../../format';
 import { adminText } from '../../text/admin';
 
 const text = adminText.cluster;
@@ -46,7 +46,7 @@ export function troubles({ nodes, groups }: Cluster, lasting: readonly Schemas['
   const away = new Set(nodes.filter((n) => n.state !== 'alive').map((n) => n.id));
   // Groups that have lost most of their replicas can't elect a leader: that is one trouble, not many.
   const lost = groups.filter((g) => g.leader === null && 2 * g.replicas.filter((r) => away.has(r.node)).length >= g.replicas.length && away.size > 0);
-  if (lost[0] !== undefined) bad.push({ severity: 'bad', about: 'nodes', incident: incidentOf('outage', lost[0].id), text: text.outage(away.size, nodes.length, lost.filter((g) => g.id !== 0 || lost.length === 1).map((g) => groupName(g).toLowerCase()).join(', ')) });
+  if (lost[0] !== undefined) bad.push({ severity: 'bad', about: 'nodes', incident: incidentOf('outage', lost[0].id), text: text.outage(away.size, nodes.length, lost.filter((g) => g.id !== 0 || lost.length === 1).map((g) => formatMidSentence(groupName(g))).join(', ')) });
   for (const group of groups) {
     if (group.leader === null && !lost.includes(group)) bad.push({ severity: 'bad', about: 'groups', incident: incidentOf('outage', group.id), text: text.noLeader(groupName(group)) });
   }

@@ -16,7 +16,7 @@ import { StatusBadge } from '../../parts/StatusBadge';
 import { optionsOf, useFilters, useSetFilters, type Filter } from '../../parts/UrlFilters';
 import { When, useNow } from '../../parts/When';
 import { activityText } from '../../text/activity';
-import { auditText as text } from '../../text/tenant';
+import { auditText as text } from '../../text/tenant-audit';
 import { actionOptions, nameOfAction, nameOfResult } from './audit-names';
 import { AuditChain } from './AuditChain';
 import { useLicenses } from './data';

@@ -5,7 +5,7 @@ import { useApi } from '../../api/hooks';
 import { formatCount } from '../../format';
 import { ProblemAlert } from '../../parts/ProblemAlert';
 import { StatusBadge } from '../../parts/StatusBadge';
-import { auditText as text } from '../../text/tenant';
+import { auditText as text } from '../../text/tenant-audit';
 
 /** Whether the chain of the log's hashes holds, as a replica has just recomputed it. */
 export function AuditChain() {

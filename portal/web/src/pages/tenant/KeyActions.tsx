@@ -8,7 +8,7 @@ import type { Answer } from '../../api/problem';
 import { ConfirmByName } from '../../parts/ConfirmByName';
 import { ProblemAlert } from '../../parts/ProblemAlert';
 import { text as shared } from '../../text/common';
-import { keysText as text } from '../../text/tenant';
+import { keysText as text } from '../../text/tenant-keys';
 import { areRates, RestrictionFields, toRestrictions, type RestrictionValues } from './RestrictionFields';
 import type { Key } from './data';
 

@@ -3,7 +3,7 @@ import { Tabs } from '@mantine/core';
 import type { Schemas } from '../../api/client';
 import { SecretOnce } from '../../parts/SecretOnce';
 import { Snippet } from '../../parts/Snippet';
-import { keysText as text } from '../../text/tenant';
+import { keysText as text } from '../../text/tenant-keys';
 
 type Made = Schemas['GeneratedKey'];
 

@@ -6,7 +6,7 @@ import { useWrite } from '../../api/hooks';
 import type { Answer } from '../../api/problem';
 import { ProblemAlert } from '../../parts/ProblemAlert';
 import { text as shared } from '../../text/common';
-import { keysText as text } from '../../text/tenant';
+import { keysText as text } from '../../text/tenant-keys';
 import { areRates, RestrictionFields, toRestrictions, type RestrictionValues } from './RestrictionFields';
 
 type Made = Schemas['GeneratedKey'];

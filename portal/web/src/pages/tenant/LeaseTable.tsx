@@ -13,7 +13,8 @@ import { When } from '../../parts/When';
 import { useSearchedList } from '../../parts/table/searched';
 import { text as shared } from '../../text/common';
 import { listsText } from '../../text/lists';
-import { auditText, tenantText as text } from '../../text/tenant';
+import { tenantText as text } from '../../text/tenant';
+import { auditText } from '../../text/tenant-audit';
 import type { License } from './data';
 
 export type Lease = Schemas['Lease'];

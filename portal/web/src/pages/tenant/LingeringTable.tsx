@@ -10,7 +10,8 @@ import { Clip } from '../../parts/Clip';
 import { DataTable, type Column } from '../../parts/DataTable';
 import { When } from '../../parts/When';
 import { Count } from '../../parts/numbers';
-import { auditText, tenantText } from '../../text/tenant';
+import { tenantText } from '../../text/tenant';
+import { auditText } from '../../text/tenant-audit';
 import { lingeringText as text } from '../../text/tenant-seats';
 import type { License } from './data';
 

@@ -4,7 +4,7 @@ import type { Problem } from '../../api/problem';
 import type { Schemas } from '../../api/client';
 import { isNumber, type Typed } from '../../numbers';
 import { NumberField } from '../../parts/NumberField';
-import { keysText as text } from '../../text/tenant';
+import { keysText as text } from '../../text/tenant-keys';
 
 /** Where, with what and how often a key may be used, as the forms have it. */
 export interface RestrictionValues {

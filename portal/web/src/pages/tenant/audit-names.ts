@@ -1,7 +1,7 @@
 import { formatSentence } from '../../format';
 import { activityText } from '../../text/activity';
 import { listsText } from '../../text/lists';
-import { auditText as text } from '../../text/tenant';
+import { auditText as text } from '../../text/tenant-audit';
 import { alertsText as alerts } from '../../text/tenant-security';
 
 // Followed by the rule that raised it.

@@ -2,6 +2,7 @@ import { Anchor, Text } from '@mantine/core';
 import { Link } from 'react-router';
 
 import type { Problem } from '../../api/problem';
+import { locale } from '../../language';
 import { DataTable, type Column } from '../../parts/DataTable';
 import { Count } from '../../parts/numbers';
 import { vendorText as text } from '../../text/vendors';
@@ -9,7 +10,7 @@ import { licensePath } from './license-columns';
 import type { Usage } from './usage';
 
 // Seats times hours, to a tenth.
-const hours = new Intl.NumberFormat(navigator.language, { minimumFractionDigits: 1, maximumFractionDigits: 1 });
+const hours = new Intl.NumberFormat(locale, { minimumFractionDigits: 1, maximumFractionDigits: 1 });
 
 /** A license a row, the most used first. */
 export function UsageTable({ used, pending, error, onRetry }: { used: readonly Usage[]; pending: boolean; error: Problem | null; onRetry: () => void }) {
