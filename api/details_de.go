@@ -251,6 +251,8 @@ var germanDetails = []phrase{
 	// Operators.
 	{"nothing is served at this path of the admin address", "unter dieser Adresse gibt es nichts"},
 	{"must be the id of a license group, from 1", "muss die Nummer einer Lizenzgruppe sein, ab 1"},
+	{"hours must be a whole number from 1 to %d", "die Zahl der Stunden muss zwischen 1 und %s liegen"},
+	{"no node remembers a failed or refused request with this ID", "kein Knoten kennt eine fehlgeschlagene oder abgewiesene Anfrage mit dieser ID"},
 	{"no such group", "diese Gruppe gibt es nicht"},
 	{"no such license group", "diese Lizenzgruppe gibt es nicht"},
 	{"send Authorization: Bearer <admin token>", "melden Sie sich mit einem Betreiber-Token an"},
