@@ -144,6 +144,7 @@ var germanDetails = []phrase{
 
 	// A tenant's settings, rules and records.
 	{"the tenant has no such lease", "diese Belegung gibt es nicht"},
+	{"must be a license's id", "muss die ID einer Lizenz sein"},
 	{"the tenant has no license of this id", "diese Lizenz gibt es nicht"},
 	{"must be null, or have from and to", "braucht Beginn und Ende"},
 	{"must be a time of day such as %s", "muss eine Uhrzeit wie %s sein"},
