@@ -33,6 +33,7 @@ test('customers are found by name, CRM account and tenant; auto-provisioning is 
   const { context, page, noErrors } = await openPage(browser);
   await enter(page, cluster, 'vendor');
   await page.getByRole('link', { name: 'Customers', exact: true }).first().click();
+  await page.getByRole('heading', { name: 'Customers', level: 1 }).waitFor(); // the dashboard has a table of customers, too
   const table = page.getByRole('table');
   await table.getByText('Mercedes-Benz AG').waitFor();
   await axe(page);
