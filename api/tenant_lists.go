@@ -95,6 +95,14 @@ func (c *call) access() license.Access {
 	return license.Access{Caller: c.caller, ByKey: c.user == nil, NowMillis: c.server.shard.Now().UnixMilli()}
 }
 
+// may reports whether the caller may do something, on a route that only users and vendors' keys reach.
+func (c *call) may(a cloudlicenses.Action) bool {
+	if c.user == nil {
+		return cloudlicenses.VendorKeyMay(a)
+	}
+	return c.user.User.Role.May(a)
+}
+
 // prices returns a license's prices if the caller is a user who may see costs, else nil.
 func (c *call) prices(l *license.License) *shownPricing {
 	if c.user == nil || !c.user.User.Role.May(cloudlicenses.ActViewCosts) {

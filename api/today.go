@@ -25,17 +25,13 @@ func (c *call) serveToday() {
 	if !ok {
 		return
 	}
-	may := cloudlicenses.VendorKeyMay
-	if c.user != nil {
-		may = c.user.User.Role.May
-	}
 	var all cloudlicenses.Today
 	var fresh shard.Freshness
 	var err error
 	if c.vendor != "" {
-		all, fresh, err = today.OfVendor(c.context(), c.server.shard, c.vendor, may, o.read)
+		all, fresh, err = today.OfVendor(c.context(), c.server.shard, c.vendor, c.may, o.read)
 	} else {
-		all, fresh, err = today.OfTenant(c.context(), c.server.shard, c.tenant, may, o.read)
+		all, fresh, err = today.OfTenant(c.context(), c.server.shard, c.tenant, c.may, o.read)
 	}
 	if c.answered(&fresh, err) {
 		c.send(fasthttp.StatusOK, all)

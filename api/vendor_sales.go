@@ -122,8 +122,8 @@ type shownDemand struct {
 	Peak        int64                   `json:"peak_in_use"`
 	Needed      int64                   `json:"seats_needed"`
 	Currency    cloudlicenses.Currency  `json:"currency"`
-	CommitFee   json.Number             `json:"commit_fee"`
-	Overage     json.Number             `json:"overage_cost"`
+	CommitFee   json.Number             `json:"commit_fee,omitempty"` // both only for who may see costs
+	Overage     json.Number             `json:"overage_cost,omitempty"`
 }
 
 // serveDemand handles GET /api/v1/analytics/demand?period=YYYY-MM.
@@ -148,8 +148,11 @@ func (c *call) serveDemand() {
 	for i := range all {
 		d, l := &all[i], all[i].Contract
 		shown[i] = shownDemand{
-			l.License, l.ProductName, l.Tenant, cmp.Or(l.CRMAccount, string(l.Tenant)), l.CustomerName, d.TurnedAway, d.Days, d.Peak, d.Needed,
-			l.Currency, moneyText(d.CommitFee, l.Currency), moneyText(d.OverageCost, l.Currency),
+			LicenseID: l.License, ProductName: l.ProductName, TenantID: l.Tenant, CRMAccount: cmp.Or(l.CRMAccount, string(l.Tenant)), Customer: l.CustomerName,
+			TurnedAway: d.TurnedAway, Days: d.Days, Peak: d.Peak, Needed: d.Needed, Currency: l.Currency,
+		}
+		if c.may(cloudlicenses.ActViewCosts) {
+			shown[i].CommitFee, shown[i].Overage = moneyText(d.CommitFee, l.Currency), moneyText(d.OverageCost, l.Currency)
 		}
 	}
 	c.send(fasthttp.StatusOK, struct {

@@ -96,6 +96,11 @@ func TestRevenueAndDemand(t *testing.T) {
 		require.Equal(t, want, r.member(t, "licenses", 0, name), name)
 	}
 	require.Equal(t, "8", r.member(t, "licenses", 0, "seats_needed"))
+	viewer := vendor.newSession(vendor.newUser("vera", cloudlicenses.RoleViewer))
+	r = vendorDo(t, viewer, "GET", "/api/v1/analytics/demand?consistency=linearizable", "").wants(t, 200, "")
+	for name, want := range map[string]string{"seats_needed": "8", "commit_fee": "null", "overage_cost": "null"} {
+		require.Equal(t, want, r.member(t, "licenses", 0, name), "a viewer's %s", name)
+	}
 	require.Empty(t, vendor.sales("/api/v1/analytics/demand?period=" + (thisMonth() - 1).String()).body["licenses"])
 }
 

@@ -27,6 +27,7 @@ type Row = Schemas['Demand'] & { to: Addressee; license: License | undefined };
 /** Whom to call: the customers whose committed seats did not do. */
 export default function Demand() {
   const manages = useMay('manage_licenses');
+  const seesCosts = useMay('view_costs');
   const { asked: period = month(), wrong } = useMonth('period');
   const setFilters = useSetFilters();
   const query = useApi(['usage', 'demand', period], (signal) => api.GET('/api/v1/analytics/demand', { params: { query: { period } }, signal }));
@@ -50,7 +51,7 @@ export default function Demand() {
       <DataTable<Row>
         label={salesNav.demand}
         list={list}
-        columns={[...facts(manages && contacts !== undefined ? setEdited : undefined), ...(manages ? [amend] : [])]}
+        columns={[...facts(manages && contacts !== undefined ? setEdited : undefined).filter((c) => seesCosts || c.accessor !== 'overage_cost'), ...(manages ? [amend] : [])]}
         id={(r) => r.license_id}
         empty={{ title: text.emptyTitle, text: text.emptyText }}
       />
@@ -70,7 +71,7 @@ function facts(onEdit: ((to: Addressee) => void) | undefined): Column<Row>[] {
         <>
           <NameLink to={licensePath(r.license_id)} below={r.product_name}>{r.customer_name}</NameLink>
           <Box hiddenFrom="sm">
-            <Text size="xs" className="num">{r.turned_away > 0 ? `${text.turnedAway}: ${formatCount(r.turned_away)}` : `${text.overage}: ${formatMoney(r.overage_cost, r.currency)}`}</Text>
+            <Text size="xs" className="num">{r.turned_away > 0 || r.overage_cost === undefined ? `${text.turnedAway}: ${formatCount(r.turned_away)}` : `${text.overage}: ${formatMoney(r.overage_cost, r.currency)}`}</Text>
             <ContactLines to={r.to} onEdit={onEdit} />
           </Box>
         </>
@@ -82,8 +83,8 @@ function facts(onEdit: ((to: Addressee) => void) | undefined): Column<Row>[] {
       render: (r) => <TwoLines below={r.turned_away > 0 && text.onDays(r.days_turned_away)}>{formatCount(r.turned_away)}</TwoLines>,
     },
     {
-      accessor: 'overage_cost', title: text.overage, number: true, wide: true, also: [{ title: text.fee, value: (r) => r.commit_fee }, currencyFact((r) => r.currency)],
-      render: (r) => <TwoLines below={text.besideFee(formatMoney(r.commit_fee, r.currency))}>{formatMoney(r.overage_cost, r.currency)}</TwoLines>,
+      accessor: 'overage_cost', title: text.overage, number: true, wide: true, also: [{ title: text.fee, value: (r) => r.commit_fee ?? null }, currencyFact((r) => r.currency)],
+      render: (r) => <TwoLines below={text.besideFee(formatMoney(r.commit_fee ?? 0, r.currency))}>{formatMoney(r.overage_cost ?? 0, r.currency)}</TwoLines>,
     },
     {
       accessor: 'seats_needed', title: text.needed, number: true, wide: true,
