@@ -60,6 +60,12 @@ func (p *pool) mailsOf(t *testing.T, kind string) (payloads []string) {
 	return payloads
 }
 
+// inviteStranger adds a user who has not accepted the invitation, and so gets no mail that another user words.
+func (p *pool) inviteStranger(role cloudlicenses.Role) {
+	p.t.Helper()
+	committed(p, license.OpPutUser, &license.PutUser{By: license.By{Platform: true}, ID: "user-stranger", Email: "stranger@other.example", Name: "Stranger", Role: role})
+}
+
 // asking is a customer with a license of 5 committed and 15 overage seats, and its vendor.
 type asking struct {
 	t              *testing.T
@@ -71,6 +77,8 @@ func newAsking(t *testing.T, set ...string) *asking {
 	vendor, tenant, id := licensed(t, set...)
 	tenant.product = "davinci"
 	vendor.newUser("sales", cloudlicenses.RoleAdmin)
+	vendor.inviteStranger(cloudlicenses.RoleAdmin)
+	tenant.inviteStranger(cloudlicenses.RoleAdmin)
 	return &asking{t, vendor, tenant, tenant.newSession(tenant.newUser("olga", cloudlicenses.RoleOwner)), "/api/v1/licenses/" + id}
 }
 

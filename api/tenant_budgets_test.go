@@ -126,6 +126,7 @@ func TestBudgets(t *testing.T) {
 	p.product = "davinci"
 	payer := p.newUser("payer", cloudlicenses.RoleBilling)
 	session := p.newSession(payer)
+	p.inviteStranger(cloudlicenses.RoleBilling)
 	ctx, stop := context.WithCancel(t.Context())
 	var watching sync.WaitGroup
 	watching.Go(func() { invoicing.WatchBudgets(ctx, live.server.shard) })
@@ -158,6 +159,7 @@ func TestBudgets(t *testing.T) {
 	spend(2, 2) // beyond the budget: nothing is refused
 	require.Contains(t, mails()[0], `[{"by":"person","name":"Anna","percent":80,"spent":2000.00,"amount":2500.00,"currency":"EUR"}]`)
 	require.Contains(t, mails()[1], `"percent":100`)
+	require.Len(t, p.mailsOf(t, license.MailBudget), 2, "none to who is only invited")
 	require.Contains(t, todayOf(t, p.as(session, "GET", pathToday, "")), cloudlicenses.TodayItem{
 		Kind: "budget_near", Severity: "warning", Budget: "Anna", Percent: 120, Used: "3000.00", Limit: "2500.00", Currency: "EUR",
 	})

@@ -127,7 +127,7 @@ func (m *Machine) applyBudgetsSpent(t *tenant, p *license.BudgetsSpent) (*licens
 		}
 	}
 	if letter.Count > 0 {
-		for _, u := range t.mailed((*user).pays) {
+		for _, u := range t.mailed(active((*user).pays)) {
 			letter.UserID, letter.Email, letter.Name = u.User.ID, u.User.Email, u.User.Name
 			m.send(t, license.MailBudget, mustJSON(&letter))
 		}

@@ -182,7 +182,7 @@ func (m *Machine) applyAnnounceRequest(t *tenant, p *license.AnnounceRequest) (*
 func (m *Machine) mailRequest(t *tenant, kind string, r *license.SeatRequest, letter seatRequestMail) {
 	letter.TenantURL, letter.LicenseID, letter.Product, letter.Status, letter.AskedBy = t.url, r.LicenseID, r.ProductName, r.Status, r.AskedBy
 	letter.BeforeQty, letter.CommitQty, letter.GrantedQty = r.BeforeQty, r.CommitQty, r.GrantedQty
-	for _, u := range t.mailed((*user).leads) {
+	for _, u := range t.mailed(active((*user).leads)) {
 		letter.UserID, letter.Email, letter.Name = u.User.ID, u.User.Email, u.User.Name
 		m.send(t, kind, mustJSON(&letter))
 	}

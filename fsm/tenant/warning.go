@@ -115,6 +115,12 @@ func (u *user) pays() bool {
 	return (u.User.Role == cloudlicenses.RoleOwner || u.User.Role == cloudlicenses.RoleBilling) && u.User.Status != cloudlicenses.UserDisabled
 }
 
+// active narrows the recipients of a mail to those who have accepted their invitation. Anybody can be invited, so
+// a mail that a user words and can cause again and again must not go to the others.
+func active(wanted func(*user) bool) func(*user) bool {
+	return func(u *user) bool { return u.User.Status == cloudlicenses.UserActive && wanted(u) }
+}
+
 // mailed returns the users who get a mail that is for such ones, at most MaxNotified.
 func (t *tenant) mailed(wanted func(*user) bool) (all []*user) {
 	for _, u := range t.users.order {
