@@ -10,6 +10,7 @@ import (
 	"net/http/pprof"
 	"runtime"
 	"runtime/debug"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -29,7 +30,12 @@ type adminRoute struct {
 
 // adminTable returns every route of the admin address.
 func adminTable() []adminRoute {
-	return append(platformInvoiceRoutes(), []adminRoute{
+	return slices.Concat(adminClusterRoutes(), adminAccountRoutes(), platformInvoiceRoutes(), adminOperatorRoutes())
+}
+
+// adminClusterRoutes returns the routes about nodes and groups.
+func adminClusterRoutes() []adminRoute {
+	return []adminRoute{
 		{"GET /healthz", true, (*adminCall).health},
 		{"GET /readyz", true, (*adminCall).ready},
 		{"GET /problems/{id}", true, (*adminCall).problem},
@@ -50,6 +56,12 @@ func adminTable() []adminRoute {
 		{"GET /v1/outbox", false, (*adminCall).outbox},
 		{"GET /v1/groups/{group}/dead-mails", false, (*adminCall).deadMails},
 		{"PUT /v1/dev/dns", false, (*adminCall).setDNS},
+	}
+}
+
+// adminAccountRoutes returns the routes about vendors and tenants.
+func adminAccountRoutes() []adminRoute {
+	return []adminRoute{
 		{"POST /v1/vendors", false, (*adminCall).createVendor},
 		{"GET /v1/vendors", false, (*adminCall).listVendors},
 		{"GET /v1/vendors/{vendor}", false, (*adminCall).showVendor},
@@ -79,6 +91,12 @@ func adminTable() []adminRoute {
 		{"POST /v1/vendors/{vendor}/data-keys", false, (*adminCall).rotateDataKey},
 		{"DELETE /v1/tenants/{tenant}/totp", false, (*adminCall).resetFactor},
 		{"DELETE /v1/vendors/{vendor}/totp", false, (*adminCall).resetFactor},
+	}
+}
+
+// adminOperatorRoutes returns the routes by which operators log in and watch.
+func adminOperatorRoutes() []adminRoute {
+	return []adminRoute{
 		{"GET /v1/refusals", false, (*adminCall).listRefusals},
 		{"GET /v1/traffic", false, (*adminCall).listTraffic},
 		{"GET /v1/node", false, (*adminCall).showNode},
@@ -99,7 +117,7 @@ func adminTable() []adminRoute {
 		{"POST /v1/tokens", false, (*adminCall).createToken},
 		{patternRevoke, false, (*adminCall).revokeToken},
 		{"DELETE /v1/tokens/{token}/sessions/{id}", false, (*adminCall).endSession},
-	}...)
+	}
 }
 
 // newAdmin returns the server for the admin address. It sets no limit on how long an answer
