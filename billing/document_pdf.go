@@ -79,7 +79,11 @@ func (l *letter) write() {
 		l.paragraph(strongStyle, l.words.draftNote)
 	}
 	l.paragraph(bodyStyle, l.cancellation())
+	if l.hasManyOrders() {
+		l.paragraph(bodyStyle, l.words.order+": "+l.PurchaseOrder)
+	}
 	l.y += 2
+	l.room(20)
 	l.columns()
 	for i := range l.Lines {
 		l.line(i)
@@ -124,6 +128,11 @@ func (l *letter) address(p *Party) string {
 	return joined("\n", p.Street, joined(" ", p.PostalCode, p.City), country)
 }
 
+// hasManyOrders reports whether the purchase orders are too many for the head, which has to fit its page.
+func (l *letter) hasManyOrders() bool {
+	return len(l.wrap(l.PurchaseOrder, factStyle, letterRight-factsValues)) > 5
+}
+
 // head prints the seller, the buyer's address and, beside it, numbers and dates.
 func (l *letter) head() {
 	top := max(windowTop, l.block(letterLeft, letterTop, letterWidth, headingStyle, l.Seller.Name)+4)
@@ -136,9 +145,13 @@ func (l *letter) head() {
 	if l.Kind == KindCreditNote {
 		due = ""
 	}
+	order := l.PurchaseOrder
+	if l.hasManyOrders() {
+		order = ""
+	}
 	for _, fact := range [][2]string{
 		{l.words.number, l.Number}, {l.words.issued, l.date(l.Issued)}, {l.words.period, l.days(l.served())}, {l.words.due, due},
-		{l.words.customer, l.Buyer.ID}, {l.words.order, l.PurchaseOrder}, {l.words.reference, l.BuyerReference},
+		{l.words.customer, l.Buyer.ID}, {l.words.order, order}, {l.words.reference, l.BuyerReference},
 		{l.words.yourID, l.Buyer.VATID},
 	} {
 		if fact[1] != "" {

@@ -87,6 +87,15 @@ func TestDocumentOfManyPagesLosesNothing(t *testing.T) {
 	require.Equal(t, len(d.Lines)*(len(d.Lines)-1)/2, strings.Count(strings.ReplaceAll(all, "straße", ""), "ß"))
 }
 
+func TestPurchaseOrdersOfManyLicensesFlowOverPages(t *testing.T) {
+	d := germanDocument()
+	d.PurchaseOrder = strings.Repeat("PO-4500012345-00010-Stuttgart-Entwicklung, ", cl.MaxInvoiceLines)
+	pages := printedPages(t, d)
+	require.Contains(t, pages[0], "|Fällig am|31.12.2026|Rechnung RE/2026/0042|Bestellnummer: PO-")
+	require.Contains(t, pages[1], "|PO-")
+	require.Equal(t, cl.MaxInvoiceLines, strings.Count(strings.Join(pages, "|"), "PO-"))
+}
+
 func TestCreditNoteAsXRechnung(t *testing.T) {
 	d := germanDocument()
 	d.Kind, d.Cancels, d.Net, d.Tax.Amount, d.Total = KindCreditNote, "RE/2026/0041", -d.Net, -d.Tax.Amount, -d.Total
