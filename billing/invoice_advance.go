@@ -44,7 +44,8 @@ func (ds *drafts) addPrepaid(period Month, c *ContractLine, books *Books) error 
 	prepaid := books.Prepaid[c.License]
 	for _, m := range slices.Sorted(maps.Keys(prepaid)) {
 		paid := prepaid[m]
-		if paid.Mark == MarkBilled || paid.Mark == 0 && !books.current(period) {
+		// An invoice reaches a year ahead. What a later month's has billed beyond that waits for its run.
+		if paid.Mark == MarkBilled || paid.Mark == 0 && !books.current(period) || m > period+CycleYearly.months() {
 			continue
 		}
 		owed, err := commitFeeTotal(c, m.Days())
