@@ -14,6 +14,9 @@ func StoreOf(cfg Config) fsm.StoreConfig { return cfg.store() }
 // IsLoaded reports whether a machine reads the record under this key when it opens its folder.
 func IsLoaded(key []byte) bool { return kindByPrefix[key[0]].load != nil }
 
+// IsSealed reports whether the record under this key is encrypted on disk.
+func IsSealed(key []byte) bool { return kindByPrefix[key[0]].sealed }
+
 // Belongings is what a machine has of a tenant, in a form that is the same in every group.
 type Belongings struct {
 	Memory  [32]byte          // hash of what is loaded
