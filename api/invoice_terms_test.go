@@ -90,6 +90,9 @@ func TestCompleteInvoice(t *testing.T) {
 	at := "/drafts/" + draft["invoice_id"].(string)
 	tenant.as(owner, "PUT", "/api/v1/billing-details", `{`+testBuyer+`,"reference":"K-1"}`).wants(t, 200, "")
 	members(t, do("GET", at, "").wants(t, 200, "").body, `{"tax":{"category":"reverse_charge","rate":0,"amount":0.00,"note":""},"buyer_reference":"K-1","gaps":[]}`)
+	members(t, do("GET", at, "").wants(t, 200, "").body, `{"buyer_entered_by_customer":true}`)
+	do("PUT", "/buyer?"+customer, `{`+testBuyer+`}`).wants(t, 200, "")
+	require.NotContains(t, do("GET", at, "").wants(t, 200, "").body, "buyer_entered_by_customer")
 	buyer := do("PUT", "/buyer?"+customer, `{"purchase_order":"PO-1","license_orders":[{"license_id":"`+id+`","purchase_order":"PO-2"}],"tax":{"category":"standard","rate":8.1}}`)
 	members(t, buyer.wants(t, 200, "").body["own"], `{"vat_id":"FR40303265045"}`)
 	require.Equal(t, buyer.body, do("PUT", "/buyer?"+customer, string(buyer.raw)).wants(t, 200, "").body)
@@ -103,7 +106,7 @@ func TestCompleteInvoice(t *testing.T) {
 	members(t, issued, fmt.Sprintf(`{"invoice_id":%q,"number":"RE-1001","draft":false,"total":2399.95,"tax":{"category":"standard","rate":8.1,"amount":194.40,"note":""},`+
 		`"purchase_order":"PO-2","due_date":%q}`, draft["invoice_id"], time.Now().UTC().AddDate(0, 0, 14).Format(time.DateOnly)))
 	members(t, asList(issued["line_items"])[0], `{"kind":"commit","license_id":"`+id+`","product_id":"davinci","seats":5,"period_start":"2025-11-16","period_end":"2025-11-30"}`)
-	members(t, only(t, do("POST", at+"/issue", ""), "issued"), `{"number":"RE-1001"}`)
+	members(t, only(t, do("POST", at+"/issue", ""), "issued"), `{"number":"RE-1001","buyer_entered_by_customer":true}`)
 	do("PUT", at+"/corrections", `{"items":[]}`).wants(t, 404, "not_found")
 	require.Equal(t, []string{`{"source":"localhost","period":"2025-11","crm_account_id":"ACC+7 8","line_items":[{"description":"CAD - Commit (5 licenses), 2025-11-16 to 2025-11-30",` +
 		`"amount":2500.00,"quantity":1},{"description":"Goodwill","amount":-100.05,"quantity":1}],"total":2399.95,"currency":"EUR"}`}, sentInvoices(t, vendor.tenant))

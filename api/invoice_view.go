@@ -35,6 +35,7 @@ type shownInvoice struct {
 	DueDate       *string       `json:"due_date"`
 	Seller        invoiceParty  `json:"seller"`
 	Buyer         invoiceParty  `json:"buyer"`
+	OwnEntry      bool          `json:"buyer_entered_by_customer,omitempty"`
 	IBAN          string        `json:"iban"`
 	BIC           string        `json:"bic"`
 	Reference     string        `json:"buyer_reference"`
@@ -118,7 +119,7 @@ func (c *invoiceCall) show(v *invoicing.Invoice) shownInvoice {
 		Voids: unlessZero(v.Voids), VoidsNumber: unlessZero(d.VoidsNumber), VoidReason: unlessZero(v.VoidReason),
 		VendorID: v.Vendor, CustomerName: v.CustomerName, Period: billing.Month(v.Month).String(), CRMAccount: unlessZero(v.CRMAccount), TenantID: v.TenantID,
 		Total: moneyText(v.Total, v.Currency), Currency: v.Currency, TotalWithTax: moneyText(doc.Total, v.Currency),
-		IssueDate: doc.Issued.String(), Seller: invoiceParty(d.Seller), Buyer: invoiceParty(d.Buyer), IBAN: d.IBAN, BIC: d.BIC,
+		IssueDate: doc.Issued.String(), Seller: invoiceParty(d.Seller), Buyer: invoiceParty(d.Buyer), OwnEntry: d.OwnEntry, IBAN: d.IBAN, BIC: d.BIC,
 		Reference: d.Reference, PurchaseOrder: doc.PurchaseOrder, Gaps: doc.Gaps(), Revision: v.Revision, VoidedAt: timeText(v.VoidedMillis),
 	}
 	for i := range v.Lines {

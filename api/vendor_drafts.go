@@ -14,12 +14,13 @@ import (
 // drafts handles GET /billing/drafts: those that wait to be issued, or what running ?period= would issue.
 func (c *invoiceCall) drafts(ctx context.Context) (any, error) {
 	month, err := c.period()
-	if err == nil && month == 0 {
+	byHand := month != 0
+	if err == nil && !byHand {
 		month, c.fresh, err = invoicing.DraftMonth(ctx, c.shard, c.seller, c.list.read)
 	}
 	var all []invoicing.Invoice
 	if err == nil && month != 0 {
-		all, c.fresh, err = invoicing.Drafts(ctx, c.shard, c.seller, month)
+		all, c.fresh, err = invoicing.Drafts(ctx, c.shard, c.seller, month, byHand)
 	}
 	return allItems(all, c.show), err
 }

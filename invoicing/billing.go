@@ -27,12 +27,14 @@ type reader struct {
 	*shard.Reader
 	ends int64 // Unix ms when the first active contract ends; 0: none
 
+	made map[cloudlicenses.LicenseID]int64 // Unix ms when each license that was read was generated
+
 	month     billing.Month // the running one
 	formatOne bool          // invoices have no details yet
 }
 
 func newReader(s *shard.Shard, opt shard.ReadOptions) *reader {
-	return &reader{Reader: s.NewReader(opt), month: today(s).Month(), formatOne: !hasDetails(s)}
+	return &reader{Reader: s.NewReader(opt), made: make(map[cloudlicenses.LicenseID]int64), month: today(s).Month(), formatOne: !hasDetails(s)}
 }
 
 // contractOf returns the billing contract of a license in the directory.
@@ -81,7 +83,7 @@ func (r *reader) contracts(ctx context.Context, list directory.ListLicenses) (al
 	if err != nil {
 		return nil, err
 	}
-	names, made := make(map[cloudlicenses.VendorID]string), make(map[cloudlicenses.LicenseID]int64)
+	names := make(map[cloudlicenses.VendorID]string)
 	list.Limit = cloudlicenses.MaxListLimit
 	for more := true; more; {
 		page, err := shard.FromDirectory(ctx, r.Reader, directory.QueryLicenses, &list)
@@ -104,7 +106,7 @@ func (r *reader) contracts(ctx context.Context, list directory.ListLicenses) (al
 				}
 				names[l.VendorID] = name
 			}
-			all, made[l.ID] = append(all, contractOf(l, name)), l.CreatedMillis
+			all, r.made[l.ID] = append(all, contractOf(l, name)), l.CreatedMillis
 		}
 		list.Cursor, more = page.Next, page.Next != ""
 	}
@@ -117,7 +119,7 @@ func (r *reader) contracts(ctx context.Context, list directory.ListLicenses) (al
 	for i := range all {
 		inOrder[i] = &all[i]
 	}
-	slices.SortStableFunc(inOrder, func(a, b *billing.ContractLine) int { return cmp.Compare(made[a.License], made[b.License]) })
+	slices.SortStableFunc(inOrder, func(a, b *billing.ContractLine) int { return cmp.Compare(r.made[a.License], r.made[b.License]) })
 	billing.MarkPaid(inOrder)
 	return all, nil
 }

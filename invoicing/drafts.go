@@ -12,7 +12,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
-// A draft is what running its month by hand would issue now. Only its corrections are stored, so it follows
+// A draft is what running its month would issue now. Only its corrections are stored, so it follows
 // every change of contracts, settings and buyers, and no customer can come across it.
 
 var errNoDraft = &shard.Refusal{Code: cloudlicenses.NotFound, Detail: cloudlicenses.WhyDraftMissing.Text()}
@@ -45,9 +45,10 @@ func DraftMonth(ctx context.Context, s *shard.Shard, vendor cloudlicenses.Vendor
 	return month, r.Freshness(), nil
 }
 
-// Drafts returns the drafts of a month, without those that would leave no paper. Error: ErrMonthRuns.
-func Drafts(ctx context.Context, s *shard.Shard, vendor cloudlicenses.VendorID, month billing.Month) (all []Invoice, fresh shard.Freshness, err error) {
-	p, err := planMonth(ctx, s, vendor, month, true)
+// Drafts returns the drafts of a month, without those that would leave no paper. As in RunInvoices, void
+// invoices are replaced only if byHand is set. Error: ErrMonthRuns.
+func Drafts(ctx context.Context, s *shard.Shard, vendor cloudlicenses.VendorID, month billing.Month, byHand bool) (all []Invoice, fresh shard.Freshness, err error) {
+	p, err := planMonth(ctx, s, vendor, month, byHand)
 	if err != nil {
 		return nil, fresh, err
 	}
@@ -130,7 +131,8 @@ func CorrectDraft(ctx context.Context, s *shard.Shard, vendor cloudlicenses.Vend
 	return draft, written, err
 }
 
-// IssueDraft issues one draft now. If it has been issued, that invoice is returned. Refusal: not_found.
+// IssueDraft issues one draft now. If it has been issued, that invoice is returned, and sent again if it could
+// not be sent. Refusal: not_found.
 func IssueDraft(ctx context.Context, s *shard.Shard, vendor cloudlicenses.VendorID, id string, by license.By) (InvoiceRun, error) {
 	return retried(func() (run InvoiceRun, err error) {
 		p, due, err := planOf(ctx, s, vendor, id)
@@ -146,7 +148,13 @@ func IssueDraft(ctx context.Context, s *shard.Shard, vendor cloudlicenses.Vendor
 		if at < 0 {
 			return run, errNoDraft
 		}
-		run.Issued, run.Applied = p.there[at:at+1], p.r.Freshness().Applied
-		return run, nil
+		if err := resendInvoice(ctx, s, vendor, &p.there[at], by); err != nil {
+			return run, err
+		}
+		v, err := p.r.invoice(ctx, vendor, id)
+		if err == nil {
+			run.Issued, run.Applied = []license.Invoice{v.Invoice}, p.r.Freshness().Applied
+		}
+		return run, err
 	})
 }

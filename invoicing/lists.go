@@ -91,7 +91,7 @@ func (r *reader) issued(ctx context.Context, vendor cloudlicenses.VendorID, cust
 	if err != nil {
 		return nil, err
 	}
-	to := addressesOf(contracts)
+	to := r.addressesOf(contracts)
 	if vendor == cloudlicenses.OperatorVendor {
 		if err := r.addPlatformAddresses(ctx, to, cloudlicenses.TenantID(customer)); err != nil {
 			return nil, err

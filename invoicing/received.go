@@ -32,11 +32,14 @@ func (all addresses) add(a address, first billing.Month) {
 	}
 }
 
-func addressesOf(contracts []billing.ContractLine) addresses {
+func (r *reader) addressesOf(contracts []billing.ContractLine) addresses {
 	all := make(addresses)
 	for i := range contracts {
 		c := &contracts[i]
-		first := c.Start.Month() - 1 // in advance
+		first := c.Start.Month() - 1              // in advance
+		if made := r.made[c.License]; made != 0 { // its start may have been put off since it was billed
+			first = min(first, billing.DayAt(made).Month()-1)
+		}
 		if c.CRMAccount == "" {
 			all.add(address{vendor: c.Vendor, tenant: c.Tenant, currency: c.Currency}, first)
 			continue
@@ -88,6 +91,9 @@ func (r *reader) find(ctx context.Context, to addresses, f Filter, is func(*Invo
 	for ; newest >= oldest && int64(len(all)) <= f.Limit; newest -= 12 {
 		ids := make(map[cloudlicenses.VendorID][]string)
 		for a, first := range to {
+			if f.Month != 0 { // one month costs little
+				first = f.Month
+			}
 			for m := max(first, oldest, newest-11); m <= newest; m++ {
 				v := billing.Invoice{Vendor: a.vendor, CRMAccount: a.crmAccount, Tenant: a.tenant, Currency: a.currency, Period: m}
 				ids[a.vendor] = append(ids[a.vendor], string(v.WithPart(1).ID))
@@ -150,7 +156,7 @@ func (r *reader) received(ctx context.Context, account cloudlicenses.TenantID, f
 			return page, err
 		}
 	}
-	to := addressesOf(contracts)
+	to := r.addressesOf(contracts)
 	if err := r.addPlatformAddresses(ctx, to, account); err != nil {
 		return page, err
 	}

@@ -59,28 +59,34 @@ func buyerKey(customer string) string {
 	return customer
 }
 
+// invoiceTerms are the terms of one invoice.
+type invoiceTerms struct {
+	*license.InvoiceTerms
+	ownEntry bool // the buyer's party is the tenant's own entry
+}
+
 // termsOf reads the terms of an invoice to a tenant, which may be empty. What the vendor has not entered
 // about the buyer is taken from the tenant's own entry.
-func (r *reader) termsOf(ctx context.Context, v *billing.Invoice, tenant cloudlicenses.TenantID) (*license.InvoiceTerms, error) {
-	terms, err := r.terms(ctx, v.Vendor.Account(), license.GetInvoiceTerms{Customer: buyerKey(cmp.Or(v.CRMAccount, string(v.Tenant))), ID: string(v.ID)})
+func (r *reader) termsOf(ctx context.Context, v *billing.Invoice, tenant cloudlicenses.TenantID) (terms invoiceTerms, err error) {
+	terms.InvoiceTerms, err = r.terms(ctx, v.Vendor.Account(), license.GetInvoiceTerms{Customer: buyerKey(cmp.Or(v.CRMAccount, string(v.Tenant))), ID: string(v.ID)})
 	if err != nil || tenant == "" {
 		return terms, err
 	}
 	own, err := r.ownEntry(ctx, tenant)
 	b := &terms.Buyer
 	if b.Party.Name == "" && own.Party.Name != "" {
-		b.Party = own.Party
+		b.Party, terms.ownEntry = own.Party, true
 	}
 	b.Reference, b.Language = cmp.Or(b.Reference, own.Reference), cmp.Or(b.Language, own.Language)
 	return terms, err
 }
 
 // addDetails freezes the terms in a new invoice. Error: billing.ErrOverflow.
-func addDetails(v *license.Invoice, terms *license.InvoiceTerms, vendorName string) (err error) {
+func addDetails(v *license.Invoice, terms invoiceTerms, vendorName string) (err error) {
 	s, b := &terms.Settings, &terms.Buyer
 	d := license.InvoiceDetails{
 		Seller: s.Seller, Buyer: b.Party, IBAN: s.IBAN, BIC: s.BIC, Note: s.Note, Reference: b.Reference, Language: b.Language,
-		PurchaseOrder: b.PurchaseOrder, Payment: cmp.Or(b.Payment, s.Payment), Tax: taxOf(s, b),
+		PurchaseOrder: b.PurchaseOrder, Payment: cmp.Or(b.Payment, s.Payment), Tax: taxOf(s, b), OwnEntry: terms.ownEntry,
 	}
 	v.Details = d
 	nameParties(v, vendorName)

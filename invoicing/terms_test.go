@@ -146,7 +146,7 @@ func TestDraftsWait(t *testing.T) {
 	require.Empty(t, y.kept(t))
 	month, _, err := invoicing.DraftMonth(ctx, y.s, "vector-de", latest)
 	require.NoError(t, err)
-	drafts, _, err := invoicing.Drafts(ctx, y.s, "vector-de", month)
+	drafts, _, err := invoicing.Drafts(ctx, y.s, "vector-de", month, false)
 	require.NoError(t, err)
 	require.Len(t, drafts, 1)
 	require.Equal(t, ofYear(time.February).First()+5, drafts[0].Document("").Issued)
@@ -184,6 +184,64 @@ func TestDraftsWait(t *testing.T) {
 	again, err := invoicing.RunInvoices(ctx, y.s, cloudlicenses.OperatorVendor, ofYear(time.January), byPlatform, true)
 	require.NoError(t, err)
 	require.Empty(t, again.Issued)
+}
+
+// TestDraftsIssuedEarly checks that sending one again issues no other, and that no draft waits for a void one,
+// since the month's run would not issue it.
+func TestDraftsIssuedEarly(t *testing.T) {
+	y, ctx, january := newYear(t), t.Context(), ofYear(time.January)
+	y.settings(t, "vector-de", "INV-", license.InvoiceSettings{DraftDays: 5})
+	y.generate(t, "cad", nil)
+	y.generate(t, "ide", func(g *directory.GenerateLicense) { g.Terms.Currency = "USD" })
+	y.on(time.February, 2)
+	drafts := func(byHand bool) (ids []string) {
+		all, _, err := invoicing.Drafts(ctx, y.s, "vector-de", january, byHand)
+		require.NoError(t, err)
+		for _, v := range all {
+			ids = append(ids, v.ID)
+		}
+		return ids
+	}
+	ids := drafts(false)
+	require.Len(t, ids, 2)
+	issue := func() cloudlicenses.DeliveryState {
+		run, err := invoicing.IssueDraft(ctx, y.s, "vector-de", ids[0], byPlatform)
+		require.NoError(t, err)
+		return run.Issued[0].Sent.State
+	}
+	require.Empty(t, issue())
+	_, _, err := shard.Do(ctx, y.s, vectorAccount, license.OpVendorSettings, &license.VendorSettings{
+		By: byPlatform, Set: license.ChangedURL | license.ChangedToken, Invoice: license.InvoiceHook{URL: "https://127.0.0.1:1/invoices", Token: "key-1"},
+	})
+	require.NoError(t, err)
+	require.Equal(t, cloudlicenses.DeliveryPending, issue())
+	y.numbers(t, map[string]int{"INV-": 1})
+
+	y.void(t, time.January)
+	require.Equal(t, ids[1:], drafts(false))
+	require.Equal(t, []string{ids[0] + "-r2", ids[1]}, drafts(true))
+	y.on(time.February, 6)
+	require.NoError(t, invoicing.InvoiceVendors(ctx, y.s, january, make(invoicing.InvoicedThrough)))
+	y.billed(t, 1)
+}
+
+// TestStartIsPutOff checks that a fee billed in advance is credited then, and that the customer still finds both.
+func TestStartIsPutOff(t *testing.T) {
+	y := newYear(t)
+	y.settings(t, "vector-de", "INV-", license.InvoiceSettings{InAdvance: true})
+	l := y.generate(t, "cad", func(g *directory.GenerateLicense) { g.Terms.StartMillis = (ofYear(time.April).First() + 15).UnixMillis() })
+	y.runs(t, time.January, time.March)
+	y.amend(t, &l, license.AmendStart, license.Contract{Terms: license.Terms{StartMillis: ofYear(time.August).First().UnixMillis()}})
+	y.runs(t, time.April, time.April)
+	received, _, err := invoicing.Received(t.Context(), y.s, "mercedes", invoicing.Filter{Limit: 10}, latest)
+	require.NoError(t, err)
+	require.Len(t, received.Items, 2)
+	require.Equal(t, []int64{-2500_00, 2500_00}, []int64{received.Items[0].Total, received.Items[1].Total})
+	issued, _, err := invoicing.Issued(t.Context(), y.s, "vector-de", invoicing.Filter{Customer: l.CRMAccount, Limit: 10}, latest)
+	require.NoError(t, err)
+	require.Equal(t, received, issued)
+	y.runs(t, time.May, time.July)
+	y.billed(t, 1)
 }
 
 // interrupted does something once, just after the third invoice has been put into an account.

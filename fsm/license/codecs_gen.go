@@ -9037,8 +9037,8 @@ func (z *InvoiceDelivery) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *InvoiceDetails) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 14
-	o = append(o, 0x9e)
+	// array header, size 15
+	o = append(o, 0x9f)
 	o = msgp.AppendString(o, z.Number)
 	o, err = z.Seller.MarshalMsg(o)
 	if err != nil {
@@ -9068,6 +9068,7 @@ func (z *InvoiceDetails) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendInt64(o, z.TaxMinor)
 	o = msgp.AppendString(o, z.VoidsNumber)
 	o = msgp.AppendInt64(o, z.VoidsMillis)
+	o = msgp.AppendBool(o, z.OwnEntry)
 	return
 }
 
@@ -9079,8 +9080,8 @@ func (z *InvoiceDetails) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err)
 		return
 	}
-	if zb0001 != 14 {
-		err = msgp.ArrayError{Wanted: 14, Got: zb0001}
+	if zb0001 != 15 {
+		err = msgp.ArrayError{Wanted: 15, Got: zb0001}
 		return
 	}
 	z.Number, bts, err = msgp.ReadStringBytes(bts)
@@ -9188,13 +9189,18 @@ func (z *InvoiceDetails) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "VoidsMillis")
 		return
 	}
+	z.OwnEntry, bts, err = msgp.ReadBoolBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "OwnEntry")
+		return
+	}
 	o = bts
 	return
 }
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *InvoiceDetails) Msgsize() (s int) {
-	s = 1 + msgp.StringPrefixSize + len(z.Number) + z.Seller.Msgsize() + z.Buyer.Msgsize() + msgp.StringPrefixSize + len(z.IBAN) + msgp.StringPrefixSize + len(z.BIC) + msgp.StringPrefixSize + len(z.Note) + msgp.StringPrefixSize + len(z.Reference) + msgp.StringPrefixSize + len(z.Language) + msgp.StringPrefixSize + len(z.PurchaseOrder) + 1 + msgp.BoolSize + msgp.Int64Size + 1 + msgp.StringPrefixSize + len(z.Tax.Category) + msgp.Int64Size + msgp.StringPrefixSize + len(z.Tax.Note) + msgp.Int64Size + msgp.StringPrefixSize + len(z.VoidsNumber) + msgp.Int64Size
+	s = 1 + msgp.StringPrefixSize + len(z.Number) + z.Seller.Msgsize() + z.Buyer.Msgsize() + msgp.StringPrefixSize + len(z.IBAN) + msgp.StringPrefixSize + len(z.BIC) + msgp.StringPrefixSize + len(z.Note) + msgp.StringPrefixSize + len(z.Reference) + msgp.StringPrefixSize + len(z.Language) + msgp.StringPrefixSize + len(z.PurchaseOrder) + 1 + msgp.BoolSize + msgp.Int64Size + 1 + msgp.StringPrefixSize + len(z.Tax.Category) + msgp.Int64Size + msgp.StringPrefixSize + len(z.Tax.Note) + msgp.Int64Size + msgp.StringPrefixSize + len(z.VoidsNumber) + msgp.Int64Size + msgp.BoolSize
 	return
 }
 

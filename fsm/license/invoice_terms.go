@@ -189,6 +189,7 @@ type InvoiceDetails struct {
 	TaxMinor      int64
 	VoidsNumber   string // of the invoice that it cancels, if that has one
 	VoidsMillis   int64  // when that invoice was issued
+	OwnEntry      bool   // Buyer is what the customer has entered, not the seller
 }
 
 // LineFacts say what a line bills. Lines of format 1 have none.

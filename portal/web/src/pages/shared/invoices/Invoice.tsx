@@ -17,6 +17,7 @@ import { billingText as text } from '../../../text/vendors-billing';
 import { DeliveryState } from './columns';
 import { customerOf, isOperator, issuing, numberOf, pathTo, type Invoice as Issued } from './data';
 import { Downloads } from './Downloads';
+import { issueDraft } from './Drafts';
 import { Gaps } from './Gaps';
 import { Pending } from './Pending';
 import { Sheet, subtitleOf } from './Sheet';
@@ -45,7 +46,8 @@ function Delivery({ invoice }: { invoice: Issued }) {
   const settings = useApi(['settings'], (signal) => api.GET('/api/v1/settings', { signal }), { enabled: useMay('view_settings') }).data;
   const hook = settings !== undefined && 'invoice_webhook' in settings ? settings.invoice_webhook : undefined;
   const sends = hook && hook.url !== '' && hook.bearer_token_set;
-  const resend = useWrite(() => api.POST('/api/v1/billing/invoices/run', { params: { query: { period: invoice.period } } }), { stale: ['invoices'], done: text.resent });
+  // Running its month would also issue that month's drafts.
+  const resend = useWrite(() => issueDraft(invoice), { stale: ['invoices'], done: text.resent });
   const unsent = delivery?.state === 'not_sent';
   return (
     <Facts
@@ -59,7 +61,7 @@ function Delivery({ invoice }: { invoice: Issued }) {
       ]}
     >
       {unsent && sends === false && <Text size="sm" c="dimmed" role="note">{text.toSettings} <Anchor component={Link} to="/settings" inherit underline="always">{text.settings}</Anchor></Text>}
-      {(delivery?.state === 'failed' || (unsent && sends === true)) && (
+      {invoice.state !== 'void' && (delivery?.state === 'failed' || (unsent && sends === true)) && (
         <Restricted to="manage_billing">
           <Button variant="default" w="fit-content" leftSection={<IconSend size={16} />} loading={resend.isPending} onClick={() => resend.mutate(undefined)}>{text.resend}</Button>
         </Restricted>

@@ -23,7 +23,10 @@ export function Sheet({ invoice: i, received = false, buyer }: { invoice: Invoic
       <SimpleGrid cols={{ base: 1, md: 2 }} spacing="md">
         <SimpleGrid className="card" p="md" cols={{ base: 1, xs: 2 }} spacing="md">
           <Side title={text.seller} party={i.seller} />
-          <Side title={text.buyer} party={i.buyer}>{buyer}</Side>
+          <Side title={text.buyer} party={i.buyer}>
+            {i.buyer_entered_by_customer === true && !received && <Text size="xs" c="dimmed" className="no-print">{text.enteredByCustomer}</Text>}
+            {buyer}
+          </Side>
         </SimpleGrid>
         <Facts
           title={text.details}
