@@ -76,9 +76,9 @@ async function invite(email: string, role: string): Promise<void> {
 }
 
 const links = {
-  viewer: ['Home', 'Seats', 'Licenses', 'Seat rules', 'Alerts'],
-  billing: ['Home', 'Seats', 'Licenses', 'Right size', 'Seat rules', 'Alerts', 'Costs'],
-  admin: ['Home', 'Seats', 'Licenses', 'Right size', 'Seat rules', 'API keys', 'Fingerprints', 'Alerts', 'Costs', 'Users', 'Audit', 'Webhooks', 'Settings'],
+  viewer: ['Home', 'Seats', 'Licenses', 'Leases', 'Seat rules', 'Alerts'],
+  billing: ['Home', 'Seats', 'Licenses', 'Leases', 'Seat rules', 'Costs', 'Right size', 'Invoices', 'Alerts'],
+  admin: ['Home', 'Seats', 'Licenses', 'Leases', 'Seat rules', 'Costs', 'Right size', 'Invoices', 'API keys', 'Fingerprints', 'Alerts', 'Audit', 'Users', 'Webhooks', 'Settings'],
 };
 
 test.each(Object.entries(links))('a user with the role %s sees what is theirs', async (role, pages) => {

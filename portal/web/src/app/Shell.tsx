@@ -1,6 +1,6 @@
 import { AppShell, Burger, Group, NavLink, ScrollArea, Stack, Text } from '@mantine/core';
 import { useDisclosure } from '@mantine/hooks';
-import { useEffect, useMemo, useRef } from 'react';
+import { Fragment, useEffect, useMemo, useRef } from 'react';
 import { NavLink as RouterNavLink, Outlet, useLocation } from 'react-router';
 
 import { may, useSession } from '../api/session';
@@ -13,7 +13,7 @@ import { LiveBadge } from './LiveBadge';
 import { Logo } from './Logo';
 import { useLoadAhead } from './page-files';
 import { Palette, PaletteButton } from './Palette';
-import type { SiteDefinition } from './pages';
+import type { ShellPage, SiteDefinition } from './pages';
 import { SchemeSwitch } from './SchemeSwitch';
 import { Suspended } from './Suspended';
 import { UserMenu } from './UserMenu';
@@ -52,18 +52,7 @@ export default function Shell({ definition }: { definition: SiteDefinition }) {
         </AppShell.Header>
         <AppShell.Navbar aria-label={text.shell.navigation} style={{ background: 'var(--portal-canvas)' }}>
           <AppShell.Section grow component={ScrollArea} p="xs">
-            {pages.map(({ path, nav }) => nav && (
-              <NavLink
-                key={path}
-                component={RouterNavLink}
-                to={`/${path}`}
-                label={nav.label}
-                active={pathname === `/${path}` || pathname.startsWith(`/${path}/`)}
-                leftSection={<nav.icon size={18} stroke={1.6} />}
-                style={{ borderRadius: 'var(--mantine-radius-md)' }}
-                py={7}
-              />
-            ))}
+            <Links pages={pages} pathname={pathname} />
           </AppShell.Section>
         </AppShell.Navbar>
         <AppShell.Main id="main" ref={main} tabIndex={-1} maw={1440}>
@@ -75,6 +64,23 @@ export default function Shell({ definition }: { definition: SiteDefinition }) {
       <Palette definition={definition} />
     </>
   );
+}
+
+function Links({ pages, pathname }: { pages: readonly ShellPage[]; pathname: string }) {
+  return pages.map(({ path, nav }, i) => nav && (
+    <Fragment key={path}>
+      {nav.group !== undefined && nav.group !== pages[i - 1]?.nav?.group && <Text size="xs" fw={500} c="dimmed" px="sm" mt="sm" mb={2}>{nav.group}</Text>}
+      <NavLink
+        component={RouterNavLink}
+        to={`/${path}`}
+        label={nav.label}
+        active={pathname === `/${path}` || pathname.startsWith(`/${path}/`)}
+        leftSection={<nav.icon size={18} stroke={1.6} />}
+        style={{ borderRadius: 'var(--mantine-radius-md)' }}
+        py={{ base: 7, sm: 4 }}
+      />
+    </Fragment>
+  ));
 }
 
 // Another page begins at its top, for the eye and for screen readers.

@@ -14,8 +14,8 @@ export interface Page {
 export interface ShellPage extends Page {
   /** Those without it get no link, and are told so at the page's address. */
   permission?: Permission;
-  /** In the navigation and the palette; missing: reached from another page. */
-  nav?: { label: string; icon: Icon };
+  /** In the navigation and the palette; missing: reached from another page. Neighbors of one `group` stand under it as their heading. */
+  nav?: { label: string; icon: Icon; group?: string };
   /** Users of this role start here instead of on the first page. */
   startOf?: 'viewer';
 }

@@ -3,9 +3,11 @@
 import { inLanguage } from '../language';
 
 const en = {
+  groups: { usage: 'Usage', finance: 'Finance', security: 'Security', company: 'Company' },
   home: 'Home',
   licenses: 'Licenses',
   seats: 'Seats',
+  leases: 'Leases',
   rightSize: 'Right size',
   rules: 'Seat rules',
   keys: 'API keys',
@@ -22,9 +24,11 @@ const en = {
 };
 
 const de: typeof en = {
+  groups: { usage: 'Nutzung', finance: 'Finanzen', security: 'Sicherheit', company: 'Unternehmen' },
   home: 'Start',
   licenses: 'Lizenzen',
   seats: 'Plätze',
+  leases: 'Belegungen',
   rightSize: 'Bedarf',
   rules: 'Platzregeln',
   keys: 'API-Schlüssel',

@@ -8,10 +8,10 @@ import { DataTable, type Column } from '../../parts/DataTable';
 import { PageHeader } from '../../parts/PageHeader';
 import { optionsOf, useFilters, type Filter } from '../../parts/UrlFilters';
 import { useSearchedList } from '../../parts/table/searched';
-import { leasesNav } from '../../text/leases-nav';
 import { listsText } from '../../text/lists';
 import { tenantText as text } from '../../text/tenant';
 import { auditText } from '../../text/tenant-audit';
+import { navText } from '../../text/tenant-nav';
 import { leaseId, leasesMillis, useLeaseParts, type Lease } from './LeaseTable';
 import { useLicenseOf } from './data';
 import { licensePath } from './license-columns';
@@ -39,9 +39,9 @@ export default function Leases() {
   ], [all.items, productOf]);
   return (
     <>
-      <PageHeader title={leasesNav.leases} description={listsText.leases.description} />
+      <PageHeader title={navText.leases} description={listsText.leases.description} />
       <DataTable<Lease>
-        label={leasesNav.leases}
+        label={navText.leases}
         list={{ ...all, items }}
         columns={columns}
         id={leaseId}
