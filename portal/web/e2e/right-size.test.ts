@@ -80,7 +80,7 @@ test('one click asks for the seats that would have cost less, and one click gran
   await shoot(page, 'tenant', 'right-size');
   await fits(page, phone);
   await fits(page, laptop);
-  await page.getByRole('button', { name: /^Ask for 13/ }).click();
+  await page.getByRole('button', { name: /^Raise to 13/ }).click();
   const dialog = page.getByRole('dialog');
   await dialog.getByLabel('Committed seats').fill('9');
   await dialog.getByText('4 more committed seats would have cost €4,000.00, with overage of about €7,000.00.').waitFor();

@@ -31,9 +31,9 @@ test('an alert appears, is acknowledged and resolved, and one click revokes a ke
   await shoot(page, 'tenant', 'alerts');
   const row = page.getByRole('row', { name: /No seat was free/ });
   await row.getByRole('button', { name: /^Acknowledge/ }).click();
-  await row.getByText('Acknowledged').waitFor();
+  await row.getByRole('cell', { name: /^Acknowledged/ }).waitFor();
   await row.getByRole('button', { name: /^Resolve/ }).click();
-  await row.getByText('Resolved').waitFor();
+  await row.getByRole('cell', { name: /^Resolved/ }).waitFor();
   await fits(page, phone);
 
   // A seat is asked back; the link of the message asks whether to release it.
@@ -43,7 +43,7 @@ test('an alert appears, is acknowledged and resolved, and one click revokes a ke
   await page.getByText(`You have asked for the seat of ${lease?.user}.`).waitFor();
   await page.goto(cluster.url(cluster.ready.demo.tenant_id, `/alerts?release=${lease?.lease_id}`));
   await page.getByRole('dialog', { name: `Release the lease of ${lease?.user}?` }).getByRole('button', { name: 'Release' }).click();
-  await page.getByRole('row', { name: /Somebody asks for a seat/ }).getByText('Resolved').waitFor();
+  await page.getByRole('row', { name: /Somebody asks for a seat/ }).getByRole('cell', { name: /^Resolved/ }).waitFor();
 
   // The link of messages: the question is open, and one click is enough.
   const token = await ownerToken(cluster);

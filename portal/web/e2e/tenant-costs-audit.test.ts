@@ -55,7 +55,7 @@ test('costs are shown by product, as a forecast and as a file', async () => {
   expect((await readFile(await workbook.path())).subarray(0, 2).toString()).toBe('PK'); // a zip file
 
   // Months before have no forecast; which one is shown stands in the URL.
-  await page.getByLabel('Month', { exact: true }).fill('2026-01');
+  await page.getByLabel('Month', { exact: true }).selectOption('2026-01');
   await page.waitForURL('**month=2026-01*');
   await page.getByText('Forecast to month’s end').waitFor({ state: 'detached' });
   await row.getByText('€5,000.00').last().waitFor();

@@ -33,7 +33,7 @@ export const theme = createTheme({
   components: {
     Card: { defaultProps: { withBorder: true, padding: 'md' } },
     // Mantine's <header> in a dialog would be a second banner of the page.
-    Modal: { defaultProps: { centered: true, attributes: { header: { role: 'none' } }, overlayProps: { backgroundOpacity: 0.4 }, closeButtonProps: { 'aria-label': text.close } } },
+    Modal: { styles: { title: { fontWeight: 600, lineHeight: 1.35, overflowWrap: 'anywhere' } }, defaultProps: { centered: true, attributes: { header: { role: 'none' } }, overlayProps: { backgroundOpacity: 0.4 }, closeButtonProps: { 'aria-label': text.close } } },
     Drawer: { defaultProps: { attributes: { header: { role: 'none' } }, closeButtonProps: { 'aria-label': text.close } } },
     Notification: { defaultProps: { closeButtonProps: { 'aria-label': text.dismiss } } },
     Tooltip: { defaultProps: { events: { hover: true, focus: true, touch: true }, openDelay: 250 } },

@@ -20,7 +20,7 @@ export function PaletteButton() {
       <UnstyledButton visibleFrom="md" onClick={spotlight.open} className="card" px="sm" h={34} w={240} aria-keyshortcuts="Control+K" style={{ display: 'flex', alignItems: 'center', gap: 8 }}>
         <IconSearch size={15} aria-hidden />
         <Text size="sm" c="dimmed" flex={1} truncate>{findText.search}</Text>
-        <Kbd size="xs" aria-hidden>Ctrl K</Kbd>
+        <Kbd size="xs" aria-hidden>{text.shell.searchKeys}</Kbd>
       </UnstyledButton>
       <ActionIcon hiddenFrom="md" variant="default" size="lg" aria-label={text.shell.searchShort} onClick={spotlight.open}><IconSearch size={18} stroke={1.6} /></ActionIcon>
     </>

@@ -72,7 +72,7 @@ const en = {
     prefix: 'License prefix (optional)',
     prefixHint: (prefix: string) => `Your license IDs start with lic-${prefix}-…`,
     region: 'Region',
-    regionHint: 'Where your data is stored, such as eu-central. It stays there.',
+    regionHint: 'Where your data is stored. It stays there.',
     plan: 'Plan',
     planOption: (name: string, vendors: string, seats: string) => `${name}: ${vendors.toLowerCase()}, ${seats.toLowerCase()}`,
     admin: 'First administrator',

@@ -111,7 +111,7 @@ const de: typeof en = {
     editTitle: 'Budget bearbeiten',
     actions: 'Aktionen',
     amount: 'Mehrnutzung pro Monat',
-    explained: 'Inhaber und Abrechnungsbenutzer erhalten bei 80 % und 100 % eine E-Mail. Ein Budget weist keine Belegung ab.',
+    explained: 'Inhaber und Buchhaltung erhalten bei 80\u00a0% und 100\u00a0% eine E-Mail. Budgets sperren nichts.',
     positive: 'Muss größer als 0 sein.',
     saved: 'Budget gespeichert',
     remove: 'Budget löschen',

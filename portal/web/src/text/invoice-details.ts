@@ -113,7 +113,7 @@ const de: typeof en = {
   noAddress: 'Noch keine Rechnungsanschrift',
   addressText: 'E-Rechnungen brauchen die Anschrift und eine E-Mail-Adresse.',
   ownUsed: 'Grau sehen Sie die eigenen Angaben des Kunden. Sie gelten, solange Sie hier keinen Namen eintragen.',
-  ownText: 'Gilt bei allen Herstellern, die keine Angaben zu Ihnen hinterlegt haben, und für die Rechnungen über Ihren Tarif.',
+  ownText: 'Für die Rechnungen über Ihren Tarif und für alle Hersteller, die keine eigenen Angaben zu Ihnen hinterlegt haben.',
   references: 'Referenzen',
   order: 'Bestellnummer',
   reference: 'Käuferreferenz',

@@ -35,7 +35,7 @@ const en = {
 
   steps: { app: 'Application', access: 'Access', limits: 'Restrictions' },
   name: 'Name',
-  nameHint: 'Where it runs, such as “DaVinci Configurator Workstation 042”.',
+  nameHint: 'Where the application runs, such as “DaVinci Configurator Workstation 042”.',
   nameMissing: 'Give the key a name.',
   department: 'Department',
   contact: 'Contact',
@@ -93,7 +93,7 @@ const de: typeof en = {
   status: 'Status',
   scopes: 'Berechtigungen',
   restrictions: 'Beschränkt auf',
-  unrestricted: 'Unbeschränkt',
+  unrestricted: 'Überall nutzbar',
   hosts: (n) => (n === 1 ? '1 Hostname' : `${n} Hostnamen`),
   networks: (n) => (n === 1 ? '1 Netz' : `${n} Netze`),
   certificate: 'Client-Zertifikat',
@@ -113,7 +113,7 @@ const de: typeof en = {
 
   steps: { app: 'Anwendung', access: 'Zugriff', limits: 'Beschränkungen' },
   name: 'Name',
-  nameHint: 'Wo sie läuft, z. B. „DaVinci Configurator Arbeitsplatz 042“.',
+  nameHint: 'Wo die Anwendung läuft, z. B. „DaVinci Configurator Arbeitsplatz 042“.',
   nameMissing: 'Geben Sie dem Schlüssel einen Namen.',
   department: 'Abteilung',
   contact: 'Ansprechpartner',

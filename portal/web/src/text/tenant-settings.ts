@@ -146,7 +146,7 @@ const en = {
 const de: typeof en = {
   title: 'Einstellungen',
   description: 'Ihr Unternehmen, sein Tarif und unternehmensweite Regeln.',
-  tabs: { plan: 'Unternehmen & Tarif', overage: 'Mehrnutzung', alerts: 'Warnungen', login: 'Anmeldung', sso: 'Single Sign-on', vendors: 'Hersteller', deletion: 'Mandant löschen' },
+  tabs: { plan: 'Unternehmen & Tarif', overage: 'Mehrnutzung', alerts: 'Warnungen', login: 'Anmeldung', sso: 'Single Sign-on', vendors: 'Hersteller', deletion: 'Mandanten löschen' },
   tabsLabel: 'Bereiche der Einstellungen',
 
   plan: {
@@ -159,7 +159,7 @@ const de: typeof en = {
     vendors: 'Hersteller',
     seats: 'Plätze',
     use: (used, limit) => `${used} von ${limit}`,
-    unlimited: (used) => `${used}, unbegrenzt`,
+    unlimited: (used) => `${used} (ohne Limit)`,
     plans: 'Tarife',
     names: { free: 'Free', startup: 'Startup', professional: 'Professional', enterprise: 'Enterprise' },
     price: 'Preis pro Monat',
@@ -273,8 +273,8 @@ const de: typeof en = {
 
   deletion: {
     title: 'Diesen Mandanten löschen',
-    text: 'Ab sofort sind keine Belegungen mehr möglich. Nach 30 Tagen, sofern der Betreiber keine andere Frist festgelegt hat, enden alle Belegungen, die Schlüssel werden widerrufen und alle Daten Ihres Unternehmens endgültig gelöscht. Bis dahin können Sie abbrechen. Die Mandanten-ID lässt sich nicht erneut verwenden.',
-    action: 'Mandant löschen',
+    text: 'Sobald Sie das Löschen bestätigen, sind keine Belegungen mehr möglich. Nach 30 Tagen, sofern der Betreiber keine andere Frist festgelegt hat, enden alle Belegungen, die Schlüssel werden widerrufen und alle Daten Ihres Unternehmens endgültig gelöscht. Bis dahin können Sie abbrechen. Die Mandanten-ID lässt sich nicht erneut verwenden.',
+    action: 'Mandanten löschen',
     question: (id) => `${id} löschen?`,
     begun: 'Der Mandant wird gelöscht.',
     running: 'Dieser Mandant wird gelöscht',

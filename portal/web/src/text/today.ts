@@ -54,6 +54,7 @@ const en = {
     keys: 'View keys',
     changeCap: 'Change cap',
     costs: 'View costs',
+    budgets: 'View budgets',
     review: 'Review',
     license: 'View license',
     licenses: 'View licenses',
@@ -67,7 +68,7 @@ const en = {
 
 const de: typeof en = {
   seatsShort: (product, full, people, waiting) =>
-    `${product}${full ? ' ist voll belegt' : ''}: ${joined([people > 0 && `${some(people, 'Person wurde', 'Personen wurden')} heute abgewiesen`, waiting > 0 && some(waiting, 'wartet', 'warten')], ' und ')}`,
+    `${product}${full ? ' ist voll belegt' : ''}: ${joined([people > 0 && `${some(people, 'Person wurde', 'Personen wurden')} heute abgewiesen`, waiting > 0 && some(waiting, 'wartet', 'warten')], ', ')}`,
   seatsFull: (product, seats) => (seats === 1 ? `Der einzige Platz von ${product} ist belegt` : `Alle ${formatCount(seats)} Plätze von ${product} sind belegt`),
   overageDenied: (product, n) => `${product}: ${some(n, 'Belegung wurde', 'Belegungen wurden')} heute abgewiesen, weil Mehrnutzung ausgeschaltet ist`,
   keyLimited: (key, n) => `„${key}“ hat sein Anfragelimit erreicht: ${some(n, 'Belegung wurde', 'Belegungen wurden')} abgewiesen`,
@@ -101,6 +102,7 @@ const de: typeof en = {
     keys: 'Schlüssel ansehen',
     changeCap: 'Obergrenze ändern',
     costs: 'Kosten ansehen',
+    budgets: 'Budgets ansehen',
     review: 'Prüfen',
     license: 'Lizenz ansehen',
     licenses: 'Lizenzen ansehen',

@@ -98,8 +98,8 @@ function Factor({ user }: { user: User }) {
   const [opened, setOpened] = useState<'set' | 'remove'>();
   return (
     <Section title={text.account.factorTitle}>
-      <Group justify="space-between" wrap="nowrap">
-        <Text size="sm" c="dimmed">{user.totp ? text.account.factorOn : text.account.factorOff}</Text>
+      <Group justify="space-between">
+        <Text size="sm" c="dimmed" flex={1} miw={240}>{user.totp ? text.account.factorOn : text.account.factorOff}</Text>
         <Button variant="default" flex="none" onClick={() => setOpened(user.totp ? 'remove' : 'set')}>{user.totp ? text.account.factorRemove : text.account.factorSetUp}</Button>
       </Group>
       <FactorModal opened={opened === 'set'} onClose={() => setOpened(undefined)} />

@@ -22,8 +22,8 @@ export function Passkeys() {
   if (data === undefined) return error === null ? <Skeleton h={64} /> : <ProblemAlert error={error} onRetry={() => void passkeys.refetch()} />;
   return (
     <>
-      <Group justify="space-between" wrap="nowrap">
-        <Text size="sm" c="dimmed">{hasPasskeys ? text.text : text.none}</Text>
+      <Group justify="space-between">
+        <Text size="sm" c="dimmed" flex={1} miw={240}>{hasPasskeys ? text.text : text.none}</Text>
         {hasPasskeys && <Button variant="default" flex="none" onClick={() => setAdding(true)}>{text.add}</Button>}
       </Group>
       {data.items.length > 0 && (

@@ -6,6 +6,7 @@ import { useSearchParams } from 'react-router';
 import { api, type Schemas } from '../../api/client';
 import { useList } from '../../api/hooks';
 import { useMay, useSession } from '../../api/session';
+import { Clip } from '../../parts/Clip';
 import { DataTable, buttonsColumn, type Column } from '../../parts/DataTable';
 import { PageHeader } from '../../parts/PageHeader';
 import { Restricted } from '../../parts/Restricted';
@@ -70,7 +71,7 @@ function Person({ user, own }: { user: User; own: boolean }) {
   return (
     <>
       <Group gap={6} wrap="nowrap">
-        <Text size="sm" fw={500} truncate>{user.name}</Text>
+        <Clip size="sm" fw={500}>{user.name}</Clip>
         {own && <Text size="xs" c="dimmed">({text.users.you})</Text>}
       </Group>
       <Text size="xs" c="dimmed" style={{ overflowWrap: 'anywhere' }}>{user.email}</Text>

@@ -5,7 +5,7 @@ import { useMemo, useState } from 'react';
 import { api, type Schemas } from '../../api/client';
 import { useApi, useList, useWrite } from '../../api/hooks';
 import { useMay } from '../../api/session';
-import { formatCount } from '../../format';
+import { formatCount, formatDay } from '../../format';
 import { Clip } from '../../parts/Clip';
 import { ConfirmByName } from '../../parts/ConfirmByName';
 import { DataTable, buttonsColumn, type BulkAction, type Column } from '../../parts/DataTable';
@@ -19,7 +19,9 @@ import { tenantText } from '../../text/tenant';
 import { alertsText as text } from '../../text/tenant-security';
 import { AskingVendors } from './AskingVendors';
 import { Release } from './LeaseTable';
+import { useLicenseOf } from './data';
 import { useKeyNames } from './key-names';
+import { useProductNames } from './rules/data';
 
 type Alert = Schemas['Alert'];
 
@@ -45,6 +47,7 @@ export default function Alerts() {
   const set = useFilters(names);
   const setFilters = useSetFilters();
   const { keyName } = useKeyNames();
+  const about = useAbout();
   const query = set as { status?: Alert['status']; rule?: Alert['rule'] };
   const list = useList<Alert>(['alerts', query], (page, signal) => api.GET('/api/v1/alerts', { params: { query: { ...query, ...page } }, signal }), { pollWhile: waits });
   const [asked, setAsked] = useState<string>();
@@ -53,7 +56,7 @@ export default function Alerts() {
     setAsked(undefined);
     if (revoke !== undefined) setFilters({ revoke: null });
   };
-  const columns = useMemo(() => alertColumns(keyName, manages, revokes ? setAsked : undefined), [keyName, manages, revokes]);
+  const columns = useMemo(() => alertColumns(keyName, about, manages, revokes ? setAsked : undefined), [keyName, about, manages, revokes]);
   const filters: Filter[] = [
     { name: 'status', label: text.status, kind: 'select', options: (['open', 'acknowledged', 'resolved'] as const).map((s) => ({ value: s, label: text.statuses[s] })) },
     { name: 'rule', label: text.alert, kind: 'select', options: Object.entries(text.rules).map(([value, label]) => ({ value, label })) },
@@ -82,11 +85,20 @@ function ReleaseAsked() {
   return <Release lease={{ ...request, lease_id: release }} product={request.product_id ?? ''} why={asks} onClose={() => setFilters({ release: null })} />;
 }
 
-function alertColumns(keyName: (id: string) => string, manages: boolean, revoke: ((key: string) => void) | undefined): Column<Alert>[] {
+function alertColumns(keyName: (id: string) => string, about: (a: Alert) => string, manages: boolean, revoke: ((key: string) => void) | undefined): Column<Alert>[] {
   const columns: Column<Alert>[] = [
-    { accessor: 'rule', title: text.alert, value: (a) => text.rules[a.rule], also: [{ title: listsText.id, value: (a) => a.id }], render: (a) => <><Text size="sm" fw={500}>{text.rules[a.rule]}</Text><Text size="xs" c="dimmed" className="mono">{a.id}</Text></> },
-    { accessor: 'about', title: text.about, wide: true, value: (a) => about(a, keyName), render: (a) => <Text size="sm" maw={360} style={{ overflowWrap: 'anywhere' }}>{about(a, keyName)}</Text> },
-    { accessor: 'status', title: text.status, value: (a) => text.statuses[a.status], also: [{ title: listsText.handledBy, value: (a) => a.handled_by }], render: (a) => <><StatusBadge status={a.status} mood={moods[a.status]} label={text.statuses[a.status]} />{a.handled_by !== null && <Clip size="xs" c="dimmed" maw={168}>{text.by(a.handled_by)}</Clip>}</> },
+    {
+      accessor: 'rule', title: text.alert, value: (a) => text.rules[a.rule], also: [{ title: text.about, value: about }],
+      render: (a) => (
+        <>
+          <Text size="sm" fw={500}>{text.rules[a.rule]}</Text>
+          <Text size="xs" c="dimmed" maw={480} style={{ overflowWrap: 'anywhere' }}>{about(a)}</Text>
+          <Text size="xs" hiddenFrom="sm" component="div"><StatusBadge status={a.status} mood={moods[a.status]} label={text.statuses[a.status]} /></Text>
+        </>
+      ),
+    },
+    { accessor: 'id', title: listsText.id, optional: true },
+    { accessor: 'status', title: text.status, wide: true, value: (a) => text.statuses[a.status], also: [{ title: listsText.handledBy, value: (a) => a.handled_by }], render: (a) => <><StatusBadge status={a.status} mood={moods[a.status]} label={text.statuses[a.status]} />{a.handled_by !== null && <Clip size="xs" c="dimmed" maw={168}>{text.by(a.handled_by)}</Clip>}</> },
     { accessor: 'count', title: text.count, number: true, wide: true },
     { accessor: 'first_at', title: listsText.firstSeen, number: true, date: true, optional: true, render: (a) => <When at={a.first_at} /> },
     { accessor: 'last_at', title: text.last, number: true, date: true, wide: true, render: (a) => <When at={a.last_at} /> },
@@ -94,11 +106,21 @@ function alertColumns(keyName: (id: string) => string, manages: boolean, revoke:
   return manages ? [...columns, buttonsColumn((a) => <Actions alert={a} keyName={keyName} revoke={revoke} />)] : columns;
 }
 
-function about(a: Alert, keyName: (id: string) => string): string {
+/** Says in a line what an alert is about. */
+function useAbout(): (a: Alert) => string {
+  const { keyName } = useKeyNames();
+  const products = useProductNames();
+  const licenseOf = useLicenseOf();
+  return useMemo(() => (a) => {
+    const lastDay = licenseOf(a.license_id ?? '')?.end_date;
+    const ends = a.rule === 'license_ends' && lastDay ? text.lastDay(formatDay(lastDay)) : '';
+    return [products?.get(a.product_id ?? '') ?? a.product_id ?? '', ends, keyName(a.api_key_id ?? ''), ...factsOf(a)].filter((fact) => fact !== '').join(' · ');
+  }, [keyName, products, licenseOf]);
+}
+
+function factsOf(a: Alert): string[] {
   const fresh = (member: Alert['new'][number], value: string): string => (a.new.includes(member) ? text.isNew(value) : value);
-  const facts = [
-    a.api_key_id === null ? '' : keyName(a.api_key_id),
-    a.product_id ?? '',
+  return [
     a.user,
     a.hostname && fresh('hostname', a.hostname),
     a.ip_address && fresh('ip_address', a.ip_address),
@@ -106,9 +128,7 @@ function about(a: Alert, keyName: (id: string) => string): string {
     a.asked_by === null ? '' : text.askedBy(a.asked_by),
     a.rule === 'unusual_rate' ? text.atOnce(formatCount(a.value), formatCount(a.usual)) : '',
     a.rule === 'overage' ? text.percent(formatCount(a.value)) : '',
-    a.rule === 'license_ends' ? text.days(formatCount(a.value)) : '',
   ];
-  return facts.filter((fact) => fact !== '').join(' · ');
 }
 
 function Actions({ alert: a, keyName, revoke }: { alert: Alert; keyName: (id: string) => string; revoke: ((key: string) => void) | undefined }) {
@@ -119,11 +139,11 @@ function Actions({ alert: a, keyName, revoke }: { alert: Alert; keyName: (id: st
   const setFilters = useSetFilters();
   if (a.status === 'resolved') return null;
   return (
-    <Group gap="xs" justify="flex-end">
-      {a.status === 'open' && <Button size="compact-sm" variant="default" loading={acknowledge.isPending} aria-label={text.acknowledgeOf(a.id)} onClick={() => acknowledge.mutate(undefined)}>{text.acknowledge}</Button>}
-      <Button size="compact-sm" variant="default" loading={resolve.isPending} aria-label={text.resolveOf(a.id)} onClick={() => resolve.mutate(undefined)}>{text.resolve}</Button>
-      {a.lease_id !== null && <Button size="compact-sm" variant="default" aria-label={tenantText.license.releaseOf(a.user)} onClick={() => setFilters({ release: a.lease_id })}>{tenantText.license.release}</Button>}
-      {ofKey && key !== null && revoke !== undefined && <Button size="compact-sm" variant="default" c="var(--portal-bad)" aria-label={text.revokeOf(keyName(key))} onClick={() => revoke(key)}>{text.revoke}</Button>}
+    <Group gap={4} justify="flex-end">
+      {a.status === 'open' && <Button size="compact-xs" variant="default" loading={acknowledge.isPending} aria-label={text.acknowledgeOf(a.id)} onClick={() => acknowledge.mutate(undefined)}>{text.acknowledge}</Button>}
+      <Button size="compact-xs" variant="default" loading={resolve.isPending} aria-label={text.resolveOf(a.id)} onClick={() => resolve.mutate(undefined)}>{text.resolve}</Button>
+      {a.lease_id !== null && <Button size="compact-xs" variant="default" aria-label={tenantText.license.releaseOf(a.user)} onClick={() => setFilters({ release: a.lease_id })}>{tenantText.license.release}</Button>}
+      {ofKey && key !== null && revoke !== undefined && <Button size="compact-xs" variant="default" c="var(--portal-bad)" aria-label={text.revokeOf(keyName(key))} onClick={() => revoke(key)}>{text.revoke}</Button>}
     </Group>
   );
 }

@@ -1,9 +1,10 @@
-import { Tabs, TextInput } from '@mantine/core';
+import { NativeSelect, Tabs } from '@mantine/core';
 import { useSearchParams } from 'react-router';
 
+import { formatMonth } from '../../format';
 import { useMonth } from '../../parts/month';
 import { PageHeader } from '../../parts/PageHeader';
-import { month as thisMonth } from '../../parts/period';
+import { lastMonths, month as thisMonth } from '../../parts/period';
 import { useSetFilters } from '../../parts/UrlFilters';
 import { spendingText as text } from '../../text/costs';
 import { costsText } from '../../text/tenant';
@@ -22,8 +23,9 @@ export default function CostsPage() {
   const set = useSetFilters();
   const tab = tabs.find((t) => t === params.get('tab')) ?? 'licenses';
   const open = (to: string | null): void => setParams({ ...(to !== null && to !== 'licenses' && { tab: to }), ...(asked !== undefined && { month: asked }) }, { replace: true });
+  const months = [...new Set([...lastMonths(60), month])];
   const monthField = (
-    <TextInput w={190} size="sm" type="month" aria-label={costsText.month} value={month} max={thisMonth()} onChange={(e) => set({ month: e.currentTarget.value === thisMonth() ? null : e.currentTarget.value })} />
+    <NativeSelect w={190} aria-label={costsText.month} data={months.map((value) => ({ value, label: formatMonth(value) }))} value={month} onChange={(e) => set({ month: e.currentTarget.value === thisMonth() ? null : e.currentTarget.value })} />
   );
   return (
     <>

@@ -16,6 +16,7 @@ import { listsText } from '../../text/lists';
 import { fingerprintsText as text } from '../../text/tenant-security';
 import { useSettings, type Settings } from './data';
 import { useKeyNames } from './key-names';
+import { useProductNames } from './rules/data';
 
 type Fingerprint = Schemas['Fingerprint'];
 type Mode = Schemas['FingerprintMode'];
@@ -105,17 +106,28 @@ function fingerprintColumns(keyName: (id: string) => string, decide: ((of: Finge
     { accessor: 'hostname', title: text.host, optional: true },
     { accessor: 'status', title: text.status, value: (f) => text.statuses[f.status], render: (f) => <StatusBadge status={f.status} mood={moods[f.status]} label={text.statuses[f.status]} /> },
     { accessor: 'genuine', title: text.program, wide: true, value: program, render: (f) => <Text size="sm" c={f.release === null ? 'dimmed' : undefined}>{program(f)}</Text> },
-    { accessor: 'uses', title: text.key, wide: true, value: (f) => uses(f).join(', '), render: (f) => uses(f).map((use, i) => <Clip key={i} maw={240}>{use}</Clip>) },
+    { accessor: 'uses', title: text.key, wide: true, value: (f) => uses(f).join(', '), render: (f) => <Uses of={f} keyName={keyName} /> },
     { accessor: 'first_seen_at', title: listsText.firstSeen, number: true, date: true, optional: true, render: (f) => <When at={f.first_seen_at} /> },
     { accessor: 'last_seen_at', title: text.lastSeen, number: true, date: true, wide: true, render: (f) => <When at={f.last_seen_at} /> },
   ];
   if (decide === undefined) return columns;
   return [...columns, buttonsColumn((f) => (
     <Group gap="xs" justify="flex-end">
-      {f.status !== 'allowed' && <Button size="compact-sm" variant="default" aria-label={text.allowOf(nameOf(f))} onClick={() => decide(f, 'allow')}>{text.allow}</Button>}
-      {f.status !== 'blocked' && <Button size="compact-sm" variant="default" aria-label={text.blockOf(nameOf(f))} onClick={() => decide(f, 'block')}>{text.block}</Button>}
+      {f.status !== 'allowed' && <Button size="compact-xs" variant="default" aria-label={text.allowOf(nameOf(f))} onClick={() => decide(f, 'allow')}>{text.allow}</Button>}
+      {f.status !== 'blocked' && <Button size="compact-xs" variant="default" aria-label={text.blockOf(nameOf(f))} onClick={() => decide(f, 'block')}>{text.block}</Button>}
     </Group>
   ))];
+}
+
+/** Each key once, with its products. */
+function Uses({ of: { uses }, keyName }: { of: Fingerprint; keyName: (id: string) => string }) {
+  const products = useProductNames();
+  return [...new Set(uses.map((u) => u.api_key_id))].map((key) => (
+    <div key={key}>
+      <Clip maw={240}>{keyName(key)}</Clip>
+      <Clip size="xs" c="dimmed" maw={240}>{uses.filter((u) => u.api_key_id === key).map((u) => products?.get(u.product_id) ?? u.product_id).join(', ')}</Clip>
+    </div>
+  ));
 }
 
 function Which({ of: f }: { of: Fingerprint }) {

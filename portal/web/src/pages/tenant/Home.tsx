@@ -49,7 +49,7 @@ function Overview() {
     <>
       <Figures />
       <Grid gap="md">
-        <Grid.Col span={{ base: 12, lg: 9 }}>
+        <Grid.Col span={{ base: 12, lg: 8 }}>
           <Stack gap="md">
             <LastDay />
             <Stack gap="xs" component="section" aria-label={text.products}>
@@ -71,7 +71,7 @@ function Overview() {
             <Restricted to="manage_keys"><Keys /></Restricted>
           </Stack>
         </Grid.Col>
-        <Grid.Col span={{ base: 12, lg: 3 }}>
+        <Grid.Col span={{ base: 12, lg: 4 }}>
           <Restricted to="view_events"><RecentActivity named={(id) => licenses.data?.items.find((l) => l.product_id === id)?.product_name} /></Restricted>
         </Grid.Col>
       </Grid>

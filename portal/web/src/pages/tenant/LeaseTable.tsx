@@ -60,13 +60,13 @@ export function useLeaseParts(productOf: (lease: Lease) => string): { columns: C
 }
 
 function leaseColumns(release: ((lease: Lease) => void) | undefined): Column<Lease>[] {
-  const also = [{ title: auditText.host, value: (l: Lease) => l.hostname }, { title: listsText.project, value: (l: Lease) => l.project }];
+  const also = [{ title: auditText.host, value: (l: Lease) => l.hostname }, { title: listsText.project, value: (l: Lease) => l.project }, { title: text.license.count, value: (l: Lease) => l.count }];
   return [
     { accessor: 'user', title: text.license.userAtHost, also, render: (l) => <Holder lease={l} /> },
     { accessor: 'hostname', title: auditText.host, optional: true },
     { accessor: 'project', title: listsText.project, optional: true },
     { accessor: 'type', title: text.license.type, wide: true, value: (l) => (l.borrowed === true ? text.license.borrowed : shared.status[l.type]), render: (l) => <><LeaseType lease={l} /><Marks lease={l} /></> },
-    { accessor: 'count', title: text.license.count, number: true, wide: true },
+    { accessor: 'count', title: text.license.count, number: true, optional: true },
     { accessor: 'issued_at', title: text.license.since, number: true, date: true, wide: true, render: (l) => <Times lease={l} /> },
     { accessor: 'expires_at', title: text.license.expires, number: true, date: true, optional: true, render: (l) => <When at={l.expires_at} /> },
     { accessor: 'idle_since', title: text.license.idle, number: true, date: true, optional: true, render: (l) => <When at={l.idle_since} never="–" /> },
@@ -93,6 +93,7 @@ function LeaseType({ lease }: { lease: Lease }) {
 function Marks({ lease: { shared_count: seats = 0, count, idle_since: idle } }: { lease: Lease }) {
   return (
     <>
+      {count > 1 && <Text size="xs" c="dimmed">{text.license.seats(formatCount(count))}</Text>}
       {seats > 0 && <Text size="xs" c="dimmed">{seats === count ? text.license.shared : text.license.sharedSome(formatCount(seats))}</Text>}
       {idle ? <Text size="xs" c="var(--portal-warn)" component="div">{text.license.idle} <When at={idle} /></Text> : null}
     </>
@@ -113,7 +114,7 @@ const holderWidth = 240;
 function Holder({ lease }: { lease: Lease }) {
   return (
     <>
-      <Clip size="sm" fw={500} maw={holderWidth}>{lease.user}</Clip>
+      <Clip size="sm" fw={500} miw={{ sm: 176 }} maw={holderWidth}>{lease.user}</Clip>
       {lease.hostname !== '' && <Clip size="xs" c="dimmed" maw={holderWidth}>{lease.hostname}</Clip>}
       {lease.project ? <Clip size="xs" c="dimmed" maw={holderWidth}>{text.license.project(lease.project)}</Clip> : null}
       <Text size="xs" hiddenFrom="sm" component="div" c="dimmed">

@@ -66,6 +66,7 @@ function productColumn(productOf: (lease: Lease) => string): Column<Lease> {
     accessor: 'product',
     title: text.licenses.product,
     wide: true,
+    width: '22%',
     value: productOf,
     also: [{ title: listsText.licenseId, value: (l) => l.license_id }],
     render: (l) => <Anchor component={Link} to={licensePath(l.license_id)} size="sm" style={{ overflowWrap: 'anywhere' }}>{productOf(l)}</Anchor>,

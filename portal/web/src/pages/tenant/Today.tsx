@@ -6,6 +6,7 @@ import { todayText as text } from '../../text/today';
 import { TodayInbox, type TodayItem, type Wording } from '../shared/Today';
 import { VendorOffer } from './AskingVendors';
 import { RaiseLimit } from './LimitedKeys';
+import { useLicenseOf, type License } from './data';
 import { licensePath } from './license-columns';
 
 // Refusals by a rate limit are no events.
@@ -17,22 +18,24 @@ type May = (permission: Permission) => boolean;
 export function Today({ waiting, children }: { waiting: boolean; children: ReactNode }) {
   const session = useSession().data;
   const allowed: May = (permission) => may(session, permission);
+  const licenseOf = useLicenseOf();
   const [opened, open] = useState<TodayItem>();
   const close = (): void => open(undefined);
   return (
     <>
-      <TodayInbox word={(item) => aboutSeats(item, allowed) ?? aboutAccount(item, allowed, () => open(item))} everyMillis={everyMillis} waiting={waiting}>{children}</TodayInbox>
+      <TodayInbox word={(item) => aboutSeats(item, licenseOf(item.license_id), allowed) ?? aboutAccount(item, allowed, () => open(item))} everyMillis={everyMillis} waiting={waiting}>{children}</TodayInbox>
       {opened?.kind === 'key_limited' && <RaiseLimit limited={{ ...opened, policy: opened.policy ?? 'key-minute' }} onClose={close} />}
       {opened?.kind === 'vendor_waits' && <VendorOffer id={opened.vendor_id} title={opened.vendor_name} onClose={close} />}
     </>
   );
 }
 
-function aboutSeats(item: TodayItem, allowed: May): ReturnType<Wording> {
+function aboutSeats(item: TodayItem, license: License | undefined, allowed: May): ReturnType<Wording> {
   const product = item.product_name;
   const path = licensePath(item.license_id);
   const holders = <Action to={`/seats?q=${encodeURIComponent(product)}`}>{text.actions.holders}</Action>;
-  const release = allowed('release_lease') ? <Action to={path}>{text.actions.release}</Action> : holders;
+  const leases = license === undefined ? path : `/leases?product=${encodeURIComponent(license.product_id)}`;
+  const release = allowed('release_lease') ? <Action to={leases}>{text.actions.release}</Action> : holders;
   const view = <Action to={path}>{text.actions.license}</Action>;
   const ask = allowed('manage_settings') && item.wanted === 0 && <Action to={`${path}?ask=`}>{text.actions.askVendor}</Action>;
   const asked = item.wanted > 0 ? text.asked(item.wanted) : undefined;
@@ -75,7 +78,7 @@ function aboutAccount(item: TodayItem, allowed: May, open: () => void): ReturnTy
         actions: <>{allowed('manage_settings') && <Action to="/settings?tab=overage">{text.actions.changeCap}</Action>}<Action to="/costs">{text.actions.costs}</Action></>,
       };
     case 'budget_near':
-      return { text: text.budgetNear(item.budget_name, { ...item, currency: item.currency }), actions: <Action to="/costs">{text.actions.costs}</Action> };
+      return { text: text.budgetNear(item.budget_name, { ...item, currency: item.currency }), actions: <Action to="/costs?tab=budgets">{text.actions.budgets}</Action> };
     case 'contract_ends':
       return { text: text.licenseEnds(vendor, product, count, item.days), actions: view };
     case 'price_raised':

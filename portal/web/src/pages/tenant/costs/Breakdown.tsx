@@ -1,4 +1,4 @@
-import { Button, Group, SegmentedControl, Stack, Text } from '@mantine/core';
+import { Box, Button, Group, SegmentedControl, Stack, Text, useMatches } from '@mantine/core';
 import { useMemo, useState, type ReactNode } from 'react';
 
 import type { Schemas } from '../../../api/client';
@@ -31,6 +31,7 @@ export function Breakdown({ month, monthField }: { month: string; monthField: Re
   const breakdown = useBreakdown(by, month);
   const budgets = useBudgets();
   const [subject, setSubject] = useState<Subject>();
+  const phone = useMatches({ base: true, sm: false }, { getInitialValueInEffect: false });
   const running = month === thisMonth();
   const pending = breakdown.isPending || budgets.isPending;
   const rows = useMemo(() => {
@@ -41,7 +42,7 @@ export function Breakdown({ month, monthField }: { month: string; monthField: Re
       return Object.assign(wordsOf(item, by), item, { share: total > 0 ? item.overage_cost / total : null, budget: budgetOf.get(`${item.currency} ${item.id}`) });
     });
   }, [breakdown.data, budgets.data, by]);
-  const columns = useMemo(() => columnsOf(by, running ? setSubject : undefined), [by, running]);
+  const columns = useMemo(() => columnsOf(by, phone, running ? setSubject : undefined), [by, phone, running]);
   const totals = breakdown.data?.totals ?? [];
   return (
     <Stack gap="md">
@@ -63,7 +64,12 @@ export function Breakdown({ month, monthField }: { month: string; monthField: Re
 }
 
 /** Budgets are of the running month: without `onBudget` they are left out. */
-function columnsOf(by: Axis, onBudget: ((subject: Subject) => void) | undefined): Column<Row>[] {
+function columnsOf(by: Axis, phone: boolean, onBudget: ((subject: Subject) => void) | undefined): Column<Row>[] {
+  const budgetCell = ({ kind, id, name, currency, budget }: Row): ReactNode => {
+    if (onBudget === undefined) return null;
+    if (budget !== undefined) return <BudgetMeter budget={budget} />;
+    return kind === 'named' && <Button size="compact-xs" variant="default" aria-label={text.budget.setFor(name)} onClick={() => onBudget({ by, id, name, currency })}>{text.budget.set}</Button>;
+  };
   const columns: Column<Row>[] = [
     {
       accessor: 'label', title: text.axes[by],
@@ -71,6 +77,7 @@ function columnsOf(by: Axis, onBudget: ((subject: Subject) => void) | undefined)
         <>
           <Text size="sm" fw={r.kind === 'named' ? 500 : undefined} fs={r.kind === 'named' ? undefined : 'italic'} style={{ overflowWrap: 'anywhere' }}>{r.label}</Text>
           {r.why !== '' && <Text size="xs" c="dimmed" style={{ overflowWrap: 'anywhere' }}>{r.why}</Text>}
+          {phone && <Box mt={4}>{budgetCell(r)}</Box>}
         </>
       ),
     },
@@ -81,11 +88,5 @@ function columnsOf(by: Axis, onBudget: ((subject: Subject) => void) | undefined)
     },
   ];
   if (onBudget === undefined) return columns;
-  return [...columns, {
-    accessor: 'budget', title: text.budget.one, width: '22%', value: (r) => r.budget?.amount,
-    render: ({ kind, id, name, currency, budget }) => {
-      if (budget !== undefined) return <BudgetMeter budget={budget} />;
-      return kind === 'named' && <Button size="compact-xs" variant="subtle" aria-label={text.budget.setFor(name)} onClick={() => onBudget({ by, id, name, currency })}>{text.budget.set}</Button>;
-    },
-  }];
+  return [...columns, { accessor: 'budget', title: text.budget.one, wide: true, width: '22%', value: (r) => r.budget?.amount, render: budgetCell }];
 }

@@ -3,6 +3,7 @@ import { IconPlus } from '@tabler/icons-react';
 import { useMemo, useState } from 'react';
 
 import { listOf } from '../../../api/hooks';
+import { Clip } from '../../../parts/Clip';
 import { currencyFact, DataTable, type Column } from '../../../parts/DataTable';
 import { Money } from '../../../parts/numbers';
 import { spendingText } from '../../../text/costs';
@@ -35,7 +36,7 @@ function columnsOf(edit: (budget: Budget) => void): Column<Budget>[] {
       accessor: 'name', title: text.name, also: [{ title: text.kind, value: (b) => spendingText.axes[b.by] }],
       render: (b) => (
         <>
-          <Text size="sm" fw={500} style={{ overflowWrap: 'anywhere' }}>{b.name}</Text>
+          <Clip size="sm" fw={500}>{b.name}</Clip>
           <Text size="xs" c="dimmed">{spendingText.axes[b.by]}</Text>
         </>
       ),

@@ -29,7 +29,7 @@ export function Groups() {
   const list = listOf(groups, all);
   const usedBy = (g: Group): string | undefined => rules && someOf(productsUsing(g.name, rules).map((id) => names?.get(id) ?? id));
   const columns: Column<Group>[] = [
-    { accessor: 'name', title: text.name, render: (g) => <><Text size="sm" fw={500} style={breaks}>{g.name}</Text><Stack gap={0} hiddenFrom="sm"><Members group={g} size="xs" /></Stack></> },
+    { accessor: 'name', title: text.name, render: (g) => <><Text size="sm" fw={500} miw={{ sm: 140 }} style={breaks}>{g.name}</Text><Stack gap={0} hiddenFrom="sm"><Members group={g} size="xs" /></Stack></> },
     { accessor: 'members', title: text.members, wide: true, value: (g) => lists.flatMap((kind) => g[kind]).join(', '), render: (g) => <Members group={g} size="sm" /> },
     { accessor: 'used', title: text.usedBy, wide: true, value: usedBy, render: (g) => (usedBy(g) === '' ? <Text span inherit c="dimmed">{text.unused}</Text> : usedBy(g)) },
     {

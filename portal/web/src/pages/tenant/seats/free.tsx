@@ -39,7 +39,7 @@ export function Watch({ seats, compact = false }: { seats: FreeSeats; compact?: 
   const label = watching ? text.unwatch : order;
   const Icon = watching ? IconBellOff : IconBell;
   return (
-    <Button size={compact ? 'xs' : 'sm'} variant={watching || compact ? 'default' : 'filled'} leftSection={<Icon size={14} aria-hidden />} aria-label={text.of(label, product)} loading={change.isPending} onClick={() => change.mutate(!watching)}>
+    <Button size={compact ? 'xs' : 'sm'} variant={watching || compact ? 'default' : 'filled'} leftSection={compact ? undefined : <Icon size={14} aria-hidden />} aria-label={text.of(label, product)} loading={change.isPending} onClick={() => change.mutate(!watching)}>
       {label}
     </Button>
   );

@@ -5,6 +5,7 @@ import { api, type Schemas } from '../../../api/client';
 import { useList, useWrite } from '../../../api/hooks';
 import { useMay } from '../../../api/session';
 import { formatCount } from '../../../format';
+import { Clip } from '../../../parts/Clip';
 import { ConfirmByName } from '../../../parts/ConfirmByName';
 import { DataTable, type Column } from '../../../parts/DataTable';
 import { StatusBadge } from '../../../parts/StatusBadge';
@@ -37,7 +38,7 @@ const badges = { accepted: 'linked', waiting: 'pending', blocked: 'blocked' } as
 
 function vendorColumns(block: ((vendor: Vendor) => void) | undefined): Column<Vendor>[] {
   const columns: Column<Vendor>[] = [
-    { accessor: 'name', title: text.vendor, value: (v) => v.name || v.vendor_id, also: [{ title: listsText.id, value: (v) => v.domain ?? v.vendor_id }], render: (v) => <><Text size="sm" fw={500}>{v.name || v.vendor_id}</Text><Text size="xs" c="dimmed" className="mono">{v.domain ?? v.vendor_id}</Text></> },
+    { accessor: 'name', title: text.vendor, value: (v) => v.name || v.vendor_id, also: [{ title: listsText.id, value: (v) => v.domain ?? v.vendor_id }], render: (v) => <><Clip size="sm" fw={500}>{v.name || v.vendor_id}</Clip><Clip size="xs" c="dimmed" className="mono">{v.domain ?? v.vendor_id}</Clip></> },
     { accessor: 'status', title: text.status, value: (v) => text.statuses[v.status], render: (v) => <StatusBadge status={badges[v.status]} label={text.statuses[v.status]} /> },
     { accessor: 'licenses', title: text.licenses, number: true, wide: true, render: (v) => formatCount(v.licenses) },
     { accessor: 'linked_at', title: text.linked, date: true, wide: true, render: (v) => <When at={v.linked_at} never="–" /> },
@@ -47,7 +48,7 @@ function vendorColumns(block: ((vendor: Vendor) => void) | undefined): Column<Ve
       accessor: 'actions',
       title: <span className="visually-hidden">{shared.table.actions}</span>,
       textAlign: 'right',
-      render: (v) => (v.status === 'waiting' ? null : v.blocked ? <Unblock vendor={v} /> : <Button size="compact-sm" variant="default" aria-label={text.blockOf(v.name || v.vendor_id)} onClick={() => block(v)}>{text.block}</Button>),
+      render: (v) => (v.status === 'waiting' ? null : v.blocked ? <Unblock vendor={v} /> : <Button size="compact-xs" variant="default" aria-label={text.blockOf(v.name || v.vendor_id)} onClick={() => block(v)}>{text.block}</Button>),
     });
   }
   return columns;
@@ -58,7 +59,7 @@ function Unblock({ vendor }: { vendor: Vendor }) {
     stale: ['vendors'],
     done: text.unblocked(vendor.name || vendor.vendor_id),
   });
-  return <Button size="compact-sm" variant="default" loading={unblock.isPending} aria-label={text.unblockOf(vendor.name || vendor.vendor_id)} onClick={() => unblock.mutate(undefined)}>{text.unblock}</Button>;
+  return <Button size="compact-xs" variant="default" loading={unblock.isPending} aria-label={text.unblockOf(vendor.name || vendor.vendor_id)} onClick={() => unblock.mutate(undefined)}>{text.unblock}</Button>;
 }
 
 function Block({ vendor, onClose }: { vendor: Vendor; onClose: () => void }) {

@@ -69,7 +69,7 @@ function sizeColumns(action: (size: Size) => ReactNode): Column<Size>[] {
     },
     {
       accessor: 'peak', title: text.peak, wide: true, render: (s) => <Peak size={s} />,
-      also: [{ title: text.committed, value: (s) => s.current.commit_qty }, { title: text.days, value: (s) => s.days }],
+      also: [{ title: text.committed, value: (s) => s.current.commit_qty }, { title: text.days, value: (s) => s.days }, { title: text.turnedAway, value: (s) => s.turned_away }],
     },
     {
       accessor: 'overage_cost', title: text.overage, number: true, wide: true,
@@ -78,7 +78,7 @@ function sizeColumns(action: (size: Size) => ReactNode): Column<Size>[] {
         <><Money amount={s.overage_cost} currency={s.currency} /><Text size="xs" c="dimmed">{formatUses(s.overage_uses, unitOfSize(s))}</Text></>
       )),
     },
-    { accessor: 'turned_away', title: text.turnedAway, number: true, wide: true, render: (s) => <Count value={s.turned_away} dimZero /> },
+    { accessor: 'turned_away', title: text.turnedAway, number: true, optional: true, render: (s) => <Count value={s.turned_away} dimZero /> },
     {
       accessor: 'advice', title: text.advice, wide: true, value: (s) => text.advices[s.advice], render: (s) => <Advice size={s} />,
       also: [{ title: text.suggested, value: (s) => s.alternative?.commit_qty }, { title: text.accuracy, value: (s) => s.alternative && text.accuracies[s.alternative.accuracy] }],
@@ -99,8 +99,9 @@ function Saving({ size }: { size: Size }) {
 
 function Advice({ size }: { size: Size }) {
   return (
-    <Box maw={340}>
+    <Box miw={{ lg: 240 }} maw={340}>
       <StatusBadge status={size.advice} mood={moods[size.advice]} label={text.advices[size.advice]} />
+      {size.turned_away > 0 && <Text size="xs">{text.peopleTurnedAway(size.turned_away)}</Text>}
       {size.alternative !== null && <Text size="xs" c="dimmed">{comparison(size, size.alternative)}</Text>}
     </Box>
   );
@@ -142,6 +143,6 @@ function Action({ size, request, onAsk }: { size: Size; request: SeatRequest | u
       </Stack>
     );
   }
-  const label = size.alternative === null ? text.ask.open : text.ask.for(size.alternative.commit_qty);
+  const label = size.alternative === null ? text.ask.open : (size.alternative.commit_qty > size.current.commit_qty ? text.ask.raise : text.ask.reduce)(size.alternative.commit_qty);
   return onAsk && <Button size="compact-xs" variant={size.alternative === null ? 'subtle' : 'default'} aria-label={text.ask.of(label, size.product_name)} onClick={() => onAsk(size)}>{label}</Button>;
 }
