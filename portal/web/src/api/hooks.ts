@@ -110,17 +110,48 @@ const wholeRows = 20_000;
 /** How many rows of a log are read at a time. */
 export const logRows = 500;
 
+/** How far a list has been read. The cursor is empty at both ends. */
+interface Place {
+  cursor: string;
+  requests: number;
+}
+
+/** Pages that are shown together: drawing a table takes longer than reading a page. */
+interface Stretch<T> {
+  items: T[];
+  end: Place;
+}
+
+const stretchRequests = 20;
+
+/** Reads the first page alone, and later as many as have been read before, but not past a multiple of `step`. */
+async function readStretch<T>(call: (cursor: string) => Promise<Answer<Page<T>>>, from: Place, step: number): Promise<Stretch<T>> {
+  const until = from.requests + Math.min(Math.max(1, from.requests), stretchRequests, step - (from.requests % step));
+  const items: T[] = [];
+  let end = from;
+  do {
+    // One page names the next.
+    // oxlint-disable-next-line no-await-in-loop
+    const page = await unwrap(call(end.cursor));
+    items.push(...page.items);
+    end = { cursor: page.next_cursor ?? '', requests: end.requests + 1 };
+  } while (end.cursor !== '' && end.requests < until);
+  return { items, end };
+}
+
 /** Reads a whole list, page after page; the first rows are shown while the others come. Filters belong into the key. */
 export function useList<T>(
   key: QueryKey,
   call: (page: { cursor?: string; limit: number }, signal: AbortSignal) => Promise<Answer<Page<T>>>,
   { limit = 100, most = wholeRows, enabled = true, pollWhile, ...timing }: ListOptions<T> = {},
 ): List<T> {
-  const { data, error, isPending, isFetching, isPlaceholderData, hasNextPage, isFetchNextPageError, fetchNextPage, refetch } = useInfiniteQuery<Page<T>, Problem, InfiniteData<Page<T>, string>, QueryKey, string>({
+  // Requests are counted, not rows: with a filter, the server may answer with an empty page and a cursor.
+  const step = Math.ceil(most / limit);
+  const { data, error, isPending, isFetching, isPlaceholderData, hasNextPage, isFetchNextPageError, fetchNextPage, refetch } = useInfiniteQuery<Stretch<T>, Problem, InfiniteData<Stretch<T>, Place>, QueryKey, Place>({
     queryKey: [...key, { limit }],
-    queryFn: ({ pageParam: cursor, signal }) => unwrap(call(cursor === '' ? { limit } : { cursor, limit }, signal)),
-    initialPageParam: '',
-    getNextPageParam: (page) => page.next_cursor || undefined,
+    queryFn: ({ pageParam: from, signal }) => readStretch((cursor) => call(cursor === '' ? { limit } : { cursor, limit }, signal), from, step),
+    initialPageParam: { cursor: '', requests: 0 },
+    getNextPageParam: ({ end }) => (end.cursor === '' ? undefined : end),
     placeholderData: (previous, former) => (sameSubject(former?.queryKey, key) ? previous : undefined),
     enabled,
     ...timing,
@@ -130,11 +161,9 @@ export function useList<T>(
   const pages = error?.status === 401 || error?.status === 403 ? undefined : data?.pages;
   const items = useMemo(() => pages?.flatMap((page) => page.items) ?? noItems, [pages]);
 
-  // Requests are counted, not rows: with a filter, the server may answer with an empty page and a cursor.
   const subject = JSON.stringify(key);
   const [asked, setAsked] = useState({ subject, requests: 0 });
-  const read = pages?.length ?? 0;
-  const step = Math.ceil(most / limit);
+  const read = pages?.at(-1)?.end.requests ?? 0;
   const goesOn = enabled && hasNextPage && !isPlaceholderData && error === null && read < Math.max(step, asked.subject === subject ? asked.requests : 0);
   useEffect(() => {
     if (goesOn && !isFetching && read > 0) void fetchNextPage({ cancelRefetch: false });
