@@ -105,7 +105,7 @@ func TestWrongLimitsAreRefused(t *testing.T) {
 			takes = append(takes, r.name)
 		}
 	}
-	require.Equal(t, []string{"me", "deletion", "events", "metrics", "vendor_metrics"}, takes)
+	require.Equal(t, []string{"me", "deletion", "request", "vendor_request", "events", "metrics", "vendor_metrics"}, takes)
 }
 
 // TestMomentsOfAuditLogs: a plus that was not encoded, and mere days.

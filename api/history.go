@@ -50,8 +50,9 @@ func (s *Server) ownTroubles() []ownTrouble {
 	return troubles
 }
 
-// Observe remembers what becomes of the cluster, until ctx ends.
+// Observe remembers what becomes of the cluster, until ctx ends. It lets other nodes ask this one.
 func (s *Server) Observe(ctx context.Context) {
+	s.cfg.Node.AnswerWith(s.answerNode)
 	tick := time.NewTicker(observeEvery)
 	defer tick.Stop()
 	for {

@@ -145,6 +145,7 @@ func startLive() (stop func() error, err error) {
 		Port: edge.Addr().(*net.TCPAddr).Port, Logger: logger, Metrics: live.registry, DevDNS: live.dns,
 		Resolver: live.dns.Addr(), Providers: testProviders(), Webhooks: testWebhooks(live.dns.Addr()),
 	})
+	live.node.AnswerWith(live.server.answerNode)
 	go func() { _ = live.server.Serve(edge) }()
 	go func() { _ = live.server.ServeAdmin(admin) }()
 	if err := live.shard.Boot(ctx, shard.BootConfig{Keys: testKeys, Region: "eu-central", Domain: "localhost", DataDir: dir}); err != nil {

@@ -188,9 +188,6 @@ func New(cfg Config) *Server {
 			s.everywhere = append(s.everywhere, &table[i])
 		}
 	}
-	if cfg.Node != nil {
-		cfg.Node.AnswerWith(s.answerNode)
-	}
 	s.events = newHub(s)
 	s.metrics.streams(cfg.Metrics, s.events)
 	s.calls.New = func() any { return &call{server: s} }

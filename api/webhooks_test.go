@@ -315,7 +315,7 @@ func TestVendorWebhooks(t *testing.T) {
 	list := string(vendorDo(t, v.key, "GET", "/api/v1/webhooks/deliveries?endpoint_id="+made.text("id"), "").wants(t, 200, "").raw)
 	require.Equal(t, 2, strings.Count(list, `"endpoint_id":"`+made.text("id")+`"`))
 	require.Contains(t, list, `"data":{"invoice_id":"`+id+`","voids":null,"void_reason":null,`)
-	require.Contains(t, list, `"data":{"invoice_id":"void-`+id+`","voids":"`+id+`","void_reason":"canceled",`)
+	require.Contains(t, list, `"data":{"invoice_id":"void-`+id+`","number":"INV-0001","voids":"`+id+`","void_reason":"canceled",`)
 	require.Contains(t, list, `"event":"invoice.voided"`)
 	vendorDo(t, other.key, "GET", "/api/v1/webhooks/"+made.text("id"), "").wants(t, 404, "not_found")
 	vendorDo(t, other.key, "POST", "/api/v1/webhooks/deliveries/"+made.text("id")+"-1/replay", "").wants(t, 404, "not_found")

@@ -60,7 +60,6 @@ var english = documentWords{
 
 // The law prescribes the words for reverse charge (§ 14a UStG), and keeps "Gutschrift" for self-billing.
 //
-//nolint:misspell // German
 var german = documentWords{
 	language: "de", dateLayout: "02.01.2006", thousands: ".", point: ",", percent: "\u00a0%", countries: display.German,
 
