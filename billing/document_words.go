@@ -59,7 +59,6 @@ var english = documentWords{
 }
 
 // The law prescribes the words for reverse charge (§ 14a UStG), and keeps "Gutschrift" for self-billing.
-//
 var german = documentWords{
 	language: "de", dateLayout: "02.01.2006", thousands: ".", point: ",", percent: "\u00a0%", countries: display.German,
 
