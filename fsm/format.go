@@ -38,7 +38,9 @@ const (
 	//	   the key that signs tokens can be replaced; people have passkeys; tenants have CAs of
 	//	   their own for client certificates; keys can be for metrics; users can ask
 	//	   for a seat back; checkouts can wait, borrow and fall back; tenants have seat rules, and
-	//	   licenses seat terms; invoices have numbers, parties and tax, and bill fees in advance
+	//	   licenses seat terms; invoices have numbers, parties and tax, and bill fees in advance; charges
+	//	   name who caused them, and tenants have budgets; users have a language and a weekly mail, and can
+	//	   watch for a free seat; tenants can ask vendors for seats; vendors keep contacts; lists can be searched
 	LatestFormat Format = 2
 )
 
