@@ -53,9 +53,9 @@ export default function Analytics() {
             <UsageChart used={used} by={range.by} />
           </>
         )}
-        <UsageTable used={used} pending={query.isPending} error={query.error} onRetry={() => void query.refetch()} />
+        {!query.isPending && <UsageTable used={used} error={query.error} onRetry={() => void query.refetch()} />}
         {query.data?.more === true && <Text size="xs" c="dimmed">{text.analytics.truncated(formatCount(query.data.items.length))}</Text>}
-        <Peaks range={range} filter={filter} />
+        {!query.isPending && <Peaks range={range} filter={filter} />}
         {query.data !== undefined && <LostDemand used={used} by={range.by} />}
       </Stack>
     </>

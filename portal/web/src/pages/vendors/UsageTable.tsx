@@ -13,12 +13,12 @@ import type { Usage } from './usage';
 const hours = new Intl.NumberFormat(locale, { minimumFractionDigits: 1, maximumFractionDigits: 1 });
 
 /** A license a row, the most used first. */
-export function UsageTable({ used, pending, error, onRetry }: { used: readonly Usage[]; pending: boolean; error: Problem | null; onRetry: () => void }) {
+export function UsageTable({ used, error, onRetry }: { used: readonly Usage[]; error: Problem | null; onRetry: () => void }) {
   const items = used.toSorted((a, b) => b.totals.seat_hours - a.totals.seat_hours || b.totals.checkouts - a.totals.checkouts);
   return (
     <DataTable<Usage>
       label={text.analytics.who}
-      list={{ items, pending, fetching: pending, error: items.length > 0 ? error : null, retry: onRetry }}
+      list={{ items, pending: false, fetching: false, error: items.length > 0 ? error : null, retry: onRetry }}
       columns={columns}
       id={(u) => u.license_id}
       empty={{ title: text.analytics.emptyTitle, text: text.analytics.emptyText }}
