@@ -1,4 +1,4 @@
-import { Alert, Anchor, Button, SegmentedControl, SimpleGrid, Skeleton, Stack, Title } from '@mantine/core';
+import { Alert, Anchor, Button, SegmentedControl, SimpleGrid, Skeleton, Stack, Text, Title } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { Link, useParams } from 'react-router';
 
@@ -106,7 +106,8 @@ function Provisioning({ crm }: { crm: string }) {
   const linked = query.data;
   const set = linked?.auto_provision ?? null;
   return (
-    <Facts title={text.customers.provisioning} facts={linked === undefined || linked === null ? [] : [[text.customers.linked, <When key="linked" at={linked.linked_at} />]]}>
+    <Facts title={text.customers.provisioning} facts={[]}>
+      <Text size="sm" c="dimmed">{text.customers.provisioningHint}</Text>
       {query.error !== null && <ProblemAlert error={query.error} onRetry={() => void query.refetch()} />}
       {linked === undefined && query.error === null && <Skeleton h={36} />}
       {linked?.blocked === true && <Alert color="red" variant="outline">{text.customers.blockedText}</Alert>}

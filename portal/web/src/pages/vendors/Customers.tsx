@@ -5,7 +5,7 @@ import { useNavigate } from 'react-router';
 import { api } from '../../api/client';
 import { useList, useWrite } from '../../api/hooks';
 import { useMay } from '../../api/session';
-import { formatMidSentence, formatMoney } from '../../format';
+import { formatMoney } from '../../format';
 import { Clip } from '../../parts/Clip';
 import { currencyFact, DataTable, type Column } from '../../parts/DataTable';
 import { Restricted } from '../../parts/Restricted';
@@ -90,7 +90,7 @@ function ForAll() {
   return (
     <Group className="card" p="md" mt="md" justify="space-between" wrap="nowrap" component="section" aria-label={text.customers.provisioning}>
       <Switch
-        label={`${text.customers.provisioning}: ${formatMidSentence(text.customers.forAll)}`}
+        label={text.customers.forAll}
         description={text.customers.forAllText}
         checked={change.isPending ? change.variables : settings.auto_provision}
         disabled={!manages || change.isPending}

@@ -41,13 +41,11 @@ export default function LicensePage() {
         actions={<><AnswerButton license={id} /><LicenseActions license={license} /></>}
       />
       <Stack gap="md">
-        <SimpleGrid cols={{ base: 1, md: 2, lg: 3 }} spacing="md">
+        <SimpleGrid cols={{ base: 1, md: 2 }} spacing="md">
           <Entitlement license={license} />
           <Contract license={license} />
-          <Stack gap="md">
-            <InUse license={license} />
-            <History license={license} />
-          </Stack>
+          <InUse license={license} />
+          <History license={license} />
         </SimpleGrid>
         <TermsCard terms={license.entitlement} />
         <UsageChart license={license} />

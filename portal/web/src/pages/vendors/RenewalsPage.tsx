@@ -104,7 +104,7 @@ const facts: readonly Column<Row>[] = [
     render: ({ license: l, days, sequel }) => (
       <>
         <NameLink to={licensePath(l.license_id)} below={l.product.name}>{l.customer.name}</NameLink>
-        <Box hiddenFrom="sm" fz="xs"><Sequel sequel={sequel} /> {text.left(days)}</Box>
+        <Box hiddenFrom="sm" fz="xs"><Sequel sequel={sequel} /> · {text.left(days)}</Box>
       </>
     ),
   },

@@ -22,6 +22,7 @@ export function licensePath(id: string): string {
 const breaks = { overflowWrap: 'anywhere' } as const;
 
 const productName = { title: text.licenses.product, value: (l: License) => l.product.name };
+const opportunityId = { title: text.license.opportunity, value: (l: License) => l.crm_opportunity_id };
 const seats = { title: listsText.seats, value: (l: License) => l.entitlement.total_licenses };
 const currency = currencyFact((l: License) => l.entitlement.pricing.currency);
 
@@ -36,7 +37,7 @@ const customer: Column<License> = {
     </>
   ),
 };
-const id: Column<License> = { accessor: 'license_id', title: text.licenses.id, also: [productName], render: (l) => <Named license={l} /> };
+const id: Column<License> = { accessor: 'license_id', title: text.licenses.id, also: [productName, opportunityId], render: (l) => <Named license={l} /> };
 const product: Column<License> = { accessor: 'product', ...productName, wide: true, render: (l) => <Text span inherit style={breaks}>{l.product.name}</Text> };
 const use: Column<License> = { accessor: 'pool', title: text.licenses.use, number: true, value: (l) => l.pool?.in_use, also: [seats], render: (l) => <Seats license={l} /> };
 const overage: Column<License> = {
@@ -51,7 +52,7 @@ const until: Column<License> = {
   value: (l) => l.contract.end_date,
   render: (l) => (l.contract.end_date === null ? <Text span inherit c="dimmed">{text.licenses.openEnd}</Text> : <Text span inherit className="num" style={{ whiteSpace: 'nowrap' }}>{formatDay(l.contract.end_date)}</Text>),
 };
-const opportunity: Column<License> = { accessor: 'crm_opportunity_id', title: text.license.opportunity, wide: true, render: (l) => <Clip className="mono" maw={160}>{l.crm_opportunity_id}</Clip> };
+const opportunity: Column<License> = { accessor: 'crm_opportunity_id', title: text.license.opportunity, optional: true, render: (l) => <Clip className="mono" maw={160}>{l.crm_opportunity_id}</Clip> };
 
 const details: readonly Column<License>[] = [
   { accessor: 'start', title: text.generate.start, optional: true, date: true, value: (l) => l.contract.start_date, render: (l) => l.contract.start_date && formatDay(l.contract.start_date) },
@@ -70,10 +71,10 @@ const details: readonly Column<License>[] = [
 export const activeColumns: readonly Column<License>[] = [customer, product, use, overage];
 /** Licenses with everything that tells one from another. */
 export const allColumns: readonly Column<License>[] = [
-  id, { ...product, optional: true }, { ...customer, wide: true, render: (l) => <Clip maw={240}>{l.customer.name}</Clip> }, opportunity, status, use, overage, until, ...details,
+  id, { ...product, optional: true }, { ...customer, wide: true, render: (l) => <Text inherit miw={120} lineClamp={2} title={l.customer.name} style={breaks}>{l.customer.name}</Text> }, opportunity, status, use, overage, until, ...details,
 ];
 /** Licenses of a customer. */
-export const ownColumns: readonly Column<License>[] = [{ ...id, render: (l) => <Named license={l} own /> }, { ...opportunity, optional: true }, status, use, overage, until, ...details];
+export const ownColumns: readonly Column<License>[] = [{ ...id, render: (l) => <Named license={l} own /> }, opportunity, status, use, overage, until, ...details];
 
 /** A license's ID above its product; on a phone its customer, unless the page is its own, and its status as well. */
 function Named({ license: l, own = false }: { license: License; own?: boolean }) {
@@ -94,7 +95,7 @@ export function Overage({ license }: { license: License }) {
   if (charged.overage_checkouts === 0 && charged.overage_cost === 0) return <Text span inherit c="dimmed">0</Text>;
   return (
     <Text span inherit>
-      {formatUses(charged.overage_checkouts, unitOf(license.entitlement.metering))} <span style={{ whiteSpace: 'nowrap' }}>(<Money amount={charged.overage_cost} currency={license.entitlement.pricing.currency} />)</span>
+      <span style={{ whiteSpace: 'nowrap' }}>{formatUses(charged.overage_checkouts, unitOf(license.entitlement.metering))}</span> <span style={{ whiteSpace: 'nowrap' }}>(<Money amount={charged.overage_cost} currency={license.entitlement.pricing.currency} />)</span>
     </Text>
   );
 }
