@@ -98,8 +98,8 @@ test('a license tells who changed it, and is copied for another customer', async
   await page.goto(cluster.url('vendors', `/licenses/${id}`));
   await page.getByRole('button', { name: 'Actions' }).click();
   await page.getByRole('menuitem', { name: 'Who changed it' }).click();
-  await row('Amended a license').getByRole('cell', { name: cluster.ready.demo.vendor_email, exact: true }).waitFor();
-  await row('Generated a license').getByRole('cell', { name: /^API key/ }).waitFor();
+  await row('License amended').getByRole('cell', { name: cluster.ready.demo.vendor_email, exact: true }).waitFor();
+  await row('License generated').getByRole('cell', { name: /^API key/ }).waitFor();
   expect(await page.getByRole('row').count()).toBe(3);
   await look('audit');
   await page.goBack();

@@ -71,10 +71,10 @@ const de: typeof en = {
     directory: (_, length) => `Das Verzeichnis hatte ${length} lang keinen Leader. Registrierungen und neue Lizenzen mussten warten.`,
     elections: (group, length) => `${group} hat ${length} lang ständig den Leader gewechselt.`,
     node: (node, length) => `Knoten ${node} war ${length} lang ausgefallen.`,
-    disk: (node, length) => `Die Festplatte von ${node} war ${length} lang fast voll.`,
+    disk: (node, length) => `Der Datenträger von ${node} war ${length} lang fast voll.`,
     clock: (node, length) => `Die Uhr von ${node} ging ${length} lang falsch.`,
     certificates: (node, length) => `Zertifikate von ${node} brauchten ${length} lang Aufmerksamkeit.`,
-    backups: (node, length) => `Auf ${node} ist ein Backup fehlgeschlagen. Die Meldung bestand ${length} lang.`,
+    backups: (node, length) => `Auf ${node} ist eine Sicherung fehlgeschlagen. Die Meldung bestand ${length} lang.`,
     failures: (_, length) => `Bis zu ${length} lang schlugen Anfragen fehl, obwohl alle Knoten liefen.`,
   },
   failing: 'Anfragen schlagen fehl, obwohl alle Knoten laufen.',
@@ -102,11 +102,11 @@ const de: typeof en = {
   },
 
   machine: {
-    disk: 'Festplatte frei',
+    disk: 'Freier Speicher',
     memory: 'Arbeitsspeicher',
     clock: 'Uhrabweichung',
     started: 'Gestartet',
-    backup: 'Letztes Backup',
+    backup: 'Letzte Sicherung',
     certificates: 'Zertifikate enden',
   },
 

@@ -58,7 +58,7 @@ const en = {
     libHint: 'Older client libraries are refused. Leave empty to allow any.',
     any: 'Any',
     status: 'Status',
-    sold: 'Sold',
+    sold: 'Available',
     archived: 'Archived',
     archiveHint: 'No longer offered in the form for new licenses. Existing licenses stay.',
     edit: 'Edit',

@@ -70,8 +70,8 @@ function Filters({ filter, known }: { filter: UsageFilter; known: readonly Usage
   if (product !== null && !products.has(product)) products.set(product, product);
   return (
     <>
-      <Select w={220} clearable label={text.analytics.product} placeholder={text.customers.any} data={[...products].map(([value, label]) => ({ value, label }))} value={product} onChange={(v) => set({ product_id: v })} />
-      <CustomerSelect w={240} value={crm} onChange={(v) => set({ customer_crm_id: v })} />
+      <Select w={170} clearable label={text.analytics.product} placeholder={text.customers.any} data={[...products].map(([value, label]) => ({ value, label }))} value={product} onChange={(v) => set({ product_id: v })} />
+      <CustomerSelect w={170} value={crm} onChange={(v) => set({ customer_crm_id: v })} />
     </>
   );
 }

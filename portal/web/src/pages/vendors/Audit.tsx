@@ -4,6 +4,7 @@ import { Link } from 'react-router';
 import { api, type Schemas } from '../../api/client';
 import { logRows, useList, type Page } from '../../api/hooks';
 import type { Answer } from '../../api/problem';
+import { formatTime } from '../../format';
 import { Clip } from '../../parts/Clip';
 import { DataTable, type Column } from '../../parts/DataTable';
 import { PageHeader } from '../../parts/PageHeader';
@@ -54,6 +55,12 @@ function failure(e: Entry): string | undefined {
   return e.result === 'outcome_unknown' ? text.unknown : text.failed;
 }
 
+/** The page of the license or invoice that an entry concerns. */
+function pageOf(e: Entry, subject: string): string | undefined {
+  if (e.license_id !== '') return licensePath(e.license_id);
+  return subject !== '' && ['invoice.issue', 'invoice.void'].includes(e.action) ? `/billing/invoices/${encodeURIComponent(subject)}` : undefined;
+}
+
 function columns(keyNames: ReadonlyMap<string, string>): Column<Entry>[] {
   const who = (e: Entry): string => {
     const key = keyNames.get(e.actor);
@@ -62,7 +69,7 @@ function columns(keyNames: ReadonlyMap<string, string>): Column<Entry>[] {
   };
   const subject = (e: Entry): string => (e.user === who(e) ? '' : e.user) || keyNames.get(e.api_key_id) || e.product;
   return [
-    { accessor: 'timestamp', title: text.time, date: true, render: (e) => <When at={e.timestamp} /> },
+    { accessor: 'timestamp', title: text.time, date: true, render: (e) => <><When at={e.timestamp} /><Text size="xs" c="dimmed" className="num" visibleFrom="sm" aria-hidden>{formatTime(e.timestamp)}</Text></> },
     { accessor: 'who', title: text.who, wide: true, value: who, render: (e) => <Clip maw={240}>{who(e)}</Clip> },
     {
       accessor: 'action', title: text.action, value: what, also: [{ title: text.failed, value: failure }],
@@ -77,9 +84,11 @@ function columns(keyNames: ReadonlyMap<string, string>): Column<Entry>[] {
     },
     {
       accessor: 'subject', title: text.subject, wide: true, value: subject, also: [{ title: text.license, value: (e) => e.license_id }],
-      render: (e) => (e.license_id === ''
-        ? <Clip maw={280}>{subject(e)}</Clip>
-        : <Anchor component={Link} to={licensePath(e.license_id)} className="mono" display="block"><Clip maw={280}>{e.license_id}</Clip></Anchor>),
+      render: (e) => {
+        const name = <Clip maw={280}>{e.license_id || subject(e)}</Clip>;
+        const to = pageOf(e, subject(e));
+        return to === undefined ? name : <Anchor component={Link} to={to} className="mono" display="block">{name}</Anchor>;
+      },
     },
     { accessor: 'ip_address', title: text.address, wide: true, optional: true },
   ];

@@ -60,7 +60,7 @@ export default function Keys() {
 const facts: readonly Column<Key>[] = [
   { accessor: 'app_name', title: text.name, also: [{ title: listsText.id, value: (k) => k.key_id }], render: (k) => <><Text size="sm" fw={500}>{k.app_name}</Text>{forMetrics(k) && <Text size="xs" c="dimmed">{text.metricsOnly}</Text>}<Text size="xs" c="dimmed" className="mono" visibleFrom="sm">{k.key_id}</Text></> },
   { accessor: 'status', title: text.status, value: (k) => text.statuses[k.status], render: (k) => <StatusBadge status={k.status} label={text.statuses[k.status]} /> },
-  { accessor: 'last_used_at', title: text.used, date: true, render: (k) => <When at={k.last_used_at} /> },
+  { accessor: 'last_used_at', title: text.used, date: true, wide: true, render: (k) => <When at={k.last_used_at} /> },
   { accessor: 'created_at', title: text.created, date: true, wide: true, render: (k) => <When at={k.created_at} /> },
   { accessor: 'expires_at', title: text.expires, date: true, wide: true, render: (k) => <When at={k.expires_at} never={text.never} /> },
   { accessor: 'previous_valid_until', title: text.previous, date: true, wide: true, render: (k) => <When at={k.previous_valid_until} never="–" /> },
