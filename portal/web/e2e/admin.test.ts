@@ -225,9 +225,9 @@ test('billing shows the platform’s share and plan fees of a month, as the API 
   await page.getByRole('region', { name: 'Plan fees' }).getByRole('row').filter({ hasText: 'kuka' }).waitFor();
   await axe(page);
   await shoot(page, 'admin', 'billing');
-  await page.getByLabel('Month').fill('2020-01');
+  const [before] = await page.getByLabel('Month').selectOption({ index: 12 });
   await page.getByText('No overage in this month').waitFor();
-  expect(new URL(page.url()).search).toBe('?period=2020-01');
+  expect(new URL(page.url()).search).toBe(`?period=${before}`);
   await page.goto(adminURL('/billing?period=2026-13'));
   await page.getByRole('alert').getByText('“2026-13” is not a month.').waitFor();
   noErrors();

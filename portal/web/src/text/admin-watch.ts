@@ -4,7 +4,7 @@ import { inLanguage } from '../language';
 
 const en = {
   calm: 'Everything is healthy, and nothing went wrong in the last 24 hours.',
-  calmSince: (time: string) => `Everything is healthy. All nodes have started since ${time}, so nothing earlier is known.`,
+  calmSince: (time: string) => `Everything is healthy. The history begins with the start of the longest-running node (${time}).`,
   ended: {
     outage: (groups: string, length: string) => `Checkouts were interrupted for ${length}: ${groups} had no leader.`,
     directory: (_: string, length: string) => `The directory had no leader for ${length}. Sign-ups and new licenses had to wait.`,
@@ -46,7 +46,7 @@ const en = {
     clock: 'Clock offset',
     started: 'Started',
     backup: 'Last backup',
-    certificates: 'Certificates end',
+    certificates: 'Certificates expire',
   },
 
   request: {
@@ -65,7 +65,7 @@ const en = {
 
 const de: typeof en = {
   calm: 'Alles in Ordnung. Auch in den letzten 24 Stunden gab es keine Störung.',
-  calmSince: (time) => `Alles in Ordnung. Alle Knoten wurden seit ${time} gestartet, über die Zeit davor ist nichts bekannt.`,
+  calmSince: (time) => `Alles in Ordnung. Der Verlauf beginnt mit dem Start des am längsten laufenden Knotens (${time}).`,
   ended: {
     outage: (groups, length) => `Belegungen waren ${length} lang unterbrochen. Ohne Leader: ${groups}.`,
     directory: (_, length) => `Das Verzeichnis hatte ${length} lang keinen Leader. Registrierungen und neue Lizenzen mussten warten.`,
@@ -107,7 +107,7 @@ const de: typeof en = {
     clock: 'Uhrabweichung',
     started: 'Gestartet',
     backup: 'Letzte Sicherung',
-    certificates: 'Zertifikate enden',
+    certificates: 'Zertifikate laufen ab',
   },
 
   request: {

@@ -58,7 +58,7 @@ const en = {
 
   past: {
     title: 'What happened',
-    seenBy: (node: string) => `As ${node} has seen it, which is up longest. What was before its start is not known.`,
+    seenBy: (node: string) => `As seen by ${node}, the longest-running node, since it started.`,
     node: (id: string) => `Node ${id}`,
     troubles: {
       disk: (node: string) => `Disk of ${node}`,
@@ -334,7 +334,7 @@ const de: typeof en = {
 
   past: {
     title: 'Verlauf',
-    seenBy: (node) => `Aus Sicht von ${node}, der am längsten läuft. Was vor seinem Start war, ist nicht bekannt.`,
+    seenBy: (node) => `Aus Sicht des am längsten laufenden Knotens ${node}, seit seinem Start.`,
     node: (id) => `Knoten ${id}`,
     troubles: {
       disk: (node) => `Datenträger von ${node}`,

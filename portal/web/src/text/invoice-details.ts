@@ -119,7 +119,7 @@ const de: typeof en = {
   reference: 'Käuferreferenz',
   referenceHint: 'Zum Beispiel die Leitweg-ID einer Behörde.',
   license: 'Lizenz',
-  addOrder: 'Bestellnummer für eine Lizenz hinzufügen',
+  addOrder: 'Bestellnummer je Lizenz hinzufügen',
   removeOrder: (n) => `Bestellnummer ${n} entfernen`,
   terms: 'Konditionen',
   usualDays: 'Ohne Angabe gilt Ihr übliches Zahlungsziel.',

@@ -3,6 +3,7 @@
 import { inLanguage } from '../language';
 
 const en = {
+  groups: { sales: 'Sales', reports: 'Reports', setup: 'Setup', company: 'Company' },
   dashboard: 'Dashboard',
   licenses: 'Licenses',
   requests: 'Requests',
@@ -21,6 +22,7 @@ const en = {
 };
 
 const de: typeof en = {
+  groups: { sales: 'Vertrieb', reports: 'Berichte', setup: 'Einrichtung', company: 'Unternehmen' },
   dashboard: 'Dashboard',
   licenses: 'Lizenzen',
   requests: 'Anfragen',

@@ -1,4 +1,4 @@
-import { Stack, Text, TextInput, Title } from '@mantine/core';
+import { NativeSelect, Stack, Text, Title } from '@mantine/core';
 import { useMemo } from 'react';
 
 import { api } from '../../api/client';
@@ -9,13 +9,16 @@ import { PageHeader } from '../../parts/PageHeader';
 import { useSetFilters } from '../../parts/UrlFilters';
 import { useMonth } from '../../parts/month';
 import { Money } from '../../parts/numbers';
+import { lastMonths } from '../../parts/period';
 import { adminText } from '../../text/admin';
 import { BillingTabs } from '../shared/invoices/BillingTabs';
 import { formatBasisPoints } from './basis-points';
 import type { Fee, Share } from './data';
 import { planName } from './plan-name';
+import { TenantLink } from './TenantLink';
 
 const text = adminText.billing;
+const monthsOffered = 36;
 
 function thisMonth(): string {
   return new Date().toISOString().slice(0, 7);
@@ -26,12 +29,13 @@ export default function Billing() {
   const { asked, wrong } = useMonth('period');
   const setFilters = useSetFilters();
   const month = asked ?? thisMonth();
+  const months = [...new Set([...lastMonths(monthsOffered), month])].map((value) => ({ value, label: formatMonth(value) }));
   return (
     <>
       <PageHeader
         title={text.title}
         description={text.description(formatMonth(month))}
-        actions={<TextInput size="sm" type="month" aria-label={text.month} value={month} max={thisMonth()} onChange={(e) => setFilters({ period: e.currentTarget.value })} />}
+        actions={<NativeSelect aria-label={text.month} data={months} value={month} onChange={(e) => setFilters({ period: e.currentTarget.value })} />}
       />
       <BillingTabs>
         {wrong}
@@ -84,7 +88,7 @@ const shareColumns: readonly Column<Share>[] = [
 ];
 
 const feeColumns: readonly Column<Fee>[] = [
-  { accessor: 'tenant_id', title: text.tenant, render: (f) => <Text span inherit fw={500}>{f.tenant_id}</Text> },
+  { accessor: 'tenant_id', title: text.tenant, render: (f) => <TenantLink id={f.tenant_id} /> },
   {
     accessor: 'lines',
     title: text.lines,

@@ -135,7 +135,7 @@ function place(name: string) {
 
 const groupColumns: readonly Column<Group>[] = [
   { accessor: 'id', title: text.group, value: groupName, render: (g) => <Text span inherit fw={500} style={{ whiteSpace: 'nowrap' }}>{groupName(g)}</Text> },
-  { accessor: 'leader', title: text.leader, render: (g) => (g.leader === null ? <StatusBadge status="leaderless" mood="bad" label={text.leaderNone} /> : g.leader) },
+  { accessor: 'leader', title: text.leader, wide: true, render: (g) => (g.leader === null ? <StatusBadge status="leaderless" mood="bad" label={text.leaderNone} /> : g.leader) },
   { accessor: 'term', title: text.term, number: true, wide: true, render: (g) => <Count value={g.term} /> },
   { accessor: 'commit_index', title: text.commit, number: true, wide: true, render: (g) => <Count value={g.commit_index} /> },
   { accessor: 'replicas', title: text.replicas, value: (g) => g.replicas.map((r) => r.node).join(', '), render: (g) => <Row gap="xs"><Replicas group={g} /></Row> },

@@ -5,6 +5,7 @@ import { Link, useParams } from 'react-router';
 import { api, type Schemas } from '../../api/client';
 import { logRows, useApi, useList, useWrite } from '../../api/hooks';
 import { formatCount, formatDay } from '../../format';
+import { Clip } from '../../parts/Clip';
 import { DataTable, type Column } from '../../parts/DataTable';
 import { Facts } from '../../parts/Facts';
 import { Loading } from '../../parts/Loading';
@@ -122,11 +123,11 @@ const licenseColumns: readonly Column<License>[] = [
 ];
 
 const leaseColumns: readonly Column<Lease>[] = [
-  { accessor: 'user', title: text.user, render: (l) => l.user },
-  { accessor: 'product_id', title: text.product, render: (l) => l.product_id },
+  { accessor: 'user', title: text.user, render: (l) => <><Clip maw={280}>{l.user}</Clip><Clip size="xs" c="dimmed" hiddenFrom="sm">{l.product_id}</Clip></> },
+  { accessor: 'product_id', title: text.product, wide: true, render: (l) => l.product_id },
   { accessor: 'hostname', title: text.hostname, wide: true, render: (l) => l.hostname || '–' },
   { accessor: 'type', title: text.type, value: (l) => shared.status[l.type] ?? l.type, render: (l) => <Badge variant="dot" miw="max-content" color={l.type === 'overage' ? 'var(--portal-overage)' : 'var(--portal-commit)'} tt="none" fw={500}>{shared.status[l.type] ?? l.type}</Badge> },
   { accessor: 'count', title: text.seats, number: true, wide: true, render: (l) => <Count value={l.count} /> },
   { accessor: 'issued_at', title: text.issued, date: true, wide: true, render: (l) => <When at={l.issued_at} /> },
-  { accessor: 'expires_at', title: text.expires, date: true, render: (l) => <When at={l.expires_at} /> },
+  { accessor: 'expires_at', title: text.expires, date: true, wide: true, render: (l) => <When at={l.expires_at} /> },
 ];

@@ -4,6 +4,7 @@ import { Link, useNavigate } from 'react-router';
 import { api } from '../../api/client';
 import { useList, type List } from '../../api/hooks';
 import { formatCount } from '../../format';
+import { Clip } from '../../parts/Clip';
 import { DataTable, type Column } from '../../parts/DataTable';
 import { PageHeader } from '../../parts/PageHeader';
 import { StatusBadge } from '../../parts/StatusBadge';
@@ -63,11 +64,11 @@ function PerGroup({ list }: { list: List<Tenant> }) {
 }
 
 const columns: readonly Column<Tenant>[] = [
-  { accessor: 'id', title: text.tenant, render: (t) => <Anchor component={Link} to={tenantPath(t.id)} size="sm" fw={500}>{t.id}</Anchor> },
+  { accessor: 'id', title: text.tenant, render: (t) => <><Anchor component={Link} to={tenantPath(t.id)} size="sm" fw={500}>{t.id}</Anchor><Clip size="xs" c="dimmed" hiddenFrom="sm">{t.company}</Clip></> },
   { accessor: 'company', title: text.company, wide: true, render: (t) => t.company },
-  { accessor: 'plan', title: text.plan, value: (t) => planName(t.plan), render: (t) => planName(t.plan) },
+  { accessor: 'plan', title: text.plan, wide: true, value: (t) => planName(t.plan), render: (t) => planName(t.plan) },
   { accessor: 'status', title: text.status, value: (t) => shared.status[t.status] ?? t.status, render: (t) => <StatusBadge status={t.status} /> },
   { accessor: 'group', title: text.group, number: true, render: (t) => (t.group === 0 ? '–' : t.group) },
-  { accessor: 'region', title: text.region, wide: true, render: (t) => t.region || '–' },
+  { accessor: 'region', title: text.region, wide: true, render: (t) => <span style={{ whiteSpace: 'nowrap' }}>{t.region || '–'}</span> },
   { accessor: 'created_at', title: text.since, date: true, wide: true, render: (t) => <When at={t.created_at} /> },
 ];

@@ -2,6 +2,7 @@ import { Text } from '@mantine/core';
 
 import { api } from '../../api/client';
 import { useList } from '../../api/hooks';
+import { Clip } from '../../parts/Clip';
 import { DataTable, type Column } from '../../parts/DataTable';
 import { PageHeader } from '../../parts/PageHeader';
 import { StatusBadge } from '../../parts/StatusBadge';
@@ -25,7 +26,7 @@ export default function Vendors() {
 }
 
 const columns: readonly Column<Vendor>[] = [
-  { accessor: 'id', title: text.vendor, render: (v) => <Text span inherit fw={500}>{v.id}</Text> },
+  { accessor: 'id', title: text.vendor, render: (v) => <><Text inherit fw={500} miw={72}>{v.id}</Text><Clip size="xs" c="dimmed" hiddenFrom="sm">{v.name}</Clip></> },
   { accessor: 'name', title: text.name, wide: true, render: (v) => v.name },
   { accessor: 'status', title: text.status, value: (v) => shared.status[v.status] ?? v.status, render: (v) => <StatusBadge status={v.status} /> },
   { accessor: 'license_prefix', title: text.prefix, wide: true, render: (v) => <span className="mono">{v.license_prefix}</span> },

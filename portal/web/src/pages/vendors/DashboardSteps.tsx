@@ -5,7 +5,6 @@ import { api } from '../../api/client';
 import { useApi } from '../../api/hooks';
 import { FirstSteps } from '../../parts/FirstSteps';
 import { salesText } from '../../text/sales';
-import { salesNav } from '../../text/sales-nav';
 import { vendorText } from '../../text/vendors';
 import { useProducts } from './data';
 
@@ -22,8 +21,8 @@ export function Steps() {
   return (
     <FirstSteps
       steps={[
-        { title: text.product, text: text.productText, done: products.length > 0, action: go('/products', text.addProduct) },
-        { title: text.license, text: text.licenseText, done: false, action: <Group gap="xs">{go('/licenses/new', vendorText.generate.action)}{go('/licenses/import', salesNav.import)}</Group> },
+        { title: text.product, text: text.productText, done: products.length > 0, action: go('/products?new=1', text.addProduct) },
+        { title: text.license, text: text.licenseText, done: false, action: <Group gap="xs">{go('/licenses/new', vendorText.generate.action)}{go('/licenses/import', text.import)}</Group> },
         { title: text.key, text: text.keyText, done: keys.length > 0, action: go('/keys?new=1', text.addKey) },
       ]}
     />

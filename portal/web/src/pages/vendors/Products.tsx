@@ -10,6 +10,7 @@ import { DataTable, buttonsColumn, type Column } from '../../parts/DataTable';
 import { FormProblem } from '../../parts/form';
 import { PageHeader } from '../../parts/PageHeader';
 import { StatusBadge } from '../../parts/StatusBadge';
+import { useFilters, useSetFilters } from '../../parts/UrlFilters';
 import { When } from '../../parts/When';
 import { text as shared } from '../../text/common';
 import { listsText } from '../../text/lists';
@@ -22,11 +23,16 @@ const changeable = ['name', 'version', 'min_lib_version'];
 /** The catalog: add, change and archive products. */
 export default function Products() {
   const manages = useMay('manage_settings');
-  const [edited, setEdited] = useState<Product | 'new'>();
+  const asked = useFilters(['new']).new !== undefined;
+  const setFilters = useSetFilters();
+  const [edited, setEdited] = useState<Product | 'new' | undefined>(manages && asked ? 'new' : undefined);
   const list = useList<Product>(['products'], (query, signal) => api.GET('/api/v1/products', { params: { query }, signal }));
   const columns = useMemo(() => (manages ? [...facts, edit(setEdited)] : facts), [manages]);
   const add = manages ? <Button leftSection={<IconPlus size={16} />} onClick={() => setEdited('new')}>{text.add}</Button> : undefined;
-  const close = (): void => setEdited(undefined);
+  const close = (): void => {
+    setEdited(undefined);
+    if (asked) setFilters({ new: null });
+  };
   return (
     <>
       <PageHeader title={text.title} description={text.description} actions={add} />
