@@ -26,8 +26,8 @@ export default function Audit() {
 }
 
 const columns: readonly Column<Entry>[] = [
-  { accessor: 'timestamp', title: text.time, date: true, render: (e) => <When at={e.timestamp} /> },
-  { accessor: 'actor', title: text.operator, render: (e) => <Clip maw={200}>{e.actor}</Clip> },
+  { accessor: 'timestamp', title: text.time, date: true, render: (e) => <><When at={e.timestamp} /><Clip size="xs" c="dimmed" hiddenFrom="sm" maw={120}>{e.actor}</Clip></> },
+  { accessor: 'actor', title: text.operator, wide: true, render: (e) => <Clip maw={200}>{e.actor}</Clip> },
   { accessor: 'action', title: text.action, value: (e) => text.actions[e.action] ?? e.action, render: (e) => <Action entry={e} /> },
   { accessor: 'user', title: text.changed, wide: true, render: (e) => <Clip maw={360}>{e.user}</Clip> },
   { accessor: 'result', title: text.result, wide: true, value: (e) => results[e.result] ?? text.failed, render: (e) => <StatusBadge status={e.result} mood={e.result === 'success' ? 'good' : 'bad'} label={results[e.result] ?? text.failed} /> },

@@ -70,14 +70,25 @@ function NextMail({ next }: { next: NonNullable<OutboxGroup['next_mail']> }) {
   );
 }
 
+/** On a phone, what the group gave up stands below. */
+function GroupName({ group }: { group: OutboxGroup }) {
+  return (
+    <>
+      <Text inherit fw={500} style={{ whiteSpace: 'nowrap' }}>{groupName(group)}</Text>
+      {group.dead.mails > 0 && <Text size="xs" hiddenFrom="sm">{text.deadMails}: <Count value={group.dead.mails} /></Text>}
+      {group.dead.webhooks > 0 && <Text size="xs" hiddenFrom="sm">{text.deadWebhooks}: <Count value={group.dead.webhooks} /></Text>}
+    </>
+  );
+}
+
 const columns: readonly Column<OutboxGroup>[] = [
-  { accessor: 'id', title: text.group, value: groupName, render: (g) => <Text span inherit fw={500} style={{ whiteSpace: 'nowrap' }}>{groupName(g)}</Text> },
+  { accessor: 'id', title: text.group, value: groupName, render: (g) => <GroupName group={g} /> },
   { accessor: 'pending.mails', title: text.pendingMails, number: true, value: (g) => g.pending.mails, render: (g) => <><Count value={g.pending.mails} dimZero />{g.next_mail !== undefined && <Box hiddenFrom="sm"><NextMail next={g.next_mail} /></Box>}</> },
   { accessor: 'next_mail', title: text.next, wide: true, date: true, value: (g) => g.next_mail?.at, render: (g) => (g.next_mail === undefined ? <Text span inherit c="dimmed">–</Text> : <NextMail next={g.next_mail} />) },
   { accessor: 'pending.webhooks', title: text.pendingWebhooks, number: true, value: (g) => g.pending.webhooks, render: (g) => <Count value={g.pending.webhooks} dimZero /> },
   { accessor: 'oldest_at', title: text.oldest, date: true, wide: true, render: (g) => <When at={g.oldest_at} never={text.oldestNone} /> },
-  { accessor: 'dead.mails', title: text.deadMails, number: true, value: (g) => g.dead.mails, render: (g) => <Count value={g.dead.mails} dimZero /> },
-  { accessor: 'dead.webhooks', title: text.deadWebhooks, number: true, value: (g) => g.dead.webhooks, render: (g) => <Count value={g.dead.webhooks} dimZero /> },
+  { accessor: 'dead.mails', title: text.deadMails, number: true, wide: true, value: (g) => g.dead.mails, render: (g) => <Count value={g.dead.mails} dimZero /> },
+  { accessor: 'dead.webhooks', title: text.deadWebhooks, number: true, wide: true, value: (g) => g.dead.webhooks, render: (g) => <Count value={g.dead.webhooks} dimZero /> },
 ];
 
 const deadColumns: readonly Column<DeadMail>[] = [

@@ -1,8 +1,8 @@
-import { Text } from '@mantine/core';
+import { Box, Text } from '@mantine/core';
 
 import { api, type Schemas } from '../../api/client';
 import { listOf, useApi } from '../../api/hooks';
-import { formatTime, formatUTC } from '../../format';
+import { formatClock, formatUTC } from '../../format';
 import { DataTable, type Column } from '../../parts/DataTable';
 import { PageHeader } from '../../parts/PageHeader';
 import { Count } from '../../parts/numbers';
@@ -25,10 +25,18 @@ export default function Refusals() {
   );
 }
 
+function address(r: Refusal) {
+  return r.ip_address === 'other' ? <Text span inherit c="dimmed">{text.other}</Text> : <span className="mono">{r.ip_address}</span>;
+}
+
+function tenant(r: Refusal) {
+  return r.tenant_id !== undefined && <TenantLink id={r.tenant_id} />;
+}
+
 const columns: readonly Column<Refusal>[] = [
-  { accessor: 'minute', title: text.minute, date: true, render: (r) => <time dateTime={r.minute} className="num" title={formatUTC(r.minute)}>{formatTime(r.minute)}</time> },
-  { accessor: 'layer', title: text.layer, value: (r) => text.layers[r.layer] },
-  { accessor: 'ip_address', title: text.address, render: (r) => (r.ip_address === 'other' ? <Text span inherit c="dimmed">{text.other}</Text> : <span className="mono">{r.ip_address}</span>) },
-  { accessor: 'tenant_id', title: text.tenant, render: (r) => r.tenant_id !== undefined && <TenantLink id={r.tenant_id} /> },
+  { accessor: 'minute', title: text.minute, date: true, render: (r) => <time dateTime={r.minute} className="num" title={formatUTC(r.minute)}>{formatClock(r.minute)}</time> },
+  { accessor: 'layer', title: text.layer, value: (r) => text.layers[r.layer], render: (r) => <>{text.layers[r.layer]}<Box hiddenFrom="sm" fz="xs" style={{ overflowWrap: 'anywhere' }}>{address(r)} {tenant(r)}</Box></> },
+  { accessor: 'ip_address', title: text.address, wide: true, render: address },
+  { accessor: 'tenant_id', title: text.tenant, wide: true, render: tenant },
   { accessor: 'count', title: text.count, number: true, render: (r) => <Count value={r.count} /> },
 ];

@@ -65,7 +65,7 @@ export default function RenewalsPage() {
         list={joined(list, rows, isComing(list) || peaksComing || reportComing)}
         columns={columns}
         id={(r) => r.license.license_id}
-        nameOf={(r) => r.license.license_id}
+        nameOf={({ license: l }) => `${l.product.name}, ${l.customer.name} (${l.license_id})`}
         filters={filters}
         actions={manages ? [renewAutomatically] : []}
         empty={{ title: text.emptyTitle, text: text.emptyText }}
