@@ -69,7 +69,7 @@ function columns(keyNames: ReadonlyMap<string, string>): Column<Entry>[] {
   };
   const subject = (e: Entry): string => (e.user === who(e) ? '' : e.user) || keyNames.get(e.api_key_id) || e.product;
   return [
-    { accessor: 'timestamp', title: text.time, date: true, render: (e) => <><When at={e.timestamp} /><Text size="xs" c="dimmed" className="num" visibleFrom="sm" aria-hidden>{formatTime(e.timestamp)}</Text></> },
+    { accessor: 'timestamp', title: text.time, date: true, render: (e) => <><When at={e.timestamp} /><Text size="xs" c="dimmed" className="num" visibleFrom="sm" aria-hidden>{e.timestamp && formatTime(e.timestamp)}</Text></> },
     { accessor: 'who', title: text.who, wide: true, value: who, render: (e) => <Clip maw={240}>{who(e)}</Clip> },
     {
       accessor: 'action', title: text.action, value: what, also: [{ title: text.failed, value: failure }],
