@@ -106,6 +106,8 @@ func (t *tenantList) addSeats(it item, c *license.Concern) {
 		it.Wanted = c.WantedQty
 	}
 	switch {
+	case c.Request == license.RequestGranted && c.Missing == 0 && !c.Full && c.Waiting == 0 && c.Denied == 0:
+		// The new seats are enough for those who were turned away.
 	case c.TurnedAway > 0 || c.Waiting > 0:
 		it.Kind, it.People, it.Waiting = cloudlicenses.TodaySeatsShort, c.TurnedAway, c.Waiting
 		if c.Full || c.Waiting > 0 {
