@@ -74,7 +74,7 @@ function Person({ user, own }: { user: User; own: boolean }) {
         <Clip size="sm" fw={500}>{user.name}</Clip>
         {own && <Text size="xs" c="dimmed">({text.users.you})</Text>}
       </Group>
-      <Text size="xs" c="dimmed" style={{ overflowWrap: 'anywhere' }}>{user.email}</Text>
+      <Clip size="xs" c="dimmed">{user.email}</Clip>
     </>
   );
 }

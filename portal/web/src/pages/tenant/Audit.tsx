@@ -128,7 +128,7 @@ function auditColumns(keyName: (id: string) => string, open: (entry: Entry) => v
     { accessor: 'timestamp', title: text.time, date: true, render: (e) => <When at={e.timestamp} /> },
     { accessor: 'action', title: text.action, value: (e) => nameOfAction(e.action), render: (e) => <Action entry={e} open={open} /> },
     { accessor: 'result', title: text.result, wide: true, value: (e) => nameOfResult(e.result), render: (e) => <Result result={e.result} /> },
-    { accessor: 'user', title: text.user, wide: true, value: (e) => e.user || e.actor, render: (e) => <Clip miw={{ lg: 160 }} maw={240}>{e.user || e.actor}</Clip> },
+    { accessor: 'user', title: text.user, wide: true, value: (e) => e.user || e.actor, render: (e) => <Clip miw={{ lg: 140 }} maw={240}>{e.user || e.actor}</Clip> },
     { accessor: 'product', title: text.product, wide: true, render: (e) => <Clip maw={176}>{e.product}</Clip> },
     { accessor: 'api_key_id', title: text.key, wide: true, value: (e) => keyName(e.api_key_id), render: (e) => <Clip maw={120}>{keyName(e.api_key_id)}</Clip> },
     { accessor: 'ip_address', title: text.where, wide: true, value: (e) => e.hostname || e.ip_address, also: [{ title: text.address, value: (e) => e.ip_address }], render: (e) => <Where entry={e} /> },
@@ -141,7 +141,7 @@ function auditColumns(keyName: (id: string) => string, open: (entry: Entry) => v
 function Action({ entry, open }: { entry: Entry; open: (entry: Entry) => void }) {
   return (
     <>
-      <UnstyledButton className="print-text" fz="sm" fw={500} style={{ whiteSpace: 'nowrap' }} title={entry.action} onClick={(event) => { event.stopPropagation(); open(entry); }}>{nameOfAction(entry.action)}</UnstyledButton>
+      <UnstyledButton className="print-text" fz="sm" fw={500} title={entry.action} onClick={(event) => { event.stopPropagation(); open(entry); }}>{nameOfAction(entry.action)}</UnstyledButton>
       <Text size="xs" component="div" hiddenFrom="sm"><Result result={entry.result} /></Text>
       <Clip size="xs" c="dimmed" hiddenFrom="sm" maw={200}>{entry.user || entry.actor}</Clip>
     </>

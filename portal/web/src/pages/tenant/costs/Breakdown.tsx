@@ -4,6 +4,7 @@ import { useMemo, useState, type ReactNode } from 'react';
 import type { Schemas } from '../../../api/client';
 import { listOf } from '../../../api/hooks';
 import { formatMoney, formatPercent } from '../../../format';
+import { Clip } from '../../../parts/Clip';
 import { currencyFact, DataTable, type Column } from '../../../parts/DataTable';
 import { Money } from '../../../parts/numbers';
 import { month as thisMonth } from '../../../parts/period';
@@ -75,7 +76,7 @@ function columnsOf(by: Axis, phone: boolean, onBudget: ((subject: Subject) => vo
       accessor: 'label', title: text.axes[by],
       render: (r) => (
         <>
-          <Text size="sm" fw={r.kind === 'named' ? 500 : undefined} fs={r.kind === 'named' ? undefined : 'italic'} style={{ overflowWrap: 'anywhere' }}>{r.label}</Text>
+          <Clip size="sm" fw={r.kind === 'named' ? 500 : undefined} fs={r.kind === 'named' ? undefined : 'italic'}>{r.label}</Clip>
           {r.why !== '' && <Text size="xs" c="dimmed" style={{ overflowWrap: 'anywhere' }}>{r.why}</Text>}
           {phone && <Box mt={4}>{budgetCell(r)}</Box>}
         </>
