@@ -186,7 +186,7 @@ test('a vendor sets seat terms, and its customer sets rules and sees who holds a
   const { totals } = await read<{ totals: { total: number; overage_cost: number }[] }>(cluster, token, '/api/v1/costs');
   expect(totals[0]?.overage_cost).toBe(300);
   const total = new Intl.NumberFormat('en-US', { style: 'currency', currency: 'EUR' }).format(totals[0]?.total ?? 0);
-  await page.locator('.card').filter({ hasText: 'Forecast to month’s end' }).getByText(total).waitFor();
+  await page.locator('.card').filter({ hasText: 'Forecast to month’s end' }).getByRole('cell').last().getByText(total).waitFor();
 
   await amend(vendor.page);
   await page.goto(cluster.url(cluster.ready.demo.tenant_id, license));
