@@ -24,7 +24,7 @@ test('an alert appears, is acknowledged and resolved, and one click revokes a ke
   await page.getByText('No alerts').waitFor();
   await checkouts(cluster, Array.from({ length: 20 }, (_, i) => `user-${i}@mercedes.com`));
   expect((await checkout(cluster, 'late@mercedes.com')).status).toBe(409);
-  const table = page.getByRole('group', { name: 'Alerts' });
+  const table = page.getByRole('table', { name: 'Alerts' });
   await table.getByText('No seat was free').waitFor();
   await table.getByText('late@mercedes.com').waitFor();
   await axe(page);
@@ -82,7 +82,7 @@ test('rules, hours and Slack are set up', async () => {
   await form.getByLabel('URL').fill('http://127.0.0.1:9/services/T/B/X');
   await axe(page);
   await form.getByRole('button', { name: 'Add endpoint' }).click();
-  await page.getByRole('group', { name: 'Webhooks' }).getByText('http://127.0.0.1:9/services/T/B/X').waitFor();
+  await page.getByRole('table', { name: 'Webhooks' }).getByText('http://127.0.0.1:9/services/T/B/X').waitFor();
   noErrors();
   await context.close();
 });
