@@ -229,7 +229,9 @@ func TestDraftsIssuedEarly(t *testing.T) {
 func TestStartIsPutOff(t *testing.T) {
 	y := newYear(t)
 	y.settings(t, "vector-de", "INV-", license.InvoiceSettings{InAdvance: true})
-	l := y.generate(t, "cad", func(g *directory.GenerateLicense) { g.Terms.StartMillis = (ofYear(time.April).First() + 15).UnixMillis() })
+	l := y.generate(t, "cad", func(g *directory.GenerateLicense) {
+		g.Terms.StartMillis = (ofYear(time.April).First() + 15).UnixMillis()
+	})
 	y.runs(t, time.January, time.March)
 	y.amend(t, &l, license.AmendStart, license.Contract{Terms: license.Terms{StartMillis: ofYear(time.August).First().UnixMillis()}})
 	y.runs(t, time.April, time.April)

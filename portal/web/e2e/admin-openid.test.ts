@@ -54,7 +54,7 @@ test('an operator logs in at the provider, and leaves a name in the audit log', 
     return made.status;
   }))).toBe(201);
   await page.goto(servers.adminURL('n1', '/audit'));
-  await page.getByRole('table').getByText('ann@example.com').first().waitFor();
+  await page.getByRole('table').getByText('ann@example.com').filter({ visible: true }).first().waitFor();
   await page.getByRole('table').getByText('Login by OpenID').waitFor();
 
   expect((await servers.admin('POST', '/v1/tokens/ann/revoke')).status).toBe(200);

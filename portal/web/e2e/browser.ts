@@ -80,7 +80,7 @@ export async function enter(page: Page, cluster: Cluster, as: 'tenant' | 'vendor
  * which has no frames, and lists violations alone: most of its time goes into the rest.
  */
 export async function axe(page: Page): Promise<void> {
-  await page.getByRole('heading', { level: 1 }).first().waitFor(); // the page is there
+  await page.getByRole('heading', { level: 1 }).first().waitFor(); // the page is there, or says that it is on its way
   if (!(await page.evaluate(() => 'axe' in window))) await page.evaluate(axeCore.source);
   for (const colorScheme of ['light', 'dark'] as const) {
     await page.emulateMedia({ colorScheme });

@@ -115,6 +115,9 @@ export class Cluster {
         if (child.exitCode !== null) throw new Error(`dev ended with ${child.exitCode}: ${log}`);
         return existsSync(file) ? (JSON.parse(await readFile(file, 'utf8')) as Ready) : undefined;
       }, 90_000);
+      child.once('exit', (code) => {
+        if (code !== 0 && code !== null) process.stderr.write(`dev ended with ${code}: ${log}\n`);
+      });
       return new Cluster(ready, port, child, folder);
     } catch (error) {
       child.kill('SIGKILL');

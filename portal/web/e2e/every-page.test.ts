@@ -79,7 +79,7 @@ function watch(): void {
 async function shiftsWhenWhole(): Promise<Watched['shifts'] | undefined> {
   const { watched } = window as unknown as { watched: Watched };
   for (let frames = 0; frames < 4; frames++) {
-    if (watched.asking > 0 || !document.querySelector('main h1') || document.querySelector('main .mantine-Skeleton-root[data-visible], main .mantine-Loader-root')) return undefined;
+    if (watched.asking > 0 || !document.querySelector('main h1') || document.querySelector('.page-bar, main .mantine-Skeleton-root[data-visible], main .mantine-Loader-root')) return undefined;
     await new Promise(requestAnimationFrame);
   }
   return watched.shifts;

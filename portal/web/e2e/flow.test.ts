@@ -202,7 +202,7 @@ test('the vendor exports the overage, and invoices the month that is over', asyn
   await page.getByRole('tab', { name: 'Invoices' }).click();
   await page.getByRole('button', { name: 'Run a month' }).click();
   await page.getByRole('dialog').getByRole('button', { name: 'Run a month' }).click();
-  await page.getByRole('row').filter({ hasText: company.name }).getByText('€5,000.00').waitFor();
+  await page.getByRole('row').filter({ hasText: company.name }).getByText('€5,950.00').waitFor(); // with VAT
   const { items } = (await askVendor(`/api/v1/billing/invoices?period=${lastMonth}`)).json<{ items: { customer_name: string; total: number; state: string }[] }>();
   expect(items).toContainEqual(expect.objectContaining({ customer_name: company.name, total: 5000, state: 'issued' }));
   noErrors();

@@ -47,7 +47,7 @@ test('a CA is added, revokes certificates and is removed', async () => {
 
   // The wrong file first: the alert says what it is.
   await choose(page, 'Add CA', join(folder, 'ws-042.crt'));
-  await section.getByRole('alert').getByText(/certificate 1 \(ws-042\) is not a CA's/).first().waitFor();
+  await section.getByRole('alert').getByText(/Certificate 1 \(ws-042\) is not a CA's/).first().waitFor();
   await axe(page);
   await choose(page, 'Add CA', join(folder, 'ca.crt'));
   const row = section.getByRole('listitem').filter({ hasText: 'Mercedes clients' });

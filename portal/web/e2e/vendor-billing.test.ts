@@ -114,7 +114,7 @@ test('a month is invoiced, and an invoice voided by a credit note', async () => 
   await axe(page);
   const id = page.url().split('/').at(-1) ?? '';
   const number = (await page.getByRole('heading', { level: 1 }).textContent()) ?? '';
-  expect(number).toMatch(/-000\d$/);
+  expect(number).toMatch(/^RE-100\d$/);
   await page.getByRole('button', { name: 'Void' }).click();
   await page.getByLabel('Reason').fill('The contract was canceled');
   await axe(page);

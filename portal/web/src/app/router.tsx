@@ -27,7 +27,7 @@ function openRoute(page: Page): RouteObject {
 function shellRoute(page: ShellPage): RouteObject {
   const { path, permission } = page;
   const Component = componentOf(page);
-  const bar = <div className="page-bar" role="status" aria-label={text.loading} />;
+  const bar = <><div className="page-bar" /><div role="status"><h1 className="visually-hidden">{text.loading}</h1></div></>;
   return { path, errorElement: <Broken inside />, element: <Suspense key={path} fallback={bar}><Permitted permission={permission}><Component /></Permitted></Suspense> };
 }
 

@@ -1,5 +1,5 @@
 import { NativeSelect, Stack, Text, Title } from '@mantine/core';
-import { useMemo } from 'react';
+import { useMemo, type ReactNode } from 'react';
 
 import { api } from '../../api/client';
 import { listOf, useApi, useList } from '../../api/hooks';
@@ -41,19 +41,19 @@ export default function Billing() {
         {wrong}
         <Stack gap="xl">
           {month === thisMonth() && <Text size="sm" c="dimmed">{text.running}</Text>}
-          <Shares month={month} />
-          <Fees month={month} />
+          <Shares month={month}><Fees month={month} /></Shares>
         </Stack>
       </BillingTabs>
     </>
   );
 }
 
-function Shares({ month }: { month: string }) {
+/** What follows is shown with the shares, whose height is not known before. */
+function Shares({ month, children }: { month: string; children: ReactNode }) {
   const query = useApi(['revenue-share', month], (signal) => api.GET('/v1/billing/revenue-share', { params: { query: { period: month } }, signal }));
   const totals = query.data?.totals ?? [];
   const failed = query.data?.failed ?? [];
-  return (
+  const shares = (
     <Stack gap="sm" component="section" aria-label={text.share}>
       <Title order={2}>{text.share}</Title>
       <DataTable<Share> label={text.share} sorted="-share" list={listOf(query, query.data?.vendors)} columns={shareColumns} id={(s) => `${s.vendor_id} ${s.currency}`} empty={{ title: text.shareEmptyTitle, text: text.shareEmptyText }} />
@@ -66,6 +66,7 @@ function Shares({ month }: { month: string }) {
       )}
     </Stack>
   );
+  return <>{shares}{!query.isPending && children}</>;
 }
 
 function Fees({ month }: { month: string }) {
@@ -74,8 +75,8 @@ function Fees({ month }: { month: string }) {
   return (
     <Stack gap="sm" component="section" aria-label={text.fees}>
       <Title order={2}>{text.fees}</Title>
-      <DataTable<Fee> label={text.fees} name="fees" sorted="-total" list={{ ...list, items: paid }} columns={feeColumns} id={(f) => f.tenant_id} empty={{ title: text.feesEmptyTitle, text: text.feesEmptyText }} />
       <Text size="xs" c="dimmed">{text.feesHint}</Text>
+      <DataTable<Fee> label={text.fees} name="fees" sorted="-total" list={{ ...list, items: paid }} columns={feeColumns} id={(f) => f.tenant_id} empty={{ title: text.feesEmptyTitle, text: text.feesEmptyText }} />
     </Stack>
   );
 }
