@@ -32,7 +32,7 @@ public final class Check {
     KeysApi keys = new KeysApi(owner);
     GeneratedKey key = keys.generateKey(new KeyRequest().appName("java"), null);
     equal(List.of(ScopeName.LICENSE_CHECKOUT, ScopeName.LICENSE_RETURN), key.getScopes());
-    equal(List.of("java"), keys.listKeys(null, null, LATEST, null).getItems().stream()
+    equal(List.of("java"), keys.listKeys(null, null, null, LATEST, null).getItems().stream()
         .filter(listed -> listed.getKeyId().equals(key.getKeyId())).map(Key::getAppName).toList());
     equal(null, keys.listLimitedKeys(LATEST, null).getNextCursor());
     return key.getApiKey();
@@ -52,8 +52,8 @@ public final class Check {
 
     AnyLicense license = licenses.getLicense(grant.getLicenseId(), null, LATEST, null);
     equal(List.of(LicenseStatus.PROVISIONED, 20, 1), List.of(license.getStatus(), license.getTotalLicenses(), license.getInUse()));
-    equal(true, licenses.listLicenses(null, null, null, null, null, null, null, LATEST, null).getItems().contains(license));
-    equal(List.of(id), leases.listLeases(null, null, null, null, LATEST, null).getItems().stream().map(Lease::getLeaseId).toList());
+    equal(true, licenses.listLicenses(null, null, null, null, null, null, null, null, LATEST, null).getItems().contains(license));
+    equal(List.of(id), leases.listLeases(null, null, null, null, null, LATEST, null).getItems().stream().map(Lease::getLeaseId).toList());
 
     equal(id, leases.returnLease(new LeaseReturn().leaseId(id), null, null, null, null).getLeaseId());
 

@@ -18,7 +18,7 @@ export function nameOfAction(action: string): string {
 }
 
 // What vendors do is in their own logs.
-const ofVendors = /^(product|invoice|customer)\.|^license\.(generate|provision|amend|suspend|resume|revoke)$/;
+const ofVendors = /^(product|invoice|customer|contact)\.|^license\.(generate|provision|amend|suspend|resume|revoke)$/;
 
 /** What a customer's log can be filtered by: families of actions, then each one. */
 export const actionOptions = [
