@@ -79,8 +79,9 @@ func (a *App) File(r *Request) *Answer {
 
 // csp lets a page load from its own host alone. Mantine writes style elements
 // as it runs, hence 'unsafe-inline' for styles; scripts have none. Pictures may
-// be a vendor's logo, from wherever it keeps it.
-const csp = "default-src 'self'; script-src 'self'; style-src 'self' 'unsafe-inline'; img-src 'self' data: https:; " +
+// be a vendor's logo, from wherever it keeps it. The library that writes Excel files
+// compresses those of more than 160 kB in a worker that it makes from a blob.
+const csp = "default-src 'self'; script-src 'self'; worker-src blob:; style-src 'self' 'unsafe-inline'; img-src 'self' data: https:; " +
 	"font-src 'self' data:; connect-src 'self'; frame-ancestors 'none'; base-uri 'none'; form-action 'self'; object-src 'none'"
 
 // Page answers a request that Navigates with the application.

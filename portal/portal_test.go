@@ -73,7 +73,7 @@ func TestPage(t *testing.T) {
 	require.NotContains(t, h, "Strict-Transport-Security")
 	require.NotContains(t, h, "Content-Encoding")
 	csp := h["Content-Security-Policy"]
-	for _, part := range []string{"default-src 'self'", "script-src 'self'", "frame-ancestors 'none'", "object-src 'none'", "base-uri 'none'"} {
+	for _, part := range []string{"default-src 'self'", "script-src 'self'", "worker-src blob:", "frame-ancestors 'none'", "object-src 'none'", "base-uri 'none'"} {
 		require.Contains(t, strings.Split(csp, "; "), part)
 	}
 
