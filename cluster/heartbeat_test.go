@@ -151,7 +151,7 @@ func TestReplicationWaitsForAGroup(t *testing.T) {
 	done := make(chan error, 1)
 	go func() {
 		args := raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{Addr: []byte("s")}, Term: 2, Entries: []*raft.Log{{Index: 1, Term: 2}}}
-		done <- sender.AppendEntries("r", raft.ServerAddress(far.listener.Addr().String()), &args, &raft.AppendEntriesResponse{})
+		done <- sender.AppendEntries("r", nodeAddress(far.node, far.listener.Addr().String()), &args, &raft.AppendEntriesResponse{})
 	}()
 	select {
 	case err := <-done:
