@@ -173,37 +173,39 @@ func (s *Server) named(ctx context.Context, id cloudlicenses.TenantID) namedTena
 	return namedTenant{id, cmp.Or(found.Tenant.Company, string(id))}
 }
 
+// remembered returns a request that was answered with a problem, and the node that did; nil: none remembers it.
+func (s *Server) remembered(ctx context.Context, id string) (*monitor.Request, string, error) {
+	if parsed, err := uuid.Parse(id); err == nil {
+		answers, err := s.askNodes(ctx, &nodeQuestion{Request: parsed})
+		if err != nil {
+			return nil, "", err
+		}
+		for node, a := range answers {
+			if a.Request != nil {
+				return a.Request, node, nil
+			}
+		}
+	}
+	return nil, "", nil
+}
+
 // findRequest handles GET /v1/requests/{id}: one that any node has answered with a problem.
 func (c *adminCall) findRequest() error {
-	unknown := &problem{code: cloudlicenses.NotFound, detail: "no node remembers a failed or refused request with this ID"}
-	id, err := uuid.Parse(c.r.PathValue("id"))
-	if err != nil {
-		return unknown
-	}
-	answers, err := c.server.askNodes(c.r.Context(), &nodeQuestion{Request: id})
+	r, node, err := c.server.remembered(c.r.Context(), c.r.PathValue("id"))
 	if err != nil {
 		return err
 	}
-	for node, a := range answers {
-		r := a.Request
-		if r == nil {
-			continue
-		}
-		var tenant *namedTenant
-		if r.Tenant != "" {
-			tenant = new(c.server.named(c.r.Context(), r.Tenant))
-		}
-		return c.reply(http.StatusOK, struct {
-			ID      uuid.UUID          `json:"request_id"`
-			Node    string             `json:"node"`
-			At      *string            `json:"at"`
-			Took    float64            `json:"took_ms"`
-			Route   string             `json:"route"`
-			Status  int                `json:"status"`
-			Code    cloudlicenses.Code `json:"code"`
-			Address string             `json:"ip_address"`
-			*namedTenant
-		}{id, node, timeText(r.At.UnixMilli()), millis(int64(r.Took)), r.Route, r.Status, r.Code, r.Address, tenant})
+	if r == nil {
+		return &problem{code: cloudlicenses.NotFound, detail: "no node remembers a failed or refused request with this ID"}
 	}
-	return unknown
+	var tenant *namedTenant
+	if r.Tenant != "" {
+		tenant = new(c.server.named(c.r.Context(), r.Tenant))
+	}
+	return c.reply(http.StatusOK, struct {
+		refusedRequest
+		Node string  `json:"node"`
+		Took float64 `json:"took_ms"`
+		*namedTenant
+	}{showRefused(r), node, millis(int64(r.Took)), tenant})
 }

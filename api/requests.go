@@ -5,6 +5,7 @@ import (
 	"github.com/valyala/fasthttp"
 
 	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/monitor"
 )
 
 // refusedRequest is what an account is told about one of its requests.
@@ -17,20 +18,18 @@ type refusedRequest struct {
 	Address string             `json:"ip_address"`
 }
 
+func showRefused(r *monitor.Request) refusedRequest {
+	return refusedRequest{r.ID, timeText(r.At.UnixMilli()), r.Route, r.Status, r.Code, r.Address}
+}
+
 // serveRequest handles GET /api/v1/requests/{id}: one of the account's that any node has answered with a problem.
 func (c *call) serveRequest() {
-	if id, err := uuid.ParseBytes(c.pathID); err == nil {
-		answers, err := c.server.askNodes(c.context(), &nodeQuestion{Request: id})
-		if err != nil {
-			c.fail(err)
-			return
-		}
-		for _, a := range answers {
-			if r := a.Request; r != nil && r.Tenant == c.tenant {
-				c.send(fasthttp.StatusOK, refusedRequest{id, timeText(r.At.UnixMilli()), r.Route, r.Status, r.Code, r.Address})
-				return
-			}
-		}
+	switch r, _, err := c.server.remembered(c.context(), string(c.pathID)); {
+	case err != nil:
+		c.fail(err)
+	case r == nil || r.Tenant != c.tenant:
+		c.refuse(&problem{code: cloudlicenses.NotFound})
+	default:
+		c.send(fasthttp.StatusOK, showRefused(r))
 	}
-	c.refuse(&problem{code: cloudlicenses.NotFound})
 }
