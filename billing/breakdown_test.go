@@ -1,6 +1,7 @@
 package billing_test
 
 import (
+	"fmt"
 	"math"
 	"testing"
 
@@ -28,4 +29,39 @@ func TestBreakdownAddsUp(t *testing.T) {
 
 	_, _, err = billing.Breakdown(cloudlicenses.CostByPerson, []billing.Caused{{Person: "a", Currency: "EUR", Minor: math.MaxInt64}, {Currency: "EUR", Minor: 1}}, 2)
 	require.ErrorIs(t, err, billing.ErrOverflow)
+}
+
+// TestBreakdownByEachAxis checks that names are one row however they are spelled, and ids of keys are not.
+func TestBreakdownByEachAxis(t *testing.T) {
+	all := []billing.Caused{
+		{Person: "anna", Project: "Apollo", Department: "r&d", Key: "key-A", KeyName: "CI", Currency: "EUR", Minor: 1},
+		{Person: " Anna ", Project: "apollo", Department: " ", Key: "key-a", Currency: "EUR", Minor: 2},
+		{Person: "ben", Department: "R&D", Key: "key-A", KeyName: "CI", Currency: "EUR", Minor: 4},
+	}
+	row := func(id, name string, minor int64) billing.BreakdownRow {
+		return billing.BreakdownRow{RowID: billing.RowID{Kind: billing.RowNamed, ID: id, Currency: "EUR"}, Name: name, Minor: minor}
+	}
+	nobody := func(minor int64) billing.BreakdownRow {
+		return billing.BreakdownRow{RowID: billing.RowID{Kind: billing.RowUnassigned, Currency: "EUR"}, Minor: minor}
+	}
+	for axis, want := range map[cloudlicenses.CostAxis][]billing.BreakdownRow{
+		cloudlicenses.CostByPerson:     {row("ben", "ben", 4), row("anna", "Anna", 3)},
+		cloudlicenses.CostByProject:    {row("apollo", "Apollo", 3), nobody(4)},
+		cloudlicenses.CostByDepartment: {row("r&d", "R&D", 5), nobody(2)},
+		cloudlicenses.CostByKey:        {row("key-A", "CI", 5), row("key-a", "key-a", 2)},
+	} {
+		rows, _, err := billing.Breakdown(axis, all, 2)
+		require.NoError(t, err)
+		require.Equal(t, want, rows, axis)
+	}
+}
+
+func TestBreakdownNamesTheLargest(t *testing.T) {
+	var all []billing.Caused
+	for minor := range int64(100) {
+		all = append(all, billing.Caused{Person: fmt.Sprint("user-", minor), Currency: "EUR", Minor: minor})
+	}
+	rows, _, err := billing.Breakdown(cloudlicenses.CostByPerson, all, 2)
+	require.NoError(t, err)
+	require.Equal(t, []int64{99, 98, 97 * 98 / 2}, []int64{rows[0].Minor, rows[1].Minor, rows[2].Minor})
 }

@@ -83,6 +83,9 @@ func TestCommitFees(t *testing.T) {
 func TestContractRefused(t *testing.T) {
 	for name, change := range map[string]func(*ContractLine){
 		"no license":       func(c *ContractLine) { c.License = "" },
+		"no vendor":        func(c *ContractLine) { c.Vendor = "" },
+		"no unit":          func(c *ContractLine) { c.Unit = 99 },
+		"negative seats":   func(c *ContractLine) { c.Prices[0].CommitQty = -1 },
 		"no tenant":        func(c *ContractLine) { c.Tenant = "" },
 		"ends first":       func(c *ContractLine) { c.End = c.Start - 1 },
 		"no days":          func(c *ContractLine) { c.Start = 0 },
@@ -186,6 +189,9 @@ func TestDaysAreBilledOnce(t *testing.T) {
 	other.Product, free.Prices[0].CommitFeeMonthly = "ide", 0
 	last := made("2026-12-01", "2026-12-18")
 	last.Prices = []Price{{From: last.Start}, {From: last.RevokedOn, CommitFeeMonthly: 310_00}}
+	raised, foreign, rival := made("2026-12-01", "2026-12-18"), made("2026-12-01", "2026-12-18"), made("2026-12-01", "2026-12-18")
+	raised.Prices = []Price{{From: raised.Start}, {From: raised.RevokedOn + 1, CommitFeeMonthly: 310_00}}
+	foreign.Tenant, rival.Vendor = "bmw", "greenhills"
 	for name, c := range map[string]struct {
 		contracts []*ContractLine
 		want      []int64
@@ -197,6 +203,10 @@ func TestDaysAreBilledOnce(t *testing.T) {
 		"twice on one day":     {[]*ContractLine{made("2026-12-01", "2026-12-18"), made("2026-12-18", "2026-12-18"), made("2026-12-18", "")}, []int64{180_00, 0, 130_00}},
 		"two products":         {[]*ContractLine{other, made("2026-12-18", "")}, []int64{180_00, 140_00}},
 		"the first was free":   {[]*ContractLine{free, made("2026-12-01", "")}, []int64{0, 310_00}},
+		"free until its end":   {[]*ContractLine{raised, made("2026-12-01", "")}, []int64{0, 310_00}},
+		"two tenants":          {[]*ContractLine{foreign, made("2026-12-18", "")}, []int64{180_00, 140_00}},
+		"two vendors":          {[]*ContractLine{rival, made("2026-12-18", "")}, []int64{180_00, 140_00}},
+		"none is revoked":      {[]*ContractLine{made("2026-12-01", ""), made("2026-12-18", "")}, []int64{310_00, 140_00}},
 		"but for its last day": {[]*ContractLine{last, made("2026-12-18", "")}, []int64{10_00, 130_00}},
 	} {
 		MarkPaid(c.contracts)

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"encoding/xml"
 	"fmt"
+	"math"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -143,5 +145,131 @@ func TestDocumentWithAGapIsAPlainPDF(t *testing.T) {
 		require.ErrorIs(t, d.WriteXRechnung(&b), ErrNoEInvoice)
 		require.Zero(t, b.Len())
 		require.NotContains(t, pdf(d), "CrossIndustryInvoice", gap)
+	}
+}
+
+func TestWhatIsNoGap(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(*Document)
+		gaps   []Gap
+	}{
+		"a tax number":         {func(d *Document) { d.Seller.VATID, d.Seller.TaxNumber = "", "12/345/67890" }, []Gap{}},
+		"reverse charge":       {func(d *Document) { d.Tax, d.Buyer.VATID = DocumentTax{Category: TaxReverseCharge}, "ATU12345678" }, []Gap{}},
+		"a third decimal of 0": {func(d *Document) { d.Currency, d.Tax.Amount = "KWD", 1_510 }, []Gap{}},
+		"one in the tax":       {func(d *Document) { d.Currency, d.Tax.Amount = "KWD", 1_511 }, []Gap{GapDecimals}},
+		"only a phone":         {func(d *Document) { d.Seller.Email = "" }, []Gap{GapSellerContact}},
+		"no street, no code":   {func(d *Document) { d.Seller.Street, d.Buyer.PostalCode = "", "" }, []Gap{GapSellerAddress, GapBuyerAddress}},
+	} {
+		d := germanDocument()
+		c.change(d)
+		require.Equal(t, c.gaps, d.Gaps(), name)
+	}
+}
+
+// TestOnlyInvoicesAskForPayment checks what drafts, credit notes and invoices without terms print.
+func TestOnlyInvoicesAskForPayment(t *testing.T) {
+	for file, c := range map[string]struct {
+		change     func(*Document)
+		has, lacks []string
+	}{
+		"Invoice-draft.pdf": {
+			func(d *Document) { d.Draft, d.Number = true, "" },
+			[]string{"|Invoice (draft)|This draft is not an invoice. Please do not pay or book it.|"}, []string{"Payment", "transfer"},
+		},
+		"Credit-note-RE-2026-0042.pdf": {
+			func(d *Document) {
+				d.Kind, d.Cancels, d.CancelsIssued, d.CancelReason = KindCreditNote, "RE-41", d.Issued-1, "wrong price"
+			},
+			[]string{"|Credit note RE/2026/0042|Cancels RE-41 of Nov 30, 2026. Reason: wrong price|", "|We will refund this amount or offset it against open invoices.|"},
+			[]string{"Due date", "transfer"},
+		},
+		"Invoice-AZ-az-09.pdf": {
+			func(d *Document) {
+				d.Number, d.Due, d.Bank, d.Tax, d.Total, d.Note = "AZ_az:ü09", 0, BankAccount{}, DocumentTax{}, d.Net, "HRB 1"
+			},
+			[]string{"|Total before tax|7,900.00 EUR|Payment is due on receipt.|HRB 1|"}, []string{"Due date", "transfer", "Subtotal"},
+		},
+	} {
+		d := germanDocument()
+		d.Language = "en"
+		c.change(d)
+		require.Equal(t, file, d.FileName("pdf"))
+		page := printedPages(t, d)[0]
+		for _, text := range c.has {
+			require.Contains(t, page, text)
+		}
+		for _, text := range c.lacks {
+			require.NotContains(t, page, text)
+		}
+	}
+}
+
+func TestLinesAreWorded(t *testing.T) {
+	overage := func(unit cl.OverageUnit) DocumentLine { return DocumentLine{Kind: LineOverage, Name: "P", Unit: unit} }
+	for line, want := range map[DocumentLine][2]string{
+		{Kind: LineCommit, Name: "P", Seats: 1}:           {"P: commit fee|1 committed seat", "P: Grundgebühr|1 fester Platz"},
+		{Kind: LineCommit, License: "lic-1", Seats: 1000}: {"lic-1: commit fee|1,000 committed seats", "lic-1: Grundgebühr|1.000 feste Plätze"},
+		{Kind: LineAdjustment, Name: "P"}:                 {"P: overage adjustment|", "P: Korrektur der Mehrnutzung|"},
+		{Kind: LinePlan, Name: "Startup"}:                 {"Startup plan|", "Tarif Startup|"},
+		{Kind: LineShare, Rate: 250, Revenue: -100_00}:    {"Share of overage revenue|2.5% of -100.00\u00a0EUR", "Anteil am Umsatz aus Mehrnutzung|2,5\u00a0% von -100,00\u00a0EUR"},
+		overage(cl.UnitUse):                               {"P: overage per checkout|", "P: Mehrnutzung je Belegung|"},
+		overage(cl.UnitPersonHour):                        {"P: overage per person and hour|", "P: Mehrnutzung je Person und Stunde|"},
+		overage(cl.UnitPersonDay):                         {"P: overage per person and day|", "P: Mehrnutzung je Person und Tag|"},
+		overage(cl.UnitPersonMonth):                       {"P: overage per person and month|", "P: Mehrnutzung je Person und Monat|"},
+		overage(cl.UnitPeakDay):                           {"P: overage per seat at the daily peak|", "P: Mehrnutzung je Platz der Tagesspitze|"},
+		overage(cl.UnitPeakMonth):                         {"P: overage per seat at the monthly peak|", "P: Mehrnutzung je Platz der Monatsspitze|"},
+		overage(cl.UnitSeatHour):                          {"P: overage per seat and hour|", "P: Mehrnutzung je Platz und Stunde|"},
+	} {
+		for i, language := range []string{"en", "de"} {
+			w, err := (&Document{Language: language, Currency: "EUR"}).worded()
+			require.NoError(t, err)
+			name, details := w.item(&line)
+			require.Equal(t, want[i], name+"|"+details)
+		}
+	}
+}
+
+func TestQuantityTimesPriceIsTheAmount(t *testing.T) {
+	for _, c := range [][5]int64{ // quantity, price and amount; quantity and price as printed
+		{3, 5, 15, 3, 5}, {3, 0, 0, 3, 0}, {-3, 5, -15, -3, 5}, {3, 5, 14, 1, 14}, {0, 5, 0, 1, 0}, {1, 0, -7, -1, 7}, {math.MaxInt64, 2, 0, 1, 0},
+	} {
+		quantity, price := (&DocumentLine{Quantity: c[0], UnitPrice: c[1], Amount: c[2]}).priced()
+		require.Equal(t, c[3:], []int64{quantity, price}, c)
+	}
+}
+
+func TestServicePeriodSpansTheLines(t *testing.T) {
+	for want, d := range map[Range]Document{
+		{3, 4}: {Period: Range{3, 4}},
+		{1, 9}: {Lines: []DocumentLine{{Period: Range{4, 5}}, {}, {Period: Range{1, 2}}, {Period: Range{8, 9}}}},
+		{3, 6}: {Period: Range{3, 4}, Lines: []DocumentLine{{Period: Range{5, 6}}, {}}},
+	} {
+		require.Equal(t, want, d.served())
+	}
+}
+
+// TestArchivedPDFFindsItsObjects follows the table of what was appended to the pages.
+func TestArchivedPDFFindsItsObjects(t *testing.T) {
+	var b strings.Builder
+	require.NoError(t, germanDocument().WritePDF(&b))
+	file := b.String()
+	var at, first, count int
+	_, err := fmt.Sscanf(file[strings.LastIndex(file, "startxref"):], "startxref\n%d", &at)
+	require.NoError(t, err)
+	table := strings.Split(file[at:], "\n")
+	require.Equal(t, "xref", table[0])
+	_, err = fmt.Sscan(table[3], &first, &count)
+	require.NoError(t, err)
+	require.Equal(t, 5, count, "metadata, color profile, invoice, its name, catalog")
+	for i, entry := range table[4 : 4+count] {
+		at, err = strconv.Atoi(entry[:10])
+		require.NoError(t, err)
+		require.True(t, strings.HasPrefix(file[at:], fmt.Sprint(first+i, " 0 obj")), entry)
+	}
+	for _, text := range []string{
+		"/Lang (de)", "/F (factur-x.xml)", "<fx:ConformanceLevel>EN 16931<", "<pdfaProperty:name>ConformanceLevel<", "<pdfaid:part>3<",
+		`"x-default">Rechnung RE/2026/0042<`, "<xmp:CreateDate>2026-12-01T", "<ram:ID>urn:cen.eu:en16931:2017<",
+	} {
+		require.True(t, strings.Contains(file, text), text)
 	}
 }

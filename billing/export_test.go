@@ -331,7 +331,9 @@ func TestFormulaGuard(t *testing.T) {
 		`=HYPERLINK("http://x","y")`: `"'=HYPERLINK(""http://x"",""y"")"`,
 		"+49 AG":                     "'+49 AG", "-1": "'-1", "@SUM(A1)": "'@SUM(A1)",
 		"＝1": "'＝1", "  =1": "'  =1", "\t=1": "'\t=1", "\r=1": "\"'\r=1\"", "'=1": "''=1",
-		"'s-Hertogenbosch BV": "'s-Hertogenbosch BV", "A=B": "A=B", "": "", " x": `" x"`,
+		"'s-Hertogenbosch BV": "'s-Hertogenbosch BV", "A=B": "A=B", "": "", " x": `" x"`, "x ": `"x "`, `"x`: `"""x"`, "a\nb": "\"a\nb\"",
+		"＋1": "'＋1", "－1": "'－1", "＠A1": "'＠A1", "\vx": "'\vx", "\fx": "'\fx", "\x00x": "'\x00x", "\nx": "\"'\nx\"",
+		"\u200b=1": "'\u200b=1", "\ufeff=1": "'\ufeff=1",
 		"Müller, Söhne & Co": `"Müller, Söhne & Co"`, "Say \"hi\"": `"Say ""hi"""`, "東京": "東京", "a\xffb": "a\uFFFDb",
 	} {
 		require.Equal(t, field, string(AppendCSVText(nil, name)), "%q", name)
@@ -419,5 +421,23 @@ func BenchmarkExport(b *testing.B) {
 			}
 			b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N)/n, "ns/sum")
 		})
+	}
+}
+
+// TestReportsNameTheUnit checks that uses which are no checkouts say what they are.
+func TestReportsNameTheUnit(t *testing.T) {
+	m, november := mercedes(t), month(t, "2025-11")
+	m.Unit, m.ProductName = cl.UnitSeatHour, "Müller & Co\xff"
+	sum := uses(t, m, "2025-11", 3)
+	var export strings.Builder
+	e := Export{Vendor: m.Vendor, Period: november.Days()}
+	require.NoError(t, e.WriteJSON(&export, func(yield func(Charge, error) bool) { yield(Charge{m, sum}, nil) }))
+	costs, err := TenantCosts(m.Tenant, november, []ContractLine{*m}, []OverageSum{sum})
+	require.NoError(t, err)
+	body, err := costs.AppendJSON(nil)
+	require.NoError(t, err)
+	for _, document := range []string{export.String(), string(body)} {
+		require.Contains(t, document, `"overage_checkouts":3,"overage_unit":"seat-hour",`)
+		require.Contains(t, document, `"product_name":"Müller & Co\ufffd"`)
 	}
 }

@@ -2,6 +2,7 @@ package billing
 
 import (
 	"math"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -14,6 +15,11 @@ func TestTaxAbroad(t *testing.T) {
 	}{
 		{"DE", "DE", "DE123456789", TaxUnstated},
 		{"DE", "", "", TaxUnstated},
+		{"", "US", "", TaxUnstated},
+		{"DE", "FR", "FR", TaxUnstated},
+		{"DE", "FR", "GB123456789", TaxUnstated},
+		{"DE", "MC", "FR40303265045", TaxReverseCharge},
+		{"FR", "MC", "FR40303265045", TaxUnstated},
 		{"DE", "FR", "FR40303265045", TaxReverseCharge},
 		{"DE", "GR", "EL123456789", TaxReverseCharge},
 		{"DE", "FR", "", TaxUnstated},
@@ -53,6 +59,10 @@ func TestIdentifiersAsTyped(t *testing.T) {
 		{"B-12345678", "ES", "ESB12345678"},
 		{"IE 1234567WA", "IE", "IE1234567WA"},
 		{"CHE-123.456.789 MWST", "CH", "CHE123456789MWST"},
+		{"DE 123/456/789", "DE", "DE123456789"},
+		{"XI123456789", "GB", "XI123456789"},
+		{"EL123456789", "", "EL123456789"},
+		{"FR__123456789", "FR", ""},
 		{"DE12345678", "DE", ""},
 		{"123456789", "", ""},
 		{"12/345/67890", "DE", ""},
@@ -66,8 +76,32 @@ func TestIdentifiersAsTyped(t *testing.T) {
 	for typed, want := range map[string]string{
 		"IBAN: de89 3704 0044 0532 0130 00": "DE89370400440532013000", "GB82-WEST-1234-5698-7654-32": "GB82WEST12345698765432",
 		"DE89 3704 0044 0532 0130 01": "", "DE89": "",
+		"NL91 ABNA 0417 1643 00": "NL91ABNA0417164300", "NO93 8601 1117 947": "NO9386011117947",
+		"DE36": "", // its check digits are right
 	} {
 		got, err := ParseIBAN(typed)
+		require.Equal(t, want, got, typed)
+		require.Equal(t, want == "", err != nil, typed)
+	}
+}
+
+// TestVATIDsOfMemberStates has a VAT ID of each, which is none with three more digits.
+func TestVATIDsOfMemberStates(t *testing.T) {
+	for id := range strings.FieldsSeq(`ATU12345678 BE1234567890 BG123456789 BG1234567890 CY12345678X CZ12345678 CZ1234567890 DE123456789
+		DK12345678 EE123456789 EL123456789 ESX1234567X FI12345678 FRXX123456789 HR12345678901 HU12345678 IE1234567X IT12345678901
+		LT123456789012 LU12345678 LV12345678901 MT12345678 NL123456789B01 PL1234567890 PT123456789 RO1234567890 SE123456789012
+		SI12345678 SK1234567890`) {
+		got, err := ParseVATID(id, "")
+		require.NoError(t, err, id)
+		require.Equal(t, id, got)
+		_, err = ParseVATID(id+"123", "")
+		require.ErrorIs(t, err, ErrVATID, id)
+	}
+}
+
+func TestParseBIC(t *testing.T) {
+	for typed, want := range map[string]string{"coba de ff": "COBADEFF", "COBADEFFXXX": "COBADEFFXXX", "COBADEFFX": "", "COBA12FF": "", "COBADEF": ""} {
+		got, err := ParseBIC(typed)
 		require.Equal(t, want, got, typed)
 		require.Equal(t, want == "", err != nil, typed)
 	}

@@ -2,7 +2,9 @@ package billing
 
 import (
 	"encoding/json"
+	"fmt"
 	"math"
+	"slices"
 	"strings"
 	"testing"
 
@@ -140,6 +142,7 @@ func TestNoZeroInvoice(t *testing.T) {
 	nothing := invoices(t, "2025-11", []*ContractLine{m}, uses(t, m, "2025-11", 1), back)
 	require.Len(t, nothing, 1, "it is there for what it bills")
 	require.Zero(t, nothing[0].Total)
+	require.Equal(t, KindInvoice, nothing[0].Kind)
 	require.Empty(t, invoices(t, "2026-11", []*ContractLine{mercedes(t)}))
 }
 
@@ -341,4 +344,60 @@ func TestLongInvoiceInParts(t *testing.T) {
 	}
 	_, err = Invoices(november, []ContractLine{*m}, sums, &Books{From: november})
 	require.ErrorIs(t, err, ErrContract)
+}
+
+// TestInvoiceSaysWhatItBills compares a whole invoice of a month in which a seat was added on the last day.
+func TestInvoiceSaysWhatItBills(t *testing.T) {
+	m, november := mercedes(t), month(t, "2025-11")
+	last := november.Last()
+	m.Unit = cl.UnitPeakDay
+	m.Prices = append(m.Prices, Price{last, 6000_00, 500_00, 6}, Price{last + 1, 7000_00, 500_00, 7})
+	back := OverageSum{License: m.License, Month: november, Currency: "EUR", UnitPrice: 500_00, Uses: -1, Minor: -500_00, Adjustment: true}
+	noun := m.Unit.Noun()
+	lines := []LineItem{
+		{Description: "Commit (5 licenses), 2025-11-01 to 2025-11-29", Amount: 4833_33, Quantity: 1, Fee: november, Kind: LineCommit, Seats: 5, Days: Range{november.First(), last - 1}},
+		{Description: "Commit (6 licenses), 2025-11-30", Amount: 200_00, Quantity: 1, Fee: november, Kind: LineCommit, Seats: 6, Days: Range{last, last}},
+		{Description: "Overage (3 " + noun + "s)", Amount: 1500_00, Quantity: 3, UnitPrice: 500_00, PerUnit: true, Kind: LineOverage, Seats: 6, Days: november.Days(), Unit: m.Unit},
+		{Description: "Overage adjustment (-1 " + noun + ")", Amount: -500_00, Quantity: 1, Kind: LineAdjustment, Seats: 6, Days: november.Days(), Unit: m.Unit},
+	}
+	for i := range lines {
+		l := &lines[i]
+		l.License, l.Product, l.Name, l.Description = m.License, m.Product, m.ProductName, m.ProductName+" - "+l.Description
+	}
+	require.Equal(t, []Invoice{{
+		ID: "inv-2025-11-42342056bb9ae2ee642e", Kind: KindInvoice, State: InvoiceIssued, Part: 1, Revision: 1, Vendor: "vector-de", CRMAccount: "ACC-98765",
+		CustomerName: "Mercedes-Benz AG", Period: november, Currency: "EUR", Lines: lines, Total: 6033_33,
+	}}, invoices(t, "2025-11", []*ContractLine{m}, back, uses(t, m, "2025-11", 3)))
+}
+
+func TestManyLicensesInParts(t *testing.T) {
+	contracts := make([]*ContractLine, cl.MaxInvoiceLines+1)
+	for i := range contracts {
+		contracts[i] = mercedes(t)
+		contracts[i].License, contracts[i].ProductName = cl.LicenseID(fmt.Sprint("lic-", i)), "P"
+	}
+	list := invoices(t, "2025-11", contracts)
+	require.Len(t, list, 2)
+	require.Len(t, list[0].Lines, cl.MaxInvoiceLines)
+	require.Len(t, list[1].Lines, 1)
+}
+
+func TestLaterCycleIsNotDue(t *testing.T) {
+	m, may := mercedes(t), month(t, "2025-05")
+	m.Cycle = CycleQuarterly
+	require.Equal(t, []Month{may - 4, may - 3, may - 2}, Due(m, may, &Books{From: may - 4, Through: may + 3}), "April and May belong to June's run")
+}
+
+func TestInvoicesAddUpByCurrency(t *testing.T) {
+	var sums []InvoiceSum
+	var err error
+	for _, v := range []InvoiceSum{{Currency: "USD", Net: 100}, {Currency: "EUR", Net: 1000, Tax: 190}, {Currency: "EUR", Net: -100, Tax: -19}} {
+		sums, err = AddInvoice(sums, v.Currency, v.Net, v.Tax)
+		require.NoError(t, err)
+	}
+	require.Equal(t, []InvoiceSum{{"EUR", 2, 900, 171, 1071}, {"USD", 1, 100, 0, 100}}, sums)
+	for _, v := range [][2]int64{{math.MaxInt64, -math.MaxInt64}, {-math.MaxInt64, math.MaxInt64}, {math.MaxInt64 - 900, 0}} {
+		_, err = AddInvoice(slices.Clone(sums), "EUR", v[0], v[1])
+		require.ErrorIs(t, err, ErrOverflow, v)
+	}
 }

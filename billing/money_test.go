@@ -72,3 +72,17 @@ func TestAppendMoney(t *testing.T) {
 		require.Equal(t, m.String(), string(appendMoney(nil, m.Minor, count)))
 	})
 }
+
+func TestAmountsAtTheLimits(t *testing.T) {
+	least, err := multiply(math.MinInt64/2, 2)
+	require.NoError(t, err)
+	require.EqualValues(t, int64(math.MinInt64), least)
+	for _, factors := range [][2]int64{{math.MinInt64, -1}, {math.MinInt64/2 - 1, 2}} {
+		_, err = multiply(factors[0], factors[1])
+		require.ErrorIs(t, err, ErrOverflow, factors)
+	}
+	_, err = portion(1<<62, 4, 1)
+	require.ErrorIs(t, err, ErrOverflow, "2⁶⁴")
+	_, err = portion((1<<65-1)/31, 31, 2)
+	require.ErrorIs(t, err, ErrOverflow, "rounded up to 2⁶⁴")
+}

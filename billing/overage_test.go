@@ -61,6 +61,7 @@ func TestRecordsRefused(t *testing.T) {
 	}{
 		"does not add up":     {func(r *OverageRecord) { r.Minor++ }, ErrRecord},
 		"negative uses":       {func(r *OverageRecord) { r.Uses, r.Minor = -2, -10 }, ErrRecord},
+		"negative price":      {func(r *OverageRecord) { r.UnitPrice, r.Minor = -5, -10 }, ErrRecord},
 		"no license":          {func(r *OverageRecord) { r.License = "" }, ErrRecord},
 		"no day":              {func(r *OverageRecord) { r.AtMillis = math.MaxInt64 }, ErrRecord},
 		"adjusts itself":      {func(r *OverageRecord) { r.Adjusts = 2 }, ErrRecord},

@@ -1,6 +1,7 @@
 package billing
 
 import (
+	"math"
 	"testing"
 	"time"
 
@@ -32,4 +33,32 @@ func TestQuoteNamesTheFirstInvoice(t *testing.T) {
 		require.Equal(t, c.on, q.FirstInvoice.String(), name)
 		require.Equal(t, c.fee, q.FirstFee, name)
 	}
+}
+
+func TestQuoteOfATerm(t *testing.T) {
+	c := mercedes(t)
+	c.End = day(t, "2025-04-15")
+	q, err := QuoteOf(c, c.Start, 0, false)
+	require.NoError(t, err)
+	require.Equal(t, Quote{Year: 60_000_00, Term: 17_500_00, FirstInvoice: day(t, "2025-02-01"), FirstFee: 5000_00}, q)
+
+	q, err = QuoteOf(c, day(t, "2025-03-10"), 0, false)
+	require.NoError(t, err)
+	require.Equal(t, Quote{Year: 60_000_00, Term: 17_500_00, FirstInvoice: day(t, "2025-04-01"), FirstFee: 5000_00}, q, "earlier months are run by hand")
+
+	q, err = QuoteOf(c, day(t, "2025-05-01"), 0, false)
+	require.NoError(t, err)
+	require.Equal(t, Quote{Year: 60_000_00, Term: 17_500_00}, q, "no invoice is to come")
+
+	c.End = LastDay
+	q, err = QuoteOf(c, c.Start, 0, false)
+	require.NoError(t, err)
+	require.Zero(t, q.Term)
+
+	c.Prices[0].CommitFeeMonthly = math.MaxInt64 / 11
+	_, err = QuoteOf(c, c.Start, 0, false)
+	require.ErrorIs(t, err, ErrOverflow)
+	c.Prices = nil
+	_, err = QuoteOf(c, c.Start, 0, false)
+	require.ErrorIs(t, err, ErrContract)
 }

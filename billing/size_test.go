@@ -28,6 +28,14 @@ func changed(h *History, change func(*History)) *History {
 	return h
 }
 
+// nearlyFull returns the history of 100 committed seats without overage.
+func nearlyFull(peak int64, lingers bool) *History {
+	return changed(quarter(cloudlicenses.UnitUse, 60, DayUse{Peak: peak, CommitCheckouts: peak}), func(h *History) {
+		h.Today.CommitQty, h.Today.CommitFeeMonthly, h.OverageSeats, h.Lingers = 100, 10_000_000, 0, lingers
+		h.Prices[0] = h.Today
+	})
+}
+
 func TestRightSize(t *testing.T) {
 	const hour = 3_600_000
 	busy := DayUse{Peak: 13, OveragePeak: 8, CommitCheckouts: 5, Users: 13, OverageUses: 8}
@@ -90,6 +98,32 @@ func TestRightSize(t *testing.T) {
 				h.Prices = append(h.Prices, h.Today)
 			}), AdviceNone, 3_900_000, nil,
 		},
+		"a month of history is enough": {
+			changed(quarter(cloudlicenses.UnitSeatHour, 30, quiet), func(h *History) { h.Within.End = h.Within.Start + 29 }),
+			AdviceUnused, 500_000, &Commitment{2, 200_000, 200_000, 0, 0, 200_000, Exact, false},
+		},
+		"a small saving that is sure":        {nearlyFull(98, false), AdviceUnused, 30_000_000, &Commitment{98, 9_800_000, 29_400_000, 0, 0, 29_400_000, Exact, false}},
+		"a small saving that is not":         {nearlyFull(96, true), AdviceNone, 30_000_000, nil},
+		"an estimate that saves a twentieth": {nearlyFull(95, true), AdviceUnused, 30_000_000, &Commitment{95, 9_500_000, 28_500_000, 0, 0, 28_500_000, Estimate, false}},
+		"the usual peak is tried": {
+			changed(quarter(cloudlicenses.UnitPeakDay, 30, DayUse{Peak: 310, OveragePeak: 305, OverageUses: 305}), func(h *History) {
+				h.Days[0].Peak, h.Days[0].OverageUses, h.NetUses = 1000, 995, 29*305+995
+			}), AdviceOverage, 493_500_000, &Commitment{310, 31_000_000, 93_000_000, 690, 34_500_000, 127_500_000, Estimate, false},
+		},
+		"of equal ones the largest": { // a seat costs as much as six days of overage
+			changed(quarter(cloudlicenses.UnitPeakDay, 30, DayUse{Peak: 8, OveragePeak: 3, OverageUses: 3}), func(h *History) {
+				for i := range 6 {
+					h.Days[i].Peak, h.Days[i].OverageUses, h.NetUses = 10, 5, h.NetUses+2
+				}
+			}), AdviceOverage, 6_600_000, &Commitment{10, 1_000_000, 3_000_000, 0, 0, 3_000_000, Exact, false},
+		},
+		"seats were added for some who were turned away": {
+			changed(quarter(cloudlicenses.UnitUse, 4, full), func(h *History) {
+				h.Today = Price{h.Within.End, 700_000, 50_000, 7}
+				h.Prices = append(h.Prices, h.Today)
+			}), AdviceTurnedAway, 2_100_000, &Commitment{8, 800_000, 2_400_000, 0, 0, 2_400_000, AtLeast, false},
+		},
+		"a fee without seats": {changed(quarter(cloudlicenses.UnitUse, 0, quiet), func(h *History) { h.Today.CommitQty = 0 }), AdviceNoPrice, 1_500_000, nil},
 		"seats without a price": {
 			changed(quarter(cloudlicenses.UnitUse, 10, busy), func(h *History) { h.Today.CommitFeeMonthly = 0 }), AdviceNoPrice, 4_000_000, nil,
 		},
@@ -119,11 +153,89 @@ func TestSeatGivenUp(t *testing.T) {
 	require.ErrorIs(t, err, ErrOverflow)
 }
 
+// TestOtherCommitments checks the overage that a history is taken to have had with another number of seats.
+func TestOtherCommitments(t *testing.T) {
+	const use = cloudlicenses.UnitUse
+	first := NewDay(2026, time.January, 1)
+	busy := func(change func(*History)) *History { // 80 uses of the seats 6 to 13
+		return changed(quarter(use, 10, DayUse{Peak: 13, OveragePeak: 8, CommitCheckouts: 5, OverageUses: 8}), change)
+	}
+	of := func(unit cloudlicenses.OverageUnit, days ...DayUse) *History {
+		h := quarter(unit, 0, DayUse{})
+		for _, d := range days {
+			d.Day += first
+			h.Days, h.NetUses = append(h.Days, d), h.NetUses+d.OverageUses
+		}
+		return h
+	}
+	lingers := func(h *History) { h.Lingers = true }
+	for name, c := range map[string]struct {
+		history           *History
+		seats, uses, paid int64
+		accuracy          Accuracy
+	}{
+		"as it was":                    {busy(func(h *History) { h.OverageSeats = 0 }), 5, 80, 80, Exact},
+		"half taken back":              {busy(func(h *History) { h.NetUses = 40 }), 5, 40, 40, Exact},
+		"and half covered":             {busy(func(h *History) { h.NetUses = 40 }), 9, 20, 20, Estimate},
+		"more than all taken back":     {busy(func(h *History) { h.NetUses = -3 }), 5, 0, 0, Exact},
+		"some included":                {busy(func(h *History) { h.IncludedUses = 30 }), 5, 80, 50, Exact},
+		"included and taken back":      {busy(func(h *History) { h.IncludedUses, h.NetUses = 30, 40 }), 5, 40, 10, Estimate},
+		"seats added on the sixth day": {busy(func(h *History) { h.Today = Price{first + 5, 800_000, 50_000, 8}; h.Prices = append(h.Prices, h.Today) }), 8, 6*5 + 4*8, 62, Estimate},
+		"the least of a day counts": {
+			changed(of(use, DayUse{Peak: 13, OverageUses: 8}), func(h *History) {
+				h.Prices = append(h.Prices, Price{From: first, CommitQty: 3}, h.Today, Price{From: first + 2, CommitQty: 1})
+			}), 8, 4, 4, Estimate,
+		},
+		"half a use in each of two months": {changed(of(use, DayUse{Peak: 6, OverageUses: 1}, DayUse{Day: 31, Peak: 6, OverageUses: 1}), func(h *History) { h.NetUses = 1 }), 5, 1, 1, Exact},
+		"a month counts as a whole": {
+			of(cloudlicenses.UnitPersonMonth, DayUse{Peak: 6, OverageUses: 3}, DayUse{Day: 1, Peak: 9, OverageUses: 5}, DayUse{Day: 31, Peak: 7, OverageUses: 2}), 7, 4, 4, Estimate,
+		},
+		"overage below the peak":        {of(use, DayUse{Peak: 7, OveragePeak: 3, OverageUses: 6}), 6, 3, 3, Estimate},
+		"beside seats that linger":      {changed(of(use, DayUse{Peak: 6, OveragePeak: 3, OverageUses: 6}), lingers), 6, 4, 4, Estimate},
+		"the peak is covered":           {of(use, DayUse{Peak: 4, OverageUses: 2}), 4, 0, 0, Exact},
+		"a quiet day makes up for none": {of(use, DayUse{Peak: 2, CommitCheckouts: 2}, DayUse{Day: 1, Peak: 5, CommitCheckouts: 5}), 4, 1, 1, Estimate},
+		"reserved and never used":       {changed(of(cloudlicenses.UnitPeakDay, DayUse{}), func(h *History) { h.Reserved = 3 }), 1, 0, 0, Estimate},
+		"held since an earlier day":     {changed(of(use, DayUse{Peak: 2}), func(h *History) { h.OverageSeats = 1 }), 1, 0, 0, Estimate},
+		"turned away, as it was":        {of(use, DayUse{Peak: 5, TurnedAway: 3}), 5, 0, 0, Exact},
+		"turned away, a seat more":      {of(use, DayUse{Peak: 5, TurnedAway: 3}), 6, 0, 0, AtLeast},
+		"turned away, estimated":        {changed(of(use, DayUse{Peak: 5, TurnedAway: 3}), lingers), 6, 0, 0, Estimate},
+	} {
+		got, err := c.history.Try(c.seats)
+		require.NoError(t, err, name)
+		fee, overage := c.seats*300_000, c.paid*50_000
+		require.Equal(t, Commitment{c.seats, c.seats * 100_000, fee, c.uses, overage, fee + overage, c.accuracy, false}, got, name)
+	}
+}
+
+func TestBegunMonthIsPaidAsItIsCharged(t *testing.T) {
+	for unit, fee := range map[cloudlicenses.OverageUnit]int64{cloudlicenses.UnitUse: 750_000, cloudlicenses.UnitPeakMonth: 1_000_000} {
+		h := quarter(unit, 4, DayUse{Peak: 5, TurnedAway: 3})
+		h.Within.End = NewDay(2026, time.February, 14)
+		size, err := RightSize(h)
+		require.NoError(t, err)
+		require.Equal(t, []int64{fee, 5, 4 * 3}, []int64{size.Current.Fee, size.Peak, size.TurnedAway}, unit.Noun())
+	}
+}
+
+func TestFeeFor(t *testing.T) {
+	for _, c := range []struct {
+		committed, seats, fee int64
+		ok                    bool
+	}{{3, 3, 100, true}, {3, 2, 67, true}, {3, 0, 0, true}, {3, -1, 0, false}, {0, 0, 100, true}, {0, 1, 0, false}, {1, math.MaxInt64, 0, false}} {
+		fee, ok := Price{CommitFeeMonthly: 100, CommitQty: c.committed}.FeeFor(c.seats)
+		require.Equal(t, []any{c.fee, c.ok}, []any{fee, ok}, c)
+	}
+}
+
 func TestSizingRange(t *testing.T) {
 	today, long := NewDay(2026, time.May, 20), NewDay(2020, time.May, 1)
 	require.Equal(t, Range{NewDay(2026, time.February, 20), today}, SizingRange(long, today, cloudlicenses.UnitUse, 0))
 	require.Equal(t, NewDay(2026, time.March, 1), SizingRange(long, today, cloudlicenses.UnitPeakMonth, 0).Start)
 	require.Equal(t, NewDay(2026, time.March, 1), SizingRange(long, today, cloudlicenses.UnitUse, 10).Start)
+	require.Equal(t, NewDay(2026, time.March, 1), SizingRange(long, today, cloudlicenses.UnitPersonMonth, 0).Start)
+	require.Equal(t, NewDay(2026, time.March, 1), SizingRange(long, today+9, cloudlicenses.UnitPeakMonth, 0).Start, "no month is cut")
+	require.Equal(t, today-89, SizingRange(today-89, today, cloudlicenses.UnitPeakMonth, 0).Start, "it began then")
+	require.Equal(t, Range{today, today}, SizingRange(today+1, today, cloudlicenses.UnitUse, 0))
 	require.Equal(t, today-3, SizingRange(today-3, today, cloudlicenses.UnitPeakMonth, 0).Start)
 }
 

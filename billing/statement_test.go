@@ -30,6 +30,9 @@ func TestRevenueShare(t *testing.T) {
 		},
 		Totals: []CurrencyTotal{{"EUR", 700_00}, {"JPY", 180}},
 	}, got)
+	got, err = RevenueShare(map[cl.VendorID]BasisPoints{"vector-de": 200}, []VendorSum{{"vector-de", yen}})
+	require.NoError(t, err)
+	require.Equal(t, []CurrencyTotal{{"JPY", 72}}, got.Totals, "the least rate")
 	for _, rate := range []BasisPoints{0, 199, 501, -250} {
 		_, err := RevenueShare(map[cl.VendorID]BasisPoints{"vector-de": rate}, []VendorSum{{"vector-de", yen}})
 		require.ErrorIs(t, err, ErrShare)
@@ -104,6 +107,8 @@ func TestPlanFees(t *testing.T) {
 		"gone":              {[]PlanSpan{span("2024-01-01", cl.PlanStartup, 0)}, "2025-02-14", "2025-03", nil, 0},
 		"not yet there":     {[]PlanSpan{span("2026-01-01", cl.PlanStartup, 0)}, "", "2025-03", nil, 0},
 		"the same again":    {[]PlanSpan{span("2025-01-01", cl.PlanStartup, 0), span("2025-11-08", cl.PlanStartup, 0)}, "", "2025-11", []line{{"2025-11-01 to 2025-11-30", 49_00}}, 49_00},
+		"a new fee":         {[]PlanSpan{span("2025-01-01", cl.PlanEnterprise, 300_00), span("2025-11-11", cl.PlanEnterprise, 600_00)}, "", "2025-11", []line{{"2025-11-01 to 2025-11-10", 100_00}, {"2025-11-11 to 2025-11-30", 400_00}}, 500_00},
+		"two that are free": {[]PlanSpan{span("2025-01-01", cl.PlanFree, 0), span("2025-11-11", cl.PlanEnterprise, 0)}, "", "2025-11", []line{{"2025-11-01 to 2025-11-10", 0}, {"2025-11-11 to 2025-11-30", 0}}, 0},
 		"changed elsewhere": {[]PlanSpan{span("2025-01-01", cl.PlanFree, 0), span("2025-11-01", cl.PlanStartup, 0), span("2025-12-01", cl.PlanFree, 0)}, "", "2025-11", []line{{"2025-11-01 to 2025-11-30", 49_00}}, 49_00},
 	} {
 		ended := Day(0)
@@ -171,6 +176,7 @@ func TestTenantCosts(t *testing.T) {
 	body, err := got.AppendJSON(nil)
 	require.NoError(t, err)
 	require.Equal(t, golden(t, "costs.json"), pretty(t, body)+"\n")
+	require.EqualValues(t, "mercedes", got.Tenant)
 
 	canoe.Prices = append(canoe.Prices, Price{From: day(t, "2025-11-30"), CommitQty: 8}, Price{From: day(t, "2025-12-01"), CommitQty: 9})
 	require.Equal(t, int64(8), canoe.commitQty(month(t, "2025-11")), "the seats of its last day")
