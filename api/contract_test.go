@@ -15,6 +15,8 @@ import (
 	"github.com/knadh/koanf/parsers/yaml"
 	"github.com/pb33f/libopenapi"
 	validator "github.com/pb33f/libopenapi-validator"
+	"github.com/pb33f/libopenapi-validator/cache"
+	"github.com/pb33f/libopenapi-validator/config"
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses"
@@ -41,12 +43,28 @@ var contract = sync.OnceValue(func() validator.Validator {
 	if err != nil {
 		panic(err)
 	}
-	v, errs := validator.NewValidator(document)
+	schemas := &lazySchemas{SchemaCache: cache.NewDefaultCache()}
+	v, errs := validator.NewValidator(document, config.WithSchemaCache(schemas))
 	if len(errs) > 0 {
 		panic(errs[0])
 	}
+	schemas.inUse = true
 	return v
 })
+
+// lazySchemas makes the validator compile a schema when it first needs it. It would compile all that
+// its cache lacks at the start, which takes seconds.
+type lazySchemas struct {
+	cache.SchemaCache
+	inUse bool
+}
+
+func (l *lazySchemas) Load(key uint64) (*cache.SchemaCacheEntry, bool) {
+	if !l.inUse {
+		return &cache.SchemaCacheEntry{}, true
+	}
+	return l.SchemaCache.Load(key)
+}
 
 // contractMu serializes the validator, which tests share.
 var contractMu sync.Mutex
