@@ -140,7 +140,7 @@ func (r *VersionRange) Check(version string, f fsm.Format) cloudlicenses.Code {
 		in, of = r.plain, v.plain
 	}
 	switch {
-	case v.form == semantic && r.plain != nil && r.plain.Check(v.plain): // what was allowed stays allowed
+	case v.form == semantic && v.plain != nil && r.plain != nil && r.plain.Check(v.plain): // what was allowed stays allowed
 		return cloudlicenses.OK
 	case in == nil, of == nil, (v.form == release) != (r.form == release):
 		return cloudlicenses.InvalidField

@@ -94,3 +94,15 @@ func TestVersionBefore(t *testing.T) {
 	require.NoError(t, err)
 	require.True(t, later.Before(plain, fsm.FirstFormat), "it was a pre-release then")
 }
+
+// TestNearlySemanticVersions: these have the form of a semantic version, and are none. Whoever has a key
+// can send one, and every replica checks it.
+func TestNearlySemanticVersions(t *testing.T) {
+	r, err := ParseVersionRange(">=8.0.0", fsm.LatestFormat)
+	require.NoError(t, err)
+	for _, version := range []string{"V8.1.0", " 8.1.0", "8.1.0 ", "V8"} {
+		for _, f := range []fsm.Format{fsm.FirstFormat, fsm.LatestFormat} {
+			require.Equal(t, cl.InvalidField, r.Check(version, f), "%q in format %d", version, f)
+		}
+	}
+}
