@@ -40,6 +40,7 @@ func TestCharacters(t *testing.T) {
 		"tenant":         {func(s string) error { return cl.TenantID(s).Validate() }, "", "", lower, lower + digits + "-", lower + digits, 50},
 		"id":             {cl.ValidateID, "", "", lower + upper + digits, lower + upper + digits + "._:-", lower + upper + digits + "._:-", 100},
 		"foreign id":     {cl.ValidateForeignID, "", "", lower + upper + digits + signs + "/", lower + upper + digits + signs + "/ ", lower + upper + digits + signs + "/", 100},
+		"CRM account":    {cl.ValidateCRMAccount, "", "", lower + upper + digits + signs, lower + upper + digits + signs + " ", lower + upper + digits + signs, 100},
 		"license prefix": {cl.ValidateLicensePrefix, "", "", lower + digits, lower + digits, lower + digits, 30},
 		"color":          {cl.ValidateColor, "#aa", "a", digits + "abcdefABCDEF", digits + "abcdefABCDEF", digits + "abcdefABCDEF", 3},
 		"bearer token":   {cl.ValidateBearerToken, "", "", lower + upper + digits + "-._~+/=", lower + upper + digits + "-._~+/=", lower + upper + digits + "-._~+/=", 4096},
@@ -57,7 +58,8 @@ func TestCharacters(t *testing.T) {
 					require.Equal(t, strings.ContainsRune(at.allowed, r), err == nil, "%q between %q and %q", r, at.before, at.after)
 				}
 			}
-			require.Equal(t, name == "foreign id", c.validate(c.before+"aéa"+c.after) == nil, "letters beyond ASCII")
+			require.Equal(t, name == "foreign id" || name == "CRM account", c.validate(c.before+"aéa"+c.after) == nil, "letters beyond ASCII")
+			require.Error(t, c.validate(c.before+"a\xffa"+c.after), "no UTF-8")
 			require.NoError(t, c.validate(c.before+strings.Repeat("a", c.longest)+c.after))
 			require.Error(t, c.validate(c.before+strings.Repeat("a", c.longest+1)+c.after))
 		})
@@ -72,6 +74,18 @@ func TestPersonNames(t *testing.T) {
 	for _, name := range []string{"", " ", "\u00a0", "a\nb", "a\x7f", "a\u0085", "a\xff", strings.Repeat("ß", cl.MaxPersonNameLength+1)} {
 		require.ErrorIs(t, cl.ValidatePersonName(name), cl.ErrPersonName, "%q", name)
 	}
+}
+
+// TestInvisibleCharacters checks which characters beyond ASCII's own no name may have: those that control,
+// break a line or change the direction of text.
+func TestInvisibleCharacters(t *testing.T) {
+	var refused []rune
+	for r := rune(0xa0); r <= 0xffff; r++ {
+		if cl.NotOfName(r) {
+			refused = append(refused, r)
+		}
+	}
+	require.Equal(t, []rune{0x61c, 0x200e, 0x200f, 0x2028, 0x2029, 0x202a, 0x202b, 0x202c, 0x202d, 0x202e, 0x2066, 0x2067, 0x2068, 0x2069}, refused)
 }
 
 // TestPlanTerms checks what each plan allows and costs.
@@ -92,6 +106,7 @@ func TestPlanTerms(t *testing.T) {
 	require.True(t, terms.Allow(1e9, 1e9))
 	for _, p := range cl.Plans() {
 		require.NotEmpty(t, p.Support, p.Plan)
+		require.Equal(t, map[cl.Plan]int64{cl.PlanFree: 90, cl.PlanStartup: 365, cl.PlanProfessional: 1095}[p.Plan], p.AuditDays, p.Plan)
 	}
 }
 
@@ -112,7 +127,24 @@ func TestStates(t *testing.T) {
 	for _, k := range cl.EventKinds {
 		require.True(t, k.Valid(), k)
 	}
+	for _, s := range []cl.AlertStatus{"open", "acknowledged", "resolved"} {
+		require.True(t, s.Valid(), s)
+	}
+	for _, s := range []cl.FingerprintStatus{"allowed", "blocked", "waiting"} {
+		require.True(t, s.Valid(), s)
+	}
+	for _, m := range []cl.FingerprintMode{"learn", "alert", "enforce"} {
+		require.True(t, m.Valid(), m)
+	}
+	for _, f := range []cl.EndpointFormat{"", "slack", "pagerduty"} {
+		require.True(t, f.Valid(), f)
+	}
+	for _, l := range []cl.Language{"en", "de"} {
+		require.True(t, l.Valid(), l)
+	}
+	require.False(t, cl.EndpointFormat("teams").Valid())
 	for _, no := range []string{"", "active", "daily", "Revoked"} {
+		require.False(t, cl.AlertStatus(no).Valid() || cl.FingerprintStatus(no).Valid() || cl.FingerprintMode(no).Valid() || cl.Language(no).Valid(), no)
 		require.False(t, cl.LicenseStatus(no).Valid() || cl.BillingCycle(no).Valid() || cl.DeliveryState(no).Valid() ||
 			cl.TokenPurpose(no).Valid() || cl.EventKind(no).Valid() || cl.Plan(no).Valid(), no)
 	}

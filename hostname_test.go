@@ -18,6 +18,12 @@ func TestSameHostname(t *testing.T) {
 		{"Anna's MacBook", "anna's macbook", true},
 		{"РАБОЧАЯ", "рабочая", true},
 		{"株-1", "株-1", true},
+		{"AZ", "az", true},
+		{"\u052e", "\u052f", true},
+		{"\u0531", "\u0561", false}, // Armenian comes after the last letter whose case is ignored
+		{"@", "`", false},
+		{"[", "{", false},
+		{"ws\ufffd", "ws", false},
 		{"ws-04", "ws-042", false},
 		{"ws-042", "ws-04", false},
 		{"ws-042..", "ws-042", false},

@@ -76,6 +76,14 @@ func TestValidateID(t *testing.T) {
 	}
 }
 
+func TestEmptyIDs(t *testing.T) {
+	require.ErrorIs(t, cl.ValidateForeignID(""), cl.ErrForeignID)
+	require.ErrorIs(t, cl.ValidateCRMAccount(""), cl.ErrCRMAccount)
+	require.ErrorIs(t, cl.ValidateLicensePrefix(""), cl.ErrLicensePrefix)
+	require.NoError(t, cl.ValidateForeignID("7"))
+	require.NoError(t, cl.ValidateLicensePrefix("v"))
+}
+
 // FuzzIDs: any valid id is safe as a host label, path segment and storage key.
 func FuzzIDs(f *testing.F) {
 	for _, s := range []string{"mercedes", "a--b", "vendors", "a.b_c:d", "..", "%2f"} {

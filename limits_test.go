@@ -8,8 +8,11 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
+
+	cl "github.com/cloudlicenses/cloudlicenses"
 )
 
 // constants returns the names of a file's constants in lower case, except for those derived
@@ -66,4 +69,75 @@ func TestLimitsStandOnce(t *testing.T) {
 		}
 		return nil
 	}))
+}
+
+func requireLimits[T comparable](t *testing.T, limits [][2]T) {
+	t.Helper()
+	for i, l := range limits {
+		require.Equal(t, l[1], l[0], "limit %d of the list", i+1)
+	}
+}
+
+const day = 24 * time.Hour
+
+// TestPublishedLimits checks the numbers that clients run into and rely on.
+// Other tests name the constants, and so follow when one of them changes.
+func TestPublishedLimits(t *testing.T) {
+	requireLimits(t, [][2]int64{
+		{cl.MaxBodyBytes, 1 << 20}, {cl.MaxOpenBodyBytes, 16 << 10}, {cl.MaxHeaderBytes, 16 << 10}, {cl.MaxJSONDepth, 32},
+		{cl.MaxMetadataBytes, 4 << 10}, {cl.MaxHeaderFactLength, 256}, {cl.MaxBatchOperations, 1000}, {cl.MaxSearchLength, 300},
+		{cl.MaxEmailLength, 254}, {cl.MaxPersonNameLength, 100}, {cl.MinPasswordLength, 12}, {cl.MaxPasswordBytes, 256},
+		{cl.MaxAppNameLength, 100}, {cl.MaxKeyDays, 3650}, {cl.MaxCertSANs, 100}, {cl.MaxCertSANLength, 512}, {cl.MaxSSODomains, 100},
+		{cl.DefaultCheckoutsPerMinute, 100}, {cl.DefaultRequestsPerHour, 1000}, {cl.TenantCheckoutsPerMinute, 6000},
+		{cl.MaxRegistrations, 30}, {cl.MaxContactMails, 3000}, {cl.MaxSignUpInvitations, 200}, {cl.MaxTenantStreams, 1000},
+		{cl.MaxAuditExport, 50_000}, {cl.MaxExportDays, 1098}, {cl.MaxPDFRows, 10_000}, {cl.MaxCostMonths, 24}, {cl.MaxBreakdownRows, 5000},
+		{cl.DefaultShareRate, 250}, {cl.MaxInvoiceLines, 200}, {cl.MaxDraftDays, 25}, {cl.MaxPaymentDays, 365}, {cl.MaxVoidReason, 200},
+		{cl.MaxAdjustmentReason, 200}, {cl.MaxCorrectionText, 200}, {cl.MaxReferenceLength, 100}, {cl.MaxInvoiceNote, 1000},
+		{cl.MaxPriority, 100}, {cl.MaxGroupEntries, 10_000}, {cl.MaxTodayOfAKind, 20}, {cl.MaxMetricsProducts, 2000},
+	})
+	requireLimits(t, [][2]time.Duration{
+		{cl.HeaderTimeout, 10 * time.Second}, {cl.BodyTimeout, 30 * time.Second}, {cl.IdleTimeout, 620 * time.Second},
+		{cl.RequestTimeout, 5 * time.Second}, {cl.MinIndexWait, 2 * time.Second}, {cl.MaxClockOffset, 500 * time.Millisecond},
+		{cl.MinTTL, time.Minute}, {cl.DefaultTTL, 5 * time.Minute}, {cl.DefaultKeyOverlap, day}, {cl.WebhookSecretOverlap, day},
+		{cl.ResetLife, time.Hour}, {cl.PasskeyLife, 5 * time.Minute}, {cl.AdminSessionLife, 12 * time.Hour}, {cl.SigningKeyWait, 2 * time.Hour},
+		{cl.DeletionGrace, 30 * day}, {cl.NoticeLife, 365 * day}, {cl.RegistrationWindow, time.Hour}, {cl.MaxSessionStaleness, 15 * time.Minute},
+	})
+}
+
+// TestLimitsOfMachinesStay checks the limits by which the state machines decide. Replicas of two releases
+// apply the same commands, so one of these can only change along with the format.
+func TestLimitsOfMachinesStay(t *testing.T) {
+	requireLimits(t, [][2]int64{
+		{cl.MaxIDLength, 100}, {cl.MaxNameLength, 300}, {cl.MaxUserLength, 256}, {cl.MaxVersionLength, 100}, {cl.MaxURLLength, 2048},
+		{cl.MaxBearerToken, 4096}, {cl.MaxIdempotencyKeyLength, 255}, {cl.DefaultListLimit, 50}, {cl.MaxListLimit, 100},
+		{cl.MaxSeats, 100_000_000}, {cl.MaxSeatsPerCheckout, 1_000_000}, {cl.MaxProvisionedLicenses, 1_000_000}, {cl.MaxPrices, 1000},
+		{cl.MaxProducts, 10_000}, {cl.MaxWaitingLicenses, 10_000}, {cl.MaxRefusedRevisions, 10_000}, {cl.MaxReleases, 50}, {cl.MaxReleaseFiles, 20},
+		{cl.MaxWaiting, 10_000}, {cl.MaxFallbacks, 16}, {cl.MaxBorrowDays, 30}, {cl.MaxNamedUsers, 10_000}, {cl.MaxNamedChangeDays, 3650},
+		{cl.MaxFreeMinutes, 1440}, {cl.MaxIncludedUses, 1_000_000_000}, {cl.MaxSeatRules, 1000}, {cl.MaxRuledProducts, 10_000},
+		{cl.MaxGroups, 1000}, {cl.MaxGroupPatterns, 5000}, {cl.MaxSharing, 1000}, {cl.MaxSeatRequestsADay, 10}, {cl.MaxSeatRequestsListed, 5000},
+		{cl.MaxCaps, 1000}, {cl.MaxVendorRules, 1000}, {cl.MaxBudgets, 2000}, {cl.MaxAdjustments, 16}, {cl.MinShareRate, 200}, {cl.MaxShareRate, 500},
+		{cl.MaxCorrections, 10}, {cl.MaxNumberSeries, 1000}, {cl.MaxFirstNumber, 999_999_999_999},
+		{cl.MaxKeys, 10_000}, {cl.MaxKeyHostnames, 100}, {cl.MaxKeyNetworks, 100}, {cl.MaxEarlierSecrets, 4}, {cl.MaxRateLimit, 1_000_000},
+		{cl.MaxClientCAs, 10}, {cl.MaxRevoked, 20_000}, {cl.MaxAdminTokens, 1000}, {cl.MaxOpenIDSessions, 100}, {cl.MaxIntended, 1000},
+		{cl.MaxUsers, 1000}, {cl.MaxSessions, 20}, {cl.MaxPasskeys, 10}, {cl.MaxSSOLogins, 20}, {cl.LoginFailures, 5}, {cl.MaxLoginFailures, 20},
+		{cl.MaxLoginGuards, 4096}, {cl.MaxPendingRegistrations, 10_000}, {cl.MaxWrongTries, 20}, {cl.MaxRightTries, 120},
+		{cl.MaxNotices, 10_000}, {cl.MaxVendorNotices, 1000}, {cl.MaxNoticeMessage, 2000}, {cl.MaxVendorEvents, 10_000}, {cl.MaxNotified, 20},
+		{cl.MaxWebhookEndpoints, 10}, {cl.MaxWebhookSecrets, 5}, {cl.MaxPendingDeliveries, 10_000}, {cl.DeliveryLog, 100}, {cl.MaxDeadMails, 1000},
+		{cl.MaxFingerprints, 200_000}, {cl.MaxFingerprintsWaiting, 10_000}, {cl.MaxFingerprintUses, 10}, {cl.MaxFacts, 1_000_000},
+		{cl.MaxAlerts, 1000}, {cl.MaxAlertsTold, 20}, {cl.MinUnusualRate, 60}, {cl.UnusualFactor, 3},
+		{cl.MaxAnalyticsHours, 744}, {cl.MaxAnalyticsDays, 366}, {cl.MaxAnalyticsMonths, 60}, {cl.MaxHeatmapDays, 92},
+		{cl.LostDemandDays, 7}, {cl.ContractEndsDays, 30}, {cl.AnswerDays, 7}, {cl.NearlyUsed, 80},
+	})
+	requireLimits(t, [][2]time.Duration{
+		{cl.MaxTTL, day}, {cl.EndedLeaseMemory, day}, {cl.IdempotencyAfterEnd, 15 * time.Minute}, {cl.RequestIDMemory, time.Minute},
+		{cl.ContinueUseWithin, 10 * time.Minute}, {cl.MaxWait, time.Hour}, {cl.TicketLife, time.Minute}, {cl.OfferLife, 30 * time.Second},
+		{cl.MaxLinger, 30 * day}, {cl.WatchLife, 7 * day}, {cl.HourSeriesKept, 400 * day}, {cl.RefusedRevisionMemory, day},
+		{cl.MaxKeyOverlap, 30 * day}, {cl.KeyUseTouch, time.Minute}, {cl.LimitedMemory, 15 * time.Minute},
+		{cl.SessionLife, 12 * time.Hour}, {cl.SessionIdle, 30 * time.Minute}, {cl.FreshLogin, 10 * time.Minute},
+		{cl.MinSessionLife, time.Hour}, {cl.MinSessionIdle, 15 * time.Minute}, {cl.MaxSessionLife, day},
+		{cl.LoginWindow, 15 * time.Minute}, {cl.LoginLock, 15 * time.Minute}, {cl.SSOLoginLife, 10 * time.Minute}, {cl.SSOClockSkew, time.Minute},
+		{cl.InviteLife, 7 * day}, {cl.InviteAgain, 10 * time.Minute}, {cl.SignUpInvitationPause, time.Minute},
+		{cl.BlockedEventPause, time.Hour}, {cl.ProvisionedMailEvery, 15 * time.Minute}, {cl.ReviewBack, 7 * day},
+		{cl.FingerprintMemory, 90 * day}, {cl.AlertLearning, day}, {cl.AlertRecent, time.Hour}, {cl.AlertMemory, day},
+	})
 }

@@ -37,7 +37,14 @@ func TestParseMoney(t *testing.T) {
 		{"5E-2", "EUR", 5, nil, "0.05"},
 		{"0E+2", "EUR", 0, nil, "0.00"},
 		{"999999999999999.99", "EUR", 99_999_999_999_999_999, nil, "999999999999999.99"},
+		{"0.00000000000000000001e20", "EUR", 100, nil, "1.00"},
+		{"100000000000000000000e-20", "EUR", 100, nil, "1.00"},
+		{"99999999999999.9999", "CLF", 999_999_999_999_999_999, nil, "99999999999999.9999"},
 
+		{"100000000000000", "CLF", 0, cl.ErrAmount, ""},
+		{"0e21", "EUR", 0, cl.ErrAmount, ""},
+		{"0e-21", "EUR", 0, cl.ErrAmount, ""},
+		{"0.999", "EUR", 0, cl.ErrDecimals, ""},
 		{"500.001", "EUR", 0, cl.ErrDecimals, ""},
 		{"0.5", "JPY", 0, cl.ErrDecimals, ""},
 		{"1.00a", "EUR", 0, cl.ErrAmount, ""},
@@ -77,6 +84,7 @@ func TestParseMoney(t *testing.T) {
 		}
 	}
 	require.Equal(t, "-0.05", cl.Money{Minor: -5, Currency: "EUR"}.String())
+	require.Equal(t, "12.00", cl.Money{Minor: 1200}.String(), "without a currency")
 	require.Equal(t, "-1200", cl.Money{Minor: -1200, Currency: "JPY"}.String())
 }
 

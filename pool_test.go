@@ -46,9 +46,9 @@ func grantByTable(e cl.Entitlement, p cl.Pool, n int64, allow bool) (commit, ove
 	panic("unreachable: n overage seats always fit the committed ones")
 }
 
-// TestGrantExhaustively compares Grant with the table for every small valid entitlement, every
-// pool (including ones beyond the entitlement, as left behind by an amendment) and every
-// count.
+// TestGrantExhaustively compares Grant with the table for every small entitlement (also where
+// M alone limits overage), every pool (including ones beyond the entitlement, as left behind by
+// an amendment) and every count.
 func TestGrantExhaustively(t *testing.T) {
 	const most = 6
 	cases := 0
@@ -56,7 +56,7 @@ func TestGrantExhaustively(t *testing.T) {
 		for commitQty := range int64(most + 1) {
 			for maxOverage := range int64(most + 1) {
 				e := cl.Entitlement{Total: total, CommitQty: commitQty, MaxOverage: maxOverage}
-				if !e.Valid() {
+				if commitQty > total {
 					continue
 				}
 				for inCommit := range int64(most + 1) {
@@ -147,7 +147,7 @@ func TestEntitlementValid(t *testing.T) {
 		{5, 6, 0, false},   // C > T
 		{5, -1, 6, false}, {5, 5, -1, false}, {-1, 0, 0, false},
 		{cl.MaxSeats, cl.MaxSeats, 0, true}, {cl.MaxSeats + 1, cl.MaxSeats + 1, 0, false},
-		{0, 0, cl.MaxSeats + 1, false},
+		{0, 0, cl.MaxSeats, true}, {0, 0, cl.MaxSeats + 1, false},
 		{1 << 62, 1 << 62, 1 << 62, false}, // C + M overflows
 	} {
 		e := cl.Entitlement{Total: c.total, CommitQty: c.commit, MaxOverage: c.overage}

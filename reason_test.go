@@ -25,7 +25,7 @@ func TestReason(t *testing.T) {
 
 	for _, sentence := range []string{
 		"", ": ", ": missing", "id: ", "id: is missing", "the tenant is suspended: ask its administrator", "Missing", "two words: missing",
-		`missing "`, `missing "a"b`, `missing "a" b`, `missing "a" `, "missing `a`", `missing  "a"`, `the plan "free" is too small`, `there is a tenant "acme"`,
+		`missing "`, `missing "a"b`, `missing "a","b"`, "missing \"a\" `b`", `missing "a" b`, `missing "a" `, "missing `a`", `missing  "a"`, `the plan "free" is too small`, `there is a tenant "acme"`,
 	} {
 		_, ok := ParseReason(sentence)
 		require.False(t, ok, sentence)

@@ -54,6 +54,20 @@ func TestRoleTable(t *testing.T) {
 	}
 }
 
+// TestActionNames: clients know the permissions by these names.
+func TestActionNames(t *testing.T) {
+	for action, name := range map[cl.Action]string{
+		cl.ActOwnAccount: "own_account", cl.ActViewLicenses: "view_licenses", cl.ActViewLeases: "view_leases", cl.ActReleaseLease: "release_lease",
+		cl.ActViewUsers: "view_users", cl.ActManageUsers: "manage_users", cl.ActManageOwners: "manage_owners", cl.ActViewKeys: "view_keys",
+		cl.ActManageKeys: "manage_keys", cl.ActViewCosts: "view_costs", cl.ActViewAudit: "view_audit", cl.ActViewAlerts: "view_alerts",
+		cl.ActManageAlerts: "manage_alerts", cl.ActViewFingerprints: "view_fingerprints", cl.ActManageFingerprints: "manage_fingerprints",
+		cl.ActViewSettings: "view_settings", cl.ActManageSettings: "manage_settings", cl.ActViewEvents: "view_events",
+		cl.ActManageLicenses: "manage_licenses", cl.ActManageBilling: "manage_billing", cl.ActDeleteTenant: "delete_tenant",
+	} {
+		require.Equal(t, name, action.String())
+	}
+}
+
 func TestNormalizeEmail(t *testing.T) {
 	for text, want := range map[string]string{"Admin@Mercedes.COM": "admin@mercedes.com", " a@b ": "a@b", "a+b.c@x-y.org": "a+b.c@x-y.org", "a@xn--bcher-kva.de": "a@xn--bcher-kva.de"} {
 		got, err := cl.NormalizeEmail(text)
@@ -89,6 +103,8 @@ func TestLongestAddresses(t *testing.T) {
 
 func TestValidatePassword(t *testing.T) {
 	require.NoError(t, cl.ValidatePassword("correct horse", "a@b"))
+	require.ErrorIs(t, cl.ValidatePassword("äöüäöüäöüäö", "a@b"), cl.ErrPassword, "its length counts characters")
+	require.ErrorIs(t, cl.ValidatePassword(" long.enough@example.com ", "long.enough@example.com"), cl.ErrPassword)
 	require.NoError(t, cl.ValidatePassword("äöüäöüäöüäöü", "a@b"))
 	require.NoError(t, cl.ValidatePassword(strings.Repeat("a", cl.MaxPasswordBytes), "a@b"))
 	for _, bad := range []string{"", "short", "elevenchars", "long.enough@example.com", "LONG.enough@example.com", string(make([]byte, 257)), "twelve chars\xff"} {

@@ -38,6 +38,14 @@ func TestSignUpRefusesReservedNamesAndTheirLookAlikes(t *testing.T) {
 	}
 }
 
+func TestReservedVendorIDsSaySo(t *testing.T) {
+	for id, want := range map[VendorID]string{"www": "www is reserved", "0perator": ErrVendorID.Error(), "operat0r": "operat0r is reserved"} {
+		if err := id.ValidateSignUp(); err == nil || err.Error() != want {
+			t.Errorf("%q: %v", id, err)
+		}
+	}
+}
+
 func TestCountries(t *testing.T) {
 	if n := len(strings.Fields(countries)); n != 249 {
 		t.Errorf("%d countries, ISO 3166-1 has 249", n)

@@ -13,7 +13,7 @@ func TestVendorSettingsAreChecked(t *testing.T) {
 	for _, good := range []string{"#ff8800", "#FF88aa", "#000000"} {
 		require.NoError(t, cl.ValidateColor(good))
 	}
-	for _, bad := range []string{"", "red", "#fff", "ff8800", "#ff880g", "#ff88000", "#ff 800", "##f8800"} {
+	for _, bad := range []string{"", "red", "#fff", "ff8800", "0ff8800", "#ff880g", "#ff88000", "#ff 800", "##f8800"} {
 		require.ErrorIs(t, cl.ValidateColor(bad), cl.ErrColor, bad)
 	}
 	for _, good := range []string{"https://vector.com/api/billing/invoices", "https://vector.com:8443/?a=b", "https://[2001:db8::1]/"} {

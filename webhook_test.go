@@ -1,6 +1,11 @@
 package cloudlicenses
 
-import "testing"
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
 
 func TestDeliveryIDs(t *testing.T) {
 	id := FormatDeliveryID("wh-0192-ab", 42)
@@ -15,8 +20,13 @@ func TestDeliveryIDs(t *testing.T) {
 }
 
 func TestEventKinds(t *testing.T) {
+	require.ElementsMatch(t, []EventKind{
+		"license.provisioned", "license.amended", "license.suspended", "license.resumed", "license.revoked", "license.expired", "license.renewed",
+		"user.created", "user.removed", "overage.warning", "invoice.issued", "invoice.voided", "customer.linked", "customer.blocked",
+		"alert.raised", "alert.acknowledged", "alert.resolved", "audit.head", "webhook.test",
+	}, EventKinds)
 	for _, kind := range EventKinds {
-		if !kind.Valid() {
+		if !kind.Valid() || kind.OfAlert() != strings.HasPrefix(string(kind), "alert.") {
 			t.Error(kind)
 		}
 	}

@@ -106,6 +106,9 @@ func TestHours(t *testing.T) {
 		require.Equal(t, want, quiet.QuietUntil(millis(t, at)), at)
 	}
 	require.Zero(t, always.QuietUntil(0))
+	closed := AlertRules{BusinessDays: 0b1111111, BusinessFrom: 60, BusinessTo: 60}
+	require.True(t, closed.OffHours(millis(t, "2026-12-24T12:00:00Z")), "hours that end as they begin")
+	require.Equal(t, millis(t, "2026-07-06T05:00:00Z"), quiet.HourOn(time.Date(2026, 7, 6, 0, 0, 0, 0, time.UTC), 7), "summer time")
 	unknown := AlertRules{TimeZone: "Mars/Olympus", QuietFrom: 0, QuietTo: 60}
 	require.Equal(t, millis(t, "2026-12-24T01:00:00Z"), unknown.QuietUntil(millis(t, "2026-12-24T00:00:00Z")), "it counts as UTC")
 
@@ -155,6 +158,7 @@ func TestFilters(t *testing.T) {
 	}
 	require.Equal(t, []cl.VendorID{"v1", "v2", ""}, []cl.VendorID{rules.VendorOf("p1"), rules.VendorOf("p2"), rules.VendorOf("p3")})
 
+	require.False(t, (&Rules{AcceptDomains: []string{""}}).AcceptsDomain(""), "a vendor without a domain")
 	require.Equal(t, cl.LeaseCommit, (&Lease{Count: 2}).Type())
 	require.Equal(t, cl.LeaseOverage, (&Lease{Count: 2, OverageCount: 1}).Type())
 }

@@ -18,6 +18,9 @@ func TestVersionsAsVendorsWriteThem(t *testing.T) {
 		{">=2026.1 SP2", "2026.1-SP2 2026.1.0-SP3 2026.2 2027.1", "2026.1 2026.1-SP1 2025.3-SP4", ""},
 		{">=R2026a", "R2026a R2026b R2027a", "R2025b", "2026.1 9.5.0"},
 		{"8.1.x", "8.1.0 8.1.7.22 8.1.0-SP2", "8.2.0 8.2.0.1", ""},
+		{"8.1", "8.1.7.22 8.1.0-SP2", "8.2.0.1", ""},
+		{">=8.1.0.100", "8.1.1", "", "8.1.0.100.1 8.1.1_beta"},
+		{">=8.2.0-SP1", "8.2.0", "", ""}, // as in the first format, for which SP1 is a pre-release
 		{"~8.1.2", "8.1.2 8.1.2.5 8.1.9", "8.1.1.9 8.2", ""},
 		{">=1.2.3-0", "1.2.3-rc1 1.2.3", "1.2.2", ""},
 		{"8.1 - 8.3", "8.1.0.4 8.2.0 8.3.0", "8.0.9.9 8.4.0", ""},
@@ -68,7 +71,8 @@ func TestSemanticVersionsCompareAsEver(t *testing.T) {
 
 func TestVersionBefore(t *testing.T) {
 	for _, c := range [][2]string{
-		{"1.2.3", "1.2.4"}, {"1.2.3", "1.2.3.1"}, {"1.2.3-rc1", "1.2.3"}, {"1.2.3", "1.2.3-SP1"}, {"9.9", "10"}, {"1.2.3.4", "1.2.3.10"},
+		{"1.2.3", "1.2.4"}, {"1.2.3", "1.2.3.1"}, {"1.2.3-rc1", "1.2.3"}, {"1.2.3", "1.2.3-SP1"}, {"9.9", "10"}, {"R2025b", "R2026a"}, {"R2026a", "R2026b"},
+		{"1.2.20240115103000", "1.2.20240115103001"}, {"1.2.3.4", "1.2.3.10"},
 		{"1.2.2.999999", "1.2.3"}, {"1.2.3-SP999", "1.2.3.1"}, {"1.2.3-SP998", "1.2.3-SP999"}, // none runs into the next
 	} {
 		a, err := ParseVersion(c[0], fsm.LatestFormat)
@@ -86,6 +90,9 @@ func TestVersionBefore(t *testing.T) {
 	require.True(t, named.Before(numbered, fsm.LatestFormat), "they can't be compared")
 	require.True(t, numbered.Before(named, fsm.LatestFormat), "they can't be compared")
 
+	nearly, err := ParseVersion("V9.10", fsm.LatestFormat)
+	require.NoError(t, err)
+	require.True(t, nearly.Before(numbered, fsm.LatestFormat) && numbered.Before(nearly, fsm.LatestFormat), "they can't be compared")
 	_, err = ParseVersion("1.2.3.4", fsm.FirstFormat)
 	require.Error(t, err)
 	later, err := ParseVersion("1.2.3-SP1", fsm.FirstFormat)
