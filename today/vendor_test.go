@@ -9,6 +9,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/billing"
+	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/shardtest"
 	"github.com/cloudlicenses/cloudlicenses/invoicing"
@@ -62,4 +63,65 @@ func TestInvoices(t *testing.T) {
 	}
 	require.Equal(t, []item{{Kind: "invoices_failed", Severity: "warning", Count: 1}}, items(cloudlicenses.RoleBilling))
 	require.Empty(t, items(cloudlicenses.RoleViewer))
+}
+
+func TestWhatNeedsAVendor(t *testing.T) {
+	t.Parallel()
+	s := shardtest.NewScript(t).Join()
+	asked := 0
+	shardtest.Query(s, license.QueryConcerns, func(_ cloudlicenses.TenantID, q *license.ListConcerns) license.Concerns {
+		require.Equal(t, &license.ListConcerns{VendorID: "vector", NowMillis: s.Now.UnixMilli()}, q)
+		asked++
+		return license.Concerns{Licenses: [][]license.Concern{{ // one list for each group
+			{LicenseID: "a", Request: license.RequestOpen, RequestMillis: 9000, Missing: 1},
+			{LicenseID: "b", TenantID: "bmw", Product: "CAD", Request: license.RequestOpen, RequestMillis: 5000, CommitQty: 5, WantedQty: 8, LostPeople: 2, LostDays: 3},
+			{LicenseID: "c", TenantID: "bmw", Missing: 2, LostDays: 2, EndMillis: afterApril(20), Renews: true},
+		}, {
+			{LicenseID: "d", TenantID: "audi", Request: license.RequestDeclined, Missing: 1, LostDays: 5, EndMillis: afterApril(20), Renews: true},
+			{LicenseID: "e", TenantID: "audi", Full: true},
+		}}[asked%2]}
+	})
+	shardtest.DirectoryQuery(s, directory.QueryLicenses, func(q *directory.ListLicenses) (page directory.LicensePage) {
+		require.Equal(t, []any{cloudlicenses.VendorID("vector"), cloudlicenses.LicenseWaitingForTenant}, []any{q.VendorID, q.Status})
+		page.Items, page.Next = shardtest.Page([]directory.License{
+			{ID: "f", TenantID: "opel", ProductID: "ide", CreatedMillis: 7000}, {ID: "g", TenantID: "opel"},
+			{ID: "h", TenantID: "seat", ProductID: "cad", ProductName: "CAD", CreatedMillis: 6000}, {ID: "i", TenantID: "fiat"},
+		}, q.Cursor)
+		return page
+	})
+	shardtest.DirectoryQuery(s, directory.QueryLicense, func(q *directory.GetLicense) directory.LicenseResult {
+		require.EqualValues(t, "vector", q.VendorID)
+		return map[cloudlicenses.LicenseID]directory.LicenseResult{
+			"b": {License: directory.License{CRMAccount: "ACC-1", Company: "BMW AG"}, Asked: true},
+			"d": {Code: cloudlicenses.NotFound}, "i": {License: directory.License{TenantID: "fiat"}, Asked: true},
+		}[q.ID]
+	})
+	shardtest.Query(s, license.QueryInvoices, func(_ cloudlicenses.TenantID, q *license.ListInvoices) (page license.InvoicePage) {
+		january, failed := uint32(billing.NewMonth(2026, time.January)), license.InvoiceDelivery{State: cloudlicenses.DeliveryFailed}
+		require.NotEqual(t, "5", q.Cursor, "older ones are not read")
+		page.Items, page.Next = shardtest.Page([]license.Invoice{
+			{Month: january + 2, Sent: failed}, {Month: january + 2}, {Month: january + 1, Sent: failed, Void: true}, {Month: january, Sent: failed},
+			{Month: january - 1, Sent: failed}, {Month: january - 2, Sent: failed},
+		}, q.Cursor)
+		return page
+	})
+	shardtest.DirectoryQuery(s, directory.QueryVendor, nil)
+	shardtest.Query(s, license.QueryInvoiceTerms, nil)
+	var all cloudlicenses.Today
+	s.EachFailure(func() (err error) {
+		all, _, err = OfVendor(t.Context(), s.Shard, "vector", cloudlicenses.RoleAdmin.May, shard.ReadOptions{})
+		return err
+	})
+	require.Equal(t, []item{
+		{Kind: "seats_requested", Severity: "warning", LicenseID: "b", Product: "CAD", CRMAccount: "ACC-1", Customer: "BMW AG", Since: time.Unix(5, 0).UTC(), Seats: 5, Wanted: 8, People: 2, Days: 3},
+		{Kind: "seats_requested", Severity: "warning", LicenseID: "a", Since: time.Unix(9, 0).UTC()},
+		{Kind: "invoices_failed", Severity: "warning", Count: 2},
+		{Kind: "demand_lost", Severity: "warning", LicenseID: "d", Customer: "audi", Seats: 1, Days: 5},
+		{Kind: "demand_lost", Severity: "warning", LicenseID: "c", Customer: "bmw", Seats: 2, Days: 2},
+		{Kind: "not_accepted", Severity: "info", LicenseID: "i", CRMAccount: "fiat", Customer: "fiat", Count: 1},
+		{Kind: "not_signed_up", Severity: "info", LicenseID: "h", Product: "CAD", Customer: "seat", Count: 1, Since: time.Unix(6, 0).UTC()},
+		{Kind: "not_signed_up", Severity: "info", LicenseID: "f", Product: "ide", Customer: "opel", Count: 2, Since: time.Unix(7, 0).UTC()},
+		{Kind: "contract_renews", Severity: "info", LicenseID: "c", Customer: "bmw", Count: 1, Days: 10, Date: "2026-04-20"},
+		{Kind: "contract_renews", Severity: "info", LicenseID: "d", Customer: "audi", Count: 1, Days: 10, Date: "2026-04-20"},
+	}, all.Items)
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"crypto/sha256"
+	"encoding/json"
 	"io"
 	"log/slog"
 	"mime"
@@ -17,6 +18,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
+	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/mailbox"
 	"github.com/cloudlicenses/cloudlicenses/internal/shardtest"
@@ -141,4 +143,40 @@ func TestWeeklyMail(t *testing.T) {
 
 	pass(monday.Add(7 * day))
 	require.Len(t, deliver(t, c, groups), 3, "a week later")
+}
+
+// TestWhatIsMailed: 20 items at most, none that is over soon, and whatever becomes of other accounts' mails.
+func TestWhatIsMailed(t *testing.T) {
+	t.Parallel()
+	s := shardtest.NewScript(t).Join()
+	accounts := []cloudlicenses.TenantID{"gone", "full", "busy"}
+	s.Tenants["gone"] = directory.Tenant{}
+	shardtest.Query(s, license.QueryDueWeeks, func(_ cloudlicenses.TenantID, q *license.ListDueWeeks) license.DueWeeks {
+		return license.DueWeeks{Items: []license.DueWeek{{TenantID: accounts[q.From], Monday: 3, DueMillis: q.NowMillis}}, Next: (q.From + 1) % 3}
+	})
+	shardtest.Query(s, license.QueryConcerns, func(account cloudlicenses.TenantID, _ *license.ListConcerns) license.Concerns {
+		found := license.Concerns{Licenses: []license.Concern{{Full: true}}}
+		if account == "busy" {
+			found.Alerts, found.Licenses = 1, append(found.Licenses, slices.Repeat([]license.Concern{{Denied: 1}}, 22)...)
+		}
+		return found
+	})
+	shardtest.DirectoryQuery(s, directory.QueryLinks, nil)
+	shardtest.Query(s, license.QueryLimited, nil)
+	shardtest.Query(s, license.QueryBudgets, nil)
+	shardtest.Command(s, license.OpMailWeek, nil)
+	busy, err := json.Marshal(cloudlicenses.Today{Items: slices.Repeat([]item{{Kind: "overage_denied", Severity: "warning", Count: 1}}, 20), Omitted: 3})
+	require.NoError(t, err)
+	mails := []any{
+		shardtest.To("full", &license.MailWeek{Monday: 3, DueMillis: 5000}), shardtest.To("busy", &license.MailWeek{Monday: 3, DueMillis: 5000, Today: busy}),
+	}
+	require.ErrorIs(t, mailDue(t.Context(), s.Shard, time.Unix(5, 0)), shard.ErrTenantNotFound)
+	require.Equal(t, slices.Repeat(mails, 2), s.Commands(), "both groups list them")
+
+	accounts[0] = "full"
+	s.EachFailure(func() error { return mailGroup(t.Context(), s.Shard, 1, s.Now) })
+	require.NoError(t, mailGroup(t.Context(), s.Shard, 3, s.Now))
+	require.Empty(t, s.Commands(), "another node leads that group")
+	s.Uses = 1
+	require.NoError(t, mailDue(t.Context(), s.Shard, s.Now), "not before the upgrade")
 }
