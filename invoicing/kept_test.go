@@ -1,6 +1,8 @@
 package invoicing
 
 import (
+	"cmp"
+	"context"
 	"fmt"
 	"math"
 	"testing"
@@ -8,7 +10,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/billing"
+	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/shardtest"
+	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
 // TestKeptBatches checks that kept data is split into commands in order, however much
@@ -53,4 +59,54 @@ func TestKeptDays(t *testing.T) {
 	}
 	back.Uses, back.Minor = -2, -10
 	require.Equal(t, []license.DaySum{day(1, 5, 3, 15), day(1, 7, 1, 7), back, day(2, 5, 1, 5), day(2, 5, 1, math.MaxInt64)}, days)
+}
+
+// TestVendorsKeepARemovedTenantsOverage checks what goes to each vendor, and that its reports then have it.
+func TestVendorsKeepARemovedTenantsOverage(t *testing.T) {
+	m := newMarket(t)
+	m.charges[2].Sum.Adjustment = true
+	shardtest.Command(m.Script, license.OpKeepOverage, nil)
+	month := func(id cloudlicenses.LicenseID, of billing.Month, days ...license.OverageDay) license.Kept {
+		k := license.Kept{TenantID: "mercedes", LicenseID: id, Month: uint32(of)}
+		for _, d := range days {
+			k.Days = append(k.Days, d.Sum)
+		}
+		return k
+	}
+	whole := license.Kept{TenantID: "mercedes"}
+	kept := []license.Kept{month("lic-1", february, m.charges[0]), month("lic-1", march, m.charges[1:3]...), month("lic-1", april, m.charges[3]), whole}
+	require.ElementsMatch(t, []any{
+		shardtest.To("@vector", &license.KeepOverage{Items: kept}), shardtest.To("@rival", &license.KeepOverage{Items: []license.Kept{month("lic-4", march, m.charges[5]), whole}}),
+	}, m.EachFailure(func() error {
+		return KeepOverage(t.Context(), m.Shard, &directory.LifeResult{Tenant: directory.Tenant{ID: "mercedes"}})
+	}))
+	require.Empty(t, m.Lagging())
+
+	read := func(ctx context.Context, s *shard.Shard) (VendorCharges, shard.Freshness, error) {
+		return ReadVendorCharges(ctx, s, "vector", "", billing.Range{Start: february.Last(), End: march.Last()}, anyReplica)
+	}
+	before := report(m, read)
+	require.Len(t, before.Charges, 5)
+	m.Tenants["mercedes"], m.kept = directory.Tenant{}, kept
+	require.Equal(t, before.Charges, report(m, read).Charges)
+	m.kept = kept[:3]
+	_, _, err := read(t.Context(), m.Shard)
+	require.ErrorIs(t, err, errNotKept)
+}
+
+func TestChargeThatIsNotInvoiced(t *testing.T) {
+	m := newMarket(t)
+	credit := license.OverageDay{LicenseID: "lic-4", Sum: license.DaySum{Day: uint32(april.First() + 9 - unixDay(0)), Minor: -1, Adjustment: true}}
+	m.charges = []license.OverageDay{usedOn("lic-1", march.Last(), 1), usedOn("lic-1", april.First(), 0), credit}
+	for through, want := range map[billing.Month]int64{february: 10_00, march: -1, april: 0} {
+		m.through = through
+		var sum *billing.OverageSum
+		m.EachFailure(func() (err error) {
+			sum, err = Uninvoiced(t.Context(), m.Shard, &directory.Tenant{ID: "mercedes"})
+			return err
+		})
+		require.Equal(t, want != 0, sum != nil, through)
+		require.Equal(t, want, cmp.Or(sum, &billing.OverageSum{}).Minor, through)
+	}
+	require.Empty(t, m.Lagging())
 }

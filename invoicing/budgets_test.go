@@ -1,0 +1,92 @@
+package invoicing
+
+import (
+	"context"
+	"maps"
+	"math"
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/billing"
+	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/shardtest"
+	"github.com/cloudlicenses/cloudlicenses/shard"
+)
+
+// scriptCauses lets April's overage be that of anna with two keys, and of a group.
+func (m *market) scriptCauses(first int64) {
+	shardtest.Query(m.Script, license.QueryCausedSums, func(_ cloudlicenses.TenantID, q *license.SumCaused) license.CausedSums {
+		require.EqualValues(m.t, april, q.Month)
+		return []license.CausedSums{
+			{Items: []license.CausedSum{{Cause: 1, KeyID: "key-1", Currency: "EUR", Minor: first}, {Cause: 2, KeyID: "key-2", Currency: "EUR", Minor: 7_00}}, Next: 1},
+			{Items: []license.CausedSum{{Cause: 1, KeyID: "key-1", Currency: "EUR", Minor: 30_00}, {Cause: 1, KeyID: "key-2", Currency: "EUR"}}},
+		}[q.After]
+	})
+	shardtest.Query(m.Script, license.QueryCauses, func(_ cloudlicenses.TenantID, q *license.GetCauses) (found license.Causes) {
+		for _, n := range q.Causes {
+			found.Causes = append(found.Causes, []license.Cause{1: {User: "anna", Project: "apollo"}, 2: {Shared: true}}[n])
+		}
+		for _, id := range q.Keys {
+			found.Keys = append(found.Keys, map[cloudlicenses.KeyID]license.KeyName{"key-1": {AppName: "CI", Metadata: []byte(`{"department":"R&D"}`)}}[id])
+		}
+		return found
+	})
+}
+
+func TestOverageNamesItsCauses(t *testing.T) {
+	m := newMarket(t)
+	m.scriptCauses(50_00)
+	require.ElementsMatch(t, []billing.Caused{
+		{Person: "anna", Project: "apollo", Key: "key-1", KeyName: "CI", Department: "R&D", Currency: "EUR", Minor: 80_00},
+		{Person: "anna", Project: "apollo", Key: "key-2", Currency: "EUR"}, {Shared: true, Key: "key-2", Currency: "EUR", Minor: 7_00},
+	}, report(m, func(ctx context.Context, s *shard.Shard) ([]billing.Caused, shard.Freshness, error) {
+		return ReadCaused(ctx, s, "mercedes", april, anyReplica)
+	}))
+	m.scriptCauses(math.MaxInt64)
+	_, _, err := ReadCaused(t.Context(), m.Shard, "mercedes", april, anyReplica)
+	require.ErrorIs(t, err, billing.ErrOverflow)
+
+	for metadata, want := range map[string]string{`{"department":4711}`: "4711", `{"department":["a"]}`: "", `{"team":"a"}`: "", `[]`: ""} {
+		require.Equal(t, want, departmentOf([]byte(metadata)), metadata)
+	}
+}
+
+// TestBudgetsAreMailedOncePerMark checks which budgets the watch reports, and whom it looks at again.
+func TestBudgetsAreMailedOncePerMark(t *testing.T) {
+	m := newMarket(t)
+	m.scriptCauses(50_00)
+	budget := func(number uint64, axis cloudlicenses.CostAxis, name string, minor, mailed int64) license.NamedBudget {
+		return license.NamedBudget{Budget: license.Budget{Number: number, Axis: axis, Name: name, Currency: "EUR", Minor: minor, MailedMonth: uint32(april), MailedPercent: mailed}}
+	}
+	budgets := []license.NamedBudget{
+		budget(1, cloudlicenses.CostByPerson, "Anna", 100_00, 0), budget(2, cloudlicenses.CostByPerson, "ben", 1, 0),
+		budget(3, cloudlicenses.CostByProject, "apollo", 100_00, 80), budget(4, cloudlicenses.CostByDepartment, "r&d", 80_00, 80),
+	}
+	shardtest.Query(m.Script, license.QueryBudgets, func(tenant cloudlicenses.TenantID, _ *license.ListBudgets) license.Budgets {
+		return map[cloudlicenses.TenantID]license.Budgets{"mercedes": {Items: budgets}, "bmw": {Items: budgets[1:3]}, "refuses": {Code: cloudlicenses.NotFound}}[tenant]
+	})
+	shardtest.Command(m.Script, license.OpBudgetsSpent, nil)
+	require.Equal(t, []BudgetUse{{budgets[1], 0}, {budgets[2], 80_00}}, report(m, func(ctx context.Context, s *shard.Shard) ([]BudgetUse, shard.Freshness, error) {
+		return ReadBudgets(ctx, s, "bmw", april, anyReplica)
+	}))
+	mailed := []any{shardtest.To("mercedes", &license.BudgetsSpent{Month: uint32(april), Items: []license.BudgetSpent{{Number: 1, Minor: 80_00}, {Number: 4, Minor: 80_00}}})}
+	require.Equal(t, mailed, m.EachFailure(func() error { return checkBudgets(t.Context(), m.Shard, "mercedes", uint32(april)) }))
+
+	tenants := []license.BudgetedTenant{{TenantID: "fails"}, {TenantID: "mercedes", Revision: 1}, {TenantID: "bmw"}, {TenantID: "refuses"}}
+	m.Tenants["fails"] = directory.Tenant{}
+	shardtest.Query(m.Script, license.QueryBudgeted, func(cloudlicenses.TenantID, *license.ListBudgets) license.Budgeted {
+		return license.Budgeted{Month: uint32(april), Items: tenants}
+	})
+	var seen map[license.BudgetedTenant]bool
+	for _, want := range [][]any{mailed, nil} {
+		done := map[license.BudgetedTenant]bool{}
+		watchGroup(t.Context(), m.Shard, 1, seen, done)
+		require.Equal(t, want, m.Commands())
+		require.ElementsMatch(t, tenants[1:], slices.Collect(maps.Keys(done)))
+		seen = done
+	}
+}
