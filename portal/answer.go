@@ -131,8 +131,8 @@ func (r *Request) answer(f *file, headers ...Header) *Answer {
 		return a
 	}
 	a.Headers = append(a.Headers, Header{"Content-Type", f.contentType})
-	if f.packed != nil && acceptsGzip(r.AcceptEncoding) {
-		a.Body, a.Headers = f.packed, append(a.Headers, Header{"Content-Encoding", "gzip"})
+	if f.packed != nil && acceptsGzip(r.AcceptEncoding) && len(f.packed()) < len(f.plain) {
+		a.Body, a.Headers = f.packed(), append(a.Headers, Header{"Content-Encoding", "gzip"})
 	}
 	return a
 }

@@ -32,7 +32,7 @@ type file struct {
 	cacheControl string
 	etag         string
 	plain        []byte
-	packed       []byte // by gzip; nil: that would save nothing
+	packed       func() []byte // by gzip, at first use so as not to hold up the start; nil: never
 }
 
 // Embedded returns the application that this binary was built with.
@@ -90,12 +90,10 @@ func newFile(name string, content []byte) *file {
 		cacheControl: "no-cache",
 		etag:         etagOf(content),
 		plain:        content,
+		packed:       sync.OnceValue(func() []byte { return pack(content) }),
 	}
 	if strings.HasPrefix("/"+name, assets) {
 		f.cacheControl = "public, max-age=31536000, immutable"
-	}
-	if packed := pack(content); len(packed) < len(content) {
-		f.packed = packed
 	}
 	return f
 }
