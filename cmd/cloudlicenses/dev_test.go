@@ -475,7 +475,7 @@ func TestRunKeepsTheLicenseOfWhatRuns(t *testing.T) {
 
 	// A signal that doesn't ask it to end means the program alone.
 	reloaded := exec.CommandContext(t.Context(), binary, "run", "--product", file.Demo.ProductID, "--user", "reloaded", "--", "sh", "-c",
-		"trap 'exit 0' HUP; touch "+filepath.Join(dir, "trapped")+"; ("+until("launched")+") & while :; do sleep 0.02; done")
+		"trap 'exit 0' HUP; ("+until("launched")+") & touch "+filepath.Join(dir, "trapped")+"; while :; do sleep 0.02; done")
 	require.NoError(t, reloaded.Start())
 	require.Eventually(t, func() bool { _, err := os.Stat(filepath.Join(dir, "trapped")); return err == nil }, time.Minute, 10*time.Millisecond)
 	require.NoError(t, reloaded.Process.Signal(syscall.SIGHUP))
