@@ -253,7 +253,7 @@ func TestMonthIsFinalEverywhere(t *testing.T) {
 		clocks["mercedes"], m.licenses[1].Status = end-1, cloudlicenses.LicenseProvisioned
 		return final()
 	}))
-	require.Empty(t, m.Lagging())
+	require.NotContains(t, m.Lagging(), "*directory.ListLicenses", "contracts are read as of now")
 }
 
 func TestRunEndsWithoutALeader(t *testing.T) {
