@@ -16,6 +16,8 @@ import (
 // an instant has to be met that only a test can hold still.
 var drills = []struct{ plant, folder, tests string }{
 	{plant.AnswerAhead, "./cluster", "^TestPlantedBugsAreCaught$/^answer-ahead$"},
+	{plant.LateReplies, "./cluster", "^TestPlantedBugsAreCaught$/^late-replies$"},
+	{plant.WrongNode, "./cluster", "^TestPlantedBugsAreCaught$/^wrong-node$"},
 	{plant.TermBack, "./cluster", "^TestPlantedBugsAreCaught$/^term-back$"},
 	{plant.HalfVote, "./cluster", "^TestPlantedBugsAreCaught$/^half-vote$"},
 	{plant.SkippedEntries, "./cluster", "^TestPlantedBugsAreCaught$/^skipped-entries$"},
@@ -38,7 +40,7 @@ func drill(ctx context.Context, only string) (failed []string) {
 			continue
 		}
 		began := time.Now()
-		cmd := exec.CommandContext(ctx, "go", "test", "-tags", "plant", "-count=1", "-v", "-run", d.tests, d.folder)
+		cmd := exec.CommandContext(ctx, "go", "test", "-tags", "plant", "-count=1", "-vet=off", "-v", "-run", d.tests, d.folder)
 		cmd.Dir = source
 		cmd.Env = append(os.Environ(), "CLOUDLICENSES_PLANT="+d.plant)
 		out, err := cmd.CombinedOutput()
