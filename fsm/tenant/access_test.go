@@ -14,12 +14,15 @@ import (
 // its format.
 func TestHostnamesByFormat(t *testing.T) {
 	k := &key{}
-	k.Restrictions.Hostnames = []string{"ws-1.falke.example", "müller-pc"}
+	k.Restrictions.Hostnames = []string{"ws-1.falke.example", "müller-pc", "az`{"}
 	for name, want := range map[string][2]cl.Code{
 		"WS-1.falke.example":  {cl.OK, cl.OK},
 		"ws-1.falke.example.": {cl.HostnameNotAllowed, cl.OK},
 		"MÜLLER-PC":           {cl.HostnameNotAllowed, cl.OK},
 		"müller-PC":           {cl.OK, cl.OK},
+		"AZ`{":                {cl.OK, cl.OK},
+		"az@{":                {cl.HostnameNotAllowed, cl.HostnameNotAllowed},
+		"az`[":                {cl.HostnameNotAllowed, cl.HostnameNotAllowed},
 		"ws-1":                {cl.HostnameNotAllowed, cl.HostnameNotAllowed},
 	} {
 		for i, f := range []fsm.Format{fsm.FirstFormat, fsm.LatestFormat} {

@@ -239,3 +239,45 @@ func TestAdjustmentsTakeBackWhatThereIs(t *testing.T) {
 		}
 	})
 }
+
+// TestAdjustmentIsExplained checks what the vendor is told, and what the tenant finds in its log.
+func TestAdjustmentIsExplained(t *testing.T) {
+	o := newOffice(t, "acme")
+	o.provide(floating("cad", 40, 0))
+	o.seat("cad", "alice", 40)
+	o.catchUp()
+	adjust := func(sequence uint64, uses int64) license.AdjustResult {
+		return outcome(o, license.OpAdjust, &license.Adjust{
+			ID: serial(o.index), VendorID: "vector", LicenseID: "lic-cad", Month: november, Sequence: sequence, Uses: uses, Reason: "by mistake",
+		})
+	}
+	require.Equal(t, license.AdjustResult{Code: cl.NotFound, Detail: cl.WhyOverageMissing.Text()}, adjust(2, 1))
+	require.Equal(t, license.AdjustResult{Code: cl.InvalidField, Detail: cl.WhyMoreThanLeft.In("uses"), Left: 40}, adjust(1, 41))
+	o.reopen()
+	require.EqualValues(t, 38, adjust(1, 2).Left)
+	o.reopen()
+	o.requireLogged(license.Audit{
+		Action: "overage.adjust", Result: succeeded, LicenseID: "lic-cad", ProductID: "cad", LeaseID: 1, KeyID: "k1", User: "by mistake", Count: 2, OverageCount: -2, Actor: "vector",
+	})
+	for range cl.MaxAdjustments - 1 {
+		adjust(1, 2)
+	}
+	require.Equal(t, license.AdjustResult{Code: cl.InvalidField, Detail: cl.WhyAdjustedTooOften.In("uses"), Left: 8}, adjust(1, 1))
+}
+
+// TestIncludedUseComesBack: an included use that is taken back is included again, and a paid one is not.
+func TestIncludedUseComesBack(t *testing.T) {
+	o, l := newOffice(t, "acme"), floating("cad", 10, 0)
+	l.Seats.Metering.IncludedUses = 2
+	o.provide(l)
+	o.seat("cad", "alice", 3)
+	for sequence := range uint64(2) {
+		passed(o, license.OpAdjust, &license.Adjust{ID: serial(sequence), VendorID: "vector", LicenseID: l.ID, Month: november, Sequence: sequence + 1, Uses: 1})
+	}
+	o.seat("cad", "bob", 3)
+	var got [][2]int64
+	for _, c := range o.charges() {
+		got = append(got, [2]int64{c.Uses, c.PriceMinor})
+	}
+	require.Equal(t, [][2]int64{{2, 0}, {1, 500_00}, {-1, 0}, {-1, 500_00}, {1, 0}, {2, 500_00}}, got)
+}

@@ -1,6 +1,7 @@
 package tenant_test
 
 import (
+	"encoding/json"
 	"strconv"
 	"testing"
 	"time"
@@ -80,4 +81,104 @@ func TestBudgetMarks(t *testing.T) {
 	sent := belongings(t, r, "acme")
 	move.settle(to)
 	require.Equal(t, sent, belongings(t, to, "acme"))
+}
+
+func (o *office) budget(axis cl.CostAxis, name string, currency cl.Currency, minor int64) license.BudgetResult {
+	o.t.Helper()
+	return outcome(o, license.OpBudget, &license.PutBudget{By: operator, Budget: license.Budget{Axis: axis, Name: name, Currency: currency, Minor: minor}})
+}
+
+// TestBudgetIsOfAnAxisANameAndACurrency sets, changes and deletes budgets.
+func TestBudgetIsOfAnAxisANameAndACurrency(t *testing.T) {
+	o := newOffice(t, "acme")
+	viewer := o.hire("vera", cl.RoleViewer)
+	o.catchUp()
+	require.Equal(t, []license.BudgetResult{{Number: 1}, {Number: 1}, {Number: 2}, {Code: cl.InvalidField, Detail: cl.WhyKeyMissing.In("id")}}, []license.BudgetResult{
+		o.budget(cl.CostByPerson, "Alice", "EUR", 100), o.budget(cl.CostByPerson, "alice", "EUR", 100), o.budget(cl.CostByKey, "k1", "EUR", 200), o.budget(cl.CostByKey, "k2", "EUR", 200),
+	})
+	o.requireLogged(
+		license.Audit{Action: "budget.set", Result: succeeded, User: "Alice", Actor: "platform", Address: "10.0.0.9"},
+		license.Audit{Action: "budget.set", Result: succeeded, KeyID: "k1", Actor: "platform", Address: "10.0.0.9"})
+	o.budget(cl.CostByProject, "k1", "EUR", 300)
+	o.budget(cl.CostByPerson, "alice", "USD", 400)
+	o.budget(cl.CostByPerson, "bob", "EUR", 500)
+	passed(o, license.OpBudgetsSpent, &license.BudgetsSpent{Month: november, Items: []license.BudgetSpent{{Number: 1, Minor: 100}}})
+	require.Equal(t, license.BudgetResult{Number: 1}, o.budget(cl.CostByPerson, "ALICE", "EUR", 150))
+	o.catchUp()
+
+	require.Equal(t, cl.ForbiddenRole, outcome(o, license.OpDeleteBudget, &license.DeleteBudget{By: viewer, Number: 1}).Code)
+	for range 2 {
+		passed(o, license.OpDeleteBudget, &license.DeleteBudget{By: operator, Number: 5})
+	}
+	o.requireLogged(license.Audit{Action: "budget.delete", Result: succeeded, User: "bob", Actor: "platform", Address: "10.0.0.9"})
+	o.reopen()
+	require.Equal(t, []license.NamedBudget{
+		{Budget: license.Budget{Number: 1, Axis: cl.CostByPerson, Name: "Alice", Currency: "EUR", Minor: 150}, Label: "Alice"},
+		{Budget: license.Budget{Number: 2, Axis: cl.CostByKey, Name: "k1", Currency: "EUR", Minor: 200}, Label: "App k1"},
+		{Budget: license.Budget{Number: 3, Axis: cl.CostByProject, Name: "k1", Currency: "EUR", Minor: 300}, Label: "k1"},
+		{Budget: license.Budget{Number: 4, Axis: cl.CostByPerson, Name: "alice", Currency: "USD", Minor: 400}, Label: "alice"},
+	}, answerTo(o, "acme", license.QueryBudgets, &license.ListBudgets{}).Items)
+}
+
+func TestBudgetsAreBounded(t *testing.T) {
+	o := newOffice(t, "acme")
+	o.hire("bill", cl.RoleBilling)
+	spent := &license.BudgetsSpent{Month: november}
+	var commands [][]byte
+	for i := range cl.MaxBudgets {
+		commands = append(commands, encode(license.OpBudget.Op, "acme", 1, &license.PutBudget{By: platform, Budget: license.Budget{
+			Axis: cl.CostAxes[i%2*2], Name: strconv.Itoa(i), Currency: "EUR", Minor: 1,
+		}}))
+		spent.Items = append(spent.Items, license.BudgetSpent{Number: uint64(i + 1), Minor: 1})
+	}
+	o.apply(commands...)
+	require.Equal(t, license.BudgetResult{Code: cl.InvalidField, Detail: cl.WhyTooMany.In("budgets", 2000)}, o.budget(cl.CostByPerson, "more", "EUR", 1))
+	require.Equal(t, license.BudgetResult{Number: 1}, o.budget(cl.CostByPerson, "0", "EUR", 2), "one that is there can change")
+
+	passed(o, license.OpBudgetsSpent, spent)
+	var mail struct {
+		Budgets []any
+		Count   int
+	}
+	require.NoError(t, json.Unmarshal(o.sent()[0].Payload, &mail))
+	require.Equal(t, []int{20, cl.MaxBudgets - 1}, []int{len(mail.Budgets), mail.Count})
+}
+
+// TestBudgetMail checks who is told of a mark, and which tenants the leader goes on adding up for.
+func TestBudgetMail(t *testing.T) {
+	o := newOffice(t, "acme")
+	o.provide(floating("cad", 10, 0))
+	o.hire("ann", cl.RoleAdmin)
+	o.hire("bill", cl.RoleBilling)
+	o.neighbor("without")
+	moving := o.neighbor("moving")
+	moving.budget(cl.CostByPerson, "alice", "EUR", 1)
+	moving.fence()
+	watched := func(revisions ...uint64) {
+		t.Helper()
+		want := license.Budgeted{Month: november}
+		for _, r := range revisions {
+			want.Items = append(want.Items, license.BudgetedTenant{TenantID: "acme", Revision: r})
+		}
+		require.Equal(t, want, answerTo(o, "", license.QueryBudgeted, &license.ListBudgets{}))
+	}
+	spend := func(month uint32, minor int64) {
+		passed(o, license.OpBudgetsSpent, &license.BudgetsSpent{Month: month, Items: []license.BudgetSpent{{Number: 1, Minor: minor}}})
+	}
+	o.budget(cl.CostByKey, "k1", "EUR", 1000_00)
+	watched(1)
+	o.seat("cad", "alice", 1)
+	watched(2)
+	o.catchUp()
+	spend(november-1, 1000_00)
+	spend(november, 799_99)
+	o.requireSent()
+	spend(november, 800_00)
+	spend(november, 999_99)
+	o.requireSent("mail.budget", `{"tenant_id":"acme", "tenant_url":"https://acme.example", "user_id":"user-bill", "email":"bill@acme.example", "name":"bill",
+		"count":1, "budgets":[{"by":"key", "name":"App k1", "percent":80, "spent":800, "amount":1000, "currency":"EUR"}]}`)
+	watched(2)
+	spend(november, 1000_00)
+	require.Len(t, o.sent(), 1)
+	watched()
 }

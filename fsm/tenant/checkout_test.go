@@ -1,6 +1,7 @@
 package tenant_test
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -131,4 +132,64 @@ func TestClosedMachine(t *testing.T) {
 			require.ErrorIs(t, err, fsm.ErrClosed, s.name)
 		}
 	}
+}
+
+// TestCheckoutsAtTheLimits also checks that the largest lease is loaded again.
+func TestCheckoutsAtTheLimits(t *testing.T) {
+	o, l := newOffice(t, "acme"), floating("cad", cl.MaxSeats, cl.MaxSeats)
+	l.Seats.BorrowDays, l.Constraint = 1, ">=8.0.0"
+	o.provide(l)
+	fallbacks := slices.Repeat([]string{"cad"}, cl.MaxFallbacks+1)
+	for i, c := range []struct {
+		change func(*license.Checkout)
+		why    string
+	}{
+		{func(c *license.Checkout) { c.Count = cl.MaxSeatsPerCheckout }, ""},
+		{func(c *license.Checkout) { c.TTLMillis = 1 }, ""},
+		{func(c *license.Checkout) { c.TTLMillis = oneDay }, ""},
+		{func(c *license.Checkout) { c.AppVersion = "V8.1.0" }, cl.WhyNotAVersion.In("version")},
+		{func(c *license.Checkout) { c.Options = &license.CheckoutOptions{Fallbacks: fallbacks[1:]} }, ""},
+		{func(c *license.Checkout) { c.Options = &license.CheckoutOptions{Fallbacks: fallbacks} }, cl.WhyTooMany.In("fallbacks", 16)},
+		{func(c *license.Checkout) { c.Options = &license.CheckoutOptions{BorrowMillis: 1, Waits: true} }, cl.WhyContradictory.In("wait_seconds")},
+	} {
+		checkout := o.wanted("cad", "alice", 1)
+		c.change(checkout)
+		got := outcome(o, license.OpCheckout, checkout)
+		require.Equal(t, c.why, got.Detail, i)
+		require.Equal(t, c.why == "", got.Code == cl.OK, i)
+	}
+	o.reopen()
+}
+
+// TestRefusalIsOfTheLatestLicense: of those that are not in force, the one that begins last says why.
+func TestRefusalIsOfTheLatestLicense(t *testing.T) {
+	o := newOffice(t, "acme")
+	for _, c := range []struct {
+		id, counted cl.LicenseID
+		status      cl.LicenseStatus
+		start, end  int64
+		why         string
+	}{
+		{"a", "a", cl.LicenseProvisioned, o.now - oneDay, o.now, cl.WhyLicenseEnded.Text("2026-11-20")},
+		{"b", "b", cl.LicenseRevoked, o.now - oneDay, o.now, cl.WhyLicenseRevoked.Text()},
+		{"c", "c", cl.LicenseSuspended, o.now, 0, cl.WhyLicenseSuspended.Text()},
+		{"d", "d", cl.LicenseProvisioned, o.now + oneDay, 0, cl.WhyLicenseBegins.Text("2026-11-21")},
+		{"e", "d", cl.LicenseSuspended, o.now, 0, cl.WhyLicenseBegins.Text("2026-11-21")},
+	} {
+		l := floating("cad", 1, 1)
+		l.ID, l.Status, l.StartMillis, l.EndMillis = c.id, c.status, c.start, c.end
+		o.provide(l)
+		o.catchUp()
+		require.Equal(t, license.LeaseResult{Code: cl.LicenseNotActive, Detail: c.why}, outcome(o, license.OpCheckout, o.wanted("cad", "alice", 1)), c.id)
+		require.Equal(t, c.counted, o.logged()[0].LicenseID)
+	}
+}
+
+// TestSuccessorServesWhileBothAreInForce: two licenses of one vendor are no choice between vendors.
+func TestSuccessorServesWhileBothAreInForce(t *testing.T) {
+	o, old, next := newOffice(t, "acme"), floating("cad", 1, 1), floating("cad", 1, 1)
+	old.EndMillis, old.AutoRenew = o.now, true
+	next.ID, next.StartMillis = "lic-next", o.now
+	o.provide(old, next)
+	require.Equal(t, next.ID, o.seat("cad", "alice", 1).LicenseID)
 }

@@ -77,3 +77,19 @@ func TestVersionsByFormat(t *testing.T) {
 		require.Equal(t, c.want, got.Code, "format %d: %s", c.format, got.Detail)
 	}
 }
+
+// TestFloorSaysWhatIsWrong also checks that it is of one product, and that of two changes at the same
+// time the second counts.
+func TestFloorSaysWhatIsWrong(t *testing.T) {
+	o := newOffice(t, "acme")
+	for _, lowest := range []string{"1.0.0", "2.0.0"} {
+		passed(o, license.OpSetMinClientVersion, &license.MinClientVersion{VendorID: "vector", ProductID: "cad", MinLibVersion: lowest, AtMillis: 5})
+	}
+	o.provide(floating("cad", 5, 5), floating("cam", 5, 5))
+	for library, why := range map[string]string{"": cl.WhyClientUnknown.Text("2.0.0"), "1.9.0": cl.WhyClientTooOld.Text("2.0.0")} {
+		c := o.wanted("cad", "alice", 1)
+		c.Caller.LibVersion = library
+		require.Equal(t, license.LeaseResult{Code: cl.VersionNotAllowed, Detail: why}, outcome(o, license.OpCheckout, c))
+	}
+	o.seat("cam", "alice", 1)
+}

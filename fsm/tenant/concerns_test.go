@@ -2,6 +2,7 @@ package tenant_test
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -83,4 +84,153 @@ func TestLastDay(t *testing.T) {
 		last = append(last, [3]int64{p.PeakInUse, p.OveragePeak, p.TurnedAway})
 	}
 	require.Equal(t, [][3]int64{{}, {22, 15, 1}, {}, {1, 0, 0}, {1, 0, 0}}, last)
+}
+
+// endingLicenses provisions a license for each way to end. Its product says which.
+func endingLicenses(o *office) {
+	ends := func(product string, in int64) license.License {
+		l := floating(product, 1, 1)
+		l.EndMillis = o.now + in
+		return l
+	}
+	follows := func(product string, vendor cl.VendorID, status cl.LicenseStatus) license.License {
+		l := floating(product, 1, 1)
+		l.ID, l.VendorID, l.Status, l.StartMillis = l.ID+"-next", vendor, status, o.now+10*oneDay
+		return l
+	}
+	renews, suspended := ends("renews", 2*oneDay), ends("suspended", 3*oneDay)
+	renews.AutoRenew, suspended.Status = true, cl.LicenseSuspended
+	o.provide(
+		floating("endless", 1, 1), ends("over", 0), ends("last", 1), ends("week", 7*oneDay), ends("longer", 7*oneDay+1),
+		ends("month", 30*oneDay), ends("later", 30*oneDay+1), renews, suspended,
+		ends("followed", 10*oneDay), follows("followed", "vector", cl.LicenseProvisioned),
+		ends("rival", 10*oneDay), follows("rival", "other", cl.LicenseProvisioned),
+		ends("canceled", 10*oneDay), follows("canceled", "vector", cl.LicenseRevoked))
+}
+
+func TestContractsThatEndAreConcerns(t *testing.T) {
+	o := newOffice(t, "acme")
+	endingLicenses(o)
+	moving := o.neighbor("moving")
+	endingLicenses(moving)
+	moving.fence()
+	ends := func(product string, in int64) license.Concern {
+		return license.Concern{
+			TenantID: "acme", LicenseID: cl.LicenseID("lic-" + product), VendorID: "vector", Product: strings.ToUpper(product), Total: 1, EndMillis: o.now + in, Renews: product == "renews",
+		}
+	}
+	want := []license.Concern{
+		ends("last", 1), ends("week", 7*oneDay), ends("longer", 7*oneDay+1), ends("month", 30*oneDay), ends("renews", 2*oneDay), ends("rival", 10*oneDay), ends("canceled", 10*oneDay),
+	}
+	require.Equal(t, want, o.concerns("acme", "", o.now))
+	require.Equal(t, want, o.concerns("", "vector", o.now))
+	require.Equal(t, license.Concerns{Code: cl.StalePlacement}, answerTo(o, "moving", license.QueryConcerns, &license.ListConcerns{}))
+}
+
+// TestRequestIsAConcernUntilAWeekAfterItsAnswer: the vendor's ends with the answer.
+func TestRequestIsAConcernUntilAWeekAfterItsAnswer(t *testing.T) {
+	o := newOffice(t, "acme")
+	var want []license.Concern
+	for _, product := range []string{"a", "b", "c", "d"} {
+		l := floating(product, 9, 2)
+		o.provide(l)
+		passed(o, license.OpRequestSeats, &license.RequestSeats{By: platform, ID: "request-1", LicenseID: l.ID, CommitQty: 5})
+		want = append(want, license.Concern{
+			TenantID: "acme", LicenseID: l.ID, VendorID: "vector", Product: l.ProductName, Total: 9, Request: license.RequestOpen, RequestMillis: o.now, WantedQty: 5, CommitQty: 2,
+		})
+	}
+	require.Equal(t, want, o.concerns("acme", "", o.now))
+	require.Equal(t, want, o.concerns("", "vector", o.now))
+	o.now += hour
+	ending := floating("d", 9, 2)
+	ending.EndMillis = o.now + 1
+	o.provide(floating("a", 9, 4), ending)
+	passed(o, license.OpDeclineRequest, &license.DeclineRequest{VendorID: "vector", LicenseID: "lic-b", ID: "request-1"})
+	passed(o, license.OpWithdrawRequest, &license.WithdrawRequest{By: platform, LicenseID: "lic-c"})
+	want[0].Request, want[0].RequestMillis, want[0].CommitQty = license.RequestGranted, o.now, 4
+	want[1].Request, want[1].RequestMillis = license.RequestDeclined, o.now
+	require.Empty(t, o.concerns("", "vector", o.now+1))
+	require.Equal(t, want[:2], o.concerns("acme", "", o.now+7*oneDay-1))
+	require.Empty(t, o.concerns("acme", "", o.now+7*oneDay))
+}
+
+func TestRaiseIsAConcernUntilItCounts(t *testing.T) {
+	o, l := newOffice(t, "acme"), floating("cad", 1, 1)
+	l.Former.UntilMillis, l.ProductName = o.now+oneDay, ""
+	o.provide(l)
+	require.Equal(t, []license.Concern{{TenantID: "acme", LicenseID: l.ID, VendorID: "vector", Product: "cad", Total: 1, RaiseMillis: o.now + oneDay}}, o.concerns("acme", "", o.now+oneDay-1))
+	require.Empty(t, o.concerns("acme", "", o.now+oneDay))
+	require.Empty(t, o.concerns("", "vector", o.now))
+}
+
+// TestDeniedOverageIsAConcern as long as the tenant's rule denies it. A license without seats is not full.
+func TestDeniedOverageIsAConcern(t *testing.T) {
+	o := newOffice(t, "acme")
+	o.provide(floating("cad", 2, 1), floating("none", 0, 0))
+	o.rule(license.Rules{DenyOverage: true})
+	c := o.wanted("cad", "alice", 1)
+	c.TTLMillis = oneDay
+	passed(o, license.OpCheckout, c)
+	require.Empty(t, o.concerns("acme", "", o.now))
+	for range 2 {
+		o.now += hour
+		require.Equal(t, cl.OverageDeclined, outcome(o, license.OpCheckout, o.wanted("cad", "bob", 1)).Code)
+	}
+	require.Equal(t, []license.Concern{{TenantID: "acme", LicenseID: "lic-cad", VendorID: "vector", Product: "CAD", Total: 2, Denied: 2, SinceMillis: epochStart + hour}}, o.concerns("acme", "", o.now))
+	o.rule(license.Rules{})
+	require.Empty(t, o.concerns("acme", "", o.now))
+}
+
+func TestCapsNearlyUsed(t *testing.T) {
+	o, cad, cam := newOffice(t, "acme"), floating("cad", 10, 0), floating("cam", 10, 0)
+	cam.Currency = "USD"
+	o.provide(cad, cam)
+	o.rule(license.Rules{Caps: []license.Cap{
+		{LicenseID: cad.ID, MaxUses: 5, MaxMinor: 2500_00},
+		{LicenseID: cam.ID, MaxUses: 6, MaxMinor: 2500_02},
+		{KeyID: "k1", MaxUses: 10, MaxMinor: 2000_00, Currency: "USD"},
+	}})
+	o.seat("cad", "alice", 4)
+	o.seat("cam", "alice", 4)
+	near := func(now int64) []license.CapUse {
+		return answerTo(o, "acme", license.QueryConcerns, &license.ListConcerns{NowMillis: now}).Caps
+	}
+	want := []license.CapUse{
+		{LicenseID: cad.ID, Name: "CAD", Used: 2000_00, Limit: 2500_00, Currency: "EUR"},
+		{LicenseID: cad.ID, Name: "CAD", Used: 4, Limit: 5},
+		{KeyID: "k1", Name: "App k1", Used: 2000_00, Limit: 2000_00, Currency: "USD"},
+		{KeyID: "k1", Name: "App k1", Used: 8, Limit: 10},
+	}
+	require.Equal(t, want, near(0))
+	require.Empty(t, near(o.now+11*oneDay), "December")
+	cad.Status = cl.LicenseSuspended
+	o.provide(cad)
+	require.Equal(t, want[2:], near(0))
+	passed(o, license.OpRevokeKey, &license.RevokeKey{By: platform, ID: "k1"})
+	require.Empty(t, near(0))
+}
+
+// TestOpenAlertsAreCounted, but for those that are concerns of their own.
+func TestOpenAlertsAreCounted(t *testing.T) {
+	o := newOffice(t, "acme")
+	for _, rule := range cl.AlertRules {
+		o.alarm(license.Alert{Rule: rule})
+	}
+	passed(o, license.OpHandleAlert, &license.HandleAlert{By: platform, ID: 1, Status: cl.AlertAcknowledged})
+	require.Equal(t, license.Concerns{Wanted: 1, Alerts: 5}, answerTo(o, "acme", license.QueryConcerns, &license.ListConcerns{}))
+}
+
+// TestLastDayWhileNothingHappens: a use stays in it for 24 hours, and held seats as long as they are held.
+func TestLastDayWhileNothingHappens(t *testing.T) {
+	o := newOffice(t, "acme")
+	o.provide(floating("cad", 5, 5), floating("cam", 5, 1))
+	o.giveBack(o.seat("cad", "alice", 1))
+	o.seat("cam", "bob", 3)
+	for later, first := range map[int64]int64{23 * hour: 4, 24 * hour: 3, 48 * hour: 3} {
+		day := answerTo(o, "acme", license.QueryLastDay, &license.SumLastDay{NowMillis: o.now + later})
+		require.Equal(t, cl.OK, day.Code)
+		last := uint32((o.now + later) / hour)
+		require.Equal(t, license.SeriesPoint{Period: last - 23, PeakInUse: first, OveragePeak: 2}, day.Points[0])
+		require.Equal(t, license.SeriesPoint{Period: last, PeakInUse: 3, OveragePeak: 2}, day.Points[23])
+	}
 }

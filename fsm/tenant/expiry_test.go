@@ -7,14 +7,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cloudlicenses/cloudlicenses/fsm/tenant"
-
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/stretchr/testify/require"
 
 	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant"
 )
 
 // oneLicense returns a rig with one tenant, one license and one key.
@@ -218,4 +217,18 @@ func TestReadersBesideApply(t *testing.T) {
 	}
 	close(stop)
 	readers.Wait()
+}
+
+// TestEarlierTenantExpiresFirst: of leases that are due at the same time, all replicas end the same one.
+func TestEarlierTenantExpiresFirst(t *testing.T) {
+	first := newOffice(t, "first")
+	next := first.neighbor("next")
+	first.provide(floating("other", 1, 1))
+	for _, o := range []*office{next, first} {
+		o.provide(floating("cad", 1, 1))
+		o.seat("cad", "alice", 1)
+	}
+	first.now += hour
+	first.groupwide(license.OpExpire.Op, &license.Expire{Limit: 1})
+	require.Equal(t, []int64{0, 1}, []int64{first.pool("lic-cad").CommitInUse, next.pool("lic-cad").CommitInUse})
 }

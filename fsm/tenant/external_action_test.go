@@ -86,3 +86,29 @@ func TestIntendedNotes(t *testing.T) {
 	require.Equal(t, cl.OK, do(license.OpLogAction.Op, refused))
 	require.Equal(t, "tenant.change  plan_limit_exceeded", log()[2])
 }
+
+// TestActionIsLoggedWithItsActor: only the platform can name somebody else.
+func TestActionIsLoggedWithItsActor(t *testing.T) {
+	o := newOffice(t, "@vector")
+	ann := o.hire("ann", cl.RoleViewer)
+	o.catchUp()
+	action := license.ExternalAction{By: ann, Action: "license.amend", LicenseID: "lic-1", ProductID: "cad", Subject: "ACC-1", Operator: "root"}
+	want := license.Audit{Action: "license.amend", Result: succeeded, LicenseID: "lic-1", ProductID: "cad", User: "ACC-1", Actor: "ann@acme.example", Address: "10.0.0.8"}
+	passed(o, license.OpLogAction, &action)
+	o.requireLogged(want)
+	require.Equal(t, cl.Unauthenticated, outcome(o, license.OpLogAction, &license.ExternalAction{Action: "license.amend"}).Code)
+	o.requireLogged()
+
+	action.ID = serial(1)
+	passed(o, license.OpLogIntent, &action)
+	o.now += second
+	passed(o, license.OpLogAction, &action)
+	o.requireLogged(want)
+
+	action.ID, action.By, action.Operator = serial(2), operator, ""
+	passed(o, license.OpLogIntent, &action)
+	want.AtMillis, want.Result, want.Actor, want.Address = o.now, "outcome_unknown", "platform", "10.0.0.9"
+	o.now += minute
+	require.Equal(t, 1, o.tick())
+	o.requireLogged(want)
+}

@@ -2,6 +2,8 @@ package tenant_test
 
 import (
 	"bytes"
+	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -111,4 +113,71 @@ func TestOwnEntryGoesWithItsTenant(t *testing.T) {
 	require.Equal(t, cl.OK, decodeAck(t, r.apply(encode(license.OpRemoveTenant.Op, "acme", 1, &license.RemoveTenant{Epoch: 1}))[0]).Code)
 	require.NoError(t, r.m.Close())
 	require.ElementsMatch(t, []string{sellerName, buyerName, goodwill}, r.said())
+}
+
+func (o *office) numberBy(prefix string, first int64) license.InvoiceTerms {
+	o.t.Helper()
+	return outcome(o, license.OpInvoiceSettings, &license.SetInvoiceSettings{By: operator, Prefix: prefix, First: first})
+}
+
+// nextNumber issues an invoice and returns its number.
+func (o *office) nextNumber() string {
+	o.t.Helper()
+	v := sampleInvoice()
+	v.ID, v.Details.Seller.Name = fmt.Sprint("inv-2026-10-", o.index), "Vector"
+	return passed(o, license.OpIssueInvoice, &license.IssueInvoice{By: platform, Invoice: v}).Invoice.Details.Number
+}
+
+// TestSeriesGoesOnWhereItWasLeft: no number is given twice, however the prefix changes.
+func TestSeriesGoesOnWhereItWasLeft(t *testing.T) {
+	o := newOffice(t, "@vector")
+	require.Equal(t, "INV-0001", o.nextNumber())
+	o.numberBy("UNUSED-", 7)
+	o.numberBy("RE-", cl.MaxFirstNumber)
+	o.numberBy("RE-", 50)
+	o.numberBy("RE-", 0)
+	require.Equal(t, "RE-0050", o.nextNumber())
+	require.Equal(t, []license.NumberSeries{{Prefix: "INV-", First: 1, Issued: 1}, {Prefix: "RE-", First: 50, Issued: 1}}, o.numberBy("INV-", 1).Settings.Series)
+	outOfRange := cl.WhyOutOfRange.In("first_number", 1, cl.MaxFirstNumber)
+	for _, c := range []struct {
+		prefix string
+		first  int64
+		why    string
+	}{
+		{"RE-", 51, cl.WhySeriesBegun.In("first_number", 50)}, {"A1", 1, cl.WhyNotANumberPrefix.In("number_prefix")},
+		{"A-", -1, outOfRange}, {"A-", cl.MaxFirstNumber + 1, outOfRange},
+	} {
+		require.Equal(t, license.InvoiceTerms{Code: cl.InvalidField, Detail: c.why}, o.numberBy(c.prefix, c.first))
+	}
+	require.Equal(t, "INV-0002", o.nextNumber())
+	require.Equal(t, license.InvoiceTerms{Code: cl.InvalidField, Detail: cl.WhyVendorsOnly.Text()}, o.neighbor("acme").numberBy("A-", 1))
+}
+
+// TestWhatIsEnteredForInvoices checks the replies, the log, and who enters a buyer for whom.
+func TestWhatIsEnteredForInvoices(t *testing.T) {
+	o, draft := newOffice(t, "@vector"), sampleInvoice().ID
+	acme, buyer := o.neighbor("acme"), license.Buyer{Reference: "04011000"}
+	missing := license.InvoiceTerms{Code: cl.NotFound, Detail: cl.WhyCustomerMissing.Text()}
+	require.Equal(t, missing, outcome(o, license.OpBuyer, &license.SetBuyer{By: operator, Buyer: buyer}))
+	require.Equal(t, missing, outcome(acme, license.OpBuyer, &license.SetBuyer{By: operator, Customer: "ACC-1", Buyer: buyer}))
+	require.Equal(t, license.InvoiceTerms{Buyer: buyer}, outcome(o, license.OpBuyer, &license.SetBuyer{By: operator, Customer: "ACC-1", Buyer: buyer}))
+	o.numberBy("RE-", 1)
+
+	correct := func(id string, items []license.Correction) license.InvoiceTerms {
+		return outcome(o, license.OpCorrections, &license.SetCorrections{By: operator, ID: id, Items: items})
+	}
+	items := slices.Repeat([]license.Correction{{Description: "Goodwill", Amount: -1}}, cl.MaxCorrections+1)
+	require.Equal(t, license.InvoiceTerms{Code: cl.InvalidField, Detail: cl.WhyTooMany.In("items", 10)}, correct(draft, items))
+	require.Equal(t, license.InvoiceTerms{Corrections: items[1:]}, correct(draft, items[1:]))
+	entered := func(action, about string) license.Audit {
+		return license.Audit{Action: action, Result: succeeded, User: about, Actor: "platform", Address: "10.0.0.9"}
+	}
+	o.requireLogged(entered("invoice.buyer", "ACC-1"), entered("invoice.settings", ""), entered("invoice.correct", draft))
+	issue := &license.IssueInvoice{By: platform, Invoice: sampleInvoice()}
+	require.Equal(t, license.InvoiceResult{Code: cl.AlreadyExists, Detail: cl.WhyDraftChanged.Text()}, outcome(o, license.OpIssueInvoice, issue))
+	correct(draft, nil)
+	passed(o, license.OpIssueInvoice, issue)
+	for _, id := range []string{draft, "x"} {
+		require.Equal(t, license.InvoiceTerms{Code: cl.NotFound, Detail: cl.WhyDraftMissing.Text()}, correct(id, items[:1]), id)
+	}
 }

@@ -1,6 +1,8 @@
 package tenant_test
 
 import (
+	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -201,4 +203,131 @@ func TestVoidInvoiceIsNotSent(t *testing.T) {
 	require.True(t, resent.Invoice.Void)
 	require.Empty(t, resent.Invoice.Sent.State)
 	require.Empty(t, outbox(t, r.m))
+}
+
+// canceling returns the command that voids an invoice.
+func canceling(v license.Invoice) *license.VoidInvoice {
+	mirror := v
+	mirror.ID, mirror.Voids, mirror.CreditNote, mirror.VoidReason = "void-"+v.ID, v.ID, true, "by mistake"
+	mirror.Total, mirror.Details.TaxMinor, mirror.Lines = -v.Total, -v.Details.TaxMinor, []license.InvoiceLine{{Amount: -v.Total}}
+	return &license.VoidInvoice{By: operator, ID: v.ID, Mirror: mirror}
+}
+
+// TestInvoiceIsAnnounced follows an invoice and its credit note to the log and to an endpoint.
+func TestInvoiceIsAnnounced(t *testing.T) {
+	o, v := newOffice(t, "@vector"), sampleInvoice()
+	o.subscribe()
+	o.catchUp()
+	v.Details.Seller.Name, v.Sent.State = "Vector", cl.DeliveryDelivered
+	issued := passed(o, license.OpIssueInvoice, &license.IssueInvoice{By: operator, Invoice: v})
+	want := v
+	want.CreatedMillis, want.Details.Number, want.Sent.State = o.now, "INV-0001", ""
+	require.Equal(t, license.InvoiceResult{Invoice: want, Fresh: true}, issued)
+	require.Equal(t, license.InvoiceResult{Invoice: want}, passed(o, license.OpIssueInvoice, &license.IssueInvoice{By: operator, Invoice: v}))
+	o.requireLogged(license.Audit{Action: "invoice.issue", Result: succeeded, User: v.ID, Actor: "platform", Address: "10.0.0.9"})
+	const customer = `"period":"2026-10", "crm_account_id":"ACC-98765", "tenant_id":"", "customer_name":"Mercedes-Benz AG", "currency":"EUR"}`
+	o.requireSent("invoice.issued", `{"invoice_id":"`+v.ID+`", "number":"INV-0001", "voids":null, "void_reason":null, "total":22000, `+customer)
+
+	o.now += hour
+	want.Void, want.VoidedMillis, want.VoidReason = true, o.now, "by mistake"
+	require.Equal(t, license.InvoiceResult{Invoice: want, Fresh: true}, passed(o, license.OpVoidInvoice, canceling(v)))
+	o.requireLogged(license.Audit{Action: "invoice.void", Result: succeeded, User: "void-" + v.ID + ": by mistake", Actor: "platform", Address: "10.0.0.9"})
+	o.requireSent("invoice.voided", `{"invoice_id":"void-`+v.ID+`", "number":"INV-0002", "voids":"`+v.ID+`", "void_reason":"by mistake", "total":-22000, `+customer)
+	require.Empty(t, answerTo(o, o.name, license.QueryBilled, &license.ListBilled{}).Items, "it had no shares")
+
+	v.ID, v.CRMAccount, v.TenantID = v.ID+"-p2", "", "acme"
+	passed(o, license.OpIssueInvoice, &license.IssueInvoice{By: operator, Invoice: v})
+	require.Contains(t, string(o.sent()[0].Payload), `"tenant_id":"acme"`)
+}
+
+func TestWhatIsWrongWithAnInvoice(t *testing.T) {
+	o, v := newOffice(t, "@vector"), sampleInvoice()
+	v.Details.TaxMinor = 418_000
+	passed(o, license.OpIssueInvoice, &license.IssueInvoice{By: platform, Invoice: v})
+	id := cl.WhyNotOfItsMonth.In("id")
+	for i, c := range []struct {
+		spoil func(*license.Invoice)
+		why   string
+	}{
+		{func(v *license.Invoice) { v.ID, v.Month = "x", 0 }, id},
+		{func(v *license.Invoice) { v.Revision = 0 }, id},
+		{func(v *license.Invoice) { v.Revision = 2 }, id},
+		{func(v *license.Invoice) { v.ID += "-r1" }, id},
+		{func(v *license.Invoice) { v.ID, v.Revision = v.ID+"-r3", 2 }, id},
+		{func(v *license.Invoice) { v.Lines, v.Total = nil, 0 }, cl.WhyNotOfItsLines.In("total")},
+		{func(v *license.Invoice) { v.CRMAccount = "" }, cl.WhyInvoiceCustomer.In("customer")},
+		{func(v *license.Invoice) { v.ID, v.Revision = v.ID+"-r2", 2 }, cl.WhyEarlierNotVoid.In("revision")},
+	} {
+		spoiled := v
+		c.spoil(&spoiled)
+		require.Equal(t, license.InvoiceResult{Code: cl.InvalidField, Detail: c.why}, outcome(o, license.OpIssueInvoice, &license.IssueInvoice{By: platform, Invoice: spoiled}), i)
+	}
+	for i, spoil := range []func(*license.Invoice){
+		func(v *license.Invoice) { v.Lines[0].Amount++ },
+		func(v *license.Invoice) { v.Lines[0].Amount, v.Total = -1, -1 },
+		func(v *license.Invoice) { v.ID += "-p2" },
+		func(v *license.Invoice) { v.Voids += "-p2" },
+		func(v *license.Invoice) { v.Details.TaxMinor++ },
+	} {
+		void := canceling(v)
+		spoil(&void.Mirror)
+		require.Equal(t, license.InvoiceResult{Code: cl.InvalidField, Detail: cl.WhyDoesNotCancel.In("mirror")}, outcome(o, license.OpVoidInvoice, void), i)
+	}
+	void := canceling(v)
+	passed(o, license.OpVoidInvoice, void)
+	require.Equal(t, license.InvoiceResult{Code: cl.InvalidField, Detail: cl.WhyCreditNote.In("id")}, outcome(o, license.OpVoidInvoice, canceling(void.Mirror)))
+
+	v.Lines, v.Total, v.ID = []license.InvoiceLine{{Description: "Nothing"}}, 0, v.ID+"-p2"
+	require.Equal(t, license.InvoiceResult{Invoice: v}, passed(o, license.OpIssueInvoice, &license.IssueInvoice{By: platform, Invoice: v}), "it is not stored")
+}
+
+// TestInvoiceNeedsAnAddressATokenAndJSON to be sent. Each delivery has a number of its own.
+func TestInvoiceNeedsAnAddressATokenAndJSON(t *testing.T) {
+	o, v := newOffice(t, "@vector"), sampleInvoice()
+	var numbers []uint64
+	for i, c := range []struct{ url, token, body string }{{"", "", "{}"}, {"u", "", "{}"}, {"u", "t", "{"}, {"u", "t", "{}"}, {"u", "t", "{}"}} {
+		passed(o, license.OpVendorSettings, &license.VendorSettings{By: platform, Set: license.ChangedURL | license.ChangedToken, Invoice: license.InvoiceHook{URL: c.url, Token: c.token}})
+		v.ID = fmt.Sprint("inv-2026-10-", i)
+		issued := passed(o, license.OpIssueInvoice, &license.IssueInvoice{By: platform, Invoice: v, Body: []byte(c.body)})
+		require.Equal(t, i < 3, issued.Invoice.Unsent(), c)
+		if i >= 3 {
+			numbers = append(numbers, o.requireSent("invoice.issued", `{"invoice_id":"`+v.ID+`", "body":{}}`)[0].Number)
+		}
+	}
+	require.Equal(t, []uint64{1, 2}, numbers)
+}
+
+func TestInvoicesAreFound(t *testing.T) {
+	o, v := newOffice(t, "@vector"), sampleInvoice()
+	const a, part, b, earlier, later = "inv-2026-09-a", "inv-2026-09-a-p2", "inv-2026-09-b", "inv-2026-08-a", "inv-2026-10-a"
+	for id, month := range map[string]uint32{a: november - 2, part: november - 2, b: november - 2, earlier: november - 3, later: november - 1} {
+		v.ID, v.Month = id, month
+		passed(o, license.OpIssueInvoice, &license.IssueInvoice{By: platform, Invoice: v})
+		if id == a {
+			passed(o, license.OpVoidInvoice, canceling(v))
+		}
+	}
+	ids := func(page license.InvoicePage) (ids []string) {
+		for _, v := range page.Items {
+			ids = append(ids, v.ID)
+		}
+		return append(ids, string(page.Code)+page.Next)
+	}
+	for list, want := range map[license.ListInvoices][]string{
+		{Limit: 2}:            {later, a, a},
+		{Cursor: b}:           {"void-" + a, earlier, ""},
+		{Month: november - 2}: {a, part, b, "void-" + a, ""},
+		{ID: b}:               {b, ""},
+		{ID: b + "b"}:         {"not_found"},
+		{ID: "x"}:             {"not_found"},
+	} {
+		require.Equal(t, want, ids(answerTo(o, o.name, license.QueryInvoices, &list)), list)
+	}
+	like := func(of ...string) []string {
+		return ids(answerTo(o, o.name, license.QueryInvoicesLike, &license.FindInvoices{IDs: of}))
+	}
+	require.Equal(t, []string{a, part, "void-" + a, earlier, ""}, like(a, earlier))
+	require.Equal(t, []string{"invalid_field"}, like(a, "x"))
+	require.Len(t, like(slices.Repeat([]string{b}, 100)...), 101)
+	require.Equal(t, []string{"invalid_field"}, like(slices.Repeat([]string{b}, 101)...))
 }

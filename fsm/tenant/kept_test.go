@@ -57,6 +57,9 @@ func TestKeptOverage(t *testing.T) {
 			require.Equal(t, []license.Kept{first, foreign}, list(account, month, month, limit))
 		}
 	}
+	var backward license.KeptPage
+	ask(t, r.m, account, license.QueryKept.Op, &license.ListKept{From: month + 1, To: month}, &backward)
+	require.Equal(t, cl.InvalidField, backward.Code)
 	require.Empty(t, list("@other", 0, month+1, 10), "each account has its own")
 }
 

@@ -93,3 +93,20 @@ func TestKeyMakesNoWiderKey(t *testing.T) {
 		require.Equal(t, cl.MissingScope, rotated.Code, c.field)
 	}
 }
+
+// TestKeyPassesOnOnlyTheLimitsThatItHas: one without any makes whatever keys it likes.
+func TestKeyPassesOnOnlyTheLimitsThatItHas(t *testing.T) {
+	o := newOffice(t, "@vector")
+	o.key("san", license.Restrictions{CertRequired: true, CertSAN: "ci.example"})
+	makes := func(maker string, expires int64, r license.Restrictions) license.KeyResult {
+		id := fmt.Sprint("key-", o.index)
+		return outcome(o, license.OpKey, &license.PutKey{
+			By: license.By{Session: keyHash(maker)}, Key: license.Key{ID: cl.KeyID(id), Hash: keyHash(id), ExpiresMillis: expires, Restrictions: r},
+		})
+	}
+	narrow := license.Restrictions{Hostnames: []string{"ci"}, Networks: []string{"10.0.0.0/8"}, CertRequired: true, CertName: "ci", CertSAN: "other.example"}
+	require.Equal(t, cl.OK, makes("k1", 0, license.Restrictions{}).Code)
+	require.Equal(t, narrow, makes("k1", o.now+hour, narrow).Key.Key.Restrictions)
+	require.Equal(t, license.Restrictions{CertRequired: true, CertSAN: "ci.example"}, makes("san", 0, license.Restrictions{}).Key.Key.Restrictions)
+	require.Equal(t, cl.WhyMoreThanOwnKey.In("client_cert_san"), makes("san", 0, narrow).Detail)
+}

@@ -1,0 +1,41 @@
+package tenant_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	cl "github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+)
+
+func TestSumsOfOverageArePaged(t *testing.T) {
+	o := newOffice(t, "acme")
+	o.provide(floating("cad", 10, 0))
+	for i, user := range []string{"alice", "bob", "carl"} {
+		o.seat("cad", user, int64(i+1))
+	}
+	ask := &license.SumOverage{ToMillis: o.now + 1, Limit: 2}
+	sum := license.OverageSum{LicenseID: "lic-cad", Month: november, Currency: "EUR", PriceMinor: 500_00, Uses: 3, Minor: 1500_00}
+	day := license.OverageDay{LicenseID: "lic-cad", Sum: license.DaySum{Day: uint32(o.now / oneDay), Currency: "EUR", PriceMinor: 500_00, Uses: 3, Minor: 1500_00}}
+	for _, next := range []string{"24322-2", ""} {
+		require.Equal(t, license.OverageSums{Items: []license.OverageSum{sum}, Next: next, ClockMillis: o.now}, answerTo(o, "acme", license.QueryOverageSums, ask))
+		require.Equal(t, license.OverageDays{Items: []license.OverageDay{day}, Next: next, ClockMillis: o.now}, answerTo(o, "acme", license.QueryOverageDays, ask))
+		ask.Cursor = next
+	}
+	end := time.Date(10000, 1, 1, 0, 0, 0, 0, time.UTC).UnixMilli()
+	for period, want := range map[[2]int64]cl.Code{{0, end}: cl.OK, {0, end + 1}: cl.InvalidField, {-1, 5}: cl.InvalidField, {5, 5}: cl.InvalidField, {5, 6}: cl.OK} {
+		require.Equal(t, want, answerTo(o, "acme", license.QueryOverageSums, &license.SumOverage{FromMillis: period[0], ToMillis: period[1]}).Code, period)
+	}
+}
+
+// TestCapIsShownInItsLicensesCurrency also checks that showing it changes nothing.
+func TestCapIsShownInItsLicensesCurrency(t *testing.T) {
+	o := newOffice(t, "acme")
+	o.provide(floating("cad", 10, 0))
+	o.rule(license.Rules{Caps: []license.Cap{{LicenseID: "lic-cad", MaxMinor: 1}, {KeyID: "k1", MaxMinor: 2}}})
+	before := hashOf(t, o.m)
+	require.Equal(t, []license.Cap{{LicenseID: "lic-cad", MaxMinor: 1, Currency: "EUR"}, {KeyID: "k1", MaxMinor: 2}}, answerTo(o, "acme", license.QueryRules, &license.GetRules{}).Rules.Caps)
+	require.Equal(t, before, hashOf(t, o.m))
+}

@@ -1,0 +1,60 @@
+package tenant_test
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	cl "github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+)
+
+func TestRevocationListsOnlyGoForward(t *testing.T) {
+	o := newOffice(t, "acme")
+	for i, c := range []struct {
+		first, second string // their numbers
+		later         int64  // by how much the second was issued
+		taken         bool
+	}{
+		{"9", "10", -1, true}, {"10", "9", 1, false}, {"8", "9", -1, true}, {"9", "8", 1, false},
+		{"9", "9", 0, true}, {"9", "9", -1, false},
+		{"9", "", 1, true}, {"9", "", -1, false}, {"", "9", 1, true}, {"", "9", -1, false},
+	} {
+		id := cl.ClientCAID(fmt.Sprint("ca-", i))
+		passed(o, license.OpPutClientCAs, &license.PutClientCAs{By: platform, CAs: []license.ClientCA{{ID: id, Certificate: []byte("der")}}})
+		passed(o, license.OpPutClientCRL, &license.PutClientCRL{By: platform, ID: id, CRL: license.CRL{Number: c.first, ThisMillis: o.now}})
+		second := license.CRL{Number: c.second, ThisMillis: o.now + c.later, NextMillis: 1}
+		got := outcome(o, license.OpPutClientCRL, &license.PutClientCRL{By: platform, ID: id, CRL: second})
+		if c.taken {
+			require.Equal(t, second, got.Items[i].CRL, c)
+		} else {
+			require.Equal(t, license.ClientCAs{Code: cl.InvalidField, Detail: cl.WhyOlderCRL.In("crl", "2026-11-20T10:00:00Z")}, got, c)
+		}
+	}
+	passed(o, license.OpRemoveClientCA, &license.RemoveClientCA{By: platform, ID: "ca-3"})
+	o.reopen()
+}
+
+// TestRefusalSaysWhichCertificateIsRevoked also checks that a repeated command is logged once.
+func TestRefusalSaysWhichCertificateIsRevoked(t *testing.T) {
+	o := newOffice(t, "acme")
+	o.key("k2", license.Restrictions{CertRequired: true})
+	o.catchUp()
+	for range 2 {
+		passed(o, license.OpPutClientCAs, &license.PutClientCAs{By: operator, CAs: []license.ClientCA{{ID: "ca", Subject: "Acme CA", Certificate: []byte("der")}}})
+	}
+	o.requireLogged(license.Audit{Action: "client_ca.add", Result: succeeded, User: "Acme CA", Actor: "platform", Address: "10.0.0.9"})
+	caller := workstation("k2")
+	caller.Certificate = &license.Certificate{Chain: []license.Issued{{By: "ca", Serial: certSerial(t, "1")}, {By: "ca", Serial: certSerial(t, "2")}}}
+	for _, c := range [][2]string{{"1", cl.WhyCertRevoked.Text()}, {"2", cl.WhyCertCARevoked.Text()}, {"3", ""}} {
+		revoked := certSerial(t, c[0])
+		for range 2 {
+			passed(o, license.OpPutClientCRL, &license.PutClientCRL{By: operator, ID: "ca", Serials: revoked[:]})
+		}
+		o.requireLogged(license.Audit{Action: "client_ca.revocations", Result: succeeded, User: "Acme CA", Actor: "platform", Address: "10.0.0.9"})
+		facts := answerTo(o, "acme", license.QueryKey, &license.FindKey{Caller: caller})
+		require.Equal(t, c[1], facts.Detail)
+		require.Equal(t, c[1] != "", facts.Code == cl.ClientCertificateMismatch)
+	}
+}

@@ -1,0 +1,113 @@
+package tenant_test
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant"
+)
+
+// TestUsersAreCountedOnAfterARestart has as many as are known one by one, and more than that.
+func TestUsersAreCountedOnAfterARestart(t *testing.T) {
+	for _, users := range []int{256, 400} {
+		o := newOffice(t, "acme")
+		o.provide(floating("cad", 1000, 1000))
+		var checkouts [][]byte
+		for i := range users {
+			checkouts = append(checkouts, encode(license.OpCheckout.Op, "acme", 1, o.wanted("cad", fmt.Sprint("user-", i), 1)))
+		}
+		o.apply(checkouts...)
+		o.now += hour
+		o.seat("cad", "user-0", 1)
+		o.reopen()
+		series := answerTo(o, "acme", license.QuerySeries, &license.GetSeries{LicenseID: "lic-cad", Grain: license.ByMonth, From: november, To: november + 1})
+		require.InEpsilon(t, users, series.Points[0].Users, 0.1)
+	}
+}
+
+// TestFullWindowsAreLoaded has a checkout in every slot of the windows of a key and of its tenant.
+func TestFullWindowsAreLoaded(t *testing.T) {
+	o := newOffice(t, "acme")
+	o.provide(floating("cad", 1000, 1000))
+	passed(o, license.OpLimitTenant, &license.LimitTenant{By: platform, CheckoutsPerMinute: 1000})
+	passed(o, license.OpRestrictKey, &license.RestrictKey{
+		By: platform, ID: "k1", Set: license.RestrictMinute | license.RestrictHour, Restrictions: license.Restrictions{CheckoutsPerMinute: 1000, RequestsPerHour: 1000},
+	})
+	for _, step := range []int64{minute, second} {
+		for range 62 {
+			o.now += step
+			o.seat("cad", "alice", 1)
+		}
+		o.reopen()
+	}
+}
+
+// TestMemoriesEndInOrderAfterARestart: intents and credits are stored by tenant and lease, and forgotten by time.
+func TestMemoriesEndInOrderAfterARestart(t *testing.T) {
+	first := newOffice(t, "acme")
+	offices := []*office{first, first.neighbor("bmw")}
+	for _, o := range offices {
+		o.provide(floating("cad", 10, 0))
+	}
+	for _, o := range slices.Backward(offices) {
+		o.now += 20 * second
+		o.seat("cad", "alice", 1)
+		c := o.wanted("cad", "bob", 1)
+		c.IntentByClient = true
+		passed(o, license.OpReturn, &license.Return{Caller: c.Caller, LeaseID: passed(o, license.OpCheckout, c).Lease.ID, Crashed: true})
+	}
+	steady := newRig(t, first.opts)
+	for _, e := range first.log {
+		applyEntry(t, steady.m, e)
+	}
+	first.reopen()
+	for _, after := range []int64{minute, 10 * minute, 15 * minute} {
+		first.now = epochStart + 20*second + after
+		first.apply()
+		applyEntry(t, steady.m, first.log[len(first.log)-1])
+		require.Equal(t, hashOf(t, steady.m), hashOf(t, first.m), "after %d ms", after)
+	}
+}
+
+// TestReviewGoesOnAfterARestart, with the tenants whose logs have something new.
+func TestReviewGoesOnAfterARestart(t *testing.T) {
+	o := newOffice(t, "done")
+	o.reviewed()
+	o.neighbor("behind")
+	o.reopen()
+	review := answerTo(o, "", license.QueryUnreviewed, &license.ListUnreviewed{Tenants: 1, Records: 10})
+	require.Equal(t, license.Review{Logs: []license.ReviewedLog{{TenantID: "behind", Through: 1, ThroughMillis: o.now}}}, review)
+}
+
+// TestDumpShowsMessages: an audit block's head is left out, and nothing else.
+func TestDumpShowsMessages(t *testing.T) {
+	o := newOffice(t, "acme")
+	o.provide(floating("cad", 1, 1))
+	c := o.wanted("cad", "alice", 1)
+	c.Metadata = []byte(`{"build":"nightly"}`)
+	passed(o, license.OpCheckout, c)
+	o.reopen()
+	require.NoError(t, o.m.Close())
+	var actions []string
+	var lease []byte
+	require.NoError(t, tenant.Dump(tenant.Config{Dir: o.dir, FS: o.fs, Group: 1, Sealer: testSealer{}}, func(key, messages []byte) error {
+		switch key[0] {
+		case 'A':
+			var a license.Audit
+			decode(t, messages, &a)
+			actions = append(actions, a.Action)
+		case 'P':
+			decode(t, messages, &license.License{})
+		case 'L':
+			lease = slices.Clone(messages)
+		}
+		return nil
+	}))
+	require.Equal(t, []string{"key.generate", "license.provisioned", "checkout"}, actions)
+	require.Contains(t, string(lease), `{"build":"nightly"}`)
+	require.Equal(t, []string{"Checkout", ""}, []string{tenant.CommandName(license.OpCheckout.Op), tenant.CommandName(255)})
+}

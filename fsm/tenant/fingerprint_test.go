@@ -1,0 +1,108 @@
+package tenant_test
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	cl "github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+)
+
+func (o *office) fingerprints(status cl.FingerprintStatus) []license.FingerprintState {
+	o.t.Helper()
+	return answerTo(o, o.name, license.QueryFingerprints, &license.ListFingerprints{Status: status}).Items
+}
+
+// TestWhatIsNewsOfAFingerprint: a review reports a use only if it changes what is known.
+func TestWhatIsNewsOfAFingerprint(t *testing.T) {
+	o := newOffice(t, "acme")
+	o.provide(floating("cad", 100, 100), floating("cam", 100, 100))
+	news := func(product cl.ProductID, binary string) int {
+		for i := range 40 { // more than are looked at at a time
+			c := o.wanted(product, fmt.Sprint(i), 1)
+			c.Caller.Binary, c.TTLMillis = binary, 1
+			passed(o, license.OpCheckout, c)
+		}
+		found := o.reviewed().Fingerprints
+		o.now++
+		o.tick()
+		return len(found)
+	}
+	require.Equal(t, []int{1, 0, 0, 1, 1}, []int{news("cad", "a"), news("cad", "a"), news("cad", ""), news("cad", "b"), news("cam", "b")})
+	o.now = epochStart + 3 + oneDay - 1
+	require.Equal(t, []int{0, 1}, []int{news("cad", "b"), news("cad", "b")}, "a day after it was last recorded")
+	seen := epochStart + 3 + oneDay
+	require.Equal(t, []license.FingerprintState{{Fingerprint: license.Fingerprint{
+		ID: 1, Text: "fp", Binary: "b", Hostname: "ws-1", Status: cl.StatusAllowed, FirstMillis: epochStart, SeenMillis: seen,
+		Uses: []license.FingerprintUse{
+			{KeyID: "k1", ProductID: "cad", FirstMillis: epochStart, SeenMillis: seen},
+			{KeyID: "k1", ProductID: "cam", FirstMillis: epochStart + 4, SeenMillis: epochStart + 4},
+		},
+	}}}, o.fingerprints(""))
+}
+
+// TestRefusedFingerprintWaits, even if the tenant learns again by the time of the review.
+func TestRefusedFingerprintWaits(t *testing.T) {
+	o := newOffice(t, "acme")
+	o.rule(license.Rules{Fingerprints: cl.FingerprintsEnforce})
+	require.Equal(t, license.LeaseResult{Code: cl.FingerprintBlocked, Layer: cl.LayerFingerprint}, outcome(o, license.OpCheckout, o.wanted("unknown", "alice", 1)))
+	o.rule(license.Rules{})
+	o.reviewed()
+	require.Len(t, o.fingerprints(cl.StatusWaiting), 1)
+	o.catchUp()
+
+	decide := func(status cl.FingerprintStatus) license.FingerprintResult {
+		return outcome(o, license.OpDecideFingerprint, &license.DecideFingerprint{By: operator, ID: 1, Status: status})
+	}
+	require.Equal(t, license.FingerprintResult{Code: cl.InvalidField, Detail: "status: unknown"}, decide(cl.StatusWaiting))
+	for status, action := range map[cl.FingerprintStatus]string{cl.StatusAllowed: "fingerprint.allow", cl.StatusBlocked: "fingerprint.block"} {
+		decided := decide(status).Fingerprint
+		o.requireLogged(license.Audit{Action: action, Result: succeeded, Fingerprint: "fp", Hostname: "ws-1", Actor: "platform", Address: "10.0.0.9"})
+		o.reopen()
+		require.Equal(t, []license.FingerprintState{decided}, o.fingerprints(status))
+	}
+}
+
+// TestReleaseVouchesForAFingerprint, as long as the catalog has it, and not for a checkout without one.
+func TestReleaseVouchesForAFingerprint(t *testing.T) {
+	o := newOffice(t, "acme")
+	o.provide(floating("cad", 9, 9), floating("cam", 9, 9))
+	catalog := func(releases ...license.ProductRelease) {
+		passed(o, license.OpSetMinClientVersion, &license.MinClientVersion{VendorID: "vector", ProductID: "cad", Releases: releases})
+	}
+	checkout := func(product cl.ProductID, fingerprint string) cl.Code {
+		c := o.wanted(product, "alice", 1)
+		c.Caller.Fingerprint, c.Caller.Binary = fingerprint, binaryHash("a")
+		return outcome(o, license.OpCheckout, c).Code
+	}
+	catalog(license.ProductRelease{Version: "8.1", Files: []string{binaryHash("a")}})
+	o.rule(license.Rules{Fingerprints: cl.FingerprintsAlert})
+	require.Equal(t, []cl.Code{cl.OK, cl.OK, cl.OK}, []cl.Code{checkout("cad", "fp"), checkout("cam", "fp"), checkout("cad", "")})
+	o.reviewed()
+	var got []string
+	for _, f := range o.fingerprints("") {
+		got = append(got, fmt.Sprintf("%q %s %q", f.Fingerprint.Text, f.Fingerprint.Status, f.Release))
+	}
+	require.Equal(t, []string{`"" waiting ""`, `"fp" allowed "8.1"`}, got)
+	o.rule(license.Rules{Fingerprints: cl.FingerprintsEnforce})
+	require.Equal(t, []cl.Code{cl.OK, cl.FingerprintBlocked}, []cl.Code{checkout("cad", "new"), checkout("cam", "new")})
+	catalog()
+	require.Equal(t, cl.FingerprintBlocked, checkout("cad", "new"))
+}
+
+// TestOldFingerprintIsFound behind more than a query looks at at a time.
+func TestOldFingerprintIsFound(t *testing.T) {
+	o := newOffice(t, "acme")
+	log := license.ReviewedLog{TenantID: "acme", Through: 1}
+	for i := range 4100 {
+		log.Fingerprints = append(log.Fingerprints, license.SeenFingerprint{Fingerprint: fmt.Sprint(i), Refused: i <= 4})
+	}
+	o.groupwide(license.OpReview.Op, &license.Review{Logs: []license.ReviewedLog{log}})
+	var ids []cl.FingerprintID
+	for _, f := range o.fingerprints(cl.StatusWaiting) {
+		ids = append(ids, f.Fingerprint.ID)
+	}
+	require.Equal(t, []cl.FingerprintID{5, 4, 3, 2, 1}, ids)
+}

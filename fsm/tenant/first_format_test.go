@@ -1,0 +1,66 @@
+package tenant_test
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	cl "github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/fsm"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+)
+
+// While a cluster uses the first format, this release has to decide as the first one did.
+
+func TestUsesAreContinuedOnTheirHostInTheFirstFormat(t *testing.T) {
+	o := newOfficeIn(t, fsm.FirstFormat, "acme")
+	o.provide(floating("cad", 10, 0))
+	seatOn := func(hostname string, ttl int64) int {
+		c := o.wanted("cad", "alice", 1)
+		c.Caller.Hostname, c.TTLMillis = hostname, ttl
+		passed(o, license.OpCheckout, c)
+		return len(o.charges())
+	}
+	seatOn("ws-1", minute)
+	o.now += second
+	seatOn("ws-2", minute)
+	o.now += minute
+	o.tick()
+	o.reopen()
+	require.Len(t, o.charges(), 2, "nothing is taken back")
+	require.Zero(t, o.charges()[0].Cause)
+	require.Equal(t, []int{3, 3, 4, 4}, []int{seatOn("ws-3", hour), seatOn("ws-2", hour), seatOn("ws-2", hour), seatOn("ws-1", hour)})
+}
+
+func TestRepliesInTheFirstFormat(t *testing.T) {
+	o := newOfficeIn(t, fsm.FirstFormat, "acme")
+	o.hire("ann", cl.RoleOwner)
+	o.provide(floating("cad", 1, 1), floating("cam", 1, 1))
+	sent := o.sent()
+	require.Equal(t, []int64{o.now, o.now}, []int64{sent[0].NextMillis, sent[1].NextMillis}, "no mail waits for more licenses")
+
+	c := o.wanted("cad", "alice", 1)
+	granted := passed(o, license.OpCheckout, c).Lease
+	o.giveBack(granted)
+	require.Equal(t, granted, passed(o, license.OpCheckout, c).Lease, "a repeated checkout isn't told that its lease has ended")
+
+	o.key("k2", license.Restrictions{Hostnames: []string{"ws-1."}})
+	c.Caller = workstation("k2")
+	require.Equal(t, cl.HostnameNotAllowed, outcome(o, license.OpCheckout, c).Code)
+
+	passed(o, license.OpTerms, &license.SetTerms{Revision: 1, Plan: cl.PlanStartup, Status: cl.TenantActive})
+	o.format = fsm.LatestFormat
+	require.Zero(t, passed(o, license.OpTerms, &license.SetTerms{Revision: 2, Plan: cl.PlanStartup, Status: cl.TenantActive}).AuditDays, "its log was promised for good")
+	require.EqualValues(t, 90, passed(o, license.OpTerms, &license.SetTerms{Revision: 3, Plan: cl.PlanFree, Status: cl.TenantActive}).AuditDays)
+}
+
+func TestFloorIsCheckedAnewInALaterFormat(t *testing.T) {
+	o := newOfficeIn(t, fsm.FirstFormat, "acme")
+	o.provide(floating("cad", 1, 1))
+	passed(o, license.OpSetMinClientVersion, &license.MinClientVersion{VendorID: "vector", ProductID: "cad", MinLibVersion: "1.0.0"})
+	c := o.wanted("cad", "alice", 1)
+	c.Caller.LibVersion = "1.2.3.4"
+	require.Equal(t, cl.VersionNotAllowed, outcome(o, license.OpCheckout, c).Code)
+	o.format = fsm.LatestFormat
+	passed(o, license.OpCheckout, c)
+}

@@ -1,0 +1,55 @@
+package tenant_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	cl "github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+)
+
+// TestMailTakesLicensesUntilItMayHaveLeft: that is a minute before it is due, or once it has been tried.
+func TestMailTakesLicensesUntilItMayHaveLeft(t *testing.T) {
+	o := newOffice(t, "acme")
+	o.hire("ann", cl.RoleOwner)
+	provide := func(after int64) {
+		o.now = epochStart + after
+		o.provide(floating(fmt.Sprint("p", o.index), 1, 1))
+	}
+	provide(0)
+	provide(0)
+	provide(14*minute - 1)
+	provide(14 * minute)
+	o.groupwide(license.OpOutboxTried.Op, &license.OutboxTried{Sequence: 3, Attempt: 1, Result: license.TriedRetry, NextMillis: epochStart + 30*minute})
+	provide(14 * minute)
+	o.groupwide(license.OpOutboxTried.Op, &license.OutboxTried{Sequence: 4, Attempt: 1, Result: license.TriedDelivered})
+	provide(14 * minute)
+	o.reopen()
+	var got []string
+	for _, out := range o.sent() {
+		var mail licenseMail
+		require.NoError(t, json.Unmarshal(out.Payload, &mail))
+		got = append(got, fmt.Sprintf("%d at %s", mail.Count, clock(out.NextMillis)))
+	}
+	require.Equal(t, []string{"1 at 10:00:00", "2 at 10:15:00", "1 at 10:30:00", "1 at 11:00:00"}, got)
+}
+
+// TestWithdrawnMailDelaysNothing: who gets such mails again begins anew.
+func TestWithdrawnMailDelaysNothing(t *testing.T) {
+	o := newOffice(t, "acme")
+	o.hire("ann", cl.RoleAdmin)
+	o.provide(floating("a", 1, 1), floating("b", 1, 1))
+	for _, role := range []cl.Role{cl.RoleViewer, cl.RoleAdmin} {
+		passed(o, license.OpUpdateUser, &license.UpdateUser{By: platform, ID: "user-ann", Role: role})
+	}
+	o.provide(floating("c", 1, 1))
+	sent := o.sent()
+	require.Len(t, sent, 2)
+	require.Equal(t, o.now, sent[1].NextMillis)
+	var state license.OutboxState
+	ask(t, o.m, "", license.QueryOutboxState.Op, nil, &state)
+	require.EqualValues(t, 2, state.Mails)
+}

@@ -1,0 +1,37 @@
+package tenant
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+)
+
+// TestHashCoversWhatNoAuditRecordTells changes one thing at a time. Replicas that differ in it have to notice.
+func TestHashCoversWhatNoAuditRecordTells(t *testing.T) {
+	m, acme := bareTenant(t)
+	s, l := m.state, &pool{tenant: acme}
+	acme.licenseByNumber = []*pool{l}
+	before := s.hash(fsm.LatestFormat)
+	for i, change := range []func(){
+		func() { acme.budgets = []license.Budget{{Minor: 1}} },
+		func() { acme.seatRequests = map[*pool]*license.SeatRequest{l: {ID: "request-1"}} },
+		func() { l.watchers = &license.Watchers{} },
+		func() { acme.knowCause(license.Cause{User: "alice"}, 1) },
+		func() { acme.knowCause(license.Cause{User: "alice"}, 2) },
+		func() { acme.causes = map[license.Cause]uint64{{User: "bob"}: 2} },
+		func() { acme.place = placeFenced; delete(s.tenants, acme.name) },
+		func() { acme.budgets[0].Minor++ },
+		func() { acme.place = placeLeft },
+		func() { acme.epoch++ },
+		func() { acme.place, acme.removed = placeHere, true },
+		func() { acme.name = "bmw" },
+	} {
+		change()
+		after := s.hash(fsm.LatestFormat)
+		require.NotEqual(t, before, after, "change %d", i+1)
+		before = after
+	}
+}

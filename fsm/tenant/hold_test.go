@@ -1,0 +1,64 @@
+package tenant_test
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	cl "github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+)
+
+func lingers(product string, seconds int32) license.License {
+	l := floating(product, 3, 1)
+	l.Seats.LingerSeconds, l.Seats.BorrowDays = seconds, 1
+	return l
+}
+
+// TestShorterLingerCountsAtOnce, for the seats of its license. A longer one changes nothing.
+func TestShorterLingerCountsAtOnce(t *testing.T) {
+	o := newOffice(t, "acme")
+	o.provide(lingers("cad", 600), lingers("cam", 600))
+	o.giveBack(o.seat("cad", "Alice", 3))
+	o.giveBack(o.seat("cam", "Alice", 1))
+	until := func(id cl.LicenseID) int64 {
+		return answerTo(o, "acme", license.QueryQueue, &license.ListQueue{LicenseID: id, Lingering: true}).Items[0].ExpiresMillis - epochStart
+	}
+	o.provide(lingers("cad", 900))
+	require.Equal(t, 600*second, until("lic-cad"))
+	o.provide(lingers("cad", 300))
+	o.reopen()
+	require.Equal(t, []int64{300 * second, 600 * second}, []int64{until("lic-cad"), until("lic-cam")})
+
+	o.now += 100 * second
+	o.catchUp()
+	o.provide(lingers("cad", 100))
+	require.Equal(t, []int64{0, 1}, []int64{o.pool("lic-cad").Held, o.pool("lic-cam").Held})
+	require.Equal(t, license.Audit{
+		Action: "linger.end", Result: succeeded, KeyID: "k1", LicenseID: "lic-cad", ProductID: "cad", User: "Alice", Hostname: "ws-1", Count: 3, OverageCount: 2,
+	}, o.logged()[0])
+}
+
+func TestBorrowedSeatDoesNotLinger(t *testing.T) {
+	o := newOffice(t, "acme")
+	o.provide(lingers("cad", 600))
+	c := o.wanted("cad", "alice", 1)
+	c.Options = &license.CheckoutOptions{BorrowMillis: hour}
+	o.giveBack(passed(o, license.OpCheckout, c).Lease)
+	require.Zero(t, o.pool("lic-cad").Held)
+}
+
+// TestRevocationEndsTheKeysLingering, if its leases are released.
+func TestRevocationEndsTheKeysLingering(t *testing.T) {
+	o := newOffice(t, "acme")
+	o.provide(lingers("cad", 600))
+	o.key("k2", license.Restrictions{})
+	c := o.wanted("cad", "bob", 1)
+	c.Caller = workstation("k2")
+	o.giveBack(passed(o, license.OpCheckout, c).Lease)
+	o.giveBack(o.seat("cad", "alice", 2))
+	passed(o, license.OpRevokeKey, &license.RevokeKey{By: platform, ID: "k1"})
+	require.EqualValues(t, 3, o.pool("lic-cad").Held)
+	passed(o, license.OpRevokeKey, &license.RevokeKey{By: platform, ID: "k1", ReleaseLeases: true})
+	require.EqualValues(t, 1, o.pool("lic-cad").Held)
+}

@@ -1,0 +1,57 @@
+package tenant_test
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	cl "github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+)
+
+// crashed has alice's program take an overage seat, die, and start so many times before its lease expires.
+func crashed(t *testing.T, restarts int) *office {
+	o := newOffice(t, "acme")
+	o.provide(floating("cad", 2000, 0))
+	dead := o.wanted("cad", "alice", 1)
+	dead.TTLMillis = minute
+	passed(o, license.OpCheckout, dead)
+	o.now += second
+	var checkouts [][]byte
+	for i := range restarts {
+		c := o.wanted("cad", "alice", 1)
+		c.Intent = serial(uint64(i))
+		checkouts = append(checkouts, encode(license.OpCheckout.Op, "acme", 1, c))
+	}
+	o.apply(checkouts...)
+	return o
+}
+
+// TestAThousandChargesStayOpen: the oldest of them is taken back, and any before it stand.
+func TestAThousandChargesStayOpen(t *testing.T) {
+	for restarts, want := range map[int]uint64{1000: 2, 1001: 3} {
+		o := crashed(t, restarts)
+		o.reopen()
+		o.now += minute
+		o.tick()
+		require.Equal(t, want, o.charges()[restarts+1].Adjusts)
+	}
+}
+
+// TestChargeIsNotTakenBackTwice: if the vendor was first, the dead lease's use can still be continued.
+func TestChargeIsNotTakenBackTwice(t *testing.T) {
+	o := crashed(t, 1)
+	passed(o, license.OpAdjust, &license.Adjust{ID: serial(1), VendorID: "vector", LicenseID: "lic-cad", Month: november, Sequence: 2, Uses: 1})
+	o.now += minute
+	o.tick()
+	o.seat("cad", "alice", 1)
+	require.Len(t, o.charges(), 3)
+}
+
+func TestVendorCannotTakeBackWhatWasContinued(t *testing.T) {
+	o := crashed(t, 1)
+	o.now += minute
+	o.tick()
+	require.Equal(t, license.AdjustResult{Code: cl.InvalidField, Detail: cl.WhyMoreThanLeft.In("uses")},
+		outcome(o, license.OpAdjust, &license.Adjust{ID: serial(1), VendorID: "vector", LicenseID: "lic-cad", Month: november, Sequence: 2, Uses: 1}))
+}

@@ -1,0 +1,85 @@
+package tenant_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	cl "github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+)
+
+// TestRotatedSecretSaysWhenItEnded, unless the key itself has. Every secret is known after a restart.
+func TestRotatedSecretSaysWhenItEnded(t *testing.T) {
+	o := newOffice(t, "acme")
+	passed(o, license.OpKey, &license.PutKey{By: platform, Key: license.Key{
+		ID: "k2", Hash: keyHash("a"), Scopes: cl.ScopeCheckout, ExpiresMillis: o.now + oneDay, Restrictions: license.Restrictions{Networks: []string{"10.0.0.0/24"}},
+	}})
+	rotate := func(secret string, overlap int64) string {
+		return do(o.rig, "acme", license.OpRotateKey, &license.RotateKey{By: operator, ID: "k2", Hash: keyHash(secret), OverlapMillis: overlap})
+	}
+	for _, overlap := range []int64{-1, 30*oneDay + 1} {
+		require.Equal(t, "invalid_field: "+cl.WhyOutOfRange.In("overlap_seconds", 0, 30*24*3600), rotate("b", overlap))
+	}
+	o.catchUp()
+	require.Empty(t, rotate("b", 30*oneDay))
+	o.requireLogged(license.Audit{Action: "key.rotate", Result: succeeded, KeyID: "k2", Actor: "platform", Address: "10.0.0.9"})
+	o.now += hour
+	require.Empty(t, rotate("c", hour))
+	o.reopen()
+	told := func(secret, address string, now int64) string {
+		facts := answerTo(o, "acme", license.QueryKey, &license.FindKey{Caller: license.Caller{KeyHash: keyHash(secret), Address: address}, NowMillis: now})
+		return strings.TrimSpace(string(facts.Code) + " " + facts.Detail)
+	}
+	rotated := cl.WhySecretRotated.Text("k2", "2026-11-20T11:00:00Z", "2026-11-20T12:00:00Z")
+	require.Empty(t, told("b", "10.0.0.1", o.now+hour-1))
+	require.Equal(t, "ip_not_allowed", told("b", "10.0.1.1", o.now))
+	require.Equal(t, "key_expired "+rotated, told("b", "10.0.0.1", o.now+hour))
+	require.Equal(t, "key_expired", told("b", "10.0.0.1", epochStart+oneDay))
+	require.Equal(t, "unauthenticated", told("d", "10.0.0.1", o.now))
+	o.now += hour
+	require.Equal(t, license.LeaseResult{Code: cl.KeyExpired, Layer: cl.LayerKey, Detail: rotated},
+		outcome(o, license.OpHeartbeat, &license.Heartbeat{Caller: workstation("b"), LeaseID: 1}))
+	o.now = epochStart + oneDay
+	require.Equal(t, "invalid_field: "+cl.WhyKeyEnded.Text(), rotate("d", 0))
+}
+
+// TestKeysUseIsNotedOnceAMinute, by checkouts and by what follows them.
+func TestKeysUseIsNotedOnceAMinute(t *testing.T) {
+	o := newOffice(t, "acme")
+	o.provide(floating("cad", 1, 1))
+	lease := o.seat("cad", "alice", 1)
+	for _, c := range [][2]int64{{minute - 1, 0}, {minute, minute}} {
+		o.now = epochStart + c[0]
+		passed(o, license.OpHeartbeat, &license.Heartbeat{Caller: workstation("k1"), LeaseID: lease.ID})
+		o.reopen()
+		require.Equal(t, epochStart+c[1], answerTo(o, "acme", license.QueryKey, &license.FindKey{Caller: workstation("k1")}).Key.LastUsedMillis)
+	}
+}
+
+// TestMostLimitedKeysAreListed, until their limit changes.
+func TestMostLimitedKeysAreListed(t *testing.T) {
+	o := newOffice(t, "acme")
+	for i := range 101 {
+		id := fmt.Sprintf("key-%03d", 100-i)
+		o.key(cl.KeyID(id), license.Restrictions{CheckoutsPerMinute: 1})
+		for range 2 + i%2 {
+			c := o.wanted("cad", "alice", 1)
+			c.Caller = workstation(id)
+			outcome(o, license.OpCheckout, c)
+		}
+	}
+	listed := func() []any {
+		keys := answerTo(o, "acme", license.QueryLimited, &license.ListLimited{}).Items
+		return []any{len(keys), string(keys[0].ID), string(keys[len(keys)-1].ID)}
+	}
+	restrict := func(set license.Restricted) license.Restrictions {
+		return passed(o, license.OpRestrictKey, &license.RestrictKey{By: platform, ID: "key-001", Set: set, Restrictions: license.Restrictions{RequestsPerHour: 9}}).Key.Key.Restrictions
+	}
+	restrict(license.RestrictHostnames)
+	require.Equal(t, []any{100, "key-001", "key-098"}, listed())
+	require.Equal(t, license.Restrictions{CheckoutsPerMinute: 1, RequestsPerHour: 9}, restrict(license.RestrictHour))
+	require.Equal(t, []any{100, "key-003", "key-100"}, listed())
+}

@@ -1,0 +1,34 @@
+package tenant
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// TestLeaseTableLosesNothingButHoles ends leases until the table has been compacted twice.
+func TestLeaseTableLosesNothingButHoles(t *testing.T) {
+	var table leaseTable
+	var live []uint64
+	for id := uint64(2); id <= 600; id += 2 {
+		table.add(&lease{id: id})
+		live = append(live, id)
+	}
+	for len(live) > 10 {
+		at := len(live) * 2 / 3
+		table.remove(table.byID[live[at]])
+		live = slices.Delete(live, at, at+1)
+		for _, cursor := range []uint64{live[4], live[4] + 1} {
+			var rest []uint64
+			for _, slot := range table.order[table.after(cursor):] {
+				if slot.lease != nil {
+					rest = append(rest, slot.lease.id)
+				}
+			}
+			require.True(t, slices.Equal(live[5:], rest), "after %d of %d", cursor, len(live))
+		}
+		require.Len(t, table.byID, len(live))
+		require.LessOrEqual(t, len(table.order), len(live)+max(64, len(live)))
+	}
+}

@@ -1,0 +1,40 @@
+package tenant_test
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	cl "github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+)
+
+// TestTenantIsRemovedOnlyAtItsEnd checks each thing that keeps it.
+func TestTenantIsRemovedOnlyAtItsEnd(t *testing.T) {
+	o := newOffice(t, "acme")
+	o.provide(floating("cad", 2, 2))
+	o.seat("cad", "alice", 1)
+	o.seat("cad", "bob", 1)
+	remove := func(name cl.TenantID, epoch uint32) string {
+		return do(o.rig, name, license.OpRemoveTenant, &license.RemoveTenant{Epoch: epoch})
+	}
+	terms := func(plan cl.Plan, status cl.TenantStatus) string {
+		return do(o.rig, "acme", license.OpTerms, &license.SetTerms{Revision: 1, Plan: plan, Status: status})
+	}
+	notDeleting := "invalid_field: " + cl.WhyNotDeleting.In("status")
+	require.Equal(t, notDeleting, remove("acme", 1))
+	require.Equal(t, notDeleting, do(o.rig, "acme", license.OpEndTenant, &license.EndTenant{Limit: 1}))
+	require.Equal(t, "invalid_field: plan: unknown", terms("gold", cl.TenantDeleting))
+	require.Equal(t, `invalid_field: status: not_one_of "active" "suspended" "deleting"`, terms(cl.PlanFree, cl.TenantPending))
+	require.Empty(t, terms(cl.PlanFree, cl.TenantDeleting))
+	require.Equal(t, license.EndedTenant{Left: 1}, outcome(o, license.OpEndTenant, &license.EndTenant{Limit: 1}))
+	o.reopen()
+	require.Equal(t, "invalid_field: "+cl.WhyLeasesLive.In("leases"), remove("acme", 1))
+	passed(o, license.OpEndTenant, &license.EndTenant{Limit: 1})
+	require.Equal(t, "stale_placement", remove("acme", 2))
+	require.Equal(t, "stale_placement", remove("bmw", 1))
+	for range 2 {
+		require.Empty(t, remove("acme", 1))
+		o.reopen()
+	}
+}
