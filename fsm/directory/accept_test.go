@@ -119,3 +119,22 @@ func TestRuleLeavesBlockedVendors(t *testing.T) {
 	require.Zero(t, r.Link.Link.BlockedMillis)
 	require.Equal(t, cloudlicenses.LicenseGenerated, l.Status, "being provisioned")
 }
+
+// TestTrustLinksOnlyTenantsThatAreThere, and is not taken away by another setting.
+func TestTrustLinksOnlyTenantsThatAreThere(t *testing.T) {
+	s := visited(t)
+	s.offer(t, "mercedes")
+	later := s.offer(t, "audi")
+	asked := s.stamp
+	result := func() LicenseResult { return *s.m.state.oneLicense(&GetLicense{ID: "lic-stranger-mercedes-2025-001"}) }
+	require.Equal(t, LicenseResult{License: result().License, VendorName: "Stranger", VendorDomain: "stranger.example", Untold: true, Asked: true}, result())
+	require.Equal(t, Link{TenantID: "mercedes", VendorID: stranger, AskedMillis: asked}, *s.m.state.customers.link("mercedes", stranger))
+	s.stamp++
+	s.apply(OpVendorSet.Op, &SetVendor{ID: stranger, Set: VendorTrusted, Trusted: true}, &VendorResult{})
+	s.disturb(&datadriven.TestData{Cmd: "restart"})
+	require.Equal(t, Link{TenantID: "mercedes", VendorID: stranger, LinkedMillis: asked + 1}, *s.m.state.customers.link("mercedes", stranger))
+	require.False(t, result().Asked)
+	require.Equal(t, cloudlicenses.LicenseWaitingForTenant, s.find(later.ID).Status)
+	require.Nil(t, s.m.state.customers.link("audi", stranger))
+	require.True(t, s.m.state.setVendor(&SetVendor{ID: stranger, Set: VendorAutoProvision}).Vendor.Trusted)
+}

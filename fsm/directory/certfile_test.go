@@ -56,3 +56,11 @@ func TestCertFilesAreBounded(t *testing.T) {
 	require.Equal(t, cloudlicenses.PlanLimitExceeded, put("g", 1))
 	require.Equal(t, cloudlicenses.OK, put("f/00007", 2), "it is there already")
 }
+
+func TestUnlockingDeletesNoFile(t *testing.T) {
+	s := newState(discard{})
+	s.putCertFile(&PutCertFile{Name: "a", Content: []byte("n1")})
+	s.deleteCertFiles(&DeleteCertFiles{Name: "a", Holder: []byte("n1")})
+	require.Len(t, s.certFilePage(&ListCertFiles{Name: "a"}).Items, 1)
+	require.Equal(t, &CertFilePage{}, s.certFilePage(&ListCertFiles{Name: "a", Cursor: "a"}), "an empty last page is no missing file")
+}

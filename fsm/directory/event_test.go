@@ -136,3 +136,23 @@ func TestVendorEventPages(t *testing.T) {
 	require.Contains(t, walk(100), "v2 33")
 	require.Len(t, walk(100), 15)
 }
+
+// TestOneEventAboutBeingBlockedWaits, and there is a new one after an hour at the earliest.
+func TestOneEventAboutBeingBlockedWaits(t *testing.T) {
+	const hour = 3_600_000
+	s, _ := provisioned()
+	s.setVendorStatus(&SetVendorStatus{ID: "vector-de", Status: cloudlicenses.TenantActive})
+	s.vendorTold(&VendorTold{VendorID: "vector-de", UpTo: 2})
+	for _, c := range []struct {
+		at, told int64
+		sequence uint64
+	}{{0, 0, 3}, {hour - 1, 0, 3}, {hour, hour, 4}} {
+		s.advance(midYear + c.at)
+		for _, blocked := range []bool{false, true} {
+			s.blockVendor(&BlockVendor{TenantID: "mercedes", VendorID: "vector-de", Blocked: blocked})
+		}
+		require.Equal(t, []VendorEvent{{
+			Sequence: c.sequence, AtMillis: midYear + c.told, VendorID: "vector-de", Kind: cloudlicenses.EventCustomerBlocked, TenantID: "mercedes",
+		}}, s.vendorEventPage(&ListVendorEvents{}).Items)
+	}
+}

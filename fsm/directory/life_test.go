@@ -174,3 +174,70 @@ func TestRemovalEndsLicensesInParts(t *testing.T) {
 	}
 	require.Len(t, s.m.state.licenses.byTenant["acme"], all, "for the vendor's bills")
 }
+
+// TestRemovalAcrossAnUpgrade: the first release ends a tenant's licenses at once and at the end of its removal. If the
+// cluster is upgraded before that, they end in parts.
+func TestRemovalAcrossAnUpgrade(t *testing.T) {
+	for out, want := range map[sink][]string{firstFormat{}: {""}, discard{}: {"overloaded " + cloudlicenses.WhyLicensesEnd.Text(), ""}} {
+		s, l := provisioned()
+		s.out = firstFormat{}
+		s.enterMany("mercedes", MaxEndings)
+		s.deleting("mercedes")
+		require.Empty(t, outcome(s.beginRemoval(&BeginRemoval{ID: "mercedes"})))
+		require.Equal(t, cloudlicenses.LicenseProvisioned, l.Status)
+		s.out = out
+		s.advance(midYear + 7)
+		for _, step := range want {
+			require.NotNil(t, s.tenants["mercedes"])
+			require.Equal(t, step, outcome(s.tenantRemoved(&TenantRemoved{ID: "mercedes"})))
+		}
+		for _, l := range s.licenses.order {
+			require.Equal(t, []any{cloudlicenses.LicenseRevoked, midYear + 7}, []any{l.Status, l.RevokedMillis})
+		}
+	}
+}
+
+func TestDeletionIsFinalOnceLicensesBeginToEnd(t *testing.T) {
+	s, _ := provisioned()
+	s.enterMany("mercedes", MaxEndings)
+	s.deleting("mercedes")
+	require.Equal(t, cloudlicenses.Overloaded, s.beginRemoval(&BeginRemoval{ID: "mercedes"}).Code)
+	require.Equal(t, "tenant_not_found "+cloudlicenses.WhyDeletionFinal.Text(), outcome(s.changeTenant(&ChangeTenant{ID: "mercedes", Cancel: true})))
+}
+
+// TestRemovalEndsTheSagaOfARevokedLicense, which keeps the time of its own end.
+func TestRemovalEndsTheSagaOfARevokedLicense(t *testing.T) {
+	s, l := provisioned()
+	s.setLicenseStatus(&SetLicenseStatus{VendorID: "vector-de", ID: l.ID, Status: cloudlicenses.LicenseRevoked})
+	s.advance(midYear + 7)
+	s.deleting("mercedes")
+	require.Empty(t, outcome(s.beginRemoval(&BeginRemoval{ID: "mercedes"})))
+	require.Equal(t, []any{uint64(2), uint64(2), midYear}, []any{l.Revision, l.Synced, l.RevokedMillis})
+}
+
+// TestPlansArePaged, of tenants that are there and of those that were removed.
+func TestPlansArePaged(t *testing.T) {
+	s, _ := provisioned()
+	for _, id := range []cloudlicenses.TenantID{"audi", "bmw", "opel", "seat"} {
+		s.activeTenant(id)
+	}
+	for _, id := range []cloudlicenses.TenantID{"audi", "opel", "seat"} {
+		s.deleting(id)
+		s.beginRemoval(&BeginRemoval{ID: id})
+		require.Empty(t, outcome(s.tenantRemoved(&TenantRemoved{ID: id})))
+	}
+	s.activeTenant("tesla")
+	s.activeTenant("volvo")
+	for q, want := range map[List]string{
+		{Limit: 7}: "audi† bmw mercedes opel† seat† tesla volvo >", {Limit: 4}: "audi† bmw mercedes opel† >opel", {Limit: 1, Cursor: "seat"}: "tesla >tesla",
+	} {
+		page, got := s.plans(&q), ""
+		for _, h := range page.Items {
+			got += string(h.ID) + map[int64]string{0: " ", midYear: "† "}[h.RemovedMillis]
+		}
+		require.Equal(t, want, got+">"+page.Next)
+	}
+	s.removeTenant(s.tenants["tesla"])
+	s.removeTenant(s.tenants["volvo"])
+	require.Equal(t, "opel", s.plans(&List{Limit: 1, Cursor: "mercedes"}).Next, "only removed ones follow")
+}

@@ -1,6 +1,7 @@
 package directory
 
 import (
+	"fmt"
 	"math/rand/v2"
 	"strings"
 	"testing"
@@ -9,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 )
 
 // crowded returns the state after many random commands.
@@ -151,4 +153,73 @@ func TestPendingRegistrations(t *testing.T) {
 	pending := s.pendingRegistrations(nil)
 	require.Len(t, pending.Items, 1)
 	require.Equal(t, cloudlicenses.TenantID("mercedes"), pending.Items[0].ID)
+}
+
+func TestLicensesAreSearched(t *testing.T) {
+	s, l := provisioned()
+	other := s.generated(func(c *GenerateLicense) {
+		c.OpportunityID, c.ProductID, c.ProductName, c.CRMAccount, c.Company, c.TenantID = "deal", "cam", "Milling", "account", "Bayerische", "bmw"
+	}).License
+	for _, word := range []string{"bmw-2025", "DEAL", "cam", "mill", "account", "bayer"} {
+		require.Equal(t, []License{other}, s.licensePage(&ListLicenses{VendorID: "vector-de", Search: word}).Items, word)
+	}
+	s.enterLicenses(&EnterLicenses{TenantID: "mercedes", Licenses: []license.License{{ID: "own", VendorID: "operator"}}})
+	require.Len(t, s.licensePage(&ListLicenses{TenantID: "mercedes", Search: "mercedes"}).Items, 2)
+
+	s.enterMany("mercedes", 2000)
+	q := &ListLicenses{VendorID: "vector-de", Search: "davinci"}
+	require.Equal(t, &LicensePage{Next: "lic-mercedes-01999"}, s.licensePage(q), "a search ends early")
+	q.Cursor = "lic-mercedes-01999"
+	require.Equal(t, &LicensePage{Items: []License{*l}}, s.licensePage(q))
+}
+
+func TestPagesAreBounded(t *testing.T) {
+	s, _ := provisioned()
+	s.enterMany("mercedes", 101)
+	for i := range 101 {
+		id := cloudlicenses.TenantID(fmt.Sprint("tenant-", i))
+		s.activeTenant(id)
+		s.admitCustomer("vector-de", string(id), "", id)
+	}
+	for limit, want := range map[int64]int{-1: 50, 0: 50, 1: 1, 100: 100, 101: 50} {
+		require.Len(t, s.licensePage(&ListLicenses{TenantID: "mercedes", Limit: limit}).Items, want)
+		require.Len(t, s.tenantPage(&List{Limit: limit}).Items, want)
+	}
+	require.Len(t, s.unprovisioned(&List{}).Links, 100)
+	require.Empty(t, s.unprovisioned(&List{Cursor: "lic"}).Links, "they are on the first page")
+
+	for i := range 101 {
+		c := sampleRegister()
+		c.ID, c.Domain = cloudlicenses.TenantID("new-"+strings.Repeat("x", i%20+1)+strings.Repeat("y", i/20)), fmt.Sprint(i, ".example")
+		require.Empty(t, outcome(s.register(c)))
+		require.Empty(t, outcome(s.admitTenant(&AdmitTenant{ID: c.ID, Intent: c.Intent})))
+	}
+	require.Len(t, s.unfinished(nil).Items, 100)
+}
+
+// TestCustomerIsFoundByEitherName: the vendor's for it, or its tenant's own.
+func TestCustomerIsFoundByEitherName(t *testing.T) {
+	s, _ := provisioned()
+	s.activeTenant("bmw")
+	s.admitCustomer("vector-de", "ACC-2", "Bayerische", "bmw")
+	s.blockVendor(&BlockVendor{TenantID: "bmw", VendorID: "vector-de", Blocked: true})
+	want := []FoundCustomer{{
+		Customer: Customer{VendorID: "vector-de", CRMAccount: "ACC-2", TenantID: "bmw", Company: "Bayerische", LinkedMillis: midYear}, Tenant: *s.tenants["bmw"], Blocked: true,
+	}}
+	for _, name := range []string{"BAYER", "bmw group"} {
+		require.Equal(t, want, s.customerPage(&ListCustomers{VendorID: "vector-de", Name: name}).Items, name)
+	}
+}
+
+// TestLongScansEndEarly, with a cursor to go on from.
+func TestLongScansEndEarly(t *testing.T) {
+	s, _ := provisioned()
+	s.enterMany("mercedes", maxScanned)
+	s.reviseAll()
+	s.changeTenant(&ChangeTenant{ID: "mercedes", Status: cloudlicenses.TenantSuspended})
+	require.Equal(t, &Unprovisioned{Next: "lic-mercedes-09999"}, s.unprovisioned(&List{}))
+	for i := range maxScanned {
+		s.admitCustomer("vector-de", fmt.Sprintf("B-%05d", i), "", "absent")
+	}
+	require.Equal(t, &CustomerPage{Next: "B-09998"}, s.customerPage(&ListCustomers{VendorID: "vector-de", TenantID: "bmw"}))
 }

@@ -66,3 +66,10 @@ func TestMovesGoOnWhenDiskIsLow(t *testing.T) {
 	require.False(t, m.AllowedWhenDiskLow(nil))
 	require.NoError(t, m.Close())
 }
+
+func TestOnlyAMoveAdvances(t *testing.T) {
+	s, _ := provisioned()
+	for _, id := range []cloudlicenses.TenantID{"mercedes", "absent"} {
+		require.Equal(t, "already_exists "+cloudlicenses.WhyPlacementChanged.Text(), outcome(s.advanceMove(&AdvanceMove{ID: id, Epoch: 1})))
+	}
+}

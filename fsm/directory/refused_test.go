@@ -222,3 +222,64 @@ func TestSharesOfPastMonths(t *testing.T) {
 		require.Equal(t, cloudlicenses.InvalidField, s.setVendorShare(&SetVendorShare{ID: "vector-de", Rate: rate}).Code)
 	}
 }
+
+// TestValuesAtTheirLimits are accepted, and those just beyond are not.
+func TestValuesAtTheirLimits(t *testing.T) {
+	s, _ := provisioned()
+	text, intents := func(n int) string { return strings.Repeat("x", n) }, 0
+	reserve := func(length int, year, count int64) cloudlicenses.Code {
+		intents++
+		return s.reserveLicenses(&ReserveLicenses{Intent: fmt.Sprintf("%0*d", length, intents), VendorID: "vector-de", TenantID: "mercedes", Year: year, Count: count}).Code
+	}
+	file := func(name, content int, millis int64) cloudlicenses.Code {
+		return s.putCertFile(&PutCertFile{Name: text(name), Content: make([]byte, content), ForMillis: millis}).Code
+	}
+	host := func(length int) cloudlicenses.Code {
+		return s.setVendor(&SetVendor{ID: "vector-de", Set: VendorName | VendorHost, Name: "V", Settings: VendorSettings{Host: text(length)}}).Code
+	}
+	found := func(ids ...uint32) cloudlicenses.Code {
+		birth := &Init{ClusterID: "c"}
+		for _, id := range ids {
+			birth.Groups = append(birth.Groups, Group{ID: id})
+		}
+		return newState(discard{}).initCluster(birth).Code
+	}
+	for i, c := range [][2]cloudlicenses.Code{
+		{reserve(255, 2025, 1), reserve(256, 2025, 1)},
+		{reserve(1, 1970, 1), reserve(1, 1969, 1)},
+		{reserve(1, 9999, 1), reserve(1, 10_000, 1)},
+		{reserve(1, 2025, 1_000_000), reserve(1, 2025, 1_000_001)},
+		{file(1024, 1, 0), file(1025, 1, 0)},
+		{file(1, 64<<10, 0), file(1, 64<<10+1, 0)},
+		{file(2, 1, 1), file(3, 1, -1)},
+		{host(253), host(254)},
+		{found(1), found(0)},
+		{found(1, 2), found(1, 1)},
+	} {
+		require.Equal(t, [2]cloudlicenses.Code{cloudlicenses.OK, cloudlicenses.InvalidField}, c, "row %d", i)
+	}
+}
+
+// TestTextsInTheFirstFormat follow the first release's rules: lengths in bytes, and ids in ASCII without a slash.
+func TestTextsInTheFirstFormat(t *testing.T) {
+	first, latest := newState(firstFormat{}), newState(discard{})
+	for name, want := range map[string][2]bool{
+		strings.Repeat("x", 300): {false, false}, strings.Repeat("x", 301): {true, true}, strings.Repeat("ü", 300): {true, false},
+	} {
+		require.Equal(t, want, [2]bool{first.tooLong(name), latest.tooLong(name)}, name)
+	}
+	for id, want := range map[string][2]bool{"a~": {true, true}, "aü": {false, true}, "a/": {false, true}, "": {false, false}} {
+		require.Equal(t, want, [2]bool{first.foreignID(id), latest.foreignID(id)}, id)
+	}
+}
+
+func TestNothingIsPlacedBeforeTheClusterIsFounded(t *testing.T) {
+	s := newState(discard{})
+	require.Equal(t, cloudlicenses.NotFound, s.addGroup(&AddGroup{}).Code)
+	require.Equal(t, cloudlicenses.NotFound, s.placement(nil).Code)
+	require.Equal(t, cloudlicenses.InvalidField, s.rewrap(&Rewrap{Old: []byte("a"), New: []byte("b")}).Code)
+	require.Equal(t, cloudlicenses.TenantNotFound, s.oneTenant(&GetTenant{ID: cloudlicenses.OperatorsAccount}).Code)
+	s.cluster = twoRegions()
+	require.Equal(t, Tenant{ID: cloudlicenses.OperatorsAccount, Region: "eu", Status: cloudlicenses.TenantActive, Group: 1, Epoch: 1},
+		s.oneTenant(&GetTenant{ID: cloudlicenses.OperatorsAccount}).Tenant)
+}

@@ -132,3 +132,39 @@ func TestTokenKeepsOpen(t *testing.T) {
 		require.False(t, unsure.keepsOpen(), "%+v", unsure)
 	}
 }
+
+// TestUseKeepsASessionOpen, but brings none back, and says nothing of a revoked token.
+func TestUseKeepsASessionOpen(t *testing.T) {
+	const opened, idle = int64(1000), int64(30 * 60_000)
+	s := newState(discard{})
+	s.createToken(&CreateToken{Name: "ops", TokenHash: [32]byte{1}, People: []byte("p")})
+	for _, n := range []byte{2, 3} {
+		session := AdminSession{TokenHash: [32]byte{n}, State: [32]byte{n}, Person: []byte("ann"), OpenedMillis: opened, SeenMillis: opened, ExpiresMillis: 100 * idle}
+		require.Empty(t, outcome(s.logInByOpenID(&OpenIDLogIn{Name: "ops", TokenHash: [32]byte{1}, Session: session})))
+	}
+	use := func(session byte, at int64) AdminToken {
+		return s.useToken(&UseToken{Name: "ops", TokenHash: [32]byte{1}, Session: [32]byte{session}, AtMillis: at}).Token
+	}
+	for i, c := range []struct {
+		session byte
+		at      int64
+		want    [3]int64 // when the token was used, and the two sessions
+	}{
+		{3, opened + idle, [3]int64{opened + idle, opened, opened}},
+		{2, opened + idle - 1, [3]int64{opened + idle, opened + idle - 1, opened}},
+		{2, opened + 1, [3]int64{opened + idle, opened + idle - 1, opened}},
+	} {
+		token := use(c.session, c.at)
+		require.Equal(t, c.want, [3]int64{token.UsedMillis, token.Sessions[0].SeenMillis, token.Sessions[1].SeenMillis}, i)
+	}
+	require.Empty(t, outcome(s.revokeToken(&RevokeToken{Name: "ops", AtMillis: 2 * idle})))
+	require.Equal(t, opened+idle, use(2, 3*idle).UsedMillis)
+}
+
+func TestEndedSessionIsKeptWhileItsLogInCouldBeRepeated(t *testing.T) {
+	for at, sessions := range map[int64]int{10*60_000 - 1: 2, 10 * 60_000: 1} {
+		token := &AdminToken{People: []byte("p"), Sessions: []AdminSession{{Person: []byte("ann")}}}
+		token.openSession(&AdminSession{}, at)
+		require.Len(t, token.Sessions, sessions)
+	}
+}

@@ -1,0 +1,115 @@
+package directory
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	"github.com/tinylib/msgp/msgp"
+
+	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+)
+
+func amendment(fields license.AmendFields, change func(*license.Contract)) *AmendLicense {
+	c := &AmendLicense{VendorID: "vector-de", ID: firstLicense, Fields: fields, Terms: sampleTerms()}
+	change(&c.Terms)
+	return c
+}
+
+// TestAnswerAboutAnEarlierRevisionLeavesAnAmendmentOpen: the group may still refuse it.
+func TestAnswerAboutAnEarlierRevisionLeavesAnAmendmentOpen(t *testing.T) {
+	for _, answer := range []func(*state){
+		func(s *state) { s.licenseSynced(&LicenseSynced{ID: firstLicense, Revision: 2}) },
+		func(s *state) { s.licenseFailed(&LicenseFailed{ID: firstLicense, Revision: 2}) },
+	} {
+		s, l := provisioned()
+		s.setLicenseStatus(&SetLicenseStatus{VendorID: "vector-de", ID: l.ID, Status: cloudlicenses.LicenseSuspended})
+		require.Empty(t, outcome(s.amendLicense(amendment(license.AmendTotal, func(c *license.Contract) { c.Total = 10 }))))
+		answer(s)
+		require.EqualValues(t, 10, l.Terms.Total)
+		s.licenseFailed(&LicenseFailed{ID: l.ID, Revision: 3})
+		require.Equal(t, []any{int64(20), uint64(4)}, []any{l.Terms.Total, l.Revision})
+	}
+}
+
+func TestMeteringIsFixedOnceALicenseCanBeUsed(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(*GenerateLicense)
+		fixed  bool
+	}{
+		"begun":            {func(*GenerateLicense) {}, true},
+		"just beginning":   {func(c *GenerateLicense) { c.Terms.StartMillis = midYear }, false},
+		"only generated":   {func(c *GenerateLicense) { c.AutoProvision = false }, false},
+		"without a tenant": {func(c *GenerateLicense) { c.TenantID, c.CRMAccount = "bmw", "bmw" }, false},
+	} {
+		s, _ := provisioned()
+		l := s.generated(func(g *GenerateLicense) { g.ProductID = "cam"; c.change(g) }).License
+		s.licenseSynced(&LicenseSynced{ID: l.ID, Revision: l.Revision})
+		amend := amendment(license.AmendMetering, func(c *license.Contract) { c.Seats.Metering.FreeMinutes = 5 })
+		amend.ID = l.ID
+		want := ""
+		if c.fixed {
+			want = "invalid_field " + cloudlicenses.WhyMeteringFixed.In("entitlement/metering")
+		}
+		require.Equal(t, want, outcome(s.amendLicense(amend)), name)
+	}
+}
+
+func TestAmendmentRepeatedOnceItsRaiseCountsChangesNothing(t *testing.T) {
+	s, l := provisioned()
+	raise := amendment(license.AmendCommitFee, func(c *license.Contract) { c.CommitFeeMinor++ })
+	require.Empty(t, outcome(s.amendLicense(raise)))
+	s.licenseSynced(&LicenseSynced{ID: l.ID, Revision: 2})
+	before := *l
+	s.advance(dayMillisOf("2025-07-01"))
+	require.Equal(t, before, s.amendLicense(raise).License)
+}
+
+func TestOpenEndedContractsOverlapAllLaterOnes(t *testing.T) {
+	s, _ := provisioned()
+	from := func(start, end string) *LicenseResult {
+		return s.generated(func(c *GenerateLicense) {
+			c.Terms.StartMillis, c.Terms.EndMillis, c.Terms.AutoRenew = dayMillisOf(start), dayMillisOf(end), false
+		})
+	}
+	const open = "1970-01-01"
+	require.Equal(t, refuseOverlap(&License{ID: firstLicense}), from("2024-01-01", open))
+	require.Empty(t, outcome(from("2026-01-01", open)))
+	require.Equal(t, refuseOverlap(&License{ID: "lic-vector-mercedes-2026-001"}), from("2040-01-01", "2041-01-01"))
+	require.Empty(t, outcome(from("2024-01-01", "2025-01-01")))
+}
+
+// TestOnlyWhatIsProvisionedAtOncePassesTheWaitingLicenses of a vendor that has as many as it may.
+func TestOnlyWhatIsProvisionedAtOncePassesTheWaitingLicenses(t *testing.T) {
+	s, _ := provisioned()
+	s.licenses.waiting["vector-de"] = cloudlicenses.MaxWaitingLicenses
+	require.Equal(t, cloudlicenses.PlanLimitExceeded, s.generated(func(c *GenerateLicense) { c.ProductID, c.AutoProvision = "cam", false }).Code)
+	require.Empty(t, outcome(s.generated(func(c *GenerateLicense) { c.ProductID = "cam" })))
+}
+
+// TestBothFormsOfASalesforceIDAreOneCustomer, but not for nodes of the first release.
+func TestBothFormsOfASalesforceIDAreOneCustomer(t *testing.T) {
+	const short, long = "001A0000006Vm9r", "001A0000006Vm9rIAC"
+	for out, want := range map[sink]cloudlicenses.Code{discard{}: cloudlicenses.OK, firstFormat{}: cloudlicenses.InvalidField} {
+		s, _ := provisioned()
+		s.out = out
+		l := s.generated(func(c *GenerateLicense) { c.ProductID, c.CRMAccount, c.AutoProvision = "cam", short, false }).License
+		require.Equal(t, want, s.provisionLicense(&ProvisionLicense{VendorID: "vector-de", ID: l.ID, CRMAccount: long}).Code)
+	}
+}
+
+func TestGenerationIsTriedWithoutEffect(t *testing.T) {
+	s, l := provisioned()
+	before := s.hash()
+	try := func(change func(*GenerateLicense)) msgp.Marshaler {
+		c := sampleGenerate()
+		change(c)
+		answer, _, err := s.query(command(QueryGeneration.Op, c))
+		require.NoError(t, err)
+		return answer
+	}
+	require.Equal(t, &LicenseResult{License: *l, Replayed: true, Untold: true}, try(func(*GenerateLicense) {}))
+	require.Equal(t, refuseOverlap(l), try(func(c *GenerateLicense) { c.OpportunityID = "other" }))
+	require.Equal(t, &LicenseResult{}, try(func(c *GenerateLicense) { c.ProductID = "cam" }))
+	require.Equal(t, before, s.hash())
+}
