@@ -1,6 +1,7 @@
 package tenant_test
 
 import (
+	"bytes"
 	"fmt"
 	"slices"
 	"testing"
@@ -106,6 +107,9 @@ func TestLateCommandsOfAnAttempt(t *testing.T) {
 }
 
 func TestTargetChecksTheCopy(t *testing.T) {
+	withRecord := func(key string) func(*license.Page) {
+		return func(p *license.Page) { p.Records = append(p.Records, license.Record{Key: []byte(key)}) }
+	}
 	for name, damage := range map[string]func(*license.Page){
 		"a lease is missing":   func(p *license.Page) { p.Leases++ },
 		"a seat is missing":    func(p *license.Page) { p.Seats++ },
@@ -116,7 +120,19 @@ func TestTargetChecksTheCopy(t *testing.T) {
 		"a lease is none": func(p *license.Page) {
 			p.Records = append(p.Records, license.Record{Key: []byte("L\x00\x00\x00\x0012345678"), Value: []byte{1}})
 		},
-		"the group's record": func(p *license.Page) { p.Records = append(p.Records, license.Record{Key: []byte("M")}) },
+		"the group's record":   func(p *license.Page) { p.Records = append(p.Records, license.Record{Key: []byte("M")}) },
+		"a data key":           withRecord("k\x00\x00\x00\x00"),
+		"a tenant's record":    withRecord("T\x00\x00\x00\x00"),
+		"a key of no kind":     withRecord("\xff\x00\x00\x00\x00"),
+		"a key cut short":      withRecord("A\x00"),
+		"a range of the group": func(p *license.Page) { p.Ranges = []license.Range{{From: []byte("M")}} },
+		"a range backward": func(p *license.Page) {
+			p.Ranges = []license.Range{{From: []byte("A\x00\x00\x00\x00z"), To: []byte("A\x00\x00\x00\x00a")}}
+		},
+		"another tenant's record": func(p *license.Page) {
+			own := &p.Records[len(p.Records)-1]
+			own.Value = bytes.Replace(own.Value, []byte("acme"), []byte("audi"), 1)
+		},
 		"a range of two kinds": func(p *license.Page) {
 			p.Ranges = []license.Range{{From: []byte("A\x00\x00\x00\x00"), To: []byte("Z\x00\x00\x00\x00")}}
 		},
@@ -186,4 +202,61 @@ func TestManyPagesAndARestoredCluster(t *testing.T) {
 		r.apply(encode(license.OpRelease.Op, "acme", 2, &license.Release{LeaseID: 1}))
 		require.EqualValues(t, 2_000_000_001, decodeLease(t, r.apply(checkoutAt(2, 9999))[0]).Lease.ID)
 	}
+}
+
+// TestStepsOfAMoveInTheWrongPlace change nothing.
+func TestStepsOfAMoveInTheWrongPlace(t *testing.T) {
+	m := withLeases(t, 1)
+	m.page()
+	require.Equal(t, cl.OK, m.do(m.to, license.OpExpect.Op, &license.Expect{Attempt: m.attempt}), "repeated, it keeps the pages")
+	require.Equal(t, cl.NotFound, m.read(3).Code, "a page is left out")
+	m.complete()
+	require.Equal(t, cl.NotFound, m.read(m.pages+1).Code, "after the last page")
+	later := license.Attempt{TenantID: "acme", Epoch: 3}
+	require.Equal(t, cl.NotFound, m.do(m.to, license.OpSettle.Op, &license.Settle{Attempt: later, Here: true}), "the copy is of an earlier attempt")
+	m.settle(m.to)
+	require.Equal(t, cl.NotFound, m.do(m.from, license.OpReceive.Op, &license.Page{Attempt: m.attempt, Number: 1}), "where it has left")
+	require.Len(t, liveLeases(t, m.to, 2), 2)
+
+	stranger := license.Attempt{TenantID: "bmw", Epoch: 2}
+	require.Equal(t, cl.NotFound, m.do(m.to, license.OpSettle.Op, &license.Settle{Attempt: stranger, Here: true}))
+	require.Equal(t, cl.OK, m.do(m.to, license.OpSettle.Op, &license.Settle{Attempt: stranger}))
+	require.Equal(t, cl.AlreadyExists, m.do(m.to, license.OpExpect.Op, &license.Expect{Attempt: stranger}), "overtaken by its end")
+}
+
+func TestRemovedTenantNeverMovesIn(t *testing.T) {
+	d := newDesk(t, "acme")
+	carryOut(d, license.OpTerms, &license.SetTerms{Revision: 1, Plan: cl.PlanFree, Status: cl.TenantDeleting})
+	attempt := license.Attempt{TenantID: "acme", Epoch: 2}
+	require.Equal(t, cl.OK, inquire(d.of(""), license.QueryPage, &license.GetPage{Attempt: attempt, Number: 1}).Code)
+	carryOut(d, license.OpRemoveTenant, &license.RemoveTenant{Epoch: 1})
+	for range 2 {
+		require.Equal(t, cl.NotFound, inquire(d.of(""), license.QueryPage, &license.GetPage{Attempt: attempt, Number: 2}).Code, "nor out")
+	}
+	before := hashOf(t, d.m).Hash
+	turnDown(d.of(""), license.OpExpect, &license.Expect{Attempt: attempt}, cl.AlreadyExists, "")
+	carryOut(d.of(""), license.OpSettle, &license.Settle{Attempt: attempt})
+	require.Equal(t, before, hashOf(t, d.m).Hash)
+}
+
+// TestWhatFallsDueMovesWithItsTenant: an action without an outcome, a lingering seat, and the review of its log.
+func TestWhatFallsDueMovesWithItsTenant(t *testing.T) {
+	d, to := newDesk(t, "acme"), emptyGroup(t, fastStore())
+	d.provide("lic-1", 1, 0, licensedTerms(license.SeatTerms{LingerSeconds: 60}))
+	d.giveBack(d.seat("ann", 1))
+	carryOut(d, license.OpLogIntent, &license.ExternalAction{By: platform, ID: serial(1), Action: "vendor.block"})
+	m := beginTransfer(t, d.rig, to, "acme", 2)
+	m.complete()
+	m.settle(to)
+	var found license.Review
+	ask(t, to.m, "", license.QueryUnreviewed.Op, &license.ListUnreviewed{}, &found)
+	require.Len(t, found.Logs, 1)
+	to.now += minute
+	to.tick()
+	var log license.AuditPage
+	askAt(t, to.m, "acme", 2, license.QueryAudit.Op, &license.ListAudit{Action: "vendor.block", Result: string(cl.OutcomeUnknown)}, &log)
+	require.Len(t, log.Items, 1)
+	var licenses license.LicensePage
+	askAt(t, to.m, "acme", 2, license.QueryLicenses.Op, &license.ListLicenses{}, &licenses)
+	require.Zero(t, licenses.Items[0].Held)
 }

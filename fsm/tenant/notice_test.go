@@ -66,3 +66,53 @@ func TestNotifiedIsTrue(t *testing.T) {
 	require.False(t, provision("lic-3", 1, key).Notified, "it has expired")
 	require.False(t, provision("lic-3", 1, key).Notified)
 }
+
+func TestNoticeIsFoundUntilItExpires(t *testing.T) {
+	d := newDesk(t, "acme")
+	put := &license.PutNotice{Key: [16]byte{1}, Notice: license.Notice{Email: "it@acme.example", Message: "Hello"}, ExpiresMillis: d.now + hour}
+	carryOut(d, license.OpPutNotice, put)
+	d.pass(hour - 1)
+	require.Equal(t, license.NoticeResult{Notice: put.Notice}, inquire(d, license.QueryNotice, &license.FindNotice{Key: put.Key[:]}))
+	d.pass(1)
+	require.Equal(t, license.NoticeResult{Code: cl.NotFound}, inquire(d, license.QueryNotice, &license.FindNotice{Key: put.Key[:]}))
+}
+
+// TestNoticesAreBounded in a vendor's own account as well, where it may have all of them.
+func TestNoticesAreBounded(t *testing.T) {
+	if raced {
+		t.Skip("takes long")
+	}
+	d := newDesk(t, "@vector")
+	put := func(i int) *license.PutNotice {
+		return &license.PutNotice{Key: serial(uint64(i)), VendorID: "vector", ExpiresMillis: d.now + hour}
+	}
+	carryOutMany(d, license.OpPutNotice, cl.MaxNotices, put)
+	turnDown(d, license.OpPutNotice, put(cl.MaxNotices), cl.Overloaded, cl.WhyNoticesWait.Text())
+}
+
+// TestLaterRevisionMailsTheStoredNotice, but not the one sent along, which may have been mailed before.
+func TestLaterRevisionMailsTheStoredNotice(t *testing.T) {
+	for status, want := range map[cl.LicenseStatus][]string{
+		cl.LicenseProvisioned: {`mail.provisioned {"tenant_id":"acme","tenant_url":"https://portal","email":"it@acme.example","message":"Hello","vendor_id":"vector",` +
+			`"vendor_name":"Vector","licenses":[{"license_id":"lic-1","product_name":"CAD","total_licenses":3,"commit_qty":2,"max_overage":1}],"count":1}`},
+		cl.LicenseRevoked: nil,
+	} {
+		d := newDesk(t, "acme")
+		d.provide("lic-1", 1, 0)
+		notice, key := license.Notice{Email: "it@acme.example", Message: "Hello"}, [16]byte{1}
+		require.False(t, carryOut(d, license.OpProvision, &license.Provision{License: d.revision("lic-1", 2, 0), Notice: notice}).Notified)
+		carryOut(d, license.OpPutNotice, &license.PutNotice{Key: key, Notice: notice, ExpiresMillis: d.now + hour})
+		ack := carryOut(d, license.OpProvision, &license.Provision{License: d.revision("lic-1", 2, 1, licensedStatus(status)), VendorName: "Vector", NoticeKey: key})
+		require.Equal(t, want != nil, ack.Notified)
+		require.Equal(t, want, d.mails())
+	}
+}
+
+// TestStrangerGetsNoNotice, except while there may be nodes of the first release, which mail anybody.
+func TestStrangerGetsNoNotice(t *testing.T) {
+	for d, mailed := range map[*desk]bool{newDesk(t, "acme"): false, firstFormatDesk(t): true} {
+		d.user("ann", cl.RoleOwner)
+		ack := carryOut(d, license.OpProvision, &license.Provision{License: d.revision("lic-1", 1, 0), Notice: license.Notice{Email: "it@rival.example"}})
+		require.Equal(t, mailed, ack.Notified)
+	}
+}

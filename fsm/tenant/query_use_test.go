@@ -55,3 +55,52 @@ func TestUseBeginsWithTheMonth(t *testing.T) {
 	later := r.use("acme", license.SumUse{Access: license.Access{NowMillis: r.now + 32*24*3600_000}}).Items[0]
 	require.Equal(t, [2]int64{1, 0}, [2]int64{later.CommitInUse, later.CommitCheckouts})
 }
+
+// TestUseSumsTheLicensesOfAProduct: one that has ended in the month, the one in force, and not one to come.
+func TestUseSumsTheLicensesOfAProduct(t *testing.T) {
+	for currency, costs := range map[cl.Currency][]license.Cost{
+		"EUR": {{Currency: "EUR", Minor: 190_000}},
+		"USD": {{Currency: "EUR", Minor: 50_000}, {Currency: "USD", Minor: 140_000}},
+	} {
+		d := newDesk(t, "acme")
+		d.open("bmw").provide("lic-1", 9, 0)
+		d.provide("ended", 1, 1, func(l *license.License) { l.EndMillis, l.Constraint = epochStart+hour, ">=8" })
+		d.provide("now", 4, 3, func(l *license.License) {
+			l.StartMillis, l.EndMillis, l.Currency, l.OverageFeeMinor = epochStart+hour, epochStart+2*hour, currency, 70_000
+		})
+		d.provide("next", 100, 0, func(l *license.License) { l.StartMillis, l.Currency = epochStart+2*hour, "CHF" })
+		d.seat("ann", 1)
+		d.seat("bob", 1)
+		for _, version := range []string{"7", "7", "8"} {
+			c := d.wish("cem", 1)
+			c.AppVersion = version
+			require.NotEqual(t, cl.OK, submit(d, license.OpCheckout, c).Code)
+		}
+		d.now += hour
+		d.seat("dan", 1)
+		d.seat("eve", 1)
+		d.seat("fay", 4)
+		d.enqueue(d.patientWish("gus", 1))
+		d.key("metrics", cl.ScopeMetrics)
+		require.Equal(t, license.UsePage{Items: []license.ProductUse{{
+			TenantID: "acme", VendorID: "vector", ProductID: "cad", Total: 7, CommitQty: 4, CommitInUse: 5, OverageInUse: 3, Waiting: 1,
+			CommitCheckouts: 3, OverageCheckouts: 2, NoSeat: 1, OtherRefusals: 2, OverageUses: 3, OverageCosts: costs,
+		}}}, d.use("acme", license.SumUse{Access: d.asKey("metrics")}))
+		refused := d.use("acme", license.SumUse{Access: d.asKey("k1")})
+		require.Equal(t, cl.MissingScope, refused.Code)
+		require.Empty(t, refused.Items)
+	}
+}
+
+// TestUseIsOfTheMonth, or of seats that are still held, and of tenants that are here.
+func TestUseIsOfTheMonth(t *testing.T) {
+	d := newDesk(t, "acme")
+	d.provide("lic-1", 1, 0)
+	lease, later := d.seat("ann", 1), license.SumUse{UsedOnly: true, Access: license.Access{NowMillis: d.now + 11*24*hour}}
+	require.Len(t, d.use("", later).Items, 1)
+	d.giveBack(lease)
+	require.Empty(t, d.use("", later).Items)
+	require.Len(t, d.use("", license.SumUse{UsedOnly: true}).Items, 1)
+	carryOut(d.of(""), license.OpFence, &license.Attempt{TenantID: "acme", Epoch: 2})
+	require.Empty(t, d.use("", license.SumUse{}).Items)
+}

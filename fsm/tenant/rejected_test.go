@@ -137,3 +137,13 @@ func TestKeptRefusalsByFormat(t *testing.T) {
 		require.Equal(t, want.later, provision(fsm.LatestFormat, 2, i), "repeated")
 	}
 }
+
+func TestRefusalIsKeptForADay(t *testing.T) {
+	r := newRefusals(t)
+	require.Equal(t, cl.PlanLimitExceeded, r.provision("lic-1", 1, 11).Code)
+	r.plan(cl.PlanEnterprise)
+	r.now += 24*hour - 1
+	require.Equal(t, cl.PlanLimitExceeded, r.provision("lic-1", 1, 11).Code)
+	r.now++
+	require.Equal(t, cl.OK, r.provision("lic-1", 1, 11).Code)
+}

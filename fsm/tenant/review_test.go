@@ -110,3 +110,76 @@ func TestRequestsDontPushOutAlerts(t *testing.T) {
 	r.reopen()
 	require.Equal(t, alerts, listAlerts(t, r))
 }
+
+// TestReviewMustContinueTheLastOne, and can't go beyond the log.
+func TestReviewMustContinueTheLastOne(t *testing.T) {
+	d := newDesk(t, "acme")
+	d.key("k2", 0)
+	counts := func(salt byte, log license.ReviewedLog) (count int64) {
+		log.Alerts = []license.Alert{{Rule: cl.AlertOffHours, Count: 1, LastMillis: d.now}}
+		carryOut(d.of(""), license.OpReview, &license.Review{Logs: []license.ReviewedLog{log}, Salt: [16]byte{salt}})
+		for _, a := range inquire(d, license.QueryAlerts, &license.ListAlerts{}).Items {
+			count += a.Count
+		}
+		return count
+	}
+	for name, log := range map[string]license.ReviewedLog{
+		"of a stranger":        {TenantID: "bmw", Through: 2},
+		"timed, of a stranger": {TenantID: "bmw", Timed: true, Facts: []string{"fact"}},
+		"after a gap":          {TenantID: "acme", After: 1, Through: 2},
+		"of nothing":           {TenantID: "acme"},
+		"beyond the log":       {TenantID: "acme", Through: 3},
+		"timed, but no fact":   {TenantID: "acme", Timed: true},
+	} {
+		require.Zero(t, counts(1, log), name)
+	}
+	require.EqualValues(t, 1, counts(1, license.ReviewedLog{TenantID: "acme", Through: 2}))
+	for salt := range byte(2) { // the first salt stays, or nothing would be known again
+		require.EqualValues(t, 2, counts(2+salt, license.ReviewedLog{TenantID: "acme", Timed: true, Facts: []string{"fact"}}))
+	}
+}
+
+// TestTenantsAreReviewedInTurn: a long log holds up no other, and a vendor's is left alone.
+func TestTenantsAreReviewedInTurn(t *testing.T) {
+	acme := newDesk(t, "acme")
+	acme.open("@vector")
+	acme.open("bmw")
+	acme.now += minute
+	acme.key("k2", 0)
+	acme.now += minute
+	acme.key("k3", 0)
+	acme.pass(minute)
+	group := acme.of("")
+	review := func(q license.ListUnreviewed, more bool, want ...license.ReviewedLog) {
+		t.Helper()
+		found := inquire(group, license.QueryUnreviewed, &q)
+		require.Equal(t, license.Review{Logs: want, More: more}, found)
+		if q.Only == "" {
+			carryOut(group, license.OpReview, &found)
+		}
+	}
+	bmw := license.ReviewedLog{TenantID: "bmw", Through: 1, ThroughMillis: acme.now}
+	review(license.ListUnreviewed{Tenants: 1, Only: "bmw"}, false, bmw)
+	review(license.ListUnreviewed{Only: "audi"}, false)
+	review(license.ListUnreviewed{Tenants: 1, Records: 1}, true, license.ReviewedLog{TenantID: "acme", Through: 1, ThroughMillis: epochStart})
+	review(license.ListUnreviewed{Tenants: 1, Records: 1}, true, bmw)
+	review(license.ListUnreviewed{Only: "bmw"}, false)
+	review(license.ListUnreviewed{Tenants: 1, Records: 1}, true, license.ReviewedLog{TenantID: "acme", After: 1, Through: 2, ThroughMillis: epochStart + minute})
+	review(license.ListUnreviewed{Tenants: 1, Records: 1}, false, license.ReviewedLog{TenantID: "acme", After: 2, Through: 3, ThroughMillis: acme.now})
+	review(license.ListUnreviewed{}, false)
+}
+
+// TestReviewWithManyFindingsEndsEarly, so that its command stays small.
+func TestReviewWithManyFindingsEndsEarly(t *testing.T) {
+	d := newDesk(t, "acme")
+	d.open("bmw")
+	d.provide("lic-1", 1000, 0)
+	carryOutMany(d, license.OpCheckout, 700, func(i int) *license.Checkout {
+		c := d.wish(fmt.Sprint(i), 1)
+		c.Caller.Hostname, c.Caller.Fingerprint = c.User, c.User // two facts and a fingerprint
+		return c
+	})
+	found := inquire(d.of(""), license.QueryUnreviewed, &license.ListUnreviewed{Records: 1000})
+	require.Len(t, found.Logs, 1)
+	require.True(t, found.More)
+}

@@ -140,3 +140,29 @@ func TestPeopleTurnedAwayCountOnce(t *testing.T) {
 		require.Equal(t, want.requests, requests, "%+v", want)
 	}
 }
+
+func TestSeriesAreBounded(t *testing.T) {
+	d := newDesk(t, "acme")
+	d.provide("lic-1", 1, 0)
+	code := func(grain uint8, from, to uint32) cl.Code {
+		return inquire(d, license.QuerySeries, &license.GetSeries{VendorID: "vector", LicenseID: "lic-1", Grain: grain, From: from, To: to}).Code
+	}
+	for grain, most := range map[uint8]uint32{license.ByHour: 92 * 24, license.ByDay: 366, license.ByMonth: 60} {
+		now := license.PeriodAt(grain, d.now)
+		require.Equal(t, cl.OK, code(grain, now, now+most))
+		require.Equal(t, cl.InvalidField, code(grain, now, now+most+1))
+		require.Equal(t, cl.InvalidField, code(grain, now, now))
+	}
+	require.Equal(t, cl.InvalidField, code(license.ByMonth+1, 1, 2))
+}
+
+// TestFirstFormatTurnedSomebodyAway: it has only counted their requests.
+func TestFirstFormatTurnedSomebodyAway(t *testing.T) {
+	d := firstFormatDesk(t)
+	d.provide("lic-1", 0, 0)
+	for _, user := range []string{"ann", "bob"} {
+		require.True(t, submit(d, license.OpCheckout, d.wish(user, 1)).Code.NoSeat())
+	}
+	at := license.PeriodAt(license.ByHour, d.now)
+	require.EqualValues(t, 1, inquire(d, license.QuerySeries, &license.GetSeries{LicenseID: "lic-1", From: at, To: at + 1}).Points[0].TurnedAway)
+}

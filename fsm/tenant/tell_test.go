@@ -54,6 +54,6 @@ func TestVendorIsToldOnce(t *testing.T) {
 	var data map[string]any
 	require.NoError(t, json.Unmarshal(page.Items[0].Payload, &data))
 	require.Equal(t, map[string]any{
-		"vendor_id": "vector-de", "tenant_id": "acme", "crm_account_id": "ACC-1", "license_id": "lic-1", "product_id": "cad", "occurred_at": data["occurred_at"],
+		"vendor_id": "vector-de", "tenant_id": "acme", "crm_account_id": "ACC-1", "license_id": "lic-1", "product_id": "cad", "occurred_at": "2026-11-20T10:00:00Z",
 	}, data, "ids, and no person")
 }

@@ -1,6 +1,8 @@
 package tenant_test
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -57,4 +59,117 @@ func TestWatchLapses(t *testing.T) {
 	r.now += cl.WatchLife.Milliseconds()
 	addSeat(r, 1)
 	require.Zero(t, freeSeatMails(t, r))
+}
+
+// TestFreeSeats counts what a stranger could check out of two committed seats and two of overage.
+func TestFreeSeats(t *testing.T) {
+	oneUse := license.Rules{Caps: []license.Cap{{LicenseID: "lic-1", MaxUses: 1, MaxMinor: -1}}}
+	for name, c := range map[string]struct {
+		prepare                         func(d *desk)
+		inUse, waiting, commit, overage int64
+	}{
+		"unused":         {func(*desk) {}, 0, 0, 2, 2},
+		"in overage":     {func(d *desk) { d.seat("ann", 3) }, 3, 0, 0, 1},
+		"overage denied": {func(d *desk) { d.setRules(license.Rules{DenyOverage: true}) }, 0, 0, 2, 0},
+		"below a cap":    {func(d *desk) { d.setRules(oneUse) }, 0, 0, 2, 2},
+		"at a cap":       {func(d *desk) { d.setRules(oneUse); d.giveBack(d.seat("ann", 3)) }, 0, 0, 2, 0},
+		"a month later":  {func(d *desk) { d.setRules(oneUse); d.giveBack(d.seat("ann", 3)); d.pass(11 * 24 * hour) }, 0, 0, 2, 2},
+		"reserved": {func(d *desk) {
+			d.setSeatRules(license.SeatRule{Kind: license.RuleReserve, By: license.TraitUser, Name: "bob", Number: 1})
+		}, 0, 0, 1, 2},
+		"a ticket for committed seats": {func(d *desk) { d.seat("ann", 1); d.enqueue(d.patientWish("bob", 2)) }, 1, 1, 0, 2},
+		"a ticket for any seats": {func(d *desk) {
+			d.seat("ann", 1)
+			all := d.patientWish("bob", 4)
+			all.AllowOverage = true
+			d.enqueue(all)
+		}, 1, 1, 0, 0},
+	} {
+		d := newDesk(t, "acme")
+		d.provide("lic-1", 2, 2)
+		c.prepare(d)
+		require.Equal(t, []license.FreeSeats{{
+			LicenseID: "lic-1", VendorID: "vector", ProductID: "cad", ProductName: "CAD", InUse: c.inUse, Waiting: c.waiting, Commit: c.commit, Overage: c.overage,
+		}}, inquire(d, license.QueryFreeSeats, &license.ListFreeSeats{}).Items, name)
+	}
+}
+
+func TestFreeSeatsAreOfLicensesInForce(t *testing.T) {
+	d := newDesk(t, "acme")
+	for _, id := range []cl.LicenseID{"d", "c", "b", "a"} {
+		d.provide(id, 1, 0, licensedProduct(cl.ProductID(id)), func(l *license.License) { l.ProductName = "" })
+	}
+	d.provide("b", 1, 0, licensedStatus(cl.LicenseSuspended))
+	for q, want := range map[license.ListFreeSeats]string{
+		{}: "a c d >", {Limit: 2}: "a c >c", {Limit: 2, Cursor: "c"}: "d >", {ID: "c"}: "c >", {ID: "b"}: ">",
+	} {
+		page, got := inquire(d, license.QueryFreeSeats, &q), ""
+		for _, free := range page.Items {
+			got += free.ProductName + " " // without a name, the product's id
+		}
+		require.Equal(t, want, got+">"+page.Next, "%+v", q)
+	}
+}
+
+// TestWhoIsToldOfAFreeSeat has Vera watch a license whose one committed seat is taken, and whose overage is denied.
+func TestWhoIsToldOfAFreeSeat(t *testing.T) {
+	mail := func(id string, overage bool) string {
+		return fmt.Sprintf(`mail.seat_free {"tenant_url":"https://portal","user_id":"%s","email":"%[1]s@acme.example","name":"%s","license_id":"lic-1","product_name":"CAD","overage":%t}`,
+			id, strings.ToUpper(id), overage)
+	}
+	watch := func(d *desk, by license.By, off bool) {
+		carryOut(d, license.OpWatchSeats, &license.WatchSeats{By: by, LicenseID: "lic-1", Off: off})
+	}
+	vera := []string{mail("vera", false)}
+	for name, c := range map[string]struct {
+		before      func(d *desk)
+		early, late []string // before and after the seat is returned
+	}{
+		"she":                  {func(*desk) {}, nil, vera},
+		"once if asked twice":  {func(d *desk) { watch(d, d.session("vera"), false) }, nil, vera},
+		"each who watches":     {func(d *desk) { watch(d, d.user("will", cl.RoleViewer), false) }, nil, []string{vera[0], mail("will", false)}},
+		"not after she stops":  {func(d *desk) { watch(d, d.session("vera"), true) }, nil, nil},
+		"though another stops": {func(d *desk) { watch(d, d.user("will", cl.RoleViewer), true) }, nil, vera},
+		"not if disabled":      {func(d *desk) { d.setStatus("vera", cl.UserDisabled) }, nil, nil},
+		"not if removed":       {func(d *desk) { carryOut(d, license.OpRemoveUser, &license.RemoveUser{By: platform, ID: "vera"}) }, nil, nil},
+		"of overage, once":     {func(d *desk) { d.setRules(license.Rules{}) }, []string{mail("vera", true)}, nil},
+		"not of other rules":   {func(d *desk) { d.setRules(license.Rules{DenyOverage: true}) }, nil, vera},
+		"not if it is offered": {func(d *desk) { d.enqueue(d.patientWish("bob", 1)) }, nil, nil},
+		"license suspended":    {func(d *desk) { d.provide("lic-1", 1, 1, licensedStatus(cl.LicenseSuspended)) }, nil, nil},
+		"tenant suspended":     {(*desk).suspend, nil, nil},
+	} {
+		d := newDesk(t, "acme")
+		d.provide("lic-1", 1, 1)
+		d.setRules(license.Rules{DenyOverage: true})
+		lease := d.seat("ann", 1)
+		watch(d, d.user("vera", cl.RoleViewer), false)
+		c.before(d)
+		require.Equal(t, c.early, d.mails(), name)
+		d.giveBack(lease)
+		require.Equal(t, c.late, d.mails(), name)
+	}
+}
+
+func TestWatchIsShownToItsUserForAWeek(t *testing.T) {
+	d := newDesk(t, "acme")
+	d.provide("lic-1", 0, 0)
+	d.provide("lic-2", 0, 1, licensedProduct("cam"))
+	d.provide("lic-3", 0, 0, licensedProduct("cae"), licensedStatus(cl.LicenseRevoked))
+	vera := d.user("vera", cl.RoleViewer)
+	turnDown(d, license.OpWatchSeats, &license.WatchSeats{By: platform, LicenseID: "lic-1"}, cl.ForbiddenRole, "")
+	turnDown(d, license.OpWatchSeats, &license.WatchSeats{By: vera, LicenseID: "lic-0"}, cl.NotFound, "")
+	turnDown(d, license.OpWatchSeats, &license.WatchSeats{By: vera, LicenseID: "lic-3"}, cl.LicenseNotActive, cl.WhyLicenseRevoked.Text())
+	carryOut(d, license.OpWatchSeats, &license.WatchSeats{By: vera, LicenseID: "lic-3", Off: true})
+	require.Zero(t, carryOut(d, license.OpWatchSeats, &license.WatchSeats{By: vera, LicenseID: "lic-2"}).Seats.WatchedMillis, "a seat is free")
+
+	const week = 7 * 24 * hour
+	require.Equal(t, epochStart+week, carryOut(d, license.OpWatchSeats, &license.WatchSeats{By: vera, LicenseID: "lic-1"}).Seats.WatchedMillis)
+	until := func(id cl.UserID) int64 {
+		return inquire(d, license.QueryFreeSeats, &license.ListFreeSeats{UserID: id}).Items[0].WatchedMillis
+	}
+	d.pass(week - 1)
+	require.Equal(t, epochStart+week, until("vera"))
+	require.Zero(t, until("will"))
+	d.pass(1)
+	require.Zero(t, until("vera"))
 }

@@ -91,3 +91,130 @@ func TestOutboxIsBounded(t *testing.T) {
 	require.Len(t, dead.Items, cl.MaxDeadMails)
 	require.Equal(t, string(dead.Items[0].Payload), `{"user_id":"user-1","email":"ann@acme"}`)
 }
+
+func (d *desk) endpoint(id cl.EndpointID, format cl.EndpointFormat) {
+	d.t.Helper()
+	carryOut(d, license.OpPutEndpoint, &license.PutEndpoint{By: platform, ID: id, URL: "https://acme.example/hook", Secret: "s0", Format: format})
+}
+
+func (d *desk) testEvent(id cl.EndpointID) license.Outgoing {
+	d.t.Helper()
+	return carryOut(d, license.OpTestEndpoint, &license.TestEndpoint{By: platform, ID: id}).Delivery
+}
+
+// tried records the first attempt at a delivery.
+func (d *desk) tried(sequence uint64, result uint8) {
+	d.t.Helper()
+	carryOut(d.of(""), license.OpOutboxTried, &license.OutboxTried{Sequence: sequence, Attempt: 1, Result: result})
+}
+
+func (d *desk) pending(sequence uint64) license.Delivery {
+	return inquire(d.of(""), license.QueryDelivery, &license.GetDelivery{Sequence: sequence})
+}
+
+func TestEndpointIsTested(t *testing.T) {
+	d := newDesk(t, "acme")
+	ann := d.user("ann", cl.RoleAdmin)
+	d.endpoint("wh-1", cl.FormatStandard)
+	d.endpoint("slack", cl.FormatSlack)
+	d.endpoint("off", cl.FormatStandard)
+	carryOut(d, license.OpUpdateEndpoint, &license.UpdateEndpoint{By: platform, ID: "off", Disable: true})
+	d.skip()
+	turnDown(d, license.OpTestEndpoint, &license.TestEndpoint{By: ann, ID: "wh-2"}, cl.NotFound, cl.WhyEndpointMissing.Text())
+	turnDown(d, license.OpTestEndpoint, &license.TestEndpoint{By: ann, ID: "slack"}, cl.InvalidField, cl.WhyAlertsOnly.Text())
+	turnDown(d, license.OpTestEndpoint, &license.TestEndpoint{By: ann, ID: "off"}, cl.InvalidField, cl.WhyEndpointDisabled.Text())
+	want := license.Outgoing{
+		Sequence: 1, TenantID: "acme", Kind: "webhook.test", AtMillis: d.now, QueuedMillis: d.now, NextMillis: d.now, Payload: []byte(`{"endpoint_id":"wh-1"}`),
+		EndpointID: "wh-1", Number: 1, State: cl.DeliveryPending, Lane: license.LaneWebhook,
+	}
+	require.Equal(t, want, carryOut(d, license.OpTestEndpoint, &license.TestEndpoint{By: ann, ID: "wh-1"}).Delivery)
+	require.Equal(t, license.Delivery{Outgoing: want, URL: "https://acme.example/hook", Secrets: []string{"s0"}}, d.pending(1))
+	require.Equal(t, []license.Audit{{Action: "webhook.test", Result: "success", User: "wh-1", Actor: "ann@acme.example", Address: "10.0.0.1"}}, d.records())
+	if !raced {
+		test := &license.TestEndpoint{By: ann, ID: "wh-1"}
+		carryOutMany(d, license.OpTestEndpoint, cl.MaxPendingDeliveries-1, func(int) *license.TestEndpoint { return test })
+		turnDown(d, license.OpTestEndpoint, test, cl.InvalidField, cl.WhyDeliveriesWait.Text())
+	}
+}
+
+func TestDisabledEndpointIsToldOfNoAlert(t *testing.T) {
+	for _, format := range []cl.EndpointFormat{cl.FormatStandard, cl.FormatSlack, cl.FormatPagerDuty} {
+		d := newDesk(t, "acme")
+		d.endpoint("off", format)
+		d.endpoint("on", format)
+		carryOut(d, license.OpUpdateEndpoint, &license.UpdateEndpoint{By: platform, ID: "off", Disable: true})
+		carryOut(d, license.OpLinkVendor, &license.LinkVendor{VendorID: "vector", Asks: true})
+		d.reviewedAlerts()
+		require.Len(t, outbox(t, d.m), 1)
+		require.Equal(t, []any{cl.EndpointID("on"), format}, []any{d.pending(1).Outgoing.EndpointID, d.pending(1).Format})
+	}
+}
+
+// TestUpdateLeavesAnEndpointsStateAlone, unless it enables it or names another receiver.
+func TestUpdateLeavesAnEndpointsStateAlone(t *testing.T) {
+	d := newDesk(t, "acme")
+	d.endpoint("wh-1", cl.FormatStandard)
+	update := func(u license.UpdateEndpoint) string {
+		u.By, u.ID = platform, "wh-1"
+		e := carryOut(d, license.OpUpdateEndpoint, &u).Endpoint
+		return fmt.Sprint(e.Failures, " ", e.Disabled)
+	}
+	d.tried(d.testEvent("wh-1").Sequence, license.TriedFailed)
+	require.Equal(t, "1 ", update(license.UpdateEndpoint{URL: "https://acme.example/hook"}))
+	require.Equal(t, "0 ", update(license.UpdateEndpoint{URL: "https://acme.example/new"}))
+	d.tried(d.testEvent("wh-1").Sequence, license.TriedDisabled)
+	require.Equal(t, "1 gone", update(license.UpdateEndpoint{Disable: true}))
+	require.Equal(t, "0 ", update(license.UpdateEndpoint{Enable: true}))
+}
+
+func TestFiveSecretsSignUntilTheyExpire(t *testing.T) {
+	d := newDesk(t, "acme")
+	d.endpoint("wh-1", cl.FormatStandard)
+	sequence := d.testEvent("wh-1").Sequence
+	for i := range int64(5) {
+		carryOut(d, license.OpRotateEndpoint, &license.RotateEndpoint{By: platform, ID: "wh-1", Secret: fmt.Sprint("s", i+1), OverlapMillis: (i + 1) * hour})
+	}
+	require.Equal(t, []string{"s5", "s4", "s3", "s2", "s1"}, d.pending(sequence).Secrets)
+	d.pass(2*hour - 1)
+	require.Len(t, d.pending(sequence).Secrets, 5)
+	d.pass(1)
+	require.Equal(t, []string{"s5", "s4", "s3", "s2"}, d.pending(sequence).Secrets)
+}
+
+func TestDeliveriesAreFiltered(t *testing.T) {
+	d := newDesk(t, "acme")
+	d.endpoint("wh-1", cl.FormatStandard)
+	d.tried(d.testEvent("wh-1").Sequence, license.TriedFailed)
+	d.testEvent("wh-1")
+	d.user("ann", cl.RoleViewer)
+	other := d.open("bmw")
+	other.endpoint("wh-1", cl.FormatStandard)
+	other.testEvent("wh-1")
+	for q, want := range map[license.ListDeliveries]string{
+		{}: "3 2 1 >", {State: cl.DeliveryPending}: "3 2 >", {Kind: cl.EventTest}: "2 1 >", {Number: 2}: "2 >", {EndpointID: "wh-2"}: ">",
+		{Limit: 2}: "3 2 >2", {Cursor: "2"}: "1 >",
+	} {
+		page, got := inquire(d, license.QueryDeliveries, &q), ""
+		for _, o := range page.Items {
+			got += fmt.Sprint(o.Sequence, " ")
+		}
+		require.Equal(t, want, got+">"+page.Next, "%+v", q)
+	}
+}
+
+// TestInvoicesGoWhereTheSettingsSay. Their endpoint is none that a user manages.
+func TestInvoicesGoWhereTheSettingsSay(t *testing.T) {
+	d := newDesk(t, "@vector")
+	set := func(hook license.InvoiceHook) {
+		carryOut(d, license.OpVendorSettings, &license.VendorSettings{By: platform, Set: license.ChangedURL | license.ChangedToken, Invoice: hook})
+	}
+	hook := license.InvoiceHook{URL: "https://vector.example/invoices", Token: "bearer"}
+	set(hook)
+	carryOut(d, license.OpIssueInvoice, &license.IssueInvoice{By: platform, Invoice: sampleInvoice(), Body: []byte("{}"), Shares: []license.Share{{LicenseID: "lic-1", First: 1, Last: 1}}})
+	turnDown(d, license.OpRemoveEndpoint, &license.RemoveEndpoint{By: platform, ID: license.InvoiceEndpoint}, cl.NotFound, cl.WhyEndpointMissing.Text())
+	for hook, gone := range map[license.InvoiceHook]bool{hook: false, {URL: hook.URL}: true, {}: true} {
+		set(hook)
+		got := d.pending(1)
+		require.Equal(t, []any{hook.URL, hook.Token, gone}, []any{got.URL, got.Bearer, got.Gone})
+	}
+}

@@ -1,6 +1,7 @@
 package tenant_test
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -40,4 +41,53 @@ func TestWeekIsDueOnMondayMorning(t *testing.T) {
 	require.Len(t, outbox(t, r.m), 1)
 	require.Empty(t, due("2026-11-23T06:00:00Z"))
 	require.Len(t, due("2026-11-30T06:00:00Z"), 1)
+}
+
+// The Monday after epochStart in Unix days, and its morning in UTC.
+const firstMonday, firstMondayMorning = 20_780, (20_780*24 + 6) * hour
+
+func TestWhoGetsTheWeeklyMail(t *testing.T) {
+	d := newDesk(t, "acme")
+	d.user("ann", cl.RoleAdmin)
+	d.user("bill", cl.RoleBilling)
+	carryOut(d, license.OpSetPreferences, &license.SetPreferences{By: d.user("quiet", cl.RoleOwner), SetWeeklyMail: true})
+	carryOut(d, license.OpPutUser, d.invitation("invited", cl.RoleOwner, "t"))
+	d.now = firstMondayMorning
+	d.user("late", cl.RoleOwner)
+	d.skip()
+	carryOut(d, license.OpMailWeek, &license.MailWeek{Monday: firstMonday, DueMillis: d.now, Today: []byte(`{"items":[]}`)})
+	require.Equal(t, []string{`mail.weekly {"tenant_url":"https://portal","user_id":"ann","email":"ann@acme.example","name":"ANN","today":{"items":[]}}`}, d.mails())
+	carryOut(d, license.OpMailWeek, &license.MailWeek{Monday: firstMonday + 7, DueMillis: d.now})
+	require.Empty(t, d.mails(), "there is nothing to say")
+	carryOut(d, license.OpMailWeek, &license.MailWeek{Monday: firstMonday + 14, DueMillis: d.now, Today: []byte(`{}`), To: "ops@example.com"})
+	require.Equal(t, []string{`mail.operators_week {"email":"ops@example.com","week":{}}`}, d.mails())
+}
+
+// TestWhoseWeekIsDue: that of active tenants and vendors that are here, however many there are.
+func TestWhoseWeekIsDue(t *testing.T) {
+	d := newDesk(t, "acme")
+	group := d.of("")
+	d.user("ann", cl.RoleOwner)
+	for _, name := range []cl.TenantID{"@vector", cl.OperatorsAccount, "suspended", "moving"} {
+		d.open(name).user("ann", cl.RoleOwner)
+	}
+	d.of("suspended").suspend()
+	carryOut(group, license.OpFence, &license.Attempt{TenantID: "moving", Epoch: 2})
+	var others [][]byte
+	for i := range 2048 - 5 {
+		others = append(others, encode(license.OpTenant.Op, cl.TenantID(fmt.Sprint("t", i)), 1, &license.PutTenant{Epoch: 1}))
+	}
+	d.apply(others...)
+	due := func(from, next int64, names ...cl.TenantID) {
+		t.Helper()
+		want := license.DueWeeks{Next: next}
+		for _, name := range names {
+			want.Items = append(want.Items, license.DueWeek{TenantID: name, Monday: firstMonday, DueMillis: firstMondayMorning})
+		}
+		require.Equal(t, want, inquire(group, license.QueryDueWeeks, &license.ListDueWeeks{NowMillis: firstMondayMorning, From: from}))
+	}
+	due(0, 0, "acme", "@vector")
+	d.open("last").user("ann", cl.RoleOwner)
+	due(0, 2048, "acme", "@vector")
+	due(2048, 0, "last")
 }

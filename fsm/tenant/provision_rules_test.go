@@ -1,0 +1,75 @@
+package tenant_test
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	cl "github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+)
+
+// TestLicenseMadeWithTheTenantIsInTheWay of one for the same vendor, product and time.
+func TestLicenseMadeWithTheTenantIsInTheWay(t *testing.T) {
+	for name, c := range map[string]struct {
+		own  func(*license.License)
+		want license.Ack
+	}{
+		"in force":          {func(*license.License) {}, license.Ack{Code: cl.AlreadyExists, Detail: cl.WhyLicenseOverlaps.Text(), LicenseID: "own"}},
+		"ended before":      {func(l *license.License) { l.StartMillis, l.EndMillis = 0, epochStart }, license.Ack{}},
+		"revoked":           {licensedStatus(cl.LicenseRevoked), license.Ack{}},
+		"of another vendor": {func(l *license.License) { l.VendorID = "rival" }, license.Ack{}},
+	} {
+		d := newDesk(t, "acme")
+		own := d.revision("own", 1, 0, c.own)
+		own.Revision = 0
+		carryOut(d, license.OpLicenses, &license.PutLicenses{Licenses: []license.License{own}})
+		require.Equal(t, c.want, submit(d, license.OpProvision, &license.Provision{License: d.revision("lic-1", 1, 0)}), name)
+	}
+}
+
+func TestVendorIsAnnouncedOnce(t *testing.T) {
+	for asks, kind := range map[bool]string{false: "mail.vendor_linked", true: "mail.vendor_asks"} {
+		d := newDesk(t, "acme")
+		d.user("ann", cl.RoleAdmin)
+		d.user("bill", cl.RoleBilling)
+		for range 2 {
+			carryOut(d, license.OpLinkVendor, &license.LinkVendor{VendorID: "vector", Name: "Vector", Domain: "vector.example", Asks: asks})
+		}
+		require.Equal(t, []string{kind + ` {"tenant_id":"acme","tenant_url":"https://portal","user_id":"ann","email":"ann@acme.example","name":"ANN",` +
+			`"vendor_id":"vector","vendor_name":"Vector","domain":"vector.example"}`}, d.mails())
+	}
+}
+
+// TestRaiseIsMailedToThoseWhoPay, to 20 at most, and not in the first format.
+func TestRaiseIsMailedToThoseWhoPay(t *testing.T) {
+	for d, mails := range map[*desk]int{newDesk(t, "acme"): 20, firstFormatDesk(t): 0} {
+		d.provide("lic-1", 1, 0)
+		d.user("adam", cl.RoleAdmin)
+		d.user("gone", cl.RoleBilling)
+		d.setStatus("gone", cl.UserDisabled)
+		var want []string
+		for i := range 21 {
+			d.user(fmt.Sprint(i), cl.RoleBilling)
+			if i < mails {
+				want = append(want, fmt.Sprint(i, "@acme.example"))
+			}
+		}
+		d.provide("lic-1", 1, 0, func(l *license.License) { l.OverageFeeMinor++ })
+		require.Equal(t, want, d.recipients(license.MailPriceRaise))
+	}
+}
+
+func TestLicenseLeavesThePlanWhenItEnds(t *testing.T) {
+	d := newDesk(t, "acme")
+	d.provide("lic-1", 3, 0, func(l *license.License) { l.EndMillis = epochStart + hour })
+	use := func() [2]int64 {
+		u := inquire(d, license.QueryTerms, &license.GetTerms{}).Use
+		return [2]int64{u.Vendors, u.Seats}
+	}
+	d.pass(hour - 1)
+	require.Equal(t, [2]int64{1, 3}, use())
+	d.pass(1)
+	require.Zero(t, use())
+}

@@ -1,0 +1,258 @@
+package tenant_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	"github.com/tinylib/msgp/msgp"
+
+	cl "github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/fsm"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+)
+
+// desk is one account on a rig, for tests that compare whole replies, mails and audit records.
+type desk struct {
+	*rig
+	name     cl.TenantID
+	format   fsm.Format // of its commands
+	licenses map[cl.LicenseID]license.License
+	// The last mail and the last audit record that the test has seen.
+	mailed, audited uint64
+}
+
+func newDesk(t *testing.T, name cl.TenantID) *desk {
+	return (&desk{rig: newRig(t, fastStore()), format: fsm.LatestFormat}).open(name)
+}
+
+// firstFormatDesk is acme in a cluster that still has nodes of the first release.
+func firstFormatDesk(t *testing.T) *desk {
+	return (&desk{rig: newRig(t, fastStore()), format: fsm.FirstFormat}).open("acme")
+}
+
+// of returns the desk of another name in the same group; "" is the group itself.
+func (d *desk) of(name cl.TenantID) *desk {
+	return &desk{rig: d.rig, name: name, format: d.format, licenses: map[cl.LicenseID]license.License{}}
+}
+
+// open makes another account in the same group, with the key k1.
+func (d *desk) open(name cl.TenantID) *desk {
+	d.t.Helper()
+	next := d.of(name)
+	carryOut(next, license.OpTenant, &license.PutTenant{Epoch: 1, URL: "https://portal"})
+	next.key("k1", cl.ScopeCheckout|cl.ScopeReturn)
+	next.skip()
+	return next
+}
+
+// submit applies a command and returns its result.
+func submit[P, R any, PM fsm.Message[P], RM fsm.Result[R]](d *desk, c license.Command[P, R], payload PM) (result R) {
+	d.t.Helper()
+	decode(d.t, d.apply(encodeIn(d.format, c.Op, d.name, 1, payload))[0], RM(&result))
+	return result
+}
+
+// carryOut is submit for a command that must not be refused.
+func carryOut[P, R any, PM fsm.Message[P], RM fsm.Result[R]](d *desk, c license.Command[P, R], payload PM) R {
+	d.t.Helper()
+	result := submit[P, R, PM, RM](d, c, payload)
+	code, detail := RM(&result).Refusal()
+	require.Equal(d.t, cl.OK, code, detail)
+	return result
+}
+
+// turnDown is submit for a command that must be refused for a reason.
+func turnDown[P, R any, PM fsm.Message[P], RM fsm.Result[R]](d *desk, c license.Command[P, R], payload PM, code cl.Code, reason string) {
+	d.t.Helper()
+	result := submit[P, R, PM, RM](d, c, payload)
+	got, detail := RM(&result).Refusal()
+	require.Equal(d.t, string(code)+" "+reason, string(got)+" "+detail)
+}
+
+// carryOutMany applies so many commands in one entry, of which none must be refused.
+func carryOutMany[P, R any, PM fsm.Message[P]](d *desk, c license.Command[P, R], count int, payload func(i int) PM) {
+	d.t.Helper()
+	commands := make([][]byte, count)
+	for i := range commands {
+		commands[i] = encode(c.Op, d.name, 1, payload(i))
+	}
+	for i, result := range d.apply(commands...) {
+		_, rest, _ := msgp.ReadArrayHeaderBytes(result)
+		if code, _, err := msgp.ReadStringBytes(rest); code != "" || err != nil {
+			d.t.Fatalf("%d of %d: %s, %v", i+1, count, code, err)
+		}
+	}
+}
+
+// inquire returns the answer to a query.
+func inquire[P, R any, PM fsm.Message[P], RM fsm.Message[R]](d *desk, q license.Query[P, R], payload PM) (reply R) {
+	d.t.Helper()
+	ask(d.t, d.m, d.name, q.Op, payload, RM(&reply))
+	return reply
+}
+
+// pass lets time pass, also on the machine's clock.
+func (d *desk) pass(millis int64) {
+	d.now += millis
+	d.apply(encodeIn(d.format, license.OpTick.Op, "", 0, &license.Tick{}))
+}
+
+// mails returns the kind and the payload of the account's mails since the last call.
+func (d *desk) mails() (mails []string) {
+	d.t.Helper()
+	for _, o := range outbox(d.t, d.m) {
+		if o.Sequence > d.mailed && o.TenantID == d.name && o.EndpointID == "" {
+			mails, d.mailed = append(mails, o.Kind+" "+string(o.Payload)), o.Sequence
+		}
+	}
+	return mails
+}
+
+// recipients is like mails, but returns only the addresses that got one of a kind.
+func (d *desk) recipients(kind string) (addresses []string) {
+	d.t.Helper()
+	for _, mail := range d.mails() {
+		if payload, ok := strings.CutPrefix(mail, kind+" "); ok {
+			var to struct {
+				Email string `json:"email"`
+			}
+			require.NoError(d.t, json.Unmarshal([]byte(payload), &to))
+			addresses = append(addresses, to.Email)
+		}
+	}
+	return addresses
+}
+
+// records returns the audit records since the last call, without their numbers and times.
+func (d *desk) records() (records []license.Audit) {
+	d.t.Helper()
+	for _, a := range inquire(d, license.QueryAudit, &license.ListAudit{Limit: 10_000}).Items {
+		if a.Sequence > d.audited {
+			d.audited, a.Sequence, a.AtMillis = a.Sequence, 0, 0
+			records = append(records, a)
+		}
+	}
+	return records
+}
+
+// skip leaves the mails and records so far behind.
+func (d *desk) skip() {
+	d.mails()
+	d.records()
+}
+
+func (d *desk) key(id cl.KeyID, scopes cl.Scope) {
+	d.t.Helper()
+	carryOut(d, license.OpKey, &license.PutKey{By: platform, Key: license.Key{ID: id, Hash: keyHash(string(id)), AppName: "App", Scopes: scopes}})
+}
+
+// asKey is a query's caller with that key.
+func (d *desk) asKey(id string) license.Access {
+	return license.Access{ByKey: true, Caller: license.Caller{KeyHash: keyHash(id)}, NowMillis: d.now}
+}
+
+// user adds the user with the id ann, the address ann@acme.example, the name ANN and the password p, and opens the session ann.
+func (d *desk) user(id string, role cl.Role) license.By {
+	d.t.Helper()
+	carryOut(d, license.OpPutUser, &license.PutUser{
+		By: platform, ID: cl.UserID(id), Email: id + "@acme.example", Name: strings.ToUpper(id), Role: role, PasswordHash: []byte("p"),
+	})
+	carryOut(d, license.OpLogin, d.login(id, id))
+	return d.session(id)
+}
+
+func (d *desk) login(id, session string) *license.Login {
+	return &license.Login{Email: id + "@acme.example", PasswordOK: true, PasswordSum: sum("p"), Session: sum(session), Address: "10.0.0.1"}
+}
+
+func (d *desk) session(name string) license.By {
+	return license.By{Session: sum(name), Address: "10.0.0.1"}
+}
+
+func (d *desk) setStatus(id cl.UserID, status cl.UserStatus) license.User {
+	d.t.Helper()
+	return carryOut(d, license.OpUpdateUser, &license.UpdateUser{By: platform, ID: id, Status: status}).User
+}
+
+func (d *desk) setRules(rules license.Rules) {
+	d.t.Helper()
+	carryOut(d, license.OpRules, &license.SetRules{By: platform, Rules: rules})
+}
+
+func (d *desk) setSeatRules(rules ...license.SeatRule) {
+	d.t.Helper()
+	carryOut(d, license.OpSeatRules, &license.PutSeatRules{By: platform, Rules: license.SeatRules{ProductID: "cad", Rules: rules}})
+}
+
+func (d *desk) suspend() {
+	d.t.Helper()
+	carryOut(d, license.OpTerms, &license.SetTerms{Revision: 1, Plan: cl.PlanEnterprise, Status: cl.TenantSuspended})
+}
+
+// revision returns the next revision of a license. The first is of the product cad, with so many committed and overage seats.
+func (d *desk) revision(id cl.LicenseID, commit, overage int64, changes ...func(*license.License)) license.License {
+	l, known := d.licenses[id]
+	if !known {
+		l = sampleLicense()
+		l.ID, l.Constraint, l.EndMillis = id, "", 0
+	}
+	l.Total, l.CommitQty, l.MaxOverage, l.Revision = commit+overage, commit, overage, l.Revision+1
+	for _, change := range changes {
+		change(&l)
+	}
+	d.licenses[id] = l
+	return l
+}
+
+// provide provisions or amends a license.
+func (d *desk) provide(id cl.LicenseID, commit, overage int64, changes ...func(*license.License)) {
+	d.t.Helper()
+	carryOut(d, license.OpProvision, &license.Provision{License: d.revision(id, commit, overage, changes...), VendorName: "Vector"})
+}
+
+func licensedProduct(id cl.ProductID) func(*license.License) {
+	return func(l *license.License) { l.ProductID = id }
+}
+
+func licensedStatus(status cl.LicenseStatus) func(*license.License) {
+	return func(l *license.License) { l.Status = status }
+}
+
+func licensedTerms(terms license.SeatTerms) func(*license.License) {
+	return func(l *license.License) { l.Seats = terms }
+}
+
+// wish is a checkout of cad for a day, with overage if need be.
+func (d *desk) wish(user string, count int64) *license.Checkout {
+	return &license.Checkout{
+		Caller: license.Caller{KeyHash: keyHash("k1"), Hostname: "ws-1"}, Intent: intentOf(fmt.Sprint(user, d.index)),
+		ProductID: "cad", User: user, Count: count, TTLMillis: 24 * hour, AllowOverage: true,
+	}
+}
+
+// patientWish is one that waits, without overage. Its ticket goes by the user's name.
+func (d *desk) patientWish(user string, count int64) *license.Checkout {
+	c := d.wish(user, count)
+	c.Intent, c.IntentByClient, c.AllowOverage, c.Options = intentOf(user), true, false, &license.CheckoutOptions{Waits: true}
+	return c
+}
+
+func (d *desk) seat(user string, count int64) cl.LeaseID {
+	d.t.Helper()
+	return carryOut(d, license.OpCheckout, d.wish(user, count)).Lease.ID
+}
+
+func (d *desk) enqueue(c *license.Checkout) license.Ticket {
+	d.t.Helper()
+	ticket := carryOut(d, license.OpCheckout, c).Ticket
+	require.NotNil(d.t, ticket)
+	return *ticket
+}
+
+func (d *desk) giveBack(id cl.LeaseID) {
+	d.t.Helper()
+	carryOut(d, license.OpReturn, &license.Return{Caller: license.Caller{KeyHash: keyHash("k1")}, LeaseID: id})
+}

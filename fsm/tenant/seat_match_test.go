@@ -1,0 +1,24 @@
+package tenant
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestPatternsFitNames(t *testing.T) {
+	for pattern, names := range map[string]map[string]bool{
+		"ann":   {"ann": true, "anna": false, "an": false, "hann": false, "": false},
+		"":      {"": false, "a": false},
+		"*":     {"a": true, "": false},
+		"hil-*": {"hil-": true, "hil-1": true, "hil": false, "a-hil-1": false},
+		"*.de":  {"a.de": true, ".de": true, "a.dev": false},
+		"a*a":   {"aa": true, "aba": true, "a": false},
+		"a*b*c": {"abc": true, "a1b2c": true, "abbcc": true, "ac": false, "acb": false},
+		"*b*b":  {"bb": true, "b": false},
+	} {
+		for name, fits := range names {
+			require.Equal(t, fits, matches(pattern, name), "%q for %q", pattern, name)
+		}
+	}
+}

@@ -1,0 +1,127 @@
+package tenant_test
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	cl "github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+)
+
+func TestSeatRulesAreChecked(t *testing.T) {
+	d := newDesk(t, "acme")
+	d.provide("lic-1", 3, 0)
+	put := func(rules ...license.SeatRule) *license.PutSeatRules {
+		return &license.PutSeatRules{By: platform, Rules: license.SeatRules{ProductID: "cad", Rules: rules}}
+	}
+	most := func(seats int64) license.SeatRule { return license.SeatRule{Kind: license.RuleMax, Number: seats} }
+	reserve := func(seats int64) license.SeatRule {
+		return license.SeatRule{Kind: license.RuleReserve, By: license.TraitUser, Name: "ann", Number: seats}
+	}
+	many := slices.Repeat([]license.SeatRule{most(1)}, cl.MaxSeatRules+1)
+	for p, reason := range map[*license.PutSeatRules]string{
+		put(many...):                       cl.WhyTooMany.In("rules", 1000),
+		put(most(-1)):                      cl.WhyOutOfRange.In("max/0/seats", 0, cl.MaxSeats),
+		put(reserve(1), most(1), most(-1)): cl.WhyOutOfRange.In("max/1/seats", 0, cl.MaxSeats),
+		put(most(cl.MaxSeats + 1)):         cl.WhyOutOfRange.In("max/0/seats", 0, cl.MaxSeats),
+		put(reserve(2), reserve(2)):        cl.WhyReservesTooMany.In("reserve", 4, 3),
+	} {
+		turnDown(d, license.OpSeatRules, p, cl.InvalidField, reason)
+	}
+	d.setSeatRules(many[1:]...)
+	d.setSeatRules(most(0), most(cl.MaxSeats), license.SeatRule{Kind: license.RulePriority, Number: -1}, reserve(3))
+
+	d.provide("lic-1", 1, 0)
+	d.setSeatRules(reserve(3)) // what was reserved before the license shrank may stay
+	turnDown(d, license.OpSeatRules, put(reserve(4)), cl.InvalidField, cl.WhyReservesTooMany.In("reserve", 4, 1))
+}
+
+func TestRuledProductsAreBounded(t *testing.T) {
+	if raced {
+		t.Skip("takes long")
+	}
+	d := newDesk(t, "acme")
+	put := func(i int) *license.PutSeatRules {
+		return &license.PutSeatRules{By: platform, Rules: license.SeatRules{ProductID: cl.ProductID(fmt.Sprint(i)), IdleMillis: hour}}
+	}
+	carryOutMany(d, license.OpSeatRules, cl.MaxRuledProducts, put)
+	turnDown(d, license.OpSeatRules, put(-1), cl.InvalidField, cl.WhyTooMany.In("products", 10_000))
+	carryOut(d, license.OpSeatRules, put(0))
+	d.setSeatRules() // deletes what is not there
+}
+
+func TestGroupsAreBounded(t *testing.T) {
+	d := newDesk(t, "acme")
+	put := func(name string, users, hosts, sso int) *license.PutGroup {
+		star := []string{"*"}
+		return &license.PutGroup{By: platform, Group: license.Group{
+			Name: name, Users: append(slices.Repeat(star, users), "plain"), Hosts: slices.Repeat(star, hosts), SSOGroups: make([]string, sso),
+		}}
+	}
+	carryOut(d, license.OpGroup, put("a", 3000, 0, 0))
+	carryOut(d, license.OpGroup, put("b", 0, 1000, 1000))
+	carryOut(d, license.OpGroup, put("b", 0, 1000, 1000))
+	more := put("b", 1, 1000, 1000)
+	turnDown(d, license.OpGroup, more, cl.InvalidField, cl.WhyTooManyPatterns.Text(5000))
+	more.Delete = true
+	carryOut(d, license.OpGroup, more)
+
+	carryOutMany(d, license.OpGroup, cl.MaxGroups-1, func(i int) *license.PutGroup { return put(fmt.Sprint(i), 0, 0, 0) })
+	turnDown(d, license.OpGroup, put("b", 0, 0, 0), cl.InvalidField, cl.WhyTooMany.In("groups", 1000))
+	carryOut(d, license.OpGroup, put("a", 0, 0, 0))
+}
+
+// TestRulesAndGroupsArePagedByName. A page ends early once it has 10,000 entries.
+func TestRulesAndGroupsArePagedByName(t *testing.T) {
+	d := newDesk(t, "acme")
+	require.Equal(t, license.GroupPage{}, inquire(d, license.QueryGroups, &license.ListByName{}))
+	many := make([]string, 2500)
+	groups := []license.Group{{Name: "a"}, {Name: "b"}, {Name: "c", Users: many, Hosts: many, EmailDomains: many, SSOGroups: many}, {Name: "d", Users: []string{"ann"}}}
+	var rules []license.SeatRules
+	for _, g := range groups {
+		rules = append(rules, license.SeatRules{ProductID: cl.ProductID(g.Name), Rules: []license.SeatRule{{Kind: license.RuleInclude, By: license.TraitGroup, Name: g.Name}}})
+		carryOut(d, license.OpGroup, &license.PutGroup{By: platform, Group: g})
+		carryOut(d, license.OpSeatRules, &license.PutSeatRules{By: platform, Rules: rules[len(rules)-1]})
+	}
+	for q, want := range map[license.ListByName]license.GroupPage{
+		{Limit: 2}: {Items: groups[:2], Next: "b"}, {Cursor: "b"}: {Items: groups[2:3], Next: "c"}, {Cursor: "c", Limit: 1}: {Items: groups[3:]},
+		{Name: "b"}: {Items: groups[1:2]}, {Name: "e"}: {Code: cl.NotFound},
+	} {
+		require.Equal(t, want, inquire(d, license.QueryGroups, &q), "%+v", q)
+	}
+	for q, want := range map[license.ListByName]license.SeatRulesPage{{Limit: 3}: {Items: rules[:3], Next: "c"}, {Name: "d"}: {Items: rules[3:]}, {Name: "e"}: {}} {
+		require.Equal(t, want, inquire(d, license.QuerySeatRules, &q), "%+v", q)
+	}
+}
+
+// TestProvidersGroupsCountWhileTheUserIsBound, and not disabled.
+func TestProvidersGroupsCountWhileTheUserIsBound(t *testing.T) {
+	for _, change := range []license.UpdateUser{{Status: cl.UserDisabled}, {DropIdentity: true}} {
+		d := withProvider(t)
+		d.provide("lic-1", 5, 0)
+		for name, sso := range map[string][]string{"cae": {"cae"}, "other": nil} {
+			carryOut(d, license.OpGroup, &license.PutGroup{By: platform, Group: license.Group{Name: name, SSOGroups: sso}})
+		}
+		d.setSeatRules(license.SeatRule{Kind: license.RuleInclude, By: license.TraitGroup, Name: "cae"})
+		login := d.providerLogin("sam", "sam")
+		login.Groups = []string{"all", "cae"}
+		carryOut(d, license.OpSSOLogin, login)
+		d.seat("sam@acme.example", 1)
+		change.By, change.ID = platform, "sam"
+		carryOut(d, license.OpUpdateUser, &change)
+		turnDown(d, license.OpCheckout, d.wish("sam@acme.example", 1), cl.SeatNotAllowed, cl.WhyNotIncluded.Text())
+	}
+}
+
+// TestNameLikeItsPatternCountsOnce under a limit.
+func TestNameLikeItsPatternCountsOnce(t *testing.T) {
+	d := newDesk(t, "acme")
+	d.provide("lic-1", 5, 0)
+	d.setSeatRules(license.SeatRule{Kind: license.RuleMax, By: license.TraitUser, Name: "a*", Number: 2})
+	d.seat("a*", 1)
+	d.seat("ann", 1)
+	turnDown(d, license.OpCheckout, d.wish("amy", 1), cl.SeatLimitReached, cl.WhyOverLimit.Text(2, "user a*"))
+}

@@ -1,0 +1,47 @@
+package tenant_test
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	cl "github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+)
+
+// TestSignUpsEndEachOnItsOwn: when replaced, or expired before an older one, or with their tenant.
+func TestSignUpsEndEachOnItsOwn(t *testing.T) {
+	d := newDesk(t, "acme")
+	put := func(name cl.TenantID, token string, life int64) {
+		carryOut(d.of(name), license.OpPutSignUp, &license.PutSignUp{TokenHash: keyHash(token), ExpiresMillis: d.now + life})
+	}
+	works := func(name cl.TenantID, token string) bool {
+		return submit(d.of(name), license.OpTrySignUp, &license.TrySignUp{TokenHash: tokenHash(token)}).Code == cl.OK
+	}
+	for _, name := range []cl.TenantID{"audi", "acme", "bmw", "ford", "opel"} {
+		put(name, "first", hour)
+	}
+	put("opel", "second", minute)
+	put("audi", "second", hour)
+	carryOut(d, license.OpTerms, &license.SetTerms{Revision: 1, Plan: cl.PlanFree, Status: cl.TenantDeleting})
+	carryOut(d, license.OpRemoveTenant, &license.RemoveTenant{Epoch: 1})
+	d.reopen()
+	require.False(t, works("acme", "first"))
+	d.now += minute - 1
+	require.True(t, works("opel", "second"))
+	d.now++
+	require.False(t, works("opel", "second"))
+	require.False(t, works("audi", "first"))
+	require.True(t, works("audi", "second") && works("bmw", "first") && works("ford", "first"))
+}
+
+func TestWhoSignsUpOwnsTheTenant(t *testing.T) {
+	d := newDesk(t, "acme")
+	carryOut(d, license.OpPutSignUp, &license.PutSignUp{Email: "ann@acme.example", Name: "Ann", Language: cl.German, ExpiresMillis: d.now + hour})
+	carryOut(d, license.OpOwnSignUp, &license.OwnSignUp{UserID: "ann", Token: "t", ExpiresMillis: d.now + 2*hour, Company: "Acme"})
+	require.Equal(t, []license.User{{
+		ID: "ann", Email: "ann@acme.example", Name: "Ann", Role: cl.RoleOwner, Status: cl.UserInvited, CreatedMillis: d.now, Language: cl.German,
+	}}, inquire(d, license.QueryUsers, &license.ListUsers{}).Items)
+	require.Equal(t, []string{`mail.welcome {"tenant_id":"acme","tenant_url":"https://portal","company":"Acme","user_id":"ann","email":"ann@acme.example",` +
+		`"name":"Ann","role":"owner","token":"t","expires_at":"2026-11-20T12:00:00Z"}`}, d.mails())
+}

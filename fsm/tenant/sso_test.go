@@ -1,0 +1,101 @@
+package tenant_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	cl "github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+)
+
+func providerSettings() *license.PutSSO {
+	return &license.PutSSO{By: platform, Issuer: "https://id.acme.example", ClientID: "c", ClientSecret: "s", EmailDomains: []string{"acme.example"}, DefaultRole: cl.RoleViewer}
+}
+
+// withProvider returns a tenant whose provider may let anybody of acme.example in.
+func withProvider(t *testing.T) *desk {
+	d := newDesk(t, "acme")
+	carryOut(d, license.OpPutSSO, providerSettings())
+	return d
+}
+
+func (d *desk) providerLogin(id, session string) *license.SSOLogin {
+	return &license.SSOLogin{
+		Revision: 1, Subject: id, Email: id + "@acme.example", UserID: cl.UserID(id), Name: strings.ToUpper(id), State: sum(session), UntilMillis: d.now + minute,
+		Session: sum(session), Address: "10.0.0.1", Browser: "Firefox", AuthMillis: d.now,
+	}
+}
+
+func TestEachSettingOfTheProviderIsAChange(t *testing.T) {
+	d, p := withProvider(t), providerSettings()
+	for i, change := range []func(){
+		func() {},
+		func() { p.Issuer = "https://other.example" },
+		func() { p.ClientID = "other" },
+		func() { p.ClientSecret = "other" },
+		func() { p.EmailDomains = []string{"other.example"} },
+		func() { p.DefaultRole = "" },
+		func() { p.Enforce = true },
+		func() { p.TrustEmail = true },
+	} {
+		change()
+		carryOut(d, license.OpPutSSO, p)
+		require.Equal(t, license.SSO{
+			Revision: int64(i + 1), Issuer: p.Issuer, ClientID: p.ClientID, ClientSecret: p.ClientSecret, EmailDomains: p.EmailDomains, DefaultRole: p.DefaultRole,
+			Enforce: p.Enforce, TrustEmail: p.TrustEmail, ByOwner: true, UpdatedMillis: epochStart, UpdatedBy: "platform",
+		}, inquire(d, license.QuerySSO, &license.GetSSO{}).SSO)
+	}
+}
+
+func TestProviderIsAskedForGroupsIfOneIsNamed(t *testing.T) {
+	d := withProvider(t)
+	uses := func() bool { return inquire(d, license.QuerySSO, &license.GetSSO{}).SSO.UsesGroups }
+	carryOutMany(d, license.OpGroup, 30, func(i int) *license.PutGroup {
+		return &license.PutGroup{By: platform, Group: license.Group{Name: fmt.Sprint(i)}}
+	})
+	require.False(t, uses())
+	carryOut(d, license.OpGroup, &license.PutGroup{By: platform, Group: license.Group{Name: "cae", SSOGroups: []string{"cae"}}})
+	require.True(t, uses())
+}
+
+// TestProvidersSessionNeedsNoSecondFactor: that is the provider's job.
+func TestProvidersSessionNeedsNoSecondFactor(t *testing.T) {
+	d := withProvider(t)
+	carryOut(d, license.OpLoginRules, &license.SetLoginRules{By: platform, NeedsFactor: true})
+	carryOut(d, license.OpSSOLogin, d.providerLogin("sam", "sam"))
+	require.Equal(t, license.SessionFacts{
+		User: license.User{ID: "sam", Email: "sam@acme.example", Name: "SAM", Role: cl.RoleViewer, Status: cl.UserActive, CreatedMillis: d.now, LastLoginMillis: d.now, SSO: true},
+		Session: license.Session{
+			IssuedMillis: d.now, SeenMillis: d.now, ConfirmedMillis: d.now, ExpiresMillis: d.now + 12*hour, IdleMillis: hour / 2, Address: "10.0.0.1", Browser: "Firefox", SSO: true,
+		},
+		Pending: []byte{},
+	}, inquire(d, license.QuerySession, &license.FindSession{Session: sum("sam")}))
+
+	// Sam has no password, so not even the sum of an empty one proves anything.
+	sam := d.session("sam")
+	turnDown(d, license.OpConfirmSession, &license.ConfirmSession{By: sam, PasswordSum: sum("")}, cl.InvalidField, cl.WhyOtherPassword.In("password"))
+	turnDown(d, license.OpChangePassword, &license.ChangePassword{By: sam, PasswordSum: sum(""), PasswordHash: []byte("p")}, cl.InvalidField, cl.WhyOtherPassword.In("old_password"))
+	turnDown(d, license.OpChangePassword, &license.ChangePassword{By: sam}, cl.InvalidField, cl.WhyMissing.In("password"))
+}
+
+func TestProvidersTimeOfProofIsNeverAhead(t *testing.T) {
+	d := withProvider(t)
+	for said, want := range map[int64]int64{-1: 0, d.now - 1: d.now - 1, d.now + minute: d.now, d.now + minute + 1: 0} {
+		login := d.providerLogin("sam", fmt.Sprint(said))
+		login.AuthMillis = said
+		require.Equal(t, want, carryOut(d, license.OpSSOLogin, login).Session.ConfirmedMillis, said)
+	}
+}
+
+func TestProviderAddsUsersWithinTheLimit(t *testing.T) {
+	d := withProvider(t)
+	nameless := d.providerLogin("sam", "first")
+	nameless.UserID = ""
+	turnDown(d, license.OpSSOLogin, nameless, cl.AlreadyExists, cl.WhyIDTaken.Text())
+	carryOutMany(d, license.OpSSOLogin, cl.MaxUsers, func(i int) *license.SSOLogin { return d.providerLogin(fmt.Sprint(i), fmt.Sprint(i)) })
+	turnDown(d, license.OpSSOLogin, d.providerLogin("sam", "sam"), cl.PlanLimitExceeded, cl.WhyUsersFull.Text())
+	carryOut(d, license.OpSSOLogin, d.providerLogin("7", "again"))
+}

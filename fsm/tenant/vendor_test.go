@@ -1,0 +1,41 @@
+package tenant_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	cl "github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+)
+
+func TestKeyForMetricsChangesNothing(t *testing.T) {
+	d := newDesk(t, "@vector")
+	d.key("metrics", cl.ScopeMetrics)
+	turnDown(d, license.OpVendorSettings, &license.VendorSettings{By: license.By{Session: keyHash("metrics")}}, cl.MissingScope, "")
+}
+
+// TestProductKeepsItsLatestReleases, each version once. Lists leave them out.
+func TestProductKeepsItsLatestReleases(t *testing.T) {
+	d := newDesk(t, "@vector")
+	want := license.Product{ID: "cad", Name: "CAD", MinLibVersion: "1.0.0-" + strings.Repeat("a", cl.MaxVersionLength-6)}
+	carryOut(d, license.OpPutProduct, &license.PutProduct{By: platform, Create: true, Product: want})
+	d.now += hour
+	release := func(version int, files ...string) license.ProductRelease {
+		r := license.ProductRelease{Version: fmt.Sprint(version), Files: files}
+		carryOut(d, license.OpPutProduct, &license.PutProduct{By: platform, Set: license.ChangedRelease, Product: license.Product{ID: "cad", Releases: []license.ProductRelease{r}}})
+		return r
+	}
+	var all []license.ProductRelease
+	for i := range 51 {
+		all = append(all, release(i))
+	}
+	again := release(7, slices.Repeat([]string{binaryHash("a")}, 20)...)
+	want.CreatedMillis, want.UpdatedMillis = epochStart, d.now
+	require.Equal(t, []license.Product{want}, inquire(d, license.QueryProducts, &license.ListProducts{}).Items)
+	want.Releases = append(slices.Concat(all[1:7], all[8:]), again)
+	require.Equal(t, []license.Product{want}, inquire(d, license.QueryProducts, &license.ListProducts{ID: "cad"}).Items)
+}
