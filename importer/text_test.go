@@ -71,6 +71,8 @@ func TestForms(t *testing.T) {
 		"UTF-16":                in(utf.UTF16(utf.LittleEndian, utf.UseBOM)),
 		"UTF-16 without BOM":    in(utf.UTF16(utf.LittleEndian, utf.IgnoreBOM)),
 		"UTF-16, big-endian":    in(utf.UTF16(utf.BigEndian, utf.UseBOM)),
+		"big-endian, no BOM":    in(utf.UTF16(utf.BigEndian, utf.IgnoreBOM)),
+		"invisible characters":  replacing("acmed", "ac\u200bm\aed"),
 		"Latin-1":               in(charmap.ISO8859_1),
 		"quoted in a mail": func(s string) string {
 			return "Hello Anna,\n\nLicense file below.\nInclude it in your server.\n> > " + strings.ReplaceAll(s, "\n", "\n> > ") + "\nRegards\nBen\n"
