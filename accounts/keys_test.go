@@ -3,6 +3,7 @@ package accounts_test
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -13,6 +14,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/accounts"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
+	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/shardtest"
@@ -244,5 +246,72 @@ func TestRatesAreExactForTheCluster(t *testing.T) {
 	ask(2, (gone+1)%3, (gone+2)%3)
 	if time.Since(began) < time.Minute { // otherwise the rate window has moved on
 		require.Equal(t, 100, granted)
+	}
+}
+
+// TestUseOfAVendorsKey checks that writes ask the leader and record the key's use, once a minute.
+func TestUseOfAVendorsKey(t *testing.T) {
+	s, caller := shardtest.NewScript(t), license.Caller{KeyHash: [32]byte{1}, Address: "192.0.2.1"}
+	shardtest.Command(s, license.OpTouchKey, func(cloudlicenses.TenantID, *license.TouchKey) license.Ack {
+		return license.Ack{Code: cloudlicenses.KeyRevoked}
+	})
+	for _, c := range []struct {
+		writes  bool
+		unused  time.Duration
+		touches int
+	}{{false, time.Hour, 0}, {true, time.Minute - time.Millisecond, 0}, {true, time.Minute, 1}} {
+		shardtest.Query(s, license.QueryKey, func(_ cloudlicenses.TenantID, q *license.FindKey) license.KeyFacts {
+			require.Equal(t, &license.FindKey{Caller: caller, NowMillis: s.Now.UnixMilli()}, q)
+			require.Equal(t, c.writes, s.AtLeader)
+			return license.KeyFacts{Key: license.KeyState{LastUsedMillis: s.Now.Add(-c.unused).UnixMilli()}}
+		})
+		require.ElementsMatch(t, slices.Repeat([]any{shardtest.To("@vector", &license.TouchKey{Hash: caller.KeyHash, Address: caller.Address})}, c.touches),
+			s.EachFailure(func() error {
+				_, err := accounts.VendorKey(t.Context(), s.Shard, "vector", &caller, c.writes)
+				return err
+			}))
+	}
+}
+
+func TestOnlyHashesOfKeysAreStored(t *testing.T) {
+	t.Parallel()
+	s, ctx := shardtest.NewScript(t).Join(), t.Context()
+	now, hash := s.Now.UnixMilli(), func(text string) [32]byte { return secrets.HashAPIKey(s.Shard.Secrets().KeyHMAC, text) }
+	shardtest.Command(s, license.OpKey, func(_ cloudlicenses.TenantID, c *license.PutKey) (ok license.KeyResult) {
+		require.Regexp(t, "^key-[-0-9a-f]{36}$", c.Key.ID)
+		c.Key.ID = ""
+		return ok
+	})
+	shardtest.Command(s, license.OpRotateKey, nil)
+	tenant, text := &directory.Tenant{ID: "mercedes", Group: 1}, ""
+	sent := s.EachFailure(func() (err error) {
+		text, err = accounts.NewKey(ctx, s.Shard, tenant, "CI", cloudlicenses.ScopeReturn, accounts.DefaultRestrictions())
+		return err
+	})
+	require.Equal(t, []any{shardtest.To("mercedes", &license.PutKey{By: byPlatform, Key: license.Key{
+		Hash: hash(text), AppName: "CI", Scopes: cloudlicenses.ScopeReturn, CreatedMillis: now, Restrictions: license.Restrictions{CheckoutsPerMinute: 100, RequestsPerHour: 1000},
+	}})}, sent)
+	_, _, err := accounts.RotateKey(ctx, s.Shard, "mercedes", byPlatform, "key-1", text, time.Second)
+	require.NoError(t, err)
+	require.Equal(t, []any{shardtest.To("mercedes", &license.RotateKey{By: byPlatform, ID: "key-1", Hash: hash(text), OverlapMillis: 1000})}, s.Commands())
+
+	for expires, want := range map[int64]bool{0: true, now + 1: true, now: false} {
+		shardtest.Query(s, license.QueryKeys, func(_ cloudlicenses.TenantID, q *license.ListKeys) (page license.KeyPage) {
+			page.Items, page.Next = shardtest.Page([]license.KeyState{{}, {Key: license.Key{Hash: hash(text), ExpiresMillis: expires}}}, q.Cursor)
+			return page
+		})
+		has, err := accounts.HasKey(ctx, s.Shard, tenant, text)
+		require.NoError(t, err)
+		require.Equal(t, want, has)
+	}
+
+	for _, c := range []struct {
+		format fsm.Format
+		scopes cloudlicenses.Scope
+		want   error
+	}{{1, cloudlicenses.ScopeMetrics, shard.ErrUpgrading}, {1, cloudlicenses.ScopeReturn, nil}, {2, cloudlicenses.ScopeMetrics, nil}} {
+		s.Uses = c.format
+		_, _, err = accounts.GenerateKey(ctx, s.Shard, "@vector", byPlatform, text, license.Key{Scopes: c.scopes})
+		require.Equal(t, c.want, err, c)
 	}
 }

@@ -1,7 +1,9 @@
 package accounts_test
 
 import (
+	"crypto/sha256"
 	"encoding/json"
+	"net/netip"
 	"slices"
 	"sync/atomic"
 	"testing"
@@ -13,6 +15,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/accounts"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
+	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/shardtest"
 	"github.com/cloudlicenses/cloudlicenses/platform"
@@ -139,4 +142,39 @@ func TestLogInWithAFactor(t *testing.T) {
 	refused(cloudlicenses.InvalidField, set("the best horse battery"))
 	_, err = logIn(accounts.Credentials{Password: "a better horse battery"})
 	require.NoError(t, err)
+}
+
+// TestAttemptSaysWhereItIsFrom checks what the machine is told of a log-in, and which lock holds it back.
+func TestAttemptSaysWhereItIsFrom(t *testing.T) {
+	t.Parallel()
+	s, ctx := shardtest.NewScript(t).Join(), t.Context()
+	now, client := s.Now.UnixMilli(), license.Source{Client: netip.MustParseAddr("2001:db8::").As16()}
+	facts := license.LoginFacts{UserID: "user-1", LockedMillis: now + 1, KnownLockedMillis: now}
+	var asked license.FindLogin
+	shardtest.Query(s, license.QueryLogin, func(_ cloudlicenses.TenantID, q *license.FindLogin) license.LoginFacts { asked = *q; return facts })
+	shardtest.Command(s, license.OpLogin, nil)
+	known := func(tenant cloudlicenses.TenantID) string {
+		text, err := accounts.KnownBrowser(ctx, s.Shard, tenant, &license.User{})
+		require.NoError(t, err)
+		return text
+	}
+	with := accounts.Credentials{Email: "ann@mercedes.com", Code: "1", Address: "2001:db8::7", Browser: "Firefox", Known: known("bmw")}
+	in, _, err := accounts.LogIn(ctx, s.Shard, "mercedes", with)
+	require.Equal(t, &shard.Refusal{Code: cloudlicenses.LoginLocked}, err)
+	require.Equal(t, now+1, in.LockedMillis)
+	require.Equal(t, license.FindLogin{Email: with.Email, Source: client}, asked)
+
+	with.Known = known("mercedes")
+	want := license.Login{Email: with.Email, PasswordSum: sha256.Sum256(nil), CodeSent: true, Address: with.Address, Source: license.Source{Known: true}, Browser: "Firefox"}
+	for _, s.Uses = range []fsm.Format{2, 1} {
+		in, _, err = accounts.LogIn(ctx, s.Shard, "mercedes", with)
+		require.NoError(t, err)
+		want.Session = secrets.HashToken(in.Token)
+		require.Equal(t, []any{shardtest.To("mercedes", &want)}, s.Commands())
+		facts.LockedMillis, want.Source, want.Browser = now, license.Source{}, ""
+	}
+
+	for _, facts = range []license.LoginFacts{{UserID: "user-2"}, {UserID: "user-1", PasswordHash: []byte{1}}, {UserID: "user-1", Secret: []byte{1}}} {
+		require.NotEqual(t, with.Known, known("mercedes"), "another user, password or factor")
+	}
 }

@@ -185,3 +185,57 @@ func TestBrowserName(t *testing.T) {
 		require.Equal(t, want, accounts.BrowserName(header), header)
 	}
 }
+
+// TestWhatTheDirectoryLearnsOfOperators follows a token with a second factor that a group logs in to.
+func TestWhatTheDirectoryLearnsOfOperators(t *testing.T) {
+	t.Parallel()
+	s, ctx := shardtest.NewScript(t).Join(), t.Context()
+	now, until := s.Now.UnixMilli(), s.Now.Add(12*time.Hour).UnixMilli()
+	shardtest.DirectoryCommand(s, directory.OpTokenCreate, func(c *directory.CreateToken) directory.TokenResult {
+		return directory.TokenResult{Token: directory.AdminToken{Name: c.Name, TokenHash: c.TokenHash, Factor: c.Factor, People: c.People}}
+	})
+	shardtest.DirectoryCommand(s, directory.OpTokenOpenID, nil)
+	shardtest.DirectoryCommand(s, directory.OpTokenLogIn, nil)
+	made, _, err := accounts.CreateToken(ctx, s.Shard, accounts.NewToken{Name: "ops", ReadOnly: true, Life: time.Second, Factor: true, People: accounts.People{Group: "ops"}})
+	require.NoError(t, err)
+	token := made.AdminToken
+	require.Equal(t, []any{&directory.CreateToken{
+		Name: "ops", TokenHash: token.TokenHash, ReadOnly: true, Factor: token.Factor, AtMillis: now, ExpiresMillis: now + 1000, People: token.People,
+	}}, s.Commands())
+
+	revoked, expired, renamed := token, token, token
+	revoked.RevokedMillis, expired.ExpiresMillis, renamed.Name, token.ExpiresMillis = 1, now, "root", now+1
+	person, listed := &accounts.Person{Email: "ann@acme.example", Groups: []string{"ops"}}, []directory.AdminToken{revoked, expired, renamed}
+	shardtest.DirectoryQuery(s, directory.QueryTokens, func(q *directory.List) (page directory.TokenPage) {
+		page.Items, page.Next = shardtest.Page(listed, q.Cursor)
+		return page
+	})
+	found, err := accounts.OperatorFor(ctx, s.Shard, person)
+	require.NoError(t, err)
+	require.Nil(t, found)
+	listed = append(listed, token)
+	found, err = accounts.OperatorFor(ctx, s.Shard, person)
+	require.NoError(t, err)
+	require.Equal(t, now+1, found.ExpiresMillis)
+	require.Empty(t, s.Lagging())
+
+	text, begun, _, err := accounts.LogInByOpenID(ctx, s.Shard, &token, accounts.PendingSSO{State: "state"}, person)
+	require.NoError(t, err)
+	session := directory.AdminSession{
+		TokenHash: secrets.HashToken(text), ExpiresMillis: until, Person: begun.Person, State: secrets.HashToken("state"), OpenedMillis: now, SeenMillis: now, NeedsCode: true,
+	}
+	require.Equal(t, []any{&directory.OpenIDLogIn{Name: "ops", TokenHash: token.TokenHash, Session: session}}, s.Commands())
+	code, err := totp.GenerateCode(made.Secret, s.Now)
+	require.NoError(t, err)
+	text, _, _, err = accounts.LogInOperator(ctx, s.Shard, &token, begun, code)
+	require.NoError(t, err)
+	session.TokenHash, session.NeedsCode = secrets.HashToken(text), false
+	require.Equal(t, []any{&directory.LogInToken{Name: "ops", TokenHash: token.TokenHash, Session: session, AtMillis: now, Step: now / 30_000}}, s.Commands())
+
+	s.Uses = 1
+	for text, want := range map[string]string{s.Shard.Secrets().AdminToken: directory.FirstToken, text: ""} {
+		found, err = accounts.Operator(ctx, s.Shard, text, false)
+		require.NoError(t, err)
+		require.Equal(t, want, found.Name, "there is only the first token in format 1")
+	}
+}

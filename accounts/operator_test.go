@@ -21,3 +21,15 @@ func TestEachSessionRecordsItsUse(t *testing.T) {
 	require.Equal(t, &directory.UseToken{Name: "support", Session: ann, AtMillis: now}, useOf(token, ann, now))
 	require.Nil(t, useOf(token, bob, now))
 }
+
+func TestUseOfATokenIsRecordedEveryMinute(t *testing.T) {
+	const now = 1_800_000_000_000
+	hash := [32]byte{1}
+	require.Equal(t, &directory.UseToken{Name: "ops", TokenHash: hash, AtMillis: now}, useOf(&directory.AdminToken{Name: "ops", TokenHash: hash, UsedMillis: now - 60_000}, hash, now))
+	for name, token := range map[string]directory.AdminToken{
+		"just used": {Name: "ops", UsedMillis: now - 59_999}, "revoked": {Name: "ops", RevokedMillis: 1}, "unknown": {},
+		"a session that is over": {Name: "ops", Sessions: []directory.AdminSession{{TokenHash: hash, Person: []byte("ann")}}},
+	} {
+		require.Nil(t, useOf(&token, hash, now), name)
+	}
+}

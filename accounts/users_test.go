@@ -1,6 +1,7 @@
 package accounts_test
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"math"
@@ -13,6 +14,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/accounts"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
+	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/shardtest"
 	"github.com/cloudlicenses/cloudlicenses/platform"
@@ -208,5 +210,74 @@ func TestFailedReadIsNoAnswer(t *testing.T) {
 			}
 			failed = engine.left < 0
 		}
+	}
+}
+
+// lastError returns the error of a call.
+func lastError(results ...any) error {
+	err, _ := results[len(results)-1].(error)
+	return err
+}
+
+func TestNodeWithoutSecretsSaysSo(t *testing.T) {
+	s, ctx := shardtest.NewScript(t).Shard, t.Context()
+	for i, err := range []error{
+		lastError(accounts.GenerateKey(ctx, s, "mercedes", byPlatform, "", license.Key{})),
+		lastError(accounts.RotateKey(ctx, s, "mercedes", byPlatform, "", "", 0)),
+		lastError(accounts.HasKey(ctx, s, &directory.Tenant{ID: "mercedes"}, secrets.NewAPIKey("mercedes"))),
+		lastError(accounts.Operator(ctx, s, "", false)),
+		lastError(accounts.CreateToken(ctx, s, accounts.NewToken{})),
+		lastError(accounts.LogInOperator(ctx, s, &directory.AdminToken{}, nil, "")),
+		lastError(accounts.AskPasskey(s, portal)),
+		lastError(accounts.LogInByPasskey(ctx, s, "mercedes", portal, authenticator{}.sign([]byte("a challenge")), "", "")),
+		lastError(accounts.SealSSO(s, "mercedes", accounts.PendingSSO{})),
+		lastError(accounts.OpenSSO(s, "mercedes", "")),
+		lastError(accounts.LogIn(ctx, s, "mercedes", accounts.Credentials{})),
+		lastError(accounts.BeginFactor(ctx, s, "mercedes", byPlatform, &license.User{})),
+		lastError(accounts.ConfirmFactor(ctx, s, "mercedes", byPlatform, &license.SessionFacts{}, "")),
+		lastError(accounts.Proves(ctx, s, "mercedes", &license.User{}, accounts.Credentials{})),
+	} {
+		require.ErrorIs(t, err, shard.ErrNoSecrets, i)
+	}
+}
+
+func TestUseOfASessionIsRecordedEveryFiveMinutes(t *testing.T) {
+	s := shardtest.NewScript(t)
+	shardtest.Command(s, license.OpTouchSession, nil)
+	for unused, want := range map[int64][]any{299_999: nil, 300_000: {shardtest.To("mercedes", &license.TouchSession{Session: [32]byte{1}})}} {
+		shardtest.Query(s, license.QuerySession, func(_ cloudlicenses.TenantID, q *license.FindSession) license.SessionFacts {
+			return license.SessionFacts{Session: license.Session{SeenMillis: q.NowMillis - unused}}
+		})
+		require.Equal(t, want, s.EachFailure(func() error { return lastError(accounts.Session(t.Context(), s.Shard, "mercedes", [32]byte{1})) }))
+	}
+}
+
+func TestLifeOfMailedTokens(t *testing.T) {
+	s := shardtest.NewScript(t)
+	for purpose, hours := range map[cloudlicenses.TokenPurpose]time.Duration{cloudlicenses.TokenReset: 1, cloudlicenses.TokenInvite: 7 * 24, cloudlicenses.TokenWelcome: 7 * 24} {
+		mail := accounts.NewMail(s.Shard, purpose)
+		require.True(t, secrets.IsOneTimeToken(mail.Token))
+		require.Equal(t, license.Mail{Token: mail.Token, Purpose: purpose, ExpiresMillis: s.Now.Add(hours * time.Hour).UnixMilli()}, mail)
+	}
+}
+
+// TestPasswordIsNoName checks which names a new password is compared with.
+func TestPasswordIsNoName(t *testing.T) {
+	s := shardtest.NewScript(t)
+	shardtest.Query(s, license.QueryToken, func(cloudlicenses.TenantID, *license.FindToken) license.TokenFacts {
+		return license.TokenFacts{Email: "qwxzkvjplm@example.com", Name: "Zbigniewski"}
+	})
+	shardtest.DirectoryQuery(s, directory.QueryVendor, func(q *directory.GetVendor) directory.VendorResult {
+		return directory.VendorResult{Vendor: directory.Vendor{Name: "Werkzeugbau " + string(q.ID)}}
+	})
+	for _, password := range []string{"cloudlicenses1", "Werkzeugbau12", "qwxzkvjplm12", "Zbigniewski1"} {
+		s.EachFailure(func() error {
+			_, _, err := accounts.SetPassword(t.Context(), s.Shard, "@vector", "token", password, "")
+			if !shard.IsRefusal(err) {
+				return cmp.Or(err, errors.New("accepted"))
+			}
+			require.Equal(t, &shard.Refusal{Code: cloudlicenses.InvalidField, Detail: cloudlicenses.WhyEasyPassword.In("password")}, err)
+			return nil
+		})
 	}
 }

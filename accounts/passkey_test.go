@@ -1,0 +1,169 @@
+package accounts_test
+
+import (
+	"crypto/ed25519"
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"net/netip"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/accounts"
+	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/shardtest"
+	"github.com/cloudlicenses/cloudlicenses/secrets"
+	"github.com/cloudlicenses/cloudlicenses/shard"
+)
+
+var portal = accounts.Place{Host: "mercedes.example.test", Origin: "https://mercedes.example.test"}
+
+// The flags of an authenticator's data (Web Authentication Level 3, 6.1).
+const present, verified, eligible, backedUp, attested = 0x01, 0x04, 0x08, 0x10, 0x40
+
+// authenticator is a browser with a passkey of Ed25519, whose id is "key".
+type authenticator struct {
+	at    accounts.Place
+	flags byte
+	user  []byte
+}
+
+var (
+	passkeySecret = ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
+	passkeyCOSE   = append([]byte("\xa4\x01\x01\x03\x27\x20\x06\x21\x58\x20"), passkeySecret[32:]...)
+	base64URL     = base64.RawURLEncoding.EncodeToString
+)
+
+func (a authenticator) data(kind string, challenge []byte, flags byte) (client, data []byte) {
+	host := sha256.Sum256([]byte(a.at.Host))
+	return fmt.Appendf(nil, `{"type":"webauthn.%s","challenge":%q,"origin":%q}`, kind, base64URL(challenge), a.at.Origin), append(host[:], flags, 0, 0, 0, 7)
+}
+
+func (a authenticator) create(challenge []byte) []byte {
+	client, data := a.data("create", challenge, a.flags|attested)
+	data = slices.Concat(data, make([]byte, 16), []byte("\x00\x03key"), passkeyCOSE)
+	object := slices.Concat([]byte("\xa3\x63fmt\x64none\x67attStmt\xa0\x68authData\x58"), []byte{byte(len(data))}, data)
+	return fmt.Appendf(nil, `{"id":"a2V5","rawId":"a2V5","type":"public-key","response":{"clientDataJSON":%q,"attestationObject":%q,"transports":["internal","pigeon","usb"]}}`,
+		base64URL(client), base64URL(object))
+}
+
+func (a authenticator) sign(challenge []byte) []byte {
+	client, data := a.data("get", challenge, a.flags)
+	sum := sha256.Sum256(client)
+	return fmt.Appendf(nil, `{"id":"a2V5","rawId":"a2V5","type":"public-key","response":{"clientDataJSON":%q,"authenticatorData":%q,"signature":%q,"userHandle":%q}}`,
+		base64URL(client), base64URL(data), base64URL(ed25519.Sign(passkeySecret, slices.Concat(data, sum[:]))), base64URL(a.user))
+}
+
+func TestPasskeyIsMade(t *testing.T) {
+	t.Parallel()
+	s, ctx := shardtest.NewScript(t).Join(), t.Context()
+	by, facts := license.By{Session: [32]byte{1}}, &license.SessionFacts{User: license.User{ID: "user-1", Email: "ann@vector.com", Name: "Ann"}}
+	has := slices.Repeat([]license.Passkey{{Credential: []byte("old"), Transports: []string{"nfc"}}}, 9)
+	shardtest.Query(s, license.QueryPasskeys, func(_ cloudlicenses.TenantID, q *license.ListPasskeys) license.PasskeyList {
+		require.Equal(t, &license.ListPasskeys{Session: by.Session, NowMillis: s.Now.UnixMilli()}, q)
+		return license.PasskeyList{Items: has}
+	})
+	shardtest.Command(s, license.OpAddPasskey, nil)
+	_, err := accounts.OfferPasskey(ctx, s.Shard, "@vector", by, facts, portal)
+	require.Equal(t, &shard.Refusal{Code: cloudlicenses.Unauthenticated, Detail: cloudlicenses.WhyProofMissing.Text()}, err)
+	facts.Session.IssuedMillis = s.Now.UnixMilli()
+	offer, err := accounts.OfferPasskey(ctx, s.Shard, "@vector", by, facts, portal)
+	require.NoError(t, err)
+	text, err := json.Marshal(offer)
+	require.NoError(t, err)
+	handle := sha256.Sum256([]byte("@vector/user-1"))
+	for _, part := range []string{
+		`"name":"cloudlicenses"`, `"id":"mercedes.example.test"`, `"name":"ann@vector.com (vector)"`, `"displayName":"Ann"`, base64URL(handle[:]), `"timeout":300000`, `"id":"b2xk"`, `"transports":["nfc"]`,
+		`"requireResidentKey":true`, `"residentKey":"required"`, `"userVerification":"required"`, `"attestation":"none"`,
+	} {
+		require.Contains(t, string(text), part)
+	}
+	has = append(has, has[0])
+	_, err = accounts.OfferPasskey(ctx, s.Shard, "@vector", by, facts, portal)
+	require.Equal(t, &shard.Refusal{Code: cloudlicenses.PlanLimitExceeded, Detail: cloudlicenses.WhyPasskeysFull.Text()}, err)
+
+	browser := authenticator{at: portal, flags: present | verified | eligible | backedUp}
+	add := func(user cloudlicenses.UserID, answer []byte) error {
+		_, _, err := accounts.AddPasskey(ctx, s.Shard, "@vector", by, &license.User{ID: user}, portal, "Laptop", answer)
+		return err
+	}
+	ask, err := accounts.AskPasskey(s.Shard, portal)
+	require.NoError(t, err)
+	wrong := &shard.Refusal{Code: cloudlicenses.InvalidField, Detail: cloudlicenses.WhyPasskeyWrong.In("passkey")}
+	require.Equal(t, wrong, add("user-2", browser.create(offer.Challenge)), "offered to another user")
+	require.Equal(t, wrong, add("user-1", browser.create(ask.Challenge)), "asked for a log-in")
+	require.Equal(t, wrong, add("user-1", browser.create([]byte("short"))))
+	require.Equal(t, wrong, add("user-1", authenticator{at: portal, flags: present}.create(offer.Challenge)), "the user is not verified")
+	require.Equal(t, wrong, add("user-1", []byte("{}")))
+	s.Now = s.Now.Add(5*time.Minute - time.Millisecond)
+	require.NoError(t, add("user-1", browser.create(offer.Challenge)))
+	s.Now = s.Now.Add(time.Millisecond)
+	require.Equal(t, wrong, add("user-1", browser.create(offer.Challenge)), "too late")
+	require.Equal(t, []any{shardtest.To("@vector", &license.AddPasskey{
+		By: by, Challenge: license.Challenge{Hash: sha256.Sum256(offer.Challenge), UntilMillis: s.Now.UnixMilli()},
+		Passkey: license.Passkey{
+			Credential: []byte("key"), PublicKey: passkeyCOSE, Host: portal.Host, Name: "Laptop", Transports: []string{"usb", "internal"}, Count: 7, Synced: true, BackedUp: true,
+		},
+	})}, s.Commands())
+}
+
+func TestPasskeyProvesItsUser(t *testing.T) {
+	t.Parallel()
+	s, ctx := shardtest.NewScript(t).Join(), t.Context()
+	s.Tenants["@nobody"] = directory.Tenant{}
+	shardtest.Query(s, license.QueryPasskey, func(tenant cloudlicenses.TenantID, q *license.FindPasskey) license.PasskeyFacts {
+		if tenant == "bmw" || string(q.Credential) != "key" {
+			return license.PasskeyFacts{Code: cloudlicenses.NotFound}
+		}
+		return license.PasskeyFacts{User: license.User{ID: "user-1"}, Passkey: license.Passkey{Credential: q.Credential, PublicKey: passkeyCOSE, Synced: true}}
+	})
+	shardtest.Command(s, license.OpPasskeyLogin, nil)
+	shardtest.Command(s, license.OpPasskeyConfirm, nil)
+	ask, err := accounts.AskPasskey(s.Shard, portal)
+	require.NoError(t, err)
+	require.Equal(t, []any{portal.Host, 300_000, "required"}, []any{ask.RelyingPartyID, ask.Timeout, string(ask.UserVerification)})
+	handle := sha256.Sum256([]byte("mercedes/user-1"))
+	browser := authenticator{portal, present | verified | eligible | backedUp, handle[:]}
+	proof := license.PasskeyProof{
+		UserID: "user-1", Credential: []byte("key"), Count: 7, BackedUp: true,
+		Challenge: license.Challenge{Hash: sha256.Sum256(ask.Challenge), UntilMillis: s.Now.Add(5 * time.Minute).UnixMilli()},
+	}
+	var in accounts.LoggedIn
+	logIn := func(tenant cloudlicenses.TenantID, answer []byte) (err error) {
+		in, _, err = accounts.LogInByPasskey(ctx, s.Shard, tenant, portal, answer, "192.0.2.1", "Firefox")
+		return err
+	}
+	sent := s.EachFailure(func() error { return logIn("mercedes", browser.sign(ask.Challenge)) })
+	require.Equal(t, []any{shardtest.To("mercedes", &license.PasskeyLogin{
+		Proof: proof, Session: secrets.HashToken(in.Token), Address: "192.0.2.1", Source: license.Source{Client: netip.MustParseAddr("192.0.2.1").As16()}, Browser: "Firefox",
+	})}, sent)
+	require.Equal(t, []any{shardtest.To("mercedes", &license.PasskeyConfirm{Proof: proof, By: byPlatform})}, s.EachFailure(func() error {
+		_, _, err := accounts.ConfirmByPasskey(ctx, s.Shard, "mercedes", byPlatform, portal, browser.sign(ask.Challenge))
+		return err
+	}))
+
+	elsewhere, err := accounts.AskPasskey(s.Shard, accounts.Place{Host: portal.Host, Origin: portal.Origin + ":8443"})
+	require.NoError(t, err)
+	require.NotEqual(t, ask.Challenge[:12], elsewhere.Challenge[:12], "a nonce of its own")
+	unverified := browser
+	unverified.flags &^= verified
+	wrong := &shard.Refusal{Code: cloudlicenses.Unauthenticated, Detail: cloudlicenses.WhyPasskeyWrong.Text()}
+	for _, answer := range [][]byte{nil, browser.sign(elsewhere.Challenge), unverified.sign(ask.Challenge)} {
+		require.Equal(t, wrong, logIn("mercedes", answer))
+	}
+	require.Equal(t, wrong, logIn("audi", browser.sign(ask.Challenge)), "made for another account's user")
+	for _, account := range []cloudlicenses.TenantID{"bmw", "@nobody"} {
+		require.Equal(t, &shard.Refusal{Code: cloudlicenses.Unauthenticated, Detail: cloudlicenses.WhyPasskeyUnknown.Text()}, logIn(account, browser.sign(ask.Challenge)))
+	}
+	require.Empty(t, s.Commands())
+	shardtest.Command(s, license.OpPasskeyLogin, func(cloudlicenses.TenantID, *license.PasskeyLogin) license.UserResult {
+		return license.UserResult{Code: cloudlicenses.LoginLocked}
+	})
+	require.Equal(t, &shard.Refusal{Code: cloudlicenses.LoginLocked}, logIn("mercedes", browser.sign(ask.Challenge)))
+}
