@@ -1,6 +1,7 @@
 package platform
 
 import (
+	"context"
 	"fmt"
 	"strings"
 	"testing"
@@ -184,4 +185,111 @@ func TestVendorSettings(t *testing.T) {
 	for range 2 { // the first one opens the log
 		require.NoError(t, TellOperatorsLog(ctx, s, &license.ExternalAction{ID: [16]byte{1}, By: platform, Action: "vendor.update", Operator: "ops"}))
 	}
+}
+
+// TestAcceptedVendorsLicensesFollow checks that each way to accept or end a vendor reaches the tenant's group, even
+// with a license that does not fit the plan.
+func TestAcceptedVendorsLicensesFollow(t *testing.T) {
+	s, ctx := shardtest.NewScript(t), t.Context()
+	scriptSaga(s)
+	r := scriptLicense(s)
+	r.License.Synced = 1
+	waits := directory.LinkedVendor{Link: directory.Link{TenantID: "mercedes", VendorID: "vector", AskedMillis: 1}, Domain: "vector.com"}
+	shardtest.DirectoryQuery(s, directory.QueryLinks, func(q *directory.ListLinks) (page directory.LinkPage) {
+		if q.VendorID == "vector" {
+			return directory.LinkPage{Items: []directory.LinkedVendor{{Licenses: 1}}}
+		}
+		page.Items, page.Next = shardtest.Page([]directory.LinkedVendor{{Domain: "vector.com"}, {Link: waits.Link, Domain: "rival.com"}, waits}, q.Cursor)
+		return page
+	})
+	shardtest.DirectoryQuery(s, directory.QueryLicenses, func(q *directory.ListLicenses) directory.LicensePage {
+		require.Equal(t, &directory.ListLicenses{VendorID: "vector", TenantID: "mercedes", Limit: 100}, q)
+		return directory.LicensePage{Items: []directory.License{r.License}}
+	})
+	rules, answer, overloaded := license.Rules{AcceptDomains: []string{"vector.com"}}, directory.LinkResult{Link: waits}, 0
+	shardtest.Query(s, license.QueryRules, func(cloudlicenses.TenantID, *license.GetRules) license.RulesResult {
+		return license.RulesResult{Rules: rules}
+	})
+	shardtest.DirectoryCommand(s, directory.OpVendorAccept, func(*directory.AcceptVendor) directory.LinkResult { return answer })
+	shardtest.DirectoryCommand(s, directory.OpVendorBlock, func(*directory.BlockVendor) directory.LinkResult {
+		if overloaded--; overloaded >= 0 {
+			return directory.LinkResult{Code: cloudlicenses.Overloaded}
+		}
+		return answer
+	})
+	provision := shardtest.To("mercedes", &license.Provision{License: granted(&r.License), VendorName: r.Vendor(), TenantDomain: r.TenantDomain})
+	synced, byRule := &directory.LicenseSynced{ID: "lic-1", Revision: 2, Notified: true}, &directory.AcceptVendor{TenantID: "mercedes", VendorID: "vector", ByRule: true}
+	block := func(blocked, end bool) any {
+		return &directory.BlockVendor{TenantID: "mercedes", VendorID: "vector", Blocked: blocked, EndLicenses: end}
+	}
+	unblock := func() error { return errorOf(UnblockVendor(ctx, s.Shard, "mercedes", "vector")) }
+
+	result, written, err := AcceptVendor(ctx, s.Shard, "mercedes", "vector")
+	require.NoError(t, err)
+	require.Equal(t, []any{&directory.AcceptVendor{TenantID: "mercedes", VendorID: "vector"}, provision, synced}, s.Commands())
+	require.Equal(t, []any{int64(1), "d:7,g1:7,d:7"}, []any{result.Link.Licenses, written.Applied})
+	require.Equal(t, []any{byRule, provision, synced}, s.EachFailure(func() error { return AcceptByRules(ctx, s.Shard, "mercedes", &rules) }))
+	require.Equal(t, []any{block(false, false), byRule, provision, synced}, s.EachFailure(unblock))
+	require.Equal(t, []any{block(true, false)}, s.EachFailure(func() error { return errorOf(BlockVendor(ctx, s.Shard, "mercedes", "vector", false)) }))
+	require.Equal(t, []any{block(true, true), block(true, true), provision, synced}, s.EachFailure(func() error {
+		overloaded = 1
+		return errorOf(BlockVendor(ctx, s.Shard, "mercedes", "vector", true))
+	}))
+	require.Empty(t, s.Lagging())
+	over, cancel := context.WithCancel(ctx)
+	cancel()
+	overloaded = 1
+	require.ErrorIs(t, errorOf(BlockVendor(over, s.Shard, "mercedes", "vector", true)), context.Canceled, "it is no refusal, since a part is done")
+
+	shardtest.Command(s, license.OpProvision, func(cloudlicenses.TenantID, *license.Provision) license.Ack {
+		return license.Ack{Code: cloudlicenses.PlanLimitExceeded}
+	})
+	require.NoError(t, errorOf(AcceptVendor(ctx, s.Shard, "mercedes", "vector")))
+	answer.Link.Link.BlockedMillis = 1
+	require.Equal(t, []any{block(false, false), byRule}, s.EachFailure(unblock), "blocked again meanwhile")
+	answer.Link.Link.AskedMillis = 0
+	require.Equal(t, []any{block(false, false)}, s.EachFailure(unblock), "accepted before")
+}
+
+// TestSettingsAreCheckedFirst checks that the directory changes nothing before the account has agreed.
+func TestSettingsAreCheckedFirst(t *testing.T) {
+	s := shardtest.NewScript(t)
+	shardtest.DirectoryCommand(s, directory.OpVendorSet, nil)
+	shardtest.Command(s, license.OpVendorSettings, nil)
+	change := VendorChange{Account: license.VendorSettings{Set: license.ChangedURL}}
+	inAccount := shardtest.To("@vector", &change.Account)
+	var written shard.Written
+	set := func() (err error) { written, err = ChangeVendor(t.Context(), s.Shard, "vector", change); return err }
+	require.Equal(t, []any{inAccount}, s.EachFailure(set))
+	change.Public.Set = directory.VendorName
+	require.Equal(t, []any{
+		&directory.SetVendor{ID: "vector", Set: directory.VendorName, Check: true}, inAccount, &directory.SetVendor{ID: "vector", Set: directory.VendorName},
+	}, s.EachFailure(set))
+	require.Equal(t, "g1:7,d:7", written.Applied)
+}
+
+func TestOperatorSetsAVendor(t *testing.T) {
+	s, status, overloaded := shardtest.NewScript(t), cloudlicenses.TenantActive, false
+	shardtest.DirectoryQuery(s, directory.QueryVendor, func(*directory.GetVendor) directory.VendorResult {
+		return directory.VendorResult{Vendor: directory.Vendor{Status: status}}
+	})
+	shardtest.DirectoryCommand(s, directory.OpVendorSet, nil)
+	shardtest.DirectoryCommand(s, directory.OpVendorStatus, func(*directory.SetVendorStatus) directory.VendorResult {
+		overloaded = !overloaded
+		return directory.VendorResult{Code: map[bool]cloudlicenses.Code{true: cloudlicenses.Overloaded}[overloaded]}
+	})
+	set := func(name string, status cloudlicenses.TenantStatus, trusted *bool) func() error {
+		return func() error {
+			overloaded = false
+			return errorOf(SetVendor(t.Context(), s.Shard, "vector", name, status, trusted))
+		}
+	}
+	suspend := &directory.SetVendorStatus{ID: "vector", Status: cloudlicenses.TenantSuspended}
+	require.Equal(t, []any{suspend, suspend}, s.EachFailure(set("", suspend.Status, nil)))
+	require.Equal(t, []any{&directory.SetVendor{ID: "vector", Set: directory.VendorName | directory.VendorTrusted, Name: "V", Trusted: true}, suspend, suspend},
+		s.EachFailure(set("V", suspend.Status, new(true))))
+	status = cloudlicenses.TenantPending
+	require.Equal(t, []any{&directory.SetVendor{ID: "vector", Set: directory.VendorTrusted}}, s.EachFailure(set("", "", new(false))))
+	require.Equal(t, &shard.Refusal{Code: cloudlicenses.InvalidField, Detail: cloudlicenses.WhyVendorIs.In("status", status)}, set("", cloudlicenses.TenantActive, nil)())
+	require.Empty(t, s.Lagging())
 }

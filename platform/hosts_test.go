@@ -2,11 +2,13 @@ package platform
 
 import (
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/internal/shardtest"
 	"github.com/cloudlicenses/cloudlicenses/shard"
@@ -53,4 +55,37 @@ func whiteLabel(c *shardtest.Trio, vendor cloudlicenses.VendorID, host string) {
 	require.NoError(c.T, err)
 	_, _, err = shard.DoDirectory(ctx, s, directory.OpVendorHost, &directory.VerifyVendorHost{ID: vendor, Host: host})
 	require.NoError(c.T, err)
+}
+
+// TestHostsCostOneReadASecond checks how often the directory is asked, however many names are.
+func TestHostsCostOneReadASecond(t *testing.T) {
+	t.Parallel()
+	s := shardtest.NewScript(t).Join()
+	var reads []bool // whether the leader was asked
+	shardtest.DirectoryQuery(s, directory.QueryVendorHosts, func(*fsm.Nothing) directory.VendorHosts {
+		reads = append(reads, s.AtLeader)
+		return directory.VendorHosts{Items: []directory.WhiteLabel{{Host: "known", VendorID: "vector"}}}
+	})
+	synctest.Test(t, func(t *testing.T) {
+		hosts := NewHosts(s.Shard)
+		ask := func(names ...string) []bool {
+			reads = nil
+			for _, name := range names {
+				_, ok := hosts.Vendor(t.Context(), name)
+				require.Equal(t, name == "known", ok)
+			}
+			return reads
+		}
+		require.Equal(t, []bool{false}, ask("known", "known"))
+		require.Equal(t, []bool{true}, ask("a", "b", "known"))
+		time.Sleep(time.Second)
+		require.Empty(t, ask("c", "known"))
+		time.Sleep(time.Millisecond)
+		hosts.reading.Lock()
+		require.Empty(t, ask("known"), "another request is reading")
+		hosts.reading.Unlock()
+		require.Equal(t, []bool{false}, ask("known"))
+		hosts.Forget()
+		require.Equal(t, []bool{false, true}, ask("d"))
+	})
 }

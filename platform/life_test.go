@@ -363,3 +363,70 @@ func TestHeldRemovalRestsAfterAnError(t *testing.T) {
 	now = now.Add(heldLook)
 	require.ErrorIs(t, resuming.resumeLife(t.Context(), due), shardtest.ErrDied)
 }
+
+func TestStepsOfATenantsChange(t *testing.T) {
+	t.Parallel()
+	s := shardtest.NewScript(t).Join()
+	life := directory.LifeResult{
+		Tenant: directory.Tenant{ID: "mercedes", Group: 1, Epoch: 1, Status: cloudlicenses.TenantSuspended},
+		Life:   directory.Life{Revision: 3, Settled: 2, Plan: cloudlicenses.PlanFree, Actor: "user-1"},
+	}
+	var codes []cloudlicenses.Code // the group's answers
+	shardtest.DirectoryCommand(s, directory.OpChangeTenant, func(*directory.ChangeTenant) directory.LifeResult { return life })
+	shardtest.Command(s, license.OpTerms, func(cloudlicenses.TenantID, *license.SetTerms) (r license.TermsResult) {
+		r.Code, r.Detail, r.Use.Seats, codes = codes[0], "why", 9, codes[1:]
+		return r
+	})
+	shardtest.DirectoryCommand(s, directory.OpTenantSettled, nil)
+	scriptOpening(t, s)
+	var written shard.Written
+	change := func(answers ...cloudlicenses.Code) func() error {
+		return func() (err error) {
+			codes = answers
+			_, written, err = ChangeTenant(t.Context(), s.Shard, "mercedes", TenantChange{Plan: "free", Status: "suspended", Grace: time.Second, Cancel: true, Actor: "user-1"})
+			return err
+		}
+	}
+	asked := &directory.ChangeTenant{ID: "mercedes", Plan: "free", Status: "suspended", GraceMillis: 1000, Cancel: true, Actor: "user-1"}
+	terms, settled := shardtest.To("mercedes", &license.SetTerms{Revision: 3, Plan: "free", Status: "suspended", Actor: "user-1"}), &directory.TenantSettled{ID: "mercedes", Revision: 3}
+	require.Equal(t, []any{asked, terms, settled}, s.EachFailure(change(cloudlicenses.OK)))
+	require.Equal(t, "g1:7,d:7", written.Applied)
+	require.Equal(t, []any{asked, terms}, s.EachFailure(change(cloudlicenses.AlreadyExists)), "a later change has come first")
+	require.Equal(t, []any{asked, terms, shardtest.To("mercedes", &license.PutTenant{Epoch: 1, URL: "https://mercedes.example.test"}), terms, settled},
+		s.EachFailure(change(cloudlicenses.StalePlacement, cloudlicenses.OK)), "the group is from before the tenant")
+
+	require.Equal(t, &shard.Refusal{Code: cloudlicenses.PlanLimitExceeded, Detail: "why", Use: license.PlanUse{Seats: 9}}, change(cloudlicenses.PlanLimitExceeded)())
+	settled.PlanRefused = true
+	require.Equal(t, []any{asked, terms, settled}, s.Commands())
+	shardtest.DirectoryQuery(s, directory.QueryUnsettled, func(q *directory.ListUnsettled) directory.Unsettled {
+		require.Equal(t, s.Now.UnixMilli(), q.NowMillis)
+		return map[cloudlicenses.TenantID]directory.Unsettled{"": {Next: "bmw"}, "bmw": {Items: []directory.LifeResult{life}}}[q.Cursor]
+	})
+	require.Equal(t, []any{terms, settled}, s.EachFailure(func() error {
+		codes = []cloudlicenses.Code{cloudlicenses.PlanLimitExceeded}
+		return (&lives{shard: s.Shard}).resume(t.Context())
+	}), "a refusal settles it, too")
+	life.Life.Settled = 3
+	require.Equal(t, []any{asked}, s.EachFailure(change()))
+}
+
+// TestRemovalRepeatsWhatTakesSeveralCommands lets each such step take two.
+func TestRemovalRepeatsWhatTakesSeveralCommands(t *testing.T) {
+	s, tenant, step := shardtest.NewScript(t), directory.Tenant{ID: "mercedes", Group: 1, Epoch: 4}, 0
+	busy := func() cloudlicenses.Code {
+		step++
+		return []cloudlicenses.Code{cloudlicenses.OK, cloudlicenses.Overloaded}[step%2]
+	}
+	shardtest.DirectoryCommand(s, directory.OpBeginRemoval, func(*directory.BeginRemoval) directory.LifeResult {
+		return directory.LifeResult{Code: busy(), Tenant: tenant}
+	})
+	shardtest.Command(s, license.OpEndTenant, func(cloudlicenses.TenantID, *license.EndTenant) license.EndedTenant {
+		return license.EndedTenant{Left: int64(len(busy())), Charged: 9}
+	})
+	shardtest.DirectoryQuery(s, directory.QueryLicenses, nil)
+	shardtest.Command(s, license.OpRemoveTenant, nil)
+	shardtest.DirectoryCommand(s, directory.OpTenantRemoved, func(*directory.TenantRemoved) directory.Ack { return directory.Ack{Code: busy()} })
+	begin, end, removed := &directory.BeginRemoval{ID: "mercedes"}, shardtest.To("mercedes", &license.EndTenant{Limit: 1000}), &directory.TenantRemoved{ID: "mercedes"}
+	require.Equal(t, []any{begin, begin, end, end, shardtest.To("mercedes", &license.RemoveTenant{Epoch: 4, Charged: 9}), removed, removed},
+		s.EachFailure(func() error { step = 0; return removeTenant(t.Context(), s.Shard, &tenant) }))
+}

@@ -2,8 +2,10 @@ package platform
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -157,4 +159,108 @@ func TestRequestsFollowAMove(t *testing.T) {
 	_, _, err = ChangeTenant(ctx, c.Shards[2], "acme", TenantChange{Status: cloudlicenses.TenantDeleting})
 	require.NoError(t, err)
 	require.NoError(t, removeTenant(ctx, c.Shards[2], &before))
+}
+
+// scriptMove lets acme wait for a move from group 1 to group 2, in which page n is the last before the source has
+// caught up if caughtUp(n). It returns the tenant, and what the groups are told.
+func scriptMove(s *shardtest.Script, caughtUp func(page uint64) bool) (*directory.Tenant, *[]string) {
+	t, told, fenced := &directory.Tenant{ID: "acme", Group: 1, Epoch: 1, Move: &directory.Move{From: 1, To: 2}}, new([]string), false
+	shardtest.DirectoryQuery(s, directory.QueryLife, func(*directory.GetTenant) directory.LifeResult { return directory.LifeResult{Tenant: *t} })
+	shardtest.DirectoryCommand(s, directory.OpAdvanceMove, func(c *directory.AdvanceMove) directory.TenantResult {
+		t.Move.Stage++
+		if c.Stage == directory.MoveCopying {
+			t.Epoch++
+		}
+		if c.Copied {
+			t.Group = t.Move.To
+		}
+		return directory.TenantResult{Tenant: *t}
+	})
+	var page uint64
+	shardtest.Query(s, license.QueryPage, func(_ cloudlicenses.TenantID, q *license.GetPage) license.PageResult {
+		page = q.Number
+		return license.PageResult{Page: license.Page{Attempt: q.Attempt, Number: page, Records: []license.Record{{}}, Last: fenced && caughtUp(page)}, CaughtUp: caughtUp(page)}
+	})
+	shardtest.Command(s, license.OpFence, func(cloudlicenses.TenantID, *license.Attempt) (ok license.Ack) {
+		fenced, *told = true, append(*told, fmt.Sprint("fence after ", page))
+		return ok
+	})
+	shardtest.Command(s, license.OpExpect, func(_ cloudlicenses.TenantID, c *license.Expect) (ok license.Ack) {
+		c.DataKey = c.DataKey[:min(6, len(c.DataKey))] // its format and owner
+		return ok
+	})
+	shardtest.Command(s, license.OpReceive, nil)
+	shardtest.Command(s, license.OpSettle, nil)
+	return t, told
+}
+
+// TestTenantIsFencedOnceLittleIsLeft checks the steps of a move, and how long a busy tenant goes on working.
+func TestTenantIsFencedOnceLittleIsLeft(t *testing.T) {
+	t.Parallel()
+	s := shardtest.NewScript(t).Join()
+	move := func() error { return attemptMove(t.Context(), s.Shard, "acme", 1) }
+	for pages, want := range map[uint64]string{2: "fence after 4", 3: "fence after 63"} {
+		_, told := scriptMove(s, func(page uint64) bool { return page%pages == 0 })
+		require.NoError(t, move())
+		require.Equal(t, []string{want}, *told, "rounds of %d pages", pages)
+	}
+
+	attempt := license.Attempt{TenantID: "acme", Epoch: 2}
+	to := func(group cluster.GroupID, payload any) any { return shardtest.Sent{Group: group, Payload: payload} }
+	page := func(n uint64) any {
+		return to(2, &license.Page{Attempt: attempt, Number: n, Records: []license.Record{{}}, Last: n == 3})
+	}
+	settled := &directory.AdvanceMove{ID: "acme", Epoch: 2, Stage: directory.MoveSettling}
+	require.Equal(t, []any{
+		&directory.AdvanceMove{ID: "acme", Epoch: 1}, to(2, &license.Expect{Attempt: attempt, DataKey: []byte("\x01\x04acme")}),
+		page(1), page(2), to(1, &attempt), page(3), &directory.AdvanceMove{ID: "acme", Epoch: 1, Stage: directory.MoveCopying, Copied: true},
+		to(2, &license.Settle{Attempt: attempt, Here: true}), to(1, &license.Settle{Attempt: attempt}), settled,
+	}, s.EachFailure(func() error { scriptMove(s, func(uint64) bool { return true }); return move() }))
+	require.Empty(t, s.Lagging())
+
+	tenant, _ := scriptMove(s, nil)
+	require.NoError(t, attemptMove(t.Context(), s.Shard, "acme", 2), "it is another group's turn")
+	moveAll(t.Context(), s.Shard, 3, []directory.Tenant{{Move: &directory.Move{}}})
+	tenant.Move.Stage = directory.MoveCopying
+	require.NoError(t, move())
+	require.Equal(t, []any{
+		&directory.AdvanceMove{ID: "acme", Epoch: 1, Stage: directory.MoveCopying}, to(1, &license.Settle{Attempt: attempt, Here: true}), to(2, &license.Settle{Attempt: attempt}), settled,
+	}, s.Commands(), "an attempt that was interrupted is given up")
+}
+
+func TestCopyEndsWhenItIsInVain(t *testing.T) {
+	s := shardtest.NewScript(t)
+	for name, c := range map[string]struct {
+		now    directory.Tenant
+		fenced time.Time
+		want   string
+	}{
+		"under way":        {directory.Tenant{Epoch: 2, Move: &directory.Move{}}, time.Time{}, "<nil>"},
+		"the replica lags": {directory.Tenant{Epoch: 1}, time.Now().Add(time.Hour), "<nil>"},
+		"canceled":         {directory.Tenant{Epoch: 2, Move: &directory.Move{Canceled: true}}, time.Time{}, "canceled"},
+		"taken over":       {directory.Tenant{Epoch: 3}, time.Time{}, "taken it over"},
+		"fenced too long":  {directory.Tenant{Epoch: 2}, time.Now().Add(-11 * time.Second), "within 10s"},
+	} {
+		c.now.ID = "acme"
+		s.Tenants["acme"] = c.now
+		m := move{shard: s.Shard, tenant: directory.Tenant{ID: "acme", Epoch: 2}, fenced: c.fenced}
+		require.Contains(t, fmt.Sprint(m.inVain(t.Context())), c.want, name)
+	}
+}
+
+// TestCanceledCopyIsNoFailure cancels a move whose source has nothing to send yet.
+func TestCanceledCopyIsNoFailure(t *testing.T) {
+	t.Parallel()
+	s := shardtest.NewScript(t).Join()
+	synctest.Test(t, func(t *testing.T) {
+		tenant, told := scriptMove(s, nil)
+		s.Tenants["acme"] = directory.Tenant{ID: "acme", Move: &directory.Move{Canceled: true}}
+		pages := 0
+		shardtest.Query(s, license.QueryPage, func(cloudlicenses.TenantID, *license.GetPage) license.PageResult {
+			pages++
+			return license.PageResult{Page: license.Page{Last: pages == 1000}}
+		})
+		require.NoError(t, attemptMove(t.Context(), s.Shard, "acme", 1))
+		require.Equal(t, []any{201, uint32(1), 0}, []any{pages, tenant.Group, len(*told)}, "a page every 5 ms, and a look after a second")
+	})
 }

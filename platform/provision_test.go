@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses"
@@ -193,4 +194,159 @@ func TestClusterProvisions(t *testing.T) {
 		_, _, err = shard.Read(ctx, s, "mover", license.QueryLicenses, &license.ListLicenses{Limit: 1}, shard.ReadOptions{MinIndex: moved.Applied})
 		require.ErrorIs(t, err, shard.ErrTenantMoving)
 	})
+}
+
+// scriptOpening lets accounts be opened and activated. It checks their data keys, and leaves them out of the commands.
+func scriptOpening(t *testing.T, s *shardtest.Script) {
+	shardtest.Command(s, license.OpTenant, func(_ cloudlicenses.TenantID, c *license.PutTenant) (ok license.Ack) {
+		assert.NoError(t, errorOf(s.Shard.Keys().DataKey(c.DataKey)))
+		c.DataKey = nil
+		return ok
+	})
+	shardtest.DirectoryCommand(s, directory.OpTenantUp, nil)
+	shardtest.DirectoryCommand(s, directory.OpVendorStatus, func(c *directory.SetVendorStatus) directory.VendorResult {
+		return directory.VendorResult{Vendor: directory.Vendor{Status: c.Status, VerifiedMillis: c.AtMillis}}
+	})
+}
+
+// TestTenantCreateGoesOnWhereItEnded repeats a call that has made one of three licenses, and invited the owner.
+func TestTenantCreateGoesOnWhereItEnded(t *testing.T) {
+	t.Parallel()
+	s := shardtest.NewScript(t).Join()
+	const own = cloudlicenses.OperatorVendor
+	scriptOpening(t, s)
+	shardtest.DirectoryCommand(s, directory.OpTenant, func(*directory.CreateTenant) directory.TenantResult {
+		return directory.TenantResult{Code: cloudlicenses.AlreadyExists, Tenant: directory.Tenant{ID: "acme", Company: "Acme", Plan: "startup", Status: cloudlicenses.TenantPending, Group: 1, Epoch: 1}}
+	})
+	shardtest.DirectoryCommand(s, directory.OpVendor, func(*directory.PutVendor) directory.VendorResult {
+		return directory.VendorResult{Code: cloudlicenses.AlreadyExists, Vendor: directory.Vendor{ID: own, Name: "Renamed", LicensePrefix: "operator"}}
+	})
+	there := []license.LicenseState{
+		{License: license.License{ID: "lic-1", VendorID: own, ProductID: "cad-0000"}},
+		{License: license.License{VendorID: own, ProductID: "cad-0001", Status: cloudlicenses.LicenseRevoked, Revision: 1}},
+		{License: license.License{VendorID: own, ProductID: "cad-0002", Status: cloudlicenses.LicenseExpired, Revision: 1}},
+		{License: license.License{VendorID: "rival", ProductID: "cad-0002", Revision: 1}},
+	}
+	shardtest.Query(s, license.QueryLicenses, func(_ cloudlicenses.TenantID, q *license.ListLicenses) (page license.LicensePage) {
+		page.Items, page.Next = shardtest.Page(there, q.Cursor)
+		return page
+	})
+	shardtest.DirectoryCommand(s, directory.OpReserve, func(c *directory.ReserveLicenses) directory.Reserved {
+		require.NotEmpty(t, c.Intent)
+		c.Intent = ""
+		return directory.Reserved{Prefix: "lic-", First: 999}
+	})
+	shardtest.Command(s, license.OpLicenses, nil)
+	shardtest.DirectoryCommand(s, directory.OpLicensesEnter, nil)
+	shardtest.Command(s, license.OpKey, func(_ cloudlicenses.TenantID, c *license.PutKey) (ok license.KeyResult) {
+		c.Key.ID, c.Key.Hash = "", [32]byte{}
+		return ok
+	})
+	shardtest.Command(s, license.OpPutUser, func(_ cloudlicenses.TenantID, c *license.PutUser) license.UserResult {
+		c.ID, c.Mail = c.ID[:min(5, len(c.ID))], license.Mail{Purpose: c.Mail.Purpose}
+		return license.UserResult{Code: cloudlicenses.AlreadyExists}
+	})
+	req := CreateTenantRequest{ID: "acme", Plan: "startup", OwnerEmail: "ann@acme.com", Licenses: []LicenseSpec{{ProductID: "cad", Count: 3, Terms: license.Terms{CommitQty: 1, MaxOverage: 1}}}}
+	var made CreatedTenant
+	sent := s.EachFailure(func() (err error) { made, err = CreateTenant(t.Context(), s.Shard, req); return err })
+	require.Equal(t, CreatedTenant{"acme", "lic-1", made.APIKey}, made)
+	now, by, january := s.Now.UnixMilli(), license.By{Platform: true}, time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC).UnixMilli()
+	cad := func(id cloudlicenses.LicenseID, product string) license.License {
+		return license.License{
+			ID: id, VendorID: own, ProductID: cloudlicenses.ProductID(product), ProductName: product, Status: cloudlicenses.LicenseProvisioned,
+			Terms: license.Terms{Total: 2, CommitQty: 1, MaxOverage: 1, Currency: "EUR", StartMillis: january},
+		}
+	}
+	batch := []license.License{cad("lic-1000", "cad-0002"), cad("lic-999", "cad-0001")}
+	require.Equal(t, []any{
+		&directory.CreateTenant{ID: "acme", Company: "acme", Region: "eu-central", Plan: "startup", AtMillis: now},
+		shardtest.To("acme", &license.PutTenant{Epoch: 1, URL: "https://acme.example.test", Plan: "startup"}),
+		&directory.PutVendor{ID: own, Name: "Operator", LicensePrefix: "operator", Region: "eu-central", AtMillis: now},
+		&directory.ReserveLicenses{VendorID: own, TenantID: "acme", Year: 2026, Count: 2},
+		shardtest.To("acme", &license.PutLicenses{Licenses: batch}), &directory.EnterLicenses{TenantID: "acme", Company: "Acme", Licenses: batch},
+		&directory.EnterLicenses{TenantID: "acme", Company: "Acme", Licenses: []license.License{there[0].License}},
+		shardtest.To("acme", &license.PutKey{By: by, Key: license.Key{AppName: "operator", Scopes: cloudlicenses.ScopeCheckout | cloudlicenses.ScopeReturn, CreatedMillis: now}}),
+		shardtest.To("acme", &license.PutUser{By: by, ID: "user-", Email: "ann@acme.com", Name: "ann@acme.com", Role: cloudlicenses.RoleOwner, Mail: license.Mail{Purpose: cloudlicenses.TokenInvite}}),
+		&directory.SetTenantStatus{ID: "acme", Status: cloudlicenses.TenantActive, AtMillis: now},
+	}, sent)
+
+	shardtest.Command(s, license.OpLicenses, func(cloudlicenses.TenantID, *license.PutLicenses) license.Ack {
+		return license.Ack{Code: cloudlicenses.PlanLimitExceeded, LicenseID: "lic-1", Use: license.PlanUse{Seats: 9}}
+	})
+	var refusal *shard.Refusal
+	require.ErrorAs(t, errorOf(CreateTenant(t.Context(), s.Shard, req)), &refusal)
+	require.Equal(t, &shard.Refusal{Code: cloudlicenses.PlanLimitExceeded, LicenseID: "lic-1", Use: license.PlanUse{Seats: 9}}, refusal)
+}
+
+// TestVendorCreateFindsItsVendor checks which vendor that exists counts as the one that was asked for.
+func TestVendorCreateFindsItsVendor(t *testing.T) {
+	t.Parallel()
+	s := shardtest.NewScript(t).Join()
+	scriptOpening(t, s)
+	shardtest.DirectoryCommand(s, directory.OpVendor, func(*directory.PutVendor) directory.VendorResult {
+		return directory.VendorResult{Code: cloudlicenses.AlreadyExists, Vendor: directory.Vendor{ID: "vector", Name: "V", LicensePrefix: "v", Status: cloudlicenses.TenantPending, Group: 1}}
+	})
+	for _, other := range []CreateVendorRequest{{"rival", "V", "v", ""}, {"vector", "W", "v", ""}, {"vector", "V", "w", ""}, {"vector", "V", "v", "us"}} {
+		require.True(t, shard.RefusedWith(errorOf(CreateVendor(t.Context(), s.Shard, other)), cloudlicenses.AlreadyExists), other)
+	}
+	vendor, _, err := CreateVendor(t.Context(), s.Shard, CreateVendorRequest{"vector", "V", "v", ""})
+	require.NoError(t, err)
+	require.Equal(t, []any{cloudlicenses.TenantActive, s.Now.UnixMilli()}, []any{vendor.Status, vendor.VerifiedMillis})
+}
+
+// TestSuccessorOpensEveryVendor checks what a cluster does that has taken over the state of another one.
+func TestSuccessorOpensEveryVendor(t *testing.T) {
+	t.Parallel()
+	s, opened := shardtest.NewScript(t).Join(), false
+	scriptOpening(t, s)
+	shardtest.DirectoryQuery(s, directory.QueryVendors, func(q *directory.List) (page directory.VendorPage) {
+		page.Items, page.Next = shardtest.Page([]directory.Vendor{{ID: "rival", Group: 1}, {ID: "vector", Group: 1}}, q.Cursor)
+		return page
+	})
+	var id [16]byte
+	shardtest.Command(s, license.OpLogIntent, func(_ cloudlicenses.TenantID, c *license.ExternalAction) (ack license.Ack) {
+		if id = c.ID; !opened {
+			ack.Code, opened = cloudlicenses.TenantMoving, true
+		}
+		return ack
+	})
+	shardtest.Command(s, license.OpLogAction, nil)
+	sent := s.EachFailure(func() error { opened = false; return Succeed(t.Context(), s.Shard, "c-0") })
+	const log = cloudlicenses.OperatorsAccount
+	open, intent := &license.PutTenant{URL: "https://vendors.example.test"}, &license.ExternalAction{ID: id, By: license.By{Platform: true}, Action: "cluster.succeed", Subject: "c-0"}
+	require.Equal(t, []any{
+		shardtest.To("@rival", open), shardtest.To("@vector", open), shardtest.To(log, intent), shardtest.To(log, &license.PutTenant{Epoch: 1, URL: s.Shard.AccountURL(log)}),
+		shardtest.To(log, intent), shardtest.To(log, &license.ExternalAction{ID: id, Subject: "c-0"}),
+	}, sent)
+	require.NotZero(t, id)
+	require.Empty(t, s.Lagging())
+}
+
+// TestEnteringPassesOverUnopenedTenants checks which licenses of format 1 the directory is told of.
+func TestEnteringPassesOverUnopenedTenants(t *testing.T) {
+	s, own := shardtest.NewScript(t), license.License{ID: "lic-1"}
+	tenants := []directory.Tenant{{ID: "unopened", Group: 1, Status: cloudlicenses.TenantPending}, {ID: "done", Group: 1}, {ID: "acme", Company: "Acme", Group: 1}}
+	shardtest.DirectoryQuery(s, directory.QueryTenants, func(q *directory.List) (page directory.TenantPage) {
+		page.Items, page.Next = shardtest.Page(tenants, q.Cursor)
+		return page
+	})
+	shardtest.Query(s, license.QueryLicenses, func(tenant cloudlicenses.TenantID, _ *license.ListLicenses) license.LicensePage {
+		if tenant == "unopened" {
+			return license.LicensePage{Code: cloudlicenses.StalePlacement}
+		}
+		return license.LicensePage{Items: []license.LicenseState{{License: own}, {License: license.License{Revision: 1}}}}
+	})
+	shardtest.Query(s, license.QueryKept, func(_ cloudlicenses.TenantID, q *license.ListKept) (page license.KeptPage) {
+		page.Items, page.Next = shardtest.Page([]license.Kept{{TenantID: "gone"}, {TenantID: "gone", LicenseID: "lic-1", Company: "Gone", Own: own, EndMillis: 5}}, q.Cursor)
+		return page
+	})
+	shardtest.DirectoryCommand(s, directory.OpLicensesEnter, nil)
+	enter := func() error { return enterAll(t.Context(), s.Shard, map[cloudlicenses.TenantID]bool{"done": true}) }
+	require.Equal(t, []any{
+		&directory.EnterLicenses{TenantID: "acme", Company: "Acme", Licenses: []license.License{own}},
+		&directory.EnterLicenses{TenantID: "gone", Company: "Gone", Licenses: []license.License{own}, RemovedMillis: 5}, &directory.EnterLicenses{All: true},
+	}, s.EachFailure(enter))
+	require.Empty(t, s.Lagging())
+	tenants[0].Status = cloudlicenses.TenantActive
+	require.Error(t, enter(), "it is moving")
 }

@@ -3,6 +3,8 @@ package platform
 import (
 	"context"
 	"encoding/json"
+	"errors"
+	"fmt"
 	"net"
 	"strings"
 	"testing"
@@ -275,4 +277,69 @@ func TestSilentNameServers(t *testing.T) {
 	require.Equal(t, ids[:2], done(), "the others gave no answer")
 	require.NoError(t, w.pass(t.Context(), now.Add(watchAtLeast)))
 	require.Equal(t, ids, done())
+}
+
+// TestWhatASignUpLeavesWhere checks that the applicant's data goes to the group alone, and what a published token starts.
+func TestWhatASignUpLeavesWhere(t *testing.T) {
+	t.Parallel()
+	s, ctx := shardtest.NewScript(t).Join(), t.Context()
+	scriptOpening(t, s)
+	r := directory.Registration{ID: "acme", Domain: "acme.com", Group: 1, Status: directory.RegistrationPending, CreatedMillis: s.Now.Add(-time.Hour).UnixMilli(), ExpiresMillis: 5}
+	shardtest.DirectoryCommand(s, directory.OpRegister, func(c *directory.Register) directory.RegistrationResult {
+		r.Intent = c.Intent
+		return directory.RegistrationResult{Registration: r}
+	})
+	shardtest.Command(s, license.OpPutSignUp, nil)
+	made, err := Register(ctx, s.Shard, SignUp{
+		Company: "Acme", Domain: "acme.com", Country: "DE", TaxID: "DE1", ID: "acme", Region: "eu-central", Plan: "free", Prefix: "a", Email: "Ann@acme.com", Name: "Ann", Language: cloudlicenses.German,
+	})
+	require.NoError(t, err)
+	require.Regexp(t, `^acme _cloudlicenses\.acme\.com cloudlicenses-verify=[0-9A-Za-z]{22} d:7$`, fmt.Sprintf("%s %s %s %s", made.ID, made.RecordName, made.RecordValue, made.Applied))
+	hash := func(purpose string, parts ...string) [32]byte {
+		sum, err := s.Shard.HashSecret(purpose, parts...)
+		require.NoError(t, err)
+		return sum
+	}
+	token := hash("verification token", "acme", strings.TrimPrefix(made.RecordValue, VerificationPrefix))
+	require.NotZero(t, r.Intent)
+	require.Equal(t, []any{
+		&directory.Register{Intent: r.Intent, ID: "acme", Company: "Acme", Domain: "acme.com", Region: "eu-central", Plan: "free", Prefix: "a", EmailHash: hash("e-mail", "ann@acme.com"), Groups: []uint32{1, 2}},
+		shardtest.To("acme", &license.PutSignUp{TokenHash: token, Country: "DE", TaxID: "DE1", Email: "Ann@acme.com", Name: "Ann", ExpiresMillis: 5, Language: cloudlicenses.German}),
+	}, s.Commands())
+
+	dns, err := dnstxt.Listen("127.0.0.1:0")
+	require.NoError(t, err)
+	defer dns.Close()
+	require.NoError(t, dns.Set(made.RecordName, VerificationPrefix+"short", made.RecordValue))
+	shardtest.Command(s, license.OpTrySignUp, nil)
+	admitted := directory.TenantResult{Tenant: directory.Tenant{ID: "acme", Company: "Acme", Group: 1, Status: cloudlicenses.TenantSuspended}}
+	shardtest.DirectoryCommand(s, directory.OpAdmit, func(*directory.AdmitTenant) directory.TenantResult { return admitted })
+	shardtest.Command(s, license.OpOwnSignUp, func(_ cloudlicenses.TenantID, c *license.OwnSignUp) (ok license.Ack) {
+		require.Regexp(t, `^user-\S+ \w{43}$`, c.UserID+" "+c.Token)
+		c.UserID, c.Token = "", ""
+		return ok
+	})
+	shardtest.DirectoryCommand(s, directory.OpAdmitted, nil)
+	w, one := &watch{shard: s.Shard, resolver: dns.Addr()}, &watched{}
+	look := func() error { return w.look(ctx, s.Now, &r, one) }
+	steps := []any{
+		shardtest.To("acme", &license.TrySignUp{TokenHash: token[:]}), &directory.AdmitTenant{ID: "acme", Intent: r.Intent},
+		shardtest.To("acme", &license.PutTenant{URL: "https://acme.example.test", CheckoutsPerMinute: 6000}),
+		shardtest.To("acme", &license.OwnSignUp{ExpiresMillis: s.Now.AddDate(0, 0, 7).UnixMilli(), Company: "Acme"}), &directory.TenantAdmitted{ID: "acme"},
+	}
+	require.Equal(t, steps, s.EachFailure(look), "it was suspended meanwhile, and stays so")
+	require.Equal(t, s.Now.Add(3*time.Minute), one.next, "a twentieth of its age")
+	admitted.Code, r.CreatedMillis = cloudlicenses.AlreadyExists, 0
+	require.NoError(t, errors.Join(look(), look()))
+	require.Equal(t, steps[:2], s.Commands(), "another one has proved the domain")
+	require.Equal(t, s.Now.Add(10*time.Minute), one.next)
+	s.Uses = 1
+	require.NoError(t, w.pass(ctx, s.Now), "not before the upgrade")
+}
+
+func TestDomainEndsInAName(t *testing.T) {
+	longest := strings.Repeat("abcdefg.", 29) + "ab.com"
+	for domain, ok := range map[string]bool{"acme.9x": false, "acme.0x": false, "acme.com..": false, "9acme.com": true, longest: true, "a" + longest: false} {
+		require.Equal(t, ok, errorOf(NormalizeDomain(domain)) == nil, domain)
+	}
 }

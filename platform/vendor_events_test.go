@@ -72,3 +72,29 @@ func TestVendorsAreTold(t *testing.T) {
 		cloudlicenses.EventCustomerLinked, cloudlicenses.EventLicenseProvisioned, cloudlicenses.EventCustomerBlocked, cloudlicenses.EventLicenseRevoked,
 	}, told())
 }
+
+// TestEventsKeepTheirOrder checks that a vendor whose account refuses some is told of no later ones, and others are.
+func TestEventsKeepTheirOrder(t *testing.T) {
+	s := shardtest.NewScript(t)
+	s.Tenants["@away"] = directory.Tenant{}
+	events := []directory.VendorEvent{
+		{VendorID: "away", Sequence: 1}, {VendorID: "rival", Sequence: 2}, {VendorID: "rival", Sequence: 3}, {VendorID: "rival", Sequence: 4},
+		{VendorID: "vector", Sequence: 5, AtMillis: 9, Kind: "kind", TenantID: "bmw", CRMAccount: "ACC-1", LicenseID: "lic-1", ProductID: "cad"}, {VendorID: "vector", Sequence: 6},
+	}
+	pages := map[directory.ListVendorEvents][]directory.VendorEvent{{}: events[:3], {VendorID: "rival", After: 3}: events[3:]}
+	shardtest.DirectoryQuery(s, directory.QueryVendorEvents, func(q *directory.ListVendorEvents) directory.VendorEvents {
+		q.Limit = 0
+		return directory.VendorEvents{Items: pages[*q]}
+	})
+	shardtest.Command(s, license.OpTellVendor, func(account cloudlicenses.TenantID, _ *license.TellVendor) license.Ack {
+		return license.Ack{Code: map[cloudlicenses.TenantID]cloudlicenses.Code{"@rival": cloudlicenses.Overloaded}[account]}
+	})
+	shardtest.DirectoryCommand(s, directory.OpVendorTold, nil)
+	require.EqualError(t, tellVendors(t.Context(), s.Shard), "tell rival of events: overloaded")
+	require.Equal(t, []any{
+		shardtest.To("@rival", &license.TellVendor{Events: []license.VendorEvent{{Sequence: 2}, {Sequence: 3}}}),
+		shardtest.To("@vector", &license.TellVendor{Events: []license.VendorEvent{
+			{Sequence: 5, AtMillis: 9, Kind: "kind", TenantID: "bmw", CRMAccount: "ACC-1", LicenseID: "lic-1", ProductID: "cad"}, {Sequence: 6},
+		}}), &directory.VendorTold{VendorID: "vector", UpTo: 6},
+	}, s.Commands())
+}
