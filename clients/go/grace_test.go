@@ -100,3 +100,170 @@ func TestAReleasedReplacementIsNotReplaced(t *testing.T) {
 		t.Errorf("%d seats, lost: %v", seats, lease.Err())
 	}
 }
+
+func withGrace(o *Options) { o.Grace = 10 * time.Minute }
+
+const (
+	beatOfFirst = `heartbeat {"lease_id":"lease-1"}`
+	annAsks     = `checkout {"product_id":"cad","user":"ann"}`
+)
+
+// An application that shows its token must have that of the lease which the server knows.
+func TestReplacementTakesOver(t *testing.T) {
+	for name, token := range map[string]string{"with a token": "second", "without one": ""} {
+		onStage(t, name, func(t *testing.T, s *stage) {
+			lease := s.lease(CheckoutRequest{ProductID: "cad", User: "ann", Token: true, IdempotencyKey: "mine"})
+			time.Sleep(5 * time.Minute)
+			s.script(refused(410, ErrLeaseExpired), granted("lease-2", token).after(3*time.Second), away)
+			lease.KeepAlive(t.Context())
+			time.Sleep(3 * time.Second)
+			asked := s.heard(`heartbeat {"lease_id":"lease-1","token":true}`, `checkout {"product_id":"cad","user":"ann","token":true}`)
+			if key := asked[1].header.Get("Idempotency-Key"); key == "" || key == "mine" {
+				t.Errorf("the replacement has the key %q", key)
+			}
+			wantEqual(t, []string{lease.ID, lease.CurrentID(), lease.Token(), s.noted()}, []string{"lease-1", "lease-2", token, "lease-2"})
+			wantEqual(t, lease.ExpiresAt().Sub(s.began), 6*time.Minute)
+
+			<-lease.Lost()
+			wantError(t, lease.Err(), ErrLeaseLapsed)
+			wantBetween(t, s.elapsed(), 16*time.Minute, 16*time.Minute+2*time.Millisecond) // TTL and grace, from when it was asked for
+			wantEqual(t, s.requests()[0].line, `heartbeat {"lease_id":"lease-2","token":true}`)
+		}, withGrace)
+	}
+}
+
+func TestWhatIsReplaced(t *testing.T) {
+	for _, c := range []struct {
+		name          string
+		beat, again   cue
+		lost          error
+		asksForASeat  bool
+		neverKeptUp   bool
+		withoutAGrace bool
+	}{
+		{name: "expired", beat: refused(410, ErrLeaseExpired), again: away, asksForASeat: true},
+		{name: "forgotten", beat: refused(404, ErrLeaseNotFound), again: away, asksForASeat: true},
+		{name: "released", beat: refused(410, ErrLeaseReleased), lost: ErrLeaseReleased},
+		{name: "the key is refused", beat: refused(403, ErrIPNotAllowed)},
+		{name: "no seat is free", beat: refused(410, ErrLeaseExpired), again: refused(409, ErrLicenseUnavailable), asksForASeat: true, lost: ErrLicenseUnavailable},
+		{name: "a proxy refuses", beat: refused(410, ErrLeaseExpired), again: cue{status: 403, body: "no"}, asksForASeat: true},
+		{name: "refused for now", beat: refused(410, ErrLeaseExpired), again: refused(503, ErrOverloaded).with("Retry-After", "60"), asksForASeat: true},
+		{name: "not kept alive", beat: refused(410, ErrLeaseExpired), neverKeptUp: true, lost: ErrLeaseExpired},
+		{name: "no grace period", beat: refused(410, ErrLeaseExpired), withoutAGrace: true, lost: ErrLeaseExpired},
+	} {
+		onStage(t, c.name, func(t *testing.T, s *stage) {
+			if c.withoutAGrace {
+				s.options.Grace = 0
+			}
+			lease := s.lease(annsCAD)
+			time.Sleep(30 * time.Second)
+			s.script(c.beat, c.again)
+			if c.neverKeptUp {
+				wantError(t, lease.Heartbeat(t.Context()), c.lost)
+			}
+			lease.KeepAlive(t.Context())
+			if c.asksForASeat {
+				s.heard(beatOfFirst, annAsks)
+			} else {
+				s.heard(beatOfFirst)
+			}
+			wantError(t, lease.Err(), c.lost)
+		}, withGrace)
+	}
+}
+
+// One replacement is charged once: its key stays until it is answered, and no longer.
+func TestKeyOfAReplacement(t *testing.T) {
+	onStage(t, "", func(t *testing.T, s *stage) {
+		lease := s.lease(annsCAD)
+		expired, doubt := refused(410, ErrLeaseExpired), refused(503, ErrOutcomeUnknown).with("Retry-After", "60")
+		s.script(expired, doubt, expired, granted("lease-2", "").ended("expired"),
+			expired, granted("lease-3", "").with("Idempotency-Replayed", "true"), extended(time.Now().Add(time.Hour), "third"))
+		lease.KeepAlive(t.Context())
+		for tick := 0; lease.Token() != "third" && tick < 60; tick++ {
+			time.Sleep(time.Second)
+		}
+		asked := s.heard(beatOfFirst, annAsks, beatOfFirst, annAsks, beatOfFirst, annAsks, `heartbeat {"lease_id":"lease-3"}`)
+		key := func(i int) string { return asked[i].header.Get("Idempotency-Key") }
+		if key(1) != key(3) || key(3) == key(5) {
+			t.Errorf("keys %s, %s and %s", key(1), key(3), key(5))
+		}
+		wantEqual(t, asked[6].at, asked[5].at) // the age of a replayed grant is unknown
+		s.script(receipt)
+		wantError(t, lease.Return(t.Context()), nil)
+		s.heard(`return {"lease_id":"lease-3"}`)
+	}, withGrace)
+}
+
+func TestReturnSettlesAReplacement(t *testing.T) {
+	doubt := refused(503, ErrOutcomeUnknown).with("Retry-After", "60")
+	full := refused(503, ErrOverloaded).with("Retry-After", "60")
+	const returnsFirst, returnsSecond = `return {"lease_id":"lease-1"}`, `return {"lease_id":"lease-2"}`
+	for name, test := range map[string]func(t *testing.T, s *stage, lease *Lease){
+		"that was granted": func(t *testing.T, s *stage, lease *Lease) {
+			s.script(full)
+			wantError(t, lease.Return(t.Context()), ErrOverloaded)
+			s.script(granted("lease-2", ""), receipt)
+			wantError(t, lease.Return(t.Context()), nil)
+			s.heard(annAsks, annAsks, returnsSecond)
+			wantEqual(t, s.noted(), "")
+		},
+		"that has expired": func(t *testing.T, s *stage, lease *Lease) {
+			s.script(granted("lease-2", "").ended("expired"), refused(410, ErrLeaseExpired))
+			wantError(t, lease.Return(t.Context()), ErrLeaseExpired)
+			s.heard(annAsks, returnsFirst)
+		},
+		"once": func(t *testing.T, s *stage, lease *Lease) {
+			s.script(granted("lease-2", ""), full)
+			wantError(t, lease.Return(t.Context()), ErrOverloaded)
+			wantError(t, lease.Return(t.Context()), ErrOverloaded)
+			s.heard(annAsks, returnsSecond, returnsSecond)
+		},
+		"unless the lease is lost": func(t *testing.T, s *stage, lease *Lease) {
+			s.script(refused(409, ErrLicenseUnavailable), refused(410, ErrLeaseExpired))
+			wantError(t, lease.Return(t.Context()), ErrLicenseUnavailable)
+			wantError(t, lease.Return(t.Context()), ErrLeaseExpired)
+			s.heard(annAsks, returnsFirst)
+		},
+	} {
+		onStage(t, name, func(t *testing.T, s *stage) {
+			lease := s.lease(annsCAD)
+			time.Sleep(time.Minute)
+			s.script(refused(410, ErrLeaseExpired), doubt)
+			lease.KeepAlive(t.Context())
+			s.heard(beatOfFirst, annAsks)
+			test(t, s, lease)
+		}, withGrace)
+	}
+	for name, again := range map[string]func() (cue, string){
+		"not one that was turned away":   func() (cue, string) { return full, returnsFirst },
+		"one that is on its way by then": func() (cue, string) { return granted("lease-2", "").after(time.Second), returnsSecond },
+	} {
+		onStage(t, name, func(t *testing.T, s *stage) {
+			lease := s.lease(annsCAD)
+			time.Sleep(time.Minute)
+			answer, returns := again()
+			s.script(refused(410, ErrLeaseExpired), answer, receipt)
+			lease.KeepAlive(t.Context())
+			s.heard(beatOfFirst, annAsks)
+			wantError(t, lease.Return(t.Context()), nil)
+			s.heard(returns)
+		}, withGrace)
+	}
+}
+
+// A replacement can't wait, so it declines the overage that a waiting checkout would not have taken.
+func TestOverageOfAReplacement(t *testing.T) {
+	for _, c := range []struct {
+		request CheckoutRequest
+		want    string
+	}{
+		{CheckoutRequest{}, ``},
+		{CheckoutRequest{NoOverage: true}, `,"allow_overage":false`},
+		{CheckoutRequest{Wait: time.Hour}, `,"allow_overage":false`},
+		{CheckoutRequest{Wait: time.Hour, AllowOverage: true}, `,"allow_overage":true`},
+	} {
+		c.request.ProductID = "cad"
+		wantEqual(t, string(c.request.replacement(&grant{ProductID: "cam"}).body), `{"product_id":"cad","user":""`+c.want+`}`)
+	}
+}

@@ -333,3 +333,146 @@ func TestPausesAreSpread(t *testing.T) {
 		}
 	}
 }
+
+func TestWhenHeartbeatsAreSent(t *testing.T) {
+	// A fifth of the interval early at most, and a 64th more in order to go with others.
+	const earliest, interval = 16*time.Second - 20*time.Second/64, 20 * time.Second
+	for _, age := range []time.Duration{0, 10 * time.Second} {
+		onStage(t, "kept alive after "+age.String(), func(t *testing.T, s *stage) {
+			lease := s.lease(annsCAD)
+			time.Sleep(age)
+			s.script(extended(time.Now(), ""))
+			lease.KeepAlive(t.Context())
+			lease.KeepAlive(t.Context())
+			time.Sleep(10 * time.Minute)
+			var last time.Duration
+			for _, r := range s.requests() {
+				wantBetween(t, r.at-last, earliest, interval)
+				last = r.at
+			}
+			wantBetween(t, s.elapsed()-last, 0, interval)
+			wantError(t, lease.Err(), nil)
+		})
+	}
+}
+
+func TestFailedHeartbeatsAreRepeatedUntilTheLeaseLapses(t *testing.T) {
+	for name, c := range map[string]struct {
+		interval, grace, longest time.Duration
+	}{
+		"after half an interval": {20 * time.Second, 0, 10 * time.Second},
+		"after 15 s at most":     {50 * time.Second, time.Minute, 15 * time.Second},
+	} {
+		onStage(t, name, func(t *testing.T, s *stage) {
+			s.options.Grace = c.grace
+			s.script(granted("lease-1", "").after(3*time.Second), refused(403, ErrIPNotAllowed))
+			lease := mustCheckout(t, s.Client, annsCAD)
+			lease.HeartbeatInterval = c.interval
+			lease.KeepAlive(t.Context())
+			wantEqual(t, s.noted(), "lease-1")
+			<-lease.Lost()
+			wantBetween(t, s.elapsed(), time.Minute+c.grace, time.Minute+c.grace+2*time.Millisecond)
+			wantError(t, lease.Err(), ErrLeaseLapsed)
+			beats := s.requests()[1:]
+			wantBetween(t, beats[1].at-beats[0].at, c.longest/2, c.longest)
+			wantEqual(t, s.noted(), "")
+			lease.KeepAlive(t.Context())
+			wantEqual(t, s.noted(), "")
+		})
+	}
+}
+
+// Replies may overtake each other, and a heartbeat has a token only if one was asked for.
+func TestHeartbeatTakesNothingAway(t *testing.T) {
+	onStage(t, "", func(t *testing.T, s *stage) {
+		lease := s.lease(annsCAD)
+		wantEqual(t, lease.ExpiresAt().Sub(s.began), time.Minute)
+		s.script(extended(s.began.Add(70*time.Second), "").after(5*time.Second), extended(s.began.Add(72*time.Second), ""))
+		go func() { _ = lease.Heartbeat(t.Context()) }()
+		time.Sleep(2 * time.Second)
+		wantError(t, lease.Heartbeat(t.Context()), nil)
+		time.Sleep(4 * time.Second)
+		wantEqual(t, lease.ExpiresAt().Sub(s.began), 72*time.Second)
+		wantEqual(t, lease.lapses().Sub(s.began), 62*time.Second)
+		wantEqual(t, lease.Token(), "first")
+	}, func(o *Options) { o.Separate = true })
+}
+
+func TestOneHeartbeatForEachSleep(t *testing.T) {
+	onStage(t, "", func(t *testing.T, s *stage) {
+		lease := s.lease(annsCAD)
+		s.script(refused(403, ErrIPNotAllowed))
+		lease.KeepAlive(t.Context())
+		fallAsleep(lease, time.Second) // clocks are corrected by so much
+		time.Sleep(2 * time.Second)
+		s.heard()
+		fallAsleep(lease, time.Second)
+		time.Sleep(4 * time.Second)
+		wantBetween(t, s.heard(beatOfFirst)[0].at, 2*time.Second, 3*time.Second)
+
+		s.script(extended(time.Now(), ""))
+		fallAsleep(lease, 5*time.Second)
+		time.Sleep(2 * time.Second)
+		s.heard(beatOfFirst)
+		fallAsleep(lease, 2*time.Second) // counts from the heartbeat that came through
+		time.Sleep(2 * time.Second)
+		s.heard(beatOfFirst)
+	})
+}
+
+func TestEndOfALease(t *testing.T) {
+	const returns = `return {"lease_id":"lease-1"}`
+	onStage(t, "returned", func(t *testing.T, s *stage) {
+		lease := s.lease(annsCAD)
+		lease.KeepAlive(t.Context())
+		s.script(refused(403, ErrIPNotAllowed), receipt, refused(410, ErrLeaseReleased))
+		wantError(t, lease.Return(t.Context()), ErrIPNotAllowed)
+		wantEqual(t, s.noted(), "lease-1")
+		wantError(t, lease.Return(t.Context()), nil)
+		wantError(t, lease.Return(t.Context()), nil)
+		wantError(t, lease.SetIdle(t.Context(), true), nil)
+		lease.KeepAlive(t.Context())
+		time.Sleep(time.Hour)
+		s.heard(returns, returns)
+		wantEqual(t, s.noted(), "")
+		wantError(t, lease.Heartbeat(t.Context()), ErrLeaseReleased)
+		wantEqual(t, isLost(lease), false)
+	})
+	onStage(t, "found to be over by its return", func(t *testing.T, s *stage) {
+		lease := s.lease(annsCAD)
+		s.script(refused(410, ErrLeaseExpired), refused(404, ErrLeaseNotFound))
+		wantError(t, lease.Return(t.Context()), ErrLeaseExpired)
+		wantEqual(t, isLost(lease), true)
+		wantError(t, lease.Return(t.Context()), ErrLeaseNotFound)
+		wantError(t, lease.SetIdle(t.Context(), true), ErrLeaseExpired) // the first cause stays
+		s.heard(returns, returns)
+	})
+	onStage(t, "its heartbeats are stopped too late", func(t *testing.T, s *stage) {
+		lease := s.lease(annsCAD)
+		time.Sleep(59 * time.Second)
+		s.script(silent)
+		ctx, cancel := context.WithCancel(t.Context())
+		lease.KeepAlive(ctx)
+		s.heard(beatOfFirst)
+		fallAsleep(lease, time.Hour)
+		cancel()
+		s.heard()
+		wantEqual(t, isLost(lease), false)
+	})
+}
+
+func TestIdleIsToldUntilItIsHeard(t *testing.T) {
+	onStage(t, "", func(t *testing.T, s *stage) {
+		const idle = `heartbeat {"lease_id":"lease-1","idle":true}`
+		lease := s.lease(annsCAD)
+		s.script(refused(403, ErrIPNotAllowed), extended(time.Now(), ""))
+		wantError(t, lease.SetIdle(t.Context(), false), nil)
+		wantError(t, lease.SetIdle(t.Context(), true), ErrIPNotAllowed)
+		wantError(t, lease.SetIdle(t.Context(), true), nil)
+		wantError(t, lease.SetIdle(t.Context(), true), nil)
+		s.heard(idle, idle)
+		wantError(t, lease.Heartbeat(t.Context()), nil)
+		wantError(t, lease.SetIdle(t.Context(), false), nil)
+		s.heard(idle, beatOfFirst)
+	})
+}

@@ -10,6 +10,7 @@ import (
 	"net/http/httptest"
 	"net/url"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -259,5 +260,57 @@ func TestFingerprintOfAMachine(t *testing.T) {
 			t.Errorf("%s again, %v", print, err)
 		}
 		seen[print] = true
+	}
+}
+
+func TestWhyOptionsAreRefused(t *testing.T) {
+	for want, change := range map[string]func(*Options){
+		"APIKey has a character that is not ASCII": func(o *Options) { o.APIKey += "\u0080" },
+		"APIKey has white space":                   func(o *Options) { o.APIKey += "\x7f" },
+		"Fingerprint has white space":              func(o *Options) { o.Fingerprint = "a " },
+		"BinaryHash has white space":               func(o *Options) { o.BinaryHash = "a\x1fb" },
+		"LibVersion has white space":               func(o *Options) { o.LibVersion = " 1" },
+		"UserAgent has white space":                func(o *Options) { o.UserAgent = "a\nb" },
+		"a timeout is negative":                    func(o *Options) { o.AttemptTimeout = -1 },
+		"Grace is negative":                        func(o *Options) { o.Grace = -1 },
+		"ServerURL has an API key in it":           func(o *Options) { o.ServerURL = testKey },
+		`ServerURL is "": want https://<tenant>`:   func(o *Options) { o.ServerURL = "" },
+		"Endpoints need a direct connection": func(o *Options) {
+			o.Endpoints, o.HTTPClient = []string{"https://n1.test"}, &http.Client{Transport: roundTripper{}}
+		},
+	} {
+		o := Options{ServerURL: "https://a.test", APIKey: testKey}
+		change(&o)
+		if _, err := New(o); !errors.Is(err, ErrConfig) || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), testKey) {
+			t.Errorf("%v, want %s", err, want)
+		}
+	}
+	t.Setenv("LICENSE_SERVER_URL", "https://a.test")
+	t.Setenv("LICENSE_API_KEY", testKey)
+	t.Setenv("LICENSE_CLIENT_CERT", "ws.crt")
+	t.Setenv("LICENSE_CLIENT_KEY", "ws.key")
+	o, err := optionsFromEnv()
+	wantError(t, err, nil)
+	wantEqual(t, o, Options{ServerURL: "https://a.test", APIKey: testKey, ClientCert: "ws.crt", ClientKey: "ws.key"})
+}
+
+func TestDefaultsOfTheMachine(t *testing.T) {
+	c := clientOf(t, Options{ServerURL: "https://a.test", APIKey: testKey})
+	name, err := os.Hostname()
+	wantError(t, err, nil)
+	wantEqual(t, c.options.Hostname, name)
+	if cache, err := os.UserCacheDir(); err == nil {
+		wantEqual(t, c.notes.dir, filepath.Join(cache, "cloudlicenses", "leases"))
+	}
+
+	// Borrowed seats are bound to this, so it must stay the same in later releases.
+	defer func(files []string) { machineIDFiles = files }(machineIDFiles)
+	machineIDFiles = []string{t.TempDir() + "/machine-id"}
+	wantEqual(t, MachineFingerprint("cad"), fmt.Sprintf("sha256:%x", sha256.Sum256([]byte(name+"\ncad"))))
+	prefix := c.loanPrefix()
+	wantError(t, os.WriteFile(machineIDFiles[0], []byte("m1\n"), 0o600), nil)
+	wantEqual(t, MachineFingerprint("cad"), fmt.Sprintf("sha256:%x", sha256.Sum256([]byte("m1\ncad"))))
+	if c.loanPrefix() == prefix {
+		t.Error("machines that share a folder share their borrowed seats")
 	}
 }

@@ -199,3 +199,162 @@ func TestTheReplacementOfAFallbackKeepsItsVendor(t *testing.T) {
 		t.Errorf("%s, want %s", again.body, want)
 	}
 }
+
+var (
+	queued   = cue{status: 202, body: someTicket, held: true}
+	dequeued = cue{status: 204}
+)
+
+const leavesQueue = "DELETE queue/ticket-1"
+
+// annWaits is a request that the server is to hold for so many seconds.
+func annWaits(seconds, ticket string) string {
+	if ticket != "" {
+		ticket = `,"ticket_id":"` + ticket + `"`
+	}
+	return `checkout {"product_id":"cad","user":"ann","wait_seconds":` + seconds + ticket + `}`
+}
+
+func (s *stage) wait(d time.Duration) (*Lease, error) {
+	return s.Checkout(s.t.Context(), CheckoutRequest{ProductID: "cad", User: "ann", Wait: d})
+}
+
+func TestWaitInVain(t *testing.T) {
+	for name, c := range map[string]struct {
+		attempt, own time.Duration
+		holds        []string
+	}{
+		"five seconds at a time":               {0, 0, []string{"5", "2"}},
+		"a second less than an attempt":        {4500 * time.Millisecond, time.Minute, []string{"3", "3", "1"}},
+		"a second less than the HTTP client's": {0, 5 * time.Second, []string{"4", "3"}},
+		"a second at least":                    {time.Millisecond, 0, []string{"1", "1", "1", "1", "1", "1", "1"}},
+	} {
+		onStage(t, name, func(t *testing.T, s *stage) {
+			s.script(queued)
+			_, err := s.wait(8 * time.Second)
+			wantEqual[error](t, err, &Error{Status: 409, Code: ErrLicenseUnavailable, Title: "License unavailable", Detail: "no seat came free in time, at place 3 in the queue"})
+			wantEqual(t, s.elapsed(), 8*time.Second)
+			want := []string{annWaits("1", "")}
+			for _, hold := range c.holds {
+				want = append(want, annWaits(hold, "ticket-1"))
+			}
+			s.heard(append(want, leavesQueue)...)
+		}, func(o *Options) { o.AttemptTimeout, o.HTTPClient.Timeout = c.attempt, c.own })
+	}
+}
+
+func TestWhatEndsAWait(t *testing.T) {
+	first, next := annWaits("1", ""), annWaits("5", "ticket-1")
+	page, upgrading, lapsed := cue{status: 404, body: "no"}, refused(503, ErrNotCaughtUp), refused(410, ErrTicketExpired)
+	for name, c := range map[string]struct {
+		cues  []cue
+		ends  bool
+		heard []string
+	}{
+		"a refusal":                            {[]cue{queued, refused(403, ErrSeatNotAllowed)}, true, []string{first, next, leavesQueue}},
+		"not one for now":                      {[]cue{refused(503, ErrNoLeader)}, false, []string{first, first}},
+		"a proxy's page":                       {[]cue{page}, true, []string{first}},
+		"not with a ticket":                    {[]cue{queued, page}, false, []string{first, next, next}},
+		"an unknown name":                      {[]cue{unnamed}, true, []string{first}},
+		"not one that was known":               {[]cue{queued, unnamed}, false, []string{first, next, next}},
+		"not a server that is away":            {[]cue{away}, false, []string{first, first}},
+		"an upgrade":                           {[]cue{upgrading}, true, []string{first}},
+		"not in a cluster that has a queue":    {[]cue{queued, upgrading}, false, []string{first, next, next}},
+		"not if a seat may have been granted":  {[]cue{broken, upgrading}, false, []string{first, first, first}},
+		"an expired ticket that it never had":  {[]cue{lapsed}, true, []string{first}},
+		"not its own, which it gets once more": {[]cue{queued, lapsed}, false, []string{first, next, first}},
+	} {
+		onStage(t, name, func(t *testing.T, s *stage) {
+			s.script(append(c.cues, granted("lease-1", ""))...)
+			lease, err := s.wait(time.Hour)
+			if (err != nil) != c.ends || (lease == nil) != c.ends {
+				t.Errorf("%+v, %v", lease, err)
+			}
+			s.heard(c.heard...)
+		})
+	}
+	onStage(t, "not an unknown name among several", func(t *testing.T, s *stage) {
+		s.routes.homes = append(s.routes.homes, s.home.JoinPath())
+		s.script(unnamed, granted("lease-1", ""))
+		wantError(t, errorOf(s.wait(time.Hour)), nil)
+	})
+}
+
+// If a seat may have been granted, the caller must not be told that there was none.
+func TestWaitThatEndsInAnOutage(t *testing.T) {
+	for name, c := range map[string]struct {
+		cues []cue
+		want error
+	}{
+		"never in the queue":        {[]cue{away}, away.unsent},
+		"nothing sent since":        {[]cue{queued, away}, ErrLicenseUnavailable},
+		"not answered":              {[]cue{queued, broken, away}, ErrOutcomeUnknown},
+		"answered again after that": {[]cue{broken, queued, away}, ErrLicenseUnavailable},
+	} {
+		onStage(t, name, func(t *testing.T, s *stage) {
+			s.script(c.cues...)
+			wantError(t, errorOf(s.wait(time.Minute)), c.want)
+			wantBetween(t, s.elapsed(), time.Minute, time.Minute+2*time.Second) // with the attempts to leave
+		})
+	}
+	onStage(t, "offered a seat, but too late", func(t *testing.T, s *stage) {
+		s.script(cue{status: 202, body: object{"ticket_id": "ticket-1", "status": "offered"}, held: true})
+		_, err := s.wait(time.Second)
+		wantEqual(t, err.Error(), "license server: no seat came free in time (license_unavailable, HTTP 409)")
+	})
+}
+
+func TestPausesOfAWait(t *testing.T) {
+	onStage(t, "", func(t *testing.T, s *stage) {
+		const ms = time.Millisecond
+		early := cue{status: 202, body: someTicket}
+		s.script(away, away, away, away, away, away, away, away, early, early, away,
+			refused(503, ErrOverloaded).with("Retry-After", "7"), granted("lease-1", "").ended("expired"), granted("lease-2", "").with("Idempotency-Replayed", "true"))
+		lease, err := s.wait(time.Hour)
+		wantError(t, err, nil)
+		asked := s.requests()
+		for i, pause := range [][2]time.Duration{
+			{25, 50}, {50, 100}, {100, 200}, {200, 400}, {400, 800}, {800, 1600}, {1000, 2000}, {1000, 2000},
+			{1000, 1000}, {1000, 1000}, {25, 50}, {7050, 7100}, {1000, 1000},
+		} {
+			wantBetween(t, asked[i+1].at-asked[i].at, pause[0]*ms, pause[1]*ms)
+		}
+		wantEqual(t, lease.ID, "lease-2")
+		wantEqual(t, lease.Replayed, true)
+		wantEqual(t, lease.lapses().Sub(s.began), asked[13].at+time.Minute)
+	})
+}
+
+func TestWaitWithTheCallersKey(t *testing.T) {
+	request := CheckoutRequest{ProductID: "cad", User: "ann", Wait: time.Hour, IdempotencyKey: "mine"}
+	onStage(t, "learns that its lease has ended", func(t *testing.T, s *stage) {
+		s.script(granted("lease-1", "").ended("expired"))
+		wantError(t, mustCheckout(t, s.Client, request).Err(), ErrLeaseExpired)
+	})
+	onStage(t, "is given up while the server hangs", func(t *testing.T, s *stage) {
+		s.script(queued, silent, dequeued)
+		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
+		defer cancel()
+		_, err := s.Checkout(ctx, request)
+		wantError(t, err, context.DeadlineExceeded)
+		unfinished, _ := errors.AsType[*UnfinishedError](err)
+		wantEqual(t, *unfinished, UnfinishedError{Attempts: 2, Unknown: true, IdempotencyKey: "mine", Err: unfinished.Err})
+		wantEqual(t, s.elapsed(), 4*time.Second)
+		wantEqual(t, s.heard(annWaits("1", ""), annWaits("5", "ticket-1"), leavesQueue)[2].at, 2*time.Second)
+	})
+	onStage(t, "is given up before it begins", func(t *testing.T, s *stage) {
+		wantEqual[error](t, errorOf(s.Checkout(canceled(), request)), &UnfinishedError{IdempotencyKey: "mine", Err: context.Canceled})
+		s.heard()
+	})
+}
+
+func TestEstimate(t *testing.T) {
+	for seconds, want := range map[float64]time.Duration{0: 0, 1.5: 1500 * time.Millisecond, 1e300: 100 * 365 * 24 * time.Hour} {
+		if wait, known := (&Ticket{EstimatedWaitSeconds: &seconds}).Estimate(); wait != want || !known {
+			t.Errorf("%g seconds: %s, %v", seconds, wait, known)
+		}
+	}
+	if _, known := new(Ticket).Estimate(); known {
+		t.Error("an estimate that the server has not given")
+	}
+}

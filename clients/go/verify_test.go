@@ -200,3 +200,70 @@ func TestPublishedKeys(t *testing.T) {
 		t.Errorf("%v, %v", keys, err)
 	}
 }
+
+func TestLeeway(t *testing.T) {
+	signer := &testServer{t: t, private: loanKey}
+	issued, ends := time.UnixMilli(1_800_000_000_500).UTC(), time.Unix(1_800_000_300, 0).UTC()
+	token := signer.sign(object{"alg": "EdDSA", "kid": "k1"}, object{
+		"jti": "lease-1", "sub": "ann", "iss": "https://a.test", "iat": 1_800_000_000.5, "exp": 1_800_000_300, "lic": "lic-1", "prd": "cad", "typ": "overage", "cnt": 2, "fpr": "f", "brw": true,
+	})
+	var o Options
+	pinLoanKey(&o)
+	for given, leeway := range map[time.Duration]time.Duration{0: 30 * time.Second, time.Second: time.Second, -time.Hour: 0} {
+		for now, want := range map[time.Time]error{
+			issued.Add(-leeway - 1): ErrTokenNotYet, issued.Add(-leeway): nil, ends.Add(leeway - 1): nil, ends.Add(leeway): ErrTokenExpired,
+		} {
+			v := NewVerifier(VerifierOptions{Issuer: "https://a.test", Keys: o.BorrowTrust.Keys, Leeway: given, Now: func() time.Time { return now }})
+			claims, err := v.Verify(t.Context(), token)
+			if wantError(t, err, want); err == nil {
+				wantEqual(t, *claims, Claims{
+					LeaseID: "lease-1", User: "ann", Issuer: "https://a.test", IssuedAt: issued, ExpiresAt: ends, LicenseID: "lic-1", ProductID: "cad", Type: Overage, Count: 2, Fingerprint: "f", Borrowed: true,
+				})
+			}
+		}
+	}
+	wantError(t, errorOf(NewVerifier(o.BorrowTrust).Verify(t.Context(), token)), ErrTokenIssuer) // none is named
+	for want, claims := range map[string]object{
+		"iat, exp or jti is missing": {"jti": "lease-1", "exp": 1},
+		"longer than 8192 bytes":     {"jti": strings.Repeat("a", 6100)},
+	} {
+		err := errorOf(NewVerifier(o.BorrowTrust).Verify(t.Context(), signer.sign(object{"alg": "EdDSA", "kid": "k1"}, claims)))
+		wantEqual(t, err.Error(), "not a valid lease token: "+want)
+	}
+}
+
+func TestWhenKeysAreFetched(t *testing.T) {
+	onStage(t, "", func(t *testing.T, s *stage) {
+		published := cue{status: 200, body: (&testServer{private: loanKey, keyID: "k1"}).keySet()}
+		keys := s.Verifier(VerifierOptions{}).keys
+		for i, step := range []struct {
+			passes time.Duration
+			id     string
+			answer cue
+			asks   int
+			err    error
+			takes  time.Duration
+		}{
+			{0, "k1", unnamed, 1, unnamed.unsent, 0},
+			{0, "k1", published.after(3 * time.Second), 1, nil, 3 * time.Second}, // without any key there is no pause, and no hurry
+			{27 * time.Second, "k2", published, 0, ErrToken, 0},
+			{1, "k2", published, 1, ErrToken, 0},
+			{time.Hour, "k1", published, 0, nil, 0},
+			{1, "k1", silent, 1, nil, 2 * time.Second},
+			{0, "k1", silent, 0, nil, 0},
+			{time.Minute, "k1", cue{status: 200, body: `{"keys":[]}`}, 1, ErrToken, 0},
+		} {
+			time.Sleep(step.passes)
+			s.script(step.answer)
+			began := time.Now()
+			_, err := keys.find(t.Context(), step.id)
+			if asks := len(s.requests()); !errors.Is(err, step.err) || asks != step.asks || time.Since(began) != step.takes {
+				t.Errorf("step %d: %d requests in %s: %v", i, asks, time.Since(began), err)
+			}
+		}
+		time.Sleep(time.Minute)
+		s.script(published)
+		wantError(t, errorOf(keys.find(canceled(), "k1")), canceled().Err())
+		wantError(t, errorOf(keys.find(t.Context(), "k1")), nil) // a caller who gave up costs others no pause
+	})
+}
