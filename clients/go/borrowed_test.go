@@ -303,3 +303,17 @@ func TestNothingIsBorrowedThatCannotBeKept(t *testing.T) {
 		s.heard()
 	}, pinLoanKey, func(o *Options) { o.Timeout = time.Second })
 }
+
+func TestBorrowedSeatBelongsToItsInstallation(t *testing.T) {
+	onStage(t, "", func(t *testing.T, s *stage) {
+		seat := s.borrowed()
+		time.Sleep(time.Minute)
+		s.script(s.lent("lease-1", "cad"), refused(404, ErrLeaseNotFound))
+		wantError(t, seat.Extend(t.Context(), time.Hour), nil)
+		time.Sleep(time.Hour - time.Second)
+		wantError(t, seat.Extend(t.Context(), time.Hour), ErrLeaseNotFound)
+		wantError(t, seat.Check(), nil) // its end is the extended one
+		s.options.Fingerprint = "sha256:def"
+		wantError(t, seat.Check(), ErrToken)
+	}, pinLoanKey)
+}

@@ -6,6 +6,7 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+	"time"
 )
 
 // FuzzDecode: a result that is read member by member says what encoding/json reads in it.
@@ -68,4 +69,29 @@ func TestIncompleteReplies(t *testing.T) {
 			}
 		}
 	}
+}
+
+// What servers send is read without encoding/json, which would hide that it can't be.
+func TestUsualRepliesAreReadDirectly(t *testing.T) {
+	var got grant
+	const text = " {\r\n\t\"lease_id\" : \"lease-1\" ,\"more\":[{\"a\":\"]}\\\"\\\\\"},[]],\"user\":\"\",\"count\":2 ,\"heartbeat_seconds\":0.5,\"issued_at\":\"2026-12-01T08:00:00Z\",\"shared_count\":1}\n"
+	wantEqual(t, readObject(text, got.set), true)
+	wantEqual(t, got, grant{LeaseID: "lease-1", Count: 2, SharedCount: 1, HeartbeatSeconds: 0.5, IssuedAt: time.Date(2026, time.December, 1, 8, 0, 0, 0, time.UTC)})
+	var batch batchReply
+	wantEqual(t, readObject(`{"results":[1],"results":[ {"a":1} , 2],"more":[3]}`, batch.set), true)
+	wantEqual(t, batch.Results, []jsonValue{`{"a":1}`, `2`})
+	for value, want := range map[jsonValue][2]bool{"true": {true, true}, "false": {true, false}, "null": {false, false}} {
+		var is bool
+		understood := value.truth(&is)
+		wantEqual(t, [2]bool{understood, is}, want)
+	}
+	for _, text := range []string{
+		``, `[}`, `{`, `{"user`, `{"user"`, `{"user"="a"}`, `{"user":"a`, `{"more":}`, `{"more":1 x"b":2}`, `{}{}`, `{user:1}`, `{12 :1}`,
+		`{"\u0075ser":"a"}`, `{"user":"\u0061"}`, "{\"user\":\"\xff\"}", `{"user":1}`, `{"user":12}`, `{"issued_at":1}`, `{"issued_at":"now"}`, `{"count":"1"}`, `{"heartbeat_seconds":null}`,
+	} {
+		if readObject(text, new(grant).set) {
+			t.Errorf("%s is read", text)
+		}
+	}
+	wantEqual(t, string(appendText(nil, "\x80")), `"\ufffd"`)
 }

@@ -486,3 +486,74 @@ func TestTimeoutOfAGatheredCall(t *testing.T) {
 		}
 	})
 }
+
+// behind makes a call while another one is on its way, so that it goes in a batch.
+func (s *stage) behind(call func(), answers ...cue) {
+	s.script(append([]cue{receipt.after(time.Millisecond)}, answers...)...)
+	go func() { _ = s.returnFirst() }()
+	s.requests()
+	call()
+}
+
+func TestWhatAGatheredCallIsTold(t *testing.T) {
+	mine := CheckoutRequest{ProductID: "cad", User: "ann", IdempotencyKey: "mine"}
+	const inBatch = `batch {"operations":[{"op":"checkout","product_id":"cad","user":"ann","idempotency_key":"mine"}]}`
+	result := func(members string) cue {
+		return cue{status: 200, body: `{"results":[{` + members + `}]}`}.with("X-Request-Id", "r1")
+	}
+	onStage(t, "a replay", func(t *testing.T, s *stage) {
+		s.behind(func() { wantEqual(t, mustCheckout(t, s.Client, mine).Replayed, true) },
+			result(`"status":201,"replayed":true,"lease_id":"lease-1","issued_at":"2026-12-01T08:00:00Z","expires_at":"2026-12-01T08:05:00Z","heartbeat_seconds":100`))
+		s.heard(inBatch)
+	})
+	onStage(t, "a refusal for as long as it has time", func(t *testing.T, s *stage) {
+		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second+time.Millisecond)
+		defer cancel()
+		s.behind(func() {
+			wantEqual[error](t, errorOf(s.Checkout(ctx, mine)), &Error{Status: 429, Code: ErrRateLimited, RequestID: "r1", Retryable: true, RetryAfter: 3 * time.Second})
+		}, result(`"status":429,"code":"rate_limited","retryable":true,"retry_after_seconds":3`))
+	})
+	for name, answers := range map[string][]cue{"a doubt": {broken, unnamed}, "silence": {silent}} {
+		onStage(t, name, func(t *testing.T, s *stage) {
+			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+			defer cancel()
+			s.behind(func() {
+				unfinished, _ := errors.AsType[*UnfinishedError](errorOf(s.Checkout(ctx, mine)))
+				wantEqual(t, *unfinished, UnfinishedError{Attempts: len(answers), Unknown: true, IdempotencyKey: "mine", Err: unfinished.Err})
+			}, answers...)
+		})
+	}
+	onStage(t, "a key without batches", func(t *testing.T, s *stage) {
+		for _, answers := range [][]cue{{refused(403, ErrMissingScope), granted("lease-1", "")}, {granted("lease-1", "")}} {
+			s.behind(func() { mustCheckout(t, s.Client, mine) }, answers...)
+			s.heard([]string{inBatch, annAsks}[2-len(answers):]...)
+		}
+		wantEqual(t, s.elapsed(), time.Millisecond)
+	})
+}
+
+func TestSizeOfAGatheredBatch(t *testing.T) {
+	for size, want := range map[int]int{100: 1000, 256<<10 - 1: 3, 256 << 10: 2} {
+		stillClock(t, func(t *testing.T, c *Client, _ chan<- struct{}) {
+			body := make([]byte, size)
+			for range want + 1 {
+				join(c).call.body = body
+			}
+			first := c.gather.waiting[0]
+			c.depart()
+			wantEqual(t, first.trip.callers, want)
+		})
+	}
+}
+
+// An outage must not keep all other calls waiting while one pauses.
+func TestOthersGoAfterTheFirstAttempt(t *testing.T) {
+	onStage(t, "", func(t *testing.T, s *stage) {
+		s.script(refused(503, ErrOverloaded).with("Retry-After", "5"), extended(time.Now(), "signed"))
+		go func() { _ = s.returnFirst() }()
+		s.requests()
+		beat, err := s.Heartbeat(t.Context(), "lease-1", true)
+		wantError(t, err, nil)
+		wantEqual(t, []any{beat.Token, s.heard(`heartbeat {"lease_id":"lease-1","token":true}`)[0].at}, []any{"signed", time.Duration(0)})
+	})
+}

@@ -221,3 +221,26 @@ func TestALineCutShortIsIgnored(t *testing.T) {
 		t.Errorf("noted: %q", ids)
 	}
 }
+
+func TestNotesOfOneLeaseAfterAnother(t *testing.T) {
+	onStage(t, "", func(t *testing.T, s *stage) {
+		s.notes.add("z")
+		s.notes.remove("z")
+		for _, id := range []string{"e", "d", "c", "b", "a", "e"} {
+			s.notes.add(id)
+		}
+		s.notes.add(strings.Repeat("x", longNotes)) // the file is written anew
+		s.notes.remove(strings.Repeat("x", longNotes))
+		wantEqual(t, s.noted(), "e d c b a")
+	})
+}
+
+// A refusal is final, so that the file is not tried at every start.
+func TestLeftLeasesThatTheServerRefusesToEnd(t *testing.T) {
+	onStage(t, "", func(t *testing.T, s *stage) {
+		for answer, done := range map[*cue]bool{new(refused(400, ErrMalformedRequest)): true, &unnamed: false} {
+			s.script(*answer)
+			wantEqual(t, s.endNoted(t.Context(), strings.NewReader("+lease-9\n")), done)
+		}
+	})
+}

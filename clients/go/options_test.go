@@ -3,10 +3,12 @@ package licenseclient
 import (
 	"context"
 	"crypto/sha256"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"net"
 	"net/http"
+	"net/http/cookiejar"
 	"net/http/httptest"
 	"net/url"
 	"os"
@@ -312,5 +314,26 @@ func TestDefaultsOfTheMachine(t *testing.T) {
 	wantEqual(t, MachineFingerprint("cad"), fmt.Sprintf("sha256:%x", sha256.Sum256([]byte("m1\ncad"))))
 	if c.loanPrefix() == prefix {
 		t.Error("machines that share a folder share their borrowed seats")
+	}
+}
+
+func TestOwnHTTPClient(t *testing.T) {
+	proxy := &http.Transport{Proxy: http.ProxyURL(&url.URL{Scheme: "http", Host: "proxy.test"})}
+	named := &http.Transport{TLSClientConfig: &tls.Config{ServerName: "own.test"}}
+	for _, c := range []struct {
+		given      *http.Transport
+		home, name string
+		direct     bool
+	}{
+		{proxy, "https://a.test", "", false}, {proxy, "https://a.localhost", "a.localhost", true}, {proxy, "http://a.localhost", "", true}, {named, "https://a.test", "own.test", true},
+	} {
+		home, err := url.Parse(c.home)
+		wantError(t, err, nil)
+		own, direct := ownHTTPClient(&http.Client{Transport: c.given, Timeout: time.Minute, Jar: new(cookiejar.Jar)}, home)
+		transport, name := own.Transport.(*http.Transport), ""
+		if transport.TLSClientConfig != nil {
+			name = transport.TLSClientConfig.ServerName
+		}
+		wantEqual(t, []any{name, direct, own.Timeout, own.Jar, transport.ForceAttemptHTTP2}, []any{c.name, c.direct, time.Minute, nil, true})
 	}
 }

@@ -194,6 +194,7 @@ func TestWhichHintsAreTaken(t *testing.T) {
 		{"https://a.test", "https://[::]:80", false},
 		{"https://a.test", "https://[", false},
 		{"http://a.test", "http://n2.test", true},
+		{"http://a.test", "http://192.0.2.1", true},
 		{"http://a.test", "http://[::ffff:127.0.0.1]", false},
 		{"http://a.test", "http://n2.localhost", false},
 		{"http://127.0.0.1", "http://n2.localhost", true},
