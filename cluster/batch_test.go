@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hashicorp/raft"
 	"github.com/stretchr/testify/require"
 )
 
@@ -50,4 +51,20 @@ func TestWaitingIsBounded(t *testing.T) {
 		require.Len(t, batch.commands, 2)
 		require.LessOrEqual(t, int(batch.bytes), maxEntryBytes)
 	}
+}
+
+func TestEntryIsFilledToItsLimit(t *testing.T) {
+	for size, entries := range map[int]int{128<<10 - 4: 1, 128<<10 - 3: 2} {
+		b := newBatcher(1, time.Now, nil, nil)
+		require.NoError(t, b.enqueue([][]byte{nil, make([]byte, size)}, make([]slot, 2), false))
+		require.Len(t, b.queue, entries)
+	}
+}
+
+// ErrNoLeader would tell the caller that none of its commands has had an effect.
+func TestCommandsOfWhichSomeAreRefused(t *testing.T) {
+	l := &line{gate: make(chan struct{}), fails: []error{nil, raft.ErrNotLeader}}
+	close(l.gate)
+	b := startBatcher(t, l, func() error { return nil })
+	require.ErrorIs(t, b.propose(t.Context(), make([][]byte, maxEntryCommands+1), make([]Reply, maxEntryCommands+1)), ErrOutcomeUnknown)
 }

@@ -120,3 +120,16 @@ func TestOfTwoClocksNoneIsRight(t *testing.T) {
 		require.False(t, g.right(peer), peer)
 	}
 }
+
+func TestSmallestJumpThatIsDoubted(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var set time.Duration
+		c := newClock(func() time.Time { return time.Now().Add(set) }, time.Second, time.Minute)
+		require.False(t, c.settle(true), "there is nothing to settle")
+		for _, step := range []struct{ set, doubted time.Duration }{{time.Second, 0}, {2*time.Second + 1, time.Second + 1}, {0, 0}} {
+			set = step.set
+			c.now()
+			require.Equal(t, step.doubted, c.doubted(), step.set)
+		}
+	})
+}

@@ -95,3 +95,22 @@ func TestFirstReleaseIsReached(t *testing.T) {
 		}
 	}
 }
+
+func TestConnectionsOfARevokedCertificateAreClosed(t *testing.T) {
+	server, client := certified(t)
+	far := testPort(t, "", "", hush(nil), func(p *port) { p.tlsServer = server })
+	n := &Node{port: testPort(t, "", "", nil, func(p *port) { p.tlsClient = client })}
+	conn, err := n.port.dial(far.listener.Addr().String(), connForward, 0, "", time.Minute)
+	require.NoError(t, err)
+	handshaking, _ := net.Pipe()
+	n.port.track(handshaking)
+	require.Zero(t, n.CloseConnections(func(tls.ConnectionState) bool { return false }))
+	require.NoError(t, conn.SetDeadline(time.Time{}))
+	require.Equal(t, 1, n.CloseConnections(func(s tls.ConnectionState) bool { return len(s.PeerCertificates) == 1 }))
+	require.ErrorIs(t, conn.SetDeadline(time.Time{}), net.ErrClosed)
+
+	n.port.tlsClient = client.Clone()
+	n.port.tlsClient.ServerName = "nodes.example"
+	_, err = n.port.dial(far.listener.Addr().String(), connForward, 0, "", time.Minute)
+	require.ErrorContains(t, err, "nodes.example", "a name that is set counts, not the address")
+}

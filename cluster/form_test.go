@@ -1,0 +1,378 @@
+package cluster
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/memberlist"
+	"github.com/hashicorp/raft"
+	"github.com/stretchr/testify/require"
+)
+
+func TestPromiseBindsANode(t *testing.T) {
+	simulate(t, func(t *testing.T, s *sim) {
+		n := s.open("n1")
+		formation := func(id, addr string) []byte {
+			return failureless(json.Marshal(place(id, map[string]string{"n1": addr}, 1, 1)))
+		}
+		a, b := formation("a", "n1"), formation("b", "n1")
+		require.EqualError(t, n.promise(formation("a", "elsewhere")), "known by another address")
+		require.NoError(t, n.promise(a))
+		require.NoError(t, n.promise(a))
+		s.pass(5*time.Second - 1)
+		require.EqualError(t, n.promise(b), "promised to another coordinator")
+		require.EqualError(t, n.formed(b), "formed without this node's promise")
+		s.pass(1)
+		require.NoError(t, n.promise(b))
+
+		s.stop(n)
+		n = s.open("n1")
+		require.Equal(t, []any{map[GroupID][]string(nil), []string(nil), uint64(0), []byte(nil)}, []any{n.Placement(), n.Voters(1), n.Revision(), failureless(n.placementJSON())})
+		require.NoError(t, n.Place(Placement{Revision: 1}))
+		require.Error(t, n.formed(a))
+		require.NoError(t, n.formed(b))
+		require.NoError(t, n.formed(b))
+		require.EqualError(t, n.promise(b), "already in a cluster")
+		require.EqualError(t, n.keepPlacement(&placement{ID: "a"}), "already in a cluster")
+		require.True(t, n.members["n1"].meta.Formed)
+	})
+}
+
+func TestWhoFormsACluster(t *testing.T) {
+	simulate(t, func(t *testing.T, s *sim) {
+		waiting := s.open("a") // to be added later
+		s.expect = 3
+		s.stop(s.open("b"))
+		n1, n2 := s.open("n1"), s.open("n2")
+		s.stop(s.open("n4"))
+		for _, n := range s.all() {
+			require.NoError(t, n.coordinate(t.Context()))
+			require.Empty(t, n.promised, "too few")
+		}
+		n3 := s.open("n3")
+		require.NoError(t, errors.Join(n2.coordinate(t.Context()), waiting.coordinate(t.Context())))
+		require.Empty(t, n2.promised+waiting.promised, "the lowest id coordinates")
+
+		n3.cut.Store(true)
+		require.ErrorContains(t, n1.coordinate(t.Context()), "node n3")
+		require.Nil(t, n1.placed)
+		n3.cut.Store(false)
+		s.pass(formPromise)
+		require.NoError(t, n1.coordinate(t.Context()))
+		all := []string{"n1", "n2", "n3"}
+		for _, n := range []*simNode{n1, n2, n3} {
+			require.Equal(t, &placement{
+				ID: fmt.Sprint("n1-", time.Now().UnixMilli()), Nodes: map[string]string{"n1": "n1", "n2": "n2", "n3": "n3"}, Groups: []placedGroup{{ID: 0, Nodes: all}, {ID: 1, Nodes: all}},
+			}, n.placed)
+		}
+		s.expect = 1
+		late := s.open("m")
+		require.NoError(t, late.coordinate(t.Context()))
+		require.Empty(t, late.promised, "there is a cluster already")
+	})
+}
+
+func TestNewcomerIsChecked(t *testing.T) {
+	simulate(t, func(t *testing.T, s *sim) {
+		n1 := s.form(1)[0]
+		require.NoError(t, n1.AdoptClusterID("one"))
+		require.ErrorContains(t, n1.AdoptClusterID("two"), "belongs to cluster one, this cluster is two")
+		require.NoError(t, failureOf(n1.Propose(t.Context(), 0, []byte("format 2"))))
+		s.pass(time.Second)
+
+		unfit := errors.New("another key")
+		for want, change := range map[error]func(*Config){
+			unfit:        func(c *Config) { c.BeforeJoin = func(context.Context) error { return &UnfitError{unfit} } },
+			errJoinToken: func(c *Config) { c.Keys.JoinTokens = []string{"other"} },
+			errOtherCluster: func(c *Config) {
+				require.NoError(t, os.WriteFile(c.DataDir+"/node.json", []byte(`{"node_id":"n3","cluster_id":"two"}`), 0o600))
+			},
+		} {
+			require.NoError(t, errors.Join(os.RemoveAll(s.dir+"/n3"), os.Mkdir(s.dir+"/n3", 0o700)))
+			s.change = change
+			n := s.start("n3")
+			require.ErrorIs(t, n.ended(), want)
+			s.stop(n)
+		}
+
+		var calls []string
+		s.change = func(c *Config) {
+			c.BeforeJoin = func(context.Context) error {
+				if calls = append(calls, "check"); len(calls) == 1 {
+					return errors.New("not yet")
+				}
+				return nil
+			}
+			c.Admit = func(_ context.Context, format uint8) (uint32, error) {
+				calls = append(calls, fmt.Sprint("admit in format ", format))
+				return 4, nil
+			}
+		}
+		n2 := s.start("n2")
+		s.until("n2 is ready", n2.isReady)
+		require.Equal(t, []string{"check", "check", "admit in format 2"}, calls[:3])
+		require.NoError(t, n2.admitted(t.Context()))
+		require.NotContains(t, calls[3:], calls[2], "a folder is admitted once")
+		require.Equal(t, []any{true, uint32(4)}, []any{n2.placed.Late, n1.members["n2"].meta.Incarnation})
+		require.NotContains(t, string(failureless(n2.placementJSON())), "late")
+		require.JSONEq(t, `{"node_id":"n2","incarnation":4}`, string(failureless(os.ReadFile(s.dir+"/n2/node.json"))))
+
+		require.ErrorIs(t, n2.group(0).takeIn([]byte(`{"node":"n1"}`)), ErrNoLeader)
+		require.ErrorIs(t, n1.group(0).takeIn([]byte(`{}`)), errShortFrame)
+		require.ErrorContains(t, n1.group(0).takeIn([]byte(`{"node":"n9"}`)), "node n9 knows formats up to 1, and group 0 uses 2")
+	})
+}
+
+// gossipOf is what a node says about itself.
+func gossipOf(name string, m meta) *memberlist.Node {
+	return &memberlist.Node{Name: name, Meta: failureless(json.Marshal(m))}
+}
+
+func TestWhatANodeSaysAboutItself(t *testing.T) {
+	simulate(t, func(t *testing.T, s *sim) {
+		s.change = func(c *Config) { c.AdminURL, c.Region, c.Zone, c.Version = "admin", "eu", "a", "v1" }
+		born := time.Now().UnixMilli()
+		n := s.form(1)[0]
+		require.NoError(t, errors.Join(n.AdoptClusterID("one"), n.HoldFormat(true)))
+		n.Drain(true)
+		n.free.Store(0)
+		n.lookAtSpace()
+		delegate := (*gossipDelegate)(n.Node)
+		said := delegate.NodeMeta(maxMetaBytes)
+		require.JSONEq(t, fmt.Sprintf(`{"r":"n1","h":"http://n1","a":"admin","g":"eu","z":"a","v":"v1","c":"one","b":%d,"e":1,"n":1,"f":true,"l":true,"k":2,"u":1,"o":1,"y":true,"d":true}`, born), string(said))
+		require.Equal(t, said, delegate.NodeMeta(len(said)))
+		require.Nil(t, delegate.NodeMeta(len(said)-1))
+		require.NoError(t, n.Place(Placement{Revision: 1, Folders: map[string]Folder{"n1": {Leaves: true}}}))
+		require.Equal(t, []Member{{
+			ID: "n1", State: "alive", RaftAddr: "n1", HTTPURL: "http://n1", AdminURL: "admin", Region: "eu", Zone: "a", Version: "v1", Format: 2,
+			HoldsFormat: true, Since: time.UnixMilli(born).UTC(), Ready: true, Leaves: true, Drained: true,
+		}}, n.Members())
+	})
+}
+
+func TestWhomANodeMergesWith(t *testing.T) {
+	simulate(t, func(t *testing.T, s *sim) {
+		s.apart = true
+		n, now := s.open("n1"), time.Now().UnixMilli()
+		s.open("n2")
+		s.change = func(c *Config) { c.NodeID = "n1" }
+		s.open("twin")
+		dead := gossipOf("n1", meta{Raft: "twin"})
+		dead.State = memberlist.StateDead
+		const taken, apart, groups = "is taken", "belongs to cluster", "--groups"
+		for name, c := range map[string]struct {
+			peer                   *memberlist.Node
+			own                    string
+			formed, alone, company bool
+			refusal                string
+		}{
+			"another program":              {peer: gossipOf("n2", meta{Groups: 5})},
+			"itself":                       {peer: gossipOf("n1", meta{Raft: "n1", Groups: 5})},
+			"an older node of its name":    {peer: gossipOf("n1", meta{Raft: "twin", Born: now - 1}), refusal: taken},
+			"one that is no older":         {peer: gossipOf("n1", meta{Raft: "twin", Born: now})},
+			"one that is dead":             {peer: dead},
+			"its former self":              {peer: gossipOf("n1", meta{Raft: "gone"})},
+			"whose address another has":    {peer: gossipOf("n1", meta{Raft: "n2"})},
+			"of the same cluster":          {peer: gossipOf("n2", meta{Raft: "n2", Cluster: "a"}), own: "a"},
+			"of no cluster yet":            {peer: gossipOf("n2", meta{Raft: "n2"}), own: "a"},
+			"of the one that it will join": {peer: gossipOf("n2", meta{Raft: "n2", Cluster: "a", Groups: 1})},
+			"of another cluster":           {peer: gossipOf("n2", meta{Raft: "n2", Cluster: "b"}), own: "a", refusal: apart},
+			"while it has company":         {peer: gossipOf("n2", meta{Raft: "n2", Cluster: "b"}), own: "a", company: true, refusal: apart},
+			"of the one that it succeeds":  {peer: gossipOf("n2", meta{Raft: "n2", Cluster: "b"}), own: "a", alone: true, refusal: apart},
+			"with more groups":             {peer: gossipOf("n2", meta{Raft: "n2", Groups: 2}), refusal: groups},
+			"which it has already":         {peer: gossipOf("n2", meta{Raft: "n2", Groups: 2, Formed: true})},
+			"than a cluster that exists":   {peer: gossipOf("n2", meta{Raft: "n2", Groups: 2}), formed: true},
+		} {
+			n.identity.ClusterID, n.placed, n.refused, n.members["n3"] = c.own, nil, nil, &member{gone: !c.company}
+			if n.guard.alone.Store(c.alone); c.formed {
+				n.placed = new(placement)
+			}
+			err := (*gossipDelegate)(n.Node).NotifyMerge([]*memberlist.Node{c.peer})
+			if c.refusal == "" {
+				require.NoError(t, err, name)
+			} else {
+				require.ErrorContains(t, err, c.refusal, name)
+			}
+			require.Equal(t, c.refusal != "" && !c.company && !c.alone, n.refused != nil, "%s: the one that is alone yields", name)
+		}
+
+		conflict := func(name string, m meta) error {
+			(*gossipDelegate)(n.Node).NotifyConflict(gossipOf(name, meta{}), gossipOf(name, m))
+			return n.ended()
+		}
+		require.NoError(t, conflict("n2", meta{Raft: "twin"}))
+		require.NoError(t, conflict("n1", meta{Raft: "twin", Born: now}))
+		require.NoError(t, conflict("n1", meta{Raft: "gone"}))
+		require.ErrorContains(t, conflict("n1", meta{Raft: "twin", Born: now - 1}), taken)
+	})
+}
+
+func TestNodeEndsInAClusterOfALaterFormat(t *testing.T) {
+	simulate(t, func(t *testing.T, s *sim) {
+		s.apart = true
+		n := s.open("n1")
+		require.NoError(t, n.AdoptClusterID("a"))
+		n.noteMember(gossipOf("n2", meta{Raft: "n2", Cluster: "a", Used: 2}), "joined")
+		n.noteMember(gossipOf("n3", meta{Raft: "n3", Cluster: "b", Used: 3}), "joined")
+		require.NoError(t, n.ended())
+		n.noteMember(gossipOf("n2", meta{Raft: "n2", Cluster: "a", Used: 3, Version: "v3"}), "")
+		require.ErrorContains(t, n.ended(), `uses format 3, and this release knows formats up to 2: start the release of node "n2" (v3)`)
+	})
+}
+
+func TestFormatThatAllNodesKnow(t *testing.T) {
+	for name, c := range map[string]struct {
+		other           *member
+		common, present uint8
+	}{
+		"the same":            {&member{meta: meta{Format: 3, Ready: true}}, 3, 3},
+		"a later one":         {&member{meta: meta{Format: 4, Ready: true}}, 3, 3},
+		"an earlier one":      {&member{meta: meta{Format: 2, Ready: true}}, 2, 2},
+		"the first release":   {&member{}, 1, 1},
+		"starting":            {&member{meta: meta{Format: 3}}, 1, 3},
+		"holding":             {&member{meta: meta{Format: 3, Ready: true, Hold: 1}}, 1, 3},
+		"away":                {&member{meta: meta{Format: 2, Ready: true}, gone: true}, 1, 3},
+		"not heard of at all": {nil, 1, 3},
+	} {
+		n := &Node{cfg: Config{NodeID: "n1", Format: 3}, placed: &placement{Nodes: map[string]string{"n1": "", "n2": ""}}, members: map[string]*member{}}
+		if c.other != nil {
+			n.members["n2"] = c.other
+		}
+		require.Equal(t, []uint8{c.common, c.present}, []uint8{n.CommonFormat(), n.PresentFormat()}, name)
+		n.members["n1"] = &member{} // what it has said about itself may be out of date
+		require.Equal(t, []uint8{c.common, c.present}, []uint8{n.CommonFormat(), n.PresentFormat()}, name)
+		n.identity.HoldFormat = 1
+		require.EqualValues(t, 1, n.CommonFormat(), name)
+	}
+}
+
+func TestAddressesOfNodes(t *testing.T) {
+	simulate(t, func(t *testing.T, s *sim) {
+		n := s.open("n1")
+		address := func(id raft.ServerID) string { return string(failureless(n.ServerAddr(id))) }
+		require.Equal(t, []string{"n1@n1", "n2@"}, []string{address("n1"), address("n2")})
+		require.NoError(t, n.keepPlacement(place("f", map[string]string{"n1": "first", "n2": "first"}, 1, 1)))
+		n.rememberAddresses()
+		require.Equal(t, []string{"n1@n1", "n2@first"}, []string{address("n1"), address("n2")})
+		require.Nil(t, n.peerByID("n1"))
+		require.Nil(t, n.peerByID("n2"))
+
+		var peers []*peer
+		for _, addr := range []string{"second", "second", "third"} {
+			n.noteMember(gossipOf("n2", meta{Raft: addr}), "")
+			require.Equal(t, []string{"n2@" + addr, addr}, []string{address("n2"), n.peerByID("n2").addr})
+			peers = append(peers, n.peerByID("n2"))
+		}
+		require.Same(t, peers[0], peers[1])
+		n.noteMember(gossipOf("n2", meta{Raft: "third"}), "left")
+		s.pass(0)
+		require.True(t, peers[0].closed && peers[2].closed)
+		require.NotSame(t, peers[2], n.peerByID("n2"))
+
+		n.members["n2"].gossip = "n2:7946"
+		n.rememberAddresses()
+		s.stop(n)
+		n = s.open("n1")
+		n.rememberAddresses()
+		require.Equal(t, []string{"n2:7946"}, n.missing(), "those in Join may all have been replaced")
+	})
+}
+
+func TestLaterPlacements(t *testing.T) {
+	simulate(t, func(t *testing.T, s *sim) {
+		n := s.open("n1")
+		n.identity.Incarnation = 2
+		require.NoError(t, n.keepPlacement(place("f", map[string]string{"n1": "a", "n2": "b", "n3": "c"}, 1, 2)))
+		for name, m := range map[string]*member{
+			"n2": {meta: meta{Formed: true, Incarnation: 3}}, "n3": {meta: meta{Formed: true}}, "n4": {gone: true}, "n5": {}, "n6": {gone: true},
+		} {
+			n.members[name] = m
+		}
+		here, there := []string{"n1", "n2"}, []string{"n2", "n3"}
+		to := Placement{
+			Revision: 2, Groups: map[GroupID][]string{1: there, 2: here, 3: here, 4: here, 5: there},
+			Founders: map[GroupID]map[string]uint32{2: {"n1": 2, "n2": 3}, 3: {"n1": 1}, 4: {"n2": 3}, 5: {"n1": 2}},
+			Folders:  map[string]Folder{"n1": {Incarnation: 2}, "n2": {Incarnation: 3}, "n3": {Gone: true}, "n4": {Gone: true}, "n5": {Incarnation: 1}},
+		}
+		require.NoError(t, n.Place(to))
+		want := &placement{ID: "f", Revision: 2, Nodes: map[string]string{"n1": "a", "n2": "b"}, Folders: to.Folders, Groups: []placedGroup{
+			{ID: 0, Nodes: []string{"n1", "n2", "n3"}}, {ID: 1, Nodes: there}, {ID: 2, Nodes: here, Founders: here}, {ID: 3, Nodes: here}, {ID: 4, Nodes: here}, {ID: 5, Nodes: there},
+		}}
+		require.Equal(t, want, n.placed)
+		require.Equal(t, []string{"n1", "n2", "n5", "n6"}, slices.Sorted(maps.Keys(n.members)), "n5 is about to be admitted")
+		require.NotContains(t, string(failureless(n.placementJSON())), "founders")
+		require.NoError(t, n.Place(Placement{Revision: 2, Groups: map[GroupID][]string{1: here}}))
+		require.NoError(t, n.loadPlacement())
+		require.Equal(t, want, n.placed)
+
+		for revision, nodes := range [][]string{here, there} {
+			require.NoError(t, n.Place(Placement{Revision: uint64(3 + revision), Groups: map[GroupID][]string{2: nodes}}))
+			require.Equal(t, revision == 0, n.placed.Groups[2].Founders != nil, "it founds no group that has gone on without it")
+		}
+		n.isVoid("1")
+		require.NoError(t, n.ended())
+		require.NoError(t, n.Place(Placement{Revision: 5, Folders: map[string]Folder{"n1": {Incarnation: 3}}}))
+		require.ErrorIs(t, n.ended(), ErrRemoved)
+	})
+}
+
+func TestWhichFoldersAreVoid(t *testing.T) {
+	p := placement{Folders: map[string]Folder{"replaced": {Incarnation: 2}, "removed": {Incarnation: 2, Gone: true}}}
+	for node, want := range map[string][]bool{"replaced": {true, false, false}, "removed": {true, true, false}, "other": {false, false, false}} {
+		require.Equal(t, want, []bool{p.void(node, 1), p.void(node, 2), p.void(node, 3)}, node)
+	}
+}
+
+func TestFoldersThatNoNodeStartsOn(t *testing.T) {
+	for _, c := range []struct{ file, content, want string }{
+		{"node.json", `{}`, "node.json is damaged"},
+		{"node.json", `{"node_id":"n2"}`, `belongs to node "n2"`},
+		{"promise", "", "the folder has been in use"},
+		{"log", "", "the folder has been in use"},
+		{"placement.json", "", "the folder has been in use"},
+	} {
+		n := &Node{cfg: Config{NodeID: "n1", DataDir: t.TempDir()}}
+		require.NoError(t, os.WriteFile(n.cfg.DataDir+"/"+c.file, []byte(c.content), 0o600))
+		require.ErrorContains(t, n.loadIdentity(), c.want)
+		require.NoError(t, os.WriteFile(n.placementPath(), []byte(`{"id":"f"}`), 0o600))
+		require.ErrorContains(t, n.loadPlacement(), "placement.json is damaged")
+	}
+}
+
+// What gossip can't carry would make the node invisible later, when it has more to say.
+func TestDescriptionThatIsTooLong(t *testing.T) {
+	cfg := Config{
+		NodeID: "n1", DataDir: t.TempDir(), RaftAddr: "127.0.0.1:0", GossipAddr: "none", Region: strings.Repeat("x", 420),
+		Logger: slog.New(slog.DiscardHandler), Tuning: Tuning{SegmentBytes: testSegmentBytes},
+	}
+	require.ErrorContains(t, failureOf(Start(cfg)), "512 at most")
+	cfg.Region, cfg.Logger = strings.Repeat("x", 380), nil
+	require.ErrorContains(t, failureOf(Start(cfg)), `gossip address "none"`)
+}
+
+func TestDefaultTuning(t *testing.T) {
+	var got Tuning
+	got.defaults()
+	got.FS, got.Dial = nil, nil
+	require.Equal(t, Tuning{
+		ElectionTimeout: 200 * time.Millisecond, SnapshotBytes: 64 << 20, SegmentBytes: 16 << 20, SnapshotEntries: 1 << 20,
+		MaxClockOffset: 500 * time.Millisecond, ClockPatience: 2 * time.Minute, LogWriteLimit: 2 * time.Second, LeaderRest: time.Minute,
+	}, got)
+}
+
+func TestGossipKeysAreNotBegunOrEndedWhileItRuns(t *testing.T) {
+	n := new(Node)
+	require.NoError(t, n.useGossipKeys(nil))
+	require.ErrorIs(t, n.useGossipKeys([][]byte{make([]byte, 32)}), errGossipKeyInUse)
+	n.keyring = failureless(memberlist.NewKeyring(nil, make([]byte, 32)))
+	require.ErrorIs(t, n.useGossipKeys(nil), errGossipKeyInUse)
+}

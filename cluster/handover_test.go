@@ -1,0 +1,213 @@
+package cluster
+
+import (
+	"testing"
+	"time"
+
+	"github.com/hashicorp/raft"
+	"github.com/prometheus/client_golang/prometheus/testutil"
+	"github.com/stretchr/testify/require"
+)
+
+func TestDrainedNodeLeadsNothing(t *testing.T) {
+	simulate(t, func(t *testing.T, s *sim) {
+		nodes := s.form(3)
+		leader, others := s.leader(1)
+		others[0].cutOff() // which gossip has not noticed: the next one is tried
+		leader.Drain(true)
+		s.until("the other one leads", func() bool { return others[1].Leads(1) })
+		others[0].cut.Store(false)
+		for i, m := range others[1].Members() {
+			require.Equal(t, nodes[i] == leader, m.Drained)
+		}
+		s.pass(2 * time.Second)
+
+		term := leader.term(1)
+		others[0].Drain(true)
+		others[1].Drain(true)
+		s.pass(3 * time.Second)
+		require.InDelta(t, term+7, leader.term(1), 5, "each of them hands it on once a second at most")
+
+		s.stop(leader)
+		for _, m := range others[0].Members() {
+			require.Equal(t, m.ID != leader.name, m.Drained, "one that has stopped is no longer waiting for that")
+		}
+	})
+}
+
+func TestLeaderWithLittleRoom(t *testing.T) {
+	simulate(t, func(t *testing.T, s *sim) {
+		s.form(3)
+		leader, others := s.leader(1)
+		for _, n := range others {
+			n.free.Store(999)
+			n.lookAtSpace()
+		}
+		term := leader.term(1)
+		for _, c := range []struct {
+			free         uint64
+			grows, small error
+		}{{1000, nil, nil}, {999, ErrStorageFull, nil}, {250, ErrStorageFull, nil}, {249, ErrStorageFull, ErrStorageFull}} {
+			leader.free.Store(c.free)
+			s.pass(spaceInterval)
+			free, reserve, low := leader.Space()
+			require.Equal(t, []any{c.free, uint64(1000), c.grows != nil}, []any{free, reserve, low})
+			require.Equal(t, low, testutil.ToFloat64(leader.metrics.storageFull) == 1)
+			require.ErrorIs(t, failureOf(leader.ProposeAll(t.Context(), 1, [][]byte{[]byte("new"), []byte("small")})), c.grows)
+			require.ErrorIs(t, failureOf(leader.ProposeAll(t.Context(), 1, [][]byte{[]byte("small"), []byte("stranger")})), c.small)
+			s.propose(leader, "stranger")
+		}
+		require.Equal(t, term, leader.term(1), "nobody has more")
+		others[1].free.Store(1000)
+		s.pass(5 * time.Second)
+		require.Equal(t, term, leader.term(1), "it looks for a successor every ten seconds")
+		s.until("the one with room leads", func() bool { return others[1].Leads(1) })
+		require.Equal(t, term+1, leader.term(1))
+	})
+}
+
+func TestLeaderWhoseClockGoesWrong(t *testing.T) {
+	simulate(t, func(t *testing.T, s *sim) {
+		s.change = func(c *Config) { c.Tuning.ClockPatience = -1 }
+		nodes := s.form(3)
+		leader, _ := s.leader(1)
+		term := leader.term(1)
+		leader.skew.Store(int64(500 * time.Millisecond))
+		s.pass(clockInterval)
+		require.Equal(t, time.Now().UnixMilli()+500, func() int64 { s.propose(leader, "a"); return leader.journal(1).now().Stamp }())
+
+		leader.skew.Store(int64(501 * time.Millisecond))
+		s.pass(clockInterval + TickInterval)
+		ahead, off := leader.ClockOffset()
+		require.Equal(t, []any{501 * time.Millisecond, true, false}, []any{ahead, off, leader.Leads(1)})
+		next, _ := s.leader(1)
+		require.Equal(t, term+1, next.term(1))
+
+		// Of two clocks that differ none is right, so the group keeps its leader, who does nothing.
+		for _, n := range nodes {
+			if n != next && n != leader {
+				s.stop(n)
+			}
+		}
+		s.pass(2 * clockInterval)
+		require.Equal(t, []any{raft.Leader, false, term + 1}, []any{next.group(1).raft.State(), next.Leads(1), next.term(1)})
+		require.ErrorIs(t, next.group(1).admit(), ErrNoLeader)
+		leader.skew.Store(0)
+		s.until("it leads again", func() bool { return next.Leads(1) })
+	})
+}
+
+func TestWhenAJumpOfTheClockIsBelieved(t *testing.T) {
+	simulate(t, func(t *testing.T, s *sim) {
+		s.change = func(c *Config) { c.Tuning.ClockPatience = 5 * time.Second }
+		nodes := s.form(3)
+		leader, others := s.leader(1)
+		leads := leader.journal(1).now().Leads
+		leader.skew.Store(int64(time.Hour))
+		others[0].skew.Store(int64(time.Hour))
+		s.pass(5 * time.Second)
+		for _, n := range nodes {
+			require.True(t, time.Now().Equal(n.clock.now()))
+		}
+		s.pass(2*clockInterval + time.Second)
+		require.Equal(t, time.Hour, time.Until(leader.clock.now()), "it has lasted")
+		next, _ := s.leader(1)
+		require.Greater(t, next.journal(1).now().Leads, leads, "leases begin anew")
+
+		others[1].skew.Store(int64(time.Hour))
+		s.pass(clockInterval + TickInterval)
+		require.Equal(t, time.Hour, time.Until(others[1].clock.now()), "most others have that time already")
+	})
+}
+
+func TestWorkIsSpreadOnlyToNodesThatAreFit(t *testing.T) {
+	simulate(t, func(t *testing.T, s *sim) {
+		s.change = func(c *Config) { c.Groups, c.Tuning.LeaderRest, c.Tuning.ClockPatience = 2, time.Second, -1 }
+		nodes := s.form(3)
+		n1, n2 := nodes[0], nodes[1]
+		n2.Drain(true)
+		nodes[2].Drain(true)
+		s.until("n1 leads both", func() bool { return n1.Leads(1) && n1.Leads(2) })
+		terms := n1.term(1) + n1.term(2)
+		stays := func(why string) {
+			s.pass(2500 * time.Millisecond)
+			require.Equal(t, terms, n1.term(1)+n1.term(2), why)
+		}
+		stays("drained")
+		n2.free.Store(999)
+		n2.lookAtSpace()
+		n2.Drain(false)
+		n2.skew.Store(int64(time.Second))
+		s.pass(clockInterval)
+		n2.free.Store(1000)
+		stays("its clock is off")
+		n2.free.Store(999)
+		n2.lookAtSpace()
+		n2.skew.Store(0)
+		s.pass(clockInterval)
+		stays("little room")
+		n1.mu.Lock()
+		n1.members["n2"].meta.Low, n1.members["n2"].meta.Ready = false, false
+		n1.mu.Unlock()
+		stays("not ready")
+		n2.free.Store(1000)
+		s.until("n2 leads one", func() bool { return n2.Leads(1) || n2.Leads(2) })
+		terms++
+		stays("a difference of one is none")
+	})
+}
+
+func TestSuccessorsAreVotersThatAreThere(t *testing.T) {
+	simulate(t, func(t *testing.T, s *sim) {
+		s.form(3)
+		s.until("n4 is ready", s.start("n4").isReady) // a learner of the directory
+		leader, others := s.leader(0)
+		successors := func() (names []string) {
+			for turn := range uint64(3) {
+				names = append(names, string(leader.group(0).successor(turn, func(string) bool { return true }).ID))
+			}
+			return names
+		}
+		require.Equal(t, []string{others[0].name, others[1].name, others[0].name}, successors())
+		s.stop(others[0])
+		require.Equal(t, []string{others[1].name, others[1].name, others[1].name}, successors())
+	})
+}
+
+func TestMoveWaitsForItsNodes(t *testing.T) {
+	simulate(t, func(t *testing.T, s *sim) {
+		nodes := s.form(4)
+		n1, n2 := nodes[0], nodes[1]
+		s.propose(n1, "a")
+		roles := func(id GroupID) (all string) {
+			for _, r := range n2.Groups(t.Context())[id].Replicas {
+				all += r.Node + map[bool]string{true: "? ", false: " "}[r.Role == "learner"]
+			}
+			return all
+		}
+		s.stop(nodes[3])
+		to := Placement{Revision: 1, Groups: map[GroupID][]string{0: {"n2", "n3", "n4"}, 1: {"n2", "n3", "n4"}}}
+		for _, n := range s.all() {
+			require.NoError(t, n.Place(to))
+		}
+		s.pass(3 * time.Second)
+		require.Equal(t, "n1 n2 n3 ", roles(1), "no replica goes before the new one votes")
+
+		n4 := s.start("n4")
+		require.NoError(t, n4.Place(to))
+		s.until("it has moved", func() bool {
+			return roles(1) == "n2 n3 n4 " && !n1.stores(1) && n4.Holds(1) && !n4.group(1).arriving.Load()
+		})
+		require.Equal(t, "n1? n2 n3 n4 ", roles(0))
+		require.Equal(t, []string{"a"}, n4.journal(1).now().Commands)
+		require.NoDirExists(t, n1.cfg.DataDir+"/snapshots/1")
+		requireLog(t, n1.logs.group(1), 0, 0, 0)
+
+		to.Revision, to.Folders = 2, map[string]Folder{"n1": {Gone: true}}
+		for _, n := range s.all()[1:] {
+			require.NoError(t, n.Place(to))
+		}
+		require.ErrorIs(t, n1.ended(), ErrRemoved, "the others tell it")
+		s.until("the directory is without it", func() bool { return roles(0) == "n2 n3 n4 " })
+	})
+}

@@ -1,0 +1,75 @@
+package cluster
+
+import (
+	"bytes"
+	"io"
+	"os"
+	"testing"
+
+	"github.com/hashicorp/raft"
+	"github.com/stretchr/testify/require"
+)
+
+func TestSnapshotThatIsCanceled(t *testing.T) {
+	s := failureless(openSnapshotStore(t.TempDir()))
+	require.Error(t, failureOf(s.Create(2, 1, 1, raft.Configuration{}, 1, nil)))
+	sink := failureless(s.Create(1, 1, 1, raft.Configuration{}, 1, nil))
+	require.NoError(t, failureOf(io.WriteString(sink, streamMagic)))
+	require.Empty(t, failureless(s.List()))
+	require.NoError(t, sink.Cancel())
+	require.Error(t, failureOf(sink.Write([]byte{0})), "nobody unpacks it any more")
+	require.NoError(t, sink.Close())
+	require.Empty(t, failureless(os.ReadDir(s.dir)))
+	require.ErrorContains(t, failureOf(s.hold()), "no snapshot yet")
+
+	sink = failureless(s.Create(1, 1, 1, raft.Configuration{}, 1, nil))
+	require.NoError(t, os.Mkdir(sink.(*snapshotSink).dataDir()+"/folder", 0o700))
+	require.ErrorContains(t, sink.Close(), "no plain file")
+	require.Empty(t, failureless(os.ReadDir(s.dir)))
+}
+
+func TestNewestSnapshotComesFirst(t *testing.T) {
+	s := failureless(openSnapshotStore(t.TempDir()))
+	servers := onlyVoter("n1")
+	for _, at := range [][2]uint64{{9, 1}, {9, 2}, {8, 3}, {9, 2}} {
+		sink := failureless(s.Create(1, at[0], at[1], servers, 4, nil))
+		s.inUse[sink.ID()]++
+		require.NoError(t, sink.Close())
+	}
+	metas := failureless(s.List())
+	require.Len(t, metas, 3)
+	require.Equal(t, &raft.SnapshotMeta{Version: 1, ID: "00000000000000000002-00000000000000000009", Index: 9, Term: 2, Configuration: servers, ConfigurationIndex: 4, Size: 14}, metas[0])
+	require.Equal(t, []uint64{1, 3}, []uint64{metas[1].Term, metas[2].Term})
+	require.NoError(t, os.WriteFile(s.dir+"/"+metas[0].ID+"/data/more", nil, 0o600))
+	_, _, err := s.Open(metas[0].ID)
+	require.ErrorContains(t, err, "its description says 14")
+	require.Equal(t, 2, s.inUse[metas[0].ID], "it is not held for that")
+}
+
+// A snapshot under a lower index than its state would have entries applied twice.
+func TestNoSnapshotWhileTheLogIsReadAgain(t *testing.T) {
+	a := newApplier(1, &journal{state: journalState{Applied: 2}}, 99, t.TempDir(), func(err error) { t.Error(err) })
+	a.ApplyBatch([]*raft.Log{command(1, 99, "a")})
+	require.ErrorContains(t, failureOf(a.Snapshot()), "still reading the log")
+	a.ApplyBatch([]*raft.Log{command(2, 99, "b")})
+	require.NoError(t, failureOf(a.Snapshot()))
+}
+
+// mute is a machine that gives no results.
+type mute struct{ echoMachine }
+
+func (*mute) Apply(Entry) ([][]byte, error) { return nil, nil }
+
+func TestWhatEndsAnApplier(t *testing.T) {
+	for want, fail := range map[string]func(a *applier){
+		"group 1: restore snapshot: snapshot stream is damaged":       func(a *applier) { require.Error(t, a.Restore(io.NopCloser(bytes.NewReader(nil)))) },
+		"group 1, log entry 1: machine gave 0 results for 1 commands": func(a *applier) { a.Apply(command(1, 99, "a")) },
+		"group 1, log entry 2: entries 1 to 1 are missing":            func(a *applier) { a.Apply(command(2, 98, "a")) },
+	} {
+		var failures []string
+		a := newApplier(1, new(mute), 99, t.TempDir(), func(err error) { failures = append(failures, err.Error()) })
+		fail(a)
+		require.Equal(t, errMachineFailed, a.Apply(command(5, 98, "b")))
+		require.Equal(t, []string{want}, failures)
+	}
+}
