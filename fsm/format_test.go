@@ -123,3 +123,19 @@ func TestTupleOf(t *testing.T) {
 	}]()))
 	require.Nil(t, tupleOf(reflect.TypeFor[struct{ Name, Note string }]()))
 }
+
+// visit has a later field that has later ones itself, and an embedded struct that is encoded as one field.
+type visit struct {
+	counted
+	Seat seat `since:"2"`
+}
+
+func TestLaterFieldIsLeftOutWhole(t *testing.T) {
+	for f, want := range map[Format]string{1: "\x91\x91\x07", 2: "\x92\x91\x07\x91\xa1a"} {
+		n := narrower{format: f}
+		rest, err := n.tuple(tupleOf(reflect.TypeFor[visit]()), []byte("\x92\x91\x07\x92\xa1a\x01"))
+		require.NoError(t, err)
+		require.Equal(t, []string{want, ""}, []string{string(n.out), string(rest)})
+	}
+	require.Equal(t, FirstFormat, Needs((*order)(nil)))
+}

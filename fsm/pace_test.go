@@ -4,6 +4,8 @@ import (
 	"sync"
 	"syscall"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -76,4 +78,35 @@ func TestPacedFilesAreThere(t *testing.T) {
 		_, there := seen.Load(category)
 		require.True(t, there, category)
 	}
+}
+
+// TestWorkThatIsBehindDoesNotRest checks when flushes and compactions leave out their pauses.
+func TestWorkThatIsBehindDoesNotRest(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := &Store{erasing: t.Context(), cfg: StoreConfig{Options: Options{FlushBytes: 400}}}
+		takes := func(rest func()) time.Duration {
+			began := time.Now()
+			rest()
+			return time.Since(began)
+		}
+		var events pebble.EventListener
+		s.merges.listen(&events)
+		for range 12 {
+			require.Equal(t, 2*time.Millisecond, takes(s.restMerge))
+			events.FlushEnd(pebble.FlushInfo{})
+		}
+		for _, input := range [][]pebble.LevelInfo{nil, {{Level: 1}}, {{Level: 0}}} {
+			require.Zero(t, takes(s.restMerge))
+			events.CompactionBegin(pebble.CompactionInfo{Input: input})
+		}
+		require.NotZero(t, takes(s.restMerge))
+
+		for unflushed, want := range map[int64]time.Duration{99: time.Millisecond, 100: 0} {
+			s.unflushed.Store(unflushed)
+			require.Equal(t, want, takes(s.restFlush))
+		}
+		s.unflushed.Store(0)
+		s.hurried.Add(1)
+		require.Zero(t, takes(s.restFlush))
+	})
 }

@@ -253,3 +253,51 @@ func inFiles(t *testing.T, fs vfs.FS, text string) bool {
 	}
 	return false
 }
+
+// Commits wait while records are encrypted anew, so that is done in pieces.
+func TestResealingGoesInPieces(t *testing.T) {
+	s := openOnRequest(t, vfs.NewMem())
+	s.change(func() {
+		for i := range 1001 {
+			s.Set(tenantKey('s', 1, i), nil)
+		}
+		for i := range 4 {
+			s.Set(tenantKey('s', 2, i), noise(512<<10-1)) // with the byte that says how it is kept, half a megabyte
+		}
+	})
+	require.NoError(t, s.WriteBehind())
+	for tenant, want := range map[uint32]int{1: 1000, 2: 3} {
+		next, err := s.resealSome(tenantKey('s', tenant, 0), map[uint32]bool{tenant: true})
+		require.NoError(t, err)
+		require.Equal(t, tenantKey('s', tenant, want), next)
+	}
+}
+
+func TestWhichChangesReplaceAKey(t *testing.T) {
+	s := openOnRequest(t, vfs.NewMem())
+	s.stopErasing() // the replaced keys stay
+	put := func(keys ...string) (replacing bool) {
+		s.change(func() {
+			for _, key := range keys {
+				if name := []byte("k\x00\x00\x00" + key[:1]); len(key) > 1 {
+					s.Set(name, []byte(key))
+				} else {
+					s.Delete(name)
+				}
+			}
+		})
+		require.NoError(t, s.WriteBehind())
+		replacing, err := s.DataKeys(func(uint32, []byte) {})
+		require.NoError(t, err)
+		return replacing
+	}
+	require.Equal(t, []bool{false, false, false, true, true, false}, []bool{put(), put("1 first", "2 first"), put("1 first"), put("1 second"), put("2"), put("1")})
+
+	changes := newLayer(0)
+	changes.set([]byte("k\x00\x00\x00\x00"), []byte("the group's second"))
+	changes.set([]byte("k\x00\x00\x003"), []byte("a tenant's first"))
+	batch := s.db.NewBatch()
+	happened, err := s.followKeys(&cut{layer: changes, batch: batch})
+	require.NoError(t, errors.Join(err, batch.Close()))
+	require.Equal(t, keyChanges{replaced: true}, happened)
+}

@@ -156,3 +156,8 @@ func TestDeletedDataKeyIsErased(t *testing.T) {
 		require.NoError(t, s.Close())
 	}
 }
+
+func TestLengthThatWouldExhaustMemory(t *testing.T) {
+	_, err := unpack(nil, []byte("s1"), []byte("\x81\x80\x80\x80\x04")) // one byte more than a gigabyte
+	require.ErrorContains(t, err, "1073741825 bytes are more than a record has")
+}
