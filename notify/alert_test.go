@@ -29,3 +29,29 @@ func TestAlerts(t *testing.T) {
 		return string(body) + "\n"
 	})
 }
+
+func TestWhatAnAlertAsksFor(t *testing.T) {
+	const revoke, show = "/alerts?revoke=key-1|Revoke the API key", "/alerts|Show the alert"
+	for rule, want := range map[cloudlicenses.AlertRule][2]string{
+		cloudlicenses.AlertNewSource:    {"critical", revoke},
+		cloudlicenses.AlertUnusualRate:  {"critical", revoke},
+		cloudlicenses.AlertOffHours:     {"warning", revoke},
+		cloudlicenses.AlertLockOut:      {"warning", show},
+		cloudlicenses.AlertNewLogin:     {"warning", show},
+		cloudlicenses.AlertOverage:      {"warning", show},
+		cloudlicenses.AlertSeatsRefused: {"warning", show},
+		cloudlicenses.AlertLicenseEnds:  {"info", show},
+		cloudlicenses.AlertSeatWanted:   {"info", "/alerts?release=lease-1|Release the seat"},
+		cloudlicenses.AlertVendorWaits:  {"info", "/alerts|Accept or refuse"},
+	} {
+		a := Alert{TenantURL: tenantURL, Rule: rule, KeyID: "key-1", LeaseID: "lease-1"}
+		body, err := a.PagerDutyBody(cloudlicenses.EventAlertRaised, "key")
+		require.NoError(t, err)
+		var event struct {
+			Payload struct{ Severity string }
+			Links   []struct{ Href, Text string }
+		}
+		require.NoError(t, json.Unmarshal(body, &event))
+		require.Equal(t, []string{want[0], tenantURL + want[1]}, []string{event.Payload.Severity, event.Links[0].Href + "|" + event.Links[0].Text}, rule)
+	}
+}

@@ -412,3 +412,28 @@ func TestClientForOthers(t *testing.T) {
 	_, _, err = get(NewClient(WebhookConfig{RootCAs: roots}, most), server.URL+"/fits")
 	require.ErrorIs(t, err, ErrAddress)
 }
+
+// An address is checked when it is dialed, so every request has to dial.
+func TestClientKeepsNothingAndWaitsLittle(t *testing.T) {
+	for given, want := range map[time.Duration]time.Duration{0: 20 * time.Second, time.Second: time.Second} {
+		c := WebhookConfig{Timeout: given}.client()
+		transport := c.Transport.(*http.Transport)
+		require.Equal(t, []any{want, true, true, uint16(tls.VersionTLS12)}, []any{c.Timeout, transport.DisableKeepAlives, transport.DisableCompression, transport.TLSClientConfig.MinVersion})
+	}
+}
+
+// Only the check is called, and nothing is dialed.
+func TestEdgesOfClosedNetworks(t *testing.T) {
+	for before, last := range map[string]string{
+		"9.255.255.255": "10.255.255.255", "100.63.255.255": "100.127.255.255", "126.255.255.255": "127.255.255.255", "168.63.129.15": "168.63.129.16",
+		"169.253.255.255": "169.254.255.255", "172.15.255.255": "172.31.255.255", "191.255.255.255": "192.0.0.255", "192.0.1.255": "192.0.2.255",
+		"192.31.195.255": "192.31.196.255", "192.52.192.255": "192.52.193.255", "192.88.98.255": "192.88.99.255", "192.167.255.255": "192.168.255.255",
+		"192.175.47.255": "192.175.48.255", "198.17.255.255": "198.19.255.255", "198.51.99.255": "198.51.100.255", "203.0.112.255": "203.0.113.255", "1.0.0.0": "0.255.255.255",
+		"2000:ffff::": "2001:1ff:ffff:ffff:ffff:ffff:ffff:ffff", "2001:db7:ffff::": "2001:db8:ffff:ffff:ffff:ffff:ffff:ffff", "2001:ffff::": "2002:ffff:ffff:ffff:ffff:ffff:ffff:ffff",
+		"2620:4f:7fff::": "2620:4f:8000:ffff:ffff:ffff:ffff:ffff", "3ffe:ffff::": "3fff:fff:ffff:ffff:ffff:ffff:ffff:ffff",
+	} {
+		require.NoError(t, checkAddress(netip.MustParseAddr(before), nil))
+		require.ErrorIs(t, checkAddress(netip.MustParseAddr(last), nil), ErrAddress, last)
+		require.NoError(t, checkAddress(netip.MustParseAddr(last).Next(), nil))
+	}
+}

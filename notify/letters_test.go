@@ -52,6 +52,20 @@ var letters = map[string]letterer{
 		Hostname: "thief", Address: "203.0.113.9", New: []string{"ip_address", "hostname"}, At: expires,
 	},
 	"alert-license": Alert{TenantURL: tenantURL, ID: "alert-8", Rule: cloudlicenses.AlertLicenseEnds, Product: "CAD", LicenseID: "lic-1", Count: 3, Value: 7, At: expires},
+	"alert-seat": Alert{
+		TenantURL: tenantURL, Rule: cloudlicenses.AlertSeatWanted, Product: "CAD", LicenseID: "lic-1", User: "alice", Asker: "bob", Fingerprint: "sha256:abc", LeaseID: "lease-1", At: expires,
+	},
+	"alert-vendor":        Alert{TenantURL: tenantURL, Rule: cloudlicenses.AlertVendorWaits, Asker: "Vector", At: expires},
+	"provisioned-unnamed": LicenseProvisioned{TenantURL: tenantURL, Count: 1},
+	"invitation-billing":  UserInvitation{TenantURL: tenantURL, Role: "billing", Token: "t0k", Expires: expires},
+	"budget-spent": BudgetWarning{TenantURL: tenantURL, Count: 1, Budgets: []ReachedBudget{
+		{Axis: cloudlicenses.CostByProject, Name: "ADAS", Percent: 100, Spent: "EUR 1234567.00", Amount: "EUR 500.00"},
+	}},
+	"seats-changed": Seats{
+		TenantURL: tenantURL, Status: "closed", Party: "Vector", LicenseID: "lic-1", Product: "CANoe", BeforeQty: 5, CommitQty: 2, GrantedQty: 3,
+		AskedBy: "ann@mercedes.com", Currency: "EUR", CommitFee: "300.00",
+	},
+	"sign-up": SignUpInvitation{BaseURL: "https://cloudlicenses.com", Tenant: "hella", Company: "HELLA & Co", Name: "Ann", Vendor: "Vector", Count: 2},
 	"seats-request": Seats{
 		TenantURL: "https://vendors.cloudlicenses.com", Status: "open", Party: "Mercedes-Benz AG", LicenseID: "lic-1", Product: "CANoe", BeforeQty: 5, CommitQty: 13,
 		AskedBy: "ann@mercedes.com", Message: "Two <b>new</b>\nteams",
@@ -143,7 +157,11 @@ func TestLettersLeadToPages(t *testing.T) {
 		require.NoError(t, err, name)
 		ofVendors := strings.HasPrefix(link.Host, "vendors.")
 		path := regexp.MustCompile(`/lic-[^/]+$`).ReplaceAllString(strings.TrimPrefix(link.Path, "/"), "/:id")
-		require.Contains(t, pages[ofVendors], "{ path: '"+path+"'", name)
+		site := pages[ofVendors]
+		if link.Host == "cloudlicenses.com" {
+			site = readSource(t, source+"sites/apex.ts")
+		}
+		require.Contains(t, site, "{ path: '"+path+"'", name)
 		if tab := link.Query().Get("tab"); path == "costs" {
 			require.Contains(t, readSource(t, source+"pages/tenant/Costs.tsx"), tab, name)
 		} else if tab != "" {
@@ -193,6 +211,7 @@ func TestLettersNeedWhatTheySay(t *testing.T) {
 	}
 	for _, of := range []letterer{
 		TenantWelcome{TenantURL: tenantURL}, UserInvitation{TenantURL: tenantURL}, PasswordReset{TenantURL: tenantURL},
+		BudgetWarning{TenantURL: tenantURL}, Alert{TenantURL: tenantURL + "/path"},
 		AccountNotice{TenantURL: tenantURL, Event: "renamed"}, OverageWarning{TenantURL: tenantURL, Percent: 80}, OverageWarning{TenantURL: tenantURL, Percent: 60, Meter: OverageSeats},
 	} {
 		_, err := of.Letter(cloudlicenses.English)

@@ -197,7 +197,7 @@ func TestLine(t *testing.T) {
 	for s, want := range map[string]string{
 		"Mercedes-Benz AG": "Mercedes-Benz AG", " a\r\n\tb\u2028c ": "a b c", "\xffx\x00": "\ufffdx",
 		"=?utf-8?q?=0D=0A?=": "= ?utf-8?q?=0D=0A?=", "\u202eevil": "evil", "a\u202ab\u2066c\u2069d\u2029e": "a b c d e", "==??": "== ??",
-		strings.Repeat("ü", 101): strings.Repeat("ü", 99) + "…",
+		strings.Repeat("ü", 100): strings.Repeat("ü", 100), strings.Repeat("ü", 101): strings.Repeat("ü", 99) + "…",
 	} {
 		require.Equal(t, want, Line(s))
 		require.NoError(t, Address{Name: Line(s), Email: "a@b.com"}.Check())
@@ -299,4 +299,26 @@ func TestFolder(t *testing.T) {
 	require.False(t, mailError(t, folder.Send(ctx, testMessage())).Permanent)
 	require.NoError(t, os.RemoveAll(dir))
 	require.False(t, mailError(t, folder.Send(context.Background(), testMessage())).Permanent)
+}
+
+func TestCharactersOfIDs(t *testing.T) {
+	const first = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
+	for c := range 256 {
+		one := string([]byte{byte(c)})
+		require.Equal(t, strings.Contains(first, one), ID(one).valid(), "%q", one)
+		require.Equal(t, strings.Contains(first+"-_", one), ID("a"+one).valid(), "%q", one)
+	}
+}
+
+// Mail servers need not accept 8 bits, however short the lines are.
+func TestMailForServersIsSevenBits(t *testing.T) {
+	m := testMessage()
+	m.Text, m.HTML = "Grüße", "<p>Grüße</p>"
+	msg, err := m.compose(false)
+	require.NoError(t, err)
+	var raw strings.Builder
+	_, err = msg.WriteTo(&raw)
+	require.NoError(t, err)
+	require.Equal(t, 2, strings.Count(raw.String(), "Gr=C3=BC=C3=9Fe"))
+	require.ErrorIs(t, Address{Email: " a@b.com"}.Check(), ErrMessage)
 }

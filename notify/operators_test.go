@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses"
 )
 
 func TestOperatorsWeek(t *testing.T) {
@@ -28,4 +30,30 @@ Open the week's time line:
 https://10.0.0.1:8081/cluster?hours=168
 `)
 	require.Contains(t, letter.HTML, "BMW &lt;AG&gt;")
+}
+
+func TestLinesOfIncidents(t *testing.T) {
+	from := time.Date(2026, 3, 4, 3, 0, 10, 0, time.UTC)
+	for kind, words := range map[string]string{
+		"elections": "Group a kept changing its leader", "node": "Node a down", "clock": "Clock of a off",
+		"certificates": "Certificates of a ending or not renewed", "backups": "Backup failed at a", "of a later release": "Errors",
+	} {
+		in := Incident{Kind: kind, Of: []string{"a"}, From: from}
+		require.Equal(t, DigestLine{Severity: cloudlicenses.SeverityUrgent, Text: words + " since Wed 4 Mar 03:00 UTC."}, in.line())
+		in.To = from.Add(1400 * time.Millisecond)
+		require.Equal(t, DigestLine{Severity: cloudlicenses.SeverityInfo, Text: words + " on Wed 4 Mar 03:00 UTC, for 1s."}, in.line())
+		in.Failures = 1
+		require.Equal(t, DigestLine{Severity: cloudlicenses.SeverityWarning, Text: words + " on Wed 4 Mar 03:00 UTC, for 1s. 1 request failed."}, in.line())
+	}
+	require.Equal(t, "no incidents", countOf(0, "incident"))
+}
+
+func TestDigestAsHTML(t *testing.T) {
+	l, err := Digest{
+		BaseURL: tenantURL, Subject: "S", Intro: "a\u202eb", More: "M", Note: "N", Home: Link{"Home", "/home"}, Stop: Link{"Stop", "/account"},
+		Lines: []DigestLine{{cloudlicenses.SeverityUrgent, "red", Link{"Look", "/a"}}, {cloudlicenses.SeverityWarning, "amber", Link{}}, {cloudlicenses.SeverityInfo, "gray", Link{}}},
+	}.Letter(cloudlicenses.German)
+	require.NoError(t, err)
+	require.Regexp(t, `(?s)<html lang="de">.*<title>S</title>.*<p>a b</p>.*#c02a2a.*>red<br><a href="`+tenantURL+`/a"[^>]*>Look<.*#a75f00.*>amber</td>.*#667080.*>gray</td>`+
+		`.*<p>M</p>.*href="`+tenantURL+`/home"[^>]*>Home<.*>N <a href="`+tenantURL+`/account"[^>]*>Stop<.*vom Lizenzserver mercedes.cloudlicenses.com`, l.HTML)
 }

@@ -99,7 +99,7 @@ func TestWebhookOutcomes(t *testing.T) {
 		at         time.Time
 	}{
 		{200, "", Delivered, time.Time{}}, {204, "3600", Delivered, time.Time{}}, {299, "", Delivered, time.Time{}},
-		{301, "", Retry, later}, {304, "", Retry, later}, {307, "", Retry, later},
+		{300, "", Retry, later}, {301, "", Retry, later}, {304, "", Retry, later}, {307, "", Retry, later},
 		{400, "", Retry, later}, {401, "", Retry, later}, {404, "", Retry, later}, {408, "", Retry, later},
 		{410, "3600", Disabled, time.Time{}},
 		{429, "", Retry, later}, {429, "60", Retry, noon.Add(time.Minute)}, {429, "1", Retry, later}, {429, "soon", Retry, later}, {429, "-5", Retry, later},
@@ -141,4 +141,13 @@ func TestSenderByItself(t *testing.T) {
 	before := time.Now()
 	o := s.Deliver(context.Background(), Record{Attempt: 1, Mail: testMessage()})
 	require.WithinRange(t, o.RetryAt, before.Add(4*time.Second), time.Now().Add(5*time.Second))
+}
+
+// TestScheduleIsAsDocumented has the figures of docs/webhooks.md.
+func TestScheduleIsAsDocumented(t *testing.T) {
+	const m, h = time.Minute, time.Hour
+	require.Equal(t, []time.Duration{5 * time.Second, m, 5 * m, 30 * m, 2 * h, 5 * h, 10 * h, 14 * h, 20 * h, 20 * h}, Schedule())
+	s := testSender(0.5)
+	s.Mail = mailerFunc(func() error { return errors.New("later") })
+	require.Equal(t, noon.Add(54*time.Second), s.Deliver(t.Context(), Record{Attempt: 2, Mail: testMessage()}).RetryAt)
 }

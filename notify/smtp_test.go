@@ -234,7 +234,8 @@ func TestSMTPConfigIsChecked(t *testing.T) {
 		m, err := NewSMTP(SMTPConfig{Host: "mail.test", TLS: mode})
 		require.NoError(t, err)
 		require.Equal(t, port, m.config.Port)
-		require.Equal(t, defaultSMTPTimeout, m.config.Timeout)
+		require.Equal(t, 30*time.Second, m.config.Timeout)
+		require.Equal(t, "mail.test", m.tls.ServerName)
 		require.True(t, m.config.Hello == "" || qualified(m.config.Hello), "by this machine's name only if it is a full one")
 		_, err = NewSMTP(SMTPConfig{Host: "mail.test", TLS: mode, Port: 65535})
 		require.NoError(t, err)
@@ -545,4 +546,10 @@ func TestSMTPRefusesABadMessageItself(t *testing.T) {
 	require.True(t, errors.Is(err, ErrMessage))
 	_, commands := box.all()
 	require.Empty(t, commands)
+}
+
+func TestSMTPGreetsByTheNameThatIsSet(t *testing.T) {
+	m, err := NewSMTP(SMTPConfig{Host: "mail.test", Hello: "node.test"})
+	require.NoError(t, err)
+	require.Equal(t, "node.test", m.hello(localConn{addr: &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)}}))
 }

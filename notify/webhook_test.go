@@ -129,12 +129,13 @@ func TestWebhookRefusesWhatCannotBeSent(t *testing.T) {
 		"six secrets": func(w *Webhook) {
 			w.Secrets = []Secret{NewSecret(), NewSecret(), NewSecret(), NewSecret(), NewSecret(), NewSecret()}
 		},
-		"key with lines": func(w *Webhook) { w.Bearer = "a\r\nX: b" },
-		"key past ASCII": func(w *Webhook) { w.Bearer = "schlüssel" },
-		"long key":       func(w *Webhook) { w.Bearer = strings.Repeat("x", 5000) },
-		"no body":        func(w *Webhook) { w.Body = nil },
-		"not JSON":       func(w *Webhook) { w.Body = []byte("{") },
-		"long body":      func(w *Webhook) { w.Body = []byte(`"` + strings.Repeat("x", 1<<20) + `"`) },
+		"key with lines":   func(w *Webhook) { w.Bearer = "a\r\nX: b" },
+		"key past ASCII":   func(w *Webhook) { w.Bearer = "schlüssel" },
+		"key with a space": func(w *Webhook) { w.Bearer = "a b" },
+		"long key":         func(w *Webhook) { w.Bearer = strings.Repeat("x", 5000) },
+		"no body":          func(w *Webhook) { w.Body = nil },
+		"not JSON":         func(w *Webhook) { w.Body = []byte("{") },
+		"long body":        func(w *Webhook) { w.Body = []byte(`"` + strings.Repeat("x", 1<<20) + `"`) },
 	} {
 		w := testWebhook("https://vector.com/hook")
 		change(w)
@@ -147,6 +148,9 @@ func TestWebhookRefusesWhatCannotBeSent(t *testing.T) {
 	w.Secrets, w.Bearer, w.Body = []Secret{shortest}, strings.Repeat("!~", 2048), []byte(`"`+strings.Repeat("x", 1<<20-2)+`"`)
 	_, err = w.request(t.Context(), time.Now())
 	require.NoError(t, err, "as much as fits")
+	w.Secrets, w.Bearer, w.Unsigned = nil, "", true
+	_, err = w.request(t.Context(), time.Now())
+	require.NoError(t, err, "the URL or the body has the secret")
 }
 
 func TestCheckURL(t *testing.T) {
@@ -166,4 +170,5 @@ func TestCheckURL(t *testing.T) {
 		require.ErrorIs(t, CheckURL(bad, false), ErrURL, bad)
 	}
 	require.ErrorIs(t, CheckURL("file:///etc/passwd", true), ErrURL)
+	require.ErrorIs(t, CheckURL("ftp://vector.com", true), ErrURL)
 }

@@ -125,3 +125,62 @@ cloudlicenses_mail_configured 0
 	n.leads.Store(false)
 	require.Zero(t, pending(), "the leader tells")
 }
+
+// TestPayloadsOfMails checks that a mail says everything that its payload does. The wording is notify's.
+func TestPayloadsOfMails(t *testing.T) {
+	const url, de = "https://acme.example", cloudlicenses.German
+	d := New(Config{Sender: &notify.Sender{Now: func() time.Time { return time.Unix(60, 0) }}, From: notify.Address{Email: "from@example.test"}})
+	defer d.Close(t.Context())
+	g := newDrain(d, &node{}, testGroup)
+	mailOf := func(kind, members string) (*notify.Message, error) {
+		r, err := g.record(&license.Delivery{Language: de, Outgoing: license.Outgoing{
+			Sequence: 3, TenantID: "@vector", Kind: kind, AtMillis: 5, Payload: []byte(`{"tenant_url":"` + url + `","email":"ann@acme.example","name":"Ann\nLee",` + members + `}`),
+		}})
+		return r.Mail, err
+	}
+	const seats = `"party":"Vector","license_id":"lic-1","product_name":"CAD"`
+	ofSeats := notify.Seats{TenantURL: url, Party: "Vector", LicenseID: "lic-1", Product: "CAD"}.Letter
+	in := func(lang cloudlicenses.Language, letter func(cloudlicenses.Language) (notify.Letter, error)) notify.Letter {
+		l, err := letter(lang)
+		require.NoError(t, err)
+		return l
+	}
+	for _, c := range []struct {
+		kind, members string
+		want          notify.Letter
+	}{
+		{"mail.reset", `"token":"t","expires_at":"1970-01-01T00:01:01Z"`, in(de, notify.PasswordReset{TenantURL: url, VendorID: "vector", Token: "t", Expires: time.Unix(61, 0)}.Letter)},
+		{"mail.vendor_linked", `"vendor_name":"V","domain":"v.example"`, in(de, notify.VendorLinked{TenantURL: url, Vendor: "V", Domain: "v.example"}.Letter)},
+		{"mail.vendor_asks", `"vendor_name":"V","domain":"v.example"`, in(de, notify.VendorAsks{TenantURL: url, Vendor: "V", Domain: "v.example"}.Letter)},
+		{"mail.seat_request", seats, in(de, ofSeats)},
+		{"mail.seat_answer", seats, in(de, ofSeats)},
+		{"mail.seat_free", seats, in(de, ofSeats)},
+		{
+			"mail.sign_up_invitation", `"base_url":"https://example.test","customer_tenant_id":"acme","company":"Acme","vendor_name":"V","count":2,"language":"en"`,
+			in(cloudlicenses.English, notify.SignUpInvitation{BaseURL: "https://example.test", Tenant: "acme", Company: "Acme", Name: "Ann Lee", Vendor: "V", Count: 2}.Letter),
+		},
+		{"mail.weekly", `"today":{"omitted":3}`, in(de, notify.Weekly{TenantURL: url, VendorID: "vector", Today: cloudlicenses.Today{Omitted: 3}}.Letter)},
+		{"mail.operators_week", `"week":{"portal_url":"https://n1.example","checkouts":9}`, in(de, func(cloudlicenses.Language) (notify.Letter, error) {
+			return (&notify.OperatorsWeek{PortalURL: "https://n1.example", Checkouts: 9}).Letter()
+		})},
+		{
+			"mail.budget", `"count":1,"budgets":[{"by":"project","name":"ADAS","percent":80,"spent":4200.00,"amount":5000.00,"currency":"EUR"}]`,
+			in(de, notify.BudgetWarning{TenantURL: url, Count: 1, Budgets: []notify.ReachedBudget{
+				{Axis: cloudlicenses.CostByProject, Name: "ADAS", Percent: 80, Spent: "EUR 4200.00", Amount: "EUR 5000.00"},
+			}}.Letter),
+		},
+		{
+			"mail.overage_warning", `"meter":"uses","percent":100,"used":44,"limit":45`,
+			in(de, notify.OverageWarning{TenantURL: url, Meter: notify.MonthlyUses, Percent: 100, Used: "44", Limit: "45"}.Letter),
+		},
+	} {
+		got, err := mailOf(c.kind, c.members)
+		require.NoError(t, err, c.kind)
+		require.Equal(t, &notify.Message{
+			ID: notify.ID("g7-3").For("ann@acme.example"), From: d.cfg.From, To: notify.Address{Name: "Ann Lee", Email: "ann@acme.example"},
+			Subject: c.want.Subject, Text: c.want.Text, HTML: c.want.HTML, Date: time.UnixMilli(5),
+		}, got, c.kind)
+	}
+	_, err := mailOf("mail.reset", `"token":"t","expires_at":"1970-01-01T00:01:00Z"`)
+	require.ErrorIs(t, err, errExpired)
+}
