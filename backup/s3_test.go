@@ -3,6 +3,7 @@ package backup
 import (
 	"net/http/httptest"
 	"testing"
+	"time"
 
 	"github.com/rclone/gofakes3"
 	"github.com/rclone/gofakes3/s3mem"
@@ -20,4 +21,26 @@ func startS3(t *testing.T) string {
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "password")
 	t.Setenv("AWS_REGION", "eu-central-1")
 	return "s3://backups/licenses"
+}
+
+// Nothing is sent: with a region, the client need not ask for the bucket's.
+func TestSettingsOfS3(t *testing.T) {
+	t.Setenv("AWS_ACCESS_KEY_ID", "user")
+	t.Setenv("AWS_SECRET_ACCESS_KEY", "password")
+	t.Setenv("AWS_ENDPOINT_URL", "http://127.0.0.1:1")
+	t.Setenv("AWS_DEFAULT_REGION", "default")
+	for _, c := range []struct{ endpoint, region, want, signedFor string }{
+		{"", "", "http://127.0.0.1:1/backups/a", "default"},
+		{"https://127.0.0.1:2", "own", "https://127.0.0.1:2/backups/a", "own"},
+	} {
+		t.Setenv("AWS_ENDPOINT_URL_S3", c.endpoint)
+		t.Setenv("AWS_REGION", c.region)
+		b, err := openS3("backups/licenses/eu")
+		require.NoError(t, err)
+		require.Equal(t, "licenses/eu", b.prefix)
+		u, err := b.client.PresignedGetObject(t.Context(), b.name, "a", time.Minute, nil)
+		require.NoError(t, err)
+		require.Equal(t, c.want, u.Scheme+"://"+u.Host+u.Path)
+		require.Contains(t, u.Query().Get("X-Amz-Credential"), "/"+c.signedFor+"/")
+	}
 }
