@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant"
 )
@@ -46,15 +47,17 @@ func TestFullWindowsAreLoaded(t *testing.T) {
 	}
 }
 
-// TestMemoriesEndInOrderAfterARestart: intents and credits are stored by tenant and lease, and forgotten by time.
+// TestMemoriesEndInOrderAfterARestart: intents, credits and the times of mails are stored by tenant, and
+// forgotten by time.
 func TestMemoriesEndInOrderAfterARestart(t *testing.T) {
 	first := newOffice(t, "acme")
 	offices := []*office{first, first.neighbor("bmw")}
 	for _, o := range offices {
-		o.provide(floating("cad", 10, 0))
+		o.hire("ann", cl.RoleAdmin)
 	}
 	for _, o := range slices.Backward(offices) {
 		o.now += 20 * second
+		o.provide(floating("cad", 10, 0))
 		o.seat("cad", "alice", 1)
 		c := o.wanted("cad", "bob", 1)
 		c.IntentByClient = true

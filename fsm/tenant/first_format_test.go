@@ -28,7 +28,7 @@ func TestUsesAreContinuedOnTheirHostInTheFirstFormat(t *testing.T) {
 	o.tick()
 	o.reopen()
 	require.Len(t, o.charges(), 2, "nothing is taken back")
-	require.Zero(t, o.charges()[0].Cause)
+	require.Equal(t, []license.Cause{{}}, answerTo(o, "acme", license.QueryCauses, &license.GetCauses{Causes: []uint64{1}}).Causes)
 	require.Equal(t, []int{3, 3, 4, 4}, []int{seatOn("ws-3", hour), seatOn("ws-2", hour), seatOn("ws-2", hour), seatOn("ws-1", hour)})
 }
 

@@ -55,3 +55,20 @@ func TestVendorCannotTakeBackWhatWasContinued(t *testing.T) {
 	require.Equal(t, license.AdjustResult{Code: cl.InvalidField, Detail: cl.WhyMoreThanLeft.In("uses")},
 		outcome(o, license.OpAdjust, &license.Adjust{ID: serial(1), VendorID: "vector", LicenseID: "lic-cad", Month: november, Sequence: 2, Uses: 1}))
 }
+
+// TestSeatsTakenOverAreRemembered: a repeated checkout gets its first reply, also after a restart.
+func TestSeatsTakenOverAreRemembered(t *testing.T) {
+	o := newOffice(t, "acme")
+	o.provide(floating("cad", 2, 1))
+	dead := o.seat("cad", "alice", 1)
+	o.now += second
+	c := o.wanted("cad", "alice", 1)
+	first := passed(o, license.OpCheckout, c).Lease
+	require.Equal(t, cl.LeaseOverage, first.Type())
+	o.reopen()
+	passed(o, license.OpReturn, &license.Return{Caller: c.Caller, LeaseID: dead.ID, Crashed: true})
+	o.reopen()
+	pool := o.pool("lic-cad")
+	require.Equal(t, []int64{1, 0, 0}, []int64{pool.CommitInUse, pool.OverageInUse, pool.OverageUses})
+	require.Equal(t, license.LeaseResult{Lease: first, Replayed: true}, outcome(o, license.OpCheckout, c))
+}

@@ -133,9 +133,9 @@ func TestSeriesGoesOnWhereItWasLeft(t *testing.T) {
 	o := newOffice(t, "@vector")
 	require.Equal(t, "INV-0001", o.nextNumber())
 	o.numberBy("UNUSED-", 7)
-	o.numberBy("RE-", cl.MaxFirstNumber)
-	o.numberBy("RE-", 50)
-	o.numberBy("RE-", 0)
+	for _, first := range []int64{cl.MaxFirstNumber, 50, 0} {
+		require.Equal(t, cl.OK, o.numberBy("RE-", first).Code, first)
+	}
 	require.Equal(t, "RE-0050", o.nextNumber())
 	require.Equal(t, []license.NumberSeries{{Prefix: "INV-", First: 1, Issued: 1}, {Prefix: "RE-", First: 50, Issued: 1}}, o.numberBy("INV-", 1).Settings.Series)
 	outOfRange := cl.WhyOutOfRange.In("first_number", 1, cl.MaxFirstNumber)
@@ -180,4 +180,18 @@ func TestWhatIsEnteredForInvoices(t *testing.T) {
 	for _, id := range []string{draft, "x"} {
 		require.Equal(t, license.InvoiceTerms{Code: cl.NotFound, Detail: cl.WhyDraftMissing.Text()}, correct(id, items[:1]), id)
 	}
+}
+
+func TestSeriesOfNumbersAreBounded(t *testing.T) {
+	o, v := newOffice(t, "@vector"), sampleInvoice()
+	v.Details.Seller.Name = "Vector"
+	var commands [][]byte
+	for i := range cl.MaxNumberSeries {
+		v.ID = fmt.Sprint("inv-2026-10-", i)
+		commands = append(commands, encode(license.OpInvoiceSettings.Op, o.name, 1, &license.SetInvoiceSettings{By: platform, Prefix: fmt.Sprint(i, "-")}),
+			encode(license.OpIssueInvoice.Op, o.name, 1, &license.IssueInvoice{By: platform, Invoice: v}))
+	}
+	o.apply(commands...)
+	require.Equal(t, cl.WhyTooMany.In("number_prefix", 1000), o.numberBy("RE-", 1).Detail)
+	require.Len(t, o.numberBy("0-", 1).Settings.Series, 1000)
 }

@@ -83,3 +83,12 @@ func TestMostLimitedKeysAreListed(t *testing.T) {
 	require.Equal(t, license.Restrictions{CheckoutsPerMinute: 1, RequestsPerHour: 9}, restrict(license.RestrictHour))
 	require.Equal(t, []any{100, "key-003", "key-100"}, listed())
 }
+
+func TestRevokedKeyStaysRevoked(t *testing.T) {
+	o := newOffice(t, "acme")
+	o.reopen()
+	passed(o, license.OpRevokeKey, &license.RevokeKey{By: operator, ID: "k1"})
+	o.reopen()
+	o.requireLogged(license.Audit{Action: "key.revoke", Result: succeeded, KeyID: "k1", Actor: "platform", Address: "10.0.0.9"})
+	require.Equal(t, cl.KeyRevoked, outcome(o, license.OpCheckout, o.wanted("cad", "alice", 1)).Code)
+}

@@ -110,3 +110,15 @@ func TestLoginsAlertFromANewAddress(t *testing.T) {
 	}
 	require.Equal(t, []string{"lock_out ann@acme.example"}, o.raised())
 }
+
+// TestOverageAlertNamesWhoTookOverage, and not somebody who had a committed seat before.
+func TestOverageAlertNamesWhoTookOverage(t *testing.T) {
+	o := newOffice(t, "acme")
+	o.provide(floating("cad", 2, 1))
+	o.seat("cad", "alice", 1)
+	o.seat("cad", "bob", 1)
+	require.Equal(t, []license.Alert{{
+		Rule: cl.AlertOverage, Subject: "lic-cad 2026-11 100", KeyID: "k1", LicenseID: "lic-cad", ProductID: "cad", User: "bob", Hostname: "ws-1", Address: "10.0.0.1",
+		Fingerprint: "fp", Value: 100, Count: 1, FirstMillis: o.now, LastMillis: o.now,
+	}}, o.reviewed().Alerts)
+}

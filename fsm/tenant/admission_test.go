@@ -1,0 +1,60 @@
+package tenant_test
+
+import (
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	cl "github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/fsm"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+)
+
+// TestLeastRoleOfCommands: the machine checks the role itself, as it may have changed since the handler did.
+func TestLeastRoleOfCommands(t *testing.T) {
+	least := map[string]cl.Role{}
+	for role, names := range map[cl.Role]string{
+		cl.RoleViewer:  "OpLogIntent",
+		cl.RoleBilling: "OpBudget OpDeleteBudget OpIssueInvoice OpResendInvoice OpVoidInvoice OpInvoiceSettings OpBuyer OpCorrections",
+		cl.RoleAdmin: "OpKey OpRestrictKey OpRotateKey OpRevokeKey OpPutClientCAs OpRemoveClientCA OpPutClientCRL " +
+			"OpHandleAlert OpDecideFingerprint OpPutContact OpInviteContact",
+	} {
+		for _, name := range strings.Fields(names) {
+			least[name] = role
+		}
+	}
+	o := newOffice(t, "@vector")
+	for rank, role := range cl.Roles {
+		by, tried := o.hire(string(role), role), 0
+		for _, s := range samples() {
+			if least[s.name] == "" {
+				continue
+			}
+			reflect.ValueOf(s.body).Elem().FieldByName("By").Set(reflect.ValueOf(by))
+			code := codeOf(t, o.apply(encode(s.op, o.name, 1, s.body))[0])
+			require.Equal(t, rank > slices.Index(cl.Roles, least[s.name]), code == cl.ForbiddenRole, "%s by %s: %s", s.name, role, code)
+			tried++
+		}
+		require.Len(t, least, tried)
+	}
+}
+
+// TestUnreadableCommandsAreNotAdmitted: in the log, each of them would stop every replica.
+func TestUnreadableCommandsAreNotAdmitted(t *testing.T) {
+	o := newOffice(t, "acme")
+	for name, command := range map[string][]byte{
+		"empty":          nil,
+		"unknown":        encode(255, "acme", 1, nil),
+		"a later format": encodeIn(fsm.LatestFormat+1, license.OpTick.Op, "", 0, nil),
+	} {
+		refusal := decodeAck(t, o.m.Admit(o.now, command))
+		require.Equal(t, cl.Internal, refusal.Code, name)
+		require.NotEmpty(t, refusal.Detail, name)
+	}
+	refusal := decodeLease(t, o.m.Admit(o.now, encode(license.OpCheckout.Op, "acme", 1, nil)))
+	require.Equal(t, cl.Internal, refusal.Code)
+	require.NotEmpty(t, refusal.Detail)
+}

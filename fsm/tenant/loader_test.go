@@ -1,0 +1,139 @@
+package tenant
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	"github.com/tinylib/msgp/msgp"
+
+	cl "github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/fsm"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+)
+
+// loading returns a loader that has tenant 1 with two licenses, of which the first is in use, and with a key,
+// an alert, a fingerprint and a CA. Tenant 2 is removed and tenant 3 has left.
+func loading(t *testing.T) *loader {
+	l := &loader{s: newState()}
+	for _, r := range []storedRecord{
+		{[]byte{prefixMeta}, &metaRecord{Tenants: 3}},
+		{key4(prefixTenant, 1), &tenantRecord{Name: "acme", LeaseSequence: 9, Licenses: 2, Keys: 1}},
+		{key4(prefixTenant, 2), &tenantRecord{Name: "removed", Removed: true}},
+		{key4(prefixTenant, 3), &tenantRecord{Name: "left", Place: uint8(placeLeft)}},
+		{key44(nil, prefixLicense, 1, 1), &license.License{ID: "lic-1"}},
+		{key44(nil, prefixLicense, 1, 2), &license.License{ID: "lic-2"}},
+		{key44(nil, prefixLatest, 1, 1), &latestRecord{Hour: usageRecord{Period: 7}}},
+		{key44(nil, prefixKey, 1, 1), &license.Key{ID: "k1"}},
+		{key48(nil, prefixAlert, 1, 5), &license.Alert{ID: 5}},
+		{key48(nil, prefixFingerprint, 1, 5), &license.Fingerprint{ID: 5, Uses: make([]license.FingerprintUse, 1)}},
+		{key44(nil, prefixClientCA, 1, 5), &clientCARecord{CA: license.ClientCA{ID: "ca"}}},
+		{key48(nil, prefixCause, 1, 5), &license.Cause{User: "alice"}},
+	} {
+		require.NoError(t, r.into(l))
+	}
+	return l
+}
+
+type storedRecord struct {
+	key   []byte
+	value msgp.Marshaler
+}
+
+func (r storedRecord) into(l *loader) error {
+	return l.take(r.key, appendRecord(nil, r.value, fsm.LatestFormat))
+}
+
+// requireOnlyFirstLoads gives each record to a loader of its own.
+func requireOnlyFirstLoads(t *testing.T, records ...storedRecord) {
+	t.Helper()
+	for i, r := range records {
+		err := r.into(loading(t))
+		require.Equal(t, i == 0, err == nil, "record %d: %v", i+1, err)
+	}
+}
+
+var overlongWindow = windowRecord{Counts: make([]uint32, windowSlots+1)}
+
+func TestTenantsAndTheirPartsAreLoadedInOrder(t *testing.T) {
+	fourth := func(r tenantRecord) storedRecord { return storedRecord{key4(prefixTenant, 4), &r} }
+	requireOnlyFirstLoads(t, fourth(tenantRecord{Name: "new"}),
+		fourth(tenantRecord{Name: "acme"}), fourth(tenantRecord{Name: "removed"}), fourth(tenantRecord{Name: "left"}),
+		fourth(tenantRecord{Name: "new", Place: uint8(placeLeft) + 1}), fourth(tenantRecord{Name: "new", Minute: overlongWindow}),
+		storedRecord{key4(prefixTenant, 5), &tenantRecord{Name: "new"}}, storedRecord{key44(nil, prefixTenant, 4, 0), &tenantRecord{Name: "new"}})
+	for _, c := range []struct {
+		prefix byte
+		value  msgp.Marshaler
+		fits   uint32
+	}{
+		{prefixLicense, &license.License{}, 3}, {prefixLatest, &latestRecord{}, 2}, {prefixMinClient, &license.MinClientVersion{}, 1},
+		{prefixKey, &license.Key{}, 2}, {prefixSpend, &spendRecord{}, 1}, {prefixKeyUse, &keyUseRecord{}, 1}, {prefixHabit, &license.Habit{}, 1},
+	} {
+		under := func(tenant, number uint32) storedRecord {
+			return storedRecord{key44(nil, c.prefix, tenant, number), c.value}
+		}
+		requireOnlyFirstLoads(t, under(1, c.fits), under(1, c.fits+1), under(1, 0), under(0, c.fits), under(4, c.fits))
+	}
+	use := func(r keyUseRecord) storedRecord { return storedRecord{key44(nil, prefixKeyUse, 1, 1), &r} }
+	requireOnlyFirstLoads(t, use(keyUseRecord{}), use(keyUseRecord{Minute: overlongWindow}), use(keyUseRecord{Hour: overlongWindow}),
+		storedRecord{key44(nil, prefixKey, 1, 2), &license.Key{Restrictions: license.Restrictions{Networks: []string{"anywhere"}}}})
+}
+
+func TestNumberedRecordsAreLoadedOnce(t *testing.T) {
+	under := func(prefix byte, number uint64, value msgp.Marshaler) storedRecord {
+		return storedRecord{key48(nil, prefix, 1, number), value}
+	}
+	uses := make([]license.FingerprintUse, 1)
+	requireOnlyFirstLoads(t, under(prefixAlert, 6, &license.Alert{ID: 6}), under(prefixAlert, 6, &license.Alert{ID: 7}), under(prefixAlert, 5, &license.Alert{ID: 5}))
+	requireOnlyFirstLoads(t, under(prefixFingerprint, 6, &license.Fingerprint{ID: 6, Uses: uses}), under(prefixFingerprint, 6, &license.Fingerprint{ID: 7, Uses: uses}),
+		under(prefixFingerprint, 5, &license.Fingerprint{ID: 5, Uses: uses}), under(prefixFingerprint, 6, &license.Fingerprint{ID: 6, Text: "fp"}))
+	requireOnlyFirstLoads(t, under(prefixCause, 6, &license.Cause{User: "bob"}), under(prefixCause, 6, &license.Cause{User: "alice"}))
+	ca := func(number uint32, id cl.ClientCAID) storedRecord {
+		return storedRecord{key44(nil, prefixClientCA, 1, number), &clientCARecord{CA: license.ClientCA{ID: id}}}
+	}
+	requireOnlyFirstLoads(t, ca(6, "other"), ca(5, "other"), ca(6, "ca"))
+}
+
+func TestImpossibleLeasesAreNotLoaded(t *testing.T) {
+	live := func(change func(*leaseRecord)) storedRecord {
+		r := &leaseRecord{ID: 9, License: 2, Key: 1, CommitSeats: 2, OverageSeats: 2}
+		change(r)
+		return storedRecord{key48(nil, prefixLease, 1, max(9, r.ID)), r}
+	}
+	requireOnlyFirstLoads(t, live(func(*leaseRecord) {}),
+		live(func(r *leaseRecord) { r.ID = 8 }), live(func(r *leaseRecord) { r.ID = 10 }), live(func(r *leaseRecord) { r.End = cl.EndReturned }),
+		live(func(r *leaseRecord) { r.CommitSeats = -1 }), live(func(r *leaseRecord) { r.OverageSeats = -1 }),
+		live(func(r *leaseRecord) { r.OverageSeats = cl.MaxSeatsPerCheckout - 1 }),
+		live(func(r *leaseRecord) { r.License = 0 }), live(func(r *leaseRecord) { r.License = 3 }),
+		live(func(r *leaseRecord) { r.Key = 0 }), live(func(r *leaseRecord) { r.Key = 2 }),
+		live(func(r *leaseRecord) { r.Extra = &leaseExtra{Counting: true} }))
+	ended := &leaseRecord{ID: 9, License: 1, Key: 1, End: cl.EndReturned}
+	requireOnlyFirstLoads(t, storedRecord{endedKey(nil, 0, 1, 9), ended}, storedRecord{endedKey(nil, 0, 1, 9+endedTogether), ended},
+		storedRecord{endedKey(nil, 0, 0, 9), ended}, storedRecord{endedKey(nil, 0, 4, 9), ended}, storedRecord{append(endedKey(nil, 0, 1, 9), 0), ended})
+}
+
+func TestImpossibleUsersAreNotLoaded(t *testing.T) {
+	numbered := func(number uint32) *pool { return &pool{tenant: &tenant{number: 1}, number: number} }
+	used, dense := numbered(1), make([]byte, registers)
+	under := func(key []byte) storedRecord { return storedRecord{key, &usersRecord{}} }
+	set := func(r usersRecord) storedRecord { return storedRecord{usersKey(used, served, grainDay), &r} }
+	requireOnlyFirstLoads(t, set(usersRecord{Dense: dense}),
+		set(usersRecord{Dense: dense, Sparse: []uint32{1}}), set(usersRecord{Dense: dense[1:]}), set(usersRecord{Sparse: make([]uint32, sparseUsers+1)}),
+		under(key44(nil, prefixUsers, 1, 1)), under(usersKey(used, crowds, grainDay)), under(usersKey(used, served, grainHour)), under(usersKey(used, served, grains)),
+		under(usersKey(numbered(0), served, grainDay)), under(usersKey(numbered(2), served, grainDay)), under(usersKey(numbered(3), served, grainDay)))
+	requireOnlyFirstLoads(t, under(additionKey(used, turnedAway, 7, 0)), under(additionKey(used, turnedAway, 6, 0)), under(additionKey(used, turnedAway, 7, 1)),
+		under(append(usersKey(used, served, grainDay), 0, 0, 0, 7, 0, 0, 0, 0)))
+}
+
+// TestMissingRecordsShow: the counts of tenants, licenses and keys have to fit what was found.
+func TestMissingRecordsShow(t *testing.T) {
+	for name, lose := range map[string]func(*loader){
+		"all":       func(l *loader) { *l = loader{s: newState()} },
+		"a tenant":  func(l *loader) { l.tenants++ },
+		"a license": func(l *loader) { l.counts[0].Licenses++ },
+		"a key":     func(l *loader) { l.counts[0].Keys++ },
+	} {
+		l := loading(t)
+		lose(l)
+		require.ErrorContains(t, l.finish(), "it counts", name)
+	}
+}
