@@ -3,8 +3,11 @@ package guard
 import (
 	"log/slog"
 	"net"
+	"slices"
+	"strings"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -42,4 +45,58 @@ func TestPlaceOfNoConnection(t *testing.T) {
 	require.NoError(t, err, "the only place is taken by nobody")
 	require.NoError(t, conn.Close())
 	require.NoError(t, port.Close())
+}
+
+// failingListener fails with each of its errors, and accepts from then on.
+type failingListener struct {
+	errs   []error
+	closes int
+}
+
+func (l *failingListener) Addr() net.Addr { return &net.TCPAddr{} }
+func (l *failingListener) Close() error   { l.closes++; return nil }
+func (l *failingListener) Accept() (net.Conn, error) {
+	if len(l.errs) == 0 {
+		return &script{}, nil
+	}
+	err := l.errs[0]
+	l.errs = l.errs[1:]
+	return nil, &net.OpError{Op: "accept", Err: err}
+}
+
+// TestPortOutlastsShortages: it tries again after pauses that double from 5 ms to a second, and warns
+// once a minute.
+func TestPortOutlastsShortages(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var log strings.Builder
+		ln := &failingListener{errs: slices.Repeat([]error{syscall.EMFILE, syscall.ENFILE, syscall.ENOBUFS, syscall.ENOMEM}, 20)}
+		start := time.Now()
+		_, err := NewPort(ln, 1, slog.New(slog.NewTextHandler(&log, nil))).Accept()
+		require.NoError(t, err)
+		require.Equal(t, 255*5*time.Millisecond+72*time.Second, time.Since(start))
+		require.Equal(t, 2, strings.Count(log.String(), "level=WARN"))
+	})
+}
+
+func TestFullPortWaitsForAPlaceOrItsEnd(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ln := &failingListener{}
+		port := NewPort(ln, 1, slog.New(slog.DiscardHandler))
+		results := make(chan error, 3)
+		go func() {
+			for range cap(results) {
+				_, err := port.Accept()
+				results <- err
+			}
+		}()
+		synctest.Wait()
+		require.Len(t, results, 1)
+		port.Left()
+		synctest.Wait()
+		require.Len(t, results, 2)
+		require.NoError(t, port.Close())
+		require.NoError(t, port.Close())
+		require.Equal(t, []error{nil, nil, net.ErrClosed}, []error{<-results, <-results, <-results})
+		require.Equal(t, 1, ln.closes)
+	})
 }

@@ -112,3 +112,16 @@ func TestAnswering(t *testing.T) {
 	visit()
 	require.Error(t, <-over)
 }
+
+// TestClientAtItsBound: old connections stay while they are no more than a client may have.
+func TestClientAtItsBound(t *testing.T) {
+	bounds, visit := receive(t, 2, 10)
+	_, first := visit()
+	first.visit.Load().since = time.Now().Add(-time.Hour)
+	bounds.enter(first)
+	visit()
+	require.True(t, first.Anonymous())
+	require.Equal(t, 2, bounds.all.Len(), "nobody is counted twice")
+	visit()
+	require.False(t, first.Anonymous())
+}

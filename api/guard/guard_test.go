@@ -73,9 +73,9 @@ func TestRefusals(t *testing.T) {
 	const mebibyte = 1 << 20
 	for want, requests := range map[string][]string{
 		"400 malformed_request: a line ends in LF without CR":      {"\n", "GET / HTTP/1.1\r\nHost: a\n\r\n", get("/", "X: y\n")},
-		"400 malformed_request: a NUL or a bare CR in the headers": {get("/", "X: \x00\r\n"), get("/", "X: \ry\r\n")},
+		"400 malformed_request: a NUL or a bare CR in the headers": {"\x00" + goodGet, get("/", "X: \x00\r\n"), get("/", "X: \ry\r\n")},
 		"400 malformed_request: the request line is not METHOD SP target SP HTTP/1.1": {
-			"\r\n", "GET\r\n\r\n", "GET /\r\n\r\n", " / HTTP/1.1\r\n\r\n", "GET  HTTP/1.1\r\n\r\n", "GET / HTTP/1.1x\r\n\r\n", "GET / HTTPS1.1\r\n\r\n",
+			"\r\n", "\r\n" + goodGet, "GET\r\n\r\n", "GET /\r\n\r\n", " / HTTP/1.1\r\n\r\n", "GET  HTTP/1.1\r\n\r\n", "GET / HTTP/1.1x\r\n\r\n", "GET / HTTPS1.1\r\n\r\n",
 			"GET / HTTP/:.1\r\n\r\n", "GET / HTTP//.1\r\n\r\n", "GET / HTTP/1:1\r\n\r\n", "GET / HTTP/1.:\r\n\r\n", "GET / HTTP/1./\r\n\r\n",
 		},
 		"505 malformed_request: only HTTP/1.1 is spoken here": {
@@ -95,6 +95,7 @@ func TestRefusals(t *testing.T) {
 		},
 		"400 malformed_request: Transfer-Encoding may only be chunked, given once": {
 			get("/", "Transfer-Encoding: chunked\r\ntransfer-encoding: chunked\r\n"), get("/", "Transfer-Encoding: gzip\r\n"),
+			get("/", "Transfer-Encoding: chunk\r\n"), get("/", "Transfer-Encoding: chunked, gzip\r\n"),
 		},
 		"400 malformed_request: both Content-Length and Transfer-Encoding": {
 			get("/", "Transfer-Encoding: chunked\r\nContent-Length: 0\r\n"), get("/", "Content-Length: 0\r\nTransfer-Encoding: chunked\r\n"),
@@ -111,12 +112,13 @@ func TestRefusals(t *testing.T) {
 			strings.Repeat("a", 16<<10+1), get("/", "X: "+strings.Repeat("y", 16<<10-len(get("/", "X: \r\n"))+1)+"\r\n"),
 		},
 		"413 body_too_large: the body is larger than 1 MiB":                         {get("/", "Content-Length: 1048577\r\n"), chunks("100001\r\n"), chunks("1\r\nx\r\n100000\r\n")},
-		"400 malformed_request: a chunk is not framed as RFC 9112 section 7.1 says": {chunks("\r\n"), chunks("g\r\n"), chunks("000000001\r\n"), chunks("1\r\rx"), chunks("1\r\nxy"), chunks("1\r\nx\r\r"), chunks("0\r\n\r\r")},
+		"400 malformed_request: a chunk is not framed as RFC 9112 section 7.1 says": {chunks("\r\n"), chunks("1;\n"), chunks("g\r\n"), chunks("000000001\r\n"), chunks("1\r\rx"), chunks("1\r\nxy"), chunks("1\r\nx\r\r"), chunks("0\r\n\r\r")},
 		"400 malformed_request: trailer fields are not accepted":                    {chunks("0\r\nX: y\r\n\r\n")},
 
 		"passed on but for 16384 bytes": {strings.Repeat("a", 16<<10)},
 		"passed on but for 1 bytes":     {get("/", "Content-Length: 1\r\n") + "xG", chunks("1\r\nx\r\n0\r\n\r\nG")},
 		"passed on but for 0 bytes": {
+			get("/", "Content-Length: 000000000000000000\r\n"), get("http://a?b=//", ""), get("HTTPS://A", ""), get("/...", ""),
 			"GET / HTTP/1.0\r\n\r\n", get("/a?b=//../%2F%5c%", ""), get("/", "X: "+strings.Repeat("y", 16<<10-len(get("/", "X: \r\n")))+"\r\n"),
 			get("/", "Content-Length: 1048576\r\n") + strings.Repeat("x", mebibyte), chunks("00100000\r\n" + strings.Repeat("x", mebibyte) + "\r\n0\r\n\r\n"),
 		},
@@ -350,5 +352,19 @@ func TestConversations(t *testing.T) {
 		passed, read := converse(t, c.byHead, c.pieces...)
 		require.Equal(t, c.passed, passed, c.name)
 		require.Equal(t, c.read, read, c.name)
+	}
+}
+
+func TestEqualFold(t *testing.T) {
+	require.True(t, EqualFold([]byte("AZaz@[_\r"), "azaz@[_\r"))
+	for text, lower := range map[string]string{"@": "`", "[": "{", "\r": "-", "a": "ab", "ab": "a"} {
+		require.False(t, EqualFold([]byte(text), lower), "%q", text)
+	}
+}
+
+// HTTP/2 has no request line, which would keep such targets out.
+func TestTargetsOutsideRequestLines(t *testing.T) {
+	for _, target := range []string{"", "/a b"} {
+		require.Equal(t, refuseTarget, CheckTarget([]byte(target), []byte("a")), "%q", target)
 	}
 }

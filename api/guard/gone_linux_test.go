@@ -1,0 +1,26 @@
+package guard
+
+import (
+	"io"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestGone(t *testing.T) {
+	require.False(t, (&script{}).guarded().Gone(), "without a socket nothing is known")
+	_, visit := receive(t, 2, 2)
+	client, plain := visit()
+	secure := &Conn{Conn: wrapped{under: plain.Conn}}
+	_, err := io.WriteString(client, goodGet)
+	require.NoError(t, err)
+	require.False(t, plain.Gone())
+	require.False(t, secure.Gone())
+	require.NoError(t, client.Close())
+	require.Eventually(t, plain.Gone, time.Minute, time.Millisecond)
+	require.True(t, secure.Gone())
+	require.Equal(t, []string{goodGet + "!"}, reads(plain, 1000), "looking reads nothing")
+	require.NoError(t, plain.Close())
+	require.True(t, plain.Gone())
+}
