@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"github.com/valyala/fasthttp"
 
 	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
@@ -464,4 +465,85 @@ func TestOneConnectionManyAskers(t *testing.T) {
 			ask(j)
 		}
 	}
+}
+
+func TestHostsOfThePlatform(t *testing.T) {
+	p := newPool(t, 1, 0)
+	v, id := newVendor(t)
+	own, s := v.verifyHost(id), newProbe(t).server
+	for name, want := range map[string]bool{
+		"localhost": true, "vendors.localhost": true, p.host(): true, own: true,
+		"nobody-here.localhost": false, "a." + p.host(): false, string(v.tenant) + ".localhost": false, string(p.tenant): false, "other." + own: false,
+	} {
+		require.Equal(t, want, s.Serves(t.Context(), name), name)
+	}
+	c := s.acquire(&fasthttp.RequestCtx{})
+	for host, want := range map[string]site{
+		"LocalHost.:80": {}, "Vendors.localhost": {vendors: true}, "ACME.localhost.": {tenant: "acme"}, strings.ToUpper(own): {vendors: true, vendor: id},
+	} {
+		at, refused := c.siteOf([]byte(host))
+		require.Nil(t, refused, host)
+		require.Equal(t, want, at, host)
+	}
+	for _, host := range []string{"", ".", ":80", ".localhost", "acme-localhost", "acme.localhose", "a.b.localhost"} {
+		_, refused := c.siteOf([]byte(host))
+		require.Same(t, problemNoTenant, refused, host)
+	}
+}
+
+func TestWhatIsWrongWithAKey(t *testing.T) {
+	s := newProbe(t).server
+	key := secrets.NewAPIKey("acme")
+	for sent, want := range map[string]*problem{
+		"bEARER  " + key + " ": nil, "": problemNoKey, "Bearer ": problemNoKey, "Basic  " + key: problemNoKey, "Bearer x": problemBadKey,
+		"Bearer " + secrets.NewAPIKey("other"): problemWrongTenant, "Bearer " + secrets.NewAPIKey("@acme"): problemVendorKey,
+		"Bearer " + secrets.NewSessionToken("acme"): problemSessionForKey,
+	} {
+		c := s.acquire(&fasthttp.RequestCtx{})
+		c.tenant = "acme"
+		c.ctx.Request.Header.Set("Authorization", sent)
+		require.Equal(t, want, c.authenticate(), sent)
+	}
+	require.Same(t, problemKeyForUser, noSession(key))
+	require.Same(t, problemKeyForUser, noSession(secrets.NewAPIKey("@acme")))
+	require.Same(t, problemNoSession, noSession("x"))
+}
+
+func TestNamesOfMachines(t *testing.T) {
+	long := strings.Repeat("a", 255)
+	for sent, want := range map[string]string{
+		long + "b": long + "b", long + "bc": long + "b", long + "ä": long, long[1:] + "\xe4b": long[1:] + "ä", "a\x7fb\x1f": "ab", "a\u0080": "a", "u\u0308 ": "ü", "a b": "a b",
+	} {
+		require.Equal(t, want, hostnameFact([]byte(sent)), "%q", sent)
+	}
+	for text, want := range map[string]bool{" ~ä": true, "\x1f": false, "\x7f": false, "\xe4": false} {
+		require.Equal(t, want, printable([]byte(text)), "%q", text)
+	}
+	for _, hop := range []string{`"`, `[`, `x1.2.3.4"`, `"1.2.3.4x`, `x::1]`, `[::1x`} {
+		_, ok := parseHop(hop)
+		require.False(t, ok, hop)
+	}
+}
+
+// TestDuringAnUpgrade: what only the next format has is left out, so that requests still work.
+func TestDuringAnUpgrade(t *testing.T) {
+	ca := newTestCA(t, "Cluster", nil, nil)
+	node, p := newProbe(t, func(cfg *Config) {
+		roots := x509.NewCertPool()
+		roots.AddCert(ca.cert)
+		cfg.ClientCAs, cfg.ProxyClientCerts = func() *x509.CertPool { return roots }, true
+		cfg.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("192.0.2.7/32")}
+	}), newPool(t, 5, 0)
+	owner := p.admin()
+	key, _ := p.generate(owner, `,"require_mtls":true,"client_cert_cn":"ws"`)
+	node.format = fsm.FirstFormat
+	checkout := func(by *testCA) *reply {
+		return node.ask(p.host(), key, "POST", pathCheckout, `{"product_id":"cad","user":"u"}`,
+			header{headerBinary, testBinary}, header{headerClientCert, byteSequence(by.client("ws", nil).Leaf)})
+	}
+	checkout(ca).wants(t, 201, "")
+	checkout(newTestCA(t, "Other", nil, nil)).wants(t, 403, "client_certificate_required")
+	invited := node.ask(p.host(), owner, "POST", "/api/v1/users", `{"email":"hans@acme.example","name":"Hans","role":"viewer"}`, header{headerLanguage, "de"})
+	require.Empty(t, invited.wants(t, 201, "").text("language"))
+	node.ask(p.host(), owner, "PATCH", "/api/v1/settings", `{"overage":{"deny":true}}`).wants(t, 200, "")
 }

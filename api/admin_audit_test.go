@@ -122,3 +122,41 @@ func TestAuditOfPartialChange(t *testing.T) {
 	require.Equal(t, []any{name, "tenant.change", string(p.tenant) + " plan=free status=suspended", "plan_limit_exceeded"},
 		[]any{last["actor"], last["action"], last["user"], last["result"]})
 }
+
+func TestLongSubjectsAreCut(t *testing.T) {
+	name := strings.Repeat("ä", 256)
+	adminDo(t, "PATCH", "/v1/vendors/nobody", member("name", name)).wants(t, 404, "not_found")
+	last := adminDo(t, "GET", "/v1/audit?order=desc&limit=1", "").wants(t, 200, "").items()[0]
+	require.Equal(t, "nobody name="+name[:488], last["user"], "500 bytes")
+	members(t, last, `{"action":"vendor.change","result":"not_found","ip_address":"127.0.0.1"}`)
+}
+
+func TestWhatTheLogSaysOfChanges(t *testing.T) {
+	_, vendor := newVendor(t)
+	id := freshID()
+	fill := strings.NewReplacer("$T", id, "$V", string(vendor)).Replace
+	for _, c := range [][3]string{
+		{"POST /v1/tenants", `{"id":"$T","plan":"startup"}`, "tenant.create $T plan=startup"},
+		{"PATCH /v1/tenants/$T", `{"plan":"free","status":"suspended"}`, "tenant.change $T plan=free status=suspended"},
+		{"PUT /v1/tenants/$T/limits", `{"checkouts_per_minute":5}`, "tenant.limits $T checkouts_per_minute=5"},
+		{"POST /v1/tenants/$T/deletion", `{"grace_seconds":3600}`, "tenant.delete $T grace=1h0m0s"},
+		{"DELETE /v1/tenants/$T/deletion", "", "tenant.keep $T"},
+		{"POST /v1/tenants/$T/move", `{"group":99}`, "tenant.move $T group=99"},
+		{"PATCH /v1/vendors/$V", `{"trusted":false,"name":"Vector"}`, "vendor.change $V trusted=false name=Vector"},
+		{"POST /v1/vendors", `{"id":"$V","with_key":true}`, "vendor.key $V"},
+		{"POST /v1/vendors", `{"id":"$V"}`, "vendor.key $V"}, // changes nothing
+		{"PUT /v1/vendors/$V/revenue-share", `{"basis_points":300}`, "vendor.revenue_share $V basis_points=300"},
+		{"POST /v1/billing/invoices/none/void?customer=$T&period=2025-11", "", "billing.invoice_void none $T 2025-11"},
+		{"POST /v1/cluster/drain", `{"cancel":true}`, "cluster.drain n1 cancel=true"},
+		{"POST /v1/cluster/rebalance", `{"dry_run":true}`, "cluster.drain n1 cancel=true"}, // likewise
+		{"POST /v1/cluster/remove", `{"node":"nobody","cancel":true}`, "cluster.remove nobody cancel=true"},
+		{"POST /v1/cluster/upgrade", `{"hold":false}`, "cluster.upgrade hold=false"},
+		{"POST /v1/cluster/upgrade", `{"finish":true}`, "cluster.upgrade finish"},
+		{"POST /v1/groups", `{"region":"nowhere"}`, "cluster.add_group region=nowhere"},
+	} {
+		method, path, _ := strings.Cut(fill(c[0]), " ")
+		adminDo(t, method, path, fill(c[1]))
+		last := adminDo(t, "GET", "/v1/audit?order=desc&limit=1", "").wants(t, 200, "").items()[0]
+		require.Equal(t, fill(c[2]), fmt.Sprint(last["action"], " ", last["user"]))
+	}
+}

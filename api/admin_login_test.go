@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"net/url"
 	"testing"
 	"time"
@@ -262,4 +263,22 @@ func TestOperatorsOpenIDSecondFactor(t *testing.T) {
 	last := adminDo(t, "GET", "/v1/audit?order=desc&limit=1&consistency=linearizable", "").wants(t, 200, "").body["items"].([]any)
 	require.Equal(t, ann, last[0].(map[string]any)["actor"])
 	require.Len(t, o.shown(o.name)["sessions"], 1)
+}
+
+func TestWhereOperatorsComeBackTo(t *testing.T) {
+	s := newProbe(t, func(cfg *Config) {
+		cfg.Operators = OperatorsOpenID{Issuer: "https://id.example", ClientID: "id", ClientSecret: "secret", TrustEmail: true}
+	}).server
+	for _, c := range [][3]string{
+		{"http://n1:8081", "", "http://n1:8081"}, {"https://n1:8081", "", "https://n1:8081"},
+		{"http://n1:8081", "https://n1:8081", "https://n1:8081"}, {"http://n1:8081", "https://other", "http://n1:8081"},
+	} {
+		r := httptest.NewRequest("POST", c[0], nil)
+		r.Header.Set("Origin", c[1])
+		client, _, err := (&adminCall{server: s, r: r}).openID()
+		require.NoError(t, err)
+		require.Equal(t, &openIDClient{
+			issuer: "https://id.example", id: "id", secret: "secret", redirect: c[2] + "/login", groups: true, trustEmail: true, trusts: "set --openid-trust-email",
+		}, client)
+	}
 }

@@ -1,15 +1,21 @@
 package api
 
 import (
+	"cmp"
+	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/monitor"
+	"github.com/cloudlicenses/cloudlicenses/notify"
 )
 
 func TestOperatorsFindARefusedRequest(t *testing.T) {
@@ -61,6 +67,7 @@ func TestIncidentsNameWhomTheyHurt(t *testing.T) {
 	}
 	incidents := adminDo(t, "GET", "/v1/incidents", "").wants(t, 200, "")
 	require.Regexp(t, `"hurt_most":\[\{"tenant_id":"`+string(p.tenant)+`","company":"[^"]+","failed_requests":\d+\}`, string(incidents.raw))
+	require.Regexp(t, `\{"kind":"\w+","of":\[[^]]*\],"from":"2[^"]+","to":[^,]+,"failed_requests":\d{4,},"tenants_hurt":[1-9]`, string(incidents.raw))
 }
 
 // weeksMailed gives each run of the test a week of its own.
@@ -68,6 +75,9 @@ var weeksMailed int
 
 func TestOperatorsGetOneMailAWeek(t *testing.T) {
 	ctx, address := t.Context(), fmt.Sprintf("ops-%x@example.com", newUUID(time.Now()))
+	live.server.replies.meter.Count(1, time.Millisecond)
+	live.server.replies.meter.Fail(time.Now(), "acme")
+	live.server.observe()
 	weeksMailed++
 	due := time.Now().AddDate(0, 0, 7*weeksMailed)
 	for range 2 {
@@ -83,10 +93,66 @@ func TestOperatorsGetOneMailAWeek(t *testing.T) {
 			if err == nil && strings.Contains(string(found.Outgoing.Payload), address) {
 				require.Equal(t, license.MailOperatorsWeek, found.Outgoing.Kind)
 				require.Contains(t, string(found.Outgoing.Payload), `"week":{"portal_url":"http://127.0.0.1:8081"`)
+				var mail struct{ Week notify.OperatorsWeek }
+				require.NoError(t, json.Unmarshal(found.Outgoing.Payload, &mail))
+				week, worst := &mail.Week, slices.MaxFunc(mail.Week.Incidents, func(a, b notify.Incident) int { return cmp.Compare(a.Failures, b.Failures) })
+				require.True(t, week.Since.After(started), "nothing is known of the time before")
+				require.Positive(t, min(week.Checkouts, week.Failures, worst.Failures))
+				require.True(t, worst.Kind != "" && len(worst.Hurt) > 0 && worst.From.After(started.Add(-time.Minute)), worst)
 				mails++
 			}
 		}
 		ask.Cursor = page.Cursor
 	}
 	require.Equal(t, 1, mails)
+}
+
+func TestRatesOfALoad(t *testing.T) {
+	var meter monitor.Meter
+	for range 98 {
+		meter.Count(2, time.Millisecond)
+	}
+	meter.Count(2, time.Second)
+	meter.Count(2, time.Second)
+	at := time.Unix(60, 0)
+	meter.Fail(at, "acme")
+	meter.Collect(at)
+	l := &meter.Since(at, time.Minute)[0]
+	shown := showLoad(l, 10*time.Second)
+	require.Equal(t, []any{"1970-01-01T00:01:00Z", 10.0, 20.0, 0.1}, []any{*shown.From, shown.Requests, shown.Checkouts, shown.Failures})
+	require.InEpsilon(t, 1, *shown.Median, 0.5)
+	require.InEpsilon(t, 1000, *shown.Slow, 0.5)
+	require.Equal(t, loadView{From: shown.From, Requests: 3}, showLoad(&monitor.Load{From: at, Requests: 3}, 0))
+}
+
+// TestFailuresAreRememberedApart from refusals, of which anybody can cause many.
+func TestFailuresAreRememberedApart(t *testing.T) {
+	node, p := newProbe(t), newPool(t, 1, 0)
+	refused := node.ask(p.host(), p.key, "GET", "/api/v1/licenses/none", "").wants(t, 404, "not_found")
+	node.failing = 1
+	failed := node.ask(p.host(), p.key, "GET", "/api/v1/leases", "").wants(t, 503, "storage_full")
+	for r, want := range map[*reply]string{refused: "license 404 not_found", failed: "leases 503 storage_full"} {
+		id := uuid.MustParse(r.Header.Get(headerRequestID))
+		require.Equal(t, r == failed, node.server.replies.failures.Find(id) != nil)
+		question, err := json.Marshal(&nodeQuestion{Request: id, FailuresFrom: time.Unix(1, 0)})
+		require.NoError(t, err)
+		text, err := node.server.answerNode(question)
+		require.NoError(t, err)
+		var a nodeAnswer
+		require.NoError(t, json.Unmarshal(text, &a))
+		shown := showRefused(a.Request)
+		require.Equal(t, fmt.Sprint(id, " 192.0.2.7 ", want), fmt.Sprintf("%s %s %s %d %s", shown.ID, shown.Address, shown.Route, shown.Status, shown.Code))
+		require.WithinDuration(t, time.Now(), a.Request.At, time.Hour)
+		require.Positive(t, a.Request.Took)
+		require.Equal(t, map[cloudlicenses.TenantID]int64{p.tenant: 1}, a.Failures[0].Failed)
+		require.Equal(t, nodeAnswer{Request: a.Request, Failures: a.Failures}, a, "nothing else was asked for")
+	}
+}
+
+func TestFiveWhoWereHurtMost(t *testing.T) {
+	id := cloudlicenses.TenantID(freshID())
+	adminDo(t, "POST", "/v1/tenants", fmt.Sprintf(`{"id":%q,"company":"Acme AG"}`, id)).wants(t, 201, "")
+	hurt := live.server.hurtMost(t.Context(), &monitor.Load{Failed: map[cloudlicenses.TenantID]int64{"a": 1, "b": 2, "c": 3, "d": 4, "gone": 5, id: 6}})
+	require.Len(t, hurt, 5)
+	require.Equal(t, []hurtTenant{{namedTenant{id, "Acme AG"}, 6}, {namedTenant{"gone", "gone"}, 5}}, hurt[:2])
 }

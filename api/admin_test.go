@@ -1,6 +1,7 @@
 package api
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -251,4 +252,28 @@ func TestNotReady(t *testing.T) {
 	require.Equal(t, "1", r.Header.Get("Retry-After"))
 	require.Equal(t, true, r.body["retryable"])
 	send(t, address, "localhost", "GET", "/.well-known/jwks.json", "").wants(t, 503, "no_leader")
+}
+
+// TestMoveIsShownUntilItIsCanceled: nobody carries moves out here, so this one waits.
+func TestMoveIsShownUntilItIsCanceled(t *testing.T) {
+	p := newPool(t, 1, 0)
+	path := "/v1/tenants/" + string(p.tenant)
+	from, err := adminDo(t, "GET", path, "").body["group"].(json.Number).Int64()
+	require.NoError(t, err)
+	moving := adminDo(t, "POST", path+"/move", fmt.Sprintf(`{"group":%d}`, 3-from)).wants(t, 202, "")
+	members(t, moving.body["move"], fmt.Sprintf(`{"from":%d,"to":%d,"stage":"waiting","canceled":false}`, from, 3-from))
+	placement := adminDo(t, "GET", "/v1/cluster/placement", "").wants(t, 200, "")
+	require.Contains(t, placement.body["moving"], moving.body)
+	for i, group := range asList(placement.body["groups"]) {
+		members(t, group, fmt.Sprintf(`{"id":%d,"region":"eu-central","nodes":["n1"]}`, i+1))
+	}
+	require.Len(t, placement.body["groups"], 2)
+	members(t, adminDo(t, "DELETE", path+"/move", "").wants(t, 200, "").body, fmt.Sprintf(`{"group":%d,"move":null}`, from))
+}
+
+func TestWhatOnlyDevHas(t *testing.T) {
+	token := live.shard.Secrets().AdminToken
+	node := newProbe(t, func(cfg *Config) { cfg.DevDNS, cfg.OneProcess = nil, true })
+	node.ask("", token, "PUT", "/v1/dev/dns", `{"name":"a.example","type":"TXT"}`).wants(t, 404, "not_found")
+	require.Equal(t, []string{"/node"}, errorPointers(node.ask("", token, "POST", "/v1/cluster/remove", `{"node":"nobody"}`).wants(t, 422, "invalid_field")))
 }

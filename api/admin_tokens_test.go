@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"strings"
 	"testing"
 	"time"
 
@@ -144,4 +145,20 @@ func TestRevokedWhileTheBodyArrives(t *testing.T) {
 		withToken(t, token, "GET", "/v1/cluster", "").wants(t, 401, "key_revoked")
 	}
 	require.Equal(t, before, applied())
+}
+
+func TestTokenEndsWithItsLastDay(t *testing.T) {
+	node, name := newProbe(t), freshID()
+	made := adminDo(t, "POST", "/v1/tokens", fmt.Sprintf(`{"name":%q,"scope":"read","expires_in_days":1}`, name)).wants(t, 201, "")
+	end, err := time.Parse(time.RFC3339, made.text("expires_at"))
+	require.NoError(t, err)
+	require.WithinDuration(t, time.Now().Add(24*time.Hour), end, time.Hour)
+	node.now = end.Add(-time.Millisecond)
+	node.ask("", made.text("token"), "HEAD", "/v1/plans", "").wants(t, 200, "")
+	node.now = end
+	node.ask("", made.text("token"), "GET", "/v1/plans", "").wants(t, 401, "key_expired")
+
+	people, err := peopleOf(nil, new(strings.Repeat("a", 255)))
+	require.NoError(t, err)
+	require.Len(t, people.Group, 255)
 }

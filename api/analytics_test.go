@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 )
 
 // usageReply is a page of analytics.
@@ -159,4 +160,30 @@ func TestAnalyticsQueries(t *testing.T) {
 	vendorDo(t, vendor.key, "GET", "/api/v1/analytics/usage?start_date=2024-02-29&end_date=2024-02-29&resolution=hour", "").wants(t, 200, "")
 	vendorDo(t, vendor.key, "GET", "/api/v1/analytics/usage?start_date=2024-02-29&end_date=2024-02-29", "", header{"X-Min-Index", "g1"}).wants(t, 422, "invalid_field")
 	vendorDo(t, vendor.key, "GET", "/api/v1/analytics/heatmap?start_date=2026-01-01&end_date=2026-04-03", "").wants(t, 422, "invalid_field")
+}
+
+// TestSeriesOfUsage: totals are sums, except for peaks, and CSV has the same numbers.
+func TestSeriesOfUsage(t *testing.T) {
+	usage := shownUsage{LicenseID: "lic-1", ProductName: "CAD", CRMAccount: "ACC", Customer: "A, B"}
+	usage.Totals, usage.Series = showSeries(license.ByDay, []license.SeriesPoint{
+		{
+			Period: 1, CommitCheckouts: 1, OverageCheckouts: 2, OverageUses: 4, PeakInUse: 9, OveragePeak: 5, SeatMillis: 5_400_000, Users: 6, TurnedAway: 7,
+			Refusals: []license.Refusals{{Code: cloudlicenses.RateLimited, Count: 3}, {Code: cloudlicenses.LicenseUnavailable, Count: 5}},
+		},
+		{
+			Period: 2, CommitCheckouts: 10, OverageCheckouts: 20, OverageUses: 40, PeakInUse: 8, OveragePeak: 6, SeatMillis: 3600, Users: 60, TurnedAway: 70,
+			Refusals: []license.Refusals{{Code: cloudlicenses.RateLimited, Count: 80}},
+		},
+	})
+	require.Equal(t, shownTotals{Checkouts: 33, OverageCheckouts: 22, OverageUses: 44, Refusals: 88, PeakInUse: 9, OveragePeak: 6, SeatHours: "1.501", TurnedAway: 77}, usage.Totals)
+	require.Equal(t, map[cloudlicenses.Code]int64{cloudlicenses.RateLimited: 3, cloudlicenses.LicenseUnavailable: 5}, usage.Series[0].RefusalsByCode)
+	c := tenantsCall()
+	c.route = &route{path: "/usage"}
+	c.ctx.Request.SetRequestURI("/usage?limit=1&cursor=a")
+	c.sendUsageCSV(page[shownUsage]{Items: []shownUsage{usage}, Next: new("b")})
+	require.Equal(t, `CRM_Account_ID,Customer_Name,Product,License_ID,Start,Checkouts,Overage_Checkouts,Overage_Uses,Refusals,Peak_In_Use,Overage_Peak,Seat_Hours,Unique_Users
+ACC,"A, B",CAD,lic-1,1970-01-02T00:00:00Z,3,2,4,8,9,5,1.500,6
+ACC,"A, B",CAD,lic-1,1970-01-03T00:00:00Z,30,20,40,80,8,6,0.001,60
+`, string(c.ctx.Response.Body()))
+	require.Equal(t, `</usage?limit=1&cursor=b>; rel="next"`, string(c.ctx.Response.Header.Peek("Link")))
 }

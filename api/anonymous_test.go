@@ -20,6 +20,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/api/guard"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/secrets"
 )
 
@@ -317,5 +318,16 @@ func TestAnonymousH2(t *testing.T) {
 func TestPlacesOfOthers(t *testing.T) {
 	for places, anonymous := range map[int]int{1: 1, 40: 30, 1 << 30: cloudlicenses.MaxAnonymous} {
 		require.Equal(t, anonymous, new(Server).anonymous(places).All)
+	}
+}
+
+func TestWhichAnswersMakeAClientKnown(t *testing.T) {
+	keyed, open := &route{on: onTenant}, &route{on: onTenantOpen}
+	for c, want := range map[*call]bool{
+		{route: keyed}: true, {route: keyed, code: cloudlicenses.NoLeader}: true, {route: keyed, code: cloudlicenses.LicenseUnavailable, decided: true}: true,
+		{route: keyed, code: cloudlicenses.NotFound, user: &license.SessionFacts{}}: true, {route: keyed, code: cloudlicenses.NotFound, key: &license.Key{}}: true,
+		{route: keyed, code: cloudlicenses.MalformedRequest}: false, {route: open, decided: true}: false, {}: false,
+	} {
+		require.Equal(t, want, c.known(), "%+v", c.code)
 	}
 }

@@ -317,3 +317,14 @@ func TestPlatformStatements(t *testing.T) {
 		adminDo(t, "GET", path, "").wants(t, 422, "invalid_field")
 	}
 }
+
+func TestWhichChargesAreExported(t *testing.T) {
+	all := []billing.Charge{{}, {Sum: billing.OverageSum{Uses: 1}}, {Sum: billing.OverageSum{Minor: -1}}}
+	for idle, want := range map[bool][]billing.Charge{true: all, false: all[1:]} {
+		var got []billing.Charge
+		for charge := range chargesFor(all, idle) {
+			got = append(got, charge)
+		}
+		require.Equal(t, want, got)
+	}
+}

@@ -3,17 +3,21 @@ package api
 import (
 	"crypto/tls"
 	"crypto/x509"
+	"crypto/x509/pkix"
 	"encoding/base64"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/netip"
 	"net/url"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 )
 
 // proxyTo ends TLS in front of an edge, asks clients for a certificate and passes it on as told.
@@ -139,5 +143,49 @@ func TestSANs(t *testing.T) {
 		san, kind := parseSAN(text)
 		require.Equal(t, want.san, san, text)
 		require.Equal(t, want.kind, kind, text)
+	}
+}
+
+func TestWhatIsKeptOfACertificate(t *testing.T) {
+	uri, err := url.Parse("spiffe://Acme.com/A")
+	require.NoError(t, err)
+	got, err := describe(&x509.Certificate{
+		Subject:  pkix.Name{CommonName: strings.Repeat("n", 70)},
+		DNSNames: []string{"AZ09.az", "posing@acme.com"}, EmailAddresses: []string{"a~!@Acme.com", "posing.acme.com"}, URIs: []*url.URL{uri},
+	})
+	require.NoError(t, err)
+	require.Equal(t, license.Certificate{Name: strings.Repeat("n", 65), SANs: []string{"az09.az", "a~!@acme.com", "spiffe://acme.com/A"}}, got)
+
+	many, long := slices.Repeat([]string{"a"}, 99), slices.Repeat([]string{strings.Repeat("a", 512)}, 8)
+	for cert, fits := range map[*x509.Certificate]bool{
+		{DNSNames: many, URIs: []*url.URL{uri}}: true, {DNSNames: many, URIs: []*url.URL{uri}, EmailAddresses: many[:1]}: false,
+		{DNSNames: long}: true, {DNSNames: append(long, "a")}: false,
+	} {
+		_, err := describe(cert)
+		require.Equal(t, fits, err == nil, err)
+	}
+	for _, text := range []string{"a b@acme.com", "ä@acme.com", "a@acme/com", "a`", "a{", "a;"} {
+		_, kind := parseSAN(text)
+		require.Equal(t, sanNone, kind, text)
+	}
+	for want, name := range map[string]pkix.Name{
+		"O=Acme": {Organization: []string{"Acme"}}, "a?b": {CommonName: "a\xff\nb"}, strings.Repeat("ä", 200): {CommonName: strings.Repeat("ä", 201)},
+	} {
+		require.Equal(t, want, subjectOf(&x509.Certificate{Subject: name}))
+	}
+}
+
+func TestChainsOfProxies(t *testing.T) {
+	ca := newTestCA(t, "Acme", nil, nil)
+	one := byteSequence(ca.cert)
+	forwarded := func(own string, chain int) error {
+		certs, err := forwardedCertificates([][]byte{[]byte(own)}, slices.Repeat([][]byte{[]byte(one + ";a=1, " + one + "," + one)}, chain))
+		require.True(t, err != nil || len(certs) == 1+3*chain)
+		return err
+	}
+	require.NoError(t, forwarded(one, 3))
+	require.ErrorIs(t, forwarded(one, 4), errTooManyCerts)
+	for _, wrong := range []string{":!:", ":AAAA:", "%", "text", url.PathEscape(ca.pem() + ca.pem()), url.PathEscape(pemOf(pemCRL, ca.cert.Raw))} {
+		require.ErrorIs(t, forwarded(wrong, 0), errForwarded, wrong)
 	}
 }

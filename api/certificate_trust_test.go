@@ -6,6 +6,7 @@ import (
 	"crypto/x509"
 	"io"
 	"log/slog"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -13,6 +14,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 
+	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/shard"
@@ -121,4 +123,63 @@ func TestUntrustedWithoutLeader(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, "cert_other_ca", found.certificate.Problem)
 	require.Zero(t, known.checked.Len(), "the leader may know its CA")
+}
+
+// TestHowLongAVerdictHolds: a minute, or until the chain expires; one that is negative a second.
+func TestHowLongAVerdictHolds(t *testing.T) {
+	own, clusters := newTestCA(t, "Acme", nil, nil), newTestCA(t, "Cluster", nil, nil)
+	poolOf := func(ca *testCA) *x509.CertPool {
+		roots := x509.NewCertPool()
+		roots.AddCert(ca.cert)
+		return roots
+	}
+	tenant, leaf := &trust{cas: []*x509.Certificate{own.cert}, roots: poolOf(own)}, own.client("ws", nil).Leaf
+	at := func(when time.Time) string { return when.UTC().Format(time.RFC3339) }
+	server := own.client("ws", func(c *x509.Certificate) { c.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth} }).Leaf
+	for _, c := range []struct {
+		cert      *x509.Certificate
+		now       time.Time
+		holds     time.Duration
+		problem   string
+		byCluster bool
+	}{
+		{leaf, leaf.NotBefore, time.Minute, "", false},
+		{leaf, leaf.NotAfter.Add(-5 * time.Second), 5 * time.Second, "", false},
+		{leaf, leaf.NotAfter.Add(time.Second), time.Second, cloudlicenses.WhyCertExpired.Text("ws", at(leaf.NotAfter)), false},
+		{leaf, leaf.NotBefore.Add(-time.Second), time.Second, cloudlicenses.WhyCertNotYet.Text("ws", at(leaf.NotBefore)), false},
+		{server, time.Now(), time.Second, cloudlicenses.WhyCertPurpose.Text(), false},
+		{clusters.client("ws", nil).Leaf, time.Now(), time.Minute, "", true},
+		{newTestCA(t, "Other", nil, nil).client("ws", nil).Leaf, time.Now(), time.Second, cloudlicenses.WhyCertOtherCA.Text(), false},
+	} {
+		found := tenant.verify([]*x509.Certificate{c.cert}, poolOf(clusters), c.now)
+		require.Equal(t, []any{c.holds, c.problem, c.byCluster}, []any{found.until.Sub(c.now), found.certificate.Problem, found.certificate.ByCluster})
+	}
+}
+
+// TestHandshakesGetTheCurrentConfiguration, in which certificates may have been replaced.
+func TestHandshakesGetTheCurrentConfiguration(t *testing.T) {
+	require.Nil(t, live.server.TLS(nil))
+	p, ca := newPool(t, 1, 0), newTestCA(t, "Acme", nil, nil)
+	p.putCA(ca)
+	current := &tls.Config{MinVersion: tls.VersionTLS13}
+	secured := live.server.TLS(&tls.Config{MinVersion: tls.VersionTLS12, GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) { return current, nil }})
+	for name, asksForOwn := range map[string]bool{strings.ToUpper(p.host()): true, string(p.tenant): false, "localhost": false} {
+		if asksForOwn {
+			_, err := live.server.trusts.read(p.tenant, time.Now(), false) // a handshake waits for a second only
+			require.NoError(t, err)
+		}
+		got, err := secured.GetConfigForClient(&tls.ClientHelloInfo{ServerName: name})
+		require.NoError(t, err)
+		require.Equal(t, []any{current.MinVersion, asksForOwn}, []any{got.MinVersion, got.ClientCAs != nil}, name)
+	}
+	require.Nil(t, current.ClientCAs)
+}
+
+func TestLongestChain(t *testing.T) {
+	p, cert := newPool(t, 1, 0), newTestCA(t, "Acme", nil, nil).client("ws", nil).Leaf
+	for n, want := range map[int]string{10: cloudlicenses.WhyCertOtherCA.Text(), 11: cloudlicenses.WhyCertUnreadable.Text(errTooManyCerts)} {
+		found, err := live.server.trusts.check(p.tenant, [32]byte{byte(n)}, func() ([]*x509.Certificate, error) { return slices.Repeat([]*x509.Certificate{cert}, n), nil })
+		require.NoError(t, err)
+		require.Equal(t, want, found.certificate.Problem)
+	}
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"compress/gzip"
 	"net/http"
+	"net/http/httptest"
 	"net/url"
 	"strings"
 	"testing"
@@ -136,5 +137,14 @@ func TestUnknownGroups(t *testing.T) {
 	}
 	for _, group := range []string{"0", "1"} {
 		adminDo(t, "GET", "/v1/groups/"+group+"/hash", "").wants(t, 200, "")
+	}
+}
+
+func TestLongestBodyIsRead(t *testing.T) {
+	for size, want := range map[int]*problem{5: nil, 6: problemOpenBody, 100: problemOpenBody} {
+		sent := strings.NewReader(strings.Repeat("a", size))
+		_, refused := readBody(httptest.NewRequest("POST", "/", sent), 5)
+		require.Equal(t, want, refused)
+		require.Zero(t, sent.Len(), "the client may not read its answer before all is sent")
 	}
 }

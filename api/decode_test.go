@@ -1,11 +1,13 @@
 package api
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/api/body"
 )
 
 // Programs write numbers and bodies in every way that JSON has; a refusal names the member, and
@@ -108,4 +110,54 @@ func TestNullIsLeftOutOfOperatorsBodies(t *testing.T) {
 	adminDo(t, "POST", "/v1/tenants", `{"id":"`+name+`-2","licenses":{"product":"cad","commit":null,"max_overage":null,"count":null}}`).wants(t, 201, "")
 	adminDo(t, "PATCH", "/v1/tenants/"+name, `{"plan":null,"status":null}`).wants(t, 200, "")
 	adminDo(t, "POST", "/v1/tenants/"+name+"/deletion", `{"grace_seconds":null}`).wants(t, 202, "")
+}
+
+// decodedAs returns a body as a handler has it.
+func decodedAs[T any](t *testing.T, text string) *T {
+	t.Helper()
+	in := new(T)
+	require.Nil(t, strictly([]byte(text), in), text)
+	return in
+}
+
+// faultsAt returns the members that errors are about, in order, without the leading slash.
+func faultsAt(errs []body.FieldError) string {
+	var all []string
+	for _, e := range errs {
+		all = append(all, strings.TrimPrefix(e.Pointer, "/")+e.Parameter+e.Header)
+	}
+	return strings.Join(all, " ")
+}
+
+// faultsOf is faultsAt for a problem, or for none.
+func faultsOf(t *testing.T, err error) string {
+	t.Helper()
+	if err == nil {
+		return ""
+	}
+	var p *problem
+	require.ErrorAs(t, err, &p)
+	return faultsAt(p.invalid)
+}
+
+// expanded writes out what is repeated in a text, as in sessions: {x*3} is xxx.
+func expanded(t *testing.T, text string) string { return (&session{t: t}).fill(text) }
+
+func TestMembersOfAnotherType(t *testing.T) {
+	var in struct {
+		Text   **string        `json:"text"`
+		Flag   bool            `json:"flag"`
+		Number int             `json:"number"`
+		List   []int64         `json:"list"`
+		Object struct{ A int } `json:"object"`
+	}
+	for text, want := range map[string]body.FieldError{
+		`{"text":1}`: {Pointer: "/text", Detail: "must be a string"}, `{"flag":"true"}`: {Pointer: "/flag", Detail: "must be true or false"},
+		`{"number":1.5}`: {Pointer: "/number", Detail: "must be a whole number"}, `{"list":[1,"2"]}`: {Pointer: "/list/1", Detail: "must be a whole number"},
+		`{"list":1}`: {Pointer: "/list", Detail: "must be a list"}, `{"object":[]}`: {Pointer: "/object", Detail: "must be an object"},
+	} {
+		require.Equal(t, []body.FieldError{want}, strictly([]byte(text), &in).invalid)
+	}
+	require.Equal(t, &problem{code: cloudlicenses.MalformedRequest, detail: `unknown member "b"`}, strictly([]byte(`{"object":{"b":1}}`), &in))
+	require.Equal(t, &problem{code: cloudlicenses.MalformedRequest, detail: "unexpected data after the value at byte 2"}, strictly([]byte(`{}{}`), &in))
 }

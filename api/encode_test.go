@@ -18,3 +18,12 @@ func FuzzEncodeString(f *testing.F) {
 		require.Equal(t, string([]rune(s)), got)
 	})
 }
+
+func TestTimesHaveMillisecondsIfAny(t *testing.T) {
+	for millis, want := range map[int64]string{
+		0: `"1970-01-01T00:00:00Z"`, 1: `"1970-01-01T00:00:00.001Z"`, 1987: `"1970-01-01T00:00:01.987Z"`, -1: `"1969-12-31T23:59:59.999Z"`,
+	} {
+		require.Equal(t, want, string(appendTime(nil, millis)))
+	}
+	require.Equal(t, `"a \u003cb>\u0026\"\\\n\t\u001f`+"\x7fä\ufffd\ufffdz\"", string(appendString(nil, "a <b>&\"\\\n\t\x1f\x7fä\x80\ufffdz")))
+}

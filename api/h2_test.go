@@ -9,6 +9,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -164,4 +165,16 @@ func (r *countingReader) Read(b []byte) (int, error) {
 	n, err := r.Reader.Read(b)
 	r.read.Add(int64(n))
 	return n, err
+}
+
+func TestH2HasOneIntentAndOneKey(t *testing.T) {
+	addr, _, _ := serveH2(t)
+	p := newPool(t, 1, 0)
+	head := [][2]string{
+		{":method", "GET"}, {":scheme", "https"}, {":authority", p.host()}, {":path", "/api/v1/leases"}, {"authorization", "Bearer " + p.key}, {"idempotency-key", "a"},
+	}
+	require.Equal(t, "200", askH2(t, addr, head))
+	for _, again := range head[4:] {
+		require.Equal(t, "400", askH2(t, addr, append(slices.Clone(head), again)), again[0])
+	}
 }

@@ -2,6 +2,7 @@ package api
 
 import (
 	"bufio"
+	"bytes"
 	"crypto/tls"
 	"encoding/json"
 	"fmt"
@@ -16,6 +17,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/api/guard"
+	"github.com/cloudlicenses/cloudlicenses/secrets"
 )
 
 // TestRefusedByHead: what a request's head decides is answered before the body is there, in the
@@ -165,4 +167,39 @@ func TestRefusedWhileSending(t *testing.T) {
 	require.Equal(t, 401, v.status())
 	_, err = v.answers.ReadByte()
 	require.ErrorIs(t, err, io.EOF)
+}
+
+// TestHowMuchBodyAHeadEarns: none for what it is enough to refuse, and little where nobody is known.
+func TestHowMuchBodyAHeadEarns(t *testing.T) {
+	s, p := newProbe(t).server, newPool(t, 1, 0)
+	conn, peer := net.Pipe()
+	defer conn.Close()
+	defer peer.Close()
+	head := func(line, host, token, more string) string {
+		return fmt.Sprintf("%s\r\nHost: %s\r\nAuthorization: Bearer %s\r\nContent-Length: 5\r\n%s\r\n", line, host, token, more)
+	}
+	session := secrets.NewSessionToken(p.tenant)
+	for raw, want := range map[string]string{
+		head("GET /healthz HTTP/1.1", "other.example", "x", ""):                          "16384 false",
+		head("POST /api/v1/login HTTP/1.1", p.host(), "x", ""):                           "16384 false",
+		head("GET /api/v1/leases HTTP/1.1", p.host(), session, ""):                       "1048576 false",
+		head("POST /api/v1/users HTTP/1.1", p.host(), session, ""):                       "1048576 false",
+		head("POST /api/v1/login HTTP/1.1", p.host(), "x", "Origin: http://other\r\n"):   "0 false 401",
+		head("POST "+pathCheckout+" HTTP/1.1", p.host(), session, ""):                    "0 false 401",
+		head("GET /api/v1/leases HTTP/1.1", p.host(), "x", ""):                           "0 false 401",
+		head("GET /api/v1/leases HTTP/1.1", p.host(), "x", "Connection: close\r\n"):      "0 true 401",
+		head("GET /api/v1/leases HTTP/1.0", p.host(), "x", "Connection: keep-alive\r\n"): "0 true 401",
+		head("HEAD /api/v1/leases HTTP/1.1", p.host(), "x", ""):                          "0 false 401",
+	} {
+		maxBody, response, last := s.byHead(conn, []byte(raw))
+		got := fmt.Sprint(maxBody, " ", last)
+		if response != nil {
+			got += " " + strings.Fields(string(response))[1]
+			require.Equal(t, last, bytes.Contains(response, []byte("Connection: close")), raw)
+			require.Equal(t, strings.HasPrefix(raw, "HEAD"), bytes.HasSuffix(response, []byte("\r\n\r\n")), raw)
+		}
+		require.Equal(t, want, got, raw)
+	}
+	rows, _ := s.traffic.rows(s.traffic.latest.Load().current.began)
+	require.NotEmpty(t, rows, "what a head answers is counted")
 }

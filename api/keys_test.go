@@ -2,6 +2,7 @@ package api
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -682,4 +683,31 @@ func TestTenantLimit(t *testing.T) {
 		adminDo(t, http.MethodPut, at, body).wants(t, 422, "invalid_field")
 	}
 	adminDo(t, http.MethodPut, "/v1/tenants/no-such-tenant/limits", `{"checkouts_per_minute":2}`).wants(t, 404, "tenant_not_found")
+}
+
+func TestStatusOfAKey(t *testing.T) {
+	s := callAt(time.UnixMilli(5000)).server
+	for want, key := range map[string]*license.Key{
+		"active":                      {ExpiresMillis: 5001, Earlier: []license.Secret{{UntilMillis: 5000}}},
+		"expired":                     {ExpiresMillis: 5000},
+		"revoked":                     {ExpiresMillis: 5000, RevokedMillis: 1},
+		"active 1970-01-01T00:00:07Z": {Earlier: []license.Secret{{UntilMillis: 7000}, {UntilMillis: 6000}}},
+	} {
+		shown := s.showKey(&license.KeyState{Key: *key})
+		if shown.Previous != nil {
+			shown.Status += " " + *shown.Previous
+		}
+		require.Equal(t, want, shown.Status)
+	}
+}
+
+func TestNetworksOfKeys(t *testing.T) {
+	for text, want := range map[string]string{
+		"10.1.2.3/8": "10.0.0.0/8", "10.1.2.3": "10.1.2.3/32", "2001:DB8::1": "2001:db8::1/128", "::ffff:10.1.2.3/104": "10.0.0.0/8", "::ffff:0.0.0.0/96": "0.0.0.0/0",
+		"::ffff:0.0.0.0/95": "", "fe80::1%eth0": "", "ten": "",
+	} {
+		network, ok := parseNetwork(text)
+		require.Equal(t, want != "", ok, text)
+		require.Equal(t, cmp.Or(want, "invalid Prefix"), network.String(), text)
+	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 )
 
 // samples returns the lines of a scrape that contain a text.
@@ -69,4 +70,21 @@ cloudlicenses_seats_in_use{product="cam",$T,type="overage",$V} 3`), "\n")
 	}
 	require.Len(t, samples(node, "cloudlicenses_replica_lag_seconds{"), 3)
 	require.Contains(t, samples(node, "cloudlicenses_members{"), `cloudlicenses_members{state="alive"} 1`)
+}
+
+// TestProductOfAMovingTenant is counted once, although two groups report it.
+func TestProductOfAMovingTenant(t *testing.T) {
+	use := license.ProductUse{TenantID: "acme", VendorID: "v", ProductID: "cad", Total: 1, CommitQty: 2, CommitInUse: 3, OverageInUse: 4, Waiting: 5,
+		CommitCheckouts: 6, OverageCheckouts: 7, NoSeat: 8, OtherRefusals: 9, OverageUses: 10}
+	c := tenantsCall()
+	c.sendMetrics(&license.UsePage{Items: []license.ProductUse{use, use}, Omitted: 11})
+	var values []string
+	for _, line := range samples(&reply{raw: c.ctx.Response.Body()}, "") {
+		values = append(values, strings.NewReplacer("cloudlicenses_", "", `product="cad",`, "", `tenant="acme",`, "", `vendor="v"`, "").Replace(line))
+	}
+	require.Equal(t, []string{
+		`checkouts_total{type="commit",} 6`, `checkouts_total{type="overage",} 7`, `checkouts_waiting{} 5`, `month_overage_uses{} 10`, `products_omitted 11`,
+		`refusals_total{reason="no_seat",} 8`, `refusals_total{reason="other",} 9`, `seats{} 1`, `seats_committed{} 2`,
+		`seats_in_use{type="commit",} 3`, `seats_in_use{type="overage",} 4`,
+	}, values)
 }

@@ -2,6 +2,7 @@ package api
 
 import (
 	"bufio"
+	"fmt"
 	"io"
 	"net"
 	"net/http"
@@ -82,4 +83,55 @@ func TestWhyLeaderless(t *testing.T) {
 		}
 		require.Equal(t, want, whyLeaderless(replicas, states))
 	}
+}
+
+func TestWhoAsksByAddress(t *testing.T) {
+	c := tenantsCall()
+	for host, want := range map[string]bool{"": true, "10.0.0.10:80": true, "10.0.0.9": true, "[::1]:80": true, "n1.example": false, "n1-": false} {
+		c.ctx.Request.Reset()
+		c.ctx.Request.SetHost(host)
+		require.Equal(t, want, c.byAddress(), host)
+	}
+}
+
+// TestStoppingNodeIsUnfit: load balancers learn it wherever they ask.
+func TestStoppingNodeIsUnfit(t *testing.T) {
+	node := newProbe(t)
+	node.server.events.close()
+	for _, request := range [][3]string{{"10.0.0.1", "GET", "/healthz"}, {"10.0.0.1", "GET", "/"}, {"localhost", "OPTIONS", "/"}, {"", "GET", "/readyz"}} {
+		r := node.ask(request[0], "", request[1], request[2], "").wants(t, 503, "")
+		require.JSONEq(t, `{"status":"not_ready","node":"n1","reasons":["the node is stopping"]}`, string(r.raw))
+		require.Equal(t, "no-store", r.Header.Get("Cache-Control"))
+	}
+	for _, host := range []string{"localhost", "other.example"} {
+		r := node.ask(host, "", "GET", "/", "").wants(t, 200, "")
+		require.JSONEq(t, fmt.Sprintf(`{"service":"cloudlicenses","tenants":%q,"openapi":"%s/openapi.yaml"}`, live.server.TenantURL("{tenant}"), live.server.BaseURL()), string(r.raw))
+	}
+}
+
+// TestHeadersOfPublicPages: what is the same for everybody may be cached, by Accept if browsers get a page instead.
+func TestHeadersOfPublicPages(t *testing.T) {
+	node := newProbe(t)
+	const cached = "public, max-age=300"
+	for request, want := range map[[3]string][4]string{
+		{"other.example", "GET", "/openapi.yaml"}:      {"application/yaml", cached},
+		{"localhost", "GET", "/.well-known/jwks.json"}: {typeJSON, cached},
+		{"localhost", "GET", "/"}:                      {typeJSON, cached, "Accept"},
+		{vendorsHost, "GET", "/api/v1/plans"}:          {typeJSON, cached, "Accept"},
+		{"other.example", "POST", "/healthz"}:          {typeProblem, "no-store"},
+		{"10.0.0.1", "GET", "/healthz?%"}:              {typeProblem, "no-store"},
+		{"localhost", "POST", "/api/v1/plans"}:         {typeProblem, "no-store", "", "GET, HEAD"},
+		{"", "GET", "/"}:                               {"text/plain; charset=utf-8", "", "Accept"},
+		{"", "GET", "/problems/not_found"}:             {typeJSON, "no-store", "Accept"},
+		{"", "GET", "/problems/none"}:                  {typeProblem},
+		{"", "PUT", "/v1/tenants"}:                     {typeProblem, "", "", "GET, POST"},
+	} {
+		r := node.ask(request[0], "", request[1], request[2], "")
+		require.Len(t, r.Header.Get(headerRequestID), 36, request)
+		require.Equal(t, want, [4]string{r.Header.Get("Content-Type"), r.Header.Get("Cache-Control"), r.Header.Get("Vary"), r.Header.Get("Allow")}, request)
+	}
+	require.Equal(t, openAPI, node.ask("localhost", "", "GET", "/openapi.yaml", "").raw)
+	require.JSONEq(t, `{"status":"ok","node":"n1"}`, string(adminDo(t, "GET", "/healthz", "").raw))
+	require.JSONEq(t, `{"status":"ready","node":"n1"}`, string(send(t, live.edge, "localhost", "GET", "/healthz", "").raw))
+	require.Equal(t, "GET, HEAD, OPTIONS", send(t, live.edge, "localhost", "OPTIONS", "/", "").wants(t, 204, "").Header.Get("Allow"))
 }

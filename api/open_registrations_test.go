@@ -38,3 +38,30 @@ func TestWaitsAreRoundedUp(t *testing.T) {
 		require.Equal(t, seconds, wholeSeconds(wait), wait)
 	}
 }
+
+// TestLimitsOfWindows: each kind has its own number and time, and one caller uses up nothing of another's.
+func TestLimitsOfWindows(t *testing.T) {
+	var mails contactMails
+	var tries proofs
+	now := time.Unix(1_800_000_000, 0)
+	for range 3000 {
+		require.Zero(t, mails.take("vector", now))
+	}
+	for range 5 {
+		require.Zero(t, tries.take("acme", "ann", now))
+	}
+	require.Equal(t, []time.Duration{time.Hour, 0, 15 * time.Minute, 0, 0},
+		[]time.Duration{mails.take("vector", now), mails.take("other", now), tries.take("acme", "ann", now), tries.take("acme", "bob", now), tries.take("other", "ann", now)})
+}
+
+func TestWindowIsBounded(t *testing.T) {
+	var w window[int]
+	now := time.Unix(1_800_000_000, 0)
+	for i := range maxInWindow {
+		w.take(i, 2, time.Hour, now)
+	}
+	require.Zero(t, w.take(0, 2, time.Hour, now))
+	require.Equal(t, time.Hour, w.take(0, 2, time.Hour, now), "who is known needs no room")
+	require.Zero(t, w.take(-1, 2, time.Hour, now))
+	require.Len(t, w.at, 1)
+}

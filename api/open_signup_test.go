@@ -169,3 +169,44 @@ func TestVerifyIsLimited(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, directory.RegistrationDone, result.Registration.Status)
 }
+
+// TestRepliesOfSignUps, which no cache may keep, and the language of whoever signs up.
+func TestRepliesOfSignUps(t *testing.T) {
+	node, tenant, vendor := newProbe(t), freshID(), freshID()
+	for _, c := range []struct {
+		kind, id, account, url, body, more string
+		verification                       func(id, token string) string
+	}{
+		{"tenant", tenant, tenant, live.server.TenantURL(cloudlicenses.TenantID(tenant)), signUp(tenant), "", verification},
+		{"vendor", vendor, "@" + vendor, live.server.VendorsURL(), vendorSignUp(vendor), `"license_prefix":"` + vendor + `",`, vendorVerification},
+	} {
+		ask := func(verb, body string, status int) *reply {
+			r := node.ask("localhost", "", "POST", "/api/v1/"+c.kind+"s/"+verb, body, header{headerLanguage, "de"}).wants(t, status, "")
+			require.Equal(t, "no-store", r.Header.Get("Cache-Control"))
+			require.NotEmpty(t, r.Header.Get(headerApplied))
+			return r
+		}
+		r := ask("register", c.body, 201)
+		name, token := recordOf(t, r)
+		named := fmt.Sprintf(`"%s_id":%q,"%[1]s_url":%[3]q,`, c.kind, c.id, c.url)
+		require.JSONEq(t, `{`+named+c.more+`"status":"pending_verification",
+			"verification":{"method":"dns","dns_record":{"type":"TXT","name":"_cloudlicenses.`+c.id+`.com","value":"cloudlicenses-verify=`+token+`"}},
+			"next_steps":["Add DNS TXT record to `+c.id+`.com","Wait for verification (usually < 5 minutes)","Receive admin credentials via email"]}`, string(r.raw))
+		require.NoError(t, live.dns.Set(name, "cloudlicenses-verify="+token))
+		r = ask("verify", c.verification(c.id, "cloudlicenses-verify="+token), 200)
+		members(t, r.body, `{`+named+`"status":"verified","admin_login":"`+c.url+`/login"}`)
+		require.NotEmpty(t, r.text("created_at"))
+		users, err := shard.ReadNow(t.Context(), live.shard, cloudlicenses.TenantID(c.account), license.QueryUsers, &license.ListUsers{Limit: 1})
+		require.NoError(t, err)
+		require.Equal(t, cloudlicenses.German, users.Items[0].Language)
+	}
+	for range cloudlicenses.MaxRegistrations - 2 {
+		require.Zero(t, node.server.registrations.take("192.0.2.7", time.Now()))
+	}
+	for path, body := range map[string]string{"tenants": signUp(freshID()), "vendors": vendorSignUp(freshID())} {
+		node.ask("localhost", "", "POST", "/api/v1/"+path+"/register", body).waitsAbout(t, time.Hour)
+		require.Empty(t, node.steps)
+	}
+	node.ask("other.example.localhost", "", "POST", "/api/v1/tenants/register", "{}").wants(t, 404, "tenant_not_found")
+	node.ask(tenant+".localhost", "", "POST", "/api/v1/tenants/register", "{}").wants(t, 404, "not_found")
+}

@@ -3,13 +3,19 @@ package api
 import (
 	"crypto/ed25519"
 	"crypto/rand"
+	"encoding/json"
 	"maps"
+	"slices"
+	"strings"
 	"testing"
 
+	"github.com/coreos/go-oidc/v3/oidc"
 	"github.com/golang-jwt/jwt/v5"
 	"github.com/stretchr/testify/require"
+	"golang.org/x/oauth2"
 
 	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/accounts"
 )
 
 // entra is what Microsoft Entra ID says about a person.
@@ -73,6 +79,8 @@ func TestSSOUserInfo(t *testing.T) {
 		"all of it":               {says{}, says{"sub": "s", "email": ida, "email_verified": verified, "name": "Ida"}, 302, "Ida"},
 		"the name":                {says{"email": ida, "email_verified": verified}, says{"sub": "s", "name": "Ida"}, 302, "Ida"},
 		"whether it is verified":  {says{"email": ida}, says{"sub": "s", "email": "Ida@acme.example", "email_verified": "true"}, 302, "ida"},
+		"only that":               {says{"email": ida, "name": "Ida"}, says{"sub": "s", "email": ida, "email_verified": verified}, 302, "Ida"},
+		"only the address":        {says{"name": "Ida", "email_verified": verified}, says{"sub": "s", "email": ida}, 302, "Ida"},
 		"nothing, and not needed": {says{"email": ida, "email_verified": verified}, says{}, 302, "ida"},
 		"somebody else's name":    {says{"email": ida, "email_verified": verified}, says{"sub": "z", "name": "Zoe"}, 302, "ida"},
 		"somebody else":           {says{}, says{"sub": "z", "email": ida, "email_verified": verified}, 401, "somebody else"},
@@ -117,4 +125,73 @@ func TestSSOSigningAlgorithm(t *testing.T) {
 	require.Contains(t, p.browser().login().wants(t, 401, "unauthenticated").text("detail"), "unexpected signature algorithm", "its metadata names RS256 alone")
 	i.set(func(i *issuer) { i.config = map[string]any{"id_token_signing_alg_values_supported": []string{"EdDSA"}} })
 	p.browser().login().wants(t, 302, "")
+}
+
+func TestClaimsOfAPerson(t *testing.T) {
+	person := func(text string, token oidc.IDToken) (accounts.Person, error) {
+		said := &claims{Email: "Ann@acme.example", Verified: yes}
+		require.NoError(t, json.Unmarshal([]byte(text), said))
+		return said.person(&token, &openIDClient{id: "us"})
+	}
+	longest := oidc.IDToken{Subject: strings.Repeat("~", 255), Audience: []string{"us"}}
+	for text, want := range map[string]accounts.Person{
+		`{"name":"Ann A","groups":["a","",1,"b"],"auth_time":5.5,"azp":"us"}`: {Name: "Ann A", Groups: []string{"a", "b"}, AuthMillis: 5000},
+		`{"groups":"a","auth_time":-1,"email_verified":"1"}`:                  {Name: "ann", Groups: []string{"a"}},
+		`{"auth_time":1e13,"email_verified":null,"xms_edov":1}`:               {Name: "ann"},
+		`{"auth_time":"5","email_verified":"true","xms_edov":false}`:          {Name: "ann"},
+	} {
+		got, err := person(text, longest)
+		require.NoError(t, err, text)
+		want.Subject, want.Email = longest.Subject, "ann@acme.example"
+		require.Equal(t, want, got, text)
+	}
+	for _, subject := range []string{"", longest.Subject + "a", "a\n", "ä"} {
+		_, err := person(`{}`, oidc.IDToken{Subject: subject})
+		require.ErrorContains(t, err, "no proper subject")
+	}
+	both := oidc.IDToken{Subject: "s", Audience: []string{"us", "them"}}
+	for text, accepted := range map[string]bool{`{}`: false, `{"azp":"them"}`: false, `{"azp":"us"}`: true} {
+		_, err := person(text, both)
+		require.Equal(t, accepted, err == nil, text)
+	}
+}
+
+// TestUserInfoOnlyAdds: the ID token has the last word, and a verdict is about one address.
+func TestUserInfoOnlyAdds(t *testing.T) {
+	info := claims{Email: "A@x", Name: "Info", Groups: "info", Verified: yes}
+	for _, c := range []struct{ token, info, want claims }{
+		{claims{}, info, info},
+		{claims{Email: "a@x", Name: "Token", Groups: "token"}, info, claims{Email: "a@x", Name: "Token", Groups: "token", Verified: yes}},
+		{claims{Email: "b@x"}, info, claims{Email: "b@x", Name: "Info", Groups: "info"}},
+		{claims{Verified: no}, info, claims{Email: "A@x", Name: "Info", Groups: "info", Verified: no}},
+		{claims{Verified: yes}, claims{}, claims{Verified: yes}},
+		{claims{Verified: yes}, claims{OwnDomain: no}, claims{Verified: no}},
+	} {
+		c.token.add(&c.info)
+		require.Equal(t, c.want, c.token)
+	}
+}
+
+func TestCodesOfProviders(t *testing.T) {
+	const unknown = "an error of no known name"
+	longest := strings.Repeat("a", 40)
+	for code, want := range map[string]string{"access_denied": "access_denied", longest: longest, longest + "a": unknown, "": unknown, "call 555": unknown} {
+		require.Equal(t, want, shownCode(code))
+	}
+	for _, c := range [][3]bool{{true, true, true}, {true, false, false}, {false, true, false}} {
+		scopes := (&discovery{groups: c[0]}).config(&openIDClient{groups: c[1]}).Scopes
+		require.Equal(t, c[2], slices.Contains(scopes, "groups"), "only if the provider has the scope, and groups matter")
+	}
+}
+
+func TestHowAProviderTakesTheSecret(t *testing.T) {
+	i := newIssuer(t)
+	for methods, inHeader := range map[string]bool{"": true, "client_secret_post client_secret_basic": true, "client_secret_post": false} {
+		i.set(func(i *issuer) {
+			i.config = map[string]any{"token_endpoint_auth_methods_supported": strings.Fields(methods)}
+		})
+		d, err := live.server.openID.of(i.url).read(t.Context())
+		require.NoError(t, err)
+		require.Equal(t, map[bool]oauth2.AuthStyle{true: oauth2.AuthStyleInHeader, false: oauth2.AuthStyleInParams}[inHeader], d.endpoint.AuthStyle, methods)
+	}
 }

@@ -5,10 +5,12 @@ import (
 	"log/slog"
 	"math"
 	"net"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"github.com/valyala/fasthttp"
 
 	"github.com/cloudlicenses/cloudlicenses"
 )
@@ -211,4 +213,78 @@ func TestOverloadedNode(t *testing.T) {
 		count += row.Count
 	}
 	require.EqualValues(t, 3, count)
+}
+
+// TestJudgingASecond: what the bound and the target for latency become after a second with such answers.
+func TestJudgingASecond(t *testing.T) {
+	const ms = time.Millisecond
+	type state struct {
+		bound  int64
+		target time.Duration
+		cut    bool
+	}
+	for name, c := range map[string]struct {
+		before                 state
+		passed, each, eachLate time.Duration
+		decided, late, waiting int64
+		want                   state
+	}{
+		"too early":          {state{1000, 300 * ms, true}, 999 * ms, time.Second, 0, 10, 0, 0, state{1000, 300 * ms, true}},
+		"twice the target":   {state{1000, 300 * ms, true}, time.Second, 600 * ms, 600 * ms, 2000, 1, 0, state{1250, 300 * ms, false}},
+		"much gets done":     {state{1000, 500 * ms, false}, time.Second, 400 * ms, 0, 10_000, 0, 1, state{5000, 400 * ms, false}},
+		"quick again":        {state{unbounded, 500 * ms, false}, time.Second, ms, 0, 1, 0, 0, state{unbounded, 300 * ms, false}},
+		"queuing":            {state{9000, 500 * ms, false}, time.Second, 1001 * ms, 0, 2000, 0, 0, state{1000, 500 * ms, true}},
+		"stuck":              {state{9000, 300 * ms, false}, time.Second, 0, 0, 0, 0, 1, state{256, 300 * ms, true}},
+		"idle":               {state{1000, 400 * ms, false}, time.Second, 0, 0, 0, 0, 0, state{1250, 400 * ms, false}},
+		"the cut is no help": {state{1000, 300 * ms, true}, time.Second, 700 * ms, 601 * ms, 10, 5, 0, state{4000, 601 * ms, false}},
+		"very slow":          {state{1000, 300 * ms, true}, time.Second, 3000 * ms, 3000 * ms, 10, 5, 0, state{4000, time.Second, false}},
+		"slower than disks":  {state{1000, time.Second, true}, time.Second, 3000 * ms, 3000 * ms, 10, 5, 0, state{256, time.Second, true}},
+		"after a pause":      {state{256, time.Second, true}, 2 * time.Second, 3000 * ms, 0, 10, 0, 0, state{unbounded, 300 * ms, false}},
+	} {
+		l := &load{since: started, target: c.before.target, waiting: c.waiting}
+		l.bound.Store(c.before.bound)
+		if c.before.cut {
+			l.cutAt.Store(1)
+		}
+		l.decided.Store(c.decided)
+		l.took.Store(c.decided * int64(c.each))
+		l.late.Store(c.late)
+		l.lateTook.Store(c.late * int64(c.eachLate))
+		l.judge(started.Add(c.passed))
+		require.Equal(t, c.want, state{l.bound.Load(), l.target, l.cutAt.Load() != 0}, name)
+	}
+}
+
+// TestWhatCountsAsLoad: a batch weighs as much as its operations, and only writes that were decided tell how quick
+// the cluster is.
+func TestWhatCountsAsLoad(t *testing.T) {
+	for _, row := range []struct {
+		route   route
+		objects int
+		decided bool
+		want    [4]int64 // in flight, writing; afterwards decided, and decided after the cut
+	}{
+		{route{name: "checkout"}, 5, true, [4]int64{1, 1, 1, 1}},
+		{route{name: "checkout"}, 1, false, [4]int64{1, 1, 0, 0}},
+		{route{name: "return"}, 1, true, [4]int64{1, 1, 1, 0}},
+		{route{name: "batch"}, 0, true, [4]int64{1, 1, 1, 1}},
+		{route{name: "batch"}, 4, true, [4]int64{3, 3, 3, 3}},
+		{route{name: "batch"}, 5000, true, [4]int64{1000, 1000, 1000, 1000}},
+		{route{on: forUsers}, 1, true, [4]int64{1, 0, 0, 0}},
+		{route{on: onApex}, 1, true, [4]int64{1, 0, 0, 0}},
+		{route{on: onTenantOpen}, 1, true, [4]int64{}},
+		{route{on: onVendorsOpen}, 1, true, [4]int64{}},
+		{route{on: onAnywhere}, 1, true, [4]int64{}},
+		{route{on: everywhere}, 1, true, [4]int64{}},
+	} {
+		c := &call{server: &Server{shard: live.shard}, ctx: &fasthttp.RequestCtx{}, route: &row.route, decided: row.decided}
+		c.ctx.Request.SetBodyString(strings.Repeat("{", row.objects))
+		l := c.server.loadOf("")
+		require.True(t, c.enter())
+		inFlight, writing := l.inFlight.Load(), l.writing.Load()
+		l.cutAt.Store(1)
+		c.leave(c.entered.Add(time.Second))
+		require.Equal(t, row.want, [4]int64{inFlight, writing, l.decided.Load(), l.late.Load()}, row)
+		require.Equal(t, [4]int64{0, 0, row.want[2] * 1e9, row.want[3] * 1e9}, [4]int64{l.inFlight.Load(), l.writing.Load(), l.took.Load(), l.lateTook.Load()}, row)
+	}
 }

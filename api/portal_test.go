@@ -156,3 +156,23 @@ func TestPortalBeforeTheCluster(t *testing.T) {
 	r := send(t, edge, "acme.localhost", "GET", "/", "", asBrowser).wants(t, 200, "")
 	require.Contains(t, string(r.raw), `data-site="tenant" data-tenant="acme"`)
 }
+
+// TestFilesOfThePortal are compressed and revalidated on both addresses.
+func TestFilesOfThePortal(t *testing.T) {
+	app, err := portal.New(fstest.MapFS{
+		"index.html":  {Data: []byte(`<html lang="en" data-site="" data-tenant="" data-domain="">the portal</html>`)},
+		"favicon.svg": {Data: []byte(strings.Repeat("<svg/>", 500))},
+	})
+	require.NoError(t, err)
+	node := newProbe(t, func(cfg *Config) { cfg.Portal, cfg.Scheme = app, "https" })
+	for _, host := range []string{"localhost", ""} {
+		file := node.ask(host, "", "GET", "/favicon.svg", "").wants(t, 200, "")
+		require.Len(t, file.raw, 3000)
+		require.Empty(t, node.ask(host, "", "HEAD", "/favicon.svg", "").wants(t, 200, "").raw)
+		require.Empty(t, node.ask(host, "", "GET", "/favicon.svg", "", header{"If-None-Match", file.Header.Get("ETag")}).wants(t, 304, "").raw)
+		require.Contains(t, string(node.ask(host, "", "GET", "/problems/not_found", "", header{"Accept", "text/html"}).raw), `data-domain="localhost"`)
+		node.ask(host, "", "POST", "/favicon.svg", "").wants(t, 404, "not_found")
+	}
+	require.Equal(t, &portal.Place{Site: portal.Admin, Domain: "localhost", Secure: true}, node.server.portalPlace(portal.Admin))
+	require.Contains(t, samples(node.ask("", "", "GET", "/metrics", ""), "requests_total"), `cloudlicenses_http_requests_total{code="ok",route="portal"} 4`)
+}

@@ -68,6 +68,7 @@ func TestRaisedPrice(t *testing.T) {
 	tenant.as(session, "POST", at+"/accept-price", price).wants(t, 200, "")
 	again := tenant.as(session, "GET", "/api/v1/audit?consistency=linearizable&order=desc", "").wants(t, 200, "")
 	require.Equal(t, 1, strings.Count(string(again.raw), `"license.accept_price"`), "once is enough")
+	members(t, tenant.as(session, "GET", "/api/v1/audit?action=license.accept_price", "").items()[0], `{"license_id":"`+id+`","product":"davinci"}`)
 
 	lowered := vendorDo(t, vendor.key, "PATCH", at, `{"entitlement":{"pricing":{"overage_per_use":400}}}`).wants(t, 200, "")
 	require.Nil(t, number(t, lowered.body, "entitlement", "pricing", "former"))

@@ -2,6 +2,7 @@ package api
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"regexp"
@@ -17,7 +18,7 @@ import (
 )
 
 // volatile are the parts of replies that differ from run to run: times, ids, secrets, cursors.
-var volatile = regexp.MustCompile(`"\d{4}-\d\d-\d\dT[\d:.]+Z"|\b(?:key|user|wh|inv|CUST|clsk|clvk|whsec|clat)[-_][-\w@+/=]{5,}|verify=\w+|eyJ[-.\w]+|\b\d{13}-\d+|\b[0-9a-f]{64}\b`)
+var volatile = regexp.MustCompile(`"\d{4}-\d\d-\d\dT[\d:.]+Z"|\b(?:key|user|wh|inv|CUST|clsk|clvk|whsec|clat)[-_][-\w@+/=]{5,}|verify=\w+|eyJ[-.\w]+|\b\d{13}-\d+|\b[0-9a-f]{64}\b|\b(?:request|ticket|session)-[0-9a-f]{16,}`)
 
 // repeated is a text so many times.
 var repeated = regexp.MustCompile(`\{([^{}*]+)\*(\d+)\}`)
@@ -27,12 +28,13 @@ type session struct {
 	t              *testing.T
 	tenant, vendor *pool
 	owner          string
+	sessions       map[string]string // of other users, by what a file calls them
 	texts          map[string]string // what requests and replies say, by what a file says for it
 	names          *strings.Replacer // the other way around, for what is known beforehand
 }
 
 func newTestSession(t *testing.T) *session {
-	s := &session{t: t, tenant: newPool(t, 2, 2)}
+	s := &session{t: t, tenant: newPool(t, 2, 2), sessions: map[string]string{}}
 	vendor, id := newVendor(t)
 	s.vendor, s.owner = vendor, s.tenant.newSession(s.tenant.newUser("ann", cloudlicenses.RoleOwner))
 	s.tenant.setSSO(nil)
@@ -45,6 +47,7 @@ func newTestSession(t *testing.T) *session {
 		`"` + year + `-01-01"`, `"{year}-01-01"`, `"` + year + `-12-31"`, `"{year}-12-31"`, "-" + year + "-0", "-{year}-0",
 	}
 	names = append(names, `"issue_date":"`+time.Now().UTC().Format(time.DateOnly), `"issue_date":"{today}`)
+	names = append(names, `"due_date":"`+time.Now().UTC().Format(time.DateOnly), `"due_date":"{today}`)
 	for n := 1; n < 10; n++ { // records of overage
 		names = append(names, fmt.Sprintf(`"%s-%d"`, month, n), fmt.Sprintf(`"{month}-%d"`, n))
 	}
@@ -89,7 +92,7 @@ func (s *session) steady(text string) string {
 }
 
 // ask sends a request, such as GET /api/v1/keys, with the body that follows it.
-func (s *session) ask(who, request string) *reply {
+func (s *session) ask(who, request string, headers ...header) *reply {
 	request, body, _ := strings.Cut(s.fill(request), " {")
 	if body != "" {
 		body = "{" + body
@@ -97,20 +100,32 @@ func (s *session) ask(who, request string) *reply {
 	method, path, _ := strings.Cut(request, " ")
 	switch who {
 	case "key":
-		return s.tenant.do(method, path, body)
+		return s.tenant.do(method, path, body, headers...)
 	case "owner":
-		return s.tenant.as(s.owner, method, path, body)
+		return s.tenant.as(s.owner, method, path, body, headers...)
 	case "vendor":
-		return vendorDo(s.t, s.vendor.key, method, path, body)
+		return vendorDo(s.t, s.vendor.key, method, path, body, headers...)
+	case "viewer", "billing":
+		return s.tenant.as(s.loggedIn(s.tenant, who, who), method, path, body, headers...)
+	case "vendors-owner", "vendors-viewer":
+		return vendorDo(s.t, s.loggedIn(s.vendor, who, strings.TrimPrefix(who, "vendors-")), method, path, body, headers...)
 	case "tenant-visitor":
-		return s.tenant.as("", method, path, body)
+		return s.tenant.as("", method, path, body, headers...)
 	case "vendors-visitor":
-		return vendorDo(s.t, "", method, path, body)
+		return vendorDo(s.t, "", method, path, body, headers...)
 	case "visitor":
-		return send(s.t, live.edge, "localhost", method, path, body)
+		return send(s.t, live.edge, "localhost", method, path, body, headers...)
 	}
 	require.Equal(s.t, "operator", who)
-	return adminDo(s.t, method, path, body)
+	return adminDo(s.t, method, path, body, headers...)
+}
+
+// loggedIn returns the session of a user with a role, who is made when first asked for.
+func (s *session) loggedIn(account *pool, who, role string) string {
+	if s.sessions[who] == "" {
+		s.sessions[who] = account.newSession(account.newUser(role, cloudlicenses.Role(role)))
+	}
+	return s.sessions[who]
 }
 
 // show writes a reply as status and body, with one item of a list a line. Members that are null, zero,
@@ -122,7 +137,7 @@ func (s *session) show(r *reply) string {
 			e := e.(map[string]any)
 			at := e["pointer"]
 			if at == nil {
-				at = fmt.Sprint("?", e["parameter"])
+				at = fmt.Sprint("?", cmp.Or(e["parameter"], e["header"]))
 			}
 			text += fmt.Sprintf("\n  %v %v", at, e["detail"])
 		}
@@ -183,14 +198,28 @@ func filled(v any) (any, bool) {
 	return v, v != nil
 }
 
-// TestSessions compares replies as a whole with those in testdata/sessions.
+// TestSessions compares replies as a whole with those in testdata/sessions. After the caller, Name=value is a header
+// to send, and a mere name one to show.
 func TestSessions(t *testing.T) {
 	datadriven.Walk(t, "testdata/sessions", func(t *testing.T, path string) {
 		s := newTestSession(t)
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
 			var out strings.Builder
+			var sent []header
+			var shown []string
+			for _, arg := range d.CmdArgs {
+				if len(arg.Vals) == 0 {
+					shown = append(shown, arg.Key)
+				} else {
+					sent = append(sent, header{arg.Key, s.fill(arg.Vals[0])})
+				}
+			}
 			for request := range strings.Lines(d.Input) {
-				out.WriteString(s.show(s.ask(d.Cmd, strings.TrimSpace(request))))
+				r := s.ask(d.Cmd, strings.TrimSpace(request), sent...)
+				out.WriteString(s.show(r))
+				for _, name := range shown {
+					fmt.Fprintf(&out, "  %s: %s\n", name, s.steady(cmp.Or(r.Header.Get(name), "none")))
+				}
 			}
 			return out.String()
 		})

@@ -11,6 +11,7 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"encoding/pem"
+	"fmt"
 	"io"
 	"math/big"
 	"net/http"
@@ -542,4 +543,40 @@ func TestRevocationListOfSharedKey(t *testing.T) {
 			require.Nil(t, items[1].(map[string]any)["crl"])
 		}
 	}
+}
+
+func TestFormsOfFiles(t *testing.T) {
+	ca := newTestCA(t, "Acme", nil, nil)
+	key, err := x509.MarshalPKCS8PrivateKey(ca.key)
+	require.NoError(t, err)
+	for _, file := range []string{pemOf("TRUSTED CERTIFICATE", ca.cert.Raw), pemOf("X509 CERTIFICATE", ca.cert.Raw), "\ufeff" + string(ca.cert.Raw)} {
+		found, err := derOf([]byte(file), pemCertificate)
+		require.NoError(t, err)
+		require.Equal(t, [][]byte{ca.cert.Raw}, found)
+	}
+	crl := pemOf(pemCRL, ca.crl(1, time.Now().Add(time.Hour)))
+	for file, want := range map[string]string{
+		string(key): "contains a private key", pemOf("NEW CERTIFICATE REQUEST", key): "is a request", ca.pem(): "is a certificate, not a revocation list",
+		pemOf("X509 CERTIFICATE", ca.cert.Raw): "is neither PEM nor DER", crl + crl: "has several revocation lists", pemOf(pemCRL, key): "can't be read as a revocation list",
+	} {
+		_, err := parseCRL([]byte(file))
+		require.ErrorContains(t, err, want)
+	}
+	now := time.Now()
+	require.NoError(t, checkCA(&x509.Certificate{BasicConstraintsValid: true, IsCA: true, NotAfter: now}, now), "one without key usages may do all")
+	require.Error(t, checkCA(&x509.Certificate{IsCA: true, NotAfter: now}, now))
+	require.Error(t, checkCA(&x509.Certificate{BasicConstraintsValid: true, NotAfter: now}, now))
+}
+
+func TestStatusOfACA(t *testing.T) {
+	cert := newTestCA(t, "Acme", nil, nil).cert
+	ca := &license.ClientCA{Certificate: cert.Raw, CRL: license.CRL{ThisMillis: 1, NextMillis: cert.NotAfter.UnixMilli()}}
+	for later, want := range map[time.Duration]string{0: "active false", time.Millisecond: "expired true"} {
+		shown := callAt(cert.NotAfter.Add(later)).showClientCA(ca)
+		require.Equal(t, want, fmt.Sprint(shown.Status, " ", shown.CRL.Overdue))
+		require.Equal(t, timeText(ca.CRL.NextMillis), shown.ExpiresAt)
+		require.Nil(t, shown.CRL.Number)
+	}
+	ca.CRL.NextMillis = 0
+	require.False(t, tenantsCall().showClientCA(ca).CRL.Overdue, "the list names no next one")
 }

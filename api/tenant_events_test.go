@@ -8,8 +8,11 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"regexp"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -325,4 +328,126 @@ func TestStreamsAreBounded(t *testing.T) {
 	<-first.ended
 	require.EqualValues(t, cloudlicenses.MaxEventStreams-1-cloudlicenses.MaxTenantStreams, h.streams())
 	join("other", cloudlicenses.Overloaded)
+}
+
+func TestNamesOfQueueEvents(t *testing.T) {
+	for action, want := range map[string][2]string{
+		"reclaim": {"lease.returned", "idle"}, "queue.join": {"queue.joined"}, "queue.offer": {"queue.offered"},
+		"queue.leave": {"queue.left", "left"}, "queue.expire": {"queue.left", "expired"}, "overage": {},
+	} {
+		name, reason := eventOf(&license.Audit{Action: action, Result: "success"})
+		require.Equal(t, want, [2]string{name, reason})
+	}
+	for streams, want := range map[int][2]int64{100: {400, 25}, 101: {600, 24}, 250: {600, 10}} {
+		every, most := pace(streams)
+		require.Equal(t, want, [2]int64{every.Milliseconds(), int64(most)})
+	}
+}
+
+var eventData = regexp.MustCompile(`(?m)^data: \{"at".*\n`)
+
+// TestHowAStreamBegins: with what its client has missed up to where the feed begins, and with the later of the two
+// positions.
+func TestHowAStreamBegins(t *testing.T) {
+	p, at := newPool(t, 100, 0), []position{}
+	checkouts := func(n int) {
+		one := `{"op":"checkout","product_id":"cad","user":"u"}`
+		p.post("/api/v1/licenses/batch", `{"operations":[`+strings.Repeat(one+",", n-1)+one+`]}`).wants(t, 200, "")
+		head, err := live.server.tail(t.Context(), p.tenant, position{}, 0)
+		require.NoError(t, err)
+		at = append(at, position{head.HeadMillis, head.Head})
+	}
+	for _, n := range []int{1, 1, 24, 1} {
+		checkouts(n)
+	}
+	begin := func(resumed, joined position, interrupted bool) string {
+		var out strings.Builder
+		s := &stream{server: live.server, tenant: p.tenant, watcher: &watcher{interrupted: interrupted}, resumed: resumed, joined: joined}
+		require.NoError(t, s.begin(bufio.NewWriter(&out)))
+		return eventData.ReplaceAllString(out.String(), "")
+	}
+	const retry, ready = "retry: 1000\n", "event: ready\ndata: {}\n\n"
+	require.Equal(t, retry+ready+"event: checkouts.interrupted\ndata: {}\n\n", begin(position{}, position{}, true))
+	for _, pair := range [][2]position{{{}, at[1]}, {at[1], at[1]}, {at[1], at[0]}} {
+		require.Equal(t, retry+"id: "+at[1].String()+"\n"+ready, begin(pair[0], pair[1], false))
+	}
+	require.Regexp(t, fmt.Sprintf("^%sid: %s\nevent: lease.granted\n\nevent: pool.changed\n.*\n\nid: %[2]s\nevent: ready", retry, at[1]), begin(at[0], at[1], false))
+	require.NotContains(t, begin(at[0], at[2], false), "resync")
+	require.Contains(t, begin(at[0], at[3], false), `{"skipped":26}`)
+}
+
+// TestFeedTellsEveryStream of many, once, and also that the leader is gone.
+func TestFeedTellsEveryStream(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var head atomic.Uint64
+		head.Store(7)
+		h := &hub{
+			feeds: map[cloudlicenses.TenantID]*feed{}, outages: map[cluster.GroupID]outage{},
+			group: func(cloudlicenses.TenantID) (cluster.GroupID, bool) { return 1, false },
+			tail: func(context.Context, cloudlicenses.TenantID, position, int64) (*license.Tail, error) {
+				return &license.Tail{HeadMillis: 5, Head: head.Load()}, nil
+			},
+		}
+		defer h.close()
+		join := func(tenant cloudlicenses.TenantID) (*watcher, position) {
+			w, at, _, err := h.join(t.Context(), tenant)
+			require.NoError(t, err)
+			return w, at
+		}
+		all := make([]*watcher, 400)
+		for i := range all {
+			all[i], _ = join("acme")
+		}
+		head.Store(8)
+		time.Sleep(5 * time.Second)
+		for _, w := range all {
+			require.Len(t, w.chunks, 2)
+			require.EqualValues(t, 8, (<-w.chunks).to)
+			require.Equal(t, "event: checkouts.interrupted\ndata: {}\n\n", string((<-w.chunks).bytes))
+		}
+		for _, tenant := range []cloudlicenses.TenantID{"acme", "other"} {
+			late, at := join(tenant)
+			require.Equal(t, []any{true, position{5, 8}}, []any{late.interrupted, at})
+			h.leave(tenant, late)
+		}
+		require.Len(t, h.feeds, 1, "a feed ends with its last stream")
+	})
+}
+
+func TestStreamsThatDoNotBegin(t *testing.T) {
+	node, p := newProbe(t), newPool(t, 1, 0)
+	session := p.admin()
+	head := node.ask(p.host(), session, "HEAD", "/api/v1/events", "").wants(t, 200, "")
+	require.Equal(t, "text/event-stream no-store no", head.Header.Get("Content-Type")+" "+head.Header.Get("Cache-Control")+" "+head.Header.Get("X-Accel-Buffering"))
+	require.Zero(t, node.server.events.streams())
+	node.server.events.close()
+	node.ask(p.host(), session, "GET", "/api/v1/events", "").wants(t, 503, "overloaded")
+	node.failing = 2
+	node.ask(p.host(), session, "GET", "/api/v1/events", "").wants(t, 503, "storage_full")
+}
+
+// TestStreamSendsEachEventOnce, and ends if the feed gives it up.
+func TestStreamSendsEachEventOnce(t *testing.T) {
+	w := &watcher{chunks: make(chan *chunk, 3)}
+	for _, last := range []uint64{5, 6, 6} {
+		c := &chunk{to: last}
+		for sequence := uint64(4); sequence <= last; sequence++ {
+			c.event("e", position{1, sequence}, sequence)
+		}
+		w.chunks <- c
+	}
+	close(w.chunks)
+	var out strings.Builder
+	(&stream{server: tenantsCall().server, watcher: w, joined: position{1, 3}, resumed: position{1, 4}}).run(bufio.NewWriter(&out))
+	require.Equal(t, "retry: 1000\nid: 1-4\nevent: ready\ndata: {}\n\nid: 1-5\nevent: e\ndata: 5\n\nid: 1-6\nevent: e\ndata: 6\n\n", out.String())
+}
+
+func TestStreamOutlastsAnOutage(t *testing.T) {
+	node, p := newProbe(t), newPool(t, 1, 0)
+	s := &stream{server: node.server, tenant: p.tenant, session: secrets.HashToken(p.admin())}
+	require.True(t, s.allowed())
+	s.session[0]++
+	require.False(t, s.allowed())
+	node.steps, node.failing = nil, 1
+	require.True(t, s.allowed(), "nobody can tell")
 }

@@ -129,3 +129,16 @@ func TestGenuinePrograms(t *testing.T) {
 	}
 	vendorDo(t, v.key, "POST", "/api/v1/products/none/releases", `{"version":"1","hashes":["`+testBinary+`"]}`).wants(t, 404, "product_not_found")
 }
+
+func TestFiltersOfFingerprintsAndAlerts(t *testing.T) {
+	node, p := newProbe(t), newPool(t, 5, 0)
+	session := p.admin()
+	p.newFingerprint()
+	p.newAlert()
+	for query, found := range map[string]bool{
+		"fingerprints?status=allowed&product_id=cad": true, "fingerprints?status=blocked": false, "fingerprints?product_id=cam": false, "fingerprints?key_id=key-other": false,
+		"alerts?status=open&rule=lock_out": true, "alerts?status=resolved": false, "alerts?rule=overage": false,
+	} {
+		require.Equal(t, found, len(node.ask(p.host(), session, "GET", "/api/v1/"+query, "").wants(t, 200, "").items()) > 0, query)
+	}
+}

@@ -1,12 +1,20 @@
 package api
 
 import (
+	"crypto/sha256"
+	"encoding/base64"
 	"fmt"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"github.com/valyala/fasthttp"
+
+	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/api/body"
+	"github.com/cloudlicenses/cloudlicenses/fsm"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 )
 
 const (
@@ -372,4 +380,70 @@ func TestLists(t *testing.T) {
 	require.Empty(t, head.raw)
 	post := p.do("POST", "/api/v1/licenses", "").wants(t, 405, "method_not_allowed")
 	require.Equal(t, "GET, HEAD", post.Header.Get("Allow"))
+}
+
+// operationOf decodes one operation of a batch.
+func operationOf(t *testing.T, text string) *body.Operation {
+	var d body.Decoder
+	ops := d.DecodeBatch([]byte(`{"operations":[`+text+`]}`), nil)
+	require.Empty(t, d.Problem)
+	require.Empty(t, ops[0].Invalid)
+	return &ops[0]
+}
+
+func TestCommandsOfABatch(t *testing.T) {
+	node, ticket := newProbe(t), [16]byte{15: 1}
+	c := node.server.acquire(&fasthttp.RequestCtx{})
+	c.caller, c.batch = license.Caller{Fingerprint: "fp"}, &batch{}
+	const plain = `{"op":"checkout","product_id":"cad","user":"u"`
+	for _, text := range []string{
+		plain + `,"vendor_id":"v","count":2,"version":"8.1","ttl_seconds":90,"metadata":{"a":1},"project":"x","fallbacks":["cam"],"borrow_seconds":120,"idempotency_key":"k"}`,
+		plain + `}`, plain + `,"wait_seconds":1}`, plain + `,"ticket_id":"` + body.TicketID(ticket) + `"}`,
+		`{"op":"heartbeat","lease_id":"lease-4","idle":true,"borrow_seconds":60}`, `{"op":"return","lease_id":"lease-5","crashed":true}`,
+	} {
+		c.batch.ops = append(c.batch.ops, *operationOf(t, text))
+	}
+	c.fillBatch(nil)
+	b := c.batch
+	require.Equal(t, license.Checkout{
+		Caller: c.caller, Intent: intentOf([]byte("k")), IntentByClient: true, BodyHash: b.ops[0].Hash(), Request: c.id.raw,
+		VendorID: "v", ProductID: "cad", User: "u", Count: 2, AppVersion: "8.1", TTLMillis: 90_000, AllowOverage: true, Metadata: []byte(`{"a":1}`),
+		Options: &license.CheckoutOptions{Project: "x", Fallbacks: []string{"cam"}, BorrowMillis: 120_000},
+	}, b.checkouts[0])
+	require.Equal(t, []any{false, uint64(0)}, []any{b.checkouts[1].IntentByClient, b.checkouts[1].BodyHash})
+	require.Equal(t, []any{true, &license.CheckoutOptions{Waits: true}}, []any{b.checkouts[2].IntentByClient, b.checkouts[2].Options})
+	require.Equal(t, []any{ticket, &license.CheckoutOptions{Waits: true, Continues: true}}, []any{b.checkouts[3].Intent, b.checkouts[3].Options})
+	require.NotEqual(t, b.checkouts[1].Intent, b.checkouts[2].Intent)
+	require.NotEqual(t, b.checkouts[1].Request, b.checkouts[2].Request)
+	require.Equal(t, []license.Heartbeat{{Caller: c.caller, LeaseID: 4, Idle: true, BorrowMillis: 60_000}}, b.heartbeats)
+	require.Equal(t, []license.Return{{Caller: c.caller, LeaseID: 5, Crashed: true}}, b.returns)
+	node.format = fsm.FirstFormat
+	require.False(t, c.heartbeatOf(&b.ops[4]).Idle, "the lease must still be extended")
+}
+
+// A request may be repeated at a node of another release, so these must not change.
+func TestIntentsOfIdempotencyKeys(t *testing.T) {
+	for want, sent := range map[string][2]string{"own": {"own", "all"}, "batch\x00all\x00\x00\x00\x01\x02": {"", "all"}} {
+		sum := sha256.Sum256([]byte(want))
+		intent, byClient := batchIntent([]byte(sent[0]), []byte(sent[1]), 258, time.Now())
+		require.Equal(t, sum[:16], intent[:])
+		require.True(t, byClient)
+	}
+	for key, want := range map[string]bool{"": false, "a": true, strings.Repeat("a", 255): true, strings.Repeat("a", 256): false, "a\tb": false} {
+		require.Equal(t, want, validIdempotencyKey([]byte(key)), key)
+	}
+}
+
+func TestClaimsOfLeaseTokens(t *testing.T) {
+	c := &call{server: live.server, tenant: "acme"}
+	l := &license.Lease{ID: 4, LicenseID: "lic-1", ProductID: "cad", User: "ann", Fingerprint: "fp", Count: 3, OverageCount: 1, TTLMillis: 60_000, IssuedMillis: 5000, ExpiresMillis: 100_999}
+	for _, since := range []string{`"iat":40`, `"iat":5,"brw":true`} {
+		claims, err := base64.RawURLEncoding.DecodeString(strings.Split(string(c.appendToken(nil, l)), ".")[1])
+		require.NoError(t, err)
+		require.JSONEq(t, `{"jti":"lease-4","sub":"ann","iss":"`+live.server.TenantURL("acme")+`",`+since+`,"exp":100,"lic":"lic-1","prd":"cad","typ":"overage","cnt":3,"fpr":"fp"}`, string(claims))
+		require.Equal(t, l.Borrowed(), hasToken(&body.Operation{}, l))
+		l.Extra = &license.LeaseExtra{Borrowed: true}
+	}
+	l.End = cloudlicenses.EndExpired
+	require.False(t, hasToken(&body.Operation{Token: true}, l))
 }

@@ -11,6 +11,12 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"github.com/valyala/fasthttp"
+
+	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/api/body"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/secrets"
 )
 
 const pathQueue = "/api/v1/queue"
@@ -180,4 +186,48 @@ func TestSeatOptionsAreChecked(t *testing.T) {
 	}
 	require.Equal(t, "cad", p.post(pathCheckout, `{"product_id":"other","user":"u","fallbacks":["cad"],"wait_seconds":null}`).wants(t, 201, "").text("product_id"))
 	p.post(pathCheckout, `{"product_id":"cad","user":"u","wait_seconds":0}`).wants(t, 409, "license_unavailable")
+}
+
+// TestTooManyWaitAtANode: one more gets its ticket at once, and can go on with it in a batch.
+func TestTooManyWaitAtANode(t *testing.T) {
+	node, p := newProbe(t), newPool(t, 1, 0)
+	held := p.checkout("ann").wants(t, 201, "")
+	node.server.waiters.count.Store(cloudlicenses.MaxWaitingRequests)
+	const wanted = `"product_id":"cad","user":"bob",`
+	ticket := node.ask(p.host(), p.key, "POST", pathCheckout, `{`+wanted+`"wait_seconds":20}`).wants(t, 202, "").text("ticket_id")
+	require.Equal(t, []step{{"license.OpCheckout", false}}, node.steps)
+	require.EqualValues(t, cloudlicenses.MaxWaitingRequests, node.server.waiters.count.Load())
+	require.Zero(t, node.server.loadOf(p.tenant).inFlight.Load()+node.server.loadOf("").inFlight.Load())
+
+	p.giveBack(held)
+	continued := wanted + `"ticket_id":"` + ticket + `"}`
+	for _, replayed := range []bool{false, true} {
+		r := p.post("/api/v1/licenses/batch", `{"operations":[{"op":"checkout",`+continued+`]}`).wants(t, 200, "")
+		require.Contains(t, string(r.raw), `"status":201`)
+		require.Equal(t, replayed, strings.Contains(string(r.raw), `"replayed":true`))
+	}
+	require.Equal(t, "true", p.post(pathCheckout, `{`+continued).wants(t, 201, "").Header.Get(headerReplayed))
+}
+
+// TestLookingAtATicket: only at one's own, at no cost to the key's quota, and with a decision if it is offered or gone.
+func TestLookingAtATicket(t *testing.T) {
+	node, p := newProbe(t), newPool(t, 1, 0)
+	held := p.checkout("ann").wants(t, 201, "")
+	var tickets [2]license.Ticket
+	for i := range tickets {
+		tickets[i].Intent, _ = body.ParseTicketID(p.queued(fmt.Sprint("user", i)))
+	}
+	c := node.server.acquire(&fasthttp.RequestCtx{})
+	c.tenant, c.caller.KeyHash = p.tenant, secrets.HashAPIKey(live.shard.Secrets().KeyHMAC, p.key)
+	look := func(ticket *license.Ticket, applied string) string {
+		now, decide := c.lookAt(ticket, applied)
+		return fmt.Sprint(now.User, " ", now.Place, " ", decide)
+	}
+	require.Equal(t, "user1 2 false", look(&tickets[1], ""))
+	require.Equal(t, " 0 false", look(&tickets[1], "no index"), "no replica answers")
+	require.Equal(t, " 0 true", look(&license.Ticket{Intent: [16]byte{1}}, ""))
+	p.giveBack(held)
+	require.Equal(t, "user0 0 true", look(&tickets[0], ""))
+	c.caller.KeyHash[0]++
+	require.Equal(t, " 0 true", look(&tickets[1], ""), "the key is refused")
 }

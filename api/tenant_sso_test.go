@@ -19,6 +19,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/accounts"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/notify"
 	"github.com/cloudlicenses/cloudlicenses/platform"
 )
@@ -508,4 +509,53 @@ func TestProviderErrorsAreShort(t *testing.T) {
 	require.ErrorIs(t, err, errProvider)
 	require.Contains(t, err.Error(), "500")
 	require.Less(t, len(err.Error()), 2*maxErrorText)
+}
+
+func TestLimitsOfSSOSettings(t *testing.T) {
+	check := func(text string) (*license.PutSSO, string) {
+		var w fieldErrors
+		in := decodedAs[ssoBody](t, `{"issuer":"https://id.example","client_id":"id","email_domains":["a.example"]}`)
+		require.Nil(t, strictly([]byte(expanded(t, text)), in))
+		return in.check(&w, false), faultsAt(w)
+	}
+	put, _ := check(`{"client_secret":"s","email_domains":["b.example","A.example","b.example"],"default_role":"admin","enforce":true,"trust_email":true}`)
+	require.Equal(t, &license.PutSSO{
+		Issuer: "https://id.example", ClientID: "id", ClientSecret: "s", EmailDomains: []string{"a.example", "b.example"}, DefaultRole: cloudlicenses.RoleAdmin, Enforce: true, TrustEmail: true,
+	}, put)
+	for text, want := range map[string]string{
+		`{"client_id":"a {~*510}","client_secret":"{a*1024}","email_domains":[{"a.example",*99}"b.example"]}`: "",
+		`{"client_id":"{a*513}","client_secret":"{a*1025}","email_domains":[{"a b",*100}"b.example"]}`:        "client_id client_secret email_domains",
+		`{"issuer":null,"client_id":null,"email_domains":[],"default_role":"owner"}`:                          "issuer client_id email_domains default_role",
+		`{"issuer":"http://id.example","client_id":"","client_secret":"ä","default_role":"guest"}`:            "issuer client_id client_secret default_role",
+		`{"issuer":"https://id.example?a","client_id":"a\u0001b","email_domains":["a.example","a b"]}`:        "issuer client_id email_domains/1",
+	} {
+		_, got := check(text)
+		require.Equal(t, want, got, text)
+	}
+}
+
+func TestPageOfAFailedLogin(t *testing.T) {
+	c := tenantsCall()
+	c.ctx.Request.Header.Set("Accept", "text/html")
+	for language, want := range map[string]string{
+		"en-US": `(?s)lang="en".*<h1>The login did not work</h1>\n<p>This browser has not started such a login, or too long ago\.</p>`,
+		"de-DE": `(?s)lang="de".*<h1>Die Anmeldung hat nicht geklappt</h1>\n<p>[^<]*Browser[^<]*</p>`,
+	} {
+		c.ctx.Request.Header.Set("Accept-Language", language)
+		c.refuse(&problem{code: cloudlicenses.Unauthenticated, detail: detailNotBegun + ": start with GET " + pathSSOLogin})
+		c.tellPerson()
+		require.Regexp(t, want+`.*href="/api/v1/sso/login".*`+string(c.id.text[:]), string(c.ctx.Response.Body()))
+	}
+	has := func(want map[string]string) {
+		for name, value := range want {
+			require.Equal(t, value, string(c.ctx.Response.Header.Peek(name)), name)
+		}
+		c.ctx.Response.Reset()
+	}
+	has(map[string]string{
+		"Content-Type": "text/html; charset=utf-8", "Vary": "Accept", "X-Content-Type-Options": "nosniff", "Referrer-Policy": "no-referrer",
+		"Content-Security-Policy": "default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'; base-uri 'none'; form-action 'none'",
+	})
+	c.redirect("/")
+	has(map[string]string{"Location": "/", "Cache-Control": "no-store", "Referrer-Policy": "no-referrer", headerRequestID: string(c.id.text[:])})
 }

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"fmt"
 	"log/slog"
 	"testing"
 	"time"
@@ -8,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/valyala/fasthttp"
 	sdktrace "go.opentelemetry.io/otel/sdk/trace"
+	"go.opentelemetry.io/otel/sdk/trace/tracetest"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/tracing"
 )
@@ -35,4 +37,46 @@ func BenchmarkCheckoutUnsampled(b *testing.B) {
 	sampleNothing(cfg)
 	defer func() { cfg.Tracer, cfg.Sampler = nil, nil }()
 	BenchmarkCheckout(b)
+}
+
+// TestSpansAndLogLines: both name the route and the outcome, and nothing of the path.
+func TestSpansAndLogLines(t *testing.T) {
+	var log lockedBuffer
+	spans, p := tracetest.NewSpanRecorder(), newPool(t, 1, 0)
+	node := newProbe(t, func(cfg *Config) {
+		cfg.Tracer, cfg.Sampler = sdktrace.NewTracerProvider(sdktrace.WithSpanProcessor(spans)).Tracer("test"), tracing.NewSampler(1, 1000)
+		cfg.Logger = slog.New(slog.NewJSONHandler(&log, &slog.HandlerOptions{Level: slog.LevelDebug}))
+	})
+	const traceID = "4bf92f3577b34da6a3ce929d0e0e4736"
+	parent := header{headerTraceParent, "00-" + traceID + "-00f067aa0ba902b7-01"}
+	node.failing = 1
+	id := node.ask(p.host(), p.key, "GET", "/api/v1/licenses/secret", "", parent).wants(t, 503, "storage_full").Header.Get(headerRequestID)
+	other := node.ask("localhost", "", "GET", "/api/v1/plans", "", parent).wants(t, 200, "").Header.Get(headerRequestID)
+	var got []string
+	var failed sdktrace.ReadOnlySpan
+	for _, span := range spans.Ended() {
+		if span.SpanKind().String() != "server" {
+			continue
+		}
+		text := fmt.Sprint(span.Name(), " ", span.Status().Code, " ", span.Parent().SpanID())
+		for _, a := range span.Attributes() {
+			text += fmt.Sprintf(" %s=%v", a.Key, a.Value.AsInterface())
+		}
+		if got = append(got, text); failed == nil {
+			failed = span
+		}
+	}
+	require.Equal(t, []string{
+		"GET /api/v1/licenses/{id} Error 00f067aa0ba902b7 http.response.status_code=503 cloudlicenses.request_id=" + id +
+			" http.request.method=GET http.route=/api/v1/licenses/{id} cloudlicenses.tenant=" + string(p.tenant) + " cloudlicenses.code=storage_full",
+		"GET /api/v1/plans Unset 00f067aa0ba902b7 http.response.status_code=200 cloudlicenses.request_id=" + other + " http.request.method=GET http.route=/api/v1/plans",
+	}, got)
+	require.Regexp(t, fmt.Sprintf(`"level":"WARN","msg":"request failed or slow","tenant":%q,"request_id":%q,"trace_id":%q,"span_id":"%s",`+
+		`"route":"license","status":503,"code":"storage_full","took_ms":\d+,"error":"read from group`, p.tenant, id, traceID, failed.SpanContext().SpanID()), log.String())
+
+	c := node.server.acquire(&fasthttp.RequestCtx{})
+	c.ctx.Request.Header.Set(parent.name, parent.value)
+	c.log(time.Second)
+	c.log(1001 * time.Millisecond)
+	require.Regexp(t, `"DEBUG","msg":"request",.*"trace_id":"`+traceID+`","route":"none","status":200,"code":"","took_ms":1000}\n.*"WARN".*"took_ms":1001}\n$`, log.String())
 }

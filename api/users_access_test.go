@@ -250,3 +250,58 @@ func TestUserAccess(t *testing.T) {
 		send(t, live.edge, "example.com", route.method, strings.ReplaceAll(route.path, "{id}", "x"), "{}").wants(t, 404, "tenant_not_found")
 	}
 }
+
+func TestWhichPagesMayAsk(t *testing.T) {
+	c := tenantsCall()
+	for _, row := range []struct {
+		site, origin    string
+		byCookie, logIn bool
+	}{
+		{"same-origin", "", true, true}, {"none", "", false, true}, {"same-site", "https://acme.example.com", false, false}, {"cross-site", "", false, false},
+		{"", "", false, true}, {"", "https://ACME.example.com", true, true}, {"", "http://acme.example.com", false, false}, {"", "https://other.example.com", false, false},
+	} {
+		c.ctx.Request.Reset()
+		c.ctx.Request.Header.SetMethod("POST")
+		c.ctx.Request.SetRequestURI("https://acme.example.com/")
+		c.ctx.Request.Header.Set("Sec-Fetch-Site", row.site)
+		c.ctx.Request.Header.Set("Origin", row.origin)
+		require.Equal(t, []bool{row.byCookie, row.logIn}, []bool{c.sameOrigin(), c.openTo() == nil}, row)
+		c.ctx.Request.Header.SetMethod("GET")
+		require.Nil(t, c.openTo(), "links lead here from anywhere")
+	}
+}
+
+func TestCookiesOverHTTPS(t *testing.T) {
+	c := tenantsCall()
+	c.opened(&accounts.LoggedIn{Token: "token", UserResult: &license.UserResult{Session: license.Session{IssuedMillis: 1000, ExpiresMillis: 61_000}}})
+	c.setCookie("ended", "", 0)
+	c.setPending("123456789", "sealed")
+	c.setPending("ended", "")
+	var set []string
+	for _, cookie := range c.ctx.Response.Header.Cookies() {
+		set = append(set, string(cookie))
+	}
+	const flags, past = "; path=/; HttpOnly; secure; SameSite=Lax", "=; expires=Tue, 10 Nov 2009 23:00:00 GMT"
+	require.Equal(t, []string{
+		"__Host-cloudlicenses=token; max-age=60" + flags, "ended" + past + flags,
+		"__Host-cloudlicenses-sso-12345678=sealed; max-age=600" + flags, "__Host-cloudlicenses-sso-ended" + past + flags,
+	}, set)
+
+	c.ctx.Request.Header.SetCookie(cookieSecure, "cookie")
+	for sent, want := range map[string]string{"": "cookie true", "Basic x": " false", "Bearer ": " false", "bearer  x ": "x false"} {
+		c.ctx.Request.Header.Set("Authorization", sent)
+		token, byCookie := c.sessionToken()
+		require.Equal(t, want, fmt.Sprint(token, " ", byCookie), sent)
+	}
+}
+
+func TestHeadIsARead(t *testing.T) {
+	node, p := newProbe(t), newPool(t, 1, 0)
+	v, _ := newVendor(t)
+	cookie := header{"Cookie", cookiePlain + "=" + p.admin()}
+	for _, method := range []string{"GET", "HEAD"} {
+		node.ask(p.host(), "", method, "/api/v1/me", "", cookie).wants(t, 200, "")
+		node.ask(vendorsHost, v.key, method, "/api/v1/keys", "").wants(t, 200, "")
+	}
+	require.Nil(t, vendorDo(t, v.key, "GET", "/api/v1/keys", "").items()[0]["last_used_at"])
+}

@@ -14,6 +14,7 @@ import (
 	"github.com/pquerna/otp/totp"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
+	"github.com/valyala/fasthttp"
 
 	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/accounts"
@@ -376,4 +377,41 @@ func TestOperatorResetsAFactor(t *testing.T) {
 	require.Equal(t, []string{"second_factor_added", "second_factor_removed"}, told(t, p, "ann@acme.example"))
 	records := string(p.as(ann, "GET", "/api/v1/audit?consistency=linearizable&order=desc&limit=5", "").wants(t, 200, "").raw)
 	require.Regexp(t, `"action":"user.second_factor"[^}]*"actor":"platform"`, records)
+}
+
+// TestProofsWithinASession: a wrong body costs no attempt, and once the attempts are used up nothing is compared.
+func TestProofsWithinASession(t *testing.T) {
+	node, p := newProbe(t), newPool(t, 1, 0)
+	user := p.newUser("ann", cloudlicenses.RoleOwner)
+	session := p.newSession(user)
+	for range cloudlicenses.LoginFailures {
+		node.server.proofs.take(p.tenant, user.ID, time.Now())
+	}
+	for request, wrong := range map[string]string{
+		`confirm {"password":"{a*256}"}`: "", `confirm {"password":"{a*257}"}`: "/password",
+		`password {"old_password":"{a*256}","password":"three unrelated words"}`: "", `password {"old_password":"{a*257}","password":"three unrelated words"}`: "/old_password",
+	} {
+		path, text, _ := strings.Cut(expanded(t, request), " ")
+		if r := node.ask(p.host(), session, "POST", "/api/v1/me/"+path, text); wrong == "" {
+			r.waitsAbout(t, cloudlicenses.LoginWindow)
+		} else {
+			require.Equal(t, []string{wrong}, errorPointers(r.wants(t, 422, "invalid_field")))
+		}
+	}
+	proof := func(text string) string {
+		c := node.server.acquire(&fasthttp.RequestCtx{})
+		c.tenant, c.user = p.tenant, &license.SessionFacts{User: user}
+		c.ctx.Request.SetBodyString(expanded(t, text))
+		require.False(t, c.proved(), text)
+		return c.refusal()
+	}
+	for text, want := range map[string]string{
+		`{"password":"{a*256}"}`: `^429`, `{"code":"123456"}`: `^429`, `{x`: `^400`, `{"password":"{a*257}"}`: `^422.*"/password"`,
+		``: `^422.*"/code","detail":"is wanted`, `{"code":"123456","password":"a"}`: `^422.*"/code","detail":"is wanted`,
+	} {
+		require.Regexp(t, want, proof(text), text)
+	}
+	node.server.proofs.at = nil
+	require.Contains(t, proof(`{"code":"123456"}`), `[{"pointer":"/code","detail":"is not the current code"}]`)
+	require.Contains(t, proof(`{"password":"wrong"}`), `[{"pointer":"/password","detail":"is not the one of this account"}]`)
 }

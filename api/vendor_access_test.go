@@ -226,3 +226,20 @@ func TestRevokedVendorKey(t *testing.T) {
 	v.revoke(id)
 	vendorDo(t, key, "GET", "/api/v1/me", "").wants(t, 401, "key_revoked")
 }
+
+func TestWhoseLoginItIs(t *testing.T) {
+	shared, own := site{vendors: true}, site{vendors: true, vendor: "own"}
+	for _, row := range []struct {
+		at      site
+		id      *string
+		account cloudlicenses.TenantID // empty: refused
+	}{
+		{site{}, new("v"), ""}, {shared, nil, ""}, {shared, new("a b"), ""}, {shared, new("v"), "@v"},
+		{own, nil, "@own"}, {own, new("own"), "@own"}, {own, new("v"), ""},
+	} {
+		var w fieldErrors
+		c := &call{site: row.at}
+		c.whose(&w, row.id)
+		require.Equal(t, []any{row.account, row.account == ""}, []any{c.tenant, faultsAt(w) == "vendor_id"}, row)
+	}
+}

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"crypto/sha256"
 	"encoding/json"
 	"fmt"
 	"strconv"
@@ -9,6 +10,10 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 )
 
 // Dates come as programs write them: SAP has no other word for "no end" than the last day of 9999,
@@ -85,5 +90,96 @@ func TestBothFormsOfSalesforceIDs(t *testing.T) {
 		require.Len(t, found.body["items"], 2)
 		customer := vendorDo(t, vendor.key, "GET", "/api/v1/customers/search?crm_account_id="+a, "").wants(t, 200, "").body["customer"].(map[string]any)
 		require.Equal(t, account, strconv.Quote(customer["crm_account_id"].(string)))
+	}
+}
+
+// TestEachTermIsAmendedAlone: an amendment has the term that its body names, and no other.
+func TestEachTermIsAmendedAlone(t *testing.T) {
+	type (
+		terms    = license.Terms
+		contract = license.Contract
+		seats    = license.SeatTerms
+	)
+	for _, c := range []struct {
+		text  string
+		field license.AmendFields
+		terms contract
+	}{
+		{`"product":{"version":">=9"}`, license.AmendConstraint, contract{Terms: terms{Constraint: ">=9"}}},
+		{`"entitlement":{"total_licenses":100000000}`, license.AmendTotal, contract{Terms: terms{Total: 100_000_000}}},
+		{`"entitlement":{"commit_qty":2}`, license.AmendCommitQty, contract{Terms: terms{CommitQty: 2}}},
+		{`"entitlement":{"max_overage":3}`, license.AmendMaxOverage, contract{Terms: terms{MaxOverage: 3}}},
+		{`"entitlement":{"pricing":{"commit_fee_monthly":4,"currency":"EUR"}}`, license.AmendCommitFee, contract{Terms: terms{CommitFeeMinor: 400}}},
+		{`"entitlement":{"pricing":{"overage_per_use":5}}`, license.AmendOverageFee, contract{Terms: terms{OverageFeeMinor: 500}}},
+		{`"entitlement":{"seat_terms":{"share":"none"}}`, license.AmendShare, contract{}},
+		{`"entitlement":{"seat_terms":{"share":"user_host"}}`, license.AmendShare, contract{Seats: seats{Share: cloudlicenses.ShareUserHost}}},
+		{`"entitlement":{"seat_terms":{"linger_seconds":6}}`, license.AmendLinger, contract{Seats: seats{LingerSeconds: 6}}},
+		{`"entitlement":{"seat_terms":{"max_borrow_days":7}}`, license.AmendBorrow, contract{Seats: seats{BorrowDays: 7}}},
+		{`"entitlement":{"seat_terms":{"named_users":8}}`, license.AmendNamedUsers, contract{Seats: seats{NamedUsers: 8}}},
+		{`"entitlement":{"seat_terms":{"named_user_change_days":9}}`, license.AmendNamedChange, contract{Seats: seats{NamedChangeDays: 9}}},
+		{`"entitlement":{"metering":{"by":"peak","period":"day","free_minutes":1,"included_uses":2}}`, license.AmendMetering,
+			contract{Seats: seats{Metering: license.Metering{Unit: cloudlicenses.UnitPeakDay, FreeMinutes: 1, IncludedUses: 2}}}},
+		{`"contract":{"start_date":"1970-01-02"}`, license.AmendStart, contract{Terms: terms{StartMillis: millisPerDay}}},
+		{`"contract":{"end_date":"1970-01-02"}`, license.AmendEnd, contract{Terms: terms{EndMillis: 2 * millisPerDay}}},
+		{`"contract":{"end_date":null}`, license.AmendEnd, contract{}},
+		{`"contract":{"auto_renew":true}`, license.AmendAutoRenew, contract{Terms: terms{AutoRenew: true}}},
+		{`"contract":{"billing_cycle":"yearly"}`, license.AmendCycle, contract{Cycle: "yearly"}},
+	} {
+		a, w := decodedAs[changedLicense](t, "{"+c.text+"}").check("EUR")
+		require.Empty(t, w, c.text)
+		require.Equal(t, directory.AmendLicense{Fields: c.field, Terms: c.terms}, a, c.text)
+	}
+	for text, want := range map[string]string{
+		`"product":{"version":"a\u0000"},"contract":{"start_date":"1969-12-31","billing_cycle":"daily"}`: "product/version contract/start_date contract/billing_cycle",
+		`"entitlement":{"total_licenses":100000001,"commit_qty":-1,"pricing":{"currency":"USD"}}`:        "entitlement/total_licenses entitlement/commit_qty entitlement/pricing/currency",
+		`"entitlement":{"seat_terms":{"share":"all","linger_seconds":4294967297}}`:                       "entitlement/seat_terms/share entitlement/seat_terms/linger_seconds",
+		`"entitlement":{"metering":{"by":"day","free_minutes":-4294967295}}`:                             "entitlement/metering/by entitlement/metering/free_minutes",
+	} {
+		_, w := decodedAs[changedLicense](t, "{"+text+"}").check("EUR")
+		require.Equal(t, want, faultsAt(w), text)
+	}
+	for metering, want := range map[shownMetering]string{{Period: "day"}: "must be left out with use", {By: "peak"}: "must be day or month with peak"} {
+		var w fieldErrors
+		w.overageUnit(&metering)
+		require.Equal(t, fieldErrors{{Pointer: "/entitlement/metering/period", Detail: want}}, w)
+	}
+}
+
+// TestHashOfAGeneration: a request that is repeated years later is compared by it.
+func TestHashOfAGeneration(t *testing.T) {
+	const members = `"crm_opportunity_id":"SF","customer":{"crm_account_id":"ACC","name":"Acme","tenant_id":"ACME","contact_email":"it@acme.example"},
+		"product":{"id":"cad","version":">=8"},"contract":{"start_date":"1970-01-02","end_date":"1970-01-02"},
+		"entitlement":{"total_licenses":3,"commit_qty":1,"max_overage":2,"pricing":{"commit_fee_monthly":4,"overage_per_use":5,"currency":"JPY"}`
+	const hashed = `1 "vector" "SF" "cad" "cad" "ACC" "Acme" "acme" ">=8" 3 1 2 4 5 "JPY" 86400000 172800000 false "monthly it@acme.example" `
+	for rest, want := range map[string]string{
+		`}`: "true",
+		`,"seat_terms":{"share":"user","linger_seconds":2,"max_borrow_days":3,"named_users":4,"named_user_change_days":5},
+			"metering":{"by":"hours","free_minutes":7,"included_uses":8}},"auto_provision":false`: "false 1 2 3 4 5 6 7 8",
+	} {
+		g, contact, w := decodedAs[newLicense](t, "{"+members+rest+"}").check()
+		require.Empty(t, w)
+		g.VendorID = "vector"
+		require.Equal(t, sha256.Sum256([]byte(hashed+want)), hashGeneration(&g, contact), want)
+	}
+}
+
+func TestWhenContractsAndFormerPricesAreOver(t *testing.T) {
+	for _, c := range []struct {
+		status, want cloudlicenses.LicenseStatus
+		terms        license.Terms
+	}{
+		{cloudlicenses.LicenseProvisioned, cloudlicenses.LicenseExpired, license.Terms{EndMillis: 5}},
+		{cloudlicenses.LicenseProvisioned, cloudlicenses.LicenseProvisioned, license.Terms{EndMillis: 6}},
+		{cloudlicenses.LicenseProvisioned, cloudlicenses.LicenseProvisioned, license.Terms{}},
+		{cloudlicenses.LicenseProvisioned, cloudlicenses.LicenseProvisioned, license.Terms{EndMillis: 5, AutoRenew: true}},
+		{cloudlicenses.LicenseRevoked, cloudlicenses.LicenseRevoked, license.Terms{EndMillis: 5}},
+	} {
+		require.Equal(t, c.want, statusAt(&directory.License{Status: c.status, Terms: license.Contract{Terms: c.terms}}, 5), c)
+	}
+	for at, shown := range map[[2]int64]bool{{4, 4}: true, {5, 4}: false, {4, 5}: false} {
+		require.Equal(t, shown, showPricing(&license.Terms{StartMillis: at[0]}, &license.FormerFees{UntilMillis: 5}, at[1]).Former != nil, at)
+	}
+	for text, want := range map[string]bool{"a b\n\t": true, "\r": false, "\x7f": false, strings.Repeat("ä", 2000): true, strings.Repeat("a", 2001): false} {
+		require.Equal(t, want, validMessage(text), "%.9q", text)
 	}
 }

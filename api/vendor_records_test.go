@@ -56,3 +56,12 @@ func TestAdjustment(t *testing.T) {
 		vendorDo(t, vendor.key, "POST", path+"/"+items[0].(map[string]any)["record_id"].(string)+"/adjust", reason, header{"Idempotency-Key", "ticket-18"}).wants(t, status, "")
 	}
 }
+
+func TestIDsOfRecords(t *testing.T) {
+	month, sequence, ok := parseRecordID("2025-11-7")
+	require.Equal(t, []any{uint32(2025*12 + 10), uint64(7), true}, []any{month, sequence, ok})
+	for _, id := range []string{"7", "-7", "2025-11", "2025-13-7", "2025-11-07", "2025-11-x"} {
+		_, _, ok := parseRecordID(id)
+		require.False(t, ok, id)
+	}
+}

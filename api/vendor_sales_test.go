@@ -3,8 +3,10 @@ package api
 import (
 	"encoding/json"
 	"fmt"
+	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -186,4 +188,27 @@ func TestWebhookTestEvent(t *testing.T) {
 	require.JSONEq(t, string(sent.raw), vendor.sales("/api/v1/webhooks/deliveries").member(t, "items", 0))
 	vendorDo(t, vendor.key, "PATCH", path, `{"enabled":false}`).wants(t, 200, "")
 	vendorDo(t, vendor.key, "POST", path+"/test", "").wants(t, 422, "invalid_field")
+}
+
+func TestInvitationsAreLimited(t *testing.T) {
+	node := newProbe(t)
+	v, id := newVendor(t)
+	path := "/api/v1/contacts/" + string(v.absentCustomer("absent")) + "/invite"
+	for range 199 {
+		node.server.invitations.take(id, 200, 24*time.Hour, time.Now())
+	}
+	node.ask(vendorsHost, v.key, "POST", path, "{}").wants(t, 200, "")
+	node.ask(vendorsHost, v.key, "POST", path, "{}").waitsAbout(t, 24*time.Hour)
+}
+
+func TestAHundredLicensesAreChecked(t *testing.T) {
+	const short = "006A0000004Cxyz"
+	v, p, id := licensed(t, "/crm_opportunity_id", strconv.Quote(short))
+	again := generation(p.tenant, "davinci", "/crm_opportunity_id", strconv.Quote(cloudlicenses.OtherCRMForm(short)))
+	other := generation(p.tenant, "davinci", "/crm_opportunity_id", strconv.Quote(short), "/auto_provision", "false")
+	r := newProbe(t).ask(vendorsHost, v.key, "POST", "/api/v1/licenses/check", `{"licenses":[`+again+","+other+strings.Repeat(",{}", 98)+`]}`).wants(t, 200, "")
+	results := asList(r.body["results"])
+	require.Equal(t, map[string]any{"license_id": id}, results[0])
+	members(t, results[1].(map[string]any)["problem"], `{"code":"opportunity_conflict","license_id":"`+id+`"}`)
+	members(t, results[99].(map[string]any)["problem"], `{"code":"invalid_field","detail":"the license has invalid fields"}`)
 }

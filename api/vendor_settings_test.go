@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/platform"
 	"github.com/cloudlicenses/cloudlicenses/secrets"
@@ -232,4 +233,14 @@ func TestRefusedSettingsChangeNothing(t *testing.T) {
 	now := vendorDo(t, v.key, "GET", "/api/v1/settings?consistency=linearizable", "").wants(t, 200, "")
 	require.Equal(t, map[string]any{"url": "https://erp.example.com/in", "bearer_token_set": true}, now.body["invoice_webhook"])
 	require.Equal(t, before, updates())
+}
+
+func TestNamesOfBrands(t *testing.T) {
+	for name, want := range map[string]string{"": "", strings.Repeat("ä", 100): "", strings.Repeat("a", 101): "branding/name", " a": "branding/name", "a\x01": "branding/name"} {
+		var in settingsChange
+		in.Branding.Name = &name
+		_, w := in.check(tenantsCall())
+		require.Equal(t, want, faultsAt(w), name)
+	}
+	require.Nil(t, brandingOf(&directory.Vendor{}))
 }

@@ -321,3 +321,21 @@ func TestVendorWebhooks(t *testing.T) {
 	vendorDo(t, other.key, "POST", "/api/v1/webhooks/deliveries/"+made.text("id")+"-1/replay", "").wants(t, 404, "not_found")
 	vendorDo(t, v.key, "POST", "/api/v1/webhooks/deliveries/"+made.text("id")+"-1/replay", "").wants(t, 202, "")
 }
+
+func TestBodiesOfAlertEndpoints(t *testing.T) {
+	c := &call{server: live.server}
+	const hook = `"url":"https://acme.example/hook",`
+	for text, want := range map[string]string{
+		hook + `"format":"standard","enabled":true`: "", hook + `"format":"slack","events":[]`: "", hook + `"format":""`: "format", hook + `"enabled":false`: "enabled",
+		`"format":"pagerduty","routing_key":"09azAZ{a*26}"`: "", `"format":"pagerduty","routing_key":"{a*33}"`: "routing_key",
+	} {
+		var w fieldErrors
+		in := decodedAs[newEndpointBody](t, "{"+expanded(t, text)+"}")
+		in.check(c, &w)
+		require.Equal(t, want, faultsAt(w), text)
+		require.Equal(t, strings.Contains(text, "pagerduty"), *in.URL == "https://events.pagerduty.com/v2/enqueue")
+	}
+	for _, other := range "/:@[`{" {
+		require.False(t, isRoutingKey(strings.Repeat("a", 31)+string(other)), other)
+	}
+}

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/api/body"
 )
 
 // refusing are the sources that refuse for a Reason.
@@ -141,4 +142,13 @@ func TestReworded(t *testing.T) {
 		field, what := reworded(detail)
 		require.Equal(t, want, [2]string{field, what}, detail)
 	}
+}
+
+func TestOnlyFieldsAreLeftOutOfDetails(t *testing.T) {
+	one := body.FieldError{Pointer: "/a", Detail: "is missing"}
+	for _, p := range []*problem{{detail: "why", invalid: []body.FieldError{one}}, {detail: "a: is missing", invalid: []body.FieldError{one, one}}} {
+		detail, _ := plainBook().reword(p, p.detail)
+		require.Equal(t, p.detail, detail)
+	}
+	require.NotContains(t, string(appendProblem(nil, problemURLs{tenant: "url"}, problemNoTenant, nil, cloudlicenses.German)), "use url")
 }

@@ -1,0 +1,104 @@
+package api
+
+import (
+	"errors"
+	"fmt"
+	"net/http/httptest"
+	"runtime"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/cluster"
+	"github.com/cloudlicenses/cloudlicenses/internal/monitor"
+)
+
+func TestWhatANodeSaysOfItself(t *testing.T) {
+	node := newProbe(t, func(cfg *Config) {
+		cfg.Warnings = func() []string { return []string{"expires soon"} }
+		cfg.About = About{
+			Version: "v9", Settings: map[string]any{"zone": "a"}, Log: func() []byte { return []byte("line\n") },
+			Certificates: func() map[string]time.Time {
+				return map[string]time.Time{"a": time.Unix(3, 0), "b": time.Unix(1, 0), "c": time.Unix(2, 0)}
+			},
+		}
+	})
+	get := func(path string) *reply {
+		return node.ask("", live.shard.Secrets().AdminToken, "GET", path, "").wants(t, 200, "")
+	}
+	own := get("/v1/node")
+	members(t, own.body, fmt.Sprintf(`{"node":"n1","version":"v9","go":%q,"started_at":%q,"settings":{"zone":"a"},
+		"troubles":[{"what":%q,"text":"expires soon","since":null}],"certificates":[{"path":"a","expires_at":"1970-01-01T00:00:03Z"},
+		{"path":"b","expires_at":"1970-01-01T00:00:01Z"},{"path":"c","expires_at":"1970-01-01T00:00:02Z"}]}`, runtime.Version(), *timeText(started.UnixMilli()), monitor.Certificates))
+	require.Regexp(t, `"disk":\{"free_bytes":\d+,"reserve_bytes":\d+,"full":false\},"clock":\{"now":"2[^"]+","ahead_seconds":0,"off":false\}`, string(own.raw))
+	members(t, adminDo(t, "GET", "/v1/node", "").body, `{"settings":{},"certificates":[],"troubles":[]}`)
+	members(t, node.ask("", "", "GET", "/readyz", "").body, `{"node":"n1","warnings":["expires soon"]}`)
+	log := get("/v1/log")
+	require.Equal(t, "line\n text/plain; charset=utf-8 no-store", fmt.Sprintf("%s %s %s", log.raw, log.Header.Get("Content-Type"), log.Header.Get("Cache-Control")))
+	machine := node.server.machine()
+	require.Equal(t, &machineView{Node: "n1", Started: timeText(started.UnixMilli()), DiskFree: machine.DiskFree, Memory: machine.Memory, Certificates: timeText(1000)}, machine)
+	require.Positive(t, machine.Memory)
+}
+
+// TestFailedBackupIsATrouble for a day or until one works, unless it was the request that was wrong.
+func TestFailedBackupIsATrouble(t *testing.T) {
+	s := newProbe(t).server
+	s.backedUp(invalid("/groups", "are wrong"))
+	require.Empty(t, s.warnings())
+	failure := errors.New("2 errors occurred:\n\t* no room\n\n\t* no time\n")
+	s.backedUp(failure)
+	require.Regexp(t, `^a backup failed here at 2\S+Z, and none has worked here since: no room; no time$`, strings.Join(s.warnings(), ","))
+	require.Nil(t, s.machine().BackedUp)
+	s.backedUp(nil)
+	require.Empty(t, s.warnings())
+	require.NotNil(t, s.machine().BackedUp)
+	for age, troubles := range map[time.Duration]int{23 * time.Hour: 1, 24 * time.Hour: 0} {
+		s.backupFailed.Store(&failedBackup{at: time.Now().Add(-age)})
+		require.Len(t, s.ownTroubles(), troubles)
+	}
+}
+
+func TestHistoryOfAHealthyNode(t *testing.T) {
+	live.server.observe()
+	history := adminDo(t, "GET", "/v1/history", "").wants(t, 200, "")
+	require.Equal(t, "n1", history.text("seen_by"))
+	var lasting []string
+	for _, span := range history.items() {
+		if require.NotNil(t, span["from"]); span["to"] == nil {
+			lasting = append(lasting, fmt.Sprint(span["what"], " ", span["of"], " ", span["state"]))
+		}
+	}
+	want := []string{monitor.Node + " n1 alive", monitor.Leader + " 0 n1", monitor.Leader + " 1 n1", monitor.Leader + " 2 n1"}
+	for _, what := range []string{monitor.Disk, monitor.Clock, monitor.Certificates, monitor.Backups} {
+		want = append(want, what+" n1 "+monitor.Well)
+	}
+	require.Equal(t, slices.Sorted(slices.Values(want)), lasting)
+}
+
+func TestBackupHasTheDirectoryLast(t *testing.T) {
+	node := newProbe(t)
+	c := node.server.netCall(httptest.NewRecorder(), httptest.NewRequestWithContext(t.Context(), "POST", "/", nil))
+	groups, release, err := c.capture([]cluster.GroupID{0, 2, 99, 0})
+	defer release()
+	require.NoError(t, err)
+	require.Len(t, groups, 2)
+	for i, id := range []uint32{2, 0} {
+		g := &groups[i]
+		require.Equal(t, []any{id, live.node.ClusterID()}, []any{g.ID, g.ClusterID})
+		require.Positive(t, min(g.Entry, g.Term, g.Applied))
+		require.WithinDuration(t, time.Now(), g.At, time.Hour)
+		require.DirExists(t, g.Dir)
+	}
+}
+
+func TestBackupIsSentAndCounted(t *testing.T) {
+	node := newProbe(t)
+	r := node.ask("", live.shard.Secrets().AdminToken, "POST", "/v1/cluster/backup", `{"groups":[0]}`).wants(t, 200, "")
+	require.Regexp(t, `^multipart/mixed; boundary=\w+ no-store$`, r.Header.Get("Content-Type")+" "+r.Header.Get("Cache-Control"))
+	require.Len(t, samples(node.ask("", "", "GET", "/metrics", ""), `cloudlicenses_backup_timestamp_seconds{group="0"} 1.`), 1)
+	require.NotNil(t, node.server.machine().BackedUp)
+	members(t, adminDo(t, "GET", "/v1/audit?order=desc&limit=1", "").items()[0], `{"action":"cluster.backup","user":"groups=0"}`)
+}

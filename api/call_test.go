@@ -1,0 +1,76 @@
+package api
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/shard"
+)
+
+func TestRequestIDsAreUUIDsOfTheirTime(t *testing.T) {
+	var id requestID
+	id.next()
+	require.Equal(t, uuid.UUID(id.raw).String(), string(id.text[:]))
+	var ones [16]byte
+	for range 100 {
+		made := newUUID(time.UnixMilli(0x0102_0304_0506))
+		for i, b := range made {
+			ones[i] |= b
+		}
+	}
+	require.Equal(t, "01020304-0506-7fff-bfff-ffffffffffff", uuid.UUID(ones).String(), "74 bits are random")
+}
+
+// TestCallsForgetTheirRequests: the next request gets the same call, and may be another tenant's.
+func TestCallsForgetTheirRequests(t *testing.T) {
+	c := callAt(time.Now())
+	c.route, c.pathID, c.code, c.err, c.user, c.key = &route{}, []byte("id"), cloudlicenses.NotFound, io.EOF, &license.SessionFacts{}, &license.Key{}
+	c.site, c.load, c.weight, c.decided, c.traced, c.waited, c.granted = site{vendors: true}, newLoad(), 1, true, t.Context(), 1, 1
+	c.op.Count, c.caller.Address, c.session[0], c.out = 1, "address", 1, make([]byte, maxPooledReply+1)
+	c.dec.Reset([]byte("\xff"))
+	c.server.release(c)
+	require.Equal(t, &call{server: c.server, id: c.id}, c)
+}
+
+// TestFreshnessOfSeveralGroups: a reply is as stale as its stalest part, and -1 is stalest.
+func TestFreshnessOfSeveralGroups(t *testing.T) {
+	c := tenantsCall()
+	for _, row := range [][3]int64{{5, 7, 7}, {7, 5, 7}, {0, 5, 5}, {5, 0, 5}, {-1, 5, -1}, {5, -1, -1}} {
+		c.ctx.Response.Reset()
+		c.fresh(&shard.Freshness{Applied: "g1:4", StalenessMillis: row[0], LeaderURL: "https://n1"})
+		c.fresh(&shard.Freshness{Applied: "d:9", StalenessMillis: row[1]})
+		h := &c.ctx.Response.Header
+		require.ElementsMatch(t, []string{"g1:4", "d:9"}, strings.Split(string(h.Peek(headerApplied)), ","))
+		require.Equal(t, fmt.Sprint(row[2], " https://n1"), fmt.Sprintf("%s %s", h.Peek(headerStaleness), h.Peek(headerLeader)), row)
+	}
+	c.written(shard.Written{Applied: "g1:5", LeaderURL: "https://n2"})
+	require.Equal(t, "https://n2", string(c.ctx.Response.Header.Peek(headerLeader)))
+}
+
+func TestQueryStringsAreUTF8(t *testing.T) {
+	for query, want := range map[string]bool{"": true, "a=%C3%A4": true, "a=ä": true, "a=%": false, "a=%C3": false, "a=\x80": false, "\xff=a": false} {
+		require.Equal(t, want, validQuery([]byte(query)), "%q", query)
+	}
+}
+
+func TestServerDefaults(t *testing.T) {
+	s := tenantsCall().server
+	require.Equal(t, []string{"https://example.com", "https://acme.example.com", "https://vendors.example.com"}, []string{s.BaseURL(), s.TenantURL("acme"), s.VendorsURL()})
+	require.Equal(t, 30*24*time.Hour, s.cfg.DeletionGrace)
+	for _, server := range []*http.Server{s.admin, s.h2.server} {
+		require.Equal(t, []any{10 * time.Second, 620 * time.Second, 16 << 10}, []any{server.ReadHeaderTimeout, server.IdleTimeout, server.MaxHeaderBytes})
+	}
+	require.Equal(t, 40*time.Second, s.admin.ReadTimeout)
+	require.Equal(t, &http.HTTP2Config{MaxConcurrentStreams: 250, SendPingTimeout: 30 * time.Second, WriteByteTimeout: 30 * time.Second}, s.h2.server.HTTP2)
+	bounds := s.anonymous(1 << 20)
+	require.Equal(t, []int{32768, 8192, 75, 1}, []int{bounds.All, bounds.PerClient, s.anonymous(100).All, s.anonymous(1).All})
+}
