@@ -76,6 +76,12 @@ func TestHeadsAreChecked(t *testing.T) {
 		} {
 			require.Equal(t, c.want, s.send(c.method, c.path, oneSeat, c.header, c.value).outcome(), c)
 		}
+		require.Equal(t, "application/json", s.post(opCheckout, oneSeat).header.Get("Content-Type"))
+		refused := s.post(opCheckout, `[]`)
+		require.Equal(t, "application/problem+json", refused.header.Get("Content-Type"))
+		require.Equal(t, "nosniff", refused.header.Get("X-Content-Type-Options"))
+		require.JSONEq(t, `{"type":"about:blank","title":"Bad Request","status":400,"code":"malformed_request","detail":"the body is not a JSON object",
+			"retryable":false,"request_id":"`+refused.header.Get(headerRequestID)+`"}`, string(encode(refused.body)))
 	})
 }
 

@@ -72,7 +72,10 @@ func withRelay(t *testing.T, test func(t *testing.T, s *testSite, way *tap, rela
 func TestRelayPassesCallsOn(t *testing.T) {
 	withRelay(t, func(t *testing.T, s *testSite, way *tap, relay *door) {
 		who := []string{"X-Hostname", "pc1", "X-App-Fingerprint", "f", "X-App-Binary", "b", headerLibVersion, "1.0.0"}
-		relay.post(opCheckout, seat(`"ttl_seconds":60`), who...)
+		lease := relay.post(opCheckout, seat(`"ttl_seconds":60`), who...).body
+		require.Equal(t, stamp(time.Now().Add(time.Minute)), lease.moment("expires_at"))
+		require.EqualValues(t, 20, lease.number("heartbeat_seconds", 0))
+		who = append(who, headerWatch, "none", "Content-Type", "application/json")
 		for i := 0; i < len(who); i += 2 {
 			require.Equal(t, who[i+1], way.header.Get(who[i]))
 		}
@@ -127,6 +130,8 @@ func TestRelayDeliversReturnsLater(t *testing.T) {
 		way.down.Store(false)
 		time.Sleep(2 * sweepEvery)
 		s.do(410, opHeartbeat, about(first))
+		time.Sleep(time.Minute)
+		require.Len(t, way.seen(), 3, "two checkouts and one return")
 
 		way.down.Store(true)
 		relay.do(200, opReturn, about(second))
@@ -176,7 +181,14 @@ func TestRelayTakesASeatAgain(t *testing.T) {
 				`heartbeat {"lease_id":"` + ids[0] + `"}`,
 				`checkout {"allow_overage":false,"product_id":"cad","token":false,"ttl_seconds":1200,"user":"anna"}`,
 			}, way.seen())
+			require.NotEmpty(t, way.header.Get(headerIdempotency))
 		}
+		way.down.Store(true)
+		relay.do(200, opHeartbeat, about(lease))
+		way.down.Store(false)
+		way.set(0, nil)
+		time.Sleep(3 * sweepEvery)
+		require.Len(t, way.seen(), 1, "the heartbeat that the server missed is repeated, once")
 		relay.do(200, opReturn, about(lease))
 		ids, _ := s.listed(pathLeases, "lease_id")
 		require.Empty(t, ids)

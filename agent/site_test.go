@@ -59,6 +59,18 @@ func TestRepeatedCheckouts(t *testing.T) {
 	})
 }
 
+func TestWaitingCheckoutGetsTheSeatAtOnce(t *testing.T) {
+	inBubble(t, func(t *testing.T, s *testSite) {
+		s.allot("lease-1", 1, time.Hour)
+		held, ahead := s.do(201, opCheckout, oneSeat), s.do(202, opCheckout, seat(`"wait_seconds":1`))
+		began := time.Now()
+		time.AfterFunc(time.Second, func() { s.post(opReturn, about(held)) })
+		time.AfterFunc(2*time.Second, func() { s.send("DELETE", pathQueue+"/"+ahead.text("ticket_id"), "") })
+		s.do(201, opCheckout, seat(`"wait_seconds":30`))
+		require.Equal(t, 2*time.Second, time.Since(began))
+	})
+}
+
 func TestTokensOfASite(t *testing.T) {
 	inBubble(t, func(t *testing.T, s *testSite) {
 		s.allot("lease-1", 2, time.Hour)
@@ -135,6 +147,14 @@ func TestRequestsAndSettlements(t *testing.T) {
 		}, contentOf[Settlement](t, file))
 		s.do(410, opHeartbeat, about(lease))
 		s.do(200, opHeartbeat, about(other))
+
+		s.close()
+		s.open(t)
+		s.do(200, opHeartbeat, about(other))
+		s.do(409, opCheckout, oneSeat)
+		again, err := s.settle("cad", false)
+		require.NoError(t, err)
+		require.Equal(t, file, again)
 	})
 }
 
@@ -189,6 +209,8 @@ func TestSubmitAfterAnAllotmentsEnd(t *testing.T) {
 			case pathJWKS:
 				_, _ = w.Write(encode(map[string]any{"keys": []jwk{jwkOf(serverKey)}}))
 			case pathLicenses + "/" + opCheckout:
+				require.Equal(t, caller{key: "key", fingerprint: s.Fingerprint()}, callerOf(r.Header))
+				require.NotEmpty(t, r.Header.Get(headerIdempotency))
 				body, _ := readBody(w, r)
 				checkouts = append(checkouts, string(encode(body)))
 				_, _ = w.Write(encode(map[string]any{"token": signToken(serverKey, s.claims("lease-2", 3, time.Hour))}))
