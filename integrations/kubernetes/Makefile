@@ -1,9 +1,10 @@
 ROOT := $(abspath ../..)
 export CLOUDLICENSES_BIN ?= $(ROOT)/bin/cloudlicenses
 
-# One set of flags for every step, so that Kubernetes' libraries are compiled once, and quickly.
+# One set of flags for every step, so that Kubernetes' libraries are compiled once, and quickly. The
+# others are compiled for the server already, as long as both go.mod files name the same versions.
 export GOWORK := off
-export GOFLAGS += '-gcflags=all=-N -l -dwarf=false'
+export GOFLAGS += $(foreach from,k8s.io sigs.k8s.io github.com/google/gnostic-models,'-gcflags=$(from)/...=-N -l -dwarf=false') '-ldflags=-s -w'
 export GOGC := 400
 
 # $(call render,CHART,NAMESPACE,FLAGS)
