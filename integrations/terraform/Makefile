@@ -11,8 +11,9 @@ GOLANGCI_LINT ?= $(shell $(ROOT)/.ci/tools | tail -n 1)/golangci-lint
 CLOUDLICENSES_BIN ?= $(ROOT)/bin/cloudlicenses
 
 export GOWORK := off
-# Unoptimized, and the same for every step, so that the dependencies compile quickly and once.
-check lint test generate: export GOFLAGS += '-gcflags=all=-N -l -dwarf=false'
+# One set of flags for every step, so that Terraform's libraries are compiled once, and quickly. The
+# others are compiled for the server already, as long as both go.mod files name the same versions.
+check lint test generate: export GOFLAGS += '-gcflags=github.com/hashicorp/...=-N -l -dwarf=false'
 check lint test generate: export GOGC := 400
 
 .PHONY: install check lint test generate
