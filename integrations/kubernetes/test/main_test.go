@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -195,16 +196,21 @@ func restricted(name string) *corev1.Namespace {
 	return &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{"pod-security.kubernetes.io/enforce": "restricted"}}}
 }
 
+var portsTried atomic.Int32
+
+// freePorts are below those that the system hands out, which another program could get before they are
+// used, or while a node is down.
 func freePorts(n int) (ports []string) {
-	for range n {
-		listener, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			panic(err)
+	for range 1000 {
+		port := strconv.Itoa(10000 + os.Getpid()%200*50 + int(portsTried.Add(1)))
+		if listener, err := net.Listen("tcp", "127.0.0.1:"+port); err == nil {
+			listener.Close()
+			if ports = append(ports, port); len(ports) == n {
+				return ports
+			}
 		}
-		defer listener.Close()
-		ports = append(ports, strconv.Itoa(listener.Addr().(*net.TCPAddr).Port))
 	}
-	return ports
+	panic("no port is free")
 }
 
 // poll returns nil once try does, or try's last error when patience ends.
