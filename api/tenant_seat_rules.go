@@ -157,7 +157,7 @@ func (w *fieldErrors) within(sent *int64, member string, least, most int64) int6
 func (c *call) pathName(what string) (string, bool) {
 	name := string(c.pathID)
 	if cloudlicenses.ValidateID(name) != nil {
-		c.refuse(&problem{code: cloudlicenses.InvalidField, detail: what + " " + cloudlicenses.ErrID.Error()})
+		c.refuse(&problem{code: cloudlicenses.InvalidField, detail: what + ": " + cloudlicenses.ErrID.Error()})
 		return "", false
 	}
 	return name, true
