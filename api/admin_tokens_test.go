@@ -162,3 +162,17 @@ func TestTokenEndsWithItsLastDay(t *testing.T) {
 	require.NoError(t, err)
 	require.Len(t, people.Group, 255)
 }
+
+// TestProfilesTakeATokenForAll: they show memory and cost processor time.
+func TestProfilesTakeATokenForAll(t *testing.T) {
+	node := newProbe(t)
+	name, reader := newOperator(t, scopeRead)
+	for _, profile := range []string{"", "heap", "cmdline", "mutex", "profile", "symbol", "trace"} {
+		node.ask("", "", "GET", "/debug/pprof/"+profile, "").wants(t, 401, "unauthenticated")
+		refused := node.ask("", reader, "GET", "/debug/pprof/"+profile, "").wants(t, 403, "missing_scope")
+		members(t, refused.body, `{"layer":"scope","detail":"the admin token `+name+` may only read: this takes one with the scope all"}`)
+	}
+	for _, profile := range []string{"cmdline", "mutex", "symbol"} {
+		require.NotEmpty(t, node.ask("", live.shard.Secrets().AdminToken, "GET", "/debug/pprof/"+profile, "").wants(t, 200, "").raw, profile)
+	}
+}

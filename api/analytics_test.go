@@ -187,3 +187,23 @@ ACC,"A, B",CAD,lic-1,1970-01-03T00:00:00Z,30,20,40,80,8,6,0.001,60
 `, string(c.ctx.Response.Body()))
 	require.Equal(t, `</usage?limit=1&cursor=b>; rel="next"`, string(c.ctx.Response.Header.Peek("Link")))
 }
+
+// TestHeatmapAverages over the weeks that have passed.
+func TestHeatmapAverages(t *testing.T) {
+	vendor, p, _ := licensed(t, "/entitlement/total_licenses", "1000000", "/entitlement/commit_qty", "1000000")
+	lease := p.post(pathCheckout, `{"product_id":"davinci","user":"u","count":1000000}`).wants(t, 201, "")
+	require.Eventually(t, func() bool { return *timeText(time.Now().UnixMilli()) != lease.text("issued_at") }, time.Minute, time.Millisecond)
+	p.giveBack(lease)
+	inUse := func(first, last int) (sum float64) {
+		var got struct{ Cells []shownCell }
+		r := vendorDo(t, vendor.key, "GET", "/api/v1/analytics/heatmap?start_date="+dayFromNow(first)+"&end_date="+dayFromNow(last), "").wants(t, 200, "")
+		require.NoError(t, json.Unmarshal(r.raw, &got))
+		for _, cell := range got.Cells {
+			average, err := cell.AverageUse.Float64()
+			require.NoError(t, err)
+			sum += average
+		}
+		return sum
+	}
+	require.InEpsilon(t, inUse(-1, 0)/2, inUse(-9, 80), 0.02)
+}

@@ -60,3 +60,26 @@ func TestKeyID(t *testing.T) {
 	require.NoError(t, err)
 	require.Contains(t, newSigner(seed).jwk, `"kid":"kPrK_qmxVWaYVA9wwBF6Iuo3vVzz7TxHCTwXBygrS4k"`)
 }
+
+// TestTokensAreSignedWithoutTheDirectory: by the keys that are known, or else by the first.
+func TestTokensAreSignedWithoutTheDirectory(t *testing.T) {
+	node := newProbe(t)
+	node.down = true
+	require.Equal(t, newSigner(live.shard.Secrets().TokenSeed).id, node.server.signer().id)
+	known := []*signer{{id: "first"}, {id: "second"}}
+	node.server.signers.now.Store(&signerList{all: known})
+	require.Equal(t, known, node.server.signersNow())
+	require.Equal(t, "second", node.server.signer().id)
+	node.ask("unseen.localhost", "", "GET", "/api/v1/login", "").wants(t, 503, "storage_full")
+}
+
+// TestNodeWithoutSecrets can check no key and no token, and signs nothing.
+func TestNodeWithoutSecrets(t *testing.T) {
+	c := callAt(time.Now())
+	require.Same(t, problemNotReady, c.authenticateVendorKey("key"))
+	for _, serve := range []func(){c.serveAuditHead, c.serveJWKS} {
+		serve()
+		require.Contains(t, c.refusal(), `503 "detail":"the node has not joined its cluster yet; nothing was done"`)
+	}
+	require.Nil(t, c.server.clientCAsOf("acme.example.com"))
+}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/coreos/go-oidc/v3/oidc"
 	"github.com/golang-jwt/jwt/v5"
@@ -194,4 +195,20 @@ func TestHowAProviderTakesTheSecret(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, map[bool]oauth2.AuthStyle{true: oauth2.AuthStyleInHeader, false: oauth2.AuthStyleInParams}[inHeader], d.endpoint.AuthStyle, methods)
 	}
+}
+
+// TestProvidersAreAskedSeldom: their metadata counts for ten minutes, and a failure for five seconds.
+func TestProvidersAreAskedSeldom(t *testing.T) {
+	i := newIssuer(t)
+	p := newProviders(testProviders()).of(i.url)
+	for down, life := range map[bool]time.Duration{false: 10 * time.Minute, true: 5 * time.Second} {
+		i.set(func(i *issuer) {
+			i.down, i.config = down, map[string]any{"scopes_supported": []string{"openid", "groups"}}
+		})
+		before := time.Now()
+		require.Equal(t, down, p.check(t.Context()) != nil)
+		require.WithinRange(t, p.until, before.Add(life), time.Now().Add(life))
+		require.True(t, down || p.found.groups)
+	}
+	require.Empty(t, p.slots)
 }

@@ -67,13 +67,16 @@ type probe struct {
 	format fsm.Format
 	now    time.Time // zero: the real time
 
-	mu      sync.Mutex
-	steps   []step
-	failing int // the number of a step, from 1; 0: none
+	mu       sync.Mutex
+	steps    []step
+	last     string            // the last step's message: on a slow machine it may be sent again
+	payloads map[string][]byte // the last one of each command
+	down     bool              // every step fails, also an occasional one
+	failing  int               // the number of a step, from 1; 0: none
 }
 
 func newProbe(t *testing.T, change ...func(*Config)) *probe {
-	p, quiet := &probe{Engine: live.node, t: t, format: fsm.LatestFormat}, slog.New(slog.DiscardHandler)
+	p, quiet := &probe{Engine: live.node, t: t, format: fsm.LatestFormat, payloads: map[string][]byte{}}, slog.New(slog.DiscardHandler)
 	cfg := live.server.cfg
 	clock := func() time.Time { return cmp.Or(p.now, time.Now()) }
 	cfg.Shard, cfg.Logger, cfg.Metrics = shard.New(shard.Config{Node: live.node, Engine: p, Domain: "localhost", Logger: quiet, Now: clock}), quiet, nil
@@ -86,7 +89,10 @@ func newProbe(t *testing.T, change ...func(*Config)) *probe {
 }
 
 func (p *probe) note(group cluster.GroupID, kind string, message []byte, replica bool) error {
-	header, _, _, err := fsm.SplitHeader(message)
+	if p.down {
+		return cluster.ErrStorageFull
+	}
+	header, _, payload, err := fsm.SplitHeader(message)
 	machine := "license"
 	if group == shard.DirectoryGroup {
 		machine = "directory"
@@ -97,10 +103,24 @@ func (p *probe) note(group cluster.GroupID, kind string, message []byte, replica
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	sent := fmt.Sprintf("%d %t %s", group, replica, message)
+	if sent == p.last && len(p.steps) > 0 && len(p.steps) != p.failing {
+		return nil
+	}
+	p.last, p.payloads[name] = sent, slices.Clone(payload)
 	if p.steps = append(p.steps, step{name, replica}); len(p.steps) == p.failing {
 		return cluster.ErrStorageFull // which is not tried again
 	}
 	return nil
+}
+
+// proposed returns the last command of a name that the probe has sent to a license group.
+func proposed[P any, PM fsm.Message[P]](p *probe, name string) *P {
+	p.t.Helper()
+	command := new(P)
+	_, err := PM(command).UnmarshalMsg(p.payloads["license."+name])
+	require.NoError(p.t, err, name)
+	return command
 }
 
 func (p *probe) Format() uint8 { return uint8(p.format) }

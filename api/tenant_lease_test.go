@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 	"github.com/valyala/fasthttp"
 
@@ -15,6 +16,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/api/body"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/secrets"
 )
 
 const (
@@ -446,4 +448,19 @@ func TestClaimsOfLeaseTokens(t *testing.T) {
 	}
 	l.End = cloudlicenses.EndExpired
 	require.False(t, hasToken(&body.Operation{Token: true}, l))
+}
+
+// TestWhatTheLeaderIsToldOfACaller: all that its checks and the audit log go by.
+func TestWhatTheLeaderIsToldOfACaller(t *testing.T) {
+	node, p := newProbe(t), newPool(t, 2, 0)
+	facts := []header{{headerHostname, "ws"}, {headerFingerprint, "fp"}, {headerLibVersion, "1.2"}, {headerBinary, testBinary}, {"X-Forwarded-For", "192.0.2.9"}}
+	r := node.ask(p.host(), p.key, "POST", pathCheckout, `{"product_id":"cad","user":"u"}`, facts...).wants(t, 201, "")
+	id := [16]byte(uuid.MustParse(r.Header.Get(headerRequestID)))
+	caller := license.Caller{
+		KeyHash: secrets.HashAPIKey(live.shard.Secrets().KeyHMAC, p.key), Address: "192.0.2.7", Hostname: "ws", Fingerprint: "fp", LibVersion: "1.2", Binary: testBinary,
+	}
+	checkout := proposed[license.Checkout](node, "OpCheckout")
+	require.Equal(t, []any{caller, id, id, false}, []any{checkout.Caller, checkout.Intent, checkout.Request, checkout.IntentByClient})
+	node.ask(p.host(), p.key, "POST", "/api/v1/licenses/return", `{"lease_id":"lease-1","crashed":true}`, facts...).wants(t, 200, "")
+	require.Equal(t, &license.Return{Caller: caller, LeaseID: 1, Crashed: true}, proposed[license.Return](node, "OpReturn"))
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -13,6 +14,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/accounts"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/secrets"
 )
 
@@ -236,4 +239,38 @@ func TestInvitedAnew(t *testing.T) {
 	id := p.as(owner, "POST", "/api/v1/users", victim).wants(t, 201, "").text("id")
 	p.as(owner, "DELETE", "/api/v1/users/"+id, "").wants(t, 204, "")
 	require.NotEmpty(t, p.as(owner, "POST", "/api/v1/users", victim).wants(t, 429, "rate_limited").Header.Get("Retry-After"))
+}
+
+func TestChangesOfAUser(t *testing.T) {
+	node, p := newProbe(t), newPool(t, 1, 0)
+	session, bob := p.admin(), p.newUser("bob", cloudlicenses.RoleViewer).ID
+	by := license.By{Session: secrets.HashToken(session), Address: "192.0.2.7"}
+	for text, want := range map[string]license.UpdateUser{
+		`{"name":"Bob","role":"admin"}`: {Name: "Bob", Role: cloudlicenses.RoleAdmin}, `{"status":"active"}`: {Status: cloudlicenses.UserActive},
+		`{"totp":false}`: {DropFactor: true}, `{"sso":false}`: {DropIdentity: true},
+	} {
+		node.ask(p.host(), session, "PATCH", "/api/v1/users/"+string(bob), text).wants(t, 200, "")
+		want.By, want.ID = by, bob
+		require.Equal(t, &want, proposed[license.UpdateUser](node, "OpUpdateUser"))
+	}
+	out := node.ask(p.host(), session, "POST", "/api/v1/logout", "").wants(t, 204, "")
+	require.Equal(t, &license.Logout{Session: by.Session, Address: by.Address}, proposed[license.Logout](node, "OpLogout"))
+	require.Contains(t, out.Header.Get("Set-Cookie"), cookiePlain+"=; expires=")
+}
+
+// TestLoginRemembersWhereItCameFrom, and the browser is known for 400 days.
+func TestLoginRemembersWhereItCameFrom(t *testing.T) {
+	node, p := newProbe(t), newPool(t, 1, 0)
+	p.newUser("ann", cloudlicenses.RoleOwner)
+	const agent = "Mozilla/5.0 (X11; Linux x86_64; rv:130.0) Gecko/20100101 Firefox/130.0"
+	in := node.ask(p.host(), "", "POST", "/api/v1/login", fmt.Sprintf(`{"email":"ann@acme.example","password":%q}`, testPassword), header{"User-Agent", agent}).wants(t, 200, "")
+	require.Regexp(t, `^cloudlicenses=`+regexp.QuoteMeta(in.text("token"))+`; max-age=43200; path=/; HttpOnly; SameSite=Lax\ncloudlicenses-known-[0-9a-f]{12}=[^;]+; max-age=34560000;`,
+		strings.Join(in.Header.Values("Set-Cookie"), "\n"))
+	sessions := node.ask(p.host(), in.text("token"), "GET", "/api/v1/me/sessions", "").wants(t, 200, "").items()
+	members(t, sessions[0], fmt.Sprintf(`{"address":"192.0.2.7","browser":%q,"expires_at":%q}`, accounts.BrowserName(agent), in.text("expires_at")))
+	c := tenantsCall()
+	ann := c.knownCookie("ann@acme.example")
+	require.NotEqual(t, ann, c.knownCookie("bob@acme.example"))
+	c.tenant = "other"
+	require.NotEqual(t, ann, c.knownCookie("ann@acme.example"), "vendors share a host")
 }

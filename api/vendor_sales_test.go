@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/billing"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/shardtest"
@@ -197,7 +198,12 @@ func TestInvitationsAreLimited(t *testing.T) {
 	for range 199 {
 		node.server.invitations.take(id, 200, 24*time.Hour, time.Now())
 	}
-	node.ask(vendorsHost, v.key, "POST", path, "{}").wants(t, 200, "")
+	node.ask(vendorsHost, v.key, "POST", path, `{"language":"de"}`).wants(t, 200, "")
+	invite := proposed[license.InviteContact](node, "OpInviteContact")
+	require.Equal(t, &license.InviteContact{
+		By: invite.By, TenantID: cloudlicenses.TenantID("absent-" + vendorName(id)), VendorName: vendorName(id), Company: "Customer AG",
+		BaseURL: live.server.BaseURL(), Language: "de", Licenses: 1,
+	}, invite)
 	node.ask(vendorsHost, v.key, "POST", path, "{}").waitsAbout(t, 24*time.Hour)
 }
 
@@ -211,4 +217,18 @@ func TestAHundredLicensesAreChecked(t *testing.T) {
 	require.Equal(t, map[string]any{"license_id": id}, results[0])
 	members(t, results[1].(map[string]any)["problem"], `{"code":"opportunity_conflict","license_id":"`+id+`"}`)
 	members(t, results[99].(map[string]any)["problem"], `{"code":"invalid_field","detail":"the license has invalid fields"}`)
+}
+
+// TestBestCustomersComeFirst, by the names of their latest licenses.
+func TestBestCustomersComeFirst(t *testing.T) {
+	customer := func(total int64, contracts ...billing.ContractLine) (c billing.CustomerRevenue) {
+		for c.Total = total; len(contracts) > 0; contracts = contracts[1:] {
+			c.Licenses = append(c.Licenses, billing.LicenseRevenue{Contract: &contracts[0]})
+		}
+		return c
+	}
+	shown := showCurrencyEarned(&billing.Revenue{Currency: "EUR", Months: make([]billing.CostTotal, 2), Customers: []billing.CustomerRevenue{
+		customer(1, billing.ContractLine{Tenant: "small"}), customer(2, billing.ContractLine{CRMAccount: "old"}, billing.ContractLine{CRMAccount: "large"}),
+	}}, billing.NewMonth(2025, 12))
+	require.Equal(t, []string{"large", "small", "2026-01"}, []string{shown.Customers[0].CRMAccount, shown.Customers[1].CRMAccount, shown.Months[1].Period})
 }

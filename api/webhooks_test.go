@@ -339,3 +339,16 @@ func TestBodiesOfAlertEndpoints(t *testing.T) {
 		require.False(t, isRoutingKey(strings.Repeat("a", 31)+string(other)), other)
 	}
 }
+
+// TestSecretsOfEndpoints: what is shown is what signs, and PagerDuty's key takes its place.
+func TestSecretsOfEndpoints(t *testing.T) {
+	node, p := newProbe(t), newPool(t, 1, 0)
+	session, key := p.admin(), strings.Repeat("a1", 16)
+	made := node.ask(p.host(), session, "POST", "/api/v1/webhooks", `{"url":"https://acme.example/hook"}`).wants(t, 201, "")
+	require.Equal(t, made.text("secret"), proposed[license.PutEndpoint](node, "OpPutEndpoint").Secret)
+	rotated := node.ask(p.host(), session, "POST", "/api/v1/webhooks/"+made.text("id")+"/rotate", "").wants(t, 200, "")
+	rotate := proposed[license.RotateEndpoint](node, "OpRotateEndpoint")
+	require.Equal(t, []any{rotated.text("secret"), int64(millisPerDay)}, []any{rotate.Secret, rotate.OverlapMillis})
+	node.ask(p.host(), session, "POST", "/api/v1/webhooks", `{"url":"https://acme.example/hook","format":"pagerduty","routing_key":"`+key+`"}`).wants(t, 201, "")
+	require.Equal(t, key, proposed[license.PutEndpoint](node, "OpPutEndpoint").Secret)
+}
