@@ -138,3 +138,42 @@ func TestTrustLinksOnlyTenantsThatAreThere(t *testing.T) {
 	require.Nil(t, s.m.state.customers.link("audi", stranger))
 	require.True(t, s.m.state.setVendor(&SetVendor{ID: stranger, Set: VendorAutoProvision}).Vendor.Trusted)
 }
+
+// TestAcceptanceOutlastsLicenses, while a request ends with the last of them.
+func TestAcceptanceOutlastsLicenses(t *testing.T) {
+	s := visited(t)
+	s.open("bmw")
+	var r LinkResult
+	s.apply(OpVendorAccept.Op, &AcceptVendor{TenantID: "bmw", VendorID: stranger}, &r)
+	require.Equal(t, "not_found "+cloudlicenses.WhyLinkMissing.Text(), outcome(&r))
+	offers := []*License{s.offer(t, "mercedes"), s.offer(t, "bmw")}
+	s.apply(OpVendorAccept.Op, &AcceptVendor{TenantID: "bmw", VendorID: stranger}, &r)
+	s.stamp++
+	second := sampleGenerate()
+	second.VendorID, second.TenantID, second.ProductID, second.AutoProvision = stranger, "bmw", "cam", false
+	var kept LicenseResult
+	s.apply(OpLicenseGenerate.Op, second, &kept)
+	s.apply(OpLicenseStatus.Op, &SetLicenseStatus{VendorID: stranger, ID: offers[1].ID, Status: cloudlicenses.LicenseRevoked}, &LicenseResult{})
+	s.apply(OpVendorStatus.Op, &SetVendorStatus{ID: stranger, Status: cloudlicenses.TenantSuspended}, &VendorResult{})
+	s.disturb(&datadriven.TestData{Cmd: "restart"})
+	require.Nil(t, s.m.state.customers.link("mercedes", stranger))
+	require.Equal(t, r.Link.Link, *s.m.state.customers.link("bmw", stranger))
+	require.Equal(t, cloudlicenses.LicenseGenerated, s.find(kept.License.ID).Status, "it waits for its vendor, not for the tenant")
+}
+
+func TestTrustOverridesNoBlock(t *testing.T) {
+	s := visited(t)
+	s.open("bmw")
+	blocked, other := s.offer(t, "mercedes"), s.offer(t, "bmw")
+	s.apply(OpVendorBlock.Op, &BlockVendor{TenantID: "mercedes", VendorID: stranger, Blocked: true}, &LinkResult{})
+	s.apply(OpVendorSet.Op, &SetVendor{ID: stranger, Set: VendorTrusted, Trusted: true}, &VendorResult{})
+	require.Equal(t, [2]uint64{0, 1}, [2]uint64{blocked.Revision, other.Revision})
+}
+
+// TestFirstReleaseAsksNoTenant: its nodes must make the same of a vendor that signed up.
+func TestFirstReleaseAsksNoTenant(t *testing.T) {
+	s := visited(t).m.state
+	require.False(t, s.accepts("mercedes", stranger))
+	s.out = firstFormat{}
+	require.True(t, s.accepts("mercedes", stranger))
+}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/cockroachdb/datadriven"
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses"
@@ -155,4 +156,26 @@ func TestOneEventAboutBeingBlockedWaits(t *testing.T) {
 			Sequence: c.sequence, AtMillis: midYear + c.told, VendorID: "vector-de", Kind: cloudlicenses.EventCustomerBlocked, TenantID: "mercedes",
 		}}, s.vendorEventPage(&ListVendorEvents{}).Items)
 	}
+}
+
+func TestEachTenantThatBlocksIsToldOf(t *testing.T) {
+	s, _ := agreed(t)
+	s.open("bmw")
+	c := sampleGenerate()
+	c.TenantID = "bmw"
+	s.apply(OpLicenseGenerate.Op, c, &LicenseResult{})
+	for _, id := range []cloudlicenses.TenantID{"mercedes", "bmw", "bmw"} {
+		s.stamp += millisPerDay
+		for _, blocked := range []bool{true, false} {
+			s.apply(OpVendorBlock.Op, &BlockVendor{TenantID: id, VendorID: "vector-de", Blocked: blocked}, &LinkResult{})
+		}
+	}
+	s.disturb(&datadriven.TestData{Cmd: "restart"})
+	var blockers []cloudlicenses.TenantID
+	for _, e := range s.m.state.events.all() {
+		if e.Kind == cloudlicenses.EventCustomerBlocked {
+			blockers = append(blockers, e.TenantID)
+		}
+	}
+	require.Equal(t, []cloudlicenses.TenantID{"mercedes", "bmw"}, blockers)
 }

@@ -19,7 +19,7 @@ func TestLicensesAreEnteredOnce(t *testing.T) {
 		}
 		known := *s.find(id)
 		c := &EnterLicenses{TenantID: tenant, Company: "Company", RemovedMillis: removed, Licenses: []license.License{
-			made("lic-c", "operator"), made("lic-b", "other"), made("lic-a", "operator"), made("lic-c", "operator"), made(id, "vector-de"),
+			made("lic-c", "operator"), made("lic-a", "operator"), made("lic-b", "other"), made("lic-c", "operator"), made(id, "vector-de"),
 		}}
 		want := License{
 			TenantID: tenant, ProductID: "cad", ProductName: "CAD", Company: "Company", Terms: sampleTerms(), TermMonths: 12, Revision: 1, Synced: 1,

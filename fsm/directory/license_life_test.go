@@ -113,3 +113,28 @@ func TestGenerationIsTriedWithoutEffect(t *testing.T) {
 	require.Equal(t, &LicenseResult{}, try(func(c *GenerateLicense) { c.ProductID = "cam" }))
 	require.Equal(t, before, s.hash())
 }
+
+// TestLicenseWaitsUntilItIsProvisionedOrOver, and counts against its vendor's limit that long.
+func TestLicenseWaitsUntilItIsProvisionedOrOver(t *testing.T) {
+	s, _ := provisioned()
+	var ids []cloudlicenses.LicenseID
+	for _, product := range []cloudlicenses.ProductID{"a", "b", "c"} {
+		ids = append(ids, s.generated(func(c *GenerateLicense) { c.ProductID, c.AutoProvision = product, false }).License.ID)
+	}
+	require.Equal(t, 3, s.licenses.waiting["vector-de"])
+	s.provisionLicense(&ProvisionLicense{VendorID: "vector-de", ID: ids[0], CRMAccount: "ACC-98765"})
+	s.setLicenseStatus(&SetLicenseStatus{VendorID: "vector-de", ID: ids[1], Status: cloudlicenses.LicenseRevoked})
+	require.Equal(t, 1, s.licenses.waiting["vector-de"])
+}
+
+// TestLicenseThatIsOnlyGeneratedHoldsItsTime, and if open-ended never expires.
+func TestLicenseThatIsOnlyGeneratedHoldsItsTime(t *testing.T) {
+	s, _ := provisioned()
+	next := s.generated(func(c *GenerateLicense) {
+		c.AutoProvision, c.Terms.StartMillis, c.Terms.EndMillis, c.Terms.AutoRenew = false, c.Terms.EndMillis, 0, false
+	}).License
+	require.Equal(t, refuseOverlap(&next), s.amendLicense(amendment(license.AmendEnd, func(c *license.Contract) { c.EndMillis += millisPerDay })))
+	s.advance(dayMillisOf("2040-01-01"))
+	s.endLicenses(&EndLicenses{Limit: 10})
+	require.Equal(t, cloudlicenses.LicenseGenerated, s.licenses.byID[next.ID].Status)
+}

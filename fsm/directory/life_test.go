@@ -203,6 +203,8 @@ func TestDeletionIsFinalOnceLicensesBeginToEnd(t *testing.T) {
 	s.deleting("mercedes")
 	require.Equal(t, cloudlicenses.Overloaded, s.beginRemoval(&BeginRemoval{ID: "mercedes"}).Code)
 	require.Equal(t, "tenant_not_found "+cloudlicenses.WhyDeletionFinal.Text(), outcome(s.changeTenant(&ChangeTenant{ID: "mercedes", Cancel: true})))
+	s.advance(dayMillisOf("2025-09-01"))
+	require.Equal(t, midYear, s.beginRemoval(&BeginRemoval{ID: "mercedes"}).Life.EndedMillis, "the others end as of the same time")
 }
 
 // TestRemovalEndsTheSagaOfARevokedLicense, which keeps the time of its own end.

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cockroachdb/datadriven"
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/stretchr/testify/require"
 
@@ -274,4 +275,17 @@ func TestRestoreRefusesNonsense(t *testing.T) {
 // TestOpsAreNeverReused checks the numbers' uniqueness: they are on disk and on the wire.
 func TestOpsAreNeverReused(t *testing.T) {
 	require.Panics(t, func() { handle(OpLead, (*state).lead) })
+}
+
+// TestFormatFollowsTheLog, also after a restart and in a machine that is restored.
+func TestFormatFollowsTheLog(t *testing.T) {
+	s := newSession(t)
+	require.EqualValues(t, fsm.FirstFormat, s.m.Format())
+	s.apply(OpLead.Op, &Lead{}, &Ack{})
+	require.EqualValues(t, fsm.LatestFormat, s.m.Format())
+	for _, disturbance := range []string{"restart", "snapshot"} {
+		s.disturb(&datadriven.TestData{Cmd: disturbance})
+		require.Equal(t, command(OpLead.Op, &Lead{Node: "n1"}), s.m.Lead("n1"), disturbance)
+	}
+	require.NoError(t, s.m.Close())
 }

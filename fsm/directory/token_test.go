@@ -168,3 +168,11 @@ func TestEndedSessionIsKeptWhileItsLogInCouldBeRepeated(t *testing.T) {
 		require.Len(t, token.Sessions, sessions)
 	}
 }
+
+func TestOnlyAPersonsSessionEndsWithoutUse(t *testing.T) {
+	const idle = 30 * 60_000
+	byCode, byOpenID := &AdminSession{ExpiresMillis: 2 * idle}, &AdminSession{ExpiresMillis: 2 * idle, Person: []byte("ann")}
+	for at, want := range map[int64][2]bool{idle - 1: {true, true}, idle: {true, false}, 2*idle - 1: {true, false}, 2 * idle: {false, false}} {
+		require.Equal(t, want, [2]bool{byCode.Open(at), byOpenID.Open(at)}, at)
+	}
+}
