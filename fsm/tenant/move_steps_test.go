@@ -260,3 +260,69 @@ func TestWhatFallsDueMovesWithItsTenant(t *testing.T) {
 	askAt(t, to.m, "acme", 2, license.QueryLicenses.Op, &license.ListLicenses{}, &licenses)
 	require.Zero(t, licenses.Items[0].Held)
 }
+
+// TestOutboxMovesWithItsTenant, as it is at the end of the move, and without that of others.
+func TestOutboxMovesWithItsTenant(t *testing.T) {
+	d, to := newDesk(t, "acme"), emptyGroup(t, fastStore())
+	d.user("ann", cl.RoleOwner)
+	d.provide("lic-1", 1, 0) // 1: a mail, which delays the next of its kind
+	d.endpoint("wh-1", cl.FormatStandard)
+	d.testEvent("wh-1")
+	d.testEvent("wh-1")
+	other := d.open("bmw")
+	carryOut(other, license.OpPutUser, other.invitation("bob", cl.RoleOwner, "t"))
+	m := beginTransfer(t, d.rig, to, "acme", 2)
+	m.page()
+	d.tried(2, license.TriedFailed)
+	m.do(d.rig, license.OpSettle.Op, &license.Settle{Attempt: license.Attempt{TenantID: "acme", Epoch: 1}, Here: true}) // late, and no end of this attempt
+	m.complete()
+	require.Equal(t, cl.NotFound, m.do(to, license.OpReceive.Op, &license.Page{Attempt: m.attempt, Number: m.pages + 1}), "after the last page")
+	m.settle(to)
+	to.reopen()
+	for r, want := range map[*rig]license.OutboxState{d.rig: {Mails: 1, OldestMillis: d.now}, to: {Mails: 1, Webhooks: 1, DeadWebhooks: 1, OldestMillis: d.now}} {
+		var state license.OutboxState
+		ask(t, r.m, "", license.QueryOutboxState.Op, nil, &state)
+		require.Equal(t, want, state)
+	}
+	var log license.DeliveryPage
+	askAt(t, to.m, "acme", 2, license.QueryDeliveries.Op, &license.ListDeliveries{}, &log)
+	require.Len(t, log.Items, 2)
+	to.apply(encode(license.OpProvision.Op, "acme", 2, &license.Provision{License: d.revision("lic-2", 1, 0, licensedProduct("cam"))}))
+	waiting := outbox(t, to.m)
+	require.Len(t, waiting, 4)
+	require.Equal(t, d.now+15*minute, waiting[3].NextMillis)
+
+	var keys license.DataKeys
+	ask(t, to.m, "", license.QueryDataKeys.Op, &license.ListDataKeys{From: 2, Limit: 1}, &keys)
+	require.Equal(t, []license.DataKey{{Number: 2, Account: "acme", Wrapped: []byte("key 2")}}, keys.Keys)
+}
+
+// TestMetersRunWhereTheirTenantIs: one that counts hours, and a lease in its free minutes. Leases expire there, too.
+func TestMetersRunWhereTheirTenantIs(t *testing.T) {
+	d, neighbor := newDesk(t, "acme"), newDesk(t, "bmw")
+	neighbor.provide("lic-1", 1, 0)
+	neighbor.seat("bob", 1)
+	to := neighbor.rig
+	for product, metering := range map[cl.ProductID]license.Metering{"hours": {Unit: cl.UnitSeatHour}, "free": {FreeMinutes: 5}} {
+		d.provide(cl.LicenseID(product), 0, 1, licensedProduct(product), licensedTerms(license.SeatTerms{Metering: metering}))
+		c := d.wish("ann", 1)
+		c.ProductID, c.TTLMillis = product, 90*minute
+		carryOut(d, license.OpCheckout, c)
+	}
+	m := beginTransfer(t, d.rig, to, "acme", 2)
+	m.complete()
+	m.settle(to)
+	d.pass(2 * hour)
+	require.Nil(t, belongings(t, d.rig, "acme"))
+	neighbor.pass(hour)
+	var charged license.OveragePage
+	askAt(t, to.m, "acme", 2, license.QueryOverage.Op, &license.ListOverage{Month: "2026-11"}, &charged)
+	var of []cl.LicenseID
+	for _, o := range charged.Items {
+		of = append(of, o.LicenseID)
+	}
+	require.Equal(t, []cl.LicenseID{"hours", "free", "hours"}, of)
+	to.now += hour
+	to.tick()
+	require.Empty(t, liveLeases(t, to, 2))
+}

@@ -2,6 +2,7 @@ package tenant_test
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -72,4 +73,15 @@ func TestLicenseLeavesThePlanWhenItEnds(t *testing.T) {
 	require.Equal(t, [2]int64{1, 3}, use())
 	d.pass(1)
 	require.Zero(t, use())
+}
+
+// TestFeesAreMailedFromTheSecondFormatOn: those of a new license, and a raise of the monthly one.
+func TestFeesAreMailedFromTheSecondFormatOn(t *testing.T) {
+	for d, told := range map[*desk]bool{newDesk(t, "acme"): true, firstFormatDesk(t): false} {
+		d.user("ann", cl.RoleOwner)
+		d.provide("lic-1", 1, 0)
+		require.Equal(t, told, strings.Contains(d.mails()[0], `"commit_fee_monthly":5000.00,"overage_per_use":500.00`))
+		d.provide("lic-1", 1, 0, func(l *license.License) { l.CommitFeeMinor++ })
+		require.Equal(t, told, len(d.recipients(license.MailPriceRaise)) == 1)
+	}
 }

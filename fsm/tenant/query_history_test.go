@@ -1,13 +1,16 @@
 package tenant_test
 
 import (
+	"bytes"
 	"fmt"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	cl "github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant"
 )
 
 // auditNumbers returns the numbers of the records on a page, and its cursor.
@@ -138,4 +141,29 @@ func TestLogLengths(t *testing.T) {
 	} {
 		require.Equal(t, want, inquire(group, license.QueryLogLengths, &q), "%+v", q)
 	}
+}
+
+// TestRewrittenLatestRecordShows, although no later block has its hash.
+func TestRewrittenLatestRecordShows(t *testing.T) {
+	d := newDesk(t, "acme")
+	require.NoError(t, d.m.Close())
+	cfg := tenant.StoreOf(tenant.Config{Dir: d.dir, FS: d.fs, Store: d.opts, Logger: quiet(), Group: 1, Sealer: testSealer{}})
+	var key, block []byte
+	require.NoError(t, fsm.ReadRecords(cfg, func(k, value []byte) error {
+		if k[0] == 'A' {
+			key, block = bytes.Clone(k), bytes.Replace(value, []byte("k1"), []byte("k2"), 1)
+		}
+		return nil
+	}))
+	s, err := fsm.OpenStore(cfg)
+	require.NoError(t, err)
+	owner := new(nobody)
+	s.Start(owner)
+	owner.Lock()
+	s.Set(key, block)
+	s.SetApplied(s.Applied() + 1)
+	owner.Unlock()
+	require.NoError(t, s.Close())
+	d.m = openMachine(t, d.fs, d.dir, d.opts)
+	require.False(t, inquire(d, license.QueryVerify, &license.VerifyAudit{}).Valid)
 }

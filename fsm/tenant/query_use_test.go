@@ -95,9 +95,11 @@ func TestUseSumsTheLicensesOfAProduct(t *testing.T) {
 // TestUseIsOfTheMonth, or of seats that are still held, and of tenants that are here.
 func TestUseIsOfTheMonth(t *testing.T) {
 	d := newDesk(t, "acme")
-	d.provide("lic-1", 1, 0)
+	d.provide("lic-1", 0, 1)
 	lease, later := d.seat("ann", 1), license.SumUse{UsedOnly: true, Access: license.Access{NowMillis: d.now + 11*24*hour}}
-	require.Len(t, d.use("", later).Items, 1)
+	require.Equal(t, []license.ProductUse{{
+		TenantID: "acme", VendorID: "vector", ProductID: "cad", Total: 1, OverageInUse: 1, OverageCosts: []license.Cost{{Currency: "EUR"}},
+	}}, d.use("", later).Items)
 	d.giveBack(lease)
 	require.Empty(t, d.use("", later).Items)
 	require.Len(t, d.use("", license.SumUse{UsedOnly: true}).Items, 1)

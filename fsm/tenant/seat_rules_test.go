@@ -125,3 +125,10 @@ func TestNameLikeItsPatternCountsOnce(t *testing.T) {
 	d.seat("ann", 1)
 	turnDown(d, license.OpCheckout, d.wish("amy", 1), cl.SeatLimitReached, cl.WhyOverLimit.Text(2, "user a*"))
 }
+
+func TestExclusionIsNamedBeforeAMissingInclusion(t *testing.T) {
+	d := newDesk(t, "acme")
+	d.provide("lic-1", 5, 0)
+	d.setSeatRules(license.SeatRule{Kind: license.RuleInclude, By: license.TraitUser, Name: "ann"}, license.SeatRule{Kind: license.RuleExclude, By: license.TraitUser, Name: "bob"})
+	turnDown(d, license.OpCheckout, d.wish("bob", 1), cl.SeatNotAllowed, cl.WhyExcluded.Text("user", "bob"))
+}

@@ -13,8 +13,8 @@ import (
 // TestRecordsMustFitTheirTenant loads records of a tenant with one license and one key: the last of each row is refused.
 func TestRecordsMustFitTheirTenant(t *testing.T) {
 	type records = []msgp.Marshaler
-	ticket := func(key, license uint32, licenses ...uint32) *holdRecord {
-		return &holdRecord{Key: key, Count: 1, License: license, Licenses: licenses}
+	ticket := func(by, offered uint32, licenses ...uint32) *holdRecord {
+		return &holdRecord{Key: by, Count: 1, License: offered, Licenses: licenses}
 	}
 	for i, c := range []struct {
 		prefix  byte

@@ -150,6 +150,9 @@ func TestLoginRulesAreBounded(t *testing.T) {
 		require.Equal(t, c.want, inquire(d, license.QueryLoginRules, &license.GetLoginRules{}).Rules)
 		d.now += minute
 	}
+	require.Len(t, d.records(), 4)
+	carryOut(d, license.OpLoginRules, &license.SetLoginRules{By: platform, LifeMillis: hour})
+	require.Empty(t, d.records(), "that is no change")
 }
 
 func TestSessionInUseEndsAllTheSame(t *testing.T) {

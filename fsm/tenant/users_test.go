@@ -50,6 +50,7 @@ func TestWhoGetsNoToken(t *testing.T) {
 	d.user("ann", cl.RoleOwner)
 	adam := d.user("adam", cl.RoleAdmin)
 	turnDown(d, license.OpMailToken, &license.MailToken{By: adam, ID: "ann", Mail: d.token("t", cl.TokenReset, hour)}, cl.ForbiddenRole, "")
+	turnDown(d, license.OpMailToken, &license.MailToken{By: adam, ID: "bob", Mail: d.token("t", cl.TokenReset, hour)}, cl.NotFound, cl.WhyUserMissing.Text())
 	d.setStatus("adam", cl.UserDisabled)
 	carryOut(d, license.OpMailToken, &license.MailToken{By: platform, Email: "adam@acme.example", Mail: d.token("t", cl.TokenReset, hour)})
 	require.Empty(t, d.mails())

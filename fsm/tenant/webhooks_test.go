@@ -200,6 +200,8 @@ func TestDeliveriesAreFiltered(t *testing.T) {
 		}
 		require.Equal(t, want, got+">"+page.Next, "%+v", q)
 	}
+	carryOut(d, license.OpRemoveEndpoint, &license.RemoveEndpoint{By: platform, ID: "wh-1"})
+	require.Empty(t, inquire(d, license.QueryDeliveries, &license.ListDeliveries{}).Items, "not even those that still wait")
 }
 
 // TestInvoicesGoWhereTheSettingsSay. Their endpoint is none that a user manages.
@@ -217,4 +219,16 @@ func TestInvoicesGoWhereTheSettingsSay(t *testing.T) {
 		got := d.pending(1)
 		require.Equal(t, []any{hook.URL, hook.Token, gone}, []any{got.URL, got.Bearer, got.Gone})
 	}
+}
+
+func TestKindsOfAnEndpointChangeOnlyIfSet(t *testing.T) {
+	d := newDesk(t, "acme")
+	d.endpoint("wh-1", cl.FormatStandard)
+	d.endpoint("wh-2", cl.FormatStandard)
+	kinds := []cl.EventKind{cl.EventUserCreated}
+	carryOut(d, license.OpUpdateEndpoint, &license.UpdateEndpoint{By: platform, ID: "wh-2", SetKinds: true, Kinds: kinds})
+	carryOut(d, license.OpUpdateEndpoint, &license.UpdateEndpoint{By: platform, ID: "wh-2"})
+	require.Equal(t, []license.Endpoint{{ID: "wh-2", URL: "https://acme.example/hook", Kinds: kinds, CreatedMillis: d.now, SecretMillis: d.now}},
+		inquire(d, license.QueryEndpoints, &license.ListEndpoints{ID: "wh-2"}).Items)
+	require.Equal(t, cl.NotFound, inquire(d, license.QueryEndpoints, &license.ListEndpoints{ID: "wh-3"}).Code)
 }
