@@ -62,3 +62,51 @@ func TestRevocationEndsTheKeysLingering(t *testing.T) {
 	passed(o, license.OpRevokeKey, &license.RevokeKey{By: platform, ID: "k1", ReleaseLeases: true})
 	require.EqualValues(t, 1, o.pool("lic-cad").Held)
 }
+
+// TestOnlyWhatTheLicenseStillHasLingers after its seats were reduced.
+func TestOnlyWhatTheLicenseStillHasLingers(t *testing.T) {
+	o, l := newOffice(t, "acme"), lingers("cad", 600)
+	o.provide(l)
+	lease := o.seat("cad", "alice", 3)
+	l.Total, l.MaxOverage = 2, 1
+	o.provide(l)
+	o.giveBack(lease)
+	require.EqualValues(t, 2, o.pool(l.ID).Held)
+}
+
+// TestSeatOfTheOtherTypeEndsLingering: nobody has a seat and one that lingers in its place.
+func TestSeatOfTheOtherTypeEndsLingering(t *testing.T) {
+	for _, commit := range [][2]int64{{0, 1}, {1, 0}} {
+		o, l := newOffice(t, "acme"), lingers("cad", 600)
+		l.CommitQty, l.MaxOverage = commit[0], 3
+		o.provide(l)
+		o.giveBack(o.seat("cad", "alice", 1))
+		l.CommitQty = commit[1]
+		o.provide(l)
+		require.Equal(t, commit[0], o.seat("cad", "alice", 1).OverageCount)
+		require.Zero(t, o.pool(l.ID).Held, commit)
+	}
+}
+
+// queueFor has a user ask for committed seats, and wait if need be.
+func (o *office) queueFor(product cl.ProductID, user string, count int64) license.LeaseResult {
+	o.t.Helper()
+	c := o.wanted(product, user, count)
+	c.AllowOverage, c.IntentByClient, c.Options = false, true, &license.CheckoutOptions{Waits: true}
+	return passed(o, license.OpCheckout, c)
+}
+
+func TestShorterLingerLeavesAnOfferAlone(t *testing.T) {
+	o, l := newOffice(t, "acme"), floating("cad", 2, 2)
+	l.Seats.LingerSeconds = 600
+	o.provide(l)
+	o.giveBack(o.seat("cad", "alice", 1))
+	bob := o.seat("cad", "bob", 1)
+	require.NotNil(t, o.queueFor("cad", "carl", 1).Ticket)
+	passed(o, license.OpRelease, &license.Release{LeaseID: bob.ID})
+	require.EqualValues(t, 2, o.pool(l.ID).Held)
+	o.now += second
+	l.Seats.LingerSeconds = 1
+	o.provide(l)
+	require.EqualValues(t, 1, o.pool(l.ID).Held)
+}

@@ -72,3 +72,13 @@ func TestSeatsTakenOverAreRemembered(t *testing.T) {
 	require.Equal(t, []int64{1, 0, 0}, []int64{pool.CommitInUse, pool.OverageInUse, pool.OverageUses})
 	require.Equal(t, license.LeaseResult{Lease: first, Replayed: true}, outcome(o, license.OpCheckout, c))
 }
+
+// TestUseIsContinuedBeyondACap, as it is not charged again.
+func TestUseIsContinuedBeyondACap(t *testing.T) {
+	o := crashed(t, 0)
+	o.rule(license.Rules{Caps: []license.Cap{{LicenseID: "lic-cad", MaxUses: 0, MaxMinor: -1}}})
+	o.now += minute
+	o.tick()
+	require.Equal(t, cl.OverageCapReached, outcome(o, license.OpCheckout, o.wanted("cad", "alice", 2)).Code)
+	o.seat("cad", "alice", 1)
+}
