@@ -173,7 +173,7 @@ func (p *probe) ask(host, token, method, path, body string, headers ...header) *
 		p.server.front(&ctx)
 		copyH2(recorded, request, &ctx.Response)
 	}
-	r := &reply{Response: recorded.Result(), raw: recorded.Body.Bytes()} //nolint:bodyclose // it is in memory
+	r := &reply{Response: recorded.Result(), raw: recorded.Body.Bytes()}
 	if kind := r.Header.Get("Content-Type"); (kind == typeJSON || kind == typeProblem) && method != http.MethodHead {
 		require.True(p.t, json.Valid(r.raw), "%s %s: %s", method, path, r.raw)
 		decoder := json.NewDecoder(bytes.NewReader(r.raw))
