@@ -73,6 +73,7 @@ func TestParseMoney(t *testing.T) {
 		{"1", "EU", 0, cl.ErrCurrency, ""},
 		{"1", "", 0, cl.ErrCurrency, ""},
 		{"1", "XYZ", 0, cl.ErrCurrency, ""},
+		{"1", "AED AFN", 0, cl.ErrCurrency, ""},
 		{"1", "D A", 0, cl.ErrCurrency, ""},
 	} {
 		m, err := cl.ParseMoney(c.text, c.currency)
