@@ -25,7 +25,7 @@ func TestAppliedIndex(t *testing.T) {
 		require.Equal(t, c.want, got, c.text)
 	}
 	for _, wrong := range []string{
-		"g1", "1042", "g1:", "g:1", "g0:1", "g01:1", "g1:01", "g1:-1", "g1:+1", "x1:1", "d1:1", "g1:1,", ",g1:1", "g1:1, d:2",
+		"g1", "1042", "g1:", "g:1", "g0:1", "g01:1", "g1:01", "g1:-1", "g1:+1", "x1:1", "1:1", "d1:1", "g1:1,", ",g1:1", "g1:1, d:2",
 		"g4294967296:1", "g1:18446744073709551616", "g1:1042;d:77", strings.Repeat("d:1,", 64) + "d:1",
 	} {
 		_, err := ParseAppliedIndex(wrong, 1)

@@ -88,7 +88,7 @@ func TestGroupsOf(t *testing.T) {
 }
 
 func TestGroupsWithinARegion(t *testing.T) {
-	placement := map[cluster.GroupID][]string{0: {"a", "b"}, 1: {"a", "b"}, 2: {"b", "c"}, 3: {"a", "gone"}, 4: {"b"}}
+	placement := map[cluster.GroupID][]string{0: {"a", "b"}, 1: {"a", "b"}, 2: {"b", "c"}, 3: {"a", "gone"}, 4: {"b"}, 5: {}}
 	members := []cluster.Member{{ID: "a", Region: "eu"}, {ID: "b", Region: "eu"}, {ID: "c", Region: "us"}}
 	require.Equal(t, []uint32{1, 4}, groupsWithin("eu", placement, members))
 	require.Equal(t, []uint32{}, groupsWithin("us", placement, members))

@@ -50,14 +50,18 @@ func TestPlan(t *testing.T) {
 		spread    bool
 		regions   map[cluster.GroupID]string
 	}{
-		"one node stays alone":                {[]string{"n1"}, "n1 n1", "n1 n1", false, nil},
-		"a second one could only do harm":     {[]string{"n1", "n2"}, "n1 n1", "n1 n1", false, nil},
-		"three":                               {[]string{"n1", "n2", "n3"}, "n1 n1 n1", "n1+n2+n3 n1+n2+n3 n1+n2+n3", false, nil},
-		"three to five move nothing unasked":  {[]string{"n1", "n2", "n3", "n4", "n5"}, "n1+n2+n3 n1+n2+n3", "n1+n2+n3+n4+n5 n1+n2+n3", false, nil},
-		"three to five":                       {[]string{"n1", "n2", "n3", "n4", "n5"}, "n1+n2+n3+n4+n5 n1+n2+n3 n1+n2+n3", "n1+n2+n3+n4+n5 n3+n4+n5 n1+n2+n3", true, nil},
-		"a node that is away keeps its place": {[]string{"n1", "n2", "n3 a eu dead", "n4"}, "n1+n2+n3 n1+n2+n3", "n1+n2+n3 n1+n2+n3", false, nil},
-		"a removed one is replaced":           {[]string{"n1", "n2", "n4"}, "n1+n2+n3 n1+n2+n3", "n1+n2+n4 n1+n2+n4", false, nil},
-		"or not, for lack of nodes":           {[]string{"n1", "n2"}, "n1+n2+n3 n1+n2+n3", "n1+n2 n1+n2", false, nil},
+		"one node stays alone":                 {[]string{"n1"}, "n1 n1", "n1 n1", false, nil},
+		"a second one could only do harm":      {[]string{"n1", "n2"}, "n1 n1", "n1 n1", false, nil},
+		"three":                                {[]string{"n1", "n2", "n3"}, "n1 n1 n1", "n1+n2+n3 n1+n2+n3 n1+n2+n3", false, nil},
+		"three to five move nothing unasked":   {[]string{"n1", "n2", "n3", "n4", "n5"}, "n1+n2+n3 n1+n2+n3", "n1+n2+n3+n4+n5 n1+n2+n3", false, nil},
+		"three to five":                        {[]string{"n1", "n2", "n3", "n4", "n5"}, "n1+n2+n3+n4+n5 n1+n2+n3 n1+n2+n3", "n1+n2+n3+n4+n5 n3+n4+n5 n1+n2+n3", true, nil},
+		"a node that is away keeps its place":  {[]string{"n1", "n2", "n3 a eu dead", "n4"}, "n1+n2+n3 n1+n2+n3", "n1+n2+n3 n1+n2+n3", false, nil},
+		"a removed one is replaced":            {[]string{"n1", "n2", "n4"}, "n1+n2+n3 n1+n2+n3", "n1+n2+n4 n1+n2+n4", false, nil},
+		"or not, for lack of nodes":            {[]string{"n1", "n2"}, "n1+n2+n3 n1+n2+n3", "n1+n2 n1+n2", false, nil},
+		"nodes that are away don't count":      {[]string{"n1", "n2", "n3 a eu dead"}, "n1 n1", "n1 n1", false, nil},
+		"and get nothing":                      {[]string{"n0 a eu new", "n1", "n2", "n3"}, "n1 n1", "n1+n2+n3 n1+n2+n3", false, nil},
+		"nor do those of another region count": {[]string{"n1 a eu", "n2 b eu", "n3 c us"}, "n1 n1", "n1+n2+n3 n1", false, map[cluster.GroupID]string{1: "eu"}},
+		"without zones the load decides":       {[]string{"n1", "n2", "n3", "n4 a", "n5"}, "n1+n2+n3+n4+n5 n1+n2", "n1+n2+n3+n4+n5 n1+n2+n3", false, nil},
 		"a zone each": {
 			[]string{"n1 a", "n2 a", "n3 a", "n4 b", "n5 c"}, "n1+n2+n3+n4+n5 n1+n2+n3", "n1+n2+n3+n4+n5 n3+n4+n5", true, nil,
 		},
@@ -116,4 +120,10 @@ func TestPlanSettles(t *testing.T) {
 func TestMoves(t *testing.T) {
 	require.Equal(t, []Move{{0, "", "n2"}, {1, "n1", "n3"}, {2, "n2", ""}}, placedAs("n1 n1+n2 n1+n2").moves(placedAs("n1+n2 n2+n3 n1")))
 	require.Empty(t, placedAs("n1 n1+n2").moves(placedAs("n1 n1+n2")))
+}
+
+func TestNodesThatAreAway(t *testing.T) {
+	p := planner{nodes: nodesOf("n1 a eu", "n2 a eu dead", "n3 a us dead", "n4 a eu new"), regions: map[cluster.GroupID]string{1: "eu"}}
+	p.nodes["n0"] = cluster.Member{ID: "n0", State: "dead"} // its region is not known
+	require.Equal(t, []string{"n0", "n2", "n4"}, p.away(1))
 }

@@ -75,3 +75,11 @@ func TestWaitForALeaderEnds(t *testing.T) {
 		require.LessOrEqual(t, engine.left[tries-1], cloudlicenses.RequestTimeout-took+2*maxRetryWait)
 	})
 }
+
+func TestCanceledTryMayHaveTakenEffect(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		_, s := newTimed(t, context.Canceled)
+		_, _, err := change(t.Context(), s, "mercedes")
+		require.ErrorIs(t, err, cluster.ErrOutcomeUnknown)
+	})
+}

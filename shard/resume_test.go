@@ -1,7 +1,11 @@
 package shard
 
 import (
+	"bytes"
+	"context"
 	"errors"
+	"log/slog"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -50,4 +54,20 @@ func TestPassWorksAtOnce(t *testing.T) {
 		require.Equal(t, 3*time.Second, time.Since(begun))
 		require.EqualValues(t, resumedAtOnce, most.Load())
 	})
+}
+
+// TestWorkWaitsForTheCluster checks that periodic work begins once the node has joined, and goes on after a failure.
+func TestWorkWaitsForTheCluster(t *testing.T) {
+	_, early := newScript(t)
+	_, joined, _ := opened(t)
+	for s, want := range map[*Shard]int{early: 0, joined: 3} {
+		synctest.Test(t, func(t *testing.T) {
+			ctx, cancel := context.WithTimeout(t.Context(), 3500*time.Millisecond)
+			defer cancel()
+			var log bytes.Buffer
+			s.logger = slog.New(slog.NewTextHandler(&log, nil))
+			s.Every(ctx, time.Second, "it fails", func(context.Context) error { return errLeft })
+			require.Equal(t, want, strings.Count(log.String(), "it fails"))
+		})
+	}
 }

@@ -2,6 +2,7 @@ package shard
 
 import (
 	"context"
+	"errors"
 	"testing"
 	"time"
 
@@ -125,5 +126,31 @@ func TestTriesCountOnDuringAMove(t *testing.T) {
 		}
 		require.NoError(t, err)
 		require.Equal(t, []uint8{0, 1, 1}, tries)
+	}
+}
+
+// TestPlacedCommandFollowsItsTenant checks that it is sent again only to a tenant that moves, or has moved.
+func TestPlacedCommandFollowsItsTenant(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(*script)
+		want   string // where it is committed
+	}{
+		"has moved": {func(e *script) { e.active("mercedes", 2, 2) }, "g2:9"},
+		"moves":     {(*script).moving, "g1:9"},
+		"stays":     {func(*script) {}, ""},
+	} {
+		engine, s := newScript(t)
+		placed := engine.active("mercedes", 1, 1)
+		c.change(engine)
+		engine.propose = func(n int, group cluster.GroupID, h fsm.Header, _ string) (cluster.Reply, error) {
+			require.EqualValues(t, group, h.Epoch, name)
+			if n == 0 {
+				return ackReply(t, 1, cloudlicenses.StalePlacement), nil
+			}
+			return ackReply(t, 9, cloudlicenses.OK), nil
+		}
+		_, w, err := DoPlaced(t.Context(), s, &placed, license.OpRules, &license.SetRules{})
+		require.Equal(t, c.want, w.Applied, name)
+		require.Equal(t, c.want == "", errors.Is(err, ErrTenantMoving), name)
 	}
 }

@@ -1,0 +1,85 @@
+package shard
+
+import (
+	"context"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/cluster"
+	"github.com/cloudlicenses/cloudlicenses/fsm"
+	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+)
+
+// overheard notes how fresh the answer to each query has to be.
+type overheard struct {
+	*script
+	asked []string
+}
+
+func (e *overheard) Query(ctx context.Context, group cluster.GroupID, query []byte, opt cluster.ReadOptions) (cluster.Reply, error) {
+	h, tenant, _, err := fsm.SplitHeader(query)
+	require.NoError(e.t, err)
+	text := FormatAppliedIndex(group, opt.MinIndex)
+	if opt.Linearizable {
+		text += " leader"
+	}
+	if len(tenant) > 0 {
+		text += fmt.Sprintf(" %s@%d", tenant, h.Epoch)
+	}
+	e.asked = append(e.asked, text)
+	return e.script.Query(ctx, group, query, opt)
+}
+
+// TestHowFreshReadsAre checks whom each way of reading asks, and for which index.
+func TestHowFreshReadsAre(t *testing.T) {
+	engine, s, keys := opened(t)
+	ears, ctx := &overheard{script: engine}, t.Context()
+	s.engine = ears
+	placed := engine.active("mercedes", 2, 5)
+	engine.query = func(int, cluster.ReadOptions) (cluster.Reply, error) { return reply(t, 3, &license.KeyPage{}), nil }
+	asked := func(...any) (all []string) {
+		all, ears.asked = ears.asked, nil
+		return all
+	}
+	after, list := ReadOptions{MinIndex: "g2:4,d:6"}, &license.ListKeys{}
+	require.Equal(t, []string{"d:6"}, asked(ReadDirectory(ctx, s, directory.QueryTenant, &directory.GetTenant{ID: "mercedes"}, after)))
+	require.Equal(t, []string{"d:6", "d:6 leader"}, asked(ReadDirectory(ctx, s, directory.QueryTenant, &directory.GetTenant{ID: "bmw"}, after)), "a refusal is confirmed")
+	require.Equal(t, []string{"d:0 leader"}, asked(ReadDirectory(ctx, s, directory.QueryTenant, &directory.GetTenant{ID: "bmw"}, ReadOptions{Linearizable: true})))
+	require.Equal(t, []string{"g2:4"}, asked(ReadGroup(ctx, s, 2, license.QueryKeys, list, after)))
+	require.Equal(t, []string{"g2:0 leader mercedes@5"}, asked(ReadPlaced(ctx, s, &placed, license.QueryKeys, list)))
+	require.Equal(t, []string{"d:0", "g2:4 mercedes@5"}, asked(Read(ctx, s, "mercedes", license.QueryKeys, list, after)))
+	require.Equal(t, []string{"d:6", "g2:4 mercedes@5"}, asked(FromAccount(ctx, s.NewReader(after), "mercedes", license.QueryKeys, list)))
+	require.Equal(t, []string{"d:0 leader", "g2:0 leader mercedes@5"}, asked(FromAccount(ctx, s.NewReader(ReadOptions{Linearizable: true}), "mercedes", license.QueryKeys, list)))
+	require.Equal(t, []string{"d:0 leader", "d:7"}, asked(s.CatchUp(ctx)))
+	require.Equal(t, []string{"d:0 leader"}, asked(s.Fits(ctx, keys)))
+	require.Equal(t, []string{"d:0 leader"}, asked(s.rewrapDirectory(ctx, newKeys(t, 1), newKeys(t, 2))))
+}
+
+// TestPlacementIsNotTakenFromAnEarlierState checks that a replica that has fallen behind a known placement neither
+// refuses its tenant nor makes it wait for the leader, and that a tenant that is gone is forgotten.
+func TestPlacementIsNotTakenFromAnEarlierState(t *testing.T) {
+	engine, s := newScript(t)
+	now := time.Now()
+	s.places.now = func() time.Time { return now }
+	engine.active("mercedes", 2, 5)
+	_, err := s.places.find(t.Context(), "mercedes")
+	require.NoError(t, err)
+
+	clear(engine.lagging)
+	clear(engine.tenants)
+	engine.index, now = engine.index-1, now.Add(placementLife)
+	at, err := s.places.find(t.Context(), "mercedes")
+	require.NoError(t, err)
+	require.Equal(t, []any{cluster.GroupID(2), 0}, []any{at.group, engine.barriers})
+
+	engine.index++
+	_, err = s.places.find(t.Context(), "mercedes")
+	require.ErrorIs(t, err, ErrTenantNotFound)
+	engine.away = true
+	_, err = s.places.find(t.Context(), "mercedes")
+	require.ErrorIs(t, err, cluster.ErrClosed)
+}
