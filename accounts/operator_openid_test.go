@@ -90,6 +90,7 @@ func TestOperatorsTokens(t *testing.T) {
 	require.Equal(t, "c", tokenOf("ann@acme.example", "b", "c").Name, "it allows more")
 	require.Equal(t, "dora", tokenOf("dora@acme.example", "a").Name, "her own")
 	require.Empty(t, tokenOf("ann@acme.example", "", "d").Name)
+	require.Empty(t, tokenOf("").Name, "no address is not that of a group")
 	require.Equal(t, "guest", tokenOf("guest@acme.example").Name)
 
 	dora := tokenOf("dora@acme.example")

@@ -22,6 +22,7 @@ import (
 type cutOff struct {
 	staleMillis int64
 	facts       license.SessionFacts
+	asked       license.FindSession
 }
 
 func (c *cutOff) Format() uint8 { return uint8(fsm.LatestFormat) }
@@ -34,13 +35,15 @@ func (c *cutOff) ProposeAll(context.Context, cluster.GroupID, [][]byte) ([]clust
 	return nil, cluster.ErrNoLeader
 }
 
-func (c *cutOff) Query(_ context.Context, group cluster.GroupID, _ []byte, opt cluster.ReadOptions) (cluster.Reply, error) {
+func (c *cutOff) Query(_ context.Context, group cluster.GroupID, query []byte, opt cluster.ReadOptions) (cluster.Reply, error) {
 	if opt.Linearizable {
 		return cluster.Reply{}, cluster.ErrNoLeader
 	}
 	var answer msgp.Marshaler = &c.facts
 	if group == shard.DirectoryGroup {
 		answer = &directory.TenantResult{Tenant: directory.Tenant{ID: "mercedes", Status: cloudlicenses.TenantActive, Group: 1, Epoch: 1}}
+	} else if _, _, payload, err := fsm.SplitHeader(query); err == nil {
+		_, _ = c.asked.UnmarshalMsg(payload) // the test compares it
 	}
 	b, err := fsm.Append(nil, answer, fsm.LatestFormat)
 	return cluster.Reply{Value: b, Index: 7, StalenessMillis: c.staleMillis}, err
@@ -60,6 +63,7 @@ func TestReplicaVouchesForASession(t *testing.T) {
 			}
 			require.NoError(t, err, "stale by %d ms", stale)
 			require.Equal(t, node.facts.User, facts.User)
+			require.Equal(t, license.FindSession{Session: [32]byte{1}, NowMillis: time.Now().UnixMilli()}, node.asked)
 		})
 	}
 }

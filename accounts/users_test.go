@@ -252,6 +252,12 @@ func TestUseOfASessionIsRecordedEveryFiveMinutes(t *testing.T) {
 	}
 }
 
+func TestUnknownTenantIsNoSecret(t *testing.T) {
+	s := shardtest.NewScript(t)
+	s.Tenants["nobody"] = directory.Tenant{}
+	require.ErrorIs(t, lastError(accounts.SetPassword(t.Context(), s.Shard, "nobody", "token", "", "")), shard.ErrTenantNotFound)
+}
+
 func TestLifeOfMailedTokens(t *testing.T) {
 	s := shardtest.NewScript(t)
 	for purpose, hours := range map[cloudlicenses.TokenPurpose]time.Duration{cloudlicenses.TokenReset: 1, cloudlicenses.TokenInvite: 7 * 24, cloudlicenses.TokenWelcome: 7 * 24} {
@@ -264,11 +270,12 @@ func TestLifeOfMailedTokens(t *testing.T) {
 // TestPasswordIsNoName checks which names a new password is compared with.
 func TestPasswordIsNoName(t *testing.T) {
 	s := shardtest.NewScript(t)
-	shardtest.Query(s, license.QueryToken, func(cloudlicenses.TenantID, *license.FindToken) license.TokenFacts {
+	shardtest.Query(s, license.QueryToken, func(_ cloudlicenses.TenantID, q *license.FindToken) license.TokenFacts {
+		require.Equal(t, &license.FindToken{TokenHash: secrets.HashToken("token"), NowMillis: s.Now.UnixMilli()}, q)
 		return license.TokenFacts{Email: "qwxzkvjplm@example.com", Name: "Zbigniewski"}
 	})
 	shardtest.DirectoryQuery(s, directory.QueryVendor, func(q *directory.GetVendor) directory.VendorResult {
-		return directory.VendorResult{Vendor: directory.Vendor{Name: "Werkzeugbau " + string(q.ID)}}
+		return map[cloudlicenses.VendorID]directory.VendorResult{"vector": {Vendor: directory.Vendor{Name: "Werkzeugbau"}}}[q.ID]
 	})
 	for _, password := range []string{"cloudlicenses1", "Werkzeugbau12", "qwxzkvjplm12", "Zbigniewski1"} {
 		s.EachFailure(func() error {

@@ -6,6 +6,8 @@ import (
 	"math"
 	"slices"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -89,4 +91,20 @@ func TestBudgetsAreMailedOncePerMark(t *testing.T) {
 		require.ElementsMatch(t, tenants[1:], slices.Collect(maps.Keys(done)))
 		seen = done
 	}
+}
+
+func TestBudgetsAreWatchedEveryTwoSeconds(t *testing.T) {
+	t.Parallel()
+	s, rounds, checks := shardtest.NewScript(t).Join(), 0, 0
+	shardtest.Query(s, license.QueryBudgeted, func(cloudlicenses.TenantID, *license.ListBudgets) license.Budgeted {
+		rounds++
+		return license.Budgeted{Items: []license.BudgetedTenant{{TenantID: "mercedes"}}}
+	})
+	shardtest.Query(s, license.QueryBudgets, func(cloudlicenses.TenantID, *license.ListBudgets) (none license.Budgets) { checks++; return none })
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), 7*time.Second)
+		defer cancel()
+		WatchBudgets(ctx, s.Shard)
+	})
+	require.Equal(t, []int{3 * 2, 2}, []int{rounds, checks}, "in two groups, and nothing changes after the first round")
 }

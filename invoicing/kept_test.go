@@ -110,3 +110,8 @@ func TestChargeThatIsNotInvoiced(t *testing.T) {
 	}
 	require.Empty(t, m.Lagging())
 }
+
+func TestKeptDayHasEachCurrency(t *testing.T) {
+	days := []license.DaySum{{Currency: "EUR", Uses: 1}, {Currency: "JPY", Uses: 1}}
+	require.Equal(t, days, addDay([]license.DaySum{days[0]}, days[1]))
+}

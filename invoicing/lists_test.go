@@ -62,6 +62,8 @@ func TestCustomerFindsItsInvoices(t *testing.T) {
 	m.issue("year", "vector", "ACC-mercedes", "EUR", april-12, "lic-1")
 	m.issue("first", "vector", "ACC-mercedes", "EUR", january-15, "lic-1")
 	m.issue("older", "vector", "ACC-mercedes", "EUR", january-16, "lic-1")
+	m.licenses = append(m.licenses, agreed("lic-0", "vector", "mercedes", "later"))
+	m.licenses[0], m.licenses[5] = m.licenses[5], m.licenses[0]
 	m.issue("share", cloudlicenses.OperatorVendor, "@vector", "JPY", march, "share:x")
 	received := func(account cloudlicenses.TenantID, f Filter) []string {
 		return m.numbers(f, func(ctx context.Context, s *shard.Shard, f Filter) (Page, shard.Freshness, error) {

@@ -6,6 +6,7 @@ import (
 	"io"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -196,6 +197,13 @@ func TestPlatformBillsPlansAndShares(t *testing.T) {
 	require.Equal(t, []string{"bmw AG (ACC-bmw) 200000", "Mercedes-Benz (mercedes) 158", "gone (gone) 158", "Rival Ltd (rival) 400", "Vector (vector) 275"}, totals(named))
 	require.Len(t, m.billedThrough(february).drafts("rival"), 1, "no other vendor bills them")
 
+	credit := license.OverageDay{LicenseID: "lic-4", Sum: license.DaySum{Day: m.charges[5].Sum.Day, Currency: "EUR", Minor: -60_00, Adjustment: true}}
+	m.charges = append(m.charges, credit)
+	require.Equal(t, []string{"mercedes AG (ACC-mercedes) 110000"}, totals(m.drafts("rival")), "a credit without uses")
+	drafts, _, err := Drafts(t.Context(), m.Shard, cloudlicenses.OperatorVendor, march, true)
+	require.NoError(t, err)
+	require.Contains(t, totals(drafts), "Rival Ltd (rival) 250")
+
 	m.charges[5].Sum.Minor++
 	run, err = RunInvoices(t.Context(), m.Shard, cloudlicenses.OperatorVendor, march, operator, false)
 	require.ErrorIs(t, err, billing.ErrRecord)
@@ -224,7 +232,34 @@ func TestWhichMonthsAreRun(t *testing.T) {
 		through = invoicedThrough{"done": march}
 		return invoiceVendors(t.Context(), m.Shard, march, through)
 	}))
+	require.NotContains(t, m.Lagging(), "*license.GetInvoiced")
 	require.Equal(t, invoicedThrough{"old": march, "new": march, "done": march, "due": march}, through)
+}
+
+// TestAutomaticRunIsThePlatforms checks who issues the invoices, and that it reads the books as they are now.
+func TestAutomaticRunIsThePlatforms(t *testing.T) {
+	m := newMarket(t).billedThrough(february)
+	require.NoError(t, invoiceVendor(t.Context(), m.Shard, &m.vendors[0], march))
+	sent, _ := m.Commands()[0].(shardtest.Sent)
+	issue, _ := sent.Payload.(*license.IssueInvoice)
+	require.Equal(t, operator, issue.By)
+	require.Equal(t, []string{"*license.SumOverage"}, m.Lagging(), "charges are final by their group's clock")
+}
+
+// TestFailedPassRests checks that the directory's leader tries again after a minute, and not every ten seconds.
+func TestFailedPassRests(t *testing.T) {
+	t.Parallel()
+	s, passes := shardtest.NewScript(t).Join(), 0
+	shardtest.DirectoryQuery(s, directory.QueryVendors, func(*directory.List) directory.VendorPage {
+		passes++
+		return directory.VendorPage{Code: cloudlicenses.Overloaded}
+	})
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), 135*time.Second)
+		defer cancel()
+		RunInvoicesMonthly(ctx, s.Shard)
+	})
+	require.Equal(t, 3*2, passes, "after 10, 70 and 130 seconds, each refusal confirmed by the leader")
 }
 
 // TestMonthIsFinalEverywhere checks that a run waits for contracts that end and for groups whose clocks are behind.
@@ -256,12 +291,38 @@ func TestMonthIsFinalEverywhere(t *testing.T) {
 	require.NotContains(t, m.Lagging(), "*directory.ListLicenses", "contracts are read as of now")
 }
 
+// leaderless is a cluster whose replicas answer, and that commits nothing.
+type leaderless struct {
+	shard.Engine
+	commands map[string]bool
+}
+
+func (l *leaderless) Propose(_ context.Context, _ cluster.GroupID, command []byte) (cluster.Reply, error) {
+	l.commands[string(command)] = true
+	return cluster.Reply{}, cluster.ErrNoLeader
+}
+
 func TestRunEndsWithoutALeader(t *testing.T) {
 	for err, want := range map[error]bool{
 		nil: false, billing.ErrOverflow: false, cluster.ErrNoLeader: true, cluster.ErrOutcomeUnknown: true, context.Canceled: true, context.DeadlineExceeded: true,
 	} {
 		require.Equal(t, want, stops([]error{cluster.ErrNoLeader, err}), err)
 	}
+	m := newMarket(t).billedThrough(february)
+	m.issue("unsent", "vector", "ACC-1", "EUR", march)
+	m.issue("unsent", "vector", "ACC-2", "EUR", march)
+	for _, unsent := range [][]license.Invoice{m.invoices["@vector"], nil} {
+		m.invoices["@vector"] = unsent
+		lost := &leaderless{m.Script, map[string]bool{}}
+		synctest.Test(t, func(t *testing.T) {
+			s := shard.New(shard.Config{Engine: lost, Now: m.Shard.Now})
+			err := invoiceVendor(t.Context(), s, &m.vendors[1], april)
+			require.ErrorIs(t, err, cluster.ErrNoLeader)
+			require.NotErrorIs(t, err, ErrMonthRuns, "no later month is tried")
+		})
+		require.Len(t, lost.commands, 1, "nor another invoice")
+	}
+
 	run, err := retried(func() (InvoiceRun, error) { return InvoiceRun{Issued: make([]license.Invoice, 1)}, errBilledBeside })
 	require.ErrorIs(t, err, errBilledBeside)
 	require.Len(t, run.Issued, 4, "what each try has issued")

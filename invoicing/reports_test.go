@@ -84,7 +84,7 @@ func TestVendorsMonthAndDemand(t *testing.T) {
 	}
 	require.Equal(t, []string{"lic-3: 4 on 2 days, 5 of 7 seats, 0", "lic-2: 0 on 0 days, 0 of 0 seats, 8000", "lic-1: 0 on 0 days, 7 of 7 seats, 3000"}, got)
 
-	for _, m.behind = range []cloudlicenses.LicenseID{"", "lic-1"} {
+	for _, m.behind = range []cloudlicenses.LicenseID{"", "lic-1", "lic-2"} {
 		require.Equal(t, VendorMonth{
 			Month: march, Customers: 2, Licenses: 4, Checkouts: 113, OverageCheckouts: 3, Refusals: 7, TurnedAway: 4,
 			Totals: []billing.CostTotal{{Currency: "EUR", CommitFee: 4000_00, OverageCost: 110_00, Total: 4110_00}},
@@ -111,6 +111,12 @@ func TestCostsOfMonths(t *testing.T) {
 		require.Equal(t, []billing.CostTotal{{Currency: "EUR", CommitFee: 3000_00, OverageCost: 190_00, Total: 3190_00}}, costs.Totals)
 		require.Equal(t, []string{"Rival", "Vector", "Vector"}, []string{costs.Lines[0].Contract.VendorName, costs.Lines[1].Contract.VendorName, costs.Lines[2].Contract.VendorName})
 	}
+
+	m.licenses[0].Revision = 0
+	_, _, err := ReadCostMonths(t.Context(), m.Shard, "mercedes", march, march, anyReplica)
+	require.ErrorIs(t, err, billing.ErrContract, "the leader does not know it either")
+	_, err = RunInvoices(t.Context(), m.Shard, "vector", march, operator, true)
+	require.ErrorIs(t, err, errUnknownLicense)
 
 	// The license that was made first bills the day of its revocation, whatever its id.
 	m.licenses, m.charges = []directory.License{agreed("lic-1", "unknown", "mercedes", "cad"), agreed("lic-2", "unknown", "mercedes", "cad")}, nil

@@ -196,6 +196,7 @@ func TestAcceptedVendorsLicensesFollow(t *testing.T) {
 	r.License.Synced = 1
 	waits := directory.LinkedVendor{Link: directory.Link{TenantID: "mercedes", VendorID: "vector", AskedMillis: 1}, Domain: "vector.com"}
 	shardtest.DirectoryQuery(s, directory.QueryLinks, func(q *directory.ListLinks) (page directory.LinkPage) {
+		require.EqualValues(t, "mercedes", q.TenantID)
 		if q.VendorID == "vector" {
 			return directory.LinkPage{Items: []directory.LinkedVendor{{Licenses: 1}}}
 		}
@@ -288,6 +289,11 @@ func TestOperatorSetsAVendor(t *testing.T) {
 	require.Equal(t, []any{suspend, suspend}, s.EachFailure(set("", suspend.Status, nil)))
 	require.Equal(t, []any{&directory.SetVendor{ID: "vector", Set: directory.VendorName | directory.VendorTrusted, Name: "V", Trusted: true}, suspend, suspend},
 		s.EachFailure(set("V", suspend.Status, new(true))))
+	shardtest.Query(s, license.QueryInvoiceHook, nil)
+	require.NoError(t, errorOf(InvoiceHook(t.Context(), s.Shard, "vector", shard.ReadOptions{Linearizable: true})))
+	s.Tenants["@vector"] = directory.Tenant{ID: "@vector", Status: suspend.Status}
+	require.NoError(t, set("", suspend.Status, nil)())
+	require.ErrorIs(t, errorOf(InvoiceHook(t.Context(), s.Shard, "vector", shard.ReadOptions{})), shard.ErrTenantNotFound, "at once on this node")
 	status = cloudlicenses.TenantPending
 	require.Equal(t, []any{&directory.SetVendor{ID: "vector", Set: directory.VendorTrusted}}, s.EachFailure(set("", "", new(false))))
 	require.Equal(t, &shard.Refusal{Code: cloudlicenses.InvalidField, Detail: cloudlicenses.WhyVendorIs.In("status", status)}, set("", cloudlicenses.TenantActive, nil)())

@@ -87,5 +87,8 @@ func TestHostsCostOneReadASecond(t *testing.T) {
 		require.Equal(t, []bool{false}, ask("known"))
 		hosts.Forget()
 		require.Equal(t, []bool{false, true}, ask("d"))
+		hosts.read(t.Context(), true)
+		hosts.read(t.Context(), false)
+		require.Len(t, reads, 2, "requests that waited for that read share it")
 	})
 }

@@ -117,7 +117,7 @@ func TestNoticeIsKeptWhileItIsNeeded(t *testing.T) {
 		"not accepted yet":     {func(s *state) { (*s.links)[0].Link.AskedMillis = 1 }, []string{"put @vector"}},
 		"not linked":           {func(s *state) { *s.links = nil }, []string{"put @vector"}},
 		"the tenant is gone":   {func(s *state) { s.Tenants["mercedes"] = directory.Tenant{} }, []string{"put @vector"}},
-		"refused":              {func(s *state) { s.result.Code = cloudlicenses.AlreadyExists }, []string{"put mercedes", "drop mercedes"}},
+		"refused":              {func(s *state) { s.result.Code, s.result.Other = cloudlicenses.AlreadyExists, "lic-0" }, []string{"put mercedes", "drop mercedes"}},
 		"it is kept elsewhere": {func(s *state) { s.result.License.Notice = directory.NoticeAtVendor }, []string{"put mercedes", "drop mercedes"}},
 		"another one counts":   {func(s *state) { s.result.License.NoticeKey = [16]byte{1} }, []string{"put mercedes", "drop mercedes"}},
 	} {
@@ -136,7 +136,7 @@ func TestNoticeIsKeptWhileItIsNeeded(t *testing.T) {
 		c.change(s)
 		contact := license.Notice{Email: "ann@mercedes.com"}
 		_, _, err := GenerateLicense(t.Context(), s.Shard, directory.GenerateLicense{VendorID: "vector", OpportunityID: "SF-1", ProductID: "cad", CRMAccount: "ACC-1"}, contact)
-		require.Equal(t, name == "refused", err != nil, name)
+		require.Equal(t, map[string]error{"refused": &shard.Refusal{Code: cloudlicenses.AlreadyExists, LicenseID: "lic-0"}}[name], err, name)
 		sent := s.Commands()
 		require.Equal(t, c.want, notices(sent, key), name)
 		require.Empty(t, s.Lagging())
@@ -158,6 +158,7 @@ func TestLaterNoticeReplacesTheFirst(t *testing.T) {
 		want     []string
 	}{
 		"replaced":            {"a@b", 0, atVendor, first, key, []string{"put mercedes", "drop other @vector"}},
+		"replaced in place":   {"a@b", 0, atTenant, first, key, []string{"put mercedes", "drop other mercedes"}},
 		"moved":               {"a@b", 0, atVendor, key, key, []string{"put mercedes", "drop @vector"}},
 		"put again":           {"a@b", 0, atTenant, key, key, []string{"put mercedes"}},
 		"the first one":       {"a@b", 0, directory.NoticeNowhere, [16]byte{}, key, []string{"put mercedes"}},
@@ -175,8 +176,16 @@ func TestLaterNoticeReplacesTheFirst(t *testing.T) {
 			return directory.LicenseResult{License: directory.License{Notice: p.Notice, NoticeKey: c.is}}
 		})
 		require.NoError(t, errorOf(ProvisionLicense(t.Context(), s.Shard, directory.ProvisionLicense{VendorID: "vector", ID: "lic-1"}, license.Notice{Email: c.email})))
-		require.Equal(t, c.want, notices(s.Commands(), key), name)
+		sent := s.Commands()
+		require.Equal(t, c.want, notices(sent, key), name)
 		require.Empty(t, s.Lagging())
+		if c.want != nil {
+			require.Equal(t, shardtest.To("mercedes", &license.PutNotice{
+				Key: key, VendorID: "vector", Notice: license.Notice{Email: c.email}, ExpiresMillis: s.Now.Add(cloudlicenses.NoticeLife).UnixMilli(),
+			}), sent[0], name)
+		}
+		require.Error(t, errorOf(ProvisionLicense(t.Context(), s.Shard, directory.ProvisionLicense{VendorID: "rival", ID: "lic-1"}, license.Notice{Email: c.email})))
+		require.Empty(t, s.Commands(), "nothing of another vendor's reaches the tenant")
 	}
 }
 

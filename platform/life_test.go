@@ -430,3 +430,29 @@ func TestRemovalRepeatsWhatTakesSeveralCommands(t *testing.T) {
 	require.Equal(t, []any{begin, begin, end, end, shardtest.To("mercedes", &license.RemoveTenant{Epoch: 4, Charged: 9}), removed, removed},
 		s.EachFailure(func() error { step = 0; return removeTenant(t.Context(), s.Shard, &tenant) }))
 }
+
+// TestHeldRemovalLooksOnceAMinute checks that contracts end at once, and how often the charges are read.
+func TestHeldRemovalLooksOnceAMinute(t *testing.T) {
+	s, looks := shardtest.NewScript(t), 0
+	shardtest.DirectoryCommand(s, directory.OpBeginRemoval, nil)
+	shardtest.DirectoryQuery(s, directory.QueryLicenses, func(*directory.ListLicenses) directory.LicensePage {
+		return directory.LicensePage{Items: []directory.License{{VendorID: "vector", Revision: 1}}}
+	})
+	shardtest.DirectoryQuery(s, directory.QueryVendor, nil)
+	shardtest.Query(s, license.QueryInvoiced, nil)
+	shardtest.Query(s, license.QueryOverageSums, func(cloudlicenses.TenantID, *license.SumOverage) license.OverageSums {
+		looks++
+		return license.OverageSums{Items: []license.OverageSum{{Uses: 1}}}
+	})
+	l, life := &lives{shard: s.Shard}, &directory.LifeResult{Tenant: directory.Tenant{ID: "mercedes"}}
+	for _, step := range []struct {
+		later time.Duration
+		looks int
+	}{{0, 1}, {time.Minute - time.Millisecond, 1}, {time.Millisecond, 2}} {
+		s.Now = s.Now.Add(step.later)
+		require.NoError(t, l.resumeLife(t.Context(), life))
+		require.Equal(t, step.looks, looks)
+		life.Life.Removing = true
+	}
+	require.Equal(t, []any{&directory.BeginRemoval{ID: "mercedes"}}, s.Commands())
+}

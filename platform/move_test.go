@@ -264,3 +264,12 @@ func TestCanceledCopyIsNoFailure(t *testing.T) {
 		require.Equal(t, []any{201, uint32(1), 0}, []any{pages, tenant.Group, len(*told)}, "a page every 5 ms, and a look after a second")
 	})
 }
+
+func TestMoveStaysInItsRegion(t *testing.T) {
+	t.Parallel()
+	s := shardtest.NewScript(t).Join() // with the groups 1 and 2 in eu-central
+	s.Init.Groups = []directory.Group{{ID: 1, Region: "eu-central"}, {ID: 2, Region: "us"}, {ID: 3, Region: "eu-central"}}
+	for groups, refused := range map[[2]uint32]bool{{1, 2}: false, {1, 3}: true, {3, 3}: false, {2, 3}: false, {1, 4}: false, {4, 1}: false} {
+		require.Equal(t, refused, shard.RefusedWith(checkRegion(t.Context(), s.Shard, groups[0], groups[1]), cloudlicenses.RegionUnavailable), groups)
+	}
+}

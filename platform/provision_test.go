@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/billing"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
@@ -349,4 +350,51 @@ func TestEnteringPassesOverUnopenedTenants(t *testing.T) {
 	require.Empty(t, s.Lagging())
 	tenants[0].Status = cloudlicenses.TenantActive
 	require.Error(t, enter(), "it is moving")
+}
+
+// TestDemoFindsItsLicense checks which license of an earlier start counts, and what is generated otherwise.
+func TestDemoFindsItsLicense(t *testing.T) {
+	s := shardtest.NewScript(t)
+	shardtest.DirectoryCommand(s, directory.OpLicenseGenerate, func(g *directory.GenerateLicense) directory.LicenseResult {
+		return directory.LicenseResult{License: directory.License{ID: cloudlicenses.LicenseID(g.OpportunityID)}}
+	})
+	over := []directory.License{{Status: cloudlicenses.LicenseRevoked}, {Status: cloudlicenses.LicenseExpired}}
+	for want, there := range map[cloudlicenses.LicenseID][]directory.License{
+		"demo-0": nil, "demo-2": over, "begun": {{OpportunityID: "begun", Status: cloudlicenses.LicenseProvisioned}},
+		"lic-1": {over[0], {ID: "lic-1", Status: cloudlicenses.LicenseProvisioned, Synced: 1}},
+	} {
+		shardtest.DirectoryQuery(s, directory.QueryLicenses, func(q *directory.ListLicenses) directory.LicensePage {
+			require.Equal(t, &directory.ListLicenses{VendorID: "vector", TenantID: "mercedes", ProductID: "cad", Limit: 100}, q)
+			return directory.LicensePage{Items: there}
+		})
+		id, err := generated(t.Context(), s.Shard, &directory.Tenant{ID: "mercedes"}, &ProvisionRequest{VendorID: "vector"}, &LicenseSpec{ProductID: "cad"})
+		require.NoError(t, err)
+		require.Equal(t, want, id)
+	}
+	require.Empty(t, s.Lagging())
+}
+
+// TestDemoInvoicesAreComplete checks that they are e-invoices, and that settings which are there stay.
+func TestDemoInvoicesAreComplete(t *testing.T) {
+	s := shardtest.NewScript(t)
+	var terms license.InvoiceTerms
+	shardtest.Query(s, license.QueryInvoiceTerms, func(cloudlicenses.TenantID, *license.GetInvoiceTerms) license.InvoiceTerms { return terms })
+	shardtest.Command(s, license.OpBuyer, func(_ cloudlicenses.TenantID, c *license.SetBuyer) license.InvoiceTerms {
+		require.Equal(t, []any{true, "ACC-98765"}, []any{c.By.Platform, c.Customer})
+		terms.Buyer = c.Buyer
+		return terms
+	})
+	shardtest.Command(s, license.OpInvoiceSettings, func(_ cloudlicenses.TenantID, c *license.SetInvoiceSettings) license.InvoiceTerms {
+		terms.Settings, terms.Settings.Series = c.Settings, []license.NumberSeries{{Prefix: c.Prefix, First: c.First}}
+		return terms
+	})
+	set := func() error { return DemoInvoices(t.Context(), s.Shard) }
+	require.Len(t, s.EachFailure(set), 2)
+	d := billing.Document{Seller: billing.Party(terms.Settings.Seller), Buyer: billing.Party(terms.Buyer.Party), Tax: billing.DocumentTax{Category: billing.TaxCategory(terms.Settings.Tax.Category)}}
+	require.Empty(t, d.Gaps())
+	require.NoError(t, errorOf(billing.ParseIBAN(terms.Settings.IBAN)))
+	require.Equal(t, []license.NumberSeries{{Prefix: "RE-", First: 1001}}, terms.Settings.Series)
+	require.Empty(t, s.EachFailure(set))
+	s.Uses, terms = 1, license.InvoiceTerms{}
+	require.Empty(t, s.EachFailure(set), "not before the upgrade")
 }

@@ -38,7 +38,7 @@ func scriptLicense(s *shardtest.Script) *directory.LicenseResult {
 	}}
 	shardtest.DirectoryQuery(s, directory.QueryLicense, func(q *directory.GetLicense) directory.LicenseResult {
 		if q.ID != "lic-1" || cmp.Or(q.VendorID, "vector") != "vector" {
-			return directory.LicenseResult{Code: cloudlicenses.NotFound}
+			return directory.LicenseResult{Code: cloudlicenses.NotFound, Detail: "for vendors"}
 		}
 		return *r
 	})

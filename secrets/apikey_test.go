@@ -54,6 +54,10 @@ func TestAPIKeyTypos(t *testing.T) {
 		_, err = ParseAPIKey(NewAPIKey(id))
 		require.ErrorIs(t, err, ErrAPIKey, "the id")
 	}
+	for _, body := range []string{"clsk_mercedes-" + Random(22), "clsk_mercedes_" + Random(21) + "!"} {
+		_, err = ParseAPIKey(string(appendChecksum62([]byte(body), checksum(body))))
+		require.ErrorIs(t, err, ErrAPIKey, "the form, whatever the checksum")
+	}
 	key := NewAPIKey("mercedes")
 	for i := range key {
 		for _, c := range []byte("0Az_-. \x00") {

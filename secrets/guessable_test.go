@@ -25,6 +25,11 @@ func TestGuessable(t *testing.T) {
 	} {
 		require.False(t, secrets.Guessable(good, names...), good)
 	}
+	require.True(t, secrets.Guessable("meierhuberäöüéñ", "Meierhuber"))
+	require.False(t, secrets.Guessable("meierhuberäöüéñß", "Meierhuber"), "six characters of its own")
+	require.True(t, secrets.Guessable("vector vector vector", names...))
+	require.False(t, secrets.Guessable("vector vector vector vector", names...), "four words")
+	require.True(t, secrets.Guessable("8296829682968296", "Halle 8296"))
 	require.False(t, secrets.Guessable("meierhuber gmbh", names...))
 	require.True(t, secrets.Guessable("meierhuber gmbh", "Meierhuber GmbH"))
 	require.True(t, secrets.Guessable("Halle7319-xq", "Halle 7319"))

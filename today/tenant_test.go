@@ -75,7 +75,7 @@ func troubled(s *shardtest.Script) {
 			{LicenseID: "e", VendorID: "unknown", RaiseMillis: afterApril(20), Request: license.RequestGranted, RequestMillis: 2},
 		}, Caps: []license.CapUse{
 			{LicenseID: "a", Name: "CAD", Used: 8, Limit: 10}, {LicenseID: "b", Used: 9, Limit: 10},
-			{KeyID: "key-1", Name: "CI", Used: 500_00, Limit: 500_00, Currency: "EUR"},
+			{KeyID: "key-1", Name: "CI", Used: 500, Limit: 500, Currency: "JPY"},
 		}}
 	})
 	shardtest.Query(s, license.QueryLimited, func(_ cloudlicenses.TenantID, q *license.ListLimited) license.LimitedPage {
@@ -111,7 +111,7 @@ func TestWhatNeedsACustomer(t *testing.T) {
 		{Kind: "key_limited", Severity: "urgent", KeyID: "key-1", AppName: "CI", Policy: "key-minute", Limit: "100", Count: 3, Since: s.Now},
 		{Kind: "seats_short", Severity: "urgent", LicenseID: "b", People: 1, Waiting: 2},
 		{Kind: "seats_short", Severity: "urgent", LicenseID: "a", People: 2, Full: true, Wanted: 9},
-		{Kind: "cap_near", Severity: "urgent", KeyID: "key-1", AppName: "CI", Percent: 100, Used: "500.00", Limit: "500.00", Currency: "EUR"},
+		{Kind: "cap_near", Severity: "urgent", KeyID: "key-1", AppName: "CI", Percent: 100, Used: "500", Limit: "500", Currency: "JPY"},
 		{Kind: "seats_wanted", Severity: "warning", Count: 1},
 		{Kind: "contract_ends", Severity: "warning", LicenseID: "c", Product: "CAD", VendorID: "vector", Vendor: "Vector", Count: 1, Days: 10, Date: "2026-04-20"},
 		{Kind: "cap_near", Severity: "warning", LicenseID: "b", Percent: 90, Used: "9", Limit: "10"},
