@@ -1,15 +1,21 @@
 # The targets that every client has (../conformance/README.md).
 
 # One folder and one profile for everything, so that the dependencies are compiled once.
+# test/client/libraries_test.go follows the guides with the same.
 export CARGO_TARGET_DIR ?= $(HOME)/.cache/cloudlicenses/rust
+export CARGO_PROFILE_DEV_DEBUG ?= false
+export CARGO_INCREMENTAL ?= 0
 
 CRATE := cloudlicenses-$(shell sed -n 's/^version = "\(.*\)"/\1/p' Cargo.toml).crate
 
 .PHONY: check driver package
 
+# Clippy lints while it compiles: `cargo clippy` would go through all dependencies a second time.
+check driver: export RUSTC_WORKSPACE_WRAPPER := $(CURDIR)/clippy-rustc
+
 check:
 	cargo fmt --all --check
-	cargo clippy --locked --quiet --workspace --all-targets -- -D warnings
+	cargo build --locked --quiet --workspace --bins --examples --tests
 	cargo test --locked --quiet
 
 driver:

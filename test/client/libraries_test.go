@@ -39,6 +39,7 @@ func TestClientGuides(t *testing.T) {
 			s.run(t, fmt.Sprintf("export LICENSE_SERVER_URL=http://mercedes.localhost:%d LICENSE_API_KEY=%s", port, r.printed["API key"]), "")
 			// The crate's dependencies are compiled once, for its own tests and for these.
 			s.run(t, `export CARGO_TARGET_DIR=${CARGO_TARGET_DIR:-$HOME/.cache/cloudlicenses/rust}`, "")
+			s.run(t, `export CARGO_PROFILE_DEV_DEBUG=${CARGO_PROFILE_DEV_DEBUG:-false} CARGO_INCREMENTAL=${CARGO_INCREMENTAL:-0}`, "")
 			for _, step := range stepsAt(t, filepath.Join(root, file), port) {
 				if step.file != "" {
 					save(t, filepath.Join(strings.TrimSpace(s.run(t, "pwd", "")), step.file), step.expectedText)
