@@ -15,6 +15,12 @@ WRITTEN := $(filter-out %/Refused.java,$(MAIN)) $(TESTS) $(DRIVER)
 # These JVMs run for seconds: the optimizing compiler would only cost time.
 QUICK := -XX:TieredStopAtLevel=1 -XX:+UseSerialGC
 JAVAC := javac $(QUICK:%=-J%) --release 17 -encoding UTF-8 -proc:none -Xlint:all -Werror
+# A driver runs for less than a second, so little of it is worth compiling. The JVM's own log would
+# go to standard output, between the answers.
+DRIVE := java $(QUICK) -XX:CompileThresholdScaling=10 -XX:-UsePerfData -Xlog:disable \
+	-cp "$(CURDIR)/build/conformance.jar:$(CURDIR)/$(JAR)"
+# The classes that a driver loads, parsed and verified. Where a JVM can't write it, drivers do without.
+ARCHIVE := build/conformance.jsa
 
 .PHONY: check test format driver package
 .DELETE_ON_ERROR:
@@ -57,7 +63,9 @@ build/driver: $(DRIVER) $(JAR)
 	rm -rf build/conformance
 	$(JAVAC) -cp $(JAR) -d build/conformance $(DRIVER)
 	jar --create --file build/conformance.jar -C build/conformance .
-	printf '#!/bin/sh\nhere=$$(dirname "$$0")\nexec java $(QUICK) -cp "$$here/conformance.jar:$$here/$(notdir $(JAR))" com.cloudlicenses.Driver\n' >$@
+	rm -f $(ARCHIVE)
+	-$(DRIVE) -XX:ArchiveClassesAtExit="$(CURDIR)/$(ARCHIVE)" com.cloudlicenses.Rehearsal >build/conformance/log
+	printf '#!/bin/sh\nexec %s\n' '$(DRIVE) -XX:SharedArchiveFile="$(CURDIR)/$(ARCHIVE)" com.cloudlicenses.Driver' >$@
 	chmod +x $@
 
 $(TOOLS)/verified:

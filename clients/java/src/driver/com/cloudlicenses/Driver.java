@@ -32,7 +32,7 @@ final class Driver {
     }
   }
 
-  private void answer(Json command) {
+  void answer(Json command) {
     Object id = command.members().get("id");
     try {
       print(Map.of("id", id, "ok", run(command)));
