@@ -13,14 +13,19 @@ JOBS ?= 2
 
 NPM  := build/node_modules/.bin
 VENV := build/venv/bin
-# These runs are too short for the optimizing compiler to pay.
-JVM  := -XX:TieredStopAtLevel=1 -XX:+UseSerialGC
+UV   := ../../clients/python/build/uv/bin/uv
+# These runs are too short for the optimizing compiler to pay, or for the heap to grow step by step.
+JVM  := -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xms768m
+# Nor is Go's optimizer of use. The standard library is compiled for the server already.
+GO   := -trimpath '-gcflags=all=-N -l -dwarf=false' -gcflags=std=-dwarf=false '-ldflags=-s -w'
 
 export GOWORK := off
 export REDOCLY_TELEMETRY := off
 export REDOCLY_SUPPRESS_UPDATE_NOTICE := true
 export NPM_CONFIG_UPDATE_NOTIFIER := false
 export PIP_DISABLE_PIP_VERSION_CHECK := 1
+export UV_PYTHON_DOWNLOADS := never
+export UV_CACHE_DIR ?= $(HOME)/.cache/cloudlicenses/python
 
 .PHONY: check lint clients clean
 
@@ -48,9 +53,12 @@ build/npm.installed: package.json package-lock.json | build/go.mod
 	cd build && npm ci --ignore-scripts --no-audit --no-fund --loglevel error
 	touch $@
 
-build/pip.installed: python/requirements.txt | build/go.mod
-	python3 -m venv --clear build/venv
-	$(VENV)/pip install --quiet --no-compile --no-deps --requirement $<
+$(UV):
+	$(MAKE) -C ../../clients/python build/uv/bin/uv
+
+build/pip.installed: python/requirements.txt | build/go.mod $(UV)
+	$(UV) venv --quiet --clear --python "$$(python3 -c 'import sys; print(sys.executable)')" build/venv
+	$(UV) pip install --quiet --python $(VENV)/python --no-deps --requirement $<
 	touch $@
 
 build/maven.installed: java/pom.xml | build/go.mod
@@ -70,8 +78,9 @@ build/go.built: $(SPEC) $(wildcard go/*) | build/go.mod
 	rm -rf build/go
 	cp -r go build/go
 	mkdir build/go/api
-	cd build/go && go tool oapi-codegen -config config.yaml $(abspath $(SPEC))
-	cd build/go && go build -buildvcs=false -o check .
+	cd build/go && GOGC=400 go build $(GO) -buildvcs=false -o generate tool
+	cd build/go && ./generate -config config.yaml $(abspath $(SPEC))
+	cd build/go && GOGC=400 go build $(GO) -buildvcs=false -o check .
 	touch $@
 
 # The generator runs ruff, which it looks for on the PATH. It warns of what it leaves out, and may
@@ -82,7 +91,7 @@ build/python.built: $(SPEC) $(wildcard python/*.*) build/pip.installed
 	PATH="$(abspath $(VENV)):$$PATH" openapi-python-client generate --meta none --config python/config.yaml \
 	  --path $(SPEC) --output-path build/python/licenses >build/python/log 2>&1 || { cat build/python/log; exit 1; }
 	if grep -E '^(WARNING|ERROR|Unable)' build/python/log | grep -vF 'POST /api/v1/client-cas'; then cat build/python/log; exit 1; fi
-	cd build/python && ../venv/bin/mypy --cache-dir ../mypy check.py licenses
+	cd build/python && ../venv/bin/mypy --cache-dir /dev/null check.py licenses
 	touch $@
 
 build/typescript.built: $(SPEC) $(wildcard typescript/*) build/npm.installed
