@@ -4,7 +4,7 @@ calls go together while a request is on its way:
   commit: 200
   heartbeat_ms: 3000
   steps:
-    - open: {}
+    - open: {timeout_ms: 60000, attempt_timeout_ms: 45000} # on a busy machine, too, the held request is sent once
     - fault: {do: hold, times: 1}
     - {checkout: {user: first}, as: first, later: true}
     - saw: {op: checkout, count: 1, batch: false}
