@@ -36,4 +36,4 @@ func OtherCRMForm(id string) string {
 }
 
 // SameCRMID reports whether two ids of a CRM mean the same record.
-func SameCRMID(a, b string) bool { return a == b || a != "" && OtherCRMForm(a) == b }
+func SameCRMID(a, b string) bool { return a == b || b != "" && OtherCRMForm(a) == b }

@@ -21,5 +21,6 @@ func TestOtherCRMForm(t *testing.T) {
 	}
 	require.False(t, cl.SameCRMID("0015g00000AbCdE", "0015g00000abcde"))
 	require.False(t, cl.SameCRMID("", "ACC-1"))
+	require.False(t, cl.SameCRMID("ACC-1", ""))
 	require.True(t, cl.SameCRMID("ACC-1", "ACC-1"))
 }

@@ -23,7 +23,7 @@ type versionForm uint8
 
 const (
 	semantic versionForm = iota // 1.2.3, 1.2.3-rc1, 1.2
-	usual                       // 8.1.0.2153, 8.2.0-SP1
+	usual                       // 8.1.0.2153, 8.2.0-SP1, V8.1.0
 	release                     // R2026b
 )
 
@@ -82,7 +82,9 @@ func ParseVersion(text string, f fsm.Format) (*Version, error) {
 	v := &Version{}
 	v.plain, _ = semver.NewVersion(text)
 	if text, form, err := long(strings.TrimSpace(text)); err == nil {
-		v.form = form
+		if v.form = form; form == semantic && v.plain == nil {
+			v.form = usual
+		}
 		v.long, _ = semver.NewVersion(text)
 	}
 	if v.plain == nil && (f < 2 || v.long == nil) {
@@ -116,7 +118,7 @@ func ParseVersionRange(text string, f fsm.Format) (*VersionRange, error) {
 	switch {
 	case forms[release] > 0:
 		r.form = release
-	case forms[usual] > 0:
+	case forms[usual] > 0, r.plain == nil:
 		r.form = usual
 	}
 	if r.form != release || forms[semantic]+forms[usual] == 0 {

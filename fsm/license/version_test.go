@@ -92,7 +92,7 @@ func TestVersionBefore(t *testing.T) {
 
 	nearly, err := ParseVersion("V9.10", fsm.LatestFormat)
 	require.NoError(t, err)
-	require.True(t, nearly.Before(numbered, fsm.LatestFormat) && numbered.Before(nearly, fsm.LatestFormat), "they can't be compared")
+	require.False(t, nearly.Before(numbered, fsm.LatestFormat) || numbered.Before(nearly, fsm.LatestFormat), "they are the same")
 	_, err = ParseVersion("1.2.3.4", fsm.FirstFormat)
 	require.Error(t, err)
 	later, err := ParseVersion("1.2.3-SP1", fsm.FirstFormat)
@@ -102,14 +102,33 @@ func TestVersionBefore(t *testing.T) {
 	require.True(t, later.Before(plain, fsm.FirstFormat), "it was a pre-release then")
 }
 
-// TestNearlySemanticVersions: these have the form of a semantic version, and are none. Whoever has a key
-// can send one, and every replica checks it.
+// TestNearlySemanticVersions: these have the form of a semantic version, and are none.
 func TestNearlySemanticVersions(t *testing.T) {
-	r, err := ParseVersionRange(">=8.0.0", fsm.LatestFormat)
-	require.NoError(t, err)
-	for _, version := range []string{"V8.1.0", " 8.1.0", "8.1.0 ", "V8"} {
-		for _, f := range []fsm.Format{fsm.FirstFormat, fsm.LatestFormat} {
-			require.Equal(t, cl.InvalidField, r.Check(version, f), "%q in format %d", version, f)
+	for _, text := range []string{">=8.0.0", ">=V8.0.0"} {
+		r, err := ParseVersionRange(text, fsm.LatestFormat)
+		require.NoError(t, err)
+		for _, version := range []string{"V8.1.0", " 8.1.0", "8.1.0 ", "V8"} {
+			require.Equal(t, cl.InvalidField, r.Check(version, fsm.FirstFormat), version)
+			require.Equal(t, cl.OK, r.Check(version, fsm.LatestFormat), version)
 		}
+		require.Equal(t, cl.OK, r.Check("8.0.0", fsm.LatestFormat))
+		require.Equal(t, cl.VersionNotAllowed, r.Check("V7.9.0", fsm.LatestFormat))
 	}
+}
+
+// FuzzVersions: whoever has a key can send a version, and every replica checks it. None may panic.
+func FuzzVersions(f *testing.F) {
+	f.Add(">=8.0.0 <9.x", "V8.1.0")
+	f.Add("R2026a - R2027b", "8.2.0.2153-SP1")
+	f.Fuzz(func(t *testing.T, rangeText, text string) {
+		for _, format := range []fsm.Format{fsm.FirstFormat, fsm.LatestFormat} {
+			v, invalid := ParseVersion(text, format)
+			if other, err := ParseVersion(rangeText, format); err == nil && invalid == nil {
+				v.Before(other, format)
+			}
+			if r, err := ParseVersionRange(rangeText, format); err == nil && r.Check(text, format) == cl.OK {
+				require.NoError(t, invalid)
+			}
+		}
+	})
 }
