@@ -224,6 +224,26 @@ func TestStepsOfAMoveInTheWrongPlace(t *testing.T) {
 	require.Equal(t, cl.AlreadyExists, m.do(m.to, license.OpExpect.Op, &license.Expect{Attempt: stranger}), "overtaken by its end")
 }
 
+// TestEachStepOfAMoveIsStored by itself, and not only along with an earlier change of the tenant.
+func TestEachStepOfAMoveIsStored(t *testing.T) {
+	m := withLeases(t, 1)
+	m.from.reopen()
+	m.to.reopen()
+	require.Equal(t, cl.OK, m.do(m.from, license.OpFence.Op, &m.attempt))
+	m.from.reopen()
+	for !m.page().Page.Last {
+		require.Less(t, m.pages, uint64(10))
+		m.to.reopen()
+	}
+	m.to.reopen()
+	m.settle(m.to)
+	m.from.reopen()
+	m.to.reopen()
+	require.Equal(t, cl.OK, m.do(m.to, license.OpSettle.Op, &license.Settle{Attempt: license.Attempt{TenantID: "bmw", Epoch: 2}}))
+	m.to.reopen()
+	require.Len(t, liveLeases(t, m.to, 2), 2)
+}
+
 func TestRemovedTenantNeverMovesIn(t *testing.T) {
 	d := newDesk(t, "acme")
 	carryOut(d, license.OpTerms, &license.SetTerms{Revision: 1, Plan: cl.PlanFree, Status: cl.TenantDeleting})

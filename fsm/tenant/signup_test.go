@@ -37,11 +37,14 @@ func TestSignUpsEndEachOnItsOwn(t *testing.T) {
 
 func TestWhoSignsUpOwnsTheTenant(t *testing.T) {
 	d := newDesk(t, "acme")
-	carryOut(d, license.OpPutSignUp, &license.PutSignUp{Email: "ann@acme.example", Name: "Ann", Language: cl.German, ExpiresMillis: d.now + hour})
+	carryOut(d, license.OpPutSignUp, &license.PutSignUp{Email: "ann@acme.example", Name: "Ann", Language: cl.German, Country: "DE", TaxID: "DE1", ExpiresMillis: d.now + hour})
 	carryOut(d, license.OpOwnSignUp, &license.OwnSignUp{UserID: "ann", Token: "t", ExpiresMillis: d.now + 2*hour, Company: "Acme"})
 	require.Equal(t, []license.User{{
 		ID: "ann", Email: "ann@acme.example", Name: "Ann", Role: cl.RoleOwner, Status: cl.UserInvited, CreatedMillis: d.now, Language: cl.German,
 	}}, inquire(d, license.QueryUsers, &license.ListUsers{}).Items)
 	require.Equal(t, []string{`mail.welcome {"tenant_id":"acme","tenant_url":"https://portal","company":"Acme","user_id":"ann","email":"ann@acme.example",` +
 		`"name":"Ann","role":"owner","token":"t","expires_at":"2026-11-20T12:00:00Z"}`}, d.mails())
+	d.reopen()
+	terms := inquire(d, license.QueryTerms, &license.GetTerms{})
+	require.Equal(t, "DE DE1", terms.Country+" "+terms.TaxID)
 }

@@ -51,10 +51,19 @@ func TestWhoGetsNoToken(t *testing.T) {
 	adam := d.user("adam", cl.RoleAdmin)
 	turnDown(d, license.OpMailToken, &license.MailToken{By: adam, ID: "ann", Mail: d.token("t", cl.TokenReset, hour)}, cl.ForbiddenRole, "")
 	turnDown(d, license.OpMailToken, &license.MailToken{By: adam, ID: "bob", Mail: d.token("t", cl.TokenReset, hour)}, cl.NotFound, cl.WhyUserMissing.Text())
+	vera := d.user("vera", cl.RoleViewer)
+	turnDown(d, license.OpMailToken, &license.MailToken{By: vera, Email: "ann@acme.example", Mail: d.token("t", cl.TokenReset, hour)}, cl.ForbiddenRole, "")
 	d.setStatus("adam", cl.UserDisabled)
 	carryOut(d, license.OpMailToken, &license.MailToken{By: platform, Email: "adam@acme.example", Mail: d.token("t", cl.TokenReset, hour)})
 	require.Empty(t, d.mails())
 	require.Empty(t, inquire(d, license.QueryLogin, &license.FindLogin{Email: "adam@acme.example"}).PasswordHash, "and has no password to be checked")
+}
+
+func TestOwnerWhoIsOnlyInvitedReplacesNone(t *testing.T) {
+	d := newDesk(t, "acme")
+	d.user("ann", cl.RoleOwner)
+	carryOut(d, license.OpPutUser, d.invitation("bob", cl.RoleOwner, "t"))
+	turnDown(d, license.OpRemoveUser, &license.RemoveUser{By: platform, ID: "ann"}, cl.ForbiddenRole, cl.WhyLastOwner.Text())
 }
 
 func TestUsersAreListedByID(t *testing.T) {

@@ -156,6 +156,7 @@ func TestWatchIsShownToItsUserForAWeek(t *testing.T) {
 	d.provide("lic-2", 0, 1, licensedProduct("cam"))
 	d.provide("lic-3", 0, 0, licensedProduct("cae"), licensedStatus(cl.LicenseRevoked))
 	vera := d.user("vera", cl.RoleViewer)
+	turnDown(d, license.OpWatchSeats, &license.WatchSeats{LicenseID: "lic-1"}, cl.Unauthenticated, "")
 	turnDown(d, license.OpWatchSeats, &license.WatchSeats{By: platform, LicenseID: "lic-1"}, cl.ForbiddenRole, "")
 	turnDown(d, license.OpWatchSeats, &license.WatchSeats{By: vera, LicenseID: "lic-0"}, cl.NotFound, "")
 	turnDown(d, license.OpWatchSeats, &license.WatchSeats{By: vera, LicenseID: "lic-3"}, cl.LicenseNotActive, cl.WhyLicenseRevoked.Text())

@@ -228,7 +228,7 @@ func TestKindsOfAnEndpointChangeOnlyIfSet(t *testing.T) {
 	kinds := []cl.EventKind{cl.EventUserCreated}
 	carryOut(d, license.OpUpdateEndpoint, &license.UpdateEndpoint{By: platform, ID: "wh-2", SetKinds: true, Kinds: kinds})
 	carryOut(d, license.OpUpdateEndpoint, &license.UpdateEndpoint{By: platform, ID: "wh-2"})
-	require.Equal(t, []license.Endpoint{{ID: "wh-2", URL: "https://acme.example/hook", Kinds: kinds, CreatedMillis: d.now, SecretMillis: d.now}},
-		inquire(d, license.QueryEndpoints, &license.ListEndpoints{ID: "wh-2"}).Items)
+	require.Equal(t, license.EndpointPage{Items: []license.Endpoint{{ID: "wh-2", URL: "https://acme.example/hook", Kinds: kinds, CreatedMillis: d.now, SecretMillis: d.now}}},
+		inquire(d, license.QueryEndpoints, &license.ListEndpoints{ID: "wh-2"}))
 	require.Equal(t, cl.NotFound, inquire(d, license.QueryEndpoints, &license.ListEndpoints{ID: "wh-3"}).Code)
 }
