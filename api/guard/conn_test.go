@@ -1,7 +1,9 @@
 package guard
 
 import (
+	"crypto/sha256"
 	"crypto/tls"
+	"crypto/x509"
 	"fmt"
 	"io"
 	"net"
@@ -170,4 +172,17 @@ func TestCutClosesTheSocketItself(t *testing.T) {
 	(&Conn{Conn: wrapped{secure, socket}}).cut()
 	require.Empty(t, secure.events)
 	require.Equal(t, []string{"close"}, socket.events)
+}
+
+// shaken is a connection of TLS after its handshake.
+type shaken tls.ConnectionState
+
+func (s *shaken) Handshake() error                     { return nil }
+func (s *shaken) ConnectionState() tls.ConnectionState { return tls.ConnectionState(*s) }
+
+// What is known about certificates is remembered by their sum, so it must cover all that were presented.
+func TestWhatAClientHasSaid(t *testing.T) {
+	certs := []*x509.Certificate{{Raw: []byte("own")}, {Raw: []byte("issuer")}}
+	g := &TLSConn{tls: &shaken{ServerName: "acme", PeerCertificates: certs}}
+	require.Equal(t, &Client{ServerName: "acme", Certificates: certs, Sum: sha256.Sum256([]byte("ownissuer"))}, g.Client())
 }
