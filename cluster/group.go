@@ -286,8 +286,10 @@ func (g *group) follow() {
 				continue
 			}
 			g.metrics.elected()
-		case <-opening:
-			busy = false
+		case err := <-opening:
+			if busy = false; err != nil {
+				continue // with the next tick: during a handover Raft refuses every command at once
+			}
 		case <-g.tick:
 		}
 		if busy || g.raft.State() != raft.Leader {

@@ -1,7 +1,9 @@
 package cluster
 
 import (
+	"os"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -209,5 +211,78 @@ func TestMoveWaitsForItsNodes(t *testing.T) {
 		}
 		require.ErrorIs(t, n1.ended(), ErrRemoved, "the others tell it")
 		s.until("the directory is without it", func() bool { return roles(0) == "n2 n3 n4 " })
+	})
+}
+
+func TestLeadersRestBeforeWorkIsSpread(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var o office
+		for _, step := range []struct {
+			leader string
+			lasts  time.Duration
+		}{{"n1", 0}, {"n1", time.Second}, {"n2", 0}, {"n2", time.Second}} {
+			require.Equal(t, step.lasts, o.lasts(map[GroupID]string{1: "n1", 2: step.leader}))
+			time.Sleep(time.Second)
+		}
+	})
+}
+
+func TestReplicaGoesOnlyIfTheOthersAreAMajority(t *testing.T) {
+	simulate(t, func(t *testing.T, s *sim) {
+		s.form(3)
+		leader, others := s.leader(1)
+		g, stays, goes := leader.group(1), others[0].name, others[1].name
+		applied := g.apply.applied.Load()
+		require.Equal(t, []bool{true, false, false}, []bool{g.caughtUp(t.Context(), stays, applied), g.caughtUp(t.Context(), stays, applied+1), g.caughtUp(t.Context(), "n9", 0)})
+		for _, c := range []struct {
+			revision      uint64
+			away, removed bool
+		}{{0, false, false}, {1, true, false}, {1, false, true}} {
+			leader.mu.Lock()
+			leader.members[stays].gone = c.away
+			leader.mu.Unlock()
+			more, err := g.settle(t.Context(), &placement{Revision: c.revision, Groups: []placedGroup{{ID: 1, Nodes: []string{leader.name, stays}}}})
+			require.NoError(t, err)
+			require.Equal(t, []bool{c.removed, c.removed}, []bool{more, g.release(goes) == nil}, c)
+		}
+		require.ErrorIs(t, others[0].group(1).release("n9"), ErrNoLeader)
+	})
+}
+
+func TestRemovalOfAReplicaIsFinishedAfterACrash(t *testing.T) {
+	simulate(t, func(t *testing.T, s *sim) {
+		n := s.open("n1")
+		n.placed = &placement{Revision: 1, Groups: []placedGroup{{ID: 1, Nodes: []string{"n2"}, Founders: []string{"n1"}}, {ID: 2, Founders: []string{"n1"}}}}
+		require.NoError(t, os.MkdirAll(n.cfg.DataDir+"/groups/1", 0o700))
+		require.NoError(t, n.logs.group(1).StoreLogs(entries(1, 3, 1)))
+		require.NoError(t, n.dropping(1, true))
+		require.NotContains(t, string(failureless(n.placementJSON())), "dropping")
+		s.stop(n)
+
+		n = s.open("n1")
+		require.NoError(t, n.form(t.Context()))
+		require.Equal(t, []bool{false, false}, []bool{n.Holds(1), n.stores(1)})
+		requireLog(t, n.logs.group(1), 0, 0, 0)
+		require.Empty(t, n.placed.Dropping)
+		require.Equal(t, []placedGroup{{ID: 1, Nodes: []string{"n2"}}, {ID: 2, Founders: []string{"n1"}}}, n.placed.Groups, "it must not found the group a second time")
+	})
+}
+
+// Raft refuses every command at once while a handover lasts.
+func TestLeaderDoesNotSpinDuringAHandover(t *testing.T) {
+	simulate(t, func(t *testing.T, s *sim) {
+		s.form(3)
+		leader, others := s.leader(1)
+		others[0].cutOff()
+		s.propose(leader, "a") // which the successor has to get first
+		go func() { _ = leader.group(1).handOver(&raft.Server{ID: raft.ServerID(others[0].name)}, "a test") }()
+		s.pass(0)
+		j := leader.journal(1)
+		j.mu.Lock()
+		j.due = "expire"
+		j.mu.Unlock()
+		s.pass(5 * TickInterval)
+		require.EqualValues(t, 5, j.offers.Load())
+		s.until("it is proposed after all", func() bool { return len(j.now().Commands) == 2 })
 	})
 }

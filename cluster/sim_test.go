@@ -316,6 +316,7 @@ type journal struct {
 	asked func() // called by each query; may be nil
 
 	purges atomic.Int32
+	offers atomic.Int32 // of what is due; they end at 1000, since a leader that spins would stop the clock
 }
 
 type journalState struct {
@@ -372,7 +373,7 @@ func (j *journal) Admit(_ int64, c []byte) []byte {
 func (j *journal) Due(int64) []byte {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	if j.due == "" {
+	if j.due == "" || j.offers.Add(1) > 1000 {
 		return nil
 	}
 	return []byte(j.due)
