@@ -81,9 +81,9 @@ func (a *Alert) title() string {
 		return fmt.Sprintf("%d %% of the overage seats of %s are in use", a.Value, product)
 	case cloudlicenses.AlertLicenseEnds:
 		if a.Count > 1 {
-			return fmt.Sprintf("%d licenses end in %d days, among them %s", a.Count, a.Value, product)
+			return fmt.Sprintf("%d licenses end in %s, among them %s", a.Count, countOf(a.Value, "day"), product)
 		}
-		return fmt.Sprintf("The license of %s ends in %d days", product, a.Value)
+		return fmt.Sprintf("The license of %s ends in %s", product, countOf(a.Value, "day"))
 	case cloudlicenses.AlertSeatsRefused:
 		return fmt.Sprintf("No seat of %s was free for %s", product, Line(a.User))
 	case cloudlicenses.AlertSeatWanted:
