@@ -376,3 +376,30 @@ func TestGossipKeysAreNotBegunOrEndedWhileItRuns(t *testing.T) {
 	n.keyring = failureless(memberlist.NewKeyring(nil, make([]byte, 32)))
 	require.ErrorIs(t, n.useGossipKeys(nil), errGossipKeyInUse)
 }
+
+func TestWhatOthersHearOfANode(t *testing.T) {
+	simulate(t, func(t *testing.T, s *sim) {
+		n1, n2 := s.open("n1"), s.open("n2")
+		require.NoError(t, n2.HoldFormat(true))
+		require.True(t, n1.Members()[1].HoldsFormat)
+		s.pass(time.Second)
+		require.NoError(t, n2.AdoptClusterID("one"))
+		require.Equal(t, []any{"one", time.Second}, []any{n1.members["n2"].meta.Cluster, time.Since(n1.Members()[1].Since)})
+		s.stop(n2)
+		require.Equal(t, []any{"left", time.Duration(0)}, []any{n1.Members()[1].State, time.Since(n1.Members()[1].Since)})
+
+		n1.placed = &placement{Folders: map[string]Folder{"n3": {Incarnation: 2}}}
+		for _, incarnation := range []uint32{1, 2, 1} {
+			n1.noteMember(gossipOf("n3", meta{Raft: fmt.Sprint("at ", incarnation), Formed: true, Incarnation: incarnation}), "joined")
+		}
+		require.Equal(t, "at 2", n1.Members()[2].RaftAddr, "its earlier folder is not heard")
+	})
+}
+
+// Whoever adds machines must not be able to outvote the cluster's time.
+func TestWhoseClocksCount(t *testing.T) {
+	n := new(Node)
+	require.False(t, n.foundedWith("founder"))
+	n.placed = &placement{Nodes: map[string]string{"founder": ""}, Groups: []placedGroup{{ID: 1, Nodes: []string{"voter"}}}}
+	require.Equal(t, []bool{true, true, false}, []bool{n.foundedWith("founder"), n.foundedWith("voter"), n.foundedWith("learner")})
+}

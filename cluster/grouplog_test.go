@@ -119,3 +119,9 @@ func TestReignsThatExcludeEachOther(t *testing.T) {
 		require.Equal(t, []bool{c.overlaps, c.overlaps, c.excludes, c.excludes}, []bool{own.overlaps(c.other), c.other.overlaps(own), own.excludes(c.other), c.other.excludes(own)}, c.other)
 	}
 }
+
+func TestClosedLogTakesNothing(t *testing.T) {
+	s := testLogStore(t, vfs.NewMem())
+	require.NoError(t, s.close())
+	require.ErrorIs(t, s.group(1).StoreLogs(entries(1, 1, 1)), errLogClosed)
+}

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/hashicorp/raft"
+	"github.com/prometheus/client_golang/prometheus/testutil"
 	"github.com/stretchr/testify/require"
 )
 
@@ -118,4 +119,39 @@ func TestAppliedEntriesStay(t *testing.T) {
 	require.ErrorIs(t, log.DeleteRange(6, 10), errOtherTime)
 	require.NoError(t, log.DeleteRange(7, 10), "not applied")
 	require.NoError(t, log.DeleteRange(1, 4), "after a snapshot")
+}
+
+func TestWitnessRemembersWhoDiffers(t *testing.T) {
+	own, other := history{{From: 1, To: 2, Term: 1, Origin: 1}}, history{{From: 1, To: 2, Term: 1, Origin: 2}}
+	var warned []string
+	w := &witness{own: &chronicle{reigns: own}, metric: newMetrics(nil).group(1).differing, differing: map[string]bool{}, warn: func(node string) { warned = append(warned, node) }}
+	remembers := func(nodes ...string) {
+		t.Helper()
+		require.Equal(t, nodes, w.others())
+		require.EqualValues(t, len(nodes), testutil.ToFloat64(w.metric))
+	}
+	for _, node := range []string{"n4", "n3", "n2", "n2"} {
+		require.True(t, w.compare(node, other))
+	}
+	require.Equal(t, []string{"n4", "n3", "n2"}, warned)
+	require.False(t, w.compare("n3", own), "it has been rebuilt")
+	remembers("n2", "n4")
+	w.keepTo(onlyVoter("n4"))
+	remembers("n4")
+
+	require.Equal(t, []string{"n2", "n3", "n4"}, differsFrom(map[string][]ownStatus{
+		"n1": {{Group: 1, Differs: []string{"n4", "n3"}}}, "n2": {{Group: 1, Differs: []string{"n1"}}}, "n3": {{Group: 1, Differs: []string{"n1"}}},
+		"n5": {{Group: 1, Differs: []string{"n2"}}, {Group: 2, Differs: []string{"n1"}}},
+	}, 1, "n1"))
+}
+
+func TestSnapshotEndsAReplicasHistory(t *testing.T) {
+	var snapshot bytes.Buffer
+	require.NoError(t, writeStream(&snapshot, "", nil))
+	a := newApplier(1, new(restored), 99, t.TempDir(), func(err error) { t.Error(err) })
+	a.Apply(command(1, 7, "a"))
+	require.Equal(t, history{{From: 1, To: 1, Origin: 7}}, a.chronicle.history())
+	require.NoError(t, a.restore(&snapshot))
+	a.Apply(command(10, 7, "b"))
+	require.Equal(t, history{{From: 10, To: 10, Origin: 7}}, a.chronicle.history())
 }

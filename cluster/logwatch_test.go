@@ -4,6 +4,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -94,4 +95,20 @@ func TestWatchdog(t *testing.T) {
 			require.Equal(t, c.hangs, found)
 		})
 	}
+}
+
+// Ticks that were held up come in a burst, and a write's goroutine may only be waiting for a processor.
+func TestSlowProcessIsNoStuckDisk(t *testing.T) {
+	var w watchdog
+	for range 10 {
+		require.False(t, w.hangs(1, 101, 100))
+	}
+	require.True(t, w.hangs(1, 102, 100))
+	synctest.Test(t, func(t *testing.T) {
+		var s logStore
+		s.since.Store(1)
+		require.False(t, s.returns(1))
+		time.AfterFunc(190*time.Millisecond, func() { s.since.Store(0) })
+		require.True(t, s.returns(1))
+	})
 }

@@ -262,3 +262,86 @@ func TestRepliesThatMakeNoSense(t *testing.T) {
 		}
 	})
 }
+
+func TestNodeKeepsOneConnectionToAPeer(t *testing.T) {
+	simulate(t, func(t *testing.T, s *sim) {
+		n1, n2 := s.open("n1"), s.open("n2")
+		open := func() (counts []int) {
+			s.pass(0)
+			for _, p := range []*port{n1.port, n2.port} {
+				p.mu.Lock()
+				counts = append(counts, len(p.conns))
+				p.mu.Unlock()
+			}
+			return counts
+		}
+		for range 3 {
+			require.NoError(t, failureOf(n1.peerByID("n2").call(t.Context(), methodClock, 0)))
+			s.pass(2 * handshakeTimeout)
+		}
+		require.ErrorIs(t, failureOf(n1.port.dial("n2", connNamed, 0, "n3", time.Second)), errOtherNode)
+		require.Equal(t, []int{1, 1}, open())
+		n1.peerByID("n2").close()
+		require.Equal(t, []int{0, 0}, open())
+
+		silent, err := s.dial(n1, "n2")
+		require.NoError(t, err)
+		began := time.Now()
+		require.ErrorIs(t, failureOf(silent.Read(make([]byte, 1))), io.EOF)
+		require.Equal(t, 5*time.Second, time.Since(began), "a stranger who says nothing")
+	})
+}
+
+// A leader that hangs must not keep its callers until their time is over.
+func TestForwardedCommandEndsWithItsLeader(t *testing.T) {
+	simulate(t, func(t *testing.T, s *sim) {
+		n1, n2 := s.open("n1"), s.open("n2")
+		n2.port.forward = func(conn net.Conn, _ time.Time) { _, _ = io.Copy(io.Discard, conn) }
+		leads := func(node string, term uint64) {
+			n1.heard(encodeAnnouncement(node, []announced{{group: 1, term: term, at: time.Now()}}, time.Now()), 0)
+		}
+		leads("n2", 1)
+		time.AfterFunc(time.Second, func() { leads("n3", 2) })
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		require.ErrorIs(t, failureOf(n1.Propose(ctx, 1, nil)), ErrOutcomeUnknown)
+		require.NoError(t, ctx.Err())
+	})
+}
+
+func TestWhatALeaderAnnounces(t *testing.T) {
+	simulate(t, func(t *testing.T, s *sim) {
+		s.form(3)
+		leader, followers := s.leader(1)
+		f, leads := followers[0], leader.journal(1).now().Leads
+		for range 6 {
+			s.propose(leader, "a")
+			s.pass(TickInterval)
+			f.mu.Lock()
+			at := f.leaders[1].at
+			f.mu.Unlock()
+			require.Less(t, time.Since(at), TickInterval, "with every pulse while its index grows")
+		}
+		s.pass(longPause)
+		require.Equal(t, leads, leader.journal(1).now().Leads, "nothing has given leases a fresh start")
+		require.True(t, f.caughtUp())
+
+		g := f.group(1)
+		g.fresh.mu.Lock()
+		g.fresh.upTo, g.fresh.heard = announcement{}, nil
+		g.fresh.mu.Unlock()
+		f.heard(encodeAnnouncement("n9", []announced{{group: 1, term: leader.term(1) - 1, at: time.Now()}}, time.Now()), 0)
+		require.False(t, f.caughtUp(), "the word of an earlier leader says nothing")
+	})
+}
+
+func TestSettingsOfRaft(t *testing.T) {
+	n := &Node{cfg: Config{NodeID: "n1", Tuning: Tuning{ElectionTimeout: time.Second}}}
+	for id, timeout := range map[GroupID]time.Duration{0: 2 * time.Second, 1: time.Second} {
+		c := n.raftConfig(id)
+		require.Equal(t, []time.Duration{timeout, timeout, timeout, 200 * time.Millisecond}, []time.Duration{c.HeartbeatTimeout, c.ElectionTimeout, c.LeaderLeaseTimeout, c.CommitTimeout})
+		require.False(t, c.ShutdownOnRemove, "a replica may be added again")
+		require.True(t, c.NoSnapshotRestoreOnStart, "the machine may be further than its snapshot")
+		require.Greater(t, c.SnapshotThreshold, uint64(1<<40), "only compact takes snapshots")
+	}
+}

@@ -464,3 +464,21 @@ func TestInstalledSnapshotTrimsADoubtfulLog(t *testing.T) {
 		})
 	}
 }
+
+// Raft would panic, or go on without having stored its vote.
+func TestVoteThatCannotBeWrittenEndsTheNode(t *testing.T) {
+	s, err := openStableStore(filepath.Join(t.TempDir(), "stable.db"), slog.Default())
+	require.NoError(t, err)
+	g, failed := s.group(1), make(chan error, 1)
+	require.NoError(t, g.Set(keyLastVoteCand, []byte("n2")))
+	require.ErrorIs(t, failureOf(g.Get(keyLastVoteTerm)), errNoKey)
+	require.ErrorContains(t, failureOf(g.GetUint64(keyLastVoteCand)), "has 2 bytes")
+	require.NoError(t, s.close())
+	s.fail = func(err error) { failed <- err }
+	go func() {
+		defer close(failed)
+		t.Errorf("Raft goes on with %v", g.SetUint64(keyCurrentTerm, 2))
+	}()
+	require.ErrorContains(t, <-failed, "database not open")
+	<-failed
+}
