@@ -319,6 +319,9 @@ func TestPausesOfAWait(t *testing.T) {
 		} {
 			wantBetween(t, asked[i+1].at-asked[i].at, pause[0]*ms, pause[1]*ms)
 		}
+		if key := asked[0].header.Get("Idempotency-Key"); asked[12].header.Get("Idempotency-Key") != key || asked[13].header.Get("Idempotency-Key") == key {
+			t.Error("the key must stay until its lease has ended, and no longer")
+		}
 		wantEqual(t, lease.ID, "lease-2")
 		wantEqual(t, lease.Replayed, true)
 		wantEqual(t, lease.lapses().Sub(s.began), asked[13].at+time.Minute)

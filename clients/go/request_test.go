@@ -93,6 +93,12 @@ func TestPausesBetweenAttempts(t *testing.T) {
 			}
 		})
 	}
+	onStage(t, "go on for as long as the caller's deadline", func(t *testing.T, s *stage) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		wantError(t, errorOf(s.Return(ctx, "lease-1")), context.DeadlineExceeded)
+		wantEqual(t, s.elapsed(), time.Minute)
+	})
 	onStage(t, "follow an attempt of seven seconds", func(t *testing.T, s *stage) {
 		s.script(silent, receipt)
 		wantError(t, s.returnFirst(), nil)
@@ -237,6 +243,9 @@ func TestHowRecentAReadMustBe(t *testing.T) {
 		return asked
 	}
 	const leader, anyReplica = "?consistency=linearizable", ""
+	onStage(t, "after a broken connection", func(t *testing.T, s *stage) {
+		wantEqual(t, read(s, broken, found), []string{leader, leader})
+	})
 	onStage(t, "the first one", func(t *testing.T, s *stage) {
 		wantEqual(t, read(s, refused(503, ErrNoLeader), at(found, "g1:3")), []string{leader, anyReplica})
 		wantEqual(t, s.elapsed(), 0)
