@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -73,12 +74,14 @@ func TestACMEFiles(t *testing.T) {
 	}
 	eab, tsig := file("eab", "bWE=\n"), file("tsig", acmetest.TSIGKey)
 	cfg := serverConfig{Domain: "example.com", acmeConfig: acmeConfig{
-		AcceptTerms: true, KeyID: "id", KeyFile: eab, DNSServer: "10.0.0.53:53", DNSKeyFile: tsig,
+		AcceptTerms: true, KeyID: "id", KeyFile: eab, DNSServer: "10.0.0.53:53", DNSKeyFile: tsig, DNSWait: time.Minute,
 	}}
 	var w nodeConfig
 	require.NoError(t, cfg.wireACME(&w))
 	require.Equal(t, "bWE", w.acme.MACKey)
 	require.Equal(t, "acme.", w.acme.DNS.Key.Name)
+	require.Equal(t, &acme.DNS{Server: "10.0.0.53:53", Key: w.acme.DNS.Key, Wait: time.Minute}, w.acme.DNS)
+	require.Equal(t, "id", w.acme.KeyID)
 	cfg.DNSKeyFile = eab
 	require.ErrorContains(t, cfg.wireACME(&w), "want the output of tsig-keygen")
 	cfg.KeyFile = tsig

@@ -127,3 +127,12 @@ func TestBenchCompare(t *testing.T) {
 	require.Equal(t, exitFailed, code)
 	require.Contains(t, errs, "none.json")
 }
+
+func TestBenchRate(t *testing.T) {
+	var half, fixed bench.Config
+	require.NoError(t, completeBench(&half, &benchFlags{rate: "half"}))
+	require.True(t, half.HalfRate)
+	require.NoError(t, completeBench(&fixed, &benchFlags{rate: "2.5", out: "results"}))
+	require.Equal(t, []any{false, 2.5, "results"}, []any{fixed.HalfRate, fixed.Rate, fixed.Out})
+	require.ErrorContains(t, completeBench(&fixed, &benchFlags{rate: "0"}), "want operations per second")
+}

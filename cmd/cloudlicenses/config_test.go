@@ -292,3 +292,73 @@ func TestNearest(t *testing.T) {
 		require.Equal(t, want, nearest(word, names), word)
 	}
 }
+
+func TestServerConfigLimits(t *testing.T) {
+	const (
+		good   = "node_id: n1\ndata_dir: /tmp/none\nbootstrap_expect: 1\ncert_dir: certs\nkek_file: kek.key\n"
+		client = " --openid-client-id x --openid-secret-file y"
+	)
+	for flags, want := range map[string]string{
+		"--election-timeout 2s --http 127.0.0.1:65535 --node-id Z --trace-sample 0 --trace-limit 1": "",
+		"--trace-sample 1 --trace-limit 1000 --join-token-file f --domain a_b":                      "",
+		"--acme-accept-terms --acme-url https://ca.example":                                         "",
+		"--webhook-allow-private --openid-issuer http://id" + client:                                "",
+		"--webhook-allow-private --openid-issuer ftp://id" + client:                                 "want the https:// URL",
+		"--openid-issuer http://id" + client:                                                        "want the https:// URL",
+		"--openid-issuer https://id#a" + client:                                                     "want the https:// URL",
+		"--openid-issuer https://id?a" + client:                                                     "want the https:// URL",
+		"--openid-issuer https:///a" + client:                                                       "want the https:// URL",
+		"--join-token t --join-token-file f":                                                        "can't be set together",
+		"--node-id n{":                                                                              "--node-id",
+		"--node-id n[":                                                                              "--node-id",
+		"--node-id n:":                                                                              "--node-id",
+		"--trace-sample -0.1":                                                                       "--trace-sample",
+		"--trace-limit 1001":                                                                        "want 1–1000",
+		"--otlp-endpoint http://127.0.0.1:1#a":                                                      "without user, query and fragment",
+		"--smtp-password-file f":                                                                    "require --smtp-addr",
+		"--smtp-addr a/b:25 --mail-from a@example.com":                                              "want host:port",
+		"--smtp-addr a:25 --domain a..b":                                                            "--mail-from is missing",
+		"--mail-from nobody":                                                                        `--mail-from "nobody"`,
+	} {
+		cfg, err := parseServer(t, good, nil, strings.Fields(flags)...)
+		require.NoError(t, err)
+		if want == "" {
+			require.NoError(t, cfg.validate(), flags)
+		} else {
+			require.ErrorContains(t, cfg.validate(), want, flags)
+		}
+	}
+}
+
+func TestServerConfigFromVariables(t *testing.T) {
+	cfg, err := parseServer(t, "", []string{"CLOUDLICENSES_JOIN=a:1, ,b:2,", "CLOUDLICENSES_ADMIN=127.0.0.1:9", "CLOUDLICENSES_ADVERTISE_HTTP=https://n1", "CLOUDLICENSES_IDLE_TIMEOUT=90s"})
+	require.NoError(t, err)
+	require.Equal(t, []string{"a:1", "b:2"}, cfg.Join)
+	require.Equal(t, []string{"127.0.0.1:9", "https://n1"}, []string{cfg.Admin, cfg.AdvertiseHTTP})
+	require.Empty(t, cfg.remarks)
+	require.Equal(t, map[string]any{"wait": "1m30s"}, withoutSecrets(map[string]any{"wait": 90 * time.Second}))
+}
+
+func TestFilesWithoutTheirSecret(t *testing.T) {
+	empty := fileWith(t, "\n")
+	_, err := (&serverConfig{JoinTokenFile: empty}).joinTokens()
+	require.ErrorContains(t, err, "is empty")
+	require.ErrorContains(t, (&serverConfig{OpenIDIssuer: "https://id", OpenIDSecretFile: empty}).wireOpenID(&nodeConfig{}), "is empty")
+	require.ErrorContains(t, (&serverConfig{acmeConfig: acmeConfig{AcceptTerms: true, KeyFile: empty}}).wireACME(&nodeConfig{}), "want a key in base64url")
+	_, err = readSecrets(fileWith(t, strings.Repeat("ab", 31)), "")
+	require.ErrorIs(t, err, errNoKey)
+	_, err = newHTTPTransport(empty)
+	require.ErrorContains(t, err, "contains no PEM certificate")
+	_, err = readCRLs(empty, nil)
+	require.ErrorContains(t, err, "contains no PEM revocation list")
+}
+
+func TestDevConfigLimits(t *testing.T) {
+	check := func(address string, nodes int, dataDir string) error {
+		return (&devConfig{http: address, nodes: nodes, dataDir: dataDir, logLevel: "info", traces: traceConfig{TraceLimit: 1}}).validate()
+	}
+	require.NoError(t, check("127.0.0.1:65527", 9, "d"))
+	require.ErrorContains(t, check("127.0.0.1:65528", 9, "d"), "would need port 65536")
+	require.ErrorContains(t, check("127.0.0.1:0", 10, "d"), "want 1–9")
+	require.ErrorContains(t, check("127.0.0.1:0", 1, ""), "--data-dir is empty")
+}

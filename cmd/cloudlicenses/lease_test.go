@@ -129,3 +129,25 @@ func TestLeasesArePrinted(t *testing.T) {
 	require.Contains(t, asked[0], "license_id=lic-1")
 	require.Contains(t, asked[0], "user=ann")
 }
+
+func TestWorkstationsNameWhatIsMissing(t *testing.T) {
+	address := play(t, nil).url
+	for want, variables := range map[string][2]string{
+		"LICENSE_SERVER_URL and LICENSE_API_KEY are not set": {"", ""}, "LICENSE_SERVER_URL is not set": {"", "clsk_acme_x"}, "LICENSE_API_KEY is not set": {address, ""},
+	} {
+		t.Setenv(licenseclient.EnvServerURL, variables[0])
+		t.Setenv(licenseclient.EnvAPIKey, variables[1])
+		misused(t, "checkout --product cad", want)
+	}
+	require.ErrorContains(t, presentCertificate(&http.Transport{}, "", "client.key"), envClientCert)
+	require.ErrorContains(t, presentCertificate(&http.Transport{}, "client.crt", ""), envClientKey)
+}
+
+func TestAPlaceIsToldOnce(t *testing.T) {
+	var out strings.Builder
+	tell := tellPlace(&out)
+	for _, place := range []int{2, 2, 1} {
+		tell(licenseclient.Ticket{Place: place})
+	}
+	require.Equal(t, "cloudlicenses: place 2 in the queue\ncloudlicenses: place 1 in the queue\n", out.String())
+}

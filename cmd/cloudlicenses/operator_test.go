@@ -396,3 +396,15 @@ func TestTenantSet(t *testing.T) {
 		require.Equal(t, 2, code)
 	}
 }
+
+func TestAdminFlagComesBeforeItsVariable(t *testing.T) {
+	playAdmin(t, nil)
+	s := play(t, script{"POST /v1/cluster/join": {`{"joined":1}`, "404 nothing here", "400 bad"}, "GET /v1/vendors": {`{"items":[],"next_cursor":""}`, "500 once more"}})
+	join := "cluster join a:1 b:2 --admin " + s.url
+	require.Equal(t, "0 1 of 2 addresses answered.\n", said(t, join))
+	require.Equal(t, []string{`POST /v1/cluster/join {"addresses":["a:1","b:2"]}`}, s.changed())
+	require.Equal(t, "application/json", s.header("POST /v1/cluster/join", "Content-Type"))
+	require.Contains(t, said(t, join), "nothing here (404) (is this its admin address")
+	require.Equal(t, "1 cloudlicenses: bad (400)\n", said(t, join))
+	mustRun(t, "vendor", "list", "--admin", s.url)
+}

@@ -328,3 +328,35 @@ func TestAnyChainNeedsTheNodeName(t *testing.T) {
 	require.Equal(t, []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}, cert.ExtKeyUsage)
 	require.Error(t, cert.VerifyHostname(nodeName))
 }
+
+func TestPublicCertificate(t *testing.T) {
+	dir, now := newCerts(t), time.Now()
+	mustRun(t, "cert", "create-node", "--cert-dir", dir, "--node-id", "public", "--host", "public.example.com", "--days", "1")
+	cfg := &serverConfig{
+		NodeID: "n1", CertDir: filepath.Join(dir, "n1"), KEKFile: filepath.Join(dir, kekFile),
+		HTTPCert: filepath.Join(dir, "public", nodeCertFile), HTTPKey: filepath.Join(dir, "public", nodeKeyFile),
+	}
+	sec, err := loadSecurity(cfg, now)
+	require.NoError(t, err)
+	require.Equal(t, "public", sec.edge.Certificates[0].Leaf.Subject.CommonName)
+	require.Equal(t, "n1", sec.admin.Certificates[0].Leaf.Subject.CommonName)
+	require.Len(t, sec.keks, 1)
+	_, err = loadSecurity(cfg, now.Add(2*day))
+	require.ErrorContains(t, err, cfg.HTTPCert+" expired on")
+	_, err = loadSecurity(cfg, now.Add(-2*day))
+	require.ErrorContains(t, err, "is this machine's clock right?")
+}
+
+func TestRevocationLists(t *testing.T) {
+	dir := newCerts(t)
+	misused(t, "cert revoke-node --cert-dir "+dir, "want the ID of the node")
+	require.Regexp(t, `^1 .*has issued no certificate for node "n9"`, said(t, "cert revoke-node --node-id n9 --cert-dir "+dir))
+	mustRun(t, "cert", "revoke-node", "--node-id", "n1", "--cert-dir", dir)
+	require.NoError(t, os.Rename(filepath.Join(dir, crlFile), filepath.Join(dir, "n1", crlFile)))
+	_, err := securityOf(dir, "n1")
+	require.ErrorContains(t, err, "was revoked")
+	revoked, err := readCRLs(filepath.Join(dir, "n1", crlFile), nil)
+	require.NoError(t, err)
+	require.Empty(t, revoked, "no CA that is trusted has signed the list")
+	require.NoError(t, revoked.check(tls.ConnectionState{}))
+}

@@ -1,0 +1,23 @@
+package main
+
+import (
+	"net"
+	"syscall"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestFailedListensAreExplained(t *testing.T) {
+	require.EqualError(t, explainListen("--http", "n1:80", syscall.EADDRNOTAVAIL), "--http n1:80 is not an address of this machine")
+	require.ErrorContains(t, explainListen("--http", "n1:80", syscall.EACCES), "need CAP_NET_BIND_SERVICE")
+}
+
+// everywhere claims to listen on all addresses.
+type everywhere struct{ net.Listener }
+
+func (everywhere) Addr() net.Addr { return &net.TCPAddr{IP: net.IPv6unspecified, Port: 8080} }
+
+func TestAWildcardIsNotAdvertised(t *testing.T) {
+	require.Equal(t, "https://n1:8080", baseURL("https", everywhere{}, "n1:7000"))
+}

@@ -1,0 +1,313 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/cluster"
+)
+
+// statusOf makes a status of nodes such as "n1 n2=dead n3=drained n4=leaves", and of groups such as
+// "n1:n1,N2,n3+". Those are a leader or -, and replicas: in capitals they don't answer, with a + they learn.
+func statusOf(nodes, groups string) *clusterStatus {
+	s := &clusterStatus{}
+	for _, n := range strings.Fields(nodes) {
+		id, state, _ := strings.Cut(n, "=")
+		node := nodeStatus{ID: id, State: "alive", Admin: "$URL", Drained: state == "drained", Leaves: state == "leaves"}
+		if state == "dead" {
+			node.State = state
+		}
+		s.Nodes = append(s.Nodes, node)
+	}
+	for i, g := range strings.Fields(groups) {
+		leader, members, _ := strings.Cut(g, ":")
+		group := groupStatus{ID: uint32(i)}
+		if leader != "-" {
+			group.Leader = &leader
+		}
+		for r := range strings.SplitSeq(members, ",") {
+			replica := replicaStatus{Node: strings.ToLower(strings.TrimSuffix(r, "+")), Role: "follower"}
+			if strings.HasSuffix(r, "+") {
+				replica.Role = "learner"
+			} else if replica.Node != r {
+				replica.Role = "unknown"
+			}
+			group.Replicas = append(group.Replicas, replica)
+		}
+		s.Groups = append(s.Groups, group)
+	}
+	return s
+}
+
+// statuses returns the replies to GET /v1/cluster.
+func statuses(t *testing.T, all ...*clusterStatus) (replies []string) {
+	for _, s := range all {
+		reply, err := json.Marshal(s)
+		require.NoError(t, err)
+		replies = append(replies, string(reply))
+	}
+	return replies
+}
+
+func TestWhenANodeCanBeStopped(t *testing.T) {
+	const loses = "don't stop n1: group 0 would lose the majority"
+	for _, c := range [][3]string{
+		{"n1=drained n2 n3", "n2:n1,n2,n3", ""},
+		{"", "n1:n1,n2,n3 -:n1,n2,n3 n1:n1,n2,n3", "n1 still leads groups 0, 2"},
+		{"", "n1:n1,n2,N3", loses},
+		{"", "n2:n1,n2,n3+", loses},
+		{"", "n2:n1,n2,n3,N4", loses},
+		{"", "n2:n1+,n2", ""},
+		{"", "-:n2,N3,N4", ""},
+		{"n2=drained", "n3:n1,n2,n3,n4,n5", ""},
+		{"n1=drained n2=drained n3", "n3:n1,n2,n3", "don't stop n1 while n2 is drained, too: group 0 would lose the majority; 'cluster drain n1 --cancel' takes this drain back"},
+	} {
+		require.Equal(t, c[2], statusOf(c[0], c[1]).needs("n1"), c)
+	}
+}
+
+func TestDrainAsksTheNodeItself(t *testing.T) {
+	its, status := play(t, nil), statusOf("n1 n2 n3", "n2:n1,n2,n3")
+	status.Nodes[0].Admin = its.url
+	playAdmin(t, script{"GET /v1/cluster": statuses(t, status)})
+	require.Equal(t, "0 n1 leads nothing, and every group keeps a majority without it: stop it now.\n", said(t, "cluster drain n1 --wait 0"))
+	require.JSONEq(t, `{"node":"n1","drained":false}`, mustRun(t, "cluster", "drain", "n1", "--cancel", "-o", "json"))
+	require.Equal(t, []string{`POST /v1/cluster/drain {"cancel":false}`, `POST /v1/cluster/drain {"cancel":true}`}, its.changed())
+	require.Equal(t, "1 cloudlicenses: n2 still leads group 0\n", said(t, "cluster drain n2 --wait 0"))
+	require.Equal(t, "0 n2 may lead groups again.\n", said(t, "cluster drain n2 --cancel --wait 0"))
+	require.Equal(t, "1 cloudlicenses: there is no node n9\n", said(t, "cluster drain n9"))
+}
+
+func TestWhatIsStillMoving(t *testing.T) {
+	s := statusOf("n1 n2 n3 n4", "n1:n1,n2,n3+ n1:n1,n2")
+	for move, done := range map[groupMove]bool{
+		{0, "", "n2"}: true, {0, "n4", ""}: true, {0, "n3", "n2"}: true, {0, "", "n3"}: false, {0, "n1", "n2"}: false, {0, "n1", ""}: false, {0, "n4", "n3"}: false,
+	} {
+		require.Equal(t, done, s.moving([]groupMove{move}) == "", move)
+	}
+	require.Equal(t, "1 of 3 replicas have moved; group 1 still on the way", s.moving([]groupMove{{0, "", "n2"}, {1, "", "n3"}, {1, "", "n4"}}))
+	require.Equal(t, "n2 still has replicas of groups 0, 1: they go on moving", s.holds("n2"))
+	require.Equal(t, "n4 is still a member", s.holds("n4"))
+	require.Empty(t, s.holds("n5"))
+	require.NotEmpty(t, statusOf("n1", "n1:n1,N2").holds("n2"), "a node that is lost is not listed")
+}
+
+func TestRebalanceWaitsForItsMoves(t *testing.T) {
+	const moves, rows = `{"moves":[{"group":0,"from":"n1","to":"n2"}]}`, "0 GROUP|FROM|TO\n0|n1|n2\n"
+	const waits = "0 of 1 replicas have moved; group 0 still on the way"
+	before := statusOf("", "n1:n1")
+	s := playAdmin(t, script{"POST /v1/cluster/rebalance": {moves, moves, moves, moves, "{}"}, "GET /v1/cluster": statuses(t, before, before, before, statusOf("", "n2:n2"))})
+	require.Equal(t, rows, said(t, "cluster rebalance --dry-run --wait 0"))
+	require.JSONEq(t, moves, mustRun(t, "cluster", "rebalance", "--dry-run", "-o", "json"))
+	require.Equal(t, "1 "+waits+" …\ncloudlicenses: "+waits+"\n", said(t, "cluster rebalance --wait -1s"))
+	require.Equal(t, rows+"All replicas have moved.\n"+waits+" …\n", said(t, "cluster rebalance"))
+	require.Equal(t, "0 The groups are spread evenly: nothing has to move.\n", said(t, "cluster rebalance"))
+	require.Equal(t, []string{`POST /v1/cluster/rebalance {"dry_run":true}`, `POST /v1/cluster/rebalance {"dry_run":false}`}, s.changed()[1:3])
+}
+
+func TestRemoveTellsHowItEnded(t *testing.T) {
+	const moves = `{"moves":[{"group":0,"from":"n1","to":"n2"}]}`
+	stays, leaves, gone := statusOf("n1 n2", ""), statusOf("n1=leaves n2", ""), statusOf("n2", "")
+	s := playAdmin(t, script{"GET /v1/cluster": statuses(t, stays, stays, leaves, gone), "POST /v1/cluster/remove": {moves, "{}", moves}})
+	require.Equal(t, "0 GROUP|FROM|TO\n0|n1|n2\nn1 has left the cluster.\n", said(t, "cluster remove n1"))
+	require.Equal(t, "0 n1 stays. 'cluster rebalance' gives it groups again.\n", said(t, "cluster remove n1 --cancel"))
+	require.JSONEq(t, moves, mustRun(t, "cluster", "remove", "n1", "-o", "json"))
+	require.Equal(t, []string{`POST /v1/cluster/remove {"node":"n1","cancel":false}`, `POST /v1/cluster/remove {"node":"n1","cancel":true}`}, s.changed()[:2])
+
+	playAdmin(t, script{"GET /v1/cluster": statuses(t, stays, leaves, stays)})
+	require.Equal(t, "1 cloudlicenses: n1 stays: its removal was canceled\n", said(t, "cluster remove n1"))
+	playAdmin(t, script{"GET /v1/cluster": statuses(t, stays, leaves, leaves, gone)})
+	require.Equal(t, "0 n1 has left the cluster.\n", said(t, "cluster remove n1"))
+}
+
+func TestRemoveAsksANodeThatStays(t *testing.T) {
+	own, other := nodeStatus{ID: "n1", State: "alive", Admin: "$URL"}, nodeStatus{ID: "n4", State: "alive", Admin: "other"}
+	away, mute := nodeStatus{ID: "n2", State: "dead", Admin: "away"}, nodeStatus{ID: "n3", State: "alive"}
+	for _, c := range []struct {
+		nodes        []nodeStatus
+		leaves, want string
+	}{
+		{[]nodeStatus{own, away, mute, other}, "n1", "other"}, {[]nodeStatus{other, own}, "n1", "other"},
+		{[]nodeStatus{own, away}, "n1", ""}, {[]nodeStatus{other, own, away}, "n2", ""},
+	} {
+		s := playAdmin(t, script{"GET /v1/cluster": statuses(t, &clusterStatus{Nodes: c.nodes})})
+		var op operator
+		require.NoError(t, op.connect())
+		require.NoError(t, op.leaveOut(t.Context(), c.leaves))
+		require.Equal(t, orElse(c.want, s.url), op.url, c)
+	}
+}
+
+func TestGroupsAreListed(t *testing.T) {
+	moving := func(group int, more string) string {
+		return fmt.Sprintf(`{"tenant_id":"acme","group":%d,"move":{"from":1,"to":2%s}}`, group, more)
+	}
+	playAdmin(t, script{
+		"GET " + placementPath: {`{"groups":[{"id":1,"region":"eu","nodes":["n1","n2"],"tenants":7},{"id":2,"region":"eu","nodes":["n1"]}],"moving":[` + strings.Join([]string{
+			moving(1, ""), moving(1, `,"stage":"copying","attempts":3`), moving(1, `,"attempts":3`), moving(1, `,"canceled":true`), moving(2, ""),
+		}, ",") + "]}"},
+		"GET /v1/cluster": {`{"nodes":[{"id":"n1","region":"eu"},{"id":"n2","region":"us"}]}`},
+	})
+	require.Equal(t, `0 GROUP|REGION|NODES|TENANTS
+1|eu|n1 n2|7
+2|eu|n1|0
+Group 1 has replicas outside eu: n2.
+acme waits for the leader of group 1 to copy it to group 2.
+acme is being copied from group 1 to group 2 (attempt 3).
+acme is still in group 1: attempt 3 to copy it to group 2 failed.
+acme stays in group 1; group 2 has yet to delete its copy.
+acme is in group 2; group 1 has yet to delete its copy.
+`, said(t, "cluster groups"))
+	require.Contains(t, said(t, "cluster groups -o json"), `"tenants": 7`)
+}
+
+func TestAddGroupWaitsForItsLeader(t *testing.T) {
+	const two = `{"id":2,"region":"us","nodes":["n1","n2"],"tenants":0}`
+	s := playAdmin(t, script{
+		"GET " + placementPath: {`{"groups":[{"id":1}]}`}, "POST /v1/groups": {two, two, two, `{"id":2,"region":"us","nodes":["n1"]}`},
+		"GET /v1/cluster": statuses(t, statusOf("", "n1:n1 n1:n1 -:n1"), statusOf("", "n1:n1 n1:n1 n1:n1")),
+	})
+	require.Regexp(t, "^1 .*group 2 has been added, but has no leader yet", said(t, "cluster add-group --wait -1s"))
+	require.Equal(t, "0 Group 2 is ready in us, on n1, n2.\n", said(t, "cluster add-group --region us"))
+	require.JSONEq(t, two, mustRun(t, "cluster", "add-group", "-o", "json"))
+	require.Contains(t, said(t, "cluster add-group"), "on one disk only")
+	require.Equal(t, []string{`POST /v1/groups {"id":2}`, `POST /v1/groups {"id":2,"region":"us"}`}, s.changed()[:2])
+}
+
+func TestMoveTenantTellsWhereItIs(t *testing.T) {
+	const moves = `{"tenant_id":"acme","group":1,"move":{"from":1,"to":2}}`
+	s := playAdmin(t, script{
+		"POST /v1/tenants/acme/move": {moves}, "DELETE /v1/tenants/acme/move": {moves}, "POST /v1/tenants/there/move": {`{"tenant_id":"there","group":2}`},
+		"GET " + placementPath:                          {`{"moving":[` + moves + `]}`, `{"moving":[{"tenant_id":"other"}]}`},
+		"GET /v1/tenants/acme?consistency=linearizable": {`{"group":2}`, `{"group":1}`},
+	})
+	for _, flags := range []string{"", "--to 0", "--to two", "--to 4294967296", "--to 2 --cancel"} {
+		misused(t, "cluster move-tenant acme "+flags, "give either --to")
+	}
+	require.Regexp(t, "(?s)^1 acme waits.*the cluster goes on by itself", said(t, "cluster move-tenant acme --to 2 --wait -1s"))
+	require.JSONEq(t, `{"tenant_id":"acme","group":2,"move":null}`, mustRun(t, "cluster", "move-tenant", "acme", "--to", "2", "-o", "json"))
+	require.Regexp(t, "^1 .*acme stays in group 1: the move was canceled", said(t, "cluster move-tenant acme --to 2"))
+	require.Equal(t, "0 acme is in group 1.\n", said(t, "cluster move-tenant acme --cancel"))
+	require.Equal(t, "0 there is in group 2.\n", said(t, "cluster move-tenant there --to 2"))
+	require.Equal(t, []string{`POST /v1/tenants/acme/move {"group":2}`, "DELETE /v1/tenants/acme/move"}, s.changed()[2:4])
+}
+
+func TestTopAddsUpTheNodes(t *testing.T) {
+	second := play(t, script{"GET /v1/traffic": {`{"seconds":5,"items":[{"tenant_id":"acme","requests":150,"refused":{"rate_limited":5,"forbidden":5},"mean_ms":6,"slowest_ms":7},
+		{"requests":25,"refused":{"tenant_not_found":25},"mean_ms":1,"slowest_ms":1}]}`}})
+	status := statusOf("n1 n2 n3=dead n4", "")
+	status.Nodes[1].Admin, status.Nodes[3].Admin = second.url, play(t, script{"GET /v1/traffic": {"500 broken"}}).url
+	status.Nodes[0].Admin = status.Nodes[3].Admin // the operator reaches n1 at another address than it advertises
+	playAdmin(t, script{
+		"GET /v1/cluster": statuses(t, status), "GET /healthz": {`{"node":"n1"}`},
+		"GET /v1/traffic": {`{"seconds":10,"items":[{"tenant_id":"acme","requests":100,"refused":{"rate_limited":20},"refused_ip_address":"192.0.2.1","mean_ms":2,"slowest_ms":9},
+			{"tenant_id":"zf","requests":50,"mean_ms":3,"slowest_ms":20}]}`},
+	})
+	const (
+		head = "0 Requests a second: 50, refused: 9.0. 80 % are of acme.\nWithout n3: dead\nWithout n4: broken (500)\n\nTENANT|REQUESTS/S|REFUSED/S|MEAN|SLOWEST|LAST REFUSED|REFUSED FOR\n"
+		acme = "acme|40|4.0|5.0ms|9.0ms|192.0.2.1|rate_limited:3.0,forbidden:1.0\n"
+		none = "(none)|5.0|5.0|1.0ms|1.0ms|-|tenant_not_found:5.0\n"
+		zf   = "zf|5.0|0|3.0ms|20.0ms|-|-\n"
+	)
+	require.Equal(t, head+acme+none+zf, said(t, "cluster top --interval 100ms"))
+	require.Equal(t, head+none+acme+zf, said(t, "cluster top --sort refused"))
+	require.Equal(t, head+zf+acme+none, said(t, "cluster top --sort slowest"))
+	var view topView
+	require.NoError(t, json.Unmarshal([]byte(mustRun(t, "cluster", "top", "-o", "json")), &view))
+	require.Equal(t, []string{"n1", "n2"}, view.Nodes)
+	misused(t, "cluster top --sort name", "want refused, requests, slowest")
+	misused(t, "cluster top --interval 99ms", "want 100ms or more")
+}
+
+func TestTopNamesOnlyATenantThatStandsOut(t *testing.T) {
+	for rows, want := range map[int]string{1: "… and 1 more; --once lists all.\n", 2: "-\n"} {
+		var out strings.Builder
+		require.NoError(t, (&topView{Requests: 2, Tenants: []*topTenant{{Requests: 1}, {Requests: 1}}}).print(&out, rows))
+		require.NoError(t, (&topView{Requests: 2, Tenants: []*topTenant{{Requests: 2}}}).print(&out, rows))
+		require.Contains(t, out.String(), want+"Requests a second")
+		require.NotContains(t, out.String(), "are of")
+	}
+	for perSecond, want := range map[figure]string{0: "0", 0.01: "0.1", 9.94: "9.9", 10: "10"} {
+		require.Equal(t, want, rate(perSecond))
+	}
+}
+
+// frames is a screen that is closed after three pictures.
+type frames struct {
+	drawn []string
+	close func()
+}
+
+func (f *frames) Write(p []byte) (int, error) {
+	if f.drawn = append(f.drawn, string(p)); len(f.drawn) == 3 {
+		f.close()
+	}
+	return len(p), nil
+}
+
+func TestTopEndsOnlyAtAFirstFailure(t *testing.T) {
+	playAdmin(t, script{"GET /v1/cluster": {"500 broken", "{}", "500 broken", "{}"}})
+	var op operator
+	require.NoError(t, op.connect())
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	screen := &frames{close: cancel}
+	require.EqualError(t, op.watchTop(ctx, screen, time.Millisecond, topOrders["requests"]), "broken (500)")
+	require.NoError(t, op.watchTop(ctx, screen, time.Millisecond, topOrders["requests"]))
+	require.Len(t, screen.drawn, 3)
+	require.Equal(t, "\x1b[H\x1b[J\x1b[?7lbroken (500)\n\x1b[?7h", screen.drawn[1])
+	require.Contains(t, screen.drawn[2], "TENANT")
+}
+
+func TestStatusAddsWhatNodesKnow(t *testing.T) {
+	playAdmin(t, script{
+		"GET /v1/cluster": statuses(t, statusOf("n1 n2=leaves n3=dead", "n1:n1,n2,n3")), "GET /v1/outbox": {"{}"},
+		"GET /v1/node": {`{"troubles":[{"text":"the disk is full","since":"2026-06-01T10:00:00.5Z"}]}`},
+		"GET /v1/history": {`{"items":[{"what":"node","of":"n3","state":"dead","from":"2026-06-01T09:00:00.5Z"},
+			{"what":"node","of":"n3","state":"dead","from":"2026-05-01T09:00:00Z","to":"2026-05-01T10:00:00Z"}]}`},
+	})
+	require.Contains(t, said(t, "cluster status"), `0 One step from an outage: group 0. Missing: n3 (dead since 2026-06-01T09:00:00Z). Start it, or a node with its ID and an empty data folder.
+n1: the disk is full (since 2026-06-01T10:00:00Z).
+n2: the disk is full (since 2026-06-01T10:00:00Z).
+
+NODE|STATE|HTTP|REGION|ZONE|VERSION
+n1|alive|-|-|-|-
+n2|alive, leaves|-|-|-|-
+`)
+}
+
+func TestRewrapNeedsEveryNodeAndItsKey(t *testing.T) {
+	for want, status := range map[string]*clusterStatus{
+		"node n2 is away": statusOf("n1 n2=dead", "n1:n1"), "node n3 is away": statusOf("n1", "n1:n1,N3"), "node n2 lacks the key new": statusOf("n1 n2", "n1:n1,n2"),
+	} {
+		s := playAdmin(t, script{"GET /v1/cluster": statuses(t, status), "GET " + pathKEKs: {`{"known":["new","old"]}`, `{"known":["old","new"]}`, `{"known":["old"]}`}})
+		require.Contains(t, said(t, "cluster rewrap"), "1 cloudlicenses: "+want)
+		require.Empty(t, s.changed())
+	}
+}
+
+func TestBackupAndRestoreFlags(t *testing.T) {
+	playAdmin(t, nil)
+	t.Chdir(t.TempDir())
+	const restore = "cluster restore . --data-dir d --node-id n1 --nodes n1,n2 "
+	for line, want := range map[string]string{
+		"cluster backup": "--to is missing", "cluster backup --to . --keep -1": "--keep must not be negative",
+		"cluster backup verify": "requires the location", "cluster backup verify a b": "requires the location", "cluster backup verify .": "--kek-file is missing",
+		restore + "--data-dir=": "--data-dir is missing", restore + "--node-id=": "--node-id is missing", restore + "--node-id n3": "n3 among them",
+		restore + "--replicas 0": "--replicas must be positive", restore + "--replicas 1": "--kek-file is missing",
+	} {
+		misused(t, line, want)
+	}
+}
+
+func TestRecoverNeedsAWholeNode(t *testing.T) {
+	var out strings.Builder
+	require.ErrorContains(t, recoverCluster(&out, &cluster.StoppedNode{}, ""), "has not joined its cluster yet")
+	require.ErrorContains(t, recoverCluster(&out, &cluster.StoppedNode{ClusterID: "c", Missing: []cluster.GroupID{2}}, ""), "it has nothing of group [2]")
+}

@@ -1,0 +1,156 @@
+package main
+
+import (
+	"bytes"
+	"net/http"
+	"net/url"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	licenseclient "github.com/cloudlicenses/cloudlicenses/clients/go"
+	"github.com/cloudlicenses/cloudlicenses/importer"
+)
+
+// importWith sets the variables of an import, and clears the others.
+func importWith(t *testing.T, variables map[string]string) {
+	for _, name := range []string{vendorURLEnv, vendorKeyEnv, emailEnv, passwordEnv, sessionEnv, licenseclient.EnvServerURL} {
+		t.Setenv(name, variables[name])
+	}
+}
+
+func TestImportFlags(t *testing.T) {
+	importWith(t, nil)
+	file := "import flexnet " + fileWith(t, "INCREMENT cad acmed 1.0 permanent 1 SIGN=A0\n")
+	misused(t, "import flexnet", "name the files to import")
+	for flag, want := range map[string]string{
+		"--on-conflict merge": `--on-conflict "merge"`, "--uncounted -1": "--uncounted -1", "--uncounted 100000001": "want 0 to 100000000",
+		"--tenant A_B": `--tenant "A_B"`, "--currency euro": `--currency "euro"`, "--product cad=a/b": "--product cad=a/b", "--apply": "--apply needs",
+	} {
+		misused(t, file+" "+flag, want)
+	}
+	require.Contains(t, said(t, file+" --uncounted 100000000 --tenant acme --on-conflict keep"), "Nothing was changed")
+}
+
+func TestImportShowsItsPlan(t *testing.T) {
+	importWith(t, nil)
+	t.Chdir(t.TempDir())
+	require.NoError(t, os.WriteFile("a.lic", []byte("INCREMENT cad acmed 1.0 permanent 2 SIGN=A0\nINCREMENT old acmed 1.0 1-jan-2001 1 SIGN=A1\n"), 0o600))
+	require.NoError(t, os.WriteFile("a.opt", []byte("GROUP crash anna ben\nRESERVE 1 cad GROUP crash\n"), 0o600))
+	require.Regexp(t, `^0 FILE\|READ AS\na.lic\|.+\na.opt\|.+\n\n`+
+		`PRODUCT\|PERIOD\|LICENSE\ncad\|permanent\|commit_qty 2, version <=1.0\n\n`+
+		`GROUP\|MEMBERS\ncrash\|anna, ben\n\n`+
+		`PRODUCT\|SEAT RULE\ncad\|reserve 1 for group crash\n\n`+
+		`(?s:.*)Left out:\n  a.lic:2: .+\n\nNothing was changed. To make this, add --apply.\n$`, said(t, "import flexnet a.lic a.opt"))
+	require.NotContains(t, said(t, "import flexnet a.lic"), "GROUP")
+	require.Contains(t, said(t, "import flexnet a.lic -o json"), `"commit_qty": 2`)
+
+	vendor := play(t, vendorWith())
+	importWith(t, map[string]string{vendorURLEnv: vendor.url, vendorKeyEnv: "key"})
+	require.Regexp(t, `(?s)^0 .*Left out:\n.*\nKIND\|NAME\|RESULT\|REMARK\nproduct\|cad\|unchanged\|-\nlicense\|cad\|created\|new\n`, said(t, "import flexnet a.lic --apply --tenant acme"))
+}
+
+func TestImportFileSize(t *testing.T) {
+	data, err := readImportFile("-", bytes.NewReader(make([]byte, 16<<20)))
+	require.NoError(t, err)
+	require.Equal(t, 16<<20, len(data))
+	_, err = readImportFile("-", bytes.NewReader(append(data, 0)))
+	require.EqualError(t, err, "-: is larger than 16 MiB")
+}
+
+func TestImportNotesAreGathered(t *testing.T) {
+	note := func(file string, line int, kind importer.NoteKind, text string) importer.Note {
+		return importer.Note{Place: importer.Place{File: file, Line: line}, Kind: kind, Text: text}
+	}
+	var out strings.Builder
+	printNotes(&out, []importer.Note{
+		note("a", 1, importer.LeftOut, "expired"), note("a", 2, importer.Differs, "rounded"), note("a", 3, importer.LeftOut, "expired"),
+		note("b", 1, importer.LeftOut, "expired"), note("b", 2, importer.NotUnderstood, "what?"),
+	})
+	require.Equal(t, "Not understood:\n  b:2: what?\n\nImported, with a difference:\n  a:2: rounded\n\nLeft out:\n  a:1,3: expired\n  b:1: expired\n\n", out.String())
+	letters := strings.Split("abcdefghijklm", "")
+	require.Equal(t, "abcdefghijkl", someOf(letters[:12], ""))
+	require.Equal(t, "abcdefghijkl and 1 more", someOf(letters, ""))
+}
+
+func TestImportURLs(t *testing.T) {
+	for address, valid := range map[string]bool{
+		"https://a.example/": true, "http://a.example": true, "": false, "https://": false, "ftp://a.example": false, "https://ann:pw@a.example": false, "https://%": false,
+	} {
+		t.Setenv(vendorURLEnv, address)
+		_, err := newPublicAPI(vendorURLEnv, "")
+		require.Equal(t, valid, err == nil, address)
+	}
+}
+
+func TestImportExplainsRefusals(t *testing.T) {
+	for _, c := range []struct {
+		replies []string
+		code    int
+		want    string
+	}{
+		{[]string{"503 busy", "{}"}, exitOK, ""},
+		{[]string{`429 {"code":"rate_limited"}`, "{}"}, exitOK, ""},
+		{[]string{"<html>"}, exitFailed, " does not answer as cloudlicenses does"},
+		{[]string{"300 {}"}, exitFailed, ": {} (300)"},
+		{[]string{"307 moved"}, exitFailed, ": moved (307)"},
+		{[]string{`403 {"code":"forbidden","detail":"no"}`}, exitForbidden, ": no (403 forbidden)"},
+		{[]string{`401 {"code":"unauthenticated","detail":"no"}`}, exitForbidden, ": no; check " + vendorKeyEnv},
+		{[]string{`401 {"code":"unauthenticated","detail":"no","errors":[{"pointer":"/email"}]}`}, exitForbidden, ": no; check " + vendorKeyEnv},
+		{[]string{`401 {"code":"unauthenticated","errors":[{"pointer":"/totp"}]}`}, exitForbidden, ": the user has a second factor"},
+		{[]string{`400 {"code":"invalid_request","detail":"no","errors":[{"pointer":"/totp"}]}`}, exitFailed, ": no: totp (400 invalid_request)"},
+	} {
+		s := play(t, script{"GET /a": c.replies})
+		address := strings.Replace(s.url, "127.0.0.1", "vendors.localhost", 1)
+		importWith(t, map[string]string{vendorURLEnv: address + "/", vendorKeyEnv: " key\n"})
+		a, err := connectVendor("")
+		require.NoError(t, err)
+		err = a.call(t.Context(), http.MethodGet, "/a", nil, new(any))
+		require.Equal(t, c.code, processExitCode(err), err)
+		if err != nil {
+			require.ErrorContains(t, err, address+c.want)
+		}
+		require.Equal(t, "Bearer key", s.header("GET /a", "Authorization"))
+		require.Empty(t, s.header("GET /a", "Content-Type"))
+	}
+}
+
+func TestImportReadsAllPagesFromTheLeader(t *testing.T) {
+	s := play(t, script{
+		"GET /a?consistency=linearizable&limit=100":          {`{"items":[1,2],"next_cursor":"c"}`},
+		"GET /a?consistency=linearizable&cursor=c&limit=100": {`{"items":[3],"next_cursor":""}`},
+	})
+	all, err := listPublic[int](t.Context(), &publicAPI{url: s.url, http: http.DefaultClient}, "/a", url.Values{})
+	require.NoError(t, err)
+	require.Equal(t, []int{1, 2, 3}, all)
+}
+
+// An import ends a session that it has begun, and no other.
+func TestImportLogsInAndOut(t *testing.T) {
+	const login = "POST /api/v1/login"
+	s := play(t, script{login: {`{"token":"own"}`}})
+	connect := func(token, email, password string) (*publicAPI, error) {
+		importWith(t, map[string]string{licenseclient.EnvServerURL: s.url, sessionEnv: token, emailEnv: email, passwordEnv: password})
+		a, logOut, err := connectTenant(t.Context(), "")
+		logOut()
+		return a, err
+	}
+	_, err := connect("", "ann@example.com", "")
+	require.ErrorContains(t, err, "set both")
+	_, err = connect("", "", "pw")
+	require.ErrorContains(t, err, "set both")
+	a, err := connect("given", "", "")
+	require.NoError(t, err)
+	require.Equal(t, []string{"given", sessionEnv}, []string{a.token, a.credentials})
+	require.Empty(t, s.changed())
+
+	a, err = connect("", "ann@example.com", "pw")
+	require.NoError(t, err)
+	require.Equal(t, emailEnv+" and "+passwordEnv, a.credentials)
+	require.Equal(t, []string{login + ` {"email":"ann@example.com","password":"pw"}`, "POST /api/v1/logout"}, s.changed())
+	require.Empty(t, s.header(login, "Authorization"))
+	require.Equal(t, "application/json", s.header(login, "Content-Type"))
+	require.Equal(t, "Bearer own", s.header("POST /api/v1/logout", "Authorization"))
+}

@@ -1,0 +1,36 @@
+package main
+
+import (
+	"errors"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/sqlsync"
+)
+
+func TestSQLSyncFlags(t *testing.T) {
+	playAdmin(t, nil)
+	t.Setenv("PGHOST", t.TempDir()) // where no server is
+	t.Setenv(dsnEnv, "")
+	misused(t, "sql-sync --once", "no database")
+	t.Setenv(dsnEnv, "user=sync")
+	misused(t, "sql-sync --once --interval 0", "--interval 0s")
+	require.Regexp(t, "^1 .*404", said(t, "sql-sync --once --rebuild"), "the node is asked before anything is emptied")
+	require.Regexp(t, "^1 .*failed to connect", said(t, "sql-sync --once"))
+}
+
+// Only the directory's word makes the copy of a tenant go, and only a bad token ends the command.
+func TestSQLSyncReadsRefusals(t *testing.T) {
+	read := func(reply string) error {
+		playAdmin(t, script{"GET /a": {reply}})
+		var s sqlSync
+		require.NoError(t, s.connect())
+		return s.read(t.Context(), "/a", nil)
+	}
+	require.NoError(t, read("{}"))
+	require.ErrorIs(t, read(`404 {"code":"tenant_not_found"}`), sqlsync.ErrNoTenant)
+	require.NotErrorIs(t, read(`404 {"code":"tenant_not_found","layer":"host"}`), sqlsync.ErrNoTenant)
+	require.IsType(t, &refusal{}, read(`404 {"code":"not_found"}`))
+	require.IsType(t, sqlsync.Final(errors.New("")), read(`401 {"code":"unauthenticated"}`))
+}
