@@ -130,3 +130,33 @@ func TestLogLines(t *testing.T) {
 	require.Empty(t, log(slog.LevelInfo))
 	require.Contains(t, log(slog.LevelDebug), `level=DEBUG msg="acme: no luck" host=a.test tries=3`)
 }
+
+// The files may have been read anew, and their configuration is shared by all handshakes.
+func TestHandshakesFollowTheFiles(t *testing.T) {
+	var reloaded *tls.Config
+	files := &tls.Config{MinVersion: tls.VersionTLS12, GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) { return reloaded, nil }}
+	served := new(Certificates).TLS(files)
+	for _, inForce := range []*tls.Config{files, {MinVersion: tls.VersionTLS13}} {
+		if inForce != files {
+			reloaded = inForce
+		}
+		got, err := served.GetConfigForClient(&tls.ClientHelloInfo{})
+		require.NoError(t, err)
+		require.Equal(t, inForce.MinVersion, got.MinVersion)
+		require.NotNil(t, got.GetCertificate)
+		require.Nil(t, inForce.GetCertificate)
+	}
+}
+
+func TestARenewalEndsAFailure(t *testing.T) {
+	const host = "a.example.test"
+	c := New(Config{Shard: shard.New(shard.Config{Engine: gone{}}), Keys: kek(t, 1), Address: &net.TCPAddr{}, Logger: slog.New(slog.DiscardHandler)})
+	defer c.stop()
+	defer c.cache.Stop()
+	require.False(t, c.filed(host), "the operator has no file")
+	c.names[host] = &managed{settled: make(chan struct{})}
+	require.NoError(t, c.event(t.Context(), "cert_failed", map[string]any{"identifier": host, "error": errors.New("no")}))
+	require.Equal(t, []string{host + " has no certificate: no"}, c.Troubles())
+	require.NoError(t, c.event(t.Context(), "cert_obtained", map[string]any{"identifier": host, "renewal": true}))
+	require.Empty(t, c.Troubles())
+}

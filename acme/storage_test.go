@@ -45,6 +45,9 @@ func TestStorage(t *testing.T) {
 	names, err = one.List(ctx, "a", false)
 	require.NoError(t, err)
 	require.Equal(t, []string{"a/b", "a/e"}, names)
+	names, err = one.List(ctx, "a/e", true)
+	require.NoError(t, err)
+	require.Empty(t, names, "a file has nothing below it")
 	require.True(t, one.Exists(ctx, "a/b"))
 	_, err = one.Load(ctx, "a/b")
 	require.ErrorIs(t, err, fs.ErrNotExist, "a folder")
@@ -90,6 +93,16 @@ func TestStorage(t *testing.T) {
 	require.NoError(t, one.close(ctx))
 	require.NoError(t, other.Lock(ctx, "x"), "closing releases")
 	require.NoError(t, other.close(ctx))
+	require.Empty(t, other.locks)
+	require.False(t, other.Exists(ctx, lockFile("x")))
+
+	for range 2 { // the reply to the first attempt was lost
+		require.NoError(t, one.tryLock(ctx, "y", []byte("the same")))
+	}
+	require.NoError(t, one.put(ctx, lockFile("z"), []byte("the next"), lockLife))
+	one.locks["z"] = gone
+	require.NoError(t, one.close(ctx))
+	require.True(t, one.Exists(ctx, lockFile("z")), "only its holder releases a lock")
 }
 
 // gone is a directory that answers nothing.

@@ -335,3 +335,20 @@ func TestIDsAndPortsAreRandom(t *testing.T) {
 	require.Greater(t, len(ports), n/2)
 	require.Less(t, counting, 4)
 }
+
+func TestLookupTakesNoBadAnswerByTCP(t *testing.T) {
+	for want, spoil := range map[string]func(*dns.Msg){
+		"truncated over TCP":            func(reply *dns.Msg) { reply.Truncated = true },
+		"an answer to another question": func(reply *dns.Msg) { reply.Id++ },
+	} {
+		f := serve(t, func(q query, reply *dns.Msg) []*dns.Msg {
+			reply.Answer = []dns.RR{txt(name, "a part")}
+			if reply.Truncated = q.network == "udp"; !reply.Truncated {
+				spoil(reply)
+			}
+			return one(reply)
+		})
+		_, err := dnstxt.Resolver{Addr: f.addr, Timeout: 10 * time.Second, Attempts: 1}.Lookup(t.Context(), name)
+		require.ErrorContains(t, err, want)
+	}
+}

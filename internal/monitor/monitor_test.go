@@ -116,3 +116,66 @@ func TestIncidents(t *testing.T) {
 		"elections[3] 06:00:00 06:09:00 0 []",
 	}, got)
 }
+
+func TestIncidentsAtTheirEdges(t *testing.T) {
+	type spans = []cluster.Span
+	span := func(what, of, state, from, to string) cluster.Span {
+		return cluster.Span{Subject: cluster.Subject{What: what, Of: of}, State: state, From: at(from), To: at(to)}
+	}
+	led := func(group string) cluster.Span { return span(Leader, group, "n1", "00:00:00", "00:30:00") }
+	changes := func(what, state string, gap time.Duration) (all spans) {
+		for i := range 10 {
+			all = append(all, cluster.Span{Subject: cluster.Subject{What: what, Of: "1"}, State: state, From: at("01:00:00").Add(time.Duration(i) * gap), To: at("01:30:00")})
+		}
+		return all
+	}
+	const alone = "failures[] 02:00:00 02:01:00 1"
+	for name, c := range map[string]struct {
+		spans spans
+		want  []string
+	}{
+		"no request fails for a clock or a backup": {
+			spans{span(Clock, "n1", Trouble, "01:00:01", ""), span(Backups, "n1", Trouble, "01:00:00", "")},
+			[]string{"clock[n1] 01:00:01 00:00:00 0", "backups[n1] 01:00:00 00:00:00 0", alone},
+		},
+		"what lasts explains failures": {spans{span(Disk, "n1", Trouble, "01:00:00", "")}, []string{"disk[n1] 01:00:00 00:00:00 1"}},
+		"what begins later doesn't":    {spans{span(Disk, "n1", Trouble, "02:01:00", "")}, []string{"disk[n1] 02:01:00 00:00:00 0", alone}},
+		"a node has not come back":     {spans{span(Node, "n1", "left", "01:00:00", "")}, []string{"node[n1] 01:00:00 00:00:00 1"}},
+		"there never was a leader":     {spans{span(Leader, "1", "", "01:00:00", "")}, []string{"outage[1] 01:00:00 00:00:00 1"}},
+		"the observer was starting":    {spans{span(Leader, "1", "", "01:00:00", "01:01:00")}, []string{alone}},
+		"three seconds, twice": {
+			spans{led("1"), span(Leader, "1", "", "01:00:00", "01:00:03"), span(Leader, "1", "", "01:00:04", "01:00:07")},
+			[]string{alone, "outage[1] 01:00:04 01:00:07 0", "outage[1] 01:00:00 01:00:03 0"},
+		},
+		"an outage lasts while one group's does": {
+			spans{led("1"), span(Leader, "1", "", "01:00:00", "01:05:00"), span(Leader, "2", "", "01:01:00", ""), span(Leader, "1", "", "01:06:00", "01:07:00")},
+			[]string{"outage[1 2] 01:00:00 00:00:00 1"},
+		},
+		"an outage within another": {
+			spans{led("1"), led("2"), span(Leader, "2", "", "01:01:00", "01:02:00"), span(Leader, "1", "", "01:00:00", "01:05:00")},
+			[]string{alone, "outage[1 2] 01:00:00 01:05:00 0"},
+		},
+		"elections every two minutes":  {changes(Leader, "n1", 2*time.Minute), []string{alone, "elections[1] 01:00:00 01:18:00 0"}},
+		"rarer elections":              {changes(Leader, "n1", 2*time.Minute+1), []string{alone}},
+		"a node's changes are none":    {changes(Node, "alive", time.Minute), []string{alone}},
+		"a leader of the name trouble": {spans{span(Leader, "1", Trouble, "01:00:00", "")}, []string{alone}},
+	} {
+		var got []string
+		for _, in := range Incidents(c.spans, []Load{{From: at("02:00:00"), Failures: 1}}, midnight, at("03:00:00")) {
+			got = append(got, fmt.Sprint(in.Kind, in.Of, " ", in.From.Format(time.TimeOnly), " ", in.To.Format(time.TimeOnly), " ", in.Hurt.Failures))
+		}
+		require.Equal(t, c.want, got, name)
+	}
+}
+
+func TestMeterCountsWhatThereIs(t *testing.T) {
+	var m Meter
+	m.Count(1, time.Millisecond)
+	m.Count(0, time.Second)
+	m.Fail(midnight, "")
+	m.Collect(midnight)
+	require.Equal(t, []Load{{From: midnight, Failures: 1}}, m.Failures(midnight), "no tenant")
+	minute := m.Since(midnight, time.Minute)[0]
+	require.Equal(t, time.Millisecond, minute.Quantile(1), "the end of the seventh bucket")
+	require.InEpsilon(t, 707*time.Microsecond, minute.Quantile(0), .001, "its beginning")
+}

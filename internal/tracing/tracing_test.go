@@ -1,12 +1,16 @@
 package tracing
 
 import (
+	"errors"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"go.opentelemetry.io/otel/codes"
 	"go.opentelemetry.io/otel/propagation"
+	sdktrace "go.opentelemetry.io/otel/sdk/trace"
+	"go.opentelemetry.io/otel/sdk/trace/tracetest"
 	"go.opentelemetry.io/otel/trace"
 )
 
@@ -58,4 +62,28 @@ func TestUntracedAllocatesNothing(t *testing.T) {
 			t.Error("it is traced")
 		}
 	}))
+}
+
+func TestParentWithOneWrongByte(t *testing.T) {
+	for i := range len(sampled) {
+		for _, wrong := range []byte("/:`gA") {
+			header := []byte(sampled)
+			header[i] = wrong
+			require.False(t, Parent(header).IsValid(), "%s", header)
+		}
+	}
+}
+
+func TestSpansFollowTheirRequest(t *testing.T) {
+	recorder := tracetest.NewSpanRecorder()
+	request, root := sdktrace.NewTracerProvider(sdktrace.WithSpanProcessor(recorder)).Tracer("").Start(t.Context(), "request")
+	carried := Carry(t.Context(), request)
+	require.True(t, On(carried))
+	_, child := Start(carried, "child")
+	End(child, errors.New("broken"))
+	End(root, nil)
+	ended := recorder.Ended()
+	require.Len(t, ended, 2)
+	require.Equal(t, root.SpanContext(), ended[0].Parent())
+	require.Equal(t, []sdktrace.Status{{Code: codes.Error, Description: "broken"}, {}}, []sdktrace.Status{ended[0].Status(), ended[1].Status()})
 }
