@@ -236,9 +236,10 @@ func TestEachStepOfAMoveIsStored(t *testing.T) {
 		m.to.reopen()
 	}
 	m.to.reopen()
-	m.settle(m.to)
-	m.from.reopen()
-	m.to.reopen()
+	for _, r := range []*rig{m.to, m.from} { // once is enough
+		require.Equal(t, cl.OK, m.do(r, license.OpSettle.Op, &license.Settle{Attempt: m.attempt, Here: r == m.to}))
+		r.reopen()
+	}
 	require.Equal(t, cl.OK, m.do(m.to, license.OpSettle.Op, &license.Settle{Attempt: license.Attempt{TenantID: "bmw", Epoch: 2}}))
 	m.to.reopen()
 	require.Len(t, liveLeases(t, m.to, 2), 2)
