@@ -36,6 +36,7 @@ func TestWhatAStartRemoves(t *testing.T) {
 	require.NoError(t, errors.Join(s.db.Set(keyApplied, []byte{1}, pebble.NoSync), s.Close()))
 	_, err := OpenStore(sealedConfig(fs, &hashedKeys{}))
 	require.ErrorIs(t, err, ErrDamaged)
+	require.ErrorContains(t, err, "its applied index has 1 bytes")
 	names, err := fs.List("data")
 	require.NoError(t, err)
 	require.ElementsMatch(t, []string{"ACTIVE", "db-000001", "notes"}, names, "a damaged database is for its operator to remove")
