@@ -61,6 +61,10 @@ func TestAgentRefusesAFileWithoutKeys(t *testing.T) {
 	}
 	_, err := cfg.openSite(&url.URL{Scheme: "https", Host: "acme.localhost"}, slog.New(slog.DiscardHandler))
 	require.EqualError(t, err, "--api-keys "+cfg.apiKeys+" has no key")
+	cfg.apiKeys = fileWith(t, "clsk_acme_new # of the lab\n")
+	site, err := cfg.openSite(&url.URL{Scheme: "https", Host: "acme.localhost"}, slog.New(slog.DiscardHandler))
+	require.NoError(t, err)
+	require.NoError(t, site.Close())
 }
 
 func TestAllotmentFlags(t *testing.T) {

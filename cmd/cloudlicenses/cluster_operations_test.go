@@ -114,7 +114,7 @@ func TestRebalanceWaitsForItsMoves(t *testing.T) {
 func TestRemoveTellsHowItEnded(t *testing.T) {
 	const moves = `{"moves":[{"group":0,"from":"n1","to":"n2"}]}`
 	stays, leaves, gone := statusOf("n1 n2", ""), statusOf("n1=leaves n2", ""), statusOf("n2", "")
-	s := playAdmin(t, script{"GET /v1/cluster": statuses(t, stays, stays, leaves, gone), "POST /v1/cluster/remove": {moves, "{}", moves}})
+	s := playAdmin(t, script{"GET /v1/cluster": statuses(t, stays, stays, stays, gone), "POST /v1/cluster/remove": {moves, "{}", moves}})
 	require.Equal(t, "0 GROUP|FROM|TO\n0|n1|n2\nn1 has left the cluster.\n", said(t, "cluster remove n1"))
 	require.Equal(t, "0 n1 stays. 'cluster rebalance' gives it groups again.\n", said(t, "cluster remove n1 --cancel"))
 	require.JSONEq(t, moves, mustRun(t, "cluster", "remove", "n1", "-o", "json"))
@@ -267,19 +267,24 @@ func TestTopEndsOnlyAtAFirstFailure(t *testing.T) {
 
 func TestStatusAddsWhatNodesKnow(t *testing.T) {
 	playAdmin(t, script{
-		"GET /v1/cluster": statuses(t, statusOf("n1 n2=leaves n3=dead", "n1:n1,n2,n3")), "GET /v1/outbox": {"{}"},
+		"GET /v1/cluster": statuses(t, statusOf("n1=drained n2=leaves n3=dead", "n1:n1,n2,n3")), "GET /v1/outbox": {"{}"},
 		"GET /v1/node": {`{"troubles":[{"text":"the disk is full","since":"2026-06-01T10:00:00.5Z"}]}`},
 		"GET /v1/history": {`{"items":[{"what":"node","of":"n3","state":"dead","from":"2026-06-01T09:00:00.5Z"},
 			{"what":"node","of":"n3","state":"dead","from":"2026-05-01T09:00:00Z","to":"2026-05-01T10:00:00Z"}]}`},
 	})
-	require.Contains(t, said(t, "cluster status"), `0 One step from an outage: group 0. Missing: n3 (dead since 2026-06-01T09:00:00Z). Start it, or a node with its ID and an empty data folder.
+	require.Equal(t, `0 One step from an outage: group 0. Missing: n3 (dead since 2026-06-01T09:00:00Z). Start it, or a node with its ID and an empty data folder.
 n1: the disk is full (since 2026-06-01T10:00:00Z).
 n2: the disk is full (since 2026-06-01T10:00:00Z).
+n1: drained. Stop it, or let it lead again with 'cluster drain n1 --cancel'.
 
 NODE|STATE|HTTP|REGION|ZONE|VERSION
 n1|alive|-|-|-|-
 n2|alive, leaves|-|-|-|-
-`)
+n3|dead|-|-|-|-
+
+GROUP|KIND|LEADER|TERM|COMMIT|REPLICAS (applied)
+0|-|n1|0|0|n1:follower(0) n2:follower(0) n3:follower(0)
+`, said(t, "cluster status"))
 }
 
 func TestRewrapNeedsEveryNodeAndItsKey(t *testing.T) {

@@ -102,3 +102,11 @@ func TestTroubles(t *testing.T) {
 	status.warnings = map[string][]string{"n2": {"certificate node.crt expires on 2027-01-01: renew it"}, "n1": nil}
 	require.Equal(t, []string{"n2: certificate node.crt expires on 2027-01-01: renew it."}, status.troubles())
 }
+
+// A node that one group has outvoted ends before its other groups have a majority against it.
+func TestAnOutvotedNodeIsTheOddOneEverywhere(t *testing.T) {
+	s := statusOf("n1 n2 n3", "n2:n1,n2,n3 n2:n1,n2,n3")
+	s.Groups[0].Replicas[0].DiffersFrom, s.Groups[1].Replicas[0].DiffersFrom = []string{"n2", "n3"}, []string{"n2"}
+	require.Len(t, s.troubles(), 1)
+	require.Contains(t, s.troubles()[0], "Replicas differ: groups 0, 1. From another time than the majority: n1.")
+}

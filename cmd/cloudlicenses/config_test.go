@@ -309,6 +309,8 @@ func TestServerConfigLimits(t *testing.T) {
 		"--openid-issuer https://id?a" + client:                                                     "want the https:// URL",
 		"--openid-issuer https:///a" + client:                                                       "want the https:// URL",
 		"--join-token t --join-token-file f":                                                        "can't be set together",
+		"--raft :7000":                                                                              "not a wildcard address",
+		"--gossip 0.0.0.0:7001":                                                                     "not a wildcard address",
 		"--node-id n{":                                                                              "--node-id",
 		"--node-id n[":                                                                              "--node-id",
 		"--node-id n:":                                                                              "--node-id",

@@ -215,6 +215,14 @@ func TestImportComparesLicenses(t *testing.T) {
 	}
 }
 
+func TestImportLeavesAGroupThatIsTheSame(t *testing.T) {
+	s := play(t, tenantWith(listOf(), listOf(`{"name":"crash","users":["ann"]}`), listOf()))
+	out, err := applyImport(t, nil, s, importFlags{}, &importer.Plan{Groups: []importer.Group{{Name: "crash", Users: []string{"ann"}}}})
+	require.NoError(t, err)
+	require.Equal(t, importHeader+"group|crash|unchanged|-\n"+leftToVendor, out)
+	require.Empty(t, s.changed())
+}
+
 func TestImportSettlesConflicts(t *testing.T) {
 	idle := importer.Rules{IdleSeconds: 900}
 	plan := &importer.Plan{

@@ -352,3 +352,25 @@ func TestLookupTakesNoBadAnswerByTCP(t *testing.T) {
 		require.ErrorContains(t, err, want)
 	}
 }
+
+func TestWhereAliasesEnd(t *testing.T) {
+	f := serve(t, func(q query, reply *dns.Msg) []*dns.Msg {
+		// Each name is an alias of the one that is a letter shorter, down to z.com.
+		owner := q.msg.Question[0].Name
+		for ; strings.HasPrefix(owner, "a"); owner = owner[1:] {
+			reply.Answer = append(reply.Answer, cname(owner, owner[1:]))
+		}
+		if owner == "z.com." {
+			reply.Answer = append(reply.Answer, txt(owner, "found"))
+		} else {
+			reply.Rcode = dns.RcodeNameError
+		}
+		return one(reply)
+	})
+	resolver := dnstxt.Resolver{Addr: f.addr, Timeout: 10 * time.Second, Attempts: 1}
+	for asked, want := range map[string]error{"aaaaaaaaz.com": nil, "aaaaaaaaaz.com": dnstxt.ErrTemporary, "ay.com": dnstxt.ErrNoRecord} {
+		_, err := resolver.Lookup(t.Context(), asked)
+		require.ErrorIs(t, err, want, asked)
+	}
+	require.Len(t, f.queries(), 3, "a name that doesn't exist is not asked for again")
+}

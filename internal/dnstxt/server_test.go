@@ -113,6 +113,13 @@ func TestServerIsAuthoritative(t *testing.T) {
 		require.Empty(t, reply.Answer)
 	}
 
+	all := ask(t, "udp", s.Addr(), name, dns.TypeANY, 1232)
+	require.Len(t, all.Answer, 1)
+	require.NotNil(t, all.IsEdns0())
+	require.NoError(t, s.Set("a.gone.com", "x"))
+	require.NoError(t, s.Set("a.gone.com"))
+	require.Equal(t, dns.RcodeNameError, ask(t, "udp", s.Addr(), "a.gone.com", dns.TypeTXT, 0).Rcode)
+
 	require.True(t, ask(t, "udp", s.Addr(), name, dns.TypeTXT, 0).Truncated, "past 512 bytes without EDNS")
 	require.False(t, ask(t, "udp", s.Addr(), name, dns.TypeTXT, 1232).Truncated)
 	require.False(t, ask(t, "tcp", s.Addr(), name, dns.TypeTXT, 0).Truncated)

@@ -155,10 +155,12 @@ func TestIncidentsAtTheirEdges(t *testing.T) {
 			spans{led("1"), led("2"), span(Leader, "2", "", "01:01:00", "01:02:00"), span(Leader, "1", "", "01:00:00", "01:05:00")},
 			[]string{alone, "outage[1 2] 01:00:00 01:05:00 0"},
 		},
-		"elections every two minutes":  {changes(Leader, "n1", 2*time.Minute), []string{alone, "elections[1] 01:00:00 01:18:00 0"}},
-		"rarer elections":              {changes(Leader, "n1", 2*time.Minute+1), []string{alone}},
-		"a node's changes are none":    {changes(Node, "alive", time.Minute), []string{alone}},
-		"a leader of the name trouble": {spans{span(Leader, "1", Trouble, "01:00:00", "")}, []string{alone}},
+		"elections every two minutes":     {changes(Leader, "n1", 2*time.Minute), []string{alone, "elections[1] 01:00:00 01:18:00 0"}},
+		"times without a leader are none": {changes(Leader, "", time.Minute), []string{alone, "outage[1] 01:01:00 01:30:00 0"}},
+		"a leader of the name dead":       {spans{span(Leader, "1", "dead", "01:00:00", "")}, []string{alone}},
+		"rarer elections":                 {changes(Leader, "n1", 2*time.Minute+1), []string{alone}},
+		"a node's changes are none":       {changes(Node, "alive", time.Minute), []string{alone}},
+		"a leader of the name trouble":    {spans{span(Leader, "1", Trouble, "01:00:00", "")}, []string{alone}},
 	} {
 		var got []string
 		for _, in := range Incidents(c.spans, []Load{{From: at("02:00:00"), Failures: 1}}, midnight, at("03:00:00")) {
