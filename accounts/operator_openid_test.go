@@ -226,6 +226,8 @@ func TestWhatTheDirectoryLearnsOfOperators(t *testing.T) {
 		TokenHash: secrets.HashToken(text), ExpiresMillis: until, Person: begun.Person, State: secrets.HashToken("state"), OpenedMillis: now, SeenMillis: now, NeedsCode: true,
 	}
 	require.Equal(t, []any{&directory.OpenIDLogIn{Name: "ops", TokenHash: token.TokenHash, Session: session}}, s.Commands())
+	require.Equal(t, &shard.Refusal{Code: cloudlicenses.Unauthenticated, Detail: cloudlicenses.WhyOtherCode.In("totp")}, lastError(accounts.LogInOperator(ctx, s.Shard, &token, begun, "12345")))
+	require.Equal(t, &shard.Refusal{Code: cloudlicenses.NotFound, Detail: cloudlicenses.WhySessionMissing.Text()}, lastError(accounts.EndOperatorSession(ctx, s.Shard, "ops", "another")))
 	code, err := totp.GenerateCode(made.Secret, s.Now)
 	require.NoError(t, err)
 	text, _, _, err = accounts.LogInOperator(ctx, s.Shard, &token, begun, code)

@@ -27,7 +27,8 @@ func TestUseOfATokenIsRecordedEveryMinute(t *testing.T) {
 	hash := [32]byte{1}
 	require.Equal(t, &directory.UseToken{Name: "ops", TokenHash: hash, AtMillis: now}, useOf(&directory.AdminToken{Name: "ops", TokenHash: hash, UsedMillis: now - 60_000}, hash, now))
 	for name, token := range map[string]directory.AdminToken{
-		"just used": {Name: "ops", UsedMillis: now - 59_999}, "revoked": {Name: "ops", RevokedMillis: 1}, "unknown": {},
+		"a session by a code": {Name: "ops", UsedMillis: now, Sessions: []directory.AdminSession{{TokenHash: hash, ExpiresMillis: now + 1}}},
+		"just used":           {Name: "ops", UsedMillis: now - 59_999}, "revoked": {Name: "ops", RevokedMillis: 1}, "unknown": {},
 		"a session that is over": {Name: "ops", Sessions: []directory.AdminSession{{TokenHash: hash, Person: []byte("ann")}}},
 	} {
 		require.Nil(t, useOf(&token, hash, now), name)

@@ -288,3 +288,26 @@ func TestPasswordIsNoName(t *testing.T) {
 		})
 	}
 }
+
+// TestResetIsLoggedWithItsAddress checks what the machine is told when a password is forgotten, and set anew.
+func TestResetIsLoggedWithItsAddress(t *testing.T) {
+	s := shardtest.NewScript(t)
+	shardtest.Command(s, license.OpMailToken, func(_ cloudlicenses.TenantID, c *license.MailToken) (ok license.UserResult) {
+		c.Mail = license.Mail{Purpose: c.Mail.Purpose}
+		return ok
+	})
+	shardtest.Query(s, license.QueryToken, nil)
+	shardtest.DirectoryQuery(s, directory.QueryVendor, func(*directory.GetVendor) directory.VendorResult {
+		return directory.VendorResult{Code: cloudlicenses.NotFound}
+	})
+	shardtest.Command(s, license.OpSetPassword, func(_ cloudlicenses.TenantID, c *license.SetPassword) (ok license.UserResult) {
+		c.PasswordHash = c.PasswordHash[:min(9, len(c.PasswordHash))]
+		return ok
+	})
+	require.NoError(t, accounts.MailReset(t.Context(), s.Shard, "@vector", "ann@vector.com", "192.0.2.1"))
+	require.NoError(t, lastError(accounts.SetPassword(t.Context(), s.Shard, "@vector", "token", "one two three four", "192.0.2.2")))
+	require.Equal(t, []any{
+		shardtest.To("@vector", &license.MailToken{By: license.By{Platform: true, Address: "192.0.2.1"}, Email: "ann@vector.com", Mail: license.Mail{Purpose: cloudlicenses.TokenReset}}),
+		shardtest.To("@vector", &license.SetPassword{TokenHash: secrets.HashToken("token"), PasswordHash: []byte("$argon2id"), Address: "192.0.2.2"}),
+	}, s.Commands())
+}

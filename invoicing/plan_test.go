@@ -353,3 +353,24 @@ func TestBooksOfVoidInvoices(t *testing.T) {
 		}, books)
 	}
 }
+
+func TestVoidInvoiceIsNotSentAgain(t *testing.T) {
+	m, failed := newMarket(t), license.InvoiceDelivery{State: cloudlicenses.DeliveryFailed}
+	for want, v := range []license.Invoice{{Void: true, Sent: failed}, {Sent: failed}} {
+		v.Currency = "EUR"
+		require.Len(t, m.EachFailure(func() error { return resendInvoice(t.Context(), m.Shard, "vector", &v, operator) }), want)
+	}
+}
+
+// TestDraftInAdvance checks the setting's effect, and that a month that is settled for nothing is no line.
+func TestDraftInAdvance(t *testing.T) {
+	m := newMarket(t).billedThrough(february)
+	m.terms["@rival"] = license.InvoiceTerms{Settings: license.InvoiceSettings{InAdvance: true}}
+	require.Equal(t, []string{"mercedes AG (ACC-mercedes) 216000"}, totals(m.drafts("rival")))
+
+	m.licenses[3].RevokedMillis, m.charges[5].Sum.PriceMinor, m.charges[5].Sum.Minor = march.Last().UnixMillis(), 0, 0
+	m.billed[3].Spans = append(m.billed[3].Spans, license.Span{First: uint32(april), Last: uint32(april), Prepaid: true, Void: true, Invoice: "inv-2026-03-a"})
+	lines := m.drafts("rival")[0].Lines
+	require.Len(t, lines, 2)
+	require.Equal(t, "sim - Overage (16 checkouts)", lines[1].Description)
+}

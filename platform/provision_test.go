@@ -277,6 +277,18 @@ func TestTenantCreateGoesOnWhereItEnded(t *testing.T) {
 	var refusal *shard.Refusal
 	require.ErrorAs(t, errorOf(CreateTenant(t.Context(), s.Shard, req)), &refusal)
 	require.Equal(t, &shard.Refusal{Code: cloudlicenses.PlanLimitExceeded, LicenseID: "lic-1", Use: license.PlanUse{Seats: 9}}, refusal)
+
+	s.Commands()
+	shardtest.DirectoryCommand(s, directory.OpTenant, func(*directory.CreateTenant) directory.TenantResult {
+		return directory.TenantResult{Code: cloudlicenses.AlreadyExists, Tenant: directory.Tenant{ID: "acme", Status: cloudlicenses.TenantActive, Group: 1}}
+	})
+	require.Equal(t, &shard.Refusal{Code: cloudlicenses.AlreadyExists, Detail: cloudlicenses.WhyIDTaken.Text()}, errorOf(CreateTenant(t.Context(), s.Shard, req)))
+	require.Equal(t, sent[:1], s.Commands(), "the group of a tenant that is complete is left alone")
+	req.Licenses[0].Count = 9999
+	require.True(t, shard.RefusedWith(errorOf(CreateTenant(t.Context(), s.Shard, req)), cloudlicenses.PlanLimitExceeded))
+	req.Licenses[0].ProductID = cloudlicenses.ProductID(strings.Repeat("p", cloudlicenses.MaxIDLength))
+	require.Equal(t, &shard.Refusal{Code: cloudlicenses.InvalidField, Detail: cloudlicenses.WhyNotAnID.In("product")}, errorOf(CreateTenant(t.Context(), s.Shard, req)), "with its number")
+	require.Empty(t, s.Commands())
 }
 
 // TestVendorCreateFindsItsVendor checks which vendor that exists counts as the one that was asked for.
