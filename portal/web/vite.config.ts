@@ -19,5 +19,6 @@ export default defineConfig({
   // A test compares the texts with what the server's sources write.
   server: { proxy, ...(process.env.VITEST === undefined ? {} : { fs: { allow: ['../..'] } }) },
   preview: { proxy },
-  test: { environment: 'jsdom', testTimeout: 30_000, include: ['src/**/*.test.{ts,tsx}'] },
+  // A worker loads jsdom once, and gives each file a context of its own; a single worker would give all the same.
+  test: { environment: 'jsdom', pool: 'vmThreads', maxWorkers: 2, testTimeout: 30_000, include: ['src/**/*.test.{ts,tsx}'] },
 });
