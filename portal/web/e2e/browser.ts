@@ -1,8 +1,9 @@
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
+import { createRequire } from 'node:module';
 import { join, resolve } from 'node:path';
 
-import axeCore from 'axe-core';
+import type axeCore from 'axe-core';
 import { chromium, type Browser, type BrowserContext, type Page } from 'playwright-core';
 
 import { until, type Cluster } from './cluster';
@@ -14,6 +15,9 @@ const flags = [
   '--no-sandbox', '--disable-quic', '--disable-background-networking', '--disable-component-update', '--disable-sync', '--no-first-run',
   '--host-resolver-rules=MAP *.example 127.0.0.1', // white-label hosts
 ];
+// A test's page is gone before optimized code has paid for its compilation.
+const unoptimized = '--js-flags=--no-maglev --no-turbofan';
+const axeSource = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 const screenshots = resolve(import.meta.dirname, '../../../docs/screenshots');
 
 export const wide = { width: 1440, height: 900 };
@@ -23,15 +27,20 @@ export const phone = { width: 390, height: 844 };
 /**
  * Debian's browser, with an empty profile. Playwright turns the memory of pages
  * off that a person's Back goes to; `pageMemory` leaves it on, in the whole browser.
+ * Where times are measured, scripts are `optimized`, as in a person's browser.
  */
-export function openBrowser({ pageMemory = false } = {}): Promise<Browser> {
+export function openBrowser({ pageMemory = false, optimized = false } = {}): Promise<Browser> {
   const executablePath = process.env.CHROMIUM ?? (pageMemory || !existsSync(shell) ? whole : shell);
-  return chromium.launch({ executablePath, args: flags, ...(pageMemory ? { ignoreDefaultArgs: ['--disable-back-forward-cache'] } : {}) });
+  return chromium.launch({ executablePath, args: optimized ? flags : [...flags, unoptimized], ...(pageMemory ? { ignoreDefaultArgs: ['--disable-back-forward-cache'] } : {}) });
 }
 
-/** A page of its own context. What a page logs as an error fails `noErrors`. */
-export async function openPage(browser: Browser, locale = 'en-US'): Promise<{ context: BrowserContext; page: Page; noErrors: () => void }> {
+/**
+ * A page of its own context. What a page logs as an error fails `noErrors`. Unless `loadAhead`
+ * is set, the browser saves data, so that the portal loads only the pages that are opened.
+ */
+export async function openPage(browser: Browser, { locale = 'en-US', loadAhead = false } = {}): Promise<{ context: BrowserContext; page: Page; noErrors: () => void }> {
   const context = await browser.newContext({ viewport: wide, locale, timezoneId: 'Europe/Berlin', colorScheme: 'light', reducedMotion: 'reduce' });
+  if (!loadAhead) await context.addInitScript("Object.defineProperty(navigator.connection, 'saveData', { value: true })");
   const page = await context.newPage();
   const errors: string[] = [];
   page.on('pageerror', (error) => errors.push(String(error)));
@@ -75,20 +84,31 @@ export async function enter(page: Page, cluster: Cluster, as: 'tenant' | 'vendor
   await page.getByRole('button', { name: /^Account of/, includeHidden: true }).waitFor(); // a dialog may be open
 }
 
+/** In the page: what axe finds, and the markup with what of it is visible. */
+async function runAxe(checked: string): Promise<{ violations: axeCore.Result[]; markup: string }> {
+  const { axe: inPage } = window as unknown as { axe: typeof axeCore };
+  const visible = [...document.body.querySelectorAll('*')].map((e) => Number(e.checkVisibility({ visibilityProperty: true })));
+  const markup = document.body.outerHTML + visible.join('');
+  const rules = markup === checked ? { runOnly: ['color-contrast', 'link-in-text-block'] } : {};
+  // Only an experimental rule reads the style sheets that axe would load.
+  const { violations } = await inPage.run(document, { resultTypes: ['violations'], preload: { assets: ['media'] }, ...rules });
+  return { violations, markup };
+}
+
 /**
  * Fails on anything that axe finds, in both themes. Axe runs in the page itself,
  * which has no frames, and lists violations alone: most of its time goes into the rest.
+ * Where the dark theme shows the same markup as the light one, only colors are left to check.
  */
 export async function axe(page: Page): Promise<void> {
   await page.getByRole('heading', { level: 1 }).first().waitFor(); // the page is there, or says that it is on its way
-  if (!(await page.evaluate(() => 'axe' in window))) await page.evaluate(axeCore.source);
+  if (!(await page.evaluate(() => 'axe' in window))) await page.evaluate(axeSource);
+  let checked = '';
   for (const colorScheme of ['light', 'dark'] as const) {
     await page.emulateMedia({ colorScheme });
     await page.locator(`html[data-mantine-color-scheme="${colorScheme}"]`).waitFor();
-    const violations = await page.evaluate(async () => {
-      const { axe: inPage } = window as unknown as { axe: typeof axeCore };
-      return (await inPage.run(document, { resultTypes: ['violations'] })).violations;
-    });
+    const { violations, markup } = await page.evaluate(runAxe, checked);
+    checked = markup;
     if (violations.length > 0) {
       const found = violations.map((v) => `${v.id} (${v.impact}): ${v.help}\n${v.nodes.slice(0, 4).map((n) => `  ${n.html}\n  ${n.failureSummary ?? ''}`).join('\n')}`);
       throw new Error(`axe, ${colorScheme}:\n${found.join('\n')}`);

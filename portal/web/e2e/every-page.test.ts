@@ -129,7 +129,7 @@ test.concurrent.each(portals)('no page of the $name jumps, and each prints whole
 });
 
 test('a click shows at once on a slow line, and other pages come ahead', async () => {
-  const { context, page } = await openPage(browser);
+  const { context, page } = await openPage(browser, { loadAhead: true });
   let arrive: (() => void) | undefined;
   const slow = new Promise<void>((done) => (arrive = done));
   await page.route('**/assets/Costs-*.js', (route) => slow.then(() => route.continue()));

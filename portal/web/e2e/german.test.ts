@@ -29,7 +29,7 @@ async function logIn(page: Page, email: string, password: string): Promise<void>
 }
 
 test('a customer switches to German, and so do errors and mails', async () => {
-  const { context, page, noErrors } = await openPage(browser, 'en-US');
+  const { context, page, noErrors } = await openPage(browser, { locale: 'en-US' });
   const { demo, mail_dir: mails } = cluster.ready;
   const token = await ownerToken(cluster);
   const stored = (wanted: string) => until(`mails in ${wanted}`, async () =>
@@ -85,7 +85,7 @@ test('a program that asks for no language gets English', async () => {
 });
 
 test('a German browser gets German from the start, as a visitor, a vendor and an operator', async () => {
-  const { context, page, noErrors } = await openPage(browser, 'de-DE');
+  const { context, page, noErrors } = await openPage(browser, { locale: 'de-DE' });
   const { demo, nodes } = cluster.ready;
   await page.goto(cluster.url(''));
   await page.getByText('Support per E-Mail').waitFor();

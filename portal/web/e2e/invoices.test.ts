@@ -167,7 +167,7 @@ test('the operator invoices plans and shares, and the vendor finds its invoice',
 test('the customer downloads its invoice, in German', async () => {
   const { context, page, noErrors } = await openPage(browser);
   await enter(page, cluster, 'tenant', '/invoices');
-  const german = await openPage(browser, 'de-DE');
+  const german = await openPage(browser, { locale: 'de-DE' });
   await german.context.addCookies(await context.cookies());
   await german.page.goto(page.url());
   await german.page.getByRole('cell', { name: 'Plattform GmbH', exact: true }).waitFor();

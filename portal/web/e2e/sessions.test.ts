@@ -13,7 +13,7 @@ const vera = { email: 'vera@mercedes.com', password: 'only ever looking at it' }
 
 beforeAll(async () => {
   cluster = await Cluster.start();
-  browser = await openBrowser({ pageMemory: true });
+  browser = await openBrowser();
   const { demo, mail_dir } = cluster.ready;
   const token = await owner();
   expect((await cluster.ask(demo.tenant_id, 'POST', '/api/v1/users', { token, body: { email: vera.email, name: 'Vera Vogt', role: 'viewer' } })).status).toBe(201);
@@ -46,10 +46,12 @@ async function sessionOf(context: BrowserContext): Promise<string> {
   return (await context.cookies()).find((c) => c.name === 'cloudlicenses')?.value ?? '';
 }
 
-test('Back after a log-out shows nobody’s data, nor the former user’s to the next', async () => {
+test('Back after a log-out shows nobody’s data, nor the former user’s to the next', async ({ onTestFinished }) => {
   const { demo } = cluster.ready;
+  const remembering = await openBrowser({ pageMemory: true });
+  onTestFinished(() => remembering.close());
   for (const next of ['nobody', 'Vera Vogt']) {
-    const { context, page } = await openPage(browser);
+    const { context, page } = await openPage(remembering);
     await signIn(page, cluster);
     await page.goto(tenant('/users'));
     await page.getByRole('table').getByText(demo.admin_email).waitFor();

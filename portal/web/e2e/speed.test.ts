@@ -12,7 +12,7 @@ let browser: Browser;
 
 beforeAll(async () => {
   cluster = await Cluster.start();
-  browser = await openBrowser();
+  browser = await openBrowser({ optimized: true });
 });
 
 afterAll(async () => {
@@ -30,7 +30,7 @@ type Opened = { context: BrowserContext; page: Page };
  * and returns the milliseconds of the best try: the others say what else the
  * machine was doing.
  */
-async function interactive(url: string, there: (page: Page) => Locator, open: () => Promise<Opened> = () => openPage(browser)): Promise<number> {
+async function interactive(url: string, there: (page: Page) => Locator, open: () => Promise<Opened> = () => openPage(browser, { loadAhead: true })): Promise<number> {
   const took: number[] = [];
   for (let i = 0; i < tries; i++) {
     const { context, page } = await open();
@@ -47,12 +47,12 @@ const firstRow = (page: Page): Locator => page.getByRole('main').getByRole('tabl
 
 /** Opens contexts with the session, and without the files, of somebody who logged in. */
 async function loggedIn(as: 'tenant' | 'vendor'): Promise<() => Promise<Opened>> {
-  const { context, page } = await openPage(browser);
+  const { context, page } = await openPage(browser, { loadAhead: true });
   await enter(page, cluster, as);
   const cookies = await context.cookies();
   await context.close();
   return async () => {
-    const opened = await openPage(browser);
+    const opened = await openPage(browser, { loadAhead: true });
     await opened.context.addCookies(cookies);
     return opened;
   };
@@ -81,10 +81,10 @@ test('the first page behind the log-in can be used within its budget', async () 
 });
 
 test('the landing page is there in no time', async () => {
-  const { context, page } = await openPage(browser);
+  const { context, page } = await openPage(browser, { loadAhead: true });
   await page.goto(cluster.url('')); // fills caches of the process, not of the next context
   await context.close();
-  const { context: fresh, page: first } = await openPage(browser);
+  const { context: fresh, page: first } = await openPage(browser, { loadAhead: true });
   await first.goto(cluster.url(''));
   await first.getByRole('link', { name: 'Sign up your company' }).waitFor();
   const took = await first.evaluate(() => performance.now());
@@ -94,7 +94,7 @@ test('the landing page is there in no time', async () => {
 });
 
 test('an open page shows a checkout within a second', async () => {
-  const { context, page } = await openPage(browser);
+  const { context, page } = await openPage(browser, { loadAhead: true });
   await enter(page, cluster);
   const row = page.getByRole('row').filter({ hasText: 'DaVinci Configurator SE' });
   await row.getByText('0 / 20').waitFor();

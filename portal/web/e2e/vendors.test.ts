@@ -157,7 +157,7 @@ test('licenses are filtered in the URL; one is amended, suspended, resumed and r
 });
 
 test('amounts are what the reader’s language makes of them, or are refused as they were typed', async () => {
-  const { context, page, noErrors } = await openPage(browser, 'en-DE');
+  const { context, page, noErrors } = await openPage(browser, { locale: 'en-DE' });
   await enter(page, cluster, 'vendor', '/licenses/new?crm=ACC-20117&name=BMW%20AG&tenant=bmw');
   await page.getByRole('combobox', { name: 'Product ID' }).fill('canoe');
   await page.getByLabel('Opportunity ID').fill('SF-numbers');
