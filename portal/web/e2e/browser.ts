@@ -27,7 +27,7 @@ export const phone = { width: 390, height: 844 };
 /**
  * Debian's browser, with an empty profile. Playwright turns the memory of pages
  * off that a person's Back goes to; `pageMemory` leaves it on, in the whole browser.
- * Where times are measured, scripts are `optimized`, as in a person's browser.
+ * For long tables, and where times are measured, scripts are `optimized`, as in a person's browser.
  */
 export function openBrowser({ pageMemory = false, optimized = false } = {}): Promise<Browser> {
   const executablePath = process.env.CHROMIUM ?? (pageMemory || !existsSync(shell) ? whole : shell);

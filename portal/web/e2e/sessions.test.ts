@@ -9,11 +9,13 @@ import { mailTo, welcomeLink } from './mail';
 
 let cluster: Cluster;
 let browser: Browser;
+let remembering: Browser;
 const vera = { email: 'vera@mercedes.com', password: 'only ever looking at it' };
 
 beforeAll(async () => {
   cluster = await Cluster.start();
   browser = await openBrowser();
+  remembering = await openBrowser({ pageMemory: true });
   const { demo, mail_dir } = cluster.ready;
   const token = await owner();
   expect((await cluster.ask(demo.tenant_id, 'POST', '/api/v1/users', { token, body: { email: vera.email, name: 'Vera Vogt', role: 'viewer' } })).status).toBe(201);
@@ -23,6 +25,7 @@ beforeAll(async () => {
 
 afterAll(async () => {
   await browser?.close();
+  await remembering?.close();
   await cluster?.stop();
 });
 
@@ -46,10 +49,8 @@ async function sessionOf(context: BrowserContext): Promise<string> {
   return (await context.cookies()).find((c) => c.name === 'cloudlicenses')?.value ?? '';
 }
 
-test('Back after a log-out shows nobody’s data, nor the former user’s to the next', async ({ onTestFinished }) => {
+test('Back after a log-out shows nobody’s data, nor the former user’s to the next', async () => {
   const { demo } = cluster.ready;
-  const remembering = await openBrowser({ pageMemory: true });
-  onTestFinished(() => remembering.close());
   for (const next of ['nobody', 'Vera Vogt']) {
     const { context, page } = await openPage(remembering);
     await signIn(page, cluster);

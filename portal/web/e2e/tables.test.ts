@@ -17,7 +17,7 @@ let owner: string;
 beforeAll(async () => {
   cluster = await Cluster.start();
   owner = await ownerToken(cluster);
-  [browser] = await Promise.all([openBrowser({ optimized: large }), fill(cluster, owner)]);
+  [browser] = await Promise.all([openBrowser({ optimized: true }), fill(cluster, owner)]);
 }, large ? 600_000 : undefined);
 
 afterAll(async () => {
