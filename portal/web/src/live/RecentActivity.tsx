@@ -51,7 +51,7 @@ export function RecentActivity({ named, license, most = 12 }: { named: Named; li
     <Stack className="card" p="md" gap="sm" component="section" aria-label={text.recent}>
       <Title order={2} size="h3">{text.recent}</Title>
       {error !== null && <ProblemAlert error={error} onRetry={retry} />}
-      {items.length === 0 && error === null && (pending ? <Skeleton h={120} aria-label={shared.shell.loading} /> : <Text size="sm" c="dimmed">{seesAudit ? text.recentNone : text.recentEmpty}</Text>)}
+      {items.length === 0 && error === null && (pending ? <Skeleton h={120} role="progressbar" aria-label={shared.shell.loading} /> : <Text size="sm" c="dimmed">{seesAudit ? text.recentNone : text.recentEmpty}</Text>)}
       {items.map((a) => {
         const Icon = icons[a.type];
         return (

@@ -71,7 +71,7 @@ export function AreaCommitOverage({ title, points, capacity, unit = text.chart.s
       {points.length === 0 ? (
         <Text c="dimmed" size="sm" py="xl" ta="center">{text.chart.empty}</Text>
       ) : (
-        <Suspense fallback={<Skeleton h={chartHeight + (turnedAway ? stripHeight : 0)} aria-label={text.chart.loading} />}>
+        <Suspense fallback={<Skeleton h={chartHeight + (turnedAway ? stripHeight : 0)} role="progressbar" aria-label={text.chart.loading} />}>
           <Area points={points} capacity={capacity} unit={unit} formatAt={formatAt} turnedAway={turnedAway} />
         </Suspense>
       )}
