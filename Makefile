@@ -59,7 +59,7 @@ tools: ## install the linters and system tools that `make test` uses
 lint: ## golangci-lint over every module
 	.ci/stages lint
 
-race: ## every test under the race detector
+race: ## the tests under the race detector
 	.ci/stages race
 
 golden: ## rewrite the golden files of the datadriven tests

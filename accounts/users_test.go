@@ -260,10 +260,10 @@ func TestUnknownTenantIsNoSecret(t *testing.T) {
 
 func TestLifeOfMailedTokens(t *testing.T) {
 	s := shardtest.NewScript(t)
-	for purpose, hours := range map[cloudlicenses.TokenPurpose]time.Duration{cloudlicenses.TokenReset: 1, cloudlicenses.TokenInvite: 7 * 24, cloudlicenses.TokenWelcome: 7 * 24} {
+	for purpose, hours := range map[cloudlicenses.TokenPurpose]int{cloudlicenses.TokenReset: 1, cloudlicenses.TokenInvite: 7 * 24, cloudlicenses.TokenWelcome: 7 * 24} {
 		mail := accounts.NewMail(s.Shard, purpose)
 		require.True(t, secrets.IsOneTimeToken(mail.Token))
-		require.Equal(t, license.Mail{Token: mail.Token, Purpose: purpose, ExpiresMillis: s.Now.Add(hours * time.Hour).UnixMilli()}, mail)
+		require.Equal(t, license.Mail{Token: mail.Token, Purpose: purpose, ExpiresMillis: s.Now.Add(time.Duration(hours) * time.Hour).UnixMilli()}, mail)
 	}
 }
 

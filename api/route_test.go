@@ -192,9 +192,10 @@ type routeCall struct {
 
 func (c *routeCall) String() string {
 	kind := "tenant"
-	if c.host == "" {
+	switch c.host {
+	case "":
 		kind = "admin"
-	} else if c.host == vendorsHost {
+	case vendorsHost:
 		kind = "vendors"
 	}
 	return kind + " " + c.method + " " + c.pattern

@@ -75,7 +75,7 @@ func TestLifeOfABorrowedSeat(t *testing.T) {
 
 		time.Sleep(time.Hour - 1)
 		wantError(t, seat.Check(), nil)
-		time.Sleep(1)
+		time.Sleep(time.Nanosecond)
 		wantError(t, seat.Check(), ErrTokenExpired)
 		wantEqual(t, seat.Token(), "")
 

@@ -313,11 +313,11 @@ func TestPausesOfAWait(t *testing.T) {
 		lease, err := s.wait(time.Hour)
 		wantError(t, err, nil)
 		asked := s.requests()
-		for i, pause := range [][2]time.Duration{
+		for i, pause := range [][2]int{
 			{25, 50}, {50, 100}, {100, 200}, {200, 400}, {400, 800}, {800, 1600}, {1000, 2000}, {1000, 2000},
 			{1000, 1000}, {1000, 1000}, {25, 50}, {7050, 7100}, {1000, 1000},
 		} {
-			wantBetween(t, asked[i+1].at-asked[i].at, pause[0]*ms, pause[1]*ms)
+			wantBetween(t, asked[i+1].at-asked[i].at, time.Duration(pause[0])*ms, time.Duration(pause[1])*ms)
 		}
 		if key := asked[0].header.Get("Idempotency-Key"); asked[12].header.Get("Idempotency-Key") != key || asked[13].header.Get("Idempotency-Key") == key {
 			t.Error("the key must stay until its lease has ended, and no longer")

@@ -75,8 +75,8 @@ func TestPausesBetweenAttempts(t *testing.T) {
 		wantError(t, err, away.unsent)
 		wantEqual(t, s.elapsed(), 30*time.Second)
 		asked := s.requests()
-		for i, most := range []time.Duration{50, 100, 200, 400, 800, 1600, 2000, 2000, 2000} {
-			wantBetween(t, asked[i+1].at-asked[i].at, most*ms/2, most*ms)
+		for i, most := range []int{50, 100, 200, 400, 800, 1600, 2000, 2000, 2000} {
+			wantBetween(t, asked[i+1].at-asked[i].at, time.Duration(most)*ms/2, time.Duration(most)*ms)
 		}
 		unfinished, _ := errors.AsType[*UnfinishedError](err)
 		wantEqual(t, *unfinished, UnfinishedError{Attempts: len(asked), Err: unfinished.Err})
@@ -347,8 +347,8 @@ func TestResultsOfABatch(t *testing.T) {
 		wantError(t, got[0].Err, ErrNoLeader)
 		wantBetween(t, s.elapsed(), 28*time.Second, 30*time.Second-1)
 		asked := s.requests()
-		for i, most := range []time.Duration{50, 100, 200, 400, 800, 1600, 2000, 2000} {
-			wantBetween(t, asked[i+1].at-asked[i].at, most*time.Millisecond/2, most*time.Millisecond)
+		for i, most := range []int{50, 100, 200, 400, 800, 1600, 2000, 2000} {
+			wantBetween(t, asked[i+1].at-asked[i].at, time.Duration(most)*time.Millisecond/2, time.Duration(most)*time.Millisecond)
 		}
 	})
 }

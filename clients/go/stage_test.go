@@ -145,10 +145,10 @@ func (s *stage) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 	httptrace.ContextClientTrace(r.Context()).WroteHeaders()
 	var asked struct {
-		Seconds time.Duration `json:"wait_seconds"`
+		Seconds int `json:"wait_seconds"`
 	}
 	if c.held && json.Unmarshal(body, &asked) == nil {
-		c.takes = asked.Seconds * time.Second
+		c.takes = time.Duration(asked.Seconds) * time.Second
 	}
 	if c.takes > 0 && !sleep(r.Context(), c.takes) {
 		return nil, r.Context().Err()
