@@ -363,7 +363,7 @@ func TestLicenseThatIsProvisionedLater(t *testing.T) {
 	l, contact := generate("later")
 	require.True(t, noticed(&l))
 	for i := range 3 {
-		done, written, err := ProvisionLicense(ctx, c.Shards[i], directory.ProvisionLicense{VendorID: "vector-de", ID: l.ID}, contact)
+		done, written, err := ProvisionLicense(ctx, c.Shards[i], directory.ProvisionLicense{VendorID: "vector-de", ID: l.ID, CRMAccount: "ACC-mercedes"}, contact)
 		require.NoError(t, err)
 		provisionedOnce(c, &done.License)
 		if i == 0 { // whoever reads what this write says finds the license
