@@ -1,77 +1,22 @@
 package api
 
 import (
-	"bytes"
-	"io"
 	"net/http"
 	"net/http/httptest"
-	"regexp"
 	"slices"
 	"sort"
 	"strings"
 	"sync"
 	"testing"
 
-	"github.com/knadh/koanf/parsers/yaml"
-	"github.com/pb33f/libopenapi"
-	validator "github.com/pb33f/libopenapi-validator"
-	"github.com/pb33f/libopenapi-validator/cache"
-	"github.com/pb33f/libopenapi-validator/config"
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses"
 )
 
-// reflects matches the headers of an operation that say what state a response reflects.
-var reflects = regexp.MustCompile(`(X-Applied-Index|X-Staleness-Ms): \{.*`)
-
-// reflectsNothing matches the operations whose success may lack them: some ask or change nothing.
-var reflectsNothing = regexp.MustCompile(`^(me|loginWays|finishSSO|batch|rotateTenantDataKey|rotateVendorDataKey)\n`)
-
-// contract is openapi.yaml, ready to validate. Every exchange of the tests
-// of this package is held against it (send). Here a success must have the headers
-// that it can have according to openapi.yaml.
-var contract = sync.OnceValue(func() validator.Validator {
-	paths, components, _ := strings.Cut(string(openAPI), "\ncomponents:")
-	operations := strings.SplitAfter(paths, "operationId: ")
-	for i, text := range operations {
-		if !reflectsNothing.MatchString(text) {
-			operations[i] = reflects.ReplaceAllString(text, "$1: { required: true, schema: { type: string } }")
-		}
-	}
-	document, err := libopenapi.NewDocument([]byte(strings.Join(operations, "") + "\ncomponents:" + components))
-	if err != nil {
-		panic(err)
-	}
-	schemas := &lazySchemas{SchemaCache: cache.NewDefaultCache()}
-	v, errs := validator.NewValidator(document, config.WithSchemaCache(schemas))
-	if len(errs) > 0 {
-		panic(errs[0])
-	}
-	schemas.inUse = true
-	return v
-})
-
-// lazySchemas makes the validator compile a schema when it first needs it. It would compile all that
-// its cache lacks at the start, which takes seconds.
-type lazySchemas struct {
-	cache.SchemaCache
-	inUse bool
-}
-
-func (l *lazySchemas) Load(key uint64) (*cache.SchemaCacheEntry, bool) {
-	if !l.inUse {
-		return &cache.SchemaCacheEntry{}, true
-	}
-	return l.SchemaCache.Load(key)
-}
-
-// contractMu serializes the validator, which tests share.
-var contractMu sync.Mutex
-
 // validRequest reports whether openapi.yaml allows a request, and why not.
 func validRequest(method, host, path, body string, headers ...header) (bool, string) {
-	request := httptest.NewRequest(method, "http://"+host+path, strings.NewReader(strings.TrimPrefix(body, "\ufeff")))
+	request := httptest.NewRequest(method, "http://"+host+path, nil)
 	for _, h := range headers {
 		if h.value != "" {
 			// The tests speak plain HTTP, where the cookie has no prefix.
@@ -79,25 +24,27 @@ func validRequest(method, host, path, body string, headers ...header) (bool, str
 		}
 	}
 	request.Header.Set("Content-Type", typeJSON)
-	contractMu.Lock()
-	defer contractMu.Unlock()
-	ok, errs := contract().ValidateHttpRequestSync(request)
-	var why []string
-	for _, err := range errs {
-		why = append(why, err.Error())
+	o, err := findSpecOperation(request)
+	if err == nil {
+		err = o.allowsRequest(request, []byte(strings.TrimPrefix(body, "\ufeff")))
 	}
-	return ok, strings.Join(why, "; ")
+	if err != nil {
+		return false, err.Error()
+	}
+	return true, ""
 }
 
+var routerOfAllHosts = sync.OnceValue(func() *router { return newRouter(routeTable(), func(audience) bool { return true }) })
+
 // keepsContract requires that an answered exchange is as openapi.yaml says:
-// the reply always, the request where it was not refused.
+// the reply always, the request where it was not refused. send does so for every exchange.
 func keepsContract(t testing.TB, host, method, path, body string, headers []header, r *reply) {
 	t.Helper()
 	routed := path
 	if cut := strings.IndexByte(path, '?'); cut >= 0 {
 		routed = path[:cut]
 	}
-	rows, _ := newRouter(routeTable(), func(audience) bool { return true }).find([]byte(routed))
+	rows, _ := routerOfAllHosts().find([]byte(routed))
 	known := choose(rows, []byte(method)) != nil
 	if host == "" { // the admin address
 		known = strings.HasPrefix(routed, "/v1/") && r.text("code") != "not_found" && r.StatusCode != http.StatusMethodNotAllowed
@@ -105,16 +52,11 @@ func keepsContract(t testing.TB, host, method, path, body string, headers []head
 	if !known || method == http.MethodHead || r.StatusCode == http.StatusRequestHeaderFieldsTooLarge {
 		return
 	}
-	request := httptest.NewRequest(method, "http://"+host+path, nil)
-	response := *r.Response
-	response.Body = io.NopCloser(bytes.NewReader(r.raw))
-	contractMu.Lock()
-	ok, errs := contract().ValidateHttpResponse(request, &response)
-	contractMu.Unlock()
-	for _, err := range errs {
-		t.Errorf("%s %s → %d %s: %s", method, path, r.StatusCode, r.raw, err.Error())
+	o, err := findSpecOperation(httptest.NewRequest(method, "http://"+host+path, nil))
+	if err == nil {
+		err = o.allowsResponse(r.Response, r.raw)
 	}
-	require.True(t, ok)
+	require.NoError(t, err, "%s %s → %d %s", method, path, r.StatusCode, r.raw)
 	if r.StatusCode < 300 && !(strings.HasSuffix(path, "/batch") && strings.Contains(string(r.raw), `"status":422`)) {
 		ok, why := validRequest(method, host, path, body, headers...)
 		require.True(t, ok, "%s %s was answered with %d, but openapi.yaml refuses it: %s", method, path, r.StatusCode, why)
@@ -123,21 +65,15 @@ func keepsContract(t testing.TB, host, method, path, body string, headers []head
 
 // TestRoutesAreTheSpec: openapi.yaml has exactly the routes that are served.
 func TestRoutesAreTheSpec(t *testing.T) {
-	document, err := libopenapi.NewDocument(openAPI)
-	require.NoError(t, err)
-	model, err := document.BuildV3Model()
-	require.NoError(t, err)
-	ok, errs := contract().ValidateDocument()
-	for _, err := range errs {
-		t.Error(err.Error())
-	}
-	require.True(t, ok)
 	var described, served []string
-	for path, item := range model.Model.Paths.PathItems.FromOldest() {
-		for method, operation := range item.GetOperations().FromOldest() {
-			described = append(described, strings.ToUpper(method)+" "+path)
-			require.NotEmpty(t, operation.OperationId)
-			require.NotEmpty(t, operation.Summary)
+	paths := specRoot().get("paths")
+	for path := range paths.members() {
+		for method := range paths.get(path).members() {
+			if method != "parameters" {
+				described = append(described, strings.ToUpper(method)+" "+path)
+				require.NotEmpty(t, paths.get(path, method, "operationId").text())
+				require.NotEmpty(t, paths.get(path, method, "summary").text())
+			}
 		}
 	}
 	for _, row := range routeTable() {
@@ -165,17 +101,9 @@ func TestRoutesAreToldApart(t *testing.T) {
 
 // TestCodesAreTheSpec: openapi.yaml lists every code, and only those.
 func TestCodesAreTheSpec(t *testing.T) {
-	document, err := libopenapi.NewDocument(openAPI)
-	require.NoError(t, err)
-	model, err := document.BuildV3Model()
-	require.NoError(t, err)
-	var described, known []string
-	for _, node := range model.Model.Components.Schemas.GetOrZero("Code").Schema().Enum {
-		described = append(described, node.Value)
-	}
-	for _, node := range model.Model.Components.Schemas.GetOrZero("Subcode").Schema().Extensions.GetOrZero("x-extensible-enum").Content {
-		described = append(described, node.Value)
-	}
+	schemas := specRoot().get("components", "schemas")
+	described := append(schemas.get("Code", "enum").texts(), schemas.get("Subcode", "x-extensible-enum").texts()...)
+	var known []string
 	for i := range problemTypes {
 		known = append(known, string(problemTypes[i].code))
 		code, _ := problemTypes[i].code.Public()
@@ -184,15 +112,8 @@ func TestCodesAreTheSpec(t *testing.T) {
 	sort.Strings(described)
 	sort.Strings(known)
 	require.Equal(t, known, described)
-	var permitted []string
-	for _, node := range model.Model.Components.Schemas.GetOrZero("Permission").Schema().Enum {
-		permitted = append(permitted, node.Value)
-	}
-	require.Equal(t, permissions(func(cloudlicenses.Action) bool { return true }), permitted)
-	var layered []string
-	for _, node := range model.Model.Components.Schemas.GetOrZero("Layer").Schema().Enum {
-		layered = append(layered, node.Value)
-	}
+	require.Equal(t, permissions(func(cloudlicenses.Action) bool { return true }), schemas.get("Permission", "enum").texts())
+	layered := schemas.get("Layer", "enum").texts()
 	for i, layer := range layers {
 		require.Equal(t, string(layer), layered[i])
 	}
@@ -201,8 +122,7 @@ func TestCodesAreTheSpec(t *testing.T) {
 // Programs send every member that is not set as null, and clients are generated from this. Where a
 // change takes null as a value, its description says so.
 func TestOptionalMembersOfRequestsTakeNull(t *testing.T) {
-	document, err := yaml.Parser().Unmarshal(openAPI)
-	require.NoError(t, err)
+	document := specRoot().members()
 	schemas := document["components"].(map[string]any)["schemas"].(map[string]any)
 	resolve := func(s any) map[string]any {
 		schema := s.(map[string]any)
@@ -253,8 +173,7 @@ func TestRepliesHaveOneSchema(t *testing.T) {
 
 // Generators make up a name for an enum or object that has none, and a new type wherever it is used.
 func TestEnumsAndObjectsHaveNames(t *testing.T) {
-	document, err := yaml.Parser().Unmarshal(openAPI)
-	require.NoError(t, err)
+	document := specRoot().members()
 	var look func(at []string, node any)
 	look = func(at []string, node any) {
 		switch node := node.(type) {
