@@ -204,6 +204,8 @@ func TestChangesOfAlertRules(t *testing.T) {
 			r.BusinessDays, r.BusinessFrom, r.BusinessTo, r.QuietFrom, r.QuietTo = 0, 0, 0, 0, 0
 		},
 		`{"business_hours":{"from":"00:01","to":"24:00","days":["sat","sun"]}}`: func(r *license.AlertRules) { r.BusinessDays, r.BusinessTo = 0b1000001, 1440 },
+		`{"rules":{"lock_out":false,"overage":true}}`:                           func(*license.AlertRules) {},
+		`{"rules":{"license_ends":false}}`:                                      func(r *license.AlertRules) { r.Off = []cloudlicenses.AlertRule{"license_ends", "lock_out"} },
 		`{"rules":{"overage":false}}`: func(r *license.AlertRules) {
 			r.Off = slices.Sorted(slices.Values([]cloudlicenses.AlertRule{"overage", cloudlicenses.AlertLockOut}))
 		},

@@ -148,7 +148,7 @@ func TestBudgets(t *testing.T) {
 		for range uses {
 			p.giveBack(p.checkout("ANNA").wants(t, 201, ""))
 		}
-		require.Eventually(t, func() bool { return len(mails()) == wantMails }, time.Minute, 50*time.Millisecond)
+		require.Eventually(t, func() bool { return len(mails()) == wantMails }, time.Minute, 250*time.Millisecond)
 	}
 	put := func(body string) *reply { return p.as(session, "PUT", "/api/v1/budgets", body) }
 
@@ -187,4 +187,12 @@ func TestBudgets(t *testing.T) {
 	require.Len(t, budgets(), 2)
 	p.as(session, "DELETE", "/api/v1/budgets/"+id, "").wants(t, 204, "")
 	require.Len(t, budgets(), 1)
+}
+
+// TestBudgetAfterCredits: where more was credited than charged in a month, nothing of the budget is used.
+func TestBudgetAfterCredits(t *testing.T) {
+	var use invoicing.BudgetUse
+	use.Budget, use.Spent = license.Budget{Minor: 100, Currency: "EUR"}, -250
+	shown := showBudget(&use)
+	require.Equal(t, []json.Number{"-2.50", "0"}, []json.Number{shown.Spent, shown.Percent})
 }

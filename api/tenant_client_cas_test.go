@@ -316,14 +316,19 @@ func TestCertificatesEndWithinConnections(t *testing.T) {
 		require.Equal(t, 201, got.status, "the later list revokes it no more: %s", got.detail)
 
 		p.as(session, "POST", pathClientCRL, member("crl", pemOf(pemCRL, root.crl(int64(10*number+3), time.Now().Add(time.Hour))))).wants(t, 200, "")
+	}
 
-		short := root.client("short", func(cert *x509.Certificate) { cert.NotAfter = time.Now().Add(3 * time.Second) })
-		visitor := machineOf(t, host, roots, h2, &short)
+	short := root.client("short", func(cert *x509.Certificate) { cert.NotAfter = time.Now().Add(3 * time.Second) })
+	visitors := []*http.Client{machineOf(t, host, roots, false, &short), machineOf(t, host, roots, true, &short)}
+	for _, visitor := range visitors {
 		require.Equal(t, 201, checkoutBy(t, visitor, address, host, key).status)
+	}
+	for _, visitor := range visitors {
+		var got outcome
 		require.Eventually(t, func() bool {
 			got = checkoutBy(t, visitor, address, host, key)
 			return got.status == 403
-		}, 20*time.Second, 50*time.Millisecond)
+		}, 20*time.Second, 250*time.Millisecond)
 		require.True(t, got.reused)
 		require.Contains(t, got.detail, "the certificate of short expired at")
 	}
@@ -396,13 +401,14 @@ func TestClientCAFiles(t *testing.T) {
 		root.pem() + pemOf("EC PRIVATE KEY", key):               "contains a private key",
 		base64.StdEncoding.EncodeToString(leaf.Certificate[0]):  "certificate 1 (ws-042) is not a CA's",
 		root.pem() + pemOf(pemCertificate, leaf.Certificate[0]): "certificate 2 (ws-042) is not a CA's",
-		dead.pem():                                 "certificate 1 (Dead) expired at 20",
-		idle.pem():                                 "certificate 1 (Idle) is of a CA that may not sign certificates",
-		pemOf("PUBLIC KEY", key):                   "is neither PEM nor DER",
-		pemOf(pemCRL, crl):                         "is a revocation list: POST it to /api/v1/client-cas/crl",
-		pemOf("CERTIFICATE REQUEST", key):          "is a request for a certificate",
-		pemOf("PKCS7", key):                        "openssl pkcs7 -print_certs",
-		pemOf(pemCertificate, root.cert.Raw[:100]): "certificate 1 can't be read",
+		dead.pem() + root.pem():                                 "certificate 1 (Dead) expired at 20",
+		dead.pem():                                              "certificate 1 (Dead) expired at 20",
+		idle.pem():                                              "certificate 1 (Idle) is of a CA that may not sign certificates",
+		pemOf("PUBLIC KEY", key):                                "is neither PEM nor DER",
+		pemOf(pemCRL, crl):                                      "is a revocation list: POST it to /api/v1/client-cas/crl",
+		pemOf("CERTIFICATE REQUEST", key):                       "is a request for a certificate",
+		pemOf("PKCS7", key):                                     "openssl pkcs7 -print_certs",
+		pemOf(pemCertificate, root.cert.Raw[:100]):              "certificate 1 can't be read",
 	} {
 		r := add(text).wants(t, 422, "invalid_field")
 		require.Contains(t, r.text("detail"), says)
@@ -418,6 +424,9 @@ func TestClientCAFiles(t *testing.T) {
 		require.Len(t, items, 1, "the same CA again")
 		require.Equal(t, "Acme Root", items[0].(map[string]any)["subject"])
 	}
+	live.server.trusts.tenants.Add(p.tenant, &trust{})
+	p.as(session, "POST", pathClientCAs, "\n "+member("certificates", root.pem())).wants(t, 201, "")
+	require.False(t, live.server.trusts.tenants.Contains(p.tenant), "what the node has turned down may count now")
 	// The body may be the file itself, as curl --data-binary sends it.
 	for _, file := range [][]byte{[]byte(root.pem() + issuing.pem()), issuing.cert.Raw} {
 		request, err := http.NewRequest("POST", "http://"+live.edge+pathClientCAs, bytes.NewReader(file))
@@ -466,6 +475,8 @@ func TestRevocationLists(t *testing.T) {
 	}, root.cert, root.key)
 	require.NoError(t, err)
 	require.Contains(t, revoke(pemOf(pemCRL, delta)).wants(t, 422, "invalid_field").text("detail"), "is a part of a revocation list")
+	long := tls.Certificate{Leaf: &x509.Certificate{SerialNumber: new(big.Int).Lsh(big.NewInt(1), 160)}}
+	require.Contains(t, revoke(pemOf(pemCRL, root.crl(16, soon, long))).wants(t, 422, "invalid_field").text("detail"), "longer than 20 bytes")
 	list := p.as(session, "GET", pathClientCAs+"?consistency=linearizable", "").wants(t, 200, "")
 	require.Equal(t, "10", shown(list)["number"])
 

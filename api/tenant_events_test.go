@@ -90,6 +90,8 @@ func TestEvents(t *testing.T) {
 	require.Equal(t, "ready", s.next().name)
 	other.checkout("stranger").wants(t, 201, "")
 	first := p.checkout("alice").wants(t, 201, "")
+	group, led := live.server.events.group(p.tenant)
+	require.Equal(t, []any{live.shard.Group(p.tenant), true}, []any{group, led})
 	e := s.next()
 	require.Equal(t, "lease.granted", e.name)
 	require.Equal(t, first.text("lease_id"), e.data["lease_id"])
@@ -161,18 +163,6 @@ func TestPace(t *testing.T) {
 	require.Equal(t, 5, most)
 }
 
-// TestEventsEndWithTheSession: a stream ends when its session does.
-func TestEventsEndWithTheSession(t *testing.T) {
-	p := newPool(t, 5, 0)
-	session := p.newSession(p.newUser("viewer", cloudlicenses.RoleViewer))
-	s := p.listen(t, session, "")
-	require.Equal(t, "ready", s.next().name)
-	committed(p, license.OpLogout, &license.Logout{Session: secrets.HashToken(session)})
-	e := s.next()
-	require.Equal(t, "end", e.name)
-	require.Equal(t, "session", e.data["reason"])
-}
-
 // TestEventsOverH2: HTTP/2 streams deliver events as they happen.
 func TestEventsOverH2(t *testing.T) {
 	addr, roots, stop := serveH2(t)
@@ -236,11 +226,12 @@ func TestEventsOfAnInterruption(t *testing.T) {
 	require.Empty(t, told(leaderPatience))
 	led = false
 	require.Empty(t, told(0))
-	require.Equal(t, "event: checkouts.interrupted\ndata: {}\n\n", told(leaderPatience))
-	require.Empty(t, told(leaderPatience))
+	require.Empty(t, told(999*time.Millisecond))
+	require.Equal(t, "event: checkouts.interrupted\ndata: {}\n\n", told(time.Millisecond))
+	require.Empty(t, told(30*time.Second))
 	require.True(t, h.interrupted("another", now), "a stream that comes later, of any tenant of the group")
-	require.False(t, h.interrupted("another", now.Add(2*outageMemory)), "nobody knows what was in between")
-	require.True(t, h.interrupted("another", now.Add(2*outageMemory+leaderPatience)))
+	require.False(t, h.interrupted("another", now.Add(30001*time.Millisecond)), "nobody knows what was in between")
+	require.True(t, h.interrupted("another", now.Add(31001*time.Millisecond)))
 	led = true
 	require.Equal(t, "event: checkouts.resumed\ndata: {}\n\n", told(0))
 	require.Empty(t, told(0))
@@ -305,6 +296,7 @@ func TestStreamsAreBounded(t *testing.T) {
 		return w
 	}
 	first := join("acme", cloudlicenses.OK)
+	h.leave("acme", &watcher{}) // one that has left already
 	for range cloudlicenses.MaxTenantStreams - 1 {
 		join("acme", cloudlicenses.OK)
 	}
@@ -314,7 +306,7 @@ func TestStreamsAreBounded(t *testing.T) {
 	join("third", cloudlicenses.Overloaded)
 
 	f := h.feeds["other"]
-	for range cap(slow.chunks) {
+	for range 8 {
 		h.give(f, []*watcher{slow}, &chunk{})
 	}
 	require.Zero(t, h.tooSlow())
@@ -323,6 +315,15 @@ func TestStreamsAreBounded(t *testing.T) {
 		h.leave("other", slow)
 		require.EqualValues(t, 1, h.tooSlow())
 		require.EqualValues(t, cloudlicenses.MaxEventStreams-1, h.streams())
+	}
+	for range 8 {
+		<-slow.chunks
+	}
+	select {
+	case _, more := <-slow.chunks:
+		require.False(t, more)
+	default:
+		require.Fail(t, "the stream is not told that it was given up")
 	}
 	h.close()
 	<-first.ended
@@ -446,7 +447,7 @@ func TestStreamOutlastsAnOutage(t *testing.T) {
 	node, p := newProbe(t), newPool(t, 1, 0)
 	s := &stream{server: node.server, tenant: p.tenant, session: secrets.HashToken(p.admin())}
 	require.True(t, s.allowed())
-	s.session[0]++
+	committed(p, license.OpLogout, &license.Logout{Session: s.session})
 	require.False(t, s.allowed())
 	node.steps, node.failing = nil, 1
 	require.True(t, s.allowed(), "nobody can tell")

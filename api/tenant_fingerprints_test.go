@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 )
 
 // testBinary is the hash of some program's file.
@@ -70,11 +71,13 @@ func TestFingerprints(t *testing.T) {
 	allowed := p.as(owner, "POST", path+"/allow", "").wants(t, 200, "")
 	require.Equal(t, "Copied installation", allowed.text("name"), "a name stays unless another is sent")
 	p.checkout("alice", header{headerFingerprint, "sha256:aa"}).wants(t, 201, "")
+	require.Empty(t, p.as(owner, "POST", path+"/allow", `{"name":""}`).wants(t, 200, "").text("name"))
 
 	settings := p.as(owner, "PATCH", "/api/v1/settings", `{"fingerprints":{"mode":"enforce"}}`).wants(t, 200, "")
 	require.Equal(t, "enforce", settings.body["fingerprints"].(map[string]any)["mode"])
 	p.checkout("bob", header{headerFingerprint, "sha256:cc"}).wants(t, 403, "fingerprint_blocked")
 	p.checkout("bob").wants(t, 403, "fingerprint_blocked")
+	p.checkout("alice", header{headerFingerprint, "sha256:ab"}).wants(t, 201, "") // used before, and never reviewed
 	p.checkout("alice", header{headerFingerprint, "sha256:aa"}).wants(t, 201, "")
 	require.Equal(t, "waiting", p.fingerprint("sha256:cc")["status"])
 	require.Equal(t, "waiting", p.fingerprint("")["status"])
@@ -141,4 +144,9 @@ func TestFiltersOfFingerprintsAndAlerts(t *testing.T) {
 	} {
 		require.Equal(t, found, len(node.ask(p.host(), session, "GET", "/api/v1/"+query, "").wants(t, 200, "").items()) > 0, query)
 	}
+}
+
+func TestAllUsesOfAFingerprintAreShown(t *testing.T) {
+	shown := showFingerprint(&license.FingerprintState{Fingerprint: license.Fingerprint{Uses: []license.FingerprintUse{{ProductID: "cad"}, {ProductID: "cam"}}}})
+	require.Equal(t, []shownFingerprintUse{{ProductID: "cad"}, {ProductID: "cam"}}, shown.Uses)
 }

@@ -16,7 +16,9 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/api/body"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/shardtest"
 	"github.com/cloudlicenses/cloudlicenses/secrets"
+	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
 const (
@@ -283,6 +285,8 @@ func TestBatch(t *testing.T) {
 	require.Equal(t, "returned", first["reason"])
 	require.NotContains(t, first, "token")
 
+	require.Empty(t, p.post(pathBatch, `{"operations":[{"op":"fly"}]}`).wants(t, 200, "").Header.Get(headerApplied), "nothing was sent to the group")
+
 	for body, status := range map[string]int{
 		`{"operations":[]}`:                      422,
 		`{}`:                                     422,
@@ -419,6 +423,10 @@ func TestCommandsOfABatch(t *testing.T) {
 	require.NotEqual(t, b.checkouts[1].Request, b.checkouts[2].Request)
 	require.Equal(t, []license.Heartbeat{{Caller: c.caller, LeaseID: 4, Idle: true, BorrowMillis: 60_000}}, b.heartbeats)
 	require.Equal(t, []license.Return{{Caller: c.caller, LeaseID: 5, Crashed: true}}, b.returns)
+	clear(b.ops[0].Metadata)
+	require.Equal(t, `{"a":1}`, string(b.checkouts[0].Metadata), "a command may outlive its request")
+	require.Equal(t, []int{6, 6}, []int{len(b.commands), len(b.results)})
+
 	node.format = fsm.FirstFormat
 	require.False(t, c.heartbeatOf(&b.ops[4]).Idle, "the lease must still be extended")
 }
@@ -463,4 +471,35 @@ func TestWhatTheLeaderIsToldOfACaller(t *testing.T) {
 	require.Equal(t, []any{caller, id, id, false}, []any{checkout.Caller, checkout.Intent, checkout.Request, checkout.IntentByClient})
 	node.ask(p.host(), p.key, "POST", "/api/v1/licenses/return", `{"lease_id":"lease-1","crashed":true}`, facts...).wants(t, 200, "")
 	require.Equal(t, &license.Return{Caller: caller, LeaseID: 1, Crashed: true}, proposed[license.Return](node, "OpReturn"))
+}
+
+// TestOnlyClientsRepeatCheckouts: that a node has tried again by itself makes no reply a repetition.
+func TestOnlyClientsRepeatCheckouts(t *testing.T) {
+	s := newHandlerScript(t)
+	shardtest.Command(s.Script, license.OpCheckout, func(cloudlicenses.TenantID, *license.Checkout) license.LeaseResult {
+		return license.LeaseResult{Replayed: true}
+	})
+	c := s.ofTenant("", "", `{"product_id":"cad","user":"u"}`)
+	c.serveCheckout()
+	require.Equal(t, 201, c.ctx.Response.StatusCode())
+	require.Empty(t, c.ctx.Response.Header.Peek(headerReplayed))
+
+	c.batch = &batch{ops: []body.Operation{c.op}, results: []license.LeaseResult{c.lease}}
+	c.appendOutcomes()
+	require.Contains(t, string(c.out), `"status":201`)
+	require.NotContains(t, string(c.out), "replayed")
+}
+
+// TestReleasedBatchHoldsNothing of its request, but keeps its buffers.
+func TestReleasedBatchHoldsNothing(t *testing.T) {
+	b := &batch{
+		keyed: true, ops: []body.Operation{{Count: 1}}, checkouts: []license.Checkout{{User: "u"}}, heartbeats: []license.Heartbeat{{LeaseID: 1}},
+		returns: []license.Return{{LeaseID: 1}}, results: []license.LeaseResult{{Replayed: true}}, commands: make([]shard.Command, 1),
+	}
+	b.release()
+	require.False(t, b.keyed)
+	require.Zero(t, len(b.ops)+len(b.checkouts)+len(b.heartbeats)+len(b.returns)+len(b.results)+len(b.commands))
+	for _, kept := range []any{b.ops[:1][0], b.checkouts[:1][0], b.heartbeats[:1][0], b.returns[:1][0], b.results[:1][0], b.commands[:1][0]} {
+		require.Zero(t, kept)
+	}
 }

@@ -178,3 +178,7 @@ func TestRegistrationsAreLimited(t *testing.T) {
 	vendorDo(t, "", "POST", "/api/v1/vendors/register", vendorSignUp(freshID())).wants(t, 429, "rate_limited")
 	askApex(t, "register", `{}`).wants(t, 422, "invalid_field") // what is wrong is told, and costs nothing
 }
+
+func TestPriceOfAPlanHasItsCents(t *testing.T) {
+	require.Equal(t, new(json.Number("123.05")), planPrice(&cloudlicenses.PlanTerms{FeeMinor: 123_05}))
+}

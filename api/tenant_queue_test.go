@@ -122,6 +122,7 @@ func TestQueueTakesNoSeatForWhoHasGone(t *testing.T) {
 		client *http.Client
 	}{"plain": {"http://" + live.edge, client}, "TLS": {"https://" + addr, secure(false)}, "HTTP/2": {"https://" + addr, secure(true)}} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			p := newPool(t, 1, 0)
 			held := p.checkout("holder").wants(t, 201, "")
 			ctx, cancel := context.WithCancel(t.Context())

@@ -35,9 +35,34 @@ func TestRightSizeInReplies(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, want, shown.Alternative.Seats)
 	}
+	h.Within.Start += 2
+	h.Days = h.Days[1:]
+	shown, err = showSize(h, 8)
+	require.NoError(t, err)
+	require.Equal(t, []int64{6, 0, 0, 2}, shown.WeeklyPeaks, "of four whole weeks")
+
 	h.NetUses, h.OverageCost, h.Days[0].TurnedAway, h.Today.CommitFeeMonthly = 3, 4_00, 5, 0
 	shown, err = showSize(h, 8)
 	require.NoError(t, err)
 	require.Equal(t, []any{int64(3), json.Number("4.00"), int64(5)}, []any{shown.OverageUses, shown.OverageCost, shown.TurnedAway})
 	require.Nil(t, shown.Alternative, "seats without a price can't be compared")
+}
+
+func TestCommitmentIsComparedWithTheCurrentOne(t *testing.T) {
+	other := billing.Commitment{Seats: 1, MonthlyFee: 20, Fee: 60, OverageUses: 4, OverageCost: 500, Total: 560, Accuracy: billing.AtLeast, TurnsAway: true}
+	require.Equal(t, &shownCommitment{1, "20", "60", 4, "500", "560", "-30", "140", billing.AtLeast, true}, showCommitment(&other, &billing.Commitment{Fee: 90, Total: 700}, "JPY"))
+}
+
+// TestRightSizesThatAreAskedFor: the list has each license without an alternative that nobody suggests.
+func TestRightSizesThatAreAskedFor(t *testing.T) {
+	vendor, p, id := licensed(t)
+	dear := vendor.newLicense(generation(p.tenant, "dear", "/entitlement/pricing/commit_fee_monthly", "9000000000000")).wants(t, 201, "").text("license_id")
+	session := p.admin()
+	require.ElementsMatch(t, []string{"[" + string(p.license) + " <nil>]", "[" + id + " <nil>]", "[" + dear + " <nil>]"}, p.listed(session, "/api/v1/right-size?", "license_id", "alternative"))
+	size := func(id, query string) *reply {
+		return p.as(session, "GET", "/api/v1/licenses/"+id+"/right-size"+query, "")
+	}
+	members(t, size(dear, "").wants(t, 200, "").body, `{"license_id":"`+dear+`","alternative":null}`)
+	members(t, size(id, "?commit_qty=7").wants(t, 200, "").body["alternative"], `{"commit_qty":7,"commit_fee_monthly":7000.00}`)
+	require.Contains(t, string(size(dear, "?commit_qty=100000000").wants(t, 422, "invalid_field").raw), `{"parameter":"commit_qty","detail":"would cost more than an amount can be"}`)
 }

@@ -212,16 +212,18 @@ func TestGroupsOfTheProvider(t *testing.T) {
 
 func TestRulesAsTheyAreCompared(t *testing.T) {
 	rules, w := decodedAs[shownSeatRules](t, `{"product_id":"cad","borrow_lowwater":100000000,"idle_timeout_seconds":86400,
-		"reserve":[{"user":"*","seats":0}], "include":[{"key_id":"key-A"}], "exclude":[{"user":"Ann."}], "priority":[{"host":"WS.","level":-100}],
-		"max":[{"host":"*","seats":1},{"user":"*","per":"host","seats":2},{"group":"*","seats":3},{"user":"a","seats":4},{"per":"project","seats":5}]}`).check("cad")
+		"reserve":[{"user":"*","seats":0}], "include":[{"key_id":"key-A"}], "exclude":[{"user":"Ann."}], "priority":[{"host":"WS.","level":-100},{"group":"g","level":100}],
+		"max":[{"host":"*","seats":1},{"user":"*","per":"host","seats":2},{"group":"*","seats":3},{"user":"a","seats":4},{"per":"project","seats":5},
+			{"project":"*","seats":100000000},{"key_id":"*","seats":6}]}`).check("cad")
 	require.Empty(t, w)
 	const user, host, most = license.TraitUser, license.TraitHost, license.RuleMax
 	require.Equal(t, license.SeatRules{ProductID: "cad", BorrowLowWater: 100_000_000, IdleMillis: 86_400_000, Rules: []license.SeatRule{
 		{Kind: license.RuleReserve, By: user, Name: "*"},
 		{Kind: most, Per: host, Number: 1}, {Kind: most, By: user, Name: "*", Per: host, Number: 2}, {Kind: most, By: license.TraitGroup, Name: "*", Number: 3},
 		{Kind: most, By: user, Name: "a", Number: 4}, {Kind: most, Per: license.TraitProject, Number: 5},
+		{Kind: most, Per: license.TraitProject, Number: 100_000_000}, {Kind: most, By: license.TraitKey, Name: "*", Number: 6},
 		{Kind: license.RuleInclude, By: license.TraitKey, Name: "key-A"}, {Kind: license.RuleExclude, By: user, Name: "ann."},
-		{Kind: license.RulePriority, By: host, Name: "ws", Number: -100},
+		{Kind: license.RulePriority, By: host, Name: "ws", Number: -100}, {Kind: license.RulePriority, By: license.TraitGroup, Name: "g", Number: 100},
 	}}, rules)
 	shown := showSeatRules(&rules)
 	again, _ := shown.check("cad")
@@ -246,7 +248,7 @@ func TestRulesAsTheyAreCompared(t *testing.T) {
 }
 
 func TestMembersOfGroups(t *testing.T) {
-	in := shownGroup{Name: "LAB", Users: []string{"b", "A", "a"}, Hosts: []string{"WS."}, EmailDomains: []string{"b.example", "@A.example", "a.example"}, SSOGroups: []string{"Devs"}}
+	in := shownGroup{Name: "LAB", Users: []string{"b", "A", "a"}, Hosts: []string{"WS."}, EmailDomains: []string{"b.example", " @A.example ", "a.example"}, SSOGroups: []string{"Devs"}}
 	group, w := in.check("Lab")
 	require.Empty(t, w)
 	require.Equal(t, license.Group{Name: "lab", Users: []string{"a", "b"}, Hosts: []string{"ws"}, EmailDomains: []string{"a.example", "b.example"}, SSOGroups: []string{"devs"}}, group)

@@ -5,10 +5,12 @@ import (
 	"slices"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 )
 
@@ -56,4 +58,39 @@ func TestNumberOfVendorRules(t *testing.T) {
 		new(call).newCaps(&w, slices.Repeat([]capSet{{KeyID: "key-1", MaxUses: new(int64(0))}}, n))
 		require.Equal(t, want, faultsAt(w))
 	}
+}
+
+// TestRulesAsTheyAreSet: in order, with each cap in its license's currency, and in a form that the cluster's format has.
+func TestRulesAsTheyAreSet(t *testing.T) {
+	node := newProbe(t)
+	_, p, yen := licensed(t, "/entitlement/pricing/currency", `"JPY"`)
+	session := p.admin()
+	_, key := p.newKey(cloudlicenses.ScopeCheckout, time.Time{})
+	set := func(body string) *license.SetRules {
+		node.ask(p.host(), session, "PATCH", "/api/v1/settings", body).wants(t, 200, "")
+		return proposed[license.SetRules](node, "OpRules")
+	}
+	node.format = fsm.FirstFormat
+	require.Zero(t, set(`{"fingerprints":{"mode":"learn"}}`).Keep)
+
+	node.format = fsm.LatestFormat
+	sent := set(fmt.Sprintf(`{"vendors":{"accept_domains":["b.example","a.example"],"defaults":{"d":"v","b":"w","c":"v","a":"x"}},"fingerprints":{"mode":"learn"},
+		"overage":{"caps":[{"license_id":%q,"max_cost":3},{"license_id":%q,"max_cost":3},{"key_id":%q,"max_uses":2,"max_cost":null}]}}`, yen, p.license, key))
+	require.Equal(t, license.RuleDenyOverage|license.RuleAlerts, sent.Keep)
+	require.Empty(t, sent.Rules.Fingerprints)
+	require.Equal(t, []string{"b.example", "a.example"}, sent.Rules.AcceptDomains)
+	require.Equal(t, "[{a x} {b w} {c v} {d v}]", fmt.Sprint(sent.Rules.DefaultVendors))
+	require.Equal(t, []license.Cap{
+		{LicenseID: cloudlicenses.LicenseID(yen), MaxUses: -1, MaxMinor: 3, Currency: "JPY"}, {LicenseID: p.license, MaxUses: -1, MaxMinor: 300, Currency: "EUR"},
+		{KeyID: key, MaxUses: 2, MaxMinor: -1},
+	}, sent.Rules.Caps)
+
+	reviewed := func(body string) bool {
+		set(body)
+		return slices.Contains(node.steps, step{"license.QueryUnreviewed", false})
+	}
+	require.Equal(t, []bool{false, true, false}, []bool{reviewed(`{"fingerprints":{"mode":"learn"}}`), reviewed(`{"fingerprints":{"mode":"alert"}}`), reviewed(`{}`)})
+	require.Empty(t, failSteps(t, node, &routeCall{p.host(), "PATCH", "", always(session), userRow{
+		always("/api/v1/settings"), always(`{"fingerprints":{"mode":"enforce"},"vendors":{"accept_domains":["a.example"]}}`), 200,
+	}}))
 }

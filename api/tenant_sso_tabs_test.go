@@ -1,12 +1,18 @@
 package api
 
 import (
+	"net/http"
+	"net/http/httptest"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/cluster"
+	"github.com/cloudlicenses/cloudlicenses/platform"
+	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
 // TestSSOTabs: log-ins that were begun in one browser all end well, in any order, also when the
@@ -30,6 +36,11 @@ func TestSSOTabs(t *testing.T) {
 		session := b.cookies[cookiePlain]
 		require.Equal(t, "/", b.get(tabs[0]).wants(t, 302, "").Header.Get("Location"), "a reload")
 		require.Equal(t, session, b.cookies[cookiePlain])
+		b.accept = ""
+		b.get(tabs[0]).wants(t, 401, "unauthenticated") // a program is told
+		p.as(session, "POST", "/api/v1/logout", "").wants(t, 204, "")
+		b.accept = browserAccepts
+		require.Equal(t, 401, b.get(tabs[0]).StatusCode, "the session has ended")
 	}
 
 	// A browser that begins again and again keeps sending heads of a bounded length.
@@ -77,4 +88,63 @@ func TestSSOPages(t *testing.T) {
 	r := b.get(b.begin())
 	require.Equal(t, 401, r.StatusCode)
 	require.Contains(t, string(r.raw), "domain")
+}
+
+// TestProvidersThatCannotBeAsked: the log gets what a provider has answered, and a busy one is no wrong setting.
+func TestProvidersThatCannotBeAsked(t *testing.T) {
+	for _, row := range []struct {
+		refuse      func(*call, error)
+		err, logged error
+		want        string
+	}{
+		{(*call).refuseIssuer, errProviderBusy, nil, "^503 .*" + errProviderBusy.Error()},
+		{(*call).refuseProvider, errProvider, errProvider, "^503 .*does not answer properly"},
+		{(*call).refuseProvider, identityError("who"), nil, "^401 .*did not say who you are: who"},
+		{(*call).refuseProvider, cluster.ErrStorageFull, cluster.ErrStorageFull, `^503 .*"storage_full"`},
+		{(*call).refuseVendor, platform.ErrResolver, platform.ErrResolver, `^503 .*DNS does not answer.*"overloaded"`},
+	} {
+		c := tenantsCall()
+		row.refuse(c, row.err)
+		require.Regexp(t, row.want, c.refusal())
+		require.Equal(t, row.logged, c.err, row.want)
+	}
+}
+
+// TestSSOFailsWithTheCluster: no step of a login is done without.
+func TestSSOFailsWithTheCluster(t *testing.T) {
+	node, p, i := newProbe(t), newPool(t, 1, 0), newIssuer(t)
+	p.setSSO(i)
+	i.is("tom@acme.example", "Tom")
+	require.Empty(t, failSteps(t, node, &routeCall{p.host(), "GET", "", always(""), userRow{always(pathSSOLogin), always(""), 302}}))
+	for node.failing = 1; node.failing <= 2; node.failing++ {
+		b := p.browser()
+		back := b.begin()
+		for name, value := range b.cookies {
+			r := node.ask(p.host(), "", "GET", back, "", header{"Cookie", name + "=" + value}).wants(t, 503, "storage_full")
+			require.Len(t, r.Cookies(), 1, "the login is over, and there is no session")
+		}
+	}
+}
+
+// TestPlainHTTPWhereItIsAllowed: for providers and for webhooks, each by its own setting.
+func TestPlainHTTPWhereItIsAllowed(t *testing.T) {
+	nothing := httptest.NewServer(http.NotFoundHandler())
+	defer nothing.Close()
+	p := newPool(t, 1, 0)
+	session := p.admin()
+	for _, providers := range []bool{true, false} {
+		node := newProbe(t, func(cfg *Config) { cfg.Providers.AllowHTTP, cfg.Webhooks.AllowHTTP = providers, !providers })
+		sso := node.ask(p.host(), session, "PUT", "/api/v1/sso", `{"issuer":"`+nothing.URL+`","client_id":"id","client_secret":"s","email_domains":["acme.example"]}`)
+		hook := node.ask(p.host(), session, "POST", "/api/v1/webhooks", `{"url":"`+nothing.URL+`"}`)
+		for r, allowed := range map[*reply]bool{sso: providers, hook: !providers} {
+			require.Equal(t, !allowed, strings.Contains(string(r.raw), "the scheme must be https"), "%s", r.raw)
+		}
+	}
+}
+
+// TestSSOAtANodeWithoutSecrets: it can't open what a browser brings back.
+func TestSSOAtANodeWithoutSecrets(t *testing.T) {
+	c := newHandlerScript(t).ofTenant("", "state=s", "")
+	c.serveSSOCallback()
+	require.ErrorIs(t, c.err, shard.ErrNoSecrets)
 }

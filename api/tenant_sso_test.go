@@ -64,6 +64,7 @@ func TestSSOStory(t *testing.T) {
 	again := p.browser()
 	again.login().wants(t, 302, "")
 	require.Equal(t, bea["id"], again.me().body["user"].(map[string]any)["id"], "the same user")
+	members(t, p.as(again.cookies[cookiePlain], "GET", "/api/v1/me/sessions", "").items()[0], `{"address":"127.0.0.1","browser":"Go-http-client","sso":true}`)
 	i.is("vic@acme.example", "Somebody Else")
 	known := p.browser()
 	known.login().wants(t, 302, "")
@@ -294,7 +295,7 @@ func TestSSOState(t *testing.T) {
 	back = late.begin()
 	owner := p.newSession(p.newUser("ann", cloudlicenses.RoleOwner))
 	p.as(owner, "PUT", "/api/v1/sso", i.settings("")).wants(t, 200, "")
-	refused(late, back, "changed in the meantime")
+	refused(late, back, "did not say who you are: the single sign-on settings have changed in the meantime")
 	// And now people have to be invited.
 	i.is("gus@acme.example", "Gus")
 	require.Contains(t, p.browser().login().wants(t, 401, "unauthenticated").text("detail"), "invited")
@@ -438,7 +439,10 @@ func TestSSOProviderDown(t *testing.T) {
 		require.LessOrEqual(t, i.asked["/.well-known/openid-configuration"], 5, "what could not be read is remembered")
 		i.down = false
 	})
-	require.Eventually(t, func() bool { return p.browser().get(pathSSOLogin).StatusCode == 302 }, 30*time.Second, 100*time.Millisecond)
+	one := live.server.openID.of(i.url)
+	one.mu.Lock()
+	one.until = one.until.Add(-cloudlicenses.SSOProviderRetry) // as if that time had passed
+	one.mu.Unlock()
 	for range 20 {
 		p.browser().begin()
 	}
@@ -451,7 +455,6 @@ func TestSSOProviderDown(t *testing.T) {
 	i.set(func(i *issuer) { require.LessOrEqual(t, i.asked["/.well-known/openid-configuration"], 7) })
 
 	// No more than so many ask it at once.
-	one := live.server.openID.of(i.url)
 	for range cloudlicenses.MaxSSORequests {
 		require.NoError(t, one.enter())
 	}
@@ -524,7 +527,9 @@ func TestLimitsOfSSOSettings(t *testing.T) {
 	}, put)
 	for text, want := range map[string]string{
 		`{"client_id":"a {~*510}","client_secret":"{a*1024}","email_domains":[{"a.example",*99}"b.example"]}`: "",
+		`{"email_domains":[{"a.example",*99}"a b"]}`:                                                          "email_domains/99",
 		`{"client_id":"{a*513}","client_secret":"{a*1025}","email_domains":[{"a b",*100}"b.example"]}`:        "client_id client_secret email_domains",
+		`{"client_id":"a\u001fb","client_secret":"a\u007fb"}`:                                                 "client_id client_secret",
 		`{"issuer":null,"client_id":null,"email_domains":[],"default_role":"owner"}`:                          "issuer client_id email_domains default_role",
 		`{"issuer":"http://id.example","client_id":"","client_secret":"ä","default_role":"guest"}`:            "issuer client_id client_secret default_role",
 		`{"issuer":"https://id.example?a","client_id":"a\u0001b","email_domains":["a.example","a b"]}`:        "issuer client_id email_domains/1",
@@ -538,13 +543,13 @@ func TestPageOfAFailedLogin(t *testing.T) {
 	c := tenantsCall()
 	c.ctx.Request.Header.Set("Accept", "text/html")
 	for language, want := range map[string]string{
-		"en-US": `(?s)lang="en".*<h1>The login did not work</h1>\n<p>This browser has not started such a login, or too long ago\.</p>`,
-		"de-DE": `(?s)lang="de".*<h1>Die Anmeldung hat nicht geklappt</h1>\n<p>[^<]*Browser[^<]*</p>`,
+		"en-US": `(?s)lang="en".*<h1>The login did not work</h1>\n<p>This browser has not started such a login, or too long ago\.</p>\n<p><a href="/api/v1/sso/login">Log in again</a>.*<small>Request `,
+		"de-DE": `(?s)lang="de".*<h1>Die Anmeldung hat nicht geklappt</h1>\n<p>[^<]*Browser[^<]*</p>\n<p><a href="/api/v1/sso/login">Erneut anmelden</a>.*<small>Anfrage `,
 	} {
 		c.ctx.Request.Header.Set("Accept-Language", language)
 		c.refuse(&problem{code: cloudlicenses.Unauthenticated, detail: detailNotBegun + ": start with GET " + pathSSOLogin})
 		c.tellPerson()
-		require.Regexp(t, want+`.*href="/api/v1/sso/login".*`+string(c.id.text[:]), string(c.ctx.Response.Body()))
+		require.Regexp(t, want+string(c.id.text[:]), string(c.ctx.Response.Body()))
 	}
 	has := func(want map[string]string) {
 		for name, value := range want {

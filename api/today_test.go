@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 )
 
 const pathToday = "/api/v1/today?consistency=linearizable"
@@ -131,4 +132,12 @@ func TestTodayOfRequests(t *testing.T) {
 	vendorDo(t, a.vendor.key, "PATCH", a.at, `{"entitlement":{"commit_qty":9}}`).wants(t, 200, "")
 	require.Equal(t, []any{"seats_granted", 9, 9}, facts(todayOf(t, a.tenant.as(a.session, "GET", pathToday, ""))))
 	require.Empty(t, todayOf(t, a.tenant.as(a.tenant.newSession(a.tenant.newUser("vera", cloudlicenses.RoleViewer)), "GET", pathToday, "")))
+}
+
+func TestSeatsOfTheLastDay(t *testing.T) {
+	s := newHandlerScript(t)
+	asked := noteQuery(s, license.QueryLastDay, license.Series{Points: []license.SeriesPoint{{Period: 1, PeakInUse: 5, OveragePeak: 2, TurnedAway: 3}, {Period: 2}}})
+	require.Equal(t, []seatsInHour{{new("1970-01-01T01:00:00Z"), 5, 2, 3}, {Start: new("1970-01-01T02:00:00Z")}},
+		answerOf[answeredPage[seatsInHour]](t, (*call).serveTodaySeats, s.ofTenant("", "", "")).Items)
+	require.Equal(t, s.Now.UnixMilli(), asked.NowMillis)
 }

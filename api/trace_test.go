@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"github.com/valyala/fasthttp"
+	"go.opentelemetry.io/otel/codes"
 	sdktrace "go.opentelemetry.io/otel/sdk/trace"
 	"go.opentelemetry.io/otel/sdk/trace/tracetest"
 
@@ -79,4 +80,23 @@ func TestSpansAndLogLines(t *testing.T) {
 	c.log(time.Second)
 	c.log(1001 * time.Millisecond)
 	require.Regexp(t, `"DEBUG","msg":"request",.*"trace_id":"`+traceID+`","route":"none","status":200,"code":"","took_ms":1000}\n.*"WARN".*"took_ms":1001}\n$`, log.String())
+}
+
+// TestSpansWithoutARoute have the request's times, and are errors from status 500 on.
+func TestSpansWithoutARoute(t *testing.T) {
+	spans, began := tracetest.NewSpanRecorder(), time.Now().Add(-time.Minute)
+	for i, row := range []struct {
+		route  *route
+		status int
+		want   sdktrace.Status
+	}{{nil, 499, sdktrace.Status{}}, {&route{name: "portal"}, 500, sdktrace.Status{Code: codes.Error, Description: "overloaded"}}} {
+		c := tenantsCall()
+		c.server.cfg.Tracer, c.server.cfg.Sampler = sdktrace.NewTracerProvider(sdktrace.WithSpanProcessor(spans)).Tracer("test"), tracing.NewSampler(1, 1000)
+		c.beginTrace(began)
+		c.route, c.code = row.route, "overloaded"
+		c.ctx.SetStatusCode(row.status)
+		c.endTrace(began.Add(time.Second))
+		span := spans.Ended()[i]
+		require.Equal(t, []any{"HTTP", row.want, began, began.Add(time.Second)}, []any{span.Name(), span.Status(), span.StartTime(), span.EndTime()})
+	}
 }

@@ -3,7 +3,9 @@ package api
 import (
 	"encoding/json"
 	"fmt"
+	"net/http/httptest"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -55,6 +57,49 @@ func TestTrafficIsBounded(t *testing.T) {
 	}, rows)
 	rows, _ = all.rows(later.Add(2 * trafficPeriod))
 	require.Empty(t, rows)
+}
+
+// TestTrafficOfTwoPeriods is added up by tenant. Who has asked most comes first.
+func TestTrafficOfTwoPeriods(t *testing.T) {
+	var all traffic
+	at, limited := time.Unix(1_800_000_000, 0), problemTypeOf(cloudlicenses.RateLimited)
+	count := func(since time.Duration, tenant cloudlicenses.TenantID, address string, micros ...time.Duration) {
+		counts := all.at(at.Add(since)).current.of(tenant, func(cloudlicenses.TenantID) bool { return true })
+		for _, took := range micros {
+			if address == "" {
+				counts.count(okIndex, took*time.Microsecond)
+			} else {
+				counts.count(limited, took*time.Microsecond)
+				counts.refused.Store(&address)
+			}
+		}
+	}
+	count(0, "c", "first", 1000, 4500, 2000)
+	count(4999*time.Millisecond, "b", "only", 250)
+	count(9999*time.Millisecond, "c", "last", 500, 2000)
+	count(9999*time.Millisecond, "b", "", 750)
+	count(9999*time.Millisecond, "a", "", 0, 0)
+	rows, covered := all.rows(at.Add(14998 * time.Millisecond))
+	require.Equal(t, 14998*time.Millisecond, covered)
+	require.Equal(t, []*trafficRow{
+		{Tenant: "c", Requests: 5, Refused: map[cloudlicenses.Code]int64{cloudlicenses.RateLimited: 5}, Address: "last", Mean: 2, Slowest: 4.5},
+		{Tenant: "a", Requests: 2, Refused: map[cloudlicenses.Code]int64{}},
+		{Tenant: "b", Requests: 2, Refused: map[cloudlicenses.Code]int64{cloudlicenses.RateLimited: 1}, Address: "only", Mean: 0.5, Slowest: 0.75},
+	}, rows)
+}
+
+// TestTrafficOfANewNode covers five seconds. It has the requests that could not be read, and how long others took.
+func TestTrafficOfANewNode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newHandlerScript(t)
+		c := s.ofTenant("", "", "")
+		c.count(time.Now(), 4*time.Millisecond)
+		s.server.countUnread(cloudlicenses.MalformedRequest)
+		time.Sleep(250 * time.Millisecond)
+		recorded := httptest.NewRecorder()
+		require.NoError(t, (&adminCall{server: s.server, w: recorded, r: httptest.NewRequest("GET", "/v1/traffic", nil)}).listTraffic())
+		require.JSONEq(t, `{"seconds":5.25,"items":[{"requests":2,"refused":{"malformed_request":1},"mean_ms":2,"slowest_ms":4}]}`, recorded.Body.String())
+	})
 }
 
 // BenchmarkTraffic is what a request costs to be counted, with 10,000 tenants.

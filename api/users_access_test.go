@@ -8,12 +8,14 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/accounts"
+	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/secrets"
 )
@@ -198,20 +200,20 @@ func TestUserAccess(t *testing.T) {
 		row, ok := rows[name]
 		require.True(t, ok, "route %s has no row in userRows", name)
 		t.Run(name, func(t *testing.T) {
-			path := row.path()
+			path, refused := row.path(), row.body() // what is refused needs nothing new
 			for _, token := range []string{"", "x", "clus_", secrets.NewSessionToken(p.tenant), secrets.NewSessionToken("@acme"), ended, theirs} {
-				p.as(token, route.method, path, row.body()).wants(t, 401, "unauthenticated")
+				p.as(token, route.method, path, refused).wants(t, 401, "unauthenticated")
 			}
 			for _, token := range []string{ended, p.key} { // browsers send cookies by themselves, so a key is not taken from one
-				p.as("", route.method, path, row.body(), header{"Cookie", cookiePlain + "=" + token}).wants(t, 401, "unauthenticated")
+				p.as("", route.method, path, refused, header{"Cookie", cookiePlain + "=" + token}).wants(t, 401, "unauthenticated")
 			}
 			if route.on == forUsers {
-				p.as(p.key, route.method, path, row.body()).wants(t, 401, "unauthenticated")
+				p.as(p.key, route.method, path, refused).wants(t, 401, "unauthenticated")
 			}
 			for _, role := range cloudlicenses.Roles {
 				session := p.newSession(people[role])
 				if !role.May(route.action) {
-					p.as(session, route.method, path, row.body()).wants(t, 403, "forbidden_role")
+					p.as(session, route.method, path, refused).wants(t, 403, "forbidden_role")
 					continue
 				}
 				code := map[int]string{404: "not_found", 422: "invalid_field"}[row.ok]
@@ -224,9 +226,9 @@ func TestUserAccess(t *testing.T) {
 						if foreign.name != "" {
 							headers = append(headers, foreign)
 						}
-						p.as("", route.method, path, row.body(), headers...).wants(t, 401, "unauthenticated")
+						p.as("", route.method, path, refused, headers...).wants(t, 401, "unauthenticated")
 					}
-					p.as("", route.method, path, row.body(), byCookie, origin, header{"Sec-Fetch-Site", "cross-site"}).wants(t, 401, "unauthenticated")
+					p.as("", route.method, path, refused, byCookie, origin, header{"Sec-Fetch-Site", "cross-site"}).wants(t, 401, "unauthenticated")
 				}
 				p.as("", route.method, row.path(), row.body(), byCookie, origin).wants(t, row.ok, code)
 			}
@@ -304,4 +306,48 @@ func TestHeadIsARead(t *testing.T) {
 		node.ask(vendorsHost, v.key, method, "/api/v1/keys", "").wants(t, 200, "")
 	}
 	require.Nil(t, vendorDo(t, v.key, "GET", "/api/v1/keys", "").items()[0]["last_used_at"])
+}
+
+func TestWhatCallersWithoutASessionAreTold(t *testing.T) {
+	const tenants, vendors = "acme", "@vector"
+	for _, row := range []struct {
+		on           audience
+		bearer, kept string // kept: in a cookie
+		want         *problem
+	}{
+		{forUsers, secrets.NewAPIKey(tenants), "", problemKeyForUser}, {forUsers, secrets.NewAPIKey(vendors), "", problemKeyForUser}, {forUsers, "x", "", problemNoSession},
+		{forVendorUsers, secrets.NewAPIKey(vendors), "", problemKeyForUser}, {onVendors, "x", "", problemBadVendorKey},
+		{onVendors, " ", "", problemNoVendorKey}, {onVendors, "", secrets.NewAPIKey(vendors), problemNoVendorKey},
+		{onVendors, secrets.NewAPIKey(vendors), "", problemNotReady},
+	} {
+		c := tenantsCall()
+		c.route = &route{on: row.on}
+		if c.ctx.Request.Header.SetCookie(cookieSecure, row.kept); row.bearer != "" {
+			c.ctx.Request.Header.Set("Authorization", "Bearer "+row.bearer)
+		}
+		require.Same(t, row.want, c.identify(), row)
+	}
+}
+
+// TestSessionsReadWithoutALeader, but change nothing; the log then gets the cause.
+func TestSessionsReadWithoutALeader(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, token := newHandlerScript(t), secrets.NewSessionToken("acme")
+		s.leaderless = true
+		noteQuery(s, license.QuerySession, license.SessionFacts{User: license.User{ID: "user-1", Role: cloudlicenses.RoleViewer}})
+		authenticate := func(method string) (*call, *problem) {
+			c := s.ofTenant("", "", "")
+			c.route = &route{action: cloudlicenses.ActOwnAccount}
+			c.ctx.Request.Header.SetMethod(method)
+			return c, c.authenticateSession(token, false)
+		}
+		for _, method := range []string{"GET", "HEAD"} {
+			c, p := authenticate(method)
+			require.Nil(t, p, method)
+			require.Equal(t, []any{cloudlicenses.UserID("user-1"), secrets.HashToken(token), "0.0.0.0"}, []any{c.asker(), c.session, c.caller.Address})
+		}
+		c, p := authenticate("POST")
+		require.Equal(t, &problem{code: cloudlicenses.NoLeader}, p)
+		require.ErrorIs(t, c.err, cluster.ErrNoLeader)
+	})
 }

@@ -29,7 +29,7 @@ func knownBy(t *testing.T, in *reply) header {
 	t.Helper()
 	for _, cookie := range in.Header.Values("Set-Cookie") {
 		if pair, _, _ := strings.Cut(cookie, ";"); strings.Contains(pair, "-known-") {
-			require.Contains(t, cookie, "HttpOnly")
+			require.Contains(t, cookie, "; max-age=34560000; path=/; HttpOnly")
 			return header{"Cookie", pair}
 		}
 	}
@@ -49,11 +49,14 @@ func TestLongestPassword(t *testing.T) {
 	change(session, testPassword, longest)
 	p.login("ann@acme.example", longest, `,"totp":"`+strings.Repeat("0", 17)+`"`).wants(t, 422, "invalid_field")
 	session = p.login("ann@acme.example", longest, `,"totp":"`+strings.Repeat("0", 16)+`"`).wants(t, 200, "").text("token")
-	p.as(session, "POST", "/api/v1/me/confirm", fmt.Sprintf(`{"password":%q}`, longest)).wants(t, 200, "")
+	confirmed := p.as(session, "POST", "/api/v1/me/confirm", fmt.Sprintf(`{"password":%q}`, longest)).wants(t, 200, "")
+	until, err := time.Parse(time.RFC3339, confirmed.text("confirmed_until"))
+	require.NoError(t, err)
+	require.WithinDuration(t, time.Now().Add(10*time.Minute), until, time.Minute)
 	code, err := totp.GenerateCode(p.as(session, "POST", "/api/v1/me/totp", "").wants(t, 200, "").text("secret"), live.shard.Now())
 	require.NoError(t, err)
 	p.as(session, "POST", "/api/v1/me/totp/confirm", fmt.Sprintf(`{"code":%q}`, code)).wants(t, 200, "")
-	require.Equal(t, 204, p.as(session, "DELETE", "/api/v1/me/totp", fmt.Sprintf(`{"password":%q}`, longest)).StatusCode)
+	knownBy(t, p.as(session, "DELETE", "/api/v1/me/totp", fmt.Sprintf(`{"password":%q}`, longest)).wants(t, 204, ""))
 	change(session, longest, testPassword)
 }
 
@@ -206,7 +209,7 @@ func TestPasswordWithinASession(t *testing.T) {
 	}
 	wrong := change("wrong password").wants(t, 422, "invalid_field")
 	require.Equal(t, "/old_password", wrong.body["errors"].([]any)[0].(map[string]any)["pointer"])
-	change(testPassword).wants(t, 200, "")
+	require.Equal(t, ann.Email, change(testPassword).wants(t, 200, "").text("email"))
 	p.as(session, "GET", "/api/v1/me", "").wants(t, 200, "")
 	p.as(other, "GET", "/api/v1/me", "").wants(t, 401, "unauthenticated")
 	require.Equal(t, []string{"password_changed"}, told(t, p, "ann@acme.example"))
@@ -310,7 +313,7 @@ func TestOwnershipNeedsConfirmation(t *testing.T) {
 	s.ask(session, "PATCH", bob, `{"role":"admin"}`).wants(t, 401, "unauthenticated")
 	s.ask(session, "PATCH", bob, `{"name":"Robert"}`).wants(t, 200, "")
 	s.ask(session, "DELETE", bob, "").wants(t, 401, "unauthenticated")
-	require.Equal(t, "/api/v1/me/confirm", s.ask(session, "POST", "/api/v1/deletion", `{"tenant_id":"acme"}`).wants(t, 401, "unauthenticated").text("remedy"))
+	members(t, s.ask(session, "POST", "/api/v1/deletion", `{"tenant_id":"acme"}`).wants(t, 401, "unauthenticated").body, `{"remedy":"/api/v1/me/confirm","layer":"key"}`)
 	require.Equal(t, "/api/v1/me/confirm", s.ask(session, "POST", "/api/v1/me/totp", "").wants(t, 401, "unauthenticated").text("remedy"))
 
 	s.ask(session, "POST", "/api/v1/me/confirm", `{"password":"wrong password"}`).wants(t, 422, "invalid_field")
@@ -338,7 +341,10 @@ func TestSecondFactorDemanded(t *testing.T) {
 	bob := p.newUser("bob", cloudlicenses.RoleViewer)
 	before := p.newSession(bob)
 	require.JSONEq(t, `{"session_minutes":720,"idle_minutes":30,"require_totp":false}`, string(p.as(owner, "GET", "/api/v1/settings/login", "").wants(t, 200, "").raw))
-	for _, bad := range []string{`{"session_minutes":59}`, `{"session_minutes":1441}`, `{"idle_minutes":14}`, `{"session_minutes":60,"idle_minutes":61}`, `{"idle_minutes":-9223372036854775808}`} {
+	for _, bad := range []string{
+		`{"session_minutes":59}`, `{"session_minutes":1441}`, `{"idle_minutes":14}`, `{"session_minutes":60,"idle_minutes":61}`, `{"idle_minutes":-9223372036854775808}`,
+		`{"session_minutes":576460752303423608}`, `{"session_minutes":-576460752303423368}`, // in ms they would overflow to two hours
+	} {
 		p.as(owner, "PATCH", "/api/v1/settings/login", bad).wants(t, 422, "invalid_field")
 	}
 	p.as(owner, "PATCH", "/api/v1/settings/login", `{"session_minutes":60,"require_totp":true}`).wants(t, 200, "")
@@ -388,6 +394,7 @@ func TestProofsWithinASession(t *testing.T) {
 		node.server.proofs.take(p.tenant, user.ID, time.Now())
 	}
 	for request, wrong := range map[string]string{
+		`confirm {"passkey":{}}`: "/passkey", `password {"old_password":"a","password":"ann@acme.example"}`: "/password",
 		`confirm {"password":"{a*256}"}`: "", `confirm {"password":"{a*257}"}`: "/password",
 		`password {"old_password":"{a*256}","password":"three unrelated words"}`: "", `password {"old_password":"{a*257}","password":"three unrelated words"}`: "/old_password",
 	} {
@@ -411,7 +418,9 @@ func TestProofsWithinASession(t *testing.T) {
 	} {
 		require.Regexp(t, want, proof(text), text)
 	}
-	node.server.proofs.at = nil
+	node.server.proofs.at, node.steps, node.failing = nil, nil, 1
+	require.Regexp(t, `^503 .*"storage_full"`, proof(`{"code":"123456"}`))
+	node.failing = 0
 	require.Contains(t, proof(`{"code":"123456"}`), `[{"pointer":"/code","detail":"is not the current code"}]`)
 	require.Contains(t, proof(`{"password":"wrong"}`), `[{"pointer":"/password","detail":"is not the one of this account"}]`)
 }

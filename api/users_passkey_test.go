@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/accounts"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 )
 
@@ -83,9 +84,12 @@ func TestPasskeyLogin(t *testing.T) {
 	a := makePasskey(t, p.asks, p.host(), owner)
 	p.as(owner, "PATCH", "/api/v1/settings/login", `{"require_totp":true}`).wants(t, 200, "")
 
-	in := p.as("", "POST", pathPasskeyLogin, a.answer(a.challenge(p.asks))).wants(t, 200, "")
+	in := p.as("", "POST", pathPasskeyLogin, a.answer(a.challenge(p.asks)), header{"User-Agent", "curl/8.5.0"}).wants(t, 200, "")
 	knownBy(t, in)
 	session := in.text("token")
+	require.Contains(t, in.Header.Get("Set-Cookie"), cookiePlain+"="+session+";")
+	members(t, in.body["user"], `{"email":"ann@acme.example"}`)
+	members(t, p.as(session, "GET", "/api/v1/me/sessions", "").items()[0], fmt.Sprintf(`{"address":"127.0.0.1","browser":"curl","expires_at":%q}`, in.text("expires_at")))
 	p.as(session, "GET", "/api/v1/licenses", "").wants(t, 200, "")
 	require.Contains(t, string(p.as(session, "GET", "/api/v1/me", "").wants(t, 200, "").raw), `"passkeys":1`)
 	p.as(session, "POST", "/api/v1/me/totp", "").wants(t, 200, "") // it is a fresh proof, too
@@ -177,9 +181,10 @@ func TestNewPasskeysRefused(t *testing.T) {
 	p.as(ann, "DELETE", "/api/v1/me/passkeys/"+id, "").wants(t, 204, "")
 	add(ann, body).wants(t, 422, "invalid_field") // it was removed, and does not come back
 
-	for range cloudlicenses.MaxPasskeys - 1 {
+	for i := range cloudlicenses.MaxPasskeys - 1 {
 		fresh.key = newPasskey()
-		add(ann, fresh.create(p.asks, ann, "One more")).wants(t, 201, "")
+		name := fmt.Sprint("Stick ", i)
+		require.Equal(t, name, add(ann, fresh.create(p.asks, ann, name)).wants(t, 201, "").text("name"))
 	}
 	p.as(ann, "POST", "/api/v1/me/passkeys/options", "").wants(t, 402, "plan_limit_exceeded")
 }
@@ -195,9 +200,13 @@ func TestPasskeysInTime(t *testing.T) {
 	once := a.answer(a.challenge(s.ask))
 	elsewhere("", "POST", pathPasskeyLogin, once).wants(t, 200, "")
 	s.ask("", "POST", pathPasskeyLogin, once).wants(t, 401, "unauthenticated")
-	late := a.answer(a.challenge(s.ask))
+	logged := func() int {
+		return strings.Count(string(s.ask(session, "GET", "/api/v1/audit?consistency=linearizable", "").wants(t, 200, "").raw), `"login.passkey"`)
+	}
+	late, logins := a.answer(a.challenge(s.ask)), logged()
 	s.ahead.Add(int64(cloudlicenses.PasskeyLife))
 	s.ask("", "POST", pathPasskeyLogin, late).wants(t, 401, "unauthenticated")
+	require.Equal(t, logins, logged(), "nobody fills the audit log with late answers")
 
 	s.ahead.Add(int64(cloudlicenses.FreshLogin))
 	require.Equal(t, "/api/v1/me/confirm", s.ask(session, "POST", "/api/v1/me/passkeys/options", "").wants(t, 401, "unauthenticated").text("remedy"))
@@ -309,16 +318,9 @@ func TestPasskeyWithoutPassword(t *testing.T) {
 
 // TestRefusedPasskeysInAudit: nobody fills the audit log with refusals.
 func TestRefusedPasskeysInAudit(t *testing.T) {
-	s := newServed(t, fsm.LatestFormat)
-	a := makePasskey(t, s.ask, "acme.localhost", s.logIn())
-	late := a.answer(a.challenge(s.ask))
-	s.ahead.Add(int64(cloudlicenses.PasskeyLife))
-	s.ask("", "POST", pathPasskeyLogin, late).wants(t, 401, "unauthenticated")
-	require.NotContains(t, string(s.ask(s.logIn(), "GET", "/api/v1/audit?consistency=linearizable", "").wants(t, 200, "").raw), `"login.passkey"`)
-
 	p := newPool(t, 1, 0)
 	ann, bob := p.newSession(p.newUser("ann", cloudlicenses.RoleOwner)), p.newUser("bob", cloudlicenses.RoleViewer)
-	a = makePasskey(t, p.asks, p.host(), p.newSession(bob))
+	a := makePasskey(t, p.asks, p.host(), p.newSession(bob))
 	p.as(ann, "PATCH", "/api/v1/users/"+string(bob.ID), `{"status":"disabled"}`).wants(t, 200, "")
 	for range cloudlicenses.MaxSSOLogins - 1 { // adding the passkey was the first answer
 		p.as("", "POST", pathPasskeyLogin, a.answer(a.challenge(p.asks))).wants(t, 401, "unauthenticated")
@@ -345,4 +347,20 @@ func TestInvitedAgainAsOwner(t *testing.T) {
 	token := mailed(t, p.tenant, "mail.invite", "bob@acme.example")["token"]
 	p.as("", "POST", "/api/v1/password", fmt.Sprintf(`{"token":%q,"password":"a fresh password"}`, token)).wants(t, 200, "")
 	p.as("", "POST", pathPasskeyLogin, a.answer(a.challenge(p.asks))).wants(t, 401, "unauthenticated")
+}
+
+// TestPasskeyIsAddedWithTheCluster: no step is done without, nor is the reply made up.
+func TestPasskeyIsAddedWithTheCluster(t *testing.T) {
+	p := newPool(t, 1, 0)
+	session := p.admin()
+	a := makePasskey(t, p.asks, p.host(), session)
+	add := userRow{always("/api/v1/me/passkeys"), func() string { a.key = newPasskey(); return a.create(p.asks, session, "Stick") }, 201}
+	require.Empty(t, failSteps(t, newProbe(t), &routeCall{p.host(), "POST", "", always(session), add}))
+}
+
+// TestPasskeysBelongToAHostWithoutItsPort, while their origin has it.
+func TestPasskeysBelongToAHostWithoutItsPort(t *testing.T) {
+	c := tenantsCall()
+	c.ctx.Request.Header.SetHost("ACME.example.com:8443")
+	require.Equal(t, accounts.Place{Host: "acme.example.com", Origin: "https://acme.example.com:8443"}, c.browserAt())
 }

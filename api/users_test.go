@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/pquerna/otp/totp"
@@ -15,8 +16,11 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/accounts"
+	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/shardtest"
 	"github.com/cloudlicenses/cloudlicenses/secrets"
+	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
 func sha(b []byte) [32]byte { return sha256.Sum256(b) }
@@ -131,7 +135,9 @@ func TestReset(t *testing.T) {
 	require.Equal(t, token, mailed(t, p.tenant, "mail.reset", "ann@acme.example")["token"], "one mail a minute")
 	p.as("", "POST", "/api/v1/password/reset", `{"email":"nonsense"}`).wants(t, 422, "invalid_field")
 	p.as(session, "GET", "/api/v1/me", "").wants(t, 200, "")
-	p.as("", "POST", "/api/v1/password", fmt.Sprintf(`{"token":%q,"password":"a fresh password"}`, token)).wants(t, 200, "")
+	set := p.as("", "POST", "/api/v1/password", fmt.Sprintf(`{"token":%q,"password":"a fresh password"}`, token)).wants(t, 200, "")
+	require.Equal(t, "ann@acme.example", set.text("email"))
+	members(t, only(t, adminDo(t, "GET", "/v1/tenants/"+string(p.tenant)+"/audit?order=desc&limit=1", ""), "items"), `{"ip_address":"127.0.0.1"}`)
 	p.as(session, "GET", "/api/v1/me", "").wants(t, 401, "unauthenticated")
 	p.login("ann@acme.example", testPassword, "").wants(t, 401, "unauthenticated")
 	p.login("ann@acme.example", "a fresh password", "").wants(t, 200, "")
@@ -253,6 +259,8 @@ func TestChangesOfAUser(t *testing.T) {
 		want.By, want.ID = by, bob
 		require.Equal(t, &want, proposed[license.UpdateUser](node, "OpUpdateUser"))
 	}
+	node.ask(p.host(), "", "POST", "/api/v1/password/reset", `{"email":"bob@acme.example"}`).wants(t, 202, "")
+	require.Equal(t, by.Address, proposed[license.MailToken](node, "OpMailToken").By.Address)
 	out := node.ask(p.host(), session, "POST", "/api/v1/logout", "").wants(t, 204, "")
 	require.Equal(t, &license.Logout{Session: by.Session, Address: by.Address}, proposed[license.Logout](node, "OpLogout"))
 	require.Contains(t, out.Header.Get("Set-Cookie"), cookiePlain+"=; expires=")
@@ -273,4 +281,37 @@ func TestLoginRemembersWhereItCameFrom(t *testing.T) {
 	require.NotEqual(t, ann, c.knownCookie("bob@acme.example"))
 	c.tenant = "other"
 	require.NotEqual(t, ann, c.knownCookie("ann@acme.example"), "vendors share a host")
+}
+
+func TestRetryAfterIsRoundedUpToASecond(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for millis, want := range map[int64]int{-5000: 1, 0: 1, 2000: 2, 2001: 3} {
+			require.Equal(t, want, secondsUntil(time.Now().UnixMilli()+millis), millis)
+		}
+	})
+}
+
+func TestCompanyWithoutANameHasItsID(t *testing.T) {
+	require.Equal(t, []string{"Acme AG", "acme"}, []string{companyOf(&directory.Tenant{ID: "acme", Company: "Acme AG"}), companyOf(&directory.Tenant{ID: "acme"})})
+}
+
+func TestLoginsFailWithTheCluster(t *testing.T) {
+	node, p := newProbe(t), newPool(t, 1, 0)
+	p.newUser("ann", cloudlicenses.RoleOwner)
+	login := userRow{always("/api/v1/login"), always(fmt.Sprintf(`{"email":"ann@acme.example","password":%q}`, testPassword)), 200}
+	require.Empty(t, failSteps(t, node, &routeCall{p.host(), "POST", "", always(""), login}))
+
+	s := newHandlerScript(t) // whose node has not joined its cluster
+	for _, handle := range []func(*call){(*call).serveMe, (*call).serveLoginWays, (*call).serveAskPasskey} {
+		c := s.ofTenant("", "", "")
+		handle(c)
+		require.ErrorIs(t, c.err, shard.ErrNoSecrets)
+		require.Regexp(t, `^5\d\d `, c.refusal())
+	}
+	shardtest.DirectoryQuery(s.Script, directory.QueryVendor, nil)
+	s.failsWithEachStep((*call).serveLoginWays, func() *call {
+		c := s.ofVendor("", "", "")
+		c.site = site{vendors: true, vendor: "vector"}
+		return c
+	})
 }

@@ -2,7 +2,6 @@ package api
 
 import (
 	"encoding/json"
-	"fmt"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -18,10 +17,9 @@ func newStranger(t *testing.T) (*pool, string) {
 	name, token := recordOf(t, vendorDo(t, "", "POST", "/api/v1/vendors/register", vendorSignUp(id)).wants(t, 201, ""))
 	require.NoError(t, live.dns.Set(name, "cloudlicenses-verify="+token))
 	vendorDo(t, "", "POST", "/api/v1/vendors/verify", vendorVerification(id, token)).wants(t, 200, "")
-	mail := mailed(t, cloudlicenses.VendorID(id).Account(), "mail.welcome", "admin@"+id+".com")
-	vendorDo(t, "", "POST", "/api/v1/password", fmt.Sprintf(`{"vendor_id":%q,"token":%q,"password":%q}`, id, mail["token"], testPassword)).wants(t, 200, "")
-	login := vendorDo(t, "", "POST", "/api/v1/login", fmt.Sprintf(`{"vendor_id":%q,"email":%q,"password":%q}`, id, "admin@"+id+".com", testPassword)).wants(t, 200, "")
-	return &pool{t: t, tenant: cloudlicenses.VendorID(id).Account(), key: login.text("token")}, id
+	p := &pool{t: t, tenant: cloudlicenses.VendorID(id).Account()}
+	p.key = p.admin()
+	return p, id
 }
 
 // linked returns a vendor as the tenant's list shows it.

@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"crypto/tls"
 	"fmt"
 	"maps"
 	"net/http"
@@ -128,7 +129,7 @@ func TestVendorAccess(t *testing.T) {
 		row, ok := rows[name]
 		require.True(t, ok, "route %s has no row in vendorRows", name)
 		t.Run(name, func(t *testing.T) {
-			path, keyed := row.path(), route.on == onVendors
+			path, refused, keyed := row.path(), row.body(), route.on == onVendors // what is refused needs nothing new
 			code := map[int]string{404: "not_found", 422: "invalid_field"}[row.ok]
 			for token, refusal := range map[string]string{
 				"": "unauthenticated", "x": "unauthenticated", v.key[:len(v.key)-1] + "!": "unauthenticated",
@@ -142,30 +143,30 @@ func TestVendorAccess(t *testing.T) {
 				if !keyed {
 					refusal = "unauthenticated"
 				}
-				r := vendorDo(t, token, route.method, path, row.body()).wants(t, 401, refusal)
+				r := vendorDo(t, token, route.method, path, refused).wants(t, 401, refusal)
 				require.Equal(t, "key", r.text("layer"), token)
 			}
 			keyCookie := header{"Cookie", cookiePlain + "=" + v.key} // browsers send cookies by themselves
-			vendorDo(t, "", route.method, path, row.body(), keyCookie).wants(t, 401, "unauthenticated")
+			vendorDo(t, "", route.method, path, refused, keyCookie).wants(t, 401, "unauthenticated")
 			if keyed {
-				if r := vendorDo(t, scraper, route.method, path, row.body()); route.scope == cloudlicenses.ScopeMetrics {
+				if r := vendorDo(t, scraper, route.method, path, refused); route.scope == cloudlicenses.ScopeMetrics {
 					r.wants(t, 200, "")
 				} else {
 					r.wants(t, 403, "missing_scope")
 				}
 				for _, named := range []string{string(otherID), "no-such-vendor", string(tenant.tenant)} {
-					r := vendorDo(t, v.key, route.method, path, row.body(), header{headerVendorID, named}).wants(t, 403, "vendor_mismatch")
+					r := vendorDo(t, v.key, route.method, path, refused, header{headerVendorID, named}).wants(t, 403, "vendor_mismatch")
 					require.Equal(t, "host", r.text("layer"))
 				}
-				vendorDo(t, other.key, route.method, path, row.body(), header{headerVendorID, string(id)}).wants(t, 403, "vendor_mismatch")
+				vendorDo(t, other.key, route.method, path, refused, header{headerVendorID, string(id)}).wants(t, 403, "vendor_mismatch")
 				vendorDo(t, v.key, route.method, row.path(), row.body()).wants(t, row.ok, code)
 				vendorDo(t, v.key, route.method, row.path(), row.body(), header{headerVendorID, string(id)}).wants(t, row.ok, code)
 			}
 			for _, role := range cloudlicenses.Roles {
 				session := v.newSession(people[role])
-				vendorDo(t, session, route.method, path, row.body(), header{headerVendorID, string(otherID)}).wants(t, 403, "vendor_mismatch")
+				vendorDo(t, session, route.method, path, refused, header{headerVendorID, string(otherID)}).wants(t, 403, "vendor_mismatch")
 				if !role.May(route.action) {
-					vendorDo(t, session, route.method, path, row.body()).wants(t, 403, "forbidden_role")
+					vendorDo(t, session, route.method, path, refused).wants(t, 403, "forbidden_role")
 					continue
 				}
 				vendorDo(t, session, route.method, row.path(), row.body()).wants(t, row.ok, code)
@@ -176,16 +177,16 @@ func TestVendorAccess(t *testing.T) {
 						if foreign.name != "" {
 							headers = append(headers, foreign)
 						}
-						vendorDo(t, "", route.method, path, row.body(), headers...).wants(t, 401, "unauthenticated")
+						vendorDo(t, "", route.method, path, refused, headers...).wants(t, 401, "unauthenticated")
 					}
 				}
 				vendorDo(t, "", route.method, row.path(), row.body(), byCookie, header{"Origin", "http://" + vendorsHost}).wants(t, row.ok, code)
 			}
 			for _, host := range []string{"localhost", string(tenant.tenant) + ".localhost"} {
-				r := send(t, live.edge, host, route.method, path, row.body(), header{"Authorization", "Bearer " + v.key})
+				r := send(t, live.edge, host, route.method, path, refused, header{"Authorization", "Bearer " + v.key})
 				require.Contains(t, []int{401, 404, 405}, r.StatusCode, "a vendor's key opens nothing on %s", host)
 			}
-			send(t, live.edge, "example.com", route.method, path, row.body(), header{"Authorization", "Bearer " + v.key}).wants(t, 404, "tenant_not_found")
+			send(t, live.edge, "example.com", route.method, path, refused, header{"Authorization", "Bearer " + v.key}).wants(t, 404, "tenant_not_found")
 		})
 	}
 }
@@ -241,5 +242,37 @@ func TestWhoseLoginItIs(t *testing.T) {
 		c := &call{site: row.at}
 		c.whose(&w, row.id)
 		require.Equal(t, []any{row.account, row.account == ""}, []any{c.tenant, faultsAt(w) == "vendor_id"}, row)
+	}
+}
+
+func TestEveryVendorIDHeaderCounts(t *testing.T) {
+	for _, named := range [][]string{{"vector", "other"}, {"other", "vector"}} {
+		c := tenantsCall()
+		for _, id := range named {
+			c.ctx.Request.Header.Add(headerVendorID, id)
+		}
+		require.Same(t, problemVendorMismatch, c.ofVendor("vector"), named)
+	}
+}
+
+// TestVendorsRoutesHaveTheirOwnNames, by which metrics tell them from those of tenants.
+func TestVendorsRoutesHaveTheirOwnNames(t *testing.T) {
+	for _, r := range append(vendorUserRoutes(), vendorWebhookRoutes()...) {
+		require.Regexp(t, `^vendor_.`, r.name)
+	}
+}
+
+func TestVendorKeyBoundToACertificate(t *testing.T) {
+	v, _ := newVendor(t)
+	key := vendorDo(t, v.key, "POST", "/api/v1/keys", `{"app_name":"CRM","require_mtls":true}`).wants(t, 201, "").text("api_key")
+	address, ca, roots := edgeWithTLS(t, Config{})
+	for shown, want := range map[*tls.Certificate]int{nil: 403, ptr(ca.client("crm", nil)): 200} {
+		request, err := http.NewRequest("GET", "https://"+address+"/api/v1/me", nil)
+		require.NoError(t, err)
+		request.Host, request.Header = vendorsHost, http.Header{"Authorization": {"Bearer " + key}}
+		response, err := machineOf(t, vendorsHost, roots, false, shown).Do(request)
+		require.NoError(t, err)
+		require.NoError(t, response.Body.Close())
+		require.Equal(t, want, response.StatusCode)
 	}
 }

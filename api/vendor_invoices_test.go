@@ -10,7 +10,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/billing"
+	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/shardtest"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -74,6 +77,7 @@ func TestInvoiceStory(t *testing.T) {
 	require.Len(t, sentInvoices(t, vendor.tenant), 2)
 	mirror := void.body["credit_note"].(map[string]any)["invoice_id"].(string)
 	vendorDo(t, vendor.key, "POST", "/api/v1/billing/invoices/"+mirror+"/void", "").wants(t, 422, "invalid_field")
+	require.Equal(t, id+"-r2", only(t, vendorDo(t, vendor.key, "GET", "/api/v1/billing/drafts?period=2025-11", ""), "items")["invoice_id"])
 	anew := run("2025-11").wants(t, 200, "").body["issued"].([]any)
 	require.Equal(t, id+"-r2", anew[0].(map[string]any)["invoice_id"])
 	require.Len(t, sentInvoices(t, vendor.tenant), 3)
@@ -103,6 +107,50 @@ func TestInvoiceStory(t *testing.T) {
 	require.Contains(t, audit, "invoice.issue")
 	require.Contains(t, audit, "invoice.void")
 	require.Contains(t, audit, "void-"+id+": "+reason)
+}
+
+// TestInvoicesAsFiles are in the language that is asked for, or else in the buyer's.
+func TestInvoicesAsFiles(t *testing.T) {
+	vendor, tenant, _ := licensed(t, "/contract/start_date", `"2025-11-01"`)
+	do := func(method, path, body string) *reply {
+		return vendorDo(t, vendor.key, method, "/api/v1/billing"+path, body).wants(t, 200, "")
+	}
+	do("PUT", "/settings", `{`+testSeller+`,"tax_rate":19,"payment_days":14}`)
+	do("PUT", "/buyer?customer=ACC-"+string(tenant.tenant), `{`+testBuyer+`,"reference":"K-1","language":"de"}`)
+	at := "/invoices/" + only(t, do("POST", "/invoices/run?period=2025-11", ""), "issued")["invoice_id"].(string) + "/document"
+	for query, want := range map[string]string{
+		"?format=xrechnung":             `application/xml attachment; filename="Rechnung-INV-0001.xml" no-store <?xml`,
+		"?format=xrechnung&language=en": `application/xml attachment; filename="Invoice-INV-0001.xml" no-store <?xml`,
+		"?format=pdf&language=en":       `application/pdf attachment; filename="Invoice-INV-0001.pdf" no-store %PDF-`,
+	} {
+		r := do("GET", at+query, "")
+		require.Equal(t, want, fmt.Sprintf("%s %s %s %.5s", r.Header.Get("Content-Type"), r.Header.Get("Content-Disposition"), r.Header.Get("Cache-Control"), r.raw))
+	}
+}
+
+// TestDraftsThatWait are those of the month that has just ended, if the vendor wants days to look at them. A quote
+// counts these days.
+func TestDraftsThatWait(t *testing.T) {
+	s := newHandlerScript(t)
+	shardtest.DirectoryQuery(s.Script, directory.QueryVendor, nil)
+	shardtest.DirectoryQuery(s.Script, directory.QueryLicenses, func(*directory.ListLicenses) directory.LicensePage {
+		return directory.LicensePage{Items: []directory.License{{
+			ID: "lic-1", VendorID: "vector", TenantID: "acme", ProductID: "cad", Revision: 1, Prices: []directory.Price{{CommitFeeMinor: 100}},
+			Terms: license.Contract{Cycle: cloudlicenses.BillingMonthly, Terms: license.Terms{Currency: "EUR", StartMillis: billing.NewMonth(2026, 3).First().UnixMillis()}},
+		}}}
+	})
+	noteQuery(s, license.QueryOverageSums, license.OverageSums{ClockMillis: s.Now.UnixMilli()})
+	noteQuery(s, license.QueryInvoiceTerms, license.InvoiceTerms{Settings: license.InvoiceSettings{DraftDays: 15}})
+	shardtest.Query(s.Script, license.QueryInvoiced, nil)
+	shardtest.Query(s.Script, license.QueryInvoices, nil)
+	shardtest.Query(s.Script, license.QueryBilled, nil)
+	type draft struct {
+		Period string
+		Total  json.Number
+	}
+	require.Equal(t, []draft{{"2026-03", "1.00"}}, answerOf[answeredPage[draft]](t, invoiceHandler((*invoiceCall).drafts).serve, s.ofVendor("", "", "")).Items)
+	quote := answerOf[shownQuote](t, (*call).serveQuote, s.ofVendor("", "currency=EUR&commit_fee_monthly=1&start_date=2100-01-01", ""))
+	require.Equal(t, new("2100-02-16"), quote.FirstInvoice)
 }
 
 // sentInvoices are the bodies that leave for an account's billing system.

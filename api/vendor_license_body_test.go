@@ -22,6 +22,7 @@ func TestDaysAsProgramsWriteThem(t *testing.T) {
 	after := time.Date(2027, time.January, 1, 0, 0, 0, 0, time.UTC).UnixMilli()
 	for sent, want := range map[string]int64{
 		`"2026-12-31"`: after, `" 2026-12-31 "`: after, `"2026-12-31T00:00:00"`: after, `"2026-12-31T00:00:00.000+01:00"`: after, `"2026-12-31T00:00:00Z"`: after,
+		`"2026-12-31T00:00"`: after, `"2026-12-31T00:00:00-0500"`: after,
 		`null`: 0, `"9999-12-31"`: 0, `"9999-12-31T00:00:00"`: 0,
 	} {
 		var w fieldErrors
@@ -30,7 +31,7 @@ func TestDaysAsProgramsWriteThem(t *testing.T) {
 		require.True(t, ok, sent)
 		require.Equal(t, want, end, sent)
 	}
-	for _, sent := range []string{`"12/31/2026"`, `"20261231"`, `20261231`, `"/Date(1798675200000)/"`, `"2026-12-30T23:00:00Z"`, `"2026-02-30"`, `""`, `{}`} {
+	for _, sent := range []string{`"12/31/2026"`, `"20261231"`, `20261231`, `"/Date(1798675200000)/"`, `"2026-12-30T23:00:00Z"`, `"2026-12-31T00:00:01"`, `"2026-12-31T00:00:00.5"`, `"2026-02-30"`, `""`, `{}`} {
 		var w fieldErrors
 		_, ok := w.end(json.RawMessage(sent))
 		require.False(t, ok, sent)
@@ -123,6 +124,9 @@ func TestEachTermIsAmendedAlone(t *testing.T) {
 		{`"contract":{"end_date":"1970-01-02"}`, license.AmendEnd, contract{Terms: terms{EndMillis: 2 * millisPerDay}}},
 		{`"contract":{"end_date":null}`, license.AmendEnd, contract{}},
 		{`"contract":{"auto_renew":true}`, license.AmendAutoRenew, contract{Terms: terms{AutoRenew: true}}},
+		{`"contract":{"auto_renew":false}`, license.AmendAutoRenew, contract{}},
+		{`"contract":{"start_date":"1970-01-01"}`, license.AmendStart, contract{}},
+		{`"product":{"version":""}`, license.AmendConstraint, contract{}},
 		{`"contract":{"billing_cycle":"yearly"}`, license.AmendCycle, contract{Cycle: "yearly"}},
 	} {
 		a, w := decodedAs[changedLicense](t, "{"+c.text+"}").check("EUR")
@@ -143,6 +147,22 @@ func TestEachTermIsAmendedAlone(t *testing.T) {
 		w.overageUnit(&metering)
 		require.Equal(t, fieldErrors{{Pointer: "/entitlement/metering/period", Detail: want}}, w)
 	}
+}
+
+// TestAllTermsAreAmendedAtOnce: no term takes the place of another.
+func TestAllTermsAreAmendedAtOnce(t *testing.T) {
+	a, w := decodedAs[changedLicense](t, `{"product":{"version":">=9"},"entitlement":{"total_licenses":3,"commit_qty":1,"max_overage":2,
+		"pricing":{"commit_fee_monthly":4,"overage_per_use":5},"metering":{"by":"hours"},
+		"seat_terms":{"share":"user","linger_seconds":6,"max_borrow_days":7,"named_users":8,"named_user_change_days":9}},
+		"contract":{"start_date":"2025-01-01","end_date":null,"auto_renew":false,"billing_cycle":"yearly"}}`).check("EUR")
+	require.Empty(t, w)
+	require.Equal(t, license.AmendConstraint|license.AmendTotal|license.AmendCommitQty|license.AmendMaxOverage|license.AmendCommitFee|license.AmendOverageFee|
+		license.AmendMetering|license.AmendShare|license.AmendLinger|license.AmendBorrow|license.AmendNamedUsers|license.AmendNamedChange|
+		license.AmendStart|license.AmendEnd|license.AmendAutoRenew|license.AmendCycle, a.Fields)
+}
+
+func TestMeteringAloneShowsNoSeatTerms(t *testing.T) {
+	require.Equal(t, shownTerms{Metering: &shownMetering{By: "hours"}}, showSeatTerms(&license.SeatTerms{Metering: license.Metering{Unit: cloudlicenses.UnitSeatHour}}))
 }
 
 // TestHashOfAGeneration: a request that is repeated years later is compared by it.
@@ -179,7 +199,7 @@ func TestWhenContractsAndFormerPricesAreOver(t *testing.T) {
 	for at, shown := range map[[2]int64]bool{{4, 4}: true, {5, 4}: false, {4, 5}: false} {
 		require.Equal(t, shown, showPricing(&license.Terms{StartMillis: at[0]}, &license.FormerFees{UntilMillis: 5}, at[1]).Former != nil, at)
 	}
-	for text, want := range map[string]bool{"a b\n\t": true, "\r": false, "\x7f": false, strings.Repeat("ä", 2000): true, strings.Repeat("a", 2001): false} {
+	for text, want := range map[string]bool{"a b\n\t": true, "\r": false, "\x1f": false, "\x7f": false, strings.Repeat("ä", 2000): true, strings.Repeat("a", 2001): false} {
 		require.Equal(t, want, validMessage(text), "%.9q", text)
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/shardtest"
 	"github.com/cloudlicenses/cloudlicenses/platform"
@@ -411,6 +412,7 @@ func TestPackage(t *testing.T) {
 	vendor, tenant, id := licensed(t, "/contract/auto_renew", "false")
 	r := vendorDo(t, vendor.key, "GET", "/packages/"+id, "").wants(t, 200, "")
 	require.Equal(t, typePackage, r.Header.Get("Content-Type"))
+	require.Equal(t, `attachment; filename="`+id+`.jws"`, r.Header.Get("Content-Disposition"))
 	parts := strings.Split(string(r.raw), ".")
 	require.Len(t, parts, 3)
 	decoded := make([][]byte, 3)
@@ -440,6 +442,23 @@ func TestPackage(t *testing.T) {
 	require.Equal(t, time.Date(year+1, 1, 1, 0, 0, 0, 0, time.UTC).Unix(), claims.Expires)
 	require.NotContains(t, string(decoded[1]), "5000", "the price is nobody else's business")
 	require.NotContains(t, string(decoded[1]), "licenses@customer.com")
+}
+
+// TestPackagesOfLicensesThatAreOver are refused, and so is any while the node has no key to sign with.
+func TestPackagesOfLicensesThatAreOver(t *testing.T) {
+	s := newHandlerScript(t)
+	shardtest.DirectoryQuery(s.Script, directory.QueryLicense, func(q *directory.GetLicense) directory.LicenseResult {
+		return directory.LicenseResult{License: directory.License{Status: cloudlicenses.LicenseStatus(q.ID)}}
+	})
+	serve := func(status string) string {
+		c := s.ofVendor(status, "", "")
+		c.servePackage()
+		return c.refusal()
+	}
+	require.Regexp(t, `^503 `, serve("provisioned"))
+	s.server.signers.now.Store(&signerList{all: live.server.signersNow(), until: time.Now().Add(time.Hour)})
+	require.Regexp(t, `^409 .*the license is expired`, serve("expired"))
+	require.Regexp(t, `^200 `, serve("suspended"))
 }
 
 // TestContactMailsAreLimited: vendors can't send unlimited mails with their own text to

@@ -29,6 +29,7 @@ func TestAdjustment(t *testing.T) {
 	}
 	made := adjust(record, body).wants(t, 201, "")
 	require.Equal(t, record, made.text("adjusts"))
+	require.Empty(t, made.Header.Get("Idempotency-Replayed"))
 	require.Contains(t, string(made.raw), `"uses":-1,"unit_price":500.00,"amount":-500.00,"currency":"EUR"`)
 	again := adjust(record, body).wants(t, 201, "")
 	require.Equal(t, "true", again.Header.Get("Idempotency-Replayed"))

@@ -99,12 +99,25 @@ func TestRevenueAndDemand(t *testing.T) {
 		require.Equal(t, want, r.member(t, "licenses", 0, name), name)
 	}
 	require.Equal(t, "8", r.member(t, "licenses", 0, "seats_needed"))
+	require.Equal(t, "1", r.member(t, "licenses", 0, "days_turned_away"))
 	viewer := vendor.newSession(vendor.newUser("vera", cloudlicenses.RoleViewer))
 	r = vendorDo(t, viewer, "GET", "/api/v1/analytics/demand?consistency=linearizable", "").wants(t, 200, "")
 	for name, want := range map[string]string{"seats_needed": "8", "commit_fee": "null", "overage_cost": "null"} {
 		require.Equal(t, want, r.member(t, "licenses", 0, name), "a viewer's %s", name)
 	}
 	require.Empty(t, vendor.sales("/api/v1/analytics/demand?period=" + (thisMonth() - 1).String()).body["licenses"])
+
+	for range 5 {
+		large.post(pathCheckout, `{"product_id":"cam","user":"u","count":4}`).wants(t, 201, "")
+	}
+	for _, user := range []string{"cy", "di", "cy", "di"} {
+		large.post(pathCheckout, fmt.Sprintf(`{"product_id":"cam","user":%q}`, user)).wants(t, 409, "overage_max_exceeded")
+	}
+	require.JSONEq(t, fmt.Sprintf(`{"period":%q,"customers":2,"licenses":3,"checkouts":6,"overage_checkouts":5,"refusals":7,"turned_away":4,"revenue":[
+		{"currency":"CHF","commit_fee":5000,"overage_cost":0,"total":5000},{"currency":"EUR","commit_fee":10000,"overage_cost":8000,"total":18000}]}`, thisMonth()),
+		string(vendor.sales("/api/v1/billing/overview").raw))
+	r = vendor.sales("/api/v1/analytics/demand")
+	require.ElementsMatch(t, []string{"6", "20"}, []string{r.member(t, "licenses", 0, "peak_in_use"), r.member(t, "licenses", 1, "peak_in_use")})
 }
 
 func TestQuote(t *testing.T) {
@@ -175,7 +188,12 @@ func TestCustomersAreInvited(t *testing.T) {
 	page = vendor.sales("/api/v1/contacts?limit=1")
 	require.Equal(t, `"Ann"`, page.member(t, "items", 0, "name"))
 	require.Len(t, vendor.sales("/api/v1/contacts?cursor=" + page.text("next_cursor")).body["items"], 1)
+	put(expanded(t, `{"name":"{ä*100}","phone":"{1*40}"}`)).wants(t, 200, "")
+	put(expanded(t, `{"phone":"{1*41}"}`)).wants(t, 422, "invalid_field")
+	rival, _ := newVendor(t)
+	vendorDo(t, rival.key, "PUT", "/api/v1/contacts/"+string(first), "{}").wants(t, 404, "not_found")
 	put("{}").wants(t, 200, "")
+	vendor.newLicense(generation(first, "more")).wants(t, 200, "")                                                   // repeated, it brings no contact back
 	committed(vendor, license.OpKeepOverage, &license.KeepOverage{Items: []license.Kept{{TenantID: linked.tenant}}}) // the tenant is removed
 	require.Empty(t, vendor.sales("/api/v1/contacts").body["items"])
 }
@@ -187,7 +205,7 @@ func TestWebhookTestEvent(t *testing.T) {
 	sent := vendorDo(t, vendor.key, "POST", path+"/test", "").wants(t, 202, "")
 	require.Equal(t, "webhook.test", sent.text("event"))
 	require.JSONEq(t, string(sent.raw), vendor.sales("/api/v1/webhooks/deliveries").member(t, "items", 0))
-	vendorDo(t, vendor.key, "PATCH", path, `{"enabled":false}`).wants(t, 200, "")
+	require.Equal(t, `["invoice.issued"]`, vendorDo(t, vendor.key, "PATCH", path, `{"enabled":false}`).wants(t, 200, "").member(t, "events"))
 	vendorDo(t, vendor.key, "POST", path+"/test", "").wants(t, 422, "invalid_field")
 }
 
@@ -217,6 +235,9 @@ func TestAHundredLicensesAreChecked(t *testing.T) {
 	require.Equal(t, map[string]any{"license_id": id}, results[0])
 	members(t, results[1].(map[string]any)["problem"], `{"code":"opportunity_conflict","license_id":"`+id+`"}`)
 	members(t, results[99].(map[string]any)["problem"], `{"code":"invalid_field","detail":"the license has invalid fields"}`)
+
+	r = vendorDo(t, v.key, "POST", "/api/v1/licenses/check", `{"licenses":[`+other+`]}`, header{"X-Language", "de"}).wants(t, 200, "")
+	require.Contains(t, r.member(t, "results", 0, "problem", "detail"), "Lizenz")
 }
 
 // TestBestCustomersComeFirst, by the names of their latest licenses.
@@ -231,4 +252,5 @@ func TestBestCustomersComeFirst(t *testing.T) {
 		customer(1, billing.ContractLine{Tenant: "small"}), customer(2, billing.ContractLine{CRMAccount: "old"}, billing.ContractLine{CRMAccount: "large"}),
 	}}, billing.NewMonth(2025, 12))
 	require.Equal(t, []string{"large", "small", "2026-01"}, []string{shown.Customers[0].CRMAccount, shown.Customers[1].CRMAccount, shown.Months[1].Period})
+	require.Len(t, shown.Customers[0].Licenses, 2)
 }

@@ -244,3 +244,25 @@ func TestNamesOfBrands(t *testing.T) {
 	}
 	require.Nil(t, brandingOf(&directory.Vendor{}))
 }
+
+// TestSettingsAtAPlatformWithHTTPS: its own hosts are no vendor's, and invoices go nowhere in plain.
+func TestSettingsAtAPlatformWithHTTPS(t *testing.T) {
+	for host, want := range map[string]string{"example.com": "white_label/host", "a.Example.com": "white_label/host", "a.notexample.com": ""} {
+		_, w := decodedAs[settingsChange](t, `{"white_label":{"host":"`+host+`"}}`).check(tenantsCall())
+		require.Equal(t, want, faultsAt(w), host)
+	}
+	plain := decodedAs[settingsChange](t, `{"invoice_webhook":{"url":"http://127.0.0.1/invoices"}}`)
+	for c, want := range map[*call]string{tenantsCall(): "must be an https URL", {server: live.server}: "not a public address"} {
+		_, w := plain.check(c)
+		require.Len(t, w, 1)
+		require.Contains(t, w[0].Detail, want)
+	}
+}
+
+// TestHostIsVerifiedWithTheCluster: no step is done without.
+func TestHostIsVerifiedWithTheCluster(t *testing.T) {
+	v, id := newVendor(t)
+	v.verifyHost(id)
+	verify := userRow{always("/api/v1/settings/white-label/verify"), always(""), 200}
+	require.Empty(t, failSteps(t, newProbe(t), &routeCall{vendorsHost, "POST", "", always(v.key), verify}))
+}

@@ -110,6 +110,7 @@ func TestVendorKeys(t *testing.T) {
 	require.Equal(t, id, vendor)
 	ask(v.key, "POST", "/api/v1/keys", `{"app_name":"Salesforce"}`, header{headerIdempotency, "once"}).wants(t, 409, "already_exists")
 	works(crm, 200, "")
+	require.Equal(t, made.text("expires_at"), ask(crm, "GET", "/api/v1/me", "").text("expires_at"))
 
 	// It rotates itself: both texts work, then the new one alone.
 	rotated := ask(crm, "POST", "/api/v1/keys/rotate", "").wants(t, 200, "")

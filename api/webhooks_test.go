@@ -199,7 +199,7 @@ func TestWebhookStory(t *testing.T) {
 	require.Equal(t, made.text("id")+"-1", again.text("id"), "the receiver knows it again")
 	require.Equal(t, "pending", again.text("state"))
 	require.Equal(t, json.Number("0"), again.body["attempts"])
-	replay(2).wants(t, 202, "") // was pending: at once
+	require.Equal(t, made.text("id")+"-2", replay(2).wants(t, 202, "").text("id"), "it was pending, and is sent at once")
 	replay(3).wants(t, 404, "not_found")
 
 	rotated := p.as(session, "POST", at+"/rotate", "").wants(t, 200, "")
@@ -327,6 +327,7 @@ func TestBodiesOfAlertEndpoints(t *testing.T) {
 	const hook = `"url":"https://acme.example/hook",`
 	for text, want := range map[string]string{
 		hook + `"format":"standard","enabled":true`: "", hook + `"format":"slack","events":[]`: "", hook + `"format":""`: "format", hook + `"enabled":false`: "enabled",
+		hook + `"events":[{"audit.head",*18}"audit.head"]`: "", hook + `"events":[{"audit.head",*19}"audit.head"]`: "events",
 		`"format":"pagerduty","routing_key":"09azAZ{a*26}"`: "", `"format":"pagerduty","routing_key":"{a*33}"`: "routing_key",
 	} {
 		var w fieldErrors

@@ -59,6 +59,7 @@ func TestEveryWhyHasWords(t *testing.T) {
 	for name, why := range declared {
 		require.False(t, seen[why], "%s: another Why is %q, too", name, why)
 		require.Contains(t, words, why, "%s has no words", name)
+		require.Equal(t, strings.Count(words[why], "%s"), strings.Count(germanWords[why], "%s"), "arguments of %s in German", name)
 		r, ok := cloudlicenses.ParseReason(string(why))
 		require.True(t, ok && r.Why == why, "%s: %q is not in lower_snake_case", name, why)
 		seen[why] = true
