@@ -51,7 +51,7 @@ type DeleteCertFiles struct {
 //
 //msgp:tuple ListCertFiles
 type ListCertFiles struct {
-	Name   string
+	Name   string // empty: all files
 	Cursor string
 	Limit  int64
 }
@@ -145,7 +145,7 @@ func (s *state) certFilePage(q *ListCertFiles) *CertFilePage {
 		switch {
 		case !strings.HasPrefix(f.Name, q.Name):
 			return page.orNothing(q)
-		case !f.within(q.Name): // such as "a-b" between "a" and "a/b"
+		case q.Name != "" && !f.within(q.Name): // such as "a-b" between "a" and "a/b"
 			continue
 		case len(page.Items) == limit:
 			page.Next = page.Items[limit-1].Name
