@@ -43,6 +43,7 @@ func TestReportSaysWhatItIsBasedOn(t *testing.T) {
 	require.Equal(t, Freshness{Applied: "g1:5,g2:8,d:7", StalenessMillis: -1}, report.Freshness())
 	require.ElementsMatch(t, []cluster.GroupID{1, 2}, report.Groups())
 	require.ErrorIs(t, keysFor(t, report, "audi"), ErrTenantNotFound)
+	require.EqualValues(t, -1, report.Freshness().StalenessMillis, "a later answer says nothing about that one")
 
 	refused := s.NewReader(ReadOptions{})
 	engine.query = func(int, cluster.ReadOptions) (cluster.Reply, error) {
