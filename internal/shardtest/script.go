@@ -7,9 +7,11 @@ import (
 	"log/slog"
 	"reflect"
 	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/assert"
@@ -37,7 +39,18 @@ type Script struct {
 	Tenants map[cloudlicenses.TenantID]directory.Tenant
 	// AtLeader says whether the query that is being answered is linearizable.
 	AtLeader bool
+	// Group and Header are those of the command or query that is being answered, or was last.
+	Group  cluster.GroupID
+	Header fsm.Header
+	// Reply is what every answer comes with: at first the index 7, and nothing else.
+	Reply cluster.Reply
+	// Before, if set, may hold up an answer or fail in its place. Several calls may run at a time.
+	Before func(group cluster.GroupID, atLeader bool) error
+	// Node and its data folder are set by Join.
+	Node *cluster.Node
+	Dir  string
 
+	log     lines
 	t       *testing.T
 	mu      sync.Mutex
 	answers map[operation]func(account cloudlicenses.TenantID, payload []byte) (decoded any, result msgp.Marshaler)
@@ -68,7 +81,7 @@ var ErrBroken = errors.New("the disk is broken")
 func NewScript(t *testing.T) *Script {
 	s := &Script{
 		Now: time.Date(2026, time.April, 10, 12, 0, 0, 0, time.UTC), Uses: fsm.LatestFormat, Init: directory.Init{AllLicenses: true},
-		Tenants: map[cloudlicenses.TenantID]directory.Tenant{}, t: t, left: -1,
+		Tenants: map[cloudlicenses.TenantID]directory.Tenant{}, Reply: cluster.Reply{Index: 7}, t: t, left: -1,
 		answers: map[operation]func(cloudlicenses.TenantID, []byte) (any, msgp.Marshaler){},
 	}
 	DirectoryQuery(s, directory.QueryCluster, func(*fsm.Nothing) directory.ClusterResult { return directory.ClusterResult{Init: s.Init} })
@@ -86,7 +99,50 @@ func NewScript(t *testing.T) *Script {
 }
 
 func (s *Script) on(node *cluster.Node) {
-	s.Shard = shard.New(shard.Config{Node: node, Engine: s, Domain: "example.test", Logger: slog.New(slog.DiscardHandler), Now: func() time.Time { return s.Now }})
+	s.Node = node
+	s.Shard = shard.New(shard.Config{Node: node, Engine: s, Domain: "example.test", Logger: slog.New(slog.NewTextHandler(&s.log, nil)), Now: func() time.Time { return s.Now }})
+}
+
+// lines is a log without its times.
+type lines struct {
+	mu  sync.Mutex
+	all []string
+}
+
+func (l *lines) Write(line []byte) (int, error) {
+	_, rest, _ := strings.Cut(strings.TrimSpace(string(line)), " level=")
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.all = append(l.all, rest)
+	return len(line), nil
+}
+
+// Logged returns what the Shard has logged since the last call, in lines such as `WARN msg="it fails" group=1`.
+func (s *Script) Logged() (all []string) {
+	s.log.mu.Lock()
+	defer s.log.mu.Unlock()
+	all, s.log.all = s.log.all, nil
+	return all
+}
+
+// Run runs work on a fake clock, on which its context is canceled after the given time. The work must not make the
+// node gossip.
+func (s *Script) Run(limit time.Duration, work func(context.Context)) {
+	synctest.Test(s.t, func(t *testing.T) {
+		ctx, cancel := context.WithCancel(t.Context())
+		defer time.AfterFunc(limit, cancel).Stop()
+		work(ctx)
+	})
+}
+
+// Leaderless lets a group have no leader; its replicas still answer. Callers wait for one, so use Run.
+func (s *Script) Leaderless(group cluster.GroupID) {
+	s.Before = func(asked cluster.GroupID, atLeader bool) error {
+		if asked == group && atLeader {
+			return cluster.ErrNoLeader
+		}
+		return nil
+	}
 }
 
 // Join gives the Shard secrets, and a node "n0" in "eu-central" that leads the directory and the groups 1 and 2.
@@ -111,10 +167,12 @@ func (s *Script) Join() *Script {
 	s.on(node)
 	require.NoError(s.t, s.Shard.Boot(s.t.Context(), shard.BootConfig{Keys: keys, Region: "eu-central", DataDir: dir}))
 	require.Eventually(s.t, func() bool { return node.Leads(0) && node.Leads(1) && node.Leads(2) }, time.Minute, time.Millisecond)
+	s.Dir = dir
+	s.Logged()
 	return s
 }
 
-// idle is a machine without a state, and so without snapshots, commands or queries.
+// idle is a machine without a state, and so without commands or queries. Its snapshots are empty.
 type idle struct {
 	cluster.Machine
 	applied atomic.Uint64
@@ -129,6 +187,10 @@ func (*idle) Format() uint8          { return uint8(fsm.LatestFormat) }
 func (*idle) Lead(string) []byte     { return nil }
 func (*idle) Due(int64) []byte       { return nil }
 func (*idle) Close() error           { return nil }
+
+func (m *idle) Snapshot() (cluster.Snapshot, error) { return m, nil }
+func (*idle) Persist(string) error                  { return nil }
+func (*idle) Release()                              {}
 
 func on[P, R any, PM fsm.Message[P], RM fsm.Message[R]](s *Script, op operation, answer func(cloudlicenses.TenantID, *P) R) {
 	s.answers[op] = func(account cloudlicenses.TenantID, payload []byte) (any, msgp.Marshaler) {
@@ -251,11 +313,16 @@ func (s *Script) Query(_ context.Context, group cluster.GroupID, query []byte, o
 	return s.answer(group, query, &opt)
 }
 
-// answer answers a query, or without options a command. Every group is at index 7.
+// answer answers a query, or without options a command.
 func (s *Script) answer(group cluster.GroupID, message []byte, opt *cluster.ReadOptions) (cluster.Reply, error) {
 	h, account, payload, err := fsm.SplitHeader(message)
 	if err != nil {
 		return cluster.Reply{}, err
+	}
+	if s.Before != nil {
+		if err := s.Before(group, opt == nil || opt.Linearizable); err != nil {
+			return cluster.Reply{}, err
+		}
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -270,7 +337,7 @@ func (s *Script) answer(group cluster.GroupID, message []byte, opt *cluster.Read
 			return cluster.Reply{}, ErrBroken
 		}
 	}
-	s.AtLeader = opt != nil && opt.Linearizable
+	s.AtLeader, s.Group, s.Header = opt != nil && opt.Linearizable, group, h
 	decoded, result := s.answers[op](cloudlicenses.TenantID(account), payload)
 	switch {
 	case opt == nil && op.directory:
@@ -280,6 +347,7 @@ func (s *Script) answer(group cluster.GroupID, message []byte, opt *cluster.Read
 	case *opt == cluster.ReadOptions{} && !places:
 		s.lagging = append(s.lagging, fmt.Sprintf("%T", decoded))
 	}
-	value, err := result.MarshalMsg(nil)
-	return cluster.Reply{Value: value, Index: 7}, err
+	reply := s.Reply
+	reply.Value, err = result.MarshalMsg(nil)
+	return reply, err
 }

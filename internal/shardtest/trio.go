@@ -70,6 +70,9 @@ type Trio struct {
 	Now func() time.Time // clock of all nodes, set before they start; nil: the system's
 	// Format is the newest format that nodes know; New sets this release's.
 	Format fsm.Format
+	// Regions are those of the nodes; empty: eu-central. Replicas is how many a license group has; 0: three.
+	Regions  [3]string
+	Replicas int
 	// Asked counts the queries by node and group.
 	Asked  [3][3]atomic.Int64
 	Nodes  [3]*cluster.Node // nil: stopped
@@ -117,7 +120,7 @@ func (c *Trio) Start(which ...int) {
 		node, err := cluster.Start(cluster.Config{
 			LogKey: logKey, Format: uint8(c.Format),
 			NodeID: fmt.Sprintf("n%d", i), DataDir: c.Folder(i), RaftAddr: c.raft[i], GossipAddr: c.gossip[i], Join: c.gossip[:],
-			BootstrapExpect: 3, Groups: 2, Replicas: 3, Region: "eu-central", HTTPURL: fmt.Sprintf("http://n%d.test", i), Logger: logger,
+			BootstrapExpect: 3, Groups: 2, Replicas: cmp.Or(c.Replicas, 3), Region: c.Boot(i).Region, HTTPURL: fmt.Sprintf("http://n%d.test", i), Logger: logger,
 			Fatal: func(err error) { c.T.Errorf("node n%d: %v", i, err) },
 			NewMachine: func(id cluster.GroupID, dir string) (cluster.Machine, error) {
 				if id == shard.DirectoryGroup {
@@ -154,7 +157,7 @@ func (c *Trio) Start(which ...int) {
 
 // Boot returns what node i is booted with.
 func (c *Trio) Boot(i int) shard.BootConfig {
-	return shard.BootConfig{Keys: c.keys[i], Region: "eu-central", Domain: "example.test", DataDir: c.Folder(i)}
+	return shard.BootConfig{Keys: c.keys[i], Region: cmp.Or(c.Regions[i], "eu-central"), Domain: "example.test", DataDir: c.Folder(i)}
 }
 
 // Stop stops node i, if it runs.
