@@ -1,6 +1,7 @@
 package directory
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/cockroachdb/datadriven"
@@ -176,4 +177,53 @@ func TestFirstReleaseAsksNoTenant(t *testing.T) {
 	require.False(t, s.accepts("mercedes", stranger))
 	s.out = firstFormat{}
 	require.True(t, s.accepts("mercedes", stranger))
+}
+
+// TestRequestEndsWithItsLastLicense and keeps its time until then. That the vendor was blocked outlasts it.
+func TestRequestEndsWithItsLastLicense(t *testing.T) {
+	for _, blocked := range []bool{false, true} {
+		s := visited(t)
+		first := s.offer(t, "mercedes")
+		asked := s.stamp
+		s.stamp++
+		c := sampleGenerate()
+		c.VendorID, c.ProductID = stranger, "cam"
+		var second LicenseResult
+		s.apply(OpLicenseGenerate.Op, c, &second)
+		s.apply(OpVendorStatus.Op, &SetVendorStatus{ID: stranger, Status: cloudlicenses.TenantActive}, &VendorResult{})
+		s.apply(OpVendorBlock.Op, &BlockVendor{TenantID: "mercedes", VendorID: stranger, Blocked: blocked}, &LinkResult{})
+		for _, id := range []cloudlicenses.LicenseID{first.ID, second.License.ID} {
+			links := s.m.state.linkPage(&ListLinks{TenantID: "mercedes", VendorID: stranger}).Items
+			require.Len(t, links, 1)
+			require.Equal(t, asked, links[0].Link.AskedMillis)
+			s.apply(OpLicenseStatus.Op, &SetLicenseStatus{VendorID: stranger, ID: id, Status: cloudlicenses.LicenseRevoked}, &LicenseResult{})
+		}
+		require.Equal(t, blocked, s.m.state.customers.link("mercedes", stranger) != nil)
+	}
+}
+
+func TestSuspensionEndsOffersInParts(t *testing.T) {
+	for offers, want := range map[int]string{1024: "", 1025: "overloaded " + cloudlicenses.WhyLicensesEnd.Text()} {
+		s := visited(t).m.state
+		s.out = discard{}
+		for n := range offers {
+			s.generated(func(c *GenerateLicense) {
+				c.VendorID, c.ProductID = stranger, cloudlicenses.ProductID(fmt.Sprint("p", n))
+			})
+		}
+		suspend := &SetVendorStatus{ID: stranger, Status: cloudlicenses.TenantSuspended}
+		require.Equal(t, want, outcome(s.setVendorStatus(suspend)))
+		require.Equal(t, want == "", s.vendors[stranger].Status == suspend.Status)
+		require.Empty(t, outcome(s.setVendorStatus(suspend)))
+		require.Zero(t, s.licenses.waiting[stranger])
+	}
+}
+
+func TestLicenseNamesTheDomainOfItsTenant(t *testing.T) {
+	s, _ := provisioned()
+	c := sampleRegister()
+	c.ID, c.Domain = "bmw", "bmw.com"
+	s.register(c)
+	s.admitTenant(&AdmitTenant{ID: "bmw", Intent: c.Intent})
+	require.Equal(t, "bmw.com", s.generated(func(c *GenerateLicense) { c.TenantID, c.CRMAccount = "bmw", "bmw" }).TenantDomain)
 }

@@ -14,7 +14,7 @@ import (
 // Directives of conversations about the files of public certificates:
 //
 //	put-file name=N [content=C] [for=MILLIS], delete-files name=N [holder=C]
-//	files name=N [cursor=C] [limit=N]
+//	files [name=N] [cursor=C] [limit=N]
 func init() {
 	for _, name := range []string{"put-file", "delete-files", "files"} {
 		licenseDirectives[name] = (*session).files
@@ -50,9 +50,10 @@ func TestCertFilesAreBounded(t *testing.T) {
 	require.Equal(t, cloudlicenses.InvalidField, put("", 1))
 	require.Equal(t, cloudlicenses.InvalidField, put(strings.Repeat("a", cloudlicenses.MaxCertFileName+1), 1))
 	require.Equal(t, cloudlicenses.InvalidField, put("a", cloudlicenses.MaxCertFileBytes+1))
-	for i := range cloudlicenses.MaxCertFiles {
-		require.Equal(t, cloudlicenses.OK, put(fmt.Sprintf("f/%05d", i), 1))
+	for i := range cloudlicenses.MaxCertFiles - 1 { // each command would look through all of them
+		s.certFiles.add(&CertFile{Name: fmt.Sprintf("f/%05d", i)})
 	}
+	require.Equal(t, cloudlicenses.OK, put("last", 1))
 	require.Equal(t, cloudlicenses.PlanLimitExceeded, put("g", 1))
 	require.Equal(t, cloudlicenses.OK, put("f/00007", 2), "it is there already")
 }

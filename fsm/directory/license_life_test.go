@@ -1,6 +1,7 @@
 package directory
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -95,6 +96,7 @@ func TestBothFormsOfASalesforceIDAreOneCustomer(t *testing.T) {
 		s.out = out
 		l := s.generated(func(c *GenerateLicense) { c.ProductID, c.CRMAccount, c.AutoProvision = "cam", short, false }).License
 		require.Equal(t, want, s.provisionLicense(&ProvisionLicense{VendorID: "vector-de", ID: l.ID, CRMAccount: long}).Code)
+		require.Len(t, s.licensePage(&ListLicenses{VendorID: "vector-de", CRMAccount: long}).Items, 1)
 	}
 }
 
@@ -137,4 +139,50 @@ func TestLicenseThatIsOnlyGeneratedHoldsItsTime(t *testing.T) {
 	s.advance(dayMillisOf("2040-01-01"))
 	s.endLicenses(&EndLicenses{Limit: 10})
 	require.Equal(t, cloudlicenses.LicenseGenerated, s.licenses.byID[next.ID].Status)
+}
+
+func TestAmendmentOfAnotherRevisionIsRefused(t *testing.T) {
+	s, _ := provisioned()
+	c := amendment(license.AmendTotal, func(c *license.Contract) { c.Total = 10 })
+	c.Revision = 2
+	require.Equal(t, "invalid_field "+cloudlicenses.WhyLicenseChanged.In("license_revision"), outcome(s.amendLicense(c)))
+	c.Revision = 1
+	for range 2 {
+		require.EqualValues(t, 2, s.amendLicense(c).License.Revision, "it can be repeated")
+	}
+}
+
+// TestContractsEndInParts, by the later of the leader's clock and the machine's.
+func TestContractsEndInParts(t *testing.T) {
+	s := newSession(t)
+	s.apply(OpInit.Op, twoRegions(), &Ack{})
+	s.open("bmw")
+	many := &EnterLicenses{TenantID: "bmw"}
+	for i := range 2*MaxEndings + 2 {
+		id := fmt.Sprint("lic-", i)
+		many.Licenses = append(many.Licenses, license.License{ID: cloudlicenses.LicenseID(id), ProductID: cloudlicenses.ProductID(id), Terms: license.Terms{EndMillis: s.stamp}})
+	}
+	s.apply(OpLicensesEnter.Op, many, &Ack{})
+	require.Equal(t, command(OpLicensesEnd.Op, &EndLicenses{Limit: 1024}), s.m.Due(0))
+	for _, c := range [][2]int{{1, 2049}, {1025, 1025}} { // the limit, and how many are left
+		s.apply(OpLicensesEnd.Op, &EndLicenses{Limit: int64(c[0])}, &Ack{})
+		require.Len(t, s.m.state.licenses.ending, c[1])
+	}
+	require.NoError(t, s.m.Close())
+}
+
+// TestSuccessorRevisesWhatGroupsKnow: neither a license that was only generated, nor a tenant that is not verified.
+func TestSuccessorRevisesWhatGroupsKnow(t *testing.T) {
+	s, l := provisioned()
+	waits := s.licenses.byID[s.generated(func(c *GenerateLicense) { c.ProductID, c.AutoProvision = "cam", false }).License.ID]
+	lags := s.licenses.byID[s.generated(func(c *GenerateLicense) { c.ProductID = "ide" }).License.ID]
+	s.createTenant(&CreateTenant{ID: "audi", Region: "eu", Plan: "free"})
+	s.activeTenant("bmw")
+	for _, want := range []uint64{2000, 4000} {
+		s.reviseAll()
+		require.Equal(t, []uint64{want, 0, want}, []uint64{l.Revision, waits.Revision, lags.Revision})
+		require.Equal(t, []*License{l, lags}, s.licenses.unfinished)
+		require.Equal(t, []cloudlicenses.TenantID{"bmw", "mercedes"}, s.lives.ids)
+		require.Equal(t, want, s.lives.byID["bmw"].Revision)
+	}
 }

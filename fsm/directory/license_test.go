@@ -3,11 +3,8 @@ package directory
 import (
 	"fmt"
 	"math/rand/v2"
-	"strings"
 	"testing"
-	"time"
 
-	"github.com/cockroachdb/datadriven"
 	"github.com/stretchr/testify/require"
 	"github.com/tinylib/msgp/msgp"
 
@@ -15,293 +12,6 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 )
-
-// licenseDirectives are a session's directives about licenses, customers and links. Days are
-// YYYY-MM-DD; end is the contract's last day.
-var licenseDirectives = map[string]func(*session, *datadriven.TestData) string{
-	"generate":       (*session).generate,
-	"provision":      (*session).provision,
-	"synced":         (*session).synced,
-	"failed":         (*session).failed,
-	"amend":          (*session).amend,
-	"license-status": (*session).licenseStatus,
-	"end":            (*session).end,
-	"customer":       (*session).customer,
-	"block":          (*session).block,
-	"told":           (*session).told,
-	"license":        (*session).license,
-	"licenses":       (*session).licenseList,
-	"customers":      (*session).customerList,
-	"links":          (*session).linkList,
-	"unprovisioned":  (*session).unprovisionedList,
-}
-
-// dayMillis returns the first moment of a day in a directive.
-func dayMillis(d *datadriven.TestData, key string, otherwise int64) int64 {
-	text := arg(d, key, "")
-	if text == "" {
-		return otherwise
-	}
-	at, err := time.Parse(time.DateOnly, text)
-	if err != nil {
-		panic(err)
-	}
-	return at.UnixMilli()
-}
-
-// endMillis returns the first moment after a contract's last day.
-func endMillis(d *datadriven.TestData, otherwise int64) int64 {
-	if arg(d, "end", "") == "open" {
-		return 0
-	}
-	if last := dayMillis(d, "end", -1); last >= 0 {
-		return last + millisPerDay
-	}
-	return otherwise
-}
-
-func day(millis int64) string {
-	if millis == 0 {
-		return "-"
-	}
-	return time.UnixMilli(millis).UTC().Format(time.DateOnly)
-}
-
-func has(d *datadriven.TestData, key string) bool {
-	for _, a := range d.CmdArgs {
-		if a.Key == key {
-			return true
-		}
-	}
-	return false
-}
-
-func (s *session) termsOf(d *datadriven.TestData) license.Contract {
-	return license.Contract{
-		Terms: license.Terms{Constraint: arg(d, "version", ""), Total: number(d, "total", 20), CommitQty: number(d, "commit", 5), MaxOverage: number(d, "overage", 15),
-			CommitFeeMinor: number(d, "fee", 500_000), OverageFeeMinor: number(d, "use", 50_000), Currency: cloudlicenses.Currency(arg(d, "currency", "EUR")),
-			StartMillis: dayMillis(d, "start", dayMillisOf("2025-01-01")), EndMillis: endMillis(d, dayMillisOf("2026-01-01")),
-			AutoRenew: has(d, "renew")}, Cycle: cloudlicenses.BillingCycle(arg(d, "cycle", "monthly")),
-	}
-}
-
-func dayMillisOf(text string) int64 {
-	at, err := time.Parse(time.DateOnly, text)
-	if err != nil {
-		panic(err)
-	}
-	return at.UnixMilli()
-}
-
-func (s *session) generate(d *datadriven.TestData) string {
-	product := arg(d, "product", "davinci")
-	c := &GenerateLicense{
-		VendorID: cloudlicenses.VendorID(arg(d, "vendor", "vector-de")), OpportunityID: arg(d, "opp", "SF-1"),
-		ProductID: cloudlicenses.ProductID(product), ProductName: strings.ToUpper(product), CRMAccount: arg(d, "crm", "ACC-1"),
-		Company: arg(d, "company", "Mercedes-Benz AG"), TenantID: tenantID(arg(d, "tenant", "mercedes")), Terms: s.termsOf(d),
-		AutoProvision: !has(d, "manual"), RequestHash: [32]byte{byte(number(d, "body", 1))}, Notice: NoticePlace(number(d, "notice", 0)),
-	}
-	if arg(d, "tenant", "") == "none" {
-		c.TenantID = ""
-	}
-	var r LicenseResult
-	s.apply(OpLicenseGenerate.Op, c, &r)
-	return showLicenseResult(&r)
-}
-
-func (s *session) provision(d *datadriven.TestData) string {
-	var r LicenseResult
-	s.apply(OpLicenseProvision.Op, &ProvisionLicense{
-		VendorID: cloudlicenses.VendorID(arg(d, "vendor", "vector-de")), ID: cloudlicenses.LicenseID(arg(d, "id", "")),
-		CRMAccount: arg(d, "crm", "ACC-1"), Notice: NoticePlace(number(d, "notice", 0)),
-	}, &r)
-	return showLicenseResult(&r)
-}
-
-func (s *session) synced(d *datadriven.TestData) string {
-	var r LicenseResult
-	s.apply(OpLicenseSynced.Op, &LicenseSynced{
-		ID: cloudlicenses.LicenseID(arg(d, "id", "")), Revision: uint64(number(d, "revision", 1)), Notified: arg(d, "notified", "") != "",
-	}, &r)
-	return showLicenseResult(&r)
-}
-
-func (s *session) failed(d *datadriven.TestData) string {
-	return s.ack(OpLicenseFailed.Op, &LicenseFailed{ID: cloudlicenses.LicenseID(arg(d, "id", "")), Revision: uint64(number(d, "revision", 1))})
-}
-
-func (s *session) amend(d *datadriven.TestData) string {
-	c := &AmendLicense{
-		VendorID: cloudlicenses.VendorID(arg(d, "vendor", "vector-de")), ID: cloudlicenses.LicenseID(arg(d, "id", "")), Terms: s.termsOf(d),
-	}
-	for key, field := range map[string]license.AmendFields{
-		"version": license.AmendConstraint, "total": license.AmendTotal, "commit": license.AmendCommitQty, "overage": license.AmendMaxOverage, "fee": license.AmendCommitFee,
-		"use": license.AmendOverageFee, "start": license.AmendStart, "end": license.AmendEnd, "cycle": license.AmendCycle, "renew": license.AmendAutoRenew, "no-renew": license.AmendAutoRenew, "accepted": license.AmendFormer,
-	} {
-		if has(d, key) {
-			c.Fields |= field
-		}
-	}
-	var r LicenseResult
-	s.apply(OpLicenseAmend.Op, c, &r)
-	return showLicenseResult(&r)
-}
-
-func (s *session) licenseStatus(d *datadriven.TestData) string {
-	var r LicenseResult
-	s.apply(OpLicenseStatus.Op, &SetLicenseStatus{
-		VendorID: cloudlicenses.VendorID(arg(d, "vendor", "vector-de")), ID: cloudlicenses.LicenseID(arg(d, "id", "")),
-		Status: cloudlicenses.LicenseStatus(arg(d, "to", "")),
-	}, &r)
-	return showLicenseResult(&r)
-}
-
-// end proposes what the leader would propose, until there is nothing left.
-func (s *session) end(*datadriven.TestData) string {
-	for n := 0; ; n++ {
-		due := s.m.Due(s.stamp)
-		if due == nil {
-			return fmt.Sprintf("%d entries\n", n)
-		}
-		e := entry{stamp: s.stamp, commands: [][]byte{due}}
-		s.log = append(s.log, e)
-		_, err := s.m.Apply(uint64(len(s.log)), e.stamp, e.commands, false)
-		require.NoError(s.t, err)
-	}
-}
-
-func (s *session) customer(d *datadriven.TestData) string {
-	var r CustomerResult
-	s.apply(OpCustomer.Op, &SetCustomer{
-		VendorID: cloudlicenses.VendorID(arg(d, "vendor", "vector-de")), CRMAccount: arg(d, "crm", "ACC-1"), AutoProvision: Switch(number(d, "auto", 0)),
-	}, &r)
-	if r.Code != cloudlicenses.OK {
-		return refusal(r.Code, r.Detail)
-	}
-	return showCustomer(&r.Customer)
-}
-
-func (s *session) block(d *datadriven.TestData) string {
-	var r LinkResult
-	s.apply(OpVendorBlock.Op, &BlockVendor{
-		TenantID: tenantID(arg(d, "tenant", "mercedes")), VendorID: cloudlicenses.VendorID(arg(d, "vendor", "vector-de")), Blocked: !has(d, "un"),
-	}, &r)
-	if r.Code != cloudlicenses.OK {
-		return refusal(r.Code, r.Detail)
-	}
-	return showLink(&r.Link)
-}
-
-func (s *session) told(d *datadriven.TestData) string {
-	return s.ack(OpLinkTold.Op, &LinkTold{TenantID: tenantID(arg(d, "tenant", "mercedes")), VendorID: cloudlicenses.VendorID(arg(d, "vendor", "vector-de"))})
-}
-
-func (s *session) license(d *datadriven.TestData) string {
-	var r LicenseResult
-	ask(s.t, s.m, QueryLicense.Op, &GetLicense{VendorID: cloudlicenses.VendorID(arg(d, "vendor", "")), ID: cloudlicenses.LicenseID(arg(d, "id", ""))}, &r)
-	if r.Code != cloudlicenses.OK {
-		return refusal(r.Code, r.Detail)
-	}
-	l := &r.License
-	var b strings.Builder
-	b.WriteString(showLicense(l))
-	fmt.Fprintf(&b, "%d/%d/%d %s %s, created %s, provisioned %s, suspended %s, revoked %s, notice %d notified %t, term %d months %d days\n",
-		l.Terms.Total, l.Terms.CommitQty, l.Terms.MaxOverage, l.Terms.Currency, l.Terms.Cycle, day(l.CreatedMillis), day(l.ProvisionedMillis),
-		day(l.SuspendedMillis), day(l.RevokedMillis), l.Notice, l.Notified, l.TermMonths, l.TermDays)
-	for _, p := range l.Prices {
-		fmt.Fprintf(&b, "from %s: %d a month for %d seats, %d a use\n", day(p.FromMillis), p.CommitFeeMinor, p.CommitQty, p.OverageFeeMinor)
-	}
-	return b.String()
-}
-
-func (s *session) licenseList(d *datadriven.TestData) string {
-	var page LicensePage
-	ask(s.t, s.m, QueryLicenses.Op, &ListLicenses{
-		VendorID: cloudlicenses.VendorID(arg(d, "vendor", "")), TenantID: tenantID(arg(d, "tenant", "")), Status: cloudlicenses.LicenseStatus(arg(d, "status", "")),
-		ProductID: cloudlicenses.ProductID(arg(d, "product", "")), CRMAccount: arg(d, "crm", ""), Cursor: arg(d, "cursor", ""), Limit: number(d, "limit", 0),
-	}, &page)
-	var b strings.Builder
-	for i := range page.Items {
-		b.WriteString(showLicense(&page.Items[i]))
-	}
-	fmt.Fprintf(&b, "next: %q\n", page.Next)
-	return b.String()
-}
-
-func (s *session) customerList(d *datadriven.TestData) string {
-	var page CustomerPage
-	ask(s.t, s.m, QueryCustomers.Op, &ListCustomers{
-		VendorID: cloudlicenses.VendorID(arg(d, "vendor", "vector-de")), CRMAccount: arg(d, "crm", ""), TenantID: tenantID(arg(d, "tenant", "")),
-		Name: arg(d, "name", ""), Cursor: arg(d, "cursor", ""), Limit: number(d, "limit", 0),
-	}, &page)
-	var b strings.Builder
-	for i := range page.Items {
-		b.WriteString(showCustomer(&page.Items[i]))
-	}
-	fmt.Fprintf(&b, "next: %q\n", page.Next)
-	return b.String()
-}
-
-func (s *session) linkList(d *datadriven.TestData) string {
-	var page LinkPage
-	ask(s.t, s.m, QueryLinks.Op, &ListLinks{TenantID: tenantID(arg(d, "tenant", "mercedes")), Cursor: arg(d, "cursor", ""), Limit: number(d, "limit", 0)}, &page)
-	var b strings.Builder
-	for i := range page.Items {
-		b.WriteString(showLink(&page.Items[i]))
-	}
-	fmt.Fprintf(&b, "next: %q\n", page.Next)
-	return b.String()
-}
-
-func (s *session) unprovisionedList(*datadriven.TestData) string {
-	var u Unprovisioned
-	ask(s.t, s.m, QueryUnprovisioned.Op, &List{Limit: 100}, &u)
-	var b strings.Builder
-	for i := range u.Licenses {
-		b.WriteString(showLicense(&u.Licenses[i].License))
-	}
-	for i := range u.Links {
-		b.WriteString("tell " + showLink(&u.Links[i]))
-	}
-	return b.String()
-}
-
-func showLicenseResult(r *LicenseResult) string {
-	if r.Code != cloudlicenses.OK {
-		out := refusal(r.Code, r.Detail)
-		if r.Other != "" {
-			out += "in the way: " + string(r.Other) + "\n"
-		}
-		return out
-	}
-	if r.Replayed {
-		return "again: " + showLicense(&r.License)
-	}
-	return showLicense(&r.License)
-}
-
-func showLicense(l *License) string {
-	last := "open"
-	if l.Terms.EndMillis != 0 {
-		last = day(l.Terms.EndMillis - 1)
-	}
-	renew := ""
-	if l.Terms.AutoRenew {
-		renew = " renews"
-	}
-	return fmt.Sprintf("%s %s %s of %s for %s %s, %s to %s%s, revision %d of %d\n", l.ID, l.Status, l.ProductID, l.VendorID, l.CRMAccount, l.TenantID,
-		day(l.Terms.StartMillis), last, renew, l.Synced, l.Revision)
-}
-
-func showCustomer(f *FoundCustomer) string {
-	return fmt.Sprintf("%s %s %q tenant %s %q %s linked %s auto %d blocked %t\n", f.Customer.VendorID, f.Customer.CRMAccount, f.Customer.Company,
-		f.Customer.TenantID, f.Tenant.Company, f.Tenant.CustomerID, day(f.Customer.LinkedMillis), f.Customer.AutoProvision, f.Blocked)
-}
-
-func showLink(l *LinkedVendor) string {
-	return fmt.Sprintf("%s with %s %q since %s, blocked %s, told %t, %d licenses\n", l.Link.TenantID, l.Link.VendorID, l.Name, day(l.Link.LinkedMillis),
-		day(l.Link.BlockedMillis), l.Link.Told, l.Licenses)
-}
 
 type licenseSample struct {
 	op   fsm.Op
@@ -394,16 +104,7 @@ func randomLicenseCommand(r *rand.Rand) []byte {
 func TestLicenseInvariants(t *testing.T) {
 	generated := 0
 	for seed := range uint64(40) {
-		r := rand.New(rand.NewPCG(seed, 7))
-		s := newState(discard{})
-		for _, e := range randomLog(r, 400) {
-			s.advance(e.stamp)
-			for _, b := range e.commands {
-				change, _, err := decodeCommand(b)
-				require.NoError(t, err)
-				change(s)
-			}
-		}
+		s := stateAfter(randomLog(rand.New(rand.NewPCG(seed, 7)), 400))
 		generated += len(s.licenses.order)
 		waiting := map[cloudlicenses.VendorID]int{}
 		for i, l := range s.licenses.order {
@@ -622,23 +323,19 @@ func TestBlockedVendorResumes(t *testing.T) {
 // TestWaitingLicensesAreBounded checks the limit on licenses for tenants that don't exist yet,
 // which every node keeps in memory.
 func TestWaitingLicensesAreBounded(t *testing.T) {
-	s, _ := agreed(t)
-	generate := func(tenant string, n int) (r LicenseResult) {
-		c := sampleGenerate()
-		c.VendorID, c.CRMAccount, c.TenantID = "vector-de", "ACC-"+tenant, tenantID(tenant)
-		c.OpportunityID, c.ProductID = fmt.Sprint("SF-", n), cloudlicenses.ProductID(fmt.Sprint("p", n))
-		s.apply(OpLicenseGenerate.Op, c, &r)
-		return r
+	s, _ := provisioned()
+	generate := func(tenant string, n int) *LicenseResult {
+		return s.generated(func(c *GenerateLicense) {
+			c.CRMAccount, c.TenantID, c.ProductID = "ACC-"+tenant, tenantID(tenant), cloudlicenses.ProductID(fmt.Sprint("p", n))
+		})
 	}
-	var last LicenseResult
+	var last *LicenseResult
 	for n := range cloudlicenses.MaxWaitingLicenses {
 		last = generate("nobody", n)
 		require.Equal(t, cloudlicenses.LicenseWaitingForTenant, last.License.Status, last.Detail)
 	}
-	require.Equal(t, cloudlicenses.PlanLimitExceeded, generate("nobody", cloudlicenses.MaxWaitingLicenses).Code)
+	require.Equal(t, "plan_limit_exceeded "+cloudlicenses.WhyLicensesWait.Text(10_000), outcome(generate("nobody", cloudlicenses.MaxWaitingLicenses)))
 	require.EqualValues(t, 1, generate("mercedes", cloudlicenses.MaxWaitingLicenses).License.Revision, "it need not wait")
-	var r LicenseResult
-	s.apply(OpLicenseStatus.Op, &SetLicenseStatus{VendorID: "vector-de", ID: last.License.ID, Status: cloudlicenses.LicenseRevoked}, &r)
-	require.Equal(t, cloudlicenses.OK, r.Code, r.Detail)
+	require.Empty(t, outcome(s.setLicenseStatus(&SetLicenseStatus{VendorID: "vector-de", ID: last.License.ID, Status: cloudlicenses.LicenseRevoked})))
 	require.Equal(t, cloudlicenses.OK, generate("nobody", cloudlicenses.MaxWaitingLicenses+1).Code)
 }

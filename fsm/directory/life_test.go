@@ -128,6 +128,7 @@ func TestUnsettledArePaged(t *testing.T) {
 	ask := &ListUnsettled{NowMillis: 1000}
 	for pages := 1; ; pages++ {
 		page := s.unsettled(ask)
+		require.True(t, len(page.Items) == 100 || page.Next == "")
 		for i := range page.Items {
 			seen = append(seen, page.Items[i].Tenant.ID)
 		}
@@ -242,4 +243,11 @@ func TestPlansArePaged(t *testing.T) {
 	s.removeTenant(s.tenants["tesla"])
 	s.removeTenant(s.tenants["volvo"])
 	require.Equal(t, "opel", s.plans(&List{Limit: 1, Cursor: "mercedes"}).Next, "only removed ones follow")
+	s.deleting("mercedes")
+	require.Len(t, s.unsettled(&ListUnsettled{NowMillis: midYear}).Items, 1, "those that were removed are passed over")
+}
+
+func TestDeletionIsNeverDueInThePast(t *testing.T) {
+	s, _ := provisioned()
+	require.Equal(t, midYear, s.changeTenant(&ChangeTenant{ID: "mercedes", Status: cloudlicenses.TenantDeleting, GraceMillis: -1}).Life.DeleteMillis)
 }

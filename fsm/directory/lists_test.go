@@ -4,22 +4,17 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"strings"
+	"sync"
 	"testing"
 
-	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 )
 
-// crowded returns the state after many random commands.
-func crowded(t *testing.T) *state {
-	m := open(t, vfs.NewMem(), "d", byHand)
-	t.Cleanup(func() { require.NoError(t, m.Close()) })
-	replay(t, m, randomLog(rand.New(rand.NewPCG(3, 3)), 3000))
-	return m.state
-}
+// crowded returns the state after many random commands. Tests share it, and only read it.
+var crowded = sync.OnceValue(func() *state { return stateAfter(randomLog(rand.New(rand.NewPCG(3, 3)), 3000)) })
 
 // listed reads a list page by page. Each page but the last must be full.
 func listed[T any](t *testing.T, limit int, page func(cursor string) (items []T, next string)) (all []T) {
@@ -35,7 +30,7 @@ func listed[T any](t *testing.T, limit int, page func(cursor string) (items []T,
 
 // TestLicenseLists checks every filter, alone and together with the others.
 func TestLicenseLists(t *testing.T) {
-	s := crowded(t)
+	s := crowded()
 	var filters []ListLicenses
 	for _, of := range []ListLicenses{{VendorID: "v0"}, {VendorID: "v1"}, {TenantID: "t1"}, {TenantID: "t2"}, {VendorID: "v1", TenantID: "t1"}} {
 		for _, of.Status = range []cloudlicenses.LicenseStatus{"", cloudlicenses.LicenseExpired, cloudlicenses.LicenseProvisioned} {
@@ -68,7 +63,7 @@ func TestLicenseLists(t *testing.T) {
 
 // TestCustomerLists checks the filters of a vendor's customers, who are listed once linked.
 func TestCustomerLists(t *testing.T) {
-	s := crowded(t)
+	s := crowded()
 	found := 0
 	for _, tenant := range []cloudlicenses.TenantID{"", "t1", "t2"} {
 		for _, account := range []string{"", "ACC-t1-0", "ACC-t9-0"} {
@@ -93,7 +88,7 @@ func TestCustomerLists(t *testing.T) {
 
 // TestLinkLists checks the list of the vendors that a tenant has a license of.
 func TestLinkLists(t *testing.T) {
-	s := crowded(t)
+	s := crowded()
 	most := 0
 	for tenant := range s.tenants {
 		for _, vendor := range []cloudlicenses.VendorID{"", "v0", "v2"} {
@@ -116,7 +111,7 @@ func TestLinkLists(t *testing.T) {
 // TestUnprovisionedLists checks the list of the licenses that are to be provisioned, of which those of
 // suspended tenants wait.
 func TestUnprovisionedLists(t *testing.T) {
-	s := crowded(t)
+	s := crowded()
 	var want []LicenseResult
 	for _, l := range s.licenses.unfinished {
 		if tenant := s.tenants[l.TenantID]; tenant != nil && tenant.Status == cloudlicenses.TenantActive {
@@ -153,6 +148,8 @@ func TestPendingRegistrations(t *testing.T) {
 	pending := s.pendingRegistrations(nil)
 	require.Len(t, pending.Items, 1)
 	require.Equal(t, cloudlicenses.TenantID("mercedes"), pending.Items[0].ID)
+	s.meta.ClockMillis--
+	require.Equal(t, []Registration{*s.registrations.byID["audi"], pending.Items[0]}, s.pendingRegistrations(nil).Items)
 }
 
 func TestLicensesAreSearched(t *testing.T) {
@@ -165,6 +162,7 @@ func TestLicensesAreSearched(t *testing.T) {
 	}
 	s.enterLicenses(&EnterLicenses{TenantID: "mercedes", Licenses: []license.License{{ID: "own", VendorID: "operator"}}})
 	require.Len(t, s.licensePage(&ListLicenses{TenantID: "mercedes", Search: "mercedes"}).Items, 2)
+	require.Equal(t, cloudlicenses.NotFound, s.oneLicense(&GetLicense{VendorID: "vector-de", ID: "own"}).Code)
 
 	s.enterMany("mercedes", 2000)
 	q := &ListLicenses{VendorID: "vector-de", Search: "davinci"}
@@ -186,6 +184,7 @@ func TestPagesAreBounded(t *testing.T) {
 		require.Len(t, s.tenantPage(&List{Limit: limit}).Items, want)
 	}
 	require.Len(t, s.unprovisioned(&List{}).Links, 100)
+	require.Len(t, s.customerPage(&ListCustomers{VendorID: "vector-de", Limit: 101}).Items, 50)
 	require.Empty(t, s.unprovisioned(&List{Cursor: "lic"}).Links, "they are on the first page")
 
 	for i := range 101 {
@@ -222,4 +221,17 @@ func TestLongScansEndEarly(t *testing.T) {
 		s.admitCustomer("vector-de", fmt.Sprintf("B-%05d", i), "", "absent")
 	}
 	require.Equal(t, &CustomerPage{Next: "B-09998"}, s.customerPage(&ListCustomers{VendorID: "vector-de", TenantID: "bmw"}))
+}
+
+func TestVerifiedHostsAreListedByVendor(t *testing.T) {
+	s, _ := provisioned()
+	for _, id := range []cloudlicenses.VendorID{"c", "a", "b"} {
+		s.putVendor(&PutVendor{ID: id, Name: "V", LicensePrefix: string(id), Region: "eu"})
+		s.setVendor(&SetVendor{ID: id, Set: VendorHost, Settings: VendorSettings{Host: string(id) + ".example"}})
+	}
+	for _, id := range []cloudlicenses.VendorID{"c", "a"} {
+		s.verifyVendorHost(&VerifyVendorHost{ID: id, Host: string(id) + ".example"})
+	}
+	require.Equal(t, []WhiteLabel{{"a.example", "a"}, {"c.example", "c"}}, s.vendorHosts(nil).Items)
+	require.Len(t, s.vendorPage(&List{}).Items, 4)
 }

@@ -24,8 +24,7 @@ type lively struct {
 	log []entry
 }
 
-func livelyLog(t testing.TB, seed uint64, entries int) []entry {
-	fs := vfs.NewMem()
+func newLively(t testing.TB, seed uint64, fs vfs.FS) *lively {
 	g := &lively{r: rand.New(rand.NewPCG(seed, 9)), m: open(t, fs, "d", byHand), now: dayMillisOf("2025-01-10")}
 	g.apply(t, OpInit.Op, twoRegions())
 	for i := range 2 {
@@ -37,6 +36,12 @@ func livelyLog(t testing.TB, seed uint64, entries int) []entry {
 			g.apply(t, OpTenantUp.Op, &SetTenantStatus{ID: tenant, Status: cloudlicenses.TenantActive})
 		}
 	}
+	return g
+}
+
+func livelyLog(t testing.TB, seed uint64, entries int) []entry {
+	fs := vfs.NewMem()
+	g := newLively(t, seed, fs)
 	for n := range entries {
 		g.now += g.r.Int64N(3 * millisPerDay)
 		op, body := g.step()

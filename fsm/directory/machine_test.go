@@ -12,6 +12,7 @@ import (
 	"github.com/cockroachdb/datadriven"
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/stretchr/testify/require"
+	"github.com/tinylib/msgp/msgp"
 
 	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
@@ -265,6 +266,17 @@ func TestRestoreRefusesNonsense(t *testing.T) {
 	require.NoError(t, mem.MkdirAll("snap", 0o755))
 	require.Error(t, m.Restore("snap"))
 	require.Error(t, m.Restore("missing"))
+	damaged := open(t, mem, "other", byHand)
+	damaged.mu.Lock()
+	damaged.store.Set([]byte("Z"), []byte("?"))
+	damaged.store.SetApplied(1)
+	damaged.mu.Unlock()
+	snapshot, err := damaged.Snapshot()
+	require.NoError(t, err)
+	require.NoError(t, snapshot.Persist("snap"))
+	snapshot.Release()
+	require.NoError(t, damaged.Close())
+	require.ErrorContains(t, m.Restore("snap"), "unknown kind of record")
 	require.Equal(t, before, hashOf(t, m))
 	require.NoError(t, m.Close())
 	m = open(t, mem, "d", byHand)
@@ -275,6 +287,7 @@ func TestRestoreRefusesNonsense(t *testing.T) {
 // TestOpsAreNeverReused checks the numbers' uniqueness: they are on disk and on the wire.
 func TestOpsAreNeverReused(t *testing.T) {
 	require.Panics(t, func() { handle(OpLead, (*state).lead) })
+	require.Panics(t, func() { answer(QueryHash, (*state).stateHash) })
 }
 
 // TestFormatFollowsTheLog, also after a restart and in a machine that is restored.
@@ -287,5 +300,41 @@ func TestFormatFollowsTheLog(t *testing.T) {
 		s.disturb(&datadriven.TestData{Cmd: disturbance})
 		require.Equal(t, command(OpLead.Op, &Lead{Node: "n1"}), s.m.Lead("n1"), disturbance)
 	}
+	require.NoError(t, s.m.Close())
+}
+
+// TestFlushedRecordsAreDumped, all of them, even after a crash.
+func TestFlushedRecordsAreDumped(t *testing.T) {
+	s, _ := agreed(t)
+	require.NoError(t, s.m.Flush())
+	require.NoError(t, s.m.Purge())
+	var dumped, want []string
+	require.NoError(t, Dump(Config{Dir: s.dir, FS: s.fs.CrashClone(vfs.CrashCloneCfg{})}, func(key, message []byte) error {
+		dumped = append(dumped, string(key)+string(message))
+		return nil
+	}))
+	s.m.state.records(func(key []byte, record msgp.Marshaler) { want = append(want, string(key)+string(encoded(record))) })
+	require.Equal(t, want, dumped)
+	require.Equal(t, []string{"GenerateLicense", ""}, []string{CommandName(OpLicenseGenerate.Op), CommandName(0)})
+	require.EqualValues(t, len(s.log), hashOf(t, s.m).AppliedIndex)
+	require.NoError(t, s.m.Close())
+	require.Error(t, s.m.Purge())
+}
+
+// TestAnswersAreInTheSendersFormat, whichever the machine has.
+func TestAnswersAreInTheSendersFormat(t *testing.T) {
+	s, _ := agreed(t)
+	tenant := s.m.state.oneTenant(&GetTenant{ID: "mercedes"})
+	answer, err := s.m.Query(inFirstFormat(command(QueryTenant.Op, &GetTenant{ID: "mercedes"})))
+	require.NoError(t, err)
+	require.Equal(t, encode(tenant, fsm.FirstFormat), answer)
+	activate := command(OpTenantUp.Op, &SetTenantStatus{ID: "mercedes", Status: cloudlicenses.TenantActive})
+	results, err := s.m.Apply(100, s.stamp, [][]byte{inFirstFormat(activate), activate}, true)
+	require.NoError(t, err)
+	require.Equal(t, [][]byte{answer, encode(tenant, fsm.LatestFormat)}, results)
+	results, err = s.m.Apply(101, s.stamp, [][]byte{activate}, false)
+	require.NoError(t, err)
+	require.Nil(t, results)
+	require.Nil(t, s.m.Admit(s.stamp, activate))
 	require.NoError(t, s.m.Close())
 }

@@ -102,6 +102,23 @@ func TestTextsAreBounded(t *testing.T) {
 	}
 }
 
+// TestLongTextIsNamed in its refusal.
+func TestLongTextIsNamed(t *testing.T) {
+	s, _ := provisioned()
+	long := strings.Repeat("x", 301)
+	for member, refusal := range map[string]string{
+		"company":       outcome(s.createTenant(&CreateTenant{ID: "bmw", Company: long})),
+		"name":          outcome(s.putVendor(&PutVendor{ID: "other", Name: long, LicensePrefix: "other"})),
+		"display_name":  outcome(s.setVendor(&SetVendor{ID: "vector-de", Set: VendorName, Name: long})),
+		"branding":      outcome(s.setVendor(&SetVendor{ID: "vector-de", Set: VendorName | VendorBrandName, Name: "V", Settings: VendorSettings{BrandName: long}})),
+		"product/name":  outcome(s.generated(func(c *GenerateLicense) { c.ProductName = long })),
+		"customer/name": outcome(s.generated(func(c *GenerateLicense) { c.Company = long })),
+		"intent":        outcome(s.reserveLicenses(&ReserveLicenses{Intent: long})),
+	} {
+		require.Equal(t, "invalid_field "+cloudlicenses.WhyTooLong.In(member), refusal)
+	}
+}
+
 // TestPricesAndTokensAreBounded checks limits on what a license, a token and the cluster keep.
 func TestPricesAndTokensAreBounded(t *testing.T) {
 	s := newState(discard{})
@@ -115,7 +132,7 @@ func TestPricesAndTokensAreBounded(t *testing.T) {
 		full[i].FromMillis = l.Terms.StartMillis + int64(i)
 	}
 	l.Prices = full
-	require.Equal(t, cloudlicenses.Overloaded, s.amendLicense(amend).Code)
+	require.Equal(t, "overloaded "+cloudlicenses.WhyAmendedTooOften.Text(), outcome(s.amendLicense(amend)))
 	l.Prices = full[:maxPrices-1]
 	require.Equal(t, cloudlicenses.OK, s.amendLicense(amend).Code)
 
@@ -139,6 +156,8 @@ func TestPricesAndTokensAreBounded(t *testing.T) {
 		require.Equal(t, cloudlicenses.OK, create(n))
 	}
 	require.Equal(t, cloudlicenses.PlanLimitExceeded, create(cloudlicenses.MaxAdminTokens))
+	s.revokeToken(&RevokeToken{Name: "t0"})
+	require.Empty(t, outcome(s.createToken(&CreateToken{Name: "t0", TokenHash: [32]byte{2}})), "it takes the place of a revoked one")
 }
 
 // TestEndingsInParts checks that a vendor's many licenses are ended some at a time.
@@ -152,7 +171,7 @@ func TestEndingsInParts(t *testing.T) {
 	}
 	s.enterLicenses(many)
 	block := &BlockVendor{TenantID: "mercedes", VendorID: "vector-de", Blocked: true, EndLicenses: true}
-	require.Equal(t, cloudlicenses.Overloaded, s.blockVendor(block).Code, "one is left")
+	require.Equal(t, "overloaded "+cloudlicenses.WhyLicensesEnd.Text(), outcome(s.blockVendor(block)), "one is left")
 	require.Equal(t, cloudlicenses.OK, s.blockVendor(block).Code)
 	require.False(t, slices.ContainsFunc(s.licenses.order, func(l *License) bool { return !l.over() }))
 }

@@ -17,7 +17,7 @@ func init() { licenseDirectives["replay"] = (*session).replay }
 
 // replay returns digests of what a new machine makes of whole logs: of every result and of the state
 // after every entry. With file=F, the log is that of another conversation in testdata; with seeds=N
-// there are N logs of random commands, and N of plausible ones.
+// there are N logs of random commands, and N of plausible ones; with varied=N, N of variedLog.
 //
 // During an upgrade the directory's replicas are of two releases, and apply the same log. So a
 // command that a release knows has to lead to the same state and results in every later one, unless
@@ -40,6 +40,9 @@ func (s *session) replay(d *datadriven.TestData) (out string) {
 	}
 	for seed := range uint64(number(d, "seeds", 0)) {
 		out += fmt.Sprintf("%d %s %s\n", seed, s.digest(randomLog(rand.New(rand.NewPCG(seed, 1)), 300)), s.digest(livelyLog(s.t, seed, 300)))
+	}
+	for seed := range uint64(number(d, "varied", 0)) {
+		out += fmt.Sprintf("%d %s\n", seed, s.digest(variedLog(s.t, seed, 500)))
 	}
 	return out
 }

@@ -66,3 +66,19 @@ func (s *state) enterMany(id cloudlicenses.TenantID, count int) {
 	}
 	s.enterLicenses(many)
 }
+
+// stateAfter returns the state after a log, without storage.
+func stateAfter(log []entry) *state {
+	s := newState(discard{})
+	for _, e := range log {
+		s.advance(e.stamp)
+		for _, b := range e.commands {
+			change, _, err := decodeCommand(b)
+			if err != nil {
+				panic(err)
+			}
+			change(s)
+		}
+	}
+	return s
+}

@@ -9,7 +9,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/fsm"
 )
 
 // Directives of conversations about admin tokens:
@@ -99,14 +98,14 @@ func TestTokensAreNewInFormat2(t *testing.T) {
 	require.Equal(t, FirstToken, s.findToken(&FindToken{First: true}).Token.Name)
 	require.Len(t, s.tokenPage(&List{}).Items, 1)
 	require.Equal(t, before, s.hash())
-	for _, since := range []fsm.Format{OpTokenCreate.Since, OpTokenRevoke.Since, OpTokenUse.Since, QueryToken.Since, QueryTokens.Since} {
-		require.Equal(t, fsm.Format(2), since)
-	}
+	s.createToken(&CreateToken{Name: "ann", TokenHash: [32]byte{1}})
+	require.Equal(t, []string{FirstToken, "ann"}, s.tokenNames())
+	s.useToken(&UseToken{Name: FirstToken, AtMillis: 1})
+	require.Empty(t, s.findToken(&FindToken{}).Token.Name, "the first one has no hash to be found by")
 }
 
 // TestSessionInUseStays: those that ended without use make room first.
 func TestSessionInUseStays(t *testing.T) {
-	const minute = int64(60_000)
 	token := &AdminToken{People: []byte("group")}
 	open := func(n byte, at int64) {
 		token.openSession(&AdminSession{
