@@ -19,6 +19,7 @@ func TestAppliedIndex(t *testing.T) {
 		want  uint64
 	}{
 		{"", 1, 0}, {both, 1, 1042}, {both, 0, 77}, {both, 2, 0}, {"g1:5,g1:9,g1:7", 1, 9}, {"d:0", 0, 0},
+		{strings.Repeat("d:1,", 63) + "d:2", 0, 2}, {"g4294967295:18446744073709551615", 1<<32 - 1, 1<<64 - 1},
 	} {
 		got, err := ParseAppliedIndex(c.text, c.group)
 		require.NoError(t, err, c.text)

@@ -78,18 +78,20 @@ func TestAdopt(t *testing.T) {
 func TestGroupsOf(t *testing.T) {
 	members := []cluster.Member{{ID: "n1", Region: "eu"}, {ID: "n2", Region: "us"}, {ID: "n3", Region: "us"}, {ID: "n4"}}
 	got := groupsOf(map[cluster.GroupID][]string{
-		0: {"n1"}, 3: {"n4"}, 1: {"n2", "n1", "n3"}, 2: {"n2", "n1"},
+		0: {"n1"}, 3: {"n4"}, 5: {"n3"}, 1: {"n2", "n1", "n3"}, 4: {"n4", "n1"}, 2: {"n2", "n1"},
 	}, members, "home")
 	require.Equal(t, []directory.Group{
 		{ID: 1, Region: "us", Nodes: []string{"n1", "n2", "n3"}},
 		{ID: 2, Region: "eu", Nodes: []string{"n1", "n2"}},
 		{ID: 3, Region: "home", Nodes: []string{"n4"}},
+		{ID: 4, Region: "eu", Nodes: []string{"n1", "n4"}},
+		{ID: 5, Region: "us", Nodes: []string{"n3"}},
 	}, got)
 }
 
 func TestGroupsWithinARegion(t *testing.T) {
-	placement := map[cluster.GroupID][]string{0: {"a", "b"}, 1: {"a", "b"}, 2: {"b", "c"}, 3: {"a", "gone"}, 4: {"b"}, 5: {}}
+	placement := map[cluster.GroupID][]string{0: {"a", "b"}, 1: {"a", "b"}, 2: {"b", "c"}, 6: {"a"}, 3: {"a", "gone"}, 4: {"b"}, 5: {}}
 	members := []cluster.Member{{ID: "a", Region: "eu"}, {ID: "b", Region: "eu"}, {ID: "c", Region: "us"}}
-	require.Equal(t, []uint32{1, 4}, groupsWithin("eu", placement, members))
+	require.Equal(t, []uint32{1, 4, 6}, groupsWithin("eu", placement, members))
 	require.Equal(t, []uint32{}, groupsWithin("us", placement, members))
 }

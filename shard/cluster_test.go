@@ -105,6 +105,7 @@ func TestClusterServesThroughEveryNode(t *testing.T) {
 // TestLeaderTellsWhatFails checks that leaders log work that fails, but not what their own end
 // interrupts; and that they send the heads of audit logs once an hour, not at every review.
 func TestLeaderTellsWhatFails(t *testing.T) {
+	t.Parallel()
 	c := shardtest.New(t)
 	c.Start(0, 1, 2)
 	var log bytes.Buffer
@@ -199,16 +200,14 @@ func TestClusterSurvivesItsLeader(t *testing.T) {
 // TestBootRefusals checks that a node with another KEK, or with another cluster's data
 // directory, gets an error and writes nothing.
 func TestBootRefusals(t *testing.T) {
-	c := shardtest.New(t)
-	c.Start(0, 1, 2)
-	cfg := c.Boot(0)
-	var err error
-	cfg.Keys, err = secrets.NewKeys(make([]byte, secrets.KEKBytes))
+	t.Parallel()
+	s := shardtest.NewScript(t).Join().Shard
+	other, err := secrets.NewKeys(bytes.Repeat([]byte{1}, secrets.KEKBytes))
 	require.NoError(t, err)
-	require.ErrorIs(t, c.Shards[0].Boot(t.Context(), cfg), secrets.ErrKEK)
-	cfg = c.Boot(0)
-	cfg.DataDir = t.TempDir()
+	cfg := shard.BootConfig{Keys: other, DataDir: t.TempDir()}
+	require.ErrorIs(t, s.Boot(t.Context(), cfg), secrets.ErrKEK)
+	cfg.Keys = s.Keys()
 	require.NoError(t, os.WriteFile(filepath.Join(cfg.DataDir, "cluster.id"), []byte("another\n"), 0o600))
-	require.ErrorIs(t, c.Shards[0].Boot(t.Context(), cfg), shard.ErrOtherCluster)
+	require.ErrorIs(t, s.Boot(t.Context(), cfg), shard.ErrOtherCluster)
 	require.NoFileExists(t, filepath.Join(cfg.DataDir, "admin.token"))
 }

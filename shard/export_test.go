@@ -1,4 +1,10 @@
 package shard
 
-// TendMembers is one pass of KeepPlaced, for the tests that use package shardtest.
-var TendMembers = (*Shard).tendMembers
+// Single steps, for the tests that use package shardtest.
+var (
+	TendMembers     = (*Shard).tendMembers
+	FollowPlacement = (*Shard).followPlacement
+	AddEntry        = (*Shard).addEntry
+	Rekeyed         = (*Shard).rekeyed
+	Succeed         = (*Shard).succeed
+)

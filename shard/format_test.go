@@ -34,6 +34,7 @@ func TestLaterOperationsWaitForTheUpgrade(t *testing.T) {
 		"ReadPlaced":    func() error { _, err := ReadPlaced(t.Context(), s, &placed, hash, nil); return err },
 		"ReadDirectory": func() error { _, _, err := ReadDirectory(t.Context(), s, tenant, find, ReadOptions{}); return err },
 		"FromAccount":   func() error { _, err := FromAccount(t.Context(), report, "mercedes", hash, nil); return err },
+		"FromGroup":     func() error { _, err := FromGroup(t.Context(), report, 2, hash, nil); return err },
 		"FromDirectory": func() error { _, err := FromDirectory(t.Context(), report, tenant, find); return err },
 		"CommitAll": func() error {
 			_, err := s.CommitAll(t.Context(), "mercedes", []Command{CommandOf(rules, set, &license.Ack{})})
@@ -42,6 +43,14 @@ func TestLaterOperationsWaitForTheUpgrade(t *testing.T) {
 	} {
 		require.ErrorIs(t, send(), ErrUpgrading, way)
 	}
+}
+
+func TestLaterFieldsWaitForTheUpgrade(t *testing.T) {
+	first := fsm.Header{Format: fsm.FirstFormat}
+	_, err := encode(nil, first, &directory.SetVendor{Trusted: true})
+	require.ErrorIs(t, err, ErrUpgrading)
+	_, err = encode(nil, first, &directory.SetVendor{Check: true})
+	require.NoError(t, err)
 }
 
 // TestFormatWaitsForNews checks that a format is used only once all nodes have known it for a while
@@ -57,8 +66,8 @@ func TestFormatWaitsForNews(t *testing.T) {
 		{0, false, false}, {time.Second, true, false}, {5 * time.Second, true, false}, {10 * time.Second, true, false},
 		{11 * time.Second, true, true},
 		{12 * time.Second, false, false}, {13 * time.Second, true, false}, {18 * time.Second, true, false}, {22 * time.Second, true, false},
-		{30 * time.Second, true, false}, // another node led meanwhile
-		{35 * time.Second, true, false}, {39 * time.Second, true, false}, {40 * time.Second, true, true},
+		{27*time.Second + 1, true, false}, // another node led meanwhile
+		{32 * time.Second, true, false}, {37 * time.Second, true, false}, {37*time.Second + 1, true, true},
 	} {
 		require.Equal(t, look.raise, known.longEnough(begin.Add(look.at), look.known), look.at)
 	}

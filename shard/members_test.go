@@ -1,7 +1,14 @@
 package shard_test
 
 import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -10,7 +17,9 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/shardtest"
+	"github.com/cloudlicenses/cloudlicenses/secrets"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -132,6 +141,19 @@ func TestRegionOfGroups(t *testing.T) {
 	require.Equal(t, []bool{false, true, false}, []bool{s.Spans(1, "eu-central"), s.Spans(1, "us"), s.Spans(3, "us")})
 }
 
+// TestRegionsToSignUpIn are those that have a group of their own, the node's first.
+func TestRegionsToSignUpIn(t *testing.T) {
+	t.Parallel()
+	c := shardtest.New(t)
+	c.Regions, c.Replicas = [3]string{"us", "eu", "asia"}, 1 // the groups are on the first two
+	c.Start(0, 1, 2)
+	for i, want := range [][]string{{"us", "eu"}, {"eu", "us"}, {"eu", "us"}} {
+		require.Equal(t, want, c.Shards[i].Regions())
+	}
+	require.Equal(t, []bool{false, true}, []bool{c.Shards[0].Spans(1, "us"), c.Shards[0].Spans(2, "us")})
+	require.True(t, c.Shards[0].Within(t.Context(), 2, "eu"), "whatever holds the other groups")
+}
+
 // TestFoundingIsRepeated checks that the directory's leader proposes a birth record until there is one.
 func TestFoundingIsRepeated(t *testing.T) {
 	t.Parallel()
@@ -166,6 +188,148 @@ func TestFoundingIsRepeated(t *testing.T) {
 	require.Empty(t, s.EachFailure(func() error { return s.Shard.FinishUpgrade(t.Context()) }), "the newest format is in use")
 }
 
+// TestBootWaitsForALeader, and ends with any other failure or with its context.
+func TestBootWaitsForALeader(t *testing.T) {
+	t.Parallel()
+	s := shardtest.NewScript(t).Join()
+	cfg := shard.BootConfig{Keys: s.Shard.Keys(), Region: "us", DataDir: t.TempDir()}
+	var err error
+	s.Leaderless(shard.DirectoryGroup)
+	s.Run(time.Minute, func(ctx context.Context) { err = s.Shard.Boot(ctx, cfg) })
+	require.ErrorIs(t, err, context.Canceled)
+	boot := func() error { return s.Shard.Boot(t.Context(), cfg) }
+	s.Before = func(cluster.GroupID, bool) error { return shardtest.ErrBroken }
+	require.ErrorIs(t, boot(), shardtest.ErrBroken)
+
+	// Its proposal gets no answer, and another node founds the cluster meanwhile.
+	asked := 0
+	shardtest.DirectoryQuery(s, directory.QueryCluster, func(*fsm.Nothing) directory.ClusterResult {
+		return directory.ClusterResult{Code: map[int]cloudlicenses.Code{1: cloudlicenses.NotFound}[asked], Init: s.Init}
+	})
+	s.Before = func(cluster.GroupID, bool) error {
+		asked++
+		return map[int]error{2: cluster.ErrOutcomeUnknown, 3: cluster.ErrClosed}[asked]
+	}
+	require.NoError(t, boot())
+	require.Equal(t, "us", s.Shard.Region())
+	require.Regexp(t, `^WARN msg="founding the cluster is delayed" error=.+ INFO msg="cluster is open" cluster_id=c-1 groups=0$`, strings.Join(s.Logged(), " "))
+
+	s.Init.ClusterID, cfg.DataDir = "c-2", t.TempDir()
+	s.Init.Secrets, err = cfg.Keys.Wrap(secrets.New(), "c-2")
+	require.NoError(t, err)
+	require.ErrorIs(t, boot(), shard.ErrOtherCluster, "the node knows its cluster without the file")
+}
+
+// TestFormatRisesByItself once all nodes have known a later one for ten seconds.
+func TestFormatRisesByItself(t *testing.T) {
+	t.Parallel()
+	s := shardtest.NewScript(t).Join()
+	shardtest.DirectoryCommand(s, directory.OpLead, nil)
+	s.Run(time.Minute, s.Shard.RaiseFormats)
+	s.Uses = 1
+	s.Run(10500*time.Millisecond, s.Shard.RaiseFormats)
+	require.Empty(t, s.Commands())
+	s.Run(11500*time.Millisecond, s.Shard.RaiseFormats)
+	require.Equal(t, []any{&directory.Lead{}}, s.Commands())
+	require.Equal(t, fsm.LatestFormat, s.Header.Format)
+	require.Equal(t, []string{fmt.Sprint(`INFO msg="the cluster uses a new format: nodes can't go back to the release before" format=`, fsm.LatestFormat)}, s.Logged())
+
+	var err error
+	s.Run(time.Second, func(ctx context.Context) { err = s.Shard.FinishUpgrade(ctx) })
+	require.ErrorIs(t, err, cluster.ErrNotCaughtUp, "this node's replica stays behind")
+}
+
+// TestStateIsTakenOver checks that groups keep their regions unless none is in the new node's.
+func TestStateIsTakenOver(t *testing.T) {
+	t.Parallel()
+	s := shardtest.NewScript(t).Join()
+	keys := s.Shard.Keys()
+	wrapped, err := keys.Wrap(s.Shard.Secrets(), "c-0")
+	require.NoError(t, err)
+	earlier := &directory.Init{ClusterID: "c-0", Secrets: wrapped, Groups: []directory.Group{{ID: 1, Region: "eu", Nodes: []string{"lost"}}, {ID: 2, Region: "us"}}}
+	shardtest.DirectoryCommand(s, directory.OpLead, func(*directory.Lead) (ok directory.Ack) { s.Uses = fsm.LatestFormat; return ok })
+	shardtest.Command(s, license.OpSkipIDs, nil)
+	shardtest.DirectoryCommand(s, directory.OpSucceed, func(c *directory.SucceedCluster) (ok directory.Ack) {
+		own, err := keys.Unwrap(c.Secrets, "c-1")
+		require.NoError(t, err)
+		require.Equal(t, s.Shard.Secrets(), own)
+		c.Secrets = nil
+		return ok
+	})
+	cfg := shard.BootConfig{Keys: keys, DataDir: t.TempDir()}
+	succeed := func() error {
+		s.Uses = 1
+		birth, err := shard.Succeed(s.Shard, t.Context(), earlier, cfg)
+		require.True(t, err != nil || birth.ClusterID == "c-1")
+		return err
+	}
+	for region, want := range map[string][2]string{"us": {"eu", "us"}, "asia": {"asia", "asia"}} {
+		cfg.Region = region
+		groups := groupsOn("n0")
+		groups[0].Region, groups[1].Region = want[0], want[1]
+		require.Equal(t, []any{
+			&directory.Lead{}, shardtest.Sent{Group: 1, Payload: &license.SkipIDs{}}, shardtest.Sent{Group: 2, Payload: &license.SkipIDs{}},
+			&directory.SucceedCluster{ClusterID: "c-1", Groups: groups},
+		}, s.EachFailure(succeed))
+		require.True(t, s.AtLeader, "the new record is read there")
+	}
+	earlier.ClusterID, cfg.DataDir = "c-1", t.TempDir()
+	require.Empty(t, s.EachFailure(succeed), "only its end was missing")
+	id, err := os.ReadFile(filepath.Join(cfg.DataDir, "cluster.id"))
+	require.NoError(t, err)
+	require.Equal(t, "c-1\n", string(id))
+}
+
+// TestNodeGetsReplicasOnceItHasSettled, which is ten seconds after it has come.
+func TestNodeGetsReplicasOnceItHasSettled(t *testing.T) {
+	t.Parallel()
+	s := placedOn(t, "n1")
+	s.Init.Directory, s.Init.Nodes = []string{"n0", "n2"}, []directory.Node{{ID: "n1", State: directory.NodeGone}}
+	for there, nodes := range map[time.Duration][]string{10*time.Second - 1: nil, 10 * time.Second: {"n0"}} {
+		synctest.Test(t, func(t *testing.T) {
+			time.Sleep(time.Until(s.Node.Members()[0].Since) + there)
+			require.NoError(t, shard.TendMembers(s.Shard, t.Context()))
+		})
+		require.Equal(t, []any{&directory.PlaceGroups{Revision: 4, Groups: groupsOn(nodes...), Directory: []string{"n0", "n2"}}}, s.Commands())
+	}
+	s.Leaderless(shard.DirectoryGroup)
+	var err error
+	s.Run(time.Minute, func(ctx context.Context) { _, err = s.Shard.Rebalance(ctx, true) })
+	require.ErrorIs(t, err, cluster.ErrNoLeader, "no plan is made of what a replica has")
+	s.Before = func(cluster.GroupID, bool) error { return shardtest.ErrBroken }
+	s.Run(1500*time.Millisecond, s.Shard.KeepPlaced)
+	require.ElementsMatch(t, []string{
+		`WARN msg="the nodes' groups can't be placed" error="read the cluster's placement: read from group 0: the disk is broken"`,
+		`WARN msg="this node can't follow the cluster's placement" error="read from group 0: the disk is broken"`,
+	}, s.Logged())
+}
+
+func TestNodeFollowsThePlacement(t *testing.T) {
+	t.Parallel()
+	s := shardtest.NewScript(t).Join()
+	s.Init.Revision, s.Init.Directory = 5, []string{"n0", "n3"}
+	s.Init.Nodes = []directory.Node{{ID: "n1", Incarnation: 2, State: directory.NodeLeaves}, {ID: "n2", State: directory.NodeGone}, {ID: "n3", Incarnation: 3}}
+	s.Init.Groups = append(groupsOn("n0"),
+		directory.Group{ID: 3, Nodes: []string{"n0", "n3"}, Founders: []directory.Node{{ID: "n0"}, {ID: "n3", Incarnation: 3}}},
+		directory.Group{ID: 4, Nodes: []string{"n0"}, Founders: []directory.Node{{ID: "n0", Incarnation: 1}}}, // with another data folder
+	)
+	require.NoError(t, shard.FollowPlacement(s.Shard, t.Context()))
+	type group struct{ Nodes, Founders []string }
+	var stored struct {
+		Revision int
+		Groups   []group
+		Folders  map[string]cluster.Folder
+	}
+	text, err := os.ReadFile(filepath.Join(s.Dir, "placement.json"))
+	require.NoError(t, err)
+	require.NoError(t, json.Unmarshal(text, &stored))
+	require.Equal(t, 5, stored.Revision)
+	one, both := []string{"n0"}, []string{"n0", "n3"}
+	require.Equal(t, []group{{both, nil}, {one, nil}, {one, nil}, {both, both}, {one, nil}}, stored.Groups)
+	require.Equal(t, map[string]cluster.Folder{"n1": {Incarnation: 2, Leaves: true}, "n2": {Gone: true}, "n3": {Incarnation: 3}}, stored.Folders)
+	require.Equal(t, []cluster.GroupID{1, 2, 3, 4}, s.Shard.LicenseGroups())
+}
+
 // TestNodeLeavesOnceItHoldsNothing checks what the directory's leader does by itself about a node that leaves.
 func TestNodeLeavesOnceItHoldsNothing(t *testing.T) {
 	t.Parallel()
@@ -175,6 +339,7 @@ func TestNodeLeavesOnceItHoldsNothing(t *testing.T) {
 	require.Empty(t, s.EachFailure(tend))
 	s.Init.Nodes = []directory.Node{{ID: "n2"}, {ID: "n0", State: directory.NodeLeaves}, {ID: "n1", State: directory.NodeLeaves}}
 	require.Equal(t, []any{&directory.DismissNode{ID: "n1"}}, s.EachFailure(tend))
+	require.Equal(t, []string{`INFO msg="a node has left the cluster" member=n1`}, s.Logged())
 	s.Uses = 1
 	require.Empty(t, s.EachFailure(tend), "not before the upgrade")
 }

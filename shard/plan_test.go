@@ -62,6 +62,10 @@ func TestPlan(t *testing.T) {
 		"and get nothing":                      {[]string{"n0 a eu new", "n1", "n2", "n3"}, "n1 n1", "n1+n2+n3 n1+n2+n3", false, nil},
 		"nor do those of another region count": {[]string{"n1 a eu", "n2 b eu", "n3 c us"}, "n1 n1", "n1+n2+n3 n1", false, map[cluster.GroupID]string{1: "eu"}},
 		"without zones the load decides":       {[]string{"n1", "n2", "n3", "n4 a", "n5"}, "n1+n2+n3+n4+n5 n1+n2", "n1+n2+n3+n4+n5 n1+n2+n3", false, nil},
+		"five vote for the directory":          {[]string{"n1", "n2", "n3", "n4", "n5", "n6", "n7"}, "n1 n7", "n1+n2+n3+n4+n5 n1+n6+n7", false, nil},
+		"four count as three":                  {[]string{"n1", "n2", "n3", "n4"}, "n4", "n1+n2+n4", false, nil},
+		"the zone counts before the load":      {[]string{"n1 a", "n2 b", "n3 c", "n4 a"}, "n1+n2+n3 n1+n2", "n1+n2+n3 n1+n2+n3", false, nil},
+		"no zone is shared for the load":       {[]string{"n1 a", "n2 b", "n3 c", "n4 a"}, "n2+n3+n4 n1+n2+n3 n1+n2+n3", "n2+n3+n4 n1+n2+n3 n1+n2+n3", true, nil},
 		"a zone each": {
 			[]string{"n1 a", "n2 a", "n3 a", "n4 b", "n5 c"}, "n1+n2+n3+n4+n5 n1+n2+n3", "n1+n2+n3+n4+n5 n3+n4+n5", true, nil,
 		},
@@ -120,10 +124,16 @@ func TestPlanSettles(t *testing.T) {
 func TestMoves(t *testing.T) {
 	require.Equal(t, []Move{{0, "", "n2"}, {1, "n1", "n3"}, {2, "n2", ""}}, placedAs("n1 n1+n2 n1+n2").moves(placedAs("n1+n2 n2+n3 n1")))
 	require.Empty(t, placedAs("n1 n1+n2").moves(placedAs("n1 n1+n2")))
+	require.Equal(t, []Move{{0, "n1", "n4"}, {0, "n2", "n5"}, {0, "n3", ""}}, placedAs("n1+n2+n3").moves(placedAs("n4+n5")))
 }
 
 func TestNodesThatAreAway(t *testing.T) {
 	p := planner{nodes: nodesOf("n1 a eu", "n2 a eu dead", "n3 a us dead", "n4 a eu new"), regions: map[cluster.GroupID]string{1: "eu"}}
 	p.nodes["n0"] = cluster.Member{ID: "n0", State: "dead"} // its region is not known
 	require.Equal(t, []string{"n0", "n2", "n4"}, p.away(1))
+}
+
+func TestEvenNumberOfReplicasThatIsAskedFor(t *testing.T) {
+	p := planner{nodes: nodesOf("n1", "n2"), replicas: 2}
+	require.Equal(t, "n1 n1+n2", p.plan(placedAs("n1 n1"), false).String())
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 )
 
 // timed notes how much time the engine gets for each command.
@@ -71,7 +72,7 @@ func TestWaitForALeaderEnds(t *testing.T) {
 		tries := len(engine.left)
 		require.Greater(t, tries, int(took/(2*maxRetryWait)))
 		require.Less(t, tries, int(took/(maxRetryWait/2))+8)
-		require.Greater(t, engine.left[3], 2*attemptTimeout, "a later attempt gets more time")
+		require.Equal(t, []time.Duration{2 * time.Second, 4 * time.Second}, engine.left[1:3], "a later attempt gets twice the time")
 		require.LessOrEqual(t, engine.left[tries-1], cloudlicenses.RequestTimeout-took+2*maxRetryWait)
 	})
 }
@@ -82,4 +83,56 @@ func TestCanceledTryMayHaveTakenEffect(t *testing.T) {
 		_, _, err := change(t.Context(), s, "mercedes")
 		require.ErrorIs(t, err, cluster.ErrOutcomeUnknown)
 	})
+}
+
+// TestFirstRetriesComeSoon checks that the wait begins at 4 ms and doubles up to 64 ms, each give or take a half.
+func TestFirstRetriesComeSoon(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		last, want, tries := time.Now(), 4*time.Millisecond, 0
+		require.NoError(t, settle(t.Context(), last.Add(time.Hour), cluster.ErrNoLeader, func(context.Context) error {
+			require.InDelta(t, want, time.Since(last), float64(want/2))
+			last, want = time.Now(), min(2*want, 64*time.Millisecond)
+			if tries++; tries < 20 {
+				return cluster.ErrNoLeader
+			}
+			return nil
+		}))
+	})
+}
+
+func TestNumberOfATryNeverFalls(t *testing.T) {
+	for try, want := range map[int]uint8{1: 1, 255: 255, 256: 255} {
+		require.Equal(t, &license.Checkout{Try: want}, retried(&license.Checkout{}, try))
+	}
+}
+
+// TestBatchHasEachCommandsOwnResult and the index of the last entry, whichever command is in it.
+func TestBatchHasEachCommandsOwnResult(t *testing.T) {
+	engine, s := newScript(t)
+	engine.active("mercedes", 2, 5)
+	var sent []fsm.Op
+	engine.propose = func(n int, group cluster.GroupID, h fsm.Header, _ string) (cluster.Reply, error) {
+		require.EqualValues(t, 2, group)
+		sent = append(sent, h.Op)
+		r := ackReply(t, []uint64{8, 9, 7}[n], []cloudlicenses.Code{cloudlicenses.NotFound, cloudlicenses.OK, cloudlicenses.RateLimited}[n])
+		r.LeaderURL = "http://n2"
+		return r, nil
+	}
+	var acks [3]license.Ack
+	commands := []Command{
+		CommandOf(license.OpRules, &license.SetRules{}, &acks[0]), CommandOf(license.OpTouchKey, &license.TouchKey{}, &acks[1]),
+		CommandOf(license.OpDropNotice, &license.DropNotice{}, &acks[2]),
+	}
+	w, err := s.CommitAll(t.Context(), "mercedes", commands)
+	require.NoError(t, err)
+	require.Equal(t, Written{Applied: "g2:9", LeaderURL: "http://n2"}, w)
+	require.Equal(t, []fsm.Op{license.OpRules.Op, license.OpTouchKey.Op, license.OpDropNotice.Op}, sent)
+	require.Equal(t, [3]license.Ack{{Code: cloudlicenses.NotFound}, {}, {Code: cloudlicenses.RateLimited}}, acks)
+
+	engine.proposed = 1
+	_, w, err = DoGroup(t.Context(), s, 2, license.OpRules, &license.SetRules{})
+	require.NoError(t, err)
+	require.Equal(t, Written{Applied: "g2:9", LeaderURL: "http://n2"}, w)
+	_, err = s.CommitAll(t.Context(), "bmw", commands)
+	require.ErrorIs(t, err, ErrTenantNotFound)
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
@@ -37,6 +38,7 @@ func (e *overheard) Query(ctx context.Context, group cluster.GroupID, query []by
 // TestHowFreshReadsAre checks whom each way of reading asks, and for which index.
 func TestHowFreshReadsAre(t *testing.T) {
 	engine, s, keys := opened(t)
+	s.places.now = func() time.Time { return time.Unix(1000, 0) }
 	ears, ctx := &overheard{script: engine}, t.Context()
 	s.engine = ears
 	placed := engine.active("mercedes", 2, 5)
@@ -54,6 +56,10 @@ func TestHowFreshReadsAre(t *testing.T) {
 	require.Equal(t, []string{"d:0", "g2:4 mercedes@5"}, asked(Read(ctx, s, "mercedes", license.QueryKeys, list, after)))
 	require.Equal(t, []string{"d:6", "g2:4 mercedes@5"}, asked(FromAccount(ctx, s.NewReader(after), "mercedes", license.QueryKeys, list)))
 	require.Equal(t, []string{"d:0 leader", "g2:0 leader mercedes@5"}, asked(FromAccount(ctx, s.NewReader(ReadOptions{Linearizable: true}), "mercedes", license.QueryKeys, list)))
+	require.Equal(t, []string{"g2:0 leader mercedes@5"}, asked(ReadNow(ctx, s, "mercedes", license.QueryKeys, list)))
+	require.Equal(t, []string{"g2:4"}, asked(FromGroup(ctx, s.NewReader(after), 2, license.QueryKeys, list)))
+	require.Equal(t, []string{"d:0"}, asked(s.Tenant(ctx, "mercedes")))
+	require.Equal(t, []string{"d:0"}, asked(s.SigningKeys(ctx)))
 	require.Equal(t, []string{"d:0 leader", "d:7"}, asked(s.CatchUp(ctx)))
 	require.Equal(t, []string{"d:0 leader"}, asked(s.Fits(ctx, keys)))
 	require.Equal(t, []string{"d:0 leader"}, asked(s.rewrapDirectory(ctx, newKeys(t, 1), newKeys(t, 2))))
@@ -82,4 +88,37 @@ func TestPlacementIsNotTakenFromAnEarlierState(t *testing.T) {
 	engine.away = true
 	_, err = s.places.find(t.Context(), "mercedes")
 	require.ErrorIs(t, err, cluster.ErrClosed)
+}
+
+// TestAnswerSaysWhereItIsFrom, also if the first try found no leader. A refusal says why.
+func TestAnswerSaysWhereItIsFrom(t *testing.T) {
+	engine, s := newScript(t)
+	engine.active("mercedes", 2, 5)
+	engine.query = func(n int, _ cluster.ReadOptions) (cluster.Reply, error) {
+		if n == 0 {
+			return cluster.Reply{}, cluster.ErrNoLeader
+		}
+		r := reply(t, 3, &license.SSOResult{Code: cloudlicenses.NotFound, Detail: "why"})
+		r.StalenessMillis, r.LeaderURL = 40, "http://n2"
+		return r, nil
+	}
+	want := []any{Freshness{Applied: "g2:3", StalenessMillis: 40, LeaderURL: "http://n2"}, &Refusal{Code: cloudlicenses.NotFound, Detail: "why"}}
+	_, fresh, err := ReadGroup(t.Context(), s, 2, license.QuerySSO, &license.GetSSO{}, ReadOptions{})
+	require.Equal(t, want, []any{fresh, err})
+	_, fresh, err = Read(t.Context(), s, "mercedes", license.QuerySSO, &license.GetSSO{}, ReadOptions{})
+	require.Equal(t, want, []any{fresh, err})
+}
+
+// TestPlacementIsKeptForASecond, and is then read from the replica alone.
+func TestPlacementIsKeptForASecond(t *testing.T) {
+	for _, id := range []cloudlicenses.TenantID{"mercedes", "@vector", cloudlicenses.OperatorsAccount} {
+		engine, s := newScript(t)
+		engine.active(id, 2, 5)
+		for i, at := range []int64{0, 999, 1000, 1999} {
+			s.places.now = func() time.Time { return time.UnixMilli(at) }
+			_, err := s.places.find(t.Context(), id)
+			require.NoError(t, err)
+			require.Equal(t, 1+i/2, engine.asked, "%s at %d ms", id, at)
+		}
+	}
 }

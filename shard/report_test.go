@@ -10,6 +10,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
+	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 )
 
@@ -68,6 +69,7 @@ func TestReportOfAMovedTenant(t *testing.T) {
 		moved := engine.tenants["mercedes"]
 		moved.Group, moved.Epoch = 2, 2
 		engine.tenants["mercedes"] = moved
+		engine.queries = func(group cluster.GroupID, h fsm.Header, _ string, _ []byte) { require.EqualValues(t, group, h.Epoch) }
 		engine.query = func(n int, opt cluster.ReadOptions) (cluster.Reply, error) {
 			require.Equal(t, n > 0, opt.Linearizable)
 			return reply(t, 3, &license.KeyPage{Code: c.codes[n]}), nil
@@ -97,10 +99,11 @@ func (e *slow) Query(ctx context.Context, group cluster.GroupID, query []byte, o
 // TestReportsRest checks that reports leave most of the time to others, but don't wait long for a
 // slow group.
 func TestReportsRest(t *testing.T) {
-	for takes, most := range map[time.Duration]time.Duration{
-		reportStretch / 10: 2 * reportRest * reportStretch, // 20 reads are two stretches
-		reportStretch:      20 * reportRest * reportStretch,
-		time.Second:        20 * reportRest * 10 * reportStretch,
+	for takes, want := range map[time.Duration]time.Duration{
+		50 * time.Microsecond:  2500 * time.Microsecond, // 20 reads are two stretches
+		500 * time.Microsecond: 19 * 2500 * time.Microsecond,
+		time.Millisecond:       19 * 5 * time.Millisecond,
+		time.Second:            19 * 25 * time.Millisecond,
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			engine, s := newScript(t)
@@ -111,9 +114,7 @@ func TestReportsRest(t *testing.T) {
 			for range 10 { // each reads the directory, too
 				require.NoError(t, keysFor(t, report, "mercedes"))
 			}
-			rested := time.Since(begun) - 20*takes
-			require.LessOrEqual(t, rested, most, takes)
-			require.GreaterOrEqual(t, rested, most/2, takes)
+			require.Equal(t, want, time.Since(begun)-20*takes, takes)
 		})
 	}
 }

@@ -5,8 +5,8 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"slices"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -40,20 +40,18 @@ func TestPassLeavesSilentGroups(t *testing.T) {
 	require.Equal(t, 2, asked)
 }
 
-// TestPassWorksAtOnce checks that each group gets several items at a time, but not all.
+// TestPassWorksAtOnce checks that each group gets eight items at a time, whichever other groups they need.
 func TestPassWorksAtOnce(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		var running, most atomic.Int64
-		begun := time.Now()
-		AtOnce(NewPass(), make([]struct{}, 3*resumedAtOnce), func(*struct{}) []cluster.GroupID { return []cluster.GroupID{1} }, func(*struct{}) error {
-			most.Store(max(most.Load(), running.Add(1)))
-			time.Sleep(time.Second)
-			running.Add(-1)
-			return nil
+	for each, want := range map[int]time.Duration{8: time.Second, 9: 2 * time.Second} {
+		synctest.Test(t, func(t *testing.T) {
+			begun := time.Now()
+			AtOnce(NewPass(), slices.Repeat([]cluster.GroupID{1, 2}, each), func(own *cluster.GroupID) []cluster.GroupID { return []cluster.GroupID{*own, 3} }, func(*cluster.GroupID) error {
+				time.Sleep(time.Second)
+				return nil
+			})
+			require.Equal(t, want, time.Since(begun))
 		})
-		require.Equal(t, 3*time.Second, time.Since(begun))
-		require.EqualValues(t, resumedAtOnce, most.Load())
-	})
+	}
 }
 
 // TestWorkWaitsForTheCluster checks that periodic work begins once the node has joined, and goes on after a failure.

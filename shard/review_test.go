@@ -25,7 +25,7 @@ func TestReviewGoesOnUntilNothingIsNew(t *testing.T) {
 		require.Empty(t, tenant)
 		var query license.ListUnreviewed
 		require.NoError(t, decode(payload, &query))
-		require.Equal(t, license.ListUnreviewed{Tenants: 1, Records: reviewRecords, Only: "mercedes", NowMillis: now.UnixMilli()}, query)
+		require.Equal(t, license.ListUnreviewed{Tenants: 1, Records: 2000, Only: "mercedes", NowMillis: now.UnixMilli()}, query)
 	}
 	engine.query = func(n int, opt cluster.ReadOptions) (cluster.Reply, error) {
 		require.True(t, opt.Linearizable)
@@ -39,7 +39,8 @@ func TestReviewGoesOnUntilNothingIsNew(t *testing.T) {
 		stored = append(stored, review)
 	}
 	code := cloudlicenses.OK
-	engine.propose = func(int, cluster.GroupID, fsm.Header, string) (cluster.Reply, error) {
+	engine.propose = func(_ int, group cluster.GroupID, _ fsm.Header, _ string) (cluster.Reply, error) {
+		require.EqualValues(t, 2, group)
 		return ackReply(t, 2, code), nil
 	}
 	require.NoError(t, s.ReviewNow(t.Context(), "mercedes"))
@@ -57,41 +58,50 @@ func TestReviewGoesOnUntilNothingIsNew(t *testing.T) {
 	require.NoError(t, s.ReviewNow(t.Context(), "mercedes"))
 	require.Equal(t, 3, engine.proposed, "nothing is new")
 	require.ErrorIs(t, s.ReviewNow(t.Context(), "bmw"), ErrTenantNotFound)
+	engine.query = func(int, cluster.ReadOptions) (cluster.Reply, error) { return cluster.Reply{}, cluster.ErrClosed }
+	require.ErrorIs(t, s.ReviewNow(t.Context(), "mercedes"), cluster.ErrClosed)
 }
 
 // TestHeadsAreSentSigned checks that the heads that are due today are signed, page by page.
 func TestHeadsAreSentSigned(t *testing.T) {
 	engine, s := newScript(t)
-	engine.queries = func(_ cluster.GroupID, _ fsm.Header, _ string, payload []byte) {
+	engine.queries = func(group cluster.GroupID, _ fsm.Header, _ string, payload []byte) {
+		require.EqualValues(t, 1, group)
 		var query license.ListDueHeads
 		require.NoError(t, decode(payload, &query))
 		require.Equal(t, license.ListDueHeads{Day: 2}, query)
 	}
 	engine.query = func(n int, _ cluster.ReadOptions) (cluster.Reply, error) {
-		return reply(t, 1, &license.AuditHeads{Day: 2, Heads: []license.AuditHead{{TenantID: "mercedes", Records: int64(n), Head: [32]byte{0xab}}}, More: n == 0}), nil
+		return reply(t, 1, &license.AuditHeads{Day: 2, Heads: []license.AuditHead{{TenantID: "mercedes", Records: int64(n), Head: [32]byte{0xab}}, {TenantID: "bmw"}}, More: n == 0}), nil
 	}
 	var sent []string
 	engine.commands = func(_ int, h fsm.Header, payload []byte) {
 		require.Equal(t, license.OpSendHeads.Op, h.Op)
 		var heads license.AuditHeads
 		require.NoError(t, decode(payload, &heads))
-		sent = append(sent, heads.Heads[0].Signed)
+		sent = append(sent, heads.Heads[0].Signed+" "+heads.Heads[1].Signed)
 	}
-	engine.propose = func(int, cluster.GroupID, fsm.Header, string) (cluster.Reply, error) {
-		return ackReply(t, 2, cloudlicenses.OK), nil
+	code := cloudlicenses.OK
+	engine.propose = func(_ int, group cluster.GroupID, _ fsm.Header, _ string) (cluster.Reply, error) {
+		require.EqualValues(t, 1, group)
+		return ackReply(t, 2, code), nil
 	}
 	sign := func(account cloudlicenses.TenantID, records int64, head string) (string, error) {
 		return string(account) + string(rune('0'+records)) + head[:4], nil
 	}
 	day := time.Unix(3*24*60*60-1, 0)
 	require.NoError(t, s.SendHeads(t.Context(), 1, day, sign))
-	require.Equal(t, []string{"mercedes0ab00", "mercedes1ab00"}, sent)
+	require.Equal(t, []string{"mercedes0ab00 bmw00000", "mercedes1ab00 bmw00000"}, sent)
 	broken := errors.New("no key")
 	require.ErrorIs(t, s.SendHeads(t.Context(), 1, day, func(cloudlicenses.TenantID, int64, string) (string, error) { return "", broken }), broken)
 	require.Len(t, sent, 2)
+	code = cloudlicenses.NotFound
+	require.True(t, RefusedWith(s.SendHeads(t.Context(), 1, day, sign), code))
 	engine.query = func(int, cluster.ReadOptions) (cluster.Reply, error) {
 		return reply(t, 1, &license.AuditHeads{More: true}), nil
 	}
 	require.NoError(t, s.SendHeads(t.Context(), 1, day, sign))
-	require.Len(t, sent, 2)
+	require.Len(t, sent, 3)
+	engine.query = func(int, cluster.ReadOptions) (cluster.Reply, error) { return cluster.Reply{}, broken }
+	require.ErrorIs(t, s.SendHeads(t.Context(), 1, day, sign), broken)
 }

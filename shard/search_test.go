@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -23,21 +24,64 @@ func (s *script) moving() {
 }
 
 func TestCommandWaitsForAMove(t *testing.T) {
-	engine, s := newScript(t)
-	engine.moving()
-	engine.propose = func(n int, group cluster.GroupID, h fsm.Header, _ string) (cluster.Reply, error) {
-		if n == 5 {
-			engine.active("mercedes", 2, 2)
+	synctest.Test(t, func(t *testing.T) {
+		engine, s := newScript(t)
+		engine.moving()
+		var sentAt []int64
+		begun := time.Now()
+		engine.propose = func(n int, group cluster.GroupID, h fsm.Header, _ string) (cluster.Reply, error) {
+			sentAt = append(sentAt, time.Since(begun).Milliseconds())
+			if n == 5 {
+				engine.active("mercedes", 2, 2)
+			}
+			if group == 1 {
+				return ackReply(t, 1, cloudlicenses.StalePlacement), nil
+			}
+			require.EqualValues(t, 2, h.Epoch)
+			return ackReply(t, 9, cloudlicenses.OK), nil
 		}
-		if group == 1 {
-			return ackReply(t, 1, cloudlicenses.StalePlacement), nil
-		}
-		require.EqualValues(t, 2, h.Epoch)
-		return ackReply(t, 9, cloudlicenses.OK), nil
+		_, w, err := change(t.Context(), s, "mercedes")
+		require.NoError(t, err)
+		require.Equal(t, "g2:9", w.Applied)
+		require.Equal(t, []int64{0, 0, 2, 6, 14, 30, 46}, sentAt)
+	})
+}
+
+// TestWaitForAMoveEnds a second before the deadline, which leaves time for an answer, or when the caller leaves.
+func TestWaitForAMoveEnds(t *testing.T) {
+	for leaves, want := range map[time.Duration]time.Duration{time.Hour: 3998 * time.Millisecond, time.Second: time.Second} {
+		synctest.Test(t, func(t *testing.T) {
+			engine, s := newScript(t)
+			engine.moving()
+			engine.propose = func(int, cluster.GroupID, fsm.Header, string) (cluster.Reply, error) {
+				return ackReply(t, 1, cloudlicenses.StalePlacement), nil
+			}
+			ctx, cancel := context.WithCancel(t.Context())
+			time.AfterFunc(leaves, cancel)
+			begun := time.Now()
+			_, _, err := change(ctx, s, "mercedes")
+			require.ErrorIs(t, err, ErrTenantMoving)
+			require.Equal(t, want, time.Since(begun))
+		})
 	}
-	_, w, err := change(t.Context(), s, "mercedes")
-	require.NoError(t, err)
-	require.Equal(t, "g2:9", w.Applied)
+}
+
+// TestDoubtOutlastsAMove checks that a try without an answer is told of, whatever fails after the move.
+func TestDoubtOutlastsAMove(t *testing.T) {
+	rules := CommandOf(license.OpRules, &license.SetRules{}, &license.Ack{})
+	for _, send := range []func(*Shard) (Written, error){
+		func(s *Shard) (Written, error) { return s.Commit(t.Context(), "mercedes", rules) },
+		func(s *Shard) (Written, error) { return s.CommitAll(t.Context(), "mercedes", []Command{rules}) },
+	} {
+		engine, s := newScript(t)
+		engine.moving()
+		engine.propose = func(n int, _ cluster.GroupID, _ fsm.Header, _ string) (cluster.Reply, error) {
+			return ackReply(t, 1, cloudlicenses.StalePlacement), []error{cluster.ErrOutcomeUnknown, nil, cluster.ErrOverloaded}[n]
+		}
+		_, err := send(s)
+		require.ErrorIs(t, err, cluster.ErrOutcomeUnknown)
+		require.ErrorIs(t, err, cluster.ErrOverloaded)
+	}
 }
 
 // TestMoveThatIsHeldUp checks that tenant_moving is only said of commands that have had no effect.
@@ -62,7 +106,7 @@ func TestMoveThatIsHeldUp(t *testing.T) {
 			}
 			return ackReply(t, 1, cloudlicenses.OK), c.first
 		}
-		ctx, cancel := context.WithTimeout(t.Context(), attemptTimeout+50*time.Millisecond)
+		ctx, cancel := context.WithTimeout(t.Context(), attemptTimeout) // leaves no time to wait
 		var err error
 		if c.commands == 1 {
 			_, err = s.Commit(ctx, "mercedes", rules())
@@ -98,6 +142,19 @@ func TestReadOfAWriteInAnotherGroup(t *testing.T) {
 	_, fresh, err := listKeys(t.Context(), s, ReadOptions{MinIndex: "g7:1"})
 	require.NoError(t, err, "without the directory, the index is taken for another tenant's")
 	require.Equal(t, "g2:0", fresh.Applied)
+}
+
+func TestReadWaitsBrieflyForTheDirectory(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		engine, s := newScript(t)
+		engine.active("mercedes", 1, 1)
+		s.engine = &slow{engine, time.Second}
+		begun := time.Now()
+		at, err := s.places.findAfter(t.Context(), "mercedes", "g2:4")
+		require.NoError(t, err)
+		require.Equal(t, []any{cluster.GroupID(1), 1250 * time.Millisecond}, []any{at.group, time.Since(begun)}, "its replica, and then 250 ms")
+		time.Sleep(time.Second) // the leader's answer
+	})
 }
 
 // TestTriesCountOnDuringAMove checks that a refusal after a move still ends a try that was never answered.

@@ -70,6 +70,7 @@ func TestSigningKeys(t *testing.T) {
 	require.True(t, added)
 	require.Equal(t, time.Hour.Milliseconds(), proposed.WaitMillis)
 	require.Len(t, first.Seed, 32)
+	require.NotEqual(t, make([]byte, 32), first.Seed)
 	require.Equal(t, time.Unix(5, 0).UTC(), first.From)
 	again, added, err := s.AddSigningKey(t.Context(), time.Hour)
 	require.NoError(t, err)
@@ -106,6 +107,7 @@ func TestMailIDs(t *testing.T) {
 	}
 	first, err := s.NewDataKey("mercedes")
 	require.NoError(t, err)
+	require.Contains(t, string(first), "mercedes", "it names its owner")
 	second, err := s.NewDataKey("mercedes")
 	require.NoError(t, err)
 	require.NotEqual(t, first, second)

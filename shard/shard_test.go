@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -29,6 +30,9 @@ func TestDefaults(t *testing.T) {
 	require.Equal(t, "example.test", s.Domain())
 	require.Same(t, slog.Default(), s.Logger())
 	require.WithinDuration(t, time.Now(), s.Now(), time.Minute)
+
+	s = New(Config{TenantURL: func(id cloudlicenses.TenantID) string { return "of " + string(id) }, VendorsURL: func() string { return "of vendors" }})
+	require.Equal(t, []string{"of mercedes", "of vendors"}, []string{s.AccountURL("mercedes"), s.AccountURL("@vector")})
 }
 
 func TestDoSendsToTheTenantsGroup(t *testing.T) {
@@ -293,7 +297,8 @@ func TestOutcomesAreSettled(t *testing.T) {
 		"closed at once":             {[]error{cluster.ErrClosed}, cluster.ErrClosed},
 		"deadline inside the engine": {[]error{context.DeadlineExceeded}, cluster.ErrOutcomeUnknown},
 	} {
-		t.Run(name, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
+			t.Log(name)
 			engine, s := newScript(t)
 			engine.active("mercedes", 1, 1)
 			engine.propose = func(n int, _ cluster.GroupID, _ fsm.Header, _ string) (cluster.Reply, error) {
@@ -349,18 +354,19 @@ func TestLaterTriesSaySo(t *testing.T) {
 // TestSilentLeader checks that a leader that does not respond, like a paused process, is
 // abandoned for the next one long before the request's deadline.
 func TestSilentLeader(t *testing.T) {
-	engine, s := newScript(t)
-	engine.active("mercedes", 1, 1)
-	silent := &silence{script: engine}
-	s.engine = silent
-	engine.propose = func(int, cluster.GroupID, fsm.Header, string) (cluster.Reply, error) {
-		return ackReply(t, 1, cloudlicenses.OK), nil
-	}
-	begun := time.Now()
-	_, _, err := change(t.Context(), s, "mercedes")
-	require.NoError(t, err)
-	require.GreaterOrEqual(t, time.Since(begun), attemptTimeout)
-	require.Equal(t, 1, engine.proposed)
+	synctest.Test(t, func(t *testing.T) {
+		engine, s := newScript(t)
+		engine.active("mercedes", 1, 1)
+		s.engine = &silence{script: engine}
+		engine.propose = func(int, cluster.GroupID, fsm.Header, string) (cluster.Reply, error) {
+			return ackReply(t, 1, cloudlicenses.OK), nil
+		}
+		begun := time.Now()
+		_, _, err := change(t.Context(), s, "mercedes")
+		require.NoError(t, err)
+		require.WithinRange(t, time.Now(), begun.Add(time.Second), begun.Add(1060*time.Millisecond))
+		require.Equal(t, 1, engine.proposed)
+	})
 }
 
 // silence does not answer the first command.
@@ -391,6 +397,8 @@ func TestResultsAreDecodedStrictly(t *testing.T) {
 			return cluster.Reply{Value: value, Index: 1}, nil
 		}
 		_, _, err := change(t.Context(), s, "mercedes")
+		require.Error(t, err, name)
+		_, _, err = DoGroup(t.Context(), s, 1, license.OpRules, &license.SetRules{})
 		require.Error(t, err, name)
 		engine.query = func(int, cluster.ReadOptions) (cluster.Reply, error) {
 			return cluster.Reply{Value: value, Index: 1}, nil
