@@ -3,6 +3,7 @@ package platform
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -129,6 +130,7 @@ func TestVendorsAreAccepted(t *testing.T) {
 // TestVendorSettings checks that a change is made in both places or in none, and that a host counts once its
 // record is there.
 func TestVendorSettings(t *testing.T) {
+	t.Parallel()
 	dns, err := dnstxt.Listen("127.0.0.1:0")
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, dns.Close()) })
@@ -192,7 +194,7 @@ func TestVendorSettings(t *testing.T) {
 func TestAcceptedVendorsLicensesFollow(t *testing.T) {
 	s, ctx := shardtest.NewScript(t), t.Context()
 	scriptSaga(s)
-	r := scriptLicense(s)
+	r, licenses := scriptLicense(s), 1
 	r.License.Synced = 1
 	waits := directory.LinkedVendor{Link: directory.Link{TenantID: "mercedes", VendorID: "vector", AskedMillis: 1}, Domain: "vector.com"}
 	shardtest.DirectoryQuery(s, directory.QueryLinks, func(q *directory.ListLinks) (page directory.LinkPage) {
@@ -205,7 +207,7 @@ func TestAcceptedVendorsLicensesFollow(t *testing.T) {
 	})
 	shardtest.DirectoryQuery(s, directory.QueryLicenses, func(q *directory.ListLicenses) directory.LicensePage {
 		require.Equal(t, &directory.ListLicenses{VendorID: "vector", TenantID: "mercedes", Limit: 100}, q)
-		return directory.LicensePage{Items: []directory.License{r.License}}
+		return directory.LicensePage{Items: slices.Repeat([]directory.License{r.License}, licenses)}
 	})
 	rules, answer, overloaded := license.Rules{AcceptDomains: []string{"vector.com"}}, directory.LinkResult{Link: waits}, 0
 	shardtest.Query(s, license.QueryRules, func(cloudlicenses.TenantID, *license.GetRules) license.RulesResult {
@@ -245,7 +247,13 @@ func TestAcceptedVendorsLicensesFollow(t *testing.T) {
 	shardtest.Command(s, license.OpProvision, func(cloudlicenses.TenantID, *license.Provision) license.Ack {
 		return license.Ack{Code: cloudlicenses.PlanLimitExceeded}
 	})
-	require.NoError(t, errorOf(AcceptVendor(ctx, s.Shard, "mercedes", "vector")))
+	licenses = 2
+	s.Commands()
+	_, written, err = AcceptVendor(ctx, s.Shard, "mercedes", "vector")
+	require.NoError(t, err)
+	failed := &directory.LicenseFailed{ID: "lic-1", Revision: 2, Code: cloudlicenses.PlanLimitExceeded}
+	require.Equal(t, []any{provision, failed, provision, failed}, s.Commands()[1:], "each one is tried")
+	require.Equal(t, "d:7", written.Applied)
 	answer.Link.Link.BlockedMillis = 1
 	require.Equal(t, []any{block(false, false), byRule}, s.EachFailure(unblock), "blocked again meanwhile")
 	answer.Link.Link.AskedMillis = 0
@@ -261,12 +269,59 @@ func TestSettingsAreCheckedFirst(t *testing.T) {
 	inAccount := shardtest.To("@vector", &change.Account)
 	var written shard.Written
 	set := func() (err error) { written, err = ChangeVendor(t.Context(), s.Shard, "vector", change); return err }
+	s.Reply.LeaderURL = "http://n2"
 	require.Equal(t, []any{inAccount}, s.EachFailure(set))
+	require.Equal(t, "g1:7", written.Applied)
 	change.Public.Set = directory.VendorName
 	require.Equal(t, []any{
 		&directory.SetVendor{ID: "vector", Set: directory.VendorName, Check: true}, inAccount, &directory.SetVendor{ID: "vector", Set: directory.VendorName},
 	}, s.EachFailure(set))
-	require.Equal(t, "g1:7,d:7", written.Applied)
+	require.Equal(t, shard.Written{Applied: "g1:7,d:7", LeaderURL: "http://n2"}, written)
+}
+
+// TestHostIsVerifiedByWhoMay: the account decides that. The record never changes, as it stands in the vendor's DNS.
+func TestHostIsVerifiedByWhoMay(t *testing.T) {
+	t.Parallel()
+	s := shardtest.NewScript(t)
+	require.ErrorIs(t, errorOf(HostRecord(s.Shard, "vector", "")), shard.ErrNoSecrets)
+	clear(s.Join().Shard.Secrets().KeyHMAC)
+	_, value, err := HostRecord(s.Shard, "vector", "licenses.vector.com")
+	require.NoError(t, err)
+	require.Equal(t, "cloudlicenses-verify=tCkwXUQctXdcRt86t2Kyzj", value)
+
+	shardtest.Command(s, license.OpVendorSettings, nil)
+	shardtest.DirectoryCommand(s, directory.OpVendorHost, nil)
+	by := license.By{Session: [32]byte{1}}
+	require.Equal(t, []any{shardtest.To("@vector", &license.VendorSettings{By: by}), &directory.VerifyVendorHost{ID: "vector", Host: "licenses.vector.com"}},
+		s.EachFailure(func() error { // DNS is not asked again
+			return errorOf(VerifyHost(t.Context(), s.Shard, "", &directory.Vendor{ID: "vector", Settings: directory.VendorSettings{Host: "licenses.vector.com", HostVerified: true}}, by))
+		}))
+}
+
+// TestLookUpsSayWhatIsMissing, and go where the caller wants.
+func TestLookUpsSayWhatIsMissing(t *testing.T) {
+	s, ctx, latest := shardtest.NewScript(t), t.Context(), shard.ReadOptions{Linearizable: true}
+	scriptSaga(s)
+	shardtest.DirectoryQuery(s, directory.QueryVendor, func(*directory.GetVendor) directory.VendorResult {
+		return directory.VendorResult{Code: cloudlicenses.NotFound}
+	})
+	shardtest.DirectoryQuery(s, directory.QueryRegistration, func(*directory.GetTenant) directory.RegistrationResult {
+		return directory.RegistrationResult{Code: cloudlicenses.TenantNotFound}
+	})
+	shardtest.Query(s, license.QueryTerms, nil)
+	shardtest.DirectoryQuery(s, directory.QueryLife, nil)
+	require.Equal(t, &shard.Refusal{Code: cloudlicenses.NotFound, Detail: cloudlicenses.WhyVendorMissing.Text()}, errorOf(Vendor(ctx, s.Shard, "vector", latest)))
+	require.Equal(t, &shard.Refusal{Code: cloudlicenses.ProductNotFound, Detail: cloudlicenses.WhyProductMissing.Text()}, errorOf(Product(ctx, s.Shard, "vector", "cad", latest)))
+	missing := &shard.Refusal{Code: cloudlicenses.TenantNotFound, Detail: cloudlicenses.WhyRegistrationMissing.Text()}
+	require.Equal(t, missing, errorOf(Verify(ctx, s.Shard, "", "acme", "")))
+	_, terms, err := Terms(ctx, s.Shard, "acme", latest)
+	require.NoError(t, err)
+	_, life, err := Life(ctx, s.Shard, "acme")
+	require.NoError(t, err)
+	require.Equal(t, "g1:7 d:7", terms.Applied+" "+life.Applied)
+	require.Empty(t, s.Lagging())
+	s.Leaderless(shard.DirectoryGroup)
+	require.Equal(t, missing, errorOf(Verify(ctx, s.Shard, "", "No Id", "")), "nobody is asked about that")
 }
 
 func TestOperatorSetsAVendor(t *testing.T) {
@@ -294,6 +349,8 @@ func TestOperatorSetsAVendor(t *testing.T) {
 	s.Tenants["@vector"] = directory.Tenant{ID: "@vector", Status: suspend.Status}
 	require.NoError(t, set("", suspend.Status, nil)())
 	require.ErrorIs(t, errorOf(InvoiceHook(t.Context(), s.Shard, "vector", shard.ReadOptions{})), shard.ErrTenantNotFound, "at once on this node")
+	status = cloudlicenses.TenantSuspended
+	require.Contains(t, s.EachFailure(set("", cloudlicenses.TenantActive, nil)), &directory.SetVendorStatus{ID: "vector", Status: cloudlicenses.TenantActive})
 	status = cloudlicenses.TenantPending
 	require.Equal(t, []any{&directory.SetVendor{ID: "vector", Set: directory.VendorTrusted}}, s.EachFailure(set("", "", new(false))))
 	require.Equal(t, &shard.Refusal{Code: cloudlicenses.InvalidField, Detail: cloudlicenses.WhyVendorIs.In("status", status)}, set("", cloudlicenses.TenantActive, nil)())

@@ -144,6 +144,7 @@ func TestNothingPersonalOnDisk(t *testing.T) {
 // TestDataKeyIsDestroyed checks that once a tenant is removed, no file of a live state
 // machine contains its data key, not even wrapped.
 func TestDataKeyIsDestroyed(t *testing.T) {
+	t.Parallel()
 	c := shardtest.New(t)
 	c.Start(0, 1, 2)
 	s, ctx := c.Shards[0], t.Context()

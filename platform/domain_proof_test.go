@@ -14,18 +14,17 @@ import (
 // If DNS gives no answer, the record may still exist, so the caller may retry. A missing
 // record is an answer, and so is a record with another token.
 func TestProofTellsNoFromMaybe(t *testing.T) {
+	t.Parallel()
 	dns, err := dnstxt.Listen("127.0.0.1:0")
 	require.NoError(t, err)
 	defer dns.Close()
 	pending := func(err error) {
 		t.Helper()
-		var refusal *shard.Refusal
-		require.ErrorAs(t, err, &refusal)
-		require.Equal(t, cloudlicenses.VerificationPending, refusal.Code)
+		require.Equal(t, &shard.Refusal{Code: cloudlicenses.VerificationPending, Detail: cloudlicenses.WhyRecordMissing.Text("_cloudlicenses.example.test")}, err)
 	}
 	name := verificationLabel + "example.test"
 	pending(proved(t.Context(), dns.Addr(), "example.test", "right"))
-	require.NoError(t, dns.Set(name, VerificationPrefix+"other", "unrelated"))
+	require.NoError(t, dns.Set(name, VerificationPrefix+"other", "right"))
 	pending(proved(t.Context(), dns.Addr(), "example.test", "right"))
 	require.NoError(t, dns.Set(name, VerificationPrefix+"other", VerificationPrefix+"right"))
 	require.NoError(t, proved(t.Context(), dns.Addr(), "example.test", "right"))

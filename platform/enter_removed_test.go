@@ -18,6 +18,7 @@ import (
 // TestUpgradeEntersLicensesOfRemovedTenants, which only the operator's account still knows: without
 // them their last month would never be billed. There are more records than fit on a page.
 func TestUpgradeEntersLicensesOfRemovedTenants(t *testing.T) {
+	t.Parallel()
 	c := shardtest.New(t)
 	c.Format = fsm.FirstFormat
 	c.Start(0, 1, 2)

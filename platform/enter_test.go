@@ -120,6 +120,7 @@ func charges(c *shardtest.Trio) []billing.Charge {
 // TestInterruptedTenantCreate checks that a license of a tenant whose creation was interrupted at
 // any step, and then repeated without licenses, is billed if it can be checked out.
 func TestInterruptedTenantCreate(t *testing.T) {
+	t.Parallel()
 	c := shardtest.New(t)
 	c.Start(0, 1, 2)
 	ctx := t.Context()
@@ -163,6 +164,7 @@ func (s *silentGroup) Query(ctx context.Context, group cluster.GroupID, query []
 // TestSilentGroupIsNotSkipped checks that the directory is not said to know all licenses while a
 // group could not be asked for its own: they would never be billed.
 func TestSilentGroupIsNotSkipped(t *testing.T) {
+	t.Parallel()
 	c := shardtest.New(t)
 	c.Format = fsm.FirstFormat
 	c.Start(0, 1, 2)

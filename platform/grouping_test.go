@@ -1,6 +1,7 @@
 package platform
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -9,17 +10,18 @@ import (
 	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
 // TestGranted checks in which state a tenant's group gets a license.
 func TestGranted(t *testing.T) {
 	l := directory.License{
 		ID: "lic-1", VendorID: "vector-de", ProductID: "cad", ProductName: "CAD", Revision: 3, Status: cloudlicenses.LicenseGenerated,
-		Terms: license.Contract{Terms: license.Terms{Total: 5, Currency: "EUR"}},
+		Terms: license.Contract{Terms: license.Terms{Total: 5, Currency: "EUR"}, Former: license.FormerFees{UntilMillis: 9}, Seats: license.SeatTerms{BorrowDays: 7}},
 	}
 	want := license.License{
 		ID: "lic-1", VendorID: "vector-de", ProductID: "cad", ProductName: "CAD", Revision: 3, Status: cloudlicenses.LicenseProvisioned,
-		Terms: license.Terms{Total: 5, Currency: "EUR"},
+		Terms: license.Terms{Total: 5, Currency: "EUR"}, Former: license.FormerFees{UntilMillis: 9}, Seats: license.SeatTerms{BorrowDays: 7},
 	}
 	require.Equal(t, want, granted(&l))
 	l.SuspendedMillis, want.Status = 1, cloudlicenses.LicenseSuspended
@@ -31,7 +33,7 @@ func TestGranted(t *testing.T) {
 // TestSpecs checks the licenses that a spec stands for, and which specs are refused.
 func TestSpecs(t *testing.T) {
 	spec := LicenseSpec{ProductID: "cad", Count: 3, Terms: license.Terms{CommitQty: 2, MaxOverage: 5}}
-	start := spec.start(time.Date(2025, 7, 3, 4, 5, 6, 7, time.UTC))
+	start := spec.start(time.Date(2026, 1, 1, 0, 30, 0, 0, time.FixedZone("CET", 3600)))
 	require.Equal(t, time.Date(2025, 1, 1, 0, 0, 0, 0, time.UTC), start)
 	require.Equal(t, license.License{
 		ID: "lic-9", VendorID: "operator", ProductID: "cad-0002", ProductName: "cad-0002", Status: cloudlicenses.LicenseProvisioned,
@@ -43,25 +45,39 @@ func TestSpecs(t *testing.T) {
 		ID: "lic-9", VendorID: "operator", ProductID: "cad", ProductName: "CAD", Status: cloudlicenses.LicenseProvisioned, Terms: one.Terms,
 	}, one.license(0, "operator", "lic-9", one.start(time.Now())))
 
+	noID := &shard.Refusal{Code: cloudlicenses.InvalidField, Detail: cloudlicenses.WhyNotAnID.In("product")}
+	badCount := &shard.Refusal{Code: cloudlicenses.InvalidField, Detail: cloudlicenses.WhyOutOfRange.In("count", 1, 1_000_000)}
+	unfit := &shard.Refusal{Code: cloudlicenses.InvalidEntitlement, Detail: cloudlicenses.WhySeatsDontFit.In("entitlement")}
+	long := cloudlicenses.ProductID(strings.Repeat("p", cloudlicenses.MaxIDLength-len("-9999")))
 	for name, c := range map[string]struct {
 		change func(*LicenseSpec)
-		code   cloudlicenses.Code
+		want   error
 	}{
-		"as many as there may be": {func(l *LicenseSpec) { l.Count = cloudlicenses.MaxProvisionedLicenses }, cloudlicenses.OK},
-		"too many":                {func(l *LicenseSpec) { l.Count = cloudlicenses.MaxProvisionedLicenses + 1 }, cloudlicenses.InvalidField},
-		"fewer than none":         {func(l *LicenseSpec) { l.Count = -1 }, cloudlicenses.InvalidField},
-		"no product":              {func(l *LicenseSpec) { l.ProductID = "" }, cloudlicenses.InvalidField},
-		"seats that don't fit":    {func(l *LicenseSpec) { l.Total = 1 }, cloudlicenses.InvalidEntitlement},
+		"as many as there may be":    {func(l *LicenseSpec) { l.Count = 1_000_000 }, nil},
+		"too many":                   {func(l *LicenseSpec) { l.Count = 1_000_001 }, badCount},
+		"fewer than none":            {func(l *LicenseSpec) { l.Count = -1 }, badCount},
+		"no product":                 {func(l *LicenseSpec) { l.ProductID = "" }, noID},
+		"room for the last number":   {func(l *LicenseSpec) { l.ProductID, l.Count = long, 10_000 }, nil},
+		"no room for it":             {func(l *LicenseSpec) { l.ProductID, l.Count = long, 10_001 }, noID},
+		"fewer seats than committed": {func(l *LicenseSpec) { l.Total = 1 }, unfit},
+		"more than overage allows":   {func(l *LicenseSpec) { l.Total = 8 }, unfit},
 	} {
 		l := one
 		c.change(&l)
-		err := l.validate()
-		if c.code == cloudlicenses.OK {
-			require.NoError(t, err, name)
-			continue
-		}
-		require.ErrorContains(t, err, string(c.code), name)
+		require.Equal(t, c.want, l.validate(), name)
 	}
+}
+
+// TestOnlyTheSameReservationIsRepeated: any other one has an intent of its own.
+func TestOnlyTheSameReservationIsRepeated(t *testing.T) {
+	acme, cad := &directory.Tenant{ID: "acme"}, &LicenseSpec{ProductID: "cad", Count: 9}
+	intent := reserveIntent(acme, "operator", cad, []int64{0, 1}, 0)
+	require.Equal(t, intent, reserveIntent(acme, "operator", cad, []int64{0, 1}, 0))
+	require.NotContains(t, []string{
+		reserveIntent(&directory.Tenant{ID: "bmw"}, "operator", cad, []int64{0, 1}, 0), reserveIntent(acme, "vector", cad, []int64{0, 1}, 0),
+		reserveIntent(acme, "operator", cad, []int64{1, 2}, 0), reserveIntent(acme, "operator", cad, []int64{0}, 0), reserveIntent(acme, "operator", cad, []int64{0, 1}, 1),
+		reserveIntent(acme, "operator", &LicenseSpec{ProductID: "cad", Count: 9, Terms: license.Terms{StartMillis: 1}}, []int64{0, 1}, 0),
+	}, intent)
 }
 
 // TestWorkIsGrouped checks that one saga does what is left for a tenant, and one command tells a vendor

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/internal/shardtest"
@@ -17,6 +18,7 @@ import (
 // TestUnknownHostIsConfirmed checks that the leader is asked about a host that the
 // replica does not know, and then not again for a while, whoever asks.
 func TestUnknownHostIsConfirmed(t *testing.T) {
+	t.Parallel()
 	c := shardtest.New(t)
 	c.Start(0, 1, 2)
 	lead := c.Leader(shard.DirectoryGroup)
@@ -64,15 +66,15 @@ func TestHostsCostOneReadASecond(t *testing.T) {
 	var reads []bool // whether the leader was asked
 	shardtest.DirectoryQuery(s, directory.QueryVendorHosts, func(*fsm.Nothing) directory.VendorHosts {
 		reads = append(reads, s.AtLeader)
-		return directory.VendorHosts{Items: []directory.WhiteLabel{{Host: "known", VendorID: "vector"}}}
+		return directory.VendorHosts{Items: []directory.WhiteLabel{{Host: "other", VendorID: "rival"}, {Host: "known", VendorID: "vector"}, {Host: "third", VendorID: "third"}}}
 	})
 	synctest.Test(t, func(t *testing.T) {
 		hosts := NewHosts(s.Shard)
 		ask := func(names ...string) []bool {
 			reads = nil
 			for _, name := range names {
-				_, ok := hosts.Vendor(t.Context(), name)
-				require.Equal(t, name == "known", ok)
+				vendor, ok := hosts.Vendor(t.Context(), name)
+				require.Equal(t, [2]bool{name == "known", name == "known"}, [2]bool{ok, vendor == "vector"})
 			}
 			return reads
 		}
@@ -90,5 +92,18 @@ func TestHostsCostOneReadASecond(t *testing.T) {
 		hosts.read(t.Context(), true)
 		hosts.read(t.Context(), false)
 		require.Len(t, reads, 2, "requests that waited for that read share it")
+
+		time.Sleep(2 * time.Second)
+		s.Leaderless(shard.DirectoryGroup)
+		begun := time.Now()
+		require.Equal(t, []bool{false}, ask("e", "known", "f"), "known hosts outlive a read that fails")
+		require.InDelta(t, time.Second, time.Since(begun), float64(100*time.Millisecond), "the leader is waited for once")
+
+		time.Sleep(2 * time.Second)
+		s.Before = func(cluster.GroupID, bool) error { hosts.Forget(); return nil }
+		require.Equal(t, []bool{false}, ask("known"))
+		require.Nil(t, hosts.now.Load(), "a list that was read during a change is not kept")
 	})
+	_, known := NewHosts(shardtest.NewScript(t).Shard).Vendor(t.Context(), "known")
+	require.False(t, known, "before the node has joined")
 }

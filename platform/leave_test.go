@@ -20,6 +20,7 @@ import (
 // the day on which its deletion becomes final, although its overage keeps it until the month is
 // invoiced.
 func TestFeesEndWithTheDeletion(t *testing.T) {
+	t.Parallel()
 	c := shardtest.New(t)
 	var ahead atomic.Int64
 	c.Now = func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }

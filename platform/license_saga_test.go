@@ -76,6 +76,7 @@ func provisionedOnce(c *shardtest.Trio, l *directory.License) {
 // automatically and its contact notified once. Repeating the request returns that license
 // and creates no other.
 func TestGenerateSurvivesDeathAtEveryStep(t *testing.T) {
+	t.Parallel()
 	c := shardtest.New(t)
 	c.Start(0, 1, 2)
 	ctx := t.Context()
@@ -146,6 +147,7 @@ func TestGenerateSurvivesDeathAtEveryStep(t *testing.T) {
 // and the notice to its contact in the vendor's account, and that both reach the tenant
 // once it exists, whichever node dies on the way.
 func TestWaitingLicense(t *testing.T) {
+	t.Parallel()
 	c := shardtest.New(t)
 	c.Start(0, 1, 2)
 	ctx := t.Context()
@@ -195,6 +197,7 @@ func TestWaitingLicense(t *testing.T) {
 // TestBlockedVendorsNotice checks that a blocked vendor's notice never reaches the
 // tenant's group: the only command goes to the directory.
 func TestBlockedVendorsNotice(t *testing.T) {
+	t.Parallel()
 	c := shardtest.New(t)
 	c.Start(0, 1, 2)
 	ctx := t.Context()
@@ -219,6 +222,7 @@ func TestBlockedVendorsNotice(t *testing.T) {
 // waiting while its vendor is suspended, since the notice to its contact is in the
 // vendor's account.
 func TestSuspendedVendorsNotice(t *testing.T) {
+	t.Parallel()
 	c := shardtest.New(t)
 	c.Start(0, 1, 2)
 	ctx := t.Context()
@@ -245,6 +249,7 @@ func TestSuspendedVendorsNotice(t *testing.T) {
 // when it ends and expires another, and that the group is informed. An automatically
 // renewed license stays in force throughout.
 func TestContractsEndByThemselves(t *testing.T) {
+	t.Parallel()
 	c := shardtest.New(t)
 	c.Start(0, 1, 2)
 	ctx := t.Context()
@@ -291,6 +296,7 @@ func TestContractsEndByThemselves(t *testing.T) {
 // the plan grows in between. Both must be refused, so that the group has no seats that
 // the directory does not know of.
 func TestLateRefusal(t *testing.T) {
+	t.Parallel()
 	c := shardtest.New(t)
 	c.Start(0, 1, 2)
 	ctx := t.Context()
@@ -334,6 +340,7 @@ func TestLateRefusal(t *testing.T) {
 // demand, once, and that only the contact named last is written to. Nothing remains of the notice
 // to another one, nor of that for a license that is revoked before.
 func TestLicenseThatIsProvisionedLater(t *testing.T) {
+	t.Parallel()
 	c := shardtest.New(t)
 	c.Start(0, 1, 2)
 	ctx, s := t.Context(), c.Shards[0]

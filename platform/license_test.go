@@ -2,11 +2,13 @@ package platform
 
 import (
 	"cmp"
+	"crypto/sha256"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/shardtest"
@@ -21,14 +23,18 @@ func TestCustomersLearnOfTheLeastLibrary(t *testing.T) {
 	copied := &license.MinClientVersion{VendorID: "vector", ProductID: "cad", MinLibVersion: "1.2.0", AtMillis: 5, Releases: product.Releases}
 	require.Equal(t, []any{shardtest.To("mercedes", copied), shardtest.To("bmw", copied)},
 		s.EachFailure(func() error { return PushMinClientVersion(t.Context(), s.Shard, "vector", &product) }))
+	require.Empty(t, s.EachFailure(func() error { return PushMinClientVersion(t.Context(), s.Shard, "vector", &license.Product{ID: "cam"}) }), "nobody has it")
 
 	for i, p := range []license.Product{{}, {MinLibVersion: "1.2.0"}, {Releases: product.Releases}} {
-		shardtest.Query(s, license.QueryProducts, func(cloudlicenses.TenantID, *license.ListProducts) license.ProductPage {
+		shardtest.Query(s, license.QueryProducts, func(account cloudlicenses.TenantID, q *license.ListProducts) license.ProductPage {
+			require.EqualValues(t, "@vector", account)
+			p.ID = q.ID
 			return license.ProductPage{Items: []license.Product{p}}
 		})
-		require.Len(t, s.EachFailure(func() error {
-			return pushMinClientVersionBefore(t.Context(), s.Shard, &directory.License{TenantID: "audi", VendorID: "vector"})
-		}), min(i, 1), "a new customer, if there is something to tell")
+		told := shardtest.To("audi", &license.MinClientVersion{VendorID: "vector", ProductID: "cad", MinLibVersion: p.MinLibVersion, Releases: p.Releases})
+		require.ElementsMatch(t, []any{told}[:min(i, 1)], s.EachFailure(func() error {
+			return pushMinClientVersionBefore(t.Context(), s.Shard, &directory.License{TenantID: "audi", VendorID: "vector", ProductID: "cad"})
+		}), "a new customer, if there is something to tell")
 	}
 	require.Empty(t, s.Lagging())
 }
@@ -84,6 +90,62 @@ func TestStepsOfALicensesSaga(t *testing.T) {
 	})
 	require.Equal(t, &shard.Refusal{Code: cloudlicenses.AlreadyExists, Detail: "why", LicenseID: "lic-0", Use: use}, accept())
 	require.Equal(t, append(steps[:4], &directory.LicenseFailed{ID: "lic-1", Revision: 2, Code: cloudlicenses.AlreadyExists}), s.Commands())
+	shardtest.DirectoryCommand(s, directory.OpLicenseFailed, func(*directory.LicenseFailed) directory.Ack { return directory.Ack{Code: cloudlicenses.Overloaded} })
+	require.EqualError(t, accept(), "take lic-1 back: overloaded")
+
+	scriptSaga(s)
+	shardtest.Query(s, license.QueryNotice, func(cloudlicenses.TenantID, *license.FindNotice) license.NoticeResult {
+		return license.NoticeResult{Code: cloudlicenses.NotFound}
+	})
+	require.NoError(t, accept(), "the notice has expired")
+	r.Untold, r.License.Notice = false, directory.NoticeAtTenant
+	require.Len(t, s.EachFailure(accept), 3, "the tenant's group has the notice, and drops it")
+	r.License.Synced = 2
+	require.Equal(t, steps[:1], s.EachFailure(accept))
+	require.Equal(t, "d:7", written.Applied)
+}
+
+// TestTenantIsToldWhoAsks, once, unless one of its rules accepts the vendor. The license then follows at once.
+func TestTenantIsToldWhoAsks(t *testing.T) {
+	s := shardtest.NewScript(t)
+	scriptSaga(s)
+	now := scriptLicense(s)
+	now.License.Synced = 1
+	shardtest.DirectoryCommand(s, directory.OpVendorAccept, nil)
+	link := func(asks bool) any {
+		return shardtest.To("mercedes", &license.LinkVendor{VendorID: "vector", Domain: "vector.com", Asks: asks})
+	}
+	accepted, told := &directory.AcceptVendor{TenantID: "mercedes", VendorID: "vector", ByRule: true}, &directory.LinkTold{TenantID: "mercedes", VendorID: "vector"}
+	provision := shardtest.To("mercedes", &license.Provision{License: granted(&now.License), VendorName: "Vector (vector.com)", TenantDomain: "mercedes.com"})
+	synced := &directory.LicenseSynced{ID: "lic-1", Revision: 2, Notified: true}
+	for _, c := range []struct {
+		rule   string
+		untold bool
+		want   []any
+	}{
+		{"rival.com", true, []any{link(true), told}}, {"rival.com", false, nil},
+		{"vector.com", true, []any{accepted, link(false), told, provision, synced}}, {"vector.com", false, []any{accepted, provision, synced}},
+	} {
+		shardtest.Query(s, license.QueryRules, func(tenant cloudlicenses.TenantID, _ *license.GetRules) license.RulesResult {
+			require.EqualValues(t, "mercedes", tenant)
+			return license.RulesResult{Rules: license.Rules{AcceptDomains: []string{c.rule}}}
+		})
+		waits := &directory.LicenseResult{License: directory.License{ID: "lic-1", VendorID: "vector", TenantID: "mercedes"}, VendorDomain: "vector.com", Asked: true, Untold: c.untold}
+		require.Equal(t, c.want, s.EachFailure(func() error { return errorOf(syncLicense(t.Context(), s.Shard, waits)) }), "%+v", c)
+	}
+	require.Empty(t, s.Lagging())
+}
+
+func TestNoticeThatCantBeDroppedExpires(t *testing.T) {
+	s := shardtest.NewScript(t)
+	s.Tenants["gone"] = directory.Tenant{}
+	shardtest.Command(s, license.OpDropNotice, func(cloudlicenses.TenantID, *license.DropNotice) license.Ack {
+		return license.Ack{Code: cloudlicenses.Overloaded}
+	})
+	for _, tenant := range []cloudlicenses.TenantID{"gone", "mercedes"} {
+		dropNotice(t.Context(), s.Shard, &pendingNotice{vendor: "vector", tenant: tenant}, directory.NoticeAtTenant)
+	}
+	require.Equal(t, []string{`WARN msg="a notice that nothing came of stays until it expires" vendor=vector error="forget a notice of vector: overloaded"`}, s.Logged())
 }
 
 // notices returns where commands have put notices, and where they have dropped that with a key or another one.
@@ -104,15 +166,18 @@ func notices(sent []any, key [16]byte) (steps []string) {
 func TestNoticeIsKeptWhileItIsNeeded(t *testing.T) {
 	type state struct {
 		*shardtest.Script
-		links  *[]directory.LinkedVendor
-		result directory.LicenseResult
+		links   *[]directory.LinkedVendor
+		contact license.Notice
+		result  directory.LicenseResult
 	}
-	key := noticeKey("vector", "SF-1", "cad", string(make([]byte, 32)))
+	sum := sha256.Sum256([]byte("vector\x00SF-1\x00cad\x00" + string(make([]byte, 32))))
+	key := [16]byte(sum[:])
 	for name, c := range map[string]struct {
 		change func(*state)
 		want   []string
 	}{
 		"accepted":             {func(*state) {}, []string{"put mercedes"}},
+		"no contact":           {func(s *state) { s.contact.Email = "" }, nil},
 		"blocked":              {func(s *state) { (*s.links)[0].Link.BlockedMillis = 1 }, nil},
 		"not accepted yet":     {func(s *state) { (*s.links)[0].Link.AskedMillis = 1 }, []string{"put @vector"}},
 		"not linked":           {func(s *state) { *s.links = nil }, []string{"put @vector"}},
@@ -121,7 +186,7 @@ func TestNoticeIsKeptWhileItIsNeeded(t *testing.T) {
 		"it is kept elsewhere": {func(s *state) { s.result.License.Notice = directory.NoticeAtVendor }, []string{"put mercedes", "drop mercedes"}},
 		"another one counts":   {func(s *state) { s.result.License.NoticeKey = [16]byte{1} }, []string{"put mercedes", "drop mercedes"}},
 	} {
-		s := &state{Script: shardtest.NewScript(t)}
+		s := &state{Script: shardtest.NewScript(t), contact: license.Notice{Email: "ann@mercedes.com"}}
 		s.links = scriptLink(s.Script)
 		scriptSaga(s.Script)
 		shardtest.DirectoryQuery(s.Script, directory.QueryCustomers, func(q *directory.ListCustomers) directory.CustomerPage {
@@ -134,14 +199,13 @@ func TestNoticeIsKeptWhileItIsNeeded(t *testing.T) {
 			return s.result
 		})
 		c.change(s)
-		contact := license.Notice{Email: "ann@mercedes.com"}
-		_, _, err := GenerateLicense(t.Context(), s.Shard, directory.GenerateLicense{VendorID: "vector", OpportunityID: "SF-1", ProductID: "cad", CRMAccount: "ACC-1"}, contact)
+		_, _, err := GenerateLicense(t.Context(), s.Shard, directory.GenerateLicense{VendorID: "vector", OpportunityID: "SF-1", ProductID: "cad", CRMAccount: "ACC-1"}, s.contact)
 		require.Equal(t, map[string]error{"refused": &shard.Refusal{Code: cloudlicenses.AlreadyExists, LicenseID: "lic-0"}}[name], err, name)
 		sent := s.Commands()
 		require.Equal(t, c.want, notices(sent, key), name)
 		require.Empty(t, s.Lagging())
 		if name == "accepted" {
-			require.Equal(t, shardtest.To("mercedes", &license.PutNotice{Key: key, VendorID: "vector", Notice: contact, ExpiresMillis: s.Now.AddDate(0, 0, 365).UnixMilli()}), sent[0])
+			require.Equal(t, shardtest.To("mercedes", &license.PutNotice{Key: key, VendorID: "vector", Notice: s.contact, ExpiresMillis: s.Now.AddDate(0, 0, 365).UnixMilli()}), sent[0])
 		}
 	}
 }
@@ -157,14 +221,15 @@ func TestLaterNoticeReplacesTheFirst(t *testing.T) {
 		was, is  [16]byte
 		want     []string
 	}{
-		"replaced":            {"a@b", 0, atVendor, first, key, []string{"put mercedes", "drop other @vector"}},
-		"replaced in place":   {"a@b", 0, atTenant, first, key, []string{"put mercedes", "drop other mercedes"}},
-		"moved":               {"a@b", 0, atVendor, key, key, []string{"put mercedes", "drop @vector"}},
-		"put again":           {"a@b", 0, atTenant, key, key, []string{"put mercedes"}},
-		"the first one":       {"a@b", 0, directory.NoticeNowhere, [16]byte{}, key, []string{"put mercedes"}},
-		"too late":            {"a@b", 1, atVendor, first, first, []string{"put mercedes", "drop mercedes"}},
-		"repeated":            {"a@b", 1, atTenant, key, key, nil},
-		"the first one stays": {"", 0, atVendor, first, first, nil},
+		"replaced":                           {"a@b", 0, atVendor, first, key, []string{"put mercedes", "drop other @vector"}},
+		"replaced in place":                  {"a@b", 0, atTenant, first, key, []string{"put mercedes", "drop other mercedes"}},
+		"moved":                              {"a@b", 0, atVendor, key, key, []string{"put mercedes", "drop @vector"}},
+		"put again":                          {"a@b", 0, atTenant, key, key, []string{"put mercedes"}},
+		"the first one":                      {"a@b", 0, directory.NoticeNowhere, [16]byte{}, key, []string{"put mercedes"}},
+		"too late":                           {"a@b", 1, atVendor, first, first, []string{"put mercedes", "drop mercedes"}},
+		"repeated":                           {"a@b", 1, atTenant, key, key, nil},
+		"repeated while it is at the vendor": {"a@b", 1, atVendor, key, key, nil},
+		"the first one stays":                {"", 0, atVendor, first, first, nil},
 	} {
 		s := shardtest.NewScript(t)
 		scriptSaga(s)
@@ -233,4 +298,25 @@ func TestFailedSagaBlocksItsTenantAlone(t *testing.T) {
 		shardtest.To("bmw", &license.LinkVendor{Asks: true}), shardtest.To("mercedes", &license.Provision{License: granted(&waiting("")[0].License)}),
 		&directory.LicenseSynced{ID: "lic-1", Revision: 1, Notified: true},
 	}, s.Commands())
+}
+
+// TestSagasOfATenantGoInOrder: its links, then its licenses.
+func TestSagasOfATenantGoInOrder(t *testing.T) {
+	s := shardtest.NewScript(t)
+	scriptSaga(s)
+	var page directory.Unprovisioned
+	var links, licenses []any
+	for _, vendor := range []cloudlicenses.VendorID{"rival", "vector"} {
+		l := directory.License{ID: "lic-" + cloudlicenses.LicenseID(vendor), VendorID: vendor, TenantID: "bmw", Revision: 1}
+		page.Links = append(page.Links, directory.LinkedVendor{Link: directory.Link{TenantID: "bmw", VendorID: vendor}})
+		page.Licenses = append(page.Licenses, directory.LicenseResult{License: l})
+		links = append(links, shardtest.To("bmw", &license.LinkVendor{VendorID: vendor}), &directory.LinkTold{TenantID: "bmw", VendorID: vendor})
+		licenses = append(licenses, shardtest.To("bmw", &license.Provision{License: granted(&l)}), &directory.LicenseSynced{ID: l.ID, Revision: 1, Notified: true})
+	}
+	shardtest.DirectoryQuery(s, directory.QueryUnprovisioned, func(*directory.List) directory.Unprovisioned { return page })
+	require.Equal(t, append(links, licenses...), s.EachFailure(func() error { return resumeLicenses(t.Context(), s.Shard) }))
+
+	s.Tenants["@rival"], s.Tenants["@vector"] = directory.Tenant{ID: "@rival", Group: 2}, directory.Tenant{ID: "@vector", Group: 3}
+	page.Licenses[1].License.Notice = directory.NoticeAtVendor
+	require.Equal(t, []cluster.GroupID{1, 3}, sagaNeeds(t.Context(), s.Shard, &sagasOf(&page)[0]), "the tenant's group, and those with notices")
 }

@@ -31,6 +31,7 @@ func beginChange(t *testing.T, s *shard.Shard, c directory.ChangeTenant) *direct
 // TestLivesSurviveTheLossOfANode lets the node that changes or removes a tenant die after
 // any step; the directory's next leader completes the saga.
 func TestLivesSurviveTheLossOfANode(t *testing.T) {
+	t.Parallel()
 	c := shardtest.New(t)
 	c.Start(0, 1, 2)
 	lost := c.Leader(shard.DirectoryGroup)
@@ -117,6 +118,7 @@ func TestLivesSurviveTheLossOfANode(t *testing.T) {
 // TestPlanLimits checks that a change that does not fit the plan is refused with the
 // relevant usage, and that a deletion can be undone within its grace period.
 func TestPlanLimits(t *testing.T) {
+	t.Parallel()
 	c := shardtest.New(t)
 	c.Start(0, 1, 2)
 	s, ctx := c.Shards[0], t.Context()
@@ -164,6 +166,7 @@ func TestPlanLimits(t *testing.T) {
 // TestLicenseWaitsForItsPlan checks that a license that does not fit a new tenant's plan
 // is provisioned once the tenant has a larger one.
 func TestLicenseWaitsForItsPlan(t *testing.T) {
+	t.Parallel()
 	c := shardtest.New(t)
 	c.Start(0, 1, 2)
 	s, ctx := c.Shards[c.Leader(shard.DirectoryGroup)], t.Context()
@@ -190,6 +193,7 @@ func TestLicenseWaitsForItsPlan(t *testing.T) {
 // TestNoChargeGoesWithItsTenant checks that a tenant is not removed until its overage has
 // been invoiced, and that the invoice remains.
 func TestNoChargeGoesWithItsTenant(t *testing.T) {
+	t.Parallel()
 	c := shardtest.New(t)
 	var ahead atomic.Int64
 	c.Now = func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
@@ -259,6 +263,7 @@ func TestNoChargeGoesWithItsTenant(t *testing.T) {
 // interrupted and whatever the vendor's status. This includes licenses that the directory
 // does not know.
 func TestOverageOutlivesItsTenant(t *testing.T) {
+	t.Parallel()
 	c := shardtest.New(t)
 	var ahead atomic.Int64
 	c.Now = func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
@@ -352,10 +357,8 @@ func TestOverageOutlivesItsTenant(t *testing.T) {
 // TestHeldRemovalRestsAfterAnError checks that a removal whose check failed is retried
 // only once a minute, like one that has to wait.
 func TestHeldRemovalRestsAfterAnError(t *testing.T) {
-	c := shardtest.New(t)
-	c.Start(0, 1, 2)
 	now := time.Now()
-	s := shard.New(shard.Config{Engine: &shardtest.Dying{Engine: c.Nodes[0], Left: -1}, Domain: "example.test", Now: func() time.Time { return now }})
+	s := shard.New(shard.Config{Engine: &shardtest.Dying{Engine: shardtest.NewScript(t), Left: -1}, Domain: "example.test", Now: func() time.Time { return now }})
 	resuming := &lives{shard: s}
 	due := &directory.LifeResult{Tenant: directory.Tenant{ID: "mercedes"}, Life: directory.Life{Removing: true}}
 	require.ErrorIs(t, resuming.resumeLife(t.Context(), due), shardtest.ErrDied)
@@ -408,6 +411,7 @@ func TestStepsOfATenantsChange(t *testing.T) {
 	}), "a refusal settles it, too")
 	life.Life.Settled = 3
 	require.Equal(t, []any{asked}, s.EachFailure(change()))
+	require.Equal(t, "d:7", written.Applied)
 }
 
 // TestRemovalRepeatsWhatTakesSeveralCommands lets each such step take two.
@@ -429,6 +433,23 @@ func TestRemovalRepeatsWhatTakesSeveralCommands(t *testing.T) {
 	begin, end, removed := &directory.BeginRemoval{ID: "mercedes"}, shardtest.To("mercedes", &license.EndTenant{Limit: 1000}), &directory.TenantRemoved{ID: "mercedes"}
 	require.Equal(t, []any{begin, begin, end, end, shardtest.To("mercedes", &license.RemoveTenant{Epoch: 4, Charged: 9}), removed, removed},
 		s.EachFailure(func() error { step = 0; return removeTenant(t.Context(), s.Shard, &tenant) }))
+	require.Equal(t, []string{`INFO msg="a tenant is removed" tenant=mercedes`}, s.Logged())
+
+	// An earlier try has emptied the group.
+	shardtest.Command(s, license.OpEndTenant, func(cloudlicenses.TenantID, *license.EndTenant) license.EndedTenant {
+		return license.EndedTenant{Code: cloudlicenses.StalePlacement}
+	})
+	s.Uses = 1
+	require.Equal(t, []any{begin, begin, end, shardtest.To("mercedes", &license.RemoveTenant{Epoch: 4}), removed, removed}, s.EachFailure(func() error {
+		step = 0
+		return (&lives{shard: s.Shard}).resumeLife(t.Context(), &directory.LifeResult{Tenant: tenant})
+	}), "the first format has no step before the invoice")
+	require.Equal(t, shard.DirectoryGroup, s.Shard.Group("mercedes"), "its placement is forgotten")
+	s.Uses = 2
+	require.Len(t, s.EachFailure(func() error {
+		step = 0
+		return (&lives{shard: s.Shard}).resumeLife(t.Context(), &directory.LifeResult{Tenant: tenant})
+	}), 8)
 }
 
 // TestHeldRemovalLooksOnceAMinute checks that contracts end at once, and how often the charges are read.
@@ -442,7 +463,7 @@ func TestHeldRemovalLooksOnceAMinute(t *testing.T) {
 	shardtest.Query(s, license.QueryInvoiced, nil)
 	shardtest.Query(s, license.QueryOverageSums, func(cloudlicenses.TenantID, *license.SumOverage) license.OverageSums {
 		looks++
-		return license.OverageSums{Items: []license.OverageSum{{Uses: 1}}}
+		return license.OverageSums{Items: []license.OverageSum{{LicenseID: "lic-1", Month: uint32(billing.NewMonth(2026, time.April)), Uses: 1}}}
 	})
 	l, life := &lives{shard: s.Shard}, &directory.LifeResult{Tenant: directory.Tenant{ID: "mercedes"}}
 	for _, step := range []struct {
@@ -455,4 +476,5 @@ func TestHeldRemovalLooksOnceAMinute(t *testing.T) {
 		life.Life.Removing = true
 	}
 	require.Equal(t, []any{&directory.BeginRemoval{ID: "mercedes"}}, s.Commands())
+	require.Equal(t, []string{`INFO msg="a tenant is kept until its overage is invoiced" tenant=mercedes license=lic-1 month=2026-04`}, s.Logged())
 }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -60,6 +62,7 @@ func attemptMove(ctx context.Context, s *shard.Shard, id cloudlicenses.TenantID,
 
 // TestFencedTenantComesFirst checks that no other tenant is copied while one waits behind its fence.
 func TestFencedTenantComesFirst(t *testing.T) {
+	t.Parallel()
 	engine := &dying{}
 	c, _, _ := movable(t, engine)
 	ctx, from := t.Context(), c.Tenant("acme").Group
@@ -123,6 +126,7 @@ func TestMoveGoesOnAfterEachStep(t *testing.T) {
 
 // TestRequestsFollowAMove sends requests while the tenant is fenced. They are answered where it goes on.
 func TestRequestsFollowAMove(t *testing.T) {
+	t.Parallel()
 	engine := &dying{}
 	c, key, s := movable(t, engine)
 	ctx, before := t.Context(), c.Tenant("acme")
@@ -229,23 +233,28 @@ func TestTenantIsFencedOnceLittleIsLeft(t *testing.T) {
 }
 
 func TestCopyEndsWhenItIsInVain(t *testing.T) {
-	s := shardtest.NewScript(t)
-	for name, c := range map[string]struct {
-		now    directory.Tenant
-		fenced time.Time
-		want   string
-	}{
-		"under way":        {directory.Tenant{Epoch: 2, Move: &directory.Move{}}, time.Time{}, "<nil>"},
-		"the replica lags": {directory.Tenant{Epoch: 1}, time.Now().Add(time.Hour), "<nil>"},
-		"canceled":         {directory.Tenant{Epoch: 2, Move: &directory.Move{Canceled: true}}, time.Time{}, "canceled"},
-		"taken over":       {directory.Tenant{Epoch: 3}, time.Time{}, "taken it over"},
-		"fenced too long":  {directory.Tenant{Epoch: 2}, time.Now().Add(-11 * time.Second), "within 10s"},
-	} {
-		c.now.ID = "acme"
-		s.Tenants["acme"] = c.now
-		m := move{shard: s.Shard, tenant: directory.Tenant{ID: "acme", Epoch: 2}, fenced: c.fenced}
-		require.Contains(t, fmt.Sprint(m.inVain(t.Context())), c.want, name)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		s := shardtest.NewScript(t)
+		for name, c := range map[string]struct {
+			now    directory.Tenant
+			fenced time.Time
+			want   string
+		}{
+			"under way":        {directory.Tenant{Epoch: 2, Move: &directory.Move{}}, time.Time{}, "<nil>"},
+			"the replica lags": {directory.Tenant{Epoch: 1}, time.Now().Add(-10 * time.Second), "<nil>"},
+			"canceled":         {directory.Tenant{Epoch: 2, Move: &directory.Move{Canceled: true}}, time.Time{}, "canceled"},
+			"taken over":       {directory.Tenant{Epoch: 3}, time.Time{}, "taken it over"},
+			"fenced too long":  {directory.Tenant{Epoch: 2}, time.Now().Add(-10*time.Second - 1), "within 10s"},
+			"gone":             {directory.Tenant{}, time.Time{}, "tenant_not_found"},
+		} {
+			if c.now.Epoch > 0 {
+				c.now.ID = "acme"
+			}
+			s.Tenants["acme"] = c.now
+			m := move{shard: s.Shard, tenant: directory.Tenant{ID: "acme", Epoch: 2}, fenced: c.fenced}
+			require.Contains(t, fmt.Sprint(m.inVain(t.Context())), c.want, name)
+		}
+	})
 }
 
 // TestCanceledCopyIsNoFailure cancels a move whose source has nothing to send yet.
@@ -272,4 +281,102 @@ func TestMoveStaysInItsRegion(t *testing.T) {
 	for groups, refused := range map[[2]uint32]bool{{1, 2}: false, {1, 3}: true, {3, 3}: false, {2, 3}: false, {1, 4}: false, {4, 1}: false} {
 		require.Equal(t, refused, shard.RefusedWith(checkRegion(t.Context(), s.Shard, groups[0], groups[1]), cloudlicenses.RegionUnavailable), groups)
 	}
+}
+
+// TestMoveIsAskedFor only within the region, and begins only if that still holds.
+func TestMoveIsAskedFor(t *testing.T) {
+	t.Parallel()
+	s, ctx := shardtest.NewScript(t).Join(), t.Context()
+	s.Init.Groups = []directory.Group{{ID: 1, Region: "eu-central"}, {ID: 2, Region: "eu-central"}, {ID: 3, Region: "eu-central"}}
+	tenant, _ := scriptMove(s, nil)
+	shardtest.DirectoryCommand(s, directory.OpMoveTenant, nil)
+	require.Equal(t, []any{&directory.MoveTenant{ID: "acme", To: 2}}, s.EachFailure(func() error { return errorOf(MoveTenant(ctx, s.Shard, "acme", 2)) }))
+	require.Equal(t, &shard.Refusal{Code: cloudlicenses.RegionUnavailable, Detail: cloudlicenses.WhyGroupElsewhere.Text(3, "eu-central")}, errorOf(MoveTenant(ctx, s.Shard, "acme", 3)))
+	require.True(t, s.AtLeader)
+	require.Empty(t, s.Commands())
+
+	tenant.Move.To, tenant.Move.Attempts = 3, 10
+	shardtest.DirectoryCommand(s, directory.OpAdvanceMove, func(c *directory.AdvanceMove) directory.TenantResult {
+		if tenant.Move.Stage++; c.Stage == directory.MoveSettling {
+			tenant.Move = nil
+		}
+		return directory.TenantResult{Tenant: *tenant}
+	})
+	require.True(t, shard.RefusedWith(attemptMove(ctx, s.Shard, "acme", 1), cloudlicenses.RegionUnavailable))
+	require.Equal(t, []string{`WARN msg="a tenant stays where it is" tenant=acme group=1 attempts=10 canceled=false`}, s.Logged())
+	require.NoError(t, attemptMove(ctx, s.Shard, "acme", 1), "it is over")
+}
+
+// TestPageWaitsForTheTargetsClock, but not for ever. The leader of the source sees to the move by itself.
+func TestPageWaitsForTheTargetsClock(t *testing.T) {
+	t.Parallel()
+	s := shardtest.NewScript(t).Join()
+	for behind, want := range map[int]string{
+		2:    `^INFO msg="a tenant has moved" tenant=acme from=1 to=2 pause_ms=10$`,
+		2000: `^WARN msg="a tenant's move can't be finished yet" tenant=acme error="send page 3 to group 2: the group's clock is behind that of group 1: not_caught_up"$`,
+	} {
+		tenant, _ := scriptMove(s, func(uint64) bool { return true })
+		shardtest.DirectoryQuery(s, directory.QueryPlacement, func(*fsm.Nothing) (p directory.Placement) {
+			if tenant.Move.Stage <= directory.MoveSettling {
+				p.Moving = []directory.Tenant{*tenant}
+			}
+			return p
+		})
+		shardtest.Command(s, license.OpReceive, func(_ cloudlicenses.TenantID, page *license.Page) (ack license.Ack) {
+			if page.Last && behind > 0 {
+				ack.Code, behind = cloudlicenses.NotCaughtUp, behind-1
+			}
+			return ack
+		})
+		s.Run(time.Minute, func(ctx context.Context) { MoveTenants(ctx, s.Shard) })
+		require.Regexp(t, want, strings.Join(s.Logged(), "\n"))
+	}
+}
+
+// TestInterruptedMovesComeFirst, and one that has failed after its tenant was served again holds up no other.
+func TestInterruptedMovesComeFirst(t *testing.T) {
+	t.Parallel()
+	s := shardtest.NewScript(t).Join()
+	tenants := map[cloudlicenses.TenantID]directory.Tenant{}
+	var moving []directory.Tenant
+	for stage, id := range []cloudlicenses.TenantID{"waits", "copies", "settles"} {
+		tenants[id] = directory.Tenant{ID: id, Group: 1, Move: &directory.Move{From: 1, To: 2, Stage: directory.MoveStage(stage)}}
+		moving = append(moving, tenants[id])
+	}
+	var tried []cloudlicenses.TenantID
+	shardtest.DirectoryQuery(s, directory.QueryLife, func(q *directory.GetTenant) directory.LifeResult {
+		tried = append(tried, q.ID)
+		return directory.LifeResult{Tenant: tenants[q.ID]}
+	})
+	shardtest.Command(s, license.OpSettle, nil)
+	shardtest.DirectoryCommand(s, directory.OpAdvanceMove, func(*directory.AdvanceMove) directory.TenantResult {
+		return directory.TenantResult{Code: cloudlicenses.Overloaded}
+	})
+	moveAll(t.Context(), s.Shard, 1, slices.Clone(moving))
+	require.Equal(t, []cloudlicenses.TenantID{"settles", "copies"}, tried, "the second may still be fenced")
+	tried = nil
+	moveAll(t.Context(), s.Shard, 1, slices.Delete(moving, 1, 2))
+	require.Equal(t, []cloudlicenses.TenantID{"settles", "waits"}, tried)
+}
+
+// TestEveryMoveIsLookedAt each second, by the leader of its source.
+func TestEveryMoveIsLookedAt(t *testing.T) {
+	t.Parallel()
+	s := shardtest.NewScript(t).Join()
+	shardtest.DirectoryQuery(s, directory.QueryPlacement, func(*fsm.Nothing) (p directory.Placement) {
+		for id, from := range map[cloudlicenses.TenantID]uint32{"audi": 1, "bmw": 1, "ford": 2, "elsewhere": 3} {
+			p.Moving = append(p.Moving, directory.Tenant{ID: id, Move: &directory.Move{From: from}})
+		}
+		return p
+	})
+	looks := map[cloudlicenses.TenantID]int{}
+	shardtest.DirectoryQuery(s, directory.QueryLife, func(q *directory.GetTenant) (over directory.LifeResult) {
+		looks[q.ID]++
+		return over
+	})
+	for _, s.Uses = range []fsm.Format{1, 2} {
+		s.Run(2500*time.Millisecond, func(ctx context.Context) { MoveTenants(ctx, s.Shard) })
+	}
+	require.Equal(t, map[cloudlicenses.TenantID]int{"audi": 2, "bmw": 2, "ford": 2}, looks)
+	require.Empty(t, s.Logged(), "nothing fails before the upgrade")
 }

@@ -1,6 +1,7 @@
 package platform
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"strings"
@@ -13,6 +14,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/billing"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
+	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/shardtest"
@@ -104,6 +106,20 @@ func TestClusterProvisions(t *testing.T) {
 		require.Equal(t, first.LicenseIDs, other.LicenseIDs)
 		require.NotEqual(t, first.APIKey, other.APIKey)
 		require.Equal(t, cloudlicenses.LicenseID(fmt.Sprintf("lic-vector-mercedes-%d-001", time.Now().UTC().Year())), first.LicenseIDs[0])
+		l, year := c.Licenses(DemoProduct)[0], time.Date(time.Now().UTC().Year(), time.January, 1, 0, 0, 0, 0, time.UTC)
+		require.Equal(t, []any{"ACC-98765", "Mercedes-Benz AG", "DaVinci Configurator SE", license.Contract{Cycle: "monthly", Terms: license.Terms{
+			Constraint: ">=8.0.0", Total: 20, CommitQty: 5, MaxOverage: 15, CommitFeeMinor: 5000_00, OverageFeeMinor: 500_00, Currency: "EUR", StartMillis: year.UnixMilli(),
+		}}}, []any{l.CRMAccount, l.Company, l.ProductName, l.Terms})
+		require.Equal(t, DemoTenant, first.TenantID)
+		for account, want := range map[cloudlicenses.TenantID][]any{
+			DemoTenant: {"demo", cloudlicenses.ScopeCheckout | cloudlicenses.ScopeReturn, int64(100)}, DemoVendor.Account(): {"demo", cloudlicenses.Scope(0), int64(0)},
+		} {
+			keys, err := shard.ReadNow(ctx, s, account, license.QueryKeys, &license.ListKeys{})
+			require.NoError(t, err)
+			require.Len(t, keys.Items, 2, "the first one, and one for a text that it did not know")
+			key := keys.Items[0].Key
+			require.Equal(t, want, []any{key.AppName, key.Scopes, key.Restrictions.CheckoutsPerMinute})
+		}
 		r, _ := c.Checkout(1, first.APIKey, DemoProduct, 0)
 		require.Equal(t, cloudlicenses.OK, r.Code)
 		_, _, err = SetLicenseStatus(ctx, s, directory.SetLicenseStatus{VendorID: DemoVendor, ID: first.LicenseIDs[0], Status: cloudlicenses.LicenseRevoked})
@@ -124,6 +140,22 @@ func TestClusterProvisions(t *testing.T) {
 			r, _ = c.Checkout(1, first.APIKey, DemoProduct, byte(2+i))
 			require.Equal(t, change.checksOut, r.Code == cloudlicenses.OK, "%+v: %s", change, r.Code)
 		}
+	})
+	t.Run("several licenses of a vendor", func(t *testing.T) {
+		six := license.Terms{CommitQty: 6, StartMillis: time.Date(2025, time.March, 1, 0, 0, 0, 0, time.UTC).UnixMilli()}
+		request := ProvisionRequest{
+			Tenant: CreateTenantRequest{ID: "small", Plan: "free"}, VendorID: "tools", VendorName: "Tools", LicensePrefix: "tools", CRMAccount: "ACC-1",
+			Licenses: []LicenseSpec{{ProductID: "cad", Terms: six}, {ProductID: "cam", Terms: six}},
+		}
+		require.Equal(t, &shard.Refusal{Code: cloudlicenses.PlanLimitExceeded, Detail: cloudlicenses.WhyPlanSeatsExceeded.Text("free", "small", 10, 12)}, errorOf(Provision(ctx, s, request)))
+		request.Licenses[1].CommitQty = 4
+		done, err := Provision(ctx, s, request)
+		require.NoError(t, err)
+		require.Equal(t, []cloudlicenses.LicenseID{"lic-tools-small-2025-001", "lic-tools-small-2025-002"}, done.LicenseIDs)
+		require.NoError(t, errorOf(ChangeTenant(ctx, s, "small", TenantChange{Status: cloudlicenses.TenantSuspended})))
+		request.APIKey, request.VendorKey = done.APIKey, done.VendorKey
+		require.NoError(t, errorOf(Provision(ctx, s, request)))
+		require.Equal(t, cloudlicenses.TenantSuspended, c.Tenant("small").Status, "it is left alone")
 	})
 	t.Run("vendor", func(t *testing.T) {
 		before, _, err := Vendor(ctx, s, DemoVendor, shard.ReadOptions{Linearizable: true})
@@ -302,9 +334,76 @@ func TestVendorCreateFindsItsVendor(t *testing.T) {
 	for _, other := range []CreateVendorRequest{{"rival", "V", "v", ""}, {"vector", "W", "v", ""}, {"vector", "V", "w", ""}, {"vector", "V", "v", "us"}} {
 		require.True(t, shard.RefusedWith(errorOf(CreateVendor(t.Context(), s.Shard, other)), cloudlicenses.AlreadyExists), other)
 	}
-	vendor, _, err := CreateVendor(t.Context(), s.Shard, CreateVendorRequest{"vector", "V", "v", ""})
+	now := s.Now.UnixMilli()
+	require.Equal(t, &directory.PutVendor{ID: "vector", Name: "V", LicensePrefix: "v", Region: "us", AtMillis: now}, s.Commands()[3])
+	vendor, written, err := CreateVendor(t.Context(), s.Shard, CreateVendorRequest{"vector", "V", "v", ""})
 	require.NoError(t, err)
-	require.Equal(t, []any{cloudlicenses.TenantActive, s.Now.UnixMilli()}, []any{vendor.Status, vendor.VerifiedMillis})
+	require.Equal(t, []any{cloudlicenses.TenantActive, now, "d:7"}, []any{vendor.Status, vendor.VerifiedMillis, written.Applied})
+	require.Equal(t, []any{
+		shardtest.To("@vector", &license.PutTenant{URL: "https://vendors.example.test"}), &directory.SetVendorStatus{ID: "vector", Status: cloudlicenses.TenantActive, AtMillis: now},
+	}, s.Commands()[1:])
+}
+
+func TestOperatorsVendorIsMadeUnlessItIsThere(t *testing.T) {
+	s := shardtest.NewScript(t)
+	shardtest.DirectoryCommand(s, directory.OpVendor, nil)
+	for _, c := range []struct {
+		found    directory.VendorResult
+		commands int
+	}{
+		{directory.VendorResult{Code: cloudlicenses.NotFound}, 1}, {directory.VendorResult{Vendor: directory.Vendor{Status: cloudlicenses.TenantPending}}, 1},
+		{directory.VendorResult{Vendor: directory.Vendor{Status: cloudlicenses.TenantSuspended}}, 0},
+	} {
+		shardtest.DirectoryQuery(s, directory.QueryVendor, func(q *directory.GetVendor) directory.VendorResult {
+			require.Equal(t, cloudlicenses.OperatorVendor, q.ID)
+			return c.found
+		})
+		require.Len(t, s.EachFailure(func() error { return EnsureOperatorVendor(t.Context(), s.Shard) }), c.commands, c.found.Vendor.Status)
+	}
+	require.Empty(t, s.Lagging())
+}
+
+// TestLicensesArePutInBatches, each of which is entered once, if the cluster's format has that.
+func TestLicensesArePutInBatches(t *testing.T) {
+	s := shardtest.NewScript(t)
+	var there []license.LicenseState
+	shardtest.Query(s, license.QueryLicenses, func(cloudlicenses.TenantID, *license.ListLicenses) license.LicensePage {
+		return license.LicensePage{Items: there}
+	})
+	shardtest.DirectoryCommand(s, directory.OpReserve, func(c *directory.ReserveLicenses) directory.Reserved {
+		return directory.Reserved{Prefix: fmt.Sprint(c.Year, "-"), First: 1}
+	})
+	var put, entered []int
+	shardtest.Command(s, license.OpLicenses, func(_ cloudlicenses.TenantID, c *license.PutLicenses) (ok license.Ack) {
+		put = append(put, len(c.Licenses))
+		for _, l := range c.Licenses {
+			there = append(there, license.LicenseState{License: l})
+		}
+		return ok
+	})
+	shardtest.DirectoryCommand(s, directory.OpLicensesEnter, func(c *directory.EnterLicenses) (ok directory.Ack) {
+		entered = append(entered, len(c.Licenses))
+		return ok
+	})
+	specs := []LicenseSpec{{ProductID: "cad", Count: 502}, {ProductID: "cam", Terms: license.Terms{StartMillis: time.Date(2024, time.May, 1, 0, 0, 0, 0, time.UTC).UnixMilli()}}}
+	for format, want := range map[fsm.Format][]int{1: nil, 2: {500, 2, 1}} {
+		s.Uses, there, put, entered = format, nil, nil, nil
+		firsts, err := provision(t.Context(), s.Shard, &directory.Tenant{ID: "acme", Group: 1}, cloudlicenses.OperatorVendor, specs)
+		require.NoError(t, err)
+		require.Equal(t, []cloudlicenses.LicenseID{"2026-001", "2024-001"}, firsts)
+		require.Equal(t, []int{500, 2, 1}, put)
+		require.ElementsMatch(t, want, entered)
+	}
+}
+
+func TestOwnerIsInvitedOnce(t *testing.T) {
+	s := shardtest.NewScript(t)
+	for code, fails := range map[cloudlicenses.Code]bool{cloudlicenses.RateLimited: false, cloudlicenses.InvalidField: true} {
+		shardtest.Command(s, license.OpPutUser, func(cloudlicenses.TenantID, *license.PutUser) license.UserResult {
+			return license.UserResult{Code: code}
+		})
+		require.Equal(t, fails, inviteAsOwner(t.Context(), s.Shard, &directory.Tenant{ID: "acme", Group: 1}, "ann@acme.com") != nil, code)
+	}
 }
 
 // TestSuccessorOpensEveryVendor checks what a cluster does that has taken over the state of another one.
@@ -361,7 +460,36 @@ func TestEnteringPassesOverUnopenedTenants(t *testing.T) {
 	}, s.EachFailure(enter))
 	require.Empty(t, s.Lagging())
 	tenants[0].Status = cloudlicenses.TenantActive
-	require.Error(t, enter(), "it is moving")
+	entered := map[cloudlicenses.TenantID]bool{}
+	require.Error(t, enterAll(t.Context(), s.Shard, entered), "it is moving")
+	require.Equal(t, map[cloudlicenses.TenantID]bool{"done": true, "acme": true}, entered)
+}
+
+// TestEnteringEndsOnceAllAreKnown, which may be so from the start. It waits for the upgrade.
+func TestEnteringEndsOnceAllAreKnown(t *testing.T) {
+	t.Parallel()
+	s := shardtest.NewScript(t).Join()
+	s.Tenants[cloudlicenses.OperatorVendor.Account()] = directory.Tenant{}
+	shardtest.DirectoryQuery(s, directory.QueryTenants, nil)
+	var codes []cloudlicenses.Code
+	shardtest.DirectoryCommand(s, directory.OpLicensesEnter, func(*directory.EnterLicenses) (ack directory.Ack) {
+		ack.Code, codes = codes[0], codes[1:]
+		return ack
+	})
+	for _, c := range []struct {
+		format fsm.Format
+		known  bool
+		codes  []cloudlicenses.Code
+		takes  time.Duration
+	}{{1, true, nil, time.Minute}, {2, true, nil, time.Second}, {2, false, []cloudlicenses.Code{cloudlicenses.Overloaded, cloudlicenses.OK}, 2 * time.Second}} {
+		s.Uses, s.Init.AllLicenses, codes = c.format, c.known, c.codes
+		s.Run(time.Minute, func(ctx context.Context) {
+			begun := time.Now()
+			EnterLicenses(ctx, s.Shard)
+			assert.Equal(t, c.takes, time.Since(begun), "%+v", c)
+		})
+		require.Len(t, s.Commands(), len(c.codes))
+	}
 }
 
 // TestDemoFindsItsLicense checks which license of an earlier start counts, and what is generated otherwise.
@@ -372,7 +500,7 @@ func TestDemoFindsItsLicense(t *testing.T) {
 	})
 	over := []directory.License{{Status: cloudlicenses.LicenseRevoked}, {Status: cloudlicenses.LicenseExpired}}
 	for want, there := range map[cloudlicenses.LicenseID][]directory.License{
-		"demo-0": nil, "demo-2": over, "begun": {{OpportunityID: "begun", Status: cloudlicenses.LicenseProvisioned}},
+		"demo-0": nil, "demo-1": {{Status: cloudlicenses.LicenseSuspended, Synced: 1}}, "demo-2": over, "begun": {{OpportunityID: "begun", Status: cloudlicenses.LicenseProvisioned}},
 		"lic-1": {over[0], {ID: "lic-1", Status: cloudlicenses.LicenseProvisioned, Synced: 1}},
 	} {
 		shardtest.DirectoryQuery(s, directory.QueryLicenses, func(q *directory.ListLicenses) directory.LicensePage {
@@ -386,6 +514,27 @@ func TestDemoFindsItsLicense(t *testing.T) {
 	require.Empty(t, s.Lagging())
 }
 
+// TestDemoHidesNoFailure, at whichever of its steps.
+func TestDemoHidesNoFailure(t *testing.T) {
+	t.Parallel()
+	s := shardtest.NewScript(t).Join()
+	scriptOpening(t, s)
+	shardtest.DirectoryCommand(s, directory.OpTenant, func(c *directory.CreateTenant) directory.TenantResult {
+		return directory.TenantResult{Tenant: directory.Tenant{ID: c.ID, Group: 1, Status: cloudlicenses.TenantPending}}
+	})
+	shardtest.DirectoryCommand(s, directory.OpVendor, func(c *directory.PutVendor) directory.VendorResult {
+		return directory.VendorResult{Vendor: directory.Vendor{ID: c.ID, Group: 1}}
+	})
+	shardtest.Query(s, license.QueryKeys, nil)
+	shardtest.Command(s, license.OpKey, nil)
+	shardtest.DirectoryQuery(s, directory.QueryLicenses, nil)
+	shardtest.DirectoryQuery(s, directory.QueryCustomers, nil)
+	shardtest.DirectoryCommand(s, directory.OpLicenseGenerate, nil)
+	require.Len(t, s.EachFailure(func() error {
+		return errorOf(Demo(t.Context(), s.Shard, secrets.NewAPIKey(DemoTenant), secrets.NewAPIKey(DemoVendor.Account())))
+	}), 7)
+}
+
 // TestDemoInvoicesAreComplete checks that they are e-invoices, and that settings which are there stay.
 func TestDemoInvoicesAreComplete(t *testing.T) {
 	s := shardtest.NewScript(t)
@@ -397,6 +546,7 @@ func TestDemoInvoicesAreComplete(t *testing.T) {
 		return terms
 	})
 	shardtest.Command(s, license.OpInvoiceSettings, func(_ cloudlicenses.TenantID, c *license.SetInvoiceSettings) license.InvoiceTerms {
+		require.True(t, c.By.Platform)
 		terms.Settings, terms.Settings.Series = c.Settings, []license.NumberSeries{{Prefix: c.Prefix, First: c.First}}
 		return terms
 	})
@@ -406,6 +556,11 @@ func TestDemoInvoicesAreComplete(t *testing.T) {
 	require.Empty(t, d.Gaps())
 	require.NoError(t, errorOf(billing.ParseIBAN(terms.Settings.IBAN)))
 	require.Equal(t, []license.NumberSeries{{Prefix: "RE-", First: 1001}}, terms.Settings.Series)
+	require.Equal(t, []any{license.Tax{Category: "S", Rate: 19_00}, license.PaymentTerms{Stated: true, Days: 30}}, []any{terms.Settings.Tax, terms.Settings.Payment})
+	seller, buyer := terms.Settings.Seller, terms.Buyer.Party
+	require.NotContains(t, []string{
+		seller.Contact, seller.Email, seller.Phone, seller.PostalCode, buyer.Contact, buyer.Email, buyer.VATID, buyer.PostalCode, terms.Buyer.Reference, terms.Buyer.PurchaseOrder,
+	}, "")
 	require.Empty(t, s.EachFailure(set))
 	s.Uses, terms = 1, license.InvoiceTerms{}
 	require.Empty(t, s.EachFailure(set), "not before the upgrade")

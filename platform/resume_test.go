@@ -3,7 +3,7 @@ package platform
 import (
 	"context"
 	"fmt"
-	"sync"
+	"strings"
 	"testing"
 	"time"
 
@@ -13,6 +13,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/shardtest"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
@@ -22,9 +23,6 @@ type leaderless struct {
 	shard.Engine
 	group cluster.GroupID
 	goOn  chan struct{}
-
-	mu    sync.Mutex
-	asked map[cloudlicenses.TenantID]bool // tenants whose commands failed
 }
 
 func (l *leaderless) Propose(ctx context.Context, group cluster.GroupID, command []byte) (cluster.Reply, error) {
@@ -32,11 +30,6 @@ func (l *leaderless) Propose(ctx context.Context, group cluster.GroupID, command
 		select {
 		case <-l.goOn:
 		case <-ctx.Done():
-			if _, tenant, _, err := fsm.SplitHeader(command); err == nil {
-				l.mu.Lock()
-				l.asked[cloudlicenses.TenantID(tenant)] = true
-				l.mu.Unlock()
-			}
 			return cluster.Reply{}, cluster.ErrNoLeader
 		}
 	}
@@ -75,7 +68,7 @@ func TestLeaderlessGroupHoldsUpNoOther(t *testing.T) {
 		return r.License.Synced == 1
 	}
 	const dead, alive = 1, 2
-	without := &leaderless{Engine: c.Nodes[leader], group: dead, goOn: make(chan struct{}), asked: map[cloudlicenses.TenantID]bool{}}
+	without := &leaderless{Engine: c.Nodes[leader], group: dead, goOn: make(chan struct{})}
 	door := shard.New(shard.Config{Node: c.Nodes[leader], Engine: without, Domain: "example.test"})
 	done := make(chan error, 1)
 	go func() { done <- resumeLicenses(ctx, door) }()
@@ -86,52 +79,60 @@ func TestLeaderlessGroupHoldsUpNoOther(t *testing.T) {
 	require.True(t, synced(groups[dead]))
 }
 
-// TestManyOfALeaderlessGroup checks that a pass waits only once for a group without a
-// leader, however many licenses need it, and meanwhile continues with those of other
-// groups.
+// TestManyOfALeaderlessGroup checks that each kind of pass waits only once for a group without a
+// leader, however many tenants need it, and meanwhile continues with those of other groups.
 func TestManyOfALeaderlessGroup(t *testing.T) {
-	c := shardtest.New(t)
-	c.Start(0, 1, 2)
-	leader := c.Leader(shard.DirectoryGroup)
-	s, ctx := c.Shards[leader], t.Context()
-	_, _, err := CreateVendor(ctx, s, CreateVendorRequest{ID: "vector-de", Name: "Vector", LicensePrefix: "vector"})
-	require.NoError(t, err)
-	const dead = 1
-	waiting := map[bool][]cloudlicenses.LicenseID{} // by whether the group is dead
-	for i := range 3 * resumedAtOnce {
-		id := cloudlicenses.TenantID(fmt.Sprintf("tenant-%02d", i))
-		_, err := CreateTenant(ctx, s, CreateTenantRequest{ID: id})
-		require.NoError(t, err)
-		g, _ := shardtest.Wish(id, "cad")
-		g.OpportunityID += "-" + string(id)
-		r, _, err := shard.DoDirectory(ctx, s, directory.OpLicenseGenerate, &g)
-		require.NoError(t, err)
-		of := groupOf(ctx, s, id) == dead
-		waiting[of] = append(waiting[of], r.License.ID)
+	t.Parallel()
+	s := shardtest.NewScript(t).Join()
+	var tenants []directory.Tenant
+	var unsettled directory.Unsettled
+	var unprovisioned directory.Unprovisioned
+	var events directory.VendorEvents
+	for i := range resumedAtOnce + 2 { // only the last one is in a group that answers
+		tenant := directory.Tenant{ID: cloudlicenses.TenantID(fmt.Sprint("tenant-", i)), Status: cloudlicenses.TenantActive, Group: uint32(1 + i/(resumedAtOnce+1))}
+		vendor := directory.Vendor{ID: cloudlicenses.VendorID(tenant.ID), Status: tenant.Status, Group: tenant.Group}
+		s.Tenants[tenant.ID], s.Tenants[vendor.ID.Account()], tenants = tenant, vendor.Account(), append(tenants, tenant)
+		unsettled.Items = append(unsettled.Items, directory.LifeResult{Tenant: tenant, Life: directory.Life{Revision: 1}})
+		unprovisioned.Links = append(unprovisioned.Links, directory.LinkedVendor{Link: directory.Link{TenantID: tenant.ID}})
+		events.Items = append(events.Items, directory.VendorEvent{VendorID: vendor.ID, Sequence: 1})
 	}
-	require.Greater(t, len(waiting[true]), resumedAtOnce)
-	require.NotEmpty(t, waiting[false])
-	left := func(all []cloudlicenses.LicenseID) (n int) {
-		for _, id := range all {
-			r, _, err := shard.ReadDirectory(ctx, s, directory.QueryLicense, &directory.GetLicense{ID: id}, shard.ReadOptions{})
-			require.NoError(t, err)
-			if r.License.Synced == 0 {
-				n++
-			}
-		}
-		return n
+	shardtest.DirectoryQuery(s, directory.QueryUnsettled, func(*directory.ListUnsettled) directory.Unsettled { return unsettled })
+	shardtest.DirectoryQuery(s, directory.QueryUnprovisioned, func(*directory.List) directory.Unprovisioned { return unprovisioned })
+	shardtest.DirectoryQuery(s, directory.QueryRegistrations, func(*fsm.Nothing) directory.Unfinished { return directory.Unfinished{Items: tenants} })
+	shardtest.DirectoryQuery(s, directory.QueryTenants, func(*directory.List) directory.TenantPage { return directory.TenantPage{Items: tenants} })
+	shardtest.DirectoryQuery(s, directory.QueryVendorEvents, func(q *directory.ListVendorEvents) directory.VendorEvents {
+		return map[uint64]directory.VendorEvents{0: events}[q.After]
+	})
+	scriptSaga(s)
+	scriptOpening(t, s)
+	shardtest.Command(s, license.OpTerms, nil)
+	shardtest.Command(s, license.OpOwnSignUp, nil)
+	shardtest.Command(s, license.OpTellVendor, nil)
+	shardtest.Query(s, license.QueryLicenses, func(cloudlicenses.TenantID, *license.ListLicenses) license.LicensePage {
+		return license.LicensePage{Items: []license.LicenseState{{}}}
+	})
+	shardtest.DirectoryCommand(s, directory.OpTenantSettled, nil)
+	shardtest.DirectoryCommand(s, directory.OpAdmitted, nil)
+	shardtest.DirectoryCommand(s, directory.OpVendorTold, nil)
+	shardtest.DirectoryCommand(s, directory.OpLicensesEnter, nil)
+	s.Leaderless(1)
+	s.Init.AllLicenses = false
+	for _, c := range []struct {
+		work func(context.Context, *shard.Shard)
+		last any
+	}{
+		{ResumeLives, &directory.TenantSettled{ID: "tenant-9", Revision: 1}}, {ResumeLicenses, &directory.LinkTold{TenantID: "tenant-9"}},
+		{ResumeSignUps, &directory.TenantAdmitted{ID: "tenant-9"}}, {TellVendors, &directory.VendorTold{VendorID: "tenant-9", UpTo: 1}},
+		{EnterLicenses, &directory.EnterLicenses{TenantID: "tenant-9", Licenses: []license.License{{}}}},
+	} {
+		s.Run(1500*time.Millisecond, func(ctx context.Context) { c.work(ctx, s.Shard) })
+		require.Contains(t, s.Commands(), c.last, "while the others wait")
+		s.Run(11500*time.Millisecond, func(ctx context.Context) { c.work(ctx, s.Shard) })
+		logged := s.Logged()
+		require.NotEmpty(t, logged, "%T", c.last)
+		require.Equal(t, resumedAtOnce, strings.Count(logged[0], cluster.ErrNoLeader.Error()), logged[0])
+		s.Commands()
 	}
-	without := &leaderless{Engine: c.Nodes[leader], group: dead, goOn: make(chan struct{}), asked: map[cloudlicenses.TenantID]bool{}}
-	door := shard.New(shard.Config{Node: c.Nodes[leader], Engine: without, Domain: "example.test"})
-	done := make(chan error, 1)
-	go func() { done <- resumeLicenses(ctx, door) }()
-	require.Eventually(t, func() bool { return left(waiting[false]) == 0 }, 4*time.Second, 10*time.Millisecond)
-	require.ErrorIs(t, <-done, cluster.ErrNoLeader)
-	require.Equal(t, len(waiting[true]), left(waiting[true]))
-	require.LessOrEqual(t, len(without.asked), resumedAtOnce, "the others were left")
-	close(without.goOn)
-	require.NoError(t, resumeLicenses(ctx, door))
-	require.Zero(t, left(waiting[true]))
 }
 
 // TestVendorsOfALeaderlessGroup checks that vendors are informed of events while the
@@ -163,7 +164,7 @@ func TestVendorsOfALeaderlessGroup(t *testing.T) {
 		return len(toldOf(page))
 	}
 	require.Equal(t, 8, untold())
-	without := &leaderless{Engine: c.Nodes[leader], group: dead, goOn: make(chan struct{}), asked: map[cloudlicenses.TenantID]bool{}}
+	without := &leaderless{Engine: c.Nodes[leader], group: dead, goOn: make(chan struct{})}
 	door := shard.New(shard.Config{Node: c.Nodes[leader], Engine: without, Domain: "example.test"})
 	done := make(chan error, 1)
 	go func() { done <- tellVendors(ctx, door) }()

@@ -2,6 +2,7 @@ package platform
 
 import (
 	"cmp"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -54,15 +55,30 @@ func TestVendorIsToldOfARequest(t *testing.T) {
 	})
 	shardtest.Command(s, license.OpAnnounceRequest, nil)
 	shardtest.Command(s, license.OpWithdrawRequest, nil)
-	request := func() error { return errorOf(RequestSeats(t.Context(), s.Shard, "mercedes", ask)) }
+	request := func() error {
+		made, written, err := RequestSeats(t.Context(), s.Shard, "mercedes", ask)
+		if err == nil {
+			require.Equal(t, []any{open, "g1:7"}, []any{made, written.Applied})
+		}
+		return err
+	}
 	asked := shardtest.To("mercedes", ask)
 	require.Equal(t, []any{asked, shardtest.To("@vector", &license.AnnounceRequest{Request: open, Company: "Mercedes-Benz"})}, s.EachFailure(request))
 	require.Empty(t, s.Lagging())
+	l.License.Company = ""
+	require.Equal(t, shardtest.To("@vector", &license.AnnounceRequest{Request: open, Company: "mercedes"}), s.EachFailure(request)[1])
 
 	s.Tenants["@vector"] = directory.Tenant{}
 	s.Shard.Forget("@vector")
 	require.Equal(t, &shard.Refusal{Code: cloudlicenses.LicenseNotActive, Detail: cloudlicenses.WhyVendorAway.Text()}, request())
 	require.Equal(t, []any{asked, shardtest.To("mercedes", &license.WithdrawRequest{By: license.By{Platform: true}, LicenseID: "lic-1", ID: "req-1"})}, s.Commands())
+	require.Empty(t, s.Logged())
+	shardtest.Command(s, license.OpWithdrawRequest, func(cloudlicenses.TenantID, *license.WithdrawRequest) (r license.SeatRequestResult) {
+		r.Code = cloudlicenses.Overloaded
+		return r
+	})
+	require.True(t, shard.RefusedWith(request(), cloudlicenses.LicenseNotActive))
+	require.Equal(t, []string{`WARN msg="a request for seats is open, and its vendor has no mail about it" license=lic-1 error=overloaded`}, s.Logged())
 	open.ID = "req-0"
 	require.Equal(t, []any{asked}, s.EachFailure(request), "it has been told of an earlier one")
 
@@ -87,7 +103,12 @@ func TestVendorAnswersARequest(t *testing.T) {
 	})
 	shardtest.Command(s, license.OpDeclineRequest, nil)
 	var r SeatRequest
-	s.EachFailure(func() (err error) { r, _, err = ReadSeatRequest(t.Context(), s.Shard, "vector", "lic-1"); return err })
+	var fresh shard.Freshness
+	s.EachFailure(func() (err error) {
+		r, fresh, err = ReadSeatRequest(t.Context(), s.Shard, "vector", "lic-1")
+		return err
+	})
+	require.Equal(t, "g1:7", fresh.Applied)
 	require.Empty(t, s.Lagging())
 	require.Equal(t, directory.AmendLicense{
 		VendorID: "vector", ID: "lic-1", Revision: 2, Fields: license.AmendCommitQty | license.AmendTotal | license.AmendCommitFee,
@@ -111,7 +132,7 @@ func TestVendorAnswersARequest(t *testing.T) {
 func scriptCustomers(s *shardtest.Script) {
 	s.Tenants["gone"] = directory.Tenant{}
 	shardtest.DirectoryQuery(s, directory.QueryLicenses, func(q *directory.ListLicenses) (page directory.LicensePage) {
-		if q.VendorID == "vector" {
+		if q.VendorID == "vector" && cmp.Or(q.ProductID, "cad") == "cad" {
 			page.Items, page.Next = shardtest.Page([]directory.License{
 				{ID: "lic-1", TenantID: "mercedes", Revision: 1, Synced: 1}, {ID: "lic-2", TenantID: "mercedes", Revision: 1, Synced: 1},
 				{ID: "lic-3", TenantID: "gone", Revision: 1, Synced: 1}, {ID: "lic-4", TenantID: "audi"}, {ID: "lic-5", TenantID: "bmw", Revision: 1, Synced: 1},
@@ -132,11 +153,20 @@ func TestOpenRequestsAreListedFirst(t *testing.T) {
 	})
 	var got []string
 	s.EachFailure(func() error {
-		all, _, err := VendorSeatRequests(t.Context(), s.Shard, "vector", shard.ReadOptions{})
+		all, fresh, err := VendorSeatRequests(t.Context(), s.Shard, "vector", shard.ReadOptions{Linearizable: true})
+		require.True(t, err != nil || fresh.Applied == "g1:7,d:7")
 		for _, r := range all {
 			got = append(got, string(r.LicenseID)+" "+string(r.License.TenantID))
 		}
 		return err
 	})
 	require.Equal(t, []string{"lic-5 bmw", "lic-2 mercedes"}, got)
+	require.Empty(t, s.Lagging())
+
+	shardtest.Query(s, license.QuerySeatRequests, func(cloudlicenses.TenantID, *license.ListSeatRequests) license.SeatRequests {
+		return license.SeatRequests{Items: slices.Repeat([]license.SeatRequest{{LicenseID: "lic-1"}}, 2501)}
+	})
+	all, _, err := VendorSeatRequests(t.Context(), s.Shard, "vector", shard.ReadOptions{})
+	require.NoError(t, err)
+	require.Len(t, all, 5000)
 }

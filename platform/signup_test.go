@@ -14,6 +14,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
+	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/dnstxt"
@@ -37,6 +38,7 @@ func sampleSignUp(id cloudlicenses.TenantID) SignUp {
 // TestSignUpSurvivesTheLossOfANode lets the node that creates the tenant die after any
 // step of the saga; the directory's next leader completes it.
 func TestSignUpSurvivesTheLossOfANode(t *testing.T) {
+	t.Parallel()
 	dns, err := dnstxt.Listen("127.0.0.1:0")
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, dns.Close()) })
@@ -108,28 +110,26 @@ func TestSignUpSurvivesTheLossOfANode(t *testing.T) {
 	}
 }
 
-// deaf is an engine whose license groups take no commands.
-type deaf struct{ shard.Engine }
-
-func (d deaf) Propose(ctx context.Context, group cluster.GroupID, command []byte) (cluster.Reply, error) {
-	if group != shard.DirectoryGroup {
-		return cluster.Reply{}, cluster.ErrOverloaded
-	}
-	return d.Engine.Propose(ctx, group, command)
-}
-
 // TestFailedSignUpKeepsNoName checks that a name is free again if its applicant got no token for it.
 func TestFailedSignUpKeepsNoName(t *testing.T) {
-	c := shardtest.New(t)
-	c.Start(0, 1, 2)
-	failing := shard.New(shard.Config{Node: c.Nodes[0], Engine: deaf{c.Nodes[0]}, Domain: "example.test"})
-	require.NoError(t, failing.Boot(t.Context(), c.Boot(0)))
-	_, err := Register(t.Context(), failing, sampleSignUp("mercedes"))
-	require.ErrorIs(t, err, cluster.ErrOverloaded)
-	_, err = Register(t.Context(), c.Shards[1], sampleSignUp("mercedes"))
-	require.NoError(t, err)
-	_, err = Register(t.Context(), c.Shards[2], sampleSignUp("mercedes"))
-	require.True(t, shard.RefusedWith(err, cloudlicenses.AlreadyExists))
+	t.Parallel()
+	s := shardtest.NewScript(t)
+	require.ErrorIs(t, errorOf(Register(t.Context(), s.Shard, sampleSignUp("mercedes"))), shard.ErrNoSecrets)
+	s.Join()
+	shardtest.DirectoryCommand(s, directory.OpRegister, func(c *directory.Register) directory.RegistrationResult {
+		return directory.RegistrationResult{Registration: directory.Registration{ID: c.ID, Intent: [16]byte{7}, Group: 2}}
+	})
+	shardtest.Command(s, license.OpPutSignUp, func(cloudlicenses.TenantID, *license.PutSignUp) license.Ack {
+		return license.Ack{Code: cloudlicenses.Overloaded}
+	})
+	for code, logged := range map[cloudlicenses.Code][]string{
+		cloudlicenses.OK: nil, cloudlicenses.NotFound: {`WARN msg="a registration without a token stays until it expires" tenant=mercedes error=not_found`},
+	} {
+		shardtest.DirectoryCommand(s, directory.OpUnregister, func(*directory.Unregister) directory.Ack { return directory.Ack{Code: code} })
+		require.True(t, shard.RefusedWith(errorOf(Register(t.Context(), s.Shard, sampleSignUp("mercedes"))), cloudlicenses.Overloaded))
+		require.Equal(t, []any{&directory.Unregister{ID: "mercedes", Intent: [16]byte{7}}}, s.Commands()[2:])
+		require.Equal(t, logged, s.Logged())
+	}
 }
 
 func TestNormalizeDomain(t *testing.T) {
@@ -152,6 +152,7 @@ var earlierToken = strings.Repeat("e", verificationRandom)
 // TestWatchedSignUp sets the DNS record of a sign-up after its applicant has left: the directory's
 // leader finds it, whatever else the domain publishes, and invites the owner.
 func TestWatchedSignUp(t *testing.T) {
+	t.Parallel()
 	dns, err := dnstxt.Listen("127.0.0.1:0")
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, dns.Close()) })
@@ -206,6 +207,7 @@ func TestWatchedSignUp(t *testing.T) {
 // TestWatchPassesOverEarlierTokens leaves the record of an earlier sign-up in DNS for longer than
 // there are wrong tries, and then adds the right one behind it.
 func TestWatchPassesOverEarlierTokens(t *testing.T) {
+	t.Parallel()
 	dns, err := dnstxt.Listen("127.0.0.1:0")
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, dns.Close()) })
@@ -329,10 +331,36 @@ func TestWhatASignUpLeavesWhere(t *testing.T) {
 	}
 	require.Equal(t, steps, s.EachFailure(look), "it was suspended meanwhile, and stays so")
 	require.Equal(t, s.Now.Add(3*time.Minute), one.next, "a twentieth of its age")
+	shardtest.DirectoryQuery(s, directory.QueryPending, func(*fsm.Nothing) directory.PendingRegistrations {
+		return directory.PendingRegistrations{Items: []directory.Registration{r}}
+	})
+	require.Equal(t, steps, s.EachFailure(func() error { w.watched = nil; return w.pass(ctx, s.Now) }))
+
+	done := r
+	done.Status = directory.RegistrationDone
+	shardtest.DirectoryQuery(s, directory.QueryRegistration, func(*directory.GetTenant) directory.RegistrationResult {
+		return directory.RegistrationResult{Registration: done}
+	})
+	verify := func() error { // without a resolver
+		tenant, written, err := Verify(ctx, s.Shard, "", "acme", strings.TrimPrefix(made.RecordValue, VerificationPrefix))
+		require.True(t, err != nil || tenant == admitted.Tenant && written.Applied == "d:7")
+		return err
+	}
+	require.Equal(t, steps[:2], s.EachFailure(verify), "it is repeated")
+	done.Status = directory.RegistrationVerified
+	require.Equal(t, steps, s.EachFailure(verify), "it was interrupted")
+	done.Status = directory.RegistrationPending
+	require.ErrorIs(t, verify(), ErrResolver)
+	require.Equal(t, steps[:1], s.Commands(), "nothing is admitted without its proof")
+
 	admitted.Code, r.CreatedMillis = cloudlicenses.AlreadyExists, 0
 	require.NoError(t, errors.Join(look(), look()))
 	require.Equal(t, steps[:2], s.Commands(), "another one has proved the domain")
 	require.Equal(t, s.Now.Add(10*time.Minute), one.next)
+
+	require.NoError(t, dns.Set(made.RecordName, VerificationPrefix+earlierToken))
+	require.NoError(t, look())
+	require.Equal(t, []string{earlierToken}, one.refused, "one that is no longer published is forgotten")
 	s.Uses = 1
 	require.NoError(t, w.pass(ctx, s.Now), "not before the upgrade")
 }
@@ -342,4 +370,16 @@ func TestDomainEndsInAName(t *testing.T) {
 	for domain, ok := range map[string]bool{"acme.9x": false, "acme.0x": false, "acme.com..": false, "9acme.com": true, longest: true, "a" + longest: false} {
 		require.Equal(t, ok, errorOf(NormalizeDomain(domain)) == nil, domain)
 	}
+}
+
+// TestSignUpsAreLookedAfter by the directory's leader: new ones every ten seconds, interrupted ones every second.
+func TestSignUpsAreLookedAfter(t *testing.T) {
+	t.Parallel()
+	s := shardtest.NewScript(t).Join()
+	s.Before = func(cluster.GroupID, bool) error { return errFailing }
+	s.Run(29*time.Second, func(ctx context.Context) { WatchSignUps(ctx, s.Shard, "") })
+	s.Run(1500*time.Millisecond, func(ctx context.Context) { ResumeSignUps(ctx, s.Shard) })
+	const lost = ` sign-ups: read from group 0: the request was lost"`
+	pending := `WARN msg="a sign-up can't be verified yet" error="read pending` + lost
+	require.Equal(t, []string{pending, pending, `WARN msg="a sign-up can't be finished yet" error="read unfinished` + lost}, s.Logged())
 }

@@ -16,6 +16,7 @@ import (
 // and customers once, wherever the reporting node dies, and that the events of a
 // suspended vendor wait.
 func TestVendorsAreTold(t *testing.T) {
+	t.Parallel()
 	c := shardtest.New(t)
 	c.Start(0, 1, 2)
 	ctx := t.Context()
