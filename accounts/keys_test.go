@@ -149,6 +149,7 @@ func TestRevocationHoldsEverywhere(t *testing.T) {
 // TestKeysAreMadeOnce checks that a repeated command does not create a second key, nor a
 // repeated rotation a second secret.
 func TestKeysAreMadeOnce(t *testing.T) {
+	t.Parallel()
 	c := shardtest.New(t)
 	c.Start(0, 1, 2)
 	tenant, err := platform.CreateTenant(t.Context(), c.Shards[0], platform.CreateTenantRequest{ID: "mercedes"})
@@ -157,7 +158,7 @@ func TestKeysAreMadeOnce(t *testing.T) {
 	require.NotEqual(t, id, accounts.RepeatableKeyID(tenant.TenantID, "user-2", []byte("k")))
 	require.NotEqual(t, id, accounts.RepeatableKeyID("bmw", "user-1", []byte("k")))
 	require.NotEqual(t, id, accounts.RepeatableKeyID(tenant.TenantID, "user-1", []byte("l")))
-	require.Regexp(t, "^key-[0-9a-f]{8}-[0-9a-f]{4}-8[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}$", id, "a UUID of version 8")
+	require.EqualValues(t, "key-8c8f7896-3d6e-8440-af8d-fe3a7a5ce584", id, "a UUID of version 8, the same on nodes of every release")
 	text, next := secrets.NewAPIKey(tenant.TenantID), secrets.NewAPIKey(tenant.TenantID)
 	key := license.Key{ID: id, AppName: "app", Scopes: cloudlicenses.ScopeCheckout}
 	var first *license.KeyResult
@@ -294,6 +295,14 @@ func TestOnlyHashesOfKeysAreStored(t *testing.T) {
 	_, _, err := accounts.RotateKey(ctx, s.Shard, "mercedes", byPlatform, "key-1", text, time.Second)
 	require.NoError(t, err)
 	require.Equal(t, []any{shardtest.To("mercedes", &license.RotateKey{By: byPlatform, ID: "key-1", Hash: hash(text), OverlapMillis: 1000})}, s.Commands())
+	require.NoError(t, lastError(accounts.GenerateKey(ctx, s.Shard, "mercedes", license.By{Address: "192.0.2.1"}, text, license.Key{CreatedMillis: 5})))
+	require.Equal(t, []any{shardtest.To("mercedes", &license.PutKey{By: license.By{Address: "192.0.2.1"}, Key: license.Key{Hash: hash(text), CreatedMillis: 5}})}, s.Commands())
+	vendors, err := accounts.NewVendorKey(ctx, s.Shard, &directory.Vendor{ID: "vector", Group: 1}, "CRM")
+	require.NoError(t, err)
+	require.Equal(t, []any{shardtest.To("@vector", &license.PutKey{By: byPlatform, Key: license.Key{Hash: hash(vendors), AppName: "CRM", CreatedMillis: now}})}, s.Commands())
+	has, err := accounts.HasKey(ctx, s.Shard, tenant, vendors)
+	require.NoError(t, err, "another account's key is not looked for")
+	require.False(t, has)
 
 	for expires, want := range map[int64]bool{0: true, now + 1: true, now: false} {
 		shardtest.Query(s, license.QueryKeys, func(_ cloudlicenses.TenantID, q *license.ListKeys) (page license.KeyPage) {

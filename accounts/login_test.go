@@ -26,6 +26,7 @@ import (
 // TestLogInWithAFactor follows a user who sets up a second factor, proves it, is locked out elsewhere,
 // loses it, and forgets the password.
 func TestLogInWithAFactor(t *testing.T) {
+	t.Parallel()
 	const tenant, email, password = "mercedes", "ann@mercedes.com", "correct horse battery"
 	c := shardtest.New(t)
 	var ahead atomic.Int64
@@ -58,19 +59,20 @@ func TestLogInWithAFactor(t *testing.T) {
 		return err
 	}
 	require.Equal(t, "Firefox", session().Session.Browser)
-	refused(cloudlicenses.InvalidField, confirm("123456"))
+	require.Equal(t, &shard.Refusal{Code: cloudlicenses.InvalidField, Detail: cloudlicenses.WhyNothingToConfirm.In("code")}, confirm("123456"))
 	secret, url, _, err := accounts.BeginFactor(ctx, s, tenant, by, &session().User)
 	require.NoError(t, err)
-	require.Contains(t, url, email)
+	require.Contains(t, url, tenant+":"+email)
 	next := func() string { // a code that has not been used
 		ahead.Add(int64(time.Minute))
 		code, err := totp.GenerateCode(secret, s.Now())
 		require.NoError(t, err)
 		return code
 	}
-	refused(cloudlicenses.InvalidField, confirm("12345"))
+	require.Equal(t, &shard.Refusal{Code: cloudlicenses.InvalidField, Detail: cloudlicenses.WhyOtherCode.In("code")}, confirm("12345"))
 	require.NoError(t, confirm(next()))
 	require.True(t, session().User.SecondFactor)
+	require.Equal(t, []any{"Ann", cloudlicenses.RoleOwner}, []any{session().User.Name, session().User.Role})
 
 	_, err = logIn(accounts.Credentials{Password: password})
 	refused(cloudlicenses.Unauthenticated, err)
@@ -136,7 +138,7 @@ func TestLogInWithAFactor(t *testing.T) {
 		_, _, err := accounts.SetPassword(ctx, s, tenant, mail.Token, to, "192.0.2.1")
 		return err
 	}
-	refused(cloudlicenses.InvalidField, set("short"))
+	require.Equal(t, &shard.Refusal{Code: cloudlicenses.InvalidField, Detail: cloudlicenses.WhyBadPassword.In("password")}, set("short"))
 	refused(cloudlicenses.InvalidField, set("mercedes-benz 2026"))
 	require.NoError(t, set("a better horse battery"))
 	refused(cloudlicenses.InvalidField, set("the best horse battery"))
@@ -174,7 +176,16 @@ func TestAttemptSaysWhereItIsFrom(t *testing.T) {
 		facts.LockedMillis, want.Source, want.Browser = now, license.Source{}, ""
 	}
 
+	s.Shard.Secrets().KeyHMAC[0]++
+	require.NotEqual(t, with.Known, known("mercedes"), "another cluster")
+	s.Shard.Secrets().KeyHMAC[0]--
 	for _, facts = range []license.LoginFacts{{UserID: "user-2"}, {UserID: "user-1", PasswordHash: []byte{1}}, {UserID: "user-1", Secret: []byte{1}}} {
 		require.NotEqual(t, with.Known, known("mercedes"), "another user, password or factor")
 	}
+	for _, facts = range []license.LoginFacts{{PasswordHash: []byte("damaged")}, {Secret: []byte("damaged")}} {
+		require.Error(t, lastError(accounts.LogIn(ctx, s.Shard, "mercedes", with)))
+	}
+	require.Error(t, lastError(accounts.Proves(ctx, s.Shard, "mercedes", &license.User{}, with)))
+	require.Error(t, lastError(accounts.ConfirmFactor(ctx, s.Shard, "mercedes", byPlatform, &license.SessionFacts{Pending: facts.Secret}, "1")))
+	require.Empty(t, s.Commands(), "what is damaged counts as no failed attempt")
 }

@@ -1,16 +1,21 @@
 package accounts_test
 
 import (
+	"context"
+	"fmt"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/pquerna/otp/totp"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/accounts"
+	"github.com/cloudlicenses/cloudlicenses/cluster"
+	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/shardtest"
@@ -20,6 +25,7 @@ import (
 
 // TestOperatorsSessionEnds: a session opened by OpenID ends without use, and after its life in any case.
 func TestOperatorsSessionEnds(t *testing.T) {
+	t.Parallel()
 	var ahead atomic.Int64
 	c := shardtest.New(t)
 	c.Now = func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
@@ -59,6 +65,7 @@ func TestOperatorsSessionEnds(t *testing.T) {
 // TestOperatorsTokens checks which token a person logs in to, and how a second factor and the end of
 // a session follow.
 func TestOperatorsTokens(t *testing.T) {
+	t.Parallel()
 	var ahead atomic.Int64
 	c := shardtest.New(t)
 	c.Now = func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
@@ -87,6 +94,7 @@ func TestOperatorsTokens(t *testing.T) {
 	}
 	require.Equal(t, "a", tokenOf("ann@acme.example", "b", "a").Name)
 	require.Equal(t, "b", tokenOf("ann@acme.example", "b").Name)
+	require.Equal(t, "a", tokenOf("ann@acme.example", "c", "a").Name, "the first of those that allow all")
 	require.Equal(t, "c", tokenOf("ann@acme.example", "b", "c").Name, "it allows more")
 	require.Equal(t, "dora", tokenOf("dora@acme.example", "a").Name, "her own")
 	require.Empty(t, tokenOf("ann@acme.example", "", "d").Name)
@@ -144,13 +152,12 @@ func TestOperatorsTokens(t *testing.T) {
 // TestPendingSingleSignOn checks that only the cluster, for the same tenant and for a while, takes what a
 // browser brings back, and that a provider that was to ask for the person says that it has.
 func TestPendingSingleSignOn(t *testing.T) {
-	var ahead atomic.Int64
-	c := shardtest.New(t)
-	start := time.Now()
-	c.Now = func() time.Time { return start.Add(time.Duration(ahead.Load())) } // it stands still
-	c.Start(0, 1, 2)
-	ctx, s := t.Context(), c.Shards[0]
+	t.Parallel()
+	script := shardtest.NewScript(t).Join()
+	script.Tenants["mercedes"] = directory.Tenant{}
+	ctx, s := t.Context(), script.Shard
 	p := accounts.NewPendingSSO(s, 3)
+	p.Confirms = true
 	text, err := accounts.SealSSO(s, "mercedes", p)
 	require.NoError(t, err)
 	opens := func(tenant cloudlicenses.TenantID, text string) bool {
@@ -165,14 +172,13 @@ func TestPendingSingleSignOn(t *testing.T) {
 	}
 	require.False(t, opens("bmw", text))
 
-	p.Confirms = true
 	now, skew := s.Now().UnixMilli(), cloudlicenses.SSOClockSkew.Milliseconds()
 	for at, confirmed := range map[int64]bool{0: false, now - skew - 1: false, now - skew: true, now: true, now + skew: true, now + skew + 1: false} {
 		_, _, err := accounts.FinishSSO(ctx, s, "mercedes", p, accounts.Person{AuthMillis: at})
 		require.Error(t, err, "there is no such tenant")
-		require.Equal(t, !confirmed, shard.RefusedWith(err, cloudlicenses.Unauthenticated), "%d: %v", at-now, err)
+		require.Equal(t, !confirmed, err.Error() == "unauthenticated: "+cloudlicenses.WhyNotAskedAgain.Text(), "%d: %v", at-now, err)
 	}
-	ahead.Add(int64(time.Hour))
+	script.Now = script.Now.Add(time.Hour)
 	require.False(t, opens("mercedes", text), "it has expired")
 }
 
@@ -180,7 +186,7 @@ func TestBrowserName(t *testing.T) {
 	const firefox = "Mozilla/5.0 (Windows NT 10.0; Win64; x64; rv:128.0) Gecko/20100101 Firefox/128.0"
 	for header, want := range map[string]string{
 		firefox: "Firefox on Windows", "": "", "curl/8.5.0": "curl", firefox + strings.Repeat(" ", 512-len(firefox)): "Firefox on Windows",
-		firefox + strings.Repeat(" ", 513-len(firefox)): "", "Brow\x01ser/1.0": "", "Bröwser/1.0": "",
+		firefox + strings.Repeat(" ", 513-len(firefox)): "", "Brow\x01ser/1.0": "", "Bröwser/1.0": "", "Brow~ser/1.0": "Brow~ser", "Brow\x7fser/1.0": "",
 		strings.Repeat("b", 80) + "/1.0": strings.Repeat("b", 60),
 	} {
 		require.Equal(t, want, accounts.BrowserName(header), header)
@@ -200,6 +206,11 @@ func TestWhatTheDirectoryLearnsOfOperators(t *testing.T) {
 	made, _, err := accounts.CreateToken(ctx, s.Shard, accounts.NewToken{Name: "ops", ReadOnly: true, Life: time.Second, Factor: true, People: accounts.People{Group: "ops"}})
 	require.NoError(t, err)
 	token := made.AdminToken
+	require.Contains(t, made.SecretURL, "operators:ops?")
+	require.Contains(t, made.SecretURL, "secret="+made.Secret)
+	email, err := accounts.PersonOf(s.Shard, &token, &directory.AdminSession{Person: token.People})
+	require.NoError(t, err)
+	require.Empty(t, email, "it was sealed for another use")
 	require.Equal(t, []any{&directory.CreateToken{
 		Name: "ops", TokenHash: token.TokenHash, ReadOnly: true, Factor: token.Factor, AtMillis: now, ExpiresMillis: now + 1000, People: token.People,
 	}}, s.Commands())
@@ -235,10 +246,55 @@ func TestWhatTheDirectoryLearnsOfOperators(t *testing.T) {
 	session.TokenHash, session.NeedsCode = secrets.HashToken(text), false
 	require.Equal(t, []any{&directory.LogInToken{Name: "ops", TokenHash: token.TokenHash, Session: session, AtMillis: now, Step: now / 30_000}}, s.Commands())
 
+	text, opened, written, err := accounts.LogInOperator(ctx, s.Shard, &token, nil, code)
+	require.NoError(t, err)
+	require.Equal(t, []any{&directory.AdminSession{TokenHash: secrets.HashToken(text), ExpiresMillis: until}, "d:7"}, []any{opened, written.Applied}, "by the token itself")
+	require.Error(t, lastError(accounts.LogInOperator(ctx, s.Shard, &renamed, nil, code)))
+	s.Commands()
+	made, written, err = accounts.CreateToken(ctx, s.Shard, accounts.NewToken{Name: "plain"})
+	require.NoError(t, err)
+	require.Equal(t, []any{&directory.CreateToken{Name: "plain", TokenHash: secrets.HashToken(made.Text), AtMillis: now}}, s.Commands())
+	require.Equal(t, "d:7", written.Applied)
+
 	s.Uses = 1
 	for text, want := range map[string]string{s.Shard.Secrets().AdminToken: directory.FirstToken, text: ""} {
 		found, err = accounts.Operator(ctx, s.Shard, text, false)
 		require.NoError(t, err)
 		require.Equal(t, want, found.Name, "there is only the first token in format 1")
 	}
+}
+
+// TestOperatorIsKnownWithoutALeader, if the caller accepts what the node's own replica says. A use that can't be
+// recorded keeps nobody out.
+func TestOperatorIsKnownWithoutALeader(t *testing.T) {
+	t.Parallel()
+	s := shardtest.NewScript(t).Join()
+	first := s.Shard.Secrets().AdminToken
+	shardtest.DirectoryQuery(s, directory.QueryToken, func(q *directory.FindToken) directory.TokenResult {
+		return directory.TokenResult{Token: directory.AdminToken{Name: fmt.Sprintf("first %t, at the leader %t", q.First, s.AtLeader)}}
+	})
+	shardtest.DirectoryCommand(s, directory.OpTokenUse, func(*directory.UseToken) directory.TokenResult {
+		return directory.TokenResult{Code: cloudlicenses.NotFound}
+	})
+	find := func(text string, stale bool) (answer string) {
+		s.Run(time.Minute, func(ctx context.Context) {
+			begun := time.Now()
+			found, err := accounts.Operator(ctx, s.Shard, text, stale)
+			if answer = "fails"; err == nil {
+				answer = found.Name
+			}
+			assert.LessOrEqual(t, time.Since(begun), time.Second)
+		})
+		return answer
+	}
+	require.Equal(t, "first true, at the leader true", find(first, true))
+	require.Equal(t, "first false, at the leader true", find("other", false))
+	s.Leaderless(shard.DirectoryGroup)
+	require.Equal(t, []string{"fails", "first true, at the leader false"}, []string{find(first, false), find(first, true)})
+	s.Uses = 1
+	require.Equal(t, []string{"fails", directory.FirstToken}, []string{find(first, false), find(first, true)}, "the format may have risen")
+	s.Before = func(cluster.GroupID, bool) error { s.Uses = fsm.LatestFormat; return nil }
+	require.Equal(t, "first false, at the leader true", find("other", false), "and so it has")
+	s.Before = func(_ cluster.GroupID, atLeader bool) error { return map[bool]error{true: errBroken}[atLeader] }
+	require.Equal(t, "fails", find(first, true), "there is a leader")
 }

@@ -49,7 +49,7 @@ func (a authenticator) create(challenge []byte) []byte {
 	client, data := a.data("create", challenge, a.flags|attested)
 	data = slices.Concat(data, make([]byte, 16), []byte("\x00\x03key"), passkeyCOSE)
 	object := slices.Concat([]byte("\xa3\x63fmt\x64none\x67attStmt\xa0\x68authData\x58"), []byte{byte(len(data))}, data)
-	return fmt.Appendf(nil, `{"id":"a2V5","rawId":"a2V5","type":"public-key","response":{"clientDataJSON":%q,"attestationObject":%q,"transports":["internal","pigeon","usb"]}}`,
+	return fmt.Appendf(nil, `{"id":"a2V5","rawId":"a2V5","type":"public-key","clientExtensionResults":{"credProps":{"rk":true}},"response":{"clientDataJSON":%q,"attestationObject":%q,"transports":["internal","pigeon","usb"]}}`,
 		base64URL(client), base64URL(object))
 }
 
@@ -84,13 +84,18 @@ func TestPasskeyIsMade(t *testing.T) {
 	} {
 		require.Contains(t, string(text), part)
 	}
+	tenants, err := accounts.OfferPasskey(ctx, s.Shard, "mercedes", by, facts, portal)
+	require.NoError(t, err)
+	require.Equal(t, "ann@vector.com", tenants.User.Name)
+	require.Len(t, tenants.CredentialExcludeList, 9)
 	has = append(has, has[0])
 	_, err = accounts.OfferPasskey(ctx, s.Shard, "@vector", by, facts, portal)
 	require.Equal(t, &shard.Refusal{Code: cloudlicenses.PlanLimitExceeded, Detail: cloudlicenses.WhyPasskeysFull.Text()}, err)
 
 	browser := authenticator{at: portal, flags: present | verified | eligible | backedUp}
 	add := func(user cloudlicenses.UserID, answer []byte) error {
-		_, _, err := accounts.AddPasskey(ctx, s.Shard, "@vector", by, &license.User{ID: user}, portal, "Laptop", answer)
+		id, _, err := accounts.AddPasskey(ctx, s.Shard, "@vector", by, &license.User{ID: user}, portal, "Laptop", answer)
+		require.True(t, err != nil || id == license.PasskeyID([]byte("key")))
 		return err
 	}
 	ask, err := accounts.AskPasskey(s.Shard, portal)
@@ -101,6 +106,12 @@ func TestPasskeyIsMade(t *testing.T) {
 	require.Equal(t, wrong, add("user-1", browser.create([]byte("short"))))
 	require.Equal(t, wrong, add("user-1", authenticator{at: portal, flags: present}.create(offer.Challenge)), "the user is not verified")
 	require.Equal(t, wrong, add("user-1", []byte("{}")))
+	for flags, want := range map[byte][2]bool{0: {false, false}, eligible: {true, false}} {
+		require.NoError(t, add("user-1", authenticator{at: portal, flags: present | verified | flags}.create(offer.Challenge)))
+		sent, _ := s.Commands()[0].(shardtest.Sent)
+		added, _ := sent.Payload.(*license.AddPasskey)
+		require.Equal(t, want, [2]bool{added.Passkey.Synced, added.Passkey.BackedUp})
+	}
 	s.Now = s.Now.Add(5*time.Minute - time.Millisecond)
 	require.NoError(t, add("user-1", browser.create(offer.Challenge)))
 	s.Now = s.Now.Add(time.Millisecond)
@@ -143,6 +154,7 @@ func TestPasskeyProvesItsUser(t *testing.T) {
 	require.Equal(t, []any{shardtest.To("mercedes", &license.PasskeyLogin{
 		Proof: proof, Session: secrets.HashToken(in.Token), Address: "192.0.2.1", Source: license.Source{Client: netip.MustParseAddr("192.0.2.1").As16()}, Browser: "Firefox",
 	})}, sent)
+	browser.flags, proof.BackedUp = browser.flags&^backedUp, false
 	require.Equal(t, []any{shardtest.To("mercedes", &license.PasskeyConfirm{Proof: proof, By: byPlatform})}, s.EachFailure(func() error {
 		_, _, err := accounts.ConfirmByPasskey(ctx, s.Shard, "mercedes", byPlatform, portal, browser.sign(ask.Challenge))
 		return err
@@ -151,10 +163,11 @@ func TestPasskeyProvesItsUser(t *testing.T) {
 	elsewhere, err := accounts.AskPasskey(s.Shard, accounts.Place{Host: portal.Host, Origin: portal.Origin + ":8443"})
 	require.NoError(t, err)
 	require.NotEqual(t, ask.Challenge[:12], elsewhere.Challenge[:12], "a nonce of its own")
-	unverified := browser
+	unverified, misled := browser, browser
+	misled.at.Origin += ":8443"
 	unverified.flags &^= verified
 	wrong := &shard.Refusal{Code: cloudlicenses.Unauthenticated, Detail: cloudlicenses.WhyPasskeyWrong.Text()}
-	for _, answer := range [][]byte{nil, browser.sign(elsewhere.Challenge), unverified.sign(ask.Challenge)} {
+	for _, answer := range [][]byte{nil, browser.sign(elsewhere.Challenge), unverified.sign(ask.Challenge), misled.sign(ask.Challenge)} {
 		require.Equal(t, wrong, logIn("mercedes", answer))
 	}
 	require.Equal(t, wrong, logIn("audi", browser.sign(ask.Challenge)), "made for another account's user")

@@ -15,6 +15,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/shardtest"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -56,6 +57,7 @@ func TestReplicaVouchesForASession(t *testing.T) {
 	for stale, vouches := range map[int64]bool{0: true, most: true, most + 1: false, -1: false} { // -1: not known
 		synctest.Test(t, func(t *testing.T) {
 			node := &cutOff{staleMillis: stale, facts: license.SessionFacts{User: license.User{ID: "user-1"}}}
+			begun := time.Now()
 			facts, err := accounts.ReadSession(t.Context(), shard.New(shard.Config{Engine: node}), "mercedes", [32]byte{1})
 			if !vouches {
 				require.ErrorIs(t, err, cluster.ErrNoLeader, "stale by %d ms", stale)
@@ -63,7 +65,43 @@ func TestReplicaVouchesForASession(t *testing.T) {
 			}
 			require.NoError(t, err, "stale by %d ms", stale)
 			require.Equal(t, node.facts.User, facts.User)
+			require.InDelta(t, time.Second, time.Since(begun), float64(100*time.Millisecond), "how long the leader is waited for")
 			require.Equal(t, license.FindSession{Session: [32]byte{1}, NowMillis: time.Now().UnixMilli()}, node.asked)
 		})
 	}
+}
+
+// TestReplicaIsAskedOnlyWithoutALeader, and refuses no session on its own, but for its rate limit.
+func TestReplicaIsAskedOnlyWithoutALeader(t *testing.T) {
+	s := shardtest.NewScript(t)
+	var code cloudlicenses.Code
+	shardtest.Query(s, license.QuerySession, func(_ cloudlicenses.TenantID, q *license.FindSession) license.SessionFacts {
+		return license.SessionFacts{Code: code, Session: license.Session{SeenMillis: q.NowMillis}}
+	})
+	read := func(ctx context.Context) error {
+		return lastError(accounts.ReadSession(ctx, s.Shard, "mercedes", [32]byte{1}))
+	}
+	s.EachFailure(func() error { return read(t.Context()) })
+	require.Empty(t, s.Lagging())
+	s.Leaderless(1)
+	var err error
+	code = cloudlicenses.Unauthenticated
+	s.Run(time.Minute, func(ctx context.Context) { err = read(ctx) })
+	require.ErrorIs(t, err, cluster.ErrNoLeader)
+	code = cloudlicenses.RateLimited
+	s.Run(time.Minute, func(ctx context.Context) { err = read(ctx) })
+	require.True(t, shard.RefusedWith(err, code))
+
+	shardtest.Query(s, license.QuerySession, nil) // long unused
+	asked := 0
+	s.Before = func(_ cluster.GroupID, atLeader bool) error {
+		if atLeader {
+			if asked++; asked > 1 {
+				return cluster.ErrOutcomeUnknown
+			}
+		}
+		return nil
+	}
+	s.Run(time.Minute, func(ctx context.Context) { err = read(ctx) })
+	require.NoError(t, err, "the leader is lost while the use is recorded")
 }

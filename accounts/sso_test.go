@@ -10,6 +10,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/accounts"
+	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
@@ -82,4 +83,10 @@ func TestSingleSignOnNeedsItsPlan(t *testing.T) {
 	_, err = accounts.SSO(t.Context(), s.Shard, "mercedes")
 	require.Equal(t, refusal, err)
 	require.Equal(t, refusal, accounts.PlanHasSSO(t.Context(), s.Shard, "gone"))
+	shardtest.Query(s, license.QuerySSO, func(cloudlicenses.TenantID, *license.GetSSO) license.SSOResult {
+		return license.SSOResult{Code: cloudlicenses.NotFound}
+	})
+	require.True(t, shard.RefusedWith(lastError(accounts.SSO(t.Context(), s.Shard, "upgraded")), cloudlicenses.NotFound))
+	s.Before = func(cluster.GroupID, bool) error { return errBroken }
+	require.ErrorIs(t, accounts.PlanHasSSO(t.Context(), s.Shard, "upgraded"), errBroken)
 }

@@ -3,8 +3,10 @@ package accounts_test
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"errors"
 	"math"
+	"runtime"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -35,6 +37,7 @@ func (r *readOnly) Propose(context.Context, cluster.GroupID, []byte) (cluster.Re
 // TestLookingIsNoUse checks that a session that is only looked at expires from
 // inactivity.
 func TestLookingIsNoUse(t *testing.T) {
+	t.Parallel()
 	c := shardtest.New(t)
 	var ahead atomic.Int64
 	c.Now = func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
@@ -73,6 +76,7 @@ func TestLookingIsNoUse(t *testing.T) {
 // TestOwnerIsPutAgain checks that putting an owner again changes the password only if it is
 // another one: the owner stays logged in otherwise.
 func TestOwnerIsPutAgain(t *testing.T) {
+	t.Parallel()
 	c := shardtest.New(t)
 	c.Start(0, 1, 2)
 	ctx, s := t.Context(), c.Shards[0]
@@ -108,13 +112,21 @@ func TestUnknownVendorLooksLikeAnother(t *testing.T) {
 	_, _, err := platform.CreateVendor(ctx, s, platform.CreateVendorRequest{ID: "vector-de", Name: "Vector", LicensePrefix: "vector"})
 	require.NoError(t, err)
 	for _, account := range []cloudlicenses.TenantID{"@vector-de", "@nobody"} {
+		before := allocated()
 		in, _, err := accounts.LogIn(ctx, s, account, accounts.Credentials{Email: "ann@vector.com", Password: "p"})
 		require.Equal(t, &shard.Refusal{Code: cloudlicenses.Unauthenticated}, err, account)
 		require.Empty(t, in.Token)
 		_, _, err = accounts.SetPassword(ctx, s, account, secrets.NewOneTimeToken(), "correct horse battery", "")
 		require.Equal(t, &shard.Refusal{Code: cloudlicenses.InvalidField, Detail: cloudlicenses.WhyTokenInvalid.In("token")}, err, account)
 		require.NoError(t, accounts.MailReset(ctx, s, account, "ann@vector.com", ""))
+		require.GreaterOrEqual(t, allocated()-before, uint64(2*19<<20), "the log-in and the reset each cost a hash of 19 MiB")
 	}
+}
+
+func allocated() uint64 {
+	var stats runtime.MemStats
+	runtime.ReadMemStats(&stats)
+	return stats.TotalAlloc
 }
 
 var errBroken = errors.New("the disk is broken")
@@ -135,6 +147,7 @@ func (b *broken) Query(ctx context.Context, group cluster.GroupID, query []byte,
 // TestFailedReadIsNoAnswer checks that people are neither let in nor told that their password, key or
 // session is wrong if one of the queries about it fails.
 func TestFailedReadIsNoAnswer(t *testing.T) {
+	t.Parallel()
 	const tenant, email, password = "mercedes", "ann@mercedes.com", "correct horse battery"
 	c := shardtest.New(t)
 	c.Start(0, 1, 2)
@@ -275,11 +288,11 @@ func TestPasswordIsNoName(t *testing.T) {
 		return license.TokenFacts{Email: "qwxzkvjplm@example.com", Name: "Zbigniewski"}
 	})
 	shardtest.DirectoryQuery(s, directory.QueryVendor, func(q *directory.GetVendor) directory.VendorResult {
-		return map[cloudlicenses.VendorID]directory.VendorResult{"vector": {Vendor: directory.Vendor{Name: "Werkzeugbau"}}}[q.ID]
+		return map[cloudlicenses.VendorID]directory.VendorResult{"xylographen": {Vendor: directory.Vendor{Name: "Werkzeugbau"}}}[q.ID]
 	})
-	for _, password := range []string{"cloudlicenses1", "Werkzeugbau12", "qwxzkvjplm12", "Zbigniewski1"} {
+	for _, password := range []string{"cloudlicenses1", "Werkzeugbau12", "qwxzkvjplm12", "Zbigniewski1", "xylographen12"} {
 		s.EachFailure(func() error {
-			_, _, err := accounts.SetPassword(t.Context(), s.Shard, "@vector", "token", password, "")
+			_, _, err := accounts.SetPassword(t.Context(), s.Shard, "@xylographen", "token", password, "")
 			if !shard.IsRefusal(err) {
 				return cmp.Or(err, errors.New("accepted"))
 			}
@@ -310,4 +323,48 @@ func TestResetIsLoggedWithItsAddress(t *testing.T) {
 		shardtest.To("@vector", &license.MailToken{By: license.By{Platform: true, Address: "192.0.2.1"}, Email: "ann@vector.com", Mail: license.Mail{Purpose: cloudlicenses.TokenReset}}),
 		shardtest.To("@vector", &license.SetPassword{TokenHash: secrets.HashToken("token"), PasswordHash: []byte("$argon2id"), Address: "192.0.2.2"}),
 	}, s.Commands())
+}
+
+// TestPasswordIsAskedForAgain checks that the machine learns which hash it fitted: the password may change meanwhile.
+func TestPasswordIsAskedForAgain(t *testing.T) {
+	t.Parallel()
+	const old, next = "correct horse battery", "one two three four"
+	s, ctx := shardtest.NewScript(t).Join(), t.Context()
+	kept, err := secrets.HashPassword(ctx, secrets.Asker{}, old)
+	require.NoError(t, err)
+	by, user := license.By{Session: [32]byte{1}}, &license.User{ID: "user-1", Email: "ann@mercedes.com"}
+	shardtest.Query(s, license.QueryLogin, func(_ cloudlicenses.TenantID, q *license.FindLogin) license.LoginFacts {
+		return map[string]license.LoginFacts{user.Email: {UserID: user.ID, PasswordHash: kept}}[q.Email]
+	})
+	shardtest.Command(s, license.OpConfirmSession, nil)
+	var changed []byte
+	shardtest.Command(s, license.OpChangePassword, func(_ cloudlicenses.TenantID, c *license.ChangePassword) (ok license.UserResult) {
+		changed, c.PasswordHash = c.PasswordHash, nil
+		return ok
+	})
+	refusal := func(why cloudlicenses.Why, member string) error {
+		return &shard.Refusal{Code: cloudlicenses.InvalidField, Detail: why.In(member)}
+	}
+	require.Equal(t, refusal(cloudlicenses.WhyOtherPassword, "password"), lastError(accounts.Confirm(ctx, s.Shard, "mercedes", by, user, next)))
+	require.Equal(t, refusal(cloudlicenses.WhyOtherPassword, "old_password"), lastError(accounts.ChangePassword(ctx, s.Shard, "mercedes", by, user, next, next)))
+	require.Equal(t, refusal(cloudlicenses.WhyBadPassword, "password"), lastError(accounts.ChangePassword(ctx, s.Shard, "mercedes", by, user, old, user.Email)))
+	require.NoError(t, lastError(accounts.Confirm(ctx, s.Shard, "mercedes", by, user, old)))
+	require.NoError(t, lastError(accounts.ChangePassword(ctx, s.Shard, "mercedes", by, user, old, next)))
+	require.Equal(t, []any{
+		shardtest.To("mercedes", &license.ConfirmSession{By: by, PasswordSum: sha256.Sum256(kept)}), shardtest.To("mercedes", &license.ChangePassword{By: by, PasswordSum: sha256.Sum256(kept)}),
+	}, s.Commands())
+	fits, err := secrets.PasswordFits(ctx, secrets.Asker{}, next, changed)
+	require.NoError(t, err)
+	require.True(t, fits)
+}
+
+func TestOwnerThatCantBePutIsAnError(t *testing.T) {
+	s := shardtest.NewScript(t)
+	shardtest.Command(s, license.OpPutUser, nil)
+	shardtest.Query(s, license.QueryLogin, nil)
+	shardtest.Command(s, license.OpMailToken, nil)
+	shardtest.Command(s, license.OpSetPassword, nil)
+	require.Len(t, s.EachFailure(func() error {
+		return accounts.PutOwner(t.Context(), s.Shard, "mercedes", "user-1", "ann@mercedes.com", "Ann", "password")
+	}), 3)
 }

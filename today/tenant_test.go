@@ -1,7 +1,9 @@
 package today
 
 import (
+	"math"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -49,6 +51,43 @@ func TestOneItemAboutALicensesSeats(t *testing.T) {
 		list.addSeats(item{}, &concern)
 		require.Equal(t, want, list.ordered().Items, "%+v", concern)
 	}
+}
+
+// TestLargerShortageComesFirst: in each pair, the second one.
+func TestLargerShortageComesFirst(t *testing.T) {
+	for _, pair := range [][2]license.Concern{
+		{{TurnedAway: 1, Waiting: 2}, {TurnedAway: 3, Waiting: 1}}, {{Denied: 1}, {Denied: 2}}, {{Full: true, Total: 1}, {Full: true, Total: 2}},
+		{{Missing: 1, LostDays: 7}, {Missing: 3, LostDays: 3}},
+	} {
+		list := tenantList{may: cloudlicenses.RoleAdmin.May}
+		list.addSeats(item{LicenseID: "a"}, &pair[0])
+		list.addSeats(item{LicenseID: "b"}, &pair[1])
+		require.EqualValues(t, "b", list.ordered().Items[0].LicenseID, "%+v", pair)
+	}
+}
+
+func TestPercentFitsEveryClient(t *testing.T) {
+	var l list
+	l.addUsed(item{}, math.MaxInt64, 1, "")
+	require.EqualValues(t, math.MaxInt32, l.ordered().Items[0].Percent)
+}
+
+// TestVendorsShareNoItem, although their contracts end and their prices rise on the same day.
+func TestVendorsShareNoItem(t *testing.T) {
+	s := shardtest.NewScript(t)
+	troubled(s)
+	shardtest.Query(s, license.QueryConcerns, func(cloudlicenses.TenantID, *license.ListConcerns) license.Concerns {
+		return license.Concerns{Alerts: 1, Licenses: []license.Concern{
+			{VendorID: "vector", EndMillis: afterApril(20), RaiseMillis: afterApril(15)}, {VendorID: "rival", EndMillis: afterApril(20), RaiseMillis: afterApril(15)},
+		}}
+	})
+	all, _, err := OfTenant(t.Context(), s.Shard, "bmw", cloudlicenses.RoleAdmin.May, shard.ReadOptions{})
+	require.NoError(t, err)
+	var kinds []string
+	for _, it := range all.Items {
+		kinds = append(kinds, string(it.Kind))
+	}
+	require.Equal(t, strings.Fields("key_limited key_limited contract_ends contract_ends budget_near price_raised price_raised alerts_open"), kinds)
 }
 
 // troubled scripts a customer that has two items of most kinds, the less pressing one first.
@@ -100,10 +139,13 @@ func TestWhatNeedsACustomer(t *testing.T) {
 	s := shardtest.NewScript(t)
 	troubled(s)
 	read := func(may May) (all cloudlicenses.Today) {
+		var fresh shard.Freshness
 		s.EachFailure(func() (err error) {
-			all, _, err = OfTenant(t.Context(), s.Shard, "mercedes", may, shard.ReadOptions{})
+			all, fresh, err = OfTenant(t.Context(), s.Shard, "mercedes", may, shard.ReadOptions{Linearizable: true})
 			return err
 		})
+		require.Equal(t, "g1:7,d:7", fresh.Applied)
+		require.Empty(t, s.Lagging())
 		return all
 	}
 	want := []item{

@@ -20,6 +20,7 @@ import (
 // TestInvoices: a month's drafts are an item until they are issued, and so is an invoice that can't be
 // delivered. Viewers see neither.
 func TestInvoices(t *testing.T) {
+	t.Parallel()
 	c := shardtest.New(t)
 	var ahead atomic.Int64
 	c.Now = func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
@@ -51,6 +52,9 @@ func TestInvoices(t *testing.T) {
 	ahead.Store(int64(time.Until(time.UnixMilli((month + 1).First().UnixMillis()).Add(day))))
 	require.Equal(t, []item{{Kind: "drafts_open", Severity: "warning", Date: month.First().String()}}, items(cloudlicenses.RoleBilling))
 	require.Empty(t, items(cloudlicenses.RoleViewer))
+	all, _, err := OfVendor(ctx, s, vendor, func(a cloudlicenses.Action) bool { return a != cloudlicenses.ActManageBilling }, shard.ReadOptions{Linearizable: true})
+	require.NoError(t, err)
+	require.Empty(t, all.Items, "they are for those who can issue them")
 	run, err := invoicing.RunInvoices(ctx, s, vendor, month, by, true)
 	require.NoError(t, err)
 	require.Len(t, run.Issued, 1)
@@ -62,6 +66,9 @@ func TestInvoices(t *testing.T) {
 		}
 	}
 	require.Equal(t, []item{{Kind: "invoices_failed", Severity: "warning", Count: 1}}, items(cloudlicenses.RoleBilling))
+	all, _, err = OfVendor(ctx, s, vendor, func(a cloudlicenses.Action) bool { return a == cloudlicenses.ActViewCosts }, shard.ReadOptions{Linearizable: true})
+	require.NoError(t, err)
+	require.Len(t, all.Items, 1, "it is for those who see costs")
 	require.Empty(t, items(cloudlicenses.RoleViewer))
 }
 
@@ -91,6 +98,7 @@ func TestWhatNeedsAVendor(t *testing.T) {
 	})
 	shardtest.DirectoryQuery(s, directory.QueryLicense, func(q *directory.GetLicense) directory.LicenseResult {
 		require.EqualValues(t, "vector", q.VendorID)
+		require.NotEmpty(t, q.ID)
 		return map[cloudlicenses.LicenseID]directory.LicenseResult{
 			"b": {License: directory.License{CRMAccount: "ACC-1", Company: "BMW AG"}, Asked: true},
 			"d": {Code: cloudlicenses.NotFound}, "i": {License: directory.License{TenantID: "fiat"}, Asked: true},
@@ -108,10 +116,13 @@ func TestWhatNeedsAVendor(t *testing.T) {
 	shardtest.DirectoryQuery(s, directory.QueryVendor, nil)
 	shardtest.Query(s, license.QueryInvoiceTerms, nil)
 	var all cloudlicenses.Today
+	var fresh shard.Freshness
 	s.EachFailure(func() (err error) {
-		all, _, err = OfVendor(t.Context(), s.Shard, "vector", cloudlicenses.RoleAdmin.May, shard.ReadOptions{})
+		all, fresh, err = OfVendor(t.Context(), s.Shard, "vector", cloudlicenses.RoleAdmin.May, shard.ReadOptions{Linearizable: true})
 		return err
 	})
+	require.Equal(t, "g1:7,g2:7,d:7", fresh.Applied)
+	require.Empty(t, s.Lagging())
 	require.Equal(t, []item{
 		{Kind: "seats_requested", Severity: "warning", LicenseID: "b", Product: "CAD", CRMAccount: "ACC-1", Customer: "BMW AG", Since: time.Unix(5, 0).UTC(), Seats: 5, Wanted: 8, People: 2, Days: 3},
 		{Kind: "seats_requested", Severity: "warning", LicenseID: "a", Since: time.Unix(9, 0).UTC()},

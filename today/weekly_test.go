@@ -85,6 +85,7 @@ func deliver(t *testing.T, c *shardtest.Trio, groups []cluster.GroupID) map[stri
 // TestWeeklyMail: owners and administrators get it once a week, in their language, although the
 // leader changes; nobody does where there is nothing to say.
 func TestWeeklyMail(t *testing.T) {
+	t.Parallel()
 	c := shardtest.New(t)
 	c.Start(0, 1, 2)
 	ctx, s := t.Context(), c.Shards[0]
@@ -170,13 +171,19 @@ func TestWhatIsMailed(t *testing.T) {
 	mails := []any{
 		shardtest.To("full", &license.MailWeek{Monday: 3, DueMillis: 5000}), shardtest.To("busy", &license.MailWeek{Monday: 3, DueMillis: 5000, Today: busy}),
 	}
-	require.ErrorIs(t, mailDue(t.Context(), s.Shard, time.Unix(5, 0)), shard.ErrTenantNotFound)
-	require.Equal(t, slices.Repeat(mails, 2), s.Commands(), "both groups list them")
+	s.Now = time.Unix(5, 0)
+	s.Run(119*time.Second, func(ctx context.Context) { MailWeekly(ctx, s.Shard) })
+	require.Equal(t, slices.Repeat(mails, 2), s.Commands(), "once a minute, and both groups list them")
+	const failed = "the weekly mail of gone: what needs gone: no such tenant"
+	require.Equal(t, []string{`WARN msg="weekly mails can't be queued yet" error="` + failed + `\n` + failed + `"`}, s.Logged())
 
 	accounts[0] = "full"
 	s.EachFailure(func() error { return mailGroup(t.Context(), s.Shard, 1, s.Now) })
 	require.NoError(t, mailGroup(t.Context(), s.Shard, 3, s.Now))
-	require.Empty(t, s.Commands(), "another node leads that group")
+	over, cancel := context.WithCancel(t.Context())
+	cancel()
+	require.NoError(t, mailGroup(over, s.Shard, 1, s.Now))
+	require.Empty(t, s.Commands(), "another node leads that group, or this one stops")
 	s.Uses = 1
 	require.NoError(t, mailDue(t.Context(), s.Shard, s.Now), "not before the upgrade")
 }
