@@ -1,7 +1,9 @@
 package invoicing
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"strings"
 
@@ -46,9 +48,13 @@ func DraftMonth(ctx context.Context, s *shard.Shard, vendor cloudlicenses.Vendor
 }
 
 // Drafts returns the drafts of a month, without those that would leave no paper. As in RunInvoices, void
-// invoices are replaced only if byHand is set. Error: ErrMonthRuns.
+// invoices are replaced only if byHand is set. Errors: ErrMonthRuns, and those of drafts that can't be computed,
+// since a list without them would pass for complete.
 func Drafts(ctx context.Context, s *shard.Shard, vendor cloudlicenses.VendorID, month billing.Month, byHand bool) (all []Invoice, fresh shard.Freshness, err error) {
 	p, err := planMonth(ctx, s, vendor, month, byHand)
+	if err == nil {
+		err = errors.Join(p.failed...)
+	}
 	if err != nil {
 		return nil, fresh, err
 	}
@@ -95,11 +101,14 @@ func planOf(ctx context.Context, s *shard.Shard, vendor cloudlicenses.VendorID, 
 	return p, nil, nil
 }
 
+// missing returns why the plan lacks a draft, which may be one of those that can't be computed.
+func (p *plan) missing() error { return cmp.Or[error](errors.Join(p.failed...), errNoDraft) }
+
 // Draft returns one draft. Refusal: not_found.
 func Draft(ctx context.Context, s *shard.Shard, vendor cloudlicenses.VendorID, id string) (Invoice, shard.Freshness, error) {
 	p, due, err := planOf(ctx, s, vendor, id)
 	if err == nil && due == nil {
-		err = errNoDraft
+		err = p.missing()
 	}
 	if err != nil {
 		return Invoice{}, shard.Freshness{}, err
@@ -115,7 +124,7 @@ func CorrectDraft(ctx context.Context, s *shard.Shard, vendor cloudlicenses.Vend
 ) (draft Invoice, written shard.Written, err error) {
 	p, due, err := planOf(ctx, s, vendor, id)
 	if err == nil && due == nil {
-		err = errNoDraft
+		err = p.missing()
 	}
 	if err != nil {
 		return draft, written, err
@@ -146,7 +155,7 @@ func IssueDraft(ctx context.Context, s *shard.Shard, vendor cloudlicenses.Vendor
 		}
 		at := slices.IndexFunc(p.there, func(v license.Invoice) bool { return v.ID == id })
 		if at < 0 {
-			return run, errNoDraft
+			return run, p.missing()
 		}
 		if err := resendInvoice(ctx, s, vendor, &p.there[at], by); err != nil {
 			return run, err

@@ -125,6 +125,24 @@ func TestUnknownDrafts(t *testing.T) {
 	require.ErrorIs(t, err, io.EOF)
 }
 
+// TestDraftThatCannotBeComputed checks that it does not pass for missing, and holds up no other.
+func TestDraftThatCannotBeComputed(t *testing.T) {
+	m, id := newMarket(t).billedThrough(february), invoiceID("vector", "ACC-bmw", march)
+	m.charges[4].Sum.Minor++
+	_, _, err := Drafts(t.Context(), m.Shard, "vector", march, true)
+	require.ErrorIs(t, err, billing.ErrRecord)
+	_, _, err = Draft(t.Context(), m.Shard, "vector", id)
+	require.ErrorIs(t, err, billing.ErrRecord)
+	_, _, err = CorrectDraft(t.Context(), m.Shard, "vector", id, operator, nil)
+	require.ErrorIs(t, err, billing.ErrRecord)
+	_, err = IssueDraft(t.Context(), m.Shard, "vector", id, operator)
+	require.ErrorIs(t, err, billing.ErrRecord)
+
+	run, err := IssueDraft(t.Context(), m.Shard, "vector", invoiceID("vector", "ACC-mercedes", march), operator)
+	require.NoError(t, err)
+	require.Len(t, run.Issued, 1)
+}
+
 // TestSharedAccountHasNoOwnEntry checks that one tenant's address is not put on an invoice that also bills another.
 func TestSharedAccountHasNoOwnEntry(t *testing.T) {
 	m := newMarket(t).billedThrough(february)
@@ -200,9 +218,7 @@ func TestPlatformBillsPlansAndShares(t *testing.T) {
 	credit := license.OverageDay{LicenseID: "lic-4", Sum: license.DaySum{Day: m.charges[5].Sum.Day, Currency: "EUR", Minor: -60_00, Adjustment: true}}
 	m.charges = append(m.charges, credit)
 	require.Equal(t, []string{"mercedes AG (ACC-mercedes) 110000"}, totals(m.drafts("rival")), "a credit without uses")
-	drafts, _, err := Drafts(t.Context(), m.Shard, cloudlicenses.OperatorVendor, march, true)
-	require.NoError(t, err)
-	require.Contains(t, totals(drafts), "Rival Ltd (rival) 250")
+	require.Contains(t, totals(m.drafts(cloudlicenses.OperatorVendor)), "Rival Ltd (rival) 250")
 
 	m.charges[5].Sum.Minor++
 	run, err = RunInvoices(t.Context(), m.Shard, cloudlicenses.OperatorVendor, march, operator, false)
