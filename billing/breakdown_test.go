@@ -19,16 +19,21 @@ func TestBreakdownAddsUp(t *testing.T) {
 		{Person: "anna", Currency: "EUR", Minor: 500}, {Person: "ben", Currency: "EUR", Minor: 700}, {Person: "carl", Currency: "EUR", Minor: 100},
 		{Person: "dora", Currency: "EUR", Minor: -30}, {Person: "emil", Currency: "EUR", Minor: 5}, {Person: "emil", Currency: "EUR", Minor: -5},
 		{Currency: "EUR", Minor: 900}, {Shared: true, Key: "key-1", Currency: "EUR", Minor: 2000}, {Person: "carl", Currency: "USD", Minor: 1},
+		{Person: "dora", Currency: "USD"}, {Person: "d", Currency: "JPY", Minor: 3}, {Person: "c", Currency: "JPY", Minor: 3},
+		{Person: "b", Currency: "JPY", Minor: 3}, {Person: "a", Currency: "JPY", Minor: 3}, {Person: "e", Currency: "JPY", Minor: 3},
 	}, 2)
 	require.NoError(t, err)
 	require.Equal(t, []billing.BreakdownRow{
 		row(billing.RowNamed, "ben", "EUR", 700), row(billing.RowNamed, "anna", "EUR", 500), row(billing.RowOthers, "", "EUR", 70),
-		row(billing.RowShared, "", "EUR", 2000), row(billing.RowUnassigned, "", "EUR", 900), row(billing.RowNamed, "carl", "USD", 1),
+		row(billing.RowShared, "", "EUR", 2000), row(billing.RowUnassigned, "", "EUR", 900),
+		row(billing.RowNamed, "a", "JPY", 3), row(billing.RowNamed, "b", "JPY", 3), row(billing.RowOthers, "", "JPY", 9), row(billing.RowNamed, "carl", "USD", 1),
 	}, rows)
-	require.Equal(t, []billing.CurrencyTotal{{Currency: "EUR", Minor: 4170}, {Currency: "USD", Minor: 1}}, totals)
+	require.Equal(t, []billing.CurrencyTotal{{Currency: "EUR", Minor: 4170}, {Currency: "JPY", Minor: 15}, {Currency: "USD", Minor: 1}}, totals)
 
-	_, _, err = billing.Breakdown(cloudlicenses.CostByPerson, []billing.Caused{{Person: "a", Currency: "EUR", Minor: math.MaxInt64}, {Currency: "EUR", Minor: 1}}, 2)
-	require.ErrorIs(t, err, billing.ErrOverflow)
+	for _, second := range []string{"", "a", "b"} {
+		_, _, err = billing.Breakdown(cloudlicenses.CostByPerson, []billing.Caused{{Person: "a", Currency: "EUR", Minor: math.MaxInt64}, {Person: second, Currency: "EUR", Minor: 1}}, 1)
+		require.ErrorIs(t, err, billing.ErrOverflow, second)
+	}
 }
 
 // TestBreakdownByEachAxis checks that names are one row however they are spelled, and ids of keys are not.
@@ -54,6 +59,7 @@ func TestBreakdownByEachAxis(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, want, rows, axis)
 	}
+	require.Equal(t, row("anna", "", 0).RowID, billing.NamedRow(cloudlicenses.CostByPerson, " Anna ", "EUR"))
 }
 
 func TestBreakdownNamesTheLargest(t *testing.T) {

@@ -201,6 +201,7 @@ func TestDaysAreBilledOnce(t *testing.T) {
 		"anew from the start":  {[]*ContractLine{made("2026-12-01", "2026-12-18"), made("2026-12-01", "")}, []int64{180_00, 130_00}},
 		"anew from before":     {[]*ContractLine{made("2026-12-10", "2026-12-18"), made("2026-12-01", "")}, []int64{90_00, 220_00}},
 		"twice on one day":     {[]*ContractLine{made("2026-12-01", "2026-12-18"), made("2026-12-18", "2026-12-18"), made("2026-12-18", "")}, []int64{180_00, 0, 130_00}},
+		"after two others":     {[]*ContractLine{made("2026-12-01", "2026-12-10"), made("2026-12-13", "2026-12-18"), made("2026-12-01", "")}, []int64{100_00, 60_00, 150_00}},
 		"two products":         {[]*ContractLine{other, made("2026-12-18", "")}, []int64{180_00, 140_00}},
 		"the first was free":   {[]*ContractLine{free, made("2026-12-01", "")}, []int64{0, 310_00}},
 		"free until its end":   {[]*ContractLine{raised, made("2026-12-01", "")}, []int64{0, 310_00}},
@@ -286,6 +287,9 @@ func TestDue(t *testing.T) {
 	require.Equal(t, []string{"2025-02..04", "2025-05..07", "2025-08..10", "2025-11..01", "2026-02..04", "2026-05..05"}, due(CycleQuarterly))
 	require.Equal(t, []string{"2025-02..01", "2026-02..05"}, due(CycleYearly))
 	require.Len(t, due(CycleMonthly), 16)
+	require.Empty(t, due("weekly"))
+	c.Cycle = CycleYearly
+	require.Len(t, Due(c, month(t, "2026-01"), &Books{From: month(t, "2028-01")}), 12, "by hand, long before the first automatic run")
 	c.RevokedOn = day(t, "2025-06-01")
 	require.Equal(t, []string{"2025-02..04", "2025-05..06"}, due(CycleQuarterly))
 	for _, before := range []string{"2025-01-01", "2025-02-14"} {

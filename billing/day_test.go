@@ -39,6 +39,8 @@ func TestDaysRefused(t *testing.T) {
 	require.ErrorIs(t, err, ErrRange)
 	_, err = ParseRange("2025-11-02", "")
 	require.ErrorIs(t, err, ErrDay)
+	_, err = ParseRange("", "2025-11-02")
+	require.ErrorIs(t, err, ErrDay)
 	require.ErrorIs(t, Range{}.Validate(), ErrRange)
 	require.NoError(t, Range{lastDay, lastDay}.Validate())
 	require.ErrorIs(t, Range{lastDay, lastDay + 1}.Validate(), ErrRange)
@@ -49,6 +51,9 @@ func TestDayAt(t *testing.T) {
 	require.Equal(t, "2024-03-01", DayAt(midnight).String())
 	require.Equal(t, "2024-02-29", DayAt(midnight-1).String())
 	require.Equal(t, "1969-12-31", DayAt(-1).String())
+	require.Equal(t, "0001-01-01", DayAt(time.Time{}.UnixMilli()).String())
+	require.Equal(t, "9999-12-31", DayAt(time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC).UnixMilli()).String())
+	require.Equal(t, midnight, day(t, "2024-03-01").UnixMillis())
 	for _, outside := range []int64{math.MinInt64, math.MaxInt64, time.Date(10000, 1, 1, 0, 0, 0, 0, time.UTC).UnixMilli(), time.Date(0, 12, 31, 0, 0, 0, 0, time.UTC).UnixMilli()} {
 		require.Zero(t, DayAt(outside))
 	}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/xml"
 	"fmt"
+	"io"
 	"math"
 	"strconv"
 	"strings"
@@ -39,7 +40,7 @@ func germanDocument() *Document {
 func printedPages(t *testing.T, d *Document) (pages []string) {
 	var b bytes.Buffer
 	require.NoError(t, d.writePDF(&b, false))
-	for _, texts := range pdfTexts(t, b.Bytes()) {
+	for _, texts := range pdfTexts(b.Bytes()) {
 		pages = append(pages, strings.Join(texts, "|"))
 	}
 	return pages
@@ -67,8 +68,9 @@ func TestDocumentOfReverseCharge(t *testing.T) {
 		"en": {"|Austria|", "Due date|Dec 31, 2026", "VAT|0.00 EUR|Total|7,900.00 EUR|Reverse charge"},
 	} {
 		d.Language = language
+		page := printedPages(t, d)[0]
 		for _, text := range texts {
-			require.Contains(t, printedPages(t, d)[0], text)
+			require.Contains(t, page, text)
 		}
 	}
 }
@@ -126,8 +128,10 @@ func TestDocumentWithAGapIsAPlainPDF(t *testing.T) {
 		require.NoError(t, d.WritePDF(&b))
 		return b.String()
 	}
-	require.Contains(t, pdf(germanDocument()), "CrossIndustryInvoice")
-	require.True(t, pdf(germanDocument()) == pdf(germanDocument()), "the same input yields the same bytes") //nolint:staticcheck // that is the point
+	whole := pdf(germanDocument())
+	require.Contains(t, whole, "CrossIndustryInvoice")
+	require.True(t, whole == pdf(germanDocument()), "the same input yields the same bytes")
+	require.False(t, strings.Contains(whole, "Tj ET"), "its pages are compressed")
 	for gap, change := range map[Gap]func(*Document){
 		GapSellerAddress: func(d *Document) { d.Seller.City = "" },
 		GapSellerTaxID:   func(d *Document) { d.Seller.VATID = "" },
@@ -157,6 +161,9 @@ func TestWhatIsNoGap(t *testing.T) {
 		"reverse charge":       {func(d *Document) { d.Tax, d.Buyer.VATID = DocumentTax{Category: TaxReverseCharge}, "ATU12345678" }, []Gap{}},
 		"a third decimal of 0": {func(d *Document) { d.Currency, d.Tax.Amount = "KWD", 1_510 }, []Gap{}},
 		"one in the tax":       {func(d *Document) { d.Currency, d.Tax.Amount = "KWD", 1_511 }, []Gap{GapDecimals}},
+		"a third of four":      {func(d *Document) { d.Currency, d.Lines[2].Amount = "CLF", 1_0010 }, []Gap{GapDecimals}},
+		"two of four":          {func(d *Document) { d.Currency, d.Lines[2].Amount = "CLF", 1_0100 }, []Gap{}},
+		"no name":              {func(d *Document) { d.Buyer.Name = "" }, []Gap{GapBuyerAddress}},
 		"only a phone":         {func(d *Document) { d.Seller.Email = "" }, []Gap{GapSellerContact}},
 		"no street, no code":   {func(d *Document) { d.Seller.Street, d.Buyer.PostalCode = "", "" }, []Gap{GapSellerAddress, GapBuyerAddress}},
 	} {
@@ -207,18 +214,20 @@ func TestOnlyInvoicesAskForPayment(t *testing.T) {
 func TestLinesAreWorded(t *testing.T) {
 	overage := func(unit cl.OverageUnit) DocumentLine { return DocumentLine{Kind: LineOverage, Name: "P", Unit: unit} }
 	for line, want := range map[DocumentLine][2]string{
-		{Kind: LineCommit, Name: "P", Seats: 1}:           {"P: commit fee|1 committed seat", "P: Grundgebühr|1 fester Platz"},
-		{Kind: LineCommit, License: "lic-1", Seats: 1000}: {"lic-1: commit fee|1,000 committed seats", "lic-1: Grundgebühr|1.000 feste Plätze"},
-		{Kind: LineAdjustment, Name: "P"}:                 {"P: overage adjustment|", "P: Korrektur der Mehrnutzung|"},
-		{Kind: LinePlan, Name: "Startup"}:                 {"Startup plan|", "Tarif Startup|"},
-		{Kind: LineShare, Rate: 250, Revenue: -100_00}:    {"Share of overage revenue|2.5% of -100.00\u00a0EUR", "Anteil am Umsatz aus Mehrnutzung|2,5\u00a0% von -100,00\u00a0EUR"},
-		overage(cl.UnitUse):                               {"P: overage per checkout|", "P: Mehrnutzung je Belegung|"},
-		overage(cl.UnitPersonHour):                        {"P: overage per person and hour|", "P: Mehrnutzung je Person und Stunde|"},
-		overage(cl.UnitPersonDay):                         {"P: overage per person and day|", "P: Mehrnutzung je Person und Tag|"},
-		overage(cl.UnitPersonMonth):                       {"P: overage per person and month|", "P: Mehrnutzung je Person und Monat|"},
-		overage(cl.UnitPeakDay):                           {"P: overage per seat at the daily peak|", "P: Mehrnutzung je Platz der Tagesspitze|"},
-		overage(cl.UnitPeakMonth):                         {"P: overage per seat at the monthly peak|", "P: Mehrnutzung je Platz der Monatsspitze|"},
-		overage(cl.UnitSeatHour):                          {"P: overage per seat and hour|", "P: Mehrnutzung je Platz und Stunde|"},
+		{Kind: LineCommit, Name: "P", Seats: 1}:            {"P: commit fee|1 committed seat", "P: Grundgebühr|1 fester Platz"},
+		{Kind: LineCommit, License: "lic-1", Seats: 1000}:  {"lic-1: commit fee|1,000 committed seats", "lic-1: Grundgebühr|1.000 feste Plätze"},
+		{Kind: LineAdjustment, Name: "P"}:                  {"P: overage adjustment|", "P: Korrektur der Mehrnutzung|"},
+		{Seats: 2}:                                         {"-|2 committed seats", "-|2 feste Plätze"},
+		{Kind: LineShare, Rate: 1000, Revenue: 1234567_89}: {"Share of overage revenue|10% of 1,234,567.89\u00a0EUR", "Anteil am Umsatz aus Mehrnutzung|10\u00a0% von 1.234.567,89\u00a0EUR"},
+		{Kind: LinePlan, Name: "Startup"}:                  {"Startup plan|", "Tarif Startup|"},
+		{Kind: LineShare, Rate: 250, Revenue: -100_00}:     {"Share of overage revenue|2.5% of -100.00\u00a0EUR", "Anteil am Umsatz aus Mehrnutzung|2,5\u00a0% von -100,00\u00a0EUR"},
+		overage(cl.UnitUse):                                {"P: overage per checkout|", "P: Mehrnutzung je Belegung|"},
+		overage(cl.UnitPersonHour):                         {"P: overage per person and hour|", "P: Mehrnutzung je Person und Stunde|"},
+		overage(cl.UnitPersonDay):                          {"P: overage per person and day|", "P: Mehrnutzung je Person und Tag|"},
+		overage(cl.UnitPersonMonth):                        {"P: overage per person and month|", "P: Mehrnutzung je Person und Monat|"},
+		overage(cl.UnitPeakDay):                            {"P: overage per seat at the daily peak|", "P: Mehrnutzung je Platz der Tagesspitze|"},
+		overage(cl.UnitPeakMonth):                          {"P: overage per seat at the monthly peak|", "P: Mehrnutzung je Platz der Monatsspitze|"},
+		overage(cl.UnitSeatHour):                           {"P: overage per seat and hour|", "P: Mehrnutzung je Platz und Stunde|"},
 	} {
 		for i, language := range []string{"en", "de"} {
 			w, err := (&Document{Language: language, Currency: "EUR"}).worded()
@@ -226,6 +235,31 @@ func TestLinesAreWorded(t *testing.T) {
 			name, details := w.item(&line)
 			require.Equal(t, want[i], name+"|"+details)
 		}
+	}
+}
+
+func TestWhyThereIsNoTax(t *testing.T) {
+	for tax, want := range map[DocumentTax]string{
+		{Category: TaxReverseCharge}:                   "Reverse charge: the recipient of the service is liable for VAT.",
+		{Category: TaxOutsideScope}:                    "Not subject to VAT in the supplier's country.",
+		{Category: TaxOutsideScope, Reason: "Art. 44"}: "Art. 44",
+		{Category: TaxExempt}:                          "Exempt from VAT.",
+		{Category: TaxStandard, Reason: "Art. 44"}:     "",
+	} {
+		w, err := (&Document{Currency: "EUR", Tax: tax}).worded()
+		require.NoError(t, err)
+		require.Equal(t, want, w.whyNoTax())
+	}
+}
+
+func TestDocumentTellsOfFailures(t *testing.T) {
+	d := germanDocument()
+	require.ErrorIs(t, d.WritePDF(full{}), io.ErrShortWrite)
+	require.ErrorIs(t, d.WriteXRechnung(full{}), io.ErrShortWrite)
+	for _, d.Language = range []string{"de", "en"} {
+		d.Currency = "XXX"
+		require.ErrorIs(t, d.WritePDF(full{}), cl.ErrCurrency)
+		require.ErrorIs(t, d.WriteXRechnung(full{}), cl.ErrCurrency)
 	}
 }
 
@@ -241,6 +275,7 @@ func TestQuantityTimesPriceIsTheAmount(t *testing.T) {
 func TestServicePeriodSpansTheLines(t *testing.T) {
 	for want, d := range map[Range]Document{
 		{3, 4}: {Period: Range{3, 4}},
+		{2, 7}: {Lines: []DocumentLine{{Period: Range{2, 7}}, {Period: Range{4, 5}}}},
 		{1, 9}: {Lines: []DocumentLine{{Period: Range{4, 5}}, {}, {Period: Range{1, 2}}, {Period: Range{8, 9}}}},
 		{3, 6}: {Period: Range{3, 4}, Lines: []DocumentLine{{Period: Range{5, 6}}, {}}},
 	} {
@@ -268,7 +303,8 @@ func TestArchivedPDFFindsItsObjects(t *testing.T) {
 	}
 	for _, text := range []string{
 		"/Lang (de)", "/F (factur-x.xml)", "<fx:ConformanceLevel>EN 16931<", "<pdfaProperty:name>ConformanceLevel<", "<pdfaid:part>3<",
-		`"x-default">Rechnung RE/2026/0042<`, "<xmp:CreateDate>2026-12-01T", "<ram:ID>urn:cen.eu:en16931:2017<",
+		`"x-default">Rechnung RE/2026/0042<`, "<xmp:CreateDate>2026-12-01T", "/CreationDate (D:20261201", "/MediaBox [0 0 595.28 841.89]",
+		"<ram:ID>urn:cen.eu:en16931:2017<",
 	} {
 		require.True(t, strings.Contains(file, text), text)
 	}

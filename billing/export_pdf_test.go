@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"fmt"
+	"io"
 	"math"
 	"regexp"
 	"runtime"
@@ -20,23 +21,41 @@ import (
 	cl "github.com/cloudlicenses/cloudlicenses"
 )
 
+var (
+	showsText = regexp.MustCompile(`(?s)BT ([-0-9.]+) ([-0-9.]+) Td \((.*?)\) ?Tj ET`)
+	fontName  = regexp.MustCompile(`/F[0-9a-f]{40}`)
+)
+
+// pdfPages returns the drawing commands of each page of an uncompressed PDF.
+func pdfPages(document []byte) (pages []string) {
+	for stream := range strings.SplitSeq(string(document), "stream\n") {
+		if strings.HasPrefix(stream, "0 J\n") && strings.Contains(stream, "Tj ET") {
+			pages = append(pages, strings.TrimSuffix(stream, "end"))
+		}
+	}
+	return pages
+}
+
+var unescaped = strings.NewReplacer(`\\`, `\`, `\(`, `(`, `\)`, `)`, `\r`, "\r")
+
+// pdfText decodes a string of a page.
+func pdfText(escaped string) string {
+	raw := []byte(unescaped.Replace(escaped))
+	units := make([]uint16, len(raw)/2)
+	for i := range units {
+		units[i] = binary.BigEndian.Uint16(raw[2*i:])
+	}
+	return string(utf16.Decode(units))
+}
+
 // pdfTexts returns the texts of an uncompressed PDF in order, page by page.
-func pdfTexts(t require.TestingT, document []byte) (pages [][]string) {
-	shows := regexp.MustCompile(`(?s)BT [-0-9.]+ [-0-9.]+ Td \((.*?)\) ?Tj ET`)
-	unescape := strings.NewReplacer(`\\`, `\`, `\(`, `(`, `\)`, `)`, `\r`, "\r")
-	for _, stream := range regexp.MustCompile(`(?s)stream\n(.*?)endstream`).FindAllSubmatch(document, -1) {
+func pdfTexts(document []byte) (pages [][]string) {
+	for _, page := range pdfPages(document) {
 		var texts []string
-		for _, m := range shows.FindAllSubmatch(stream[1], -1) {
-			raw := []byte(unescape.Replace(string(m[1])))
-			units := make([]uint16, len(raw)/2)
-			for i := range units {
-				units[i] = binary.BigEndian.Uint16(raw[2*i:])
-			}
-			texts = append(texts, string(utf16.Decode(units)))
+		for _, m := range showsText.FindAllStringSubmatch(page, -1) {
+			texts = append(texts, pdfText(m[3]))
 		}
-		if len(texts) > 0 {
-			pages = append(pages, texts)
-		}
+		pages = append(pages, texts)
 	}
 	return pages
 }
@@ -57,11 +76,31 @@ func TestPDFShowsCharges(t *testing.T) {
 		"Mercedes-Benz AG", "ACC-98765", "DaVinci Configurator SE", "2025-11", "44", "22000.00", "EUR",
 		"BMW AG", "ACC-54321", "DaVinci Configurator SE", "2025-11", "12", "6000.00", "EUR",
 		"Total", "56", "28000.00", "EUR", "Page 1 of 1",
-	}}, pdfTexts(t, document))
+	}}, pdfTexts(document))
 	require.Contains(t, string(document), "/CreationDate (D:20251130000000")
+	require.Contains(t, string(document), "/ModDate (D:20251130000000")
 	require.Contains(t, string(document), "/Producer (\xfe\xff\x00c\x00l\x00o\x00u\x00d")
 	require.Contains(t, string(document), "/Title (\xfe\xff\x00O\x00v\x00e\x00r\x00a\x00g\x00e")
 	require.Contains(t, string(document), "/Lang (en)")
+}
+
+func TestPDFOfNothing(t *testing.T) {
+	e := november(t)
+	e.VendorName = ""
+	texts := pdfTexts(pdfOf(t, e, false))[0]
+	require.Equal(t, []string{"vector-de", "No overage in this period."}, []string{texts[1], texts[10]})
+}
+
+// TestPDFCutsEachNameToItsColumn has letters of 2.8 mm, and columns that keep 2 mm free.
+func TestPDFCutsEachNameToItsColumn(t *testing.T) {
+	wide := func(n int) string { return strings.Repeat("W", n) }
+	long, fitting, e := mercedes(t), bmw(t), november(t)
+	e.VendorName, long.CustomerName, long.CRMAccount, long.ProductName = wide(200), wide(22), wide(13), wide(21)
+	fitting.CustomerName, fitting.ProductName, fitting.Unit = wide(21), "CAD", cl.UnitSeatHour
+	texts := pdfTexts(pdfOf(t, e, false, Charge{long, uses(t, long, "2025-11", 1)}, Charge{fitting, uses(t, fitting, "2025-11", 1)}))[0]
+	require.Equal(t, wide(94)+"…", texts[1])
+	require.Equal(t, []string{wide(20) + "…", wide(11) + "…", wide(19) + "…"}, texts[10:13])
+	require.Equal(t, []string{wide(21), "ACC-54321", "CAD (seat-hours)"}, texts[17:20])
 }
 
 // TestPDFIsIdentical includes documents that are generated concurrently.
@@ -89,11 +128,12 @@ func TestPDFDegradesVisibly(t *testing.T) {
 		"Müller & Søn ŁÓDŹ": "Müller & Søn ŁÓDŹ", "Ελληνικά ΑΕ": "Ελληνικά ΑΕ", "ООО «Ромашка»": "ООО «Ромашка»", "Հայ ქართ €£¥": "Հայ ქართ €£¥",
 		"東京エレクトロン株式会社": "東京エレクトロン株式会社", "華為 Müller": "華為| Müller",
 		"ACME 🚀": "ACME □", "a\u202eb": "a□b", "x\x00\ny": "x□□y", "a\xffb": "a□b", "a\u00a0b": "a b",
+		"a\u2003b": "a□b", "a\u00adb": "a□b", "e\u0301": "e\u0301", "🚀" + strings.Repeat("W", 200): "□" + strings.Repeat("W", 19) + "…",
 		strings.Repeat("W", 200): strings.Repeat("W", 20) + "…", `(\)`: `(\)`, "": "",
 	} {
 		m := mercedes(t)
 		m.CustomerName = name
-		pages := pdfTexts(t, pdfOf(t, november(t), false, Charge{m, uses(t, m, "2025-11", 44)}))
+		pages := pdfTexts(pdfOf(t, november(t), false, Charge{m, uses(t, m, "2025-11", 44)}))
 		texts := strings.Join(pages[0], "|")
 		require.Contains(t, texts, "Currency|"+want)
 		require.Equal(t, strings.Contains(want, "□"), strings.Contains(texts, "□ stands for"), name)
@@ -114,7 +154,7 @@ func TestPDFHasAFontForEachPart(t *testing.T) {
 		}
 		before, _, found := bytes.Cut(document, text)
 		require.True(t, found, part)
-		set := regexp.MustCompile(`/F[0-9a-f]{40} `).FindAll(before, -1)
+		set := fontName.FindAll(before, -1)
 		fonts = append(fonts, string(set[len(set)-1]))
 	}
 	latin, east := fonts[1], fonts[0]
@@ -136,7 +176,7 @@ func TestPDFShowsEveryScript(t *testing.T) {
 	mixed := set.line([]rune("אב GmbH"))
 	require.Len(t, mixed, 2)
 	require.Equal(t, 1, mixed[0].Glyphs[0].TextIndex(), "from right to left, before what is not")
-	for text, want := range map[string]string{"אב (20) ג": "ג )20( בא", "A (אב) 5": "A (בא) 5", "אב 1-2": "1-2 בא", "אב…": "בא…"} {
+	for text, want := range map[string]string{"אב (20) ג": "ג )20( בא", "A (אב) 5": "A (בא) 5", "אב 1-2": "1-2 בא", "אב…": "בא…", "אב 12 גד A 3 ה": "דג 12 בא A 3 ה"} {
 		letters := []rune(text)
 		var seen []rune // from left to right
 		for _, part := range set.line(letters) {
@@ -177,17 +217,22 @@ func TestPDFRowsCostAlike(t *testing.T) {
 	}
 }
 
-// TestPDFTakesAnyName checks that any company name yields a document.
+// TestPDFTakesAnyName checks that any company name can be printed. All are in one document, since each
+// document reads its fonts anew.
 func TestPDFTakesAnyName(t *testing.T) {
 	contract := mercedes(t)
 	charge := Charge{contract, uses(t, contract, "2025-11", 44)}
+	e, s := november(t), newStatement(1, true)
 	rapid.Check(t, func(t *rapid.T) {
 		contract.CustomerName = rapid.String().Draw(t, "name")
 		contract.ProductName = string(rapid.SliceOfN(rapid.Byte(), 0, 40).Draw(t, "bytes"))
 		contract.CRMAccount = strconv.Itoa(rapid.IntRange(0, 9).Draw(t, "account"))
-		var b bytes.Buffer
-		require.NoError(t, (&Export{Vendor: "vector-de", Period: NewMonth(2025, 11).Days()}).WritePDF(&b, each(charge)))
+		lines, err := e.pdfLines(s, each(charge))
+		require.NoError(t, err)
+		s.print([3]string{}, append(lines, s.notes()...))
+		require.NoError(t, s.pdf.Error())
 	})
+	require.NoError(t, s.pdf.Output(io.Discard))
 }
 
 func TestPDFPages(t *testing.T) {
@@ -203,7 +248,7 @@ func TestPDFPages(t *testing.T) {
 		return list
 	}
 	for n, pages := range map[int]int{0: 1, 1: 1, 24: 1, 25: 2, 54: 2, 55: 3, 200: 7} {
-		got := pdfTexts(t, pdfOf(t, november(t), false, charges(n)...))
+		got := pdfTexts(pdfOf(t, november(t), false, charges(n)...))
 		require.Len(t, got, pages, "%d rows", n)
 		accounts := 0
 		for i, texts := range got {
@@ -213,11 +258,17 @@ func TestPDFPages(t *testing.T) {
 		}
 		require.Equal(t, n, accounts)
 	}
-	last := pdfTexts(t, pdfOf(t, november(t), false, charges(200)...))[6]
+	last := pdfTexts(pdfOf(t, november(t), false, charges(200)...))[6]
 	require.Equal(t, []string{"Total", "400", "133000.00", "EUR", "6700000", "JPY", "Page 7 of 7"}, last[len(last)-7:])
 	var b bytes.Buffer
-	require.ErrorIs(t, november(t).WritePDF(&b, each(charges(cl.MaxPDFRows+1)...)), ErrTooLong)
+	tooMany := charges(cl.MaxPDFRows + 1)
+	require.ErrorIs(t, november(t).WritePDF(&b, each(tooMany...)), ErrTooLong)
 	require.Zero(t, b.Len())
+	for _, c := range tooMany { // without names to measure
+		c.Contract.CustomerName, c.Contract.CRMAccount, c.Contract.ProductName = "", "", ""
+	}
+	_, err := november(t).pdfLines(newStatement(1, false), each(tooMany[1:]...))
+	require.NoError(t, err)
 }
 
 // TestPDFNumbersHaveRoom: the columns are wide enough for the largest amounts.
@@ -251,12 +302,10 @@ func TestPDFDrawing(t *testing.T) {
 		}
 		var out strings.Builder
 		height := ""
-		for _, stream := range regexp.MustCompile(`(?s)stream\n(0 J\n.*?)endstream`).FindAllSubmatch(pdfOf(t, november(t), false, charges...), -1) {
-			text := 0
-			texts := pdfTexts(t, append(append([]byte("stream\n"), stream[1]...), "endstream"...))[0]
-			for line := range strings.Lines(string(stream[1])) {
-				line = regexp.MustCompile(`/F[0-9a-f]{40}`).ReplaceAllString(strings.TrimSpace(line), "/F")
-				at := regexp.MustCompile(`^BT ([-0-9.]+) ([-0-9.]+) Td `).FindStringSubmatch(line)
+		for _, page := range pdfPages(pdfOf(t, november(t), false, charges...)) {
+			for line := range strings.Lines(page) {
+				line = fontName.ReplaceAllString(strings.TrimSpace(line), "/F")
+				at := showsText.FindStringSubmatch(line)
 				switch {
 				case at == nil:
 					fmt.Fprintf(&out, "\n%s", line)
@@ -266,8 +315,7 @@ func TestPDFDrawing(t *testing.T) {
 					height = at[2]
 					fmt.Fprintf(&out, "\n%s:", height)
 				}
-				fmt.Fprintf(&out, " %s %q", at[1], texts[text])
-				text++
+				fmt.Fprintf(&out, " %s %q", at[1], pdfText(at[3]))
 			}
 		}
 		return strings.TrimSpace(out.String()) + "\n"

@@ -124,6 +124,35 @@ func TestExportRowsAreSummed(t *testing.T) {
 		string(jsonOf(t, e, charges)))
 }
 
+// TestExportOrdersItsRows checks that customers keep their order, also where they share a tenant or a CRM account,
+// and that each one's rows are sorted.
+func TestExportOrdersItsRows(t *testing.T) {
+	charge := func(account, tenant, product, id, month string, currency cl.Currency, n int64) Charge {
+		c := mercedes(t)
+		c.CRMAccount, c.Tenant, c.CustomerName, c.Product, c.ProductName, c.License = account, cl.TenantID(tenant), tenant, cl.ProductID(product), product+id, cl.LicenseID(id)
+		sum := uses(t, c, month, n)
+		sum.Currency, sum.UnitPrice, sum.Minor = currency, 1, n
+		return Charge{c, sum}
+	}
+	e := &Export{Vendor: "vector-de", Period: period(t, "2025-10-01", "2025-11-30")}
+	charges := each(
+		charge("B", "y", "ide", "1", "2025-11", "USD", 1), charge("B", "y", "cad", "3", "2025-11", "EUR", 2), charge("B", "y", "cad", "2", "2025-11", "USD", 4),
+		charge("B", "y", "cad", "2", "2025-11", "EUR", 8), charge("B", "y", "cad", "2", "2025-10", "USD", 16),
+		charge("B", "x", "cad", "4", "2025-11", "EUR", 32), charge("A", "x", "cad", "5", "2025-11", "EUR", 64),
+	)
+	require.Equal(t, csvHeader+"B,y,cad2,16,0.16,USD,2025-10\nB,y,cad2,10,0.10,EUR,2025-11\nB,y,cad2,4,0.04,USD,2025-11\nB,y,ide1,1,0.01,USD,2025-11\n"+
+		"B,x,cad4,32,0.32,EUR,2025-11\nA,x,cad5,64,0.64,EUR,2025-11\n", csvOf(t, e, charges))
+	var read exportDocument
+	require.NoError(t, json.Unmarshal(jsonOf(t, e, charges), &read))
+	var entries []string
+	for _, c := range read.Customers {
+		for _, p := range c.Products {
+			entries = append(entries, strings.Join([]string{c.CRM, c.Tenant, p.License, p.Cost.String(), p.Currency}, " "))
+		}
+	}
+	require.Equal(t, []string{"B y 2 0.08 EUR", "B y 2 0.20 USD", "B y 3 0.02 EUR", "B y 1 0.01 USD", "B x 4 0.32 EUR", "A x 5 0.64 EUR"}, entries)
+}
+
 func TestExportOfNothing(t *testing.T) {
 	require.Equal(t, csvHeader, csvOf(t, november(t), each()))
 	require.Equal(t, `{"vendor_id":"vector-de","period":{"start":"2025-11-01","end":"2025-11-30"},"total_overage_revenue":null,"currency":null,"totals":[],"customers":[]}`+"\n",
@@ -153,6 +182,8 @@ func TestExportRefusals(t *testing.T) {
 	wrong, unknown := good, good
 	wrong.Sum.Minor++
 	unknown.Sum.Currency = "XXX"
+	free, dollars, unnamed := good, good, good
+	free.Sum.UnitPrice, free.Sum.Uses, free.Sum.Minor, dollars.Sum.Currency, unnamed.Sum.Currency = 0, math.MaxInt64, 0, "USD", ""
 	broken := errors.New("disk")
 	once, first := true, true
 	for name, c := range map[string]struct {
@@ -164,6 +195,11 @@ func TestExportRefusals(t *testing.T) {
 		"no contract":          {each(Charge{nil, good.Sum}), ErrContract, false},
 		"another's contract":   {each(Charge{b, good.Sum}), ErrContract, false},
 		"bad contract":         {each(Charge{&ContractLine{License: good.Sum.License, Vendor: "vector-de", Currency: "EUR"}, good.Sum}), ErrContract, false},
+		"bad second contract":  {each(good, Charge{&ContractLine{License: good.Sum.License, Vendor: "vector-de", Currency: "EUR"}, good.Sum}), ErrContract, false},
+		"no currency":          {each(unnamed), cl.ErrCurrency, false},
+		"uses past the limit":  {each(free, good), ErrOverflow, false},
+		"apart, past it":       {each(free, dollars, good), ErrOverflow, false},
+		"before another's":     {each(free, dollars, good, Charge{b, uses(t, b, "2025-11", 1)}), ErrOverflow, false},
 		"does not add up":      {each(wrong), ErrRecord, false},
 		"unknown currency":     {each(unknown), cl.ErrCurrency, false},
 		"another month":        {each(Charge{m, uses(t, m, "2025-12", 1)}), ErrPeriod, false},
@@ -197,6 +233,39 @@ func TestExportTellsOfWriter(t *testing.T) {
 	require.ErrorIs(t, november(t).WriteCSV(full{}, each()), io.ErrShortWrite)
 	require.ErrorIs(t, november(t).WriteJSON(full{}, each()), io.ErrShortWrite)
 	require.ErrorIs(t, november(t).WritePDF(full{}, each()), io.ErrShortWrite)
+}
+
+// writes records what is written at a time.
+type writes []string
+
+func (w *writes) Write(b []byte) (int, error) {
+	*w = append(*w, string(b))
+	return len(b), nil
+}
+
+// fullOnce is a writer that fails once.
+type fullOnce struct{ failed bool }
+
+func (w *fullOnce) Write(b []byte) (int, error) {
+	if w.failed {
+		return len(b), nil
+	}
+	w.failed = true
+	return 0, io.ErrShortWrite
+}
+
+func TestLongExportIsWrittenInPieces(t *testing.T) {
+	e, charges := &Export{Vendor: "vector-de", Period: period(t, "2025-01-01", "2025-12-31")}, many(t, 3000)
+	for accounts, write := range map[int]func(io.Writer, iter.Seq2[Charge, error]) error{3000: e.WriteCSV, 300: e.WriteJSON} {
+		var pieces writes
+		require.NoError(t, write(&pieces, charges))
+		require.Equal(t, accounts, strings.Count(strings.Join(pieces, ""), "ACC-"))
+		require.Greater(t, len(pieces), 2)
+		for _, piece := range pieces[:len(pieces)-1] {
+			require.InDelta(t, 32<<10, len(piece), 512)
+		}
+		require.ErrorIs(t, write(&fullOnce{}, charges), io.ErrShortWrite)
+	}
 }
 
 // TestCSVAndJSONAgree checks that for random records both documents have the same cost by
@@ -324,6 +393,13 @@ func TestLongCustomerIsCompacted(t *testing.T) {
 		}
 	}
 	require.Equal(t, csvHeader+"ACC-98765,Mercedes-Benz AG,DaVinci Configurator SE,12288,754913.28,EUR,2025-11\n", csvOf(t, november(t), charges))
+
+	var open account
+	open.begin(m.customer())
+	for c, err := range november(t).cells(charges) {
+		require.NoError(t, errors.Join(err, open.add(c)))
+	}
+	require.Less(t, len(open.cells), compactAt)
 }
 
 func TestFormulaGuard(t *testing.T) {

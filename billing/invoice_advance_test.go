@@ -24,6 +24,7 @@ func TestDifferencesReachAYearAhead(t *testing.T) {
 		require.NoError(t, err)
 		require.Len(t, list, 1)
 		require.Equal(t, want, list[0].Total, period)
+		require.Len(t, list[0].Lines, int(period-november)+1, "one for each month")
 	}
 }
 

@@ -26,6 +26,12 @@ func TestInvoiceOfPlanFees(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, want, got, mark)
 	}
+
+	statement, err = PlanFees("mercedes", november, []PlanSpan{{From: november.First(), Plan: cl.PlanStartup}, {From: day(t, "2025-11-16"), Plan: cl.PlanProfessional}}, 0)
+	require.NoError(t, err)
+	got, err := statement.Invoices("", &Books{})
+	require.NoError(t, err)
+	require.Equal(t, []string{"Startup plan, 2025-11-01 to 2025-11-15: 24.50", "Professional plan, 2025-11-16 to 2025-11-30: 99.50", "124.00"}, shortly(t, got[0]))
 }
 
 func TestInvoiceOfAShare(t *testing.T) {

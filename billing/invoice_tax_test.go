@@ -28,6 +28,8 @@ func TestTaxAbroad(t *testing.T) {
 		{"DE", "US", "", TaxOutsideScope},
 		{"CH", "DE", "DE123456789", TaxOutsideScope},
 		{"CH", "CH", "", TaxUnstated},
+		{"GR", "DE", "DE123456789", TaxReverseCharge},
+		{"GR", "DE", "EL123456789", TaxUnstated},
 	} {
 		got, abroad := TaxAbroad(&Party{Country: c.seller}, &Party{Country: c.buyer, VATID: c.vatID})
 		require.Equal(t, c.want, got, c)
@@ -68,6 +70,16 @@ func TestIdentifiersAsTyped(t *testing.T) {
 		{"12/345/67890", "DE", ""},
 		{"-", "DE", ""},
 		{"ü", "US", ""},
+		{"\u200bDE123456789", "", "DE123456789"},
+		{"123456789", "GR", "EL123456789"},
+		{"LT123456789", "", "LT123456789"},
+		{"RO12", "", "RO12"},
+		{"RO1", "", ""},
+		{"BE2123456749", "", ""},
+		{"12", "US", "US12"},
+		{"1", "US", ""},
+		{"12345678901234567890", "US", "US12345678901234567890"},
+		{"123456789012345678901", "US", ""},
 	} {
 		got, err := ParseVATID(c[0], c[1])
 		require.Equal(t, c[2], got, c[0])

@@ -132,6 +132,15 @@ func TestInvoicesAreGrouped(t *testing.T) {
 	require.Equal(t, list, turned, "the order of the input does not matter")
 }
 
+func TestTenantsWithoutAnAccountAreBilledApart(t *testing.T) {
+	m, b := mercedes(t), bmw(t)
+	m.CRMAccount, b.CRMAccount, b.Product = "", "", "later in the alphabet"
+	list := invoices(t, "2025-11", []*ContractLine{m, b})
+	require.Len(t, list, 2)
+	require.Equal(t, []cl.TenantID{"bmw", "mercedes"}, []cl.TenantID{list[0].Tenant, list[1].Tenant})
+	require.NotEqual(t, list[0].ID, list[1].ID)
+}
+
 func TestNoZeroInvoice(t *testing.T) {
 	m := mercedes(t)
 	m.Prices[0].CommitFeeMonthly = 0
@@ -178,6 +187,13 @@ func TestVoid(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, KindInvoice, debit.Kind)
 	require.Equal(t, v.Lines, debit.Lines)
+	debit.VoidReason = ""
+	body, err = debit.AppendWebhook(nil, "cloudlicenses.com")
+	require.NoError(t, err)
+	require.Contains(t, string(body), `"voids":"`+string(note.ID)+`","period"`)
+	debit.Currency = "XXX"
+	_, err = debit.AppendWebhook(nil, "cloudlicenses.com")
+	require.ErrorIs(t, err, cl.ErrCurrency)
 	again := v.WithRevision(2)
 	require.Equal(t, v.ID+"-r2", again.ID)
 	require.Equal(t, v.ID, again.WithRevision(1).ID)
@@ -368,6 +384,7 @@ func TestInvoiceSaysWhatItBills(t *testing.T) {
 		ID: "inv-2025-11-42342056bb9ae2ee642e", Kind: KindInvoice, State: InvoiceIssued, Part: 1, Revision: 1, Vendor: "vector-de", CRMAccount: "ACC-98765",
 		CustomerName: "Mercedes-Benz AG", Period: november, Currency: "EUR", Lines: lines, Total: 6033_33,
 	}}, invoices(t, "2025-11", []*ContractLine{m}, back, uses(t, m, "2025-11", 3)))
+	require.EqualValues(t, 5, m.line(LineCommit, (m.Start.Month()-1).Days()).Seats, "of a month that the start was put off from")
 }
 
 func TestManyLicensesInParts(t *testing.T) {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"iter"
 	"math"
+	"slices"
 	"testing"
 	"time"
 
@@ -53,6 +54,24 @@ func TestSumOverage(t *testing.T) {
 	}, sums)
 }
 
+func TestSumsAreApartByMonthAndCurrency(t *testing.T) {
+	var list []OverageRecord
+	var want []OverageSum
+	for _, m := range []Month{firstMonth, lastMonth} {
+		for _, currency := range []cl.Currency{"EUR", "USD"} {
+			list = append(list, OverageRecord{License: "l", AtMillis: m.First().UnixMillis(), Currency: currency, UnitPrice: 5, Uses: 1, Minor: 5})
+			want = append(want, OverageSum{License: "l", Month: m, Currency: currency, UnitPrice: 5, Uses: 1, Minor: 5})
+		}
+	}
+	slices.Reverse(list)
+	sums, err := SumOverage(records(list...), Range{1, lastDay})
+	require.NoError(t, err)
+	require.Equal(t, want, sums)
+	for _, m := range []Month{firstMonth - 1, lastMonth + 1} {
+		require.ErrorIs(t, (&OverageSum{License: "l", Month: m, Currency: "EUR"}).Validate(), ErrRecord)
+	}
+}
+
 func TestRecordsRefused(t *testing.T) {
 	good := OverageRecord{License: "l", Sequence: 2, AtMillis: NewDay(2025, 11, 5).date().UnixMilli(), Currency: "EUR", UnitPrice: 5, Uses: 2, Minor: 10}
 	for name, c := range map[string]struct {
@@ -77,6 +96,9 @@ func TestRecordsRefused(t *testing.T) {
 	big.UnitPrice, big.Uses, big.Minor = math.MaxInt64, 1, math.MaxInt64
 	_, err := SumOverage(records(big, big), month(t, "2025-11").Days())
 	require.ErrorIs(t, err, ErrOverflow, "the sum never wraps")
+	big.UnitPrice, big.Uses, big.Minor = 0, math.MaxInt64, 0
+	_, err = SumOverage(records(big, big), month(t, "2025-11").Days())
+	require.ErrorIs(t, err, ErrOverflow, "nor do its uses")
 	_, err = SumOverage(records(), Range{})
 	require.ErrorIs(t, err, ErrRange)
 	broken := errors.New("disk")

@@ -22,6 +22,9 @@ func TestQuoteNamesTheFirstInvoice(t *testing.T) {
 		"after the days of drafts":   {january(10), january(1), 5, CycleMonthly, false, "2027-02-06", 3100},
 		"while last month is drafts": {january(3), january(1) - 31, 5, CycleMonthly, false, "2027-01-06", 3100},
 		"a quarter in advance":       {january(1) - 40, january(1), 0, CycleQuarterly, true, "2027-01-01", 3 * 3100},
+		"a year in advance":          {january(1) - 40, january(1), 0, CycleYearly, true, "2027-01-01", 12 * 3100},
+		"quarters from February":     {january(1) - 400, january(32), 0, CycleQuarterly, true, "2027-02-01", 3 * 3100},
+		"a year that is far away":    {january(1) - 400, january(1), 0, CycleYearly, false, "2028-01-01", 12 * 3100},
 		"in advance, once begun":     {january(10), january(1), 0, CycleMonthly, true, "2027-02-01", 2 * 3100},
 	} {
 		line := &ContractLine{

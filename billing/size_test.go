@@ -123,6 +123,28 @@ func TestRightSize(t *testing.T) {
 				h.Prices = append(h.Prices, h.Today)
 			}), AdviceTurnedAway, 2_100_000, &Commitment{8, 800_000, 2_400_000, 0, 0, 2_400_000, AtLeast, false},
 		},
+		"never used": {quarter(cloudlicenses.UnitUse, 0, quiet), AdviceUnused, 1_500_000, &Commitment{1, 100_000, 300_000, 0, 0, 300_000, Exact, false}},
+		"never used, but reserved": {
+			changed(quarter(cloudlicenses.UnitUse, 0, quiet), func(h *History) { h.Reserved = 3 }),
+			AdviceUnused, 1_500_000, &Commitment{3, 300_000, 900_000, 0, 0, 900_000, Estimate, false},
+		},
+		"the worst day counts, whatever was unused": {
+			changed(quarter(cloudlicenses.UnitUse, 3, DayUse{Peak: 2, TurnedAway: 1}), func(h *History) { h.Days[1].TurnedAway = 3 }),
+			AdviceTurnedAway, 1_500_000, &Commitment{8, 800_000, 2_400_000, 0, 0, 2_400_000, AtLeast, false},
+		},
+		"seats were given up since": {
+			changed(quarter(cloudlicenses.UnitUse, 1, DayUse{Peak: 2, TurnedAway: 1}), func(h *History) { h.Prices[0].CommitQty = 9 }),
+			AdviceTurnedAway, 1_500_000, &Commitment{6, 600_000, 1_800_000, 0, 0, 1_800_000, AtLeast, false},
+		},
+		"no license has more seats": {
+			changed(quarter(cloudlicenses.UnitUse, 1, full), func(h *History) {
+				h.Today.CommitQty, h.Prices[0].CommitQty = cloudlicenses.MaxSeats, cloudlicenses.MaxSeats
+			}),
+			AdviceNone, 1_500_000, nil,
+		},
+		"more seats would cost the same": {
+			quarter(cloudlicenses.UnitPeakDay, 6, DayUse{Peak: 6, OveragePeak: 1, OverageUses: 1}), AdviceNone, 1_800_000, nil,
+		},
 		"a fee without seats": {changed(quarter(cloudlicenses.UnitUse, 0, quiet), func(h *History) { h.Today.CommitQty = 0 }), AdviceNoPrice, 1_500_000, nil},
 		"seats without a price": {
 			changed(quarter(cloudlicenses.UnitUse, 10, busy), func(h *History) { h.Today.CommitFeeMonthly = 0 }), AdviceNoPrice, 4_000_000, nil,
@@ -151,6 +173,11 @@ func TestSeatGivenUp(t *testing.T) {
 	h.Today.CommitFeeMonthly = math.MaxInt64 / 4
 	_, err := h.Try(100)
 	require.ErrorIs(t, err, ErrOverflow)
+	for _, price := range []Price{{0, math.MaxInt64 / 2, 0, 5}, {0, 1, math.MaxInt64/2 + 1, 5}, {0, 1, math.MaxInt64 / 2, 5}} {
+		h.Today, h.NetUses = price, 2
+		_, err = RightSize(h)
+		require.ErrorIs(t, err, ErrOverflow, price)
+	}
 }
 
 // TestOtherCommitments checks the overage that a history is taken to have had with another number of seats.
@@ -189,6 +216,28 @@ func TestOtherCommitments(t *testing.T) {
 		"half a use in each of two months": {changed(of(use, DayUse{Peak: 6, OverageUses: 1}, DayUse{Day: 31, Peak: 6, OverageUses: 1}), func(h *History) { h.NetUses = 1 }), 5, 1, 1, Exact},
 		"a month counts as a whole": {
 			of(cloudlicenses.UnitPersonMonth, DayUse{Peak: 6, OverageUses: 3}, DayUse{Day: 1, Peak: 9, OverageUses: 5}, DayUse{Day: 31, Peak: 7, OverageUses: 2}), 7, 4, 4, Estimate,
+		},
+		"the month's peak": {of(cloudlicenses.UnitPersonMonth, DayUse{Peak: 9, OverageUses: 8}, DayUse{Day: 1, Peak: 6}), 7, 4, 4, Estimate},
+		"the month's users": {
+			of(cloudlicenses.UnitPersonMonth, DayUse{Peak: 2, Users: 4}, DayUse{Day: 1, Peak: 2, Users: 10}, DayUse{Day: 2, Peak: 2, Users: 6}), 1, 5, 5, Estimate,
+		},
+		"the month's overage seats": {
+			changed(of(cloudlicenses.UnitPersonMonth, DayUse{Peak: 6, OveragePeak: 1, OverageUses: 8}, DayUse{Day: 1, OveragePeak: 4}, DayUse{Day: 2, OveragePeak: 2}), lingers),
+			6, 6, 6, Estimate,
+		},
+		"the month's least commitment": {
+			changed(of(cloudlicenses.UnitPersonMonth, DayUse{Peak: 7, OverageUses: 8}, DayUse{Day: 2}, DayUse{Day: 5}), func(h *History) {
+				h.Prices = append(h.Prices, Price{From: first + 1, CommitQty: 3}, Price{From: first + 3, CommitQty: 5})
+			}), 5, 4, 4, Estimate,
+		},
+		"a seat less beside overage": {of(use, DayUse{Peak: 8, CommitCheckouts: 20, OverageUses: 3}), 4, 7, 7, Estimate},
+		"a seat is one use at least": {of(use, DayUse{Peak: 4, CommitCheckouts: 1}), 2, 2, 2, Estimate},
+		"and one person":             {of(cloudlicenses.UnitPersonDay, DayUse{Peak: 4, Users: 1}), 2, 2, 2, Estimate},
+		"and one hour":               {of(cloudlicenses.UnitPersonHour, DayUse{Peak: 4, Users: 1, SeatMillis: 1}), 2, 2, 2, Estimate},
+		"each person begins an hour": {of(cloudlicenses.UnitPersonHour, DayUse{Peak: 2, Users: 6, SeatMillis: 1}), 1, 3, 3, Estimate},
+		"each month includes its own": {
+			changed(of(use, DayUse{Peak: 6, OverageUses: 9}, DayUse{Day: 31, Peak: 6, OverageUses: 2}, DayUse{Day: 59, Peak: 6, OverageUses: 5}), func(h *History) { h.IncludedUses = 3 }),
+			5, 16, 8, Exact,
 		},
 		"overage below the peak":        {of(use, DayUse{Peak: 7, OveragePeak: 3, OverageUses: 6}), 6, 3, 3, Estimate},
 		"beside seats that linger":      {changed(of(use, DayUse{Peak: 6, OveragePeak: 3, OverageUses: 6}), lingers), 6, 4, 4, Estimate},

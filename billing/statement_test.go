@@ -17,18 +17,19 @@ func TestRevenueShare(t *testing.T) {
 	back := OverageSum{License: m.License, Month: month(t, "2025-12"), Currency: "EUR", Uses: -1, Minor: -20, Adjustment: true}
 	yen := uses(t, m, "2025-11", 3)
 	yen.Currency, yen.UnitPrice, yen.Minor = "JPY", 1200, 3600
-	rates := map[cl.VendorID]BasisPoints{"vector-de": 250, "greenhills": 500}
+	rates := map[cl.VendorID]BasisPoints{"vector-de": 250, "greenhills": 500, "altair": 200}
 	got, err := RevenueShare(rates, []VendorSum{
-		{"vector-de", back}, {"vector-de", uses(t, m, "2025-11", 44)}, {"vector-de", odd}, {"greenhills", yen}, {"vector-de", uses(t, m, "2025-11", 12)},
+		{"vector-de", back}, {"vector-de", yen}, {"vector-de", uses(t, m, "2025-11", 44)}, {"vector-de", odd}, {"greenhills", yen}, {"vector-de", uses(t, m, "2025-11", 12)},
 	})
 	require.NoError(t, err)
 	require.Equal(t, ShareStatement{
 		Lines: []ShareLine{
 			{"greenhills", month(t, "2025-11"), "JPY", 3600, 500, 180},
 			{"vector-de", month(t, "2025-11"), "EUR", 28000_20, 250, 700_01},
+			{"vector-de", month(t, "2025-11"), "JPY", 3600, 250, 90},
 			{"vector-de", month(t, "2025-12"), "EUR", -20, 250, -1},
 		},
-		Totals: []CurrencyTotal{{"EUR", 700_00}, {"JPY", 180}},
+		Totals: []CurrencyTotal{{"EUR", 700_00}, {"JPY", 270}},
 	}, got)
 	got, err = RevenueShare(map[cl.VendorID]BasisPoints{"vector-de": 200}, []VendorSum{{"vector-de", yen}})
 	require.NoError(t, err)
@@ -45,13 +46,13 @@ func TestRevenueShare(t *testing.T) {
 	broken := large
 	broken.Minor--
 	for name, sums := range map[string][]OverageSum{"past the limit": {large, large}, "not added up": {broken}} {
-		all := []VendorSum{{"greenhills", yen}}
+		all := []VendorSum{{"greenhills", yen}, {"altair", broken}}
 		for _, sum := range sums {
 			all = append(all, VendorSum{"vector-de", sum})
 		}
 		got, err = RevenueShare(rates, all)
 		require.NoError(t, err, name)
-		require.Equal(t, []cl.VendorID{"vector-de"}, got.Failed, name)
+		require.Equal(t, []cl.VendorID{"altair", "vector-de"}, got.Failed, name)
 		require.Equal(t, []ShareLine{{"greenhills", month(t, "2025-11"), "JPY", 3600, 500, 180}}, got.Lines, name)
 		require.Equal(t, []CurrencyTotal{{"JPY", 180}}, got.Totals, name)
 	}
@@ -180,6 +181,9 @@ func TestTenantCosts(t *testing.T) {
 
 	canoe.Prices = append(canoe.Prices, Price{From: day(t, "2025-11-30"), CommitQty: 8}, Price{From: day(t, "2025-12-01"), CommitQty: 9})
 	require.Equal(t, int64(8), canoe.commitQty(month(t, "2025-11")), "the seats of its last day")
+	canoe.RevokedOn = day(t, "2025-11-29")
+	require.Equal(t, int64(7), canoe.commitQty(month(t, "2025-11")), "under contract")
+	require.Equal(t, int64(5), canoe.commitQty(month(t, "2024-11")), "before it")
 
 	over.End = day(t, "2025-11-01")
 	got, err = TenantCosts("mercedes", month(t, "2025-11"), []ContractLine{*over}, nil)
@@ -191,6 +195,30 @@ func TestTenantCosts(t *testing.T) {
 	body, err = none.AppendJSON(nil)
 	require.NoError(t, err)
 	require.Equal(t, `{"period":"2025-11","vendors":[],"totals":[]}`, string(body))
+}
+
+// TestCostsHaveALinePerLicenseAndCurrency also checks their order: by vendor, product, license and currency.
+func TestCostsHaveALinePerLicenseAndCurrency(t *testing.T) {
+	first, second, rival := *mercedes(t), *mercedes(t), *mercedes(t)
+	first.License, first.Currency, second.License, rival.License, rival.Vendor, rival.Product = "lic-1", "USD", "lic-2", "lic-3", "greenhills", "multi"
+	euros := uses(t, &first, "2025-11", 1)
+	euros.Currency = "EUR"
+	contracts := []ContractLine{second, first, rival}
+	got, err := TenantCosts("mercedes", month(t, "2025-11"), contracts, []OverageSum{uses(t, &second, "2025-11", 2), euros})
+	require.NoError(t, err)
+	require.Equal(t, []CostLine{
+		{&rival, "EUR", 5000_00, 0, 0, 5000_00}, {&first, "EUR", 0, 1, 500_00, 500_00}, {&first, "USD", 5000_00, 0, 0, 5000_00}, {&second, "EUR", 5000_00, 2, 1000_00, 6000_00},
+	}, got.Lines)
+	require.Equal(t, []CostTotal{{"EUR", 10_000_00, 1500_00, 11_500_00}, {"USD", 5000_00, 0, 5000_00}}, got.Totals)
+	body, err := got.AppendJSON(nil)
+	require.NoError(t, err)
+	require.Contains(t, string(body), `"total":500.00,"currency":"EUR"}`)
+	for _, currency := range []*cl.Currency{&got.Lines[1].Currency, &got.Totals[0].Currency} {
+		*currency = "XXX"
+		_, err = got.AppendJSON(nil)
+		require.ErrorIs(t, err, cl.ErrCurrency)
+		*currency = "EUR"
+	}
 }
 
 func TestTenantCostsRefused(t *testing.T) {
