@@ -141,6 +141,7 @@ func TestReportsAskNoLeader(t *testing.T) {
 // TestChargesAreGroupedByCustomer checks the charges for all customers and for a single one,
 // where two CRM accounts share a tenant.
 func TestChargesAreGroupedByCustomer(t *testing.T) {
+	t.Parallel()
 	c, mercedes, bmw := billed(t)
 	g, contact := shardtest.Wish("mercedes", "cam")
 	g.CRMAccount = "ACC-a"
@@ -233,6 +234,7 @@ func (l *behindLicenses) Query(ctx context.Context, group cluster.GroupID, query
 // TestInvoiceSaga checks that a node that dies at any step of a month's run leaves
 // nothing unfinished and nothing duplicated: the next run completes it.
 func TestInvoiceSaga(t *testing.T) {
+	t.Parallel()
 	c, _, _ := billed(t)
 	byPlatform := license.By{Platform: true}
 	account := cloudlicenses.VendorID("vector-de").Account()
@@ -297,6 +299,7 @@ func TestInvoiceSaga(t *testing.T) {
 // TestEveryVendorIsInvoiced includes a suspended vendor, and one that is still to be
 // invoiced when all others are done. Whatever waited for the invoices then continues.
 func TestEveryVendorIsInvoiced(t *testing.T) {
+	t.Parallel()
 	c := shardtest.New(t)
 	var ahead atomic.Int64
 	c.Now = func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }

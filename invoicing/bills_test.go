@@ -8,6 +8,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/billing"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 )
 
 // TestBothFormsOfAnAccountAreOneCustomer checks that a CRM account stored in both forms is billed
@@ -33,6 +34,25 @@ func TestBothFormsOfAnAccountAreOneCustomer(t *testing.T) {
 		accounts = append(accounts, of)
 	}
 	require.Equal(t, [][]string{{""}, {other}, {short, short}}, accounts)
+}
+
+func TestTenantsWithoutAnAccountHaveTheirOwnBills(t *testing.T) {
+	var v VendorCharges
+	for _, tenant := range []cloudlicenses.TenantID{"e", "d", "c", "b", "a"} {
+		v.Contracts = append(v.Contracts, billing.ContractLine{Tenant: tenant})
+	}
+	order := ""
+	for _, b := range billsOf(&v) {
+		order += string(b.contracts[0].Tenant)
+	}
+	require.Equal(t, "abcde", order)
+}
+
+func TestPartsOfAnInvoiceFollowThoseThatAreThere(t *testing.T) {
+	v := billing.Invoice{Period: march}.WithPart(1)
+	p := plan{there: []license.Invoice{{ID: string(v.ID)}, {ID: string(v.ID) + "-p2", Void: true}}, due: []billing.Invoice{v, v.WithPart(2)}}
+	p.identify()
+	require.Equal(t, []billing.InvoiceID{v.ID + "-p2-r2", v.ID + "-p3"}, []billing.InvoiceID{p.due[0].ID, p.due[1].ID})
 }
 
 // TestInvoicesAreKeptWhole checks that an invoice reads from its vendor's account as it was billed.

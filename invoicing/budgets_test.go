@@ -2,6 +2,7 @@ package invoicing
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"math"
 	"slices"
@@ -57,6 +58,33 @@ func TestOverageNamesItsCauses(t *testing.T) {
 	}
 }
 
+func TestManyCausesAreNamedInParts(t *testing.T) {
+	m := newMarket(t)
+	var sums license.CausedSums
+	var want []billing.Caused
+	for n := range license.MaxCausesAsked + 2 {
+		key := fmt.Sprint("key-", min(n, license.MaxCausesAsked))
+		sums.Items = append(sums.Items, license.CausedSum{Cause: uint64(n), KeyID: cloudlicenses.KeyID(key), Minor: -1})
+		want = append(want, billing.Caused{Person: fmt.Sprint(n), Key: cloudlicenses.KeyID(key), KeyName: key, Minor: -1})
+	}
+	shardtest.Query(m.Script, license.QueryCausedSums, func(cloudlicenses.TenantID, *license.SumCaused) license.CausedSums { return sums })
+	var asked [][2]int
+	shardtest.Query(m.Script, license.QueryCauses, func(_ cloudlicenses.TenantID, q *license.GetCauses) (found license.Causes) {
+		asked = append(asked, [2]int{len(q.Causes), len(q.Keys)})
+		for _, n := range q.Causes {
+			found.Causes = append(found.Causes, license.Cause{User: fmt.Sprint(n)})
+		}
+		for _, id := range q.Keys {
+			found.Keys = append(found.Keys, license.KeyName{AppName: string(id)})
+		}
+		return found
+	})
+	got, _, err := ReadCaused(t.Context(), m.Shard, "mercedes", april, anyReplica)
+	require.NoError(t, err)
+	require.ElementsMatch(t, want, got)
+	require.Equal(t, [][2]int{{license.MaxCausesAsked, license.MaxCausesAsked}, {2, 1}}, asked)
+}
+
 // TestBudgetsAreMailedOncePerMark checks which budgets the watch reports, and whom it looks at again.
 func TestBudgetsAreMailedOncePerMark(t *testing.T) {
 	m := newMarket(t)
@@ -75,6 +103,11 @@ func TestBudgetsAreMailedOncePerMark(t *testing.T) {
 	require.Equal(t, []BudgetUse{{budgets[1], 0}, {budgets[2], 80_00}}, report(m, func(ctx context.Context, s *shard.Shard) ([]BudgetUse, shard.Freshness, error) {
 		return ReadBudgets(ctx, s, "bmw", april, anyReplica)
 	}))
+	m.Lagging()
+	none, _, err := ReadBudgets(t.Context(), m.Shard, "audi", april, anyReplica)
+	require.NoError(t, err)
+	require.Empty(t, none)
+	require.Equal(t, []string{"*license.ListBudgets"}, m.Lagging(), "no overage is read")
 	mailed := []any{shardtest.To("mercedes", &license.BudgetsSpent{Month: uint32(april), Items: []license.BudgetSpent{{Number: 1, Minor: 80_00}, {Number: 4, Minor: 80_00}}})}
 	require.Equal(t, mailed, m.EachFailure(func() error { return checkBudgets(t.Context(), m.Shard, "mercedes", uint32(april)) }))
 
@@ -93,18 +126,39 @@ func TestBudgetsAreMailedOncePerMark(t *testing.T) {
 	}
 }
 
-func TestBudgetsAreWatchedEveryTwoSeconds(t *testing.T) {
+// TestHowOftenBudgetsAreWatched checks that a pause is twenty times a round, from two seconds to ten minutes.
+func TestHowOftenBudgetsAreWatched(t *testing.T) {
 	t.Parallel()
-	s, rounds, checks := shardtest.NewScript(t).Join(), 0, 0
-	shardtest.Query(s, license.QueryBudgeted, func(cloudlicenses.TenantID, *license.ListBudgets) license.Budgeted {
-		rounds++
-		return license.Budgeted{Items: []license.BudgetedTenant{{TenantID: "mercedes"}}}
-	})
-	shardtest.Query(s, license.QueryBudgets, func(cloudlicenses.TenantID, *license.ListBudgets) (none license.Budgets) { checks++; return none })
+	s := shardtest.NewScript(t).Join()
+	for takes, want := range map[time.Duration][]string{ // for each of two groups; when each is asked
+		0: {"2s", "2s", "4s", "4s"}, time.Second: {"2s", "3s", "44s", "45s"}, time.Minute: {"2s", "1m2s", "12m2s", "13m2s"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
+			defer cancel()
+			var asked []string
+			began, checks := time.Now(), 0
+			shardtest.Query(s, license.QueryBudgeted, func(cloudlicenses.TenantID, *license.ListBudgets) license.Budgeted {
+				if asked = append(asked, time.Since(began).String()); len(asked) == len(want) {
+					cancel()
+				}
+				time.Sleep(takes)
+				return license.Budgeted{Items: []license.BudgetedTenant{{TenantID: "mercedes"}}}
+			})
+			shardtest.Query(s, license.QueryBudgets, func(cloudlicenses.TenantID, *license.ListBudgets) (none license.Budgets) { checks++; return none })
+			WatchBudgets(ctx, s.Shard)
+			require.Equal(t, want, asked)
+			require.Equal(t, 2, checks, "nothing changes after the first round")
+		})
+	}
+}
+
+func TestBudgetsAreNotWatchedBeforeTheNodeHasJoined(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		ctx, cancel := context.WithTimeout(t.Context(), 7*time.Second)
+		s := shardtest.NewScript(t)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
 		WatchBudgets(ctx, s.Shard)
+		require.Empty(t, s.Lagging())
 	})
-	require.Equal(t, []int{3 * 2, 2}, []int{rounds, checks}, "in two groups, and nothing changes after the first round")
 }

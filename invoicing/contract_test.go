@@ -91,4 +91,16 @@ func TestSharesOfAnInvoice(t *testing.T) {
 		line("lic-1", month-4), line("lic-1", month-2), line("lic-1", month-1), line("lic-1", month),
 		line("lic-1", 0), line("lic-1", 0), line("lic-2", 0), line("lic-2", month),
 	}}))
+
+	ahead := func(fee billing.Month, amount, before int64) billing.LineItem {
+		return billing.LineItem{License: "lic-1", Fee: fee, Prepaid: true, Amount: amount, Before: before}
+	}
+	require.Equal(t, []license.Share{
+		{LicenseID: "lic-1", Prepaid: true, First: uint32(month - 1), Last: uint32(month - 1), Minor: -1, Before: 8},
+		{LicenseID: "lic-1", First: uint32(month), Last: uint32(month)},
+		{LicenseID: "lic-1", Prepaid: true, First: uint32(month + 1), Last: uint32(month + 1), Minor: 6},
+		{LicenseID: "lic-1", Prepaid: true, First: uint32(month + 2), Last: uint32(month + 2), Minor: 16},
+	}, sharesOf(&billing.Invoice{Period: month, Lines: []billing.LineItem{
+		ahead(month-1, -1, 8), line("lic-1", month), ahead(month+1, 2, 0), ahead(month+1, 4, 0), ahead(month+2, 16, 0),
+	}}), "a month in advance is a share of its own")
 }

@@ -119,6 +119,7 @@ func (y *year) billed(t *testing.T, months int64) {
 // TestCommitFeesOfAmendedContracts checks that every month of a contract is billed once,
 // whatever the contract was when the invoices were made.
 func TestCommitFeesOfAmendedContracts(t *testing.T) {
+	t.Parallel()
 	y := newYear(t)
 	cad := y.generate(t, "cad", nil)
 	ide := y.generate(t, "ide", func(g *directory.GenerateLicense) { g.Terms.Cycle = cloudlicenses.BillingYearly })
@@ -146,6 +147,7 @@ func TestCommitFeesOfAmendedContracts(t *testing.T) {
 // TestBackdatedByHand checks that whatever a month's invoice lacks is billed in another
 // part.
 func TestBackdatedByHand(t *testing.T) {
+	t.Parallel()
 	y := newYear(t)
 	y.generate(t, "cad", nil)
 	y.runs(t, time.January, time.March)
@@ -163,6 +165,7 @@ func TestBackdatedByHand(t *testing.T) {
 // TestVoidIsBilledByHand checks that the items of a void invoice are billed again by its
 // next revision, and by no other invoice.
 func TestVoidIsBilledByHand(t *testing.T) {
+	t.Parallel()
 	y := newYear(t)
 	y.generate(t, "cad", nil)
 	y.generate(t, "ide", func(g *directory.GenerateLicense) { g.Terms.Cycle = cloudlicenses.BillingQuarterly })
@@ -194,6 +197,7 @@ func TestVoidIsBilledByHand(t *testing.T) {
 
 // TestOverageOutlivesItsTenant checks that reports still have the overage of a removed tenant, by day.
 func TestOverageOutlivesItsTenant(t *testing.T) {
+	t.Parallel()
 	y := newYear(t)
 	y.generate(t, "cad", func(g *directory.GenerateLicense) { g.Terms.CommitQty, g.Terms.MaxOverage = 0, 20 })
 	day := ofYear(time.January).First() + 9
@@ -221,6 +225,7 @@ func TestOverageOutlivesItsTenant(t *testing.T) {
 
 // TestHeatmapAddsLicenses checks that a vendor's hours hold what all its licenses were used for.
 func TestHeatmapAddsLicenses(t *testing.T) {
+	t.Parallel()
 	y := newYear(t)
 	begun := y.c.Now()
 	products := []cloudlicenses.ProductID{"cad", "ide"}
@@ -254,6 +259,7 @@ func TestHeatmapAddsLicenses(t *testing.T) {
 // TestRunAtMidnight checks that a run at the very moment when the month ends uses
 // contracts that were renewed at that moment, and waits for no others.
 func TestRunAtMidnight(t *testing.T) {
+	t.Parallel()
 	y := newYear(t)
 	ends := func(month time.Month, fee int64) func(*directory.GenerateLicense) {
 		return func(g *directory.GenerateLicense) {
@@ -303,6 +309,7 @@ func (b *beside) Propose(ctx context.Context, group cluster.GroupID, command []b
 
 // TestRunsBesideEachOther checks that a run bills whatever another one, which it meets, leaves.
 func TestRunsBesideEachOther(t *testing.T) {
+	t.Parallel()
 	y := newYear(t)
 	y.generate(t, "cad", nil)
 	y.runs(t, time.January, time.March)
@@ -332,6 +339,7 @@ func TestRunsBesideEachOther(t *testing.T) {
 // TestFreeOverageIsOwed checks that a removal also waits for the invoice of overage that costs
 // nothing, since the invoice lists it.
 func TestFreeOverageIsOwed(t *testing.T) {
+	t.Parallel()
 	y := newYear(t)
 	y.generate(t, "cad", func(g *directory.GenerateLicense) {
 		g.Terms.CommitQty, g.Terms.MaxOverage, g.Terms.OverageFeeMinor = 0, 20, 0
@@ -380,6 +388,7 @@ func (y *year) sent(t *testing.T) map[string]string {
 // TestResentAsKept checks that an invoice is resent as it was stored, whatever the
 // month's invoice would be now.
 func TestResentAsKept(t *testing.T) {
+	t.Parallel()
 	y := newYear(t)
 	y.generate(t, "cad", nil)
 	y.runs(t, time.January, time.January) // there is no URL yet
@@ -398,6 +407,7 @@ func TestResentAsKept(t *testing.T) {
 // TestCreditNoteIsSentAgain checks that a credit note that could not be sent is resent by
 // a run of its month, or when its invoice is voided again.
 func TestCreditNoteIsSentAgain(t *testing.T) {
+	t.Parallel()
 	y := newYear(t)
 	y.generate(t, "cad", nil)
 	y.runs(t, time.January, time.February)
@@ -425,6 +435,7 @@ func TestCreditNoteIsSentAgain(t *testing.T) {
 // TestHandSkipsNoMonth checks that running a month by hand ahead of its turn does not
 // skip earlier months.
 func TestHandSkipsNoMonth(t *testing.T) {
+	t.Parallel()
 	y := newYear(t)
 	y.generate(t, "cad", nil)
 	y.at(ofYear(time.April).First().UnixMillis() + time.Hour.Milliseconds())
@@ -441,6 +452,7 @@ func TestHandSkipsNoMonth(t *testing.T) {
 // TestOneCustomerHoldsUpNoLaterMonth checks that a customer who can't be billed does not
 // keep the others from being billed in any month.
 func TestOneCustomerHoldsUpNoLaterMonth(t *testing.T) {
+	t.Parallel()
 	y := newYear(t)
 	_, err := platform.CreateTenant(t.Context(), y.s, platform.CreateTenantRequest{ID: "aaa"})
 	require.NoError(t, err)
@@ -465,6 +477,7 @@ func TestOneCustomerHoldsUpNoLaterMonth(t *testing.T) {
 // TestOneCustomerHoldsUpNoOther checks that a customer with very many lines is billed in
 // parts, and that one who can't be billed does not hold up the others.
 func TestOneCustomerHoldsUpNoOther(t *testing.T) {
+	t.Parallel()
 	y := newYear(t)
 	_, err := platform.CreateTenant(t.Context(), y.s, platform.CreateTenantRequest{ID: "aaa"})
 	require.NoError(t, err)

@@ -89,8 +89,15 @@ func TestVendorsKeepARemovedTenantsOverage(t *testing.T) {
 	require.Len(t, before.Charges, 5)
 	m.Tenants["mercedes"], m.kept = directory.Tenant{}, kept
 	require.Equal(t, before.Charges, report(m, read).Charges)
-	m.kept = kept[:3]
+	m.Tenants["bmw"], m.kept = directory.Tenant{}, []license.Kept{{TenantID: "bmw"}}
+	delete(m.Tenants, "mercedes")
+	m.Lagging()
 	_, _, err := read(t.Context(), m.Shard)
+	require.NoError(t, err)
+	require.Contains(t, m.Lagging(), "*license.SumOverage", "replicas answer for the tenants after it")
+	m.Tenants["mercedes"] = directory.Tenant{}
+	m.kept = append(m.kept, kept[:3]...)
+	_, _, err = read(t.Context(), m.Shard)
 	require.ErrorIs(t, err, errNotKept)
 }
 
@@ -109,6 +116,19 @@ func TestChargeThatIsNotInvoiced(t *testing.T) {
 		require.Equal(t, want, cmp.Or(sum, &billing.OverageSum{}).Minor, through)
 	}
 	require.Empty(t, m.Lagging())
+
+	m.through, m.charges = march, []license.OverageDay{usedOn("lic-1", april.First(), 1)}
+	sum, err := Uninvoiced(t.Context(), m.Shard, &directory.Tenant{ID: "mercedes", CreatedMillis: (april.First() + 1).UnixMillis()})
+	require.NoError(t, err)
+	require.Nil(t, sum, "nothing is read from before the tenant was made")
+
+	shardtest.Query(m.Script, license.QueryInvoiced, func(account cloudlicenses.TenantID, _ *license.GetInvoiced) license.InvoicedResult {
+		return license.InvoicedResult{Month: uint32(map[cloudlicenses.TenantID]billing.Month{"@vector": april, "@rival": march}[account])}
+	})
+	m.charges = append(m.charges, credit)
+	sum, err = Uninvoiced(t.Context(), m.Shard, &directory.Tenant{ID: "mercedes"})
+	require.NoError(t, err)
+	require.EqualValues(t, "lic-4", sum.License, "each vendor has its own months")
 }
 
 func TestKeptDayHasEachCurrency(t *testing.T) {

@@ -2,6 +2,7 @@ package invoicing
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"testing"
 
@@ -109,6 +110,11 @@ func TestVendorListsItsInvoices(t *testing.T) {
 		report(m, func(ctx context.Context, s *shard.Shard) ([]billing.InvoiceSum, shard.Freshness, error) {
 			return Sums(ctx, s, "vector", Filter{Cursor: "1"}, anyReplica)
 		}))
+	for f, count := range map[Filter]int64{{Month: february}: 1, {Customer: "ACC-bmw"}: 2} {
+		sums, _, err := Sums(t.Context(), m.Shard, "vector", f, anyReplica)
+		require.NoError(t, err)
+		require.Equal(t, count, sums[0].Count, f)
+	}
 	require.Equal(t, "bmw-3", report(m, func(ctx context.Context, s *shard.Shard) (Invoice, shard.Freshness, error) {
 		return ReadInvoice(ctx, s, "vector", first, anyReplica)
 	}).Details.Number)
@@ -122,4 +128,36 @@ func TestVendorListsItsInvoices(t *testing.T) {
 	require.Equal(t, []string{""}, issued(cloudlicenses.OperatorVendor, Filter{}), "it is not made yet")
 	_, _, err = Issued(t.Context(), m.Shard, "vector", Filter{}, anyReplica)
 	require.ErrorIs(t, err, shard.ErrTenantNotFound)
+}
+
+// TestInvoicesOfAMonthAreInOrderOfID also checks that a list ends twenty years back, and that a page may end with a
+// credit note.
+func TestInvoicesOfAMonthAreInOrderOfID(t *testing.T) {
+	m := newMarket(t)
+	m.licenses[0].CreatedMillis = (april - 250).First().UnixMillis()
+	first := m.issue("first", "vector", "ACC-mercedes", "EUR", march, "lic-1")
+	for _, id := range []string{"void-" + first + "-p2", "void-" + first, first + "-p2"} {
+		v := m.invoices["@vector"][0]
+		v.ID, v.Details.Number = id, strings.Replace(id, first, "first", 1)
+		m.invoices["@vector"] = append(m.invoices["@vector"], v)
+	}
+	m.issue("oldest", "vector", "ACC-mercedes", "EUR", april-240, "lic-1")
+	m.issue("too old", "vector", "ACC-mercedes", "EUR", april-241, "lic-1")
+	var pages [][]string
+	for f := (Filter{Customer: "ACC-mercedes", Limit: 3}); len(pages) < 2; {
+		page, _, err := Issued(t.Context(), m.Shard, "vector", f, anyReplica)
+		require.NoError(t, err)
+		var numbers []string
+		for _, v := range page.Items {
+			numbers = append(numbers, v.Details.Number)
+		}
+		pages, f.Cursor = append(pages, numbers), page.Next
+	}
+	require.Equal(t, [][]string{{"first", "first-p2", "void-first"}, {"void-first-p2", "oldest"}}, pages)
+
+	ids := slices.Repeat([]string{"none"}, cloudlicenses.MaxListLimit+1)
+	ids[0], ids[len(ids)-1] = "void-"+first+"-p2", invoiceID("vector", "ACC-mercedes", april-241)
+	found, err := newReader(m.Shard, anyReplica).invoicesLike(t.Context(), "vector", ids)
+	require.NoError(t, err)
+	require.Len(t, found, 2, "of more ids than one query takes")
 }

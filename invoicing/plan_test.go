@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"math"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -158,6 +159,22 @@ func TestSharedAccountHasNoOwnEntry(t *testing.T) {
 	require.Zero(t, v.Lines[0].Facts, "format 1 has no room for them")
 }
 
+func TestReplacementOfAVoidInvoiceIsADraft(t *testing.T) {
+	m, id := newMarket(t).billedThrough(february), invoiceID("rival", "ACC-mercedes", march)
+	m.invoices["@rival"] = []license.Invoice{{ID: id, Month: uint32(march), Void: true}}
+	m.billed[3].Spans = append(m.billed[3].Spans, license.Span{First: uint32(march), Last: uint32(march), Void: true, Invoice: id})
+	v, _, err := Draft(t.Context(), m.Shard, "rival", id+"-r2")
+	require.NoError(t, err)
+	require.EqualValues(t, 1160_00, v.Total)
+
+	m.terms[id+"-r2"] = license.InvoiceTerms{Corrections: []license.Correction{{Amount: 1}, {Amount: 2}}}
+	require.EqualValues(t, 1160_03, m.drafts("rival")[0].Total)
+	require.NotContains(t, m.Lagging(), "*license.GetInvoiceTerms", "corrections are read as of the plan")
+	m.terms[id+"-r2"].Corrections[1].Amount = math.MaxInt64
+	_, _, err = Draft(t.Context(), m.Shard, "rival", id+"-r2")
+	require.ErrorIs(t, err, billing.ErrOverflow)
+}
+
 func TestDraftsOfNothing(t *testing.T) {
 	m := newMarket(t).billedThrough(march)
 	m.charges = []license.OverageDay{usedOn("lic-1", march.First(), 1), usedOn("lic-2", march.First(), 1)}
@@ -224,6 +241,11 @@ func TestPlatformBillsPlansAndShares(t *testing.T) {
 	run, err = RunInvoices(t.Context(), m.Shard, cloudlicenses.OperatorVendor, march, operator, false)
 	require.ErrorIs(t, err, billing.ErrRecord)
 	require.Len(t, run.Issued, 4, "a vendor whose records are wrong holds up no other")
+
+	m.charges[5].Sum.Minor--
+	m.licenses[2].Terms.Currency, m.charges = "USD", append(m.charges, usedOn("lic-3", march.First(), 4))
+	m.charges[len(m.charges)-1].Sum.Currency = "USD"
+	require.Subset(t, totals(m.drafts(cloudlicenses.OperatorVendor)), []string{"Vector (vector) 275", "Vector (vector) 100"}, "one for each currency")
 }
 
 // TestWhichMonthsAreRun checks the vendors and months of a pass of the directory's leader.
@@ -291,6 +313,11 @@ func TestMonthIsFinalEverywhere(t *testing.T) {
 	tick, ending := shardtest.To("", &license.Tick{}), &directory.EndLicenses{Limit: directory.MaxEndings}
 	require.ErrorIs(t, final(), ErrMonthRuns)
 	require.Equal(t, []any{tick, tick}, m.Commands(), "it gives up")
+	require.Equal(t, []string{"*license.SumOverage", "*license.SumOverage"}, m.Lagging(), "after a tick, only replicas that have it answer")
+	clocks["bmw"], clocks["mercedes"] = end-1, end
+	require.ErrorIs(t, final(), ErrMonthRuns, "whichever is behind")
+	require.Len(t, m.Commands(), 2)
+	clocks["bmw"], clocks["mercedes"] = end, end-1
 	m.licenses[0].Terms.EndMillis, m.licenses[1].Terms.EndMillis, m.licenses[2].Terms.EndMillis = end+1, end, end+1
 	require.ErrorIs(t, final(), ErrMonthRuns)
 	require.Equal(t, slices.Repeat([]any{ending}, maxEndings), m.Commands())
@@ -305,6 +332,35 @@ func TestMonthIsFinalEverywhere(t *testing.T) {
 		return final()
 	}))
 	require.NotContains(t, m.Lagging(), "*directory.ListLicenses", "contracts are read as of now")
+}
+
+// TestFirstPageHasTheClock checks that a charge made between two pages can't pass for counted.
+func TestFirstPageHasTheClock(t *testing.T) {
+	m := newMarket(t)
+	shardtest.Query(m.Script, license.QueryOverageSums, func(_ cloudlicenses.TenantID, q *license.SumOverage) license.OverageSums {
+		require.Equal(t, []int64{0, 1}, []int64{q.FromMillis, q.ToMillis}, "records have no time before 1970")
+		return map[string]license.OverageSums{"": {ClockMillis: 5, Next: "1"}, "1": {ClockMillis: 9}}[q.Cursor]
+	})
+	_, clock, err := newReader(m.Shard, anyReplica).sums(t.Context(), "bmw", "", billing.Range{Start: 1, End: 2})
+	require.NoError(t, err)
+	require.EqualValues(t, 5, clock)
+}
+
+// TestInvoiceThatAnotherRunHasPut checks that a run plans again, unless the invoice is of nothing.
+func TestInvoiceThatAnotherRunHasPut(t *testing.T) {
+	m := newMarket(t).billedThrough(february)
+	for _, c := range []struct {
+		result license.InvoiceResult
+		want   error
+	}{
+		{license.InvoiceResult{Code: cloudlicenses.AlreadyExists}, errBilledBeside}, {license.InvoiceResult{Invoice: license.Invoice{Total: -1}}, errBilledBeside}, {},
+	} {
+		shardtest.Command(m.Script, license.OpIssueInvoice, func(cloudlicenses.TenantID, *license.IssueInvoice) license.InvoiceResult { return c.result })
+		run, err := IssueDraft(t.Context(), m.Shard, "rival", invoiceID("rival", "ACC-mercedes", march), operator)
+		require.ErrorIs(t, err, c.want)
+		require.Empty(t, run.Issued)
+		require.Equal(t, c.want != nil, len(m.Commands()) == 4)
+	}
 }
 
 // leaderless is a cluster whose replicas answer, and that commits nothing.
@@ -342,6 +398,20 @@ func TestRunEndsWithoutALeader(t *testing.T) {
 	run, err := retried(func() (InvoiceRun, error) { return InvoiceRun{Issued: make([]license.Invoice, 1)}, errBilledBeside })
 	require.ErrorIs(t, err, errBilledBeside)
 	require.Len(t, run.Issued, 4, "what each try has issued")
+}
+
+func TestSharesAreNotPlannedWithoutALeader(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := newMarket(t)
+		m.scriptPlans()
+		shardtest.Query(m.Script, license.QueryOverageSums, func(cloudlicenses.TenantID, *license.SumOverage) license.OverageSums {
+			return license.OverageSums{ClockMillis: 1}
+		})
+		s := shard.New(shard.Config{Engine: &leaderless{m.Script, map[string]bool{}}, Now: m.Shard.Now})
+		p := plan{s: s, r: newReader(s, atLeader)}
+		require.ErrorIs(t, p.addPlatform(t.Context(), march), cluster.ErrNoLeader)
+		require.Len(t, p.failed, 1, "no other vendor is tried")
+	})
 }
 
 // TestBooksOfVoidInvoices checks that only a run by hand of its month replaces a void invoice, and only once.

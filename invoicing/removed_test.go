@@ -43,8 +43,12 @@ func (l *behindKept) Query(ctx context.Context, group cluster.GroupID, query []b
 // tenants out of a month's charges and invoices, also where the directory doesn't know their
 // licenses yet.
 func TestKeptIsReadAsOfNow(t *testing.T) {
+	t.Parallel()
 	for _, format := range []fsm.Format{fsm.FirstFormat, fsm.LatestFormat} {
-		t.Run(fmt.Sprint("format ", format), func(t *testing.T) { keptIsReadAsOfNow(t, format) })
+		t.Run(fmt.Sprint("format ", format), func(t *testing.T) {
+			t.Parallel()
+			keptIsReadAsOfNow(t, format)
+		})
 	}
 }
 

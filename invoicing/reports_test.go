@@ -16,7 +16,74 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
-var anyReplica shard.ReadOptions
+var anyReplica, atLeader = shard.ReadOptions{}, shard.ReadOptions{Linearizable: true}
+
+// TestReportsAreAsFreshAsAsked checks that replicas answer each, unless it is to come from the leaders.
+func TestReportsAreAsFreshAsAsked(t *testing.T) {
+	m, ctx := newMarket(t), t.Context()
+	s, id, c := m.Shard, m.issue("", "vector", "ACC-bmw", "EUR", march, "lic-2"), contractOf(&m.licenses[0], "")
+	m.scriptPlans()
+	shardtest.Query(m.Script, license.QueryHeatmap, nil)
+	shardtest.Query(m.Script, license.QueryBudgets, nil)
+	shardtest.Query(m.Script, license.QueryCausedSums, nil)
+	for _, opt := range []shard.ReadOptions{anyReplica, atLeader} {
+		read := func(results ...any) {
+			t.Helper()
+			require.Nil(t, results[len(results)-1])
+			require.Equal(t, opt.Linearizable, len(m.Lagging()) == 0)
+		}
+		read(VendorUsage(ctx, s, "vector", UsageFilter{}, Periods{}, "", 1, opt))
+		read(VendorHeatmap(ctx, s, "vector", UsageFilter{}, 0, 1, opt))
+		read(LicenseHistory(ctx, s, "bmw", "lic-2", Periods{}, opt))
+		read(NewCosts(s).Tenant(ctx, "bmw", march, opt))
+		read(ReadCostMonths(ctx, s, "bmw", march, march, opt))
+		read(ReadVendorCharges(ctx, s, "vector", "", march.Days(), opt))
+		read(ReadVendorMonth(ctx, s, "vector", march, opt))
+		read(VendorDemand(ctx, s, "vector", march, opt))
+		read(RevenueShare(ctx, s, march, opt))
+		read(PlanFees(ctx, s, march, "", 1, opt))
+		read(ReadBudgets(ctx, s, "bmw", march, opt))
+		read(ReadCaused(ctx, s, "bmw", march, opt))
+		read(ReadHistories(ctx, s, "audi", "", opt))
+		read(ReadQuote(ctx, s, &c, opt))
+		read(DraftMonth(ctx, s, "vector", opt))
+		read(Settings(ctx, s, "vector", opt))
+		read(ReadCustomer(ctx, s, "vector", "ACC-bmw", opt))
+		read(ReadInvoice(ctx, s, "vector", id, opt))
+		read(Issued(ctx, s, "vector", Filter{Limit: 1}, opt))
+		read(Sums(ctx, s, "vector", Filter{}, opt))
+		read(Received(ctx, s, "bmw", Filter{Limit: 1}, opt))
+		read(ReadReceived(ctx, s, "bmw", id, opt))
+	}
+}
+
+func TestPagesHaveTheSizeAskedFor(t *testing.T) {
+	m := newMarket(t)
+	var limits []int64
+	shardtest.DirectoryQuery(m.Script, directory.QueryPlans, func(q *directory.List) (none directory.PlanPage) {
+		limits = append(limits, q.Limit)
+		return none
+	})
+	shardtest.Query(m.Script, license.QueryInvoices, func(_ cloudlicenses.TenantID, q *license.ListInvoices) (none license.InvoicePage) {
+		limits = append(limits, q.Limit)
+		return none
+	})
+	_, _, _, err := PlanFees(t.Context(), m.Shard, march, "", 3, anyReplica)
+	require.NoError(t, err)
+	_, _, err = Issued(t.Context(), m.Shard, "vector", Filter{Limit: 4}, anyReplica)
+	require.NoError(t, err)
+	require.Equal(t, []int64{3, 4}, limits)
+}
+
+// TestChargesOfIdleLicenses checks that a license without overage is listed only for the days of its contract.
+func TestChargesOfIdleLicenses(t *testing.T) {
+	m := newMarket(t)
+	m.charges, m.licenses[0].Terms.EndMillis, m.licenses[2].Terms.Currency = nil, february.First().UnixMillis(), "USD"
+	found, _, err := ReadVendorCharges(t.Context(), m.Shard, "vector", "ACC-mercedes", billing.Range{Start: february.First(), End: march.Last()}, anyReplica)
+	require.NoError(t, err)
+	require.Len(t, found.Charges, 1)
+	require.Equal(t, billing.OverageSum{License: "lic-3", Month: february, Currency: "USD"}, found.Charges[0].Sum)
+}
 
 // inMarch returns the query for March's usage of one of vector's licenses.
 func inMarch(id cloudlicenses.LicenseID, grain uint8) license.GetSeries {
@@ -65,6 +132,9 @@ func TestUsageIsListedByLicense(t *testing.T) {
 		report(m, func(ctx context.Context, s *shard.Shard) ([license.HoursPerWeek]license.HeatmapCell, shard.Freshness, error) {
 			return VendorHeatmap(ctx, s, "vector", UsageFilter{}, 5, 9, anyReplica)
 		}))
+	cells, _, err := VendorHeatmap(t.Context(), m.Shard, "vector", UsageFilter{Product: "cad"}, 5, 9, anyReplica)
+	require.NoError(t, err)
+	require.Zero(t, cells[1])
 }
 
 func TestVendorsMonthAndDemand(t *testing.T) {
@@ -92,6 +162,17 @@ func TestVendorsMonthAndDemand(t *testing.T) {
 			return ReadVendorMonth(ctx, s, "vector", march, anyReplica)
 		}))
 	}
+
+	m.behind, m.licenses[1].Terms.Currency, m.charges[4].Sum.Currency = "", "USD", "USD"
+	demand, _, err := VendorDemand(t.Context(), m.Shard, "vector", march, anyReplica)
+	require.NoError(t, err)
+	require.Len(t, demand, 3)
+	require.EqualValues(t, "lic-2", demand[2].Contract.License, "amounts are compared within a currency")
+
+	m.series[inMarch("lic-6", license.ByMonth)] = []license.SeriesPoint{{OverageCheckouts: 20, TurnedAway: 30}}
+	month, _, err := ReadVendorMonth(t.Context(), m.Shard, "vector", march, anyReplica)
+	require.NoError(t, err)
+	require.Equal(t, []int64{133, 23, 34}, []int64{month.Checkouts, month.OverageCheckouts, month.TurnedAway})
 }
 
 // TestCostsOfMonths checks each month's total, also where the directory's replica lacks a license.

@@ -18,6 +18,7 @@ import (
 
 // TestShareOfClosedMonthStays checks that a vendor's new rate holds from the running month on.
 func TestShareOfClosedMonthStays(t *testing.T) {
+	t.Parallel()
 	c := shardtest.New(t)
 	var ahead atomic.Int64
 	c.Now = func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }

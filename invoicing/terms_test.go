@@ -77,6 +77,7 @@ type euros = map[cloudlicenses.ProductID]int64
 // TestFeesInAdvance checks that every month ends up billed with what it costs, whatever happens to contracts,
 // invoices and the option after it was billed. Each license costs 5,000.00 a month.
 func TestFeesInAdvance(t *testing.T) {
+	t.Parallel()
 	y := newYear(t)
 	cycle := func(c cloudlicenses.BillingCycle) func(*directory.GenerateLicense) {
 		return func(g *directory.GenerateLicense) { g.Terms.Cycle, g.Terms.AutoRenew = c, false }
@@ -129,6 +130,7 @@ func TestFeesInAdvance(t *testing.T) {
 // TestDraftsWait checks that a month is issued once its days are over, with its corrections, and that the
 // platform bills its plans and shares.
 func TestDraftsWait(t *testing.T) {
+	t.Parallel()
 	y, ctx := newYear(t), t.Context()
 	seller := license.Party{Name: "Vector Informatik GmbH", Country: "DE"}
 	y.settings(t, "vector-de", "RE-", license.InvoiceSettings{Seller: seller, DraftDays: 5, Tax: license.Tax{Category: "S", Rate: 19_00}})
@@ -189,6 +191,7 @@ func TestDraftsWait(t *testing.T) {
 // TestDraftsIssuedEarly checks that sending one again issues no other, and that no draft waits for a void one,
 // since the month's run would not issue it.
 func TestDraftsIssuedEarly(t *testing.T) {
+	t.Parallel()
 	y, ctx, january := newYear(t), t.Context(), ofYear(time.January)
 	y.settings(t, "vector-de", "INV-", license.InvoiceSettings{DraftDays: 5})
 	y.generate(t, "cad", nil)
@@ -227,6 +230,7 @@ func TestDraftsIssuedEarly(t *testing.T) {
 
 // TestStartIsPutOff checks that a fee billed in advance is credited then, and that the customer still finds both.
 func TestStartIsPutOff(t *testing.T) {
+	t.Parallel()
 	y := newYear(t)
 	y.settings(t, "vector-de", "INV-", license.InvoiceSettings{InAdvance: true})
 	l := y.generate(t, "cad", func(g *directory.GenerateLicense) {
@@ -265,6 +269,7 @@ func (e *interrupted) Propose(ctx context.Context, group cluster.GroupID, comman
 // TestNumbersHaveNoGaps checks numbers across a lost answer and leader, runs beside each other and changes of
 // the prefix; and that an invoice for two tenants is shown to neither.
 func TestNumbersHaveNoGaps(t *testing.T) {
+	t.Parallel()
 	y, ctx := newYear(t), t.Context()
 	const customers = 6
 	var licenses []directory.License

@@ -1,6 +1,7 @@
 package invoicing_test
 
 import (
+	"fmt"
 	"maps"
 	"math/rand/v2"
 	"testing"
@@ -64,45 +65,53 @@ func (d *deal) commitFee(m billing.Month) (total int64) {
 // overage and of uses that are taken back, and compares every month's costs, and the sum of all
 // invoices, with the rules.
 func TestYearFollowsTheRules(t *testing.T) {
+	t.Parallel()
 	for seed := range uint64(3) {
-		r := rand.New(rand.NewPCG(seed, 0))
-		y := newYear(t)
-		var deals []*deal
-		for _, product := range []string{"cad", "ide", "sim"} {
-			d := &deal{
-				first: ofYear(time.January).First() + billing.Day(r.IntN(60)), last: ofYear(time.December).Last() - billing.Day(r.IntN(90)),
-				fees: map[billing.Day]int64{}, uses: map[billing.Day]int64{}, overage: map[billing.Month]int64{},
-			}
-			d.fees[d.first], d.uses[d.first] = 1+r.Int64N(1_000_000), 1+r.Int64N(100_000)
-			d.License = y.generate(t, product, func(g *directory.GenerateLicense) {
-				g.Terms.CommitQty, g.Terms.MaxOverage, g.Terms.CommitFeeMinor, g.Terms.OverageFeeMinor = 0, 20, d.fees[d.first], d.uses[d.first]
-				g.Terms.StartMillis, g.Terms.EndMillis, g.Terms.AutoRenew = d.first.UnixMillis(), (d.last + 1).UnixMillis(), false
-				g.Terms.Cycle = []cloudlicenses.BillingCycle{cloudlicenses.BillingMonthly, cloudlicenses.BillingQuarterly, cloudlicenses.BillingYearly}[r.IntN(3)]
-			})
-			deals = append(deals, d)
-		}
-		var invoiced int64
-		for m := time.January; m <= time.December; m++ {
-			for day := ofYear(m).First() + 1; day < ofYear(m).Last(); day += billing.Day(1 + r.IntN(9)) {
-				y.at(day.UnixMillis() + r.Int64N(20)*time.Hour.Milliseconds() + time.Hour.Milliseconds())
-				if d := deals[r.IntN(len(deals))]; d.first <= day && day <= d.last {
-					y.happens(t, r, d, day)
-				}
-			}
-			y.runs(t, m, m)
-			y.costs(t, seed, ofYear(m), deals)
-		}
-		for _, v := range y.kept(t) {
-			invoiced += v.Total
-		}
-		var owed int64
-		for _, d := range deals {
-			for m := time.January; m <= time.December; m++ {
-				owed += d.commitFee(ofYear(m)) + d.overage[ofYear(m)]
-			}
-		}
-		require.Equal(t, owed, invoiced, "seed %d", seed)
+		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
+			t.Parallel()
+			yearFollowsTheRules(t, seed)
+		})
 	}
+}
+
+func yearFollowsTheRules(t *testing.T, seed uint64) {
+	r := rand.New(rand.NewPCG(seed, 0))
+	y := newYear(t)
+	var deals []*deal
+	for _, product := range []string{"cad", "ide", "sim"} {
+		d := &deal{
+			first: ofYear(time.January).First() + billing.Day(r.IntN(60)), last: ofYear(time.December).Last() - billing.Day(r.IntN(90)),
+			fees: map[billing.Day]int64{}, uses: map[billing.Day]int64{}, overage: map[billing.Month]int64{},
+		}
+		d.fees[d.first], d.uses[d.first] = 1+r.Int64N(1_000_000), 1+r.Int64N(100_000)
+		d.License = y.generate(t, product, func(g *directory.GenerateLicense) {
+			g.Terms.CommitQty, g.Terms.MaxOverage, g.Terms.CommitFeeMinor, g.Terms.OverageFeeMinor = 0, 20, d.fees[d.first], d.uses[d.first]
+			g.Terms.StartMillis, g.Terms.EndMillis, g.Terms.AutoRenew = d.first.UnixMillis(), (d.last + 1).UnixMillis(), false
+			g.Terms.Cycle = []cloudlicenses.BillingCycle{cloudlicenses.BillingMonthly, cloudlicenses.BillingQuarterly, cloudlicenses.BillingYearly}[r.IntN(3)]
+		})
+		deals = append(deals, d)
+	}
+	var invoiced int64
+	for m := time.January; m <= time.December; m++ {
+		for day := ofYear(m).First() + 1; day < ofYear(m).Last(); day += billing.Day(1 + r.IntN(9)) {
+			y.at(day.UnixMillis() + r.Int64N(20)*time.Hour.Milliseconds() + time.Hour.Milliseconds())
+			if d := deals[r.IntN(len(deals))]; d.first <= day && day <= d.last {
+				y.happens(t, r, d, day)
+			}
+		}
+		y.runs(t, m, m)
+		y.costs(t, seed, ofYear(m), deals)
+	}
+	for _, v := range y.kept(t) {
+		invoiced += v.Total
+	}
+	var owed int64
+	for _, d := range deals {
+		for m := time.January; m <= time.December; m++ {
+			owed += d.commitFee(ofYear(m)) + d.overage[ofYear(m)]
+		}
+	}
+	require.Equal(t, owed, invoiced, "seed %d", seed)
 }
 
 // happens does something to a license on a day, and notes what the rules make of it.
