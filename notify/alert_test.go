@@ -55,3 +55,18 @@ func TestWhatAnAlertAsksFor(t *testing.T) {
 		require.Equal(t, []string{want[0], tenantURL + want[1]}, []string{event.Payload.Severity, event.Links[0].Href + "|" + event.Links[0].Text}, rule)
 	}
 }
+
+func TestNamesInAnAlertAreOneLine(t *testing.T) {
+	const name = "<a>\nb"
+	for _, rule := range []cloudlicenses.AlertRule{
+		cloudlicenses.AlertOffHours, cloudlicenses.AlertLockOut, cloudlicenses.AlertNewLogin, cloudlicenses.AlertSeatsRefused, cloudlicenses.AlertSeatWanted,
+		cloudlicenses.AlertVendorWaits, name,
+	} {
+		a := Alert{TenantURL: tenantURL, Rule: rule, AppName: name, Product: name, User: name, Asker: name}
+		require.NotContains(t, a.title()+a.germanTitle(), "\n", rule)
+		body, err := a.SlackBody()
+		require.NoError(t, err)
+		require.Contains(t, string(body), `User: \u0026lt;a\u0026gt; b\n`)
+		require.NotContains(t, string(body), "revoke", "there is no key")
+	}
+}

@@ -1,6 +1,7 @@
 package notify
 
 import (
+	"bufio"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -82,14 +83,18 @@ func TestPostVerifiesTLS(t *testing.T) {
 	}
 }
 
+// hangsUp returns the address of a server that answers nothing.
+func hangsUp(t *testing.T) *net.TCPAddr { return script(t, func(net.Conn, *bufio.Reader) {}).addr }
+
 func TestPostRefusesURLs(t *testing.T) {
 	c := NewWebhookClient(WebhookConfig{AllowNetworks: loopback})
-	for _, bad := range []string{"http://127.0.0.1:1/", "https://u:p@127.0.0.1/", "file:///etc/passwd", ""} {
+	own := hangsUp(t).String()
+	for _, bad := range []string{"http://" + own, "https://u:p@" + own, "file:///etc/passwd", ""} {
 		reply := c.Post(context.Background(), testWebhook(bad), time.Now())
 		require.ErrorIs(t, reply.Err, ErrURL)
 		require.Equal(t, Failed, reply.outcome().Result)
 	}
-	w := testWebhook("https://127.0.0.1:1/")
+	w := testWebhook("https://" + own)
 	w.Secrets = nil
 	require.Equal(t, Failed, c.Post(context.Background(), w, time.Now()).outcome().Result)
 }
@@ -154,6 +159,7 @@ func answer(t *testing.T, head string, on string) string {
 // TestPostBoundsAnswers checks that a receiver can't keep the client busy, neither with
 // endless responses nor with silence.
 func TestPostBoundsAnswers(t *testing.T) {
+	t.Parallel()
 	client := NewWebhookClient(WebhookConfig{Timeout: time.Second, AllowNetworks: loopback, AllowHTTP: true})
 	for name, c := range map[string]struct {
 		head, on string
@@ -185,10 +191,11 @@ func TestPostBoundsAnswers(t *testing.T) {
 // TestPostErrorsHoldNoURL checks that errors, which are logged, do not contain the URL,
 // which may carry a token.
 func TestPostErrorsHoldNoURL(t *testing.T) {
-	reply := toLoopback(nil).Post(context.Background(), testWebhook("http://127.0.0.1:1/hook?token=canary"), time.Now())
+	own := "http://" + hangsUp(t).String()
+	reply := toLoopback(nil).Post(context.Background(), testWebhook(own+"/hook?token=canary"), time.Now())
 	require.Error(t, reply.Err)
 	require.NotContains(t, reply.Err.Error(), "canary")
-	reply = toLoopback(nil).Post(context.Background(), testWebhook("http://127.0.0.1:1/%zz?token=canary"), time.Now())
+	reply = toLoopback(nil).Post(context.Background(), testWebhook(own+"/%zz?token=canary"), time.Now())
 	require.ErrorIs(t, reply.Err, ErrURL)
 	require.NotContains(t, reply.Err.Error(), "canary")
 }
@@ -242,18 +249,24 @@ func TestAddresses(t *testing.T) {
 		require.NoError(t, open.CheckHost(t.Context(), url), url)
 	}
 	require.NoError(t, (&WebhookConfig{}).CheckHost(t.Context(), "https://8.8.8.8/hook"))
+	require.ErrorIs(t, (&WebhookConfig{}).CheckHost(t.Context(), "https://%zz"), ErrURL)
 
 	// For a name, the error only says that its address is not public.
 	names := &WebhookConfig{Resolver: zone(t, func(name string, _ int) []string {
 		switch name {
 		case "db.internal.":
 			return []string{"10.20.30.40"}
+		case "metadata.vector.com.":
+			return []string{"169.254.169.254"}
+		case "both.vector.com.":
+			return []string{"8.8.8.8", "fd00::1"}
 		case "vector.com.":
 			return []string{"8.8.8.8"}
 		}
 		return nil
 	})}
 	for _, url := range []string{
+		"https://metadata.vector.com/", "https://both.vector.com/",
 		"https://db.internal/", "https://localhost/", "https://LOCALHOST./", "https://a.localhost/", "https://127.1/", "https://2130706433/", "https://0x7f000001/", "https://127。1/", "https://a.ｌocalhost/",
 	} {
 		require.Equal(t, ErrAddress, names.CheckHost(t.Context(), url), url)
@@ -323,12 +336,12 @@ func TestNamesOfPrivateAddressesAreRefused(t *testing.T) {
 	port := listener.Addr().(*net.TCPAddr).Port
 	for _, host := range []string{
 		"127.0.0.1", "127.1.2.3", "[::1]", "[::ffff:127.0.0.1]", "[::ffff:7f00:1]", "0.0.0.0", "[::]", "localhost",
-		"a.rebind.test", "aaaa.rebind.test", "mapped.rebind.test", "both.rebind.test", "metadata.rebind.test", "unspecified.rebind.test",
+		"a.rebind.test", "aaaa.rebind.test", "mapped.rebind.test", "both.rebind.test", "unspecified.rebind.test",
 	} {
 		c := NewWebhookClient(WebhookConfig{Timeout: 10 * time.Second, AllowHTTP: true, Resolver: zone(t, func(name string, _ int) []string {
 			return map[string][]string{
 				"a.rebind.test.": {"127.0.0.1"}, "aaaa.rebind.test.": {"::1"}, "mapped.rebind.test.": {"::ffff:127.0.0.1"},
-				"both.rebind.test.": {"127.0.0.1", "::1", "10.0.0.1"}, "metadata.rebind.test.": {"169.254.169.254"}, "unspecified.rebind.test.": {"0.0.0.0"},
+				"both.rebind.test.": {"127.0.0.1", "::1", "127.0.0.2"}, "unspecified.rebind.test.": {"0.0.0.0"},
 			}[name]
 		})})
 		for _, scheme := range []string{"http", "https"} {
@@ -419,6 +432,8 @@ func TestClientKeepsNothingAndWaitsLittle(t *testing.T) {
 		c := WebhookConfig{Timeout: given}.client()
 		transport := c.Transport.(*http.Transport)
 		require.Equal(t, []any{want, true, true, uint16(tls.VersionTLS12)}, []any{c.Timeout, transport.DisableKeepAlives, transport.DisableCompression, transport.TLSClientConfig.MinVersion})
+		require.Equal(t, []any{5 * time.Second, int64(32 << 10)}, []any{transport.TLSHandshakeTimeout, transport.MaxResponseHeaderBytes})
+		require.Nil(t, transport.Proxy)
 	}
 }
 

@@ -85,6 +85,9 @@ var letters = map[string]letterer{
 	"budgets": BudgetWarning{TenantURL: tenantURL, Count: 3, Budgets: []ReachedBudget{
 		{Axis: cloudlicenses.CostByKey, Name: "Nightly build", Percent: 100, Spent: "JPY 1200", Amount: "JPY 1000"},
 	}},
+	"budgets-listed": BudgetWarning{TenantURL: tenantURL, Count: 2, Budgets: []ReachedBudget{
+		{Axis: cloudlicenses.CostByPerson, Name: "ann", Spent: "EUR 4.00", Amount: "EUR 5.00"}, {Axis: cloudlicenses.CostByPerson, Name: "bob", Spent: "EUR 7.00", Amount: "EUR 6.00"},
+	}},
 	"raise": PriceRaise{
 		TenantURL: tenantURL, Vendor: "Vector Informatik GmbH", License: "lic-vector-mercedes-2025-001", Product: "CANoe", From: "2026-01-01",
 		CommitFee: "EUR 5000.00", CommitFeeBefore: "EUR 5000.00", UseFee: "EUR 600.00", UseFeeBefore: "EUR 500.00",
@@ -204,6 +207,34 @@ func TestLettersOfHostileNames(t *testing.T) {
 	}
 }
 
+// TestVariantsOfLetters checks what the letters above have no case of.
+func TestVariantsOfLetters(t *testing.T) {
+	for _, c := range []struct {
+		of              letterer
+		english, german string
+	}{
+		{VendorLinked{TenantURL: tenantURL + "/", Vendor: "V", VendorID: "v", Domain: "v.example"}, "V (v.example) has", "V (v.example) hat"},
+		{SignUpInvitation{BaseURL: tenantURL, Vendor: "V", Count: 1}, "V has a license ready", "V hält eine Lizenz für"},
+		{Seats{TenantURL: tenantURL, Status: "open", BeforeQty: 5, CommitQty: 4}, "asks for fewer seats", "bittet um weniger Plätze"},
+		{Seats{TenantURL: tenantURL, Status: "open", AskedBy: "Ann"}, "Ann sent the request.", "Die Anfrage stammt von Ann."},
+		{Seats{TenantURL: tenantURL}, "soon.\n\nShow the seats", "bald.\n\nPlätze anzeigen"},
+		{UserInvitation{TenantURL: tenantURL, Token: "t", Role: "owner"}, "as owner.", "„Inhaber“"},
+		{UserInvitation{TenantURL: tenantURL, Token: "t", Role: "admin"}, "as admin.", "„Administrator“"},
+		{AccountNotice{TenantURL: tenantURL, Event: "password_changed", Address: "192.0.2.7"}, "from the address 192.0.2.7.", "von der Adresse 192.0.2.7 aus"},
+		{LicenseProvisioned{TenantURL: tenantURL, Licenses: make([]ProvisionedLicense, 2)}, "2 new licenses are", "2 neue Lizenzen"},
+		{LicenseProvisioned{TenantURL: tenantURL, Licenses: []ProvisionedLicense{{Seats: 1}}, Message: "Hi"}, "The vendor writes: Hi", "Der Hersteller schreibt: Hi\n\n- : 1 Platz,"},
+		{LicenseProvisioned{TenantURL: tenantURL, Message: "a\xff" + strings.Repeat("x", 1999)}, "a\ufffd" + strings.Repeat("x", 1997) + "…\n", "x…\n"},
+		{VendorAsks{TenantURL: "https://" + strings.Repeat("x", 100), Vendor: strings.Repeat("v", 100)}, " to " + strings.Repeat("x", 70) + "…\n", "x…\n"},
+		{PriceRaise{TenantURL: tenantURL, From: "soon", CommitFee: "EUR -123456.00", UseFee: "free"}, "EUR -123456.00", "-123.456,00 EUR statt \n- Je Mehrnutzung: free"},
+	} {
+		for i, want := range []string{c.english, c.german} {
+			l, err := c.of.Letter(languages[i])
+			require.NoError(t, err)
+			require.Contains(t, l.Subject+"\n"+l.Text, want)
+		}
+	}
+}
+
 func TestLettersNeedWhatTheySay(t *testing.T) {
 	for _, base := range []string{"", "mercedes.cloudlicenses.com", "javascript:alert(1)", "ftp://x", "https://", "https://u:p@x", "https://x/path", "https://x?q", "https://x#f"} {
 		_, err := VendorLinked{TenantURL: base, Vendor: "V", VendorID: "v"}.Letter(cloudlicenses.English)
@@ -211,7 +242,7 @@ func TestLettersNeedWhatTheySay(t *testing.T) {
 	}
 	for _, of := range []letterer{
 		TenantWelcome{TenantURL: tenantURL}, UserInvitation{TenantURL: tenantURL}, PasswordReset{TenantURL: tenantURL},
-		BudgetWarning{TenantURL: tenantURL}, Alert{TenantURL: tenantURL + "/path"},
+		Digest{}, Weekly{}, BudgetWarning{TenantURL: tenantURL}, Alert{TenantURL: tenantURL + "/path"},
 		AccountNotice{TenantURL: tenantURL, Event: "renamed"}, OverageWarning{TenantURL: tenantURL, Percent: 80}, OverageWarning{TenantURL: tenantURL, Percent: 60, Meter: OverageSeats},
 	} {
 		_, err := of.Letter(cloudlicenses.English)

@@ -59,6 +59,7 @@ func requireMessage(t *testing.T, want *Message, raw string) {
 	date, err := got.Header.Date()
 	require.NoError(t, err)
 	require.True(t, date.Equal(want.Date.Truncate(time.Second)), "%v", date)
+	require.True(t, strings.HasSuffix(got.Header.Get("Date"), " +0000"))
 	subject, err := new(mime.WordDecoder).DecodeHeader(got.Header.Get("Subject"))
 	require.NoError(t, err)
 	require.Equal(t, want.Subject, subject)
@@ -95,7 +96,7 @@ func requireMessage(t *testing.T, want *Message, raw string) {
 }
 
 func TestMessageRefusesWhatIsNotAMail(t *testing.T) {
-	long := strings.Repeat("x", 300)
+	long := strings.Repeat("x", 101)
 	for name, change := range map[string]func(*Message){
 		"no id":                  func(m *Message) { m.ID = "" },
 		"id with a path":         func(m *Message) { m.ID = "../g1-42" },
@@ -131,10 +132,10 @@ func TestMessageRefusesWhatIsNotAMail(t *testing.T) {
 		"subject not UTF-8":      func(m *Message) { m.Subject = "A\xff" },
 		"encoded subject":        func(m *Message) { m.Subject = "=?utf-8?q?=0D=0A?=" },
 		"encoded name":           func(m *Message) { m.To.Name = "=?utf-8?q?=0D=0A?=" },
-		"long subject":           func(m *Message) { m.Subject = long },
+		"long subject":           func(m *Message) { m.Subject = strings.Repeat("x", 201) },
 		"no text":                func(m *Message) { m.Text = "" },
 		"no HTML":                func(m *Message) { m.HTML = "" },
-		"long text":              func(m *Message) { m.Text = strings.Repeat("x", maxBody+1) },
+		"long text":              func(m *Message) { m.Text = strings.Repeat("x", 256<<10+1) },
 		"HTML not UTF-8":         func(m *Message) { m.HTML = "\xff" },
 		"no date":                func(m *Message) { m.Date = time.Time{} },
 	} {
@@ -209,7 +210,7 @@ func TestIDsOfOneRecord(t *testing.T) {
 	require.Equal(t, id.For("admin@mercedes.com"), id.For("admin@mercedes.com"))
 	require.NotEqual(t, id.For("admin@mercedes.com"), id.For("it@mercedes.com"))
 	require.True(t, id.For("https://vector.com/hook").valid())
-	require.Len(t, id.For("x"), len(id)+17)
+	require.Equal(t, ID("g1-42-2c26b46b68ffc68f"), id.For("foo"), "by SHA-256")
 }
 
 // FuzzHeaders checks that a message, whatever it consists of, either has exactly the
@@ -250,7 +251,7 @@ func TestFolderWritesLinksAsTheyAre(t *testing.T) {
 	require.NoError(t, err)
 	m := testMessage()
 	link := "https://vendors.cloudlicenses.com/welcome?token=" + strings.Repeat("3D_f", 30) + "&vendor_id=vector-de"
-	m.Text, m.HTML = "Grüße:\n"+link+"\n"+strings.Repeat("x", maxLine)+"\n", "<p>"+strings.Repeat("x", maxLine)+"</p>\n"
+	m.Text, m.HTML = "Grüße:\n"+link+"\n"+strings.Repeat("x", 998)+"\n", "<p>\n"+strings.Repeat("x", 999)+"\n"
 	require.NoError(t, folder.Send(context.Background(), m))
 	raw, err := os.ReadFile(filepath.Join(dir, "g1-42.eml"))
 	require.NoError(t, err)
@@ -277,6 +278,14 @@ func TestFolder(t *testing.T) {
 	info, err := os.Stat(filepath.Join(dir, "g1-42.eml"))
 	require.NoError(t, err)
 	require.Equal(t, os.FileMode(0o600), info.Mode().Perm())
+	info, err = os.Stat(dir)
+	require.NoError(t, err)
+	require.Equal(t, os.FileMode(0o700), info.Mode().Perm())
+	_, err = NewFolder(filepath.Join(dir, "g1-42.eml"))
+	require.Error(t, err, "it is a file")
+	require.NoError(t, os.Mkdir(filepath.Join(dir, "taken.eml"), 0o700))
+	again.ID = "taken"
+	require.False(t, mailError(t, folder.Send(context.Background(), again)).Permanent)
 
 	var all sync.WaitGroup
 	for i := range 8 {
@@ -289,7 +298,7 @@ func TestFolder(t *testing.T) {
 	all.Wait()
 	entries, err := os.ReadDir(dir)
 	require.NoError(t, err)
-	require.Len(t, entries, 5, "and nothing that is half a mail")
+	require.Len(t, entries, 6, "and nothing that is half a mail")
 
 	bad := testMessage()
 	bad.ID = "../out"

@@ -1,6 +1,7 @@
 package notify
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -10,7 +11,7 @@ import (
 )
 
 func TestOperatorsWeek(t *testing.T) {
-	night := time.Date(2026, 3, 4, 3, 0, 10, 0, time.UTC)
+	night := time.Date(2026, 3, 4, 4, 0, 10, 0, time.FixedZone("", 3600))
 	week := OperatorsWeek{PortalURL: "https://10.0.0.1:8081", Since: night.Add(-time.Hour), Checkouts: 1, Failures: 310, Omitted: 2, Incidents: []Incident{
 		{Kind: "disk", Of: []string{"n1"}, From: night},
 		{Kind: "outage", Of: []string{"1", "2"}, From: night, To: night.Add(115 * time.Second), Failures: 310, Hurt: []string{"BMW <AG>", "Audi"}},
@@ -28,8 +29,19 @@ And 2 more.
 
 Open the week's time line:
 https://10.0.0.1:8081/cluster?hours=168
-`)
+
+A node forgets what it has counted when it restarts. This mail goes to the address in --operators-mail.
+
+--`)
 	require.Contains(t, letter.HTML, "BMW &lt;AG&gt;")
+
+	week.Incidents[1].Hurt = []string{"Audi"}
+	for omitted, want := range []string{"Hit hardest: Audi\n\nOpen", "Hit hardest: Audi\n\nAnd 1 more."} {
+		week.Omitted = omitted
+		letter, err = week.Letter()
+		require.NoError(t, err)
+		require.Contains(t, letter.Text, want)
+	}
 }
 
 func TestLinesOfIncidents(t *testing.T) {
@@ -56,4 +68,15 @@ func TestDigestAsHTML(t *testing.T) {
 	require.NoError(t, err)
 	require.Regexp(t, `(?s)<html lang="de">.*<title>S</title>.*<p>a b</p>.*#c02a2a.*>red<br><a href="`+tenantURL+`/a"[^>]*>Look<.*#a75f00.*>amber</td>.*#667080.*>gray</td>`+
 		`.*<p>M</p>.*href="`+tenantURL+`/home"[^>]*>Home<.*>N <a href="`+tenantURL+`/account"[^>]*>Stop<.*vom Lizenzserver mercedes.cloudlicenses.com`, l.HTML)
+}
+
+func TestTextsOfADigestAreOneLine(t *testing.T) {
+	const two = "a\nb"
+	l, err := Digest{
+		BaseURL: "http://acme.localhost", Subject: two + strings.Repeat("x", 198), Intro: two, More: two, Note: two, Home: Link{two, "/home"}, Lines: []DigestLine{{Text: two}},
+	}.Letter(cloudlicenses.English)
+	require.NoError(t, err)
+	require.Equal(t, "a b"+strings.Repeat("x", 196)+"…", l.Subject)
+	require.Equal(t, "a b\n\n- a b\n\na b\n\na b:\nhttp://acme.localhost/home\n\na b\n\n-- \n"+
+		"This mail was sent by the license server of acme.localhost. Answers to it are not read.\n", l.Text)
 }

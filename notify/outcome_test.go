@@ -129,6 +129,10 @@ func TestWebhookOutcomes(t *testing.T) {
 	}
 }
 
+func TestRetryAfterThatHasPassed(t *testing.T) {
+	require.Zero(t, retryAfter(noon.Add(-time.Hour).Format(http.TimeFormat), noon))
+}
+
 func TestResultsHaveNames(t *testing.T) {
 	for r, want := range map[Result]string{Delivered: "delivered", Retry: "retry", Disabled: "disabled", Failed: "failed", 0: "Result(0)"} {
 		require.Equal(t, want, r.String())

@@ -2,6 +2,7 @@ package notify
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -17,6 +18,8 @@ import (
 	"github.com/emersion/go-sasl"
 	"github.com/emersion/go-smtp"
 	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/freeport"
 )
 
 var discard = log.New(io.Discard, "", 0)
@@ -236,6 +239,7 @@ func TestSMTPConfigIsChecked(t *testing.T) {
 		require.Equal(t, port, m.config.Port)
 		require.Equal(t, 30*time.Second, m.config.Timeout)
 		require.Equal(t, "mail.test", m.tls.ServerName)
+		require.EqualValues(t, tls.VersionTLS12, m.tls.MinVersion)
 		require.True(t, m.config.Hello == "" || qualified(m.config.Hello), "by this machine's name only if it is a full one")
 		_, err = NewSMTP(SMTPConfig{Host: "mail.test", TLS: mode, Port: 65535})
 		require.NoError(t, err)
@@ -321,6 +325,20 @@ func TestSMTPWhoMends(t *testing.T) {
 	}
 }
 
+func TestCodesAndPhrasesThatOperatorsMend(t *testing.T) {
+	var codes []int
+	for code := 400; code < 600; code++ {
+		if operatorMends(code, true, "") {
+			codes = append(codes, code)
+		}
+	}
+	require.Equal(t, []int{500, 501, 502, 503, 504, 530, 534, 535, 538}, codes)
+	for _, phrase := range []string{"Relaying is not allowed", "Helo command rejected", "Client host rejected", "may not send as b", "SendAsDenied"} {
+		require.True(t, operatorMends(550, false, phrase), phrase)
+	}
+	require.Equal(t, "<…> … is not Joanna, nor …", withoutPeople("<a@b.com> ANN+1 is not Joanna, nor c@d.com", "ann+1@b.com"))
+}
+
 // TestSMTPOurOwnFault checks that no mail is lost where the server refuses the name in our
 // greeting, our log-in or the lack of one, and that the log may say why, without the recipient.
 func TestSMTPOurOwnFault(t *testing.T) {
@@ -357,7 +375,7 @@ func TestSMTPOurOwnFault(t *testing.T) {
 
 func TestSMTPGreetsByAFullNameOrAnAddress(t *testing.T) {
 	m := SMTP{}
-	for from, want := range map[string]string{"192.0.2.7:1": "[192.0.2.7]", "[2001:db8::7]:1": "[IPv6:2001:db8::7]"} {
+	for from, want := range map[string]string{"192.0.2.7:1": "[192.0.2.7]", "[2001:db8::7]:1": "[IPv6:2001:db8::7]", "[fe80::7%eth0]:1": "[IPv6:fe80::7]"} {
 		addr, err := net.ResolveTCPAddr("tcp", from)
 		require.NoError(t, err)
 		require.Equal(t, want, m.hello(localConn{addr: addr}))
@@ -365,6 +383,7 @@ func TestSMTPGreetsByAFullNameOrAnAddress(t *testing.T) {
 	for name, want := range map[string]bool{"vm1": false, "localhost": false, "localhost.localdomain": false, "vm1.acme.example": true} {
 		require.Equal(t, want, qualified(name), name)
 	}
+	require.Equal(t, "localhost", m.hello(localConn{addr: &net.UnixAddr{}}))
 	m.config.Hello = "n1.example.com"
 	require.Equal(t, "n1.example.com", m.hello(nil))
 }
@@ -386,6 +405,8 @@ func TestSMTPRefusals(t *testing.T) {
 			require.Equal(t, code >= 500, failure.Permanent, "%s %d: %v", command, code, failure)
 			require.Equal(t, code, failure.Code)
 			require.Contains(t, failure.Error(), "no, thank you")
+			require.NotContains(t, failure.Error(), "affected", "the library's list of recipients")
+			require.Empty(t, failure.Setup)
 			require.NotContains(t, failure.Class(), "admin@mercedes.com")
 			got, _ := box.all()
 			require.Empty(t, got)
@@ -451,7 +472,10 @@ func polite(c net.Conn, in *bufio.Reader, each func(line string) (answer string,
 }
 
 func TestSMTPNetworkFailuresAreTemporary(t *testing.T) {
-	closed := &mailbox{addr: &net.TCPAddr{Port: 1}}
+	t.Parallel()
+	unused, err := freeport.Ports(1)
+	require.NoError(t, err)
+	closed := &mailbox{addr: &net.TCPAddr{Port: unused}}
 	says := map[string]string{"hangs up": "EOF", "never done": "the server has said more than"}
 	for name, box := range map[string]*mailbox{
 		"nobody there": closed,
@@ -548,8 +572,20 @@ func TestSMTPRefusesABadMessageItself(t *testing.T) {
 	require.Empty(t, commands)
 }
 
-func TestSMTPGreetsByTheNameThatIsSet(t *testing.T) {
-	m, err := NewSMTP(SMTPConfig{Host: "mail.test", Hello: "node.test"})
-	require.NoError(t, err)
-	require.Equal(t, "node.test", m.hello(localConn{addr: &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)}}))
+func TestSMTPSaysNoMoreThanItMust(t *testing.T) {
+	said := make(chan []string, 1)
+	box := script(t, func(c net.Conn, in *bufio.Reader) {
+		var commands []string
+		inData := false
+		polite(c, in, func(line string) (string, bool) {
+			if inData && line != "." {
+				return "", true
+			}
+			commands, inData = append(commands, line), line == "DATA"
+			return cmp.Or(map[string]string{"DATA": "354 go on\r\n", "QUIT": "221 bye\r\n"}[line], "250 yes\r\n"), true
+		})
+		said <- commands
+	})
+	require.NoError(t, box.to(t, func(c *SMTPConfig) { c.TLS = StartTLSOptional }).Send(t.Context(), testMessage()))
+	require.Equal(t, []string{"EHLO node.test", "MAIL FROM:<license-server@cloudlicenses.com>", "RCPT TO:<admin@mercedes.com>", "DATA", ".", "QUIT"}, <-said)
 }

@@ -27,7 +27,7 @@ func TestSignatureOfTheSpecification(t *testing.T) {
 // TestSignaturesVerify checks that the library that receivers use accepts the signature
 // with each valid secret, and with no other.
 func TestSignaturesVerify(t *testing.T) {
-	body, err := EventBody("license.provisioned", time.Unix(1763935200, 0), json.RawMessage(`{"tenant_id":"mercedes"}`))
+	body, err := EventBody("license.provisioned", time.Unix(1763935200, 0).In(time.FixedZone("", 3600)), json.RawMessage(`{"tenant_id":"mercedes"}`))
 	require.NoError(t, err)
 	require.JSONEq(t, `{"type":"license.provisioned","timestamp":"2025-11-23T22:00:00Z","data":{"tenant_id":"mercedes"}}`, string(body))
 
@@ -71,6 +71,10 @@ func TestSecrets(t *testing.T) {
 	again, err := ParseSecret(s.Reveal())
 	require.NoError(t, err)
 	require.Equal(t, s, again)
+	require.Len(t, s.key, 32)
+	text, err := s.MarshalText()
+	require.NoError(t, err)
+	require.Equal(t, "whsec_… whsec_…", fmt.Sprint(s)+" "+string(text))
 	of := func(n int) string { return base64.StdEncoding.EncodeToString(make([]byte, n)) }
 	for _, good := range []string{of(24), of(64)} {
 		_, err := ParseSecret("whsec_" + good)
@@ -132,10 +136,12 @@ func TestWebhookRefusesWhatCannotBeSent(t *testing.T) {
 		"key with lines":   func(w *Webhook) { w.Bearer = "a\r\nX: b" },
 		"key past ASCII":   func(w *Webhook) { w.Bearer = "schlüssel" },
 		"key with a space": func(w *Webhook) { w.Bearer = "a b" },
-		"long key":         func(w *Webhook) { w.Bearer = strings.Repeat("x", 5000) },
+		"long key":         func(w *Webhook) { w.Bearer = strings.Repeat("x", 4097) },
 		"no body":          func(w *Webhook) { w.Body = nil },
 		"not JSON":         func(w *Webhook) { w.Body = []byte("{") },
-		"long body":        func(w *Webhook) { w.Body = []byte(`"` + strings.Repeat("x", 1<<20) + `"`) },
+		"long body":        func(w *Webhook) { w.Body = []byte(`"` + strings.Repeat("x", 1<<20-1) + `"`) },
+		"key with DEL":     func(w *Webhook) { w.Bearer = "a\x7f" },
+		"second one empty": func(w *Webhook) { w.Secrets = append(w.Secrets, Secret{}) },
 	} {
 		w := testWebhook("https://vector.com/hook")
 		change(w)

@@ -14,7 +14,8 @@ import (
 	"github.com/cloudlicenses/cloudlicenses"
 )
 
-// weeklyOfAll returns a mail with an item of every kind, in which all counts are n and all names the same.
+// weeklyOfAll returns a mail with an item of every kind, whose names end alike. Its counts are 1 if n is, and
+// else all differ.
 func weeklyOfAll(vendor bool, n int64, name string) Weekly {
 	w, known, of := Weekly{TenantURL: tenantURL}, tenantLines, cloudlicenses.VendorID("vector-de")
 	if vendor {
@@ -23,7 +24,8 @@ func weeklyOfAll(vendor bool, n int64, name string) Weekly {
 	for _, kind := range append(slices.Sorted(maps.Keys(known)), "of_a_later_release") {
 		w.Today.Items = append(w.Today.Items, cloudlicenses.TodayItem{
 			Kind: kind, Severity: cloudlicenses.SeverityWarning, LicenseID: "lic-1", Product: "CANoe" + name, VendorID: of, Vendor: "Vector" + name,
-			Domain: "vector.com", CRMAccount: "ACC 1" + name, Customer: "HELLA" + name, AppName: "CI" + name, Count: n, Seats: n, Wanted: n + 2, People: n, Waiting: n, Days: n,
+			Domain: "vector.com", CRMAccount: "ACC 1" + name, Customer: "HELLA" + name, AppName: "CI" + name,
+			Count: n, Seats: 2*n - 1, Wanted: n + 2, Days: 4*n - 3, People: 5*n - 4, Waiting: 6*n - 5,
 			Date: "2026-12-31", Budget: "Chassis" + name, Percent: 83, Used: "1000.00", Limit: "1200.00", Currency: "EUR",
 		})
 	}
@@ -47,6 +49,26 @@ func TestWeekly(t *testing.T) {
 		}
 		return "Subject: " + l.Subject + "\n" + strings.ReplaceAll(l.Text, "\n\n", "\n")
 	})
+}
+
+func TestWeeklyOfItemsThatSayLess(t *testing.T) {
+	w := Weekly{TenantURL: tenantURL, Today: cloudlicenses.Today{Omitted: 2, Items: []cloudlicenses.TodayItem{
+		{Kind: "of_a_later_release"},
+		{Kind: cloudlicenses.TodaySeatsShort, Severity: cloudlicenses.SeverityUrgent, Product: "CAD", LicenseID: "a/b", People: 1200},
+		{Kind: cloudlicenses.TodaySeatsShort, Product: "CAD", Waiting: 2},
+		{Kind: cloudlicenses.TodayCapNear, AppName: "CI", Percent: 80, Used: "1600", Limit: "2000"},
+	}}}
+	for i, texts := range [][]string{
+		{"6 things", "CAD: 1200 people were turned away today\n", "CAD: 2 are waiting", "CI has used 80%", ": 1600 of 2000\n", "And 3 more.", "/licenses/a%2Fb\n"},
+		{"CAD: 1.200 Personen wurden heute abgewiesen\n", "CAD: 2 warten", "CI hat 80 %", ": 1.600 von 2.000\n"},
+	} {
+		l, err := w.Letter(languages[i])
+		require.NoError(t, err)
+		for _, text := range texts {
+			require.Contains(t, l.Subject+l.Text, text)
+		}
+		require.Contains(t, l.HTML, "color:#c02a2a")
+	}
 }
 
 // TestWeeklyOfHostileNames checks that text chosen by people remains text, on its own line.
