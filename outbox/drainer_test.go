@@ -27,11 +27,13 @@ type shelf struct {
 	sends func(ctx context.Context) error
 	// unread and unrecorded are the errors of Delivery and Tried.
 	unread, unrecorded error
+	change             func(*license.Outgoing) // of each record; may be nil
 
 	mu    sync.Mutex
 	due   map[uint8][]license.DueItem
 	next  map[uint8]int64
 	lists int
+	asOf  int64 // of the latest list
 	read  []uint64
 	tried []license.OutboxTried
 }
@@ -60,7 +62,7 @@ func (s *shelf) Send(ctx context.Context, _ *notify.Message) error { return s.se
 func (s *shelf) Due(_ context.Context, _ cluster.GroupID, query *license.ListDue) (*license.DuePage, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.lists++
+	s.lists, s.asOf = s.lists+1, query.NowMillis
 	from, _ := strconv.Atoi(string(query.Cursor))
 	items := slices.Clone(s.due[query.Lane][from:])
 	if limit := int(query.Limit); len(items) > limit {
@@ -73,7 +75,11 @@ func (s *shelf) Delivery(_ context.Context, _ cluster.GroupID, sequence uint64) 
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.read = append(s.read, sequence)
-	return &license.Delivery{Outgoing: license.Outgoing{Attempts: 1, Kind: "mail.vendor_asks", Payload: []byte(`{"tenant_url":"https://acme.example"}`)}}, s.unread
+	it := &license.Delivery{Outgoing: license.Outgoing{Attempts: 1, Kind: "mail.vendor_asks", Payload: []byte(`{"tenant_url":"https://acme.example"}`)}}
+	if s.change != nil {
+		s.change(&it.Outgoing)
+	}
+	return it, s.unread
 }
 
 func (s *shelf) Tried(_ context.Context, _ cluster.GroupID, attempt *license.OutboxTried) error {
@@ -91,6 +97,7 @@ func TestOutcomeOfAnAttempt(t *testing.T) {
 	for name, c := range map[string]struct {
 		sends              func(context.Context) error
 		unread, unrecorded error
+		change             func(*license.Outgoing)
 		want               []license.OutboxTried // with NextMillis counted from the beginning
 		goesOn             bool
 		takes              time.Duration
@@ -109,10 +116,22 @@ func TestOutcomeOfAnAttempt(t *testing.T) {
 			sends: waits, takes: 2 * time.Minute,
 			want: []license.OutboxTried{{Sequence: 5, Attempt: 2, Result: license.TriedRetry, NextMillis: 180_000, Error: "context deadline exceeded"}},
 		},
+		"of a later release": {
+			change: func(o *license.Outgoing) { o.Kind = "mail.later" },
+			want:   []license.OutboxTried{{Sequence: 5, Attempt: 2, Result: license.TriedRetry, NextMillis: 60_000, Error: `this version knows no such mail: "mail.later"`}},
+		},
+		"of one that never came": {
+			change: func(o *license.Outgoing) { o.Kind, o.Attempts = "mail.later", 10 },
+			want:   []license.OutboxTried{{Sequence: 5, Attempt: 11, Result: license.TriedFailed, Error: `this version knows no such mail: "mail.later"`}},
+		},
+		"never recorded": {
+			unrecorded: errBroken, takes: 12 * cluster.TickInterval,
+			want: slices.Repeat([]license.OutboxTried{{Sequence: 5, Attempt: 2, Result: license.TriedDelivered}}, 12),
+		},
 		"its tenant moves": {unread: &shard.Refusal{Code: cloudlicenses.TenantMoving}, takes: cluster.TickInterval},
 	} {
 		onShelf(t, func(t *testing.T, s *shelf, d *Drainer) {
-			if s.unread, s.unrecorded = c.unread, c.unrecorded; c.sends != nil {
+			if s.unread, s.unrecorded, s.change = c.unread, c.unrecorded, c.change; c.sends != nil {
 				s.sends = c.sends
 			}
 			began := time.Now()
@@ -124,6 +143,37 @@ func TestOutcomeOfAnAttempt(t *testing.T) {
 			require.Equal(t, c.takes, time.Since(began), name)
 		})
 	}
+}
+
+func TestAbortedAttemptIsNotRecorded(t *testing.T) {
+	onShelf(t, func(t *testing.T, s *shelf, d *Drainer) {
+		d.Close(t.Context())
+		s.sends = func(ctx context.Context) error { return ctx.Err() }
+		require.False(t, newDrain(d, s, testGroup).deliver(5))
+		require.Empty(t, s.tried)
+
+		s.sends, s.unrecorded = func(context.Context) error { return nil }, errBroken
+		require.False(t, newDrain(d, s, testGroup).deliver(5))
+		require.Len(t, s.tried, 1, "one that has arrived is proposed once")
+	})
+}
+
+func TestDueByTheLaterClock(t *testing.T) {
+	onShelf(t, func(t *testing.T, s *shelf, d *Drainer) {
+		now := time.Now().UnixMilli()
+		for head, pulse := range []int64{now - 1, now + 1} {
+			d.Pulse(testGroup, uint64(head), pulse)
+			synctest.Wait()
+			require.Equal(t, max(now, pulse), s.asOf)
+		}
+	})
+}
+
+func TestNothingBeforeTheStart(t *testing.T) {
+	d := New(Config{})
+	defer d.Close(t.Context())
+	d.Pulse(testGroup, 1, 1)
+	require.Empty(t, d.all())
 }
 
 func TestWhichPulsesCauseAPass(t *testing.T) {

@@ -23,7 +23,7 @@ func TestRecords(t *testing.T) {
 	g := newDrain(d, &node{}, testGroup)
 	const alert = `{"tenant_id":"acme","tenant_url":"https://acme.example","alert_id":"alert-1","rule":"lock_out","user":"ann"}`
 	to := func(format cloudlicenses.EndpointFormat, kind, payload string, secrets ...string) *license.Delivery {
-		return &license.Delivery{Format: format, URL: "https://hook.example", Secrets: secrets, Outgoing: license.Outgoing{EndpointID: "wh-1", Number: 3, Kind: kind, Payload: []byte(payload)}}
+		return &license.Delivery{Format: format, URL: "https://hook.example", Secrets: secrets, Outgoing: license.Outgoing{EndpointID: "wh-1", Number: 3, AtMillis: 60_000, Kind: kind, Payload: []byte(payload)}}
 	}
 	mail := func(kind, payload string) *license.Delivery {
 		return &license.Delivery{Outgoing: license.Outgoing{Sequence: 7, Kind: kind, Payload: []byte(payload)}}
@@ -36,11 +36,12 @@ func TestRecords(t *testing.T) {
 		of   *license.Delivery
 		want string // in the body, or in the error
 	}{
-		"event":                     {to(cloudlicenses.FormatStandard, "user.created", `{"a":1}`, notify.NewSecret().Reveal()), `"data":{"a":1}`},
+		"event":                     {to(cloudlicenses.FormatStandard, "user.created", `{"a":1}`, notify.NewSecret().Reveal()), `{"type":"user.created","timestamp":"1970-01-01T00:01:00Z","data":{"a":1}}`},
+		"event with two secrets":    {to(cloudlicenses.FormatStandard, "user.created", `{}`, notify.NewSecret().Reveal(), notify.NewSecret().Reveal()), `"data":{}`},
 		"event with a bad secret":   {to(cloudlicenses.FormatStandard, "user.created", `{}`, "secret"), "error: not a webhook secret"},
 		"event that is no JSON":     {to(cloudlicenses.FormatStandard, "user.created", `{`), "error: an event's body"},
 		"Slack":                     {to(cloudlicenses.FormatSlack, "alert.raised", alert), `{"text":"ann is locked out`},
-		"PagerDuty":                 {to(cloudlicenses.FormatPagerDuty, "alert.resolved", alert, "key"), `{"routing_key":"key","event_action":"resolve"`},
+		"PagerDuty":                 {to(cloudlicenses.FormatPagerDuty, "alert.resolved", alert, "key", "older"), `{"routing_key":"key","event_action":"resolve"`},
 		"PagerDuty without a key":   {to(cloudlicenses.FormatPagerDuty, "alert.resolved", alert), "error: an alert's body: " + errUnknown.Error()},
 		"PagerDuty, no alert":       {to(cloudlicenses.FormatPagerDuty, "user.created", alert, "key"), "error: an alert's body: not a webhook"},
 		"format of a later release": {to("teams", "alert.raised", alert, "key"), "error: an alert's body: " + errUnknown.Error()},
@@ -64,6 +65,7 @@ func TestRecords(t *testing.T) {
 			require.Equal(t, "https://hook.example", r.Webhook.URL)
 			require.Equal(t, notify.ID("wh-1-3"), r.Webhook.ID)
 			require.Equal(t, c.of.Format != cloudlicenses.FormatStandard, r.Webhook.Unsigned, name)
+			require.True(t, r.Webhook.Unsigned || len(r.Webhook.Secrets) == len(c.of.Secrets), name)
 		}
 		require.Contains(t, got, c.want, name)
 	}
@@ -110,7 +112,7 @@ cloudlicenses_mail_configured 0
 	require.NoError(t, err)
 	for _, f := range families {
 		if f.GetName() == "cloudlicenses_outbox_oldest_seconds" {
-			require.GreaterOrEqual(t, f.GetMetric()[0].GetGauge().GetValue(), 3600.0)
+			require.InDelta(t, 1.5*3600, f.GetMetric()[0].GetGauge().GetValue(), 1800)
 		}
 	}
 	pending := func() int {
@@ -124,6 +126,13 @@ cloudlicenses_mail_configured 0
 	n.err = nil
 	n.leads.Store(false)
 	require.Zero(t, pending(), "the leader tells")
+	n.leads.Store(true)
+	for id := range cluster.GroupID(4) { // that it has led
+		d.groups[id] = newDrain(d, n, id)
+	}
+	for range 10 { // in any order
+		require.Equal(t, 2, pending())
+	}
 }
 
 // TestPayloadsOfMails checks that a mail says everything that its payload does. The wording is notify's.
@@ -138,8 +147,12 @@ func TestPayloadsOfMails(t *testing.T) {
 		}})
 		return r.Mail, err
 	}
-	const seats = `"party":"Vector","license_id":"lic-1","product_name":"CAD"`
-	ofSeats := notify.Seats{TenantURL: url, Party: "Vector", LicenseID: "lic-1", Product: "CAD"}.Letter
+	const seats = `"party":"Vector","license_id":"lic-1","product_name":"CAD","status":"granted","commit_qty_before":5,"commit_qty":9,"granted_commit_qty":8,` +
+		`"asked_by":"Bob","message":"Yes","currency":"EUR","commit_fee_monthly":80.00,"from":"2027-01-01"`
+	ofSeats := notify.Seats{
+		TenantURL: url, Party: "Vector", LicenseID: "lic-1", Product: "CAD", Status: "granted", BeforeQty: 5, CommitQty: 9, GrantedQty: 8,
+		AskedBy: "Bob", Message: "Yes", Currency: "EUR", CommitFee: "80.00", From: "2027-01-01",
+	}.Letter
 	in := func(lang cloudlicenses.Language, letter func(cloudlicenses.Language) (notify.Letter, error)) notify.Letter {
 		l, err := letter(lang)
 		require.NoError(t, err)
@@ -154,7 +167,17 @@ func TestPayloadsOfMails(t *testing.T) {
 		{"mail.vendor_asks", `"vendor_name":"V","domain":"v.example"`, in(de, notify.VendorAsks{TenantURL: url, Vendor: "V", Domain: "v.example"}.Letter)},
 		{"mail.seat_request", seats, in(de, ofSeats)},
 		{"mail.seat_answer", seats, in(de, ofSeats)},
-		{"mail.seat_free", seats, in(de, ofSeats)},
+		{"mail.seat_free", `"overage":true`, in(de, notify.Seats{TenantURL: url, Overage: true}.Letter)},
+		{"mail.alert", `"rule":"lock_out","user":"bob"`, in(de, notify.Alert{TenantURL: url, Rule: cloudlicenses.AlertLockOut, User: "bob"}.Letter)},
+		{"mail.sign_up_invitation", `"base_url":"https://example.test"`, in(de, notify.SignUpInvitation{BaseURL: "https://example.test", Name: "Ann Lee"}.Letter)},
+		{
+			"mail.provisioned", `"licenses":[{"license_id":"lic-1"},{"license_id":"lic-2"}]`,
+			in(de, notify.LicenseProvisioned{TenantURL: url, Licenses: []notify.ProvisionedLicense{{ID: "lic-1"}, {ID: "lic-2"}}}.Letter),
+		},
+		{
+			"mail.budget", `"count":3,"budgets":[{"name":"A"},{"name":"B"}]`,
+			in(de, notify.BudgetWarning{TenantURL: url, Count: 3, Budgets: []notify.ReachedBudget{{Name: "A"}, {Name: "B"}}}.Letter),
+		},
 		{
 			"mail.sign_up_invitation", `"base_url":"https://example.test","customer_tenant_id":"acme","company":"Acme","vendor_name":"V","count":2,"language":"en"`,
 			in(cloudlicenses.English, notify.SignUpInvitation{BaseURL: "https://example.test", Tenant: "acme", Company: "Acme", Name: "Ann Lee", Vendor: "V", Count: 2}.Letter),
