@@ -54,7 +54,7 @@ func TestAPIKeyTypos(t *testing.T) {
 		_, err = ParseAPIKey(NewAPIKey(id))
 		require.ErrorIs(t, err, ErrAPIKey, "the id")
 	}
-	for _, body := range []string{"clsk_mercedes-" + Random(22), "clsk_mercedes_" + Random(21) + "!"} {
+	for _, body := range []string{"clsk_mercedes-" + Random(22), "clsk_mercedes_" + Random(21) + "!", "clsk_mercedes_!" + Random(21)} {
 		_, err = ParseAPIKey(string(appendChecksum62([]byte(body), checksum(body))))
 		require.ErrorIs(t, err, ErrAPIKey, "the form, whatever the checksum")
 	}
@@ -81,6 +81,13 @@ func TestRandom(t *testing.T) {
 	for n := range 200 {
 		require.Len(t, Random(n), n)
 	}
+	counts := map[rune]int{}
+	for _, r := range Random(62_000) {
+		counts[r]++
+	}
+	for _, r := range "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz" {
+		require.InDelta(t, 1000, counts[r], 240, "%c: more than seven standard deviations off", r)
+	}
 }
 
 func TestChecksumIsCRC32(t *testing.T) {
@@ -90,7 +97,7 @@ func TestChecksumIsCRC32(t *testing.T) {
 }
 
 func TestHashAPIKeyIsHMAC(t *testing.T) {
-	for _, secret := range [][]byte{nil, []byte("s"), make([]byte, 32), make([]byte, 64), make([]byte, 65)} {
+	for _, secret := range [][]byte{nil, []byte("s"), []byte(Random(32)), []byte(Random(64)), []byte(Random(65))} {
 		for _, key := range []string{"", "k", NewAPIKey("mercedes"), strings.Repeat("k", maxAPIKeyLength), strings.Repeat("k", maxAPIKeyLength+1)} {
 			mac := hmac.New(sha256.New, secret)
 			mac.Write([]byte(key))

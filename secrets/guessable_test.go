@@ -33,6 +33,12 @@ func TestGuessable(t *testing.T) {
 	require.False(t, secrets.Guessable("meierhuber gmbh", names...))
 	require.True(t, secrets.Guessable("meierhuber gmbh", "Meierhuber GmbH"))
 	require.True(t, secrets.Guessable("Halle7319-xq", "Halle 7319"))
+	require.True(t, secrets.Guessable("q@43105$7qxkzwv", "qaaeiosstq"), "with letters replaced")
+	for _, password := range []string{"QXZKWV-jqxv", "qx zk wv-jqxv"} {
+		require.True(t, secrets.Guessable(password, "Qx Zk Wv"), "a name of short words")
+	}
+	require.True(t, secrets.Guessable("qkzwvxjrtp-jqxv", "Qkzw", "Qkzwvxjrtp"), "the longest name first")
+	require.True(t, secrets.Guessable("qkzwxjrvtpqx-jqxv", "Xjrvtpqx GmbH", "Qkzw AG"), "words of two names")
 	require.True(t, secrets.Guessable("qkzwqkzwqkzw", "Qkzw"))
 	require.False(t, secrets.Guessable("qkzqkzqkzqkz", "Qkz"), "too short a name to look for")
 }

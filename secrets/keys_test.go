@@ -71,6 +71,8 @@ func TestDataKeys(t *testing.T) {
 	require.Equal(t, "entry", string(plain))
 	_, err = other.LogKey(dir)
 	require.ErrorIs(t, err, ErrKEK)
+	require.ErrorIs(t, other.Mark(dir), ErrKEK)
+	require.NoError(t, keys.Fit(dir), "which leaves the folder as it was")
 
 	_, err = NewKeys([]byte("short"))
 	require.Error(t, err)
@@ -89,6 +91,8 @@ func TestUnreadableKeyFiles(t *testing.T) {
 	require.ErrorContains(t, keys.Mark(dir), "key of the node's log")
 	_, err = keys.LogKey(dir)
 	require.ErrorContains(t, err, "key of the node's log")
+	require.NoError(t, os.RemoveAll(filepath.Join(dir, logKeyFile)))
+	require.ErrorContains(t, keys.Mark(dir), "write the name of the cluster's key")
 }
 
 // TestWrapSecret: a wrapped secret opens only with its key, and for its use.
@@ -148,6 +152,11 @@ func TestKEKIsReplaced(t *testing.T) {
 	_, err = keys.Unwrap(wrapped, "c-1")
 	require.NoError(t, err)
 	require.NoError(t, keys.Mark(dir))
+	for _, name := range []string{"kek.id", "log.key"} {
+		info, err := os.Stat(filepath.Join(dir, name))
+		require.NoError(t, err)
+		require.EqualValues(t, 0o600, info.Mode().Perm(), name)
+	}
 	require.NoError(t, keys.Replace([][]byte{second}))
 	logKey, err = next.LogKey(dir)
 	require.NoError(t, err)

@@ -4,8 +4,10 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"strings"
+	"maps"
+	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/pquerna/otp/totp"
@@ -18,7 +20,7 @@ func TestPasswords(t *testing.T) {
 	ctx := context.Background()
 	kept, err := HashPassword(ctx, Asker{}, "correct horse battery")
 	require.NoError(t, err)
-	require.True(t, strings.HasPrefix(string(kept), "$argon2id$v=19$m=19456,t=2,p=1$"))
+	require.Regexp(t, `^\$argon2id\$v=19\$m=19456,t=2,p=1\$[\w+/]{22}\$[\w+/]{43}$`, string(kept))
 	again, err := HashPassword(ctx, Asker{}, "correct horse battery")
 	require.NoError(t, err)
 	require.NotEqual(t, kept, again)
@@ -30,7 +32,7 @@ func TestPasswords(t *testing.T) {
 	fits, err := PasswordFits(ctx, Asker{}, "", nil)
 	require.NoError(t, err)
 	require.False(t, fits, "nobody has no password")
-	for _, damaged := range []string{"x", string(kept[len(argonForm):]), argonForm, argonForm + "$", argonForm + "AAAA$AAAA", string(kept[:len(kept)-2])} {
+	for _, damaged := range []string{"x", string(kept[len(argonForm):]), argonForm, argonForm + "$", argonForm + "AAAA$AAAA", string(kept[:len(kept)-2]), argonForm + "!" + string(kept[len(argonForm)+1:])} {
 		fits, err := PasswordFits(ctx, Asker{}, "p", []byte(damaged))
 		require.Error(t, err, damaged)
 		require.False(t, fits, damaged)
@@ -40,21 +42,28 @@ func TestPasswords(t *testing.T) {
 		defer hashing.leave()
 	}
 	defer hashing.leave()
-	ctx, cancel := context.WithCancel(ctx)
-	cancel()
-	_, err = HashPassword(ctx, Asker{}, "correct horse battery")
-	require.ErrorIs(t, err, ErrHashing)
-	_, err = PasswordFits(ctx, Asker{}, "correct horse battery", kept)
-	require.ErrorIs(t, err, ErrHashing)
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithCancel(t.Context())
+		ann, bob, errs := Asker{"acme", ClientOf("192.0.2.1")}, Asker{"bmw", ClientOf("192.0.2.2")}, make(chan error, 2)
+		go func() { _, err := HashPassword(ctx, ann, "correct horse battery"); errs <- err }()
+		go func() { _, err := PasswordFits(ctx, bob, "correct horse battery", kept); errs <- err }()
+		synctest.Wait()
+		waiting := slices.Collect(maps.Keys(hashing.askers))
+		cancel()
+		require.ErrorIs(t, <-errs, ErrHashing)
+		require.ErrorIs(t, <-errs, ErrHashing)
+		require.ElementsMatch(t, []Asker{ann, bob}, waiting)
+	})
 }
 
 func TestTokensOfSessions(t *testing.T) {
 	session, once := NewSessionToken("mercedes"), NewOneTimeToken()
 	require.True(t, IsSessionToken(session))
 	require.True(t, IsOneTimeToken(once))
+	require.Regexp(t, `^clus_[0-9A-Za-z]{43}$`, session)
 	require.False(t, IsSessionToken(once))
 	require.NotEqual(t, session, NewSessionToken("mercedes"))
-	for _, bad := range []string{"", "clus_", session[:47], session + "0", "clus_" + once[:42] + "!", "clsk" + session[4:]} {
+	for _, bad := range []string{"", "clus_", session[:47], session + "0", "clus_" + once[:42] + "!", "clus_!" + once[1:], "clsk" + session[4:]} {
 		require.False(t, IsSessionToken(bad), bad)
 		require.False(t, IsOneTimeToken(bad), bad)
 	}
@@ -63,8 +72,9 @@ func TestTokensOfSessions(t *testing.T) {
 		vendor, ok := ParseVendorSession(session)
 		require.True(t, ok)
 		require.Equal(t, id, vendor)
+		require.Regexp(t, `^clvs_`+string(id)+`_[0-9A-Za-z]{43}$`, session)
 	}
-	for _, bad := range []string{"", "clvs_", "clvs__" + once, "clvs_" + once, "clvs_vector-de_" + once[1:], session + "0", session[:len(session)-1] + "!", "clus" + session[4:], "clvs_vector de_" + once} {
+	for _, bad := range []string{"", "clvs_", "clvs__" + once, "clvs_" + once, "clvs_vector-de_" + once[1:], session + "0", session[:len(session)-1] + "!", "clus" + session[4:], "clvs_vector de_" + once, "clvs_vector-de-" + once, "vector-de_" + once} {
 		_, ok := ParseVendorSession(bad)
 		require.False(t, ok, bad)
 	}
@@ -80,13 +90,14 @@ func TestTokensOfOperators(t *testing.T) {
 func TestSecondFactor(t *testing.T) {
 	secret, url, err := NewFactor("acme", "ann@acme")
 	require.NoError(t, err)
-	require.Contains(t, url, "otpauth://totp/cloudlicenses%20acme:ann@acme?")
-	require.Contains(t, url, secret)
+	require.Equal(t, "otpauth://totp/cloudlicenses%20acme:ann@acme?algorithm=SHA1&digits=6&issuer=cloudlicenses%20acme&period=30&secret="+secret, url)
+	_, _, err = NewFactor("acme", "")
+	require.Error(t, err)
 	_, url, err = NewFactor("@vector-de", "ann@vector")
 	require.NoError(t, err)
 	require.Contains(t, url, "otpauth://totp/cloudlicenses%20vector-de:ann@vector?")
 	now := time.Unix(1_800_000_000, 0)
-	for offset, want := range map[int64]bool{-61: false, -30: true, 0: true, 29: true, 30: true, 61: false} {
+	for offset, want := range map[int64]bool{-31: false, -30: true, 0: true, 29: true, 59: true, 60: false} {
 		at := now.Add(time.Duration(offset) * time.Second)
 		code, err := totp.GenerateCode(secret, at)
 		require.NoError(t, err)

@@ -75,6 +75,12 @@ func TestStoredKeysOpen(t *testing.T) {
 	require.Equal(t, "JBSWY3DP", secret)
 }
 
+func TestIssuedAPIKeyIsAccepted(t *testing.T) {
+	tenant, err := ParseAPIKey("clsk_mercedes_0123456789ABCDEFGHIJKL44VJ5a")
+	require.NoError(t, err)
+	require.EqualValues(t, "mercedes", tenant)
+}
+
 func TestStoredPasswordFits(t *testing.T) {
 	hash := argon2.IDKey([]byte("correct horse"), []byte("0123456789abcdef"), 2, 19456, 1, 32)
 	kept := "$argon2id$v=19$m=19456,t=2,p=1$MDEyMzQ1Njc4OWFiY2RlZg$" + base64.RawStdEncoding.EncodeToString(hash)
@@ -132,5 +138,40 @@ func TestOnlyTheKeyInUseSeals(t *testing.T) {
 	_, err = next.DataKey(keys.NewDataKey("acme"))
 	require.NoError(t, err)
 	_, err = next.UnwrapSecret("use", keys.WrapSecret("use", nil))
+	require.NoError(t, err)
+	mac, err := keys.MACKey("use")
+	require.NoError(t, err)
+	require.Equal(t, derivedKey(t, storedKEK, "cloudlicenses MAC key 1:use", 32), mac)
+	require.Equal(t, []int{0, 12 + 16}, []int{group.NonceSize(), group.Overhead()})
+
+	dir := t.TempDir()
+	_, err = keys.LogKey(dir)
+	require.NoError(t, err)
+	_, err = next.LogKey(dir)
+	require.NoError(t, err)
+	require.NoError(t, keys.Mark(dir))
+	require.NoError(t, next.Fit(dir))
+
+	wrapped, err := keys.Wrap(New(), "c-1")
+	require.NoError(t, err)
+	_, err = next.Unwrap(wrapped, "c-1")
+	require.NoError(t, err)
+	require.True(t, keys.use(keys.IDs()[0]))
+	_, err = keys.Unwrap(wrapped, "c-2")
+	require.ErrorIs(t, err, ErrKEK)
+	require.NotEqual(t, next.ID(), keys.ID(), "a key that opens nothing is not taken")
+	_, err = keys.Unwrap(wrapped, "c-1")
+	require.NoError(t, err)
+	require.Equal(t, next.ID(), keys.ID())
+}
+
+func TestCallerMayClearItsKey(t *testing.T) {
+	key := bytes.Clone(storedKEK)
+	keys, err := NewKeys(key)
+	require.NoError(t, err)
+	clear(key)
+	wrapped, err := keys.Wrap(New(), "c-1")
+	require.NoError(t, err)
+	_, err = unwrap(wrapped, storedKEK, "c-1")
 	require.NoError(t, err)
 }

@@ -139,7 +139,7 @@ func TestRefusalIsHeldBack(t *testing.T) {
 		}
 		start := time.Now()
 		require.False(t, q.take(t.Context(), Asker{Account: "flooded"}))
-		require.Equal(t, refusalPause, time.Since(start))
+		require.Equal(t, time.Second, time.Since(start))
 		ctx, cancel := context.WithTimeout(t.Context(), refusalPause/2)
 		defer cancel()
 		require.False(t, q.take(ctx, Asker{Account: "flooded"}))
