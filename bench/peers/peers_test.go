@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"sync"
@@ -173,6 +174,9 @@ func signalAll(t *testing.T, ids []int, sig syscall.Signal) {
 	t.Helper()
 	for _, id := range ids {
 		require.NoError(t, syscall.Kill(id, sig))
+		if sig == syscall.SIGSTOP { // threads go on until one of them has been scheduled to take the signal
+			require.Eventually(t, func() bool { return isStopped(id) }, time.Minute, time.Millisecond)
+		}
 		children, err := os.ReadFile(fmt.Sprintf("/proc/%d/task/%d/children", id, id))
 		require.NoError(t, err)
 		for _, field := range strings.Fields(string(children)) {
@@ -181,4 +185,16 @@ func signalAll(t *testing.T, ids []int, sig syscall.Signal) {
 			signalAll(t, []int{child}, sig)
 		}
 	}
+}
+
+// isStopped reports whether no thread of a process runs any more.
+func isStopped(id int) bool {
+	threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/status", id)) // the pattern is valid
+	for _, thread := range threads {
+		status, err := os.ReadFile(thread)
+		if err == nil && !strings.Contains(string(status), "State:\tT") && !strings.Contains(string(status), "State:\tZ") {
+			return false
+		}
+	}
+	return true
 }
