@@ -18,6 +18,7 @@ func TestAppliedAnswersItsOwnEntry(t *testing.T) {
 	data := []byte("entry")
 	b.onWay[0].data = data
 	b.applied(slices.Clone(data), [][]byte{[]byte("another's")}, 3, time.Now())
+	b.applied(data, make([][]byte, 2), 3, time.Now())
 	require.False(t, sent.finished)
 	b.applied(data, [][]byte{[]byte("x")}, 4, time.Now())
 	b.applied(data, [][]byte{[]byte("again")}, 5, time.Now())
@@ -30,20 +31,17 @@ func TestAppliedAnswersItsOwnEntry(t *testing.T) {
 // in one entry.
 func TestWaitingIsBounded(t *testing.T) {
 	b := newBatcher(1, time.Now, func() error { return nil }, nil)
+	zeros := make([]byte, maxEntryBytes)
 	put := func(count, size int) error {
-		commands := make([][]byte, count)
-		for i := range commands {
-			commands[i] = make([]byte, size)
-		}
-		return b.enqueue(commands, make([]slot, count), false)
+		return b.enqueue(slices.Repeat([][]byte{zeros[:size]}, count), make([]slot, count), false)
 	}
-	require.NoError(t, put(maxWaiting, 0))
+	require.NoError(t, put(64<<10, 0))
 	require.ErrorIs(t, put(1, 0), ErrOverloaded)
 	for _, batch := range b.queue[:len(b.queue)-1] {
-		require.Len(t, batch.commands, maxEntryCommands)
+		require.Len(t, batch.commands, 1024)
 	}
 	b = newBatcher(1, time.Now, func() error { return nil }, nil)
-	for b.bytes <= maxWaitingBytes {
+	for range 1025 { // the last one comes when 64 MiB wait
 		require.NoError(t, put(1, maxEntryBytes/2-4))
 	}
 	require.ErrorIs(t, put(1, 0), ErrOverloaded)
@@ -63,8 +61,37 @@ func TestEntryIsFilledToItsLimit(t *testing.T) {
 
 // ErrNoLeader would tell the caller that none of its commands has had an effect.
 func TestCommandsOfWhichSomeAreRefused(t *testing.T) {
-	l := &line{gate: make(chan struct{}), fails: []error{nil, raft.ErrNotLeader}}
-	close(l.gate)
-	b := startBatcher(t, l, func() error { return nil })
-	require.ErrorIs(t, b.propose(t.Context(), make([][]byte, maxEntryCommands+1), make([]Reply, maxEntryCommands+1)), ErrOutcomeUnknown)
+	for _, fails := range [][]error{{nil, raft.ErrNotLeader}, {raft.ErrNotLeader, nil}, {raft.ErrLeadershipLost, raft.ErrNotLeader}} {
+		l := &line{gate: make(chan struct{}), fails: fails}
+		close(l.gate)
+		b := startBatcher(t, l, func() error { return nil })
+		require.ErrorIs(t, b.propose(t.Context(), make([][]byte, maxEntryCommands+1), make([]Reply, maxEntryCommands+1)), ErrOutcomeUnknown, fails)
+	}
+}
+
+func TestWhatBecomesOfRaftsAnswer(t *testing.T) {
+	one := [][]byte{[]byte("a")}
+	for _, c := range []struct {
+		response any
+		want     error
+	}{{one, nil}, {errMachineFailed, ErrOutcomeUnknown}, {[][]byte(nil), ErrOutcomeUnknown}} {
+		b := newBatcher(1, time.Now, func() error { return nil }, func([]byte) raft.ApplyFuture { return earlyFuture{7, c.response} })
+		b.start()
+		replies := make([]Reply, 1)
+		require.Equal(t, c.want, b.propose(t.Context(), one, replies))
+		require.Equal(t, map[error]Reply{nil: {Value: one[0], Index: 7}}[c.want], replies[0])
+		b.close()
+	}
+}
+
+func TestWhenASecondEntryLeaves(t *testing.T) {
+	for _, c := range []struct {
+		commands, size int
+		closed, leaves bool
+	}{{127, 1, false, false}, {128, 1, false, true}, {2, 100 << 10, false, true}, {1, 1, true, true}} {
+		b := newBatcher(1, time.Now, nil, nil)
+		require.NoError(t, b.enqueue(slices.Repeat([][]byte{make([]byte, c.size)}, c.commands), make([]slot, c.commands), false))
+		b.onWay, b.closed = make([]sentEntry, 1), c.closed
+		require.Equal(t, c.leaves, b.take() != nil, c)
+	}
 }

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"syscall"
 	"testing"
 	"time"
 
@@ -24,7 +25,10 @@ func TestCapturedStateIsRestored(t *testing.T) {
 			c, err := old.Capture(t.Context(), id, 3)
 			require.NoError(t, err)
 			defer c.Release()
-			groups = append(groups, RestoredGroup{id, c.Index, c.Term, c.Applied, func(dir string) error { return os.CopyFS(dir, os.DirFS(c.Dir)) }})
+			groups = append(groups, RestoredGroup{id, c.Index, c.Term, c.Applied, func(dir string) error {
+				require.NoDirExists(t, dir)
+				return os.CopyFS(dir, os.DirFS(c.Dir))
+			}})
 		}
 		require.Equal(t, []uint64{index + 1, 2, index}, []uint64{groups[1].Index, groups[1].Term, groups[1].Applied})
 		first, _ := old.LogRange(1)
@@ -34,11 +38,13 @@ func TestCapturedStateIsRestored(t *testing.T) {
 		folder := &RestoredFolder{Dir: filepath.Join(s.dir, "m3"), NodeID: "m3", Nodes: []string{"m1", "m2", "m3"}, Replicas: 2, ClusterID: "new", Succeeds: "old"}
 		require.NoError(t, Restore(folder, groups))
 		require.ErrorContains(t, Restore(folder, groups), "is not empty")
+		require.NoFileExists(t, folder.Dir+"/unfinished-restore")
 		s.stop(old)
 		n := s.start("m3")
 		s.pass(0)
 		require.Equal(t, identity{NodeID: "m3", ClusterID: "new", Succeeds: "old"}, n.identity)
-		require.Equal(t, []placedGroup{{ID: 0, Nodes: []string{"m1", "m2", "m3"}}, {ID: 1, Nodes: []string{"m2", "m3"}}}, n.placed.Groups)
+		require.Equal(t, &placement{ID: "new", Nodes: map[string]string{"m3": ""}, Groups: []placedGroup{{ID: 0, Nodes: []string{"m1", "m2", "m3"}}, {ID: 1, Nodes: []string{"m2", "m3"}}}}, n.placed)
+		require.Equal(t, index+1, failureless(n.group(1).snaps.List())[0].ConfigurationIndex)
 		require.EqualValues(t, 2, n.term(1))
 		require.ErrorIs(t, n.Forget(1, index), ErrNotCaughtUp, "nothing has happened since the start")
 		again, err := n.Capture(t.Context(), 1, index+1)
@@ -71,6 +77,11 @@ func TestNoNodeStartsOnAnUnfinishedRestore(t *testing.T) {
 	require.EqualError(t, err, "group 0: no such object; empty "+dir+" before you try again")
 	require.Empty(t, failureless(os.ReadDir(dir+"/snapshots/0")))
 	require.ErrorContains(t, (&Node{cfg: Config{DataDir: dir}}).loadIdentity(), "has an unfinished restore")
+
+	require.ErrorContains(t, Restore(&RestoredFolder{Dir: dir + "/snapshots"}, nil), "is not empty")
+	require.ErrorIs(t, Restore(&RestoredFolder{Dir: dir + "/stable.db"}, nil), syscall.ENOTDIR)
+	err = Restore(&RestoredFolder{Dir: t.TempDir()}, []RestoredGroup{{Fill: func(dir string) error { return os.MkdirAll(dir+"/folder", 0o700) }}})
+	require.ErrorContains(t, err, "no plain file")
 }
 
 func TestForgottenStateLeavesTheDisk(t *testing.T) {
@@ -191,6 +202,10 @@ func TestHowFarAStoppedNodeHasCome(t *testing.T) {
 	takeSnapshot(t, failureless(openSnapshotStore(dir+"/snapshots/2")), 8, nil)
 	takeSnapshot(t, failureless(openSnapshotStore(dir+"/snapshots/3")), 9, nil)
 
+	require.ErrorContains(t, failureOf(OpenStopped(dir, logKey(t, 2), slog.Default())), "does not open under the node's log key")
+	require.NoError(t, os.WriteFile(dir+"/log/notes", nil, 0o600))
+	require.ErrorContains(t, failureOf(OpenStopped(dir, logKey(t, 1), slog.Default())), "notes is no file of this log")
+	require.NoError(t, os.Remove(dir+"/log/notes"))
 	stopped, err := OpenStopped(dir, logKey(t, 1), slog.Default())
 	require.NoError(t, err)
 	defer func() { require.NoError(t, stopped.Close()) }()
@@ -200,10 +215,12 @@ func TestHowFarAStoppedNodeHasCome(t *testing.T) {
 		{ID: 3, Index: 9, term: 1, snapshot: stopped.Groups[3].snapshot},
 	}, stopped.Groups)
 	require.NoDirExists(t, dir+"/snapshots/4")
+	require.EqualValues(t, 6, stopped.logs.group(0).durable.Load())
 	require.ErrorContains(t, stopped.Succeed("new"), "has nothing of group [4]")
 
 	stopped.Missing, stopped.placed.Groups = nil, stopped.placed.Groups[:2]
 	require.NoError(t, stopped.stable.group(1).SetUint64(keyCurrentTerm, 5))
+	require.NoError(t, stopped.logs.group(3).StoreLogs(entries(2, 3, 1))) // below its snapshot
 	require.NoError(t, stopped.Succeed("new"))
 	for id, want := range [][2]uint64{{7, 3}, {8, 5}, {9, 1}, {10, 1}} {
 		var l raft.Log

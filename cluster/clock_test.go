@@ -1,7 +1,9 @@
 package cluster
 
 import (
+	"encoding/binary"
 	"fmt"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -18,6 +20,8 @@ func TestClockGuardGoesByTheMiddle(t *testing.T) {
 	}{
 		{nil, false},                     // not compared yet
 		{[]time.Duration{10 * s}, false}, // two clocks: nobody knows which is off
+		{[]time.Duration{-10 * s}, false},
+		{[]time.Duration{-10 * s, -10 * s, 0}, false},
 		{[]time.Duration{0}, true},
 		{[]time.Duration{10 * s, 10 * s}, false},
 		{[]time.Duration{10 * s, 0}, true},
@@ -112,7 +116,7 @@ func TestOfTwoClocksNoneIsRight(t *testing.T) {
 	g.update(map[string]time.Duration{"other": 2 * time.Second})
 	require.False(t, g.ok())
 	require.False(t, g.right("other"))
-	g.update(map[string]time.Duration{"other": time.Second / 3})
+	g.update(map[string]time.Duration{"other": time.Second / 2})
 	require.True(t, g.right("other"))
 	g.update(map[string]time.Duration{"near": 0, "far": 2 * time.Second, "as far": 2 * time.Second})
 	require.False(t, g.ok())
@@ -126,10 +130,83 @@ func TestSmallestJumpThatIsDoubted(t *testing.T) {
 		var set time.Duration
 		c := newClock(func() time.Time { return time.Now().Add(set) }, time.Second, time.Minute)
 		require.False(t, c.settle(true), "there is nothing to settle")
-		for _, step := range []struct{ set, doubted time.Duration }{{time.Second, 0}, {2*time.Second + 1, time.Second + 1}, {0, 0}} {
+		for _, step := range []struct{ set, doubted time.Duration }{{time.Second, 0}, {2*time.Second + 1, time.Second + 1}, {0, 0}, {time.Hour, time.Hour}, {time.Second, 0}} {
 			set = step.set
 			c.now()
 			require.Equal(t, step.doubted, c.doubted(), step.set)
 		}
+	})
+}
+
+// clockShows is a node's answer to the question for its time.
+func clockShows(ahead time.Duration) []byte {
+	return binary.BigEndian.AppendUint64(nil, uint64(time.Now().Add(ahead).UnixMicro()))
+}
+
+func TestHowClocksAreMeasured(t *testing.T) {
+	simulate(t, func(t *testing.T, s *sim) {
+		n := s.open("n1")
+		n.placed = &placement{Nodes: map[string]string{"near": "", "far": "", "too far": "", "odd": ""}}
+		for name, oneWay := range map[string]time.Duration{"near": 0, "far": 250 * time.Millisecond, "too far": 251 * time.Millisecond, "learner": 0} {
+			s.scripted(name, methodClock, func(GroupID, []byte) ([]byte, error) {
+				time.Sleep(oneWay)
+				defer time.Sleep(oneWay)
+				return clockShows(time.Second), nil
+			})
+		}
+		s.scripted("odd", methodClock, func(GroupID, []byte) ([]byte, error) { return make([]byte, 9), nil })
+		require.Equal(t, map[string]time.Duration{"near": time.Second, "far": time.Second}, n.measureClocks())
+	})
+}
+
+func TestHowOftenClocksAreMeasured(t *testing.T) {
+	simulate(t, func(t *testing.T, s *sim) {
+		n := s.open("n1")
+		n.placed = &placement{Nodes: map[string]string{"n2": ""}}
+		var asked atomic.Int32
+		s.scripted("n2", methodClock, func(GroupID, []byte) ([]byte, error) {
+			if asked.Add(1) <= 10 {
+				return nil, ErrClosed
+			}
+			return clockShows(0), nil
+		})
+		n.begin(n.watchClocks)
+		s.pass(499 * time.Millisecond)
+		require.Equal(t, []any{int32(10), false}, []any{asked.Load(), n.guard.ok()})
+		s.pass(4001 * time.Millisecond)
+		require.Equal(t, []any{int32(13), true}, []any{asked.Load(), n.guard.ok()})
+	})
+}
+
+// A time source sets all clocks an hour ahead, and back again.
+func TestClocksThatJumpTogetherMoveNoTime(t *testing.T) {
+	simulate(t, func(t *testing.T, s *sim) {
+		nodes := s.form(3)
+		leader, _ := s.leader(1)
+		for _, jump := range []time.Duration{time.Hour, 0, -time.Hour, 0} {
+			for _, n := range nodes {
+				n.skew.Store(int64(jump))
+			}
+			for range 10 { // for longer than between two comparisons of the clocks
+				s.propose(nodes[2], "a")
+				require.Equal(t, time.Now().UnixMilli(), leader.journal(1).now().Stamp)
+				s.pass(250 * time.Millisecond)
+			}
+		}
+	})
+}
+
+func TestLoneNodeBelievesAJumpThatLasts(t *testing.T) {
+	simulate(t, func(t *testing.T, s *sim) {
+		s.change = func(c *Config) { c.Tuning.ClockPatience = time.Second }
+		n := s.lone()
+		n.begin(n.pulse)
+		s.pass(0)
+		n.skew.Store(int64(time.Hour))
+		n.clock.now()
+		s.pass(time.Second - 1)
+		require.Equal(t, 1, n.journal(1).now().Leads)
+		s.pass(1)
+		require.Equal(t, []int{2, 1}, []int{n.journal(1).now().Leads, n.said(`its new time is taken over" by=1h0m0s`)})
 	})
 }

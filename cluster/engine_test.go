@@ -89,24 +89,6 @@ func TestApplierStopsAtTheFirstFailure(t *testing.T) {
 	}
 }
 
-func TestReadWaitsForItsIndex(t *testing.T) {
-	a := newApplier(1, &echoMachine{}, 99, t.TempDir(), func(error) {})
-	done := make(chan error, 1)
-	go func() { done <- a.wait(context.Background(), 2) }()
-	a.ApplyBatch([]*raft.Log{command(1, 99, "a")})
-	select {
-	case <-done:
-		t.Fatal("too early")
-	case <-time.After(20 * time.Millisecond):
-	}
-	a.ApplyBatch([]*raft.Log{command(2, 99, "b")})
-	require.NoError(t, <-done)
-	ctx, cancel := context.WithCancel(context.Background())
-	cancel()
-	require.ErrorIs(t, a.wait(ctx, 3), ErrNotCaughtUp)
-	require.Zero(t, a.waiting.Load())
-}
-
 // restored is a machine whose state is from entry 9 once it is restored.
 type restored struct{ echoMachine }
 
@@ -363,6 +345,12 @@ func TestVerifierSharesChecksButNeverAnOlderOne(t *testing.T) {
 		synctest.Wait()
 		require.Len(t, results, 101)
 		require.Equal(t, 2, asked, "one check serves them all")
+
+		slow := verifier{ask: func() error { time.Sleep(time.Second); return ErrNoLeader }}
+		ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond)
+		defer cancel()
+		require.ErrorIs(t, slow.check(ctx), context.DeadlineExceeded)
+		require.ErrorIs(t, slow.check(t.Context()), ErrNoLeader)
 	})
 }
 
@@ -401,7 +389,9 @@ func TestPlacementSpreadsReplicas(t *testing.T) {
 		}
 	}
 	require.Equal(t, map[string]int{"n0": 6, "n1": 6, "n2": 6, "n3": 6, "n4": 6}, held)
-	require.Len(t, p.Groups[0].Nodes, 5)
+	nodes["n5"] = "a5"
+	require.Equal(t, []placedGroup{{ID: 0, Nodes: []string{"n0", "n1", "n2", "n3", "n4"}}, {ID: 1, Nodes: []string{"n0", "n1"}}, {ID: 2, Nodes: []string{"n1", "n2"}}}, place("f", nodes, 2, 2).Groups)
+	require.Equal(t, []raft.Server{{ID: "n1", Address: "a1"}, {ID: "n2", Address: "a2"}}, place("f", nodes, 2, 2).servers(2))
 	require.Len(t, place("f", map[string]string{"n": "a"}, 3, 3).servers(2), 1)
 }
 

@@ -1,9 +1,10 @@
 package cluster
 
 import (
-	"time"
+	"strings"
 
 	"github.com/hashicorp/raft"
+	"github.com/prometheus/client_golang/prometheus"
 )
 
 // LogRange returns the first and last index in a replica's log.
@@ -12,15 +13,6 @@ func (n *Node) LogRange(id GroupID) (first, last uint64) {
 	first, _ = g.log.FirstIndex()
 	last, _ = g.log.LastIndex()
 	return first, last
-}
-
-// LastContact returns when a replica last heard from its leader.
-func (n *Node) LastContact(id GroupID) time.Time { return n.group(id).raft.LastContact() }
-
-// Patience returns how long Raft waits in a replica for heartbeats, and for an election.
-func (n *Node) Patience(id GroupID) (heartbeat, election time.Duration) {
-	rc := n.group(id).raft.ReloadableConfig()
-	return rc.HeartbeatTimeout, rc.ElectionTimeout
 }
 
 // Pause makes a node take the last moments for a time in which its process did not run.
@@ -41,4 +33,19 @@ func (n *Node) AskForVote(id GroupID, peer, address, candidate string) error {
 		RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(candidate), Addr: []byte(candidate)},
 		Term:      term + 1, LastLogIndex: last, LastLogTerm: term, LeadershipTransfer: true,
 	}, &raft.RequestVoteResponse{})
+}
+
+// Gathered returns each metric's value, or a histogram's number of observations, by its name and labels.
+func Gathered(registry *prometheus.Registry) map[string]float64 {
+	all := map[string]float64{}
+	for _, f := range failureless(registry.Gather()) {
+		for _, m := range f.GetMetric() {
+			name := strings.TrimPrefix(f.GetName(), "cloudlicenses_")
+			for _, label := range m.GetLabel() {
+				name += " " + label.GetValue()
+			}
+			all[name] = m.GetCounter().GetValue() + m.GetGauge().GetValue() + float64(m.GetHistogram().GetSampleCount())
+		}
+	}
+	return all
 }

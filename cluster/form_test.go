@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -10,12 +11,15 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
 	"github.com/hashicorp/memberlist"
 	"github.com/hashicorp/raft"
 	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/freeport"
 )
 
 func TestPromiseBindsANode(t *testing.T) {
@@ -59,7 +63,9 @@ func TestWhoFormsACluster(t *testing.T) {
 			require.Empty(t, n.promised, "too few")
 		}
 		n3 := s.open("n3")
-		require.NoError(t, errors.Join(n2.coordinate(t.Context()), waiting.coordinate(t.Context())))
+		for range 20 { // members come in any order
+			require.NoError(t, errors.Join(n2.coordinate(t.Context()), waiting.coordinate(t.Context())))
+		}
 		require.Empty(t, n2.promised+waiting.promised, "the lowest id coordinates")
 
 		n3.cut.Store(true)
@@ -128,7 +134,13 @@ func TestNewcomerIsChecked(t *testing.T) {
 
 		require.ErrorIs(t, n2.group(0).takeIn([]byte(`{"node":"n1"}`)), ErrNoLeader)
 		require.ErrorIs(t, n1.group(0).takeIn([]byte(`{}`)), errShortFrame)
-		require.ErrorContains(t, n1.group(0).takeIn([]byte(`{"node":"n9"}`)), "node n9 knows formats up to 1, and group 0 uses 2")
+		for _, warnings := range []int{1, 1, 1, 2} { // it asks again and again
+			require.ErrorContains(t, n1.group(0).takeIn([]byte(`{"node":"n9"}`)), "node n9 knows formats up to 1, and group 0 uses 2")
+			require.Equal(t, warnings, n1.said("a node can't learn a group"))
+			s.pass(5 * time.Second)
+		}
+		require.Equal(t, map[string]string{"n2": n2.GossipAddr(), "n3": n2.GossipAddr()}, n1.placed.Gossip)
+		require.NotContains(t, string(failureless(n1.placementJSON())), "gossip")
 	})
 }
 
@@ -196,13 +208,21 @@ func TestWhomANodeMergesWith(t *testing.T) {
 			if n.guard.alone.Store(c.alone); c.formed {
 				n.placed = new(placement)
 			}
-			err := (*gossipDelegate)(n.Node).NotifyMerge([]*memberlist.Node{c.peer})
+			err := (*gossipDelegate)(n.Node).NotifyMerge([]*memberlist.Node{{Name: "stranger"}, gossipOf("n1", meta{Raft: "n1"}), c.peer})
 			if c.refusal == "" {
 				require.NoError(t, err, name)
 			} else {
 				require.ErrorContains(t, err, c.refusal, name)
 			}
 			require.Equal(t, c.refusal != "" && !c.company && !c.alone, n.refused != nil, "%s: the one that is alone yields", name)
+		}
+
+		n.identity.ClusterID = "a"
+		n.guard.alone.Store(true)
+		for _, step := range []struct{ seconds, warnings int }{{10, 1}, {10, 1}, {11, 2}} {
+			s.pass(time.Duration(step.seconds) * time.Second)
+			require.Error(t, (*gossipDelegate)(n.Node).NotifyMerge([]*memberlist.Node{gossipOf("n2", meta{Raft: "n2", Cluster: "b"})}))
+			require.Equal(t, step.warnings, n.said("at n2 belongs to cluster b, and this one to a: they stay apart"))
 		}
 
 		conflict := func(name string, m meta) error {
@@ -212,6 +232,7 @@ func TestWhomANodeMergesWith(t *testing.T) {
 		require.NoError(t, conflict("n2", meta{Raft: "twin"}))
 		require.NoError(t, conflict("n1", meta{Raft: "twin", Born: now}))
 		require.NoError(t, conflict("n1", meta{Raft: "gone"}))
+		require.Equal(t, 1, n.said("another node has this node's id and should end"))
 		require.ErrorContains(t, conflict("n1", meta{Raft: "twin", Born: now - 1}), taken)
 	})
 }
@@ -226,6 +247,12 @@ func TestNodeEndsInAClusterOfALaterFormat(t *testing.T) {
 		require.NoError(t, n.ended())
 		n.noteMember(gossipOf("n2", meta{Raft: "n2", Cluster: "a", Used: 3, Version: "v3"}), "")
 		require.ErrorContains(t, n.ended(), `uses format 3, and this release knows formats up to 2: start the release of node "n2" (v3)`)
+		n.fail(errors.New("a later failure"))
+		require.ErrorContains(t, n.ended(), "uses format 3")
+
+		newcomer := s.open("n4")
+		newcomer.noteMember(gossipOf("n3", meta{Raft: "n3", Cluster: "b", Used: 3}), "joined")
+		require.ErrorContains(t, newcomer.ended(), "uses format 3")
 	})
 }
 
@@ -250,6 +277,10 @@ func TestFormatThatAllNodesKnow(t *testing.T) {
 		require.Equal(t, []uint8{c.common, c.present}, []uint8{n.CommonFormat(), n.PresentFormat()}, name)
 		n.members["n1"] = &member{} // what it has said about itself may be out of date
 		require.Equal(t, []uint8{c.common, c.present}, []uint8{n.CommonFormat(), n.PresentFormat()}, name)
+		for i := range 20 { // members come in any order
+			n.members[fmt.Sprint("m", i)] = &member{meta: meta{Format: 3, Ready: true}}
+			require.Equal(t, []uint8{c.common, c.present}, []uint8{n.CommonFormat(), n.PresentFormat()}, name)
+		}
 		n.identity.HoldFormat = 1
 		require.EqualValues(t, 1, n.CommonFormat(), name)
 	}
@@ -284,6 +315,11 @@ func TestAddressesOfNodes(t *testing.T) {
 		n = s.open("n1")
 		n.rememberAddresses()
 		require.Equal(t, []string{"n2:7946"}, n.missing(), "those in Join may all have been replaced")
+
+		n.members["n2"] = &member{gossip: "n2:7946"}
+		require.NoError(t, os.Remove(n.placementPath()))
+		n.rememberAddresses()
+		require.NoFileExists(t, n.placementPath(), "nothing has changed")
 	})
 }
 
@@ -308,19 +344,24 @@ func TestLaterPlacements(t *testing.T) {
 			{ID: 0, Nodes: []string{"n1", "n2", "n3"}}, {ID: 1, Nodes: there}, {ID: 2, Nodes: here, Founders: here}, {ID: 3, Nodes: here}, {ID: 4, Nodes: here}, {ID: 5, Nodes: there},
 		}}
 		require.Equal(t, want, n.placed)
+		require.Equal(t, []any{uint64(2), 3, there, []string(nil)}, []any{n.Revision(), n.Replicas(), n.Voters(5), n.Voters(6)})
 		require.Equal(t, []string{"n1", "n2", "n5", "n6"}, slices.Sorted(maps.Keys(n.members)), "n5 is about to be admitted")
 		require.NotContains(t, string(failureless(n.placementJSON())), "founders")
 		require.NoError(t, n.Place(Placement{Revision: 2, Groups: map[GroupID][]string{1: here}}))
 		require.NoError(t, n.loadPlacement())
 		require.Equal(t, want, n.placed)
 
-		for revision, nodes := range [][]string{here, there} {
+		for revision, nodes := range [][]string{here, there, there} {
+			if revision == 1 {
+				n.groups[2] = new(group) // while it has a replica, the group may need it
+			}
 			require.NoError(t, n.Place(Placement{Revision: uint64(3 + revision), Groups: map[GroupID][]string{2: nodes}}))
-			require.Equal(t, revision == 0, n.placed.Groups[2].Founders != nil, "it founds no group that has gone on without it")
+			delete(n.groups, 2)
+			require.Equal(t, revision < 2, n.placed.Groups[2].Founders != nil, "it founds no group that has gone on without it")
 		}
 		n.isVoid("1")
 		require.NoError(t, n.ended())
-		require.NoError(t, n.Place(Placement{Revision: 5, Folders: map[string]Folder{"n1": {Incarnation: 3}}}))
+		require.NoError(t, n.Place(Placement{Revision: 6, Folders: map[string]Folder{"n1": {Incarnation: 3}}}))
 		require.ErrorIs(t, n.ended(), ErrRemoved)
 	})
 }
@@ -346,17 +387,30 @@ func TestFoldersThatNoNodeStartsOn(t *testing.T) {
 		require.NoError(t, os.WriteFile(n.placementPath(), []byte(`{"id":"f"}`), 0o600))
 		require.ErrorContains(t, n.loadPlacement(), "placement.json is damaged")
 	}
+	n := &Node{cfg: Config{NodeID: "n1", DataDir: t.TempDir()}}
+	require.NoError(t, errors.Join(os.Mkdir(n.cfg.DataDir+"/node.json", 0o700), os.Mkdir(n.placementPath(), 0o700)))
+	require.ErrorIs(t, n.loadIdentity(), syscall.EISDIR, "what can't be read may be sound")
+	require.ErrorIs(t, n.loadPlacement(), syscall.EISDIR)
 }
 
-// What gossip can't carry would make the node invisible later, when it has more to say.
-func TestDescriptionThatIsTooLong(t *testing.T) {
+// A description that gossip can't carry would make the node invisible later, when it has more to say.
+func TestWhatKeepsANodeFromStarting(t *testing.T) {
+	const room = 512 - len(`{"r":"127.0.0.1:12345","g":"","b":1700000000000,"f":true,"l":true,"k":1,"u":1,"o":1,"y":true,"d":true,"i":9999}`)
 	cfg := Config{
-		NodeID: "n1", DataDir: t.TempDir(), RaftAddr: "127.0.0.1:0", GossipAddr: "none", Region: strings.Repeat("x", 420),
+		NodeID: "n1", DataDir: t.TempDir(), RaftAddr: failureless(freeport.Addr()), GossipAddr: "none", Region: strings.Repeat("x", room+1),
 		Logger: slog.New(slog.DiscardHandler), Tuning: Tuning{SegmentBytes: testSegmentBytes},
 	}
-	require.ErrorContains(t, failureOf(Start(cfg)), "512 at most")
-	cfg.Region, cfg.Logger = strings.Repeat("x", 380), nil
+	require.ErrorContains(t, failureOf(Start(cfg)), "take 513 bytes together, 512 at most")
+	cfg.Region, cfg.Logger = strings.Repeat("x", room), nil
 	require.ErrorContains(t, failureOf(Start(cfg)), `gossip address "none"`)
+	cfg.GossipAddr = "127.0.0.1:none"
+	require.ErrorContains(t, failureOf(Start(cfg)), `gossip address "127.0.0.1:none"`)
+	cfg.GossipAddr, cfg.Keys.Gossip = "127.0.0.1:0", [][]byte{{1}}
+	require.ErrorContains(t, failureOf(Start(cfg)), "gossip key")
+	require.NoError(t, os.WriteFile(cfg.DataDir+"/log/notes", nil, 0o600))
+	require.ErrorContains(t, failureOf(Start(cfg)), "if the folder is damaged, remove "+cfg.DataDir+" and start the node again")
+	require.NoError(t, os.WriteFile(cfg.DataDir+"/placement.json", nil, 0o600))
+	require.ErrorContains(t, failureOf(Start(cfg)), "placement.json is damaged")
 }
 
 func TestDefaultTuning(t *testing.T) {
@@ -377,6 +431,33 @@ func TestGossipKeysAreNotBegunOrEndedWhileItRuns(t *testing.T) {
 	require.ErrorIs(t, n.useGossipKeys(nil), errGossipKeyInUse)
 }
 
+func TestFirstKeyIsUsed(t *testing.T) {
+	simulate(t, func(t *testing.T, s *sim) {
+		keys := func(names ...string) (k Keys) {
+			for _, name := range names {
+				k.JoinTokens, k.Gossip = append(k.JoinTokens, name), append(k.Gossip, bytes.Repeat([]byte(name), 32))
+			}
+			return k
+		}
+		s.change = func(c *Config) { c.Keys = keys("a", "b", "c") }
+		n := s.open("n1")
+		has := func(want Keys) {
+			t.Helper()
+			require.Equal(t, []any{want.Gossip[0], joinProof(want.JoinTokens[0])}, []any{n.keyring.GetPrimaryKey(), (*n.port.proofs.Load())[0]})
+			require.ElementsMatch(t, want.Gossip, n.keyring.GetKeys())
+			for _, token := range []string{"a", "b", "c", "d"} {
+				proof := joinProof(token)
+				require.Equal(t, slices.Contains(want.JoinTokens, token), n.port.accepts(proof[:]), token)
+			}
+		}
+		require.Error(t, n.UseKeys(keys("b", "c")))
+		has(keys("a", "b", "c"))
+		require.NoError(t, n.UseKeys(keys("d", "a")))
+		has(keys("d", "a"))
+		require.ErrorContains(t, n.UseKeys(keys("d", "too long")), "gossip key: ")
+	})
+}
+
 func TestWhatOthersHearOfANode(t *testing.T) {
 	simulate(t, func(t *testing.T, s *sim) {
 		n1, n2 := s.open("n1"), s.open("n2")
@@ -384,9 +465,12 @@ func TestWhatOthersHearOfANode(t *testing.T) {
 		require.True(t, n1.Members()[1].HoldsFormat)
 		s.pass(time.Second)
 		require.NoError(t, n2.AdoptClusterID("one"))
+		require.JSONEq(t, `{"node_id":"n2","cluster_id":"one","hold_format":1}`, string(failureless(os.ReadFile(s.dir+"/n2/node.json"))))
 		require.Equal(t, []any{"one", time.Second}, []any{n1.members["n2"].meta.Cluster, time.Since(n1.Members()[1].Since)})
 		s.stop(n2)
 		require.Equal(t, []any{"left", time.Duration(0)}, []any{n1.Members()[1].State, time.Since(n1.Members()[1].Since)})
+
+		require.Equal(t, []int{1, 1, 2}, []int{n1.said(`"member joined" member=n2 raft=n2`), n1.said(`"member left" member=n2`), n1.said(`msg="member `)})
 
 		n1.placed = &placement{Folders: map[string]Folder{"n3": {Incarnation: 2}}}
 		for _, incarnation := range []uint32{1, 2, 1} {

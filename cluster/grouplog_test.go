@@ -60,6 +60,14 @@ func TestEntryOnDisk(t *testing.T) {
 		require.Equal(t, size == len(kept)-2, decodeLog(7, []byte(kept[:size]), &got) == nil, size)
 	}
 	require.Error(t, decodeLog(7, []byte("\x03"+kept[1:]), &got))
+	require.NoError(t, decodeLog(1, logSeal{}.append(nil, 1, entries(1, 1, 1)[0]), &got))
+	require.Equal(t, *entries(1, 1, 1)[0], got, "nothing is left of the entry before")
+
+	key := logKey(t, 1)
+	sealed := logSeal{key}.append(nil, 5, &entry)
+	plain, err := key.Open(nil, sealed[22:46], sealed[46:], []byte("\x00\x00\x00\x05"+"\x00\x00\x00\x00\x00\x00\x00\x07"+"\x02"+kept[1:22]))
+	require.NoError(t, err)
+	require.Equal(t, "\x02"+kept[1:], string(sealed[:22])+string(plain))
 }
 
 // A leader's commands are read for its followers while they are being written.
@@ -96,6 +104,12 @@ func TestEntriesThatWentAhead(t *testing.T) {
 	require.NoError(t, own.GetLog(5, &l))
 	require.Equal(t, raft.Log{Index: 5, Term: 2, Type: noEntry}, l)
 	require.ErrorIs(t, own.GetLog(4, &l), raft.ErrLogNotFound)
+	require.False(t, failureless(holds(own, &raft.SnapshotMeta{Index: 5, Term: 2})), "only its term is known")
+	require.NoError(t, errors.Join(trimLog(own, &raft.SnapshotMeta{Index: 7, Term: 1}), own.GetLog(7, &l)))
+	require.Equal(t, *entries(7, 7, 1)[0], l)
+
+	leads = true
+	require.False(t, g.mayGoAhead([]*raft.Log{{Type: raft.LogNoop}, {Type: raft.LogCommand}}))
 }
 
 func TestWhatIsAHeartbeat(t *testing.T) {

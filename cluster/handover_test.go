@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"context"
 	"os"
 	"testing"
 	"testing/synctest"
@@ -80,6 +81,7 @@ func TestLeaderWhoseClockGoesWrong(t *testing.T) {
 
 		leader.skew.Store(int64(501 * time.Millisecond))
 		s.pass(clockInterval + TickInterval)
+		require.InDelta(t, 0.501, leader.scraped()["clock_offset_seconds"], 1e-9)
 		ahead, off := leader.ClockOffset()
 		require.Equal(t, []any{501 * time.Millisecond, true, false}, []any{ahead, off, leader.Leads(1)})
 		next, _ := s.leader(1)
@@ -94,6 +96,11 @@ func TestLeaderWhoseClockGoesWrong(t *testing.T) {
 		s.pass(2 * clockInterval)
 		require.Equal(t, []any{raft.Leader, false, term + 1}, []any{next.group(1).raft.State(), next.Leads(1), next.term(1)})
 		require.ErrorIs(t, next.group(1).admit(), ErrNoLeader)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		require.ErrorIs(t, failureOf(next.Propose(ctx, 1, nil)), ErrNoLeader)
+		require.ErrorIs(t, next.group(1).confirm(), ErrNoLeader)
+		require.Positive(t, leader.said(`why="this clock is off by 501ms"`))
 		leader.skew.Store(0)
 		s.until("it leads again", func() bool { return next.Leads(1) })
 	})
@@ -171,6 +178,7 @@ func TestSuccessorsAreVotersThatAreThere(t *testing.T) {
 			return names
 		}
 		require.Equal(t, []string{others[0].name, others[1].name, others[0].name}, successors())
+		require.Equal(t, "learner", leader.Groups(t.Context())[0].Replicas[3].Role)
 		s.stop(others[0])
 		require.Equal(t, []string{others[1].name, others[1].name, others[1].name}, successors())
 	})
@@ -284,5 +292,59 @@ func TestLeaderDoesNotSpinDuringAHandover(t *testing.T) {
 		s.pass(5 * TickInterval)
 		require.EqualValues(t, 5, j.offers.Load())
 		s.until("it is proposed after all", func() bool { return len(j.now().Commands) == 2 })
+	})
+}
+
+func TestNodeThatStopsHandsOver(t *testing.T) {
+	simulate(t, func(t *testing.T, s *sim) {
+		s.change = func(c *Config) { c.Groups = 2 }
+		nodes := s.form(3)
+		for _, n := range nodes[1:] {
+			n.Drain(true)
+		}
+		n1 := nodes[0]
+		s.until("n1 leads all", func() bool { return n1.Leads(0) && n1.Leads(1) && n1.Leads(2) })
+		for _, n := range nodes[1:] {
+			n.Drain(false)
+		}
+		s.pass(time.Second)
+		groups, connection, began := n1.localGroups(), n1.peerByID("n2"), time.Now()
+		s.stop(n1)
+		s.pass(0)
+		for _, g := range groups {
+			require.True(t, nodes[1].Leads(g.id) || nodes[2].Leads(g.id), g.id)
+			require.Equal(t, []any{raft.Shutdown, int32(1)}, []any{g.raft.State(), g.machine.(*journal).closes.Load()})
+		}
+		require.Less(t, time.Since(began), TickInterval, "nobody waits for a timeout")
+		require.True(t, connection.closed)
+		require.ErrorIs(t, n1.logs.err(), errLogClosed)
+		require.ErrorIs(t, n1.group(1).batch.propose(t.Context(), [][]byte{nil}, make([]Reply, 1)), ErrClosed)
+	})
+}
+
+func TestWorkIsSpreadOneGroupAtATime(t *testing.T) {
+	simulate(t, func(t *testing.T, s *sim) {
+		s.change = func(c *Config) { c.Groups, c.Tuning.LeaderRest = 4, 4*time.Second }
+		nodes := s.form(2)
+		n1, n2 := nodes[0], nodes[1]
+		led := func() (ids []GroupID) {
+			for id := range GroupID(5) {
+				if n1.Leads(id) {
+					ids = append(ids, id)
+				}
+			}
+			return ids
+		}
+		n2.Drain(true)
+		s.until("n1 leads all", func() bool { return len(led()) == 5 })
+		n2.Drain(false)
+		s.pass(time.Second)
+		require.Len(t, led(), 5, "the leaders rest first")
+		s.until("one has moved", func() bool { return len(led()) < 5 })
+		s.pass(3 * time.Second)
+		require.Equal(t, []GroupID{0, 2, 3, 4}, led())
+		require.NoError(t, n1.Place(Placement{Revision: 1, Groups: map[GroupID][]string{5: {"n9"}}}))
+		s.pass(6 * time.Second)
+		require.Len(t, led(), 4, "nothing moves while a group has no leader")
 	})
 }

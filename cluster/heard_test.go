@@ -2,6 +2,9 @@ package cluster
 
 import (
 	"errors"
+	"fmt"
+	"io"
+	"strings"
 	"testing"
 	"time"
 
@@ -59,4 +62,117 @@ func TestVotersAreHeardByTerm(t *testing.T) {
 	third := trans.voter("n2", 3)
 	require.Less(t, third.since(), time.Minute)
 	require.Nil(t, trans.voter("n2", 2))
+}
+
+// voterLine is a leader's transport, and the calls that reach its voter n2. The leader's patience is a second.
+type voterLine struct {
+	*patientTransport
+	calls chan raft.RPC
+}
+
+func (s *sim) voterLine() voterLine {
+	open := func(name string) (*raft.NetworkTransport, *raftStream) {
+		stream := s.open(name).port.stream(1, nil)
+		trans := raft.NewNetworkTransport(stream, 3, time.Minute, io.Discard)
+		s.t.Cleanup(func() { require.NoError(s.t, trans.Close()) })
+		return trans, stream
+	}
+	near, stream := open("n1")
+	far, _ := open("n2")
+	l := voterLine{&patientTransport{
+		cappedTransport: cappedTransport{near, leadersLog(), nil, nil, &stream.doubts}, patience: time.Second, transfers: new(transfers), voters: map[raft.ServerID]*heard{},
+	}, make(chan raft.RPC, 9)}
+	go func() {
+		for {
+			select {
+			case rpc := <-far.Consumer():
+				l.calls <- rpc
+			case <-s.t.Context().Done():
+				return
+			}
+		}
+	}()
+	return l
+}
+
+// answers has the voter answer its oldest call after a while.
+func (l voterLine) answers(after time.Duration, reply any, err error) {
+	time.AfterFunc(after, func() { rpc := <-l.calls; rpc.Respond(reply, err) })
+}
+
+func TestLastAnswerStandsInForALateOne(t *testing.T) {
+	simulate(t, func(t *testing.T, s *sim) {
+		l := s.voterLine()
+		beats := func(term uint64, want raft.AppendEntriesResponse, wantErr error, takes time.Duration) {
+			t.Helper()
+			var got raft.AppendEntriesResponse
+			began := time.Now()
+			err := l.AppendEntries("n2", "n2@n2", &raft.AppendEntriesRequest{RPCHeader: headerOf("n1"), Term: term}, &got)
+			require.Equal(t, []any{want, fmt.Sprint(wantErr), takes}, []any{got, fmt.Sprint(err), time.Since(began)})
+		}
+		var none raft.AppendEntriesResponse
+		own, standIn, refusal := raft.AppendEntriesResponse{Term: 2, Success: true, LastLog: 7}, raft.AppendEntriesResponse{Term: 2, Success: true}, raft.AppendEntriesResponse{Term: 3}
+		l.answers(0, &own, nil)
+		beats(2, own, nil, 0)
+		l.answers(0, &none, io.EOF)
+		beats(2, none, io.EOF, 0)
+		for range 4 {
+			beats(2, standIn, nil, 20*time.Millisecond)
+		}
+		require.Len(t, l.calls, 3)
+		s.pass(900 * time.Millisecond)
+		beats(2, none, errSilent, 20*time.Millisecond)
+
+		for range 3 {
+			l.answers(0, &own, io.EOF) // a failure is no sign of life
+		}
+		s.pass(time.Millisecond)
+		l.answers(time.Second, &none, io.EOF)
+		beats(2, none, io.EOF, time.Second)
+		l.answers(time.Second, &own, nil)
+		beats(2, own, nil, time.Second)
+		l.answers(0, &raft.AppendEntriesResponse{Term: 2}, nil) // no later term
+		beats(2, raft.AppendEntriesResponse{Term: 2}, nil, 0)
+		l.answers(time.Second, &refusal, nil)
+		beats(2, standIn, nil, 20*time.Millisecond)
+		s.pass(time.Second)
+		beats(2, refusal, nil, 0)
+
+		l.answers(time.Second, &own, nil)
+		beats(1, own, nil, time.Second) // nothing stands in for an earlier term
+	})
+}
+
+func TestForHowLongAPeerIsTried(t *testing.T) {
+	simulate(t, func(t *testing.T, s *sim) {
+		l := s.voterLine()
+		replicate := func(target raft.ServerAddress) error {
+			return l.AppendEntries("n2", target, &raft.AppendEntriesRequest{RPCHeader: headerOf("n1"), Term: 2, PrevLogEntry: 1}, new(raft.AppendEntriesResponse))
+		}
+		require.ErrorIs(t, replicate("n2@"), errNoAddress)
+		require.EqualValues(t, 602, l.doubts.Load(), "ten times a second, until more than a minute has passed")
+		l.answers(time.Second, nil, io.EOF)
+		require.EqualError(t, replicate("n2@n2"), "EOF", "it was reached")
+		require.Error(t, failureOf(l.AppendEntriesPipeline("n2", "n2@")))
+	})
+}
+
+func TestLogIsHeldForASnapshotOnItsWay(t *testing.T) {
+	simulate(t, func(t *testing.T, s *sim) {
+		l := s.voterLine()
+		for _, c := range []struct {
+			success bool
+			err     error
+		}{{true, nil}, {false, nil}, {true, io.EOF}} {
+			l.answers(time.Second, &raft.InstallSnapshotResponse{Success: c.success}, c.err)
+			sent := make(chan error)
+			go func() {
+				sent <- l.InstallSnapshot("n2", "n2@n2", &raft.InstallSnapshotRequest{RPCHeader: headerOf("n1")}, new(raft.InstallSnapshotResponse), strings.NewReader(""))
+			}()
+			s.pass(0)
+			require.True(t, l.transfers.holdLog())
+			require.Equal(t, c.err == nil, <-sent == nil)
+			require.Equal(t, []bool{c.success && c.err == nil, false}, []bool{l.transfers.holdLog(), l.transfers.holdLog()}, c)
+		}
+	})
 }

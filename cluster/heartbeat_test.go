@@ -27,6 +27,10 @@ func TestOnlyFollowersTakeHeartbeats(t *testing.T) {
 	handled, term := 0, uint64(1)
 	receiver.SetHeartbeatHandler(func(rpc raft.RPC) { // as Raft does it
 		asked, _ := rpc.Command.(*raft.AppendEntriesRequest)
+		if receiver.log.beats.TryLock() {
+			t.Error("a term can begin while a heartbeat is handled")
+			receiver.log.beats.Unlock()
+		}
 		if asked.Term >= term {
 			handled++
 		}
@@ -60,6 +64,12 @@ func TestOnlyFollowersTakeHeartbeats(t *testing.T) {
 	require.Zero(t, handled)
 
 	term = 2
+	follows.Store(false)
+	go answer(func(asked *raft.AppendEntriesRequest) bool { return asked.PrevLogTerm == 2 })
+	require.True(t, failureless(call(0)).Success, "so does a candidate in the same term")
+	require.Zero(t, handled)
+
+	follows.Store(true)
 	reply, err = call(0)
 	require.NoError(t, err)
 	require.True(t, reply.Success)
@@ -70,6 +80,11 @@ func TestOnlyFollowersTakeHeartbeats(t *testing.T) {
 	require.NoError(t, err)
 	require.True(t, reply.Success, "no commit index past the durable one is told")
 	require.Equal(t, 1, handled)
+
+	receiver.SetHeartbeatHandler(nil)
+	go answer(isHeartbeat)
+	require.True(t, failureless(call(0)).Success)
+	require.Zero(t, termOf(func(raft.RPC) {}), "a Raft that is ending does not answer")
 }
 
 // Followers are told of no more than what the call contains and what is durable here, and get no
@@ -87,7 +102,9 @@ func TestCommitIndexIsCapped(t *testing.T) {
 		require.NoError(t, sender.cap(&args))
 		require.Equal(t, c.want, args.LeaderCommitIndex)
 	}
-	require.ErrorIs(t, sender.cap(&raft.AppendEntriesRequest{Entries: []*raft.Log{{Index: 6, Type: noEntry}}}), raft.ErrLogNotFound)
+	hollow := &raft.AppendEntriesRequest{Entries: []*raft.Log{{Index: 6, Type: noEntry}, {Index: 7}}}
+	require.ErrorIs(t, sender.AppendEntries("r", "", hollow, nil), raft.ErrLogNotFound)
+	require.ErrorIs(t, failureOf((&cappedPipeline{trans: sender}).AppendEntries(hollow, nil)), raft.ErrLogNotFound)
 }
 
 func leadersLog() *groupLog {
@@ -219,10 +236,13 @@ func TestWhatIsCommittedIsToldOnce(t *testing.T) {
 	send(2, 2)
 	capped.asked = time.Now()
 	send(2, 2)
-	send(2, 2, &raft.Log{Index: 3, Term: 2})
+	send(2, 2, &raft.Log{Index: 3, Term: 2}, &raft.Log{Index: 4, Term: 2})
 	hear()
+	send(4, 2)
 	capped.asked = time.Now().Add(commitTimeout)
-	send(3, 2)
+	send(4, 2)
 	hear()
-	require.Equal(t, []call{{1, 0}, {1, 1}, {2, 1}, {2, 2}, {2, 2}, {2, 2}, {3, 2}, {3, 2}}, heard)
+	send(4, 2, &raft.Log{Index: 5, Term: 2})
+	hear()
+	require.Equal(t, []call{{1, 0}, {1, 1}, {2, 1}, {2, 2}, {2, 2}, {2, 2}, {4, 2}, {4, 2}, {5, 2}}, heard)
 }

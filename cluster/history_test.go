@@ -3,7 +3,9 @@ package cluster
 import (
 	"bytes"
 	"math/rand/v2"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/hashicorp/raft"
 	"github.com/prometheus/client_golang/prometheus/testutil"
@@ -84,7 +86,7 @@ func TestForksDiffer(t *testing.T) {
 func TestHistoryIsBounded(t *testing.T) {
 	log := goOn(rand.New(rand.NewPCG(5, 6)), nil, maxReigns+10)
 	h := historyOf(t, log, 0)
-	require.Len(t, h, maxReigns)
+	require.Len(t, h, 512)
 	require.Equal(t, log[len(log)-1].Term, h[maxReigns-1].Term)
 	_, err := readHistory(bytes.NewReader(appendHistory(nil, append(h, reign{}))))
 	require.Error(t, err)
@@ -104,6 +106,7 @@ func TestAgreeing(t *testing.T) {
 	of := func(origin uint64) history { return history{{From: 1, To: 9, Term: 2, Origin: origin}} }
 	later := history{{From: 20, To: 29, Term: 3, Origin: 7}}
 	require.Nil(t, agreeing(nil, 1))
+	require.False(t, append(of(1), later...).agrees(append(of(2), later...)))
 	require.Nil(t, agreeing(map[string]history{"a": of(1)}, 2))
 	require.Nil(t, agreeing(map[string]history{"a": of(1), "b": of(2)}, 2))
 	require.Nil(t, agreeing(map[string]history{"a": of(1), "b": later}, 2), "nothing shows that they agree")
@@ -119,6 +122,7 @@ func TestAppliedEntriesStay(t *testing.T) {
 	require.ErrorIs(t, log.DeleteRange(6, 10), errOtherTime)
 	require.NoError(t, log.DeleteRange(7, 10), "not applied")
 	require.NoError(t, log.DeleteRange(1, 4), "after a snapshot")
+	require.Equal(t, []uint64{5, 6}, []uint64{failureless(store.FirstIndex()), failureless(store.LastIndex())})
 }
 
 func TestWitnessRemembersWhoDiffers(t *testing.T) {
@@ -154,4 +158,62 @@ func TestSnapshotEndsAReplicasHistory(t *testing.T) {
 	require.NoError(t, a.restore(&snapshot))
 	a.Apply(command(10, 7, "b"))
 	require.Equal(t, history{{From: 10, To: 10, Origin: 7}}, a.chronicle.history())
+}
+
+func TestHistoryOutlastsARestart(t *testing.T) {
+	simulate(t, func(t *testing.T, s *sim) {
+		machines := []*journal{{}, {}} // they keep their state
+		s.change = func(c *Config) {
+			c.NewMachine = func(id GroupID, _ string) (Machine, error) { return machines[id], nil }
+		}
+		n := s.lone()
+		require.NoError(t, n.Forget(1, s.propose(n, "in a snapshot").Index))
+		s.stop(n)
+		n = s.lone()
+		s.propose(n, "in the log")
+		want := n.group(1).witness.history()
+		require.Equal(t, history{{1, 4, 2, want[0].Origin}, {5, 7, 3, want[1].Origin}}, want)
+		require.NotEqual(t, want[0].Origin, want[1].Origin)
+		s.stop(n)
+		n = s.open("n1")
+		require.NoError(t, n.form(t.Context()))
+		require.Equal(t, want, n.group(1).witness.history())
+	})
+}
+
+func TestReplicaComparesItselfWithTheVoters(t *testing.T) {
+	simulate(t, func(t *testing.T, s *sim) {
+		s.noElections()
+		n := s.open("n1")
+		n.metrics.group(1).differing.Set(2) // by a replica that was here before
+		g := failureless(n.openGroup(1, []raft.Server{{ID: "n1", Address: "n1"}, {ID: "n2", Address: "n2"}, {ID: "n3", Address: "n3"}, {ID: "n4", Address: "n4", Suffrage: raft.Nonvoter}}))
+		n.groups[1] = g
+		require.Zero(t, testutil.ToFloat64(g.metrics.differing))
+		own, other := history{{1, 2, 1, 1}}, history{{1, 2, 1, 2}}
+		g.apply.chronicle.replace(own)
+		var asked, odd atomic.Int32 // odd is how many of the voters differ
+		for i, name := range []string{"n4", "n2", "n3"} {
+			s.scripted(name, methodHistory, func(id GroupID, payload []byte) ([]byte, error) {
+				require.Equal(t, []any{GroupID(1), string(appendHistory(nil, own)) + "n1"}, []any{id, string(payload)})
+				if asked.Add(1); i <= int(odd.Load()) {
+					return appendHistory(nil, other), nil
+				}
+				return appendHistory(nil, own), nil
+			})
+		}
+		require.Equal(t, appendHistory(nil, own), failureless(n.answer(t.Context(), methodHistory, 1, append(appendHistory(nil, other), "n9"...))))
+		require.Error(t, failureOf(g.answerHistory([]byte{0})))
+		require.Equal(t, []string{"n9"}, n.ownStatus()[0].Differs)
+
+		n.begin(n.watchHistories)
+		for _, step := range []struct{ odd, seconds, rounds int32 }{{0, 29, 29}, {0, 11, 1}, {1, 3, 3}} {
+			odd.Store(step.odd)
+			s.pass(time.Duration(step.seconds) * time.Second)
+			require.Equal(t, 2*step.rounds, asked.Swap(0), step)
+		}
+		require.Equal(t, []any{[]string{"n2"}, 1, nil}, []any{g.witness.others(), n.said("group=1 member=n2"), n.ended()})
+		odd.Store(2)
+		s.pass(time.Second)
+		require.ErrorContains(t, n.ended(), n.cfg.DataDir+" is from another time than those of n2, n3, which agree with each other and are the majority of group 1")
+	})
 }

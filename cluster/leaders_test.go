@@ -2,9 +2,13 @@ package cluster
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
 	"net"
+	"slices"
+	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/memberlist"
@@ -170,6 +174,38 @@ func TestFreshness(t *testing.T) {
 	for i := range 2 * maxAnnouncements {
 		f.hear(uint64(10+i), at(100+i))
 	}
-	require.Len(t, f.heard, maxAnnouncements)
+	require.Len(t, f.heard, 256)
+	require.EqualValues(t, 10+256, f.heard[0].index, "the oldest are forgotten")
 	require.EqualValues(t, 0, f.stalenessMillis(at(100+2*maxAnnouncements-1), uint64(10+2*maxAnnouncements-1)))
+}
+
+func TestAnnouncementOfSeveralGroups(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := onlooker(t, nil)
+		n.members["n2"], n.groups = new(member), map[GroupID]*group{1: {}, 2: {}}
+		now := time.Now()
+		n.heard(encodeAnnouncement("n2", []announced{{1, 3, 7, now.Add(-time.Millisecond)}, {2, 4, 9, now.Add(-2 * time.Millisecond)}, {3, 5, 0, now}}, now), time.Second)
+		for id, want := range map[GroupID]announcement{1: {7, now.Add(-1001 * time.Millisecond)}, 2: {9, now.Add(-1002 * time.Millisecond)}} {
+			require.Equal(t, []announcement{want}, n.groups[id].fresh.heard)
+		}
+		time.Sleep(4 * time.Second)
+		require.Equal(t, "n2", n.LeaderOf(3))
+		time.Sleep(1)
+		require.Empty(t, n.LeaderOf(3), "silent for more than five seconds")
+	})
+}
+
+func TestWhomANodeThatIsReadyLooksFor(t *testing.T) {
+	n := &Node{ready: make(chan struct{}), placed: &placement{Gossip: map[string]string{"n9": "known"}}}
+	close(n.ready)
+	for _, c := range []struct {
+		join, there, dead int
+		want              string
+	}{{2, 2, 0, ""}, {3, 2, 0, "join join join"}, {1, 1, 0, "known join"}, {1, 2, 2, "dead dead join"}} {
+		n.cfg.Join, n.members = slices.Repeat([]string{"join"}, c.join), map[string]*member{"left": {gone: true, left: true}}
+		for i := range c.there + c.dead {
+			n.members[fmt.Sprint(i)] = &member{gone: i < c.dead, gossip: "dead"}
+		}
+		require.Equal(t, c.want, strings.Join(n.missing(), " "), c)
+	}
 }

@@ -112,3 +112,23 @@ func TestSlowProcessIsNoStuckDisk(t *testing.T) {
 		require.True(t, s.returns(1))
 	})
 }
+
+func TestWhenADiskCountsAsStuck(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, err := openLogStore("log", vfs.NewMem(), testSegmentBytes, 2*time.Second, func(error) {})
+		require.NoError(t, err)
+		after := func(d time.Duration) error {
+			time.Sleep(d)
+			synctest.Wait()
+			return s.err()
+		}
+		s.begun()
+		require.NoError(t, after(2600*time.Millisecond))
+		s.gotOn() // while the watchdog lets others have their turn
+		require.NoError(t, after(time.Second))
+		s.begun() // another write joins the one that waits
+		require.NoError(t, after(1599*time.Millisecond))
+		require.ErrorContains(t, after(time.Millisecond), "a write has not returned for 2s")
+		require.NoError(t, s.close())
+	})
+}

@@ -2,7 +2,6 @@ package cluster_test
 
 import (
 	"fmt"
-	"strings"
 	"testing"
 	"time"
 
@@ -11,24 +10,6 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 )
-
-// metricsOf returns each metric's value, or a histogram's number of observations, by its name and
-// labels.
-func metricsOf(t *testing.T, registry *prometheus.Registry) map[string]float64 {
-	families, err := registry.Gather()
-	require.NoError(t, err)
-	all := map[string]float64{}
-	for _, f := range families {
-		for _, m := range f.GetMetric() {
-			name := strings.TrimPrefix(f.GetName(), "cloudlicenses_")
-			for _, label := range m.GetLabel() {
-				name += " " + label.GetValue()
-			}
-			all[name] = m.GetCounter().GetValue() + m.GetGauge().GetValue() + float64(m.GetHistogram().GetSampleCount())
-		}
-	}
-	return all
-}
 
 // TestMetrics checks what a node that leads reports of its work and of its disk.
 func TestMetrics(t *testing.T) {
@@ -41,8 +22,8 @@ func TestMetrics(t *testing.T) {
 	for i := range commands {
 		r.propose("n1", 1, add(fmt.Sprint(i), 1))
 	}
-	require.Eventually(t, func() bool { return metricsOf(t, registry)["snapshot_seconds 1"] > 0 }, 10*time.Second, 10*time.Millisecond)
-	got := metricsOf(t, registry)
+	require.Eventually(t, func() bool { return cluster.Gathered(registry)["snapshot_seconds 1"] > 0 }, 10*time.Second, 10*time.Millisecond)
+	got := cluster.Gathered(registry)
 	for name, least := range map[string]float64{
 		"commands_total 1": commands, "log_entries_total 1": 2, "log_write_seconds": 2, "tick_late_seconds": 1, "disk_free_bytes": 1 << 10,
 	} {

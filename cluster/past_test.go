@@ -22,6 +22,6 @@ func TestPast(t *testing.T) {
 	for i := range 3 * maxSpans {
 		p.observe(map[Subject]string{n1: fmt.Sprint(i)}, at.Add(time.Duration(i)*time.Minute))
 	}
-	require.Len(t, p.spans(), maxSpans+1)
+	require.Len(t, p.spans(), 2001)
 	require.Equal(t, fmt.Sprint(3*maxSpans-1), p.spans()[maxSpans].State, "what lasts is never forgotten")
 }

@@ -1,9 +1,11 @@
 package cluster
 
 import (
+	"bytes"
 	"context"
 	"crypto/tls"
 	"fmt"
+	"io"
 	"log/slog"
 	"net"
 	"sync"
@@ -131,6 +133,9 @@ func TestPortRefusesStrangers(t *testing.T) {
 	_, err = conn.Read(make([]byte, 1))
 	require.Error(t, err)
 	require.NotErrorIs(t, err, context.DeadlineExceeded)
+	other, stranger := net.Pipe()
+	go func() { _, _ = io.WriteString(stranger, "CLN2F\x00\x00\x00\x00\x00"); _ = stranger.Close() }()
+	require.EqualError(t, far.greet(other), "not a node of this software")
 }
 
 // Frames of many callers share one connection, and each caller gets its own reply.
@@ -209,4 +214,60 @@ func TestAnnouncementTellsItsAgeWhenItIsSent(t *testing.T) {
 	require.GreaterOrEqual(t, fresh.stalenessMillis(now, 7), now.Sub(at).Milliseconds()-1)
 	p.close()
 	<-heard
+}
+
+func TestCallersShareADial(t *testing.T) {
+	simulate(t, func(t *testing.T, s *sim) {
+		n1, _ := s.open("n1"), s.open("n2")
+		connect, dials := n1.port.connect, 0
+		n1.port.connect = func(addr string, timeout time.Duration) (net.Conn, error) {
+			dials++
+			time.Sleep(timeout)
+			return connect(addr, timeout)
+		}
+		for _, c := range []struct {
+			addr          string
+			closes        bool
+			first, second error
+		}{{addr: "n2"}, {addr: "n9", first: errUnsent, second: errUnsent}, {"n2", true, ErrClosed, errUnsent}} {
+			p, ended := &peer{addr: c.addr, port: n1.port}, [2]chan error{make(chan error), make(chan error)}
+			for _, end := range ended {
+				go func() { end <- failureOf(p.call(t.Context(), methodClock, 0)) }()
+				s.pass(0)
+			}
+			impatient, cancel := context.WithTimeout(t.Context(), 999*time.Millisecond)
+			require.ErrorIs(t, failureOf(p.call(impatient, methodClock, 0)), context.DeadlineExceeded)
+			cancel()
+			if c.closes {
+				p.close()
+			}
+			require.ErrorIs(t, <-ended[0], c.first)
+			require.ErrorIs(t, <-ended[1], c.second)
+			p.close()
+			s.pass(0)
+			require.Empty(t, n1.port.conns)
+		}
+		require.Equal(t, 3, dials)
+	})
+}
+
+func TestCallsOnTheWire(t *testing.T) {
+	simulate(t, func(t *testing.T, s *sim) {
+		n1, n2 := s.open("n1"), s.open("n2")
+		var sent bytes.Buffer
+		n2.port.forward = func(conn net.Conn, _ time.Time) { _, _ = io.Copy(&sent, conn) }
+		p := n1.peerByID("n2")
+		for range 2 {
+			ctx, cancel := context.WithTimeout(t.Context(), 258*time.Millisecond)
+			require.ErrorIs(t, failureOf(p.call(ctx, methodQuery, 7, []byte("a"), []byte("bc"))), ErrOutcomeUnknown)
+			cancel()
+		}
+		p.tell(t.Context(), methodAnnounce, func() []byte { return []byte("d") })
+		s.pass(0)
+		require.Equal(t, ""+
+			"\x00\x00\x00\x14"+"\x00\x00\x00\x00\x00\x00\x00\x01"+"\x03"+"\x00\x00\x00\x07"+"\x00\x00\x00\x00"+"abc"+
+			"\x00\x00\x00\x14"+"\x00\x00\x00\x00\x00\x00\x00\x02"+"\x03"+"\x00\x00\x00\x07"+"\x00\x00\x01\x02"+"abc"+
+			"\x00\x00\x00\x12"+"\x00\x00\x00\x00\x00\x00\x00\x00"+"\x04"+"\x00\x00\x00\x00"+"\x00\x00\x02\x04"+"d", sent.String())
+		require.Empty(t, p.conn.calls, "nobody waits for those replies")
+	})
 }

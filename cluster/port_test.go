@@ -5,11 +5,16 @@ import (
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
+	"crypto/sha256"
 	"crypto/tls"
 	"crypto/x509"
+	"errors"
 	"io"
 	"math/big"
 	"net"
+	"strings"
+	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
@@ -62,6 +67,8 @@ func TestPortSpeaksTLS(t *testing.T) {
 	}
 	require.Equal(t, 1, resumed, "the second connection costs no more signatures")
 	require.Nil(t, client.ClientSessionCache, "the caller's own settings are left alone")
+	cached := clientTLS(client)
+	require.Same(t, cached, clientTLS(cached))
 }
 
 // TestFirstReleaseIsReached checks that a group's nodes still reach one of the first release, which
@@ -102,15 +109,95 @@ func TestConnectionsOfARevokedCertificateAreClosed(t *testing.T) {
 	n := &Node{port: testPort(t, "", "", nil, func(p *port) { p.tlsClient = client })}
 	conn, err := n.port.dial(far.listener.Addr().String(), connForward, 0, "", time.Minute)
 	require.NoError(t, err)
+	require.NoError(t, failureOf(n.port.dial(far.listener.Addr().String(), connForward, 0, "", time.Minute)))
 	handshaking, _ := net.Pipe()
 	n.port.track(handshaking)
 	require.Zero(t, n.CloseConnections(func(tls.ConnectionState) bool { return false }))
 	require.NoError(t, conn.SetDeadline(time.Time{}))
-	require.Equal(t, 1, n.CloseConnections(func(s tls.ConnectionState) bool { return len(s.PeerCertificates) == 1 }))
+	require.Equal(t, 2, n.CloseConnections(func(s tls.ConnectionState) bool { return len(s.PeerCertificates) == 1 }))
 	require.ErrorIs(t, conn.SetDeadline(time.Time{}), net.ErrClosed)
 
 	n.port.tlsClient = client.Clone()
 	n.port.tlsClient.ServerName = "nodes.example"
 	_, err = n.port.dial(far.listener.Addr().String(), connForward, 0, "", time.Minute)
 	require.ErrorContains(t, err, "nodes.example", "a name that is set counts, not the address")
+}
+
+func TestHowAPeerIsGreeted(t *testing.T) {
+	simulate(t, func(t *testing.T, s *sim) {
+		s.change = func(c *Config) { c.Keys.JoinTokens = []string{"new", "old"} }
+		n := s.open("n1")
+		require.NoError(t, n.AdoptClusterID("one"))
+		proof := sha256.Sum256([]byte("cloudlicenses join token\x00new"))
+		own := &witness{own: &chronicle{reigns: history{{1, 2, 1, 1}}}, metric: n.metrics.group(7).differing, differing: map[string]bool{}, warn: func(string) {}}
+		stream := n.port.stream(7, own)
+		for _, c := range []struct {
+			replies []string // to one greeting each
+			failure string
+			takes   time.Duration
+		}{
+			{replies: []string{"\x00\x00\x00"}},
+			{replies: []string{"\x04", "\x00"}}, // a release that keeps no history
+			{replies: []string{"\x09"}, failure: "greet there: peer refused the connection (9)"},
+			{replies: []string{string(appendHistory([]byte{0}, history{{1, 2, 1, 2}}))}, failure: "from another time"},
+			{replies: []string{""}, failure: "timeout", takes: time.Second},
+			{replies: []string{"\x00"}, failure: "timeout", takes: time.Second},
+		} {
+			greeted := 0
+			var open atomic.Int32
+			n.port.connect = func(addr string, timeout time.Duration) (net.Conn, error) {
+				require.Equal(t, []any{"there", time.Second}, []any{addr, timeout})
+				near, far := net.Pipe()
+				want, reply := "CLN1"+"HN"[greeted:][:1]+"\x00\x00\x00\x07\x03one"+string(proof[:])+"\x02n2", c.replies[greeted]
+				greeted++
+				open.Add(1)
+				go func() {
+					defer open.Add(-1)
+					greeting := make([]byte, 100)
+					require.Equal(t, want, string(greeting[:failureless(far.Read(greeting))]))
+					_, _ = io.Copy(far, strings.NewReader(reply))
+					_, _ = io.Copy(io.Discard, far)
+				}()
+				return near, nil
+			}
+			began := time.Now()
+			conn, err := stream.Dial("n2@there", time.Minute)
+			require.Equal(t, []any{len(c.replies), c.takes}, []any{greeted, time.Since(began)})
+			if c.failure == "" {
+				require.NoError(t, err)
+				s.pass(time.Minute)
+				require.NoError(t, errors.Join(failureOf(conn.Write([]byte{1})), conn.Close()), "no deadline is left")
+			} else {
+				require.ErrorContains(t, err, c.failure)
+			}
+			s.pass(0)
+			require.Equal(t, []int{0, 0}, []int{len(n.port.conns), int(open.Load())})
+		}
+	})
+}
+
+// fussyListener fails once, as when the process has too many open files.
+type fussyListener struct {
+	net.Listener
+	failed bool
+}
+
+func (l *fussyListener) Accept() (net.Conn, error) {
+	if !l.failed {
+		l.failed = true
+		return nil, syscall.EMFILE
+	}
+	return l.Listener.Accept()
+}
+
+func TestPortOutlastsAFailureAndAGroup(t *testing.T) {
+	far := testPort(t, "", "", nil, func(p *port) { p.listener = &fussyListener{Listener: p.listener} })
+	near, stream := testPort(t, "", "", nil), far.stream(1, nil)
+	dial := func() error { return failureOf(near.dial(stream.Addr().String(), connRaft, 1, "", time.Minute)) }
+	require.NoError(t, dial())
+	require.NoError(t, errors.Join(stream.Close(), stream.Close()))
+	require.ErrorIs(t, dial(), errNoReplica)
+	require.ErrorIs(t, failureOf(stream.Accept()), net.ErrClosed)
+	near.close()
+	require.ErrorIs(t, dial(), net.ErrClosed)
 }

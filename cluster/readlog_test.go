@@ -1,7 +1,10 @@
 package cluster
 
 import (
+	"io"
+	"os"
 	"path/filepath"
+	"syscall"
 	"testing"
 	"time"
 
@@ -38,4 +41,19 @@ func TestReadLog(t *testing.T) {
 	require.NoError(t, ReadLog(dir, key, func(e *LoggedEntry) error { got = append(got, *e); return nil }))
 	require.Equal(t, want, got)
 	require.Error(t, ReadLog(dir, logKey(t, 2), func(*LoggedEntry) error { return nil }))
+	require.ErrorIs(t, ReadLog(dir, key, func(*LoggedEntry) error { return io.EOF }), io.EOF)
+	require.ErrorIs(t, ReadLog(t.TempDir(), key, nil), os.ErrNotExist)
+
+	got = nil
+	require.NoError(t, ReadLog(dir, key, func(e *LoggedEntry) error {
+		got = append(got, *e)
+		return os.RemoveAll(filepath.Join(dir, "log", segmentName(2))) // as the node does meanwhile
+	}))
+	require.Less(t, len(got), len(want))
+	require.Equal(t, want[len(want)-1], got[len(got)-1])
+	require.NoError(t, s.group(3).StoreLogs(entries(1, 1, 1)))
+	require.NoError(t, os.Mkdir(filepath.Join(dir, "log", segmentName(2)), 0o700))
+	require.ErrorIs(t, ReadLog(dir, key, func(*LoggedEntry) error { return nil }), syscall.EISDIR)
+	require.NoError(t, os.Remove(filepath.Join(dir, "log", segmentName(2))))
+	require.ErrorIs(t, ReadLog(dir, key, func(*LoggedEntry) error { return nil }), errEntry)
 }

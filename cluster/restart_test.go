@@ -254,7 +254,7 @@ func TestPausedLeaderBeginsAnew(t *testing.T) {
 		r.nodes["n1"].Pause()
 		return r.state("n1", 1).Leads > before
 	}, 10*time.Second, 20*time.Millisecond)
-	require.Zero(t, metricsOf(t, registry)["snapshot_seconds 1"], "a few entries are no reason for a snapshot")
+	require.Zero(t, cluster.Gathered(registry)["snapshot_seconds 1"], "a few entries are no reason for a snapshot")
 }
 
 // A log is bounded by its size and by its number of entries, whichever is reached first. With

@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -51,6 +52,8 @@ func TestWhoAnswers(t *testing.T) {
 		longest := strings.Repeat("x", cloudlicenses.MaxCommandBytes)
 		s.propose(outsider, longest)
 		require.ErrorContains(t, failureOf(outsider.Propose(ctx, 1, []byte(longest+"x"))), "at most")
+		require.ErrorContains(t, failureOf(outsider.ProposeAll(ctx, 1, [][]byte{nil, []byte(longest + "x")})), "at most")
+		require.ErrorIs(t, failureOf(leader.answer(ctx, methodProposeAll, 1, []byte{0})), errShortFrame)
 
 		// Nothing is forwarded twice, and what a node can't have begun with may be tried again.
 		for id, told := range map[GroupID]string{7: follower.name, 8: outsider.name, 9: "n9"} {
@@ -103,6 +106,7 @@ func TestLeaderThatIsCutOff(t *testing.T) {
 		require.True(t, old.Leads(1))
 		require.ErrorIs(t, failureOf(old.Query(ctx, 1, nil, strict)), ErrNoLeader)
 		require.ErrorIs(t, failureOf(old.Propose(ctx, 1, []byte("stranger"))), ErrNoLeader, "a refusal is a read")
+		require.Empty(t, old.confirmed(old.localGroups()), "nor does it announce anything")
 		require.ErrorIs(t, failureOf(old.Propose(ctx, 1, []byte("lost"))), ErrOutcomeUnknown)
 
 		next, _ := s.leader(1)
@@ -159,13 +163,18 @@ func TestWhatOperatorsSeeOfAGroup(t *testing.T) {
 	simulate(t, func(t *testing.T, s *sim) {
 		s.form(3)
 		leader, followers := s.leader(1)
-		index := s.propose(leader, "a").Index
+		index := s.propose(leader, "a").Index + 1
+		require.NoError(t, leader.group(1).raft.Barrier(0).Error()) // no command, but it counts
 		s.pass(time.Second)
 		want := GroupStatus{ID: 1, Leader: leader.name, Term: leader.term(1), CommitIndex: index}
 		for _, n := range s.all() {
 			want.Replicas = append(want.Replicas, ReplicaStatus{Node: n.name, Role: map[bool]string{true: "leader", false: "follower"}[n == leader], AppliedIndex: index})
 		}
 		require.Equal(t, want, followers[0].Groups(t.Context())[1])
+		g := followers[0].group(1)
+		state := followers[0].scraped()
+		require.Equal(t, []float64{3, float64(index - 1)}, []float64{state["members alive"], state["replica_applied_index 1"]})
+		require.InDelta(t, float64(g.fresh.stalenessMillis(time.Now(), index))/1000, state["replica_lag_seconds 1"], 1e-9)
 
 		s.stop(followers[0])
 		s.stop(followers[1])
@@ -215,7 +224,8 @@ func TestStatusesOfReplies(t *testing.T) {
 func TestRequestsOnTheWire(t *testing.T) {
 	simulate(t, func(t *testing.T, s *sim) {
 		n := s.open("n1")
-		n.AnswerWith(func([]byte) ([]byte, error) { return []byte("yes"), nil })
+		var answered atomic.Int32
+		n.AnswerWith(func([]byte) ([]byte, error) { answered.Add(1); return []byte("yes"), nil })
 		for _, c := range []struct {
 			size  uint32
 			onWay time.Duration
@@ -236,6 +246,19 @@ func TestRequestsOnTheWire(t *testing.T) {
 			require.Equal(t, c.reply == "", errors.Is(err, io.EOF))
 			require.NoError(t, near.Close())
 		}
+		s.pass(0)
+		require.EqualValues(t, 1, answered.Load())
+
+		// Of requests that want no reply, only announcements are taken. They are as old as their way was long.
+		near, far := net.Pipe()
+		defer near.Close()
+		go n.serveForward(far, time.Now().Add(-3*time.Second))
+		for id, m := range []method{methodAnnounce, methodAsk} {
+			head := "\x00\x00\x00\x00\x00\x00\x00\x00" + string(rune(m)) + "\x00\x00\x00\x00" + "\x00\x00\x03\xe8"
+			require.NoError(t, failureOf(near.Write(appendFrame(nil, append([]byte(head), encodeAnnouncement("n2", []announced{{group: GroupID(id), term: 1}}, time.Time{})...)))))
+		}
+		s.pass(0)
+		require.Equal(t, []any{1, 2 * time.Second, int32(1)}, []any{len(n.leaders), time.Since(n.leaders[0].at), answered.Load()})
 	})
 }
 
@@ -243,9 +266,10 @@ func TestRepliesThatMakeNoSense(t *testing.T) {
 	simulate(t, func(t *testing.T, s *sim) {
 		n1, n2 := s.open("n1"), s.open("n2")
 		for head, want := range map[string]error{
-			"\x00\x00\x00\x08\x00\x00\x00\x00\x00\x00\x00\x01\x00": ErrOutcomeUnknown,
-			"\x04\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x01\x00": ErrOutcomeUnknown,
-			"\x00\x00\x00\x09\x00\x00\x00\x00\x00\x00\x00\x01\x00": errShortFrame, // no result for the command
+			"\x00\x00\x00\x08\x00\x00\x00\x00\x00\x00\x00\x01\x00":                 ErrOutcomeUnknown,
+			"\x04\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x01\x00":                 ErrOutcomeUnknown,
+			"\x00\x00\x00\x09\x00\x00\x00\x00\x00\x00\x00\x01\x00":                 errShortFrame, // no result for the command
+			"\x00\x00\x00\x0d\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00": errShortFrame, // an empty one
 		} {
 			n2.port.forward = func(conn net.Conn, _ time.Time) {
 				_, _ = conn.Read(make([]byte, 100))
@@ -340,6 +364,7 @@ func TestSettingsOfRaft(t *testing.T) {
 	for id, timeout := range map[GroupID]time.Duration{0: 2 * time.Second, 1: time.Second} {
 		c := n.raftConfig(id)
 		require.Equal(t, []time.Duration{timeout, timeout, timeout, 200 * time.Millisecond}, []time.Duration{c.HeartbeatTimeout, c.ElectionTimeout, c.LeaderLeaseTimeout, c.CommitTimeout})
+		require.Equal(t, []any{32, true, true, 24 * time.Hour}, []any{c.MaxAppendEntries, c.BatchApplyCh, c.NoLegacyTelemetry, c.SnapshotInterval})
 		require.False(t, c.ShutdownOnRemove, "a replica may be added again")
 		require.True(t, c.NoSnapshotRestoreOnStart, "the machine may be further than its snapshot")
 		require.Greater(t, c.SnapshotThreshold, uint64(1<<40), "only compact takes snapshots")

@@ -2,6 +2,10 @@ package cluster
 
 import (
 	"encoding/binary"
+	"errors"
+	"hash/crc32"
+	"io"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -99,4 +103,30 @@ func TestSegmentNames(t *testing.T) {
 		_, ok := parseSegmentName(name)
 		require.False(t, ok, name)
 	}
+}
+
+// Logs of earlier releases hold records like these.
+func TestRecordOnDisk(t *testing.T) {
+	for kind, record := range map[string][]byte{
+		"E\x00\x00\x00\x00\x00\x00\x00a":                                appendRecord(nil, recordEntry, 5, 7, func(b []byte) []byte { return append(b, 'a') }),
+		"D\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x09": encodeCut(5, 7, 9),
+		"Z\x00\x00\x00\x00\x00\x00\x00":                                 appendRecord(nil, recordSeal, 5, 7, nil),
+	} {
+		finishRecords(record, 3, 8)
+		want := string(binary.BigEndian.AppendUint32(nil, uint32(32+len(kind)))) +
+			"\x00\x00\x00\x00\x00\x00\x00\x03" + "\x00\x00\x00\x08" + "\x00\x00\x00\x05" + "\x00\x00\x00\x00\x00\x00\x00\x07" + kind
+		sum := binary.BigEndian.AppendUint32(nil, crc32.Checksum([]byte(want), crc32.MakeTable(crc32.Castagnoli)))
+		require.Equal(t, string(sum)+want+strings.Repeat("\x00", (8-len(kind)%8)%8), string(record))
+
+		torn := append(make([]byte, 8), record...)
+		require.Error(t, checkTail(torn, 0, 3), "a record at the very end vouches, too")
+		_, _, err := scanSegment(record, 3, func(int, *logRecord) error { return io.EOF })
+		require.Equal(t, kind[0] != 'Z', errors.Is(err, io.EOF))
+	}
+
+	short := appendRecord(nil, recordSeal, 0, 0, nil)
+	short[7] = recordHeader - 1
+	finishRecords(short, 3, 0)
+	_, ok := parseRecord(short, 3)
+	require.False(t, ok, "it is shorter than its header")
 }

@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
-	"encoding/json"
+	"encoding/binary"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"maps"
+	"math"
 	"net"
 	"os"
 	"path/filepath"
@@ -23,6 +25,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/hashicorp/memberlist"
+	"github.com/hashicorp/raft"
 	"github.com/stretchr/testify/require"
 )
 
@@ -51,6 +54,27 @@ type simNode struct {
 	free  atomic.Uint64
 	cut   atomic.Bool
 	fatal atomic.Pointer[error]
+	diary diary
+}
+
+// diary keeps what a node logs.
+type diary struct {
+	mu   sync.Mutex
+	text strings.Builder
+}
+
+func (d *diary) Write(line []byte) (int, error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.text.Write(line)
+}
+
+// said returns how often the node has logged a text.
+func (n *simNode) said(text string) int {
+	synctest.Wait()
+	n.diary.mu.Lock()
+	defer n.diary.mu.Unlock()
+	return strings.Count(n.diary.text.String(), text)
 }
 
 // simulate runs a test with a sim. The test must not be parallel: callPool keeps channels, which can't pass
@@ -127,7 +151,7 @@ func (s *sim) open(name string) *simNode {
 func (s *sim) config(n *simNode) Config {
 	cfg := Config{
 		NodeID: n.name, DataDir: filepath.Join(s.dir, n.name), GossipAddr: "127.0.0.1:1", HTTPURL: "http://" + n.name,
-		BootstrapExpect: s.expect, Groups: 1, Replicas: 3, Format: 2, MinFreeDisk: 1000, Logger: slog.New(slog.DiscardHandler),
+		BootstrapExpect: s.expect, Groups: 1, Replicas: 3, Format: 2, MinFreeDisk: 1000, Logger: slog.New(slog.NewTextHandler(&n.diary, nil)),
 		NewMachine: func(GroupID, string) (Machine, error) { return new(journal), nil },
 		Now:        func() time.Time { return time.Now().Add(time.Duration(n.skew.Load())) },
 		Fatal:      func(err error) { n.fatal.Store(&err) },
@@ -149,10 +173,78 @@ func (s *sim) start(name string) *simNode {
 	s.t.Helper()
 	n := s.open(name)
 	n.lookAtSpace()
-	for _, work := range []func(){n.watchSpace, n.pulse, n.watchClocks, n.watchHistories, n.run} {
+	n.begin(n.watchSpace, n.pulse, n.watchClocks, n.watchHistories, n.run)
+	return n
+}
+
+// begin starts some of a node's background work.
+func (n *simNode) begin(works ...func()) {
+	for _, work := range works {
 		n.background.Add(1)
 		go work()
 	}
+}
+
+// script answers a request that a node has sent to another.
+type script func(m method, group GroupID, payload []byte) ([]byte, error)
+
+// serve answers the requests of a connection, one after the other.
+func (answer script) serve(conn net.Conn, _ time.Time) {
+	defer conn.Close()
+	for {
+		var head [21]byte
+		if _, err := io.ReadFull(conn, head[:]); err != nil {
+			return
+		}
+		payload := make([]byte, binary.BigEndian.Uint32(head[:])-17)
+		if _, err := io.ReadFull(conn, payload); err != nil {
+			return
+		}
+		reply, err := answer(method(head[12]), GroupID(binary.BigEndian.Uint32(head[13:])), payload)
+		if err != nil {
+			reply = []byte(err.Error())
+		}
+		if _, err := conn.Write(appendFrame(nil, append(append(head[4:12:12], statusOf(err)), reply...))); err != nil {
+			return
+		}
+	}
+}
+
+// scripted opens a node that knows one method only.
+func (s *sim) scripted(name string, known method, answer func(group GroupID, payload []byte) ([]byte, error)) *simNode {
+	n := s.open(name)
+	n.port.forward = script(func(m method, group GroupID, payload []byte) ([]byte, error) {
+		if m != known {
+			return nil, errUnknownMethod
+		}
+		return answer(group, payload)
+	}).serve
+	return n
+}
+
+// noElections makes the replicas of nodes that are opened from now on wait for a leader for good.
+func (s *sim) noElections() { s.change = func(c *Config) { c.Tuning.ElectionTimeout = time.Hour } }
+
+// hears tells a node that another leads a group, and how far it has come.
+func (n *simNode) hears(leader string, id GroupID, index uint64) {
+	n.heard(encodeAnnouncement(leader, []announced{{id, 1, index, time.Now()}}, time.Now()), 0)
+}
+
+// servers returns the nodes in a replica's configuration, sorted. Learners have a question mark.
+func (n *simNode) servers(id GroupID) string {
+	var names []string
+	for _, s := range n.group(id).raft.GetConfiguration().Configuration().Servers {
+		names = append(names, string(s.ID)+map[raft.ServerSuffrage]string{raft.Nonvoter: "?"}[s.Suffrage])
+	}
+	slices.Sort(names)
+	return strings.Join(names, " ")
+}
+
+// lone opens a node that leads the directory and group 1 by itself, and does no background work.
+func (s *sim) lone() *simNode {
+	n := s.open("n1")
+	require.NoError(s.t, errors.Join(n.keepPlacement(place("f", map[string]string{"n1": "n1"}, 1, 1)), n.form(s.t.Context())))
+	s.until("it leads", func() bool { return n.Leads(0) && n.Leads(1) })
 	return n
 }
 
@@ -273,12 +365,18 @@ func (l simListener) Accept() (net.Conn, error) {
 func (l simListener) Close() error   { close(l.node.closed); return nil }
 func (l simListener) Addr() net.Addr { return &net.UnixAddr{Name: l.node.name} }
 
+// unknownRoom is what is free on a disk that does not tell.
+const unknownRoom = math.MaxUint64
+
 type simDisk struct {
 	vfs.FS
 	node *simNode
 }
 
 func (d simDisk) GetDiskUsage(string) (vfs.DiskUsage, error) {
+	if d.node.free.Load() == unknownRoom {
+		return vfs.DiskUsage{}, errors.ErrUnsupported
+	}
 	return vfs.DiskUsage{AvailBytes: d.node.free.Load()}, nil
 }
 
@@ -307,96 +405,3 @@ func (g simGossip) tell(m memberlist.Node, what string) {
 		n.noteMember(&m, what)
 	}
 }
-
-// journal is a machine that lists its commands. Each is its own result, and "stranger" is refused.
-type journal struct {
-	mu    sync.Mutex
-	state journalState
-	due   string // proposed until it is applied
-	asked func() // called by each query; may be nil
-
-	purges atomic.Int32
-	offers atomic.Int32 // of what is due; they end at 1000, since a leader that spins would stop the clock
-}
-
-type journalState struct {
-	Applied  uint64
-	Stamp    int64
-	Leads    int
-	Commands []string
-}
-
-func (j *journal) Apply(e Entry) ([][]byte, error) {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	j.state.Applied, j.state.Stamp = e.Index, e.StampMillis
-	for _, c := range e.Commands {
-		if string(c) == "lead" {
-			j.state.Leads++
-		} else if j.state.Commands = append(j.state.Commands, string(c)); string(c) == j.due {
-			j.due = ""
-		}
-	}
-	if !e.WantResults {
-		return nil, nil
-	}
-	return e.Commands, nil
-}
-
-func (j *journal) now() journalState {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	return j.state
-}
-
-func (j *journal) AppliedIndex() uint64             { return j.now().Applied }
-func (j *journal) AllowedWhenDiskLow(c []byte) bool { return string(c) == "small" }
-func (j *journal) Lead(string) []byte               { return []byte("lead") }
-func (j *journal) Snapshot() (Snapshot, error)      { return j.now(), nil }
-func (j *journal) Close() error                     { return nil }
-func (j *journal) Purge() error                     { j.purges.Add(1); return nil }
-
-func (j *journal) Format() uint8 {
-	if slices.Contains(j.now().Commands, "format 2") {
-		return 2
-	}
-	return 1
-}
-
-func (j *journal) Admit(_ int64, c []byte) []byte {
-	if string(c) == "stranger" {
-		return []byte("refused")
-	}
-	return nil
-}
-
-func (j *journal) Due(int64) []byte {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	if j.due == "" || j.offers.Add(1) > 1000 {
-		return nil
-	}
-	return []byte(j.due)
-}
-
-func (j *journal) Query(q []byte) ([]byte, error) {
-	if j.asked != nil {
-		j.asked()
-	}
-	return append(slices.Clone(q), strings.Join(j.now().Commands, " ")...), nil
-}
-
-func (j *journal) Restore(dir string) error {
-	b, err := os.ReadFile(filepath.Join(dir, "state"))
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	j.state = journalState{}
-	return errors.Join(err, json.Unmarshal(b, &j.state))
-}
-
-func (s journalState) Persist(dir string) error {
-	b, err := json.Marshal(s)
-	return errors.Join(err, os.WriteFile(filepath.Join(dir, "state"), b, 0o600))
-}
-
-func (journalState) Release() {}

@@ -58,23 +58,6 @@ func TestNodeWithAWrongClockNeitherStampsNorLeads(t *testing.T) {
 	require.Equal(t, int64(21), r.sum("n1", 1))
 }
 
-// A time source sets all clocks an hour ahead, and back again.
-func TestClocksThatJumpTogetherMoveNoTime(t *testing.T) {
-	r := newSkewed(t)
-	r.start(r.names...)
-	r.ready(r.names...)
-	for i, jump := range []time.Duration{time.Hour, 0, -time.Hour, 0} {
-		for _, by := range r.by {
-			by.Store(int64(jump))
-		}
-		// Longer than the interval between clock comparisons.
-		for began := time.Now(); time.Since(began) < 2500*time.Millisecond; {
-			r.propose("n3", 1, add(fmt.Sprint(i, time.Since(began)), 1))
-			r.rightTime()
-		}
-	}
-}
-
 // With one clock ahead and one behind, the node with the median clock can still lead.
 func TestClocksOnBothSidesDoNotStopService(t *testing.T) {
 	r := newSkewed(t)

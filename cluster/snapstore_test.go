@@ -2,10 +2,12 @@ package cluster
 
 import (
 	"bytes"
+	"errors"
 	"io"
 	"os"
 	"testing"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/hashicorp/raft"
 	"github.com/stretchr/testify/require"
 )
@@ -38,6 +40,8 @@ func TestNewestSnapshotComesFirst(t *testing.T) {
 	}
 	metas := failureless(s.List())
 	require.Len(t, metas, 3)
+	require.Len(t, failureless(os.ReadDir(s.dir)), 3, "the same one is kept once")
+	require.EqualValues(t, 8, s.machineIndex(metas[2]), "it is not known where its commands end")
 	require.Equal(t, &raft.SnapshotMeta{Version: 1, ID: "00000000000000000002-00000000000000000009", Index: 9, Term: 2, Configuration: servers, ConfigurationIndex: 4, Size: 14}, metas[0])
 	require.Equal(t, []uint64{1, 3}, []uint64{metas[1].Term, metas[2].Term})
 	require.NoError(t, os.WriteFile(s.dir+"/"+metas[0].ID+"/data/more", nil, 0o600))
@@ -64,7 +68,7 @@ func TestWhatEndsAnApplier(t *testing.T) {
 	for want, fail := range map[string]func(a *applier){
 		"group 1: restore snapshot: snapshot stream is damaged":       func(a *applier) { require.Error(t, a.Restore(io.NopCloser(bytes.NewReader(nil)))) },
 		"group 1, log entry 1: machine gave 0 results for 1 commands": func(a *applier) { a.Apply(command(1, 99, "a")) },
-		"group 1, log entry 2: entries 1 to 1 are missing":            func(a *applier) { a.Apply(command(2, 98, "a")) },
+		"group 1, log entry 3: entries 1 to 2 are missing":            func(a *applier) { a.Apply(command(3, 98, "a")) },
 	} {
 		var failures []string
 		a := newApplier(1, new(mute), 99, t.TempDir(), func(err error) { failures = append(failures, err.Error()) })
@@ -72,4 +76,24 @@ func TestWhatEndsAnApplier(t *testing.T) {
 		require.Equal(t, errMachineFailed, a.Apply(command(5, 98, "b")))
 		require.Equal(t, []string{want}, failures)
 	}
+}
+
+func TestSnapshotStaysUntilItsLastReaderIsDone(t *testing.T) {
+	s := failureless(openSnapshotStore(t.TempDir()))
+	first := takeSnapshot(t, s, 1, nil)
+	_, reader, err := s.Open(first)
+	require.NoError(t, err)
+	require.Equal(t, first, failureless(s.hold()).ID)
+	second := takeSnapshot(t, s, 2, nil)
+	require.Equal(t, second, failureless(s.hold()).ID)
+	newest := takeSnapshot(t, s, 3, nil)
+	left := func() []string {
+		require.NoError(t, s.prune())
+		return failureless(vfs.Default.List(s.dir))
+	}
+	require.NoError(t, errors.Join(reader.Close(), reader.Close()))
+	require.ErrorIs(t, failureOf(reader.Read(make([]byte, 1))), io.ErrClosedPipe)
+	require.ElementsMatch(t, []string{first, second, newest}, left())
+	s.release(first)
+	require.ElementsMatch(t, []string{second, newest}, left())
 }

@@ -53,7 +53,7 @@ func TestLittleRoom(t *testing.T) {
 	free, reserve, low := n.Space()
 	require.True(t, low)
 	require.Less(t, free, reserve)
-	require.Equal(t, 1.0, metricsOf(t, registry)["storage_full"])
+	require.Equal(t, 1.0, cluster.Gathered(registry)["storage_full"])
 	_, err = n.Query(ctx, 1, nil, cluster.ReadOptions{Linearizable: true})
 	require.NoError(t, err)
 
@@ -78,7 +78,7 @@ func TestLittleRoom(t *testing.T) {
 	}, 10*time.Second, 10*time.Millisecond)
 	_, _, low = n.Space()
 	require.False(t, low)
-	require.Zero(t, metricsOf(t, registry)["storage_full"])
+	require.Zero(t, cluster.Gathered(registry)["storage_full"])
 }
 
 // TestLittleRoomHandsOver checks that a node whose disk is nearly full hands its groups to

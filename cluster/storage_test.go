@@ -446,6 +446,7 @@ func TestInstalledSnapshotTrimsADoubtfulLog(t *testing.T) {
 		"it holds the snapshot's entry": {log: entries(10, 40, 2), from: 10, to: 40, terms: 2},
 		"it holds another entry there":  {log: entries(10, 40, 1), from: 31, to: 40, terms: 1},
 		"it begins above":               {log: entries(31, 40, 1), from: 31, to: 40, terms: 1},
+		"it begins with another one":    {log: entries(30, 40, 1), from: 31, to: 40, terms: 1},
 		"it is empty":                   {},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -467,8 +468,7 @@ func TestInstalledSnapshotTrimsADoubtfulLog(t *testing.T) {
 
 // Raft would panic, or go on without having stored its vote.
 func TestVoteThatCannotBeWrittenEndsTheNode(t *testing.T) {
-	s, err := openStableStore(filepath.Join(t.TempDir(), "stable.db"), slog.Default())
-	require.NoError(t, err)
+	s, _ := openStable(t)
 	g, failed := s.group(1), make(chan error, 1)
 	require.NoError(t, g.Set(keyLastVoteCand, []byte("n2")))
 	require.ErrorIs(t, failureOf(g.Get(keyLastVoteTerm)), errNoKey)

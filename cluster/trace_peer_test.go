@@ -2,40 +2,28 @@ package cluster
 
 import (
 	"context"
-	"encoding/binary"
-	"io"
-	"net"
+	"errors"
+	"fmt"
+	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
 	sdktrace "go.opentelemetry.io/otel/sdk/trace"
+	"go.opentelemetry.io/otel/sdk/trace/tracetest"
+	"go.opentelemetry.io/otel/trace"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/tracing"
 )
 
-// beforeTraces answers as releases do that know no envelope, and returns proposals as they came.
-func beforeTraces(conn net.Conn, _ time.Time) {
-	defer conn.Close()
-	for {
-		var head [21]byte
-		if _, err := io.ReadFull(conn, head[:]); err != nil {
-			return
-		}
-		status, payload := statusOK, make([]byte, binary.BigEndian.Uint32(head[:])-17)
-		if _, err := io.ReadFull(conn, payload); err != nil {
-			return
-		}
-		if method(head[12]) != methodPropose {
-			status, payload = statusOther, []byte("peer asks for a method this version does not know")
-		}
-		if _, err := conn.Write(appendFrame(nil, append(append(head[4:12:12], status), payload...))); err != nil {
-			return
-		}
-	}
-}
-
 func TestTracedRequestToAnEarlierRelease(t *testing.T) {
+	beforeTraces := script(func(m method, _ GroupID, payload []byte) ([]byte, error) {
+		if m != methodPropose {
+			return nil, errors.New("peer asks for a method this version does not know")
+		}
+		return payload, nil
+	}).serve
 	p := &peer{addr: testPort(t, "", "", beforeTraces).listener.Addr().String(), port: testPort(t, "", "", beforeTraces)}
 	defer p.close()
 	ctx, request := sdktrace.NewTracerProvider().Tracer("test").Start(t.Context(), "request")
@@ -51,4 +39,84 @@ func TestBadEnvelopes(t *testing.T) {
 	require.ErrorIs(t, err, errShortFrame)
 	_, err = n.answer(context.Background(), methodTraced, 1, append(parent, byte(methodTraced)))
 	require.ErrorIs(t, err, errUnknownMethod)
+}
+
+// recordedTracer returns a tracer, and the spans that it has ended.
+func recordedTracer() (trace.Tracer, *tracetest.SpanRecorder) {
+	spans := tracetest.NewSpanRecorder()
+	return sdktrace.NewTracerProvider(sdktrace.WithSpanProcessor(spans)).Tracer("test"), spans
+}
+
+// described returns a line for each span: its parent, name, kind, attributes and error.
+func described(spans *tracetest.SpanRecorder) (lines []string) {
+	names := map[trace.SpanID]string{}
+	for _, s := range spans.Started() {
+		names[s.SpanContext().SpanID()] = s.Name()
+	}
+	for _, s := range spans.Ended() {
+		line := fmt.Sprint(names[s.Parent().SpanID()], ">", s.Name(), " ", s.SpanKind())
+		for _, a := range s.Attributes() {
+			line += fmt.Sprint(" ", strings.TrimPrefix(string(a.Key), "cloudlicenses."), "=", a.Value.AsInterface())
+		}
+		lines = append(lines, strings.TrimSpace(line+" "+s.Status().Description))
+	}
+	return lines
+}
+
+func TestSpansOfForwardedRequests(t *testing.T) {
+	simulate(t, func(t *testing.T, s *sim) {
+		tracer, spans := recordedTracer()
+		s.change = func(c *Config) { c.Tracer = tracer }
+		leader, other := s.lone(), s.open("n2")
+		traced := func(request func(ctx context.Context), want ...string) {
+			t.Helper()
+			spans.Reset()
+			ctx, span := tracer.Start(t.Context(), "request")
+			defer span.End()
+			other.hears("n1", 1, 0)
+			request(ctx)
+			require.Equal(t, want, described(spans))
+		}
+		const forwarded, forward = "forward>forwarded server group=1", "request>forward client group=1 leader=n1"
+		traced(func(ctx context.Context) { require.NoError(t, failureOf(other.ProposeAll(ctx, 1, make([][]byte, 2)))) },
+			"propose>commit internal log_index=4 commands=2", "propose>apply internal log_index=4 commands=2",
+			"forwarded>propose internal group=1 commands=2", forwarded, forward)
+		traced(func(ctx context.Context) {
+			require.NoError(t, failureOf(other.Query(ctx, 1, nil, ReadOptions{Linearizable: true})))
+		},
+			"forwarded>query internal group=1 linearizable=true", forwarded, forward)
+		traced(func(ctx context.Context) {
+			require.Error(t, failureOf(leader.Query(ctx, 1, nil, ReadOptions{MinIndex: 9})))
+		},
+			"request>query internal group=1 linearizable=false replica has not caught up")
+
+		leader.guard.off.Store(true) // the entry is refused when it is to be stamped
+		const failed = " group has no leader"
+		traced(func(ctx context.Context) { require.Error(t, failureOf(other.Propose(ctx, 1, nil))) },
+			"forwarded>propose internal group=1 commands=1"+failed, forwarded+failed, forward+failed)
+		traced(func(context.Context) {
+			require.NoError(t, failureOf(leader.answer(t.Context(), methodTraced, 1, append(append(make([]byte, tracing.ParentBytes), byte(methodQuery)), make([]byte, 9)...))))
+		})
+	})
+}
+
+func TestTimesOfAnEntrysSpans(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		tracer, spans := recordedTracer()
+		ctx, request := tracer.Start(t.Context(), "request")
+		defer request.End()
+		l := &line{gate: make(chan struct{})}
+		defer close(l.gate)
+		b, sent, one := startBatcher(t, l, func() error { return nil }), time.Now(), [][]byte{nil}
+		go func() { require.NoError(t, b.propose(ctx, one, make([]Reply, 1))) }()
+		time.Sleep(3 * time.Second)
+		synctest.Wait()
+		b.applied(b.onWay[0].data, one, 4, sent.Add(time.Second))
+		synctest.Wait()
+		var times []time.Duration
+		for _, s := range spans.Ended() {
+			times = append(times, s.StartTime().Sub(sent), s.EndTime().Sub(sent))
+		}
+		require.Equal(t, []time.Duration{0, time.Second, time.Second, 3 * time.Second}, times)
+	})
 }

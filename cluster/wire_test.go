@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"math"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 )
@@ -17,6 +18,9 @@ func TestWireFormats(t *testing.T) {
 		require.NoError(t, err)
 		require.EqualValues(t, uint64(math.MaxUint64-1), origin)
 		require.Equal(t, Entry{StampMillis: -5, Commands: commands}, e)
+		for _, c := range e.Commands {
+			require.Equal(t, len(c), cap(c), "who appends to one does not change the next")
+		}
 		for end := range b {
 			_, _, err := splitEntry(b[:end])
 			require.ErrorIs(t, err, errEntry, "%d of %d bytes", end, len(b))
@@ -55,4 +59,21 @@ func TestWireFormats(t *testing.T) {
 	got2, err := splitFrames(b)
 	require.NoError(t, err)
 	require.Equal(t, frames, got2)
+}
+
+// Nodes of different releases understand each other by these bytes.
+func TestBytesOnTheWire(t *testing.T) {
+	const zeros = "\x00\x00\x00\x00\x00\x00\x00"
+	now := time.Now()
+	for want, got := range map[string][]byte{
+		"\x01" + zeros + "\x02" + zeros + "\x03" + "\x00\x00\x00\x01" + "\x00\x00\x00\x02ab": appendEntry(nil, 2, 3, [][]byte{[]byte("ab")}),
+		zeros + "\x02" + zeros + "\x03" + "ab":                                               appendReply(nil, Reply{Index: 2, StalenessMillis: 3, Value: []byte("ab")}),
+		"\x00\x01" + zeros + "\x01" + zeros + "\x02" + zeros + "\x03" + zeros + "\x04":       appendHistory(nil, history{{From: 1, To: 2, Term: 3, Origin: 4}}),
+		"\x00\x02n1" + "\x00\x00\x00\x01" + zeros + "\x02" + zeros + "\x03" + "\x00\x00\x00\x04" + "\x00\x00\x00\x05" + zeros + "\x06" + zeros + "\x07" + "\xff\xff\xff\xff": encodeAnnouncement(
+			"n1", []announced{{1, 2, 3, now.Add(-4 * time.Microsecond)}, {5, 6, 7, now.Add(-2 * time.Hour)}}, now),
+	} {
+		require.Equal(t, want, string(got))
+	}
+	require.Equal(t, "RNHF", string([]byte{connRaft, connNamed, connCompared, connForward}))
+	require.Equal(t, map[byte]error{1: errOtherCluster, 2: errJoinToken, 3: errNoReplica, 4: errKind, 5: errOtherNode}, errVerdicts)
 }

@@ -1,0 +1,245 @@
+package cluster
+
+import (
+	"bytes"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
+	"github.com/hashicorp/raft"
+	"github.com/stretchr/testify/require"
+)
+
+// tracedDisk is a file system in memory that calls each before every step, such as "sync 1.log".
+func tracedDisk(fs vfs.FS, each func(step string) error) vfs.FS {
+	names := map[errorfs.OpKind]string{
+		errorfs.OpMkdirAll: "make", errorfs.OpList: "list", errorfs.OpCreate: "create", errorfs.OpOpen: "open", errorfs.OpFileReadAt: "read",
+		errorfs.OpFileWrite: "write", errorfs.OpFileWriteAt: "write", errorfs.OpFileSync: "sync", errorfs.OpFileSyncData: "sync",
+		errorfs.OpRename: "rename", errorfs.OpRemove: "remove",
+	}
+	return errorfs.Wrap(fs, errorfs.InjectorFunc(func(op errorfs.Op) error {
+		if names[op.Kind] == "" {
+			return nil
+		}
+		return each(names[op.Kind] + " " + strings.TrimLeft(filepath.Base(op.Path), "0"))
+	}))
+}
+
+// restingLog opens a log that does nothing by itself.
+func restingLog(t *testing.T, fs vfs.FS) *logStore {
+	s, err := readLogStore("log", fs, testSegmentBytes, func(err error) { t.Error(err) })
+	require.NoError(t, err)
+	return s
+}
+
+// storeSized appends entries from an index on, one at a time, whose records have the sizes.
+func storeSized(g *groupLog, index uint64, sizes ...int) error {
+	for i, size := range sizes {
+		if err := g.StoreLog(&raft.Log{Index: index + uint64(i), Data: make([]byte, size-recordHeader-logValueHeader)}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// goAhead makes a log that of a leader.
+func goAhead(g *groupLog) *groupLog {
+	g.leading.Store(leadersLog().leading.Load())
+	return g
+}
+
+type logStage struct {
+	do    func() error
+	steps string
+}
+
+// lifeOfALog is what happens to a log, with the steps that each stage takes on the disk.
+func lifeOfALog(fs vfs.FS) []logStage {
+	var s *logStore
+	open := func() (err error) {
+		s, err = readLogStore("log", fs, 4096, func(error) {})
+		return err
+	}
+	cut := func(index uint64) func() error {
+		return func() error { return errors.Join(s.group(1).DeleteRange(1, index), s.tidy()) }
+	}
+	return []logStage{
+		{open, "make log, sync ., list log, create spare-1, write spare-1, sync spare-1, rename spare-1, open 1.log, sync log"},
+		{func() error { return storeSized(s.group(1), 1, 2048, 2048) }, "write 1.log, sync 1.log, write 1.log, sync 1.log"},
+		{func() error { return storeSized(s.group(1), 3, 5000) }, "write 1.log, sync 1.log, open 2.log, sync log, write 2.log, sync 2.log"},
+		{func() error { return storeSized(s.group(1), 4, 4096) }, "write 2.log, sync 2.log, open 3.log, sync log, write 3.log, sync 3.log"},
+		{func() error { return storeSized(s.group(1), 5, 1024) }, "write 3.log, sync 3.log, open 4.log, sync log, write 4.log, sync 4.log"},
+		{cut(1), "write 4.log, sync 4.log"},
+		// The cut is on disk before a segment goes, and each segment is gone before the next. Two are kept for reuse.
+		{cut(4), "write 4.log, sync 4.log, rename 1.log, sync log, rename 2.log, sync log, remove 3.log, sync log"},
+		{func() error { s.ensureSpare(); return nil }, ""},
+		{func() error { return storeSized(s.group(1), 6, 3072) }, "write 4.log, sync 4.log, rename spare-3, open 5.log, sync log, write 5.log, sync 5.log"},
+		{func() error { return errors.Join(s.group(1).DeleteRange(5, 5), s.close()) }, "write 5.log, sync 5.log"},
+		{open, "make log, sync ., list log, remove spare-2, open 4.log, read 4.log, open 4.log, open 5.log, read 5.log, open 5.log, write 5.log, sync 5.log, sync log"},
+		{func() error { return s.tidy() }, "remove 4.log, sync log"}, // less than half of it was used
+		{func() error { s.ensureSpare(); return s.close() }, "create spare-1, write spare-1, sync spare-1"},
+	}
+}
+
+func TestOrderOfALogsStepsOnDisk(t *testing.T) {
+	var steps []string
+	for i, stage := range lifeOfALog(tracedDisk(vfs.NewMem(), func(step string) error { steps = append(steps, step); return nil })) {
+		steps = nil
+		require.NoError(t, stage.do())
+		require.Equal(t, stage.steps, strings.Join(steps, ", "), "stage %d", i)
+	}
+}
+
+// Only a spare can be done without.
+func TestEveryStepOfALogThatFailsIsTold(t *testing.T) {
+	for n, failed := 0, "none yet"; failed != "" && n < 200; n++ {
+		fs, left := vfs.NewMem(), n
+		failed = ""
+		for _, stage := range lifeOfALog(tracedDisk(fs, func(step string) error {
+			if left--; left != -1 {
+				return nil
+			}
+			failed = step
+			return syscall.EIO
+		})) {
+			err := stage.do()
+			if failed == "" {
+				require.NoError(t, err)
+				continue
+			}
+			if slices.Contains([]string{"create spare-1", "write spare-1", "sync spare-1"}, failed) {
+				require.NoError(t, err)
+				require.ErrorIs(t, failureOf(fs.Stat("log/spare-1")), os.ErrNotExist)
+			} else {
+				require.ErrorIs(t, err, syscall.EIO, failed)
+			}
+			break
+		}
+	}
+}
+
+func TestSpareIsAWholeSegmentOfZeros(t *testing.T) {
+	fs := vfs.NewMem()
+	require.NoError(t, makeSpare(fs, "spare", 2<<20+1))
+	require.True(t, bytes.Equal(make([]byte, 2<<20+1), failureless(readFile(fs, "spare"))))
+}
+
+func TestSegmentWithoutItsEndIsRefused(t *testing.T) {
+	fs := vfs.NewMem()
+	s := restingLog(t, fs)
+	require.NoError(t, errors.Join(storeSized(s.group(1), 1, 4096, 4096), s.close()))
+	const first = "log/0000000000000001.log"
+	writeFile(t, fs, first, failureless(readFile(fs, first))[:4096])
+	require.EqualError(t, failureOf(readLogStore("log", fs, testSegmentBytes, nil)), "open log log: segment 0000000000000001.log: it has no end")
+}
+
+// Idle entries move once there are more than eight segments, and four more than twice what is live.
+func TestWhenIdleEntriesAreMoved(t *testing.T) {
+	for liveSegments, most := range map[int]int{1: 8, 3: 10} {
+		s := restingLog(t, vfs.NewMem())
+		for id := range GroupID(2) {
+			require.NoError(t, storeSized(s.group(id), 5, slices.Repeat([]int{2048}, liveSegments)...))
+		}
+		for want := liveSegments; want <= most; want++ {
+			require.NoError(t, s.tidy())
+			require.Equal(t, []any{uint64(1), want}, []any{s.segments[0].number, len(s.segments)})
+			require.NoError(t, errors.Join(storeSized(s.group(2), 1, 4096-recordHeader-8), s.group(2).DeleteRange(1, 1))) // together a segment
+		}
+		require.NoError(t, s.tidy())
+		require.Equal(t, []any{uint64(most + 2), liveSegments}, []any{s.segments[0].number, len(s.segments)})
+		require.NoError(t, errors.Join(s.group(0).passed(0, 4), s.group(1).GetLog(5, new(raft.Log)), s.close()))
+	}
+}
+
+func TestWhatWakesTheCleaner(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		fs := vfs.NewMem()
+		s := testLogStore(t, fs)
+		defer s.close()
+		has := func(names ...string) {
+			t.Helper()
+			synctest.Wait()
+			require.ElementsMatch(t, names, failureless(fs.List("log")))
+		}
+		has(segmentName(1), "spare-2")
+		require.NoError(t, storeSized(s.group(1), 1, 2048, 3072))
+		has(segmentName(1), segmentName(2), "spare-3")
+		first, _ := s.group(1).place(1)
+		require.NoError(t, s.group(1).DeleteRange(1, 1))
+		has(segmentName(2), "spare-3", "spare-4")
+		require.Equal(t, errMoved, s.read(first, nil))
+		require.NoError(t, movingEntry{s.group(1), 1, first}.move(), "it was cut meanwhile")
+	})
+}
+
+func TestEachStepOfAWriteGetsTheWholeLimit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var s *logStore
+		var took []time.Duration
+		fs := vfs.NewMem()
+		slow := tracedDisk(fs, func(step string) error {
+			if s != nil {
+				require.Equal(t, s.moment(time.Now()), s.since.Load(), step)
+				time.Sleep(time.Second)
+			}
+			return nil
+		})
+		opened := restingLog(t, slow)
+		opened.ensureSpare()
+		s, opened.latency = opened, func(d time.Duration) { took = append(took, d) }
+		require.NoError(t, errors.Join(storeSized(s.group(1), 1, 4096, 4096), s.close()))
+		require.Equal(t, []time.Duration{2 * time.Second, 7 * time.Second}, took)
+		s.gotOn()
+		require.Zero(t, s.since.Load(), "nothing waits")
+	})
+}
+
+func TestWritesThatWaitAreJoined(t *testing.T) {
+	var s logStore
+	small, large := []chunk{{data: []byte("ab")}, {data: []byte("cd")}, {data: []byte("e")}}, make([]byte, 256<<10-2)
+	for room, want := range []string{"ab", "ab", "ab", "ab", "abcd", "abcde"} {
+		data, n := s.piece(small, int64(room))
+		require.Equal(t, []any{want, (len(want) + 1) / 2}, []any{string(data), n}, room)
+	}
+	data, n := s.piece(append([]chunk{{data: large}}, small...), 1<<20)
+	require.Equal(t, []int{256 << 10, 2}, []int{len(data), n})
+}
+
+func TestOnlyWhatIsWrittenIsConfirmed(t *testing.T) {
+	s := restingLog(t, vfs.NewMem())
+	defer s.close()
+	one, two := goAhead(s.group(1)), goAhead(s.group(2))
+	require.NoError(t, errors.Join(one.StoreLogs(entries(1, 2, 1)), two.StoreLogs(entries(5, 6, 1))))
+	end := s.position()
+	require.NoError(t, one.StoreLogs(entries(3, 3, 1)))
+	require.Equal(t, int64(s.position()), one.appended.Load()+two.appended.Load())
+	s.confirm(end)
+	require.Equal(t, []uint64{2, 6}, []uint64{one.durable.Load(), two.durable.Load()})
+	require.NotZero(t, s.since.Load(), "one still waits")
+	require.NoError(t, one.await(99))
+	require.EqualValues(t, 3, one.durable.Load())
+}
+
+// A leader's commands are not waited for, but none is taken by a log that has failed.
+func TestLogThatHasFailed(t *testing.T) {
+	var broken error
+	s, err := readLogStore("log", tracedDisk(vfs.NewMem(), func(string) error { return broken }), testSegmentBytes, func(error) {})
+	require.NoError(t, err)
+	g := s.group(1)
+	require.NoError(t, errors.Join(g.StoreLogs(entries(1, 2, 1)), goAhead(g).StoreLogs(entries(3, 3, 1))))
+	own := ownLog{failureless(raft.NewLogCache(8, g)), g}
+	broken = syscall.EIO
+	failures := []error{g.passed(1, 1), trimLog(g, &raft.SnapshotMeta{Index: 1}), g.DeleteRange(1, 1), g.StoreLogs(entries(4, 4, 1))}
+	g.leading.Store(nil)
+	for i, err := range append(failures, own.GetLog(3, new(raft.Log)), new(chronicle).reread(g, 0, 3), s.close()) {
+		require.ErrorIs(t, err, syscall.EIO, i)
+	}
+}
