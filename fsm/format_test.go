@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"fmt"
+	"io"
 	"reflect"
 	"testing"
 
@@ -77,6 +78,8 @@ func TestNeeds(t *testing.T) {
 	require.Equal(t, Format(1), Needs(&order{counted: counted{1}, Seats: []seat{{"a", 0}}, Note: []byte{}}))
 	require.Equal(t, Format(2), Needs(&order{Note: []byte("n")}))
 	require.Equal(t, Format(3), Needs(&order{Seats: []seat{{"a", 0}, {"a", 1}}}))
+	require.Equal(t, Format(3), Needs(&order{Seats: []seat{{"a", 1}, {"a", 0}}, Best: seat{Name: "b"}, Note: []byte("n")}))
+	require.Equal(t, FirstFormat, Needs(new(Nothing)))
 	require.Equal(t, Format(3), Needs(&order{Best: seat{Floor: 1}}))
 	require.Equal(t, Format(3), Needs(&order{Last: &seat{Floor: 1}}))
 }
@@ -97,6 +100,8 @@ func TestFormatIsKept(t *testing.T) {
 		require.NoError(t, err)
 		before := s.Format()
 		require.Equal(t, []Format{FirstFormat, FirstFormat, LatestFormat, LatestFormat}[i], before)
+		kind, err := s.read([]byte("\x00kind"))
+		require.Equal(t, []any{fmt.Sprint("kind/", 7+before, " group 0"), nil, before}, []any{string(kind), err, s.written})
 		s.Start(owner)
 		owner.Lock()
 		if err := s.Raise(raised); raised > LatestFormat {
@@ -138,4 +143,44 @@ func TestLaterFieldIsLeftOutWhole(t *testing.T) {
 		require.Equal(t, []string{want, ""}, []string{string(n.out), string(rest)})
 	}
 	require.Equal(t, FirstFormat, Needs((*order)(nil)))
+}
+
+// garbled is a message with a field of a later format, whose encoding is given.
+type garbled struct {
+	Encoding []byte `since:"2"`
+}
+
+func (g *garbled) MarshalMsg(b []byte) ([]byte, error) {
+	if g.Encoding == nil {
+		return b, io.ErrShortWrite
+	}
+	return append(b, g.Encoding...), nil
+}
+
+func TestWhatCannotBeNarrowed(t *testing.T) {
+	_, err := Append(nil, new(garbled), 1)
+	require.Equal(t, io.ErrShortWrite, err)
+	_, err = Append(nil, &garbled{[]byte("\x91")}, 1)
+	require.ErrorContains(t, err, "encode *fsm.garbled in format 1")
+	b, err := Append(nil, &garbled{[]byte("\x91")}, LatestFormat)
+	require.Equal(t, []any{"\x91", nil}, []any{string(b), err}, "nothing is left out of it")
+
+	whole, err := (&order{Seats: []seat{{"a", 1}}, Note: []byte("n")}).MarshalMsg(nil)
+	require.NoError(t, err)
+	for size := range whole {
+		_, err := (&narrower{format: 1}).tuple(tupleOf(reflect.TypeFor[order]()), whole[:size])
+		require.Error(t, err, size)
+	}
+	require.Panics(t, func() {
+		describe(reflect.TypeFor[struct {
+			Name string `since:"256"`
+		}]())
+	})
+}
+
+func TestNothingTakesNoBytes(t *testing.T) {
+	written, err := new(Nothing).MarshalMsg([]byte("header"))
+	require.NoError(t, err)
+	rest, err := new(Nothing).UnmarshalMsg(written)
+	require.Equal(t, []any{"header", nil}, []any{string(rest), err})
 }

@@ -1,7 +1,9 @@
 package fsm
 
 import (
+	"bytes"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -77,4 +79,61 @@ func TestMerge(t *testing.T) {
 		sorted, fresh := slices.Sorted(slices.Values(all[:at])), slices.Sorted(slices.Values(all[at:]))
 		require.Equal(t, append([]int{}, slices.Sorted(slices.Values(all))...), append([]int{}, Merge(slices.Clone(sorted), fresh, func(a, b int) int { return a - b })...), "%v and %v", sorted, fresh)
 	}
+}
+
+func TestLayerCopiesWhatItKeeps(t *testing.T) {
+	l, want := newLayer(0), map[string]string{}
+	for i, size := range []int{16 << 10, 16 << 10, 16 << 10, 16 << 10, 16<<10 + 1, 100 << 10, 1} { // more than a chunk, and larger than one
+		for j, change := range []func(key, value []byte){l.set, l.add, l.add} {
+			key, value := fmt.Append(nil, "k", min(j, 1), i), bytes.Repeat([]byte{byte('a' + i)}, size)
+			want[string(key)] += string(value)
+			change(key, value)
+			clear(key)
+			clear(value)
+		}
+	}
+	lo, hi := []byte("a"), []byte("c")
+	l.deleteRange(lo, hi)
+	lo[0], hi[0] = 'x', 'x'
+	require.Equal(t, [][2][]byte{{[]byte("a"), []byte("c")}}, l.ranges)
+	var keys []string
+	for _, c := range l.sorted() {
+		require.True(t, want[c.key] == string(c.value), c.key)
+		keys = append(keys, c.key)
+	}
+	require.Equal(t, slices.Sorted(maps.Keys(want)), keys)
+}
+
+func TestSizeOfALayer(t *testing.T) {
+	l, key := newLayer(0), []byte("key")
+	for i, step := range []struct {
+		change func()
+		bytes  int64
+	}{
+		{func() { l.set([]byte("a"), []byte("12")) }, 1 + 2 + 64},
+		{func() { l.put([]byte("a"), nil) }, 1 + 64},
+		{func() { l.add(key, make([]byte, 10)) }, 3 + 10 + 64},
+		{func() { l.add(key, make([]byte, 10)) }, 512 - 10}, // room for more
+		{func() { l.add(key, make([]byte, 492)) }, 492},
+		{func() { l.add(key, make([]byte, 1)) }, 2*513 - 512},
+		{func() { l.deleteRange([]byte("x"), []byte("yz")) }, 3 + 64},
+	} {
+		before := l.bytes
+		step.change()
+		require.Equal(t, step.bytes, l.bytes-before, i)
+	}
+}
+
+// A layer reserves as much as the one before it has needed, within limits.
+func TestRoomInTheNextLayer(t *testing.T) {
+	for want, sizes := range map[int][]int{512: {10}, 2000: {1000, 3000}, 16 << 10: {20 << 10}} {
+		l := newLayer(0)
+		l.set([]byte("record"), make([]byte, 9000))
+		require.Equal(t, 512, l.next().firstList)
+		for i, size := range sizes {
+			l.add(fmt.Append(nil, i), make([]byte, size))
+		}
+		require.Equal(t, []int{want, 1 + len(sizes)}, []int{l.next().firstList, cap(l.next().changes)})
+	}
+	require.Equal(t, 8192, cap(newLayer(1<<20).changes))
 }

@@ -1,12 +1,18 @@
 package fsm
 
 import (
+	"bytes"
 	"errors"
+	"log/slog"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2"
+	"github.com/cockroachdb/pebble/v2/bloom"
+	"github.com/cockroachdb/pebble/v2/sstable/block"
+	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/stretchr/testify/require"
 )
 
@@ -14,13 +20,24 @@ func TestOptionsAndTheirDefaults(t *testing.T) {
 	require.Equal(t, Options{
 		WriteEvery: 200 * time.Millisecond, FlushEvery: 2 * time.Second, FlushBytes: 64 << 20, DirtyBytes: 64 << 20, MemTableBytes: 64 << 20, CacheBytes: 32 << 20,
 	}, Options{}.withDefaults())
+	require.Equal(t, Options{}.withDefaults(), Options{FlushBytes: -1, DirtyBytes: -1, CacheBytes: -1}.withDefaults())
 	own := Options{WriteEvery: -1, FlushEvery: -1, FlushBytes: 1, DirtyBytes: 2, MemTableBytes: 3, CacheBytes: 4}
 	require.Equal(t, own, own.withDefaults())
 
 	cfg := StoreConfig{Options: own}
 	cfg.fill()
 	require.NotNil(t, cfg.Logger)
-	o := (&Store{cfg: cfg}).pebbleOptions(false)
+	s := &Store{cfg: cfg, fs: cfg.FS}
+	o := s.pebbleOptions(false)
+	least, most := o.CompactionConcurrencyRange()
+	require.Equal(t, []int{4, 12, 1000, 1, 1}, []int{o.MemTableStopWritesThreshold, o.L0CompactionThreshold, o.L0StopWritesThreshold, least, most})
+	require.Equal(t, []any{pacedFS{vfs.Default, s}, vfs.Default, pebbleLogger{s}}, []any{o.FS, o.FS.Unwrap(), o.Logger})
+	require.NotNil(t, o.Experimental.CompactionScheduler)
+	for i, level := range o.Levels {
+		require.Equal(t, []any{i == 0, bloom.FilterPolicy(10)}, []any{level.Compression() == block.NoCompression, level.FilterPolicy}, i)
+	}
+	o.EventListener.FlushEnd(pebble.FlushInfo{})
+	require.EqualValues(t, 1, s.merges.flushes.Load())
 	require.Equal(t, []any{uint64(3), int64(4), true, true, pebble.FormatValueSeparation}, []any{o.MemTableSize, o.CacheSize, o.DisableWAL, o.ErrorIfNotExists, o.FormatMajorVersion})
 }
 
@@ -32,4 +49,46 @@ func TestWhatCountsAsDamage(t *testing.T) {
 	for _, why := range []error{syscall.EAGAIN, syscall.EACCES, errors.New("lock held by current process")} {
 		require.ErrorContains(t, new(Store).openError(why), "in use by another process, or not accessible")
 	}
+}
+
+func TestWhatPebbleReports(t *testing.T) {
+	var out bytes.Buffer
+	open := func() (*Store, *pebble.Options) {
+		s := &Store{cfg: StoreConfig{Dir: "data", Group: 7}, log: slog.New(slog.NewTextHandler(&out, nil))}
+		return s, s.pebbleOptions(false)
+	}
+	s, o := open()
+	o.Logger.Infof("progress")
+	require.Empty(t, out.String())
+	o.Logger.Errorf("slow for %ds", 3)
+	require.Contains(t, out.String(), `level=WARN msg="pebble: slow for 3s" group=7`)
+
+	rot := pebble.DataCorruptionInfo{Path: "1.sst", Details: errors.New("bad checksum")}
+	o.EventListener.DataCorruption(rot)
+	require.NoError(t, s.Err(), "whoever opens it is told by the read")
+	started := openOnRequest(t, vfs.NewMem())
+	started.pebbleOptions(false).EventListener.DataCorruption(rot)
+	require.EqualError(t, started.Err(), "data folder data is damaged: 1.sst: bad checksum")
+
+	for why, want := range map[error]string{
+		syscall.ENOSPC: "data folder data: no space left on device", pebble.ErrCorruption: "damaged: data folder data: pebble: corruption",
+		Damaged("db", pebble.ErrCorruption): "data folder data: data folder db is damaged: pebble: corruption",
+	} {
+		out.Reset()
+		s, o = open()
+		o.EventListener.BackgroundError(why)
+		o.EventListener.BackgroundError(why)
+		require.EqualError(t, s.Err(), want)
+		require.Equal(t, 1, strings.Count(out.String(), `level=ERROR msg="storage of the machine failed" group=7`))
+	}
+
+	s, o = open()
+	told := make(chan error)
+	s.cfg.Options.Fatal, s.stopErasing = func(err error) { told <- err }, func() {}
+	go func() {
+		o.Logger.Fatalf("manifest %d", 5)
+		t.Error("Pebble goes on")
+	}()
+	require.EqualError(t, <-told, "data folder data: manifest 5")
+	require.Equal(t, s.Err(), s.closeDB(), "closing it might hang")
 }

@@ -1,6 +1,9 @@
 package fsm
 
 import (
+	"context"
+	"errors"
+	"strings"
 	"sync"
 	"syscall"
 	"testing"
@@ -106,7 +109,34 @@ func TestWorkThatIsBehindDoesNotRest(t *testing.T) {
 			require.Equal(t, want, takes(s.restFlush))
 		}
 		s.unflushed.Store(0)
+		for category, want := range map[vfs.DiskWriteCategory]time.Duration{flushFiles: time.Millisecond, mergeFiles: 2 * time.Millisecond} {
+			f, err := pacedFS{vfs.NewMem(), s}.Create("000001.sst", category)
+			require.NoError(t, err)
+			require.Zero(t, takes(func() { _, _ = f.Write(make([]byte, 64<<10-1)) }))
+			require.Equal(t, want, takes(func() { _, _ = f.Write([]byte{1}) }))
+		}
 		s.hurried.Add(1)
 		require.Zero(t, takes(s.restFlush))
+		s.erasing, s.stopErasing = context.WithCancel(t.Context())
+		s.stopErasing()
+		require.Zero(t, takes(s.restMerge), "the store is closed")
 	})
+}
+
+func TestOnlyAFlushThatIsWaitedForHurries(t *testing.T) {
+	var s *Store
+	hurried := make(chan int32, 9)
+	fs := errorfs.Wrap(vfs.NewMem(), errorfs.InjectorFunc(func(op errorfs.Op) error {
+		if op.Kind == errorfs.OpCreate && strings.HasSuffix(op.Path, ".sst") && s != nil {
+			hurried <- s.hurried.Load()
+		}
+		return nil
+	}))
+	s = openOnRequest(t, fs)
+	s.change(func() {})
+	require.NoError(t, s.Flush())
+	require.EqualValues(t, 1, <-hurried)
+	s.change(func() {})
+	require.NoError(t, errors.Join(fs.MkdirAll("snapshot", 0o700), s.hold(t).Persist("snapshot")))
+	require.Zero(t, <-hurried)
 }

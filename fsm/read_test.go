@@ -1,7 +1,6 @@
 package fsm
 
 import (
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"os"
@@ -25,9 +24,9 @@ func sealedFolder(t *testing.T) (fs *vfs.MemFS, records []string) {
 	s.resealing = true // replaced keys stay as they are
 	s.commitMu.Unlock()
 	want := map[string]string{}
-	for _, dataKey := range []string{"first", "second"} {
+	for _, wrapped := range []string{"first", "second"} {
 		text := func(key []byte, i int) []byte {
-			return fmt.Appendf(nil, "value of %q under the %s key. %s", key, dataKey, strings.Repeat("long ", i%2*packFrom))
+			return fmt.Appendf(nil, "value of %q under the %s key. %s", key, wrapped, strings.Repeat("long ", i%2*packFrom))
 		}
 		s.owner.(*idleOwner).dirty = func(w *Writer) { //nolint:forcetypeassert // openSealed's
 			for i := range 10 {
@@ -39,18 +38,18 @@ func sealedFolder(t *testing.T) (fs *vfs.MemFS, records []string) {
 			w.Delete([]byte("owned 5"))
 			delete(want, "owned 5")
 		}
-		key := binary.BigEndian.AppendUint32([]byte{'k'}, 1)
-		s.change(func() { s.Set(key, []byte(dataKey)) })
-		want[string(key)] = dataKey
+		key := dataKey(1)
+		s.change(func() { s.Set(key, []byte(wrapped)) })
+		want[string(key)] = wrapped
 		require.NoError(t, s.WriteBehind())
 		s.change(func() {
 			for i := range 20 {
-				for _, key := range [][]byte{fmt.Appendf(nil, "plain %d", i), tenantKey('s', 0, i), tenantKey('s', 1, i), tenantKey('l', 1, i)} {
+				for _, key := range [][]byte{{1}, {0xfe, 0xff}, fmt.Appendf(nil, "plain %d", i), tenantKey('s', 0, i), tenantKey('s', 1, i), tenantKey('l', 1, i)} {
 					switch {
 					case key[0] == 'l':
 						s.Add(key, text(key, i))
 						want[string(key)] += string(text(key, i))
-					case i < 10 || dataKey == "first":
+					case i < 10 || wrapped == "first":
 						s.Set(key, text(key, i))
 						want[string(key)] = string(text(key, i))
 					}

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/stretchr/testify/require"
 )
@@ -42,6 +43,9 @@ func sealedConfig(fs vfs.FS, sealer Sealer) StoreConfig {
 	return StoreConfig{
 		Dir: "data", FS: fs, Kind: "sealed/1", Group: 7, Lists: []byte("l"), Options: Options{WriteEvery: time.Millisecond, FlushEvery: 5 * time.Millisecond},
 		Sealing: &Sealing{Sealer: sealer, KeyPrefix: 'k', Scope: func(key []byte) (uint32, bool, error) {
+			if key[0] == '?' {
+				return 0, false, errors.New("an unknown kind of record")
+			}
 			if key[0] != 's' && key[0] != 'l' {
 				return 0, false, nil
 			}
@@ -70,6 +74,18 @@ func openSealed(t *testing.T, fs vfs.FS, sealer Sealer) *Store {
 
 func tenantKey(prefix byte, tenant uint32, number int) []byte {
 	return binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32([]byte{prefix}, tenant), uint32(number))
+}
+
+// dataKey returns the key of the record that holds a tenant's data key.
+func dataKey(tenant uint32) []byte { return binary.BigEndian.AppendUint32([]byte{'k'}, tenant) }
+
+// hold takes a snapshot.
+func (s *Store) hold(t *testing.T) Snapshot {
+	s.owner.Lock()
+	defer s.owner.Unlock()
+	snapshot, err := s.Snapshot()
+	require.NoError(t, err)
+	return snapshot
 }
 
 // change applies one entry.
@@ -103,8 +119,8 @@ func TestDataKeyIsReplaced(t *testing.T) {
 				want[string(key)] = text
 			}
 			s.change(func() {
-				s.Set(binary.BigEndian.AppendUint32([]byte{'k'}, 1), []byte(first))
-				s.Set(binary.BigEndian.AppendUint32([]byte{'k'}, 2), []byte("the key of tenant 2, wrapped"))
+				s.Set(dataKey(1), []byte(first))
+				s.Set(dataKey(2), []byte("the key of tenant 2, wrapped"))
 			})
 			for round := range 2 {
 				s.change(func() {
@@ -118,10 +134,10 @@ func TestDataKeyIsReplaced(t *testing.T) {
 			require.NoError(t, s.Flush())
 			require.True(t, inFiles(t, fs, first), "this test looks at the wrong files")
 
-			s.change(func() { s.Set(binary.BigEndian.AppendUint32([]byte{'k'}, 1), []byte("the second key")) })
+			s.change(func() { s.Set(dataKey(1), []byte("the second key")) })
 			require.NoError(t, s.WriteBehind())
 			if c.twice {
-				s.change(func() { s.Set(binary.BigEndian.AppendUint32([]byte{'k'}, 1), []byte("the third key")) })
+				s.change(func() { s.Set(dataKey(1), []byte("the third key")) })
 			}
 			if c.restart {
 				require.NoError(t, s.Close())
@@ -176,7 +192,7 @@ func TestGroupKeyIsReplaced(t *testing.T) {
 	require.True(t, inFiles(t, fs, string(old)), "this test looks at the wrong files")
 
 	s.stopErasing() // as if it were closed: the next start encrypts anew
-	s.change(func() { s.Set(binary.BigEndian.AppendUint32([]byte{'k'}, 0), []byte("the second key")) })
+	s.change(func() { s.Set(dataKey(0), []byte("the second key")) })
 	require.NoError(t, s.Close())
 	s = openSealed(t, fs, &hashedKeys{})
 	keys := map[uint32]string{}
@@ -203,7 +219,7 @@ func TestGroupKeyIsReplaced(t *testing.T) {
 // must not stay in some file.
 func TestDeletedDataKeyLeavesTheFiles(t *testing.T) {
 	fs, wrapped := vfs.NewMem(), "the key of tenant 1, wrapped"
-	s, key := openSealed(t, fs, &hashedKeys{}), binary.BigEndian.AppendUint32([]byte{'k'}, 1)
+	s, key := openSealed(t, fs, &hashedKeys{}), dataKey(1)
 	s.change(func() { s.Set(key, []byte(wrapped)) })
 	require.NoError(t, s.WriteBehind())
 	require.NoError(t, s.Flush())
@@ -300,4 +316,74 @@ func TestWhichChangesReplaceAKey(t *testing.T) {
 	happened, err := s.followKeys(&cut{layer: changes, batch: batch})
 	require.NoError(t, errors.Join(err, batch.Close()))
 	require.Equal(t, keyChanges{replaced: true}, happened)
+}
+
+// replacedFolder returns a folder in which the group and two tenants each have a record under every key that
+// they have had. None is encrypted anew yet.
+func replacedFolder(t *testing.T) (fs vfs.FS, records map[string]string) {
+	fs, records = vfs.NewMem(), map[string]string{}
+	s := openOnRequest(t, fs)
+	s.stopErasing()
+	for round := range 3 {
+		s.change(func() {
+			for tenant := range uint32(3) {
+				if round > 0 || tenant > 0 {
+					s.Set(dataKey(tenant), fmt.Appendf(nil, "key %d of %d", round, tenant))
+				}
+				key := tenantKey('s', tenant, round)
+				records[string(key)] = fmt.Sprint("record ", round)
+				s.Set(key, []byte(records[string(key)]))
+			}
+		})
+		require.NoError(t, s.WriteBehind())
+	}
+	require.NoError(t, s.Close())
+	return fs, records
+}
+
+func TestSeveralReplacedKeysOutlastARestart(t *testing.T) {
+	fs, want := replacedFolder(t)
+	for _, lost := range []string{"group 7", "key 0 of 1", "key 1 of 0", "key 2 of 1"} {
+		_, err := OpenStore(sealedConfig(fs, &hashedKeys{lost: lost}))
+		require.ErrorContains(t, err, "this key is gone", lost)
+		require.NotErrorIs(t, err, ErrDamaged)
+	}
+
+	s := openOnRequest(t, fs)
+	newest, err := s.read(tenantKey('s', 1, 2))
+	require.NoError(t, err)
+	s.readers.Wait()
+	keys := map[uint32]string{}
+	replacing, err := s.DataKeys(func(scope uint32, wrapped []byte) { keys[scope] = string(wrapped) })
+	require.Equal(t, []any{false, nil, map[uint32]string{0: "key 2 of 0", 1: "key 2 of 1", 2: "key 2 of 2"}}, []any{replacing, err, keys})
+	after, err := s.read(tenantKey('s', 1, 2))
+	require.Equal(t, []any{newest, nil}, []any{after, err}, "what lies under the present key stays as it is")
+	require.NoError(t, s.Close())
+
+	s = openOnRequest(t, fs)
+	require.Empty(t, s.ring.replaced)
+	requireRecords(t, s, want)
+}
+
+// The old keys must stay if something can't be encrypted anew.
+func TestResealingThatFailsEndsTheStore(t *testing.T) {
+	for key, want := range map[string]string{string(tenantKey('s', 1, 0)): "message authentication failed", "?": "an unknown kind of record", "\x00replaced!": "makes no sense"} {
+		fs, _ := replacedFolder(t)
+		s, err := OpenStore(sealedConfig(fs, &hashedKeys{}))
+		require.NoError(t, err)
+		require.NoError(t, s.db.Set([]byte(key), append([]byte{1}, make([]byte, 40)...), pebble.NoSync))
+		s.Start(new(idleOwner))
+		s.readers.Wait()
+		require.ErrorContains(t, s.Err(), "encrypt with a new data key")
+		require.ErrorContains(t, s.Err(), want)
+		replacing, err := s.DataKeys(func(uint32, []byte) {})
+		require.Equal(t, []any{true, nil}, []any{replacing, err})
+		_, err = s.resealSome([]byte("z"), nil)
+		require.Equal(t, s.Err(), err)
+		require.NoError(t, errors.Join(s.db.Flush(), s.Close()))
+		if key[0] == 0 {
+			_, err = OpenStore(sealedConfig(fs, &hashedKeys{}))
+			require.ErrorIs(t, err, ErrDamaged)
+		}
+	}
 }

@@ -5,6 +5,7 @@ import (
 	"crypto/aes"
 	"crypto/cipher"
 	"encoding/hex"
+	"errors"
 	"math/rand/v2"
 	"strings"
 	"testing"
@@ -160,4 +161,41 @@ func TestDeletedDataKeyIsErased(t *testing.T) {
 func TestLengthThatWouldExhaustMemory(t *testing.T) {
 	_, err := unpack(nil, []byte("s1"), []byte("\x81\x80\x80\x80\x04")) // one byte more than a gigabyte
 	require.ErrorContains(t, err, "1073741825 bytes are more than a record has")
+}
+
+func TestValuesArePackedIfThatSavesAnEighth(t *testing.T) {
+	r := oneKey{none: true}.ring(t)
+	for _, c := range []struct {
+		noise, zeros int
+		how          byte
+	}{{0, 511, 0}, {0, 512, 2}, {7100, 900, 0}, {6900, 1100, 2}} {
+		value := append(make([]byte, c.zeros), noise(c.noise)...)
+		require.Equal(t, c.how, keep(t, r, []byte("s"), value)[0], c)
+	}
+	scratch := cap(r.packed)
+	keep(t, r, []byte("s"), make([]byte, 1<<20))
+	require.Equal(t, []bool{true, true}, []bool{scratch >= 8000, cap(r.packed) == scratch}, "only a small buffer is kept")
+	_, err := r.open([]byte("s"), []byte{4, 'a'})
+	require.ErrorContains(t, err, "in a way that this release does not know")
+}
+
+func TestRecordsOpenUnderEveryReplacedKey(t *testing.T) {
+	r := &keyring{sealing: sealedConfig(nil, &hashedKeys{lost: "lost"}).Sealing, keys: map[uint32]cipher.AEAD{}, replaced: map[uint32][]cipher.AEAD{}}
+	key := tenantKey('s', 1, 0)
+	var kept [][]byte
+	for _, wrapped := range []string{"first", "second", "third"} {
+		require.NoError(t, r.change(dataKey(1), []byte(wrapped)))
+		kept = append(kept, keep(t, r, key, []byte(wrapped)))
+	}
+	require.EqualError(t, r.change(dataKey(1), []byte("lost")), "this key is gone")
+	require.NoError(t, errors.Join(r.change(append(dataKey(1), 0), nil), r.change([]byte("x\x00\x00\x00\x01"), nil)), "these are no data keys")
+	for i, want := range []string{"first", "second", "third"} {
+		how, err := r.of(key)
+		require.NoError(t, err)
+		got, err := how.open(nil, key, kept[i])
+		require.Equal(t, []any{want, nil, i < 2}, []any{string(got), err, how.replaced})
+	}
+	r.keys[2] = r.keys[1]
+	_, err := (&keeping{sealed: true, scope: 2, aead: r.keys[2]}).open(nil, key, kept[2])
+	require.Error(t, err, "it is bound to its scope")
 }

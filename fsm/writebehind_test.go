@@ -2,9 +2,16 @@ package fsm
 
 import (
 	"errors"
+	"io"
+	"sync/atomic"
+	"syscall"
 	"testing"
+	"testing/synctest"
+	"time"
 
+	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 	"github.com/stretchr/testify/require"
 )
 
@@ -125,4 +132,173 @@ func TestListThatIsCutShort(t *testing.T) {
 	s.Add([]byte("list"), nil)
 	s.Delete([]byte("list"))
 	require.Panics(t, func() { _, _ = s.Get([]byte("list")) })
+}
+
+func TestRecordThatCannotBeWrittenEndsTheStore(t *testing.T) {
+	for want, change := range map[string]func(s *Store){
+		"write: an unknown kind of record": func(s *Store) { s.Set([]byte("?"), nil) },
+		"an unknown kind of record":        func(s *Store) { s.owner.(*idleOwner).dirty = func(w *Writer) { w.Set([]byte("?"), nil) } },
+		"this key is gone":                 func(s *Store) { s.Set(dataKey(1), nil); s.Set(dataKey(2), []byte("fine")) },
+	} {
+		fs := vfs.NewMem()
+		s := openOnRequest(t, fs)
+		w := s.Watch(watched)
+		s.change(func() { change(s) })
+		_, err := w.Take()
+		require.ErrorContains(t, err, want)
+		require.Equal(t, []error{err, nil}, []error{s.Err(), s.Close()})
+
+		s = openOnRequest(t, fs)
+		require.Zero(t, s.Applied())
+		s.change(func() { change(s) })
+		require.ErrorContains(t, s.hold(t).Persist("snapshot"), want)
+		require.NoError(t, s.Close())
+
+		s = openOnRequest(t, fs)
+		s.change(func() { change(s) })
+		require.ErrorContains(t, s.Close(), want)
+	}
+}
+
+func TestRecordThatCannotBeReadIsNotSkipped(t *testing.T) {
+	record, list, unknown := tenantKey('s', 0, 1), tenantKey('l', 0, 1), []byte("?")
+	scan := func(key []byte) func(s *Store) error {
+		return func(s *Store) error {
+			c, err := s.Scan(key, []byte("z"))
+			require.NoError(t, err)
+			require.Equal(t, []bool{false, false}, []bool{c.Next(), c.Next()})
+			return c.Close()
+		}
+	}
+	watch := func(read func(r *WatchReader) ([]byte, error)) func(s *Store) error {
+		return func(s *Store) error {
+			r, err := s.Watch(watched).Reader()
+			require.NoError(t, err)
+			_, err = read(r)
+			require.NoError(t, r.Close())
+			return err
+		}
+	}
+	for name, c := range map[string]struct {
+		read func(s *Store) error
+		ends bool // the machine, which has asked while it applied an entry
+	}{
+		"a record":        {func(s *Store) error { _, err := s.Get(record); return err }, true},
+		"an unknown kind": {func(s *Store) error { _, err := s.Get(unknown); return err }, true},
+		"a list": {func(s *Store) error {
+			lists, err := s.Lists()
+			require.NoError(t, err)
+			_, err = lists.Get(list)
+			require.NoError(t, lists.Close())
+			return err
+		}, true},
+		"scan of a record":        {read: scan(record)},
+		"scan of a list":          {read: scan(list)},
+		"scan of an unknown kind": {read: scan(unknown)},
+		"watch of one":            {read: watch(func(r *WatchReader) ([]byte, error) { return r.Get(record) })},
+		"watch of all":            {read: watch(func(r *WatchReader) ([]byte, error) { return r.Each(list, []byte("m"), nil) })},
+	} {
+		s := openOnRequest(t, vfs.NewMem())
+		for _, key := range [][]byte{record, list, unknown, []byte("t")} {
+			require.NoError(t, s.db.Set(key, []byte("\x07\x00\x00\x00\x01\x07")[map[byte]int{'l': 1}[key[0]]:], pebble.NoSync))
+		}
+		s.Add(list, []byte("item"))
+		err := c.read(s)
+		require.Regexp(t, "does not know|unknown kind", err, name)
+		require.Equal(t, c.ends, s.Err() != nil, name)
+		require.NoError(t, s.Close())
+	}
+}
+
+// countedOwner counts how often it is locked.
+type countedOwner struct {
+	idleOwner
+	locks atomic.Int32
+}
+
+func (o *countedOwner) Lock() { o.locks.Add(1); o.idleOwner.Lock() }
+
+func TestWhenAStoreTriesToWrite(t *testing.T) {
+	for every, want := range map[time.Duration][]int32{time.Second: {0, 0, 1, 3, 4}, -1: {0, 0, 0, 0, 0}} {
+		synctest.Test(t, func(t *testing.T) {
+			owner := new(countedOwner)
+			s := &Store{
+				cfg: StoreConfig{Options: Options{WriteEvery: every, FlushEvery: time.Second}}, held: true,
+				changed: make(chan struct{}, 1), stop: make(chan struct{}), done: make(chan struct{}),
+			}
+			s.Start(owner)
+			var tries []int32
+			after := func(d time.Duration, change func()) {
+				time.Sleep(d)
+				synctest.Wait()
+				tries = append(tries, owner.locks.Load())
+				owner.idleOwner.Lock()
+				defer owner.Unlock()
+				change()
+			}
+			after(2*time.Hour, func() { s.SetApplied(1) })
+			after(time.Second-1, func() { s.SetApplied(2) }) // which puts nothing off
+			after(1, func() {})
+			after(2*time.Second, func() { s.sealed = 2 }) // for as long as a snapshot holds it back
+			after(time.Minute, func() { close(s.stop) })
+			require.Equal(t, want, tries)
+		})
+	}
+}
+
+func TestOneCutWaitsAtATime(t *testing.T) {
+	fs := vfs.NewCrashableMem()
+	s := openOnRequest(t, fs)
+	require.Equal(t, []any{true, 0}, []any{s.handOver(), len(s.cuts)}, "nothing has changed")
+	for _, want := range []bool{true, false} {
+		s.change(func() {})
+		require.Equal(t, []any{want, 1}, []any{s.handOver(), len(s.cuts)})
+	}
+	require.NoError(t, s.Flush())
+	require.EqualValues(t, 2, openOnRequest(t, fs.CrashClone(vfs.CrashCloneCfg{})).Applied())
+
+	s.change(func() {})
+	s.hold(t)
+	require.Eventually(t, func() bool {
+		s.commitMu.Lock()
+		defer s.commitMu.Unlock()
+		return s.committed == 3
+	}, time.Minute, time.Millisecond, "a snapshot's cut is written without being asked for")
+}
+
+func TestStoreStaysOpenForItsReaders(t *testing.T) {
+	for _, open := range []func(s *Store) (io.Closer, error){
+		func(s *Store) (io.Closer, error) { return s.Scan([]byte("a"), []byte("b")) },
+		func(s *Store) (io.Closer, error) { return s.Watch(watched).Reader() },
+	} {
+		s, closed := openOnRequest(t, vfs.NewMem()), make(chan error)
+		reader, err := open(s)
+		require.NoError(t, err)
+		go func() { closed <- s.Close() }()
+		<-s.erasing.Done()
+		require.NoError(t, errors.Join(s.db.Flush(), reader.Close(), <-closed))
+	}
+}
+
+func TestSnapshotsThatFail(t *testing.T) {
+	mem := vfs.NewMem()
+	require.NoError(t, errors.Join(openOnRequest(t, mem).Close(), mem.MkdirAll("used/folder", 0o700), mem.MkdirAll("broken", 0o700), mem.MkdirAll("snapshot", 0o700)))
+	s := openOnRequest(t, failingOnce(failingOnce(mem, errorfs.OpMkdirAll, "broken"), errorfs.OpRename, "data/ACTIVE.tmp"))
+	require.ErrorContains(t, s.hold(t).Persist("used"), "want an empty folder")
+	require.ErrorIs(t, s.hold(t).Persist("broken"), syscall.EIO)
+	require.NoError(t, s.hold(t).Persist("snapshot"), "the store goes on")
+
+	s.fs = failingOnce(s.fs, errorfs.OpOpenDir, "data")
+	_, err := s.Restored("snapshot")
+	require.ErrorIs(t, err, syscall.EIO, "the new database is durable before the marker names it")
+
+	require.NoError(t, mem.MkdirAll("data/db-000002/left.sst", 0o700))
+	next, err := s.Restored("snapshot")
+	require.NoError(t, err)
+	require.ErrorIs(t, s.Replace(next), syscall.EIO)
+	require.ErrorIs(t, s.Err(), syscall.EIO, "nobody knows which database is active")
+	next.fs = failingOnce(mem, errorfs.OpOpen, "data/ACTIVE")
+	require.ErrorIs(t, next.Discard(), syscall.EIO)
+	_, err = mem.Stat("data/db-000002")
+	require.NoError(t, err, "it may be the active one")
 }
