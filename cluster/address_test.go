@@ -32,6 +32,7 @@ func (r *rig) members(group int) (voters, learners []string) {
 
 // n3 has moved, and n2 comes back with an empty folder at the address that n3 had.
 func TestAddressThatIsTakenOverExpelsNobody(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, 3)
 	r.start(r.names...)
 	r.ready(r.names...)
@@ -67,6 +68,7 @@ func TestAddressThatIsTakenOverExpelsNobody(t *testing.T) {
 // Three of five nodes are down, and one of the other two is at the former address of a third:
 // it must not answer for that one as well.
 func TestOneNodeIsNoMajority(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, 5)
 	r.start(r.names...)
 	r.ready(r.names...)
@@ -116,6 +118,7 @@ func TestGossipListensWhereItsNameSays(t *testing.T) {
 // Two nodes may ask for a vote from the same address, one after the other: a voter must
 // remember the node it voted for, not the address.
 func TestVotesAreForNodesNotAddresses(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, 3)
 	r.start(r.names...)
 	r.ready(r.names...)

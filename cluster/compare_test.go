@@ -114,6 +114,7 @@ func (c *copied) onlyN1Ends(sum int64) {
 
 // TestOddNodeFollows: n2 and n3 go on from copies, and have a leader when n1 comes back.
 func TestOddNodeFollows(t *testing.T) {
+	t.Parallel()
 	c := newCopied(t)
 	c.live(c.names, "late", 8, 0)
 	c.putBack("n2", "n3")
@@ -127,6 +128,7 @@ func TestOddNodeFollows(t *testing.T) {
 // TestOddNodeStandsFirst: n1 has the latest term and the longest log, so Raft would elect it. With many
 // commands it has only a snapshot to send.
 func TestOddNodeStandsFirst(t *testing.T) {
+	t.Parallel()
 	for _, commands := range []int{8, 300} {
 		t.Run(fmt.Sprint(commands), func(t *testing.T) {
 			c := newCopied(t)
@@ -151,6 +153,7 @@ func TestOddNodeStandsFirst(t *testing.T) {
 // TestNoMajorityAgrees: each of three nodes is from another time. None ends, and none leads, until the
 // operator chooses one.
 func TestNoMajorityAgrees(t *testing.T) {
+	t.Parallel()
 	c := newCopied(t)
 	sum := c.live(c.names, "late", 8, 0)
 	c.putBack("n2", "n3")
@@ -189,6 +192,7 @@ func TestNoMajorityAgrees(t *testing.T) {
 // TestOneOldCopyCatchesUp: a folder that merely lags is not from another time, whether it gets entries or a
 // snapshot.
 func TestOneOldCopyCatchesUp(t *testing.T) {
+	t.Parallel()
 	c := newCopied(t)
 	for _, commands := range []int{8, 300} {
 		sum := c.live(c.names, fmt.Sprint("late", commands, "-"), commands, 2)

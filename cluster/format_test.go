@@ -12,6 +12,7 @@ import (
 // A cluster may use a format once every node knows it, unless one holds it back. From then on a
 // node that does not know it is refused.
 func TestFormatsOfARollingUpgrade(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, 3)
 	known := map[string]uint8{"n1": 2, "n2": 2} // n3 announces none, as the first release
 	r.change = func(cfg *cluster.Config) { cfg.Format = known[cfg.NodeID] }

@@ -61,6 +61,7 @@ func (t splitTransport) DialAddressTimeout(to memberlist.Address, within time.Du
 // After a partition with two nodes on each side, each side considers the other dead and
 // forgets it. They must find each other again anyway.
 func TestGossipHealsAfterACut(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, 4)
 	var s split
 	s.set()

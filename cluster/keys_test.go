@@ -15,6 +15,7 @@ import (
 
 // TestKeysAreReplaced: node by node, the new join token and gossip key are accepted, then used, then alone.
 func TestKeysAreReplaced(t *testing.T) {
+	t.Parallel()
 	keys := func(names ...string) (k cluster.Keys) {
 		for _, name := range names {
 			k.JoinTokens = append(k.JoinTokens, name)

@@ -144,6 +144,7 @@ func TestClusterGrowsAndShrinks(t *testing.T) {
 // TestRemovedNode: a node that is removed ends, cannot come back with its folder, and is admitted with an
 // empty one. So is a machine that takes another one's place.
 func TestRemovedNode(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, 3)
 	var admitted atomic.Uint32
 	r.change = func(c *cluster.Config) {
@@ -227,6 +228,7 @@ func TestSixNodesForm(t *testing.T) {
 // TestRestartInTheMiddleOfAMove: until a group has moved, the nodes that it leaves have to serve it, also after a
 // restart.
 func TestRestartInTheMiddleOfAMove(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, 3)
 	r.start(r.names...)
 	r.ready(r.names...)
@@ -280,6 +282,7 @@ func TestReplicaStaysUntilItsRemovalIsCommitted(t *testing.T) {
 
 // TestGroupIsAdded founds a group while one of its founders is away, and another has a later data folder.
 func TestGroupIsAdded(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, 3)
 	r.start("n1", "n2", "n3")
 	r.ready("n1", "n2", "n3")

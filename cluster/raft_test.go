@@ -26,6 +26,7 @@ type disk struct {
 	log    *groupLog
 	stable *groupStable
 	snaps  *snapshotStore
+	cache  *raft.LogCache // of what was stored through it
 }
 
 func newDisk(t *testing.T) disk {
@@ -34,7 +35,7 @@ func newDisk(t *testing.T) disk {
 	require.NoError(t, err)
 	snaps, err := openSnapshotStore(t.TempDir())
 	require.NoError(t, err)
-	d := disk{logs.group(1), stores.group(1), snaps}
+	d := disk{logs.group(1), stores.group(1), snaps, failureless(raft.NewLogCache(logCacheEntries, logs.group(1)))}
 	d.stable.beats = &d.log.beats
 	t.Cleanup(func() {
 		require.NoError(t, logs.close())
@@ -45,9 +46,7 @@ func newDisk(t *testing.T) disk {
 
 // open starts one voter of a group; the test plays the others.
 func (d disk) open(t *testing.T, fsm raft.FSM, patience time.Duration) (*raft.Raft, cappedTransport) {
-	cache, err := raft.NewLogCache(logCacheEntries, d.log)
-	require.NoError(t, err)
-	own := ownLog{cache, d.log}
+	own := ownLog{d.cache, d.log}
 	d.snaps.installed = func(m *raft.SnapshotMeta) error { return trimLog(own, m) }
 	var started atomic.Pointer[raft.Raft]
 	in := func(s raft.RaftState) func() bool {
@@ -161,6 +160,8 @@ func TestVoteIsWrittenWhole(t *testing.T) {
 type strict struct {
 	echoMachine
 	last, count atomic.Uint64
+	mark        uint64
+	reached     chan struct{} // closed when it has as many commands as mark says
 }
 
 func (m *strict) Apply(e Entry) ([][]byte, error) {
@@ -168,7 +169,9 @@ func (m *strict) Apply(e Entry) ([][]byte, error) {
 		return nil, fmt.Errorf("entry %d after %d", e.Index, m.last.Load())
 	}
 	m.last.Store(e.Index)
-	m.count.Add(1)
+	if m.count.Add(1) == m.mark {
+		close(m.reached)
+	}
 	return nil, nil
 }
 
@@ -182,15 +185,14 @@ func TestReplayThatIsStoppedLeavesNothingOut(t *testing.T) {
 		log = append(log, command(i, 1, "seat"))
 		log[i-1].Term = 1
 	}
-	require.NoError(t, d.log.StoreLogs(log))
+	d.cache = failureless(raft.NewLogCache(last, d.log))
+	require.NoError(t, d.cache.StoreLogs(log))
 	require.NoError(t, d.stable.SetUint64(keyCurrentTerm, 1))
 	for round := range 200 {
-		m := &strict{}
-		a := newApplier(1, m, 2, t.TempDir(), func(error) {})
+		m := &strict{mark: uint64(500 + round*80), reached: make(chan struct{})}
+		a := newApplier(1, m, 2, "", func(error) {})
 		r, _ := d.open(t, a, 5*time.Millisecond)
-		for m.last.Load() < uint64(500+round*80) {
-			time.Sleep(10 * time.Microsecond)
-		}
+		<-m.reached
 		if round%4 == 0 {
 			a.stop()
 		}

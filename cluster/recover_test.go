@@ -19,6 +19,7 @@ import (
 // everything it has, the two others join it with empty folders, and the disk of one of them, found again,
 // is refused.
 func TestOneNodeSucceedsItsCluster(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, 3)
 	r.start(r.names...)
 	r.ready(r.names...)
@@ -96,6 +97,7 @@ func TestOneNodeSucceedsItsCluster(t *testing.T) {
 // TestSnapshotBeyondTheLog recovers a node that was killed between the arrival of a snapshot and the removal
 // of the log below it.
 func TestSnapshotBeyondTheLog(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, 3)
 	r.start(r.names...)
 	r.ready(r.names...)

@@ -49,6 +49,7 @@ func (r *rig) state(name string, id cluster.GroupID) toyState {
 }
 
 func TestFullRestartKeepsWhatWasAcknowledged(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, 3)
 	r.start(r.names...)
 	r.ready(r.names...)
@@ -86,6 +87,7 @@ func (r *rig) startIdle() (leader string) {
 // After its start a follower does not know what is committed, and here nobody writes anything
 // that would tell it.
 func TestFollowerThatComesBackToAnIdleGroupIsTold(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, 3)
 	leader := r.startIdle()
 	for _, name := range r.names {
@@ -116,6 +118,7 @@ func TestFollowerInALaterTermOfAnIdleGroupIsFound(t *testing.T) {
 }
 
 func TestNodeThatLostItsFolderLearnsBeforeItVotes(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, 3)
 	r.start(r.names...)
 	r.ready(r.names...)
@@ -147,6 +150,7 @@ func TestNodeThatLostItsFolderLearnsBeforeItVotes(t *testing.T) {
 }
 
 func TestLateNodeLearnsTheDirectory(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, 3)
 	r.start(r.names...)
 	r.ready(r.names...)
@@ -226,6 +230,7 @@ func TestNodeIDTakenIsRefused(t *testing.T) {
 }
 
 func TestFolderInUseAndFolderOfAnotherNode(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, 1)
 	r.start("n1")
 	cfg := r.config("n1")
@@ -260,6 +265,7 @@ func TestPausedLeaderBeginsAnew(t *testing.T) {
 // A log is bounded by its size and by its number of entries, whichever is reached first. With
 // large entries, the default number alone would let it grow to a gigabyte per group.
 func TestLogIsCompacted(t *testing.T) {
+	t.Parallel()
 	for by, c := range map[string]struct {
 		bytes, entries   int64
 		padding, entered int
@@ -290,6 +296,7 @@ func TestLogIsCompacted(t *testing.T) {
 
 // A process was killed between the two writes with which Raft begins a group.
 func TestGroupWhoseFormationWasCutShort(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, 1)
 	r.start("n1")
 	r.ready("n1")
@@ -323,6 +330,7 @@ func TestGroupWhoseFormationWasCutShort(t *testing.T) {
 // A folder whose log begins after its state is refused with a message that says what to
 // remove.
 func TestLogWithoutItsSnapshotIsRefused(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, 1)
 	r.start("n1")
 	r.ready("n1")

@@ -37,6 +37,7 @@ func (s *skewed) rightTime() {
 }
 
 func TestNodeWithAWrongClockNeitherStampsNorLeads(t *testing.T) {
+	t.Parallel()
 	r := newSkewed(t)
 	r.start(r.names...)
 	r.ready(r.names...)

@@ -79,7 +79,8 @@ func TestLateAnswersConfirmNoLeader(t *testing.T) {
 				}
 			})
 		}
-		for i := 0; reading.Err() == nil; i++ {
+		for i, pace := 0, time.Tick(2*time.Millisecond); reading.Err() == nil; i++ {
+			<-pace
 			ctx, cancel := context.WithTimeout(reading, 200*time.Millisecond)
 			if reply, err := r.nodes[rest[1]].Propose(ctx, 1, add(fmt.Sprintf("b%d-%d", round, i), 1)); err == nil {
 				sum.Store(int64(binary.BigEndian.Uint64(reply.Value)))

@@ -323,15 +323,15 @@ func readStable(t *testing.T, path string) stableFiles {
 	return stableFiles{db, sum}
 }
 
-// reopen opens a copy of the files and returns all values in it.
-func (f stableFiles) reopen(t *testing.T) (map[string]string, error) {
-	dir := t.TempDir()
+// reopen opens a copy of the files in a folder and returns all values in it.
+func (f stableFiles) reopen(t *testing.T, dir string) (map[string]string, error) {
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "stable.db"), f.db, 0o600))
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "stable.sum"), f.sum, 0o600))
 	s, err := openStableStore(filepath.Join(dir, "stable.db"), slog.Default())
 	if err != nil {
 		return nil, err
 	}
+	s.sum.closed = true // nobody reads the next one
 	defer s.close()
 	all := map[string]string{}
 	return all, s.db.View(func(tx *bbolt.Tx) error {
@@ -341,32 +341,32 @@ func (f stableFiles) reopen(t *testing.T) (map[string]string, error) {
 
 // A vote must not change or be forgotten because a bit of the file did.
 func TestStableStoreNoticesFlippedBits(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "stable.db")
-	s, err := openStableStore(path, slog.Default())
-	require.NoError(t, err)
+	t.Parallel()
+	s, path := openStable(t)
+	copies := t.TempDir()
 	for term := uint64(1); term <= 9; term++ {
 		s.writeSum()
 		before := readStable(t, path)
-		want, err := before.reopen(t)
+		want, err := before.reopen(t, copies)
 		require.NoError(t, err)
 		require.NoError(t, s.group(GroupID(term%3)).write(keyLastVoteTerm, binary.BigEndian.AppendUint64(nil, term), keyLastVoteCand, []byte("n1")))
 		// Killed after it wrote the pages, before the meta page.
 		killed := readStable(t, path)
 		copy(killed.db, before.db[:2*os.Getpagesize()])
-		got, err := killed.reopen(t)
+		got, err := killed.reopen(t, copies)
 		require.NoError(t, err)
 		require.Equal(t, want, got)
 	}
 	require.NoError(t, s.close())
 	whole := readStable(t, path)
-	want, err := whole.reopen(t)
+	want, err := whole.reopen(t, copies)
 	require.NoError(t, err)
 	require.Len(t, want, 6)
 	refused := 0
 	for at := 0; at < len(whole.db); at += 23 {
 		flipped := stableFiles{bytes.Clone(whole.db), whole.sum}
 		flipped.db[at] ^= 1 << (at % 8)
-		got, err := flipped.reopen(t)
+		got, err := flipped.reopen(t, copies)
 		if err != nil {
 			require.ErrorContains(t, err, "is damaged", "byte %d", at)
 			refused++

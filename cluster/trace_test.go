@@ -28,6 +28,7 @@ func (w watched) Apply(e cluster.Entry) ([][]byte, error) {
 
 // TestTraceStaysOutsideTheLog forwards traced commands to a leader that traces and to one that does not.
 func TestTraceStaysOutsideTheLog(t *testing.T) {
+	t.Parallel()
 	for name, want := range map[string][]string{
 		"traces":   {"commit", "apply", "propose", "forwarded", "forward"},
 		"does not": {"forward"},
