@@ -115,6 +115,9 @@ func TestStateGoesThroughASnapshot(t *testing.T) {
 	require.ErrorContains(t, failureOf((&group{log: logs.group(1), snaps: s, machine: broken, apply: newApplier(1, broken, 99, t.TempDir(), nil)}).recover()), "restore its newest snapshot: broken")
 	require.Empty(t, s.inUse)
 
+	require.NoError(t, os.Remove(s.dir+"/"+sink.ID()+"/data/state"))
+	require.ErrorContains(t, failureOf((&group{log: logs.group(1), snaps: s, machine: broken}).recover()), "open its newest snapshot")
+
 	require.EqualError(t, failureOf(newApplier(1, new(echoMachine), 99, "", nil).Snapshot()), "no")
 	state := new(released)
 	taken := &machineSnapshot{snapshot: state}

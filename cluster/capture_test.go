@@ -219,7 +219,9 @@ func TestHowFarAStoppedNodeHasCome(t *testing.T) {
 	require.ErrorContains(t, stopped.Succeed("new"), "has nothing of group [4]")
 
 	stopped.Missing, stopped.placed.Groups = nil, stopped.placed.Groups[:2]
-	require.NoError(t, stopped.stable.group(1).SetUint64(keyCurrentTerm, 5))
+	require.NoError(t, stopped.stable.group(0).Set(keyCurrentTerm, []byte{1}))
+	require.ErrorContains(t, stopped.Succeed("new"), "group 0: ")
+	require.NoError(t, errors.Join(stopped.stable.group(0).SetUint64(keyCurrentTerm, 2), stopped.stable.group(1).SetUint64(keyCurrentTerm, 5)))
 	require.NoError(t, stopped.logs.group(3).StoreLogs(entries(2, 3, 1))) // below its snapshot
 	require.NoError(t, stopped.Succeed("new"))
 	for id, want := range [][2]uint64{{7, 3}, {8, 5}, {9, 1}, {10, 1}} {

@@ -107,6 +107,7 @@ func TestNewcomerIsChecked(t *testing.T) {
 			s.change = change
 			n := s.start("n3")
 			require.ErrorIs(t, n.ended(), want)
+			require.ErrorContains(t, n.ended(), want.Error())
 			s.stop(n)
 		}
 

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"net"
 	"os"
+	"os/exec"
 	"testing"
 	"time"
 
@@ -215,6 +216,17 @@ func TestStartUsesItsSettings(t *testing.T) {
 	}
 	require.NotNil(t, tuned.Logger)
 
+	for want, change := range map[string]func(*Config){
+		"data folder: ":               func(c *Config) { c.DataDir = n.cfg.DataDir + "/node.json" },
+		"cluster port: ":              func(c *Config) { c.RaftAddr = n.RaftAddr() },
+		"gossip on " + n.GossipAddr(): func(c *Config) { c.GossipAddr = n.GossipAddr() },
+	} {
+		second := n.cfg
+		second.DataDir, second.Tuning.Gossip = t.TempDir(), nil
+		change(&second)
+		require.ErrorContains(t, failureOf(Start(second)), want)
+	}
+
 	n.stable.fail(io.EOF)
 	require.Equal(t, io.EOF, <-failed)
 }
@@ -237,6 +249,10 @@ func TestNoLeaderReplacesWhatIsApplied(t *testing.T) {
 			s.pass(0)
 		}
 
+		require.Equal(t, "n2", n.LeaderOf(1))
+		delete(n.members, "n2")
+		require.ErrorIs(t, failureOf(n.Propose(t.Context(), 1, nil)), ErrNoLeader, "gossip has not told its address")
+
 		near, far := net.Pipe()
 		go func() {
 			_, _ = near.Write(appendFrame(nil, []byte("\x00\x00\x00\x00\x00\x00\x00\x01\x03\x00\x00\x00\x01\x00\x00\x00\x00"+"\x00\x00\x00\x00\x00\x00\x00\x00\x09")))
@@ -246,4 +262,17 @@ func TestNoLeaderReplacesWhatIsApplied(t *testing.T) {
 		n.serveForward(far, began)
 		require.Zero(t, time.Since(began), "a read does not wait for its index once its caller is gone")
 	})
+}
+
+// The node is this test binary, started again.
+func TestFailureEndsTheProcessByDefault(t *testing.T) {
+	if os.Getenv("CLUSTER_TEST_FAIL") != "" {
+		(&Node{log: slog.Default()}).fail(io.EOF)
+		return
+	}
+	node := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$")
+	node.Env = append(os.Environ(), "CLUSTER_TEST_FAIL=1")
+	out, err := node.CombinedOutput()
+	require.EqualError(t, err, "exit status 1")
+	require.Contains(t, string(out), "ERROR node can't go on err=EOF")
 }

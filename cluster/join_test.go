@@ -208,6 +208,12 @@ func TestReplicaComesAndGoes(t *testing.T) {
 
 		require.NoError(t, errors.Join(n.dropping(3, true), n.dropping(4, true), n.dropping(5, true), n.dropping(4, false), n.loadPlacement()))
 		require.Equal(t, []GroupID{3, 5}, n.placed.Dropping)
+
+		require.NoError(t, os.Mkdir(n.cfg.DataDir+"/groups/2", 0o700))
+		n.followPlacement(t.Context())
+		n.journal(2).broken, releases = io.EOF, []error{nil}
+		n.followPlacement(t.Context())
+		require.EqualError(t, n.ended(), "drop the replica of group 2: EOF")
 	})
 }
 

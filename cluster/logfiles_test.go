@@ -243,3 +243,16 @@ func TestLogThatHasFailed(t *testing.T) {
 		require.ErrorIs(t, err, syscall.EIO, i)
 	}
 }
+
+func TestMovingEndsWithTheLog(t *testing.T) {
+	s := restingLog(t, vfs.NewMem())
+	require.NoError(t, s.group(1).StoreLogs([]*raft.Log{{Index: 1, Data: make([]byte, pieceBytes)}, {Index: 2}}))
+	s.segmentBytes = 1 << 20 // by which it is not much
+	for range 8 {
+		require.NoError(t, failureOf(s.rotate(s.current())))
+	}
+	before := slices.Clone(s.group(1).places)
+	close(s.stop)
+	require.False(t, failureless(s.relocate()))
+	require.Equal(t, []bool{false, true}, []bool{s.group(1).places[0] == before[0], s.group(1).places[1] == before[1]}, "after one piece")
+}

@@ -269,5 +269,12 @@ func TestCallsOnTheWire(t *testing.T) {
 			"\x00\x00\x00\x14"+"\x00\x00\x00\x00\x00\x00\x00\x02"+"\x03"+"\x00\x00\x00\x07"+"\x00\x00\x01\x02"+"abc"+
 			"\x00\x00\x00\x12"+"\x00\x00\x00\x00\x00\x00\x00\x00"+"\x04"+"\x00\x00\x00\x00"+"\x00\x00\x02\x04"+"d", sent.String())
 		require.Empty(t, p.conn.calls, "nobody waits for those replies")
+
+		n2.port.forward = func(conn net.Conn, _ time.Time) {
+			_, _ = conn.Read(make([]byte, 100))
+			_, _ = io.WriteString(conn, "\x00\x00\x00\x0b"+"\x00\x00\x00\x00\x00\x00\x00\x01\x00"+"a")
+			_ = conn.Close()
+		}
+		require.ErrorIs(t, failureOf((&peer{addr: "n2", port: n1.port}).call(t.Context(), methodQuery, 7)), ErrOutcomeUnknown, "half a reply is none")
 	})
 }

@@ -251,12 +251,14 @@ func TestRequestsOnTheWire(t *testing.T) {
 
 		// Of requests that want no reply, only announcements are taken. They are as old as their way was long.
 		near, far := net.Pipe()
-		defer near.Close()
 		go n.serveForward(far, time.Now().Add(-3*time.Second))
 		for id, m := range []method{methodAnnounce, methodAsk} {
 			head := "\x00\x00\x00\x00\x00\x00\x00\x00" + string(rune(m)) + "\x00\x00\x00\x00" + "\x00\x00\x03\xe8"
 			require.NoError(t, failureOf(near.Write(appendFrame(nil, append([]byte(head), encodeAnnouncement("n2", []announced{{group: GroupID(id), term: 1}}, time.Time{})...)))))
 		}
+		s.pass(0)
+		require.NoError(t, failureOf(io.WriteString(near, "\x00\x00\x00\x12"+"\x00\x00\x00\x00\x00\x00\x00\x07\x11\x00\x00\x00\x00\x00\x00\x03\xe8")))
+		require.NoError(t, near.Close()) // before the payload of that one
 		s.pass(0)
 		require.Equal(t, []any{1, 2 * time.Second, int32(1)}, []any{len(n.leaders), time.Since(n.leaders[0].at), answered.Load()})
 	})

@@ -6,6 +6,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 
@@ -153,5 +154,49 @@ func TestOpenErrors(t *testing.T) {
 		require.ErrorIs(t, err, errno)
 		require.ErrorContains(t, err, says)
 		require.NotErrorIs(t, err, ErrDamaged)
+	}
+}
+
+func TestReadErrorsOfARunningStoreSurface(t *testing.T) {
+	for name, read := range map[string]func(s *Store) error{
+		"data keys": func(s *Store) error { _, err := s.DataKeys(func(uint32, []byte) {}); return err },
+		"watch": func(s *Store) error {
+			r, err := s.Watch(watched).Reader()
+			require.NoError(t, err)
+			_, err = r.Each([]byte("a"), []byte("z"), func(_, _ []byte) bool { return true })
+			require.ErrorIs(t, err, syscall.EIO)
+			return r.Close()
+		},
+		"scan": func(s *Store) error {
+			scan, err := s.Scan([]byte("a"), []byte("z"))
+			require.NoError(t, err)
+			require.False(t, scan.Next())
+			return scan.Close()
+		},
+		"lists": func(s *Store) error {
+			lists, err := s.Lists()
+			require.NoError(t, err)
+			_, err = lists.Get(tenantKey('l', 0, 1))
+			require.ErrorIs(t, err, syscall.EIO)
+			return lists.Close()
+		},
+	} {
+		var broken atomic.Bool
+		s := openOnRequest(t, errorfs.Wrap(vfs.NewMem(), errorfs.InjectorFunc(func(op errorfs.Op) error {
+			if op.Kind == errorfs.OpFileReadAt && broken.Load() {
+				return syscall.EIO
+			}
+			return nil
+		})))
+		s.change(func() {
+			s.Set([]byte{1}, noise(10_000))
+			s.Set(dataKey(1), noise(10_000))
+			s.Add(tenantKey('l', 0, 1), noise(30_000))
+		})
+		require.NoError(t, s.Flush())
+		lists, err := s.Lists() // opens the tables, and has their first blocks in the cache
+		require.NoError(t, errors.Join(err, lists.Close()))
+		broken.Store(true)
+		require.ErrorIs(t, read(s), syscall.EIO, name)
 	}
 }
