@@ -256,3 +256,29 @@ func TestMovingEndsWithTheLog(t *testing.T) {
 	require.False(t, failureless(s.relocate()))
 	require.Equal(t, []bool{false, true}, []bool{s.group(1).places[0] == before[0], s.group(1).places[1] == before[1]}, "after one piece")
 }
+
+// One write may fill a segment and go on in the next. Until the segment is synced, the disk may have its
+// end without the records before that.
+func TestPowerLossWhileASegmentIsSealed(t *testing.T) {
+	const first = "log/0000000000000001.log"
+	fs := vfs.NewMem()
+	var torn []byte
+	armed := false
+	s := restingLog(t, tracedDisk(fs, func(step string) error {
+		if armed && step == "sync 1.log" {
+			torn = failureless(readFile(fs, first))
+			clear(torn[2048:4096])
+		}
+		return nil
+	}))
+	require.NoError(t, storeSized(s.group(1), 1, 2048))
+	armed = true
+	require.NoError(t, errors.Join(storeSized(goAhead(s.group(1)), 2, 2048, 2048), s.close()))
+
+	lost := vfs.NewMem()
+	require.NoError(t, lost.MkdirAll("log", 0o700))
+	writeFile(t, lost, first, torn)
+	s = restingLog(t, lost)
+	require.EqualValues(t, 1, failureless(s.group(1).LastIndex()), "only the first was acknowledged")
+	require.NoError(t, s.close())
+}

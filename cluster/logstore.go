@@ -236,7 +236,7 @@ func (s *logStore) write(chunks []chunk) error {
 			}
 		}
 		data, n := s.piece(chunks, s.segmentBytes-seg.size)
-		finishRecords(data, seg.number, uint32(max(s.synced.Load(), seg.base)-seg.base))
+		finishRecords(data, seg.number, s.syncedIn(seg))
 		if _, err := seg.file.WriteAt(data, seg.size); err != nil {
 			return err
 		}
@@ -249,6 +249,11 @@ func (s *logStore) write(chunks []chunk) error {
 		chunks = chunks[n:]
 	}
 	return nil
+}
+
+// syncedIn returns up to which offset a segment is on disk.
+func (s *logStore) syncedIn(seg *segment) uint32 {
+	return uint32(max(s.synced.Load(), seg.base) - seg.base)
 }
 
 // piece returns the data for the next write: the first chunk, joined with as many of the
@@ -303,7 +308,7 @@ func (s *logStore) rotate(old *segment) (*segment, error) {
 // seal ends a segment and makes all of it durable.
 func (s *logStore) seal(old *segment) error {
 	end := appendRecord(nil, recordSeal, 0, 0, nil)
-	finishRecords(end, old.number, uint32(old.size))
+	finishRecords(end, old.number, s.syncedIn(old))
 	if _, err := old.file.WriteAt(end, old.size); err != nil {
 		return err
 	}
