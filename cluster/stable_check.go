@@ -69,10 +69,7 @@ func (f *sumFile) write() error {
 func (f *sumFile) check() error {
 	file, err := os.Open(f.path)
 	if errors.Is(err, os.ErrNotExist) {
-		if _, err := os.Stat(f.name()); err == nil {
-			return errors.New("it is gone")
-		}
-		return nil
+		return f.lostIfSummed("it is gone")
 	}
 	if err != nil {
 		return err
@@ -83,8 +80,11 @@ func (f *sumFile) check() error {
 		return nil
 	}
 	content, err := io.ReadAll(file)
-	if err != nil || len(content) == 0 { // an empty file is a new one
+	if err != nil {
 		return err
+	}
+	if len(content) == 0 {
+		return f.lostIfSummed("its content is gone")
 	}
 	newest, err := newestMeta(content)
 	if err != nil {
@@ -109,6 +109,15 @@ func (f *sumFile) check() error {
 	}
 	if own, err := newest.sum(content); err != nil || own != binary.BigEndian.Uint32(sum[8:]) {
 		return errors.New("it does not match its checksum")
+	}
+	return nil
+}
+
+// lostIfSummed judges a stable.db that is missing or empty: it is a new one, unless it has had a
+// checksum.
+func (f *sumFile) lostIfSummed(how string) error {
+	if _, err := os.Stat(f.name()); err == nil {
+		return errors.New(how)
 	}
 	return nil
 }

@@ -57,6 +57,7 @@ func TestWhatTheChecksumTellsOfAStableStore(t *testing.T) {
 		"without unused pages":  {stableFiles: stableFiles{late.db[:used], late.sum}},
 		"its older meta page":   {stableFiles: stableFiles{changed(late.db, page-newest+transaction), late.sum}},
 		"lost":                  {stableFiles{sum: late.sum}, "it is gone"},
+		"emptied":               {stableFiles{[]byte{}, late.sum}, "its content is gone"},
 		"put back":              {stableFiles{early.db, late.sum}, "its last changes are gone"},
 		"its newer meta page":   {stableFiles{changed(late.db, newest+transaction), late.sum}, "its last changes are gone"},
 		"both meta pages":       {stableFiles{db: changed(late.db, transaction, page+transaction)}, "it has no valid meta page"},
