@@ -74,7 +74,6 @@ const (
 // written to Pebble, not when entries are applied.
 type keyring struct {
 	sealing *Sealing
-	group   uint32
 
 	mu   sync.RWMutex
 	keys map[uint32]cipher.AEAD // by scope
@@ -91,7 +90,7 @@ func (s *Store) openKeyring() error {
 	if s.cfg.Sealing == nil {
 		return nil
 	}
-	r := &keyring{sealing: s.cfg.Sealing, group: s.cfg.Group, keys: make(map[uint32]cipher.AEAD), replaced: make(map[uint32][]cipher.AEAD)}
+	r := &keyring{sealing: s.cfg.Sealing, keys: make(map[uint32]cipher.AEAD), replaced: make(map[uint32][]cipher.AEAD)}
 	if sealer := r.sealing.Sealer; sealer != nil {
 		key, err := sealer.GroupKey(s.cfg.Group)
 		if err != nil {
