@@ -1,6 +1,7 @@
 package license
 
 import (
+	"reflect"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -56,4 +57,19 @@ func TestAvailableSeats(t *testing.T) {
 	require.False(t, new(Lease).Borrowed())
 	require.False(t, (&Lease{Extra: &LeaseExtra{Project: "p"}}).Borrowed())
 	require.True(t, (&Lease{Extra: &LeaseExtra{Borrowed: true}}).Borrowed())
+}
+
+// TestRefusalsGiveTheirReason: callers read both from any result.
+func TestRefusalsGiveTheirReason(t *testing.T) {
+	for _, result := range []interface{ Refusal() (cl.Code, string) }{
+		&Ack{}, &AdjustResult{}, &AlertResult{}, &AuditProof{}, &BudgetResult{}, &ClientCAs{}, &ContactResult{}, &EndedTenant{}, &EndpointResult{},
+		&FingerprintResult{}, &InvoiceResult{}, &InvoiceTerms{}, &KeyFacts{}, &KeyResult{}, &LeasePage{}, &LeaseResult{}, &LicensePage{}, &NamedUsers{},
+		&ProductResult{}, &SSOResult{}, &SeatRequestResult{}, &TermsResult{}, &TestedEndpoint{}, &TicketPage{}, &UsePage{}, &UserResult{}, &WatchResult{},
+	} {
+		fields := reflect.ValueOf(result).Elem()
+		fields.FieldByName("Code").SetString(string(cl.NotFound))
+		fields.FieldByName("Detail").SetString("why")
+		code, reason := result.Refusal()
+		require.Equal(t, []any{cl.NotFound, "why"}, []any{code, reason}, "%T", result)
+	}
 }

@@ -8,6 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	cl "github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 )
 
@@ -280,4 +281,20 @@ func TestIncludedUseComesBack(t *testing.T) {
 		got = append(got, [2]int64{c.Uses, c.PriceMinor})
 	}
 	require.Equal(t, [][2]int64{{2, 0}, {1, 500_00}, {-1, 0}, {-1, 500_00}, {1, 0}, {2, 500_00}}, got)
+}
+
+// TestAdjustmentsOfEarlierMonthsAddUp in the running one, from the second format on.
+func TestAdjustmentsOfEarlierMonthsAddUp(t *testing.T) {
+	for format, want := range map[fsm.Format]int64{fsm.FirstFormat: 0, fsm.LatestFormat: -1500_00} {
+		o := newOfficeIn(t, format, "acme")
+		o.provide(floating("cad", 10, 0))
+		o.giveBack(o.seat("cad", "alice", 5))
+		o.now += 11 * oneDay
+		for uses := range int64(2) {
+			o.reopen()
+			passed(o, license.OpAdjust, &license.Adjust{ID: serial(o.index), VendorID: "vector", LicenseID: "lic-cad", Month: november, Sequence: 1, Uses: uses + 1})
+		}
+		o.reopen()
+		require.Equal(t, want, o.pool("lic-cad").OverageMinor)
+	}
 }

@@ -20,7 +20,8 @@ func TestLeastRoleOfCommands(t *testing.T) {
 		cl.RoleViewer:  "OpLogIntent",
 		cl.RoleBilling: "OpBudget OpDeleteBudget OpIssueInvoice OpResendInvoice OpVoidInvoice OpInvoiceSettings OpBuyer OpCorrections",
 		cl.RoleAdmin: "OpKey OpRestrictKey OpRotateKey OpRevokeKey OpPutClientCAs OpRemoveClientCA OpPutClientCRL " +
-			"OpHandleAlert OpDecideFingerprint OpPutContact OpInviteContact",
+			"OpHandleAlert OpDecideFingerprint OpPutContact OpInviteContact OpRules OpSeatRules OpGroup OpNamedUsers OpLoginRules " +
+			"OpPutSSO OpRemoveSSO OpPutEndpoint OpVendorSettings OpPutProduct OpRequestSeats OpWithdrawRequest",
 	} {
 		for _, name := range strings.Fields(names) {
 			least[name] = role

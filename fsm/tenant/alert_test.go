@@ -145,3 +145,22 @@ func TestRevocationResolvesTheKeysAlerts(t *testing.T) {
 	}
 	require.Equal(t, []string{"resolved platform", "resolved ann@acme.example", "open "}, got)
 }
+
+// TestPagerDutyHearsOfAResolutionAfterTheQuietHours, and so never before the alert itself.
+func TestPagerDutyHearsOfAResolutionAfterTheQuietHours(t *testing.T) {
+	o := newOffice(t, "acme")
+	passed(o, license.OpPutEndpoint, &license.PutEndpoint{By: platform, ID: "wh-1", URL: "https://pager.example", Secret: "s", Format: cl.FormatPagerDuty})
+	o.alarm(license.Alert{Rule: cl.AlertOffHours, QuietMillis: o.now + hour})
+	o.catchUp()
+	passed(o, license.OpHandleAlert, &license.HandleAlert{By: platform, ID: 1, Status: cl.AlertResolved})
+	require.Equal(t, o.now+hour, o.sent()[0].NextMillis)
+}
+
+// TestAlertKeepsItsLatestTime when something earlier is found later.
+func TestAlertKeepsItsLatestTime(t *testing.T) {
+	o := newOffice(t, "acme")
+	o.alarm(license.Alert{Rule: cl.AlertOffHours})
+	o.now -= minute
+	o.alarm(license.Alert{Rule: cl.AlertOffHours})
+	require.Equal(t, epochStart, o.alerts()[0].LastMillis)
+}

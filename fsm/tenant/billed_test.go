@@ -167,3 +167,25 @@ func TestRefusalsNameTheirCaller(t *testing.T) {
 		Hostname: caller.Hostname, Address: caller.Address, Fingerprint: caller.Fingerprint, LibVersion: caller.LibVersion,
 	}, log.Items[0])
 }
+
+// TestVoidInvoiceBillsNoneOfItsLicenses, whatever the order of its lines.
+func TestVoidInvoiceBillsNoneOfItsLicenses(t *testing.T) {
+	o, v := newOffice(t, "@vector"), sampleInvoice()
+	v.Lines = append(v.Lines, license.InvoiceLine{LicenseID: "lic-1"}, license.InvoiceLine{LicenseID: "unbilled"}, license.InvoiceLine{LicenseID: "lic-2"})
+	shares := []license.Share{{LicenseID: "lic-1", First: v.Month, Last: v.Month}, {LicenseID: "lic-2", First: v.Month, Last: v.Month, Prepaid: true, Minor: 7}}
+	issue := func(o *office, v license.Invoice, shares ...license.Share) license.InvoiceResult {
+		return outcome(o, license.OpIssueInvoice, &license.IssueInvoice{By: platform, Invoice: v, Shares: shares})
+	}
+	require.True(t, issue(o, v, shares...).Fresh)
+	require.True(t, issue(o.neighbor("@other"), v, shares...).Fresh)
+	part := v
+	part.ID += "-p2"
+	require.Equal(t, license.InvoiceResult{Code: cl.AlreadyExists, Detail: cl.WhyAlreadyBilled.In("shares", "lic-2")}, issue(o, part, shares[1]))
+	require.Equal(t, license.InvoiceResult{Code: cl.InvalidField, Detail: cl.WhyMonthsInvalid.In("shares")}, issue(o, part, license.Share{}))
+
+	passed(o, license.OpVoidInvoice, canceling(v))
+	require.Equal(t, []license.Billed{
+		{LicenseID: "lic-1", Spans: []license.Span{{First: v.Month, Last: v.Month, Invoice: v.ID, Void: true}}},
+		{LicenseID: "lic-2", Spans: []license.Span{{First: v.Month, Last: v.Month, Invoice: v.ID, Void: true, Prepaid: true, Minor: 7}}},
+	}, answerTo(o, o.name, license.QueryBilled, &license.ListBilled{}).Items)
+}

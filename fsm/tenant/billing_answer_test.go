@@ -39,3 +39,17 @@ func TestCapIsShownInItsLicensesCurrency(t *testing.T) {
 	require.Equal(t, []license.Cap{{LicenseID: "lic-cad", MaxMinor: 1, Currency: "EUR"}, {KeyID: "k1", MaxMinor: 2}}, answerTo(o, "acme", license.QueryRules, &license.GetRules{}).Rules.Caps)
 	require.Equal(t, before, hashOf(t, o.m))
 }
+
+// TestSumsAreOfOneVendor, each license by itself.
+func TestSumsAreOfOneVendor(t *testing.T) {
+	o, rival := newOffice(t, "acme"), floating("sim", 10, 0)
+	rival.VendorID = "rival"
+	o.provide(floating("cad", 10, 0), rival, floating("cam", 10, 0))
+	for i, product := range []cl.ProductID{"cad", "sim", "cam", "cad"} {
+		o.seat(product, "alice", int64(i+1))
+	}
+	require.Equal(t, []license.OverageSum{
+		{LicenseID: "lic-cad", Month: november, Currency: "EUR", PriceMinor: 500_00, Uses: 5, Minor: 2500_00},
+		{LicenseID: "lic-cam", Month: november, Currency: "EUR", PriceMinor: 500_00, Uses: 3, Minor: 1500_00},
+	}, answerTo(o, "acme", license.QueryOverageSums, &license.SumOverage{VendorID: "vector", ToMillis: o.now + 1}).Items)
+}

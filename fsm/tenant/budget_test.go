@@ -2,6 +2,7 @@ package tenant_test
 
 import (
 	"encoding/json"
+	"fmt"
 	"strconv"
 	"testing"
 	"time"
@@ -181,4 +182,25 @@ func TestBudgetMail(t *testing.T) {
 	spend(november, 1000_00)
 	require.Len(t, o.sent(), 1)
 	watched()
+}
+
+// TestBudgetMailGoesToAllWhoPay and have accepted their invitation. It passes over budgets that are gone, or far from a mark.
+func TestBudgetMailGoesToAllWhoPay(t *testing.T) {
+	o := newOffice(t, "acme")
+	o.hire("ann", cl.RoleOwner)
+	o.hire("bill", cl.RoleBilling)
+	passed(o, license.OpPutUser, &license.PutUser{By: platform, ID: "ivy", Email: "ivy@acme.example", Role: cl.RoleBilling})
+	passed(o, license.OpKey, &license.PutKey{By: platform, Key: license.Key{ID: "nameless", Hash: keyHash("nameless")}})
+	o.budget(cl.CostByPerson, "alice", "EUR", 100)
+	o.budget(cl.CostByKey, "nameless", "JPY", 200)
+	o.budget(cl.CostByProject, "eq", "EUR", 300)
+	passed(o, license.OpBudgetsSpent, &license.BudgetsSpent{Month: november, Items: []license.BudgetSpent{
+		{Number: 9, Minor: 999}, {Number: 1, Minor: 1}, {Number: 2, Minor: 250}, {Number: 3, Minor: 240},
+	}})
+	mail := func(name string) string {
+		return fmt.Sprintf(`{"tenant_id":"acme", "tenant_url":"https://acme.example", "user_id":"user-%s", "email":"%[1]s@acme.example", "name":"%[1]s", "count":2,
+			"budgets":[{"by":"key", "name":"nameless", "percent":100, "spent":250, "amount":200, "currency":"JPY"},
+			{"by":"project", "name":"eq", "percent":80, "spent":2.4, "amount":3, "currency":"EUR"}]}`, name)
+	}
+	o.requireSent("mail.budget", mail("ann"), "mail.budget", mail("bill"))
 }

@@ -194,3 +194,35 @@ func TestSuccessorServesWhileBothAreInForce(t *testing.T) {
 	o.provide(old, next)
 	require.Equal(t, next.ID, o.seat("cad", "alice", 1).LicenseID)
 }
+
+// TestAccessIsRefusedInOrder: a key that is wrong in several ways is told of the first.
+func TestAccessIsRefusedInOrder(t *testing.T) {
+	d := newDesk(t, "acme")
+	carryOut(d, license.OpKey, &license.PutKey{By: platform, Key: license.Key{
+		ID: "k2", Hash: keyHash("k2"), Scopes: cl.ScopeReturn, ExpiresMillis: d.now + hour,
+		Restrictions: license.Restrictions{Hostnames: []string{"ws-2"}, Networks: []string{"fe80::/10"}},
+	}})
+	zoned := license.Caller{KeyHash: keyHash("k2"), Hostname: "ws-2", Address: "fe80::1%eth0"}
+	require.Equal(t, cl.OK, inquire(d, license.QueryKey, &license.FindKey{Caller: zoned}).Code, "a zone is no part of an address")
+	c := d.wish("ann", 1)
+	c.Caller.KeyHash = keyHash("k2")
+	turnDown(d, license.OpCheckout, c, cl.MissingScope, "")
+	carryOut(d, license.OpRevokeKey, &license.RevokeKey{By: platform, ID: "k2"})
+	turnDown(d, license.OpCheckout, c, cl.KeyRevoked, "")
+	d.now += hour
+	turnDown(d, license.OpCheckout, c, cl.KeyExpired, "")
+}
+
+// TestFallbacksHideNoMistake, and are of the vendor that a checkout names.
+func TestFallbacksHideNoMistake(t *testing.T) {
+	d := newDesk(t, "acme")
+	d.provide("lic-1", 0, 0, func(l *license.License) { l.Constraint = ">=8" })
+	d.provide("lic-2", 1, 0, licensedProduct("cam"), func(l *license.License) { l.VendorID = "rival" })
+	c := d.wish("ann", 1)
+	c.AppVersion, c.Options = "eight", &license.CheckoutOptions{Fallbacks: []string{"lic-2"}}
+	turnDown(d, license.OpCheckout, c, cl.InvalidField, cl.WhyNotAVersion.In("version"))
+	c.AppVersion, c.VendorID = "8", "vector"
+	turnDown(d, license.OpCheckout, c, cl.LicenseUnavailable, "")
+	c.VendorID = "rival"
+	require.EqualValues(t, "lic-2", carryOut(d, license.OpCheckout, c).Lease.LicenseID)
+}

@@ -58,3 +58,16 @@ func TestRefusalSaysWhichCertificateIsRevoked(t *testing.T) {
 		require.Equal(t, c[1] != "", facts.Code == cl.ClientCertificateMismatch)
 	}
 }
+
+// TestKnownCAsTakeNoRoom and hold up none that come after them.
+func TestKnownCAsTakeNoRoom(t *testing.T) {
+	d, put := newDesk(t, "acme"), &license.PutClientCAs{By: platform}
+	for i := range cl.MaxClientCAs {
+		put.CAs = append(put.CAs, license.ClientCA{ID: cl.ClientCAID(fmt.Sprint("ca-", i)), Certificate: []byte("der"), AddedMillis: d.now})
+		require.Equal(t, put.CAs, carryOut(d, license.OpPutClientCAs, put).Items)
+		d.now += minute
+	}
+	put.CAs[1].Certificate = nil
+	turnDown(d, license.OpPutClientCAs, put, cl.InvalidField, cl.WhyMissing.In("certificates"))
+	d.reopen()
+}

@@ -92,4 +92,30 @@ func TestFloorSaysWhatIsWrong(t *testing.T) {
 		require.Equal(t, license.LeaseResult{Code: cl.VersionNotAllowed, Detail: why}, outcome(o, license.OpCheckout, c))
 	}
 	o.seat("cam", "alice", 1)
+	passed(o, license.OpSetMinClientVersion, &license.MinClientVersion{VendorID: "vector", ProductID: "cam"})
+	require.Equal(t, 1, countRecords(t, o.rig, "acme", 'w'), "an empty catalog takes no room")
+}
+
+// TestEachProductHasItsOwnCatalog, with all of its releases and their files.
+func TestEachProductHasItsOwnCatalog(t *testing.T) {
+	o, ended := newOffice(t, "acme"), floating("cad", 9, 9)
+	ended.ID, ended.VendorID, ended.Status = "lic-ended", "rival", cl.LicenseRevoked
+	o.provide(ended, floating("cad", 9, 9), floating("cam", 9, 9))
+	passed(o, license.OpSetMinClientVersion, &license.MinClientVersion{VendorID: "vector", ProductID: "cam", MinLibVersion: "2.0.0"})
+	passed(o, license.OpSetMinClientVersion, &license.MinClientVersion{VendorID: "vector", ProductID: "cad", Releases: []license.ProductRelease{
+		{Version: "8.1", Files: []string{binaryHash("a"), binaryHash("b")}}, {Version: "8.2", Files: []string{binaryHash("c")}},
+	}})
+	o.reopen()
+	require.Equal(t, cl.VersionNotAllowed, outcome(o, license.OpCheckout, o.wanted("cam", "alice", 1)).Code)
+	for _, file := range []string{"a", "b", "c"} {
+		c := o.wanted("cad", "alice", 1)
+		c.Caller.Fingerprint, c.Caller.Binary = file, binaryHash(file)
+		passed(o, license.OpCheckout, c)
+	}
+	o.reviewed()
+	var releases []string
+	for _, f := range o.fingerprints("") {
+		releases = append(releases, f.Release)
+	}
+	require.Equal(t, []string{"8.2", "8.1", "8.1"}, releases)
 }

@@ -217,7 +217,8 @@ func TestOpenAlertsAreCounted(t *testing.T) {
 		o.alarm(license.Alert{Rule: rule})
 	}
 	passed(o, license.OpHandleAlert, &license.HandleAlert{By: platform, ID: 1, Status: cl.AlertAcknowledged})
-	require.Equal(t, license.Concerns{Wanted: 1, Alerts: 5}, answerTo(o, "acme", license.QueryConcerns, &license.ListConcerns{}))
+	o.alarm(license.Alert{Rule: cl.AlertSeatWanted, Subject: "another"})
+	require.Equal(t, license.Concerns{Wanted: 2, Alerts: 5}, answerTo(o, "acme", license.QueryConcerns, &license.ListConcerns{}))
 }
 
 // TestLastDayWhileNothingHappens: a use stays in it for 24 hours, and held seats as long as they are held.
@@ -233,4 +234,49 @@ func TestLastDayWhileNothingHappens(t *testing.T) {
 		require.Equal(t, license.SeriesPoint{Period: last - 23, PeakInUse: first, OveragePeak: 2}, day.Points[0])
 		require.Equal(t, license.SeriesPoint{Period: last, PeakInUse: 3, OveragePeak: 2}, day.Points[23])
 	}
+}
+
+// TestShortageIsATenantsOwnConcern: who waits, and since when people are turned away today. Its vendor sees those of all tenants.
+func TestShortageIsATenantsOwnConcern(t *testing.T) {
+	acme := newDesk(t, "acme")
+	desks := []*desk{acme, acme.open("bmw")}
+	acme.now = (epochStart/oneDay + 1) * oneDay
+	var lost []license.Concern
+	for _, d := range desks {
+		d.provide("lic-1", 1, 0)
+		d.seat("ann", 1)
+		turnDown(d, license.OpCheckout, d.wish("bob", 1), cl.LicenseUnavailable, "")
+		d.enqueue(d.patientWish("cem", 1))
+		lost = append(lost, license.Concern{TenantID: d.name, LicenseID: "lic-1", VendorID: "vector", Product: "CAD", Total: 1, LostDays: 1, LostPeople: 1, Missing: 1})
+	}
+	require.Equal(t, lost, acme.concerns("", "vector", 0))
+	for _, own := range lost {
+		own.Full, own.Waiting, own.TurnedAway, own.SinceMillis = true, 1, 1, acme.now
+		require.Equal(t, []license.Concern{own}, acme.concerns(own.TenantID, "", 0))
+	}
+}
+
+// TestLastDayAddsUpItsLicenses, in the hours that are counted and in those to come.
+func TestLastDayAddsUpItsLicenses(t *testing.T) {
+	o := newOffice(t, "acme")
+	o.provide(floating("cad", 3, 1), floating("cam", 7, 3))
+	for product, seats := range map[cl.ProductID]int64{"cad": 3, "cam": 7} {
+		o.seat(product, "alice", seats)
+		require.Equal(t, cl.OverageMaxExceeded, outcome(o, license.OpCheckout, o.wanted(product, "bob", 1)).Code)
+	}
+	now := uint32(o.now / hour)
+	require.Equal(t, []license.SeriesPoint{{Period: now, PeakInUse: 10, OveragePeak: 6, TurnedAway: 2}, {Period: now + 1, PeakInUse: 10, OveragePeak: 6}},
+		answerTo(o, "acme", license.QueryLastDay, &license.SumLastDay{NowMillis: o.now + hour}).Points[22:])
+}
+
+func TestCapWithoutANameGoesByAnID(t *testing.T) {
+	d := newDesk(t, "acme")
+	d.provide("lic-1", 0, 1, func(l *license.License) { l.ProductName = "" })
+	carryOut(d, license.OpKey, &license.PutKey{By: platform, Key: license.Key{ID: "k2", Hash: keyHash("k2"), Scopes: cl.ScopeCheckout}})
+	d.setRules(license.Rules{Caps: []license.Cap{{LicenseID: "lic-1", MaxUses: 1, MaxMinor: -1}, {KeyID: "k2", MaxUses: 1, MaxMinor: -1}}})
+	c := d.wish("ann", 1)
+	c.Caller.KeyHash = keyHash("k2")
+	carryOut(d, license.OpCheckout, c)
+	require.Equal(t, []license.CapUse{{LicenseID: "lic-1", Name: "cad", Used: 1, Limit: 1}, {KeyID: "k2", Name: "k2", Used: 1, Limit: 1}},
+		inquire(d, license.QueryConcerns, &license.ListConcerns{}).Caps)
 }

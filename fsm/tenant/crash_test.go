@@ -120,7 +120,7 @@ func TestCrashAnywhere(t *testing.T) {
 // recovers opens the disk left by a crash and checks it. It returns the recovered index.
 func recovers(t *testing.T, s shot, log []entry, hashes []license.StateHash, of string) uint64 {
 	t.Helper()
-	m := openMachine(t, s.fs, "data", fsm.Options{WriteEvery: -1, FlushEvery: -1})
+	m := openMachine(t, s.fs, "data", smallStore())
 	defer func() { require.NoError(t, m.Close()) }()
 	index := m.AppliedIndex()
 	require.Equal(t, hashes[index], hashOf(t, m), "%s: disk at %d", of, index)

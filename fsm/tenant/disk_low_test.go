@@ -22,4 +22,5 @@ func TestSmallCommands(t *testing.T) {
 		require.Equal(t, small[s.op], r.m.AllowedWhenDiskLow(encode(s.op, tenant, epoch, s.body)), s.name)
 	}
 	require.False(t, r.m.AllowedWhenDiskLow(nil))
+	require.False(t, r.m.AllowedWhenDiskLow(encode(255, "", 0, nil)))
 }

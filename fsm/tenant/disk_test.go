@@ -114,3 +114,16 @@ func TestDumpShowsMessages(t *testing.T) {
 	require.Contains(t, string(lease), `{"build":"nightly"}`)
 	require.Equal(t, []string{"Checkout", ""}, []string{tenant.CommandName(license.OpCheckout.Op), tenant.CommandName(255)})
 }
+
+// TestIntentOfThePreviousHourIsLoaded: it outlives its lease by 15 minutes.
+func TestIntentOfThePreviousHourIsLoaded(t *testing.T) {
+	d := newDesk(t, "acme")
+	d.provide("lic-1", 1, 0)
+	d.now += 59 * minute
+	c := d.wish("ann", 1)
+	c.IntentByClient = true
+	d.giveBack(carryOut(d, license.OpCheckout, c).Lease.ID)
+	d.pass(14 * minute)
+	d.reopen()
+	require.True(t, carryOut(d, license.OpCheckout, c).Replayed)
+}

@@ -138,3 +138,18 @@ func TestEmptyPoolsLeave(t *testing.T) {
 	}
 	require.Len(t, s.due, mostIdle)
 }
+
+// TestDueCorrectsOnlySoManyBoundsAtATime, so that it holds up no checkout for long.
+func TestDueCorrectsOnlySoManyBoundsAtATime(t *testing.T) {
+	m := &Machine{state: newState()}
+	p := &pool{number: 1, tenant: &tenant{number: 1}, heapPos: -1}
+	for id := range uint64(lookAhead + 1) {
+		l := &lease{id: id, pool: p, expires: 10}
+		m.state.schedule(l)
+		if id < lookAhead {
+			l.expires = 20
+		}
+	}
+	require.Nil(t, m.Due(10))
+	require.True(t, m.someDue(10))
+}

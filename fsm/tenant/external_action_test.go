@@ -112,3 +112,31 @@ func TestActionIsLoggedWithItsActor(t *testing.T) {
 	require.Equal(t, 1, o.tick())
 	o.requireLogged(want)
 }
+
+// TestIntentsOfSeveralTenantsFallDue each after its own minute, and the outcome of one says what it was about.
+func TestIntentsOfSeveralTenantsFallDue(t *testing.T) {
+	acme := newDesk(t, "acme")
+	bmw, audi := acme.open("bmw"), acme.open("audi")
+	intend := func(d *desk, id uint64, action string) {
+		carryOut(d, license.OpLogIntent, &license.ExternalAction{By: platform, ID: serial(id), Action: action})
+	}
+	unknown := func(action string) license.Audit {
+		return license.Audit{Action: action, Result: "outcome_unknown", Actor: "platform"}
+	}
+	intend(acme, 1, "first")
+	intend(acme, 2, "second")
+	acme.now += second
+	intend(acme, 3, "third")
+	intend(bmw, 4, "fourth")
+	intend(audi, 5, "fifth")
+	carryOut(audi, license.OpLogAction, &license.ExternalAction{ID: serial(5), LicenseID: "lic-1", ProductID: "cad", Subject: "ACC-1"})
+	require.Equal(t, []license.Audit{{Action: "fifth", Result: succeeded, LicenseID: "lic-1", ProductID: "cad", User: "ACC-1", Actor: "platform"}}, audi.records())
+
+	acme.now = epochStart + minute
+	require.Equal(t, 1, acme.tick())
+	require.Equal(t, []license.Audit{unknown("first"), unknown("second")}, acme.records())
+	require.Empty(t, bmw.records())
+	acme.now += second
+	require.Equal(t, 1, acme.tick())
+	require.Equal(t, []license.Audit{unknown("third"), unknown("fourth")}, append(acme.records(), bmw.records()...))
+}

@@ -16,7 +16,7 @@ import (
 // TestFilters checks that every filter of a list leaves exactly what matches, in order, whatever the
 // size of the pages.
 func TestFilters(t *testing.T) {
-	log, _ := stream(t, 4, 700)
+	log := randomLog(t, 4, 700)
 	r := newRig(t, fsm.Options{WriteEvery: -1, FlushEvery: -1})
 	for i, e := range log {
 		applyEntry(t, r.m, e)

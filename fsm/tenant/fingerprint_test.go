@@ -106,3 +106,33 @@ func TestOldFingerprintIsFound(t *testing.T) {
 	}
 	require.Equal(t, []cl.FingerprintID{5, 4, 3, 2, 1}, ids)
 }
+
+// TestFingerprintKeepsItsLatestUses, its latest times, and its file while checkouts name none.
+func TestFingerprintKeepsItsLatestUses(t *testing.T) {
+	o := newOffice(t, "acme")
+	log := license.ReviewedLog{TenantID: "acme", Through: 1}
+	want := license.Fingerprint{ID: 1, Text: "fp", Binary: "a", Status: cl.StatusBlocked, FirstMillis: 1, SeenMillis: 11, DecidedBy: "platform", DecidedMillis: o.now}
+	for at := int64(1); at <= 11; at++ {
+		key := cl.KeyID(fmt.Sprint("k", at))
+		log.Fingerprints = append(log.Fingerprints, license.SeenFingerprint{Fingerprint: "fp", Binary: "a", KeyID: key, AtMillis: at})
+		want.Uses = append(want.Uses, license.FingerprintUse{KeyID: key, FirstMillis: at, SeenMillis: at})
+	}
+	log.Fingerprints, want.Uses = append(log.Fingerprints, license.SeenFingerprint{Fingerprint: "fp", KeyID: "k5", AtMillis: 2}), want.Uses[1:]
+	o.groupwide(license.OpReview.Op, &license.Review{Logs: []license.ReviewedLog{log}})
+	require.Equal(t, want, passed(o, license.OpDecideFingerprint, &license.DecideFingerprint{By: platform, ID: 1, Status: cl.StatusBlocked}).Fingerprint.Fingerprint)
+}
+
+// TestReviewTellsUsesOfAFingerprintApart by product and by whether they were refused. Other refusals are no uses.
+func TestReviewTellsUsesOfAFingerprintApart(t *testing.T) {
+	o := newOffice(t, "acme")
+	o.provide(floating("cad", 1, 1), floating("cam", 1, 1), floating("none", 0, 0))
+	require.Equal(t, cl.LicenseUnavailable, outcome(o, license.OpCheckout, o.wanted("none", "alice", 1)).Code)
+	o.seat("cad", "alice", 1)
+	o.seat("cam", "alice", 1)
+	o.rule(license.Rules{Fingerprints: cl.FingerprintsEnforce})
+	require.Equal(t, cl.FingerprintBlocked, outcome(o, license.OpCheckout, o.wanted("cad", "alice", 1)).Code)
+	seen := func(product cl.ProductID, refused bool) license.SeenFingerprint {
+		return license.SeenFingerprint{Fingerprint: "fp", KeyID: "k1", ProductID: product, Hostname: "ws-1", AtMillis: o.now, Refused: refused}
+	}
+	require.Equal(t, []license.SeenFingerprint{seen("cad", false), seen("cam", false), seen("cad", true)}, o.reviewed().Fingerprints)
+}

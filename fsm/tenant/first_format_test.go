@@ -64,3 +64,14 @@ func TestFloorIsCheckedAnewInALaterFormat(t *testing.T) {
 	o.format = fsm.LatestFormat
 	passed(o, license.OpCheckout, c)
 }
+
+// TestHeldOverageIsInNoLaterMonthsPeakInTheFirstFormat, whose records have no place for it.
+func TestHeldOverageIsInNoLaterMonthsPeakInTheFirstFormat(t *testing.T) {
+	d := firstFormatDesk(t)
+	d.provide("lic-1", 0, 2)
+	lease := d.seat("ann", 2)
+	d.now += 11 * oneDay
+	d.giveBack(lease)
+	december := inquire(d, license.QuerySeries, &license.GetSeries{LicenseID: "lic-1", Grain: license.ByMonth, From: november + 1, To: november + 2}).Points[0]
+	require.Equal(t, [2]int64{2, 0}, [2]int64{december.PeakInUse, december.OveragePeak})
+}

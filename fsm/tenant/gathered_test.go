@@ -53,3 +53,33 @@ func TestWithdrawnMailDelaysNothing(t *testing.T) {
 	ask(t, o.m, "", license.QueryOutboxState.Op, nil, &state)
 	require.EqualValues(t, 2, state.Mails)
 }
+
+// TestWaitingMailCountsAllItsLicenses, and lists twenty, each with its own fees.
+func TestWaitingMailCountsAllItsLicenses(t *testing.T) {
+	o := newOffice(t, "acme")
+	o.hire("ann", cl.RoleOwner)
+	var fees []int64
+	for _, count := range []int{1, 15, 4, 3} {
+		put := &license.PutLicenses{}
+		for range count {
+			fees = append(fees, int64(len(fees)+1))
+			l := floating(fmt.Sprint("p", len(fees)), 1, 1)
+			l.CommitFeeMinor, l.Currency = int64(len(fees)), "JPY"
+			put.Licenses = append(put.Licenses, l)
+		}
+		passed(o, license.OpLicenses, put)
+	}
+	var mail struct {
+		Count    int
+		Licenses []struct {
+			Fee int64 `json:"commit_fee_monthly"`
+		}
+	}
+	require.NoError(t, json.Unmarshal(o.sent()[1].Payload, &mail))
+	require.Equal(t, 22, mail.Count)
+	var listed []int64
+	for _, l := range mail.Licenses {
+		listed = append(listed, l.Fee)
+	}
+	require.Equal(t, fees[1:21], listed)
+}

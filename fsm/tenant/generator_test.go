@@ -345,9 +345,22 @@ func (g *generator) adjust(tenant cl.TenantID) *license.Adjust {
 // after index i, from a machine that does nothing but apply them.
 func stream(t rapid.TB, seed uint64, n int) (log []entry, hashes []license.StateHash) {
 	t.Helper()
+	log = generate(t, seed, n, func(r *rig) { hashes = append(hashes, hashOf(t, r.m)) }).log
+	return log, hashes
+}
+
+// randomLog is stream without the hashes.
+func randomLog(t rapid.TB, seed uint64, n int) []entry {
+	t.Helper()
+	return generate(t, seed, n, func(*rig) {}).log
+}
+
+// generate returns a rig after n random entries. It calls look before the first and after each.
+func generate(t rapid.TB, seed uint64, n int, look func(*rig)) *rig {
+	t.Helper()
 	g := generatorFor(seed)
-	r := newRig(t, fsm.Options{WriteEvery: -1, FlushEvery: -1})
-	hashes = append(hashes, hashOf(t, r.m))
+	r := newRig(t, smallStore())
+	look(r)
 	founding := g.founding()
 	for i := range n {
 		stamp := r.now
@@ -372,7 +385,7 @@ func stream(t rapid.TB, seed uint64, n int) (log []entry, hashes []license.State
 				g.sawAdjustment(steps[j].tenant, r.Code == cl.OK && !r.Replayed)
 			}
 		}
-		hashes = append(hashes, hashOf(t, r.m))
+		look(r)
 	}
-	return r.log, hashes
+	return r
 }

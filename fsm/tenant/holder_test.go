@@ -82,3 +82,18 @@ func TestUseIsContinuedBeyondACap(t *testing.T) {
 	require.Equal(t, cl.OverageCapReached, outcome(o, license.OpCheckout, o.wanted("cad", "alice", 2)).Code)
 	o.seat("cad", "alice", 1)
 }
+
+// TestSeatWasFreeAfterALeaseThatIsForgotten: it has ended a day ago at the latest, so who came since could have had the seat.
+func TestSeatWasFreeAfterALeaseThatIsForgotten(t *testing.T) {
+	d := newDesk(t, "acme")
+	d.provide("lic-1", 1, 5)
+	dead := d.seat("ann", 1)
+	d.now += second
+	d.giveBack(d.seat("ann", 1))
+	d.now += 2 * oneDay
+	d.seat("ann", 1)
+	require.EqualValues(t, 2, inquire(d, license.QueryLicenses, &license.ListLicenses{}).Items[0].OverageUses)
+	d.now += hour
+	carryOut(d, license.OpRelease, &license.Release{LeaseID: dead})
+	require.Zero(t, inquire(d, license.QueryLicenses, &license.ListLicenses{}).Items[0].OverageUses)
+}

@@ -195,3 +195,25 @@ func TestSeriesOfNumbersAreBounded(t *testing.T) {
 	require.Equal(t, cl.WhyTooMany.In("number_prefix", 1000), o.numberBy("RE-", 1).Detail)
 	require.Len(t, o.numberBy("0-", 1).Settings.Series, 1000)
 }
+
+// TestInvoiceHasEachCorrectionOfItsDraft, as its sender has read them.
+func TestInvoiceHasEachCorrectionOfItsDraft(t *testing.T) {
+	d, v := newDesk(t, "@vector"), sampleInvoice()
+	want := license.InvoiceTerms{
+		Settings:    license.InvoiceSettings{Seller: license.Party{Name: sellerName}, Series: []license.NumberSeries{{Prefix: "RE-", First: 7}}},
+		Buyer:       license.Buyer{Reference: "04011000"},
+		Corrections: []license.Correction{{Description: "Goodwill", Amount: -1}, {Description: "Training", Amount: 5}},
+	}
+	carryOut(d, license.OpInvoiceSettings, &license.SetInvoiceSettings{By: platform, Prefix: "RE-", First: 7, Settings: license.InvoiceSettings{Seller: want.Settings.Seller}})
+	carryOut(d, license.OpBuyer, &license.SetBuyer{By: platform, Customer: "ACC-1", Buyer: want.Buyer})
+	carryOut(d, license.OpBuyer, &license.SetBuyer{By: platform, Customer: "ACC-2"})
+	carryOut(d, license.OpCorrections, &license.SetCorrections{By: platform, ID: v.ID, Items: want.Corrections})
+	require.Equal(t, want, inquire(d, license.QueryInvoiceTerms, &license.GetInvoiceTerms{Customer: "ACC-1", ID: v.ID}))
+
+	for _, c := range want.Corrections {
+		turnDown(d, license.OpIssueInvoice, &license.IssueInvoice{By: platform, Invoice: v}, cl.AlreadyExists, cl.WhyDraftChanged.Text())
+		v.Lines = append(v.Lines, license.InvoiceLine{Description: c.Description, Amount: c.Amount, Facts: license.LineFacts{Kind: license.LineCorrection}})
+		v.Total += c.Amount
+	}
+	require.True(t, carryOut(d, license.OpIssueInvoice, &license.IssueInvoice{By: platform, Invoice: v}).Fresh)
+}

@@ -331,3 +331,37 @@ func TestInvoicesAreFound(t *testing.T) {
 	require.Len(t, like(slices.Repeat([]string{b}, 100)...), 101)
 	require.Equal(t, []string{"invalid_field"}, like(slices.Repeat([]string{b}, 101)...))
 }
+
+// TestEachRevisionFollowsAVoidOne: the one just before it.
+func TestEachRevisionFollowsAVoidOne(t *testing.T) {
+	d := newDesk(t, "@vector")
+	revision := func(suffix string, number int64) *license.IssueInvoice {
+		v := sampleInvoice()
+		v.ID, v.Revision = v.ID+suffix, number
+		return &license.IssueInvoice{By: platform, Invoice: v}
+	}
+	third := revision("-r3", 3)
+	for _, earlier := range []*license.IssueInvoice{revision("", 1), revision("-r2", 2)} {
+		carryOut(d, license.OpIssueInvoice, earlier)
+		turnDown(d, license.OpIssueInvoice, third, cl.InvalidField, cl.WhyEarlierNotVoid.In("revision"))
+		carryOut(d, license.OpVoidInvoice, canceling(earlier.Invoice))
+	}
+	turnDown(d, license.OpVoidInvoice, canceling(third.Invoice), cl.NotFound, cl.WhyInvoiceMissing.Text())
+	turnDown(d, license.OpResendInvoice, &license.ResendInvoice{By: platform, ID: third.Invoice.ID}, cl.NotFound, cl.WhyInvoiceMissing.Text())
+	turnDown(d.open("acme"), license.OpIssueInvoice, third, cl.InvalidField, cl.WhyVendorsOnly.Text())
+	require.True(t, carryOut(d, license.OpIssueInvoice, third).Fresh)
+}
+
+// TestNewSettingsForgiveTheFailuresOfInvoices, and the same ones again don't.
+func TestNewSettingsForgiveTheFailuresOfInvoices(t *testing.T) {
+	d := newDesk(t, "@vector")
+	failuresWith := func(token string) int64 {
+		hook := license.InvoiceHook{URL: "https://vector.example", Token: token}
+		carryOut(d, license.OpVendorSettings, &license.VendorSettings{By: platform, Set: license.ChangedURL | license.ChangedToken, Invoice: hook})
+		return d.pending(1).Failures
+	}
+	failuresWith("a")
+	carryOut(d, license.OpIssueInvoice, &license.IssueInvoice{By: platform, Invoice: sampleInvoice(), Body: []byte("{}")})
+	d.tried(1, license.TriedRetry)
+	require.Equal(t, []int64{1, 0}, []int64{failuresWith("a"), failuresWith("b")})
+}

@@ -90,7 +90,7 @@ func TestKeyMakesNoWiderKey(t *testing.T) {
 			continue
 		}
 		require.Equal(t, cl.WhyMoreThanOwnKey.In(c.field), restricted.Detail)
-		require.Equal(t, cl.MissingScope, rotated.Code, c.field)
+		require.Equal(t, []any{cl.MissingScope, cl.WhyLessThanOtherKey.Text()}, []any{rotated.Code, rotated.Detail}, c.field)
 	}
 }
 

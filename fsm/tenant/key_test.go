@@ -92,3 +92,12 @@ func TestRevokedKeyStaysRevoked(t *testing.T) {
 	o.requireLogged(license.Audit{Action: "key.revoke", Result: succeeded, KeyID: "k1", Actor: "platform", Address: "10.0.0.9"})
 	require.Equal(t, cl.KeyRevoked, outcome(o, license.OpCheckout, o.wanted("cad", "alice", 1)).Code)
 }
+
+// TestNewKeyHasNoPast, whatever its command says.
+func TestNewKeyHasNoPast(t *testing.T) {
+	d := newDesk(t, "acme")
+	made := carryOut(d, license.OpKey, &license.PutKey{By: platform, Key: license.Key{
+		ID: "k2", Hash: keyHash("k2"), Origin: keyHash("old"), RotatedMillis: 1, Earlier: []license.Secret{{Hash: keyHash("old"), UntilMillis: d.now + hour}},
+	}}).Key.Key
+	require.Equal(t, []any{keyHash("k2"), int64(0), 0}, []any{made.Origin, made.RotatedMillis, len(made.Earlier)})
+}

@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 )
 
 // TestLeaseTableLosesNothingButHoles ends leases until the table has been compacted twice.
@@ -30,5 +32,21 @@ func TestLeaseTableLosesNothingButHoles(t *testing.T) {
 		}
 		require.Len(t, table.byID, len(live))
 		require.LessOrEqual(t, len(table.order), len(live)+max(64, len(live)))
+	}
+}
+
+// TestLongSearchOfLeasesEndsEarly, with a cursor to go on from.
+func TestLongSearchOfLeasesEndsEarly(t *testing.T) {
+	m, acme := bareTenant(t)
+	acme.leases.order = make([]leaseSlot, 210_000)
+	for i := range acme.leases.order {
+		acme.leases.order[i].id = uint64(i + 1)
+	}
+	q, ask := &question{m: m, name: "acme", epoch: 1}, &license.ListLeases{}
+	for _, next := range []string{"200704", ""} { // after 98 stretches
+		page, err := q.leases(ask)
+		require.NoError(t, err)
+		require.Equal(t, next, page.Next)
+		ask.Cursor = next
 	}
 }

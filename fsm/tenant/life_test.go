@@ -38,3 +38,21 @@ func TestTenantIsRemovedOnlyAtItsEnd(t *testing.T) {
 		o.reopen()
 	}
 }
+
+// TestEndOfATenantRevokesEveryKey that isn't revoked yet.
+func TestEndOfATenantRevokesEveryKey(t *testing.T) {
+	d := newDesk(t, "acme")
+	d.key("k2", 0)
+	d.key("k3", 0)
+	carryOut(d, license.OpRevokeKey, &license.RevokeKey{By: platform, ID: "k1"})
+	d.now += minute
+	carryOut(d, license.OpTerms, &license.SetTerms{Revision: 1, Plan: cl.PlanFree, Status: cl.TenantDeleting})
+	carryOut(d, license.OpEndTenant, &license.EndTenant{})
+	d.reopen()
+	var revoked []int64
+	for _, k := range inquire(d, license.QueryKeys, &license.ListKeys{}).Items {
+		revoked = append(revoked, k.Key.RevokedMillis)
+	}
+	require.Equal(t, []int64{epochStart, d.now, d.now}, revoked)
+	turnDown(d, license.OpRemoveTenant, &license.RemoveTenant{Epoch: 1, Charged: 1}, cl.InvalidField, cl.WhyOverageNotKept.In("charged"))
+}

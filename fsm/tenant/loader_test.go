@@ -1,6 +1,8 @@
 package tenant
 
 import (
+	"maps"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -66,6 +68,7 @@ func TestTenantsAndTheirPartsAreLoadedInOrder(t *testing.T) {
 		fits   uint32
 	}{
 		{prefixLicense, &license.License{}, 3}, {prefixLatest, &latestRecord{}, 2}, {prefixMinClient, &license.MinClientVersion{}, 1},
+		{prefixLink, &linkRecord{}, 1}, {prefixProduct, &license.Product{}, 1}, {prefixWatchers, &license.Watchers{}, 2}, {prefixSeatRequest, &license.SeatRequest{}, 2},
 		{prefixKey, &license.Key{}, 2}, {prefixSpend, &spendRecord{}, 1}, {prefixKeyUse, &keyUseRecord{}, 1}, {prefixHabit, &license.Habit{}, 1},
 	} {
 		under := func(tenant, number uint32) storedRecord {
@@ -73,6 +76,12 @@ func TestTenantsAndTheirPartsAreLoadedInOrder(t *testing.T) {
 		}
 		requireOnlyFirstLoads(t, under(1, c.fits), under(1, c.fits+1), under(1, 0), under(0, c.fits), under(4, c.fits))
 	}
+	requireOnlyFirstLoads(t, storedRecord{key44(nil, prefixLicense, 1, 3), &license.License{}},
+		storedRecord{key44(nil, prefixLicense, 1, 3), &license.License{Terms: license.Terms{Constraint: "new"}}})
+	requireOnlyFirstLoads(t, storedRecord{key44(nil, prefixMinClient, 1, 1), &license.MinClientVersion{}},
+		storedRecord{key44(nil, prefixMinClient, 1, 1), &license.MinClientVersion{MinLibVersion: "new"}})
+	requireOnlyFirstLoads(t, storedRecord{key48(nil, prefixCredit, 1, 1), &creditRecord{License: 1, Key: 1}}, storedRecord{key48(nil, prefixCredit, 1, 1), &creditRecord{}},
+		storedRecord{key48(nil, prefixOpenCharge, 1, 1), &openChargeRecord{}}, storedRecord{endedKey(nil, 0, 1, 9), &leaseRecord{ID: 9}})
 	use := func(r keyUseRecord) storedRecord { return storedRecord{key44(nil, prefixKeyUse, 1, 1), &r} }
 	requireOnlyFirstLoads(t, use(keyUseRecord{}), use(keyUseRecord{Minute: overlongWindow}), use(keyUseRecord{Hour: overlongWindow}),
 		storedRecord{key44(nil, prefixKey, 1, 2), &license.Key{Restrictions: license.Restrictions{Networks: []string{"anywhere"}}}})
@@ -136,4 +145,21 @@ func TestMissingRecordsShow(t *testing.T) {
 		lose(l)
 		require.ErrorContains(t, l.finish(), "it counts", name)
 	}
+}
+
+// TestArrivalForgetsWhatARangeDeletes, from its first key up to its end.
+func TestArrivalForgetsWhatARangeDeletes(t *testing.T) {
+	a := newArrival(0)
+	live := func(n int64) []byte { return key48(nil, prefixLease, 1, uint64(n)) }
+	ended := func(n int64) []byte { return endedKey(nil, n, 1, 0) }
+	for n := range int64(4) {
+		value := appendRecord(nil, &leaseRecord{ID: uint64(n)}, fsm.LatestFormat)
+		require.NoError(t, a.keep(live(n), value, 0))
+		require.NoError(t, a.keep(ended(n), value, 0))
+		require.Error(t, a.keep(live(n+1), value, 0), "under another's key")
+	}
+	a.drop(1, live(1), live(3))
+	a.drop(1, ended(0), ended(2))
+	require.Equal(t, []uint64{0, 3}, slices.Sorted(maps.Keys(a.leases)))
+	require.Equal(t, []string{string(ended(2)), string(ended(3))}, slices.Sorted(maps.Keys(a.ended)))
 }

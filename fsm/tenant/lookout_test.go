@@ -122,3 +122,66 @@ func TestOverageAlertNamesWhoTookOverage(t *testing.T) {
 		Fingerprint: "fp", Value: 100, Count: 1, FirstMillis: o.now, LastMillis: o.now,
 	}}, o.reviewed().Alerts)
 }
+
+// TestOneReviewGathersWhatIsNewToAKey in one alert, with the times of the first and the last checkout.
+func TestOneReviewGathersWhatIsNewToAKey(t *testing.T) {
+	o := newOffice(t, "acme")
+	o.provide(floating("cad", 100, 100))
+	o.seat("cad", "alice", 1)
+	o.reviewed()
+	o.now += oneDay
+	first := o.now
+	c := o.wanted("cad", "alice", 1)
+	c.Caller.Hostname = "ws-2"
+	passed(o, license.OpCheckout, c)
+	o.rule(license.Rules{Fingerprints: cl.FingerprintsEnforce})
+	for range 2 {
+		o.now += minute
+		c = o.wanted("cad", "bob", 1)
+		c.Caller.Fingerprint = "other"
+		require.Equal(t, cl.FingerprintBlocked, outcome(o, license.OpCheckout, c).Code)
+	}
+	require.Equal(t, []license.Alert{{
+		Rule: cl.AlertNewSource, Subject: "k1", KeyID: "k1", LicenseID: "lic-cad", ProductID: "cad", User: "bob", Hostname: "ws-1", Address: "10.0.0.1",
+		Fingerprint: "other", News: license.NewHostname | license.NewFingerprint, Count: 3, FirstMillis: first, LastMillis: o.now,
+	}}, o.reviewed().Alerts)
+}
+
+// TestEachKeyHasHabitsOfItsOwn: what is usual for one is new to another, and a quiet one may have 60 checkouts an hour.
+func TestEachKeyHasHabitsOfItsOwn(t *testing.T) {
+	o := newOffice(t, "acme")
+	o.provide(floating("cad", 1000, 1000))
+	from := func(key, hostname string, count int) {
+		for range count {
+			c := o.wanted("cad", "alice", 1)
+			c.Caller.KeyHash, c.Caller.Hostname = keyHash(key), hostname
+			passed(o, license.OpCheckout, c)
+		}
+	}
+	var want []license.Habit
+	for i := range 9 {
+		id := fmt.Sprint("a", i)
+		o.key(cl.KeyID(id), license.Restrictions{})
+		from(id, id, i+1)
+		want = append(want, license.Habit{KeyID: cl.KeyID(id), FirstMillis: o.now, Hour: o.now / hour, Count: int64(i + 1)})
+	}
+	require.Equal(t, want, o.reviewed().Habits)
+	o.reopen()
+	o.now += oneDay
+	from("a0", "a0", 60)
+	from("a1", "a0", 61)
+	from("a2", "a0", 1)
+	require.Equal(t, []string{"new_source a1 hostname", "unusual_rate a1", "new_source a2 hostname"}, o.raised())
+}
+
+// TestReviewLooksBackAWeek: older records teach nothing.
+func TestReviewLooksBackAWeek(t *testing.T) {
+	for age, fingerprints := range map[int64]int{7 * oneDay: 1, 7*oneDay + 1: 0} {
+		o := newOffice(t, "acme")
+		o.provide(floating("cad", 1, 1))
+		o.seat("cad", "alice", 1)
+		o.now += age
+		o.apply()
+		require.Len(t, o.reviewed().Fingerprints, fingerprints)
+	}
+}

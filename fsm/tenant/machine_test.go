@@ -66,10 +66,24 @@ func TestQueriesThatCannotBeAnswered(t *testing.T) {
 	for op, body := range map[fsm.Op]msgp.Marshaler{
 		license.QueryLogLengths.Op: &license.ListLogLengths{}, license.QueryUse.Op: &license.SumUse{}, license.QueryDelivery.Op: &license.GetDelivery{},
 		license.QueryDue.Op: &license.ListDue{Lane: license.LaneMail}, license.QueryDeadMails.Op: &license.ListDeadMails{}, license.QueryOutboxState.Op: nil,
+		license.QueryConcerns.Op: &license.ListConcerns{}, license.QueryDataKeys.Op: &license.ListDataKeys{},
 	} {
 		_, err := d.m.Query(encode(op, "", 0, body))
 		require.ErrorIs(t, err, fsm.ErrClosed, op)
 	}
 	require.Empty(t, inquire(d.of(""), license.QueryUnreviewed, &license.ListUnreviewed{}).Logs)
 	require.Equal(t, cl.NotFound, inquire(d.of(""), license.QueryPage, &license.GetPage{Attempt: license.Attempt{TenantID: "acme", Epoch: 2}, Number: 1}).Code)
+}
+
+// TestCommandsOfAnotherEpochDoNothing, and say so.
+func TestCommandsOfAnotherEpochDoNothing(t *testing.T) {
+	d := newDesk(t, "acme")
+	before := hashOf(t, d.m).Hash
+	byName := []fsm.Op{license.OpTenant.Op, license.OpRemoveTenant.Op, license.OpPutSignUp.Op, license.OpTrySignUp.Op}
+	for _, s := range samples() {
+		if s.ofTenant && !slices.Contains(byName, s.op) {
+			require.Equal(t, cl.StalePlacement, codeOf(t, d.apply(encode(s.op, "acme", 2, s.body))[0]), s.name)
+		}
+	}
+	require.Equal(t, before, hashOf(t, d.m).Hash)
 }

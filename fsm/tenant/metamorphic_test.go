@@ -136,7 +136,7 @@ func TestCheckoutAndReturnRestore(t *testing.T) {
 // has one block per entry; its records are the same.
 func TestBatchedIsOneByOne(t *testing.T) {
 	for seed := range uint64(atRace(3)) {
-		log, _ := stream(t, 40+seed, 250)
+		log := randomLog(t, 40+seed, 250)
 		batched, single := newRig(t, fastStore()), newRig(t, fsm.Options{WriteEvery: -1, FlushEvery: -1})
 		for _, e := range log {
 			batched.now, single.now = e.stamp, e.stamp
@@ -175,7 +175,7 @@ func everything(t *testing.T, m *tenant.Machine) (all []any) {
 // TestAuditChainCoversEverything checks that the audit chain is valid, and that listing the
 // log in either direction returns every record.
 func TestAuditChainCoversEverything(t *testing.T) {
-	log, _ := stream(t, 3, 300)
+	log := randomLog(t, 3, 300)
 	r := newRig(t, fastStore())
 	for _, e := range log {
 		applyEntry(t, r.m, e)
@@ -217,7 +217,7 @@ func TestAuditChainCoversEverything(t *testing.T) {
 
 // TestPagesAreWhole checks that pages of any size add up to the single large page.
 func TestPagesAreWhole(t *testing.T) {
-	log, _ := stream(t, 21, 250)
+	log := randomLog(t, 21, 250)
 	r := newRig(t, fastStore())
 	for _, e := range log {
 		applyEntry(t, r.m, e)

@@ -120,7 +120,11 @@ func TestTargetChecksTheCopy(t *testing.T) {
 		"a lease is none": func(p *license.Page) {
 			p.Records = append(p.Records, license.Record{Key: []byte("L\x00\x00\x00\x0012345678"), Value: []byte{1}})
 		},
-		"the group's record":   func(p *license.Page) { p.Records = append(p.Records, license.Record{Key: []byte("M")}) },
+		"the group's record": func(p *license.Page) { p.Records = append(p.Records, license.Record{Key: []byte("M")}) },
+		"a delivery is none": func(p *license.Page) {
+			p.Records = append(p.Records, license.Record{Key: []byte("Z\x00\x00\x00\x0012345678"), Value: []byte{1}})
+		},
+		"its keys are deleted": func(p *license.Page) { p.Ranges = []license.Range{{From: []byte("K\x00\x00\x00\x00")}} },
 		"a data key":           withRecord("k\x00\x00\x00\x00"),
 		"a tenant's record":    withRecord("T\x00\x00\x00\x00"),
 		"a key of no kind":     withRecord("\xff\x00\x00\x00\x00"),
@@ -201,6 +205,10 @@ func TestManyPagesAndARestoredCluster(t *testing.T) {
 		require.Equal(t, want, liveLeases(t, r, 2))
 		r.apply(encode(license.OpRelease.Op, "acme", 2, &license.Release{LeaseID: 1}))
 		require.EqualValues(t, 2_000_000_001, decodeLease(t, r.apply(checkoutAt(2, 9999))[0]).Lease.ID)
+		r.apply(encode(license.OpRelease.Op, "acme", 2, &license.Release{LeaseID: 3001}), checkoutAt(2, 10_000))
+		var charged license.OveragePage
+		askAt(t, r.m, "acme", 2, license.QueryOverage.Op, &license.ListOverage{Month: "2026-11"}, &charged)
+		require.EqualValues(t, 2_000_000_001, charged.Items[1].Sequence)
 	}
 }
 
@@ -346,4 +354,46 @@ func TestMetersRunWhereTheirTenantIs(t *testing.T) {
 	to.now += hour
 	to.tick()
 	require.Empty(t, liveLeases(t, to, 2))
+}
+
+// TestNothingOfAFencedTenantFallsDue until it goes on where it was.
+func TestNothingOfAFencedTenantFallsDue(t *testing.T) {
+	for name, prepare := range map[string]func(*desk){
+		"a ticket":         func(d *desk) { d.seat("ann", 1); d.enqueue(d.patientWish("bob", 1)) },
+		"a lingering seat": func(d *desk) { d.giveBack(d.seat("ann", 1)) },
+		"an intent":        func(d *desk) { carryOut(d, license.OpLogIntent, &license.ExternalAction{By: platform, ID: serial(1)}) },
+	} {
+		d := newDesk(t, "acme")
+		group, attempt := d.of(""), license.Attempt{TenantID: "acme", Epoch: 2}
+		d.provide("lic-1", 1, 0, licensedTerms(license.SeatTerms{LingerSeconds: 60}))
+		prepare(d)
+		d.open("bmw")
+		carryOut(group, license.OpFence, &attempt)
+		for range 2 {
+			require.Nil(t, d.m.Due(d.now+hour), name)
+			found := inquire(group, license.QueryUnreviewed, &license.ListUnreviewed{Tenants: 1})
+			require.Equal(t, []any{1, false}, []any{len(found.Logs), found.More}, name)
+			d.reopen()
+		}
+		carryOut(group, license.OpSettle, &license.Settle{Attempt: attempt, Here: true})
+		require.NotNil(t, d.m.Due(d.now+hour), name)
+		require.Len(t, inquire(group, license.QueryUnreviewed, &license.ListUnreviewed{}).Logs, 2, name)
+	}
+}
+
+// TestWhatIsCutFromTheLogDuringAMoveStaysBehind: the free plan keeps 90 days.
+func TestWhatIsCutFromTheLogDuringAMoveStaysBehind(t *testing.T) {
+	d, to := newDesk(t, "acme"), emptyGroup(t, fastStore())
+	carryOut(d, license.OpTerms, &license.SetTerms{Revision: 1, Plan: cl.PlanFree, Status: cl.TenantActive})
+	d.now += 30 * oneDay
+	d.key("k2", 0)
+	require.NoError(t, d.m.WriteBehind())
+	m := beginTransfer(t, d.rig, to, "acme", 2)
+	m.page()
+	d.now += 90 * oneDay
+	d.key("k3", 0)
+	to.now = d.now
+	m.complete()
+	m.settle(to)
+	require.Equal(t, 2, countRecords(t, to, "acme", 'A'))
 }

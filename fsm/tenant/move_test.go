@@ -96,6 +96,17 @@ func belongings(t *testing.T, r *rig, name cl.TenantID) *tenant.Belongings {
 	return b
 }
 
+// countRecords returns how many records of a kind a tenant has.
+func countRecords(t *testing.T, r *rig, name cl.TenantID, prefix byte) (count int) {
+	t.Helper()
+	for key := range belongings(t, r, name).Records {
+		if key[0] == prefix {
+			count++
+		}
+	}
+	return count
+}
+
 // pendingOf returns a tenant's pending deliveries that have a receiver, without what is the group's.
 func pendingOf(t *testing.T, r *rig, name cl.TenantID) (pending []license.Outgoing, sequences []uint64) {
 	for _, o := range outbox(t, r.m) {

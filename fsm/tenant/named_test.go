@@ -24,3 +24,26 @@ func TestNamedUsersAreListed(t *testing.T) {
 		require.Equal(t, want, inquire(d, license.QueryNamedUsers, &license.ListByName{Name: id}), id)
 	}
 }
+
+func TestNamedUsersAreReplaced(t *testing.T) {
+	d := newDesk(t, "acme")
+	d.provide("lic-1", 5, 0, licensedTerms(license.SeatTerms{NamedUsers: 3, NamedChangeDays: 7}))
+	d.provide("lic-2", 5, 0, licensedProduct("cam"))
+	put := func(id cl.LicenseID, users ...string) *license.PutNamedUsers {
+		return &license.PutNamedUsers{By: operator, LicenseID: id, Users: users}
+	}
+	turnDown(d, license.OpNamedUsers, put("lic-3"), cl.NotFound, cl.WhyLicenseMissing.Text())
+	turnDown(d, license.OpNamedUsers, put("lic-2"), cl.InvalidField, cl.WhyNoNamedUsers.Text())
+	d.skip()
+	carryOut(d, license.OpNamedUsers, put("lic-1", "bob", "ann", "bob", "ann"))
+	require.Equal(t, []license.Audit{
+		{Action: "named_users.set", Result: succeeded, LicenseID: "lic-1", ProductID: "cad", Count: 2, Actor: "platform", Address: "10.0.0.9"},
+	}, d.records())
+	d.now += oneDay
+	d.seat("cem", 1)
+	d.now += 7*oneDay - 1
+	turnDown(d, license.OpNamedUsers, put("lic-1"), cl.InvalidField, cl.WhyNamedLately.In("users", "cem", "2026-11-28T10:00:00Z"))
+	d.now++
+	require.Equal(t, []license.NamedUser{{User: "dan", SinceMillis: d.now}}, carryOut(d, license.OpNamedUsers, put("lic-1", "dan")).Users)
+	d.reopen()
+}

@@ -34,6 +34,7 @@ func TestNoVendorFillsNotices(t *testing.T) {
 	require.Equal(t, cl.Overloaded, put("greedy", 1))
 	r.now += hour
 	require.Equal(t, cl.OK, put("greedy", 1), "those have expired")
+	require.Equal(t, 1, countRecords(t, r, "acme", 'N'))
 }
 
 // TestNotifiedIsTrue checks that only contacts who were mailed count as notified, even if

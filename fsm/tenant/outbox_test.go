@@ -72,3 +72,11 @@ func TestOutboxHeadWakesTheDeliverer(t *testing.T) {
 		require.NotEqual(t, before, d.m.OutboxHead(), i)
 	}
 }
+
+func TestRetryIsNeverDueInThePast(t *testing.T) {
+	d := newDesk(t, "acme")
+	carryOut(d, license.OpPutUser, d.invitation("ann", cl.RoleOwner, "t"))
+	d.now += minute
+	d.tried(1, license.TriedRetry)
+	require.Equal(t, d.now, d.pending(1).Outgoing.NextMillis)
+}

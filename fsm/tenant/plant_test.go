@@ -17,6 +17,7 @@ import (
 //
 //	go test -tags plant -run Planted ./fsm/...
 func TestPlantedBugsAreCaught(t *testing.T) {
+	passes := map[string]bool{}
 	for _, c := range []struct{ bug, check, says string }{
 		{plant.TornCut, "TestCrashAnywhere", "disk at|log below is gone"},
 		{plant.TornCut, "TestTornCutWouldChargeTwice", "charged"},
@@ -27,9 +28,12 @@ func TestPlantedBugsAreCaught(t *testing.T) {
 		{plant.LocalExpiry, "TestExpiryNeverByOwnClock", "overage_max_exceeded"},
 	} {
 		t.Run(c.bug+" by "+c.check, func(t *testing.T) {
-			out, err := checkWith("", c.check)
-			require.NoError(t, err, out)
-			out, err = checkWith(c.bug, c.check)
+			if !passes[c.check] {
+				out, err := checkWith("", c.check)
+				require.NoError(t, err, out)
+				passes[c.check] = true
+			}
+			out, err := checkWith(c.bug, c.check)
 			require.Error(t, err, "%s did not notice %s", c.check, c.bug)
 			require.Regexp(t, c.says, out)
 		})
@@ -37,7 +41,7 @@ func TestPlantedBugsAreCaught(t *testing.T) {
 }
 
 func checkWith(bug, check string) (string, error) {
-	cmd := exec.Command(os.Args[0], "-test.run=^"+check+"$", "-test.v", "-rapid.nofailfile")
+	cmd := exec.Command(os.Args[0], "-test.run=^"+check+"$", "-test.v", "-test.failfast", "-rapid.nofailfile", "-rapid.shrinktime=1ms")
 	cmd.Env = append(os.Environ(), "CLOUDLICENSES_PLANT="+bug)
 	out, err := cmd.CombinedOutput()
 	return string(out), err

@@ -85,3 +85,49 @@ func TestFeesAreMailedFromTheSecondFormatOn(t *testing.T) {
 		require.Equal(t, told, len(d.recipients(license.MailPriceRaise)) == 1)
 	}
 }
+
+// TestRaiseSaysWhatEachFeeWas, and from when it counts: for a contract that has yet to begin, from its beginning.
+func TestRaiseSaysWhatEachFeeWas(t *testing.T) {
+	d := newDesk(t, "acme")
+	d.user("bill", cl.RoleBilling)
+	d.provide("lic-1", 1, 0, func(l *license.License) { l.StartMillis += 3 * oneDay })
+	d.provide("lic-1", 1, 0, func(l *license.License) { l.CommitFeeMinor, l.OverageFeeMinor = 6000_00, 400_00 })
+	require.Equal(t, []string{`mail.price_raise {"tenant_id":"acme","tenant_url":"https://portal","user_id":"bill","email":"bill@acme.example","name":"BILL",` +
+		`"vendor_id":"vector","vendor_name":"Vector","license_id":"lic-1","product_name":"CAD","currency":"EUR",` +
+		`"commit_fee_monthly":6000.00,"commit_fee_before":5000.00,"overage_per_use":400.00,"overage_before":500.00,"from":"2026-11-23"}`}, d.mails())
+	d.provide("lic-1", 1, 0, licensedStatus(cl.LicenseRevoked), func(l *license.License) { l.CommitFeeMinor++ })
+	require.Empty(t, d.mails(), "nobody pays for what is revoked")
+}
+
+// TestRevisionKeepsWhatCannotChange: the vendor and the product, and how overage is counted while there are leases or meters.
+func TestRevisionKeepsWhatCannotChange(t *testing.T) {
+	d := newDesk(t, "acme")
+	d.provide("lic-1", 1, 1)
+	countedBy := func(unit cl.OverageUnit) cl.OverageUnit {
+		d.provide("lic-1", 1, 1, licensedProduct("cam"), func(l *license.License) { l.VendorID, l.Seats.Metering.Unit = "rival", unit })
+		l := inquire(d, license.QueryLicenses, &license.ListLicenses{}).Items[0].License
+		require.Equal(t, "vector cad", fmt.Sprint(l.VendorID, " ", l.ProductID))
+		return l.Seats.Metering.Unit
+	}
+	lease := d.seat("ann", 1)
+	require.Equal(t, cl.UnitUse, countedBy(cl.UnitPeakDay))
+	d.giveBack(lease)
+	require.Equal(t, cl.UnitPeakDay, countedBy(cl.UnitPeakDay))
+	d.giveBack(d.seat("ann", 2))
+	require.Equal(t, cl.UnitPeakDay, countedBy(cl.UnitUse))
+	d.pass(oneDay)
+	require.Equal(t, cl.UnitUse, countedBy(cl.UnitUse))
+}
+
+func TestEachVendorIsAnnouncedToAllWhoLead(t *testing.T) {
+	d := newDesk(t, "acme")
+	d.user("ann", cl.RoleOwner)
+	d.user("adam", cl.RoleAdmin)
+	for _, want := range [][]string{{"ann@acme.example", "adam@acme.example"}, nil} {
+		for _, vendor := range []cl.VendorID{"vector", "rival"} {
+			carryOut(d, license.OpLinkVendor, &license.LinkVendor{VendorID: vendor})
+			require.Equal(t, want, d.recipients("mail.vendor_linked"))
+		}
+		d.reopen()
+	}
+}

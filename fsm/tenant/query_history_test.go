@@ -167,3 +167,18 @@ func TestRewrittenLatestRecordShows(t *testing.T) {
 	d.m = openMachine(t, d.fs, d.dir, d.opts)
 	require.False(t, inquire(d, license.QueryVerify, &license.VerifyAudit{}).Valid)
 }
+
+// TestAuditLogIsCutAtTheLatestMarkThatIsOldEnough: the free plan keeps 90 days, and has a mark every 30.
+func TestAuditLogIsCutAtTheLatestMarkThatIsOldEnough(t *testing.T) {
+	for later, want := range map[int64][]uint64{-1: {3, 4, 5}, 0: {4, 5}} {
+		d := newDesk(t, "acme")
+		carryOut(d, license.OpTerms, &license.SetTerms{Revision: 1, Plan: cl.PlanFree, Status: cl.TenantActive})
+		for i, after := range []int64{30 * oneDay, 30 * oneDay, 90*oneDay + later} {
+			d.now += after
+			d.key(cl.KeyID(fmt.Sprint("later-", i)), 0)
+		}
+		got, _ := d.auditNumbers(license.ListAudit{})
+		require.Equal(t, want, got)
+		require.True(t, inquire(d, license.QueryVerify, &license.VerifyAudit{}).Valid)
+	}
+}

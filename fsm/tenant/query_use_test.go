@@ -106,3 +106,29 @@ func TestUseIsOfTheMonth(t *testing.T) {
 	carryOut(d.of(""), license.OpFence, &license.Attempt{TenantID: "acme", Epoch: 2})
 	require.Empty(t, d.use("", license.SumUse{}).Items)
 }
+
+// TestUseAddsUpLicensesThatAreInForceTogether, their queues, and refusals of every kind.
+func TestUseAddsUpLicensesThatAreInForceTogether(t *testing.T) {
+	d := newDesk(t, "acme")
+	for i, id := range []cl.LicenseID{"lic-1", "lic-2"} {
+		seats := int64(i + 1)
+		d.provide(id, seats, 1, func(l *license.License) { l.Constraint = ">=8" })
+		d.seat("ann", seats+1)
+		turnDown(d, license.OpCheckout, d.wish("bob", 1), cl.OverageMaxExceeded, "")
+		for _, version := range []string{"7", "seven"} {
+			c := d.wish("cem", 1)
+			c.AppVersion = version
+			require.NotEqual(t, cl.OK, submit(d, license.OpCheckout, c).Code)
+		}
+		d.enqueue(d.patientWish(string(id), 1))
+	}
+	d.open("bmw").provide("lic-1", 9, 0)
+	costs := func(minor int64) []license.Cost { return []license.Cost{{Currency: "EUR", Minor: minor}} }
+	require.Equal(t, []license.ProductUse{{
+		TenantID: "acme", VendorID: "vector", ProductID: "cad", Total: 5, CommitQty: 3, CommitInUse: 3, OverageInUse: 2, Waiting: 2,
+		OverageCheckouts: 2, NoSeat: 2, OtherRefusals: 4, OverageUses: 2, OverageCosts: costs(1000_00),
+	}, {
+		TenantID: "bmw", VendorID: "vector", ProductID: "cad", Total: 9, CommitQty: 9, OverageCosts: costs(0),
+	}}, d.use("", license.SumUse{}).Items)
+	require.Len(t, d.use("bmw", license.SumUse{}).Items, 1)
+}

@@ -39,3 +39,44 @@ func TestRefusedReadWaitsForTheOldestRequest(t *testing.T) {
 		}, read(), requests)
 	}
 }
+
+// TestNewLimitForgetsWhatTheOldOneRefused, be it the tenant's or a key's. The same limit again is no change.
+func TestNewLimitForgetsWhatTheOldOneRefused(t *testing.T) {
+	d := newDesk(t, "acme")
+	d.key("k2", cl.ScopeCheckout)
+	limited := func() int { return len(inquire(d, license.QueryLimited, &license.ListLimited{}).Items) }
+	limit := &license.LimitTenant{By: operator, CheckoutsPerMinute: 1}
+	d.skip()
+	carryOut(d, license.OpLimitTenant, limit)
+	require.Equal(t, []license.Audit{{Action: "tenant.limit", Result: succeeded, Actor: "platform", Address: "10.0.0.9"}}, d.records())
+	turnDown(d, license.OpCheckout, d.wish("ann", 1), cl.ProductNotFound, "")
+	refuseBoth := func() {
+		for _, key := range []string{"k1", "k2"} {
+			c := d.wish("ann", 1)
+			c.Caller.KeyHash = keyHash(key)
+			turnDown(d, license.OpCheckout, c, cl.RateLimited, "")
+		}
+	}
+	refuseBoth()
+	carryOut(d, license.OpLimitTenant, limit)
+	require.Equal(t, 2, limited())
+	carryOut(d, license.OpRestrictKey, &license.RestrictKey{By: platform, ID: "k1", Set: license.RestrictMinute})
+	require.Equal(t, 1, limited())
+	refuseBoth()
+	limit.CheckoutsPerMinute++
+	carryOut(d, license.OpLimitTenant, limit)
+	require.Zero(t, limited())
+}
+
+// TestEveryListCountsAsARead of its key, and says when there may be more.
+func TestEveryListCountsAsARead(t *testing.T) {
+	d := newDesk(t, "acme")
+	carryOut(d, license.OpKey, &license.PutKey{By: platform, Key: license.Key{
+		ID: "k2", Hash: keyHash("k2"), Scopes: cl.ScopeCheckout | cl.ScopeMetrics, Restrictions: license.Restrictions{RequestsPerHour: 3},
+	}})
+	for _, want := range []license.Rate{{}, {Policy: license.RateKeyHour, Limit: 3, AfterMillis: 61 * minute}} {
+		require.Equal(t, want, inquire(d, license.QueryLeases, &license.ListLeases{Access: d.asKey("k2")}).Rate)
+		require.Equal(t, want, inquire(d, license.QueryQueue, &license.ListQueue{Access: d.asKey("k2")}).Rate)
+		require.Equal(t, want, inquire(d, license.QueryUse, &license.SumUse{Access: d.asKey("k2")}).Rate)
+	}
+}

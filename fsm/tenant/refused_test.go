@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -90,6 +91,24 @@ func TestFieldsAreBounded(t *testing.T) {
 		{rules(license.Rules{Alerts: license.AlertRules{Off: []cl.AlertRule{cl.AlertOffHours}}}), rules(license.Rules{Alerts: license.AlertRules{Off: []cl.AlertRule{"x"}}}), cl.WhyUnknown.In("alerts/rules")},
 		{rules(license.Rules{Alerts: license.AlertRules{QuietTo: 24 * 60}}), rules(license.Rules{Alerts: license.AlertRules{QuietTo: 24*60 + 1}}), cl.WhyOutOfRange.In("alerts", 0, 24*60)},
 		{"", rules(license.Rules{Alerts: license.AlertRules{BusinessFrom: -1}}), cl.WhyOutOfRange.In("alerts", 0, 24*60)},
+		{"", rules(license.Rules{Alerts: license.AlertRules{BusinessTo: -1}}), cl.WhyOutOfRange.In("alerts", 0, 24*60)},
+		{"", rules(license.Rules{Alerts: license.AlertRules{QuietFrom: -1}}), cl.WhyOutOfRange.In("alerts", 0, 24*60)},
+		{"", rules(license.Rules{Alerts: license.AlertRules{Off: []cl.AlertRule{cl.AlertOffHours, "x"}}}), cl.WhyUnknown.In("alerts/rules")},
+		{
+			rules(license.Rules{DefaultVendors: slices.Repeat([]license.DefaultVendor{{ProductID: "a", VendorID: "b"}}, cl.MaxVendorRules)}),
+			rules(license.Rules{DefaultVendors: []license.DefaultVendor{{ProductID: "a", VendorID: "b"}, {ProductID: "c"}}}), cl.WhyNotAnID.In("default_vendors/c"),
+		},
+		{
+			rules(license.Rules{Caps: []license.Cap{{KeyID: "key-1", Currency: "EUR"}, {KeyID: "key-1", Currency: "USD"}, {KeyID: "key-3", Currency: "EUR"}}}),
+			rules(license.Rules{Caps: []license.Cap{{KeyID: "key-1"}, {KeyID: "key-3"}, {KeyID: "key-1"}}}), cl.WhyCapRepeated.In("caps/2"),
+		},
+		{"", key(license.Restrictions{Networks: []string{"::/8", "anywhere"}}), cl.WhyNotANetwork.In("allowed_ip_ranges", "anywhere")},
+		{"", do(r, "@vector", license.OpKeepOverage, &license.KeepOverage{Items: []license.Kept{{TenantID: "no id"}}}), cl.WhyNotATenantID.In("tenant_id")},
+		{"", do(r, "acme", license.OpKeepOverage, &license.KeepOverage{}), cl.WhyVendorsOnly.Text()},
+		{"", do(r, "acme", license.OpTellVendor, &license.TellVendor{}), cl.WhyVendorsOnly.Text()},
+		{"", do(r, "acme", license.OpMailWeek, &license.MailWeek{Today: []byte("{")}), cl.WhyUnknown.In("today")},
+		{"", do(r, "acme", license.OpSetMinClientVersion, &license.MinClientVersion{MinLibVersion: "new"}), cl.WhyNotAVersion.In("min_lib_version")},
+		{"", do(r, "", license.OpExpect, &license.Expect{Attempt: license.Attempt{TenantID: "no id", Epoch: 2}}), cl.WhyNotATenantID.In("tenant_id")},
 		{rules(license.Rules{Alerts: license.AlertRules{BusinessDays: 0x7f}}), rules(license.Rules{Alerts: license.AlertRules{BusinessDays: 0x80}}), cl.WhyUnknown.In("alerts")},
 		{rules(license.Rules{Alerts: license.AlertRules{TimeZone: text(cl.MaxIDLength)}}), rules(license.Rules{Alerts: license.AlertRules{TimeZone: text(cl.MaxIDLength + 1)}}), cl.WhyUnknown.In("alerts")},
 

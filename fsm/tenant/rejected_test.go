@@ -72,6 +72,7 @@ func TestRefusalsAreForgotten(t *testing.T) {
 
 	r.now += int64(cl.RefusedRevisionMemory / time.Millisecond)
 	require.Equal(t, cl.InvalidEntitlement, r.provision("lic-last", 1, -1).Code)
+	require.Equal(t, 1, countRecords(t, r.rig, "acme", 'r'))
 	require.Equal(t, cl.OK, r.provision("lic-1", 1, 11).Code)
 }
 

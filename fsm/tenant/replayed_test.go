@@ -12,12 +12,14 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant"
 )
 
 // TestReleasesAgree pins what the machine makes of whole logs: the hash of every result and of the
-// state after every entry. During an upgrade the replicas of a group are of two releases, and apply
-// the same log. So a command that a release knows has to lead to the same state and results in
-// every later one, unless the cluster's format has risen (docs/adr/0026-one-format.md). A new
+// state after every entry, and beside it the hash of the records that are stored in the end, such as
+// mails and past usage. During an upgrade the replicas of a group are of two releases, and apply the
+// same log. So a command that a release knows has to lead to the same state and results in every
+// later one, unless the cluster's format has risen (docs/adr/0026-one-format.md). A new
 // fsm.LatestFormat changes all digests: `make golden` writes them anew.
 //
 // Directives:
@@ -41,18 +43,18 @@ func TestReleasesAgree(t *testing.T) {
 			return out
 		}
 		for seed := range (arguments{t: t, line: d.Pos, args: d.CmdArgs}).number("seeds", 0) {
-			log, _ := stream(t, uint64(seed), 300)
+			log := randomLog(t, uint64(seed), 300)
 			out += fmt.Sprintf("%d %s\n", seed, replayed(t, log))
 		}
 		return out
 	})
 }
 
-// replayed returns a digest of what a new machine makes of a log.
+// replayed returns the digests of what a new machine makes of a log.
 func replayed(t *testing.T, log []entry) string {
-	m := openMachine(t, vfs.NewMem(), "data", fsm.Options{WriteEvery: -1, FlushEvery: -1})
-	defer func() { require.NoError(t, m.Close()) }()
-	h := sha256.New()
+	fs := vfs.NewMem()
+	m := openMachine(t, fs, "data", fsm.Options{WriteEvery: -1, FlushEvery: -1})
+	h, stored := sha256.New(), sha256.New()
 	for _, e := range log {
 		for _, result := range applyEntry(t, m, e) {
 			fmt.Fprintf(h, "%d %x\n", len(result), result)
@@ -61,5 +63,10 @@ func replayed(t *testing.T, log []entry) string {
 		ask(t, m, "", license.QueryHash.Op, nil, &state)
 		h.Write(state.Hash[:])
 	}
-	return fmt.Sprintf("%x", h.Sum(nil)[:8])
+	require.NoError(t, m.Close())
+	require.NoError(t, tenant.Dump(tenant.Config{Dir: "data", FS: fs, Store: smallStore(), Group: 1, Sealer: testSealer{}}, func(key, messages []byte) error {
+		fmt.Fprintf(stored, "%x %x\n", key, messages)
+		return nil
+	}))
+	return fmt.Sprintf("%x %x", h.Sum(nil)[:8], stored.Sum(nil)[:8])
 }

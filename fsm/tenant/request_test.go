@@ -25,6 +25,10 @@ func TestWantedSeatAlertsUntilItsLeaseEnds(t *testing.T) {
 		by  string
 	}{
 		{func(d *desk) { d.giveBack(1) }, "platform"},
+		{func(d *desk) {
+			carryOut(d, license.OpHeartbeat, &license.Heartbeat{Caller: workstation("k1"), LeaseID: 1, Idle: true})
+			carryOut(d, license.OpCheckout, d.patientWish("bob", 1))
+		}, "platform"},
 		{func(d *desk) { d.now += 24 * hour; d.tick() }, "platform"},
 		{func(d *desk) { carryOut(d, license.OpRelease, &license.Release{LeaseID: 1, Actor: "admin"}) }, "admin"},
 	} {

@@ -175,14 +175,14 @@ func hashOf(t rapid.TB, m *tenant.Machine) license.StateHash {
 // ask sends a query (body nil: an empty payload) at epoch 1 and decodes its
 // reply.
 func ask(t rapid.TB, m *tenant.Machine, tenant cl.TenantID, op fsm.Op, body msgp.Marshaler, reply msgp.Unmarshaler) {
-	t.Helper()
 	askAt(t, m, tenant, 1, op, body, reply)
 }
 
 func askAt(t rapid.TB, m *tenant.Machine, tenant cl.TenantID, epoch uint32, op fsm.Op, body msgp.Marshaler, reply msgp.Unmarshaler) {
-	t.Helper()
 	out, err := m.Query(encode(op, tenant, epoch, body))
-	require.NoError(t, err)
+	if err != nil {
+		require.NoError(t, err)
+	}
 	decode(t, out, reply)
 }
 
@@ -227,12 +227,13 @@ func encodeIn(f fsm.Format, op fsm.Op, tenant cl.TenantID, epoch uint32, body ms
 	return b
 }
 
-// decode decodes a result strictly: nothing may be left over.
+// decode decodes a result strictly: nothing may be left over. Like ask, it is called so often that
+// it leaves out Helper and require while all is well: they walk the stack.
 func decode(t rapid.TB, b []byte, into msgp.Unmarshaler) {
-	t.Helper()
-	rest, err := into.UnmarshalMsg(b)
-	require.NoError(t, err)
-	require.Empty(t, rest)
+	if rest, err := into.UnmarshalMsg(b); err != nil || len(rest) > 0 {
+		require.NoError(t, err)
+		require.Empty(t, rest)
+	}
 }
 
 func decodeAck(t rapid.TB, b []byte) license.Ack {

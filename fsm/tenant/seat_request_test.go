@@ -183,3 +183,26 @@ func TestSeatRequestIsMailedToTheVendor(t *testing.T) {
 	require.Equal(t, []string{"mail.seat_request " + seatMailToAnn + `"party":"Acme","license_id":"lic-1","product_name":"CAD","status":"open",` +
 		`"commit_qty_before":5,"commit_qty":8,"asked_by":"ann@acme.example","message":"please"}`}, vendor.mails())
 }
+
+// TestRequestForFewerSeatsIsAnswered to all who lead. A vendor without a name goes by its id.
+func TestRequestForFewerSeatsIsAnswered(t *testing.T) {
+	for status, answer := range map[license.RequestStatus]func(*desk){
+		license.RequestGranted: func(d *desk) {
+			carryOut(d, license.OpProvision, &license.Provision{License: d.revision("lic-1", 4, 0)})
+		},
+		license.RequestClosed: func(d *desk) {
+			carryOut(d, license.OpProvision, &license.Provision{License: d.revision("lic-1", 6, 0)})
+		},
+		license.RequestDeclined: func(d *desk) {
+			carryOut(d, license.OpDeclineRequest, &license.DeclineRequest{VendorID: "vector", LicenseID: "lic-1", ID: "r2"})
+		},
+	} {
+		d, _ := askingForSeats(t)
+		d.user("adam", cl.RoleAdmin)
+		carryOut(d, license.OpRequestSeats, &license.RequestSeats{By: platform, ID: "r2", LicenseID: "lic-1", CommitQty: 3})
+		answer(d)
+		mails := d.mails()
+		require.Len(t, mails, 2)
+		require.Contains(t, mails[1], fmt.Sprintf(`"email":"adam@acme.example","name":"ADAM","party":"vector","license_id":"lic-1","product_name":"CAD","status":%q`, status))
+	}
+}

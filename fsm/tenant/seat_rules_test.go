@@ -132,3 +132,53 @@ func TestExclusionIsNamedBeforeAMissingInclusion(t *testing.T) {
 	d.setSeatRules(license.SeatRule{Kind: license.RuleInclude, By: license.TraitUser, Name: "ann"}, license.SeatRule{Kind: license.RuleExclude, By: license.TraitUser, Name: "bob"})
 	turnDown(d, license.OpCheckout, d.wish("bob", 1), cl.SeatNotAllowed, cl.WhyExcluded.Text("user", "bob"))
 }
+
+// TestRulesNameHostsKeysAndProjects, in any case. A hostname may end in a dot.
+func TestRulesNameHostsKeysAndProjects(t *testing.T) {
+	d := newDesk(t, "acme")
+	d.provide("lic-1", 5, 0)
+	c := d.wish("Ann", 1)
+	c.Caller.Hostname, c.Options = "WS-1.", &license.CheckoutOptions{Project: "EQ"}
+	for by, name := range map[license.Trait]string{license.TraitUser: "ann", license.TraitHost: "ws-1", license.TraitProject: "eq", license.TraitKey: "k1"} {
+		d.setSeatRules(license.SeatRule{Kind: license.RuleExclude, By: by, Name: name})
+		turnDown(d, license.OpCheckout, c, cl.SeatNotAllowed, cl.WhyExcluded.Text(by, name))
+	}
+	d.setSeatRules(license.SeatRule{Kind: license.RuleMax, Per: license.TraitHost})
+	turnDown(d, license.OpCheckout, c, cl.SeatLimitReached, cl.WhyOverLimit.Text(0, "host ws-1"))
+	c.Caller.Hostname = ""
+	turnDown(d, license.OpCheckout, c, cl.SeatLimitReached, cl.WhyOverLimit.Text(0, "host unknown"))
+}
+
+// TestChangesOfGroupsAndRulesAreLogged, but not the deletion of what isn't there.
+func TestChangesOfGroupsAndRulesAreLogged(t *testing.T) {
+	d, group := newDesk(t, "acme"), license.Group{Name: "adas"}
+	carryOut(d, license.OpGroup, &license.PutGroup{By: operator, Group: group})
+	products := []cl.ProductID{"sim", "cad", "cam"}
+	for _, product := range products {
+		rule := license.SeatRule{Kind: license.RuleInclude, By: license.TraitGroup, Name: "adas"}
+		carryOut(d, license.OpSeatRules, &license.PutSeatRules{By: operator, Rules: license.SeatRules{ProductID: product, Rules: []license.SeatRule{rule}}})
+	}
+	remove := &license.PutGroup{By: operator, Group: group, Delete: true}
+	turnDown(d, license.OpGroup, remove, cl.InvalidField, cl.WhyGroupInUse.Text("cad"))
+	d.skip()
+	var want []license.Audit
+	for _, product := range products {
+		for range 2 {
+			carryOut(d, license.OpSeatRules, &license.PutSeatRules{By: operator, Rules: license.SeatRules{ProductID: product}})
+		}
+		want = append(want, license.Audit{Action: "seat_rules.delete", Result: succeeded, ProductID: product, Actor: "platform", Address: "10.0.0.9"})
+	}
+	for range 2 {
+		carryOut(d, license.OpGroup, remove)
+	}
+	require.Equal(t, append(want, license.Audit{Action: "group.delete", Result: succeeded, User: "adas", Actor: "platform", Address: "10.0.0.9"}), d.records())
+	d.reopen()
+}
+
+func TestRulesKeepWhatACommandLeavesOut(t *testing.T) {
+	d := newDesk(t, "acme")
+	d.setRules(license.Rules{DenyOverage: true})
+	carryOut(d, license.OpRules, &license.SetRules{By: platform, Keep: license.RuleDenyOverage, Rules: license.Rules{Fingerprints: cl.FingerprintsAlert}})
+	rules := inquire(d, license.QueryRules, &license.GetRules{}).Rules
+	require.Equal(t, []any{true, cl.FingerprintsAlert}, []any{rules.DenyOverage, rules.Fingerprints})
+}

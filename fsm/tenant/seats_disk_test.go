@@ -37,6 +37,9 @@ func TestRecordsMustFitTheirTenant(t *testing.T) {
 		{prefixSeatRequest, records{&license.SeatRequest{}, &license.SeatRequest{}}},
 		{prefixUser, records{&userRecord{User: license.User{ID: "a", Email: "a@acme"}}, &userRecord{User: license.User{ID: "b", Email: "a@acme"}}}},
 		{prefixUser, records{&userRecord{User: license.User{ID: "a", Email: "a@acme"}}, &userRecord{User: license.User{ID: "a", Email: "b@acme"}}}},
+		{prefixBudget, records{&license.Budget{Number: 1}, &license.Budget{Number: 1}}},
+		{prefixGuard, records{&guardRecord{}, &guardRecord{Email: [32]byte{1}}, &guardRecord{}}},
+		{prefixInvitation, records{&invitationRecord{}, &invitationRecord{Email: [32]byte{1}}, &invitationRecord{}}},
 		{prefixSSO, records{&license.SSO{Revision: 1}, &license.SSO{}}},
 	} {
 		acme := newTenant("acme", 1)

@@ -48,3 +48,34 @@ func TestWhoSignsUpOwnsTheTenant(t *testing.T) {
 	terms := inquire(d, license.QueryTerms, &license.GetTerms{})
 	require.Equal(t, "DE DE1", terms.Country+" "+terms.TaxID)
 }
+
+func TestRightTokenIsTriedSoOftenAnHour(t *testing.T) {
+	d := newDesk(t, "acme")
+	carryOut(d, license.OpPutSignUp, &license.PutSignUp{TokenHash: keyHash("t"), ExpiresMillis: d.now + oneDay})
+	try := &license.TrySignUp{TokenHash: tokenHash("t")}
+	for range 2 {
+		carryOutMany(d, license.OpTrySignUp, 120, func(int) *license.TrySignUp { return try })
+		d.now += hour - 1
+		turnDown(d, license.OpTrySignUp, try, cl.RateLimited, cl.WhyTooManyTries.Text())
+		d.now++
+	}
+}
+
+// TestSignUpReplacesNoUser who has its address or its id, and makes none once it has expired.
+func TestSignUpReplacesNoUser(t *testing.T) {
+	for _, c := range []struct {
+		email, id string
+		later     int64
+	}{{"ann@acme.example", "bob", 0}, {"bob@acme.example", "ann", 0}, {"bob@acme.example", "bob", hour}} {
+		d := newDesk(t, "acme")
+		d.user("ann", cl.RoleViewer)
+		users := inquire(d, license.QueryUsers, &license.ListUsers{})
+		for _, name := range []cl.TenantID{"bmw", "acme"} {
+			carryOut(d.of(name), license.OpPutSignUp, &license.PutSignUp{Email: c.email, ExpiresMillis: d.now + hour})
+		}
+		d.now += c.later
+		carryOut(d, license.OpOwnSignUp, &license.OwnSignUp{UserID: c.id, Token: "t"})
+		require.Equal(t, users, inquire(d, license.QueryUsers, &license.ListUsers{}), c)
+		require.Empty(t, d.mails(), c)
+	}
+}

@@ -99,3 +99,46 @@ func TestProviderAddsUsersWithinTheLimit(t *testing.T) {
 	turnDown(d, license.OpSSOLogin, d.providerLogin("sam", "sam"), cl.PlanLimitExceeded, cl.WhyUsersFull.Text())
 	carryOut(d, license.OpSSOLogin, d.providerLogin("7", "again"))
 }
+
+// TestOwnerProvesWhoTheyAreToTrustAProviderMore, but not for its other settings.
+func TestOwnerProvesWhoTheyAreToTrustAProviderMore(t *testing.T) {
+	for name, c := range map[string]struct {
+		role          cl.Role
+		first         cl.Role // who has set the provider up
+		before, after bool    // whether its addresses are trusted
+		issuer        string
+		want          cl.Code
+	}{
+		"as it was":             {cl.RoleOwner, cl.RoleOwner, false, false, "", cl.OK},
+		"still trusted":         {cl.RoleOwner, cl.RoleOwner, true, true, "", cl.OK},
+		"trusted anew":          {cl.RoleOwner, cl.RoleOwner, false, true, "", cl.Unauthenticated},
+		"another issuer":        {cl.RoleOwner, cl.RoleOwner, false, false, "/other", cl.Unauthenticated},
+		"an administrator's":    {cl.RoleOwner, cl.RoleAdmin, false, false, "", cl.Unauthenticated},
+		"nobody vouches for it": {cl.RoleAdmin, cl.RoleOwner, false, false, "/other", cl.OK},
+	} {
+		d, p := newDesk(t, "acme"), providerSettings()
+		p.By, p.TrustEmail = d.user("bob", c.first), c.before
+		carryOut(d, license.OpPutSSO, p)
+		p.By, p.TrustEmail, p.Issuer, p.Enforce = d.user("ann", c.role), c.after, p.Issuer+c.issuer, true
+		d.now += 10 * minute
+		require.Equal(t, c.want, submit(d, license.OpPutSSO, p).Code, name)
+	}
+}
+
+// TestProviderEndsALockOut, and the users whom it adds are announced.
+func TestProviderEndsALockOut(t *testing.T) {
+	d := withProvider(t)
+	d.endpoint("wh-1", cl.FormatStandard)
+	d.failLogins(5, license.Source{})
+	carryOut(d, license.OpSSOLogin, d.providerLogin("ann", "ann"))
+	require.Zero(t, inquire(d, license.QueryLogin, &license.FindLogin{Email: "ann@acme.example"}).LockedMillis)
+	d.user("bob", cl.RoleBilling)
+	var events []string
+	for _, o := range outbox(t, d.m) {
+		events = append(events, o.Kind+" "+string(o.Payload))
+	}
+	require.Equal(t, []string{
+		`user.created {"tenant_id":"acme","user_id":"ann","email":"ann@acme.example","name":"ANN","role":"viewer"}`,
+		`user.created {"tenant_id":"acme","user_id":"bob","email":"bob@acme.example","name":"BOB","role":"billing"}`,
+	}, events)
+}

@@ -84,3 +84,36 @@ func TestRateRefusalVoidsWhatIsOnItsWay(t *testing.T) {
 	require.Equal(t, cl.RateLimited, checkout(2, 1))
 	require.Equal(t, cl.OutcomeUnknown, checkout(2, 0))
 }
+
+// TestEarlierTriesAreVoidForAMinute after the latest refusal of their request, also of a checkout that waits.
+func TestEarlierTriesAreVoidForAMinute(t *testing.T) {
+	for _, restarted := range []bool{false, true} {
+		d := newDesk(t, "acme")
+		d.provide("lic-1", 1, 0)
+		d.seat("ann", 1)
+		try := func(request uint64, number uint8, options *license.CheckoutOptions) license.LeaseResult {
+			c := d.wish("bob", 1)
+			c.Request, c.Try, c.Options = serial(request), number, options
+			return submit(d, license.OpCheckout, c)
+		}
+		void, refused := license.LeaseResult{Code: cl.OutcomeUnknown, Detail: cl.WhyLaterTryRefused.Text()}, license.LeaseResult{Code: cl.LicenseUnavailable}
+		for request := range uint64(8) {
+			require.Equal(t, refused, try(request, 1, nil))
+			d.now++
+		}
+		require.Equal(t, refused, try(0, 1, nil), "the same try is decided again")
+		require.Equal(t, cl.TicketExpired, try(8, 1, &license.CheckoutOptions{Waits: true, Continues: true}).Code)
+		require.NotNil(t, try(9, 1, &license.CheckoutOptions{Waits: true}).Ticket)
+		if restarted {
+			d.reopen()
+		}
+		for request := uint64(1); request < 8; request++ {
+			d.now = epochStart + minute + int64(request) - 1
+			require.Equal(t, void, try(request, 0, nil))
+			d.now++
+			require.Equal(t, refused, try(request, 0, nil))
+		}
+		require.Equal(t, []license.LeaseResult{void, void, void}, []license.LeaseResult{try(0, 0, nil), try(8, 0, nil), try(9, 0, nil)})
+		d.reopen()
+	}
+}

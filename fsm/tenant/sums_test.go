@@ -16,7 +16,7 @@ import (
 // lived returns a machine after a random log. What came first is on disk, the rest in memory.
 func lived(t *testing.T, seed uint64) *rig {
 	t.Helper()
-	log, _ := stream(t, seed, 700)
+	log := randomLog(t, seed, 700)
 	r := newRig(t, fsm.Options{WriteEvery: -1, FlushEvery: -1})
 	for i, e := range log {
 		applyEntry(t, r.m, e)

@@ -208,3 +208,56 @@ func TestAccountsInTheFirstFormat(t *testing.T) {
 	require.Equal(t, []string{"login", "login", "login", "login", "login", "user.update"}, actions)
 	require.Empty(t, d.mails())
 }
+
+// TestNewPasswordEndsTokensAndALockOut. The log says from where it was set, and from where its user left.
+func TestNewPasswordEndsTokensAndALockOut(t *testing.T) {
+	for name, change := range map[string]func(*desk){
+		"changed": func(d *desk) {
+			carryOut(d, license.OpChangePassword, &license.ChangePassword{By: d.session("ann"), PasswordSum: sum("p"), PasswordHash: []byte("q")})
+		},
+		"reset": func(d *desk) {
+			carryOut(d, license.OpSetPassword, &license.SetPassword{TokenHash: sum("t"), PasswordHash: []byte("q"), Address: "10.0.0.1"})
+		},
+	} {
+		d := newDesk(t, "acme")
+		d.user("ann", cl.RoleViewer)
+		carryOut(d, license.OpMailToken, &license.MailToken{By: platform, ID: "ann", Mail: d.token("t", cl.TokenReset, hour)})
+		d.failLogins(5, license.Source{})
+		d.skip()
+		change(d)
+		require.Equal(t, cl.NotFound, inquire(d, license.QueryToken, &license.FindToken{TokenHash: sum("t")}).Code, name)
+		login := d.login("ann", "next")
+		login.PasswordSum = sum("q")
+		carryOut(d, license.OpLogin, login)
+		carryOut(d, license.OpLogout, &license.Logout{Session: sum("next"), Address: "10.0.0.1"})
+		var want []license.Audit
+		for _, action := range []string{"user.password", "login", "logout"} {
+			want = append(want, license.Audit{Action: action, Result: succeeded, User: "ann@acme.example", Actor: "ann@acme.example", Address: "10.0.0.1"})
+		}
+		require.Equal(t, want, d.records(), name)
+	}
+}
+
+// TestLoginForgivesTheFailuresOfItsSource alone. Twenty of all clients together lock out those that aren't known.
+func TestLoginForgivesTheFailuresOfItsSource(t *testing.T) {
+	d := newDesk(t, "acme")
+	d.user("ann", cl.RoleViewer)
+	client := func(n byte) license.Source { return license.Source{Client: [16]byte{n}} }
+	locked := func() bool {
+		return inquire(d, license.QueryLogin, &license.FindLogin{Email: "ann@acme.example", Source: client(99)}).LockedMillis > 0
+	}
+	for n := range byte(4) {
+		d.failLogins(4, client(n+1))
+	}
+	for _, source := range []license.Source{client(5), {Known: true}} {
+		d.failLogins(3, source)
+		login := d.login("ann", fmt.Sprint(d.index))
+		login.Source = source
+		carryOut(d, license.OpLogin, login)
+	}
+	d.reopen()
+	d.failLogins(3, client(5))
+	require.False(t, locked())
+	d.failLogins(1, client(5))
+	require.True(t, locked())
+}

@@ -160,9 +160,11 @@ func TestGuardsAreBounded(t *testing.T) {
 	r.apply(flood...)
 	require.True(t, locked("ann@acme"))
 	require.False(t, locked("first@nowhere"))
+	require.Equal(t, cl.MaxLoginGuards+1, countRecords(t, r, "acme", 'G'))
 	r.reopen()
 	r.now += cl.LoginLock.Milliseconds() + 1
 	r.apply(attempt("late@nowhere", 0))
+	require.Equal(t, 1, countRecords(t, r, "acme", 'G'))
 	require.Equal(t, cl.OK, decodeUser(t, r.apply(encode(license.OpLogin.Op, "acme", 1, &license.Login{
 		Email: "ann@acme", PasswordOK: true, PasswordSum: sum("p"), Session: sum("in"),
 	}))[0]).Code)

@@ -92,6 +92,9 @@ func TestInvitedAgainInAnotherRole(t *testing.T) {
 	ann, bob := d.invitation("ann", cl.RoleOwner, "t3"), d.invitation("bob", cl.RoleBilling, "t4")
 	ann.ID, bob.ID, bob.Language = "new", "new", cl.German
 	carryOut(d, license.OpPutUser, ann)
+	demoted := d.invitation("ann", cl.RoleAdmin, "t5")
+	demoted.ID = "new"
+	turnDown(d, license.OpPutUser, demoted, cl.ForbiddenRole, cl.WhyLastOwner.Text())
 	require.Equal(t, license.User{
 		ID: "bob", Email: "bob@acme.example", Name: "BOB", Role: cl.RoleBilling, Status: cl.UserInvited, CreatedMillis: epochStart, Language: cl.German,
 	}, carryOut(d, license.OpPutUser, bob).User)
@@ -139,4 +142,46 @@ func TestMailIsInItsReadersLanguage(t *testing.T) {
 	for i, want := range []cl.Language{cl.English, cl.German, "", cl.German, "", cl.German, cl.German} {
 		require.Equal(t, want, inquire(d.of(""), license.QueryDelivery, &license.GetDelivery{Sequence: uint64(i + 1)}).Language, i)
 	}
+}
+
+// TestResetIsMailedOnceAMinute to an address. By id there is no pause, but a repeated command sends nothing.
+func TestResetIsMailedOnceAMinute(t *testing.T) {
+	d := newDesk(t, "acme")
+	carryOut(d, license.OpPutUser, d.invitation("ann", cl.RoleViewer, "t"))
+	d.skip()
+	mailed := func(id cl.UserID, token string) int {
+		carryOut(d, license.OpMailToken, &license.MailToken{By: platform, ID: id, Email: "ann@acme.example", Mail: d.token(token, cl.TokenReset, hour)})
+		return len(d.mails())
+	}
+	require.Equal(t, 1, mailed("", "a"))
+	d.now += minute - 1
+	require.Zero(t, mailed("", "b"))
+	d.now++
+	require.Equal(t, []int{1, 1, 0}, []int{mailed("", "b"), mailed("ann", "c"), mailed("ann", "c")})
+	d.reopen()
+	for token, want := range map[string]cl.Code{"t": cl.OK, "a": cl.NotFound, "b": cl.NotFound, "c": cl.OK} {
+		require.Equal(t, want, inquire(d, license.QueryToken, &license.FindToken{TokenHash: sum(token)}).Code, token)
+	}
+}
+
+// TestAnotherRoleEndsWhatAnInvitedUserHad: the sessions of single sign-on, every token, and a mail that waits.
+func TestAnotherRoleEndsWhatAnInvitedUserHad(t *testing.T) {
+	d := withProvider(t)
+	carryOut(d, license.OpPutUser, d.invitation("ann", cl.RoleAdmin, "t1"))
+	d.now += 10 * minute
+	carryOut(d, license.OpSSOLogin, d.providerLogin("ann", "ann"))
+	require.Equal(t, cl.UserInvited, d.setStatus("ann", cl.UserActive).Status, "she has no password")
+	carryOut(d, license.OpMailToken, &license.MailToken{By: platform, ID: "ann", Mail: d.token("reset", cl.TokenReset, hour)})
+	d.provide("lic-1", 1, 0)
+	again := func(role cl.Role) cl.Code {
+		invite := d.invitation("ann", role, string(role))
+		invite.ID = "new"
+		carryOut(d, license.OpPutUser, invite)
+		d.now += 10 * minute
+		return inquire(d, license.QuerySession, &license.FindSession{Session: sum("ann")}).Code
+	}
+	require.Equal(t, cl.OK, again(cl.RoleAdmin))
+	require.Equal(t, cl.NotFound, inquire(d, license.QueryToken, &license.FindToken{TokenHash: sum("reset")}).Code)
+	require.Equal(t, cl.Unauthenticated, again(cl.RoleViewer))
+	require.Empty(t, d.recipients(license.MailProvisioned))
 }

@@ -39,3 +39,15 @@ func TestProductKeepsItsLatestReleases(t *testing.T) {
 	want.Releases = append(slices.Concat(all[1:7], all[8:]), again)
 	require.Equal(t, []license.Product{want}, inquire(d, license.QueryProducts, &license.ListProducts{ID: "cad"}).Items)
 }
+
+// TestRepeatedCreationOfAProductChangesNothing, however much later it comes.
+func TestRepeatedCreationOfAProductChangesNothing(t *testing.T) {
+	d := newDesk(t, "@vector")
+	create := &license.PutProduct{By: platform, Create: true, Product: license.Product{ID: "cad", Name: "CAD"}}
+	made := carryOut(d, license.OpPutProduct, create)
+	d.now += hour
+	require.Equal(t, made, carryOut(d, license.OpPutProduct, create))
+	changed := carryOut(d, license.OpPutProduct, &license.PutProduct{By: platform, Set: license.ChangedConstraint, Product: license.Product{ID: "cad", Constraint: ">=8"}})
+	made.Product.Constraint, made.Product.UpdatedMillis = ">=8", d.now
+	require.Equal(t, made, changed)
+}

@@ -174,3 +174,19 @@ func TestWatchIsShownToItsUserForAWeek(t *testing.T) {
 	d.pass(1)
 	require.Zero(t, until("vera"))
 }
+
+// TestRulesFreeTheSeatsOfSeveralLicenses: each that has one tells its watchers.
+func TestRulesFreeTheSeatsOfSeveralLicenses(t *testing.T) {
+	d := newDesk(t, "acme")
+	d.setRules(license.Rules{DenyOverage: true})
+	vera := d.user("vera", cl.RoleViewer)
+	for i, overage := range []int64{1, 0, 1, 1} {
+		id := cl.LicenseID(fmt.Sprint("lic-", i))
+		d.provide(id, 0, overage, licensedProduct(cl.ProductID(id)))
+		carryOut(d, license.OpWatchSeats, &license.WatchSeats{By: vera, LicenseID: id})
+	}
+	d.provide("lic-0", 0, 1, licensedStatus(cl.LicenseSuspended))
+	d.setRules(license.Rules{})
+	require.Len(t, d.recipients(license.MailSeatFree), 2)
+	d.reopen()
+}

@@ -134,6 +134,11 @@ func TestEndpointIsTested(t *testing.T) {
 		test := &license.TestEndpoint{By: ann, ID: "wh-1"}
 		carryOutMany(d, license.OpTestEndpoint, cl.MaxPendingDeliveries-1, func(int) *license.TestEndpoint { return test })
 		turnDown(d, license.OpTestEndpoint, test, cl.InvalidField, cl.WhyDeliveriesWait.Text())
+		turnDown(d, license.OpUpdateEndpoint, &license.UpdateEndpoint{By: ann, ID: "wh-1", Enable: true}, cl.InvalidField, cl.WhyDeliveriesWait.In("enabled"))
+		d.endpoint("wh-2", cl.FormatStandard)
+		d.user("bob", cl.RoleViewer)
+		require.EqualValues(t, "wh-2", d.pending(cl.MaxPendingDeliveries+1).Outgoing.EndpointID, "a full endpoint holds up no other")
+		d.reopen()
 	}
 }
 

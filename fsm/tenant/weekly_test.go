@@ -91,3 +91,18 @@ func TestWhoseWeekIsDue(t *testing.T) {
 	due(0, 2048, "acme", "@vector")
 	due(2048, 0, "last")
 }
+
+func TestEachTenantHasItsOwnMorning(t *testing.T) {
+	d := newDesk(t, "acme")
+	tokyo := d.open("tokyo")
+	tokyo.setRules(license.Rules{Alerts: license.AlertRules{TimeZone: "Asia/Tokyo"}})
+	for _, of := range []*desk{d, tokyo} {
+		of.user("ann", cl.RoleOwner)
+		of.user("adam", cl.RoleAdmin)
+	}
+	require.Equal(t, []license.DueWeek{
+		{TenantID: "acme", Monday: firstMonday, DueMillis: firstMondayMorning}, {TenantID: "tokyo", Monday: firstMonday, DueMillis: firstMondayMorning - 9*hour},
+	}, inquire(d.of(""), license.QueryDueWeeks, &license.ListDueWeeks{NowMillis: firstMondayMorning}).Items)
+	carryOut(d, license.OpMailWeek, &license.MailWeek{Monday: firstMonday, DueMillis: firstMondayMorning, Today: []byte(`{}`)})
+	require.Equal(t, []string{"ann@acme.example", "adam@acme.example"}, d.recipients(license.MailWeekly))
+}
