@@ -123,87 +123,90 @@ func TestOneIntentOneLease(t *testing.T) {
 		{"hangs before", false, hang}, {"hangs after", true, hang},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			s := newTestServer(t, 1)
-			s.commit = 0
-			s.setFault(nth(1, test.done, test.fault))
-			c := s.client(func(o *Options) { o.AttemptTimeout = 100 * time.Millisecond })
-			lease, err := c.Checkout(t.Context(), ask("alice"))
-			if err != nil {
-				t.Fatal(err)
-			}
-			if seats, charges := s.live(); seats != 1 || charges != 1 {
-				t.Errorf("%d seats, %d charges", seats, charges)
-			}
-			requests := s.seen()
-			first := requests[0].Header.Get("Idempotency-Key")
-			for _, r := range requests {
-				if key := r.Header.Get("Idempotency-Key"); key == "" || key != first {
-					t.Errorf("keys %q and %q for one intent", first, key)
+			inMemory(t, func(t *testing.T, s *testServer) {
+				s.commit = 0
+				s.setFault(nth(1, test.done, test.fault))
+				c := s.client(func(o *Options) { o.AttemptTimeout = 100 * time.Millisecond })
+				lease, err := c.Checkout(t.Context(), ask("alice"))
+				if err != nil {
+					t.Fatal(err)
 				}
-			}
-			if lease.Replayed != test.done {
-				t.Errorf("replayed: %v", lease.Replayed)
-			}
-			if again, err := c.Checkout(t.Context(), ask("alice")); err != nil || again.ID == lease.ID {
-				t.Errorf("a second intent: %v", err)
-			}
+				if seats, charges := s.live(); seats != 1 || charges != 1 {
+					t.Errorf("%d seats, %d charges", seats, charges)
+				}
+				requests := s.seen()
+				first := requests[0].Header.Get("Idempotency-Key")
+				for _, r := range requests {
+					if key := r.Header.Get("Idempotency-Key"); key == "" || key != first {
+						t.Errorf("keys %q and %q for one intent", first, key)
+					}
+				}
+				if lease.Replayed != test.done {
+					t.Errorf("replayed: %v", lease.Replayed)
+				}
+				if again, err := c.Checkout(t.Context(), ask("alice")); err != nil || again.ID == lease.ID {
+					t.Errorf("a second intent: %v", err)
+				}
+			})
 		})
 	}
 }
 
 func TestUnknownOutcomeIsLearnedByItsKey(t *testing.T) {
-	s := newTestServer(t, 1)
-	s.setFault(func(_ testRequest, done bool) testFault {
-		if done {
-			return cutReply
+	inMemory(t, func(t *testing.T, s *testServer) {
+		s.setFault(func(_ testRequest, done bool) testFault {
+			if done {
+				return cutReply
+			}
+			return pass
+		})
+		c := s.client(func(o *Options) { o.Timeout = 300 * time.Millisecond })
+		_, err := c.Checkout(t.Context(), ask("alice"))
+		var unfinished *UnfinishedError
+		if !errors.As(err, &unfinished) || !unfinished.Unknown || !errors.Is(err, ErrOutcomeUnknown) ||
+			!errors.Is(err, context.DeadlineExceeded) || unfinished.Attempts < 2 {
+			t.Fatalf("%v", err)
 		}
-		return pass
+		s.setFault(nil)
+		again := ask("alice")
+		again.IdempotencyKey = unfinished.IdempotencyKey
+		lease, err := c.Checkout(t.Context(), again)
+		if err != nil || !lease.Replayed || lease.ID != "lease-1" {
+			t.Fatalf("%+v, %v", lease, err)
+		}
+		again.User = "bob"
+		if _, err := c.Checkout(t.Context(), again); !errors.Is(err, ErrIdempotencyKeyReused) {
+			t.Errorf("another body: %v", err)
+		}
 	})
-	c := s.client(func(o *Options) { o.Timeout = 300 * time.Millisecond })
-	_, err := c.Checkout(t.Context(), ask("alice"))
-	var unfinished *UnfinishedError
-	if !errors.As(err, &unfinished) || !unfinished.Unknown || !errors.Is(err, ErrOutcomeUnknown) ||
-		!errors.Is(err, context.DeadlineExceeded) || unfinished.Attempts < 2 {
-		t.Fatalf("%v", err)
-	}
-	s.setFault(nil)
-	again := ask("alice")
-	again.IdempotencyKey = unfinished.IdempotencyKey
-	lease, err := c.Checkout(t.Context(), again)
-	if err != nil || !lease.Replayed || lease.ID != "lease-1" {
-		t.Fatalf("%+v, %v", lease, err)
-	}
-	again.User = "bob"
-	if _, err := c.Checkout(t.Context(), again); !errors.Is(err, ErrIdempotencyKeyReused) {
-		t.Errorf("another body: %v", err)
-	}
 }
 
 func TestRetryAfter(t *testing.T) {
-	s := newTestServer(t, 1)
-	s.setFault(nth(1, false, busy))
-	c := s.client()
-	began := time.Now()
-	if _, err := c.Checkout(t.Context(), ask("alice")); err != nil {
-		t.Fatal(err)
-	}
-	if took := time.Since(began); took < time.Second {
-		t.Errorf("asked again after %v, not after the second it was told", took)
-	}
-	// If the wait exceeds the caller's deadline, the refusal is returned at once.
-	s.setFault(nth(3, false, busy))
-	ctx, cancel := context.WithTimeout(t.Context(), 900*time.Millisecond)
-	defer cancel()
-	began = time.Now()
-	_, err := c.Checkout(ctx, ask("alice"))
-	var refusal *Error
-	if !errors.As(err, &refusal) || !errors.Is(err, ErrOverloaded) || errors.Is(err, ErrOutcomeUnknown) ||
-		refusal.RetryAfter != time.Second {
-		t.Errorf("%v", err)
-	}
-	if ctx.Err() != nil {
-		t.Errorf("waited %v for nothing", time.Since(began))
-	}
+	inMemory(t, func(t *testing.T, s *testServer) {
+		s.setFault(nth(1, false, busy))
+		c := s.client()
+		began := time.Now()
+		if _, err := c.Checkout(t.Context(), ask("alice")); err != nil {
+			t.Fatal(err)
+		}
+		if took := time.Since(began); took < time.Second {
+			t.Errorf("asked again after %v, not after the second it was told", took)
+		}
+		// If the wait exceeds the caller's deadline, the refusal is returned at once.
+		s.setFault(nth(3, false, busy))
+		ctx, cancel := context.WithTimeout(t.Context(), 900*time.Millisecond)
+		defer cancel()
+		began = time.Now()
+		_, err := c.Checkout(ctx, ask("alice"))
+		var refusal *Error
+		if !errors.As(err, &refusal) || !errors.Is(err, ErrOverloaded) || errors.Is(err, ErrOutcomeUnknown) ||
+			refusal.RetryAfter != time.Second {
+			t.Errorf("%v", err)
+		}
+		if ctx.Err() != nil {
+			t.Errorf("waited %v for nothing", time.Since(began))
+		}
+	})
 }
 
 func TestNothingSentIsNotUnknown(t *testing.T) {

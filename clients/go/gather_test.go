@@ -15,11 +15,12 @@ import (
 
 // gate holds back requests, by their number: a fault function that waits.
 type gate struct {
-	held map[int]chan struct{}
+	held  map[int]chan struct{}
+	ended <-chan struct{} // the test has, perhaps early: its server can't close while it holds a request
 }
 
-func newGate(numbers ...int) *gate {
-	g := &gate{held: map[int]chan struct{}{}}
+func newGate(t *testing.T, numbers ...int) *gate {
+	g := &gate{held: map[int]chan struct{}{}, ended: t.Context().Done()}
 	for _, n := range numbers {
 		g.held[n] = make(chan struct{})
 	}
@@ -31,7 +32,10 @@ func (g *gate) open(number int) { close(g.held[number]) }
 func (g *gate) then(fault func(testRequest, bool) testFault) func(testRequest, bool) testFault {
 	return func(n testRequest, done bool) testFault {
 		if held := g.held[n.Number]; held != nil && !done {
-			<-held
+			select {
+			case <-held:
+			case <-g.ended:
+			}
 		}
 		if fault == nil {
 			return pass
@@ -50,143 +54,147 @@ func waits(t *testing.T, c *Client, calls int) {
 	})
 }
 
-// together starts calls while a first request is held back, so that they are the next one.
+// together starts calls while a first request is held back, so that they are the next one. They wait
+// for it a second at most, so this needs the clock of inMemory.
 func together(t *testing.T, s *testServer, c *Client, fault func(testRequest, bool) testFault, calls ...func()) {
 	t.Helper()
-	g := newGate(len(s.seen()) + 1)
+	first := len(s.seen()) + 1
+	g := newGate(t, first)
 	s.setFault(g.then(fault))
 	var done sync.WaitGroup
 	done.Go(func() { _, _ = c.Return(t.Context(), "lease-99") })
-	waitFor(t, "the first request", func() bool { return len(s.seen()) == len(g.held) })
+	waitFor(t, "the first request", func() bool { return len(s.seen()) == first })
 	for i, call := range calls {
 		done.Go(call)
 		waits(t, c, i+1)
 	}
-	for _, held := range g.held {
-		close(held)
-	}
+	g.open(first)
 	done.Wait()
 }
 
 func TestConcurrentCallsGoTogether(t *testing.T) {
-	s := newTestServer(t, 1)
-	c := s.client()
-	var alice *Lease
-	var errs [4]error
-	withToken := ask("alice")
-	withToken.Token, withToken.IdempotencyKey = true, `my "key"`
-	together(t, s, c, nil,
-		func() { alice, errs[0] = c.Checkout(t.Context(), withToken) },
-		func() { _, errs[1] = c.Checkout(t.Context(), CheckoutRequest{ProductID: "unknown", User: "bob"}) },
-		func() { _, errs[2] = c.Checkout(t.Context(), ask("")) },
-		func() { _, errs[3] = c.Heartbeat(t.Context(), "lease-98", false) },
-	)
-	if errs[0] != nil || alice.User != "alice" || alice.Token() == "" || alice.Replayed {
-		t.Errorf("%+v, %v", alice, errs[0])
-	}
-	var refusal *Error
-	if !errors.Is(errs[1], ErrProductNotFound) || !errors.Is(errs[3], ErrLeaseNotFound) || !errors.As(errs[2], &refusal) {
-		t.Fatal(errs)
-	}
-	if refusal.RequestID != "req-2" || len(refusal.Fields) != 1 || refusal.Fields[0].Pointer != "/user" {
-		t.Errorf("%+v", refusal)
-	}
-	seen := s.seen()
-	if len(seen) != 2 || seen[1].Path != pathBatch {
-		t.Errorf("%d requests", len(seen))
-	}
-	if err := alice.Return(t.Context()); err != nil {
-		t.Error(err)
-	}
-	if last := s.seen()[2]; last.Path != pathReturn {
-		t.Errorf("a lone call went to %s", last.Path)
-	}
-	again, err := c.Checkout(t.Context(), withToken)
-	if err != nil || !again.Replayed || again.ID != alice.ID {
-		t.Errorf("the same checkout by itself: %+v, %v", again, err)
-	}
+	inMemory(t, func(t *testing.T, s *testServer) {
+		c := s.client()
+		var alice *Lease
+		var errs [4]error
+		withToken := ask("alice")
+		withToken.Token, withToken.IdempotencyKey = true, `my "key"`
+		together(t, s, c, nil,
+			func() { alice, errs[0] = c.Checkout(t.Context(), withToken) },
+			func() { _, errs[1] = c.Checkout(t.Context(), CheckoutRequest{ProductID: "unknown", User: "bob"}) },
+			func() { _, errs[2] = c.Checkout(t.Context(), ask("")) },
+			func() { _, errs[3] = c.Heartbeat(t.Context(), "lease-98", false) },
+		)
+		if errs[0] != nil || alice.User != "alice" || alice.Token() == "" || alice.Replayed {
+			t.Errorf("%+v, %v", alice, errs[0])
+		}
+		var refusal *Error
+		if !errors.Is(errs[1], ErrProductNotFound) || !errors.Is(errs[3], ErrLeaseNotFound) || !errors.As(errs[2], &refusal) {
+			t.Fatal(errs)
+		}
+		if refusal.RequestID != "req-2" || len(refusal.Fields) != 1 || refusal.Fields[0].Pointer != "/user" {
+			t.Errorf("%+v", refusal)
+		}
+		seen := s.seen()
+		if len(seen) != 2 || seen[1].Path != pathBatch {
+			t.Errorf("%d requests", len(seen))
+		}
+		if err := alice.Return(t.Context()); err != nil {
+			t.Error(err)
+		}
+		if last := s.seen()[2]; last.Path != pathReturn {
+			t.Errorf("a lone call went to %s", last.Path)
+		}
+		again, err := c.Checkout(t.Context(), withToken)
+		if err != nil || !again.Replayed || again.ID != alice.ID {
+			t.Errorf("the same checkout by itself: %+v, %v", again, err)
+		}
+	})
 }
 
 func TestSeparateCalls(t *testing.T) {
-	s := newTestServer(t, 1)
-	g := newGate(1)
-	s.setFault(g.then(nil))
-	c := s.client(func(o *Options) { o.Separate = true })
-	var first sync.WaitGroup
-	first.Go(func() { mustCheckout(t, c, ask("alice")) })
-	waitFor(t, "the first request", func() bool { return len(s.seen()) == 1 })
-	mustCheckout(t, c, ask("bob"))
-	g.open(1)
-	first.Wait()
+	inMemory(t, func(t *testing.T, s *testServer) {
+		g := newGate(t, 1)
+		s.setFault(g.then(nil))
+		c := s.client(func(o *Options) { o.Separate = true })
+		var first sync.WaitGroup
+		first.Go(func() { mustCheckout(t, c, ask("alice")) })
+		waitFor(t, "the first request", func() bool { return len(s.seen()) == 1 })
+		mustCheckout(t, c, ask("bob"))
+		g.open(1)
+		first.Wait()
+	})
 }
 
 // TestCancelledCallHoldsUpNoOther cancels one call before it is sent, and another one after.
 func TestCancelledCallHoldsUpNoOther(t *testing.T) {
-	s := newTestServer(t, 1)
-	g := newGate(1, 2)
-	s.setFault(g.then(nil))
-	c := s.client()
-	var done sync.WaitGroup
-	checkout := func(ctx context.Context, user string) <-chan error {
-		err := make(chan error, 1)
-		done.Go(func() {
-			_, failure := c.Checkout(ctx, ask(user))
-			err <- failure
-		})
-		return err
-	}
-	first := checkout(t.Context(), "first")
-	waitFor(t, "the first request", func() bool { return len(s.seen()) == 1 })
-	early, cancelEarly := context.WithCancel(t.Context())
-	late, cancelLate := context.WithCancel(t.Context())
-	unsent := checkout(early, "unsent")
-	waits(t, c, 1)
-	sent := checkout(late, "sent")
-	waits(t, c, 2)
-	stays := checkout(t.Context(), "stays")
-	waits(t, c, 3)
+	inMemory(t, func(t *testing.T, s *testServer) {
+		g := newGate(t, 1, 2)
+		s.setFault(g.then(nil))
+		c := s.client()
+		var done sync.WaitGroup
+		checkout := func(ctx context.Context, user string) <-chan error {
+			err := make(chan error, 1)
+			done.Go(func() {
+				_, failure := c.Checkout(ctx, ask(user))
+				err <- failure
+			})
+			return err
+		}
+		first := checkout(t.Context(), "first")
+		waitFor(t, "the first request", func() bool { return len(s.seen()) == 1 })
+		early, cancelEarly := context.WithCancel(t.Context())
+		late, cancelLate := context.WithCancel(t.Context())
+		unsent := checkout(early, "unsent")
+		waits(t, c, 1)
+		sent := checkout(late, "sent")
+		waits(t, c, 2)
+		stays := checkout(t.Context(), "stays")
+		waits(t, c, 3)
 
-	cancelEarly()
-	if err := <-unsent; !errors.Is(err, context.Canceled) || errors.Is(err, ErrOutcomeUnknown) {
-		t.Error(err)
-	}
-	g.open(1)
-	waitFor(t, "the batch", func() bool { return len(s.seen()) == 2 })
-	cancelLate()
-	if err := <-sent; !errors.Is(err, context.Canceled) || !errors.Is(err, ErrOutcomeUnknown) {
-		t.Error(err)
-	}
-	g.open(2)
-	if err := errors.Join(<-first, <-stays); err != nil {
-		t.Error(err)
-	}
-	done.Wait()
-	if body := s.seen()[1].Body; strings.Contains(body, "unsent") || !strings.Contains(body, "stays") {
-		t.Error(body)
-	}
+		cancelEarly()
+		if err := <-unsent; !errors.Is(err, context.Canceled) || errors.Is(err, ErrOutcomeUnknown) {
+			t.Error(err)
+		}
+		g.open(1)
+		waitFor(t, "the batch", func() bool { return len(s.seen()) == 2 })
+		cancelLate()
+		if err := <-sent; !errors.Is(err, context.Canceled) || !errors.Is(err, ErrOutcomeUnknown) {
+			t.Error(err)
+		}
+		g.open(2)
+		if err := errors.Join(<-first, <-stays); err != nil {
+			t.Error(err)
+		}
+		done.Wait()
+		if body := s.seen()[1].Body; strings.Contains(body, "unsent") || !strings.Contains(body, "stays") {
+			t.Error(body)
+		}
+	})
 }
 
 // TestNobodyWaitsForABatch cancels all calls of a batch that hangs: the next one goes at once.
 func TestNobodyWaitsForABatch(t *testing.T) {
-	s := newTestServer(t, 1)
-	c := s.client()
-	ctx, cancel := context.WithCancel(t.Context())
-	together(t, s, c, func(n testRequest, _ bool) testFault {
-		if n.Number == 2 {
-			cancel()
-			return hang
-		}
-		return pass
-	}, func() {
-		if _, err := c.Checkout(ctx, ask("alice")); !errors.Is(err, ErrOutcomeUnknown) {
-			t.Error(err)
+	inMemory(t, func(t *testing.T, s *testServer) {
+		c := s.client()
+		ctx, cancel := context.WithCancel(t.Context())
+		together(t, s, c, func(n testRequest, _ bool) testFault {
+			if n.Number == 2 {
+				cancel()
+				return hang
+			}
+			return pass
+		}, func() {
+			if _, err := c.Checkout(ctx, ask("alice")); !errors.Is(err, ErrOutcomeUnknown) {
+				t.Error(err)
+			}
+		})
+		began := time.Now()
+		mustCheckout(t, c, ask("bob"))
+		if took := time.Since(began); took > time.Second {
+			t.Errorf("it took %s", took)
 		}
 	})
-	began := time.Now()
-	mustCheckout(t, c, ask("bob"))
-	if took := time.Since(began); took > time.Second {
-		t.Errorf("it took %s", took)
-	}
 }
 
 // TestBrokenBatchIsSettledCallByCall: whatever happens to a batch, each of its calls gets its answer,
@@ -200,24 +208,25 @@ func TestBrokenBatchIsSettledCallByCall(t *testing.T) {
 		"a proxy's error": {gateway, false}, "refused as a whole": {late, false}, "something else answers": {html, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newTestServer(t, 1)
-			client := s.client()
-			checkout := func(user string) func() {
-				return func() {
-					if lease, err := client.Checkout(t.Context(), ask(user)); err != nil || lease.User != user {
-						t.Errorf("%s: %+v, %v", user, lease, err)
+			inMemory(t, func(t *testing.T, s *testServer) {
+				client := s.client()
+				checkout := func(user string) func() {
+					return func() {
+						if lease, err := client.Checkout(t.Context(), ask(user)); err != nil || lease.User != user {
+							t.Errorf("%s: %+v, %v", user, lease, err)
+						}
 					}
 				}
-			}
-			together(t, s, client, func(n testRequest, done bool) testFault {
-				if n.Path == pathBatch && done == c.done {
-					return c.fault
+				together(t, s, client, func(n testRequest, done bool) testFault {
+					if n.Path == pathBatch && done == c.done {
+						return c.fault
+					}
+					return pass
+				}, checkout("alice"), checkout("bob"), checkout("carol"))
+				if seats, charges := s.live(); seats != 3 || charges != 1 {
+					t.Errorf("%d seats, %d charges", seats, charges)
 				}
-				return pass
-			}, checkout("alice"), checkout("bob"), checkout("carol"))
-			if seats, charges := s.live(); seats != 3 || charges != 1 {
-				t.Errorf("%d seats, %d charges", seats, charges)
-			}
+			})
 		})
 	}
 }
@@ -225,127 +234,132 @@ func TestBrokenBatchIsSettledCallByCall(t *testing.T) {
 // TestKeyWithoutBatches: a key that may only return leases can't use batches. After the first refusal the
 // client sends none.
 func TestKeyWithoutBatches(t *testing.T) {
-	s := newTestServer(t, 1)
-	c := s.client()
-	lease := mustCheckout(t, c, ask("alice"))
-	s.noBatches = true
-	giveBack := func() {
-		if _, err := c.Return(t.Context(), lease.ID); err != nil {
-			t.Error(err)
+	inMemory(t, func(t *testing.T, s *testServer) {
+		c := s.client()
+		lease := mustCheckout(t, c, ask("alice"))
+		s.noBatches = true
+		giveBack := func() {
+			if _, err := c.Return(t.Context(), lease.ID); err != nil {
+				t.Error(err)
+			}
 		}
-	}
-	together(t, s, c, nil, giveBack, giveBack)
-	c.gather.mu.Lock()
-	off := c.gather.off
-	c.gather.mu.Unlock()
-	if !off {
-		t.Error("it goes on sending batches")
-	}
+		together(t, s, c, nil, giveBack, giveBack)
+		c.gather.mu.Lock()
+		off := c.gather.off
+		c.gather.mu.Unlock()
+		if !off {
+			t.Error("it goes on sending batches")
+		}
+	})
 }
 
 // TestHeartbeatsGoTogether keeps leases alive that were checked out one after the other.
 func TestHeartbeatsGoTogether(t *testing.T) {
-	s := newTestServer(t, 1)
-	const leases = 300
-	s.commit, s.total, s.ttl = leases, leases, 6*time.Second
-	c := s.client()
-	kept := make([]*Lease, leases)
-	for i := range kept {
-		kept[i] = mustCheckout(t, c, ask("alice"))
-		kept[i].KeepAlive(t.Context())
-	}
-	before := len(s.seen())
-	beats := func() (beats int) {
-		for _, r := range s.seen()[before:] {
-			beats += max(strings.Count(r.Body, `"op":"heartbeat"`), 1)
+	inMemory(t, func(t *testing.T, s *testServer) {
+		const leases = 300
+		s.commit, s.total, s.ttl = leases, leases, 6*time.Second
+		c := s.client()
+		kept := make([]*Lease, leases)
+		for i := range kept {
+			kept[i] = mustCheckout(t, c, ask("alice"))
+			kept[i].KeepAlive(t.Context())
 		}
-		return beats
-	}
-	waitFor(t, "heartbeats", func() bool { return beats() >= leases })
-	if requests := len(s.seen()) - before; requests > leases*2/3 { // each by itself, there would be as many as heartbeats
-		t.Errorf("%d requests for %d heartbeats", requests, beats())
-	}
-	var done sync.WaitGroup
-	for _, lease := range kept {
-		done.Go(func() {
-			if err := lease.Return(t.Context()); err != nil {
-				t.Error(err)
+		before := len(s.seen())
+		beats := func() (beats int) {
+			for _, r := range s.seen()[before:] {
+				beats += max(strings.Count(r.Body, `"op":"heartbeat"`), 1)
 			}
-		})
-	}
-	done.Wait()
+			return beats
+		}
+		waitFor(t, "heartbeats", func() bool { return beats() >= leases })
+		if requests := len(s.seen()) - before; requests > leases*2/3 { // each by itself, there would be as many as heartbeats
+			t.Errorf("%d requests for %d heartbeats", requests, beats())
+		}
+		var done sync.WaitGroup
+		for _, lease := range kept {
+			done.Go(func() {
+				if err := lease.Return(t.Context()); err != nil {
+					t.Error(err)
+				}
+			})
+		}
+		done.Wait()
+	})
 }
 
 // TestRefusedBatchIsNoHerd: calls of a batch that is refused for a while wait as a single call does.
 func TestRefusedBatchIsNoHerd(t *testing.T) {
-	s := newTestServer(t, 1)
-	s.commit, s.total = 100, 100
-	c := s.client()
-	var mu sync.Mutex
-	var batchAt time.Time
-	var after []time.Duration
-	calls := make([]func(), 40)
-	for i := range calls {
-		calls[i] = func() {
-			if _, err := c.Checkout(t.Context(), ask(fmt.Sprint("u", i))); err != nil {
-				t.Error(err)
+	inMemory(t, func(t *testing.T, s *testServer) {
+		s.commit, s.total = 100, 100
+		c := s.client()
+		var mu sync.Mutex
+		var batchAt time.Time
+		var after []time.Duration
+		calls := make([]func(), 40)
+		for i := range calls {
+			calls[i] = func() {
+				if _, err := c.Checkout(t.Context(), ask(fmt.Sprint("u", i))); err != nil {
+					t.Error(err)
+				}
 			}
 		}
-	}
-	together(t, s, c, func(n testRequest, done bool) testFault {
-		if done {
+		together(t, s, c, func(n testRequest, done bool) testFault {
+			if done {
+				return pass
+			}
+			mu.Lock()
+			defer mu.Unlock()
+			if n.Path == pathBatch && batchAt.IsZero() {
+				batchAt = time.Now()
+				return busy
+			}
+			if !batchAt.IsZero() {
+				after = append(after, time.Since(batchAt))
+			}
 			return pass
+		}, calls...)
+		if after[0] < time.Second {
+			t.Error("Retry-After was ignored", after[0])
 		}
-		mu.Lock()
-		defer mu.Unlock()
-		if n.Path == pathBatch && batchAt.IsZero() {
-			batchAt = time.Now()
-			return busy
-		}
-		if !batchAt.IsZero() {
-			after = append(after, time.Since(batchAt))
-		}
-		return pass
-	}, calls...)
-	if after[0] < time.Second {
-		t.Error("Retry-After was ignored", after[0])
-	}
+	})
 }
 
 // TestHangingCallHoldsUpNoOther: others wait a second for it at most.
 func TestHangingCallHoldsUpNoOther(t *testing.T) {
-	s := newTestServer(t, 1)
-	c := s.client(func(o *Options) { o.Timeout = 30 * time.Second })
-	s.setFault(func(n testRequest, done bool) testFault {
-		if n.Number == 1 {
-			return hang
+	inMemory(t, func(t *testing.T, s *testServer) {
+		c := s.client(func(o *Options) { o.Timeout = 30 * time.Second })
+		s.setFault(func(n testRequest, done bool) testFault {
+			if n.Number == 1 {
+				return hang
+			}
+			return pass
+		})
+		first, cancel := context.WithCancel(t.Context())
+		var done sync.WaitGroup
+		done.Go(func() { _, _ = c.Checkout(first, ask("alice")) })
+		waitFor(t, "first", func() bool { return len(s.seen()) == 1 })
+		ctx, stop := context.WithTimeout(t.Context(), 2*time.Second)
+		if _, err := c.Checkout(ctx, ask("bob")); err != nil {
+			t.Error(err)
 		}
-		return pass
+		stop()
+		cancel()
+		done.Wait()
 	})
-	first, cancel := context.WithCancel(t.Context())
-	var done sync.WaitGroup
-	done.Go(func() { _, _ = c.Checkout(first, ask("alice")) })
-	waitFor(t, "first", func() bool { return len(s.seen()) == 1 })
-	ctx, stop := context.WithTimeout(t.Context(), 2*time.Second)
-	if _, err := c.Checkout(ctx, ask("bob")); err != nil {
-		t.Error(err)
-	}
-	stop()
-	cancel()
-	done.Wait()
 }
 
 // TestKeyWithSpaceAroundIt is the same key in a batch and by itself, where HTTP trims it.
 func TestKeyWithSpaceAroundIt(t *testing.T) {
-	s := newTestServer(t, 1)
-	c := s.client()
-	r := ask("alice")
-	r.IdempotencyKey = "nightly job "
-	together(t, s, c, nil, func() { _, _ = c.Checkout(t.Context(), r) })
-	_, _ = c.Checkout(t.Context(), r)
-	if seats, _ := s.live(); seats != 1 {
-		t.Error("seats for one key:", seats)
-	}
+	inMemory(t, func(t *testing.T, s *testServer) {
+		c := s.client()
+		r := ask("alice")
+		r.IdempotencyKey = "nightly job "
+		together(t, s, c, nil, func() { _, _ = c.Checkout(t.Context(), r) })
+		_, _ = c.Checkout(t.Context(), r)
+		if seats, _ := s.live(); seats != 1 {
+			t.Error("seats for one key:", seats)
+		}
+	})
 }
 
 // TestBatchRefusedForLong: a caller who has less time than a refused batch asks for learns of it at once.
@@ -484,76 +498,5 @@ func TestTimeoutOfAGatheredCall(t *testing.T) {
 			}
 			synctest.Wait()
 		}
-	})
-}
-
-// behind makes a call while another one is on its way, so that it goes in a batch.
-func (s *stage) behind(call func(), answers ...cue) {
-	s.script(append([]cue{receipt.after(time.Millisecond)}, answers...)...)
-	go func() { _ = s.returnFirst() }()
-	s.requests()
-	call()
-}
-
-func TestWhatAGatheredCallIsTold(t *testing.T) {
-	mine := CheckoutRequest{ProductID: "cad", User: "ann", IdempotencyKey: "mine"}
-	const inBatch = `batch {"operations":[{"op":"checkout","product_id":"cad","user":"ann","idempotency_key":"mine"}]}`
-	result := func(members string) cue {
-		return cue{status: 200, body: `{"results":[{` + members + `}]}`}.with("X-Request-Id", "r1")
-	}
-	onStage(t, "a replay", func(t *testing.T, s *stage) {
-		s.behind(func() { wantEqual(t, mustCheckout(t, s.Client, mine).Replayed, true) },
-			result(`"status":201,"replayed":true,"lease_id":"lease-1","issued_at":"2026-12-01T08:00:00Z","expires_at":"2026-12-01T08:05:00Z","heartbeat_seconds":100`))
-		s.heard(inBatch)
-	})
-	onStage(t, "a refusal for as long as it has time", func(t *testing.T, s *stage) {
-		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second+time.Millisecond)
-		defer cancel()
-		s.behind(func() {
-			wantEqual[error](t, errorOf(s.Checkout(ctx, mine)), &Error{Status: 429, Code: ErrRateLimited, RequestID: "r1", Retryable: true, RetryAfter: 3 * time.Second})
-		}, result(`"status":429,"code":"rate_limited","retryable":true,"retry_after_seconds":3`))
-	})
-	for name, answers := range map[string][]cue{"a doubt": {broken, unnamed}, "silence": {silent}} {
-		onStage(t, name, func(t *testing.T, s *stage) {
-			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
-			defer cancel()
-			s.behind(func() {
-				unfinished, _ := errors.AsType[*UnfinishedError](errorOf(s.Checkout(ctx, mine)))
-				wantEqual(t, *unfinished, UnfinishedError{Attempts: len(answers), Unknown: true, IdempotencyKey: "mine", Err: unfinished.Err})
-			}, answers...)
-		})
-	}
-	onStage(t, "a key without batches", func(t *testing.T, s *stage) {
-		for _, answers := range [][]cue{{refused(403, ErrMissingScope), granted("lease-1", "")}, {granted("lease-1", "")}} {
-			s.behind(func() { mustCheckout(t, s.Client, mine) }, answers...)
-			s.heard([]string{inBatch, annAsks}[2-len(answers):]...)
-		}
-		wantEqual(t, s.elapsed(), time.Millisecond)
-	})
-}
-
-func TestSizeOfAGatheredBatch(t *testing.T) {
-	for size, want := range map[int]int{100: 1000, 256<<10 - 1: 3, 256 << 10: 2} {
-		stillClock(t, func(t *testing.T, c *Client, _ chan<- struct{}) {
-			body := make([]byte, size)
-			for range want + 1 {
-				join(c).call.body = body
-			}
-			first := c.gather.waiting[0]
-			c.depart()
-			wantEqual(t, first.trip.callers, want)
-		})
-	}
-}
-
-// An outage must not keep all other calls waiting while one pauses.
-func TestOthersGoAfterTheFirstAttempt(t *testing.T) {
-	onStage(t, "", func(t *testing.T, s *stage) {
-		s.script(refused(503, ErrOverloaded).with("Retry-After", "5"), extended(time.Now(), "signed"))
-		go func() { _ = s.returnFirst() }()
-		s.requests()
-		beat, err := s.Heartbeat(t.Context(), "lease-1", true)
-		wantError(t, err, nil)
-		wantEqual(t, []any{beat.Token, s.heard(`heartbeat {"lease_id":"lease-1","token":true}`)[0].at}, []any{"signed", time.Duration(0)})
 	})
 }

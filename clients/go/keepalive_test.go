@@ -36,83 +36,86 @@ func isLost(l *Lease) bool {
 }
 
 func TestKeepAliveOutlivesTheTTL(t *testing.T) {
-	s := newTestServer(t, 1)
-	s.ttl = 300 * time.Millisecond
-	request := ask("alice")
-	request.Token = true
-	lease := mustCheckout(t, s.client(), request)
-	first, token := lease.ExpiresAt(), lease.Token()
-	lease.KeepAlive(t.Context())
-	lease.KeepAlive(t.Context()) // does nothing
-	waitFor(t, "three times the TTL", func() bool { return time.Since(lease.IssuedAt) > 3*s.ttl })
-	if isLost(lease) || !lease.ExpiresAt().After(first) || lease.Err() != nil {
-		t.Fatalf("lost: %v", lease.Err())
-	}
-	if n := s.heartbeats(); n < 6 || n > 20 {
-		t.Errorf("%d heartbeats in three times the TTL", n)
-	}
-	if lease.Token() == "" || token == "" {
-		t.Error("no token")
-	}
-	if err := lease.Return(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	after := s.heartbeats()
-	lease.KeepAlive(t.Context()) // a returned lease is not kept alive
-	<-time.After(s.ttl)
-	if n := s.heartbeats(); n != after {
-		t.Errorf("%d heartbeats after the return", n-after)
-	}
-	if isLost(lease) {
-		t.Error("a returned lease is not lost")
-	}
+	inMemory(t, func(t *testing.T, s *testServer) {
+		s.ttl = 300 * time.Millisecond
+		request := ask("alice")
+		request.Token = true
+		lease := mustCheckout(t, s.client(), request)
+		first, token := lease.ExpiresAt(), lease.Token()
+		lease.KeepAlive(t.Context())
+		lease.KeepAlive(t.Context()) // does nothing
+		waitFor(t, "three times the TTL", func() bool { return time.Since(lease.IssuedAt) > 3*s.ttl })
+		if isLost(lease) || !lease.ExpiresAt().After(first) || lease.Err() != nil {
+			t.Fatalf("lost: %v", lease.Err())
+		}
+		if n := s.heartbeats(); n < 6 || n > 20 {
+			t.Errorf("%d heartbeats in three times the TTL", n)
+		}
+		if lease.Token() == "" || token == "" {
+			t.Error("no token")
+		}
+		if err := lease.Return(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		after := s.heartbeats()
+		lease.KeepAlive(t.Context()) // a returned lease is not kept alive
+		<-time.After(s.ttl)
+		if n := s.heartbeats(); n != after {
+			t.Errorf("%d heartbeats after the return", n-after)
+		}
+		if isLost(lease) {
+			t.Error("a returned lease is not lost")
+		}
+	})
 }
 
 func TestKeepAliveSurvivesAnOutage(t *testing.T) {
-	s := newTestServer(t, 1)
-	s.ttl = time.Second
-	lease := mustCheckout(t, s.client(), ask("alice"))
-	began := time.Now()
-	s.setFault(func(n testRequest, _ bool) testFault {
-		if n.Path != pathHeartbeat || time.Since(began) > 600*time.Millisecond {
-			return pass
+	inMemory(t, func(t *testing.T, s *testServer) {
+		s.ttl = time.Second
+		lease := mustCheckout(t, s.client(), ask("alice"))
+		began := time.Now()
+		s.setFault(func(n testRequest, _ bool) testFault {
+			if n.Path != pathHeartbeat || time.Since(began) > 600*time.Millisecond {
+				return pass
+			}
+			if n.Number%2 == 0 {
+				return refuse
+			}
+			return cut
+		})
+		lease.KeepAlive(t.Context())
+		waitFor(t, "an extension", func() bool { return lease.ExpiresAt().After(lease.IssuedAt.Add(s.ttl)) })
+		if err := lease.Return(t.Context()); err != nil {
+			t.Fatal(err)
 		}
-		if n.Number%2 == 0 {
-			return refuse
-		}
-		return cut
 	})
-	lease.KeepAlive(t.Context())
-	waitFor(t, "an extension", func() bool { return lease.ExpiresAt().After(lease.IssuedAt.Add(s.ttl)) })
-	if err := lease.Return(t.Context()); err != nil {
-		t.Fatal(err)
-	}
 }
 
 func TestLostWhenTheServerSaysSo(t *testing.T) {
 	for _, end := range []Code{ErrLeaseReleased, ErrLeaseExpired, ErrLeaseNotFound} {
-		s := newTestServer(t, 1)
-		s.ttl = 300 * time.Millisecond
-		dir := t.TempDir()
-		lease := mustCheckout(t, s.client(func(o *Options) { o.LeaseDir = dir }), ask("alice"))
-		s.mu.Lock()
-		s.leases[lease.ID].end = string(end)
-		s.mu.Unlock()
-		lease.KeepAlive(t.Context())
-		select {
-		case <-lease.Lost():
-		case <-time.After(5 * time.Second):
-			t.Fatal("not lost")
-		}
-		if !errors.Is(lease.Err(), end) || time.Now().After(lease.ExpiresAt()) {
-			t.Errorf("%v at %v", lease.Err(), time.Since(lease.IssuedAt))
-		}
-		if err := lease.Return(t.Context()); !errors.Is(err, end) {
-			t.Errorf("return: %v", err)
-		}
-		if files, err := os.ReadDir(dir); err != nil || len(files) > 0 {
-			t.Errorf("%v, %v: a lease that has ended is no longer noted", files, err)
-		}
+		inMemory(t, func(t *testing.T, s *testServer) {
+			s.ttl = 300 * time.Millisecond
+			dir := t.TempDir()
+			lease := mustCheckout(t, s.client(func(o *Options) { o.LeaseDir = dir }), ask("alice"))
+			s.mu.Lock()
+			s.leases[lease.ID].end = string(end)
+			s.mu.Unlock()
+			lease.KeepAlive(t.Context())
+			select {
+			case <-lease.Lost():
+			case <-time.After(5 * time.Second):
+				t.Fatal("not lost")
+			}
+			if !errors.Is(lease.Err(), end) || time.Now().After(lease.ExpiresAt()) {
+				t.Errorf("%v at %v", lease.Err(), time.Since(lease.IssuedAt))
+			}
+			if err := lease.Return(t.Context()); !errors.Is(err, end) {
+				t.Errorf("return: %v", err)
+			}
+			if files, err := os.ReadDir(dir); err != nil || len(files) > 0 {
+				t.Errorf("%v, %v: a lease that has ended is no longer noted", files, err)
+			}
+		})
 	}
 }
 
@@ -123,75 +126,78 @@ func TestLostWhenItsTimeIsUp(t *testing.T) {
 		"down": cut, "hanging": hang, "without a leader": refuse, "behind a broken gateway": gateway,
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newTestServer(t, 1)
-			s.ttl = 500 * time.Millisecond
-			c := s.client()
-			asked := time.Now()
-			lease := mustCheckout(t, c, ask("alice"))
-			s.setFault(func(testRequest, bool) testFault { return fault })
-			lease.KeepAlive(t.Context())
-			select {
-			case <-lease.Lost():
-			case <-time.After(5 * time.Second):
-				t.Fatal("not lost")
-			}
-			if after := time.Since(asked); after < s.ttl || after > s.ttl+400*time.Millisecond {
-				t.Errorf("lost after %v", after)
-			}
-			if !errors.Is(lease.Err(), ErrLeaseLapsed) {
-				t.Errorf("%v", lease.Err())
-			}
+			inMemory(t, func(t *testing.T, s *testServer) {
+				s.ttl = 500 * time.Millisecond
+				c := s.client()
+				asked := time.Now()
+				lease := mustCheckout(t, c, ask("alice"))
+				s.setFault(func(testRequest, bool) testFault { return fault })
+				lease.KeepAlive(t.Context())
+				select {
+				case <-lease.Lost():
+				case <-time.After(5 * time.Second):
+					t.Fatal("not lost")
+				}
+				if after := time.Since(asked); after < s.ttl || after > s.ttl+400*time.Millisecond {
+					t.Errorf("lost after %v", after)
+				}
+				if !errors.Is(lease.Err(), ErrLeaseLapsed) {
+					t.Errorf("%v", lease.Err())
+				}
+			})
 		})
 	}
 }
 
 func TestKeepAliveEndsWithItsContext(t *testing.T) {
-	s := newTestServer(t, 1)
-	s.ttl = 300 * time.Millisecond
-	lease := mustCheckout(t, s.client(), ask("alice"))
-	ctx, cancel := context.WithCancel(t.Context())
-	lease.KeepAlive(ctx)
-	waitFor(t, "a heartbeat", func() bool { return s.heartbeats() > 0 })
-	cancel()
-	waitFor(t, "its end", func() bool {
-		lease.mu.Lock()
-		defer lease.mu.Unlock()
-		return lease.stop == nil
+	inMemory(t, func(t *testing.T, s *testServer) {
+		s.ttl = 300 * time.Millisecond
+		lease := mustCheckout(t, s.client(), ask("alice"))
+		ctx, cancel := context.WithCancel(t.Context())
+		lease.KeepAlive(ctx)
+		waitFor(t, "a heartbeat", func() bool { return s.heartbeats() > 0 })
+		cancel()
+		waitFor(t, "its end", func() bool {
+			lease.mu.Lock()
+			defer lease.mu.Unlock()
+			return lease.stop == nil
+		})
+		if isLost(lease) {
+			t.Error("lost by the end of a context")
+		}
+		lease.KeepAlive(t.Context()) // again
+		waitFor(t, "twice the TTL", func() bool { return time.Since(lease.IssuedAt) > 2*s.ttl })
+		if isLost(lease) {
+			t.Errorf("lost: %v", lease.Err())
+		}
+		if err := lease.Return(t.Context()); err != nil {
+			t.Error(err)
+		}
 	})
-	if isLost(lease) {
-		t.Error("lost by the end of a context")
-	}
-	lease.KeepAlive(t.Context()) // again
-	waitFor(t, "twice the TTL", func() bool { return time.Since(lease.IssuedAt) > 2*s.ttl })
-	if isLost(lease) {
-		t.Errorf("lost: %v", lease.Err())
-	}
-	if err := lease.Return(t.Context()); err != nil {
-		t.Error(err)
-	}
 }
 
 func TestReturnEndsAHeartbeatThatHangs(t *testing.T) {
-	s := newTestServer(t, 1)
-	s.ttl = time.Second
-	s.setFault(func(n testRequest, _ bool) testFault {
-		if n.Path == pathHeartbeat {
-			return hang
+	inMemory(t, func(t *testing.T, s *testServer) {
+		s.ttl = time.Second
+		s.setFault(func(n testRequest, _ bool) testFault {
+			if n.Path == pathHeartbeat {
+				return hang
+			}
+			return pass
+		})
+		lease := mustCheckout(t, s.client(), ask("alice"))
+		lease.KeepAlive(t.Context())
+		waitFor(t, "a heartbeat", func() bool { return s.heartbeats() > 0 })
+		if err := lease.Return(t.Context()); err != nil {
+			t.Fatal(err)
 		}
-		return pass
+		if isLost(lease) {
+			t.Error("lost")
+		}
+		if seats, _ := s.live(); seats != 0 {
+			t.Errorf("%d seats taken", seats)
+		}
 	})
-	lease := mustCheckout(t, s.client(), ask("alice"))
-	lease.KeepAlive(t.Context())
-	waitFor(t, "a heartbeat", func() bool { return s.heartbeats() > 0 })
-	if err := lease.Return(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	if isLost(lease) {
-		t.Error("lost")
-	}
-	if seats, _ := s.live(); seats != 0 {
-		t.Errorf("%d seats taken", seats)
-	}
 }
 
 func TestReplayedLeaseBeatsAtOnce(t *testing.T) {
@@ -234,28 +240,29 @@ func TestSleepIsNoticed(t *testing.T) {
 		"it has lapsed, and nobody answers":    {cut, time.Hour, ErrLeaseLapsed},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newTestServer(t, 1)
-			c := s.client()
-			c.options.Timeout = 500 * time.Millisecond
-			lease := mustCheckout(t, c, ask("alice"))
-			s.setFault(func(testRequest, bool) testFault { return test.fault })
-			lease.KeepAlive(t.Context())
-			fallAsleep(lease, test.slept)
-			waitFor(t, "a heartbeat", func() bool { return s.heartbeats() > 0 })
-			if test.lost == nil {
-				waitFor(t, "the clocks to agree", func() bool { return lease.slept() < clockSlack })
-				if isLost(lease) {
-					t.Errorf("lost: %v", lease.Err())
+			inMemory(t, func(t *testing.T, s *testServer) {
+				c := s.client()
+				c.options.Timeout = 500 * time.Millisecond
+				lease := mustCheckout(t, c, ask("alice"))
+				s.setFault(func(testRequest, bool) testFault { return test.fault })
+				lease.KeepAlive(t.Context())
+				fallAsleep(lease, test.slept)
+				waitFor(t, "a heartbeat", func() bool { return s.heartbeats() > 0 })
+				if test.lost == nil {
+					waitFor(t, "the clocks to agree", func() bool { return lease.slept() < clockSlack })
+					if isLost(lease) {
+						t.Errorf("lost: %v", lease.Err())
+					}
+					if err := lease.Return(t.Context()); err != nil {
+						t.Error(err)
+					}
+					return
 				}
-				if err := lease.Return(t.Context()); err != nil {
-					t.Error(err)
+				waitFor(t, "its loss", func() bool { return isLost(lease) })
+				if !errors.Is(lease.Err(), test.lost) {
+					t.Errorf("%v", lease.Err())
 				}
-				return
-			}
-			waitFor(t, "its loss", func() bool { return isLost(lease) })
-			if !errors.Is(lease.Err(), test.lost) {
-				t.Errorf("%v", lease.Err())
-			}
+			})
 		})
 	}
 }
@@ -276,27 +283,28 @@ func TestLateRequestIsSentAgain(t *testing.T) {
 // TestLateHeartbeat: the lease's time counts from when a heartbeat was sent, since the server
 // may have extended the lease long before its reply arrived.
 func TestLateHeartbeat(t *testing.T) {
-	s := newTestServer(t, 1)
-	lease := mustCheckout(t, s.client(), ask("alice"))
-	const delay = 200 * time.Millisecond
-	var arrived time.Time
-	s.mu.Lock()
-	s.fault = func(r testRequest, done bool) testFault {
-		if r.Path == pathHeartbeat && done {
-			arrived = time.Now()
-			time.Sleep(delay)
+	inMemory(t, func(t *testing.T, s *testServer) {
+		lease := mustCheckout(t, s.client(), ask("alice"))
+		const delay = 200 * time.Millisecond
+		var arrived time.Time
+		s.mu.Lock()
+		s.fault = func(r testRequest, done bool) testFault {
+			if r.Path == pathHeartbeat && done {
+				arrived = time.Now()
+				time.Sleep(delay)
+			}
+			return pass
 		}
-		return pass
-	}
-	s.mu.Unlock()
-	if err := lease.Heartbeat(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	lease.mu.Lock()
-	defer lease.mu.Unlock()
-	if latest := arrived.Add(s.ttl); lease.lapsesAt.After(latest) {
-		t.Errorf("the lease lapses %v after the server let go of it", lease.lapsesAt.Sub(latest))
-	}
+		s.mu.Unlock()
+		if err := lease.Heartbeat(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		lease.mu.Lock()
+		defer lease.mu.Unlock()
+		if latest := arrived.Add(s.ttl); lease.lapsesAt.After(latest) {
+			t.Errorf("the lease lapses %v after the server let go of it", lease.lapsesAt.Sub(latest))
+		}
+	})
 }
 
 // A heartbeat renews the lease's token, too.

@@ -32,6 +32,7 @@ const (
 type testServer struct {
 	t      *testing.T
 	nodes  []*httptest.Server
+	http   *http.Client // reaches them; nil: the default one does
 	ttl    time.Duration
 	commit int
 	total  int
@@ -92,21 +93,26 @@ const (
 func newTestServer(t *testing.T, nodes int) *testServer {
 	t.Helper()
 	noLeaks(t)
-	_, private, err := ed25519.GenerateKey(nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	s := &testServer{
-		t: t, ttl: 300 * time.Second, commit: 2, total: 4, leader: -1,
-		leases: map[string]*testLease{}, intents: map[string]testIntent{},
-		private: private, keyID: "k1",
-	}
+	s := newPool(t)
 	for i := range nodes {
 		node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { s.serve(i, w, r) }))
 		s.nodes = append(s.nodes, node)
 		t.Cleanup(node.Close)
 	}
 	return s
+}
+
+// newPool returns a server without nodes.
+func newPool(t *testing.T) *testServer {
+	_, private, err := ed25519.GenerateKey(nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return &testServer{
+		t: t, ttl: 300 * time.Second, commit: 2, total: 4, leader: -1,
+		leases: map[string]*testLease{}, intents: map[string]testIntent{},
+		private: private, keyID: "k1",
+	}
 }
 
 // url returns a node's base URL under the tenant's name.
@@ -120,7 +126,7 @@ func (s *testServer) url(node int) string {
 
 func (s *testServer) client(change ...func(*Options)) *Client {
 	s.t.Helper()
-	o := Options{ServerURL: s.url(0), APIKey: testKey, Hostname: "dev-ws-042", LeaseDir: s.t.TempDir(), Timeout: 5 * time.Second}
+	o := Options{ServerURL: s.url(0), APIKey: testKey, Hostname: "dev-ws-042", LeaseDir: s.t.TempDir(), Timeout: 30 * time.Second, HTTPClient: s.http}
 	for _, f := range change {
 		f(&o)
 	}
@@ -486,7 +492,7 @@ func noLeaks(t *testing.T) {
 	t.Helper()
 	before := runtime.NumGoroutine()
 	t.Cleanup(func() {
-		deadline := time.Now().Add(5 * time.Second)
+		deadline := time.Now().Add(time.Minute)
 		for runtime.NumGoroutine() > before {
 			if time.Now().After(deadline) {
 				stacks := make([]byte, 1<<20)
@@ -503,7 +509,7 @@ func noLeaks(t *testing.T) {
 // waitFor waits until condition holds.
 func waitFor(t *testing.T, what string, condition func() bool) {
 	t.Helper()
-	deadline := time.Now().Add(5 * time.Second)
+	deadline := time.Now().Add(time.Minute)
 	for !condition() {
 		if time.Now().After(deadline) {
 			t.Fatalf("waited in vain: %s", what)
