@@ -7,6 +7,7 @@ import (
 	"maps"
 	"net/http"
 	"net/http/httptest"
+	"regexp"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -263,13 +264,20 @@ func TestReadsAfterWritesThatOverlap(t *testing.T) {
 
 func TestIdempotencyKey(t *testing.T) {
 	before := time.Now().UnixMilli()
-	seen := map[string]bool{}
+	seen, form := map[string]bool{}, regexp.MustCompile(`^[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}$`)
 	for range 1000 {
 		key := NewIdempotencyKey()
-		if len(key) != 36 || key[14] != '7' || seen[key] || (key[19] != '8' && key[19] != '9' && key[19] != 'a' && key[19] != 'b') {
+		if !form.MatchString(key) || seen[key[15:]] {
 			t.Fatalf("%q", key)
 		}
-		seen[key] = true
+		seen[key[15:]] = true
+	}
+	for _, i := range []int{0, 1, 2, 5, 6, 7, 9, 20} {
+		digits := map[byte]bool{}
+		for random := range seen {
+			digits[random[i]] = true
+		}
+		wantEqual(t, len(digits), 16)
 	}
 	var millis int64
 	key := NewIdempotencyKey()

@@ -304,6 +304,66 @@ func TestNothingIsBorrowedThatCannotBeKept(t *testing.T) {
 	}, pinLoanKey, func(o *Options) { o.Timeout = time.Second })
 }
 
+func TestNothingIsBorrowedWithoutTheKeys(t *testing.T) {
+	onStage(t, "", func(t *testing.T, s *stage) {
+		pinLoanKey(&s.options)
+		seat := s.borrowed()
+		s.options.BorrowTrust.Keys = nil
+		s.script(unnamed)
+		wantError(t, seat.Extend(t.Context(), time.Hour), unnamed.unsent)
+		wantError(t, errorOf(s.Borrow(t.Context(), CheckoutRequest{ProductID: "cam"}, time.Hour)), unnamed.unsent)
+		s.heard(fetchesKeys, fetchesKeys)
+		wantError(t, seat.Check(), nil)
+	})
+}
+
+func TestFolderOfBorrowedSeats(t *testing.T) {
+	onStage(t, "is private", func(t *testing.T, s *stage) {
+		s.notes.dir += "/loans"
+		s.borrowed()
+		wantPrivate(t, s.notes.dir)
+
+		// A crash has left a longer file, and another call has the lock.
+		file := s.loanFile("cad")
+		wantError(t, os.WriteFile(string(file)+".new", make([]byte, 4096), 0o600), nil)
+		unlock, err := file.lock()
+		wantError(t, err, nil)
+		for _, noted := range []time.Duration{0, 2 * time.Minute} {
+			time.Sleep(time.Minute)
+			wantError(t, errorOf(s.Borrowed("cad")), nil)
+			saved, err := file.read()
+			wantError(t, err, nil)
+			wantEqual(t, saved.Seen.Sub(s.began), noted)
+			unlock()
+		}
+
+		saved, _ := file.read()
+		wantError(t, s.loanFile("cam").write(saved), nil)
+		wantError(t, errorOf(s.Borrowed("cam")), errDamaged)
+	}, pinLoanKey)
+	onStage(t, "is a file", func(t *testing.T, s *stage) {
+		s.notes.dir += "/file"
+		wantError(t, os.WriteFile(s.notes.dir, nil, 0o600), nil)
+		wantError(t, errorOf(s.borrow()), ErrConfig)
+		wantEqual(t, s.elapsed(), 0)
+		wantEqual(t, errorOf(s.BorrowedSeats()) != nil, true)
+	})
+}
+
+// A seat that the server doesn't know before its end may be another key's.
+func TestUnansweredLoanIsKeptUntilItsEnd(t *testing.T) {
+	onStage(t, "", func(t *testing.T, s *stage) {
+		s.script(broken, unnamed)
+		wantError(t, errorOf(s.borrow()), ErrOutcomeUnknown)
+		s.script(s.lent("lease-1", "cad"), refused(404, ErrLeaseNotFound))
+		wantError(t, s.ReturnBorrowed(t.Context(), "cad"), ErrLeaseNotFound)
+		s.heard(annBorrows, annBorrows, annBorrows, annGivesUp)
+		time.Sleep(time.Hour + 1)
+		wantError(t, s.ReturnBorrowed(t.Context(), "cad"), nil)
+		wantEqual(t, s.remembers(), false)
+	}, pinLoanKey)
+}
+
 func TestBorrowedSeatBelongsToItsInstallation(t *testing.T) {
 	onStage(t, "", func(t *testing.T, s *stage) {
 		seat := s.borrowed()

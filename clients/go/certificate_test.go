@@ -46,7 +46,7 @@ func TestClientCertificate(t *testing.T) {
 	var shown []string
 	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		shown = append(shown, r.TLS.PeerCertificates[0].Subject.CommonName)
-		w.Header().Set("Content-Type", "application/json")
+		w.Header().Set("Connection", "close")
 		_, _ = w.Write([]byte(`{"items":[],"next_cursor":null}`))
 	}))
 	stranger := httptest.NewTLSServer(nil)
@@ -63,16 +63,13 @@ func TestClientCertificate(t *testing.T) {
 	if _, err := New(options); !errors.Is(err, ErrConfig) {
 		t.Errorf("without the files: %v", err)
 	}
+	writeCertificate(t, "unused", certFile, keyFile)
+	c := clientOf(t, options)
 	for _, name := range []string{"ws-1", "renewed"} {
 		writeCertificate(t, name, certFile, keyFile)
-		c, err := New(options)
-		if err != nil {
-			t.Fatal(err)
-		}
 		for _, err := range c.Leases(t.Context(), LeaseFilter{}) {
 			t.Error(err)
 		}
-		c.Close()
 	}
 	if len(shown) != 2 || shown[0] != "ws-1" || shown[1] != "renewed" {
 		t.Errorf("the server saw %q", shown)

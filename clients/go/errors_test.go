@@ -30,6 +30,13 @@ func TestErrorsReadWell(t *testing.T) {
 			t.Errorf("%q, want %q", met.Err, want)
 		}
 	}
+	wantEqual(t, (&UnfinishedError{Err: context.Canceled}).endedBy(context.Canceled).Error(), "license server: not done after 0 attempts: context canceled")
+	met.met(canceled(), down)
+	wantEqual(t, met.Err, down)
+	met.met(t.Context(), context.DeadlineExceeded) // of one attempt
+	wantEqual(t, met.Err, context.DeadlineExceeded)
+	wantEqual(t, ErrNoLeader.Error(), "no_leader")
+	wantEqual(t, errors.Is(&UnfinishedError{Unknown: true}, ErrNoLeader), false)
 	if errors.Is(&Error{Status: 502}, Code("")) {
 		t.Error("an error without a code has none")
 	}

@@ -3,9 +3,11 @@ package licenseclient
 import (
 	"bufio"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -224,7 +226,9 @@ func TestALineCutShortIsIgnored(t *testing.T) {
 
 func TestNotesOfOneLeaseAfterAnother(t *testing.T) {
 	onStage(t, "", func(t *testing.T, s *stage) {
+		s.notes.dir += "/leases"
 		s.notes.add("z")
+		wantPrivate(t, s.notes.dir)
 		s.notes.remove("z")
 		for _, id := range []string{"e", "d", "c", "b", "a", "e"} {
 			s.notes.add(id)
@@ -232,6 +236,47 @@ func TestNotesOfOneLeaseAfterAnother(t *testing.T) {
 		s.notes.add(strings.Repeat("x", longNotes)) // the file is written anew
 		s.notes.remove(strings.Repeat("x", longNotes))
 		wantEqual(t, s.noted(), "e d c b a")
+	})
+}
+
+func wantPrivate(t *testing.T, dir string) {
+	t.Helper()
+	if info, err := os.Stat(dir); err != nil || (info.Mode().Perm() != 0o700 && runtime.GOOS != "windows") {
+		t.Fatalf("%v, %v", info, err)
+	}
+}
+
+func TestAllThatWasLeftIsLookedAt(t *testing.T) {
+	onStage(t, "", func(t *testing.T, s *stage) {
+		var many strings.Builder
+		for i := range 1001 {
+			fmt.Fprintf(&many, "+lease-%d\n", i)
+		}
+		const month = 30 * 24 * time.Hour
+		stay := map[string]time.Duration{"-notes.txt": month, "-young.leases": month - time.Second, s.notes.prefix + "1.leases": 0}
+		goes := map[string]time.Duration{"old.leases": month, s.notes.prefix + "2.leases": 0, s.notes.prefix + "3.leases": 0}
+		for _, ages := range []map[string]time.Duration{stay, goes} {
+			for name, age := range ages {
+				path, at := s.notes.dir+"/"+name, time.Now().Add(-age)
+				wantError(t, errors.Join(os.WriteFile(path, []byte(many.String()), 0o600), os.Chtimes(path, at, at)), nil)
+			}
+		}
+		living, err := lockExisting(s.notes.dir + "/" + s.notes.prefix + "1.leases")
+		wantError(t, err, nil)
+		defer living.Close()
+		s.script(refused(400, ErrMalformedRequest))
+		s.endLeft(t.Context())
+		var sizes []int
+		for _, r := range s.requests() {
+			sizes = append(sizes, strings.Count(r.line, `"crashed":true`))
+		}
+		wantEqual(t, sizes, []int{1000, 1, 1000, 1})
+		left, err := os.ReadDir(s.notes.dir)
+		wantEqual(t, []any{len(left), err}, []any{len(stay), nil})
+		for _, entry := range left {
+			_, stays := stay[entry.Name()]
+			wantEqual(t, stays, true)
+		}
 	})
 }
 

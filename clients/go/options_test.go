@@ -120,6 +120,10 @@ func TestFingerprint(t *testing.T) {
 	if other, err := ExecutableFingerprint("1.2.4"); err != nil || other == one {
 		t.Errorf("another version has the same fingerprint, %v", err)
 	}
+	path, err := os.Executable()
+	wantError(t, err, nil)
+	want, err := fingerprint(path, machineID(), "1.2.3")
+	wantEqual(t, []any{one, err}, []any{want, nil})
 }
 
 func TestExecutableHash(t *testing.T) {
@@ -182,13 +186,13 @@ func TestCertificateNeedsATransport(t *testing.T) {
 func TestTransport(t *testing.T) {
 	for _, given := range []*http.Transport{{}, {MaxIdleConnsPerHost: 100, MaxIdleConns: 1000, IdleConnTimeout: time.Second}, {MaxIdleConns: 10, IdleConnTimeout: time.Hour}} {
 		got := newTransport(given, "mercedes.example.com")
-		if got.MaxIdleConnsPerHost != max(given.MaxIdleConnsPerHost, idlePerHost) || got.TLSClientConfig.ServerName != "mercedes.example.com" {
+		if got.MaxIdleConnsPerHost != max(given.MaxIdleConnsPerHost, 64) || got.Proxy != nil || got.TLSClientConfig.ServerName != "mercedes.example.com" {
 			t.Errorf("%+v", got)
 		}
-		if want := map[int]int{0: 0, 10: 4 * idlePerHost, 1000: 1000}[given.MaxIdleConns]; got.MaxIdleConns != want {
+		if want := map[int]int{0: 0, 10: 256, 1000: 1000}[given.MaxIdleConns]; got.MaxIdleConns != want {
 			t.Errorf("%d idle connections, want %d", got.MaxIdleConns, want)
 		}
-		if want := map[time.Duration]time.Duration{0: idleTimeout, time.Second: time.Second, time.Hour: idleTimeout}[given.IdleConnTimeout]; got.IdleConnTimeout != want {
+		if want := map[time.Duration]time.Duration{0: 90 * time.Second, time.Second: time.Second, time.Hour: 90 * time.Second}[given.IdleConnTimeout]; got.IdleConnTimeout != want {
 			t.Errorf("closes idle connections after %v, want %v", got.IdleConnTimeout, want)
 		}
 	}
@@ -212,6 +216,8 @@ func TestLoopbackAddresses(t *testing.T) {
 			t.Errorf("%s: dialed %q, %v", address, dialed, err)
 		}
 	}
+	refusing := dialLoopbackNames(func(_ context.Context, _, address string) (net.Conn, error) { return nil, errors.New(address) })
+	wantEqual(t, errorOf(refusing(t.Context(), "tcp", "a.localhost:80")).Error(), "127.0.0.1:80")
 }
 
 func TestFingerprintHasFourParts(t *testing.T) {
@@ -229,6 +235,14 @@ func TestFingerprintHasFourParts(t *testing.T) {
 			t.Errorf("%q: %s again, %v", parts, one, err)
 		}
 		seen[one] = true
+	}
+	// Tenants allow fingerprints, so these must stay the same in later releases.
+	content := sha256.Sum256([]byte("a"))
+	got, err := fingerprint(path, "m", "1.2")
+	wantError(t, err, nil)
+	wantEqual(t, got, fmt.Sprintf("sha256:%x", sha256.Sum256(fmt.Appendf(nil, "32:%s%d:%s1:m3:1.2", content, len(path), path))))
+	if _, err := fingerprint(filepath.Dir(path), "m", "1"); err == nil {
+		t.Error("a folder has a fingerprint")
 	}
 }
 
@@ -273,6 +287,9 @@ func TestWhyOptionsAreRefused(t *testing.T) {
 		"BinaryHash has white space":               func(o *Options) { o.BinaryHash = "a\x1fb" },
 		"LibVersion has white space":               func(o *Options) { o.LibVersion = " 1" },
 		"UserAgent has white space":                func(o *Options) { o.UserAgent = "a\nb" },
+		"Endpoints[1] is http, ServerURL is https": func(o *Options) { o.Endpoints = []string{"https://n1.test", "http://n2.test"} },
+		`Endpoints[1] is "n2.test"`:                func(o *Options) { o.Endpoints = []string{"https://n1.test", "n2.test"} },
+		"Hostname has white space":                 func(o *Options) { o.Hostname = "a " },
 		"a timeout is negative":                    func(o *Options) { o.AttemptTimeout = -1 },
 		"Grace is negative":                        func(o *Options) { o.Grace = -1 },
 		"ServerURL has an API key in it":           func(o *Options) { o.ServerURL = testKey },
@@ -315,6 +332,10 @@ func TestDefaultsOfTheMachine(t *testing.T) {
 	if c.loanPrefix() == prefix {
 		t.Error("machines that share a folder share their borrowed seats")
 	}
+	tenant, product := sha256.Sum256([]byte("a.test\nm1")), sha256.Sum256([]byte("cad"))
+	wantEqual(t, filepath.Base(string(c.loanFile("cad"))), fmt.Sprintf("borrowed-%x-%x.go.json", tenant[:8], product[:8]))
+	notes := sha256.Sum256([]byte("https://a.test\n" + testKey + "\n" + name))
+	wantEqual(t, c.notes.prefix, fmt.Sprintf("%x-", notes[:8]))
 }
 
 func TestOwnHTTPClient(t *testing.T) {

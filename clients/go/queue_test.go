@@ -345,6 +345,19 @@ func TestWaitWithTheCallersKey(t *testing.T) {
 		wantEqual(t, s.elapsed(), 4*time.Second)
 		wantEqual(t, s.heard(annWaits("1", ""), annWaits("5", "ticket-1"), leavesQueue)[2].at, 2*time.Second)
 	})
+	onStage(t, "leaves the queue of a server that hangs", func(t *testing.T, s *stage) {
+		s.script(cue{status: 202, body: object{"ticket_id": "a/b", "place": 1}, held: true}, silent)
+		_, err := s.wait(time.Second)
+		wantEqual(t, err.Error(), "license server: no seat came free in time, at place 1 in the queue (license_unavailable, HTTP 409)")
+		s.heard(annWaits("1", ""), "DELETE queue/a%2Fb")
+		wantEqual(t, s.elapsed(), 3*time.Second)
+	})
+	onStage(t, "turns from a leader that hangs to the server's URL", func(t *testing.T, s *stage) {
+		s.script(queued.with("X-Leader", "http://"+leaderNode), silent, granted("lease-1", "").after(6900*time.Millisecond))
+		mustCheckout(t, s.Client, request)
+		asked := s.heard(annWaits("1", ""), annWaits("5", "ticket-1"), annWaits("5", "ticket-1"))
+		wantEqual(t, []any{asked[1].node, asked[2].node, asked[2].at}, []any{leaderNode, testHost, 7 * time.Second})
+	})
 	onStage(t, "is given up before it begins", func(t *testing.T, s *stage) {
 		wantEqual[error](t, errorOf(s.Checkout(canceled(), request)), &UnfinishedError{IdempotencyKey: "mine", Err: context.Canceled})
 		s.heard()

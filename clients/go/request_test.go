@@ -255,6 +255,14 @@ func TestHowRecentAReadMustBe(t *testing.T) {
 		wantEqual(t, read(s, found), []string{"g1:5"})
 		wantEqual(t, read(s, refused(503, ErrNoLeader), refused(503, ErrNotCaughtUp), found), []string{"g1:5", "g1:5", leader})
 	})
+	onStage(t, "after a read that a write has overtaken", func(t *testing.T, s *stage) {
+		s.script(at(found, "g1:1").after(time.Second), at(receipt, "g1:2"))
+		go func() { _, _ = s.License(t.Context(), "lic-1") }()
+		s.requests()
+		wantError(t, s.returnFirst(), nil)
+		time.Sleep(2 * time.Second)
+		wantEqual(t, read(s, found), []string{"g1:2"})
+	})
 	onStage(t, "after a write", func(t *testing.T, s *stage) {
 		for _, c := range []struct {
 			cues []cue
@@ -314,7 +322,6 @@ func TestPagesOfAList(t *testing.T) {
 
 func TestResultsOfABatch(t *testing.T) {
 	const lease = `"lease_id":"lease-1","expires_at":"2026-12-01T08:05:00Z"`
-	results := func(all ...string) cue { return cue{status: 200, body: `{"results":[` + strings.Join(all, ",") + `]}`} }
 	until := time.Date(2026, time.December, 1, 8, 5, 0, 0, time.UTC)
 	onStage(t, "each of its own kind", func(t *testing.T, s *stage) {
 		s.script(results(
@@ -339,6 +346,18 @@ func TestResultsOfABatch(t *testing.T) {
 		wantError(t, got[4].Err, ErrReply)
 		wantError(t, got[5].Err, ErrReply)
 		wantError(t, errorOf(s.Batch(t.Context(), []Operation{{}})), ErrConfig)
+	})
+	onStage(t, "the undecided ones keep their places", func(t *testing.T, s *stage) {
+		status := func(n string) string { return `{"status":` + n + `,` + lease + `}` }
+		s.script(results(status("500"), status("503"), status("503"), status("503")), results(status("300"), status("503"), status("199")), results(status("200")))
+		got, err := s.Batch(t.Context(), []Operation{HeartbeatOp("a", false), HeartbeatOp("b", false), HeartbeatOp("c", false), HeartbeatOp("d", false)})
+		wantError(t, err, nil)
+		for i, want := range []int{500, 300, 200, 199} {
+			wantEqual(t, []any{got[i].Status, got[i].Err == nil}, []any{want, want == 200})
+		}
+		wantEqual(t, s.requests()[2].line, `batch {"operations":[{"op":"heartbeat","lease_id":"c"}]}`)
+		s.script(results(status("200"), status("200")))
+		wantError(t, errorOf(s.Batch(t.Context(), []Operation{HeartbeatOp("a", false)})), ErrReply)
 	})
 	onStage(t, "the undecided ones are asked for ever more rarely", func(t *testing.T, s *stage) {
 		s.script(results(`{"status":503,"code":"no_leader"}`))

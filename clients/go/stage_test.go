@@ -71,6 +71,10 @@ func extended(until time.Time, token string) cue {
 	return cue{status: 200, body: Beat{LeaseID: "lease-1", ExpiresAt: until, Token: token}}
 }
 
+func results(all ...string) cue {
+	return cue{status: 200, body: `{"results":[` + strings.Join(all, ",") + `]}`}
+}
+
 func (c cue) with(name, value string) cue {
 	if c.header = c.header.Clone(); c.header == nil {
 		c.header = http.Header{}

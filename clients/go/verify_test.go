@@ -69,6 +69,10 @@ func TestVerifyRefuses(t *testing.T) {
 		"another port":              {s.sign(header(), claims("iss", "http://"+testHost+":1")), nil},
 		"skewed within the leeway":  {s.sign(header(), claims("iat", now.Unix()+20, "exp", now.Unix()-20)), nil},
 		"fractional times":          {s.sign(header(), claims("iat", float64(now.UnixMilli())/1000)), nil},
+		"another case":              {s.sign(header(), claims("iss", "http://MERCEDES.localhost")), nil},
+		"for ever":                  {s.sign(header(), claims("exp", 1e300)), nil},
+		"claims of another type":    {s.sign(header(), claims("cnt", "1")), ErrToken},
+		"four parts":                {good + ".", ErrToken},
 		"empty":                     {"", ErrToken},
 		"two parts":                 {parts[0] + "." + parts[1], ErrToken},
 		"no base64":                 {"!." + parts[1] + "." + parts[2], ErrToken},
@@ -195,6 +199,7 @@ func TestPublishedKeys(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(c.Close)
+	wantError(t, decodeReply(`{}`, new(jwkSet)), ErrReply)
 	keys, err := c.fetchKeys(t.Context())
 	if err != nil || len(keys) != 2 || keys["good"] == nil || keys["signs"] == nil {
 		t.Errorf("%v, %v", keys, err)
