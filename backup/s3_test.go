@@ -2,6 +2,8 @@ package backup
 
 import (
 	"net/http/httptest"
+	"os"
+	"strings"
 	"testing"
 	"time"
 
@@ -21,6 +23,30 @@ func startS3(t *testing.T) string {
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "password")
 	t.Setenv("AWS_REGION", "eu-central-1")
 	return "s3://backups/licenses"
+}
+
+func TestPlacesInABucket(t *testing.T) {
+	ctx := t.Context()
+	startS3(t)
+	own, err := openS3("backups/licenses")
+	require.NoError(t, err)
+	require.NoError(t, own.put(ctx, "objects/a", strings.NewReader("a")))
+	whole, err := openS3("backups")
+	require.NoError(t, err)
+	listed, err := whole.list(ctx, "licenses/objects")
+	require.NoError(t, err)
+	require.Contains(t, listed, "a")
+
+	t.Setenv("AWS_SECRET_ACCESS_KEY", "wrong")
+	refused, err := openS3("backups/licenses")
+	require.NoError(t, err)
+	_, err = refused.list(ctx, "objects")
+	require.Error(t, err)
+	_, err = refused.get(ctx, "objects/a")
+	require.Error(t, err)
+	require.NotErrorIs(t, err, os.ErrNotExist)
+	require.Error(t, refused.put(ctx, "objects/b", strings.NewReader("b")))
+	require.Error(t, refused.remove(ctx, "objects/a"))
 }
 
 // Nothing is sent: with a region, the client need not ask for the bucket's.

@@ -3,7 +3,10 @@ package backup
 import (
 	"bytes"
 	"context"
+	"crypto/hmac"
+	"crypto/sha256"
 	"errors"
+	"fmt"
 	"io"
 	"mime/multipart"
 	"os"
@@ -17,6 +20,7 @@ import (
 	"filippo.io/age"
 	"github.com/stretchr/testify/require"
 
+	"github.com/cloudlicenses/cloudlicenses/internal/atomicfile/synced"
 	"github.com/cloudlicenses/cloudlicenses/secrets"
 )
 
@@ -72,6 +76,9 @@ func TestWhichBackupsAreKept(t *testing.T) {
 	require.NoError(t, os.WriteFile(dir+"/backups/empty.json", []byte(`{"format":1}`), 0o600))
 	_, err = s.Find(t.Context(), "empty")
 	require.Error(t, err)
+	require.NoError(t, os.WriteFile(dir+"/backups/cut.json", []byte(`{"format":1`), 0o600))
+	_, err = s.Find(t.Context(), "cut")
+	require.ErrorIs(t, err, ErrDamaged)
 }
 
 func TestWhatNoBackupNeedsStaysForADay(t *testing.T) {
@@ -81,6 +88,10 @@ func TestWhatNoBackupNeedsStaysForADay(t *testing.T) {
 		require.NoError(t, err)
 		takeAt(t, s, 1, "a")
 		takeAt(t, s, 2, "a")
+		require.NoError(t, os.WriteFile(dir+"/objects/.part0", nil, 0o600))
+		listed, err := s.files.list(t.Context(), objectsFolder)
+		require.NoError(t, err)
+		require.Len(t, listed, 1, "what is being written is no object")
 		stays := map[string]time.Duration{"young": 24*time.Hour - time.Second, ".part1": 24 * time.Hour}
 		goes := map[string]time.Duration{"old": 24 * time.Hour, ".part2": 24*time.Hour + time.Second}
 		for _, ages := range []map[string]time.Duration{stays, goes} {
@@ -184,4 +195,153 @@ func TestObjectThatWasNotSentIsMissed(t *testing.T) {
 	require.NoError(t, Send(parts, newKeys(t, 1), []Captured{files(t, 0, map[string]string{"a": "a"})}, func(string) bool { return true }))
 	_, err := Receive(multipart.NewReader(&wire, parts.Boundary()), func(string) bool { return false }, nil)
 	require.EqualError(t, err, "the backup was cut off")
+}
+
+func TestObjectsOfAllKeptBackupsStay(t *testing.T) {
+	s := &Store{files: folder(t.TempDir()), young: -time.Hour}
+	all := []*Backup{takeAt(t, s, 1, "a"), takeAt(t, s, 2, "b"), takeAt(t, s, 3, "c"), takeAt(t, s, 4, "d")}
+	have, err := s.Latest(t.Context())
+	require.NoError(t, err)
+	require.Equal(t, map[string]bool{all[3].Objects()[0]: true}, have)
+	_, err = s.Keep(t.Context(), 2)
+	require.NoError(t, err)
+	for i, want := range []error{ErrDamaged, ErrDamaged, nil, nil} {
+		require.ErrorIs(t, s.Verify(t.Context(), all[i], newKeys(t, 1)), want, i)
+	}
+}
+
+func TestEveryObjectIsVerified(t *testing.T) {
+	s := &Store{files: folder(t.TempDir())}
+	b, _ := take(t, s, files(t, 0, map[string]string{"a": "same"}), files(t, 1, map[string]string{"a": "same", "b": "other"}))
+	require.NoError(t, s.files.remove(t.Context(), objectsFolder+"/"+b.Groups[1].Files[1].Object))
+	require.ErrorIs(t, s.Verify(t.Context(), b, newKeys(t, 1)), ErrDamaged)
+	b.Groups[1].Term++
+	require.ErrorContains(t, b.Check(newKeys(t, 1)), "the description of group 1 was changed")
+	require.ErrorContains(t, b.Check(newKeys(t, 2)), "made with key "+newKeys(t, 1).ID()+", and this one is "+newKeys(t, 2).ID())
+}
+
+// failingOnce is storage of which one call fails.
+type failingOnce struct {
+	folder
+	left int // calls until then
+}
+
+func (f *failingOnce) or(err error) error {
+	if f.left--; f.left == -1 {
+		return io.ErrClosedPipe
+	}
+	return err
+}
+
+func (f *failingOnce) put(ctx context.Context, name string, content io.Reader) error {
+	return f.or(f.folder.put(ctx, name, content))
+}
+
+func (f *failingOnce) get(ctx context.Context, name string) (io.ReadCloser, error) {
+	content, err := os.ReadFile(f.path(name))
+	return io.NopCloser(bytes.NewReader(content)), f.or(err)
+}
+
+func (f *failingOnce) list(ctx context.Context, name string) (map[string]time.Time, error) {
+	listed, err := f.folder.list(ctx, name)
+	return listed, f.or(err)
+}
+
+func TestFailuresOfTheStorageAreTold(t *testing.T) {
+	ctx, storage := t.Context(), &failingOnce{folder: folder(t.TempDir()), left: -1}
+	s := &Store{files: storage}
+	b := takeAt(t, s, 1, "a")
+	for name, work := range map[string]func() error{
+		"latest": func() error { _, err := s.Latest(ctx); return err },
+		"add":    func() error { _, err := s.Add(ctx, b.Groups); return err },
+		"verify": func() error { return s.Verify(ctx, b, newKeys(t, 1)) },
+		"keep": func() error {
+			require.NoError(t, os.WriteFile(storage.path("backups/1.json"), nil, 0o600))
+			_, err := s.Keep(ctx, 1)
+			return err
+		},
+	} {
+		for n := range 10 {
+			storage.left = n
+			err := work()
+			if storage.left >= 0 {
+				require.NoError(t, err, name)
+				break
+			}
+			require.ErrorIs(t, err, io.ErrClosedPipe, "%s, call %d", name, n)
+			require.NotErrorIs(t, err, ErrDamaged)
+		}
+	}
+
+	require.NoError(t, os.WriteFile(storage.path("file"), nil, 0o600))
+	_, err := (&Store{files: folder(storage.path("file"))}).Names(ctx)
+	require.Error(t, err, "a file is no empty folder")
+}
+
+// Later releases must read what this one has written.
+func TestFormat(t *testing.T) {
+	dir, keys := t.TempDir(), newKeys(t, 1)
+	s := &Store{files: folder(dir)}
+	b := takeAt(t, s, 1, "content")
+	key, err := keys.MACKey("backup")
+	require.NoError(t, err)
+	mac := func(text string) string {
+		h := hmac.New(sha256.New, key)
+		h.Write([]byte(text))
+		return fmt.Sprintf("%x", h.Sum(nil))
+	}
+	group := `{"cluster_id":"c1","group":0,"at":"2026-03-04T13:00:01.005+01:00","entry":7,"term":2,"applied":6,"key":"` + keys.ID() +
+		`","files":[{"name":"a","size":7,"object":"` + mac("content") + `"}],"mac":"`
+	text, err := os.ReadFile(dir + "/backups/20260304T120001.005Z.json")
+	require.NoError(t, err)
+	require.JSONEq(t, `{"format":1,"groups":[`+group+mac(group+`"}`)+`"}]}`, string(text))
+
+	object, err := os.ReadFile(dir + "/objects/" + mac("content"))
+	require.NoError(t, err)
+	require.True(t, bytes.HasPrefix(object, []byte("age-encryption.org/v1\n-> cloudlicenses\n")))
+	seal, err := newSealer(keys)
+	require.NoError(t, err)
+	fileKey, err := seal.Unwrap([]*age.Stanza{{Type: "cloudlicenses", Body: keys.WrapSecret("backup", []byte("key"))}})
+	require.NoError(t, err)
+	require.Equal(t, "key", string(fileKey))
+
+	require.NoError(t, s.Fetch(t.Context(), &b.Groups[0], keys, dir+"/group"))
+	require.ErrorIs(t, s.Fetch(t.Context(), &b.Groups[0], keys, dir+"/group"), os.ErrExist)
+	for name, want := range map[string]os.FileMode{"/objects": 0o700, "/group": 0o700, "/group/a": 0o600} {
+		info, err := os.Stat(dir + name)
+		require.NoError(t, err)
+		require.Equal(t, want, info.Mode().Perm(), name)
+	}
+}
+
+func TestFilesAreDurable(t *testing.T) {
+	require.Equal(t, []string{"./objects/.part", "rename", "./objects", "./backups/.part", "rename", "./backups", "./group/a"}, synced.By(t, func(dir string) {
+		s := &Store{files: folder(dir)}
+		require.NoError(t, s.Fetch(t.Context(), &takeAt(t, s, 1, "a").Groups[0], newKeys(t, 1), dir+"/group"))
+	}))
+}
+
+func TestWhatCannotBeSentOrStored(t *testing.T) {
+	none := func(string) bool { return false }
+	send := func(w io.Writer, c Captured, have func(string) bool) error {
+		parts := multipart.NewWriter(w)
+		require.NoError(t, parts.SetBoundary("b"))
+		return Send(parts, newKeys(t, 1), []Captured{c}, have)
+	}
+	c := files(t, 3, map[string]string{"a": "a", "b": "b"})
+	var wire bytes.Buffer
+	require.NoError(t, send(&wire, c, none))
+	require.Regexp(t, "(?s)^--b\r\nContent-Type: application/json\r\n.*--b\r\nContent-Type: application/octet-stream\r\nObject: ", wire.String())
+	_, err := Receive(multipart.NewReader(&wire, "b"), none, func(string, io.Reader) error { return io.ErrShortWrite })
+	require.ErrorIs(t, err, io.ErrShortWrite)
+
+	require.ErrorIs(t, send(io.Discard, c, func(string) bool { return os.Remove(c.Dir+"/a") != nil }), os.ErrNotExist)
+	require.NoError(t, os.Mkdir(c.Dir+"/a", 0o700))
+	require.ErrorContains(t, send(io.Discard, c, none), "read the state of group 3")
+	c.Dir += "/none"
+	require.ErrorIs(t, send(io.Discard, c, none), os.ErrNotExist)
+
+	seal, err := newSealer(newKeys(t, 1))
+	require.NoError(t, err)
+	require.ErrorIs(t, seal.encrypt(io.Discard, iotest.ErrReader(io.ErrClosedPipe)), io.ErrClosedPipe)
 }
