@@ -1,21 +1,22 @@
 package agent
 
 import (
+	"bytes"
 	"context"
 	"crypto/ed25519"
 	"encoding/json"
 	"net/http"
-	"os"
-	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 )
 
-func (s *testSite) allotOther(product string) {
-	c := s.claims("lease-"+product, 1, time.Hour)
+// allotOther loads one seat of another product.
+func (s *testSite) allotOther(product string, life time.Duration) {
+	c := s.claims("lease-"+product, 1, life)
 	c.ProductID, c.LicenseID = product, "lic-"+product
 	require.NoError(s.t, s.loadToken(signToken(serverKey, c)))
 }
@@ -43,6 +44,8 @@ func TestRepeatedCheckouts(t *testing.T) {
 		s.allot("lease-1", 1, time.Hour)
 		lease := s.post(opCheckout, oneSeat, headerIdempotency, "a").body
 		require.Equal(t, "422 idempotency_key_reused", s.post(opCheckout, seat(`"count":2`), headerIdempotency, "a").outcome())
+		require.Equal(t, "409 license_unavailable", s.post(opCheckout, oneSeat, headerIdempotency, "a", "Authorization", "Bearer other").outcome())
+		require.NotEmpty(t, s.post(opCheckout, seat(`"token":true`), headerIdempotency, "a").body.text("token"))
 		require.Equal(t, "202", s.post(opCheckout, seat(`"wait_seconds":1`), headerIdempotency, "b").outcome())
 		require.Equal(t, "422 idempotency_key_reused", s.post(opCheckout, seat(`"project":"p"`), headerIdempotency, "b").outcome())
 
@@ -50,24 +53,12 @@ func TestRepeatedCheckouts(t *testing.T) {
 		returned := s.do(200, opReturn, about(lease))
 		time.Sleep(14 * time.Minute)
 		require.Equal(t, returned, s.do(200, opReturn, about(lease)))
-		s.do(410, opReturn, string(encode(map[string]any{"lease_id": lease["lease_id"], "crashed": true})))
+		s.do(410, opReturn, about(lease, "crashed"))
 		require.Equal(t, lease.with("ended_at", returned["returned_at"]).with("reason", "returned"), s.post(opCheckout, oneSeat, headerIdempotency, "a").body)
 
 		time.Sleep(time.Minute + 2*sweepEvery)
 		s.do(404, opReturn, about(lease))
 		require.NotEqual(t, lease["lease_id"], s.post(opCheckout, oneSeat, headerIdempotency, "a").body["lease_id"])
-	})
-}
-
-func TestWaitingCheckoutGetsTheSeatAtOnce(t *testing.T) {
-	inBubble(t, func(t *testing.T, s *testSite) {
-		s.allot("lease-1", 1, time.Hour)
-		held, ahead := s.do(201, opCheckout, oneSeat), s.do(202, opCheckout, seat(`"wait_seconds":1`))
-		began := time.Now()
-		time.AfterFunc(time.Second, func() { s.post(opReturn, about(held)) })
-		time.AfterFunc(2*time.Second, func() { s.send("DELETE", pathQueue+"/"+ahead.text("ticket_id"), "") })
-		s.do(201, opCheckout, seat(`"wait_seconds":30`))
-		require.Equal(t, 2*time.Second, time.Since(began))
 	})
 }
 
@@ -79,13 +70,107 @@ func TestTokensOfASite(t *testing.T) {
 			ID: lease.text("lease_id"), User: "anna", Issuer: "http://example.com", IssuedAt: now, ExpiresAt: now + 300,
 			LicenseID: "lic", ProductID: "cad", Type: "commit", Count: 2, Fingerprint: "pc1",
 		}), lease.text("token"))
+
+		after(time.Minute)
+		beat := s.send("POST", "https://site.localhost"+pathLicenses+"/heartbeat", about(lease, "token"))
+		parts := strings.Split(beat.body.text("token"), ".")
+		var header, payload object
+		require.True(t, decodePart(parts[0], &header) && decodePart(parts[1], &payload))
+		require.JSONEq(t, `{"alg":"EdDSA","typ":"JWT","kid":"`+jwkOf(s.key).ID+`"}`, header.String())
+		require.JSONEq(t, `{"jti":"`+lease.text("lease_id")+`","sub":"anna","iss":"https://site.localhost","iat":946684860,"exp":946685160,
+			"lic":"lic","prd":"cad","typ":"commit","cnt":2,"fpr":"pc1"}`, payload.String())
+
+		// The key and thumbprint of RFC 8037, A.1 and A.3.
+		seed, err := base64url.DecodeString("nWGxne_9WmC6hEr0kuwsxERJxWl7MmkZcDusAxyuf2A")
+		require.NoError(t, err)
+		s.key = ed25519.NewKeyFromSeed(seed)
+		require.JSONEq(t, `{"keys":[{"kty":"OKP","crv":"Ed25519","use":"sig","alg":"EdDSA","kid":"kPrK_qmxVWaYVA9wwBF6Iuo3vVzz7TxHCTwXBygrS4k",
+			"x":"11qYAYKxCrfVS_7TyWQHOg7hcvPapiMlrwIaaPcHURo"}]}`, s.send("GET", pathJWKS, "").body.String())
+		require.Equal(t, "agent:21fe31dfa154a261626bf854046fd2271b7bed4b6abe45aa58877ef47f9721b9", s.Fingerprint())
+	})
+}
+
+func TestLifeOfASitesLease(t *testing.T) {
+	inBubble(t, func(t *testing.T, s *testSite) {
+		s.allot("lease-1", 2, time.Hour)
+		later := s.claims("lease-2", 1, 48*time.Hour)
+		later.LicenseID = "lic-2"
+		require.NoError(t, s.loadToken(signToken(serverKey, later)))
+		after(1500 * time.Microsecond)
+
+		lease := s.post(opCheckout, seat(`"count":2,"ttl_seconds":90`), "X-Hostname", "pc1").body
+		id := `"lease_id":"` + lease.text("lease_id") + `",`
+		granted := id + `"license_id":"lic-2","product_id":"cad","user":"anna","type":"commit","count":2,"overage_count":0,"issued_at":"2000-01-01T00:00:00.001Z",`
+		require.JSONEq(t, `{`+granted+`"expires_at":"2000-01-01T00:01:30.001Z","heartbeat_seconds":30}`, lease.String())
+		after(time.Minute)
+		require.JSONEq(t, `{`+id+`"expires_at":"2000-01-01T00:02:30.001Z"}`, s.do(200, opHeartbeat, about(lease)).String())
+		after(time.Minute)
+		require.JSONEq(t, `{"items":[{`+granted+`"expires_at":"2000-01-01T00:02:30.001Z","hostname":"pc1","api_key_id":""}],"next_cursor":null}`,
+			s.send("GET", pathLeases, "").body.String())
+		require.JSONEq(t, `{"license_id":"lic-2","vendor_id":"","product_id":"cad","product_name":"cad","version":null,"status":"provisioned",
+			"total_licenses":3,"commit_qty":3,"max_overage":0,"in_use":2,"commit_in_use":2,"overage_in_use":0,"available":1,
+			"start_date":"2000-01-01","end_date":"2000-01-02"}`, s.send("GET", pathLicenses+"/lic-2", "").body.String())
+		require.JSONEq(t, `{`+id+`"license_id":"lic-2","type":"commit","returned_at":"2000-01-01T00:02:00.001Z","reason":"returned"}`,
+			s.do(200, opReturn, about(lease)).String())
+	})
+}
+
+func TestFallbacksOfASite(t *testing.T) {
+	inBubble(t, func(t *testing.T, s *testSite) {
+		for _, product := range []string{"cad", "cam", "cae"} {
+			s.allotOther(product, time.Hour)
+		}
+		s.do(404, opCheckout, `{"product_id":"lic-cad","user":"anna"}`)
+		for _, want := range []string{"cad", "cam", "cae"} {
+			require.Equal(t, want, s.do(201, opCheckout, seat(`"fallbacks":["lic-cam","cae"]`)).text("product_id"))
+		}
+		licenses, _ := s.listed(pathLicenses, "license_id")
+		require.Equal(t, []string{"lic-cad", "lic-cae", "lic-cam"}, licenses)
+	})
+}
+
+func TestSiteAdmitsItsKeysOnly(t *testing.T) {
+	inBubble(t, func(t *testing.T, s *testSite) {
+		s.apiKeys = []string{"key", "second"}
+		s.crash()
+		for key, want := range map[string]string{"key": "200", "second": "200", "third": "401 unauthenticated"} {
+			require.Equal(t, want, s.send("GET", pathLeases, "", "Authorization", "Bearer "+key).outcome())
+			require.Equal(t, "200", s.send("GET", pathJWKS, "", "Authorization", "Bearer "+key).outcome())
+		}
+	})
+}
+
+func TestSiteEndsTheLeasesOfDeadProcesses(t *testing.T) {
+	inBubble(t, func(t *testing.T, s *testSite) {
+		s.allot("lease-1", 3, time.Hour)
+		process, die := context.WithCancel(t.Context())
+		before, unwatched := s.from(t.Context(), opCheckout, oneSeat).body, s.do(201, opCheckout, oneSeat)
+		s.crash()
+		s.do(200, opHeartbeat, about(before)) // its process is not found this time
+		s.from(process, opHeartbeat, about(before))
+		s.from(process, opHeartbeat, about(unwatched))
+		returned := s.from(process, opCheckout, oneSeat).body
+		s.do(200, opReturn, about(returned))
+		lease := s.from(process, opCheckout, oneSeat).body
+		require.Equal(t, "202", s.from(process, opCheckout, seat(`"wait_seconds":1`)).outcome())
+		s.journal.news()
+
+		die()
+		const ended = `INFO msg="a lease's process has ended" lease=`
+		require.ElementsMatch(t, []string{ended + before.text("lease_id"), ended + lease.text("lease_id")}, s.journal.news())
+		require.Equal(t, "410 lease_expired", s.post(opHeartbeat, about(lease)).outcome())
+		require.Equal(t, "410 lease_released", s.post(opHeartbeat, about(returned)).outcome())
+		ids, _ := s.listed(pathLeases, "lease_id")
+		require.Equal(t, []string{unwatched.text("lease_id")}, ids)
+		tickets, _ := s.listed(pathQueue, "ticket_id")
+		require.Empty(t, tickets)
 	})
 }
 
 func TestListsOfASite(t *testing.T) {
 	inBubble(t, func(t *testing.T, s *testSite) {
 		s.allot("lease-1", 3, 24*time.Hour)
-		s.allotOther("cam")
+		s.allotOther("cam", time.Hour)
 		s.do(201, opCheckout, oneSeat)
 		s.do(201, opCheckout, `{"product_id":"cam","user":"ben"}`)
 		s.post(opCheckout, oneSeat, "Authorization", "Bearer other")
@@ -100,6 +185,10 @@ func TestListsOfASite(t *testing.T) {
 		require.Empty(t, end)
 		users, _ := s.listed(pathLeases+"?limit=100&license_id=lic-cam", "user")
 		require.Equal(t, []string{"ben"}, users)
+		users, _ = s.listed(pathLeases+"?user=anna", "user")
+		require.Equal(t, []string{"anna"}, users)
+		users, _ = s.listed(pathQueue+"?license_id=lic-cam", "user")
+		require.Empty(t, users)
 		for _, limit := range []string{"0", "101", "x"} {
 			require.Equal(t, "422 invalid_field limit", s.send("GET", pathLeases+"?limit="+limit, "").outcome())
 		}
@@ -127,7 +216,8 @@ func TestRequestsAndSettlements(t *testing.T) {
 		require.ErrorContains(t, err, "not an allotment")
 
 		s.allot("lease-1", 3, time.Hour)
-		s.allotOther("cam")
+		s.allotOther("cam", time.Hour)
+		require.EqualError(t, s.loadToken(s.allotments["lease-1"].Token), "lease-1 is loaded already, until 2000-01-01T01:00:00Z")
 		_, err = s.request(Wish{ProductID: "cad", Seats: 2})
 		require.ErrorContains(t, err, "the site has 3 seats")
 		for seats, more := range map[int64]int64{0: 0, 3: 0, 5: 2} {
@@ -139,23 +229,108 @@ func TestRequestsAndSettlements(t *testing.T) {
 		began := stamp(time.Now())
 		lease, other := s.do(201, opCheckout, seat(`"count":2`)), s.do(201, opCheckout, `{"product_id":"cam","user":"ben"}`)
 		time.Sleep(time.Minute)
+		_, err = s.settle("cam", false)
+		require.ErrorContains(t, err, "1 seats of cam are in use")
 		file, err := s.settle("cad", true)
 		require.NoError(t, err)
 		require.Equal(t, Settlement{
 			ProductID: "cad", SettledAt: began.Add(time.Minute), FreeAt: began.Add(5 * time.Minute),
 			Usage: Usage{Since: began, Checkouts: 1, PeakSeats: 2, SeatSeconds: 120}, Tokens: []string{s.allotments["lease-1"].Token},
 		}, contentOf[Settlement](t, file))
-		s.do(410, opHeartbeat, about(lease))
-		s.do(200, opHeartbeat, about(other))
-
-		s.close()
-		s.open(t)
+		s.crash()
+		require.Equal(t, "410 lease_released", s.post(opHeartbeat, about(lease)).outcome())
+		require.EqualError(t, s.loadToken(signToken(serverKey, s.claims("lease-1", 3, 2*time.Hour))), "lease-1 is settled")
 		s.do(200, opHeartbeat, about(other))
 		s.do(409, opCheckout, oneSeat)
 		again, err := s.settle("cad", false)
 		require.NoError(t, err)
 		require.Equal(t, file, again)
+		s.allot("lease-2", 1, time.Hour)
+		file, err = s.settle("cad", false)
+		require.NoError(t, err)
+		require.Equal(t, Usage{Since: began.Add(time.Minute)}, contentOf[Settlement](t, file).Usage)
 	})
+}
+
+func TestSettlementSumsUsageUp(t *testing.T) {
+	inBubble(t, func(t *testing.T, s *testSite) {
+		began := stamp(time.Now())
+		for _, id := range []string{"lease-1", "lease-2", "lease-3", "lease-4"} {
+			s.allot(id, 2, time.Hour)
+		}
+		first, second := s.do(201, opCheckout, seat(`"count":2`)), s.do(201, opCheckout, seat(`"count":5`))
+		after(9600 * time.Millisecond)
+		s.do(200, opReturn, about(first))
+		s.do(200, opReturn, about(second))
+		s.crash()
+		for _, ttl := range []string{"60", "600", "120", "180"} {
+			s.do(201, opCheckout, seat(`"ttl_seconds":`+ttl))
+		}
+		after(400 * time.Millisecond)
+		s.journal.news()
+		file, err := s.settle("cad", true)
+		require.NoError(t, err)
+		require.Equal(t, []string{`INFO msg="allotments are settled" product=cad`}, s.journal.news())
+		got := contentOf[Settlement](t, file)
+		require.Equal(t, Usage{Since: began, Checkouts: 6, PeakSeats: 7, SeatSeconds: 70}, got.Usage)
+		require.Equal(t, began.Add(609600*time.Millisecond), got.FreeAt)
+		require.Len(t, got.Tokens, 4)
+		require.True(t, slices.IsSorted(got.Tokens))
+		again, err := s.settle("cad", false)
+		require.NoError(t, err)
+		require.Equal(t, file, again)
+
+		s.allot("lease-5", 1, time.Hour)
+		file, err = s.settle("cad", false)
+		require.NoError(t, err)
+		require.Equal(t, Settlement{
+			ProductID: "cad", SettledAt: stamp(time.Now()), Usage: Usage{Since: stamp(time.Now())}, Tokens: []string{s.allotments["lease-5"].Token},
+		}, contentOf[Settlement](t, file))
+	})
+}
+
+func TestLoadTakesWhatIsNew(t *testing.T) {
+	inBubble(t, func(t *testing.T, s *testSite) {
+		now := stamp(time.Now())
+		late, early := signToken(serverKey, s.claims("lease-1", 2, 2*time.Hour)), signToken(serverKey, s.claims("lease-2", 3, time.Hour))
+		ended := signToken(serverKey, s.claims("lease-0", 1, 0))
+		_, err := s.load(encode(allotmentFile{[]string{late, "none"}}))
+		require.ErrorContains(t, err, "not the token")
+		file := encode(allotmentFile{[]string{ended, late, early}})
+		held, err := s.load(file)
+		require.NoError(t, err)
+		require.Equal(t, []Allotment{
+			{ID: "lease-2", LicenseID: "lic", ProductID: "cad", Seats: 3, IssuedAt: now, EndsAt: now.Add(time.Hour), Token: early},
+			{ID: "lease-1", LicenseID: "lic", ProductID: "cad", Seats: 2, IssuedAt: now, EndsAt: now.Add(2 * time.Hour), Token: late},
+		}, held)
+		require.Contains(t, s.journal.news(), `INFO msg="an allotment is loaded" lease=lease-2 product=cad seats=3 ends_at=2000-01-01T01:00:00.000Z`)
+		s.crash()
+		_, err = s.load(file)
+		require.EqualError(t, err, "lease-0 has ended at 2000-01-01T00:00:00Z\n"+
+			"lease-1 is loaded already, until 2000-01-01T02:00:00Z\nlease-2 is loaded already, until 2000-01-01T01:00:00Z")
+
+		text, err := s.request(Wish{Site: "ship", ProductID: "cad", Seconds: 600})
+		require.NoError(t, err)
+		asked := contentOf[request](t, text)
+		require.NotEmpty(t, asked.ID)
+		require.Equal(t, request{Wish: Wish{Site: "ship", ProductID: "cad", Seats: 5, Seconds: 600}, ID: asked.ID, Extend: []string{early, late}}, asked)
+	})
+}
+
+func TestSignedFiles(t *testing.T) {
+	text := signFile(serverKey, kindRequest, map[string]int{"add": 3})
+	signature := ed25519.Sign(serverKey, []byte("cloudlicenses agent request\n"+`{"add":3}`))
+	require.Equal(t, `{
+  "kind": "request",
+  "content": {
+    "add": 3
+  },
+  "public_key": "O2onvM62pC1io6jQKm8Nc2UyFXcd4kOmOsBIoYtZ2ik=",
+  "signature": `+string(encode(signature))+"\n}\n", string(text))
+	_, err := openFile(bytes.Replace(text, []byte(`"add": 3`), []byte(`"add": 4`), 1))
+	require.ErrorContains(t, err, "the file was changed")
+	_, err = openFile(signFile(serverKey, "allotment", nil))
+	require.ErrorContains(t, err, "not a request")
 }
 
 func TestNoHeartbeatUnderAClockThatIsSetBack(t *testing.T) {
@@ -166,6 +341,7 @@ func TestNoHeartbeatUnderAClockThatIsSetBack(t *testing.T) {
 		s.do(200, opHeartbeat, about(lease))
 		s.offset.Store(int64(-time.Hour - time.Second))
 		require.Contains(t, s.do(409, opHeartbeat, about(lease)).text("detail"), "set back")
+		require.Equal(t, "the clock of the agent's machine was set back: it has been 2000-01-01T00:00:00Z before", s.do(409, opCheckout, oneSeat).text("detail"))
 	})
 }
 
@@ -187,56 +363,4 @@ func TestWhatIsNoAllotment(t *testing.T) {
 	}
 	_, err := openFile([]byte(`{"kind":"request","public_key":"AAAA"}`))
 	require.ErrorContains(t, err, "not a request")
-}
-
-func TestSocketReplacesNoFile(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "notes")
-	require.NoError(t, os.WriteFile(path, nil, 0o600))
-	_, err := ListenUnix(path, 0o600)
-	require.Error(t, err)
-	require.FileExists(t, path)
-}
-
-// An allotment that has ended on the way is borrowed anew, but not one that is another key's.
-func TestSubmitAfterAnAllotmentsEnd(t *testing.T) {
-	inBubble(t, func(t *testing.T, s *testSite) {
-		s.allot("lease-1", 3, time.Hour)
-		file, err := s.request(Wish{Site: "ship", ProductID: "cad", VendorID: "acme", Seconds: 600})
-		require.NoError(t, err)
-		var checkouts []string
-		server := &door{handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			switch r.URL.Path {
-			case pathJWKS:
-				_, _ = w.Write(encode(map[string]any{"keys": []jwk{jwkOf(serverKey)}}))
-			case pathLicenses + "/" + opCheckout:
-				require.Equal(t, caller{key: "key", fingerprint: s.Fingerprint()}, callerOf(r.Header))
-				require.NotEmpty(t, r.Header.Get(headerIdempotency))
-				body, _ := readBody(w, r)
-				checkouts = append(checkouts, string(encode(body)))
-				_, _ = w.Write(encode(map[string]any{"token": signToken(serverKey, s.claims("lease-2", 3, time.Hour))}))
-			default:
-				w.WriteHeader(http.StatusNotFound)
-				_, _ = w.Write([]byte(`{"code":"lease_not_found","title":"No such lease"}`))
-			}
-		})}
-		submit := func() (Submitted, error) {
-			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-			defer cancel()
-			return Submitter{Server: tenantURL, Transport: server, APIKey: "key"}.Submit(ctx, file)
-		}
-		server.down.Store(true)
-		_, err = submit()
-		require.ErrorContains(t, err, "can't reach the server")
-		time.AfterFunc(30*time.Second, func() { server.down.Store(false) })
-		_, err = submit()
-		require.EqualError(t, err, "extending lease-1: No such lease (lease_not_found)")
-
-		time.Sleep(time.Hour)
-		got, err := submit()
-		require.NoError(t, err)
-		require.Equal(t, []string{`{"borrow_seconds":600,"count":3,"product_id":"cad","user":"ship","vendor_id":"acme"}`}, checkouts)
-		held, err := s.load(got.File)
-		require.NoError(t, err)
-		require.Equal(t, "lease-2", held[0].ID)
-	})
 }

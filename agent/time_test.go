@@ -7,8 +7,11 @@ import (
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
+	"net/http/httptrace"
 	"net/url"
+	"path/filepath"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -20,9 +23,10 @@ import (
 // These tests let hours pass on the clock of synctest. Those with real processes are in test/client.
 
 var (
-	serverKey = ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
-	tenantURL = &url.URL{Scheme: "https", Host: "acme.localhost"}
-	quiet     = slog.New(slog.DiscardHandler)
+	serverKey  = ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
+	serverKeys = encode(map[string]any{"keys": []jwk{jwkOf(serverKey)}})
+	tenantURL  = &url.URL{Scheme: "https", Host: "acme.localhost"}
+	quiet      = slog.New(slog.DiscardHandler)
 )
 
 const oneSeat = `{"product_id":"cad","user":"anna"}`
@@ -31,6 +35,7 @@ const oneSeat = `{"product_id":"cad","user":"anna"}`
 type door struct {
 	t       *testing.T
 	handler http.Handler
+	backend Backend
 	down    atomic.Bool
 	stop    func()
 }
@@ -38,7 +43,7 @@ type door struct {
 func serve(t *testing.T, backend Backend) *door {
 	ctx, cancel := context.WithCancel(t.Context())
 	go func() { _ = backend.Run(ctx) }()
-	return &door{t: t, handler: NewServer(backend, false).Handler, stop: func() { cancel(); synctest.Wait() }}
+	return &door{t: t, backend: backend, handler: NewServer(backend, false).Handler, stop: func() { cancel(); synctest.Wait() }}
 }
 
 // RoundTrip makes a door the server of a relay. It names a leader, as a follower does.
@@ -46,10 +51,53 @@ func (d *door) RoundTrip(req *http.Request) (*http.Response, error) {
 	if d.down.Load() {
 		return nil, errors.New("down")
 	}
+	httptrace.ContextClientTrace(req.Context()).WroteHeaders()
 	w := httptest.NewRecorder()
 	w.Header().Set("X-Leader", "https://n1.localhost")
 	d.handler.ServeHTTP(w, req)
+	if err := req.Context().Err(); err != nil {
+		return nil, err
+	}
 	return w.Result(), nil
+}
+
+// from makes a call whose process ends with a context.
+func (d *door) from(process context.Context, kind, body string) reply {
+	c := &call{who: caller{key: "key"}, process: func() context.Context { return process }}
+	return d.backend.start(d.t.Context(), c, &operation{kind: kind, fields: parsed([]byte(body))})()
+}
+
+func parsed(text []byte) object { return member[object](object{"": text}, "") }
+
+// after lets time pass, and with it all that falls due at its end.
+func after(d time.Duration) {
+	time.Sleep(d)
+	synctest.Wait()
+}
+
+// journal is a log without times.
+type journal struct {
+	mu    sync.Mutex
+	lines []string
+}
+
+func (j *journal) Write(line []byte) (int, error) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	_, rest, _ := strings.Cut(strings.TrimSpace(string(line)), " level=")
+	j.lines = append(j.lines, rest)
+	return len(line), nil
+}
+
+func (j *journal) logger() *slog.Logger { return slog.New(slog.NewTextHandler(j, nil)) }
+
+// news returns the lines since its last call.
+func (j *journal) news() (lines []string) {
+	synctest.Wait()
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	lines, j.lines = j.lines, nil
+	return lines
 }
 
 func (d *door) do(status int, kind, body string) object {
@@ -59,21 +107,32 @@ func (d *door) do(status int, kind, body string) object {
 	d.handler.ServeHTTP(w, req)
 	require.Equal(d.t, status, w.Code, w.Body.String())
 	require.Empty(d.t, w.Header().Get("X-Leader"))
-	return member[object](object{"": w.Body.Bytes()}, "")
+	return parsed(w.Body.Bytes())
 }
 
-func about(lease object) string { return `{"lease_id":"` + lease.text("lease_id") + `"}` }
+// about returns the body of a heartbeat or a return, with flags that are set.
+func about(lease object, flags ...string) string {
+	body := object{"lease_id": lease["lease_id"]}
+	for _, flag := range flags {
+		body[flag] = encode(true)
+	}
+	return body.String()
+}
+
+func (o object) String() string { return string(encode(o)) }
 
 // testSite is a site whose machine's clock can be set.
 type testSite struct {
 	*Site
 	*door
-	dir    string
-	offset atomic.Int64
+	dir     string
+	apiKeys []string
+	offset  atomic.Int64
+	journal journal
 }
 
 func inBubble(t *testing.T, test func(*testing.T, *testSite)) {
-	dir := t.TempDir()
+	dir := filepath.Join(t.TempDir(), "site")
 	synctest.Test(t, func(t *testing.T) {
 		s := &testSite{dir: dir}
 		s.open(t)
@@ -83,9 +142,12 @@ func inBubble(t *testing.T, test func(*testing.T, *testSite)) {
 }
 
 func (s *testSite) open(t *testing.T) {
-	trust, err := NewTrust(tenantURL, encode(map[string]any{"keys": []jwk{jwkOf(serverKey)}}))
+	trust, err := NewTrust(tenantURL, serverKeys)
 	require.NoError(t, err)
-	s.Site, err = OpenSite(SiteOptions{Dir: s.dir, Trust: trust, Log: quiet, Now: func() time.Time { return time.Now().Add(time.Duration(s.offset.Load())) }})
+	s.Site, err = OpenSite(SiteOptions{
+		Dir: s.dir, Trust: trust, APIKeys: s.apiKeys, Log: s.journal.logger(),
+		Now: func() time.Time { return time.Now().Add(time.Duration(s.offset.Load())) },
+	})
 	require.NoError(t, err)
 	s.ledger.db.NoSync = true // hours of noting the time would take seconds
 	s.door = serve(t, s.Site)
@@ -94,6 +156,13 @@ func (s *testSite) open(t *testing.T) {
 func (s *testSite) close() {
 	s.stop()
 	require.NoError(s.t, s.Close())
+}
+
+// crash starts the site again with what is on its disk.
+func (s *testSite) crash() {
+	s.stop()
+	require.NoError(s.t, s.ledger.db.Close())
+	s.open(s.t)
 }
 
 func (s *testSite) claims(id string, seats int64, life time.Duration) *claims {
@@ -127,7 +196,11 @@ func TestOnlyItsOwnAllotments(t *testing.T) {
 		require.ErrorContains(t, s.loadToken(signToken(s.key, s.claims("lease-1", 1, time.Hour))), "not among the server's")
 		one, many := signToken(serverKey, s.claims("lease-1", 1, time.Hour)), signToken(serverKey, s.claims("lease-1", 9, time.Hour))
 		require.ErrorContains(t, s.loadToken(many[:strings.LastIndex(many, ".")]+one[strings.LastIndex(one, "."):]), "does not hold")
-		s.do(404, opCheckout, oneSeat)
+		require.Equal(t, "404 product_not_found", s.post(opCheckout, oneSeat).outcome())
+
+		c := s.claims("lease-1", 1, time.Hour)
+		c.Issuer = "https://ACME.localhost:8443"
+		require.NoError(t, s.loadToken(signToken(serverKey, c)))
 	})
 }
 
@@ -138,9 +211,9 @@ func TestNoLeaseOutlastsItsSeat(t *testing.T) {
 		first, second := s.do(201, opCheckout, oneSeat), s.do(201, opCheckout, oneSeat)
 		time.Sleep(4 * time.Minute)
 		s.do(200, opHeartbeat, about(first))
-		s.do(409, opHeartbeat, about(second)) // only one seat lasts five minutes more
+		require.Equal(t, "409 license_not_active", s.post(opHeartbeat, about(second)).outcome(), "only one seat lasts five minutes more")
 		time.Sleep(time.Minute + 2*sweepEvery)
-		s.do(410, opHeartbeat, about(second))
+		require.Equal(t, "410 lease_expired", s.post(opHeartbeat, about(second)).outcome())
 		short := s.do(201, opCheckout, oneSeat)
 		require.Equal(t, 2*time.Minute-2*sweepEvery, short.moment("expires_at").Sub(short.moment("issued_at")))
 		s.do(409, opCheckout, oneSeat)
@@ -185,7 +258,8 @@ func TestNothingIsGrantedWithoutTheDisk(t *testing.T) {
 		s.allot("lease-1", 1, time.Hour)
 		require.NoError(t, s.ledger.db.Close())
 		s.do(503, opCheckout, oneSeat)
-		require.Error(t, s.sweep())
+		require.Equal(t, "503 outcome_unknown", s.post(opCheckout, oneSeat).outcome())
+		require.ErrorContains(t, s.Run(t.Context()), "writing the site's ledger")
 		s.stop()
 		s.open(t)
 		s.do(201, opCheckout, oneSeat)
@@ -225,6 +299,17 @@ func TestRelayOverTime(t *testing.T) {
 		s.do(409, opCheckout, oneSeat)
 		relay.do(200, opReturn, about(lease))
 		s.do(201, opCheckout, oneSeat)
+	})
+}
+
+func TestNoLeaseIsShorterThanAMinute(t *testing.T) {
+	inBubble(t, func(t *testing.T, s *testSite) {
+		s.allot("lease-1", 1, time.Minute)
+		lease := s.do(201, opCheckout, oneSeat)
+		require.Equal(t, "409 license_unavailable", s.post(opCheckout, oneSeat).outcome())
+		s.do(200, opReturn, about(lease))
+		after(time.Second)
+		require.Equal(t, "409 license_not_active", s.post(opCheckout, oneSeat).outcome())
 	})
 }
 

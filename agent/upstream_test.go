@@ -1,0 +1,69 @@
+package agent
+
+import (
+	"errors"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestTransportForAServer(t *testing.T) {
+	proxy := func(*http.Request) (*url.URL, error) { return nil, errors.New("by the proxy") }
+	remote := ForServer(&http.Transport{Proxy: proxy}, &url.URL{Host: "acme.example.com"})
+	require.True(t, remote.ForceAttemptHTTP2 && remote.Proxy != nil && remote.DialContext == nil)
+	require.Equal(t, 64, remote.MaxIdleConnsPerHost)
+	require.Equal(t, &http.HTTP2Config{SendPingTimeout: 10 * time.Second, PingTimeout: 5 * time.Second}, remote.HTTP2)
+
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, `{}`) }))
+	defer server.Close()
+	local, err := ParseServerURL(strings.Replace(server.URL, "127.0.0.1", "acme.LOCALHOST", 1))
+	require.NoError(t, err)
+	up := newUpstream(local, ForServer(&http.Transport{Proxy: proxy}, local))
+	require.Equal(t, "200", up.do(t.Context(), "GET", pathJWKS, http.Header{}, nil, time.Minute).outcome())
+}
+
+func TestGatheredCallsAreBounded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		up, who, op := newUpstream(tenantURL, nil), caller{}, &operation{kind: opReturn}
+		up.gathered[who] = nil // a request is on its way
+		var last <-chan reply
+		for range 20_000 {
+			last = up.send(who, op)
+		}
+		require.Empty(t, last)
+		require.Equal(t, "503 overloaded", (<-up.send(who, op)).outcome())
+		time.Sleep(6 * time.Second)
+		require.Len(t, up.next(who), 1000)
+		require.Len(t, up.gathered[who], 19_000)
+		time.Sleep(time.Millisecond)
+		require.Empty(t, up.next(who))
+		require.Equal(t, "503 no_leader", (<-last).outcome())
+		require.Empty(t, up.gathered)
+
+		const room = 1<<20 - len(`{"operations":[,,]}`)
+		for _, size := range []int{1000, room - 1000, 1000, room - 998, 1 << 21} {
+			up.gathered[who] = append(up.gathered[who], &pending{item: make([]byte, size), since: time.Now()})
+		}
+		for _, want := range []int{2, 1, 1, 1, 0} {
+			require.Len(t, up.next(who), want)
+		}
+	})
+}
+
+// The replies of a batch are awaited in turn, so some are picked up late.
+func TestReplyInTimeCountsLater(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for range 20 {
+			wait := within(time.Second, func() reply { return reply{status: http.StatusOK} }, nil)
+			time.Sleep(2 * time.Second)
+			require.Equal(t, "200", wait().outcome())
+		}
+	})
+}
