@@ -1,9 +1,12 @@
 package acme
 
 import (
+	"fmt"
 	"testing"
+	"time"
 
 	"github.com/libdns/libdns"
+	"github.com/miekg/dns"
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/acmetest"
@@ -29,10 +32,13 @@ func TestRefusedUpdates(t *testing.T) {
 	server := acmetest.NewDNS(t, "example.test")
 	key, err := ParseTSIGKey(acmetest.TSIGKey)
 	require.NoError(t, err)
-	records := []libdns.Record{libdns.TXT{Name: "_acme-challenge", Text: "x"}}
+	records := []libdns.Record{libdns.TXT{Name: "_acme-challenge", Text: "x", TTL: time.Minute}, libdns.TXT{Name: "_acme-challenge", Text: "y"}}
 	d := &DNS{Server: server.Addr, Key: key}
 	_, err = d.AppendRecords(t.Context(), "example.test.", records)
 	require.NoError(t, err)
+	reply, err := dns.Exchange(new(dns.Msg).SetQuestion("_acme-challenge.example.test.", dns.TypeTXT), server.Addr)
+	require.NoError(t, err)
+	require.Equal(t, "[_acme-challenge.example.test.\t60\tIN\tTXT\t\"x\" _acme-challenge.example.test.\t0\tIN\tTXT\t\"y\"]", fmt.Sprint(reply.Answer))
 	_, err = d.AppendRecords(t.Context(), "example.test.", []libdns.Record{libdns.CNAME{Name: "www", Target: "other.test."}})
 	require.ErrorContains(t, err, "a record of type CNAME")
 	_, err = d.AppendRecords(t.Context(), "other.test.", records)
@@ -41,7 +47,7 @@ func TestRefusedUpdates(t *testing.T) {
 	_, err = d.DeleteRecords(t.Context(), "example.test.", records)
 	require.Error(t, err)
 	now, _ := server.Texts()
-	require.Equal(t, 1, now)
+	require.Equal(t, 2, now)
 	d.Key = key
 	_, err = d.DeleteRecords(t.Context(), "example.test.", records)
 	require.NoError(t, err)

@@ -1,7 +1,6 @@
 package acme
 
 import (
-	"log/slog"
 	"testing"
 	"time"
 
@@ -56,25 +55,6 @@ func TestHostVisitedWithoutALeader(t *testing.T) {
 	require.NoError(t, err)
 	trio.Start(1, 2)
 	p.awaits("mercedes.example.test", server)
-}
-
-// TestLapsedLockIsGivenUp: a lock lapses while its node is cut off, and another routine of the node takes
-// it. The first one must not extend it any more.
-func TestLapsedLockIsGivenUp(t *testing.T) {
-	trio := startTrio(t, nil)
-	s := newStorage(trio.Shards[0], kek(t, 1), slog.New(slog.DiscardHandler))
-	ctx := t.Context()
-	require.NoError(t, s.Lock(ctx, "x"))
-	first := s.locks["x"]
-	require.NoError(t, s.remove(ctx, lockFile("x"), nil)) // as if it had expired
-	require.NoError(t, s.Lock(ctx, "x"))
-	select {
-	case <-first.done:
-	case <-time.After(within):
-		t.Fatal("the first one extends the lock for ever")
-	}
-	require.NoError(t, s.Unlock(ctx, "x"))
-	require.False(t, s.Exists(ctx, lockFile("x")))
 }
 
 // TestVisitorsDontWaitForFailedOrders: a host whose order fails is visited at a node that does not order.

@@ -92,7 +92,7 @@ func TestTroubles(t *testing.T) {
 		left    int // of 100 hours
 		failure error
 	}{
-		"a.test": {24, nil}, "b.test": {26, nil}, "c.test": {26, errors.New("no route")}, "d.test": {34, errors.New("no route")},
+		"a.test": {24, nil}, "b.test": {26, nil}, "e.test": {32, nil}, "c.test": {33, errors.New("no route")}, "d.test": {34, errors.New("no route")},
 	} {
 		cert, _ := certificateOf(t, now.Add(time.Duration(of.left)*time.Hour), name)
 		_, err := c.hosts.CacheUnmanagedTLSCertificate(t.Context(), cert, nil)
@@ -105,7 +105,7 @@ func TestTroubles(t *testing.T) {
 		require.NoError(t, err)
 		return fmt.Sprintf("the certificate of %s expires on %s and is not renewed: %s", name, now.Add(hours).UTC().Format(time.DateOnly), why)
 	}
-	require.Equal(t, []string{expires("a.test", "24h", "see the logs of all nodes"), expires("c.test", "26h", "no route")}, c.Troubles())
+	require.Equal(t, []string{expires("a.test", "24h", "see the logs of all nodes"), expires("c.test", "33h", "no route")}, c.Troubles())
 
 	ordered := &managed{began: now.Add(-visitRetry)}
 	c.names["ordered.test"] = ordered
@@ -114,7 +114,7 @@ func TestTroubles(t *testing.T) {
 		c.names[fmt.Sprintf("%02d.test", i)] = &managed{failure: errors.New("no route")}
 	}
 	troubles := c.Troubles()
-	require.Len(t, troubles, maxTroubles)
+	require.Len(t, troubles, 20)
 	require.True(t, slices.IsSorted(troubles))
 	require.Equal(t, "00.test has no certificate: no route", troubles[0])
 }
@@ -124,11 +124,11 @@ func TestLogLines(t *testing.T) {
 	var b bytes.Buffer
 	log := func(level slog.Level) string {
 		b.Reset()
-		newZap(slog.New(slog.NewTextHandler(&b, &slog.HandlerOptions{Level: level}))).With(zap.String("host", "a.test")).Error("no luck", zap.Int("tries", 3))
+		newZap(slog.New(slog.NewTextHandler(&b, &slog.HandlerOptions{Level: level}))).With(zap.String("host", "a.test")).Error("no luck", zap.Int("tries", 3), zap.Skip(), zap.Bool("again", true))
 		return b.String()
 	}
 	require.Empty(t, log(slog.LevelInfo))
-	require.Contains(t, log(slog.LevelDebug), `level=DEBUG msg="acme: no luck" host=a.test tries=3`)
+	require.Contains(t, log(slog.LevelDebug), `level=DEBUG msg="acme: no luck" host=a.test tries=3 again=true`)
 }
 
 // The files may have been read anew, and their configuration is shared by all handshakes.
@@ -146,6 +146,13 @@ func TestHandshakesFollowTheFiles(t *testing.T) {
 		require.NotNil(t, got.GetCertificate)
 		require.Nil(t, inForce.GetCertificate)
 	}
+
+	got, err := served.GetConfigForClient(&tls.ClientHelloInfo{SupportedProtos: []string{"acme-tls/1", "h2"}})
+	require.NoError(t, err)
+	require.Empty(t, got.NextProtos, "a challenge offers nothing else")
+	files.GetConfigForClient = func(*tls.ClientHelloInfo) (*tls.Config, error) { return nil, errors.New("unreadable") }
+	_, err = served.GetConfigForClient(&tls.ClientHelloInfo{})
+	require.EqualError(t, err, "unreadable")
 }
 
 func TestARenewalEndsAFailure(t *testing.T) {

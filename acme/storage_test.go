@@ -13,9 +13,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
+	"github.com/cloudlicenses/cloudlicenses/internal/shardtest"
 	"github.com/cloudlicenses/cloudlicenses/secrets"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
@@ -103,6 +105,94 @@ func TestStorage(t *testing.T) {
 	one.locks["z"] = gone
 	require.NoError(t, one.close(ctx))
 	require.True(t, one.Exists(ctx, lockFile("z")), "only its holder releases a lock")
+
+	// A lock lapses while its node is cut off, and another routine of the node takes it.
+	require.NoError(t, one.Lock(ctx, "lapses"))
+	first := one.locks["lapses"]
+	require.NoError(t, one.remove(ctx, lockFile("lapses"), nil)) // as if it had expired
+	require.NoError(t, one.Lock(ctx, "lapses"))
+	select {
+	case <-first.done:
+	case <-time.After(within):
+		t.Fatal("the first one extends the lock for ever")
+	}
+	require.NoError(t, one.Unlock(ctx, "lapses"))
+	require.False(t, one.Exists(ctx, lockFile("lapses")))
+}
+
+// scripted returns a directory that takes every write, and has these files for every query.
+func scripted(t *testing.T, files ...directory.CertFile) *shardtest.Script {
+	script := shardtest.NewScript(t)
+	shardtest.DirectoryCommand(script, directory.OpCertFilePut, nil)
+	shardtest.DirectoryCommand(script, directory.OpCertFileDelete, nil)
+	shardtest.DirectoryQuery(script, directory.QueryCertFiles, func(q *directory.ListCertFiles) (page directory.CertFilePage) {
+		if page.Items, page.Next = shardtest.Page(files, q.Cursor); len(files) == 0 {
+			page.Code = cloudlicenses.NotFound
+		}
+		return page
+	})
+	return script
+}
+
+func TestLockIsExtendedUntilItIsReleased(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		script := scripted(t)
+		s := newStorage(script.Shard, kek(t, 1), slog.New(slog.DiscardHandler))
+		ctx, cancel := context.WithCancel(t.Context())
+		require.NoError(t, s.Lock(ctx, "x"))
+		cancel()
+		holder := s.locks["x"].holder
+		put := &directory.PutCertFile{Name: "locks/x", Content: holder, ForMillis: 60_000}
+		time.Sleep(61 * time.Second)
+		require.Equal(t, []any{put, put, put, put}, script.Commands())
+		require.NoError(t, s.Unlock(t.Context(), "x"))
+		time.Sleep(time.Minute)
+		require.Equal(t, []any{&directory.DeleteCertFiles{Name: "locks/x", Holder: holder}}, script.Commands())
+
+		script.Lagging()
+		require.NoError(t, s.Lock(t.Context(), "x"))
+		require.Empty(t, script.Lagging(), "reads include what was written")
+		require.NotEqual(t, holder, s.locks["x"].holder)
+		require.NoError(t, s.Lock(t.Context(), "y"))
+		require.NoError(t, s.close(t.Context()))
+		require.Empty(t, s.locks)
+	})
+}
+
+func TestWaitingForALockWritesNothing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var log bytes.Buffer
+		script := scripted(t, directory.CertFile{Name: "locks/x", Content: []byte("other"), ExpiresMillis: 1000})
+		s := newStorage(script.Shard, kek(t, 1), slog.New(slog.NewTextHandler(&log, nil)))
+		wait := func() {
+			ctx, cancel := context.WithTimeout(t.Context(), 2500*time.Millisecond)
+			defer cancel()
+			require.ErrorIs(t, s.Lock(ctx, "x"), context.DeadlineExceeded)
+		}
+		script.Now = time.UnixMilli(999)
+		wait()
+		require.Empty(t, script.Commands())
+
+		// The replica is behind: another node has just taken it.
+		script.Now = time.UnixMilli(1000)
+		shardtest.DirectoryCommand(script, directory.OpCertFilePut, func(*directory.PutCertFile) directory.Ack { return directory.Ack{Code: cloudlicenses.AlreadyExists} })
+		wait()
+		require.Len(t, script.Commands(), 3, "one attempt each second")
+		require.Empty(t, log.String())
+	})
+}
+
+func TestFilesInTheDirectory(t *testing.T) {
+	keys := kek(t, 1)
+	script := scripted(t, directory.CertFile{Name: "a/b", Content: keys.WrapSecret(shard.CertFileUse("a/c"), nil)}, directory.CertFile{Name: "a/c"})
+	s := newStorage(script.Shard, keys, slog.New(slog.DiscardHandler))
+	names, err := s.List(t.Context(), "a", true)
+	require.NoError(t, err)
+	require.Equal(t, []string{"a/b", "a/c"}, names, "of all pages")
+	_, err = s.Load(t.Context(), "a/b")
+	require.Error(t, err, "it is another file's content")
+	require.NoError(t, s.Store(t.Context(), "a/b", nil))
+	require.Zero(t, script.Commands()[0].(*directory.PutCertFile).ForMillis)
 }
 
 // gone is a directory that answers nothing.
