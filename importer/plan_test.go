@@ -1,7 +1,9 @@
 package importer
 
 import (
+	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -14,7 +16,7 @@ import (
 
 const today = "2027-01-15"
 
-var now = time.Date(2027, 1, 15, 23, 0, 0, 0, time.UTC)
+var now = time.Date(2027, 1, 16, 0, 0, 0, 0, time.FixedZone("CET", 3600)) // which in UTC is today
 
 // made is what a plan makes, a line for each thing.
 func made(p *Plan) string {
@@ -94,6 +96,15 @@ func TestLimitsOfRulesAndGroups(t *testing.T) {
 	require.Len(t, plan.Notes, 1)
 	require.Contains(t, plan.Notes[0].Text, "put users and hosts into groups")
 
+	const others = "RESERVE 1 cad USER a\nMAX 1 cad USER a\nPRIORITY 1 cad USER a\nINCLUDE cad PROJECT a"
+	require.Empty(t, read("EXCLUDE cad PROJECT p%d\n", cloudlicenses.MaxSeatRules-4, others).Notes)
+	require.Len(t, read("EXCLUDE cad PROJECT p%d\n", cloudlicenses.MaxSeatRules-3, others).Notes, 1)
+
+	r := &reader{}
+	rules := slices.Repeat([]Rule{{Who: Who{User: "u"}}, {Who: Who{Host: "h"}}}, cloudlicenses.MaxGroupEntries/2+1)
+	require.Equal(t, []Rule{{Who: Who{Group: "full"}}, rules[0], rules[1]}, r.intoGroup(rules, "full"))
+
+	require.Len(t, read("HOST_GROUP lab h%d\n", cloudlicenses.MaxGroupEntries+1, "").Notes, 1)
 	plan = read("GROUP lab u%d\n", cloudlicenses.MaxGroupEntries+1, "")
 	require.Len(t, plan.Groups[0].Users, cloudlicenses.MaxGroupEntries)
 	require.Len(t, plan.Notes, 1)
@@ -102,6 +113,7 @@ func TestLimitsOfRulesAndGroups(t *testing.T) {
 	longest := strings.Repeat("u", cloudlicenses.MaxUserLength)
 	plan = read("", 0, "GROUP lab "+longest+" "+longest+"u")
 	require.Equal(t, []string{longest}, plan.Groups[0].Users)
+	require.Equal(t, longest[:90], read("", 0, "GROUP "+longest).Groups[0].Name)
 }
 
 func TestPlanNamesWhatItRead(t *testing.T) {
@@ -115,6 +127,49 @@ func TestPlanNamesWhatItRead(t *testing.T) {
 	require.Equal(t, []Source{{"a", "license and options file"}, {"b", "output of lmstat"}, {"c", "empty, or only comments"}, {"d", "license file"}}, plan.Files)
 	require.Equal(t, []string{"acmed", "zeta"}, plan.Daemons)
 	require.Equal(t, "CAD_Pro", plan.Products[0].Name)
+
+	plan, err = Read([]File{{"a", []byte("#")}}, Options{Dialect: RLM, Now: now})
+	require.NoError(t, err)
+	text, err := json.Marshal(plan)
+	require.NoError(t, err)
+	require.JSONEq(t, `{"files":[{"name":"a","kind":"empty, or only comments"}],"daemons":[],"products":[],"groups":[],"notes":[]}`, string(text))
+
+	plan, err = Read([]File{{"a", []byte("acme license pool status on lic1\ncad v1.0\ncount: 1")}}, Options{Dialect: RLM, Now: now, ProductIDs: map[string]string{"CAD": "x"}})
+	require.NoError(t, err)
+	require.Equal(t, []string{"output of rlmstat", "x"}, []string{plan.Files[0].Kind, plan.Products[0].ID})
+}
+
+// Each of these words is known: it gets the note that explains it, or needs none.
+func TestKnownWords(t *testing.T) {
+	const attribute, seats = "FEATURE a b 1.0 permanent 1 %s=1", "FEATURE a b 1.0 permanent %s"
+	for _, c := range []struct{ line, words, note string }{
+		{attribute, "KEY AUTH CK SN ISSUER NOTICE ASSET_INFO DIST_INFO USER_INFO VENDOR_INFO SORT CUSTOMER CONTRACT AKEY TYPE _ID _LINE_ITEM", ""},
+		{attribute, "VENDOR_STRING OPTIONS", "nothing hands a text"},
+		{attribute, "PLATFORMS TIMEZONE TZ VM_PLATFORMS DISABLE TS_OK ONE_TS_OK FLOAT_OK", "any kind of machine"},
+		{attribute, "MIN_REMOVE MIN_TIMEOUT", "the tenant decides"},
+		{attribute, "CAPACITY", "by count"},
+		{attribute, "_PASSWORD", "by an API key"},
+		{seats, "UNCOUNTED unlimited meter token token_locked token_unlocked token_bound", "uncounted: "},
+		{"%s x", "SERVER HOST VENDOR DAEMON ISV USE_SERVER CUSTOMER FEATURESET", "the cluster serves all licenses"},
+		{"%s x", "INCLUDE_BORROW EXCLUDE_BORROW INCLUDEALL_BORROW EXCLUDEALL_BORROW INCLUDE_ROAM EXCLUDE_ROAM INCLUDEALL_ROAM EXCLUDEALL_ROAM", "may borrow it"},
+		{"%s x", "EXEMPT_MAX EXEMPTALL_MAX", "no exceptions"},
+		{"%s x", "DEBUGLOG REPORTLOG NOLOG ROTATE PURGE_REPORTLOG LOGFILE HIDE_REPORTLOG_USER", "the audit log"},
+		{"%s x", "INCLUDE_ENTITLEMENT EXCLUDE_ENTITLEMENT INCLUDEALL_ENTITLEMENT EXCLUDEALL_ENTITLEMENT ACTIVATION_LOWWATER ACTIVATION_EXPIRY_DAYS", "no trusted storage"},
+		{"%s x", "FQDN_MATCHING", "compared whole"},
+		{"%s x", "EXPRESS", "nobody overtakes"},
+		{"%s x", "MINREMOVE", "at any time"},
+		{"%s x", "TIMEZONE", "anywhere"},
+		{"%s x", "AUTOMATIC_REREAD DAEMON_SELECT_TIMEOUT MAX_CONNECTIONS CLIENT_CACHE NO_OLD_RLMUTIL ACTIVATE NOPROJECT", "a setting of the license server"},
+	} {
+		for word := range strings.FieldsSeq(c.words) {
+			plan, err := Read([]File{{"a", fmt.Appendf(nil, c.line, word)}}, Options{Dialect: FlexNet, Now: now})
+			require.NoError(t, err, word)
+			require.Len(t, plan.Notes, min(len(c.note), 1), word)
+			for _, n := range plan.Notes {
+				require.Contains(t, n.Text, c.note, word)
+			}
+		}
+	}
 }
 
 func TestOtherDialectIsRefused(t *testing.T) {
@@ -148,5 +203,8 @@ func TestOverlaps(t *testing.T) {
 func TestDifference(t *testing.T) {
 	require.Empty(t, Difference([]string{"a", "b"}, []string{"a", "b"}))
 	require.Equal(t, []string{"- a", "+ c"}, Difference([]string{"a", "b"}, []string{"b", "c"}))
-	require.Len(t, Difference([]string{"a", "b"}, []string{"b", "a"}), 1, "the order of priorities matters")
+	require.Equal(t, []string{"- e", "- d", "+ f"}, Difference([]string{"e", "d", "c", "b", "a"}, []string{"f", "c", "b", "a"}))
+	require.Equal(t, []string{"the same in another order"}, Difference([]string{"a", "b"}, []string{"b", "a"}), "the order of priorities matters")
+	require.Equal(t, "user anna, key k1", Who{User: "anna", KeyID: "k1"}.String())
+	require.Equal(t, "commit_qty 1", License{Seats: 1}.Describe())
 }

@@ -63,6 +63,9 @@ func TestForms(t *testing.T) {
 		"tabs":                  replacing(" acmed ", "\tacmed\t"),
 		"no-break spaces":       replacing(" ", "\u00a0"),
 		"typographic quotes":    func(s string) string { return regexp.MustCompile(`"([^"]*)"`).ReplaceAllString(s, "“$1”") },
+		"German quotes":         func(s string) string { return regexp.MustCompile(`"([^"]*)"`).ReplaceAllString(s, "„$1‟") },
+		"colors":                replacing("acmed", "\x1b[1;32macmed\x1b[0m"),
+		"padded with zeros":     func(s string) string { return s + "\x00\x00" },
 		"lower case":            strings.ToLower,
 		"upper case":            strings.ToUpper,
 		"decomposed":            norm.NFD.String,
@@ -104,6 +107,21 @@ func TestForms(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestLinesOfAFile(t *testing.T) {
+	lines, err := splitLines(File{"a", []byte("Content-Transfer-Encoding: Quoted-Printable\na=\n=3D=\nb\n\x01=\n c‐‑−\n\x80=")})
+	require.NoError(t, err)
+	require.Equal(t, []line{{Place{"a", 2}, "a=b", false}, {Place{"a", 5}, "=", false}, {Place{"a", 6}, "c---", true}, {Place{"a", 7}, "€", false}}, lines[1:])
+	for _, bom := range []utf.Endianness{utf.LittleEndian, utf.BigEndian} {
+		data, err := utf.UTF16(bom, utf.UseBOM).NewEncoder().Bytes([]byte("日本"))
+		require.NoError(t, err)
+		lines, err = splitLines(File{"a", data})
+		require.NoError(t, err)
+		require.Equal(t, "日本", lines[0].text)
+	}
+	require.Equal(t, []string{"a", "b c"}, splitWords(`a "b c`))
+	require.Equal(t, strings.Repeat("ü", 50), brief(strings.Repeat("ü", 50)))
 }
 
 func TestWhatIsNoText(t *testing.T) {
