@@ -73,9 +73,10 @@ func TestPage(t *testing.T) {
 	require.NotContains(t, h, "Strict-Transport-Security")
 	require.NotContains(t, h, "Content-Encoding")
 	csp := h["Content-Security-Policy"]
-	for _, part := range []string{"default-src 'self'", "script-src 'self'", "worker-src blob:", "frame-ancestors 'none'", "object-src 'none'", "base-uri 'none'"} {
-		require.Contains(t, strings.Split(csp, "; "), part)
-	}
+	require.ElementsMatch(t, []string{
+		"default-src 'self'", "script-src 'self'", "worker-src blob:", "frame-ancestors 'none'", "object-src 'none'", "base-uri 'none'",
+		"style-src 'self' 'unsafe-inline'", "img-src 'self' data: https:", "font-src 'self' data:", "connect-src 'self'", "form-action 'self'",
+	}, strings.Split(csp, "; "))
 
 	at.Secure = true
 	require.Equal(t, "max-age=31536000", headers(t, app.Page(at, get("/")))["Strict-Transport-Security"])
@@ -89,6 +90,7 @@ func TestPage(t *testing.T) {
 	other := *at
 	other.Tenant = "audi"
 	require.Equal(t, http.StatusOK, app.Page(&other, again).Status, "the page of another tenant is another one")
+	require.Contains(t, string(app.Page(&portal.Place{Site: "<", Tenant: ">"}, again).Body), `data-site="&lt;" data-tenant="&gt;"`)
 
 	packed := get("/")
 	packed.AcceptEncoding = "br, gzip;q=0.8"
@@ -102,7 +104,8 @@ func TestUnknownHost(t *testing.T) {
 	require.Contains(t, string(a.Body), `data-site="unknown" data-tenant="" data-domain="localhost"`)
 	again := get("/")
 	again.IfNoneMatch = headers(t, a)["ETag"]
-	require.Equal(t, http.StatusNotFound, app.Page(nobodys, again).Status)
+	require.Equal(t, a, app.Page(nobodys, again))
+	require.Equal(t, "DENY", headers(t, a)["X-Frame-Options"])
 }
 
 func TestFile(t *testing.T) {
@@ -126,8 +129,18 @@ func TestFile(t *testing.T) {
 		asked.AcceptEncoding = refused
 		require.NotContains(t, headers(t, app.File(asked)), "Content-Encoding", refused)
 	}
-	asked.IfNoneMatch = "*"
-	require.Equal(t, http.StatusNotModified, app.File(asked).Status)
+	for _, accepted := range []string{"br, gzip", "br;q=0, gzip ; q=0.5", "gzip;q=1.0", "gzip;level=0"} {
+		asked.AcceptEncoding = accepted
+		require.Equal(t, "gzip", headers(t, app.File(asked))["Content-Encoding"], accepted)
+	}
+	require.Regexp(t, `^W/"[0-9a-f]{24}"$`, h["ETag"])
+	require.NotEqual(t, h["ETag"], headers(t, app.File(get("/favicon.svg")))["ETag"])
+	for _, asked.IfNoneMatch = range []string{"*", h["ETag"], h["ETag"][2:]} {
+		a = app.File(asked)
+		require.Equal(t, http.StatusNotModified, a.Status)
+		require.Empty(t, a.Body)
+		require.NotContains(t, headers(t, a), "Content-Type")
+	}
 
 	picture := get("/assets/dot-3b4.png")
 	picture.AcceptEncoding = "gzip"
@@ -140,6 +153,19 @@ func TestFile(t *testing.T) {
 	written := get("/favicon.svg")
 	written.Method = http.MethodPost
 	require.Nil(t, app.File(written))
+}
+
+func TestContentTypes(t *testing.T) {
+	for name, want := range map[string]string{
+		"a.css": "text/css; charset=utf-8", "a.html": "text/html; charset=utf-8", "a.txt": "text/plain; charset=utf-8",
+		"a.ico": "image/x-icon", "a.jpg": "image/jpeg", "a.png": "image/png", "a.svg": "image/svg+xml", "a.webp": "image/webp",
+		"a.json": "application/json", "a.js.map": "application/json", "a.webmanifest": "application/manifest+json",
+		"a.woff2": "font/woff2", "a.exe": "application/octet-stream",
+	} {
+		app, err := portal.New(fstest.MapFS{"index.html": {Data: []byte(index)}, name: {}})
+		require.NoError(t, err)
+		require.Equal(t, want, headers(t, app.File(get("/"+name)))["Content-Type"])
+	}
 }
 
 func TestNavigates(t *testing.T) {

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"net"
+	"os"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -75,7 +77,12 @@ func (f *fake) queries() []query {
 }
 
 func (f *fake) lookup(asked string) ([]string, error) {
-	return dnstxt.Resolver{Addr: f.addr, Timeout: 200 * time.Millisecond, Attempts: 2}.Lookup(context.Background(), asked)
+	return dnstxt.Resolver{Addr: f.addr, Timeout: 10 * time.Second, Attempts: 2}.Lookup(context.Background(), asked)
+}
+
+// hurry is lookup where an answer is not to come.
+func (f *fake) hurry(attempts int) ([]string, error) {
+	return dnstxt.Resolver{Addr: f.addr, Timeout: 200 * time.Millisecond, Attempts: attempts}.Lookup(context.Background(), name)
 }
 
 func txt(owner string, values ...string) dns.RR {
@@ -89,15 +96,19 @@ func cname(owner, target string) dns.RR {
 func one(reply *dns.Msg) []*dns.Msg { return []*dns.Msg{reply} }
 
 func TestLookupJoinsStringsAndTakesOnlyWhatWasAskedFor(t *testing.T) {
+	long := strings.Repeat("x", 255)
 	f := serve(t, func(_ query, reply *dns.Msg) []*dns.Msg {
 		other := txt(name, "wrong class")
 		other.Header().Class = dns.ClassCHAOS
-		reply.Answer = []dns.RR{txt("evil.com", "not asked for"), other, txt(strings.ToUpper(name), "cloud", "licenses-verify", "=1"), txt(name, "2")}
+		reply.Answer = []dns.RR{txt("evil.com", "not asked for"), other, txt(strings.ToUpper(name), "cloud", "licenses-verify", "=1"), txt(name, long, long)}
+		reply.Question[0].Name = strings.ToUpper(name) + "."
 		return one(reply)
 	})
 	values, err := f.lookup(name)
 	require.NoError(t, err)
-	require.Equal(t, []string{"cloudlicenses-verify=1", "2"}, values)
+	require.Equal(t, []string{"cloudlicenses-verify=1", long + long}, values)
+	require.Len(t, f.queries(), 1, "more than 512 bytes come in one packet")
+	require.True(t, f.queries()[0].msg.RecursionDesired)
 }
 
 func TestLookupAsksByTCPWhereTheAnswerWasCut(t *testing.T) {
@@ -123,7 +134,7 @@ func TestLookupAsksByTCPWhereTheAnswerWasCut(t *testing.T) {
 
 func TestLookupFollowsAliases(t *testing.T) {
 	zone := map[string][]dns.RR{
-		"a.com.":    {cname("a.com", "b.com"), cname("b.com", "c.com"), txt("c.com", "in one answer")},
+		"a.com.":    {cname("a.com", "B.com"), cname("b.com", "c.com"), txt("c.com", "in one answer")},
 		"d.com.":    {cname("d.com", "e.com")},
 		"e.com.":    {cname("e.com", "f.com"), txt("elsewhere.com", "no")},
 		"f.com.":    {txt("f.com", "in three")},
@@ -145,6 +156,7 @@ func TestLookupFollowsAliases(t *testing.T) {
 		require.Equal(t, []string{want}, values)
 	}
 	_, err := f.lookup("gone.com")
+	require.EqualError(t, err, "no TXT record: nowhere.com.")
 	require.ErrorIs(t, err, dnstxt.ErrNoRecord)
 	for _, asked := range []string{"loop.com", "self.com"} {
 		_, err = f.lookup(asked)
@@ -166,13 +178,19 @@ func TestLookupTellsNoFromMaybe(t *testing.T) {
 		if errors.Is(want, dnstxt.ErrTemporary) {
 			require.Len(t, f.queries(), 2, "asked again")
 			require.NotErrorIs(t, err, dnstxt.ErrNoRecord)
+			require.ErrorContains(t, err, dns.RcodeToString[rcode])
+			require.NotNil(t, f.queries()[1].msg.IsEdns0())
+			_, err = dnstxt.Resolver{Addr: f.addr, Timeout: 10 * time.Second}.Lookup(t.Context(), name)
+			require.ErrorIs(t, err, want)
+			require.Len(t, f.queries(), 2+3, "three attempts unless it is told otherwise")
 		}
 	}
 
 	mute := serve(t, func(query, *dns.Msg) []*dns.Msg { return nil })
-	_, err := mute.lookup(name)
+	_, err := mute.hurry(2)
 	require.ErrorIs(t, err, dnstxt.ErrTemporary)
-	require.Len(t, mute.queries(), 2)
+	require.ErrorIs(t, err, os.ErrDeadlineExceeded)
+	require.Eventually(t, func() bool { return len(mute.queries()) == 2 }, time.Minute, time.Millisecond)
 
 	_, err = dnstxt.Lookup(context.Background(), "127.0.0.1", name)
 	require.ErrorIs(t, err, dnstxt.ErrTemporary)
@@ -207,7 +225,7 @@ func TestLookupGetsThroughTheSecondTime(t *testing.T) {
 		}
 		return one(reply)
 	})
-	values, err := f.lookup(name)
+	values, err := f.hurry(100)
 	require.NoError(t, err)
 	require.Equal(t, []string{"late"}, values)
 	a, b := f.queries()[0], f.queries()[1]
@@ -267,7 +285,7 @@ func TestLookupBelievesNoLiar(t *testing.T) {
 
 			// If all answers are lies, the lookup fails; over TCP it gives up at the first.
 			f = serve(t, func(q query, reply *dns.Msg) []*dns.Msg { return one(lying(q, reply)) })
-			_, err = f.lookup(name)
+			_, err = f.hurry(2)
 			require.ErrorIs(t, err, dnstxt.ErrTemporary)
 			f = serve(t, func(q query, reply *dns.Msg) []*dns.Msg {
 				if q.network == "udp" {
@@ -351,6 +369,20 @@ func TestLookupTakesNoBadAnswerByTCP(t *testing.T) {
 		_, err := dnstxt.Resolver{Addr: f.addr, Timeout: 10 * time.Second, Attempts: 1}.Lookup(t.Context(), name)
 		require.ErrorContains(t, err, want)
 	}
+}
+
+// Some servers cut a packet off in the middle of a record.
+func TestLookupAsksByTCPAfterHalfARecord(t *testing.T) {
+	f := serve(t, func(q query, reply *dns.Msg) []*dns.Msg {
+		reply.Answer = []dns.RR{txt(name, "whole")}
+		if reply.Truncated = q.network == "udp"; reply.Truncated {
+			reply.Answer = []dns.RR{txt(name, slices.Repeat([]string{strings.Repeat("x", 255)}, 6)...)} // more than is read
+		}
+		return one(reply)
+	})
+	values, err := f.lookup(name)
+	require.NoError(t, err)
+	require.Equal(t, []string{"whole"}, values)
 }
 
 func TestWhereAliasesEnd(t *testing.T) {

@@ -3,6 +3,7 @@ package dnstxt_test
 import (
 	"bytes"
 	"context"
+	"net"
 	"strconv"
 	"strings"
 	"sync"
@@ -12,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/dnstxt"
+	"github.com/cloudlicenses/cloudlicenses/internal/freeport"
 )
 
 const name = "_cloudlicenses.mercedes.com"
@@ -76,7 +78,7 @@ func TestEveryByteComesThrough(t *testing.T) {
 
 func TestServerRefusesWhatItCannotHold(t *testing.T) {
 	s := listen(t)
-	for _, bad := range []string{"", ".", "a..b", "a b.com", `a\.com`, "ä.com", strings.Repeat("a", 64) + ".com", strings.Repeat("a.", 127) + "com"} {
+	for _, bad := range []string{"", ".", "a..b", "a b.com", `a\.com`, "ä.com", strings.Repeat("a", 64) + ".com", strings.Repeat("a.", 126) + "de"} {
 		require.ErrorIs(t, s.Set(bad, "v"), dnstxt.ErrName, "%q", bad)
 	}
 	require.Error(t, s.Set(name, strings.Repeat("x", 4097)))
@@ -129,6 +131,33 @@ func TestServerIsAuthoritative(t *testing.T) {
 	reply, err := dns.Exchange(query, s.Addr())
 	require.NoError(t, err)
 	require.Equal(t, dns.RcodeRefused, reply.Rcode)
+	require.False(t, reply.Authoritative)
+
+	require.True(t, ask(t, "udp", s.Addr(), name, dns.TypeTXT, 600).Truncated)
+	require.Nil(t, ask(t, "udp", s.Addr(), name, dns.TypeTXT, 0).IsEdns0())
+	require.Len(t, all.Answer[0].(*dns.TXT).Txt[0], 255)
+	values := []string{strings.Repeat("x", 1300)}
+	require.NoError(t, s.Set(name, values...))
+	values[0] = "changed later"
+	require.True(t, ask(t, "udp", s.Addr(), name, dns.TypeTXT, 4096).Truncated, "past what fits a packet on any path")
+}
+
+func TestServerHasItsPortsUntilItIsClosed(t *testing.T) {
+	addr, err := freeport.Addr()
+	require.NoError(t, err)
+	packets, err := net.ListenPacket("udp", addr)
+	require.NoError(t, err)
+	_, err = dnstxt.Listen(addr)
+	require.ErrorContains(t, err, "listen udp")
+	require.NoError(t, packets.Close())
+	for range 2 {
+		s, err := dnstxt.Listen(addr)
+		require.NoError(t, err)
+		_, err = dnstxt.Listen(addr)
+		require.ErrorContains(t, err, "listen tcp")
+		require.NoError(t, s.Close())
+		require.Error(t, s.Close())
+	}
 }
 
 // TestSetWhileAsked is for the race detector: records change during lookups.

@@ -45,9 +45,13 @@ func TestAThousandAlike(t *testing.T) {
 		logger.With("tenant", "other").Warn("it failed", "group", 2)
 		logger.Error("it failed", "tenant", "acme", "group", 2)
 		logger.Warn("something else", "tenant", "acme", "group", 2)
+		logger.Debug("not asked for")
 		require.Equal(t, Whole+3, out.count("\n"), "these are not alike")
 
-		time.Sleep(window) // of the test's own clock
+		time.Sleep(time.Minute - 1) // of the test's own clock
+		synctest.Wait()
+		require.Zero(t, out.count("more"))
+		time.Sleep(1)
 		synctest.Wait()
 		require.Equal(t, 1, out.count(`"level":"WARN","msg":"it failed: and 900 more like it in the last minute","node":"n1","group":2,"tenant":"acme","more":900}`))
 		logger.Warn("it failed", "tenant", "acme", "group", 2)
@@ -55,10 +59,32 @@ func TestAThousandAlike(t *testing.T) {
 	})
 }
 
+func TestSubjectsOfDerivedLoggers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var out output
+		h := New(slog.NewJSONHandler(&out, nil))
+		logger := slog.New(h).With("node", "n1", "vendor", "v").With("tenant", "t").WithGroup("request")
+		flood := func(lines int) {
+			for range lines {
+				logger.Info("refused", "id", 1)
+			}
+		}
+		flood(100)
+		require.Equal(t, 100, out.count(`"node":"n1","vendor":"v","tenant":"t","request":{"id":1}}`))
+		time.Sleep(30 * time.Second)
+		h.Flush()
+		flood(101)
+		time.Sleep(45 * time.Second)
+		require.Zero(t, out.count("more"), "the new window has a whole minute")
+		time.Sleep(30 * time.Second)
+		require.Equal(t, 1, out.count(`"node":"n1","tenant":"t","vendor":"v","more":1}`))
+	})
+}
+
 func TestKindsAreBounded(t *testing.T) {
 	var out output
 	h := New(slog.NewJSONHandler(&out, nil))
-	logger := slog.New(h)
+	logger := slog.New(h).With("node", "n1")
 	for i := range 5 * maxKinds {
 		logger.Info("refused", "tenant", strconv.Itoa(i))
 	}
@@ -67,7 +93,9 @@ func TestKindsAreBounded(t *testing.T) {
 		logger.Info("message " + strconv.Itoa(i))
 	}
 	require.Len(t, h.counts.seen, 2*maxKinds+1)
+	logger.Info("refused", "tenant", "0")
+	require.Equal(t, 2, out.count(`"tenant":"0"`), "a kind that is known stays apart")
 	h.Flush()
-	require.Equal(t, 1, out.count(`"msg":"refused: and 3900 more like it in the last minute","more":3900}`))
+	require.Equal(t, 1, out.count(`"msg":"refused: and 3900 more like it in the last minute","node":"n1","more":3900}`))
 	require.Equal(t, 1, out.count(`"msg":"various lines: and 3901 more`))
 }

@@ -50,7 +50,7 @@ func TestMeter(t *testing.T) {
 	require.EqualValues(t, 102, m.Since(midnight, time.Hour)[0].Requests)
 	require.Equal(t, []Load{{From: at("00:07:00"), Failures: 1, Failed: map[cloudlicenses.TenantID]int64{"bmw": 1}}}, m.Failures(midnight))
 
-	m.Collect(at("00:03:00").Add(Memory))
+	m.Collect(at("00:03:00").AddDate(0, 0, 7))
 	require.Len(t, m.Since(midnight, time.Minute), 1)
 }
 
@@ -62,8 +62,10 @@ func TestMeterBoundsItsTenants(t *testing.T) {
 	m.Fail(midnight, "7")
 	minute := m.Failures(midnight)[0]
 	require.EqualValues(t, 2*maxTenants+1, minute.Failures)
-	require.Len(t, minute.Failed, maxTenants)
-	require.EqualValues(t, "7", minute.MostFailed()[0])
+	require.Equal(t, []cloudlicenses.TenantID{"7", "0", "1", "10"}, minute.MostFailed()[:4])
+	require.Len(t, minute.Failed, 100)
+	m.Fail(midnight, "7")
+	require.EqualValues(t, 2, minute.Failed["7"], "it is a copy")
 }
 
 func TestRequestsKeepsTheLatest(t *testing.T) {
@@ -74,7 +76,14 @@ func TestRequestsKeepsTheLatest(t *testing.T) {
 	}
 	require.Nil(t, r.Find(id(1)))
 	require.Equal(t, 2, r.Find(id(2)).Status)
-	require.Equal(t, maxRequests+1, r.Find(id(maxRequests+1)).Status)
+	require.Equal(t, 10_001, r.Find(id(10_001)).Status)
+	r.Find(id(2)).Status = 0
+	require.Equal(t, 2, r.Find(id(2)).Status, "it is a copy")
+	for i := range maxRequests {
+		r.Add(&Request{ID: id(20_000 + i)})
+	}
+	require.Nil(t, r.Find(id(10_001)))
+	require.NotNil(t, r.Find(id(20_000)))
 }
 
 func TestIncidents(t *testing.T) {
@@ -155,6 +164,14 @@ func TestIncidentsAtTheirEdges(t *testing.T) {
 			spans{led("1"), led("2"), span(Leader, "2", "", "01:01:00", "01:02:00"), span(Leader, "1", "", "01:00:00", "01:05:00")},
 			[]string{alone, "outage[1 2] 01:00:00 01:05:00 0"},
 		},
+		"what ends as they begin does":  {spans{span(Disk, "n1", Trouble, "01:00:00", "02:00:00")}, []string{"disk[n1] 01:00:00 02:00:00 1"}},
+		"what ended as the list begins": {spans{span(Disk, "n1", Trouble, "00:00:00", "00:00:00")}, []string{alone, "disk[n1] 00:00:00 00:00:00 0"}},
+		"two seconds are an election":   {spans{led("1"), span(Leader, "1", "", "01:00:00", "01:00:02.999"), span(Leader, "1", "", "02:59:58", "")}, []string{alone}},
+		"outages that touch": {
+			spans{span(Node, "1", "alive", "00:00:00", ""), led("3"), led("2"), span(Leader, "3", "", "01:00:00", "01:01:00"), span(Leader, "2", "", "01:01:00", "01:02:00"), span(Leader, "1", "", "01:00:00", "01:05:00")},
+			[]string{alone, "outage[2 3] 01:00:00 01:02:00 0"},
+		},
+		"elections after a calm":          {append(spans{led("2"), led("1")}, changes(Leader, "n1", time.Minute)...), []string{alone, "elections[1] 01:00:00 01:09:00 0"}},
 		"elections every two minutes":     {changes(Leader, "n1", 2*time.Minute), []string{alone, "elections[1] 01:00:00 01:18:00 0"}},
 		"times without a leader are none": {changes(Leader, "", time.Minute), []string{alone, "outage[1] 01:01:00 01:30:00 0"}},
 		"a leader of the name dead":       {spans{span(Leader, "1", "dead", "01:00:00", "")}, []string{alone}},
@@ -180,4 +197,27 @@ func TestMeterCountsWhatThereIs(t *testing.T) {
 	minute := m.Since(midnight, time.Minute)[0]
 	require.Equal(t, time.Millisecond, minute.Quantile(1), "the end of the seventh bucket")
 	require.InEpsilon(t, 707*time.Microsecond, minute.Quantile(0), .001, "its beginning")
+}
+
+func TestLoadsAddUp(t *testing.T) {
+	var m Meter
+	for _, clock := range []string{"00:00:10", "00:00:20", "00:01:10", "00:00:30", "00:05:00"} { // once the clock is set back
+		m.Count(2, time.Millisecond)
+		m.Count(3, time.Hour)
+		m.Fail(at(clock), "bmw")
+		m.Collect(at(clock))
+	}
+	load := func(clock string, n int64) Load {
+		return Load{From: at(clock), Requests: 2 * n, Checkouts: 5 * n, Failures: n, Latency: [34]int64{6: n, 33: n}}
+	}
+	require.Equal(t, []Load{load("00:01:00", 2), load("00:05:00", 1)}, m.Since(at("00:01:59"), time.Minute))
+	require.Equal(t, []Load{load("00:00:00", 4), load("00:05:00", 1)}, m.Since(midnight, 5*time.Minute))
+	require.Len(t, m.Failures(midnight), 3)
+	require.Len(t, m.Failures(at("00:01:00")), 2)
+	sum := load("", 4)
+	require.InEpsilon(t, 841*time.Microsecond, sum.Quantile(.25), .001, "the middle of its bucket")
+	require.InEpsilon(t, 11585*time.Millisecond, sum.Quantile(1), .001)
+
+	m.Collect(at("00:05:59").AddDate(0, 0, 7))
+	require.Equal(t, []Load{load("00:05:00", 1)}, m.Since(midnight, time.Minute))
 }

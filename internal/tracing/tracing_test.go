@@ -1,6 +1,7 @@
 package tracing
 
 import (
+	"context"
 	"errors"
 	"strings"
 	"testing"
@@ -48,7 +49,9 @@ func TestSampler(t *testing.T) {
 	require.Zero(t, taken(s, Parent([]byte("00"+ids+"00"))), "the caller has decided against it")
 	require.Equal(t, 5, taken(s, asks))
 	require.Equal(t, 5, taken(s, none), "callers have not used up the node's own budget")
-	now = now.Add(time.Second)
+	now = now.Add(time.Second - 1)
+	require.Zero(t, taken(s, asks))
+	now = now.Add(1)
 	require.Equal(t, 5, taken(s, asks))
 
 	require.Zero(t, taken(NewSampler(0, 5), none))
@@ -77,13 +80,19 @@ func TestParentWithOneWrongByte(t *testing.T) {
 func TestSpansFollowTheirRequest(t *testing.T) {
 	recorder := tracetest.NewSpanRecorder()
 	request, root := sdktrace.NewTracerProvider(sdktrace.WithSpanProcessor(recorder)).Tracer("").Start(t.Context(), "request")
-	carried := Carry(t.Context(), request)
+	gone, leave := context.WithCancel(request)
+	leave()
+	carried := Carry(t.Context(), gone)
+	require.NoError(t, carried.Err())
 	require.True(t, On(carried))
-	_, child := Start(carried, "child")
+	_, child := Start(carried, "child", trace.WithSpanKind(trace.SpanKindClient))
 	End(child, errors.New("broken"))
 	End(root, nil)
 	ended := recorder.Ended()
 	require.Len(t, ended, 2)
+	require.Equal(t, []any{"child", trace.SpanKindClient, "github.com/cloudlicenses/cloudlicenses"}, []any{ended[0].Name(), ended[0].SpanKind(), ended[0].InstrumentationScope().Name})
+	require.Equal(t, t.Context(), Carry(t.Context(), request), "its span has ended")
+	require.False(t, On(request))
 	require.Equal(t, root.SpanContext(), ended[0].Parent())
 	require.Equal(t, []sdktrace.Status{{Code: codes.Error, Description: "broken"}, {}}, []sdktrace.Status{ended[0].Status(), ended[1].Status()})
 }
