@@ -127,9 +127,9 @@ func TestEveryStepOfALogThatFailsIsTold(t *testing.T) {
 }
 
 func TestSpareIsAWholeSegmentOfZeros(t *testing.T) {
-	fs := vfs.NewMem()
-	require.NoError(t, makeSpare(fs, "spare", 2<<20+1))
-	require.True(t, bytes.Equal(make([]byte, 2<<20+1), failureless(readFile(fs, "spare"))))
+	path := t.TempDir() + "/spare" // under the race detector, a MemFS overwrites the buffers that it is given
+	require.NoError(t, makeSpare(vfs.Default, path, 2<<20+1))
+	require.True(t, bytes.Equal(make([]byte, 2<<20+1), failureless(os.ReadFile(path))))
 }
 
 func TestSegmentWithoutItsEndIsRefused(t *testing.T) {
