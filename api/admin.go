@@ -280,11 +280,10 @@ func (c *adminCall) problemOf(err error) *problem {
 	}
 	var refusal *shard.Refusal
 	if errors.As(err, &refusal) {
-		where := ""
 		if c.r.Method == http.MethodGet {
-			where = inQuery
+			return queryProblem(refusal)
 		}
-		return refusalProblem(refusal, where)
+		return refusalProblem(refusal, "")
 	}
 	code := codeOf(err)
 	p = &problem{code: code}

@@ -66,15 +66,20 @@ func (c *call) answered(fresh *shard.Freshness, err error) bool {
 		return true
 	}
 	var r *shard.Refusal
-	switch {
-	case errors.As(err, &r) && r.Code == cloudlicenses.InvalidField && r.Detail == "":
-		c.refuseQuery("cursor", words[cloudlicenses.WhyNotACursor])
-	case r != nil:
-		c.refuse(refusalProblem(r, inQuery))
-	default:
+	if errors.As(err, &r) {
+		c.refuse(queryProblem(r))
+	} else {
 		c.fail(err)
 	}
 	return false
+}
+
+// queryProblem converts the refusal of a query. The only field that machines refuse without naming it is the cursor.
+func queryProblem(r *shard.Refusal) *problem {
+	if r.Code == cloudlicenses.InvalidField && r.Detail == "" {
+		return badParameter("cursor", words[cloudlicenses.WhyNotACursor])
+	}
+	return refusalProblem(r, inQuery)
 }
 
 // refusalProblem converts a refusal by a state machine; for where see decided.
