@@ -255,6 +255,9 @@ func TestFactsAreChecked(t *testing.T) {
 	for _, name := range []string{headerFingerprint, headerLibVersion} {
 		r := p.checkout("u", header{name, strings.Repeat("h", 257)}).wants(t, 422, "invalid_field")
 		require.Equal(t, name, r.body["errors"].([]any)[0].(map[string]any)["header"])
+		c := tenantsCall()
+		c.ctx.Request.Header.Set(name, strings.Repeat("h", 256))
+		require.Nil(t, c.facts())
 		p.checkout("u", header{name, "bad\xff"}).wants(t, 422, "invalid_field")
 	}
 	p.checkout("u", header{headerHostname, "ws"}, header{headerFingerprint, "sha256:00"}, header{headerLibVersion, "1.2.3"}).wants(t, 201, "")
@@ -285,6 +288,10 @@ func TestForwardedFor(t *testing.T) {
 		{"with port", trusted, []string{"1.2.3.4:5678"}, "1.2.3.4"},
 		{"IPv6", trusted, []string{"[2001:db8::1]:443"}, "2001:db8::1"},
 		{"IPv4 in IPv6", trusted, []string{"::ffff:1.2.3.4"}, "1.2.3.4"},
+		{"IPv4 in IPv6 with port", trusted, []string{"[::ffff:1.2.3.4]:80"}, "1.2.3.4"},
+		{"zone", trusted, []string{"fe80::1%eth0"}, "fe80::1"},
+		{"zone and port", trusted, []string{"[fe80::1%eth0]:80"}, "fe80::1"},
+		{"nothing before the comma", trusted, []string{"6.6.6.6", ",1.2.3.4"}, "1.2.3.4"},
 		{"IPv6 without port", trusted, []string{"[2001:db8::7]"}, "2001:db8::7"},
 		{"IPv6 alone", trusted, []string{"2001:db8::7"}, "2001:db8::7"},
 		{"IPv6 in quotes", trusted, []string{`6.6.6.6, "[2001:db8::7]:443"`}, "2001:db8::7"},
@@ -325,7 +332,7 @@ func TestTLS(t *testing.T) {
 	plain, address := serve(nil)
 	get := func(server, host string, certificates ...tls.Certificate) int {
 		client := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{
-			ServerName: server, RootCAs: roots, Certificates: certificates,
+			ServerName: server, InsecureSkipVerify: server == "", RootCAs: roots, Certificates: certificates,
 		}, DisableKeepAlives: true}}
 		request, err := http.NewRequest(http.MethodGet, "https://"+address+"/openapi.yaml", nil)
 		require.NoError(t, err)
@@ -338,6 +345,8 @@ func TestTLS(t *testing.T) {
 	require.Equal(t, 200, get("acme.localhost", "acme.localhost", certificate))
 	require.Equal(t, 200, get("acme.localhost", "ACME.localhost.:443", certificate))
 	require.Equal(t, 200, get("other.localhost", "acme.localhost"))
+	require.Equal(t, 200, get("ACME.localhost", "acme.localhost", certificate))
+	require.Equal(t, 200, get("", "acme.localhost", certificate))
 	require.Equal(t, 421, get("other.localhost", "acme.localhost", certificate))
 	_, address = serve(func(cfg *Config) { cfg.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.1/32")} })
 	require.Equal(t, 200, get("other.localhost", "acme.localhost", certificate))
@@ -505,6 +514,7 @@ func TestWhatIsWrongWithAKey(t *testing.T) {
 		require.Equal(t, want, c.authenticate(), sent)
 	}
 	require.Same(t, problemKeyForUser, noSession(key))
+	require.Equal(t, []cloudlicenses.Layer{"key", "host"}, []cloudlicenses.Layer{problemSessionForKey.layer, problemMisdirected.layer})
 	require.Same(t, problemKeyForUser, noSession(secrets.NewAPIKey("@acme")))
 	require.Same(t, problemNoSession, noSession("x"))
 }
@@ -545,5 +555,8 @@ func TestDuringAnUpgrade(t *testing.T) {
 	checkout(newTestCA(t, "Other", nil, nil)).wants(t, 403, "client_certificate_required")
 	invited := node.ask(p.host(), owner, "POST", "/api/v1/users", `{"email":"hans@acme.example","name":"Hans","role":"viewer"}`, header{headerLanguage, "de"})
 	require.Empty(t, invited.wants(t, 201, "").text("language"))
+	c := live.server.acquire(&fasthttp.RequestCtx{})
+	c.ctx.Request.Header.Set(headerLanguage, "fr")
+	require.Empty(t, c.newUsersLanguage(), "no format has this one")
 	node.ask(p.host(), owner, "PATCH", "/api/v1/settings", `{"overage":{"deny":true}}`).wants(t, 200, "")
 }

@@ -1,13 +1,17 @@
 package api
 
 import (
+	"context"
 	"fmt"
+	"net/http/httptest"
 	"net/url"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 )
 
 // TestOperatorsAudit makes every change that operators can make, and finds each in the log with the
@@ -26,7 +30,7 @@ func TestOperatorsAudit(t *testing.T) {
 		status        int
 		record        string // TENANT, VENDOR and TOKEN are the ids; the result follows unless it is success
 	}{
-		{"POST /v1/cluster/join", `{"addresses":["127.0.0.1:1"]}`, 422, "cluster.join 127.0.0.1:1 invalid_field"},
+		{"POST /v1/cluster/join", `{"addresses":["127.0.0.1:x"]}`, 422, "cluster.join 127.0.0.1:x invalid_field"},
 		{"POST /v1/cluster/upgrade", `{"hold":false}`, 200, "cluster.upgrade hold=false"},
 		{"POST /v1/cluster/upgrade", `{"finish":true}`, 200, "cluster.upgrade finish"},
 		{"POST /v1/cluster/signing-keys", ``, 200, "cluster.signing_key signs_in=2h0m0s"},
@@ -129,6 +133,16 @@ func TestLongSubjectsAreCut(t *testing.T) {
 	last := adminDo(t, "GET", "/v1/audit?order=desc&limit=1", "").wants(t, 200, "").items()[0]
 	require.Equal(t, "nobody name="+name[:488], last["user"], "500 bytes")
 	members(t, last, `{"action":"vendor.change","result":"not_found","ip_address":"127.0.0.1"}`)
+	adminDo(t, "PATCH", "/v1/vendors/no-body", member("name", name)).wants(t, 404, "not_found")
+	members(t, adminDo(t, "GET", "/v1/audit?order=desc&limit=1", "").items()[0], member("user", "no-body name="+name[:486]))
+}
+
+func TestOutcomeIsLoggedAfterTheOperatorHasGone(t *testing.T) {
+	ctx, leave := context.WithCancel(t.Context())
+	c := live.server.netCall(httptest.NewRecorder(), httptest.NewRequestWithContext(ctx, "POST", "/", nil))
+	c.operator, c.r.RemoteAddr = &directory.AdminToken{Name: "gone"}, "socket"
+	require.NoError(t, c.logged("tenant.keep", "acme", func() error { leave(); return nil }))
+	members(t, adminDo(t, "GET", "/v1/audit?order=desc&limit=1", "").items()[0], `{"actor":"gone","result":"success","ip_address":"socket"}`)
 }
 
 func TestWhatTheLogSaysOfChanges(t *testing.T) {

@@ -24,7 +24,7 @@ func TestReadsForACopy(t *testing.T) {
 	adminDo(t, "GET", "/v1/tenants/"+string(p.tenant)+"/audit?after=1", "").wants(t, 422, "invalid_field")
 	require.Len(t, items("/keys"), 1)
 	require.Len(t, items("/contracts"), 2)
-	require.Contains(t, fmt.Sprint(items("/contracts")), id)
+	require.Contains(t, items("/contracts"), map[string]any{"license_id": id, "crm_opportunity_id": "SF-davinci"})
 
 	path := fmt.Sprintf("/v1/groups/%d/tenants", live.shard.Group(p.tenant))
 	list := func(limit string) (all []any) {

@@ -9,6 +9,8 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/shardtest"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -25,4 +27,20 @@ func TestDataKeysOfAccountsAtRest(t *testing.T) {
 	require.NoError(t, err)
 	require.Empty(t, adminDo(t, "POST", "/v1/tenants/"+string(pending)+"/data-keys", "").wants(t, 204, "").Header.Get(headerApplied))
 	adminDo(t, "POST", "/v1/tenants/nobody-at-all/data-keys", "").wants(t, 404, "tenant_not_found")
+}
+
+// TestDataKeyOfAVendorWithoutUsers: its account has not been opened yet.
+func TestDataKeyOfAVendorWithoutUsers(t *testing.T) {
+	node, script, ask := operatorsScript(t)
+	shardtest.DirectoryQuery(script, directory.QueryVendor, nil)
+	shardtest.Command(script, license.OpReplaceDataKey, nil)
+	script.Tenants["@vector"] = directory.Tenant{}
+	require.Empty(t, ask("POST /v1/vendors/vector/data-keys").wants(t, 204, "").Header.Get(headerApplied))
+	require.Len(t, script.Commands(), 2, "those of the operators' log")
+	ask("POST /v1/tenants/acme/data-keys").wants(t, 204, "")
+	require.NotEmpty(t, proposed[license.ReplaceDataKey](node, "OpReplaceDataKey").DataKey)
+	ask("POST /v1/tenants/@other/data-keys").wants(t, 404, "tenant_not_found")
+	ask(`PUT /v1/tenants/@other/limits {"checkouts_per_minute":1}`).wants(t, 404, "tenant_not_found")
+	ask("GET /v1/tenants/@other").wants(t, 404, "tenant_not_found")
+	ask("GET /v1/tenants/@/leases").wants(t, 404, "tenant_not_found")
 }

@@ -107,7 +107,8 @@ func TestOperatorsOpenID(t *testing.T) {
 	require.Equal(t, ann, made.text("email"))
 
 	session := o.logIn()
-	other := o.logIn()
+	opened := o.finish(o.begin()).wants(t, 200, "")
+	other := opened.text("token")
 	require.NotEqual(t, session, other)
 	key := o.ask(session, "PUT", "/v1/tenants/nobody/limits", `{"checkouts_per_minute":7}`)
 	require.Equal(t, 404, key.StatusCode, string(key.raw))
@@ -120,6 +121,8 @@ func TestOperatorsOpenID(t *testing.T) {
 	sessions := o.shown(o.name)["sessions"].([]any)
 	require.Len(t, sessions, 2)
 	require.Equal(t, ann, sessions[0].(map[string]any)["email"])
+	require.Equal(t, sessions[1].(map[string]any)["expires_at"], opened.text("expires_at"))
+	members(t, last[1], member("user", o.name))
 	adminDo(t, "DELETE", "/v1/tokens/"+o.name+"/sessions/"+sessions[0].(map[string]any)["id"].(string), "").wants(t, 204, "")
 	o.ask(session, "GET", "/v1/cluster", "").wants(t, 401, "unauthenticated")
 	o.ask(other, "GET", "/v1/cluster", "").wants(t, 200, "")
@@ -199,6 +202,10 @@ func TestOperatorsOpenIDRefusals(t *testing.T) {
 	o.ask(token, "GET", "/v1/cluster", "").wants(t, 401, "unauthenticated")
 	o.i.set(func(i *issuer) { i.down = true })
 	o.finish(in).wants(t, 503, "overloaded")
+	o = newOffice(t)
+	o.i.set(func(i *issuer) { i.down = true })
+	o.ask("", "POST", "/v1/login/openid", "").wants(t, 503, "overloaded")
+	o.ask("", "POST", "/v1/login/openid/finish", "{").wants(t, 400, "malformed_request")
 }
 
 // TestOperatorsOpenIDGroups: a group lets its people in, with its scope; a person's own entry counts
@@ -207,8 +214,11 @@ func TestOperatorsOpenIDGroups(t *testing.T) {
 	o := newOffice(t)
 	support, platform, ann := o.name+"-support", o.name+"-platform", o.name+"-ann"
 	o.letIn(support, `"scope":"read","group":"/Büro/`+support+`"`)
-	o.letIn(platform, `"scope":"all","group":"`+platform+`"`)
+	require.Equal(t, platform, o.letIn(platform, `"scope":"all","group":"`+platform+`"`).text("group"))
+	members(t, adminDo(t, "GET", "/v1/audit?order=desc&limit=1", "").items()[0], member("user", platform+" scope=all group="+platform))
 	o.letIn(ann, `"scope":"read","email":"`+ann+`@acme.example"`)
+	members(t, adminDo(t, "GET", "/v1/audit?order=desc&limit=1", "").items()[0], member("user", ann+" scope=read email="+ann+"@acme.example"))
+	o.i.set(func(i *issuer) { i.info = map[string]any{"sub": "uma@acme.example", "groups": platform} })
 	defer func() {
 		for _, name := range []string{support, platform, ann} {
 			adminDo(t, "POST", "/v1/tokens/"+name+"/revoke", "").wants(t, 200, "")
@@ -225,6 +235,8 @@ func TestOperatorsOpenIDGroups(t *testing.T) {
 		{"sam", "/Büro/" + support, 403},
 		{"pia", []string{"/Büro/" + support, platform}, 404},
 		{ann, []string{platform}, 403},
+		{"uma", nil, 404},              // by the UserInfo endpoint
+		{"uma", []string{"others"}, 0}, // which only adds
 	} {
 		o.i.is(c.name+"@acme.example", c.name)
 		o.i.set(func(i *issuer) { i.claims["groups"] = c.groups })
@@ -237,6 +249,7 @@ func TestOperatorsOpenIDGroups(t *testing.T) {
 		o.ask(session, "GET", "/v1/cluster", "").wants(t, 200, "")
 		require.Equal(t, c.status, o.ask(session, "PUT", "/v1/tenants/nobody/limits", `{"checkouts_per_minute":7}`).StatusCode, c.name)
 	}
+	o.i.set(func(i *issuer) { require.Equal(t, 2, i.asked["/userinfo"], "only where the ID token has no groups") })
 	for body, pointer := range map[string]string{
 		`"email":"ann@acme.example","group":"g"`: "/group", `"group":"g","totp":true`: "/totp", `"email":"ann"`: "/email", `"group":"\n"`: "/group",
 	} {

@@ -2,17 +2,22 @@ package api
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"fmt"
+	"log/slog"
+	"net/http/httptest"
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/monitor"
 	"github.com/cloudlicenses/cloudlicenses/notify"
@@ -155,4 +160,48 @@ func TestFiveWhoWereHurtMost(t *testing.T) {
 	hurt := live.server.hurtMost(t.Context(), &monitor.Load{Failed: map[cloudlicenses.TenantID]int64{"a": 1, "b": 2, "c": 3, "d": 4, "gone": 5, id: 6}})
 	require.Len(t, hurt, 5)
 	require.Equal(t, []hurtTenant{{namedTenant{id, "Acme AG"}, 6}, {namedTenant{"gone", "gone"}, 5}}, hurt[:2])
+}
+
+// TestFailuresBeginWithStatus500, in a node's memory and in its log.
+func TestFailuresBeginWithStatus500(t *testing.T) {
+	for status, failure := range map[int]bool{499: false, 500: true} {
+		var log lockedBuffer
+		c, now := tenantsCall(), time.Now()
+		c.server.logger = slog.New(slog.NewTextHandler(&log, nil))
+		c.ctx.SetStatusCode(status)
+		c.rememberProblem(now, time.Millisecond, "192.0.2.7")
+		c.log(time.Millisecond)
+		r := &c.server.replies
+		require.Equal(t, []bool{failure, !failure, failure, failure},
+			[]bool{r.failures.Find(c.id.raw) != nil, r.refusals.Find(c.id.raw) != nil, len(r.meter.Failures(now)) == 1, log.String() != ""}, status)
+	}
+}
+
+// TestRefusalBeforeTheRouteIsTheTenants, by its host.
+func TestRefusalBeforeTheRouteIsTheTenants(t *testing.T) {
+	p := newPool(t, 1, 0)
+	p.checkout("ann").wants(t, 201, "") // the node has looked the tenant up
+	id := p.do("GET", "/api/v1/none", "").wants(t, 404, "not_found").text("request_id")
+	members(t, adminDo(t, "GET", "/v1/requests/"+id, "").body, `{"route":"none","tenant_id":"`+string(p.tenant)+`"}`)
+}
+
+// TestNodeKeepsObserving each second, also before its cluster is formed.
+func TestNodeKeepsObserving(t *testing.T) {
+	cfg := nodeConfig("n1", t.TempDir())
+	cfg.BootstrapExpect = 3
+	node, err := cluster.Start(cfg)
+	require.NoError(t, err)
+	defer func() { require.NoError(t, node.Shutdown(context.Background())) }()
+	var looks int
+	s := New(Config{Node: node, NodeID: "n1", Warnings: func() []string { looks++; return nil }})
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), 3500*time.Millisecond)
+		defer cancel()
+		s.Observe(ctx)
+	})
+	require.Equal(t, 4, looks)
+	require.NotContains(t, fmt.Sprint(node.Past(t.Context())), monitor.Leader, "there are no groups yet")
+	c := s.netCall(httptest.NewRecorder(), httptest.NewRequest("GET", "/", nil))
+	require.NoError(t, c.cluster())
+	require.Contains(t, c.w.(*httptest.ResponseRecorder).Body.String(), `"groups":[]`)
 }

@@ -1,9 +1,11 @@
 package api
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http/httptest"
+	"regexp"
 	"runtime"
 	"slices"
 	"strings"
@@ -91,6 +93,8 @@ func TestBackupHasTheDirectoryLast(t *testing.T) {
 		require.Positive(t, min(g.Entry, g.Term, g.Applied))
 		require.WithinDuration(t, time.Now(), g.At, time.Hour)
 		require.DirExists(t, g.Dir)
+		require.Equal(t, live.node.Groups(t.Context())[id].Term, g.Term)
+		require.GreaterOrEqual(t, g.Entry, g.Applied)
 	}
 }
 
@@ -101,4 +105,26 @@ func TestBackupIsSentAndCounted(t *testing.T) {
 	require.Len(t, samples(node.ask("", "", "GET", "/metrics", ""), `cloudlicenses_backup_timestamp_seconds{group="0"} 1.`), 1)
 	require.NotNil(t, node.server.machine().BackedUp)
 	members(t, adminDo(t, "GET", "/v1/audit?order=desc&limit=1", "").items()[0], `{"action":"cluster.backup","user":"groups=0"}`)
+
+	objects := func(r *reply) (names []string) {
+		for _, found := range regexp.MustCompile(`\r\nObject: (\S+)\r\n`).FindAllSubmatch(r.raw, -1) {
+			names = append(names, string(found[1]))
+		}
+		return names
+	}
+	have, err := json.Marshal(objects(r))
+	require.NoError(t, err)
+	require.NotEmpty(t, objects(r))
+	again := node.ask("", live.shard.Secrets().AdminToken, "POST", "/v1/cluster/backup", `{"groups":[0,2],"have":`+string(have)+`}`).wants(t, 200, "")
+	for _, object := range objects(r) {
+		require.NotContains(t, objects(again), object)
+	}
+	require.Len(t, samples(node.ask("", "", "GET", "/metrics", ""), "cloudlicenses_backup_timestamp_seconds{"), 2)
+
+	for node.failing = 2; node.failing <= 3; node.failing++ { // the state, and the operators' log
+		node.server.backedUp(nil)
+		node.ask("", live.shard.Secrets().AdminToken, "POST", "/v1/cluster/backup", `{"groups":[1]}`).wants(t, 503, "storage_full")
+		require.Len(t, node.server.warnings(), 1)
+	}
+	require.Len(t, samples(node.ask("", "", "GET", "/metrics", ""), "cloudlicenses_backup_timestamp_seconds{"), 2)
 }

@@ -75,6 +75,7 @@ func startSecond(t *testing.T, format fsm.Format) (*secondNode, string) {
 // TestRevokedTokenOnCutOffNode: a node that can't reach the directory's leader trusts its old replica
 // only for reads and for what mends a cluster.
 func TestRevokedTokenOnCutOffNode(t *testing.T) {
+	t.Parallel()
 	p := newPool(t, 1, 0)
 	limits, limit := "/v1/tenants/"+string(p.tenant)+"/limits", `{"checkouts_per_minute":7}`
 	for _, format := range []fsm.Format{fsm.FirstFormat, fsm.LatestFormat} {
@@ -93,9 +94,10 @@ func TestRevokedTokenOnCutOffNode(t *testing.T) {
 		do("PUT", limits, limit).wants(t, 503, "no_leader")
 		do("POST", "/v1/tokens", `{"name":"thief","scope":"all"}`).wants(t, 503, "no_leader")
 		do("GET", "/v1/cluster", "").wants(t, 200, "")
+		do("HEAD", "/v1/plans", "").wants(t, 200, "")
 		do("GET", "/v1/tenants/"+string(p.tenant)+"/leases", "").wants(t, 200, "")
 		do("POST", "/v1/cluster/upgrade", `{"hold":false}`).wants(t, 200, "")
-		do("POST", "/v1/cluster/join", `{"addresses":["127.0.0.1:1"]}`).wants(t, 422, "invalid_field")
+		do("POST", "/v1/cluster/join", `{"addresses":["127.0.0.1:x"]}`).wants(t, 422, "invalid_field")
 
 		node.cut.Store(false)
 		if format == fsm.LatestFormat {
@@ -117,6 +119,7 @@ func TestRevokedWithoutAudit(t *testing.T) {
 	node.full.Store(true)
 	do(stolen, "/v1/tokens", `{"name":"thief","scope":"all"}`).wants(t, 503, "storage_full")
 	do(stolen, "/v1/cluster/upgrade", `{"hold":false}`).wants(t, 200, "")
+	do(stolen, "/v1/cluster/remove", `{"node":"nobody"}`).wants(t, 404, "not_found")
 	do(stolen, "/v1/tokens/"+name+"/revoke", "").wants(t, 200, "")
 	do(token, "/v1/cluster/upgrade", `{"hold":false}`).wants(t, 401, "key_revoked")
 }
@@ -125,8 +128,18 @@ func TestRevokedWithoutAudit(t *testing.T) {
 func TestNoAuditBeforeFormat2(t *testing.T) {
 	_, admin := startSecond(t, fsm.FirstFormat)
 	records := func() any { return adminDo(t, "GET", "/v1/audit/verify", "").wants(t, 200, "").body["records"] }
-	before, p := records(), newPool(t, 1, 0)
+	p := newPool(t, 1, 0)
+	adminDo(t, "PUT", "/v1/tenants/"+string(p.tenant)+"/limits", `{"checkouts_per_minute":6}`).wants(t, 200, "") // opens the log
+	before := records()
 	send(t, admin, "", "PUT", "/v1/tenants/"+string(p.tenant)+"/limits", `{"checkouts_per_minute":7}`,
 		header{"Authorization", "Bearer " + live.shard.Secrets().AdminToken}).wants(t, 200, "")
 	require.Equal(t, before, records())
+}
+
+// TestOnlyFinishingRaisesTheFormat, which takes the directory's leader.
+func TestOnlyFinishingRaisesTheFormat(t *testing.T) {
+	node := newProbe(t)
+	node.format, node.down = fsm.FirstFormat, true
+	node.ask("", live.shard.Secrets().AdminToken, "POST", "/v1/cluster/upgrade", `{"hold":false}`).wants(t, 200, "")
+	node.ask("", live.shard.Secrets().AdminToken, "POST", "/v1/cluster/upgrade", `{"finish":true}`).wants(t, 503, "storage_full")
 }

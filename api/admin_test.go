@@ -4,16 +4,21 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
+	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/dnstxt"
 	"github.com/cloudlicenses/cloudlicenses/secrets"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
@@ -49,6 +54,14 @@ func TestAdminAccess(t *testing.T) {
 	require.Equal(t, "GET", r.Header.Get("Allow"))
 	require.Equal(t, "this path takes GET", r.text("detail"))
 	require.Equal(t, "GET, PATCH", adminDo(t, "PUT", "/v1/tenants/nobody", "").wants(t, 405, "method_not_allowed").Header.Get("Allow"))
+	for path, want := range map[string]string{"/v1/tenants/nobody/move": "POST, DELETE", "/v1/dev/dns": "PUT"} {
+		require.Equal(t, want, adminDo(t, "GET", path, "").wants(t, 405, "method_not_allowed").Header.Get("Allow"))
+	}
+	send(t, live.admin, "", "GET", "/v1/plans", "", header{"Authorization", "bEARER " + live.shard.Secrets().AdminToken}).wants(t, 200, "")
+	for sent, want := range map[string]string{"Bearer": "send Authorization: Bearer <admin token>", "Bearer x": "the admin token is wrong"} {
+		r = send(t, live.admin, "", "GET", "/v1/plans", "", header{"Authorization", sent})
+		require.Equal(t, []string{want, "key", `Bearer realm="admin"`}, []string{r.text("detail"), r.text("layer"), r.Header.Get("WWW-Authenticate")})
+	}
 }
 
 func TestAdminCluster(t *testing.T) {
@@ -61,12 +74,17 @@ func TestAdminCluster(t *testing.T) {
 	}
 	groups := r.body["groups"].([]any)
 	require.Len(t, groups, 3)
+	members(t, r.body, fmt.Sprintf(`{"format":%d}`, fsm.LatestFormat))
 	for i, kind := range []string{"directory", "license", "license"} {
 		group := groups[i].(map[string]any)
 		require.EqualValues(t, fmt.Sprint(i), group["id"])
 		require.Equal(t, kind, group["kind"])
 		require.Equal(t, "n1", group["leader"])
-		require.NotZero(t, group["term"])
+		status := live.node.Groups(t.Context())[i]
+		commit, err := group["commit_index"].(json.Number).Int64()
+		require.NoError(t, err)
+		require.Equal(t, json.Number(fmt.Sprint(status.Term)), group["term"])
+		require.True(t, uint64(commit) >= status.Term && uint64(commit) <= status.CommitIndex, commit)
 		replica := group["replicas"].([]any)[0].(map[string]any)
 		require.Equal(t, "n1", replica["node"])
 		require.Equal(t, "leader", replica["role"])
@@ -96,8 +114,11 @@ func TestAdminCluster(t *testing.T) {
 		"leader 0: n1 true", "leader 1: n1 true", "leader 2: n1 true", "node n1: alive true",
 	}, states)
 	adminDo(t, "POST", "/v1/cluster/join", `{"addresses":[]}`).wants(t, 422, "invalid_field")
-	r = adminDo(t, "POST", "/v1/cluster/join", `{"addresses":["127.0.0.1:1","127.0.0.1:2"]}`).wants(t, 422, "invalid_field")
-	require.Regexp(t, `^none of the addresses answered: failed to join 127.0.0.1:1: [^;\n]+; failed to join 127.0.0.1:2: [^;\n]+$`, r.text("detail"))
+	r = adminDo(t, "POST", "/v1/cluster/join", `{"addresses":["127.0.0.1:x","127.0.0.1:y"]}`).wants(t, 422, "invalid_field")
+	require.Regexp(t, `^none of the addresses answered: failed to resolve 127.0.0.1:x: [^;\n]+; failed to resolve 127.0.0.1:y: [^;\n]+$`, r.text("detail"))
+	members(t, adminDo(t, "GET", "/v1/audit?order=desc&limit=1", "").items()[0], `{"user":"127.0.0.1:x 127.0.0.1:y"}`)
+	r = adminDo(t, "POST", "/v1/cluster/join", expanded(t, `{"addresses":["127.0.0.1:x"{,"127.0.0.1:x"*99}]}`))
+	require.Contains(t, r.text("detail"), "none of the addresses answered", "as many as there may be")
 	adminDo(t, "POST", "/v1/cluster/join", `{"addresses":["x"],"more":1}`).wants(t, 400, "malformed_request")
 	adminDo(t, "POST", "/v1/cluster/join", `{"addresses":["x"],"addresses":["y"]}`).wants(t, 400, "malformed_request")
 	adminDo(t, "POST", "/v1/cluster/join", `{"addresses":"x"}`).wants(t, 422, "invalid_field")
@@ -164,6 +185,9 @@ func TestAdminTenantsAndVendors(t *testing.T) {
 	adminDo(t, "POST", "/v1/vendors", strings.Replace(vendor, "Vector", "Other", 1)).wants(t, 409, "already_exists")
 	adminDo(t, "POST", "/v1/vendors", fmt.Sprintf(`{"id":%q}`, made.text("id"))).wants(t, 200, "")
 	adminDo(t, "POST", "/v1/vendors", `{"id":"a b"}`).wants(t, 422, "invalid_field")
+	adminDo(t, "POST", "/v1/vendors", `{"id":"`+id+`","region":"mars"}`).wants(t, 409, "region_unavailable")
+	members(t, adminDo(t, "POST", "/v1/vendors", `{"id":"`+id+`-de"}`).wants(t, 201, "").body, `{"name":"`+id+`-de"}`)
+	require.NotContains(t, made.body, "api_key")
 	require.NotEmpty(t, adminDo(t, "GET", "/v1/vendors", "").wants(t, 200, "").body["items"])
 }
 
@@ -234,13 +258,46 @@ func TestReadiness(t *testing.T) {
 	require.Contains(t, ready(), "the node is stopping")
 }
 
-// TestAdminPanic: what a handler did not expect is answered as an internal error.
-func TestAdminPanic(t *testing.T) {
-	answer := httptest.NewRecorder()
-	broken := adminRoute{open: true, handle: func(*adminCall) error { panic("broken") }}
-	live.server.adminHandler(broken).ServeHTTP(answer, httptest.NewRequest(http.MethodGet, "/", http.NoBody))
-	require.Equal(t, 500, answer.Code)
-	require.Contains(t, answer.Body.String(), `"code":"internal"`)
+// TestWhatOperatorsAreToldOfAnError: what is the node's fault is in its log, too.
+func TestWhatOperatorsAreToldOfAnError(t *testing.T) {
+	const failed = `level=WARN msg="admin request failed" path=/a request_id=ID code=`
+	month := &shard.Refusal{Code: cloudlicenses.InvalidField, Detail: cloudlicenses.WhyMissing.In("month")}
+	for _, c := range []struct {
+		method       string
+		err          error // nil: a panic
+		want, logged string
+	}{
+		{"GET", month, `422  "detail":"month: is missing","code":"invalid_field","errors":[{"parameter":"month","detail":"is missing"}]`, ""},
+		{"PUT", month, `422  "detail":"month: is missing","code":"invalid_field","errors":[{"pointer":"/month","detail":"is missing"}]`, ""},
+		{"PUT", &shard.Refusal{Code: cloudlicenses.InvalidField}, `422  "detail":"Invalid field","code":"invalid_field"`, ""},
+		{"GET", &problem{code: cloudlicenses.RateLimited, status: 408, retryIn: 7, detail: "why"}, `408 7 "detail":"why","code":"rate_limited"`, ""},
+		{"GET", io.EOF, `500  "detail":"the request failed; the log has its request_id","code":"internal"`, failed + "internal took_ms=2000 error=EOF\n"},
+		{"GET", &problem{code: cloudlicenses.NoLeader, detail: "why"}, `503 1 "detail":"why","code":"no_leader"`, failed + `no_leader took_ms=2000 error="no_leader: why"`},
+		{"GET", nil, `500  "detail":"the request failed; the log has its request_id","code":"internal"`, `level=ERROR msg="admin request panicked" path=/a request_id=ID panic=broken stack="goroutine`},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var log lockedBuffer
+			s := &Server{logger: slog.New(slog.NewTextHandler(&log, nil))}
+			s.lines = newLines(s.logger)
+			handler := s.adminHandler(adminRoute{open: true, handle: func(*adminCall) error {
+				if time.Sleep(2 * time.Second); c.err == nil {
+					panic("broken")
+				}
+				return c.err
+			}})
+			answer := httptest.NewRecorder()
+			handler.ServeHTTP(answer, httptest.NewRequest(c.method, "/a", nil))
+			told := strings.TrimSuffix(commonMembers.ReplaceAllString(answer.Body.String(), ""), ",")
+			require.Equal(t, c.want, fmt.Sprint(answer.Code, " ", answer.Header().Get("Retry-After"), " ", told))
+			require.Contains(t, strings.Replace(log.String(), answer.Header().Get(headerRequestID), "ID", 1), c.logged)
+			require.Equal(t, c.logged == "", log.String() == "")
+			for range 5 {
+				handler.ServeHTTP(httptest.NewRecorder(), httptest.NewRequest(c.method, "/a", nil))
+			}
+			require.LessOrEqual(t, strings.Count(log.String(), "admin request failed"), 3)
+		})
+	}
+	require.Equal(t, "Nicht gefunden", adminDo(t, "GET", "/v1/none", "", header{headerLanguage, "de"}).text("title"))
 }
 
 // TestNotReady: without a cluster, requests are refused as retryable.
@@ -276,4 +333,29 @@ func TestWhatOnlyDevHas(t *testing.T) {
 	node := newProbe(t, func(cfg *Config) { cfg.DevDNS, cfg.OneProcess = nil, true })
 	node.ask("", token, "PUT", "/v1/dev/dns", `{"name":"a.example","type":"TXT"}`).wants(t, 404, "not_found")
 	require.Equal(t, []string{"/node"}, errorPointers(node.ask("", token, "POST", "/v1/cluster/remove", `{"node":"nobody"}`).wants(t, 422, "invalid_field")))
+}
+
+func TestRecordsOfDevsNameServer(t *testing.T) {
+	name := freshID() + ".example"
+	for _, want := range [][]string{{"text"}, nil} {
+		adminDo(t, "PUT", "/v1/dev/dns", fmt.Sprintf(`{"name":%q,"type":"TXT","value":%q}`, name, strings.Join(want, ""))).wants(t, 200, "")
+		got, err := dnstxt.Lookup(t.Context(), live.dns.Addr(), name)
+		require.Equal(t, want == nil, errors.Is(err, dnstxt.ErrNoRecord), err)
+		require.ElementsMatch(t, want, got)
+	}
+	require.Equal(t, []string{"/name"}, errorPointers(adminDo(t, "PUT", "/v1/dev/dns", expanded(t, `{"name":"","type":"TXT","value":"{x*4096}"}`))))
+}
+
+// TestOperatorsBodiesAreRead: one that is no JSON is refused before anything is done.
+func TestOperatorsBodiesAreRead(t *testing.T) {
+	_, script, ask := operatorsScript(t)
+	for _, request := range []string{
+		"POST /v1/cluster/upgrade", "POST /v1/cluster/remove", "POST /v1/cluster/backup", "POST /v1/cluster/keks", "PUT /v1/dev/dns",
+		"POST /v1/tenants/acme/deletion", "POST /v1/tenants/acme/move", "POST /v1/login",
+	} {
+		ask(request+" {").wants(t, 400, "malformed_request")
+	}
+	require.Empty(t, script.Commands())
+	status, _ := sendPacked(t, live.admin, "", live.shard.Secrets().AdminToken, "/v1/billing/invoices/run", "br", "{}")
+	require.Equal(t, 415, status)
 }

@@ -6,6 +6,8 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"os"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -39,7 +41,19 @@ func TestAdminSecondFactor(t *testing.T) {
 	}
 	require.Contains(t, string(withToken(t, token, "POST", "/v1/login", `{"totp":"abcdef"}`).wants(t, 401, "unauthenticated").raw), `"/totp"`)
 	now := code(0)
-	session := withToken(t, token, "POST", "/v1/login", now).wants(t, 200, "").text("token")
+	opened := withToken(t, token, "POST", "/v1/login", now).wants(t, 200, "")
+	session, later := opened.text("token"), newProbe(t)
+	end, err := time.Parse(time.RFC3339, opened.text("expires_at"))
+	require.NoError(t, err)
+	require.WithinDuration(t, time.Now().Add(12*time.Hour), end, time.Hour)
+	later.now = end
+	members(t, later.ask("", session, "GET", "/v1/plans", "").body, `{"status":401,"detail":"the session has expired: log in again"}`)
+	require.Empty(t, (&adminCall{server: later.server}).sessionsOf(&directory.AdminToken{Sessions: []directory.AdminSession{{ExpiresMillis: end.UnixMilli()}}}))
+	later.now = time.Time{}
+	for later.failing = 1; later.failing <= 2; later.failing++ {
+		later.ask("", token, "POST", "/v1/login", code(1)).wants(t, 503, "storage_full")
+		later.ask("", session, "POST", "/v1/logout", "").wants(t, 503, "storage_full")
+	}
 	withToken(t, token, "POST", "/v1/login", now).wants(t, 401, "unauthenticated") // each code works once
 	other := withToken(t, token, "POST", "/v1/login", code(1)).wants(t, 200, "").text("token")
 	withToken(t, session, "GET", "/v1/cluster", "").wants(t, 200, "")
@@ -50,7 +64,9 @@ func TestAdminSecondFactor(t *testing.T) {
 	withToken(t, other, "GET", "/v1/cluster", "").wants(t, 200, "")
 	withToken(t, token, "POST", "/v1/login", `{"totp":"000000"}`).wants(t, 401, "unauthenticated")
 	limited := withToken(t, token, "POST", "/v1/login", code(1)).wants(t, 429, "rate_limited")
-	require.NotEmpty(t, limited.Header.Get("Retry-After"))
+	limited.waitsAbout(t, 15*time.Minute)
+	another := adminDo(t, "POST", "/v1/tokens", fmt.Sprintf(`{"name":"%s-2","scope":"read","totp":true}`, name)).text("token")
+	withToken(t, another, "POST", "/v1/login", `{"totp":"abcdef"}`).wants(t, 401, "unauthenticated")
 	adminDo(t, "POST", "/v1/tokens/"+name+"/revoke", "").wants(t, 200, "")
 	withToken(t, other, "GET", "/v1/cluster", "").wants(t, 401, "unauthenticated")
 	withToken(t, token, "POST", "/v1/login", code(1)).wants(t, 401, "key_revoked")
@@ -161,6 +177,8 @@ func TestTokenEndsWithItsLastDay(t *testing.T) {
 	people, err := peopleOf(nil, new(strings.Repeat("a", 255)))
 	require.NoError(t, err)
 	require.Len(t, people.Group, 255)
+	_, err = peopleOf(nil, new(""))
+	require.Equal(t, "group", faultsOf(t, err))
 }
 
 // TestProfilesTakeATokenForAll: they show memory and cost processor time.
@@ -172,7 +190,8 @@ func TestProfilesTakeATokenForAll(t *testing.T) {
 		refused := node.ask("", reader, "GET", "/debug/pprof/"+profile, "").wants(t, 403, "missing_scope")
 		members(t, refused.body, `{"layer":"scope","detail":"the admin token `+name+` may only read: this takes one with the scope all"}`)
 	}
-	for _, profile := range []string{"cmdline", "mutex", "symbol"} {
-		require.NotEmpty(t, node.ask("", live.shard.Secrets().AdminToken, "GET", "/debug/pprof/"+profile, "").wants(t, 200, "").raw, profile)
+	for profile, want := range map[string]string{"cmdline": os.Args[0], "mutex?debug=1": "sampling period=20", "symbol": "num_symbols", "": "Types of profiles"} {
+		require.Contains(t, string(node.ask("", live.shard.Secrets().AdminToken, "GET", "/debug/pprof/"+profile, "").wants(t, 200, "").raw), want)
 	}
+	require.Zero(t, runtime.SetMutexProfileFraction(-1), "only during the request")
 }

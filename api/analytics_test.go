@@ -11,6 +11,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/invoicing"
 )
 
 // usageReply is a page of analytics.
@@ -57,6 +58,7 @@ func TestUsageAnalytics(t *testing.T) {
 			}
 			require.Equal(t, id, string(u.LicenseID))
 			require.Equal(t, "ACC-98765", u.CRMAccount)
+			require.Equal(t, "ide|Product davinci|Customer AG", fmt.Sprintf("%s|%s|%s", u.ProductID, u.ProductName, u.Customer))
 			require.Equal(t, shownTotals{
 				Checkouts: 24, OverageCheckouts: 18, OverageUses: 18, Refusals: 3, PeakInUse: 20, OveragePeak: u.Totals.OveragePeak, SeatHours: u.Totals.SeatHours,
 				TurnedAway: 1,
@@ -69,6 +71,9 @@ func TestUsageAnalytics(t *testing.T) {
 	}
 	none := vendorDo(t, vendor.key, "GET", path+"&product_id=none", "").wants(t, 200, "").usage(t)
 	require.Empty(t, none.Items)
+	for _, filter := range []string{"&tenant_id=" + string(bmw.tenant), "&license_id=" + idle, "&product_id=cad"} {
+		members(t, only(t, vendorDo(t, vendor.key, "GET", path+filter, ""), "items"), member("license_id", idle))
+	}
 	require.Empty(t, vendorDo(t, other.key, "GET", path+"&license_id="+id, "").wants(t, 200, "").usage(t).Items, "another vendor's")
 	first := vendorDo(t, vendor.key, "GET", path+"&limit=1", "").wants(t, 200, "").usage(t)
 	require.Len(t, first.Items, 1)
@@ -78,6 +83,7 @@ func TestUsageAnalytics(t *testing.T) {
 	require.NotEqual(t, first.Items[0].LicenseID, second.Items[0].LicenseID)
 
 	csv := vendorDo(t, vendor.key, "GET", path+"&resolution=month&customer_crm_id=ACC-98765", "", header{"Accept", "text/csv"}).wants(t, 200, "")
+	require.Equal(t, []string{"text/csv; charset=utf-8", ""}, []string{csv.Header.Get("Content-Type"), csv.Header.Get("Link")})
 	lines := strings.Split(strings.TrimSpace(string(csv.raw)), "\n")
 	require.Len(t, lines, 2)
 	require.Regexp(t, `^ACC-98765,.*,`+id+`,\d{4}-\d{2}-01T00:00:00Z,24,18,18,3,20,15,\d+\.\d{3},11$`, lines[1])
@@ -107,22 +113,26 @@ func TestUsageAnalytics(t *testing.T) {
 func TestHeatmap(t *testing.T) {
 	vendor, mercedes, _ := licensed(t, "/product/id", `"ide"`)
 	mercedes.uses("ide", 2)
+	mercedes.post(pathCheckout, `{"product_id":"ide","user":"u","count":21}`).wants(t, 409, "overage_max_exceeded")
 	now := time.Now().UTC()
 	path := "/api/v1/analytics/heatmap?start_date=" + now.AddDate(0, 0, -1).Format(time.DateOnly) + "&end_date=" + now.Format(time.DateOnly)
 	var got struct{ Cells []shownCell }
 	r := vendorDo(t, vendor.key, "GET", path, "").wants(t, 200, "")
 	require.NoError(t, json.Unmarshal(r.raw, &got))
 	require.Len(t, got.Cells, 168)
-	var checkouts, overage int64
+	members(t, r.body, fmt.Sprintf(`{"start_date":%q,"end_date":%q}`, now.AddDate(0, 0, -1).Format(time.DateOnly), now.Format(time.DateOnly)))
+	for _, elsewhere := range []string{path + "&product_id=other", "/api/v1/analytics/heatmap?start_date=" + dayFromNow(1) + "&end_date=" + dayFromNow(92)} {
+		require.NotRegexp(t, `"checkouts":[1-9]`, string(vendorDo(t, vendor.key, "GET", elsewhere, "").wants(t, 200, "").raw))
+	}
+	var checkouts, overage, refusals int64
 	for i, cell := range got.Cells {
 		require.Equal(t, i, (cell.Weekday-1)*24+cell.Hour)
 		if cell.Checkouts > 0 {
 			require.Contains(t, []int{int(now.Weekday()+6)%7*24 + now.Hour(), (int(now.Weekday()+6)%7*24 + now.Hour() + 1) % 168}, i)
 		}
-		checkouts, overage = checkouts+cell.Checkouts, overage+cell.OverageUses
+		checkouts, overage, refusals = checkouts+cell.Checkouts, overage+cell.OverageUses, refusals+cell.Refusals
 	}
-	require.Equal(t, int64(3), checkouts)
-	require.Equal(t, int64(2), overage)
+	require.Equal(t, []int64{3, 2, 1}, []int64{checkouts, overage, refusals})
 }
 
 // TestLicenseUsage: a tenant sees the history of its licenses.
@@ -132,9 +142,10 @@ func TestLicenseUsage(t *testing.T) {
 	viewer := mercedes.newSession(mercedes.newUser("viewer", cloudlicenses.RoleViewer))
 	today := time.Now().UTC().Format(time.DateOnly)
 	r := mercedes.as(viewer, "GET", "/api/v1/licenses/"+id+"/usage?resolution=hour&start_date="+today+"&end_date="+today, "").wants(t, 200, "")
-	require.Equal(t, "hour", r.text("resolution"))
-	var got struct{ Totals shownTotals }
+	members(t, r.body, `{"license_id":"`+id+`","resolution":"hour"}`)
+	var got shownUsage
 	require.NoError(t, json.Unmarshal(r.raw, &got))
+	require.Regexp(t, "^"+today+`T\d\d:00:00Z$`, got.Series[0].Start)
 	require.Equal(t, int64(3), got.Totals.Checkouts)
 	mercedes.as(viewer, "GET", "/api/v1/licenses/lic-none/usage?start_date="+today+"&end_date="+today, "").wants(t, 404, "not_found")
 }
@@ -180,10 +191,11 @@ func TestSeriesOfUsage(t *testing.T) {
 	c := tenantsCall()
 	c.route = &route{path: "/usage"}
 	c.ctx.Request.SetRequestURI("/usage?limit=1&cursor=a")
-	c.sendUsageCSV(page[shownUsage]{Items: []shownUsage{usage}, Next: new("b")})
+	c.sendUsageCSV(page[shownUsage]{Items: []shownUsage{usage, {LicenseID: "lic-2", Series: usage.Series[:1]}}, Next: new("b")})
 	require.Equal(t, `CRM_Account_ID,Customer_Name,Product,License_ID,Start,Checkouts,Overage_Checkouts,Overage_Uses,Refusals,Peak_In_Use,Overage_Peak,Seat_Hours,Unique_Users
 ACC,"A, B",CAD,lic-1,1970-01-02T00:00:00Z,3,2,4,8,9,5,1.500,6
 ACC,"A, B",CAD,lic-1,1970-01-03T00:00:00Z,30,20,40,80,8,6,0.001,60
+,,,lic-2,1970-01-02T00:00:00Z,3,2,4,8,9,5,1.500,6
 `, string(c.ctx.Response.Body()))
 	require.Equal(t, `</usage?limit=1&cursor=b>; rel="next"`, string(c.ctx.Response.Header.Peek("Link")))
 }
@@ -206,4 +218,19 @@ func TestHeatmapAverages(t *testing.T) {
 		return sum
 	}
 	require.InEpsilon(t, inUse(-1, 0)/2, inUse(-9, 80), 0.02)
+}
+
+// TestPeriodsThatCoverDays: from the one in which the first day begins to the one in which the last ends.
+func TestPeriodsThatCoverDays(t *testing.T) {
+	for query, want := range map[string]invoicing.Periods{
+		"start_date=1970-01-01&end_date=1970-01-01":                  {Grain: license.ByDay, To: 1},
+		"start_date=1970-01-02&end_date=1970-01-03&resolution=hour":  {Grain: license.ByHour, From: 24, To: 72},
+		"start_date=1970-01-31&end_date=1970-02-28&resolution=month": {Grain: license.ByMonth, From: 1970 * 12, To: 1970*12 + 2},
+	} {
+		c := tenantsCall()
+		c.ctx.Request.SetRequestURI("/?" + query)
+		q, ok := c.usageQuery()
+		require.True(t, ok)
+		require.Equal(t, want, q.in, query)
+	}
 }

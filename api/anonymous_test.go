@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"github.com/valyala/fasthttp"
 
 	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/api/guard"
@@ -330,4 +331,41 @@ func TestWhichAnswersMakeAClientKnown(t *testing.T) {
 	} {
 		require.Equal(t, want, c.known(), "%+v", c.code)
 	}
+}
+
+// acceptFrom returns a connection that a server's guard counts as anonymous, and closes the listener.
+func acceptFrom(t *testing.T, s *Server, ln net.Listener) net.Conn {
+	t.Helper()
+	defer ln.Close()
+	visit(t, "127.0.0.1", ln.Addr().String())
+	conn, err := (&guard.Listener{Port: guard.NewPort(ln, 1, s.logger), Anonymous: s.anonymous(10)}).Accept()
+	require.NoError(t, err)
+	t.Cleanup(func() { _ = conn.Close() })
+	return conn
+}
+
+// acceptedCall returns a call on such a connection.
+func acceptedCall(t *testing.T, s *Server) *call {
+	t.Helper()
+	ln, err := net.Listen("tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	c := s.acquire(&fasthttp.RequestCtx{})
+	c.ctx.Init2(acceptFrom(t, s, ln), quiet{}, false)
+	return c
+}
+
+func TestWhichAnswersMakeAClientAnonymousAgain(t *testing.T) {
+	c := acceptedCall(t, tenantsCall().server)
+	g := guard.Of(c.ctx.Conn())
+	for code, want := range map[cloudlicenses.Code]bool{
+		cloudlicenses.Unauthenticated: true, cloudlicenses.KeyExpired: true, cloudlicenses.KeyRevoked: true, cloudlicenses.NotFound: false,
+	} {
+		g.Known()
+		c.code = code
+		c.recognize()
+		require.Equal(t, want, g.Anonymous(), code)
+	}
+	clientOf := c.server.anonymous(10).ClientOf
+	require.Equal(t, clientOf("2001:db8::1"), clientOf("2001:db8::2"))
+	require.False(t, clientOf("pipe").IsValid())
 }

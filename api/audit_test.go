@@ -3,12 +3,17 @@ package api
 import (
 	"bytes"
 	"encoding/base64"
+	"encoding/csv"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 	"github.com/valyala/fasthttp"
@@ -17,6 +22,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/api/body"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/shardtest"
 	"github.com/cloudlicenses/cloudlicenses/secrets"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
@@ -115,7 +121,8 @@ func TestOnlySignedHeadsOfTheAccountCount(t *testing.T) {
 
 // TestWhatBecomesOfAnIntent: it is logged if the action was done, dropped if it surely was not, and else kept.
 func TestWhatBecomesOfAnIntent(t *testing.T) {
-	node := newProbe(t)
+	var log lockedBuffer
+	node := newProbe(t, func(cfg *Config) { cfg.Logger = slog.New(slog.NewTextHandler(&log, nil)) })
 	v, id := newVendor(t)
 	const logged, dropped, kept = "license.OpLogAction", "license.OpDropIntent", "license.OpLogIntent"
 	for i, row := range []struct {
@@ -140,4 +147,209 @@ func TestWhatBecomesOfAnIntent(t *testing.T) {
 			require.Equal(t, "the vendor has been suspended meanwhile", c.whoIsGone())
 		}
 	}
+	require.Empty(t, log.String())
+	c := node.server.acquire(&fasthttp.RequestCtx{})
+	c.tenant, node.down = v.tenant, true
+	settleIntent(c, license.OpDropIntent, &license.DropIntent{})
+	require.Contains(t, log.String(), `WARN msg="an action is in an audit log without its outcome"`)
+}
+
+// TestLongAuditLogIsReadInStretches: 5,000 records for an export and 2,000 looked at for a search, fifty times at most.
+// An export ends after 50,000 records.
+func TestLongAuditLogIsReadInStretches(t *testing.T) {
+	script := shardtest.NewScript(t)
+	s := New(Config{Shard: script.Shard})
+	var asked []license.ListAudit
+	var found, broken int
+	shardtest.Query(script, license.QueryAudit, func(_ cloudlicenses.TenantID, q *license.ListAudit) license.AuditPage {
+		if asked = append(asked, *q); broken > 0 && len(asked) >= broken {
+			return license.AuditPage{Code: cloudlicenses.NotFound}
+		}
+		return license.AuditPage{Items: slices.Repeat([]license.Audit{{AtMillis: 1}}, min(found, int(q.Limit))), Next: fmt.Sprint(len(asked))}
+	})
+	serve := func(query, accept string) *call {
+		asked = nil
+		c := s.acquire(&fasthttp.RequestCtx{})
+		c.tenant, c.route = "acme", &route{path: "/audit"}
+		c.ctx.Request.SetRequestURI("/audit?" + query)
+		c.ctx.Request.Header.Set("Accept", accept)
+		c.serveAudit()
+		return c
+	}
+	for _, row := range []struct {
+		query, accept string
+		found         int // in each stretch
+		last          license.ListAudit
+		records       int
+	}{
+		{"", typeCSV, 1, license.ListAudit{Cursor: "49", Limit: 5000}, 50},
+		{"", typeCSV, 4000, license.ListAudit{Cursor: "12", Limit: 2000}, 50_000},
+		{"limit=5", typeCSV, 2, license.ListAudit{Cursor: "2", Limit: 1}, 5},
+		{"q=a&limit=100", typeJSON, 1, license.ListAudit{Search: "a", Cursor: "49", Limit: 51, MostScanned: 2000}, 50},
+		{"limit=5&q=" + strings.Repeat("ä", 300), typeJSON, 2, license.ListAudit{Search: strings.Repeat("ä", 300), Cursor: "2", Limit: 1, MostScanned: 2000}, 5},
+	} {
+		found = row.found
+		answer := &serve(row.query, row.accept).ctx.Response
+		require.Equal(t, row.last, asked[len(asked)-1])
+		require.Equal(t, row.records, bytes.Count(answer.Body(), []byte("1970-01-01")))
+		require.Regexp(t, fmt.Sprintf(`cursor(=|":")%d\b`, len(asked)), string(answer.Header.Peek("Link"))+string(answer.Body()[max(0, len(answer.Body())-30):]))
+		require.Contains(t, string(answer.Header.Peek(headerApplied)), "g1:7")
+	}
+	broken = 2
+	for query, accept := range map[string]string{"": typeCSV, "q=a": typeJSON} {
+		require.Contains(t, serve(query, accept).refusal(), `404 "detail":"Not found"`, "a part must not pass for the whole")
+	}
+}
+
+// TestHeadIsReadWithoutTheChain: verifying reads the whole log.
+func TestHeadIsReadWithoutTheChain(t *testing.T) {
+	node, p := newProbe(t), newPool(t, 1, 0)
+	session := p.admin()
+	head := node.ask(p.host(), session, "GET", "/api/v1/audit/head", "").wants(t, 200, "")
+	require.True(t, proposed[license.VerifyAudit](node, "QueryVerify").HeadOnly)
+	proof := node.ask(p.host(), session, "GET", "/api/v1/audit/verify?signed="+head.text("signed"), "").wants(t, 200, "")
+	require.Equal(t, []any{proof.body["records"], proof.body["head"]}, []any{head.body["records"], head.body["head"]})
+	require.Equal(t, head.body["records"], json.Number(fmt.Sprint(proposed[license.VerifyAudit](node, "QueryVerify").Records)))
+}
+
+// TestAuditLog: search, CSV and proof.
+func TestAuditLog(t *testing.T) {
+	p := newPool(t, 1, 0)
+	session := p.admin()
+	key, id := p.generate(session, "")
+	formula := `=cmd|' /C calc'!A0`
+	p.post(pathCheckout, fmt.Sprintf(`{"product_id":"cad","user":%q}`, formula), header{"Authorization", "Bearer " + key},
+		header{headerHostname, "dev-ws-042.mercedes.com"}, header{headerFingerprint, "sha256:abc123"}).wants(t, 201, "")
+	p.with(key).wants(t, 409, "license_unavailable")
+	fresh := "&consistency=linearizable"
+	audit := p.as(session, "GET", "/api/v1/audit?key_id="+id+fresh, "").wants(t, 200, "")
+	require.NotEmpty(t, audit.Header.Get(headerApplied))
+	require.NotEmpty(t, audit.Header.Get(headerStaleness))
+	items := audit.body["items"].([]any)
+	require.Len(t, items, 3)
+	require.Equal(t, "key.generate", items[0].(map[string]any)["action"])
+	require.Equal(t, "ann@acme.example", items[0].(map[string]any)["actor"])
+	record := items[1].(map[string]any)
+	for member, want := range map[string]any{ // the documented columns
+		"tenant_id": string(p.tenant), "api_key_id": id, "product": "cad", "user": formula, "hostname": "dev-ws-042.mercedes.com",
+		"ip_address": "127.0.0.1", "fingerprint": "sha256:abc123", "result": "success",
+	} {
+		require.Equal(t, want, record[member], member)
+	}
+	denied := p.as(session, "GET", "/api/v1/audit?result=license_unavailable"+fresh, "").wants(t, 200, "")
+	require.Len(t, denied.body["items"], 1)
+	require.Len(t, p.as(session, "GET", "/api/v1/audit?user=u"+fresh, "").wants(t, 200, "").body["items"], 1)
+	logins := p.as(session, "GET", "/api/v1/audit?user=ann@acme.example"+fresh, "").wants(t, 200, "")
+	require.Contains(t, string(logins.raw), `"action":"login"`)
+	past := "2020-01-01T00:00:00Z"
+	require.Empty(t, p.as(session, "GET", "/api/v1/audit?to="+past+fresh, "").wants(t, 200, "").body["items"])
+	require.Len(t, p.as(session, "GET", "/api/v1/audit?key_id="+id+"&from="+past+fresh, "").wants(t, 200, "").body["items"], 3)
+
+	var sequences []string
+	for cursor, pages := "", 0; ; pages++ {
+		page := p.as(session, "GET", "/api/v1/audit?limit=2&cursor="+cursor+fresh, "").wants(t, 200, "")
+		for _, item := range page.body["items"].([]any) {
+			sequences = append(sequences, item.(map[string]any)["sequence"].(json.Number).String())
+		}
+		if cursor = page.text("next_cursor"); cursor == "" {
+			break
+		}
+		require.Less(t, pages, 10)
+	}
+	var all []string
+	for i := range sequences {
+		all = append(all, strconv.Itoa(i+1))
+	}
+	require.Equal(t, all, sequences)
+	longest := url.Values{"user": {strings.Repeat("ü", cloudlicenses.MaxUserLength)}, "key_id": {strings.Repeat("k", cloudlicenses.MaxIDLength)}, "result": {strings.Repeat("r", cloudlicenses.MaxIDLength)}}
+	require.Empty(t, p.as(session, "GET", "/api/v1/audit?"+longest.Encode(), "").wants(t, 200, "").body["items"])
+	for _, query := range []string{"key_id=" + strings.Repeat("k", cloudlicenses.MaxIDLength+1), "result=" + strings.Repeat("r", cloudlicenses.MaxIDLength+1), "from=x", "to=2020-13-01T00:00:00Z", "from=" + past + "&to=2019-01-01T00:00:00Z", "user=" + strings.Repeat("x", 257), "cursor=x", "limit=0"} {
+		p.as(session, "GET", "/api/v1/audit?"+query, "").wants(t, 422, "invalid_field")
+	}
+
+	table := p.as(session, "GET", "/api/v1/audit?key_id="+id+fresh, "", header{"Accept", "text/csv"}).wants(t, 200, "")
+	require.Equal(t, "text/csv; charset=utf-8", table.Header.Get("Content-Type"))
+	require.Equal(t, "Accept", table.Header.Get("Vary"))
+	rows, err := csv.NewReader(strings.NewReader(string(table.raw))).ReadAll()
+	require.NoError(t, err)
+	require.Len(t, rows, 4)
+	require.Equal(t, []string{"timestamp", "tenant_id", "api_key_id", "product", "user", "hostname", "ip_address", "fingerprint", "result"}, rows[0][:9])
+	require.Equal(t, "'"+formula, rows[2][4], "a spreadsheet must not run it")
+	require.Equal(t, "license_unavailable", rows[3][8])
+	cut := p.as(session, "GET", "/api/v1/audit?limit=1&key_id="+id+fresh, "", header{"Accept", "text/csv"}).wants(t, 200, "")
+	next, found := strings.CutPrefix(cut.Header.Get("Link"), "<")
+	require.True(t, found)
+	next, _, _ = strings.Cut(next, ">")
+	require.Contains(t, string(p.as(session, "GET", next, "", header{"Accept", "text/csv"}).wants(t, 200, "").raw), formula)
+	p.as(session, "GET", "/api/v1/audit?from=x", "", header{"Accept", "text/csv"}).wants(t, 422, "invalid_field")
+	for accept, csv := range map[string]bool{"application/json, text/csv": false, "*/*": false, "text/html, TEXT/CSV;q=0.9": true} {
+		r := p.as(session, "GET", "/api/v1/audit", "", header{"Accept", accept}).wants(t, 200, "")
+		require.Equal(t, csv, strings.HasPrefix(r.Header.Get("Content-Type"), "text/csv"), accept)
+	}
+
+	lines := p.as(session, "GET", "/api/v1/audit?key_id="+id+fresh, "", header{"Accept", "application/x-ndjson"}).wants(t, 200, "")
+	require.Equal(t, "application/jsonl; charset=utf-8", lines.Header.Get("Content-Type"))
+	decoder, records := json.NewDecoder(bytes.NewReader(lines.raw)), 0
+	for ; decoder.More(); records++ {
+		var one auditView
+		require.NoError(t, decoder.Decode(&one))
+		require.Equal(t, id, string(one.KeyID))
+	}
+	require.Equal(t, len(rows)-1, records)
+
+	proof := p.as(session, "GET", "/api/v1/audit/verify?consistency=linearizable", "").wants(t, 200, "")
+	require.Equal(t, true, proof.body["valid"])
+	require.Len(t, proof.text("head"), 64)
+	require.NotContains(t, proof.body, "detail")
+	last, err := proof.body["records"].(json.Number).Int64()
+	require.NoError(t, err)
+	require.GreaterOrEqual(t, last, int64(len(sequences)))
+}
+
+// TestSignedHead: who keeps a signed head finds out whether the log before it is another one now.
+func TestSignedHead(t *testing.T) {
+	p := newPool(t, 5, 0)
+	session := p.admin()
+	signed := p.as(session, "GET", "/api/v1/audit/head?consistency=linearizable", "").wants(t, 200, "").text("signed")
+	verify := func(p *pool, session, signed string) *reply {
+		return p.as(session, "GET", "/api/v1/audit/verify?consistency=linearizable&signed="+signed, "")
+	}
+	require.Equal(t, true, verify(p, session, signed).wants(t, 200, "").body["valid"])
+	p.checkout("alice").wants(t, 201, "")
+	require.Equal(t, true, verify(p, session, signed).wants(t, 200, "").body["valid"], "the log has grown since")
+
+	text, err := json.Marshal(&auditClaims{Subject: p.tenant, Records: 1, Head: strings.Repeat("0", 64)})
+	require.NoError(t, err)
+	signer := live.server.signer()
+	rewritten := verify(p, session, string(signer.sign(nil, signer.auditHeader, text))).wants(t, 200, "")
+	require.Equal(t, false, rewritten.body["valid"])
+	require.Contains(t, rewritten.text("detail"), "the first 1 records are not those")
+
+	other := newPool(t, 5, 0)
+	verify(other, other.admin(), signed).wants(t, 422, "invalid_field")
+	for _, wrong := range []string{"x", signed[:len(signed)-4], signed + "AA", string(signer.sign(nil, signer.packageHeader, text))} {
+		verify(p, session, wrong).wants(t, 422, "invalid_field")
+	}
+}
+
+// TestHeadsAreSent: a webhook gets the signed head of the log the day after it was added, and once a day.
+func TestHeadsAreSent(t *testing.T) {
+	p := newPool(t, 5, 0)
+	session := p.admin()
+	committed(p, license.OpPutEndpoint, &license.PutEndpoint{
+		By: license.By{Platform: true}, ID: cloudlicenses.EndpointID("wh-" + p.tenant), URL: "https://acme.example/hook",
+		Secret: "whsec_canary", Kinds: []cloudlicenses.EventKind{cloudlicenses.EventAuditHead},
+	})
+	var sent []any
+	for _, day := range []time.Duration{0, 24 * time.Hour, 24 * time.Hour} {
+		for group := range live.node.Placement() {
+			require.NoError(t, live.shard.SendHeads(t.Context(), group, live.shard.Now().Add(day), live.server.SignHead))
+		}
+		sent = p.as(session, "GET", "/api/v1/webhooks/deliveries", "").wants(t, 200, "").body["items"].([]any)
+		require.Len(t, sent, min(1, int(day.Hours())))
+	}
+	data := sent[0].(map[string]any)["data"].(map[string]any)
+	require.Equal(t, string(p.tenant), data["tenant_id"])
+	proof := p.as(session, "GET", "/api/v1/audit/verify?signed="+data["signed"].(string), "").wants(t, 200, "")
+	require.Equal(t, true, proof.body["valid"])
 }

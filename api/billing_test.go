@@ -156,6 +156,7 @@ func TestExportSaysWhatIsWrong(t *testing.T) {
 
 // TestExportSeesOwnWrites: X-Min-Index waits for the replica.
 func TestExportSeesOwnWrites(t *testing.T) {
+	t.Parallel()
 	vendor, tenant, _ := licensed(t)
 	applied := tenant.uses("davinci", 1)
 	r := vendor.export("&format=csv", header{headerMinIndex, applied}).wants(t, 200, "")
@@ -313,6 +314,29 @@ func TestPlatformStatements(t *testing.T) {
 	require.Equal(t, "1500.00 250 37.50 EUR", line())
 	plans := adminDo(t, "GET", "/v1/billing/plans?limit=1&period="+month, "").wants(t, 200, "")
 	require.Equal(t, "USD", plans.body["items"].([]any)[0].(map[string]any)["currency"])
+	require.Empty(t, adminDo(t, "GET", "/v1/billing/plans?period=2001-01", "").wants(t, 200, "").items())
+	require.Len(t, showPlanFee(&billing.PlanStatement{Lines: make([]billing.PlanLine, 2)}).Lines, 2)
+
+	yens, payer, _ := licensed(t, "/entitlement/pricing/currency", `"JPY"`, "/entitlement/pricing/overage_per_use", "4000")
+	payer.uses("davinci", 1)
+	var statement struct {
+		Period          string
+		Vendors, Totals []shareView
+	}
+	require.NoError(t, json.Unmarshal(adminDo(t, "GET", "/v1/billing/revenue-share", "").raw, &statement))
+	require.Equal(t, month, statement.Period)
+	require.Contains(t, statement.Vendors, shareView{vendorOf(yens), "4000", 250, "100", "JPY"})
+	sums := map[cloudlicenses.Currency]int64{}
+	for sign, shares := range map[int64][]shareView{1: statement.Vendors, -1: statement.Totals} {
+		for _, s := range shares {
+			share, err := cloudlicenses.ParseMoney(string(s.Share), s.Currency)
+			require.NoError(t, err)
+			sums[s.Currency] += sign * share.Minor
+		}
+	}
+	for currency, rest := range sums {
+		require.Zero(t, rest, "the total in %s is the sum of its shares", currency)
+	}
 	for _, path := range []string{"/v1/billing/plans?period=x", "/v1/billing/revenue-share?period=2025-13"} {
 		adminDo(t, "GET", path, "").wants(t, 422, "invalid_field")
 	}

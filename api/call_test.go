@@ -3,13 +3,17 @@ package api
 import (
 	"fmt"
 	"io"
+	"log/slog"
 	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
+	"github.com/valyala/fasthttp"
 
 	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
@@ -73,4 +77,39 @@ func TestServerDefaults(t *testing.T) {
 	require.Equal(t, &http.HTTP2Config{MaxConcurrentStreams: 250, SendPingTimeout: 30 * time.Second, WriteByteTimeout: 30 * time.Second}, s.h2.server.HTTP2)
 	bounds := s.anonymous(1 << 20)
 	require.Equal(t, []int{32768, 8192, 75, 1}, []int{bounds.All, bounds.PerClient, s.anonymous(100).All, s.anonymous(1).All})
+	h := s.http
+	require.Equal(t, []int{16<<10 + 512, 1 << 20}, []int{h.ReadBufferSize, h.MaxRequestBodySize})
+	require.NotContains(t, []bool{h.DisablePreParseMultipartForm, h.NoDefaultServerHeader, h.NoDefaultContentType, h.CloseOnShutdown, h.SecureErrorLogMessage, h.TCPKeepalive}, false)
+	require.NotNil(t, h.ErrorHandler)
+}
+
+// TestWaitingForASeatIsNotSlowness: it is left out of the time that a request took.
+func TestWaitingForASeatIsNotSlowness(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var log lockedBuffer
+		s := New(Config{Domain: "localhost", Shard: shard.New(shard.Config{}), Logger: slog.New(slog.NewTextHandler(&log, nil))})
+		scrape := func(with string) []string {
+			answer := httptest.NewRecorder()
+			s.admin.Handler.ServeHTTP(answer, httptest.NewRequest("GET", "/metrics", nil))
+			return samples(&reply{raw: answer.Body.Bytes()}, with)
+		}
+		s.router.exact["/api/v1/plans"][0].handle = func(c *call) {
+			require.Equal(t, []string{"cloudlicenses_http_in_flight 1"}, scrape("in_flight"))
+			time.Sleep(5 * time.Second)
+			c.waited = 3 * time.Second
+		}
+		for range 4 {
+			var ctx fasthttp.RequestCtx
+			ctx.Init(&fasthttp.Request{}, nil, nil)
+			ctx.Request.SetRequestURI("http://localhost/api/v1/plans")
+			s.handle(&ctx)
+		}
+		require.Equal(t, 3, strings.Count(log.String(), "took_ms=2000\n"))
+		require.Equal(t, []string{`cloudlicenses_http_request_seconds_sum{route="plans"} 8`}, scrape("seconds_sum"))
+		require.Len(t, scrape("access_refused_total"), 8)
+		s.events.open, s.events.slow = 2, 3
+		require.Equal(t, []string{"cloudlicenses_event_streams 2", "cloudlicenses_event_streams_slow_total 3"}, scrape("event_streams"))
+		require.NoError(t, s.Shutdown(t.Context()))
+		require.Contains(t, log.String(), "and 1 more like it", "what is left is summed up at the end")
+	})
 }

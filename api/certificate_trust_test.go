@@ -11,12 +11,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
-	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -103,16 +101,10 @@ func TestLongNames(t *testing.T) {
 func TestUntrustedWithoutLeader(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 	defer cancel()
-	quiet := slog.New(slog.NewTextHandler(io.Discard, nil))
 	dir := t.TempDir()
-	node, err := cluster.Start(cluster.Config{
-		NodeID: "alone", Format: uint8(fsm.LatestFormat), DataDir: dir, RaftAddr: "127.0.0.1:0", GossipAddr: "127.0.0.1:0",
-		BootstrapExpect: 1, Groups: 2, Replicas: 1, Region: "eu-central", Zone: "a", Version: "test",
-		HTTPURL: "http://127.0.0.1:1", AdminURL: "http://127.0.0.1:2", NewMachine: openMachine, Fatal: func(err error) { panic(err) },
-		Logger: quiet, Metrics: prometheus.NewRegistry(),
-	})
+	node, err := cluster.Start(nodeConfig("alone", dir))
 	require.NoError(t, err)
-	v := newTrusts(shard.New(shard.Config{Node: node, Domain: "localhost", Logger: quiet}), nil)
+	v := newTrusts(shard.New(shard.Config{Node: node, Domain: "localhost", Logger: slog.New(slog.DiscardHandler)}), nil)
 	require.NoError(t, v.shard.Boot(ctx, shard.BootConfig{Keys: testKeys, Region: "eu-central", Domain: "localhost", DataDir: dir}))
 	require.GreaterOrEqual(t, v.shard.Format(), ownCAsFormat)
 	require.NoError(t, node.Shutdown(ctx))
@@ -173,6 +165,11 @@ func TestHandshakesGetTheCurrentConfiguration(t *testing.T) {
 		require.Equal(t, []any{current.MinVersion, asksForOwn}, []any{got.MinVersion, got.ClientCAs != nil}, name)
 	}
 	require.Nil(t, current.ClientCAs)
+	for _, failure := range []error{nil, io.EOF} {
+		first := &tls.Config{MinVersion: tls.VersionTLS12, GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) { return nil, failure }}
+		got, err := live.server.TLS(first).GetConfigForClient(&tls.ClientHelloInfo{})
+		require.Equal(t, []any{failure, failure == nil}, []any{err, got == first})
+	}
 }
 
 func TestLongestChain(t *testing.T) {

@@ -110,6 +110,7 @@ func TestAdminConnectionsLeave(t *testing.T) {
 	require.NoError(t, err)
 	go func() { _ = s.ServeAdmin(ln) }() // newEdge shuts it down
 	once := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: 10 * time.Second}
+	require.EqualValues(t, few.Cur/2, connections())
 	require.Less(t, connections(), fasthttp.DefaultConcurrency, "or it refuses before the guard does")
 	for i := range connections()/adminShare + 1 {
 		response, err := once.Get("http://" + ln.Addr().String() + "/problems/overloaded")

@@ -3,11 +3,13 @@ package api
 import (
 	"bytes"
 	"compress/gzip"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
 	"strings"
 	"testing"
+	"testing/iotest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -147,4 +149,30 @@ func TestLongestBodyIsRead(t *testing.T) {
 		require.Equal(t, want, refused)
 		require.Zero(t, sent.Len(), "the client may not read its answer before all is sent")
 	}
+}
+
+func TestBodyThatBreaksOffOrHasNoEnd(t *testing.T) {
+	_, refused := readBody(httptest.NewRequest("POST", "/", iotest.ErrReader(io.ErrUnexpectedEOF)), 5)
+	require.Equal(t, &problem{code: cloudlicenses.MalformedRequest, detail: "the body could not be read"}, refused)
+	for length, left := range map[int64]int{8 << 20: 0, 8<<20 + 1: 4} {
+		sent := strings.NewReader("0123456789")
+		r := httptest.NewRequest("POST", "/", sent)
+		r.ContentLength = length
+		_, refused = readBody(r, 5)
+		require.Equal(t, []any{problemOpenBody, left}, []any{refused, sent.Len()}, "it is read on only if that leads to its end")
+	}
+	require.Same(t, problemTooLarge, tooLarge(1<<20))
+}
+
+func TestCodingsOfBodies(t *testing.T) {
+	for _, coding := range []string{"x-gzip", " gzip "} {
+		text, refused := unpacked(coding, []byte(packed(t, "12345")), 5)
+		require.Nil(t, refused)
+		require.Equal(t, "12345", string(text))
+	}
+	c := tenantsCall()
+	c.ctx.Request.Header.SetContentEncoding("br")
+	require.Nil(t, c.unpack(), "there is no body")
+	status, _ := sendPacked(t, live.admin, "", live.shard.Secrets().AdminToken, "/v1/cluster/join", "br", "")
+	require.Equal(t, 400, status)
 }

@@ -158,6 +158,8 @@ func TestMembersOfAnotherType(t *testing.T) {
 	} {
 		require.Equal(t, []body.FieldError{want}, strictly([]byte(text), &in).invalid)
 	}
+	require.Nil(t, strictly([]byte(`{"number":2e1,"text":" u\u0308 "}`), &in))
+	require.Equal(t, []any{20, "ü"}, []any{in.Number, **in.Text})
 	require.Equal(t, &problem{code: cloudlicenses.MalformedRequest, detail: `unknown member "b"`}, strictly([]byte(`{"object":{"b":1}}`), &in))
 	require.Equal(t, &problem{code: cloudlicenses.MalformedRequest, detail: "unexpected data after the value at byte 2"}, strictly([]byte(`{}{}`), &in))
 }

@@ -103,6 +103,7 @@ func TestWholeProblem(t *testing.T) {
 		"limits":{"plan":"free","vendors":{"limit":2,"in_use":1},"seats":{"limit":null,"in_use":3}},
 		"errors":[{"pointer":"/a","detail":"A"},{"parameter":"b","detail":"B"},{"header":"c","detail":"C"}]}`,
 		string(appendProblem(nil, tenantsCall().server.problemType, p, []byte("id"), "")))
+	require.Contains(t, string(appendProblem(nil, problemURLs{}, problemNoTenant, nil, cloudlicenses.German)), `"detail":"zu diesem Host gehört kein Mandant",`)
 }
 
 func TestWhatRefusalsTell(t *testing.T) {
@@ -135,6 +136,9 @@ func TestWhatRefusalsTell(t *testing.T) {
 		{"", answered(shard.Refusal{Code: cloudlicenses.InvalidField, Detail: cloudlicenses.WhyMissing.In("month")}),
 			`422 "detail":"month: is missing","code":"invalid_field","errors":[{"parameter":"month","detail":"is missing"}]`},
 		{"", answered(shard.Refusal{Code: cloudlicenses.NotFound}), `404 "detail":"Not found","code":"not_found"`},
+		{"", changed(shard.Refusal{Code: cloudlicenses.InvalidField, Detail: cloudlicenses.WhyMissing.In("month")}),
+			`422 "detail":"month: is missing","code":"invalid_field","errors":[{"pointer":"/month","detail":"is missing"}]`},
+		{"", refused(&problem{code: cloudlicenses.MissingScope, detail: "why"}), `403 "detail":"why","code":"missing_scope"`},
 		{"", failed(shard.ErrTenantNotFound), `404 "detail":"no tenant of this host: use https://{tenant}.example.com","code":"tenant_not_found","layer":"host"`},
 		{"v", failed(shard.ErrTenantNotFound), `401 "detail":"the API key is not valid for a vendor","code":"unauthenticated","layer":"key"` + realm},
 		{"v", failed(io.EOF), `500 "detail":"the request failed; the log has its request_id","code":"internal"`},
@@ -172,6 +176,8 @@ func TestWhatRefusalsTell(t *testing.T) {
 		assert.Equal(t, row.want, c.refusal(), "row %d", i)
 	}
 
+	c.refuseSignUp(platform.ErrResolver, "/tenant")
+	require.Equal(t, []any{noDNS, platform.ErrResolver}, []any{c.refusal(), c.err}, "the log has the cause")
 	c.ctx.Request.Header.Set("Authorization", "Bearer x")
 	c.route, c.key = &route{}, &license.Key{}
 	c.changed(shard.Written{}, &shard.Refusal{Code: cloudlicenses.Unauthenticated})

@@ -207,6 +207,7 @@ func TestGuardRefuses(t *testing.T) {
 
 // TestGuardPasses: valid requests are accepted, whether whole, in pieces or pipelined.
 func TestGuardPasses(t *testing.T) {
+	t.Parallel()
 	_, address := newEdge(t, nil)
 	body := `{"product_id":"p","user":"u"}`
 	chunked := fmt.Sprintf("%x\r\n%s\r\n%X\r\n%s\r\n0\r\n\r\n", 10, body[:10], len(body)-10, body[10:])
@@ -232,6 +233,7 @@ func TestGuardPasses(t *testing.T) {
 		{"unknown host", "GET /.well-known/jwks.json HTTP/1.1\r\nHost: example.com\r\n\r\n", 404},
 	} {
 		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
 			byByte := make([]string, 0, 64)
 			for i := 0; i < len(c.raw) && i < 63; i++ {
 				byByte = append(byByte, c.raw[i:i+1])

@@ -180,6 +180,7 @@ func TestHowMuchBodyAHeadEarns(t *testing.T) {
 	}
 	session := secrets.NewSessionToken(p.tenant)
 	for raw, want := range map[string]string{
+		"no head\r\n\r\n": "16384 false",
 		head("GET /healthz HTTP/1.1", "other.example", "x", ""):                          "16384 false",
 		head("POST /api/v1/login HTTP/1.1", p.host(), "x", ""):                           "16384 false",
 		head("GET /api/v1/leases HTTP/1.1", p.host(), session, ""):                       "1048576 false",
@@ -202,4 +203,49 @@ func TestHowMuchBodyAHeadEarns(t *testing.T) {
 	}
 	rows, _ := s.traffic.rows(s.traffic.latest.Load().current.began)
 	require.NotEmpty(t, rows, "what a head answers is counted")
+}
+
+// TestKeyIsLookedUpBeforeALargeBody: one of more than 16 KiB, of unknown length, or on a connection with others.
+func TestKeyIsLookedUpBeforeALargeBody(t *testing.T) {
+	node, p := newProbe(t), newPool(t, 1, 0)
+	revoked, id := p.newKey(cloudlicenses.ScopeCheckout, time.Time{})
+	p.revoke(id)
+	v, _ := newVendor(t)
+	const small, large, chunked = 16 << 10, 16<<10 + 1, -1
+	batch := p.host() + pathBatch
+	for i, row := range []struct {
+		url, token string
+		length     int
+		state      string
+		want       string // the body's limit, the code of the refusal, and whether the client is anonymous then
+	}{
+		{batch, p.madeUpKey(), small, "", "1048576  true"},
+		{batch, p.madeUpKey(), 0, "", "1048576  true"},
+		{batch, p.madeUpKey(), large, "", "0 unauthenticated true"},
+		{batch, p.madeUpKey(), chunked, "", "0 unauthenticated true"},
+		{batch, p.madeUpKey(), small, "shared", "0 unauthenticated true"},
+		{batch, p.madeUpKey(), large, "known", "1048576  false"},
+		{batch, "x", small, "known", "0 unauthenticated true"},
+		{batch, p.key, large, "", "1048576  false"},
+		{batch, p.key, large, "down", "0 storage_full true"},
+		{batch, revoked, large, "", "1048576  true"},
+		{"nobody.localhost" + pathBatch, secrets.NewAPIKey("nobody"), large, "", "0 tenant_not_found true"},
+		{p.host() + "/api/v1/users", secrets.NewSessionToken(p.tenant), large, "", "0 unauthenticated true"},
+		{p.host() + "/api/v1/users", p.admin(), large, "", "1048576  false"},
+		{vendorsHost + "/api/v1/licenses/generate", v.key, large, "", "1048576  false"},
+	} {
+		ctx := acceptedCall(t, node.server).ctx
+		g := guard.Of(ctx.Conn())
+		if g.Shared, node.down = row.state == "shared", row.state == "down"; row.state == "known" {
+			g.Known()
+		}
+		ctx.Request.SetRequestURI("http://" + row.url)
+		ctx.Request.Header.SetMethod("POST")
+		ctx.Request.Header.SetContentLength(row.length)
+		ctx.Request.Header.Set("Authorization", "Bearer "+row.token)
+		maxBody := node.server.admitBody(ctx)
+		var told struct{ Code string }
+		require.Equal(t, maxBody == 0, json.Unmarshal(ctx.Response.Body(), &told) == nil)
+		require.Equal(t, row.want, fmt.Sprint(maxBody, " ", told.Code, " ", g.Anonymous()), "row %d", i)
+	}
 }

@@ -107,6 +107,7 @@ func TestCompleteInvoice(t *testing.T) {
 	issued := only(t, do("POST", at+"/issue", ""), "issued")
 	members(t, issued, fmt.Sprintf(`{"invoice_id":%q,"number":"RE-1001","draft":false,"total":2399.95,"tax":{"category":"standard","rate":8.1,"amount":194.40,"note":""},`+
 		`"purchase_order":"PO-2","due_date":%q}`, draft["invoice_id"], time.Now().UTC().AddDate(0, 0, 14).Format(time.DateOnly)))
+	members(t, asList(issued["line_items"])[1], `{"description":"Goodwill","amount":-100.05,"purchase_order":null,"license_id":null,"seats":null}`)
 	members(t, asList(issued["line_items"])[0], `{"kind":"commit","license_id":"`+id+`","product_id":"davinci","seats":5,"period_start":"2025-11-16","period_end":"2025-11-30"}`)
 	members(t, only(t, do("POST", at+"/issue", ""), "issued"), `{"number":"RE-1001","buyer_entered_by_customer":true}`)
 	do("PUT", at+"/corrections", `{"items":[]}`).wants(t, 404, "not_found")
@@ -209,6 +210,11 @@ func TestPlatformInvoiceRoutes(t *testing.T) {
 	require.True(t, strings.HasPrefix(string(adminDo(t, "GET", "/v1/billing/invoices/"+id+"/document", "").wants(t, 200, "").raw), "%PDF-"))
 	adminDo(t, "POST", "/v1/billing/invoices/"+id+"/void", "").wants(t, 200, "")
 	members(t, adminDo(t, "GET", "/v1/billing/invoices/"+id, "").wants(t, 200, "").body, `{"state":"void"}`)
+	first := adminDo(t, "GET", "/v1/billing/invoices?limit=1&customer="+tenant, "")
+	second := adminDo(t, "GET", "/v1/billing/invoices?limit=1&customer="+tenant+"&cursor="+url.QueryEscape(first.text("next_cursor")), "")
+	require.ElementsMatch(t, []any{"invoice", "credit_note"}, []any{only(t, first, "items")["kind"], only(t, second, "items")["kind"]})
+	require.Equal(t, "application/pdf", adminDo(t, "GET", "/v1/billing/invoices/"+id+"/document", "").Header.Get("Content-Type"))
+	members(t, adminDo(t, "GET", "/v1/tenants/@operator/audit?order=desc&limit=1", "").items()[0], `{"actor":"platform","ip_address":"127.0.0.1"}`)
 	require.Empty(t, adminDo(t, "POST", "/v1/billing/invoices/run?period=1999-01", "").wants(t, 200, "").body["issued"])
 }
 
@@ -225,10 +231,10 @@ func TestInvoiceTermsAsTheyAreKept(t *testing.T) {
 	require.Equal(t, &license.SetInvoiceSettings{Prefix: "INV-"}, set)
 
 	buyer, err := decodedAs[invoiceBuyer](t, `{"buyer":{"name":"B"},"reference":"R","language":"de","purchase_order":"P","payment_days":365,
-		"license_orders":[{"license_id":"a","purchase_order":"PA"},{"license_id":"b"}],"tax":{"category":"outside_scope","rate":0,"note":"N"}}`).read()
+		"license_orders":[{"license_id":"a","purchase_order":"PA"},{"license_id":"b"},{"license_id":"c","purchase_order":"PC"}],"tax":{"category":"outside_scope","rate":0,"note":"N"}}`).read()
 	require.NoError(t, err)
 	require.Equal(t, &license.Buyer{
-		Party: license.Party{Name: "B"}, Reference: "R", Language: "de", PurchaseOrder: "P", Orders: []license.LicenseOrder{{LicenseID: "a", PurchaseOrder: "PA"}},
+		Party: license.Party{Name: "B"}, Reference: "R", Language: "de", PurchaseOrder: "P", Orders: []license.LicenseOrder{{LicenseID: "a", PurchaseOrder: "PA"}, {LicenseID: "c", PurchaseOrder: "PC"}},
 		Payment: license.PaymentTerms{Stated: true, Days: 365}, Tax: license.Tax{Category: string(billing.TaxOutsideScope), Note: "N"},
 	}, buyer)
 	buyer, err = decodedAs[invoiceBuyer](t, `{"tax":{"category":"standard","rate":99.99,"note":"N"}}`).read()

@@ -1,29 +1,27 @@
 package api
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/csv"
 	"encoding/json"
 	"fmt"
 	"net"
 	"net/http"
 	"net/netip"
-	"net/url"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"github.com/valyala/fasthttp"
 
 	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/shardtest"
 )
 
 // admin opens a session of the tenant's owner.
@@ -161,6 +159,7 @@ func TestOneKeyForOneIntent(t *testing.T) {
 		return p.as(session, "POST", "/api/v1/keys/generate", `{"app_name":"app"}`, again)
 	}
 	made := ask(session).wants(t, 201, "")
+	p.as(session, "POST", "/api/v1/keys/generate", `{"app_name":"app"}`, header{headerIdempotency, strings.Repeat("k", 256)}).wants(t, 422, "invalid_field")
 	require.Contains(t, ask(session).wants(t, 409, "already_exists").text("detail"), made.text("key_id"))
 	require.NotEqual(t, made.text("key_id"), ask(other).wants(t, 201, "").text("key_id"))
 	list := p.as(session, "GET", "/api/v1/keys?consistency=linearizable", "").wants(t, 200, "")
@@ -451,221 +450,6 @@ func TestRotation(t *testing.T) {
 	require.NotContains(t, string(leases.raw), held.text("lease_id"))
 }
 
-// TestAuditLog: search, CSV and proof.
-func TestAuditLog(t *testing.T) {
-	p := newPool(t, 1, 0)
-	session := p.admin()
-	key, id := p.generate(session, "")
-	formula := `=cmd|' /C calc'!A0`
-	p.post(pathCheckout, fmt.Sprintf(`{"product_id":"cad","user":%q}`, formula), header{"Authorization", "Bearer " + key},
-		header{headerHostname, "dev-ws-042.mercedes.com"}, header{headerFingerprint, "sha256:abc123"}).wants(t, 201, "")
-	p.with(key).wants(t, 409, "license_unavailable")
-	fresh := "&consistency=linearizable"
-	audit := p.as(session, "GET", "/api/v1/audit?key_id="+id+fresh, "").wants(t, 200, "")
-	require.NotEmpty(t, audit.Header.Get(headerApplied))
-	require.NotEmpty(t, audit.Header.Get(headerStaleness))
-	items := audit.body["items"].([]any)
-	require.Len(t, items, 3)
-	require.Equal(t, "key.generate", items[0].(map[string]any)["action"])
-	require.Equal(t, "ann@acme.example", items[0].(map[string]any)["actor"])
-	record := items[1].(map[string]any)
-	for member, want := range map[string]any{ // the documented columns
-		"tenant_id": string(p.tenant), "api_key_id": id, "product": "cad", "user": formula, "hostname": "dev-ws-042.mercedes.com",
-		"ip_address": "127.0.0.1", "fingerprint": "sha256:abc123", "result": "success",
-	} {
-		require.Equal(t, want, record[member], member)
-	}
-	denied := p.as(session, "GET", "/api/v1/audit?result=license_unavailable"+fresh, "").wants(t, 200, "")
-	require.Len(t, denied.body["items"], 1)
-	require.Len(t, p.as(session, "GET", "/api/v1/audit?user=u"+fresh, "").wants(t, 200, "").body["items"], 1)
-	logins := p.as(session, "GET", "/api/v1/audit?user=ann@acme.example"+fresh, "").wants(t, 200, "")
-	require.Contains(t, string(logins.raw), `"action":"login"`)
-	past := "2020-01-01T00:00:00Z"
-	require.Empty(t, p.as(session, "GET", "/api/v1/audit?to="+past+fresh, "").wants(t, 200, "").body["items"])
-	require.Len(t, p.as(session, "GET", "/api/v1/audit?key_id="+id+"&from="+past+fresh, "").wants(t, 200, "").body["items"], 3)
-
-	var sequences []string
-	for cursor, pages := "", 0; ; pages++ {
-		page := p.as(session, "GET", "/api/v1/audit?limit=2&cursor="+cursor+fresh, "").wants(t, 200, "")
-		for _, item := range page.body["items"].([]any) {
-			sequences = append(sequences, item.(map[string]any)["sequence"].(json.Number).String())
-		}
-		if cursor = page.text("next_cursor"); cursor == "" {
-			break
-		}
-		require.Less(t, pages, 10)
-	}
-	var all []string
-	for i := range sequences {
-		all = append(all, strconv.Itoa(i+1))
-	}
-	require.Equal(t, all, sequences)
-	longest := url.Values{"user": {strings.Repeat("ü", cloudlicenses.MaxUserLength)}, "key_id": {strings.Repeat("k", cloudlicenses.MaxIDLength)}, "result": {strings.Repeat("r", cloudlicenses.MaxIDLength)}}
-	require.Empty(t, p.as(session, "GET", "/api/v1/audit?"+longest.Encode(), "").wants(t, 200, "").body["items"])
-	for _, query := range []string{"key_id=" + strings.Repeat("k", cloudlicenses.MaxIDLength+1), "result=" + strings.Repeat("r", cloudlicenses.MaxIDLength+1), "from=x", "to=2020-13-01T00:00:00Z", "from=" + past + "&to=2019-01-01T00:00:00Z", "user=" + strings.Repeat("x", 257), "cursor=x", "limit=0"} {
-		p.as(session, "GET", "/api/v1/audit?"+query, "").wants(t, 422, "invalid_field")
-	}
-
-	table := p.as(session, "GET", "/api/v1/audit?key_id="+id+fresh, "", header{"Accept", "text/csv"}).wants(t, 200, "")
-	require.Equal(t, "text/csv; charset=utf-8", table.Header.Get("Content-Type"))
-	require.Equal(t, "Accept", table.Header.Get("Vary"))
-	rows, err := csv.NewReader(strings.NewReader(string(table.raw))).ReadAll()
-	require.NoError(t, err)
-	require.Len(t, rows, 4)
-	require.Equal(t, []string{"timestamp", "tenant_id", "api_key_id", "product", "user", "hostname", "ip_address", "fingerprint", "result"}, rows[0][:9])
-	require.Equal(t, "'"+formula, rows[2][4], "a spreadsheet must not run it")
-	require.Equal(t, "license_unavailable", rows[3][8])
-	cut := p.as(session, "GET", "/api/v1/audit?limit=1&key_id="+id+fresh, "", header{"Accept", "text/csv"}).wants(t, 200, "")
-	next, found := strings.CutPrefix(cut.Header.Get("Link"), "<")
-	require.True(t, found)
-	next, _, _ = strings.Cut(next, ">")
-	require.Contains(t, string(p.as(session, "GET", next, "", header{"Accept", "text/csv"}).wants(t, 200, "").raw), formula)
-	p.as(session, "GET", "/api/v1/audit?from=x", "", header{"Accept", "text/csv"}).wants(t, 422, "invalid_field")
-	for accept, csv := range map[string]bool{"application/json, text/csv": false, "*/*": false, "text/html, TEXT/CSV;q=0.9": true} {
-		r := p.as(session, "GET", "/api/v1/audit", "", header{"Accept", accept}).wants(t, 200, "")
-		require.Equal(t, csv, strings.HasPrefix(r.Header.Get("Content-Type"), "text/csv"), accept)
-	}
-
-	lines := p.as(session, "GET", "/api/v1/audit?key_id="+id+fresh, "", header{"Accept", "application/x-ndjson"}).wants(t, 200, "")
-	require.Equal(t, "application/jsonl; charset=utf-8", lines.Header.Get("Content-Type"))
-	decoder, records := json.NewDecoder(bytes.NewReader(lines.raw)), 0
-	for ; decoder.More(); records++ {
-		var one auditView
-		require.NoError(t, decoder.Decode(&one))
-		require.Equal(t, id, string(one.KeyID))
-	}
-	require.Equal(t, len(rows)-1, records)
-
-	proof := p.as(session, "GET", "/api/v1/audit/verify?consistency=linearizable", "").wants(t, 200, "")
-	require.Equal(t, true, proof.body["valid"])
-	require.Len(t, proof.text("head"), 64)
-	require.NotContains(t, proof.body, "detail")
-	last, err := proof.body["records"].(json.Number).Int64()
-	require.NoError(t, err)
-	require.GreaterOrEqual(t, last, int64(len(sequences)))
-}
-
-// TestSignedHead: who keeps a signed head finds out whether the log before it is another one now.
-func TestSignedHead(t *testing.T) {
-	p := newPool(t, 5, 0)
-	session := p.admin()
-	signed := p.as(session, "GET", "/api/v1/audit/head?consistency=linearizable", "").wants(t, 200, "").text("signed")
-	verify := func(p *pool, session, signed string) *reply {
-		return p.as(session, "GET", "/api/v1/audit/verify?consistency=linearizable&signed="+signed, "")
-	}
-	require.Equal(t, true, verify(p, session, signed).wants(t, 200, "").body["valid"])
-	p.checkout("alice").wants(t, 201, "")
-	require.Equal(t, true, verify(p, session, signed).wants(t, 200, "").body["valid"], "the log has grown since")
-
-	text, err := json.Marshal(&auditClaims{Subject: p.tenant, Records: 1, Head: strings.Repeat("0", 64)})
-	require.NoError(t, err)
-	signer := live.server.signer()
-	rewritten := verify(p, session, string(signer.sign(nil, signer.auditHeader, text))).wants(t, 200, "")
-	require.Equal(t, false, rewritten.body["valid"])
-	require.Contains(t, rewritten.text("detail"), "the first 1 records are not those")
-
-	other := newPool(t, 5, 0)
-	verify(other, other.admin(), signed).wants(t, 422, "invalid_field")
-	for _, wrong := range []string{"x", signed[:len(signed)-4], signed + "AA", string(signer.sign(nil, signer.packageHeader, text))} {
-		verify(p, session, wrong).wants(t, 422, "invalid_field")
-	}
-}
-
-// TestHeadsAreSent: a webhook gets the signed head of the log the day after it was added, and once a day.
-func TestHeadsAreSent(t *testing.T) {
-	p := newPool(t, 5, 0)
-	session := p.admin()
-	committed(p, license.OpPutEndpoint, &license.PutEndpoint{
-		By: license.By{Platform: true}, ID: cloudlicenses.EndpointID("wh-" + p.tenant), URL: "https://acme.example/hook",
-		Secret: "whsec_canary", Kinds: []cloudlicenses.EventKind{cloudlicenses.EventAuditHead},
-	})
-	var sent []any
-	for _, day := range []time.Duration{0, 24 * time.Hour, 24 * time.Hour} {
-		for group := range live.node.Placement() {
-			require.NoError(t, live.shard.SendHeads(t.Context(), group, live.shard.Now().Add(day), live.server.SignHead))
-		}
-		sent = p.as(session, "GET", "/api/v1/webhooks/deliveries", "").wants(t, 200, "").body["items"].([]any)
-		require.Len(t, sent, min(1, int(day.Hours())))
-	}
-	data := sent[0].(map[string]any)["data"].(map[string]any)
-	require.Equal(t, string(p.tenant), data["tenant_id"])
-	proof := p.as(session, "GET", "/api/v1/audit/verify?signed="+data["signed"].(string), "").wants(t, 200, "")
-	require.Equal(t, true, proof.body["valid"])
-}
-
-// TestRefusalsAreBounded: the table has a fixed maximum size per minute, whatever strangers
-// send.
-func TestRefusalsAreBounded(t *testing.T) {
-	var r refusals
-	at := time.Unix(1_800_000_000, 0)
-	for i := range 2 * cloudlicenses.RefusalRows {
-		r.count(refusalKey{layer: cloudlicenses.LayerKey, address: fmt.Sprint("10.0.", i/256, ".", i%256)}, at)
-	}
-	r.count(refusalKey{layer: cloudlicenses.LayerKey, address: "10.0.0.7"}, at)
-	rows := r.rows(at)
-	require.Len(t, rows, cloudlicenses.RefusalRows+1)
-	require.Equal(t, otherAddresses, rows[0].Address)
-	require.EqualValues(t, cloudlicenses.RefusalRows, rows[0].Count)
-	require.Equal(t, "10.0.0.7", rows[1].Address)
-	require.EqualValues(t, 2, rows[1].Count)
-	r.count(refusalKey{layer: cloudlicenses.LayerHost, address: "10.9.9.9"}, at.Add(time.Minute))
-	require.Equal(t, "10.9.9.9", r.rows(at.Add(time.Minute))[0].Address)
-	require.Len(t, r.rows(at.Add((cloudlicenses.RefusalMinutes-1)*time.Minute)), cloudlicenses.RefusalRows+2)
-	require.Len(t, r.rows(at.Add(cloudlicenses.RefusalMinutes*time.Minute)), 1)
-
-	// Made-up hosts do not enlarge it either, from one address or from many.
-	for addresses, rows := range map[int]int{1: cloudlicenses.RefusalTenants + 1, 256: 2*cloudlicenses.RefusalRows + 1} {
-		var loud refusals
-		for i := range 4 * cloudlicenses.RefusalRows {
-			tenant := cloudlicenses.TenantID(fmt.Sprint("t", i))
-			loud.count(refusalKey{cloudlicenses.LayerRate, fmt.Sprint("10.0.0.", i%addresses), cloudlicenses.Overloaded, tenant}, at)
-		}
-		require.Len(t, loud.rows(at), rows)
-	}
-}
-
-// TestOverloadIsTheNodes: only refusals for the node's own load are listed as such.
-func TestOverloadIsTheNodes(t *testing.T) {
-	s := &Server{metrics: &metrics{}}
-	for _, p := range []*problem{problemOverloaded, {code: cloudlicenses.Overloaded, detail: errProviderBusy.Error()}} {
-		(&call{server: s, ctx: &fasthttp.RequestCtx{}, site: site{tenant: "acme"}, tenant: "acme"}).countRefusal(p)
-	}
-	rows := s.refused.rows(time.Now())
-	require.Len(t, rows, 1)
-	require.EqualValues(t, 1, rows[0].Count)
-}
-
-// TestStrangersAreCounted: refusals before a key is known are counted by layer, and leave no
-// trace in the tenant's log.
-func TestStrangersAreCounted(t *testing.T) {
-	p, other := newPool(t, 1, 0), newPool(t, 1, 0)
-	count := func(layer string) (sum int64) {
-		for _, row := range adminDo(t, "GET", "/v1/refusals", "").wants(t, 200, "").body["items"].([]any) {
-			if row := row.(map[string]any); row["layer"] == layer {
-				n, err := row["count"].(json.Number).Int64()
-				require.NoError(t, err)
-				sum += n
-			}
-		}
-		return sum
-	}
-	host, key := count("host"), count("key")
-	p.with(other.key).wants(t, 403, "wrong_tenant")
-	p.with(secrets.NewAPIKey(p.tenant)).wants(t, 401, "unauthenticated")
-	p.with("x").wants(t, 401, "unauthenticated")
-	revoked, id := p.newKey(cloudlicenses.ScopeCheckout, time.Time{})
-	p.revoke(id)
-	p.with(revoked).wants(t, 401, "key_revoked") // known: in the log
-	require.Equal(t, host+1, count("host"))
-	require.Equal(t, key+2, count("key"))
-	audit := adminDo(t, http.MethodGet, "/v1/tenants/"+string(p.tenant)+"/audit?consistency=linearizable", "").wants(t, 200, "")
-	var results []string
-	for _, item := range audit.body["items"].([]any) {
-		results = append(results, item.(map[string]any)["action"].(string)+" "+item.(map[string]any)["result"].(string))
-	}
-	require.Equal(t, []string{"license.provisioned success", "key.generate success", "key.generate success", "key.revoke success", "checkout key_revoked"}, results)
-}
-
 // TestTenantLimit: an operator limits all keys of a tenant together.
 func TestTenantLimit(t *testing.T) {
 	p := newPool(t, 50, 0)
@@ -710,4 +494,56 @@ func TestNetworksOfKeys(t *testing.T) {
 		require.Equal(t, want != "", ok, text)
 		require.Equal(t, cmp.Or(want, "invalid Prefix"), network.String(), text)
 	}
+}
+
+func TestRestrictionsAsTheyAreKept(t *testing.T) {
+	var w fieldErrors
+	got, set := decodedAs[restrictionsRequest](t, expanded(t, `{"allowed_hostnames":["WS","{a*253}","ws"],"allowed_ip_ranges":["10.0.0.1/8","::1","10.0.0.0/8"],
+		"requests_per_hour":1}`)).restrictions(&w)
+	require.Empty(t, w)
+	require.Equal(t, license.Restrictions{Hostnames: []string{"ws", strings.Repeat("a", 253)}, Networks: []string{"10.0.0.0/8", "::1/128"}, RequestsPerHour: 1}, got)
+	require.Equal(t, license.RestrictHostnames|license.RestrictNetworks|license.RestrictHour, set)
+	decodedAs[restrictionsRequest](t, expanded(t, `{"allowed_hostnames":["{a*254}"],"require_mtls":true,"client_cert_cn":"a\u0001b"}`)).restrictions(&w)
+	decodedAs[restrictionsRequest](t, `{"client_cert_san":"ws"}`).restrictions(&w)
+	require.Equal(t, "allowed_hostnames/0 client_cert_cn client_cert_san", faultsAt(w))
+}
+
+// TestOmittedPartsAreOfTheSameKey, as the leader has it, whichever keys are listed with it.
+func TestOmittedPartsAreOfTheSameKey(t *testing.T) {
+	script := shardtest.NewScript(t)
+	var code cloudlicenses.Code
+	shardtest.Query(script, license.QueryKeys, func(_ cloudlicenses.TenantID, q *license.ListKeys) license.KeyPage {
+		assert.Equal(t, &license.ListKeys{Cursor: "key-", Limit: 100}, q)
+		page := license.KeyPage{Code: code}
+		for _, id := range []string{"key-1", "key-2", "key-3"} {
+			page.Items = append(page.Items, license.KeyState{Key: license.Key{ID: cloudlicenses.KeyID(id), Restrictions: license.Restrictions{CertRequired: true, CertName: id, CertSAN: id + ".example"}}})
+		}
+		return page
+	})
+	c := New(Config{Shard: script.Shard}).acquire(&fasthttp.RequestCtx{})
+	c.tenant, c.pathID = "acme", []byte("key-2")
+	for sent, want := range map[string]string{
+		`{"require_mtls":true}`:                        `{"require_mtls":true,"client_cert_cn":"key-2","client_cert_san":"key-2.example"}`,
+		`{"client_cert_cn":"a","client_cert_san":"b"}`: `{"require_mtls":true,"client_cert_cn":"a","client_cert_san":"b"}`,
+		`{"require_mtls":true,"client_cert_san":"b"}`:  `{"require_mtls":true,"client_cert_cn":"key-2","client_cert_san":"b"}`,
+		`{"require_mtls":false}`:                       `{"require_mtls":false}`,
+		`{}`:                                           `{}`,
+	} {
+		in := decodedAs[restrictionsRequest](t, sent)
+		require.True(t, c.completeCertificate(in))
+		require.Equal(t, decodedAs[restrictionsRequest](t, want), in, sent)
+	}
+	require.Empty(t, script.Lagging())
+	code = cloudlicenses.NotFound
+	c.ctx.Request.SetBodyString(`{"require_mtls":true}`)
+	c.serveRestrictKey()
+	require.Equal(t, 404, c.ctx.Response.StatusCode())
+}
+
+// TestLimitedKeysAreOfTheNodesTime: the machine's clock stands still without writes.
+func TestLimitedKeysAreOfTheNodesTime(t *testing.T) {
+	node, p := newProbe(t), newPool(t, 1, 0)
+	node.now = time.Now()
+	node.ask(p.host(), p.admin(), "GET", "/api/v1/keys/limited", "").wants(t, 200, "")
+	require.Equal(t, node.now.UnixMilli(), proposed[license.ListLimited](node, "QueryLimited").NowMillis)
 }

@@ -4,7 +4,10 @@ import (
 	"errors"
 	"log/slog"
 	"strconv"
+	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -37,4 +40,21 @@ func TestLines(t *testing.T) {
 	}
 	require.Equal(t, linesWhole, write(linesWhole, cloudlicenses.Internal, errors.New("one")))
 	require.Zero(t, write(1, cloudlicenses.Internal, errors.New("another")), "beyond so many kinds, errors are one")
+}
+
+func TestLinesAreSummedUpAfterAMinute(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var out lockedBuffer
+		l := newLines(slog.New(slog.NewTextHandler(&out, nil)))
+		for minute := range 2 {
+			for range 6 {
+				synctest.Wait()
+				require.Equal(t, minute, strings.Count(out.String(), "\n"))
+				l.whole("checkout", cloudlicenses.Internal, nil)
+				time.Sleep(10 * time.Second)
+			}
+		}
+		synctest.Wait()
+		require.Equal(t, 2, strings.Count(out.String(), "more=3\n"))
+	})
 }

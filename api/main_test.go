@@ -106,6 +106,17 @@ func openMachine(group cluster.GroupID, dir string) (cluster.Machine, error) {
 	return machine{m, m.Apply, m.Snapshot}, nil
 }
 
+// nodeConfig is that of a node that forms a cluster by itself.
+func nodeConfig(id, dir string) cluster.Config {
+	return cluster.Config{
+		NodeID: id, Format: uint8(fsm.LatestFormat), DataDir: dir, RaftAddr: "127.0.0.1:0", GossipAddr: "127.0.0.1:0",
+		BootstrapExpect: 1, Groups: 2, Replicas: 1, Region: "eu-central", Zone: "a", Version: "test",
+		HTTPURL: "http://127.0.0.1:1", AdminURL: "http://127.0.0.1:2",
+		NewMachine: openMachine, Fatal: func(err error) { panic(err) },
+		Logger: slog.New(slog.DiscardHandler), Metrics: prometheus.NewRegistry(),
+	}
+}
+
 func startLive() (stop func() error, err error) {
 	dir, err := os.MkdirTemp("", "edge")
 	if err != nil {
@@ -116,14 +127,9 @@ func startLive() (stop func() error, err error) {
 	live.log = &lockedBuffer{}
 	logger := slog.New(slog.NewJSONHandler(live.log, nil))
 	live.registry = prometheus.NewRegistry()
-	quietLog := slog.New(slog.NewTextHandler(io.Discard, nil))
-	live.node, err = cluster.Start(cluster.Config{
-		NodeID: "n1", Format: uint8(fsm.LatestFormat), DataDir: dir, RaftAddr: "127.0.0.1:0", GossipAddr: "127.0.0.1:0",
-		BootstrapExpect: 1, Groups: 2, Replicas: 1, Region: "eu-central", Zone: "a", Version: "test",
-		HTTPURL: "http://127.0.0.1:1", AdminURL: "http://127.0.0.1:2",
-		NewMachine: openMachine, Fatal: func(err error) { panic(err) },
-		Logger: quietLog, Metrics: live.registry,
-	})
+	cfg := nodeConfig("n1", dir)
+	cfg.Metrics = live.registry
+	live.node, err = cluster.Start(cfg)
 	if err != nil {
 		return nil, err
 	}
@@ -139,7 +145,7 @@ func startLive() (stop func() error, err error) {
 	if live.dns, err = dnstxt.Listen("127.0.0.1:0"); err != nil {
 		return nil, err
 	}
-	live.shard = shard.New(shard.Config{Node: live.node, Domain: "localhost", Logger: quietLog})
+	live.shard = shard.New(shard.Config{Node: live.node, Domain: "localhost", Logger: cfg.Logger})
 	live.server = New(Config{
 		Shard: live.shard, Node: live.node, NodeID: "n1", Domain: "localhost", Scheme: "http",
 		Port: edge.Addr().(*net.TCPAddr).Port, Logger: logger, Metrics: live.registry, DevDNS: live.dns,

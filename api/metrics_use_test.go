@@ -2,6 +2,7 @@ package api
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -87,4 +88,20 @@ func TestProductOfAMovingTenant(t *testing.T) {
 		`refusals_total{reason="no_seat",} 8`, `refusals_total{reason="other",} 9`, `seats{} 1`, `seats_committed{} 2`,
 		`seats_in_use{type="commit",} 3`, `seats_in_use{type="overage",} 4`,
 	}, values)
+}
+
+// TestEveryProductAndCurrencyIsScraped, and only what grows is a counter.
+func TestEveryProductAndCurrencyIsScraped(t *testing.T) {
+	c := tenantsCall()
+	c.sendMetrics(&license.UsePage{Items: []license.ProductUse{
+		{}, {}, {TenantID: "t"}, {VendorID: "v"}, {ProductID: "p", OverageCosts: []license.Cost{{Currency: "EUR", Minor: 150}, {Currency: "JPY", Minor: 7}}},
+	}})
+	page := &reply{raw: c.ctx.Response.Body()}
+	require.Len(t, samples(page, "seats_committed"), 4)
+	require.Equal(t, []string{
+		`cloudlicenses_month_overage_cost{currency="EUR",product="p",tenant="",vendor=""} 1.5`, `cloudlicenses_month_overage_cost{currency="JPY",product="p",tenant="",vendor=""} 7`,
+	}, samples(page, "overage_cost"))
+	for _, kind := range regexp.MustCompile(`# TYPE (\w+) (\w+)`).FindAllStringSubmatch(string(page.raw), -1) {
+		require.Equal(t, map[bool]string{true: "counter", false: "gauge"}[strings.HasSuffix(kind[1], "_total")], kind[2], kind[1])
+	}
 }

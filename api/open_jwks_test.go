@@ -4,11 +4,17 @@ import (
 	"crypto/ed25519"
 	"encoding/base64"
 	"fmt"
+	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/golang-jwt/jwt/v5"
 	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm"
+	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
+	"github.com/cloudlicenses/cloudlicenses/internal/shardtest"
 )
 
 // TestToken verifies a token offline, by the published key set, with a
@@ -58,7 +64,14 @@ func TestToken(t *testing.T) {
 func TestKeyID(t *testing.T) {
 	seed, err := base64.RawURLEncoding.DecodeString("nWGxne_9WmC6hEr0kuwsxERJxWl7MmkZcDusAxyuf2A")
 	require.NoError(t, err)
-	require.Contains(t, newSigner(seed).jwk, `"kid":"kPrK_qmxVWaYVA9wwBF6Iuo3vVzz7TxHCTwXBygrS4k"`)
+	const id = `"alg":"EdDSA","kid":"kPrK_qmxVWaYVA9wwBF6Iuo3vVzz7TxHCTwXBygrS4k"`
+	s := newSigner(seed)
+	require.JSONEq(t, `{"kty":"OKP","crv":"Ed25519","use":"sig",`+id+`,"x":"11qYAYKxCrfVS_7TyWQHOg7hcvPapiMlrwIaaPcHURo"}`, s.jwk)
+	for kind, header := range map[string][]byte{"JWT": s.header, "license-package+jwt": s.packageHeader, "audit-head+jwt": s.auditHeader} {
+		text, err := base64.RawURLEncoding.DecodeString(strings.TrimSuffix(string(header), "."))
+		require.NoError(t, err)
+		require.JSONEq(t, `{"typ":"`+kind+`",`+id+`}`, string(text))
+	}
 }
 
 // TestTokensAreSignedWithoutTheDirectory: by the keys that are known, or else by the first.
@@ -82,4 +95,25 @@ func TestNodeWithoutSecrets(t *testing.T) {
 		require.Contains(t, c.refusal(), `503 "detail":"the node has not joined its cluster yet; nothing was done"`)
 	}
 	require.Nil(t, c.server.clientCAsOf("acme.example.com"))
+}
+
+// TestSigningKeysAreReadOnceASecond, and each signs from its very moment on.
+func TestSigningKeysAreReadOnceASecond(t *testing.T) {
+	node, script, _ := operatorsScript(t)
+	reads := 0
+	shardtest.DirectoryQuery(script, directory.QueryCluster, func(*fsm.Nothing) directory.ClusterResult { reads++; return directory.ClusterResult{} })
+	synctest.Test(t, func(t *testing.T) {
+		for range 5 {
+			require.Len(t, node.server.signersNow(), 1)
+			node.server.readSigners()
+			time.Sleep(600 * time.Millisecond)
+		}
+		require.Equal(t, 3, reads)
+		all := []*signer{{id: "a", from: time.Now().Add(time.Hour)}, {id: "b", from: time.Now().Add(1)}, {id: "c", from: time.Now().Add(2)}}
+		node.server.signers.now.Store(&signerList{all: all, until: time.Now().Add(time.Second)})
+		for _, want := range all {
+			require.Same(t, want, node.server.signer())
+			time.Sleep(1)
+		}
+	})
 }

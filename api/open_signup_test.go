@@ -94,6 +94,7 @@ func TestSignUp(t *testing.T) {
 	shown := adminDo(t, "GET", "/v1/tenants/"+id, "").wants(t, 200, "")
 	require.Equal(t, "active", shown.text("status"))
 	require.Equal(t, verified.text("crm_id"), shown.text("customer_id"))
+	members(t, shown.body, `{"company":"Mercedes-Benz AG","domain":"`+id+`.com","plan":"enterprise","created_at":"`+verified.text("created_at")+`"}`)
 	send(t, live.edge, id+".localhost", "GET", "/api/v1/licenses", "", header{"Authorization", "Bearer " + secrets.NewAPIKey(cloudlicenses.TenantID(id))}).
 		wants(t, 401, "unauthenticated") // the tenant is there, and has no key
 	users, _, err := shard.Read(t.Context(), live.shard, cloudlicenses.TenantID(id), license.QueryUsers, &license.ListUsers{Limit: 10}, shard.ReadOptions{Linearizable: true})
@@ -178,7 +179,7 @@ func TestRepliesOfSignUps(t *testing.T) {
 		verification                       func(id, token string) string
 	}{
 		{"tenant", tenant, tenant, live.server.TenantURL(cloudlicenses.TenantID(tenant)), signUp(tenant), "", verification},
-		{"vendor", vendor, "@" + vendor, live.server.VendorsURL(), vendorSignUp(vendor), `"license_prefix":"` + vendor + `",`, vendorVerification},
+		{"vendor", vendor + "-de", "@" + vendor + "-de", live.server.VendorsURL(), vendorSignUp(vendor + "-de"), `"license_prefix":"` + vendor + `",`, vendorVerification},
 	} {
 		ask := func(verb, body string, status int) *reply {
 			r := node.ask("localhost", "", "POST", "/api/v1/"+c.kind+"s/"+verb, body, header{headerLanguage, "de"}).wants(t, status, "")
@@ -209,4 +210,16 @@ func TestRepliesOfSignUps(t *testing.T) {
 	}
 	node.ask("other.example.localhost", "", "POST", "/api/v1/tenants/register", "{}").wants(t, 404, "tenant_not_found")
 	node.ask(tenant+".localhost", "", "POST", "/api/v1/tenants/register", "{}").wants(t, 404, "not_found")
+}
+
+func TestSignUpAsItIsKept(t *testing.T) {
+	in, wrong := decodedAs[newRegistration](t, signUp("acme", "tenant.plan", "startup", "tenant.region", "us-east", "admin.email", "Ann@Acme.com")).check()
+	require.Empty(t, wrong)
+	require.Equal(t, platform.SignUp{
+		Company: "Mercedes-Benz AG", Domain: "acme.com", Country: "DE", TaxID: "DE123456789", ID: "acme", Region: "us-east", Plan: "startup",
+		Email: "ann@acme.com", Name: "License Administrator",
+	}, in)
+	for _, path := range []string{"tenants", "vendors"} {
+		send(t, live.edge, "localhost", "POST", "/api/v1/"+path+"/verify", "{").wants(t, 400, "malformed_request")
+	}
 }

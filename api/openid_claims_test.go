@@ -212,3 +212,46 @@ func TestProvidersAreAskedSeldom(t *testing.T) {
 	}
 	require.Empty(t, p.slots)
 }
+
+// TestEndpointsOfAProviderAreHTTPS: one for UserInfo that is not is left alone, and any other makes it unusable.
+func TestEndpointsOfAProviderAreHTTPS(t *testing.T) {
+	i := newIssuer(t)
+	p := newProviders(testProviders()).of(i.url)
+	for _, endpoint := range []string{"authorization_endpoint", "token_endpoint", "jwks_uri", "userinfo_endpoint"} {
+		i.set(func(i *issuer) { i.config = map[string]any{endpoint: strings.Replace(i.url, "https", "http", 1)} })
+		if d, err := p.read(t.Context()); endpoint == "userinfo_endpoint" {
+			require.NoError(t, err)
+			require.False(t, d.userInfo)
+		} else {
+			require.ErrorIs(t, err, errProvider, endpoint)
+		}
+	}
+}
+
+// TestBusyProviderIsNotAsked: eight requests may wait for it.
+func TestBusyProviderIsNotAsked(t *testing.T) {
+	i := newIssuer(t)
+	p, client, pending := newProviders(testProviders()).of(i.url), &openIDClient{}, &accounts.PendingSSO{}
+	for who, want := range map[string]int{"": 0, "ann": 1} {
+		to, err := p.begin(t.Context(), client, pending, who)
+		require.NoError(t, err)
+		require.Equal(t, []int{want, 0}, []int{strings.Count(to, "login_hint="+who), strings.Count(to, "max_age")})
+	}
+	_, err := p.identify(t.Context(), client, pending, "code")
+	require.ErrorContains(t, err, "it refused the code: invalid_client")
+	for range 8 {
+		require.NoError(t, p.enter())
+	}
+	_, err = p.identify(t.Context(), client, pending, "code")
+	require.Equal(t, []error{errProviderBusy, errProviderBusy}, []error{err, p.check(t.Context())})
+	require.Equal(t, strings.Repeat("a", 299), shorten(strings.Repeat("a", 299)+"äb"))
+	require.Len(t, shorten(strings.Repeat("a", 301)), 300)
+}
+
+// TestProviderWithoutItsKeys has not refused anybody: whoever logs in may try again.
+func TestProviderWithoutItsKeys(t *testing.T) {
+	o := newOffice(t)
+	o.i.is("ann@acme.example", "Ann")
+	o.i.set(func(i *issuer) { i.config = map[string]any{"jwks_uri": i.url + "/none"} })
+	o.finish(o.begin()).wants(t, 503, "overloaded")
+}

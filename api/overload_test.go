@@ -7,6 +7,7 @@ import (
 	"net"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -21,6 +22,7 @@ type queue struct {
 	load    *load
 	now     time.Time
 	waiting []*call
+	spare   []*call // answered ones, which are large
 	decided int
 	longest time.Duration
 }
@@ -31,10 +33,14 @@ func newQueue() *queue {
 
 // ask reports whether a request is admitted.
 func (q *queue) ask(name string) bool {
-	c := &call{route: &route{name: name}}
-	if !q.load.room(halves(c.route), q.now) {
+	if !q.load.room(halves(&route{name: name}), q.now) {
 		return false
 	}
+	if len(q.spare) == 0 {
+		q.spare = append(q.spare, &call{route: &route{}})
+	}
+	c := q.spare[len(q.spare)-1]
+	q.spare, c.route.name = q.spare[:len(q.spare)-1], name
 	q.load.take(c, 1, q.now)
 	q.waiting = append(q.waiting, c)
 	return true
@@ -49,7 +55,7 @@ func (q *queue) pass(n int) {
 		q.longest = max(q.longest, q.now.Sub(c.entered))
 		c.leave(q.now)
 	}
-	q.waiting = q.waiting[n:]
+	q.spare, q.waiting = append(q.spare, q.waiting[:n]...), q.waiting[n:]
 	q.decided += n
 }
 
@@ -202,6 +208,12 @@ func TestOverloadedNode(t *testing.T) {
 	require.Equal(t, true, refused.body["retryable"])
 	ask("POST", "/api/v1/licenses/batch", `{"operations":[{"op":"return","lease_id":"`+lease+`"}]}`).wants(t, 503, "overloaded")
 	ask("POST", "/api/v1/licenses/heartbeat", `{"lease_id":"`+lease+`"}`).wants(t, 200, "")
+	inFlight(299)
+	require.True(t, own.room(halves(&route{name: "heartbeat"}), time.Now()))
+	inFlight(300)
+	require.False(t, own.room(halves(&route{name: "heartbeat"}), time.Now()))
+	inFlight(100)
+	require.NotSame(t, own, s.loadOf("not-looked-up"))
 	ask("POST", "/api/v1/licenses/return", `{"lease_id":"`+lease+`"}`).wants(t, 200, "")
 	require.EqualValues(t, 100, own.inFlight.Load(), "what was answered is out of flight")
 	rows := s.refused.rows(time.Now())
@@ -287,4 +299,51 @@ func TestWhatCountsAsLoad(t *testing.T) {
 		require.Equal(t, row.want, [4]int64{inFlight, writing, l.decided.Load(), l.late.Load()}, row)
 		require.Equal(t, [4]int64{0, 0, row.want[2] * 1e9, row.want[3] * 1e9}, [4]int64{l.inFlight.Load(), l.writing.Load(), l.took.Load(), l.lateTook.Load()}, row)
 	}
+}
+
+// TestJudgingBeginsAnotherSecond, which counts only its own answers. The time of a cut stays while it lasts.
+func TestJudgingBeginsAnotherSecond(t *testing.T) {
+	l := newLoad()
+	require.Equal(t, []any{int64(unbounded), 300 * time.Millisecond}, []any{l.bound.Load(), l.target})
+	l.since = started
+	l.writing.Store(7)
+	for second := range 2 {
+		l.decided.Store(3000)
+		l.took.Store(3000 * int64(time.Second))
+		l.late.Store(1)
+		l.lateTook.Store(1)
+		now := started.Add(time.Duration(second+1) * 1500 * time.Millisecond)
+		l.judge(now)
+		require.Equal(t, []int64{0, 0, 0, 0, 7, 600, 1.5e9, 1e6, int64(now.Sub(started) + time.Second)},
+			[]int64{l.decided.Load(), l.took.Load(), l.late.Load(), l.lateTook.Load(), l.waiting, l.bound.Load(), l.cutAt.Load(), l.pace.Load(), l.judgeAt.Load()})
+	}
+	for entered, late := range []int64{0, 0, 1} { // after so many seconds
+		c := &call{route: &route{name: "checkout"}, decided: true}
+		l.take(c, 1, started.Add(time.Duration(entered)*time.Second))
+		c.leave(started.Add(3 * time.Second))
+		require.Equal(t, late, l.late.Load(), "only what came after the cut tells whether it helped")
+	}
+	l.judge(started.Add(4 * time.Second))
+	require.EqualValues(t, 5*time.Millisecond, l.pace.Load(), "200 refusals a second cost little")
+}
+
+// TestRefusalWaitsForItsTurn unless the node stops.
+func TestRefusalWaitsForItsTurn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := tenantsCall()
+		c.route = &route{name: "checkout"}
+		l := c.server.loadOf(c.tenant)
+		l.bound.Store(0)
+		l.judgeAt.Store(math.MaxInt64)
+		l.pace.Store(int64(300 * time.Millisecond))
+		l.refuseAt.Store(math.MinInt64)
+		began := time.Now()
+		for _, want := range []time.Duration{0, 200 * time.Millisecond, 500 * time.Millisecond} {
+			require.False(t, c.enter())
+			require.Equal(t, want, time.Since(began))
+		}
+		c.server.cancel()
+		require.False(t, c.enter())
+		require.Equal(t, 500*time.Millisecond, time.Since(began))
+	})
 }

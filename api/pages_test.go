@@ -104,6 +104,7 @@ func TestPlansAreForEverybody(t *testing.T) {
 	r := send(t, live.edge, "localhost", "GET", "/api/v1/plans", "").wants(t, 200, "")
 	require.Equal(t, "public, max-age=300", r.Header.Get("Cache-Control"))
 	require.Equal(t, adminDo(t, "GET", "/v1/plans", "").body, r.body)
+	members(t, send(t, live.edge, "localhost", "GET", "/api/v1/regions", "").body, `{"items":["eu-central"]}`)
 	plans := r.body["items"].([]any)
 	require.Len(t, plans, len(cloudlicenses.Plans()))
 	startup := plans[1].(map[string]any)
@@ -143,6 +144,8 @@ func TestProblemsAreExplained(t *testing.T) {
 	require.Equal(t, prefix+"/problems/not_found", refused.text("type"))
 	send(t, live.edge, "localhost", "GET", "/problems/none", "").wants(t, 404, "not_found")
 	told := send(t, live.admin, "", "GET", "/problems/no_leader", "").wants(t, 200, "")
+	members(t, told.body, `{"title":"No leader at the moment","meaning":"No leader of the tenant's group is reachable at the moment; nothing was done.",
+		"to_do":"Ask again after a second: a new leader is elected by itself."}`)
 	require.Equal(t, "no_leader Accept", told.text("code")+" "+told.Header.Get("Vary"))
 	send(t, live.admin, "", "GET", "/problems/none", "").wants(t, 404, "not_found")
 }

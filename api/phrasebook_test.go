@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"encoding/json"
 	"go/ast"
 	"go/token"
@@ -14,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/api/body"
 )
 
 // forPrograms are the files whose refusals no portal can provoke.
@@ -126,4 +128,23 @@ func TestProblemsAreReworded(t *testing.T) {
 	} {
 		require.Equal(t, []string{"Nicht gefunden", german}, tell(cloudlicenses.German, &problem{code: cloudlicenses.NotFound, detail: english}))
 	}
+}
+
+// TestWhichPhraseFits: the longest; and a short one takes only words as its argument, since it might fit other sentences.
+func TestWhichPhraseFits(t *testing.T) {
+	book := newPhrasebook([]phrase{
+		{"is %s", "short %s"}, {"the list is only %s.", "long %s"}, {"the list is only %d of %s.", "longer %s/%s"}, {"the list is only%s.", "shorter %s"}, {"none", ""},
+	}, map[string]string{"day": "Tag"}, " oder ")
+	for english, want := range map[string]string{
+		"is a, b or c": "short a, b oder c", "is day": "short Tag", "the list is only a few.": "long a few", "the list is only 12 of day.": "longer 12/Tag",
+		"the list is only x of y.": "long x of y", "is a sentence": "", "it is a": "", "the list is only a!": "", "the list is only: a few.": "", "none": "",
+	} {
+		require.Equal(t, cmp.Or(want, english), book.say(english))
+	}
+	p := &problem{invalid: []body.FieldError{{Detail: "is a"}, {Detail: "is b"}}}
+	detail, invalid := book.reword(p, "x: is a")
+	require.Equal(t, []any{"x: is a", fieldErrors{{Detail: "short a"}, {Detail: "short b"}}, "is a"}, []any{detail, invalid, p.invalid[0].Detail})
+	p.invalid = p.invalid[:1]
+	detail, _ = book.reword(p, "is c")
+	require.Equal(t, "short c", detail)
 }

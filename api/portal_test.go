@@ -168,11 +168,12 @@ func TestFilesOfThePortal(t *testing.T) {
 	for _, host := range []string{"localhost", ""} {
 		file := node.ask(host, "", "GET", "/favicon.svg", "").wants(t, 200, "")
 		require.Len(t, file.raw, 3000)
+		require.Equal(t, "gzip", node.ask(host, "", "GET", "/favicon.svg", "", header{"Accept-Encoding", "gzip"}).Header.Get("Content-Encoding"))
 		require.Empty(t, node.ask(host, "", "HEAD", "/favicon.svg", "").wants(t, 200, "").raw)
 		require.Empty(t, node.ask(host, "", "GET", "/favicon.svg", "", header{"If-None-Match", file.Header.Get("ETag")}).wants(t, 304, "").raw)
 		require.Contains(t, string(node.ask(host, "", "GET", "/problems/not_found", "", header{"Accept", "text/html"}).raw), `data-domain="localhost"`)
 		node.ask(host, "", "POST", "/favicon.svg", "").wants(t, 404, "not_found")
 	}
 	require.Equal(t, &portal.Place{Site: portal.Admin, Domain: "localhost", Secure: true}, node.server.portalPlace(portal.Admin))
-	require.Contains(t, samples(node.ask("", "", "GET", "/metrics", ""), "requests_total"), `cloudlicenses_http_requests_total{code="ok",route="portal"} 4`)
+	require.Contains(t, samples(node.ask("", "", "GET", "/metrics", ""), "requests_total"), `cloudlicenses_http_requests_total{code="ok",route="portal"} 5`)
 }

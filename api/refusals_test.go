@@ -1,13 +1,17 @@
 package api
 
 import (
+	"encoding/json"
 	"fmt"
+	"net/http"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"github.com/valyala/fasthttp"
 
 	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/secrets"
 )
 
 // TestWhichRefusalsAreCounted: those that no tenant's audit log has.
@@ -51,4 +55,95 @@ func TestKnownRefusalsKeepTheirRows(t *testing.T) {
 	at = at.Add(cloudlicenses.RefusalMinutes * time.Minute)
 	r.count(key("a", 99), at)
 	require.Equal(t, []refusalRow{{new("2027-01-15T08:15:00Z"), cloudlicenses.LayerRate, "a", cloudlicenses.RateLimited, "t99", 1, at.Unix() / 60}}, r.rows(at))
+}
+
+// TestRefusalsAreBounded: the table has a fixed maximum size per minute, whatever strangers
+// send.
+func TestRefusalsAreBounded(t *testing.T) {
+	var r refusals
+	at := time.Unix(1_800_000_000, 0)
+	for i := range 2 * cloudlicenses.RefusalRows {
+		r.count(refusalKey{layer: cloudlicenses.LayerKey, address: fmt.Sprint("10.0.", i/256, ".", i%256)}, at)
+	}
+	r.count(refusalKey{layer: cloudlicenses.LayerKey, address: "10.0.0.7"}, at)
+	rows := r.rows(at)
+	require.Len(t, rows, cloudlicenses.RefusalRows+1)
+	require.Equal(t, otherAddresses, rows[0].Address)
+	require.EqualValues(t, cloudlicenses.RefusalRows, rows[0].Count)
+	require.Equal(t, "10.0.0.7", rows[1].Address)
+	require.EqualValues(t, 2, rows[1].Count)
+	r.count(refusalKey{layer: cloudlicenses.LayerHost, address: "10.9.9.9"}, at.Add(time.Minute))
+	require.Equal(t, "10.9.9.9", r.rows(at.Add(time.Minute))[0].Address)
+	require.Len(t, r.rows(at.Add((cloudlicenses.RefusalMinutes-1)*time.Minute)), cloudlicenses.RefusalRows+2)
+	require.Len(t, r.rows(at.Add(cloudlicenses.RefusalMinutes*time.Minute)), 1)
+
+	// Made-up hosts do not enlarge it either, from one address or from many.
+	for addresses, rows := range map[int]int{1: cloudlicenses.RefusalTenants + 1, 256: 2*cloudlicenses.RefusalRows + 1} {
+		var loud refusals
+		for i := range 4 * cloudlicenses.RefusalRows {
+			tenant := cloudlicenses.TenantID(fmt.Sprint("t", i))
+			loud.count(refusalKey{cloudlicenses.LayerRate, fmt.Sprint("10.0.0.", i%addresses), cloudlicenses.Overloaded, tenant}, at)
+		}
+		require.Len(t, loud.rows(at), rows)
+	}
+}
+
+// TestOverloadIsTheNodes: only refusals for the node's own load are listed as such.
+func TestOverloadIsTheNodes(t *testing.T) {
+	s := &Server{metrics: &metrics{}}
+	for _, p := range []*problem{problemOverloaded, {code: cloudlicenses.Overloaded, detail: errProviderBusy.Error()}} {
+		(&call{server: s, ctx: &fasthttp.RequestCtx{}, site: site{tenant: "acme"}, tenant: "acme"}).countRefusal(p)
+	}
+	rows := s.refused.rows(time.Now())
+	require.Len(t, rows, 1)
+	require.EqualValues(t, 1, rows[0].Count)
+}
+
+// TestStrangersAreCounted: refusals before a key is known are counted by layer, and leave no
+// trace in the tenant's log.
+func TestStrangersAreCounted(t *testing.T) {
+	p, other := newPool(t, 1, 0), newPool(t, 1, 0)
+	count := func(layer string) (sum int64) {
+		for _, row := range adminDo(t, "GET", "/v1/refusals", "").wants(t, 200, "").body["items"].([]any) {
+			if row := row.(map[string]any); row["layer"] == layer {
+				n, err := row["count"].(json.Number).Int64()
+				require.NoError(t, err)
+				sum += n
+			}
+		}
+		return sum
+	}
+	host, key := count("host"), count("key")
+	p.with(other.key).wants(t, 403, "wrong_tenant")
+	p.with(secrets.NewAPIKey(p.tenant)).wants(t, 401, "unauthenticated")
+	p.with("x").wants(t, 401, "unauthenticated")
+	revoked, id := p.newKey(cloudlicenses.ScopeCheckout, time.Time{})
+	p.revoke(id)
+	p.with(revoked).wants(t, 401, "key_revoked") // known: in the log
+	require.Equal(t, host+1, count("host"))
+	require.Equal(t, key+2, count("key"))
+	audit := adminDo(t, http.MethodGet, "/v1/tenants/"+string(p.tenant)+"/audit?consistency=linearizable", "").wants(t, 200, "")
+	var results []string
+	for _, item := range audit.body["items"].([]any) {
+		results = append(results, item.(map[string]any)["action"].(string)+" "+item.(map[string]any)["result"].(string))
+	}
+	require.Equal(t, []string{"license.provisioned success", "key.generate success", "key.generate success", "key.revoke success", "checkout key_revoked"}, results)
+}
+
+// TestOrderOfRefusals: the latest minute and the highest count first, and then by their names.
+func TestOrderOfRefusals(t *testing.T) {
+	var r refusals
+	at := time.Unix(1_800_000_000, 0)
+	want := []refusalKey{{"z", "z", "z", "z"}, {"y", "z", "z", "z"}, {"a", "z", "z", "z"}, {"b", "a", "z", "z"}, {"b", "b", "a", "z"}, {"b", "b", "b", "a"}, {"b", "b", "b", "b"}}
+	r.count(want[0], at.Add(time.Minute))
+	for _, key := range append(want[1:], want[1]) {
+		r.count(key, at.Add(59*time.Second))
+	}
+	for range 20 { // the counts are in a map
+		var got []refusalKey
+		for _, row := range r.rows(at.Add(time.Minute)) {
+			got = append(got, refusalKey{row.Layer, row.Address, row.Code, row.Tenant})
+		}
+		require.Equal(t, want, got)
+	}
 }

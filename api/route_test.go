@@ -264,9 +264,13 @@ func routeCalls(t *testing.T) (calls []routeCall) {
 	add("", admin, always(`{"checkouts_per_minute":0}`), 200, "PUT /v1/tenants/{tenant}/limits")
 	add("", admin, always(`{"email":"owner@acme.example"}`), 200, "DELETE /v1/tenants/{tenant}/totp")
 	add("", admin, none, 204, "POST /v1/vendors/{vendor}/data-keys")
+	add("", admin, always(`{}`), 200, "POST /v1/cluster/rebalance")
+	add("", admin, always(`{"cancel":true}`), 200, "POST /v1/cluster/drain")
+	add("", admin, always(`{"id":1}`), 202, "POST /v1/groups")
+	add("", admin, none, 200, "DELETE /v1/tenants/{tenant}/move")
 	add("", admin, none, 200, "GET /v1/cluster/placement", "GET /v1/groups/{group}/tenants", "GET /v1/groups/{group}/dead-mails",
 		"GET /v1/vendors", "GET /v1/vendors/{vendor}", "GET /v1/tenants", "GET /v1/tenants/{tenant}", "GET /v1/tokens", "GET /v1/audit",
-		"GET /v1/billing/plans", "GET /v1/billing/settings")
+		"GET /v1/billing/plans", "GET /v1/billing/settings", "GET /v1/groups/{group}/hash", "GET /v1/audit/verify")
 	for _, list := range strings.Fields("licenses contracts keys leases usage overage audit audit/verify") {
 		add("", admin, none, 200, "GET /v1/tenants/{tenant}/"+list)
 	}

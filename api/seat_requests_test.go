@@ -162,6 +162,9 @@ func TestSeatRequestMeetsChanges(t *testing.T) {
 	require.Equal(t, "withdrawn", a.tenant.as(a.session, "DELETE", a.at+"/seat-request", "").wants(t, 200, "").text("status"))
 	a.answer("grant", id, "").wants(t, 422, "invalid_field")
 	require.Empty(t, vendorsRequests(a.vendor))
+	for status, want := range map[string]int{"withdrawn": 1, "declined": 0, "closed": 0} {
+		require.Len(t, a.tenant.as(a.session, "GET", "/api/v1/seat-requests?status="+status, "").wants(t, 200, "").items(), want)
+	}
 
 	id = a.ask(9).wants(t, 200, "").text("request_id")
 	for range 2 {

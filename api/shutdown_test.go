@@ -57,3 +57,28 @@ func TestShutdownAnswersWhatIsInFlight(t *testing.T) {
 	_, err = net.Dial("tcp", ln.Addr().String())
 	require.Error(t, err)
 }
+
+// TestShutdownGivesUp: what requests wait for in the cluster is canceled when its time is over, and not before.
+func TestShutdownGivesUp(t *testing.T) {
+	s := tenantsCall().server
+	require.NoError(t, s.Shutdown(t.Context()))
+	require.NoError(t, s.ctx.Err())
+
+	s = tenantsCall().server
+	ln, err := net.Listen("tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	entered, served := make(chan struct{}), make(chan error, 1)
+	s.admin.Handler = http.HandlerFunc(func(http.ResponseWriter, *http.Request) { close(entered); <-t.Context().Done() })
+	go func() { served <- s.ServeAdmin(ln) }()
+	_, err = io.WriteString(visit(t, "127.0.0.1", ln.Addr().String()), goodGet)
+	require.NoError(t, err)
+	<-entered
+	ctx, cancel := context.WithCancel(t.Context())
+	down := make(chan error, 1)
+	go func() { down <- s.Shutdown(ctx) }()
+	require.NoError(t, <-served)
+	cancel()
+	require.ErrorIs(t, <-down, context.Canceled)
+	require.Eventually(t, func() bool { return s.ctx.Err() != nil }, time.Minute, time.Millisecond)
+	require.ErrorIs(t, tenantsCall().server.ServeAdmin(ln), net.ErrClosed)
+}

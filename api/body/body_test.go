@@ -121,6 +121,7 @@ func TestBodyHash(t *testing.T) {
 		`{"product_id":"pu","user":"u","metadata":{"a":1,"b":[true,null,"x"]}}`,
 		`{"product_id":"p","user":"u","metadata":{"b":1,"a":[true,null,"x"]}}`,
 		`{"product_id":"p","user":"u","metadata":{"a":1,"b":[null,true,"x"]}}`,
+		`{"product_id":"p","user":"u","metadata":{"a":1,"b":[false,null,"x"]}}`,
 		`{"product_id":"p","user":"u","metadata":{"a":1,"b":[true,null,"x"]},"count":2}`,
 		`{"product_id":"p","user":"u","metadata":{"a":1,"b":[true,null,"x"]},"token":true}`,
 		`{"product_id":"p","user":"u","metadata":{"a":1,"b":[true,null,"x"]},"vendor_id":"v"}`,

@@ -125,6 +125,7 @@ func TestSyntaxProblems(t *testing.T) {
 		r.Skip()
 		r.End()
 		require.Equal(t, want, r.Problem, "%q", text)
+		require.Equal(t, strings.TrimPrefix(text, "\ufeff"), string(r.Text()))
 	}
 }
 

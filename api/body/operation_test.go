@@ -50,6 +50,8 @@ func TestMembers(t *testing.T) {
 		{Heartbeat, "lease_id", []string{`"lease-1"`, `"x"`}, quoted(101), "must be 1 to 100 characters"},
 		{Heartbeat, "token", []string{"true"}, "{}", "must be true or false"},
 		{Return, "lease_id", []string{`"lease-1"`}, "null", "is required"},
+		{Return, "crashed", []string{"true", "false"}, "1", "must be true or false"},
+		{Heartbeat, "idle", []string{"true", "false"}, "1", "must be true or false"},
 	} {
 		rest := map[string]string{"product_id": `"p"`, "user": `"u"`}
 		if c.kind != Checkout {
@@ -93,6 +95,8 @@ func TestOperations(t *testing.T) {
 		Kind: Checkout, Token: true, Count: 7, TTLSeconds: 61, Product: []byte("p"), Vendor: []byte("v"), User: []byte("u"), Version: []byte("1.2"), Metadata: []byte(`{"a": 1}`),
 	}, decode(Checkout, `{"product_id":"p","user":"u","vendor_id":"v","count":7,"version":"1.2","ttl_seconds":61,"allow_overage":false,"token":true,"metadata": {"a": 1} }`))
 	require.EqualValues(t, 42, decode(Return, `{"lease_id":"lease-42"}`).Lease)
+	escaped := decode(Checkout, `{"product_id":"a\u0062","vendor_id":null,"user":"c\u0064"}`)
+	require.Equal(t, "ab cd", string(escaped.Product)+" "+string(escaped.User))
 	require.Zero(t, decode(Return, `{"lease_id":"42"}`).Lease)
 	require.Empty(t, d.Invalid, "a text that is no lease's id is one that is not found")
 
@@ -109,6 +113,9 @@ func TestOperations(t *testing.T) {
 		{Checkout, `{"user":"u`, "string without end at byte 9", nil},
 		{Checkout, `{"count":01}`, "invalid number at byte 11", nil},
 		{Return, `[`, "expected a value at byte 1", nil},
+		{Checkout, `{"token":tru}`, "invalid literal at byte 9", nil},
+		{Checkout, `{"token":[}`, "expected a value at byte 10", nil},
+		{Checkout, `{"metadata":{"a":1,"a":2}}`, `duplicate member "a"`, nil},
 		{Return, `{"lease_id":"lease-1","token":true}`, `unknown member "token"`, nil},
 		{Heartbeat, `{"lease_id":"lease-1","user":"u"}`, `unknown member "user"`, nil},
 		{Checkout, `{"user":"u","op":"checkout"}`, `unknown member "op"`, nil},
@@ -127,10 +134,11 @@ func TestBatches(t *testing.T) {
 	var d Decoder
 	ops := d.DecodeBatch([]byte(`{"operations":[
 		{"op":"checkout","product_id":"p","user":"u","idempotency_key":"k"}, {"op":"heartbeat","lease_id":"lease-2"}, {"op":"return","lease_id":"lease-3"},
-		{"op":"steal"}, {}, 1, {"op":"checkout","count":0}, {"op":1}]}`), make([]Operation, 3))
+		{"op":"steal"}, {}, 1, {"op":"checkout","count":0}, {"op":1},
+		{"op":"return","lease_id":"x","idempotency_key":"`+strings.Repeat("k", 255)+`"}, {"op":"return","lease_id":"x","idempotency_key":"`+strings.Repeat("é", 128)+`"}]}`), make([]Operation, 3))
 	require.Empty(t, d.Problem)
 	require.Empty(t, d.Invalid)
-	require.Len(t, ops, 8)
+	require.Len(t, ops, 10)
 	require.Equal(t, Operation{Kind: Checkout, AllowOverage: true, Count: 1, TTLSeconds: 300, Product: []byte("p"), User: []byte("u"), Key: []byte("k"), seen: ops[0].seen}, ops[0])
 	require.Equal(t, Heartbeat, ops[1].Kind)
 	require.Equal(t, Return, ops[2].Kind)
@@ -138,7 +146,7 @@ func TestBatches(t *testing.T) {
 	for i, want := range [][]string{
 		nil, nil, nil, {`/operations/3/op: must be "checkout", "heartbeat" or "return"`}, {"/operations/4/op: is required"}, {"/operations/5: must be an object"},
 		{"/operations/6/count: must be an integer from 1 to 1000000", "/operations/6/product_id: is required", "/operations/6/user: is required"},
-		{"/operations/7/op: must be a string"},
+		{"/operations/7/op: must be a string"}, nil, {"/operations/9/idempotency_key: must be 1 to 255 characters"},
 	} {
 		require.Equal(t, want, faults(ops[i].Invalid))
 	}
@@ -156,11 +164,13 @@ func TestBatches(t *testing.T) {
 		`[]`:                                ": must be an object",
 		`{"operations":{}}`:                 "/operations: must be an array",
 		`{"operations":[]} x`:               "unexpected data after the value at byte 18",
+		`[] x`:                              "unexpected data after the value at byte 3",
+		`{1}`:                               "expected a member name at byte 1",
 		`{"operation":[]}`:                  `unknown member "operation"`,
 		`{"operations":[],"operations":[]}`: `duplicate member "operations"`,
 		`{"operations":[{"op":"return","lease_id":"lease-1","user":"u","count":1}]}`: `unknown member "user" of this op`,
 	} {
-		d.DecodeBatch([]byte(text), ops)
+		require.LessOrEqual(t, len(d.DecodeBatch([]byte(text), ops)), 1001, "what is too many is not kept")
 		got := d.Problem
 		if got == "" {
 			got = strings.Join(faults(d.Invalid), ", ")

@@ -99,4 +99,5 @@ func TestHashOfSeatOptions(t *testing.T) {
 		require.NotContains(t, seen, hash(members), members)
 		seen[hash(members)] = members
 	}
+	require.Equal(t, uint64(0x8d9e5f7df7b1e048), hash(`"project":"a","borrow_seconds":60,"fallbacks":["b","c"]`), "nodes of other releases compare this")
 }

@@ -81,7 +81,8 @@ func TestPortOutlastsShortages(t *testing.T) {
 func TestFullPortWaitsForAPlaceOrItsEnd(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ln := &failingListener{}
-		port := NewPort(ln, 1, slog.New(slog.DiscardHandler))
+		var log strings.Builder
+		port := NewPort(ln, 1, slog.New(slog.NewTextHandler(&log, nil)))
 		results := make(chan error, 3)
 		go func() {
 			for range cap(results) {
@@ -98,5 +99,27 @@ func TestFullPortWaitsForAPlaceOrItsEnd(t *testing.T) {
 		require.NoError(t, port.Close())
 		require.Equal(t, []error{nil, nil, net.ErrClosed}, []error{<-results, <-results, <-results})
 		require.Equal(t, 1, ln.closes)
+		require.Contains(t, log.String(), `new ones wait" connections=1 address=:0`)
 	})
+}
+
+func TestClosedPortEndsItsPause(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		port := NewPort(&failingListener{errs: []error{syscall.EMFILE}}, 1, slog.New(slog.DiscardHandler))
+		time.AfterFunc(time.Millisecond, func() { _ = port.Close() })
+		_, err := (&Listener{Port: port}).Accept()
+		require.ErrorIs(t, err, net.ErrClosed)
+	})
+}
+
+func TestAcceptedConnection(t *testing.T) {
+	_, visit := receive(t, 1, 1)
+	_, g := visit()
+	require.Equal(t, []any{"127.0.0.1", 620 * time.Second}, []any{g.Address(), g.idle})
+	require.Nil(t, Of(g.Conn))
+	for want, address := range map[string]net.Addr{
+		"192.0.2.1": &net.TCPAddr{IP: net.ParseIP("::ffff:192.0.2.1")}, "2001:db8::1": &net.UDPAddr{IP: net.ParseIP("2001:db8::1")}, "socket": &net.UnixAddr{Name: "socket"},
+	} {
+		require.Equal(t, want, addressOf(address))
+	}
 }

@@ -125,3 +125,19 @@ func TestClientAtItsBound(t *testing.T) {
 	visit()
 	require.False(t, first.Anonymous())
 }
+
+// TestAllAreBeingAnswered: then the newcomer is the one too many, and the others keep their order.
+func TestAllAreBeingAnswered(t *testing.T) {
+	_, visit := receive(t, 9, 2)
+	_, first := visit()
+	_, second := visit()
+	first.Answering.Store(1)
+	second.Answering.Store(1)
+	_, third := visit()
+	require.Equal(t, []bool{true, true, false}, []bool{first.Anonymous(), second.Anonymous(), third.Anonymous()})
+	first.Answering.Store(0)
+	second.Answering.Store(0)
+	visit()
+	require.Equal(t, []bool{false, true}, []bool{first.Anonymous(), second.Anonymous()})
+	(&Conn{}).Unknown() // of a port without bounds
+}

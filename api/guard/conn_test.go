@@ -1,6 +1,7 @@
 package guard
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"crypto/tls"
 	"crypto/x509"
@@ -8,6 +9,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -185,4 +187,61 @@ func TestWhatAClientHasSaid(t *testing.T) {
 	certs := []*x509.Certificate{{Raw: []byte("own")}, {Raw: []byte("issuer")}}
 	g := &TLSConn{tls: &shaken{ServerName: "acme", PeerCertificates: certs}}
 	require.Equal(t, &Client{ServerName: "acme", Certificates: certs, Sum: sha256.Sum256([]byte("ownissuer"))}, g.Client())
+}
+
+// TestLargeBufferIsGivenUp: an idle connection keeps little memory, whatever its last request took.
+func TestLargeBufferIsGivenUp(t *testing.T) {
+	for size, kept := range map[int]bool{100: true, 16_000: false} {
+		head := "GET / HTTP/1.1\r\nHost: a\r\nX: " + strings.Repeat("x", size) + "\r\n\r\n"
+		g := (&script{pieces: []string{head[:1], head[1:]}}).guarded()
+		require.Equal(t, []string{head + "!"}, reads(g, 20_000))
+		require.Equal(t, kept, cap(g.rest) > 0)
+	}
+}
+
+// untimed is a connection on which only so many deadlines can be set.
+type untimed struct {
+	*script
+	left int
+}
+
+func (u *untimed) SetDeadline(time.Time) error      { return u.SetReadDeadline(time.Time{}) }
+func (u *untimed) SetWriteDeadline(time.Time) error { return u.SetReadDeadline(time.Time{}) }
+func (u *untimed) SetReadDeadline(time.Time) error {
+	if u.left--; u.left < 0 {
+		return net.ErrClosed
+	}
+	return nil
+}
+
+// TestNothingWithoutADeadline: a connection that can't get one could be held forever.
+func TestNothingWithoutADeadline(t *testing.T) {
+	for left, firsts := range [][]string{{goodGet}, {"GE", postOfFive}} {
+		for _, first := range firsts {
+			conn := &untimed{&script{pieces: []string{first, "unread"}}, left}
+			g := &Conn{Conn: conn}
+			_, err := g.Read(make([]byte, 1000))
+			require.ErrorIs(t, err, net.ErrClosed)
+			_, err = io.WriteString(g, "answer")
+			require.ErrorIs(t, err, net.ErrClosed)
+			require.ErrorIs(t, (&TLSConn{Conn: g, tls: &shaken{}}).Handshake(), net.ErrClosed)
+			require.Contains(t, conn.pieces, "unread")
+			require.Empty(t, conn.events)
+		}
+	}
+}
+
+// TestTimeoutsAreAnsweredOnlyWithinARequest: the server behind the guard answers every error but the end of input.
+func TestTimeoutsAreAnsweredOnlyWithinARequest(t *testing.T) {
+	for _, c := range []struct {
+		sent, answer string
+		want         error
+	}{{goodGet, "", io.EOF}, {postOfFive, "", os.ErrDeadlineExceeded}, {postChunked, "", os.ErrDeadlineExceeded}, {postOfFive, "no", io.EOF}} {
+		g := (&script{pieces: []string{c.sent}}).guarded()
+		if c.answer != "" {
+			g.byHead = func(net.Conn, []byte) (int64, []byte, bool) { return 0, []byte(c.answer), false }
+		}
+		_, err := io.ReadAll(g)
+		require.Equal(t, c.want, cmp.Or(err, io.EOF), c.sent)
+	}
 }
