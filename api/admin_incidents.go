@@ -41,8 +41,7 @@ func (s *Server) incidents(ctx context.Context, period time.Duration) (all []mon
 		failures = append(failures, a.Failures...)
 	}
 	_, known, spans := s.past(ctx)
-	all = monitor.Incidents(spans, failures, now.Add(-period), now)
-	return all[:min(len(all), maxIncidents)], known, nil
+	return monitor.Incidents(spans, failures, now.Add(-period), now), known, nil
 }
 
 // hurtMost names the tenants with the most failures.
@@ -64,8 +63,8 @@ func (c *adminCall) listIncidents() error {
 	if err != nil {
 		return err
 	}
-	items := make([]incidentView, len(all))
-	for i := range all {
+	items := make([]incidentView, min(len(all), maxIncidents))
+	for i := range items {
 		in := &all[i]
 		items[i] = incidentView{
 			Kind: in.Kind, Of: append([]string{}, in.Of...), From: timeText(in.From.UnixMilli()), To: endText(in.To),
