@@ -34,4 +34,5 @@ func TestSameHostname(t *testing.T) {
 	} {
 		require.Equal(t, c.same, SameHostname(c.name, LowerHostname(c.allowed)), "%s, %s", c.name, c.allowed)
 	}
+	require.Equal(t, "jörg.müller \u212a", LowerName("JÖRG.Müller \u212a"))
 }

@@ -94,6 +94,8 @@ func TestPublishedLimits(t *testing.T) {
 		{cl.DefaultShareRate, 250}, {cl.MaxInvoiceLines, 200}, {cl.MaxDraftDays, 25}, {cl.MaxPaymentDays, 365}, {cl.MaxVoidReason, 200},
 		{cl.MaxAdjustmentReason, 200}, {cl.MaxCorrectionText, 200}, {cl.MaxReferenceLength, 100}, {cl.MaxInvoiceNote, 1000},
 		{cl.MaxPriority, 100}, {cl.MaxGroupEntries, 10_000}, {cl.MaxTodayOfAKind, 20}, {cl.MaxMetricsProducts, 2000},
+		{cl.MaxTaxIDLength, 50}, {cl.MaxNoteLines, 10}, {cl.MaxStreetLines, 3}, {cl.MaxInvoiceBytes, 48 << 10},
+		{cl.MaxClientIDLength, 512}, {cl.MaxClientSecretLength, 1024}, {cl.MaxSubjectLength, 255}, {cl.MaxSSOTabs, 10}, {cl.MaxSSOGroups, 500},
 	})
 	requireLimits(t, [][2]time.Duration{
 		{cl.HeaderTimeout, 10 * time.Second}, {cl.BodyTimeout, 30 * time.Second}, {cl.IdleTimeout, 620 * time.Second},
@@ -101,6 +103,7 @@ func TestPublishedLimits(t *testing.T) {
 		{cl.MinTTL, time.Minute}, {cl.DefaultTTL, 5 * time.Minute}, {cl.DefaultKeyOverlap, day}, {cl.WebhookSecretOverlap, day},
 		{cl.ResetLife, time.Hour}, {cl.PasskeyLife, 5 * time.Minute}, {cl.AdminSessionLife, 12 * time.Hour}, {cl.SigningKeyWait, 2 * time.Hour},
 		{cl.DeletionGrace, 30 * day}, {cl.NoticeLife, 365 * day}, {cl.RegistrationWindow, time.Hour}, {cl.MaxSessionStaleness, 15 * time.Minute},
+		{cl.MaxDeletionGrace, 365 * day}, {cl.KnownBrowserLife, 400 * day}, {cl.ContactMailWindow, time.Hour}, {cl.SignUpInvitationWindow, day},
 	})
 }
 
@@ -127,6 +130,8 @@ func TestLimitsOfMachinesStay(t *testing.T) {
 		{cl.MaxAlerts, 1000}, {cl.MaxAlertsTold, 20}, {cl.MinUnusualRate, 60}, {cl.UnusualFactor, 3},
 		{cl.MaxAnalyticsHours, 744}, {cl.MaxAnalyticsDays, 366}, {cl.MaxAnalyticsMonths, 60}, {cl.MaxHeatmapDays, 92},
 		{cl.LostDemandDays, 7}, {cl.ContractEndsDays, 30}, {cl.AnswerDays, 7}, {cl.NearlyUsed, 80},
+		{cl.MaxLicensePrefix, 30}, {cl.MaxLicenseOrders, 2000}, {cl.MaxCorrectionMinor, 1e15},
+		{cl.MaxCertFiles, 30_000}, {cl.MaxCertFileName, 1024}, {cl.MaxCertFileBytes, 64 << 10},
 	})
 	requireLimits(t, [][2]time.Duration{
 		{cl.MaxTTL, day}, {cl.EndedLeaseMemory, day}, {cl.IdempotencyAfterEnd, 15 * time.Minute}, {cl.RequestIDMemory, time.Minute},
@@ -139,5 +144,21 @@ func TestLimitsOfMachinesStay(t *testing.T) {
 		{cl.InviteLife, 7 * day}, {cl.InviteAgain, 10 * time.Minute}, {cl.SignUpInvitationPause, time.Minute},
 		{cl.BlockedEventPause, time.Hour}, {cl.ProvisionedMailEvery, 15 * time.Minute}, {cl.ReviewBack, 7 * day},
 		{cl.FingerprintMemory, 90 * day}, {cl.AlertLearning, day}, {cl.AlertRecent, time.Hour}, {cl.AlertMemory, day},
+	})
+}
+
+// TestLimitsOfANode checks the bounds that operators size their machines by.
+func TestLimitsOfANode(t *testing.T) {
+	requireLimits(t, [][2]int64{
+		{cl.MaxCommandBytes, 2 << 20}, {cl.MinFreeDisk, 256 << 20}, {cl.MaxAnonymous, 32_768}, {cl.MaxAnonymousPerClient, 8192},
+		{cl.MaxEventStreams, 5000}, {cl.MaxEventsAtOnce, 25}, {cl.MaxEventsLooked, 500}, {cl.ManyStreams, 100},
+		{cl.MaxWaitingRequests, 10_000}, {cl.MaxPasswordsWaiting, 64}, {cl.MaxPasswordsOfOne, 16}, {cl.MaxNodeMetricsProducts, 200},
+		{cl.MaxSSOReply, 1 << 20}, {cl.MaxSSOProviders, 1000}, {cl.MaxSSORequests, 8},
+		{cl.RefusalMinutes, 15}, {cl.RefusalRows, 1024}, {cl.RefusalTenants, 32},
+	})
+	requireLimits(t, [][2]time.Duration{
+		{cl.MaxIdleTimeout, day}, {cl.OverloadWait, 300 * time.Millisecond}, {cl.ReviewEvery, 2 * time.Second},
+		{cl.EventLook, 400 * time.Millisecond}, {cl.EventHeartbeat, 10 * time.Second}, {cl.SessionTouch, 5 * time.Minute},
+		{cl.SSOTimeout, 4 * time.Second}, {cl.SSOProviderLife, 10 * time.Minute}, {cl.SSOProviderRetry, 5 * time.Second},
 	})
 }

@@ -48,6 +48,10 @@ func TestParseMoney(t *testing.T) {
 		{"500.001", "EUR", 0, cl.ErrDecimals, ""},
 		{"0.5", "JPY", 0, cl.ErrDecimals, ""},
 		{"1.00a", "EUR", 0, cl.ErrAmount, ""},
+		{"1.00/", "EUR", 0, cl.ErrAmount, ""},
+		{"1.00:", "EUR", 0, cl.ErrAmount, ""},
+		{"1:", "EUR", 0, cl.ErrAmount, ""},
+		{"1/", "EUR", 0, cl.ErrAmount, ""},
 		{"1.0a0", "EUR", 0, cl.ErrAmount, ""},
 		{"-1", "EUR", 0, cl.ErrAmount, ""},
 		{"+1", "EUR", 0, cl.ErrAmount, ""},
@@ -84,6 +88,7 @@ func TestParseMoney(t *testing.T) {
 			require.Equal(t, c.shown, m.String())
 		}
 	}
+	require.Equal(t, "-0.01", cl.Money{Minor: -1, Currency: "EUR"}.String())
 	require.Equal(t, "-0.05", cl.Money{Minor: -5, Currency: "EUR"}.String())
 	require.Equal(t, "12.00", cl.Money{Minor: 1200}.String(), "without a currency")
 	require.Equal(t, "-1200", cl.Money{Minor: -1200, Currency: "JPY"}.String())

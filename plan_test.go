@@ -29,4 +29,13 @@ func TestPlans(t *testing.T) {
 	require.True(t, terms.Allow(1<<40, 1<<40))
 	require.False(t, Plan("gold").Valid())
 	require.False(t, Plan("").Valid())
+	require.True(t, PlanFree.Valid())
+	require.Equal(t, []any{PlanEnterprise, Currency("USD")}, []any{DefaultPlan, PlanCurrency})
+
+	Plans()[0].Support = "none" // in a copy
+	var support []string
+	for _, terms := range Plans() {
+		support = append(support, terms.Support)
+	}
+	require.Equal(t, []string{"community support", "email support", "priority support", "SLA, dedicated support, on-call"}, support)
 }

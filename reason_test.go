@@ -21,6 +21,7 @@ func TestReason(t *testing.T) {
 		require.Equal(t, want, got)
 	}
 	require.Equal(t, `caps: too_many "100"`, WhyTooMany.In("caps", 100))
+	require.Equal(t, `out_of_range "1" "30"`, WhyOutOfRange.Text(1, 30))
 	require.Equal(t, `tenant_deleted`, WhyTenantDeleted.Text())
 
 	for _, sentence := range []string{

@@ -19,6 +19,9 @@ func TestOtherCRMForm(t *testing.T) {
 	for _, id := range []string{"", "ACC-1", "0015g00000AbCdEAAA", "0015g00000AbCdeAAV", "0015g00000AbCdEaav", "0015g-0000AbCdE", "0015g00000AbCdEAA", "ÄÄÄÄÄÄÄa"} {
 		require.Empty(t, cl.OtherCRMForm(id), id)
 	}
+	for _, c := range "/:@[`{" {
+		require.Empty(t, cl.OtherCRMForm("0015g00000AbCd"+string(c)), "%c", c)
+	}
 	require.False(t, cl.SameCRMID("0015g00000AbCdE", "0015g00000abcde"))
 	require.False(t, cl.SameCRMID("", "ACC-1"))
 	require.False(t, cl.SameCRMID("ACC-1", ""))

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 func TestSignUpRefusesReservedNamesAndTheirLookAlikes(t *testing.T) {
@@ -55,4 +57,21 @@ func TestCountries(t *testing.T) {
 			t.Errorf("%q", code)
 		}
 	}
+}
+
+// TestReservedNames: the platform's own hosts are nobody's, and an operator may give away the other names.
+func TestReservedNames(t *testing.T) {
+	for _, id := range strings.Fields(`admin api app assets billing cdn cloudlicenses docs help internal localhost login mail ns ns1 ns2 root
+		smtp static status support vendor vendors www`) {
+		require.EqualError(t, TenantID(id).Validate(), id+" is reserved")
+	}
+	for _, id := range strings.Fields(`abuse account accounts administrator auth autoconfig autodiscover blog console dashboard dns download
+		email ftp hostmaster imap info invoice isatap ldap legal license licenses mta-sts mx noreply oauth operator packages partner payment
+		payments pop pop3 portal postmaster pricing privacy proxy register security server shop signin signup sso ssl sysadmin system team
+		tenant tenants verify vpn web webmail webmaster welcome wpad ww wwww`) {
+		require.NoError(t, TenantID(id).Validate())
+		require.EqualError(t, TenantID(id).ValidateSignUp(), id+" is reserved")
+	}
+	require.NotErrorIs(t, TenantID("www").Validate(), ErrVendorID)
+	require.NotErrorIs(t, VendorID("www").ValidateSignUp(), ErrTenantID)
 }

@@ -12,6 +12,8 @@ func TestDeliveryIDs(t *testing.T) {
 	if endpoint, number, ok := ParseDeliveryID(id); id != "wh-0192-ab-42" || endpoint != "wh-0192-ab" || number != 42 || !ok {
 		t.Fatal(id, endpoint, number, ok)
 	}
+	_, _, ok := ParseDeliveryID("w-1")
+	require.True(t, ok)
 	for _, bad := range []string{"", "-", "-1", "wh", "wh-", "wh-0", "wh-01", "wh-+1", "wh-1x", "wh-18446744073709551616"} {
 		if _, _, ok := ParseDeliveryID(bad); ok {
 			t.Error(bad)
