@@ -56,7 +56,7 @@ func TestACMEConfig(t *testing.T) {
 		"--acme-dns-key-file must be set":   on + "acme_dns_server: 10.0.0.53:53\n",
 		`--acme-dns-server "ns": want host`: on + "acme_dns_server: ns\nacme_dns_key_file: key\n",
 		"--acme-dns-wait -1s: want 0 to 1h": on + "acme_dns_wait: -1s\n",
-		"(set in ":                          on + "acme_dns_wait: 2h\n",
+		"(set in ":                          on + "acme_dns_wait: 1h1s\n",
 	} {
 		cfg, err := parseServer(t, text, nil)
 		require.NoError(t, err, text)
@@ -82,8 +82,12 @@ func TestACMEFiles(t *testing.T) {
 	require.Equal(t, "acme.", w.acme.DNS.Key.Name)
 	require.Equal(t, &acme.DNS{Server: "10.0.0.53:53", Key: w.acme.DNS.Key, Wait: time.Minute}, w.acme.DNS)
 	require.Equal(t, "id", w.acme.KeyID)
+	cfg.DNSKeyFile = filepath.Join(dir, "none")
+	require.ErrorIs(t, cfg.wireACME(&w), os.ErrNotExist)
 	cfg.DNSKeyFile = eab
 	require.ErrorContains(t, cfg.wireACME(&w), "want the output of tsig-keygen")
+	cfg.KeyFile = filepath.Join(dir, "none")
+	require.ErrorIs(t, cfg.wireACME(&w), os.ErrNotExist)
 	cfg.KeyFile = tsig
 	require.ErrorContains(t, cfg.wireACME(&w), "want a key in base64url")
 	cfg.CAFile = tsig

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net/http"
+	"net/http/httptest"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -57,7 +59,7 @@ func TestAgentKeepsKeysOffTheNetwork(t *testing.T) {
 func TestAgentRefusesAFileWithoutKeys(t *testing.T) {
 	cfg := agentConfig{
 		dataDir: t.TempDir(), apiKeys: fileWith(t, "# clsk_acme_old\n\n"),
-		jwks: fileWith(t, `{"keys":[{"kty":"OKP","crv":"Ed25519","kid":"k","x":"11qYAYKxCrfVS_7TyWQHOg7hcvPapiMlrwIaaPcHURo"}]}`),
+		jwks: fileWith(t, siteKeys),
 	}
 	_, err := cfg.openSite(&url.URL{Scheme: "https", Host: "acme.localhost"}, slog.New(slog.DiscardHandler))
 	require.EqualError(t, err, "--api-keys "+cfg.apiKeys+" has no key")
@@ -114,4 +116,82 @@ func TestSubmittedIsPrinted(t *testing.T) {
 	content, err := os.ReadFile(file)
 	require.NoError(t, err)
 	require.Equal(t, "signed", string(content))
+}
+
+const siteKeys = `{"keys":[{"kty":"OKP","crv":"Ed25519","kid":"k","x":"11qYAYKxCrfVS_7TyWQHOg7hcvPapiMlrwIaaPcHURo"}]}`
+
+// TestAgentOfASite: it answers on all of its addresses to all keys of its file, and says so in its ready file.
+func TestAgentOfASite(t *testing.T) {
+	t.Chdir(t.TempDir())
+	writeText(t, "jwks", siteKeys)
+	writeText(t, "keys", "clsk_acme_a\nclsk_acme_b\n")
+	writeText(t, "ready.json", "{}")
+	const line = "agent --offline --server https://acme.localhost --data-dir site --jwks jwks --api-keys keys --ready-file ready.json --listen 127.0.0.1:0 --listen unix:s "
+	for flags, want := range map[string]string{
+		"--jwks none": "--jwks: open none", "--jwks keys": "--jwks keys: ", "--api-keys none": "--api-keys: open none", "--tls-cert c --tls-key k": "--tls-cert and --tls-key: open c",
+		"--listen 7272": `--listen "7272": want an address`,
+	} {
+		misused(t, line+flags, want)
+		require.NoFileExists(t, "ready.json", "it was that of an earlier start")
+	}
+	require.Regexp(t, "^1 .*--ready-file: ", said(t, line+"--data-dir other --ready-file none/ready.json"))
+
+	r := start(t, strings.Fields(line)...)
+	var ready agentReady
+	require.Eventually(t, func() bool { return readJSONFile("ready.json", &ready) == nil || len(r.done) > 0 }, time.Minute, 10*time.Millisecond)
+	require.Regexp(t, `^\[http://127.0.0.1:\d+ unix:s\] \S+$`, fmt.Sprint(ready.URLs, " ", ready.Fingerprint), r.stderr)
+	requireMode(t, 0o666, "s")
+	requireMode(t, 0o644, "ready.json")
+	for key, want := range map[string]int{"clsk_acme_a": 200, "clsk_acme_b": 200, "clsk_acme_c": 401} {
+		status, reply := ask(t, ready.URLs[0], "", "GET", "/api/v1/leases", key, "")
+		require.Equal(t, want, status, reply)
+	}
+	r.drain(t)
+	require.Contains(t, r.stderr.String(), `"msg":"the agent answers"`)
+}
+
+// TestCommandsToASite checks what each sends to the agent that runs, and does with its answer.
+func TestCommandsToASite(t *testing.T) {
+	t.Chdir(t.TempDir())
+	s := newScripted(script{
+		"POST /request": {"asked", "asked", "409 no"}, "POST /settle": {"settled", "409 no"}, "POST /load": {`[{"lease_id":"lease-1"},{"lease_id":"lease-2"}]`, "409 no"},
+	})
+	socket, err := agent.ListenUnix("control.sock", 0o600)
+	require.NoError(t, err)
+	server := &httptest.Server{Listener: socket, Config: &http.Server{Handler: s}}
+	server.Start()
+	defer server.Close()
+	const request, settle, load = "agent request --data-dir . --name lab --product cad ", "agent settle --data-dir . --product cad ", "agent load --data-dir . "
+	const next = ". Where the server can be reached, run: cloudlicenses agent submit "
+
+	require.Equal(t, "0 Wrote request.json"+next+"request.json\n", said(t, request+"--vendor vector-de --seats 3 --days 2"))
+	require.Equal(t, "0 Wrote s.json"+next+"s.json\n", said(t, settle+"--force --out s.json"))
+	require.Equal(t, "asked settled", readText(t, "request.json")+" "+readText(t, "s.json"))
+	require.Regexp(t, `^0 LEASE.*\nlease-1\|.*\nlease-2\|.*\n$`, said(t, load+"s.json"))
+	require.Equal(t, []string{
+		`POST /request {"site":"lab","product_id":"cad","vendor_id":"vector-de","seats":3,"seconds":172800}`,
+		`POST /settle {"product_id":"cad","force":true}`, "POST /load settled",
+	}, s.changed())
+
+	require.Regexp(t, "^1 .*; repeat the command to get the file", said(t, request+"--out none/request.json"))
+	for line, want := range map[string]string{request: "no", settle: "no", load + "s.json": "s.json: no"} {
+		require.Equal(t, "1 cloudlicenses: "+want+"\n", said(t, line))
+	}
+	misused(t, load+"none", "FILE: open none")
+}
+
+func TestSubmitterIsOfTheEnvironment(t *testing.T) {
+	s := playLicenses(t, nil)
+	hostname, err := os.Hostname()
+	require.NoError(t, err)
+	submitter, err := newSubmitter("")
+	require.NoError(t, err)
+	require.Equal(t, []string{s.url, "clsk_acme_x", hostname}, []string{submitter.Server.String(), submitter.APIKey, submitter.Hostname})
+	misused(t, "agent submit none", "FILE: open none")
+	misused(t, "agent submit none --ca-file none", "--ca-file")
+	t.Setenv(envClientCert, "none.crt")
+	misused(t, "agent submit none", "open none.crt")
+	misused(t, "agent --listen 127.0.0.1:0 --server "+s.url, "open none.crt")
+	t.Setenv(licenseclient.EnvServerURL, "acme")
+	misused(t, "agent submit none", "LICENSE_SERVER_URL: ")
 }

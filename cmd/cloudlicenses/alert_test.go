@@ -50,6 +50,7 @@ func (r *receiver) got() []map[string]any {
 // TestStolenKey checks that a key that is used from a new machine raises one alert everywhere, and that
 // revoking the key ends it.
 func TestStolenKey(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	ready, data := filepath.Join(dir, "ready.json"), filepath.Join(dir, "data")
 	dev, file := startCommand(t, ready, "dev", "--data-dir", data, "--http", "127.0.0.1:0", "--nodes", "1")

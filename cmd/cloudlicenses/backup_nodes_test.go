@@ -1,18 +1,29 @@
 package main
 
 import (
+	"encoding/json"
 	"fmt"
 	"io"
+	"mime/multipart"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
+	"os"
+	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/iotest"
+	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/backup"
+	"github.com/cloudlicenses/cloudlicenses/secrets"
 )
 
 // TestBackupAsksOtherNodes checks that a backup takes what one node doesn't send from another one, once, if
@@ -30,6 +41,7 @@ func TestBackupAsksOtherNodes(t *testing.T) {
 	}
 	require.Equal(t, []int{1, 1, 0}, []int{asked(f), asked(other), asked(left)}, errs)
 	require.Contains(t, errs, "no node has sent the state of group [0]")
+	require.Regexp(t, "(?s)"+f.URL+": .*409.*"+other.URL+": .*409", errs)
 }
 
 // TestBackupBeginsAnew checks that no backup is kept during which a tenant may have changed its group, or which
@@ -66,4 +78,111 @@ func TestBackupBeginsAnew(t *testing.T) {
 		require.Equal(t, c.complete, !strings.Contains(errs, "keep moving"), "%s: %s", name, errs)
 	}
 	node.drain(t)
+}
+
+// backupNode is an admin address with a script, which sends the states of the groups that it holds, a file of 1 kB each.
+type backupNode struct {
+	*scripted
+	asked []string // which groups were wanted, and how many files the receiver had
+}
+
+func playBackupNode(t *testing.T, keys *secrets.Keys, name string, holds ...uint32) *backupNode {
+	n := &backupNode{scripted: newScripted(script{})}
+	var groups []backup.Captured
+	for _, id := range holds {
+		dir := t.TempDir()
+		writeText(t, filepath.Join(dir, name), fmt.Sprintf("%s%0998d", name, id))
+		groups = append(groups, backup.Captured{Group: backup.Group{ClusterID: "c", ID: id}, Dir: dir})
+	}
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodGet {
+			n.ServeHTTP(w, r)
+			return
+		}
+		var request struct {
+			Groups []uint32
+			Have   []string
+		}
+		assert.NoError(t, json.NewDecoder(r.Body).Decode(&request))
+		n.mu.Lock()
+		defer n.mu.Unlock()
+		n.asked = append(n.asked, fmt.Sprint(request.Groups, len(request.Have)))
+		for i := range groups {
+			groups[i].At = time.Date(2026, 6, len(n.asked), 0, 0, 0, 0, time.UTC)
+		}
+		parts := multipart.NewWriter(w)
+		w.Header().Set("Content-Type", "multipart/mixed; boundary="+parts.Boundary())
+		_ = backup.Send(parts, keys, groups, func(object string) bool { return slices.Contains(request.Have, object) }) // the receiver may have given up
+	}))
+	t.Cleanup(server.Close)
+	n.url = server.URL
+	return n
+}
+
+// TestBackupOfSeveralNodes: each is asked for what is still missing, and the directory is the last one's.
+func TestBackupOfSeveralNodes(t *testing.T) {
+	t.Chdir(t.TempDir())
+	kek, other := newSecret(), newSecret()
+	keys, err := secrets.NewKeys(kek)
+	require.NoError(t, err)
+	first, second, spare := playBackupNode(t, keys, "n1", 0, 1), playBackupNode(t, keys, "n2", 0, 2), playBackupNode(t, keys, "n3", 0)
+	status := statusOf("n1 n2 n3", "n1:n1 n1:n1 n2:n2")
+	status.Nodes[1].Admin, status.Nodes[2].Admin = second.url, spare.url
+	first.replies["GET /v1/cluster"] = statuses(t, status, status, status, status, statusOf("n1", "-:n1"))
+	t.Setenv(adminURLEnv, first.url)
+	t.Setenv(adminTokenEnv, "secret")
+
+	const head = "0 BACKUP|CLUSTER|GROUPS|SIZE|NEEDS KEY (kek.id)\n"
+	row := func(day int) string { return fmt.Sprintf("202606%02dT000000.000Z|c|3|3.0 kB|%s\n", day, keys.ID()) }
+	require.Regexp(t, "^"+regexp.QuoteMeta(head+row(1))+`\nNew: 4\.\d kB, in .*s\. Older backups removed: 0\.\n$`, said(t, "cluster backup --to b"))
+	view := fmt.Sprintf(`{"name":"20260602T000000.000Z","at":"2026-06-02T00:00:00Z","cluster_id":"c","groups":3,"bytes":3000,"key_id":%q}`, keys.ID())
+	require.JSONEq(t, view, mustRun(t, "cluster", "backup", "--to", "b", "-o", "json"))
+	require.Equal(t, [][]string{{"[0 1 2] 0", "[0 1 2] 3"}, {"[0 2] 2", "[0 2] 4"}, nil}, [][]string{first.asked, second.asked, spare.asked})
+	require.Contains(t, readText(t, "b/backups/20260602T000000.000Z.json"), `"n2"`)
+	require.Equal(t, 1, strings.Count(readText(t, "b/backups/20260602T000000.000Z.json"), `"n1"`))
+	require.Equal(t, head+row(1)+row(2), said(t, "cluster backup list b"))
+	require.Regexp(t, `(?s)"name": "20260601.*"name": "20260602`, said(t, "cluster backup list b -o json"))
+
+	writeText(t, "both", fmt.Sprintf("%x\n%x\n", other, kek))
+	require.NoError(t, writeSecret("other", other))
+	require.Equal(t, "0 Backup 20260601T000000.000Z is whole: 3 groups, 3.0 kB.\n", said(t, "cluster backup verify b --kek-file both --backup 20260601T000000.000Z"))
+	require.Regexp(t, "^1 ", said(t, "cluster backup verify b --kek-file other"))
+	require.Regexp(t, "^1 .*there is no backup x", said(t, "cluster backup verify b --kek-file both --backup x"))
+	misused(t, "cluster backup verify b --kek-file none", "key missing")
+	require.Regexp(t, "^1 ", said(t, "cluster restore b --kek-file other --data-dir d --node-id n1 --nodes n1"))
+	require.NoDirExists(t, "d")
+
+	require.Contains(t, said(t, "cluster backup --to b --keep 1"), "Older backups removed: 2.")
+	require.Equal(t, head+row(3), said(t, "cluster backup list b"))
+
+	require.NoError(t, os.Mkdir("full", 0o700))
+	writeText(t, "full/objects", "")
+	require.Regexp(t, "^1 cloudlicenses: store the backup: ", said(t, "cluster backup --to full"))
+	require.Len(t, second.asked, 3, "no other node can help")
+	require.Regexp(t, "^1 cloudlicenses: Without a leader: group 0", said(t, "cluster backup --to b"))
+	for _, line := range []string{"cluster backup --to ftp://b", "cluster backup list ftp://b", "cluster backup verify ftp://b --kek-file both"} {
+		require.Regexp(t, "^1 .*want a folder or s3://", said(t, line))
+	}
+}
+
+// TestBackupReadsThePlacement: a cluster in an upgrade has none yet, and an election is waited out.
+func TestBackupReadsThePlacement(t *testing.T) {
+	for reply, want := range map[string]uint64{`503 {"code":"not_caught_up"}`: 0, "404 none": 0, noLeader: 7} {
+		op := operator{http: &http.Client{Transport: inMemory{newScripted(script{"GET " + placementPath: {reply, `{"revision":7}`}})}}}
+		now, err := op.placementNow(t.Context())
+		require.NoError(t, err)
+		require.Equal(t, want, now.Revision, reply)
+	}
+	playAdmin(t, script{"GET " + placementPath: {"500 broken"}})
+	require.Equal(t, "1 cloudlicenses: broken (500)\n", said(t, "cluster backup --to "+t.TempDir()))
+}
+
+// TestANodeThatStopsSendingIsNoFaultOfTheStore: another node may still help.
+func TestANodeThatStopsSendingIsNoFaultOfTheStore(t *testing.T) {
+	store, err := backup.Open(t.TempDir())
+	require.NoError(t, err)
+	count := &countingStore{store: store, have: map[string]bool{}}
+	require.ErrorIs(t, count.put(t.Context(), "a", iotest.ErrReader(io.ErrUnexpectedEOF)), io.ErrUnexpectedEOF)
+	require.NoError(t, count.err)
+	require.Empty(t, count.have)
 }

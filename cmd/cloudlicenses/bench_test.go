@@ -4,6 +4,8 @@ package main
 
 import (
 	"encoding/json"
+	"io"
+	"net/http"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -11,7 +13,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/spf13/pflag"
 	"github.com/stretchr/testify/require"
+	"github.com/vbauerster/mpb/v8"
 
 	"github.com/cloudlicenses/cloudlicenses/bench"
 	"github.com/cloudlicenses/cloudlicenses/bench/load"
@@ -60,6 +64,8 @@ func TestBenchScale(t *testing.T) {
 	require.Len(t, rows, 2)
 	require.Greater(t, rows[1].Even, rows[0].Even)
 	require.GreaterOrEqual(t, rows[0].Even, rows[0].Skewed)
+	require.NoError(t, json.Unmarshal([]byte(mustRun(t, strings.Fields("bench scale --nodes 1,4 --cores 2 --tenants 5 --seed 7 -o json")...)), &rows))
+	require.Equal(t, []bench.Scale{bench.Simulate(1, 2, 5, 7), bench.Simulate(4, 2, 20, 7)}, rows)
 }
 
 // TestBenchTables: what was measured is printed as tables, and what was not is named.
@@ -123,9 +129,18 @@ func TestBenchCompare(t *testing.T) {
 	code, out, errs = runCommand(t, "bench", "compare", before, before)
 	require.Equal(t, exitOK, code, errs)
 	require.Contains(t, out, "no real change")
+	require.NotContains(t, out, "different machines")
 	code, _, errs = runCommand(t, "bench", "compare", before, filepath.Join(t.TempDir(), "none.json"))
 	require.Equal(t, exitFailed, code)
 	require.Contains(t, errs, "none.json")
+	require.Regexp(t, "^1 .*none.json", said(t, "bench compare none.json "+after))
+
+	other := fileWith(t, `{"machine":{"cpu":"other"},"results":[{"system":"a"},{"system":"b"},
+		{"system":"cloudlicenses","scenario":"hot","callers":16,"operations":1,"per_second":[200],"latency_us":{"p50":7}}]}`)
+	require.Regexp(t, `^0 The reports are from different machines: .*\n\nMEASUREMENT\|OLD OPS/S\|NEW OPS/S\|OLD P50 µs\|NEW P50 µs\|CHANGE\n`+
+		`cloudlicenses hot, 16 callers\|102\|200\|0\|7\|\? too few.*\nnot compared: a.*\nnot compared: b.*\n$`, said(t, "bench compare "+before+" "+other))
+	require.Contains(t, said(t, "bench compare -o json "+before+" "+other), `"new_ops_per_second": 200`)
+	require.Regexp(t, "^1 .*no measurements to compare: a.*: only in the new report; ", said(t, "bench compare "+before+" "+fileWith(t, `{"results":[{"system":"a"}]}`)))
 }
 
 func TestBenchRate(t *testing.T) {
@@ -135,4 +150,101 @@ func TestBenchRate(t *testing.T) {
 	require.NoError(t, completeBench(&fixed, &benchFlags{rate: "2.5", out: "results"}))
 	require.Equal(t, []any{false, 2.5, "results"}, []any{fixed.HalfRate, fixed.Rate, fixed.Out})
 	require.ErrorContains(t, completeBench(&fixed, &benchFlags{rate: "0"}), "want operations per second")
+}
+
+// TestBenchFlagsReachTheConfiguration gives each flag a value of its own.
+func TestBenchFlagsReachTheConfiguration(t *testing.T) {
+	var cfg bench.Config
+	var flags benchFlags
+	fs := pflag.NewFlagSet("bench", pflag.ContinueOnError)
+	addBenchFlags(fs, &cfg, &flags)
+	require.NoError(t, fs.Parse(strings.Fields(`--scenario a --callers 1 --duration 2s --warmup 3s --rate b --pools 4 --tenants 5 --batch 6 --gathered --route c --nodes 7
+		--groups 8 --mode d --echo --peers e --profile f --url g --host h --api-key i --ca-file j --product k --dir l --out m --seed 9 --billed-tenants 10
+		--billed-records 11 --dashboards 12 --leases 13 --kills 14 --moves 15 --moved-leases 16 --idle 17s --elections 18s --full`)))
+	require.Equal(t, bench.Config{
+		Scenarios: []string{"a"}, Callers: []int{1}, Duration: 2 * time.Second, Warmup: 3 * time.Second, Pools: 4, Tenants: 5, Batch: 6, Gathered: true, Route: "c", Nodes: 7,
+		Groups: []int{8}, Mode: "d", Echo: true, Peers: []string{"e"}, Profile: "f", URL: "g", Host: "h", APIKey: "i", CAFile: "j", Product: "k", Dir: "l", Seed: 9,
+		Sizes: bench.Sizes{BilledTenants: 10, BilledRecords: 11, Dashboards: 12, Leases: 13, Kills: 14, Moves: 15, MovedLeases: 16, Idle: 17 * time.Second, Elections: 18 * time.Second},
+	}, cfg)
+	require.Equal(t, benchFlags{rate: "b", out: "m", full: true, output: outputTable}, flags)
+
+	t.Setenv("LICENSE_API_KEY", "of the environment")
+	for own, want := range map[string]string{"own": "own", "": "of the environment"} {
+		running := bench.Config{URL: "g", APIKey: own}
+		require.NoError(t, completeBench(&running, &benchFlags{}))
+		require.Equal(t, want, running.APIKey)
+		require.FileExists(t, running.Binary)
+		require.Empty(t, running.PeersBinary)
+	}
+}
+
+func TestBenchRefusesFlagsWithoutEffect(t *testing.T) {
+	check := func(scenario string, names ...string) error {
+		fs := newBenchCommand().Flags()
+		for _, name := range names {
+			fs.Lookup(name).Changed = true
+		}
+		return checkBenchFlags(fs, strings.Fields(scenario))
+	}
+	for _, name := range strings.Fields("full nodes groups tenants") {
+		require.ErrorContains(t, check("hot", "url", name), "--"+name+" can't be used with --url")
+	}
+	for _, name := range strings.Fields("host api-key ca-file product") {
+		require.ErrorContains(t, check("hot", name), "--"+name+" requires --url")
+		require.NoError(t, check("hot", "url", name))
+	}
+	for _, name := range strings.Fields("scenario rate batch gathered mode route tls nodes groups tenants echo engine-baseline peers profile") {
+		require.ErrorContains(t, check("hot", "full", name), "--"+name+" can't be used with --full")
+		require.NoError(t, check("hot", name))
+	}
+	for _, pair := range strings.Fields("leases:million billed-tenants:billing billed-records:billing dashboards:dashboards kills:kills moves:moves moved-leases:moves idle:idle elections:elections") {
+		name, scenario, _ := strings.Cut(pair, ":")
+		require.EqualError(t, check("hot", name), "--"+name+" requires --scenario "+scenario)
+		require.NoError(t, check("hot "+scenario, name))
+		require.NoError(t, check("hot", "full", name))
+	}
+	require.NoError(t, check("kills hot", "callers"))
+	require.NoError(t, check("", "callers"))
+}
+
+// TestBenchKeepsItsResults measures the engine for a moment.
+func TestBenchKeepsItsResults(t *testing.T) {
+	out := t.TempDir()
+	const line = "bench --mode engine --nodes 1 --groups 1 --scenario hot --callers 1 --pools 1 --duration 100ms --warmup 0s --dir "
+	code, printed, errs := runCommand(t, strings.Fields(line+t.TempDir()+" -o json --out "+out)...)
+	if strings.Contains(errs, "is in memory") {
+		t.Skip("the temporary folder is on no disk")
+	}
+	require.Equal(t, exitOK, code, errs)
+	require.Contains(t, errs, "hot", "the progress")
+	require.JSONEq(t, readText(t, filepath.Join(out, "bench.json")), printed)
+	_, commit := buildVersion()
+	require.Contains(t, printed, `"commit": "`+commit+`"`)
+
+	require.Regexp(t, `^0 SYSTEM\|.*\nengine\|(?s:.*)\nMeasured on `, said(t, line+t.TempDir()))
+}
+
+func TestBenchProgressOnATerminal(t *testing.T) {
+	screen := &lockedBuffer{}
+	progress := &benchProgress{w: io.Discard, bars: mpb.New(mpb.WithOutput(screen), mpb.WithAutoRefresh(), mpb.WithRefreshRate(10*time.Millisecond))}
+	shows := func(pattern string) {
+		t.Helper()
+		require.Eventually(t, func() bool { return regexp.MustCompile(pattern).MatchString(screen.String()) }, 20*time.Second, 10*time.Millisecond, "%s in %s", pattern, screen)
+	}
+	progress.Begin("hot", time.Second)
+	progress.At(time.Second/2, "499/s")
+	shows(`hot +\[=+>-+\].*499/s`)
+	progress.End("500/s")
+	shows("hot: 500/s\n")
+	progress.close()
+}
+
+func TestEchoServer(t *testing.T) {
+	address := freeAddress(t)
+	r := start(t, "bench", "echo-server", "--http", address)
+	require.Eventually(t, func() bool {
+		reply, err := http.Post("http://"+address+"/api/v1/licenses/checkout", "application/json", strings.NewReader(`{"product_id":"cad","user":"ann"}`))
+		return err == nil && reply.Body.Close() == nil && reply.StatusCode == http.StatusCreated
+	}, 20*time.Second, 10*time.Millisecond)
+	r.drain(t)
 }

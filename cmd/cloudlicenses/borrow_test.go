@@ -7,9 +7,10 @@ import (
 	"net/http/httptest"
 	"os"
 	"os/exec"
-	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
@@ -55,20 +56,6 @@ func (b *background) says(t *testing.T, text string) {
 	require.Eventually(t, func() bool { return strings.Contains(b.stderr.String(), text) }, time.Minute, 10*time.Millisecond, "%s in %s", text, &b.stderr)
 }
 
-func TestQueueAndBorrow(t *testing.T) {
-	dir := t.TempDir()
-	dev, file := startCommand(t, filepath.Join(dir, "ready.json"), "dev", "--data-dir", filepath.Join(dir, "data"), "--http", "127.0.0.1:0", "--nodes", "1")
-	defer dev.drain(t)
-	t.Setenv("XDG_CACHE_HOME", dir)
-	t.Setenv("LICENSE_SERVER_URL", file.Demo.TenantURL)
-	t.Setenv("LICENSE_API_KEY", file.Demo.APIKey)
-	for _, product := range []string{"cad", "cam", "sim"} {
-		generateSeat(t, &file, product)
-	}
-	t.Run("queue", waitInTheQueue)
-	t.Run("borrow", borrowAndRunOffline)
-}
-
 func waitInTheQueue(t *testing.T) {
 	mustRun(t, "checkout", "--product", "cad")
 	second := strings.Fields(strings.Split(mustRun(t, "checkout", "--product", "cad", "--fallback", "cam", "--project", "doors"), "\n")[1])[0]
@@ -79,6 +66,14 @@ func waitInTheQueue(t *testing.T) {
 	ben := inBackground(t, "run", "--product", "unknown", "--fallback", "other,cam", "--user", "ben", "--wait", "1m", "--", "sh", "-c", "echo $CLOUDLICENSES_PRODUCT_ID")
 	ben.says(t, "place 2 in the queue")
 	require.Regexp(t, `(?m)^1 +cam +waiting +1 +ann .*\n2 +cam +waiting +1 +ben `, mustRun(t, "leases", "--waiting"))
+
+	if hasFront() { // the process behind leaves the queue
+		carl := inBackground(t, "run", "--product", "cam", "--user", "carl", "--wait", "1h", "true")
+		carl.says(t, "place 3 in the queue")
+		require.NoError(t, carl.Process.Kill())
+		require.Eventually(t, func() bool { return !strings.Contains(said(t, "leases --waiting"), "carl") }, 30*time.Second, 20*time.Millisecond)
+		require.Error(t, carl.Wait())
+	}
 
 	require.NoError(t, ann.Process.Signal(os.Interrupt))
 	require.EqualError(t, ann.Wait(), "exit status 130")
@@ -103,6 +98,7 @@ func borrowAndRunOffline(t *testing.T) {
 	require.NoError(t, json.Unmarshal([]byte(mustRun(t, "borrow", "--product", "sim", "--for", "2h", "-o", "json")), &seat))
 	require.InDelta(t, 7200, seat.RemainingSeconds, 60)
 	fails(exitFailed, "--count 1: return it first", "borrow", "--product", "sim", "--for", "3h", "--count", "2")
+	fails(exitFailed, "--count 1: return it first", "borrow", "--product", "sim", "--for", "3h", "--user", "somebody else")
 	require.Regexp(t, seat.LeaseID+` +sim +1 .* 2d23h\n`, mustRun(t, "borrow", "extend", "--product", "sim", "--for", "3d"))
 
 	online := os.Getenv("LICENSE_SERVER_URL")
@@ -116,6 +112,7 @@ func borrowAndRunOffline(t *testing.T) {
 	require.Equal(t, seat.LeaseID+"\n", mustRun(t, "run", "--product", "sim", "--", "sh", "-c", "echo $CLOUDLICENSES_LEASE_ID"))
 	require.Regexp(t, seat.LeaseID+` +sim +1 .* 2d23h\n`, mustRun(t, "borrow", "list"))
 	require.Zero(t, asked.Load())
+	fails(exitNoServer, "extension of sim: ", "borrow", "extend", "--product", "sim", "--for", "4d", "--timeout", "100ms")
 	fails(exitNoServer, "it is for --count 1", "run", "--product", "sim", "--count", "2", "--timeout", "100ms", "--", "true")
 	fails(exitNoServer, "it is for --user", "run", "--product", "sim", "--user", "somebody else", "--timeout", "100ms", "--", "true")
 
@@ -125,11 +122,43 @@ func borrowAndRunOffline(t *testing.T) {
 	require.EqualError(t, program.Wait(), "exit status 143")
 	require.Contains(t, mustRun(t, "borrow", "list"), "none: the return of "+seat.LeaseID+" is not finished")
 
-	mustRun(t, "borrow", "return", "--product", "sim", "--endpoint", online)
+	fails(exitNoServer, "of sim is not used: the return of "+seat.LeaseID+" is not finished; 'cloudlicenses borrow return' clears it away",
+		"run", "--product", "sim", "--timeout", "100ms", "--", "true")
+	fails(exitFailed, "return of "+seat.LeaseID, "return", seat.LeaseID, "--timeout", "100ms")
+	require.Equal(t, "The borrowed seat of sim is returned.\n", mustRun(t, "borrow", "return", "--product", "sim", "--endpoint", online))
 	t.Setenv("LICENSE_SERVER_URL", online)
 	require.NoError(t, json.Unmarshal([]byte(mustRun(t, "borrow", "--product", "sim", "--for", "1h", "-o", "json")), &seat))
 	mustRun(t, "return", seat.LeaseID)
 	require.JSONEq(t, "[]", mustRun(t, "borrow", "list", "-o", "json"))
+}
+
+// borrowTwoProducts checks that each seat serves its own product or license, and is returned alone.
+func borrowTwoProducts(t *testing.T) {
+	require.Regexp(t, `^0 LEASE\|PRODUCT\|SEATS\|USER\|EXPIRES\|LEFT\nlease-\d+\|fem\|1\|ann\|\S+Z\|1h\d+m\n$`, said(t, "borrow --product fem --user ann --for 90m"))
+	mustRun(t, "borrow", "--product", "fem", "--user", "ann", "--for", "2h") // the same again extends it
+	mustRun(t, "borrow", "--product", "sim", "--user", "ann", "--for", "1h")
+	var rows []borrowedRow
+	require.NoError(t, json.Unmarshal([]byte(mustRun(t, "borrow", "list", "-o", "json")), &rows))
+	require.Len(t, rows, 2)
+	fem, sim := rows[0], rows[1]
+	require.WithinDuration(t, time.Now().Add(2*time.Hour), fem.ExpiresAt, time.Minute)
+	require.Regexp(t, "^lic-vector-mercedes-", sim.LicenseID)
+	require.Contains(t, said(t, "borrow list"), "\n"+sim.LeaseID+"|sim|1|ann|"+sim.ExpiresAt.Format(time.RFC3339)+"|")
+
+	for _, wish := range [][]string{{"--product", sim.LicenseID}, {"--product", "cad", "--fallback", "cam,sim,fem"}} {
+		code, out, errs := runCommand(t, slices.Concat([]string{"run", "--user", "ann"}, wish, []string{"sh", "-c", "echo $CLOUDLICENSES_LEASE_ID $CLOUDLICENSES_PRODUCT_ID; exit 3"})...)
+		require.Equal(t, []any{3, sim.LeaseID + " sim\n"}, []any{code, out}, errs)
+	}
+	text := fileWith(t, "no program")
+	require.NoError(t, os.Chmod(text, 0o700))
+	require.Regexp(t, "^126 ", said(t, "run --user ann --product fem "+text))
+	program := inBackground(t, "run", "--user", "ann", "--product", "fem", "--return-at-exit", "sh", "-c", "echo started >&2; exec sleep 60")
+	program.says(t, "started")
+	require.NoError(t, program.Process.Signal(syscall.SIGTERM))
+	require.EqualError(t, program.Wait(), "exit status 143")
+
+	mustRun(t, "return", sim.LeaseID)
+	require.Regexp(t, `^0 LEASE.*\n`+fem.LeaseID+`\|fem\|.*\n$`, said(t, "borrow list"))
 }
 
 // TestWaitWithoutAQueue: a server of an earlier release is asked again and again, as is one in an upgrade.

@@ -6,6 +6,7 @@ import (
 	"compress/gzip"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -91,6 +92,36 @@ func TestDoctorKeepsSecrets(t *testing.T) {
 	server.drain(t)
 }
 
+// TestDoctorCollectsWhatItCan: a refusal leaves one file out, and a node that is away all of its own.
+func TestDoctorCollectsWhatItCan(t *testing.T) {
+	t.Chdir(t.TempDir())
+	status := statusOf("n1 n2=dead", "")
+	status.Nodes[1].Admin = "http://" + freeAddress(t)
+	s := playAdmin(t, script{
+		"GET /v1/cluster": statuses(t, status), "GET /v1/node": {`{"troubles":[{"text":"the disk is full"}]}`}, "GET /readyz": {"ready"}, "GET /v1/history": {"history"},
+		"GET /v1/traffic": {"traffic"}, "GET /v1/refusals": {"refusals"}, "GET /v1/outbox": {"outbox"}, "GET /metrics": {"metrics"}, "GET /v1/log": {"log"},
+		"GET /debug/pprof/goroutine?debug=1": {"goroutines"},
+	})
+	whole := mustRun(t, "cluster", "doctor")
+	report, name, _ := strings.Cut(strings.TrimSpace(whole), "\nWritten: ")
+	require.Regexp(t, `^n1: the disk is full.\n\nNot in the archive:\n  n2: admin address .*\n$`, report)
+	require.Regexp(t, `^cloudlicenses-20\d{6}T\d{6}Z\.tar\.gz$`, name)
+	requireMode(t, 0o600, name)
+	require.Equal(t, map[string]string{
+		"report.txt": report, "n1/node.json": `{"troubles":[{"text":"the disk is full"}]}`, "n1/cluster.json": strings.ReplaceAll(statuses(t, status)[0], "$URL", s.url),
+		"n1/readyz.json": "ready", "n1/history.json": "history", "n1/traffic.json": "traffic", "n1/refusals.json": "refusals", "n1/outbox.json": "outbox",
+		"n1/metrics.txt": "metrics", "n1/log.jsonl": "log", "n1/goroutines.txt": "goroutines",
+	}, unpack(t, name))
+
+	playAdmin(t, script{"GET /v1/cluster": append(statuses(t, statusOf("n1", "")), "{}", "500 broken")})
+	var found doctorReport
+	require.NoError(t, json.Unmarshal([]byte(mustRun(t, "cluster", "doctor", "--to", "a.tar.gz", "-o", "json")), &found))
+	require.Equal(t, doctorReport{File: "a.tar.gz", Findings: []string{"All is well: nodes 1, groups 0."}, Missing: found.Missing}, found)
+	require.Len(t, found.Missing, 9)
+	require.Regexp(t, "^n1/goroutines.txt: .*not in the script", found.Missing[0])
+	require.Equal(t, "1 cloudlicenses: broken (500)\n", said(t, "cluster doctor --to b.tar.gz"))
+}
+
 // TestSecretSettings: whoever adds a setting that may be a secret decides whether operators see it.
 func TestSecretSettings(t *testing.T) {
 	var unclear []string
@@ -102,16 +133,21 @@ func TestSecretSettings(t *testing.T) {
 	require.ElementsMatch(t, append([]string{"http_key", "acme_eab_key_id"}, secretKeys...), unclear, "a path, a name, and secrets")
 }
 
-// TestLogTail: a node keeps the last lines of its log, whole, in bounded memory.
+// TestLogTail: a node keeps the last 256 KiB of its log, in whole lines and bounded memory.
 func TestLogTail(t *testing.T) {
 	var tail logTail
-	line := append(bytes.Repeat([]byte{'x'}, 999), '\n')
-	for range 2000 {
-		_, err := tail.Write(line)
+	var all, early []byte
+	for i := range 2000 {
+		line := fmt.Appendf(nil, "%0999d\n", i)
+		n, err := tail.Write(line)
 		require.NoError(t, err)
-		require.LessOrEqual(t, len(tail.text), 2*logTailBytes)
+		require.Equal(t, len(line), n)
+		require.LessOrEqual(t, len(tail.text), 512<<10)
+		if all = append(all, line...); i == 0 {
+			early = tail.lines()
+		} else if i%50 == 0 {
+			require.True(t, bytes.Equal(all[max(0, len(all)-262*len(line)):], tail.lines()), i)
+		}
 	}
-	kept := tail.lines()
-	require.Zero(t, len(kept)%len(line))
-	require.Greater(t, len(kept), logTailBytes-len(line))
+	require.Equal(t, all[:1000], early, "what was returned is a copy")
 }

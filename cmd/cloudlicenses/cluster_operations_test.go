@@ -4,8 +4,10 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"net/http"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -64,6 +66,8 @@ func TestWhenANodeCanBeStopped(t *testing.T) {
 		{"", "n2:n1,n2,n3+", loses},
 		{"", "n2:n1,n2,n3,N4", loses},
 		{"", "n2:n1+,n2", ""},
+		{"", "n2:n1,n2,n3,n4", ""},
+		{"n2=drained n3=drained", "n4:n1,n2,n3,n4,n5", "don't stop n1 while n2, n3 is drained, too: group 0 would lose the majority; 'cluster drain n1 --cancel' takes this drain back"},
 		{"", "-:n2,N3,N4", ""},
 		{"n2=drained", "n3:n1,n2,n3,n4,n5", ""},
 		{"n1=drained n2=drained n3", "n3:n1,n2,n3", "don't stop n1 while n2 is drained, too: group 0 would lose the majority; 'cluster drain n1 --cancel' takes this drain back"},
@@ -93,9 +97,18 @@ func TestWhatIsStillMoving(t *testing.T) {
 	}
 	require.Equal(t, "1 of 3 replicas have moved; group 1 still on the way", s.moving([]groupMove{{0, "", "n2"}, {1, "", "n3"}, {1, "", "n4"}}))
 	require.Equal(t, "n2 still has replicas of groups 0, 1: they go on moving", s.holds("n2"))
+	require.Equal(t, "0 of 2 replicas have moved; groups 0, 1 still on the way", s.moving([]groupMove{{0, "", "n4"}, {1, "", "n3"}}))
 	require.Equal(t, "n4 is still a member", s.holds("n4"))
 	require.Empty(t, s.holds("n5"))
 	require.NotEmpty(t, statusOf("n1", "n1:n1,N2").holds("n2"), "a node that is lost is not listed")
+}
+
+func TestAWaitEndsWithItsContext(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	op := operator{http: &http.Client{Transport: inMemory{newScripted(script{"GET /v1/cluster": {"{}"}})}}}
+	require.ErrorIs(t, op.await(ctx, time.Second, func(*clusterStatus) string { return "not yet" }), context.Canceled)
+	require.ErrorIs(t, sleep(ctx, time.Second), context.Canceled)
 }
 
 func TestRebalanceWaitsForItsMoves(t *testing.T) {
@@ -218,11 +231,42 @@ func TestTopAddsUpTheNodes(t *testing.T) {
 	require.Equal(t, head+acme+none+zf, said(t, "cluster top --interval 100ms"))
 	require.Equal(t, head+none+acme+zf, said(t, "cluster top --sort refused"))
 	require.Equal(t, head+zf+acme+none, said(t, "cluster top --sort slowest"))
-	var view topView
-	require.NoError(t, json.Unmarshal([]byte(mustRun(t, "cluster", "top", "-o", "json")), &view))
-	require.Equal(t, []string{"n1", "n2"}, view.Nodes)
+	require.JSONEq(t, `{"nodes":["n1","n2"],"missing":{"n3":"dead","n4":"broken (500)"},"requests_per_second":50,"refused_per_second":9,"tenants":[
+		{"tenant_id":"acme","requests_per_second":40,"refused_per_second":4,"refused_by_code":{"forbidden":1,"rate_limited":3},"refused_ip_address":"192.0.2.1","mean_ms":5,"slowest_ms":9},
+		{"requests_per_second":5,"refused_per_second":5,"refused_by_code":{"tenant_not_found":5},"mean_ms":1,"slowest_ms":1},
+		{"tenant_id":"zf","requests_per_second":5,"refused_per_second":0,"refused_by_code":{},"mean_ms":3,"slowest_ms":20}]}`, mustRun(t, "cluster", "top", "-o", "json"))
 	misused(t, "cluster top --sort name", "want refused, requests, slowest")
 	misused(t, "cluster top --interval 99ms", "want 100ms or more")
+}
+
+// TestTopOfManyTenants: those that are alike are in the order of their requests, and a terminal shows twenty.
+func TestTopOfManyTenants(t *testing.T) {
+	var items []string
+	for i := range 22 {
+		items = append(items, fmt.Sprintf(`{"tenant_id":"t%02d","requests":%d,"refused":{"b":3,"a":3}}`, i, 10+i/2))
+	}
+	playAdmin(t, script{"GET /v1/cluster": statuses(t, statusOf("n1", "")), "GET /v1/traffic": {`{"seconds":3,"items":[` + strings.Join(items, ",") + `]}`}})
+	require.Regexp(t, `\nt20\|6.7\|.*\|a:1.0,b:1.0\nt21.*\nt18.*\nt19(?s:.*)\nt01.*\n$`, said(t, "cluster top --sort slowest"))
+	require.Contains(t, said(t, "cluster top -o json"), `"requests_per_second": 6.67,`)
+
+	var op operator
+	require.NoError(t, op.connect())
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	screen := &frames{close: cancel}
+	require.NoError(t, op.watchTop(ctx, screen, time.Millisecond, topOrders["requests"]))
+	require.Regexp(t, `\nt03 .*\n… and 2 more`, screen.drawn[0])
+}
+
+func TestTopRemembersAnyNodesRefusal(t *testing.T) {
+	var view topView
+	tenants := map[string]*topTenant{}
+	for _, item := range []string{`"refused_ip_address":"192.0.2.1","slowest_ms":9`, `"slowest_ms":7`} {
+		var seen nodeTraffic
+		require.NoError(t, json.Unmarshal([]byte(`{"seconds":1,"items":[{"requests":1,`+item+`}]}`), &seen))
+		view.add(&seen, tenants)
+	}
+	require.Equal(t, "192.0.2.1 9", fmt.Sprint(tenants[""].Address, " ", tenants[""].Slowest))
 }
 
 func TestTopNamesOnlyATenantThatStandsOut(t *testing.T) {
@@ -268,13 +312,15 @@ func TestTopEndsOnlyAtAFirstFailure(t *testing.T) {
 func TestStatusAddsWhatNodesKnow(t *testing.T) {
 	playAdmin(t, script{
 		"GET /v1/cluster": statuses(t, statusOf("n1=drained n2=leaves n3=dead", "n1:n1,n2,n3")), "GET /v1/outbox": {"{}"},
-		"GET /v1/node": {`{"troubles":[{"text":"the disk is full","since":"2026-06-01T10:00:00.5Z"}]}`},
+		"GET /v1/node": {`{"troubles":[{"text":"the disk is full","since":"2026-06-01T12:00:00.5+02:00"},{"text":"the clock is off"}]}`},
 		"GET /v1/history": {`{"items":[{"what":"node","of":"n3","state":"dead","from":"2026-06-01T09:00:00.5Z"},
 			{"what":"node","of":"n3","state":"dead","from":"2026-05-01T09:00:00Z","to":"2026-05-01T10:00:00Z"}]}`},
 	})
 	require.Equal(t, `0 One step from an outage: group 0. Missing: n3 (dead since 2026-06-01T09:00:00Z). Start it, or a node with its ID and an empty data folder.
 n1: the disk is full (since 2026-06-01T10:00:00Z).
+n1: the clock is off.
 n2: the disk is full (since 2026-06-01T10:00:00Z).
+n2: the clock is off.
 n1: drained. Stop it, or let it lead again with 'cluster drain n1 --cancel'.
 
 NODE|STATE|HTTP|REGION|ZONE|VERSION
@@ -297,6 +343,30 @@ func TestRewrapNeedsEveryNodeAndItsKey(t *testing.T) {
 	}
 }
 
+// TestRewrapGoesNodeByNode: all use the key before the first one finishes, which is asked until it is done.
+func TestRewrapGoesNodeByNode(t *testing.T) {
+	const get, post, done = "GET " + pathKEKs, "POST " + pathKEKs, `{"done":true}`
+	const use, finish, keys = post + ` {"use":"new","finish":false}`, post + ` {"use":"new","finish":true}`, `{"known":["new","old"]}`
+	slow := play(t, script{get: {`{"known":["older","old","new"]}`, "{}", done, keys}, post: {"{}", "{}", done}})
+	status := statusOf("n1 n2", "n1:n1,n2")
+	status.Nodes[1].Admin = slow.url
+	first := playAdmin(t, script{"GET /v1/cluster": statuses(t, status), get: {keys}, post: {done, done, done, done, "500 broken", done, "500 broken"}})
+	synctest.Test(t, func(t *testing.T) {
+		const unneeded = " any more: remove it from --kek-file on every node. Backups made until now need it.\n"
+		const begun = "Every node uses the new key, and encrypts its data anew.\n"
+		began := time.Now()
+		require.Equal(t, "0 The cluster uses the key new.\nNo node needs old"+unneeded+"No node needs older"+unneeded+
+			begun+"Node n1 is done.\nNode n2 is done.\n", said(t, "cluster rewrap"))
+		require.Equal(t, 7*time.Second, time.Since(began), "five for requests that are under way, and two looks at n2")
+		require.Equal(t, []string{use, finish}, first.changed())
+		require.Equal(t, []string{use, finish, finish}, slow.changed())
+
+		require.JSONEq(t, `{"in_use":"new","unneeded":["old"]}`, mustRun(t, "cluster", "rewrap", "-o", "json"))
+		require.Equal(t, "1 cloudlicenses: node n1: broken (500)\n", said(t, "cluster rewrap"))
+		require.Equal(t, "1 "+begun+"cloudlicenses: node n1: broken (500)\n", said(t, "cluster rewrap"))
+	})
+}
+
 func TestBackupAndRestoreFlags(t *testing.T) {
 	playAdmin(t, nil)
 	t.Chdir(t.TempDir())
@@ -315,4 +385,10 @@ func TestRecoverNeedsAWholeNode(t *testing.T) {
 	var out strings.Builder
 	require.ErrorContains(t, recoverCluster(&out, &cluster.StoppedNode{}, ""), "has not joined its cluster yet")
 	require.ErrorContains(t, recoverCluster(&out, &cluster.StoppedNode{ClusterID: "c", Missing: []cluster.GroupID{2}}, ""), "it has nothing of group [2]")
+
+	out.Reset()
+	left := &cluster.StoppedNode{NodeID: "n1", ClusterID: "c", Groups: []cluster.StoppedGroup{{ID: 0, Index: 7, At: time.Unix(0, 0).In(time.FixedZone("", 3600))}, {ID: 1, Index: 9}}}
+	require.NoError(t, recoverCluster(&out, left, ""))
+	require.Equal(t, "Node n1 of cluster c has:\n\nGROUP|LAST ENTRY|LAST CHANGE\n0|7|1970-01-01T00:00:00Z\n1|9|-\n\n"+
+		"What other nodes had beyond that is lost. Nothing has changed yet. To go on, add\n--confirm c\n", columns(out.String()))
 }

@@ -28,6 +28,7 @@ func TestRecover(t *testing.T) {
 	serve(left)
 	t.Setenv("LICENSE_API_KEY", made.APIKey)
 	require.Contains(t, mustRun(t, "checkout", "--product", "cad", "--user", "ann"), "lease-1 ")
+	require.Regexp(t, "^1 .*a node runs on the data folder .* copy it before", said(t, "cluster recover --data-dir "+folder))
 	for _, n := range nodes {
 		n.drain(t)
 	}
@@ -41,6 +42,7 @@ func TestRecover(t *testing.T) {
 	require.Contains(t, shown, time.Now().UTC().Format(time.DateOnly))
 	code, _, errs := runCommand(t, "cluster", "recover", "--data-dir", folder, "--confirm", "other")
 	require.Equal(t, exitUsage, code, errs)
+	misused(t, "cluster recover --unsafe --confirm other --data-dir "+folder, "is not the cluster's ID")
 	require.Contains(t, mustRun(t, "cluster", "recover", "--data-dir", folder, "--confirm", id), "the new cluster")
 	require.Contains(t, mustRun(t, "cluster", "recover", "--data-dir", folder, "--unsafe"), "the new cluster", "it can be repeated")
 

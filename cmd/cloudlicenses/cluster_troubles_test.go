@@ -48,6 +48,10 @@ func TestTroubles(t *testing.T) {
 			"Short of a replica: group 0. Missing: n5 (dead since T). Start it, or a node with its ID and an empty data folder.",
 		}},
 		{"n1 n2 n3", "n1:n1,n2+,n3+", []string{"One step from an outage: group 0, until nodes that have just joined have copied the state."}},
+		{"n1 n2 n3 n4", "n1:n1,n2,n3,n4+", []string{"All is well: nodes 4, groups 1."}},
+		{"n1 n2", "n1:n1,n2,N4,N3", []string{
+			"One step from an outage: group 0. Missing: n3 (does not answer), n4 (does not answer). Start it, or a node with its ID and an empty data folder.",
+		}},
 		{"n1 n2", "n1:n1,n2", []string{"On two nodes only: group 0. If either is away, their tenants can't check out: add a third node."}},
 		{"n1", "n1:n1 n1:n1", []string{"On one disk only: groups 0, 1. Its loss is the loss of their data."}},
 		{"n1 n2 n3=dead", "-:n1,n2,N3 n2:n1,n2,N3", []string{
@@ -109,4 +113,17 @@ func TestAnOutvotedNodeIsTheOddOneEverywhere(t *testing.T) {
 	s.Groups[0].Replicas[0].DiffersFrom, s.Groups[1].Replicas[0].DiffersFrom = []string{"n2", "n3"}, []string{"n2"}
 	require.Len(t, s.troubles(), 1)
 	require.Contains(t, s.troubles()[0], "Replicas differ: groups 0, 1. From another time than the majority: n1.")
+}
+
+func TestLearnersOutvoteNobody(t *testing.T) {
+	g := statusOf("", "n1:n1,n2,n3+,n4+").Groups[0]
+	g.Replicas[0].DiffersFrom = []string{"n2", "n3", "n4"}
+	require.Contains(t, g.difference([]string{"n2"}), "no majority agrees")
+}
+
+// TestSinceWhenATroubleLasts: a group with a leader has none to tell, and one that is unknown hides no other.
+func TestSinceWhenATroubleLasts(t *testing.T) {
+	s := statusOf("n3=dead", "-:n1,n2,n4 -:n1,n2,n4 -:n1,n2,n4 n1:n1,n2,n3")
+	s.since = map[string]string{"leader 0 ": "T1", "leader 1 ": "T2", "leader 3 ": "T0"}
+	require.Regexp(t, `^Without a leader: groups 0, 1, 2 \(since T1\)\. .*\nOne step from an outage: group 3\. Missing: n3 \(dead since before this node started\)`, strings.Join(s.troubles(), "\n"))
 }

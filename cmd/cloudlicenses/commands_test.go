@@ -1,8 +1,11 @@
 package main
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
+	"io"
+	"maps"
 	"strings"
 	"testing"
 
@@ -22,6 +25,9 @@ func TestCommands(t *testing.T) {
 			answers[method+" "+path] = body
 		}
 		f := newFakeAdmin(t, answers)
+		for request, answer := range answers {
+			answers[request] = strings.ReplaceAll(answer, "$URL", f.URL)
+		}
 		t.Setenv(adminURLEnv, f.URL)
 		t.Setenv("LICENSE_SERVER_URL", f.URL)
 		t.Setenv("LICENSE_API_KEY", "clsk_acme_x")
@@ -36,6 +42,7 @@ func TestCommands(t *testing.T) {
 			fmt.Fprintf(&out, "exit code %d: %s", code, stderr)
 		}
 		if code == exitOK {
+			requireFailuresAreTold(t, f, args, strings.Count(stdout, "\n"))
 			_, stdout, _ = runCommand(t, append(args, "--output", "json")...)
 			for values := json.NewDecoder(strings.NewReader(stdout)); values.More(); {
 				var value json.RawMessage
@@ -47,4 +54,43 @@ func TestCommands(t *testing.T) {
 		}
 		return strings.ReplaceAll(out.String(), f.URL, "http://server")
 	})
+}
+
+// requireFailuresAreTold requires that a command line that succeeds fails without its credentials, if one of its
+// requests is refused, and if one of its lines can't be written.
+func requireFailuresAreTold(t *testing.T, f *fakeAdmin, args []string, lines int) {
+	t.Helper()
+	for line := range lines {
+		require.Equal(t, exitFailed, execute(t.Context(), args, nil, &losesLine{line}, io.Discard), "line %d of %v", line+1, args)
+	}
+	for request, answer := range maps.Clone(f.answers) {
+		delete(f.answers, request)
+		code, _, errs := runCommand(t, args...)
+		require.Contains(t, errs, "already_exists", "%s of %v", request, args)
+		require.Equal(t, request == "GET /v1/outbox", code == exitOK, "%s of %v: only the outbox may be missing", request, args)
+		f.answers[request] = answer
+	}
+	t.Setenv(adminTokenEnv, "")
+	t.Setenv("LICENSE_API_KEY", "")
+	code, _, errs := runCommand(t, args...)
+	require.Equal(t, exitUsage, code, "%v: %s", args, errs)
+	t.Setenv(adminTokenEnv, "secret")
+	t.Setenv("LICENSE_API_KEY", "clsk_acme_x")
+}
+
+// losesLine is an output that fails once, at the end of a line.
+type losesLine struct{ linesBefore int }
+
+func (l *losesLine) Write(p []byte) (int, error) {
+	ahead := l.linesBefore >= 0
+	if l.linesBefore -= bytes.Count(p, []byte("\n")); ahead && l.linesBefore < 0 {
+		return 0, io.ErrClosedPipe
+	}
+	return len(p), nil
+}
+
+func TestJSONIsForPeopleToo(t *testing.T) {
+	var out strings.Builder
+	require.NoError(t, printJSON(&out, map[string]string{"version": "<=4"}))
+	require.Equal(t, "{\n  \"version\": \"<=4\"\n}\n", out.String())
 }

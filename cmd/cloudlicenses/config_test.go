@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -57,6 +58,9 @@ func TestServerConfigFromEnvironmentNamesFile(t *testing.T) {
 	cfg, err := parseServer(t, "", []string{"CLOUDLICENSES_CONFIG=" + path})
 	require.NoError(t, err)
 	require.Equal(t, "n7", cfg.NodeID)
+	cfg, err = parseServer(t, "node_id: n8\n", []string{"CLOUDLICENSES_CONFIG=" + path})
+	require.NoError(t, err)
+	require.Equal(t, "n8", cfg.NodeID, "the flag comes first")
 }
 
 // TestServerConfigOrigins: errors say where a value came from unless it was set by a flag.
@@ -68,13 +72,15 @@ func TestServerConfigOrigins(t *testing.T) {
 		args    []string
 		want    string
 	}{
-		"variable":      {good, []string{"CLOUDLICENSES_HTTP=8080"}, nil, `^--http "8080": want host:port \(set by CLOUDLICENSES_HTTP\)$`},
-		"file":          {good + "replicas: 77\n", nil, nil, `^--replicas 77: want 1–9 \(set in .*server.yaml\)$`},
-		"over the file": {good + "replicas: 77\n", []string{"CLOUDLICENSES_REPLICAS=78"}, nil, `^--replicas 78: .*\(set by CLOUDLICENSES_REPLICAS\)$`},
-		"flag":          {good + "replicas: 77\n", []string{"CLOUDLICENSES_REPLICAS=78"}, []string{"--replicas", "79"}, `^--replicas 79: want 1–9$`},
-		"wrong type":    {good, []string{"CLOUDLICENSES_GROUPS=many"}, nil, `groups is set by CLOUDLICENSES_GROUPS`},
-		"wrong types":   {good, []string{"CLOUDLICENSES_GROUPS=a", "CLOUDLICENSES_REPLICAS=a", "CLOUDLICENSES_MAX_ANONYMOUS=a", "CLOUDLICENSES_INSECURE=a"}, nil, `\(groups is set by CLOUDLICENSES_GROUPS, insecure is .*, max_anonymous is .*, replicas is set by CLOUDLICENSES_REPLICAS\)$`},
-		"misspelled":    {good, []string{"CLOUDLICENSES_NODEID=n7"}, nil, `^unknown variable CLOUDLICENSES_NODEID; did you mean CLOUDLICENSES_NODE_ID\?$`},
+		"variable":           {good, []string{"CLOUDLICENSES_HTTP=8080"}, nil, `^--http "8080": want host:port \(set by CLOUDLICENSES_HTTP\)$`},
+		"file":               {good + "replicas: 77\n", nil, nil, `^--replicas 77: want 1–9 \(set in .*server.yaml\)$`},
+		"over the file":      {good + "replicas: 77\n", []string{"CLOUDLICENSES_REPLICAS=78"}, nil, `^--replicas 78: .*\(set by CLOUDLICENSES_REPLICAS\)$`},
+		"flag":               {good + "replicas: 77\n", []string{"CLOUDLICENSES_REPLICAS=78"}, []string{"--replicas", "79"}, `^--replicas 79: want 1–9$`},
+		"before a colon":     {good, []string{"CLOUDLICENSES_OTLP_ENDPOINT=a"}, nil, `^--otlp-endpoint: .*\(set by CLOUDLICENSES_OTLP_ENDPOINT\)$`},
+		"only the wrong one": {good + "max_anonymous: 1\n", []string{"CLOUDLICENSES_MAX_ANONYMOUS_PER_CLIENT=a"}, nil, ` \(max_anonymous_per_client is set by \w+\)$`},
+		"wrong type":         {good, []string{"CLOUDLICENSES_GROUPS=many"}, nil, `groups is set by CLOUDLICENSES_GROUPS`},
+		"wrong types":        {good, []string{"CLOUDLICENSES_GROUPS=a", "CLOUDLICENSES_REPLICAS=a", "CLOUDLICENSES_MAX_ANONYMOUS=a", "CLOUDLICENSES_INSECURE=a"}, nil, `\(groups is set by CLOUDLICENSES_GROUPS, insecure is .*, max_anonymous is .*, replicas is set by CLOUDLICENSES_REPLICAS\)$`},
+		"misspelled":         {good, []string{"CLOUDLICENSES_NODEID=n7"}, nil, `^unknown variable CLOUDLICENSES_NODEID; did you mean CLOUDLICENSES_NODE_ID\?$`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			cfg, err := parseServer(t, c.yaml, c.environ, c.args...)
@@ -93,7 +99,7 @@ func TestServerConfigOrigins(t *testing.T) {
 // workstations, of Kubernetes, and with the URL that commands ask.
 func TestForeignVariables(t *testing.T) {
 	cfg, err := parseServer(t, "node_id: n1\n", []string{
-		"CLOUDLICENSES_ADMIN_URL=https://10.0.0.1:8081", "CLOUDLICENSES_ADMIN_TOKEN=secret", "CLOUDLICENSES_LEASE_ID=lease-1",
+		"CLOUDLICENSES_ADMIN_URL=https://10.0.0.1:8081", "CLOUDLICENSES_ADMIN_TOKEN=secret", "CLOUDLICENSES_LEASE_ID=lease-1", "CLOUDLICENSES_PLANT=none",
 		"CLOUDLICENSES_PORT=tcp://10.0.0.1:443", "CLOUDLICENSES_HTTP_SERVICE_HOST=10.0.0.1", "CLOUDLICENSES_SERVICE_PORT_HTTPS=443",
 		"CLOUDLICENSES_HTTP_PORT_443_TCP_ADDR=10.0.0.1", "CLOUDLICENSES_HTTP_PORT=tcp://10.0.0.1:443", "LICENSE_SERVER_URL=http://a.localhost",
 	})
@@ -119,71 +125,81 @@ func TestServerConfigRefusals(t *testing.T) {
 		args []string
 		want string
 	}{
-		"unknown key":           {good + "bootstrap_expct: 3\n", nil, `unknown key "bootstrap_expct"; did you mean "bootstrap_expect"`},
-		"hyphenated key":        {good + "raft-port: 3\n", nil, `unknown key "raft-port"`},
-		"nested key":            {good + "cluster:\n  nodes: 3\n", nil, `unknown key "cluster.nodes"`},
-		"broken YAML":           {"a: [", nil, "config file"},
-		"wrong type":            {good + "groups: many\n", nil, "groups"},
-		"missing file":          {"", []string{"--config", "/does/not/exist.yaml"}, "does not exist"},
-		"no node id":            {"insecure: true\n", nil, "--node-id is missing"},
-		"bad node id":           {good, []string{"--node-id", "a/b"}, "--node-id"},
-		"no data dir":           {"node_id: n1\n", nil, "--data-dir is missing"},
-		"insecure everywhere":   {good, []string{"--http", "0.0.0.0:8080"}, "loopback"},
-		"insecure beyond":       {good, []string{"--admin", "192.0.2.1:8081"}, "loopback"},
-		"raft on every address": {good, []string{"--raft", ":7000"}, "--raft"},
-		"bad address":           {good, []string{"--http", "8080"}, "want host:port"},
-		"bad join":              {good, []string{"--join", "nowhere"}, "--join"},
-		"no certificates":       {good, []string{"--insecure=false"}, "cloudlicenses cert create-ca"},
-		"no key":                {good, []string{"--insecure=false", "--cert-dir", "x"}, "--kek-file is missing"},
-		"both":                  {good, []string{"--cert-dir", "x"}, "--insecure can't be used with"},
-		"bad level":             {good, []string{"--log-level", "loud"}, "--log-level"},
-		"receiver without URL":  {good, []string{"--otlp-endpoint", "127.0.0.1:4318"}, "--otlp-endpoint"},
-		"receiver without host": {good, []string{"--otlp-endpoint", "http://:4318"}, "--otlp-endpoint"},
-		"more than all":         {good + "trace_sample: 1.5\n", nil, "--trace-sample 1.5"},
-		"no share":              {good, []string{"--trace-sample", "NaN"}, "--trace-sample"},
-		"no traces":             {good, []string{"--trace-limit", "0"}, "--trace-limit 0"},
-		"bad proxies":           {good, []string{"--trusted-proxies", "many"}, "--trusted-proxies"},
-		"no idle time":          {good, []string{"--idle-timeout", "0"}, "--idle-timeout"},
-		"nobody without a key":  {good, []string{"--max-anonymous", "0"}, "--max-anonymous"},
-		"no client without one": {good, []string{"--max-anonymous-per-client", "0"}, "--max-anonymous-per-client"},
-		"half an OpenID client": {good, []string{"--openid-issuer", "https://id.example.com"}, "requires --openid-client-id"},
-		"a client of nobody":    {good, []string{"--openid-client-id", "x"}, "require --openid-issuer"},
-		"no issuer's URL":       {good, []string{"--openid-issuer", "id.example.com"}, "--openid-issuer"},
-		"long node id":          {good, []string{"--node-id", strings.Repeat("n", 64)}, "--node-id"},
-		"hidden node id":        {good, []string{"--node-id", ".n"}, "--node-id"},
-		"negative nodes":        {good, []string{"--bootstrap-expect", "-1"}, "--bootstrap-expect -1"},
-		"no groups":             {good, []string{"--groups", "0"}, "--groups 0"},
-		"too many groups":       {good, []string{"--groups", "1025"}, "--groups 1025"},
-		"no replicas":           {good, []string{"--replicas", "0"}, "--replicas 0"},
-		"too many replicas":     {good, []string{"--replicas", "10"}, "--replicas 10"},
-		"negative snapshots":    {good, []string{"--snapshot-entries", "-1"}, "--snapshot-entries -1"},
-		"no domain":             {good, []string{"--domain", ""}, "--domain is empty"},
-		"no region":             {good, []string{"--region", ""}, "--region is empty"},
-		"half a certificate":    {good, []string{"--http-cert", "x"}, "must be set together"},
-		"the other half":        {good, []string{"--http-key", "x"}, "must be set together"},
-		"a certificate":         {good, []string{"--http-cert", "x", "--http-key", "x"}, "--insecure can't be used with"},
-		"no grace":              {good, []string{"--deletion-grace", "0"}, "--deletion-grace 0s"},
-		"years of grace":        {good, []string{"--deletion-grace", "8761h"}, "--deletion-grace"},
-		"hasty elections":       {good, []string{"--election-timeout", "199ms"}, "--election-timeout"},
-		"slow elections":        {good, []string{"--election-timeout", "2001ms"}, "--election-timeout"},
-		"days of idling":        {good, []string{"--idle-timeout", "25h"}, "--idle-timeout"},
-		"resolver without port": {good, []string{"--dns-resolver", "127.0.0.1"}, "--dns-resolver"},
-		"gossip everywhere":     {good, []string{"--gossip", "0.0.0.0:7001"}, "--gossip"},
-		"beyond the last port":  {good, []string{"--http", "127.0.0.1:65536"}, "want host:port"},
-		"negative port":         {good, []string{"--http", "127.0.0.1:-1"}, "want host:port"},
-		"advertised host":       {good, []string{"--advertise-http", "n1:8080"}, "--advertise-http"},
-		"advertised path":       {good, []string{"--advertise-admin", "http:///a"}, "--advertise-admin"},
-		"advertised scheme":     {good, []string{"--advertise-admin", "ftp://n1"}, "--advertise-admin"},
-		"secret of nobody":      {good, []string{"--openid-secret-file", "x"}, "require --openid-issuer"},
-		"trust in nobody":       {good, []string{"--openid-trust-email"}, "require --openid-issuer"},
-		"no client secret":      {good, []string{"--openid-issuer", "https://id", "--openid-client-id", "x"}, "requires --openid-client-id"},
-		"no client id":          {good, []string{"--openid-issuer", "https://id", "--openid-secret-file", "x"}, "requires --openid-client-id"},
-		"issuer with a query":   {good, []string{"--openid-issuer", "https://id?a"}, "--openid-issuer"},
-		"issuer's fragment":     {good, []string{"--openid-issuer", "https://id#a"}, "--openid-issuer"},
-		"issuer without host":   {good, []string{"--openid-issuer", "https:///a"}, "--openid-issuer"},
-		"issuer by FTP":         {good, []string{"--openid-issuer", "ftp://id"}, "--openid-issuer"},
-		"plain issuer":          {good, []string{"--openid-issuer", "http://id", "--insecure=false"}, "--openid-issuer"},
-		"no way to a cluster":   {good, []string{"--bootstrap-expect", "0"}, "neither --bootstrap-expect nor --join"},
+		"unknown key":                  {good + "bootstrap_expct: 3\n", nil, `unknown key "bootstrap_expct"; did you mean "bootstrap_expect"`},
+		"hyphenated key":               {good + "raft-port: 3\n", nil, `unknown key "raft-port"`},
+		"nested key":                   {good + "cluster:\n  nodes: 3\n", nil, `unknown key "cluster.nodes"`},
+		"a file in the file":           {good + "config: a\n", nil, `unknown key "config"`},
+		"a flag's name":                {good + "max-anonymous-per-client: 3\n", nil, `did you mean "max_anonymous_per_client"`},
+		"bad second join":              {good, []string{"--join", "a:1,nowhere"}, `--join "nowhere"`},
+		"bad second proxy":             {good, []string{"--trusted-proxies", "10.0.0.1,many"}, `--trusted-proxies "many"`},
+		"insecure Raft":                {good, []string{"--raft", "192.0.2.1:7000"}, "--raft 192.0.2.1:7000 is not a loopback address"},
+		"insecure gossip":              {good, []string{"--gossip", "192.0.2.1:7001"}, "--gossip 192.0.2.1:7001 is not a loopback address"},
+		"port by name":                 {good, []string{"--admin", "127.0.0.1:http"}, `--admin "127.0.0.1:http": want host:port`},
+		"brief idling":                 {good, []string{"--idle-timeout", "999ms"}, "--idle-timeout"},
+		"operators without an address": {good, []string{"--operators-mail", "ops"}, `--operators-mail "ops"`},
+		"receiver by FTP":              {good, []string{"--otlp-endpoint", "ftp://127.0.0.1"}, "--otlp-endpoint"},
+		"broken YAML":                  {"a: [", nil, "config file"},
+		"wrong type":                   {good + "groups: many\n", nil, "groups"},
+		"missing file":                 {"", []string{"--config", "/does/not/exist.yaml"}, "does not exist"},
+		"no node id":                   {"insecure: true\n", nil, "--node-id is missing"},
+		"bad node id":                  {good, []string{"--node-id", "a/b"}, "--node-id"},
+		"no data dir":                  {"node_id: n1\n", nil, "--data-dir is missing"},
+		"insecure everywhere":          {good, []string{"--http", "0.0.0.0:8080"}, "loopback"},
+		"insecure beyond":              {good, []string{"--admin", "192.0.2.1:8081"}, "loopback"},
+		"raft on every address":        {good, []string{"--raft", ":7000"}, "--raft"},
+		"bad address":                  {good, []string{"--http", "8080"}, "want host:port"},
+		"bad join":                     {good, []string{"--join", "nowhere"}, "--join"},
+		"no certificates":              {good, []string{"--insecure=false"}, "cloudlicenses cert create-ca"},
+		"no key":                       {good, []string{"--insecure=false", "--cert-dir", "x"}, "--kek-file is missing"},
+		"both":                         {good, []string{"--cert-dir", "x"}, "--insecure can't be used with"},
+		"bad level":                    {good, []string{"--log-level", "loud"}, "--log-level"},
+		"receiver without URL":         {good, []string{"--otlp-endpoint", "127.0.0.1:4318"}, "--otlp-endpoint"},
+		"receiver without host":        {good, []string{"--otlp-endpoint", "http://:4318"}, "--otlp-endpoint"},
+		"more than all":                {good + "trace_sample: 1.5\n", nil, "--trace-sample 1.5"},
+		"no share":                     {good, []string{"--trace-sample", "NaN"}, "--trace-sample"},
+		"no traces":                    {good, []string{"--trace-limit", "0"}, "--trace-limit 0"},
+		"bad proxies":                  {good, []string{"--trusted-proxies", "many"}, "--trusted-proxies"},
+		"no idle time":                 {good, []string{"--idle-timeout", "0"}, "--idle-timeout"},
+		"nobody without a key":         {good, []string{"--max-anonymous", "0"}, "--max-anonymous"},
+		"no client without one":        {good, []string{"--max-anonymous-per-client", "0"}, "--max-anonymous-per-client"},
+		"half an OpenID client":        {good, []string{"--openid-issuer", "https://id.example.com"}, "requires --openid-client-id"},
+		"a client of nobody":           {good, []string{"--openid-client-id", "x"}, "require --openid-issuer"},
+		"no issuer's URL":              {good, []string{"--openid-issuer", "id.example.com"}, "--openid-issuer"},
+		"long node id":                 {good, []string{"--node-id", strings.Repeat("n", 64)}, "--node-id"},
+		"hidden node id":               {good, []string{"--node-id", ".n"}, "--node-id"},
+		"negative nodes":               {good, []string{"--bootstrap-expect", "-1"}, "--bootstrap-expect -1"},
+		"no groups":                    {good, []string{"--groups", "0"}, "--groups 0"},
+		"too many groups":              {good, []string{"--groups", "1025"}, "--groups 1025"},
+		"no replicas":                  {good, []string{"--replicas", "0"}, "--replicas 0"},
+		"too many replicas":            {good, []string{"--replicas", "10"}, "--replicas 10"},
+		"negative snapshots":           {good, []string{"--snapshot-entries", "-1"}, "--snapshot-entries -1"},
+		"no domain":                    {good, []string{"--domain", ""}, "--domain is empty"},
+		"no region":                    {good, []string{"--region", ""}, "--region is empty"},
+		"half a certificate":           {good, []string{"--http-cert", "x"}, "must be set together"},
+		"the other half":               {good, []string{"--http-key", "x"}, "must be set together"},
+		"a certificate":                {good, []string{"--http-cert", "x", "--http-key", "x"}, "--insecure can't be used with"},
+		"no grace":                     {good, []string{"--deletion-grace", "0"}, "--deletion-grace 0s"},
+		"years of grace":               {good, []string{"--deletion-grace", "8761h"}, "--deletion-grace"},
+		"hasty elections":              {good, []string{"--election-timeout", "199ms"}, "--election-timeout"},
+		"slow elections":               {good, []string{"--election-timeout", "2001ms"}, "--election-timeout"},
+		"days of idling":               {good, []string{"--idle-timeout", "25h"}, "--idle-timeout"},
+		"resolver without port":        {good, []string{"--dns-resolver", "127.0.0.1"}, "--dns-resolver"},
+		"gossip everywhere":            {good, []string{"--gossip", "0.0.0.0:7001"}, "--gossip"},
+		"beyond the last port":         {good, []string{"--http", "127.0.0.1:65536"}, "want host:port"},
+		"negative port":                {good, []string{"--http", "127.0.0.1:-1"}, "want host:port"},
+		"advertised host":              {good, []string{"--advertise-http", "n1:8080"}, "--advertise-http"},
+		"advertised path":              {good, []string{"--advertise-admin", "http:///a"}, "--advertise-admin"},
+		"advertised scheme":            {good, []string{"--advertise-admin", "ftp://n1"}, "--advertise-admin"},
+		"secret of nobody":             {good, []string{"--openid-secret-file", "x"}, "require --openid-issuer"},
+		"trust in nobody":              {good, []string{"--openid-trust-email"}, "require --openid-issuer"},
+		"no client secret":             {good, []string{"--openid-issuer", "https://id", "--openid-client-id", "x"}, "requires --openid-client-id"},
+		"no client id":                 {good, []string{"--openid-issuer", "https://id", "--openid-secret-file", "x"}, "requires --openid-client-id"},
+		"issuer with a query":          {good, []string{"--openid-issuer", "https://id?a"}, "--openid-issuer"},
+		"issuer's fragment":            {good, []string{"--openid-issuer", "https://id#a"}, "--openid-issuer"},
+		"issuer without host":          {good, []string{"--openid-issuer", "https:///a"}, "--openid-issuer"},
+		"issuer by FTP":                {good, []string{"--openid-issuer", "ftp://id"}, "--openid-issuer"},
+		"plain issuer":                 {good, []string{"--openid-issuer", "http://id", "--insecure=false"}, "--openid-issuer"},
+		"no way to a cluster":          {good, []string{"--bootstrap-expect", "0"}, "neither --bootstrap-expect nor --join"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			cfg, err := parseServer(t, c.yaml, nil, c.args...)
@@ -214,7 +230,7 @@ func TestServerWiring(t *testing.T) {
 	require.NoError(t, os.WriteFile(secret, []byte("s\n"), 0o600))
 	cfg, err := parseServer(t, "", nil, strings.Fields(`--node-id n1 --insecure --http 127.0.0.1:0 --admin 127.0.0.1:0 --raft 127.0.0.1:0 --gossip localhost:0
 		--join 127.0.0.1:1 --bootstrap-expect 2 --groups 4 --replicas 5 --region eu --zone a --domain example.com --join-token j --admin-token-file f
-		--trusted-proxies 10.0.0.9/8 --proxy-client-certs --idle-timeout 7s --max-anonymous 8 --max-anonymous-per-client 9 --dns-resolver 127.0.0.1:53
+		--trusted-proxies ::1,10.0.0.9/8,192.0.2.0/24 --proxy-client-certs --idle-timeout 7s --max-anonymous 8 --max-anonymous-per-client 9 --dns-resolver 127.0.0.1:53
 		--deletion-grace 11h --min-free-disk 12 --election-timeout 900ms --clock-offset 13s --clock-offset-file c --snapshot-entries 14
 		--otlp-endpoint http://127.0.0.1:1 --trace-sample 0.5 --trace-limit 15 --operators-mail ops@example.com
 		--openid-issuer http://id --openid-client-id id --openid-trust-email --openid-secret-file `+secret+" --data-dir "+dir)...)
@@ -228,7 +244,8 @@ func TestServerWiring(t *testing.T) {
 	require.Equal(t, nodeConfig{
 		id: "n1", dataDir: dir, edge: w.edge, admin: w.admin, edgeURL: w.edgeURL, adminURL: w.adminURL, raftAddr: "127.0.0.1:0", gossipAddr: "localhost:0",
 		join: []string{"127.0.0.1:1"}, bootstrapExpect: 2, groups: 4, replicas: 5, region: "eu", zone: "a", domain: "example.com", adminTokenFile: "f", security: nodeSecurity{shared: cluster.Keys{JoinTokens: []string{"j"}}},
-		trustedProxies: []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8")}, proxyCerts: true, idleTimeout: 7 * time.Second, maxAnonymous: 8, maxPerClient: 9,
+		trustedProxies: []netip.Prefix{netip.MustParsePrefix("::1/128"), netip.MustParsePrefix("10.0.0.0/8"), netip.MustParsePrefix("192.0.2.0/24")},
+		proxyCerts:     true, idleTimeout: 7 * time.Second, maxAnonymous: 8, maxPerClient: 9,
 		resolver: "127.0.0.1:53", deletionGrace: 11 * time.Hour, minFreeDisk: 12, clockOffset: 13 * time.Second, clockOffsetFile: "c",
 		tuning: cluster.Tuning{SnapshotEntries: 14, ElectionTimeout: 900 * time.Millisecond}, mailFrom: notify.Address{Email: "no-reply@example.com"},
 		operators: api.OperatorsOpenID{Issuer: "http://id", ClientID: "id", ClientSecret: "s", TrustEmail: true, Network: privateWebhooks()},
@@ -239,6 +256,16 @@ func TestServerWiring(t *testing.T) {
 	require.NoError(t, err)
 	defer advertised.closeListeners()
 	require.Equal(t, "https://a https://b", advertised.edgeURL+" "+advertised.adminURL)
+
+	none := filepath.Join(dir, "none")
+	for flag, path := range map[string]*string{"--join-token-file": &cfg.JoinTokenFile, "--openid-secret-file": &cfg.OpenIDSecretFile} {
+		before := *path
+		*path = none
+		_, err = cfg.wire(time.Now())
+		require.ErrorContains(t, err, flag)
+		require.Equal(t, exitUsage, processExitCode(err))
+		*path = before
+	}
 }
 
 // A name counts as what it resolves to on this machine, "localhost" included.
@@ -290,6 +317,9 @@ func TestNearest(t *testing.T) {
 	names := []string{"gossip", "groups", "group"}
 	for word, want := range map[string]string{"gruops": "groups", "groupe": "group", "xyossip": "gossip", "xyzsip": "", "": ""} {
 		require.Equal(t, want, nearest(word, names), word)
+	}
+	for word, want := range map[string]string{"xyzdefghi": "abcdefghi", "wxyzefghi": "", "xy": "ab", "xyz": ""} {
+		require.Equal(t, want, nearest(word, []string{"abcdefghi", "ab"}), word)
 	}
 }
 
@@ -349,6 +379,11 @@ func TestFilesWithoutTheirSecret(t *testing.T) {
 	require.ErrorContains(t, (&serverConfig{acmeConfig: acmeConfig{AcceptTerms: true, KeyFile: empty}}).wireACME(&nodeConfig{}), "want a key in base64url")
 	_, err = readSecrets(fileWith(t, strings.Repeat("ab", 31)), "")
 	require.ErrorIs(t, err, errNoKey)
+	_, err = readSecrets(empty, "")
+	require.ErrorIs(t, err, errNoKey)
+	first, err := readSecret(fileWith(t, strings.Repeat("61", 32)+"\n\n"+strings.Repeat("62", 32)), "")
+	require.NoError(t, err)
+	require.Equal(t, strings.Repeat("a", 32), string(first))
 	_, err = newHTTPTransport(empty)
 	require.ErrorContains(t, err, "contains no PEM certificate")
 	_, err = readCRLs(empty, nil)
@@ -363,4 +398,23 @@ func TestDevConfigLimits(t *testing.T) {
 	require.ErrorContains(t, check("127.0.0.1:65528", 9, "d"), "would need port 65536")
 	require.ErrorContains(t, check("127.0.0.1:0", 10, "d"), "want 1–9")
 	require.ErrorContains(t, check("127.0.0.1:0", 1, ""), "--data-dir is empty")
+	require.ErrorContains(t, check("8080", 1, "d"), "want host:port")
+	err := (&devConfig{http: "127.0.0.1:0", nodes: 1, dataDir: "d", logLevel: "loud"}).validate()
+	require.ErrorContains(t, err, "--log-level")
+	require.ErrorContains(t, err, "--trace-limit")
+}
+
+func TestLogLevels(t *testing.T) {
+	for name, want := range map[string]string{"debug": "DIWE", "info": "IWE", "warn": "WE", "error": "E"} {
+		level, err := parseLogLevel(name)
+		require.NoError(t, err)
+		var out strings.Builder
+		logger, tail := openLog(&out, level)
+		logger.Debug("D")
+		logger.Info("I")
+		logger.Warn("W")
+		logger.Error("E")
+		require.Equal(t, want, regexp.MustCompile(`.*"msg":"(.)"}\n`).ReplaceAllString(out.String(), "$1"))
+		require.Equal(t, out.String(), string(tail.lines()))
+	}
 }

@@ -14,6 +14,7 @@ import (
 // TestDamagedTable: a node with a damaged database stops with advice on what to remove, and
 // following it works.
 func TestDamagedTable(t *testing.T) {
+	t.Parallel()
 	nodes := startNodes(t, 3, "--bootstrap-expect", "3", "--groups", "1")
 	for _, n := range nodes {
 		becomes(t, "http://"+n.http+"/healthz", 200)

@@ -1,9 +1,14 @@
 package main
 
 import (
+	"encoding/json"
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/cluster"
 )
 
 // TestUntyped: records of any kind are printed, also those whose bytes only look like msgpack.
@@ -22,4 +27,24 @@ func TestUntyped(t *testing.T) {
 	} {
 		require.Equal(t, text, string(untyped([]byte(raw))), "%x", raw)
 	}
+}
+
+func TestDumpOfAnEntry(t *testing.T) {
+	var out strings.Builder
+	d := dump{out: json.NewEncoder(&out), group: -1}
+	entry := &cluster.LoggedEntry{Group: 1, Index: 2, Term: 3, Type: "command", At: time.Date(2026, 6, 1, 2, 0, 0, 0, time.FixedZone("", 7200))}
+	require.NoError(t, d.entry(entry))
+	require.Equal(t, `{"group":1,"index":2,"term":3,"type":"command","at":"2026-06-01T00:00:00Z"}`+"\n", out.String())
+	entry.Commands = [][]byte{{1}}
+	require.ErrorContains(t, d.entry(entry), "group 1, entry 2: ")
+}
+
+// TestDumpMakesNoKeys: a folder that lacks one is left as it is.
+func TestDumpMakesNoKeys(t *testing.T) {
+	t.Chdir(t.TempDir())
+	writeText(t, "node.json", "{}")
+	misused(t, "debug dump log --data-dir .", "key missing: kek.key")
+	misused(t, "cluster recover --data-dir .", "key missing: kek.key")
+	require.NoError(t, writeSecret("kek.key", newSecret()))
+	require.Equal(t, "1 cloudlicenses: . has no log.key\n", said(t, "debug dump log --data-dir ."))
 }

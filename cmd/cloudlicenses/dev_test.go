@@ -4,27 +4,23 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"fmt"
 	"io"
-	"log"
+	"log/slog"
 	"net"
 	"net/http"
-	"net/http/httptest"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"sync"
-	"sync/atomic"
-	"syscall"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses/api"
-	"github.com/cloudlicenses/cloudlicenses/shard"
+	"github.com/cloudlicenses/cloudlicenses/cluster"
+	"github.com/cloudlicenses/cloudlicenses/internal/dnstxt"
+	"github.com/cloudlicenses/cloudlicenses/internal/freeport"
+	"github.com/cloudlicenses/cloudlicenses/notify"
 )
 
 // running is a command that runs in the test's process until it is stopped.
@@ -53,21 +49,30 @@ func (b *lockedBuffer) String() string {
 	return b.buf.String()
 }
 
-// startCommand runs a command line and waits for its ready file.
-func startCommand(t *testing.T, ready string, args ...string) (*running, readyFile) {
-	t.Helper()
-	require.NoError(t, os.RemoveAll(ready))
-	ctx, cancel := context.WithCancel(t.Context())
+// start runs a command line until it is drained, or the test is over.
+func start(t *testing.T, args ...string) *running {
+	ctx, cancel := context.WithCancel(context.Background())
 	r := &running{stop: cancel, done: make(chan int, 1), stdout: &lockedBuffer{}, stderr: &lockedBuffer{}}
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
-		r.done <- execute(ctx, append(args, "--ready-file", ready), nil, r.stdout, r.stderr)
+		r.done <- execute(ctx, args, nil, r.stdout, r.stderr)
 	}()
 	t.Cleanup(func() { // a node whose folder goes before it has ended ends the process
 		cancel()
-		<-ended
+		select {
+		case <-ended:
+		case <-time.After(time.Minute):
+		}
 	})
+	return r
+}
+
+// startCommand runs a command line and waits for its ready file.
+func startCommand(t *testing.T, ready string, args ...string) (*running, readyFile) {
+	t.Helper()
+	require.NoError(t, os.RemoveAll(ready))
+	r := start(t, append(args, "--ready-file", ready)...)
 	var file readyFile
 	require.Eventually(t, func() bool { return readJSONFile(ready, &file) == nil || len(r.done) > 0 }, time.Minute, 10*time.Millisecond)
 	require.NotEmpty(t, file.Nodes, r.stderr.String())
@@ -101,15 +106,16 @@ func TestDev(t *testing.T) {
 	require.Equal(t, "mercedes", file.Demo.TenantID)
 	require.Equal(t, "davinci-configurator-se", file.Demo.ProductID)
 	require.True(t, strings.HasPrefix(file.Demo.TenantURL, "http://mercedes.localhost:"), file.Demo.TenantURL)
-	require.Regexp(t, `(?m)^curl `, dev.stdout.String())
+	require.Contains(t, dev.stdout.String(), "\ncurl -sS "+file.Demo.TenantURL+"/api/v1/licenses/checkout -H 'Authorization: Bearer "+file.Demo.APIKey+
+		`' -d '{"product_id":"davinci-configurator-se","user":"alice@mercedes.com"}'`+"\n")
 	for _, n := range []string{"", "n1", "n2", "n3"} {
 		token, err := os.ReadFile(filepath.Join(data, n, "admin.token"))
 		require.NoError(t, err)
 		require.Equal(t, file.AdminToken, strings.TrimSpace(string(token)), n)
 	}
-	info, err := os.Stat(ready)
-	require.NoError(t, err)
-	require.Equal(t, modeSecret, info.Mode().Perm(), "it holds keys")
+	requireMode(t, 0o600, ready, filepath.Join(data, "demo.json"), filepath.Join(data, "admin.token"), filepath.Join(data, "dev.log"))
+	require.Regexp(t, `^\S{20} \S{20}$`, file.Demo.AdminPassword+" "+file.Demo.VendorPassword)
+	require.NotEqual(t, file.Demo.AdminPassword, file.Demo.VendorPassword)
 
 	t.Setenv("LICENSE_SERVER_URL", file.Demo.TenantURL)
 	t.Setenv("LICENSE_API_KEY", file.Demo.APIKey)
@@ -145,6 +151,9 @@ func TestDev(t *testing.T) {
 		"  sign-up      http://", "  operators    " + file.Nodes[0].Admin, "  admin token  " + file.AdminToken, "  mails        " + file.MailDir, "  DNS          " + file.DNSAddr,
 		"/v1/dev/dns -H ", "is stored beside it (" + filepath.Join(data, kekFile) + ")", file.Demo.AdminEmail + ", password " + file.Demo.AdminPassword,
 		"LICENSE_API_KEY=" + file.Demo.APIKey + "\n", " run --product " + file.Demo.ProductID, "--admin-token-file " + filepath.Join(data, "admin.token"), "Ctrl-C stops it",
+		"s, in " + data + " (log: " + filepath.Join(data, "dev.log") + ")", "  tenant       " + file.Demo.TenantURL + "\n  API key      " + file.Demo.APIKey + "\n  license      lic-vector-mercedes-",
+		"  vendor       vector-de at " + file.Demo.VendorURL, "export LICENSE_SERVER_URL=" + file.Demo.TenantURL, "cluster status --admin " + file.Nodes[0].Admin,
+		"PUT " + file.Nodes[0].Admin + "/v1/dev/dns -H 'Authorization: Bearer " + file.AdminToken + "'",
 	} {
 		require.Contains(t, dev.stdout.String(), told)
 	}
@@ -191,15 +200,53 @@ func TestDev(t *testing.T) {
 	require.Regexp(t, `(?s)draining\n.*stopped`, dev.stdout.String())
 	require.NoFileExists(t, ready)
 
+	logged := readText(t, filepath.Join(data, "dev.log"))
+	require.Contains(t, logged, `"node":"n3"`)
 	dev, again := startCommand(t, ready, args...)
 	require.Equal(t, file.Demo.APIKey, again.Demo.APIKey, "a key in somebody's shell outlives a restart")
 	require.Equal(t, file.Demo.VendorAPIKey, again.Demo.VendorAPIKey)
 	require.Equal(t, me, asVendor(t, again, again.Nodes[2], http.MethodGet, "/api/v1/me"))
 	require.Equal(t, file.Demo.LicenseID, again.Demo.LicenseID)
 	require.Equal(t, file.AdminToken, again.AdminToken)
+	require.Equal(t, []string{file.Demo.AdminPassword, file.Demo.VendorPassword}, []string{again.Demo.AdminPassword, again.Demo.VendorPassword})
+	require.True(t, strings.HasPrefix(readText(t, filepath.Join(data, "dev.log")), logged), "the log goes on")
 	t.Setenv("LICENSE_SERVER_URL", again.Demo.TenantURL)
 	require.Contains(t, mustRun(t, "leases"), reply["lease_id"], "leases outlive a restart")
 	dev.drain(t)
+}
+
+// TestDevWiring: the nodes' public ports follow each other, and then their admin ports.
+func TestDevWiring(t *testing.T) {
+	port, err := freeport.Ports(8)
+	require.NoError(t, err)
+	d := &devCluster{
+		cfg: &devConfig{dataDir: "d", http: freeport.Loopback(port), nodes: 4, clockOffset: time.Hour, traces: traceConfig{TraceLimit: 7}},
+		kek: []byte("key"), mail: &notify.Folder{}, log: slog.New(slog.DiscardHandler), tail: &logTail{},
+	}
+	d.dns, err = dnstxt.Listen("127.0.0.1:0")
+	require.NoError(t, err)
+	defer d.dns.Close()
+	var w nodeConfig
+	require.NoError(t, d.wire(&w, 1))
+	defer w.closeListeners()
+	require.Equal(t, nodeConfig{
+		id: "n2", dataDir: filepath.Join("d", "n2"), edge: w.edge, admin: w.admin, edgeURL: "http://" + freeport.Loopback(port+1), adminURL: "http://" + freeport.Loopback(port+5),
+		raftAddr: "127.0.0.1:0", gossipAddr: "127.0.0.1:0", bootstrapExpect: 4, groups: 3, replicas: 3, region: "eu-central", domain: "localhost",
+		keks: [][]byte{d.kek}, resolver: d.dns.Addr(), dns: d.dns, mailer: d.mail, mailFrom: notify.Address{Name: "cloudlicenses", Email: "no-reply@localhost"},
+		webhooks: privateWebhooks(), clockOffset: time.Hour, logger: d.log, log: d.tail, traces: d.cfg.traces,
+		tuning: cluster.Tuning{LogWriteLimit: 15 * time.Second}, minFreeDisk: 256 << 20,
+	}, w)
+	require.True(t, filepath.IsAbs(d.mailDir()))
+}
+
+func TestDevNamesDamagedFiles(t *testing.T) {
+	dir := t.TempDir()
+	writeText(t, filepath.Join(dir, "dev.json"), "{")
+	require.Regexp(t, "^1 .* is damaged: .*dev.json: .*remove it to start over", said(t, "dev --http 127.0.0.1:0 --data-dir "+dir))
+	writeText(t, filepath.Join(dir, "demo.json"), "{")
+	_, err := makeDemo(t.Context(), nil, dir)
+	require.ErrorContains(t, err, "remove the file for a new key")
+	require.ErrorContains(t, removeReadyFile(dir), "--ready-file: ")
 }
 
 // opens demands that a URL that dev prints answers a browser with something.
@@ -288,6 +335,7 @@ func TestServerSecured(t *testing.T) {
 	server, file := startCommand(t, ready, withKey...)
 	require.Nil(t, file.Demo)
 	require.Len(t, file.Nodes, 1)
+	require.Equal(t, "localhost n1", file.Domain+" "+file.Nodes[0].ID)
 	require.True(t, strings.HasPrefix(file.Nodes[0].HTTP, "https://"), file.Nodes[0].HTTP)
 
 	t.Setenv(adminTokenEnv, file.AdminToken)
@@ -388,306 +436,9 @@ func TestMain(m *testing.M) {
 	}
 	_ = os.Setenv("XDG_CACHE_HOME", cache) // clients note their leases there
 	_ = os.Setenv(asBinary, "1")           // run starts itself again
+	// Under the race detector, each process that a test starts would sleep for a second at its end.
+	_ = os.Setenv("GORACE", os.Getenv("GORACE")+" atexit_sleep_ms=0")
 	code := m.Run()
 	_ = os.RemoveAll(cache)
 	os.Exit(code)
-}
-
-// TestRunPassesSignalsOn uses a separate process, since signals are per process.
-func TestRunPassesSignalsOn(t *testing.T) {
-	binary, err := os.Executable()
-	require.NoError(t, err)
-	dir := t.TempDir()
-	dev, file := startCommand(t, filepath.Join(dir, "ready.json"), "dev", "--data-dir", filepath.Join(dir, "data"), "--http", "127.0.0.1:0", "--nodes", "1")
-	defer dev.drain(t)
-	t.Setenv("LICENSE_SERVER_URL", file.Demo.TenantURL)
-	t.Setenv("LICENSE_API_KEY", file.Demo.APIKey)
-
-	run := exec.CommandContext(t.Context(), binary, "run", "--product", file.Demo.ProductID, "--",
-		"sh", "-c", `trap 'echo stopping; exit 9' TERM; echo started; while :; do sleep 0.05; done`)
-	run.Env = append(os.Environ(), asBinary+"=1")
-	printed := &lockedBuffer{}
-	run.Stdout, run.Stderr = printed, printed
-	require.NoError(t, run.Start())
-	require.Eventually(t, func() bool { return strings.Contains(printed.String(), "started") }, time.Minute, 10*time.Millisecond)
-	require.Contains(t, mustRun(t, "leases"), file.Demo.ProductID)
-	require.NoError(t, run.Process.Signal(syscall.SIGTERM))
-	err = run.Wait()
-	var exit *exec.ExitError
-	require.ErrorAs(t, err, &exit, printed.String())
-	require.Equal(t, 9, exit.ExitCode(), "the program's own")
-	require.Contains(t, printed.String(), "stopping")
-	require.JSONEq(t, `[]`, mustRun(t, "leases", "-o", "json"), "the lease was returned")
-
-	code, _, errs := runCommand(t, "run", "--product", "unknown", "--", "true")
-	require.Equal(t, exitForbidden, code)
-	require.Contains(t, errs, "product_not_found")
-	code, _, _ = runCommand(t, "run", "--product", file.Demo.ProductID, "--", "/does/not/exist")
-	require.Equal(t, exitNotFound, code)
-}
-
-// TestRunKeepsTheLicenseOfWhatRuns: a program has its license for as long as it runs, although its launcher
-// has ended, or `run` was killed.
-func TestRunKeepsTheLicenseOfWhatRuns(t *testing.T) {
-	if runtime.GOOS != "linux" {
-		t.Skip("only Linux tells what a program leaves running")
-	}
-	dir := t.TempDir()
-	dev, file := startCommand(t, filepath.Join(dir, "ready.json"), "dev", "--data-dir", filepath.Join(dir, "data"), "--http", "127.0.0.1:0", "--nodes", "1")
-	defer dev.drain(t)
-	t.Setenv("LICENSE_SERVER_URL", file.Demo.TenantURL)
-	t.Setenv("LICENSE_API_KEY", file.Demo.APIKey)
-	users := func() (names []string) {
-		var leases []struct{ User string }
-		require.NoError(t, json.Unmarshal([]byte(mustRun(t, "leases", "-o", "json")), &leases))
-		for _, l := range leases {
-			names = append(names, l.User)
-		}
-		return names
-	}
-	// Each program runs until its file is there.
-	until := func(name string) string {
-		return "while [ ! -e " + filepath.Join(dir, name) + " ]; do sleep 0.02; done"
-	}
-	end := func(name string) { require.NoError(t, os.WriteFile(filepath.Join(dir, name), nil, 0o600)) }
-
-	code, _, errs := runCommand(t, "run", "--product", file.Demo.ProductID, "--user", "launched", "--", "sh", "-c", "("+until("launched")+") & echo launched; exit 3")
-	require.Equal(t, 3, code, errs)
-	require.Equal(t, []string{"launched"}, users())
-
-	binary, err := os.Executable()
-	require.NoError(t, err)
-	killed := exec.CommandContext(t.Context(), binary, "run", "--product", file.Demo.ProductID, "--user", "killed", "--", "sh", "-c", until("killed"))
-	require.NoError(t, killed.Start())
-	require.Eventually(t, func() bool { return len(users()) == 2 }, time.Minute, 10*time.Millisecond)
-	require.NoError(t, killed.Process.Kill())
-	require.Error(t, killed.Wait())
-	mustRun(t, "run", "--product", file.Demo.ProductID, "--user", "next", "--", "true") // it ends what crashed programs left
-	require.Equal(t, []string{"launched", "killed"}, users())
-
-	// Who ends the program means what it started, too.
-	ended := exec.CommandContext(t.Context(), binary, "run", "--product", file.Demo.ProductID, "--user", "ended", "--", "sh", "-c", "("+until("never")+") & wait")
-	require.NoError(t, ended.Start())
-	require.Eventually(t, func() bool { return len(users()) == 3 }, time.Minute, 10*time.Millisecond)
-	require.NoError(t, ended.Process.Signal(syscall.SIGTERM))
-	require.Error(t, ended.Wait())
-	require.Equal(t, []string{"launched", "killed"}, users())
-
-	// A signal that doesn't ask it to end means the program alone.
-	reloaded := exec.CommandContext(t.Context(), binary, "run", "--product", file.Demo.ProductID, "--user", "reloaded", "--", "sh", "-c",
-		"trap 'exit 0' HUP; ("+until("launched")+") & touch "+filepath.Join(dir, "trapped")+"; while :; do sleep 0.02; done")
-	require.NoError(t, reloaded.Start())
-	require.Eventually(t, func() bool { _, err := os.Stat(filepath.Join(dir, "trapped")); return err == nil }, time.Minute, 10*time.Millisecond)
-	require.NoError(t, reloaded.Process.Signal(syscall.SIGHUP))
-	require.NoError(t, reloaded.Wait())
-	require.Equal(t, []string{"launched", "killed", "reloaded"}, users())
-
-	end("launched")
-	end("killed")
-	require.Eventually(t, func() bool { return len(users()) == 0 }, time.Minute, 10*time.Millisecond)
-
-	code, _, errs = runCommand(t, "run", "--product", file.Demo.ProductID, "--return-at-exit", "--", "sh", "-c", "("+until("daemon")+") >/dev/null 2>&1 &")
-	require.Equal(t, exitOK, code, errs)
-	require.Empty(t, users())
-	end("daemon")
-}
-
-// TestRunWaitsForASeat: without --wait a script can tell "no seat free" from a failure; with it,
-// the program starts as soon as a seat comes free.
-func TestRunWaitsForASeat(t *testing.T) {
-	dir := t.TempDir()
-	dev, file := startCommand(t, filepath.Join(dir, "ready.json"), "dev", "--data-dir", filepath.Join(dir, "data"), "--http", "127.0.0.1:0", "--nodes", "1")
-	defer dev.drain(t)
-	t.Setenv("LICENSE_SERVER_URL", file.Demo.TenantURL)
-	t.Setenv("LICENSE_API_KEY", file.Demo.APIKey)
-	var all struct {
-		ID string `json:"lease_id"`
-	}
-	require.NoError(t, json.Unmarshal([]byte(mustRun(t, "checkout", "--product", file.Demo.ProductID, "--count", "20", "-o", "json")), &all))
-	for _, args := range [][]string{{"checkout", "--product", file.Demo.ProductID}, {"run", "--product", file.Demo.ProductID, "--wait", "100ms", "--", "true"}} {
-		code, _, errs := runCommand(t, args...)
-		require.Equal(t, exitNoSeat, code, errs)
-	}
-	stdout, stderr := &lockedBuffer{}, &lockedBuffer{}
-	ended := make(chan int, 1)
-	go func() {
-		ended <- execute(t.Context(), []string{"run", "--product", file.Demo.ProductID, "--wait", "1m", "--", "echo", "started"}, nil, stdout, stderr)
-	}()
-	require.Eventually(t, func() bool { return strings.Contains(stderr.String(), "waiting for one for up to 1m") }, 20*time.Second, 10*time.Millisecond)
-	require.Empty(t, stdout.String())
-	mustRun(t, "return", all.ID)
-	require.Equal(t, exitOK, <-ended, stderr.String())
-	require.Equal(t, "started\n", stdout.String())
-}
-
-// TestRunTellsWhyNoServerAnswers: for an unknown authority the error names the missing flag,
-// and for a closed port it says that nothing is listening.
-func TestRunTellsWhyNoServerAnswers(t *testing.T) {
-	server := httptest.NewUnstartedServer(http.NotFoundHandler())
-	server.Config.ErrorLog = log.New(io.Discard, "", 0)
-	server.StartTLS()
-	defer server.Close()
-	gone := httptest.NewServer(http.NotFoundHandler())
-	gone.Close()
-	t.Setenv("LICENSE_API_KEY", "clsk_acme_x")
-	for _, args := range [][]string{
-		{"run", "--product", "p", "--timeout", "2s", "--", "true"}, {"checkout", "--product", "p", "--timeout", "2s"},
-		{"return", "lease-1", "--timeout", "2s"}, {"leases", "--timeout", "2s"},
-	} {
-		t.Setenv("LICENSE_SERVER_URL", server.URL)
-		want := exitNoServer
-		if args[0] == "return" { // as if one of several can't be returned
-			want = exitFailed
-		}
-		code, _, errs := runCommand(t, args...)
-		require.Equal(t, want, code)
-		require.Contains(t, errs, "--ca-file", args)
-		t.Setenv("LICENSE_SERVER_URL", gone.URL)
-		code, _, errs = runCommand(t, args...)
-		require.Equal(t, want, code)
-		require.Contains(t, errs, "connection refused: nothing listens at "+strings.TrimPrefix(gone.URL, "http://"), args)
-		require.Equal(t, 1, strings.Count(errs, "connection refused"), errs)
-		require.NotContains(t, errs, "/api/v1", "the URL is named once")
-	}
-}
-
-// TestRunTellsOfHTTPS: http:// to an HTTPS port, of a node or a proxy, is reported at once.
-func TestRunTellsOfHTTPS(t *testing.T) {
-	sec, err := securityOf(newCerts(t), "n1")
-	require.NoError(t, err)
-	ln, err := net.Listen("tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	node := api.New(api.Config{Domain: "localhost", Shard: shard.New(shard.Config{Domain: "localhost"})})
-	served := make(chan error, 1)
-	go func() { served <- node.Serve(secured(ln, sec.edge)) }()
-	defer func() { require.NoError(t, node.Shutdown(context.Background())); require.NoError(t, <-served) }()
-	proxy := httptest.NewUnstartedServer(http.NotFoundHandler())
-	proxy.Config.ErrorLog = log.New(io.Discard, "", 0)
-	proxy.StartTLS()
-	defer proxy.Close()
-	t.Setenv("LICENSE_API_KEY", "clsk_acme_x")
-	for address, want := range map[string]string{
-		ln.Addr().String():             "checkout of p: license server: this port speaks HTTPS",
-		proxy.Listener.Addr().String(): "after 1 attempt: license server: Client sent an HTTP request to an HTTPS server.",
-	} {
-		t.Setenv("LICENSE_SERVER_URL", "http://"+address)
-		code, _, errs := runCommand(t, "run", "--product", "p", "--", "true")
-		require.Contains(t, []int{exitForbidden, exitNoServer}, code)
-		require.Contains(t, errs, want)
-	}
-}
-
-// TestRunTellsOfACrash: a program that a signal ends is returned as crashed, so that starting it again is
-// no second use; one that somebody ends, or that fails, is not.
-func TestRunTellsOfACrash(t *testing.T) {
-	var returned atomic.Value
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		now := time.Now().UTC()
-		if strings.HasSuffix(r.URL.Path, "/checkout") {
-			w.WriteHeader(http.StatusCreated)
-			_ = json.NewEncoder(w).Encode(map[string]any{
-				"lease_id": "lease-1", "license_id": "l", "product_id": "p", "user": "u", "type": "commit", "count": 1,
-				"issued_at": now, "expires_at": now.Add(5 * time.Minute), "heartbeat_seconds": 100,
-			})
-			return
-		}
-		body, _ := io.ReadAll(r.Body)
-		returned.Store(string(body))
-		_ = json.NewEncoder(w).Encode(map[string]any{"lease_id": "lease-1", "type": "commit", "returned_at": now, "reason": "returned"})
-	}))
-	defer server.Close()
-	t.Setenv("LICENSE_SERVER_URL", server.URL)
-	t.Setenv("LICENSE_API_KEY", "clsk_acme_x")
-	for program, want := range map[string]struct {
-		code    int
-		crashed bool
-	}{
-		"kill -SEGV $$": {139, true}, "kill -9 $$": {137, true}, "exit 139": {139, true}, // as a shell says of its program
-		"kill -TERM $$": {143, false}, "exit 1": {1, false}, "true": {0, false},
-	} {
-		code, _, errs := runCommand(t, "run", "--product", "p", "--", "sh", "-c", program)
-		require.Equal(t, want.code, code, errs)
-		require.Equal(t, want.crashed, strings.Contains(returned.Load().(string), `"crashed":true`), program)
-	}
-}
-
-// TestRunRegainsItsSeat: if the lease expires while the program runs, as after the machine's sleep, the
-// program goes on with a new one. One that an administrator has released is not replaced.
-func TestRunRegainsItsSeat(t *testing.T) {
-	for ended, want := range map[string]string{"lease_expired": "lease-2", "lease_released": ""} {
-		var mu sync.Mutex
-		var leases int
-		var returned string
-		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			mu.Lock()
-			defer mu.Unlock()
-			now := time.Now().UTC()
-			var sent struct {
-				ID string `json:"lease_id"`
-			}
-			_ = json.NewDecoder(r.Body).Decode(&sent)
-			switch {
-			case strings.HasSuffix(r.URL.Path, "/checkout"):
-				leases++
-				w.WriteHeader(http.StatusCreated)
-				_ = json.NewEncoder(w).Encode(map[string]any{
-					"lease_id": fmt.Sprintf("lease-%d", leases), "license_id": "l", "product_id": "p", "user": "u", "type": "commit", "count": 1,
-					"issued_at": now, "expires_at": now.Add(3 * time.Second), "heartbeat_seconds": 0.2,
-				})
-			case strings.HasSuffix(r.URL.Path, "/heartbeat") && sent.ID == "lease-1":
-				w.WriteHeader(http.StatusGone)
-				_, _ = fmt.Fprintf(w, `{"code":%q,"status":410}`, ended)
-			case strings.HasSuffix(r.URL.Path, "/heartbeat"):
-				_ = json.NewEncoder(w).Encode(map[string]any{"lease_id": sent.ID, "expires_at": now.Add(3 * time.Second)})
-			default:
-				returned = sent.ID
-				_ = json.NewEncoder(w).Encode(map[string]any{"lease_id": sent.ID, "type": "commit", "returned_at": now, "reason": "returned"})
-			}
-		}))
-		t.Setenv("LICENSE_SERVER_URL", server.URL)
-		t.Setenv("LICENSE_API_KEY", "clsk_acme_x")
-		stdin, program := io.Pipe()
-		stdout, stderr := &lockedBuffer{}, &lockedBuffer{}
-		exited := make(chan int, 1)
-		go func() {
-			exited <- execute(t.Context(), []string{"run", "--product", "p", "--", "cat"}, stdin, stdout, stderr)
-		}()
-		told := "the program goes on with lease-2"
-		if want == "" {
-			told = "lease-1 is lost"
-		}
-		require.Eventually(t, func() bool { return strings.Contains(stderr.String(), told) }, time.Minute, 10*time.Millisecond)
-		require.NoError(t, program.Close())
-		require.Equal(t, exitOK, <-exited, stderr.String())
-		server.Close()
-		require.Equal(t, want, returned, stderr.String())
-	}
-}
-
-// TestRunTellsOfAReturnThatWaits: if the server is gone when the program ends, the user is
-// told.
-func TestRunTellsOfAReturnThatWaits(t *testing.T) {
-	stdout, stderr := &lockedBuffer{}, &lockedBuffer{}
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		now := time.Now().UTC()
-		switch {
-		case strings.HasSuffix(r.URL.Path, "/checkout"):
-			w.WriteHeader(http.StatusCreated)
-			_ = json.NewEncoder(w).Encode(map[string]any{
-				"lease_id": "lease-1", "license_id": "l", "product_id": "p", "user": "u", "type": "commit", "count": 1,
-				"issued_at": now, "expires_at": now.Add(5 * time.Minute), "heartbeat_seconds": 100,
-			})
-		case !strings.Contains(stderr.String(), "lease-1 can't be returned yet"):
-			w.WriteHeader(http.StatusServiceUnavailable)
-			_, _ = io.WriteString(w, `{"code":"no_leader","status":503,"retryable":true}`)
-		default:
-			_ = json.NewEncoder(w).Encode(map[string]any{"lease_id": "lease-1", "type": "commit", "returned_at": now, "reason": "returned"})
-		}
-	}))
-	defer server.Close()
-	t.Setenv("LICENSE_SERVER_URL", server.URL)
-	t.Setenv("LICENSE_API_KEY", "clsk_acme_x")
-	code := execute(t.Context(), []string{"run", "--product", "p", "--", "true"}, nil, stdout, stderr)
-	require.Equal(t, exitOK, code, stderr.String())
-	require.Contains(t, stderr.String(), "lease-1 is returned")
 }

@@ -63,6 +63,7 @@ func TestStrangers(t *testing.T) {
 
 // TestStrangersGiveUp: a new node that the cluster's keys or certificates keep out ends, and says why.
 func TestStrangersGiveUp(t *testing.T) {
+	t.Parallel()
 	ours, others, seed := newCerts(t), newCerts(t), freeAddress(t)
 	server := func(id, certs, gossip string, more ...string) []string {
 		return append([]string{

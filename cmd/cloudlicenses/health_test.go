@@ -1,7 +1,6 @@
 package main
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
 	"net"
@@ -66,20 +65,7 @@ func newNodes(t *testing.T, count int, more ...string) []*testNode {
 }
 
 func (n *testNode) run(t *testing.T, more ...string) {
-	ctx, cancel := context.WithCancel(context.Background())
-	n.running = &running{stop: cancel, done: make(chan int, 1), stdout: &lockedBuffer{}, stderr: &lockedBuffer{}}
-	r, ended := n.running, make(chan struct{})
-	go func() {
-		defer close(ended)
-		r.done <- execute(ctx, append(n.args[:len(n.args):len(n.args)], more...), nil, r.stdout, r.stderr)
-	}()
-	t.Cleanup(func() { // before its folder is removed: a node without one ends this process
-		cancel()
-		select {
-		case <-ended:
-		case <-time.After(time.Minute):
-		}
-	})
+	n.running = start(t, slices.Concat(n.args, more)...)
 }
 
 // health is what /readyz or /healthz replies.
@@ -112,11 +98,13 @@ func becomes(t *testing.T, url string, code int) (h health) {
 // A node that has not joined its cluster refuses connections on its public port, so that
 // clients turn to another node at once. If that takes long, it answers with the reason.
 func TestStartingNodeRefusesConnections(t *testing.T) {
+	t.Parallel()
 	n := startNodes(t, 1, "--bootstrap-expect", "2")[0]
 	becomes(t, "http://"+n.admin+"/healthz", 200)
 	_, err := net.Dial("tcp", n.http)
 	require.ErrorIs(t, err, syscall.ECONNREFUSED)
-	code, _, errs := runCommand(t, "server", "--node-id", "n2", "--data-dir", t.TempDir(), "--bootstrap-expect", "1", "--insecure", "--http", n.http)
+	code, _, errs := runCommand(t, "server", "--node-id", "n2", "--data-dir", t.TempDir(), "--bootstrap-expect", "1", "--insecure", "--http", n.http,
+		"--raft", "127.0.0.1:0", "--gossip", "127.0.0.1:0")
 	require.Equal(t, exitFailed, code)
 	require.Contains(t, errs, "is in use: --http", "the port is taken all the same")
 
@@ -130,6 +118,7 @@ func TestStartingNodeRefusesConnections(t *testing.T) {
 // Load balancers are told about the node that they ask, not about every group: group i has its
 // only replica on node i.
 func TestHealthIsTheNodesOwn(t *testing.T) {
+	t.Parallel()
 	nodes := startNodes(t, 3, "--bootstrap-expect", "3", "--groups", "2", "--replicas", "1")
 	for _, n := range nodes {
 		require.Empty(t, becomes(t, "http://"+n.admin+"/readyz", 200).Warnings)
@@ -162,6 +151,7 @@ func TestHealthIsTheNodesOwn(t *testing.T) {
 
 // TestFormingSaysWhatIsMissing: nodes for a new cluster, replicas for a restarted one.
 func TestFormingSaysWhatIsMissing(t *testing.T) {
+	t.Parallel()
 	says := func(n *testNode, what string) {
 		t.Helper()
 		require.Eventually(t, func() bool { return strings.Contains(n.stderr.String(), what) }, time.Minute, 50*time.Millisecond, "%s", n.stderr)

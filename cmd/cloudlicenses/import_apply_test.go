@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"maps"
 	"strings"
 	"testing"
 
@@ -192,6 +193,17 @@ func TestImportComparesLicenses(t *testing.T) {
 			issued: []string{issuedCAD("a", ok, "2026-01-01", "2027-03-31", 3), issuedCAD("b", ok, "2027-04-01", "", 2)}, planned: []importer.License{now, later}, result: "overwritten|a, b",
 			changes: []string{"licenses/a ", "licenses/b "},
 		},
+		"one that is the same stays": {
+			issued: []string{issuedNow, issuedCAD("b", ok, "2027-01-01", "", 9)}, planned: []importer.License{now, later}, result: "overwritten|a, b", changes: []string{"licenses/b "},
+		},
+		"one that shrinks before one that grows": {
+			issued: []string{issuedCAD("a", ok, "2026-01-01", "2026-09-30", 3), issuedCAD("b", ok, "2026-10-01", "", 2)}, planned: []importer.License{now, later}, result: "overwritten|a, b",
+			changes: []string{"licenses/b ", "licenses/a "},
+		},
+		"revoked twice": {
+			issued: []string{issuedNow, issuedCAD("r", "revoked", "2027-01-01", "", 2), issuedCAD("s", "revoked", "2027-02-01", "", 2)}, planned: []importer.License{now, later},
+			result: "overwritten|a, new", changes: []string{"import-acme-4"}, diff: "- revoked r\n  - revoked s\n  + from 2027-01-01: commit_qty 2",
+		},
 		"one that has not begun moves": {issued: []string{issuedCAD("b", ok, "2026-07-01", "", 2)}, planned: []importer.License{later}, result: "overwritten|b", changes: []string{`"start_date":"2027-01-01"`}},
 		"one that has begun can't":     {issued: []string{issuedCAD("a", ok, importDay, "", 2)}, planned: []importer.License{later}, refusal: "let a end before 2027-01-01 first"},
 		"one too many":                 {issued: []string{issuedNow, issuedCAD("b", ok, "2026-12-31", "", 2)}, planned: []importer.License{now}, refusal: "revoke b first"},
@@ -259,5 +271,28 @@ func TestImportSettlesConflicts(t *testing.T) {
 		require.Equal(t, c.changes == nil, err != nil, err)
 		require.Equal(t, fmt.Sprintf(printed, c.existing, c.missing), out)
 		require.Equal(t, c.changes, s.changed())
+	}
+}
+
+// TestImportStopsAtARefusal: nothing is changed unless all was read, and nothing after a change that fails.
+func TestImportStopsAtARefusal(t *testing.T) {
+	plan := plannedCAD(importer.License{Start: importDay, End: "2026-12-31", Seats: 3}, importer.License{Start: "2027-01-01", End: "2027-12-31"}, importer.License{Start: "2028-01-01", End: importer.Forever})
+	vendor, tenant := vendorWith(issuedCAD("a", "provisioned", importDay, "2026-12-31", 1)), tenantWith(listOf(), listOf(), listOf())
+	vendor["PATCH /api/v1/licenses/a"] = []string{"{}"}
+	for _, replies := range []script{vendor, tenant} {
+		for request, reply := range maps.Clone(replies) {
+			replies[request] = []string{"500 broken"}
+			s := play(t, vendor)
+			out, err := applyImport(t, s, play(t, tenant), importFlags{onConflict: conflictOverwrite}, plan)
+			require.ErrorContains(t, err, "broken", request)
+			if strings.HasPrefix(request, "GET") {
+				require.Empty(t, s.changed(), request)
+			} else {
+				require.Regexp(t, "^license cad: .*; the same command goes on from here$", err.Error())
+				require.Contains(t, out, "license|cad|differs|a\n")
+				require.Len(t, s.changed(), map[bool]int{true: 1, false: 2}[strings.HasPrefix(request, "PATCH")])
+			}
+			replies[request] = reply
+		}
 	}
 }

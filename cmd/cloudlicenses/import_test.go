@@ -2,11 +2,15 @@ package main
 
 import (
 	"bytes"
+	"encoding/json"
+	"io"
 	"net/http"
 	"net/url"
 	"os"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -50,6 +54,41 @@ func TestImportShowsItsPlan(t *testing.T) {
 	vendor := play(t, vendorWith())
 	importWith(t, map[string]string{vendorURLEnv: vendor.url, vendorKeyEnv: "key"})
 	require.Regexp(t, `(?s)^0 .*Left out:\n.*\nKIND\|NAME\|RESULT\|REMARK\nproduct\|cad\|unchanged\|-\nlicense\|cad\|created\|new\n`, said(t, "import flexnet a.lic --apply --tenant acme"))
+	require.Contains(t, vendor.changed()[0], `"currency":"EUR"`)
+
+	type outcome struct {
+		Changes []importChange
+		Skipped string
+	}
+	var got outcome
+	require.NoError(t, json.Unmarshal([]byte(mustRun(t, strings.Fields("import flexnet a.lic --apply --tenant acme --crm-account A7 --customer-name Own --currency CHF -o json")...)), &got))
+	require.Equal(t, outcome{
+		[]importChange{{Kind: "product", Name: "cad", Result: "unchanged"}, {Kind: "license", Name: "cad", Result: "created", Remark: "new"}}, strings.TrimSpace(leftToTenant),
+	}, got)
+	require.Regexp(t, `"crm_account_id":"A7","name":"Own".*"currency":"CHF"`, vendor.changed()[1])
+	misused(t, "import flexnet a.lic --apply -o json", "--tenant is missing")
+	misused(t, "import flexnet a.lic --apply --ca-file none", "--ca-file")
+	misused(t, "import flexnet none.lic", "no such file")
+	require.Equal(t, exitFailed, execute(t.Context(), []string{"import", "flexnet", "a.lic"}, nil, &losesLine{}, io.Discard))
+	importWith(t, map[string]string{vendorURLEnv: "http://" + freeAddress(t), vendorKeyEnv: "key"})
+	require.Regexp(t, "(?s)^69 .*connection refused", said(t, "import flexnet a.lic --apply --tenant acme"))
+
+	var out strings.Builder
+	in := strings.NewReader("INCREMENT a acmed 1.0 permanent uncounted HOSTID=ANY SIGN=A0\nINCREMENT b other 1.0 permanent 1 SIGN=A0\n")
+	require.Zero(t, execute(t.Context(), strings.Fields("import flexnet - --daemon acmed --uncounted 7 --product a=Fem"), in, &out, io.Discard))
+	require.Regexp(t, `LICENSE\nFem\|permanent\|commit_qty 7.*\n\n`, columns(out.String()))
+}
+
+func TestImportShowsEveryPartOfItsPlan(t *testing.T) {
+	var out strings.Builder
+	printPlan(&out, &importer.Plan{
+		Groups: []importer.Group{{Name: "a", Users: []string{"ann"}, Hosts: []string{"ws-1"}}, {Name: "b"}},
+		Products: []importer.Product{
+			{ID: "cad", Licenses: []importer.License{{End: "2026-12-31", Seats: 1}, {Start: "2027-01-01", End: importer.Forever, Seats: 2}}},
+			{ID: "cam", Rules: importer.Rules{IdleSeconds: 900, BorrowLowWater: 1}},
+		},
+	}, importDay)
+	require.Regexp(t, `^PRODUCT.*\ncad\|until 2026-12-31\|commit_qty 1\ncad\|.*2027-01-01.*\|commit_qty 2\n\nGROUP.*\na\|ann, ws-1\nb\|-\n\nPRODUCT.*\ncam\|.*\ncam\|.*\n\n$`, columns(out.String()))
 }
 
 func TestImportFileSize(t *testing.T) {
@@ -67,9 +106,9 @@ func TestImportNotesAreGathered(t *testing.T) {
 	var out strings.Builder
 	printNotes(&out, []importer.Note{
 		note("a", 1, importer.LeftOut, "expired"), note("a", 2, importer.Differs, "rounded"), note("a", 3, importer.LeftOut, "expired"),
-		note("b", 1, importer.LeftOut, "expired"), note("b", 2, importer.NotUnderstood, "what?"),
+		note("b", 1, importer.LeftOut, "expired"), note("b", 2, importer.NotUnderstood, "what?"), note("b", 3, importer.NoCounterpart, "dongle"),
 	})
-	require.Equal(t, "Not understood:\n  b:2: what?\n\nImported, with a difference:\n  a:2: rounded\n\nLeft out:\n  a:1,3: expired\n  b:1: expired\n\n", out.String())
+	require.Equal(t, "Not understood:\n  b:2: what?\n\nNo counterpart:\n  b:3: dongle\n\nImported, with a difference:\n  a:2: rounded\n\nLeft out:\n  a:1,3: expired\n  b:1: expired\n\n", out.String())
 	letters := strings.Split("abcdefghijklm", "")
 	require.Equal(t, "abcdefghijkl", someOf(letters[:12], ""))
 	require.Equal(t, "abcdefghijkl and 1 more", someOf(letters, ""))
@@ -117,6 +156,22 @@ func TestImportExplainsRefusals(t *testing.T) {
 	}
 }
 
+// TestImportWaitsAsItIsTold: for 90 seconds in all.
+func TestImportWaitsAsItIsTold(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newScripted(script{"GET /a": {noLeader}})
+		retryAfter := ""
+		a := &publicAPI{http: &http.Client{Transport: inMemory{http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			w.Header().Set("Retry-After", retryAfter)
+			retryAfter = "40"
+			s.ServeHTTP(w, r)
+		})}}}
+		require.ErrorContains(t, a.call(t.Context(), http.MethodGet, "/a", nil, nil), "503 no_leader")
+		require.Equal(t, "0s 200ms 40.2s 1m20.2s", s.askedAt())
+		require.Equal(t, 90*time.Second, time.Since(s.began))
+	})
+}
+
 func TestImportReadsAllPagesFromTheLeader(t *testing.T) {
 	s := play(t, script{
 		"GET /a?consistency=linearizable&limit=100":          {`{"items":[1,2],"next_cursor":"c"}`},
@@ -153,4 +208,11 @@ func TestImportLogsInAndOut(t *testing.T) {
 	require.Empty(t, s.header(login, "Authorization"))
 	require.Equal(t, "application/json", s.header(login, "Content-Type"))
 	require.Equal(t, "Bearer own", s.header("POST /api/v1/logout", "Authorization"))
+
+	require.Error(t, (&importJob{importFlags: &importFlags{}, plan: plannedCAD()}).run(t.Context()))
+	require.Equal(t, s.changed()[:2], s.changed()[2:], "also if it fails")
+	s = play(t, script{login: {`401 {"code":"unauthenticated","title":"No"}`}})
+	_, err = connect("", "ann@example.com", "pw")
+	require.EqualError(t, err, s.url+": No; check "+emailEnv+" and "+passwordEnv)
+	require.ErrorContains(t, (&importJob{importFlags: &importFlags{}, plan: plannedCAD()}).run(t.Context()), ": No; check ")
 }

@@ -79,7 +79,8 @@ func (s *securedCluster) checkOut() {
 	s.t.Cleanup(s.stop)
 	go func() {
 		count := 0
-		for ; ctx.Err() == nil; count++ {
+		for pace := time.Tick(20 * time.Millisecond); ctx.Err() == nil; count++ {
+			<-pace
 			lease, err := client.Checkout(context.Background(), licenseclient.CheckoutRequest{ProductID: "cad", User: "ann"})
 			if err == nil {
 				err = lease.Return(context.Background())

@@ -7,6 +7,8 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -26,6 +28,7 @@ func TestCheckoutExitCodes(t *testing.T) {
 		{&licenseclient.Error{Status: http.StatusConflict, Code: licenseclient.ErrOverageMaxExceeded}, exitNoSeat},
 		{&licenseclient.Error{Status: http.StatusConflict, Code: licenseclient.ErrOverageDeclined}, exitNoSeat},
 		{&licenseclient.Error{Status: http.StatusConflict, Code: licenseclient.ErrOverageCapReached}, exitNoSeat},
+		{&licenseclient.Error{Status: http.StatusConflict, Code: licenseclient.ErrSeatLimitReached}, exitNoSeat},
 		{&licenseclient.Error{Status: http.StatusTooManyRequests, Code: licenseclient.ErrRateLimited, Retryable: true}, exitNoSeat},
 		{&licenseclient.Error{Status: http.StatusConflict, Code: licenseclient.ErrLicenseNotActive}, exitForbidden},
 		{&licenseclient.Error{Status: http.StatusUnauthorized, Code: licenseclient.ErrKeyRevoked}, exitForbidden},
@@ -58,6 +61,9 @@ func TestCheckoutNamesFlags(t *testing.T) {
 		{licenseclient.ErrInvalidField, field("/version"), "checkout of cad: --app-version 9.x: is wrong (invalid_field)"},
 		{licenseclient.ErrInvalidField, append(field("/count"), field("/user")...), "checkout of cad: --count: is wrong; --user: is wrong (invalid_field)"},
 		{licenseclient.ErrInvalidField, field("/hostname"), "checkout of cad: /hostname: is wrong (invalid_field)"},
+		{licenseclient.ErrInvalidField, slices.Concat(field("/product_id"), field("/vendor_id"), field("/project")), "checkout of cad: --product: is wrong; --vendor: is wrong; --project: is wrong (invalid_field)"},
+		{licenseclient.ErrInvalidField, append(field("/fallbacks/10"), field("/borrow_seconds")...), "checkout of cad: --fallback: is wrong; --for: is wrong (invalid_field)"},
+		{licenseclient.ErrInvalidField, []licenseclient.FieldError{{Parameter: "limit", Detail: "is high"}}, "checkout of cad: limit: is high (invalid_field)"},
 		{licenseclient.ErrInvalidField, []licenseclient.FieldError{{Header: "Idempotency-Key", Detail: "is long"}}, "checkout of cad: Idempotency-Key: is long (invalid_field)"},
 		{licenseclient.ErrInvalidField, nil, "checkout of cad: license server: no (invalid_field, HTTP 422)"},
 		{licenseclient.ErrVersionNotAllowed, field("/version"), "checkout of cad: license server: no; /version: is wrong (version_not_allowed, HTTP 422)"},
@@ -68,6 +74,9 @@ func TestCheckoutNamesFlags(t *testing.T) {
 		var coded codedError
 		require.ErrorAs(t, err, &coded)
 		require.Equal(t, exitForbidden, coded.code)
+	}
+	for cause, want := range map[error]string{refusedOnWindows: "nothing listens at acme.example.com,", http.ErrSchemeMismatch: "speaks plain HTTP: use http://acme.example.com"} {
+		require.ErrorContains(t, explainServer(client, cause), want)
 	}
 }
 
@@ -116,9 +125,9 @@ func TestLeasesArePrinted(t *testing.T) {
 	t.Setenv("LICENSE_SERVER_URL", server.URL)
 	t.Setenv("LICENSE_API_KEY", "clsk_acme_x")
 
-	granted := mustRun(t, "checkout", "--product", "cad", "--user", "ann", "--count", "3", "--ttl", "5m")
-	require.Regexp(t, `(?m)^lease-1 +lic-1 +overage +3 +2 +ann +2026-01-02T03:09:05Z$`, granted)
-	require.NotContains(t, granted, "a.b.c")
+	table := mustRun(t, "checkout", "--product", "cad", "--user", "ann", "--count", "3", "--ttl", "5m")
+	require.Regexp(t, `(?m)^lease-1 +lic-1 +overage +3 +2 +ann +2026-01-02T03:09:05Z$`, table)
+	require.NotContains(t, table, "a.b.c")
 	require.Equal(t, `{"product_id":"cad","user":"ann","count":3,"ttl_seconds":300}`, asked[0])
 	require.Contains(t, mustRun(t, "checkout", "--product", "cad", "--token"), "\n\na.b.c\n")
 	require.JSONEq(t, `{"lease_id":"lease-1","license_id":"lic-1","product_id":"cad","user":"ann","type":"overage","count":3,"overage_count":2,`+at+`,"heartbeat_seconds":100,"token":"a.b.c"}`,
@@ -141,6 +150,13 @@ func TestWorkstationsNameWhatIsMissing(t *testing.T) {
 	}
 	require.ErrorContains(t, presentCertificate(&http.Transport{}, "", "client.key"), envClientCert)
 	require.ErrorContains(t, presentCertificate(&http.Transport{}, "client.crt", ""), envClientKey)
+
+	var transport http.Transport
+	client := filepath.Join(newCerts(t), "ws-042.example.com")
+	require.NoError(t, presentCertificate(&transport, client+".crt", client+".key"), "without --ca-file")
+	pair, err := transport.TLSClientConfig.GetClientCertificate(nil)
+	require.NoError(t, err)
+	require.Equal(t, "ws-042.example.com", pair.Leaf.Subject.CommonName)
 }
 
 func TestAPlaceIsToldOnce(t *testing.T) {
@@ -149,5 +165,6 @@ func TestAPlaceIsToldOnce(t *testing.T) {
 	for _, place := range []int{2, 2, 1} {
 		tell(licenseclient.Ticket{Place: place})
 	}
-	require.Equal(t, "cloudlicenses: place 2 in the queue\ncloudlicenses: place 1 in the queue\n", out.String())
+	tell(licenseclient.Ticket{Place: 3, EstimatedWaitSeconds: new(150.0)})
+	require.Equal(t, "cloudlicenses: place 2 in the queue\ncloudlicenses: place 1 in the queue\ncloudlicenses: place 3 in the queue, about 2m\n", out.String())
 }

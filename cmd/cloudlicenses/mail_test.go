@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"encoding/json"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -62,11 +63,20 @@ func TestMailWiring(t *testing.T) {
 	require.Equal(t, notify.Address{Name: "Licenses", Email: "ops@licenses.test"}, w.mailFrom)
 	require.False(t, w.webhooks.AllowHTTP)
 
-	cfg = serverConfig{Domain: "licenses.test", SMTPAddr: "mail.test:25", SMTPUser: "u", SMTPPasswordFile: password, WebhookAllowPrivate: true}
+	cfg = serverConfig{Domain: "licenses.test", SMTPAddr: "mail.test:25", SMTPUser: "u", SMTPPasswordFile: password, WebhookAllowPrivate: true, OperatorsMail: "Ops <ops@acme.example>"}
 	require.NoError(t, cfg.wireMail(&w))
-	require.IsType(t, &notify.SMTP{}, w.mailer)
+	want, err := notify.NewSMTP(notify.SMTPConfig{Host: "mail.test", Port: 25, User: "u", Password: "secret"})
+	require.NoError(t, err)
+	require.Equal(t, want, w.mailer)
+	require.Equal(t, "ops@acme.example", w.operatorsMail)
 	require.Equal(t, "no-reply@licenses.test", w.mailFrom.Email)
-	require.True(t, w.webhooks.AllowHTTP)
+	require.Equal(t, "true [0.0.0.0/0 ::/0]", fmt.Sprint(w.webhooks.AllowHTTP, w.webhooks.AllowNetworks))
+	require.ErrorContains(t, (&serverConfig{Domain: "licenses.test", MailDir: password}).wireMail(&w), "--mail-dir")
+
+	want, err = notify.NewSMTP(notify.SMTPConfig{Host: "mail.test", Port: 465, TLS: notify.ImplicitTLS})
+	require.NoError(t, err)
+	require.NoError(t, (&serverConfig{Domain: "licenses.test", SMTPAddr: "mail.test", SMTPTLS: "implicit"}).wireMail(&w))
+	require.Equal(t, want, w.mailer)
 	cfg.SMTPPasswordFile = filepath.Join(dir, "none")
 	require.ErrorContains(t, cfg.wireMail(&w), "--smtp-password-file")
 	cfg.SMTPUser, cfg.SMTPPasswordFile = "", ""

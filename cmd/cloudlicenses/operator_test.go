@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -12,6 +13,8 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/cockroachdb/datadriven"
 	"github.com/spf13/cobra"
@@ -182,6 +185,7 @@ func TestNotAnAdminAddress(t *testing.T) {
 	secured := httptest.NewTLSServer(http.NotFoundHandler())
 	defer secured.Close()
 	require.Contains(t, status(strings.Replace(secured.URL, "https:", "http:", 1)), "speaks TLS: use "+secured.URL)
+	require.Contains(t, status(secured.URL), "issued by an unknown CA: set the cluster's CA with --ca-file")
 	f := newFakeAdmin(t, map[string]string{})
 	f.Config.Handler = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.WriteHeader(http.StatusNotFound)
@@ -407,4 +411,38 @@ func TestAdminFlagComesBeforeItsVariable(t *testing.T) {
 	require.Contains(t, said(t, join), "nothing here (404) (is this its admin address")
 	require.Equal(t, "1 cloudlicenses: bad (400)\n", said(t, join))
 	mustRun(t, "vendor", "list", "--admin", s.url)
+}
+
+func TestAdminURL(t *testing.T) {
+	t.Setenv(adminTokenEnv, "secret")
+	for variable, want := range map[string]string{"": "http://127.0.0.1:8081", "https://n1:8081/": "https://n1:8081"} {
+		t.Setenv(adminURLEnv, variable)
+		var op operator
+		require.NoError(t, op.connect())
+		require.Equal(t, want, op.url)
+	}
+	t.Setenv(adminURLEnv, "n1")
+	misused(t, "plan list", adminURLEnv+` "n1": want a URL`)
+
+	s := playAdmin(t, script{"GET /v1/plans": {"<html>", "{}"}})
+	require.Regexp(t, "^1 cloudlicenses: reply of "+s.url+": ", said(t, "plan list"))
+	mustRun(t, "plan", "list", "--admin-token-file", fileWith(t, " of a file\n"))
+	require.Equal(t, "Bearer of a file", s.header("GET /v1/plans", "Authorization"))
+	require.Empty(t, s.header("GET /v1/plans", "Content-Type"))
+	require.Regexp(t, "^1 .*is a directory", said(t, "plan list --admin-token-file ."))
+	require.Equal(t, mustRun(t, "tenant", "--help"), mustRun(t, "tenant"))
+}
+
+// TestOperatorsWaitForALeader: for 15 seconds, or until they give up.
+func TestOperatorsWaitForALeader(t *testing.T) {
+	for limit, want := range map[time.Duration]time.Duration{time.Hour: 15200 * time.Millisecond, 300 * time.Millisecond: 300 * time.Millisecond} {
+		synctest.Test(t, func(t *testing.T) {
+			s := newScripted(script{"GET /a": {noLeader}})
+			ctx, cancel := context.WithTimeout(t.Context(), limit)
+			defer cancel()
+			op := operator{http: &http.Client{Transport: inMemory{s}}}
+			require.ErrorContains(t, op.call(ctx, http.MethodGet, "/a", nil, nil), "503 no_leader")
+			require.Equal(t, want, time.Since(s.began))
+		})
+	}
 }

@@ -7,6 +7,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -50,11 +51,12 @@ func securityOf(dir, node string) (nodeSecurity, error) {
 
 func TestCertFiles(t *testing.T) {
 	dir := newCerts(t)
-	for _, secret := range []string{caKeyFile, gossipKeyFile, kekFile, "n1/" + nodeKeyFile, "n1/" + gossipKeyFile, "ws-042.example.com.key"} {
-		info, err := os.Stat(filepath.Join(dir, secret))
-		require.NoError(t, err)
-		require.Equal(t, modeSecret, info.Mode().Perm(), secret)
-	}
+	t.Chdir(dir)
+	requireMode(t, 0o600, "ca.key", "gossip.key", "kek.key", "n1/node.key", "n1/gossip.key", "ws-042.example.com.key")
+	requireMode(t, 0o644, "ca.crt", "n1/ca.crt", "n1/node.crt")
+	requireMode(t, 0o700, ".", "n1")
+	require.NotEqual(t, readText(t, kekFile), readText(t, gossipKeyFile))
+	require.NoFileExists(t, issuedFile, "the cluster's CA does not list clients")
 	require.NoFileExists(t, filepath.Join(dir, "n1", caKeyFile))
 
 	code, _, errs := runCommand(t, "cert", "create-ca", "--cert-dir", dir)
@@ -67,9 +69,7 @@ func TestCertFiles(t *testing.T) {
 	certs, err := readCerts(filepath.Join(dir, "n1", nodeCertFile))
 	require.NoError(t, err)
 	leaf := certs[0]
-	for _, host := range []string{nodeName, "n1.example.com", "10.0.0.1", "mercedes.localhost", "127.0.0.1"} {
-		require.NoError(t, leaf.VerifyHostname(host))
-	}
+	require.Equal(t, "[node.cluster.cloudlicenses.internal *.localhost localhost n1.example.com] [10.0.0.1 127.0.0.1 ::1]", fmt.Sprint(leaf.DNSNames, leaf.IPAddresses))
 }
 
 // TestWhatCertificatesSay: for whom they are, for what, and for how long.
@@ -78,12 +78,12 @@ func TestWhatCertificatesSay(t *testing.T) {
 	read := func(name string) *x509.Certificate {
 		certs, err := readCerts(filepath.Join(dir, name))
 		require.NoError(t, err)
-		require.WithinDuration(t, time.Now().Add(-clockSlack), certs[0].NotBefore, time.Minute)
+		require.WithinDuration(t, time.Now().Add(-5*time.Minute), certs[0].NotBefore, time.Minute)
 		return certs[0]
 	}
 	lasts := func(days int, c *x509.Certificate) {
 		t.Helper()
-		require.WithinDuration(t, time.Now().Add(time.Duration(days)*day), c.NotAfter, time.Minute)
+		require.WithinDuration(t, time.Now().Add(time.Duration(days)*24*time.Hour), c.NotAfter, time.Minute)
 	}
 	mustRun(t, "cert", "create-ca", "--cert-dir", dir, "--name", "Our CA", "--days", "10")
 	ca := read(caCertFile)
@@ -114,9 +114,11 @@ func TestWhatCertificatesSay(t *testing.T) {
 	mustRun(t, "cert", "create-client-ca", "--name", "Clients", "--days", "3")
 	dir = defaultClientCADir
 	lasts(3, read(caCertFile))
-	require.Contains(t, mustRun(t, "cert", "create-client", "--name", "ws-2"), "client-ca/ws-2.crt")
+	require.Contains(t, mustRun(t, "cert", "create-client", "--name", "ws-2", "--days", "2"), "Created client-ca/ws-2.crt and client-ca/ws-2.key.\n")
+	lasts(2, read("ws-2.crt"))
+	require.Regexp(t, "^1 .*no CA in certs", said(t, "cert create-client --name ws-2 --cert-dir certs"))
 	require.Equal(t, "Clients", read("ws-2.crt").Issuer.CommonName)
-	mustRun(t, "cert", "create-ca")
+	require.Regexp(t, "(?s)^Created in certs:\n.*\nNext: cloudlicenses cert create-node --cert-dir certs ", mustRun(t, "cert", "create-ca", "--days", "36500"))
 	require.Contains(t, mustRun(t, "cert", "create-client", "--name", "ws-2"), "certs/ws-2.crt")
 }
 
@@ -156,7 +158,16 @@ func TestNodeOfAnotherCA(t *testing.T) {
 	require.NotContains(t, out, "CAs kept")
 	require.NotContains(t, out, "is kept")
 	out = mustRun(t, "cert", "create-node", "--cert-dir", dir, "--node-id", "n3")
-	require.Contains(t, out, "--kek-file "+filepath.Join(dir, kekFile))
+	require.Equal(t, fmt.Sprintf("Created the certificate of n3 in %s/n3.\nStart the node with: cloudlicenses server --node-id n3 --cert-dir %[1]s/n3 --kek-file %[1]s/kek.key …\n", dir), out)
+	for _, lost := range []string{nodeCertFile, gossipKeyFile} {
+		require.NoError(t, os.Remove(filepath.Join(dir, "n3", lost)))
+		require.Contains(t, mustRun(t, "cert", "create-node", "--cert-dir", dir, "--node-id", "n3"), "send it SIGHUP", lost)
+	}
+	require.NotContains(t, mustRun(t, "cert", "create-node", "--cert-dir", dir, "--node-id", "n1", "--out", node), "CAs kept")
+	require.NoError(t, os.Remove(filepath.Join(dir, kekFile)))
+	require.Contains(t, mustRun(t, "cert", "create-node", "--cert-dir", dir, "--node-id", "n4"), "--kek-file KEK …")
+	writeText(t, filepath.Join(node, caCertFile), "")
+	require.Regexp(t, "^1 .*contains no PEM certificate; remove it", said(t, "cert create-node --node-id n1 --cert-dir "+dir+" --out "+node))
 }
 
 // TestRenewalKeepsNames: clients that reach a node by a name go on doing so.
@@ -167,9 +178,10 @@ func TestRenewalKeepsNames(t *testing.T) {
 	mustRun(t, "cert", "create-node", "--cert-dir", dir, "--node-id", "n1", "--host", "10.0.0.9")
 	certs, err := readCerts(filepath.Join(dir, "n1", nodeCertFile))
 	require.NoError(t, err)
-	for _, host := range []string{nodeName, "n1.example.com", "10.0.0.1", "acme.example.com", "10.0.0.9"} {
+	for _, host := range []string{nodeName, "n1.example.com", "10.0.0.1", "example.com", "acme.example.com", "10.0.0.9", "localhost", "acme.localhost"} {
 		require.NoError(t, certs[0].VerifyHostname(host), host)
 	}
+	require.Len(t, certs[0].IPAddresses, 4)
 	require.Len(t, slices.Compact(slices.Sorted(slices.Values(certs[0].DNSNames))), len(certs[0].DNSNames))
 }
 
@@ -197,6 +209,13 @@ func TestNodesProveThemselves(t *testing.T) {
 	require.Error(t, handshake(t, n1.raftServer, client), "a client's certificate")
 	require.Error(t, handshake(t, n1.raftServer, anonymous), "no certificate")
 	require.Error(t, handshake(t, n1.raftServer, old), "TLS 1.2")
+
+	require.Error(t, handshake(t, n1.admin, &tls.Config{InsecureSkipVerify: true, MaxVersion: tls.VersionTLS12}), "TLS 1.2 at the admin address")
+	require.EqualValues(t, []uint16{tls.VersionTLS13, tls.VersionTLS12}, []uint16{n1.raftClient.MinVersion, n1.edge.MinVersion})
+	require.Equal(t, [][]string{{"http/1.1"}, {"h2", "http/1.1"}}, [][]string{n1.admin.NextProtos, n1.edge.NextProtos})
+	roots := n1.raftClient.RootCAs
+	require.ErrorContains(t, verifyServer(tls.ConnectionState{}, roots), "presented no certificate")
+	require.ErrorContains(t, verifyServer(tls.ConnectionState{PeerCertificates: []*x509.Certificate{client.Certificates[0].Leaf}}, roots), nodeName)
 
 	// The public API accepts every client: whether its certificate counts depends on its API key.
 	byName := func(from *tls.Config) *tls.Config {
@@ -292,6 +311,7 @@ func TestDevelopmentKEK(t *testing.T) {
 	require.Len(t, made, secretBytes)
 	require.Equal(t, developmentKEK("t"), made, "nodes that share the token share the key")
 	require.NotEqual(t, developmentKEK(""), made)
+	require.Equal(t, "06b6fabe6a456f87bd9c78be2040bc130a7b01da187cc5d4983aa35780c46cc8\n", readText(t, filepath.Join(dir, kekFile)), "nodes of two releases share it, too")
 
 	cfg.JoinToken = "other"
 	again, _, err := loadDevelopmentKEK(cfg)
@@ -345,18 +365,66 @@ func TestPublicCertificate(t *testing.T) {
 	require.ErrorContains(t, err, cfg.HTTPCert+" expired on")
 	_, err = loadSecurity(cfg, now.Add(-2*day))
 	require.ErrorContains(t, err, "is this machine's clock right?")
+
+	certs, err := loadCertificates(cfg, now)
+	require.NoError(t, err)
+	require.Equal(t, map[string]time.Time{
+		filepath.Join(dir, "n1", caCertFile): certAt(t, dir, caCertFile).NotAfter, cfg.HTTPCert: certAt(t, cfg.HTTPCert).NotAfter,
+		filepath.Join(dir, "n1", nodeCertFile): certAt(t, dir, "n1", nodeCertFile).NotAfter,
+	}, certs.expiries())
+	require.Len(t, certs.expiring(now.AddDate(10, 0, 0)), 3)
+	w := nodeConfig{certificates: certs}
+	cfg.AcceptTerms = true
+	require.NoError(t, cfg.wireACME(&w))
+	require.Equal(t, "public", w.acme.File().Subject.CommonName, "what the file names is not ordered")
+
+	for _, path := range []*string{&cfg.KEKFile, &cfg.JoinTokenFile, &cfg.HTTPKey, &cfg.HTTPCert} { // the last is read first
+		*path = filepath.Join(t.TempDir(), "none")
+		_, err = loadSecurity(cfg, now)
+		require.ErrorContains(t, err, "missing: "+*path)
+		require.Equal(t, exitUsage, processExitCode(err))
+	}
 }
 
-func TestRevocationLists(t *testing.T) {
-	dir := newCerts(t)
-	misused(t, "cert revoke-node --cert-dir "+dir, "want the ID of the node")
-	require.Regexp(t, `^1 .*has issued no certificate for node "n9"`, said(t, "cert revoke-node --node-id n9 --cert-dir "+dir))
-	mustRun(t, "cert", "revoke-node", "--node-id", "n1", "--cert-dir", dir)
-	require.NoError(t, os.Rename(filepath.Join(dir, crlFile), filepath.Join(dir, "n1", crlFile)))
-	_, err := securityOf(dir, "n1")
-	require.ErrorContains(t, err, "was revoked")
-	revoked, err := readCRLs(filepath.Join(dir, "n1", crlFile), nil)
-	require.NoError(t, err)
-	require.Empty(t, revoked, "no CA that is trusted has signed the list")
-	require.NoError(t, revoked.check(tls.ConnectionState{}))
+// TestNoFileOfACAIsReplaced: one that is left is enough to refuse.
+func TestNoFileOfACAIsReplaced(t *testing.T) {
+	for command, files := range map[string][]string{"create-ca": {"ca.crt", "ca.key", "gossip.key", "kek.key"}, "create-client-ca": {"ca.crt", "ca.key"}} {
+		for _, name := range files {
+			dir := t.TempDir()
+			writeText(t, filepath.Join(dir, name), "")
+			require.Regexp(t, "^1 .*"+name+" exists already", said(t, "cert "+command+" --cert-dir "+dir))
+		}
+	}
+}
+
+func TestFaultsOfACAAreNamed(t *testing.T) {
+	dir, other := newCerts(t), newCerts(t)
+	key, cert := filepath.Join(dir, caKeyFile), filepath.Join(dir, caCertFile)
+	own := readText(t, cert)
+	writeText(t, cert, readText(t, key)+own)
+	_, err := loadCA(dir)
+	require.NoError(t, err, "what is no certificate is passed over")
+	for text, want := range map[string]string{
+		"": "contains no PEM key", own: key + ": ", readText(t, filepath.Join(other, caKeyFile)): "do not belong together",
+	} {
+		writeText(t, key, text)
+		require.Regexp(t, "^1 .*"+regexp.QuoteMeta(want), said(t, "cert create-client --name a --cert-dir "+dir))
+	}
+	require.NoError(t, os.Remove(key))
+	require.Regexp(t, "^1 .*the CA's key: ", said(t, "cert revoke-client --name a --cert-dir "+dir))
+	writeText(t, cert, own+"-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n")
+	_, err = loadCA(dir)
+	require.ErrorContains(t, err, "ca.crt: certificate 2: ")
+}
+
+// TestTheCAThatLastsCounts: a node goes on when the first of two CAs has expired.
+func TestTheCAThatLastsCounts(t *testing.T) {
+	dir, brief := newCerts(t), t.TempDir()
+	mustRun(t, "cert", "create-ca", "--cert-dir", brief, "--days", "1")
+	short, long := readText(t, filepath.Join(brief, caCertFile)), readText(t, filepath.Join(dir, caCertFile))
+	for _, bundle := range []string{short + long, long + short} {
+		writeText(t, filepath.Join(dir, "n1", caCertFile), bundle)
+		_, err := loadSecurity(&serverConfig{NodeID: "n1", CertDir: filepath.Join(dir, "n1")}, time.Now().Add(2*day))
+		require.NoError(t, err)
+	}
 }

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -128,6 +129,59 @@ func TestChangedCertificatesAreFollowed(t *testing.T) {
 	require.NotEqual(t, first.edge.Certificates[0].Leaf.SerialNumber, certs.now.Load().edge.Certificates[0].Leaf.SerialNumber)
 }
 
+// TestEveryFileIsWatched: a change of its size or of its time is noticed.
+func TestEveryFileIsWatched(t *testing.T) {
+	t.Chdir(t.TempDir())
+	c := &certificates{cfg: &serverConfig{CertDir: ".", HTTPCert: "http.crt", HTTPKey: "http.key", JoinTokenFile: "tokens", KEKFile: "keks"}}
+	for _, name := range strings.Fields("ca.crt node.crt node.key http.crt http.key ca.crl gossip.key tokens keks") {
+		for _, change := range []struct {
+			text   string
+			second int64
+		}{{"a", 1}, {"b", 2}, {"bb", 2}} {
+			before := c.stamp()
+			writeText(t, name, change.text)
+			require.NoError(t, os.Chtimes(name, time.Time{}, time.Unix(change.second, 0)))
+			require.NotEqual(t, before, c.stamp(), name)
+		}
+	}
+}
+
+// TestChangesAreLoadedOnceTheyRest: at the second look, and not again after a SIGHUP has loaded them.
+func TestChangesAreLoadedOnceTheyRest(t *testing.T) {
+	dir := newCerts(t)
+	certs, err := loadCertificates(&serverConfig{NodeID: "n1", CertDir: filepath.Join(dir, "n1"), acmeConfig: acmeConfig{AcceptTerms: true}}, time.Now())
+	require.NoError(t, err)
+	following := certs.security()
+	synctest.Test(t, func(t *testing.T) {
+		time.Sleep(time.Until(certs.now.Load().ca.NotBefore.Add(day))) // until they are valid
+		hangups, looks, log := make(chan os.Signal), make(chan time.Time), &lockedBuffer{}
+		go certs.follow(hangups, looks, newLogger(log, slog.LevelInfo))
+		defer close(hangups)
+		synctest.Wait()
+		reloads := func() int {
+			looks <- time.Now()
+			synctest.Wait()
+			return strings.Count(log.String(), "were reloaded")
+		}
+		change := func() {
+			key := filepath.Join(dir, "n1", gossipKeyFile)
+			writeText(t, key, readText(t, key)+"\n")
+		}
+		change()
+		require.Equal(t, []int{0, 1, 1}, []int{reloads(), reloads(), reloads()})
+		change()
+		hangups <- syscall.SIGHUP
+		require.Equal(t, []int{2, 2}, []int{reloads(), reloads()})
+		require.NotContains(t, log.String(), "does not name", "tenants get certificates of their own")
+	})
+	now := certs.now.Load()
+	for from, want := range map[*tls.Config]*tls.Config{following.admin: now.admin, following.edge: now.edge, following.raftServer: now.raftServer} {
+		got, err := from.GetConfigForClient(nil)
+		require.NoError(t, err)
+		require.Same(t, want, got)
+	}
+}
+
 // TestExpiringCertificates: operators are warned for the last 30 days of a certificate, or the last third
 // of a short one, and can see before how long it lasts.
 func TestExpiringCertificates(t *testing.T) {
@@ -175,6 +229,13 @@ func TestOnlyAuthenticatedEncryption(t *testing.T) {
 		return &tls.Config{InsecureSkipVerify: true, MaxVersion: tls.VersionTLS12, CipherSuites: ciphers}
 	}
 	require.NoError(t, handshake(t, sec.edge, with(tls.TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384)))
+	var offered []uint16
+	for _, suite := range tls.CipherSuites() {
+		if strings.HasPrefix(suite.Name, "TLS_ECDHE_") && !strings.Contains(suite.Name, "_CBC_") {
+			offered = append(offered, suite.ID)
+		}
+	}
+	require.ElementsMatch(t, offered, sec.edge.CipherSuites)
 	require.Error(t, handshake(t, sec.edge, with(tls.TLS_ECDHE_ECDSA_WITH_AES_256_CBC_SHA, tls.TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA)))
 }
 
@@ -192,9 +253,9 @@ func TestHangupWithoutCertificates(t *testing.T) {
 			dir := t.TempDir()
 			ready := filepath.Join(dir, "ready.json")
 			cmd := exec.Command(os.Args[0], append([]string{name, "--data-dir", dir, "--http", "127.0.0.1:0", "--ready-file", ready}, args...)...)
-			cmd.Env = append(os.Environ(), asBinary+"=1")
-			stderr := &lockedBuffer{}
-			cmd.Stderr = stderr
+			cmd.Env = append(os.Environ(), asBinary+"=1", "CLOUDLICENSES_FAVORITE_COLOR=blue")
+			stdout, stderr := &lockedBuffer{}, &lockedBuffer{}
+			cmd.Stdout, cmd.Stderr = stdout, stderr
 			require.NoError(t, cmd.Start())
 			t.Cleanup(func() { _ = cmd.Process.Kill() })
 			require.Eventually(t, func() bool { return exists(ready) }, time.Minute, 10*time.Millisecond, "%s", stderr)
@@ -203,9 +264,14 @@ func TestHangupWithoutCertificates(t *testing.T) {
 				require.Eventually(t, func() bool {
 					return strings.Contains(stderr.String(), "no certificates to reload")
 				}, 10*time.Second, 10*time.Millisecond)
-				require.NoError(t, cmd.Process.Signal(syscall.SIGTERM))
+				require.Regexp(t, `(?s)"WARN","msg":"ignoring the variable CLOUDLICENSES_FAVORITE_COLOR.*"WARN","msg":"[^"]*protects nothing"`, stderr.String())
+				require.NoError(t, cmd.Process.Signal(syscall.SIGINT))
 			}
 			require.NoError(t, cmd.Wait())
+			if name == "dev" {
+				require.Contains(t, stdout.String(), "\n\n  vendors      http://vendors.localhost:")
+				require.NotContains(t, stdout.String(), "mercedes", "there is no demo")
+			}
 		})
 	}
 }

@@ -44,6 +44,7 @@ func TestRemovedGroup(t *testing.T) {
 // TestStartBesideAGroupInTrouble: a starting node serves the groups that have a leader, even
 // if others have none.
 func TestStartBesideAGroupInTrouble(t *testing.T) {
+	t.Parallel()
 	nodes := startNodes(t, 3, "--bootstrap-expect", "3", "--groups", "2", "--replicas", "1")
 	for _, n := range nodes {
 		becomes(t, "http://"+n.admin+"/readyz", 200)

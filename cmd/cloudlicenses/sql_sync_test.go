@@ -2,7 +2,9 @@ package main
 
 import (
 	"errors"
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -18,6 +20,11 @@ func TestSQLSyncFlags(t *testing.T) {
 	misused(t, "sql-sync --once --interval 0", "--interval 0s")
 	require.Regexp(t, "^1 .*404", said(t, "sql-sync --once --rebuild"), "the node is asked before anything is emptied")
 	require.Regexp(t, "^1 .*failed to connect", said(t, "sql-sync --once"))
+	refused := said(t, "sql-sync --once --dsn postgres://sync:hunter2%@/")
+	require.Regexp(t, "^2 .*--dsn: want", refused, "the flag comes first")
+	require.NotContains(t, refused, "hunter2")
+	t.Setenv(adminTokenEnv, "")
+	misused(t, "sql-sync --once", "no admin token")
 }
 
 // Only the directory's word makes the copy of a tenant go, and only a bad token ends the command.
@@ -33,4 +40,12 @@ func TestSQLSyncReadsRefusals(t *testing.T) {
 	require.NotErrorIs(t, read(`404 {"code":"tenant_not_found","layer":"host"}`), sqlsync.ErrNoTenant)
 	require.IsType(t, &refusal{}, read(`404 {"code":"not_found"}`))
 	require.IsType(t, sqlsync.Final(errors.New("")), read(`401 {"code":"unauthenticated"}`))
+}
+
+func TestSQLSyncOutlastsItsDatabase(t *testing.T) {
+	playAdmin(t, nil)
+	t.Setenv("PGHOST", t.TempDir()) // where no server is
+	r := start(t, "sql-sync", "--dsn", "user=sync", "--interval", "10ms")
+	require.Eventually(t, func() bool { return strings.Contains(r.stderr.String(), "failed to connect") }, time.Minute, 10*time.Millisecond)
+	r.drain(t)
 }

@@ -1,6 +1,8 @@
 package main
 
 import (
+	"errors"
+	"log/slog"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -31,4 +33,21 @@ func TestTracesAreOffWithoutTheKey(t *testing.T) {
 	off, err := startTraces(&nodeConfig{traces: cfg.traceConfig}, "")
 	require.NoError(t, err)
 	require.Zero(t, off)
+}
+
+// TestSpansNameTheirNode: those that wait are sent when the node stops.
+func TestSpansNameTheirNode(t *testing.T) {
+	receiver, log := play(t, script{"POST /v1/traces": {""}}), &lockedBuffer{}
+	cfg := &nodeConfig{id: "n7", region: "eu-west", logger: newLogger(log, slog.LevelInfo), traces: traceConfig{OTLPEndpoint: receiver.url, TraceLimit: 1}}
+	on, err := startTraces(cfg, "v1.2.3")
+	require.NoError(t, err)
+	_, span := on.tracer.Start(t.Context(), "checkout")
+	span.End()
+	on.stop()
+	require.Len(t, receiver.changed(), 1, log)
+	for key, value := range map[string]string{"service.name": "cloudlicenses", "service.version": "v1.2.3", "service.instance.id": "n7", "cloud.region": "eu-west"} {
+		require.Regexp(t, "(?s)"+key+".{4}"+value, receiver.changed()[0]) // in protobuf
+	}
+	otelErrors{cfg.logger}.Handle(errors.New("401 Unauthorized (body: hunter2)"))
+	require.Contains(t, log.String(), `"error":"401 Unauthorized"}`)
 }

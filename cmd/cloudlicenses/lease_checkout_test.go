@@ -1,0 +1,126 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	licenseclient "github.com/cloudlicenses/cloudlicenses/clients/go"
+)
+
+// Requests and replies of a license server.
+const (
+	checkouts  = "POST /api/v1/licenses/checkout"
+	heartbeats = "POST /api/v1/licenses/heartbeat"
+	returns    = "POST /api/v1/licenses/return"
+
+	receipt    = `{"lease_id":"lease-1","returned_at":"2026-01-02T03:05:05Z"}`
+	noSeat     = `409 {"code":"license_unavailable","detail":"no seat"}`
+	noLeader   = `503 {"code":"no_leader","retryable":true}`
+	keyRevoked = `401 {"code":"key_revoked","detail":"revoked"}`
+)
+
+// granted is the reply with a lease of cam, which wants a heartbeat every 100 seconds.
+func granted(lease int) string {
+	return fmt.Sprintf(`{"lease_id":"lease-%d","product_id":"cam","issued_at":"2026-01-02T03:04:05Z","expires_at":"2026-01-02T03:09:05Z","heartbeat_seconds":100}`, lease)
+}
+
+func clientOf(t *testing.T, server http.Handler) *licenseclient.Client {
+	client, err := licenseclient.New(licenseclient.Options{
+		ServerURL: "https://acme.localhost", APIKey: "clsk_acme_x", HTTPClient: &http.Client{Transport: inMemory{server}}, LeaseDir: os.DevNull,
+	})
+	require.NoError(t, err)
+	t.Cleanup(client.Close)
+	return client
+}
+
+// TestHowACheckoutWaits: in the queue where there is one, and else by asking less and less often.
+func TestHowACheckoutWaits(t *testing.T) {
+	const noQueue, upgrading, place = `400 {"code":"malformed_request"}`, `503 {"code":"not_caught_up","retryable":true}`, `202 {"ticket_id":"t","place":1}`
+	for name, c := range map[string]struct {
+		wait    time.Duration // --timeout is three seconds
+		replies []string
+		queued  string // q for each request that would wait in the queue, - for the others
+		at      string
+		code    int
+	}{
+		"not at all":               {0, []string{noSeat}, "-", "0s", exitNoSeat},
+		"without a queue":          {40 * time.Second, []string{noQueue, noSeat}, "q--------", "0s 0s 1s 3s 7s 15s 25s 35s 40s", exitNoSeat},
+		"less than the timeout":    {2 * time.Second, []string{noSeat, granted(1)}, "-q", "0s 0s", exitOK},
+		"as long as the timeout":   {3 * time.Second, []string{granted(1)}, "q", "0s", exitOK},
+		"with a place, for longer": {time.Minute, []string{place, place, place, place, granted(1)}, "qqqqq", "0s 1s 2s 3s 4s", exitOK},
+		"during an upgrade":        {time.Minute, []string{upgrading, noSeat, granted(1)}, "q-q", "0s 0s 1s", exitOK},
+		"while the queue is full":  {time.Minute, []string{noSeat, noSeat, granted(1)}, "qqq", "0s 1s 3s", exitOK},
+		"not if it can't help":     {time.Minute, []string{keyRevoked}, "q", "0s", exitForbidden},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			s := newScripted(script{checkouts: c.replies})
+			flags := checkoutFlags{request: licenseclient.CheckoutRequest{ProductID: "cad"}, wait: c.wait, timeout: 3 * time.Second}
+			var told strings.Builder
+			_, err := flags.checkout(t.Context(), clientOf(t, s), &told)
+			if c.code == exitOK {
+				require.NoError(t, err, name)
+			} else {
+				require.Equal(t, c.code, exitCodeOf(err), name)
+			}
+			queued := ""
+			for _, request := range s.changed() {
+				queued += map[bool]string{true: "q", false: "-"}[strings.Contains(request, "wait_seconds")]
+			}
+			require.Equal(t, []string{c.queued, c.at}, []string{queued, s.askedAt()}, name)
+			require.Equal(t, min(1, len(queued)-1), strings.Count(told.String(), "no seat of cad is free"), name)
+		})
+	}
+}
+
+func TestAWaitShorterThanTheTimeoutBeginsOutsideTheQueue(t *testing.T) {
+	for _, line := range []string{"checkout --product cad --wait 1m --timeout 2m", "run --product cad --wait 1m --timeout 2m true"} {
+		s := playLicenses(t, script{checkouts: {granted(1)}, returns: {receipt}})
+		mustRun(t, strings.Fields(line)...)
+		require.NotContains(t, s.changed()[0], "wait_seconds", line)
+	}
+}
+
+// TestASilentQueueIsGivenUp: after --timeout, but not before the server would have answered.
+func TestASilentQueueIsGivenUp(t *testing.T) {
+	for timeout, want := range map[time.Duration]time.Duration{time.Second: 2 * time.Second, 5 * time.Second: 5 * time.Second} {
+		synctest.Test(t, func(t *testing.T) {
+			s := newScripted(script{checkouts: {noLeader}})
+			_, err := (&checkoutFlags{wait: time.Minute, timeout: timeout}).checkout(t.Context(), clientOf(t, s), io.Discard)
+			require.Equal(t, exitNoServer, exitCodeOf(err))
+			require.Equal(t, want, time.Since(s.began))
+		})
+	}
+}
+
+// TestASignalEndsACheckout: a seat that is granted at the same moment is returned.
+func TestASignalEndsACheckout(t *testing.T) {
+	for reply, returned := range map[string]bool{granted(1): true, noSeat: false} {
+		synctest.Test(t, func(t *testing.T) {
+			s, signals := newScripted(script{checkouts: {reply}, returns: {receipt}}), make(chan os.Signal)
+			signalOnce := sync.OnceFunc(func() {
+				signals <- syscall.SIGTERM
+				synctest.Wait()
+			})
+			client := clientOf(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				signalOnce()
+				s.ServeHTTP(w, r)
+			}))
+			lease, err := checkoutUnlessSignaled(t.Context(), client, &checkoutFlags{wait: time.Minute}, io.Discard, signals)
+			require.Nil(t, lease)
+			require.EqualError(t, err, "stopped by terminated")
+			require.Equal(t, returned, slices.Contains(s.changed(), returns+` {"lease_id":"lease-1"}`))
+			require.Zero(t, time.Since(s.began))
+		})
+	}
+}
