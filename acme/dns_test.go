@@ -1,6 +1,7 @@
 package acme
 
 import (
+	"context"
 	"fmt"
 	"testing"
 	"time"
@@ -43,6 +44,10 @@ func TestRefusedUpdates(t *testing.T) {
 	require.ErrorContains(t, err, "a record of type CNAME")
 	_, err = d.AppendRecords(t.Context(), "other.test.", records)
 	require.ErrorContains(t, err, "update of zone other.test at "+server.Addr+": NOTZONE")
+	stopped, stop := context.WithCancel(t.Context())
+	stop()
+	_, err = d.DeleteRecords(stopped, "example.test.", records)
+	require.ErrorIs(t, err, context.Canceled)
 	d.Key.Secret = "b3RoZXI="
 	_, err = d.DeleteRecords(t.Context(), "example.test.", records)
 	require.Error(t, err)

@@ -205,12 +205,18 @@ func TestNothingRemainsOfASeatThatAnotherHasReturned(t *testing.T) {
 	}
 }
 
+// unfit has no JSON.
+type unfit struct{}
+
+func (unfit) MarshalJSON() ([]byte, error) { return nil, ErrConfig }
+
 func TestWhatCannotBeBorrowed(t *testing.T) {
 	l := newLender(t)
 	for name, change := range map[string]func(*Options, *CheckoutRequest, *time.Duration){
 		"too short":      func(_ *Options, _ *CheckoutRequest, d *time.Duration) { *d = MinBorrow - 1 },
 		"too long":       func(_ *Options, _ *CheckoutRequest, d *time.Duration) { *d = MaxBorrow + 1 },
 		"waiting":        func(_ *Options, r *CheckoutRequest, _ *time.Duration) { r.Wait = time.Hour },
+		"bad metadata":   func(_ *Options, r *CheckoutRequest, _ *time.Duration) { r.Metadata = object{"a": unfit{}} },
 		"a fallback":     func(_ *Options, r *CheckoutRequest, _ *time.Duration) { r.Fallbacks = []string{"cam"} },
 		"no fingerprint": func(o *Options, _ *CheckoutRequest, _ *time.Duration) { o.Fingerprint = "" },
 		"no folder":      func(o *Options, _ *CheckoutRequest, _ *time.Duration) { o.LeaseDir = os.DevNull },

@@ -341,6 +341,17 @@ func TestFolderOfBorrowedSeats(t *testing.T) {
 		wantError(t, s.loanFile("cam").write(saved), nil)
 		wantError(t, errorOf(s.Borrowed("cam")), errDamaged)
 	}, pinLoanKey)
+	onStage(t, "can't be written, so the seat stays", func(t *testing.T, s *stage) {
+		seat := s.borrowed()
+		wantError(t, os.Mkdir(string(s.loanFile("cad"))+".new", 0o700), nil)
+		wantError(t, seat.Return(t.Context()), ErrConfig)
+		s.heard()
+
+		folder := loanFile(s.notes.dir) // which is not empty
+		wantError(t, folder.remove(), ErrConfig)
+		wantError(t, folder.write(&loan{}), ErrConfig)
+		wantError(t, errorOf(os.Stat(s.notes.dir+".new")), os.ErrNotExist)
+	}, pinLoanKey)
 	onStage(t, "is a file", func(t *testing.T, s *stage) {
 		s.notes.dir += "/file"
 		wantError(t, os.WriteFile(s.notes.dir, nil, 0o600), nil)

@@ -256,6 +256,18 @@ func TestReturnSettlesAReplacement(t *testing.T) {
 	}
 }
 
+func TestReturnWaitsForAReplacementNoLongerThanItMay(t *testing.T) {
+	onStage(t, "", func(t *testing.T, s *stage) {
+		lease := s.lease(annsCAD)
+		time.Sleep(time.Minute)
+		s.script(refused(410, ErrLeaseExpired), silent)
+		lease.KeepAlive(t.Context())
+		s.heard(beatOfFirst, annAsks)
+		wantError(t, lease.Return(canceled()), canceled().Err())
+		wantEqual(t, s.elapsed(), time.Minute)
+	}, withGrace)
+}
+
 // A replacement can't wait, so it declines the overage that a waiting checkout would not have taken.
 func TestOverageOfAReplacement(t *testing.T) {
 	for _, c := range []struct {

@@ -184,7 +184,7 @@ func TestCertificateNeedsATransport(t *testing.T) {
 }
 
 func TestTransport(t *testing.T) {
-	for _, given := range []*http.Transport{{}, {MaxIdleConnsPerHost: 100, MaxIdleConns: 1000, IdleConnTimeout: time.Second}, {MaxIdleConns: 10, IdleConnTimeout: time.Hour}} {
+	for _, given := range []*http.Transport{{}, {DialContext: new(net.Dialer).DialContext}, {MaxIdleConnsPerHost: 100, MaxIdleConns: 1000, IdleConnTimeout: time.Second}, {MaxIdleConns: 10, IdleConnTimeout: time.Hour}} {
 		got := newTransport(given, "mercedes.example.com")
 		if got.MaxIdleConnsPerHost != max(given.MaxIdleConnsPerHost, 64) || got.Proxy != nil || got.TLSClientConfig.ServerName != "mercedes.example.com" {
 			t.Errorf("%+v", got)

@@ -227,6 +227,7 @@ func (s *testServer) inject(f testFault, w http.ResponseWriter, r *http.Request,
 		w.Header().Set("Content-Length", strconv.Itoa(len(reply)))
 		w.WriteHeader(http.StatusCreated)
 		w.Write(reply[:len(reply)/2]) //nolint:errcheck // cut anyway
+		_ = http.NewResponseController(w).Flush()
 		panic(http.ErrAbortHandler)
 	case hang:
 		<-r.Context().Done()
