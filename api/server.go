@@ -270,7 +270,11 @@ func (s *Server) ServeAdmin(ln net.Listener) error {
 // and returns when all connections are closed, or with ctx's error.
 func (s *Server) Shutdown(ctx context.Context) error {
 	stop := context.AfterFunc(ctx, s.cancel)
-	defer stop()
+	defer func() {
+		if stop(); ctx.Err() != nil { // the waits below may see the end of ctx before AfterFunc does
+			s.cancel()
+		}
+	}()
 	defer s.lines.sum()
 	s.events.close() // event streams never end by themselves
 	s.waiters.close()

@@ -79,6 +79,6 @@ func TestShutdownGivesUp(t *testing.T) {
 	require.NoError(t, <-served)
 	cancel()
 	require.ErrorIs(t, <-down, context.Canceled)
-	require.Eventually(t, func() bool { return s.ctx.Err() != nil }, time.Minute, time.Millisecond)
+	require.Error(t, s.ctx.Err())
 	require.ErrorIs(t, tenantsCall().server.ServeAdmin(ln), net.ErrClosed)
 }
