@@ -136,7 +136,7 @@ type Server struct {
 	portalRoute *route   // under which requests for the portal are counted and logged
 	calls       sync.Pool
 
-	// ctx ends when Shutdown gives up waiting.
+	// ctx ends when Shutdown is done, or gives up waiting.
 	ctx    context.Context
 	cancel context.CancelFunc
 }
@@ -231,8 +231,11 @@ var discardLog = log.New(io.Discard, "", 0)
 // h2 besides http/1.1, both are served.
 func (s *Server) Serve(ln net.Listener) error {
 	places := connections()
+	port := guard.NewPort(ln, places, s.logger)
+	// fasthttp's shutdown closes only the listeners that it serves by then.
+	defer context.AfterFunc(s.ctx, func() { _ = port.Close() })()
 	return s.http.Serve(&guard.Listener{
-		Port: guard.NewPort(ln, places, s.logger), Refuse: s.refuseRaw, ByHead: s.byHead, IdleTimeout: s.cfg.IdleTimeout,
+		Port: port, Refuse: s.refuseRaw, ByHead: s.byHead, IdleTimeout: s.cfg.IdleTimeout,
 		Anonymous: s.anonymous(places),
 	})
 }
@@ -269,12 +272,8 @@ func (s *Server) ServeAdmin(ln net.Listener) error {
 // Shutdown stops accepting connections, finishes requests in flight with "Connection: close",
 // and returns when all connections are closed, or with ctx's error.
 func (s *Server) Shutdown(ctx context.Context) error {
-	stop := context.AfterFunc(ctx, s.cancel)
-	defer func() {
-		if stop(); ctx.Err() != nil { // the waits below may see the end of ctx before AfterFunc does
-			s.cancel()
-		}
-	}()
+	defer s.cancel()
+	defer context.AfterFunc(ctx, s.cancel)()
 	defer s.lines.sum()
 	s.events.close() // event streams never end by themselves
 	s.waiters.close()

@@ -61,10 +61,6 @@ func TestShutdownAnswersWhatIsInFlight(t *testing.T) {
 // TestShutdownGivesUp: what requests wait for in the cluster is canceled when its time is over, and not before.
 func TestShutdownGivesUp(t *testing.T) {
 	s := tenantsCall().server
-	require.NoError(t, s.Shutdown(t.Context()))
-	require.NoError(t, s.ctx.Err())
-
-	s = tenantsCall().server
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	entered, served := make(chan struct{}), make(chan error, 1)
@@ -77,8 +73,22 @@ func TestShutdownGivesUp(t *testing.T) {
 	down := make(chan error, 1)
 	go func() { down <- s.Shutdown(ctx) }()
 	require.NoError(t, <-served)
+	require.NoError(t, s.ctx.Err())
 	cancel()
 	require.ErrorIs(t, <-down, context.Canceled)
 	require.Error(t, s.ctx.Err())
 	require.ErrorIs(t, tenantsCall().server.ServeAdmin(ln), net.ErrClosed)
+}
+
+// TestShutdownBeforeServe: a node may be told to stop before its goroutines have begun to serve.
+func TestShutdownBeforeServe(t *testing.T) {
+	s := tenantsCall().server
+	require.NoError(t, s.Shutdown(t.Context()))
+	for _, serve := range []func(net.Listener) error{s.Serve, s.ServeAdmin} {
+		ln, err := net.Listen("tcp", "127.0.0.1:0")
+		require.NoError(t, err)
+		require.NoError(t, serve(ln))
+		_, err = ln.Accept()
+		require.ErrorIs(t, err, net.ErrClosed)
+	}
 }
