@@ -78,9 +78,8 @@ func (c *call) fresh(fresh *shard.Freshness) {
 	f, h := *fresh, &c.ctx.Response.Header
 	if before := h.Peek(headerApplied); len(before) > 0 && string(before) != f.Applied {
 		f.Applied = shard.JoinAppliedIndexes(string(before), f.Applied)
-		stale, err := strconv.ParseInt(string(h.Peek(headerStaleness)), 10, 64)
-		if f.StalenessMillis >= 0 && err == nil && (stale < 0 || stale > f.StalenessMillis) {
-			f.StalenessMillis = stale
+		if stale, err := strconv.ParseInt(string(h.Peek(headerStaleness)), 10, 64); err == nil {
+			f.StalenessMillis = shard.Staler(f.StalenessMillis, stale)
 		}
 	}
 	h.Set(headerApplied, f.Applied)

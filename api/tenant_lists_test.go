@@ -93,11 +93,12 @@ func TestSettingsAreAsStaleAsTheirOlderPart(t *testing.T) {
 	s := newHandlerScript(t)
 	shardtest.DirectoryQuery(s.Script, directory.QueryVendor, nil)
 	shardtest.Query(s.Script, license.QueryInvoiceHook, nil)
-	for _, s.staleness = range []map[cluster.GroupID]int64{{0: 3, 1: 5}, {0: 5, 1: 3}} {
+	for parts, want := range map[[2]int64]string{{3, 5}: "5", {5, 3}: "5", {0, 0}: "0", {-1, 3}: "-1", {3, -1}: "-1"} {
+		s.staleness = map[cluster.GroupID]int64{0: parts[0], 1: parts[1]}
 		c := s.ofVendor("", "", "")
 		c.serveSettings()
 		h := &c.ctx.Response.Header
-		require.Equal(t, "g1:7,d:7 5 https://leader1", fmt.Sprintf("%s %s %s", h.Peek(headerApplied), h.Peek(headerStaleness), h.Peek(headerLeader)))
+		require.Equal(t, "g1:7,d:7 "+want+" https://leader1", fmt.Sprintf("%s %s %s", h.Peek(headerApplied), h.Peek(headerStaleness), h.Peek(headerLeader)))
 	}
 }
 

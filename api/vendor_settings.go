@@ -92,7 +92,7 @@ func (c *call) settings(opt shard.ReadOptions) (shownSettings, shard.Freshness, 
 	shown, err := c.showSettings(&vendor, &invoice)
 	return shown, shard.Freshness{
 		Applied: shard.JoinAppliedIndexes(account.Applied, public.Applied), LeaderURL: account.LeaderURL,
-		StalenessMillis: max(account.StalenessMillis, public.StalenessMillis),
+		StalenessMillis: shard.Staler(account.StalenessMillis, public.StalenessMillis),
 	}, err
 }
 

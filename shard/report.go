@@ -73,11 +73,7 @@ func (r *Reader) drew(group cluster.GroupID, reply *cluster.Reply) {
 	if index, known := r.indexes[group]; !known || reply.Index < index {
 		r.indexes[group] = reply.Index
 	}
-	if r.stale < 0 || reply.StalenessMillis < 0 {
-		r.stale = -1
-		return
-	}
-	r.stale = max(r.stale, reply.StalenessMillis)
+	r.stale = Staler(r.stale, reply.StalenessMillis)
 }
 
 // Groups returns the license groups that the report has read from.

@@ -55,6 +55,14 @@ type Freshness struct {
 	LeaderURL string
 }
 
+// Staler returns the staleness of an answer of two parts: the greater one, or -1 if either is unknown.
+func Staler(aMillis, bMillis int64) int64 {
+	if aMillis < 0 || bMillis < 0 {
+		return -1
+	}
+	return max(aMillis, bMillis)
+}
+
 // Engine is the part of *cluster.Node that commits commands and answers queries.
 type Engine interface {
 	Propose(ctx context.Context, group cluster.GroupID, command []byte) (cluster.Reply, error)
