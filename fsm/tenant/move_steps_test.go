@@ -124,7 +124,11 @@ func TestTargetChecksTheCopy(t *testing.T) {
 		"a delivery is none": func(p *license.Page) {
 			p.Records = append(p.Records, license.Record{Key: []byte("Z\x00\x00\x00\x0012345678"), Value: []byte{1}})
 		},
-		"its keys are deleted": func(p *license.Page) { p.Ranges = []license.Range{{From: []byte("K\x00\x00\x00\x00")}} },
+		"its keys are deleted": func(p *license.Page) {
+			p.Ranges = []license.Range{{From: []byte("K\x00\x00\x00\x00")}}
+			// They are in this page again if the source wrote them behind after the first one.
+			p.Records = slices.DeleteFunc(p.Records, func(r license.Record) bool { return r.Key[0] == 'K' })
+		},
 		"a data key":           withRecord("k\x00\x00\x00\x00"),
 		"a tenant's record":    withRecord("T\x00\x00\x00\x00"),
 		"a key of no kind":     withRecord("\xff\x00\x00\x00\x00"),
