@@ -46,7 +46,9 @@ func (p specPart) get(path ...string) specPart {
 		members, _ := p.value.(map[string]any)
 		if ref, ok := members["$ref"].(string); ok {
 			p = specRoot().get(strings.Split(ref, "/")[1:]...)
-			members, _ = p.value.(map[string]any)
+			if members = p.members(); members == nil {
+				panic("openapi.yaml has no " + ref)
+			}
 		}
 		value := members[name]
 		if items, ok := p.value.([]any); ok {

@@ -189,7 +189,7 @@ func TestInvalidBodies(t *testing.T) {
 			require.NotEmpty(t, e.(map[string]any)["detail"])
 		}
 		require.Equal(t, c.pointers, pointers, c.body)
-		if valid, _ := validRequest("POST", "x.localhost", pathCheckout, c.body); valid {
+		if valid, _ := validRequest("POST", "x.localhost", pathCheckout, c.body, header{"Authorization", "Bearer " + p.key}); valid {
 			known := strings.Contains(c.body, strings.Repeat("x", 4096)) || strings.Contains(c.body, "no version")
 			require.True(t, known, "openapi.yaml allows what is refused: %s", c.body)
 		}

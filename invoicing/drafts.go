@@ -104,7 +104,7 @@ func planOf(ctx context.Context, s *shard.Shard, vendor cloudlicenses.VendorID, 
 // missing returns why the plan lacks a draft, which may be one of those that can't be computed.
 func (p *plan) missing() error { return cmp.Or[error](errors.Join(p.failed...), errNoDraft) }
 
-// Draft returns one draft. Refusal: not_found.
+// Draft returns one draft. Refusal: not_found, or the error of Drafts if that fails.
 func Draft(ctx context.Context, s *shard.Shard, vendor cloudlicenses.VendorID, id string) (Invoice, shard.Freshness, error) {
 	p, due, err := planOf(ctx, s, vendor, id)
 	if err == nil && due == nil {
