@@ -301,7 +301,7 @@ func TestRelayLeavesNoSeatBehindThatItTakesAgain(t *testing.T) {
 	withRelay(t, func(t *testing.T, s *testSite, way *tap, relay *door) {
 		// The server answers each request after 400 ms: first the heartbeat, then the checkout.
 		for _, c := range []struct {
-			at     time.Duration
+			millis int
 			kind   string
 			leases int
 		}{{200, opReturn, 0}, {600, opReturn, 0}, {200, opHeartbeat, 1}, {600, opHeartbeat, 1}} {
@@ -309,7 +309,7 @@ func TestRelayLeavesNoSeatBehindThatItTakesAgain(t *testing.T) {
 			s.do(200, opReturn, about(lease, "crashed"))
 			way.set(400*time.Millisecond, nil)
 			go relay.post(opHeartbeat, about(lease))
-			after(c.at * time.Millisecond)
+			after(time.Duration(c.millis) * time.Millisecond)
 			relay.post(c.kind, about(lease))
 			after(5 * time.Second)
 			way.set(0, nil)

@@ -113,7 +113,7 @@ func TestSigningKeysAreReadOnceASecond(t *testing.T) {
 		node.server.signers.now.Store(&signerList{all: all, until: time.Now().Add(time.Second)})
 		for _, want := range all {
 			require.Same(t, want, node.server.signer())
-			time.Sleep(1)
+			time.Sleep(time.Nanosecond)
 		}
 	})
 }

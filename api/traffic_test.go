@@ -63,13 +63,13 @@ func TestTrafficIsBounded(t *testing.T) {
 func TestTrafficOfTwoPeriods(t *testing.T) {
 	var all traffic
 	at, limited := time.Unix(1_800_000_000, 0), problemTypeOf(cloudlicenses.RateLimited)
-	count := func(since time.Duration, tenant cloudlicenses.TenantID, address string, micros ...time.Duration) {
+	count := func(since time.Duration, tenant cloudlicenses.TenantID, address string, micros ...int) {
 		counts := all.at(at.Add(since)).current.of(tenant, func(cloudlicenses.TenantID) bool { return true })
 		for _, took := range micros {
 			if address == "" {
-				counts.count(okIndex, took*time.Microsecond)
+				counts.count(okIndex, time.Duration(took)*time.Microsecond)
 			} else {
-				counts.count(limited, took*time.Microsecond)
+				counts.count(limited, time.Duration(took)*time.Microsecond)
 				counts.refused.Store(&address)
 			}
 		}

@@ -190,7 +190,7 @@ func TestAnnouncementOfSeveralGroups(t *testing.T) {
 		}
 		time.Sleep(4 * time.Second)
 		require.Equal(t, "n2", n.LeaderOf(3))
-		time.Sleep(1)
+		time.Sleep(time.Nanosecond)
 		require.Empty(t, n.LeaderOf(3), "silent for more than five seconds")
 	})
 }

@@ -113,7 +113,7 @@ func TestChecksumFollowsASecondLater(t *testing.T) {
 			synctest.Wait()
 			early, _ := os.ReadFile(s.sum.name())
 			require.Equal(t, before, early)
-			time.Sleep(1)
+			time.Sleep(time.Nanosecond)
 			synctest.Wait()
 			before = readStable(t, path).sum
 			require.NotEqual(t, early, before)
