@@ -133,6 +133,12 @@ func TestManyOfALeaderlessGroup(t *testing.T) {
 		require.Equal(t, resumedAtOnce, strings.Count(logged[0], cluster.ErrNoLeader.Error()), logged[0])
 		s.Commands()
 	}
+	s.Before = nil // the group has a leader again
+	require.NoError(t, resumeLicenses(t.Context(), s.Shard))
+	sent := s.Commands()
+	for _, tenant := range tenants {
+		require.Contains(t, sent, &directory.LinkTold{TenantID: tenant.ID})
+	}
 }
 
 // TestVendorsOfALeaderlessGroup checks that vendors are informed of events while the

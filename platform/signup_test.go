@@ -110,8 +110,32 @@ func TestSignUpSurvivesTheLossOfANode(t *testing.T) {
 	}
 }
 
+// deaf is an engine whose license groups take no commands.
+type deaf struct{ shard.Engine }
+
+func (d deaf) Propose(ctx context.Context, group cluster.GroupID, command []byte) (cluster.Reply, error) {
+	if group != shard.DirectoryGroup {
+		return cluster.Reply{}, cluster.ErrOverloaded
+	}
+	return d.Engine.Propose(ctx, group, command)
+}
+
 // TestFailedSignUpKeepsNoName checks that a name is free again if its applicant got no token for it.
 func TestFailedSignUpKeepsNoName(t *testing.T) {
+	t.Parallel()
+	c := shardtest.New(t)
+	c.Start(0, 1, 2)
+	failing := shard.New(shard.Config{Node: c.Nodes[0], Engine: deaf{c.Nodes[0]}, Domain: "example.test"})
+	require.NoError(t, failing.Boot(t.Context(), c.Boot(0)))
+	_, err := Register(t.Context(), failing, sampleSignUp("mercedes"))
+	require.ErrorIs(t, err, cluster.ErrOverloaded)
+	_, err = Register(t.Context(), c.Shards[1], sampleSignUp("mercedes"))
+	require.NoError(t, err)
+	_, err = Register(t.Context(), c.Shards[2], sampleSignUp("mercedes"))
+	require.True(t, shard.RefusedWith(err, cloudlicenses.AlreadyExists))
+}
+
+func TestFailedSignUpIsUnregistered(t *testing.T) {
 	t.Parallel()
 	s := shardtest.NewScript(t)
 	require.ErrorIs(t, errorOf(Register(t.Context(), s.Shard, sampleSignUp("mercedes"))), shard.ErrNoSecrets)
