@@ -51,7 +51,7 @@ func TestAThousandAlike(t *testing.T) {
 		time.Sleep(time.Minute - 1) // of the test's own clock
 		synctest.Wait()
 		require.Zero(t, out.count("more"))
-		time.Sleep(1)
+		time.Sleep(time.Nanosecond)
 		synctest.Wait()
 		require.Equal(t, 1, out.count(`"level":"WARN","msg":"it failed: and 900 more like it in the last minute","node":"n1","group":2,"tenant":"acme","more":900}`))
 		logger.Warn("it failed", "tenant", "acme", "group", 2)
