@@ -59,7 +59,7 @@ tools: ## install the linters and system tools that `make test` uses
 lint: ## golangci-lint over every module
 	.ci/stages lint
 
-race: ## the tests under the race detector
+race: ## the tests under the race detector, but for the state machines' longest
 	.ci/stages race
 
 golden: ## rewrite the golden files of the datadriven tests
