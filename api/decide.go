@@ -74,8 +74,8 @@ func (c *call) answered(fresh *shard.Freshness, err error) bool {
 	return false
 }
 
-// queryProblem converts the refusal of a query. Handlers check all other parameters themselves, so a field that a
-// machine refuses without naming it is the cursor.
+// queryProblem converts the refusal of a query. A field that a machine refuses without naming it is taken for the
+// cursor, so handlers must check all other parameters themselves.
 func queryProblem(r *shard.Refusal) *problem {
 	if r.Code == cloudlicenses.InvalidField && r.Detail == "" {
 		return badParameter("cursor", words[cloudlicenses.WhyNotACursor])
