@@ -103,14 +103,14 @@ func decodeResult(raw jsonValue, reply members) (outcomeHead, error) {
 func (c *Client) Batch(ctx context.Context, operations []Operation) ([]Result, error) {
 	ctx, cancel := c.limit(ctx)
 	defer cancel()
-	calls := make([]*call, len(operations))
+	calls := make([]operation, len(operations))
 	open := make([]int, len(operations)) // indices without a definite outcome
 	for i, op := range operations {
-		one, err := op.call()
+		one, err := op.encode()
 		if err != nil {
 			return nil, fmt.Errorf("operation %d: %w", i, err)
 		}
-		calls[i], open[i] = &one, i
+		calls[i], open[i] = one, i
 	}
 	c.endLeft(ctx)
 	results := make([]Result, len(operations))
@@ -137,25 +137,25 @@ func (c *Client) Batch(ctx context.Context, operations []Operation) ([]Result, e
 }
 
 // batch sends calls as one request.
-func (c *Client) batch(ctx context.Context, calls []*call) ([]jsonValue, error) {
+func (c *Client) batch(ctx context.Context, calls []operation) ([]jsonValue, error) {
 	reply := batchReply{want: len(calls)}
 	_, err := c.do(ctx, batchOf(calls), &reply)
 	return reply.Results, err
 }
 
-func (op *Operation) call() (call, error) {
+func (op *Operation) encode() (operation, error) {
 	switch op.kind {
 	case "checkout":
 		if op.checkout.Wait != 0 {
-			return call{}, fmt.Errorf("%w: a checkout in a batch can't wait", ErrConfig)
+			return operation{}, fmt.Errorf("%w: a checkout in a batch can't wait", ErrConfig)
 		}
-		return op.checkout.call()
+		return op.checkout.encode()
 	case "heartbeat":
-		return leaseBody{id: op.leaseID, token: op.token}.call(pathHeartbeat), nil
+		return leaseBody{id: op.leaseID, token: op.token}.encode(pathHeartbeat), nil
 	case "return":
-		return leaseBody{id: op.leaseID}.call(pathReturn), nil
+		return leaseBody{id: op.leaseID}.encode(pathReturn), nil
 	default:
-		return call{}, fmt.Errorf("%w: make an Operation by CheckoutOp, HeartbeatOp or ReturnOp", ErrConfig)
+		return operation{}, fmt.Errorf("%w: make an Operation by CheckoutOp, HeartbeatOp or ReturnOp", ErrConfig)
 	}
 }
 

@@ -35,7 +35,7 @@ func (c *Client) Borrow(ctx context.Context, request CheckoutRequest, d time.Dur
 		return nil, err
 	}
 	request.IdempotencyKey = ""
-	checkout, err := request.call()
+	checkout, err := request.encode()
 	if err != nil {
 		return nil, err
 	}
@@ -52,7 +52,7 @@ func (c *Client) Borrow(ctx context.Context, request CheckoutRequest, d time.Dur
 				return err
 			}
 		}
-		return c.takeLoan(ctx, file, request.ProductID, checkout)
+		return c.takeLoan(ctx, file, request.ProductID, checkout.call())
 	})
 	if err == nil {
 		err = seat.load()

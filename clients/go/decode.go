@@ -88,94 +88,139 @@ func (v jsonValue) moment(to *time.Time) bool {
 // readObject calls set with each member of a JSON object, until that returns false. It reports
 // whether all went well. Texts that are not JSON may pass, but none that is JSON is misread.
 func readObject(s string, set func(name string, value jsonValue) bool) bool {
-	return readList(s, '{', '}', func(rest string) (after string, ok bool) {
-		name, rest, ok := cutValue(rest)
-		if !ok || len(name) < 2 || name[0] != '"' || strings.IndexByte(name, '\\') >= 0 {
-			return "", false
+	at, more := openList(s, '{', '}')
+	for more {
+		end := endOfName(s, at)
+		if end < 0 {
+			return false
 		}
-		rest = skipSpace(rest)
-		if rest == "" || rest[0] != ':' {
-			return "", false
+		name := s[at+1 : end]
+		if at = skipSpace(s, end+1); at == len(s) || s[at] != ':' {
+			return false
 		}
-		value, rest, ok := cutValue(rest[1:])
-		return rest, ok && set(name[1:len(name)-1], jsonValue(value))
-	})
+		at = skipSpace(s, at+1)
+		if end = endOfValue(s, at); end <= at || !set(name, jsonValue(s[at:end])) {
+			return false
+		}
+		at, more = nextEntry(s, end, '}')
+	}
+	return at == len(s)
 }
 
 // readArray is readObject for the elements of an array.
 func readArray(s string, add func(value string)) bool {
-	return readList(s, '[', ']', func(rest string) (after string, ok bool) {
-		value, rest, ok := cutValue(rest)
-		if ok {
-			add(value)
-		}
-		return rest, ok
-	})
-}
-
-// readList calls next at the beginning of each entry between two brackets. next returns what follows
-// the entry.
-func readList(s string, open, end byte, next func(rest string) (after string, ok bool)) bool {
-	s = skipSpace(s)
-	if s == "" || s[0] != open {
-		return false
-	}
-	s = skipSpace(s[1:])
-	for first := true; s != ""; first = false {
-		if s[0] == end {
-			return skipSpace(s[1:]) == ""
-		}
-		if !first {
-			if s[0] != ',' {
-				return false
-			}
-			s = s[1:]
-		}
-		var ok bool
-		if s, ok = next(s); !ok {
+	at, more := openList(s, '[', ']')
+	for more {
+		end := endOfValue(s, at)
+		if end <= at {
 			return false
 		}
-		s = skipSpace(s)
+		add(s[at:end])
+		at, more = nextEntry(s, end, ']')
 	}
-	return false
+	return at == len(s)
 }
 
-func skipSpace(s string) string {
-	for s != "" && (s[0] == ' ' || s[0] == '\n' || s[0] == '\r' || s[0] == '\t') {
-		s = s[1:]
+// openList reads the bracket that opens an object or array, and returns what nextEntry does.
+func openList(s string, open, end byte) (next int, more bool) {
+	at := skipSpace(s, 0)
+	if at == len(s) || s[at] != open {
+		return -1, false
 	}
-	return s
+	if at = skipSpace(s, at+1); at < len(s) && s[at] == end {
+		return skipSpace(s, at+1), false
+	}
+	return at, true
 }
 
-// cutValue cuts off the first value of s.
-func cutValue(s string) (value, rest string, ok bool) {
-	s = skipSpace(s)
-	depth := 0
-	for i := 0; i < len(s); i++ {
+// nextEntry reads what follows an entry of an object or array. It returns where the next one begins, or
+// else what follows the closing bracket; -1 if there is neither.
+func nextEntry(s string, at int, end byte) (next int, more bool) {
+	if at = skipSpace(s, at); at == len(s) || s[at] != ',' && s[at] != end {
+		return -1, false
+	}
+	return skipSpace(s, at+1), s[at] == ','
+}
+
+func skipSpace(s string, at int) int {
+	for at < len(s) && s[at] <= ' ' {
+		at++
+	}
+	return at
+}
+
+// endOfName returns the index of the quote that ends a name without escapes, or -1.
+func endOfName(s string, at int) int {
+	if at == len(s) || s[at] != '"' {
+		return -1
+	}
+	for i := at + 1; i < len(s) && s[i] != '\\'; i++ {
+		if s[i] == '"' {
+			return i
+		}
+	}
+	return -1
+}
+
+// endOfValue returns the index after the value that begins at an index; no more than that one if there is none.
+func endOfValue(s string, at int) int {
+	if at == len(s) {
+		return at
+	}
+	switch s[at] {
+	case '"':
+		return endOfString(s, at) + 1
+	case '{', '[':
+		return endOfList(s, at) + 1
+	}
+	for at < len(s) && s[at] > ' ' && s[at] != ',' && s[at] != '}' && s[at] != ']' {
+		at++
+	}
+	return at
+}
+
+// endOfList returns the index of the bracket that closes the one at i, or -1.
+func endOfList(s string, i int) int {
+	for depth := 0; i < len(s); i++ {
 		switch s[i] {
 		case '"':
 			if i = endOfString(s, i); i < 0 {
-				return "", "", false
+				return -1
 			}
-			if depth == 0 {
-				return s[:i+1], s[i+1:], true
-			}
-		case '{', '[':
+		case '[':
 			depth++
+		case '{':
+			flat := lengthIfFlat(s[i:])
+			if flat == 0 {
+				depth++
+			} else if i += flat - 1; depth == 0 {
+				return i
+			}
 		case '}', ']':
 			if depth--; depth == 0 {
-				return s[:i+1], s[i+1:], true
-			}
-			if depth < 0 { // the end of what the value is in
-				return s[:i], s[i:], i > 0
-			}
-		case ',', ' ', '\n', '\r', '\t':
-			if depth == 0 {
-				return s[:i], s[i:], i > 0
+				return i
 			}
 		}
 	}
-	return "", "", false
+	return -1
+}
+
+// longestFlat is more than a result has. It keeps deep nesting from being searched again at each level.
+const longestFlat = 2 << 10
+
+// lengthIfFlat returns the length of the object at the beginning of s if it has no objects or escapes in it,
+// and no brace in a string, as the results of a batch usually don't; else 0. Searching for a few bytes
+// is many times faster than looking at each.
+func lengthIfFlat(s string) int {
+	length := strings.IndexByte(s[:min(len(s), longestFlat)], '}') + 1
+	if length == 0 {
+		return 0
+	}
+	inner := s[1:length]
+	if strings.IndexByte(inner, '{') >= 0 || strings.IndexByte(inner, '\\') >= 0 || strings.Count(inner, `"`)%2 != 0 {
+		return 0
+	}
+	return length
 }
 
 // endOfString returns the index of the quote that ends the string which begins at i, or -1.

@@ -80,6 +80,11 @@ func TestUsualRepliesAreReadDirectly(t *testing.T) {
 	var batch batchReply
 	wantEqual(t, readObject(`{"results":[1],"results":[ {"a":1} , 2],"more":[3]}`, batch.set), true)
 	wantEqual(t, batch.Results, []jsonValue{`{"a":1}`, `2`})
+	tricky := []jsonValue{`{"a":"}"}`, `{"a":"\"}"}`, `{"a":{"b":1},"c":2}`, `{"a":"{"}`, `{"a":["]"]}`, `{"a":"` + jsonValue(strings.Repeat("x", longestFlat)) + `"}`}
+	for _, result := range tricky {
+		wantEqual(t, readObject(`{"results":[`+string(result)+`,{}]}`, batch.set), true)
+		wantEqual(t, batch.Results, []jsonValue{result, `{}`})
+	}
 	for value, want := range map[jsonValue][2]bool{"true": {true, true}, "false": {true, false}, "null": {false, false}} {
 		var is bool
 		understood := value.truth(&is)

@@ -11,16 +11,27 @@ import (
 	"unicode/utf8"
 )
 
-// call returns a checkout as a request of its own.
-func (r *CheckoutRequest) call() (call, error) {
+// operation is an encoded checkout, heartbeat or return.
+type operation struct {
+	path string
+	body []byte
+	key  string // the Idempotency-Key of a checkout
+}
+
+// call returns the operation as a request of its own.
+func (o operation) call() call {
+	return call{method: http.MethodPost, path: o.path, body: o.body, key: o.key, write: true}
+}
+
+func (r *CheckoutRequest) encode() (operation, error) {
 	if r.Wait < 0 {
-		return call{}, fmt.Errorf("%w: Wait is negative", ErrConfig)
+		return operation{}, fmt.Errorf("%w: Wait is negative", ErrConfig)
 	}
 	key := strings.TrimSpace(r.IdempotencyKey) // as a header arrives; a batch would keep the space
 	if key == "" {
 		key = NewIdempotencyKey()
 	}
-	b := make([]byte, 0, 128)
+	b := make([]byte, 0, 32+len(r.ProductID)+len(r.User))
 	b = appendText(append(b, `{"product_id":`...), r.ProductID)
 	b = appendText(append(b, `,"user":`...), r.User)
 	if r.VendorID != "" {
@@ -56,11 +67,11 @@ func (r *CheckoutRequest) call() (call, error) {
 	if len(r.Metadata) > 0 {
 		metadata, err := json.Marshal(r.Metadata)
 		if err != nil {
-			return call{}, fmt.Errorf("metadata of a checkout: %w", err)
+			return operation{}, fmt.Errorf("metadata of a checkout: %w", err)
 		}
 		b = append(append(b, `,"metadata":`...), metadata...)
 	}
-	return call{method: http.MethodPost, path: pathCheckout, body: append(b, '}'), key: key, write: true}, nil
+	return operation{path: pathCheckout, body: append(b, '}'), key: key}, nil
 }
 
 // wholeSeconds rounds up.
@@ -74,8 +85,8 @@ type leaseBody struct {
 	crashed     bool          // in a return
 }
 
-// call returns a heartbeat or a return as a request of its own.
-func (l leaseBody) call(path string) call {
+// encode returns a heartbeat or a return, as path says.
+func (l leaseBody) encode(path string) operation {
 	b := appendText(append(make([]byte, 0, 48), `{"lease_id":`...), l.id)
 	if l.token {
 		b = append(b, `,"token":true`...)
@@ -89,11 +100,11 @@ func (l leaseBody) call(path string) call {
 	if l.crashed {
 		b = append(b, `,"crashed":true`...)
 	}
-	return call{method: http.MethodPost, path: path, body: append(b, '}'), write: true}
+	return operation{path: path, body: append(b, '}')}
 }
 
 // batchOf returns one request, a batch, for several.
-func batchOf(calls []*call) call {
+func batchOf(calls []operation) call {
 	size := 0
 	for _, one := range calls {
 		size += len(one.body) + len(one.key) + 64
@@ -103,18 +114,18 @@ func batchOf(calls []*call) call {
 		if i > 0 {
 			b = append(b, ',')
 		}
-		b = one.appendOperation(b)
+		b = one.appendTo(b)
 	}
 	return call{method: http.MethodPost, path: pathBatch, body: append(b, `]}`...), write: true}
 }
 
-// appendOperation appends the call as an operation of a batch: its own body with two members more.
-func (c *call) appendOperation(b []byte) []byte {
+// appendTo appends the operation to a batch: its own body with two members more.
+func (o operation) appendTo(b []byte) []byte {
 	b = append(b, `{"op":"`...)
-	b = append(append(b, path.Base(c.path)...), '"', ',')
-	b = append(b, c.body[1:len(c.body)-1]...)
-	if c.key != "" {
-		b = appendText(append(b, `,"idempotency_key":`...), c.key)
+	b = append(append(b, path.Base(o.path)...), '"', ',')
+	b = append(b, o.body[1:len(o.body)-1]...)
+	if o.key != "" {
+		b = appendText(append(b, `,"idempotency_key":`...), o.key)
 	}
 	return append(b, '}')
 }

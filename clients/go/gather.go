@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/http"
 	"regexp"
+	"slices"
 	"sync"
 	"time"
 )
@@ -23,34 +24,41 @@ const gatherBytes = 512 << 10
 type gatherer struct {
 	born time.Time // fixed; clients that were made at different times don't send heartbeats together
 
-	spare sync.Pool // of *gathered, whose results were taken
-
 	mu      sync.Mutex
-	off     bool // the option, or a key that may not use batches
-	busy    bool // a request is on its way
-	waiting []*gathered
+	off     bool    // the option, or a key that may not use batches
+	busy    bool    // a request is on its way
+	waiting []*trip // oldest first; all but the last are full
+	room    int     // how many calls the last batch had
 }
 
-// gathered is a call that waits to go with others.
-type gathered struct {
-	call   call
-	result chan outcome // buffered: the caller may have left
-	timer  *time.Timer  // for a call whose context has no deadline; stopped, or nil, between calls
-	trip   *trip        // guarded by the gatherer's mu; nil until the call is on its way
-	left   bool         // guarded as well: the caller has given up
-}
-
-// trip is a batch on its way.
+// trip is a batch, from its first call until its callers have their results.
 type trip struct {
-	end     func() // gives up the request unless it is back, and lets the next one go
-	callers int    // that have neither taken their result nor given up; guarded by the gatherer's mu
+	// Guarded by the gatherer's mu.
+	calls   []operation // those whose callers left before the departure are zero
+	size    int         // of their bodies
+	callers int         // that have neither taken their result nor given up
+	end     func()      // gives up the request unless it is back, and lets the next one go; nil until the departure
+
+	// alarm is closed when the batch is back, or when Options.Timeout has passed for its first call. Until
+	// then no call needs a timer of its own, which would cost more than all the rest of its wait.
+	alarm chan struct{}
+	timer *time.Timer
+	back  chan struct{} // closed once the fields below are set
+
+	results []jsonValue // by the places in calls; nil: there is no answer
+	answer  answer
+	err     error // why there is none
 }
 
-// outcome is what a batch says of one of its calls.
-type outcome struct {
-	raw    jsonValue // empty: there is no answer
-	answer answer
-	err    error // why there is none
+func (t *trip) full() bool { return len(t.calls) >= MaxBatch || t.size >= gatherBytes }
+
+func (t *trip) isBack() bool {
+	select {
+	case <-t.back:
+		return true
+	default:
+		return false
+	}
 }
 
 // beatMoments is how many moments an interval has in which a client sends heartbeats. Those of many
@@ -67,89 +75,101 @@ func (g *gatherer) untilBeat(pause, interval time.Duration) time.Duration {
 }
 
 // send performs a call that may go together with others.
-func (c *Client) send(ctx context.Context, call call, reply members) (answer, error) {
+func (c *Client) send(ctx context.Context, one operation, reply members) (answer, error) {
 	g := &c.gather
+	var deadline time.Time
+	if _, limited := ctx.Deadline(); !limited {
+		deadline = time.Now().Add(c.options.Timeout)
+	}
 	g.mu.Lock()
 	if g.off || !g.busy {
-		if !g.off {
-			g.busy = true
-			call.tried = sync.OnceFunc(c.depart)
-			defer call.tried()
-			defer time.AfterFunc(hintedAttemptTimeout, call.tried).Stop()
-		}
+		leads := !g.off
+		g.busy = g.busy || leads
 		g.mu.Unlock()
-		return c.do(ctx, call, reply)
+		return c.sendAlone(ctx, one.call(), leads, reply)
 	}
-	own, _ := g.spare.Get().(*gathered)
-	if own == nil {
-		own = &gathered{result: make(chan outcome, 1)}
-	}
-	own.call, own.trip, own.left = call, nil, false
-	g.waiting = append(g.waiting, own)
+	t, place := g.join(one, c.options.Timeout)
 	g.mu.Unlock()
 
-	// Options.Timeout as a context would cost more than all the rest of the wait.
-	var timeout <-chan time.Time
-	if _, limited := ctx.Deadline(); !limited {
-		call.deadline, timeout = time.Now().Add(c.options.Timeout), own.after(c.options.Timeout)
-	}
-	got, err := g.await(ctx, own, timeout)
-	if err != nil {
-		return answer{}, err
-	}
-	return c.settle(ctx, call, got, reply)
-}
-
-// after is time.After with the call's own timer.
-func (own *gathered) after(d time.Duration) <-chan time.Time {
-	if own.timer == nil {
-		own.timer = time.NewTimer(d)
-	} else {
-		own.timer.Reset(d)
-	}
-	return own.timer.C
-}
-
-// await waits for a call's outcome. own must not be used afterwards.
-func (g *gatherer) await(ctx context.Context, own *gathered, timeout <-chan time.Time) (outcome, error) {
-	var cause error
-	select {
-	case got := <-own.result:
-		g.leave(own)
-		if timeout == nil || own.timer.Stop() {
-			g.spare.Put(own)
+	cause := t.await(ctx, deadline)
+	sent := g.leave(t, place)
+	if cause != nil {
+		unfinished := &UnfinishedError{IdempotencyKey: one.key, Unknown: sent}
+		if sent {
+			unfinished.Attempts = 1
 		}
-		return got, nil
-	case <-ctx.Done():
-		cause = context.Cause(ctx)
-	case <-timeout:
-		cause = context.DeadlineExceeded
+		return answer{}, unfinished.endedBy(cause)
 	}
+	got, err := t.outcome(place, reply)
+	if t.err != nil || retryable(err) {
+		return c.goOn(ctx, deadline, one.call(), err, reply)
+	}
+	return got, err
+}
+
+// sendAlone performs a call by itself. If it leads, those that come meanwhile follow its first attempt.
+func (c *Client) sendAlone(ctx context.Context, call call, leads bool, reply members) (answer, error) {
+	if leads {
+		call.tried = sync.OnceFunc(c.depart)
+		defer call.tried()
+		defer time.AfterFunc(hintedAttemptTimeout, call.tried).Stop()
+	}
+	return c.do(ctx, call, reply)
+}
+
+// join gives a call a place in the next batch that has one. The caller holds mu.
+func (g *gatherer) join(one operation, timeout time.Duration) (t *trip, place int) {
+	if n := len(g.waiting); n == 0 || g.waiting[n-1].full() {
+		next := &trip{calls: make([]operation, 0, g.room), alarm: make(chan struct{}), back: make(chan struct{})}
+		next.timer = time.AfterFunc(timeout, func() { close(next.alarm) })
+		g.waiting = append(g.waiting, next)
+	}
+	t = g.waiting[len(g.waiting)-1]
+	t.calls, t.size = append(t.calls, one), t.size+len(one.body)
+	t.callers++
+	return t, len(t.calls) - 1
+}
+
+// await returns nil once the batch is back, or else why its caller waits no longer. A zero deadline is none.
+func (t *trip) await(ctx context.Context, deadline time.Time) error {
 	select {
-	case got := <-own.result: // both at once: a granted lease must not be lost
-		g.leave(own)
-		return got, nil
-	default:
+	case <-t.alarm:
+	case <-ctx.Done():
 	}
-	unfinished := &UnfinishedError{IdempotencyKey: own.call.key}
-	if g.leave(own) {
-		unfinished.Unknown, unfinished.Attempts = true, 1
+	if t.isBack() {
+		return nil
 	}
-	return outcome{}, unfinished.endedBy(cause)
+	ctx, cancel := until(ctx, deadline)
+	defer cancel()
+	select {
+	case <-t.back:
+	case <-ctx.Done():
+	}
+	if t.isBack() { // even if both came at once: a granted lease must not be lost
+		return nil
+	}
+	return context.Cause(ctx)
+}
+
+// until bounds a context by a deadline, unless that is zero.
+func until(ctx context.Context, deadline time.Time) (context.Context, context.CancelFunc) {
+	if deadline.IsZero() {
+		return ctx, func() {}
+	}
+	return context.WithDeadline(ctx, deadline)
 }
 
 // leave ends a call's wait, with or without a result. It reports whether the call was sent.
-func (g *gatherer) leave(own *gathered) (sent bool) {
+func (g *gatherer) leave(t *trip, place int) (sent bool) {
 	g.mu.Lock()
-	own.left = true
-	last := false
-	if sent = own.trip != nil; sent {
-		own.trip.callers--
-		last = own.trip.callers == 0
+	t.callers--
+	last := t.callers == 0
+	if sent = t.end != nil; !sent {
+		t.calls[place] = operation{}
 	}
 	g.mu.Unlock()
-	if last {
-		own.trip.end()
+	if sent && last {
+		t.end()
 	}
 	return sent
 }
@@ -159,94 +179,96 @@ func (c *Client) depart() {
 	g := &c.gather
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	calls := make([]*gathered, 0, min(len(g.waiting), MaxBatch))
-	for size := 0; len(g.waiting) > 0 && len(calls) < MaxBatch && size < gatherBytes; {
-		if next := g.waiting[0]; !next.left {
-			calls, size = append(calls, next), size+len(next.call.body)
+	for len(g.waiting) > 0 {
+		t := g.waiting[0]
+		g.waiting = slices.Delete(g.waiting, 0, 1)
+		if t.callers == 0 {
+			t.timer.Stop()
+			continue
 		}
-		g.waiting = g.waiting[1:]
-	}
-	if len(calls) == 0 {
-		g.busy, g.waiting = false, nil
+		ctx, cancel := context.WithTimeout(context.Background(), c.options.Timeout)
+		depart := sync.OnceFunc(c.depart)
+		overdue := time.AfterFunc(hintedAttemptTimeout, depart)
+		g.room, t.end = len(t.calls), func() {
+			cancel()
+			overdue.Stop()
+			depart()
+		}
+		go c.travel(ctx, t, depart)
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), c.options.Timeout)
-	depart := sync.OnceFunc(c.depart)
-	overdue := time.AfterFunc(hintedAttemptTimeout, depart)
-	next := &trip{callers: len(calls), end: func() {
-		cancel()
-		overdue.Stop()
-		depart()
-	}}
-	for _, one := range calls {
-		one.trip = next
-	}
-	go c.travel(ctx, calls, depart)
+	g.busy = false
 }
 
-// travel sends calls as one request, once, and tells each its outcome. If a full batch is waiting by
-// then, which no caller can join, it calls depart first.
-func (c *Client) travel(ctx context.Context, calls []*gathered, depart func()) {
-	operations := make([]*call, len(calls))
-	for i, one := range calls {
-		operations[i] = &one.call
+// travel sends a batch, once, and wakes its callers. If a full one is waiting by then, which no caller can
+// join, it calls depart first.
+func (c *Client) travel(ctx context.Context, t *trip, depart func()) {
+	calls := t.calls
+	left := func(one operation) bool { return one.body == nil }
+	if slices.ContainsFunc(calls, left) {
+		calls = slices.DeleteFunc(slices.Clone(calls), left)
 	}
-	request := batchOf(operations)
+	request := batchOf(calls)
 	request.once = true
 	reply := batchReply{want: len(calls)}
-	got, err := c.do(ctx, request, &reply)
+	if t.answer, t.err = c.do(ctx, request, &reply); t.err == nil {
+		t.results = reply.Results
+		for place, one := range t.calls {
+			if left(one) {
+				t.results = slices.Insert(t.results, place, "")
+			}
+		}
+	}
 	g := &c.gather
 	g.mu.Lock()
-	g.off = g.off || errors.Is(err, ErrMissingScope) // some keys may return leases, but use no batches
-	full := len(g.waiting) >= MaxBatch
+	g.off = g.off || errors.Is(t.err, ErrMissingScope) // some keys may return leases, but use no batches
+	full := len(g.waiting) > 0 && g.waiting[0].full()
 	g.mu.Unlock()
 	if full {
 		depart()
 	}
-	for i, one := range calls {
-		result := outcome{answer: got, err: err}
-		if err == nil {
-			result.raw = reply.Results[i]
-		}
-		one.result <- result
+	close(t.back)
+	if t.timer.Stop() {
+		close(t.alarm)
 	}
 }
 
 // operationPath starts the pointers in a batch's refusals.
 var operationPath = regexp.MustCompile(`^/operations/\d+`)
 
-// settle ends a call with its outcome in a batch. If it has none that is definite, the call goes on by
-// itself.
-func (c *Client) settle(ctx context.Context, call call, got outcome, reply members) (answer, error) {
-	if got.raw == "" {
-		return c.goOn(ctx, call, got.err, reply)
+// outcome returns what a batch that is back says of one of its calls.
+func (t *trip) outcome(place int, reply members) (answer, error) {
+	if t.err != nil {
+		return answer{}, t.err
 	}
-	head, err := decodeResult(got.raw, reply)
+	raw := t.results[place]
+	head, err := decodeResult(raw, reply)
 	if err != nil {
 		return answer{}, err
 	}
 	if head.succeeded() {
-		got.answer.replayed = head.Replayed
-		return got.answer, nil
+		got := t.answer
+		got.replayed = head.Replayed
+		return got, nil
 	}
-	refusal := parseError(head.Status, http.Header{}, []byte(got.raw))
-	refusal.RequestID, refusal.RetryAfter = got.answer.requestID, time.Duration(head.RetryAfter)*time.Second
+	refusal := parseError(head.Status, http.Header{}, []byte(raw))
+	refusal.RequestID, refusal.RetryAfter = t.answer.requestID, time.Duration(head.RetryAfter)*time.Second
 	for i := range refusal.Fields {
 		refusal.Fields[i].Pointer = operationPath.ReplaceAllString(refusal.Fields[i].Pointer, "")
 	}
-	if !refusal.Retryable {
-		return answer{}, refusal
-	}
-	return c.goOn(ctx, call, refusal, reply)
+	return answer{}, refusal
+}
+
+// retryable reports whether err is a refusal that may not last.
+func retryable(err error) bool {
+	refusal, ok := errors.AsType[*Error](err)
+	return ok && refusal.Retryable
 }
 
 // goOn repeats a call by itself after a batch that has not settled it.
-func (c *Client) goOn(ctx context.Context, call call, failure error, reply checked) (answer, error) {
-	if !call.deadline.IsZero() {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithDeadline(ctx, call.deadline)
-		defer cancel()
-	}
+func (c *Client) goOn(ctx context.Context, deadline time.Time, call call, failure error, reply checked) (answer, error) {
+	ctx, cancel := until(ctx, deadline)
+	defer cancel()
 	call.before = &UnfinishedError{IdempotencyKey: call.key, Attempts: 1, Unknown: errors.Is(failure, ErrOutcomeUnknown), Err: failure}
 	var refusal *Error
 	if errors.As(failure, &refusal) && refusal.Retryable {

@@ -50,7 +50,11 @@ func waits(t *testing.T, c *Client, calls int) {
 	waitFor(t, fmt.Sprint(calls, " waiting calls"), func() bool {
 		c.gather.mu.Lock()
 		defer c.gather.mu.Unlock()
-		return len(c.gather.waiting) == calls
+		waiting := 0
+		for _, t := range c.gather.waiting {
+			waiting += len(t.calls)
+		}
+		return waiting == calls
 	})
 }
 
@@ -136,7 +140,10 @@ func TestCancelledCallHoldsUpNoOther(t *testing.T) {
 		checkout := func(ctx context.Context, user string) <-chan error {
 			err := make(chan error, 1)
 			done.Go(func() {
-				_, failure := c.Checkout(ctx, ask(user))
+				lease, failure := c.Checkout(ctx, ask(user))
+				if failure == nil && lease.User != user {
+					t.Errorf("%s has the lease of %s", user, lease.User)
+				}
 				err <- failure
 			})
 			return err
@@ -368,12 +375,12 @@ func TestBatchRefusedForLong(t *testing.T) {
 	c := s.client()
 	busyFor := func(wait time.Duration) error { return &Error{Code: ErrOverloaded, Retryable: true, RetryAfter: wait} }
 	ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
-	if _, err := c.goOn(ctx, call{}, busyFor(2*time.Hour), &Beat{}); !errors.Is(err, ErrOverloaded) {
+	if _, err := c.goOn(ctx, time.Time{}, call{}, busyFor(2*time.Hour), &Beat{}); !errors.Is(err, ErrOverloaded) {
 		t.Error(err)
 	}
 	cancel()
 	var unfinished *UnfinishedError
-	if _, err := c.goOn(ctx, call{key: "k"}, busyFor(time.Minute), &Beat{}); !errors.As(err, &unfinished) || !errors.Is(err, context.Canceled) || unfinished.IdempotencyKey != "k" || unfinished.Attempts != 1 {
+	if _, err := c.goOn(ctx, time.Time{}, call{key: "k"}, busyFor(time.Minute), &Beat{}); !errors.As(err, &unfinished) || !errors.Is(err, context.Canceled) || unfinished.IdempotencyKey != "k" || unfinished.Attempts != 1 {
 		t.Error(err)
 	}
 	if seen := s.seen(); len(seen) > 0 {
@@ -398,12 +405,11 @@ func TestBeatMoments(t *testing.T) {
 }
 
 // join makes a return wait for the next batch, without a caller who takes its result.
-func join(c *Client) *gathered {
-	own := &gathered{call: leaseBody{id: "lease-98"}.call(pathReturn), result: make(chan outcome, 1)}
+func join(c *Client) (*trip, int) {
 	c.gather.mu.Lock()
 	defer c.gather.mu.Unlock()
-	c.gather.busy, c.gather.waiting = true, append(c.gather.waiting, own)
-	return own
+	c.gather.busy = true
+	return c.gather.join(leaseBody{id: "lease-98"}.encode(pathReturn), c.options.Timeout)
 }
 
 // stillClock runs a test with a client whose requests all fail, while no time passes.
@@ -433,24 +439,24 @@ func (cut cutOn) RoundTrip(r *http.Request) (*http.Response, error) {
 // TestNextBatchWaitsForCallers: a caller who is back before the others have their results goes with the next batch.
 func TestNextBatchWaitsForCallers(t *testing.T) {
 	stillClock(t, func(t *testing.T, c *Client, cut chan<- struct{}) {
-		quick, slow := join(c), join(c)
+		first, quick := join(c)
+		_, slow := join(c)
 		c.depart()
-		waiting := join(c)
+		next, waiting := join(c)
 		cut <- struct{}{}
-		<-quick.result
-		c.gather.leave(quick)
-		again := join(c)
+		<-first.back
+		c.gather.leave(first, quick)
+		same, again := join(c)
 		synctest.Wait()
-		if waiting.trip != nil {
+		if next.end != nil {
 			t.Fatal("the next batch has left")
 		}
-		<-slow.result
-		c.gather.leave(slow)
-		if waiting.trip == nil || waiting.trip != again.trip {
+		c.gather.leave(first, slow)
+		if next.end == nil || next != same {
 			t.Fatal("they don't go together")
 		}
-		c.gather.leave(waiting)
-		c.gather.leave(again)
+		c.gather.leave(next, waiting)
+		c.gather.leave(next, again)
 		if c.gather.busy {
 			t.Error("a lone call would not go at once")
 		}
@@ -460,14 +466,17 @@ func TestNextBatchWaitsForCallers(t *testing.T) {
 // TestFullBatchWaitsForNoCaller: nobody could join it.
 func TestFullBatchWaitsForNoCaller(t *testing.T) {
 	stillClock(t, func(t *testing.T, c *Client, cut chan<- struct{}) {
-		slow := join(c)
+		first, _ := join(c)
 		c.depart()
-		var last *gathered
+		var next *trip
 		for range MaxBatch {
-			last = join(c)
+			next, _ = join(c)
+		}
+		if beyond, _ := join(c); beyond == next {
+			t.Error("a batch has more calls than a server takes")
 		}
 		cut <- struct{}{}
-		if <-slow.result; last.trip == nil {
+		if <-first.back; next.end == nil {
 			t.Error("the next batch has not left")
 		}
 	})
@@ -477,8 +486,7 @@ func TestFullBatchWaitsForNoCaller(t *testing.T) {
 func TestTimeoutOfAGatheredCall(t *testing.T) {
 	stillClock(t, func(t *testing.T, c *Client, cut chan<- struct{}) {
 		c.options.Timeout = hintedAttemptTimeout / 2
-		// The calls after the first one may wait with the timer of an earlier one.
-		for _, fate := range []string{"fails", "fails", "hangs", "stays"} {
+		for _, fate := range []string{"fails", "hangs", "stays"} {
 			c.gather.busy = true
 			began, result := time.Now(), make(chan error)
 			go func() {
@@ -497,6 +505,32 @@ func TestTimeoutOfAGatheredCall(t *testing.T) {
 				t.Errorf("a batch that %s: after %s: %v", fate, took, err)
 			}
 			synctest.Wait()
+		}
+	})
+}
+
+// TestCallsOfABatchHaveTheirOwnTimeouts: that of its first call ends neither a later one nor one with a deadline.
+func TestCallsOfABatchHaveTheirOwnTimeouts(t *testing.T) {
+	stillClock(t, func(t *testing.T, c *Client, _ chan<- struct{}) {
+		c.options.Timeout, c.gather.busy = time.Minute, true
+		var done sync.WaitGroup
+		call := func(ctx context.Context, want time.Duration) {
+			done.Go(func() {
+				began := time.Now()
+				if _, err := c.Return(ctx, "lease-1"); time.Since(began) != want || !errors.Is(err, context.DeadlineExceeded) {
+					t.Errorf("after %s, want %s: %v", time.Since(began), want, err)
+				}
+			})
+		}
+		call(t.Context(), time.Minute)
+		time.Sleep(time.Second)
+		call(t.Context(), time.Minute)
+		patient, cancel := context.WithTimeout(t.Context(), time.Hour)
+		defer cancel()
+		call(patient, time.Hour)
+		done.Wait()
+		if c.depart(); c.gather.busy {
+			t.Error("a batch has left without calls")
 		}
 	})
 }

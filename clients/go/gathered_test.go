@@ -66,13 +66,12 @@ func TestWhatAGatheredCallIsTold(t *testing.T) {
 func TestSizeOfAGatheredBatch(t *testing.T) {
 	for size, want := range map[int]int{100: 1000, 256<<10 - 1: 3, 256 << 10: 2} {
 		stillClock(t, func(t *testing.T, c *Client, _ chan<- struct{}) {
-			body := make([]byte, size)
 			for range want + 1 {
-				join(c).call.body = body
+				c.gather.join(operation{body: make([]byte, size)}, time.Minute)
 			}
 			first := c.gather.waiting[0]
 			c.depart()
-			wantEqual(t, first.trip.callers, want)
+			wantEqual(t, first.callers, want)
 		})
 	}
 }
@@ -102,13 +101,10 @@ func TestCallsWaitASecondForABatchThatHangs(t *testing.T) {
 
 // Result and end come at once, and a select picks either.
 func TestResultOutweighsTheEndOfItsContext(t *testing.T) {
-	c := &Client{}
+	back := make(chan struct{})
+	close(back)
 	for range 20 {
-		ended := false
-		own := join(c)
-		own.trip = &trip{callers: 1, end: func() { ended = true }}
-		own.result <- outcome{raw: "{}"}
-		got, err := c.gather.await(canceled(), own, nil)
-		wantEqual(t, []any{got.raw, err, ended}, []any{jsonValue("{}"), nil, true})
+		wantError(t, (&trip{alarm: back, back: back}).await(canceled(), time.Time{}), nil)
+		wantError(t, (&trip{back: back}).await(canceled(), time.Time{}), nil)
 	}
 }

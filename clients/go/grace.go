@@ -8,13 +8,13 @@ import (
 
 // replacement returns the checkout, without a key, that replaces a grant. The application runs as that
 // product by then, and can't wait.
-func (r *CheckoutRequest) replacement(g *grant) call {
+func (r *CheckoutRequest) replacement(g *grant) operation {
 	again := *r
 	if len(r.Fallbacks) > 0 {
 		again.ProductID, again.Fallbacks = g.ProductID, nil
 	}
 	again.Wait, again.NoOverage = 0, r.NoOverage || (r.Wait > 0 && !r.AllowOverage)
-	one, _ := again.call() // its metadata have just been encoded
+	one, _ := again.encode() // its metadata have just been encoded
 	one.key = ""
 	return one
 }
@@ -69,7 +69,7 @@ func (l *Lease) settleReplacement(ctx context.Context) error {
 
 // askAgain sends the checkout of a replacement and takes its grant over. The lease is lost if that is
 // refused for good, or has been released.
-func (l *Lease) askAgain(ctx context.Context, again call) (replayed bool, err error) {
+func (l *Lease) askAgain(ctx context.Context, again operation) (replayed bool, err error) {
 	var g grant
 	asked := time.Now()
 	got, err := l.client.send(ctx, again, &g)

@@ -40,7 +40,18 @@ func (l *Lease) Token() string {
 // or no heartbeat of KeepAlive succeeded within the TTL and Options.Grace, counted from when the
 // last successful one was sent. Stop using the product then. A machine that was asleep notices when
 // it wakes up. Return does not close Lost if it succeeds.
-func (l *Lease) Lost() <-chan struct{} { return l.lost }
+func (l *Lease) Lost() <-chan struct{} {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.lostLocked()
+}
+
+func (l *Lease) lostLocked() chan struct{} {
+	if l.lost == nil {
+		l.lost = make(chan struct{})
+	}
+	return l.lost
+}
 
 // Err returns why the lease was lost. It wraps ErrLeaseLapsed, or matches ErrLeaseExpired,
 // ErrLeaseReleased or ErrLeaseNotFound, or is the refusal of its replacement (Options.Grace). It is
@@ -198,7 +209,7 @@ func (l *Lease) lose(cause error) {
 		return
 	}
 	l.cause = cause
-	close(l.lost)
+	close(l.lostLocked())
 	l.client.notes.remove(l.id)
 }
 

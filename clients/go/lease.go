@@ -144,7 +144,6 @@ type Lease struct {
 	client    *Client
 	withToken bool
 	ttl       time.Duration
-	lost      chan struct{} // closed under mu when cause is set
 
 	mu        sync.Mutex
 	id        string    // ID, or that of the lease that has replaced it
@@ -154,10 +153,11 @@ type Lease struct {
 	lapsesWall time.Time
 	token      string
 	returned   bool
+	lost       chan struct{}      // closed when cause is set; nil until somebody asks for it
 	cause      error              // why the lease was lost
 	stop       context.CancelFunc // stops KeepAlive's goroutine; nil if none is running
 	stopped    chan struct{}      // closed when that goroutine ends
-	again      call               // the checkout, for Options.Grace; its key is that of an undecided replacement, or empty
+	again      operation          // the checkout, for Options.Grace; its key is that of an undecided replacement, or empty
 	unanswered bool               // that replacement may have been granted
 	idle       bool
 	idleUntold bool // the server may not know of idle's last change
@@ -175,7 +175,6 @@ func (c *Client) newLease(g *grant, request *CheckoutRequest, replayed bool, ask
 		client:            c,
 		withToken:         request.Token,
 		ttl:               ttl,
-		lost:              make(chan struct{}),
 		id:                g.LeaseID,
 		expiresAt:         g.ExpiresAt,
 		lapsesAt:          lapsesAt,
@@ -213,13 +212,13 @@ func (g *grant) ended() error {
 //
 // The lease ends after its TTL unless it is kept alive: see Lease.KeepAlive.
 func (c *Client) Checkout(ctx context.Context, request CheckoutRequest) (*Lease, error) {
-	one, err := request.call()
+	one, err := request.encode()
 	if err != nil {
 		return nil, err
 	}
 	c.endLeft(ctx)
 	if request.Wait > 0 {
-		got, err := c.wait(ctx, &request, one)
+		got, err := c.wait(ctx, &request, one.call())
 		if err != nil {
 			return nil, err
 		}
@@ -264,7 +263,7 @@ func (c *Client) Heartbeat(ctx context.Context, leaseID string, withToken bool) 
 
 func (c *Client) heartbeat(ctx context.Context, lease leaseBody) (*Beat, time.Time, error) {
 	var beat Beat
-	got, err := c.send(ctx, lease.call(pathHeartbeat), &beat)
+	got, err := c.send(ctx, lease.encode(pathHeartbeat), &beat)
 	if err != nil {
 		return nil, time.Time{}, err
 	}
@@ -306,7 +305,7 @@ func (c *Client) Return(ctx context.Context, leaseID string) (*Receipt, error) {
 
 func (c *Client) giveBack(ctx context.Context, lease leaseBody) (*Receipt, error) {
 	var receipt Receipt
-	_, err := c.send(ctx, lease.call(pathReturn), &receipt)
+	_, err := c.send(ctx, lease.encode(pathReturn), &receipt)
 	if err != nil {
 		return nil, err
 	}

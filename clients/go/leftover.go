@@ -181,10 +181,9 @@ func (c *Client) endNoted(ctx context.Context, file io.Reader) bool {
 		return false
 	}
 	for ids := range slices.Chunk(noted(string(text)), MaxBatch) {
-		returns := make([]*call, len(ids))
+		returns := make([]operation, len(ids))
 		for i, id := range ids {
-			one := leaseBody{id: id, crashed: true}.call(pathReturn)
-			returns[i] = &one
+			returns[i] = leaseBody{id: id, crashed: true}.encode(pathReturn)
 		}
 		var refusal *Error
 		if _, err := c.batch(ctx, returns); err != nil && !errors.As(err, &refusal) {

@@ -54,8 +54,6 @@ type call struct {
 	hold time.Duration
 	// before is what came of earlier attempts, as in a batch; nil: there was none.
 	before *UnfinishedError
-	// deadline is when Options.Timeout ends for a call that has waited for a batch; zero: its context says.
-	deadline time.Time
 	// tried is called after each attempt; nil: nothing is.
 	tried func()
 }
