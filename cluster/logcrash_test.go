@@ -136,10 +136,10 @@ func TestNoSpareOnADiskThatIsNearlyFull(t *testing.T) {
 	require.NoError(t, s.group(1).StoreLogs(entries(201, 201, 1)))
 	require.Greater(t, len(segmentsOf(t, fs)), 1)
 	require.NoError(t, s.close())
-	s.ensureSpare()
+	s.ensureSpare(nil)
 	require.Empty(t, s.spares)
 	fs.TestingSetDiskUsage(vfs.DiskUsage{AvailBytes: spareRoom * testSegmentBytes})
-	s.ensureSpare()
+	s.ensureSpare(nil)
 	require.Len(t, s.spares, 1)
 }
 

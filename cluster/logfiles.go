@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/plant"
 )
@@ -24,6 +25,7 @@ func (s *logStore) recover() error {
 	if err != nil {
 		return err
 	}
+	slices.Sort(names) // and with them the numbers, which all have the same width
 	var numbers []uint64
 	for _, name := range names {
 		number, ok := parseSegmentName(name)
@@ -38,7 +40,6 @@ func (s *logStore) recover() error {
 			return fmt.Errorf("%s is no file of this log: the folder is another program's or another version's", name)
 		}
 	}
-	slices.Sort(numbers)
 	found := map[GroupID]map[uint64]logPlace{}
 	for i, number := range numbers {
 		if number != numbers[0]+uint64(i) {
@@ -53,7 +54,7 @@ func (s *logStore) recover() error {
 	}
 	s.synced.Store(s.appended)
 	if len(numbers) == 0 {
-		s.ensureSpare()
+		s.ensureSpare(nil)
 		_, err := s.begin(1, 0)
 		return err
 	}
@@ -163,8 +164,8 @@ func (s *logStore) recoverGroups(found map[GroupID]map[uint64]logPlace) error {
 }
 
 // ensureSpare makes a file for the next segment unless there is one. If the disk has no room
-// for it, the log continues without: a segment can also grow.
-func (s *logStore) ensureSpare() {
+// for it, the log continues without: a segment can also grow. For rest see makeSpare.
+func (s *logStore) ensureSpare(rest func(took time.Duration) error) {
 	s.mu.Lock()
 	there := len(s.spares) > 0
 	s.made++
@@ -177,13 +178,24 @@ func (s *logStore) ensureSpare() {
 	if usage, err := s.fs.GetDiskUsage(s.dir); err == nil && usage.AvailBytes < spareRoom*uint64(s.segmentBytes) {
 		return
 	}
-	if err := makeSpare(s.fs, path, s.segmentBytes); err != nil {
+	if err := makeSpare(s.fs, path, s.segmentBytes, rest); err != nil {
 		_ = s.fs.Remove(path)
 		return
 	}
 	s.mu.Lock()
 	s.spares = append(s.spares, path)
 	s.mu.Unlock()
+}
+
+// giveWay leaves the disk to the log after a piece of a spare. The log's syncs wait for whatever else the
+// disk was given, and a whole spare takes it some 50 ms.
+func (s *logStore) giveWay(took time.Duration) error {
+	select {
+	case <-time.After(spareRest * took):
+		return nil
+	case <-s.stop:
+		return errLogClosed
+	}
 }
 
 // cleaner frees segments and keeps a spare ready.
@@ -199,7 +211,7 @@ func (s *logStore) cleaner() {
 			_ = s.failed(err)
 			return
 		}
-		s.ensureSpare()
+		s.ensureSpare(s.giveWay)
 	}
 }
 

@@ -78,14 +78,14 @@ func lifeOfALog(fs vfs.FS) []logStage {
 		{func() error { return storeSized(s.group(1), 4, 4096) }, "write 2.log, sync 2.log, open 3.log, sync log, write 3.log, sync 3.log"},
 		{func() error { return storeSized(s.group(1), 5, 1024) }, "write 3.log, sync 3.log, open 4.log, sync log, write 4.log, sync 4.log"},
 		{cut(1), "write 4.log, sync 4.log"},
-		// The cut is on disk before a segment goes, and each segment is gone before the next. Two are kept for reuse.
-		{cut(4), "write 4.log, sync 4.log, rename 1.log, sync log, rename 2.log, sync log, remove 3.log, sync log"},
-		{func() error { s.ensureSpare(); return nil }, ""},
-		{func() error { return storeSized(s.group(1), 6, 3072) }, "write 4.log, sync 4.log, rename spare-3, open 5.log, sync log, write 5.log, sync 5.log"},
+		// The cut is on disk before a segment goes, and each segment is gone before the next.
+		{cut(4), "write 4.log, sync 4.log, rename 1.log, sync log, rename 2.log, sync log, rename 3.log, sync log"},
+		{func() error { s.ensureSpare(nil); return nil }, ""},
+		{func() error { return storeSized(s.group(1), 6, 3072) }, "write 4.log, sync 4.log, rename spare-4, open 5.log, sync log, write 5.log, sync 5.log"},
 		{func() error { return errors.Join(s.group(1).DeleteRange(5, 5), s.close()) }, "write 5.log, sync 5.log"},
-		{open, "make log, sync ., list log, remove spare-2, open 4.log, read 4.log, open 4.log, open 5.log, read 5.log, open 5.log, write 5.log, sync 5.log, sync log"},
+		{open, "make log, sync ., list log, remove spare-2, remove spare-3, open 4.log, read 4.log, open 4.log, open 5.log, read 5.log, open 5.log, write 5.log, sync 5.log, sync log"},
 		{func() error { return s.tidy() }, "remove 4.log, sync log"}, // less than half of it was used
-		{func() error { s.ensureSpare(); return s.close() }, "create spare-1, write spare-1, sync spare-1"},
+		{func() error { s.ensureSpare(nil); return s.close() }, "create spare-1, write spare-1, sync spare-1"},
 	}
 }
 
@@ -127,9 +127,44 @@ func TestEveryStepOfALogThatFailsIsTold(t *testing.T) {
 }
 
 func TestSpareIsAWholeSegmentOfZeros(t *testing.T) {
-	path := t.TempDir() + "/spare" // under the race detector, a MemFS overwrites the buffers that it is given
-	require.NoError(t, makeSpare(vfs.Default, path, 2<<20+1))
-	require.True(t, bytes.Equal(make([]byte, 2<<20+1), failureless(os.ReadFile(path))))
+	rests := 0
+	for _, rest := range []func(time.Duration) error{nil, func(time.Duration) error { rests++; return nil }} {
+		path := t.TempDir() + "/spare" // under the race detector, a MemFS overwrites the buffers that it is given
+		require.NoError(t, makeSpare(vfs.Default, path, 2<<20+1, rest))
+		require.True(t, bytes.Equal(make([]byte, 2<<20+1), failureless(os.ReadFile(path))))
+	}
+	require.Equal(t, 8, rests)
+}
+
+// While the log is in use, a spare gets a quarter of the disk's time, and does not hold up the log's end.
+func TestSpareIsMadeInPieces(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		fs, began := vfs.NewMem(), time.Now()
+		var synced []time.Duration
+		s, err := readLogStore("log", tracedDisk(fs, func(step string) error {
+			if step == "sync spare-2" {
+				synced = append(synced, time.Since(began))
+				time.Sleep(time.Millisecond)
+			}
+			return nil
+		}), 1<<20, func(error) {})
+		require.NoError(t, err)
+		s.run(time.Minute)
+		time.Sleep(10 * time.Millisecond)
+		require.NoError(t, s.close())
+		require.Equal(t, []time.Duration{0, 4 * time.Millisecond, 8 * time.Millisecond}, synced)
+		require.Equal(t, 10*time.Millisecond, time.Since(began))
+		require.Equal(t, []string{segmentName(1)}, failureless(fs.List("log")))
+	})
+}
+
+func TestWhatASnapshotFreesIsKeptForReuse(t *testing.T) {
+	fs := vfs.NewMem()
+	s := restingLog(t, fs)
+	require.NoError(t, storeSized(s.group(1), 1, slices.Repeat([]int{4096}, 8)...))
+	require.NoError(t, errors.Join(s.group(1).DeleteRange(1, 7), s.tidy(), s.close()))
+	require.Len(t, s.spares, 5)
+	require.Len(t, failureless(fs.List("log")), 6)
 }
 
 func TestSegmentWithoutItsEndIsRefused(t *testing.T) {
@@ -193,7 +228,7 @@ func TestEachStepOfAWriteGetsTheWholeLimit(t *testing.T) {
 			return nil
 		})
 		opened := restingLog(t, slow)
-		opened.ensureSpare()
+		opened.ensureSpare(nil)
 		s, opened.latency = opened, func(d time.Duration) { took = append(took, d) }
 		require.NoError(t, errors.Join(storeSized(s.group(1), 1, 4096, 4096), s.close()))
 		require.Equal(t, []time.Duration{2 * time.Second, 7 * time.Second}, took)

@@ -74,8 +74,11 @@ type logPlace struct {
 }
 
 const (
-	// keptSpares is how many files are kept for reuse.
-	keptSpares = 2
+	// keptSpares is how many files are kept for reuse: as many as a snapshot frees, so that a busy group
+	// needs no new ones.
+	keptSpares = snapshotBytes/segmentBytes + 1
+	// spareRest is how many times as long as a piece of a spare took the disk is left alone after it.
+	spareRest = 3
 	// spareRoom is how many segments' worth of free space the disk must have for a spare to be
 	// made.
 	spareRoom = 4
@@ -83,7 +86,7 @@ const (
 	// relocated to free the oldest one.
 	relocateFrom = 8
 	// pieceBytes bounds how many bytes of small pending writes are joined into one, and how
-	// much of an old segment is rewritten between two syncs.
+	// much of an old segment is rewritten, or of a spare made, between two syncs.
 	pieceBytes = 256 << 10
 	// skippedSync is how long the planted bug SkipFsync delays writes.
 	skippedSync = 300 * time.Millisecond

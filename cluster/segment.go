@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"time"
 	"sync"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -206,21 +207,34 @@ func readFile(fs vfs.FS, path string) (b []byte, err error) {
 	return b, err
 }
 
+// zeroBytes is how much of a spare is written at a time. Linux caches a file in units as large as the writes
+// that made it, and each later write and sync of a few bytes goes through a whole unit.
+const zeroBytes = 16 << 10
+
 // makeSpare creates a file of zeros, so that writing a segment into it does not change its
-// metadata.
-func makeSpare(fs vfs.FS, path string, size int64) (err error) {
+// metadata. Unless rest is nil, it syncs every pieceBytes, and calls rest with the time that took.
+func makeSpare(fs vfs.FS, path string, size int64, rest func(took time.Duration) error) (err error) {
 	f, err := fs.Create(path, logCategory)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
-	zeros := make([]byte, min(size, 1<<20))
-	for left := size; left > 0; {
-		n, err := f.Write(zeros[:min(left, int64(len(zeros)))])
+	zeros := make([]byte, zeroBytes)
+	for written, began := int64(0), time.Now(); written < size; {
+		n, err := f.Write(zeros[:min(size-written, zeroBytes)])
 		if err != nil {
 			return err
 		}
-		left -= int64(n)
+		if written += int64(n); rest == nil || written%pieceBytes != 0 || written == size {
+			continue
+		}
+		if err := f.SyncData(); err != nil {
+			return err
+		}
+		if err := rest(time.Since(began)); err != nil {
+			return err
+		}
+		began = time.Now()
 	}
 	return f.Sync()
 }
