@@ -26,10 +26,11 @@ type Options struct {
 	// DirtyBytes is how many bytes, by estimate, may be waiting to be written before applying
 	// entries has to wait as well (default 64 MiB).
 	DirtyBytes int64
-	// MemTableBytes is the size of Pebble's memtable (default 64 MiB; up to
+	// MemTableBytes is the size of Pebble's memtable (default 32 MiB; up to
 	// four wait for their flush).
 	MemTableBytes uint64
-	// CacheBytes is the size of Pebble's block cache (default 32 MiB).
+	// CacheBytes is the size of Pebble's block cache beside two memtables (default 32 MiB).
+	// It grows into what smaller ones leave.
 	CacheBytes int64
 	// Fatal is called once, on its own goroutine, when the storage has failed: the node has to
 	// stop. If nil, the failure is logged and returned by every later Apply; a failure that
@@ -51,7 +52,7 @@ func (o Options) withDefaults() Options {
 		o.DirtyBytes = 64 << 20
 	}
 	if o.MemTableBytes == 0 {
-		o.MemTableBytes = 64 << 20
+		o.MemTableBytes = 32 << 20
 	}
 	if o.CacheBytes <= 0 {
 		o.CacheBytes = 32 << 20

@@ -18,7 +18,7 @@ import (
 
 func TestOptionsAndTheirDefaults(t *testing.T) {
 	require.Equal(t, Options{
-		WriteEvery: 200 * time.Millisecond, FlushEvery: 2 * time.Second, FlushBytes: 64 << 20, DirtyBytes: 64 << 20, MemTableBytes: 64 << 20, CacheBytes: 32 << 20,
+		WriteEvery: 200 * time.Millisecond, FlushEvery: 2 * time.Second, FlushBytes: 64 << 20, DirtyBytes: 64 << 20, MemTableBytes: 32 << 20, CacheBytes: 32 << 20,
 	}, Options{}.withDefaults())
 	require.Equal(t, Options{}.withDefaults(), Options{FlushBytes: -1, DirtyBytes: -1, CacheBytes: -1}.withDefaults())
 	own := Options{WriteEvery: -1, FlushEvery: -1, FlushBytes: 1, DirtyBytes: 2, MemTableBytes: 3, CacheBytes: 4}
@@ -38,7 +38,38 @@ func TestOptionsAndTheirDefaults(t *testing.T) {
 	}
 	o.EventListener.FlushEnd(pebble.FlushInfo{})
 	require.EqualValues(t, 1, s.merges.flushes.Load())
-	require.Equal(t, []any{uint64(3), int64(4), true, true, pebble.FormatValueSeparation}, []any{o.MemTableSize, o.CacheSize, o.DisableWAL, o.ErrorIfNotExists, o.FormatMajorVersion})
+	require.Equal(t, []any{uint64(3), int64(10), true, true, pebble.FormatValueSeparation}, []any{o.MemTableSize, o.CacheSize, o.DisableWAL, o.ErrorIfNotExists, o.FormatMajorVersion})
+}
+
+// Memtables grow under load and never shrink. They must not leave the cache without room.
+func TestCacheWorksBesideFullMemtables(t *testing.T) {
+	s, err := OpenStore(StoreConfig{Dir: "data", FS: vfs.NewMem(), Kind: "cache/1", Options: Options{WriteEvery: -1, FlushEvery: -1, MemTableBytes: 4 << 20, CacheBytes: 2 << 20}})
+	require.NoError(t, err)
+	owner := new(idleOwner)
+	s.Start(owner)
+	defer func() { require.NoError(t, s.Close()) }()
+	for i := range uint64(40) {
+		owner.Lock()
+		s.Set([]byte{'r', byte(i)}, make([]byte, 512<<10))
+		s.Set([]byte("small"), []byte("value"))
+		s.SetApplied(i + 1)
+		owner.Unlock()
+		require.NoError(t, s.WriteBehind())
+	}
+	require.NoError(t, s.Flush())
+	require.NoError(t, s.db.Compact(t.Context(), []byte{0}, []byte{0xff}, false))
+	require.EqualValues(t, 4<<20, s.db.Metrics().MemTable.Size)
+	read := func() {
+		value, err := s.read([]byte("small"))
+		require.NoError(t, err)
+		require.Equal(t, "value", string(value))
+	}
+	read()
+	before := s.db.Metrics().BlockCache.Hits
+	for range 100 {
+		read()
+	}
+	require.GreaterOrEqual(t, s.db.Metrics().BlockCache.Hits-before, int64(100))
 }
 
 // An operator who reads "damaged" removes the folder.

@@ -214,10 +214,11 @@ func (s *Store) pebbleOptions(create bool) *pebble.Options {
 		Logger:     pebbleLogger{s},
 		DisableWAL: true, // the Raft log is the WAL
 		// Not FormatNewest: a later one needs a later Format, or there is no way back.
-		FormatMajorVersion:          pebble.FormatValueSeparation,
-		ErrorIfNotExists:            !create,
-		ReadOnly:                    s.cfg.readOnly,
-		CacheSize:                   s.cfg.Options.CacheBytes,
+		FormatMajorVersion: pebble.FormatValueSeparation,
+		ErrorIfNotExists:   !create,
+		ReadOnly:           s.cfg.readOnly,
+		// Pebble takes its memtables out of the cache: the one in use, and one that it keeps for reuse.
+		CacheSize:                   s.cfg.Options.CacheBytes + 2*int64(s.cfg.Options.MemTableBytes),
 		MemTableSize:                s.cfg.Options.MemTableBytes,
 		MemTableStopWritesThreshold: 4,
 		L0CompactionThreshold:       mergeTables,
