@@ -41,8 +41,16 @@ func (u *userSet) add(h uint32) bool {
 	if u.dense != nil {
 		return u.register(h)
 	}
-	at, found := slices.BinarySearch(u.sparse, h)
-	if found {
+	// Hashes are spread evenly, so h is near this place. A binary search would miss the processor's
+	// cache at each step.
+	at := int(uint64(h) * uint64(len(u.sparse)) >> 32)
+	for at > 0 && u.sparse[at-1] >= h {
+		at--
+	}
+	for at < len(u.sparse) && u.sparse[at] < h {
+		at++
+	}
+	if at < len(u.sparse) && u.sparse[at] == h {
 		return false
 	}
 	u.dirty = true
