@@ -36,6 +36,10 @@ func (t *httpTarget) shareClients() error {
 	if t.tls != nil {
 		scheme = "https://"
 	}
+	t.products = make([]string, t.perTenant)
+	for i := range t.products {
+		t.products[i] = fmt.Sprintf("%s-%04d", t.product, i)
+	}
 	for i, tenant := range t.tenants {
 		addr := t.addrs[0]
 		if t.place != nil {
@@ -68,7 +72,7 @@ type gatheredCaller struct {
 func (c *gatheredCaller) Checkout(pool int) error {
 	t := c.target
 	lease, err := t.clients[pool/t.perTenant].Checkout(c.ctx, licenseclient.CheckoutRequest{
-		ProductID: fmt.Sprintf("%s-%04d", t.product, pool%t.perTenant), User: c.user,
+		ProductID: t.products[pool%t.perTenant], User: c.user,
 	})
 	if errors.Is(err, licenseclient.ErrLicenseUnavailable) {
 		return load.ErrRefused

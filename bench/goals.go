@@ -43,6 +43,7 @@ func (r *Report) judge() []Goal {
 	}
 	j.engine()
 	j.batches()
+	j.tenants()
 	j.million()
 	j.moves()
 	j.billing()
@@ -272,6 +273,22 @@ func (j *judge) batches() {
 		j.ratio(fmt.Sprintf("batches of %d, %s, %d callers, against single operations, %d callers", batchOperations, scenario, batchCallers, most), 5,
 			batched, j.near(batched, closed("", scenario, most)))
 	}
+	j.serverTime(fmt.Sprintf("in batches of %d", batchOperations), j.report.find(closed(scheme, Hot, batchCallers)))
+	j.serverTime("with the Go client", j.report.find(closed(schemeGathered, Hot, most)))
+}
+
+// serverTime judges what an operation costs all nodes together.
+func (j *judge) serverTime(how string, r *load.Result) {
+	micros := 0.0
+	if r != nil {
+		micros = r.ServerCPU * 10 // of seconds for 100,000
+	}
+	j.row("processor time of the nodes for an operation, hot, "+how, "≤ 9 µs", fmt.Sprintf("%.1f µs", micros), micros > 0, micros <= 9)
+}
+
+func (j *judge) tenants() {
+	swept := func(tenants int) *load.Result { return j.report.find(closed(plural(tenants, "tenant"), Spread, most)) }
+	j.ratio("10,000 tenants against 1, a connection each", 0.8, swept(10_000), swept(1))
 }
 
 // study returns the result of a study on a cluster with the usual settings; nil: not

@@ -95,6 +95,8 @@ func TestGoals(t *testing.T) {
 	half.RateAsked = 32_000
 	batched := result(systemCluster, "batch of 100", Spread, batchCallers, 400_000)
 	batched.Batch = 100
+	together := result(systemCluster, "gathered", Hot, 256, 200_000)
+	together.ServerCPU = 0.91
 	figures := func(scenario string, f map[string]float64) load.Result {
 		return load.Result{System: systemCluster, Scenario: scenario, Figures: f}
 	}
@@ -103,7 +105,8 @@ func TestGoals(t *testing.T) {
 		brief, result(systemEcho, schemeWaiting, Hot, 256, 80_000), result(systemEcho, "", Hot, 256, 300_000), result(systemCluster, "", Hot, 256, 70_000), result(systemCluster, "", Hot, 1, 2000),
 		result(systemCluster, "", Spread, 256, 40_000), half, batched,
 		result("redis", "counter", Hot, 256, 20_000), result("redis", "set", Hot, 256, 50_000), result("redis", "set", Hot, 1, 1000),
-		result(systemCluster, "gathered", Hot, 256, 200_000), result(systemCluster, "gathered", Spread, 256, 200_000),
+		result(systemCluster, "1 tenant", Spread, 256, 40_000), result(systemCluster, "10000 tenants", Spread, 256, 32_000),
+		together, result(systemCluster, "gathered", Spread, 256, 200_000),
 		result("redis", "set, gathered", Hot, 256, 90_000), result("postgres", "rows, gathered", Hot, 256, 110_000),
 		result("etcd", "keys", Hot, 256, 8000), result("postgres", "rows", Hot, 256, 12_000), result("postgres", "rows", Hot, 1, 1000),
 		result(systemEngine, "1 group", Hot, 256, 90_000), result(systemEngine, schemePlain, Hot, 256, 15_000),
@@ -121,6 +124,9 @@ func TestGoals(t *testing.T) {
 		"Go client, hot, 256 callers, against a connection each":                      missed,
 		"Go client, spread, 256 callers, against a connection each":                   met,
 		"p99 at half the peak rate, open loop, hot, gathered":                         notMeasured,
+		"processor time of the nodes for an operation, hot, with the Go client":       missed,
+		"processor time of the nodes for an operation, hot, in batches of 100":        notMeasured,
+		"10,000 tenants against 1, a connection each":                                 met,
 		// 1.4 × the better scheme
 		"HTTP hot, 256 connections, against Redis":                                   missed,
 		"HTTP hot, 256 connections, against the better of PostgreSQL and etcd":       met,

@@ -40,7 +40,8 @@ type httpTarget struct {
 	// batch is the number of operations per request; 0: single operations.
 	batch int
 	// clients are shared by the callers, one per tenant; nil: each caller has connections of its own.
-	clients []*licenseclient.Client
+	clients  []*licenseclient.Client
+	products []string // by pool, for these clients
 	// ttl is the leases' TTL in seconds; 0: the server's default.
 	ttl int
 	// silent systems have no counters or leases to verify.
