@@ -13,7 +13,7 @@ export GOFLAGS += '-gcflags=github.com/grafana/...=-N -l -dwarf=false'
 check: lint current rules test
 
 lint:
-	test -z "$$(gofmt -l . | tee /dev/stderr)"
+	! gofmt -l . | grep .
 	$$($(ROOT)/.ci/tools | tail -n 1)/golangci-lint run --allow-parallel-runners --config $(ROOT)/.golangci.yml --build-tags pictures ./...
 
 current:
