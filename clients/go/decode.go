@@ -162,7 +162,8 @@ func endOfName(s string, at int) int {
 	return -1
 }
 
-// endOfValue returns the index after the value that begins at an index; no more than that one if there is none.
+// endOfValue returns the index after the value that begins at the given one. If there is no value, the
+// result is not greater than at.
 func endOfValue(s string, at int) int {
 	if at == len(s) {
 		return at
@@ -205,7 +206,8 @@ func endOfList(s string, i int) int {
 	return -1
 }
 
-// longestFlat is more than a result has. It keeps deep nesting from being searched again at each level.
+// longestFlat bounds the search for a closing brace, which is repeated at each level of nesting. Usual
+// results are much shorter.
 const longestFlat = 2 << 10
 
 // lengthIfFlat returns the length of the object at the beginning of s if it has no objects or escapes in it,

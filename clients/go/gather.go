@@ -27,7 +27,7 @@ type gatherer struct {
 	mu      sync.Mutex
 	off     bool    // the option, or a key that may not use batches
 	busy    bool    // a request is on its way
-	waiting []*trip // oldest first; all but the last are full
+	waiting []*trip // oldest first; calls join the last one
 	room    int     // how many calls the last batch had
 }
 
@@ -39,8 +39,8 @@ type trip struct {
 	callers int         // that have neither taken their result nor given up
 	end     func()      // gives up the request unless it is back, and lets the next one go; nil until the departure
 
-	// alarm is closed when the batch is back, or when Options.Timeout has passed for its first call. Until
-	// then no call needs a timer of its own, which would cost more than all the rest of its wait.
+	// alarm is closed when the batch is back, or when Options.Timeout has passed for its first call. All
+	// calls have the same timeout, so until then none needs a timer of its own.
 	alarm chan struct{}
 	timer *time.Timer
 	back  chan struct{} // closed once the fields below are set
@@ -50,7 +50,7 @@ type trip struct {
 	err     error // why there is none
 }
 
-func (t *trip) full() bool { return len(t.calls) >= MaxBatch || t.size >= gatherBytes }
+func (t *trip) full() bool { return t.callers >= MaxBatch || t.size >= gatherBytes }
 
 func (t *trip) isBack() bool {
 	select {
@@ -165,6 +165,7 @@ func (g *gatherer) leave(t *trip, place int) (sent bool) {
 	t.callers--
 	last := t.callers == 0
 	if sent = t.end != nil; !sent {
+		t.size -= len(t.calls[place].body)
 		t.calls[place] = operation{}
 	}
 	g.mu.Unlock()
@@ -189,7 +190,7 @@ func (c *Client) depart() {
 		ctx, cancel := context.WithTimeout(context.Background(), c.options.Timeout)
 		depart := sync.OnceFunc(c.depart)
 		overdue := time.AfterFunc(hintedAttemptTimeout, depart)
-		g.room, t.end = len(t.calls), func() {
+		g.room, t.end = t.callers, func() {
 			cancel()
 			overdue.Stop()
 			depart()
@@ -212,10 +213,10 @@ func (c *Client) travel(ctx context.Context, t *trip, depart func()) {
 	request.once = true
 	reply := batchReply{want: len(calls)}
 	if t.answer, t.err = c.do(ctx, request, &reply); t.err == nil {
-		t.results = reply.Results
+		t.results = make([]jsonValue, len(t.calls))
 		for place, one := range t.calls {
-			if left(one) {
-				t.results = slices.Insert(t.results, place, "")
+			if !left(one) {
+				t.results[place], reply.Results = reply.Results[0], reply.Results[1:]
 			}
 		}
 	}

@@ -105,6 +105,34 @@ func TestResultOutweighsTheEndOfItsContext(t *testing.T) {
 	close(back)
 	for range 20 {
 		wantError(t, (&trip{alarm: back, back: back}).await(canceled(), time.Time{}), nil)
-		wantError(t, (&trip{back: back}).await(canceled(), time.Time{}), nil)
+		// After an alarm, the batch is back at the last moment.
+		late := &trip{alarm: back, back: make(chan struct{})}
+		wantError(t, late.await(&endsWith{Context: canceled(), late: late}, time.Time{}), nil)
 	}
+}
+
+// endsWith is an ended context that brings a batch back when it is waited for a second time.
+type endsWith struct {
+	context.Context
+	late  *trip
+	waits int
+}
+
+func (c *endsWith) Done() <-chan struct{} {
+	if c.waits++; c.waits == 2 {
+		close(c.late.back)
+	}
+	return c.Context.Done()
+}
+
+// During an outage many callers give up and try again. They must not push the patient ones apart.
+func TestCallsThatLeftFillNoBatch(t *testing.T) {
+	stillClock(t, func(t *testing.T, c *Client, _ chan<- struct{}) {
+		first, _ := join(c)
+		for range 2 * MaxBatch {
+			c.gather.leave(c.gather.join(operation{body: make([]byte, 1<<10)}, time.Minute))
+		}
+		last, _ := join(c)
+		wantEqual(t, []any{last == first, last.callers}, []any{true, 2})
+	})
 }
