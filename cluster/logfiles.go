@@ -171,11 +171,7 @@ func (s *logStore) ensureSpare(rest func(took time.Duration) error) {
 	s.made++
 	path := s.fs.PathJoin(s.dir, fmt.Sprintf("%s%d", sparePrefix, s.made))
 	s.mu.Unlock()
-	if there {
-		return
-	}
-	// On a nearly full disk, the remaining space is for what must be written.
-	if usage, err := s.fs.GetDiskUsage(s.dir); err == nil && usage.AvailBytes < spareRoom*uint64(s.segmentBytes) {
+	if there || s.nearlyFull() {
 		return
 	}
 	if err := makeSpare(s.fs, path, s.segmentBytes, rest); err != nil {
@@ -187,11 +183,17 @@ func (s *logStore) ensureSpare(rest func(took time.Duration) error) {
 	s.mu.Unlock()
 }
 
+// nearlyFull reports whether the disk's remaining space is needed for what must be written.
+func (s *logStore) nearlyFull() bool {
+	usage, err := s.fs.GetDiskUsage(s.dir)
+	return err == nil && usage.AvailBytes < spareRoom*uint64(s.segmentBytes)
+}
+
 // giveWay leaves the disk to the log after a piece of a spare. The log's syncs wait for whatever else the
 // disk was given, and a whole spare takes it some 50 ms.
 func (s *logStore) giveWay(took time.Duration) error {
 	select {
-	case <-time.After(spareRest * took):
+	case <-time.After(min(spareRest*took, longestRest)):
 		return nil
 	case <-s.stop:
 		return errLogClosed
@@ -240,6 +242,10 @@ func (s *logStore) retire() error {
 	if err := s.sync(end); err != nil {
 		return err
 	}
+	kept := keptSpares
+	if s.nearlyFull() {
+		kept = 1
+	}
 	for {
 		s.mu.Lock()
 		oldest := s.segments[0]
@@ -249,7 +255,7 @@ func (s *logStore) retire() error {
 		}
 		s.segments = s.segments[1:]
 		var spare string
-		if len(s.spares) < keptSpares && oldest.size >= s.segmentBytes/2 {
+		if len(s.spares) < kept && oldest.size >= s.segmentBytes/2 {
 			s.made++
 			spare = s.fs.PathJoin(s.dir, fmt.Sprintf("%s%d", sparePrefix, s.made))
 		}

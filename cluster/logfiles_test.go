@@ -155,16 +155,23 @@ func TestSpareIsMadeInPieces(t *testing.T) {
 		require.Equal(t, []time.Duration{0, 4 * time.Millisecond, 8 * time.Millisecond}, synced)
 		require.Equal(t, 10*time.Millisecond, time.Since(began))
 		require.Equal(t, []string{segmentName(1)}, failureless(fs.List("log")))
+
+		began = time.Now()
+		require.NoError(t, new(logStore).giveWay(time.Minute))
+		require.Equal(t, 100*time.Millisecond, time.Since(began), "after a stall")
 	})
 }
 
 func TestWhatASnapshotFreesIsKeptForReuse(t *testing.T) {
-	fs := vfs.NewMem()
-	s := restingLog(t, fs)
-	require.NoError(t, storeSized(s.group(1), 1, slices.Repeat([]int{4096}, 8)...))
-	require.NoError(t, errors.Join(s.group(1).DeleteRange(1, 7), s.tidy(), s.close()))
-	require.Len(t, s.spares, 5)
-	require.Len(t, failureless(fs.List("log")), 6)
+	for free, spares := range map[uint64]int{spareRoom * testSegmentBytes: 5, spareRoom*testSegmentBytes - 1: 1} {
+		fs := vfs.NewMem()
+		fs.TestingSetDiskUsage(vfs.DiskUsage{AvailBytes: free})
+		s := restingLog(t, fs)
+		require.NoError(t, storeSized(s.group(1), 1, slices.Repeat([]int{4096}, 8)...))
+		require.NoError(t, errors.Join(s.group(1).DeleteRange(1, 7), s.tidy(), s.close()))
+		require.Len(t, s.spares, spares)
+		require.Len(t, failureless(fs.List("log")), spares+2, "beside the last entry and the cut")
+	}
 }
 
 func TestSegmentWithoutItsEndIsRefused(t *testing.T) {

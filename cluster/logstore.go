@@ -77,10 +77,12 @@ const (
 	// keptSpares is how many files are kept for reuse: as many as a snapshot frees, so that a busy group
 	// needs no new ones.
 	keptSpares = snapshotBytes/segmentBytes + 1
-	// spareRest is how many times as long as a piece of a spare took the disk is left alone after it.
-	spareRest = 3
+	// After each piece of a spare, the disk is left alone for spareRest times as long as the piece took,
+	// up to longestRest: segments wait to be freed meanwhile.
+	spareRest   = 3
+	longestRest = 100 * time.Millisecond
 	// spareRoom is how many segments' worth of free space the disk must have for a spare to be
-	// made.
+	// made, or for more than one to be kept.
 	spareRoom = 4
 	// relocateFrom is the minimum number of segments before the entries of an idle group are
 	// relocated to free the oldest one.
