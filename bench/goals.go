@@ -281,7 +281,7 @@ func (j *judge) batches() {
 func (j *judge) serverTime(how string, r *load.Result) {
 	micros := 0.0
 	if r != nil {
-		micros = r.ServerCPU * 10 // of seconds for 100,000
+		micros = r.ServerCPU * 10 // ServerCPU is in seconds per 100,000 operations
 	}
 	j.row("processor time of the nodes for an operation, hot, "+how, "≤ 9 µs", fmt.Sprintf("%.1f µs", micros), micros > 0, micros <= 9)
 }

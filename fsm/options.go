@@ -20,7 +20,7 @@ type Options struct {
 	// FlushEvery is how often Pebble is made durable if something was written (default 2 s).
 	// Negative: only on request.
 	FlushEvery time.Duration
-	// FlushBytes makes Pebble durable earlier, once this many bytes were written (default 64
+	// FlushBytes makes Pebble durable earlier, once this many bytes were written (default 32
 	// MiB).
 	FlushBytes int64
 	// DirtyBytes is how many bytes, by estimate, may be waiting to be written before applying
@@ -29,8 +29,8 @@ type Options struct {
 	// MemTableBytes is the size of Pebble's memtable (default 32 MiB; up to
 	// four wait for their flush).
 	MemTableBytes uint64
-	// CacheBytes is the size of Pebble's block cache beside two memtables (default 32 MiB).
-	// It grows into what smaller ones leave.
+	// CacheBytes is the least size of Pebble's block cache (default 32 MiB). It may also use what
+	// two memtables of full size would take and don't.
 	CacheBytes int64
 	// Fatal is called once, on its own goroutine, when the storage has failed: the node has to
 	// stop. If nil, the failure is logged and returned by every later Apply; a failure that
@@ -46,7 +46,7 @@ func (o Options) withDefaults() Options {
 		o.FlushEvery = 2 * time.Second
 	}
 	if o.FlushBytes <= 0 {
-		o.FlushBytes = 64 << 20
+		o.FlushBytes = 32 << 20
 	}
 	if o.DirtyBytes <= 0 {
 		o.DirtyBytes = 64 << 20
