@@ -98,6 +98,21 @@ func TestGoClient(t *testing.T) {
 	}
 }
 
+// TestCallersGoToANewLeader: a cluster spreads its leaders a minute after its start. Requests that are
+// forwarded from then on would make it look slower than it is.
+func TestCallersGoToANewLeader(t *testing.T) {
+	r, err := newRunner(quickConfig(t))
+	require.NoError(t, err)
+	require.NoError(t, r.with(t.Context(), r.http(), func(s *subject) error {
+		target := s.target.(*httpTarget)
+		target.place[0] = (target.place[0] + 1) % len(target.addrs)
+		alone, err := r.measure(t.Context(), s, r.optionsOf(s, Hot, 1))
+		require.NoError(t, err)
+		require.NotContains(t, alone.Figures, "forwarded_requests")
+		return nil
+	}))
+}
+
 // TestSecuredCluster sends batches to any node of a cluster with TLS.
 func TestSecuredCluster(t *testing.T) {
 	cfg := quickConfig(t)

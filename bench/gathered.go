@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/cloudlicenses/cloudlicenses/bench/load"
@@ -41,12 +42,15 @@ func (t *httpTarget) shareClients() error {
 		t.products[i] = fmt.Sprintf("%s-%04d", t.product, i)
 	}
 	for i, tenant := range t.tenants {
-		addr := t.addrs[0]
+		addr, leaders := t.addrs[0], []string(nil) // those that the client may turn to
 		if t.place != nil {
-			addr = t.addrs[t.place[i]]
+			addr, leaders = t.addrs[t.place[i]], t.addrs
 		}
-		dial := func(ctx context.Context, network, _ string) (net.Conn, error) {
-			return (&net.Dialer{Timeout: dialTimeout}).DialContext(ctx, network, addr)
+		dial := func(ctx context.Context, network, to string) (net.Conn, error) {
+			if !slices.Contains(leaders, to) {
+				to = addr
+			}
+			return (&net.Dialer{Timeout: dialTimeout}).DialContext(ctx, network, to)
 		}
 		client, err := licenseclient.New(licenseclient.Options{
 			ServerURL: scheme + tenant.ID + "." + t.domain, APIKey: tenant.Key, LeaseDir: os.DevNull,

@@ -389,6 +389,11 @@ func (r *runner) measure(ctx context.Context, s *subject, o load.Options) (load.
 	what := (&load.Result{System: o.System, Scheme: o.Scheme, Scenario: o.Scenario, Callers: o.Callers, RateAsked: o.Rate}).Name()
 	total := o.Warmup + o.Duration
 	r.cfg.Progress.Begin(what, total)
+	if t, ok := s.target.(*httpTarget); ok && t.place != nil { // a cluster spreads its leaders after a while
+		if err := t.findLeaders(); err != nil {
+			return load.Result{}, err
+		}
+	}
 	var last load.Progress
 	o.Progress = func(p load.Progress) {
 		if p.Elapsed > last.Elapsed {
