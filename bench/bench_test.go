@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -106,10 +107,19 @@ func TestCallersGoToANewLeader(t *testing.T) {
 	require.NoError(t, r.with(t.Context(), r.http(), func(s *subject) error {
 		target := s.target.(*httpTarget)
 		target.place[0] = (target.place[0] + 1) % len(target.addrs)
+		follower := s.rig.at(target.addrs[target.place[0]])
+		shared, err := s.gathered()
+		require.NoError(t, err)
 		alone, err := r.measure(t.Context(), s, r.optionsOf(s, Hot, 1))
 		require.NoError(t, err)
 		require.NotContains(t, alone.Figures, "forwarded_requests")
-		return nil
+
+		// The Go client learns of the leader from a forwarded request, and needs the follower no more.
+		caller, err := shared.target.Caller(t.Context(), 0)
+		require.NoError(t, err)
+		require.NoError(t, caller.Checkout(0))
+		require.NoError(t, follower.stop(syscall.SIGKILL))
+		return caller.Return()
 	}))
 }
 

@@ -190,7 +190,7 @@ func (s *logStore) nearlyFull() bool {
 }
 
 // giveWay leaves the disk to the log after a piece of a spare. The log's syncs wait for whatever else the
-// disk was given, and a whole spare takes it some 50 ms.
+// disk was given.
 func (s *logStore) giveWay(took time.Duration) error {
 	select {
 	case <-time.After(min(spareRest*took, longestRest)):

@@ -207,8 +207,8 @@ func readFile(fs vfs.FS, path string) (b []byte, err error) {
 	return b, err
 }
 
-// zeroBytes is how much of a spare is written at a time. Linux caches a file in units as large as the writes
-// that made it, and each later write and sync of a few bytes goes through a whole unit.
+// zeroBytes is how much of a spare is written at a time. Later small writes and syncs were measured
+// to be cheaper than after writes of 1 MiB, probably because Linux then caches the file in smaller units.
 const zeroBytes = 16 << 10
 
 // makeSpare creates a file of zeros, so that writing a segment into it does not change its

@@ -210,9 +210,9 @@ func endOfList(s string, i int) int {
 // results are much shorter.
 const longestFlat = 2 << 10
 
-// lengthIfFlat returns the length of the object at the beginning of s if it has no objects or escapes in it,
-// and no brace in a string, as the results of a batch usually don't; else 0. Searching for a few bytes
-// is many times faster than looking at each.
+// lengthIfFlat returns the length of the object at the beginning of s if it is flat, else 0. A flat object,
+// like most results of a batch, has no object or escape in it and no brace in a string. Searching for a few
+// bytes is faster than looking at each.
 func lengthIfFlat(s string) int {
 	length := strings.IndexByte(s[:min(len(s), longestFlat)], '}') + 1
 	if length == 0 {

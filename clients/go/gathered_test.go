@@ -104,7 +104,10 @@ func TestResultOutweighsTheEndOfItsContext(t *testing.T) {
 	back := make(chan struct{})
 	close(back)
 	for range 20 {
-		wantError(t, (&trip{alarm: back, back: back}).await(canceled(), time.Time{}), nil)
+		ended := false
+		both := &trip{callers: 1, end: func() { ended = true }, alarm: back, back: back}
+		wantError(t, both.await(canceled(), time.Time{}), nil)
+		wantEqual(t, []bool{new(gatherer).leave(both, 0), ended}, []bool{true, true})
 		// After an alarm, the batch is back at the last moment.
 		late := &trip{alarm: back, back: make(chan struct{})}
 		wantError(t, late.await(&endsWith{Context: canceled(), late: late}, time.Time{}), nil)
