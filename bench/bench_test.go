@@ -106,8 +106,18 @@ func TestCallersGoToANewLeader(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, r.with(t.Context(), r.http(), func(s *subject) error {
 		target := s.target.(*httpTarget)
-		target.place[0] = (target.place[0] + 1) % len(target.addrs)
-		follower := s.rig.at(target.addrs[target.place[0]])
+		other := (target.place[0].Load() + 1) % int32(len(target.addrs))
+		follower := s.rig.at(target.addrs[other])
+
+		// Within a measurement, one forwarded request is enough.
+		target.place[0].Store(other)
+		plain, err := target.Caller(t.Context(), 0)
+		require.NoError(t, err)
+		require.NoError(t, plain.Checkout(0))
+		require.NoError(t, plain.Close())
+		require.EqualValues(t, 1, target.forwarded.Swap(0), "the checkout, and not the return")
+
+		target.place[0].Store(other)
 		shared, err := s.gathered()
 		require.NoError(t, err)
 		alone, err := r.measure(t.Context(), s, r.optionsOf(s, Hot, 1))

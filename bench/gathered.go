@@ -44,7 +44,7 @@ func (t *httpTarget) shareClients() error {
 	for i, tenant := range t.tenants {
 		addr, leaders := t.addrs[0], []string(nil) // those that the client may turn to
 		if t.place != nil {
-			addr, leaders = t.addrs[t.place[i]], t.addrs
+			addr, leaders = t.leader(i), t.addrs
 		}
 		dial := func(ctx context.Context, network, to string) (net.Conn, error) {
 			if !slices.Contains(leaders, to) {

@@ -12,6 +12,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"github.com/cloudlicenses/cloudlicenses/bench/load"
 )
@@ -115,7 +116,7 @@ func (r *runner) running(ctx context.Context) (*httpTarget, error) {
 // findLeaders finds out which node leads each tenant's group. Nodes named in replies are
 // added to the addresses.
 func (t *httpTarget) findLeaders() error {
-	t.place = make([]int, len(t.tenants))
+	t.place = make([]atomic.Int32, len(t.tenants))
 	c := newConn(t.addrs[0], t.tls)
 	defer c.close()
 	for i, tenant := range t.tenants {
@@ -140,7 +141,23 @@ func (t *httpTarget) findLeaders() error {
 			at = len(t.addrs)
 			t.addrs = append(t.addrs, u.Host)
 		}
-		t.place[i] = at
+		t.place[i].Store(int32(at))
 	}
 	return nil
+}
+
+// leader returns the address that gets a tenant's requests. The leaders have been found.
+func (t *httpTarget) leader(tenant int) string { return t.addrs[t.place[tenant].Load()] }
+
+// follow sends a tenant's next requests to the leader whose base URL a reply names. Callers that may ask
+// any node stay, and so do all if they have no connection to that one.
+func (t *httpTarget) follow(tenant int, leader []byte) {
+	if t.place == nil {
+		return
+	}
+	if u, err := url.Parse(string(leader)); err == nil {
+		if at := slices.Index(t.addrs, u.Host); at >= 0 {
+			t.place[tenant].Store(int32(at))
+		}
+	}
 }

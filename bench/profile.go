@@ -56,7 +56,7 @@ func (r *runner) profiler(ctx context.Context, s *subject, length time.Duration)
 		}
 		leader := s.rig.servers[0]
 		if t.place != nil {
-			leader = s.rig.at(t.addrs[t.place[0]])
+			leader = s.rig.at(t.leader(0))
 		}
 		return func(path string) error { return s.rig.profile(ctx, leader, r.cfg.Profile, length, path) }
 	default:

@@ -2,8 +2,11 @@ package bench
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"maps"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/bench/load"
@@ -202,6 +205,11 @@ func pause(ctx context.Context, d time.Duration) error {
 // elections counts the elections during some minutes of full load.
 func (r *runner) elections(ctx context.Context) error {
 	return r.with(ctx, r.http(), func(s *subject) error {
+		if r.cfg.Sizes.Elections >= leaderRest/2 { // a shorter one is over before
+			if err := s.rig.awaitSpread(ctx); err != nil {
+				return err
+			}
+		}
 		before, err := s.rig.terms(ctx)
 		if err != nil {
 			return err
@@ -219,6 +227,35 @@ func (r *runner) elections(ctx context.Context) error {
 		result.Figures["elections"] = after - before
 		return nil
 	})
+}
+
+// leaderRest is how long a cluster waits before a node hands a group over to one that leads fewer.
+const leaderRest = time.Minute
+
+// awaitSpread waits until the cluster has spread its leaders. Each handover begins a term, as an election does.
+func (c *rig) awaitSpread(ctx context.Context) error {
+	return await(ctx, "even spread of leaders", time.Duration(c.cfg.groups+1)*leaderRest, func() error {
+		groups, err := c.state(ctx)
+		if err == nil && !isSpread(groups, c.cfg.nodes) {
+			err = errors.New("a node leads two groups more than another, or a group has no leader")
+		}
+		return err
+	})
+}
+
+// isSpread reports whether all license groups are led, and no node leads two more of them than another.
+func isSpread(groups []groupState, nodes int) bool {
+	leads := map[string]int{}
+	for _, g := range groups {
+		if g.Leader == nil {
+			return false
+		}
+		if g.ID != 0 { // the directory
+			leads[*g.Leader]++
+		}
+	}
+	counts := append(slices.Collect(maps.Values(leads)), make([]int, nodes-len(leads))...)
+	return slices.Max(counts)-slices.Min(counts) < 2
 }
 
 // groupState is a group in the reply to GET /v1/cluster.

@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -162,4 +163,21 @@ func TestKillsAccountFindsFaults(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, 1, lost)
 	require.Equal(t, 1, doubled)
+}
+
+// TestSpreadLeaders: elections are counted once no handover is to come.
+func TestSpreadLeaders(t *testing.T) {
+	for leaders, want := range map[string]bool{ // of the directory and the license groups; -: none
+		"aabc": true, "aa": true, "aab": true, "aabca": true,
+		"aaab": false, "abbb": false, "caa": false, "aab-": false, "aabcaa": false,
+	} {
+		var groups []groupState
+		for id, node := range strings.Split(leaders, "") {
+			groups = append(groups, groupState{ID: id})
+			if node != "-" {
+				groups[id].Leader = &node
+			}
+		}
+		require.Equal(t, want, isSpread(groups, 3), leaders)
+	}
 }

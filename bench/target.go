@@ -28,10 +28,10 @@ type httpTarget struct {
 	system string // name in messages
 	domain string
 	// addrs are the nodes' addresses. place, which is indexed like tenants, is the index
-	// of the address for each tenant's requests; if it is nil, the i-th caller uses the
-	// i-th address.
+	// of the address for each tenant's requests, which follow its leader; if it is nil, the
+	// i-th caller uses the i-th address.
 	addrs   []string
-	place   []int
+	place   []atomic.Int32
 	tls     *tls.Config // nil: plaintext
 	tenants []Tenant
 	// Each tenant has perTenant pools, for the products product-0000 and so on.
@@ -107,7 +107,7 @@ type httpCaller struct {
 
 func (c *httpCaller) node(tenant int) int {
 	if c.target.place != nil {
-		return c.target.place[tenant]
+		return int(c.target.place[tenant].Load())
 	}
 	return c.number % len(c.conns)
 }
@@ -237,6 +237,7 @@ func (c *httpCaller) send(head []byte, wanted int) (reply, error) {
 	}
 	if len(r.leader) > 0 {
 		c.away++
+		c.target.follow(c.tenant, r.leader)
 	}
 	switch r.status {
 	case wanted:
