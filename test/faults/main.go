@@ -57,6 +57,11 @@ func execute(ctx context.Context, opt options) error {
 	if opt.nodes != 3 && opt.nodes != 5 || opt.groups < 1 || opt.clients < 1 || opt.rate < 1 || opt.perPool < 10 || flag.NArg() > 0 {
 		return fmt.Errorf("want --nodes 3 or 5, --groups, --clients and --rate of at least 1, --ops-per-pool of at least 10")
 	}
+	if (opt.netns || opt.prove) && os.Geteuid() == 0 {
+		if err := isolateHarness(ctx); err != nil {
+			return err
+		}
+	}
 	dir := opt.dir
 	if dir == "" {
 		var err error

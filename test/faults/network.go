@@ -1,14 +1,17 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"math/rand/v2"
 	"os"
 	"os/exec"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 )
 
 // network puts each node into a network namespace with two links: one to the
@@ -24,6 +27,35 @@ type network struct {
 	nodes int
 	peers []string // the nodes' addresses towards each other; empty: none yet
 	given int      // last number of the address given out last
+}
+
+// isolatedVariable is set once the harness has a network namespace of its own.
+const isolatedVariable = "CLOUDLICENSES_FAULTS_ISOLATED"
+
+// isolateHarness starts this process anew in a network namespace of its own, and returns there.
+// Other programs would notice bridges in the machine's: Chromium aborts its requests whenever
+// an address comes or goes.
+func isolateHarness(ctx context.Context) error {
+	if os.Getenv(isolatedVariable) != "" {
+		return ip("link", "set", "lo", "up")
+	}
+	source, err := sourceFolder()
+	if err != nil {
+		return err
+	}
+	// Download the modules of the server and the tests while they can be reached.
+	if err := runGo(ctx, source, "list", "-deps", "-test", "-tags", "plant", "./..."); err != nil {
+		return err
+	}
+	self, err := os.Executable()
+	if err != nil {
+		return err
+	}
+	runtime.LockOSThread() // only this thread moves, and exec ends the others
+	if err := syscall.Unshare(syscall.CLONE_NEWNET); err != nil {
+		return fmt.Errorf("make a network namespace: %w", err)
+	}
+	return syscall.Exec(self, os.Args, append(os.Environ(), isolatedVariable+"=1"))
 }
 
 // newNetwork builds bridges, namespaces and links; root is needed.
