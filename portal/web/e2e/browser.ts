@@ -48,11 +48,16 @@ export async function openPage(browser: Browser, { locale = 'en-US', loadAhead =
     // The browser itself logs each refusal of the API; those are asserted on where they matter.
     if (message.type() === 'error' && !message.text().startsWith('Failed to load resource')) errors.push(message.text());
   });
+  // The error of a failed import does not say why it failed.
+  const causes: string[] = [];
+  page.on('requestfailed', (request) => {
+    if (request.resourceType() === 'script') causes.push(`${request.url()}: ${request.failure()?.errorText ?? 'failed'}`);
+  });
   return {
     context,
     page,
     noErrors: () => {
-      if (errors.length > 0) throw new Error(`the page logged errors:\n${errors.join('\n')}`);
+      if (errors.length > 0) throw new Error(`the page logged errors:\n${[...errors, ...causes].join('\n')}`);
     },
   };
 }
