@@ -57,8 +57,8 @@ func execute(ctx context.Context, opt options) error {
 	if opt.nodes != 3 && opt.nodes != 5 || opt.groups < 1 || opt.clients < 1 || opt.rate < 1 || opt.perPool < 10 || flag.NArg() > 0 {
 		return fmt.Errorf("want --nodes 3 or 5, --groups, --clients and --rate of at least 1, --ops-per-pool of at least 10")
 	}
-	if (opt.netns || opt.prove) && os.Geteuid() == 0 {
-		if err := isolateHarness(ctx); err != nil {
+	if (opt.netns || opt.prove) && !opt.upgrade { // an upgrade's generators ask the module proxy
+		if err := isolateHarness(ctx, opt); err != nil {
 			return err
 		}
 	}

@@ -30,29 +30,34 @@ type network struct {
 }
 
 // isolatedVariable is set once the harness has a network namespace of its own.
-const isolatedVariable = "CLOUDLICENSES_FAULTS_ISOLATED"
+const isolatedVariable = "FAULTS_ISOLATED"
 
-// isolateHarness starts this process anew in a network namespace of its own, and returns there.
-// Other programs would notice bridges in the machine's: Chromium aborts its requests whenever
-// an address comes or goes.
-func isolateHarness(ctx context.Context) error {
+// isolateHarness re-executes this process in a new network namespace, and returns nil in the new
+// process. Other programs would notice bridges in the host's namespace: Chromium aborts its requests
+// whenever an address comes or goes. Without the right to make namespaces, the process stays where it is.
+func isolateHarness(ctx context.Context, opt options) error {
 	if os.Getenv(isolatedVariable) != "" {
 		return ip("link", "set", "lo", "up")
 	}
-	source, err := sourceFolder()
-	if err != nil {
-		return err
-	}
-	// Download the modules of the server and the tests while they can be reached.
-	if err := runGo(ctx, source, "list", "-deps", "-test", "-tags", "plant", "./..."); err != nil {
-		return err
+	if opt.binary == "" || opt.prove {
+		source, err := sourceFolder()
+		if err != nil {
+			return err
+		}
+		// Download the modules of the server and the tests while they can be reached.
+		if err := runGo(ctx, source, "list", "-deps", "-test", "-tags", "plant", "./..."); err != nil {
+			return err
+		}
 	}
 	self, err := os.Executable()
 	if err != nil {
 		return err
 	}
 	runtime.LockOSThread() // only this thread moves, and exec ends the others
-	if err := syscall.Unshare(syscall.CLONE_NEWNET); err != nil {
+	defer runtime.UnlockOSThread()
+	if err := syscall.Unshare(syscall.CLONE_NEWNET); errors.Is(err, syscall.EPERM) {
+		return nil
+	} else if err != nil {
 		return fmt.Errorf("make a network namespace: %w", err)
 	}
 	return syscall.Exec(self, os.Args, append(os.Environ(), isolatedVariable+"=1"))
