@@ -149,8 +149,8 @@ func (t *httpTarget) findLeaders() error {
 // leader returns the address that gets a tenant's requests. The leaders have been found.
 func (t *httpTarget) leader(tenant int) string { return t.addrs[t.place[tenant].Load()] }
 
-// follow sends a tenant's next requests to the leader whose base URL a reply names. Callers that may ask
-// any node stay, and so do all if they have no connection to that one.
+// follow sends a tenant's next requests to the leader whose base URL a reply names. It does nothing if
+// callers may use any node, or if the leader's address is unknown.
 func (t *httpTarget) follow(tenant int, leader []byte) {
 	if t.place == nil {
 		return

@@ -205,7 +205,7 @@ func pause(ctx context.Context, d time.Duration) error {
 // elections counts the elections during some minutes of full load.
 func (r *runner) elections(ctx context.Context) error {
 	return r.with(ctx, r.http(), func(s *subject) error {
-		if r.cfg.Sizes.Elections >= leaderRest/2 { // a shorter one is over before
+		if r.cfg.Sizes.Elections >= leaderRest/2 { // a shorter run ends before the first handover
 			if err := s.rig.awaitSpread(ctx); err != nil {
 				return err
 			}
