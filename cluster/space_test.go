@@ -1,3 +1,5 @@
+//go:build linux && system
+
 package cluster_test
 
 import (
@@ -18,9 +20,6 @@ import (
 // TestLittleRoom checks that on a nearly full disk new writes are refused and reads continue,
 // and that writes are accepted again once there is room, without a restart.
 func TestLittleRoom(t *testing.T) {
-	if os.Geteuid() != 0 {
-		t.Skip("mounts a file system of its own, which takes root")
-	}
 	r := newRig(t, 1)
 	disk := t.TempDir()
 	require.NoError(t, unix.Mount("tmpfs", disk, "tmpfs", 0, "size=96m"))
@@ -84,9 +83,6 @@ func TestLittleRoom(t *testing.T) {
 // TestLittleRoomHandsOver checks that a node whose disk is nearly full hands its groups to
 // nodes with room, which then accept writes, including those of its own clients.
 func TestLittleRoomHandsOver(t *testing.T) {
-	if os.Geteuid() != 0 {
-		t.Skip("mounts a file system of its own, which takes root")
-	}
 	r := newRig(t, 3)
 	disks := map[string]string{}
 	for _, name := range r.names {

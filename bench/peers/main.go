@@ -1,3 +1,5 @@
+//go:build linux
+
 // Program bench-peers runs other systems that can do the job of cloudlicenses, which is
 // to count seats and store leases on the disks of a majority, and puts them under the
 // same load: PostgreSQL, etcd and Redis. See README.md.

@@ -5,8 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"syscall"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 // clockKinds shift the nodes' clocks, never the machine's own.
@@ -74,8 +75,8 @@ func (n *nemesis) setClocks(ctx context.Context, offset time.Duration, nodes ...
 
 // wasRead reports whether a file was read since it was written.
 func wasRead(path string) bool {
-	var st syscall.Stat_t
-	return syscall.Stat(path, &st) == nil && st.Atim.Nano() > st.Mtim.Nano()
+	var st unix.Stat_t
+	return unix.Stat(path, &st) == nil && st.Atim.Nano() > st.Mtim.Nano()
 }
 
 // clocksAhead has all clocks jump an hour ahead and, seconds later, back, as a bad

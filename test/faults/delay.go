@@ -7,8 +7,6 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
-
-	"golang.org/x/sys/unix"
 )
 
 // slowLine holds back what one node sends to another; the other way stays fast.
@@ -30,19 +28,11 @@ const slowTable = "77"
 // slow opens the line from a node to another one, at first without delay.
 func (w *network) slow(from, to int) (*slowLine, error) {
 	name := w.name + "s"
-	fd, err := unix.Open("/dev/net/tun", unix.O_RDWR|unix.O_CLOEXEC|unix.O_NONBLOCK, 0)
+	device, err := openTun(name)
 	if err != nil {
-		return nil, fmt.Errorf("open /dev/net/tun: %w", err)
+		return nil, err
 	}
-	request, err := unix.NewIfreq(name)
-	if err == nil {
-		request.SetUint16(unix.IFF_TUN | unix.IFF_NO_PI)
-		err = unix.IoctlIfreq(fd, unix.TUNSETIFF, request)
-	}
-	if err != nil {
-		return nil, errors.Join(fmt.Errorf("make %s: %w", name, err), unix.Close(fd))
-	}
-	l := &slowLine{network: w, from: from, to: w.peers[to], device: os.NewFile(uintptr(fd), name), finished: make(chan struct{})}
+	l := &slowLine{network: w, from: from, to: w.peers[to], device: device, finished: make(chan struct{})}
 	if err := l.lay(name); err != nil {
 		return nil, errors.Join(err, l.device.Close())
 	}

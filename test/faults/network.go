@@ -55,7 +55,7 @@ func isolateHarness(ctx context.Context, opt options) error {
 	}
 	runtime.LockOSThread() // only this thread moves, and exec ends the others
 	defer runtime.UnlockOSThread()
-	if err := syscall.Unshare(syscall.CLONE_NEWNET); errors.Is(err, syscall.EPERM) {
+	if err := unshareNetwork(); errors.Is(err, syscall.EPERM) {
 		return nil
 	} else if err != nil {
 		return fmt.Errorf("make a network namespace: %w", err)

@@ -90,7 +90,7 @@ func (n *process) launch(argv []string) error {
 	cmd.Stdout, cmd.Stderr = log, log
 	// A group of its own, so that a terminal's interrupt reaches the harness
 	// alone; and gone with the harness, however that ends.
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
+	cmd.SysProcAttr = childAttributes()
 	if err := cmd.Start(); err != nil {
 		return fmt.Errorf("start %s: %w", n.id, err)
 	}

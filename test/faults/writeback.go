@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
-	"syscall"
 	"time"
 )
 
@@ -32,7 +31,7 @@ func newFickleDisk(folder string) (*fickleDisk, error) {
 		return nil, err
 	}
 	d.holder = exec.Command("unshare", "--mount", "--propagation", "private", "sleep", "600")
-	d.holder.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
+	d.holder.SysProcAttr = childAttributes()
 	if err := d.holder.Start(); err != nil {
 		return nil, err
 	}
