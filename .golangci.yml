@@ -215,6 +215,7 @@ linters:
           allow:
             - $gostd
             - github.com/cloudlicenses/cloudlicenses$
+            - github.com/cloudlicenses/cloudlicenses/internal/textfile$
             - golang.org/x/text/
           deny:
             - pkg: net

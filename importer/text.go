@@ -6,14 +6,14 @@ import (
 	"io"
 	"mime/quotedprintable"
 	"regexp"
-	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
 	"golang.org/x/text/encoding/charmap"
-	utf "golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/unicode/norm"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/textfile"
 )
 
 // line is a line of a file, without what editors and mail programs have added to it.
@@ -26,7 +26,6 @@ type line struct {
 var (
 	errNotText = errors.New("is no plain text: unpack it, or save it as text")
 
-	lineEnd       = regexp.MustCompile(`\r*\n|\r`)
 	mailQuote     = regexp.MustCompile(`^(?:\s*>)+ ?`)
 	colorCode     = regexp.MustCompile(`\x1b\[[0-9;]*m`)
 	printableMail = regexp.MustCompile(`(?im)^Content-Transfer-Encoding: *quoted-printable`)
@@ -34,12 +33,12 @@ var (
 
 // splitLines decodes a file.
 func splitLines(f File) ([]line, error) {
-	data, err := fromUTF16(f.Data)
-	if data = bytes.TrimRight(data, "\x00"); err != nil || bytes.ContainsRune(data, 0) || bytes.HasPrefix(data, []byte(`{\rtf`)) || bytes.HasPrefix(data, []byte("%PDF")) {
+	data := textfile.Decode(f.Data)
+	if bytes.ContainsRune(data, 0) || bytes.HasPrefix(data, []byte(`{\rtf`)) || bytes.HasPrefix(data, []byte("%PDF")) {
 		return nil, errNotText
 	}
 	printable := printableMail.Match(data)
-	texts := lineEnd.Split(string(data), -1)
+	texts := strings.Split(string(data), "\n")
 	lines := make([]line, 0, len(texts))
 	for i := 0; i < len(texts); i++ {
 		at, text := Place{f.Name, i + 1}, texts[i]
@@ -63,20 +62,6 @@ func splitLines(f File) ([]line, error) {
 		lines = append(lines, line{at, strings.TrimSpace(text), strings.HasPrefix(text, " ")})
 	}
 	return lines, nil
-}
-
-// fromUTF16 decodes what Notepad and PowerShell's ">" write, and returns anything else as it is.
-func fromUTF16(data []byte) ([]byte, error) {
-	zeroAt := func(places ...int) bool {
-		return !slices.ContainsFunc(places, func(i int) bool { return i >= len(data) || data[i] != 0 })
-	}
-	switch {
-	case bytes.HasPrefix(data, []byte("\xff\xfe")), zeroAt(1, 3):
-		return utf.UTF16(utf.LittleEndian, utf.UseBOM).NewDecoder().Bytes(data)
-	case bytes.HasPrefix(data, []byte("\xfe\xff")), zeroAt(0, 2):
-		return utf.UTF16(utf.BigEndian, utf.UseBOM).NewDecoder().Bytes(data)
-	}
-	return data, nil
 }
 
 // plainRune undoes a word processor's typography. It drops what can't be seen, so that nothing in a
