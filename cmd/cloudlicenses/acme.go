@@ -5,7 +5,6 @@ import (
 	"crypto/x509"
 	"encoding/base64"
 	"net"
-	"os"
 	"strings"
 	"time"
 
@@ -14,34 +13,35 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/cloudlicenses/cloudlicenses/acme"
+	"github.com/cloudlicenses/cloudlicenses/internal/textfile"
 	"github.com/cloudlicenses/cloudlicenses/secrets"
 )
 
 // acmeConfig has the keys for certificates from an ACME server.
 type acmeConfig struct {
-	AcceptTerms bool          `koanf:"acme_accept_terms"`
-	Email       string        `koanf:"acme_email"`
-	URL         string        `koanf:"acme_url"`
-	CAFile      string        `koanf:"acme_ca_file"`
-	KeyID       string        `koanf:"acme_eab_key_id"`
-	KeyFile     string        `koanf:"acme_eab_key_file"`
-	DNSServer   string        `koanf:"acme_dns_server"`
-	DNSKeyFile  string        `koanf:"acme_dns_key_file"`
-	DNSWait     time.Duration `koanf:"acme_dns_wait"`
+	AcceptTerms bool
+	Email       string
+	URL         string
+	CAFile      string
+	KeyID       string
+	KeyFile     string
+	DNSServer   string
+	DNSKeyFile  string
+	DNSWait     time.Duration
 }
 
 // addACMEFlags declares the keys for certificates from an ACME server. They must be the same on every
 // node.
-func addACMEFlags(fs *pflag.FlagSet) {
-	fs.Bool("acme-accept-terms", false, "get and renew the certificates of the public API from an ACME server such as Let's Encrypt, whose terms you accept; must be the same on every node, like all --acme flags")
-	fs.String("acme-email", "", "where the ACME server can reach you")
-	fs.String("acme-url", acme.LetsEncrypt, "directory of the ACME server")
-	fs.String("acme-ca-file", "", "certificates (PEM) to trust for the ACME server instead of the system's")
-	fs.String("acme-eab-key-id", "", "id of the key that binds the ACME account to one that you have (external account binding)")
-	fs.String("acme-eab-key-file", "", "file with the key of --acme-eab-key-id, in base64url")
-	fs.String("acme-dns-server", "", "name server (host:port) that takes dynamic updates of --domain (RFC 2136): all tenants then share a wildcard certificate")
-	fs.String("acme-dns-key-file", "", "file with the key for --acme-dns-server, as tsig-keygen writes it")
-	fs.Duration("acme-dns-wait", 10*time.Second, "how long the other name servers of --domain may take to fetch a change")
+func addACMEFlags(fs *pflag.FlagSet, c *serverConfig) {
+	fs.BoolVar(&c.AcceptTerms, "acme-accept-terms", false, "get and renew the certificates of the public API from an ACME server such as Let's Encrypt, whose terms you accept; must be the same on every node, like all --acme flags")
+	fs.StringVar(&c.Email, "acme-email", "", "where the ACME server can reach you")
+	fs.StringVar(&c.URL, "acme-url", acme.LetsEncrypt, "directory of the ACME server")
+	fs.StringVar(&c.CAFile, "acme-ca-file", "", "certificates (PEM) to trust for the ACME server instead of the system's")
+	fs.StringVar(&c.KeyID, "acme-eab-key-id", "", "id of the key that binds the ACME account to one that you have (external account binding)")
+	fs.StringVar(&c.KeyFile, "acme-eab-key-file", "", "file with the key of --acme-eab-key-id, in base64url")
+	fs.StringVar(&c.DNSServer, "acme-dns-server", "", "name server (host:port) that takes dynamic updates of --domain (RFC 2136): all tenants then share a wildcard certificate")
+	fs.StringVar(&c.DNSKeyFile, "acme-dns-key-file", "", "file with the key for --acme-dns-server, as tsig-keygen writes it")
+	fs.DurationVar(&c.DNSWait, "acme-dns-wait", 10*time.Second, "how long the other name servers of --domain may take to fetch a change")
 }
 
 // checkACME validates the keys for certificates from an ACME server.
@@ -66,7 +66,7 @@ func (c *serverConfig) checkACME() error {
 		return usagef("--acme-dns-server and --acme-dns-key-file must be set together")
 	case a.DNSServer != "" && err != nil:
 		return usagef("--acme-dns-server %q: want host:port, such as 10.0.0.53:53", a.DNSServer)
-	case a.DNSWait < 0 || a.DNSWait > time.Hour:
+	case a.DNSWait > time.Hour:
 		return usagef("--acme-dns-wait %s: want 0 to 1h", a.DNSWait)
 	}
 	return nil
@@ -88,7 +88,7 @@ func (c *serverConfig) wireACME(w *nodeConfig) error {
 		return err
 	}
 	if a.KeyFile != "" {
-		key, err := os.ReadFile(a.KeyFile)
+		key, err := textfile.Read(a.KeyFile)
 		if err != nil {
 			return usagef("--acme-eab-key-file: %w", err)
 		}
@@ -98,7 +98,7 @@ func (c *serverConfig) wireACME(w *nodeConfig) error {
 		}
 	}
 	if a.DNSKeyFile != "" {
-		text, err := os.ReadFile(a.DNSKeyFile)
+		text, err := textfile.Read(a.DNSKeyFile)
 		if err != nil {
 			return usagef("--acme-dns-key-file: %w", err)
 		}

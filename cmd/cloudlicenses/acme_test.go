@@ -48,15 +48,15 @@ func TestACMEConfig(t *testing.T) {
 	}
 
 	for want, text := range map[string]string{
-		"--acme-accept-terms is missing":    secured + "acme_email: ops@example.com\n",
-		"can't be used with --insecure":     "node_id: n1\ndata_dir: /tmp/none\nbootstrap_expect: 1\ninsecure: true\nacme_accept_terms: true\n",
-		"Let's Encrypt issues certificates": "node_id: n1\ndata_dir: /tmp/none\nbootstrap_expect: 1\ncert_dir: certs\nkek_file: kek.key\nacme_accept_terms: true\n",
-		"want an https:// URL":              on + "acme_url: http://ca.example.com\n",
-		"--acme-eab-key-file must be set":   on + "acme_eab_key_id: a\n",
-		"--acme-dns-key-file must be set":   on + "acme_dns_server: 10.0.0.53:53\n",
-		`--acme-dns-server "ns": want host`: on + "acme_dns_server: ns\nacme_dns_key_file: key\n",
-		"--acme-dns-wait -1s: want 0 to 1h": on + "acme_dns_wait: -1s\n",
-		"(set in ":                          on + "acme_dns_wait: 1h1s\n",
+		"--acme-accept-terms is missing":     secured + "acme_email: ops@example.com\n",
+		"can't be used with --insecure":      "node_id: n1\ndata_dir: /tmp/none\nbootstrap_expect: 1\ninsecure: true\nacme_accept_terms: true\n",
+		"Let's Encrypt issues certificates":  "node_id: n1\ndata_dir: /tmp/none\nbootstrap_expect: 1\ncert_dir: certs\nkek_file: kek.key\nacme_accept_terms: true\n",
+		"want an https:// URL":               on + "acme_url: http://ca.example.com\n",
+		"--acme-eab-key-file must be set":    on + "acme_eab_key_id: a\n",
+		"--acme-dns-key-file must be set":    on + "acme_dns_server: 10.0.0.53:53\n",
+		`--acme-dns-server "ns": want host`:  on + "acme_dns_server: ns\nacme_dns_key_file: key\n",
+		"--acme-dns-wait 24h0m0s: want 0 to": on + "acme_dns_wait: 1d\n",
+		"(set in ":                           on + "acme_dns_wait: 1h1s\n",
 	} {
 		cfg, err := parseServer(t, text, nil)
 		require.NoError(t, err, text)

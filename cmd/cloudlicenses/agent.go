@@ -11,9 +11,7 @@ import (
 	"net/netip"
 	"net/url"
 	"os"
-	"os/signal"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -21,6 +19,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/agent"
 	"github.com/cloudlicenses/cloudlicenses/internal/loglimit"
+	"github.com/cloudlicenses/cloudlicenses/internal/textfile"
 )
 
 const (
@@ -91,7 +90,7 @@ func (cfg *agentConfig) check(changed func(flag string) bool) (*url.URL, error) 
 	switch {
 	case err != nil:
 		return nil, usagef("--server: %s", err)
-	case cfg.outage < 0 || cfg.outage > maxOutage:
+	case cfg.outage > maxOutage:
 		return nil, usagef("--outage %s: want 0 to 23h", cfg.outage)
 	case len(cfg.listen) == 0:
 		return nil, usagef("--listen is empty: want an address such as 127.0.0.1:7272, or unix:PATH")
@@ -117,7 +116,7 @@ func serverTransport(server *url.URL, caFile string) (*http.Transport, error) {
 }
 
 func (cfg *agentConfig) openSite(server *url.URL, logger *slog.Logger) (*agent.Site, error) {
-	jwks, err := os.ReadFile(cfg.jwks)
+	jwks, err := textfile.Read(cfg.jwks)
 	if err != nil {
 		return nil, missingFile("--jwks", err)
 	}
@@ -126,7 +125,7 @@ func (cfg *agentConfig) openSite(server *url.URL, logger *slog.Logger) (*agent.S
 		return nil, usagef("--jwks %s: %s", cfg.jwks, err)
 	}
 	if cfg.apiKeys != "" {
-		keys, err := os.ReadFile(cfg.apiKeys)
+		keys, err := textfile.Read(cfg.apiKeys)
 		if err != nil {
 			return nil, missingFile("--api-keys", err)
 		}
@@ -154,11 +153,11 @@ func (cfg *agentConfig) listenOn(address string) (net.Listener, string, error) {
 	var secure *tls.Config
 	switch ip, err := netip.ParseAddr(host); {
 	case cfg.tlsCert != "":
-		pair, err := tls.LoadX509KeyPair(cfg.tlsCert, cfg.tlsKey)
+		current, err := followKeyPair(cfg.tlsCert, cfg.tlsKey)
 		if err != nil {
 			return nil, "", usagef("--tls-cert and --tls-key: %s", err)
 		}
-		secure = &tls.Config{MinVersion: tls.VersionTLS12, Certificates: []tls.Certificate{pair}}
+		secure = &tls.Config{MinVersion: tls.VersionTLS12, GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return current(), nil }}
 	case !cfg.insecure && host != "localhost" && (err != nil || !ip.IsLoopback()):
 		return nil, "", usagef("--listen %s would carry API keys over the network: set --tls-cert and --tls-key, or --insecure", address)
 	}
@@ -226,8 +225,9 @@ func (cfg *agentConfig) run(cmd *cobra.Command) (err error) {
 	for _, listener := range listeners {
 		served[listener] = api
 	}
-	ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM)
+	ctx, stop := drainContext(cmd.Context(), logger, terminalEndings()...)
 	defer stop()
+	go cfg.watchCertificates(ctx, logger)
 	if cfg.readyFile != "" {
 		if err := writeJSONFile(cfg.readyFile, ready, modePublic); err != nil {
 			return fmt.Errorf("--ready-file: %w", err)
@@ -235,6 +235,22 @@ func (cfg *agentConfig) run(cmd *cobra.Command) (err error) {
 	}
 	logger.Info("the agent answers", "urls", ready.URLs, "server", server.String(), "offline", cfg.offline)
 	return serveAgent(ctx, backend, served)
+}
+
+// watchCertificates warns every day of the agent's certificates that need to be renewed.
+func (cfg *agentConfig) watchCertificates(ctx context.Context, logger *slog.Logger) {
+	for {
+		for _, warning := range []string{keyPairWarning(cfg.tlsCert, cfg.tlsKey), clientCertWarning()} {
+			if warning != "" {
+				logger.Warn(warning)
+			}
+		}
+		select {
+		case <-time.After(day):
+		case <-ctx.Done():
+			return
+		}
+	}
 }
 
 // serveAgent serves until ctx ends or a part fails.

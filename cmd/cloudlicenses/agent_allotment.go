@@ -16,6 +16,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/agent"
 	licenseclient "github.com/cloudlicenses/cloudlicenses/clients/go"
 	"github.com/cloudlicenses/cloudlicenses/internal/atomicfile"
+	"github.com/cloudlicenses/cloudlicenses/internal/textfile"
 )
 
 // controlTimeout bounds a command to the agent that runs.
@@ -50,7 +51,11 @@ func readCarried(path string) ([]byte, error) {
 		return nil, missingFile("FILE", err)
 	}
 	defer file.Close()
-	return io.ReadAll(io.LimitReader(file, cloudlicenses.MaxBodyBytes))
+	data, err := io.ReadAll(io.LimitReader(file, cloudlicenses.MaxBodyBytes+1))
+	if len(data) > cloudlicenses.MaxBodyBytes {
+		return nil, fmt.Errorf("%s is larger than 1 MiB, so it is not a file of an agent", path)
+	}
+	return textfile.Decode(data), err
 }
 
 // writeCarried writes such a file, and says what to do with it. None holds a secret.

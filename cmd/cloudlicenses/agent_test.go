@@ -29,7 +29,7 @@ func TestAgentFlags(t *testing.T) {
 	server := play(t, nil).url
 	for flags, want := range map[string]string{
 		"": valid, "--outage 0": valid, "--outage 23h": valid, "--ca-file c": valid, "--tls-cert c --tls-key k": valid, offline: valid, offline + "--api-keys k": valid,
-		"--server acme": "--server: ", "--outage -1ns": "want 0 to 23h", "--outage 23h1ns": "want 0 to 23h", "--listen=": "--listen is empty",
+		"--server acme": "--server: ", "--outage -1ns": "not negative", "--outage 23h1ns": "want 0 to 23h", "--listen=": "--listen is empty",
 		"--offline --jwks j": "--offline requires", "--offline --data-dir d": "--offline requires",
 		offline + "--outage 15m": "no use with --offline", offline + "--ca-file c": "no use with --offline",
 		"--data-dir d": "require --offline", "--jwks j": "require --offline", "--api-keys k": "require --offline",
@@ -73,7 +73,7 @@ func TestAllotmentFlags(t *testing.T) {
 	t.Chdir(t.TempDir())
 	const request = "agent request --data-dir . --product cad --name s "
 	for line, want := range map[string]string{
-		"agent request --product cad": "--data-dir is missing", "agent settle --data-dir .": `--product ""`, request + "--product a/b": `--product "a/b"`,
+		"agent request --product cad": "--data-dir is missing", "agent settle --data-dir .": `--product ""`, "agent request --data-dir . --product a/b": `--product "a/b"`,
 		request + "--seats -1": "--seats -1", request + "--seats 1000001": "want 1 to 1000000", request + "--days 0": "--days 0", request + "--days 31": "want 1 to 30",
 		request + "--name=": "--name: want 1 to 256", request + "--name " + strings.Repeat("s", 257): "--name: want 1 to 256",
 	} {

@@ -16,14 +16,12 @@ import (
 
 // borrower is the client for borrowed seats. Only that has a fingerprint: a tenant that has allowed this
 // command's checkouts knows them without one.
-func (w *workstation) borrower() (*licenseclient.Client, error) {
-	return w.connectAs(licenseclient.MachineFingerprint("cloudlicenses"))
+func (w *workstation) borrower(stderr io.Writer) (*licenseclient.Client, error) {
+	return w.connectAs(stderr, licenseclient.MachineFingerprint("cloudlicenses"))
 }
 
 // borrowTime is the value of --for.
 type borrowTime time.Duration
-
-const oneDay = 24 * time.Hour
 
 // String implements pflag.Value.
 func (b *borrowTime) String() string {
@@ -38,12 +36,7 @@ func (b *borrowTime) Type() string { return "time" }
 
 // Set implements pflag.Value.
 func (b *borrowTime) Set(text string) error {
-	d, err := time.ParseDuration(text)
-	if number, ok := strings.CutSuffix(text, "d"); ok {
-		var days uint64
-		days, err = strconv.ParseUint(number, 10, 8)
-		d = time.Duration(days) * oneDay
-	}
+	d, err := parseDuration(text)
 	if err != nil || d < licenseclient.MinBorrow || d > licenseclient.MaxBorrow {
 		return errors.New("want 1m to 30d, such as 8h or 7d")
 	}
@@ -70,7 +63,7 @@ func (f *borrowFlags) runE(do func(*cobra.Command, *licenseclient.Client) error)
 		case fs.Lookup("count") != nil && f.request.Count < 1:
 			return usagef("--count %d: want 1 or more", f.request.Count)
 		}
-		client, err := f.borrower()
+		client, err := f.borrower(cmd.ErrOrStderr())
 		if err != nil {
 			return err
 		}
@@ -256,8 +249,8 @@ func borrowedTable(rows ...borrowedRow) *table {
 // roughSpan writes a time in its two largest units, rounded down: 6d23h, 7h59m, 14m, 40s.
 func roughSpan(d time.Duration) string {
 	switch {
-	case d >= oneDay:
-		return fmt.Sprintf("%dd%dh", d/oneDay, d%oneDay/time.Hour)
+	case d >= day:
+		return fmt.Sprintf("%dd%dh", d/day, d%day/time.Hour)
 	case d >= time.Hour:
 		return fmt.Sprintf("%dh%dm", d/time.Hour, d%time.Hour/time.Minute)
 	case d >= time.Minute:

@@ -215,13 +215,13 @@ func TestAWaitIsNoRefusal(t *testing.T) {
 }
 
 func TestBorrowTimes(t *testing.T) {
-	for text, want := range map[string]string{"1m": "1m0s", "8h": "8h0m0s", "30d": "720h0m0s", "59s": "", "720h1s": "", "31d": "", "0d": "", "1.5d": "", "long": ""} {
+	for text, want := range map[string]string{"1m": "1m0s", "8h": "8h0m0s", "30d": "720h0m0s", "59s": "", "720h1s": "", "31d": "", "0d": "", "1.5d": "36h0m0s", "7": "", "long": ""} {
 		var span borrowTime
 		require.Equal(t, want == "", span.Set(text) != nil, text)
 		require.Equal(t, want, span.String())
 	}
 	for d, want := range map[time.Duration]string{
-		time.Minute - 1: "59s", time.Minute: "1m", time.Hour - 1: "59m", time.Hour: "1h0m", oneDay - 1: "23h59m", oneDay: "1d0h", 7*oneDay - 1: "6d23h",
+		time.Minute - 1: "59s", time.Minute: "1m", time.Hour - 1: "59m", time.Hour: "1h0m", day - 1: "23h59m", day: "1d0h", 7*day - 1: "6d23h",
 	} {
 		require.Equal(t, want, roughSpan(d))
 	}

@@ -14,9 +14,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/atomicfile"
+	"github.com/cloudlicenses/cloudlicenses/internal/textfile"
 )
-
-const day = 24 * time.Hour
 
 // Default lifetimes of certificates, in days. To renew a node's certificate, create it again
 // and send the node SIGHUP.
@@ -121,6 +120,7 @@ an existing ca.crt are kept, too.`,
 			if err := noteNode(dir, certPath, nodeID); err != nil {
 				return err
 			}
+			ca.warnOfEnd(cmd.ErrOrStderr(), time.Duration(days)*day)
 			kek := filepath.Join(dir, kekFile)
 			if !exists(kek) {
 				kek = "KEK" // it was moved elsewhere
@@ -193,13 +193,13 @@ func shareCredentials(from, to string, own bool) (remarks []string, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if crl, err := os.ReadFile(filepath.Join(from, crlFile)); err == nil && (!own || !exists(filepath.Join(to, crlFile))) {
+	if crl, err := textfile.Read(filepath.Join(from, crlFile)); err == nil && (!own || !exists(filepath.Join(to, crlFile))) {
 		if err := atomicfile.Write(filepath.Join(to, crlFile), crl, modePublic); err != nil {
 			return nil, err
 		}
 	}
 	caPath, keyPath := filepath.Join(to, caCertFile), filepath.Join(to, gossipKeyFile)
-	there, err := os.ReadFile(keyPath)
+	there, err := textfile.Read(keyPath)
 	switch {
 	case errors.Is(err, os.ErrNotExist):
 		err = atomicfile.Write(keyPath, gossipKey, modeSecret)
@@ -221,7 +221,7 @@ func shareCredentials(from, to string, own bool) (remarks []string, err error) {
 
 // sharedFile reads a file from the CA's folder.
 func sharedFile(dir, name string) ([]byte, error) {
-	data, err := os.ReadFile(filepath.Join(dir, name))
+	data, err := textfile.Read(filepath.Join(dir, name))
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, fmt.Errorf("%s is missing in %s, the folder of the CA", name, dir)
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/atomicfile"
+	"github.com/cloudlicenses/cloudlicenses/internal/textfile"
 )
 
 // Files of a tenant's CA, beside its certificate and key.
@@ -121,6 +122,7 @@ tenants that have none.`,
 			if err := ca.issue(leafClient, serial, name, sans, time.Duration(days)*day, time.Now(), certPath, keyPath); err != nil {
 				return err
 			}
+			ca.warnOfEnd(cmd.ErrOrStderr(), time.Duration(days)*day)
 			_, err = fmt.Fprintf(cmd.OutOrStdout(), "Created %s and %s.\n", certPath, keyPath)
 			return err
 		},
@@ -199,7 +201,7 @@ Next: upload it in the portal, on the page of the API keys
 // issuedTo returns the serial numbers of the certificates that a CA has issued for a name, according to
 // its list.
 func issuedTo(path, name string) (serials []*big.Int, err error) {
-	issued, err := os.ReadFile(path)
+	issued, err := textfile.Read(path)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return nil, err
 	}
@@ -220,7 +222,7 @@ func issuedTo(path, name string) (serials []*big.Int, err error) {
 // revoke adds certificates to the revocation list at path, and returns how many it has then.
 func (ca *authority) revoke(path string, serials []*big.Int, now time.Time) (revoked int, err error) {
 	next := &x509.RevocationList{Number: big.NewInt(1), ThisUpdate: now.Add(-clockSlack), NextUpdate: ca.cert.NotAfter}
-	data, err := os.ReadFile(path)
+	data, err := textfile.Read(path)
 	switch {
 	case errors.Is(err, os.ErrNotExist):
 	case err != nil:

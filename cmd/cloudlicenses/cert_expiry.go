@@ -3,6 +3,8 @@ package main
 import (
 	"crypto/x509"
 	"fmt"
+	"io"
+	"os"
 	"path/filepath"
 	"time"
 
@@ -17,6 +19,38 @@ const expiryWarning = 30 * day
 type certificateFile struct {
 	name, path string
 	cert       *x509.Certificate
+}
+
+// warning is empty unless the certificate expires soon.
+func (f certificateFile) warning(now time.Time) string {
+	expires := f.cert.NotAfter
+	if expires.Sub(now) >= min(expiryWarning, expires.Sub(f.cert.NotBefore)/3) {
+		return ""
+	}
+	return fmt.Sprintf("certificate %s expires on %s: renew it", f.path, expires.Format(time.DateOnly))
+}
+
+// keyPairWarning is empty unless a certificate is set, and expires soon or can't be read.
+func keyPairWarning(certPath, keyPath string) string {
+	if certPath == "" {
+		return ""
+	}
+	pair, err := readKeyPair(certPath, keyPath)
+	if err != nil {
+		return fmt.Sprintf("certificate %s can't be reloaded: %v", certPath, err)
+	}
+	return certificateFile{path: certPath, cert: pair.Leaf}.warning(time.Now())
+}
+
+func clientCertWarning() string {
+	return keyPairWarning(os.Getenv(envClientCert), os.Getenv(envClientKey))
+}
+
+// warnOfEnd says so if the CA has cut the lifetime of a new certificate short.
+func (ca *authority) warnOfEnd(w io.Writer, life time.Duration) {
+	if end := ca.cert.NotAfter; time.Until(end) < life {
+		_, _ = fmt.Fprintf(w, "The certificate expires with its CA on %s. Replace the CA before then.\n", end.Format(time.DateOnly))
+	}
 }
 
 // files returns the certificates in force that were read from files.
@@ -38,9 +72,8 @@ func (c *certificates) expiring(now time.Time) (warnings []string) {
 		return nil
 	}
 	for _, f := range c.files() {
-		expires := f.cert.NotAfter
-		if expires.Sub(now) < min(expiryWarning, expires.Sub(f.cert.NotBefore)/3) {
-			warnings = append(warnings, fmt.Sprintf("certificate %s expires on %s: renew it", f.path, expires.Format(time.DateOnly)))
+		if warning := f.warning(now); warning != "" {
+			warnings = append(warnings, warning)
 		}
 	}
 	return warnings

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/textfile"
 )
 
 // nodesFile, beside the cluster's CA, has a line for each certificate of a node: serial number in hex, and
@@ -100,7 +102,7 @@ func (r revokedCerts) check(cs tls.ConnectionState) error {
 
 // readCRLs reads the revocation lists of the CAs in a file, which need not exist.
 func readCRLs(path string, cas []*x509.Certificate) (revokedCerts, error) {
-	rest, err := os.ReadFile(path)
+	rest, err := textfile.Read(path)
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, nil
 	} else if err != nil {

@@ -31,7 +31,7 @@ func (c *movedClock) now() time.Time {
 		c.read = now
 		b, _ := os.ReadFile(c.path)
 		text := strings.TrimSpace(string(b))
-		if d, err := time.ParseDuration(text); err == nil || text == "" {
+		if d, err := parseDuration(text); err == nil || text == "" {
 			c.offset = d
 		}
 	}

@@ -118,7 +118,7 @@ func TestRebalanceWaitsForItsMoves(t *testing.T) {
 	s := playAdmin(t, script{"POST /v1/cluster/rebalance": {moves, moves, moves, moves, "{}"}, "GET /v1/cluster": statuses(t, before, before, before, statusOf("", "n2:n2"))})
 	require.Equal(t, rows, said(t, "cluster rebalance --dry-run --wait 0"))
 	require.JSONEq(t, moves, mustRun(t, "cluster", "rebalance", "--dry-run", "-o", "json"))
-	require.Equal(t, "1 "+waits+" …\ncloudlicenses: "+waits+"\n", said(t, "cluster rebalance --wait -1s"))
+	require.Equal(t, "1 "+waits+" …\ncloudlicenses: "+waits+"\n", said(t, "cluster rebalance --wait 0"))
 	require.Equal(t, rows+"All replicas have moved.\n"+waits+" …\n", said(t, "cluster rebalance"))
 	require.Equal(t, "0 The groups are spread evenly: nothing has to move.\n", said(t, "cluster rebalance"))
 	require.Equal(t, []string{`POST /v1/cluster/rebalance {"dry_run":true}`, `POST /v1/cluster/rebalance {"dry_run":false}`}, s.changed()[1:3])
@@ -186,7 +186,7 @@ func TestAddGroupWaitsForItsLeader(t *testing.T) {
 		"GET " + placementPath: {`{"groups":[{"id":1}]}`}, "POST /v1/groups": {two, two, two, `{"id":2,"region":"us","nodes":["n1"]}`},
 		"GET /v1/cluster": statuses(t, statusOf("", "n1:n1 n1:n1 -:n1"), statusOf("", "n1:n1 n1:n1 n1:n1")),
 	})
-	require.Regexp(t, "^1 .*group 2 has been added, but has no leader yet", said(t, "cluster add-group --wait -1s"))
+	require.Regexp(t, "^1 .*group 2 has been added, but has no leader yet", said(t, "cluster add-group --wait 0"))
 	require.Equal(t, "0 Group 2 is ready in us, on n1, n2.\n", said(t, "cluster add-group --region us"))
 	require.JSONEq(t, two, mustRun(t, "cluster", "add-group", "-o", "json"))
 	require.Contains(t, said(t, "cluster add-group"), "on one disk only")
@@ -203,7 +203,7 @@ func TestMoveTenantTellsWhereItIs(t *testing.T) {
 	for _, flags := range []string{"", "--to 0", "--to two", "--to 4294967296", "--to 2 --cancel"} {
 		misused(t, "cluster move-tenant acme "+flags, "give either --to")
 	}
-	require.Regexp(t, "(?s)^1 acme waits.*the cluster goes on by itself", said(t, "cluster move-tenant acme --to 2 --wait -1s"))
+	require.Regexp(t, "(?s)^1 acme waits.*the cluster goes on by itself", said(t, "cluster move-tenant acme --to 2 --wait 0"))
 	require.JSONEq(t, `{"tenant_id":"acme","group":2,"move":null}`, mustRun(t, "cluster", "move-tenant", "acme", "--to", "2", "-o", "json"))
 	require.Regexp(t, "^1 .*acme stays in group 1: the move was canceled", said(t, "cluster move-tenant acme --to 2"))
 	require.Equal(t, "0 acme is in group 1.\n", said(t, "cluster move-tenant acme --cancel"))

@@ -2,21 +2,15 @@ package main
 
 import (
 	"errors"
-	"fmt"
+	"maps"
 	"net"
 	"net/netip"
 	"net/url"
-	"os"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
-	"github.com/go-viper/mapstructure/v2"
-	"github.com/knadh/koanf/parsers/yaml"
-	"github.com/knadh/koanf/providers/env/v2"
-	"github.com/knadh/koanf/providers/file"
-	"github.com/knadh/koanf/providers/posflag"
-	"github.com/knadh/koanf/v2"
 	"github.com/spf13/pflag"
 
 	"github.com/cloudlicenses/cloudlicenses"
@@ -33,73 +27,73 @@ const maxElectionTimeout = 2 * time.Second
 // --node-id as a flag and CLOUDLICENSES_NODE_ID in the environment. Flags take precedence over
 // the environment, then the file, then the defaults.
 type serverConfig struct {
-	NodeID  string `koanf:"node_id"`
-	DataDir string `koanf:"data_dir"`
+	NodeID  string
+	DataDir string
 
-	HTTP   string `koanf:"http"`
-	Admin  string `koanf:"admin"`
-	Raft   string `koanf:"raft"`
-	Gossip string `koanf:"gossip"`
+	HTTP   string
+	Admin  string
+	Raft   string
+	Gossip string
 
-	AdvertiseHTTP  string `koanf:"advertise_http"`
-	AdvertiseAdmin string `koanf:"advertise_admin"`
+	AdvertiseHTTP  string
+	AdvertiseAdmin string
 
-	BootstrapExpect int      `koanf:"bootstrap_expect"`
-	Join            []string `koanf:"join"`
-	JoinToken       string   `koanf:"join_token"`
-	JoinTokenFile   string   `koanf:"join_token_file"`
-	Groups          int      `koanf:"groups"`
-	Replicas        int      `koanf:"replicas"`
-	Region          string   `koanf:"region"`
-	Zone            string   `koanf:"zone"`
-	Domain          string   `koanf:"domain"`
+	BootstrapExpect int
+	Join            []string
+	JoinToken       string
+	JoinTokenFile   string
+	Groups          int
+	Replicas        int
+	Region          string
+	Zone            string
+	Domain          string
 
-	CertDir  string `koanf:"cert_dir"`
-	HTTPCert string `koanf:"http_cert"`
-	HTTPKey  string `koanf:"http_key"`
-	KEKFile  string `koanf:"kek_file"`
-	Insecure bool   `koanf:"insecure"`
+	CertDir  string
+	HTTPCert string
+	HTTPKey  string
+	KEKFile  string
+	Insecure bool
 
-	acmeConfig  `koanf:",squash"`
-	traceConfig `koanf:",squash"`
+	acmeConfig
+	traceConfig
 
-	ReadyFile      string        `koanf:"ready_file"`
-	AdminTokenFile string        `koanf:"admin_token_file"`
-	TrustedProxies []string      `koanf:"trusted_proxies"`
-	ProxyCerts     bool          `koanf:"proxy_client_certs"`
-	IdleTimeout    time.Duration `koanf:"idle_timeout"`
-	MaxAnonymous   int           `koanf:"max_anonymous"`
-	MaxPerClient   int           `koanf:"max_anonymous_per_client"`
-	LogLevel       string        `koanf:"log_level"`
-	DNSResolver    string        `koanf:"dns_resolver"`
+	ReadyFile      string
+	AdminTokenFile string
+	TrustedProxies []string
+	ProxyCerts     bool
+	IdleTimeout    time.Duration
+	MaxAnonymous   int
+	MaxPerClient   int
+	LogLevel       string
+	DNSResolver    string
 
-	SMTPAddr            string        `koanf:"smtp_addr"`
-	SMTPUser            string        `koanf:"smtp_user"`
-	SMTPPasswordFile    string        `koanf:"smtp_password_file"`
-	SMTPTLS             string        `koanf:"smtp_tls"`
-	SMTPCAFile          string        `koanf:"smtp_ca_file"`
-	SMTPHello           string        `koanf:"smtp_hello"`
-	MailFrom            string        `koanf:"mail_from"`
-	OperatorsMail       string        `koanf:"operators_mail"`
-	MailDir             string        `koanf:"mail_dir"`
-	WebhookAllowPrivate bool          `koanf:"webhook_allow_private"`
-	DeletionGrace       time.Duration `koanf:"deletion_grace"`
-	MinFreeDisk         uint64        `koanf:"min_free_disk"`
-	ElectionTimeout     time.Duration `koanf:"election_timeout"`
+	SMTPAddr            string
+	SMTPUser            string
+	SMTPPasswordFile    string
+	SMTPTLS             string
+	SMTPCAFile          string
+	SMTPHello           string
+	MailFrom            string
+	OperatorsMail       string
+	MailDir             string
+	WebhookAllowPrivate bool
+	DeletionGrace       time.Duration
+	MinFreeDisk         uint64
+	ElectionTimeout     time.Duration
 
-	OpenIDIssuer     string `koanf:"openid_issuer"`
-	OpenIDClientID   string `koanf:"openid_client_id"`
-	OpenIDSecretFile string `koanf:"openid_secret_file"`
-	OpenIDTrustEmail bool   `koanf:"openid_trust_email"`
+	OpenIDIssuer     string
+	OpenIDClientID   string
+	OpenIDSecretFile string
+	OpenIDTrustEmail bool
 
 	// ClockOffset shifts the node's clock; for tests of clock skew.
-	ClockOffset time.Duration `koanf:"clock_offset"`
+	ClockOffset time.Duration
 	// ClockOffsetFile contains an additional offset, which may change while the node runs; for
 	// tests of clocks that jump.
-	ClockOffsetFile string `koanf:"clock_offset_file"`
+	ClockOffsetFile string
 	// SnapshotEntries bounds the log between two snapshots; for tests of snapshots and
 	// compaction. 0 means the engine's default.
-	SnapshotEntries int64 `koanf:"snapshot_entries"`
+	SnapshotEntries int64
 
 	// origins says where the value of a key comes from, unless it was set by a flag.
 	origins origins
@@ -111,50 +105,50 @@ type serverConfig struct {
 
 // addServerFlags declares all keys with their defaults. A flag has its key's name with
 // hyphens.
-func addServerFlags(fs *pflag.FlagSet) {
+func addServerFlags(fs *pflag.FlagSet, c *serverConfig) {
 	fs.String("config", "", "YAML file with these settings; its keys have underscores (node_id: n1)")
 
-	fs.String("node-id", "", "permanent name of this node in the cluster (required)")
-	fs.String("data-dir", "", "folder for this node's data; created if missing (required)")
-	fs.String("http", "127.0.0.1:8080", "listen address of the public API")
-	fs.String("admin", "127.0.0.1:8081", "listen address for operators, metrics and health checks")
-	fs.String("raft", "127.0.0.1:7000", "address for Raft and forwarded requests; other nodes must be able to reach it")
-	fs.String("gossip", "127.0.0.1:7001", "address for cluster membership (TCP and UDP); other nodes must be able to reach it")
-	fs.String("advertise-http", "", "base URL at which clients reach this node's public API (default: derived from --http)")
-	fs.String("advertise-admin", "", "base URL of this node's admin address (default: derived from --admin)")
-	fs.Int("bootstrap-expect", 0, "number of nodes to wait for before forming a new cluster; 0: join an existing one")
-	fs.StringSlice("join", nil, "gossip addresses of nodes to join; can include this node's own")
-	fs.String("join-token", "", "token that nodes show each other; must be the same on every node")
-	fs.String("join-token-file", "", "file with the join token; of several, one a line, the first is shown and all are accepted")
-	fs.Int("groups", 3, "number of license groups in a new cluster, not counting the directory")
-	fs.Int("replicas", 3, "number of replicas of each license group")
-	fs.String("region", "eu-central", "region of this node, where its groups' data is stored")
-	fs.String("zone", "", "failure zone of this node within its region")
-	fs.String("domain", "localhost", "domain of the platform; each tenant has the host name <tenant>.<domain>")
-	fs.String("cert-dir", "", "folder with ca.crt, node.crt, node.key and gossip.key, created by 'cloudlicenses cert'")
-	fs.String("http-cert", "", "certificate of the public API, if it is not the node's own (PEM)")
-	fs.String("http-key", "", "private key of --http-cert (PEM)")
-	fs.String("kek-file", "", "file with the key that protects the cluster's secrets: 32 bytes in hex, the same on every node; see 'cluster rewrap'")
-	addACMEFlags(fs)
-	fs.Bool("insecure", false, "run without TLS and certificates; loopback addresses only")
-	fs.String("ready-file", "", "JSON file to write when the node is ready")
-	fs.String("admin-token-file", "", "file to store the admin token in (default: admin.token in the data folder)")
-	fs.StringSlice("trusted-proxies", nil, "networks (CIDR) of proxies whose X-Forwarded-For header is trusted")
-	fs.Bool("proxy-client-certs", false, "trust the Client-Cert header of --trusted-proxies, which must replace what clients send")
-	fs.Duration("idle-timeout", cloudlicenses.IdleTimeout, "how long an idle connection stays open; longer than load balancers keep theirs")
-	fs.Int("max-anonymous", cloudlicenses.MaxAnonymous, "number of connections that may have shown neither a valid API key nor a session; one more closes the oldest that is idle")
-	fs.Int("max-anonymous-per-client", cloudlicenses.MaxAnonymousPerClient, "the same per client address, except for --trusted-proxies")
-	fs.String("dns-resolver", "", "DNS resolver (host:port) used to verify the domains of sign-ups (default: the first in /etc/resolv.conf)")
-	addMailFlags(fs)
-	addOpenIDFlags(fs)
-	fs.Duration("deletion-grace", cloudlicenses.DeletionGrace, "how long the deletion of a tenant can be canceled")
-	fs.Uint64("min-free-disk", cloudlicenses.MinFreeDisk, "bytes to keep free on the disk of the data folder; below that, new writes are refused (503 storage_full); 0: no limit")
-	fs.Duration("election-timeout", cluster.ElectionTimeout, "how long a group waits for its leader before it elects another; longer on machines that are slow or throttled, the same on every node")
-	fs.String("log-level", "info", "log level: debug, info, warn or error")
-	addTraceFlags(fs, new(traceConfig), 0.01) // loadServerConfig reads the values
-	fs.Duration("clock-offset", 0, "shift this node's clock")
-	fs.String("clock-offset-file", "", "file with an additional clock shift, reread while the node runs")
-	fs.Int64("snapshot-entries", 0, "number of log entries between two snapshots")
+	fs.StringVar(&c.NodeID, "node-id", "", "permanent name of this node in the cluster (required)")
+	fs.StringVar(&c.DataDir, "data-dir", "", "folder for this node's data; created if missing (required)")
+	fs.StringVar(&c.HTTP, "http", "127.0.0.1:8080", "listen address of the public API")
+	fs.StringVar(&c.Admin, "admin", "127.0.0.1:8081", "listen address for operators, metrics and health checks")
+	fs.StringVar(&c.Raft, "raft", "127.0.0.1:7000", "address for Raft and forwarded requests; other nodes must be able to reach it")
+	fs.StringVar(&c.Gossip, "gossip", "127.0.0.1:7001", "address for cluster membership (TCP and UDP); other nodes must be able to reach it")
+	fs.StringVar(&c.AdvertiseHTTP, "advertise-http", "", "base URL at which clients reach this node's public API (default: derived from --http)")
+	fs.StringVar(&c.AdvertiseAdmin, "advertise-admin", "", "base URL of this node's admin address (default: derived from --admin)")
+	fs.IntVar(&c.BootstrapExpect, "bootstrap-expect", 0, "number of nodes to wait for before forming a new cluster; 0: join an existing one")
+	fs.StringSliceVar(&c.Join, "join", nil, "gossip addresses of nodes to join; can include this node's own")
+	fs.StringVar(&c.JoinToken, "join-token", "", "token that nodes show each other; must be the same on every node")
+	fs.StringVar(&c.JoinTokenFile, "join-token-file", "", "file with the join token; of several, one a line, the first is shown and all are accepted")
+	fs.IntVar(&c.Groups, "groups", 3, "number of license groups in a new cluster, not counting the directory")
+	fs.IntVar(&c.Replicas, "replicas", 3, "number of replicas of each license group")
+	fs.StringVar(&c.Region, "region", "eu-central", "region of this node, where its groups' data is stored")
+	fs.StringVar(&c.Zone, "zone", "", "failure zone of this node within its region")
+	fs.StringVar(&c.Domain, "domain", "localhost", "domain of the platform; each tenant has the host name <tenant>.<domain>")
+	fs.StringVar(&c.CertDir, "cert-dir", "", "folder with ca.crt, node.crt, node.key and gossip.key, created by 'cloudlicenses cert'")
+	fs.StringVar(&c.HTTPCert, "http-cert", "", "certificate of the public API, if it is not the node's own (PEM)")
+	fs.StringVar(&c.HTTPKey, "http-key", "", "private key of --http-cert (PEM)")
+	fs.StringVar(&c.KEKFile, "kek-file", "", "file with the key that protects the cluster's secrets: 32 bytes in hex, the same on every node; see 'cluster rewrap'")
+	addACMEFlags(fs, c)
+	fs.BoolVar(&c.Insecure, "insecure", false, "run without TLS and certificates; loopback addresses only")
+	fs.StringVar(&c.ReadyFile, "ready-file", "", "JSON file to write when the node is ready")
+	fs.StringVar(&c.AdminTokenFile, "admin-token-file", "", "file to store the admin token in (default: admin.token in the data folder)")
+	fs.StringSliceVar(&c.TrustedProxies, "trusted-proxies", nil, "networks (CIDR) of proxies whose X-Forwarded-For header is trusted")
+	fs.BoolVar(&c.ProxyCerts, "proxy-client-certs", false, "trust the Client-Cert header of --trusted-proxies, which must replace what clients send")
+	fs.DurationVar(&c.IdleTimeout, "idle-timeout", cloudlicenses.IdleTimeout, "how long an idle connection stays open; longer than load balancers keep theirs")
+	fs.IntVar(&c.MaxAnonymous, "max-anonymous", cloudlicenses.MaxAnonymous, "number of connections that may have shown neither a valid API key nor a session; one more closes the oldest that is idle")
+	fs.IntVar(&c.MaxPerClient, "max-anonymous-per-client", cloudlicenses.MaxAnonymousPerClient, "the same per client address, except for --trusted-proxies")
+	fs.StringVar(&c.DNSResolver, "dns-resolver", "", "DNS resolver (host:port) used to verify the domains of sign-ups (default: the first in /etc/resolv.conf)")
+	addMailFlags(fs, c)
+	addOpenIDFlags(fs, c)
+	fs.DurationVar(&c.DeletionGrace, "deletion-grace", cloudlicenses.DeletionGrace, "how long the deletion of a tenant can be canceled")
+	fs.Uint64Var(&c.MinFreeDisk, "min-free-disk", cloudlicenses.MinFreeDisk, "bytes to keep free on the disk of the data folder; below that, new writes are refused (503 storage_full); 0: no limit")
+	fs.DurationVar(&c.ElectionTimeout, "election-timeout", cluster.ElectionTimeout, "how long a group waits for its leader before it elects another; longer on machines that are slow or throttled, the same on every node")
+	fs.StringVar(&c.LogLevel, "log-level", "info", "log level: debug, info, warn or error")
+	addTraceFlags(fs, &c.traceConfig, 0.01)
+	fs.DurationVar(&c.ClockOffset, "clock-offset", 0, "shift this node's clock")
+	fs.StringVar(&c.ClockOffsetFile, "clock-offset-file", "", "file with an additional clock shift, reread while the node runs")
+	fs.Int64Var(&c.SnapshotEntries, "snapshot-entries", 0, "number of log entries between two snapshots")
 	for _, name := range []string{"clock-offset", "clock-offset-file", "snapshot-entries"} {
 		if err := fs.MarkHidden(name); err != nil {
 			panic(err)
@@ -162,85 +156,81 @@ func addServerFlags(fs *pflag.FlagSet) {
 	}
 }
 
-// loadServerConfig merges the four sources. Errors are usage errors, and name the source and
-// the key.
-func loadServerConfig(fs *pflag.FlagSet, environ []string) (serverConfig, error) {
-	var cfg serverConfig
-	keys := map[string]bool{}
-	fs.VisitAll(func(f *pflag.Flag) {
-		if f.Name != "help" {
-			keys[flagKey(f.Name)] = true
-		}
-	})
-	cfg.origins = origins{}
-	k := koanf.New(".")
+// load sets the flags that the command line has left out, from the environment or the file. So a value has
+// one parser wherever it is written. Errors are usage errors, and name the source and the key.
+func (c *serverConfig) load(fs *pflag.FlagSet, environ []string) (err error) {
+	flags := map[string]*pflag.Flag{}
+	fs.VisitAll(func(f *pflag.Flag) { flags[flagKey(f.Name)] = f })
+	delete(flags, "help")
+	settings := map[string]setting{}
 	if path := configPath(fs, environ); path != "" {
-		if err := loadConfigFile(k, path, keys, cfg.origins); err != nil {
-			return cfg, usageError{err}
+		if settings, err = readConfigFile(path, flags); err != nil {
+			return usagef("config file %s: %w", path, err)
 		}
 	}
-	variables, remarks, err := serverVariables(environ, keys)
+	variables, remarks, err := serverVariables(environ, flags)
 	if err != nil {
-		return cfg, usageError{err}
+		return usageError{err}
 	}
-	cfg.remarks = remarks
-	fromEnv := env.Provider(".", env.Opt{
-		Prefix:      envPrefix,
-		EnvironFunc: func() []string { return variables },
-		TransformFunc: func(name, value string) (string, any) {
-			key := strings.ToLower(strings.TrimPrefix(name, envPrefix))
-			cfg.origins[key] = "set by " + name
-			return key, value
-		},
-	})
-	if err := k.Load(fromEnv, nil); err != nil {
-		return cfg, usagef("environment: %w", err)
+	maps.Copy(settings, variables)
+	fs.Visit(func(f *pflag.Flag) { delete(settings, flagKey(f.Name)) })
+	c.remarks, c.origins = remarks, origins{}
+	for _, key := range slices.Sorted(maps.Keys(settings)) {
+		c.origins[key] = settings[key].origin
+		err = errors.Join(err, settings[key].applyTo(flags[key]))
 	}
-	flags := posflag.ProviderWithFlag(fs, ".", k, func(f *pflag.Flag) (string, any) {
-		if f.Name == "help" {
-			return "", nil
-		}
-		return flagKey(f.Name), posflag.FlagVal(fs, f)
-	})
-	if err := k.Load(flags, nil); err != nil {
-		return cfg, usagef("flags: %w", err)
-	}
-	fs.Visit(func(f *pflag.Flag) { delete(cfg.origins, flagKey(f.Name)) })
-	k.Delete("config")
-	err = k.UnmarshalWithConf("", &cfg, koanf.UnmarshalConf{
-		DecoderConfig: &mapstructure.DecoderConfig{
-			DecodeHook: mapstructure.ComposeDecodeHookFunc(
-				mapstructure.StringToTimeDurationHookFunc(), mapstructure.StringToSliceHookFunc(",")),
-			WeaklyTypedInput: true, ErrorUnused: true, TagName: "koanf",
-		},
-	})
 	if err != nil {
-		return cfg, usagef("configuration: %w%s", err, cfg.origins.quoted(err.Error()))
+		return err
 	}
-	cfg.trim()
-	cfg.shown = withoutSecrets(k.All())
-	return cfg, nil
+	if err := c.keepMisread(settings); err != nil {
+		return err
+	}
+	c.trim()
+	c.shown = withoutSecrets(flags)
+	return nil
+}
+
+func (s setting) applyTo(f *pflag.Flag) error {
+	// Templates leave empty what is not in use. That has one meaning only if it is off by default.
+	if s.text == "" && slices.Contains([]string{"", "0", "false"}, f.DefValue) {
+		return nil
+	}
+	err := f.Value.Set(s.text)
+	if err == nil {
+		return nil
+	}
+	if f.Value.Type() == "bool" {
+		err = errors.New("want true or false")
+	}
+	return usagef("--%s %q: %w (%s is %s)", f.Name, s.text, err, flagKey(f.Name), s.origin)
 }
 
 // secretKeys are the keys whose values are secrets. All others of that kind name files.
 var secretKeys = []string{"join_token"}
 
-// withoutSecrets returns settings as operators and their support may see them.
-func withoutSecrets(settings map[string]any) map[string]any {
-	for key, value := range settings {
-		switch v := value.(type) {
-		case time.Duration:
-			settings[key] = v.String()
-		case string:
-			if u, err := url.Parse(v); err == nil && u.User != nil {
-				settings[key] = u.Redacted()
+// withoutSecrets returns the settings as operators and their support may see them.
+func withoutSecrets(flags map[string]*pflag.Flag) map[string]any {
+	shown := map[string]any{}
+	for key, f := range flags {
+		switch text := f.Value.String(); f.Value.Type() {
+		case "stringSlice":
+			shown[key] = append([]string{}, f.Value.(pflag.SliceValue).GetSlice()...)
+		case "bool":
+			shown[key] = text == "true"
+		case "int", "int64", "uint64", "float64":
+			shown[key], _ = strconv.ParseFloat(text, 64) // pflag has formatted it
+		default:
+			if u, err := url.Parse(text); err == nil && u.User != nil {
+				text = u.Redacted()
 			}
+			shown[key] = text
 		}
 	}
+	delete(shown, "config")
 	for _, key := range secretKeys {
-		delete(settings, key)
+		delete(shown, key)
 	}
-	return settings
+	return shown
 }
 
 func (c *serverConfig) trim() {
@@ -265,35 +255,6 @@ func configPath(fs *pflag.FlagSet, environ []string) string {
 		}
 	}
 	return ""
-}
-
-// loadConfigFile loads the YAML file. Unknown keys are errors: if a misspelled key were
-// ignored, its default would silently stay in force.
-func loadConfigFile(k *koanf.Koanf, path string, keys map[string]bool, from origins) error {
-	own := koanf.New(".")
-	if err := own.Load(file.Provider(path), yaml.Parser()); err != nil {
-		if errors.Is(err, os.ErrNotExist) {
-			return fmt.Errorf("config file %s does not exist", path)
-		}
-		return fmt.Errorf("config file %s: %w", path, err)
-	}
-	var known []string
-	for key := range keys {
-		if key != "config" {
-			known = append(known, key)
-		}
-	}
-	for _, key := range own.Keys() {
-		if slices.Contains(known, key) {
-			from[key] = "set in " + path
-			continue
-		}
-		if near := nearest(flagKey(key), known); near != "" {
-			return fmt.Errorf("config file %s: unknown key %q; did you mean %q?", path, key, near)
-		}
-		return fmt.Errorf("config file %s: unknown key %q ('cloudlicenses server --help' lists the flags; a key is a flag with underscores)", path, key)
-	}
-	return k.Merge(own)
 }
 
 // validate checks everything that can be checked before a socket or file is opened. Errors are

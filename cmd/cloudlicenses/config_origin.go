@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/spf13/pflag"
 )
 
 // origins maps the keys of `server` to where their values come from: "set by" a variable or
@@ -25,21 +27,6 @@ func (o origins) explain(err error) error {
 	return err
 }
 
-// quoted returns the origins of the keys quoted in a message.
-func (o origins) quoted(message string) string {
-	var from []string
-	for key, origin := range o {
-		if strings.Contains(message, "'"+key+"'") {
-			from = append(from, key+" is "+origin)
-		}
-	}
-	if len(from) == 0 {
-		return ""
-	}
-	slices.Sort(from)
-	return " (" + strings.Join(from, ", ") + ")"
-}
-
 // otherVariables have the server's prefix, but belong to other commands or to the fault
 // harness.
 var otherVariables = []string{adminURLEnv, adminTokenEnv, leaseIDEnv, envPrefix + "PLANT"}
@@ -49,12 +36,13 @@ var otherVariables = []string{adminURLEnv, adminTokenEnv, leaseIDEnv, envPrefix 
 var serviceVariable = regexp.MustCompile(`^` + envPrefix +
 	`(.+_)?(SERVICE_HOST=|SERVICE_PORT(_.+)?=|PORT=(tcp|udp)://|PORT_\d+_(TCP|UDP)(_(PROTO|PORT|ADDR))?=)`)
 
-// serverVariables returns the variables in environ that set keys. A variable that looks like a
+// serverVariables returns the settings in environ by key. A variable that looks like a
 // misspelled key is an error, as in the file; other unknown ones only lead to a remark in the
 // log.
-func serverVariables(environ []string, keys map[string]bool) (own, remarks []string, err error) {
+func serverVariables(environ []string, flags map[string]*pflag.Flag) (own map[string]setting, remarks []string, err error) {
+	own = map[string]setting{}
 	names := slices.Clone(otherVariables)
-	for key := range keys {
+	for key := range flags {
 		names = append(names, envPrefix+strings.ToUpper(key))
 	}
 	for _, variable := range environ {
@@ -65,7 +53,7 @@ func serverVariables(environ []string, keys map[string]bool) (own, remarks []str
 		case key == "ADMIN" && isURL(value):
 			remarks = append(remarks, fmt.Sprintf("ignoring %s=%s: it sets the address to listen on (host:port); to set the URL for operators' commands, use %s", name, value, adminURLEnv))
 		case slices.Contains(names, name):
-			own = append(own, variable)
+			own[strings.ToLower(key)] = setting{text: value, origin: "set by " + name}
 		default:
 			if near := nearestVariable(key, names); near != "" {
 				return nil, nil, fmt.Errorf("unknown variable %s; did you mean %s?", name, near)

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/spf13/pflag"
+	"github.com/spf13/cobra"
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses/api"
@@ -21,15 +21,21 @@ import (
 // parseServer loads a configuration from flags, environment and file content.
 func parseServer(t *testing.T, yaml string, environ []string, args ...string) (serverConfig, error) {
 	t.Helper()
-	fs := pflag.NewFlagSet("server", pflag.ContinueOnError)
-	addServerFlags(fs)
+	var cfg serverConfig
+	cmd := new(cobra.Command)
+	fs := cmd.Flags()
+	addServerFlags(fs, &cfg)
+	applyFlagRules(cmd)
 	if yaml != "" {
 		path := filepath.Join(t.TempDir(), "server.yaml")
 		require.NoError(t, os.WriteFile(path, []byte(yaml), 0o600))
 		args = append(args, "--config", path)
 	}
-	require.NoError(t, fs.Parse(args))
-	return loadServerConfig(fs, environ)
+	err := fs.Parse(args)
+	if err == nil {
+		err = cfg.load(fs, environ)
+	}
+	return cfg, err
 }
 
 func TestServerConfigPrecedence(t *testing.T) {
@@ -79,7 +85,7 @@ func TestServerConfigOrigins(t *testing.T) {
 		"before a colon":     {good, []string{"CLOUDLICENSES_OTLP_ENDPOINT=a"}, nil, `^--otlp-endpoint: .*\(set by CLOUDLICENSES_OTLP_ENDPOINT\)$`},
 		"only the wrong one": {good + "max_anonymous: 1\n", []string{"CLOUDLICENSES_MAX_ANONYMOUS_PER_CLIENT=a"}, nil, ` \(max_anonymous_per_client is set by \w+\)$`},
 		"wrong type":         {good, []string{"CLOUDLICENSES_GROUPS=many"}, nil, `groups is set by CLOUDLICENSES_GROUPS`},
-		"wrong types":        {good, []string{"CLOUDLICENSES_GROUPS=a", "CLOUDLICENSES_REPLICAS=a", "CLOUDLICENSES_MAX_ANONYMOUS=a", "CLOUDLICENSES_INSECURE=a"}, nil, `\(groups is set by CLOUDLICENSES_GROUPS, insecure is .*, max_anonymous is .*, replicas is set by CLOUDLICENSES_REPLICAS\)$`},
+		"wrong types":        {good, []string{"CLOUDLICENSES_GROUPS=a", "CLOUDLICENSES_REPLICAS=a", "CLOUDLICENSES_MAX_ANONYMOUS=a", "CLOUDLICENSES_INSECURE=a"}, nil, `(?s)\(groups is set by CLOUDLICENSES_GROUPS.*insecure is .*max_anonymous is .*replicas is set by CLOUDLICENSES_REPLICAS\)$`},
 		"misspelled":         {good, []string{"CLOUDLICENSES_NODEID=n7"}, nil, `^unknown variable CLOUDLICENSES_NODEID; did you mean CLOUDLICENSES_NODE_ID\?$`},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -127,7 +133,7 @@ func TestServerConfigRefusals(t *testing.T) {
 	}{
 		"unknown key":                  {good + "bootstrap_expct: 3\n", nil, `unknown key "bootstrap_expct"; did you mean "bootstrap_expect"`},
 		"hyphenated key":               {good + "raft-port: 3\n", nil, `unknown key "raft-port"`},
-		"nested key":                   {good + "cluster:\n  nodes: 3\n", nil, `unknown key "cluster.nodes"`},
+		"nested key":                   {good + "cluster:\n  nodes: 3\n", nil, `unknown key "cluster"`},
 		"a file in the file":           {good + "config: a\n", nil, `unknown key "config"`},
 		"a flag's name":                {good + "max-anonymous-per-client: 3\n", nil, `did you mean "max_anonymous_per_client"`},
 		"bad second join":              {good, []string{"--join", "a:1,nowhere"}, `--join "nowhere"`},
@@ -243,7 +249,7 @@ func TestServerWiring(t *testing.T) {
 	require.Equal(t, "http://"+w.admin.Addr().String(), w.adminURL)
 	require.Equal(t, nodeConfig{
 		id: "n1", dataDir: dir, edge: w.edge, admin: w.admin, edgeURL: w.edgeURL, adminURL: w.adminURL, raftAddr: "127.0.0.1:0", gossipAddr: "localhost:0",
-		join: []string{"127.0.0.1:1"}, bootstrapExpect: 2, groups: 4, replicas: 5, region: "eu", zone: "a", domain: "example.com", adminTokenFile: "f", security: nodeSecurity{shared: cluster.Keys{JoinTokens: []string{"j"}}},
+		join: []string{"127.0.0.1:1"}, bootstrapExpect: 2, groups: 4, replicas: 5, region: "eu", zone: "a", domain: "example.com", adminTokenFile: "f", security: nodeSecurity{shared: cluster.Keys{JoinTokens: acceptedTokens("j", []string{"j"})}},
 		trustedProxies: []netip.Prefix{netip.MustParsePrefix("::1/128"), netip.MustParsePrefix("10.0.0.0/8"), netip.MustParsePrefix("192.0.2.0/24")},
 		proxyCerts:     true, idleTimeout: 7 * time.Second, maxAnonymous: 8, maxPerClient: 9,
 		resolver: "127.0.0.1:53", deletionGrace: 11 * time.Hour, minFreeDisk: 12, clockOffset: 13 * time.Second, clockOffsetFile: "c",
@@ -368,7 +374,7 @@ func TestServerConfigFromVariables(t *testing.T) {
 	require.Equal(t, []string{"a:1", "b:2"}, cfg.Join)
 	require.Equal(t, []string{"127.0.0.1:9", "https://n1"}, []string{cfg.Admin, cfg.AdvertiseHTTP})
 	require.Empty(t, cfg.remarks)
-	require.Equal(t, map[string]any{"wait": "1m30s"}, withoutSecrets(map[string]any{"wait": 90 * time.Second}))
+	require.Equal(t, "1m30s", cfg.shown["idle_timeout"])
 }
 
 func TestFilesWithoutTheirSecret(t *testing.T) {

@@ -8,10 +8,8 @@ import (
 	"log/slog"
 	"net"
 	"os"
-	"os/signal"
 	"path/filepath"
 	"strconv"
-	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -142,12 +140,6 @@ type devCluster struct {
 
 // runDev runs the cluster until ctx is done or a signal arrives.
 func runDev(ctx context.Context, cfg *devConfig, stdout io.Writer) error {
-	endings := []os.Signal{syscall.SIGTERM, syscall.SIGINT}
-	if !signal.Ignored(syscall.SIGHUP) { // nohup ignores SIGHUP
-		endings = append(endings, syscall.SIGHUP)
-	}
-	ctx, stop := drainContext(ctx, endings...)
-	defer stop()
 	if err := os.MkdirAll(cfg.dataDir, modeFolder); err != nil {
 		return fmt.Errorf("--data-dir: %w", err)
 	}
@@ -163,6 +155,8 @@ func runDev(ctx context.Context, cfg *devConfig, stdout io.Writer) error {
 	d := &devCluster{cfg: cfg}
 	d.log, d.tail = openLog(logFile, level)
 	defer flushLog(d.log)
+	ctx, stop := drainContext(ctx, d.log, terminalEndings()...)
+	defer stop()
 	prepareProcess(d.log)
 	if err := d.prepare(); err != nil {
 		return err
@@ -178,7 +172,7 @@ func runDev(ctx context.Context, cfg *devConfig, stdout io.Writer) error {
 	p := &printer{w: stdout}
 	err = runNodes(ctx, d.nodes, lifecycle{
 		ready:    func() error { return d.ready(ctx, stdout, began) },
-		draining: func() { p.printf("\ncloudlicenses: draining\n") },
+		draining: func() { p.printf("\ncloudlicenses: draining%s\n", drainReason(ctx)) },
 		drain:    d.stop,
 	})
 	if err != nil {

@@ -7,6 +7,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"net/url"
 	"os"
@@ -53,11 +54,13 @@ func (w *workstation) addTo(cmd *cobra.Command) {
 	cmd.Flags().StringSliceVar(&w.endpoints, "endpoint", nil, "URL of another node, tried when LICENSE_SERVER_URL doesn't answer; can be repeated")
 }
 
-// connect creates the client. It sends nothing.
-func (w *workstation) connect() (*licenseclient.Client, error) { return w.connectAs("") }
+// connect creates the client, and warns if its certificate expires soon. It sends nothing.
+func (w *workstation) connect(stderr io.Writer) (*licenseclient.Client, error) {
+	return w.connectAs(stderr, "")
+}
 
 // connectAs is connect with an application's fingerprint.
-func (w *workstation) connectAs(fingerprint string) (*licenseclient.Client, error) {
+func (w *workstation) connectAs(stderr io.Writer, fingerprint string) (*licenseclient.Client, error) {
 	const wantURL, wantKey = "the tenant's URL (https://<tenant>.<domain>)", "an API key of the tenant (clsk_…)"
 	switch url, key := os.Getenv(licenseclient.EnvServerURL), os.Getenv(licenseclient.EnvAPIKey); {
 	case url == "" && key == "":
@@ -73,6 +76,9 @@ func (w *workstation) connectAs(fingerprint string) (*licenseclient.Client, erro
 	}
 	if err := presentCertificate(transport, os.Getenv(envClientCert), os.Getenv(envClientKey)); err != nil {
 		return nil, err
+	}
+	if warning := clientCertWarning(); warning != "" {
+		_, _ = fmt.Fprintln(stderr, "cloudlicenses:", warning)
 	}
 	v, _ := buildVersion()
 	client, err := licenseclient.New(licenseclient.Options{
@@ -97,17 +103,14 @@ func presentCertificate(transport *http.Transport, certFile, keyFile string) err
 	if certFile == "" && keyFile == "" {
 		return nil
 	}
-	load := func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
-		pair, err := tls.LoadX509KeyPair(certFile, keyFile)
-		return &pair, err
-	}
-	if _, err := load(nil); err != nil {
+	current, err := followKeyPair(certFile, keyFile)
+	if err != nil {
 		return usagef("%s and %s: %s", envClientCert, envClientKey, err)
 	}
 	if transport.TLSClientConfig == nil {
 		transport.TLSClientConfig = &tls.Config{MinVersion: tls.VersionTLS12}
 	}
-	transport.TLSClientConfig.GetClientCertificate = load
+	transport.TLSClientConfig.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return current(), nil }
 	return nil
 }
 
@@ -208,7 +211,7 @@ as a program runs, use 'cloudlicenses run'.
 			if err := flags.check(); err != nil {
 				return err
 			}
-			client, err := w.connect()
+			client, err := w.connect(cmd.ErrOrStderr())
 			if err != nil {
 				return err
 			}
@@ -280,7 +283,7 @@ code 1. With --output json, it prints one object for each returned lease.
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			client, err := w.connect()
+			client, err := w.connect(cmd.ErrOrStderr())
 			if err != nil {
 				return err
 			}
@@ -326,7 +329,7 @@ checkouts that are in the queue.
   cloudlicenses leases --user alice@mercedes.com --output json`,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			client, err := w.connect()
+			client, err := w.connect(cmd.ErrOrStderr())
 			if err != nil {
 				return err
 			}

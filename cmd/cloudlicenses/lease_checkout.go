@@ -50,8 +50,6 @@ func (f *checkoutFlags) check() error {
 		return usagef("--product is missing: set the product to check out")
 	case f.request.Count < 1:
 		return usagef("--count %d: want 1 or more", f.request.Count)
-	case f.wait < 0:
-		return usagef("--wait %s: want a time such as 30m", f.wait)
 	case f.request.TTL != 0 && (f.request.TTL < cloudlicenses.MinTTL || f.request.TTL > cloudlicenses.MaxTTL):
 		return usagef("--ttl %s: want 1m to 24h", f.request.TTL)
 	}

@@ -88,7 +88,7 @@ func TestCheckoutFlags(t *testing.T) {
 		want      string
 	}{
 		{1, 0, 0, ""}, {1, time.Minute, time.Hour, ""}, {20, 24 * time.Hour, 0, ""},
-		{0, 0, 0, "--count 0: want 1 or more"}, {1, 0, -1, "--wait -1ns: want a time such as 30m"},
+		{0, 0, 0, "--count 0: want 1 or more"},
 		{1, time.Minute - 1, 0, "want 1m to 24h"}, {1, 24*time.Hour + 1, 0, "want 1m to 24h"},
 	} {
 		flags := checkoutFlags{request: licenseclient.CheckoutRequest{ProductID: "cad", Count: c.count, TTL: c.ttl}, wait: c.wait}

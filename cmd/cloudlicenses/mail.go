@@ -5,28 +5,28 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
-	"os"
 	"strconv"
 	"strings"
 
 	"github.com/spf13/pflag"
 
+	"github.com/cloudlicenses/cloudlicenses/internal/textfile"
 	"github.com/cloudlicenses/cloudlicenses/notify"
 )
 
 // addMailFlags declares the keys for mails and webhooks. They must be the same on every node,
 // since the leader of a group delivers for it.
-func addMailFlags(fs *pflag.FlagSet) {
-	fs.String("smtp-addr", "", "mail server, as host:port (default port: 587, or 465 with --smtp-tls implicit); must be the same on every node")
-	fs.String("smtp-user", "", "user name for the mail server (default: none)")
-	fs.String("smtp-password-file", "", "file with the password for --smtp-user")
-	fs.String("smtp-tls", "required", "required (STARTTLS), optional (STARTTLS if the server offers it; not with a password) or implicit (TLS from the start)")
-	fs.String("smtp-ca-file", "", "certificates (PEM) to trust for the mail server instead of the system's: its CA's, or its own")
-	fs.String("smtp-hello", "", "fully qualified name by which the node greets the mail server (default: the machine's, or its address if it has none)")
-	fs.String("mail-from", "", "sender of all mails: an address or 'Name <address>' (default: no-reply@<domain>)")
-	fs.String("operators-mail", "", "address that gets a mail about the cluster's incidents every Monday (default: none)")
-	fs.String("mail-dir", "", "write mails to this folder as .eml files instead of sending them")
-	fs.Bool("webhook-allow-private", false, "allow webhooks and single sign-on to use private addresses and http:// URLs, for tests and private networks")
+func addMailFlags(fs *pflag.FlagSet, c *serverConfig) {
+	fs.StringVar(&c.SMTPAddr, "smtp-addr", "", "mail server, as host:port (default port: 587, or 465 with --smtp-tls implicit); must be the same on every node")
+	fs.StringVar(&c.SMTPUser, "smtp-user", "", "user name for the mail server (default: none)")
+	fs.StringVar(&c.SMTPPasswordFile, "smtp-password-file", "", "file with the password for --smtp-user")
+	fs.StringVar(&c.SMTPTLS, "smtp-tls", "required", "required (STARTTLS), optional (STARTTLS if the server offers it; not with a password) or implicit (TLS from the start)")
+	fs.StringVar(&c.SMTPCAFile, "smtp-ca-file", "", "certificates (PEM) to trust for the mail server instead of the system's: its CA's, or its own")
+	fs.StringVar(&c.SMTPHello, "smtp-hello", "", "fully qualified name by which the node greets the mail server (default: the machine's, or its address if it has none)")
+	fs.StringVar(&c.MailFrom, "mail-from", "", "sender of all mails: an address or 'Name <address>' (default: no-reply@<domain>)")
+	fs.StringVar(&c.OperatorsMail, "operators-mail", "", "address that gets a mail about the cluster's incidents every Monday (default: none)")
+	fs.StringVar(&c.MailDir, "mail-dir", "", "write mails to this folder as .eml files instead of sending them")
+	fs.BoolVar(&c.WebhookAllowPrivate, "webhook-allow-private", false, "allow webhooks and single sign-on to use private addresses and http:// URLs, for tests and private networks")
 }
 
 // checkMail validates the keys for mails and webhooks.
@@ -131,7 +131,7 @@ func (c *serverConfig) wireMail(w *nodeConfig) error {
 	}
 	var password []byte
 	if c.SMTPPasswordFile != "" {
-		if password, err = os.ReadFile(c.SMTPPasswordFile); err != nil {
+		if password, err = textfile.Read(c.SMTPPasswordFile); err != nil {
 			return usagef("--smtp-password-file: %w", err)
 		}
 	}
@@ -152,7 +152,7 @@ func trusted(flag, path string) (*x509.CertPool, error) {
 	if path == "" {
 		return nil, nil
 	}
-	text, err := os.ReadFile(path)
+	text, err := textfile.Read(path)
 	if err != nil {
 		return nil, usagef("%s: %w", flag, err)
 	}

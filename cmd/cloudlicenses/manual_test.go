@@ -15,7 +15,7 @@ import (
 func TestManualHasEveryKeyAndMetric(t *testing.T) {
 	manual := readText(t, "../../docs/operations.md")
 	flags := pflag.NewFlagSet("server", pflag.ContinueOnError)
-	addServerFlags(flags)
+	addServerFlags(flags, new(serverConfig))
 	flags.VisitAll(func(f *pflag.Flag) {
 		named := regexp.MustCompile(`--` + f.Name + `[^a-z-]|\b` + strings.ReplaceAll(f.Name, "-", "_") + "[:`]")
 		require.True(t, f.Hidden || named.MatchString(manual), "the manual lacks --%s", f.Name)

@@ -2,21 +2,21 @@ package main
 
 import (
 	"net/url"
-	"os"
 	"strings"
 
 	"github.com/spf13/pflag"
 
 	"github.com/cloudlicenses/cloudlicenses/api"
+	"github.com/cloudlicenses/cloudlicenses/internal/textfile"
 )
 
 // addOpenIDFlags declares the keys for the operators' OpenID provider. They must be the same on every
 // node, each of which has an admin address.
-func addOpenIDFlags(fs *pflag.FlagSet) {
-	fs.String("openid-issuer", "", "OpenID provider at which operators can log in to their portal, as a URL; must be the same on every node")
-	fs.String("openid-client-id", "", "client id of the operators' portal at --openid-issuer")
-	fs.String("openid-secret-file", "", "file with the client secret for --openid-client-id")
-	fs.Bool("openid-trust-email", false, "let operators in by e-mail addresses of which --openid-issuer doesn't say that it has verified them")
+func addOpenIDFlags(fs *pflag.FlagSet, c *serverConfig) {
+	fs.StringVar(&c.OpenIDIssuer, "openid-issuer", "", "OpenID provider at which operators can log in to their portal, as a URL; must be the same on every node")
+	fs.StringVar(&c.OpenIDClientID, "openid-client-id", "", "client id of the operators' portal at --openid-issuer")
+	fs.StringVar(&c.OpenIDSecretFile, "openid-secret-file", "", "file with the client secret for --openid-client-id")
+	fs.BoolVar(&c.OpenIDTrustEmail, "openid-trust-email", false, "let operators in by e-mail addresses of which --openid-issuer doesn't say that it has verified them")
 }
 
 // checkOpenID validates the keys for the operators' OpenID provider.
@@ -44,7 +44,7 @@ func (c *serverConfig) wireOpenID(w *nodeConfig) error {
 	if c.OpenIDIssuer == "" {
 		return nil
 	}
-	secret, err := os.ReadFile(c.OpenIDSecretFile)
+	secret, err := textfile.Read(c.OpenIDSecretFile)
 	if err != nil {
 		return usagef("--openid-secret-file: %w", err)
 	}

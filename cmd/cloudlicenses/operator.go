@@ -18,6 +18,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/textfile"
 )
 
 // Environment variables of the operators' commands.
@@ -82,7 +83,7 @@ func (o *operator) connect() error {
 	}
 	o.token = os.Getenv(adminTokenEnv)
 	if o.tokenFile != "" {
-		data, err := os.ReadFile(o.tokenFile)
+		data, err := textfile.Read(o.tokenFile)
 		if err != nil {
 			return missingFile("--admin-token-file", err)
 		}
@@ -110,7 +111,7 @@ func newHTTPTransport(caFile string) (*http.Transport, error) {
 	if caFile == "" {
 		return transport, nil
 	}
-	data, err := os.ReadFile(caFile)
+	data, err := textfile.Read(caFile)
 	if err != nil {
 		return nil, missingFile("--ca-file", err)
 	}

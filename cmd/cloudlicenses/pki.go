@@ -4,6 +4,7 @@ import (
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
+	"crypto/tls"
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/hex"
@@ -16,9 +17,11 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/atomicfile"
+	"github.com/cloudlicenses/cloudlicenses/internal/textfile"
 )
 
 // Names of the files in a certificate folder.
@@ -112,7 +115,7 @@ func loadCA(dir string) (*authority, error) {
 	} else if err != nil {
 		return nil, err
 	}
-	data, err := os.ReadFile(filepath.Join(dir, caKeyFile))
+	data, err := textfile.Read(filepath.Join(dir, caKeyFile))
 	if err != nil {
 		return nil, fmt.Errorf("the CA's key: %w", err)
 	}
@@ -139,6 +142,9 @@ func loadCA(dir string) (*authority, error) {
 // issue creates a certificate for commonName and its alternative names, and writes it together with
 // its key.
 func (ca *authority) issue(kind leafKind, serial *big.Int, commonName string, sans []string, life time.Duration, now time.Time, certPath, keyPath string) error {
+	if now.After(ca.cert.NotAfter) {
+		return fmt.Errorf("the CA expired on %s; create a new one in another --cert-dir", ca.cert.NotAfter.Format(time.DateOnly))
+	}
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return err
@@ -213,9 +219,39 @@ func writeSecret(path string, secret []byte) error {
 	return atomicfile.Write(path, []byte(hex.EncodeToString(secret)+"\n"), modeSecret)
 }
 
+// readKeyPair is tls.LoadX509KeyPair for files in any encoding.
+func readKeyPair(certPath, keyPath string) (tls.Certificate, error) {
+	cert, err := textfile.Read(certPath)
+	if err != nil {
+		return tls.Certificate{}, err
+	}
+	key, err := textfile.Read(keyPath)
+	if err != nil {
+		return tls.Certificate{}, err
+	}
+	return tls.X509KeyPair(cert, key)
+}
+
+// followKeyPair returns a function that reads a certificate anew each time, so that it can be renewed without a
+// restart. While the files are invalid, as in the middle of a renewal, it returns the last one.
+func followKeyPair(certPath, keyPath string) (current func() *tls.Certificate, _ error) {
+	first, err := readKeyPair(certPath, keyPath)
+	if err != nil {
+		return nil, err
+	}
+	var last atomic.Pointer[tls.Certificate]
+	last.Store(&first)
+	return func() *tls.Certificate {
+		if pair, err := readKeyPair(certPath, keyPath); err == nil {
+			last.Store(&pair)
+		}
+		return last.Load()
+	}, nil
+}
+
 // readCerts reads all certificates of a PEM file; there must be at least one.
 func readCerts(path string) ([]*x509.Certificate, error) {
-	data, err := os.ReadFile(path)
+	data, err := textfile.Read(path)
 	if err != nil {
 		return nil, err
 	}

@@ -271,6 +271,10 @@ func TestHangupWithoutCertificates(t *testing.T) {
 			if name == "dev" {
 				require.Contains(t, stdout.String(), "\n\n  vendors      http://vendors.localhost:")
 				require.NotContains(t, stdout.String(), "mercedes", "there is no demo")
+				require.Contains(t, stdout.String(), "draining on SIGHUP")
+				require.Contains(t, readText(t, filepath.Join(dir, devLogFile)), `"signal":"SIGHUP"`)
+			} else {
+				require.Contains(t, stderr.String(), `"signal":"SIGINT"`)
 			}
 		})
 	}

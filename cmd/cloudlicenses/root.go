@@ -36,6 +36,7 @@ licenses on workstations.
 		newAgentCommand(),
 		newBenchCommand(), newDebugCommand(), newVersionCommand(),
 	)
+	applyFlagRules(root)
 	root.InitDefaultHelpCmd()
 	help, _, _ := root.Find([]string{"help"})
 	help.Args = knownCommand

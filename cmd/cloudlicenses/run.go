@@ -89,7 +89,7 @@ func newRunCommand() *cobra.Command {
 			if onLost != lostWarn && onLost != lostStop {
 				return usagef("--on-lost %q: want %s or %s", onLost, lostWarn, lostStop)
 			}
-			client, err := w.connect()
+			client, err := w.connect(io.Discard) // the process that runs the program warns
 			if err != nil {
 				return err
 			}
@@ -154,7 +154,7 @@ type licensedRun struct {
 
 // run runs the program on a borrowed seat if there is one, and else under a lease.
 func (r *licensedRun) run(ctx context.Context, w *workstation) error {
-	borrower, err := w.borrower()
+	borrower, err := w.borrower(r.program.Stderr)
 	if err != nil {
 		return err
 	}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/cluster"
+	"github.com/cloudlicenses/cloudlicenses/internal/textfile"
 )
 
 // nodeSecurity holds a node's TLS configurations and the secrets that all nodes share. Without
@@ -156,7 +157,7 @@ func loadPair(certPath, keyPath, remedy string) (tls.Certificate, error) {
 			return tls.Certificate{}, usagef("certificate missing: %s; %s", path, remedy)
 		}
 	}
-	pair, err := tls.LoadX509KeyPair(certPath, keyPath)
+	pair, err := readKeyPair(certPath, keyPath)
 	if err != nil {
 		return tls.Certificate{}, fmt.Errorf("certificate %s with key %s: %w", certPath, keyPath, err)
 	}
@@ -190,31 +191,33 @@ func checkNodeCert(leaf *x509.Certificate, pool *x509.CertPool, nodeID string, n
 // errNoKey: the file exists, but does not contain a key.
 var errNoKey = fmt.Errorf("is not a valid key: want %d bytes in hex", secretBytes)
 
-// readLines returns what is in a file of secrets, one a line.
-func readLines(path, remedy string) ([]string, error) {
+// readKeyFile reads a file of secrets without decoding it.
+func readKeyFile(path, remedy string) ([]byte, error) {
 	data, err := os.ReadFile(path)
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, usagef("key missing: %s; %s", path, remedy)
-	} else if err != nil {
-		return nil, err
 	}
-	var lines []string
-	for line := range strings.Lines(string(data)) {
+	return data, err
+}
+
+// secretLines returns what is in a file of secrets, one a line.
+func secretLines(data []byte) (lines []string) {
+	for line := range strings.Lines(string(textfile.Decode(data))) {
 		if line = strings.TrimSpace(line); line != "" {
 			lines = append(lines, line)
 		}
 	}
-	return lines, nil
+	return lines
 }
 
 // readSecrets reads 32-byte keys in hex. There is at least one.
 func readSecrets(path, remedy string) ([][]byte, error) {
-	lines, err := readLines(path, remedy)
+	data, err := readKeyFile(path, remedy)
 	if err != nil {
 		return nil, err
 	}
 	var keys [][]byte
-	for _, line := range lines {
+	for _, line := range secretLines(data) {
 		key, err := hex.DecodeString(line)
 		if err != nil || len(key) != secretBytes {
 			return nil, fmt.Errorf("%s %w", path, errNoKey)
@@ -236,16 +239,24 @@ func readSecret(path, remedy string) ([]byte, error) {
 	return keys[0], nil
 }
 
-// joinTokens returns the token of --join-token, or those of --join-token-file.
+// joinTokens returns the tokens to accept by --join-token or --join-token-file. The first is the one to show.
 func (c *serverConfig) joinTokens() ([]string, error) {
 	if c.JoinTokenFile == "" {
-		return []string{c.JoinToken}, nil
+		return acceptedTokens(c.JoinToken, []string{c.JoinToken}), nil
 	}
-	tokens, err := readLines(c.JoinTokenFile, "write the cluster's join token there (--join-token-file)")
-	if err == nil && len(tokens) == 0 {
-		err = fmt.Errorf("--join-token-file %s is empty", c.JoinTokenFile)
+	data, err := readKeyFile(c.JoinTokenFile, "write the cluster's join token there (--join-token-file)")
+	if err != nil {
+		return nil, err
 	}
-	return tokens, err
+	tokens := secretLines(data)
+	if len(tokens) == 0 {
+		return nil, fmt.Errorf("--join-token-file %s is empty", c.JoinTokenFile)
+	}
+	shown := tokens[0]
+	if strings.HasPrefix(string(textfile.Decode(data)), shown) { // or the first line may be just a byte-order mark
+		shown = undecodedToken(string(data))
+	}
+	return acceptedTokens(shown, tokens), nil
 }
 
 // developmentKEK returns the KEK of `server --insecure` without --kek-file. It is derived from

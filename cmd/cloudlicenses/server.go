@@ -14,6 +14,7 @@ import (
 )
 
 func newServerCommand() *cobra.Command {
+	var cfg serverConfig
 	cmd := &cobra.Command{
 		Use:   "server",
 		Short: "Run one node of a cluster",
@@ -22,6 +23,7 @@ func newServerCommand() *cobra.Command {
 You can also set each flag in a YAML file (--config) or as an environment variable:
 --node-id is node_id in the file and CLOUDLICENSES_NODE_ID in the environment. Flags
 take precedence over environment variables, which take precedence over the file.
+Durations need a unit, such as 90s, 1h30m or 30d.
 
 Clusters are secured by default: nodes authenticate each other with certificates (TLS
 1.3), gossip is encrypted, and the API uses HTTPS. Create the certificates and keys
@@ -53,8 +55,7 @@ SIGHUP has no effect.`,
 		Args:    noArgs,
 		PreRunE: needsNodeSystem,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			cfg, err := loadServerConfig(cmd.Flags(), os.Environ())
-			if err != nil {
+			if err := cfg.load(cmd.Flags(), os.Environ()); err != nil {
 				return err
 			}
 			if err := cfg.validate(); err != nil {
@@ -64,7 +65,7 @@ SIGHUP has no effect.`,
 		},
 	}
 	cmd.Flags().SortFlags = false
-	addServerFlags(cmd.Flags())
+	addServerFlags(cmd.Flags(), &cfg)
 	return cmd
 }
 
@@ -81,7 +82,7 @@ func runServer(ctx context.Context, cfg *serverConfig, stderr io.Writer) error {
 	for _, remark := range cfg.remarks {
 		logger.Warn(remark)
 	}
-	ctx, stop := drainContext(ctx, syscall.SIGTERM, syscall.SIGINT)
+	ctx, stop := drainContext(ctx, logger, syscall.SIGTERM, syscall.SIGINT)
 	defer stop()
 	hangups := make(chan os.Signal, 1)
 	signal.Notify(hangups, syscall.SIGHUP)
@@ -235,31 +236,4 @@ func openAll(ctx context.Context, nodes []*node) error {
 		err = errors.Join(err, <-errs)
 	}
 	return err
-}
-
-// drainContext returns a context that ends on the first of the given signals. A second signal
-// exits immediately.
-func drainContext(parent context.Context, endings ...os.Signal) (ctx context.Context, stop func()) {
-	ctx, cancel := context.WithCancel(parent)
-	signals := make(chan os.Signal, 2)
-	signal.Notify(signals, endings...)
-	done := make(chan struct{})
-	go func() {
-		for first := true; ; first = false {
-			select {
-			case <-signals:
-				if !first {
-					os.Exit(exitFailed)
-				}
-				cancel()
-			case <-done:
-				return
-			}
-		}
-	}()
-	return ctx, func() {
-		signal.Stop(signals)
-		close(done)
-		cancel()
-	}
 }

@@ -147,7 +147,7 @@ its domain can.
 				GraceSeconds *int64 `json:"grace_seconds,omitempty"`
 			}{}
 			if cmd.Flags().Changed("grace") {
-				if grace < 0 || grace > cloudlicenses.MaxDeletionGrace {
+				if grace > cloudlicenses.MaxDeletionGrace {
 					return usagef("--grace %s: want 0 to a year", grace)
 				}
 				seconds := int64(grace / time.Second)
@@ -172,7 +172,7 @@ its domain can.
 	}
 	op.addTo(cmd)
 	cmd.Flags().StringVar(&confirm, "confirm", "", "the tenant's ID again, to confirm the deletion")
-	cmd.Flags().DurationVar(&grace, "grace", 0, "grace period, such as 720h (default: the server's --deletion-grace)")
+	cmd.Flags().DurationVar(&grace, "grace", 0, "grace period, such as 30d (default: the server's --deletion-grace)")
 	cmd.Flags().BoolVar(&cancel, "cancel", false, "cancel the deletion")
 	return cmd
 }

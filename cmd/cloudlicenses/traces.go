@@ -31,9 +31,9 @@ const (
 
 // traceConfig holds the keys for traces, of `server` and of `dev`.
 type traceConfig struct {
-	OTLPEndpoint string  `koanf:"otlp_endpoint"`
-	TraceSample  float64 `koanf:"trace_sample"`
-	TraceLimit   int     `koanf:"trace_limit"`
+	OTLPEndpoint string
+	TraceSample  float64
+	TraceLimit   int
 }
 
 // addTraceFlags declares the keys for traces.

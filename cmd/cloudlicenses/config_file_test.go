@@ -1,0 +1,122 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	"golang.org/x/text/encoding"
+	"golang.org/x/text/encoding/unicode"
+)
+
+func TestValuesMeanTheSameEverywhere(t *testing.T) {
+	const refused = "refused"
+	for key, values := range map[string]map[string]string{
+		"node_id":        {"010": "010", "1e3": "1e3", "0x10": "0x10", "no": "no", "true": "true", "1.10": "1.10", "2026-01-02": "2026-01-02", "": ""},
+		"groups":         {"010": "10", "08": "8", "1e+03": "1000", "0x10": "16", "1_000": "1000", "3.0": "3", "1.000": refused, "2.5": refused, "4/2": refused, "true": refused, "": refused},
+		"min_free_disk":  {"1.073741824e+09": "1.073741824e+09", "-1": refused, "1e30": refused, "1GB": refused, "": refused},
+		"deletion_grace": {"30d": "720h0m0s", "0": "0s", "30": refused, "1.5": refused, "-1d": refused, "": refused},
+		"insecure":       {"True": "true", "0": "false", "no": refused, "2": refused},
+		"trace_sample":   {"1e-1": "0.1", "true": refused, "": refused},
+		"join":           {"a:1, b:2": "[a:1 b:2]", "a:1,\n b:2": "[a:1 b:2]", "": "[]"},
+	} {
+		for text, want := range values {
+			read := func(cfg serverConfig, err error) string {
+				if err != nil {
+					return refused
+				}
+				return toText(cfg.shown[key])
+			}
+			require.Equal(t, []string{want, want, want}, []string{
+				read(parseServer(t, key+": "+text, nil)),
+				read(parseServer(t, "", []string{envPrefix + strings.ToUpper(key) + "=" + text})),
+				read(parseServer(t, "", nil, "--"+strings.ReplaceAll(key, "_", "-")+"="+text)),
+			}, "%s: %s", key, text)
+		}
+	}
+}
+
+func TestConfigFileStructure(t *testing.T) {
+	for _, file := range []string{
+		"---\njoin:\n- a:1\n- b:2\n---\n# the end\n", "gossip: &own a:1\njoin: [*own, b:2]", "<<: {join: [a:1, b:2]}", "join: |\n a:1\n b:2\n",
+		`{"join": ["a:1", "b:2"]}`, "join: a:1,b:2\nzone: null\ninsecure:\nbootstrap_expect: ~\ntrusted_proxies: []",
+	} {
+		cfg, err := parseServer(t, file, nil)
+		require.NoError(t, err, file)
+		require.Equal(t, []string{"a:1", "b:2"}, cfg.Join, file)
+		require.Empty(t, cfg.Zone)
+	}
+	for file, want := range map[string]string{
+		"zone: a\n---\nregion: b": "line 2: a second document",
+		"zone: a\nzone: b":        `"zone" already defined at line 1`,
+		"zone: [a]":               "line 1: zone: want a single value",
+		"zone: {}":                "want a single value",
+		"join: &a [*a]":           "want a single value",
+		"join_token: !secret":     "in quotes",
+		"join_token: &secret":     "in quotes",
+		"zone=a":                  "line 1: want keys with values",
+		"min_free_disk: null":     "want a whole number (min_free_disk is set in ",
+		"region: 01":              `write "01", or "1" to join`,
+		"join_token: 0123":        "needs quotes",
+	} {
+		_, err := parseServer(t, file, nil)
+		require.ErrorContains(t, err, want, file)
+	}
+}
+
+func TestNodesKeepMisreadValues(t *testing.T) {
+	t.Chdir(t.TempDir())
+	require.NoError(t, os.Mkdir("1", modeFolder))
+	for written, stored := range map[string]string{"010": "8", "1e3": "1000", "0x10": "16", "1.10": "1.1", "true": "1"} {
+		writeText(t, "1/node.json", `{"node_id":"`+stored+`"}`)
+		cfg, err := parseServer(t, strings.ReplaceAll("data_dir: 01\nnode_id: X\nregion: X\njoin_token: X\nzone: X", "X", written), nil)
+		require.NoError(t, err)
+		require.Equal(t, []string{"1", stored, stored, stored, written}, []string{cfg.DataDir, cfg.NodeID, cfg.Region, cfg.JoinToken, cfg.Zone})
+		require.Len(t, cfg.remarks, 4)
+		require.Contains(t, cfg.remarks[1], `write node_id: "`+stored+`"`)
+	}
+	writeText(t, "1/node.json", `{"node_id":"010"}`)
+	cfg, err := parseServer(t, "data_dir: 1\nnode_id: 010\nregion: '010'", nil)
+	require.NoError(t, err)
+	require.Equal(t, []string{"010", "010"}, []string{cfg.NodeID, cfg.Region})
+	require.Empty(t, cfg.remarks)
+}
+
+func TestFilesSavedOnWindows(t *testing.T) {
+	for _, saved := range []encoding.Encoding{unicode.UTF8BOM, unicode.UTF16(unicode.LittleEndian, unicode.UseBOM), unicode.UTF16(unicode.BigEndian, unicode.UseBOM)} {
+		save := func(text string) string {
+			text, err := saved.NewEncoder().String(strings.ReplaceAll(text, "\n", "\r\n"))
+			require.NoError(t, err)
+			return text
+		}
+		dir := newCerts(t)
+		before, err := securityOf(dir, "n1")
+		require.NoError(t, err)
+		for _, name := range []string{caCertFile, nodeCertFile, nodeKeyFile, gossipKeyFile} {
+			path := filepath.Join(dir, "n1", name)
+			writeText(t, path, save(readText(t, path)))
+		}
+		after, err := securityOf(dir, "n1")
+		require.NoError(t, err)
+		require.Equal(t, before.shared, after.shared)
+
+		secret := fileWith(t, save("secret\n"))
+		op := operator{tokenFile: secret, caFile: filepath.Join(dir, "n1", caCertFile)}
+		require.NoError(t, op.connect())
+		require.Equal(t, "secret", op.token)
+		carried, err := readCarried(secret)
+		require.NoError(t, err)
+		require.Equal(t, "secret\n", string(carried))
+
+		cfg, err := parseServer(t, save("join_token_file: "+secret+"\n"), nil)
+		require.NoError(t, err)
+		own, err := cfg.joinTokens()
+		require.NoError(t, err)
+		others, err := (&serverConfig{JoinToken: "secret"}).joinTokens()
+		require.NoError(t, err)
+		require.ElementsMatch(t, others, own, "they accept each other")
+		require.True(t, strings.HasPrefix(own[0], save("secret")), "as earlier releases expect it")
+	}
+}
