@@ -57,6 +57,7 @@ func (c Control) Listen(s *Site) (*http.Server, net.Listener, error) {
 		return nil, nil, err
 	}
 	return &http.Server{ReadHeaderTimeout: cloudlicenses.HeaderTimeout, Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		defer onPanic(s.log, func() { http.Error(w, internalDetail, http.StatusInternalServerError) })
 		body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, cloudlicenses.MaxBodyBytes))
 		if err == nil {
 			body, err = s.obey(r.URL.Path, body)

@@ -50,7 +50,7 @@ func TestControl(t *testing.T) {
 	site, err := OpenSite(SiteOptions{Dir: control.Dir, Trust: trust, Log: quiet, Now: time.Now})
 	require.NoError(t, err)
 	defer site.Close()
-	s := &testSite{Site: site, door: &door{t: t, handler: NewServer(site, false).Handler}}
+	s := &testSite{Site: site, door: &door{t: t, handler: NewServer(site, false, quiet).Handler}}
 	server, listener, err := control.Listen(site)
 	require.NoError(t, err)
 	go func() { _ = server.Serve(listener) }()

@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"maps"
 	"net/http"
 	"slices"
@@ -47,13 +48,14 @@ func ready(r reply) func() reply { return func() reply { return r } }
 type handler struct {
 	backend   Backend
 	processes *processes
+	log       *slog.Logger
 }
 
 // NewServer returns the server of the applications' API. Unless watchLibraries is set, it watches only
 // the processes that X-Watch-Pid names.
-func NewServer(backend Backend, watchLibraries bool) *http.Server {
+func NewServer(backend Backend, watchLibraries bool, log *slog.Logger) *http.Server {
 	return &http.Server{
-		Handler:           &handler{backend, &processes{libraries: watchLibraries, living: map[int]context.Context{}}},
+		Handler:           &handler{backend, &processes{libraries: watchLibraries, living: map[int]context.Context{}}, log},
 		ConnContext:       withPeer,
 		ReadHeaderTimeout: cloudlicenses.HeaderTimeout,
 		IdleTimeout:       cloudlicenses.IdleTimeout,
@@ -63,7 +65,7 @@ func NewServer(backend Backend, watchLibraries bool) *http.Server {
 
 // ServeHTTP implements http.Handler.
 func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	got := h.answer(w, r)
+	got := guarded(h.log, func() reply { return h.answer(w, r) })
 	maps.Copy(w.Header(), got.header)
 	id := cmp.Or(got.header.Get(headerRequestID), "agent-"+rand.Text())
 	w.Header().Set(headerRequestID, id)

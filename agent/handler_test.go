@@ -189,7 +189,7 @@ func (w *timedReply) SetReadDeadline(at time.Time) error {
 }
 
 func TestSlowCallersAreLimited(t *testing.T) {
-	server := NewServer(nil, false)
+	server := NewServer(nil, false, quiet)
 	require.Equal(t, []any{10 * time.Second, 620 * time.Second, 16 << 10}, []any{server.ReadHeaderTimeout, server.IdleTimeout, server.MaxHeaderBytes})
 	synctest.Test(t, func(t *testing.T) {
 		w := &timedReply{ResponseWriter: httptest.NewRecorder()}

@@ -63,14 +63,14 @@ func processOf(connection context.Context, server *processes, headers ...string)
 }
 
 func processesOf(libraries bool) *processes {
-	return NewServer(nil, libraries).Handler.(*handler).processes
+	return NewServer(nil, libraries, quiet).Handler.(*handler).processes
 }
 
 func TestLibrariesAreWatched(t *testing.T) {
 	for network, address := range map[string]string{"tcp4": "127.0.0.1:0", "tcp6": "[::1]:0"} {
 		t.Run(network, func(t *testing.T) {
 			callers, agents := connected(t, network, address)
-			server, connection := processesOf(true), NewServer(nil, true).ConnContext(t.Context(), wrapped{agents})
+			server, connection := processesOf(true), NewServer(nil, true, quiet).ConnContext(t.Context(), wrapped{agents})
 			watched := func(server *processes, headers ...string) context.Context {
 				process, err := processOf(connection, server, append([]string{headerLibVersion, "1.0.0"}, headers...)...)
 				require.NoError(t, err)

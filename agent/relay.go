@@ -43,6 +43,7 @@ type Relay struct {
 // NewRelay returns a relay that bridges outages as long as hold.
 func NewRelay(server *url.URL, transport http.RoundTripper, hold time.Duration, log *slog.Logger) *Relay {
 	r := &Relay{up: newUpstream(server, transport), hold: hold, log: log, leases: map[string]*kept{}, tickets: map[string]func(){}}
+	r.up.log = log
 	r.up.met = func(got reply) {
 		switch was := r.away.Swap(got.outage()); {
 		case got.outage() && !was:
@@ -108,9 +109,9 @@ func (r *Relay) jwks(ctx context.Context) reply {
 
 // within begins work, and returns the function that waits for its reply. A reply that takes longer than
 // patience counts as an outage, while work goes on. instead replaces that of an outage; it may be nil.
-func within(patience time.Duration, work func() reply, instead func(reply) reply) func() reply {
+func within(log *slog.Logger, patience time.Duration, work func() reply, instead func(reply) reply) func() reply {
 	deadline, done := time.Now().Add(patience), make(chan reply, 1)
-	go func() { done <- work() }()
+	go func() { done <- guarded(log, work) }()
 	return func() (got reply) {
 		select {
 		case got = <-done:
@@ -163,7 +164,7 @@ func (r *Relay) checkout(ctx context.Context, c *call, op *operation) func() rep
 		return func() reply { return answered(r.up.alone(ctx, c.who, op)) }
 	}
 	sent := r.up.send(c.who, op)
-	return within(serverPatience, func() reply { return answered(<-sent) }, nil)
+	return within(r.log, serverPatience, func() reply { return answered(<-sent) }, nil)
 }
 
 // watchTicket leaves the queue when a process ends, so that no seat is held for it.
@@ -197,7 +198,7 @@ func (r *Relay) pass(c *call, op *operation, l *kept) func() reply {
 		op.fields = op.fields.with("lease_id", l.current)
 	}
 	sent := r.up.send(c.who, op)
-	return within(serverPatience, func() reply {
+	return within(r.log, serverPatience, func() reply {
 		got := <-sent
 		if !got.ok() || op.fields.has("borrow_seconds") {
 			return got

@@ -148,7 +148,7 @@ func (r *Relay) deliverReturn(l *kept) func() reply {
 	if l.grant == nil {
 		patience = serverPatience
 	}
-	return within(patience, func() reply {
+	return within(r.log, patience, func() reply {
 		got := <-sent
 		r.mu.Lock()
 		defer r.mu.Unlock()
@@ -191,7 +191,7 @@ func (r *Relay) heartbeat(l *kept, op *operation) func() reply {
 	if l.covered() {
 		patience = alonePatience
 	}
-	wait := within(patience, func() reply {
+	wait := within(r.log, patience, func() reply {
 		got, expired := renewed()
 		if expired != "" {
 			return r.takeAgain(l, expired)
@@ -288,8 +288,8 @@ func (l *kept) beat() reply {
 func (r *Relay) takeAgain(l *kept, expired string) reply {
 	retry := unanswered(false, "the seat is being taken again")
 	r.mu.Lock()
+	defer r.mu.Unlock()
 	if l.over != nil || l.current != expired {
-		r.mu.Unlock()
 		return retry
 	}
 	if l.again == nil {
@@ -299,11 +299,7 @@ func (r *Relay) takeAgain(l *kept, expired string) reply {
 	}
 	again := l.again
 	sent := r.up.send(l.who, again)
-	r.mu.Unlock()
-
-	got := <-sent
-	r.mu.Lock()
-	defer r.mu.Unlock()
+	got := unlocked(&r.mu, func() reply { return <-sent })
 	switch {
 	case got.outage() || got.body.flag("retryable"):
 		return got

@@ -94,14 +94,7 @@ func (s *Site) settle(product string, force bool) ([]byte, error) {
 		return nil, fmt.Errorf("%d seats of %s are in use: end their programs, or release them with --force", inUse, product)
 	}
 	now := s.clock.now()
-	settlement := &Settlement{ProductID: product, SettledAt: stamp(now)}
-	for _, a := range s.allotments {
-		if a.ProductID == product && !a.Settled {
-			a.Settled = true
-			s.ledger.put(recordAllotment, a.ID, a)
-			settlement.Tokens = append(settlement.Tokens, a.Token)
-		}
-	}
+	settlement := &Settlement{ProductID: product, SettledAt: stamp(now), Tokens: s.giveUp(product)}
 	if settlement.Tokens == nil {
 		if s.settlements[product] == nil {
 			return nil, fmt.Errorf("the site has no allotment of %s", product)
@@ -126,4 +119,27 @@ func (s *Site) settle(product string, force bool) ([]byte, error) {
 	s.wake()
 	s.log.Info("allotments are settled", "product", product)
 	return signFile(s.key, kindSettlement, settlement), s.commit()
+}
+
+// settlementReach is how long before a product's last allotment another may have ended and still be listed in
+// the settlement. Older ones have nothing to return, and years of them would make the file too large to submit.
+const settlementReach = 365 * 24 * time.Hour
+
+// giveUp marks the allotments of a product as settled, and returns the tokens for the settlement.
+func (s *Site) giveUp(product string) (tokens []string) {
+	var given []*Allotment
+	for _, a := range s.allotments {
+		if a.ProductID == product && !a.Settled {
+			a.Settled = true
+			s.ledger.put(recordAllotment, a.ID, a)
+			given = append(given, a)
+		}
+	}
+	slices.SortFunc(given, func(a, b *Allotment) int { return b.EndsAt.Compare(a.EndsAt) })
+	for _, a := range given {
+		if given[0].EndsAt.Sub(a.EndsAt) <= settlementReach {
+			tokens = append(tokens, a.Token)
+		}
+	}
+	return tokens
 }

@@ -244,9 +244,7 @@ func (s *Site) heartbeat(c *call, op *operation) reply {
 	defer s.mu.Unlock()
 	l := s.own(c, op)
 	if l != nil && l.Watched && l.unwatch == nil { // it is from before the agent's start
-		s.mu.Unlock()
-		process := c.process()
-		s.mu.Lock()
+		process := unlocked(&s.mu, c.process)
 		if process != nil && l.unwatch == nil && l.End == "" {
 			s.watch(l, process)
 		}

@@ -364,3 +364,15 @@ func TestWhatIsNoAllotment(t *testing.T) {
 	_, err := openFile([]byte(`{"kind":"request","public_key":"AAAA"}`))
 	require.ErrorContains(t, err, "not a request")
 }
+
+func TestSettlementAfterYears(t *testing.T) {
+	inBubble(t, func(t *testing.T, s *testSite) {
+		const year = 365 * 24 * time.Hour
+		s.allot("lease-1", 1, time.Hour)
+		s.offset.Store(int64(10 * year))
+		s.allot("lease-2", 1, 10*year+time.Hour)
+		file, err := s.settle("cad", false)
+		require.NoError(t, err)
+		require.Equal(t, []string{s.allotments["lease-2"].Token}, contentOf[Settlement](t, file).Tokens)
+	})
+}

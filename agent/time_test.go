@@ -43,7 +43,7 @@ type door struct {
 func serve(t *testing.T, backend Backend) *door {
 	ctx, cancel := context.WithCancel(t.Context())
 	go func() { _ = backend.Run(ctx) }()
-	return &door{t: t, backend: backend, handler: NewServer(backend, false).Handler, stop: func() { cancel(); synctest.Wait() }}
+	return &door{t: t, backend: backend, handler: NewServer(backend, false, quiet).Handler, stop: func() { cancel(); synctest.Wait() }}
 }
 
 // RoundTrip makes a door the server of a relay. It names a leader, as a follower does.

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"net"
 	"net/http"
 	"net/http/httptrace"
@@ -68,6 +69,7 @@ type upstream struct {
 	transport http.RoundTripper
 	via       string      // marks this agent's requests
 	met       func(reply) // is told every reply; may be nil
+	log       *slog.Logger
 
 	mu sync.Mutex
 	// gathered has an entry while a caller's request is on its way: what goes with the next one.
@@ -83,7 +85,7 @@ type pending struct {
 }
 
 func newUpstream(server *url.URL, transport http.RoundTripper) *upstream {
-	return &upstream{server: server, transport: transport, via: "1.1 agent-" + rand.Text(), gathered: map[caller][]*pending{}}
+	return &upstream{server: server, transport: transport, via: "1.1 agent-" + rand.Text(), log: slog.Default(), gathered: map[caller][]*pending{}}
 }
 
 // do sends one request; body may be nil. What is not an answer of a license server becomes a 503.
@@ -192,6 +194,14 @@ func (u *upstream) next(who caller) (batch []*pending) {
 
 // deliver sends operations, and gives each its reply.
 func (u *upstream) deliver(who caller, batch []*pending) {
+	defer onPanic(u.log, func() {
+		for _, p := range batch {
+			select {
+			case p.done <- internalError():
+			default: // it has its reply
+			}
+		}
+	})
 	// Only in a batch does a checkout that waits get its ticket at once.
 	if len(batch) == 1 && batch[0].op.wait() == 0 {
 		batch[0].done <- u.alone(context.Background(), who, batch[0].op)

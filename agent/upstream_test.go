@@ -61,7 +61,7 @@ func TestGatheredCallsAreBounded(t *testing.T) {
 func TestReplyInTimeCountsLater(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for range 20 {
-			wait := within(time.Second, func() reply { return reply{status: http.StatusOK} }, nil)
+			wait := within(quiet, time.Second, func() reply { return reply{status: http.StatusOK} }, nil)
 			time.Sleep(2 * time.Second)
 			require.Equal(t, "200", wait().outcome())
 		}

@@ -220,7 +220,7 @@ func (cfg *agentConfig) run(cmd *cobra.Command) (err error) {
 		}
 		backend = agent.NewRelay(server, transport, cfg.outage, logger)
 	}
-	api := agent.NewServer(backend, !cfg.noWatch)
+	api := agent.NewServer(backend, !cfg.noWatch, logger)
 	api.ErrorLog = slog.NewLogLogger(logger.Handler(), slog.LevelDebug)
 	for _, listener := range listeners {
 		served[listener] = api
