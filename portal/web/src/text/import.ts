@@ -26,6 +26,8 @@ const en = {
     noHeadings: 'No row has the headings of the template.',
     missing: (columns: string) => `These columns are missing: ${columns}.`,
     twice: (column: string) => `Two columns stand for “${column}”. Remove one.`,
+    quote: (line: number) => `A quotation mark in row ${line} is not closed at the end of its cell.`,
+    encoding: 'Its encoding is unclear. Choose the spelling that is right, or save it as “CSV UTF-8”.',
     noRows: 'It has headings, but no rows.',
   },
   cell: {
@@ -43,6 +45,7 @@ const en = {
   },
   row: {
     tooLong: 'The row has more cells than there are headings.',
+    tooShort: (column: string) => `The row ends before the column “${column}”.`,
     backwards: 'The last day is before the first.',
     sameOpportunity: (line: number) => `Repeats row ${line}: same opportunity and product.`,
     overlaps: (line: number) => `Overlaps row ${line}: same customer and product.`,
@@ -96,6 +99,8 @@ const de: typeof en = {
     noHeadings: 'Keine Zeile enthält die Überschriften der Vorlage.',
     missing: (columns) => `Diese Spalten fehlen: ${columns}.`,
     twice: (column) => `Zwei Spalten stehen für „${column}“. Entfernen Sie eine.`,
+    quote: (line) => `Ein Anführungszeichen in Zeile ${line} wird nicht am Ende seiner Zelle geschlossen.`,
+    encoding: 'Ihre Zeichenkodierung ist unklar. Wählen Sie die richtige Schreibweise, oder speichern Sie sie als „CSV UTF-8“.',
     noRows: 'Sie hat Überschriften, aber keine Zeilen.',
   },
   cell: {
@@ -113,6 +118,7 @@ const de: typeof en = {
   },
   row: {
     tooLong: 'Die Zeile hat mehr Zellen, als es Überschriften gibt.',
+    tooShort: (column) => `Die Zeile endet vor der Spalte „${column}“.`,
     backwards: 'Der letzte Tag liegt vor dem ersten.',
     sameOpportunity: (line) => `Wiederholt Zeile ${line}: dieselbe Opportunity, dasselbe Produkt.`,
     overlaps: (line) => `Überschneidet sich mit Zeile ${line}: derselbe Kunde, dasselbe Produkt.`,

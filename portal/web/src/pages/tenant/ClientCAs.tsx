@@ -10,6 +10,7 @@ import { ProblemAlert } from '../../parts/ProblemAlert';
 import { Restricted } from '../../parts/Restricted';
 import { StatusBadge } from '../../parts/StatusBadge';
 import { When } from '../../parts/When';
+import { decodeUnicode } from '../../text-file';
 import { clientCAsText as text } from '../../text/tenant-security';
 
 type CA = Schemas['ClientCA'];
@@ -17,7 +18,7 @@ type CA = Schemas['ClientCA'];
 /** A file as the API takes it: PEM as it is, and DER, which begins with 0x30, in base64. */
 async function contentOf(file: File): Promise<string> {
   const bytes = new Uint8Array(await file.arrayBuffer());
-  return bytes[0] === 0x30 ? btoa(Array.from(bytes, (b) => String.fromCharCode(b)).join('')) : file.text();
+  return bytes[0] === 0x30 ? btoa(Array.from(bytes, (b) => String.fromCharCode(b)).join('')) : (decodeUnicode(bytes) ?? file.text());
 }
 
 /** The CAs whose client certificates the tenant's keys accept, with their revocation lists. */

@@ -36,6 +36,15 @@ export function currencyIn(cell: string): string | undefined {
   return /^[A-Z]{3}$/.test(mark) ? mark : symbols[mark];
 }
 
+/** Whether an amount's code or symbol, if it has one, can stand for a currency: $ for CAD, but not US$. */
+export function fitsCurrency(cell: string, currency: string): boolean {
+  const mark = currencyMark.exec(cell)?.[0].normalize('NFKC');
+  if (mark === undefined || currencyIn(cell) === currency) return true;
+  const [long, short] = (['symbol', 'narrowSymbol'] as const).map((currencyDisplay) =>
+    new Intl.NumberFormat('en', { style: 'currency', currency, currencyDisplay }).formatToParts(0).find((part) => part.type === 'currency')?.value);
+  return mark === long || mark === short || (mark.at(-1) === short && currency.startsWith(mark.slice(0, -1)));
+}
+
 /** Digits and marks alone. "1.200,-" is a whole amount, and a dash is the zero of accounting. */
 function digitsOf(cell: string): string {
   return cell.replace(currencyMark, '').trim().replace(/^\+/, '').replace(/^[-–]$/, '0').replace(/([.,])[-–]{1,2}$/, '$10').replaceAll(/(?<=\d)[\s'’](?=\d{3}(?!\d))/g, '');

@@ -89,3 +89,39 @@ test.each([
 ])('a file that is refused says why: %#', (content, why) => {
   expect(() => readSheet(utf8(content))).toThrow(why);
 });
+
+const rowOf = (name: string, fee = '10', currency = 'EUR'): string => `${name};${name};;cad;5;${fee};${currency};2027-01-01;`;
+const withNotes = (...notes: string[]): Uint8Array => utf8([`${heads};Notes`, ...notes.map((note, i) => `${rowOf(`c${i}`)};${note}`)].join('\r\n'));
+
+test('a quote that is not closed swallows no rows', () => {
+  for (const later of ['plain', '"quoted"', '19"']) expect(() => readSheet(withNotes('"two\nlines"', '"open', later)), later).toThrow('quotation mark in row 3');
+  expect(() => readSheet(withNotes('"cut ""off""'))).toThrow('quotation mark in row 2');
+  expect(read(withNotes('19" rack', '"a ""b"";\nc"', '""')).rows.map((row) => row.errors)).toEqual([[], [], []]);
+});
+
+test('a row that is cut off is no license without an end', () => {
+  expect(errorsOf(rowOf('A'), rowOf('B').slice(0, -1))).toEqual(['', 'The row ends before the column “Last day”.']);
+  expect(read(utf8(`${heads};Notes\n${rowOf('A')}`)).rows[0]?.errors).toEqual([]);
+});
+
+test('the symbol of an amount must fit the currency', () => {
+  for (const [fee, currency] of [['$1200.00', 'EUR'], ['12 ¥', 'USD'], ['US$12', 'CAD'], ['R$12', 'USD'], ['₹12', 'CHF'], ['£12', 'EUR']]) {
+    expect(errorsOf(rowOf('A', fee, currency))).toEqual([`Commit fee per month: “${fee}” is not in ${currency}.`]);
+  }
+  for (const [fee, currency] of [['$12', 'USD'], ['US$12', 'USD'], ['12 $', 'CAD'], ['C$12', 'CAD'], ['R$12', 'BRL'], ['￥12', 'JPY'], ['¥12', 'CNY']]) {
+    expect(errorsOf(rowOf('A', fee, currency))).toEqual(['']);
+  }
+});
+
+test.each([
+  ['Windows-1250', 'Sp\xf3\xb3ka', 'Spółka'],
+  ['Windows-1250', 'Dvo\xf8\xe1k', 'Dvořák'],
+  ['Windows-1251', '\xcc\xe8\xf0', 'Мир'],
+  ['Windows-1252', 'S\xf8ren', 'Søren'],
+  ['Macintosh', 'M\x9fller', 'Müller'],
+  ['Macintosh', '\x80rzte', 'Ärzte'],
+])('an encoding that is unclear is asked about: %s', (encoding, saved, sample) => {
+  const bytes = Uint8Array.from(`${heads}\n${rowOf(saved)}`, (c) => c.charCodeAt(0));
+  expect(() => readSheet(bytes)).toThrow(expect.objectContaining({ readings: expect.arrayContaining([{ encoding, sample }]) }));
+  expect(readSheet(bytes, encoding).rows[0]?.cells.name).toBe(sample);
+});

@@ -4,7 +4,7 @@ import type { Schemas } from '../../../api/client';
 import { decimalsOf } from '../../../numbers';
 import { importText as text } from '../../../text/import';
 import { wrongQuantities } from '../entitlement';
-import { currencyIn, folded, isTwoWayDate, isTwoWayNumber, notationOf, readDay, readNumber, WrongCell, type Notation } from './cells';
+import { currencyIn, fitsCurrency, folded, isTwoWayDate, isTwoWayNumber, notationOf, readDay, readNumber, WrongCell, type Notation } from './cells';
 import type { Field, Sheet, SheetRow } from './sheet';
 
 export type Request = Schemas['NewLicense'];
@@ -51,7 +51,7 @@ function readYes(cell: string): boolean {
 }
 
 function readRow(row: SheetRow, notation: Notation, productNames: ReadonlyMap<string, string>): Row {
-  if (row.tooLong) return { ...row, errors: [text.row.tooLong] };
+  if (row.misshapen) return { ...row, errors: [row.misshapen] };
   const errors: string[] = [];
   /** Undefined if the cell is empty or wrong. */
   const read = <T>(field: Field, parse: (cell: string) => T, required = false): T | undefined => {
@@ -77,7 +77,7 @@ function readRow(row: SheetRow, notation: Notation, productNames: ReadonlyMap<st
   const overage = givenOverage ?? Math.max(0, total - commit);
   const currency = read('currency', readCurrency, true);
   const amount = (cell: string): number =>
-    currency !== undefined && (currencyIn(cell) ?? currency) !== currency ? refuse(text.cell.otherCurrency(cell, currency)) : readNumber(cell, decimalsOf(currency ?? 'EUR'), notation);
+    currency !== undefined && !fitsCurrency(cell, currency) ? refuse(text.cell.otherCurrency(cell, currency)) : readNumber(cell, decimalsOf(currency ?? 'EUR'), notation);
   const pricing = { commit_fee_monthly: read('fee', amount, true) ?? 0, overage_per_use: read('use', amount, overage > 0 && errors.length === 0) ?? 0, currency: currency ?? '' };
   const start = read('start', (cell) => readDay(cell, notation), true) ?? '';
   const end = read('end', (cell) => (among(endless, cell) ? null : readDay(cell, notation))) ?? null;
@@ -127,7 +127,7 @@ function compare(rows: readonly Row[]): void {
 
 /** The rows of a file, and what the file leaves open of its notation: `chosen` says that. */
 export function readRows(sheet: Sheet, chosen: Notation, productNames: ReadonlyMap<string, string>): { rows: Row[]; open: Record<keyof Notation, boolean> } {
-  const cellsOf = (of: readonly Field[]): string[] => sheet.rows.flatMap((row) => (row.tooLong ? [] : of.map((field) => row.cells[field])));
+  const cellsOf = (of: readonly Field[]): string[] => sheet.rows.flatMap((row) => (row.misshapen ? [] : of.map((field) => row.cells[field])));
   const [numbers, dates] = [cellsOf(['fee', 'use', 'commit', 'overage', 'total']), cellsOf(['start', 'end'])];
   const { decimal, order } = notationOf(numbers, dates);
   const rows = sheet.rows.map((row) => readRow(row, { decimal: decimal ?? chosen.decimal, order: order ?? chosen.order }, productNames));

@@ -5,6 +5,7 @@ import { dsvFormat } from 'd3-dsv';
 import { language } from '../../../language';
 import { formatNumber } from '../../../numbers';
 import { today } from '../../../parts/period';
+import { decodeUnicode } from '../../../text-file';
 import { headings, importText as text } from '../../../text/import';
 import { folded } from './cells';
 
@@ -45,12 +46,28 @@ const fieldByName = new Map(fields.flatMap((field) => [...headings.map((of) => o
 /** Why a file as a whole can't be imported, in words. */
 export class WrongFile extends Error {}
 
+/** Some words of a file as they read in an encoding. */
+export interface Reading {
+  encoding: string;
+  sample: string;
+}
+
+/** The file is not in Unicode, and reads differently in the encodings that spreadsheets use. */
+export class UnclearEncoding extends WrongFile {
+  readonly readings: Reading[];
+
+  constructor(readings: Reading[]) {
+    super(text.file.encoding);
+    this.readings = readings;
+  }
+}
+
 export interface SheetRow {
   /** As a spreadsheet counts. */
   line: number;
   cells: Readonly<Record<Field, string>>;
-  /** It has cells beyond the last heading, so its others may have slipped. */
-  tooLong: boolean;
+  /** Why its cells can't be trusted: it has too many, so they may have slipped, or it is cut off. */
+  misshapen?: string;
 }
 
 export interface Sheet {
@@ -59,15 +76,24 @@ export interface Sheet {
   ignored: string[];
 }
 
-function decode(bytes: Uint8Array): string {
-  const [first, second] = bytes;
-  if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return new TextDecoder('utf-16le').decode(bytes);
-  if ((first === 0xfe && second === 0xff) || first === 0) return new TextDecoder('utf-16be').decode(bytes);
-  try {
-    return new TextDecoder('utf-8', { fatal: true }).decode(bytes);
-  } catch {
-    return new TextDecoder('windows-1252').decode(bytes);
+const encodings = ['Windows-1252', 'Windows-1250', 'Windows-1251', 'Macintosh'];
+/** Words in Windows-1252 that in the others are the same or make no sense. */
+const clearWord = /^(?:[\p{ASCII}ÄÖÜÉäöüßáâçéëíóôú]+|[\d.+-]*[€£–][\d.-]*)$/u;
+
+function decode(bytes: Uint8Array, chosen: string | undefined): string {
+  const unicode = decodeUnicode(bytes);
+  const content = unicode ?? new TextDecoder(chosen ?? 'windows-1252').decode(bytes);
+  if (content.includes('\0')) throw new WrongFile(text.file.workbook);
+  if (unicode !== undefined || chosen !== undefined) return content;
+  const unclear = new Map<string, Uint8Array>();
+  for (const { 0: word, index } of content.matchAll(/[^\s,;|"]{1,20}/g)) {
+    if (unclear.size < mostRows && !clearWord.test(word)) unclear.set(word, bytes.subarray(index, index + word.length));
   }
+  if (unclear.size === 0) return content;
+  const decoders = encodings.map((encoding) => new TextDecoder(encoding));
+  const spellings = Array.from(unclear.values(), (word) => decoders.map((decoder) => decoder.decode(word)));
+  const mostDistinct = spellings.toSorted((a, b) => new Set(b).size - new Set(a).size).slice(0, 3);
+  throw new UnclearEncoding(encodings.map((encoding, i) => ({ encoding, sample: mostDistinct.map((word) => word[i]).join(', ') })));
 }
 
 /** A cell on one line, without what is invisible and without the ="0042" that keeps an ID's zeros. */
@@ -80,14 +106,27 @@ function fieldOf(heading: string): Field | undefined {
   return fieldByName.get(folded(heading));
 }
 
+/** Refuses quotes by which a cell would swallow the rows after it, or be split: d3 does either without a word. */
+function checkQuotes(content: string, separator: string, headingsLine: number, width: number): void {
+  const cell = new RegExp(`(?:"([^"]*(?:""[^"]*)*)("?))?([^${separator}\r\n]*)(\r\n|.|$)`, 'gs');
+  let line = 1;
+  for (const [, quoted, closing, rest, end] of content.matchAll(cell)) {
+    if (quoted !== undefined && line >= headingsLine) {
+      const hasRow = quoted.split(/[\r\n]/).slice(1).some((inner) => inner.split(separator).length >= width);
+      if (closing === '' || tidy(rest ?? '') !== '' || hasRow) throw new WrongFile(text.file.quote(line));
+    }
+    if (end !== separator) line++;
+  }
+}
+
 /** The rows by the separator under which most headings are known, and which of them has those. */
-function split(content: string): { rows: string[][]; at: number } {
-  let best = { rows: [] as string[][], at: 0, known: 0 };
+function split(content: string): { rows: string[][]; at: number; separator: string } {
+  let best = { rows: [] as string[][], at: 0, known: 0, separator: '' };
   for (const separator of [',', ';', '\t', '|']) {
     const rows = dsvFormat(separator).parseRows(content);
     for (const [at, row] of rows.slice(0, titleRows).entries()) {
       const known = new Set(row.map(fieldOf).filter((field) => field !== undefined)).size;
-      if (known > best.known) best = { rows, at, known };
+      if (known > best.known) best = { rows, at, known, separator };
     }
   }
   if (best.known < 2) throw new WrongFile(text.file.noHeadings);
@@ -99,10 +138,9 @@ export function tooLarge(): WrongFile {
 }
 
 /** Finds the licenses' rows in a file. It throws a WrongFile. */
-export function readSheet(bytes: Uint8Array): Sheet {
-  const content = decode(bytes).replace(/^"?sep=."?.*\r?\n/i, '');
-  if (content.includes('\0')) throw new WrongFile(text.file.workbook);
-  const { rows: all, at } = split(content);
+export function readSheet(bytes: Uint8Array, encoding?: string): Sheet {
+  const content = decode(bytes, encoding).replace(/^"?sep=."?.*\r?\n/i, '');
+  const { rows: all, at, separator } = split(content);
   const heads = (all[at] ?? []).map(tidy);
   const columns = heads.map(fieldOf);
   const missing = requiredFields.filter((field) => !columns.includes(field));
@@ -110,13 +148,16 @@ export function readSheet(bytes: Uint8Array): Sheet {
   const twice = columns.find((field, i) => field !== undefined && columns.indexOf(field) < i);
   if (twice !== undefined) throw new WrongFile(text.file.twice(text.columns[twice]));
   const width = heads.findLastIndex((head) => head !== '') + 1;
+  checkQuotes(content, separator, at + 1, width);
   const rows: SheetRow[] = [];
   for (const [i, written] of all.entries()) {
     const row = written.map(tidy);
     if (i <= at || row.every((cell) => cell === '') || heads.every((head, j) => head === (row[j] ?? ''))) continue;
     if (rows.length === mostRows) throw tooLarge();
     const cells = Object.fromEntries(fields.map((field) => [field, row[columns.indexOf(field)] ?? ''])) as Record<Field, string>;
-    rows.push({ line: i + 1, cells, tooLong: row.slice(width).some((cell) => cell !== '') });
+    const lacking = columns.slice(row.length).find((field) => field !== undefined);
+    const tooLong = row.slice(width).some((cell) => cell !== '');
+    rows.push({ line: i + 1, cells, misshapen: tooLong ? text.row.tooLong : lacking && text.row.tooShort(text.columns[lacking]) });
   }
   if (rows.length === 0) throw new WrongFile(text.file.noRows);
   return { rows, ignored: heads.filter((head, i) => head !== '' && columns[i] === undefined) };
