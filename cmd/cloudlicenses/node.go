@@ -26,6 +26,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/internal/dnstxt"
+	"github.com/cloudlicenses/cloudlicenses/internal/panics"
 	"github.com/cloudlicenses/cloudlicenses/invoicing"
 	"github.com/cloudlicenses/cloudlicenses/notify"
 	"github.com/cloudlicenses/cloudlicenses/outbox"
@@ -127,7 +128,7 @@ func startNode(cfg nodeConfig) (*node, error) {
 	cfg.logger = cfg.logger.With("node", cfg.id)
 	n := &node{cfg: cfg}
 	registry := prometheus.NewRegistry()
-	registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}), panics.Total)
 	v, _ := buildVersion()
 	keys, logKey, err := openKeys(cfg.keks, cfg.dataDir)
 	if err != nil {
