@@ -52,7 +52,6 @@ test('a node that is away and groups without leader stand on top, and afterwards
   await page.getByRole('img', { name: /^Node n3: Alive since / }).waitFor(failover);
   await page.getByRole('region', { name: 'Errors per second' }).locator('.recharts-line').waitFor(failover);
   await axe(page);
-  await shoot(page, 'admin', 'cluster-after');
 
   const id = failed.json<{ request_id: string }>().request_id;
   await page.keyboard.press('Control+k');

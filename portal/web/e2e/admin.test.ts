@@ -1,7 +1,7 @@
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
-import { axe, openBrowser, openPage, shoot } from './browser';
+import { axe, openBrowser, openPage } from './browser';
 import { Cluster, until } from './cluster';
 import { totp } from './totp';
 
@@ -78,7 +78,6 @@ test('the operators’ token opens the portal, and ends with the tab', async () 
   await page.waitForURL('**/login?next=%2Ftenants');
   await page.getByText('admin.token').waitFor();
   await axe(page);
-  await shoot(page, 'admin', 'login');
   for (const wrong of ['not the token', 'kein Schlüssel']) {
     await page.reload();
     await page.getByLabel('Operator token').fill(wrong);
@@ -123,7 +122,6 @@ test('the cluster’s nodes and groups are shown, and read anew', async () => {
   expect((await cluster.admin('POST', '/v1/tenants', { id: 'festo', company: 'Festo SE', plan: 'free' })).status).toBe(201);
   await until('the commit index to move', async () => (await row.innerText()) !== before);
   await axe(page);
-  await shoot(page, 'admin', 'cluster');
   noErrors();
   await context.close();
 });
@@ -137,7 +135,6 @@ test('a tenant is found, suspended, resumed and put on another plan', async () =
   await table.getByRole('row').filter({ hasText: 'Robert Bosch GmbH' }).getByText('Enterprise').waitFor();
   await page.getByRole('region', { name: 'Tenants per group' }).getByText(`License group ${bosch.group}`).waitFor();
   await axe(page);
-  await shoot(page, 'admin', 'tenants');
 
   await page.goto(adminURL('/tenants/no-such-tenant'));
   await page.getByText('there is no such tenant').waitFor();
@@ -153,7 +150,6 @@ test('a tenant is found, suspended, resumed and put on another plan', async () =
   await page.getByRole('region', { name: 'Audit log' }).getByText('Intact').waitFor();
   await page.getByRole('region', { name: 'Audit log' }).getByText(proof.head).waitFor();
   await axe(page);
-  await shoot(page, 'admin', 'tenant');
 
   await page.goto(adminURL('/tenants/zf'));
   await page.getByRole('button', { name: 'Suspend' }).click();
@@ -196,7 +192,6 @@ test('vendors are listed; one gets another share, is suspended and resumed', asy
   const statement = (await cluster.admin('GET', '/v1/billing/revenue-share?consistency=linearizable')).json<{ vendors: { vendor_id: string; basis_points: number }[] }>();
   expect(statement.vendors).toContainEqual(expect.objectContaining({ vendor_id: vendor, basis_points: 350 }));
   await axe(page);
-  await shoot(page, 'admin', 'vendors');
 
   await row.getByRole('button', { name: `Actions for ${vendor}` }).click();
   await page.getByRole('menuitem', { name: 'Suspend' }).click();
@@ -224,7 +219,6 @@ test('billing shows the platform’s share and plan fees of a month, as the API 
   await page.getByRole('region', { name: 'Revenue share' }).getByRole('row').filter({ hasText: cluster.ready.demo.vendor_id }).getByText(shown).waitFor();
   await page.getByRole('region', { name: 'Plan fees' }).getByRole('row').filter({ hasText: 'kuka' }).waitFor();
   await axe(page);
-  await shoot(page, 'admin', 'billing');
   const [before] = await page.getByLabel('Month').selectOption({ index: 12 });
   await page.getByText('No overage in this month').waitFor();
   expect(new URL(page.url()).search).toBe(`?period=${before}`);
@@ -242,7 +236,6 @@ test('deliveries and refusals are counted', async () => {
   await page.getByRole('row').filter({ hasText: `License group ${groups[0]?.id ?? 0}` }).waitFor();
   await page.getByText('No undeliverable mail').waitFor();
   await axe(page);
-  await shoot(page, 'admin', 'deliveries');
   await page.keyboard.press('Control+k');
   await page.getByPlaceholder('Search…').fill('refus');
   await page.keyboard.press('Enter');
@@ -250,7 +243,6 @@ test('deliveries and refusals are counted', async () => {
   const seen = (await cluster.admin('GET', '/v1/refusals')).json<{ items: { layer: string; count: number }[] }>();
   if (seen.items.length > 0) await page.getByRole('row').filter({ hasText: 'API key' }).first().waitFor();
   await axe(page);
-  await shoot(page, 'admin', 'refusals');
   noErrors();
   await context.close();
 });
@@ -277,7 +269,6 @@ test('the audit log says which operator changed what, who logs in with a second 
   await rows.nth(1).filter({ hasText: 'admin' }).filter({ hasText: 'Vendor created' }).filter({ hasText: 'hella-de' }).filter({ hasText: '127.0.0.1' }).waitFor();
   await rows.nth(2).filter({ hasText: 'Token created' }).filter({ hasText: 'ann scope=all' }).waitFor();
   await axe(page);
-  await shoot(page, 'admin', 'audit');
   const session = await page.evaluate(() => sessionStorage.getItem('cloudlicenses.operator'));
   const status = async (): Promise<number> => (await fetch(adminURL('/v1/cluster'), { headers: { Authorization: `Bearer ${session ?? ''}` } })).status;
   expect(session).not.toBe(token);

@@ -1,5 +1,4 @@
 import { existsSync, readFileSync } from 'node:fs';
-import { mkdir } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import { join, resolve } from 'node:path';
 
@@ -136,24 +135,16 @@ export async function fits(page: Page, viewport: { width: number; height: number
   await page.setViewportSize(wide);
 }
 
-/**
- * Takes the four pictures of a page: docs/screenshots/<site>-<name>-<light|dark>-<wide|phone>.png.
- * With SCREENSHOTS=off, as in CI, nothing is written.
- */
-export async function shoot(page: Page, site: string, name: string, { fullPage = false } = {}): Promise<void> {
-  if (process.env.SCREENSHOTS === 'off') return;
-  await mkdir(screenshots, { recursive: true });
+/** With SCREENSHOTS=on, takes a picture for the docs: docs/screenshots/<site>-<name>-light-wide.png, and with `dark` its twin. */
+export async function shoot(page: Page, site: string, name: string, { fullPage = false, dark = false } = {}): Promise<void> {
+  if (process.env.SCREENSHOTS !== 'on') return;
   await page.mouse.move(0, 0); // notices leave by themselves, but not from under the pointer
   await until('notices to leave', async () => (await page.locator('.mantine-Notification-root').count()) === 0 || undefined);
-  for (const [width, viewport] of Object.entries({ wide, phone })) {
-    await page.setViewportSize(viewport);
-    if (fullPage) await page.evaluate(() => window.scrollTo(0, 0)); // the header is at the top
-    for (const colorScheme of ['light', 'dark'] as const) {
-      await page.emulateMedia({ colorScheme });
-      await page.locator(`html[data-mantine-color-scheme="${colorScheme}"]`).waitFor();
-      await page.screenshot({ path: join(screenshots, `${site}-${name}-${colorScheme}-${width}.png`), animations: 'disabled', caret: 'hide', fullPage });
-    }
-  }
   await page.setViewportSize(wide);
-  await page.emulateMedia({ colorScheme: 'light' });
+  if (fullPage) await page.evaluate(() => window.scrollTo(0, 0)); // the header is at the top
+  for (const colorScheme of dark ? (['dark', 'light'] as const) : (['light'] as const)) {
+    await page.emulateMedia({ colorScheme });
+    await page.locator(`html[data-mantine-color-scheme="${colorScheme}"]`).waitFor();
+    await page.screenshot({ path: join(screenshots, `${site}-${name}-${colorScheme}-wide.png`), animations: 'disabled', caret: 'hide', fullPage });
+  }
 }

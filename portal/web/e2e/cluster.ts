@@ -83,12 +83,18 @@ export async function freePorts(): Promise<number> {
 
 export const binary = resolve(import.meta.dirname, '../../../bin/cloudlicenses');
 
+/** How a process has ended; undefined while it runs. */
+function ending(child: ChildProcess): string | undefined {
+  return child.signalCode ?? (child.exitCode === null ? undefined : `exit code ${child.exitCode}`);
+}
+
 /** A real three-node cluster with the demo's data, in one process. */
 export class Cluster {
   readonly ready: Ready;
   readonly port: number;
   private readonly process: ChildProcess;
   private readonly folder: string;
+  private stopping = false;
 
   private constructor(ready: Ready, port: number, process: ChildProcess, folder: string) {
     this.ready = ready;
@@ -112,13 +118,15 @@ export class Cluster {
     });
     try {
       const ready = await until('dev to be ready', async () => {
-        if (child.exitCode !== null) throw new Error(`dev ended with ${child.exitCode}: ${log}`);
+        if (ending(child) !== undefined) throw new Error(`dev ended with ${ending(child)}`);
         return existsSync(file) ? (JSON.parse(await readFile(file, 'utf8')) as Ready) : undefined;
       }, 90_000);
-      child.once('exit', (code) => {
-        if (code !== 0 && code !== null) process.stderr.write(`dev ended with ${code}: ${log}\n`);
+      const cluster = new Cluster(ready, port, child, folder);
+      child.once('close', (code) => {
+        if (!cluster.stopping || code !== 0) process.stderr.write(`dev on port ${port} ended with ${ending(child)}: ${log}
+`);
       });
-      return new Cluster(ready, port, child, folder);
+      return cluster;
     } catch (error) {
       child.kill('SIGKILL');
       throw new Error(`dev did not start: ${log}`, { cause: error });
@@ -171,7 +179,8 @@ export class Cluster {
   }
 
   private async end(): Promise<void> {
-    if (this.process.exitCode === null) {
+    if (ending(this.process) === undefined) {
+      this.stopping = true;
       this.thaw();
       const ended = new Promise((done) => this.process.once('exit', done));
       this.process.kill('SIGTERM');

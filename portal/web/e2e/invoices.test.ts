@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import type { Browser, Locator, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
-import { axe, enter, fits, openBrowser, openPage, phone, shoot } from './browser';
+import { axe, enter, fits, openBrowser, openPage, phone } from './browser';
 import { Cluster } from './cluster';
 import { asVendor, checkOut, makeCustomers, people } from './vendor-data';
 
@@ -52,10 +52,9 @@ async function save(page: Page): Promise<void> {
   await page.locator('button[type=submit][data-loading]').waitFor({ state: 'detached' });
 }
 
-async function look(page: Page, site: string, name: string): Promise<void> {
+async function look(page: Page): Promise<void> {
   await axe(page);
   await fits(page, phone);
-  await shoot(page, site, name, { fullPage: true });
 }
 
 const address = { 'Street address': 'Ingersheimer Straße 24', 'Postal code': '70499', City: 'Stuttgart' };
@@ -70,7 +69,7 @@ test('a customer enters its billing details, and sees no drafts', async () => {
   await page.getByLabel('Country', { exact: true }).selectOption('Germany');
   expect(await page.getByLabel('Postal code').inputValue()).toBe('70372');
   await save(page);
-  await look(page, 'tenant', 'billing-details');
+  await look(page);
   noErrors();
   await context.close();
 });
@@ -83,7 +82,7 @@ test('a vendor completes a draft, corrects it and issues it', async () => {
   const gaps = page.getByRole('region', { name: 'Missing for an e-invoice' });
   await gaps.waitFor();
   expect(await gaps.getByRole('link').allTextContents()).toEqual(['Your address', 'Your VAT ID or tax number', 'Your email address and phone number', 'Your VAT rate']);
-  await look(page, 'vendors', 'invoice-draft');
+  await look(page);
 
   await gaps.getByRole('link', { name: 'Your address' }).click();
   await fillIn(page, { ...address, 'Legal name': 'Vector Informatik GmbH', Email: 'rechnung@vector.example', Phone: '+49 711 555 0100', 'VAT ID': 'de 123 456 789', 'VAT rate': '19', IBAN: 'DE03 1203 0000 0000 2020 51', 'Payment due after': '30', Prefix: 'RE-', 'First number': '41' });
@@ -93,14 +92,14 @@ test('a vendor completes a draft, corrects it and issues it', async () => {
   await save(page);
   await page.getByText('Next: RE-0041').waitFor();
   expect(await page.getByLabel('VAT ID').inputValue()).toBe('DE123456789');
-  await look(page, 'vendors', 'invoice-settings');
+  await look(page);
 
   await page.goBack();
   await page.getByRole('link', { name: 'Edit billing details' }).click();
   await page.getByPlaceholder('Mercedesstraße 120').waitFor();
   await fillIn(page, { 'Purchase order': '4500012345' });
   await save(page);
-  await look(page, 'vendors', 'billing-details');
+  await look(page);
 
   await page.goBack();
   await page.getByRole('button', { name: 'Add lines' }).click();
@@ -119,7 +118,7 @@ test('a vendor completes a draft, corrects it and issues it', async () => {
   const pdf = await download(page, page.getByRole('button', { name: 'Download RE-0041 as PDF' }));
   expect(pdf.file).toBe('RE-0041.pdf');
   expect(pdf.content).toContain('<ram:GrandTotalAmount>6545.00<');
-  await look(page, 'vendors', 'invoice');
+  await look(page);
 
   await page.goto(cluster.url('vendors', '/billing/invoices'));
   for (const customer of ['BMW AG', 'Tesla Inc']) await drafts.getByRole('row').filter({ hasText: customer }).getByRole('checkbox').check();
@@ -130,7 +129,7 @@ test('a vendor completes a draft, corrects it and issues it', async () => {
   await total.getByText('€12,257.00').waitFor();
   await total.getByText('+ $2,975.00').waitFor();
   await page.getByRole('dialog').waitFor({ state: 'detached' });
-  await look(page, 'vendors', 'invoices');
+  await look(page);
   await page.getByRole('combobox', { name: 'Customer' }).click();
   await page.getByRole('option', { name: 'Mercedes-Benz AG' }).click();
   await total.getByText('€6,545.00').waitFor();
@@ -155,7 +154,7 @@ test('the operator invoices plans and shares, and the vendor finds its invoice',
   await page.getByRole('dialog').getByRole('button', { name: 'Run a month' }).click();
   await page.getByRole('row').filter({ hasText: 'Vector Informatik GmbH' }).getByRole('link').waitFor();
   await page.getByRole('dialog').waitFor({ state: 'detached' });
-  await look(page, 'admin', 'invoices');
+  await look(page);
 
   await enter(page, cluster, 'vendor', '/billing/received');
   await page.getByRole('link', { name: /^PF-/ }).click();
@@ -178,9 +177,9 @@ test('the customer downloads its invoice, in German', async () => {
   await german.page.getByRole('link', { name: 'RE-0041' }).click();
   await german.page.getByText('DaVinci Configurator SE: Grundgebühr').waitFor();
   await german.page.getByText('6.545,00 €').waitFor();
-  await look(german.page, 'tenant', 'invoice-german');
+  await look(german.page);
   await page.getByRole('link', { name: 'RE-0041' }).waitFor();
-  await look(page, 'tenant', 'invoices');
+  await look(page);
   noErrors();
   german.noErrors();
   await context.close();

@@ -1,7 +1,7 @@
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
-import { axe, openBrowser, openPage, shoot, signIn } from './browser';
+import { axe, openBrowser, openPage, signIn } from './browser';
 import { Cluster } from './cluster';
 import { mailTo, welcomeLink } from './mail';
 import { nextCode, totp } from './totp';
@@ -59,7 +59,6 @@ test('a second factor is set up, asked for, and removed', async () => {
   await page.keyboard.press('Enter');
   await page.getByRole('heading', { name: 'Second factor' }).waitFor();
   await axe(page);
-  await shoot(page, 'tenant', 'login-code');
   // The code of the next half minute: the server knows clocks that are a little ahead.
   await page.getByLabel('Code 1').click();
   await page.keyboard.type(totp(secret, nextCode(setUp)));
@@ -103,7 +102,6 @@ test('who forgot the password gets a link by mail, once', async () => {
     }
   }
   await axe(page);
-  await shoot(page, 'tenant', 'welcome');
   noErrors();
   await context.close();
 });

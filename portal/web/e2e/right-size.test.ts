@@ -1,7 +1,7 @@
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
-import { axe, enter, fits, laptop, openBrowser, openPage, phone, shoot, signIn } from './browser';
+import { axe, enter, fits, laptop, openBrowser, openPage, phone, signIn } from './browser';
 import { Cluster } from './cluster';
 import { mailTo, welcomeLink } from './mail';
 import { checkouts, giveBack, ownerToken, read, type Granted } from './tenant-data';
@@ -60,7 +60,6 @@ test('an engineer sees who holds the seats, asks for one back, and is told when 
   await mailTo(mails, demo.admin_email, 'vera@mercedes.com asks');
   await fits(page, phone);
   await axe(page);
-  await shoot(page, 'tenant', 'seats');
 
   await asOwner('PATCH', '/api/v1/settings', { overage: { deny: false } });
   expect(await mailTo(mails, vera.email, 'is free')).toContain(`/seats/${demo.license_id}`);
@@ -77,7 +76,6 @@ test('one click asks for the seats that would have cost less, and one click gran
   await enter(page, cluster, 'tenant', '/right-size');
   await page.getByRole('cell', { name: /^More seats cost less/ }).getByText('27 overage uses cost €13,500.00; 8 more committed seats would have cost €8,000.00.').waitFor();
   await axe(page);
-  await shoot(page, 'tenant', 'right-size');
   await fits(page, phone);
   await fits(page, laptop);
   await page.getByRole('button', { name: /^Raise to 13/ }).click();

@@ -1,7 +1,7 @@
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
-import { axe, enter, openBrowser, openPage, phone, shoot, signIn } from './browser';
+import { axe, enter, openBrowser, openPage, phone, signIn } from './browser';
 import { Cluster } from './cluster';
 import { mailTo, welcomeLink } from './mail';
 
@@ -45,7 +45,6 @@ test('a list that cannot be read says why and by which id, and is read again', a
   await alert.getByText('These rows could not be loaded').waitFor();
   await alert.getByText(id).waitFor();
   await axe(page);
-  await shoot(page, 'tenant', 'users-failed');
   await page.unroute('**/api/v1/users?*');
   await alert.getByRole('button', { name: 'Retry' }).click();
   await page.getByRole('table').getByText(cluster.ready.demo.admin_email).waitFor();

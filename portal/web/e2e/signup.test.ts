@@ -39,7 +39,6 @@ test('the landing page says what this is and what it costs', async () => {
   await page.getByRole('link', { name: 'Choose Enterprise' }).waitFor();
   expect(await page.getByRole('link', { name: /^Choose/ }).count()).toBe(plans.items.length);
   await axe(page);
-  await shoot(page, 'apex', 'landing', { fullPage: true });
   await page.getByLabel('Tenant ID').fill(cluster.ready.demo.tenant_id);
   await page.keyboard.press('Enter');
   await page.waitForURL(cluster.url(cluster.ready.demo.tenant_id, '/login'));
@@ -67,7 +66,6 @@ test('a company signs up, proves its domain and logs in', async () => {
   await page.getByRole('button', { name: 'Continue' }).click();
   await page.getByText('Is taken, or looks like one that is').waitFor();
   await axe(page);
-  await shoot(page, 'apex', 'signup');
   await page.getByLabel('Tenant ID').fill('bmw');
   await page.getByRole('button', { name: 'Continue' }).click();
 
@@ -80,7 +78,6 @@ test('a company signs up, proves its domain and logs in', async () => {
   await setRecord(cluster, page);
   await page.getByRole('heading', { name: 'Domain verified' }).waitFor();
   await axe(page);
-  await shoot(page, 'apex', 'verified');
 
   const tenants = (await cluster.admin('GET', '/v1/tenants/bmw')).json<{ id: string; status: string }>();
   expect(tenants).toMatchObject({ id: 'bmw', status: 'active' });
@@ -110,7 +107,6 @@ test('a vendor signs up on the vendors’ host and logs in', async () => {
   await admin.getByLabel('Name').fill('Gil Green');
   await admin.getByLabel('E-mail address').fill('gil@greenhills.example');
   await axe(page);
-  await shoot(page, 'vendors', 'signup');
   await page.getByRole('button', { name: 'Continue' }).click();
   await page.getByText('Waiting for the record').waitFor();
   await setRecord(cluster, page);
@@ -120,7 +116,6 @@ test('a vendor signs up on the vendors’ host and logs in', async () => {
   await page.getByLabel('E-mail address').fill('gil@greenhills.example');
   await page.getByLabel('Password', { exact: true }).fill(password);
   await axe(page);
-  await shoot(page, 'vendors', 'login');
   await page.keyboard.press('Enter');
   await page.getByRole('button', { name: 'Account of Gil Green' }).waitFor();
   noErrors();
@@ -149,7 +144,6 @@ test('a customer sees what that vendor offers, and accepts it', async () => {
   await page.getByText('Green Hills Software (greenhills.example) asks to provide licenses to you').waitFor();
   await page.getByText('MULTI: 8 seats, €900.00 a month, €0.00 per overage use').waitFor();
   await axe(page);
-  await shoot(page, 'tenant', 'asking-vendor');
   await page.getByRole('button', { name: 'Accept' }).click();
   await page.getByText('Green Hills Software is accepted.').waitFor();
   await page.getByRole('cell', { name: 'MULTI' }).waitFor();
@@ -184,14 +178,12 @@ test('a host that is nobody’s says so, and an address that is no page', async 
   await page.goto(cluster.url('nobody-here', '/users'));
   await page.getByRole('heading', { name: 'Company not found' }).waitFor();
   await axe(page);
-  await shoot(page, 'unknown', 'host');
   await page.goto(cluster.url(cluster.ready.demo.tenant_id, '/no/such/page'));
   await page.getByRole('heading', { name: 'Page not found' }).waitFor();
   await axe(page);
   await page.goto(cluster.url('', '/problems/overage_cap_reached'));
   await page.getByRole('heading', { name: 'Overage cap reached' }).waitFor();
   await axe(page);
-  await shoot(page, 'apex', 'problem');
   await page.goto(cluster.url('', '/problems/no_such_code'));
   await page.getByRole('heading', { name: 'Unknown problem' }).waitFor();
   await context.close();

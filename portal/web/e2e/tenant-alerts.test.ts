@@ -1,7 +1,7 @@
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
-import { axe, enter, fits, openBrowser, openPage, phone, shoot } from './browser';
+import { axe, enter, fits, openBrowser, openPage, phone } from './browser';
 import { Cluster } from './cluster';
 import { checkout, checkouts, ownerToken, read } from './tenant-data';
 
@@ -28,7 +28,6 @@ test('an alert appears, is acknowledged and resolved, and one click revokes a ke
   await table.getByText('No seat was free').waitFor();
   await table.getByText('late@mercedes.com').waitFor();
   await axe(page);
-  await shoot(page, 'tenant', 'alerts');
   const row = page.getByRole('row', { name: /No seat was free/ });
   await row.getByRole('button', { name: /^Acknowledge/ }).click();
   await row.getByRole('cell', { name: /^Acknowledged/ }).waitFor();

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
-import { axe, enter, fits, openBrowser, openPage, phone, shoot } from './browser';
+import { axe, enter, fits, openBrowser, openPage, phone } from './browser';
 import { binary, Cluster } from './cluster';
 import { checkout, ownerToken, read } from './tenant-data';
 
@@ -61,7 +61,6 @@ test('a CA is added, revokes certificates and is removed', async () => {
   await choose(page, 'Upload revocation list', der);
   await row.getByText('1 certificate revoked').waitFor();
   await axe(page);
-  await shoot(page, 'tenant', 'client-cas');
   await fits(page, phone);
 
   await page.getByRole('button', { name: 'Generate key' }).click();

@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
-import { axe, enter, openBrowser, openPage, shoot } from './browser';
+import { axe, enter, openBrowser, openPage } from './browser';
 import { Cluster, until } from './cluster';
 import { mailTo } from './mail';
 import { checkout, checkouts, giveBack, makeLicenses, ownerToken, people, read } from './tenant-data';
@@ -45,7 +45,6 @@ test('costs are shown by product, as a forecast and as a file', async () => {
   await page.reload();
   await page.getByRole('row').filter({ hasText: 'Multi 8.2' }).getByText('€8,000.00').last().waitFor();
   await axe(page);
-  await shoot(page, 'tenant', 'costs');
 
   const [download] = await Promise.all([page.waitForEvent('download'), page.getByRole('button', { name: 'Download CSV' }).click()]);
   expect(download.suggestedFilename()).toBe(`costs-${costs.period}.csv`);
@@ -79,7 +78,6 @@ test('overage is broken down, and a budget set in its row is mailed about', asyn
   await page.getByRole('button', { name: 'Save' }).click();
   await rowOf('greta@mercedes.com').getByText('83% of €600.00').waitFor();
   await axe(page);
-  await shoot(page, 'tenant', 'costs-breakdown');
   await page.getByRole('radiogroup', { name: 'Group by' }).getByText('Project').click();
   await rowOf('No project').getByText('€1,000.00').waitFor();
 
@@ -110,7 +108,6 @@ test('the audit log is filtered, verified and downloaded', async () => {
   await page.getByText(/^Chain verified: \d+ records$/).waitFor();
   await page.getByRole('row').filter({ hasText: 'alice@mercedes.com' }).first().waitFor();
   await axe(page);
-  await shoot(page, 'tenant', 'audit');
 
   await page.getByRole('combobox', { name: 'Result' }).click();
   await page.getByRole('option', { name: 'All overage seats taken' }).click();
@@ -125,7 +122,6 @@ test('the audit log is filtered, verified and downloaded', async () => {
   await drawer.getByText('127.0.0.1').waitFor();
   await drawer.getByText('checkout, overage_max_exceeded').waitFor();
   await axe(page);
-  await shoot(page, 'tenant', 'audit-record');
   await page.keyboard.press('Escape');
   await drawer.waitFor({ state: 'detached' });
 

@@ -1,7 +1,7 @@
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
-import { axe, enter, fits, openBrowser, openPage, phone, shoot } from './browser';
+import { axe, enter, fits, openBrowser, openPage, phone } from './browser';
 import { Cluster, type Reply } from './cluster';
 
 let cluster: Cluster;
@@ -53,7 +53,6 @@ test('fingerprints are learned, blocked, named and allowed', async () => {
   await page.goto(cluster.url(cluster.ready.demo.tenant_id, '/fingerprints?status=waiting'));
   await expect.poll(async () => { await page.reload(); await page.getByRole('heading', { name: 'Application fingerprints' }).waitFor(); return page.getByRole('button', { name: /^Allow / }).count(); }, { timeout: 30_000, interval: 1_000 }).toBe(2);
   await page.getByText('No fingerprint').waitFor();
-  await shoot(page, 'tenant', 'fingerprints');
   await page.getByRole('button', { name: 'Allow ws-3' }).click();
   await page.getByRole('dialog', { name: 'Allow ws-3?' }).getByRole('button', { name: 'Allow' }).click();
   await page.getByText('ws-3 is allowed.').waitFor();

@@ -1,7 +1,7 @@
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
-import { axe, enter, fits, openBrowser, openPage, phone, shoot } from './browser';
+import { axe, enter, fits, openBrowser, openPage, phone } from './browser';
 import { Cluster } from './cluster';
 import { checkout, checkouts, ownerToken, read, type Pool } from './tenant-data';
 
@@ -51,7 +51,6 @@ test('a key is generated, restricted, rotated and revoked', async () => {
   await wizard.getByLabel('Department').fill('Powertrain Engineering');
   await wizard.getByLabel('Contact').fill('alice@mercedes.com');
   await axe(page);
-  await shoot(page, 'tenant', 'key-wizard');
   await wizard.getByLabel('Name').press('Enter');
   await wizard.getByLabel('Expires after').waitFor();
   await axe(page);
@@ -74,7 +73,6 @@ test('a key is generated, restricted, rotated and revoked', async () => {
   const apiKey = await secret.getByRole('group', { name: 'API key' }).innerText();
   expect(apiKey).toMatch(/^clsk_mercedes_/);
   await axe(page);
-  await shoot(page, 'tenant', 'key-secret');
   await secret.getByRole('tab', { name: 'Windows' }).click();
   await secret.getByText(/setx \w+ "clsk_/).waitFor();
   await secret.getByRole('tab', { name: 'curl' }).click();
@@ -89,7 +87,6 @@ test('a key is generated, restricted, rotated and revoked', async () => {
   await row.getByText('1 network').waitFor();
   await row.getByText('Powertrain Engineering · alice@mercedes.com').waitFor();
   await axe(page);
-  await shoot(page, 'tenant', 'keys');
   await fits(page, phone);
 
   await row.getByRole('button', { name: `Actions for ${name}` }).click();

@@ -69,7 +69,7 @@ test('home shows seats, overage and costs, and moves with every checkout', async
   await page.getByText('zoe@mercedes.com returned').waitFor();
   await fits(page, laptop);
   await axe(page);
-  await shoot(page, 'tenant', 'home', { fullPage: true });
+  await shoot(page, 'tenant', 'home', { fullPage: true, dark: true });
   noErrors();
   await context.close();
 });
@@ -83,7 +83,6 @@ test('the catalog is filtered by its URL', async () => {
   await product.waitFor();
   await fits(page, laptop);
   await axe(page);
-  await shoot(page, 'tenant', 'licenses');
   await page.getByLabel('Search rows').fill('no such thing');
   await page.getByText('Nothing matches these filters').waitFor();
   expect(new URL(page.url()).searchParams.get('q')).toBe('no such thing');
@@ -106,7 +105,6 @@ test('a license shows who holds it, and a lease is released', async () => {
   await row.getByText('Commit').last().waitFor();
   await fits(page, laptop);
   await axe(page);
-  await shoot(page, 'tenant', 'license', { fullPage: true });
 
   await row.getByRole('button', { name: 'Release the lease of bea@mercedes.com' }).click();
   const dialog = page.getByRole('dialog', { name: 'Release the lease of bea@mercedes.com?' });

@@ -1,7 +1,7 @@
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
-import { axe, enter, fits, openBrowser, openPage, phone, shoot } from './browser';
+import { axe, enter, fits, openBrowser, openPage, phone } from './browser';
 import { Cluster } from './cluster';
 import { checkout, checkouts, ownerToken, read } from './tenant-data';
 
@@ -52,7 +52,6 @@ test('the plan is shown with its limits, and changed', async () => {
   const { plan } = await read<{ plan: string }>(cluster, token, '/api/v1/plan');
   const to = plan === 'enterprise' ? 'Professional' : 'Enterprise';
   await axe(page);
-  await shoot(page, 'tenant', 'settings-plan');
   await fits(page, phone);
 
   await page.getByRole('button', { name: 'Choose Free' }).click();
@@ -82,7 +81,6 @@ test('overage is capped, and refused as a whole', async () => {
   await checkouts(cluster, ['a', 'b', 'c', 'd', 'e', 'f']);
   expect((await checkout(cluster, 'g')).json<{ code: string }>().code).toBe('overage_cap_reached');
   await axe(page);
-  await shoot(page, 'tenant', 'settings-overage');
 
   await page.getByRole('switch', { name: 'Refuse all overage' }).click({ force: true });
   await page.getByText('Overage is refused from now on.').waitFor();
@@ -105,7 +103,6 @@ test('a vendor is blocked and unblocked', async () => {
   await page.getByRole('cell', { name: 'Blocked' }).waitFor();
   expect((await read<VendorPage>(cluster, token, '/api/v1/vendors')).items[0]?.blocked).toBe(true);
   await axe(page);
-  await shoot(page, 'tenant', 'settings-vendors');
   await page.getByRole('button', { name: /^Unblock/ }).click();
   await page.getByRole('cell', { name: 'Accepted' }).waitFor();
   expect((await read<VendorPage>(cluster, token, '/api/v1/vendors')).items[0]?.blocked).toBe(false);
@@ -121,7 +118,6 @@ test('single sign-on is told to be set up, and refusals stand at their fields', 
   const { page, end } = await openSettings('Single sign-on');
   await page.getByRole('group', { name: 'Redirect URI to register with your provider' }).getByText('/api/v1/sso/callback').waitFor();
   await axe(page);
-  await shoot(page, 'tenant', 'settings-sso');
   await page.getByLabel('Issuer').fill('https://127.0.0.1');
   await page.getByLabel('Client ID').fill('portal');
   await page.getByRole('combobox', { name: 'E-mail domains' }).fill('mercedes.com');
@@ -144,7 +140,6 @@ test('the tenant is deleted by its typed name, and kept after all', async () => 
   await page.getByText('This tenant is being deleted').waitFor();
   expect((await read<Standing>(cluster, token, '/api/v1/deletion')).status).toBe('deleting');
   await axe(page);
-  await shoot(page, 'tenant', 'settings-deletion');
   await page.getByRole('button', { name: 'Cancel deletion' }).click();
   await page.getByText('The deletion is canceled.').waitFor();
   expect((await read<Standing>(cluster, token, '/api/v1/deletion')).status).toBe('active');
@@ -168,6 +163,5 @@ test('a webhook endpoint is added, and its secret shown once', async () => {
   await page.getByRole('row').filter({ hasText: 'https://127.0.0.1:9/hooks' }).waitFor();
   expect((await read<{ items: unknown[] }>(cluster, token, '/api/v1/webhooks')).items).toMatchObject([{ url: 'https://127.0.0.1:9/hooks', events: ['overage.warning'] }]);
   await axe(page);
-  await shoot(page, 'tenant', 'webhooks');
   await end();
 });

@@ -1,7 +1,7 @@
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
-import { axe, enter, openBrowser, openPage, shoot } from './browser';
+import { axe, enter, openBrowser, openPage } from './browser';
 import { Cluster } from './cluster';
 
 interface UserPage {
@@ -34,7 +34,6 @@ test('who is not logged in is led to the log-in, and back', async () => {
   await page.goto(cluster.url(demo.tenant_id, '/users'));
   await page.waitForURL('**/login?next=%2Fusers');
   await axe(page);
-  await shoot(page, 'tenant', 'login');
   await page.getByLabel('E-mail address').fill(demo.admin_email);
   await page.getByLabel('Password', { exact: true }).fill('not the password');
   await page.getByRole('button', { name: 'Log in', exact: true }).click();
@@ -76,7 +75,6 @@ test('an owner invites, changes and removes a user', async () => {
   expect(await users()).toContainEqual(expect.objectContaining({ email: 'bea@mercedes.com', role: 'viewer' }));
   await page.getByText('is now Viewer').waitFor();
   await axe(page);
-  await shoot(page, 'tenant', 'users');
 
   await row.getByRole('button', { name: 'Actions for Bea Becker' }).click();
   await page.getByRole('menuitem', { name: 'Remove' }).click();
@@ -100,7 +98,6 @@ test('the header says that the page is live, and the user menu logs out', async 
   await page.getByRole('menuitem', { name: 'Your account' }).click();
   await page.getByRole('heading', { name: 'Your account', level: 1 }).waitFor();
   await axe(page);
-  await shoot(page, 'tenant', 'account');
   await page.getByRole('button', { name: /^Account of/ }).click();
   await page.getByRole('menuitem', { name: 'Log out' }).click();
   await page.waitForURL('**/login');

@@ -1,7 +1,7 @@
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
-import { axe, enter, fits, openBrowser, openPage, phone, shoot } from './browser';
+import { axe, enter, fits, openBrowser, openPage, phone } from './browser';
 import { Cluster } from './cluster';
 import { checkout, makeLicenses, ownerToken, read } from './tenant-data';
 import { asVendor } from './vendor-data';
@@ -55,7 +55,6 @@ test('a customer’s home says what to do, the most pressing first, and nothing 
   await page.getByText(/^plus ¥[\d,]+$/).waitFor();
   await axe(page);
   await fits(page, phone);
-  await shoot(page, 'tenant', 'today');
   await chart.getByRole('button', { name: /table/i }).click();
   expect(await chart.getByRole('row').count()).toBe(25);
   expect(await chart.getByRole('row').last().getByRole('cell').nth(1).textContent()).toBe('18');

@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
-import { axe, enter, fits, openBrowser, openPage, phone, shoot } from './browser';
+import { axe, enter, fits, openBrowser, openPage, phone } from './browser';
 import { Cluster } from './cluster';
 import { asVendor, checkOut, makeCustomers, people, type Customer } from './vendor-data';
 
@@ -37,7 +37,6 @@ test('customers are found by name, CRM account and tenant; auto-provisioning is 
   const table = page.getByRole('table');
   await table.getByText('Mercedes-Benz AG').waitFor();
   await axe(page);
-  await shoot(page, 'vendors', 'customers');
   const search = page.getByRole('main').getByRole('searchbox').or(page.getByRole('main').getByRole('textbox'));
   await search.fill('bosch');
   await page.waitForURL('**/customers?q=bosch');
@@ -55,7 +54,6 @@ test('customers are found by name, CRM account and tenant; auto-provisioning is 
   expect(items.find((c) => c.crm_account_id === 'ACC-98765')?.auto_provision).toBe(false);
   await page.getByRole('region', { name: 'This month' }).getByRole('cell', { name: '€7,500.00', exact: true }).waitFor();
   await axe(page);
-  await shoot(page, 'vendors', 'customer');
   noErrors();
   await context.close();
 });
@@ -68,7 +66,6 @@ test('overage is exported, and a use taken back', async () => {
   await row.getByRole('cell', { name: '€7,500.00', exact: true }).waitFor();
   await page.getByText('Overage in EUR').waitFor();
   await axe(page);
-  await shoot(page, 'vendors', 'billing');
   const csv = await download(page, 'Download CSV');
   expect(csv.file).toMatch(/^overage-\d{4}-\d\d-01-.*\.csv$/);
   expect(csv.content).toMatch(/ACC-98765,Mercedes-Benz AG,.*7500\.00/);
@@ -86,7 +83,6 @@ test('overage is exported, and a use taken back', async () => {
   await records.getByText('-€500.00').waitFor();
   await axe(page);
   await fits(page, phone);
-  await shoot(page, 'vendors', 'records');
 
   await page.getByRole('link', { name: 'Billing', exact: true }).click();
   await row.getByRole('cell', { name: '€7,000.00', exact: true }).waitFor();
@@ -142,7 +138,6 @@ test('analytics tell who uses what, when, and what was refused', async () => {
   await fits(page, phone);
   await axe(page);
   await page.getByRole('button', { name: 'Show as a chart' }).click();
-  await shoot(page, 'vendors', 'analytics', { fullPage: true });
   const csv = await download(page, 'CSV');
   expect(csv.content.split('\n')[0]).toContain('CRM_Account_ID,Customer_Name,Product');
   for (const c of customers) expect(csv.content).toContain(c.crm);

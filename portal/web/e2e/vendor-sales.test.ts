@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 
-import { axe, enter, fits, laptop, openBrowser, openPage, phone, shoot } from './browser';
+import { axe, enter, fits, laptop, openBrowser, openPage, phone } from './browser';
 import { Cluster } from './cluster';
 import { mailTo } from './mail';
 import { asVendor, checkOut, makeCustomers } from './vendor-data';
@@ -35,11 +35,10 @@ afterAll(async () => {
 const row = (words: string) => page.getByRole('row').filter({ hasText: words });
 const go = (name: string) => page.getByRole('navigation', { name: 'Main navigation' }).getByRole('link', { name }).click();
 
-async function look(name: string): Promise<void> {
+async function look(): Promise<void> {
   await axe(page);
   await fits(page, laptop);
   await fits(page, phone);
-  await shoot(page, 'vendors', name);
 }
 
 async function licenses(query: string): Promise<{ license_id: string }[]> {
@@ -65,7 +64,7 @@ test('the dashboard leads to whom to call, and the license is amended from that 
   expect(await row('BMW AG').getByRole('link', { name: '+49 (0)89 382-0' }).getAttribute('href')).toBe('tel:+49893820');
   expect((await row('BMW AG').getByRole('cell').allInnerTexts()).slice(2, 5)).toEqual(['2\non 1 day', '€1,800.00\non a fee of €3,000.00', '12\nhas 10, 6 committed']);
   await page.getByRole('dialog').waitFor({ state: 'detached' });
-  await look('demand');
+  await look();
   await row('BMW AG').getByRole('button', { name: 'Amend' }).click();
   await page.getByLabel('Total seats').fill('12');
   await page.getByLabel('Committed seats').fill('8');
@@ -76,7 +75,7 @@ test('the dashboard leads to whom to call, and the license is amended from that 
 test('a contract is renewed from its row, by a form that adds up and survives a reload', async () => {
   await go('Renewals');
   await row('BMW AG').getByText('10 of 12').waitFor();
-  await look('renewals');
+  await look();
   await row('BMW AG').getByRole('link', { name: 'Renew' }).click();
   await page.getByText('For all 8 committed seats.').waitFor();
   await page.getByLabel('Commit fee per month').fill('1200');
@@ -101,7 +100,7 @@ test('a license tells who changed it, and is copied for another customer', async
   await row('License amended').getByRole('cell', { name: cluster.ready.demo.vendor_email, exact: true }).waitFor();
   await row('License generated').getByRole('cell', { name: /^API key/ }).waitFor();
   expect(await page.getByRole('row').count()).toBe(3);
-  await look('audit');
+  await look();
   await page.goBack();
   await page.getByRole('button', { name: 'Actions' }).click();
   await page.getByRole('menuitem', { name: 'Copy' }).click();
@@ -130,7 +129,7 @@ test('a file of a German Excel is previewed, imported, and imported again withou
   await row('Bosch').getByText(`Overlaps lic-vector-bosch-${year}-001`).waitFor();
   await row('tool-0').getByText('€1,250.50').waitFor();
   expect(await licenses('tenant_id=mueller')).toEqual([]);
-  await look('import');
+  await look();
   await page.getByRole('button', { name: 'Import 8 licenses' }).click();
   await page.getByText('Imported: 8').waitFor();
   lines[9] = line(8);
@@ -147,7 +146,7 @@ test('a customer that has not signed up is invited, and the link fills in the si
   await go('Customers');
   await page.getByRole('tab', { name: 'Waiting (2)' }).click();
   await row('Müller').getByRole('link', { name: 'it@mueller.example' }).waitFor();
-  await look('waiting');
+  await look();
   await row('Polestar').getByRole('button', { name: 'Invite' }).click();
   await page.getByRole('dialog').getByRole('textbox', { name: 'Email' }).fill('it@polestar.example');
   await page.getByRole('button', { name: 'Send invitation' }).click();

@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
-import { axe, enter, openBrowser, openPage, shoot } from './browser';
+import { axe, enter, openBrowser, openPage } from './browser';
 import { Cluster, until } from './cluster';
 import { mailTo, welcomeLink } from './mail';
 import { asVendor, makeCustomers } from './vendor-data';
@@ -71,7 +71,6 @@ test('an API key is generated, rotated with an overlap and revoked', async () =>
   expect(second).not.toBe(first);
   expect([await statusOf(first), await statusOf(second)]).toEqual([200, 200]);
   await axe(page);
-  await shoot(page, 'vendors', 'keys');
   await act('Revoke');
   await page.getByLabel('Type Salesforce to confirm').fill('Salesforce');
   await page.keyboard.press('Enter');
@@ -108,7 +107,6 @@ test('an endpoint is told of events, and a delivery is sent again', async () => 
   await deliveries.getByText('invoice.issued').first().waitFor();
   await deliveries.getByText('Delivered').first().waitFor();
   await axe(page);
-  await shoot(page, 'vendors', 'webhooks');
   await deliveries.getByText('invoice.issued').first().click();
   const drawer = page.getByRole('dialog', { name: 'Delivery' });
   await drawer.getByText('"period":').waitFor();
@@ -154,7 +152,6 @@ test('the catalog and the settings are changed, and a white-label host verified'
   await productName.press('Enter');
   await page.getByRole('table').getByText('CANape', { exact: true }).waitFor();
   await axe(page);
-  await shoot(page, 'vendors', 'products');
 
   await page.getByRole('link', { name: 'Settings' }).click();
   const branding = page.getByRole('form', { name: 'Branding' });
@@ -185,7 +182,6 @@ test('the catalog and the settings are changed, and a white-label host verified'
   await label.getByRole('button', { name: 'Verify' }).click();
   await label.getByRole('alert').waitFor();
   await axe(page);
-  await shoot(page, 'vendors', 'settings', { fullPage: true });
   expect((await cluster.admin('PUT', '/v1/dev/dns', { name, type: 'TXT', value })).status).toBeLessThan(300);
   await label.getByRole('button', { name: 'Verify' }).click();
   await label.getByText('Active').waitFor();
@@ -229,7 +225,6 @@ test('each role sees its pages alone', async () => {
   await owner.page.getByRole('link', { name: 'Users' }).click();
   await owner.page.getByRole('table').getByText('viewer@vector.example').waitFor();
   await axe(owner.page);
-  await shoot(owner.page, 'vendors', 'users');
   owner.noErrors();
   await owner.context.close();
 });
