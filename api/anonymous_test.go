@@ -40,9 +40,17 @@ type visitor struct {
 	answers *bufio.Reader
 }
 
+// dialerAt dials from a loopback address.
+func dialerAt(t *testing.T, address string) *net.Dialer {
+	if runtime.GOOS != "linux" && address != "127.0.0.1" {
+		t.Skip("only Linux has ", address)
+	}
+	return &net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(address)}}
+}
+
 func visit(t *testing.T, from, to string) *visitor {
 	t.Helper()
-	conn, err := (&net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(from)}}).Dial("tcp", to)
+	conn, err := dialerAt(t, from).Dial("tcp", to)
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = conn.Close() })
 	require.NoError(t, conn.SetDeadline(time.Now().Add(30*time.Second)))

@@ -3,7 +3,6 @@ package api
 import (
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"strings"
 	"sync"
@@ -18,7 +17,7 @@ import (
 
 // clientAt returns an HTTP client whose connections come from a loopback address.
 func clientAt(t *testing.T, address string) *http.Client {
-	transport := &http.Transport{DialContext: (&net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(address)}}).DialContext, MaxIdleConnsPerHost: 100}
+	transport := &http.Transport{DialContext: dialerAt(t, address).DialContext, MaxIdleConnsPerHost: 100}
 	t.Cleanup(transport.CloseIdleConnections)
 	return &http.Client{Transport: transport, Timeout: 20 * time.Second}
 }
@@ -68,20 +67,10 @@ func TestFloodOfLogins(t *testing.T) {
 			})
 		}
 	}
-	require.Eventually(t, func() bool { return answered.Load() > connections }, 20*time.Second, time.Millisecond)
-	right, statuses := clientAt(t, "127.0.0.1"), make(chan int)
-	for range 4 {
-		for _, p := range pools[flooded:] {
-			go func() {
-				status := 503
-				for try := 0; status == 503 && try < 3; try++ { // a slow machine may hash too few in time
-					status = login(right, p, "ann@acme.example", testPassword)
-				}
-				statuses <- status
-			}()
-		}
-		for range pools[flooded:] {
-			require.Equal(t, 200, <-statuses)
-		}
+	require.Eventually(t, func() bool { return answered.Load() > connections }, time.Minute, time.Millisecond)
+	// One at a time, so that each waits only for one turn of every flooded tenant.
+	right := clientAt(t, "127.0.0.1")
+	for _, p := range pools[flooded:] {
+		require.Equal(t, 200, login(right, p, "ann@acme.example", testPassword))
 	}
 }

@@ -7,11 +7,13 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/hashicorp/raft"
 	"github.com/stretchr/testify/require"
 	"go.etcd.io/bbolt"
 
@@ -79,7 +81,14 @@ func TestOneNodeIsNoMajority(t *testing.T) {
 		r.stop(name)
 	}
 	r.raft[rest[0]], r.raft[rest[1]] = r.raft[rest[1]], r.raft[rest[0]]
+	// As a candidate, the node that comes back would disturb the election in which it could count twice.
+	r.tuning.ElectionTimeout = time.Minute
 	r.start(rest[0])
+	r.tuning.ElectionTimeout = 0
+	require.Eventually(t, func() bool {
+		address, _ := r.nodes[leader].ServerAddr(raft.ServerID(rest[0]))
+		return strings.HasSuffix(string(address), r.raft[rest[0]])
+	}, 30*time.Second, 10*time.Millisecond, "the leader learns the new address")
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
 	var err error
@@ -93,7 +102,8 @@ func TestOneNodeIsNoMajority(t *testing.T) {
 	kept, err := r.nodes[leader].Query(t.Context(), 0, nil, cluster.ReadOptions{})
 	require.NoError(t, err)
 	require.Greater(t, kept.StalenessMillis, int64(3000), "nobody has confirmed the former leader since")
-	r.start(rest[1:]...)
+	r.stop(rest[0])
+	r.start(rest...)
 	r.ready(rest...)
 	for _, name := range r.names {
 		require.GreaterOrEqual(t, r.sum(name, 0), int64(1))
@@ -110,6 +120,9 @@ func TestGossipListensWhereItsNameSays(t *testing.T) {
 	host, _, err := net.SplitHostPort(r.nodes["n1"].GossipAddr())
 	require.NoError(t, err)
 	require.True(t, net.ParseIP(host).IsLoopback(), host)
+	if runtime.GOOS != "linux" {
+		t.Skip("only Linux has 127.0.0.2")
+	}
 	other, err := net.Listen("tcp", "127.0.0.2:"+port) // free, unless it listens everywhere
 	require.NoError(t, err)
 	require.NoError(t, other.Close())

@@ -12,9 +12,6 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/plant"
 )
 
-// tries is how often a test may miss a bug that depends on who is elected.
-const tries = 6
-
 // TestPlantedBugsAreCaught runs tests in a process with a bug planted: each must fail, and for
 // the reason that the bug causes.
 //
@@ -39,11 +36,7 @@ func TestPlantedBugsAreCaught(t *testing.T) {
 			}
 			out, err := run("")
 			require.NoError(t, err, out)
-			for range tries {
-				if out, err = run(c.bug); err != nil {
-					break
-				}
-			}
+			out, err = run(c.bug)
 			require.Error(t, err, "the bug went unnoticed")
 			require.Regexp(t, c.reason, out)
 		})

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -15,6 +16,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
@@ -160,8 +162,6 @@ func TestVoteIsWrittenWhole(t *testing.T) {
 type strict struct {
 	echoMachine
 	last, count atomic.Uint64
-	mark        uint64
-	reached     chan struct{} // closed when it has as many commands as mark says
 }
 
 func (m *strict) Apply(e Entry) ([][]byte, error) {
@@ -169,34 +169,65 @@ func (m *strict) Apply(e Entry) ([][]byte, error) {
 		return nil, fmt.Errorf("entry %d after %d", e.Index, m.last.Load())
 	}
 	m.last.Store(e.Index)
-	if m.count.Add(1) == m.mark {
-		close(m.reached)
-	}
+	m.count.Add(1)
 	return nil, nil
 }
 
+// heldReplay holds a replay after its first batch: Raft's reading of the log until read is closed,
+// and the applier until resume is.
+type heldReplay struct {
+	raft.LogStore
+	*applier
+	reads                 atomic.Int32
+	reached, read, resume chan struct{}
+	first                 sync.Once
+}
+
+func (h *heldReplay) GetLog(index uint64, l *raft.Log) error {
+	if index == maxAppendEntries+2 && h.reads.Add(1) > 1 { // Raft first reads all entries for their configurations
+		<-h.read
+	}
+	return h.LogStore.GetLog(index, l)
+}
+
+func (h *heldReplay) ApplyBatch(logs []*raft.Log) []any {
+	answers := h.applier.ApplyBatch(logs)
+	h.first.Do(func() { close(h.reached) })
+	<-h.resume
+	return answers
+}
+
 // A replica that is stopped while it replays its log has all entries up to where it stopped,
-// whether or not the applier was stopped first.
+// whether or not the applier was stopped first. While it shuts down, Raft drops each batch or
+// delivers it at random: about one round in four has a gap.
 func TestReplayThatIsStoppedLeavesNothingOut(t *testing.T) {
-	const last = 20000
+	const last = 8 * maxAppendEntries
 	d := newDisk(t)
 	log := []*raft.Log{configured("own")}
 	for i := uint64(2); i <= last; i++ {
 		log = append(log, command(i, 1, "seat"))
 		log[i-1].Term = 1
 	}
-	d.cache = failureless(raft.NewLogCache(last, d.log))
-	require.NoError(t, d.cache.StoreLogs(log))
+	stored := failureless(raft.NewLogCache(2*last, d.log))
+	require.NoError(t, stored.StoreLogs(log))
 	require.NoError(t, d.stable.SetUint64(keyCurrentTerm, 1))
-	for round := range 200 {
-		m := &strict{mark: uint64(500 + round*80), reached: make(chan struct{})}
-		a := newApplier(1, m, 2, "", func(error) {})
-		r, _ := d.open(t, a, 5*time.Millisecond)
-		<-m.reached
-		if round%4 == 0 {
-			a.stop()
+	for round := range 80 {
+		m := &strict{}
+		h := &heldReplay{
+			LogStore: stored, applier: newApplier(1, m, 2, "", func(error) {}),
+			reached: make(chan struct{}), read: make(chan struct{}), resume: make(chan struct{}),
 		}
-		require.NoError(t, r.Shutdown().Error())
+		d.cache = failureless(raft.NewLogCache(1, h))
+		r, _ := d.open(t, h, 5*time.Millisecond)
+		<-h.reached
+		if round%4 == 0 {
+			h.stop()
+		}
+		shutdown := r.Shutdown()
+		close(h.read)
+		assert.Eventually(t, func() bool { return r.AppliedIndex() >= last }, time.Minute, time.Millisecond)
+		close(h.resume)
+		require.NoError(t, shutdown.Error())
 		// The first entry is not a command.
 		require.Equal(t, m.last.Load()-1, m.count.Load(), "entries are left out")
 	}

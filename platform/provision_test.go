@@ -2,7 +2,6 @@ package platform
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -31,11 +30,7 @@ func TestClusterProvisions(t *testing.T) {
 
 	t.Run("many licenses", func(t *testing.T) {
 		specs := []LicenseSpec{{ProductID: "cad", Terms: license.Terms{CommitQty: 1}, Count: 1203}}
-		var tenant CreatedTenant
-		err := errors.New("not asked yet")
-		for tries := 0; err != nil && tries < 5; tries++ { // a busy machine may need a second request, which goes on with the first
-			tenant, err = CreateTenant(ctx, s, CreateTenantRequest{ID: "many", Licenses: specs})
-		}
+		tenant, err := CreateTenant(ctx, s, CreateTenantRequest{ID: "many", Licenses: specs})
 		require.NoError(t, err)
 		placed := c.Tenant("many")
 		firsts, err := provision(ctx, s, &placed, cloudlicenses.OperatorVendor, specs)

@@ -92,12 +92,6 @@ func (t trial) prove(ctx context.Context, opt options, binary, dir string) bool 
 		}
 		began := time.Now()
 		verdict := t.run(ctx, opt, binary, dir, planted)
-		// A bug may end a node before its scene is over, and on a starved machine a
-		// scene may miss its moment. Neither says that the checks are blind to it.
-		for try := 2; planted && try <= sceneTries && verdict != "" && ctx.Err() == nil; try++ {
-			fmt.Printf("%-18s planted=%-5t %s: once more\n", t.plant, planted, verdict)
-			verdict = t.run(ctx, opt, binary, filepath.Join(dir, fmt.Sprint("try-", try)), planted)
-		}
 		fmt.Printf("%-18s planted=%-5t %s (%.0f s)\n", t.plant, planted, orOK(verdict), time.Since(began).Seconds())
 		expected = expected && verdict == ""
 	}
@@ -112,12 +106,10 @@ func orOK(verdict string) string {
 }
 
 // trialsAtOnce is how many trials run at the same time, since they mostly wait.
-// trialWithin bounds one trial, and sceneTries how often a scene is played
-// that has not shown its bug.
+// trialWithin bounds one trial.
 const (
 	trialsAtOnce = 2
 	trialWithin  = 4 * time.Minute
-	sceneTries   = 3
 )
 
 // run plays the scene and returns what is wrong with its end; "": nothing.

@@ -129,9 +129,23 @@ func (f *faultRun) take(p *pool, node int, within time.Duration) bool {
 	return c.finishCheckout(op, ans) != nil
 }
 
+// earlyRounds bounds how often a leader without followers is asked for seats. It stays in office for
+// one election timeout only, which a request may miss.
+const earlyRounds = 5
+
 // sceneAckBeforeCommit: both followers sleep while the leader is asked for
 // seats, and it dies before they wake up.
 func (f *faultRun) sceneAckBeforeCommit(ctx context.Context) error {
+	for range earlyRounds {
+		if err := f.askLoneLeader(ctx); err != nil || ctx.Err() != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (f *faultRun) askLoneLeader(ctx context.Context) error {
+	earlier := len(f.work.grants)
 	leaders, err := f.rig.leaders(ctx)
 	if err != nil {
 		return err
@@ -171,7 +185,7 @@ func (f *faultRun) sceneAckBeforeCommit(ctx context.Context) error {
 		return fmt.Errorf("no successor of %s", leader.id)
 	}
 	c := &client{w: f.work, id: -1, rng: rand.New(rand.NewPCG(f.opt.seed, 8))}
-	for _, g := range f.work.grants {
+	for _, g := range f.work.grants[earlier:] {
 		if i := slices.IndexFunc(f.work.pools, func(p *pool) bool { return p.tenant.id == g.tenant && p.license == g.license }); i >= 0 {
 			c.returnLease(ctx, held{f.work.pools[i], g.lease, g.count})
 		}

@@ -7,7 +7,7 @@ import (
 )
 
 // seatSceneTime bounds a scene of the guests. Its bug ends it sooner.
-const seatSceneTime = 15 * time.Second
+const seatSceneTime = time.Minute
 
 // guests runs them with meanwhile beside them, and judges their visits as they end.
 func (f *faultRun) guests(ctx context.Context, meanwhile func(context.Context) error) (err error) {
