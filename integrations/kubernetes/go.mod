@@ -3,7 +3,7 @@ module github.com/cloudlicenses/cloudlicenses/integrations/kubernetes
 go 1.26.0
 
 require (
-	github.com/cloudlicenses/cloudlicenses/clients/go v0.0.0-20261226063216-839e4286d757
+	github.com/cloudlicenses/cloudlicenses/clients/go v0.0.0-20261227055631-231d1b8e266c
 	github.com/go-logr/logr v1.4.4
 	github.com/stretchr/testify v1.12.1
 	k8s.io/api v0.37.0
