@@ -5,7 +5,7 @@ version: "2"
 run:
   timeout: 40m
   relative-path-mode: cfg
-  build-tags: [clients, integrations]
+  build-tags: [clients, integrations, system]
 
 linters:
   default: none

@@ -22,7 +22,7 @@ DURATION ?= 3m
 FUZZTIME ?= 20s
 ARGS     ?=
 
-.PHONY: build portal packages run tour check test tools lint race golden fuzz chaos prove upgrade soak bench generate clean help
+.PHONY: build portal packages run tour check test test-all tools lint race golden fuzz chaos prove upgrade soak bench generate clean help
 
 build: ## build bin/cloudlicenses, portal included
 	@$(GO) run ./portal/pack -check 2>/dev/null || $(MAKE) portal
@@ -47,19 +47,24 @@ run: build ## build, and start a three-node cluster with demo data on this machi
 tour: build ## a minute with three real processes: 20 seats, the one too many, the leader killed
 	docs/tour.sh
 
-check: ## the quick part, Go alone: gofmt, vet, unit tests
-	.ci/stages format vet unit
+check: ## gofmt, vet and `make test`
+	.ci/stages format vet test
 
-test: ## everything that CI runs; installs what it needs
-	.ci/stages
+test: ## all Go tests of server and Go client, real clusters included; needs only Go
+	.ci/stages test
+	@echo 'Left to `make test-all`: linters, the race detector, tests that need root or other programs, fault injection,'
+	@echo 'upgrades, the portal in a browser, the other five clients, the integrations and the packages.'
 
-tools: ## install the linters and system tools that `make test` uses
+test-all: ## `make test` and everything else that CI runs, on Linux; installs the tools that it needs
+	.ci/stages test rest
+
+tools: ## install all system packages that `make test-all` uses
 	.ci/tools
 
 lint: ## golangci-lint over every module
 	.ci/stages lint
 
-race: ## the tests under the race detector, but for the state machines' longest
+race: ## the tests of concurrent code under the race detector
 	.ci/stages race
 
 golden: ## rewrite the golden files of the datadriven tests

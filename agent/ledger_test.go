@@ -6,8 +6,6 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-
-	"github.com/cloudlicenses/cloudlicenses/internal/atomicfile/synced"
 )
 
 func TestSiteSurvivesACrash(t *testing.T) {
@@ -36,14 +34,6 @@ func TestSiteSurvivesACrash(t *testing.T) {
 		require.Equal(t, "410 lease_expired", s.post(opHeartbeat, about(lease)).outcome())
 		s.do(404, opHeartbeat, about(returned))
 	})
-}
-
-func TestNewLedgerIsDurable(t *testing.T) {
-	require.Equal(t, []string{"./site", "."}, synced.By(t, func(dir string) {
-		l, err := openLedger(dir + "/site/")
-		require.NoError(t, err)
-		require.NoError(t, l.db.Close())
-	}))
 }
 
 func TestSiteRemembersTheTime(t *testing.T) {

@@ -20,7 +20,6 @@ import (
 	"filippo.io/age"
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses/internal/atomicfile/synced"
 	"github.com/cloudlicenses/cloudlicenses/secrets"
 )
 
@@ -312,13 +311,6 @@ func TestFormat(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, want, info.Mode().Perm(), name)
 	}
-}
-
-func TestFilesAreDurable(t *testing.T) {
-	require.Equal(t, []string{"./objects/.part", "rename", "./objects", "./backups/.part", "rename", "./backups", "./group/a"}, synced.By(t, func(dir string) {
-		s := &Store{files: folder(dir)}
-		require.NoError(t, s.Fetch(t.Context(), &takeAt(t, s, 1, "a").Groups[0], newKeys(t, 1), dir+"/group"))
-	}))
 }
 
 func TestWhatCannotBeSentOrStored(t *testing.T) {

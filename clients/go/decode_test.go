@@ -21,11 +21,11 @@ func FuzzDecode(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		var names map[string]json.RawMessage
 		if json.Unmarshal([]byte(text), &names) != nil {
-			t.Skip()
+			return
 		}
 		for name := range names {
 			if strings.ContainsFunc(name, func(r rune) bool { return r >= 'A' && r <= 'Z' || r > '~' }) {
-				t.Skip() // encoding/json takes LEASE_ID for lease_id, too
+				return // encoding/json takes LEASE_ID for lease_id, too
 			}
 		}
 		for _, pair := range [][2]members{{&grant{}, &grant{}}, {&Beat{}, &Beat{}}, {&Receipt{}, &Receipt{}}, {&batchReply{}, &batchReply{}}} {

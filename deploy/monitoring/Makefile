@@ -10,11 +10,11 @@ export GOFLAGS += '-gcflags=github.com/grafana/...=-N -l -dwarf=false'
 
 .PHONY: check lint current rules test generate pictures
 
-check: lint current rules test
+check: lint test
 
-lint:
+lint: current rules
 	! gofmt -l . | grep .
-	$$($(ROOT)/.ci/tools | tail -n 1)/golangci-lint run --allow-parallel-runners --config $(ROOT)/.golangci.yml --build-tags pictures ./...
+	$$($(ROOT)/.ci/tool golangci-lint) run --allow-parallel-runners --config $(ROOT)/.golangci.yml --build-tags pictures ./...
 
 current:
 	rm -rf build/dashboards && mkdir -p build/dashboards

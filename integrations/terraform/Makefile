@@ -7,7 +7,7 @@ SOURCE := terraform.local/cloudlicenses/cloudlicenses
 PLUGINS ?= $(HOME)/.terraform.d/plugins
 TOOLS := $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/cloudlicenses/terraform/tfplugindocs-$(TFPLUGINDOCS)
 TOFU ?= $(shell $(ROOT)/.ci/tool tofu)
-GOLANGCI_LINT ?= $(shell $(ROOT)/.ci/tools | tail -n 1)/golangci-lint
+GOLANGCI_LINT ?= $(shell $(ROOT)/.ci/tool golangci-lint)
 CLOUDLICENSES_BIN ?= $(ROOT)/bin/cloudlicenses
 
 export GOWORK := off

@@ -7,8 +7,6 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
-
-	"github.com/cloudlicenses/cloudlicenses/internal/atomicfile/synced"
 )
 
 func TestWrite(t *testing.T) {
@@ -38,12 +36,6 @@ func TestWrite(t *testing.T) {
 	require.Len(t, left, 2, "no temporary file stays")
 	require.ErrorIs(t, Write(filepath.Join(dir, "none", "file"), nil, 0o600), fs.ErrNotExist)
 	require.ErrorIs(t, SyncDir(filepath.Join(dir, "none")), fs.ErrNotExist)
-}
-
-func TestWriteIsDurable(t *testing.T) {
-	require.Equal(t, []string{"./.file.", "rename", "."}, synced.By(t, func(dir string) {
-		require.NoError(t, Write(filepath.Join(dir, "file"), []byte("one"), 0o600))
-	}))
 }
 
 func TestBlank(t *testing.T) {

@@ -220,28 +220,19 @@ func agentQueue(t *testing.T, r *agentRig) {
 	require.Equal(t, connections, r.link.connections.Load())
 }
 
-func agentCurl(t *testing.T, key string, args ...string) (got agentReply) {
-	out, err := exec.Command("curl", append(args, "-sS", "--noproxy", "*", "--max-time", "20", "-H", "Authorization: Bearer "+key, "-d", agentSeat)...).Output()
-	require.NoError(t, err)
-	require.NoError(t, json.Unmarshal(out, &got.body))
-	require.NotEmpty(t, got.text("lease_id"), got.body)
-	return got
-}
-
 func agentDeath(t *testing.T, r *agentRig) {
 	if runtime.GOOS != "linux" {
 		t.Skip("processes are watched on Linux only")
 	}
-	const path = "/api/v1/licenses/checkout"
 	socket := strings.TrimPrefix(r.flags[1], "unix:")
 	// These end at once, and leave their leases to a script.
-	byCurl := agentCurl(t, r.key, r.agent.url+path)
+	byScript := checkOutAndEnd(t, r.key, "tcp", strings.TrimPrefix(r.agent.url, "http://"))
 	var byCommand agentReply
 	require.NoError(t, json.Unmarshal(run(t, r.agent.environment(), "checkout", "--product", "cad", "-o", "json"), &byCommand.body))
 
 	script := exec.Command("cat")
 	_, killScript := startIdler(t, script)
-	named := agentCurl(t, r.key, "--unix-socket", socket, "http://agent"+path, "-H", "X-Watch-Pid: "+strconv.Itoa(script.Process.Pid))
+	named := checkOutAndEnd(t, r.key, "unix", socket, "X-Watch-Pid: "+strconv.Itoa(script.Process.Pid))
 	application, kill := startAgentApplication(r.agent, "cad")
 	r.direct.awaitItems("leases", 4)
 	kill()
@@ -252,14 +243,14 @@ func agentDeath(t *testing.T, r *agentRig) {
 	r.direct.awaitItems("leases", 2)
 	r.agent.do(422, "checkout", agentSeat, "X-Watch-Pid", strconv.Itoa(script.Process.Pid))
 
-	// With this header curl passes for a library, which the socket gives away.
-	agentCurl(t, r.key, "--unix-socket", socket, "http://agent"+path, "-H", "X-Lib-Version: 1.0.0")
+	// With this header a script passes for a library, which the socket gives away.
+	checkOutAndEnd(t, r.key, "unix", socket, "X-Lib-Version: 1.0.0")
 	r.direct.awaitItems("leases", 2)
 
 	// Leases outlive the agent, and the next one watches them again.
 	r.process.kill()
 	r.startAgent(t)
-	r.agent.do(200, "heartbeat", byCurl.leaseOf())
+	r.agent.do(200, "heartbeat", byScript.leaseOf())
 	script = exec.Command("cat")
 	_, killScript = startIdler(t, script)
 	r.agent.do(200, "heartbeat", byCommand.leaseOf(), "X-Watch-Pid", strconv.Itoa(script.Process.Pid))

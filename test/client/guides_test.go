@@ -17,25 +17,6 @@ import (
 	"time"
 )
 
-// TestGuides does what the guides say, to the letter but for the port: each in a
-// shell of its own against a fresh cluster of `dev`. What a guide prints below a
-// command is what the command prints, where "…" stands for anything; JSON may be
-// laid out otherwise. Where a guide has its reader paste something, so does the test.
-func TestGuides(t *testing.T) {
-	for _, tool := range []string{"bash", "curl", "sed"} {
-		if _, err := exec.LookPath(tool); err != nil {
-			t.Fatalf("the guides need %s: install it", tool)
-		}
-	}
-	files, err := filepath.Glob("../../docs/guides/*.md")
-	if err != nil || len(files) != 4 {
-		t.Fatalf("%d guides: %v", len(files), err)
-	}
-	for _, file := range files {
-		t.Run(strings.TrimSuffix(filepath.Base(file), ".md"), func(t *testing.T) { followGuide(t, file) })
-	}
-}
-
 // step is a command of a guide and what it is to print, or a file to write and its text.
 type step struct {
 	line         int

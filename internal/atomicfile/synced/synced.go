@@ -21,14 +21,11 @@ var (
 
 // By runs a top-level test again under strace, where work gets an empty folder. It returns, in order, the
 // paths in that folder that were given to fsync, without the numbers of temporary files, and "rename" for
-// each renaming. It skips the test where strace doesn't work.
+// each renaming. Tests that call it have the build tag system.
 func By(t *testing.T, work func(dir string)) (steps []string) {
 	if dir := os.Getenv(dirVariable); dir != "" {
 		work(dir)
 		t.SkipNow()
-	}
-	if err := exec.Command("strace", "true").Run(); err != nil {
-		t.Skip("strace: ", err)
 	}
 	dir, err := filepath.EvalSymlinks(t.TempDir())
 	require.NoError(t, err)
