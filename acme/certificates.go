@@ -18,6 +18,7 @@ import (
 	acmeprotocol "github.com/mholt/acmez/v3/acme"
 
 	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/panics"
 	"github.com/cloudlicenses/cloudlicenses/secrets"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
@@ -153,9 +154,11 @@ func (c *Certificates) Start() {
 			}
 		}
 	}
-	go c.cfg.Shard.WhileLeading(c.ctx, time.Hour, "expired certificates could not be deleted", func(ctx context.Context) error {
-		return certmagic.CleanStorage(ctx, c.storage, certmagic.CleanStorageOptions{
-			Logger: newZap(c.cfg.Logger), Interval: cleanEvery, ExpiredCerts: true, ExpiredCertGracePeriod: keepExpired,
+	go panics.Restart(c.ctx, c.cfg.Logger, "certificate cleanup", func(ctx context.Context) {
+		c.cfg.Shard.WhileLeading(ctx, time.Hour, "expired certificates could not be deleted", func(ctx context.Context) error {
+			return certmagic.CleanStorage(ctx, c.storage, certmagic.CleanStorageOptions{
+				Logger: newZap(c.cfg.Logger), Interval: cleanEvery, ExpiredCerts: true, ExpiredCertGracePeriod: keepExpired,
+			})
 		})
 	})
 }
@@ -278,7 +281,7 @@ func (c *Certificates) manage(name string) *managed {
 	ctx, stop := context.WithCancel(c.ctx)
 	m = &managed{began: time.Now(), stop: stop, settled: make(chan struct{})}
 	c.names[name] = m
-	go func() {
+	go panics.Restart(ctx, c.cfg.Logger, "certificate order", func(ctx context.Context) {
 		for config := c.configOf(name); ; {
 			_, err := config.CacheManagedCertificate(ctx, name)
 			if errors.Is(err, fs.ErrNotExist) {
@@ -294,7 +297,7 @@ func (c *Certificates) manage(name string) *managed {
 				return
 			}
 		}
-	}()
+	})
 	return m
 }
 

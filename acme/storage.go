@@ -18,6 +18,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
+	"github.com/cloudlicenses/cloudlicenses/internal/panics"
 	"github.com/cloudlicenses/cloudlicenses/secrets"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
@@ -229,14 +230,16 @@ func (s *storage) tryLock(ctx context.Context, name string, holder []byte) error
 	}
 	s.locks[name] = l
 	s.mu.Unlock()
-	go s.extend(extending, name, l)
+	go func() {
+		defer close(l.done)
+		panics.Restart(extending, s.logger, "certificate lock", func(ctx context.Context) { s.extend(ctx, name, l) })
+	}()
 	return nil
 }
 
 // extend holds on to a lock until it is released. Where that fails, another node may order the same
 // certificate, which does no harm.
 func (s *storage) extend(ctx context.Context, name string, l *lock) {
-	defer close(l.done)
 	for pause(ctx, lockLife/3) == nil {
 		if err := s.put(ctx, lockFile(name), l.holder, lockLife); err != nil && ctx.Err() == nil {
 			s.logger.Debug("extend the lock "+name, "error", err)

@@ -9,7 +9,6 @@ import (
 	"net/http"
 	"net/http/pprof"
 	"runtime"
-	"runtime/debug"
 	"slices"
 	"strconv"
 	"strings"
@@ -136,7 +135,7 @@ func (s *Server) newAdmin() *http.Server {
 	mux.Handle("/debug/pprof/symbol", s.forOperators(http.HandlerFunc(pprof.Symbol)))
 	mux.Handle("/debug/pprof/trace", s.forOperators(http.HandlerFunc(pprof.Trace)))
 	return &http.Server{
-		Handler:           s.problems(mux),
+		Handler:           s.recovering(s.problems(mux)),
 		ReadHeaderTimeout: cloudlicenses.HeaderTimeout,
 		ReadTimeout:       cloudlicenses.HeaderTimeout + cloudlicenses.BodyTimeout,
 		IdleTimeout:       s.cfg.IdleTimeout,
@@ -232,13 +231,6 @@ func (s *Server) adminHandler(row adminRoute) http.Handler {
 			c.refuse(problemConsistency)
 			return
 		}
-		defer func() {
-			if broken := recover(); broken != nil {
-				s.logger.Error("admin request panicked", "path", r.URL.Path, "request_id", string(c.id.text[:]),
-					"panic", broken, "stack", string(debug.Stack()))
-				c.refuse(&problem{code: cloudlicenses.Internal})
-			}
-		}()
 		start := time.Now()
 		if err := row.handle(c); err != nil {
 			p := c.problemOf(err)

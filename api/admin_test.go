@@ -273,7 +273,7 @@ func TestWhatOperatorsAreToldOfAnError(t *testing.T) {
 		{"GET", &problem{code: cloudlicenses.RateLimited, status: 408, retryIn: 7, detail: "why"}, `408 7 "detail":"why","code":"rate_limited"`, ""},
 		{"GET", io.EOF, `500  "detail":"the request failed; the log has its request_id","code":"internal"`, failed + "internal took_ms=2000 error=EOF\n"},
 		{"GET", &problem{code: cloudlicenses.NoLeader, detail: "why"}, `503 1 "detail":"why","code":"no_leader"`, failed + `no_leader took_ms=2000 error="no_leader: why"`},
-		{"GET", nil, `500  "detail":"the request failed; the log has its request_id","code":"internal"`, `level=ERROR msg="admin request panicked" path=/a request_id=ID panic=broken stack="goroutine`},
+		{"GET", nil, `500  "detail":"the request failed; the log has its request_id","code":"internal"`, `level=ERROR msg="recovered from a panic" request_id=ID path=/a where=handler panic=broken stack="goroutine`},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			var log lockedBuffer
@@ -285,6 +285,7 @@ func TestWhatOperatorsAreToldOfAnError(t *testing.T) {
 				}
 				return c.err
 			}})
+			handler = s.recovering(handler)
 			answer := httptest.NewRecorder()
 			handler.ServeHTTP(answer, httptest.NewRequest(c.method, "/a", nil))
 			told := strings.TrimSuffix(commonMembers.ReplaceAllString(answer.Body.String(), ""), ",")

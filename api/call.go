@@ -95,6 +95,8 @@ type call struct {
 	granted int
 	// decided reports that the cluster has decided a write of this call.
 	decided bool
+	// panicked keeps the call out of the pool, since it may be in any state.
+	panicked bool
 	// traced is the server's context with the request's span; nil: it is not sampled.
 	traced context.Context
 
@@ -126,6 +128,9 @@ func (s *Server) acquire(ctx *fasthttp.RequestCtx) *call {
 const maxPooledReply = 64 << 10
 
 func (s *Server) release(c *call) {
+	if c.panicked {
+		return
+	}
 	c.ctx, c.route, c.pathID, c.tenant, c.code, c.err, c.user = nil, nil, nil, "", "", nil, nil
 	c.site, c.vendor, c.key = site{}, "", nil
 	c.load, c.weight, c.decided, c.traced, c.waited, c.granted = nil, 0, false, nil, 0, 0
@@ -142,15 +147,15 @@ func (s *Server) release(c *call) {
 func (s *Server) handle(ctx *fasthttp.RequestCtx) {
 	start := time.Now()
 	s.metrics.inFlight.Add(1)
+	defer s.metrics.inFlight.Add(-1)
 	c := s.acquire(ctx)
 	c.beginTrace(start)
 	c.serve()
-	c.recognize()
 	now := time.Now()
 	took := now.Sub(start) - c.waited
 	c.leave(now)
+	c.recognize()
 	c.count(now, took)
-	s.metrics.inFlight.Add(-1)
 	c.endTrace(now)
 	c.log(took)
 	s.release(c)
@@ -198,6 +203,7 @@ func (c *call) find() bool {
 
 // serve finds a request's route, checks its key and calls the handler.
 func (c *call) serve() {
+	defer c.recoverRoute()
 	if !c.find() {
 		return
 	}

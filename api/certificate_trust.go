@@ -17,6 +17,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/panics"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -336,7 +337,11 @@ func (s *Server) clientCAsOf(serverName string) *x509.CertPool {
 	}
 	answer := make(chan *trust, 1)
 	go func() {
-		t, _ := s.trusts.read(tenant, time.Now().Add(-readLife), false)
+		var t *trust // stays nil if the read fails
+		_ = panics.Catch(s.logger, panics.Handler, func() (err error) {
+			t, err = s.trusts.read(tenant, time.Now().Add(-readLife), false)
+			return err
+		}, "tenant", label)
 		answer <- t
 	}()
 	select {

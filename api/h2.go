@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"errors"
 	"io"
 	"net"
 	"net/http"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/api/guard"
+	"github.com/cloudlicenses/cloudlicenses/internal/panics"
 )
 
 // fasthttp speaks only HTTP/1.1. TLS connections that negotiated h2 are therefore handed to a
@@ -47,7 +49,7 @@ func (s *Server) newH2() *h2 {
 	protocols := new(http.Protocols)
 	protocols.SetHTTP2(true)
 	h.server = &http.Server{
-		Handler:           http.HandlerFunc(s.handleH2),
+		Handler:           s.recovering(http.HandlerFunc(s.handleH2)),
 		Protocols:         protocols,
 		ReadHeaderTimeout: cloudlicenses.HeaderTimeout,
 		IdleTimeout:       s.cfg.IdleTimeout,
@@ -232,6 +234,9 @@ func copyStream(w http.ResponseWriter, r *http.Request, response *fasthttp.Respo
 			if _, failed := w.Write(b[:n]); failed != nil || control.Flush() != nil {
 				return
 			}
+		}
+		if errors.Is(err, panics.ErrPanic) {
+			panic(http.ErrAbortHandler) // resets the stream
 		}
 		if err != nil {
 			return

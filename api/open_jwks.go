@@ -76,11 +76,11 @@ func (s *Server) signersNow() []*signer {
 	switch {
 	case list == nil:
 		s.signers.reading.Lock()
+		defer s.signers.reading.Unlock()
 		list = s.readSigners()
-		s.signers.reading.Unlock()
 	case time.Now().After(list.until) && s.signers.reading.TryLock(): // others keep using the old list
+		defer s.signers.reading.Unlock()
 		list = s.readSigners()
-		s.signers.reading.Unlock()
 	}
 	return list.all
 }

@@ -9,6 +9,7 @@ import (
 // front serves the routes that exist for every Host, such as a node's bare address, and passes
 // all other requests to handle.
 func (s *Server) front(ctx *fasthttp.RequestCtx) {
+	defer s.recoverRequest(ctx)
 	path := ctx.Path()
 	for _, row := range s.everywhere {
 		if row.path == string(path) {

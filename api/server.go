@@ -297,6 +297,7 @@ func (s *Server) VendorsURL() string {
 
 // handleError answers a request that fasthttp could not read.
 func (s *Server) handleError(ctx *fasthttp.RequestCtx, err error) {
+	defer s.recoverRequest(ctx)
 	p := problem{code: cloudlicenses.MalformedRequest, detail: "the request could not be read"}
 	var timeout net.Error
 	switch {

@@ -61,7 +61,7 @@ func (c *call) serveEvents() {
 		c.server.events.leave(s.tenant, w)
 		return
 	}
-	c.ctx.SetBodyStreamWriter(s.run)
+	c.streamBody(s.run)
 }
 
 // parsePosition parses an event's id; an empty one yields the zero position.

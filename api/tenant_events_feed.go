@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"log/slog"
 	"maps"
 	"slices"
 	"strconv"
@@ -12,6 +13,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/panics"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -83,7 +85,8 @@ type outage struct{ since, seen time.Time }
 
 // hub holds the feeds of a node.
 type hub struct {
-	tail func(ctx context.Context, tenant cloudlicenses.TenantID, after position, limit int64) (*license.Tail, error)
+	logger *slog.Logger
+	tail   func(ctx context.Context, tenant cloudlicenses.TenantID, after position, limit int64) (*license.Tail, error)
 	// group returns a tenant's group, and whether it has a leader.
 	group func(tenant cloudlicenses.TenantID) (id cluster.GroupID, led bool)
 
@@ -101,7 +104,7 @@ func newHub(s *Server) *hub {
 		id := s.shard.Group(tenant)
 		return id, s.cfg.Node.LeaderOf(id) != ""
 	}
-	return &hub{feeds: make(map[cloudlicenses.TenantID]*feed), outages: make(map[cluster.GroupID]outage), tail: s.tail, group: group}
+	return &hub{logger: s.logger, feeds: make(map[cloudlicenses.TenantID]*feed), outages: make(map[cluster.GroupID]outage), tail: s.tail, group: group}
 }
 
 // tail reads the records after a position from a replica. With limit 0 it only returns the
@@ -133,7 +136,7 @@ func (h *hub) join(ctx context.Context, tenant cloudlicenses.TenantID) (*watcher
 		f = &feed{tenant: tenant, at: position{head.HeadMillis, head.Head}, all: make(map[*watcher]struct{}), cancel: cancel}
 		f.interrupted = h.interrupted(tenant, time.Now())
 		h.feeds[tenant] = f
-		go h.look(looking, f)
+		go panics.Restart(looking, h.logger, "event feed", func(ctx context.Context) { h.look(ctx, f) })
 	}
 	w := &watcher{chunks: make(chan *chunk, 8), ended: make(chan struct{}), interrupted: f.interrupted}
 	f.all[w] = struct{}{}

@@ -92,7 +92,7 @@ func (c *call) serveOverageExport() {
 		err = q.format.write(export, &pdf, charges)
 		c.ctx.Response.SetBody(pdf.Bytes())
 	} else if err = q.format.write(export, io.Discard, charges); err == nil {
-		c.ctx.SetBodyStreamWriter(func(w *bufio.Writer) { _ = q.format.write(export, w, charges) }) // fails only if the client is gone
+		c.streamBody(func(w *bufio.Writer) { _ = q.format.write(export, w, charges) }) // fails only if the client is gone
 	}
 	switch {
 	case errors.Is(err, billing.ErrTooLong):

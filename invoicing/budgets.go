@@ -8,6 +8,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/billing"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/panics"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -81,7 +82,8 @@ func watchGroup(ctx context.Context, s *shard.Shard, group cluster.GroupID, seen
 	}
 	for _, t := range found.Items {
 		if !seen[t] {
-			if err := checkBudgets(ctx, s, t.TenantID, found.Month); err != nil && !shard.IsRefusal(err) {
+			err := panics.Catch(s.Logger(), panics.Job, func() error { return checkBudgets(ctx, s, t.TenantID, found.Month) }, "job", "budgets", "tenant", string(t.TenantID))
+			if err != nil && !shard.IsRefusal(err) {
 				if ctx.Err() == nil {
 					s.Logger().Warn("a tenant's budgets can't be checked", "tenant", string(t.TenantID), "error", err)
 				}

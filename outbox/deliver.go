@@ -12,6 +12,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/panics"
 	"github.com/cloudlicenses/cloudlicenses/notify"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
@@ -51,14 +52,36 @@ func (g *drain) deliver(sequence uint64) bool {
 	}
 	o := &it.Outgoing
 	tried := &license.OutboxTried{Sequence: sequence, Attempt: o.Attempts + 1}
+	var more bool
+	err = panics.Catch(g.d.cfg.Logger, panics.Job, func() error {
+		more = g.attempt(it, tried)
+		return nil
+	}, "job", "outbox", "group", uint32(g.group), "sequence", sequence)
+	if err != nil { // counts as a failed attempt, so that the record makes way for others
+		describe(tried, g.postponed(tried, errInternal))
+		g.keep(tried)
+	}
+	return more
+}
+
+// errInternal is what an account is told of a panic.
+var errInternal = errors.New("internal error")
+
+// postponed returns the outcome of an attempt that this node could not make.
+func (g *drain) postponed(tried *license.OutboxTried, err error) notify.Outcome {
+	if next, more := notify.NextAttempt(int(tried.Attempt), g.d.now(), 0); more {
+		return notify.Outcome{Result: notify.Retry, RetryAt: next, Err: err}
+	}
+	return notify.Outcome{Result: notify.Failed, Err: err}
+}
+
+// attempt sends a record and stores the outcome. It reports whether the run may go on.
+func (g *drain) attempt(it *license.Delivery, tried *license.OutboxTried) bool {
 	record, err := g.record(it)
 	var outcome notify.Outcome
 	switch {
 	case errors.Is(err, errUnknown):
-		outcome = notify.Outcome{Result: notify.Failed, Err: err}
-		if next, more := notify.NextAttempt(int(tried.Attempt), g.d.now(), 0); more {
-			outcome.Result, outcome.RetryAt = notify.Retry, next
-		}
+		outcome = g.postponed(tried, err)
 	case errors.Is(err, cluster.ErrNoLeader):
 		g.pause() // this node has not opened the cluster's secrets yet
 		return false

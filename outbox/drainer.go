@@ -11,6 +11,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/panics"
 	"github.com/cloudlicenses/cloudlicenses/notify"
 )
 
@@ -179,7 +180,7 @@ func (g *drain) loop() {
 			g.seen.Store(unseen)
 			continue
 		}
-		if err := g.pass(); err != nil {
+		if err := panics.Catch(g.d.cfg.Logger, panics.Job, g.pass, "job", "outbox"); err != nil {
 			g.seen.Store(unseen)
 			g.d.cfg.Logger.Warn("the outbox can't be read", "group", uint32(g.group), "error", err)
 		}
@@ -304,10 +305,16 @@ func (g *drain) start(lane uint8, r *run) {
 	g.runs[lane]++
 	g.mu.Unlock()
 	g.d.work.Go(func() {
-		for _, sequence := range r.sequences {
-			if g.d.stopped() || !g.door.Leads(g.group) || !g.deliver(sequence) {
-				break
+		err := panics.Catch(g.d.cfg.Logger, panics.Job, func() error {
+			for _, sequence := range r.sequences {
+				if g.d.stopped() || !g.door.Leads(g.group) || !g.deliver(sequence) {
+					break
+				}
 			}
+			return nil
+		}, "job", "outbox", "group", uint32(g.group))
+		if err != nil {
+			g.pause()
 		}
 		g.mu.Lock()
 		delete(g.busy, r.to)

@@ -112,6 +112,10 @@ func TestOutcomeOfAnAttempt(t *testing.T) {
 			},
 			want: []license.OutboxTried{{Sequence: 5, Attempt: 2, Result: license.TriedFailed, Status: 550, Error: "mail: no one"}},
 		},
+		"panicked": {
+			sends: func(context.Context) error { panic("planted") },
+			want:  []license.OutboxTried{{Sequence: 5, Attempt: 2, Result: license.TriedRetry, NextMillis: 60_000, Error: "internal error"}},
+		},
 		"not answered": {
 			sends: waits, takes: 2 * time.Minute,
 			want: []license.OutboxTried{{Sequence: 5, Attempt: 2, Result: license.TriedRetry, NextMillis: 180_000, Error: "context deadline exceeded"}},

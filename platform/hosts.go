@@ -47,21 +47,24 @@ func (h *Hosts) Vendor(ctx context.Context, name string) (cloudlicenses.VendorID
 		return "", false
 	case list == nil:
 		h.reading.Lock()
-		list = h.read(ctx, false)
-		h.reading.Unlock()
+		list = h.readAndUnlock(ctx, false)
 	case time.Now().After(list.until) && h.reading.TryLock():
 		// others keep using the old list
-		list = h.read(ctx, false)
-		h.reading.Unlock()
+		list = h.readAndUnlock(ctx, false)
 	}
 	vendor, ok := list.vendors[name]
 	if !ok && !list.confirmed { // don't trust a lagging replica to deny a host
 		h.reading.Lock()
-		list = h.read(ctx, true)
-		h.reading.Unlock()
+		list = h.readAndUnlock(ctx, true)
 		vendor, ok = list.vendors[name]
 	}
 	return vendor, ok
+}
+
+// readAndUnlock calls read and releases h.reading, also after a panic.
+func (h *Hosts) readAndUnlock(ctx context.Context, confirmed bool) *hostList {
+	defer h.reading.Unlock()
+	return h.read(ctx, confirmed)
 }
 
 // read reads the list, from the leader if confirmed is set, unless another caller

@@ -13,6 +13,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/panics"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -65,6 +66,8 @@ func checkRegion(ctx context.Context, s *shard.Shard, from, to uint32) error {
 // MoveTenants carries out the moves out of the groups that this node leads, so that a tenant's data passes
 // through no node outside the two groups. It returns when ctx ends.
 func MoveTenants(ctx context.Context, s *shard.Shard) {
+	var moving sync.WaitGroup
+	defer moving.Wait()
 	var busy sync.Map // source groups; each sends one tenant at a time
 	s.Every(ctx, shard.ResumeEvery, "the tenants that move can't be read", func(ctx context.Context) error {
 		if s.Format() < directory.QueryPlacement.Since {
@@ -80,10 +83,10 @@ func MoveTenants(ctx context.Context, s *shard.Shard) {
 		}
 		for source, tenants := range bySource {
 			if _, taken := busy.LoadOrStore(source, true); !taken {
-				go func() {
+				moving.Go(func() {
 					defer busy.Delete(source)
 					moveAll(ctx, s, source, tenants)
-				}()
+				})
 			}
 		}
 		return nil
@@ -100,7 +103,8 @@ func moveAll(ctx context.Context, s *shard.Shard, source uint32, tenants []direc
 			return
 		}
 		m := &move{shard: s}
-		if err := m.attempt(ctx, t.ID, source); err != nil && ctx.Err() == nil {
+		err := panics.Catch(s.Logger(), panics.Job, func() error { return m.attempt(ctx, t.ID, source) }, "job", "moves", "tenant", string(t.ID))
+		if err != nil && ctx.Err() == nil {
 			fenced = fenced || !m.serves
 			s.Logger().Warn("a tenant's move can't be finished yet", "tenant", string(t.ID), "error", err)
 		}

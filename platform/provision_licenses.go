@@ -15,6 +15,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/panics"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -168,7 +169,9 @@ func putLicenses(ctx context.Context, s *shard.Shard, tenant *directory.Tenant, 
 		}
 		if enters {
 			puts.Go(func() error {
-				return enter(ctx, s, &directory.EnterLicenses{TenantID: tenant.ID, Company: tenant.Company, Licenses: batch})
+				return panics.Catch(s.Logger(), panics.Handler, func() error {
+					return enter(ctx, s, &directory.EnterLicenses{TenantID: tenant.ID, Company: tenant.Company, Licenses: batch})
+				}, "tenant", string(tenant.ID))
 			})
 		}
 	}

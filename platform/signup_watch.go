@@ -11,6 +11,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
+	"github.com/cloudlicenses/cloudlicenses/internal/panics"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -80,7 +81,7 @@ func (w *watch) pass(ctx context.Context, now time.Time) error {
 		}
 		looks.Go(func() error {
 			if timely.Err() == nil { // otherwise it is still due in the next pass
-				errs[i] = w.look(ctx, now, r, one)
+				errs[i] = panics.Catch(w.shard.Logger(), panics.Job, func() error { return w.look(ctx, now, r, one) }, "job", "domain checks", "tenant", string(r.ID))
 			}
 			return nil
 		})

@@ -11,6 +11,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/panics"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -49,7 +50,8 @@ func mailGroup(ctx context.Context, s *shard.Shard, group cluster.GroupID, now t
 			return err
 		}
 		for i := 0; i < len(page.Items) && s.Leads(group) && ctx.Err() == nil; i++ {
-			if err := mailWeek(ctx, s, &page.Items[i]); err != nil {
+			err := panics.Catch(s.Logger(), panics.Job, func() error { return mailWeek(ctx, s, &page.Items[i]) }, "job", "weekly mail", "tenant", string(page.Items[i].TenantID))
+			if err != nil {
 				failed = fmt.Errorf("the weekly mail of %s: %w", page.Items[i].TenantID, err)
 			}
 		}

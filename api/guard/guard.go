@@ -7,12 +7,14 @@ import (
 	"crypto/x509"
 	"errors"
 	"io"
+	"log/slog"
 	"net"
 	"os"
 	"sync/atomic"
 	"time"
 
 	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/panics"
 )
 
 // fasthttp parses leniently, and attackers can exploit two parsers that disagree about where a
@@ -60,7 +62,7 @@ func (l *Listener) Accept() (net.Conn, error) {
 		return nil, err
 	}
 	g := &Conn{
-		Conn: c, refuse: l.Refuse, byHead: l.ByHead, left: l.Left, address: addressOf(c.RemoteAddr()),
+		Conn: c, logger: l.logger, refuse: l.Refuse, byHead: l.ByHead, left: l.Left, address: addressOf(c.RemoteAddr()),
 		idle: cmp.Or(l.IdleTimeout, cloudlicenses.IdleTimeout),
 	}
 	g.outer = g
@@ -104,6 +106,7 @@ type Conn struct {
 	refuse  func(r *Refusal) []byte
 	byHead  func(conn net.Conn, head []byte) (maxBody int64, response []byte, last bool) // see Listener; may be nil
 	left    func()                                                                       // called once when the connection is closed; may be nil
+	logger  *slog.Logger
 	closed  atomic.Bool
 	address string // of the peer, without port
 	idle    time.Duration
@@ -138,7 +141,14 @@ type Conn struct {
 
 // Read returns checked bytes of at most one request, without those that were answered by their
 // head. The client still sends their bodies, and may read the answer only after that.
-func (g *Conn) Read(p []byte) (int, error) {
+func (g *Conn) Read(p []byte) (_ int, err error) {
+	defer func() {
+		if recovered := recover(); recovered != nil {
+			_ = panics.Report(g.logger, panics.Handler, recovered)
+			g.cleared = 0
+			err = g.reject(&Refusal{Status: 500, Code: cloudlicenses.Internal})
+		}
+	}()
 	g.Answering.Store(0)
 	for {
 		n, err := g.read(p)
@@ -464,7 +474,7 @@ type Client struct {
 func (g *TLSConn) Handshake() error {
 	err := g.Conn.Conn.SetDeadline(time.Now().Add(cloudlicenses.HeaderTimeout))
 	if err == nil {
-		err = g.tls.Handshake()
+		err = panics.Catch(g.logger, panics.Handler, g.tls.Handshake) // it calls back for certificates
 	}
 	if err != nil {
 		g.phase = phaseRefused

@@ -42,6 +42,8 @@ const (
 	// sendingTimeout is how long a drain waits for mails and webhooks that are being sent.
 	// Interrupted ones are delivered by another leader, possibly a second time.
 	sendingTimeout = 3 * time.Second
+	// jobsTimeout is how long a drain waits for background jobs, which the next leader resumes.
+	jobsTimeout = 2 * time.Second
 	// bootPatience is how long a starting node retries through elections, of which there may
 	// be several on a busy machine. patiencePause is the pause between attempts.
 	bootPatience  = time.Minute
@@ -112,8 +114,8 @@ type node struct {
 	outbox *outbox.Drainer
 	acme   *acme.Certificates // nil: only files
 
-	traces    traces
-	stopSagas context.CancelFunc
+	traces traces
+	jobs   *panics.Jobs
 
 	started  atomic.Bool // all fields above are set
 	openOnce sync.Once   // opens the public port, unless a drain comes first
@@ -184,7 +186,7 @@ func startNode(cfg nodeConfig) (*node, error) {
 	cfg.certificates.measure(registry)
 	cfg.certificates.tell(n)
 	n.useACME(keys, registry)
-	n.startSagas()
+	n.startJobs()
 	n.outbox.Start(n.door)
 	close(wired)
 	n.started.Store(true)
@@ -230,27 +232,30 @@ func openKeys(keks [][]byte, dataDir string) (*secrets.Keys, cipher.AEAD, error)
 	return keys, logKey, err
 }
 
-// startSagas resumes interrupted multi-step operations while this node leads the groups that do them.
-func (n *node) startSagas() {
-	sagas, stop := context.WithCancel(context.Background())
-	n.stopSagas = stop
-	go platform.ResumeSignUps(sagas, n.door)
-	go platform.WatchSignUps(sagas, n.door, n.cfg.resolver)
-	go platform.ResumeLicenses(sagas, n.door)
-	go platform.EnterLicenses(sagas, n.door)
-	go platform.TellVendors(sagas, n.door)
-	go invoicing.RunInvoicesMonthly(sagas, n.door)
-	go today.MailWeekly(sagas, n.door)
-	go invoicing.WatchBudgets(sagas, n.door)
-	go platform.ResumeLives(sagas, n.door)
-	go platform.MoveTenants(sagas, n.door)
-	go n.edge.Observe(sagas)
-	if n.cfg.operatorsMail != "" {
-		go n.edge.MailOperators(sagas, n.cfg.operatorsMail, n.cfg.adminURL)
+// startJobs starts the background work. Most jobs act only while this node leads their group.
+func (n *node) startJobs() {
+	n.jobs = panics.NewJobs(n.cfg.logger)
+	for name, job := range map[string]func(context.Context, *shard.Shard){
+		"sign-ups":       platform.ResumeSignUps,
+		"licenses":       platform.ResumeLicenses,
+		"license index":  platform.EnterLicenses,
+		"vendor events":  platform.TellVendors,
+		"tenant changes": platform.ResumeLives,
+		"moves":          platform.MoveTenants,
+		"invoices":       invoicing.RunInvoicesMonthly,
+		"budgets":        invoicing.WatchBudgets,
+		"weekly mail":    today.MailWeekly,
+	} {
+		n.jobs.Go(name, func(ctx context.Context) { job(ctx, n.door) })
 	}
-	go n.door.RaiseFormats(sagas)
-	go n.door.KeepPlaced(sagas)
-	go n.door.ReviewLogs(sagas, n.edge.SignHead)
+	n.jobs.Go("domain checks", func(ctx context.Context) { platform.WatchSignUps(ctx, n.door, n.cfg.resolver) })
+	n.jobs.Go("monitor", n.edge.Observe)
+	if n.cfg.operatorsMail != "" {
+		n.jobs.Go("operators' mail", func(ctx context.Context) { n.edge.MailOperators(ctx, n.cfg.operatorsMail, n.cfg.adminURL) })
+	}
+	n.jobs.Go("format", n.door.RaiseFormats)
+	n.jobs.Go("placement", n.door.KeepPlaced)
+	n.jobs.Go("audit review", func(ctx context.Context) { n.door.ReviewLogs(ctx, n.edge.SignHead) })
 }
 
 // explainStart adds a remedy to the error for a data folder in use.
@@ -265,7 +270,7 @@ func explainStart(dataDir string, err error) error {
 func (n *node) open(ctx context.Context) error {
 	ctx, giveUp := context.WithCancelCause(ctx)
 	defer giveUp(nil)
-	go n.watchForming(ctx, giveUp)
+	go panics.Restart(ctx, n.cfg.logger, "cluster forming", func(ctx context.Context) { n.watchForming(ctx, giveUp) })
 	defer time.AfterFunc(edgePatience, n.openEdge).Stop()
 	from := n.engine.Succeeds()
 	err := patiently(ctx, bootPatience, func() error {
@@ -349,7 +354,7 @@ func (n *node) drain() error {
 	defer n.traces.stop()
 	n.closeEdge()
 	defer func() { _ = n.cfg.edge.Close() }() // in case it was never served
-	n.stopSagas()
+	stopped := n.jobs.Stop()
 	ctx, cancel := context.WithTimeout(context.Background(), drainTimeout)
 	defer cancel()
 	sent := make(chan struct{})
@@ -364,6 +369,11 @@ func (n *node) drain() error {
 		err = errors.Join(err, fmt.Errorf("drain of the public API: %w", e))
 	}
 	<-sent
+	select {
+	case <-stopped:
+	case <-time.After(jobsTimeout):
+		n.cfg.logger.Warn("a background job has not stopped in time")
+	}
 	if e := n.closeACME(ctx); e != nil {
 		n.cfg.logger.Debug("leave the certificates to other nodes", "error", e)
 	}

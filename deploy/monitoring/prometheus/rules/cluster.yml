@@ -95,6 +95,14 @@ groups:
           summary: '{{ $labels.instance }} has started {{ $value }} times in 30 minutes.'
           runbook_url: https://github.com/cloudlicenses/cloudlicenses/blob/main/docs/runbooks/CloudlicensesNodeRestarting.md
 
+      - alert: CloudlicensesPanics
+        expr: sum by (cluster, instance, where) (increase(cloudlicenses_panics_total{job="cloudlicenses"}[30m])) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} has recovered from a panic in a {{ $labels.where }}.'
+          runbook_url: https://github.com/cloudlicenses/cloudlicenses/blob/main/docs/runbooks/CloudlicensesPanics.md
+
       - alert: CloudlicensesReplicaLagging
         expr: max by (cluster, instance) (cloudlicenses_replica_lag_seconds{job="cloudlicenses"}) > 30
         for: 5m

@@ -140,6 +140,22 @@ tests:
               runbook_url: https://github.com/cloudlicenses/cloudlicenses/blob/main/docs/runbooks/CloudlicensesNodeRestarting.md
       - {alertname: CloudlicensesNodeRestarting, eval_time: 40m, exp_alerts: []}
 
+  - name: a handler of n1 panics once
+    interval: 1m
+    input_series:
+      - {series: 'cloudlicenses_panics_total{job="cloudlicenses", cluster="a", instance="n1", where="handler"}', values: 0x4 1x40}
+      - {series: 'cloudlicenses_panics_total{job="cloudlicenses", cluster="a", instance="n1", where="job"}', values: 0x45}
+    alert_rule_test:
+      - {alertname: CloudlicensesPanics, eval_time: 4m, exp_alerts: []}
+      - alertname: CloudlicensesPanics
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: a, instance: n1, where: handler}
+            exp_annotations:
+              summary: 'n1 has recovered from a panic in a handler.'
+              runbook_url: https://github.com/cloudlicenses/cloudlicenses/blob/main/docs/runbooks/CloudlicensesPanics.md
+      - {alertname: CloudlicensesPanics, eval_time: 40m, exp_alerts: []}
+
   - name: n1 stays behind, and n2 catches up
     interval: 1m
     input_series:
