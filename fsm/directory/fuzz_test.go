@@ -18,40 +18,52 @@ func (discard) Delete([]byte)      {}
 func (discard) Applied() uint64    { return 0 }
 func (discard) Format() fsm.Format { return fsm.LatestFormat }
 
+// commandSamples returns commands of every kind.
+func commandSamples() [][]byte {
+	all := [][]byte{
+		command(OpInit.Op, twoRegions()),
+		command(OpVendorStatus.Op, &SetVendorStatus{ID: "vector-de", Status: "suspended"}),
+		command(OpLicensesEnter.Op, &EnterLicenses{TenantID: "mercedes", Licenses: []license.License{{ID: "own", VendorID: "vector-de"}}}),
+		command(OpPlaceGroups.Op, &PlaceGroups{Groups: twoRegions().Groups, Directory: []string{"n1"}, Leaving: []string{"n2"}}),
+		command(OpAdmitNode.Op, &AdmitNode{ID: "n1"}),
+		command(OpDismissNode.Op, &DismissNode{ID: "n2"}),
+		command(OpSigningKey.Op, &AddSigningKey{Seed: []byte{1}, WaitMillis: 7}),
+		command(OpRewrap.Op, &Rewrap{Old: []byte{1}, New: []byte{2}}),
+		command(OpRegister.Op, sampleRegister()),
+		command(OpRegister.Op, &Register{ID: "@vector-de", Company: "Vector", Domain: "vector.com", Region: "eu", Prefix: "vector", Groups: []uint32{1}}),
+		command(OpVendorSet.Op, &SetVendor{ID: "vector-de", Set: 63, Name: "N", Settings: VendorSettings{Host: "licenses.vector.com"}}),
+		command(OpVendorShare.Op, &SetVendorShare{ID: "vector-de", Rate: 300}),
+		command(OpVendorHost.Op, &VerifyVendorHost{ID: "vector-de", Host: "licenses.vector.com"}),
+		command(OpUnregister.Op, &Unregister{ID: "mercedes", Intent: [16]byte{1}}),
+		command(OpAdmit.Op, &AdmitTenant{ID: "mercedes", Intent: [16]byte{1}}),
+		command(OpAdmitted.Op, &TenantAdmitted{ID: "mercedes"}),
+		command(OpTokenCreate.Op, &CreateToken{Name: "ann", TokenHash: [32]byte{1}}),
+		command(OpTokenRevoke.Op, &RevokeToken{Name: FirstToken}),
+		command(OpTokenLogIn.Op, &LogInToken{Name: "ann", Session: AdminSession{TokenHash: [32]byte{2}, ExpiresMillis: 7}, Step: 1}),
+		command(OpTokenOpenID.Op, &OpenIDLogIn{Name: "ann", Session: AdminSession{TokenHash: [32]byte{3}, ExpiresMillis: 7, Person: []byte("p"), State: [32]byte{4}}}),
+		command(OpTokenLogOut.Op, &LogOutToken{Name: "ann", SessionHash: [32]byte{2}}),
+		command(OpTokenUse.Op, &UseToken{Name: FirstToken, AtMillis: 7}),
+		command(OpCertFilePut.Op, &PutCertFile{Name: "a/b", Content: []byte{1}, ForMillis: 7}),
+		command(OpCertFileDelete.Op, &DeleteCertFiles{Name: "a", Holder: []byte{1}}),
+		command(OpMoveTenant.Op, &MoveTenant{ID: "acme", To: 2}),
+		command(OpAdvanceMove.Op, &AdvanceMove{ID: "acme", Epoch: 1, Stage: MoveCopying, Copied: true}),
+		command(OpAddGroup.Op, &AddGroup{Group: Group{ID: 4, Region: "eu", Nodes: []string{"n1"}}}),
+		command(OpSucceed.Op, &SucceedCluster{From: "c1", ClusterID: "c2", Secrets: []byte{1}, Groups: twoRegions().Groups}),
+	}
+	r := rand.New(rand.NewPCG(1, 1))
+	for range 40 {
+		all = append(all, randomCommand(r))
+	}
+	for _, sample := range licenseSamples() {
+		all = append(all, command(sample.op, sample.body))
+	}
+	return append(all, lifeSamples()...)
+}
+
 // FuzzCommand checks that no input crashes the machine, and that every command that decodes
 // can be encoded and has the same effect on two replicas.
 func FuzzCommand(f *testing.F) {
-	r := rand.New(rand.NewPCG(1, 1))
-	for range 40 {
-		f.Add(randomCommand(r))
-	}
-	f.Add(command(OpInit.Op, twoRegions()))
-	f.Add(command(OpSigningKey.Op, &AddSigningKey{Seed: []byte{1}, WaitMillis: 7}))
-	f.Add(command(OpRewrap.Op, &Rewrap{Old: []byte{1}, New: []byte{2}}))
-	f.Add(command(OpRegister.Op, sampleRegister()))
-	f.Add(command(OpRegister.Op, &Register{ID: "@vector-de", Company: "Vector", Domain: "vector.com", Region: "eu", Prefix: "vector", Groups: []uint32{1}}))
-	f.Add(command(OpVendorSet.Op, &SetVendor{ID: "vector-de", Set: 63, Name: "N", Settings: VendorSettings{Host: "licenses.vector.com"}}))
-	f.Add(command(OpVendorShare.Op, &SetVendorShare{ID: "vector-de", Rate: 300}))
-	f.Add(command(OpVendorHost.Op, &VerifyVendorHost{ID: "vector-de", Host: "licenses.vector.com"}))
-	f.Add(command(OpUnregister.Op, &Unregister{ID: "mercedes", Intent: [16]byte{1}}))
-	f.Add(command(OpAdmit.Op, &AdmitTenant{ID: "mercedes", Intent: [16]byte{1}}))
-	f.Add(command(OpAdmitted.Op, &TenantAdmitted{ID: "mercedes"}))
-	f.Add(command(OpTokenCreate.Op, &CreateToken{Name: "ann", TokenHash: [32]byte{1}}))
-	f.Add(command(OpTokenRevoke.Op, &RevokeToken{Name: FirstToken}))
-	f.Add(command(OpTokenLogIn.Op, &LogInToken{Name: "ann", Session: AdminSession{TokenHash: [32]byte{2}, ExpiresMillis: 7}, Step: 1}))
-	f.Add(command(OpTokenOpenID.Op, &OpenIDLogIn{Name: "ann", Session: AdminSession{TokenHash: [32]byte{3}, ExpiresMillis: 7, Person: []byte("p"), State: [32]byte{4}}}))
-	f.Add(command(OpTokenLogOut.Op, &LogOutToken{Name: "ann", SessionHash: [32]byte{2}}))
-	f.Add(command(OpTokenUse.Op, &UseToken{Name: FirstToken, AtMillis: 7}))
-	f.Add(command(OpCertFilePut.Op, &PutCertFile{Name: "a/b", Content: []byte{1}, ForMillis: 7}))
-	f.Add(command(OpCertFileDelete.Op, &DeleteCertFiles{Name: "a", Holder: []byte{1}}))
-	f.Add(command(OpMoveTenant.Op, &MoveTenant{ID: "acme", To: 2}))
-	f.Add(command(OpAdvanceMove.Op, &AdvanceMove{ID: "acme", Epoch: 1, Stage: MoveCopying, Copied: true}))
-	f.Add(command(OpAddGroup.Op, &AddGroup{Group: Group{ID: 4, Region: "eu", Nodes: []string{"n1"}}}))
-	f.Add(command(OpSucceed.Op, &SucceedCluster{From: "c1", ClusterID: "c2", Secrets: []byte{1}, Groups: twoRegions().Groups}))
-	for _, sample := range licenseSamples() {
-		f.Add(command(sample.op, sample.body))
-	}
-	for _, sample := range lifeSamples() {
+	for _, sample := range commandSamples() {
 		f.Add(sample)
 	}
 	f.Fuzz(func(t *testing.T, b []byte) {

@@ -11,6 +11,9 @@ import (
 // StoreOf returns how a machine opens its folder.
 func StoreOf(cfg Config) fsm.StoreConfig { return cfg.store() }
 
+// Knows reports whether there is a command, and a query, with this number.
+func Knows(op fsm.Op) (command, query bool) { return operations[op] != nil, answers[op] != nil }
+
 // IsLoaded reports whether a machine reads the record under this key when it opens its folder.
 func IsLoaded(key []byte) bool { return kindByPrefix[key[0]].load != nil }
 

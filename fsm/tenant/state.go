@@ -130,8 +130,9 @@ type tenant struct {
 	dirty bool
 }
 
-// isCustomer reports whether t is neither a vendor's account nor the operators'.
-func (t *tenant) isCustomer() bool { return t.name[0] != '@' }
+// isCustomer reports whether t is neither a vendor's account nor the operators'. A tombstone
+// may have no name, since OpSettle does not check it.
+func (t *tenant) isCustomer() bool { return t.name != "" && t.name[0] != '@' }
 
 // pool is a license with its seats and usage counters.
 type pool struct {
