@@ -130,7 +130,8 @@ func (c *Trio) Start(which ...int) {
 				m, err := tenant.Open(tenant.Config{Dir: dir, Logger: logger, Group: uint32(id), Sealer: keys})
 				return hosted{m, &c.Asked[i][id]}, err
 			},
-			Tuning: cluster.Tuning{SnapshotEntries: 50, ClockPatience: -1}, Now: c.Now,
+			// The nodes share one clock. If a test moves it while they compare it, none must stop leading.
+			Tuning: cluster.Tuning{SnapshotEntries: 50, ClockPatience: -1, MaxClockOffset: math.MaxInt64}, Now: c.Now,
 		})
 		require.NoError(c.T, err)
 		c.mu.Lock()
