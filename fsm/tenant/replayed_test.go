@@ -32,13 +32,7 @@ func TestReleasesAgree(t *testing.T) {
 			files, err := os.ReadDir("testdata/sessions")
 			require.NoError(t, err)
 			for _, f := range files {
-				s := newSession(t)
-				datadriven.RunTest(t, "testdata/sessions/"+f.Name(), func(t *testing.T, d *datadriven.TestData) string {
-					s.r.t, s.steps = t, s.steps+1
-					s.run(d)
-					return d.Expected // TestSessions checks it
-				})
-				out += f.Name() + " " + replayed(t, s.r.log) + "\n"
+				out += f.Name() + " " + replayed(t, sessionLog(t, f.Name())) + "\n"
 			}
 			return out
 		}
@@ -48,6 +42,17 @@ func TestReleasesAgree(t *testing.T) {
 		}
 		return out
 	})
+}
+
+// sessionLog returns the log of a file in testdata/sessions.
+func sessionLog(t *testing.T, name string) []entry {
+	s := newSession(t)
+	datadriven.RunTest(t, "testdata/sessions/"+name, func(t *testing.T, d *datadriven.TestData) string {
+		s.r.t, s.steps = t, s.steps+1
+		s.run(d)
+		return d.Expected // TestSessions checks it
+	})
+	return s.r.log
 }
 
 // replayed returns the digests of what a new machine makes of a log.
