@@ -102,7 +102,7 @@ func TestRoutesAreToldApart(t *testing.T) {
 // TestCodesAreTheSpec: openapi.yaml lists every code, and only those.
 func TestCodesAreTheSpec(t *testing.T) {
 	schemas := specRoot().get("components", "schemas")
-	described := append(schemas.get("Code", "enum").texts(), schemas.get("Subcode", "x-extensible-enum").texts()...)
+	described := append(schemas.get("Code", "enum").texts(), schemas.get("Subcode", openList).texts()...)
 	var known []string
 	for i := range problemTypes {
 		known = append(known, string(problemTypes[i].code))
@@ -112,11 +112,26 @@ func TestCodesAreTheSpec(t *testing.T) {
 	sort.Strings(described)
 	sort.Strings(known)
 	require.Equal(t, known, described)
-	require.Equal(t, permissions(func(cloudlicenses.Action) bool { return true }), schemas.get("Permission", "enum").texts())
+	require.Equal(t, permissions(func(cloudlicenses.Action) bool { return true }), schemas.get("Permission", openList).texts())
 	layered := schemas.get("Layer", "enum").texts()
 	for i, layer := range layers {
 		require.Equal(t, string(layer), layered[i])
 	}
+}
+
+// TestOpenListsAreTheSpec: the lists that grow with releases are open, and have today's values.
+func TestOpenListsAreTheSpec(t *testing.T) {
+	listed := func(name string) []string { return specRoot().get("components", "schemas", name, openList).texts() }
+	require.ElementsMatch(t, asStrings(cloudlicenses.EventKinds), listed("EventKind"))
+	require.ElementsMatch(t, asStrings(cloudlicenses.AlertRules), listed("AlertRule"))
+	require.ElementsMatch(t, (^cloudlicenses.Scope(0)).Names(), listed("ScopeName"))
+}
+
+func asStrings[T ~string](values []T) (all []string) {
+	for _, v := range values {
+		all = append(all, string(v))
+	}
+	return all
 }
 
 // Programs send every member that is not set as null, and clients are generated from this. Where a

@@ -86,10 +86,18 @@ func (p specPart) texts() (texts []string) {
 	return texts
 }
 
-// specCompiler keeps the schemas that it has compiled.
+// openList is the keyword of an enum that later releases may add to.
+const openList = "x-extensible-enum"
+
+// specCompiler keeps the schemas that it has compiled. It takes open lists as closed, since this
+// release sends and accepts only the values that it lists.
 var specCompiler = sync.OnceValue(func() *jsonschema.Compiler {
+	closed, err := yaml.Parser().Unmarshal(bytes.ReplaceAll(openAPI, []byte(openList+":"), []byte("enum:")))
+	if err != nil {
+		panic(err)
+	}
 	compiler := jsonschema.NewCompiler()
-	if err := compiler.AddResource("openapi.yaml", specRoot().value); err != nil {
+	if err := compiler.AddResource("openapi.yaml", closed); err != nil {
 		panic(err)
 	}
 	return compiler

@@ -31,7 +31,7 @@ public final class Check {
   private static String generateKey(ApiClient owner) throws ApiException {
     KeysApi keys = new KeysApi(owner);
     GeneratedKey key = keys.generateKey(new KeyRequest().appName("java"), null);
-    equal(List.of(ScopeName.LICENSE_CHECKOUT, ScopeName.LICENSE_RETURN), key.getScopes());
+    equal(List.of("license:checkout", "license:return"), key.getScopes());
     equal(List.of("java"), keys.listKeys(null, null, null, LATEST, null).getItems().stream()
         .filter(listed -> listed.getKeyId().equals(key.getKeyId())).map(Key::getAppName).toList());
     equal(null, keys.listLimitedKeys(LATEST, null).getNextCursor());
