@@ -18,13 +18,24 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
 )
 
-// testdata/released/NAME has a data folder that the release NAME wrote (data.tgz), and what
-// that release answered about it (answers.json). Every later one opens it and answers alike.
+// testdata/released/NAME has what the release NAME wrote. Every later one opens it and answers alike.
+//
+//	data.tgz      a data folder of `dev`
+//	answers.json  what the release answered about it
+//	kept.json     keptFacts
+//	backup.tgz    a backup of the same cluster
+//	site.tgz      the folder of a site's agent; that of a machine stores nothing
+//	borrowed.tgz  the file of a borrowed seat
+//
+// The first release had no backups, agents or borrowed seats.
+const firstRelease = "2dec8a81790c"
 
 var (
-	keepRelease   = flag.String("keep", "", "keep a data folder of -released as that of the release of this name")
+	keepRelease   = flag.String("keep", "", "keep what -released writes as the release of this commit or tag")
 	releaseBinary = flag.String("released", "", "server of the release to keep")
 )
 
@@ -44,17 +55,44 @@ type kept struct {
 	token string // of the tenant's owner
 }
 
-func openKept(t *testing.T, server, data string) (*kept, *process) {
+// clockAt returns the flag that sets the clock of a server or agent.
+func clockAt(at time.Time) string { return "--clock-offset=" + time.Until(at).String() }
+
+func openKept(t *testing.T, server, data string, at time.Time) (*kept, *process) {
 	t.Helper()
-	p := startAs(t, server, "dev", "--nodes", "1", "--data-dir", data, "--http", "127.0.0.1:0")
+	p := startAs(t, server, "dev", "--nodes", "1", "--data-dir", data, "--http", "127.0.0.1:0", clockAt(at))
 	k := &kept{t: t, ready: p.await()}
-	var login struct{ Token string }
-	reply := k.do("tenant", "POST", "/api/v1/login", map[string]string{"email": k.ready.Demo.AdminEmail, "password": k.ready.Demo.AdminPassword})
-	if err := json.Unmarshal(reply, &login); err != nil {
-		t.Fatal(err)
-	}
-	k.token = login.Token
+	k.logIn()
 	return k, p
+}
+
+func (k *kept) logIn() {
+	k.t.Helper()
+	k.token = k.send("tenant POST /api/v1/login", `{"email":%q,"password":%q}`, k.ready.Demo.AdminEmail, k.ready.Demo.AdminPassword).text("token")
+}
+
+// send is do for a request such as "tenant PUT /path", whose body is formatted.
+func (k *kept) send(request, format string, args ...any) (reply agentReply) {
+	k.t.Helper()
+	var body any
+	if format != "" {
+		body = json.RawMessage(fmt.Sprintf(format, args...))
+	}
+	words := strings.Fields(request)
+	if text := k.do(words[0], words[1], words[2], body); len(text) > 0 {
+		require.NoError(k.t, json.Unmarshal(text, &reply.body))
+	}
+	return reply
+}
+
+// command runs a command of a server's binary against the cluster.
+func (k *kept) command(server string, args ...string) {
+	k.t.Helper()
+	cmd := exec.CommandContext(k.t.Context(), server, args...)
+	cmd.Env = append(os.Environ(), "LICENSE_SERVER_URL="+k.ready.Demo.TenantURL, "LICENSE_API_KEY="+k.ready.Demo.APIKey,
+		"CLOUDLICENSES_ADMIN_URL="+k.ready.Nodes[0].Admin, "CLOUDLICENSES_ADMIN_TOKEN="+k.ready.AdminToken)
+	out, err := cmd.CombinedOutput()
+	require.NoError(k.t, err, "%v: %s", args, out)
 }
 
 // do sends a request to a site: admin, vendor, tenant (with the owner's session) or key (the
@@ -128,10 +166,10 @@ func (k *kept) lasting(reply []byte) (v any) {
 	return v
 }
 
-func unpackReleased(t *testing.T, folder string) string {
+func unpackReleased(t *testing.T, folder, archive string) string {
 	t.Helper()
 	data := t.TempDir()
-	if out, err := exec.CommandContext(t.Context(), "tar", "-xzf", filepath.Join(folder, "data.tgz"), "-C", data).CombinedOutput(); err != nil {
+	if out, err := exec.CommandContext(t.Context(), "tar", "-xzf", filepath.Join(folder, archive), "-C", data).CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
 	return data
@@ -145,7 +183,7 @@ func TestDump(t *testing.T) {
 		t.Fatalf("%v: no folders", err)
 	}
 	for _, folder := range folders {
-		data := unpackReleased(t, folder)
+		data := unpackReleased(t, folder, "data.tgz")
 		dump := func(what string, visit func(line []byte)) {
 			t.Helper()
 			command := exec.CommandContext(t.Context(), binary, "debug", "dump", what, "--data-dir", filepath.Join(data, "n1"), "--kek-file", filepath.Join(data, "kek.key"))
@@ -214,111 +252,4 @@ func keeps(want, got any) bool {
 		return ok && slices.EqualFunc(want, list, keeps)
 	}
 	return reflect.DeepEqual(want, got)
-}
-
-// TestReleasedFolders opens the folders of all releases, and compares what is in them.
-func TestReleasedFolders(t *testing.T) {
-	folders, err := filepath.Glob("testdata/released/*")
-	if err != nil || len(folders) == 0 {
-		t.Fatalf("%v: no folders", err)
-	}
-	for _, folder := range folders {
-		t.Run(filepath.Base(folder), func(t *testing.T) {
-			text, err := os.ReadFile(filepath.Join(folder, "answers.json"))
-			if err != nil {
-				t.Fatal(err)
-			}
-			answers := map[string]any{}
-			if err := json.Unmarshal(text, &answers); err != nil {
-				t.Fatal(err)
-			}
-			data := unpackReleased(t, folder)
-			k, _ := openKept(t, binary, data)
-			for question, want := range answers {
-				site, path, _ := strings.Cut(question, " ")
-				if got := k.lasting(k.do(site, http.MethodGet, path, nil)); !keeps(want, got) {
-					t.Errorf("%s: want\n%v, got\n%v", question, want, got)
-				}
-			}
-			var proof struct{ Valid bool }
-			if err := json.Unmarshal(k.do("admin", http.MethodGet, "/v1/tenants/mercedes/audit/verify", nil), &proof); err != nil || !proof.Valid {
-				t.Errorf("the audit chain is broken: %v", err)
-			}
-			k.do("key", http.MethodPost, "/api/v1/licenses/checkout", map[string]any{"product_id": k.ready.Demo.ProductID, "user": "new@mercedes.com"})
-		})
-	}
-}
-
-// TestKeepRelease writes a folder of testdata/released.
-func TestKeepRelease(t *testing.T) {
-	if *keepRelease == "" {
-		t.Skip("only with -keep NAME -released SERVER, when there is a new release")
-	}
-	data := t.TempDir()
-	k, p := openKept(t, *releaseBinary, data)
-	k.use()
-	p.stop()
-	k, p = openKept(t, *releaseBinary, data)
-	answers, month := map[string]any{}, time.Now().UTC().Format("2006-01")
-	for _, question := range []string{
-		"admin /v1/tenants", "admin /v1/vendors", "admin /v1/tenants/mercedes/overage?month=" + month, "admin /v1/tenants/mercedes/audit?limit=12",
-		"tenant /api/v1/users", "tenant /api/v1/keys", "tenant /api/v1/webhooks", "tenant /api/v1/settings", "tenant /api/v1/plan", "tenant /api/v1/vendors",
-		"vendor /api/v1/products", "vendor /api/v1/customers", "vendor /api/v1/licenses", "vendor /api/v1/settings",
-		fmt.Sprintf("vendor /api/v1/billing/overage?start_date=%s-01&end_date=%s&format=json", month, time.Now().UTC().Format(time.DateOnly)),
-	} {
-		site, path, _ := strings.Cut(question, " ")
-		answers[question] = k.lasting(k.do(site, http.MethodGet, path, nil))
-	}
-	p.stop()
-	folder := filepath.Join("testdata/released", *keepRelease)
-	text, err := json.MarshalIndent(answers, "", "  ")
-	if err == nil {
-		err = os.MkdirAll(folder, 0o755)
-	}
-	if err == nil {
-		err = os.WriteFile(filepath.Join(folder, "answers.json"), append(text, '\n'), 0o644)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	if out, err := exec.CommandContext(t.Context(), "tar", "-czf", filepath.Join(folder, "data.tgz"), "-C", data, ".").CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
-}
-
-// use leaves something of each kind in a cluster's data.
-func (k *kept) use() {
-	k.t.Helper()
-	type members = map[string]any
-	demo := &k.ready.Demo
-	var leases []string
-	for n := range 9 { // 5 committed, 4 overage
-		var lease struct {
-			ID string `json:"lease_id"`
-		}
-		reply := k.do("key", "POST", "/api/v1/licenses/checkout", members{
-			"product_id": demo.ProductID, "user": fmt.Sprintf("user-%d@mercedes.com", n), "metadata": members{"build": n},
-		})
-		if err := json.Unmarshal(reply, &lease); err != nil {
-			k.t.Fatal(err)
-		}
-		leases = append(leases, lease.ID)
-	}
-	k.do("key", "POST", "/api/v1/licenses/return", members{"lease_id": leases[8]})
-	k.do("tenant", "POST", "/api/v1/users", members{"email": "bob@mercedes.com", "name": "Bob", "role": "billing"})
-	k.do("tenant", "POST", "/api/v1/webhooks", members{"url": "http://127.0.0.1:1/hook", "events": []string{"license.revoked"}})
-	k.do("tenant", "POST", "/api/v1/keys/generate", members{"app_name": "build farm", "allowed_ip_ranges": []string{"10.0.0.0/8"}, "checkouts_per_minute": 30})
-	k.do("vendor", "POST", "/api/v1/products", members{"product_id": "canoe", "name": "CANoe", "min_lib_version": "1.2.0"})
-	year := time.Now().UTC().Year()
-	k.do("vendor", "POST", "/api/v1/licenses/generate", members{ // waits for its tenant
-		"crm_opportunity_id": "SF-00000042",
-		"customer":           members{"crm_account_id": "ACC-42", "name": "Falke Automotive AG", "tenant_id": "falke", "contact_email": "licenses@falke.example"},
-		"product":            members{"id": "canoe", "name": "CANoe"},
-		"entitlement": members{
-			"total_licenses": 20, "commit_qty": 5, "max_overage": 15,
-			"pricing": members{"commit_fee_monthly": 5000, "overage_per_use": 500, "currency": "EUR"},
-		},
-		"contract":       members{"start_date": fmt.Sprintf("%d-01-01", year), "end_date": fmt.Sprintf("%d-12-31", year+50), "auto_renew": false, "billing_cycle": "monthly"},
-		"auto_provision": true,
-	})
 }

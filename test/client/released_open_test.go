@@ -1,0 +1,194 @@
+package client
+
+import (
+	"encoding/json"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/descope/virtualwebauthn"
+	"github.com/stretchr/testify/require"
+
+	licenseclient "github.com/cloudlicenses/cloudlicenses/clients/go"
+)
+
+// keptFacts are what the users of a kept cluster know.
+type keptFacts struct {
+	// At is when the cluster stopped. Tests set their clocks by it, and so pass on any date.
+	At                       time.Time
+	Lease, Ticket, SiteLease string
+	Passkey                  virtualwebauthn.Credential
+	UserHandle               []byte
+}
+
+// stillTime is shortly before the cluster stopped. A machine's clock never goes back, so at this
+// time it stands still, and nothing expires during a slow test.
+func (f *keptFacts) stillTime() time.Time { return f.At.Add(-2 * time.Minute) }
+
+func readKept(t *testing.T, file string, into any) (text []byte) {
+	t.Helper()
+	text, err := os.ReadFile(file)
+	require.NoError(t, err)
+	require.NoError(t, json.Unmarshal(text, into))
+	return text
+}
+
+// TestReleasedFolders opens what each release wrote, compares the answers, and goes on working with it.
+func TestReleasedFolders(t *testing.T) {
+	folders, err := filepath.Glob("testdata/released/*")
+	require.NoError(t, err)
+	require.NotEmpty(t, folders)
+	for _, folder := range folders {
+		t.Run(filepath.Base(folder), func(t *testing.T) {
+			var facts keptFacts
+			readKept(t, filepath.Join(folder, "kept.json"), &facts)
+			data := unpackReleased(t, folder, "data.tgz")
+			k, p := openKept(t, binary, data, facts.stillTime())
+			k.answersAsKept(folder)
+			if filepath.Base(folder) == firstRelease {
+				return
+			}
+			k.logsInByPasskey(&facts)
+			k.servesTicket(&facts)
+			k.returnsBorrowed(folder, &facts)
+			k.settlesSite(folder, &facts)
+			p.stop()
+
+			restored := k.restore(folder, data, &facts)
+			restored.answersAsKept(folder)
+			restored.send("key POST /api/v1/licenses/heartbeat", `{"lease_id":%q}`, facts.Lease)
+
+			k, _ = openKept(t, binary, unpackReleased(t, folder, "data.tgz"), facts.At.AddDate(10, 0, 0))
+			k.checkOut("portable", "later", "")
+			k.verifiesAudit()
+		})
+	}
+}
+
+func (k *kept) items(site, list string) []any {
+	k.t.Helper()
+	return k.send(site+" GET /api/v1/"+list, "").body["items"].([]any)
+}
+
+func (k *kept) checkOut(product, user, more string) agentReply {
+	k.t.Helper()
+	return k.send("key POST /api/v1/licenses/checkout", `{"product_id":%q,"user":"%s@mercedes.com"%s}`, product, user, more)
+}
+
+func (k *kept) answersAsKept(folder string) {
+	k.t.Helper()
+	var answers map[string]any
+	readKept(k.t, filepath.Join(folder, "answers.json"), &answers)
+	for question, want := range answers {
+		site, path, _ := strings.Cut(question, " ")
+		if got := k.lasting(k.do(site, http.MethodGet, path, nil)); !keeps(want, got) {
+			k.t.Errorf("%s: want\n%v, got\n%v", question, want, got)
+		}
+	}
+	k.checkOut(k.ready.Demo.ProductID, "new", "")
+	k.verifiesAudit()
+}
+
+func (k *kept) verifiesAudit() {
+	k.t.Helper()
+	require.Equal(k.t, true, k.send("admin GET /v1/tenants/mercedes/audit/verify", "").body["valid"])
+}
+
+func (k *kept) relyingParty() virtualwebauthn.RelyingParty {
+	return virtualwebauthn.RelyingParty{ID: "mercedes.localhost", Origin: k.ready.Demo.TenantURL}
+}
+
+func (k *kept) logsInByPasskey(facts *keptFacts) {
+	options, err := virtualwebauthn.ParseAssertionOptions(string(k.do("tenant", "POST", "/api/v1/login/passkey/options", nil)))
+	require.NoError(k.t, err)
+	device := virtualwebauthn.NewAuthenticatorWithOptions(virtualwebauthn.AuthenticatorOptions{UserHandle: facts.UserHandle})
+	answer := virtualwebauthn.CreateAssertionResponse(k.relyingParty(), device, facts.Passkey, *options)
+	require.NotEmpty(k.t, k.send("tenant POST /api/v1/login/passkey", `{"passkey":%s}`, answer).text("token"))
+}
+
+func (k *kept) servesTicket(facts *keptFacts) {
+	k.send("key POST /api/v1/licenses/return", `{"lease_id":%q}`, facts.Lease)
+	require.NotEmpty(k.t, k.checkOut("scarce", "second", `,"wait_seconds":1,"ticket_id":"`+facts.Ticket+`"`).text("lease_id"))
+}
+
+func onlyFile(t *testing.T, pattern string) string {
+	t.Helper()
+	files, err := filepath.Glob(pattern)
+	require.NoError(t, err)
+	require.Len(t, files, 1, pattern)
+	return files[0]
+}
+
+func (k *kept) returnsBorrowed(folder string, facts *keptFacts) {
+	t := k.t
+	var file struct{ Fingerprint string }
+	text := readKept(t, onlyFile(t, filepath.Join(unpackReleased(t, folder, "borrowed.tgz"), "*.go.json")), &file)
+	options := licenseclient.Options{ServerURL: k.ready.Demo.TenantURL, APIKey: k.ready.Demo.APIKey, LeaseDir: filepath.Join(t.TempDir(), "leases"), Fingerprint: file.Fingerprint}
+	options.BorrowTrust.Now = func() time.Time { return facts.At }
+	c := connect(t, options)
+	// The file's name depends on the machine's id, so the kept file replaces one that is made here.
+	_, err := c.Borrow(t.Context(), seat("portable"), time.Hour)
+	require.NoError(t, err)
+	require.NoError(t, os.WriteFile(onlyFile(t, filepath.Join(options.LeaseDir, "*.go.json")), text, 0o600))
+
+	borrowed, err := c.Borrowed("portable")
+	require.NoError(t, err)
+	require.Equal(t, "traveler", borrowed.User)
+	require.NoError(t, borrowed.Extend(t.Context(), 20*24*time.Hour))
+	leases := len(k.items("tenant", "leases"))
+	require.NoError(t, borrowed.Return(t.Context()))
+	require.Len(t, k.items("tenant", "leases"), leases-1)
+}
+
+// startSite runs a site's agent on a folder that has the server's keys, too.
+func (k *kept) startSite(server, dir string, at time.Time) (agentDoor, *process) {
+	p := startAs(k.t, server, "agent", "--listen", "127.0.0.1:0", "--offline", "--server", k.ready.Demo.TenantURL,
+		"--data-dir", dir, "--jwks", filepath.Join(dir, "jwks.json"), clockAt(at))
+	p.await()
+	var ready struct{ URLs []string }
+	readKept(k.t, p.ready, &ready)
+	return agentAt(k.t, ready.URLs[0], k.ready.Demo.APIKey), p
+}
+
+const siteSeat = `{"product_id":"portable","user":"anna"}`
+
+// settlesSite goes on with a site that has two seats, one of them in use.
+func (k *kept) settlesSite(folder string, facts *keptFacts) {
+	dir := unpackReleased(k.t, folder, "site.tgz")
+	site, _ := k.startSite(binary, dir, facts.At)
+	first := site.do(200, "heartbeat", `{"lease_id":"`+facts.SiteLease+`"}`)
+	second := site.do(201, "checkout", siteSeat)
+	site.do(409, "checkout", siteSeat)
+	site.do(200, "return", first.leaseOf())
+	site.do(200, "return", second.leaseOf())
+	leases, settlement := len(k.items("tenant", "leases")), filepath.Join(k.t.TempDir(), "settlement.json")
+	k.command(binary, "agent", "settle", "--data-dir", dir, "--product", "portable", "--out", settlement)
+	k.command(binary, "agent", "submit", settlement)
+	require.Len(k.t, k.items("tenant", "leases"), leases-1)
+}
+
+// restore starts a new cluster from the kept backup.
+func (k *kept) restore(folder, data string, facts *keptFacts) *kept {
+	t, dir, kek := k.t, k.t.TempDir(), filepath.Join(data, "kek.key")
+	run(t, nil, "cluster", "restore", unpackReleased(t, folder, "backup.tgz"), "--kek-file", kek, "--data-dir", dir, "--node-id", "n1", "--nodes", "n1", "--replicas", "1")
+	port := freePorts(t, 4)
+	restored := &kept{t: t, ready: k.ready}
+	restored.ready.Nodes = start(t, append(soleNode(dir, kek, port), "--insecure", clockAt(facts.stillTime()))...).await().Nodes
+	restored.ready.Demo.TenantURL = "http://mercedes.localhost:" + strconv.Itoa(port)
+	restored.ready.Demo.VendorURL = "http://vendors.localhost:" + strconv.Itoa(port)
+	restored.logIn()
+	return restored
+}
+
+// soleNode returns the arguments that run the node of a `dev` cluster as a server, on four ports.
+func soleNode(dir, kek string, port int) []string {
+	at := func(n int) string { return "127.0.0.1:" + strconv.Itoa(port+n) }
+	return []string{
+		"server", "--node-id", "n1", "--data-dir", dir, "--kek-file", kek, "--domain", "localhost", "--region", "eu-central",
+		"--http", at(0), "--admin", at(1), "--raft", at(2), "--gossip", at(3),
+	}
+}
