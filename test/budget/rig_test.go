@@ -1,0 +1,158 @@
+//go:build !race
+
+package budget
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"runtime"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"github.com/valyala/fasthttp"
+
+	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/api"
+	"github.com/cloudlicenses/cloudlicenses/cluster"
+	"github.com/cloudlicenses/cloudlicenses/fsm"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant"
+	"github.com/cloudlicenses/cloudlicenses/internal/shardtest"
+	"github.com/cloudlicenses/cloudlicenses/secrets"
+	"github.com/cloudlicenses/cloudlicenses/shard"
+)
+
+// pause is the time between a lease's checkout, heartbeat and return.
+const pause = time.Minute
+
+// rig is the public API on a socket, with a tenant machine behind it. It applies commands without Raft,
+// whose batches and timers depend on how busy the processor is.
+type rig struct {
+	*shardtest.Script // the directory and the clock
+
+	t       *testing.T
+	config  tenant.Config
+	machine *tenant.Machine
+	replies []cluster.Reply
+	single  [1][]byte
+
+	logBytes, machineAllocs atomic.Int64
+
+	key      string
+	conn     net.Conn
+	reader   *bufio.Reader
+	response fasthttp.Response
+}
+
+func newRig(t *testing.T) *rig {
+	runtime.GOMAXPROCS(1) // as in testing.AllocsPerRun: each processor has pools of its own
+	keys, err := secrets.NewKeys(make([]byte, secrets.KEKBytes))
+	require.NoError(t, err)
+	quiet := slog.New(slog.DiscardHandler)
+	r := &rig{Script: shardtest.NewScript(t).Join(), t: t, key: secrets.NewAPIKey("acme")}
+	r.config = tenant.Config{Dir: t.TempDir(), Group: 1, Logger: quiet, Store: fsm.Options{WriteEvery: -1, FlushEvery: -1}}
+	r.open()
+	t.Cleanup(func() { require.NoError(t, r.machine.Close()) })
+	s := shard.New(shard.Config{Node: r.Node, Engine: r, Domain: "localhost", Logger: quiet, Now: func() time.Time { return r.Now }})
+	require.NoError(t, s.Boot(t.Context(), shard.BootConfig{Keys: keys, Region: "eu-central", DataDir: r.Dir}))
+	require.NoError(t, r.Node.Shutdown(t.Context())) // only Boot needs it, and it allocates
+
+	_, _, err = shard.Do(t.Context(), s, "acme", license.OpTenant, &license.PutTenant{Epoch: 1})
+	require.NoError(t, err)
+	_, _, err = shard.Do(t.Context(), s, "acme", license.OpLicenses, &license.PutLicenses{Licenses: []license.License{{
+		ID: "lic-vector-acme-2026-001", VendorID: "vector", ProductID: "cad", Status: cloudlicenses.LicenseProvisioned,
+		Terms: license.Terms{Total: 100_000, CommitQty: 100_000, Currency: "EUR"},
+	}}})
+	require.NoError(t, err)
+	_, _, err = shard.Do(t.Context(), s, "acme", license.OpKey, &license.PutKey{By: license.By{Platform: true}, Key: license.Key{
+		ID: "key-1", Hash: secrets.HashAPIKey(s.Secrets().KeyHMAC, r.key), Scopes: cloudlicenses.ScopeCheckout | cloudlicenses.ScopeReturn,
+	}})
+	require.NoError(t, err)
+
+	r.conn, err = net.Dial("tcp", shardtest.Serve(t, api.New(api.Config{Shard: s, Domain: "localhost", Logger: quiet})))
+	require.NoError(t, err)
+	t.Cleanup(func() { r.conn.Close() })
+	r.reader = bufio.NewReader(r.conn)
+	return r
+}
+
+func (r *rig) open() {
+	var err error
+	r.machine, err = tenant.Open(r.config)
+	require.NoError(r.t, err)
+}
+
+// records returns what is in Pebble once everything is written.
+func (r *rig) records() map[string]string {
+	require.NoError(r.t, r.machine.Close())
+	all := map[string]string{}
+	require.NoError(r.t, tenant.Dump(r.config, func(key, value []byte) error {
+		all[string(key)] = string(value)
+		return nil
+	}))
+	r.open()
+	return all
+}
+
+func allocations() int64 {
+	var stats runtime.MemStats
+	runtime.ReadMemStats(&stats)
+	return int64(stats.Mallocs)
+}
+
+// post returns the allocations of a request, and the machine's share of them. It makes none itself meanwhile.
+func (r *rig) post(route, body string) (all, machine int) {
+	request := fmt.Appendf(nil, "POST /api/v1/licenses/%s HTTP/1.1\r\nHost: acme.localhost\r\nAuthorization: Bearer %s\r\n"+
+		"Content-Type: application/json\r\nContent-Length: %d\r\n\r\n%s", route, r.key, len(body), body)
+	r.machineAllocs.Store(0)
+	before := allocations()
+	_, err := r.conn.Write(request)
+	if err == nil {
+		err = r.response.Read(r.reader)
+	}
+	after := allocations()
+	require.NoError(r.t, err)
+	require.Contains(r.t, string(r.response.Body()), `"lease_id"`)
+	require.NotContains(r.t, string(r.response.Body()), `"code"`)
+	return int(after - before), int(r.machineAllocs.Load())
+}
+
+func (r *rig) Propose(ctx context.Context, group cluster.GroupID, command []byte) (cluster.Reply, error) {
+	r.single[0] = command
+	replies, err := r.ProposeAll(ctx, group, r.single[:])
+	if err != nil {
+		return cluster.Reply{}, err
+	}
+	return replies[0], nil
+}
+
+func (r *rig) ProposeAll(_ context.Context, _ cluster.GroupID, commands [][]byte) ([]cluster.Reply, error) {
+	index, now, before := r.machine.AppliedIndex()+1, r.Now.UnixMilli(), allocations()
+	for _, command := range commands {
+		if r.machine.Admit(now, command) != nil {
+			return nil, errors.New("a command was not admitted")
+		}
+		r.logBytes.Add(int64(len(command)))
+	}
+	results, err := r.machine.Apply(index, now, commands, true)
+	r.machineAllocs.Add(allocations() - before)
+	r.replies = r.replies[:0]
+	for _, result := range results {
+		r.replies = append(r.replies, cluster.Reply{Value: result, Index: index})
+	}
+	return r.replies, err
+}
+
+func (r *rig) Query(ctx context.Context, group cluster.GroupID, query []byte, opt cluster.ReadOptions) (cluster.Reply, error) {
+	if group == shard.DirectoryGroup {
+		return r.Script.Query(ctx, group, query, opt)
+	}
+	answer, err := r.machine.Query(query)
+	return cluster.Reply{Value: answer, Index: r.machine.AppliedIndex()}, err
+}
