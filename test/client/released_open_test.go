@@ -81,11 +81,11 @@ func (k *kept) checkOut(product, user, more string) agentReply {
 
 func (k *kept) answersAsKept(folder string) {
 	k.t.Helper()
-	var answers map[string]any
+	var answers map[string]json.RawMessage
 	readKept(k.t, filepath.Join(folder, "answers.json"), &answers)
-	for question, want := range answers {
+	for question, answer := range answers {
 		site, path, _ := strings.Cut(question, " ")
-		if got := k.lasting(k.do(site, http.MethodGet, path, nil)); !keeps(want, got) {
+		if want, got := k.lasting(answer), k.lasting(k.do(site, http.MethodGet, path, nil)); !keeps(want, got) {
 			k.t.Errorf("%s: want\n%v, got\n%v", question, want, got)
 		}
 	}

@@ -134,6 +134,7 @@ func (k *kept) do(site, method, path string, body any) []byte {
 // changing are members that change as time passes, or with a login.
 var changing = map[string]bool{
 	"last_login_at": true, "last_used_at": true, "in_use": true, "commit_in_use": true, "overage_in_use": true, "available": true,
+	"consecutive_failures": true, // a pending delivery is tried again
 }
 
 // lasting returns a reply without what may change, and without the cluster's port.
