@@ -132,6 +132,10 @@ type ReplicaStatus struct {
 	AppliedIndex uint64 `json:"applied_index"`
 	// DiffersFrom lists the nodes whose replicas are from another time than this one.
 	DiffersFrom []string `json:"differs_from,omitempty"`
+	// Behind is set while it catches up with its leader.
+	Behind bool `json:"behind,omitempty"`
+	// Halt is set once it has stopped after a panic. A voter's role is then unknown.
+	Halt *Halt `json:"halt,omitempty"`
 }
 
 // GroupStatus is one group as the cluster sees it.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"sync"
@@ -14,6 +15,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/panics"
 	"github.com/cloudlicenses/cloudlicenses/internal/plant"
 )
 
@@ -31,7 +33,11 @@ type applier struct {
 	// passed checks a gap between two entries that Raft delivered in a row. It returns an
 	// error unless all entries in the gap are of the kinds that Raft does not pass on.
 	passed func(from, to uint64) error
-	fail   func(error)
+	// skips reports whether an entry is kept from the machine; see skip.go.
+	skips func(index uint64) (bool, error)
+	fail  func(error)                     // ends the node
+	halt  func(entry uint64, cause error) // stops the replica alone
+	log   *slog.Logger
 
 	chronicle chronicle
 
@@ -58,7 +64,8 @@ var _ raft.BatchingFSM = (*applier)(nil)
 
 func newApplier(group GroupID, m Machine, origin uint64, dir string, fail func(error)) *applier {
 	a := &applier{
-		group: group, machine: m, origin: origin, dir: dir, fail: fail,
+		group: group, machine: m, origin: origin, dir: dir, fail: fail, log: slog.Default(),
+		halt: func(_ uint64, err error) { fail(err) }, skips: func(uint64) (bool, error) { return false, nil },
 		durable: func(uint64) error { return nil }, answer: func([]byte, [][]byte, uint64, time.Time) {},
 		passed: func(from, to uint64) error { return fmt.Errorf("entries %d to %d are missing", from, to) },
 	}
@@ -100,9 +107,7 @@ func (a *applier) ApplyBatch(logs []*raft.Log) []any {
 			results, err = a.apply(l)
 		}
 		if err != nil {
-			// The state can no longer be trusted: nothing more is applied or answered.
-			a.failed.Store(true)
-			a.fail(fmt.Errorf("group %d, log entry %d: %w", a.group, l.Index, err))
+			a.giveUp(l.Index, fmt.Errorf("group %d, log entry %d: %w", a.group, l.Index, err))
 		}
 		if a.failed.Load() {
 			answers[i] = errMachineFailed
@@ -130,11 +135,30 @@ func (a *applier) follows(index uint64) error {
 
 var errMachineFailed = errors.New("machine has failed")
 
-func (a *applier) apply(l *raft.Log) ([][]byte, error) {
+// giveUp ends the applier: the state can no longer be trusted, so nothing more is applied or answered.
+func (a *applier) giveUp(entry uint64, err error) {
+	a.failed.Store(true)
+	switch {
+	case errors.Is(err, panics.ErrPanic):
+		a.halt(entry, err)
+	case !errors.Is(err, ErrClosed):
+		a.fail(err)
+	}
+}
+
+func (a *applier) apply(l *raft.Log) (results [][]byte, err error) {
+	defer func() {
+		if recovered := recover(); recovered != nil {
+			err = panics.Report(a.log, panics.Machine, recovered, "group", a.group, "entry", l.Index)
+		}
+	}()
 	if a.failed.Load() {
 		return nil, nil
 	}
 	if err := a.durable(l.Index); err != nil {
+		return nil, err
+	}
+	if skip, err := a.skips(l.Index); skip || err != nil {
 		return nil, err
 	}
 	origin, e, err := splitEntry(l.Data)
@@ -145,7 +169,7 @@ func (a *applier) apply(l *raft.Log) ([][]byte, error) {
 	if e.WantResults = origin == a.origin; e.WantResults {
 		a.began = time.Now()
 	}
-	results, err := a.machine.Apply(e)
+	results, err = a.machine.Apply(e)
 	if err == nil && e.WantResults && len(results) != len(e.Commands) {
 		err = fmt.Errorf("machine gave %d results for %d commands", len(results), len(e.Commands))
 	}
@@ -207,10 +231,17 @@ func (a *applier) wait(ctx context.Context, index uint64) error {
 // Snapshot implements raft.FSM. After a start the machine may be ahead of what Raft has
 // delivered; until Raft has caught up, a snapshot would gain nothing.
 func (a *applier) Snapshot() (raft.FSMSnapshot, error) {
+	if a.failed.Load() { // Raft would take the snapshot to include the entries that were not applied
+		return nil, errMachineFailed
+	}
 	if a.seen < a.machine.AppliedIndex() {
 		return nil, errors.New("still reading the log after the start")
 	}
-	s, err := a.machine.Snapshot()
+	var s Snapshot
+	err := panics.Catch(a.log, panics.Machine, func() (err error) { s, err = a.machine.Snapshot(); return err }, "group", a.group)
+	if errors.Is(err, panics.ErrPanic) {
+		a.giveUp(0, err)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -239,10 +270,12 @@ func (s *machineSnapshot) Release() { s.snapshot.Release() }
 // Restore implements raft.FSM: it replaces the machine's state with that of a snapshot.
 func (a *applier) Restore(r io.ReadCloser) error {
 	defer r.Close()
-	if err := a.restore(r); err != nil {
-		a.failed.Store(true)
+	if a.failed.Load() {
+		return errMachineFailed
+	}
+	if err := panics.Catch(a.log, panics.Machine, func() error { return a.restore(r) }, "group", a.group); err != nil {
 		err = fmt.Errorf("group %d: restore snapshot: %w", a.group, err)
-		a.fail(err)
+		a.giveUp(0, err)
 		return err
 	}
 	return nil

@@ -29,7 +29,7 @@ func (n *Node) Holds(id GroupID) bool { return n.group(id) != nil }
 // files stay as they are until they are released.
 func (n *Node) Capture(ctx context.Context, id GroupID, minIndex uint64) (*Capture, error) {
 	g := n.group(id)
-	if g == nil {
+	if g == nil || g.halted() != nil {
 		return nil, ErrNoGroup
 	}
 	pause := time.NewTicker(TickInterval)

@@ -99,6 +99,13 @@ func (c *clockGuard) right(peer string) bool {
 	return measured && !c.split && (offset-c.middle).Abs() <= c.limit
 }
 
+// undecided reports whether half of the clocks disagree with the other half, so that no node leads.
+func (c *clockGuard) undecided() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.split
+}
+
 // ahead returns how far this node's clock is ahead of the median.
 func (c *clockGuard) ahead() time.Duration {
 	c.mu.Lock()

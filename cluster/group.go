@@ -6,7 +6,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"math"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -53,6 +52,12 @@ type group struct {
 
 	arriving atomic.Bool // the replica has moved here, and does not answer yet
 
+	haltedBy atomic.Pointer[Halt]
+	halting  chan struct{} // closed once haltedBy is set
+	marks    marks
+	skipped  chan struct{} // an entry was skipped
+
+	closing sync.Once
 	tick    chan struct{} // from the pulse, while this node leads
 	grown   chan struct{} // the log has grown enough for a snapshot
 	stop    chan struct{}
@@ -67,9 +72,12 @@ func (n *Node) openGroup(id GroupID, form []raft.Server) (*group, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
 	}
-	g := &group{id: id, node: n, led: make(chan struct{}), stop: make(chan struct{}),
+	g := &group{id: id, node: n, led: make(chan struct{}), stop: make(chan struct{}), halting: make(chan struct{}), skipped: make(chan struct{}, 1),
 		tick: make(chan struct{}, 1), grown: make(chan struct{}, 1), metrics: n.metrics.group(id), asked: map[raft.ServerID]chan struct{}{}}
-	var err error
+	err := g.marks.load(n.cfg.DataDir, id)
+	if err != nil {
+		return nil, err
+	}
 	if g.machine, err = n.cfg.NewMachine(id, dir); err != nil {
 		return nil, fmt.Errorf("open group %d: %w", id, err)
 	}
@@ -81,6 +89,7 @@ func (n *Node) openGroup(id GroupID, form []raft.Server) (*group, error) {
 	_, _ = rand.Read(seed[:])
 	origin := binary.BigEndian.Uint64(seed[:])
 	g.apply = newApplier(id, g.machine, origin, n.cfg.DataDir, n.fail)
+	g.apply.log, g.apply.halt, g.apply.skips = n.log, g.halt, g.skips
 	there, err := g.recover()
 	if err != nil {
 		return nil, err
@@ -102,6 +111,7 @@ func (n *Node) openGroup(id GroupID, form []raft.Server) (*group, error) {
 	g.stopped.Add(2)
 	go g.follow()
 	go g.compact()
+	go g.closeOnHalt()
 	return g, nil
 }
 
@@ -251,7 +261,7 @@ func (n *Node) raftConfig(id GroupID) *raft.Config {
 
 // admit returns an error unless this node may append to the log.
 func (g *group) admit() error {
-	if g.raft.State() != raft.Leader || !g.node.guard.ok() {
+	if g.raft.State() != raft.Leader || !g.node.guard.ok() || g.halted() != nil {
 		return ErrNoLeader
 	}
 	return nil
@@ -323,7 +333,7 @@ func (g *group) follow() {
 				go func() { opening <- g.handOver(to, "this node is drained") }()
 			}
 		default:
-			if cmd := g.machine.Due(g.node.clock.now().UnixMilli()); cmd != nil {
+			if cmd := g.due(); cmd != nil {
 				busy = true
 				go func() { opening <- g.batch.propose(ctx, [][]byte{cmd}, make([]Reply, 1)) }()
 			}
@@ -348,6 +358,9 @@ func (g *group) openTerm(ctx context.Context) error {
 		return err
 	}
 	g.fresh.hear(reply[0].Index, began)
+	g.node.mu.Lock()
+	g.node.noteLeader(g.id, g.node.cfg.NodeID, term, time.Time{}) // calls to its predecessor stop waiting
+	g.node.mu.Unlock()
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.raft.State() == raft.Leader && g.raft.CurrentTerm() == term && g.leads.Load() != term {
@@ -485,54 +498,6 @@ func poke(c chan<- struct{}) {
 	}
 }
 
-// compact takes a snapshot whenever the log has grown by SnapshotBytes or SnapshotEntries, and
-// keeps about a quarter of that for followers that lag.
-func (g *group) compact() {
-	defer g.stopped.Done()
-	for {
-		select {
-		case <-g.stop:
-			return
-		case <-g.grown:
-		}
-		if err := g.snapshot(); err != nil && !errors.Is(err, raft.ErrNothingNewToSnapshot) && !errors.Is(err, raft.ErrRaftShutdown) {
-			g.node.log.Warn("snapshot", "group", g.id, "err", err)
-		}
-	}
-}
-
-// snapshot stores the group's state, and removes the part of the log that is no longer needed.
-func (g *group) snapshot() error {
-	size, entries := g.log.appended.Load(), g.log.entries.Load()
-	trailing := uint64(entries)
-	if keep := g.node.cfg.Tuning.SnapshotBytes / trailingShare; size > keep {
-		trailing = uint64(float64(entries) * float64(keep) / float64(size))
-	}
-	trailing = min(max(trailing, 16), uint64(g.node.cfg.Tuning.SnapshotEntries))
-	if g.sending.holdLog() && !g.node.space.low.Load() {
-		trailing = math.MaxUint32
-	}
-	if err := g.store(trailing); err != nil {
-		return err
-	}
-	g.log.appended.Add(-size)
-	g.log.entries.Add(-entries)
-	return nil
-}
-
-// store takes a snapshot, and keeps as many entries of the log as trailing says.
-func (g *group) store(trailing uint64) error {
-	g.storing.Lock()
-	defer g.storing.Unlock()
-	g.tune(func(rc *raft.ReloadableConfig) { rc.TrailingLogs = trailing })
-	start := time.Now()
-	if err := g.raft.Snapshot().Error(); err != nil {
-		return err
-	}
-	g.metrics.snapshot(time.Since(start))
-	return nil
-}
-
 // tune changes Raft's settings, one change at a time.
 func (g *group) tune(change func(*raft.ReloadableConfig)) {
 	g.tuning.Lock()
@@ -544,8 +509,13 @@ func (g *group) tune(change func(*raft.ReloadableConfig)) {
 	}
 }
 
-// close stops the replica. Leadership has already been handed over.
-func (g *group) close() error {
+// close stops the replica, without handing leadership over. Further calls wait for the first.
+func (g *group) close() (err error) {
+	g.closing.Do(func() { err = g.shutDown() })
+	return err
+}
+
+func (g *group) shutDown() error {
 	close(g.stop)
 	g.batch.close()
 	g.stopped.Wait()

@@ -43,11 +43,20 @@ const (
 	// commitTimeout is how long Raft waits (at most twice that) before it sends followers a
 	// commit index in a call of its own; see tidings.
 	commitTimeout = 200 * time.Millisecond
-	// raftTimeout bounds one Raft call to a peer. Installing a snapshot is allowed this long
-	// per snapshotScale bytes: the receiver writes, syncs and opens a whole database before it
-	// answers, possibly on a slow disk, and starting over helps nobody.
+	// raftTimeout bounds one Raft call to a peer. Raft allows a snapshot this long per
+	// snapshotScale bytes, which leaves it to callerConn to end one that stalls.
 	raftTimeout   = 2 * time.Second
 	snapshotScale = 1 << 10
+	// The receiver of a snapshot has installPatience to answer, and a second more per installRate
+	// bytes. It writes, syncs and opens a whole database, and starting over helps nobody.
+	installPatience = time.Minute
+	installRate     = 1 << 20
+	// stallLimit is how long a peer may be silent in the middle of a request, or while it is probed.
+	stallLimit = 3 * time.Second
+	// writeStallLimit is how long a peer may read nothing. It may be waiting for its disk.
+	writeStallLimit = 15 * time.Second
+	// probeInterval is how often a forwarding connection is probed.
+	probeInterval = time.Second
 	// unreachPatience is how long replication to an unreachable peer is retried, every
 	// unreachPause, before Raft is told of a failure.
 	unreachPatience = time.Minute
@@ -111,12 +120,20 @@ const (
 	// longer than any caller waits, and far shorter than machines remember request ids
 	// (RequestIDMemory, 60 s).
 	maxOnWay = 10 * time.Second
+	// maxDrift is how late or early a frame may seem before its connection is closed. If one clock
+	// has drifted, or stood still in a suspend, all further frames would seem so, too.
+	maxDrift = 2 * time.Second
+	// connectionLife is when a forwarding connection is replaced. That keeps the drift small, and
+	// earlier releases refuse all requests on one that has reached sentWraps.
+	connectionLife = time.Hour
 	// maxFrameBytes bounds a frame between nodes.
 	maxFrameBytes = 64 << 20
 
 	// catchUpPatience bounds how long a starting node waits for its replicas to be up to date
 	// before it serves anyway.
 	catchUpPatience = 20 * time.Second
+	// maxLag is how long a replica may lack committed entries before it is reported as behind.
+	maxLag = 5 * time.Second
 	// rejoinInterval is how often missing nodes are contacted by gossip.
 	rejoinInterval = 5 * time.Second
 	// lonelyWarning is how often a node that reaches no other logs a warning.

@@ -24,7 +24,8 @@ type Machine interface {
 	// Apply applies an entry and returns one result per command if the entry wants results,
 	// else nil. It must depend on nothing but the state and the entry. An error, such as an
 	// undecodable command or a failed write, means that the machine can't go on; the node
-	// stops.
+	// stops. After a panic, or an error that wraps panics.ErrPanic, only the replica does (see Halt).
+	// The machine must then keep its half-changed state from the disk and from queries.
 	Apply(e Entry) ([][]byte, error)
 
 	// AppliedIndex is the index of the last entry applied. After a start it is what the disk

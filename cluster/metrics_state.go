@@ -14,6 +14,8 @@ var (
 		"How long ago this node's replica was known to be up to date; it grows while the group has no leader.", []string{"group"}, nil)
 	descApplied = prometheus.NewDesc("cloudlicenses_replica_applied_index",
 		"The last log entry that this node's replica has applied.", []string{"group"}, nil)
+	descHalted = prometheus.NewDesc("cloudlicenses_replica_halted",
+		"1 while this node's replica is stopped after a panic of its state machine.", []string{"group"}, nil)
 	descClock = prometheus.NewDesc("cloudlicenses_clock_offset_seconds",
 		"How far this node's clock is ahead of the median of all nodes; negative: behind.", nil, nil)
 	descSegments = prometheus.NewDesc("cloudlicenses_log_segments",
@@ -27,7 +29,7 @@ type stateMetrics struct{ node *Node }
 
 // Describe implements prometheus.Collector.
 func (stateMetrics) Describe(c chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{descMembers, descLag, descApplied, descClock, descSegments} {
+	for _, d := range []*prometheus.Desc{descMembers, descLag, descApplied, descHalted, descClock, descSegments} {
 		c <- d
 	}
 }
@@ -53,6 +55,11 @@ func (m stateMetrics) Collect(c chan<- prometheus.Metric) {
 		}
 		gauge(descLag, lag.Seconds(), group)
 		gauge(descApplied, float64(applied), group)
+		halted := 0.0
+		if g.halted() != nil {
+			halted = 1
+		}
+		gauge(descHalted, halted, group)
 	}
 	ahead, _ := n.ClockOffset()
 	gauge(descClock, ahead.Seconds())

@@ -18,6 +18,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/memberlist"
 	"github.com/hashicorp/raft"
+	"golang.org/x/sync/singleflight"
 )
 
 // Tuning holds limits and hooks that tests override. Zero values mean the defaults.
@@ -121,6 +122,7 @@ type Node struct {
 	office     office       // only used by run
 	stranger   atomic.Int64 // when it last met a node of another cluster, Unix seconds
 	failOnce   sync.Once
+	checking   singleflight.Group // lets health checks share their questions to other nodes
 
 	mu            sync.Mutex
 	identity      identity
@@ -138,7 +140,7 @@ type heardLeader struct {
 	node string
 	term uint64
 	at   time.Time // of the latest announcement
-	// succeeded is closed when a leader of a later term is heard of, so that calls to this
+	// succeeded is closed when another node is known to lead, so that calls to this
 	// one, which may be stopped or cut off, stop waiting.
 	succeeded chan struct{}
 }
@@ -313,7 +315,7 @@ func (n *Node) reaches(every bool) bool {
 // it again.
 func (n *Node) caughtUp() bool {
 	for _, g := range n.localGroups() {
-		if !g.isLeader() && g.fresh.stalenessMillis(time.Now(), g.apply.applied.Load()) < 0 {
+		if g.halted() == nil && !g.isLeader() && g.fresh.stalenessMillis(time.Now(), g.apply.applied.Load()) < 0 {
 			return false
 		}
 	}
@@ -336,11 +338,13 @@ func (n *Node) isReady() bool {
 // LeaderOf returns the node that leads a group and may answer as its leader, as far as this
 // node knows; empty: none known.
 func (n *Node) LeaderOf(id GroupID) string {
-	if g := n.group(id); g != nil {
+	if g := n.group(id); g != nil && g.halted() == nil {
 		if g.isLeader() {
 			return n.cfg.NodeID
 		}
-		if _, leader := g.raft.LeaderWithID(); leader != raft.ServerID(n.cfg.NodeID) && leader != "" {
+		// Raft does not notice a silent leader while it installs a snapshot.
+		if _, leader := g.raft.LeaderWithID(); leader != raft.ServerID(n.cfg.NodeID) && leader != "" &&
+			time.Since(g.raft.LastContact()) < leaderPatience*n.electionTimeout(id) {
 			return string(leader)
 		}
 		if !g.arriving.Load() && g.stays() {

@@ -11,6 +11,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/plant"
 )
 
 // A forwarding connection carries frames in both directions, many at a time:
@@ -23,8 +25,8 @@ import (
 //
 // All integers are big endian; length counts the bytes after it. A request with id 0 gets no
 // reply. Replies may come in any order. sent is the time since the connection began in
-// milliseconds, by the caller's monotonic clock. The callee compares it with its own and so
-// sees how long the frame was in transit, for instance in the buffers of a link that was cut.
+// milliseconds modulo 2³², by the caller's monotonic clock. The callee compares it with its own and
+// so sees how long the frame was in transit, for instance in the buffers of a link that was cut.
 type method uint8
 
 const (
@@ -45,7 +47,20 @@ const (
 	methodAsk        method = 17 // the program's own question → its answer
 	methodHistory    method = 20 // history, id of the caller → history
 	methodTraced     method = 21 // a proposal or query in an envelope (trace.go) → its reply
+	methodProbe      method = 22 // → OK; that an earlier release does not know it is an answer, too
 )
+
+// sentWraps is the age of a connection at which sent starts over: 49.7 days.
+const sentWraps = (1 << 32) * time.Millisecond
+
+// connectionStart returns the time from which both ends count the age of a new connection.
+func connectionStart() time.Time { return time.Now().Add(-plant.ShortOf(sentWraps, 5*time.Second)) }
+
+// transitTime returns how long a frame seems to have been under way on a connection of some age. It is
+// negative if the callee's clock has fallen behind the caller's.
+func transitTime(age time.Duration, sent uint32) time.Duration {
+	return time.Duration(int32(uint32(age.Milliseconds())-sent))*time.Millisecond + age%time.Millisecond
+}
 
 // A reply's status encodes the error that the callee returned.
 const statusOK, statusOther byte = 0, 255
@@ -104,12 +119,16 @@ type peer struct {
 	dialing chan struct{} // closed when the current dial has ended
 	closed  bool
 
-	telling atomic.Bool // an announcement is being sent
+	telling      atomic.Bool               // an announcement is being sent
+	failingSince atomic.Pointer[time.Time] // nil: it answers
 }
 
 type peerConn struct {
-	conn  net.Conn
-	began time.Time
+	peer     *peer
+	conn     net.Conn
+	began    time.Time
+	received atomic.Bool   // something has arrived since watch last looked
+	ended    chan struct{} // closed once nothing more is read
 
 	mu     sync.Mutex
 	out    []byte // frames waiting for the writer
@@ -170,20 +189,27 @@ func (p *peer) dial() (*peerConn, error) {
 	close(p.dialing)
 	p.dialing = nil
 	if err != nil {
+		p.failed()
 		return nil, fmt.Errorf("%w: %w", errUnsent, err)
 	}
 	if p.closed {
 		raw.Close()
 		return nil, ErrClosed
 	}
-	c := &peerConn{conn: raw, began: time.Now(), wake: make(chan struct{}, 1), calls: map[uint64]*call{}}
+	p.use(raw)
+	return p.conn, nil
+}
+
+// use makes conn the connection for further calls. The caller holds p.mu.
+func (p *peer) use(conn net.Conn) {
+	c := &peerConn{peer: p, conn: conn, began: connectionStart(), ended: make(chan struct{}), wake: make(chan struct{}, 1), calls: map[uint64]*call{}}
 	p.conn = c
 	go c.write()
+	go p.watch(c)
 	go func() {
 		c.read()
 		p.drop(c)
 	}()
-	return c, nil
 }
 
 // drop forgets a broken connection, so that the next call dials.
@@ -303,9 +329,8 @@ func (c *peerConn) write() {
 		if len(b) == 0 {
 			continue
 		}
-		if _, err := c.conn.Write(b); err != nil {
-			c.conn.Close() // read then fails the pending calls
-			return
+		if _, err := writeSteadily(c.conn, b); err != nil {
+			return // read then fails the pending calls
 		}
 		c.mu.Lock()
 		if cap(b) <= 1<<20 {
@@ -317,7 +342,7 @@ func (c *peerConn) write() {
 
 // read delivers replies until the connection ends, then fails the pending calls.
 func (c *peerConn) read() {
-	br := bufio.NewReaderSize(c.conn, 64<<10)
+	br := bufio.NewReaderSize(c, 64<<10)
 	var head [4 + 8 + 1]byte
 	for {
 		if _, err := io.ReadFull(br, head[:]); err != nil {
@@ -347,6 +372,7 @@ func (c *peerConn) read() {
 	calls := c.calls
 	c.calls = nil
 	close(c.wake)
+	close(c.ended)
 	c.mu.Unlock()
 	for _, k := range calls {
 		k.lost = true

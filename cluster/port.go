@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"context"
 	"crypto/sha256"
 	"crypto/subtle"
 	"crypto/tls"
@@ -223,7 +224,7 @@ func (p *port) greet(raw net.Conn) error {
 			verdict = verdictGroup
 		}
 	}
-	began := time.Now() // before the caller's clock for this connection starts
+	began := connectionStart() // before the caller's clock for this connection starts
 	reply := []byte{verdict}
 	if verdict == verdictOK && kind == connCompared {
 		reply = appendHistory(reply, stream.witness.history())
@@ -243,7 +244,7 @@ func (p *port) greet(raw net.Conn) error {
 	select {
 	case stream.accepted <- tracked:
 		return nil
-	case <-stream.closed:
+	case <-stream.open.Done():
 		return net.ErrClosed
 	}
 }
@@ -354,7 +355,8 @@ func (p *port) greetPeer(conn net.Conn, kind byte, group GroupID, node string) e
 func (p *port) stream(group GroupID, w *witness) *raftStream {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	s := &raftStream{port: p, group: group, witness: w, accepted: make(chan net.Conn), closed: make(chan struct{})}
+	s := &raftStream{port: p, group: group, witness: w, accepted: make(chan net.Conn)}
+	s.open, s.end = context.WithCancel(context.Background())
 	p.groups[group] = s
 	return s
 }
@@ -380,7 +382,8 @@ type raftStream struct {
 	group    GroupID
 	witness  *witness
 	accepted chan net.Conn
-	closed   chan struct{}
+	open     context.Context // until Close
+	end      context.CancelFunc
 	once     sync.Once
 	doubts   atomic.Uint64 // see tidings: every new connection is one
 }
@@ -391,8 +394,8 @@ var _ raft.StreamLayer = (*raftStream)(nil)
 func (s *raftStream) Accept() (net.Conn, error) {
 	select {
 	case c := <-s.accepted:
-		return c, nil
-	case <-s.closed:
+		return &calleeConn{newRaftConn(s.open, c), requestReader{conn: c}}, nil
+	case <-s.open.Done():
 		return nil, net.ErrClosed
 	}
 }
@@ -400,7 +403,7 @@ func (s *raftStream) Accept() (net.Conn, error) {
 // Close implements net.Listener.
 func (s *raftStream) Close() error {
 	s.once.Do(func() {
-		close(s.closed)
+		s.end()
 		s.port.mu.Lock()
 		delete(s.port.groups, s.group)
 		s.port.mu.Unlock()
@@ -414,7 +417,15 @@ func (s *raftStream) Addr() net.Addr { return s.port.listener.Addr() }
 // Dial implements raft.StreamLayer. The address comes from nodeAddress.
 func (s *raftStream) Dial(address raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	s.doubts.Add(1)
-	timeout = min(timeout, dialTimeout)
+	conn, err := s.dial(address, min(timeout, dialTimeout))
+	if err != nil {
+		return nil, err
+	}
+	return &callerConn{raftConn: newRaftConn(s.open, conn)}, nil
+}
+
+// dial opens the best kind of connection that the peer's release knows.
+func (s *raftStream) dial(address raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	node, addr, _ := strings.Cut(string(address), "@")
 	if addr == "" {
 		return nil, errNoAddress

@@ -8,6 +8,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/cloudlicenses/cloudlicenses/internal/panics"
 	"github.com/cloudlicenses/cloudlicenses/internal/plant"
 )
 
@@ -151,7 +152,10 @@ func (g *group) read(ctx context.Context, query []byte, opt ReadOptions) (Reply,
 		}
 	}
 	index := g.apply.applied.Load()
-	value, err := g.machine.Query(query)
+	value, err := g.ask(query)
+	if err != nil && g.halted() != nil {
+		return Reply{}, ErrNoLeader // another replica may answer
+	}
 	if err != nil {
 		return Reply{}, err
 	}
@@ -159,6 +163,16 @@ func (g *group) read(ctx context.Context, query []byte, opt ReadOptions) (Reply,
 		return Reply{}, ErrNoLeader // the state may have been replaced by a snapshot
 	}
 	return Reply{Value: value, Index: index, StalenessMillis: stale}, nil
+}
+
+// ask queries the machine. A query changes nothing, so its panic fails only the query.
+func (g *group) ask(query []byte) (value []byte, err error) {
+	defer func() {
+		if recovered := recover(); recovered != nil {
+			err = panics.Report(g.node.log, panics.Machine, recovered, "group", g.id)
+		}
+	}()
+	return g.machine.Query(query)
 }
 
 // freshness remembers the announcements of the group's leader: its applied index at moments
@@ -206,4 +220,12 @@ func (f *freshness) stalenessMillis(now time.Time, applied uint64) int64 {
 		return -1
 	}
 	return max(0, now.Sub(f.upTo.at).Milliseconds())
+}
+
+// pending reports whether the leader has announced an index beyond the one that stalenessMillis
+// was last given.
+func (f *freshness) pending() bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return len(f.heard) > 0
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
+	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -63,7 +64,7 @@ func (n *Node) Query(ctx context.Context, id GroupID, query []byte, opt ReadOpti
 	if g := n.group(id); plant.On(plant.StaleRead) && g != nil && g.everLed.Load() {
 		opt.Linearizable = false
 	}
-	if g := n.group(id); g != nil && (!opt.Linearizable && !g.arriving.Load() || g.raft.State() == raft.Leader) {
+	if g := n.group(id); g != nil && g.halted() == nil && (!opt.Linearizable && !g.arriving.Load() || g.raft.State() == raft.Leader) {
 		return g.query(ctx, query, opt)
 	}
 	head := make([]byte, 9)
@@ -81,7 +82,7 @@ func (n *Node) Query(ctx context.Context, id GroupID, query []byte, opt ReadOpti
 }
 
 // toLeader sends a request to the node that leads a group. The error is ErrNoLeader if the
-// request never left this node.
+// request never left this node. It waits for as long as that node leads and answers probes.
 func (n *Node) toLeader(ctx context.Context, id GroupID, m method, payload ...[]byte) ([]byte, string, error) {
 	if n.ending.Load() {
 		return nil, "", ErrClosed
@@ -95,6 +96,11 @@ func (n *Node) toLeader(ctx context.Context, id GroupID, m method, payload ...[]
 	var url string
 	if known := n.members[leader]; known != nil {
 		p, url = n.peerOf(known), known.meta.HTTP
+	}
+	if g := n.groups[id]; g != nil && n.leaders[id].node != leader { // it has not announced itself yet
+		if term := g.raft.CurrentTerm(); term > n.leaders[id].term {
+			n.noteLeader(id, leader, term, time.Time{})
+		}
 	}
 	var succeeded chan struct{}
 	if heard := n.leaders[id]; heard.node == leader {

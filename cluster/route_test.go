@@ -197,6 +197,10 @@ cloudlicenses_replica_lag_seconds{group="1"} 3
 # TYPE cloudlicenses_replica_applied_index gauge
 cloudlicenses_replica_applied_index{group="0"} 0
 cloudlicenses_replica_applied_index{group="1"} 0
+# HELP cloudlicenses_replica_halted 1 while this node's replica is stopped after a panic of its state machine.
+# TYPE cloudlicenses_replica_halted gauge
+cloudlicenses_replica_halted{group="0"} 0
+cloudlicenses_replica_halted{group="1"} 0
 # HELP cloudlicenses_clock_offset_seconds How far this node's clock is ahead of the median of all nodes; negative: behind.
 # TYPE cloudlicenses_clock_offset_seconds gauge
 cloudlicenses_clock_offset_seconds 0

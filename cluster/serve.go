@@ -9,6 +9,8 @@ import (
 	"net"
 	"sync"
 	"time"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/panics"
 )
 
 // serveForward answers the frames of one incoming forwarding connection. began is no later
@@ -22,9 +24,13 @@ func (n *Node) serveForward(conn net.Conn, began time.Time) {
 	go func() { defer writer.Done(); w.run() }()
 
 	ctx, cancel := context.WithCancel(n.ctx)
-	br := bufio.NewReaderSize(conn, 64<<10)
+	defer cancel()
+	in := &requestReader{conn: conn}
+	br := bufio.NewReaderSize(in, 64<<10)
 	var head [4 + 8 + 1 + 4 + 4]byte
-	for {
+	var onWay time.Duration
+	for onWay.Abs() <= maxDrift {
+		in.begun = br.Buffered() > 0
 		if _, err := io.ReadFull(br, head[:]); err != nil {
 			break
 		}
@@ -38,14 +44,14 @@ func (n *Node) serveForward(conn net.Conn, began time.Time) {
 		}
 		id := binary.BigEndian.Uint64(head[4:12])
 		m, group := method(head[12]), GroupID(binary.BigEndian.Uint32(head[13:17]))
-		onWay := time.Since(began) - time.Duration(binary.BigEndian.Uint32(head[17:21]))*time.Millisecond
+		onWay = transitTime(time.Since(began), binary.BigEndian.Uint32(head[17:21]))
 		if id == 0 {
 			if m == methodAnnounce {
 				n.heard(payload, max(0, onWay))
 			}
 			continue
 		}
-		if onWay > maxOnWay {
+		if onWay.Abs() > maxOnWay {
 			// The caller has given up, and may have had the request executed elsewhere. The
 			// request id that would reveal the duplicate may already be forgotten.
 			w.reply(id, statusOf(ErrNoLeader), nil)
@@ -54,17 +60,33 @@ func (n *Node) serveForward(conn net.Conn, began time.Time) {
 		requests.Add(1)
 		go func() {
 			defer requests.Done()
-			reply, err := n.answer(ctx, m, group, payload)
+			reply, err := n.answerSafely(ctx, m, group, payload)
 			if err != nil && statusOf(err) == statusOther {
 				reply = []byte(err.Error())
 			}
 			w.reply(id, statusOf(err), reply)
 		}()
 	}
-	cancel()
+	if onWay.Abs() > maxDrift {
+		// The caller is still there and gets the replies to its earlier requests. It dials again.
+		n.log.Info("closing a connection whose frames seem late or early", "from", conn.RemoteAddr().String(), "by", onWay.String())
+		defer time.AfterFunc(stallLimit, cancel).Stop()
+	} else {
+		cancel()
+	}
 	requests.Wait()
 	w.end()
 	writer.Wait()
+}
+
+// answerSafely is answer, with a panic as the request's error.
+func (n *Node) answerSafely(ctx context.Context, m method, group GroupID, payload []byte) (reply []byte, err error) {
+	defer func() {
+		if recovered := recover(); recovered != nil {
+			err = panics.Report(n.log, panics.Handler, recovered, "group", group, "method", m)
+		}
+	}()
+	return n.answer(ctx, m, group, payload)
 }
 
 // replyWriter gathers replies and sends them in as few writes as possible.
@@ -107,11 +129,7 @@ func (w *replyWriter) run() {
 		b, ended := w.out, w.ended
 		w.out, w.spare = w.spare[:0], nil
 		w.mu.Unlock()
-		if len(b) > 0 {
-			if _, err := w.conn.Write(b); err != nil {
-				w.conn.Close()
-			}
-		}
+		_, _ = writeSteadily(w.conn, b) // an error closes the connection, which ends its reader
 		if ended {
 			return
 		}
@@ -129,7 +147,7 @@ func (n *Node) answer(ctx context.Context, m method, group GroupID, payload []by
 	switch m {
 	case methodPropose, methodProposeAll, methodQuery, methodRejoin, methodReleased, methodHistory:
 		g := n.group(group)
-		if g == nil {
+		if g == nil || g.halted() != nil {
 			return nil, ErrNoGroup
 		}
 		switch m {
@@ -157,6 +175,8 @@ func (n *Node) answer(ctx context.Context, m method, group GroupID, payload []by
 		return nil, nil
 	case methodVoid:
 		n.isVoid(string(payload))
+		return nil, nil
+	case methodProbe:
 		return nil, nil
 	case methodClock:
 		return binary.BigEndian.AppendUint64(nil, uint64(n.clock.now().UnixMicro())), nil

@@ -50,11 +50,12 @@ type simNode struct {
 	accepted chan net.Conn
 	closed   chan struct{}
 
-	skew  atomic.Int64 // of its wall clock
-	free  atomic.Uint64
-	cut   atomic.Bool
-	fatal atomic.Pointer[error]
-	diary diary
+	skew         atomic.Int64 // of its wall clock
+	free         atomic.Uint64
+	cut          atomic.Bool
+	noForwarding atomic.Bool // its new forwarding connections lose everything
+	fatal        atomic.Pointer[error]
+	diary        diary
 }
 
 // diary keeps what a node logs.
@@ -344,7 +345,7 @@ func (s *sim) dial(from *simNode, addr string) (net.Conn, error) {
 		near, far := net.Pipe()
 		select {
 		case to.accepted <- far:
-			return near, nil
+			return noForwarding{near, &from.noForwarding}, nil
 		case <-to.closed:
 		}
 	}

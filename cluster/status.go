@@ -109,23 +109,32 @@ func (n *Node) heard(b []byte, onWay time.Duration) {
 		age := time.Duration(binary.BigEndian.Uint32(b[20:])) * time.Microsecond
 		n.mu.Lock()
 		g := n.groups[id]
-		before := n.leaders[id]
-		current := term >= before.term
-		switch {
-		case term > before.term:
-			n.leaders[id] = heardLeader{node: from, term: term, at: now, succeeded: make(chan struct{})}
-			if before.succeeded != nil {
-				close(before.succeeded)
-			}
-		case current && now.After(before.at):
-			before.at = now
-			n.leaders[id] = before
-		}
+		current := n.noteLeader(id, from, term, now)
 		n.mu.Unlock()
 		if g != nil && current {
 			g.fresh.hear(index, now.Add(-age))
 		}
 	}
+}
+
+// noteLeader records who leads a group in a term, and reports whether no later term is known. at is
+// when the leader said so; zero: it has not. The caller holds n.mu.
+func (n *Node) noteLeader(id GroupID, node string, term uint64, at time.Time) bool {
+	known := n.leaders[id]
+	if term < known.term {
+		return false
+	}
+	if node != known.node {
+		if known.succeeded != nil {
+			close(known.succeeded)
+		}
+		known = heardLeader{node: node, succeeded: make(chan struct{})}
+	}
+	if term > known.term || at.After(known.at) {
+		known.term, known.at = term, at
+	}
+	n.leaders[id] = known
+	return true
 }
 
 func (n *Node) localGroups() []*group {
@@ -153,7 +162,10 @@ type ownStatus struct {
 	// learners don't.
 	Servers map[string]bool `json:"servers"`
 	// Differs lists the nodes whose replicas are from another time than this one.
-	Differs []string `json:"differs,omitempty"`
+	Differs []string        `json:"differs,omitempty"`
+	Behind  bool            `json:"behind,omitempty"`
+	Halt    *Halt           `json:"halt,omitempty"`
+	Marks   map[uint64]mark `json:"marks,omitempty"`
 }
 
 func (n *Node) ownStatus() []ownStatus {
@@ -162,6 +174,7 @@ func (n *Node) ownStatus() []ownStatus {
 		s := ownStatus{
 			Group: g.id, Leader: n.LeaderOf(g.id), Term: g.raft.CurrentTerm(), Commit: g.raft.CommitIndex(),
 			Applied: g.apply.applied.Load(), Servers: map[string]bool{}, Differs: g.witness.others(),
+			Behind: g.behind(), Halt: g.halted(), Marks: g.marks.all(),
 		}
 		s.Reached = max(s.Applied, g.raft.AppliedIndex())
 		switch g.raft.State() {
@@ -171,6 +184,9 @@ func (n *Node) ownStatus() []ownStatus {
 			s.Role = "candidate"
 		default:
 			s.Role = "follower"
+		}
+		if s.Halt != nil {
+			s.Role, s.Leader, s.Reached = "unknown", "", s.Applied
 		}
 		if f := g.raft.GetConfiguration(); f.Error() == nil {
 			for _, server := range f.Configuration().Servers {
@@ -186,7 +202,10 @@ func (n *Node) statusJSON() ([]byte, error) { return json.Marshal(n.ownStatus())
 
 // Groups asks every node for its replicas (briefly) and returns all groups in
 // order of id.
-func (n *Node) Groups(ctx context.Context) []GroupStatus {
+func (n *Node) Groups(ctx context.Context) []GroupStatus { return n.mergeStatus(n.askStatus(ctx)) }
+
+// askStatus returns the replicas of this node and of those that answer at once.
+func (n *Node) askStatus(ctx context.Context) map[string][]ownStatus {
 	answers := map[string][]ownStatus{n.cfg.NodeID: n.ownStatus()}
 	var mu sync.Mutex
 	n.askPeers(ctx, methodStatus, func(id string, reply []byte) {
@@ -198,7 +217,7 @@ func (n *Node) Groups(ctx context.Context) []GroupStatus {
 		answers[id] = s
 		mu.Unlock()
 	})
-	return n.mergeStatus(answers)
+	return answers
 }
 
 // askPeers asks every other node the same (briefly). take gets their replies, several at a time.
@@ -261,7 +280,7 @@ func (n *Node) mergeStatus(answers map[string][]ownStatus) []GroupStatus {
 				if s.Group != id {
 					continue
 				}
-				r.Role, r.AppliedIndex = s.Role, s.Reached
+				r.Role, r.AppliedIndex, r.Behind, r.Halt = s.Role, s.Reached, s.Behind, s.Halt
 				if !votes {
 					r.Role = "learner"
 				}

@@ -19,6 +19,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/bloom"
 	"github.com/cockroachdb/pebble/v2/sstable/block"
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/panics"
 )
 
 // Owner is the machine that a store belongs to. Its lock protects the store's changes, too.
@@ -446,7 +448,7 @@ func (s *Store) fail(err error) error {
 	if pebble.IsCorruptionError(err) && !errors.Is(err, ErrDamaged) {
 		err = fmt.Errorf("%w: %w", ErrDamaged, err)
 	}
-	if s.failure.CompareAndSwap(nil, &err) {
+	if s.failure.CompareAndSwap(nil, &err) && !errors.Is(err, panics.ErrPanic) { // a panic stops only this group
 		s.log.Error("storage of the machine failed", "group", s.cfg.Group, "error", err)
 		if s.cfg.Options.Fatal != nil {
 			go s.cfg.Options.Fatal(err) // the caller may hold locks that it needs
@@ -458,3 +460,17 @@ func (s *Store) fail(err error) error {
 // Fail makes the store refuse everything from now on, so that a half-changed state never
 // reaches the disk. It returns the first failure.
 func (s *Store) Fail(err error) error { return s.fail(err) }
+
+// Recovered is Fail for a panic, which it reports. The deferred function that recovered it calls
+// this while it still holds the owner's lock. doing says what the machine was doing.
+func (s *Store) Recovered(recovered any, doing string) error {
+	return s.fail(fmt.Errorf("%s: %w", doing, panics.Report(s.log, panics.Machine, recovered, "doing", doing)))
+}
+
+// Panicked returns the error of Recovered, if any. The owner's state may be half changed.
+func (s *Store) Panicked() error {
+	if err := s.Err(); errors.Is(err, panics.ErrPanic) {
+		return err
+	}
+	return nil
+}

@@ -61,6 +61,11 @@ const keptBatch = 16 << 20
 // seal turns the pending changes into a cut. The caller holds the owner's lock, between two
 // entries.
 func (s *Store) seal() {
+	defer func() {
+		if recovered := recover(); recovered != nil {
+			_ = s.Recovered(recovered, "writing changed records") // the next commit or Apply returns it
+		}
+	}()
 	c := &cut{layer: s.pending, dirty: newLayer(s.dirtyKeys), batch: s.db.NewBatch(pebble.WithMaxRetainedSizeBytes(keptBatch)), index: s.applied, format: s.format}
 	s.owner.WriteDirty(&Writer{ring: s.ring, cut: c})
 	if plant.On(plant.TornCut) {
@@ -80,7 +85,7 @@ func (s *Store) seal() {
 func (s *Store) handOver() (done bool) {
 	s.owner.Lock()
 	defer s.owner.Unlock()
-	if s.stopped || s.applied == s.sealed {
+	if s.stopped || s.applied == s.sealed || s.Err() != nil {
 		return true
 	}
 	if s.held {

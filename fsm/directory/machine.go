@@ -91,17 +91,21 @@ func loadState(store *fsm.Store) (*state, error) {
 // Apply applies the commands of one log entry and returns their results if wanted. All
 // commands are decoded before the first one takes effect. An error means that the replica
 // can't go on.
-func (m *Machine) Apply(index uint64, stampMillis int64, commands [][]byte, wantResults bool) ([][]byte, error) {
+func (m *Machine) Apply(index uint64, stampMillis int64, commands [][]byte, wantResults bool) (results [][]byte, err error) {
 	changes := make([]change, len(commands))
 	formats := make([]fsm.Format, len(commands))
 	for i, command := range commands {
-		var err error
 		if changes[i], formats[i], err = decodeCommand(command); err != nil {
 			return nil, fmt.Errorf("directory: entry %d, command %d: %w", index, i, err)
 		}
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	defer func() {
+		if recovered := recover(); recovered != nil {
+			results, err = nil, m.store.Recovered(recovered, "applying a command of the directory")
+		}
+	}()
 	switch {
 	case m.store.Err() != nil:
 		return nil, m.store.Err()
@@ -111,7 +115,6 @@ func (m *Machine) Apply(index uint64, stampMillis int64, commands [][]byte, want
 		return nil, fmt.Errorf("directory: entry %d comes after entry %d", index, m.store.Applied())
 	}
 	m.state.advance(stampMillis)
-	var results [][]byte
 	if wantResults {
 		results = make([][]byte, 0, len(changes))
 	}
@@ -162,6 +165,9 @@ func (m *Machine) command(op fsm.Op, payload msgp.Marshaler) []byte {
 func (m *Machine) Query(query []byte) ([]byte, error) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
+	if err := m.store.Panicked(); err != nil {
+		return nil, err
+	}
 	result, format, err := m.state.query(query)
 	if err != nil {
 		return nil, fmt.Errorf("directory: %w", err)

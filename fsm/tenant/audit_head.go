@@ -41,20 +41,20 @@ func (t *tenant) headDue(day int64) bool {
 func (q *question) dueHeads(ask *license.ListDueHeads) (*license.AuditHeads, error) {
 	m, due := q.m, &license.AuditHeads{Day: ask.Day}
 	for at, over := 0, false; !over && !due.More; at += stretch {
-		m.mu.RLock()
-		all := m.state.byNumber
-		if over = m.closed || at >= len(all); !over {
-			for _, t := range all[at:min(len(all), at+stretch)] {
-				if t == nil || !t.headDue(ask.Day) {
-					continue
+		m.reading(func() {
+			all := m.state.byNumber
+			if over = m.closed || at >= len(all); !over {
+				for _, t := range all[at:min(len(all), at+stretch)] {
+					if t == nil || !t.headDue(ask.Day) {
+						continue
+					}
+					if due.More = len(due.Heads) == maxHeads; due.More {
+						break
+					}
+					due.Heads = append(due.Heads, license.AuditHead{TenantID: t.name, Records: int64(t.audit.sequence), Head: t.audit.head})
 				}
-				if due.More = len(due.Heads) == maxHeads; due.More {
-					break
-				}
-				due.Heads = append(due.Heads, license.AuditHead{TenantID: t.name, Records: int64(t.audit.sequence), Head: t.audit.head})
 			}
-		}
-		m.mu.RUnlock()
+		})
 	}
 	return due, nil
 }

@@ -162,6 +162,9 @@ func (m *Machine) grant(t *tenant, k *key, lic *pool, c *license.Checkout, commi
 	m.describeLease(actionCheckout, resultSuccess, l)
 	m.entry.Address, m.entry.LibVersion, m.entry.Binary = c.Caller.Address, c.Caller.LibVersion, c.Caller.Binary
 	m.recordAudit(t)
+	if plant.On(plant.MachinePanic) && c.User == plant.MachinePanic {
+		panic("planted")
+	}
 	return l
 }
 

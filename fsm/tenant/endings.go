@@ -44,16 +44,16 @@ func (q *question) endingsOf(name cloudlicenses.TenantID, ask *license.ListUnrev
 	log := license.ReviewedLog{TenantID: name, Timed: true}
 	look := newLookout(&log, ask)
 	for at, more := 0, true; more && look.err == nil && len(log.Facts) < maxFindings; at += stretch {
-		q.m.mu.RLock()
-		if t := q.m.state.tenants[name]; t != nil && !q.m.closed && at < len(t.licenseByNumber) {
-			look.view, look.now = view{q.m.state, t, q.m.store}, max(look.now, q.m.state.clock)
-			for _, l := range t.licenseByNumber[at:min(len(t.licenseByNumber), at+stretch)] {
-				look.ending(l)
+		q.m.reading(func() {
+			if t := q.m.state.tenants[name]; t != nil && !q.m.closed && at < len(t.licenseByNumber) {
+				look.view, look.now = view{q.m.state, t, q.m.store}, max(look.now, q.m.state.clock)
+				for _, l := range t.licenseByNumber[at:min(len(t.licenseByNumber), at+stretch)] {
+					look.ending(l)
+				}
+			} else {
+				more = false
 			}
-		} else {
-			more = false
-		}
-		q.m.mu.RUnlock()
+		})
 	}
 	return log, look.err
 }

@@ -142,7 +142,14 @@ func (m *Machine) Apply(index uint64, stampMillis int64, commands [][]byte, want
 // little about the next ones.
 const maxReplyHint = 512
 
-func (m *Machine) applyLocked(index uint64, stampMillis int64, commands [][]byte, wantResults bool) ([][]byte, error) {
+func (m *Machine) applyLocked(index uint64, stampMillis int64, commands [][]byte, wantResults bool) (results [][]byte, err error) {
+	var current []byte // the command being applied
+	defer func() {
+		if recovered := recover(); recovered != nil {
+			m.broken = m.store.Recovered(recovered, describeCommand(current))
+			results, err = nil, m.broken
+		}
+	}()
 	s := m.state
 	switch {
 	case m.closed:
@@ -165,6 +172,7 @@ func (m *Machine) applyLocked(index uint64, stampMillis int64, commands [][]byte
 		ends = make([]int, 0, len(commands))
 	}
 	for i, command := range commands {
+		current = command
 		result, err := m.applyCommand(command)
 		if err == nil && wantResults {
 			buffer, err = fsm.Append(buffer, result, fsm.FormatOf(command))
@@ -192,13 +200,25 @@ func (m *Machine) applyLocked(index uint64, stampMillis int64, commands [][]byte
 	if len(ends) > 0 {
 		m.replySize = len(buffer)/len(ends) + 8
 	}
-	results := make([][]byte, len(ends))
+	results = make([][]byte, len(ends))
 	start := 0
 	for i, end := range ends {
 		results[i] = buffer[start:end:end]
 		start = end
 	}
 	return results, nil
+}
+
+// describeCommand tells operators what was being applied; nil: the timers before an entry's commands.
+func describeCommand(command []byte) string {
+	_, name, _, err := fsm.SplitHeader(command)
+	switch {
+	case err != nil:
+		return "running timers"
+	case len(name) == 0:
+		return "applying " + opName(command)
+	}
+	return "applying " + opName(command) + " of tenant " + string(name)
 }
 
 func opName(command []byte) string {

@@ -136,16 +136,18 @@ func (e *export) fill(m *Machine) (err error) {
 // beginRound takes the changes since the round before.
 func (e *export) beginRound(m *Machine) error {
 	var end *license.Page
-	m.mu.RLock()
-	t, applied := m.state.leaving(&e.attempt), m.state.applied
-	if t != nil && t.place == placeFenced {
-		own := license.Record{Key: arrivingKey(0, 0), Value: appendRecord(nil, t.record(), m.store.Format())}
-		end = &license.Page{Records: []license.Record{own}, ClockMillis: m.state.clock, Leases: int64(len(t.leases.byID))}
-		for _, pool := range t.licenseByNumber {
-			end.Seats += pool.seats.InUse()
+	var t *tenant
+	var applied uint64
+	m.reading(func() {
+		t, applied = m.state.leaving(&e.attempt), m.state.applied
+		if t != nil && t.place == placeFenced {
+			own := license.Record{Key: arrivingKey(0, 0), Value: appendRecord(nil, t.record(), m.store.Format())}
+			end = &license.Page{Records: []license.Record{own}, ClockMillis: m.state.clock, Leases: int64(len(t.leases.byID))}
+			for _, pool := range t.licenseByNumber {
+				end.Seats += pool.seats.InUse()
+			}
 		}
-	}
-	m.mu.RUnlock()
+	})
 	if t == nil {
 		return fsm.ErrWatchEnded
 	}

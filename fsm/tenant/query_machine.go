@@ -49,10 +49,20 @@ func (m *Machine) Query(query []byte) ([]byte, error) {
 	if err != nil && len(name) > 0 && q.gone() { // its data key went while its records were read: now it is told so
 		r, err = known(q, payload)
 	}
+	if err == nil {
+		err = m.current().Panicked()
+	}
 	if err != nil {
 		return nil, fmt.Errorf("query %d: %w", h.Op, err)
 	}
 	return fsm.Append(nil, r, h.Format)
+}
+
+// reading runs look under the read lock, and releases that even if look panics.
+func (m *Machine) reading(look func()) {
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	look()
 }
 
 // question is a query being answered.

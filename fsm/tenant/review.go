@@ -34,16 +34,17 @@ func (s *state) noteUnreviewed(t *tenant) {
 // unreviewed answers QueryUnreviewed.
 func (q *question) unreviewed(ask *license.ListUnreviewed) (*license.Review, error) {
 	m, review := q.m, &license.Review{}
-	m.mu.RLock()
-	waiting := m.state.unreviewed
-	names := make([]cloudlicenses.TenantID, min(len(waiting), pageSize(ask.Tenants)))
-	for i := range names {
-		names[i] = waiting[i].name
-	}
-	if review.More = len(names) < len(waiting); ask.Only != "" {
-		names, review.More = []cloudlicenses.TenantID{ask.Only}, false
-	}
-	m.mu.RUnlock()
+	var names []cloudlicenses.TenantID
+	m.reading(func() {
+		waiting := m.state.unreviewed
+		names = make([]cloudlicenses.TenantID, min(len(waiting), pageSize(ask.Tenants)))
+		for i := range names {
+			names[i] = waiting[i].name
+		}
+		if review.More = len(names) < len(waiting); ask.Only != "" {
+			names, review.More = []cloudlicenses.TenantID{ask.Only}, false
+		}
+	})
 	found := 0
 	if ask.Ends {
 		return q.endings(ask)
@@ -71,13 +72,13 @@ func (q *question) unreviewed(ask *license.ListUnreviewed) (*license.Review, err
 func (q *question) review(name cloudlicenses.TenantID, ask *license.ListUnreviewed) (log license.ReviewedLog, more bool, err error) {
 	m, list := q.m, &license.ListAudit{Limit: ask.Records}
 	var scan *fsm.Scan
-	m.mu.RLock()
-	t := m.state.tenants[name]
-	if !m.closed && t != nil && t.reviewed.Sequence < t.audit.sequence {
-		log = license.ReviewedLog{TenantID: name, After: t.reviewed.Sequence, Through: t.audit.sequence, ThroughMillis: m.state.clock}
-		scan, err = scanAudit(list, view{m.state, t, m.store}, max(t.reviewed.Millis, m.state.clock-reviewBack), 0)
-	}
-	m.mu.RUnlock()
+	m.reading(func() {
+		t := m.state.tenants[name]
+		if !m.closed && t != nil && t.reviewed.Sequence < t.audit.sequence {
+			log = license.ReviewedLog{TenantID: name, After: t.reviewed.Sequence, Through: t.audit.sequence, ThroughMillis: m.state.clock}
+			scan, err = scanAudit(list, view{m.state, t, m.store}, max(t.reviewed.Millis, m.state.clock-reviewBack), 0)
+		}
+	})
 	if scan == nil || err != nil {
 		return log, false, err
 	}
@@ -100,12 +101,12 @@ func (q *question) review(name cloudlicenses.TenantID, ask *license.ListUnreview
 	}
 	look := newLookout(&log, ask)
 	for records := range slices.Chunk(page.Items, recordsPerLook) {
-		m.mu.RLock()
-		if t = m.state.tenants[name]; t != nil && !m.closed {
-			t.reviewFingerprints(&log, records)
-			err = look.lookAt(view{m.state, t, m.store}, records)
-		}
-		m.mu.RUnlock()
+		m.reading(func() {
+			if t := m.state.tenants[name]; t != nil && !m.closed {
+				t.reviewFingerprints(&log, records)
+				err = look.lookAt(view{m.state, t, m.store}, records)
+			}
+		})
 		if err != nil {
 			return log, false, err
 		}

@@ -22,4 +22,8 @@ const (
 	TrustedTail     = "trusted-tail"      // the log's end is trusted as the page cache has it
 	OfferNotKept    = "offer-not-kept"    // seats that are offered to a ticket count as free
 	TicketsLost     = "tickets-lost"      // a new leader empties the queues
+	MachinePanic    = "machine-panic"     // a checkout by the user of this name panics after its effects
 )
+
+// Aged is the variable that makes a process start as if it had run for a long time; see ShortOf.
+const Aged = "CLOUDLICENSES_PLANT_AGED"

@@ -95,6 +95,14 @@ groups:
           summary: '{{ $labels.instance }} has started {{ $value }} times in 30 minutes.'
           runbook_url: https://github.com/cloudlicenses/cloudlicenses/blob/main/docs/runbooks/CloudlicensesNodeRestarting.md
 
+      - alert: CloudlicensesReplicaHalted
+        expr: max by (cluster, instance, group) (cloudlicenses_replica_halted{job="cloudlicenses"}) == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: 'Group {{ $labels.group }} has halted on {{ $labels.instance }}.'
+          runbook_url: https://github.com/cloudlicenses/cloudlicenses/blob/main/docs/runbooks/CloudlicensesReplicaHalted.md
+
       - alert: CloudlicensesPanics
         expr: sum by (cluster, instance, where) (increase(cloudlicenses_panics_total{job="cloudlicenses"}[30m])) > 0
         for: 1m

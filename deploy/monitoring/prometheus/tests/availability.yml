@@ -140,6 +140,22 @@ tests:
               runbook_url: https://github.com/cloudlicenses/cloudlicenses/blob/main/docs/runbooks/CloudlicensesNodeRestarting.md
       - {alertname: CloudlicensesNodeRestarting, eval_time: 40m, exp_alerts: []}
 
+  - name: group 2 halts on n1, which is then restarted
+    interval: 1m
+    input_series:
+      - {series: 'cloudlicenses_replica_halted{job="cloudlicenses", cluster="a", instance="n1", group="1"}', values: 0x20}
+      - {series: 'cloudlicenses_replica_halted{job="cloudlicenses", cluster="a", instance="n1", group="2"}', values: 0x4 1x5 0x9}
+    alert_rule_test:
+      - {alertname: CloudlicensesReplicaHalted, eval_time: 4m, exp_alerts: []}
+      - alertname: CloudlicensesReplicaHalted
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {severity: critical, cluster: a, instance: n1, group: '2'}
+            exp_annotations:
+              summary: 'Group 2 has halted on n1.'
+              runbook_url: https://github.com/cloudlicenses/cloudlicenses/blob/main/docs/runbooks/CloudlicensesReplicaHalted.md
+      - {alertname: CloudlicensesReplicaHalted, eval_time: 15m, exp_alerts: []}
+
   - name: a handler of n1 panics once
     interval: 1m
     input_series:

@@ -1,0 +1,61 @@
+package cluster
+
+import (
+	"errors"
+	"math"
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+// compact takes a snapshot whenever the log has grown by SnapshotBytes or SnapshotEntries, and
+// keeps about a quarter of that for followers that lag.
+func (g *group) compact() {
+	defer g.stopped.Done()
+	for {
+		var err error
+		select {
+		case <-g.stop:
+			return
+		case <-g.grown:
+			err = g.snapshot()
+		case <-g.skipped:
+			err = g.store(0) // a new replica must not find the entry in the log
+		}
+		if err != nil && !errors.Is(err, raft.ErrNothingNewToSnapshot) && !errors.Is(err, raft.ErrRaftShutdown) {
+			g.node.log.Warn("snapshot", "group", g.id, "err", err)
+		}
+	}
+}
+
+// snapshot stores the group's state, and removes the part of the log that is no longer needed.
+func (g *group) snapshot() error {
+	size, entries := g.log.appended.Load(), g.log.entries.Load()
+	trailing := uint64(entries)
+	if keep := g.node.cfg.Tuning.SnapshotBytes / trailingShare; size > keep {
+		trailing = uint64(float64(entries) * float64(keep) / float64(size))
+	}
+	trailing = min(max(trailing, 16), uint64(g.node.cfg.Tuning.SnapshotEntries))
+	if g.sending.holdLog() && !g.node.space.low.Load() {
+		trailing = math.MaxUint32
+	}
+	if err := g.store(trailing); err != nil {
+		return err
+	}
+	g.log.appended.Add(-size)
+	g.log.entries.Add(-entries)
+	return nil
+}
+
+// store takes a snapshot, and keeps as many entries of the log as trailing says.
+func (g *group) store(trailing uint64) error {
+	g.storing.Lock()
+	defer g.storing.Unlock()
+	g.tune(func(rc *raft.ReloadableConfig) { rc.TrailingLogs = trailing })
+	start := time.Now()
+	if err := g.raft.Snapshot().Error(); err != nil {
+		return err
+	}
+	g.metrics.snapshot(time.Since(start))
+	return nil
+}

@@ -1,0 +1,132 @@
+package cluster
+
+import (
+	"os"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+// fragile is a journal that panics at the command or query "poison".
+type fragile struct{ *journal }
+
+func (f fragile) Apply(e Entry) ([][]byte, error) {
+	if string(e.Commands[0]) == "poison" {
+		panic("poisoned")
+	}
+	return f.journal.Apply(e)
+}
+
+func (f fragile) Query(q []byte) ([]byte, error) {
+	if string(q) == "poison" {
+		panic("poisoned")
+	}
+	return f.journal.Query(q)
+}
+
+// fragileAt gives two groups to the nodes that are opened from now on, and fragile machines to some.
+func (s *sim) fragileAt(nodes ...string) {
+	s.change = func(c *Config) {
+		if c.Groups = 2; slices.Contains(nodes, c.NodeID) {
+			c.NewMachine = func(GroupID, string) (Machine, error) { return fragile{new(journal)}, nil }
+		}
+	}
+}
+
+func (s *sim) restart(n *simNode) *simNode {
+	s.stop(n)
+	n = s.start(n.name)
+	s.pass(5 * time.Second)
+	return n
+}
+
+// poison forms a cluster, proposes "a" and "poison" in group 1, and returns the nodes that have halted.
+func (s *sim) poison() (halted []*simNode, entry uint64) {
+	s.form(3)
+	leader, _ := s.leader(1)
+	entry = s.propose(leader, "a").Index + 1
+	_, _ = leader.Propose(s.t.Context(), 1, []byte("poison")) // the outcome depends on who leads
+	s.pass(10 * time.Second)
+	return slices.DeleteFunc(s.all(), func(n *simNode) bool { return n.group(1).halted() == nil }), entry
+}
+
+// allHave proposes "b", and checks what every node then reads in group 1.
+func (s *sim) allHave(commands string) {
+	s.t.Helper()
+	leader, _ := s.leader(1)
+	index := s.propose(leader, "b").Index
+	for _, n := range s.all() {
+		reply, err := n.Query(s.t.Context(), 1, nil, ReadOptions{MinIndex: index})
+		require.NoError(s.t, err, n.name)
+		require.Equal(s.t, commands, string(reply.Value), n.name)
+	}
+}
+
+func TestPanicStopsOneGroupUntilItsEntryIsSkipped(t *testing.T) {
+	simulate(t, func(t *testing.T, s *sim) {
+		s.fragileAt("n1", "n2", "n3")
+		halted, entry := s.poison()
+		require.GreaterOrEqual(t, len(halted), 2)
+		require.Equal(t, entry, halted[0].group(1).halted().Entry)
+		for _, n := range s.all() {
+			require.NoError(t, n.ended())
+			require.NoError(t, n.CheckRoutes())
+			require.NoError(t, failureOf(n.Propose(t.Context(), 2, []byte("other"))))
+			require.ErrorIs(t, failureOf(n.Propose(t.Context(), 1, []byte("x"))), ErrNoLeader)
+		}
+		require.ErrorContains(t, ApproveSkip(halted[0].cfg.DataDir, 1, entry+1), "has not halted")
+		last := slices.DeleteFunc(s.all(), func(n *simNode) bool { return slices.Contains(halted[:2], n) })[0]
+		require.NoError(t, ApproveSkip(halted[0].cfg.DataDir, 1, entry))
+		require.Zero(t, s.restart(halted[0]).said("skipping"), "one approval is no majority")
+		require.NoError(t, ApproveSkip(halted[1].cfg.DataDir, 1, entry))
+		s.restart(halted[1])
+		s.allHave("a b")
+
+		s.fragileAt() // a release with a fix must not apply what the others have skipped
+		last = s.restart(last)
+		require.Nil(t, last.group(1).halted())
+		s.allHave("a b b")
+
+		s.stop(last)
+		delete(s.logs, last.name)
+		require.NoError(t, os.RemoveAll(last.cfg.DataDir))
+		s.until("it is rebuilt", s.start(last.name).isReady)
+		s.allHave("a b b b")
+	})
+}
+
+func TestFixedReleaseAppliesTheEntry(t *testing.T) {
+	simulate(t, func(t *testing.T, s *sim) {
+		s.fragileAt("n1", "n2", "n3")
+		s.poison()
+		s.fragileAt()
+		for _, n := range s.all() {
+			s.restart(n)
+		}
+		s.allHave("a poison b")
+	})
+}
+
+func TestEntryThatOthersAppliedIsNeverSkipped(t *testing.T) {
+	simulate(t, func(t *testing.T, s *sim) {
+		s.fragileAt("n2")
+		halted, entry := s.poison()
+		require.Len(t, halted, 1)
+		s.propose(halted[0], "forwarded")
+		require.NoError(t, ApproveSkip(halted[0].cfg.DataDir, 1, entry))
+		require.NotNil(t, s.restart(halted[0]).group(1).halted())
+		s.allHave("a poison forwarded b")
+	})
+}
+
+func TestPanicOfAQueryFailsOnlyTheQuery(t *testing.T) {
+	simulate(t, func(t *testing.T, s *sim) {
+		s.fragileAt("n1", "n2", "n3")
+		for _, n := range s.form(3) {
+			require.ErrorContains(t, failureOf(n.Query(t.Context(), 1, []byte("poison"), ReadOptions{Linearizable: true})), "poisoned")
+		}
+		s.allHave("b")
+	})
+}
