@@ -272,7 +272,7 @@ type invoicedThrough map[cloudlicenses.VendorID]billing.Month
 func invoiceVendors(ctx context.Context, s *shard.Shard, last billing.Month, through invoicedThrough) error {
 	var errs []error
 	needs := func(v *directory.Vendor) []cluster.GroupID { return []cluster.GroupID{cluster.GroupID(v.Group)} }
-	list, p := directory.List{Limit: cloudlicenses.MaxListLimit}, shard.NewPass()
+	list, p := directory.List{Limit: cloudlicenses.MaxListLimit}, shard.NewPass(s.Logger())
 	for more := true; more && ctx.Err() == nil; {
 		page, _, err := shard.ReadDirectory(ctx, s, directory.QueryVendors, &list, shard.ReadOptions{})
 		if err != nil {

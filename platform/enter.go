@@ -43,7 +43,7 @@ func EnterLicenses(ctx context.Context, s *shard.Shard) {
 // removed. A group that does not answer holds up its own tenants alone.
 func enterAll(ctx context.Context, s *shard.Shard, entered map[cloudlicenses.TenantID]bool) error {
 	var errs []error
-	pass := shard.NewPass()
+	pass := shard.NewPass(s.Logger())
 	needs := func(t *directory.Tenant) []cluster.GroupID { return []cluster.GroupID{cluster.GroupID(t.Group)} }
 	list := directory.List{Limit: cloudlicenses.MaxListLimit}
 	for more := true; more; {

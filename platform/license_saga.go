@@ -148,7 +148,7 @@ type tenantSagas struct {
 // blocks only that tenant's sagas.
 func resumeLicenses(ctx context.Context, s *shard.Shard) error {
 	var errs []error
-	failed, p := make(map[cloudlicenses.TenantID]bool), shard.NewPass()
+	failed, p := make(map[cloudlicenses.TenantID]bool), shard.NewPass(s.Logger())
 	needs := func(t *tenantSagas) []cluster.GroupID { return sagaNeeds(ctx, s, t) }
 	for cursor, more := "", true; more && ctx.Err() == nil; {
 		page, _, err := shard.ReadDirectory(ctx, s, directory.QueryUnprovisioned, &directory.List{Cursor: cursor, Limit: cloudlicenses.MaxListLimit}, shard.ReadOptions{})

@@ -171,7 +171,7 @@ func (l *lives) resume(ctx context.Context) error {
 	needs := func(r *directory.LifeResult) []cluster.GroupID {
 		return []cluster.GroupID{cluster.GroupID(r.Tenant.Group)}
 	}
-	ask, p := directory.ListUnsettled{NowMillis: l.shard.Now().UnixMilli()}, shard.NewPass()
+	ask, p := directory.ListUnsettled{NowMillis: l.shard.Now().UnixMilli()}, shard.NewPass(l.shard.Logger())
 	for more := true; more && ctx.Err() == nil; {
 		page, _, err := shard.ReadDirectory(ctx, l.shard, directory.QueryUnsettled, &ask, shard.ReadOptions{})
 		if err != nil {

@@ -64,7 +64,7 @@ func resumeSignUps(ctx context.Context, s *shard.Shard) error {
 	needs := func(tenant *directory.Tenant) []cluster.GroupID {
 		return []cluster.GroupID{cluster.GroupID(tenant.Group)}
 	}
-	return shard.Failures(shard.AtOnce(shard.NewPass(), result.Items, needs, func(tenant *directory.Tenant) error {
+	return shard.Failures(shard.AtOnce(shard.NewPass(s.Logger()), result.Items, needs, func(tenant *directory.Tenant) error {
 		bounded, cancel := context.WithTimeout(ctx, cloudlicenses.RequestTimeout)
 		defer cancel()
 		return finishTenant(bounded, s, tenant)

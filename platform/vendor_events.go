@@ -30,7 +30,7 @@ type toldEvents struct {
 // such as a suspended one, delays only its own events.
 func tellVendors(ctx context.Context, s *shard.Shard) error {
 	var errs []error
-	failed, p := map[cloudlicenses.VendorID]bool{}, shard.NewPass()
+	failed, p := map[cloudlicenses.VendorID]bool{}, shard.NewPass(s.Logger())
 	needs := func(t *toldEvents) []cluster.GroupID { return []cluster.GroupID{groupOf(ctx, s, t.vendor.Account())} }
 	for list := (directory.ListVendorEvents{Limit: cloudlicenses.MaxListLimit}); ; {
 		page, _, err := shard.ReadDirectory(ctx, s, directory.QueryVendorEvents, &list, shard.ReadOptions{})

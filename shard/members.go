@@ -12,6 +12,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
+	"github.com/cloudlicenses/cloudlicenses/internal/panics"
 )
 
 // settledMember is how long a node must have been there before it gets replicas by itself.
@@ -36,7 +37,11 @@ func (s *Shard) Admit(ctx context.Context, node string, format uint8) (uint32, e
 // KeepPlaced makes this node follow the cluster's placement. While it leads the directory, it also gives
 // replicas to groups that have too few, and dismisses nodes that have none left. It returns when ctx ends.
 func (s *Shard) KeepPlaced(ctx context.Context) {
-	go s.WhileLeading(ctx, ResumeEvery, "the nodes' groups can't be placed", s.tendMembers)
+	jobs := panics.NewJobs(s.logger)
+	defer func() { <-jobs.Stop() }()
+	jobs.Go("members", func(ctx context.Context) {
+		s.WhileLeading(ctx, ResumeEvery, "the nodes' groups can't be placed", s.tendMembers)
+	})
 	s.Every(ctx, ResumeEvery, "this node can't follow the cluster's placement", s.followPlacement)
 }
 

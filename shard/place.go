@@ -11,6 +11,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
+	"github.com/cloudlicenses/cloudlicenses/internal/panics"
 )
 
 // placementLife is how long a cached placement is used before the local directory replica
@@ -154,6 +155,9 @@ const (
 	maxMoveWait   = 16 * time.Millisecond
 )
 
+// answerTime is how much of a request's time is kept for the answer while its tenant moves.
+const answerTime = time.Second
+
 // search follows one request's tenant after a group has answered that it isn't there. The zero value is
 // ready for use.
 type search struct {
@@ -166,7 +170,7 @@ type search struct {
 // answer; then, or if the tenant isn't where it belongs, the error is ErrTenantMoving.
 func (f *search) next(ctx context.Context, p *places, tenant cloudlicenses.TenantID) (placement, error) {
 	if f.deadline.IsZero() {
-		f.deadline = deadlineOf(ctx).Add(-attemptTimeout)
+		f.deadline = deadlineOf(ctx).Add(-answerTime)
 	}
 	if f.wait > 0 {
 		if f.final || time.Until(f.deadline) < f.wait {
@@ -276,8 +280,11 @@ func (p *places) startBarrier() {
 		ctx, cancel := context.WithTimeout(context.Background(), cloudlicenses.RequestTimeout)
 		defer cancel()
 		header := fsm.Header{Op: directory.QueryCluster.Op}
-		reply, err := p.shard.ask(ctx, DirectoryGroup, header, nil, cluster.ReadOptions{Linearizable: true})
-		b.index, b.err = reply.Index, err
+		b.err = panics.Catch(p.shard.logger, panics.Handler, func() error {
+			reply, err := p.shard.ask(ctx, DirectoryGroup, header, nil, cluster.ReadOptions{Linearizable: true})
+			b.index = reply.Index
+			return err
+		})
 		p.barrierMu.Lock()
 		p.running = nil
 		if p.waiting != nil {

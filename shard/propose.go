@@ -27,11 +27,6 @@ const (
 	maxRetryWait   = 64 * time.Millisecond
 )
 
-// attemptTimeout bounds the first attempt; each retry gets twice as long as the one
-// before. A paused leader neither answers nor breaks its connections, and a new one may
-// have been elected long ago.
-const attemptTimeout = time.Second
-
 // maxPooledBuffer keeps a single huge command from pinning its memory in the pool.
 const maxPooledBuffer = 64 << 10
 
@@ -59,21 +54,15 @@ func WithDeadline(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(ctx, cloudlicenses.RequestTimeout)
 }
 
-// limited bounds an attempt by limit and by deadline, whichever comes first.
-func limited(ctx context.Context, deadline time.Time, limit time.Duration) (context.Context, context.CancelFunc) {
-	if own := time.Now().Add(limit); own.Before(deadline) {
-		deadline = own
-	}
-	return context.WithDeadline(ctx, deadline)
-}
-
 // tryShare is how long first attempts share one context. A context per attempt would need
 // a timer each, at five times the cost of everything else in this package's hot path.
 const tryShare = 50 * time.Millisecond
 
-// firstTries hands out the contexts of first attempts, which expire between
-// attemptTimeout and attemptTimeout + tryShare later. They are not derived from the
-// caller's context, so canceling that does not abort a first attempt in flight.
+// firstTries hands out the contexts of first attempts, which expire at the request's deadline or
+// up to 2 × tryShare before. Canceling the caller's context does not abort a first attempt in flight.
+//
+// An attempt has no shorter limit, since a slow command would then be applied again. The engine
+// ends the attempt when the leader is replaced or stops answering.
 type firstTries struct {
 	mu      sync.Mutex // serializes replacing current
 	current atomic.Pointer[sharedTry]
@@ -93,8 +82,8 @@ func (f *firstTries) context(ctx context.Context, deadline time.Time) (context.C
 	if try == nil || !now.Before(try.until) {
 		try = f.next(now)
 	}
-	if try.ends.After(deadline) {
-		return limited(ctx, deadline, attemptTimeout)
+	if early := deadline.Sub(try.ends); early < 0 || early > 2*tryShare {
+		return context.WithDeadline(context.WithoutCancel(ctx), deadline)
 	}
 	return tracing.Carry(try.ctx, ctx), noCancel
 }
@@ -105,7 +94,7 @@ func (f *firstTries) next(now time.Time) *sharedTry {
 	if try := f.current.Load(); try != nil && now.Before(try.until) {
 		return try
 	}
-	try := &sharedTry{until: now.Add(tryShare), ends: now.Add(tryShare + attemptTimeout)}
+	try := &sharedTry{until: now.Add(tryShare), ends: now.Add(cloudlicenses.RequestTimeout - tryShare)}
 	try.ctx, try.cancel = context.WithDeadline(context.Background(), try.ends)
 	f.current.Store(try)
 	return try
@@ -138,8 +127,7 @@ func (s *Shard) propose(ctx context.Context, group cluster.GroupID, header fsm.H
 	if err != nil {
 		return cluster.Reply{}, try, err
 	}
-	deadline := deadlineOf(ctx)
-	first, cancel := s.tries.context(ctx, deadline)
+	first, cancel := s.tries.context(ctx, deadlineOf(ctx))
 	reply, err := s.engine.Propose(first, group, command)
 	cancel()
 	if err == nil {
@@ -150,7 +138,7 @@ func (s *Shard) propose(ctx context.Context, group cluster.GroupID, header fsm.H
 		buffers.Put(pooled)
 		return reply, try, nil
 	}
-	err = settle(ctx, deadline, err, func(ctx context.Context) (err error) {
+	err = settle(ctx, deadlineOf(first), err, func(ctx context.Context) (err error) {
 		try++
 		if command, err = encode(nil, header, retried(payload, try)); err != nil {
 			return err
@@ -200,15 +188,14 @@ func (s *Shard) proposeAll(ctx context.Context, at placement, tenant cloudlicens
 	if err != nil {
 		return nil, try, err
 	}
-	deadline := deadlineOf(ctx)
-	first, cancel := s.tries.context(ctx, deadline)
+	first, cancel := s.tries.context(ctx, deadlineOf(ctx))
 	replies, err := s.engine.ProposeAll(first, at.group, commands)
 	cancel()
 	if err == nil { // as in propose
 		*pooled = encoded
 		batchBuffers.Put(pooled)
 	} else {
-		err = settle(ctx, deadline, err, func(ctx context.Context) (err error) {
+		err = settle(ctx, deadlineOf(first), err, func(ctx context.Context) (err error) {
 			try++
 			if commands, _, err = encodeAll(nil, header, cmds, try); err != nil {
 				return err
@@ -247,7 +234,8 @@ func encodeAll(b []byte, header fsm.Header, cmds []Command, try int) (commands [
 // have taken effect, otherwise the error of the last one.
 func settle(ctx context.Context, deadline time.Time, err error, attempt func(context.Context) error) error {
 	unknown := false
-	limit := attemptTimeout
+	ctx, cancel := context.WithDeadline(ctx, deadline)
+	defer cancel()
 	for wait := firstRetryWait; ; wait = min(2*wait, maxRetryWait) {
 		switch {
 		case errors.Is(err, cluster.ErrOutcomeUnknown), errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
@@ -267,11 +255,7 @@ func settle(ctx context.Context, deadline time.Time, err error, attempt func(con
 			return unsettled(err, unknown)
 		case <-timer.C:
 		}
-		limit *= 2
-		next, cancel := limited(ctx, deadline, limit)
-		err = attempt(next)
-		cancel()
-		if err == nil {
+		if err = attempt(ctx); err == nil {
 			return nil
 		}
 	}

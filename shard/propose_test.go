@@ -37,24 +37,24 @@ func newTimed(t *testing.T, err error) (*timed, *Shard) {
 	return timed, s
 }
 
-// TestEveryCommandHasItsTime checks that a command's first attempt gets attemptTimeout, however long
+// TestEveryCommandHasItsTime checks that a command's first attempt gets the request's time, however long
 // after others it comes, but never more time than the caller has.
 func TestEveryCommandHasItsTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		engine, s := newTimed(t, nil)
-		for _, later := range []time.Duration{0, tryShare / 2, tryShare / 2, tryShare - 1, attemptTimeout, time.Hour} {
+		for _, later := range []time.Duration{0, tryShare / 2, tryShare / 2, tryShare - 1, time.Second, time.Hour} {
 			time.Sleep(later)
 			_, _, err := change(t.Context(), s, "mercedes")
 			require.NoError(t, err)
 			left := engine.left[len(engine.left)-1]
-			require.Greater(t, left, attemptTimeout, "%s later", later)
-			require.LessOrEqual(t, left, attemptTimeout+tryShare, "%s later", later)
+			require.Greater(t, left, cloudlicenses.RequestTimeout-2*tryShare, "%s later", later)
+			require.LessOrEqual(t, left, cloudlicenses.RequestTimeout, "%s later", later)
 		}
-		hurried, cancel := context.WithTimeout(t.Context(), attemptTimeout/2)
+		hurried, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		_, _, err := change(hurried, s, "mercedes")
 		require.NoError(t, err)
-		require.Equal(t, attemptTimeout/2, engine.left[len(engine.left)-1])
+		require.Equal(t, time.Second, engine.left[len(engine.left)-1])
 	})
 }
 
@@ -68,11 +68,11 @@ func TestWaitForALeaderEnds(t *testing.T) {
 		require.ErrorIs(t, err, cluster.ErrNoLeader)
 		took := time.Since(begun)
 		require.LessOrEqual(t, took, cloudlicenses.RequestTimeout)
-		require.Greater(t, took, cloudlicenses.RequestTimeout-2*maxRetryWait)
+		require.Greater(t, took, cloudlicenses.RequestTimeout-tryShare-2*maxRetryWait)
 		tries := len(engine.left)
 		require.Greater(t, tries, int(took/(2*maxRetryWait)))
 		require.Less(t, tries, int(took/(maxRetryWait/2))+8)
-		require.Equal(t, []time.Duration{2 * time.Second, 4 * time.Second}, engine.left[1:3], "a later attempt gets twice the time")
+		require.InDelta(t, engine.left[0], engine.left[1], float64(2*firstRetryWait), "a later attempt gets all the time that is left")
 		require.LessOrEqual(t, engine.left[tries-1], cloudlicenses.RequestTimeout-took+2*maxRetryWait)
 	})
 }
@@ -135,4 +135,41 @@ func TestBatchHasEachCommandsOwnResult(t *testing.T) {
 	require.Equal(t, Written{Applied: "g2:9", LeaderURL: "http://n2"}, w)
 	_, err = s.CommitAll(t.Context(), "bmw", commands)
 	require.ErrorIs(t, err, ErrTenantNotFound)
+}
+
+// slowLeader is an engine whose leader takes a while for each command.
+type slowLeader struct {
+	*timed
+	takes time.Duration
+}
+
+func (e slowLeader) Propose(ctx context.Context, group cluster.GroupID, command []byte) (cluster.Reply, error) {
+	reply, err := e.timed.Propose(ctx, group, command)
+	select {
+	case <-time.After(e.takes):
+		return reply, err
+	case <-ctx.Done():
+		return cluster.Reply{}, cluster.ErrOutcomeUnknown
+	}
+}
+
+func TestSlowCommandIsProposedOnce(t *testing.T) {
+	for _, c := range []struct {
+		takes, limit time.Duration
+		want         error
+	}{
+		{4 * time.Second, cloudlicenses.RequestTimeout, nil},
+		{26 * time.Second, cloudlicenses.RequestTimeout, cluster.ErrOutcomeUnknown},
+		{26 * time.Second, time.Minute, nil},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			engine, s := newTimed(t, nil)
+			s.engine = slowLeader{engine, c.takes}
+			ctx, cancel := context.WithTimeout(t.Context(), c.limit)
+			defer cancel()
+			_, _, err := change(ctx, s, "mercedes")
+			require.ErrorIs(t, err, c.want)
+			require.Len(t, engine.left, 1, "%+v", c)
+		})
+	}
 }

@@ -135,16 +135,11 @@ func (s *Shard) ask(ctx context.Context, group cluster.GroupID, header fsm.Heade
 	if err != nil {
 		return cluster.Reply{}, err
 	}
-	limit := attemptTimeout
-	if opt.MinIndex > 0 {
-		limit += cloudlicenses.MinIndexWait // the engine waits that long for the index
-	}
-	deadline := deadlineOf(ctx)
-	first, cancel := limited(ctx, deadline, limit)
-	reply, err := s.engine.Query(first, group, b, opt)
-	cancel()
+	ctx, cancel := WithDeadline(ctx)
+	defer cancel()
+	reply, err := s.engine.Query(ctx, group, b, opt)
 	if err != nil {
-		err = settleRead(ctx, deadline, err, func(ctx context.Context) (err error) {
+		err = settleRead(ctx, deadlineOf(ctx), err, func(ctx context.Context) (err error) {
 			reply, err = s.engine.Query(ctx, group, b, opt)
 			return err
 		})

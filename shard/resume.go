@@ -3,6 +3,7 @@ package shard
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"slices"
 	"sync"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/cloudlicenses/cloudlicenses/cluster"
+	"github.com/cloudlicenses/cloudlicenses/internal/panics"
 )
 
 // The directory's leader finishes what was interrupted.
@@ -58,12 +60,15 @@ var errLeft = errors.New("left for the next pass")
 // others: each group has its own concurrency limit, and once a group fails to answer it
 // is skipped for the rest of the pass.
 type Pass struct {
+	logger *slog.Logger
 	mu     sync.Mutex
 	silent map[cluster.GroupID]bool
 }
 
 // NewPass begins a pass.
-func NewPass() *Pass { return &Pass{silent: make(map[cluster.GroupID]bool)} }
+func NewPass(logger *slog.Logger) *Pass {
+	return &Pass{logger: logger, silent: make(map[cluster.GroupID]bool)}
+}
 
 // try calls do, which needs the given groups, unless one of them is silent.
 func (p *Pass) try(groups []cluster.GroupID, do func() error) error {
@@ -73,7 +78,7 @@ func (p *Pass) try(groups []cluster.GroupID, do func() error) error {
 	if left {
 		return errLeft
 	}
-	err := do()
+	err := panics.Catch(p.logger, panics.Job, do)
 	var of *unreached
 	if errors.As(err, &of) {
 		p.mu.Lock()

@@ -22,7 +22,7 @@ func TestPassLeavesSilentGroups(t *testing.T) {
 	silent := errors.New("no leader")
 	type item struct{ groups []cluster.GroupID }
 	needs := func(i *item) []cluster.GroupID { return i.groups }
-	p := NewPass()
+	p := NewPass(slog.Default())
 	asked := 0
 	step := func(i *item) error {
 		asked++
@@ -45,7 +45,7 @@ func TestPassWorksAtOnce(t *testing.T) {
 	for each, want := range map[int]time.Duration{8: time.Second, 9: 2 * time.Second} {
 		synctest.Test(t, func(t *testing.T) {
 			begun := time.Now()
-			AtOnce(NewPass(), slices.Repeat([]cluster.GroupID{1, 2}, each), func(own *cluster.GroupID) []cluster.GroupID { return []cluster.GroupID{*own, 3} }, func(*cluster.GroupID) error {
+			AtOnce(NewPass(slog.Default()), slices.Repeat([]cluster.GroupID{1, 2}, each), func(own *cluster.GroupID) []cluster.GroupID { return []cluster.GroupID{*own, 3} }, func(*cluster.GroupID) error {
 				time.Sleep(time.Second)
 				return nil
 			})
@@ -68,4 +68,14 @@ func TestWorkWaitsForTheCluster(t *testing.T) {
 			require.Equal(t, want, strings.Count(log.String(), "it fails"))
 		})
 	}
+}
+
+func TestPanicFailsOnlyItsItem(t *testing.T) {
+	needs := func(*int) []cluster.GroupID { return []cluster.GroupID{1} }
+	errs := AtOnce(NewPass(slog.New(slog.DiscardHandler)), []int{0, 1}, needs, func(n *int) error {
+		*n = 1 / *n
+		return nil
+	})
+	require.ErrorContains(t, errs[0], "divide by zero")
+	require.NoError(t, errs[1])
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/panics"
 )
 
 // How much of the audit logs one review reads.
@@ -53,10 +54,13 @@ func (s *Shard) ReviewLogs(ctx context.Context, sign SignHead) {
 				hourly[group] = now
 			}
 			reviews.Go(func() {
-				err := s.reviewGroup(ctx, group, &license.ListUnreviewed{Tenants: reviewTenants, Records: reviewRecords}, ReadOptions{})
-				if due {
-					err = errors.Join(err, s.reviewGroup(ctx, group, &license.ListUnreviewed{Ends: true}, ReadOptions{}), s.SendHeads(ctx, group, s.Now(), sign))
-				}
+				err := panics.Catch(s.logger, panics.Job, func() error {
+					err := s.reviewGroup(ctx, group, &license.ListUnreviewed{Tenants: reviewTenants, Records: reviewRecords}, ReadOptions{})
+					if due {
+						err = errors.Join(err, s.reviewGroup(ctx, group, &license.ListUnreviewed{Ends: true}, ReadOptions{}), s.SendHeads(ctx, group, s.Now(), sign))
+					}
+					return err
+				}, "job", "audit review", "group", uint32(group))
 				if err != nil && ctx.Err() == nil {
 					s.logger.Warn("the audit logs of a group can't be reviewed", "group", uint32(group), "error", err)
 				}

@@ -106,7 +106,7 @@ func TestMoveThatIsHeldUp(t *testing.T) {
 			}
 			return ackReply(t, 1, cloudlicenses.OK), c.first
 		}
-		ctx, cancel := context.WithTimeout(t.Context(), attemptTimeout) // leaves no time to wait
+		ctx, cancel := context.WithTimeout(t.Context(), answerTime) // leaves no time to wait
 		var err error
 		if c.commands == 1 {
 			_, err = s.Commit(ctx, "mercedes", rules())

@@ -351,39 +351,6 @@ func TestLaterTriesSaySo(t *testing.T) {
 	require.Zero(t, asked.Try, "the caller's own is left alone")
 }
 
-// TestSilentLeader checks that a leader that does not respond, like a paused process, is
-// abandoned for the next one long before the request's deadline.
-func TestSilentLeader(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		engine, s := newScript(t)
-		engine.active("mercedes", 1, 1)
-		s.engine = &silence{script: engine}
-		engine.propose = func(int, cluster.GroupID, fsm.Header, string) (cluster.Reply, error) {
-			return ackReply(t, 1, cloudlicenses.OK), nil
-		}
-		begun := time.Now()
-		_, _, err := change(t.Context(), s, "mercedes")
-		require.NoError(t, err)
-		require.WithinRange(t, time.Now(), begun.Add(time.Second), begun.Add(1060*time.Millisecond))
-		require.Equal(t, 1, engine.proposed)
-	})
-}
-
-// silence does not answer the first command.
-type silence struct {
-	*script
-	broken bool
-}
-
-func (s *silence) Propose(ctx context.Context, group cluster.GroupID, command []byte) (cluster.Reply, error) {
-	if !s.broken {
-		s.broken = true
-		<-ctx.Done()
-		return cluster.Reply{}, cluster.ErrOutcomeUnknown
-	}
-	return s.script.Propose(ctx, group, command)
-}
-
 func TestResultsAreDecodedStrictly(t *testing.T) {
 	engine, s := newScript(t)
 	engine.active("mercedes", 1, 1)
@@ -459,7 +426,7 @@ func TestReadLeavesTimeForItsIndex(t *testing.T) {
 		_, _, err := listKeys(t.Context(), s, ReadOptions{MinIndex: index})
 		require.NoError(t, err)
 	}
-	require.Less(t, clocked.left[0], cloudlicenses.MinIndexWait)
+	require.Greater(t, clocked.left[0], cloudlicenses.MinIndexWait, "a slow read is not sent again")
 	require.Greater(t, clocked.left[1], cloudlicenses.MinIndexWait)
 }
 
