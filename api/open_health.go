@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -48,19 +49,22 @@ func (s *Server) readiness(reasons []string) (int, readiness) {
 }
 
 // serveHealth handles GET /healthz on the public address: 200 if this node can serve
-// checkouts. It does not query other nodes.
+// checkouts, itself or by forwarding them.
 func (c *call) serveHealth() { c.sendHealth(c.server.unfit()) }
 
 // unfit returns why this node can't serve checkouts, once waiting for an election is of no more
 // use.
 func (s *Server) unfit() (reasons []string) {
 	for patience := time.Now().Add(electionPatience); ; time.Sleep(electionPoll) {
-		why, passing := s.cannotServe()
-		if why == "" {
+		if why := s.notRunning(); why != "" {
+			return []string{why}
+		}
+		err := s.cfg.Node.CheckRoutes()
+		if err == nil {
 			return nil
 		}
-		if !passing || time.Now().After(patience) {
-			return []string{why}
+		if time.Now().After(patience) {
+			return []string{err.Error()}
 		}
 	}
 }
@@ -75,14 +79,14 @@ func (c *call) sendHealth(reasons []string) {
 	c.reply(status)
 }
 
-// ready handles GET /readyz: 200 if this node can serve checkouts, else 503 with the reasons.
-// Other problems in the cluster are reported as warnings.
+// ready handles GET /readyz: 200 if this node can serve checkouts and has caught up, else 503 with
+// the reasons. Other problems in the cluster are reported as warnings.
 func (c *adminCall) ready() error {
 	ctx, cancel := context.WithTimeout(c.r.Context(), readyTimeout)
 	defer cancel()
 	troubles := c.server.Troubles(ctx)
 	var reasons []string
-	if why, _ := c.server.cannotServe(); why != "" {
+	if why := c.server.unready(); why != "" {
 		reasons, troubles = append([]string{why}, troubles...), nil
 	}
 	status, r := c.server.readiness(reasons)
@@ -90,32 +94,40 @@ func (c *adminCall) ready() error {
 	return c.reply(status, r)
 }
 
-// cannotServe returns why this node can't serve checkouts, or "" if it can. One group with a
-// leader is enough, so that trouble in one group does not affect the tenants of others.
-// passing means that an election may resolve it.
-func (s *Server) cannotServe() (why string, passing bool) {
+// unready returns why a rolling restart must wait for this node, or "". A full disk is only a
+// warning here: heartbeats and returns go on.
+func (s *Server) unready() string {
+	if why := s.notRunning(); why != "" {
+		return why
+	}
+	if err := s.cfg.Node.CheckRoutes(); err != nil && !errors.Is(err, cluster.ErrStorageFull) {
+		return err.Error()
+	}
+	if groups := s.cfg.Node.CatchingUp(); len(groups) > 0 {
+		return fmt.Sprintf("the replica of group %d has not caught up since the node started", groups[0])
+	}
+	return ""
+}
+
+// notRunning returns why this node is still starting or already stopping, or "".
+func (s *Server) notRunning() string {
 	select {
 	case <-s.cfg.Node.Ready():
 	default:
-		return "the node has not joined its cluster yet", false
+		return "the node has not joined its cluster yet"
 	}
 	if s.shard.Secrets() == nil {
-		return "the cluster's secrets are not open yet", false
+		return "the cluster's secrets are not open yet"
 	}
 	if s.events.ended() {
-		return "the node is stopping", false
+		return "the node is stopping"
 	}
 	// fasthttp counts a pending Accept as a connection and subtracts one here, so the result
 	// is negative until it is listening.
 	if s.http.GetOpenConnectionsCount() < 0 {
-		return "the public port is not open yet", false
+		return "the public port is not open yet"
 	}
-	for group := range s.cfg.Node.Placement() {
-		if s.cfg.Node.LeaderOf(group) != "" {
-			return "", false
-		}
-	}
-	return "no license group has a leader that this node reaches", true
+	return ""
 }
 
 // ended reports whether the node is shutting down.
@@ -157,6 +169,11 @@ func (s *Server) Troubles(ctx context.Context) (troubles []string) {
 	for _, g := range s.cfg.Node.Groups(ctx) {
 		delete(silent, g.ID)
 		name := groupKind(g.ID) + " group " + strconv.FormatUint(uint64(g.ID), 10)
+		for _, r := range g.Replicas {
+			if r.Halt != nil {
+				troubles = append(troubles, name+" has halted on "+r.Node+": "+r.Halt.Reason)
+			}
+		}
 		switch {
 		case g.Leader == "":
 			troubles = append(troubles, name+" has no leader: "+whyLeaderless(g.Replicas, states))
@@ -184,6 +201,10 @@ func whyLeaderless(replicas []cluster.ReplicaStatus, states map[string]string) s
 	var absent []string
 	for _, r := range replicas {
 		if r.Role != roleUnknown {
+			continue
+		}
+		if r.Halt != nil {
+			absent = append(absent, r.Node+" has halted")
 			continue
 		}
 		switch states[r.Node] {
