@@ -9,6 +9,8 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/textfile"
 )
 
 // Files with certificates reach us in many ways: from Windows, without line ends (curl -d), with
@@ -45,6 +47,9 @@ func fromBase64(text []byte) ([]byte, error) {
 func derOf(file []byte, kind string) ([][]byte, error) {
 	const derSequence = 0x30
 	file = bytes.TrimPrefix(file, []byte("\xef\xbb\xbf"))
+	if len(file) > 0 && file[0] != derSequence {
+		file = textfile.Decode(file)
+	}
 	switch {
 	case bytes.Contains(file, []byte("PRIVATE KEY-----")):
 		return nil, errPrivateKey

@@ -560,7 +560,8 @@ func TestFormsOfFiles(t *testing.T) {
 	ca := newTestCA(t, "Acme", nil, nil)
 	key, err := x509.MarshalPKCS8PrivateKey(ca.key)
 	require.NoError(t, err)
-	for _, file := range []string{pemOf("TRUSTED CERTIFICATE", ca.cert.Raw), pemOf("X509 CERTIFICATE", ca.cert.Raw), "\ufeff" + string(ca.cert.Raw)} {
+	for _, file := range []string{pemOf("TRUSTED CERTIFICATE", ca.cert.Raw), pemOf("X509 CERTIFICATE", ca.cert.Raw), "\ufeff" + string(ca.cert.Raw),
+		"\xff\xfe" + strings.Join(strings.Split(ca.pem(), ""), "\x00") + "\x00"} {
 		found, err := derOf([]byte(file), pemCertificate)
 		require.NoError(t, err)
 		require.Equal(t, [][]byte{ca.cert.Raw}, found)
