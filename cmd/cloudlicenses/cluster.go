@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+
+	"github.com/cloudlicenses/cloudlicenses/cluster"
 )
 
 func newClusterCommand() *cobra.Command {
@@ -17,7 +19,7 @@ func newClusterCommand() *cobra.Command {
 		newClusterAuditCommand(), newClusterRotateSigningKeyCommand(), newClusterRewrapCommand(), newClusterDrainCommand(), newClusterRebalanceCommand(), newClusterRemoveCommand(),
 		newClusterGroupsCommand(), newClusterAddGroupCommand(), newClusterMoveTenantCommand(),
 		newClusterBackupCommand(), newClusterRestoreCommand(),
-		newClusterRecoverCommand())
+		newClusterRecoverCommand(), newClusterSkipEntryCommand())
 }
 
 // clusterStatus is the reply to GET /v1/cluster.
@@ -55,10 +57,12 @@ type groupStatus struct {
 }
 
 type replicaStatus struct {
-	Node         string   `json:"node"`
-	Role         string   `json:"role"`
-	AppliedIndex uint64   `json:"applied_index"`
-	DiffersFrom  []string `json:"differs_from,omitempty"`
+	Node         string        `json:"node"`
+	Role         string        `json:"role"`
+	AppliedIndex uint64        `json:"applied_index"`
+	DiffersFrom  []string      `json:"differs_from,omitempty"`
+	Behind       bool          `json:"behind,omitempty"`
+	Halt         *cluster.Halt `json:"halt,omitempty"`
 }
 
 func newClusterStatusCommand() *cobra.Command {
@@ -120,6 +124,9 @@ func (s *clusterStatus) print(cmd *cobra.Command) error {
 		}
 		replicas := make([]string, len(g.Replicas))
 		for i, r := range g.Replicas {
+			if r.Halt != nil {
+				r.Role = "halted"
+			}
 			replicas[i] = fmt.Sprintf("%s:%s(%d)", r.Node, r.Role, r.AppliedIndex)
 		}
 		groups.add(strconv.FormatUint(uint64(g.ID), 10), g.Kind, leader, strconv.FormatUint(g.Term, 10),

@@ -20,8 +20,9 @@ func newClusterDrainCommand() *cobra.Command {
 		Use:   "drain NODE",
 		Short: "Prepare a node for a stop",
 		Long: `Makes a node hand over the groups that it leads, and says whether the others can
-do without it and without other drained nodes. It goes on serving requests, and leads
-nothing until it is restarted, or until --cancel. The exit code is 0 once it can be stopped.
+do without it and without other drained nodes. A replica counts once it has caught up.
+The node goes on serving requests, and leads nothing until it is restarted, or until
+--cancel. The exit code is 0 once it can be stopped.
 ` + operatorEnvironment,
 		Example: `  cloudlicenses cluster drain n2 --wait 5m && ssh n2 systemctl stop cloudlicenses
   cloudlicenses cluster drain n2 --cancel`,
@@ -76,12 +77,21 @@ func (o *operator) drain(ctx context.Context, node string, cancel bool, wait tim
 	if err := its.call(ctx, http.MethodPost, "/v1/cluster/drain", &request, nil); err != nil || cancel {
 		return err
 	}
-	return o.await(ctx, wait, func(s *clusterStatus) string { return s.needs(node) })
+	return o.await(ctx, wait, func(s *clusterStatus) string {
+		lack := s.needs(node, &status)
+		status = *s
+		return lack
+	})
 }
 
 // needs says why a node can't be stopped now; empty: it can. Other drained nodes may be stopped at any moment.
-func (s *clusterStatus) needs(node string) string {
-	var leads, majority, drained []string
+// Under load no follower has the very latest entry, so it must have what was committed in an earlier status.
+func (s *clusterStatus) needs(node string, earlier *clusterStatus) string {
+	var leads, majority, drained, behind []string
+	committed := map[uint32]uint64{}
+	for _, g := range earlier.Groups {
+		committed[g.ID] = g.CommitIndex
+	}
 	for _, n := range s.Nodes {
 		if n.Drained && n.ID != node {
 			drained = append(drained, n.ID)
@@ -93,6 +103,7 @@ func (s *clusterStatus) needs(node string) string {
 			leads = append(leads, id)
 		}
 		others, voters, member := 0, 0, false
+		var lagging []string
 		for _, r := range g.Replicas {
 			member = member || r.Node == node
 			if r.Role == "learner" {
@@ -101,10 +112,15 @@ func (s *clusterStatus) needs(node string) string {
 			voters++
 			if r.Node != node && r.Role != "unknown" && !slices.Contains(drained, r.Node) {
 				others++
+				if r.Behind || r.AppliedIndex < committed[g.ID] {
+					lagging = append(lagging, r.Node)
+				}
 			}
 		}
 		if member && others < voters/2+1 {
 			majority = append(majority, id)
+		} else if member && others-len(lagging) < voters/2+1 {
+			behind = append(behind, "group "+id+" on "+strings.Join(lagging, ", "))
 		}
 	}
 	slices.Sort(majority)
@@ -114,6 +130,8 @@ func (s *clusterStatus) needs(node string) string {
 			node, strings.Join(drained, ", "), groupList(majority), node)
 	case len(majority) > 0:
 		return fmt.Sprintf("don't stop %s: %s would lose the majority", node, groupList(majority))
+	case len(behind) > 0:
+		return fmt.Sprintf("don't stop %s yet: replicas are still catching up (%s)", node, strings.Join(behind, "; "))
 	case len(leads) > 0:
 		return fmt.Sprintf("%s still leads %s", node, groupList(leads))
 	}

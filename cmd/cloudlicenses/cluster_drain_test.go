@@ -33,3 +33,17 @@ func TestDrain(t *testing.T) {
 	nodes[0].drain(t)
 	nodes[2].drain(t)
 }
+
+func TestDrainWaitsForReplicasThatAreBehind(t *testing.T) {
+	status := func(committed, atN3 uint64) *clusterStatus {
+		return &clusterStatus{Groups: []groupStatus{{ID: 1, Leader: new("n1"), CommitIndex: committed, Replicas: []replicaStatus{
+			{Node: "n1", Role: "leader", AppliedIndex: committed},
+			{Node: "n2", Role: "follower", AppliedIndex: committed - 1},
+			{Node: "n3", Role: "follower", AppliedIndex: atN3},
+		}}}}
+	}
+	earlier := status(900, 10)
+	require.Equal(t, "don't stop n2 yet: replicas are still catching up (group 1 on n3)", status(1000, 899).needs("n2", earlier))
+	require.Empty(t, status(1000, 899).needs("n3", earlier), "the one that lags may be stopped")
+	require.Empty(t, status(1000, 900).needs("n2", earlier))
+}

@@ -72,7 +72,7 @@ func TestWhenANodeCanBeStopped(t *testing.T) {
 		{"n2=drained", "n3:n1,n2,n3,n4,n5", ""},
 		{"n1=drained n2=drained n3", "n3:n1,n2,n3", "don't stop n1 while n2 is drained, too: group 0 would lose the majority; 'cluster drain n1 --cancel' takes this drain back"},
 	} {
-		require.Equal(t, c[2], statusOf(c[0], c[1]).needs("n1"), c)
+		require.Equal(t, c[2], statusOf(c[0], c[1]).needs("n1", &clusterStatus{}), c)
 	}
 }
 

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -22,7 +23,7 @@ func (s *clusterStatus) troubles() []string {
 	since := map[string]string{}   // the first of them
 	outvoted := s.outvoted()
 	for _, g := range s.Groups {
-		trouble := orElse(g.difference(outvoted), g.trouble(away))
+		trouble := cmp.Or(g.halts(), g.difference(outvoted), g.trouble(away))
 		if trouble == "" {
 			continue
 		}
@@ -73,7 +74,7 @@ func sinceThen(at string) string {
 // trouble says what is wrong with a group, with %s in place of its name; empty: nothing.
 func (g *groupStatus) trouble(away map[string]string) string {
 	voters, learners := 0, 0
-	var missing []string
+	var missing, behind []string
 	for _, r := range g.Replicas {
 		switch {
 		case r.Role == "unknown" || away[r.Node] != "":
@@ -82,6 +83,9 @@ func (g *groupStatus) trouble(away map[string]string) string {
 			learners++
 		default:
 			voters++
+			if r.Behind {
+				behind = append(behind, r.Node)
+			}
 		}
 	}
 	slices.Sort(missing)
@@ -96,6 +100,8 @@ func (g *groupStatus) trouble(away map[string]string) string {
 		return "Short of a replica: %s. Missing: " + who + ". Start it, or a node with its ID and an empty data folder."
 	case len(missing) > 0:
 		return "One step from an outage: %s. Missing: " + who + ". Start it, or a node with its ID and an empty data folder."
+	case len(behind) > 0:
+		return "Catching up: %s on " + strings.Join(behind, ", ") + ". Stop no other node until that is done."
 	case learners > 0 && spare == 0:
 		return "One step from an outage: %s, until nodes that have just joined have copied the state."
 	case len(g.Replicas) == 1:

@@ -25,6 +25,7 @@ var subjectFlags = map[string][]string{
 	"cert create-node":     {"node-id"},
 	"cert revoke-client":   {"name"},
 	"cert revoke-node":     {"node-id"},
+	"cluster skip-entry":   {"data-dir"},
 	"cluster token create": {"email", "group"},
 	"leases":               {"license", "user"},
 	"tenant create":        {"id", "license", "owner-email"},
@@ -40,7 +41,7 @@ func applyFlagRules(cmd *cobra.Command) {
 			if f.DefValue == "" && (f.Name == "product" || slices.Contains(subjectFlags[path], f.Name)) {
 				f.Value = checkedValue{f.Value, onlyOne(f)}
 			}
-		case "int", "int64", "uint64":
+		case "int", "int64", "uint32", "uint64":
 			f.Value = checkedValue{f.Value, wholeNumber}
 		case "duration":
 			f.Value = checkedValue{f.Value, duration(f.Name == "clock-offset")}

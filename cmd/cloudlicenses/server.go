@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/panics"
 )
 
 func newServerCommand() *cobra.Command {
@@ -98,7 +100,7 @@ func runServer(ctx context.Context, cfg *serverConfig, stderr io.Writer) error {
 	}
 	looks := time.NewTicker(certificateChecks)
 	defer looks.Stop()
-	go wiring.certificates.follow(hangups, looks.C, logger)
+	go panics.Restart(ctx, logger, "certificates", func(context.Context) { wiring.certificates.follow(hangups, looks.C, logger) })
 	var remark string
 	if wiring.keks, remark, err = loadKEKs(cfg); err != nil {
 		wiring.closeListeners()
