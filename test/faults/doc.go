@@ -19,6 +19,7 @@
 //	go run ./test/faults --prove     # are planted bugs caught?
 //	go run ./test/faults --netns     # partitions too (root)
 //	go run ./test/faults --secure    # with certificates, and keys that are replaced
+//	go run ./test/faults --aged      # counters wrap and connections expire within seconds
 //	go run ./test/faults --only lost-write-back,swap-addresses
 //
 // What is hurt, by file:
@@ -27,6 +28,7 @@
 //	restarts.go    starts that are stopped half-way, and many in a row
 //	addresses.go   nodes that move, swap addresses and take over those of others
 //	members.go     nodes that operators drain, remove and add; backups
+//	halt.go        a machine that panics, and the runbook's way out (--plant machine-panic)
 //	restore.go     a backup that becomes a second cluster, which is judged as well
 //	keys.go        keys and certificates that are replaced (--secure, --netns)
 //	clocks.go      clocks that are off and that jump

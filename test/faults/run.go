@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/anishathalye/porcupine"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/plant"
 )
 
 // options are the flags.
@@ -35,6 +37,7 @@ type options struct {
 	// noSnapshots leaves snapshots to the default, which a short run does not reach.
 	noSnapshots bool
 	disk        bool
+	aged        bool
 	plant       string
 	prove       bool
 	control     bool
@@ -81,7 +84,7 @@ func build(opt options, dir string) (string, error) {
 	if opt.race {
 		args = append(args, "-race")
 	}
-	if opt.plant != "" || opt.prove {
+	if opt.plant != "" || opt.prove || opt.aged {
 		args = append(args, "-tags", "plant")
 	}
 	cmd := exec.Command("go", append(args, "./cmd/cloudlicenses")...)
@@ -110,6 +113,9 @@ func (f *faultRun) open(ctx context.Context, binary string, pools int) error {
 	}
 	if f.opt.plant != "" {
 		cfg.env = []string{"CLOUDLICENSES_PLANT=" + f.opt.plant}
+	}
+	if f.opt.aged {
+		cfg.env = append(cfg.env, plant.Aged+"=1")
 	}
 	var err error
 	if f.opt.netns {
@@ -247,6 +253,9 @@ func (f *faultRun) kinds() []faultKind {
 	}
 	if f.network != nil {
 		kinds = append(kinds, partitionKinds...)
+	}
+	if f.opt.plant == plant.MachinePanic {
+		kinds = append(kinds, haltKind)
 	}
 	if f.opt.disk {
 		kinds = append(kinds, diskKinds...)
