@@ -26,7 +26,7 @@ func ReadSession(ctx context.Context, s *shard.Shard, tenant cloudlicenses.Tenan
 	if !errors.Is(err, cluster.ErrNoLeader) && !errors.Is(err, cluster.ErrOutcomeUnknown) {
 		return facts, err
 	}
-	query := &license.FindSession{Session: hash, NowMillis: time.Now().UnixMilli()}
+	query := &license.FindSession{Session: hash, NowMillis: s.Now().UnixMilli()}
 	kept, fresh, failed := shard.Read(ctx, s, tenant, license.QuerySession, query, shard.ReadOptions{})
 	if shard.IsRefusal(failed) {
 		return kept, failed
