@@ -11,12 +11,12 @@ import (
 	"net"
 	"net/http"
 	"net/url"
-	"os"
 	"slices"
 	"strings"
 	"sync/atomic"
 
 	"github.com/cloudlicenses/cloudlicenses/bench/load"
+	"github.com/cloudlicenses/cloudlicenses/internal/textfile"
 )
 
 // target returns the cluster as a target with the given tenants, each of which has the
@@ -73,7 +73,7 @@ func (c *Config) runningCluster() (*httpTarget, error) {
 
 // caPool returns a pool with only the certificates in a file.
 func caPool(path string) (*x509.CertPool, error) {
-	pem, err := os.ReadFile(path)
+	pem, err := textfile.Read(path)
 	if err != nil {
 		return nil, err
 	}
