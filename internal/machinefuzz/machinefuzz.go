@@ -111,7 +111,7 @@ func (r *run) step(m *mutator, next, past [][]byte) {
 		r.last = m.mutate(oneOf(m, r.Queries...))
 		_, _ = r.machine.Query(r.last) // an error fails only that request
 	default:
-		r.wait(oneOf(m, time.Second, 10*time.Second, time.Minute, 10*time.Minute, time.Hour, oneOf[time.Duration](m, 1, 8, 32)*24*time.Hour))
+		r.wait(oneOf(m, time.Second, 10*time.Second, time.Minute, 10*time.Minute, time.Hour, time.Duration(oneOf(m, 1, 8, 32))*24*time.Hour))
 	}
 }
 

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/plant"
 )
 
 // TestEveryPlantIsProven: a bug that can be planted has a trial or a drill.
@@ -15,7 +17,7 @@ func TestEveryPlantIsProven(t *testing.T) {
 	require.NoError(t, err)
 	names := regexp.MustCompile(`(?m)^\t\w+ += "([a-z-]+)"`).FindAllStringSubmatch(string(source), -1)
 	require.NotEmpty(t, names)
-	var proven []string
+	proven := []string{plant.MachinePanic} // by haltKind
 	for _, trial := range trials {
 		proven = append(proven, trial.plant)
 	}
