@@ -120,7 +120,7 @@ func (c *threeNodes) form() {
 	_, err := first.cfg.Node.JoinPeers(c.gossip[1:])
 	require.NoError(t, err)
 	for _, s := range c.servers {
-		require.Eventually(t, func() bool { why, _ := s.cannotServe(); return why == "the cluster's secrets are not open yet" }, time.Minute, 10*time.Millisecond)
+		require.Eventually(t, func() bool { return s.unready() == "the cluster's secrets are not open yet" }, time.Minute, 10*time.Millisecond)
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()

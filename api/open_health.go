@@ -103,8 +103,8 @@ func (s *Server) unready() string {
 	if err := s.cfg.Node.CheckRoutes(); err != nil && !errors.Is(err, cluster.ErrStorageFull) {
 		return err.Error()
 	}
-	if groups := s.cfg.Node.CatchingUp(); len(groups) > 0 {
-		return fmt.Sprintf("the replica of group %d has not caught up since the node started", groups[0])
+	if err := s.cfg.Node.CheckReplicas(); err != nil {
+		return err.Error()
 	}
 	return ""
 }

@@ -245,13 +245,14 @@ func (a *applier) Snapshot() (raft.FSMSnapshot, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &machineSnapshot{snapshot: s, index: a.machine.AppliedIndex(), history: a.chronicle.history()}, nil
+	return &machineSnapshot{snapshot: s, log: a.log, index: a.machine.AppliedIndex(), history: a.chronicle.history()}, nil
 }
 
 type machineSnapshot struct {
 	snapshot Snapshot
 	index    uint64 // of the last command in it
 	history  history
+	log      *slog.Logger
 }
 
 // Persist implements raft.FSMSnapshot. It only supports this package's own snapshot store.
@@ -261,7 +262,7 @@ func (s *machineSnapshot) Persist(sink raft.SnapshotSink) error {
 		return fmt.Errorf("unknown snapshot sink %T", sink)
 	}
 	k.meta.MachineIndex, k.meta.History = s.index, s.history
-	return s.snapshot.Persist(k.dataDir())
+	return panics.Catch(s.log, panics.Machine, func() error { return s.snapshot.Persist(k.dataDir()) })
 }
 
 // Release implements raft.FSMSnapshot.

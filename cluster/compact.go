@@ -20,7 +20,7 @@ func (g *group) compact() {
 		case <-g.grown:
 			err = g.snapshot()
 		case <-g.skipped:
-			err = g.store(0) // a new replica must not find the entry in the log
+			err = g.store(0)
 		}
 		if err != nil && !errors.Is(err, raft.ErrNothingNewToSnapshot) && !errors.Is(err, raft.ErrRaftShutdown) {
 			g.node.log.Warn("snapshot", "group", g.id, "err", err)

@@ -55,7 +55,7 @@ type group struct {
 	haltedBy atomic.Pointer[Halt]
 	halting  chan struct{} // closed once haltedBy is set
 	marks    marks
-	skipped  chan struct{} // an entry was skipped
+	skipped  chan struct{} // the log has an entry that was skipped
 
 	closing sync.Once
 	tick    chan struct{} // from the pulse, while this node leads
@@ -487,6 +487,9 @@ func (g *group) beat(number uint64) {
 	}
 	if g.log.appended.Load() >= g.node.cfg.Tuning.SnapshotBytes || g.log.entries.Load() >= g.node.cfg.Tuning.SnapshotEntries {
 		poke(g.grown)
+	}
+	if number%uint64(time.Second/TickInterval) == 0 && g.logsSkipped() {
+		poke(g.skipped)
 	}
 }
 

@@ -1,6 +1,9 @@
 package cluster
 
 import (
+	"errors"
+	"time"
+
 	"github.com/cloudlicenses/cloudlicenses/internal/panics"
 )
 
@@ -11,6 +14,8 @@ type Halt struct {
 	// Entry is the index of the log entry that was being applied; 0: the panic was elsewhere.
 	Entry  uint64 `json:"entry,omitempty"`
 	Reason string `json:"reason"`
+
+	at time.Time
 }
 
 // halted returns why the replica has stopped; nil: it runs.
@@ -19,12 +24,15 @@ func (g *group) halted() *Halt { return g.haltedBy.Load() }
 // halt stops the replica. It does not wait for that, since Raft's own goroutines call it.
 func (g *group) halt(entry uint64, cause error) {
 	g.apply.failed.Store(true)
+	if errors.Is(cause, panics.ErrInStorage) {
+		entry = 0
+	}
 	if entry > 0 {
 		if err := g.marks.set(entry, markHalted); err != nil {
 			g.node.log.Error("record the entry that halted a replica", "group", g.id, "entry", entry, "err", err)
 		}
 	}
-	if g.haltedBy.CompareAndSwap(nil, &Halt{Entry: entry, Reason: cause.Error()}) {
+	if g.haltedBy.CompareAndSwap(nil, &Halt{Entry: entry, Reason: cause.Error(), at: time.Now()}) {
 		g.node.log.Error("the replica has halted; see 'cluster status'", "group", g.id, "entry", entry, "err", cause)
 		close(g.halting)
 	}

@@ -76,11 +76,11 @@ func TestPanicStopsOneGroupUntilItsEntryIsSkipped(t *testing.T) {
 			require.NoError(t, failureOf(n.Propose(t.Context(), 2, []byte("other"))))
 			require.ErrorIs(t, failureOf(n.Propose(t.Context(), 1, []byte("x"))), ErrNoLeader)
 		}
-		require.ErrorContains(t, ApproveSkip(halted[0].cfg.DataDir, 1, entry+1), "has not halted")
+		require.ErrorContains(t, ApproveSkip(halted[0].cfg.DataDir, 1, entry+1, false), "has not halted")
 		last := slices.DeleteFunc(s.all(), func(n *simNode) bool { return slices.Contains(halted[:2], n) })[0]
-		require.NoError(t, ApproveSkip(halted[0].cfg.DataDir, 1, entry))
+		require.NoError(t, ApproveSkip(halted[0].cfg.DataDir, 1, entry, false))
 		require.Zero(t, s.restart(halted[0]).said("skipping"), "one approval is no majority")
-		require.NoError(t, ApproveSkip(halted[1].cfg.DataDir, 1, entry))
+		require.NoError(t, ApproveSkip(halted[1].cfg.DataDir, 1, entry, false))
 		s.restart(halted[1])
 		s.allHave("a b")
 
@@ -115,7 +115,8 @@ func TestEntryThatOthersAppliedIsNeverSkipped(t *testing.T) {
 		halted, entry := s.poison()
 		require.Len(t, halted, 1)
 		s.propose(halted[0], "forwarded")
-		require.NoError(t, ApproveSkip(halted[0].cfg.DataDir, 1, entry))
+		require.ErrorContains(t, halted[0].CheckReplicas(), "group 1 has halted", "a rolling upgrade must stop here")
+		require.NoError(t, ApproveSkip(halted[0].cfg.DataDir, 1, entry, false))
 		require.NotNil(t, s.restart(halted[0]).group(1).halted())
 		s.allHave("a poison forwarded b")
 	})
@@ -128,5 +129,23 @@ func TestPanicOfAQueryFailsOnlyTheQuery(t *testing.T) {
 			require.ErrorContains(t, failureOf(n.Query(t.Context(), 1, []byte("poison"), ReadOptions{Linearizable: true})), "poisoned")
 		}
 		s.allHave("b")
+	})
+}
+
+func TestSkipWaitsForAReplicaThatIsDown(t *testing.T) {
+	simulate(t, func(t *testing.T, s *sim) {
+		s.fragileAt("n1", "n2", "n3")
+		halted, entry := s.poison()
+		s.stop(slices.DeleteFunc(s.all(), func(n *simNode) bool { return slices.Contains(halted[:2], n) })[0])
+		for _, force := range []bool{false, true} {
+			for _, n := range s.all() {
+				require.Zero(t, n.said("skipping"), "the third may have acknowledged the entry")
+			}
+			for _, n := range s.all() {
+				require.NoError(t, ApproveSkip(n.cfg.DataDir, 1, entry, force))
+				s.restart(n)
+			}
+		}
+		s.allHave("a b")
 	})
 }

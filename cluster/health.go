@@ -37,10 +37,16 @@ func (n *Node) CheckRoutes() error {
 	return nil
 }
 
-// findCutRoute returns an error if a license group has a leader that this node can't forward to.
+// findCutRoute returns an error if a license group has a leader that this node can't forward to. A
+// leader in another region does not count: a bad link to it would make this whole region unhealthy.
 func (n *Node) findCutRoute(ctx context.Context) error {
-	for _, g := range n.Groups(ctx) {
-		if g.ID != 0 && g.Leader != "" && n.outOfReach(g.Leader) {
+	answers := n.askStatus(ctx)
+	for _, g := range n.mergeStatus(answers) {
+		if g.ID == 0 || g.Leader == "" || n.metaOf(g.Leader).Region != n.cfg.Region {
+			continue
+		}
+		unheard := n.LeaderOf(g.ID) == "" && replicasOf(answers, g.ID)[g.Leader].Leader == g.Leader
+		if unheard || n.outOfReach(g.Leader) {
 			return fmt.Errorf("this node can't forward requests to %s, which leads group %d", g.Leader, g.ID)
 		}
 	}
@@ -58,21 +64,40 @@ func (n *Node) shortOfSpace(node string) bool {
 	if node == n.cfg.NodeID {
 		return n.space.low.Load()
 	}
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	m := n.members[node]
-	return m != nil && m.meta.Low
+	return n.metaOf(node).Low
 }
 
-// CatchingUp returns the groups whose replicas here have been behind their leaders ever since this
-// node started. Until there are none, stopping another node can stop those groups.
-func (n *Node) CatchingUp() (groups []GroupID) {
+// metaOf returns what a node says of itself by gossip; nothing if it is unknown.
+func (n *Node) metaOf(node string) meta {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if m := n.members[node]; m != nil {
+		return m.meta
+	}
+	return meta{}
+}
+
+// CheckReplicas returns an error while a group serves without this node's replica, because that has
+// halted or has not caught up since the start. Stopping another node could then stop the group.
+func (n *Node) CheckReplicas() error {
 	for _, g := range n.localGroups() {
-		if g.behind() && !g.arriving.Load() && g.stays() && g.fresh.stalenessMillis(time.Now(), g.apply.applied.Load()) < 0 {
-			groups = append(groups, g.id)
+		switch {
+		case g.arriving.Load() || !g.stays():
+		case g.halted() != nil && n.ledSince(g.id, g.halted().at):
+			return fmt.Errorf("the replica of group %d has halted", g.id)
+		case g.behind() && g.fresh.stalenessMillis(time.Now(), g.apply.applied.Load()) < 0:
+			return fmt.Errorf("the replica of group %d has not caught up since the node started", g.id)
 		}
 	}
-	return groups
+	return nil
+}
+
+// ledSince reports whether a group's leader has announced itself lately, and after a given time.
+func (n *Node) ledSince(id GroupID, since time.Time) bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	at := n.leaders[id].at
+	return at.After(since) && time.Since(at) < leaderSilence
 }
 
 // behind reports whether a replica that has a leader has lacked committed entries for maxLag, or

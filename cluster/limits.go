@@ -120,7 +120,7 @@ const (
 	// longer than any caller waits, and far shorter than machines remember request ids
 	// (RequestIDMemory, 60 s).
 	maxOnWay = 10 * time.Second
-	// maxDrift is how late or early a frame may seem before its connection is closed. If one clock
+	// maxDrift is how late or early frames may keep seeming before their connection is closed. If one clock
 	// has drifted, or stood still in a suspend, all further frames would seem so, too.
 	maxDrift = 2 * time.Second
 	// connectionLife is when a forwarding connection is replaced. That keeps the drift small, and

@@ -45,6 +45,7 @@ func TestConnectionIsReplacedAfterASuspend(t *testing.T) {
 			_, _ = p.call(t.Context(), methodClock, 0) // it shows the callee that the clocks differ
 			s.pass(0)
 			s.propose(others[0], "a")
+			s.pass(2 * probeInterval)
 			require.NotSame(t, first, p.shift(t, 0), stood)
 		})
 	}
@@ -107,5 +108,26 @@ func TestCallToAReplacedLeaderEnds(t *testing.T) {
 		s.pass(2 * TickInterval)
 		require.Len(t, ended, 2)
 		require.ErrorIs(t, <-ended, ErrOutcomeUnknown)
+	})
+}
+
+// slowLink carries 64 KiB a second.
+type slowLink struct{ net.Conn }
+
+func (c slowLink) Read(b []byte) (int, error) {
+	n, err := c.Conn.Read(b)
+	time.Sleep(time.Duration(n) * time.Second >> 16)
+	return n, err
+}
+
+func TestLargeRequestCrossesASlowLink(t *testing.T) {
+	simulate(t, func(t *testing.T, s *sim) {
+		n1, n2 := s.open("n1"), s.open("n2")
+		n2.port.forward = func(conn net.Conn, began time.Time) { n2.serveForward(slowLink{conn}, began) }
+		p := n1.peerByID("n2")
+		first := p.shift(t, 0)
+		require.NoError(t, failureOf(p.call(t.Context(), methodClock, 0, make([]byte, 8<<16))))
+		s.pass(time.Minute)
+		require.Same(t, first, p.shift(t, 0), "a backlog is no drift")
 	})
 }

@@ -105,6 +105,11 @@ func TestNodeThatCannotForwardIsUnhealthy(t *testing.T) {
 		on.Store(false)
 		s.until("it is healthy again", func() bool { return n.CheckRoutes() == nil })
 
+		require.NoError(t, n.group(1).trans.Close()) // it reaches the leader, but does not hear from it
+		s.pass(2 * time.Second)
+		require.ErrorContains(t, n.CheckRoutes(), "which leads group 1")
+		n = s.restart(n)
+
 		for _, each := range s.all() {
 			each.free.Store(500)
 		}
@@ -135,8 +140,8 @@ func TestRestartedNodeSaysThatItCatchesUp(t *testing.T) {
 		n := s.start(others[0].name)
 		s.pass(2 * catchUpPatience)
 		require.True(t, n.isReady(), "it forwards meanwhile")
-		require.Equal(t, []GroupID{1}, n.CatchingUp())
+		require.ErrorContains(t, n.CheckReplicas(), "group 1 has not caught up")
 		s.pass(time.Minute)
-		require.Empty(t, n.CatchingUp())
+		require.NoError(t, n.CheckReplicas())
 	})
 }

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync"
 	"time"
@@ -153,6 +154,9 @@ func (g *group) read(ctx context.Context, query []byte, opt ReadOptions) (Reply,
 	}
 	index := g.apply.applied.Load()
 	value, err := g.ask(query)
+	if errors.Is(err, panics.ErrInStorage) {
+		g.halt(0, err)
+	}
 	if err != nil && g.halted() != nil {
 		return Reply{}, ErrNoLeader // another replica may answer
 	}

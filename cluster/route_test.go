@@ -102,6 +102,7 @@ func TestLeaderThatIsCutOff(t *testing.T) {
 
 		old.journal(1).asked = old.cutOff
 		require.ErrorIs(t, failureOf(others[0].Query(ctx, 1, nil, strict)), ErrNoLeader, "a read has no outcome that could be unknown")
+		s.pass(0) // until all of its connections are closed
 		old.journal(1).asked = nil
 		require.True(t, old.Leads(1))
 		require.ErrorIs(t, failureOf(old.Query(ctx, 1, nil, strict)), ErrNoLeader)

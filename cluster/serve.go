@@ -28,8 +28,8 @@ func (n *Node) serveForward(conn net.Conn, began time.Time) {
 	in := &requestReader{conn: conn}
 	br := bufio.NewReaderSize(in, 64<<10)
 	var head [4 + 8 + 1 + 4 + 4]byte
-	var onWay time.Duration
-	for onWay.Abs() <= maxDrift {
+	var clocks drift
+	for !clocks.apart {
 		in.begun = br.Buffered() > 0
 		if _, err := io.ReadFull(br, head[:]); err != nil {
 			break
@@ -39,12 +39,13 @@ func (n *Node) serveForward(conn net.Conn, began time.Time) {
 			break
 		}
 		payload := make([]byte, size-17)
-		if _, err := io.ReadFull(br, payload); err != nil {
+		if err := readPayload(br, payload, w); err != nil {
 			break
 		}
 		id := binary.BigEndian.Uint64(head[4:12])
 		m, group := method(head[12]), GroupID(binary.BigEndian.Uint32(head[13:17]))
-		onWay = transitTime(time.Since(began), binary.BigEndian.Uint32(head[17:21]))
+		onWay := transitTime(time.Since(began), binary.BigEndian.Uint32(head[17:21]))
+		clocks.note(onWay)
 		if id == 0 {
 			if m == methodAnnounce {
 				n.heard(payload, max(0, onWay))
@@ -67,9 +68,9 @@ func (n *Node) serveForward(conn net.Conn, began time.Time) {
 			w.reply(id, statusOf(err), reply)
 		}()
 	}
-	if onWay.Abs() > maxDrift {
+	if clocks.apart {
 		// The caller is still there and gets the replies to its earlier requests. It dials again.
-		n.log.Info("closing a connection whose frames seem late or early", "from", conn.RemoteAddr().String(), "by", onWay.String())
+		n.log.Info("closing a connection whose frames seem late or early", "from", conn.RemoteAddr().String())
 		defer time.AfterFunc(stallLimit, cancel).Stop()
 	} else {
 		cancel()
@@ -77,6 +78,37 @@ func (n *Node) serveForward(conn net.Conn, began time.Time) {
 	requests.Wait()
 	w.end()
 	writer.Wait()
+}
+
+// readPayload fills payload. The caller's probes wait behind a large one, so it gets a reply to no
+// request for each part, as a sign of life.
+func readPayload(r io.Reader, payload []byte, w *replyWriter) error {
+	for {
+		n, err := io.ReadFull(r, payload[:min(len(payload), progressStep)])
+		if payload = payload[n:]; err != nil || len(payload) == 0 {
+			return err
+		}
+		w.reply(0, statusOK, nil)
+	}
+}
+
+// drift tells a backlog of late frames, which passes, from clocks that have moved apart.
+type drift struct {
+	since time.Time // all frames since then were off by more than maxDrift; zero: the last one was not
+	apart bool
+}
+
+func (d *drift) note(onWay time.Duration) {
+	switch {
+	case onWay.Abs() <= maxDrift:
+		d.since = time.Time{}
+	case onWay.Abs() > maxOnWay:
+		d.apart = true
+	case d.since.IsZero():
+		d.since = time.Now()
+	default:
+		d.apart = time.Since(d.since) >= probeInterval
+	}
 }
 
 // answerSafely is answer, with a panic as the request's error.

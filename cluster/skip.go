@@ -26,8 +26,11 @@ const (
 	markNone     mark = ""
 	markHalted   mark = "halted"
 	markApproved mark = "approved" // by an operator, to be skipped
+	markForced   mark = "forced"   // approved even if some replicas don't answer
 	markSkipped  mark = "skipped"
 )
+
+func (m mark) approves() bool { return m == markApproved || m == markForced }
 
 // marks has a replica's marks, by the indexes of their entries.
 type marks struct {
@@ -86,17 +89,21 @@ func (m *marks) set(index uint64, to mark) error {
 }
 
 // ApproveSkip lets the node of a data folder skip, from its next start, an entry that has halted
-// its replica of a group. The node may be running.
-func ApproveSkip(dataDir string, id GroupID, index uint64) error {
+// its replica of a group. The node may be running. With force it does not wait for replicas that are down.
+func ApproveSkip(dataDir string, id GroupID, index uint64, force bool) error {
+	approval := markApproved
+	if force {
+		approval = markForced
+	}
 	var m marks
 	if err := m.load(dataDir, id); err != nil {
 		return err
 	}
 	switch m.of(index) {
-	case markHalted:
+	case markHalted, markApproved, markForced:
 		// In place, so that the file stays the node's own if root runs this.
-		return os.WriteFile(filepath.Join(m.dir, strconv.FormatUint(index, 10)), []byte(markApproved), 0o600)
-	case markApproved, markSkipped:
+		return os.WriteFile(filepath.Join(m.dir, strconv.FormatUint(index, 10)), []byte(approval), 0o600)
+	case markSkipped:
 		return nil
 	case markNone:
 	}
@@ -110,16 +117,15 @@ func (g *group) skips(index uint64) (bool, error) {
 		return own == markSkipped, nil
 	}
 	n := g.node
-	n.log.Info("asking the other replicas about an entry that has halted this one", "group", g.id, "entry", index)
+	n.log.Info("waiting for the other replicas to decide on an entry that has halted this one", "group", g.id, "entry", index)
 	for {
 		skip, decided := decideSkip(n.cfg.NodeID, index, replicasOf(n.askStatus(n.ctx), g.id))
 		if skip {
 			n.log.Warn("skipping a log entry, as an operator has approved", "group", g.id, "entry", index)
-			defer poke(g.skipped)
 			return true, g.marks.set(index, markSkipped)
 		}
 		if decided {
-			return false, nil
+			return false, g.marks.set(index, markHalted) // an approval must not count at a later replay
 		}
 		select {
 		case <-g.stop:
@@ -127,6 +133,16 @@ func (g *group) skips(index uint64) (bool, error) {
 		case <-time.After(TickInterval):
 		}
 	}
+}
+
+// logsSkipped reports whether the log still has an entry that was skipped. A new replica would apply it.
+func (g *group) logsSkipped() bool {
+	for index, m := range g.marks.all() {
+		if first, _ := g.log.FirstIndex(); m == markSkipped && first > 0 && first <= index && index <= g.apply.applied.Load() {
+			return true
+		}
+	}
+	return false
 }
 
 // replicasOf returns what each node says of its replica of a group.
@@ -141,8 +157,10 @@ func replicasOf(answers map[string][]ownStatus, id GroupID) map[string]ownStatus
 }
 
 // decideSkip follows any replica that is past the entry. If there is none, skipping takes the
-// approval of a majority, and every other replica that answers must have halted at the entry.
+// approval of a majority, and every other replica must have halted at the entry. One that does
+// not answer may have applied and acknowledged it.
 func decideSkip(self string, index uint64, replicas map[string]ownStatus) (skip, decided bool) {
+	own := replicas[self].Marks[index]
 	var voters, answered, approved int
 	var applied, undecided bool
 	for node, votes := range replicas[self].Servers {
@@ -150,9 +168,10 @@ func decideSkip(self string, index uint64, replicas map[string]ownStatus) (skip,
 		if r.Marks[index] == markSkipped {
 			return true, true
 		}
-		approves := r.Marks[index] == markApproved
+		approves := r.Marks[index].approves()
+		halted := r.Halt != nil && r.Halt.Entry == index
 		applied = applied || r.Applied >= index
-		undecided = undecided || answers && !approves && r.Halt == nil
+		undecided = undecided || !approves && !halted && (answers || own != markForced)
 		if !votes {
 			continue
 		}
@@ -167,7 +186,7 @@ func decideSkip(self string, index uint64, replicas map[string]ownStatus) (skip,
 	if answered <= voters/2 {
 		return false, false
 	}
-	if applied || replicas[self].Marks[index] != markApproved {
+	if applied || !own.approves() {
 		return false, true
 	}
 	skip = approved > voters/2 && !undecided

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
+	"github.com/cloudlicenses/cloudlicenses/internal/panics"
 	"github.com/cloudlicenses/cloudlicenses/internal/plant"
 )
 
@@ -63,7 +64,7 @@ const keptBatch = 16 << 20
 func (s *Store) seal() {
 	defer func() {
 		if recovered := recover(); recovered != nil {
-			_ = s.Recovered(recovered, "writing changed records") // the next commit or Apply returns it
+			_ = s.failStoring(recovered) // the next commit or Apply returns it
 		}
 	}()
 	c := &cut{layer: s.pending, dirty: newLayer(s.dirtyKeys), batch: s.db.NewBatch(pebble.WithMaxRetainedSizeBytes(keptBatch)), index: s.applied, format: s.format}
@@ -78,6 +79,11 @@ func (s *Store) seal() {
 	s.mu.Lock()
 	s.cuts = append(s.cuts, c)
 	s.mu.Unlock()
+}
+
+// failStoring is Recovered for a panic of the write-behind.
+func (s *Store) failStoring(recovered any) error {
+	return s.fail(fmt.Errorf("%w: %w", panics.ErrInStorage, panics.Report(s.log, panics.Machine, recovered)))
 }
 
 // handOver seals the pending changes. It returns false if some are left, because a snapshot
@@ -102,9 +108,14 @@ func (s *Store) handOver() (done bool) {
 }
 
 // commit writes the sealed cuts to Pebble, oldest first.
-func (s *Store) commit() error {
+func (s *Store) commit() (err error) {
 	s.commitMu.Lock()
 	defer s.commitMu.Unlock()
+	defer func() {
+		if recovered := recover(); recovered != nil {
+			err = s.failStoring(recovered)
+		}
+	}()
 	for {
 		s.mu.Lock()
 		if len(s.cuts) == 0 {

@@ -13,6 +13,7 @@ func newClusterSkipEntryCommand() *cobra.Command {
 	var dataDir string
 	var group uint32
 	var entry uint64
+	var force bool
 	cmd := &cobra.Command{
 		Use:   "skip-entry",
 		Short: "Let a halted group skip a log entry",
@@ -20,16 +21,15 @@ func newClusterSkipEntryCommand() *cobra.Command {
 on every replica. 'cluster status' names the nodes, the group and the entry.
 Run this on each of those nodes' machines, then restart them one at a time.
 
-The commands in the entry never take effect. None of them was acknowledged.
-Replicas skip the entry once a majority has this approval, and never if one
-of those that are running has applied it.`,
+The commands in the entry never take effect. Replicas skip it once a majority
+has this approval and all others have halted at it, too. So all must be running.`,
 		Example: `  cloudlicenses cluster skip-entry --data-dir /var/lib/cloudlicenses --group 2 --entry 48113`,
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if dataDir == "" || entry == 0 || !cmd.Flags().Changed("group") {
 				return usagef("--data-dir, --group and --entry are required")
 			}
-			if err := cluster.ApproveSkip(dataDir, cluster.GroupID(group), entry); err != nil {
+			if err := cluster.ApproveSkip(dataDir, cluster.GroupID(group), entry, force); err != nil {
 				return err
 			}
 			_, err := fmt.Fprintf(cmd.OutOrStdout(), "This node may skip entry %d of group %d. Restart it, and do the same on the other halted nodes.\n", entry, group)
@@ -39,6 +39,7 @@ of those that are running has applied it.`,
 	cmd.Flags().StringVar(&dataDir, "data-dir", "", "data folder of a node whose replica has halted")
 	cmd.Flags().Uint32Var(&group, "group", 0, "the halted group; 0 is the directory")
 	cmd.Flags().Uint64Var(&entry, "entry", 0, "index of the log entry")
+	cmd.Flags().BoolVar(&force, "force", false, "don't wait for replicas that are down; what only they acknowledged is lost, and their data folders must be emptied")
 	return cmd
 }
 

@@ -21,6 +21,9 @@ const (
 // ErrPanic is wrapped by the error of every recovered panic.
 var ErrPanic = errors.New("panic")
 
+// ErrInStorage is wrapped as well if a machine panicked while it stored its state: no log entry is to blame.
+var ErrInStorage = errors.New("storage")
+
 // Total counts the panics of this process. Each node registers it.
 var Total = prometheus.NewCounterVec(prometheus.CounterOpts{
 	Name: "cloudlicenses_panics_total", Help: "Panics that were recovered, by where they happened.",
