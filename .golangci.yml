@@ -49,6 +49,7 @@ linters:
             - github.com/cloudlicenses/cloudlicenses$
             - github.com/cloudlicenses/cloudlicenses/fsm
             - github.com/cloudlicenses/cloudlicenses/internal/plant
+            - github.com/cloudlicenses/cloudlicenses/internal/panics
             - github.com/cockroachdb/pebble/v2
             - github.com/klauspost/compress/s2
             - github.com/tinylib/msgp/msgp
