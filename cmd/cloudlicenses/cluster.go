@@ -1,9 +1,11 @@
 package main
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -90,7 +92,13 @@ func newClusterStatusCommand() *cobra.Command {
 				return err
 			}
 			var left outboxStatus
-			if err := op.call(cmd.Context(), http.MethodGet, "/v1/outbox", nil, &left); err != nil {
+			patience := operatorTimeout
+			if slices.ContainsFunc(status.Groups, func(g groupStatus) bool { return g.Leader == nil }) {
+				patience = nodePatience
+			}
+			ctx, cancel := context.WithTimeout(cmd.Context(), patience)
+			defer cancel()
+			if err := op.call(ctx, http.MethodGet, "/v1/outbox", nil, &left); err != nil {
 				_, err = fmt.Fprintf(cmd.ErrOrStderr(), "\nThe outbox can't be read: %v\n", err) // a group may have no leader
 				return err
 			}
