@@ -41,9 +41,10 @@ type applier struct {
 
 	chronicle chronicle
 
-	applied atomic.Uint64 // the machine's applied index
-	seen    uint64        // highest index Raft delivered, applied or skipped
-	began   time.Time     // when the machine got the last entry that this node proposed
+	applied  atomic.Uint64 // the machine's applied index
+	applying atomic.Uint64 // the entry that the machine is busy with; 0: none
+	seen     uint64        // highest index Raft delivered, applied or skipped
+	began    time.Time     // when the machine got the last entry that this node proposed
 	// stopped is held while entries are applied, and permanently once the applier has stopped.
 	stopped sync.Mutex
 
@@ -169,6 +170,8 @@ func (a *applier) apply(l *raft.Log) (results [][]byte, err error) {
 	if e.WantResults = origin == a.origin; e.WantResults {
 		a.began = time.Now()
 	}
+	a.applying.Store(l.Index)
+	defer a.applying.Store(0)
 	results, err = a.machine.Apply(e)
 	if err == nil && e.WantResults && len(results) != len(e.Commands) {
 		err = fmt.Errorf("machine gave %d results for %d commands", len(results), len(e.Commands))

@@ -38,6 +38,7 @@ type group struct {
 	storing sync.Mutex // held while a snapshot is taken
 	sending transfers
 	fresh   freshness
+	stall   stall
 	witness *witness
 	metrics *groupMetrics
 
@@ -479,6 +480,7 @@ func (g *group) proposeSome(ctx context.Context, commands [][]byte, replies []Re
 
 // beat forwards the node's pulse: to follow, to compact, and as a heartbeat to followers.
 func (g *group) beat(number uint64) {
+	g.stall.note(g.apply.applying.Load())
 	if g.raft.State() == raft.Leader {
 		poke(g.tick)
 		if g.id != 0 || number%directoryPatience == 0 {

@@ -4,27 +4,33 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"time"
 )
 
 var errNoneLed = errors.New("no license group has a leader that this node reaches")
 
 // CheckRoutes returns why clients should use another node; nil: their commands get to the leaders.
-// A group that has no leader at all does not count against this node while another group has one,
+// A group that has no leader, or is stalled, does not count against this node while another serves,
 // since no node could serve its tenants. The error is ErrStorageFull if all leaders are short of
 // disk space. Other nodes are asked only while a leader is missing or out of reach.
 func (n *Node) CheckRoutes() error {
 	led, roomy, doubtful := false, false, false
+	none := errNoneLed
 	for id := range n.Placement() {
 		leader := n.LeaderOf(id)
 		if leader == "" || n.outOfReach(leader) {
 			doubtful = true
 			continue
 		}
+		if g := n.group(id); g != nil && g.stall.lasts.Load() { // a slow command is slow on the leader, too
+			none = fmt.Errorf("group %d has been applying one log entry for more than %s", id, maxApply)
+			continue
+		}
 		led, roomy = true, roomy || !n.shortOfSpace(leader)
 	}
 	if !led || n.guard.undecided() {
-		return errNoneLed
+		return none
 	}
 	if doubtful {
 		if _, err, _ := n.checking.Do("", func() (any, error) { return nil, n.findCutRoute(n.ctx) }); err != nil {
@@ -101,11 +107,29 @@ func (n *Node) ledSince(id GroupID, since time.Time) bool {
 }
 
 // behind reports whether a replica that has a leader has lacked committed entries for maxLag, or
-// since its start.
+// since its start, or is stalled.
 func (g *group) behind() bool {
+	if g.stall.lasts.Load() {
+		return true
+	}
 	if g.halted() != nil || g.isLeader() || g.node.LeaderOf(g.id) == "" {
 		return false
 	}
 	stale := g.fresh.stalenessMillis(time.Now(), g.apply.applied.Load())
 	return (stale < 0 || stale > maxLag.Milliseconds()) && g.fresh.pending()
+}
+
+// stall notices a machine that takes longer than maxApply for one entry.
+type stall struct {
+	entry uint64 // only used by the pulse, like since
+	since time.Time
+	lasts atomic.Bool
+}
+
+// note is told which entry the machine is applying; 0: none.
+func (s *stall) note(entry uint64) {
+	if entry != s.entry {
+		s.entry, s.since = entry, time.Now()
+	}
+	s.lasts.Store(entry != 0 && time.Since(s.since) > maxApply)
 }

@@ -134,6 +134,8 @@ const (
 	catchUpPatience = 20 * time.Second
 	// maxLag is how long a replica may lack committed entries before it is reported as behind.
 	maxLag = 5 * time.Second
+	// maxApply is how long a machine may take for one entry before its group counts as stalled.
+	maxApply = 2 * time.Second
 	// rejoinInterval is how often missing nodes are contacted by gossip.
 	rejoinInterval = 5 * time.Second
 	// lonelyWarning is how often a node that reaches no other logs a warning.

@@ -141,7 +141,9 @@ func TestRestartedNodeSaysThatItCatchesUp(t *testing.T) {
 		s.pass(2 * catchUpPatience)
 		require.True(t, n.isReady(), "it forwards meanwhile")
 		require.ErrorContains(t, n.CheckReplicas(), "group 1 has not caught up")
+		require.ErrorContains(t, n.CheckRoutes(), "group 1 has been applying one log entry")
 		s.pass(time.Minute)
+		require.NoError(t, n.CheckRoutes())
 		require.NoError(t, n.CheckReplicas())
 	})
 }

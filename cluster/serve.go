@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/binary"
 	"encoding/json"
+	"fmt"
 	"io"
 	"net"
 	"sync"
@@ -31,15 +32,8 @@ func (n *Node) serveForward(conn net.Conn, began time.Time) {
 	var clocks drift
 	for !clocks.apart {
 		in.begun = br.Buffered() > 0
-		if _, err := io.ReadFull(br, head[:]); err != nil {
-			break
-		}
-		size := binary.BigEndian.Uint32(head[:4])
-		if size < 17 || size > maxFrameBytes {
-			break
-		}
-		payload := make([]byte, size-17)
-		if err := readPayload(br, payload, w); err != nil {
+		payload, err := readRequest(br, head[:], w)
+		if err != nil {
 			break
 		}
 		id := binary.BigEndian.Uint64(head[4:12])
@@ -80,15 +74,22 @@ func (n *Node) serveForward(conn net.Conn, began time.Time) {
 	writer.Wait()
 }
 
-// readPayload fills payload. The caller's probes wait behind a large one, so it gets a reply to no
-// request for each part, as a sign of life.
-func readPayload(r io.Reader, payload []byte, w *replyWriter) error {
-	for {
-		n, err := io.ReadFull(r, payload[:min(len(payload), progressStep)])
-		if payload = payload[n:]; err != nil || len(payload) == 0 {
-			return err
+// readRequest fills head with that of the next request, and returns its payload. The caller's probes
+// wait behind a large one, so it gets a reply to no request for each part, as a sign of life.
+func readRequest(r io.Reader, head []byte, w *replyWriter) ([]byte, error) {
+	if _, err := io.ReadFull(r, head); err != nil {
+		return nil, err
+	}
+	size := binary.BigEndian.Uint32(head)
+	if size < 17 || size > maxFrameBytes {
+		return nil, fmt.Errorf("a frame of %d bytes", size)
+	}
+	payload := make([]byte, size-17)
+	for rest := payload; ; w.reply(0, statusOK, nil) {
+		n, err := io.ReadFull(r, rest[:min(len(rest), progressStep)])
+		if rest = rest[n:]; err != nil || len(rest) == 0 {
+			return payload, err
 		}
-		w.reply(0, statusOK, nil)
 	}
 }
 
