@@ -7,7 +7,9 @@ import (
 	"regexp"
 	"slices"
 
+	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/encoding/unicode/utf32"
 )
 
 var (
@@ -25,27 +27,31 @@ func Read(path string) ([]byte, error) {
 	return Decode(data), nil
 }
 
-// Decode converts UTF-16 to UTF-8 and line ends to "\n". It drops byte-order marks, and the zeros or Ctrl-Z
-// that some tools append. Other bytes stay as they are, even if they are not UTF-8: they may be a password.
+// Decode converts UTF-16 and UTF-32 to UTF-8, and line ends to "\n". It drops byte-order marks, and the zeros or
+// Ctrl-Z that some tools append. Other bytes stay as they are, even if they are not UTF-8: they may be a password.
 func Decode(data []byte) []byte {
-	data = lineEnd.ReplaceAll(fromUTF16(data), []byte("\n"))
+	data = lineEnd.ReplaceAll(toUTF8(data), []byte("\n"))
 	return bytes.TrimRight(byteOrderMark.ReplaceAll(data, nil), "\x00\x1a")
 }
 
-// fromUTF16 decodes what Notepad and PowerShell's ">" write, and returns anything else as it is.
-func fromUTF16(data []byte) []byte {
+// toUTF8 decodes UTF-16 and UTF-32, which Notepad and PowerShell write, and returns anything else as it is.
+func toUTF8(data []byte) []byte {
 	zeroAt := func(places ...int) bool {
 		return !slices.ContainsFunc(places, func(i int) bool { return i >= len(data) || data[i] != 0 })
 	}
-	var order unicode.Endianness
+	var saved encoding.Encoding
 	switch {
+	case bytes.HasPrefix(data, []byte("\xff\xfe\x00\x00")), zeroAt(1, 2, 3, 6, 7):
+		saved = utf32.UTF32(utf32.LittleEndian, utf32.UseBOM)
+	case bytes.HasPrefix(data, []byte("\x00\x00\xfe\xff")), zeroAt(0, 1, 2, 4, 5):
+		saved = utf32.UTF32(utf32.BigEndian, utf32.UseBOM)
 	case bytes.HasPrefix(data, []byte("\xff\xfe")), zeroAt(1, 3):
-		order = unicode.LittleEndian
+		saved = unicode.UTF16(unicode.LittleEndian, unicode.UseBOM)
 	case bytes.HasPrefix(data, []byte("\xfe\xff")), zeroAt(0, 2):
-		order = unicode.BigEndian
+		saved = unicode.UTF16(unicode.BigEndian, unicode.UseBOM)
 	default:
 		return data
 	}
-	text, _ := unicode.UTF16(order, unicode.UseBOM).NewDecoder().Bytes(data) // what is invalid becomes U+FFFD
+	text, _ := saved.NewDecoder().Bytes(data) // what is invalid becomes U+FFFD
 	return text
 }

@@ -16,6 +16,10 @@ func TestDecode(t *testing.T) {
 		"a\x00b\x00":                        "ab",
 		"\x00a\x00b":                        "ab",
 		"\xff\xfea\x00b":                    "a\ufffd",
+		"\xff\xfe\x00\x00\xe4\x00\x00\x00":  "ä",
+		"\x00\x00\xfe\xff\x00\x00\x00\xe4":  "ä",
+		"a\x00\x00\x00b\x00\x00\x00":        "ab",
+		"\x00\x00\x00a\x00\x00\x00b":        "ab",
 		"a\r\n\x1a":                         "a\n",
 		" p\xe4ss\t":                        " p\xe4ss\t",
 	} {
