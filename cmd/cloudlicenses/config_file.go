@@ -7,6 +7,7 @@ import (
 	"io"
 	"maps"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -22,6 +23,8 @@ type setting struct {
 	origin string
 	// misread is the text that earlier releases made of it, if that differs.
 	misread string
+	// commented says that it is empty because YAML takes what looks like its value for a comment.
+	commented bool
 }
 
 // readConfigFile returns the settings of a YAML file by key. Unknown keys are errors: if a misspelled key were
@@ -52,9 +55,17 @@ func readConfigFile(path string, flags map[string]*pflag.Flag) (map[string]setti
 		if err != nil {
 			return nil, fmt.Errorf("line %d: %s: %w", value.Line, key, err)
 		}
-		settings[key] = setting{text, "set in " + path, misreading(&value, text)}
+		settings[key] = setting{text, "set in " + path, misreading(&value, text), commented(data, &value)}
 	}
 	return settings, nil
+}
+
+// hashValue matches `key: #abc`, but not `key: # a remark`.
+var hashValue = regexp.MustCompile(`^[^#]*:\s+#+[^#\s]`)
+
+func commented(file []byte, value *yaml.Node) bool {
+	lines := bytes.Split(file, []byte("\n"))
+	return value.ShortTag() == "!!null" && value.Line <= len(lines) && hashValue.Match(lines[value.Line-1])
 }
 
 // onlyDocument returns the values of the one document that is not empty. The library refuses duplicate keys.

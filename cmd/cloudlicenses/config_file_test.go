@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/encoding/unicode/utf32"
 )
 
 func TestValuesMeanTheSameEverywhere(t *testing.T) {
@@ -41,6 +42,7 @@ func TestValuesMeanTheSameEverywhere(t *testing.T) {
 func TestConfigFileStructure(t *testing.T) {
 	for _, file := range []string{
 		"---\njoin:\n- a:1\n- b:2\n---\n# the end\n", "gossip: &own a:1\njoin: [*own, b:2]", "<<: {join: [a:1, b:2]}", "join: |\n a:1\n b:2\n",
+		"join: #peers\n- a:1\n- b:2\nzone: # not yet\njoin_token: '' #none\nmail_dir:\n#region: #a",
 		`{"join": ["a:1", "b:2"]}`, "join: a:1,b:2\nzone: null\ninsecure:\nbootstrap_expect: ~\ntrusted_proxies: []",
 	} {
 		cfg, err := parseServer(t, file, nil)
@@ -59,6 +61,9 @@ func TestConfigFileStructure(t *testing.T) {
 		"zone=a":                  "line 1: want keys with values",
 		"min_free_disk: null":     "want a whole number (min_free_disk is set in ",
 		"region: 01":              `write "01", or "1" to join`,
+		"zone: 01":                `write "01", or "1" to join`,
+		"join_token: #abc":        "# begins a comment",
+		"\nzone: #1\n\nregion: a": "# begins a comment",
 		"join_token: 0123":        "needs quotes",
 	} {
 		_, err := parseServer(t, file, nil)
@@ -73,8 +78,8 @@ func TestNodesKeepMisreadValues(t *testing.T) {
 		writeText(t, "1/node.json", `{"node_id":"`+stored+`"}`)
 		cfg, err := parseServer(t, strings.ReplaceAll("data_dir: 01\nnode_id: X\nregion: X\njoin_token: X\nzone: X", "X", written), nil)
 		require.NoError(t, err)
-		require.Equal(t, []string{"1", stored, stored, stored, written}, []string{cfg.DataDir, cfg.NodeID, cfg.Region, cfg.JoinToken, cfg.Zone})
-		require.Len(t, cfg.remarks, 4)
+		require.Equal(t, []string{"1", stored, stored, stored, stored}, []string{cfg.DataDir, cfg.NodeID, cfg.Region, cfg.JoinToken, cfg.Zone})
+		require.Len(t, cfg.remarks, 5)
 		require.Contains(t, cfg.remarks[1], `write node_id: "`+stored+`"`)
 	}
 	writeText(t, "1/node.json", `{"node_id":"010"}`)
@@ -82,10 +87,19 @@ func TestNodesKeepMisreadValues(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, []string{"010", "010"}, []string{cfg.NodeID, cfg.Region})
 	require.Empty(t, cfg.remarks)
+
+	cfg, err = parseServer(t, "data_dir: 1\njoin_token: #s3cret", nil)
+	require.NoError(t, err)
+	require.Empty(t, cfg.JoinToken)
+	require.Contains(t, cfg.remarks[0], "# begins a comment")
+	require.NotContains(t, cfg.remarks[0], "s3cret")
 }
 
 func TestFilesSavedOnWindows(t *testing.T) {
-	for _, saved := range []encoding.Encoding{unicode.UTF8BOM, unicode.UTF16(unicode.LittleEndian, unicode.UseBOM), unicode.UTF16(unicode.BigEndian, unicode.UseBOM)} {
+	for _, saved := range []encoding.Encoding{
+		unicode.UTF8BOM, unicode.UTF16(unicode.LittleEndian, unicode.UseBOM), unicode.UTF16(unicode.BigEndian, unicode.UseBOM),
+		utf32.UTF32(utf32.LittleEndian, utf32.UseBOM),
+	} {
 		save := func(text string) string {
 			text, err := saved.NewEncoder().String(strings.ReplaceAll(text, "\n", "\r\n"))
 			require.NoError(t, err)

@@ -5,6 +5,7 @@ package main
 
 import (
 	"fmt"
+	"maps"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -13,6 +14,7 @@ import (
 	"go.yaml.in/yaml/v3"
 	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/encoding/unicode/utf32"
 )
 
 // misreading returns the text that those releases made of a value; empty if it is what was written.
@@ -56,12 +58,23 @@ func (c *serverConfig) keepMisread(settings map[string]setting) error {
 	if stored != "" && stored == settings["node_id"].misread {
 		keep("node_id", &c.NodeID)
 	}
-	// A new node can't know which reading of these two its cluster has.
-	if s := settings["region"]; s.misread != "" {
-		if stored == "" {
-			return usagef("region: %s (%s) needs quotes: write %[1]q, or %[3]q to join nodes that have it without quotes", s.text, s.origin, s.misread)
+	// A new node can't know which reading of the following its cluster has. A zone with two names would count as
+	// two, and could be given a majority of a group's replicas.
+	places := map[string]*string{"region": &c.Region, "zone": &c.Zone}
+	for _, key := range slices.Sorted(maps.Keys(settings)) {
+		switch s := settings[key]; {
+		case s.commented:
+			problem := fmt.Sprintf(`%s (%s) is empty, since # begins a comment: put the value in quotes, or write "" to leave it empty`, key, s.origin)
+			if stored == "" {
+				return usagef("%s", problem)
+			}
+			c.remarks = append(c.remarks, problem)
+		case s.misread != "" && places[key] != nil:
+			if stored == "" {
+				return usagef("%s: %s (%s) needs quotes: write %[2]q, or %[4]q to join nodes that have it without quotes", key, s.text, s.origin, s.misread)
+			}
+			keep(key, places[key])
 		}
-		keep("region", &c.Region)
 	}
 	if s := settings["join_token"]; s.misread != "" {
 		const how = "YAML's value in decimal (010 is 8, true is 1)"
@@ -89,6 +102,8 @@ func acceptedTokens(shown string, tokens []string) []string {
 		encoding.Nop, unicode.UTF8BOM,
 		unicode.UTF16(unicode.LittleEndian, unicode.UseBOM), unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM),
 		unicode.UTF16(unicode.BigEndian, unicode.UseBOM), unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM),
+		utf32.UTF32(utf32.LittleEndian, utf32.UseBOM), utf32.UTF32(utf32.LittleEndian, utf32.IgnoreBOM),
+		utf32.UTF32(utf32.BigEndian, utf32.UseBOM), utf32.UTF32(utf32.BigEndian, utf32.IgnoreBOM),
 	} {
 		for _, token := range tokens {
 			for _, end := range []string{"", "\n", "\r\n"} {
