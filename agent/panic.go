@@ -3,10 +3,10 @@ package agent
 import (
 	"log/slog"
 	"net/http"
-	"runtime/debug"
 	"sync"
 
 	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/panics"
 )
 
 const internalDetail = "the agent had an internal error; its log has the details"
@@ -18,7 +18,7 @@ func internalError() reply {
 // onPanic must be deferred. It stops a panic, logs it with its stack, and calls answer.
 func onPanic(log *slog.Logger, answer func()) {
 	if cause := recover(); cause != nil {
-		log.Error("a call panicked", "panic", cause, "stack", string(debug.Stack()))
+		_ = panics.Report(log, panics.Handler, cause)
 		answer()
 	}
 }
@@ -27,6 +27,11 @@ func onPanic(log *slog.Logger, answer func()) {
 func guarded(log *slog.Logger, work func() reply) (got reply) {
 	defer onPanic(log, func() { got = internalError() })
 	return work()
+}
+
+// runJob calls background work that nobody waits for. A panic is logged and ends only that work.
+func runJob(log *slog.Logger, name string, work func()) {
+	_ = panics.Catch(log, panics.Job, func() error { work(); return nil }, "job", name)
 }
 
 // unlocked calls wait without a lock that the caller holds. The caller has it again even after a panic, since

@@ -15,7 +15,7 @@ func TestPanicsAreAnsweredAndLogged(t *testing.T) {
 	inBubble(t, func(t *testing.T, s *testSite) {
 		var log journal
 		logged := func(function string) {
-			require.Regexp(t, `ERROR msg="a call panicked".*stack=.*`+function, strings.Join(log.news(), ""))
+			require.Regexp(t, `ERROR msg="recovered from a panic".*stack=.*`+function, strings.Join(log.news(), ""))
 		}
 		s.allot("lease-1", 2, time.Hour)
 		relay := NewRelay(tenantURL, nil, time.Minute, log.logger()) // without a transport, sending panics
@@ -43,4 +43,26 @@ func TestPanicOfACommand(t *testing.T) {
 	server.Handler.ServeHTTP(w, httptest.NewRequest(http.MethodPost, "/settle", strings.NewReader("{}")))
 	require.Equal(t, 500, w.Code)
 	require.Contains(t, log.lines[0], "(*Site).settle")
+}
+
+func TestBackgroundWorkSurvivesPanics(t *testing.T) {
+	inBubble(t, func(t *testing.T, _ *testSite) {
+		var log journal
+		relay := NewRelay(tenantURL, nil, time.Minute, log.logger()) // without a transport, sending panics
+		relay.leases["broken"] = nil
+		defer serve(t, relay).stop()
+		defer serve(t, &Site{log: log.logger(), queue: []*ticket{nil}}).stop()
+		process, end := context.WithCancel(t.Context())
+		onEnd(log.logger(), process, func() { panic("broken") })
+		end()
+
+		after(4 * sweepEvery)
+		relay.mu.Lock()
+		clear(relay.leases)
+		relay.mu.Unlock()
+		logged := strings.Join(log.news(), "")
+		require.Contains(t, logged, "job=keys")
+		require.Contains(t, logged, `job="process end"`)
+		require.Equal(t, 4, strings.Count(logged, "job=sweep"), "each sweep is started again")
+	})
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net"
 	"net/http"
 	"os"
@@ -127,9 +128,9 @@ func (ps *processes) watch(pid int) (context.Context, error) {
 }
 
 // onEnd calls f when a process ends, unless stop is called before. process may be nil.
-func onEnd(process context.Context, f func()) (stop func() bool) {
+func onEnd(log *slog.Logger, process context.Context, f func()) (stop func() bool) {
 	if process == nil {
 		return func() bool { return false }
 	}
-	return context.AfterFunc(process, f)
+	return context.AfterFunc(process, func() { runJob(log, "process end", f) })
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/panics"
 )
 
 const (
@@ -57,7 +58,13 @@ func NewRelay(server *url.URL, transport http.RoundTripper, hold time.Duration, 
 
 // Run implements Backend. At its end, leases stay: their applications go on.
 func (r *Relay) Run(ctx context.Context) error {
-	go r.jwks(ctx) // opens the connection, and has the keys before an outage
+	go runJob(r.log, "keys", func() { r.jwks(ctx) }) // opens the connection, and has the keys before an outage
+	panics.Restart(ctx, r.log, "sweep", r.keepSweeping)
+	r.lastReturns()
+	return nil
+}
+
+func (r *Relay) keepSweeping(ctx context.Context) {
 	tick := time.NewTicker(sweepEvery)
 	defer tick.Stop()
 	for {
@@ -65,8 +72,7 @@ func (r *Relay) Run(ctx context.Context) error {
 		case <-tick.C:
 			r.sweep()
 		case <-ctx.Done():
-			r.lastReturns()
-			return nil
+			return
 		}
 	}
 }
@@ -172,7 +178,7 @@ func (r *Relay) watchTicket(who caller, id string, process context.Context) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.forgetTicket(id)
-	stop := onEnd(process, func() {
+	stop := onEnd(r.log, process, func() {
 		r.up.do(context.Background(), http.MethodDelete, pathQueue+"/"+url.PathEscape(id), who.header(), nil, serverPatience)
 	})
 	timer := time.AfterFunc(ticketMemory, func() {
@@ -251,7 +257,7 @@ func (r *Relay) sweep() {
 			r.abandon(l, "its application sent no heartbeat in time")
 		case l.stale:
 			renewed := r.renew(l, object{})
-			go renewed()
+			go runJob(r.log, "renewal", func() { renewed() })
 		}
 	}
 }

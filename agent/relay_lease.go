@@ -100,7 +100,7 @@ func (r *Relay) keep(who caller, op *operation, ttl time.Duration, process conte
 
 func (r *Relay) add(l *kept, process context.Context) {
 	r.leases[l.id] = l
-	l.unwatch = onEnd(process, func() {
+	l.unwatch = onEnd(r.log, process, func() {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		if l.over == nil {

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/panics"
 )
 
 // noteClockEvery is how much of its time a site may forget in a crash.
@@ -143,7 +144,12 @@ func (s *Site) commit() error {
 }
 
 // Run implements Backend. It fails when the disk does.
-func (s *Site) Run(ctx context.Context) error {
+func (s *Site) Run(ctx context.Context) (err error) {
+	panics.Restart(ctx, s.log, "sweep", func(ctx context.Context) { err = s.keepSweeping(ctx) })
+	return err
+}
+
+func (s *Site) keepSweeping(ctx context.Context) error {
 	tick := time.NewTicker(sweepEvery)
 	defer tick.Stop()
 	for {

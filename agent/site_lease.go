@@ -103,7 +103,7 @@ func (s *Site) end(l *siteLease, how string) {
 }
 
 func (s *Site) watch(l *siteLease, process context.Context) {
-	l.unwatch = onEnd(process, func() {
+	l.unwatch = onEnd(s.log, process, func() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		if l.End == "" {

@@ -86,7 +86,7 @@ func (s *Site) noSeat(c *call, op *operation, products []string, t *ticket, proc
 			count: count, bodyHash: bodyHash(op), queuedAt: stamp(s.clock.now()),
 		}
 		t.intents = intentsOf(c.who, op.key, t.id)
-		t.unwatch = onEnd(process, func() {
+		t.unwatch = onEnd(s.log, process, func() {
 			s.mu.Lock()
 			defer s.mu.Unlock()
 			s.leave(t)
