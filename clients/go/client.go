@@ -115,7 +115,15 @@ func presentCertificate(own *http.Client, certFile, keyFile string) error {
 		return nil
 	}
 	load := func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
-		pair, err := tls.LoadX509KeyPair(certFile, keyFile)
+		cert, err := readTextFile(certFile)
+		if err != nil {
+			return nil, err
+		}
+		key, err := readTextFile(keyFile)
+		if err != nil {
+			return nil, err
+		}
+		pair, err := tls.X509KeyPair(cert, key)
 		return &pair, err
 	}
 	transport, ok := own.Transport.(*http.Transport)

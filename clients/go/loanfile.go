@@ -143,7 +143,7 @@ func (f loanFile) lock() (unlock func(), _ error) {
 
 // read returns nil if there is no file.
 func (f loanFile) read() (l *loan, _ error) {
-	text, err := os.ReadFile(string(f))
+	text, err := readTextFile(string(f))
 	if errors.Is(err, fs.ErrNotExist) {
 		return l, nil
 	} else if err != nil {
