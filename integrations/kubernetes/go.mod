@@ -3,9 +3,10 @@ module github.com/cloudlicenses/cloudlicenses/integrations/kubernetes
 go 1.26.0
 
 require (
-	github.com/cloudlicenses/cloudlicenses/clients/go v0.0.0-20261227055631-231d1b8e266c
+	github.com/cloudlicenses/cloudlicenses/clients/go v0.0.0-20261227123111-108c460819f2
 	github.com/go-logr/logr v1.4.4
 	github.com/stretchr/testify v1.12.1
+	golang.org/x/text v0.43.0
 	k8s.io/api v0.37.0
 	k8s.io/apimachinery v0.37.0
 	k8s.io/client-go v0.37.0
@@ -55,7 +56,6 @@ require (
 	golang.org/x/sync v0.24.0 // indirect
 	golang.org/x/sys v0.49.0 // indirect
 	golang.org/x/term v0.47.0 // indirect
-	golang.org/x/text v0.43.0 // indirect
 	golang.org/x/time v0.15.0 // indirect
 	gomodules.xyz/jsonpatch/v2 v2.4.0 // indirect
 	google.golang.org/protobuf v1.36.12 // indirect

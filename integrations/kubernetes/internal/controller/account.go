@@ -1,10 +1,13 @@
 package controller
 
 import (
+	"bytes"
 	"context"
 	"strings"
 	"time"
 
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -67,10 +70,11 @@ func (o *operator) tenantOf(ctx context.Context, account *v1alpha1.LicenseAccoun
 	if err := o.live.Get(ctx, name, &secret); client.IgnoreNotFound(err) != nil {
 		return nil, err
 	}
+	entry := func(key string) string { return string(decodeText(secret.Data[key])) }
 	login := tenant.Login{
-		URL: strings.TrimSuffix(account.Spec.URL, "/"), CA: string(secret.Data[seat.CAEntry]),
+		URL: strings.TrimSuffix(account.Spec.URL, "/"), CA: entry(seat.CAEntry),
 		// Files that Secrets are made of end in a newline.
-		Email: strings.TrimSpace(string(secret.Data["email"])), Password: strings.TrimRight(string(secret.Data["password"]), "\r\n"),
+		Email: strings.TrimSpace(entry("email")), Password: strings.TrimRight(entry("password"), "\r\n"),
 	}
 	if login.Email == "" || login.Password == "" {
 		return nil, troublef("LoginMissing", "LicenseAccount %s needs a Secret %s with the entries email and password", account.Name, name)
@@ -116,4 +120,10 @@ func (o *operator) admits(ctx context.Context, account *v1alpha1.LicenseAccount,
 		return false, err
 	}
 	return selector.Matches(labels.Set(namespace.Labels)), nil
+}
+
+// decodeText converts UTF-16 with a byte-order mark to UTF-8, and drops the marks: a bundle may have one for each part.
+func decodeText(file []byte) []byte {
+	text, _, _ := transform.Bytes(unicode.BOMOverride(transform.Nop), file) // what is invalid becomes U+FFFD
+	return bytes.ReplaceAll(text, []byte("\ufeff"), nil)
 }

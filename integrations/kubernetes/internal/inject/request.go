@@ -79,13 +79,24 @@ func (r *Request) set(name, value string) (ok bool, want string) {
 		r.Count, err = strconv.Atoi(value)
 		return err == nil && r.Count >= 1 && r.Count <= 1_000_000, "a number from 1 to 1000000"
 	case "ttl":
-		r.TTL, err = time.ParseDuration(value)
+		r.TTL, err = parseTTL(value)
 		return err == nil && r.TTL >= time.Minute && r.TTL <= 24*time.Hour, "a time from 1m to 24h"
 	case "overage":
 		r.NoOverage = value == "false"
 		return value == "true" || value == "false", `"true" or "false"`
 	}
 	return false, "no such annotation; there are product, key, count, overage, ttl, vendor, version and run"
+}
+
+var leadingDays = regexp.MustCompile(`^(\d{1,4}(?:\.\d+)?)d(\d.*[a-z])?$`)
+
+// parseTTL is time.ParseDuration with days of 24 hours, as the server's commands take them.
+func parseTTL(text string) (time.Duration, error) {
+	if m := leadingDays.FindStringSubmatch(text); m != nil {
+		asHours, _ := time.ParseDuration(m[1] + "h") // the pattern admits only small numbers
+		text = (24 * asHours).String() + m[2]
+	}
+	return time.ParseDuration(text)
 }
 
 // flags are the same for `cloudlicenses run` and `cloudlicenses-seat hold`.

@@ -17,6 +17,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"golang.org/x/text/encoding"
+	"golang.org/x/text/encoding/unicode"
 )
 
 func TestBadSettings(t *testing.T) {
@@ -68,6 +70,13 @@ func TestOwnCA(t *testing.T) {
 	defer server.Close()
 	require.NoError(t, get(t, server, caFile))
 	require.ErrorContains(t, get(t, server, ""), "unknown authority")
+
+	for _, saved := range []encoding.Encoding{unicode.UTF8BOM, unicode.UTF16(unicode.LittleEndian, unicode.UseBOM), unicode.UTF16(unicode.BigEndian, unicode.UseBOM)} {
+		file, err := saved.NewEncoder().Bytes(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}))
+		require.NoError(t, err)
+		require.NoError(t, os.WriteFile(caFile, file, 0o600))
+		require.NoError(t, get(t, server, caFile))
+	}
 }
 
 func TestAbsentServerFailsAtOnce(t *testing.T) {

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"bytes"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -12,6 +13,9 @@ import (
 	"os"
 	"strings"
 	"time"
+
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 )
 
 // Config says where the server is and who asks. It has one of APIKey, Token, and Email with
@@ -83,7 +87,7 @@ func (c *Config) httpClient(host string) (*http.Client, error) {
 			return nil, fmt.Errorf("read ca_file: %w", err)
 		}
 		roots := x509.NewCertPool()
-		if !roots.AppendCertsFromPEM(pem) {
+		if !roots.AppendCertsFromPEM(decodeText(pem)) {
 			return nil, fmt.Errorf("ca_file %s holds no certificate in PEM", c.CAFile)
 		}
 		transport.TLSClientConfig = &tls.Config{RootCAs: roots}
@@ -93,4 +97,10 @@ func (c *Config) httpClient(host string) (*http.Client, error) {
 		// A redirect would take a password in the body to another host.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}, nil
+}
+
+// decodeText converts UTF-16 with a byte-order mark to UTF-8, and drops the marks: a bundle may have one for each part.
+func decodeText(file []byte) []byte {
+	text, _, _ := transform.Bytes(unicode.BOMOverride(transform.Nop), file) // what is invalid becomes U+FFFD
+	return bytes.ReplaceAll(text, []byte("\ufeff"), nil)
 }
