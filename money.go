@@ -116,8 +116,8 @@ func (m Money) String() string {
 	if err != nil {
 		decimals = 2
 	}
-	sign, minor := "", m.Minor
-	if minor < 0 {
+	sign, minor := "", uint64(m.Minor) // the smallest int64 has no positive counterpart
+	if m.Minor < 0 {
 		sign, minor = "-", -minor
 	}
 	digits := fmt.Sprintf("%0*d", decimals+1, minor)

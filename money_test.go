@@ -1,6 +1,7 @@
 package cloudlicenses_test
 
 import (
+	"math"
 	"math/big"
 	"strings"
 	"testing"
@@ -129,6 +130,10 @@ func FuzzParseMoney(f *testing.F) {
 }
 
 // TestDecimals compares the exponents with those of ISO 4217, list one.
+func TestSmallestAmountIsANumber(t *testing.T) {
+	require.Equal(t, "-92233720368547758.08", cl.Money{Minor: math.MinInt64, Currency: "EUR"}.String())
+}
+
 func TestDecimals(t *testing.T) {
 	for decimals, currencies := range map[int]string{
 		0: "BIF CLP DJF GNF ISK JPY KMF KRW PYG RWF UGX UYI VND VUV XAF XOF XPF",

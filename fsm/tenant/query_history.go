@@ -274,10 +274,10 @@ func (q *question) verify(ask *license.VerifyAudit) (*license.AuditProof, error)
 		return &license.AuditProof{Code: code}, err
 	}
 	switch {
-	case uint64(ask.Records) < want.from.Sequence && ask.Records > 0:
-		return &license.AuditProof{Code: cloudlicenses.InvalidField, Detail: cloudlicenses.WhyRecordsGone.In("signed")}, scan.Close()
 	case ask.HeadOnly:
 		return &license.AuditProof{Valid: true, Records: int64(want.sequence), Head: want.head}, nil
+	case uint64(ask.Records) < want.from.Sequence && ask.Records > 0:
+		return &license.AuditProof{Code: cloudlicenses.InvalidField, Detail: cloudlicenses.WhyRecordsGone.In("signed")}, scan.Close()
 	}
 	proof := recompute(scan, want, ask)
 	return proof, scan.Close()

@@ -122,6 +122,7 @@ func TestAuditLogIsVerifiedAgainstAnEarlierHead(t *testing.T) {
 	}
 	require.Equal(t, license.AuditProof{Code: cl.InvalidField, Detail: cl.WhyRecordsGone.In("signed")}, verify(1, first.Head))
 	require.Equal(t, head(), verify(0, [32]byte{}))
+	require.Equal(t, head(), inquire(d, license.QueryVerify, &license.VerifyAudit{HeadOnly: true, Records: 1}))
 }
 
 // TestLogLengths lists the customers that are here.
