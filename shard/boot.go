@@ -66,6 +66,10 @@ func (s *Shard) Boot(ctx context.Context, cfg BootConfig) error {
 	if err != nil {
 		return err
 	}
+	// The leader's answer may be ahead of this node's replica, from which requests take their format.
+	if err := s.CatchUp(ctx); err != nil {
+		s.logger.Warn("the node starts with a directory that is behind", "error", err)
+	}
 	s.region.Store(&cfg.Region) // before adopt, which opens the node to requests
 	if err := s.adopt(birth, cfg); err != nil {
 		return err

@@ -75,7 +75,6 @@ func TestClusterServesThroughEveryNode(t *testing.T) {
 	leading, stop := context.WithCancel(t.Context())
 	defer stop()
 	for i := range c.Shards {
-		require.NoError(t, c.Shards[i].CatchUp(t.Context()))
 		require.NoError(t, c.Shards[i].FinishUpgrade(t.Context()), "there is nothing to do")
 		require.Equal(t, []uint32{1, 2}, c.Shards[i].GroupsWithin(c.Shards[i].Region()))
 		go c.Shards[i].WhileLeading(leading, time.Millisecond, "failed", func(ctx context.Context) error {
