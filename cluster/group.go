@@ -355,7 +355,11 @@ func (g *group) pace(leader bool) {
 // machine holds everything that was acknowledged before.
 func (g *group) openTerm(ctx context.Context) error {
 	term, began, reply := g.raft.CurrentTerm(), time.Now(), make([]Reply, 1)
-	if err := g.batch.propose(ctx, [][]byte{g.machine.Lead(g.node.cfg.NodeID)}, reply); err != nil {
+	var first []byte
+	if err := g.apply.guard(func() error { first = g.machine.Lead(g.node.cfg.NodeID); return nil }); err != nil {
+		return err
+	}
+	if err := g.batch.propose(ctx, [][]byte{first}, reply); err != nil {
 		return err
 	}
 	g.fresh.hear(reply[0].Index, began)

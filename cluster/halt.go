@@ -50,12 +50,19 @@ func (g *group) closeOnHalt() {
 	}
 }
 
-// due returns the command that the machine wants proposed now, or nil.
-func (g *group) due() []byte {
+// guard runs f, which calls the machine outside of an entry, and halts the replica if it panics.
+func (a *applier) guard(f func() error) (err error) {
 	defer func() {
 		if recovered := recover(); recovered != nil {
-			g.halt(0, panics.Report(g.node.log, panics.Machine, recovered, "group", g.id))
+			err = panics.Report(a.log, panics.Machine, recovered, "group", a.group)
+			a.halt(0, err)
 		}
 	}()
-	return g.machine.Due(g.node.clock.now().UnixMilli())
+	return f()
+}
+
+// due returns the command that the machine wants proposed now, or nil.
+func (g *group) due() (command []byte) {
+	_ = g.apply.guard(func() error { command = g.machine.Due(g.node.clock.now().UnixMilli()); return nil })
+	return command
 }

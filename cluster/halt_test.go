@@ -149,3 +149,27 @@ func TestSkipWaitsForAReplicaThatIsDown(t *testing.T) {
 		s.allHave("a b")
 	})
 }
+
+// unfit is a journal that panics when its node begins to lead.
+type unfit struct{ *journal }
+
+func (unfit) Lead(string) []byte { panic("unfit") }
+
+func TestPanicOfANewLeaderHaltsItsReplica(t *testing.T) {
+	simulate(t, func(t *testing.T, s *sim) {
+		s.change = func(c *Config) {
+			c.NewMachine = func(id GroupID, _ string) (Machine, error) {
+				if id == 1 {
+					return unfit{new(journal)}, nil
+				}
+				return new(journal), nil
+			}
+		}
+		s.expect = 1
+		n := s.start("n1")
+		s.until("it halts", func() bool { return n.group(1) != nil && n.group(1).halted() != nil })
+		require.Contains(t, n.group(1).halted().Reason, "unfit")
+		s.until("it leads the directory", func() bool { return n.Leads(0) })
+		require.NoError(t, failureOf(n.Propose(t.Context(), 0, []byte("other"))))
+	})
+}
