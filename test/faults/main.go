@@ -89,7 +89,6 @@ func execute(ctx context.Context, opt options) error {
 // chaos is the main run: build, start, hurt, judge, report.
 func chaos(ctx context.Context, opt options, dir string) error {
 	fmt.Printf("seed %d\n", opt.seed)
-	seats := opt.release == "" // an earlier one knows no queue
 	binary, err := build(opt, dir)
 	if err == nil && opt.upgrade {
 		if opt.release == "" {
@@ -108,7 +107,11 @@ func chaos(ctx context.Context, opt options, dir string) error {
 	if err := f.open(ctx, binary, pools); err != nil {
 		return err
 	}
-	if seats {
+	view, err := f.rig.view(ctx)
+	if err != nil {
+		return err
+	}
+	if view.Format > 1 { // the first format has no queue
 		if f.seats, err = newSeatWork(ctx, f.rig, f.work); err != nil {
 			return err
 		}
