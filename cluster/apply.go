@@ -159,6 +159,8 @@ func (a *applier) apply(l *raft.Log) (results [][]byte, err error) {
 	if err := a.durable(l.Index); err != nil {
 		return nil, err
 	}
+	a.applying.Store(l.Index)
+	defer a.applying.Store(0)
 	if skip, err := a.skips(l.Index); skip || err != nil {
 		return nil, err
 	}
@@ -170,8 +172,6 @@ func (a *applier) apply(l *raft.Log) (results [][]byte, err error) {
 	if e.WantResults = origin == a.origin; e.WantResults {
 		a.began = time.Now()
 	}
-	a.applying.Store(l.Index)
-	defer a.applying.Store(0)
 	results, err = a.machine.Apply(e)
 	if err == nil && e.WantResults && len(results) != len(e.Commands) {
 		err = fmt.Errorf("machine gave %d results for %d commands", len(results), len(e.Commands))

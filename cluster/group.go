@@ -53,6 +53,9 @@ type group struct {
 
 	arriving atomic.Bool // the replica has moved here, and does not answer yet
 
+	leaderApplied atomic.Uint64 // the index that another node last announced as leader
+	leaderStall   stall
+
 	haltedBy atomic.Pointer[Halt]
 	halting  chan struct{} // closed once haltedBy is set
 	marks    marks
@@ -484,7 +487,7 @@ func (g *group) proposeSome(ctx context.Context, commands [][]byte, replies []Re
 
 // beat forwards the node's pulse: to follow, to compact, and as a heartbeat to followers.
 func (g *group) beat(number uint64) {
-	g.stall.note(g.apply.applying.Load())
+	g.noteStalls()
 	if g.raft.State() == raft.Leader {
 		poke(g.tick)
 		if g.id != 0 || number%directoryPatience == 0 {

@@ -15,7 +15,8 @@ type Halt struct {
 	Entry  uint64 `json:"entry,omitempty"`
 	Reason string `json:"reason"`
 
-	at time.Time
+	at      time.Time
+	waiting bool // restarted, and undecided
 }
 
 // halted returns why the replica has stopped; nil: it runs.

@@ -138,8 +138,10 @@ func TestSkipWaitsForAReplicaThatIsDown(t *testing.T) {
 		halted, entry := s.poison()
 		s.stop(slices.DeleteFunc(s.all(), func(n *simNode) bool { return slices.Contains(halted[:2], n) })[0])
 		for _, force := range []bool{false, true} {
+			s.pass(2 * maxApply)
 			for _, n := range s.all() {
 				require.Zero(t, n.said("skipping"), "the third may have acknowledged the entry")
+				require.Equal(t, entry, n.ownStatus()[1].Halt.Entry, "halted, or waiting")
 			}
 			for _, n := range s.all() {
 				require.NoError(t, ApproveSkip(n.cfg.DataDir, 1, entry, force))
@@ -148,6 +150,17 @@ func TestSkipWaitsForAReplicaThatIsDown(t *testing.T) {
 		}
 		s.allHave("a b")
 	})
+}
+
+func TestReplicaDoesNotApplyWhatAnAbsentOneMayHaveSkipped(t *testing.T) {
+	for other, want := range map[mark]bool{markApproved: false, markHalted: true} {
+		skip, decided := decideSkip("n3", 7, map[string]ownStatus{
+			"n2": {Marks: map[uint64]mark{7: other}},
+			"n3": {Marks: map[uint64]mark{7: markHalted}, Servers: map[string]bool{"n1": true, "n2": true, "n3": true}},
+		})
+		require.False(t, skip)
+		require.Equal(t, want, decided, other)
+	}
 }
 
 // unfit is a journal that panics when its node begins to lead.

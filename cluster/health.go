@@ -23,7 +23,7 @@ func (n *Node) CheckRoutes() error {
 			doubtful = true
 			continue
 		}
-		if g := n.group(id); g != nil && g.stall.lasts.Load() { // a slow command is slow on the leader, too
+		if g := n.group(id); g != nil && g.leaderStall.lasts.Load() {
 			none = fmt.Errorf("group %d has been applying one log entry for more than %s", id, maxApply)
 			continue
 		}
@@ -117,6 +117,21 @@ func (g *group) behind() bool {
 	}
 	stale := g.fresh.stalenessMillis(time.Now(), g.apply.applied.Load())
 	return (stale < 0 || stale > maxLag.Milliseconds()) && g.fresh.pending()
+}
+
+// noteStalls looks for progress of this replica's machine, and of the leader's. A follower sees that
+// the leader is stalled when it keeps announcing an index below the follower's own.
+func (g *group) noteStalls() {
+	applying, announced := g.apply.applying.Load(), g.leaderApplied.Load()
+	g.stall.note(applying)
+	switch {
+	case g.isLeader():
+		g.leaderStall.note(applying)
+	case applying > announced, g.apply.applied.Load() > announced && g.node.ledSince(g.id, time.Time{}):
+		g.leaderStall.note(announced + 1)
+	default:
+		g.leaderStall.note(0)
+	}
 }
 
 // stall notices a machine that takes longer than maxApply for one entry.

@@ -56,7 +56,7 @@ func (m stateMetrics) Collect(c chan<- prometheus.Metric) {
 		gauge(descLag, lag.Seconds(), group)
 		gauge(descApplied, float64(applied), group)
 		halted := 0.0
-		if g.halted() != nil {
+		if g.reportedHalt() != nil {
 			halted = 1
 		}
 		gauge(descHalted, halted, group)

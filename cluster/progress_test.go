@@ -141,9 +141,42 @@ func TestRestartedNodeSaysThatItCatchesUp(t *testing.T) {
 		s.pass(2 * catchUpPatience)
 		require.True(t, n.isReady(), "it forwards meanwhile")
 		require.ErrorContains(t, n.CheckReplicas(), "group 1 has not caught up")
-		require.ErrorContains(t, n.CheckRoutes(), "group 1 has been applying one log entry")
-		s.pass(time.Minute)
 		require.NoError(t, n.CheckRoutes())
+		s.pass(time.Minute)
 		require.NoError(t, n.CheckReplicas())
 	})
+}
+
+// slowLeader is slow only where a caller waits.
+type slowLeader struct{ *journal }
+
+func (j slowLeader) Apply(e Entry) ([][]byte, error) {
+	if e.WantResults {
+		return slowJournal(j).Apply(e)
+	}
+	return j.journal.Apply(e)
+}
+
+func TestStalledLeaderMakesEveryNodeUnhealthy(t *testing.T) {
+	for name, open := range map[string]func(GroupID, string) (Machine, error){
+		"all replicas": func(GroupID, string) (Machine, error) { return slowJournal{new(journal)}, nil },
+		"the leader":   func(GroupID, string) (Machine, error) { return slowLeader{new(journal)}, nil },
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, func(t *testing.T, s *sim) {
+				s.change = func(c *Config) { c.NewMachine = open }
+				s.form(3)
+				leader, _ := s.leader(1)
+				go func() { _, _ = leader.Propose(t.Context(), 1, []byte("slow")) }()
+				s.pass(2 * maxApply)
+				for _, n := range s.all() {
+					require.ErrorContains(t, n.CheckRoutes(), "group 1 has been applying one log entry", n.name)
+				}
+				s.pass(time.Minute)
+				for _, n := range s.all() {
+					require.NoError(t, n.CheckRoutes(), n.name)
+				}
+			})
+		})
+	}
 }

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -55,7 +56,7 @@ func (m *marks) load(dataDir string, id GroupID) error {
 		if err != nil {
 			return err
 		}
-		m.byIndex[index] = mark(content)
+		m.byIndex[index] = cmp.Or(mark(content), markHalted) // a crash can leave an approval empty
 	}
 	return nil
 }
@@ -135,6 +136,14 @@ func (g *group) skips(index uint64) (bool, error) {
 	}
 }
 
+// reportedHalt returns why the replica has halted, or that it still waits at the entry that halted it.
+func (g *group) reportedHalt() *Halt {
+	if entry := g.apply.applying.Load(); g.stall.lasts.Load() && g.marks.of(entry) != markNone {
+		return &Halt{Entry: entry, Reason: "waiting for the other replicas to decide whether the entry is skipped", waiting: true}
+	}
+	return g.halted()
+}
+
 // logsSkipped reports whether the log still has an entry that was skipped. A new replica would apply it.
 func (g *group) logsSkipped() bool {
 	for index, m := range g.marks.all() {
@@ -169,7 +178,7 @@ func decideSkip(self string, index uint64, replicas map[string]ownStatus) (skip,
 			return true, true
 		}
 		approves := r.Marks[index].approves()
-		halted := r.Halt != nil && r.Halt.Entry == index
+		halted := r.Halt != nil && r.Halt.Entry == index && !r.Waiting
 		applied = applied || r.Applied >= index
 		undecided = undecided || !approves && !halted && (answers || own != markForced)
 		if !votes {
@@ -186,8 +195,11 @@ func decideSkip(self string, index uint64, replicas map[string]ownStatus) (skip,
 	if answered <= voters/2 {
 		return false, false
 	}
-	if applied || !own.approves() {
+	if applied {
 		return false, true
+	}
+	if !own.approves() { // it tries again, unless an absent voter may have had the approvals to skip
+		return false, approved+voters-answered <= voters/2 || answered == voters
 	}
 	skip = approved > voters/2 && !undecided
 	return skip, skip

@@ -113,6 +113,7 @@ func (n *Node) heard(b []byte, onWay time.Duration) {
 		n.mu.Unlock()
 		if g != nil && current {
 			g.fresh.hear(index, now.Add(-age))
+			g.leaderApplied.Store(index)
 		}
 	}
 }
@@ -165,6 +166,7 @@ type ownStatus struct {
 	Differs []string        `json:"differs,omitempty"`
 	Behind  bool            `json:"behind,omitempty"`
 	Halt    *Halt           `json:"halt,omitempty"`
+	Waiting bool            `json:"waiting,omitempty"` // at Halt's entry, which it may still apply
 	Marks   map[uint64]mark `json:"marks,omitempty"`
 }
 
@@ -174,7 +176,7 @@ func (n *Node) ownStatus() []ownStatus {
 		s := ownStatus{
 			Group: g.id, Leader: n.LeaderOf(g.id), Term: g.raft.CurrentTerm(), Commit: g.raft.CommitIndex(),
 			Applied: g.apply.applied.Load(), Servers: map[string]bool{}, Differs: g.witness.others(),
-			Behind: g.behind(), Halt: g.halted(), Marks: g.marks.all(),
+			Behind: g.behind(), Halt: g.reportedHalt(), Marks: g.marks.all(),
 		}
 		s.Reached = max(s.Applied, g.raft.AppliedIndex())
 		switch g.raft.State() {
@@ -186,7 +188,7 @@ func (n *Node) ownStatus() []ownStatus {
 			s.Role = "follower"
 		}
 		if s.Halt != nil {
-			s.Role, s.Leader, s.Reached = "unknown", "", s.Applied
+			s.Role, s.Leader, s.Reached, s.Waiting = "unknown", "", s.Applied, s.Halt.waiting
 		}
 		if f := g.raft.GetConfiguration(); f.Error() == nil {
 			for _, server := range f.Configuration().Servers {
