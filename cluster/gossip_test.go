@@ -124,3 +124,21 @@ func TestGossipTakesItsKey(t *testing.T) {
 	// n1 answers the newcomer first, and adds it afterwards.
 	require.Eventually(t, func() bool { return len(r.nodes["n1"].Members()) == 2 }, 20*time.Second, 5*time.Millisecond)
 }
+
+func TestShutdownEndsTheWaitForAHangingPeer(t *testing.T) {
+	silent, err := net.Listen("tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	defer silent.Close()
+	r := newRig(t, 1)
+	r.start("n1")
+	node, joined := r.nodes["n1"], make(chan error, 1)
+	go func() {
+		_, err := node.JoinPeers(slices.Repeat([]string{silent.Addr().String()}, 10))
+		joined <- err
+	}()
+	conn, err := silent.Accept()
+	require.NoError(t, err)
+	defer conn.Close()
+	r.stop("n1")
+	require.ErrorIs(t, <-joined, cluster.ErrClosed)
+}

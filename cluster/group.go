@@ -331,7 +331,7 @@ func (g *group) follow() {
 			}
 		case g.node.drained.Load() && time.Since(moved) > clockPause:
 			moved = time.Now()
-			if to := g.successor(turn, func(string) bool { return true }); to != nil {
+			if to := g.successor(turn, g.node.mayLead); to != nil {
 				turn++
 				busy = true
 				go func() { opening <- g.handOver(to, "this node is drained") }()

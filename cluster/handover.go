@@ -66,6 +66,12 @@ func (g *group) successor(turn uint64, fit func(node string) bool) *raft.Server 
 	return &found[(uint64(g.id)+turn)%uint64(len(found))]
 }
 
+// mayLead reports whether another node would keep a leadership instead of handing it back. The caller holds n.mu.
+func (n *Node) mayLead(node string) bool {
+	m := n.members[node].meta
+	return !m.Drained && (!m.Low || n.space.low.Load())
+}
+
 // handOver hands leadership to another replica. Until that one leads, this one continues with
 // what it can still do.
 func (g *group) handOver(to *raft.Server, why string) error {

@@ -25,11 +25,12 @@ func TestDrainedNodeLeadsNothing(t *testing.T) {
 		}
 		s.pass(2 * time.Second)
 
-		term := leader.term(1)
 		others[0].Drain(true)
 		others[1].Drain(true)
 		s.pass(3 * time.Second)
-		require.InDelta(t, term+7, leader.term(1), 5, "each of them hands it on once a second at most")
+		term := leader.term(1)
+		s.pass(10 * time.Second)
+		require.Equal(t, term, leader.term(1), "drained nodes don't hand it to each other")
 
 		s.stop(leader)
 		for _, m := range others[0].Members() {

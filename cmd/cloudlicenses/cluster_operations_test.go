@@ -321,7 +321,7 @@ n1: the disk is full (since 2026-06-01T10:00:00Z).
 n1: the clock is off.
 n2: the disk is full (since 2026-06-01T10:00:00Z).
 n2: the clock is off.
-n1: drained. Stop it, or let it lead again with 'cluster drain n1 --cancel'.
+n1: drained. 'cluster drain n1' says whether it can be stopped; with --cancel it leads again.
 
 NODE|STATE|HTTP|REGION|ZONE|VERSION
 n1|alive|-|-|-|-

@@ -46,7 +46,7 @@ func (s *clusterStatus) troubles() []string {
 	}
 	for _, n := range s.Nodes {
 		if n.Drained {
-			lines = append(lines, fmt.Sprintf("%s: drained. Stop it, or let it lead again with 'cluster drain %s --cancel'.", n.ID, n.ID))
+			lines = append(lines, fmt.Sprintf("%s: drained. 'cluster drain %[1]s' says whether it can be stopped; with --cancel it leads again.", n.ID))
 		}
 	}
 	if len(lines) == 0 {
