@@ -146,6 +146,10 @@ type stoppedError struct{ signal os.Signal }
 
 func (e stoppedError) Error() string { return "stopped by " + e.signal.String() }
 
+// replyPatience is how long a checkout waits for its reply after a signal. A seat that was already granted
+// would otherwise be held until its lease expires.
+const replyPatience = time.Second
+
 // checkoutUnlessSignaled is Checkout, canceled by signals that would end the process.
 func checkoutUnlessSignaled(ctx context.Context, client *licenseclient.Client, flags *checkoutFlags, stderr io.Writer, signals <-chan os.Signal) (*licenseclient.Lease, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
@@ -164,7 +168,11 @@ func checkoutUnlessSignaled(ctx context.Context, client *licenseclient.Client, f
 		return o.lease, o.err
 	case s := <-signals:
 		stopped := stoppedError{s}
-		cancel(stopped)
+		if flags.wait > 0 {
+			cancel(stopped) // the client leaves the queue, and reports a grant of that moment
+		} else {
+			defer time.AfterFunc(replyPatience, func() { cancel(stopped) }).Stop()
+		}
 		if o := <-done; o.err == nil { // granted at the same moment
 			returning, cancelReturn := context.WithTimeout(context.WithoutCancel(ctx), returnTimeout)
 			defer cancelReturn()

@@ -124,3 +124,26 @@ func TestASignalEndsACheckout(t *testing.T) {
 		})
 	}
 }
+
+func TestSignalWhileAGrantIsOnItsWay(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		signals, returned := make(chan os.Signal, 1), false
+		client := clientOf(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.URL.Path == "/api/v1/licenses/return" {
+				returned = true
+				_, _ = io.WriteString(w, `{"lease_id":"lease-1","returned_at":"2000-01-01T00:00:01Z"}`)
+				return
+			}
+			signals <- syscall.SIGTERM
+			time.Sleep(replyPatience / 2)
+			if r.Context().Err() == nil {
+				w.WriteHeader(http.StatusCreated)
+				_, _ = io.WriteString(w, `{"lease_id":"lease-1","license_id":"l","product_id":"p","user":"u","type":"commit","count":1,
+					"issued_at":"2000-01-01T00:00:00Z","expires_at":"2000-01-01T00:05:00Z","heartbeat_seconds":100}`)
+			}
+		}))
+		_, err := checkoutUnlessSignaled(t.Context(), client, &checkoutFlags{timeout: time.Minute}, io.Discard, signals)
+		require.EqualError(t, err, "stopped by terminated")
+		require.True(t, returned)
+	})
+}

@@ -91,6 +91,11 @@ func keepTheLicenseOfWhatRuns(t *testing.T, file *readyFile) {
 	until := func(name string) string {
 		return "while [ -d " + dir + " ] && [ ! -e " + filepath.Join(dir, name) + " ]; do sleep 0.02; done"
 	}
+	started := func(name string) string { return ": >" + filepath.Join(dir, name+".started") + "; " }
+	awaitStart := func(name string) {
+		require.Eventually(t, func() bool { _, err := os.Stat(filepath.Join(dir, name+".started")); return err == nil }, time.Minute, 10*time.Millisecond)
+		require.Contains(t, users(), name)
+	}
 	end := func(name string) { require.NoError(t, os.WriteFile(filepath.Join(dir, name), nil, 0o600)) }
 
 	told := &lockedBuffer{}
@@ -101,18 +106,18 @@ func keepTheLicenseOfWhatRuns(t *testing.T, file *readyFile) {
 
 	binary, err := os.Executable()
 	require.NoError(t, err)
-	killed := exec.CommandContext(t.Context(), binary, "run", "--product", file.Demo.ProductID, "--user", "killed", "--", "sh", "-c", until("killed"))
+	killed := exec.CommandContext(t.Context(), binary, "run", "--product", file.Demo.ProductID, "--user", "killed", "--", "sh", "-c", started("killed")+until("killed"))
 	require.NoError(t, killed.Start())
-	require.Eventually(t, func() bool { return len(users()) == 2 }, time.Minute, 10*time.Millisecond)
+	awaitStart("killed")
 	require.NoError(t, killed.Process.Kill())
 	require.Error(t, killed.Wait())
 	mustRun(t, "run", "--product", file.Demo.ProductID, "--user", "next", "--", "true") // it ends what crashed programs left
 	require.Equal(t, []string{"launched", "killed"}, users())
 
 	// Who ends the program means what it started, too.
-	ended := exec.CommandContext(t.Context(), binary, "run", "--product", file.Demo.ProductID, "--user", "ended", "--", "sh", "-c", "("+until("never")+") & wait")
+	ended := exec.CommandContext(t.Context(), binary, "run", "--product", file.Demo.ProductID, "--user", "ended", "--", "sh", "-c", "("+until("never")+") & "+started("ended")+"wait")
 	require.NoError(t, ended.Start())
-	require.Eventually(t, func() bool { return len(users()) == 3 }, time.Minute, 10*time.Millisecond)
+	awaitStart("ended")
 	require.NoError(t, ended.Process.Signal(syscall.SIGTERM))
 	require.Error(t, ended.Wait())
 	require.Equal(t, []string{"launched", "killed"}, users())
