@@ -32,24 +32,24 @@ linters:
   settings:
     depguard:
       rules:
-        "root (the nouns import the standard library only)":
+        "core (the nouns import the standard library only)":
           list-mode: strict
-          files: ["${base-path}/*.go", "!$test"]
+          files: ["**/internal/core/*.go", "!$test"]
           allow: [$gostd]
           deny:
             - pkg: net/http
-              desc: the root package holds nouns; HTTP belongs to api
+              desc: core holds nouns; HTTP belongs to api
             - pkg: github.com/cloudlicenses/cloudlicenses/
-              desc: the root package imports nothing of ours; move what needs another package into that package
-        "fsm (machines import the root, Pebble, msgp, S2 and semver only)":
+              desc: core imports nothing of ours; move what needs another package into that package
+        "fsm (machines import core, Pebble, msgp, S2 and semver only)":
           list-mode: strict
           files: ["**/fsm/*.go", "**/fsm/**/*.go", "!$test"]
           allow:
             - $gostd
-            - github.com/cloudlicenses/cloudlicenses$
+            - github.com/cloudlicenses/cloudlicenses/internal/core$
             - github.com/cloudlicenses/cloudlicenses/fsm
-            - github.com/cloudlicenses/cloudlicenses/internal/plant
-            - github.com/cloudlicenses/cloudlicenses/internal/panics
+            - github.com/cloudlicenses/cloudlicenses/internal/testing/plant
+            - github.com/cloudlicenses/cloudlicenses/internal/telemetry/panics
             - github.com/cockroachdb/pebble/v2
             - github.com/klauspost/compress/s2
             - github.com/tinylib/msgp/msgp
@@ -65,7 +65,7 @@ linters:
               desc: a machine never knows Raft; declare the method set in fsm and let cmd adapt it
             - pkg: github.com/hashicorp/raft
               desc: a machine never knows Raft
-        "cluster (bytes in, bytes out, no package of ours but the root)":
+        "cluster (bytes in, bytes out, no package of ours but core)":
           list-mode: lax
           files: ["**/cluster/*.go", "!$test"]
           deny:
@@ -83,13 +83,13 @@ linters:
           deny:
             - pkg: github.com/cloudlicenses/cloudlicenses/api
               desc: shard never knows HTTP; api calls shard
-            - pkg: github.com/cloudlicenses/cloudlicenses/billing
+            - pkg: github.com/cloudlicenses/cloudlicenses/internal/billing
               desc: shard is the door to the groups; invoicing reads charges through it
-            - pkg: github.com/cloudlicenses/cloudlicenses/accounts
+            - pkg: github.com/cloudlicenses/cloudlicenses/internal/tenancy/accounts
               desc: shard is the door to the groups; what is done through it has a package of its own
-            - pkg: github.com/cloudlicenses/cloudlicenses/invoicing
+            - pkg: github.com/cloudlicenses/cloudlicenses/internal/billing/invoicing
               desc: shard is the door to the groups; what is done through it has a package of its own
-            - pkg: github.com/cloudlicenses/cloudlicenses/platform
+            - pkg: github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform
               desc: shard is the door to the groups; what is done through it has a package of its own
             - pkg: github.com/cloudlicenses/cloudlicenses/fsm/tenant
               desc: messages are in fsm/license; cmd alone opens the machine
@@ -103,15 +103,15 @@ linters:
           list-mode: lax
           files: ["**/accounts/*.go", "**/invoicing/*.go", "!$test"]
           deny:
-            - pkg: github.com/cloudlicenses/cloudlicenses/accounts
+            - pkg: github.com/cloudlicenses/cloudlicenses/internal/tenancy/accounts
               desc: accounts and invoicing don't need each other; platform brings them together
-            - pkg: github.com/cloudlicenses/cloudlicenses/invoicing
+            - pkg: github.com/cloudlicenses/cloudlicenses/internal/billing/invoicing
               desc: accounts and invoicing don't need each other; platform brings them together
-            - pkg: github.com/cloudlicenses/cloudlicenses/platform
+            - pkg: github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform
               desc: platform calls accounts and invoicing, not the other way round
         "accounts, invoicing, platform, today (stand on shard, below api)":
           list-mode: lax
-          files: ["**/accounts/*.go", "**/invoicing/*.go", "**/platform/*.go", "${base-path}/today/*.go", "!$test"]
+          files: ["**/accounts/*.go", "**/invoicing/*.go", "**/platform/*.go", "**/tenancy/today/*.go", "!$test"]
           deny:
             - pkg: github.com/cloudlicenses/cloudlicenses/api
               desc: HTTP belongs to api, which calls these packages
@@ -145,30 +145,31 @@ linters:
           deny:
             - pkg: github.com/cloudlicenses/cloudlicenses/api
               desc: cmd tells acme by Config.Serves who is served
-            - pkg: github.com/cloudlicenses/cloudlicenses/platform
+            - pkg: github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform
               desc: cmd tells acme by Config.Serves who is served
         "sqlsync (a client of the admin address)":
           list-mode: strict
           files: ["**/sqlsync/*.go", "!$test"]
           allow:
             - $gostd
-            - github.com/cloudlicenses/cloudlicenses$
+            - github.com/cloudlicenses/cloudlicenses/internal/core$
             - github.com/jackc/pgx/v5/pgconn
         "agent (a client of the public address)":
           list-mode: strict
-          files: ["${base-path}/agent/*.go", "!$test"]
+          files: ["**/internal/agent/*.go", "!$test"]
           allow:
             - $gostd
-            - github.com/cloudlicenses/cloudlicenses$
-            - github.com/cloudlicenses/cloudlicenses/internal/
+            - github.com/cloudlicenses/cloudlicenses/internal/core$
+            - github.com/cloudlicenses/cloudlicenses/internal/files/
+            - github.com/cloudlicenses/cloudlicenses/internal/telemetry/
             - go.etcd.io/bbolt
             - golang.org/x/sys/unix$
-        "notify (records in, outcomes out; knows the root and how to send)":
+        "notify (records in, outcomes out; knows core and how to send)":
           list-mode: strict
           files: ["**/notify/*.go", "!$test"]
           allow:
             - $gostd
-            - github.com/cloudlicenses/cloudlicenses$
+            - github.com/cloudlicenses/cloudlicenses/internal/core$
             - github.com/wneessen/go-mail
             - golang.org/x/net/idna
           deny:
@@ -178,7 +179,7 @@ linters:
               desc: use github.com/wneessen/go-mail
         "dnstxt (knows DNS and nothing of ours)":
           list-mode: strict
-          files: ["**/internal/dnstxt/*.go", "!$test"]
+          files: ["**/dnstxt/*.go", "!$test"]
           allow:
             - $gostd
             - github.com/miekg/dns
@@ -189,12 +190,12 @@ linters:
           deny:
             - pkg: github.com/cloudlicenses/cloudlicenses
               desc: portal is told what a host is; tenants and routes belong to api
-        "billing (pure functions: the root, and the libraries for PDF, fonts and country names only)":
+        "billing (pure functions: core, and the libraries for PDF, fonts and country names only)":
           list-mode: strict
           files: ["**/billing/*.go", "!$test"]
           allow:
             - $gostd
-            - github.com/cloudlicenses/cloudlicenses$
+            - github.com/cloudlicenses/cloudlicenses/internal/core$
             - codeberg.org/go-pdf/fpdf$
             - github.com/go-text/typesetting/
             - golang.org/x/image/math/fixed$
@@ -209,14 +210,14 @@ linters:
             - pkg: os
               desc: billing reads nothing but its arguments
             - pkg: github.com/cloudlicenses/cloudlicenses/
-              desc: billing imports the root only; its callers turn their records into its types
-        "importer (files in, a plan out: the root, and text encodings only)":
+              desc: billing imports core only; its callers turn their records into its types
+        "importer (files in, a plan out: core, and text encodings only)":
           list-mode: strict
           files: ["**/importer/*.go", "!$test"]
           allow:
             - $gostd
-            - github.com/cloudlicenses/cloudlicenses$
-            - github.com/cloudlicenses/cloudlicenses/internal/textfile$
+            - github.com/cloudlicenses/cloudlicenses/internal/core$
+            - github.com/cloudlicenses/cloudlicenses/internal/files/textfile$
             - golang.org/x/text/
           deny:
             - pkg: net
@@ -225,7 +226,7 @@ linters:
               desc: importer reads nothing but its arguments
         "server (only cmd imports the client)":
           list-mode: lax
-          files: ["**/cluster/*.go", "**/shard/*.go", "**/accounts/*.go", "**/invoicing/*.go", "**/platform/*.go", "**/fsm/*.go", "**/fsm/**/*.go", "${base-path}/*.go", "!$test"]
+          files: ["**/cluster/*.go", "**/shard/*.go", "**/accounts/*.go", "**/invoicing/*.go", "**/platform/*.go", "**/fsm/*.go", "**/fsm/**/*.go", "**/internal/core/*.go", "!$test"]
           deny:
             - pkg: github.com/cloudlicenses/cloudlicenses/clients
               desc: the server never imports a client
@@ -290,7 +291,7 @@ linters:
         text: time\.New(Ticker|Timer)
       # The public codes are an open list: a switch picks the few it treats.
       - linters: [exhaustive]
-        text: cloudlicenses\.MalformedRequest
+        text: core\.MalformedRequest
       # A receive from a channel of errors is a wait.
       - linters: [errcheck]
         source: <-
@@ -299,7 +300,7 @@ linters:
       - linters: [revive]
         text: comment on exported var Err
       # Determinism is a matter of the machines and of what is billed.
-      - path-except: ^(fsm|billing)/
+      - path-except: ^(fsm/|internal/billing/[^/]+$)
         linters: [forbidigo]
       - path: _test\.go$
         linters: [forbidigo, funlen, bodyclose]

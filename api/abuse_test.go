@@ -11,8 +11,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
 )
 
 // TestSlowConnections: a thousand connections that never finish a header or body do not affect
@@ -38,7 +38,7 @@ func TestSlowConnections(t *testing.T) {
 		_, err = io.WriteString(conn, beginnings[i%len(beginnings)])
 		require.NoError(t, err)
 	}
-	require.Less(t, fifty(), 4*alone+cloudlicenses.HeaderTimeout, "good requests wait for slow ones")
+	require.Less(t, fifty(), 4*alone+core.HeaderTimeout, "good requests wait for slow ones")
 }
 
 // TestLog: a 5xx is logged in one line with everything needed to find it, but without the key.

@@ -10,11 +10,11 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/api/body"
 	"github.com/cloudlicenses/cloudlicenses/api/guard"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
 )
 
 // The first part of access control. Only what needs no lookup is checked here: the host, and
@@ -24,35 +24,35 @@ import (
 // leader, based on license.Caller.
 
 var (
-	problemNoTenant    = &problem{code: cloudlicenses.TenantNotFound, layer: cloudlicenses.LayerHost, detail: "no tenant of this host"}
+	problemNoTenant    = &problem{code: core.TenantNotFound, layer: core.LayerHost, detail: "no tenant of this host"}
 	problemMisdirected = &problem{
-		code: cloudlicenses.MisdirectedRequest, layer: cloudlicenses.LayerHost,
+		code: core.MisdirectedRequest, layer: core.LayerHost,
 		detail: "the TLS server name is not the Host, and a client certificate counts for one host only",
 	}
-	problemNoKey     = &problem{code: cloudlicenses.Unauthenticated, layer: cloudlicenses.LayerKey, detail: "send Authorization: Bearer <API key>"}
+	problemNoKey     = &problem{code: core.Unauthenticated, layer: core.LayerKey, detail: "send Authorization: Bearer <API key>"}
 	problemVendorKey = &problem{
-		code: cloudlicenses.Unauthenticated, layer: cloudlicenses.LayerKey, detail: "this is a vendor's key (clvk_…), and the host takes keys of the tenant (clsk_…)",
+		code: core.Unauthenticated, layer: core.LayerKey, detail: "this is a vendor's key (clvk_…), and the host takes keys of the tenant (clsk_…)",
 	}
-	problemBadKey        = &problem{code: cloudlicenses.Unauthenticated, layer: cloudlicenses.LayerKey, detail: "the API key is not valid"}
+	problemBadKey        = &problem{code: core.Unauthenticated, layer: core.LayerKey, detail: "the API key is not valid"}
 	problemSessionForKey = &problem{
-		code: cloudlicenses.Unauthenticated, layer: cloudlicenses.LayerKey,
+		code: core.Unauthenticated, layer: core.LayerKey,
 		detail: "this requires an API key of the tenant (clsk_…), but a user's session was sent: create a key with POST /api/v1/keys/generate",
 	}
 	problemWrongTenant = &problem{
-		code: cloudlicenses.WrongTenant, layer: cloudlicenses.LayerHost,
+		code: core.WrongTenant, layer: core.LayerHost,
 		detail: "the API key belongs to a different tenant than the host",
 	}
-	problemNotReady = &problem{code: cloudlicenses.NoLeader, detail: "the node has not joined its cluster yet; nothing was done"}
+	problemNotReady = &problem{code: core.NoLeader, detail: "the node has not joined its cluster yet; nothing was done"}
 )
 
 // memo caches what was derived from the Host and key of a connection's last request: most
 // clients send the same ones every time.
 type memo struct {
 	host   []byte // as sent; nil if no tenant's host was seen yet
-	tenant cloudlicenses.TenantID
+	tenant core.TenantID
 
 	authorization []byte // as sent
-	keyTenant     cloudlicenses.TenantID
+	keyTenant     core.TenantID
 	keyHash       [32]byte
 	secrets       *secrets.Cluster // that keyHash was computed with; nil if there is none yet
 }
@@ -77,9 +77,9 @@ const vendorsLabel = "vendors"
 
 // site is what a Host refers to. It is the zero value for the platform's own domain.
 type site struct {
-	tenant  cloudlicenses.TenantID // for a tenant's host
-	vendors bool                   // the vendors' host
-	vendor  cloudlicenses.VendorID // for a white-label host, which is also a vendors' host
+	tenant  core.TenantID // for a tenant's host
+	vendors bool          // the vendors' host
+	vendor  core.VendorID // for a white-label host, which is also a vendors' host
 	// stranger is set if the host does not belong to the platform. Only routes for every host
 	// are served there; browsers get a page that says so.
 	stranger bool
@@ -119,7 +119,7 @@ func (c *call) siteOf(host []byte) (site, *problem) {
 	if label == vendorsLabel {
 		return site{vendors: true}, nil
 	}
-	tenant := cloudlicenses.TenantID(label)
+	tenant := core.TenantID(label)
 	if tenant.Validate() != nil {
 		return site{}, problemNoTenant
 	}
@@ -133,7 +133,7 @@ func (s *Server) Serves(ctx context.Context, name string) bool {
 		return true
 	}
 	if label, within := strings.CutSuffix(name, "."+s.domain); within {
-		tenant := cloudlicenses.TenantID(label)
+		tenant := core.TenantID(label)
 		if tenant.Validate() != nil {
 			return false
 		}
@@ -245,16 +245,16 @@ func (c *call) facts() *problem {
 		{headerLibVersion, &c.caller.LibVersion},
 	} {
 		value := c.ctx.Request.Header.Peek(f.name)
-		if len(value) > cloudlicenses.MaxHeaderFactLength || !printable(value) {
-			return &problem{code: cloudlicenses.InvalidField, detail: "a header is not valid", invalid: []body.FieldError{{
+		if len(value) > core.MaxHeaderFactLength || !printable(value) {
+			return &problem{code: core.InvalidField, detail: "a header is not valid", invalid: []body.FieldError{{
 				Header: f.name,
-				Detail: "must be at most " + strconv.Itoa(cloudlicenses.MaxHeaderFactLength) + " bytes of UTF-8 without control characters",
+				Detail: "must be at most " + strconv.Itoa(core.MaxHeaderFactLength) + " bytes of UTF-8 without control characters",
 			}}}
 		}
 		*f.into = string(value)
 	}
 	if binary := c.ctx.Request.Header.Peek(headerBinary); len(binary) > 0 && c.server.shard.Format() >= fingerprintFormat {
-		if !cloudlicenses.ValidBinaryHash(string(binary)) {
+		if !core.ValidBinaryHash(string(binary)) {
 			return problemBinary
 		}
 		c.caller.Binary = string(binary)
@@ -266,8 +266,8 @@ func (c *call) facts() *problem {
 // know it.
 const fingerprintFormat = 2
 
-var problemBinary = &problem{code: cloudlicenses.InvalidField, detail: "a header is not valid", invalid: []body.FieldError{{
-	Header: headerBinary, Detail: words[cloudlicenses.WhyNotAFileHash],
+var problemBinary = &problem{code: core.InvalidField, detail: "a header is not valid", invalid: []body.FieldError{{
+	Header: headerBinary, Detail: words[core.WhyNotAFileHash],
 }}}
 
 // whichHostname says which name a key was refused for, so that an administrator can add it.
@@ -283,7 +283,7 @@ func (c *call) whichHostname() string {
 // seat: it is read as Latin-1, as HTTP libraries send it, unless it is UTF-8; control characters
 // are left out, and what is too long is cut.
 func hostnameFact(sent []byte) string {
-	if len(sent) <= cloudlicenses.MaxHeaderFactLength && printable(sent) && !slices.ContainsFunc(sent, func(c byte) bool { return c >= utf8.RuneSelf }) {
+	if len(sent) <= core.MaxHeaderFactLength && printable(sent) && !slices.ContainsFunc(sent, func(c byte) bool { return c >= utf8.RuneSelf }) {
 		return string(sent)
 	}
 	name := string(sent)
@@ -300,7 +300,7 @@ func hostnameFact(sent []byte) string {
 		}
 		return r
 	}, name))
-	for len(name) > cloudlicenses.MaxHeaderFactLength {
+	for len(name) > core.MaxHeaderFactLength {
 		_, size := utf8.DecodeLastRuneInString(name)
 		name = name[:len(name)-size]
 	}

@@ -22,18 +22,18 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
 // newKey creates another key for the pool's tenant.
-func (p *pool) newKey(scopes cloudlicenses.Scope, expires time.Time) (key string, id cloudlicenses.KeyID) {
+func (p *pool) newKey(scopes core.Scope, expires time.Time) (key string, id core.KeyID) {
 	p.t.Helper()
 	key = secrets.NewAPIKey(p.tenant)
-	id = cloudlicenses.KeyID("key-" + key[len(key)-12:])
+	id = core.KeyID("key-" + key[len(key)-12:])
 	stored := license.Key{
 		ID: id, Hash: secrets.HashAPIKey(live.shard.Secrets().KeyHMAC, key), AppName: "test",
 		Scopes: scopes, CreatedMillis: time.Now().UnixMilli(),
@@ -54,7 +54,7 @@ func committed[P, R any, PM fsm.Message[P], RM fsm.Result[R]](p *pool, c license
 }
 
 // revoke ends a key.
-func (p *pool) revoke(id cloudlicenses.KeyID) {
+func (p *pool) revoke(id core.KeyID) {
 	p.t.Helper()
 	committed(p, license.OpRevokeKey, &license.RevokeKey{By: license.By{Platform: true}, ID: id})
 }
@@ -102,13 +102,13 @@ func accessRows(p *pool) map[string]accessRow {
 func TestAccess(t *testing.T) {
 	p, other := newPool(t, 50, 0), newPool(t, 1, 0)
 	rows := accessRows(p)
-	all := cloudlicenses.ScopeCheckout | cloudlicenses.ScopeReturn
+	all := core.ScopeCheckout | core.ScopeReturn
 	expired, _ := p.newKey(all, time.Now().Add(-time.Hour))
 	revoked, revokedID := p.newKey(all, time.Time{})
 	p.revoke(revokedID)
-	returnOnly, _ := p.newKey(cloudlicenses.ScopeReturn, time.Time{})
-	checkoutOnly, _ := p.newKey(cloudlicenses.ScopeCheckout, time.Time{})
-	metricsOnly, _ := p.newKey(cloudlicenses.ScopeMetrics, time.Time{})
+	returnOnly, _ := p.newKey(core.ScopeReturn, time.Time{})
+	checkoutOnly, _ := p.newKey(core.ScopeCheckout, time.Time{})
+	metricsOnly, _ := p.newKey(core.ScopeMetrics, time.Time{})
 	unknown := secrets.NewAPIKey(p.tenant)
 	stranger := secrets.NewAPIKey("no-such-tenant")
 
@@ -124,7 +124,7 @@ func TestAccess(t *testing.T) {
 			path = route.path
 		}
 		held := p.checkout("holder").wants(t, 201, "").text("lease_id")
-		ask := func(tenant cloudlicenses.TenantID, path, authorization string) *reply {
+		ask := func(tenant core.TenantID, path, authorization string) *reply {
 			return send(t, live.edge, string(tenant)+".localhost", route.method, path, row.body(held), header{"Authorization", authorization})
 		}
 		if route.on == onApex {
@@ -186,10 +186,10 @@ func TestAccess(t *testing.T) {
 				}
 			}
 			lacking, having := returnOnly, checkoutOnly
-			if route.scope == cloudlicenses.ScopeReturn {
+			if route.scope == core.ScopeReturn {
 				lacking, having = checkoutOnly, returnOnly
 			}
-			if route.scope == cloudlicenses.ScopeMetrics {
+			if route.scope == core.ScopeMetrics {
 				lacking, having = p.key, metricsOnly
 			} else {
 				ask(p.tenant, path, "Bearer "+metricsOnly).wants(t, 403, "missing_scope")
@@ -218,7 +218,7 @@ func TestAccess(t *testing.T) {
 				ask(p.tenant, row.missing, "Bearer "+unknown).wants(t, 401, "unauthenticated")
 			}
 			key := p.key
-			if route.scope == cloudlicenses.ScopeMetrics {
+			if route.scope == core.ScopeMetrics {
 				key = metricsOnly
 			}
 			ask(p.tenant, path, "bearer  "+key+" ").wants(t, row.ok, "")
@@ -237,8 +237,8 @@ func TestAccess(t *testing.T) {
 // also needs license:return.
 func TestBatchScopes(t *testing.T) {
 	p := newPool(t, 5, 0)
-	returnOnly, _ := p.newKey(cloudlicenses.ScopeReturn, time.Time{})
-	checkoutOnly, _ := p.newKey(cloudlicenses.ScopeCheckout, time.Time{})
+	returnOnly, _ := p.newKey(core.ScopeReturn, time.Time{})
+	checkoutOnly, _ := p.newKey(core.ScopeCheckout, time.Time{})
 	returns := `{"operations":[{"op":"return","lease_id":"lease-1"}]}`
 	p.post(pathBatch, returns, header{"Authorization", "Bearer " + returnOnly}).wants(t, 403, "missing_scope")
 	p.post(pathBatch, `{"operations":[{"op":"fly"}]}`, header{"Authorization", "Bearer " + returnOnly}).wants(t, 403, "missing_scope")
@@ -429,12 +429,12 @@ func selfSigned(t *testing.T, names ...string) (tls.Certificate, *x509.CertPool)
 // answer to another, even with different callers, as behind a proxy.
 func TestOneConnectionManyAskers(t *testing.T) {
 	p, other := newPool(t, 50, 0), newPool(t, 1, 0)
-	all := cloudlicenses.ScopeCheckout | cloudlicenses.ScopeReturn
+	all := core.ScopeCheckout | core.ScopeReturn
 	revoked, id := p.newKey(all, time.Time{})
 	p.revoke(id)
 	second, _ := p.newKey(all, time.Time{})
 	asks := []struct {
-		tenant        cloudlicenses.TenantID
+		tenant        core.TenantID
 		authorization string
 		status        int
 	}{
@@ -514,7 +514,7 @@ func TestWhatIsWrongWithAKey(t *testing.T) {
 		require.Equal(t, want, c.authenticate(), sent)
 	}
 	require.Same(t, problemKeyForUser, noSession(key))
-	require.Equal(t, []cloudlicenses.Layer{"key", "host"}, []cloudlicenses.Layer{problemSessionForKey.layer, problemMisdirected.layer})
+	require.Equal(t, []core.Layer{"key", "host"}, []core.Layer{problemSessionForKey.layer, problemMisdirected.layer})
 	require.Same(t, problemKeyForUser, noSession(secrets.NewAPIKey("@acme")))
 	require.Same(t, problemNoSession, noSession("x"))
 }

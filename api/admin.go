@@ -14,9 +14,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/api/body"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -136,10 +136,10 @@ func (s *Server) newAdmin() *http.Server {
 	mux.Handle("/debug/pprof/trace", s.forOperators(http.HandlerFunc(pprof.Trace)))
 	return &http.Server{
 		Handler:           s.recovering(s.problems(mux)),
-		ReadHeaderTimeout: cloudlicenses.HeaderTimeout,
-		ReadTimeout:       cloudlicenses.HeaderTimeout + cloudlicenses.BodyTimeout,
+		ReadHeaderTimeout: core.HeaderTimeout,
+		ReadTimeout:       core.HeaderTimeout + core.BodyTimeout,
 		IdleTimeout:       s.cfg.IdleTimeout,
-		MaxHeaderBytes:    cloudlicenses.MaxHeaderBytes,
+		MaxHeaderBytes:    core.MaxHeaderBytes,
 		ErrorLog:          slog.NewLogLogger(s.logger.Handler(), slog.LevelDebug),
 	}
 }
@@ -185,12 +185,12 @@ func (s *Server) problems(mux *http.ServeMux) http.Handler {
 			return
 		}
 		if len(methods) == 0 {
-			c.refuse(&problem{code: cloudlicenses.NotFound, detail: "nothing is served at this path of the admin address"})
+			c.refuse(&problem{code: core.NotFound, detail: "nothing is served at this path of the admin address"})
 			return
 		}
 		allow := strings.Join(methods, ", ")
 		w.Header().Set("Allow", allow)
-		c.refuse(&problem{code: cloudlicenses.MethodNotAllowed, detail: "this path takes " + allow})
+		c.refuse(&problem{code: core.MethodNotAllowed, detail: "this path takes " + allow})
 	})
 }
 
@@ -256,7 +256,7 @@ func (c *adminCall) admitted(row adminRoute) *problem {
 	if p := check(); p != nil || c.r.ContentLength == 0 {
 		return p
 	}
-	text, p := readBody(c.r, cloudlicenses.MaxBodyBytes)
+	text, p := readBody(c.r, core.MaxBodyBytes)
 	if p != nil {
 		return p
 	}
@@ -279,7 +279,7 @@ func (c *adminCall) problemOf(err error) *problem {
 	}
 	code := codeOf(err)
 	p = &problem{code: code}
-	if code == cloudlicenses.InvalidField {
+	if code == core.InvalidField {
 		p.invalid = []body.FieldError{{Header: headerMinIndex, Detail: shard.ErrAppliedIndex.Error()}}
 	}
 	return p
@@ -301,7 +301,7 @@ func (c *adminCall) refuse(p *problem) {
 		h.Set("WWW-Authenticate", `Bearer realm="admin"`)
 	}
 	c.w.WriteHeader(status)
-	_, _ = c.w.Write(appendProblem(nil, c.server.problemType, p, c.id.text[:], cloudlicenses.Language(c.r.Header.Get(headerLanguage))))
+	_, _ = c.w.Write(appendProblem(nil, c.server.problemType, p, c.id.text[:], core.Language(c.r.Header.Get(headerLanguage))))
 }
 
 // reply sends v as JSON.
@@ -320,9 +320,9 @@ func (c *adminCall) reply(status int, v any) error {
 
 // body reads the body, and unpacks it.
 func (c *adminCall) body() ([]byte, *problem) {
-	text, p := readBody(c.r, cloudlicenses.MaxBodyBytes)
+	text, p := readBody(c.r, core.MaxBodyBytes)
 	if p == nil && len(text) > 0 {
-		text, p = unpacked(c.r.Header.Get("Content-Encoding"), text, cloudlicenses.MaxBodyBytes)
+		text, p = unpacked(c.r.Header.Get("Content-Encoding"), text, core.MaxBodyBytes)
 	}
 	if p == problemCoding {
 		c.w.Header().Set("Accept-Encoding", "gzip") // RFC 9110, 15.5.16
@@ -345,7 +345,7 @@ func (c *adminCall) decode(v any) error {
 // invalid returns a 422 about one member of the body.
 func invalid(pointer, detail string) *problem {
 	return &problem{
-		code: cloudlicenses.InvalidField, detail: "the body has invalid fields",
+		code: core.InvalidField, detail: "the body has invalid fields",
 		invalid: []body.FieldError{{Pointer: pointer, Detail: detail}},
 	}
 }

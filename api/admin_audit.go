@@ -10,11 +10,11 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/platform"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -57,7 +57,7 @@ func (c *adminCall) logged(action, subject string, change func() error) error {
 		done.Outcome = c.problemOf(err).code
 	}
 	ctx := context.WithoutCancel(c.r.Context()) // the client may have gone
-	if _, _, err := shard.Do(ctx, c.server.shard, cloudlicenses.OperatorsAccount, license.OpLogAction, done); err != nil {
+	if _, _, err := shard.Do(ctx, c.server.shard, core.OperatorsAccount, license.OpLogAction, done); err != nil {
 		c.server.logger.Warn("an operator's change is in the audit log without its outcome", "operator", c.name(), "error", err)
 	}
 	return err
@@ -119,7 +119,7 @@ func (c *adminCall) verifyOperatorsAudit() error {
 // readOperatorsLog runs a query on the operators' audit log. The first change opens the log: until
 // then the answer is empty.
 func readOperatorsLog[P, R any, PM fsm.Message[P], RM fsm.Message[R]](c *adminCall, q license.Query[P, R], query PM, empty RM) (RM, error) {
-	answer, fresh, err := shard.Read[P, R, PM, RM](c.r.Context(), c.server.shard, cloudlicenses.OperatorsAccount, q, query, c.readOptions())
+	answer, fresh, err := shard.Read[P, R, PM, RM](c.r.Context(), c.server.shard, core.OperatorsAccount, q, query, c.readOptions())
 	if errors.Is(err, shard.ErrTenantNotFound) || errors.Is(err, shard.ErrTenantMoving) {
 		return empty, nil
 	}

@@ -9,10 +9,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/backup"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
-	"github.com/cloudlicenses/cloudlicenses/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/transfer/backup"
 )
 
 // capturePatience bounds how long it takes until the groups' states are on disk.
@@ -33,7 +33,7 @@ func (c *adminCall) backup() error {
 	}
 	keys := c.server.shard.Keys()
 	if keys == nil {
-		return &problem{code: cloudlicenses.NoLeader, detail: "the node has not joined its cluster yet"}
+		return &problem{code: core.NoLeader, detail: "the node has not joined its cluster yet"}
 	}
 	have := make(map[string]bool, len(body.Have))
 	for _, object := range body.Have {
@@ -96,7 +96,7 @@ func (c *adminCall) capture(ids []cluster.GroupID) (groups []backup.Captured, re
 		}})
 	}
 	if len(groups) == 0 {
-		return nil, release, &problem{code: cloudlicenses.NotFound, detail: "this node has no replica of these groups"}
+		return nil, release, &problem{code: core.NotFound, detail: "this node has no replica of these groups"}
 	}
 	return groups, release, nil
 }

@@ -6,10 +6,10 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/billing"
-	"github.com/cloudlicenses/cloudlicenses/invoicing"
-	"github.com/cloudlicenses/cloudlicenses/platform"
+	"github.com/cloudlicenses/cloudlicenses/internal/billing"
+	"github.com/cloudlicenses/cloudlicenses/internal/billing/invoicing"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -28,21 +28,21 @@ func (c *adminCall) period() (billing.Month, error) {
 	return month, nil
 }
 
-func moneyText(minor int64, c cloudlicenses.Currency) json.Number {
-	return json.Number(cloudlicenses.Money{Minor: minor, Currency: c}.String())
+func moneyText(minor int64, c core.Currency) json.Number {
+	return json.Number(core.Money{Minor: minor, Currency: c}.String())
 }
 
 type shareView struct {
-	VendorID cloudlicenses.VendorID `json:"vendor_id"`
-	Revenue  json.Number            `json:"overage_revenue"`
-	Rate     billing.BasisPoints    `json:"basis_points"`
-	Share    json.Number            `json:"share"`
-	Currency cloudlicenses.Currency `json:"currency"`
+	VendorID core.VendorID       `json:"vendor_id"`
+	Revenue  json.Number         `json:"overage_revenue"`
+	Rate     billing.BasisPoints `json:"basis_points"`
+	Share    json.Number         `json:"share"`
+	Currency core.Currency       `json:"currency"`
 }
 
 type shareTotal struct {
-	Currency cloudlicenses.Currency `json:"currency"`
-	Share    json.Number            `json:"share"`
+	Currency core.Currency `json:"currency"`
+	Share    json.Number   `json:"share"`
 }
 
 // revenueShare handles GET /v1/billing/revenue-share?period=.
@@ -56,11 +56,11 @@ func (c *adminCall) revenueShare() error {
 		return err
 	}
 	view := struct {
-		Period string                   `json:"period"`
-		Items  []shareView              `json:"vendors"`
-		Totals []shareTotal             `json:"totals"`
-		Failed []cloudlicenses.VendorID `json:"failed"`
-	}{month.String(), []shareView{}, []shareTotal{}, append([]cloudlicenses.VendorID{}, statement.Failed...)}
+		Period string          `json:"period"`
+		Items  []shareView     `json:"vendors"`
+		Totals []shareTotal    `json:"totals"`
+		Failed []core.VendorID `json:"failed"`
+	}{month.String(), []shareView{}, []shareTotal{}, append([]core.VendorID{}, statement.Failed...)}
 	for _, l := range statement.Lines {
 		view.Items = append(view.Items, shareView{l.Vendor, moneyText(l.Revenue, l.Currency), l.Rate, moneyText(l.Share, l.Currency), l.Currency})
 	}
@@ -72,23 +72,23 @@ func (c *adminCall) revenueShare() error {
 }
 
 type planFeeView struct {
-	TenantID cloudlicenses.TenantID `json:"tenant_id"`
-	Lines    []planLineView         `json:"lines"`
-	Total    json.Number            `json:"total"`
-	Currency cloudlicenses.Currency `json:"currency"`
+	TenantID core.TenantID  `json:"tenant_id"`
+	Lines    []planLineView `json:"lines"`
+	Total    json.Number    `json:"total"`
+	Currency core.Currency  `json:"currency"`
 }
 
 type planLineView struct {
-	Plan   cloudlicenses.Plan `json:"plan"`
-	Start  string             `json:"start"`
-	End    string             `json:"end"`
-	Amount json.Number        `json:"amount"`
+	Plan   core.Plan   `json:"plan"`
+	Start  string      `json:"start"`
+	End    string      `json:"end"`
+	Amount json.Number `json:"amount"`
 }
 
 func showPlanFee(s *billing.PlanStatement) planFeeView {
-	view := planFeeView{s.Tenant, []planLineView{}, moneyText(s.Total, cloudlicenses.PlanCurrency), cloudlicenses.PlanCurrency}
+	view := planFeeView{s.Tenant, []planLineView{}, moneyText(s.Total, core.PlanCurrency), core.PlanCurrency}
 	for _, l := range s.Lines {
-		view.Lines = append(view.Lines, planLineView{l.Plan, l.Days.Start.String(), l.Days.End.String(), moneyText(l.Minor, cloudlicenses.PlanCurrency)})
+		view.Lines = append(view.Lines, planLineView{l.Plan, l.Days.Start.String(), l.Days.End.String(), moneyText(l.Minor, core.PlanCurrency)})
 	}
 	return view
 }
@@ -122,7 +122,7 @@ func (c *adminCall) setShare() error {
 	if body.Rate == nil {
 		return invalid("/basis_points", "is missing")
 	}
-	id := cloudlicenses.VendorID(c.r.PathValue("vendor"))
+	id := core.VendorID(c.r.PathValue("vendor"))
 	var w shard.Written
 	err := c.logged("vendor.revenue_share", changed(string(id), "basis_points", strconv.FormatInt(*body.Rate, 10)), func() (err error) {
 		_, w, err = platform.SetVendorShare(c.r.Context(), c.server.shard, id, *body.Rate)
@@ -133,7 +133,7 @@ func (c *adminCall) setShare() error {
 	}
 	c.w.Header().Set(headerApplied, w.Applied)
 	return c.reply(http.StatusOK, struct {
-		VendorID cloudlicenses.VendorID `json:"vendor_id"`
-		Rate     int64                  `json:"basis_points"` // 0: the default
+		VendorID core.VendorID `json:"vendor_id"`
+		Rate     int64         `json:"basis_points"` // 0: the default
 	}{id, *body.Rate})
 }

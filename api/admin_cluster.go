@@ -6,10 +6,10 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -132,7 +132,7 @@ func (c *adminCall) join() error {
 	joined := 0
 	err := c.logged("cluster.join", strings.Join(body.Addresses, " "), func() (err error) {
 		if joined, err = c.server.cfg.Node.JoinPeers(body.Addresses); err != nil && joined == 0 {
-			return &problem{code: cloudlicenses.InvalidField, detail: "none of the addresses answered: " + oneLine(err)}
+			return &problem{code: core.InvalidField, detail: "none of the addresses answered: " + oneLine(err)}
 		}
 		return nil
 	})
@@ -148,7 +148,7 @@ func (c *adminCall) join() error {
 func (c *adminCall) stateHash() error {
 	id, err := strconv.ParseUint(c.r.PathValue("group"), 10, 32)
 	if _, placed := c.server.cfg.Node.Placement()[cluster.GroupID(id)]; err != nil || id != 0 && !placed {
-		return &problem{code: cloudlicenses.NotFound, detail: "no such group"}
+		return &problem{code: core.NotFound, detail: "no such group"}
 	}
 	var hash *license.StateHash
 	var fresh shard.Freshness

@@ -4,10 +4,10 @@ import (
 	"net/http"
 	"strconv"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -17,7 +17,7 @@ import (
 func (c *adminCall) groupTenants() error {
 	id, err := strconv.ParseUint(c.r.PathValue("group"), 10, 32)
 	if _, placed := c.server.cfg.Node.Placement()[cluster.GroupID(id)]; err != nil || !placed {
-		return &problem{code: cloudlicenses.NotFound, detail: "no such license group"}
+		return &problem{code: core.NotFound, detail: "no such license group"}
 	}
 	limit, cursor, err := c.listed()
 	if err != nil {
@@ -30,8 +30,8 @@ func (c *adminCall) groupTenants() error {
 	}
 	c.fresh(fresh)
 	type length struct {
-		TenantID cloudlicenses.TenantID `json:"tenant_id"`
-		Records  uint64                 `json:"audit_records"`
+		TenantID core.TenantID `json:"tenant_id"`
+		Records  uint64        `json:"audit_records"`
 	}
 	shown := newPage(found.Items, found.Next, func(l *license.LogLength) length { return length(*l) })
 	return c.reply(http.StatusOK, struct {
@@ -62,15 +62,15 @@ func (c *adminCall) tenantContracts() error {
 	if err != nil {
 		return err
 	}
-	query := &directory.ListLicenses{TenantID: cloudlicenses.TenantID(c.r.PathValue("tenant")), Cursor: cursor, Limit: limit}
+	query := &directory.ListLicenses{TenantID: core.TenantID(c.r.PathValue("tenant")), Cursor: cursor, Limit: limit}
 	found, fresh, err := shard.ReadDirectory(c.r.Context(), c.server.shard, directory.QueryLicenses, query, c.readOptions())
 	if err != nil {
 		return err
 	}
 	c.fresh(fresh)
 	type contract struct {
-		LicenseID   cloudlicenses.LicenseID `json:"license_id"`
-		Opportunity string                  `json:"crm_opportunity_id"`
+		LicenseID   core.LicenseID `json:"license_id"`
+		Opportunity string         `json:"crm_opportunity_id"`
 	}
 	return c.reply(http.StatusOK, newPage(found.Items, found.Next, func(l *directory.License) contract { return contract{l.ID, l.OpportunityID} }))
 }

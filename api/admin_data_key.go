@@ -3,22 +3,22 @@ package api
 import (
 	"net/http"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/platform"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
 // account returns the tenant, or the vendor's account, that the path names.
-func (c *adminCall) account() (cloudlicenses.TenantID, error) {
-	if vendor := cloudlicenses.VendorID(c.r.PathValue("vendor")); vendor != "" {
+func (c *adminCall) account() (core.TenantID, error) {
+	if vendor := core.VendorID(c.r.PathValue("vendor")); vendor != "" {
 		_, _, err := platform.Vendor(c.r.Context(), c.server.shard, vendor, shard.ReadOptions{Linearizable: true})
 		return vendor.Account(), err
 	}
-	account := cloudlicenses.TenantID(c.r.PathValue("tenant"))
+	account := core.TenantID(c.r.PathValue("tenant"))
 	if account.Validate() != nil {
-		return "", &problem{code: cloudlicenses.TenantNotFound, detail: "there is no such tenant"}
+		return "", &problem{code: core.TenantNotFound, detail: "there is no such tenant"}
 	}
 	return account, nil
 }
@@ -33,9 +33,9 @@ func (c *adminCall) rotateDataKey() error {
 	return c.logged("account.data_key", string(account), func() error {
 		// Suspended accounts have data, too.
 		placed, _, err := shard.ReadDirectory(c.r.Context(), c.server.shard, directory.QueryTenant, &directory.GetTenant{ID: account}, shard.ReadOptions{Linearizable: true})
-		nothing := shard.RefusedWith(err, cloudlicenses.TenantNotFound) && c.r.PathValue("vendor") != "" // it has no users yet
+		nothing := shard.RefusedWith(err, core.TenantNotFound) && c.r.PathValue("vendor") != "" // it has no users yet
 		if err == nil {
-			nothing = placed.Tenant.Status == cloudlicenses.TenantPending
+			nothing = placed.Tenant.Status == core.TenantPending
 		} else if !nothing {
 			return err
 		}

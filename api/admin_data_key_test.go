@@ -7,10 +7,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/internal/shardtest"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/shardtest"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -22,8 +22,8 @@ func TestDataKeysOfAccountsAtRest(t *testing.T) {
 	adminDo(t, "PATCH", path, `{"status":"suspended"}`).wants(t, 200, "")
 	require.NotEmpty(t, adminDo(t, "POST", path+"/data-keys", "").wants(t, 204, "").Header.Get(headerApplied))
 
-	pending := cloudlicenses.TenantID(fmt.Sprintf("p%d", time.Now().UnixNano()))
-	_, _, err := shard.DoDirectory(t.Context(), live.shard, directory.OpTenant, &directory.CreateTenant{ID: pending, Company: "x", Region: live.shard.Region(), Plan: string(cloudlicenses.PlanFree)})
+	pending := core.TenantID(fmt.Sprintf("p%d", time.Now().UnixNano()))
+	_, _, err := shard.DoDirectory(t.Context(), live.shard, directory.OpTenant, &directory.CreateTenant{ID: pending, Company: "x", Region: live.shard.Region(), Plan: string(core.PlanFree)})
 	require.NoError(t, err)
 	require.Empty(t, adminDo(t, "POST", "/v1/tenants/"+string(pending)+"/data-keys", "").wants(t, 204, "").Header.Get(headerApplied))
 	adminDo(t, "POST", "/v1/tenants/nobody-at-all/data-keys", "").wants(t, 404, "tenant_not_found")

@@ -3,7 +3,7 @@ package api
 import (
 	"net/http"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // dnsRecord is the body of PUT /v1/dev/dns, and of its reply.
@@ -17,7 +17,7 @@ type dnsRecord struct {
 func (c *adminCall) setDNS() error {
 	dns := c.server.cfg.DevDNS
 	if dns == nil {
-		return &problem{code: cloudlicenses.NotFound, detail: "only `dev` has its own DNS server"}
+		return &problem{code: core.NotFound, detail: "only `dev` has its own DNS server"}
 	}
 	var record dnsRecord
 	if err := c.decode(&record); err != nil {

@@ -8,13 +8,13 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/accounts"
 	"github.com/cloudlicenses/cloudlicenses/api/body"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/notify"
-	"github.com/cloudlicenses/cloudlicenses/platform"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/notify"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/accounts"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -39,13 +39,13 @@ func newPage[S, T any](items []S, next string, show func(*S) T) page[T] {
 // listed reads the limit and cursor parameters.
 func (c *adminCall) listed() (limit int64, cursor string, err error) {
 	query := c.r.URL.Query()
-	limit = cloudlicenses.DefaultListLimit
+	limit = core.DefaultListLimit
 	if text := query.Get("limit"); text != "" {
 		n, err := strconv.ParseInt(text, 10, 64)
-		if err != nil || n < 1 || n > cloudlicenses.MaxListLimit {
+		if err != nil || n < 1 || n > core.MaxListLimit {
 			return 0, "", &problem{
-				code: cloudlicenses.InvalidField, detail: "the query has invalid parameters",
-				invalid: []body.FieldError{{Parameter: "limit", Detail: "must be 1 to " + strconv.Itoa(cloudlicenses.MaxListLimit)}},
+				code: core.InvalidField, detail: "the query has invalid parameters",
+				invalid: []body.FieldError{{Parameter: "limit", Detail: "must be 1 to " + strconv.Itoa(core.MaxListLimit)}},
 			}
 		}
 		limit = n
@@ -64,18 +64,18 @@ func timeText(millis int64) *string {
 }
 
 type vendorView struct {
-	ID            cloudlicenses.VendorID     `json:"id"`
-	Name          string                     `json:"name"`
-	LicensePrefix string                     `json:"license_prefix"`
-	Region        string                     `json:"region"`
-	Status        cloudlicenses.TenantStatus `json:"status"`
-	Group         uint32                     `json:"group"`
-	Epoch         uint32                     `json:"epoch"`
-	AutoProvision bool                       `json:"auto_provision"`
-	Trusted       bool                       `json:"trusted,omitempty"`
-	Host          string                     `json:"white_label_host,omitempty"` // if verified
-	CreatedAt     *string                    `json:"created_at"`
-	APIKey        string                     `json:"api_key,omitempty"` // if new
+	ID            core.VendorID     `json:"id"`
+	Name          string            `json:"name"`
+	LicensePrefix string            `json:"license_prefix"`
+	Region        string            `json:"region"`
+	Status        core.TenantStatus `json:"status"`
+	Group         uint32            `json:"group"`
+	Epoch         uint32            `json:"epoch"`
+	AutoProvision bool              `json:"auto_provision"`
+	Trusted       bool              `json:"trusted,omitempty"`
+	Host          string            `json:"white_label_host,omitempty"` // if verified
+	CreatedAt     *string           `json:"created_at"`
+	APIKey        string            `json:"api_key,omitempty"` // if new
 }
 
 func showVendor(v *directory.Vendor) vendorView {
@@ -105,13 +105,13 @@ func (c *adminCall) createVendor() error {
 	if err := c.decode(&body); err != nil {
 		return err
 	}
-	if cloudlicenses.ValidateID(body.ID) != nil {
-		return invalid("/id", cloudlicenses.ErrID.Error())
+	if core.ValidateID(body.ID) != nil {
+		return invalid("/id", core.ErrID.Error())
 	}
-	if utf8.RuneCountInString(body.Name) > cloudlicenses.MaxUserLength {
-		return invalid("/name", "must be at most "+strconv.Itoa(cloudlicenses.MaxUserLength)+" characters")
+	if utf8.RuneCountInString(body.Name) > core.MaxUserLength {
+		return invalid("/name", "must be at most "+strconv.Itoa(core.MaxUserLength)+" characters")
 	}
-	id := cloudlicenses.VendorID(body.ID)
+	id := core.VendorID(body.ID)
 	known, err := c.knownVendor(id)
 	if err != nil {
 		return err
@@ -147,9 +147,9 @@ func (c *adminCall) createVendor() error {
 }
 
 // knownVendor asks the directory's leader for a vendor; nil: there is none.
-func (c *adminCall) knownVendor(id cloudlicenses.VendorID) (*directory.Vendor, error) {
+func (c *adminCall) knownVendor(id core.VendorID) (*directory.Vendor, error) {
 	vendor, _, err := platform.Vendor(c.r.Context(), c.server.shard, id, shard.ReadOptions{Linearizable: true})
-	if shard.RefusedWith(err, cloudlicenses.NotFound) {
+	if shard.RefusedWith(err, core.NotFound) {
 		return nil, nil
 	}
 	return &vendor, err
@@ -157,7 +157,7 @@ func (c *adminCall) knownVendor(id cloudlicenses.VendorID) (*directory.Vendor, e
 
 // showVendor handles GET /v1/vendors/{vendor}.
 func (c *adminCall) showVendor() error {
-	vendor, fresh, err := platform.Vendor(c.r.Context(), c.server.shard, cloudlicenses.VendorID(c.r.PathValue("vendor")), c.readOptions())
+	vendor, fresh, err := platform.Vendor(c.r.Context(), c.server.shard, core.VendorID(c.r.PathValue("vendor")), c.readOptions())
 	if err != nil {
 		return err
 	}
@@ -169,22 +169,22 @@ func (c *adminCall) showVendor() error {
 // tenants have to accept the vendor.
 func (c *adminCall) setVendor() error {
 	var body struct {
-		Name    *string                     `json:"name"`
-		Status  *cloudlicenses.TenantStatus `json:"status"`
-		Trusted *bool                       `json:"trusted"`
+		Name    *string            `json:"name"`
+		Status  *core.TenantStatus `json:"status"`
+		Trusted *bool              `json:"trusted"`
 	}
 	if err := c.decode(&body); err != nil {
 		return err
 	}
 	var name string
 	if body.Name != nil {
-		if name = *body.Name; name == "" || utf8.RuneCountInString(name) > cloudlicenses.MaxUserLength {
-			return invalid("/name", "must be 1–"+strconv.Itoa(cloudlicenses.MaxUserLength)+" characters")
+		if name = *body.Name; name == "" || utf8.RuneCountInString(name) > core.MaxUserLength {
+			return invalid("/name", "must be 1–"+strconv.Itoa(core.MaxUserLength)+" characters")
 		}
 	}
-	var status cloudlicenses.TenantStatus
+	var status core.TenantStatus
 	if body.Status != nil {
-		if status = *body.Status; status != cloudlicenses.TenantActive && status != cloudlicenses.TenantSuspended {
+		if status = *body.Status; status != core.TenantActive && status != core.TenantSuspended {
 			return invalid("/status", "must be active or suspended")
 		}
 	}
@@ -196,7 +196,7 @@ func (c *adminCall) setVendor() error {
 	var vendor directory.Vendor
 	var w shard.Written
 	err := c.logged("vendor.change", changed(id, "status", string(status), "trusted", trusted, "name", name), func() (err error) {
-		vendor, w, err = platform.SetVendor(c.r.Context(), c.server.shard, cloudlicenses.VendorID(id), name, status, body.Trusted)
+		vendor, w, err = platform.SetVendor(c.r.Context(), c.server.shard, core.VendorID(id), name, status, body.Trusted)
 		return err
 	})
 	if err != nil {
@@ -221,18 +221,18 @@ func (c *adminCall) listVendors() error {
 }
 
 type tenantView struct {
-	ID         cloudlicenses.TenantID     `json:"id"`
-	CustomerID string                     `json:"customer_id"`
-	Company    string                     `json:"company"`
-	Region     string                     `json:"region"`
-	Plan       string                     `json:"plan"`
-	Status     cloudlicenses.TenantStatus `json:"status"`
-	URL        string                     `json:"url"`
-	Group      uint32                     `json:"group"`
-	Epoch      uint32                     `json:"epoch"`
-	CreatedAt  *string                    `json:"created_at"`
-	VerifiedAt *string                    `json:"verified_at"`
-	Domain     string                     `json:"domain,omitempty"` // not in lists
+	ID         core.TenantID     `json:"id"`
+	CustomerID string            `json:"customer_id"`
+	Company    string            `json:"company"`
+	Region     string            `json:"region"`
+	Plan       string            `json:"plan"`
+	Status     core.TenantStatus `json:"status"`
+	URL        string            `json:"url"`
+	Group      uint32            `json:"group"`
+	Epoch      uint32            `json:"epoch"`
+	CreatedAt  *string           `json:"created_at"`
+	VerifiedAt *string           `json:"verified_at"`
+	Domain     string            `json:"domain,omitempty"` // not in lists
 }
 
 func (s *Server) showTenant(t *directory.Tenant) tenantView {
@@ -266,16 +266,16 @@ func (c *adminCall) createTenant() error {
 	if err := c.decode(&body); err != nil {
 		return err
 	}
-	id := cloudlicenses.TenantID(body.ID)
+	id := core.TenantID(body.ID)
 	if err := id.Validate(); err != nil {
 		return invalid("/id", err.Error())
 	}
-	if body.Plan != "" && !slices.Contains(cloudlicenses.PlanNames(), body.Plan) {
-		return invalid("/plan", "must be one of "+strings.Join(cloudlicenses.PlanNames(), ", "))
+	if body.Plan != "" && !slices.Contains(core.PlanNames(), body.Plan) {
+		return invalid("/plan", "must be one of "+strings.Join(core.PlanNames(), ", "))
 	}
 	for _, member := range [...]struct{ pointer, value string }{{"/company", body.Company}, {"/region", body.Region}} {
-		if utf8.RuneCountInString(member.value) > cloudlicenses.MaxUserLength {
-			return invalid(member.pointer, "must be at most "+strconv.Itoa(cloudlicenses.MaxUserLength)+" characters")
+		if utf8.RuneCountInString(member.value) > core.MaxUserLength {
+			return invalid(member.pointer, "must be at most "+strconv.Itoa(core.MaxUserLength)+" characters")
 		}
 	}
 	request := platform.CreateTenantRequest{ID: id, Company: body.Company, Region: body.Region, Plan: body.Plan}
@@ -287,11 +287,11 @@ func (c *adminCall) createTenant() error {
 		request.OwnerEmail = email
 	}
 	if l := body.Licenses; l != nil {
-		if cloudlicenses.ValidateID(l.Product) != nil {
-			return invalid("/licenses/product", cloudlicenses.ErrID.Error())
+		if core.ValidateID(l.Product) != nil {
+			return invalid("/licenses/product", core.ErrID.Error())
 		}
 		request.Licenses = []platform.LicenseSpec{{
-			ProductID: cloudlicenses.ProductID(l.Product), Terms: license.Terms{CommitQty: l.Commit, MaxOverage: l.MaxOverage}, Count: l.Count,
+			ProductID: core.ProductID(l.Product), Terms: license.Terms{CommitQty: l.Commit, MaxOverage: l.MaxOverage}, Count: l.Count,
 		}}
 	}
 	var created platform.CreatedTenant
@@ -324,13 +324,13 @@ func (c *adminCall) listTenants() error {
 
 // showTenant handles GET /v1/tenants/{tenant}.
 func (c *adminCall) showTenant() error {
-	id := cloudlicenses.TenantID(c.r.PathValue("tenant"))
+	id := core.TenantID(c.r.PathValue("tenant"))
 	if id.Validate() != nil {
-		return &problem{code: cloudlicenses.TenantNotFound, detail: "there is no such tenant"}
+		return &problem{code: core.TenantNotFound, detail: "there is no such tenant"}
 	}
 	result, fresh, err := shard.ReadDirectory(c.r.Context(), c.server.shard, directory.QueryTenant, &directory.GetTenant{ID: id}, c.readOptions())
-	if shard.RefusedWith(err, cloudlicenses.TenantNotFound) {
-		return &problem{code: cloudlicenses.TenantNotFound, detail: "there is no such tenant"}
+	if shard.RefusedWith(err, core.TenantNotFound) {
+		return &problem{code: core.TenantNotFound, detail: "there is no such tenant"}
 	}
 	if err != nil {
 		return err
@@ -356,9 +356,9 @@ func (c *adminCall) limitTenant() error {
 	if body.PerMinute == nil {
 		return invalid("/checkouts_per_minute", "is missing: 0 for no limit")
 	}
-	id := cloudlicenses.TenantID(c.r.PathValue("tenant"))
+	id := core.TenantID(c.r.PathValue("tenant"))
 	if id.Validate() != nil {
-		return &problem{code: cloudlicenses.TenantNotFound, detail: "there is no such tenant"}
+		return &problem{code: core.TenantNotFound, detail: "there is no such tenant"}
 	}
 	limit := &license.LimitTenant{By: license.By{Platform: true}, CheckoutsPerMinute: *body.PerMinute}
 	var w shard.Written
@@ -373,7 +373,7 @@ func (c *adminCall) limitTenant() error {
 		return err
 	}
 	return c.reply(http.StatusOK, struct {
-		ID        cloudlicenses.TenantID `json:"id"`
-		PerMinute int64                  `json:"checkouts_per_minute"`
+		ID        core.TenantID `json:"id"`
+		PerMinute int64         `json:"checkouts_per_minute"`
 	}{id, *body.PerMinute})
 }

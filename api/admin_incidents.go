@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/cloudlicenses/cloudlicenses/internal/monitor"
+	"github.com/cloudlicenses/cloudlicenses/internal/telemetry/monitor"
 )
 
 const (

@@ -5,9 +5,9 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
-	"github.com/cloudlicenses/cloudlicenses/platform"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -22,7 +22,7 @@ func (c *adminCall) changeTenant(status int, action string, change platform.Tena
 	var life directory.LifeResult
 	var w shard.Written
 	err := c.logged(action, changed(id, members...), func() (err error) {
-		life, w, err = platform.ChangeTenant(c.r.Context(), c.server.shard, cloudlicenses.TenantID(id), change)
+		life, w, err = platform.ChangeTenant(c.r.Context(), c.server.shard, core.TenantID(id), change)
 		return err
 	})
 	if w.Applied != "" {
@@ -48,8 +48,8 @@ func (s *Server) showChanged(r *directory.LifeResult) changedView {
 // reactivates the tenant.
 func (c *adminCall) setTenant() error {
 	var in struct {
-		Plan   cloudlicenses.Plan         `json:"plan"`
-		Status cloudlicenses.TenantStatus `json:"status"`
+		Plan   core.Plan         `json:"plan"`
+		Status core.TenantStatus `json:"status"`
 	}
 	if err := c.decode(&in); err != nil {
 		return err
@@ -57,7 +57,7 @@ func (c *adminCall) setTenant() error {
 	switch {
 	case in.Plan != "" && !in.Plan.Valid():
 		return invalid("/plan", mustBePlan)
-	case in.Status != "" && in.Status != cloudlicenses.TenantActive && in.Status != cloudlicenses.TenantSuspended:
+	case in.Status != "" && in.Status != core.TenantActive && in.Status != core.TenantSuspended:
 		return invalid("/status", "must be active or suspended")
 	}
 	change := platform.TenantChange{Plan: in.Plan, Status: in.Status}
@@ -77,12 +77,12 @@ func (c *adminCall) deleteTenant() error {
 	}
 	grace := c.server.cfg.DeletionGrace
 	if in.GraceSeconds != nil {
-		if *in.GraceSeconds < 0 || *in.GraceSeconds > int64(cloudlicenses.MaxDeletionGrace/time.Second) {
+		if *in.GraceSeconds < 0 || *in.GraceSeconds > int64(core.MaxDeletionGrace/time.Second) {
 			return invalid("/grace_seconds", "must be 0 to a year")
 		}
 		grace = time.Duration(*in.GraceSeconds) * time.Second
 	}
-	change := platform.TenantChange{Status: cloudlicenses.TenantDeleting, Grace: grace}
+	change := platform.TenantChange{Status: core.TenantDeleting, Grace: grace}
 	return c.changeTenant(http.StatusAccepted, "tenant.delete", change, "grace", grace.String())
 }
 
@@ -93,13 +93,13 @@ func (c *adminCall) keepTenant() error {
 
 // planView is a plan in replies. null means no limit, or a price agreed with each tenant.
 type planView struct {
-	Plan       cloudlicenses.Plan     `json:"plan"`
-	MaxVendors *int64                 `json:"max_vendors"`
-	MaxSeats   *int64                 `json:"max_seats"`
-	Price      *json.Number           `json:"price_monthly"`
-	Currency   cloudlicenses.Currency `json:"currency"`
-	Support    string                 `json:"support"`
-	AuditDays  *int64                 `json:"audit_days"`
+	Plan       core.Plan     `json:"plan"`
+	MaxVendors *int64        `json:"max_vendors"`
+	MaxSeats   *int64        `json:"max_seats"`
+	Price      *json.Number  `json:"price_monthly"`
+	Currency   core.Currency `json:"currency"`
+	Support    string        `json:"support"`
+	AuditDays  *int64        `json:"audit_days"`
 }
 
 // listPlans handles GET /v1/plans.
@@ -109,9 +109,9 @@ func (c *adminCall) listPlans() error {
 
 // showPlans lists all plans, smallest first.
 func showPlans() page[planView] {
-	return newPage(cloudlicenses.Plans(), "", func(t *cloudlicenses.PlanTerms) planView {
+	return newPage(core.Plans(), "", func(t *core.PlanTerms) planView {
 		return planView{
-			t.Plan, showUse(t.MaxVendors, 0).Limit, showUse(t.MaxSeats, 0).Limit, planPrice(t), cloudlicenses.PlanCurrency, t.Support, keptFor(t.AuditDays),
+			t.Plan, showUse(t.MaxVendors, 0).Limit, showUse(t.MaxSeats, 0).Limit, planPrice(t), core.PlanCurrency, t.Support, keptFor(t.AuditDays),
 		}
 	})
 }

@@ -7,11 +7,11 @@ import (
 	"net/url"
 	"strings"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/accounts"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/notify"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/notify"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/accounts"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -37,7 +37,7 @@ const pathOperatorsLogin = "/login"
 func (c *adminCall) openID() (*openIDClient, *provider, error) {
 	cfg := &c.server.cfg.Operators
 	if cfg.Issuer == "" {
-		return nil, nil, &problem{code: cloudlicenses.NotFound, detail: "operators have no OpenID provider: set --openid-issuer"}
+		return nil, nil, &problem{code: core.NotFound, detail: "operators have no OpenID provider: set --openid-issuer"}
 	}
 	return &openIDClient{
 		issuer: cfg.Issuer, id: cfg.ClientID, secret: cfg.ClientSecret, groups: true,
@@ -80,14 +80,14 @@ func (c *adminCall) beginOpenID() error {
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(c.r.Context(), cloudlicenses.SSOTimeout)
+	ctx, cancel := context.WithTimeout(c.r.Context(), core.SSOTimeout)
 	defer cancel()
 	pending := accounts.NewPendingSSO(c.server.shard, 0)
 	to, err := provider.begin(ctx, client, &pending, "")
 	if err != nil {
 		return ofProvider(err)
 	}
-	sealed, err := accounts.SealSSO(c.server.shard, cloudlicenses.OperatorsAccount, pending)
+	sealed, err := accounts.SealSSO(c.server.shard, core.OperatorsAccount, pending)
 	if err != nil {
 		return err
 	}
@@ -121,19 +121,19 @@ func (c *adminCall) finishOpenID() error {
 	if err != nil {
 		return err
 	}
-	pending, ok, err := accounts.OpenSSO(c.server.shard, cloudlicenses.OperatorsAccount, in.Pending)
+	pending, ok, err := accounts.OpenSSO(c.server.shard, core.OperatorsAccount, in.Pending)
 	if err != nil {
 		return err
 	}
 	if !ok || subtle.ConstantTimeCompare([]byte(pending.State), []byte(in.State)) != 1 {
-		return tokenProblem(cloudlicenses.Unauthenticated, detailNotBegun)
+		return tokenProblem(core.Unauthenticated, detailNotBegun)
 	}
 	args := map[string]string{"code": in.Code, "iss": in.Issuer, "error": in.Error}
 	code, err := client.codeOf(func(name string) string { return args[name] })
 	if err != nil {
 		return ofProvider(err)
 	}
-	ctx, cancel := context.WithTimeout(c.r.Context(), 2*cloudlicenses.SSOTimeout)
+	ctx, cancel := context.WithTimeout(c.r.Context(), 2*core.SSOTimeout)
 	defer cancel()
 	person, err := provider.identify(ctx, client, &pending, code)
 	if err != nil {
@@ -149,7 +149,7 @@ func (c *adminCall) enter(pending accounts.PendingSSO, person *accounts.Person) 
 		return err
 	}
 	if t == nil {
-		return tokenProblem(cloudlicenses.Unauthenticated, person.Email+" is no operator: another one can change that, by 'cloudlicenses cluster token create'")
+		return tokenProblem(core.Unauthenticated, person.Email+" is no operator: another one can change that, by 'cloudlicenses cluster token create'")
 	}
 	c.operator, c.person = t, person.Email
 	var text string

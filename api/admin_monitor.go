@@ -12,9 +12,9 @@ import (
 
 	"github.com/google/uuid"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
-	"github.com/cloudlicenses/cloudlicenses/internal/monitor"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/telemetry/monitor"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -103,7 +103,7 @@ func (c *adminCall) hours() (time.Duration, error) {
 	const most = int(monitor.Memory / time.Hour)
 	hours, err := strconv.Atoi(cmp.Or(c.r.URL.Query().Get("hours"), "24"))
 	if err != nil || hours < 1 || hours > most {
-		return 0, &problem{code: cloudlicenses.InvalidField, detail: "hours must be a whole number from 1 to " + strconv.Itoa(most)}
+		return 0, &problem{code: core.InvalidField, detail: "hours must be a whole number from 1 to " + strconv.Itoa(most)}
 	}
 	return time.Duration(hours) * time.Hour, nil
 }
@@ -160,12 +160,12 @@ func (c *adminCall) clusterLoad() error {
 
 // namedTenant is a tenant, or a vendor's account, with its company's name if that can be read.
 type namedTenant struct {
-	ID      cloudlicenses.TenantID `json:"tenant_id"`
-	Company string                 `json:"company"`
+	ID      core.TenantID `json:"tenant_id"`
+	Company string        `json:"company"`
 }
 
 // named reads this node's own replica, so it works without a quorum.
-func (s *Server) named(ctx context.Context, id cloudlicenses.TenantID) namedTenant {
+func (s *Server) named(ctx context.Context, id core.TenantID) namedTenant {
 	found, _, err := shard.ReadDirectory(ctx, s.shard, directory.QueryTenant, &directory.GetTenant{ID: id}, shard.ReadOptions{})
 	if err != nil {
 		return namedTenant{id, string(id)}
@@ -196,7 +196,7 @@ func (c *adminCall) findRequest() error {
 		return err
 	}
 	if r == nil {
-		return &problem{code: cloudlicenses.NotFound, detail: "no node remembers a failed or refused request with this ID"}
+		return &problem{code: core.NotFound, detail: "no node remembers a failed or refused request with this ID"}
 	}
 	var tenant *namedTenant
 	if r.Tenant != "" {

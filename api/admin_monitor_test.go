@@ -16,11 +16,11 @@ import (
 	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/internal/monitor"
-	"github.com/cloudlicenses/cloudlicenses/notify"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/notify"
+	"github.com/cloudlicenses/cloudlicenses/internal/telemetry/monitor"
 )
 
 func TestOperatorsFindARefusedRequest(t *testing.T) {
@@ -88,7 +88,7 @@ func TestOperatorsGetOneMailAWeek(t *testing.T) {
 	for range 2 {
 		require.NoError(t, live.server.mailWeek(ctx, due, address, "http://127.0.0.1:8081"))
 	}
-	group, mails := live.shard.Group(cloudlicenses.OperatorsAccount), 0
+	group, mails := live.shard.Group(core.OperatorsAccount), 0
 	ask := license.ListDue{Lane: license.LaneMail, NowMillis: due.UnixMilli(), Limit: 100}
 	for more := true; more; more = len(ask.Cursor) > 0 {
 		page, err := live.shard.Due(ctx, group, &ask)
@@ -149,15 +149,15 @@ func TestFailuresAreRememberedApart(t *testing.T) {
 		require.Equal(t, fmt.Sprint(id, " 192.0.2.7 ", want), fmt.Sprintf("%s %s %s %d %s", shown.ID, shown.Address, shown.Route, shown.Status, shown.Code))
 		require.WithinDuration(t, time.Now(), a.Request.At, time.Hour)
 		require.Positive(t, a.Request.Took)
-		require.Equal(t, map[cloudlicenses.TenantID]int64{p.tenant: 1}, a.Failures[0].Failed)
+		require.Equal(t, map[core.TenantID]int64{p.tenant: 1}, a.Failures[0].Failed)
 		require.Equal(t, nodeAnswer{Request: a.Request, Failures: a.Failures}, a, "nothing else was asked for")
 	}
 }
 
 func TestFiveWhoWereHurtMost(t *testing.T) {
-	id := cloudlicenses.TenantID(freshID())
+	id := core.TenantID(freshID())
 	adminDo(t, "POST", "/v1/tenants", fmt.Sprintf(`{"id":%q,"company":"Acme AG"}`, id)).wants(t, 201, "")
-	hurt := live.server.hurtMost(t.Context(), &monitor.Load{Failed: map[cloudlicenses.TenantID]int64{"a": 1, "b": 2, "c": 3, "d": 4, "gone": 5, id: 6}})
+	hurt := live.server.hurtMost(t.Context(), &monitor.Load{Failed: map[core.TenantID]int64{"a": 1, "b": 2, "c": 3, "d": 4, "gone": 5, id: 6}})
 	require.Len(t, hurt, 5)
 	require.Equal(t, []hurtTenant{{namedTenant{id, "Acme AG"}, 6}, {namedTenant{"gone", "gone"}, 5}}, hurt[:2])
 }

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/cluster"
-	"github.com/cloudlicenses/cloudlicenses/internal/monitor"
+	"github.com/cloudlicenses/cloudlicenses/internal/telemetry/monitor"
 )
 
 // About is what only the program knows about its node, for whoever looks after it.

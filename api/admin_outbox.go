@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -92,15 +92,15 @@ func (c *adminCall) outbox() error {
 
 // deadMail is a mail that failed permanently.
 type deadMail struct {
-	TenantID   cloudlicenses.TenantID `json:"tenant_id"`
-	Kind       string                 `json:"kind"`
-	UserID     string                 `json:"user_id"`
-	Email      string                 `json:"email"`
-	Attempts   int64                  `json:"attempts"`
-	StatusCode *int64                 `json:"status_code"`
-	Error      string                 `json:"error"`
-	OccurredAt *string                `json:"occurred_at"`
-	FailedAt   *string                `json:"failed_at"`
+	TenantID   core.TenantID `json:"tenant_id"`
+	Kind       string        `json:"kind"`
+	UserID     string        `json:"user_id"`
+	Email      string        `json:"email"`
+	Attempts   int64         `json:"attempts"`
+	StatusCode *int64        `json:"status_code"`
+	Error      string        `json:"error"`
+	OccurredAt *string       `json:"occurred_at"`
+	FailedAt   *string       `json:"failed_at"`
 }
 
 func showDeadMail(o *license.Outgoing) deadMail {
@@ -124,7 +124,7 @@ func showDeadMail(o *license.Outgoing) deadMail {
 func (c *adminCall) deadMails() error {
 	id, err := strconv.ParseUint(c.r.PathValue("group"), 10, 32)
 	if _, placed := c.server.cfg.Node.Placement()[cluster.GroupID(id)]; err != nil || id == 0 || !placed {
-		return &problem{code: cloudlicenses.NotFound, detail: "no such license group"}
+		return &problem{code: core.NotFound, detail: "no such license group"}
 	}
 	limit, cursor, err := c.listed()
 	if err != nil {

@@ -5,9 +5,9 @@ import (
 	"strconv"
 	"unicode/utf8"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
-	"github.com/cloudlicenses/cloudlicenses/platform"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -21,9 +21,9 @@ type placedGroupView struct {
 
 // tenantPlaceView is where a tenant is, and where it is going.
 type tenantPlaceView struct {
-	TenantID cloudlicenses.TenantID `json:"tenant_id"`
-	Group    uint32                 `json:"group"`
-	Move     *tenantMoveView        `json:"move"`
+	TenantID core.TenantID   `json:"tenant_id"`
+	Group    uint32          `json:"group"`
+	Move     *tenantMoveView `json:"move"`
 }
 
 type tenantMoveView struct {
@@ -75,8 +75,8 @@ func (c *adminCall) addGroup() error {
 	if err := c.decode(&body); err != nil {
 		return err
 	}
-	if utf8.RuneCountInString(body.Region) > cloudlicenses.MaxUserLength {
-		return invalid("/region", "must be at most "+strconv.Itoa(cloudlicenses.MaxUserLength)+" characters")
+	if utf8.RuneCountInString(body.Region) > core.MaxUserLength {
+		return invalid("/region", "must be at most "+strconv.Itoa(core.MaxUserLength)+" characters")
 	}
 	var added directory.Group
 	err := c.logged("cluster.add_group", changed("", "region", body.Region), func() (err error) {
@@ -104,28 +104,28 @@ func (c *adminCall) moveTenant() error {
 	if body.Group == 0 {
 		return invalid("/group", "must be the id of a license group, from 1")
 	}
-	return c.changeMove(http.StatusAccepted, "tenant.move", func(id cloudlicenses.TenantID) (directory.Tenant, error) {
+	return c.changeMove(http.StatusAccepted, "tenant.move", func(id core.TenantID) (directory.Tenant, error) {
 		return platform.MoveTenant(c.r.Context(), c.server.shard, id, body.Group)
 	}, "group", strconv.FormatUint(uint64(body.Group), 10))
 }
 
 // cancelMove handles DELETE /v1/tenants/{tenant}/move.
 func (c *adminCall) cancelMove() error {
-	return c.changeMove(http.StatusOK, "tenant.cancel_move", func(id cloudlicenses.TenantID) (directory.Tenant, error) {
+	return c.changeMove(http.StatusOK, "tenant.cancel_move", func(id core.TenantID) (directory.Tenant, error) {
 		result, _, err := shard.DoDirectory(c.r.Context(), c.server.shard, directory.OpMoveTenant, &directory.MoveTenant{ID: id, Cancel: true})
 		return result.Tenant, err
 	})
 }
 
-func (c *adminCall) changeMove(status int, action string, change func(cloudlicenses.TenantID) (directory.Tenant, error), members ...string) error {
-	id := cloudlicenses.TenantID(c.r.PathValue("tenant"))
+func (c *adminCall) changeMove(status int, action string, change func(core.TenantID) (directory.Tenant, error), members ...string) error {
+	id := core.TenantID(c.r.PathValue("tenant"))
 	var t directory.Tenant
 	err := c.logged(action, changed(string(id), members...), func() (err error) {
 		t, err = change(id)
 		return err
 	})
-	if shard.RefusedWith(err, cloudlicenses.TenantNotFound) {
-		return &problem{code: cloudlicenses.TenantNotFound, detail: "there is no such tenant"}
+	if shard.RefusedWith(err, core.TenantNotFound) {
+		return &problem{code: core.TenantNotFound, detail: "there is no such tenant"}
 	}
 	if err != nil {
 		return err

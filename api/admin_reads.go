@@ -7,10 +7,10 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/api/body"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -19,9 +19,9 @@ import (
 
 // readTenant runs a query for the tenant in the path.
 func readTenant[P, R any, PM fsm.Message[P], RM fsm.Message[R]](c *adminCall, q license.Query[P, R], query PM) (RM, error) {
-	tenant := cloudlicenses.TenantID(c.r.PathValue("tenant"))
+	tenant := core.TenantID(c.r.PathValue("tenant"))
 	if _, isAccount := tenant.Vendor(); !isAccount && tenant.Validate() != nil {
-		return nil, &problem{code: cloudlicenses.TenantNotFound, detail: "there is no such tenant"}
+		return nil, &problem{code: core.TenantNotFound, detail: "there is no such tenant"}
 	}
 	answer, fresh, err := shard.Read[P, R, PM, RM](c.r.Context(), c.server.shard, tenant, q, query, c.readOptions())
 	if err == nil {
@@ -44,7 +44,7 @@ func (c *adminCall) month() (string, error) {
 
 func badParameter(name, detail string) *problem {
 	return &problem{
-		code: cloudlicenses.InvalidField, detail: "the query has invalid parameters",
+		code: core.InvalidField, detail: "the query has invalid parameters",
 		invalid: []body.FieldError{{Parameter: name, Detail: detail}},
 	}
 }
@@ -66,21 +66,21 @@ func (c *adminCall) tenantLicenses() error {
 }
 
 type leaseView struct {
-	ID           string                  `json:"lease_id"`
-	LicenseID    cloudlicenses.LicenseID `json:"license_id"`
-	VendorID     cloudlicenses.VendorID  `json:"vendor_id"`
-	ProductID    cloudlicenses.ProductID `json:"product_id"`
-	KeyID        cloudlicenses.KeyID     `json:"key_id"`
-	User         string                  `json:"user"`
-	Type         cloudlicenses.LeaseType `json:"type"`
-	Count        int64                   `json:"count"`
-	OverageCount int64                   `json:"overage_count"`
-	SharedCount  int64                   `json:"shared_count,omitempty"`
-	Borrowed     bool                    `json:"borrowed,omitempty"`
-	Hostname     string                  `json:"hostname"`
-	Fingerprint  string                  `json:"fingerprint"`
-	IssuedAt     *string                 `json:"issued_at"`
-	ExpiresAt    *string                 `json:"expires_at"`
+	ID           string         `json:"lease_id"`
+	LicenseID    core.LicenseID `json:"license_id"`
+	VendorID     core.VendorID  `json:"vendor_id"`
+	ProductID    core.ProductID `json:"product_id"`
+	KeyID        core.KeyID     `json:"key_id"`
+	User         string         `json:"user"`
+	Type         core.LeaseType `json:"type"`
+	Count        int64          `json:"count"`
+	OverageCount int64          `json:"overage_count"`
+	SharedCount  int64          `json:"shared_count,omitempty"`
+	Borrowed     bool           `json:"borrowed,omitempty"`
+	Hostname     string         `json:"hostname"`
+	Fingerprint  string         `json:"fingerprint"`
+	IssuedAt     *string        `json:"issued_at"`
+	ExpiresAt    *string        `json:"expires_at"`
 }
 
 func showLease(l *license.Lease) leaseView {
@@ -100,7 +100,7 @@ func (c *adminCall) tenantLeases() error {
 		return err
 	}
 	query := &license.ListLeases{
-		LicenseID: cloudlicenses.LicenseID(c.r.URL.Query().Get("license_id")),
+		LicenseID: core.LicenseID(c.r.URL.Query().Get("license_id")),
 		User:      c.r.URL.Query().Get("user"),
 		Cursor:    cursor, Limit: limit,
 	}
@@ -112,18 +112,18 @@ func (c *adminCall) tenantLeases() error {
 }
 
 type usageView struct {
-	LicenseID        cloudlicenses.LicenseID      `json:"license_id"`
-	Month            string                       `json:"month"`
-	CommitCheckouts  int64                        `json:"commit_checkouts"`
-	OverageCheckouts int64                        `json:"overage_checkouts"`
-	OverageUses      int64                        `json:"overage_uses"`
-	Refusals         map[cloudlicenses.Code]int64 `json:"refusals"`
-	PeakInUse        int64                        `json:"peak_in_use"`
-	SeatSeconds      json.Number                  `json:"seat_seconds"`
+	LicenseID        core.LicenseID      `json:"license_id"`
+	Month            string              `json:"month"`
+	CommitCheckouts  int64               `json:"commit_checkouts"`
+	OverageCheckouts int64               `json:"overage_checkouts"`
+	OverageUses      int64               `json:"overage_uses"`
+	Refusals         map[core.Code]int64 `json:"refusals"`
+	PeakInUse        int64               `json:"peak_in_use"`
+	SeatSeconds      json.Number         `json:"seat_seconds"`
 }
 
 func showUsage(u *license.Usage) usageView {
-	refusals := make(map[cloudlicenses.Code]int64, len(u.Refusals))
+	refusals := make(map[core.Code]int64, len(u.Refusals))
 	for _, r := range u.Refusals {
 		refusals[r.Code] = r.Count
 	}
@@ -153,18 +153,18 @@ func (c *adminCall) tenantUsage() error {
 }
 
 type overageView struct {
-	Sequence  uint64                  `json:"sequence"`
-	LicenseID cloudlicenses.LicenseID `json:"license_id"`
-	LeaseID   string                  `json:"lease_id"`
-	KeyID     cloudlicenses.KeyID     `json:"key_id"`
-	Uses      int64                   `json:"uses"`
-	UnitPrice json.Number             `json:"unit_price"`
-	Currency  cloudlicenses.Currency  `json:"currency"`
-	At        *string                 `json:"at"`
+	Sequence  uint64         `json:"sequence"`
+	LicenseID core.LicenseID `json:"license_id"`
+	LeaseID   string         `json:"lease_id"`
+	KeyID     core.KeyID     `json:"key_id"`
+	Uses      int64          `json:"uses"`
+	UnitPrice json.Number    `json:"unit_price"`
+	Currency  core.Currency  `json:"currency"`
+	At        *string        `json:"at"`
 }
 
 func showOverage(o *license.Overage) overageView {
-	price := cloudlicenses.Money{Minor: o.PriceMinor, Currency: o.Currency}
+	price := core.Money{Minor: o.PriceMinor, Currency: o.Currency}
 	return overageView{
 		Sequence: o.Sequence, LicenseID: o.LicenseID, LeaseID: o.LeaseID.String(), KeyID: o.KeyID, Uses: o.Uses,
 		UnitPrice: json.Number(price.String()), Currency: o.Currency, At: timeText(o.AtMillis),
@@ -197,7 +197,7 @@ func (c *adminCall) auditQuery() (*license.ListAudit, error) {
 	}
 	query, wrong := parseAuditQuery(c.r.URL.Query().Get)
 	if len(wrong) > 0 {
-		return nil, &problem{code: cloudlicenses.InvalidField, detail: "the query has invalid parameters", invalid: wrong}
+		return nil, &problem{code: core.InvalidField, detail: "the query has invalid parameters", invalid: wrong}
 	}
 	query.Cursor, query.Limit = cursor, limit
 	if text := c.r.URL.Query().Get("after"); text != "" && cursor == "" {
@@ -221,7 +221,7 @@ func (c *adminCall) tenantAudit() error {
 	if err != nil {
 		return err
 	}
-	return c.reply(http.StatusOK, newPage(result.Items, result.Next, showAudit(cloudlicenses.TenantID(c.r.PathValue("tenant")))))
+	return c.reply(http.StatusOK, newPage(result.Items, result.Next, showAudit(core.TenantID(c.r.PathValue("tenant")))))
 }
 
 // verifyAudit handles GET /v1/tenants/{tenant}/audit/verify.

@@ -15,13 +15,13 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/internal/shardtest"
-	"github.com/cloudlicenses/cloudlicenses/notify"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/notify"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/shardtest"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -76,7 +76,7 @@ func TestOutboxOfEachGroup(t *testing.T) {
 	node, script, ask := operatorsScript(t)
 	node.now = time.UnixMilli(5000)
 	var states int
-	shardtest.Query(script, license.QueryOutboxState, func(cloudlicenses.TenantID, *fsm.Nothing) license.OutboxState {
+	shardtest.Query(script, license.QueryOutboxState, func(core.TenantID, *fsm.Nothing) license.OutboxState {
 		if states++; states%2 == 0 {
 			return license.OutboxState{Webhooks: 9}
 		}
@@ -84,7 +84,7 @@ func TestOutboxOfEachGroup(t *testing.T) {
 	})
 	var next int64
 	var then []license.DueItem
-	shardtest.Query(script, license.QueryDue, func(_ cloudlicenses.TenantID, q *license.ListDue) license.DuePage {
+	shardtest.Query(script, license.QueryDue, func(_ core.TenantID, q *license.ListDue) license.DuePage {
 		assert.Equal(t, []any{license.LaneMail, int64(1000)}, []any{q.Lane, q.Limit})
 		if q.NowMillis == 5000 {
 			return license.DuePage{Items: []license.DueItem{{Sequence: 1}}, NextMillis: next}
@@ -92,9 +92,9 @@ func TestOutboxOfEachGroup(t *testing.T) {
 		assert.EqualValues(t, 8000, q.NowMillis)
 		return license.DuePage{Items: then}
 	})
-	shardtest.Query(script, license.QueryDelivery, func(_ cloudlicenses.TenantID, q *license.GetDelivery) license.Delivery {
+	shardtest.Query(script, license.QueryDelivery, func(_ core.TenantID, q *license.GetDelivery) license.Delivery {
 		if q.Sequence == 4 {
-			return license.Delivery{Code: cloudlicenses.NotFound}
+			return license.Delivery{Code: core.NotFound}
 		}
 		return license.Delivery{Outgoing: license.Outgoing{Attempts: int64(q.Sequence) - 2, NextMillis: 8000}}
 	})
@@ -131,11 +131,11 @@ func TestGroupsAsOperatorsSeeThem(t *testing.T) {
 	require.JSONEq(t, `{"revision":9,"groups":[{"id":1,"region":"eu","nodes":["a"],"tenants":5},{"id":4,"region":"us","nodes":["b"],"tenants":6}],"moving":[
 		{"tenant_id":"acme","group":1,"move":{"from":0,"to":0,"stage":"settling","attempts":0,"canceled":false,"since":null}},{"tenant_id":"bmw","group":4,"move":null}]}`,
 		string(ask("GET /v1/cluster/placement").raw))
-	shardtest.Query(script, license.QueryLogLengths, func(cloudlicenses.TenantID, *license.ListLogLengths) license.LogLengths {
+	shardtest.Query(script, license.QueryLogLengths, func(core.TenantID, *license.ListLogLengths) license.LogLengths {
 		return license.LogLengths{ClockMillis: 2000}
 	})
 	members(t, ask("GET /v1/groups/2/tenants").body, `{"cluster_id":"`+live.node.ClusterID()+`","clock":"1970-01-01T00:00:02Z"}`)
-	shardtest.Query(script, license.QueryHash, func(cloudlicenses.TenantID, *fsm.Nothing) license.StateHash {
+	shardtest.Query(script, license.QueryHash, func(core.TenantID, *fsm.Nothing) license.StateHash {
 		return license.StateHash{AppliedIndex: 5, Hash: [32]byte{0: 0xab, 31: 1}}
 	})
 	require.JSONEq(t, `{"group":2,"applied_index":5,"hash":"ab`+strings.Repeat("0", 61)+`1"}`, string(ask("GET /v1/groups/2/hash?consistency=linearizable").raw))
@@ -145,12 +145,12 @@ func TestGroupsAsOperatorsSeeThem(t *testing.T) {
 // TestOperatorsLogBeforeItsFirstChange is empty, and whole.
 func TestOperatorsLogBeforeItsFirstChange(t *testing.T) {
 	_, script, ask := operatorsScript(t)
-	shardtest.Query(script, license.QueryVerify, func(cloudlicenses.TenantID, *license.VerifyAudit) license.AuditProof {
-		return license.AuditProof{Code: cloudlicenses.StalePlacement}
+	shardtest.Query(script, license.QueryVerify, func(core.TenantID, *license.VerifyAudit) license.AuditProof {
+		return license.AuditProof{Code: core.StalePlacement}
 	})
-	script.Tenants[cloudlicenses.OperatorsAccount] = directory.Tenant{}
+	script.Tenants[core.OperatorsAccount] = directory.Tenant{}
 	require.JSONEq(t, `{"items":[],"next_cursor":null}`, string(ask("GET /v1/audit").raw))
-	delete(script.Tenants, cloudlicenses.OperatorsAccount)
+	delete(script.Tenants, core.OperatorsAccount)
 	members(t, ask("GET /v1/audit/verify").wants(t, 200, "").body, `{"valid":true,"records":0}`)
 }
 
@@ -215,12 +215,12 @@ func TestNewSigningKeyIsCreated(t *testing.T) {
 func TestWeeklyMailIsDueOnMondays(t *testing.T) {
 	node, script, _ := operatorsScript(t)
 	var sent []string
-	shardtest.Command(script, license.OpMailWeek, func(_ cloudlicenses.TenantID, mail *license.MailWeek) license.Ack {
+	shardtest.Command(script, license.OpMailWeek, func(_ core.TenantID, mail *license.MailWeek) license.Ack {
 		var week notify.OperatorsWeek
 		assert.NoError(t, json.Unmarshal(mail.Today, &week))
 		sent = append(sent, fmt.Sprint(time.Now().UTC().Format("Mon 2 15:04 "), mail.Monday, " ", mail.To, " ", week.PortalURL))
 		if time.Now().UTC().Day() >= 10 || len(sent) == 1 {
-			return license.Ack{Code: cloudlicenses.InvalidField}
+			return license.Ack{Code: core.InvalidField}
 		}
 		return license.Ack{}
 	})
@@ -247,7 +247,7 @@ func TestUseIsSummedOverGroups(t *testing.T) {
 	node, script, _ := operatorsScript(t)
 	node.now = time.UnixMilli(5000)
 	var asked []license.SumUse
-	shardtest.Query(script, license.QueryUse, func(_ cloudlicenses.TenantID, q *license.SumUse) license.UsePage {
+	shardtest.Query(script, license.QueryUse, func(_ core.TenantID, q *license.SumUse) license.UsePage {
 		asked = append(asked, *q)
 		return license.UsePage{Items: make([]license.ProductUse, q.Limit-1), Omitted: 10}
 	})

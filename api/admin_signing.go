@@ -4,7 +4,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -13,8 +13,8 @@ import (
 func (c *adminCall) rotateSigningKey() error {
 	var key shard.SigningKey
 	var added bool
-	err := c.logged("cluster.signing_key", changed("", "signs_in", cloudlicenses.SigningKeyWait.String()), func() (err error) {
-		key, added, err = c.server.shard.AddSigningKey(c.r.Context(), cloudlicenses.SigningKeyWait)
+	err := c.logged("cluster.signing_key", changed("", "signs_in", core.SigningKeyWait.String()), func() (err error) {
+		key, added, err = c.server.shard.AddSigningKey(c.r.Context(), core.SigningKeyWait)
 		return err
 	})
 	if err != nil {

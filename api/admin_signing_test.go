@@ -14,7 +14,7 @@ import (
 	"github.com/golang-jwt/jwt/v5"
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -49,14 +49,14 @@ func TestSigningKeyTurns(t *testing.T) {
 	require.Equal(t, first.body, again.body)
 	from, err := time.Parse(time.RFC3339, first.text("signs_from"))
 	require.NoError(t, err)
-	require.WithinDuration(t, time.Now().Add(cloudlicenses.SigningKeyWait), from, time.Minute)
+	require.WithinDuration(t, time.Now().Add(core.SigningKeyWait), from, time.Minute)
 
 	fresh := first.body["kid"]
 	require.Eventually(t, func() bool { return len(published(live.edge)) == 2 }, 5*time.Second, 20*time.Millisecond)
 	require.Equal(t, []any{old, fresh}, published(live.edge))
 	require.Equal(t, old, keyOf(token(live.edge)), "clients don't know the new key yet")
 
-	later, edge := laterServer(t, cloudlicenses.SigningKeyWait+time.Minute)
+	later, edge := laterServer(t, core.SigningKeyWait+time.Minute)
 	require.Equal(t, []any{fresh, old}, published(edge))
 	require.Equal(t, fresh, keyOf(token(edge)))
 	known, err := later.readSigned([]byte(before), p.tenant)

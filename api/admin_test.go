@@ -15,11 +15,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/internal/dnstxt"
-	"github.com/cloudlicenses/cloudlicenses/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/dnstxt"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -133,7 +133,7 @@ func TestAdminTenantsAndVendors(t *testing.T) {
 	require.Equal(t, id, created.text("tenant_id"))
 	require.True(t, strings.HasPrefix(created.text("api_key"), "clsk_"+id+"_"))
 	require.True(t, strings.HasPrefix(created.text("license_id"), "lic-operator-"+id+"-"))
-	require.Equal(t, live.server.TenantURL(cloudlicenses.TenantID(id)), created.text("tenant_url"))
+	require.Equal(t, live.server.TenantURL(core.TenantID(id)), created.text("tenant_url"))
 	operator := adminDo(t, "POST", "/v1/vendors", `{"id":"operator","with_key":true}`).wants(t, 200, "").text("api_key")
 	vendorDo(t, operator, "PATCH", "/api/v1/licenses/"+created.text("license_id"), `{"contract":{"billing_cycle":"yearly"}}`).wants(t, 200, "")
 	adminDo(t, "POST", "/v1/tenants", body).wants(t, 409, "already_exists")
@@ -164,12 +164,12 @@ func TestAdminTenantsAndVendors(t *testing.T) {
 	adminDo(t, "GET", "/v1/tenants/nobody-here/leases", "").wants(t, 404, "tenant_not_found")
 	require.Len(t, adminDo(t, "GET", "/v1/tenants/"+id+"/licenses", "").wants(t, 200, "").body["items"], 3)
 
-	owned := cloudlicenses.TenantID(id + "-owned")
+	owned := core.TenantID(id + "-owned")
 	adminDo(t, "POST", "/v1/tenants", fmt.Sprintf(`{"id":%q,"owner_email":"Ann@Acme.example"}`, owned)).wants(t, 201, "")
 	users, _, err := shard.Read(t.Context(), live.shard, owned, license.QueryUsers, &license.ListUsers{Limit: 10}, shard.ReadOptions{Linearizable: true})
 	require.NoError(t, err)
 	require.Len(t, users.Items, 1)
-	require.Equal(t, []any{"ann@acme.example", cloudlicenses.RoleOwner, cloudlicenses.UserInvited},
+	require.Equal(t, []any{"ann@acme.example", core.RoleOwner, core.UserInvited},
 		[]any{users.Items[0].Email, users.Items[0].Role, users.Items[0].Status})
 
 	require.NotEmpty(t, adminDo(t, "GET", "/v1/tenants?limit=1", "").wants(t, 200, "").text("next_cursor"))
@@ -261,7 +261,7 @@ func TestReadiness(t *testing.T) {
 // TestWhatOperatorsAreToldOfAnError: what is the node's fault is in its log, too.
 func TestWhatOperatorsAreToldOfAnError(t *testing.T) {
 	const failed = `level=WARN msg="admin request failed" path=/a request_id=ID code=`
-	month := &shard.Refusal{Code: cloudlicenses.InvalidField, Detail: cloudlicenses.WhyMissing.In("month")}
+	month := &shard.Refusal{Code: core.InvalidField, Detail: core.WhyMissing.In("month")}
 	for _, c := range []struct {
 		method       string
 		err          error // nil: a panic
@@ -269,10 +269,10 @@ func TestWhatOperatorsAreToldOfAnError(t *testing.T) {
 	}{
 		{"GET", month, `422  "detail":"month: is missing","code":"invalid_field","errors":[{"parameter":"month","detail":"is missing"}]`, ""},
 		{"PUT", month, `422  "detail":"month: is missing","code":"invalid_field","errors":[{"pointer":"/month","detail":"is missing"}]`, ""},
-		{"PUT", &shard.Refusal{Code: cloudlicenses.InvalidField}, `422  "detail":"Invalid field","code":"invalid_field"`, ""},
-		{"GET", &problem{code: cloudlicenses.RateLimited, status: 408, retryIn: 7, detail: "why"}, `408 7 "detail":"why","code":"rate_limited"`, ""},
+		{"PUT", &shard.Refusal{Code: core.InvalidField}, `422  "detail":"Invalid field","code":"invalid_field"`, ""},
+		{"GET", &problem{code: core.RateLimited, status: 408, retryIn: 7, detail: "why"}, `408 7 "detail":"why","code":"rate_limited"`, ""},
 		{"GET", io.EOF, `500  "detail":"the request failed; the log has its request_id","code":"internal"`, failed + "internal took_ms=2000 error=EOF\n"},
-		{"GET", &problem{code: cloudlicenses.NoLeader, detail: "why"}, `503 1 "detail":"why","code":"no_leader"`, failed + `no_leader took_ms=2000 error="no_leader: why"`},
+		{"GET", &problem{code: core.NoLeader, detail: "why"}, `503 1 "detail":"why","code":"no_leader"`, failed + `no_leader took_ms=2000 error="no_leader: why"`},
 		{"GET", nil, `500  "detail":"the request failed; the log has its request_id","code":"internal"`, `level=ERROR msg="recovered from a panic" request_id=ID path=/a where=handler panic=broken stack="goroutine`},
 	} {
 		synctest.Test(t, func(t *testing.T) {

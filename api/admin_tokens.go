@@ -10,12 +10,12 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/accounts"
 	"github.com/cloudlicenses/cloudlicenses/api/body"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
-	"github.com/cloudlicenses/cloudlicenses/notify"
-	"github.com/cloudlicenses/cloudlicenses/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/notify"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/accounts"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -66,7 +66,7 @@ func (s *Server) forOperators(h http.Handler) http.Handler {
 func (c *adminCall) identified() *problem {
 	scheme, text, _ := strings.Cut(c.r.Header.Get("Authorization"), " ")
 	if !strings.EqualFold(scheme, "bearer") || text == "" {
-		return tokenProblem(cloudlicenses.Unauthenticated, "send Authorization: Bearer <admin token>")
+		return tokenProblem(core.Unauthenticated, "send Authorization: Bearer <admin token>")
 	}
 	reads := c.r.Method == http.MethodGet || c.r.Method == http.MethodHead
 	t, err := accounts.Operator(c.r.Context(), c.server.shard, text, reads || c.mends())
@@ -79,13 +79,13 @@ func (c *adminCall) identified() *problem {
 	session, now := t.Session(secrets.HashToken(text)), c.server.shard.Now().UnixMilli()
 	switch {
 	case t.Name == "":
-		return tokenProblem(cloudlicenses.Unauthenticated, "the admin token is wrong")
+		return tokenProblem(core.Unauthenticated, "the admin token is wrong")
 	case t.RevokedMillis != 0:
-		return tokenProblem(cloudlicenses.KeyRevoked, fmt.Sprintf("the admin token %s was revoked: ask another operator for a new one", t.Name))
+		return tokenProblem(core.KeyRevoked, fmt.Sprintf("the admin token %s was revoked: ask another operator for a new one", t.Name))
 	case t.ExpiresMillis != 0 && now >= t.ExpiresMillis:
-		return tokenProblem(cloudlicenses.KeyExpired, fmt.Sprintf("the admin token %s has expired: ask another operator for a new one", t.Name))
+		return tokenProblem(core.KeyExpired, fmt.Sprintf("the admin token %s has expired: ask another operator for a new one", t.Name))
 	case session != nil && !session.Open(now):
-		return tokenProblem(cloudlicenses.Unauthenticated, "the session has expired: log in again")
+		return tokenProblem(core.Unauthenticated, "the session has expired: log in again")
 	}
 	c.operator, c.session = t, session
 	if session != nil {
@@ -104,12 +104,12 @@ func (c *adminCall) name() string { return cmp.Or(c.person, c.operator.Name) }
 func (c *adminCall) authorized(all bool) *problem {
 	switch {
 	case len(c.operator.Factor) > 0 && (c.session == nil || c.session.NeedsCode):
-		p := tokenProblem(cloudlicenses.Unauthenticated, "the token has a second factor: send a code of it to POST /v1/login, and use the session's token")
+		p := tokenProblem(core.Unauthenticated, "the token has a second factor: send a code of it to POST /v1/login, and use the session's token")
 		p.invalid = []body.FieldError{{Pointer: "/totp", Detail: "is missing"}}
 		return p
 	case c.operator.ReadOnly && all:
 		return &problem{
-			code: cloudlicenses.MissingScope, layer: cloudlicenses.LayerScope,
+			code: core.MissingScope, layer: core.LayerScope,
 			detail: fmt.Sprintf("the admin token %s may only read: this takes one with the scope %s", c.operator.Name, scopeAll),
 		}
 	}
@@ -125,14 +125,14 @@ func (c *adminCall) logIn() error {
 		return err
 	}
 	if len(c.operator.Factor) == 0 || c.session != nil && !c.session.NeedsCode {
-		return &problem{code: cloudlicenses.InvalidField, detail: "the token needs no code: use it as it is"}
+		return &problem{code: core.InvalidField, detail: "the token needs no code: use it as it is"}
 	}
-	if wait := c.server.proofs.take(cloudlicenses.OperatorsAccount, cloudlicenses.UserID(c.operator.Name), time.Now()); wait > 0 {
-		return &problem{code: cloudlicenses.RateLimited, retryIn: wholeSeconds(wait), detail: "too many codes were tried: wait"}
+	if wait := c.server.proofs.take(core.OperatorsAccount, core.UserID(c.operator.Name), time.Now()); wait > 0 {
+		return &problem{code: core.RateLimited, retryIn: wholeSeconds(wait), detail: "too many codes were tried: wait"}
 	}
 	text, session, w, err := accounts.LogInOperator(c.r.Context(), c.server.shard, c.operator, c.session, in.Code)
-	if shard.RefusedWith(err, cloudlicenses.Unauthenticated) {
-		p := tokenProblem(cloudlicenses.Unauthenticated, "the code is wrong, or was used before")
+	if shard.RefusedWith(err, core.Unauthenticated) {
+		p := tokenProblem(core.Unauthenticated, "the code is wrong, or was used before")
 		p.invalid = []body.FieldError{{Pointer: "/totp", Detail: "is not the current code"}}
 		return p
 	}
@@ -157,8 +157,8 @@ func (c *adminCall) logOut() error {
 	return nil
 }
 
-func tokenProblem(code cloudlicenses.Code, detail string) *problem {
-	return &problem{code: code, layer: cloudlicenses.LayerKey, detail: detail}
+func tokenProblem(code core.Code, detail string) *problem {
+	return &problem{code: code, layer: core.LayerKey, detail: detail}
 }
 
 type tokenView struct {
@@ -212,8 +212,8 @@ func peopleOf(email, group *string) (accounts.People, error) {
 			return people, invalid("/email", "must be an e-mail address")
 		}
 	case group != nil:
-		if people.Group = *group; *group == "" || len(*group) > cloudlicenses.MaxSubjectLength || strings.ContainsFunc(*group, unicode.IsControl) {
-			return people, invalid("/group", "must be 1 to "+strconv.Itoa(cloudlicenses.MaxSubjectLength)+" bytes without control characters")
+		if people.Group = *group; *group == "" || len(*group) > core.MaxSubjectLength || strings.ContainsFunc(*group, unicode.IsControl) {
+			return people, invalid("/group", "must be 1 to "+strconv.Itoa(core.MaxSubjectLength)+" bytes without control characters")
 		}
 	}
 	return people, nil
@@ -233,12 +233,12 @@ func (c *adminCall) createToken() error {
 		return err
 	}
 	switch {
-	case cloudlicenses.ValidateID(in.Name) != nil:
-		return invalid("/name", cloudlicenses.ErrID.Error())
+	case core.ValidateID(in.Name) != nil:
+		return invalid("/name", core.ErrID.Error())
 	case in.Scope != scopeRead && in.Scope != scopeAll:
 		return invalid("/scope", "must be read or all")
-	case in.Days != nil && (*in.Days < 1 || *in.Days > cloudlicenses.MaxKeyDays):
-		return invalid("/expires_in_days", "must be 1 to "+strconv.Itoa(cloudlicenses.MaxKeyDays))
+	case in.Days != nil && (*in.Days < 1 || *in.Days > core.MaxKeyDays):
+		return invalid("/expires_in_days", "must be 1 to "+strconv.Itoa(core.MaxKeyDays))
 	case in.Group != nil && in.TOTP:
 		return invalid("/totp", "is for one person, not for a group")
 	}

@@ -19,14 +19,14 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/internal/freeport"
-	"github.com/cloudlicenses/cloudlicenses/internal/monitor"
-	"github.com/cloudlicenses/cloudlicenses/internal/shardtest"
-	"github.com/cloudlicenses/cloudlicenses/notify"
-	"github.com/cloudlicenses/cloudlicenses/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/notify"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/telemetry/monitor"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/freeport"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/shardtest"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -184,7 +184,7 @@ func (c *threeNodes) requests() {
 	for n := 110; n > 0; n-- {
 		c.servers[0].replies.meter.Fail(at.Add(-2*time.Hour-time.Duration(n)*5*time.Minute), "")
 	}
-	for i, tenant := range []cloudlicenses.TenantID{"acme", "bmw", "bmw"} {
+	for i, tenant := range []core.TenantID{"acme", "bmw", "bmw"} {
 		meter := &c.servers[i].replies.meter
 		for range 60 {
 			meter.Count(i+1, time.Millisecond)

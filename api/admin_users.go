@@ -3,8 +3,8 @@ package api
 import (
 	"net/http"
 
-	"github.com/cloudlicenses/cloudlicenses/accounts"
-	"github.com/cloudlicenses/cloudlicenses/notify"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/notify"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/accounts"
 )
 
 // resetFactor handles DELETE /v1/tenants/{tenant}/totp and /v1/vendors/{vendor}/totp: it removes the

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/internal/monitor"
-	"github.com/cloudlicenses/cloudlicenses/notify"
-	"github.com/cloudlicenses/cloudlicenses/platform"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/notify"
+	"github.com/cloudlicenses/cloudlicenses/internal/telemetry/monitor"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
 )
 
 const (

@@ -8,11 +8,11 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/api/body"
-	"github.com/cloudlicenses/cloudlicenses/billing"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/invoicing"
+	"github.com/cloudlicenses/cloudlicenses/internal/billing"
+	"github.com/cloudlicenses/cloudlicenses/internal/billing/invoicing"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // Hourly usage of licenses. The license state machine aggregates it as it goes; replicas
@@ -20,7 +20,7 @@ import (
 
 // analyticsRoutes returns the routes for analytics.
 func analyticsRoutes() []route {
-	view := cloudlicenses.ActViewLicenses
+	view := core.ActViewLicenses
 	return []route{
 		{method: "GET", path: "/api/v1/analytics/usage", name: "analytics_usage", on: onVendors, action: view, handle: (*call).serveUsageAnalytics},
 		{method: "GET", path: "/api/v1/analytics/heatmap", name: "analytics_heatmap", on: onVendors, action: view, handle: (*call).serveHeatmap},
@@ -36,9 +36,9 @@ type resolution struct {
 }
 
 var resolutions = []resolution{
-	{license.ByHour, cloudlicenses.MaxAnalyticsHours, "hour"},
-	{license.ByDay, cloudlicenses.MaxAnalyticsDays, "day"},
-	{license.ByMonth, cloudlicenses.MaxAnalyticsMonths, "month"},
+	{license.ByHour, core.MaxAnalyticsHours, "hour"},
+	{license.ByDay, core.MaxAnalyticsDays, "day"},
+	{license.ByMonth, core.MaxAnalyticsMonths, "month"},
 }
 
 // usageQuery holds the parameters of an analytics request.
@@ -111,27 +111,27 @@ func (c *call) days() (within billing.Range, invalid []body.FieldError) {
 // there are any.
 func (c *call) usageFilter(invalid *[]body.FieldError) (f invoicing.UsageFilter, ok bool) {
 	args := c.ctx.QueryArgs()
-	if f.CRMAccount = string(args.Peek("customer_crm_id")); f.CRMAccount != "" && cloudlicenses.ValidateCRMAccount(f.CRMAccount) != nil {
-		*invalid = append(*invalid, body.FieldError{Parameter: "customer_crm_id", Detail: cloudlicenses.ErrCRMAccount.Error()})
+	if f.CRMAccount = string(args.Peek("customer_crm_id")); f.CRMAccount != "" && core.ValidateCRMAccount(f.CRMAccount) != nil {
+		*invalid = append(*invalid, body.FieldError{Parameter: "customer_crm_id", Detail: core.ErrCRMAccount.Error()})
 	}
-	f.Tenant, f.Product = cloudlicenses.TenantID(args.Peek("tenant_id")), cloudlicenses.ProductID(args.Peek("product_id"))
-	f.License = cloudlicenses.LicenseID(args.Peek("license_id"))
+	f.Tenant, f.Product = core.TenantID(args.Peek("tenant_id")), core.ProductID(args.Peek("product_id"))
+	f.License = core.LicenseID(args.Peek("license_id"))
 	return f, len(*invalid) == 0
 }
 
 // shownPoint is a license's usage in one period.
 type shownPoint struct {
-	Start            string                       `json:"start"`
-	Checkouts        int64                        `json:"checkouts"`
-	OverageCheckouts int64                        `json:"overage_checkouts"`
-	OverageUses      int64                        `json:"overage_uses"`
-	Refusals         int64                        `json:"refusals"`
-	RefusalsByCode   map[cloudlicenses.Code]int64 `json:"refusals_by_code"`
-	PeakInUse        int64                        `json:"peak_in_use"`
-	OveragePeak      int64                        `json:"overage_peak"`
-	SeatHours        json.Number                  `json:"seat_hours"`
-	UniqueUsers      int64                        `json:"unique_users"`
-	TurnedAway       int64                        `json:"turned_away"`
+	Start            string              `json:"start"`
+	Checkouts        int64               `json:"checkouts"`
+	OverageCheckouts int64               `json:"overage_checkouts"`
+	OverageUses      int64               `json:"overage_uses"`
+	Refusals         int64               `json:"refusals"`
+	RefusalsByCode   map[core.Code]int64 `json:"refusals_by_code"`
+	PeakInUse        int64               `json:"peak_in_use"`
+	OveragePeak      int64               `json:"overage_peak"`
+	SeatHours        json.Number         `json:"seat_hours"`
+	UniqueUsers      int64               `json:"unique_users"`
+	TurnedAway       int64               `json:"turned_away"`
 }
 
 // shownTotals are the sums over a series; for peaks, the maximum.
@@ -148,14 +148,14 @@ type shownTotals struct {
 
 // shownUsage is the usage of one license over time.
 type shownUsage struct {
-	LicenseID   cloudlicenses.LicenseID `json:"license_id"`
-	ProductID   cloudlicenses.ProductID `json:"product_id"`
-	ProductName string                  `json:"product_name"`
-	TenantID    cloudlicenses.TenantID  `json:"tenant_id"`
-	CRMAccount  string                  `json:"crm_account_id"`
-	Customer    string                  `json:"customer_name"`
-	Totals      shownTotals             `json:"totals"`
-	Series      []shownPoint            `json:"series"`
+	LicenseID   core.LicenseID `json:"license_id"`
+	ProductID   core.ProductID `json:"product_id"`
+	ProductName string         `json:"product_name"`
+	TenantID    core.TenantID  `json:"tenant_id"`
+	CRMAccount  string         `json:"crm_account_id"`
+	Customer    string         `json:"customer_name"`
+	Totals      shownTotals    `json:"totals"`
+	Series      []shownPoint   `json:"series"`
 }
 
 // seatHours formats seats × time in hours, with three decimals.
@@ -166,7 +166,7 @@ func seatHours(millis int64) json.Number {
 func showPoint(grain uint8, p *license.SeriesPoint) shownPoint {
 	shown := shownPoint{
 		Start: license.PeriodStart(grain, p.Period).Format(time.RFC3339), Checkouts: p.CommitCheckouts + p.OverageCheckouts, OverageCheckouts: p.OverageCheckouts,
-		OverageUses: p.OverageUses, RefusalsByCode: make(map[cloudlicenses.Code]int64, len(p.Refusals)),
+		OverageUses: p.OverageUses, RefusalsByCode: make(map[core.Code]int64, len(p.Refusals)),
 		PeakInUse: p.PeakInUse, OveragePeak: p.OveragePeak, SeatHours: seatHours(p.SeatMillis), UniqueUsers: p.Users,
 		TurnedAway: p.TurnedAway,
 	}
@@ -273,8 +273,8 @@ func (c *call) serveHeatmap() {
 		return
 	}
 	within, invalid := c.days()
-	if len(invalid) == 0 && within.Count() > cloudlicenses.MaxHeatmapDays {
-		invalid = append(invalid, body.FieldError{Parameter: "end_date", Detail: fmt.Sprintf("a heat map covers at most %d days", cloudlicenses.MaxHeatmapDays)})
+	if len(invalid) == 0 && within.Count() > core.MaxHeatmapDays {
+		invalid = append(invalid, body.FieldError{Parameter: "end_date", Detail: fmt.Sprintf("a heat map covers at most %d days", core.MaxHeatmapDays)})
 	}
 	filter, ok := c.usageFilter(&invalid)
 	if !ok {
@@ -316,20 +316,20 @@ func (c *call) serveLicenseUsage() {
 	if !ok {
 		return
 	}
-	id := cloudlicenses.LicenseID(c.pathID)
+	id := core.LicenseID(c.pathID)
 	points, found, fresh, err := invoicing.LicenseHistory(c.context(), c.server.shard, c.tenant, id, q.in, o.read)
 	switch {
 	case err != nil:
 		c.fail(err)
 	case !found:
-		c.refuse(&problem{code: cloudlicenses.NotFound, detail: "the tenant has no license of this id"})
+		c.refuse(&problem{code: core.NotFound, detail: "the tenant has no license of this id"})
 	default:
 		c.fresh(&fresh)
 		shown := struct {
-			LicenseID  cloudlicenses.LicenseID `json:"license_id"`
-			Resolution string                  `json:"resolution"`
-			Totals     shownTotals             `json:"totals"`
-			Series     []shownPoint            `json:"series"`
+			LicenseID  core.LicenseID `json:"license_id"`
+			Resolution string         `json:"resolution"`
+			Totals     shownTotals    `json:"totals"`
+			Series     []shownPoint   `json:"series"`
 		}{LicenseID: id, Resolution: q.name}
 		shown.Totals, shown.Series = showSeries(q.grain, points)
 		c.send(fasthttp.StatusOK, shown)

@@ -9,9 +9,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/invoicing"
+	"github.com/cloudlicenses/cloudlicenses/internal/billing/invoicing"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // usageReply is a page of analytics.
@@ -65,7 +65,7 @@ func TestUsageAnalytics(t *testing.T) {
 			}, u.Totals)
 			require.Equal(t, int64(15), u.Totals.OveragePeak)
 			last := u.Series[len(u.Series)-1]
-			require.Equal(t, map[cloudlicenses.Code]int64{"overage_max_exceeded": 3}, last.RefusalsByCode)
+			require.Equal(t, map[core.Code]int64{"overage_max_exceeded": 3}, last.RefusalsByCode)
 			require.GreaterOrEqual(t, last.UniqueUsers, int64(10), "and u, where the hour has not turned")
 		}
 	}
@@ -103,7 +103,7 @@ func TestUsageAnalytics(t *testing.T) {
 	mercedes.post("/api/v1/licenses/heartbeat", fmt.Sprintf(`{"lease_id":%q}`, leases[0])).wants(t, 410, "lease_released")
 	got := vendorDo(t, vendor.key, "GET", path+"&resolution=month&product_id=ide&consistency=linearizable", "").wants(t, 200, "").usage(t)
 	require.Equal(t, int64(4), got.Items[0].Totals.Refusals)
-	require.Equal(t, map[cloudlicenses.Code]int64{"overage_max_exceeded": 3, "lease_released": 1}, got.Items[0].Series[0].RefusalsByCode)
+	require.Equal(t, map[core.Code]int64{"overage_max_exceeded": 3, "lease_released": 1}, got.Items[0].Series[0].RefusalsByCode)
 	month = vendorDo(t, vendor.key, "GET", "/api/v1/billing/overview?consistency=linearizable", "").wants(t, 200, "")
 	require.Contains(t, string(month.raw), `"checkouts":24,"overage_checkouts":18,"refusals":3,`)
 	require.Contains(t, string(month.raw), `"turned_away":1`)
@@ -139,7 +139,7 @@ func TestHeatmap(t *testing.T) {
 func TestLicenseUsage(t *testing.T) {
 	_, mercedes, id := licensed(t, "/product/id", `"ide"`)
 	mercedes.uses("ide", 2)
-	viewer := mercedes.newSession(mercedes.newUser("viewer", cloudlicenses.RoleViewer))
+	viewer := mercedes.newSession(mercedes.newUser("viewer", core.RoleViewer))
 	today := time.Now().UTC().Format(time.DateOnly)
 	r := mercedes.as(viewer, "GET", "/api/v1/licenses/"+id+"/usage?resolution=hour&start_date="+today+"&end_date="+today, "").wants(t, 200, "")
 	members(t, r.body, `{"license_id":"`+id+`","resolution":"hour"}`)
@@ -179,15 +179,15 @@ func TestSeriesOfUsage(t *testing.T) {
 	usage.Totals, usage.Series = showSeries(license.ByDay, []license.SeriesPoint{
 		{
 			Period: 1, CommitCheckouts: 1, OverageCheckouts: 2, OverageUses: 4, PeakInUse: 9, OveragePeak: 5, SeatMillis: 5_400_000, Users: 6, TurnedAway: 7,
-			Refusals: []license.Refusals{{Code: cloudlicenses.RateLimited, Count: 3}, {Code: cloudlicenses.LicenseUnavailable, Count: 5}},
+			Refusals: []license.Refusals{{Code: core.RateLimited, Count: 3}, {Code: core.LicenseUnavailable, Count: 5}},
 		},
 		{
 			Period: 2, CommitCheckouts: 10, OverageCheckouts: 20, OverageUses: 40, PeakInUse: 8, OveragePeak: 6, SeatMillis: 3600, Users: 60, TurnedAway: 70,
-			Refusals: []license.Refusals{{Code: cloudlicenses.RateLimited, Count: 80}},
+			Refusals: []license.Refusals{{Code: core.RateLimited, Count: 80}},
 		},
 	})
 	require.Equal(t, shownTotals{Checkouts: 33, OverageCheckouts: 22, OverageUses: 44, Refusals: 88, PeakInUse: 9, OveragePeak: 6, SeatHours: "1.501", TurnedAway: 77}, usage.Totals)
-	require.Equal(t, map[cloudlicenses.Code]int64{cloudlicenses.RateLimited: 3, cloudlicenses.LicenseUnavailable: 5}, usage.Series[0].RefusalsByCode)
+	require.Equal(t, map[core.Code]int64{core.RateLimited: 3, core.LicenseUnavailable: 5}, usage.Series[0].RefusalsByCode)
 	c := tenantsCall()
 	c.route = &route{path: "/usage"}
 	c.ctx.Request.SetRequestURI("/usage?limit=1&cursor=a")

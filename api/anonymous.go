@@ -5,17 +5,17 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/api/guard"
-	"github.com/cloudlicenses/cloudlicenses/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
 )
 
 // anonymous returns the bounds for connections without a valid key or session, on an address with
 // so many places: a quarter of them is for the others.
 func (s *Server) anonymous(places int) *guard.Anonymous {
 	return &guard.Anonymous{
-		All:       min(cmp.Or(s.cfg.MaxAnonymous, cloudlicenses.MaxAnonymous), max(places*3/4, 1)),
-		PerClient: cmp.Or(s.cfg.MaxAnonymousPerClient, cloudlicenses.MaxAnonymousPerClient),
+		All:       min(cmp.Or(s.cfg.MaxAnonymous, core.MaxAnonymous), max(places*3/4, 1)),
+		PerClient: cmp.Or(s.cfg.MaxAnonymousPerClient, core.MaxAnonymousPerClient),
 		ClientOf: func(address string) netip.Addr {
 			peer, err := netip.ParseAddr(address)
 			if err != nil || s.proxies.trust(peer) {
@@ -24,8 +24,8 @@ func (s *Server) anonymous(places int) *guard.Anonymous {
 			return secrets.ClientOf(address)
 		},
 		Refused: func(address string) {
-			s.metrics.refused(cloudlicenses.LayerRate)
-			s.refused.count(refusalKey{layer: cloudlicenses.LayerRate, address: address, code: cloudlicenses.Overloaded}, time.Now())
+			s.metrics.refused(core.LayerRate)
+			s.refused.count(refusalKey{layer: core.LayerRate, address: address, code: core.Overloaded}, time.Now())
 		},
 	}
 }
@@ -37,7 +37,7 @@ func (c *call) recognize() {
 		return
 	}
 	switch c.code {
-	case cloudlicenses.Unauthenticated, cloudlicenses.KeyExpired, cloudlicenses.KeyRevoked:
+	case core.Unauthenticated, core.KeyExpired, core.KeyRevoked:
 		g.Unknown()
 	default:
 		if g.Anonymous() && c.known() {
@@ -55,5 +55,5 @@ func (c *call) known() bool {
 	case c.route == nil || c.route.on.open():
 		return false
 	}
-	return c.code == cloudlicenses.OK || c.decided || c.code == cloudlicenses.NoLeader
+	return c.code == core.OK || c.decided || c.code == core.NoLeader
 }

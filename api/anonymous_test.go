@@ -19,10 +19,10 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/api/guard"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
 )
 
 // serveLive serves the live node's data at another address.
@@ -96,7 +96,7 @@ func TestAnonymousConnections(t *testing.T) {
 		cfg.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.9/32")}
 	})
 	p := newPool(t, 5, 0)
-	session := p.newSession(p.newUser("ann", cloudlicenses.RoleOwner))
+	session := p.newSession(p.newUser("ann", core.RoleOwner))
 
 	withKey, withSession, proxy := visit(t, "127.0.0.2", address), visit(t, "127.0.0.2", address), visit(t, "127.0.0.9", address)
 	require.Equal(t, 200, withKey.ask(p.list(p.key)))
@@ -120,8 +120,8 @@ func TestAnonymousConnections(t *testing.T) {
 	require.Equal(t, 200, withKey.ask(p.list(p.key)))
 	closed := make(map[string]int64)
 	for _, row := range s.refused.rows(time.Now()) {
-		if row.Layer == cloudlicenses.LayerRate {
-			require.Equal(t, cloudlicenses.Overloaded, row.Code)
+		if row.Layer == core.LayerRate {
+			require.Equal(t, core.Overloaded, row.Code)
 			closed[row.Address] += row.Count
 		}
 	}
@@ -197,9 +197,9 @@ func (p *pool) madeUpKey() string { return secrets.NewAPIKey(p.tenant) }
 // TestOpenBodies: where no key is needed, a body can only be small, however it is sent.
 func TestOpenBodies(t *testing.T) {
 	p := newPool(t, 5, 0)
-	p.newUser("ann", cloudlicenses.RoleOwner)
+	p.newUser("ann", core.RoleOwner)
 	credentials := fmt.Sprintf(`{"email":"ann@acme.example","password":%q}`, testPassword)
-	for size, status := range map[int]int{cloudlicenses.MaxOpenBodyBytes: 200, 2 * cloudlicenses.MaxOpenBodyBytes: 413} {
+	for size, status := range map[int]int{core.MaxOpenBodyBytes: 200, 2 * core.MaxOpenBodyBytes: 413} {
 		body := credentials + strings.Repeat(" ", size-len(credentials))
 		unpacked, _ := sendPacked(t, live.edge, string(p.tenant)+".localhost", "", "/api/v1/login", "gzip", packed(t, body))
 		require.Equal(t, status, unpacked, "once it is unpacked")
@@ -228,14 +228,14 @@ func TestUnfinishedBodies(t *testing.T) {
 	const connections, bound = 1500, 100 << 20 // bytes
 	_, address := serveLive(t, func(*Config) {})
 	p := newPool(t, 5, 0)
-	p.newUser("ann", cloudlicenses.RoleOwner)
+	p.newUser("ann", core.RoleOwner)
 	head := "POST %s HTTP/1.1\r\nHost: " + string(p.tenant) + ".localhost\r\nAuthorization: Bearer %s\r\nContent-Length: %d\r\n\r\n"
 	for name, flood := range map[string]struct {
 		path, key string
 		size      int
 	}{
-		"log-ins":     {"/api/v1/login", "", cloudlicenses.MaxOpenBodyBytes},
-		"made-up key": {"/api/v1/licenses/batch", p.madeUpKey(), 8 * cloudlicenses.MaxOpenBodyBytes},
+		"log-ins":     {"/api/v1/login", "", core.MaxOpenBodyBytes},
+		"made-up key": {"/api/v1/licenses/batch", p.madeUpKey(), 8 * core.MaxOpenBodyBytes},
 	} {
 		t.Run(name, func(t *testing.T) {
 			before := memory()
@@ -315,7 +315,7 @@ func TestAnonymousH2(t *testing.T) {
 	roundTrips()
 	require.Empty(t, statuses)
 	const operation = `{"op":"checkout","product_id":"cad","user":"u"}`
-	large := `{"operations":[` + operation + strings.Repeat(" ", cloudlicenses.MaxBodyBytes/2) + `]}`
+	large := `{"operations":[` + operation + strings.Repeat(" ", core.MaxBodyBytes/2) + `]}`
 	require.Equal(t, 200, post("/api/v1/licenses/batch", p.key, strings.NewReader(large)))
 	require.NoError(t, writer.Close())
 	for range 6 {
@@ -325,7 +325,7 @@ func TestAnonymousH2(t *testing.T) {
 
 // TestPlacesOfOthers: a quarter of an address's places is for those who have shown a key or session.
 func TestPlacesOfOthers(t *testing.T) {
-	for places, anonymous := range map[int]int{1: 1, 40: 30, 1 << 30: cloudlicenses.MaxAnonymous} {
+	for places, anonymous := range map[int]int{1: 1, 40: 30, 1 << 30: core.MaxAnonymous} {
 		require.Equal(t, anonymous, new(Server).anonymous(places).All)
 	}
 }
@@ -333,9 +333,9 @@ func TestPlacesOfOthers(t *testing.T) {
 func TestWhichAnswersMakeAClientKnown(t *testing.T) {
 	keyed, open := &route{on: onTenant}, &route{on: onTenantOpen}
 	for c, want := range map[*call]bool{
-		{route: keyed}: true, {route: keyed, code: cloudlicenses.NoLeader}: true, {route: keyed, code: cloudlicenses.LicenseUnavailable, decided: true}: true,
-		{route: keyed, code: cloudlicenses.NotFound, user: &license.SessionFacts{}}: true, {route: keyed, code: cloudlicenses.NotFound, key: &license.Key{}}: true,
-		{route: keyed, code: cloudlicenses.MalformedRequest}: false, {route: open, decided: true}: false, {}: false,
+		{route: keyed}: true, {route: keyed, code: core.NoLeader}: true, {route: keyed, code: core.LicenseUnavailable, decided: true}: true,
+		{route: keyed, code: core.NotFound, user: &license.SessionFacts{}}: true, {route: keyed, code: core.NotFound, key: &license.Key{}}: true,
+		{route: keyed, code: core.MalformedRequest}: false, {route: open, decided: true}: false, {}: false,
 	} {
 		require.Equal(t, want, c.known(), "%+v", c.code)
 	}
@@ -365,8 +365,8 @@ func acceptedCall(t *testing.T, s *Server) *call {
 func TestWhichAnswersMakeAClientAnonymousAgain(t *testing.T) {
 	c := acceptedCall(t, tenantsCall().server)
 	g := guard.Of(c.ctx.Conn())
-	for code, want := range map[cloudlicenses.Code]bool{
-		cloudlicenses.Unauthenticated: true, cloudlicenses.KeyExpired: true, cloudlicenses.KeyRevoked: true, cloudlicenses.NotFound: false,
+	for code, want := range map[core.Code]bool{
+		core.Unauthenticated: true, core.KeyExpired: true, core.KeyRevoked: true, core.NotFound: false,
 	} {
 		g.Known()
 		c.code = code

@@ -9,48 +9,48 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/api/body"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
 // auditRoutes returns the routes for a tenant's audit log.
 func auditRoutes() []route {
 	return []route{
-		{method: "GET", path: "/api/v1/audit", name: "audit", on: forUsers, action: cloudlicenses.ActViewAudit, handle: (*call).serveAudit},
-		{method: "GET", path: "/api/v1/audit/head", name: "audit_head", on: forUsers, action: cloudlicenses.ActViewAudit, handle: (*call).serveAuditHead},
-		{method: "GET", path: "/api/v1/audit/verify", name: "audit_verify", on: forUsers, action: cloudlicenses.ActViewAudit, handle: (*call).serveVerifyAudit},
-		{method: "GET", path: "/api/v1/requests/{id}", name: "request", on: forUsers, action: cloudlicenses.ActViewAudit, handle: (*call).serveRequest},
+		{method: "GET", path: "/api/v1/audit", name: "audit", on: forUsers, action: core.ActViewAudit, handle: (*call).serveAudit},
+		{method: "GET", path: "/api/v1/audit/head", name: "audit_head", on: forUsers, action: core.ActViewAudit, handle: (*call).serveAuditHead},
+		{method: "GET", path: "/api/v1/audit/verify", name: "audit_verify", on: forUsers, action: core.ActViewAudit, handle: (*call).serveVerifyAudit},
+		{method: "GET", path: "/api/v1/requests/{id}", name: "request", on: forUsers, action: core.ActViewAudit, handle: (*call).serveRequest},
 	}
 }
 
 // auditView is a record of the audit log in replies.
 type auditView struct {
-	Sequence     uint64                  `json:"sequence"`
-	At           *string                 `json:"timestamp"`
-	TenantID     cloudlicenses.TenantID  `json:"tenant_id,omitempty"`
-	VendorID     cloudlicenses.VendorID  `json:"vendor_id,omitempty"` // for vendors
-	Action       string                  `json:"action"`
-	Result       string                  `json:"result"`
-	KeyID        cloudlicenses.KeyID     `json:"api_key_id"`
-	LicenseID    cloudlicenses.LicenseID `json:"license_id"`
-	ProductID    cloudlicenses.ProductID `json:"product"`
-	LeaseID      *string                 `json:"lease_id"`
-	User         string                  `json:"user"`
-	Hostname     string                  `json:"hostname"`
-	Address      string                  `json:"ip_address"`
-	Fingerprint  string                  `json:"fingerprint"`
-	LibVersion   string                  `json:"lib_version"`
-	Count        int64                   `json:"count"`
-	OverageCount int64                   `json:"overage_count"`
-	Actor        string                  `json:"actor"`
-	Pricing      *shownPricing           `json:"pricing,omitempty"` // changed by the vendor
+	Sequence     uint64         `json:"sequence"`
+	At           *string        `json:"timestamp"`
+	TenantID     core.TenantID  `json:"tenant_id,omitempty"`
+	VendorID     core.VendorID  `json:"vendor_id,omitempty"` // for vendors
+	Action       string         `json:"action"`
+	Result       string         `json:"result"`
+	KeyID        core.KeyID     `json:"api_key_id"`
+	LicenseID    core.LicenseID `json:"license_id"`
+	ProductID    core.ProductID `json:"product"`
+	LeaseID      *string        `json:"lease_id"`
+	User         string         `json:"user"`
+	Hostname     string         `json:"hostname"`
+	Address      string         `json:"ip_address"`
+	Fingerprint  string         `json:"fingerprint"`
+	LibVersion   string         `json:"lib_version"`
+	Count        int64          `json:"count"`
+	OverageCount int64          `json:"overage_count"`
+	Actor        string         `json:"actor"`
+	Pricing      *shownPricing  `json:"pricing,omitempty"` // changed by the vendor
 }
 
-func showAudit(tenant cloudlicenses.TenantID) func(*license.Audit) auditView {
+func showAudit(tenant core.TenantID) func(*license.Audit) auditView {
 	return func(a *license.Audit) auditView {
 		view := auditView{
 			Sequence: a.Sequence, At: timeText(a.AtMillis), TenantID: tenant, Action: a.Action, Result: a.Result, KeyID: a.KeyID,
@@ -87,8 +87,8 @@ func showProof(p *license.AuditProof) auditProof {
 // parameter, or "" if it is missing.
 func parseAuditQuery(value func(string) string) (license.ListAudit, []body.FieldError) {
 	query := license.ListAudit{
-		User: value("user"), KeyID: cloudlicenses.KeyID(value("key_id")), Result: value("result"), Action: value("action"),
-		ProductID: cloudlicenses.ProductID(value("product_id")), LicenseID: cloudlicenses.LicenseID(value("license_id")),
+		User: value("user"), KeyID: core.KeyID(value("key_id")), Result: value("result"), Action: value("action"),
+		ProductID: core.ProductID(value("product_id")), LicenseID: core.LicenseID(value("license_id")),
 	}
 	var invalid []body.FieldError
 	check := func(bad bool, name, detail string) {
@@ -96,11 +96,11 @@ func parseAuditQuery(value func(string) string) (license.ListAudit, []body.Field
 			invalid = append(invalid, body.FieldError{Parameter: name, Detail: detail})
 		}
 	}
-	check(utf8.RuneCountInString(query.User) > cloudlicenses.MaxUserLength, "user", "must be at most "+strconv.Itoa(cloudlicenses.MaxUserLength)+" characters")
+	check(utf8.RuneCountInString(query.User) > core.MaxUserLength, "user", "must be at most "+strconv.Itoa(core.MaxUserLength)+" characters")
 	for _, name := range [...]string{"key_id", "action", "product_id", "license_id"} {
-		check(len(value(name)) > cloudlicenses.MaxIDLength, name, "must be at most "+strconv.Itoa(cloudlicenses.MaxIDLength)+" bytes")
+		check(len(value(name)) > core.MaxIDLength, name, "must be at most "+strconv.Itoa(core.MaxIDLength)+" bytes")
 	}
-	check(len(query.Result) > cloudlicenses.MaxIDLength, "result", "must be success or the code of a refusal")
+	check(len(query.Result) > core.MaxIDLength, "result", "must be success or the code of a refusal")
 	for _, bound := range [...]struct {
 		name string
 		into *int64
@@ -199,7 +199,7 @@ func audited[R any](c *call, a license.ExternalAction, act func() (R, shard.Writ
 		settleIntent(c, license.OpDropIntent, &license.DropIntent{ID: a.ID})
 	}
 	if errors.Is(err, shard.ErrTenantNotFound) {
-		err = &shard.Refusal{Code: cloudlicenses.LicenseNotActive, Detail: c.whoIsGone()}
+		err = &shard.Refusal{Code: core.LicenseNotActive, Detail: c.whoIsGone()}
 	}
 	return result, c.changed(written, err)
 }
@@ -208,8 +208,8 @@ func audited[R any](c *call, a license.ExternalAction, act func() (R, shard.Writ
 // any, rather than that its outcome is unknown.
 func nothingDone(err error) bool {
 	switch codeOf(err) {
-	case cloudlicenses.TenantNotFound, cloudlicenses.TenantMoving, cloudlicenses.NoLeader, cloudlicenses.Overloaded,
-		cloudlicenses.StorageFull, cloudlicenses.NotCaughtUp:
+	case core.TenantNotFound, core.TenantMoving, core.NoLeader, core.Overloaded,
+		core.StorageFull, core.NotCaughtUp:
 		return true
 	}
 	return false

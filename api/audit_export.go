@@ -9,9 +9,9 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/billing"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/billing"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 const (
@@ -68,7 +68,7 @@ func (c *call) exportAudit(kind string, query *license.ListAudit, o listOptions)
 			out = bytes.Replace(out, []byte("tenant_id"), []byte("vendor_id"), 1)
 		}
 	}
-	left := cloudlicenses.MaxAuditExport
+	left := core.MaxAuditExport
 	if c.ctx.QueryArgs().Has("limit") {
 		left = int(o.limit)
 	}
@@ -96,7 +96,7 @@ func (c *call) exportAudit(kind string, query *license.ListAudit, o listOptions)
 	h.SetContentType(kind + "; charset=utf-8")
 }
 
-func appendAuditLine(b []byte, tenant cloudlicenses.TenantID, a *license.Audit) []byte {
+func appendAuditLine(b []byte, tenant core.TenantID, a *license.Audit) []byte {
 	b, err := appendJSON(b, showAudit(tenant)(a))
 	if err != nil {
 		panic("encode an audit record: " + err.Error()) // it has texts and numbers only
@@ -104,7 +104,7 @@ func appendAuditLine(b []byte, tenant cloudlicenses.TenantID, a *license.Audit) 
 	return append(b, '\n')
 }
 
-func appendAuditRow(b []byte, tenant cloudlicenses.TenantID, a *license.Audit) []byte {
+func appendAuditRow(b []byte, tenant core.TenantID, a *license.Audit) []byte {
 	v := showAudit(tenant)(a)
 	lease := ""
 	if v.LeaseID != nil {

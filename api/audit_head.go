@@ -12,9 +12,9 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/api/body"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // The chain of an audit log has no key: whoever can write to all replicas can make a new one. So the
@@ -22,11 +22,11 @@ import (
 
 // auditClaims are what a signed head says.
 type auditClaims struct {
-	Subject cloudlicenses.TenantID `json:"sub"` // the tenant, or the vendor with an @
-	Issuer  string                 `json:"iss"` // for people: addresses change
-	Issued  int64                  `json:"iat"` // Unix seconds
-	Records int64                  `json:"records"`
-	Head    string                 `json:"head"`
+	Subject core.TenantID `json:"sub"` // the tenant, or the vendor with an @
+	Issuer  string        `json:"iss"` // for people: addresses change
+	Issued  int64         `json:"iat"` // Unix seconds
+	Records int64         `json:"records"`
+	Head    string        `json:"head"`
 }
 
 // errNotJoined: the node has no key to sign with yet.
@@ -63,7 +63,7 @@ func (c *call) serveAuditHead() {
 }
 
 // SignHead signs the head of an account's audit log, in hex.
-func (s *Server) SignHead(account cloudlicenses.TenantID, records int64, head string) (string, error) {
+func (s *Server) SignHead(account core.TenantID, records int64, head string) (string, error) {
 	signer := s.signer()
 	if signer == nil {
 		return "", errNotJoined
@@ -77,7 +77,7 @@ func (s *Server) SignHead(account cloudlicenses.TenantID, records int64, head st
 }
 
 // readSigned returns what to compare an audit log with, from a signed head; none if text is empty.
-func (s *Server) readSigned(text []byte, account cloudlicenses.TenantID) (ask license.VerifyAudit, err error) {
+func (s *Server) readSigned(text []byte, account core.TenantID) (ask license.VerifyAudit, err error) {
 	if len(text) == 0 {
 		return ask, nil
 	}

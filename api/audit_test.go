@@ -18,12 +18,12 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/api/body"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/internal/shardtest"
-	"github.com/cloudlicenses/cloudlicenses/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/shardtest"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -67,7 +67,7 @@ func TestAuditExportGoesOnByItsLink(t *testing.T) {
 	node := newProbe(t)
 	v, id := newVendor(t)
 	for _, name := range []string{"ann", "bob"} {
-		v.newUser(name, cloudlicenses.RoleViewer)
+		v.newUser(name, core.RoleViewer)
 	}
 	export := func(path, kind string) *reply {
 		r := node.ask(vendorsHost, v.key, "GET", path, "", header{"Accept", kind}).wants(t, 200, "")
@@ -93,12 +93,12 @@ func TestAuditExportGoesOnByItsLink(t *testing.T) {
 
 func TestOnlySignedHeadsOfTheAccountCount(t *testing.T) {
 	s, head := live.server, strings.Repeat("ab", 32)
-	sign := func(account cloudlicenses.TenantID, head string) string {
+	sign := func(account core.TenantID, head string) string {
 		signed, err := s.SignHead(account, 7, head)
 		require.NoError(t, err)
 		return signed
 	}
-	for account, issuer := range map[cloudlicenses.TenantID]string{"acme": s.TenantURL("acme"), "@vector": s.VendorsURL()} {
+	for account, issuer := range map[core.TenantID]string{"acme": s.TenantURL("acme"), "@vector": s.VendorsURL()} {
 		signed := sign(account, head)
 		ask, err := s.readSigned([]byte(signed), account)
 		require.NoError(t, err)
@@ -131,7 +131,7 @@ func TestWhatBecomesOfAnIntent(t *testing.T) {
 		err      error
 		want     string
 	}{
-		{false, "d:1", nil, logged}, {true, "d:1", nil, dropped}, {false, "d:1", &shard.Refusal{Code: cloudlicenses.NotFound}, dropped},
+		{false, "d:1", nil, logged}, {true, "d:1", nil, dropped}, {false, "d:1", &shard.Refusal{Code: core.NotFound}, dropped},
 		{false, "", cluster.ErrNoLeader, dropped}, {false, "d:1", cluster.ErrNoLeader, kept}, {false, "", cluster.ErrOutcomeUnknown, kept},
 		{false, "", shard.ErrTenantNotFound, dropped},
 	} {
@@ -161,9 +161,9 @@ func TestLongAuditLogIsReadInStretches(t *testing.T) {
 	s := New(Config{Shard: script.Shard})
 	var asked []license.ListAudit
 	var found, broken int
-	shardtest.Query(script, license.QueryAudit, func(_ cloudlicenses.TenantID, q *license.ListAudit) license.AuditPage {
+	shardtest.Query(script, license.QueryAudit, func(_ core.TenantID, q *license.ListAudit) license.AuditPage {
 		if asked = append(asked, *q); broken > 0 && len(asked) >= broken {
-			return license.AuditPage{Code: cloudlicenses.NotFound}
+			return license.AuditPage{Code: core.NotFound}
 		}
 		return license.AuditPage{Items: slices.Repeat([]license.Audit{{AtMillis: 1}}, min(found, int(q.Limit))), Next: fmt.Sprint(len(asked))}
 	})
@@ -261,9 +261,9 @@ func TestAuditLog(t *testing.T) {
 		all = append(all, strconv.Itoa(i+1))
 	}
 	require.Equal(t, all, sequences)
-	longest := url.Values{"user": {strings.Repeat("ü", cloudlicenses.MaxUserLength)}, "key_id": {strings.Repeat("k", cloudlicenses.MaxIDLength)}, "result": {strings.Repeat("r", cloudlicenses.MaxIDLength)}}
+	longest := url.Values{"user": {strings.Repeat("ü", core.MaxUserLength)}, "key_id": {strings.Repeat("k", core.MaxIDLength)}, "result": {strings.Repeat("r", core.MaxIDLength)}}
 	require.Empty(t, p.as(session, "GET", "/api/v1/audit?"+longest.Encode(), "").wants(t, 200, "").body["items"])
-	for _, query := range []string{"key_id=" + strings.Repeat("k", cloudlicenses.MaxIDLength+1), "result=" + strings.Repeat("r", cloudlicenses.MaxIDLength+1), "from=x", "to=2020-13-01T00:00:00Z", "from=" + past + "&to=2019-01-01T00:00:00Z", "user=" + strings.Repeat("x", 257), "cursor=x", "limit=0"} {
+	for _, query := range []string{"key_id=" + strings.Repeat("k", core.MaxIDLength+1), "result=" + strings.Repeat("r", core.MaxIDLength+1), "from=x", "to=2020-13-01T00:00:00Z", "from=" + past + "&to=2019-01-01T00:00:00Z", "user=" + strings.Repeat("x", 257), "cursor=x", "limit=0"} {
 		p.as(session, "GET", "/api/v1/audit?"+query, "").wants(t, 422, "invalid_field")
 	}
 
@@ -337,8 +337,8 @@ func TestHeadsAreSent(t *testing.T) {
 	p := newPool(t, 5, 0)
 	session := p.admin()
 	committed(p, license.OpPutEndpoint, &license.PutEndpoint{
-		By: license.By{Platform: true}, ID: cloudlicenses.EndpointID("wh-" + p.tenant), URL: "https://acme.example/hook",
-		Secret: "whsec_canary", Kinds: []cloudlicenses.EventKind{cloudlicenses.EventAuditHead},
+		By: license.By{Platform: true}, ID: core.EndpointID("wh-" + p.tenant), URL: "https://acme.example/hook",
+		Secret: "whsec_canary", Kinds: []core.EventKind{core.EventAuditHead},
 	})
 	var sent []any
 	for _, day := range []time.Duration{0, 24 * time.Hour, 24 * time.Hour} {

@@ -10,9 +10,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/billing"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/billing"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // thisMonth returns the current month: the test node uses the real clock.
@@ -96,7 +96,7 @@ func TestOverageExport(t *testing.T) {
 	require.Empty(t, yesterday.body["customers"])
 
 	// The tenant's costs include both vendors.
-	owner := mercedes.newSession(mercedes.newUser("payer", cloudlicenses.RoleBilling))
+	owner := mercedes.newSession(mercedes.newUser("payer", core.RoleBilling))
 	costs := mercedes.as(owner, "GET", "/api/v1/costs?period="+month.String(), "").wants(t, 200, "")
 	require.Contains(t, string(costs.raw), `"license_id":"`+id+`","commit_qty":5,"commit_fee":5000.00,"overage_checkouts":44,"overage_cost":22000.00,"total":27000.00,"currency":"EUR"`)
 	require.Contains(t, string(costs.raw), `"totals":[{"currency":"EUR","commit_fee":10000.00,"overage_cost":23500.00,"total":33500.00}]`)
@@ -104,7 +104,7 @@ func TestOverageExport(t *testing.T) {
 	require.Contains(t, string(before.raw), `"overage_cost":0.00`)
 }
 
-func vendorOf(p *pool) cloudlicenses.VendorID {
+func vendorOf(p *pool) core.VendorID {
 	id, _ := p.tenant.Vendor()
 	return id
 }
@@ -147,7 +147,7 @@ func TestExportSaysWhatIsWrong(t *testing.T) {
 	}
 	vendorDo(t, vendor.key, "GET", "/api/v1/billing/overage?start_date=2024-02-29&end_date=2024-02-29", "").wants(t, 200, "")
 	p := newPool(t, 1, 0)
-	owner := p.newSession(p.newUser("owner", cloudlicenses.RoleOwner))
+	owner := p.newSession(p.newUser("owner", core.RoleOwner))
 	for _, period := range []string{"", "2025", "2025-13", "x", "2025-1"} {
 		p.as(owner, "GET", "/api/v1/costs?period="+period, "").wants(t, 422, "invalid_field")
 	}
@@ -170,7 +170,7 @@ func TestExportSeesOwnWrites(t *testing.T) {
 // TestTenantSettings: the tenant's own rules on overage, and its warnings.
 func TestTenantSettings(t *testing.T) {
 	_, tenant, id := licensed(t)
-	owner := tenant.newSession(tenant.newUser("owner", cloudlicenses.RoleOwner))
+	owner := tenant.newSession(tenant.newUser("owner", core.RoleOwner))
 	change := func(body string) *reply { return tenant.as(owner, "PATCH", "/api/v1/settings", body) }
 	get := func() string {
 		shown, err := json.Marshal(tenant.as(owner, "GET", "/api/v1/settings", "").wants(t, 200, "").body["overage"])
@@ -183,7 +183,7 @@ func TestTenantSettings(t *testing.T) {
 	}
 	change(`{"overage":{"deny":true}}`).wants(t, 200, "")
 	seats(6).wants(t, 409, "overage_declined")
-	_, key := tenant.newKey(cloudlicenses.ScopeCheckout, time.Time{})
+	_, key := tenant.newKey(core.ScopeCheckout, time.Time{})
 	caps := fmt.Sprintf(`{"overage":{"deny":false,"caps":[{"license_id":%q,"max_cost":1000.00},{"key_id":%q,"max_uses":7,"max_cost":30000,"currency":"JPY"}]}}`, id, key)
 	change(caps).wants(t, 200, "")
 	require.JSONEq(t, fmt.Sprintf(`{"deny":false,"caps":[{"license_id":%q,"max_uses":null,"max_cost":1000.00,"currency":"EUR"},`+
@@ -225,15 +225,15 @@ func TestTenantSettings(t *testing.T) {
 // TestLongTenantSettings: each list of settings has as many entries as it may have, and no more.
 func TestLongTenantSettings(t *testing.T) {
 	p := newPool(t, 1, 0)
-	owner := p.newSession(p.newUser("owner", cloudlicenses.RoleOwner))
+	owner := p.newSession(p.newUser("owner", core.RoleOwner))
 	for pointer, c := range map[string]struct {
 		body, entry string
 		most        int
 		refused     string // the pointer of what is wrong with as many as there may be
 	}{
-		"/vendors/accept_domains": {`{"vendors":{"accept_domains":[%s]}}`, `"d%d.example"`, cloudlicenses.MaxVendorRules, ""},
-		"/vendors/defaults":       {`{"vendors":{"defaults":{%s}}}`, `"product-%d":"vector-de"`, cloudlicenses.MaxVendorRules, ""},
-		"/overage/caps":           {`{"overage":{"caps":[%s]}}`, `{"license_id":"lic-%d","max_uses":1}`, cloudlicenses.MaxCaps, "/overage/caps/0/license_id"},
+		"/vendors/accept_domains": {`{"vendors":{"accept_domains":[%s]}}`, `"d%d.example"`, core.MaxVendorRules, ""},
+		"/vendors/defaults":       {`{"vendors":{"defaults":{%s}}}`, `"product-%d":"vector-de"`, core.MaxVendorRules, ""},
+		"/overage/caps":           {`{"overage":{"caps":[%s]}}`, `{"license_id":"lic-%d","max_uses":1}`, core.MaxCaps, "/overage/caps/0/license_id"},
 	} {
 		change := func(n int) *reply {
 			entries := make([]string, n)
@@ -252,7 +252,7 @@ func TestLongTenantSettings(t *testing.T) {
 }
 
 // warnings are the mails that the tenant's owner is to get.
-func warnings(t *testing.T, tenant cloudlicenses.TenantID) (all []string) {
+func warnings(t *testing.T, tenant core.TenantID) (all []string) {
 	for _, o := range outgoing(t) {
 		if o.TenantID != tenant || o.Kind != license.MailOverage {
 			continue
@@ -326,10 +326,10 @@ func TestPlatformStatements(t *testing.T) {
 	require.NoError(t, json.Unmarshal(adminDo(t, "GET", "/v1/billing/revenue-share", "").raw, &statement))
 	require.Equal(t, month, statement.Period)
 	require.Contains(t, statement.Vendors, shareView{vendorOf(yens), "4000", 250, "100", "JPY"})
-	sums := map[cloudlicenses.Currency]int64{}
+	sums := map[core.Currency]int64{}
 	for sign, shares := range map[int64][]shareView{1: statement.Vendors, -1: statement.Totals} {
 		for _, s := range shares {
-			share, err := cloudlicenses.ParseMoney(string(s.Share), s.Currency)
+			share, err := core.ParseMoney(string(s.Share), s.Currency)
 			require.NoError(t, err)
 			sums[s.Currency] += sign * share.Minor
 		}

@@ -12,9 +12,9 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/api/body"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -81,12 +81,12 @@ type call struct {
 	id     requestID
 	pathID []byte
 	site   site
-	tenant cloudlicenses.TenantID // tenant, or vendor's account; empty: none
-	vendor cloudlicenses.VendorID // on the vendors' host; empty: unknown
-	code   cloudlicenses.Code     // of the reply; empty: success
-	err    error                  // the cause of a 5xx
-	load   *load                  // that the request counts in; nil: none
-	weight int64                  // number of operations counted in load
+	tenant core.TenantID // tenant, or vendor's account; empty: none
+	vendor core.VendorID // on the vendors' host; empty: unknown
+	code   core.Code     // of the reply; empty: success
+	err    error         // the cause of a 5xx
+	load   *load         // that the request counts in; nil: none
+	weight int64         // number of operations counted in load
 	// entered is when the request was admitted.
 	entered time.Time
 	// waited is how long it has waited for a seat, which is not the server being slow.
@@ -173,7 +173,7 @@ func (c *call) find() bool {
 	}
 	c.site = at
 	if !validQuery(c.ctx.URI().QueryString()) {
-		c.refuse(&problem{code: cloudlicenses.MalformedRequest, detail: "the query string is not percent-encoded UTF-8"})
+		c.refuse(&problem{code: core.MalformedRequest, detail: "the query string is not percent-encoded UTF-8"})
 		return false
 	}
 	router := c.server.router
@@ -183,14 +183,14 @@ func (c *call) find() bool {
 	rows, id := router.find(c.ctx.URI().Path())
 	if rows == nil || (rows[0].on.ofTenant() && at.tenant == "") || (rows[0].on == onApex && !c.onApex()) {
 		if !c.servePortal(at) {
-			c.refuse(&problem{code: cloudlicenses.NotFound, detail: "nothing is served at this path of this host"})
+			c.refuse(&problem{code: core.NotFound, detail: "nothing is served at this path of this host"})
 		}
 		return false
 	}
 	if c.route = choose(rows, c.ctx.Method()); c.route == nil {
 		methods := allowed(rows)
 		c.ctx.Response.Header.Set("Allow", methods)
-		c.refuse(&problem{code: cloudlicenses.MethodNotAllowed, detail: "this path takes " + methods})
+		c.refuse(&problem{code: core.MethodNotAllowed, detail: "this path takes " + methods})
 		return false
 	}
 	c.pathID, c.tenant = id, at.tenant
@@ -284,7 +284,7 @@ func (c *call) refuse(p *problem) {
 	if status == 0 {
 		status = m.status
 	}
-	if p.code == cloudlicenses.HostnameNotAllowed && p.detail == "" {
+	if p.code == core.HostnameNotAllowed && p.detail == "" {
 		p.detail = c.whichHostname()
 	}
 	c.out = appendProblem(c.out[:0], c.server.problemType, p, c.id.text[:], c.language())
@@ -300,9 +300,9 @@ func (c *call) refuse(p *problem) {
 		h.Set("WWW-Authenticate", `Bearer realm="`+c.server.domain+`"`)
 	case status == fasthttp.StatusUnauthorized:
 		h.Set("WWW-Authenticate", `Bearer realm="`+c.server.domain+`", error="invalid_token"`)
-	case m.code == cloudlicenses.MissingScope && c.route != nil:
+	case m.code == core.MissingScope && c.route != nil:
 		h.Set("WWW-Authenticate", `Bearer realm="`+c.server.domain+`", error="insufficient_scope"`)
-	case p.layer == cloudlicenses.LayerCertificate:
+	case p.layer == core.LayerCertificate:
 		c.ctx.SetConnectionClose() // only a new one can have another certificate
 	}
 	c.countRefusal(p)
@@ -316,11 +316,11 @@ func (c *call) fail(err error) {
 	c.err = err
 	p := &problem{code: code}
 	switch {
-	case code == cloudlicenses.TenantNotFound && c.vendor != "":
+	case code == core.TenantNotFound && c.vendor != "":
 		p = problemBadVendorKey
-	case code == cloudlicenses.TenantNotFound:
+	case code == core.TenantNotFound:
 		p = problemNoTenant
-	case code == cloudlicenses.InvalidField:
+	case code == core.InvalidField:
 		p.invalid = []body.FieldError{{Header: headerMinIndex, Detail: shard.ErrAppliedIndex.Error()}}
 	}
 	c.refuse(p)
@@ -330,9 +330,9 @@ func (c *call) fail(err error) {
 func (c *call) decoded() bool {
 	switch {
 	case c.dec.Failed():
-		c.refuse(&problem{code: cloudlicenses.MalformedRequest, detail: c.dec.Problem})
+		c.refuse(&problem{code: core.MalformedRequest, detail: c.dec.Problem})
 	case len(c.dec.Invalid) > 0:
-		c.refuse(&problem{code: cloudlicenses.InvalidField, detail: "the body has invalid fields", invalid: c.dec.Invalid})
+		c.refuse(&problem{code: core.InvalidField, detail: "the body has invalid fields", invalid: c.dec.Invalid})
 	default:
 		return true
 	}

@@ -15,8 +15,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -37,7 +37,7 @@ func TestRequestIDsAreUUIDsOfTheirTime(t *testing.T) {
 // TestCallsForgetTheirRequests: the next request gets the same call, and may be another tenant's.
 func TestCallsForgetTheirRequests(t *testing.T) {
 	c := callAt(time.Now())
-	c.route, c.pathID, c.code, c.err, c.user, c.key = &route{}, []byte("id"), cloudlicenses.NotFound, io.EOF, &license.SessionFacts{}, &license.Key{}
+	c.route, c.pathID, c.code, c.err, c.user, c.key = &route{}, []byte("id"), core.NotFound, io.EOF, &license.SessionFacts{}, &license.Key{}
 	c.site, c.load, c.weight, c.decided, c.traced, c.waited, c.granted = site{vendors: true}, newLoad(), 1, true, t.Context(), 1, 1
 	c.op.Count, c.caller.Address, c.session[0], c.out = 1, "address", 1, make([]byte, maxPooledReply+1)
 	c.dec.Reset([]byte("\xff"))

@@ -11,10 +11,10 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/api/guard"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // A client presents its certificate in the TLS handshake. Where a trusted proxy ends TLS, the proxy
@@ -125,7 +125,7 @@ func describe(cert *x509.Certificate) (license.Certificate, error) {
 		name = strings.Clone(name[:maxCertName+1]) // longer than any that a key can demand
 	}
 	d := license.Certificate{Name: name}
-	if len(cert.DNSNames)+len(cert.EmailAddresses)+len(cert.URIs) > cloudlicenses.MaxCertSANs {
+	if len(cert.DNSNames)+len(cert.EmailAddresses)+len(cert.URIs) > core.MaxCertSANs {
 		return d, errors.New("it has too many alternative names")
 	}
 	size := 0
@@ -165,7 +165,7 @@ const (
 // addresses and URIs are in lower case, and so is a URI's scheme (RFC 5280, 7.2, 7.4 and 7.5).
 // Wildcards match only themselves.
 func parseSAN(text string) (string, sanKind) {
-	if text == "" || len(text) > cloudlicenses.MaxCertSANLength || strings.ContainsFunc(text, func(r rune) bool { return r <= ' ' || r > '~' }) {
+	if text == "" || len(text) > core.MaxCertSANLength || strings.ContainsFunc(text, func(r rune) bool { return r <= ' ' || r > '~' }) {
 		return "", sanNone
 	}
 	if uri, err := url.Parse(text); err == nil && uri.Scheme != "" {

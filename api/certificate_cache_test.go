@@ -15,13 +15,13 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/internal/shardtest"
-	"github.com/cloudlicenses/cloudlicenses/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/shardtest"
 )
 
 // knownCAs is a node's view of the tenant acme, whose leader and replica have CAs that a test chooses.
@@ -31,14 +31,14 @@ type knownCAs struct {
 	server          *Server
 	leader, replica []*testCA
 	slow            time.Duration // how long a read takes
-	code            cloudlicenses.Code
+	code            core.Code
 	events          []string
 }
 
 func newKnownCAs(t *testing.T, node *probe, cas ...*testCA) *knownCAs {
 	k := &knownCAs{Script: shardtest.NewScript(t), t: t, server: node.server, leader: cas, replica: cas}
 	node.Engine = k.Script
-	shardtest.Query(k.Script, license.QueryClientCAs, func(cloudlicenses.TenantID, *license.ListClientCAs) license.ClientCAs {
+	shardtest.Query(k.Script, license.QueryClientCAs, func(core.TenantID, *license.ListClientCAs) license.ClientCAs {
 		from, cas := "replica", k.replica
 		if k.AtLeader {
 			from, cas = "leader", k.leader
@@ -89,7 +89,7 @@ func TestWhatANodeRemembersOfCertificates(t *testing.T) {
 		require.Equal(t, "valid", k.check(0, newcomer))
 		require.Equal(t, "parse valid", k.check(0, ws), "the CAs are others now")
 
-		unreadable := cloudlicenses.WhyCertUnreadable.Text(io.EOF)
+		unreadable := core.WhyCertUnreadable.Text(io.EOF)
 		k.replica = k.leader
 		require.Equal(t, "parse "+unreadable, k.check(0, nil))
 		require.Equal(t, "replica "+unreadable, k.check(59*time.Second, nil))
@@ -126,12 +126,12 @@ func TestHandshakeWaitsASecondForCAs(t *testing.T) {
 		asksFor(2*time.Millisecond, second, 0)
 		k.replica, k.slow = []*testCA{first}, 1500*time.Millisecond
 		asksFor(2*time.Second, second, time.Second)
-		k.slow, k.code = 0, cloudlicenses.NotFound
+		k.slow, k.code = 0, core.NotFound
 		asksFor(2*time.Second, first, 0)
 
 		k.Tenants["nobody"] = directory.Tenant{}
 		require.Nil(t, k.server.clientCAsOf("nobody.localhost"))
-		require.Equal(t, []cloudlicenses.TenantID{"acme"}, k.server.trusts.tenants.Keys(), "strangers must not fill the cache")
+		require.Equal(t, []core.TenantID{"acme"}, k.server.trusts.tenants.Keys(), "strangers must not fill the cache")
 	})
 }
 
@@ -190,5 +190,5 @@ func TestVerdictIsOfTheWholeChain(t *testing.T) {
 	}
 	c.tenant, node.down = "other", true
 	c.ctx.Request.Header.Set("Authorization", "Bearer "+secrets.NewAPIKey("other"))
-	require.Equal(t, &problem{code: cloudlicenses.StorageFull}, c.authenticate())
+	require.Equal(t, &problem{code: core.StorageFull}, c.authenticate())
 }

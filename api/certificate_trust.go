@@ -15,9 +15,9 @@ import (
 	lru "github.com/hashicorp/golang-lru/v2"
 	"golang.org/x/sync/singleflight"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/internal/panics"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/telemetry/panics"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -43,7 +43,7 @@ const (
 type trusts struct {
 	shard   *shard.Shard
 	cluster func() *x509.CertPool
-	tenants *lru.Cache[cloudlicenses.TenantID, *trust]
+	tenants *lru.Cache[core.TenantID, *trust]
 	reads   singleflight.Group
 }
 
@@ -66,7 +66,7 @@ func newTrusts(s *shard.Shard, cluster func() *x509.CertPool) *trusts {
 	if cluster == nil {
 		cluster = func() *x509.CertPool { return nil }
 	}
-	return &trusts{shard: s, cluster: cluster, tenants: newCache[cloudlicenses.TenantID, *trust](maxTrusts)}
+	return &trusts{shard: s, cluster: cluster, tenants: newCache[core.TenantID, *trust](maxTrusts)}
 }
 
 func newCache[K comparable, V any](size int) *lru.Cache[K, V] {
@@ -79,7 +79,7 @@ func newCache[K comparable, V any](size int) *lru.Cache[K, V] {
 
 // check returns what is known about a client certificate. sum identifies it, with what was sent
 // along; parse returns both.
-func (v *trusts) check(tenant cloudlicenses.TenantID, sum [32]byte, parse func() ([]*x509.Certificate, error)) (*checked, error) {
+func (v *trusts) check(tenant core.TenantID, sum [32]byte, parse func() ([]*x509.Certificate, error)) (*checked, error) {
 	now := v.shard.Now()
 	t, err := v.read(tenant, time.Now().Add(-readLife), false)
 	if err != nil {
@@ -93,7 +93,7 @@ func (v *trusts) check(tenant cloudlicenses.TenantID, sum [32]byte, parse func()
 		err = errTooManyCerts
 	}
 	if err != nil {
-		found := &checked{certificate: license.Certificate{Problem: cloudlicenses.WhyCertUnreadable.Text(err)}, until: now.Add(trustLife)}
+		found := &checked{certificate: license.Certificate{Problem: core.WhyCertUnreadable.Text(err)}, until: now.Add(trustLife)}
 		t.checked.Add(sum, found)
 		return found, nil
 	}
@@ -111,7 +111,7 @@ func (v *trusts) check(tenant cloudlicenses.TenantID, sum [32]byte, parse func()
 
 // read returns a tenant's CAs as they were at the given time or later; confirmed asks the leader.
 // However many callers wait, one read of each kind is under way: those that don't ask the leader need none.
-func (v *trusts) read(tenant cloudlicenses.TenantID, since time.Time, confirmed bool) (*trust, error) {
+func (v *trusts) read(tenant core.TenantID, since time.Time, confirmed bool) (*trust, error) {
 	fresh := func(t *trust) bool { return !t.readAt.Before(since) && (t.confirmed || !confirmed) }
 	if t, ok := v.tenants.Get(tenant); ok && fresh(t) {
 		return t, nil
@@ -131,7 +131,7 @@ func (v *trusts) read(tenant cloudlicenses.TenantID, since time.Time, confirmed 
 	}
 }
 
-func (v *trusts) readNow(tenant cloudlicenses.TenantID, confirmed bool) (*trust, error) {
+func (v *trusts) readNow(tenant core.TenantID, confirmed bool) (*trust, error) {
 	t := &trust{readAt: time.Now(), confirmed: confirmed}
 	list := &license.ClientCAs{}
 	if v.shard.Format() >= ownCAsFormat {
@@ -190,7 +190,7 @@ func (t *trust) verify(certs []*x509.Certificate, cluster *x509.CertPool, now ti
 	}
 	described, err := describe(certs[0])
 	if err != nil {
-		return turnedDown(cloudlicenses.WhyCertUnreadable.Text(err))
+		return turnedDown(core.WhyCertUnreadable.Text(err))
 	}
 	described.ByCluster = byCluster
 	found := &checked{certificate: described, until: now.Add(trustLife)}
@@ -203,7 +203,7 @@ func (t *trust) verify(certs []*x509.Certificate, cluster *x509.CertPool, now ti
 		}
 		issued := license.Issued{By: clientCAID(cert)}
 		if chain[i-1].SerialNumber.BitLen() > 8*license.SerialLength {
-			found.certificate.Problem = cloudlicenses.WhyCertUnreadable.Text("its serial number is longer than 20 bytes")
+			found.certificate.Problem = core.WhyCertUnreadable.Text("its serial number is longer than 20 bytes")
 			return found
 		}
 		chain[i-1].SerialNumber.FillBytes(issued.Serial[:])
@@ -257,15 +257,15 @@ func problemOfChain(err error, now time.Time) string {
 	var invalid x509.CertificateInvalidError
 	switch {
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired && now.Before(invalid.Cert.NotBefore):
-		return cloudlicenses.WhyCertNotYet.Text(subjectOf(invalid.Cert), invalid.Cert.NotBefore.UTC().Format(time.RFC3339))
+		return core.WhyCertNotYet.Text(subjectOf(invalid.Cert), invalid.Cert.NotBefore.UTC().Format(time.RFC3339))
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
-		return cloudlicenses.WhyCertExpired.Text(subjectOf(invalid.Cert), invalid.Cert.NotAfter.UTC().Format(time.RFC3339))
+		return core.WhyCertExpired.Text(subjectOf(invalid.Cert), invalid.Cert.NotAfter.UTC().Format(time.RFC3339))
 	case errors.As(err, &invalid) && invalid.Reason == x509.IncompatibleUsage:
-		return cloudlicenses.WhyCertPurpose.Text()
+		return core.WhyCertPurpose.Text()
 	case errors.As(err, new(x509.UnknownAuthorityError)):
-		return cloudlicenses.WhyCertOtherCA.Text()
+		return core.WhyCertOtherCA.Text()
 	}
-	return cloudlicenses.WhyCertInvalid.Text(shorten(err.Error())) // it can quote names
+	return core.WhyCertInvalid.Text(shorten(err.Error())) // it can quote names
 }
 
 // maxCertSubject bounds a subject that is shown, in characters.
@@ -278,7 +278,7 @@ func subjectOf(cert *x509.Certificate) string {
 		name = cert.Subject.String()
 	}
 	name = strings.Map(func(r rune) rune {
-		if cloudlicenses.NotOfName(r) {
+		if core.NotOfName(r) {
 			return -1
 		}
 		return r
@@ -290,9 +290,9 @@ func subjectOf(cert *x509.Certificate) string {
 }
 
 // clientCAID returns the id of a CA, which stays when its certificate is renewed.
-func clientCAID(cert *x509.Certificate) cloudlicenses.ClientCAID {
+func clientCAID(cert *x509.Certificate) core.ClientCAID {
 	sum := sha256.Sum256(append(append([]byte(nil), cert.RawSubject...), cert.RawSubjectPublicKeyInfo...))
-	return cloudlicenses.ClientCAID("ca-" + hex.EncodeToString(sum[:16]))
+	return core.ClientCAID("ca-" + hex.EncodeToString(sum[:16]))
 }
 
 // TLS returns the configuration of the public address. cfg asks clients for a certificate of the
@@ -327,7 +327,7 @@ func (s *Server) TLS(cfg *tls.Config) *tls.Config {
 // has none or doesn't answer in time.
 func (s *Server) clientCAsOf(serverName string) *x509.CertPool {
 	label, ok := strings.CutSuffix(strings.ToLower(serverName), "."+s.domain)
-	tenant := cloudlicenses.TenantID(label)
+	tenant := core.TenantID(label)
 	if !ok || tenant.Validate() != nil || s.shard.Secrets() == nil {
 		return nil
 	}

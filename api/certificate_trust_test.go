@@ -13,8 +13,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -137,11 +137,11 @@ func TestHowLongAVerdictHolds(t *testing.T) {
 	}{
 		{leaf, leaf.NotBefore, time.Minute, "", false},
 		{leaf, leaf.NotAfter.Add(-5 * time.Second), 5 * time.Second, "", false},
-		{leaf, leaf.NotAfter.Add(time.Second), time.Second, cloudlicenses.WhyCertExpired.Text("ws", at(leaf.NotAfter)), false},
-		{leaf, leaf.NotBefore.Add(-time.Second), time.Second, cloudlicenses.WhyCertNotYet.Text("ws", at(leaf.NotBefore)), false},
-		{server, time.Now(), time.Second, cloudlicenses.WhyCertPurpose.Text(), false},
+		{leaf, leaf.NotAfter.Add(time.Second), time.Second, core.WhyCertExpired.Text("ws", at(leaf.NotAfter)), false},
+		{leaf, leaf.NotBefore.Add(-time.Second), time.Second, core.WhyCertNotYet.Text("ws", at(leaf.NotBefore)), false},
+		{server, time.Now(), time.Second, core.WhyCertPurpose.Text(), false},
 		{clusters.client("ws", nil).Leaf, time.Now(), time.Minute, "", true},
-		{newTestCA(t, "Other", nil, nil).client("ws", nil).Leaf, time.Now(), time.Second, cloudlicenses.WhyCertOtherCA.Text(), false},
+		{newTestCA(t, "Other", nil, nil).client("ws", nil).Leaf, time.Now(), time.Second, core.WhyCertOtherCA.Text(), false},
 	} {
 		found := tenant.verify([]*x509.Certificate{c.cert}, poolOf(clusters), c.now)
 		require.Equal(t, []any{c.holds, c.problem, c.byCluster}, []any{found.until.Sub(c.now), found.certificate.Problem, found.certificate.ByCluster})
@@ -174,7 +174,7 @@ func TestHandshakesGetTheCurrentConfiguration(t *testing.T) {
 
 func TestLongestChain(t *testing.T) {
 	p, cert := newPool(t, 1, 0), newTestCA(t, "Acme", nil, nil).client("ws", nil).Leaf
-	for n, want := range map[int]string{10: cloudlicenses.WhyCertOtherCA.Text(), 11: cloudlicenses.WhyCertUnreadable.Text(errTooManyCerts)} {
+	for n, want := range map[int]string{10: core.WhyCertOtherCA.Text(), 11: core.WhyCertUnreadable.Text(errTooManyCerts)} {
 		found, err := live.server.trusts.check(p.tenant, [32]byte{byte(n)}, func() ([]*x509.Certificate, error) { return slices.Repeat([]*x509.Certificate{cert}, n), nil })
 		require.NoError(t, err)
 		require.Equal(t, want, found.certificate.Problem)

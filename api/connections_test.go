@@ -15,8 +15,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/api/guard"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // TestConnectedAhead: a connection that was idle for longer than the header timeout still
@@ -36,7 +36,7 @@ func TestConnectedAhead(t *testing.T) {
 			ahead, err := transport.NewClientConn(t.Context(), at.scheme, at.address)
 			require.NoError(t, err)
 			defer ahead.Close()
-			require.Never(t, func() bool { return ahead.Err() != nil }, cloudlicenses.HeaderTimeout+500*time.Millisecond, 100*time.Millisecond,
+			require.Never(t, func() bool { return ahead.Err() != nil }, core.HeaderTimeout+500*time.Millisecond, 100*time.Millisecond,
 				"written to unasked, or closed")
 			request, err := http.NewRequest(http.MethodGet, at.scheme+"://localhost/openapi.yaml", nil)
 			require.NoError(t, err)
@@ -74,7 +74,7 @@ func TestSlowHead(t *testing.T) {
 			conn, err := net.Dial("tcp", live.edge)
 			require.NoError(t, err)
 			defer conn.Close()
-			require.NoError(t, conn.SetDeadline(time.Now().Add(2*cloudlicenses.HeaderTimeout)))
+			require.NoError(t, conn.SetDeadline(time.Now().Add(2*core.HeaderTimeout)))
 			r := bufio.NewReader(conn)
 			if before != "" {
 				_, err = io.WriteString(conn, before)
@@ -200,7 +200,7 @@ func TestTooManyOpenFiles(t *testing.T) {
 // TestIdleConnectionsEnd: after the time that is set, which is longer than that of load balancers
 // unless somebody sets it.
 func TestIdleConnectionsEnd(t *testing.T) {
-	require.Greater(t, cloudlicenses.IdleTimeout, 600*time.Second)
+	require.Greater(t, core.IdleTimeout, 600*time.Second)
 	_, address := newEdge(t, func(cfg *Config) { cfg.IdleTimeout = 50 * time.Millisecond })
 	conn, err := net.Dial("tcp", address)
 	require.NoError(t, err)

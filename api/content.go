@@ -7,15 +7,15 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/api/guard"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 var (
-	problemTooLarge = &problem{code: cloudlicenses.BodyTooLarge, detail: bodyTooLarge}
-	problemOpenBody = &problem{code: cloudlicenses.BodyTooLarge, detail: guard.OpenBodyTooLarge}
+	problemTooLarge = &problem{code: core.BodyTooLarge, detail: bodyTooLarge}
+	problemOpenBody = &problem{code: core.BodyTooLarge, detail: guard.OpenBodyTooLarge}
 	problemCoding   = &problem{
-		code: cloudlicenses.UnsupportedMediaType, detail: "the body has a Content-Encoding other than gzip: send it as it is, or compressed with gzip",
+		code: core.UnsupportedMediaType, detail: "the body has a Content-Encoding other than gzip: send it as it is, or compressed with gzip",
 	}
 )
 
@@ -26,9 +26,9 @@ func (c *call) unpack() *problem {
 	if len(coding) == 0 || len(r.Body()) == 0 {
 		return nil
 	}
-	maxBody := int64(cloudlicenses.MaxBodyBytes)
+	maxBody := int64(core.MaxBodyBytes)
 	if c.route.on.open() {
-		maxBody = cloudlicenses.MaxOpenBodyBytes
+		maxBody = core.MaxOpenBodyBytes
 	}
 	plain, p := unpacked(string(coding), r.Body(), maxBody)
 	if p == problemCoding {
@@ -55,16 +55,16 @@ func unpacked(coding string, text []byte, maxBody int64) ([]byte, *problem) {
 	}
 	switch {
 	case err != nil:
-		return nil, &problem{code: cloudlicenses.MalformedRequest, detail: "the body is not what Content-Encoding says: " + err.Error()}
+		return nil, &problem{code: core.MalformedRequest, detail: "the body is not what Content-Encoding says: " + err.Error()}
 	case int64(len(text)) > maxBody:
-		return nil, &problem{code: cloudlicenses.BodyTooLarge, detail: "once it is unpacked, " + tooLarge(maxBody).detail}
+		return nil, &problem{code: core.BodyTooLarge, detail: "once it is unpacked, " + tooLarge(maxBody).detail}
 	}
 	return text, nil
 }
 
 // tooLarge returns the problem of a body of more than maxBody bytes.
 func tooLarge(maxBody int64) *problem {
-	if maxBody < cloudlicenses.MaxBodyBytes {
+	if maxBody < core.MaxBodyBytes {
 		return problemOpenBody
 	}
 	return problemTooLarge
@@ -77,7 +77,7 @@ func readBody(r *http.Request, maxBody int64) ([]byte, *problem) {
 	text, err := io.ReadAll(io.LimitReader(r.Body, maxBody+1))
 	switch {
 	case err != nil:
-		return nil, &problem{code: cloudlicenses.MalformedRequest, detail: "the body could not be read"}
+		return nil, &problem{code: core.MalformedRequest, detail: "the body could not be read"}
 	case int64(len(text)) > maxBody:
 		if r.ContentLength <= guard.DrainBytes {
 			_, _ = io.CopyN(io.Discard, r.Body, guard.DrainBytes)

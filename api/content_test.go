@@ -14,7 +14,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // packed compresses a text.
@@ -54,7 +54,7 @@ func TestCompressedBodies(t *testing.T) {
 		{"identity", "identity", checkout, 201, 400},
 		{"not gzip", "gzip", checkout, 400, 400},
 		{"cut", "gzip", packed(t, checkout)[:20], 400, 400},
-		{"too large", "gzip", packed(t, strings.Repeat(" ", cloudlicenses.MaxBodyBytes+1)), 413, 413},
+		{"too large", "gzip", packed(t, strings.Repeat(" ", core.MaxBodyBytes+1)), 413, 413},
 		{"brotli", "br", checkout, 415, 415},
 		{"twice", "gzip, gzip", packed(t, packed(t, checkout)), 415, 415},
 	} {
@@ -85,7 +85,7 @@ func TestCommonParametersAreChecked(t *testing.T) {
 func TestWrongLimitsAreRefused(t *testing.T) {
 	p := newPool(t, 1, 0)
 	v, _ := newVendor(t)
-	person, vendorsPerson := p.admin(), v.newSession(v.newUser("ann", cloudlicenses.RoleOwner))
+	person, vendorsPerson := p.admin(), v.newSession(v.newUser("ann", core.RoleOwner))
 	var takes []string
 	for _, r := range routeTable() {
 		path := strings.Replace(r.path, "{id}", "x", 1) + "?limit=0"
@@ -153,7 +153,7 @@ func TestLongestBodyIsRead(t *testing.T) {
 
 func TestBodyThatBreaksOffOrHasNoEnd(t *testing.T) {
 	_, refused := readBody(httptest.NewRequest("POST", "/", iotest.ErrReader(io.ErrUnexpectedEOF)), 5)
-	require.Equal(t, &problem{code: cloudlicenses.MalformedRequest, detail: "the body could not be read"}, refused)
+	require.Equal(t, &problem{code: core.MalformedRequest, detail: "the body could not be read"}, refused)
 	for length, left := range map[int64]int{8 << 20: 0, 8<<20 + 1: 4} {
 		sent := strings.NewReader("0123456789")
 		r := httptest.NewRequest("POST", "/", sent)

@@ -11,7 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // validRequest reports whether openapi.yaml allows a request, and why not.
@@ -112,7 +112,7 @@ func TestCodesAreTheSpec(t *testing.T) {
 	sort.Strings(described)
 	sort.Strings(known)
 	require.Equal(t, known, described)
-	require.Equal(t, permissions(func(cloudlicenses.Action) bool { return true }), schemas.get("Permission", openList).texts())
+	require.Equal(t, permissions(func(core.Action) bool { return true }), schemas.get("Permission", openList).texts())
 	layered := schemas.get("Layer", "enum").texts()
 	for i, layer := range layers {
 		require.Equal(t, string(layer), layered[i])
@@ -122,9 +122,9 @@ func TestCodesAreTheSpec(t *testing.T) {
 // TestOpenListsAreTheSpec: the lists that grow with releases are open, and have today's values.
 func TestOpenListsAreTheSpec(t *testing.T) {
 	listed := func(name string) []string { return specRoot().get("components", "schemas", name, openList).texts() }
-	require.ElementsMatch(t, asStrings(cloudlicenses.EventKinds), listed("EventKind"))
-	require.ElementsMatch(t, asStrings(cloudlicenses.AlertRules), listed("AlertRule"))
-	require.ElementsMatch(t, (^cloudlicenses.Scope(0)).Names(), listed("ScopeName"))
+	require.ElementsMatch(t, asStrings(core.EventKinds), listed("EventKind"))
+	require.ElementsMatch(t, asStrings(core.AlertRules), listed("AlertRule"))
+	require.ElementsMatch(t, (^core.Scope(0)).Names(), listed("ScopeName"))
 }
 
 func asStrings[T ~string](values []T) (all []string) {

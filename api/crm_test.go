@@ -12,16 +12,16 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/platform"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
 )
 
 // vectors is a file of testdata/crm; see the README there.
 type vectors struct {
 	System string `json:"system"`
 	Tenant struct {
-		ID      cloudlicenses.TenantID `json:"id"`
-		Company string                 `json:"company"`
+		ID      core.TenantID `json:"id"`
+		Company string        `json:"company"`
 	} `json:"tenant"`
 	Exchanges []struct {
 		About   string `json:"about"`
@@ -87,7 +87,7 @@ func TestCRMVectors(t *testing.T) {
 	ctx := context.Background()
 	_, _, err := platform.CreateVendor(ctx, live.shard, platform.CreateVendorRequest{ID: "vector-de", Name: "Vector Informatik GmbH", LicensePrefix: "vector"})
 	require.NoError(t, err)
-	account := &pool{t: t, tenant: cloudlicenses.VendorID("vector-de").Account()}
+	account := &pool{t: t, tenant: core.VendorID("vector-de").Account()}
 	key, _ := account.newKey(0, time.Time{})
 	files, err := filepath.Glob("testdata/crm/*.json")
 	require.NoError(t, err)

@@ -3,10 +3,10 @@ package api
 import (
 	"errors"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -47,9 +47,9 @@ func (c *call) changed(w shard.Written, err error) bool {
 	if c.vendor != "" && p.use != nil { // a customer's plan, and its seats from other vendors, are no vendor's business
 		p.use, p.detail = nil, "the customer's plan has no room for this: the customer needs a larger one"
 	}
-	if r.Detail == "" && r.Code == cloudlicenses.Unauthenticated && c.key == nil {
+	if r.Detail == "" && r.Code == core.Unauthenticated && c.key == nil {
 		p = problemNoSession
-	} else if r.Detail == "" && r.Code == cloudlicenses.ForbiddenRole {
+	} else if r.Detail == "" && r.Code == core.ForbiddenRole {
 		p = problemRole
 	}
 	c.refuse(p)
@@ -77,15 +77,15 @@ func (c *call) answered(fresh *shard.Freshness, err error) bool {
 // queryProblem converts the refusal of a query. A field that a machine refuses without naming it is taken for the
 // cursor, so handlers must check all other parameters themselves.
 func queryProblem(r *shard.Refusal) *problem {
-	if r.Code == cloudlicenses.InvalidField && r.Detail == "" {
-		return badParameter("cursor", words[cloudlicenses.WhyNotACursor])
+	if r.Code == core.InvalidField && r.Detail == "" {
+		return badParameter("cursor", words[core.WhyNotACursor])
 	}
 	return refusalProblem(r, inQuery)
 }
 
 // refusalProblem converts a refusal by a state machine; for where see decided.
 func refusalProblem(r *shard.Refusal, where string) *problem {
-	p := decided(r.Code, cloudlicenses.LayerNone, r.Detail, where)
+	p := decided(r.Code, core.LayerNone, r.Detail, where)
 	p.licenseID = r.LicenseID
 	if r.Use.Plan != "" {
 		p.use = &r.Use

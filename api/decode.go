@@ -8,8 +8,8 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/api/body"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // strictness is how the bodies of management calls are decoded: unknown members are refused, whole
@@ -58,7 +58,7 @@ func strictly(text []byte, v any) *problem {
 	reader.Skip()
 	reader.End()
 	if reader.Failed() {
-		return &problem{code: cloudlicenses.MalformedRequest, detail: reader.Problem}
+		return &problem{code: core.MalformedRequest, detail: reader.Problem}
 	}
 	err := json.Unmarshal(text, v, strictness)
 	var misfit *json.SemanticError
@@ -66,9 +66,9 @@ func strictly(text []byte, v any) *problem {
 	case err == nil:
 		return nil
 	case !errors.As(err, &misfit):
-		return &problem{code: cloudlicenses.MalformedRequest, detail: err.Error()}
+		return &problem{code: core.MalformedRequest, detail: err.Error()}
 	case errors.Is(err, json.ErrUnknownName):
-		return &problem{code: cloudlicenses.MalformedRequest, detail: "unknown member " + strconv.Quote(misfit.JSONPointer.LastToken())}
+		return &problem{code: core.MalformedRequest, detail: "unknown member " + strconv.Quote(misfit.JSONPointer.LastToken())}
 	}
 	return invalid(string(misfit.JSONPointer), mustBe(misfit.GoType))
 }

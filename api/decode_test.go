@@ -6,8 +6,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/api/body"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // Programs write numbers and bodies in every way that JSON has; a refusal names the member, and
@@ -47,7 +47,7 @@ func TestBodiesAsProgramsWriteThem(t *testing.T) {
 	} {
 		p := strictly([]byte(text), &v)
 		require.NotNil(t, p, text)
-		require.Equal(t, cloudlicenses.InvalidField, p.code, text)
+		require.Equal(t, core.InvalidField, p.code, text)
 		require.Equal(t, want, [2]string{p.invalid[0].Pointer, p.invalid[0].Detail}, text)
 	}
 	newPool(t, 1, 0).post(pathCheckout, "\ufeff"+`{"product_id":"cad","user":"u","count":1.0}`).wants(t, 201, "")
@@ -55,7 +55,7 @@ func TestBodiesAsProgramsWriteThem(t *testing.T) {
 		`{"more":1}`: `unknown member "more"`, `{"total":1,"total":2}`: `duplicate member "total"`, `{`: "expected a member name at byte 1",
 	} {
 		p := strictly([]byte(text), &v)
-		require.Equal(t, cloudlicenses.MalformedRequest, p.code, text)
+		require.Equal(t, core.MalformedRequest, p.code, text)
 		require.Equal(t, want, p.detail)
 	}
 }
@@ -160,6 +160,6 @@ func TestMembersOfAnotherType(t *testing.T) {
 	}
 	require.Nil(t, strictly([]byte(`{"number":2e1,"text":" u\u0308 "}`), &in))
 	require.Equal(t, []any{20, "ü"}, []any{in.Number, **in.Text})
-	require.Equal(t, &problem{code: cloudlicenses.MalformedRequest, detail: `unknown member "b"`}, strictly([]byte(`{"object":{"b":1}}`), &in))
-	require.Equal(t, &problem{code: cloudlicenses.MalformedRequest, detail: "unexpected data after the value at byte 2"}, strictly([]byte(`{}{}`), &in))
+	require.Equal(t, &problem{code: core.MalformedRequest, detail: `unknown member "b"`}, strictly([]byte(`{"object":{"b":1}}`), &in))
+	require.Equal(t, &problem{code: core.MalformedRequest, detail: "unexpected data after the value at byte 2"}, strictly([]byte(`{}{}`), &in))
 }

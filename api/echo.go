@@ -10,10 +10,10 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/api/body"
 	"github.com/cloudlicenses/cloudlicenses/api/guard"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // Echo answers the requests on ln until it is closed, as if each had been granted. It runs the
@@ -66,8 +66,8 @@ func (e *echo) handle(ctx *fasthttp.RequestCtx) {
 		ctx.SetStatusCode(fasthttp.StatusOK)
 	} else {
 		r.lease = license.Lease{
-			ID: cloudlicenses.LeaseID(e.leases.Add(1)), LicenseID: "lic-echo-bench-2026-001",
-			ProductID: cloudlicenses.ProductID(r.op.Product), User: string(r.op.User), Count: r.op.Count,
+			ID: core.LeaseID(e.leases.Add(1)), LicenseID: "lic-echo-bench-2026-001",
+			ProductID: core.ProductID(r.op.Product), User: string(r.op.User), Count: r.op.Count,
 			TTLMillis: r.op.TTLSeconds * 1000, IssuedMillis: now, ExpiresMillis: now + r.op.TTLSeconds*1000,
 		}
 		r.out = append(appendGrant(append(r.out[:0], '{'), &r.lease), '}')

@@ -7,8 +7,8 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 const hexDigits = "0123456789abcdef"
@@ -84,7 +84,7 @@ func appendNumber(b []byte, name string, value int64) []byte {
 }
 
 // appendLeaseID appends a quoted lease id; its text needs no escaping.
-func appendLeaseID(b []byte, id cloudlicenses.LeaseID) []byte {
+func appendLeaseID(b []byte, id core.LeaseID) []byte {
 	b = append(b, `"lease-`...)
 	b = strconv.AppendUint(b, uint64(id), 10)
 	return append(b, '"')
@@ -105,7 +105,7 @@ func appendGrant(b []byte, l *license.Lease) []byte {
 	if l.Extra != nil {
 		b = appendExtra(b, l.Extra)
 	}
-	if l.End != cloudlicenses.EndNone { // a repeated request, for a lease that is over
+	if l.End != core.EndNone { // a repeated request, for a lease that is over
 		b = appendTime(append(b, `,"ended_at":`...), l.EndedMillis)
 		b = appendMember(b, `,"reason":`, l.End.String())
 	}
@@ -171,7 +171,7 @@ func appendLease(b []byte, l *license.Lease) []byte {
 // whole UTC days, both inclusive.
 func appendLicense(b []byte, s *license.LicenseState, prices *shownPricing) []byte {
 	l := &s.License
-	pool := cloudlicenses.Pool{Commit: s.CommitInUse, Overage: s.OverageInUse}
+	pool := core.Pool{Commit: s.CommitInUse, Overage: s.OverageInUse}
 	b = appendMember(b, `{"license_id":`, string(l.ID))
 	b = appendMember(b, `,"vendor_id":`, string(l.VendorID))
 	b = appendMember(b, `,"product_id":`, string(l.ProductID))

@@ -9,22 +9,22 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/api/body"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
 // problem is a refusal to be sent to a client (RFC 9457).
 type problem struct {
-	code      cloudlicenses.Code
+	code      core.Code
 	status    int // 0: the default of the code
-	layer     cloudlicenses.Layer
+	layer     core.Layer
 	detail    string
 	invalid   []body.FieldError
-	licenseID cloudlicenses.LicenseID
+	licenseID core.LicenseID
 	use       *license.PlanUse // with plan_limit_exceeded; nil: unknown
 	retryIn   int              // seconds for Retry-After; 0: the default of the code
 	remedy    string           // path to POST to before the same request succeeds; empty: none
@@ -38,10 +38,10 @@ const inQuery = "?"
 
 // decided converts a refusal by a state machine. where is the JSON pointer of the object that
 // contains the field that its Reason names, or inQuery.
-func decided(code cloudlicenses.Code, layer cloudlicenses.Layer, detail, where string) *problem {
+func decided(code core.Code, layer core.Layer, detail, where string) *problem {
 	field, what := reworded(detail)
 	p := &problem{code: code, layer: layer, detail: what}
-	if detail == cloudlicenses.WhyProofMissing.Text() {
+	if detail == core.WhyProofMissing.Text() {
 		p.remedy = pathConfirm
 	}
 	switch {
@@ -57,7 +57,7 @@ func decided(code cloudlicenses.Code, layer cloudlicenses.Layer, detail, where s
 }
 
 // appendCode appends the members that name a code.
-func appendCode(b []byte, c cloudlicenses.Code) []byte {
+func appendCode(b []byte, c core.Code) []byte {
 	code, subcode := c.Public()
 	if b = appendMember(b, `,"code":`, string(code)); subcode != "" {
 		b = appendMember(b, `,"subcode":`, string(subcode))
@@ -68,28 +68,28 @@ func appendCode(b []byte, c cloudlicenses.Code) []byte {
 // codeOf maps an error of the system to a code. Only errors that are not expected in a running
 // cluster are internal, and worth logging. Clients don't see the errors themselves, which contain
 // names and addresses of nodes.
-func codeOf(err error) cloudlicenses.Code {
+func codeOf(err error) core.Code {
 	switch {
 	case errors.Is(err, shard.ErrTenantNotFound):
-		return cloudlicenses.TenantNotFound
+		return core.TenantNotFound
 	case errors.Is(err, cluster.ErrOutcomeUnknown): // also if a later try found the tenant moving
-		return cloudlicenses.OutcomeUnknown
+		return core.OutcomeUnknown
 	case errors.Is(err, shard.ErrTenantMoving):
-		return cloudlicenses.TenantMoving
+		return core.TenantMoving
 	case errors.Is(err, cluster.ErrOverloaded), errors.Is(err, secrets.ErrHashing):
-		return cloudlicenses.Overloaded
+		return core.Overloaded
 	case errors.Is(err, cluster.ErrStorageFull):
-		return cloudlicenses.StorageFull
+		return core.StorageFull
 	case errors.Is(err, cluster.ErrNotCaughtUp), errors.Is(err, shard.ErrUpgrading):
-		return cloudlicenses.NotCaughtUp
+		return core.NotCaughtUp
 	case errors.Is(err, cluster.ErrNoLeader), errors.Is(err, cluster.ErrNoGroup), errors.Is(err, cluster.ErrClosed):
-		return cloudlicenses.NoLeader
+		return core.NoLeader
 	case errors.Is(err, shard.ErrAppliedIndex):
-		return cloudlicenses.InvalidField
+		return core.InvalidField
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
-		return cloudlicenses.OutcomeUnknown
+		return core.OutcomeUnknown
 	}
-	return cloudlicenses.Internal
+	return core.Internal
 }
 
 // problemURLs are the URL parts shared by all problems of a node.
@@ -99,7 +99,7 @@ type problemURLs struct {
 }
 
 // appendProblem appends the JSON of a problem, for a request that asked for a language or for none.
-func appendProblem(b []byte, urls problemURLs, p *problem, requestID []byte, asked cloudlicenses.Language) []byte {
+func appendProblem(b []byte, urls problemURLs, p *problem, requestID []byte, asked core.Language) []byte {
 	m, book := &problemTypes[problemTypeOf(p.code)], phrasebookOf(asked)
 	status := p.status
 	if status == 0 {
@@ -114,7 +114,7 @@ func appendProblem(b []byte, urls problemURLs, p *problem, requestID []byte, ask
 	b = strconv.AppendInt(b, int64(status), 10)
 	b = append(b, `,"detail":`...)
 	detail, invalid := book.reword(p, cmp.Or(p.detail, m.detail, m.title))
-	if p.code == cloudlicenses.TenantNotFound && p.layer == cloudlicenses.LayerHost && asked != cloudlicenses.German {
+	if p.code == core.TenantNotFound && p.layer == core.LayerHost && asked != core.German {
 		detail += ": use " + urls.tenant
 	}
 	b = appendString(b, detail)
@@ -122,7 +122,7 @@ func appendProblem(b []byte, urls problemURLs, p *problem, requestID []byte, ask
 	b = append(b, requestID...)
 	b = append(b, `","retryable":`...)
 	b = strconv.AppendBool(b, m.retryable() || status == fasthttp.StatusRequestTimeout) // RFC 9110, 15.5.9
-	if p.layer != cloudlicenses.LayerNone {
+	if p.layer != core.LayerNone {
 		b = append(b, `,"layer":`...)
 		b = appendString(b, string(p.layer))
 	}

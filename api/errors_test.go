@@ -16,15 +16,15 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/api/body"
 	"github.com/cloudlicenses/cloudlicenses/api/guard"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/notify"
-	"github.com/cloudlicenses/cloudlicenses/platform"
-	"github.com/cloudlicenses/cloudlicenses/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/notify"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -93,8 +93,8 @@ func (c *call) refusal() string {
 
 func TestWholeProblem(t *testing.T) {
 	p := &problem{
-		code: cloudlicenses.SeatLimitReached, status: 408, layer: cloudlicenses.LayerRate, detail: "<why>", licenseID: "lic-1", remedy: "/here",
-		use:     &license.PlanUse{Plan: "free", Vendors: 1, MaxVendors: 2, Seats: 3, MaxSeats: cloudlicenses.Unlimited},
+		code: core.SeatLimitReached, status: 408, layer: core.LayerRate, detail: "<why>", licenseID: "lic-1", remedy: "/here",
+		use:     &license.PlanUse{Plan: "free", Vendors: 1, MaxVendors: 2, Seats: 3, MaxSeats: core.Unlimited},
 		invalid: []body.FieldError{{Pointer: "/a", Detail: "A"}, {Parameter: "b", Detail: "B"}, {Header: "c", Detail: "C"}},
 	}
 	general, _ := p.code.Public()
@@ -103,7 +103,7 @@ func TestWholeProblem(t *testing.T) {
 		"limits":{"plan":"free","vendors":{"limit":2,"in_use":1},"seats":{"limit":null,"in_use":3}},
 		"errors":[{"pointer":"/a","detail":"A"},{"parameter":"b","detail":"B"},{"header":"c","detail":"C"}]}`,
 		string(appendProblem(nil, tenantsCall().server.problemType, p, []byte("id"), "")))
-	require.Contains(t, string(appendProblem(nil, problemURLs{}, problemNoTenant, nil, cloudlicenses.German)), `"detail":"zu diesem Host gehört kein Mandant",`)
+	require.Contains(t, string(appendProblem(nil, problemURLs{}, problemNoTenant, nil, core.German)), `"detail":"zu diesem Host gehört kein Mandant",`)
 }
 
 func TestWhatRefusalsTell(t *testing.T) {
@@ -115,61 +115,61 @@ func TestWhatRefusalsTell(t *testing.T) {
 	signUp := func(err error) func(*call) { return func(c *call) { c.refuseSignUp(err, "/vendor") } }
 	failed := func(err error) func(*call) { return func(c *call) { c.fail(err) } }
 	refused := func(p *problem) func(*call) { return func(c *call) { c.refuse(p) } }
-	full := shard.Refusal{Code: cloudlicenses.PlanLimitExceeded, Detail: "full", Use: license.PlanUse{Plan: "free", MaxVendors: 1, MaxSeats: 2}}
+	full := shard.Refusal{Code: core.PlanLimitExceeded, Detail: "full", Use: license.PlanUse{Plan: "free", MaxVendors: 1, MaxSeats: 2}}
 	c := tenantsCall()
 	for i, row := range []struct {
-		vendor cloudlicenses.VendorID
+		vendor core.VendorID
 		send   func(*call)
 		want   string
 	}{
-		{"", changed(shard.Refusal{Code: cloudlicenses.Unauthenticated}), noSession},
-		{"", changed(shard.Refusal{Code: cloudlicenses.Unauthenticated, Detail: "why"}), `401 "detail":"why","code":"unauthenticated"` + realm},
-		{"", changed(shard.Refusal{Code: cloudlicenses.ForbiddenRole}), `403 "detail":"the role of the session's user does not allow this","code":"forbidden_role","layer":"scope"`},
-		{"", changed(shard.Refusal{Code: cloudlicenses.ForbiddenRole, Detail: "why"}), `403 "detail":"why","code":"forbidden_role"`},
-		{"", changed(shard.Refusal{Code: cloudlicenses.AlreadyExists, LicenseID: "lic-1"}), `409 "detail":"Already exists","code":"already_exists","license_id":"lic-1"`},
-		{"", changed(shard.Refusal{Code: cloudlicenses.LoginLocked, RetryAt: time.UnixMilli(1)}), `429 "detail":"Login locked","code":"login_locked" Retry-After: 1`},
+		{"", changed(shard.Refusal{Code: core.Unauthenticated}), noSession},
+		{"", changed(shard.Refusal{Code: core.Unauthenticated, Detail: "why"}), `401 "detail":"why","code":"unauthenticated"` + realm},
+		{"", changed(shard.Refusal{Code: core.ForbiddenRole}), `403 "detail":"the role of the session's user does not allow this","code":"forbidden_role","layer":"scope"`},
+		{"", changed(shard.Refusal{Code: core.ForbiddenRole, Detail: "why"}), `403 "detail":"why","code":"forbidden_role"`},
+		{"", changed(shard.Refusal{Code: core.AlreadyExists, LicenseID: "lic-1"}), `409 "detail":"Already exists","code":"already_exists","license_id":"lic-1"`},
+		{"", changed(shard.Refusal{Code: core.LoginLocked, RetryAt: time.UnixMilli(1)}), `429 "detail":"Login locked","code":"login_locked" Retry-After: 1`},
 		{"", changed(full), `402 "detail":"full","code":"plan_limit_exceeded","limits":{"plan":"free","vendors":{"limit":1,"in_use":0},"seats":{"limit":2,"in_use":0}}`},
 		{"v", changed(full), `402 "detail":"the customer's plan has no room for this: the customer needs a larger one","code":"plan_limit_exceeded"`},
-		{"", func(c *call) { c.changed(shard.Written{Applied: "g1:5"}, &shard.Refusal{Code: cloudlicenses.NotFound}) }, `404 "detail":"Not found","code":"not_found" X-Applied-Index: g1:5`},
-		{"", answered(shard.Refusal{Code: cloudlicenses.InvalidField}),
+		{"", func(c *call) { c.changed(shard.Written{Applied: "g1:5"}, &shard.Refusal{Code: core.NotFound}) }, `404 "detail":"Not found","code":"not_found" X-Applied-Index: g1:5`},
+		{"", answered(shard.Refusal{Code: core.InvalidField}),
 			`422 "detail":"the query has invalid parameters","code":"invalid_field","errors":[{"parameter":"cursor","detail":"is not a cursor of this list"}]`},
-		{"", answered(shard.Refusal{Code: cloudlicenses.InvalidField, Detail: cloudlicenses.WhyMissing.In("month")}),
+		{"", answered(shard.Refusal{Code: core.InvalidField, Detail: core.WhyMissing.In("month")}),
 			`422 "detail":"month: is missing","code":"invalid_field","errors":[{"parameter":"month","detail":"is missing"}]`},
-		{"", answered(shard.Refusal{Code: cloudlicenses.NotFound}), `404 "detail":"Not found","code":"not_found"`},
-		{"", changed(shard.Refusal{Code: cloudlicenses.InvalidField, Detail: cloudlicenses.WhyMissing.In("month")}),
+		{"", answered(shard.Refusal{Code: core.NotFound}), `404 "detail":"Not found","code":"not_found"`},
+		{"", changed(shard.Refusal{Code: core.InvalidField, Detail: core.WhyMissing.In("month")}),
 			`422 "detail":"month: is missing","code":"invalid_field","errors":[{"pointer":"/month","detail":"is missing"}]`},
-		{"", refused(&problem{code: cloudlicenses.MissingScope, detail: "why"}), `403 "detail":"why","code":"missing_scope"`},
+		{"", refused(&problem{code: core.MissingScope, detail: "why"}), `403 "detail":"why","code":"missing_scope"`},
 		{"", failed(shard.ErrTenantNotFound), `404 "detail":"no tenant of this host: use https://{tenant}.example.com","code":"tenant_not_found","layer":"host"`},
 		{"v", failed(shard.ErrTenantNotFound), `401 "detail":"the API key is not valid for a vendor","code":"unauthenticated","layer":"key"` + realm},
 		{"v", failed(io.EOF), `500 "detail":"the request failed; the log has its request_id","code":"internal"`},
-		{"", refused(&problem{code: cloudlicenses.TenantNotFound}), `404 "detail":"there is no such tenant","code":"tenant_not_found"`},
-		{"", refused(&problem{code: cloudlicenses.HostnameNotAllowed}), `403 "detail":"the API key is bound to hostnames, and the request has no X-Hostname","code":"hostname_not_allowed"`},
-		{"", refused(&problem{code: cloudlicenses.HostnameNotAllowed, detail: "why"}), `403 "detail":"why","code":"hostname_not_allowed"`},
-		{"", refused(&problem{code: cloudlicenses.ClientCertificateMismatch, layer: cloudlicenses.LayerCertificate, detail: "why"}),
-			`403 "detail":"why","code":"client_certificate_mismatch","layer":"` + string(cloudlicenses.LayerCertificate) + `" Connection: close`},
+		{"", refused(&problem{code: core.TenantNotFound}), `404 "detail":"there is no such tenant","code":"tenant_not_found"`},
+		{"", refused(&problem{code: core.HostnameNotAllowed}), `403 "detail":"the API key is bound to hostnames, and the request has no X-Hostname","code":"hostname_not_allowed"`},
+		{"", refused(&problem{code: core.HostnameNotAllowed, detail: "why"}), `403 "detail":"why","code":"hostname_not_allowed"`},
+		{"", refused(&problem{code: core.ClientCertificateMismatch, layer: core.LayerCertificate, detail: "why"}),
+			`403 "detail":"why","code":"client_certificate_mismatch","layer":"` + string(core.LayerCertificate) + `" Connection: close`},
 		{"", signUp(platform.ErrResolver), noDNS},
 		{"", func(c *call) { c.refuseVendor(platform.ErrResolver) }, noDNS},
 		{"", signUp(cluster.ErrNoLeader), `503 "detail":"no leader is reachable; nothing was done","code":"no_leader" Retry-After: 1`},
-		{"", signUp(&shard.Refusal{Code: cloudlicenses.RateLimited, Detail: "why"}), `429 "detail":"why","code":"rate_limited" Retry-After: 3600`},
-		{"", signUp(&shard.Refusal{Code: cloudlicenses.RegionUnavailable, Detail: cloudlicenses.WhyUnknown.In("region")}),
+		{"", signUp(&shard.Refusal{Code: core.RateLimited, Detail: "why"}), `429 "detail":"why","code":"rate_limited" Retry-After: 3600`},
+		{"", signUp(&shard.Refusal{Code: core.RegionUnavailable, Detail: core.WhyUnknown.In("region")}),
 			`409 "detail":"region: is unknown","code":"region_unavailable","errors":[{"pointer":"/vendor/region","detail":"is unknown"}]`},
-		{"", signUp(&shard.Refusal{Code: cloudlicenses.AlreadyExists, Detail: directory.DomainProved}),
+		{"", signUp(&shard.Refusal{Code: core.AlreadyExists, Detail: directory.DomainProved}),
 			`409 "detail":"another sign-up has proved before that the domain is its own: it belongs to that vendor","code":"already_exists"`},
-		{"", signUp(&shard.Refusal{Code: cloudlicenses.AlreadyExists, Detail: "domain"}),
+		{"", signUp(&shard.Refusal{Code: core.AlreadyExists, Detail: "domain"}),
 			`409 "detail":"the domain belongs to another vendor","code":"already_exists","errors":[{"pointer":"/company/domain","detail":"has a vendor already"}]`},
-		{"", signUp(&shard.Refusal{Code: cloudlicenses.AlreadyExists, Detail: "license_prefix"}),
+		{"", signUp(&shard.Refusal{Code: core.AlreadyExists, Detail: "license_prefix"}),
 			`409 "detail":"another vendor uses this license prefix","code":"already_exists","errors":[{"pointer":"/vendor/license_prefix","detail":"is taken: choose another one"}]`},
-		{"", signUp(&shard.Refusal{Code: cloudlicenses.AlreadyExists}),
+		{"", signUp(&shard.Refusal{Code: core.AlreadyExists}),
 			`409 "detail":"the vendor id is taken, or looks like one that is","code":"already_exists","errors":[{"pointer":"/vendor/id","detail":"is taken, or looks like one that is"}]`},
 		{"", func(c *call) { c.refuseIssuer(errProviderBusy) }, `503 "detail":"too many log-ins wait for the OpenID provider","code":"overloaded" Retry-After: 1`},
 		{"", func(c *call) { c.refuseIssuer(providerError(notify.ErrAddress)) },
 			`422 "detail":"the body has invalid fields","code":"invalid_field","errors":[{"pointer":"/issuer","detail":"is not at a public address"}]`},
-		{"", func(c *call) { c.refuseProvider(&shard.Refusal{Code: cloudlicenses.NotFound}) }, `404 "detail":"Not found","code":"not_found"`},
-		{"", refused(refusedLogin(&license.UserResult{Code: cloudlicenses.LoginLocked, LockedMillis: 1})),
+		{"", func(c *call) { c.refuseProvider(&shard.Refusal{Code: core.NotFound}) }, `404 "detail":"Not found","code":"not_found"`},
+		{"", refused(refusedLogin(&license.UserResult{Code: core.LoginLocked, LockedMillis: 1})),
 			`429 "detail":"too many attempts failed: wait, or ask for a new password","code":"login_locked" Retry-After: 1`},
-		{"", refused(refusedLogin(&license.UserResult{Code: cloudlicenses.Unauthenticated, NeedsCode: true})),
+		{"", refused(refusedLogin(&license.UserResult{Code: core.Unauthenticated, NeedsCode: true})),
 			`401 "detail":"the account has a second factor: send its code as totp","code":"unauthenticated","errors":[{"pointer":"/totp","detail":"is missing"}]` + realm},
-		{"", refused(refusedLogin(&license.UserResult{Code: cloudlicenses.NotFound, NeedsCode: true, NeedsSSO: true})), `404 "detail":"Not found","code":"not_found"`},
+		{"", refused(refusedLogin(&license.UserResult{Code: core.NotFound, NeedsCode: true, NeedsSSO: true})), `404 "detail":"Not found","code":"not_found"`},
 	} {
 		c.vendor = row.vendor
 		row.send(c)
@@ -180,7 +180,7 @@ func TestWhatRefusalsTell(t *testing.T) {
 	require.Equal(t, []any{noDNS, platform.ErrResolver}, []any{c.refusal(), c.err}, "the log has the cause")
 	c.ctx.Request.Header.Set("Authorization", "Bearer x")
 	c.route, c.key = &route{}, &license.Key{}
-	c.changed(shard.Written{}, &shard.Refusal{Code: cloudlicenses.Unauthenticated})
+	c.changed(shard.Written{}, &shard.Refusal{Code: core.Unauthenticated})
 	require.Equal(t, `401 "detail":"the API key is not known to the tenant: check LICENSE_API_KEY, or generate a new key","code":"unauthenticated"`+realm+`, error="invalid_token"`, c.refusal())
 	c.refuse(problemMetricsKey)
 	require.Equal(t, "no-store", string(c.ctx.Response.Header.Peek("Cache-Control")))
@@ -198,9 +198,9 @@ func TestRequestsThatCannotBeRead(t *testing.T) {
 		c.server.handleError(c.ctx, err)
 		require.Equal(t, want, c.refusal())
 	}
-	raw := c.server.refuseRaw(&guard.Refusal{Status: 431, Code: cloudlicenses.MalformedRequest, Detail: "why"})
+	raw := c.server.refuseRaw(&guard.Refusal{Status: 431, Code: core.MalformedRequest, Detail: "why"})
 	require.Regexp(t, `^HTTP/1.1 431 Request Header Fields Too Large\r\nDate: \w+, [\w :]+ GMT\r\nContent-Type: application/problem\+json\r\n`+
 		`Connection: close\r\nX-Request-Id: [-0-9a-f]{36}\r\nContent-Length: \d+\r\n\r\n\{.*"status":431,"detail":"why","code":"malformed_request".*\}$`, string(raw))
 	rows, _ := c.server.traffic.rows(c.server.traffic.latest.Load().current.began)
-	require.Equal(t, []*trafficRow{{Requests: 5, Refused: map[cloudlicenses.Code]int64{cloudlicenses.MalformedRequest: 4, cloudlicenses.BodyTooLarge: 1}}}, rows)
+	require.Equal(t, []*trafficRow{{Requests: 5, Refused: map[core.Code]int64{core.MalformedRequest: 4, core.BodyTooLarge: 1}}}, rows)
 }

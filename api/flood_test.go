@@ -12,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // clientAt returns an HTTP client whose connections come from a loopback address.
@@ -29,7 +29,7 @@ func TestFloodOfLogins(t *testing.T) {
 	var pools []*pool
 	for range 2 * flooded {
 		p := newPool(t, 1, 0)
-		p.newUser("ann", cloudlicenses.RoleOwner)
+		p.newUser("ann", core.RoleOwner)
 		pools = append(pools, p)
 	}
 	login := func(client *http.Client, p *pool, email, password string) int {

@@ -12,9 +12,9 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/api/guard"
-	"github.com/cloudlicenses/cloudlicenses/internal/panics"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/telemetry/panics"
 )
 
 // fasthttp speaks only HTTP/1.1. TLS connections that negotiated h2 are therefore handed to a
@@ -51,12 +51,12 @@ func (s *Server) newH2() *h2 {
 	h.server = &http.Server{
 		Handler:           s.recovering(http.HandlerFunc(s.handleH2)),
 		Protocols:         protocols,
-		ReadHeaderTimeout: cloudlicenses.HeaderTimeout,
+		ReadHeaderTimeout: core.HeaderTimeout,
 		IdleTimeout:       s.cfg.IdleTimeout,
-		MaxHeaderBytes:    cloudlicenses.MaxHeaderBytes,
+		MaxHeaderBytes:    core.MaxHeaderBytes,
 		HTTP2: &http.HTTP2Config{
 			MaxConcurrentStreams: maxStreams,
-			SendPingTimeout:      cloudlicenses.BodyTimeout,
+			SendPingTimeout:      core.BodyTimeout,
 			WriteByteTimeout:     guard.WriteTimeout,
 		},
 		ErrorLog: discardLog,
@@ -128,17 +128,17 @@ func (h *h2) shutdown(ctx context.Context) error {
 // handleH2 passes an HTTP/2 request to the common handler.
 func (s *Server) handleH2(w http.ResponseWriter, r *http.Request) {
 	// The body must arrive in time; the connection stays open for other streams.
-	_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(cloudlicenses.BodyTimeout))
+	_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(core.BodyTimeout))
 	refusal := guard.CheckTarget([]byte(r.RequestURI), []byte(r.Host))
 	switch {
 	case refusal != nil:
 		s.netCall(w, r).refuse(&problem{code: refusal.Code, status: refusal.Status, detail: refusal.Detail})
 		return
 	case len(r.Header["Authorization"]) > 1 || len(r.Header[headerIdempotency]) > 1:
-		s.netCall(w, r).refuse(&problem{code: cloudlicenses.MalformedRequest, detail: "Authorization and Idempotency-Key may be given once"})
+		s.netCall(w, r).refuse(&problem{code: core.MalformedRequest, detail: "Authorization and Idempotency-Key may be given once"})
 		return
 	case slices.ContainsFunc(r.Header[fasthttp.HeaderHost], func(host string) bool { return host != r.Host }): // RFC 9113, 8.3.1
-		s.netCall(w, r).refuse(&problem{code: cloudlicenses.MalformedRequest, detail: "the host field is not the :authority"})
+		s.netCall(w, r).refuse(&problem{code: core.MalformedRequest, detail: "the host field is not the :authority"})
 		return
 	}
 	r.Header.Del(fasthttp.HeaderHost)

@@ -24,8 +24,8 @@ import (
 	"golang.org/x/net/http2/hpack"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/api/guard"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // serveH2 starts a TLS port that supports HTTP/2. It runs until stop is called or the test
@@ -66,7 +66,7 @@ func TestStreamsSideBySide(t *testing.T) {
 	defer transport.CloseIdleConnections()
 	var group errgroup.Group
 	for i := range 8 {
-		key, _ := p.newKey(cloudlicenses.ScopeCheckout|cloudlicenses.ScopeReturn, time.Time{})
+		key, _ := p.newKey(core.ScopeCheckout|core.ScopeReturn, time.Time{})
 		user := fmt.Sprintf(`"user-%d"`, i)
 		send(t, live.edge, host, "POST", pathCheckout, `{"product_id":"cad","user":`+user+`}`, header{"Authorization", "Bearer " + key}).wants(t, 201, "")
 		group.Go(func() error {

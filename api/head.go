@@ -10,10 +10,10 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/api/guard"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -22,7 +22,7 @@ import (
 // Where no key is needed, a body can only be small.
 
 // heads are the readers of heads that came without their bodies.
-var heads = sync.Pool{New: func() any { return &headReader{buffered: bufio.NewReaderSize(nil, cloudlicenses.MaxHeaderBytes+512)} }}
+var heads = sync.Pool{New: func() any { return &headReader{buffered: bufio.NewReaderSize(nil, core.MaxHeaderBytes+512)} }}
 
 type headReader struct {
 	buffered *bufio.Reader
@@ -40,7 +40,7 @@ func (s *Server) byHead(conn net.Conn, head []byte) (maxBody int64, response []b
 	r.ctx.Response.Reset()
 	r.ctx.Init2(conn, quiet{}, false)
 	if r.ctx.Request.Header.Read(r.buffered) != nil {
-		return cloudlicenses.MaxOpenBodyBytes, nil, false // fasthttp answers what it can't read
+		return core.MaxOpenBodyBytes, nil, false // fasthttp answers what it can't read
 	}
 	if maxBody = s.admitBody(&r.ctx); maxBody > 0 {
 		return maxBody, nil, false
@@ -61,7 +61,7 @@ func (s *Server) byHead(conn net.Conn, head []byte) (maxBody int64, response []b
 func (s *Server) admitBody(ctx *fasthttp.RequestCtx) (maxBody int64) {
 	for _, row := range s.everywhere {
 		if row.path == string(ctx.Path()) {
-			return cloudlicenses.MaxOpenBodyBytes
+			return core.MaxOpenBodyBytes
 		}
 	}
 	start := time.Now()
@@ -71,12 +71,12 @@ func (s *Server) admitBody(ctx *fasthttp.RequestCtx) (maxBody int64) {
 		p := c.presents()
 		switch {
 		case p == nil && c.route.on.open():
-			return cloudlicenses.MaxOpenBodyBytes
+			return core.MaxOpenBodyBytes
 		case p == nil && c.couldFlood():
 			p = c.lookUp()
 		}
 		if p == nil {
-			return cloudlicenses.MaxBodyBytes
+			return core.MaxBodyBytes
 		}
 		c.refuse(p)
 	}
@@ -115,7 +115,7 @@ func (c *call) presents() *problem {
 // large, or one of many on its connection.
 func (c *call) couldFlood() bool {
 	g, length := guard.Of(c.ctx.Conn()), c.ctx.Request.Header.ContentLength()
-	return g != nil && g.Anonymous() && (g.Shared || length < 0 || length > cloudlicenses.MaxOpenBodyBytes)
+	return g != nil && g.Anonymous() && (g.Shared || length < 0 || length > core.MaxOpenBodyBytes)
 }
 
 // lookUp returns the problem of a key or session that is not valid. A tenant's own key that is revoked,
@@ -130,7 +130,7 @@ func (c *call) lookUp() *problem {
 		switch {
 		case errors.Is(err, shard.ErrTenantNotFound):
 			return problemNoTenant
-		case shard.RefusedWith(err, cloudlicenses.Unauthenticated):
+		case shard.RefusedWith(err, core.Unauthenticated):
 			return decided(facts.Code, facts.Layer, facts.Detail, "")
 		case shard.IsRefusal(err):
 			return nil

@@ -15,9 +15,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/api/guard"
-	"github.com/cloudlicenses/cloudlicenses/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
 )
 
 // TestRefusedByHead: what a request's head decides is answered before the body is there, in the
@@ -121,7 +121,7 @@ func TestH2RefusedByHead(t *testing.T) {
 	require.Equal(t, "HTTP/2.0", response.Proto)
 	text, err := io.ReadAll(response.Body)
 	require.NoError(t, err)
-	require.Contains(t, string(text), string(cloudlicenses.Unauthenticated))
+	require.Contains(t, string(text), string(core.Unauthenticated))
 }
 
 // TestLateRefusalsAreRecorded: refusals of a tenant's own keys are in its audit log, however the request
@@ -131,7 +131,7 @@ func TestLateRefusalsAreRecorded(t *testing.T) {
 	address, roots, _ := serveH2(t)
 	p := newPool(t, 5, 0)
 	overH2 := p.overH2(address, roots)
-	revoked, id := p.newKey(cloudlicenses.ScopeCheckout, time.Time{})
+	revoked, id := p.newKey(core.ScopeCheckout, time.Time{})
 	p.revoke(id)
 	elsewhere, _ := p.generate(p.admin(), `,"allowed_ip_ranges":["10.0.0.0/8"]`)
 	for _, c := range []struct {
@@ -206,7 +206,7 @@ func TestHowMuchBodyAHeadEarns(t *testing.T) {
 // TestKeyIsLookedUpBeforeALargeBody: one of more than 16 KiB, of unknown length, or on a connection with others.
 func TestKeyIsLookedUpBeforeALargeBody(t *testing.T) {
 	node, p := newProbe(t), newPool(t, 1, 0)
-	revoked, id := p.newKey(cloudlicenses.ScopeCheckout, time.Time{})
+	revoked, id := p.newKey(core.ScopeCheckout, time.Time{})
 	p.revoke(id)
 	v, _ := newVendor(t)
 	const small, large, chunked = 16 << 10, 16<<10 + 1, -1

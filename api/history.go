@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/cluster"
-	"github.com/cloudlicenses/cloudlicenses/internal/monitor"
+	"github.com/cloudlicenses/cloudlicenses/internal/telemetry/monitor"
 )
 
 // observeEvery is how often a node looks at the cluster. Elections are often over sooner.

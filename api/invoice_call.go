@@ -8,10 +8,10 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/invoicing"
-	"github.com/cloudlicenses/cloudlicenses/platform"
+	"github.com/cloudlicenses/cloudlicenses/internal/billing/invoicing"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -19,8 +19,8 @@ import (
 // same handlers.
 type invoiceCall struct {
 	shard   *shard.Shard
-	seller  cloudlicenses.VendorID // empty on a tenant's host
-	account cloudlicenses.TenantID // of the caller; empty on the admin address
+	seller  core.VendorID // empty on a tenant's host
+	account core.TenantID // of the caller; empty on the admin address
 	by      license.By
 	id      string // the path's
 	query   func(name string) (value string, given bool)
@@ -47,7 +47,7 @@ func (w fieldErrors) err() error {
 	if len(w) == 0 {
 		return nil
 	}
-	return &problem{code: cloudlicenses.InvalidField, detail: "the body has invalid fields", invalid: w}
+	return &problem{code: core.InvalidField, detail: "the body has invalid fields", invalid: w}
 }
 
 // call calls the handler, and turns the errors that are about parameters into problems.
@@ -57,8 +57,8 @@ func (handle invoiceHandler) call(ctx context.Context, c *invoiceCall) (any, err
 	switch {
 	case errors.Is(err, invoicing.ErrMonthRuns):
 		return nil, badParameter("period", invoicing.ErrMonthRuns.Error())
-	case errors.As(err, &refusal) && refusal.Code == cloudlicenses.InvalidField && refusal.Detail == "":
-		return nil, badParameter("cursor", words[cloudlicenses.WhyNotACursor])
+	case errors.As(err, &refusal) && refusal.Code == core.InvalidField && refusal.Detail == "":
+		return nil, badParameter("cursor", words[core.WhyNotACursor])
 	}
 	return reply, err
 }
@@ -109,7 +109,7 @@ func platformInvoiceRoutes() (routes []adminRoute) {
 func (r sellerRoute) serveAdmin(c *adminCall) (err error) {
 	ctx, args := c.r.Context(), c.r.URL.Query()
 	in := &invoiceCall{
-		shard: c.server.shard, seller: cloudlicenses.OperatorVendor, by: license.By{Platform: true, Address: c.address()}, id: c.r.PathValue("id"),
+		shard: c.server.shard, seller: core.OperatorVendor, by: license.By{Platform: true, Address: c.address()}, id: c.r.PathValue("id"),
 		query: func(name string) (string, bool) { return args.Get(name), args.Has(name) },
 	}
 	in.list.read = c.readOptions()

@@ -8,10 +8,10 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/billing"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/invoicing"
+	"github.com/cloudlicenses/cloudlicenses/internal/billing"
+	"github.com/cloudlicenses/cloudlicenses/internal/billing/invoicing"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -67,8 +67,8 @@ type invoiceBuyer struct {
 }
 
 type licenseOrder struct {
-	LicenseID     cloudlicenses.LicenseID `json:"license_id"`
-	PurchaseOrder string                  `json:"purchase_order"`
+	LicenseID     core.LicenseID `json:"license_id"`
+	PurchaseOrder string         `json:"purchase_order"`
 }
 
 type buyerTax struct {
@@ -121,13 +121,13 @@ var phoneDigits = regexp.MustCompile(`\d.*\d.*\d`)
 func (w *fieldErrors) party(member string, in invoiceParty) license.Party {
 	p, at := license.Party(in), member+"/"
 	w.check(p.Name == "" && in != (invoiceParty{}), at+"name", "is missing")
-	w.optional(at+"name", p.Name, cloudlicenses.MaxNameLength)
-	p.Street = w.lines(at+"street", p.Street, cloudlicenses.MaxNameLength, cloudlicenses.MaxStreetLines)
+	w.optional(at+"name", p.Name, core.MaxNameLength)
+	p.Street = w.lines(at+"street", p.Street, core.MaxNameLength, core.MaxStreetLines)
 	for _, f := range [...][2]string{{"postal_code", p.PostalCode}, {"city", p.City}, {"tax_number", p.TaxNumber}, {"contact", p.Contact}, {"phone", p.Phone}} {
-		w.optional(at+f[0], f[1], cloudlicenses.MaxReferenceLength)
+		w.optional(at+f[0], f[1], core.MaxReferenceLength)
 	}
 	p.Country = strings.ToUpper(p.Country)
-	w.check(p.Country != "" && !cloudlicenses.ValidCountry(p.Country), at+"country", "must be a country's code of ISO 3166-1 alpha-2, such as DE")
+	w.check(p.Country != "" && !core.ValidCountry(p.Country), at+"country", "must be a country's code of ISO 3166-1 alpha-2, such as DE")
 	p.VATID = w.parsed(at+"vat_id", p.VATID, func(typed string) (string, error) { return billing.ParseVATID(typed, p.Country) })
 	w.check(p.Country == "" && p.VATID != "", at+"country", "is missing: tax depends on it")
 	p.Email = w.contact(p.Email, at+"email")
@@ -137,7 +137,7 @@ func (w *fieldErrors) party(member string, in invoiceParty) license.Party {
 
 // taxRate parses a percentage.
 func (w *fieldErrors) taxRate(member string, sent json.RawMessage) int64 {
-	rate, err := cloudlicenses.ParseMoney(string(sent), "EUR") // two decimals, without a float
+	rate, err := core.ParseMoney(string(sent), "EUR") // two decimals, without a float
 	w.check(err != nil || rate.Minor >= 100*100, member, "must be a percentage below 100 with at most two decimals, such as 19 or 8.1")
 	return rate.Minor
 }
@@ -154,7 +154,7 @@ func (w *fieldErrors) payment(days *int64) license.PaymentTerms {
 	if days == nil {
 		return license.PaymentTerms{}
 	}
-	return license.PaymentTerms{Stated: true, Days: w.within(days, "payment_days", 0, cloudlicenses.MaxPaymentDays)}
+	return license.PaymentTerms{Stated: true, Days: w.within(days, "payment_days", 0, core.MaxPaymentDays)}
 }
 
 func showPayment(p license.PaymentTerms) *int64 {
@@ -166,22 +166,22 @@ func showPayment(p license.PaymentTerms) *int64 {
 
 func (in *invoiceSettings) read() (*license.SetInvoiceSettings, error) {
 	var w fieldErrors
-	set := &license.SetInvoiceSettings{Prefix: cloudlicenses.DefaultNumberPrefix, Settings: license.InvoiceSettings{
+	set := &license.SetInvoiceSettings{Prefix: core.DefaultNumberPrefix, Settings: license.InvoiceSettings{
 		Seller: w.party("seller", in.Seller), IBAN: w.parsed("iban", in.IBAN, billing.ParseIBAN), BIC: w.parsed("bic", in.BIC, billing.ParseBIC),
-		Note: w.lines("note", in.Note, cloudlicenses.MaxInvoiceNote, cloudlicenses.MaxNoteLines), Payment: w.payment(in.PaymentDays),
-		DraftDays: w.within(&in.DraftDays, "draft_days", 0, cloudlicenses.MaxDraftDays), InAdvance: in.InAdvance,
+		Note: w.lines("note", in.Note, core.MaxInvoiceNote, core.MaxNoteLines), Payment: w.payment(in.PaymentDays),
+		DraftDays: w.within(&in.DraftDays, "draft_days", 0, core.MaxDraftDays), InAdvance: in.InAdvance,
 	}}
 	if in.Prefix != nil {
 		set.Prefix = *in.Prefix
-		w.check(!cloudlicenses.ValidNumberPrefix(set.Prefix), "number_prefix", words[cloudlicenses.WhyNotANumberPrefix])
+		w.check(!core.ValidNumberPrefix(set.Prefix), "number_prefix", words[core.WhyNotANumberPrefix])
 	}
 	if in.First != nil {
-		set.First = w.within(in.First, "first_number", 1, cloudlicenses.MaxFirstNumber)
+		set.First = w.within(in.First, "first_number", 1, core.MaxFirstNumber)
 	}
 	if in.TaxRate != nil {
 		tax := license.Tax{Category: string(billing.TaxStandard), Rate: w.taxRate("tax_rate", *in.TaxRate)}
 		if tax.Rate == 0 {
-			tax.Category, tax.Note = string(billing.TaxExempt), w.optional("tax_note", in.TaxNote, cloudlicenses.MaxNameLength)
+			tax.Category, tax.Note = string(billing.TaxExempt), w.optional("tax_note", in.TaxNote, core.MaxNameLength)
 		}
 		w.check(in.Seller.Country == "" && in.Seller.VATID == "", "seller/country", "is missing: tax depends on it")
 		set.Settings.Tax = tax
@@ -223,18 +223,18 @@ func (c *invoiceCall) setSettings(ctx context.Context) (any, error) {
 func (in *invoiceBuyer) read() (*license.Buyer, error) {
 	var w fieldErrors
 	b := &license.Buyer{
-		Party: w.party("buyer", in.Buyer), Reference: w.optional("reference", in.Reference, cloudlicenses.MaxReferenceLength), Language: in.Language,
-		PurchaseOrder: w.optional("purchase_order", in.PurchaseOrder, cloudlicenses.MaxReferenceLength), Payment: w.payment(in.PaymentDays),
+		Party: w.party("buyer", in.Buyer), Reference: w.optional("reference", in.Reference, core.MaxReferenceLength), Language: in.Language,
+		PurchaseOrder: w.optional("purchase_order", in.PurchaseOrder, core.MaxReferenceLength), Payment: w.payment(in.PaymentDays),
 	}
 	w.check(!validInvoiceLanguage(in.Language), "language", wrongInvoiceLanguage)
-	if len(in.Orders) > cloudlicenses.MaxLicenseOrders {
-		return nil, invalid("/license_orders", "must have at most "+strconv.Itoa(cloudlicenses.MaxLicenseOrders)+" entries")
+	if len(in.Orders) > core.MaxLicenseOrders {
+		return nil, invalid("/license_orders", "must have at most "+strconv.Itoa(core.MaxLicenseOrders)+" entries")
 	}
-	seen := make(map[cloudlicenses.LicenseID]bool)
+	seen := make(map[core.LicenseID]bool)
 	for i, o := range in.Orders {
 		at := "license_orders/" + strconv.Itoa(i)
-		w.check(cloudlicenses.ValidateID(string(o.LicenseID)) != nil || seen[o.LicenseID], at+"/license_id", "must be the id of a license, once in the list")
-		if seen[o.LicenseID] = true; w.optional(at+"/purchase_order", o.PurchaseOrder, cloudlicenses.MaxReferenceLength) != "" {
+		w.check(core.ValidateID(string(o.LicenseID)) != nil || seen[o.LicenseID], at+"/license_id", "must be the id of a license, once in the list")
+		if seen[o.LicenseID] = true; w.optional(at+"/purchase_order", o.PurchaseOrder, core.MaxReferenceLength) != "" {
 			b.Orders = append(b.Orders, license.LicenseOrder(o))
 		}
 	}
@@ -260,7 +260,7 @@ func (w *fieldErrors) buyerTax(in *buyerTax) (tax license.Tax) {
 		return tax
 	}
 	w.check(len(*w) == known && tax.Rate != 0, "tax/rate", "must be 0 if no tax is charged")
-	tax.Note = w.optional("tax/note", in.Note, cloudlicenses.MaxNameLength)
+	tax.Note = w.optional("tax/note", in.Note, core.MaxNameLength)
 	return tax
 }
 

@@ -10,9 +10,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/billing"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/billing"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func always(s string) func() string { return func() string { return s } }
@@ -166,7 +166,7 @@ func TestWrongInvoiceTerms(t *testing.T) {
 		{settings, `{"tax_rate":19}`, "/seller/country"},
 		{settings, `{` + testSeller + `,"tax_rate":19.005}`, "/tax_rate"},
 		{settings, `{` + testSeller + `,"tax_rate":"19"}`, "/tax_rate"},
-		{settings, fmt.Sprintf(`{"draft_days":%d}`, cloudlicenses.MaxDraftDays+1), "/draft_days"},
+		{settings, fmt.Sprintf(`{"draft_days":%d}`, core.MaxDraftDays+1), "/draft_days"},
 		{settings, `{"seller":{"city":"Ulm"}}`, "/seller/name"},
 		{buyer, `{"buyer":{"name":"B","country":"DE","vat_id":"DE12345678"}}`, "/buyer/vat_id"},
 		{buyer, `{"buyer":{"name":"B","country":"Germany"}}`, "/buyer/country"},
@@ -188,11 +188,11 @@ func TestWrongInvoiceTerms(t *testing.T) {
 func TestPlatformInvoiceRoutes(t *testing.T) {
 	unique := newUUID(time.Now())
 	tenant, period := fmt.Sprintf("own%x", unique[8:]), (thisMonth() - 1).String()
-	own := &pool{t: t, tenant: cloudlicenses.OperatorVendor.Account()}
+	own := &pool{t: t, tenant: core.OperatorVendor.Account()}
 	adminDo(t, "POST", "/v1/tenants", `{"id":"`+tenant+`"}`).wants(t, 201, "")
 	adminDo(t, "PUT", "/v1/billing/buyer?customer="+tenant, `{`+testBuyer+`}`).wants(t, 200, "")
 	own.key, _ = own.newKey(0, time.Time{})
-	own.newLicense(generation(cloudlicenses.TenantID(tenant), "cad", "/customer/crm_account_id", `"`+tenant+`"`,
+	own.newLicense(generation(core.TenantID(tenant), "cad", "/customer/crm_account_id", `"`+tenant+`"`,
 		"/contract/start_date", `"`+period+`-01"`, "/contract/end_date", `"2099-12-31"`)).wants(t, 201, "")
 	id := ""
 	for _, draft := range asList(adminDo(t, "GET", "/v1/billing/drafts?period="+period, "").wants(t, 200, "").body["items"]) {
@@ -272,7 +272,7 @@ func TestLimitsOfInvoiceTerms(t *testing.T) {
 	}
 	var many invoiceBuyer
 	for i := range 2001 {
-		many.Orders = append(many.Orders, licenseOrder{LicenseID: cloudlicenses.LicenseID(fmt.Sprint("lic-", i))})
+		many.Orders = append(many.Orders, licenseOrder{LicenseID: core.LicenseID(fmt.Sprint("lic-", i))})
 	}
 	_, err := many.read()
 	require.Equal(t, "license_orders", faultsOf(t, err))

@@ -4,32 +4,32 @@ import (
 	"cmp"
 	"encoding/json"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/billing"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/invoicing"
+	"github.com/cloudlicenses/cloudlicenses/internal/billing"
+	"github.com/cloudlicenses/cloudlicenses/internal/billing/invoicing"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // shownInvoice is an invoice, credit note or draft in replies.
 type shownInvoice struct {
-	ID           string                 `json:"invoice_id"`
-	Number       *string                `json:"number"`
-	Kind         billing.InvoiceKind    `json:"kind"`
-	State        billing.InvoiceState   `json:"state"`
-	Draft        bool                   `json:"draft"`
-	Voids        *string                `json:"voids"`
-	VoidsNumber  *string                `json:"voids_number"`
-	VoidReason   *string                `json:"void_reason"`
-	VendorID     cloudlicenses.VendorID `json:"vendor_id"`
-	CustomerName string                 `json:"customer_name"`
-	Period       string                 `json:"period"`
-	CRMAccount   *string                `json:"crm_account_id"`
-	TenantID     cloudlicenses.TenantID `json:"tenant_id,omitempty"`
-	Lines        []shownInvoiceLine     `json:"line_items"`
-	Total        json.Number            `json:"total"`
-	Currency     cloudlicenses.Currency `json:"currency"`
-	Tax          *shownInvoiceTax       `json:"tax"`
-	TotalWithTax json.Number            `json:"total_with_tax"`
+	ID           string               `json:"invoice_id"`
+	Number       *string              `json:"number"`
+	Kind         billing.InvoiceKind  `json:"kind"`
+	State        billing.InvoiceState `json:"state"`
+	Draft        bool                 `json:"draft"`
+	Voids        *string              `json:"voids"`
+	VoidsNumber  *string              `json:"voids_number"`
+	VoidReason   *string              `json:"void_reason"`
+	VendorID     core.VendorID        `json:"vendor_id"`
+	CustomerName string               `json:"customer_name"`
+	Period       string               `json:"period"`
+	CRMAccount   *string              `json:"crm_account_id"`
+	TenantID     core.TenantID        `json:"tenant_id,omitempty"`
+	Lines        []shownInvoiceLine   `json:"line_items"`
+	Total        json.Number          `json:"total"`
+	Currency     core.Currency        `json:"currency"`
+	Tax          *shownInvoiceTax     `json:"tax"`
+	TotalWithTax json.Number          `json:"total_with_tax"`
 
 	IssueDate     string        `json:"issue_date"`
 	DueDate       *string       `json:"due_date"`
@@ -49,21 +49,21 @@ type shownInvoice struct {
 }
 
 type shownInvoiceLine struct {
-	Description   string                  `json:"description"`
-	Amount        json.Number             `json:"amount"`
-	UnitPrice     json.Number             `json:"unit_price,omitempty"`
-	Quantity      int64                   `json:"quantity"`
-	Kind          string                  `json:"kind"`
-	LicenseID     cloudlicenses.LicenseID `json:"license_id,omitempty"`
-	ProductID     cloudlicenses.ProductID `json:"product_id,omitempty"`
-	ProductName   string                  `json:"product_name,omitempty"`
-	Seats         *int64                  `json:"seats,omitempty"`
-	Start         string                  `json:"period_start"`
-	End           string                  `json:"period_end"`
-	PurchaseOrder string                  `json:"purchase_order,omitempty"`
-	Unit          string                  `json:"overage_unit,omitempty"`
-	Revenue       json.Number             `json:"revenue,omitempty"`
-	Rate          json.Number             `json:"rate,omitempty"`
+	Description   string         `json:"description"`
+	Amount        json.Number    `json:"amount"`
+	UnitPrice     json.Number    `json:"unit_price,omitempty"`
+	Quantity      int64          `json:"quantity"`
+	Kind          string         `json:"kind"`
+	LicenseID     core.LicenseID `json:"license_id,omitempty"`
+	ProductID     core.ProductID `json:"product_id,omitempty"`
+	ProductName   string         `json:"product_name,omitempty"`
+	Seats         *int64         `json:"seats,omitempty"`
+	Start         string         `json:"period_start"`
+	End           string         `json:"period_end"`
+	PurchaseOrder string         `json:"purchase_order,omitempty"`
+	Unit          string         `json:"overage_unit,omitempty"`
+	Revenue       json.Number    `json:"revenue,omitempty"`
+	Rate          json.Number    `json:"rate,omitempty"`
 }
 
 type shownInvoiceTax struct {
@@ -74,20 +74,20 @@ type shownInvoiceTax struct {
 }
 
 type shownInvoiceDelivery struct {
-	State    cloudlicenses.DeliveryState `json:"state"`
-	Attempts int64                       `json:"attempts"`
-	Status   *int64                      `json:"status_code"`
-	Error    *string                     `json:"error"`
-	Tried    *string                     `json:"last_attempt_at"`
-	Next     *string                     `json:"next_attempt_at"`
+	State    core.DeliveryState `json:"state"`
+	Attempts int64              `json:"attempts"`
+	Status   *int64             `json:"status_code"`
+	Error    *string            `json:"error"`
+	Tried    *string            `json:"last_attempt_at"`
+	Next     *string            `json:"next_attempt_at"`
 }
 
 type shownInvoiceSum struct {
-	Currency     cloudlicenses.Currency `json:"currency"`
-	Count        int64                  `json:"count"`
-	Total        json.Number            `json:"total"`
-	Tax          json.Number            `json:"tax"`
-	TotalWithTax json.Number            `json:"total_with_tax"`
+	Currency     core.Currency `json:"currency"`
+	Count        int64         `json:"count"`
+	Total        json.Number   `json:"total"`
+	Tax          json.Number   `json:"tax"`
+	TotalWithTax json.Number   `json:"total_with_tax"`
 }
 
 // taxCategories has the API's name of each.
@@ -160,7 +160,7 @@ func showInvoiceLine(v *license.Invoice, l *license.InvoiceLine, printed *billin
 	if f.ProductID != "" {
 		shown.Seats = &f.Seats
 	}
-	if f.Unit != cloudlicenses.UnitUse {
+	if f.Unit != core.UnitUse {
 		shown.Unit = f.Unit.Noun()
 	}
 	if printed.Kind == billing.LineShare {

@@ -8,46 +8,46 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/accounts"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/accounts"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
 // keyRoutes returns the routes for a tenant's API keys.
 func keyRoutes() []route {
 	return []route{
-		{method: "GET", path: "/api/v1/keys", name: "keys", on: forUsers, action: cloudlicenses.ActViewKeys, handle: (*call).serveKeys},
-		{method: "GET", path: "/api/v1/keys/limited", name: "keys_limited", on: forUsers, action: cloudlicenses.ActViewKeys, handle: (*call).serveLimitedKeys},
-		{method: "POST", path: "/api/v1/keys/generate", name: "key_generate", on: forUsers, action: cloudlicenses.ActManageKeys, handle: (*call).serveGenerateKey},
-		{method: "POST", path: "/api/v1/keys/{id}/restrictions", name: "key_restrict", on: forUsers, action: cloudlicenses.ActManageKeys, handle: (*call).serveRestrictKey},
-		{method: "POST", path: "/api/v1/keys/{id}/rotate", name: "key_rotate", on: forUsers, action: cloudlicenses.ActManageKeys, handle: (*call).serveRotateKey},
-		{method: "POST", path: "/api/v1/keys/{id}/revoke", name: "key_revoke", on: forUsers, action: cloudlicenses.ActManageKeys, handle: (*call).serveRevokeKey},
+		{method: "GET", path: "/api/v1/keys", name: "keys", on: forUsers, action: core.ActViewKeys, handle: (*call).serveKeys},
+		{method: "GET", path: "/api/v1/keys/limited", name: "keys_limited", on: forUsers, action: core.ActViewKeys, handle: (*call).serveLimitedKeys},
+		{method: "POST", path: "/api/v1/keys/generate", name: "key_generate", on: forUsers, action: core.ActManageKeys, handle: (*call).serveGenerateKey},
+		{method: "POST", path: "/api/v1/keys/{id}/restrictions", name: "key_restrict", on: forUsers, action: core.ActManageKeys, handle: (*call).serveRestrictKey},
+		{method: "POST", path: "/api/v1/keys/{id}/rotate", name: "key_rotate", on: forUsers, action: core.ActManageKeys, handle: (*call).serveRotateKey},
+		{method: "POST", path: "/api/v1/keys/{id}/revoke", name: "key_revoke", on: forUsers, action: core.ActManageKeys, handle: (*call).serveRevokeKey},
 	}
 }
 
 // shownKey is a key in lists: without its text or a hash of it.
 type shownKey struct {
-	ID         cloudlicenses.KeyID `json:"key_id"`
-	AppName    string              `json:"app_name"`
-	AppType    string              `json:"app_type"`
-	Status     string              `json:"status"` // active, expired, revoked
-	Scopes     []string            `json:"scopes"`
-	CreatedAt  *string             `json:"created_at"`
-	ExpiresAt  *string             `json:"expires_at"`
-	RevokedAt  *string             `json:"revoked_at"`
-	RotatedAt  *string             `json:"rotated_at"`
-	Previous   *string             `json:"previous_valid_until"` // latest of the old secrets
-	LastUsedAt *string             `json:"last_used_at"`
-	Metadata   json.RawMessage     `json:"metadata"`
-	Hostnames  []string            `json:"allowed_hostnames"`
-	Networks   []string            `json:"allowed_ip_ranges"`
-	MTLS       bool                `json:"require_mtls"`
-	CertName   string              `json:"client_cert_cn"`
-	CertSAN    string              `json:"client_cert_san"`
-	PerMinute  *int64              `json:"checkouts_per_minute"` // null: no limit
-	PerHour    *int64              `json:"requests_per_hour"`    // null: no limit
+	ID         core.KeyID      `json:"key_id"`
+	AppName    string          `json:"app_name"`
+	AppType    string          `json:"app_type"`
+	Status     string          `json:"status"` // active, expired, revoked
+	Scopes     []string        `json:"scopes"`
+	CreatedAt  *string         `json:"created_at"`
+	ExpiresAt  *string         `json:"expires_at"`
+	RevokedAt  *string         `json:"revoked_at"`
+	RotatedAt  *string         `json:"rotated_at"`
+	Previous   *string         `json:"previous_valid_until"` // latest of the old secrets
+	LastUsedAt *string         `json:"last_used_at"`
+	Metadata   json.RawMessage `json:"metadata"`
+	Hostnames  []string        `json:"allowed_hostnames"`
+	Networks   []string        `json:"allowed_ip_ranges"`
+	MTLS       bool            `json:"require_mtls"`
+	CertName   string          `json:"client_cert_cn"`
+	CertSAN    string          `json:"client_cert_san"`
+	PerMinute  *int64          `json:"checkouts_per_minute"` // null: no limit
+	PerHour    *int64          `json:"requests_per_hour"`    // null: no limit
 }
 
 func (s *Server) showKey(k *license.KeyState) shownKey {
@@ -88,15 +88,15 @@ func limitOrNone(limit int64) *int64 {
 
 // handedOut is the reply that contains a key's text. It is never shown again.
 type handedOut struct {
-	ID        cloudlicenses.KeyID `json:"key_id"`
-	APIKey    string              `json:"api_key"`
-	TenantURL string              `json:"tenant_url"`
-	Scopes    []string            `json:"scopes"`
-	ExpiresAt *string             `json:"expires_at"`
-	CreatedAt *string             `json:"created_at"`
-	RotatedAt *string             `json:"rotated_at,omitempty"`
-	Previous  *string             `json:"previous_valid_until,omitempty"`
-	Snippet   snippet             `json:"integration_snippet"`
+	ID        core.KeyID `json:"key_id"`
+	APIKey    string     `json:"api_key"`
+	TenantURL string     `json:"tenant_url"`
+	Scopes    []string   `json:"scopes"`
+	ExpiresAt *string    `json:"expires_at"`
+	CreatedAt *string    `json:"created_at"`
+	RotatedAt *string    `json:"rotated_at,omitempty"`
+	Previous  *string    `json:"previous_valid_until,omitempty"`
+	Snippet   snippet    `json:"integration_snippet"`
 }
 
 // snippet is the configuration for an application, in both common forms.
@@ -177,7 +177,7 @@ func (c *call) serveRestrictKey() {
 		return
 	}
 	var w fieldErrors
-	restrict := &license.RestrictKey{By: c.by(), ID: cloudlicenses.KeyID(c.pathID)}
+	restrict := &license.RestrictKey{By: c.by(), ID: core.KeyID(c.pathID)}
 	restrict.Restrictions, restrict.Set = in.restrictions(&w)
 	if c.site.vendors {
 		in.ofVendorKey(&w)
@@ -204,7 +204,7 @@ func (c *call) completeCertificate(in *restrictionsRequest) bool {
 		return true
 	}
 	// The page begins just before the key: it is sorted by id.
-	query := &license.ListKeys{Cursor: string(c.pathID[:len(c.pathID)-1]), Limit: cloudlicenses.MaxListLimit}
+	query := &license.ListKeys{Cursor: string(c.pathID[:len(c.pathID)-1]), Limit: core.MaxListLimit}
 	list, _, err := shard.Read(c.context(), c.server.shard, c.tenant, license.QueryKeys, query, shard.ReadOptions{Linearizable: true})
 	if !c.changed(shard.Written{}, err) {
 		return false
@@ -236,10 +236,10 @@ func (c *call) serveRotateKey() {
 	if !c.decodeOptional(&in) {
 		return
 	}
-	overlap := cloudlicenses.DefaultKeyOverlap
+	overlap := core.DefaultKeyOverlap
 	var w fieldErrors
 	if in.Overlap != nil {
-		limit := int64(cloudlicenses.MaxKeyOverlap / time.Second)
+		limit := int64(core.MaxKeyOverlap / time.Second)
 		w.check(*in.Overlap < 0 || *in.Overlap > limit, "overlap_seconds", "must be 0 to "+strconv.FormatInt(limit, 10))
 		overlap = time.Duration(*in.Overlap) * time.Second
 	}
@@ -247,7 +247,7 @@ func (c *call) serveRotateKey() {
 		return
 	}
 	text := secrets.NewAPIKey(c.tenant)
-	result, written, err := accounts.RotateKey(c.context(), c.server.shard, c.tenant, c.by(), cloudlicenses.KeyID(c.pathID), text, overlap)
+	result, written, err := accounts.RotateKey(c.context(), c.server.shard, c.tenant, c.by(), core.KeyID(c.pathID), text, overlap)
 	if c.changed(written, err) {
 		c.send(fasthttp.StatusOK, c.handOut(&result.Key, text))
 	}
@@ -261,7 +261,7 @@ func (c *call) serveRevokeKey() {
 	if !c.decodeOptional(&in) {
 		return
 	}
-	revoke := &license.RevokeKey{By: c.by(), ID: cloudlicenses.KeyID(c.pathID), ReleaseLeases: in.ReleaseLeases}
+	revoke := &license.RevokeKey{By: c.by(), ID: core.KeyID(c.pathID), ReleaseLeases: in.ReleaseLeases}
 	if result, ok := do(c, license.OpRevokeKey, revoke); ok {
 		c.send(fasthttp.StatusOK, c.server.showKey(&result.Key))
 	}
@@ -289,10 +289,10 @@ const defaultAppType = "desktop"
 
 // key returns the requested key, created at now. Errors are added to w.
 func (r *keyRequest) key(w *fieldErrors, now time.Time) license.Key {
-	key := license.Key{AppType: defaultAppType, Scopes: cloudlicenses.ScopeCheckout | cloudlicenses.ScopeReturn, CreatedMillis: now.UnixMilli()}
+	key := license.Key{AppType: defaultAppType, Scopes: core.ScopeCheckout | core.ScopeReturn, CreatedMillis: now.UnixMilli()}
 	if w.check(r.AppName == nil, "app_name", "is missing"); r.AppName != nil {
 		key.AppName = *r.AppName
-		w.check(!validAppName(key.AppName), "app_name", "must be 1 to "+strconv.Itoa(cloudlicenses.MaxAppNameLength)+" characters without control characters, which can be invisible")
+		w.check(!validAppName(key.AppName), "app_name", "must be 1 to "+strconv.Itoa(core.MaxAppNameLength)+" characters without control characters, which can be invisible")
 	}
 	if r.AppType != nil {
 		key.AppType = *r.AppType
@@ -302,19 +302,19 @@ func (r *keyRequest) key(w *fieldErrors, now time.Time) license.Key {
 		key.Scopes = 0
 		w.check(len(*r.Scopes) == 0, "scopes", "must name a scope: license:checkout, license:return, metrics:read")
 		for i, name := range *r.Scopes {
-			scope, known := cloudlicenses.ParseScope(name)
+			scope, known := core.ParseScope(name)
 			w.check(!known, "scopes/"+strconv.Itoa(i), "must be license:checkout, license:return or metrics:read")
 			key.Scopes |= scope
 		}
 	}
 	if r.Days != nil {
-		w.check(*r.Days < 1 || *r.Days > cloudlicenses.MaxKeyDays, "expires_in_days", "must be 1 to "+strconv.Itoa(cloudlicenses.MaxKeyDays))
-		key.ExpiresMillis = now.Add(time.Duration(min(*r.Days, cloudlicenses.MaxKeyDays)) * 24 * time.Hour).UnixMilli()
+		w.check(*r.Days < 1 || *r.Days > core.MaxKeyDays, "expires_in_days", "must be 1 to "+strconv.Itoa(core.MaxKeyDays))
+		key.ExpiresMillis = now.Add(time.Duration(min(*r.Days, core.MaxKeyDays)) * 24 * time.Hour).UnixMilli()
 	}
 	if r.Metadata != nil {
 		key.Metadata = *r.Metadata
-		w.check(key.Metadata[0] != '{' || len(key.Metadata) > cloudlicenses.MaxMetadataBytes, "metadata",
-			"must be an object of at most "+strconv.Itoa(cloudlicenses.MaxMetadataBytes)+" bytes")
+		w.check(key.Metadata[0] != '{' || len(key.Metadata) > core.MaxMetadataBytes, "metadata",
+			"must be an object of at most "+strconv.Itoa(core.MaxMetadataBytes)+" bytes")
 	}
 	restrictions, set := r.restrictions(w)
 	key.Restrictions = accounts.DefaultRestrictions()
@@ -331,5 +331,5 @@ func (r *keyRequest) key(w *fieldErrors, now time.Time) license.Key {
 
 func validAppName(name string) bool {
 	n := utf8.RuneCountInString(name)
-	return n >= 1 && n <= cloudlicenses.MaxAppNameLength && cloudlicenses.ValidName(name)
+	return n >= 1 && n <= core.MaxAppNameLength && core.ValidName(name)
 }

@@ -3,19 +3,19 @@ package api
 import (
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // limitedKey is a key whose checkouts a rate limit refuses.
 type limitedKey struct {
-	ID      cloudlicenses.KeyID `json:"key_id"`
-	AppName string              `json:"app_name"`
-	Policy  string              `json:"policy"` // as in the RateLimit-Policy header
-	Limit   int64               `json:"limit"`
-	Refused int64               `json:"refused_checkouts"`
-	Since   *string             `json:"since"`
-	Last    *string             `json:"last_refused_at"`
+	ID      core.KeyID `json:"key_id"`
+	AppName string     `json:"app_name"`
+	Policy  string     `json:"policy"` // as in the RateLimit-Policy header
+	Limit   int64      `json:"limit"`
+	Refused int64      `json:"refused_checkouts"`
+	Since   *string    `json:"since"`
+	Last    *string    `json:"last_refused_at"`
 }
 
 func showLimitedKey(k *license.LimitedKey) limitedKey {

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // restrictionsRequest is the body of POST /api/v1/keys/{id}/restrictions, and part of that of
@@ -33,17 +33,17 @@ const (
 func (r *restrictionsRequest) restrictions(w *fieldErrors) (out license.Restrictions, set license.Restricted) {
 	if r.Hostnames != nil {
 		set |= license.RestrictHostnames
-		w.check(len(*r.Hostnames) > cloudlicenses.MaxKeyHostnames, "allowed_hostnames", "must be at most "+strconv.Itoa(cloudlicenses.MaxKeyHostnames))
+		w.check(len(*r.Hostnames) > core.MaxKeyHostnames, "allowed_hostnames", "must be at most "+strconv.Itoa(core.MaxKeyHostnames))
 		for i, text := range *r.Hostnames {
 			w.check(!validHostname(text), "allowed_hostnames/"+strconv.Itoa(i), "must be a name of at most "+strconv.Itoa(maxHostnameLength)+" bytes without control characters")
-			if name := cloudlicenses.LowerHostname(text); !slices.Contains(out.Hostnames, name) {
+			if name := core.LowerHostname(text); !slices.Contains(out.Hostnames, name) {
 				out.Hostnames = append(out.Hostnames, name)
 			}
 		}
 	}
 	if r.Networks != nil {
 		set |= license.RestrictNetworks
-		w.check(len(*r.Networks) > cloudlicenses.MaxKeyNetworks, "allowed_ip_ranges", "must be at most "+strconv.Itoa(cloudlicenses.MaxKeyNetworks))
+		w.check(len(*r.Networks) > core.MaxKeyNetworks, "allowed_ip_ranges", "must be at most "+strconv.Itoa(core.MaxKeyNetworks))
 		for i, text := range *r.Networks {
 			network, ok := parseNetwork(text)
 			w.check(!ok, "allowed_ip_ranges/"+strconv.Itoa(i), "must be an IPv4 or IPv6 network, such as 10.0.0.0/8, or an address")
@@ -65,7 +65,7 @@ func (r *restrictionsRequest) restrictions(w *fieldErrors) (out license.Restrict
 			san, kind := parseSAN(*r.CertSAN)
 			out.CertSAN = san
 			w.check(!out.CertRequired, "client_cert_san", "needs require_mtls to be true")
-			w.check(kind == sanNone, "client_cert_san", "must be a DNS name, an email address or a URI, of at most "+strconv.Itoa(cloudlicenses.MaxCertSANLength)+" characters of ASCII")
+			w.check(kind == sanNone, "client_cert_san", "must be a DNS name, an email address or a URI, of at most "+strconv.Itoa(core.MaxCertSANLength)+" characters of ASCII")
 		}
 	}
 	out.CheckoutsPerMinute, set = rateLimit(w, r.PerMinute, "checkouts_per_minute", set, license.RestrictMinute)
@@ -77,7 +77,7 @@ func rateLimit(w *fieldErrors, limit *int64, member string, set, bit license.Res
 	if limit == nil {
 		return 0, set
 	}
-	w.check(*limit < 1 || *limit > cloudlicenses.MaxRateLimit, member, "must be 1 to "+strconv.Itoa(cloudlicenses.MaxRateLimit))
+	w.check(*limit < 1 || *limit > core.MaxRateLimit, member, "must be 1 to "+strconv.Itoa(core.MaxRateLimit))
 	return *limit, set | bit
 }
 

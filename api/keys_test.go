@@ -19,15 +19,15 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/internal/shardtest"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/shardtest"
 )
 
 // admin opens a session of the tenant's owner.
 func (p *pool) admin() string {
 	p.t.Helper()
-	return p.newSession(p.newUser("ann", cloudlicenses.RoleOwner))
+	return p.newSession(p.newUser("ann", core.RoleOwner))
 }
 
 // with checks a seat out by another key.
@@ -132,15 +132,15 @@ func TestGenerateKeyBodies(t *testing.T) {
 		r := p.as(session, "POST", "/api/v1/keys/generate", body).wants(t, 422, "invalid_field")
 		require.Equal(t, pointer, r.body["errors"].([]any)[0].(map[string]any)["pointer"], body)
 	}
-	names, networks := make([]string, cloudlicenses.MaxKeyHostnames), make([]string, cloudlicenses.MaxKeyNetworks)
+	names, networks := make([]string, core.MaxKeyHostnames), make([]string, core.MaxKeyNetworks)
 	for i := range names {
 		names[i] = fmt.Sprintf(`"ws-%d"`, i)
 	}
 	for i := range networks {
 		networks[i] = fmt.Sprintf(`"10.0.%d.0/24"`, i)
 	}
-	metadata := `{"a":"` + strings.Repeat("x", cloudlicenses.MaxMetadataBytes-len(`{"a":""}`)) + `"}`
-	p.as(session, "POST", "/api/v1/keys/generate", `{"app_name":"`+strings.Repeat("ü", cloudlicenses.MaxAppNameLength)+`","expires_in_days":3650,"metadata":`+metadata+
+	metadata := `{"a":"` + strings.Repeat("x", core.MaxMetadataBytes-len(`{"a":""}`)) + `"}`
+	p.as(session, "POST", "/api/v1/keys/generate", `{"app_name":"`+strings.Repeat("ü", core.MaxAppNameLength)+`","expires_in_days":3650,"metadata":`+metadata+
 		`,"allowed_hostnames":[`+strings.Join(names, ",")+`],"allowed_ip_ranges":[`+strings.Join(networks, ",")+`],"require_mtls":true,"client_cert_cn":"`+strings.Repeat("x", maxCertName)+
 		`","checkouts_per_minute":1000000,"requests_per_hour":1000000}`).wants(t, 201, "") // as much as there may be
 	for _, body := range []string{``, `{`, `{"app_name":"a","x":1}`, `{"app_name":"a","app_name":"b"}`, `{"app_name":"a","metadata":{"b":1,"b":2}}`} {
@@ -153,7 +153,7 @@ func TestGenerateKeyBodies(t *testing.T) {
 func TestOneKeyForOneIntent(t *testing.T) {
 	p := newPool(t, 5, 0)
 	session := p.admin()
-	other := p.newSession(p.newUser("bob", cloudlicenses.RoleAdmin))
+	other := p.newSession(p.newUser("bob", core.RoleAdmin))
 	again := header{headerIdempotency, "make it"}
 	ask := func(session string) *reply {
 		return p.as(session, "POST", "/api/v1/keys/generate", `{"app_name":"app"}`, again)
@@ -419,7 +419,7 @@ func TestRotation(t *testing.T) {
 	byDefault := p.as(session, "POST", at+"/rotate", "").wants(t, 200, "")
 	until, err = time.Parse(time.RFC3339, byDefault.text("previous_valid_until"))
 	require.NoError(t, err)
-	require.WithinDuration(t, time.Now().Add(cloudlicenses.DefaultKeyOverlap), until, time.Minute)
+	require.WithinDuration(t, time.Now().Add(core.DefaultKeyOverlap), until, time.Minute)
 	require.Contains(t, p.as(fresh, "GET", "/api/v1/users", "").wants(t, 401, "unauthenticated").text("detail"), "requires a user's session, but an API key was sent")
 	require.Contains(t, p.with(session).wants(t, 401, "unauthenticated").text("detail"), "requires an API key of the tenant")
 	atOnce := p.as(session, "POST", at+"/rotate", `{"overlap_seconds":0}`).wants(t, 200, "")
@@ -455,7 +455,7 @@ func TestTenantLimit(t *testing.T) {
 	p := newPool(t, 50, 0)
 	at := "/v1/tenants/" + string(p.tenant) + "/limits"
 	adminDo(t, http.MethodPut, at, `{"checkouts_per_minute":2}`).wants(t, 200, "")
-	second, _ := p.newKey(cloudlicenses.ScopeCheckout, time.Time{})
+	second, _ := p.newKey(core.ScopeCheckout, time.Time{})
 	p.checkout("u").wants(t, 201, "")
 	p.with(second).wants(t, 201, "")
 	for _, key := range []string{p.key, second} {
@@ -511,12 +511,12 @@ func TestRestrictionsAsTheyAreKept(t *testing.T) {
 // TestOmittedPartsAreOfTheSameKey, as the leader has it, whichever keys are listed with it.
 func TestOmittedPartsAreOfTheSameKey(t *testing.T) {
 	script := shardtest.NewScript(t)
-	var code cloudlicenses.Code
-	shardtest.Query(script, license.QueryKeys, func(_ cloudlicenses.TenantID, q *license.ListKeys) license.KeyPage {
+	var code core.Code
+	shardtest.Query(script, license.QueryKeys, func(_ core.TenantID, q *license.ListKeys) license.KeyPage {
 		assert.Equal(t, &license.ListKeys{Cursor: "key-", Limit: 100}, q)
 		page := license.KeyPage{Code: code}
 		for _, id := range []string{"key-1", "key-2", "key-3"} {
-			page.Items = append(page.Items, license.KeyState{Key: license.Key{ID: cloudlicenses.KeyID(id), Restrictions: license.Restrictions{CertRequired: true, CertName: id, CertSAN: id + ".example"}}})
+			page.Items = append(page.Items, license.KeyState{Key: license.Key{ID: core.KeyID(id), Restrictions: license.Restrictions{CertRequired: true, CertName: id, CertSAN: id + ".example"}}})
 		}
 		return page
 	})
@@ -534,7 +534,7 @@ func TestOmittedPartsAreOfTheSameKey(t *testing.T) {
 		require.Equal(t, decodedAs[restrictionsRequest](t, want), in, sent)
 	}
 	require.Empty(t, script.Lagging())
-	code = cloudlicenses.NotFound
+	code = core.NotFound
 	c.ctx.Request.SetBodyString(`{"require_mtls":true}`)
 	c.serveRestrictKey()
 	require.Equal(t, 404, c.ctx.Response.StatusCode())

@@ -3,8 +3,8 @@ package api
 import (
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // headerLanguage asks for a language. Accept-Language does not: many HTTP libraries send the
@@ -12,13 +12,13 @@ import (
 const headerLanguage = "X-Language"
 
 // language returns the language that the request asks for.
-func (c *call) language() cloudlicenses.Language {
-	return cloudlicenses.Language(c.ctx.Request.Header.Peek(headerLanguage))
+func (c *call) language() core.Language {
+	return core.Language(c.ctx.Request.Header.Peek(headerLanguage))
 }
 
 // newUsersLanguage returns the language for a user whom the request creates. It is empty unless the
 // request names one, and while nodes of a release without languages may be in the cluster.
-func (c *call) newUsersLanguage() cloudlicenses.Language {
+func (c *call) newUsersLanguage() core.Language {
 	if asked := c.language(); asked.Valid() && c.server.shard.Format() >= license.OpSetPreferences.Since {
 		return asked
 	}
@@ -28,8 +28,8 @@ func (c *call) newUsersLanguage() cloudlicenses.Language {
 // servePreferences handles PATCH /api/v1/me. Omitted members remain unchanged.
 func (c *call) servePreferences() {
 	var in struct {
-		Language   *cloudlicenses.Language `json:"language"`
-		WeeklyMail *bool                   `json:"weekly_mail"`
+		Language   *core.Language `json:"language"`
+		WeeklyMail *bool          `json:"weekly_mail"`
 	}
 	if !c.decode(&in) {
 		return

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // BenchmarkLayers compares checkouts of a tenant with every layer of protection on with those of one
@@ -19,7 +19,7 @@ import (
 // time that it takes and of the whole process's CPU time; 1.15 is the most that is fine.
 func BenchmarkLayers(b *testing.B) {
 	plain, guarded := newPool(b, 1_000_000, 0), newPool(b, 1_000_000, 0)
-	owner := guarded.newSession(guarded.newUser("owner", cloudlicenses.RoleOwner))
+	owner := guarded.newSession(guarded.newUser("owner", core.RoleOwner))
 	fingerprint := []header{{headerHostname, "ws-1"}, {headerFingerprint, "sha256:" + strings.Repeat("1", 64)}, {headerBinary, testBinary}}
 	guarded.checkout("u", fingerprint...).wants(b, 201, "")
 	guarded.as(owner, "POST", "/api/v1/fingerprints/"+guarded.newFingerprint()+"/block", "").wants(b, 200, "")

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // Of identical log lines, the first linesWhole within linesTime are written and the rest are
@@ -27,8 +27,8 @@ type lines struct {
 
 type lineKind struct {
 	route string
-	code  cloudlicenses.Code // empty: the request was only slow
-	err   string             // for internal errors only, since each is a separate fault
+	code  core.Code // empty: the request was only slow
+	err   string    // for internal errors only, since each is a separate fault
 }
 
 func newLines(logger *slog.Logger) *lines {
@@ -36,9 +36,9 @@ func newLines(logger *slog.Logger) *lines {
 }
 
 // whole reports whether a request's line should be written; otherwise it is counted.
-func (l *lines) whole(route string, code cloudlicenses.Code, err error) bool {
+func (l *lines) whole(route string, code core.Code, err error) bool {
 	kind := lineKind{route: route, code: code}
-	if code == cloudlicenses.Internal && err != nil {
+	if code == core.Internal && err != nil {
 		kind.err = err.Error()
 	}
 	l.mu.Lock()

@@ -11,14 +11,14 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // TestLines: of many lines of a kind the log has the first, and then how many there were.
 func TestLines(t *testing.T) {
 	var out lockedBuffer
 	l := newLines(slog.New(slog.NewTextHandler(&out, nil)))
-	write := func(times int, code cloudlicenses.Code, err error) (whole int) {
+	write := func(times int, code core.Code, err error) (whole int) {
 		for range times {
 			if l.whole("checkout", code, err) {
 				whole++
@@ -26,20 +26,20 @@ func TestLines(t *testing.T) {
 		}
 		return whole
 	}
-	require.Equal(t, linesWhole, write(linesWhole+2, cloudlicenses.NoLeader, errors.New("one")))
-	require.Zero(t, write(1, cloudlicenses.NoLeader, errors.New("another")))
-	require.Equal(t, linesWhole, write(linesWhole+1, cloudlicenses.Internal, errors.New("one")))
-	require.Equal(t, linesWhole, write(linesWhole, cloudlicenses.Internal, errors.New("another")))
+	require.Equal(t, linesWhole, write(linesWhole+2, core.NoLeader, errors.New("one")))
+	require.Zero(t, write(1, core.NoLeader, errors.New("another")))
+	require.Equal(t, linesWhole, write(linesWhole+1, core.Internal, errors.New("one")))
+	require.Equal(t, linesWhole, write(linesWhole, core.Internal, errors.New("another")))
 	l.sum()
 	require.Contains(t, out.String(), `msg="request failed or slow: and 3 more like it in the last minute" route=checkout code=no_leader more=3`+"\n")
 	require.Contains(t, out.String(), `and 1 more like it in the last minute" route=checkout code=internal more=1 error=one`+"\n")
 	require.NotContains(t, out.String(), "another")
 
 	for i := range linesKinds { // they count anew
-		require.Equal(t, 1, write(1, cloudlicenses.Internal, errors.New(strconv.Itoa(i))))
+		require.Equal(t, 1, write(1, core.Internal, errors.New(strconv.Itoa(i))))
 	}
-	require.Equal(t, linesWhole, write(linesWhole, cloudlicenses.Internal, errors.New("one")))
-	require.Zero(t, write(1, cloudlicenses.Internal, errors.New("another")), "beyond so many kinds, errors are one")
+	require.Equal(t, linesWhole, write(linesWhole, core.Internal, errors.New("one")))
+	require.Zero(t, write(1, core.Internal, errors.New("another")), "beyond so many kinds, errors are one")
 }
 
 func TestLinesAreSummedUpAfterAMinute(t *testing.T) {
@@ -50,7 +50,7 @@ func TestLinesAreSummedUpAfterAMinute(t *testing.T) {
 			for range 6 {
 				synctest.Wait()
 				require.Equal(t, minute, strings.Count(out.String(), "\n"))
-				l.whole("checkout", cloudlicenses.Internal, nil)
+				l.whole("checkout", core.Internal, nil)
 				time.Sleep(10 * time.Second)
 			}
 		}

@@ -18,15 +18,15 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant"
-	"github.com/cloudlicenses/cloudlicenses/internal/dnstxt"
-	"github.com/cloudlicenses/cloudlicenses/platform"
-	"github.com/cloudlicenses/cloudlicenses/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/dnstxt"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -176,9 +176,9 @@ func startLive() (stop func() error, err error) {
 // pool is a tenant with one license, for one test.
 type pool struct {
 	t       testing.TB
-	tenant  cloudlicenses.TenantID
+	tenant  core.TenantID
 	product string
-	license cloudlicenses.LicenseID
+	license core.LicenseID
 	key     string
 }
 
@@ -186,7 +186,7 @@ type pool struct {
 func newPool(t testing.TB, commit, overage int64) *pool {
 	t.Helper()
 	unique := newUUID(time.Now())
-	id := cloudlicenses.TenantID(fmt.Sprintf("t%x", unique[8:]))
+	id := core.TenantID(fmt.Sprintf("t%x", unique[8:]))
 	created, err := platform.CreateTenant(context.Background(), live.shard, platform.CreateTenantRequest{
 		ID: id, Licenses: []platform.LicenseSpec{{ProductID: "cad", Terms: license.Terms{Constraint: ">=8.0.0", CommitQty: commit, MaxOverage: overage}}},
 	})
@@ -276,7 +276,7 @@ func (r *reply) wants(t testing.TB, status int, code string) *reply {
 		return r
 	}
 	require.Equal(t, typeProblem, r.Header.Get("Content-Type"))
-	general, subcode := cloudlicenses.Code(code).Public()
+	general, subcode := core.Code(code).Public()
 	require.Equal(t, string(general), r.body["code"], string(r.raw))
 	require.Equal(t, string(subcode), r.text("subcode"), string(r.raw))
 	require.Equal(t, json.Number(fmt.Sprint(status)), r.body["status"])

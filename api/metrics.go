@@ -9,16 +9,16 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // okIndex follows the indices of problemTypes, and stands for success.
 const okIndex = len(problemTypes)
 
 // layers by which refusals are counted.
-var layers = [...]cloudlicenses.Layer{
-	cloudlicenses.LayerHost, cloudlicenses.LayerKey, cloudlicenses.LayerScope, cloudlicenses.LayerHostname, cloudlicenses.LayerAddress,
-	cloudlicenses.LayerCertificate, cloudlicenses.LayerFingerprint, cloudlicenses.LayerRate,
+var layers = [...]core.Layer{
+	core.LayerHost, core.LayerKey, core.LayerScope, core.LayerHostname, core.LayerAddress,
+	core.LayerCertificate, core.LayerFingerprint, core.LayerRate,
 }
 
 // metrics are the API's metrics. A route's series begin with its first request. They are then
@@ -32,7 +32,7 @@ type metrics struct {
 	seconds  *prometheus.HistogramVec
 	latency  []atomic.Pointer[prometheus.Observer]
 	backups  *prometheus.GaugeVec
-	layers   map[cloudlicenses.Layer]prometheus.Counter
+	layers   map[core.Layer]prometheus.Counter
 }
 
 // newMetrics allocates counters for every route of the table, for the portal, which follows
@@ -46,7 +46,7 @@ func newMetrics(registry prometheus.Registerer, table []route, portal *route) *m
 		unrouted: portal.index + 1,
 		children: make([][okIndex + 1]atomic.Pointer[prometheus.Counter], portal.index+2),
 		latency:  make([]atomic.Pointer[prometheus.Observer], portal.index+2),
-		layers:   make(map[cloudlicenses.Layer]prometheus.Counter, len(layers)),
+		layers:   make(map[core.Layer]prometheus.Counter, len(layers)),
 	}
 	for i := range table {
 		m.names = append(m.names, table[i].name)
@@ -99,8 +99,8 @@ func (m *metrics) streams(registry prometheus.Registerer, h *hub) {
 	}, h.tooSlow))
 }
 
-func problemIndexOrOK(code cloudlicenses.Code) int {
-	if code == cloudlicenses.OK {
+func problemIndexOrOK(code core.Code) int {
+	if code == core.OK {
 		return okIndex
 	}
 	return problemTypeOf(code)
@@ -135,7 +135,7 @@ func (m *metrics) observe(route, code int, took time.Duration) {
 }
 
 // refused counts a refusal by access control.
-func (m *metrics) refused(layer cloudlicenses.Layer) {
+func (m *metrics) refused(layer core.Layer) {
 	if c := m.layers[layer]; c != nil {
 		c.Inc()
 	}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func TestRequestsAreCounted(t *testing.T) {
@@ -19,7 +19,7 @@ func TestRequestsAreCounted(t *testing.T) {
 	node.ask(p.host(), "x", "GET", "/api/v1/leases", "").wants(t, 401, "unauthenticated")
 	node.ask(p.host(), "", "GET", "/none", "").wants(t, 404, "not_found")
 	node.ask("other.example", "", "GET", "/", "").wants(t, 200, "")
-	node.server.countUnread(cloudlicenses.BodyTooLarge)
+	node.server.countUnread(core.BodyTooLarge)
 	node.server.anonymous(10).Refused("192.0.2.8")
 	page := node.ask("", "", "GET", "/metrics", "")
 	var counted []string

@@ -11,8 +11,8 @@ import (
 	"github.com/prometheus/common/expfmt"
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -21,10 +21,10 @@ import (
 
 // metricsRoutes returns the routes at which tenants and vendors scrape their own part.
 func metricsRoutes() []route {
-	const path, scope = "/api/v1/metrics", cloudlicenses.ScopeMetrics
+	const path, scope = "/api/v1/metrics", core.ScopeMetrics
 	return []route{
 		{method: "GET", path: path, name: "metrics", on: onTenant, scope: scope, handle: (*call).serveMetrics},
-		{method: "GET", path: path, name: "vendor_metrics", on: onVendors, scope: scope, action: cloudlicenses.ActViewCosts, handle: (*call).serveVendorMetrics},
+		{method: "GET", path: path, name: "vendor_metrics", on: onVendors, scope: scope, action: core.ActViewCosts, handle: (*call).serveVendorMetrics},
 	}
 }
 
@@ -83,7 +83,7 @@ func (m useMetrics) Collect(c chan<- prometheus.Metric) {
 			continue
 		}
 		for _, cost := range u.OverageCosts {
-			amount, _ := strconv.ParseFloat(cloudlicenses.Money{Minor: cost.Minor, Currency: cost.Currency}.String(), 64) // always a number
+			amount, _ := strconv.ParseFloat(core.Money{Minor: cost.Minor, Currency: cost.Currency}.String(), 64) // always a number
 			put(descOverageCost, gauge, amount, string(cost.Currency))
 		}
 	}
@@ -98,7 +98,7 @@ func (s *Server) useOfLedGroups() *license.UsePage {
 	ctx, cancel := context.WithTimeout(s.ctx, scrapeTimeout)
 	defer cancel()
 	all := &license.UsePage{}
-	ask := &license.SumUse{Access: license.Access{NowMillis: s.shard.Now().UnixMilli()}, UsedOnly: true, Limit: cloudlicenses.MaxNodeMetricsProducts}
+	ask := &license.SumUse{Access: license.Access{NowMillis: s.shard.Now().UnixMilli()}, UsedOnly: true, Limit: core.MaxNodeMetricsProducts}
 	for group := range s.cfg.Node.Placement() {
 		if !s.cfg.Node.Leads(group) {
 			continue
@@ -107,7 +107,7 @@ func (s *Server) useOfLedGroups() *license.UsePage {
 			all.Items, all.Omitted = append(all.Items, page.Items...), all.Omitted+page.Omitted
 		}
 	}
-	all.Keep(cloudlicenses.MaxNodeMetricsProducts)
+	all.Keep(core.MaxNodeMetricsProducts)
 	return all
 }
 
@@ -117,7 +117,7 @@ var scrapeOptions = shard.ReadOptions{Linearizable: true}
 
 // serveMetrics handles GET /api/v1/metrics on a tenant's host.
 func (c *call) serveMetrics() {
-	ask := &license.SumUse{Access: c.access(), Limit: cloudlicenses.MaxMetricsProducts}
+	ask := &license.SumUse{Access: c.access(), Limit: core.MaxMetricsProducts}
 	page, fresh, err := shard.Read(c.context(), c.server.shard, c.tenant, license.QueryUse, ask, scrapeOptions)
 	if c.admitted(&fresh, err, page.Layer, &page.Rate) {
 		c.sendMetrics(page)
@@ -127,7 +127,7 @@ func (c *call) serveMetrics() {
 // serveVendorMetrics handles GET /api/v1/metrics on the vendors' host.
 func (c *call) serveVendorMetrics() {
 	all, r := &license.UsePage{}, c.server.shard.NewReader(scrapeOptions)
-	ask := &license.SumUse{Access: license.Access{NowMillis: c.server.shard.Now().UnixMilli()}, VendorID: c.vendor, Limit: cloudlicenses.MaxMetricsProducts}
+	ask := &license.SumUse{Access: license.Access{NowMillis: c.server.shard.Now().UnixMilli()}, VendorID: c.vendor, Limit: core.MaxMetricsProducts}
 	for group := range c.server.cfg.Node.Placement() {
 		page, err := shard.FromGroup(c.context(), r, group, license.QueryUse, ask)
 		if err != nil {
@@ -136,7 +136,7 @@ func (c *call) serveVendorMetrics() {
 		}
 		all.Items, all.Omitted = append(all.Items, page.Items...), all.Omitted+page.Omitted
 	}
-	all.Keep(cloudlicenses.MaxMetricsProducts)
+	all.Keep(core.MaxMetricsProducts)
 	fresh := r.Freshness()
 	c.fresh(&fresh)
 	c.sendMetrics(all)

@@ -9,8 +9,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // samples returns the lines of a scrape that contain a text.
@@ -50,7 +50,7 @@ cloudlicenses_seats{product="cam",$T,$V} 5
 cloudlicenses_seats_committed{product="cam",$T,$V} 2
 cloudlicenses_seats_in_use{product="cam",$T,type="commit",$V} 2
 cloudlicenses_seats_in_use{product="cam",$T,type="overage",$V} 3`), "\n")
-	key, _ := p.newKey(cloudlicenses.ScopeMetrics, time.Time{})
+	key, _ := p.newKey(core.ScopeMetrics, time.Time{})
 	own := p.do("GET", "/api/v1/metrics", "", header{"Authorization", "Bearer " + key}).wants(t, 200, "")
 	require.Equal(t, "text/plain; version=0.0.4; charset=utf-8", own.Header.Get("Content-Type"))
 	require.Equal(t, want, samples(own, `"cam"`))

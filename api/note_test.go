@@ -12,11 +12,11 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/platform"
-	"github.com/cloudlicenses/cloudlicenses/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -30,7 +30,7 @@ func TestActionsAreAudited(t *testing.T) {
 	for _, action := range []string{"suspend", "resume", "revoke"} {
 		vendorDo(t, vendor.key, "POST", "/api/v1/licenses/"+id+"/"+action, "").wants(t, 200, "")
 	}
-	owner := mercedes.newSession(mercedes.newUser("owner", cloudlicenses.RoleOwner))
+	owner := mercedes.newSession(mercedes.newUser("owner", core.RoleOwner))
 	mercedes.as(owner, "POST", "/api/v1/vendors/"+string(vendorOf(vendor))+"/block", "").wants(t, 200, "")
 	mercedes.as(owner, "POST", "/api/v1/vendors/"+string(vendorOf(vendor))+"/unblock", "").wants(t, 200, "")
 
@@ -78,7 +78,7 @@ func (p *pool) remove() {
 	go platform.ResumeLives(ctx, live.shard)
 	require.Eventually(p.t, func() bool {
 		_, _, err := platform.Life(ctx, live.shard, p.tenant)
-		return shard.RefusedWith(err, cloudlicenses.TenantNotFound)
+		return shard.RefusedWith(err, core.TenantNotFound)
 	}, 20*time.Second, 20*time.Millisecond)
 }
 
@@ -112,14 +112,14 @@ func TestNothingDoneIsNotUnknown(t *testing.T) {
 // with the same reply as for an unknown id.
 func TestIDsOfPathsAreChecked(t *testing.T) {
 	vendor, mercedes, _ := licensed(t)
-	owner := mercedes.newSession(mercedes.newUser("owner", cloudlicenses.RoleOwner))
-	for _, id := range []string{"%3Cscript%3E", strings.Repeat("x", cloudlicenses.MaxIDLength+1)} {
+	owner := mercedes.newSession(mercedes.newUser("owner", core.RoleOwner))
+	for _, id := range []string{"%3Cscript%3E", strings.Repeat("x", core.MaxIDLength+1)} {
 		for _, action := range []string{"suspend", "resume", "revoke"} {
 			vendorDo(t, vendor.key, "POST", "/api/v1/licenses/"+id+"/"+action, "").wants(t, 404, "not_found")
 		}
 		mercedes.as(owner, "POST", "/api/v1/vendors/"+id+"/block", "").wants(t, 404, "not_found")
 		mercedes.as(owner, "POST", "/api/v1/vendors/"+id+"/unblock", "").wants(t, 404, "not_found")
 	}
-	long := strings.Repeat("x", cloudlicenses.MaxIDLength+1)
+	long := strings.Repeat("x", core.MaxIDLength+1)
 	vendorDo(t, vendor.key, "PATCH", "/api/v1/customers/"+long, `{"auto_provision":true}`).wants(t, 404, "not_found")
 }

@@ -8,8 +8,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // ownNames are the routes whose ids each account counts or chooses by itself: another's may be one's own.
@@ -22,7 +22,7 @@ func TestObjectsOfOthers(t *testing.T) {
 		n := 0
 		return func() license.User {
 			n++
-			return p.newUser(fmt.Sprint("fresh", n), cloudlicenses.RoleViewer)
+			return p.newUser(fmt.Sprint("fresh", n), core.RoleViewer)
 		}
 	}
 	asker, other := newPool(t, 5, 0), newPool(t, 500, 0)

@@ -11,9 +11,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
-	"github.com/cloudlicenses/cloudlicenses/internal/monitor"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/telemetry/monitor"
 )
 
 const (
@@ -72,7 +72,7 @@ func (s *Server) unfit() (reasons []string) {
 func (c *call) sendHealth(reasons []string) {
 	status, r := c.server.readiness(reasons)
 	if status != http.StatusOK {
-		c.code = cloudlicenses.NoLeader // the code with which a checkout would be refused
+		c.code = core.NoLeader // the code with which a checkout would be refused
 	}
 	c.out, _ = json.Marshal(r) // only strings: can't fail
 	c.ctx.Response.Header.Set("Cache-Control", "no-store")

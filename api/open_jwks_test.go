@@ -14,7 +14,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
-	"github.com/cloudlicenses/cloudlicenses/internal/shardtest"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/shardtest"
 )
 
 // TestToken verifies a token offline, by the published key set, with a

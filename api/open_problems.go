@@ -5,18 +5,18 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // shownExplanation is the reply to a problem type's URL.
 type shownExplanation struct {
-	Code      cloudlicenses.Code `json:"code"`
-	Subcode   cloudlicenses.Code `json:"subcode,omitempty"`
-	Title     string             `json:"title"`
-	Status    int                `json:"status"`
-	Retryable bool               `json:"retryable"`
-	Meaning   string             `json:"meaning"`
-	ToDo      string             `json:"to_do"`
+	Code      core.Code `json:"code"`
+	Subcode   core.Code `json:"subcode,omitempty"`
+	Title     string    `json:"title"`
+	Status    int       `json:"status"`
+	Retryable bool      `json:"retryable"`
+	Meaning   string    `json:"meaning"`
+	ToDo      string    `json:"to_do"`
 }
 
 // serveProblem handles GET /problems/{id}: it explains a code; browsers get a page.
@@ -24,7 +24,7 @@ func (c *call) serveProblem() {
 	if c.servePage(c.site, c.portalRequest()) {
 		return
 	}
-	told, p := explain(cloudlicenses.Code(c.pathID))
+	told, p := explain(core.Code(c.pathID))
 	if p != nil {
 		c.refuse(p)
 		return
@@ -37,7 +37,7 @@ func (c *adminCall) problem() error {
 	if c.servePortal() {
 		return nil
 	}
-	told, p := explain(cloudlicenses.Code(c.r.PathValue("id")))
+	told, p := explain(core.Code(c.r.PathValue("id")))
 	if p != nil {
 		return p
 	}
@@ -45,10 +45,10 @@ func (c *adminCall) problem() error {
 	return c.reply(http.StatusOK, told)
 }
 
-func explain(code cloudlicenses.Code) (shownExplanation, *problem) {
+func explain(code core.Code) (shownExplanation, *problem) {
 	m := &problemTypes[problemTypeOf(code)]
 	if m.code != code {
-		return shownExplanation{}, &problem{code: cloudlicenses.NotFound, detail: "no problem has this code"}
+		return shownExplanation{}, &problem{code: core.NotFound, detail: "no problem has this code"}
 	}
 	code, subcode := code.Public()
 	return shownExplanation{code, subcode, m.title, m.status, m.retryable(), m.meaning, m.toDo}, nil

@@ -5,8 +5,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
 )
 
 // window counts events per key over a sliding time window, on this node only.
@@ -59,27 +59,27 @@ func (w *window[K]) sweep(within time.Duration, now time.Time) {
 type registrations struct{ window[netip.Addr] }
 
 func (r *registrations) take(address string, now time.Time) (wait time.Duration) {
-	return r.window.take(secrets.ClientOf(address), cloudlicenses.MaxRegistrations, cloudlicenses.RegistrationWindow, now)
+	return r.window.take(secrets.ClientOf(address), core.MaxRegistrations, core.RegistrationWindow, now)
 }
 
 // contactMails counts mails to contacts by vendor, since vendors choose both the recipients
 // and the text.
-type contactMails struct{ window[cloudlicenses.VendorID] }
+type contactMails struct{ window[core.VendorID] }
 
-func (m *contactMails) take(vendor cloudlicenses.VendorID, now time.Time) (wait time.Duration) {
-	return m.window.take(vendor, cloudlicenses.MaxContactMails, cloudlicenses.ContactMailWindow, now)
+func (m *contactMails) take(vendor core.VendorID, now time.Time) (wait time.Duration) {
+	return m.window.take(vendor, core.MaxContactMails, core.ContactMailWindow, now)
 }
 
 // proofs counts by user the attempts to confirm one's identity within a session.
 type proofs struct{ window[prover] }
 
 type prover struct {
-	tenant cloudlicenses.TenantID
-	user   cloudlicenses.UserID
+	tenant core.TenantID
+	user   core.UserID
 }
 
-func (p *proofs) take(tenant cloudlicenses.TenantID, user cloudlicenses.UserID, now time.Time) (wait time.Duration) {
-	return p.window.take(prover{tenant, user}, cloudlicenses.LoginFailures, cloudlicenses.LoginWindow, now)
+func (p *proofs) take(tenant core.TenantID, user core.UserID, now time.Time) (wait time.Duration) {
+	return p.window.take(prover{tenant, user}, core.LoginFailures, core.LoginWindow, now)
 }
 
 // wholeSeconds converts a wait to seconds for Retry-After, rounded up.

@@ -10,12 +10,12 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/api/body"
 	"github.com/cloudlicenses/cloudlicenses/api/guard"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
-	"github.com/cloudlicenses/cloudlicenses/notify"
-	"github.com/cloudlicenses/cloudlicenses/platform"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/notify"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -56,26 +56,26 @@ type newRegistration struct {
 
 // text checks a plain-text field.
 func (w *fieldErrors) text(member, value string, limit int) {
-	w.check(value == "" || utf8.RuneCountInString(value) > limit || !cloudlicenses.ValidName(value),
+	w.check(value == "" || utf8.RuneCountInString(value) > limit || !core.ValidName(value),
 		member, "must be 1–"+strconv.Itoa(limit)+" characters without control characters, which can be invisible")
 }
 
 // signUp checks the fields shared by all sign-ups, and returns the request.
 func (w *fieldErrors) signUp(company *companyFields, region string, admin *adminFields) platform.SignUp {
 	in := platform.SignUp{Company: company.Name, Country: company.Country, TaxID: company.TaxID, Region: region, Name: admin.Name}
-	w.text("company/name", in.Company, cloudlicenses.MaxNameLength)
+	w.text("company/name", in.Company, core.MaxNameLength)
 	var err error
 	in.Domain, err = platform.NormalizeDomain(company.Domain)
 	if err != nil {
 		w.check(true, "company/domain", err.Error())
 	}
-	w.check(!cloudlicenses.ValidCountry(in.Country), "company/country", "must be a country's code of ISO 3166-1 alpha-2, such as DE")
+	w.check(!core.ValidCountry(in.Country), "company/country", "must be a country's code of ISO 3166-1 alpha-2, such as DE")
 	if in.TaxID != "" {
-		w.text("company/tax_id", in.TaxID, cloudlicenses.MaxTaxIDLength)
+		w.text("company/tax_id", in.TaxID, core.MaxTaxIDLength)
 	}
 	in.Email, err = notify.NormalizeEmail(admin.Email)
-	w.check(err != nil, "admin/email", cloudlicenses.ErrEmail.Error())
-	if err := cloudlicenses.ValidatePersonName(in.Name); err != nil {
+	w.check(err != nil, "admin/email", core.ErrEmail.Error())
+	if err := core.ValidatePersonName(in.Name); err != nil {
 		w.check(true, "admin/name", err.Error())
 	}
 	return in
@@ -84,12 +84,12 @@ func (w *fieldErrors) signUp(company *companyFields, region string, admin *admin
 // check returns the request, and the errors in its fields.
 func (n *newRegistration) check() (in platform.SignUp, w fieldErrors) {
 	in = w.signUp(&n.Company, n.Tenant.Region, &n.Admin)
-	in.ID, in.Plan = cloudlicenses.TenantID(n.Tenant.ID), n.Tenant.Plan
+	in.ID, in.Plan = core.TenantID(n.Tenant.ID), n.Tenant.Plan
 	if err := in.ID.ValidateSignUp(); err != nil {
 		w.check(true, "tenant/id", err.Error())
 	}
-	w.check(cloudlicenses.ValidateID(in.Region) != nil, "tenant/region", "must be a region, such as eu-central")
-	w.check(!slices.Contains(cloudlicenses.PlanNames(), in.Plan), "tenant/plan", "must be one of "+strings.Join(cloudlicenses.PlanNames(), ", "))
+	w.check(core.ValidateID(in.Region) != nil, "tenant/region", "must be a region, such as eu-central")
+	w.check(!slices.Contains(core.PlanNames(), in.Plan), "tenant/plan", "must be one of "+strings.Join(core.PlanNames(), ", "))
 	return in, w
 }
 
@@ -98,7 +98,7 @@ func (n *newRegistration) check() (in platform.SignUp, w fieldErrors) {
 func (c *call) mayRegister() bool {
 	wait := c.server.registrations.take(c.address(), time.Now())
 	if wait > 0 {
-		c.refuse(&problem{code: cloudlicenses.RateLimited, detail: "too many registrations from this address; wait", retryIn: wholeSeconds(wait)})
+		c.refuse(&problem{code: core.RateLimited, detail: "too many registrations from this address; wait", retryIn: wholeSeconds(wait)})
 	}
 	return wait == 0
 }
@@ -164,7 +164,7 @@ func (c *call) serveVerify() {
 	if !c.valid(w) {
 		return
 	}
-	tenant, written, err := platform.Verify(c.context(), c.server.shard, c.server.cfg.Resolver, cloudlicenses.TenantID(n.TenantID), n.Token)
+	tenant, written, err := platform.Verify(c.context(), c.server.shard, c.server.cfg.Resolver, core.TenantID(n.TenantID), n.Token)
 	if err != nil {
 		c.refuseSignUp(err, "/tenant")
 		return
@@ -183,7 +183,7 @@ func (c *call) serveVerify() {
 
 // verification checks the fields of a verification.
 func (w *fieldErrors) verification(member, what, id, token string) {
-	w.check(id == "" || len(id) > cloudlicenses.MaxIDLength, member, "must be "+what)
+	w.check(id == "" || len(id) > core.MaxIDLength, member, "must be "+what)
 	w.check(token == "" || len(token) > maxToken, "verification_token", "must be what follows cloudlicenses-verify= in the record's value")
 }
 
@@ -195,22 +195,22 @@ func (c *call) unstored() { c.ctx.Response.Header.Set("Cache-Control", "no-store
 func (c *call) refuseSignUp(err error, where string) {
 	var refusal *shard.Refusal
 	taken := func(detail, pointer, what string) {
-		c.refuse(&problem{code: cloudlicenses.AlreadyExists, detail: detail, invalid: []body.FieldError{{Pointer: pointer, Detail: what}}})
+		c.refuse(&problem{code: core.AlreadyExists, detail: detail, invalid: []body.FieldError{{Pointer: pointer, Detail: what}}})
 	}
 	switch {
 	case errors.Is(err, platform.ErrResolver):
 		c.err = err
-		c.refuse(&problem{code: cloudlicenses.Overloaded, detail: "DNS does not answer at the moment; nothing was done, try again"})
+		c.refuse(&problem{code: core.Overloaded, detail: "DNS does not answer at the moment; nothing was done, try again"})
 	case !errors.As(err, &refusal):
 		c.fail(err)
-	case refusal.Code == cloudlicenses.RateLimited:
+	case refusal.Code == core.RateLimited:
 		p := refusalProblem(refusal, where)
 		p.retryIn = signUpWindow
 		c.refuse(p)
-	case refusal.Code != cloudlicenses.AlreadyExists:
+	case refusal.Code != core.AlreadyExists:
 		c.refuse(refusalProblem(refusal, where))
 	case refusal.Detail == directory.DomainProved:
-		c.refuse(&problem{code: cloudlicenses.AlreadyExists, detail: "another sign-up has proved before that the domain is its own: it belongs to that " + where[1:]})
+		c.refuse(&problem{code: core.AlreadyExists, detail: "another sign-up has proved before that the domain is its own: it belongs to that " + where[1:]})
 	case refusal.Detail == "domain":
 		taken("the domain belongs to another "+where[1:], "/company/domain", "has a "+where[1:]+" already")
 	case refusal.Detail == "license_prefix":

@@ -10,11 +10,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/platform"
-	"github.com/cloudlicenses/cloudlicenses/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -71,7 +71,7 @@ func recordOf(t *testing.T, r *reply) (name, token string) {
 func TestSignUp(t *testing.T) {
 	id := freshID()
 	r := askApex(t, "register", signUp(id)).wants(t, 201, "")
-	require.Equal(t, live.server.TenantURL(cloudlicenses.TenantID(id)), r.text("tenant_url"))
+	require.Equal(t, live.server.TenantURL(core.TenantID(id)), r.text("tenant_url"))
 	name, token := recordOf(t, r)
 	require.Equal(t, "_cloudlicenses."+id+".com", name)
 
@@ -95,14 +95,14 @@ func TestSignUp(t *testing.T) {
 	require.Equal(t, "active", shown.text("status"))
 	require.Equal(t, verified.text("crm_id"), shown.text("customer_id"))
 	members(t, shown.body, `{"company":"Mercedes-Benz AG","domain":"`+id+`.com","plan":"enterprise","created_at":"`+verified.text("created_at")+`"}`)
-	send(t, live.edge, id+".localhost", "GET", "/api/v1/licenses", "", header{"Authorization", "Bearer " + secrets.NewAPIKey(cloudlicenses.TenantID(id))}).
+	send(t, live.edge, id+".localhost", "GET", "/api/v1/licenses", "", header{"Authorization", "Bearer " + secrets.NewAPIKey(core.TenantID(id))}).
 		wants(t, 401, "unauthenticated") // the tenant is there, and has no key
-	users, _, err := shard.Read(t.Context(), live.shard, cloudlicenses.TenantID(id), license.QueryUsers, &license.ListUsers{Limit: 10}, shard.ReadOptions{Linearizable: true})
+	users, _, err := shard.Read(t.Context(), live.shard, core.TenantID(id), license.QueryUsers, &license.ListUsers{Limit: 10}, shard.ReadOptions{Linearizable: true})
 	require.NoError(t, err)
 	require.Len(t, users.Items, 1)
-	require.Equal(t, cloudlicenses.RoleOwner, users.Items[0].Role)
+	require.Equal(t, core.RoleOwner, users.Items[0].Role)
 	require.Equal(t, "admin@"+id+".com", users.Items[0].Email)
-	_, err = platform.CreateTenant(context.Background(), live.shard, platform.CreateTenantRequest{ID: cloudlicenses.TenantID(id)})
+	_, err = platform.CreateTenant(context.Background(), live.shard, platform.CreateTenantRequest{ID: core.TenantID(id)})
 	require.ErrorContains(t, err, "already_exists")
 }
 
@@ -140,8 +140,8 @@ func TestSignUpSaysWhichFieldIsWrong(t *testing.T) {
 		require.Len(t, r.body["errors"], 1, wrong)
 		require.Equal(t, "/"+strings.ReplaceAll(wrong[0], ".", "/"), r.body["errors"].([]any)[0].(map[string]any)["pointer"])
 	}
-	askApex(t, "register", signUp(freshID(), "company.name", strings.Repeat("ü", cloudlicenses.MaxNameLength), "company.tax_id", strings.Repeat("1", cloudlicenses.MaxTaxIDLength),
-		"admin.name", strings.Repeat("ü", cloudlicenses.MaxPersonNameLength))).wants(t, 201, "") // as long as they may be
+	askApex(t, "register", signUp(freshID(), "company.name", strings.Repeat("ü", core.MaxNameLength), "company.tax_id", strings.Repeat("1", core.MaxTaxIDLength),
+		"admin.name", strings.Repeat("ü", core.MaxPersonNameLength))).wants(t, 201, "") // as long as they may be
 	pasted := askApex(t, "register", signUp(freshID(), "company.domain", "https://www.mercedes.com")).wants(t, 422, "invalid_field")
 	require.Contains(t, pasted.body["errors"].([]any)[0].(map[string]any)["detail"], "without https:// and www.")
 	askApex(t, "register", `{"company":{"nam":"x"}}`).wants(t, 400, "malformed_request")
@@ -166,7 +166,7 @@ func TestVerifyIsLimited(t *testing.T) {
 
 	askApex(t, "verify", verification(id, token)).wants(t, 200, "") // whatever strangers tried
 
-	result, _, err := shard.ReadDirectory(t.Context(), live.shard, directory.QueryRegistration, &directory.GetTenant{ID: cloudlicenses.TenantID(id)}, shard.ReadOptions{})
+	result, _, err := shard.ReadDirectory(t.Context(), live.shard, directory.QueryRegistration, &directory.GetTenant{ID: core.TenantID(id)}, shard.ReadOptions{})
 	require.NoError(t, err)
 	require.Equal(t, directory.RegistrationDone, result.Registration.Status)
 }
@@ -178,7 +178,7 @@ func TestRepliesOfSignUps(t *testing.T) {
 		kind, id, account, url, body, more string
 		verification                       func(id, token string) string
 	}{
-		{"tenant", tenant, tenant, live.server.TenantURL(cloudlicenses.TenantID(tenant)), signUp(tenant), "", verification},
+		{"tenant", tenant, tenant, live.server.TenantURL(core.TenantID(tenant)), signUp(tenant), "", verification},
 		{"vendor", vendor + "-de", "@" + vendor + "-de", live.server.VendorsURL(), vendorSignUp(vendor + "-de"), `"license_prefix":"` + vendor + `",`, vendorVerification},
 	} {
 		ask := func(verb, body string, status int) *reply {
@@ -197,11 +197,11 @@ func TestRepliesOfSignUps(t *testing.T) {
 		r = ask("verify", c.verification(c.id, "cloudlicenses-verify="+token), 200)
 		members(t, r.body, `{`+named+`"status":"verified","admin_login":"`+c.url+`/login"}`)
 		require.NotEmpty(t, r.text("created_at"))
-		users, err := shard.ReadNow(t.Context(), live.shard, cloudlicenses.TenantID(c.account), license.QueryUsers, &license.ListUsers{Limit: 1})
+		users, err := shard.ReadNow(t.Context(), live.shard, core.TenantID(c.account), license.QueryUsers, &license.ListUsers{Limit: 1})
 		require.NoError(t, err)
-		require.Equal(t, cloudlicenses.German, users.Items[0].Language)
+		require.Equal(t, core.German, users.Items[0].Language)
 	}
-	for range cloudlicenses.MaxRegistrations - 2 {
+	for range core.MaxRegistrations - 2 {
 		require.Zero(t, node.server.registrations.take("192.0.2.7", time.Now()))
 	}
 	for path, body := range map[string]string{"tenants": signUp(freshID()), "vendors": vendorSignUp(freshID())} {

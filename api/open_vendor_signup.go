@@ -6,8 +6,8 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/platform"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -45,15 +45,15 @@ func (c *call) serveVendorRegister() {
 	}
 	var w fieldErrors
 	in := w.signUp(&n.Company, n.Vendor.Region, &n.Admin)
-	id := cloudlicenses.VendorID(n.Vendor.ID)
+	id := core.VendorID(n.Vendor.ID)
 	if err := id.ValidateSignUp(); err != nil {
 		w.check(true, "vendor/id", err.Error())
 	}
-	w.check(cloudlicenses.ValidateID(in.Region) != nil, "vendor/region", "must be a region, such as eu-central")
+	w.check(core.ValidateID(in.Region) != nil, "vendor/region", "must be a region, such as eu-central")
 	in.ID, in.Prefix = id.Account(), n.Vendor.LicensePrefix
 	if in.Prefix == "" {
 		in.Prefix = defaultPrefix(n.Vendor.ID)
-	} else if err := cloudlicenses.ValidateLicensePrefix(in.Prefix); err != nil {
+	} else if err := core.ValidateLicensePrefix(in.Prefix); err != nil {
 		w.check(true, "vendor/license_prefix", err.Error())
 	}
 	if !c.valid(w) || !c.mayRegister() {
@@ -86,11 +86,11 @@ func (c *call) serveVendorVerify() {
 	if !c.valid(w) {
 		return
 	}
-	account, written, err := platform.Verify(c.context(), c.server.shard, c.server.cfg.Resolver, cloudlicenses.VendorID(n.VendorID).Account(), n.Token)
+	account, written, err := platform.Verify(c.context(), c.server.shard, c.server.cfg.Resolver, core.VendorID(n.VendorID).Account(), n.Token)
 	if err != nil {
 		var refusal *shard.Refusal
-		if errors.As(err, &refusal) && refusal.Code == cloudlicenses.TenantNotFound {
-			refusal.Code = cloudlicenses.NotFound
+		if errors.As(err, &refusal) && refusal.Code == core.TenantNotFound {
+			refusal.Code = core.NotFound
 		}
 		c.refuseSignUp(err, "/vendor")
 		return

@@ -7,8 +7,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/platform"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
 )
 
 // vendorSignUp is a vendor's registration; what follows the id replaces members
@@ -56,13 +56,13 @@ func TestVendorSignUp(t *testing.T) {
 	taken = ask("register", strings.Replace(vendorSignUp(other), other+".com", id+".com", 1)).wants(t, 409, "already_exists")
 	require.Equal(t, "/company/domain", pointer(taken))
 
-	mail := mailed(t, cloudlicenses.VendorID(id).Account(), "mail.welcome", "admin@"+id+".com")
+	mail := mailed(t, core.VendorID(id).Account(), "mail.welcome", "admin@"+id+".com")
 	require.Equal(t, id, mail["vendor_id"])
 	vendorDo(t, "", "POST", "/api/v1/password", fmt.Sprintf(`{"vendor_id":%q,"token":%q,"password":%q}`, id, mail["token"], testPassword)).wants(t, 200, "")
 	in := vendorDo(t, "", "POST", "/api/v1/login", fmt.Sprintf(`{"vendor_id":%q,"email":%q,"password":%q}`, id, "admin@"+id+".com", testPassword)).wants(t, 200, "")
 	require.Equal(t, "owner", in.body["user"].(map[string]any)["role"])
 
-	_, _, err := platform.CreateVendor(t.Context(), live.shard, platform.CreateVendorRequest{ID: cloudlicenses.VendorID(id), Name: "another", LicensePrefix: "another"})
+	_, _, err := platform.CreateVendor(t.Context(), live.shard, platform.CreateVendorRequest{ID: core.VendorID(id), Name: "another", LicensePrefix: "another"})
 	require.ErrorContains(t, err, "already_exists")
 }
 

@@ -9,9 +9,9 @@ import (
 	"github.com/coreos/go-oidc/v3/oidc"
 	"golang.org/x/oauth2"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/accounts"
-	"github.com/cloudlicenses/cloudlicenses/notify"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/notify"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/accounts"
 )
 
 // claims are what a provider says about a person.
@@ -138,7 +138,7 @@ func (c *claims) person(token *oidc.IDToken, client *openIDClient) (accounts.Per
 	case c.Party != "" && c.Party != client.id, c.Party == "" && len(token.Audience) > 1:
 		return accounts.Person{}, identityError("its ID token is for another party")
 	// OpenID Connect Core 1.0, 2.
-	case token.Subject == "" || len(token.Subject) > cloudlicenses.MaxSubjectLength || !visible(token.Subject):
+	case token.Subject == "" || len(token.Subject) > core.MaxSubjectLength || !visible(token.Subject):
 		return accounts.Person{}, identityError("its ID token has no proper subject")
 	case err != nil:
 		return accounts.Person{}, identityError("it names no e-mail address")
@@ -149,7 +149,7 @@ func (c *claims) person(token *oidc.IDToken, client *openIDClient) (accounts.Per
 			"if its addresses can be trusted, " + client.trusts)
 	}
 	name := c.Name
-	if cloudlicenses.ValidatePersonName(name) != nil {
+	if core.ValidatePersonName(name) != nil {
 		name, _, _ = strings.Cut(email, "@")
 	}
 	return accounts.Person{Subject: token.Subject, Email: email, Name: name, Groups: c.groups(), AuthMillis: c.authMillis()}, nil

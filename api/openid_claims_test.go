@@ -15,8 +15,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/oauth2"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/accounts"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/accounts"
 )
 
 // entra is what Microsoft Entra ID says about a person.
@@ -33,8 +33,8 @@ func entra(more jwt.MapClaims) jwt.MapClaims {
 // count once an owner has said so. Those that it says are not verified never do.
 func TestSSOTrustedAddresses(t *testing.T) {
 	p, i := newPool(t, 1, 0), newIssuer(t)
-	owner := p.newSession(p.newUser("ann", cloudlicenses.RoleOwner))
-	admin := p.newSession(p.newUser("adm", cloudlicenses.RoleAdmin))
+	owner := p.newSession(p.newUser("ann", core.RoleOwner))
+	admin := p.newSession(p.newUser("adm", core.RoleAdmin))
 	p.as(owner, "POST", "/api/v1/users", `{"email":"ines@acme.example","name":"Ines","role":"viewer"}`).wants(t, 201, "")
 	login := func(more jwt.MapClaims) *reply {
 		i.set(func(i *issuer) { i.claims = entra(more) })

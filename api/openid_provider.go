@@ -13,9 +13,9 @@ import (
 	"github.com/coreos/go-oidc/v3/oidc"
 	"golang.org/x/oauth2"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/accounts"
-	"github.com/cloudlicenses/cloudlicenses/notify"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/notify"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/accounts"
 )
 
 // Errors of OpenID providers.
@@ -36,13 +36,13 @@ func providerProblem(err error) *problem {
 	case errors.Is(err, errIdentity):
 		_, what, _ := strings.Cut(err.Error(), ": ")
 		return &problem{
-			code: cloudlicenses.Unauthenticated, layer: cloudlicenses.LayerKey,
+			code: core.Unauthenticated, layer: core.LayerKey,
 			detail: "the OpenID provider did not say who you are: " + what,
 		}
 	case errors.Is(err, errProviderBusy):
-		return &problem{code: cloudlicenses.Overloaded, detail: errProviderBusy.Error()}
+		return &problem{code: core.Overloaded, detail: errProviderBusy.Error()}
 	case errors.Is(err, errProvider):
-		return &problem{code: cloudlicenses.Overloaded, detail: "the OpenID provider does not answer properly at the moment; nothing was done, try again"}
+		return &problem{code: core.Overloaded, detail: "the OpenID provider does not answer properly at the moment; nothing was done, try again"}
 	}
 	return nil
 }
@@ -87,8 +87,8 @@ type openIDClient struct {
 }
 
 func newProviders(cfg notify.WebhookConfig) *providers {
-	cfg.Timeout = cloudlicenses.SSOTimeout
-	return &providers{http: notify.NewClient(cfg, cloudlicenses.MaxSSOReply), known: make(map[string]*provider)}
+	cfg.Timeout = core.SSOTimeout
+	return &providers{http: notify.NewClient(cfg, core.MaxSSOReply), known: make(map[string]*provider)}
 }
 
 // of returns the provider for an issuer.
@@ -100,12 +100,12 @@ func (p *providers) of(issuer string) *provider {
 		return one
 	}
 	for name := range p.known { // any will do: it is read again when needed
-		if len(p.known) < cloudlicenses.MaxSSOProviders {
+		if len(p.known) < core.MaxSSOProviders {
 			break
 		}
 		delete(p.known, name)
 	}
-	one = &provider{issuer: issuer, http: p.http, slots: make(chan struct{}, cloudlicenses.MaxSSORequests)}
+	one = &provider{issuer: issuer, http: p.http, slots: make(chan struct{}, core.MaxSSORequests)}
 	p.known[issuer] = one
 	return one
 }
@@ -131,9 +131,9 @@ func (p *provider) discover(ctx context.Context, fresh bool) (*discovery, error)
 		return p.found, p.err
 	}
 	p.found, p.err = p.read(ctx)
-	life := cloudlicenses.SSOProviderLife
+	life := core.SSOProviderLife
 	if p.err != nil {
-		life = cloudlicenses.SSOProviderRetry
+		life = core.SSOProviderRetry
 	}
 	p.until = time.Now().Add(life)
 	return p.found, p.err

@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // An overloaded node keeps answering as many requests as it can with an acceptable latency,
@@ -52,7 +52,7 @@ const (
 	halvesOfLeases    = 6
 )
 
-var problemOverloaded = &problem{code: cloudlicenses.Overloaded, retryIn: int(overloadPause / time.Second)}
+var problemOverloaded = &problem{code: core.Overloaded, retryIn: int(overloadPause / time.Second)}
 
 // started is the origin of the times in atomics. It is monotonic, so setting the clock does
 // not affect them.
@@ -85,13 +85,13 @@ type load struct {
 func newLoad() *load {
 	l := new(load)
 	l.bound.Store(unbounded)
-	l.target = cloudlicenses.OverloadWait
+	l.target = core.OverloadWait
 	return l
 }
 
 // loadOf returns the load of a tenant's group. Tenants that the node has not looked up yet
 // share one.
-func (s *Server) loadOf(tenant cloudlicenses.TenantID) *load {
+func (s *Server) loadOf(tenant core.TenantID) *load {
 	group := s.shard.Group(tenant)
 	l, ok := s.loads.Load(group)
 	if !ok {
@@ -126,7 +126,7 @@ func (c *call) enter() bool {
 	weight := int64(1)
 	if c.route.name == "batch" {
 		weight = int64(bytes.Count(c.ctx.Request.Body(), []byte{'{'})) - 1
-		weight = min(max(1, weight), cloudlicenses.MaxBatchOperations)
+		weight = min(max(1, weight), core.MaxBatchOperations)
 	}
 	l := c.server.loadOf(c.tenant)
 	now := time.Now()
@@ -212,7 +212,7 @@ func (l *load) judge(now time.Time) {
 	inTime := int64(float64(decided) * l.target.Seconds() / passed.Seconds())
 	switch {
 	case passed >= 2*judgeEvery: // there were no requests for a while
-		bound, l.target = unbounded, cloudlicenses.OverloadWait
+		bound, l.target = unbounded, core.OverloadWait
 		l.cutAt.Store(0)
 	case late > 0 && lateTook > 2*time.Duration(late)*l.target && l.target < slowest: // lower bound did not help
 		bound, l.target = min(4*bound, unbounded), min(lateTook/time.Duration(late), slowest)
@@ -225,7 +225,7 @@ func (l *load) judge(now time.Time) {
 	default:
 		bound = min(max(inTime, bound*5/4), unbounded)
 		if decided > 0 {
-			l.target = max(min(l.target, took/time.Duration(decided)), cloudlicenses.OverloadWait)
+			l.target = max(min(l.target, took/time.Duration(decided)), core.OverloadWait)
 		}
 		l.cutAt.Store(0)
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // queue simulates a cluster that decides a fixed number of writes per second, as seen by a
@@ -84,7 +84,7 @@ func TestOverload(t *testing.T) {
 		}
 		require.Equal(t, 16_000*perMilli, q.decided, "time is lost")
 		require.InDelta(t, 2*16_000*perMilli, refused, float64(1000*perMilli))
-		require.Less(t, q.longest, 3*cloudlicenses.OverloadWait)
+		require.Less(t, q.longest, 3*core.OverloadWait)
 		require.InEpsilon(t, 2*time.Millisecond/time.Duration(perMilli), q.load.pace.Load(), 0.1, "there is a refusal for every second answer")
 		for range 2000 {
 			q.pass(perMilli)
@@ -221,7 +221,7 @@ func TestOverloadedNode(t *testing.T) {
 	var count int64
 	for _, row := range rows {
 		require.Equal(t, p.tenant, row.Tenant)
-		require.Equal(t, cloudlicenses.Overloaded, row.Code)
+		require.Equal(t, core.Overloaded, row.Code)
 		count += row.Count
 	}
 	require.EqualValues(t, 3, count)

@@ -9,9 +9,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/platform"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -35,7 +35,7 @@ func TestLoginWays(t *testing.T) {
 	sso["enforced"] = true
 	require.Equal(t, sso, ways()["sso"])
 
-	_, _, err = platform.ChangeTenant(t.Context(), live.shard, p.tenant, platform.TenantChange{Plan: cloudlicenses.PlanStartup, Actor: "operator"})
+	_, _, err = platform.ChangeTenant(t.Context(), live.shard, p.tenant, platform.TenantChange{Plan: core.PlanStartup, Actor: "operator"})
 	require.NoError(t, err)
 	require.Nil(t, ways()["sso"], "the plan has none")
 
@@ -70,18 +70,18 @@ func TestVendorLoginWays(t *testing.T) {
 func TestPermissions(t *testing.T) {
 	p := newPool(t, 1, 0)
 	v, id := newVendor(t)
-	for _, role := range cloudlicenses.Roles {
+	for _, role := range core.Roles {
 		me := p.as(p.newSession(p.newUser(string(role), role)), "GET", "/api/v1/me", "").wants(t, 200, "")
 		require.Equal(t, string(p.tenant), me.text("company_name"))
 		require.Equal(t, string(role), me.text("role"))
-		require.Equal(t, role.May(cloudlicenses.ActManageUsers), permits(me, "manage_users"))
-		require.Equal(t, role.May(cloudlicenses.ActViewCosts), permits(me, "view_costs"))
+		require.Equal(t, role.May(core.ActManageUsers), permits(me, "manage_users"))
+		require.Equal(t, role.May(core.ActViewCosts), permits(me, "view_costs"))
 		require.True(t, permits(me, "own_account"))
 
 		me = vendorDo(t, v.newSession(v.newUser(string(role), role)), "GET", "/api/v1/me", "").wants(t, 200, "")
 		require.Equal(t, vendorName(id), me.text("company_name"))
 		require.Equal(t, string(role), me.text("role"))
-		require.Equal(t, role.May(cloudlicenses.ActManageLicenses), permits(me, "manage_licenses"))
+		require.Equal(t, role.May(core.ActManageLicenses), permits(me, "manage_licenses"))
 	}
 	me := vendorDo(t, v.key, "GET", "/api/v1/me", "").wants(t, 200, "")
 	require.NotContains(t, me.body, "role", "a key has none")
@@ -106,7 +106,7 @@ func TestPlansAreForEverybody(t *testing.T) {
 	require.Equal(t, adminDo(t, "GET", "/v1/plans", "").body, r.body)
 	members(t, send(t, live.edge, "localhost", "GET", "/api/v1/regions", "").body, `{"items":["eu-central"]}`)
 	plans := r.body["items"].([]any)
-	require.Len(t, plans, len(cloudlicenses.Plans()))
+	require.Len(t, plans, len(core.Plans()))
 	startup := plans[1].(map[string]any)
 	require.Equal(t, "startup", startup["plan"])
 	require.Equal(t, json.Number("49.00"), startup["price_monthly"])

@@ -8,8 +8,8 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/internal/panics"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/telemetry/panics"
 )
 
 // A panic ends only its request. The client gets a 500 or, if the reply has begun, a broken
@@ -34,7 +34,7 @@ func (c *call) answerPanic(recovered any) {
 	c.panicked = true
 	c.err = panics.Report(c.server.logger, panics.Handler, recovered, "request_id", string(c.id.text[:]), "tenant", string(c.tenant))
 	c.ctx.Response.Reset()
-	c.refuse(&problem{code: cloudlicenses.Internal})
+	c.refuse(&problem{code: core.Internal})
 }
 
 // recovering answers the panics of a handler on net/http.
@@ -54,7 +54,7 @@ func (s *Server) recovering(next http.Handler) http.Handler {
 			if begun {
 				panic(http.ErrAbortHandler)
 			}
-			c.refuse(&problem{code: cloudlicenses.Internal})
+			c.refuse(&problem{code: core.Internal})
 		}()
 		next.ServeHTTP(w, r)
 	})

@@ -10,7 +10,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/cloudlicenses/cloudlicenses/internal/textfile"
+	"github.com/cloudlicenses/cloudlicenses/internal/files/textfile"
 )
 
 // Files with certificates reach us in many ways: from Windows, without line ends (curl -d), with

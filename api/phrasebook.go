@@ -7,7 +7,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // Handlers and machines word their refusals in English, for programs and their authors. For a
@@ -120,11 +120,11 @@ var germanBook = sync.OnceValue(func() *phrasebook {
 var plainBook = sync.OnceValue(func() *phrasebook { return newPhrasebook(slices.Clone(plainDetails), nil, " or ") })
 
 // phrasebookOf returns the book for a request that names the language, or nil.
-func phrasebookOf(asked cloudlicenses.Language) *phrasebook {
+func phrasebookOf(asked core.Language) *phrasebook {
 	switch asked {
-	case cloudlicenses.German:
+	case core.German:
 		return germanBook()
-	case cloudlicenses.English:
+	case core.English:
 		return plainBook()
 	}
 	return nil

@@ -14,8 +14,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/api/body"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // forPrograms are the files whose refusals no portal can provoke.
@@ -94,7 +94,7 @@ func TestProblemsHaveGerman(t *testing.T) {
 			return true
 		}, file)
 	}
-	for _, err := range []error{cloudlicenses.ErrEmail, cloudlicenses.ErrPersonName, cloudlicenses.ErrPassword} {
+	for _, err := range []error{core.ErrEmail, core.ErrPersonName, core.ErrPassword} {
 		assert.NotEqual(t, err.Error(), book.say(err.Error()))
 	}
 }
@@ -104,7 +104,7 @@ func TestProblemsAreReworded(t *testing.T) {
 		Title, Detail string
 		Errors        []struct{ Detail string }
 	}
-	tell := func(asked cloudlicenses.Language, p *problem) (said []string) {
+	tell := func(asked core.Language, p *problem) (said []string) {
 		var got told
 		require.NoError(t, json.Unmarshal(appendProblem(nil, problemURLs{}, p, nil, asked), &got))
 		said = []string{got.Title, got.Detail}
@@ -113,10 +113,10 @@ func TestProblemsAreReworded(t *testing.T) {
 		}
 		return said
 	}
-	role := decided(cloudlicenses.InvalidField, cloudlicenses.LayerNone, cloudlicenses.WhyNotOneOf.In("role", "owner", "admin", "viewer"), "")
-	require.Equal(t, []string{"Ungültige Angabe", "einige Angaben sind ungültig", "muss owner, admin oder viewer sein"}, tell(cloudlicenses.German, role))
-	require.Equal(t, []string{"Invalid field", "some entries are not valid", "must be owner, admin or viewer"}, tell(cloudlicenses.English, role))
-	for _, asked := range []cloudlicenses.Language{"", "fr"} {
+	role := decided(core.InvalidField, core.LayerNone, core.WhyNotOneOf.In("role", "owner", "admin", "viewer"), "")
+	require.Equal(t, []string{"Ungültige Angabe", "einige Angaben sind ungültig", "muss owner, admin oder viewer sein"}, tell(core.German, role))
+	require.Equal(t, []string{"Invalid field", "some entries are not valid", "must be owner, admin or viewer"}, tell(core.English, role))
+	for _, asked := range []core.Language{"", "fr"} {
 		require.Equal(t, []string{"Invalid field", "role: must be owner, admin or viewer", "must be owner, admin or viewer"}, tell(asked, role))
 	}
 	for english, german := range map[string]string{
@@ -126,7 +126,7 @@ func TestProblemsAreReworded(t *testing.T) {
 		"must be something that no book knows":       "must be something that no book knows",
 		"":                                           "Nicht gefunden",
 	} {
-		require.Equal(t, []string{"Nicht gefunden", german}, tell(cloudlicenses.German, &problem{code: cloudlicenses.NotFound, detail: english}))
+		require.Equal(t, []string{"Nicht gefunden", german}, tell(core.German, &problem{code: core.NotFound, detail: english}))
 	}
 }
 

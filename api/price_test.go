@@ -8,8 +8,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // TestRaisedPrice: a vendor's raise is announced with both prices, and counts from the next month on,
@@ -17,7 +17,7 @@ import (
 func TestRaisedPrice(t *testing.T) {
 	vendor, tenant, id := licensed(t, "/entitlement/commit_qty", "0", "/entitlement/total_licenses", "15")
 	tenant.product = "davinci"
-	owner := tenant.newUser("olga", cloudlicenses.RoleOwner)
+	owner := tenant.newUser("olga", core.RoleOwner)
 	session := tenant.newSession(owner)
 	charged := func() any {
 		tenant.checkout("alice").wants(t, 201, "")
@@ -56,7 +56,7 @@ func TestRaisedPrice(t *testing.T) {
 	require.Equal(t, 1, logged)
 
 	price := `{"commit_fee_monthly":5000,"overage_per_use":5000.00}`
-	viewer := tenant.newSession(tenant.newUser("vera", cloudlicenses.RoleViewer))
+	viewer := tenant.newSession(tenant.newUser("vera", core.RoleViewer))
 	tenant.as(viewer, "POST", at+"/accept-price", price).wants(t, 403, "forbidden_role")
 	stranger := newPool(t, 1, 0)
 	stranger.as(stranger.admin(), "POST", at+"/accept-price", price).wants(t, 404, "not_found")

@@ -3,8 +3,8 @@ package api
 import (
 	"strconv"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // Headers of draft-ietf-httpapi-ratelimit-headers-10: the policy that is closest to being
@@ -55,7 +55,7 @@ func secondsOf(r *license.Rate) int { return int((r.AfterMillis + 999) / 1000) }
 
 // after sets Retry-After if the quota is exhausted.
 func (p *problem) after(r *license.Rate) *problem {
-	if r.Remaining == 0 && r.Policy != license.RateNone && p.code == cloudlicenses.RateLimited {
+	if r.Remaining == 0 && r.Policy != license.RateNone && p.code == core.RateLimited {
 		p.retryIn = max(1, secondsOf(r))
 	}
 	return p

@@ -8,9 +8,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/api/body"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func TestRateHeaders(t *testing.T) {
@@ -24,8 +24,8 @@ func TestRateHeaders(t *testing.T) {
 		c.ctx.Response.Reset()
 		c.rate(&r)
 		h := &c.ctx.Response.Header
-		require.Equal(t, want, fmt.Sprintf("%s %s %d", h.Peek("RateLimit-Policy"), h.Peek("RateLimit"), (&problem{code: cloudlicenses.RateLimited}).after(&r).retryIn))
-		require.Zero(t, (&problem{code: cloudlicenses.LicenseUnavailable}).after(&r).retryIn, "waiting for the quota would not help")
+		require.Equal(t, want, fmt.Sprintf("%s %s %d", h.Peek("RateLimit-Policy"), h.Peek("RateLimit"), (&problem{code: core.RateLimited}).after(&r).retryIn))
+		require.Zero(t, (&problem{code: core.LicenseUnavailable}).after(&r).retryIn, "waiting for the quota would not help")
 	}
 }
 
@@ -40,7 +40,7 @@ func (r *reply) waitsAbout(t *testing.T, window time.Duration) {
 func TestMailsToContactsWaitForTheirWindow(t *testing.T) {
 	node := newProbe(t)
 	v, p, id := licensed(t)
-	for range cloudlicenses.MaxContactMails {
+	for range core.MaxContactMails {
 		node.server.contactMails.take(vendorOf(v), time.Now())
 	}
 	provision := fmt.Sprintf(`{"license_id":%q,"customer":{"crm_account_id":"ACC-%s"}`, id, p.tenant)
@@ -52,8 +52,8 @@ func TestMailsToContactsWaitForTheirWindow(t *testing.T) {
 func TestRefusalsInABatch(t *testing.T) {
 	c := tenantsCall()
 	c.batch = &batch{ops: make([]body.Operation, 2), results: []license.LeaseResult{
-		{Code: cloudlicenses.RateLimited, Layer: cloudlicenses.LayerRate, Rate: license.Rate{Policy: license.RateKeyMinute, AfterMillis: 7000}},
-		{Code: cloudlicenses.InvalidField, Detail: cloudlicenses.WhyMissing.In("version")},
+		{Code: core.RateLimited, Layer: core.LayerRate, Rate: license.Rate{Policy: license.RateKeyMinute, AfterMillis: 7000}},
+		{Code: core.InvalidField, Detail: core.WhyMissing.In("version")},
 	}}
 	c.appendOutcomes()
 	require.JSONEq(t, `{"results":[{"status":429,"code":"rate_limited","title":"Rate limited","retryable":true,"layer":"rate","retry_after_seconds":7},

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // Refusals that happen before a key is known, or because of rate limits or overload, are not
@@ -18,7 +18,7 @@ import (
 // refusals holds these counts. Its zero value is empty.
 type refusals struct {
 	mu      sync.Mutex
-	minutes [cloudlicenses.RefusalMinutes]refusalMinute // by Unix minute mod its length; mu
+	minutes [core.RefusalMinutes]refusalMinute // by Unix minute mod its length; mu
 }
 
 type refusalMinute struct {
@@ -28,12 +28,12 @@ type refusalMinute struct {
 }
 
 type refusalKey struct {
-	layer   cloudlicenses.Layer
+	layer   core.Layer
 	address string // otherAddresses once RefusalRows is reached
 	// code and tenant are only set for rate limits and overload. The tenant is taken from the
 	// Host, since an overloaded node does not check the key.
-	code   cloudlicenses.Code
-	tenant cloudlicenses.TenantID
+	code   core.Code
+	tenant core.TenantID
 }
 
 // otherAddresses stands for the addresses that did not fit in a full minute.
@@ -48,12 +48,12 @@ func (r *refusals) count(key refusalKey, now time.Time) {
 	if m.at != minute {
 		*m = refusalMinute{minute, make(map[refusalKey]int64), make(map[string]int)}
 	}
-	if _, known := m.count[key]; !known && m.tenants[key.address] >= cloudlicenses.RefusalTenants {
+	if _, known := m.count[key]; !known && m.tenants[key.address] >= core.RefusalTenants {
 		key.tenant = "" // strangers can make up hosts, too
 	}
-	if _, known := m.count[key]; !known && len(m.count) >= cloudlicenses.RefusalRows {
+	if _, known := m.count[key]; !known && len(m.count) >= core.RefusalRows {
 		key.address = otherAddresses
-		if _, known := m.count[key]; !known && len(m.count) >= 2*cloudlicenses.RefusalRows {
+		if _, known := m.count[key]; !known && len(m.count) >= 2*core.RefusalRows {
 			key.tenant = ""
 		}
 	}
@@ -65,12 +65,12 @@ func (r *refusals) count(key refusalKey, now time.Time) {
 
 // refusalRow is a row of the table.
 type refusalRow struct {
-	Minute  *string                `json:"minute"`
-	Layer   cloudlicenses.Layer    `json:"layer"`
-	Address string                 `json:"ip_address"`
-	Code    cloudlicenses.Code     `json:"code,omitempty"`
-	Tenant  cloudlicenses.TenantID `json:"tenant_id,omitempty"`
-	Count   int64                  `json:"count"`
+	Minute  *string       `json:"minute"`
+	Layer   core.Layer    `json:"layer"`
+	Address string        `json:"ip_address"`
+	Code    core.Code     `json:"code,omitempty"`
+	Tenant  core.TenantID `json:"tenant_id,omitempty"`
+	Count   int64         `json:"count"`
 
 	at int64
 }
@@ -78,7 +78,7 @@ type refusalRow struct {
 // rows returns the counts, latest minute first, and by descending count within it.
 func (r *refusals) rows(now time.Time) []refusalRow {
 	rows := []refusalRow{}
-	oldest := now.Unix()/60 - cloudlicenses.RefusalMinutes
+	oldest := now.Unix()/60 - core.RefusalMinutes
 	r.mu.Lock()
 	for i := range r.minutes {
 		m := &r.minutes[i]
@@ -105,9 +105,9 @@ func (r *refusals) rows(now time.Time) []refusalRow {
 func (c *call) countRefusal(p *problem) {
 	c.server.metrics.refused(p.layer)
 	switch {
-	case p.code == cloudlicenses.RateLimited || p == problemOverloaded:
-		c.server.refused.count(refusalKey{cloudlicenses.LayerRate, c.address(), p.code, c.tenant}, time.Now())
-	case p.layer == cloudlicenses.LayerHost || p.layer == cloudlicenses.LayerKey && p.code == cloudlicenses.Unauthenticated:
+	case p.code == core.RateLimited || p == problemOverloaded:
+		c.server.refused.count(refusalKey{core.LayerRate, c.address(), p.code, c.tenant}, time.Now())
+	case p.layer == core.LayerHost || p.layer == core.LayerKey && p.code == core.Unauthenticated:
 		c.server.refused.count(refusalKey{layer: p.layer, address: c.address()}, time.Now())
 	}
 }

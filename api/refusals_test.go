@@ -10,16 +10,16 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
 )
 
 // TestWhichRefusalsAreCounted: those that no tenant's audit log has.
 func TestWhichRefusalsAreCounted(t *testing.T) {
 	c := tenantsCall()
 	for _, p := range []*problem{
-		problemOverloaded, {code: cloudlicenses.RateLimited}, problemWrongTenant, problemBadKey,
-		{code: cloudlicenses.Overloaded}, {code: cloudlicenses.KeyRevoked, layer: cloudlicenses.LayerKey}, {code: cloudlicenses.Unauthenticated}, problemRole,
+		problemOverloaded, {code: core.RateLimited}, problemWrongTenant, problemBadKey,
+		{code: core.Overloaded}, {code: core.KeyRevoked, layer: core.LayerKey}, {code: core.Unauthenticated}, problemRole,
 	} {
 		c.countRefusal(p)
 	}
@@ -35,13 +35,13 @@ func TestKnownRefusalsKeepTheirRows(t *testing.T) {
 	var r refusals
 	at := time.Unix(1_800_000_000, 0)
 	key := func(address string, tenant int) refusalKey {
-		return refusalKey{cloudlicenses.LayerRate, address, cloudlicenses.RateLimited, cloudlicenses.TenantID(fmt.Sprint("t", tenant))}
+		return refusalKey{core.LayerRate, address, core.RateLimited, core.TenantID(fmt.Sprint("t", tenant))}
 	}
-	r.count(refusalKey{layer: cloudlicenses.LayerKey, address: "a"}, at)
-	for i := range 2 * cloudlicenses.RefusalTenants {
+	r.count(refusalKey{layer: core.LayerKey, address: "a"}, at)
+	for i := range 2 * core.RefusalTenants {
 		r.count(key("a", i/2), at)
 	}
-	for i := range 3 * cloudlicenses.RefusalRows {
+	for i := range 3 * core.RefusalRows {
 		r.count(key(fmt.Sprint(i), i), at)
 	}
 	r.count(key("late", 1500), at)
@@ -50,11 +50,11 @@ func TestKnownRefusalsKeepTheirRows(t *testing.T) {
 		require.Equal(t, "2027-01-15T08:00:00Z", *row.Minute)
 		counts[refusalKey{row.Layer, row.Address, row.Code, row.Tenant}] = row.Count
 	}
-	require.Equal(t, []int64{2, 2}, []int64{counts[key("a", cloudlicenses.RefusalTenants-1)], counts[key(otherAddresses, 1500)]})
+	require.Equal(t, []int64{2, 2}, []int64{counts[key("a", core.RefusalTenants-1)], counts[key(otherAddresses, 1500)]})
 
-	at = at.Add(cloudlicenses.RefusalMinutes * time.Minute)
+	at = at.Add(core.RefusalMinutes * time.Minute)
 	r.count(key("a", 99), at)
-	require.Equal(t, []refusalRow{{new("2027-01-15T08:15:00Z"), cloudlicenses.LayerRate, "a", cloudlicenses.RateLimited, "t99", 1, at.Unix() / 60}}, r.rows(at))
+	require.Equal(t, []refusalRow{{new("2027-01-15T08:15:00Z"), core.LayerRate, "a", core.RateLimited, "t99", 1, at.Unix() / 60}}, r.rows(at))
 }
 
 // TestRefusalsAreBounded: the table has a fixed maximum size per minute, whatever strangers
@@ -62,27 +62,27 @@ func TestKnownRefusalsKeepTheirRows(t *testing.T) {
 func TestRefusalsAreBounded(t *testing.T) {
 	var r refusals
 	at := time.Unix(1_800_000_000, 0)
-	for i := range 2 * cloudlicenses.RefusalRows {
-		r.count(refusalKey{layer: cloudlicenses.LayerKey, address: fmt.Sprint("10.0.", i/256, ".", i%256)}, at)
+	for i := range 2 * core.RefusalRows {
+		r.count(refusalKey{layer: core.LayerKey, address: fmt.Sprint("10.0.", i/256, ".", i%256)}, at)
 	}
-	r.count(refusalKey{layer: cloudlicenses.LayerKey, address: "10.0.0.7"}, at)
+	r.count(refusalKey{layer: core.LayerKey, address: "10.0.0.7"}, at)
 	rows := r.rows(at)
-	require.Len(t, rows, cloudlicenses.RefusalRows+1)
+	require.Len(t, rows, core.RefusalRows+1)
 	require.Equal(t, otherAddresses, rows[0].Address)
-	require.EqualValues(t, cloudlicenses.RefusalRows, rows[0].Count)
+	require.EqualValues(t, core.RefusalRows, rows[0].Count)
 	require.Equal(t, "10.0.0.7", rows[1].Address)
 	require.EqualValues(t, 2, rows[1].Count)
-	r.count(refusalKey{layer: cloudlicenses.LayerHost, address: "10.9.9.9"}, at.Add(time.Minute))
+	r.count(refusalKey{layer: core.LayerHost, address: "10.9.9.9"}, at.Add(time.Minute))
 	require.Equal(t, "10.9.9.9", r.rows(at.Add(time.Minute))[0].Address)
-	require.Len(t, r.rows(at.Add((cloudlicenses.RefusalMinutes-1)*time.Minute)), cloudlicenses.RefusalRows+2)
-	require.Len(t, r.rows(at.Add(cloudlicenses.RefusalMinutes*time.Minute)), 1)
+	require.Len(t, r.rows(at.Add((core.RefusalMinutes-1)*time.Minute)), core.RefusalRows+2)
+	require.Len(t, r.rows(at.Add(core.RefusalMinutes*time.Minute)), 1)
 
 	// Made-up hosts do not enlarge it either, from one address or from many.
-	for addresses, rows := range map[int]int{1: cloudlicenses.RefusalTenants + 1, 256: 2*cloudlicenses.RefusalRows + 1} {
+	for addresses, rows := range map[int]int{1: core.RefusalTenants + 1, 256: 2*core.RefusalRows + 1} {
 		var loud refusals
-		for i := range 4 * cloudlicenses.RefusalRows {
-			tenant := cloudlicenses.TenantID(fmt.Sprint("t", i))
-			loud.count(refusalKey{cloudlicenses.LayerRate, fmt.Sprint("10.0.0.", i%addresses), cloudlicenses.Overloaded, tenant}, at)
+		for i := range 4 * core.RefusalRows {
+			tenant := core.TenantID(fmt.Sprint("t", i))
+			loud.count(refusalKey{core.LayerRate, fmt.Sprint("10.0.0.", i%addresses), core.Overloaded, tenant}, at)
 		}
 		require.Len(t, loud.rows(at), rows)
 	}
@@ -91,7 +91,7 @@ func TestRefusalsAreBounded(t *testing.T) {
 // TestOverloadIsTheNodes: only refusals for the node's own load are listed as such.
 func TestOverloadIsTheNodes(t *testing.T) {
 	s := &Server{metrics: &metrics{}}
-	for _, p := range []*problem{problemOverloaded, {code: cloudlicenses.Overloaded, detail: errProviderBusy.Error()}} {
+	for _, p := range []*problem{problemOverloaded, {code: core.Overloaded, detail: errProviderBusy.Error()}} {
 		(&call{server: s, ctx: &fasthttp.RequestCtx{}, site: site{tenant: "acme"}, tenant: "acme"}).countRefusal(p)
 	}
 	rows := s.refused.rows(time.Now())
@@ -117,7 +117,7 @@ func TestStrangersAreCounted(t *testing.T) {
 	p.with(other.key).wants(t, 403, "wrong_tenant")
 	p.with(secrets.NewAPIKey(p.tenant)).wants(t, 401, "unauthenticated")
 	p.with("x").wants(t, 401, "unauthenticated")
-	revoked, id := p.newKey(cloudlicenses.ScopeCheckout, time.Time{})
+	revoked, id := p.newKey(core.ScopeCheckout, time.Time{})
 	p.revoke(id)
 	p.with(revoked).wants(t, 401, "key_revoked") // known: in the log
 	require.Equal(t, host+1, count("host"))

@@ -4,18 +4,18 @@ import (
 	"github.com/google/uuid"
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/internal/monitor"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/telemetry/monitor"
 )
 
 // refusedRequest is what an account is told about one of its requests.
 type refusedRequest struct {
-	ID      uuid.UUID          `json:"request_id"`
-	At      *string            `json:"at"`
-	Route   string             `json:"route"`
-	Status  int                `json:"status"`
-	Code    cloudlicenses.Code `json:"code"`
-	Address string             `json:"ip_address"`
+	ID      uuid.UUID `json:"request_id"`
+	At      *string   `json:"at"`
+	Route   string    `json:"route"`
+	Status  int       `json:"status"`
+	Code    core.Code `json:"code"`
+	Address string    `json:"ip_address"`
 }
 
 func showRefused(r *monitor.Request) refusedRequest {
@@ -28,7 +28,7 @@ func (c *call) serveRequest() {
 	case err != nil:
 		c.fail(err)
 	case r == nil || r.Tenant != c.tenant:
-		c.refuse(&problem{code: cloudlicenses.NotFound})
+		c.refuse(&problem{code: core.NotFound})
 	default:
 		c.send(fasthttp.StatusOK, showRefused(r))
 	}

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // audience says on which hosts a route is served, and to whom.
@@ -50,25 +50,25 @@ type route struct {
 	name   string // in metrics and logs
 	on     audience
 	// scope that a key needs. For a tenant's key, its group checks it; here it is only documentation.
-	scope  cloudlicenses.Scope
+	scope  core.Scope
 	handle func(*call)
 	index  int // its place in the table, set by newRouters
 	// action that the user's role must permit; on a tenant's or the vendors' host 0 means that
 	// only keys are accepted.
-	action cloudlicenses.Action
+	action core.Action
 }
 
 // routeTable returns all routes of the public address. A route that is missing here is not
 // served, and one that is missing in the access test fails it.
 func routeTable() []route {
 	return slices.Concat(todayRoutes(), []route{
-		{"POST", "/api/v1/licenses/checkout", "checkout", onTenant, cloudlicenses.ScopeCheckout, (*call).serveCheckout, 0, 0},
-		{"POST", "/api/v1/licenses/heartbeat", "heartbeat", onTenant, cloudlicenses.ScopeCheckout, (*call).serveHeartbeat, 0, 0},
-		{"POST", "/api/v1/licenses/return", "return", onTenant, cloudlicenses.ScopeReturn, (*call).serveReturn, 0, 0},
-		{"POST", "/api/v1/licenses/batch", "batch", onTenant, cloudlicenses.ScopeCheckout, (*call).serveBatch, 0, 0},
-		{"GET", "/api/v1/licenses", "licenses", onTenant, cloudlicenses.ScopeCheckout, (*call).serveLicenses, 0, cloudlicenses.ActViewLicenses},
-		{"GET", "/api/v1/licenses/{id}", "license", onTenant, cloudlicenses.ScopeCheckout, (*call).serveLicense, 0, cloudlicenses.ActViewLicenses},
-		{"GET", "/api/v1/leases", "leases", onTenant, cloudlicenses.ScopeCheckout, (*call).serveLeases, 0, cloudlicenses.ActViewLeases},
+		{"POST", "/api/v1/licenses/checkout", "checkout", onTenant, core.ScopeCheckout, (*call).serveCheckout, 0, 0},
+		{"POST", "/api/v1/licenses/heartbeat", "heartbeat", onTenant, core.ScopeCheckout, (*call).serveHeartbeat, 0, 0},
+		{"POST", "/api/v1/licenses/return", "return", onTenant, core.ScopeReturn, (*call).serveReturn, 0, 0},
+		{"POST", "/api/v1/licenses/batch", "batch", onTenant, core.ScopeCheckout, (*call).serveBatch, 0, 0},
+		{"GET", "/api/v1/licenses", "licenses", onTenant, core.ScopeCheckout, (*call).serveLicenses, 0, core.ActViewLicenses},
+		{"GET", "/api/v1/licenses/{id}", "license", onTenant, core.ScopeCheckout, (*call).serveLicense, 0, core.ActViewLicenses},
+		{"GET", "/api/v1/leases", "leases", onTenant, core.ScopeCheckout, (*call).serveLeases, 0, core.ActViewLeases},
 		{"POST", "/api/v1/tenants/register", "register", onApex, 0, (*call).serveRegister, 0, 0},
 		{"POST", "/api/v1/tenants/verify", "verify", onApex, 0, (*call).serveVerify, 0, 0},
 		{"GET", "/.well-known/jwks.json", "jwks", onAnywhere, 0, (*call).serveJWKS, 0, 0},

@@ -25,10 +25,10 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -220,12 +220,12 @@ func routeCalls(t *testing.T) (calls []routeCall) {
 	n := 0
 	next := func(format string) func() string { return func() string { n++; return fmt.Sprintf(format, n) } }
 	for _, account := range []*pool{p, v} {
-		fresh := func() license.User { return account.newUser(next("fresh%d")(), cloudlicenses.RoleViewer) }
+		fresh := func() license.User { return account.newUser(next("fresh%d")(), core.RoleViewer) }
 		host, rowsOf := p.host(), userRows
 		if account == v {
 			host, rowsOf = vendorsHost, vendorRows
 		}
-		rows, owner := rowsOf(account, fresh), account.newUser("owner", cloudlicenses.RoleOwner)
+		rows, owner := rowsOf(account, fresh), account.newUser("owner", core.RoleOwner)
 		session := account.newSession(owner)
 		for _, r := range routeTable() {
 			row, token := rows[r.method+" "+r.path], always(session)
@@ -250,7 +250,7 @@ func routeCalls(t *testing.T) (calls []routeCall) {
 	add(p.host(), p.key, always(`{"product_id":"cad","user":"u"}`), 201, "POST "+pathCheckout)
 	add(p.host(), p.key, lease, 200, "POST /api/v1/licenses/heartbeat", "POST /api/v1/licenses/return")
 	add(p.host(), p.key, always(`{"operations":[{"op":"checkout","product_id":"cad","user":"u"}]}`), 200, "POST /api/v1/licenses/batch")
-	scraper, _ := p.newKey(cloudlicenses.ScopeMetrics, time.Time{})
+	scraper, _ := p.newKey(core.ScopeMetrics, time.Time{})
 	add(p.host(), scraper, none, 200, "GET /api/v1/metrics")
 	add(p.host(), "", none, 200, "GET /api/v1/login")
 	add(p.host(), "", always(`{"email":"nobody@acme.example"}`), 202, "POST /api/v1/password/reset")

@@ -4,8 +4,8 @@ import (
 	"strconv"
 	"unicode/utf8"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -20,8 +20,8 @@ const (
 // sent.
 func (c *call) search() (text string, ok bool) {
 	text = string(c.ctx.QueryArgs().Peek("q"))
-	if utf8.RuneCountInString(text) > cloudlicenses.MaxSearchLength {
-		c.refuseQuery("q", "must be at most "+strconv.Itoa(cloudlicenses.MaxSearchLength)+" characters")
+	if utf8.RuneCountInString(text) > core.MaxSearchLength {
+		c.refuseQuery("q", "must be at most "+strconv.Itoa(core.MaxSearchLength)+" characters")
 		return "", false
 	}
 	return text, true

@@ -10,7 +10,7 @@ import (
 	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // listed returns one member of every item of a list, over all its pages.
@@ -64,7 +64,7 @@ func TestSearchOfATenantsLists(t *testing.T) {
 	require.Empty(t, listed(t, get, "/api/v1/audit?license_id=other", "user"))
 
 	for _, list := range []string{"leases", "keys", "audit"} {
-		get("/api/v1/"+list+"?q="+strings.Repeat("x", cloudlicenses.MaxSearchLength+1)).wants(t, 422, "invalid_field")
+		get("/api/v1/"+list+"?q="+strings.Repeat("x", core.MaxSearchLength+1)).wants(t, 422, "invalid_field")
 	}
 }
 

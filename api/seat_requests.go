@@ -8,20 +8,20 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/billing"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/platform"
+	"github.com/cloudlicenses/cloudlicenses/internal/billing"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
 // seatRequestRoutes returns the routes by which customers ask for another number of seats, and vendors answer.
 func seatRequestRoutes() []route {
 	const list, one = "/api/v1/seat-requests", "/api/v1/licenses/{id}/seat-request"
-	view, ask, manage := cloudlicenses.ActViewLicenses, cloudlicenses.ActManageSettings, cloudlicenses.ActManageLicenses
+	view, ask, manage := core.ActViewLicenses, core.ActManageSettings, core.ActManageLicenses
 	return []route{
-		{method: "GET", path: list, name: "seat_requests", on: forUsers, action: cloudlicenses.ActViewCosts, handle: (*call).serveSeatRequests},
+		{method: "GET", path: list, name: "seat_requests", on: forUsers, action: core.ActViewCosts, handle: (*call).serveSeatRequests},
 		{method: "PUT", path: one, name: "seat_request", on: forUsers, action: ask, handle: (*call).serveRequestSeats},
 		{method: "DELETE", path: one, name: "seat_request_withdraw", on: forUsers, action: ask, handle: (*call).serveWithdrawRequest},
 		{method: "GET", path: list, name: "vendor_seat_requests", on: onVendors, action: view, handle: (*call).serveVendorSeatRequests},
@@ -32,33 +32,33 @@ func seatRequestRoutes() []route {
 
 // shownSeatRequest is a request in replies.
 type shownSeatRequest struct {
-	ID          string                  `json:"request_id"`
-	LicenseID   cloudlicenses.LicenseID `json:"license_id"`
-	VendorID    cloudlicenses.VendorID  `json:"vendor_id"`
-	ProductName string                  `json:"product_name"`
-	Status      license.RequestStatus   `json:"status"`
-	BeforeQty   int64                   `json:"commit_qty_before"`
-	CommitQty   int64                   `json:"commit_qty"`
-	Note        string                  `json:"note"`
-	AskedBy     string                  `json:"asked_by"`
-	AskedAt     *string                 `json:"asked_at"`
-	AnsweredAt  *string                 `json:"answered_at"`
-	GrantedQty  *int64                  `json:"granted_commit_qty"`
-	Answer      string                  `json:"answer"`
-	License     *shownRequestedLicense  `json:"license,omitempty"` // for vendors
+	ID          string                 `json:"request_id"`
+	LicenseID   core.LicenseID         `json:"license_id"`
+	VendorID    core.VendorID          `json:"vendor_id"`
+	ProductName string                 `json:"product_name"`
+	Status      license.RequestStatus  `json:"status"`
+	BeforeQty   int64                  `json:"commit_qty_before"`
+	CommitQty   int64                  `json:"commit_qty"`
+	Note        string                 `json:"note"`
+	AskedBy     string                 `json:"asked_by"`
+	AskedAt     *string                `json:"asked_at"`
+	AnsweredAt  *string                `json:"answered_at"`
+	GrantedQty  *int64                 `json:"granted_commit_qty"`
+	Answer      string                 `json:"answer"`
+	License     *shownRequestedLicense `json:"license,omitempty"` // for vendors
 }
 
 // shownRequestedLicense is what a vendor needs to know to answer a request.
 type shownRequestedLicense struct {
-	TenantID    cloudlicenses.TenantID `json:"tenant_id"`
-	Company     string                 `json:"company_name"`
-	CRMAccount  string                 `json:"crm_account_id"`
-	Revision    uint64                 `json:"revision"`
-	CommitQty   int64                  `json:"commit_qty"`
-	Total       int64                  `json:"total_licenses"`
-	Currency    cloudlicenses.Currency `json:"currency"`
-	CommitFee   json.Number            `json:"commit_fee_monthly"`
-	ProposedFee *json.Number           `json:"proposed_commit_fee_monthly"`
+	TenantID    core.TenantID `json:"tenant_id"`
+	Company     string        `json:"company_name"`
+	CRMAccount  string        `json:"crm_account_id"`
+	Revision    uint64        `json:"revision"`
+	CommitQty   int64         `json:"commit_qty"`
+	Total       int64         `json:"total_licenses"`
+	Currency    core.Currency `json:"currency"`
+	CommitFee   json.Number   `json:"commit_fee_monthly"`
+	ProposedFee *json.Number  `json:"proposed_commit_fee_monthly"`
 }
 
 func showSeatRequest(r *license.SeatRequest) shownSeatRequest {
@@ -93,7 +93,7 @@ func showVendorSeatRequest(r *platform.SeatRequest) shownSeatRequest {
 // requestFilter reads the parameters of a list of requests. If it returns false, the refusal has been sent.
 func (c *call) requestFilter() (unwanted func(shownSeatRequest) bool, o listOptions, ok bool) {
 	args := c.ctx.QueryArgs()
-	status, id := license.RequestStatus(args.Peek("status")), cloudlicenses.LicenseID(args.Peek("license_id"))
+	status, id := license.RequestStatus(args.Peek("status")), core.LicenseID(args.Peek("license_id"))
 	known := []license.RequestStatus{"", license.RequestOpen, license.RequestGranted, license.RequestDeclined, license.RequestWithdrawn, license.RequestClosed}
 	if o, ok = c.options(); ok && !slices.Contains(known, status) {
 		c.refuseQuery("status", "must be open, granted, declined, withdrawn or closed")
@@ -134,7 +134,7 @@ func (c *call) serveVendorSeatRequests() {
 
 // committedSeats checks a number of committed seats.
 func (w *fieldErrors) committedSeats(seats int64) {
-	w.check(seats < 0 || seats > cloudlicenses.MaxSeats, "commit_qty", "must be 0 to "+strconv.Itoa(cloudlicenses.MaxSeats))
+	w.check(seats < 0 || seats > core.MaxSeats, "commit_qty", "must be 0 to "+strconv.Itoa(core.MaxSeats))
 }
 
 const notAMessage = "has at most 2000 characters of text"
@@ -156,7 +156,7 @@ func (c *call) serveRequestSeats() {
 		return
 	}
 	r, written, err := platform.RequestSeats(c.context(), c.server.shard, c.tenant, &license.RequestSeats{
-		By: c.by(), ID: "request-" + hex.EncodeToString(c.id.raw[:]), LicenseID: cloudlicenses.LicenseID(c.pathID), CommitQty: *in.CommitQty, Note: in.Note,
+		By: c.by(), ID: "request-" + hex.EncodeToString(c.id.raw[:]), LicenseID: core.LicenseID(c.pathID), CommitQty: *in.CommitQty, Note: in.Note,
 	})
 	if c.changed(written, err) {
 		c.send(fasthttp.StatusOK, showSeatRequest(&r))
@@ -165,7 +165,7 @@ func (c *call) serveRequestSeats() {
 
 // serveWithdrawRequest handles DELETE /api/v1/licenses/{id}/seat-request.
 func (c *call) serveWithdrawRequest() {
-	if result, ok := do(c, license.OpWithdrawRequest, &license.WithdrawRequest{By: c.by(), LicenseID: cloudlicenses.LicenseID(c.pathID)}); ok {
+	if result, ok := do(c, license.OpWithdrawRequest, &license.WithdrawRequest{By: c.by(), LicenseID: core.LicenseID(c.pathID)}); ok {
 		c.send(fasthttp.StatusOK, showSeatRequest(&result.Request))
 	}
 }
@@ -173,13 +173,13 @@ func (c *call) serveWithdrawRequest() {
 // requestToAnswer reads the request that a vendor answers, which must be the license's latest, and open or
 // answered the same way. If it returns false, the refusal has been sent.
 func (c *call) requestToAnswer(id string, answer license.RequestStatus) (r platform.SeatRequest, ok bool) {
-	r, fresh, err := platform.ReadSeatRequest(c.context(), c.server.shard, c.vendor, cloudlicenses.LicenseID(c.pathID))
+	r, fresh, err := platform.ReadSeatRequest(c.context(), c.server.shard, c.vendor, core.LicenseID(c.pathID))
 	if !c.answered(&fresh, err) {
 		return r, false
 	}
 	var w fieldErrors
 	w.check(id == "", "request_id", "is missing")
-	w.check(id != "" && (r.ID != id || r.Status != license.RequestOpen && r.Status != answer), "request_id", words[cloudlicenses.WhyRequestOver])
+	w.check(id != "" && (r.ID != id || r.Status != license.RequestOpen && r.Status != answer), "request_id", words[core.WhyRequestOver])
 	return r, c.valid(w)
 }
 
@@ -216,7 +216,7 @@ func (c *call) serveGrantRequest() {
 		a.Revision = uint64(*in.Revision)
 	}
 	granted := r.Status == license.RequestGranted
-	w.check(granted && (seats != r.GrantedQty || in.CommitFee != nil && fee != r.License.Terms.CommitFeeMinor), "request_id", words[cloudlicenses.WhyRequestOver])
+	w.check(granted && (seats != r.GrantedQty || in.CommitFee != nil && fee != r.License.Terms.CommitFeeMinor), "request_id", words[core.WhyRequestOver])
 	if !c.valid(w) {
 		return
 	}

@@ -9,8 +9,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // seatRequestRows are the rows of userRows for requests, watches and right sizes.
@@ -20,7 +20,7 @@ func seatRequestRows(p *pool) map[string]userRow {
 	}
 	v, _ := newVendor(p.t)
 	id := v.newLicense(generation(p.tenant, "sized")).wants(p.t, 201, "").text("license_id")
-	committed(p, license.OpRequestSeats, &license.RequestSeats{By: license.By{Platform: true}, ID: "request-1", LicenseID: cloudlicenses.LicenseID(id), CommitQty: 7})
+	committed(p, license.OpRequestSeats, &license.RequestSeats{By: license.By{Platform: true}, ID: "request-1", LicenseID: core.LicenseID(id), CommitQty: 7})
 	at, path := "/api/v1/licenses/"+id, func(s string) func() string { return func() string { return s } }
 	return map[string]userRow{
 		"GET /api/v1/seat-requests":                 {path("/api/v1/seat-requests"), path(""), 200},
@@ -39,7 +39,7 @@ func vendorSeatRequestRows(v *pool) map[string]userRow {
 	tenant := newPool(v.t, 1, 0)
 	answer := func(verb string) userRow {
 		id := v.newLicense(generation(tenant.tenant, verb)).wants(v.t, 201, "").text("license_id")
-		committed(tenant, license.OpRequestSeats, &license.RequestSeats{By: license.By{Platform: true}, ID: "request-1", LicenseID: cloudlicenses.LicenseID(id), CommitQty: 7})
+		committed(tenant, license.OpRequestSeats, &license.RequestSeats{By: license.By{Platform: true}, ID: "request-1", LicenseID: core.LicenseID(id), CommitQty: 7})
 		return userRow{func() string { return "/api/v1/licenses/" + id + "/seat-request/" + verb }, func() string { return `{"request_id":"request-1"}` }, 200}
 	}
 	return map[string]userRow{
@@ -61,7 +61,7 @@ func (p *pool) mailsOf(t *testing.T, kind string) (payloads []string) {
 }
 
 // inviteStranger adds a user who has not accepted the invitation, and so gets no mail that another user words.
-func (p *pool) inviteStranger(role cloudlicenses.Role) {
+func (p *pool) inviteStranger(role core.Role) {
 	p.t.Helper()
 	committed(p, license.OpPutUser, &license.PutUser{By: license.By{Platform: true}, ID: "user-stranger", Email: "stranger@other.example", Name: "Stranger", Role: role})
 }
@@ -76,10 +76,10 @@ type asking struct {
 func newAsking(t *testing.T, set ...string) *asking {
 	vendor, tenant, id := licensed(t, set...)
 	tenant.product = "davinci"
-	vendor.newUser("sales", cloudlicenses.RoleAdmin)
-	vendor.inviteStranger(cloudlicenses.RoleAdmin)
-	tenant.inviteStranger(cloudlicenses.RoleAdmin)
-	return &asking{t, vendor, tenant, tenant.newSession(tenant.newUser("olga", cloudlicenses.RoleOwner)), "/api/v1/licenses/" + id}
+	vendor.newUser("sales", core.RoleAdmin)
+	vendor.inviteStranger(core.RoleAdmin)
+	tenant.inviteStranger(core.RoleAdmin)
+	return &asking{t, vendor, tenant, tenant.newSession(tenant.newUser("olga", core.RoleOwner)), "/api/v1/licenses/" + id}
 }
 
 func (a *asking) ask(seats int) *reply {
@@ -181,7 +181,7 @@ func TestSeatRequestMeetsChanges(t *testing.T) {
 		amend(fmt.Sprintf(`{"commit_qty":%d,"total_licenses":17}`, commit+2))
 		require.Equal(t, status, a.status())
 	}
-	for seats := range cloudlicenses.MaxSeatRequestsADay - 6 {
+	for seats := range core.MaxSeatRequestsADay - 6 {
 		a.ask(20+seats).wants(t, 200, "")
 	}
 	require.Contains(t, a.ask(50).wants(t, 422, "invalid_field").text("detail"), "ask again tomorrow")
@@ -194,7 +194,7 @@ func TestSeatRequestMeetsChanges(t *testing.T) {
 func TestWatchedSeat(t *testing.T) {
 	a := newAsking(t, "/entitlement/commit_qty", "1", "/entitlement/total_licenses", "2")
 	p := a.tenant
-	vera, ben := p.newSession(p.newUser("vera", cloudlicenses.RoleViewer)), p.newSession(p.newUser("ben", cloudlicenses.RoleViewer))
+	vera, ben := p.newSession(p.newUser("vera", core.RoleViewer)), p.newSession(p.newUser("ben", core.RoleViewer))
 	watch := func(session, method string) any {
 		return p.as(session, method, a.at+"/watch", "").wants(t, 200, "").body["watched_until"]
 	}

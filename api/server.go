@@ -20,14 +20,14 @@ import (
 	"github.com/valyala/fasthttp"
 	"go.opentelemetry.io/otel/trace"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/api/guard"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
-	"github.com/cloudlicenses/cloudlicenses/internal/dnstxt"
-	"github.com/cloudlicenses/cloudlicenses/internal/tracing"
-	"github.com/cloudlicenses/cloudlicenses/invoicing"
-	"github.com/cloudlicenses/cloudlicenses/notify"
-	"github.com/cloudlicenses/cloudlicenses/platform"
+	"github.com/cloudlicenses/cloudlicenses/internal/billing/invoicing"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/notify"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/dnstxt"
+	"github.com/cloudlicenses/cloudlicenses/internal/telemetry/tracing"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
 	"github.com/cloudlicenses/cloudlicenses/portal"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
@@ -53,7 +53,7 @@ type Config struct {
 	// none of their own; nil: there are none.
 	ClientCAs func() *x509.CertPool
 	// IdleTimeout is after how long an idle connection is closed; 0 means
-	// cloudlicenses.IdleTimeout.
+	// core.IdleTimeout.
 	IdleTimeout time.Duration
 	// MaxAnonymous and MaxAnonymousPerClient bound the connections without a valid key or
 	// session; 0 means the constants of these names.
@@ -71,7 +71,7 @@ type Config struct {
 	// white-label hosts; if it is empty, none can be verified.
 	Resolver string
 	// DeletionGrace is how long a tenant's deletion can be undone; 0 means
-	// cloudlicenses.DeletionGrace.
+	// core.DeletionGrace.
 	DeletionGrace time.Duration
 	// Webhooks is the configuration they are delivered with: a URL that deliveries could not
 	// reach is refused when it is set.
@@ -121,7 +121,7 @@ type Server struct {
 
 	registrations registrations
 	contactMails  contactMails
-	invitations   window[cloudlicenses.VendorID] // to sign up
+	invitations   window[core.VendorID] // to sign up
 	proofs        proofs
 	events        *hub
 
@@ -153,10 +153,10 @@ func New(cfg Config) *Server {
 		cfg.Metrics = prometheus.NewRegistry()
 	}
 	if cfg.DeletionGrace == 0 {
-		cfg.DeletionGrace = cloudlicenses.DeletionGrace
+		cfg.DeletionGrace = core.DeletionGrace
 	}
 	if cfg.IdleTimeout == 0 {
-		cfg.IdleTimeout = cloudlicenses.IdleTimeout
+		cfg.IdleTimeout = core.IdleTimeout
 	}
 	if cfg.Portal == nil {
 		cfg.Portal = portal.Embedded()
@@ -206,8 +206,8 @@ func newHTTP(handler fasthttp.RequestHandler) *fasthttp.Server {
 	return &fasthttp.Server{
 		Handler: handler,
 		// Large enough for any header that the guard accepts.
-		ReadBufferSize:               cloudlicenses.MaxHeaderBytes + 512,
-		MaxRequestBodySize:           cloudlicenses.MaxBodyBytes,
+		ReadBufferSize:               core.MaxHeaderBytes + 512,
+		MaxRequestBodySize:           core.MaxBodyBytes,
 		DisablePreParseMultipartForm: true,
 		NoDefaultServerHeader:        true,
 		NoDefaultContentType:         true,
@@ -286,7 +286,7 @@ func (s *Server) Shutdown(ctx context.Context) error {
 func (s *Server) BaseURL() string { return s.cfg.Scheme + "://" + s.domain + s.portSuffix }
 
 // TenantURL returns the base URL of a tenant, as used in replies and tokens.
-func (s *Server) TenantURL(tenant cloudlicenses.TenantID) string {
+func (s *Server) TenantURL(tenant core.TenantID) string {
 	return s.cfg.Scheme + "://" + string(tenant) + "." + s.domain + s.portSuffix
 }
 
@@ -298,11 +298,11 @@ func (s *Server) VendorsURL() string {
 // handleError answers a request that fasthttp could not read.
 func (s *Server) handleError(ctx *fasthttp.RequestCtx, err error) {
 	defer s.recoverRequest(ctx)
-	p := problem{code: cloudlicenses.MalformedRequest, detail: "the request could not be read"}
+	p := problem{code: core.MalformedRequest, detail: "the request could not be read"}
 	var timeout net.Error
 	switch {
 	case errors.Is(err, fasthttp.ErrBodyTooLarge):
-		p.code, p.detail = cloudlicenses.BodyTooLarge, bodyTooLarge
+		p.code, p.detail = core.BodyTooLarge, bodyTooLarge
 	case errors.As(err, &timeout) && timeout.Timeout():
 		p.status, p.detail = fasthttp.StatusRequestTimeout, "the request did not arrive in time"
 	case errors.Is(err, io.ErrUnexpectedEOF):

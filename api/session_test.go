@@ -14,7 +14,7 @@ import (
 	"github.com/cockroachdb/datadriven"
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // volatile are the parts of replies that differ from run to run: times, ids, secrets, cursors.
@@ -36,7 +36,7 @@ type session struct {
 func newTestSession(t *testing.T) *session {
 	s := &session{t: t, tenant: newPool(t, 2, 2), sessions: map[string]string{}}
 	vendor, id := newVendor(t)
-	s.vendor, s.owner = vendor, s.tenant.newSession(s.tenant.newUser("ann", cloudlicenses.RoleOwner))
+	s.vendor, s.owner = vendor, s.tenant.newSession(s.tenant.newUser("ann", core.RoleOwner))
 	s.tenant.setSSO(nil)
 	month := time.Now().UTC().Format("2006-01")
 	year := month[:4]
@@ -123,7 +123,7 @@ func (s *session) ask(who, request string, headers ...header) *reply {
 // loggedIn returns the session of a user with a role, who is made when first asked for.
 func (s *session) loggedIn(account *pool, who, role string) string {
 	if s.sessions[who] == "" {
-		s.sessions[who] = account.newSession(account.newUser(role, cloudlicenses.Role(role)))
+		s.sessions[who] = account.newSession(account.newUser(role, core.Role(role)))
 	}
 	return s.sessions[who]
 }

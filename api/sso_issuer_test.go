@@ -21,10 +21,10 @@ import (
 	"github.com/golang-jwt/jwt/v5"
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/notify"
-	"github.com/cloudlicenses/cloudlicenses/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/notify"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -334,7 +334,7 @@ func (p *pool) setSSO(i *issuer) {
 	p.t.Helper()
 	put := &license.PutSSO{
 		By: license.By{Platform: true}, Issuer: "https://id.acme.example", ClientID: testClientID, ClientSecret: testClientSecret,
-		EmailDomains: []string{"acme.example"}, DefaultRole: cloudlicenses.RoleViewer,
+		EmailDomains: []string{"acme.example"}, DefaultRole: core.RoleViewer,
 	}
 	if i != nil {
 		put.Issuer = i.url

@@ -9,43 +9,43 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/api/body"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // alertRoutes returns the routes for a tenant's alerts.
 func alertRoutes() []route {
 	return []route{
-		{method: "GET", path: "/api/v1/alerts", name: "alerts", on: forUsers, action: cloudlicenses.ActViewAlerts, handle: (*call).serveAlerts},
-		{method: "POST", path: "/api/v1/alerts/{id}/acknowledge", name: "alert_acknowledge", on: forUsers, action: cloudlicenses.ActManageAlerts, handle: (*call).serveAcknowledgeAlert},
-		{method: "POST", path: "/api/v1/alerts/{id}/resolve", name: "alert_resolve", on: forUsers, action: cloudlicenses.ActManageAlerts, handle: (*call).serveResolveAlert},
-		{method: "POST", path: "/api/v1/leases/{id}/ask-back", name: "ask_back", on: forUsers, action: cloudlicenses.ActViewLeases, handle: (*call).serveAskBack},
+		{method: "GET", path: "/api/v1/alerts", name: "alerts", on: forUsers, action: core.ActViewAlerts, handle: (*call).serveAlerts},
+		{method: "POST", path: "/api/v1/alerts/{id}/acknowledge", name: "alert_acknowledge", on: forUsers, action: core.ActManageAlerts, handle: (*call).serveAcknowledgeAlert},
+		{method: "POST", path: "/api/v1/alerts/{id}/resolve", name: "alert_resolve", on: forUsers, action: core.ActManageAlerts, handle: (*call).serveResolveAlert},
+		{method: "POST", path: "/api/v1/leases/{id}/ask-back", name: "ask_back", on: forUsers, action: core.ActViewLeases, handle: (*call).serveAskBack},
 	}
 }
 
 // shownAlert is an alert in replies.
 type shownAlert struct {
-	ID          string                    `json:"id"`
-	Rule        cloudlicenses.AlertRule   `json:"rule"`
-	Status      cloudlicenses.AlertStatus `json:"status"`
-	Count       int64                     `json:"count"`
-	FirstAt     *string                   `json:"first_at"`
-	LastAt      *string                   `json:"last_at"`
-	KeyID       *string                   `json:"api_key_id"`
-	LicenseID   *string                   `json:"license_id"`
-	ProductID   *string                   `json:"product_id"`
-	User        string                    `json:"user"`
-	Hostname    string                    `json:"hostname"`
-	Address     string                    `json:"ip_address"`
-	Fingerprint string                    `json:"fingerprint"`
-	New         []string                  `json:"new"`
-	Value       int64                     `json:"value"`
-	Usual       int64                     `json:"usual"`
-	Asker       *string                   `json:"asked_by"`
-	LeaseID     *string                   `json:"lease_id"`
-	HandledBy   *string                   `json:"handled_by"`
-	HandledAt   *string                   `json:"handled_at"`
+	ID          string           `json:"id"`
+	Rule        core.AlertRule   `json:"rule"`
+	Status      core.AlertStatus `json:"status"`
+	Count       int64            `json:"count"`
+	FirstAt     *string          `json:"first_at"`
+	LastAt      *string          `json:"last_at"`
+	KeyID       *string          `json:"api_key_id"`
+	LicenseID   *string          `json:"license_id"`
+	ProductID   *string          `json:"product_id"`
+	User        string           `json:"user"`
+	Hostname    string           `json:"hostname"`
+	Address     string           `json:"ip_address"`
+	Fingerprint string           `json:"fingerprint"`
+	New         []string         `json:"new"`
+	Value       int64            `json:"value"`
+	Usual       int64            `json:"usual"`
+	Asker       *string          `json:"asked_by"`
+	LeaseID     *string          `json:"lease_id"`
+	HandledBy   *string          `json:"handled_by"`
+	HandledAt   *string          `json:"handled_at"`
 }
 
 func showAlert(a *license.Alert) shownAlert {
@@ -69,7 +69,7 @@ func (c *call) serveAlerts() {
 	}
 	args := c.ctx.QueryArgs()
 	query := &license.ListAlerts{
-		Status: cloudlicenses.AlertStatus(args.Peek("status")), Rule: cloudlicenses.AlertRule(args.Peek("rule")), Cursor: o.cursor, Limit: o.limit,
+		Status: core.AlertStatus(args.Peek("status")), Rule: core.AlertRule(args.Peek("rule")), Cursor: o.cursor, Limit: o.limit,
 	}
 	var invalid []body.FieldError
 	if query.Status != "" && !query.Status.Valid() {
@@ -88,15 +88,15 @@ func (c *call) serveAlerts() {
 }
 
 // serveAcknowledgeAlert handles POST /api/v1/alerts/{id}/acknowledge.
-func (c *call) serveAcknowledgeAlert() { c.handleAlert(cloudlicenses.AlertAcknowledged) }
+func (c *call) serveAcknowledgeAlert() { c.handleAlert(core.AlertAcknowledged) }
 
 // serveResolveAlert handles POST /api/v1/alerts/{id}/resolve.
-func (c *call) serveResolveAlert() { c.handleAlert(cloudlicenses.AlertResolved) }
+func (c *call) serveResolveAlert() { c.handleAlert(core.AlertResolved) }
 
-func (c *call) handleAlert(status cloudlicenses.AlertStatus) {
-	id, known := cloudlicenses.ParseAlertID(string(c.pathID))
+func (c *call) handleAlert(status core.AlertStatus) {
+	id, known := core.ParseAlertID(string(c.pathID))
 	if !known {
-		c.refuse(&problem{code: cloudlicenses.NotFound, detail: words[cloudlicenses.WhyAlertMissing]})
+		c.refuse(&problem{code: core.NotFound, detail: words[core.WhyAlertMissing]})
 		return
 	}
 	if result, ok := do(c, license.OpHandleAlert, &license.HandleAlert{By: c.by(), ID: id, Status: status}); ok {
@@ -106,9 +106,9 @@ func (c *call) handleAlert(status cloudlicenses.AlertStatus) {
 
 // serveAskBack handles POST /api/v1/leases/{id}/ask-back.
 func (c *call) serveAskBack() {
-	id, err := cloudlicenses.ParseLeaseID(string(c.pathID))
+	id, err := core.ParseLeaseID(string(c.pathID))
 	if err != nil {
-		c.refuse(&problem{code: cloudlicenses.LeaseNotFound, detail: "the tenant has no such lease"})
+		c.refuse(&problem{code: core.LeaseNotFound, detail: "the tenant has no such lease"})
 		return
 	}
 	if _, ok := do(c, license.OpAskBack, &license.AskBack{By: c.by(), LeaseID: id}); ok {
@@ -118,11 +118,11 @@ func (c *call) serveAskBack() {
 
 // shownAlertRules are a tenant's settings for alerts in replies.
 type shownAlertRules struct {
-	Mail          bool                             `json:"mail"`
-	TimeZone      string                           `json:"time_zone"`
-	BusinessHours *shownHours                      `json:"business_hours"` // null: always open
-	QuietHours    *shownHours                      `json:"quiet_hours"`    // null: none
-	Rules         map[cloudlicenses.AlertRule]bool `json:"rules"`
+	Mail          bool                    `json:"mail"`
+	TimeZone      string                  `json:"time_zone"`
+	BusinessHours *shownHours             `json:"business_hours"` // null: always open
+	QuietHours    *shownHours             `json:"quiet_hours"`    // null: none
+	Rules         map[core.AlertRule]bool `json:"rules"`
 }
 
 // shownHours are hours of the day, such as "08:00". Business hours have days as well.
@@ -147,11 +147,11 @@ func minutesOf(text string) (int64, bool) {
 }
 
 func showAlertRules(r *license.AlertRules) shownAlertRules {
-	shown := shownAlertRules{Mail: !r.NoMail, TimeZone: r.TimeZone, Rules: make(map[cloudlicenses.AlertRule]bool, len(cloudlicenses.AlertRules))}
+	shown := shownAlertRules{Mail: !r.NoMail, TimeZone: r.TimeZone, Rules: make(map[core.AlertRule]bool, len(core.AlertRules))}
 	if shown.TimeZone == "" {
 		shown.TimeZone = "UTC"
 	}
-	for _, rule := range cloudlicenses.AlertRules {
+	for _, rule := range core.AlertRules {
 		shown.Rules[rule] = r.Wants(rule)
 	}
 	if r.BusinessDays != 0 {
@@ -170,11 +170,11 @@ func showAlertRules(r *license.AlertRules) shownAlertRules {
 
 // alertRulesChange is the member alerts of PATCH /api/v1/settings. Hours are cleared by null.
 type alertRulesChange struct {
-	Mail          *bool                             `json:"mail"`
-	TimeZone      *string                           `json:"time_zone"`
-	BusinessHours json.RawMessage                   `json:"business_hours"`
-	QuietHours    json.RawMessage                   `json:"quiet_hours"`
-	Rules         *map[cloudlicenses.AlertRule]bool `json:"rules"`
+	Mail          *bool                    `json:"mail"`
+	TimeZone      *string                  `json:"time_zone"`
+	BusinessHours json.RawMessage          `json:"business_hours"`
+	QuietHours    json.RawMessage          `json:"quiet_hours"`
+	Rules         *map[core.AlertRule]bool `json:"rules"`
 }
 
 type hoursSet struct {
@@ -206,7 +206,7 @@ func (in *alertRulesChange) apply(w *fieldErrors, r *license.AlertRules) {
 	}
 	if in.TimeZone != nil {
 		zone, err := time.LoadLocation(*in.TimeZone)
-		w.check(err != nil || *in.TimeZone == "Local" || len(*in.TimeZone) > cloudlicenses.MaxIDLength, "alerts/time_zone", "must be the name of a time zone, such as Europe/Berlin")
+		w.check(err != nil || *in.TimeZone == "Local" || len(*in.TimeZone) > core.MaxIDLength, "alerts/time_zone", "must be the name of a time zone, such as Europe/Berlin")
 		if r.TimeZone = *in.TimeZone; err == nil && zone == time.UTC {
 			r.TimeZone = ""
 		}
@@ -231,7 +231,7 @@ func (in *alertRulesChange) apply(w *fieldErrors, r *license.AlertRules) {
 	}
 	for rule, wanted := range *in.Rules {
 		w.check(!rule.Valid(), "alerts/rules", "has an unknown rule: "+strings.ToValidUTF8(string(rule), "?"))
-		r.Off = slices.DeleteFunc(slices.Clone(r.Off), func(off cloudlicenses.AlertRule) bool { return off == rule })
+		r.Off = slices.DeleteFunc(slices.Clone(r.Off), func(off core.AlertRule) bool { return off == rule })
 		if !wanted {
 			r.Off = append(r.Off, rule)
 		}

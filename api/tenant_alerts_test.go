@@ -11,21 +11,21 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
 // newAlert locks a new user out, and returns the id of the alert about it.
 func (p *pool) newAlert() string {
 	p.t.Helper()
-	user := p.newUser(fmt.Sprintf("l%x", newUUID(time.Now())), cloudlicenses.RoleViewer)
-	for range cloudlicenses.LoginFailures {
+	user := p.newUser(fmt.Sprintf("l%x", newUUID(time.Now())), core.RoleViewer)
+	for range core.LoginFailures {
 		login := &license.Login{Email: user.Email, Session: sha([]byte(fmt.Sprint(newUUID(time.Now()))))}
 		_, _, err := shard.Do(context.Background(), live.shard, p.tenant, license.OpLogin, login)
-		require.True(p.t, shard.RefusedWith(err, cloudlicenses.Unauthenticated))
+		require.True(p.t, shard.RefusedWith(err, core.Unauthenticated))
 	}
-	return p.alert(func(a *license.Alert) bool { return a.Rule == cloudlicenses.AlertLockOut && a.User == user.Email }).ID.String()
+	return p.alert(func(a *license.Alert) bool { return a.Rule == core.AlertLockOut && a.User == user.Email }).ID.String()
 }
 
 // alert returns an alert that has been raised.
@@ -42,15 +42,15 @@ func (p *pool) alert(wanted func(*license.Alert) bool) license.Alert {
 // TestAlerts follows an alert about refused seats from the stream of events to its end.
 func TestAlerts(t *testing.T) {
 	p := newPool(t, 1, 0)
-	owner := p.newSession(p.newUser("owner", cloudlicenses.RoleOwner))
-	viewer := p.newSession(p.newUser("viewer", cloudlicenses.RoleViewer))
+	owner := p.newSession(p.newUser("owner", core.RoleOwner))
+	viewer := p.newSession(p.newUser("viewer", core.RoleViewer))
 	stream := p.as(owner, "GET", "/api/v1/alerts", "").wants(t, 200, "")
 	require.Empty(t, stream.body["items"])
 	p.checkout("alice").wants(t, 201, "")
 	p.checkout("bob").wants(t, 409, "license_unavailable")
 	p.checkout("bob").wants(t, 409, "license_unavailable")
 	raised := p.alert(func(a *license.Alert) bool { return a.Count == 2 })
-	require.Equal(t, cloudlicenses.AlertSeatsRefused, raised.Rule)
+	require.Equal(t, core.AlertSeatsRefused, raised.Rule)
 
 	list := p.as(viewer, "GET", "/api/v1/alerts?status=open&rule=seats_refused", "").wants(t, 200, "")
 	alert := list.body["items"].([]any)[0].(map[string]any)
@@ -70,8 +70,8 @@ func TestAlerts(t *testing.T) {
 // TestSeatAskedBack: the holder and the administrators are told once, and the request ends with the lease.
 func TestSeatAskedBack(t *testing.T) {
 	p := newPool(t, 3, 0)
-	owner, holder := p.newUser("owner", cloudlicenses.RoleOwner), p.newUser("holder", cloudlicenses.RoleViewer)
-	asker := p.newUser("asker", cloudlicenses.RoleViewer)
+	owner, holder := p.newUser("owner", core.RoleOwner), p.newUser("holder", core.RoleViewer)
+	asker := p.newUser("asker", core.RoleViewer)
 	session := p.newSession(asker)
 	ask := func(lease string) *reply { return p.as(session, "POST", "/api/v1/leases/"+lease+"/ask-back", "") }
 	giveBack := func(lease string) {
@@ -115,22 +115,22 @@ func TestSeatAskedBack(t *testing.T) {
 func TestWaitingVendorIsARequest(t *testing.T) {
 	for _, decision := range []string{"accept", "refuse"} {
 		p := newPool(t, 1, 0)
-		admin := p.newUser("admin", cloudlicenses.RoleAdmin)
+		admin := p.newUser("admin", core.RoleAdmin)
 		stranger, id := newStranger(t)
 		stranger.newLicense(generation(p.tenant, "canoe")).wants(t, 201, "")
-		waits := func(a *license.Alert) bool { return a.Rule == cloudlicenses.AlertVendorWaits }
+		waits := func(a *license.Alert) bool { return a.Rule == core.AlertVendorWaits }
 		request := p.alert(waits)
-		require.Equal(t, []any{id + ".com", cloudlicenses.AlertOpen}, []any{request.Asker, request.Status})
+		require.Equal(t, []any{id + ".com", core.AlertOpen}, []any{request.Asker, request.Status})
 		p.as(p.newSession(admin), "POST", "/api/v1/vendors/"+id+"/"+decision, "").wants(t, 200, "")
 		request = p.alert(waits)
-		require.Equal(t, []any{admin.Email, cloudlicenses.AlertResolved}, []any{request.HandledBy, request.Status})
+		require.Equal(t, []any{admin.Email, core.AlertResolved}, []any{request.HandledBy, request.Status})
 	}
 }
 
 // TestAlertsInEvents checks that the stream of events has alerts.
 func TestAlertsInEvents(t *testing.T) {
 	p := newPool(t, 1, 0)
-	owner := p.newSession(p.newUser("owner", cloudlicenses.RoleOwner))
+	owner := p.newSession(p.newUser("owner", core.RoleOwner))
 	events := p.listen(t, owner, "")
 	p.checkout("alice").wants(t, 201, "")
 	p.checkout("bob").wants(t, 409, "license_unavailable")
@@ -147,12 +147,12 @@ func TestAlertsInEvents(t *testing.T) {
 // TestAlertSettings sets the rules for alerts, and refuses what makes no sense.
 func TestAlertSettings(t *testing.T) {
 	p := newPool(t, 1, 0)
-	owner := p.newSession(p.newUser("owner", cloudlicenses.RoleOwner))
+	owner := p.newSession(p.newUser("owner", core.RoleOwner))
 	set := func(body string) *reply { return p.as(owner, "PATCH", "/api/v1/settings", `{"alerts":`+body+`}`) }
 	alerts := p.as(owner, "GET", "/api/v1/settings", "").wants(t, 200, "").body["alerts"].(map[string]any)
 	require.Equal(t, "UTC", alerts["time_zone"])
 	require.Nil(t, alerts["business_hours"])
-	require.Len(t, alerts["rules"], len(cloudlicenses.AlertRules))
+	require.Len(t, alerts["rules"], len(core.AlertRules))
 
 	changed := set(`{"time_zone":"Europe/Berlin","business_hours":{"from":"07:30","to":"19:00"},"quiet_hours":{"from":"22:00","to":"06:00"},"mail":false,"rules":{"overage":false}}`).wants(t, 200, "")
 	alerts = changed.body["alerts"].(map[string]any)
@@ -176,7 +176,7 @@ func TestAlertSettings(t *testing.T) {
 // TestAlertEndpoints adds endpoints for Slack and PagerDuty.
 func TestAlertEndpoints(t *testing.T) {
 	p := newPool(t, 1, 0)
-	owner := p.newSession(p.newUser("owner", cloudlicenses.RoleOwner))
+	owner := p.newSession(p.newUser("owner", core.RoleOwner))
 	add := func(body string) *reply { return p.as(owner, "POST", "/api/v1/webhooks", body) }
 	slack := add(`{"format":"slack","url":"https://acme.example/services/T/B/X"}`).wants(t, 201, "")
 	require.Equal(t, "slack", slack.text("format"))
@@ -196,7 +196,7 @@ func TestAlertEndpoints(t *testing.T) {
 }
 
 func TestChangesOfAlertRules(t *testing.T) {
-	before := license.AlertRules{Off: []cloudlicenses.AlertRule{cloudlicenses.AlertLockOut}, TimeZone: "Asia/Tokyo", BusinessDays: 1, BusinessFrom: 1, BusinessTo: 2, QuietFrom: 3, QuietTo: 4, NoMail: true}
+	before := license.AlertRules{Off: []core.AlertRule{core.AlertLockOut}, TimeZone: "Asia/Tokyo", BusinessDays: 1, BusinessFrom: 1, BusinessTo: 2, QuietFrom: 3, QuietTo: 4, NoMail: true}
 	for text, change := range map[string]func(*license.AlertRules){
 		`{}`:                              func(*license.AlertRules) {},
 		`{"mail":true,"time_zone":"UTC"}`: func(r *license.AlertRules) { r.NoMail, r.TimeZone = false, "" },
@@ -205,9 +205,9 @@ func TestChangesOfAlertRules(t *testing.T) {
 		},
 		`{"business_hours":{"from":"00:01","to":"24:00","days":["sat","sun"]}}`: func(r *license.AlertRules) { r.BusinessDays, r.BusinessTo = 0b1000001, 1440 },
 		`{"rules":{"lock_out":false,"overage":true}}`:                           func(*license.AlertRules) {},
-		`{"rules":{"license_ends":false}}`:                                      func(r *license.AlertRules) { r.Off = []cloudlicenses.AlertRule{"license_ends", "lock_out"} },
+		`{"rules":{"license_ends":false}}`:                                      func(r *license.AlertRules) { r.Off = []core.AlertRule{"license_ends", "lock_out"} },
 		`{"rules":{"overage":false}}`: func(r *license.AlertRules) {
-			r.Off = slices.Sorted(slices.Values([]cloudlicenses.AlertRule{"overage", cloudlicenses.AlertLockOut}))
+			r.Off = slices.Sorted(slices.Values([]core.AlertRule{"overage", core.AlertLockOut}))
 		},
 	} {
 		var w fieldErrors

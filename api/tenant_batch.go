@@ -10,9 +10,9 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/api/body"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -154,7 +154,7 @@ func batchIntent(key, header []byte, i int, now time.Time) (intent [16]byte, byC
 	case len(key) > 0:
 		return intentOf(key), true
 	case len(header) > 0:
-		b := make([]byte, 0, cloudlicenses.MaxIdempotencyKeyLength+16)
+		b := make([]byte, 0, core.MaxIdempotencyKeyLength+16)
 		b = append(append(b, "batch\x00"...), header...)
 		sum := sha256.Sum256(binary.BigEndian.AppendUint32(append(b, 0), uint32(i)))
 		return [16]byte(sum[:16]), true
@@ -172,8 +172,8 @@ func (c *call) appendOutcomes() {
 		o, result := &c.batch.ops[i], &c.batch.results[i]
 		switch {
 		case len(o.Invalid) > 0:
-			c.appendRefused(&problem{code: cloudlicenses.InvalidField, detail: "the operation has invalid fields", invalid: o.Invalid})
-		case result.Code != cloudlicenses.OK:
+			c.appendRefused(&problem{code: core.InvalidField, detail: "the operation has invalid fields", invalid: o.Invalid})
+		case result.Code != core.OK:
 			c.appendRefused(decided(result.Code, result.Layer, result.Detail, "/operations/"+strconv.Itoa(i)).after(&result.Rate))
 		case result.Ticket != nil:
 			c.out = append(appendTicket(append(c.out, `{"status":202,"ticket":`...), result.Ticket), '}', '}')
@@ -219,7 +219,7 @@ func (c *call) appendRefused(p *problem) {
 	}
 	b = append(b, `,"retryable":`...)
 	b = strconv.AppendBool(b, m.retryable())
-	if p.layer != cloudlicenses.LayerNone {
+	if p.layer != core.LayerNone {
 		b = appendMember(b, `,"layer":`, string(p.layer))
 	}
 	c.countRefusal(p)

@@ -9,23 +9,23 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/billing"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/invoicing"
+	"github.com/cloudlicenses/cloudlicenses/internal/billing"
+	"github.com/cloudlicenses/cloudlicenses/internal/billing/invoicing"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 const mustBeAxis = "must be person, key, project or department"
 
 type shownBudget struct {
-	BudgetID string                 `json:"budget_id"`
-	By       cloudlicenses.CostAxis `json:"by"`
-	ID       string                 `json:"id"`
-	Name     string                 `json:"name"`
-	Currency cloudlicenses.Currency `json:"currency"`
-	Amount   json.Number            `json:"amount"`
-	Spent    json.Number            `json:"spent"`
-	Percent  json.Number            `json:"percent"`
+	BudgetID string        `json:"budget_id"`
+	By       core.CostAxis `json:"by"`
+	ID       string        `json:"id"`
+	Name     string        `json:"name"`
+	Currency core.Currency `json:"currency"`
+	Amount   json.Number   `json:"amount"`
+	Spent    json.Number   `json:"spent"`
+	Percent  json.Number   `json:"percent"`
 }
 
 func showBudget(u *invoicing.BudgetUse) shownBudget {
@@ -56,18 +56,18 @@ func (c *call) serveBudgets() {
 // servePutBudget handles PUT /api/v1/budgets.
 func (c *call) servePutBudget() {
 	var in struct {
-		By       cloudlicenses.CostAxis `json:"by"`
-		ID       string                 `json:"id"`
-		Currency cloudlicenses.Currency `json:"currency"`
-		Amount   *json.RawMessage       `json:"amount"`
+		By       core.CostAxis    `json:"by"`
+		ID       string           `json:"id"`
+		Currency core.Currency    `json:"currency"`
+		Amount   *json.RawMessage `json:"amount"`
 	}
 	if !c.decode(&in) {
 		return
 	}
 	var w fieldErrors
 	b := license.Budget{Axis: in.By, Name: strings.TrimSpace(in.ID), Currency: in.Currency}
-	w.check(!slices.Contains(cloudlicenses.CostAxes, in.By), "by", mustBeAxis)
-	w.text("id", b.Name, cloudlicenses.MaxUserLength)
+	w.check(!slices.Contains(core.CostAxes, in.By), "by", mustBeAxis)
+	w.text("id", b.Name, core.MaxUserLength)
 	if _, err := in.Currency.Decimals(); err != nil {
 		w.check(true, "currency", err.Error())
 	}

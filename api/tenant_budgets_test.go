@@ -10,9 +10,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/invoicing"
+	"github.com/cloudlicenses/cloudlicenses/internal/billing/invoicing"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // budgetRows are the rows of userRows for budgets and the reports on costs.
@@ -76,7 +76,7 @@ func TestCostBreakdown(t *testing.T) {
 	require.Equal(t, "[named app 1500.00 EUR]", by("key")[0])
 
 	costs := p.as(admin, "GET", "/api/v1/costs?consistency=linearizable", "").wants(t, 200, "").body["totals"].([]any)
-	for _, axis := range cloudlicenses.CostAxes {
+	for _, axis := range core.CostAxes {
 		totals := p.as(admin, "GET", "/api/v1/costs/breakdown?consistency=linearizable&by="+string(axis), "").wants(t, 200, "").body["totals"].([]any)
 		require.Len(t, totals, 2)
 		for i, total := range totals {
@@ -124,9 +124,9 @@ func TestNextUse(t *testing.T) {
 func TestBudgets(t *testing.T) {
 	_, p, _ := licensed(t, onlyOverage()...)
 	p.product = "davinci"
-	payer := p.newUser("payer", cloudlicenses.RoleBilling)
+	payer := p.newUser("payer", core.RoleBilling)
 	session := p.newSession(payer)
-	p.inviteStranger(cloudlicenses.RoleBilling)
+	p.inviteStranger(core.RoleBilling)
 	ctx, stop := context.WithCancel(t.Context())
 	var watching sync.WaitGroup
 	watching.Go(func() { invoicing.WatchBudgets(ctx, live.server.shard) })
@@ -160,7 +160,7 @@ func TestBudgets(t *testing.T) {
 	require.Contains(t, mails()[0], `[{"by":"person","name":"Anna","percent":80,"spent":2000.00,"amount":2500.00,"currency":"EUR"}]`)
 	require.Contains(t, mails()[1], `"percent":100`)
 	require.Len(t, p.mailsOf(t, license.MailBudget), 2, "none to who is only invited")
-	require.Contains(t, todayOf(t, p.as(session, "GET", pathToday, "")), cloudlicenses.TodayItem{
+	require.Contains(t, todayOf(t, p.as(session, "GET", pathToday, "")), core.TodayItem{
 		Kind: "budget_near", Severity: "warning", Budget: "Anna", Percent: 120, Used: "3000.00", Limit: "2500.00", Currency: "EUR",
 	})
 	budgets := func() []string {

@@ -14,8 +14,8 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -26,7 +26,7 @@ const (
 
 // clientCARoutes returns the routes for the CAs whose client certificates a tenant's keys accept.
 func clientCARoutes() []route {
-	const view, manage = cloudlicenses.ActViewKeys, cloudlicenses.ActManageKeys
+	const view, manage = core.ActViewKeys, core.ActManageKeys
 	return []route{
 		{method: "GET", path: pathClientCAs, name: "client_cas", on: forUsers, action: view, handle: (*call).serveClientCAs},
 		{method: "POST", path: pathClientCAs, name: "client_ca_add", on: forUsers, action: manage, handle: (*call).serveAddClientCAs},
@@ -37,13 +37,13 @@ func clientCARoutes() []route {
 
 // shownClientCA is a CA in replies.
 type shownClientCA struct {
-	ID          cloudlicenses.ClientCAID `json:"ca_id"`
-	Subject     string                   `json:"subject"`
-	Fingerprint string                   `json:"fingerprint"` // SHA-256 of the certificate
-	Status      string                   `json:"status"`      // active, expired
-	ExpiresAt   *string                  `json:"expires_at"`
-	AddedAt     *string                  `json:"added_at"`
-	CRL         *shownCRL                `json:"crl"` // null: there is none
+	ID          core.ClientCAID `json:"ca_id"`
+	Subject     string          `json:"subject"`
+	Fingerprint string          `json:"fingerprint"` // SHA-256 of the certificate
+	Status      string          `json:"status"`      // active, expired
+	ExpiresAt   *string         `json:"expires_at"`
+	AddedAt     *string         `json:"added_at"`
+	CRL         *shownCRL       `json:"crl"` // null: there is none
 }
 
 // shownCRL is a revocation list in replies.
@@ -99,7 +99,7 @@ func (c *call) serveAddClientCAs() {
 	}
 	certs, err := parseCAs(file)
 	put := &license.PutClientCAs{By: c.by()}
-	latest := make(map[cloudlicenses.ClientCAID]time.Time) // expiry
+	latest := make(map[core.ClientCAID]time.Time) // expiry
 	for i, cert := range certs {
 		if err = checkCA(cert, c.server.shard.Now()); err != nil {
 			err = fmt.Errorf("certificate %d (%s) %w", i+1, subjectOf(cert), err)
@@ -155,7 +155,7 @@ func checkCA(cert *x509.Certificate, now time.Time) error {
 
 // serveRemoveClientCA handles DELETE /api/v1/client-cas/{id}.
 func (c *call) serveRemoveClientCA() {
-	if _, ok := do(c, license.OpRemoveClientCA, &license.RemoveClientCA{By: c.by(), ID: cloudlicenses.ClientCAID(c.pathID)}); ok {
+	if _, ok := do(c, license.OpRemoveClientCA, &license.RemoveClientCA{By: c.by(), ID: core.ClientCAID(c.pathID)}); ok {
 		c.done()
 	}
 }
@@ -227,8 +227,8 @@ func revocations(crl *x509.RevocationList) (l license.CRL, serials []byte, err e
 	if !crl.NextUpdate.IsZero() {
 		l.NextMillis = crl.NextUpdate.UnixMilli()
 	}
-	if len(crl.RevokedCertificateEntries) > cloudlicenses.MaxRevoked {
-		return l, nil, errors.New("revokes more than " + strconv.Itoa(cloudlicenses.MaxRevoked) + " certificates: leave out those that have expired")
+	if len(crl.RevokedCertificateEntries) > core.MaxRevoked {
+		return l, nil, errors.New("revokes more than " + strconv.Itoa(core.MaxRevoked) + " certificates: leave out those that have expired")
 	}
 	sorted := make([][license.SerialLength]byte, 0, len(crl.RevokedCertificateEntries))
 	for _, entry := range crl.RevokedCertificateEntries {

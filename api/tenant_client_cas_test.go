@@ -25,8 +25,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // testCA is a CA of a customer.
@@ -127,7 +127,7 @@ func (p *pool) trusting(cas ...*testCA) (session string) {
 }
 
 // putCA adds a CA without a user.
-func (p *pool) putCA(ca *testCA) cloudlicenses.ClientCAID {
+func (p *pool) putCA(ca *testCA) core.ClientCAID {
 	p.t.Helper()
 	id := clientCAID(ca.cert)
 	committed(p, license.OpPutClientCAs, &license.PutClientCAs{By: license.By{Platform: true}, CAs: []license.ClientCA{{ID: id, Subject: "CA", Certificate: ca.cert.Raw}}})
@@ -440,7 +440,7 @@ func TestClientCAFiles(t *testing.T) {
 		require.Equal(t, 201, response.StatusCode)
 	}
 	var many strings.Builder
-	for range cloudlicenses.MaxClientCAs - 1 {
+	for range core.MaxClientCAs - 1 {
 		many.WriteString(newTestCA(t, "more", nil, nil).pem())
 	}
 	require.Contains(t, add(many.String()).wants(t, 402, "plan_limit_exceeded").text("detail"), "at most 10 CAs")
@@ -507,7 +507,7 @@ func TestSerials(t *testing.T) {
 		_, _, err = revoked(wrong)
 		require.ErrorContains(t, err, "negative or longer than 20 bytes")
 	}
-	many := slices.Repeat([]*big.Int{big.NewInt(1)}, cloudlicenses.MaxRevoked)
+	many := slices.Repeat([]*big.Int{big.NewInt(1)}, core.MaxRevoked)
 	_, _, err = revoked(many...)
 	require.NoError(t, err)
 	_, _, err = revoked(append(many, big.NewInt(2))...)

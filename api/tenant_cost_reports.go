@@ -7,22 +7,22 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/billing"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/invoicing"
+	"github.com/cloudlicenses/cloudlicenses/internal/billing"
+	"github.com/cloudlicenses/cloudlicenses/internal/billing/invoicing"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // A tenant's costs by who caused them, over months, and of the next use.
 
 // costNumber returns minor units as a JSON number with the currency's decimals.
-func costNumber(minor int64, currency cloudlicenses.Currency) json.Number {
-	return json.Number(cloudlicenses.Money{Minor: minor, Currency: currency}.String())
+func costNumber(minor int64, currency core.Currency) json.Number {
+	return json.Number(core.Money{Minor: minor, Currency: currency}.String())
 }
 
 type shownOverageTotal struct {
-	Currency    cloudlicenses.Currency `json:"currency"`
-	OverageCost json.Number            `json:"overage_cost"`
+	Currency    core.Currency `json:"currency"`
+	OverageCost json.Number   `json:"overage_cost"`
 }
 
 func showOverageTotal(t *billing.CurrencyTotal) shownOverageTotal {
@@ -50,8 +50,8 @@ func (c *call) serveCostBreakdown() {
 	if !ok {
 		return
 	}
-	axis := cloudlicenses.CostAxis(c.ctx.QueryArgs().Peek("by"))
-	if !slices.Contains(cloudlicenses.CostAxes, axis) {
+	axis := core.CostAxis(c.ctx.QueryArgs().Peek("by"))
+	if !slices.Contains(core.CostAxes, axis) {
 		c.refuseQuery("by", mustBeAxis)
 		return
 	}
@@ -59,16 +59,16 @@ func (c *call) serveCostBreakdown() {
 	if !c.answered(&fresh, err) {
 		return
 	}
-	rows, totals, err := billing.Breakdown(axis, caused, cloudlicenses.MaxBreakdownRows)
+	rows, totals, err := billing.Breakdown(axis, caused, core.MaxBreakdownRows)
 	if err != nil {
 		c.fail(err)
 		return
 	}
 	c.send(fasthttp.StatusOK, struct {
-		Period string                 `json:"period"`
-		By     cloudlicenses.CostAxis `json:"by"`
-		Items  []shownBreakdownRow    `json:"items"`
-		Totals []shownOverageTotal    `json:"totals"`
+		Period string              `json:"period"`
+		By     core.CostAxis       `json:"by"`
+		Items  []shownBreakdownRow `json:"items"`
+		Totals []shownOverageTotal `json:"totals"`
 	}{period.String(), axis, newPage(rows, "", showBreakdownRow).Items, newPage(totals, "", showOverageTotal).Items})
 }
 
@@ -103,8 +103,8 @@ func (c *call) serveCostMonths() {
 	if args := c.ctx.QueryArgs(); args.Has("months") {
 		months, err = strconv.Atoi(string(args.Peek("months")))
 	}
-	if err != nil || months < 1 || months > cloudlicenses.MaxCostMonths {
-		c.refuseQuery("months", "must be 1 to "+strconv.Itoa(cloudlicenses.MaxCostMonths))
+	if err != nil || months < 1 || months > core.MaxCostMonths {
+		c.refuseQuery("months", "must be 1 to "+strconv.Itoa(core.MaxCostMonths))
 		return
 	}
 	first := max(last+1-billing.Month(months), billing.NewMonth(1, 1))
@@ -117,12 +117,12 @@ func (c *call) serveCostMonths() {
 }
 
 type shownNextUse struct {
-	LicenseID    cloudlicenses.LicenseID `json:"license_id"`
-	Outcome      string                  `json:"outcome"`
-	Price        json.Number             `json:"overage_per_use"`
-	Currency     cloudlicenses.Currency  `json:"currency"`
-	IncludedLeft int64                   `json:"included_uses_left"`
-	Metering     *shownMetering          `json:"metering,omitempty"`
+	LicenseID    core.LicenseID `json:"license_id"`
+	Outcome      string         `json:"outcome"`
+	Price        json.Number    `json:"overage_per_use"`
+	Currency     core.Currency  `json:"currency"`
+	IncludedLeft int64          `json:"included_uses_left"`
+	Metering     *shownMetering `json:"metering,omitempty"`
 }
 
 func showNextUse(n *license.NextUse) shownNextUse {
@@ -136,11 +136,11 @@ func (c *call) serveNextUses() {
 		return
 	}
 	id := c.ctx.QueryArgs().Peek("license_id")
-	if len(id) > cloudlicenses.MaxIDLength {
+	if len(id) > core.MaxIDLength {
 		c.refuseQuery("license_id", "must be a license's id")
 		return
 	}
-	ask := license.ListNextUses{LicenseID: cloudlicenses.LicenseID(id), Cursor: o.cursor, Limit: o.limit, NowMillis: c.server.shard.Now().UnixMilli()}
+	ask := license.ListNextUses{LicenseID: core.LicenseID(id), Cursor: o.cursor, Limit: o.limit, NowMillis: c.server.shard.Now().UnixMilli()}
 	if found, ok := read(c, license.QueryNextUses, &ask, o); ok {
 		c.send(fasthttp.StatusOK, newPage(found.Items, found.Next, showNextUse))
 	}

@@ -3,14 +3,14 @@ package api
 import (
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/api/body"
-	"github.com/cloudlicenses/cloudlicenses/billing"
+	"github.com/cloudlicenses/cloudlicenses/internal/billing"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // costRoutes returns the routes for a tenant's costs, budgets and overage rules.
 func costRoutes() []route {
-	view, manage := cloudlicenses.ActViewCosts, cloudlicenses.ActManageBilling
+	view, manage := core.ActViewCosts, core.ActManageBilling
 	return []route{
 		{method: "GET", path: "/api/v1/costs", name: "costs", on: forUsers, action: view, handle: (*call).serveCosts},
 		{method: "GET", path: "/api/v1/costs/breakdown", name: "cost_breakdown", on: forUsers, action: view, handle: (*call).serveCostBreakdown},
@@ -19,8 +19,8 @@ func costRoutes() []route {
 		{method: "GET", path: "/api/v1/budgets", name: "budgets", on: forUsers, action: view, handle: (*call).serveBudgets},
 		{method: "PUT", path: "/api/v1/budgets", name: "budget_put", on: forUsers, action: manage, handle: (*call).servePutBudget},
 		{method: "DELETE", path: "/api/v1/budgets/{id}", name: "budget_delete", on: forUsers, action: manage, handle: (*call).serveDeleteBudget},
-		{method: "GET", path: "/api/v1/settings", name: "settings", on: forUsers, action: cloudlicenses.ActViewSettings, handle: (*call).serveTenantSettings},
-		{method: "PATCH", path: "/api/v1/settings", name: "settings_update", on: forUsers, action: cloudlicenses.ActManageSettings, handle: (*call).serveChangeTenantSettings},
+		{method: "GET", path: "/api/v1/settings", name: "settings", on: forUsers, action: core.ActViewSettings, handle: (*call).serveTenantSettings},
+		{method: "PATCH", path: "/api/v1/settings", name: "settings_update", on: forUsers, action: core.ActManageSettings, handle: (*call).serveChangeTenantSettings},
 	}
 }
 
@@ -45,7 +45,7 @@ func (c *call) refuseQuery(name, detail string) {
 
 // refuseParameters refuses the request because of several query parameters.
 func (c *call) refuseParameters(invalid []body.FieldError) {
-	c.refuse(&problem{code: cloudlicenses.InvalidField, detail: "the query has invalid parameters", invalid: invalid})
+	c.refuse(&problem{code: core.InvalidField, detail: "the query has invalid parameters", invalid: invalid})
 }
 
 // serveCosts handles GET /api/v1/costs?period=YYYY-MM.

@@ -10,14 +10,14 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/accounts"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/accounts"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
 // eventRoutes returns the route for a tenant's live events.
 func eventRoutes() []route {
-	return []route{{method: "GET", path: "/api/v1/events", name: "events", on: forUsers, action: cloudlicenses.ActViewEvents, handle: (*call).serveEvents}}
+	return []route{{method: "GET", path: "/api/v1/events", name: "events", on: forUsers, action: core.ActViewEvents, handle: (*call).serveEvents}}
 }
 
 // eventRetry is how long a browser waits before it reconnects, in ms.
@@ -27,7 +27,7 @@ const eventRetry = 1000
 // been released.
 type stream struct {
 	server  *Server
-	tenant  cloudlicenses.TenantID
+	tenant  core.TenantID
 	session [32]byte
 	watcher *watcher
 	joined  position // where the live feed starts
@@ -38,7 +38,7 @@ type stream struct {
 func (c *call) serveEvents() {
 	resumed, ok := parsePosition(string(c.ctx.Request.Header.Peek("Last-Event-ID")))
 	if !ok {
-		c.refuse(&problem{code: cloudlicenses.InvalidField, detail: "Last-Event-ID is not the id of an event of this stream: leave it out"})
+		c.refuse(&problem{code: core.InvalidField, detail: "Last-Event-ID is not the id of an event of this stream: leave it out"})
 		return
 	}
 	w, at, code, err := c.server.events.join(c.context(), c.tenant)
@@ -46,7 +46,7 @@ func (c *call) serveEvents() {
 	case err != nil:
 		c.changed(shard.Written{}, err)
 		return
-	case code != cloudlicenses.OK:
+	case code != core.OK:
 		c.refuse(&problem{code: code, detail: "too many streams of events are open: close some, or ask another node"})
 		return
 	}
@@ -78,7 +78,7 @@ func parsePosition(id string) (p position, ok bool) {
 // run writes the stream until the client, the session or the node is gone.
 func (s *stream) run(w *bufio.Writer) {
 	defer s.server.events.leave(s.tenant, s.watcher)
-	heartbeat := time.NewTicker(cloudlicenses.EventHeartbeat)
+	heartbeat := time.NewTicker(core.EventHeartbeat)
 	defer heartbeat.Stop()
 	if s.begin(w) != nil {
 		return
@@ -120,9 +120,9 @@ func (s *stream) begin(w *bufio.Writer) error {
 		at = s.resumed // this replica is behind the previous one
 	}
 	if s.resumed.sequence > 0 && s.resumed.sequence < s.joined.sequence {
-		ctx, cancel := context.WithTimeout(s.server.ctx, cloudlicenses.RequestTimeout)
+		ctx, cancel := context.WithTimeout(s.server.ctx, core.RequestTimeout)
 		defer cancel()
-		tail, err := s.server.tail(ctx, s.tenant, s.resumed, cloudlicenses.MaxEventsLooked)
+		tail, err := s.server.tail(ctx, s.tenant, s.resumed, core.MaxEventsLooked)
 		if err != nil {
 			return fmt.Errorf("read what was missed: %w", err)
 		}
@@ -132,10 +132,10 @@ func (s *stream) begin(w *bufio.Writer) error {
 				break
 			}
 		}
-		if tail.Skipped || len(tail.Items) > cloudlicenses.MaxEventsAtOnce {
+		if tail.Skipped || len(tail.Items) > core.MaxEventsAtOnce {
 			tail.Skipped, tail.Head, tail.HeadMillis = true, s.joined.sequence, s.joined.millis
 		}
-		if _, err := w.Write(encodeTail(tail, s.resumed, cloudlicenses.MaxEventsAtOnce).bytes); err != nil {
+		if _, err := w.Write(encodeTail(tail, s.resumed, core.MaxEventsAtOnce).bytes); err != nil {
 			return err
 		}
 	}
@@ -158,11 +158,11 @@ func (s *stream) begin(w *bufio.Writer) error {
 // allowed asks whether the session still lives, and may still look. Where nobody
 // can tell, it may. An open stream is no use of the session: nobody may be there.
 func (s *stream) allowed() bool {
-	ctx, cancel := context.WithTimeout(s.server.ctx, cloudlicenses.RequestTimeout)
+	ctx, cancel := context.WithTimeout(s.server.ctx, core.RequestTimeout)
 	defer cancel()
 	facts, err := accounts.LookSession(ctx, s.server.shard, s.tenant, s.session)
 	if err != nil {
 		return !shard.IsRefusal(err)
 	}
-	return facts.User.Role.May(cloudlicenses.ActViewEvents)
+	return facts.User.Role.May(core.ActViewEvents)
 }

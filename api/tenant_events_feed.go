@@ -10,10 +10,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/internal/panics"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/telemetry/panics"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -71,7 +71,7 @@ type watcher struct {
 
 // feed polls for a tenant's new events on behalf of all its streams.
 type feed struct {
-	tenant cloudlicenses.TenantID
+	tenant core.TenantID
 	at     position // guarded by hub.mu
 	all    map[*watcher]struct{}
 	cancel context.CancelFunc
@@ -86,12 +86,12 @@ type outage struct{ since, seen time.Time }
 // hub holds the feeds of a node.
 type hub struct {
 	logger *slog.Logger
-	tail   func(ctx context.Context, tenant cloudlicenses.TenantID, after position, limit int64) (*license.Tail, error)
+	tail   func(ctx context.Context, tenant core.TenantID, after position, limit int64) (*license.Tail, error)
 	// group returns a tenant's group, and whether it has a leader.
-	group func(tenant cloudlicenses.TenantID) (id cluster.GroupID, led bool)
+	group func(tenant core.TenantID) (id cluster.GroupID, led bool)
 
 	mu    sync.Mutex
-	feeds map[cloudlicenses.TenantID]*feed
+	feeds map[core.TenantID]*feed
 	// outages outlive their feeds, so that a page that is loaded again knows at once.
 	outages map[cluster.GroupID]outage
 	open    int
@@ -100,16 +100,16 @@ type hub struct {
 }
 
 func newHub(s *Server) *hub {
-	group := func(tenant cloudlicenses.TenantID) (cluster.GroupID, bool) {
+	group := func(tenant core.TenantID) (cluster.GroupID, bool) {
 		id := s.shard.Group(tenant)
 		return id, s.cfg.Node.LeaderOf(id) != ""
 	}
-	return &hub{logger: s.logger, feeds: make(map[cloudlicenses.TenantID]*feed), outages: make(map[cluster.GroupID]outage), tail: s.tail, group: group}
+	return &hub{logger: s.logger, feeds: make(map[core.TenantID]*feed), outages: make(map[cluster.GroupID]outage), tail: s.tail, group: group}
 }
 
 // tail reads the records after a position from a replica. With limit 0 it only returns the
 // current end of the log.
-func (s *Server) tail(ctx context.Context, tenant cloudlicenses.TenantID, after position, limit int64) (*license.Tail, error) {
+func (s *Server) tail(ctx context.Context, tenant core.TenantID, after position, limit int64) (*license.Tail, error) {
 	tail, _, err := shard.Read(ctx, s.shard, tenant, license.QueryTail, &license.TailAudit{
 		AfterMillis: after.millis, After: after.sequence, Limit: limit,
 	}, shard.ReadOptions{})
@@ -118,7 +118,7 @@ func (s *Server) tail(ctx context.Context, tenant cloudlicenses.TenantID, after 
 
 // join adds a stream to a tenant's feed, and returns the position from which it will receive
 // events.
-func (h *hub) join(ctx context.Context, tenant cloudlicenses.TenantID) (*watcher, position, cloudlicenses.Code, error) {
+func (h *hub) join(ctx context.Context, tenant core.TenantID) (*watcher, position, core.Code, error) {
 	head, err := h.tail(ctx, tenant, position{}, 0)
 	if err != nil {
 		return nil, position{}, "", err
@@ -127,10 +127,10 @@ func (h *hub) join(ctx context.Context, tenant cloudlicenses.TenantID) (*watcher
 	defer h.mu.Unlock()
 	f := h.feeds[tenant]
 	switch {
-	case h.closed || h.open >= cloudlicenses.MaxEventStreams:
-		return nil, position{}, cloudlicenses.Overloaded, nil
-	case f != nil && len(f.all) >= cloudlicenses.MaxTenantStreams:
-		return nil, position{}, cloudlicenses.RateLimited, nil
+	case h.closed || h.open >= core.MaxEventStreams:
+		return nil, position{}, core.Overloaded, nil
+	case f != nil && len(f.all) >= core.MaxTenantStreams:
+		return nil, position{}, core.RateLimited, nil
 	case f == nil:
 		looking, cancel := context.WithCancel(context.Background())
 		f = &feed{tenant: tenant, at: position{head.HeadMillis, head.Head}, all: make(map[*watcher]struct{}), cancel: cancel}
@@ -141,11 +141,11 @@ func (h *hub) join(ctx context.Context, tenant cloudlicenses.TenantID) (*watcher
 	w := &watcher{chunks: make(chan *chunk, 8), ended: make(chan struct{}), interrupted: f.interrupted}
 	f.all[w] = struct{}{}
 	h.open++
-	return w, f.at, cloudlicenses.OK, nil
+	return w, f.at, core.OK, nil
 }
 
 // leave removes a stream from its feed. The feed ends with its last stream.
-func (h *hub) leave(tenant cloudlicenses.TenantID, w *watcher) {
+func (h *hub) leave(tenant core.TenantID, w *watcher) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.drop(h.feeds[tenant], w)
@@ -196,7 +196,7 @@ func (h *hub) tooSlow() float64 {
 
 // look polls for new events and sends them to the feed's streams until ctx ends.
 func (h *hub) look(ctx context.Context, f *feed) {
-	next := time.NewTimer(cloudlicenses.EventLook)
+	next := time.NewTimer(core.EventLook)
 	defer next.Stop()
 	for {
 		select {
@@ -212,7 +212,7 @@ func (h *hub) look(ctx context.Context, f *feed) {
 		if c := h.checkLeader(f, time.Now()); c != nil {
 			h.tell(ctx, f, c, at, every/2)
 		}
-		tail, err := h.tail(ctx, f.tenant, at, cloudlicenses.MaxEventsLooked)
+		tail, err := h.tail(ctx, f.tenant, at, core.MaxEventsLooked)
 		if err != nil || tail.Head <= at.sequence {
 			continue // no replica available, or the tenant is moving: retry
 		}
@@ -229,7 +229,7 @@ const outageMemory = 30 * time.Second
 
 // interrupted reports whether a tenant's group has been without a leader for too long. It must be called
 // with mu held.
-func (h *hub) interrupted(tenant cloudlicenses.TenantID, now time.Time) bool {
+func (h *hub) interrupted(tenant core.TenantID, now time.Time) bool {
 	id, led := h.group(tenant)
 	if led {
 		delete(h.outages, id)
@@ -265,10 +265,10 @@ func (h *hub) checkLeader(f *feed, now time.Time) *chunk {
 // pace returns how often a feed polls, and how many lease events it sends per poll. With many
 // streams, sending costs far more than reading.
 func pace(streams int) (every time.Duration, most int) {
-	if streams <= cloudlicenses.ManyStreams {
-		return cloudlicenses.EventLook, cloudlicenses.MaxEventsAtOnce
+	if streams <= core.ManyStreams {
+		return core.EventLook, core.MaxEventsAtOnce
 	}
-	return cloudlicenses.EventLook * 3 / 2, max(5, cloudlicenses.MaxEventsAtOnce*cloudlicenses.ManyStreams/streams)
+	return core.EventLook * 3 / 2, max(5, core.MaxEventsAtOnce*core.ManyStreams/streams)
 }
 
 // tellEvery is the pause between groups of streams. If a thousand woke up at once, checkouts
@@ -324,42 +324,42 @@ const (
 
 // leaseEvent is the data of events about leases and refused checkouts.
 type leaseEvent struct {
-	At           string                  `json:"at"`
-	LicenseID    cloudlicenses.LicenseID `json:"license_id"`
-	ProductID    cloudlicenses.ProductID `json:"product_id"`
-	LeaseID      *string                 `json:"lease_id"`
-	KeyID        cloudlicenses.KeyID     `json:"api_key_id"`
-	User         string                  `json:"user"`
-	Hostname     string                  `json:"hostname"`
-	Type         string                  `json:"type,omitempty"`
-	Count        int64                   `json:"count"`
-	OverageCount int64                   `json:"overage_count"`
-	Reason       string                  `json:"reason,omitempty"` // or the refusal's code
+	At           string         `json:"at"`
+	LicenseID    core.LicenseID `json:"license_id"`
+	ProductID    core.ProductID `json:"product_id"`
+	LeaseID      *string        `json:"lease_id"`
+	KeyID        core.KeyID     `json:"api_key_id"`
+	User         string         `json:"user"`
+	Hostname     string         `json:"hostname"`
+	Type         string         `json:"type,omitempty"`
+	Count        int64          `json:"count"`
+	OverageCount int64          `json:"overage_count"`
+	Reason       string         `json:"reason,omitempty"` // or the refusal's code
 }
 
 // alertEvent is the data of alert.raised.
 type alertEvent struct {
-	At        string                  `json:"at"`
-	ID        string                  `json:"alert_id"`
-	Rule      cloudlicenses.AlertRule `json:"rule"`
-	KeyID     cloudlicenses.KeyID     `json:"api_key_id"`
-	LicenseID cloudlicenses.LicenseID `json:"license_id"`
-	User      string                  `json:"user"`
-	Hostname  string                  `json:"hostname"`
+	At        string         `json:"at"`
+	ID        string         `json:"alert_id"`
+	Rule      core.AlertRule `json:"rule"`
+	KeyID     core.KeyID     `json:"api_key_id"`
+	LicenseID core.LicenseID `json:"license_id"`
+	User      string         `json:"user"`
+	Hostname  string         `json:"hostname"`
 }
 
 // alertRule returns the rule of an alert that an audit record is about, or "".
-func alertRule(a *license.Audit) cloudlicenses.AlertRule {
-	if rule, ok := strings.CutPrefix(a.Action, "alert."); ok && cloudlicenses.AlertRule(rule).Valid() {
-		return cloudlicenses.AlertRule(rule)
+func alertRule(a *license.Audit) core.AlertRule {
+	if rule, ok := strings.CutPrefix(a.Action, "alert."); ok && core.AlertRule(rule).Valid() {
+		return core.AlertRule(rule)
 	}
 	return ""
 }
 
 // poolEvent is the data of pool.changed.
 type poolEvent struct {
-	LicenseID cloudlicenses.LicenseID `json:"license_id"`
-	Total     int64                   `json:"total_licenses"`
+	LicenseID core.LicenseID `json:"license_id"`
+	Total     int64          `json:"total_licenses"`
 	shownPool
 }
 
@@ -389,7 +389,7 @@ func eventOf(a *license.Audit) (name, reason string) {
 	case a.Action == "expire":
 		return "lease.expired", ""
 	case alertRule(a) != "":
-		return string(cloudlicenses.EventAlertRaised), ""
+		return string(core.EventAlertRaised), ""
 	}
 	return "", ""
 }

@@ -15,10 +15,10 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/internal/shardtest"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/shardtest"
 )
 
 // expiries returns the records of leases that have expired, with the sequence numbers from first to last.
@@ -32,13 +32,13 @@ func expiries(first, last uint64) (records []license.Audit) {
 // TestHowAStreamEnds: with its session, its user's role, its client or its node. Until then it shows that it lives.
 func TestHowAStreamEnds(t *testing.T) {
 	const end = "20s event: end\ndata: {\"reason\":\"session\"}\n\n"
-	viewer := license.SessionFacts{User: license.User{Role: cloudlicenses.RoleViewer}}
+	viewer := license.SessionFacts{User: license.User{Role: core.RoleViewer}}
 	for name, row := range map[string]struct {
 		later license.SessionFacts
 		then  func(*call)
 		want  string
 	}{
-		"session": {later: license.SessionFacts{Code: cloudlicenses.Unauthenticated}, want: end},
+		"session": {later: license.SessionFacts{Code: core.Unauthenticated}, want: end},
 		"role":    {want: end},
 		"node":    {later: viewer, then: func(c *call) { c.server.events.close() }, want: "10s "},
 		"client": {later: viewer, want: "30s ", then: func(c *call) {
@@ -50,8 +50,8 @@ func TestHowAStreamEnds(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				s, began := newHandlerScript(t), time.Now()
 				noteQuery(s, license.QueryTail, license.Tail{HeadMillis: 5, Head: 7})
-				shardtest.Query(s.Script, license.QuerySession, func(account cloudlicenses.TenantID, q *license.FindSession) license.SessionFacts {
-					assert.Equal(t, []any{cloudlicenses.TenantID("acme"), [32]byte{1}}, []any{account, q.Session})
+				shardtest.Query(s.Script, license.QuerySession, func(account core.TenantID, q *license.FindSession) license.SessionFacts {
+					assert.Equal(t, []any{core.TenantID("acme"), [32]byte{1}}, []any{account, q.Session})
 					if time.Since(began) > 10*time.Second {
 						return row.later
 					}
@@ -90,7 +90,7 @@ func TestWhatAResumedStreamHasMissed(t *testing.T) {
 	require.Equal(t, "retry: 1000\nid: 6-9\nevent: resync\ndata: {\"skipped\":7}\n\nid: 6-9\nevent: ready\ndata: {}\n\n", out.String())
 
 	s.EachFailure(func() error { return resumed.begin(bufio.NewWriter(io.Discard)) })
-	noteQuery(s, license.QueryTail, license.Tail{Code: cloudlicenses.NotFound})
+	noteQuery(s, license.QueryTail, license.Tail{Code: core.NotFound})
 	resumed.watcher.chunks = make(chan *chunk, 1)
 	resumed.watcher.chunks <- &chunk{bytes: []byte("later")}
 	close(resumed.watcher.chunks)
@@ -105,7 +105,7 @@ func TestFeedPollsAtThePaceOfItsStreams(t *testing.T) {
 		h, began := newHandlerScript(t).server.events, time.Now()
 		var mu sync.Mutex
 		var polls []string
-		h.tail = func(_ context.Context, tenant cloudlicenses.TenantID, after position, limit int64) (*license.Tail, error) {
+		h.tail = func(_ context.Context, tenant core.TenantID, after position, limit int64) (*license.Tail, error) {
 			if limit == 0 {
 				return &license.Tail{HeadMillis: 4, Head: 7}, nil
 			}

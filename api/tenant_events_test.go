@@ -17,10 +17,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
 )
 
 // sse is a stream being read.
@@ -85,7 +85,7 @@ func (s *sse) next() sent {
 // resumed, no event is missing or repeated. It never contains another tenant's events.
 func TestEvents(t *testing.T) {
 	p, other := newPool(t, 2, 0), newPool(t, 5, 0)
-	session := p.newSession(p.newUser("viewer", cloudlicenses.RoleViewer))
+	session := p.newSession(p.newUser("viewer", core.RoleViewer))
 	s := p.listen(t, session, "")
 	require.Equal(t, "ready", s.next().name)
 	other.checkout("stranger").wants(t, 201, "")
@@ -126,7 +126,7 @@ func TestEvents(t *testing.T) {
 // the limit of a poll, it tells the client to reload.
 func TestManyEvents(t *testing.T) {
 	p := newPool(t, 1000, 0)
-	session := p.newSession(p.newUser("viewer", cloudlicenses.RoleViewer))
+	session := p.newSession(p.newUser("viewer", core.RoleViewer))
 	s := p.listen(t, session, "")
 	require.Equal(t, "ready", s.next().name)
 	checkouts := func(n int) {
@@ -135,7 +135,7 @@ func TestManyEvents(t *testing.T) {
 	}
 	checkouts(60)
 	told := func(inUse int) {
-		for range cloudlicenses.MaxEventsAtOnce {
+		for range core.MaxEventsAtOnce {
 			require.Equal(t, "lease.granted", s.next().name)
 		}
 		e := s.next()
@@ -144,11 +144,11 @@ func TestManyEvents(t *testing.T) {
 	}
 	told(60)
 	last := s.last
-	checkouts(cloudlicenses.MaxEventsLooked + 1)
+	checkouts(core.MaxEventsLooked + 1)
 	e := s.next()
 	require.Equal(t, "resync", e.name)
-	require.EqualValues(t, cloudlicenses.MaxEventsLooked+1, e.data["skipped"])
-	told(60 + cloudlicenses.MaxEventsLooked + 1)
+	require.EqualValues(t, core.MaxEventsLooked+1, e.data["skipped"])
+	told(60 + core.MaxEventsLooked + 1)
 	s.cancel()
 	require.Equal(t, "resync", p.listen(t, session, last).next().name)
 }
@@ -156,9 +156,9 @@ func TestManyEvents(t *testing.T) {
 // TestPace: a thousand streams of a tenant are served within a second, with fewer events each.
 func TestPace(t *testing.T) {
 	every, most := pace(1)
-	require.Equal(t, cloudlicenses.EventLook, every)
-	require.Equal(t, cloudlicenses.MaxEventsAtOnce, most)
-	every, most = pace(cloudlicenses.MaxTenantStreams)
+	require.Equal(t, core.EventLook, every)
+	require.Equal(t, core.MaxEventsAtOnce, most)
+	every, most = pace(core.MaxTenantStreams)
 	require.Less(t, every+every/2, time.Second)
 	require.Equal(t, 5, most)
 }
@@ -172,7 +172,7 @@ func TestEventsOverH2(t *testing.T) {
 	request, err := http.NewRequestWithContext(t.Context(), "GET", "https://"+addr+"/api/v1/events", nil)
 	require.NoError(t, err)
 	request.Host = host
-	request.Header.Set("Authorization", "Bearer "+p.newSession(p.newUser("viewer", cloudlicenses.RoleViewer)))
+	request.Header.Set("Authorization", "Bearer "+p.newSession(p.newUser("viewer", core.RoleViewer)))
 	response, err := transport.RoundTrip(request)
 	require.NoError(t, err)
 	defer response.Body.Close()
@@ -210,7 +210,7 @@ func TestChunkAfter(t *testing.T) {
 // election.
 func TestEventsOfAnInterruption(t *testing.T) {
 	led := true
-	h := &hub{outages: map[cluster.GroupID]outage{}, group: func(cloudlicenses.TenantID) (cluster.GroupID, bool) { return 1, led }}
+	h := &hub{outages: map[cluster.GroupID]outage{}, group: func(core.TenantID) (cluster.GroupID, bool) { return 1, led }}
 	f, now := &feed{}, time.Now()
 	told := func(after time.Duration) string {
 		now = now.Add(after)
@@ -280,30 +280,30 @@ func TestEventsOfRecords(t *testing.T) {
 // TestStreamsAreBounded: for a tenant and in all. One whose client does not keep up ends.
 func TestStreamsAreBounded(t *testing.T) {
 	h := &hub{
-		feeds: map[cloudlicenses.TenantID]*feed{}, outages: map[cluster.GroupID]outage{},
-		group: func(cloudlicenses.TenantID) (cluster.GroupID, bool) { return 1, true },
-		tail: func(context.Context, cloudlicenses.TenantID, position, int64) (*license.Tail, error) {
+		feeds: map[core.TenantID]*feed{}, outages: map[cluster.GroupID]outage{},
+		group: func(core.TenantID) (cluster.GroupID, bool) { return 1, true },
+		tail: func(context.Context, core.TenantID, position, int64) (*license.Tail, error) {
 			return &license.Tail{HeadMillis: 5, Head: 7}, nil
 		},
 	}
-	join := func(tenant cloudlicenses.TenantID, want cloudlicenses.Code) *watcher {
+	join := func(tenant core.TenantID, want core.Code) *watcher {
 		w, at, code, err := h.join(t.Context(), tenant)
 		require.NoError(t, err)
 		require.Equal(t, want, code)
-		if code == cloudlicenses.OK {
+		if code == core.OK {
 			require.Equal(t, position{5, 7}, at)
 		}
 		return w
 	}
-	first := join("acme", cloudlicenses.OK)
+	first := join("acme", core.OK)
 	h.leave("acme", &watcher{}) // one that has left already
-	for range cloudlicenses.MaxTenantStreams - 1 {
-		join("acme", cloudlicenses.OK)
+	for range core.MaxTenantStreams - 1 {
+		join("acme", core.OK)
 	}
-	join("acme", cloudlicenses.RateLimited)
-	h.open += cloudlicenses.MaxEventStreams - cloudlicenses.MaxTenantStreams - 1 // of others
-	slow := join("other", cloudlicenses.OK)
-	join("third", cloudlicenses.Overloaded)
+	join("acme", core.RateLimited)
+	h.open += core.MaxEventStreams - core.MaxTenantStreams - 1 // of others
+	slow := join("other", core.OK)
+	join("third", core.Overloaded)
 
 	f := h.feeds["other"]
 	for range 8 {
@@ -314,7 +314,7 @@ func TestStreamsAreBounded(t *testing.T) {
 		h.give(f, []*watcher{slow}, &chunk{})
 		h.leave("other", slow)
 		require.EqualValues(t, 1, h.tooSlow())
-		require.EqualValues(t, cloudlicenses.MaxEventStreams-1, h.streams())
+		require.EqualValues(t, core.MaxEventStreams-1, h.streams())
 	}
 	for range 8 {
 		<-slow.chunks
@@ -327,8 +327,8 @@ func TestStreamsAreBounded(t *testing.T) {
 	}
 	h.close()
 	<-first.ended
-	require.EqualValues(t, cloudlicenses.MaxEventStreams-1-cloudlicenses.MaxTenantStreams, h.streams())
-	join("other", cloudlicenses.Overloaded)
+	require.EqualValues(t, core.MaxEventStreams-1-core.MaxTenantStreams, h.streams())
+	join("other", core.Overloaded)
 }
 
 func TestNamesOfQueueEvents(t *testing.T) {
@@ -383,14 +383,14 @@ func TestFeedTellsEveryStream(t *testing.T) {
 		var head atomic.Uint64
 		head.Store(7)
 		h := &hub{
-			feeds: map[cloudlicenses.TenantID]*feed{}, outages: map[cluster.GroupID]outage{},
-			group: func(cloudlicenses.TenantID) (cluster.GroupID, bool) { return 1, false },
-			tail: func(context.Context, cloudlicenses.TenantID, position, int64) (*license.Tail, error) {
+			feeds: map[core.TenantID]*feed{}, outages: map[cluster.GroupID]outage{},
+			group: func(core.TenantID) (cluster.GroupID, bool) { return 1, false },
+			tail: func(context.Context, core.TenantID, position, int64) (*license.Tail, error) {
 				return &license.Tail{HeadMillis: 5, Head: head.Load()}, nil
 			},
 		}
 		defer h.close()
-		join := func(tenant cloudlicenses.TenantID) (*watcher, position) {
+		join := func(tenant core.TenantID) (*watcher, position) {
 			w, at, _, err := h.join(t.Context(), tenant)
 			require.NoError(t, err)
 			return w, at
@@ -406,7 +406,7 @@ func TestFeedTellsEveryStream(t *testing.T) {
 			require.EqualValues(t, 8, (<-w.chunks).to)
 			require.Equal(t, "event: checkouts.interrupted\ndata: {}\n\n", string((<-w.chunks).bytes))
 		}
-		for _, tenant := range []cloudlicenses.TenantID{"acme", "other"} {
+		for _, tenant := range []core.TenantID{"acme", "other"} {
 			late, at := join(tenant)
 			require.Equal(t, []any{true, position{5, 8}}, []any{late.interrupted, at})
 			h.leave(tenant, late)

@@ -6,42 +6,42 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/api/body"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // fingerprintRoutes returns the routes for the application fingerprints of a tenant.
 func fingerprintRoutes() []route {
 	return []route{
-		{method: "GET", path: "/api/v1/fingerprints", name: "fingerprints", on: forUsers, action: cloudlicenses.ActViewFingerprints, handle: (*call).serveFingerprints},
-		{method: "POST", path: "/api/v1/fingerprints/{id}/allow", name: "fingerprint_allow", on: forUsers, action: cloudlicenses.ActManageFingerprints, handle: (*call).serveAllowFingerprint},
-		{method: "POST", path: "/api/v1/fingerprints/{id}/block", name: "fingerprint_block", on: forUsers, action: cloudlicenses.ActManageFingerprints, handle: (*call).serveBlockFingerprint},
+		{method: "GET", path: "/api/v1/fingerprints", name: "fingerprints", on: forUsers, action: core.ActViewFingerprints, handle: (*call).serveFingerprints},
+		{method: "POST", path: "/api/v1/fingerprints/{id}/allow", name: "fingerprint_allow", on: forUsers, action: core.ActManageFingerprints, handle: (*call).serveAllowFingerprint},
+		{method: "POST", path: "/api/v1/fingerprints/{id}/block", name: "fingerprint_block", on: forUsers, action: core.ActManageFingerprints, handle: (*call).serveBlockFingerprint},
 	}
 }
 
 // shownFingerprint is a fingerprint in replies.
 type shownFingerprint struct {
-	ID          string                          `json:"id"`
-	Fingerprint *string                         `json:"fingerprint"` // null: checkouts without one
-	Name        string                          `json:"name"`
-	Status      cloudlicenses.FingerprintStatus `json:"status"`
-	Genuine     bool                            `json:"genuine"`
-	Release     *string                         `json:"release"`
-	Binary      *string                         `json:"binary"`
-	Hostname    string                          `json:"hostname"`
-	Uses        []shownFingerprintUse           `json:"uses"`
-	FirstSeenAt *string                         `json:"first_seen_at"`
-	LastSeenAt  *string                         `json:"last_seen_at"`
-	DecidedBy   *string                         `json:"decided_by"`
-	DecidedAt   *string                         `json:"decided_at"`
+	ID          string                 `json:"id"`
+	Fingerprint *string                `json:"fingerprint"` // null: checkouts without one
+	Name        string                 `json:"name"`
+	Status      core.FingerprintStatus `json:"status"`
+	Genuine     bool                   `json:"genuine"`
+	Release     *string                `json:"release"`
+	Binary      *string                `json:"binary"`
+	Hostname    string                 `json:"hostname"`
+	Uses        []shownFingerprintUse  `json:"uses"`
+	FirstSeenAt *string                `json:"first_seen_at"`
+	LastSeenAt  *string                `json:"last_seen_at"`
+	DecidedBy   *string                `json:"decided_by"`
+	DecidedAt   *string                `json:"decided_at"`
 }
 
 type shownFingerprintUse struct {
-	KeyID       cloudlicenses.KeyID     `json:"api_key_id"`
-	ProductID   cloudlicenses.ProductID `json:"product_id"`
-	FirstSeenAt *string                 `json:"first_seen_at"`
-	LastSeenAt  *string                 `json:"last_seen_at"`
+	KeyID       core.KeyID     `json:"api_key_id"`
+	ProductID   core.ProductID `json:"product_id"`
+	FirstSeenAt *string        `json:"first_seen_at"`
+	LastSeenAt  *string        `json:"last_seen_at"`
 }
 
 // orNull returns nil for an empty text.
@@ -73,8 +73,8 @@ func (c *call) serveFingerprints() {
 	}
 	args := c.ctx.QueryArgs()
 	query := &license.ListFingerprints{
-		Status: cloudlicenses.FingerprintStatus(args.Peek("status")), KeyID: cloudlicenses.KeyID(args.Peek("key_id")),
-		ProductID: cloudlicenses.ProductID(args.Peek("product_id")), Cursor: o.cursor, Limit: o.limit,
+		Status: core.FingerprintStatus(args.Peek("status")), KeyID: core.KeyID(args.Peek("key_id")),
+		ProductID: core.ProductID(args.Peek("product_id")), Cursor: o.cursor, Limit: o.limit,
 	}
 	if query.Status != "" && !query.Status.Valid() {
 		c.refuseParameters([]body.FieldError{{Parameter: "status", Detail: "must be allowed, blocked or waiting"}})
@@ -86,21 +86,21 @@ func (c *call) serveFingerprints() {
 }
 
 // serveAllowFingerprint handles POST /api/v1/fingerprints/{id}/allow.
-func (c *call) serveAllowFingerprint() { c.decideFingerprint(cloudlicenses.StatusAllowed) }
+func (c *call) serveAllowFingerprint() { c.decideFingerprint(core.StatusAllowed) }
 
 // serveBlockFingerprint handles POST /api/v1/fingerprints/{id}/block.
-func (c *call) serveBlockFingerprint() { c.decideFingerprint(cloudlicenses.StatusBlocked) }
+func (c *call) serveBlockFingerprint() { c.decideFingerprint(core.StatusBlocked) }
 
-func (c *call) decideFingerprint(status cloudlicenses.FingerprintStatus) {
+func (c *call) decideFingerprint(status core.FingerprintStatus) {
 	var in struct {
 		Name *string `json:"name"`
 	}
 	if !c.decodeOptional(&in) {
 		return
 	}
-	id, known := cloudlicenses.ParseFingerprintID(string(c.pathID))
+	id, known := core.ParseFingerprintID(string(c.pathID))
 	if !known {
-		c.refuse(&problem{code: cloudlicenses.NotFound, detail: words[cloudlicenses.WhyFingerprintMissing]})
+		c.refuse(&problem{code: core.NotFound, detail: words[core.WhyFingerprintMissing]})
 		return
 	}
 	command := &license.DecideFingerprint{By: c.by(), ID: id, Status: status, SetName: in.Name != nil}
@@ -108,7 +108,7 @@ func (c *call) decideFingerprint(status cloudlicenses.FingerprintStatus) {
 		command.Name = *in.Name
 	}
 	var w fieldErrors
-	w.check(utf8.RuneCountInString(command.Name) > cloudlicenses.MaxAppNameLength, "name", "must be at most "+strconv.Itoa(cloudlicenses.MaxAppNameLength)+" characters")
+	w.check(utf8.RuneCountInString(command.Name) > core.MaxAppNameLength, "name", "must be at most "+strconv.Itoa(core.MaxAppNameLength)+" characters")
 	w.check(!printable([]byte(command.Name)), "name", "must be text without control characters")
 	if !c.valid(w) {
 		return

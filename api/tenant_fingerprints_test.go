@@ -9,8 +9,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // testBinary is the hash of some program's file.
@@ -35,7 +35,7 @@ func (p *pool) review() {
 func (p *pool) fingerprint(text string) map[string]any {
 	p.t.Helper()
 	p.review()
-	owner := p.newSession(p.newUser(fmt.Sprintf("o%x", newUUID(time.Now())), cloudlicenses.RoleOwner))
+	owner := p.newSession(p.newUser(fmt.Sprintf("o%x", newUUID(time.Now())), core.RoleOwner))
 	for _, item := range p.as(owner, "GET", "/api/v1/fingerprints?limit=100", "").wants(p.t, 200, "").body["items"].([]any) {
 		if found := item.(map[string]any); found["fingerprint"] == text || text == "" && found["fingerprint"] == nil {
 			return found
@@ -48,8 +48,8 @@ func (p *pool) fingerprint(text string) map[string]any {
 // TestFingerprints follows fingerprints from their first use to their refusal.
 func TestFingerprints(t *testing.T) {
 	p := newPool(t, 50, 0)
-	owner := p.newSession(p.newUser("owner", cloudlicenses.RoleOwner))
-	_, key := p.newKey(cloudlicenses.ScopeCheckout, time.Time{})
+	owner := p.newSession(p.newUser("owner", core.RoleOwner))
+	_, key := p.newKey(core.ScopeCheckout, time.Time{})
 	p.checkout("alice", header{headerFingerprint, "sha256:aa"}, header{headerHostname, "ws-1"}).wants(t, 201, "")
 	learned := p.fingerprint("sha256:aa")
 	require.Equal(t, "allowed", learned["status"])
@@ -103,7 +103,7 @@ func TestGenuinePrograms(t *testing.T) {
 	}
 	register("1.0", testBinary).wants(t, 201, "")
 	p := newPool(t, 5, 0)
-	owner := p.newSession(p.newUser("owner", cloudlicenses.RoleOwner))
+	owner := p.newSession(p.newUser("owner", core.RoleOwner))
 	v.newLicense(generation(p.tenant, "cad2")).wants(t, 201, "")
 	p.as(owner, "PATCH", "/api/v1/settings", `{"fingerprints":{"mode":"enforce"}}`).wants(t, 200, "")
 	run := func(fingerprint, binary string) *reply {

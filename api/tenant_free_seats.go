@@ -3,13 +3,13 @@ package api
 import (
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // freeSeatRoutes returns the routes that tell any user which seats are free, now or by mail.
 func freeSeatRoutes() []route {
-	const watch, view = "/api/v1/licenses/{id}/watch", cloudlicenses.ActViewLeases
+	const watch, view = "/api/v1/licenses/{id}/watch", core.ActViewLeases
 	return []route{
 		{method: "GET", path: "/api/v1/free-seats", name: "free_seats", on: forUsers, action: view, handle: (*call).serveFreeSeats},
 		{method: "PUT", path: watch, name: "watch", on: forUsers, action: view, handle: func(c *call) { c.watchSeats(false) }},
@@ -19,15 +19,15 @@ func freeSeatRoutes() []route {
 
 // shownFreeSeats are a license's free seats in replies.
 type shownFreeSeats struct {
-	LicenseID    cloudlicenses.LicenseID `json:"license_id"`
-	VendorID     cloudlicenses.VendorID  `json:"vendor_id"`
-	ProductID    cloudlicenses.ProductID `json:"product_id"`
-	ProductName  string                  `json:"product_name"`
-	InUse        int64                   `json:"in_use"`
-	Waiting      int64                   `json:"waiting"`
-	Commit       int64                   `json:"free_commit"`
-	Overage      int64                   `json:"free_overage"`
-	WatchedUntil *string                 `json:"watched_until"`
+	LicenseID    core.LicenseID `json:"license_id"`
+	VendorID     core.VendorID  `json:"vendor_id"`
+	ProductID    core.ProductID `json:"product_id"`
+	ProductName  string         `json:"product_name"`
+	InUse        int64          `json:"in_use"`
+	Waiting      int64          `json:"waiting"`
+	Commit       int64          `json:"free_commit"`
+	Overage      int64          `json:"free_overage"`
+	WatchedUntil *string        `json:"watched_until"`
 }
 
 func showFreeSeats(f *license.FreeSeats) shownFreeSeats {
@@ -40,7 +40,7 @@ func (c *call) serveFreeSeats() {
 	if !ok {
 		return
 	}
-	list := &license.ListFreeSeats{UserID: c.user.User.ID, ID: cloudlicenses.LicenseID(c.ctx.QueryArgs().Peek("license_id")), Cursor: o.cursor, Limit: o.limit}
+	list := &license.ListFreeSeats{UserID: c.user.User.ID, ID: core.LicenseID(c.ctx.QueryArgs().Peek("license_id")), Cursor: o.cursor, Limit: o.limit}
 	if page, ok := read(c, license.QueryFreeSeats, list, o); ok {
 		c.send(fasthttp.StatusOK, newPage(page.Items, page.Next, showFreeSeats))
 	}
@@ -48,7 +48,7 @@ func (c *call) serveFreeSeats() {
 
 // watchSeats handles PUT and DELETE /api/v1/licenses/{id}/watch.
 func (c *call) watchSeats(off bool) {
-	if result, ok := do(c, license.OpWatchSeats, &license.WatchSeats{By: c.by(), LicenseID: cloudlicenses.LicenseID(c.pathID), Off: off}); ok {
+	if result, ok := do(c, license.OpWatchSeats, &license.WatchSeats{By: c.by(), LicenseID: core.LicenseID(c.pathID), Off: off}); ok {
 		c.send(fasthttp.StatusOK, showFreeSeats(&result.Seats))
 	}
 }

@@ -7,9 +7,9 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/platform"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
 )
 
 // The people whom seat rules and licenses name: a tenant's groups, and a license's named users.
@@ -30,10 +30,10 @@ func showGroup(g *license.Group) shownGroup {
 
 // check returns the group of a body, and the errors in its fields.
 func (s *shownGroup) check(name string) (g license.Group, w fieldErrors) {
-	g.Name = cloudlicenses.LowerName(name)
-	w.check(s.Name != "" && cloudlicenses.LowerName(s.Name) != g.Name, "name", "is not the one in the path")
-	if len(s.Users)+len(s.Hosts)+len(s.EmailDomains)+len(s.SSOGroups) > cloudlicenses.MaxGroupEntries {
-		w.check(true, "users", "has, with the other lists, at most "+strconv.Itoa(cloudlicenses.MaxGroupEntries))
+	g.Name = core.LowerName(name)
+	w.check(s.Name != "" && core.LowerName(s.Name) != g.Name, "name", "is not the one in the path")
+	if len(s.Users)+len(s.Hosts)+len(s.EmailDomains)+len(s.SSOGroups) > core.MaxGroupEntries {
+		w.check(true, "users", "has, with the other lists, at most "+strconv.Itoa(core.MaxGroupEntries))
 		return g, w
 	}
 	for i, text := range s.EmailDomains {
@@ -50,7 +50,7 @@ func (s *shownGroup) check(name string) (g license.Group, w fieldErrors) {
 // names checks a list of names, and returns them as rules compare them: sorted, and each once.
 func (w *fieldErrors) names(sent []string, member string, by license.Trait) (names []string) {
 	for i, name := range sent {
-		w.text(member+"/"+strconv.Itoa(i), name, cloudlicenses.MaxUserLength)
+		w.text(member+"/"+strconv.Itoa(i), name, core.MaxUserLength)
 		names = append(names, ruleName(by, name))
 	}
 	slices.Sort(names)
@@ -74,7 +74,7 @@ func (c *call) serveGroup() {
 	if !ok {
 		return
 	}
-	if found, ok := read(c, license.QueryGroups, &license.ListByName{Name: cloudlicenses.LowerName(string(c.pathID))}, o); ok {
+	if found, ok := read(c, license.QueryGroups, &license.ListByName{Name: core.LowerName(string(c.pathID))}, o); ok {
 		c.send(fasthttp.StatusOK, showGroup(&found.Items[0]))
 	}
 }
@@ -97,7 +97,7 @@ func (c *call) servePutGroup() {
 
 // serveDeleteGroup handles DELETE /api/v1/groups/{id}.
 func (c *call) serveDeleteGroup() {
-	group := license.Group{Name: cloudlicenses.LowerName(string(c.pathID))}
+	group := license.Group{Name: core.LowerName(string(c.pathID))}
 	if _, ok := do(c, license.OpGroup, &license.PutGroup{By: c.by(), Group: group, Delete: true}); ok {
 		c.done()
 	}
@@ -142,12 +142,12 @@ func (c *call) servePutNamedUsers() {
 	}
 	var w fieldErrors
 	w.check(in.Users == nil, "users", "is missing")
-	w.check(len(in.Users) > cloudlicenses.MaxNamedUsers, "users", "has at most "+strconv.Itoa(cloudlicenses.MaxNamedUsers))
-	users := w.names(in.Users[:min(len(in.Users), cloudlicenses.MaxNamedUsers)], "users", license.TraitUser)
+	w.check(len(in.Users) > core.MaxNamedUsers, "users", "has at most "+strconv.Itoa(core.MaxNamedUsers))
+	users := w.names(in.Users[:min(len(in.Users), core.MaxNamedUsers)], "users", license.TraitUser)
 	if !c.valid(w) {
 		return
 	}
-	if named, ok := do(c, license.OpNamedUsers, &license.PutNamedUsers{By: c.by(), LicenseID: cloudlicenses.LicenseID(c.pathID), Users: users}); ok {
+	if named, ok := do(c, license.OpNamedUsers, &license.PutNamedUsers{By: c.by(), LicenseID: core.LicenseID(c.pathID), Users: users}); ok {
 		c.sendNamedUsers(named)
 	}
 }

@@ -6,10 +6,10 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/api/body"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -86,7 +86,7 @@ func commit[P any, PM fsm.Message[P]](c *call, op license.Command[P, license.Lea
 func (c *call) accepted(w shard.Written) bool {
 	c.written(w)
 	c.rate(&c.lease.Rate)
-	if c.lease.Code != cloudlicenses.OK {
+	if c.lease.Code != core.OK {
 		c.refuse(decided(c.lease.Code, c.lease.Layer, c.lease.Detail, "").after(&c.lease.Rate))
 		return false
 	}
@@ -105,7 +105,7 @@ func (c *call) finishLease(status int) {
 
 // hasToken reports whether the reply to an operation has the lease's token.
 func hasToken(o *body.Operation, l *license.Lease) bool {
-	return (o.Token || l.Borrowed()) && l.End == cloudlicenses.EndNone
+	return (o.Token || l.Borrowed()) && l.End == core.EndNone
 }
 
 // heartbeatOf converts a decoded body into a command.
@@ -129,7 +129,7 @@ func identify(c *license.Checkout, o *body.Operation, intent [16]byte, byClient 
 }
 
 var problemNoFingerprint = &problem{
-	code: cloudlicenses.InvalidField, detail: "a borrowed seat is bound to " + headerFingerprint + ", and the request has none",
+	code: core.InvalidField, detail: "a borrowed seat is bound to " + headerFingerprint + ", and the request has none",
 	invalid: []body.FieldError{{Header: headerFingerprint, Detail: "is required with borrow_seconds"}},
 }
 
@@ -144,8 +144,8 @@ func (c *call) lacksFingerprint(o *body.Operation) bool {
 func (c *call) fillCheckout(to *license.Checkout, o *body.Operation) {
 	*to = license.Checkout{
 		Caller:       c.caller,
-		VendorID:     cloudlicenses.VendorID(o.Vendor),
-		ProductID:    cloudlicenses.ProductID(o.Product),
+		VendorID:     core.VendorID(o.Vendor),
+		ProductID:    core.ProductID(o.Product),
 		User:         string(o.User),
 		Count:        o.Count,
 		AppVersion:   string(o.Version),
@@ -163,16 +163,16 @@ func (c *call) fillCheckout(to *license.Checkout, o *body.Operation) {
 }
 
 var problemIdempotencyKey = &problem{
-	code: cloudlicenses.InvalidField, detail: "a header is not valid",
+	code: core.InvalidField, detail: "a header is not valid",
 	invalid: []body.FieldError{{
 		Header: headerIdempotency,
-		Detail: "must be 1 to " + strconv.Itoa(cloudlicenses.MaxIdempotencyKeyLength) + " bytes without control characters",
+		Detail: "must be 1 to " + strconv.Itoa(core.MaxIdempotencyKeyLength) + " bytes without control characters",
 	}},
 }
 
 // validIdempotencyKey accepts a missing header (nil), or one of valid length and content.
 func validIdempotencyKey(key []byte) bool {
-	return key == nil || (len(key) > 0 && len(key) <= cloudlicenses.MaxIdempotencyKeyLength && printable(key))
+	return key == nil || (len(key) > 0 && len(key) <= core.MaxIdempotencyKeyLength && printable(key))
 }
 
 // intent returns the id derived from the Idempotency-Key, or the request's own id if there is

@@ -12,12 +12,12 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/api/body"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/internal/shardtest"
-	"github.com/cloudlicenses/cloudlicenses/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/shardtest"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -454,7 +454,7 @@ func TestClaimsOfLeaseTokens(t *testing.T) {
 		require.Equal(t, l.Borrowed(), hasToken(&body.Operation{}, l))
 		l.Extra = &license.LeaseExtra{Borrowed: true}
 	}
-	l.End = cloudlicenses.EndExpired
+	l.End = core.EndExpired
 	require.False(t, hasToken(&body.Operation{Token: true}, l))
 }
 
@@ -476,7 +476,7 @@ func TestWhatTheLeaderIsToldOfACaller(t *testing.T) {
 // TestOnlyClientsRepeatCheckouts: that a node has tried again by itself makes no reply a repetition.
 func TestOnlyClientsRepeatCheckouts(t *testing.T) {
 	s := newHandlerScript(t)
-	shardtest.Command(s.Script, license.OpCheckout, func(cloudlicenses.TenantID, *license.Checkout) license.LeaseResult {
+	shardtest.Command(s.Script, license.OpCheckout, func(core.TenantID, *license.Checkout) license.LeaseResult {
 		return license.LeaseResult{Replayed: true}
 	})
 	c := s.ofTenant("", "", `{"product_id":"cad","user":"u"}`)

@@ -7,21 +7,21 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/platform"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
 // lifeRoutes returns the routes for a tenant's plan and its deletion.
 func lifeRoutes() []route {
 	return []route{
-		{method: "GET", path: "/api/v1/plan", name: "plan", on: forUsers, action: cloudlicenses.ActViewSettings, handle: (*call).servePlan},
-		{method: "PATCH", path: "/api/v1/plan", name: "plan_change", on: forUsers, action: cloudlicenses.ActManageSettings, handle: (*call).serveChangePlan},
-		{method: "GET", path: "/api/v1/deletion", name: "deletion", on: forUsers, action: cloudlicenses.ActDeleteTenant, handle: (*call).serveDeletion},
-		{method: "POST", path: "/api/v1/deletion", name: "deletion_begin", on: forUsers, action: cloudlicenses.ActDeleteTenant, handle: (*call).serveDelete},
-		{method: "DELETE", path: "/api/v1/deletion", name: "deletion_cancel", on: forUsers, action: cloudlicenses.ActDeleteTenant, handle: (*call).serveKeep},
+		{method: "GET", path: "/api/v1/plan", name: "plan", on: forUsers, action: core.ActViewSettings, handle: (*call).servePlan},
+		{method: "PATCH", path: "/api/v1/plan", name: "plan_change", on: forUsers, action: core.ActManageSettings, handle: (*call).serveChangePlan},
+		{method: "GET", path: "/api/v1/deletion", name: "deletion", on: forUsers, action: core.ActDeleteTenant, handle: (*call).serveDeletion},
+		{method: "POST", path: "/api/v1/deletion", name: "deletion_begin", on: forUsers, action: core.ActDeleteTenant, handle: (*call).serveDelete},
+		{method: "DELETE", path: "/api/v1/deletion", name: "deletion_cancel", on: forUsers, action: core.ActDeleteTenant, handle: (*call).serveKeep},
 	}
 }
 
@@ -32,7 +32,7 @@ type shownUse struct {
 }
 
 func showUse(limit, inUse int64) shownUse {
-	if limit == cloudlicenses.Unlimited {
+	if limit == core.Unlimited {
 		return shownUse{nil, inUse}
 	}
 	return shownUse{&limit, inUse}
@@ -41,9 +41,9 @@ func showUse(limit, inUse int64) shownUse {
 // shownLimits are a plan's limits and their use. In a plan_limit_exceeded problem, the refused
 // request is not included.
 type shownLimits struct {
-	Plan    cloudlicenses.Plan `json:"plan"`
-	Vendors shownUse           `json:"vendors"`
-	Seats   shownUse           `json:"seats"`
+	Plan    core.Plan `json:"plan"`
+	Vendors shownUse  `json:"vendors"`
+	Seats   shownUse  `json:"seats"`
 }
 
 func showLimits(u *license.PlanUse) shownLimits {
@@ -53,10 +53,10 @@ func showLimits(u *license.PlanUse) shownLimits {
 // shownPlan is a tenant's plan. The price is null if it is agreed with each tenant.
 type shownPlan struct {
 	shownLimits
-	Price     *json.Number               `json:"price_monthly"`
-	Currency  cloudlicenses.Currency     `json:"currency"`
-	Status    cloudlicenses.TenantStatus `json:"status"`
-	AuditDays *int64                     `json:"audit_days"`
+	Price     *json.Number      `json:"price_monthly"`
+	Currency  core.Currency     `json:"currency"`
+	Status    core.TenantStatus `json:"status"`
+	AuditDays *int64            `json:"audit_days"`
 }
 
 // keptFor returns the days for which an audit log is kept, or nil for good.
@@ -68,7 +68,7 @@ func keptFor(days int64) *int64 {
 }
 
 func showPlan(t *license.TermsResult) shownPlan {
-	shown := shownPlan{shownLimits: showLimits(&t.Use), Currency: cloudlicenses.PlanCurrency, Status: t.Status, AuditDays: keptFor(t.AuditDays)}
+	shown := shownPlan{shownLimits: showLimits(&t.Use), Currency: core.PlanCurrency, Status: t.Status, AuditDays: keptFor(t.AuditDays)}
 	if terms, known := t.Use.Plan.Terms(); known {
 		shown.Price = planPrice(&terms)
 	}
@@ -76,7 +76,7 @@ func showPlan(t *license.TermsResult) shownPlan {
 }
 
 // planPrice formats a plan's price with the decimals of its currency.
-func planPrice(terms *cloudlicenses.PlanTerms) *json.Number {
+func planPrice(terms *core.PlanTerms) *json.Number {
 	if terms.Custom {
 		return nil
 	}
@@ -98,7 +98,7 @@ func (c *call) servePlan() {
 // serveChangePlan handles PATCH /api/v1/plan.
 func (c *call) serveChangePlan() {
 	var in struct {
-		Plan *cloudlicenses.Plan `json:"plan"`
+		Plan *core.Plan `json:"plan"`
 	}
 	if !c.decode(&in) {
 		return
@@ -120,13 +120,13 @@ func (c *call) serveChangePlan() {
 	c.send(fasthttp.StatusOK, showPlan(&terms))
 }
 
-var mustBePlan = "must be one of " + strings.Join(cloudlicenses.PlanNames(), ", ")
+var mustBePlan = "must be one of " + strings.Join(core.PlanNames(), ", ")
 
 // shownDeletion says whether a tenant is being deleted, and when its data will be gone.
 type shownDeletion struct {
-	TenantID  cloudlicenses.TenantID     `json:"tenant_id"`
-	Status    cloudlicenses.TenantStatus `json:"status"`
-	DeletesAt *string                    `json:"deletes_at"`
+	TenantID  core.TenantID     `json:"tenant_id"`
+	Status    core.TenantStatus `json:"status"`
+	DeletesAt *string           `json:"deletes_at"`
 }
 
 func showDeletion(r *directory.LifeResult) shownDeletion {
@@ -145,7 +145,7 @@ func (c *call) serveDeletion() {
 // accidental deletion.
 func (c *call) serveDelete() {
 	var in struct {
-		TenantID cloudlicenses.TenantID `json:"tenant_id"`
+		TenantID core.TenantID `json:"tenant_id"`
 	}
 	if !c.decode(&in) {
 		return
@@ -156,11 +156,11 @@ func (c *call) serveDelete() {
 		return
 	}
 	if c.server.shard.Format() >= 2 && !c.user.Session.Fresh(c.server.shard.Now().UnixMilli()) { // older nodes can't confirm it
-		c.refuse(decided(cloudlicenses.Unauthenticated, cloudlicenses.LayerKey, cloudlicenses.WhyProofMissing.Text(), ""))
+		c.refuse(decided(core.Unauthenticated, core.LayerKey, core.WhyProofMissing.Text(), ""))
 		return
 	}
 	life, written, err := platform.ChangeTenant(c.context(), c.server.shard, c.tenant, platform.TenantChange{
-		Status: cloudlicenses.TenantDeleting, Grace: c.server.cfg.DeletionGrace, Actor: string(c.user.User.ID),
+		Status: core.TenantDeleting, Grace: c.server.cfg.DeletionGrace, Actor: string(c.user.User.ID),
 	})
 	if c.changed(written, err) {
 		c.send(fasthttp.StatusAccepted, showDeletion(&life))

@@ -9,8 +9,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/platform"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -29,7 +29,7 @@ func number(t *testing.T, body map[string]any, names ...string) any {
 // an operator does.
 func TestPlanStory(t *testing.T) {
 	p := newPool(t, 15, 0)
-	admin := p.newSession(p.newUser("ann", cloudlicenses.RoleAdmin))
+	admin := p.newSession(p.newUser("ann", core.RoleAdmin))
 	plan := p.as(admin, "GET", "/api/v1/plan", "").wants(t, 200, "")
 	require.Equal(t, "enterprise", plan.text("plan"))
 	require.Nil(t, plan.body["price_monthly"])
@@ -91,7 +91,7 @@ func TestVendorsLicensesFitThePlan(t *testing.T) {
 	vendor.newLicense(generate).wants(t, 201, "")
 	require.Equal(t, "provisioned", vendorDo(t, vendor.key, "POST", "/api/v1/licenses/provision", provision).wants(t, 200, "").text("status"))
 	vendorDo(t, vendor.key, "PATCH", "/api/v1/licenses/"+small, amend).wants(t, 200, "")
-	owner := p.newSession(p.newUser("ann", cloudlicenses.RoleOwner))
+	owner := p.newSession(p.newUser("ann", core.RoleOwner))
 	require.Equal(t, json.Number("301"), number(t, p.as(owner, "GET", "/api/v1/plan", "").wants(t, 200, "").body, "seats", "in_use"))
 }
 
@@ -100,7 +100,7 @@ func TestVendorsLicensesFitThePlan(t *testing.T) {
 func TestSuspension(t *testing.T) {
 	p := newPool(t, 5, 0)
 	lease := p.checkout("alice").wants(t, 201, "").text("lease_id")
-	owner := p.newSession(p.newUser("ann", cloudlicenses.RoleOwner))
+	owner := p.newSession(p.newUser("ann", core.RoleOwner))
 	at := "/v1/tenants/" + string(p.tenant)
 	require.Equal(t, "suspended", adminDo(t, "PATCH", at, `{"status":"suspended"}`).wants(t, 200, "").text("status"))
 	require.Contains(t, p.checkout("bob").wants(t, 409, "license_not_active").text("detail"), "suspended")
@@ -123,8 +123,8 @@ func TestDeletionStory(t *testing.T) {
 	name, token := recordOf(t, r)
 	require.NoError(t, live.dns.Set(name, "cloudlicenses-verify="+token))
 	askApex(t, "verify", verification(id, token)).wants(t, 200, "")
-	p := &pool{t: t, tenant: cloudlicenses.TenantID(id)}
-	owner := p.newSession(p.newUser("ann", cloudlicenses.RoleOwner))
+	p := &pool{t: t, tenant: core.TenantID(id)}
+	owner := p.newSession(p.newUser("ann", core.RoleOwner))
 
 	p.as(owner, "POST", "/api/v1/deletion", `{}`).wants(t, 422, "invalid_field")
 	p.as(owner, "POST", "/api/v1/deletion", `{"tenant_id":"another"}`).wants(t, 422, "invalid_field")
@@ -150,13 +150,13 @@ func TestDeletionStory(t *testing.T) {
 	go platform.ResumeLives(ctx, live.shard)
 	require.Eventually(t, func() bool {
 		_, _, err := platform.Life(ctx, live.shard, p.tenant)
-		return shard.RefusedWith(err, cloudlicenses.TenantNotFound)
+		return shard.RefusedWith(err, core.TenantNotFound)
 	}, 20*time.Second, 20*time.Millisecond)
 	adminDo(t, "GET", at, "").wants(t, 404, "tenant_not_found")
 	adminDo(t, "DELETE", at+"/deletion", "").wants(t, 404, "tenant_not_found")
 	p.as(owner, "GET", "/api/v1/plan", "").wants(t, 404, "tenant_not_found")
 	_, err = platform.CreateTenant(ctx, live.shard, platform.CreateTenantRequest{ID: p.tenant})
-	require.ErrorContains(t, err, string(cloudlicenses.WhyTenantDeleted))
+	require.ErrorContains(t, err, string(core.WhyTenantDeleted))
 	askApex(t, "register", signUp(id, "company.domain", freshID()+".com")).wants(t, 409, "already_exists")
 	askApex(t, "register", signUp(freshID(), "company.domain", id+".com")).wants(t, 201, "")
 }
@@ -164,12 +164,12 @@ func TestDeletionStory(t *testing.T) {
 // TestRegistrationsAreLimited asks with addresses that nobody else in these
 // tests has.
 func TestRegistrationsAreLimited(t *testing.T) {
-	for range cloudlicenses.MaxRegistrations {
+	for range core.MaxRegistrations {
 		require.Zero(t, live.server.registrations.take("198.51.100.7", time.Now()))
 	}
 	wait := live.server.registrations.take("198.51.100.7", time.Now())
-	require.Greater(t, wait, cloudlicenses.RegistrationWindow-time.Minute)
-	for range cloudlicenses.MaxRegistrations { // and whatever other tests have taken
+	require.Greater(t, wait, core.RegistrationWindow-time.Minute)
+	for range core.MaxRegistrations { // and whatever other tests have taken
 		live.server.registrations.take("127.0.0.1", time.Now())
 	}
 	t.Cleanup(func() { live.server.registrations = registrations{} })
@@ -180,5 +180,5 @@ func TestRegistrationsAreLimited(t *testing.T) {
 }
 
 func TestPriceOfAPlanHasItsCents(t *testing.T) {
-	require.Equal(t, new(json.Number("123.05")), planPrice(&cloudlicenses.PlanTerms{FeeMinor: 123_05}))
+	require.Equal(t, new(json.Number("123.05")), planPrice(&core.PlanTerms{FeeMinor: 123_05}))
 }

@@ -7,10 +7,10 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/api/body"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/platform"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -27,11 +27,11 @@ const (
 )
 
 var (
-	problemConsistency = &problem{code: cloudlicenses.InvalidField, detail: "the query has invalid parameters", invalid: []body.FieldError{{
+	problemConsistency = &problem{code: core.InvalidField, detail: "the query has invalid parameters", invalid: []body.FieldError{{
 		Parameter: paramConsistency, Detail: `may only be "linearizable"`,
 	}}}
-	problemVendorID = &problem{code: cloudlicenses.InvalidField, detail: "a header is not valid", invalid: []body.FieldError{{
-		Header: headerVendorID, Detail: "must be at most " + strconv.Itoa(cloudlicenses.MaxIDLength) + " bytes",
+	problemVendorID = &problem{code: core.InvalidField, detail: "a header is not valid", invalid: []body.FieldError{{
+		Header: headerVendorID, Detail: "must be at most " + strconv.Itoa(core.MaxIDLength) + " bytes",
 	}}}
 )
 
@@ -42,7 +42,7 @@ func (c *call) common() *problem {
 	if len(c.ctx.URI().QueryString()) > 0 && !validConsistency(string(c.ctx.QueryArgs().Peek(paramConsistency))) {
 		return problemConsistency
 	}
-	if len(c.ctx.Request.Header.Peek(headerVendorID)) > cloudlicenses.MaxIDLength {
+	if len(c.ctx.Request.Header.Peek(headerVendorID)) > core.MaxIDLength {
 		return problemVendorID
 	}
 	return c.unpack()
@@ -53,15 +53,15 @@ func (c *call) common() *problem {
 func (c *call) options() (o listOptions, ok bool) {
 	args := c.ctx.QueryArgs()
 	var invalid []body.FieldError
-	o.limit = cloudlicenses.DefaultListLimit
+	o.limit = core.DefaultListLimit
 	if args.Has("limit") {
 		n, err := strconv.ParseInt(string(args.Peek("limit")), 10, 64)
-		if o.limit = n; err != nil || n < 1 || n > cloudlicenses.MaxListLimit {
-			invalid = append(invalid, body.FieldError{Parameter: "limit", Detail: "must be 1 to " + strconv.Itoa(cloudlicenses.MaxListLimit)})
+		if o.limit = n; err != nil || n < 1 || n > core.MaxListLimit {
+			invalid = append(invalid, body.FieldError{Parameter: "limit", Detail: "must be 1 to " + strconv.Itoa(core.MaxListLimit)})
 		}
 	}
-	if o.cursor = string(args.Peek("cursor")); len(o.cursor) > cloudlicenses.MaxIDLength {
-		invalid = append(invalid, body.FieldError{Parameter: "cursor", Detail: words[cloudlicenses.WhyNotACursor]})
+	if o.cursor = string(args.Peek("cursor")); len(o.cursor) > core.MaxIDLength {
+		invalid = append(invalid, body.FieldError{Parameter: "cursor", Detail: words[core.WhyNotACursor]})
 	}
 	o.read.Linearizable = string(args.Peek(paramConsistency)) == linearizable
 	o.read.MinIndex = string(c.ctx.Request.Header.Peek(headerMinIndex))
@@ -95,16 +95,16 @@ func (c *call) access() license.Access {
 }
 
 // may reports whether the caller may do something, on a route that only users and vendors' keys reach.
-func (c *call) may(a cloudlicenses.Action) bool {
+func (c *call) may(a core.Action) bool {
 	if c.user == nil {
-		return cloudlicenses.VendorKeyMay(a)
+		return core.VendorKeyMay(a)
 	}
 	return c.user.User.Role.May(a)
 }
 
 // prices returns a license's prices if the caller is a user who may see costs, else nil.
 func (c *call) prices(l *license.License) *shownPricing {
-	if c.user == nil || !c.user.User.Role.May(cloudlicenses.ActViewCosts) {
+	if c.user == nil || !c.user.User.Role.May(core.ActViewCosts) {
 		return nil
 	}
 	return showPricing(&l.Terms, &l.Former, c.server.shard.Now().UnixMilli())
@@ -138,7 +138,7 @@ func (c *call) licenses(query *license.ListLicenses, o listOptions) (*license.Li
 
 // admitted is like answered, for reads that are subject to access control and the key's rate
 // limit.
-func (c *call) admitted(fresh *shard.Freshness, err error, layer cloudlicenses.Layer, rate *license.Rate) bool {
+func (c *call) admitted(fresh *shard.Freshness, err error, layer core.Layer, rate *license.Rate) bool {
 	var r *shard.Refusal
 	if !errors.As(err, &r) {
 		return c.answered(fresh, err)
@@ -157,12 +157,12 @@ func (c *call) serveLicense() {
 }
 
 func (c *call) sendLicense(o listOptions) {
-	page, ok := c.licenses(&license.ListLicenses{Access: c.access(), ID: cloudlicenses.LicenseID(c.pathID), Limit: 1}, o)
+	page, ok := c.licenses(&license.ListLicenses{Access: c.access(), ID: core.LicenseID(c.pathID), Limit: 1}, o)
 	if !ok {
 		return
 	}
 	if len(page.Items) == 0 {
-		c.refuse(&problem{code: cloudlicenses.NotFound})
+		c.refuse(&problem{code: core.NotFound})
 		return
 	}
 	c.out = appendLicense(c.out[:0], &page.Items[0], c.prices(&page.Items[0].License))
@@ -179,12 +179,12 @@ func (c *call) serveAcceptPrice() {
 		return
 	}
 	now := listOptions{read: shard.ReadOptions{Linearizable: true}}
-	page, ok := c.licenses(&license.ListLicenses{Access: c.access(), ID: cloudlicenses.LicenseID(c.pathID), Limit: 1}, now)
+	page, ok := c.licenses(&license.ListLicenses{Access: c.access(), ID: core.LicenseID(c.pathID), Limit: 1}, now)
 	if !ok {
 		return
 	}
 	if len(page.Items) == 0 {
-		c.refuse(&problem{code: cloudlicenses.NotFound})
+		c.refuse(&problem{code: core.NotFound})
 		return
 	}
 	l := &page.Items[0].License
@@ -221,7 +221,7 @@ func (c *call) serveLeases() {
 	args := c.ctx.QueryArgs()
 	query := &license.ListLeases{
 		Access:    c.access(),
-		LicenseID: cloudlicenses.LicenseID(args.Peek("license_id")),
+		LicenseID: core.LicenseID(args.Peek("license_id")),
 		User:      string(args.Peek("user")),
 		Cursor:    o.cursor,
 		Limit:     o.limit,

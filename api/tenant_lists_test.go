@@ -7,11 +7,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/internal/shardtest"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/shardtest"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -26,7 +26,7 @@ func TestOptionsOfLists(t *testing.T) {
 		require.True(t, ok, query)
 		require.Equal(t, want, got, query)
 	}
-	require.False(t, s.ofVendor("", "", "").may(cloudlicenses.ActManageUsers), "a key manages no people")
+	require.False(t, s.ofVendor("", "", "").may(core.ActManageUsers), "a key manages no people")
 }
 
 // TestWhatListsAskFor: who asks, and the node's time, since a machine's clock stands still without writes.
@@ -75,7 +75,7 @@ func TestWhatListsAskFor(t *testing.T) {
 // TestListsThatAKeyHasReadTooOften are refused with the limit, and with how long to wait.
 func TestListsThatAKeyHasReadTooOften(t *testing.T) {
 	s := newHandlerScript(t)
-	const code, layer = cloudlicenses.RateLimited, cloudlicenses.LayerRate
+	const code, layer = core.RateLimited, core.LayerRate
 	rate := license.Rate{Policy: license.RateKeyHour, Limit: 9, AfterMillis: 7000}
 	noteQuery(s, license.QueryLicenses, license.LicensePage{Code: code, Layer: layer, Rate: rate})
 	noteQuery(s, license.QueryLeases, license.LeasePage{Code: code, Layer: layer, Rate: rate})

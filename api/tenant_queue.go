@@ -7,10 +7,10 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/api/body"
 	"github.com/cloudlicenses/cloudlicenses/api/guard"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -20,9 +20,9 @@ import (
 // queueRoutes returns the routes for a tenant's queues.
 func queueRoutes() []route {
 	return []route{
-		{method: "GET", path: "/api/v1/queue", name: "queue", on: onTenant, scope: cloudlicenses.ScopeCheckout, action: cloudlicenses.ActViewLeases, handle: (*call).serveQueue},
-		{method: "DELETE", path: "/api/v1/queue/{id}", name: "queue_leave", on: onTenant, scope: cloudlicenses.ScopeCheckout, handle: (*call).serveLeaveQueue},
-		{method: "GET", path: "/api/v1/licenses/{id}/lingering", name: "lingering", on: forUsers, action: cloudlicenses.ActViewLeases, handle: (*call).serveLingering},
+		{method: "GET", path: "/api/v1/queue", name: "queue", on: onTenant, scope: core.ScopeCheckout, action: core.ActViewLeases, handle: (*call).serveQueue},
+		{method: "DELETE", path: "/api/v1/queue/{id}", name: "queue_leave", on: onTenant, scope: core.ScopeCheckout, handle: (*call).serveLeaveQueue},
+		{method: "GET", path: "/api/v1/licenses/{id}/lingering", name: "lingering", on: forUsers, action: core.ActViewLeases, handle: (*call).serveLingering},
 	}
 }
 
@@ -31,7 +31,7 @@ const (
 	lookPerPlace = 25 * time.Millisecond
 	longestLook  = time.Second
 	// renewEvery leaves a ticket enough time for its caller to find another node.
-	renewEvery = cloudlicenses.TicketLife / 4
+	renewEvery = core.TicketLife / 4
 )
 
 // waiters counts the requests that wait for a seat at this node.
@@ -65,7 +65,7 @@ func (c *call) awaitSeat() bool {
 	c.leave(began) // waiting is no load
 	c.load = nil
 	until, renewed := began.Add(time.Duration(c.op.Seats.WaitSeconds)*time.Second), began
-	if w.count.Add(1) > cloudlicenses.MaxWaitingRequests {
+	if w.count.Add(1) > core.MaxWaitingRequests {
 		until = began
 	}
 	defer func() {
@@ -148,7 +148,7 @@ func (c *call) serveQueue() {
 	if !ok {
 		return
 	}
-	query := &license.ListQueue{Access: c.access(), LicenseID: cloudlicenses.LicenseID(c.ctx.QueryArgs().Peek("license_id")), Cursor: o.cursor, Limit: o.limit}
+	query := &license.ListQueue{Access: c.access(), LicenseID: core.LicenseID(c.ctx.QueryArgs().Peek("license_id")), Cursor: o.cursor, Limit: o.limit}
 	page, fresh, err := shard.Read(c.context(), c.server.shard, c.tenant, license.QueryQueue, query, o.read)
 	if !c.admitted(&fresh, err, page.Layer, &page.Rate) {
 		return
@@ -174,7 +174,7 @@ func (c *call) serveLeaveQueue() {
 		return
 	}
 	if !ok {
-		c.refuse(&problem{code: cloudlicenses.NotFound, detail: "that is not a ticket's id"})
+		c.refuse(&problem{code: core.NotFound, detail: "that is not a ticket's id"})
 		return
 	}
 	c.done()
@@ -199,7 +199,7 @@ func (c *call) serveLingering() {
 	if !ok {
 		return
 	}
-	query := &license.ListQueue{LicenseID: cloudlicenses.LicenseID(c.pathID), Lingering: true, Cursor: o.cursor, Limit: o.limit}
+	query := &license.ListQueue{LicenseID: core.LicenseID(c.pathID), Lingering: true, Cursor: o.cursor, Limit: o.limit}
 	if found, ok := read(c, license.QueryQueue, query, o); ok {
 		c.send(fasthttp.StatusOK, newPage(found.Items, found.Next, showLingering))
 	}

@@ -13,10 +13,10 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/api/body"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
 )
 
 const pathQueue = "/api/v1/queue"
@@ -193,11 +193,11 @@ func TestSeatOptionsAreChecked(t *testing.T) {
 func TestTooManyWaitAtANode(t *testing.T) {
 	node, p := newProbe(t), newPool(t, 1, 0)
 	held := p.checkout("ann").wants(t, 201, "")
-	node.server.waiters.count.Store(cloudlicenses.MaxWaitingRequests)
+	node.server.waiters.count.Store(core.MaxWaitingRequests)
 	const wanted = `"product_id":"cad","user":"bob",`
 	ticket := node.ask(p.host(), p.key, "POST", pathCheckout, `{`+wanted+`"wait_seconds":20}`).wants(t, 202, "").text("ticket_id")
 	require.Equal(t, []step{{"license.OpCheckout", false}}, node.steps)
-	require.EqualValues(t, cloudlicenses.MaxWaitingRequests, node.server.waiters.count.Load())
+	require.EqualValues(t, core.MaxWaitingRequests, node.server.waiters.count.Load())
 	require.Zero(t, node.server.loadOf(p.tenant).inFlight.Load()+node.server.loadOf("").inFlight.Load())
 
 	p.giveBack(held)

@@ -11,9 +11,9 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/internal/shardtest"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/shardtest"
 )
 
 // waitingCheckout is a checkout that finds no seat, in a bubble of synctest.
@@ -39,7 +39,7 @@ func (w *waitingCheckout) serve(seconds int) (*call, time.Duration) {
 	w.hangUp = hangUp
 	c.ctx.SetUserValue(streamKey{}, stream)
 	requests := map[[16]byte]bool{}
-	shardtest.Command(w.Script, license.OpCheckout, func(_ cloudlicenses.TenantID, sent *license.Checkout) license.LeaseResult {
+	shardtest.Command(w.Script, license.OpCheckout, func(_ core.TenantID, sent *license.Checkout) license.LeaseResult {
 		assert.Equal(t, []any{c.id.raw, len(requests) > 0, false}, []any{sent.Intent, sent.Options.Continues, requests[sent.Request]})
 		requests[sent.Request], w.ticket.Intent, w.checkouts = true, sent.Intent, append(w.checkouts, time.Since(began))
 		if w.ticket.Place == 0 {
@@ -47,7 +47,7 @@ func (w *waitingCheckout) serve(seconds int) (*call, time.Duration) {
 		}
 		return license.LeaseResult{Ticket: &w.ticket}
 	})
-	shardtest.Query(w.Script, license.QueryQueue, func(_ cloudlicenses.TenantID, q *license.ListQueue) license.TicketPage {
+	shardtest.Query(w.Script, license.QueryQueue, func(_ core.TenantID, q *license.ListQueue) license.TicketPage {
 		assert.Equal(t, license.ListQueue{Access: license.Access{ByKey: true, NowMillis: w.Now.UnixMilli(), Uncounted: true}, Intent: c.id.raw}, *q)
 		assert.Zero(t, counted.inFlight.Load(), "waiting is no load")
 		if w.looks = append(w.looks, time.Since(began)); w.onLook != nil {
@@ -79,7 +79,7 @@ func TestHowARequestWaitsForASeat(t *testing.T) {
 		"far behind":    {place: 100, seconds: 3, want: "202 3s [0s]", looks: "[1s 2s 3s]"},
 		"for long":      {place: 100, seconds: 40, want: "202 40s [0s 15s 30s]"},
 		"moving up":     {place: 3, seconds: 9, onLook: func(w *waitingCheckout) { w.ticket.Place-- }, want: "201 225ms [0s 225ms]", looks: "[100ms 175ms 225ms]"},
-		"refused":       {place: 1, seconds: 9, before: func(w *waitingCheckout) { w.outcome.Code = cloudlicenses.LicenseNotActive }, onLook: offer, want: "409 50ms [0s 50ms]"},
+		"refused":       {place: 1, seconds: 9, before: func(w *waitingCheckout) { w.outcome.Code = core.LicenseNotActive }, onLook: offer, want: "409 50ms [0s 50ms]"},
 		"the last one":  {place: 1, seconds: 9, before: func(w *waitingCheckout) { w.server.waiters.count.Store(9999) }, onLook: offer, want: "201 50ms [0s 50ms]"},
 		"one too many":  {place: 1, seconds: 9, before: func(w *waitingCheckout) { w.server.waiters.count.Store(10_000) }, want: "202 0s [0s]", looks: "[]"},
 		"at a shutdown": {place: 1, seconds: 9, onLook: func(w *waitingCheckout) { w.server.waiters.close() }, want: "202 100ms [0s]", looks: "[50ms]"},

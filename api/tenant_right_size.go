@@ -6,36 +6,36 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/billing"
-	"github.com/cloudlicenses/cloudlicenses/invoicing"
+	"github.com/cloudlicenses/cloudlicenses/internal/billing"
+	"github.com/cloudlicenses/cloudlicenses/internal/billing/invoicing"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // rightSizeRoutes returns the routes that compare commitments with what was used.
 func rightSizeRoutes() []route {
 	return []route{
-		{method: "GET", path: "/api/v1/right-size", name: "right_sizes", on: forUsers, action: cloudlicenses.ActViewCosts, handle: (*call).serveRightSizes},
-		{method: "GET", path: "/api/v1/licenses/{id}/right-size", name: "right_size", on: forUsers, action: cloudlicenses.ActViewCosts, handle: (*call).serveRightSize},
+		{method: "GET", path: "/api/v1/right-size", name: "right_sizes", on: forUsers, action: core.ActViewCosts, handle: (*call).serveRightSizes},
+		{method: "GET", path: "/api/v1/licenses/{id}/right-size", name: "right_size", on: forUsers, action: core.ActViewCosts, handle: (*call).serveRightSize},
 	}
 }
 
 // shownSize is the right size of a license in replies.
 type shownSize struct {
-	LicenseID   cloudlicenses.LicenseID `json:"license_id"`
-	VendorName  string                  `json:"vendor_name"`
-	ProductName string                  `json:"product_name"`
-	Currency    cloudlicenses.Currency  `json:"currency"`
-	Metering    shownUnit               `json:"metering"`
-	StartDate   string                  `json:"start_date"`
-	Days        int64                   `json:"days"`
-	Peak        int64                   `json:"peak"`
-	WeeklyPeaks []int64                 `json:"weekly_peaks"`
-	OverageUses int64                   `json:"overage_uses"`
-	OverageCost json.Number             `json:"overage_cost"`
-	TurnedAway  int64                   `json:"turned_away"`
-	Advice      billing.Advice          `json:"advice"`
-	Current     shownCommitment         `json:"current"`
-	Alternative *shownCommitment        `json:"alternative"`
+	LicenseID   core.LicenseID   `json:"license_id"`
+	VendorName  string           `json:"vendor_name"`
+	ProductName string           `json:"product_name"`
+	Currency    core.Currency    `json:"currency"`
+	Metering    shownUnit        `json:"metering"`
+	StartDate   string           `json:"start_date"`
+	Days        int64            `json:"days"`
+	Peak        int64            `json:"peak"`
+	WeeklyPeaks []int64          `json:"weekly_peaks"`
+	OverageUses int64            `json:"overage_uses"`
+	OverageCost json.Number      `json:"overage_cost"`
+	TurnedAway  int64            `json:"turned_away"`
+	Advice      billing.Advice   `json:"advice"`
+	Current     shownCommitment  `json:"current"`
+	Alternative *shownCommitment `json:"alternative"`
 }
 
 // shownUnit says what one overage use is.
@@ -58,7 +58,7 @@ type shownCommitment struct {
 	TurnsAway   bool             `json:"turns_away"`
 }
 
-func showCommitment(c, current *billing.Commitment, in cloudlicenses.Currency) *shownCommitment {
+func showCommitment(c, current *billing.Commitment, in core.Currency) *shownCommitment {
 	return &shownCommitment{
 		c.Seats, moneyText(c.MonthlyFee, in), moneyText(c.Fee, in), c.OverageUses, moneyText(c.OverageCost, in), moneyText(c.Total, in),
 		moneyText(c.Fee-current.Fee, in), moneyText(current.Total-c.Total, in), c.Accuracy, c.TurnsAway,
@@ -91,7 +91,7 @@ func showSize(h *invoicing.SizingHistory, seats int64) (shownSize, error) {
 }
 
 // histories reads the histories of the tenant's licenses, or of one. If it returns false, the refusal has been sent.
-func (c *call) histories(id cloudlicenses.LicenseID) ([]invoicing.SizingHistory, bool) {
+func (c *call) histories(id core.LicenseID) ([]invoicing.SizingHistory, bool) {
 	o, ok := c.options()
 	if !ok {
 		return nil, false
@@ -124,17 +124,17 @@ func (c *call) serveRightSize() {
 	seats := int64(-1)
 	if args := c.ctx.QueryArgs(); args.Has("commit_qty") {
 		var err error
-		if seats, err = strconv.ParseInt(string(args.Peek("commit_qty")), 10, 64); err != nil || seats < 0 || seats > cloudlicenses.MaxSeats {
-			c.refuseQuery("commit_qty", "must be 0 to "+strconv.Itoa(cloudlicenses.MaxSeats))
+		if seats, err = strconv.ParseInt(string(args.Peek("commit_qty")), 10, 64); err != nil || seats < 0 || seats > core.MaxSeats {
+			c.refuseQuery("commit_qty", "must be 0 to "+strconv.Itoa(core.MaxSeats))
 			return
 		}
 	}
-	all, ok := c.histories(cloudlicenses.LicenseID(c.pathID))
+	all, ok := c.histories(core.LicenseID(c.pathID))
 	if !ok {
 		return
 	}
 	if len(all) == 0 {
-		c.refuse(&problem{code: cloudlicenses.NotFound, detail: "the tenant has no such license that is running"})
+		c.refuse(&problem{code: core.NotFound, detail: "the tenant has no such license that is running"})
 		return
 	}
 	shown, err := showSize(&all[0], seats)

@@ -6,9 +6,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/billing"
-	"github.com/cloudlicenses/cloudlicenses/invoicing"
+	"github.com/cloudlicenses/cloudlicenses/internal/billing"
+	"github.com/cloudlicenses/cloudlicenses/internal/billing/invoicing"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // TestRightSizeInReplies: ten seats at 10.00 each, of which November needed six at most.
@@ -17,10 +17,10 @@ func TestRightSizeInReplies(t *testing.T) {
 	first := november.First()
 	h := &invoicing.SizingHistory{
 		History: billing.History{
-			Unit: cloudlicenses.UnitPeakDay, Today: price, Prices: []billing.Price{price}, Within: billing.Range{Start: first, End: november.Last()},
+			Unit: core.UnitPeakDay, Today: price, Prices: []billing.Price{price}, Within: billing.Range{Start: first, End: november.Last()},
 			Days: []billing.DayUse{{Day: first + 1, Peak: 1}, {Day: first + 2, Peak: 6}, {Day: first + 8, Peak: 5}, {Day: first + 29, Peak: 2}},
 		},
-		Contract: billing.ContractLine{License: "lic-1", VendorName: "Vector", ProductName: "CAD", Currency: "EUR", Unit: cloudlicenses.UnitPeakDay},
+		Contract: billing.ContractLine{License: "lic-1", VendorName: "Vector", ProductName: "CAD", Currency: "EUR", Unit: core.UnitPeakDay},
 	}
 	shown, err := showSize(h, 8)
 	require.NoError(t, err)

@@ -11,11 +11,11 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/internal/shardtest"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/shardtest"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -33,7 +33,7 @@ func newHandlerScript(t *testing.T) *handlerScript {
 	s, quiet := &handlerScript{Script: shardtest.NewScript(t), t: t}, slog.New(slog.DiscardHandler)
 	s.Shard = shard.New(shard.Config{Engine: s, Domain: "example.com", Logger: quiet, Now: func() time.Time { return s.Now }})
 	s.server = New(Config{Domain: "example.com", Shard: s.Shard, Logger: quiet})
-	s.server.events.group = func(cloudlicenses.TenantID) (cluster.GroupID, bool) { return 1, true }
+	s.server.events.group = func(core.TenantID) (cluster.GroupID, bool) { return 1, true }
 	return s
 }
 
@@ -73,7 +73,7 @@ func (s *handlerScript) ofVendor(id, query, body string) *call {
 // noteQuery has a script answer a query with the same result each time, and returns where it keeps the last one.
 func noteQuery[P, R any, PM fsm.Message[P], RM fsm.Message[R]](s *handlerScript, q license.Query[P, R], result R) *P {
 	last := new(P)
-	shardtest.Query[P, R, PM, RM](s.Script, q, func(_ cloudlicenses.TenantID, asked *P) R {
+	shardtest.Query[P, R, PM, RM](s.Script, q, func(_ core.TenantID, asked *P) R {
 		*last = *asked
 		return result
 	})

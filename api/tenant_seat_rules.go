@@ -7,13 +7,13 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // seatRuleRoutes returns the routes that say who gets a tenant's seats.
 func seatRuleRoutes() []route {
-	const view, manage = cloudlicenses.ActViewLeases, cloudlicenses.ActManageSettings
+	const view, manage = core.ActViewLeases, core.ActManageSettings
 	return []route{
 		{method: "GET", path: "/api/v1/seat-rules", name: "seat_rules", on: forUsers, action: view, handle: (*call).serveAllSeatRules},
 		{method: "GET", path: "/api/v1/seat-rules/{id}", name: "seat_rules_get", on: forUsers, action: view, handle: (*call).serveSeatRules},
@@ -30,14 +30,14 @@ func seatRuleRoutes() []route {
 
 // shownSeatRules are a product's rules, in bodies too: what was read can be sent again.
 type shownSeatRules struct {
-	ProductID      cloudlicenses.ProductID `json:"product_id"`
-	Reserve        []shownSeatRule         `json:"reserve"`
-	Max            []shownSeatRule         `json:"max"`
-	Include        []shownSeatRule         `json:"include"`
-	Exclude        []shownSeatRule         `json:"exclude"`
-	Priority       []shownSeatRule         `json:"priority"`
-	BorrowLowWater int64                   `json:"borrow_lowwater"`
-	IdleSeconds    int64                   `json:"idle_timeout_seconds"`
+	ProductID      core.ProductID  `json:"product_id"`
+	Reserve        []shownSeatRule `json:"reserve"`
+	Max            []shownSeatRule `json:"max"`
+	Include        []shownSeatRule `json:"include"`
+	Exclude        []shownSeatRule `json:"exclude"`
+	Priority       []shownSeatRule `json:"priority"`
+	BorrowLowWater int64           `json:"borrow_lowwater"`
+	IdleSeconds    int64           `json:"idle_timeout_seconds"`
 }
 
 type shownSeatRule struct {
@@ -89,15 +89,15 @@ func showSeatRules(r *license.SeatRules) shownSeatRules {
 }
 
 // check returns the rules of a body, and the errors in its fields.
-func (s *shownSeatRules) check(product cloudlicenses.ProductID) (r license.SeatRules, w fieldErrors) {
+func (s *shownSeatRules) check(product core.ProductID) (r license.SeatRules, w fieldErrors) {
 	r = license.SeatRules{ProductID: product, BorrowLowWater: s.BorrowLowWater, IdleMillis: s.IdleSeconds * 1000}
 	w.check(s.ProductID != "" && s.ProductID != product, "product_id", "is not the one in the path")
-	w.within(&s.BorrowLowWater, "borrow_lowwater", 0, cloudlicenses.MaxSeats)
-	w.within(&s.IdleSeconds, "idle_timeout_seconds", 0, int64(cloudlicenses.MaxTTL.Seconds()))
+	w.within(&s.BorrowLowWater, "borrow_lowwater", 0, core.MaxSeats)
+	w.within(&s.IdleSeconds, "idle_timeout_seconds", 0, int64(core.MaxTTL.Seconds()))
 	for _, kind := range ruleKinds {
 		for i, sent := range *s.list(kind) {
-			if len(r.Rules) == cloudlicenses.MaxSeatRules {
-				w.check(true, string(kind), "makes it more than "+strconv.Itoa(cloudlicenses.MaxSeatRules)+" rules: put users and hosts into groups")
+			if len(r.Rules) == core.MaxSeatRules {
+				w.check(true, string(kind), "makes it more than "+strconv.Itoa(core.MaxSeatRules)+" rules: put users and hosts into groups")
 				return r, w
 			}
 			r.Rules = append(r.Rules, sent.check(&w, kind, string(kind)+"/"+strconv.Itoa(i)))
@@ -110,7 +110,7 @@ func (s *shownSeatRule) check(w *fieldErrors, kind license.RuleKind, at string) 
 	r, names := license.SeatRule{Kind: kind, Per: s.Per}, 0
 	for _, by := range traits {
 		if name := *s.name(by); name != "" {
-			w.text(at+"/"+string(by), name, cloudlicenses.MaxUserLength)
+			w.text(at+"/"+string(by), name, core.MaxUserLength)
 			r.By, r.Name, names = by, ruleName(by, name), names+1
 		}
 	}
@@ -124,9 +124,9 @@ func (s *shownSeatRule) check(w *fieldErrors, kind license.RuleKind, at string) 
 	w.check(!seats && s.Seats != nil, at+"/seats", "is only for reserve and max")
 	w.check(kind != license.RulePriority && s.Level != nil, at+"/level", "is only for priority")
 	if seats {
-		r.Number = w.within(s.Seats, at+"/seats", 0, cloudlicenses.MaxSeats)
+		r.Number = w.within(s.Seats, at+"/seats", 0, core.MaxSeats)
 	} else if kind == license.RulePriority {
-		r.Number = w.within(s.Level, at+"/level", -cloudlicenses.MaxPriority, cloudlicenses.MaxPriority)
+		r.Number = w.within(s.Level, at+"/level", -core.MaxPriority, core.MaxPriority)
 	}
 	return r
 }
@@ -140,7 +140,7 @@ func ruleName(by license.Trait, name string) string {
 		name = strings.TrimSuffix(name, ".")
 	default:
 	}
-	return cloudlicenses.LowerName(name)
+	return core.LowerName(name)
 }
 
 // within checks a number that is required.
@@ -156,8 +156,8 @@ func (w *fieldErrors) within(sent *int64, member string, least, most int64) int6
 // pathName returns the path's {id}, which names a product or a group. If it returns false, the refusal has been sent.
 func (c *call) pathName(what string) (string, bool) {
 	name := string(c.pathID)
-	if cloudlicenses.ValidateID(name) != nil {
-		c.refuse(&problem{code: cloudlicenses.InvalidField, detail: what + ": " + cloudlicenses.ErrID.Error()})
+	if core.ValidateID(name) != nil {
+		c.refuse(&problem{code: core.InvalidField, detail: what + ": " + core.ErrID.Error()})
 		return "", false
 	}
 	return name, true
@@ -187,7 +187,7 @@ func (c *call) serveSeatRules() {
 		return
 	}
 	if found, ok := read(c, license.QuerySeatRules, &license.ListByName{Name: product}, o); ok {
-		found.Items = append(found.Items, license.SeatRules{ProductID: cloudlicenses.ProductID(product)})
+		found.Items = append(found.Items, license.SeatRules{ProductID: core.ProductID(product)})
 		c.send(fasthttp.StatusOK, showSeatRules(&found.Items[0]))
 	}
 }
@@ -199,7 +199,7 @@ func (c *call) servePutSeatRules() {
 	if !ok || !c.decode(&in) {
 		return
 	}
-	rules, w := in.check(cloudlicenses.ProductID(product))
+	rules, w := in.check(core.ProductID(product))
 	if !c.valid(w) {
 		return
 	}
@@ -210,7 +210,7 @@ func (c *call) servePutSeatRules() {
 
 // serveDeleteSeatRules handles DELETE /api/v1/seat-rules/{id}.
 func (c *call) serveDeleteSeatRules() {
-	none := license.SeatRules{ProductID: cloudlicenses.ProductID(c.pathID)}
+	none := license.SeatRules{ProductID: core.ProductID(c.pathID)}
 	if _, ok := do(c, license.OpSeatRules, &license.PutSeatRules{By: c.by(), Rules: none}); ok {
 		c.done()
 	}

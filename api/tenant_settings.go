@@ -10,10 +10,10 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/platform"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -28,14 +28,14 @@ type shownTenantSettings struct {
 }
 
 type shownFingerprintRules struct {
-	Mode cloudlicenses.FingerprintMode `json:"mode"`
+	Mode core.FingerprintMode `json:"mode"`
 }
 
 // shownVendorRules are a tenant's rules on vendors: whom it accepts unseen, and whose licenses
 // checkouts get that name no vendor.
 type shownVendorRules struct {
-	AcceptDomains []string                                           `json:"accept_domains"`
-	Defaults      map[cloudlicenses.ProductID]cloudlicenses.VendorID `json:"defaults"` // by product
+	AcceptDomains []string                         `json:"accept_domains"`
+	Defaults      map[core.ProductID]core.VendorID `json:"defaults"` // by product
 }
 
 type shownRules struct {
@@ -45,11 +45,11 @@ type shownRules struct {
 
 // shownCap is a monthly cap for a license or a key.
 type shownCap struct {
-	LicenseID cloudlicenses.LicenseID `json:"license_id,omitempty"`
-	KeyID     cloudlicenses.KeyID     `json:"key_id,omitempty"`
-	MaxUses   *int64                  `json:"max_uses"` // null: unlimited
-	MaxCost   *json.Number            `json:"max_cost"` // null: unlimited
-	Currency  cloudlicenses.Currency  `json:"currency,omitempty"`
+	LicenseID core.LicenseID `json:"license_id,omitempty"`
+	KeyID     core.KeyID     `json:"key_id,omitempty"`
+	MaxUses   *int64         `json:"max_uses"` // null: unlimited
+	MaxCost   *json.Number   `json:"max_cost"` // null: unlimited
+	Currency  core.Currency  `json:"currency,omitempty"`
 }
 
 func showCap(c *license.Cap) shownCap {
@@ -58,7 +58,7 @@ func showCap(c *license.Cap) shownCap {
 		shown.MaxUses = &c.MaxUses
 	}
 	if c.MaxMinor >= 0 {
-		cost := json.Number(cloudlicenses.Money{Minor: c.MaxMinor, Currency: c.Currency}.String())
+		cost := json.Number(core.Money{Minor: c.MaxMinor, Currency: c.Currency}.String())
 		shown.MaxCost, shown.Currency = &cost, c.Currency
 	}
 	return shown
@@ -71,11 +71,11 @@ type tenantSettingsChange struct {
 		Caps *[]capSet `json:"caps"`
 	} `json:"overage"`
 	Vendors *struct {
-		AcceptDomains *[]string                                           `json:"accept_domains"`
-		Defaults      *map[cloudlicenses.ProductID]cloudlicenses.VendorID `json:"defaults"`
+		AcceptDomains *[]string                         `json:"accept_domains"`
+		Defaults      *map[core.ProductID]core.VendorID `json:"defaults"`
 	} `json:"vendors"`
 	Fingerprints *struct {
-		Mode *cloudlicenses.FingerprintMode `json:"mode"`
+		Mode *core.FingerprintMode `json:"mode"`
 	} `json:"fingerprints"`
 	Alerts *alertRulesChange `json:"alerts"`
 }
@@ -97,8 +97,8 @@ func (c *call) rulesNow(o listOptions) (license.Rules, bool) {
 func (c *call) sendTenantSettings(r *license.Rules) {
 	shown := shownTenantSettings{
 		shownRules{Deny: r.DenyOverage, Caps: []shownCap{}},
-		shownVendorRules{append([]string{}, r.AcceptDomains...), make(map[cloudlicenses.ProductID]cloudlicenses.VendorID, len(r.DefaultVendors))},
-		shownFingerprintRules{cmp.Or(r.Fingerprints, cloudlicenses.FingerprintsLearn)}, showAlertRules(&r.Alerts),
+		shownVendorRules{append([]string{}, r.AcceptDomains...), make(map[core.ProductID]core.VendorID, len(r.DefaultVendors))},
+		shownFingerprintRules{cmp.Or(r.Fingerprints, core.FingerprintsLearn)}, showAlertRules(&r.Alerts),
 	}
 	for _, d := range r.DefaultVendors {
 		shown.Vendors.Defaults[d.ProductID] = d.VendorID
@@ -165,7 +165,7 @@ func (c *call) serveChangeTenantSettings() {
 	if in.Fingerprints != nil && in.Fingerprints.Mode != nil {
 		rules.Fingerprints = *in.Fingerprints.Mode
 		w.check(!rules.Fingerprints.Valid(), "fingerprints/mode", "must be learn, alert or enforce")
-		if rules.Fingerprints == cloudlicenses.FingerprintsLearn {
+		if rules.Fingerprints == core.FingerprintsLearn {
 			rules.Fingerprints = "" // the default, which clusters of every format know
 		}
 	}
@@ -186,8 +186,8 @@ func (c *call) serveChangeTenantSettings() {
 		set.Keep = in.omitted()
 	}
 	ack, written, err := shard.Do(c.context(), c.server.shard, c.tenant, license.OpRules, set)
-	if shard.RefusedWith(err, cloudlicenses.InvalidField) {
-		c.refuse(decided(ack.Code, cloudlicenses.LayerNone, ack.Detail, "/overage"))
+	if shard.RefusedWith(err, core.InvalidField) {
+		c.refuse(decided(ack.Code, core.LayerNone, ack.Detail, "/overage"))
 		return
 	}
 	if err == nil && in.Vendors != nil && in.Vendors.AcceptDomains != nil {
@@ -200,9 +200,9 @@ func (c *call) serveChangeTenantSettings() {
 
 // acceptedDomains validates the domains whose vendors are accepted unseen.
 func acceptedDomains(w *fieldErrors, sent []string) []string {
-	w.check(len(sent) > cloudlicenses.MaxVendorRules, "vendors/accept_domains", "has at most "+strconv.Itoa(cloudlicenses.MaxVendorRules))
+	w.check(len(sent) > core.MaxVendorRules, "vendors/accept_domains", "has at most "+strconv.Itoa(core.MaxVendorRules))
 	var domains []string
-	for i, text := range sent[:min(len(sent), cloudlicenses.MaxVendorRules)] {
+	for i, text := range sent[:min(len(sent), core.MaxVendorRules)] {
 		domain, err := platform.NormalizeDomain(strings.TrimSpace(text))
 		if err != nil {
 			w.check(true, "vendors/accept_domains/"+strconv.Itoa(i), err.Error())
@@ -214,11 +214,11 @@ func acceptedDomains(w *fieldErrors, sent []string) []string {
 }
 
 // defaultVendors validates the vendors named for products, ordered by product.
-func defaultVendors(w *fieldErrors, sent map[cloudlicenses.ProductID]cloudlicenses.VendorID) []license.DefaultVendor {
-	w.check(len(sent) > cloudlicenses.MaxVendorRules, "vendors/defaults", "has at most "+strconv.Itoa(cloudlicenses.MaxVendorRules))
+func defaultVendors(w *fieldErrors, sent map[core.ProductID]core.VendorID) []license.DefaultVendor {
+	w.check(len(sent) > core.MaxVendorRules, "vendors/defaults", "has at most "+strconv.Itoa(core.MaxVendorRules))
 	var defaults []license.DefaultVendor
 	for _, product := range slices.Sorted(maps.Keys(sent)) {
-		w.check(cloudlicenses.ValidateID(string(product)) != nil || cloudlicenses.ValidateID(string(sent[product])) != nil, "vendors/defaults", "must map product ids to vendor ids")
+		w.check(core.ValidateID(string(product)) != nil || core.ValidateID(string(sent[product])) != nil, "vendors/defaults", "must map product ids to vendor ids")
 		defaults = append(defaults, license.DefaultVendor{ProductID: product, VendorID: sent[product]})
 	}
 	return defaults
@@ -227,15 +227,15 @@ func defaultVendors(w *fieldErrors, sent map[cloudlicenses.ProductID]cloudlicens
 // newCaps validates the submitted caps. Amounts for a license are in its currency; for a key
 // the currency must be given.
 func (c *call) newCaps(w *fieldErrors, sent []capSet) []license.Cap {
-	if len(sent) > cloudlicenses.MaxCaps {
-		w.check(true, "overage/caps", "has at most "+strconv.Itoa(cloudlicenses.MaxCaps))
+	if len(sent) > core.MaxCaps {
+		w.check(true, "overage/caps", "has at most "+strconv.Itoa(core.MaxCaps))
 		return nil
 	}
 	caps := make([]license.Cap, 0, len(sent))
 	for i := range sent {
 		set, at := &sent[i], "overage/caps/"+strconv.Itoa(i)
 		limit := license.Cap{
-			LicenseID: cloudlicenses.LicenseID(set.LicenseID), KeyID: cloudlicenses.KeyID(set.KeyID), MaxUses: -1, MaxMinor: -1,
+			LicenseID: core.LicenseID(set.LicenseID), KeyID: core.KeyID(set.KeyID), MaxUses: -1, MaxMinor: -1,
 		}
 		w.check((set.LicenseID == "") == (set.KeyID == ""), at, "must name either a license_id or a key_id")
 		priced := set.MaxCost != nil && string(set.MaxCost) != "null"
@@ -244,11 +244,11 @@ func (c *call) newCaps(w *fieldErrors, sent []capSet) []license.Cap {
 			limit.MaxUses = *set.MaxUses
 			w.check(limit.MaxUses < 0, at+"/max_uses", "must not be negative")
 		}
-		if limit.Currency = cloudlicenses.Currency(set.Currency); limit.Currency == "" && limit.LicenseID != "" {
+		if limit.Currency = core.Currency(set.Currency); limit.Currency == "" && limit.LicenseID != "" {
 			limit.Currency = c.currencyOf(limit.LicenseID)
 		}
 		if priced && (limit.Currency != "" || limit.LicenseID == "") {
-			money, err := cloudlicenses.ParseMoney(string(set.MaxCost), limit.Currency)
+			money, err := core.ParseMoney(string(set.MaxCost), limit.Currency)
 			if _, unknown := limit.Currency.Decimals(); unknown != nil {
 				w.check(true, at+"/currency", unknown.Error())
 			} else if err != nil {
@@ -263,7 +263,7 @@ func (c *call) newCaps(w *fieldErrors, sent []capSet) []license.Cap {
 
 // currencyOf returns a license's currency, or "" if there is no such license; the state
 // machine then refuses the cap.
-func (c *call) currencyOf(id cloudlicenses.LicenseID) cloudlicenses.Currency {
+func (c *call) currencyOf(id core.LicenseID) core.Currency {
 	page, _, err := shard.Read(c.context(), c.server.shard, c.tenant, license.QueryLicenses, &license.ListLicenses{ID: id, Limit: 1}, shard.ReadOptions{})
 	if err != nil || len(page.Items) == 0 {
 		return ""

@@ -9,15 +9,15 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // TestSettingsChangedAtOnce: changes of different members all count.
 func TestSettingsChangedAtOnce(t *testing.T) {
 	p := newPool(t, 1, 1)
-	owner := p.newSession(p.newUser("owner", cloudlicenses.RoleOwner))
+	owner := p.newSession(p.newUser("owner", core.RoleOwner))
 	var changes sync.WaitGroup
 	for _, change := range []string{
 		`{"overage":{"deny":true}}`, fmt.Sprintf(`{"overage":{"caps":[{"license_id":%q,"max_uses":7}]}}`, p.license),
@@ -50,9 +50,9 @@ func TestNumberOfVendorRules(t *testing.T) {
 	for n, want := range map[int]string{1000: "", 1001: "vendors/accept_domains vendors/defaults overage/caps"} {
 		var w fieldErrors
 		require.Equal(t, []string{"vector.com"}, acceptedDomains(&w, slices.Repeat([]string{" Vector.com"}, n)))
-		defaults := map[cloudlicenses.ProductID]cloudlicenses.VendorID{}
+		defaults := map[core.ProductID]core.VendorID{}
 		for i := range n {
-			defaults[cloudlicenses.ProductID(fmt.Sprint("p", i))] = "v"
+			defaults[core.ProductID(fmt.Sprint("p", i))] = "v"
 		}
 		defaultVendors(&w, defaults)
 		new(call).newCaps(&w, slices.Repeat([]capSet{{KeyID: "key-1", MaxUses: new(int64(0))}}, n))
@@ -65,7 +65,7 @@ func TestRulesAsTheyAreSet(t *testing.T) {
 	node := newProbe(t)
 	_, p, yen := licensed(t, "/entitlement/pricing/currency", `"JPY"`)
 	session := p.admin()
-	_, key := p.newKey(cloudlicenses.ScopeCheckout, time.Time{})
+	_, key := p.newKey(core.ScopeCheckout, time.Time{})
 	set := func(body string) *license.SetRules {
 		node.ask(p.host(), session, "PATCH", "/api/v1/settings", body).wants(t, 200, "")
 		return proposed[license.SetRules](node, "OpRules")
@@ -81,7 +81,7 @@ func TestRulesAsTheyAreSet(t *testing.T) {
 	require.Equal(t, []string{"b.example", "a.example"}, sent.Rules.AcceptDomains)
 	require.Equal(t, "[{a x} {b w} {c v} {d v}]", fmt.Sprint(sent.Rules.DefaultVendors))
 	require.Equal(t, []license.Cap{
-		{LicenseID: cloudlicenses.LicenseID(yen), MaxUses: -1, MaxMinor: 3, Currency: "JPY"}, {LicenseID: p.license, MaxUses: -1, MaxMinor: 300, Currency: "EUR"},
+		{LicenseID: core.LicenseID(yen), MaxUses: -1, MaxMinor: 3, Currency: "JPY"}, {LicenseID: p.license, MaxUses: -1, MaxMinor: 300, Currency: "EUR"},
 		{KeyID: key, MaxUses: 2, MaxMinor: -1},
 	}, sent.Rules.Caps)
 

@@ -9,11 +9,11 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/accounts"
 	"github.com/cloudlicenses/cloudlicenses/api/body"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/notify"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/notify"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/accounts"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -30,7 +30,7 @@ const (
 
 // ssoRoutes returns the routes for single sign-on.
 func ssoRoutes() []route {
-	const view, manage = cloudlicenses.ActViewSettings, cloudlicenses.ActManageSettings
+	const view, manage = core.ActViewSettings, core.ActManageSettings
 	return []route{
 		{method: "GET", path: "/api/v1/sso", name: "sso", on: forUsers, action: view, handle: (*call).serveSSO},
 		{method: "PUT", path: "/api/v1/sso", name: "sso_set", on: forUsers, action: manage, handle: (*call).serveSetSSO},
@@ -42,17 +42,17 @@ func ssoRoutes() []route {
 
 // shownSSO are the settings in replies.
 type shownSSO struct {
-	Issuer       string              `json:"issuer"`
-	ClientID     string              `json:"client_id"`
-	RedirectURI  string              `json:"redirect_uri"` // for the provider's settings
-	LoginURL     string              `json:"login_url"`
-	EmailDomains []string            `json:"email_domains"`
-	DefaultRole  *cloudlicenses.Role `json:"default_role"` // null: invited users only
-	Enforce      bool                `json:"enforce"`
-	Owners       bool                `json:"owners"` // owners can log in with it, too
-	TrustEmail   bool                `json:"trust_email"`
-	UpdatedAt    *string             `json:"updated_at"`
-	UpdatedBy    string              `json:"updated_by"`
+	Issuer       string     `json:"issuer"`
+	ClientID     string     `json:"client_id"`
+	RedirectURI  string     `json:"redirect_uri"` // for the provider's settings
+	LoginURL     string     `json:"login_url"`
+	EmailDomains []string   `json:"email_domains"`
+	DefaultRole  *core.Role `json:"default_role"` // null: invited users only
+	Enforce      bool       `json:"enforce"`
+	Owners       bool       `json:"owners"` // owners can log in with it, too
+	TrustEmail   bool       `json:"trust_email"`
+	UpdatedAt    *string    `json:"updated_at"`
+	UpdatedBy    string     `json:"updated_by"`
 }
 
 func (c *call) showSSO(s *license.SSO) shownSSO {
@@ -84,7 +84,7 @@ func (c *call) serveSSO() {
 		return
 	}
 	r, fresh, err := shard.Read(c.context(), c.server.shard, c.tenant, license.QuerySSO, &license.GetSSO{}, o.read)
-	if shard.RefusedWith(err, cloudlicenses.NotFound) {
+	if shard.RefusedWith(err, core.NotFound) {
 		c.fresh(&fresh)
 		_, what := reworded(r.Detail)
 		c.refuse(&problem{code: r.Code, detail: what + ": PUT it here; the redirect_uri to register at the provider is " + c.redirectURI()})
@@ -95,13 +95,13 @@ func (c *call) serveSSO() {
 
 // ssoBody is the body of PUT /api/v1/sso.
 type ssoBody struct {
-	Issuer       *string            `json:"issuer"`
-	ClientID     *string            `json:"client_id"`
-	ClientSecret string             `json:"client_secret"`
-	EmailDomains []string           `json:"email_domains"`
-	DefaultRole  cloudlicenses.Role `json:"default_role"`
-	Enforce      bool               `json:"enforce"`
-	TrustEmail   bool               `json:"trust_email"`
+	Issuer       *string   `json:"issuer"`
+	ClientID     *string   `json:"client_id"`
+	ClientSecret string    `json:"client_secret"`
+	EmailDomains []string  `json:"email_domains"`
+	DefaultRole  core.Role `json:"default_role"`
+	Enforce      bool      `json:"enforce"`
+	TrustEmail   bool      `json:"trust_email"`
 }
 
 // check validates the members and returns the command.
@@ -119,14 +119,14 @@ func (b *ssoBody) check(w *fieldErrors, allowHTTP bool) *license.PutSSO {
 	}
 	if w.check(b.ClientID == nil, "client_id", "is missing"); b.ClientID != nil {
 		put.ClientID = *b.ClientID
-		w.check(!visible(put.ClientID) || put.ClientID == "" || len(put.ClientID) > cloudlicenses.MaxClientIDLength, "client_id",
-			"must be 1 to "+strconv.Itoa(cloudlicenses.MaxClientIDLength)+" characters of ASCII")
+		w.check(!visible(put.ClientID) || put.ClientID == "" || len(put.ClientID) > core.MaxClientIDLength, "client_id",
+			"must be 1 to "+strconv.Itoa(core.MaxClientIDLength)+" characters of ASCII")
 	}
-	w.check(!visible(b.ClientSecret) || len(b.ClientSecret) > cloudlicenses.MaxClientSecretLength, "client_secret",
-		"must be at most "+strconv.Itoa(cloudlicenses.MaxClientSecretLength)+" characters of ASCII")
-	w.check(len(b.EmailDomains) < 1 || len(b.EmailDomains) > cloudlicenses.MaxSSODomains, "email_domains",
-		"must be 1 to "+strconv.Itoa(cloudlicenses.MaxSSODomains)+" domains")
-	if len(b.EmailDomains) <= cloudlicenses.MaxSSODomains {
+	w.check(!visible(b.ClientSecret) || len(b.ClientSecret) > core.MaxClientSecretLength, "client_secret",
+		"must be at most "+strconv.Itoa(core.MaxClientSecretLength)+" characters of ASCII")
+	w.check(len(b.EmailDomains) < 1 || len(b.EmailDomains) > core.MaxSSODomains, "email_domains",
+		"must be 1 to "+strconv.Itoa(core.MaxSSODomains)+" domains")
+	if len(b.EmailDomains) <= core.MaxSSODomains {
 		for i, text := range b.EmailDomains {
 			email, err := notify.NormalizeEmail("x@" + text)
 			domain := strings.TrimPrefix(email, "x@")
@@ -136,7 +136,7 @@ func (b *ssoBody) check(w *fieldErrors, allowHTTP bool) *license.PutSSO {
 	}
 	slices.Sort(put.EmailDomains)
 	put.EmailDomains = slices.Compact(put.EmailDomains)
-	w.check(b.DefaultRole == cloudlicenses.RoleOwner || b.DefaultRole != "" && !b.DefaultRole.Valid(), "default_role",
+	w.check(b.DefaultRole == core.RoleOwner || b.DefaultRole != "" && !b.DefaultRole.Valid(), "default_role",
 		"must be admin, billing or viewer, or left out where people have to be invited")
 	return put
 }
@@ -162,7 +162,7 @@ func (c *call) serveSetSSO() {
 		c.refuseVendor(err)
 		return
 	}
-	ctx, cancel := context.WithTimeout(c.context(), cloudlicenses.SSOTimeout)
+	ctx, cancel := context.WithTimeout(c.context(), core.SSOTimeout)
 	defer cancel()
 	if err := c.server.openID.of(put.Issuer).check(ctx); err != nil {
 		c.refuseIssuer(err)
@@ -217,7 +217,7 @@ func (c *call) serveSSOLogin() {
 		c.refuseVendor(err)
 		return
 	}
-	ctx, cancel := context.WithTimeout(c.context(), cloudlicenses.SSOTimeout)
+	ctx, cancel := context.WithTimeout(c.context(), core.SSOTimeout)
 	defer cancel()
 	pending := accounts.NewPendingSSO(c.server.shard, settings.Revision)
 	who := ""
@@ -254,7 +254,7 @@ func (c *call) serveSSOCallback() {
 		return
 	case !ok:
 		c.refuse(&problem{
-			code: cloudlicenses.Unauthenticated, layer: cloudlicenses.LayerKey,
+			code: core.Unauthenticated, layer: core.LayerKey,
 			detail: detailNotBegun + ": start with GET " + pathSSOLogin,
 		})
 		return
@@ -278,7 +278,7 @@ func (c *call) serveSSOCallback() {
 
 // finishSSO opens the session, like POST /api/v1/login.
 func (c *call) finishSSO(settings *license.SSO, pending accounts.PendingSSO, code string) {
-	ctx, cancel := context.WithTimeout(c.context(), 2*cloudlicenses.SSOTimeout)
+	ctx, cancel := context.WithTimeout(c.context(), 2*core.SSOTimeout)
 	defer cancel()
 	who, err := c.server.openID.of(settings.Issuer).identify(ctx, c.client(settings), &pending, code)
 	if err != nil {

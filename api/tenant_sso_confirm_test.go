@@ -7,14 +7,14 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // TestSSOConfirms: a log-in that the provider answers from its own session is no new proof of who
 // somebody is; one for which it has asked again is, if the provider says so.
 func TestSSOConfirms(t *testing.T) {
 	p, i := newPool(t, 1, 0), newIssuer(t)
-	owner := p.newSession(p.newUser("ann", cloudlicenses.RoleOwner))
+	owner := p.newSession(p.newUser("ann", core.RoleOwner))
 	p.as(owner, "PUT", "/api/v1/sso", i.settings("")).wants(t, 200, "")
 	i.is("ann@acme.example", "Ann")
 	i.set(func(i *issuer) { i.entered = time.Now().Add(-time.Hour) })
@@ -36,7 +36,7 @@ func TestSSOConfirms(t *testing.T) {
 	}
 	before := b.cookies[cookiePlain]
 	for name, said := range map[string]any{
-		"nothing": nil, "long ago": time.Now().Add(-2 * cloudlicenses.SSOClockSkew).Unix(), "in the future": time.Now().Add(time.Hour).Unix(),
+		"nothing": nil, "long ago": time.Now().Add(-2 * core.SSOClockSkew).Unix(), "in the future": time.Now().Add(time.Hour).Unix(),
 		"no time": "now", "no such time": 1e300, "below zero": -1,
 	} {
 		i.set(func(i *issuer) {
@@ -59,7 +59,7 @@ func TestSSOConfirms(t *testing.T) {
 		i.set(func(i *issuer) { i.claims["auth_time"] = time.Now().Add(-ago).Unix() })
 		other := p.browser()
 		other.login().wants(t, 302, "")
-		if ago < cloudlicenses.FreshLogin {
+		if ago < core.FreshLogin {
 			invites(other, "fay").wants(t, 201, "")
 		} else {
 			invites(other, "gus").wants(t, 401, "unauthenticated")

@@ -9,9 +9,9 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/accounts"
-	"github.com/cloudlicenses/cloudlicenses/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/accounts"
 )
 
 // A person's browser comes to the routes of a single sign-on by itself, so what is refused there
@@ -74,7 +74,7 @@ func (c *call) tellPerson() {
 	}
 	why, _, _ := strings.Cut(sent.Detail, ": start with GET ") // which the link does
 	// A browser that comes by itself can't send X-Language.
-	title, german := "The login did not work", strings.HasPrefix(string(c.ctx.Request.Header.Peek("Accept-Language")), string(cloudlicenses.German))
+	title, german := "The login did not work", strings.HasPrefix(string(c.ctx.Request.Header.Peek("Accept-Language")), string(core.German))
 	if german {
 		title, why = "Die Anmeldung hat nicht geklappt", germanBook().say(why)
 	}

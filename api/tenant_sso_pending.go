@@ -7,8 +7,8 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/accounts"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/accounts"
 )
 
 // A browser has a cookie for each single sign-on in progress, so that those of several tabs
@@ -46,7 +46,7 @@ func (c *call) trimPending() {
 		}
 	}
 	slices.SortFunc(begun, func(a, b accounts.PendingSSO) int { return int(a.UntilMillis - b.UntilMillis) })
-	for len(begun) >= cloudlicenses.MaxSSOTabs {
+	for len(begun) >= core.MaxSSOTabs {
 		c.setPending(begun[0].State, "")
 		begun = begun[1:]
 	}
@@ -65,7 +65,7 @@ func (c *call) setPending(state, sealed string) {
 	if sealed == "" {
 		cookie.SetExpire(fasthttp.CookieExpireDelete)
 	} else {
-		cookie.SetMaxAge(int(cloudlicenses.SSOLoginLife.Seconds()))
+		cookie.SetMaxAge(int(core.SSOLoginLife.Seconds()))
 	}
 	c.ctx.Response.Header.SetCookie(&cookie)
 }

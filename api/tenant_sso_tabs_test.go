@@ -9,9 +9,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
-	"github.com/cloudlicenses/cloudlicenses/platform"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -46,10 +46,10 @@ func TestSSOTabs(t *testing.T) {
 	// A browser that begins again and again keeps sending heads of a bounded length.
 	b := p.browser()
 	first := b.begin()
-	for range cloudlicenses.MaxSSOTabs {
+	for range core.MaxSSOTabs {
 		b.begin()
 	}
-	require.Len(t, b.cookies, cloudlicenses.MaxSSOTabs)
+	require.Len(t, b.cookies, core.MaxSSOTabs)
 	last := b.begin()
 	b.get(first).wants(t, 401, "unauthenticated")
 	b.get(last).wants(t, 302, "")

@@ -17,19 +17,19 @@ import (
 	"github.com/golang-jwt/jwt/v5"
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/accounts"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/notify"
-	"github.com/cloudlicenses/cloudlicenses/platform"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/notify"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/accounts"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
 )
 
 // TestSSOStory: an owner sets single sign-on up; a colleague appears, is
 // disabled, and comes back; passwords are turned off; it is removed.
 func TestSSOStory(t *testing.T) {
 	p, i := newPool(t, 1, 0), newIssuer(t)
-	owner := p.newSession(p.newUser("ann", cloudlicenses.RoleOwner))
-	p.newUser("vic", cloudlicenses.RoleViewer)
+	owner := p.newSession(p.newUser("ann", core.RoleOwner))
+	p.newUser("vic", core.RoleViewer)
 	none := p.as(owner, "GET", "/api/v1/sso", "").wants(t, 404, "not_found")
 	require.Contains(t, none.text("detail"), live.server.TenantURL(p.tenant)+pathSSOCallback)
 	p.browser().get(pathSSOLogin).wants(t, 404, "not_found")
@@ -57,7 +57,7 @@ func TestSSOStory(t *testing.T) {
 	require.NotEmpty(t, in.Header.Get(headerApplied))
 	require.Len(t, b.cookies, 1, "the cookie of the log-in is gone")
 	require.Contains(t, strings.Join(in.Header["Set-Cookie"], "\n"), cookiePlain+"="+b.cookies[cookiePlain]+
-		fmt.Sprintf("; max-age=%d; path=/; HttpOnly; SameSite=Lax", int(cloudlicenses.SessionLife.Seconds())), "as POST /api/v1/login sets it")
+		fmt.Sprintf("; max-age=%d; path=/; HttpOnly; SameSite=Lax", int(core.SessionLife.Seconds())), "as POST /api/v1/login sets it")
 	bea := b.me().wants(t, 200, "").body["user"].(map[string]any)
 	require.Equal(t, []any{"bea@acme.example", "Bea Müller", "billing", "active"}, []any{bea["email"], bea["name"], bea["role"], bea["status"]})
 
@@ -111,8 +111,8 @@ func TestSSOStory(t *testing.T) {
 // account, before an administrator has unbound it.
 func TestSSOBinds(t *testing.T) {
 	p, i := newPool(t, 1, 0), newIssuer(t)
-	owner := p.newSession(p.newUser("ann", cloudlicenses.RoleOwner))
-	viewer := p.newSession(p.newUser("vic", cloudlicenses.RoleViewer))
+	owner := p.newSession(p.newUser("ann", core.RoleOwner))
+	viewer := p.newSession(p.newUser("vic", core.RoleViewer))
 	p.setSSO(i)
 	i.is("eve@acme.example", "Eve")
 	eve := p.browser()
@@ -139,7 +139,7 @@ func TestSSOBinds(t *testing.T) {
 	moved := p.browser()
 	moved.login().wants(t, 302, "")
 	require.Equal(t, id, moved.me().body["user"].(map[string]any)["id"], "the same person under a new address")
-	for _, subject := range []string{"", strings.Repeat("x", cloudlicenses.MaxSubjectLength+1), "s\u00fcb"} {
+	for _, subject := range []string{"", strings.Repeat("x", core.MaxSubjectLength+1), "s\u00fcb"} {
 		is(subject, "eve@acme.example")
 		require.Contains(t, p.browser().login().wants(t, 401, "unauthenticated").text("detail"), "subject")
 	}
@@ -212,7 +212,7 @@ func TestSSOIdentity(t *testing.T) {
 		})
 	}
 	i.set(func(i *issuer) { i.change = nil })
-	owner := p.newSession(p.newUser("ann", cloudlicenses.RoleOwner))
+	owner := p.newSession(p.newUser("ann", core.RoleOwner))
 	require.Len(t, p.as(owner, "GET", "/api/v1/users?consistency=linearizable", "").wants(t, 200, "").body["items"], 1)
 
 	// What holds in spite of looking odd.
@@ -293,7 +293,7 @@ func TestSSOState(t *testing.T) {
 	// Begun before the settings changed.
 	late := p.browser()
 	back = late.begin()
-	owner := p.newSession(p.newUser("ann", cloudlicenses.RoleOwner))
+	owner := p.newSession(p.newUser("ann", core.RoleOwner))
 	p.as(owner, "PUT", "/api/v1/sso", i.settings("")).wants(t, 200, "")
 	refused(late, back, "did not say who you are: the single sign-on settings have changed in the meantime")
 	// And now people have to be invited.
@@ -328,8 +328,8 @@ func ssoConfig() Config {
 // TestSSOOwners: an administrator's issuer does not say who is an owner.
 func TestSSOOwners(t *testing.T) {
 	p, i := newPool(t, 1, 0), newIssuer(t)
-	owner := p.newSession(p.newUser("ann", cloudlicenses.RoleOwner))
-	admin := p.newSession(p.newUser("adm", cloudlicenses.RoleAdmin))
+	owner := p.newSession(p.newUser("ann", core.RoleOwner))
+	admin := p.newSession(p.newUser("adm", core.RoleAdmin))
 	i.is("ann@acme.example", "Ann")
 	require.Equal(t, false, p.as(admin, "PUT", "/api/v1/sso", i.settings("")).wants(t, 200, "").body["owners"])
 	require.Contains(t, p.browser().login().wants(t, 401, "unauthenticated").text("detail"), "owners log in with a password")
@@ -340,7 +340,7 @@ func TestSSOOwners(t *testing.T) {
 // TestSSOSettings: what can't be used is refused, and says where.
 func TestSSOSettings(t *testing.T) {
 	p, i := newPool(t, 1, 0), newIssuer(t)
-	owner := p.newSession(p.newUser("ann", cloudlicenses.RoleOwner))
+	owner := p.newSession(p.newUser("ann", core.RoleOwner))
 	put := func(body string) *reply { return p.as(owner, "PUT", "/api/v1/sso", body) }
 	with := func(member string, value any) string {
 		var body map[string]any
@@ -391,7 +391,7 @@ func TestSSOSettings(t *testing.T) {
 		"plain HTTP":         {"token_endpoint": "http://127.0.0.1/token"},
 		"a script":           {"authorization_endpoint": "javascript:alert(1)"},
 		"no keys":            {"jwks_uri": ""},
-		"more than is read":  {"padding": strings.Repeat("x", cloudlicenses.MaxSSOReply)},
+		"more than is read":  {"padding": strings.Repeat("x", core.MaxSSOReply)},
 		"no endpoint at all": {"authorization_endpoint": nil},
 	} {
 		i.set(func(i *issuer) { i.config = config })
@@ -414,12 +414,12 @@ func TestSSOSettings(t *testing.T) {
 	require.Equal(t, "is not at a public address", r.body["errors"].([]any)[0].(map[string]any)["detail"])
 	send(t, closed, string(p.tenant)+".localhost", "GET", pathSSOLogin, "").wants(t, 503, "overloaded")
 
-	domains := make([]string, cloudlicenses.MaxSSODomains)
+	domains := make([]string, core.MaxSSODomains)
 	for i := range domains {
 		domains[i] = fmt.Sprintf("d%d.example", i)
 	}
 	for member, longest := range map[string]any{
-		"client_id": strings.Repeat("x", cloudlicenses.MaxClientIDLength), "client_secret": strings.Repeat("x", cloudlicenses.MaxClientSecretLength), "email_domains": domains,
+		"client_id": strings.Repeat("x", core.MaxClientIDLength), "client_secret": strings.Repeat("x", core.MaxClientSecretLength), "email_domains": domains,
 	} {
 		put(with(member, longest)).wants(t, 200, "")
 	}
@@ -441,7 +441,7 @@ func TestSSOProviderDown(t *testing.T) {
 	})
 	one := live.server.openID.of(i.url)
 	one.mu.Lock()
-	one.until = one.until.Add(-cloudlicenses.SSOProviderRetry) // as if that time had passed
+	one.until = one.until.Add(-core.SSOProviderRetry) // as if that time had passed
 	one.mu.Unlock()
 	for range 20 {
 		p.browser().begin()
@@ -455,11 +455,11 @@ func TestSSOProviderDown(t *testing.T) {
 	i.set(func(i *issuer) { require.LessOrEqual(t, i.asked["/.well-known/openid-configuration"], 7) })
 
 	// No more than so many ask it at once.
-	for range cloudlicenses.MaxSSORequests {
+	for range core.MaxSSORequests {
 		require.NoError(t, one.enter())
 	}
 	p.browser().get(pathSSOLogin).wants(t, 503, "overloaded")
-	for range cloudlicenses.MaxSSORequests {
+	for range core.MaxSSORequests {
 		one.leave()
 	}
 	p.browser().get(pathSSOLogin).wants(t, 302, "")
@@ -468,11 +468,11 @@ func TestSSOProviderDown(t *testing.T) {
 // TestSSOPlan: it is part of one plan.
 func TestSSOPlan(t *testing.T) {
 	i := newIssuer(t)
-	id := cloudlicenses.TenantID(fmt.Sprintf("t%x", newUUID(time.Now()))[:17])
+	id := core.TenantID(fmt.Sprintf("t%x", newUUID(time.Now()))[:17])
 	_, err := platform.CreateTenant(context.Background(), live.shard, platform.CreateTenantRequest{ID: id, Plan: "startup"})
 	require.NoError(t, err)
 	p := &pool{t: t, tenant: id}
-	owner := p.newSession(p.newUser("ann", cloudlicenses.RoleOwner))
+	owner := p.newSession(p.newUser("ann", core.RoleOwner))
 	r := p.as(owner, "PUT", "/api/v1/sso", i.settings("")).wants(t, 402, "plan_limit_exceeded")
 	require.Contains(t, r.text("detail"), "enterprise")
 	p.setSSO(i) // as before a downgrade
@@ -490,11 +490,11 @@ func TestSSOPlan(t *testing.T) {
 // TestProvidersAreBounded: a node remembers so many, and no more.
 func TestProvidersAreBounded(t *testing.T) {
 	p := newProviders(notify.WebhookConfig{})
-	for n := range cloudlicenses.MaxSSOProviders + 10 {
+	for n := range core.MaxSSOProviders + 10 {
 		issuer := fmt.Sprint("https://id", n, ".example")
 		require.Same(t, p.of(issuer), p.of(issuer))
 	}
-	require.Len(t, p.known, cloudlicenses.MaxSSOProviders)
+	require.Len(t, p.known, core.MaxSSOProviders)
 }
 
 // TestProviderErrorsAreShort: anybody may have a provider asked, and what came of it
@@ -502,7 +502,7 @@ func TestProvidersAreBounded(t *testing.T) {
 func TestProviderErrorsAreShort(t *testing.T) {
 	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.WriteHeader(http.StatusInternalServerError)
-		_, _ = io.WriteString(w, strings.Repeat("x", cloudlicenses.MaxSSOReply/2))
+		_, _ = io.WriteString(w, strings.Repeat("x", core.MaxSSOReply/2))
 	}))
 	defer server.Close()
 	cfg := testProviders()
@@ -523,7 +523,7 @@ func TestLimitsOfSSOSettings(t *testing.T) {
 	}
 	put, _ := check(`{"client_secret":"s","email_domains":["b.example","A.example","b.example"],"default_role":"admin","enforce":true,"trust_email":true}`)
 	require.Equal(t, &license.PutSSO{
-		Issuer: "https://id.example", ClientID: "id", ClientSecret: "s", EmailDomains: []string{"a.example", "b.example"}, DefaultRole: cloudlicenses.RoleAdmin, Enforce: true, TrustEmail: true,
+		Issuer: "https://id.example", ClientID: "id", ClientSecret: "s", EmailDomains: []string{"a.example", "b.example"}, DefaultRole: core.RoleAdmin, Enforce: true, TrustEmail: true,
 	}, put)
 	for text, want := range map[string]string{
 		`{"client_id":"a {~*510}","client_secret":"{a*1024}","email_domains":[{"a.example",*99}"b.example"]}`: "",
@@ -547,7 +547,7 @@ func TestPageOfAFailedLogin(t *testing.T) {
 		"de-DE": `(?s)lang="de".*<h1>Die Anmeldung hat nicht geklappt</h1>\n<p>[^<]*Browser[^<]*</p>\n<p><a href="/api/v1/sso/login">Erneut anmelden</a>.*<small>Anfrage `,
 	} {
 		c.ctx.Request.Header.Set("Accept-Language", language)
-		c.refuse(&problem{code: cloudlicenses.Unauthenticated, detail: detailNotBegun + ": start with GET " + pathSSOLogin})
+		c.refuse(&problem{code: core.Unauthenticated, detail: detailNotBegun + ": start with GET " + pathSSOLogin})
 		c.tellPerson()
 		require.Regexp(t, want+string(c.id.text[:]), string(c.ctx.Response.Body()))
 	}

@@ -3,37 +3,37 @@ package api
 import (
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/platform"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
 // linkedVendorRoutes returns the routes for a tenant's vendors.
 func linkedVendorRoutes() []route {
 	return []route{
-		{method: "GET", path: "/api/v1/vendors", name: "linked_vendors", on: forUsers, action: cloudlicenses.ActViewSettings, handle: (*call).serveVendors},
-		{method: "POST", path: "/api/v1/vendors/{id}/block", name: "vendor_block", on: forUsers, action: cloudlicenses.ActManageSettings, handle: (*call).serveBlockVendor},
-		{method: "POST", path: "/api/v1/vendors/{id}/unblock", name: "vendor_unblock", on: forUsers, action: cloudlicenses.ActManageSettings, handle: (*call).serveUnblockVendor},
-		{method: "POST", path: "/api/v1/vendors/{id}/accept", name: "vendor_accept", on: forUsers, action: cloudlicenses.ActManageSettings, handle: (*call).serveAcceptVendor},
-		{method: "POST", path: "/api/v1/licenses/{id}/accept-price", name: "accept_price", on: forUsers, action: cloudlicenses.ActManageSettings, handle: (*call).serveAcceptPrice},
-		{method: "POST", path: "/api/v1/vendors/{id}/refuse", name: "vendor_refuse", on: forUsers, action: cloudlicenses.ActManageSettings, handle: (*call).serveRefuseVendor},
+		{method: "GET", path: "/api/v1/vendors", name: "linked_vendors", on: forUsers, action: core.ActViewSettings, handle: (*call).serveVendors},
+		{method: "POST", path: "/api/v1/vendors/{id}/block", name: "vendor_block", on: forUsers, action: core.ActManageSettings, handle: (*call).serveBlockVendor},
+		{method: "POST", path: "/api/v1/vendors/{id}/unblock", name: "vendor_unblock", on: forUsers, action: core.ActManageSettings, handle: (*call).serveUnblockVendor},
+		{method: "POST", path: "/api/v1/vendors/{id}/accept", name: "vendor_accept", on: forUsers, action: core.ActManageSettings, handle: (*call).serveAcceptVendor},
+		{method: "POST", path: "/api/v1/licenses/{id}/accept-price", name: "accept_price", on: forUsers, action: core.ActManageSettings, handle: (*call).serveAcceptPrice},
+		{method: "POST", path: "/api/v1/vendors/{id}/refuse", name: "vendor_refuse", on: forUsers, action: core.ActManageSettings, handle: (*call).serveRefuseVendor},
 	}
 }
 
 // shownLink is a vendor in replies to a tenant.
 type shownLink struct {
-	VendorID  cloudlicenses.VendorID `json:"vendor_id"`
-	Name      string                 `json:"name"`
-	Domain    *string                `json:"domain"` // proved by the vendor; null: an operator made the vendor
-	Status    linkStatus             `json:"status"`
-	Licenses  int64                  `json:"licenses"`
-	LinkedAt  *string                `json:"linked_at"`
-	AskedAt   *string                `json:"asked_at"`
-	Blocked   bool                   `json:"blocked"`
-	BlockedAt *string                `json:"blocked_at"`
-	Waiting   []shownOffer           `json:"waiting_licenses"`
+	VendorID  core.VendorID `json:"vendor_id"`
+	Name      string        `json:"name"`
+	Domain    *string       `json:"domain"` // proved by the vendor; null: an operator made the vendor
+	Status    linkStatus    `json:"status"`
+	Licenses  int64         `json:"licenses"`
+	LinkedAt  *string       `json:"linked_at"`
+	AskedAt   *string       `json:"asked_at"`
+	Blocked   bool          `json:"blocked"`
+	BlockedAt *string       `json:"blocked_at"`
+	Waiting   []shownOffer  `json:"waiting_licenses"`
 }
 
 // linkStatus is a vendor's standing with a tenant.
@@ -47,10 +47,10 @@ const (
 
 // shownOffer is a license that waits for the tenant to accept its vendor.
 type shownOffer struct {
-	LicenseID   cloudlicenses.LicenseID `json:"license_id"`
-	Product     licensedProduct         `json:"product"`
-	Entitlement shownEntitlement        `json:"entitlement"`
-	Contract    shownContract           `json:"contract"`
+	LicenseID   core.LicenseID   `json:"license_id"`
+	Product     licensedProduct  `json:"product"`
+	Entitlement shownEntitlement `json:"entitlement"`
+	Contract    shownContract    `json:"contract"`
 }
 
 // shownOffers is how many waiting licenses of a vendor are shown.
@@ -82,7 +82,7 @@ func (c *call) showLink(l *directory.LinkedVendor, o listOptions) (shown shownLi
 	}
 	shown.Status = linkWaiting
 	page, ok := readDirectory(c, directory.QueryLicenses, &directory.ListLicenses{
-		VendorID: link.VendorID, TenantID: link.TenantID, Status: cloudlicenses.LicenseWaitingForTenant, Limit: shownOffers,
+		VendorID: link.VendorID, TenantID: link.TenantID, Status: core.LicenseWaitingForTenant, Limit: shownOffers,
 	}, o)
 	if !ok {
 		return shown, false
@@ -122,7 +122,7 @@ func (c *call) serveBlockVendor() {
 		End bool `json:"end_licenses"`
 	}
 	if c.decodeOptional(&in) {
-		c.changeLink("vendor.block", func(vendor cloudlicenses.VendorID) (*directory.LinkResult, shard.Written, error) {
+		c.changeLink("vendor.block", func(vendor core.VendorID) (*directory.LinkResult, shard.Written, error) {
 			return platform.BlockVendor(c.context(), c.server.shard, c.tenant, vendor, in.End)
 		})
 	}
@@ -130,7 +130,7 @@ func (c *call) serveBlockVendor() {
 
 // serveRefuseVendor handles POST /api/v1/vendors/{id}/refuse.
 func (c *call) serveRefuseVendor() {
-	c.changeLink("vendor.refuse", func(vendor cloudlicenses.VendorID) (*directory.LinkResult, shard.Written, error) {
+	c.changeLink("vendor.refuse", func(vendor core.VendorID) (*directory.LinkResult, shard.Written, error) {
 		return platform.BlockVendor(c.context(), c.server.shard, c.tenant, vendor, true)
 	})
 }
@@ -138,23 +138,23 @@ func (c *call) serveRefuseVendor() {
 // serveUnblockVendor handles POST /api/v1/vendors/{id}/unblock. A vendor that was never accepted waits
 // again.
 func (c *call) serveUnblockVendor() {
-	c.changeLink("vendor.unblock", func(vendor cloudlicenses.VendorID) (*directory.LinkResult, shard.Written, error) {
+	c.changeLink("vendor.unblock", func(vendor core.VendorID) (*directory.LinkResult, shard.Written, error) {
 		return platform.UnblockVendor(c.context(), c.server.shard, c.tenant, vendor)
 	})
 }
 
 // serveAcceptVendor handles POST /api/v1/vendors/{id}/accept.
 func (c *call) serveAcceptVendor() {
-	c.changeLink("vendor.accept", func(vendor cloudlicenses.VendorID) (*directory.LinkResult, shard.Written, error) {
+	c.changeLink("vendor.accept", func(vendor core.VendorID) (*directory.LinkResult, shard.Written, error) {
 		return platform.AcceptVendor(c.context(), c.server.shard, c.tenant, vendor)
 	})
 }
 
 // changeLink changes what the vendor in the path may do, and replies with the vendor.
-func (c *call) changeLink(action string, change func(cloudlicenses.VendorID) (*directory.LinkResult, shard.Written, error)) {
-	vendor := cloudlicenses.VendorID(c.pathID)
-	if cloudlicenses.ValidateID(string(vendor)) != nil { // it would go into the audit log
-		c.refuse(&problem{code: cloudlicenses.NotFound, detail: "the tenant is not linked with this vendor"})
+func (c *call) changeLink(action string, change func(core.VendorID) (*directory.LinkResult, shard.Written, error)) {
+	vendor := core.VendorID(c.pathID)
+	if core.ValidateID(string(vendor)) != nil { // it would go into the audit log
+		c.refuse(&problem{code: core.NotFound, detail: "the tenant is not linked with this vendor"})
 		return
 	}
 	r, ok := audited(c, license.ExternalAction{Action: action, Subject: string(vendor)}, func() (*directory.LinkResult, shard.Written, error) { return change(vendor) })

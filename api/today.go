@@ -3,15 +3,15 @@ package api
 import (
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/today"
 	"github.com/cloudlicenses/cloudlicenses/shard"
-	"github.com/cloudlicenses/cloudlicenses/today"
 )
 
 // todayRoutes returns the routes for the home pages of tenants and vendors.
 func todayRoutes() []route {
-	const view = cloudlicenses.ActViewLicenses
+	const view = core.ActViewLicenses
 	return []route{
 		{method: "GET", path: "/api/v1/today", name: "today", on: forUsers, action: view, handle: (*call).serveToday},
 		{method: "GET", path: "/api/v1/today", name: "vendor_today", on: onVendors, action: view, handle: (*call).serveToday},
@@ -25,7 +25,7 @@ func (c *call) serveToday() {
 	if !ok {
 		return
 	}
-	var all cloudlicenses.Today
+	var all core.Today
 	var fresh shard.Freshness
 	var err error
 	if c.vendor != "" {

@@ -8,8 +8,8 @@ import (
 	"go.opentelemetry.io/otel/codes"
 	"go.opentelemetry.io/otel/trace"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/internal/tracing"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/telemetry/tracing"
 )
 
 // parent returns the caller's span, which is not valid if the request names none.
@@ -44,7 +44,7 @@ func (c *call) endTrace(now time.Time) {
 	if c.tenant != "" {
 		span.SetAttributes(attribute.String("cloudlicenses.tenant", string(c.tenant)))
 	}
-	if c.code != cloudlicenses.OK {
+	if c.code != core.OK {
 		span.SetAttributes(attribute.String("cloudlicenses.code", string(c.code)))
 	}
 	if status >= fasthttp.StatusInternalServerError {

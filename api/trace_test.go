@@ -12,7 +12,7 @@ import (
 	sdktrace "go.opentelemetry.io/otel/sdk/trace"
 	"go.opentelemetry.io/otel/sdk/trace/tracetest"
 
-	"github.com/cloudlicenses/cloudlicenses/internal/tracing"
+	"github.com/cloudlicenses/cloudlicenses/internal/telemetry/tracing"
 )
 
 // sampleNothing turns tracing on, for no request.

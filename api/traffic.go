@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // Each node counts the requests of its public address by tenant, so that operators see at once who
@@ -30,7 +30,7 @@ type trafficPeriods struct{ current, before *trafficSpan }
 
 type trafficSpan struct {
 	began   time.Time
-	tenants sync.Map // *tenantTraffic by cloudlicenses.TenantID; "" for those without a known one
+	tenants sync.Map // *tenantTraffic by core.TenantID; "" for those without a known one
 }
 
 // tenantTraffic counts the requests of a tenant.
@@ -64,7 +64,7 @@ func (t *traffic) at(now time.Time) *trafficPeriods {
 }
 
 // of returns the counts of a tenant; exists is asked once in a period.
-func (s *trafficSpan) of(tenant cloudlicenses.TenantID, exists func(cloudlicenses.TenantID) bool) *tenantTraffic {
+func (s *trafficSpan) of(tenant core.TenantID, exists func(core.TenantID) bool) *tenantTraffic {
 	found, ok := s.tenants.Load(tenant)
 	if !ok {
 		if tenant != "" && !exists(tenant) {
@@ -85,7 +85,7 @@ func (t *tenantTraffic) count(reply int, took time.Duration) {
 
 // looksUp reports whether the node has looked up a tenant, and found it. Every tenant is in a license
 // group.
-func (s *Server) looksUp(tenant cloudlicenses.TenantID) bool { return s.shard.Group(tenant) != 0 }
+func (s *Server) looksUp(tenant core.TenantID) bool { return s.shard.Group(tenant) != 0 }
 
 // count counts a reply.
 func (c *call) count(now time.Time, took time.Duration) {
@@ -102,7 +102,7 @@ func (c *call) count(now time.Time, took time.Duration) {
 }
 
 // countUnread counts the refusal of a request that could not be read.
-func (s *Server) countUnread(code cloudlicenses.Code) {
+func (s *Server) countUnread(code core.Code) {
 	reply := problemTypeOf(code)
 	s.metrics.count(s.metrics.unrouted, reply)
 	s.traffic.at(time.Now()).current.of("", nil).count(reply, 0)
@@ -110,12 +110,12 @@ func (s *Server) countUnread(code cloudlicenses.Code) {
 
 // trafficRow is what a tenant has asked of this node.
 type trafficRow struct {
-	Tenant   cloudlicenses.TenantID       `json:"tenant_id,omitempty"`
-	Requests int64                        `json:"requests"`
-	Refused  map[cloudlicenses.Code]int64 `json:"refused"`
-	Address  string                       `json:"refused_ip_address,omitempty"`
-	Mean     float64                      `json:"mean_ms"`
-	Slowest  float64                      `json:"slowest_ms"`
+	Tenant   core.TenantID       `json:"tenant_id,omitempty"`
+	Requests int64               `json:"requests"`
+	Refused  map[core.Code]int64 `json:"refused"`
+	Address  string              `json:"refused_ip_address,omitempty"`
+	Mean     float64             `json:"mean_ms"`
+	Slowest  float64             `json:"slowest_ms"`
 }
 
 // add adds the counts of a period.
@@ -143,14 +143,14 @@ func millis(nanos int64) float64 { return float64(nanos/1000) / 1000 }
 // rows returns the counts, most requests first, and how long they cover.
 func (t *traffic) rows(now time.Time) (rows []*trafficRow, covered time.Duration) {
 	latest := t.at(now)
-	byTenant := map[cloudlicenses.TenantID]*trafficRow{}
+	byTenant := map[core.TenantID]*trafficRow{}
 	rows = []*trafficRow{}
 	for _, s := range []*trafficSpan{latest.before, latest.current} {
 		s.tenants.Range(func(key, counts any) bool {
-			tenant := key.(cloudlicenses.TenantID)
+			tenant := key.(core.TenantID)
 			r := byTenant[tenant]
 			if r == nil {
-				r = &trafficRow{Tenant: tenant, Refused: map[cloudlicenses.Code]int64{}}
+				r = &trafficRow{Tenant: tenant, Refused: map[core.Code]int64{}}
 				byTenant[tenant] = r
 				rows = append(rows, r)
 			}

@@ -10,8 +10,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
 )
 
 // TestTraffic: operators see who asks how much, and who is refused for what.
@@ -42,9 +42,9 @@ func TestTraffic(t *testing.T) {
 func TestTrafficIsBounded(t *testing.T) {
 	var all traffic
 	at := time.Unix(1_800_000_000, 0)
-	exists := func(tenant cloudlicenses.TenantID) bool { return tenant == "acme" }
+	exists := func(tenant core.TenantID) bool { return tenant == "acme" }
 	for i := range 100_000 {
-		all.at(at).current.of(cloudlicenses.TenantID(fmt.Sprint("t", i)), exists).count(0, time.Millisecond)
+		all.at(at).current.of(core.TenantID(fmt.Sprint("t", i)), exists).count(0, time.Millisecond)
 	}
 	all.at(at).current.of("acme", exists).count(okIndex, 3*time.Second)
 	later := at.Add(trafficPeriod)
@@ -52,8 +52,8 @@ func TestTrafficIsBounded(t *testing.T) {
 	rows, covered := all.rows(later.Add(time.Second))
 	require.Equal(t, trafficPeriod+time.Second, covered)
 	require.Equal(t, []*trafficRow{
-		{Requests: 100_000, Refused: map[cloudlicenses.Code]int64{problemTypes[0].code: 100_000}, Mean: 1, Slowest: 1},
-		{Tenant: "acme", Requests: 2, Refused: map[cloudlicenses.Code]int64{}, Mean: 2000, Slowest: 3000},
+		{Requests: 100_000, Refused: map[core.Code]int64{problemTypes[0].code: 100_000}, Mean: 1, Slowest: 1},
+		{Tenant: "acme", Requests: 2, Refused: map[core.Code]int64{}, Mean: 2000, Slowest: 3000},
 	}, rows)
 	rows, _ = all.rows(later.Add(2 * trafficPeriod))
 	require.Empty(t, rows)
@@ -62,9 +62,9 @@ func TestTrafficIsBounded(t *testing.T) {
 // TestTrafficOfTwoPeriods is added up by tenant. Who has asked most comes first.
 func TestTrafficOfTwoPeriods(t *testing.T) {
 	var all traffic
-	at, limited := time.Unix(1_800_000_000, 0), problemTypeOf(cloudlicenses.RateLimited)
-	count := func(since time.Duration, tenant cloudlicenses.TenantID, address string, micros ...int) {
-		counts := all.at(at.Add(since)).current.of(tenant, func(cloudlicenses.TenantID) bool { return true })
+	at, limited := time.Unix(1_800_000_000, 0), problemTypeOf(core.RateLimited)
+	count := func(since time.Duration, tenant core.TenantID, address string, micros ...int) {
+		counts := all.at(at.Add(since)).current.of(tenant, func(core.TenantID) bool { return true })
 		for _, took := range micros {
 			if address == "" {
 				counts.count(okIndex, time.Duration(took)*time.Microsecond)
@@ -82,9 +82,9 @@ func TestTrafficOfTwoPeriods(t *testing.T) {
 	rows, covered := all.rows(at.Add(14998 * time.Millisecond))
 	require.Equal(t, 14998*time.Millisecond, covered)
 	require.Equal(t, []*trafficRow{
-		{Tenant: "c", Requests: 5, Refused: map[cloudlicenses.Code]int64{cloudlicenses.RateLimited: 5}, Address: "last", Mean: 2, Slowest: 4.5},
-		{Tenant: "a", Requests: 2, Refused: map[cloudlicenses.Code]int64{}},
-		{Tenant: "b", Requests: 2, Refused: map[cloudlicenses.Code]int64{cloudlicenses.RateLimited: 1}, Address: "only", Mean: 0.5, Slowest: 0.75},
+		{Tenant: "c", Requests: 5, Refused: map[core.Code]int64{core.RateLimited: 5}, Address: "last", Mean: 2, Slowest: 4.5},
+		{Tenant: "a", Requests: 2, Refused: map[core.Code]int64{}},
+		{Tenant: "b", Requests: 2, Refused: map[core.Code]int64{core.RateLimited: 1}, Address: "only", Mean: 0.5, Slowest: 0.75},
 	}, rows)
 }
 
@@ -94,7 +94,7 @@ func TestTrafficOfANewNode(t *testing.T) {
 		s := newHandlerScript(t)
 		c := s.ofTenant("", "", "")
 		c.count(time.Now(), 4*time.Millisecond)
-		s.server.countUnread(cloudlicenses.MalformedRequest)
+		s.server.countUnread(core.MalformedRequest)
 		time.Sleep(250 * time.Millisecond)
 		recorded := httptest.NewRecorder()
 		require.NoError(t, (&adminCall{server: s.server, w: recorded, r: httptest.NewRequest("GET", "/v1/traffic", nil)}).listTraffic())
@@ -105,11 +105,11 @@ func TestTrafficOfANewNode(t *testing.T) {
 // BenchmarkTraffic is what a request costs to be counted, with 10,000 tenants.
 func BenchmarkTraffic(b *testing.B) {
 	var all traffic
-	tenants := make([]cloudlicenses.TenantID, 10_000)
+	tenants := make([]core.TenantID, 10_000)
 	for i := range tenants {
-		tenants[i] = cloudlicenses.TenantID(fmt.Sprint("tenant-", i))
+		tenants[i] = core.TenantID(fmt.Sprint("tenant-", i))
 	}
-	exists := func(cloudlicenses.TenantID) bool { return true }
+	exists := func(core.TenantID) bool { return true }
 	now := time.Now()
 	b.ReportAllocs()
 	b.RunParallel(func(pb *testing.PB) {

@@ -7,11 +7,11 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/accounts"
 	"github.com/cloudlicenses/cloudlicenses/api/body"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/notify"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/notify"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/accounts"
 )
 
 // userRoutes returns the routes for a tenant's users.
@@ -21,30 +21,30 @@ func userRoutes() []route {
 		{method: "POST", path: "/api/v1/password/reset", name: "password_reset", on: onTenantOpen, handle: (*call).serveReset},
 		{method: "GET", path: "/api/v1/login", name: "login_ways", on: onTenantOpen, handle: (*call).serveLoginWays},
 		{method: "POST", path: "/api/v1/login", name: "login", on: onTenantOpen, handle: (*call).serveLogin},
-		{method: "POST", path: "/api/v1/logout", name: "logout", on: forUsers, action: cloudlicenses.ActOwnAccount, handle: (*call).serveLogout},
-		{method: "GET", path: "/api/v1/me", name: "me", on: forUsers, action: cloudlicenses.ActOwnAccount, handle: (*call).serveMe},
-		{method: "GET", path: "/api/v1/users", name: "users", on: forUsers, action: cloudlicenses.ActViewUsers, handle: (*call).serveUsers},
-		{method: "POST", path: "/api/v1/users", name: "user_invite", on: forUsers, action: cloudlicenses.ActManageUsers, handle: (*call).serveInvite},
-		{method: "PATCH", path: "/api/v1/users/{id}", name: "user_update", on: forUsers, action: cloudlicenses.ActManageUsers, handle: (*call).serveUpdateUser},
-		{method: "DELETE", path: "/api/v1/users/{id}", name: "user_remove", on: forUsers, action: cloudlicenses.ActManageUsers, handle: (*call).serveRemoveUser},
-		{method: "POST", path: "/api/v1/leases/{id}/release", name: "release", on: forUsers, action: cloudlicenses.ActReleaseLease, handle: (*call).serveRelease},
+		{method: "POST", path: "/api/v1/logout", name: "logout", on: forUsers, action: core.ActOwnAccount, handle: (*call).serveLogout},
+		{method: "GET", path: "/api/v1/me", name: "me", on: forUsers, action: core.ActOwnAccount, handle: (*call).serveMe},
+		{method: "GET", path: "/api/v1/users", name: "users", on: forUsers, action: core.ActViewUsers, handle: (*call).serveUsers},
+		{method: "POST", path: "/api/v1/users", name: "user_invite", on: forUsers, action: core.ActManageUsers, handle: (*call).serveInvite},
+		{method: "PATCH", path: "/api/v1/users/{id}", name: "user_update", on: forUsers, action: core.ActManageUsers, handle: (*call).serveUpdateUser},
+		{method: "DELETE", path: "/api/v1/users/{id}", name: "user_remove", on: forUsers, action: core.ActManageUsers, handle: (*call).serveRemoveUser},
+		{method: "POST", path: "/api/v1/leases/{id}/release", name: "release", on: forUsers, action: core.ActReleaseLease, handle: (*call).serveRelease},
 	})
 }
 
 // shownUser is a user in replies.
 type shownUser struct {
-	ID        cloudlicenses.UserID     `json:"id"`
-	Email     string                   `json:"email"`
-	Name      string                   `json:"name"`
-	Role      cloudlicenses.Role       `json:"role"`
-	Status    cloudlicenses.UserStatus `json:"status"`
-	TOTP      bool                     `json:"totp"`
-	CreatedAt *string                  `json:"created_at"`
-	LastLogin *string                  `json:"last_login_at"`
-	SSO       bool                     `json:"sso"`
-	Passkeys  int64                    `json:"passkeys"`
-	Language  cloudlicenses.Language   `json:"language,omitempty"`
-	Weekly    bool                     `json:"weekly_mail"`
+	ID        core.UserID     `json:"id"`
+	Email     string          `json:"email"`
+	Name      string          `json:"name"`
+	Role      core.Role       `json:"role"`
+	Status    core.UserStatus `json:"status"`
+	TOTP      bool            `json:"totp"`
+	CreatedAt *string         `json:"created_at"`
+	LastLogin *string         `json:"last_login_at"`
+	SSO       bool            `json:"sso"`
+	Passkeys  int64           `json:"passkeys"`
+	Language  core.Language   `json:"language,omitempty"`
+	Weekly    bool            `json:"weekly_mail"`
 }
 
 func showUser(u *license.User) shownUser {
@@ -92,14 +92,14 @@ func (w *fieldErrors) email(text *string) (email string) {
 		return ""
 	}
 	email, err := notify.NormalizeEmail(*text)
-	w.check(err != nil, "email", cloudlicenses.ErrEmail.Error())
+	w.check(err != nil, "email", core.ErrEmail.Error())
 	return email
 }
 
 // valid returns true if there are no errors; otherwise it sends the refusal.
 func (c *call) valid(w fieldErrors) bool {
 	if len(w) > 0 {
-		c.refuse(&problem{code: cloudlicenses.InvalidField, detail: "the body has invalid fields", invalid: w})
+		c.refuse(&problem{code: core.InvalidField, detail: "the body has invalid fields", invalid: w})
 	}
 	return len(w) == 0
 }
@@ -119,16 +119,16 @@ func (c *call) serveUsers() {
 // before but has not joined yet, it sends a new one (200).
 func (c *call) serveInvite() {
 	var in struct {
-		Email *string            `json:"email"`
-		Name  *string            `json:"name"`
-		Role  cloudlicenses.Role `json:"role"`
+		Email *string   `json:"email"`
+		Name  *string   `json:"name"`
+		Role  core.Role `json:"role"`
 	}
 	if !c.decode(&in) {
 		return
 	}
 	var w fieldErrors
 	email := w.email(in.Email)
-	w.check(in.Name == nil || cloudlicenses.ValidatePersonName(*in.Name) != nil, "name", cloudlicenses.ErrPersonName.Error())
+	w.check(in.Name == nil || core.ValidatePersonName(*in.Name) != nil, "name", core.ErrPersonName.Error())
 	w.check(!in.Role.Valid(), "role", "must be owner, admin, billing or viewer")
 	if !c.valid(w) {
 		return
@@ -140,7 +140,7 @@ func (c *call) serveInvite() {
 	}
 	result, ok := do(c, license.OpPutUser, &license.PutUser{
 		By: c.by(), ID: id, Email: email, Name: *in.Name, Role: in.Role, Language: c.newUsersLanguage(),
-		Mail: accounts.NewMail(c.server.shard, cloudlicenses.TokenInvite),
+		Mail: accounts.NewMail(c.server.shard, core.TokenInvite),
 	})
 	switch {
 	case !ok:
@@ -154,20 +154,20 @@ func (c *call) serveInvite() {
 // serveUpdateUser handles PATCH /api/v1/users/{id}.
 func (c *call) serveUpdateUser() {
 	var in struct {
-		Name   *string                   `json:"name"`
-		Role   *cloudlicenses.Role       `json:"role"`
-		Status *cloudlicenses.UserStatus `json:"status"`
-		TOTP   *bool                     `json:"totp"`
-		SSO    *bool                     `json:"sso"`
+		Name   *string          `json:"name"`
+		Role   *core.Role       `json:"role"`
+		Status *core.UserStatus `json:"status"`
+		TOTP   *bool            `json:"totp"`
+		SSO    *bool            `json:"sso"`
 	}
 	if !c.decode(&in) {
 		return
 	}
-	update := &license.UpdateUser{By: c.by(), ID: cloudlicenses.UserID(c.pathID)}
+	update := &license.UpdateUser{By: c.by(), ID: core.UserID(c.pathID)}
 	var w fieldErrors
 	if in.Name != nil {
 		update.Name = *in.Name
-		w.check(cloudlicenses.ValidatePersonName(update.Name) != nil, "name", cloudlicenses.ErrPersonName.Error())
+		w.check(core.ValidatePersonName(update.Name) != nil, "name", core.ErrPersonName.Error())
 	}
 	if in.Role != nil {
 		update.Role = *in.Role
@@ -175,7 +175,7 @@ func (c *call) serveUpdateUser() {
 	}
 	if in.Status != nil {
 		update.Status = *in.Status
-		w.check(update.Status != cloudlicenses.UserActive && update.Status != cloudlicenses.UserDisabled, "status", "must be active or disabled")
+		w.check(update.Status != core.UserActive && update.Status != core.UserDisabled, "status", "must be active or disabled")
 	}
 	if in.TOTP != nil {
 		update.DropFactor = !*in.TOTP
@@ -195,16 +195,16 @@ func (c *call) serveUpdateUser() {
 
 // serveRemoveUser handles DELETE /api/v1/users/{id}.
 func (c *call) serveRemoveUser() {
-	if _, ok := do(c, license.OpRemoveUser, &license.RemoveUser{By: c.by(), ID: cloudlicenses.UserID(c.pathID)}); ok {
+	if _, ok := do(c, license.OpRemoveUser, &license.RemoveUser{By: c.by(), ID: core.UserID(c.pathID)}); ok {
 		c.done()
 	}
 }
 
 // serveRelease handles POST /api/v1/leases/{id}/release.
 func (c *call) serveRelease() {
-	id, err := cloudlicenses.ParseLeaseID(string(c.pathID))
+	id, err := core.ParseLeaseID(string(c.pathID))
 	if err != nil {
-		c.refuse(&problem{code: cloudlicenses.LeaseNotFound, detail: "the tenant has no such lease"})
+		c.refuse(&problem{code: core.LeaseNotFound, detail: "the tenant has no such lease"})
 		return
 	}
 	if !commit(c, license.OpRelease, &license.Release{Actor: c.user.User.Email, LeaseID: id}) {
@@ -224,4 +224,4 @@ func secondsUntil(millis int64) int {
 	return max(1, int((time.Until(time.UnixMilli(millis))+time.Second-1)/time.Second))
 }
 
-var invalidPassword = "must be at most " + strconv.Itoa(cloudlicenses.MaxPasswordBytes) + " bytes"
+var invalidPassword = "must be at most " + strconv.Itoa(core.MaxPasswordBytes) + " bytes"

@@ -9,11 +9,11 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/accounts"
 	"github.com/cloudlicenses/cloudlicenses/api/guard"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/accounts"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -23,23 +23,23 @@ import (
 
 var (
 	problemNoSession = &problem{
-		code: cloudlicenses.Unauthenticated, layer: cloudlicenses.LayerKey,
+		code: core.Unauthenticated, layer: core.LayerKey,
 		detail: "there is no session, or it has ended: log in with POST /api/v1/login",
 	}
 	problemKeyForUser = &problem{
-		code: cloudlicenses.Unauthenticated, layer: cloudlicenses.LayerKey,
+		code: core.Unauthenticated, layer: core.LayerKey,
 		detail: "this requires a user's session, but an API key was sent: log in with POST /api/v1/login, and send the token from its reply",
 	}
 	problemCrossSite = &problem{
-		code: cloudlicenses.Unauthenticated, layer: cloudlicenses.LayerKey,
+		code: core.Unauthenticated, layer: core.LayerKey,
 		detail: "the cookie counts only for pages of the tenant's own host: send Origin or Sec-Fetch-Site",
 	}
 	problemFactor = &problem{
-		code: cloudlicenses.ForbiddenRole, layer: cloudlicenses.LayerScope, remedy: pathFactor,
+		code: core.ForbiddenRole, layer: core.LayerScope, remedy: pathFactor,
 		detail: "this account demands a second factor, and you have none: set it up with POST " + pathFactor,
 	}
 	problemRole = &problem{
-		code: cloudlicenses.ForbiddenRole, layer: cloudlicenses.LayerScope,
+		code: core.ForbiddenRole, layer: core.LayerScope,
 		detail: "the role of the session's user does not allow this",
 	}
 )
@@ -122,7 +122,7 @@ func (c *call) authenticateSession(token string, byCookie bool) *problem {
 		return c.broken(err)
 	case !facts.User.Role.May(c.route.action):
 		return problemRole
-	case facts.NeedsFactor && c.route.action != cloudlicenses.ActOwnAccount:
+	case facts.NeedsFactor && c.route.action != core.ActOwnAccount:
 		return problemFactor
 	}
 	c.user, c.session = facts, hash
@@ -183,7 +183,7 @@ func (c *call) opened(in *accounts.LoggedIn) {
 // that fails, it is known after the next log-in.
 func (c *call) remember(user *license.User) {
 	if known, err := accounts.KnownBrowser(c.context(), c.server.shard, c.tenant, user); err == nil {
-		c.setCookie(c.knownCookie(user.Email), known, cloudlicenses.KnownBrowserLife)
+		c.setCookie(c.knownCookie(user.Email), known, core.KnownBrowserLife)
 	}
 }
 

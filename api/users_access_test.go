@@ -13,11 +13,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/accounts"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/accounts"
 )
 
 const testPassword = "correct horse battery"
@@ -32,7 +32,7 @@ var testHash = sync.OnceValue(func() []byte {
 })
 
 // newUser gives the tenant a user with testPassword.
-func (p *pool) newUser(name string, role cloudlicenses.Role) license.User {
+func (p *pool) newUser(name string, role core.Role) license.User {
 	p.t.Helper()
 	id, err := accounts.NewUserID()
 	require.NoError(p.t, err)
@@ -44,9 +44,9 @@ func (p *pool) newUser(name string, role cloudlicenses.Role) license.User {
 // ageInvitation mails a user an invitation of so long ago that another may follow.
 func (p *pool) ageInvitation(id string) {
 	p.t.Helper()
-	mail := accounts.NewMail(live.shard, cloudlicenses.TokenInvite)
-	mail.ExpiresMillis -= cloudlicenses.InviteAgain.Milliseconds()
-	committed(p, license.OpMailToken, &license.MailToken{By: license.By{Platform: true}, ID: cloudlicenses.UserID(id), Mail: mail})
+	mail := accounts.NewMail(live.shard, core.TokenInvite)
+	mail.ExpiresMillis -= core.InviteAgain.Milliseconds()
+	committed(p, license.OpMailToken, &license.MailToken{By: license.By{Platform: true}, ID: core.UserID(id), Mail: mail})
 }
 
 // newSession opens a session without the work of a password.
@@ -78,7 +78,7 @@ func userRows(p *pool, fresh func() license.User) map[string]userRow {
 	one := func(format string) func() string { return func() string { return fmt.Sprintf(format, fresh().ID) } }
 	key := func(format string) func() string {
 		return func() string {
-			_, id := p.newKey(cloudlicenses.ScopeCheckout, time.Time{})
+			_, id := p.newKey(core.ScopeCheckout, time.Time{})
 			return fmt.Sprintf(format, id)
 		}
 	}
@@ -182,15 +182,15 @@ func TestUserAccess(t *testing.T) {
 	n := 0
 	fresh := func() license.User {
 		n++
-		return p.newUser(fmt.Sprint("fresh", n), cloudlicenses.RoleViewer)
+		return p.newUser(fmt.Sprint("fresh", n), core.RoleViewer)
 	}
 	rows := userRows(p, fresh)
-	theirs := other.newSession(other.newUser("owner", cloudlicenses.RoleOwner))
-	people := map[cloudlicenses.Role]license.User{}
-	for _, role := range cloudlicenses.Roles {
+	theirs := other.newSession(other.newUser("owner", core.RoleOwner))
+	people := map[core.Role]license.User{}
+	for _, role := range core.Roles {
 		people[role] = p.newUser(string(role), role)
 	}
-	ended := p.newSession(people[cloudlicenses.RoleOwner])
+	ended := p.newSession(people[core.RoleOwner])
 	committed(p, license.OpLogout, &license.Logout{Session: secrets.HashToken(ended)})
 	for _, route := range routeTable() {
 		if route.action == 0 || route.on.ofVendors() {
@@ -210,7 +210,7 @@ func TestUserAccess(t *testing.T) {
 			if route.on == forUsers {
 				p.as(p.key, route.method, path, refused).wants(t, 401, "unauthenticated")
 			}
-			for _, role := range cloudlicenses.Roles {
+			for _, role := range core.Roles {
 				session := p.newSession(people[role])
 				if !role.May(route.action) {
 					p.as(session, route.method, path, refused).wants(t, 403, "forbidden_role")
@@ -234,7 +234,7 @@ func TestUserAccess(t *testing.T) {
 			}
 		})
 	}
-	owner := p.newSession(people[cloudlicenses.RoleOwner])
+	owner := p.newSession(people[core.RoleOwner])
 	for _, id := range []string{"fp-999999", "x", "fp-01"} {
 		p.as(owner, "POST", "/api/v1/fingerprints/"+id+"/allow", "").wants(t, 404, "not_found")
 	}
@@ -334,20 +334,20 @@ func TestSessionsReadWithoutALeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, token := newHandlerScript(t), secrets.NewSessionToken("acme")
 		s.leaderless = true
-		noteQuery(s, license.QuerySession, license.SessionFacts{User: license.User{ID: "user-1", Role: cloudlicenses.RoleViewer}})
+		noteQuery(s, license.QuerySession, license.SessionFacts{User: license.User{ID: "user-1", Role: core.RoleViewer}})
 		authenticate := func(method string) (*call, *problem) {
 			c := s.ofTenant("", "", "")
-			c.route = &route{action: cloudlicenses.ActOwnAccount}
+			c.route = &route{action: core.ActOwnAccount}
 			c.ctx.Request.Header.SetMethod(method)
 			return c, c.authenticateSession(token, false)
 		}
 		for _, method := range []string{"GET", "HEAD"} {
 			c, p := authenticate(method)
 			require.Nil(t, p, method)
-			require.Equal(t, []any{cloudlicenses.UserID("user-1"), secrets.HashToken(token), "0.0.0.0"}, []any{c.asker(), c.session, c.caller.Address})
+			require.Equal(t, []any{core.UserID("user-1"), secrets.HashToken(token), "0.0.0.0"}, []any{c.asker(), c.session, c.caller.Address})
 		}
 		c, p := authenticate("POST")
-		require.Equal(t, &problem{code: cloudlicenses.NoLeader}, p)
+		require.Equal(t, &problem{code: core.NoLeader}, p)
 		require.ErrorIs(t, c.err, cluster.ErrNoLeader)
 	})
 }

@@ -7,9 +7,9 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/accounts"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/accounts"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -20,7 +20,7 @@ const (
 
 // accountRoutes returns the routes for a user's own account, and for how an account's users log in.
 func accountRoutes() []route {
-	const own, view, manage = cloudlicenses.ActOwnAccount, cloudlicenses.ActViewSettings, cloudlicenses.ActManageSettings
+	const own, view, manage = core.ActOwnAccount, core.ActViewSettings, core.ActManageSettings
 	return []route{
 		{method: "PATCH", path: "/api/v1/me", name: "preferences", on: forUsers, action: own, handle: (*call).servePreferences},
 		{method: "POST", path: pathFactor, name: "totp_begin", on: forUsers, action: own, handle: (*call).serveBeginFactor},
@@ -94,7 +94,7 @@ func (c *call) proved() bool {
 	}
 	var w fieldErrors
 	w.check((in.Code == "") == (in.Password == ""), "code", "is wanted, or password in its place")
-	w.check(len(in.Password) > cloudlicenses.MaxPasswordBytes, "password", words[cloudlicenses.WhyOtherPassword])
+	w.check(len(in.Password) > core.MaxPasswordBytes, "password", words[core.WhyOtherPassword])
 	if !c.valid(w) || !c.mayProve() {
 		return false
 	}
@@ -103,8 +103,8 @@ func (c *call) proved() bool {
 		c.fail(err)
 		return false
 	}
-	w.check(!ok && in.Code != "", "code", words[cloudlicenses.WhyOtherCode])
-	w.check(!ok && in.Code == "", "password", words[cloudlicenses.WhyOtherPassword])
+	w.check(!ok && in.Code != "", "code", words[core.WhyOtherCode])
+	w.check(!ok && in.Code == "", "password", words[core.WhyOtherPassword])
 	return c.valid(w)
 }
 
@@ -113,7 +113,7 @@ func (c *call) proved() bool {
 func (c *call) mayProve() bool {
 	wait := c.server.proofs.take(c.tenant, c.user.User.ID, time.Now())
 	if wait > 0 {
-		c.refuse(&problem{code: cloudlicenses.RateLimited, detail: "too many attempts; wait", retryIn: wholeSeconds(wait)})
+		c.refuse(&problem{code: core.RateLimited, detail: "too many attempts; wait", retryIn: wholeSeconds(wait)})
 	}
 	return wait <= 0
 }
@@ -130,7 +130,7 @@ func (c *call) serveConfirm() {
 	}
 	var w fieldErrors
 	w.check((in.Password == nil) == (in.Passkey == nil), "password", "is wanted, or passkey in its place")
-	w.check(in.Password != nil && len(*in.Password) > cloudlicenses.MaxPasswordBytes, "password", words[cloudlicenses.WhyOtherPassword])
+	w.check(in.Password != nil && len(*in.Password) > core.MaxPasswordBytes, "password", words[core.WhyOtherPassword])
 	if !c.valid(w) || in.Password != nil && !c.mayProve() {
 		return
 	}
@@ -145,7 +145,7 @@ func (c *call) serveConfirm() {
 	if c.changed(written, err) {
 		c.send(fasthttp.StatusOK, struct {
 			Until *string `json:"confirmed_until"`
-		}{timeText(r.Session.ConfirmedMillis + cloudlicenses.FreshLogin.Milliseconds())})
+		}{timeText(r.Session.ConfirmedMillis + core.FreshLogin.Milliseconds())})
 	}
 }
 
@@ -160,8 +160,8 @@ func (c *call) serveChangePassword() {
 	}
 	var w fieldErrors
 	w.check(in.Old == nil, "old_password", "is missing")
-	w.check(in.Old != nil && len(*in.Old) > cloudlicenses.MaxPasswordBytes, "old_password", words[cloudlicenses.WhyOtherPassword])
-	w.check(in.Password == nil || cloudlicenses.ValidatePassword(string(*in.Password), c.user.User.Email) != nil, "password", cloudlicenses.ErrPassword.Error())
+	w.check(in.Old != nil && len(*in.Old) > core.MaxPasswordBytes, "old_password", words[core.WhyOtherPassword])
+	w.check(in.Password == nil || core.ValidatePassword(string(*in.Password), c.user.User.Email) != nil, "password", core.ErrPassword.Error())
 	if !c.valid(w) || !c.mayProve() {
 		return
 	}

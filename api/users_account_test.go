@@ -16,12 +16,12 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/accounts"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/internal/shardtest"
-	"github.com/cloudlicenses/cloudlicenses/platform"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/accounts"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/shardtest"
 )
 
 // knownBy returns the cookie by which a browser is known after a login.
@@ -40,9 +40,9 @@ func knownBy(t *testing.T, in *reply) header {
 // TestLongestPassword: who has the longest password there may be can use it everywhere.
 func TestLongestPassword(t *testing.T) {
 	p := newPool(t, 1, 0)
-	session := p.newSession(p.newUser("ann", cloudlicenses.RoleOwner))
+	session := p.newSession(p.newUser("ann", core.RoleOwner))
 	longest := fmt.Sprintf("%x%x", sha512.Sum512([]byte("a")), sha512.Sum512([]byte("b")))
-	require.Len(t, longest, cloudlicenses.MaxPasswordBytes)
+	require.Len(t, longest, core.MaxPasswordBytes)
 	change := func(session, old, password string) {
 		p.as(session, "POST", "/api/v1/me/password", fmt.Sprintf(`{"old_password":%q,"password":%q}`, old, password)).wants(t, 200, "")
 	}
@@ -64,12 +64,12 @@ func TestLongestPassword(t *testing.T) {
 // the same address, and the user is told once.
 func TestStrangersLockNobodyOut(t *testing.T) {
 	p := newPool(t, 1, 0)
-	p.newUser("ann", cloudlicenses.RoleOwner)
-	p.newUser("bob", cloudlicenses.RoleOwner)
+	p.newUser("ann", core.RoleOwner)
+	p.newUser("bob", core.RoleOwner)
 	known := knownBy(t, p.login("ann@acme.example", testPassword, "").wants(t, 200, ""))
 	bobs := knownBy(t, p.login("bob@acme.example", testPassword, "", known).wants(t, 200, ""))
 	require.NotEqual(t, strings.Split(known.value, "=")[0], strings.Split(bobs.value, "=")[0], "each user of a browser is known")
-	for range cloudlicenses.LoginFailures {
+	for range core.LoginFailures {
 		p.login("ann@acme.example", "wrong password", "").wants(t, 401, "unauthenticated")
 	}
 	for range 2 {
@@ -80,7 +80,7 @@ func TestStrangersLockNobodyOut(t *testing.T) {
 	p.login("ann@acme.example", testPassword, "", known).wants(t, 200, "")
 	require.Equal(t, []string{"login_locked"}, told(t, p, "ann@acme.example"))
 
-	for range cloudlicenses.LoginFailures {
+	for range core.LoginFailures {
 		p.login("ann@acme.example", "wrong password", "", known).wants(t, 401, "unauthenticated")
 	}
 	p.login("ann@acme.example", testPassword, "", known).wants(t, 429, "login_locked")
@@ -90,7 +90,7 @@ func TestStrangersLockNobodyOut(t *testing.T) {
 // those from before a new password or second factor are strangers.
 func TestKnownBrowsersAreForgotten(t *testing.T) {
 	p := newPool(t, 1, 0)
-	p.newUser("ann", cloudlicenses.RoleOwner)
+	p.newUser("ann", core.RoleOwner)
 	old := p.login("ann@acme.example", testPassword, "").wants(t, 200, "")
 	session := old.text("token")
 	changed := p.as(session, "POST", "/api/v1/me/password", fmt.Sprintf(`{"old_password":%q,"password":"a fresh password"}`, testPassword)).wants(t, 200, "")
@@ -98,13 +98,13 @@ func TestKnownBrowsersAreForgotten(t *testing.T) {
 	code, err := totp.GenerateCode(secret, time.Now())
 	require.NoError(t, err)
 	known := knownBy(t, p.as(session, "POST", "/api/v1/me/totp/confirm", `{"code":"`+code+`"}`).wants(t, 200, ""))
-	for range cloudlicenses.LoginFailures {
+	for range core.LoginFailures {
 		p.login("ann@acme.example", "wrong password", "").wants(t, 401, "unauthenticated")
 	}
 	for _, in := range []*reply{old, changed} {
 		p.login("ann@acme.example", "wrong password", "", knownBy(t, in)).wants(t, 429, "login_locked")
 	}
-	for range cloudlicenses.LoginFailures {
+	for range core.LoginFailures {
 		p.login("ann@acme.example", "wrong password", "", known).wants(t, 401, "unauthenticated")
 	}
 	p.login("ann@acme.example", "wrong password", "", known).wants(t, 429, "login_locked")
@@ -114,11 +114,11 @@ func TestKnownBrowsersAreForgotten(t *testing.T) {
 // is not locked out again in that browser.
 func TestMailedLinkMakesTheBrowserKnown(t *testing.T) {
 	p := newPool(t, 1, 0)
-	p.newUser("ann", cloudlicenses.RoleOwner)
+	p.newUser("ann", core.RoleOwner)
 	p.as("", "POST", "/api/v1/password/reset", `{"email":"ann@acme.example"}`).wants(t, 202, "")
 	token := mailed(t, p.tenant, "mail.reset", "ann@acme.example")["token"]
 	known := knownBy(t, p.as("", "POST", "/api/v1/password", fmt.Sprintf(`{"token":%q,"password":"a fresh password"}`, token)).wants(t, 200, ""))
-	for range cloudlicenses.LoginFailures {
+	for range core.LoginFailures {
 		p.login("ann@acme.example", "wrong password", "").wants(t, 401, "unauthenticated")
 	}
 	p.login("ann@acme.example", "a fresh password", "").wants(t, 429, "login_locked")
@@ -129,7 +129,7 @@ func TestMailedLinkMakesTheBrowserKnown(t *testing.T) {
 // the user's own browsers.
 func TestSessionAloneMakesNoBrowserKnown(t *testing.T) {
 	p := newPool(t, 1, 0)
-	session := p.newSession(p.newUser("ann", cloudlicenses.RoleOwner))
+	session := p.newSession(p.newUser("ann", core.RoleOwner))
 	removed := p.as(session, "DELETE", "/api/v1/me/totp", "").wants(t, 204, "")
 	require.Empty(t, removed.Header.Values("Set-Cookie"))
 }
@@ -137,12 +137,12 @@ func TestSessionAloneMakesNoBrowserKnown(t *testing.T) {
 // TestResetFactorEndsLockOuts: who has lost the second factor has often used up the attempts, too.
 func TestResetFactorEndsLockOuts(t *testing.T) {
 	p := newPool(t, 1, 0)
-	session := p.newSession(p.newUser("ann", cloudlicenses.RoleOwner))
+	session := p.newSession(p.newUser("ann", core.RoleOwner))
 	secret := p.as(session, "POST", "/api/v1/me/totp", "").wants(t, 200, "").text("secret")
 	code, err := totp.GenerateCode(secret, time.Now())
 	require.NoError(t, err)
 	p.as(session, "POST", "/api/v1/me/totp/confirm", `{"code":"`+code+`"}`).wants(t, 200, "")
-	for range cloudlicenses.LoginFailures {
+	for range core.LoginFailures {
 		p.login("ann@acme.example", testPassword, `,"totp":"000000"`).wants(t, 401, "unauthenticated")
 	}
 	p.login("ann@acme.example", testPassword, "").wants(t, 429, "login_locked")
@@ -153,7 +153,7 @@ func TestResetFactorEndsLockOuts(t *testing.T) {
 // TestLoginRulesAreMerged: people who change different rules at once don't undo one another's change.
 func TestLoginRulesAreMerged(t *testing.T) {
 	p := newPool(t, 1, 0)
-	owner := p.newSession(p.newUser("ann", cloudlicenses.RoleOwner))
+	owner := p.newSession(p.newUser("ann", core.RoleOwner))
 	patch := func(body string) *reply { return p.as(owner, "PATCH", "/api/v1/settings/login", body) }
 	for i := range 20 {
 		patch(`{"require_totp":false}`).wants(t, 200, "")
@@ -183,7 +183,7 @@ func told(t *testing.T, p *pool, email string) (events []string) {
 // TestCommonPasswordsAreRefused, by a link and within a session, with words that help.
 func TestCommonPasswordsAreRefused(t *testing.T) {
 	p := newPool(t, 1, 0)
-	session := p.newSession(p.newUser("ann", cloudlicenses.RoleOwner))
+	session := p.newSession(p.newUser("ann", core.RoleOwner))
 	p.as("", "POST", "/api/v1/password/reset", `{"email":"ann@acme.example"}`).wants(t, 202, "")
 	token := mailed(t, p.tenant, "mail.reset", "ann@acme.example")["token"]
 	for _, bad := range []string{"password1234", "ann@acme.example1", string(p.tenant) + "1234"} {
@@ -202,7 +202,7 @@ func TestCommonPasswordsAreRefused(t *testing.T) {
 // TestPasswordWithinASession needs the old one, ends the other sessions and is told by mail.
 func TestPasswordWithinASession(t *testing.T) {
 	p := newPool(t, 1, 0)
-	ann := p.newUser("ann", cloudlicenses.RoleViewer)
+	ann := p.newUser("ann", core.RoleViewer)
 	session, other := p.newSession(ann), p.newSession(ann)
 	change := func(old string) *reply {
 		return p.as(session, "POST", "/api/v1/me/password", fmt.Sprintf(`{"old_password":%q,"password":"a fresh password"}`, old))
@@ -215,7 +215,7 @@ func TestPasswordWithinASession(t *testing.T) {
 	require.Equal(t, []string{"password_changed"}, told(t, p, "ann@acme.example"))
 	p.login("ann@acme.example", testPassword, "").wants(t, 401, "unauthenticated")
 	p.login("ann@acme.example", "a fresh password", "").wants(t, 200, "")
-	for range cloudlicenses.LoginFailures - 2 {
+	for range core.LoginFailures - 2 {
 		change("wrong password").wants(t, 422, "invalid_field")
 	}
 	change("a fresh password").wants(t, 429, "rate_limited")
@@ -224,13 +224,13 @@ func TestPasswordWithinASession(t *testing.T) {
 // TestSessionsAreListed and ended, one by one or all others.
 func TestSessionsAreListed(t *testing.T) {
 	p := newPool(t, 1, 0)
-	p.newUser("ann", cloudlicenses.RoleViewer)
+	p.newUser("ann", core.RoleViewer)
 	const firefox = "Mozilla/5.0 (Windows NT 10.0; Win64; x64; rv:140.0) Gecko/20100101 Firefox/140.0"
 	in := p.login("ann@acme.example", testPassword, "", header{"User-Agent", firefox}).wants(t, 200, "")
 	mine := in.text("token")
 	expires, err := time.Parse(time.RFC3339, in.text("expires_at"))
 	require.NoError(t, err)
-	require.WithinDuration(t, time.Now().Add(cloudlicenses.SessionLife), expires, time.Minute)
+	require.WithinDuration(t, time.Now().Add(core.SessionLife), expires, time.Minute)
 	second := p.login("ann@acme.example", testPassword, "", header{"User-Agent", "curl/8.5.0"}).wants(t, 200, "").text("token")
 	third := p.login("ann@acme.example", testPassword, "").wants(t, 200, "").text("token")
 	list := func() (items []map[string]any) {
@@ -306,7 +306,7 @@ func TestOwnershipNeedsConfirmation(t *testing.T) {
 		return s.ask(session, "POST", "/api/v1/users", fmt.Sprintf(`{"email":"%s@acme.example","name":"N","role":%q}`, name, role))
 	}
 	bob := "/api/v1/users/" + invite("bob", "owner").wants(t, 201, "").text("id")
-	s.ahead.Add(int64(cloudlicenses.FreshLogin))
+	s.ahead.Add(int64(core.FreshLogin))
 
 	require.Equal(t, "/api/v1/me/confirm", invite("eve", "owner").wants(t, 401, "unauthenticated").text("remedy"))
 	invite("eve", "viewer").wants(t, 201, "")
@@ -320,7 +320,7 @@ func TestOwnershipNeedsConfirmation(t *testing.T) {
 	s.ask(session, "POST", "/api/v1/me/confirm", `{"password":"`+testPassword+`"}`).wants(t, 200, "")
 	s.ask(session, "DELETE", bob, "").wants(t, 204, "")
 	s.ask(session, "POST", "/api/v1/me/totp", "").wants(t, 200, "")
-	s.ahead.Add(int64(cloudlicenses.FreshLogin))
+	s.ahead.Add(int64(core.FreshLogin))
 	s.ask(session, "POST", "/api/v1/deletion", `{"tenant_id":"acme"}`).wants(t, 401, "unauthenticated")
 	s.ask(s.logIn(), "POST", "/api/v1/deletion", `{"tenant_id":"acme"}`).wants(t, 202, "")
 }
@@ -329,7 +329,7 @@ func TestOwnershipNeedsConfirmation(t *testing.T) {
 func TestNoConfirmationDuringUpgrade(t *testing.T) {
 	s := newServed(t, fsm.FirstFormat)
 	session := s.logIn()
-	s.ahead.Add(int64(cloudlicenses.FreshLogin))
+	s.ahead.Add(int64(core.FreshLogin))
 	s.ask(session, "POST", "/api/v1/users", `{"email":"bob@acme.example","name":"N","role":"owner"}`).wants(t, 201, "")
 	s.ask(session, "POST", "/api/v1/deletion", `{"tenant_id":"acme"}`).wants(t, 202, "")
 }
@@ -337,8 +337,8 @@ func TestNoConfirmationDuringUpgrade(t *testing.T) {
 // TestSecondFactorDemanded: without one, a new session can only set it up.
 func TestSecondFactorDemanded(t *testing.T) {
 	p := newPool(t, 1, 0)
-	owner := p.newSession(p.newUser("ann", cloudlicenses.RoleOwner))
-	bob := p.newUser("bob", cloudlicenses.RoleViewer)
+	owner := p.newSession(p.newUser("ann", core.RoleOwner))
+	bob := p.newUser("bob", core.RoleViewer)
 	before := p.newSession(bob)
 	require.JSONEq(t, `{"session_minutes":720,"idle_minutes":30,"require_totp":false}`, string(p.as(owner, "GET", "/api/v1/settings/login", "").wants(t, 200, "").raw))
 	for _, bad := range []string{
@@ -365,7 +365,7 @@ func TestSecondFactorDemanded(t *testing.T) {
 // TestOperatorResetsAFactor of a sole owner who has lost it.
 func TestOperatorResetsAFactor(t *testing.T) {
 	p := newPool(t, 1, 0)
-	ann := p.newSession(p.newUser("ann", cloudlicenses.RoleOwner))
+	ann := p.newSession(p.newUser("ann", core.RoleOwner))
 	secret := p.as(ann, "POST", "/api/v1/me/totp", "").wants(t, 200, "").text("secret")
 	code, err := totp.GenerateCode(secret, time.Now())
 	require.NoError(t, err)
@@ -388,9 +388,9 @@ func TestOperatorResetsAFactor(t *testing.T) {
 // TestProofsWithinASession: a wrong body costs no attempt, and once the attempts are used up nothing is compared.
 func TestProofsWithinASession(t *testing.T) {
 	node, p := newProbe(t), newPool(t, 1, 0)
-	user := p.newUser("ann", cloudlicenses.RoleOwner)
+	user := p.newUser("ann", core.RoleOwner)
 	session := p.newSession(user)
-	for range cloudlicenses.LoginFailures {
+	for range core.LoginFailures {
 		node.server.proofs.take(p.tenant, user.ID, time.Now())
 	}
 	for request, wrong := range map[string]string{
@@ -400,7 +400,7 @@ func TestProofsWithinASession(t *testing.T) {
 	} {
 		path, text, _ := strings.Cut(expanded(t, request), " ")
 		if r := node.ask(p.host(), session, "POST", "/api/v1/me/"+path, text); wrong == "" {
-			r.waitsAbout(t, cloudlicenses.LoginWindow)
+			r.waitsAbout(t, core.LoginWindow)
 		} else {
 			require.Equal(t, []string{wrong}, errorPointers(r.wants(t, 422, "invalid_field")))
 		}

@@ -6,12 +6,12 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/accounts"
 	"github.com/cloudlicenses/cloudlicenses/api/body"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/accounts"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -24,24 +24,24 @@ type shownLogin struct {
 
 // shownMe describes the caller: a user or, on the vendors' host, possibly a key.
 type shownMe struct {
-	TenantID  cloudlicenses.TenantID `json:"tenant_id,omitempty"`
-	VendorID  cloudlicenses.VendorID `json:"vendor_id,omitempty"`
-	ExpiresAt *string                `json:"expires_at"` // of the session or key
-	Status    string                 `json:"tenant_status,omitempty"`
-	NeedsTOTP bool                   `json:"totp_required,omitempty"`
-	User      *shownUser             `json:"user,omitempty"`
-	KeyID     cloudlicenses.KeyID    `json:"key_id,omitempty"`
-	AppName   string                 `json:"app_name,omitempty"`
-	Company   string                 `json:"company_name"` // or the vendor's name
-	Role      cloudlicenses.Role     `json:"role,omitempty"`
-	May       []string               `json:"permissions"`        // actions that the role or key allows
-	Branding  *shownBranding         `json:"branding,omitempty"` // if the vendor has set any
+	TenantID  core.TenantID  `json:"tenant_id,omitempty"`
+	VendorID  core.VendorID  `json:"vendor_id,omitempty"`
+	ExpiresAt *string        `json:"expires_at"` // of the session or key
+	Status    string         `json:"tenant_status,omitempty"`
+	NeedsTOTP bool           `json:"totp_required,omitempty"`
+	User      *shownUser     `json:"user,omitempty"`
+	KeyID     core.KeyID     `json:"key_id,omitempty"`
+	AppName   string         `json:"app_name,omitempty"`
+	Company   string         `json:"company_name"` // or the vendor's name
+	Role      core.Role      `json:"role,omitempty"`
+	May       []string       `json:"permissions"`        // actions that the role or key allows
+	Branding  *shownBranding `json:"branding,omitempty"` // if the vendor has set any
 }
 
 // permissions lists the permitted actions, so that pages offer no others.
-func permissions(may func(cloudlicenses.Action) bool) []string {
-	names := make([]string, 0, len(cloudlicenses.Actions))
-	for _, action := range cloudlicenses.Actions {
+func permissions(may func(core.Action) bool) []string {
+	names := make([]string, 0, len(core.Actions))
+	for _, action := range core.Actions {
 		if may(action) {
 			names = append(names, action.String())
 		}
@@ -54,12 +54,12 @@ func companyOf(t *directory.Tenant) string { return cmp.Or(t.Company, string(t.I
 
 // shownLoginWays is what a login page needs to know, limited to what strangers may see.
 type shownLoginWays struct {
-	TenantID cloudlicenses.TenantID `json:"tenant_id,omitempty"`
-	VendorID cloudlicenses.VendorID `json:"vendor_id,omitempty"` // of a white-label host
-	Company  string                 `json:"company_name,omitempty"`
-	Password bool                   `json:"password"`
-	SSO      *shownSSOWay           `json:"sso"`                // null: none
-	Branding *shownBranding         `json:"branding,omitempty"` // of a white-label host
+	TenantID core.TenantID  `json:"tenant_id,omitempty"`
+	VendorID core.VendorID  `json:"vendor_id,omitempty"` // of a white-label host
+	Company  string         `json:"company_name,omitempty"`
+	Password bool           `json:"password"`
+	SSO      *shownSSOWay   `json:"sso"`                // null: none
+	Branding *shownBranding `json:"branding,omitempty"` // of a white-label host
 }
 
 type shownSSOWay struct {
@@ -117,7 +117,7 @@ func (c *call) serveLogin() {
 	c.whose(&w, in.VendorID)
 	email := w.email(in.Email)
 	w.check(in.Password == nil, "password", "is missing")
-	w.check(in.Password != nil && len(*in.Password) > cloudlicenses.MaxPasswordBytes, "password", invalidPassword)
+	w.check(in.Password != nil && len(*in.Password) > core.MaxPasswordBytes, "password", invalidPassword)
 	w.check(len(in.TOTP) > 16, "totp", "must be a code of six digits")
 	if !c.valid(w) {
 		return
@@ -126,7 +126,7 @@ func (c *call) serveLogin() {
 		Email: email, Password: string(*in.Password), Code: in.TOTP,
 		Address: c.address(), Browser: c.browser(), Known: string(c.ctx.Request.Header.Cookie(c.knownCookie(email))),
 	})
-	if opened.UserResult != nil && opened.Code != cloudlicenses.OK {
+	if opened.UserResult != nil && opened.Code != core.OK {
 		if written.Applied != "" {
 			c.written(written)
 		}
@@ -137,7 +137,7 @@ func (c *call) serveLogin() {
 		return
 	}
 	c.opened(&opened)
-	c.setCookie(c.knownCookie(email), opened.Known, cloudlicenses.KnownBrowserLife)
+	c.setCookie(c.knownCookie(email), opened.Known, core.KnownBrowserLife)
 	c.send(fasthttp.StatusOK, shownLogin{Token: opened.Token, ExpiresAt: timeText(opened.Session.ExpiresMillis), User: showUser(&opened.User)})
 }
 
@@ -146,14 +146,14 @@ func (c *call) serveLogin() {
 func refusedLogin(r *license.UserResult) *problem {
 	p := &problem{code: r.Code}
 	switch {
-	case r.Code == cloudlicenses.LoginLocked:
+	case r.Code == core.LoginLocked:
 		p.detail, p.retryIn = "too many attempts failed: wait, or ask for a new password", secondsUntil(r.LockedMillis)
-	case r.Code == cloudlicenses.Unauthenticated && r.NeedsSSO:
+	case r.Code == core.Unauthenticated && r.NeedsSSO:
 		p.detail = "passwords are turned off: log in by GET " + pathSSOLogin
-	case r.Code == cloudlicenses.Unauthenticated && r.NeedsCode:
+	case r.Code == core.Unauthenticated && r.NeedsCode:
 		p.detail = "the account has a second factor: send its code as totp"
 		p.invalid = []body.FieldError{{Pointer: "/totp", Detail: "is missing"}}
-	case r.Code == cloudlicenses.Unauthenticated:
+	case r.Code == core.Unauthenticated:
 		p.detail = "e-mail address, password or code is wrong"
 	}
 	return p
@@ -180,7 +180,7 @@ func (c *call) servePassword() {
 	var w fieldErrors
 	c.whose(&w, in.VendorID)
 	w.check(in.Token == nil || !secrets.IsOneTimeToken(*in.Token), "token", "is not valid, or no longer valid")
-	w.check(in.Password == nil || cloudlicenses.ValidatePassword(string(*in.Password), "") != nil, "password", cloudlicenses.ErrPassword.Error())
+	w.check(in.Password == nil || core.ValidatePassword(string(*in.Password), "") != nil, "password", core.ErrPassword.Error())
 	if !c.valid(w) {
 		return
 	}

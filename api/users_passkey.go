@@ -6,16 +6,16 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/accounts"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/accounts"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
 // passkeyRoutes returns the routes for passkeys: for log-ins, and those of a user's own account. What
 // browsers get and send is as in Web Authentication Level 3, 5.1.8–5.1.10.
 func passkeyRoutes() []route {
-	const own = cloudlicenses.ActOwnAccount
+	const own = core.ActOwnAccount
 	return []route{
 		{method: "POST", path: "/api/v1/login/passkey/options", name: "passkey_ask", on: onTenantOpen, handle: (*call).serveAskPasskey},
 		{method: "POST", path: "/api/v1/login/passkey", name: "passkey_login", on: onTenantOpen, handle: (*call).servePasskeyLogin},
@@ -110,7 +110,7 @@ func (c *call) serveAddPasskey() {
 		return
 	}
 	var w fieldErrors
-	w.check(in.Name == nil || cloudlicenses.ValidatePersonName(*in.Name) != nil, "name", cloudlicenses.ErrPersonName.Error())
+	w.check(in.Name == nil || core.ValidatePersonName(*in.Name) != nil, "name", core.ErrPersonName.Error())
 	w.check(in.Passkey == nil, "passkey", "is missing")
 	if !c.valid(w) {
 		return
@@ -130,7 +130,7 @@ func (c *call) serveAddPasskey() {
 			return
 		}
 	}
-	c.refuse(&problem{code: cloudlicenses.NotFound, detail: words[cloudlicenses.WhyPasskeyMissing]}) // removed meanwhile
+	c.refuse(&problem{code: core.NotFound, detail: words[core.WhyPasskeyMissing]}) // removed meanwhile
 }
 
 // serveRemovePasskey handles DELETE /api/v1/me/passkeys/{id}.

@@ -9,9 +9,9 @@ import (
 	"github.com/descope/virtualwebauthn"
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/accounts"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/accounts"
 )
 
 // asks sends a request to one host, with a session or none.
@@ -80,7 +80,7 @@ const pathPasskeyLogin = "/api/v1/login/passkey"
 // TestPasskeyLogin: a passkey opens a session without a password, where a second factor is demanded, too.
 func TestPasskeyLogin(t *testing.T) {
 	p := newPool(t, 1, 0)
-	owner := p.newSession(p.newUser("ann", cloudlicenses.RoleOwner))
+	owner := p.newSession(p.newUser("ann", core.RoleOwner))
 	a := makePasskey(t, p.asks, p.host(), owner)
 	p.as(owner, "PATCH", "/api/v1/settings/login", `{"require_totp":true}`).wants(t, 200, "")
 
@@ -112,7 +112,7 @@ func TestPasskeyLogin(t *testing.T) {
 // TestPasskeyAnswersRefused: an answer opens one session, if it is what the host has asked for.
 func TestPasskeyAnswersRefused(t *testing.T) {
 	p, other := newPool(t, 1, 0), newPool(t, 1, 0)
-	session := p.newSession(p.newUser("ann", cloudlicenses.RoleOwner))
+	session := p.newSession(p.newUser("ann", core.RoleOwner))
 	a := makePasskey(t, p.asks, p.host(), session)
 	refused := func(body string) {
 		t.Helper()
@@ -160,7 +160,7 @@ func TestPasskeyAnswersRefused(t *testing.T) {
 // TestNewPasskeysRefused: a passkey belongs to the user and the host that it was made for.
 func TestNewPasskeysRefused(t *testing.T) {
 	p := newPool(t, 1, 0)
-	ann, bob := p.newSession(p.newUser("ann", cloudlicenses.RoleOwner)), p.newSession(p.newUser("bob", cloudlicenses.RoleViewer))
+	ann, bob := p.newSession(p.newUser("ann", core.RoleOwner)), p.newSession(p.newUser("bob", core.RoleViewer))
 	a := makePasskey(t, p.asks, p.host(), ann)
 	add := func(session, body string) *reply { return p.as(session, "POST", "/api/v1/me/passkeys", body) }
 	add(bob, a.create(p.asks, bob, "The same")).wants(t, 409, "already_exists")
@@ -181,7 +181,7 @@ func TestNewPasskeysRefused(t *testing.T) {
 	p.as(ann, "DELETE", "/api/v1/me/passkeys/"+id, "").wants(t, 204, "")
 	add(ann, body).wants(t, 422, "invalid_field") // it was removed, and does not come back
 
-	for i := range cloudlicenses.MaxPasskeys - 1 {
+	for i := range core.MaxPasskeys - 1 {
 		fresh.key = newPasskey()
 		name := fmt.Sprint("Stick ", i)
 		require.Equal(t, name, add(ann, fresh.create(p.asks, ann, name)).wants(t, 201, "").text("name"))
@@ -204,11 +204,11 @@ func TestPasskeysInTime(t *testing.T) {
 		return strings.Count(string(s.ask(session, "GET", "/api/v1/audit?consistency=linearizable", "").wants(t, 200, "").raw), `"login.passkey"`)
 	}
 	late, logins := a.answer(a.challenge(s.ask)), logged()
-	s.ahead.Add(int64(cloudlicenses.PasskeyLife))
+	s.ahead.Add(int64(core.PasskeyLife))
 	s.ask("", "POST", pathPasskeyLogin, late).wants(t, 401, "unauthenticated")
 	require.Equal(t, logins, logged(), "nobody fills the audit log with late answers")
 
-	s.ahead.Add(int64(cloudlicenses.FreshLogin))
+	s.ahead.Add(int64(core.FreshLogin))
 	require.Equal(t, "/api/v1/me/confirm", s.ask(session, "POST", "/api/v1/me/passkeys/options", "").wants(t, 401, "unauthenticated").text("remedy"))
 	require.Equal(t, "/api/v1/me/confirm", s.ask(session, "DELETE", "/api/v1/me/passkeys/"+a.id, "").wants(t, 401, "unauthenticated").text("remedy"))
 	s.ask(session, "POST", "/api/v1/me/confirm", `{}`).wants(t, 422, "invalid_field")
@@ -221,7 +221,7 @@ func TestPasskeysInTime(t *testing.T) {
 // administrator resets as lost removes them.
 func TestPasskeysAfterResets(t *testing.T) {
 	p := newPool(t, 1, 0)
-	ann, bob := p.newSession(p.newUser("ann", cloudlicenses.RoleOwner)), p.newUser("bob", cloudlicenses.RoleViewer)
+	ann, bob := p.newSession(p.newUser("ann", core.RoleOwner)), p.newUser("bob", core.RoleViewer)
 	a := makePasskey(t, p.asks, p.host(), p.newSession(bob))
 	p.as("", "POST", "/api/v1/password/reset", `{"email":"bob@acme.example"}`).wants(t, 202, "")
 	token := mailed(t, p.tenant, "mail.reset", "bob@acme.example")["token"]
@@ -246,9 +246,9 @@ func TestPasskeysAfterResets(t *testing.T) {
 // TestPasskeyWhereSSOIsEnforced: the same people may use it as may use passwords.
 func TestPasskeyWhereSSOIsEnforced(t *testing.T) {
 	p := newPool(t, 1, 0)
-	ann := p.newSession(p.newUser("ann", cloudlicenses.RoleOwner))
+	ann := p.newSession(p.newUser("ann", core.RoleOwner))
 	owner := makePasskey(t, p.asks, p.host(), ann)
-	viewer := makePasskey(t, p.asks, p.host(), p.newSession(p.newUser("bob", cloudlicenses.RoleViewer)))
+	viewer := makePasskey(t, p.asks, p.host(), p.newSession(p.newUser("bob", core.RoleViewer)))
 	p.as(ann, "PUT", "/api/v1/sso", newIssuer(t).settings(`,"enforce":true`)).wants(t, 200, "")
 	p.as("", "POST", pathPasskeyLogin, owner.answer(owner.challenge(p.asks))).wants(t, 200, "")
 	require.Contains(t, p.as("", "POST", pathPasskeyLogin, viewer.answer(viewer.challenge(p.asks))).wants(t, 401, "unauthenticated").text("detail"), pathSSOLogin)
@@ -264,10 +264,10 @@ func TestVendorsPasskeys(t *testing.T) {
 	branded := func(token, method, path, body string) *reply {
 		return send(t, live.edge, label, method, path, body, header{"Authorization", "Bearer " + token})
 	}
-	session := v.newSession(v.newUser("ann", cloudlicenses.RoleOwner))
-	other.newUser("ann", cloudlicenses.RoleOwner)
+	session := v.newSession(v.newUser("ann", core.RoleOwner))
+	other.newUser("ann", core.RoleOwner)
 	a := makePasskey(t, ask, vendorsHost, session)
-	of := func(id cloudlicenses.VendorID, body string) string {
+	of := func(id core.VendorID, body string) string {
 		return fmt.Sprintf(`{"vendor_id":%q,%s`, id, body[1:])
 	}
 	ask("", "POST", pathPasskeyLogin, a.answer(a.challenge(ask))).wants(t, 422, "invalid_field")
@@ -292,8 +292,8 @@ func (p *pool) ssoViewer(t *testing.T, i *issuer) string {
 // owner. A passkey added then must not open the account once its user is one.
 func TestPasskeysOfNewOwners(t *testing.T) {
 	p, i := newPool(t, 1, 0), newIssuer(t)
-	ann, admin := p.newSession(p.newUser("ann", cloudlicenses.RoleOwner)), p.newSession(p.newUser("mal", cloudlicenses.RoleAdmin))
-	bob := "/api/v1/users/" + string(p.newUser("bob", cloudlicenses.RoleViewer).ID)
+	ann, admin := p.newSession(p.newUser("ann", core.RoleOwner)), p.newSession(p.newUser("mal", core.RoleAdmin))
+	bob := "/api/v1/users/" + string(p.newUser("bob", core.RoleViewer).ID)
 	p.as(admin, "PUT", "/api/v1/sso", i.settings("")).wants(t, 200, "")
 	a := makePasskey(t, p.asks, p.host(), p.ssoViewer(t, i))
 	p.as(admin, "DELETE", "/api/v1/sso", "").wants(t, 204, "")
@@ -305,7 +305,7 @@ func TestPasskeysOfNewOwners(t *testing.T) {
 // TestPasskeyWithoutPassword: it works again after its user was disabled for a while.
 func TestPasskeyWithoutPassword(t *testing.T) {
 	p, i := newPool(t, 1, 0), newIssuer(t)
-	ann := p.newSession(p.newUser("ann", cloudlicenses.RoleOwner))
+	ann := p.newSession(p.newUser("ann", core.RoleOwner))
 	p.as(ann, "PUT", "/api/v1/sso", i.settings(`,"default_role":"viewer"`)).wants(t, 200, "")
 	session := p.ssoViewer(t, i)
 	a := makePasskey(t, p.asks, p.host(), session)
@@ -319,24 +319,24 @@ func TestPasskeyWithoutPassword(t *testing.T) {
 // TestRefusedPasskeysInAudit: nobody fills the audit log with refusals.
 func TestRefusedPasskeysInAudit(t *testing.T) {
 	p := newPool(t, 1, 0)
-	ann, bob := p.newSession(p.newUser("ann", cloudlicenses.RoleOwner)), p.newUser("bob", cloudlicenses.RoleViewer)
+	ann, bob := p.newSession(p.newUser("ann", core.RoleOwner)), p.newUser("bob", core.RoleViewer)
 	a := makePasskey(t, p.asks, p.host(), p.newSession(bob))
 	p.as(ann, "PATCH", "/api/v1/users/"+string(bob.ID), `{"status":"disabled"}`).wants(t, 200, "")
-	for range cloudlicenses.MaxSSOLogins - 1 { // adding the passkey was the first answer
+	for range core.MaxSSOLogins - 1 { // adding the passkey was the first answer
 		p.as("", "POST", pathPasskeyLogin, a.answer(a.challenge(p.asks))).wants(t, 401, "unauthenticated")
 	}
 	for range 3 {
 		p.as("", "POST", pathPasskeyLogin, a.answer(a.challenge(p.asks))).wants(t, 429, "rate_limited")
 	}
 	raw := string(p.as(ann, "GET", "/api/v1/audit?consistency=linearizable&order=desc&limit=100", "").wants(t, 200, "").raw)
-	require.Equal(t, cloudlicenses.MaxSSOLogins-1, strings.Count(raw, `"action":"login.passkey"`))
+	require.Equal(t, core.MaxSSOLogins-1, strings.Count(raw, `"action":"login.passkey"`))
 }
 
 // TestInvitedAgainAsOwner: who logged in before an invitation as an owner gets no owner's session by it,
 // nor by a passkey.
 func TestInvitedAgainAsOwner(t *testing.T) {
 	p, i := newPool(t, 1, 0), newIssuer(t)
-	ann, admin := p.newSession(p.newUser("ann", cloudlicenses.RoleOwner)), p.newSession(p.newUser("mal", cloudlicenses.RoleAdmin))
+	ann, admin := p.newSession(p.newUser("ann", core.RoleOwner)), p.newSession(p.newUser("mal", core.RoleAdmin))
 	p.as(admin, "PUT", "/api/v1/sso", i.settings(`,"default_role":"viewer"`)).wants(t, 200, "")
 	session := p.ssoViewer(t, i)
 	bob := "/api/v1/users/" + p.as(session, "GET", "/api/v1/me", "").wants(t, 200, "").body["user"].(map[string]any)["id"].(string)

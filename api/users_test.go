@@ -14,12 +14,12 @@ import (
 	"github.com/pquerna/otp/totp"
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/accounts"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/internal/shardtest"
-	"github.com/cloudlicenses/cloudlicenses/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/accounts"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/shardtest"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -31,7 +31,7 @@ func (p *pool) login(email, password, more string, headers ...header) *reply {
 }
 
 // mailed returns the latest mail of a kind to an address.
-func mailed(t *testing.T, tenant cloudlicenses.TenantID, kind, email string) map[string]string {
+func mailed(t *testing.T, tenant core.TenantID, kind, email string) map[string]string {
 	t.Helper()
 	var found map[string]string
 	for _, o := range outgoing(t) {
@@ -48,7 +48,7 @@ func mailed(t *testing.T, tenant cloudlicenses.TenantID, kind, email string) map
 // is promoted, disabled and removed.
 func TestUserStory(t *testing.T) {
 	p := newPool(t, 5, 0)
-	owner := p.newUser("ann", cloudlicenses.RoleOwner)
+	owner := p.newUser("ann", core.RoleOwner)
 	in := p.login(" ANN@acme.example", testPassword, "").wants(t, 200, "")
 	session := in.text("token")
 	cookie := in.Header.Get("Set-Cookie")
@@ -125,7 +125,7 @@ func TestUserStory(t *testing.T) {
 // request reveals nothing.
 func TestReset(t *testing.T) {
 	p := newPool(t, 1, 0)
-	session := p.newSession(p.newUser("ann", cloudlicenses.RoleOwner))
+	session := p.newSession(p.newUser("ann", core.RoleOwner))
 	ask := func(email string) *reply {
 		return p.as("", "POST", "/api/v1/password/reset", fmt.Sprintf(`{"email":%q}`, email)).wants(t, 202, "")
 	}
@@ -147,11 +147,11 @@ func TestReset(t *testing.T) {
 // the lockout.
 func TestLoginTellsNothing(t *testing.T) {
 	p := newPool(t, 1, 0)
-	p.newUser("ann", cloudlicenses.RoleOwner)
-	for i := range cloudlicenses.LoginFailures + 1 {
+	p.newUser("ann", core.RoleOwner)
+	for i := range core.LoginFailures + 1 {
 		known := p.login("ann@acme.example", "wrong password", "")
 		nobody := p.login("eve@acme.example", "wrong password", "")
-		if i < cloudlicenses.LoginFailures {
+		if i < core.LoginFailures {
 			known.wants(t, 401, "unauthenticated")
 		} else {
 			known.wants(t, 429, "login_locked")
@@ -167,7 +167,7 @@ func TestLoginTellsNothing(t *testing.T) {
 
 func TestLoginBodies(t *testing.T) {
 	p := newPool(t, 1, 0)
-	p.newUser("ann", cloudlicenses.RoleOwner)
+	p.newUser("ann", core.RoleOwner)
 	for body, status := range map[string]int{
 		``: 400, `{`: 400, `[]`: 422, `{"email":"a@b","password":"p","x":1}`: 400, `{"email":"a@b","email":"a@b","password":"p"}`: 400,
 		`{"email":"a@b"}`: 422, `{"password":"p"}`: 422, `{"email":"nonsense","password":"p"}`: 422, `{"email":1,"password":"p"}`: 422,
@@ -186,7 +186,7 @@ func TestLoginBodies(t *testing.T) {
 
 func TestSecondFactor(t *testing.T) {
 	p := newPool(t, 1, 0)
-	session := p.newSession(p.newUser("ann", cloudlicenses.RoleOwner))
+	session := p.newSession(p.newUser("ann", core.RoleOwner))
 	begun := p.as(session, "POST", "/api/v1/me/totp", "").wants(t, 200, "")
 	require.True(t, strings.HasPrefix(begun.text("otpauth_url"), "otpauth://totp/"))
 	code := func(at time.Time) string {
@@ -208,8 +208,8 @@ func TestSecondFactor(t *testing.T) {
 	p.login("ann@acme.example", testPassword, `,"totp":"`+next+`"`).wants(t, 401, "unauthenticated")
 	// A lost second factor can be reset by another user who may manage that role.
 	ann := p.as(session, "GET", "/api/v1/me", "").wants(t, 200, "").body["user"].(map[string]any)["id"].(string)
-	admin := p.newSession(p.newUser("adam", cloudlicenses.RoleAdmin))
-	other := p.newSession(p.newUser("olga", cloudlicenses.RoleOwner))
+	admin := p.newSession(p.newUser("adam", core.RoleAdmin))
+	other := p.newSession(p.newUser("olga", core.RoleOwner))
 	p.as(session, "PATCH", "/api/v1/users/"+ann, `{"totp":false}`).wants(t, 422, "invalid_field")
 	p.as(other, "PATCH", "/api/v1/users/"+ann, `{"totp":true}`).wants(t, 422, "invalid_field")
 	p.as(admin, "PATCH", "/api/v1/users/"+ann, `{"totp":false}`).wants(t, 403, "forbidden_role")
@@ -240,7 +240,7 @@ func TestSecondFactor(t *testing.T) {
 // TestInvitedAnew: a user who is removed and immediately invited again gets no second mail.
 func TestInvitedAnew(t *testing.T) {
 	p := newPool(t, 1, 0)
-	owner := p.newSession(p.newUser("owner", cloudlicenses.RoleOwner))
+	owner := p.newSession(p.newUser("owner", core.RoleOwner))
 	const victim = `{"email":"victim@loop.example","name":"V","role":"viewer"}`
 	id := p.as(owner, "POST", "/api/v1/users", victim).wants(t, 201, "").text("id")
 	p.as(owner, "DELETE", "/api/v1/users/"+id, "").wants(t, 204, "")
@@ -249,10 +249,10 @@ func TestInvitedAnew(t *testing.T) {
 
 func TestChangesOfAUser(t *testing.T) {
 	node, p := newProbe(t), newPool(t, 1, 0)
-	session, bob := p.admin(), p.newUser("bob", cloudlicenses.RoleViewer).ID
+	session, bob := p.admin(), p.newUser("bob", core.RoleViewer).ID
 	by := license.By{Session: secrets.HashToken(session), Address: "192.0.2.7"}
 	for text, want := range map[string]license.UpdateUser{
-		`{"name":"Bob","role":"admin"}`: {Name: "Bob", Role: cloudlicenses.RoleAdmin}, `{"status":"active"}`: {Status: cloudlicenses.UserActive},
+		`{"name":"Bob","role":"admin"}`: {Name: "Bob", Role: core.RoleAdmin}, `{"status":"active"}`: {Status: core.UserActive},
 		`{"totp":false}`: {DropFactor: true}, `{"sso":false}`: {DropIdentity: true},
 	} {
 		node.ask(p.host(), session, "PATCH", "/api/v1/users/"+string(bob), text).wants(t, 200, "")
@@ -269,7 +269,7 @@ func TestChangesOfAUser(t *testing.T) {
 // TestLoginRemembersWhereItCameFrom, and the browser is known for 400 days.
 func TestLoginRemembersWhereItCameFrom(t *testing.T) {
 	node, p := newProbe(t), newPool(t, 1, 0)
-	p.newUser("ann", cloudlicenses.RoleOwner)
+	p.newUser("ann", core.RoleOwner)
 	const agent = "Mozilla/5.0 (X11; Linux x86_64; rv:130.0) Gecko/20100101 Firefox/130.0"
 	in := node.ask(p.host(), "", "POST", "/api/v1/login", fmt.Sprintf(`{"email":"ann@acme.example","password":%q}`, testPassword), header{"User-Agent", agent}).wants(t, 200, "")
 	require.Regexp(t, `^cloudlicenses=`+regexp.QuoteMeta(in.text("token"))+`; max-age=43200; path=/; HttpOnly; SameSite=Lax\ncloudlicenses-known-[0-9a-f]{12}=[^;]+; max-age=34560000;`,
@@ -297,7 +297,7 @@ func TestCompanyWithoutANameHasItsID(t *testing.T) {
 
 func TestLoginsFailWithTheCluster(t *testing.T) {
 	node, p := newProbe(t), newPool(t, 1, 0)
-	p.newUser("ann", cloudlicenses.RoleOwner)
+	p.newUser("ann", core.RoleOwner)
 	login := userRow{always("/api/v1/login"), always(fmt.Sprintf(`{"email":"ann@acme.example","password":%q}`, testPassword)), 200}
 	require.Empty(t, failSteps(t, node, &routeCall{p.host(), "POST", "", always(""), login}))
 

@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // TestUmlautsInAddresses: whoever has an address at a domain with umlauts is invited, logs in and is
@@ -14,7 +14,7 @@ import (
 func TestUmlautsInAddresses(t *testing.T) {
 	const typed, sent = "Info@müller-bau.example", "info@xn--mller-bau-q9a.example"
 	p, i := newPool(t, 1, 0), newIssuer(t)
-	owner := p.newSession(p.newUser("ann", cloudlicenses.RoleOwner))
+	owner := p.newSession(p.newUser("ann", core.RoleOwner))
 	invited := p.as(owner, "POST", "/api/v1/users", `{"email":"`+typed+`","name":"Jörg Müller","role":"viewer"}`).wants(t, 201, "")
 	require.Equal(t, sent, invited.text("email"))
 

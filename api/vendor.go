@@ -5,8 +5,8 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/platform"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -14,7 +14,7 @@ import (
 func vendorRoutes() []route {
 	return append(slices.Concat(vendorUserRoutes(), vendorSignUpRoutes(onVendorsOpen), vendorSignUpRoutes(onApex),
 		vendorKeyRoutes(), vendorSettingsRoutes(), vendorProductRoutes(), vendorWebhookRoutes(), salesRoutes()),
-		route{method: "GET", path: "/api/v1/me", name: "vendor_me", on: onVendors, action: cloudlicenses.ActOwnAccount, handle: (*call).serveVendorMe},
+		route{method: "GET", path: "/api/v1/me", name: "vendor_me", on: onVendors, action: core.ActOwnAccount, handle: (*call).serveVendorMe},
 	)
 }
 
@@ -58,7 +58,7 @@ func (c *call) serveVendorMe() {
 		return
 	}
 	c.fresh(&fresh)
-	me := shownMe{VendorID: c.vendor, Company: vendor.Name, May: permissions(cloudlicenses.VendorKeyMay), Branding: brandingOf(&vendor)}
+	me := shownMe{VendorID: c.vendor, Company: vendor.Name, May: permissions(core.VendorKeyMay), Branding: brandingOf(&vendor)}
 	if c.user != nil {
 		me.Role, me.May = c.user.User.Role, permissions(c.user.User.Role.May)
 		user := showUser(&c.user.User)

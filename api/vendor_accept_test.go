@@ -6,8 +6,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // newStranger signs up a vendor by itself, as anybody can.
@@ -17,7 +17,7 @@ func newStranger(t *testing.T) (*pool, string) {
 	name, token := recordOf(t, vendorDo(t, "", "POST", "/api/v1/vendors/register", vendorSignUp(id)).wants(t, 201, ""))
 	require.NoError(t, live.dns.Set(name, "cloudlicenses-verify="+token))
 	vendorDo(t, "", "POST", "/api/v1/vendors/verify", vendorVerification(id, token)).wants(t, 200, "")
-	p := &pool{t: t, tenant: cloudlicenses.VendorID(id).Account()}
+	p := &pool{t: t, tenant: core.VendorID(id).Account()}
 	p.key = p.admin()
 	return p, id
 }
@@ -37,7 +37,7 @@ func (p *pool) linked(admin, vendor string) map[string]any {
 // nor charge for it, nor take a place in its plan, until the tenant accepts it.
 func TestStrangersLicensesWait(t *testing.T) {
 	_, tenant, _ := licensed(t, "/product/id", `"canoe"`)
-	user := tenant.newUser("admin", cloudlicenses.RoleAdmin)
+	user := tenant.newUser("admin", core.RoleAdmin)
 	admin := tenant.newSession(user)
 	stranger, id := newStranger(t)
 	checkout := func() *reply { return tenant.post(pathCheckout, `{"product_id":"canoe","user":"u"}`) }

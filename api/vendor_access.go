@@ -3,10 +3,10 @@ package api
 import (
 	"errors"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/accounts"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/accounts"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -18,17 +18,17 @@ const headerVendorID = "X-Vendor-Id"
 
 var (
 	problemNoVendorKey = &problem{
-		code: cloudlicenses.Unauthenticated, layer: cloudlicenses.LayerKey,
+		code: core.Unauthenticated, layer: core.LayerKey,
 		detail: "send Authorization: Bearer <API key of a vendor>, or log in with POST /api/v1/login",
 	}
 	problemBadVendorKey = &problem{
-		code: cloudlicenses.Unauthenticated, layer: cloudlicenses.LayerKey, detail: "the API key is not valid for a vendor",
+		code: core.Unauthenticated, layer: core.LayerKey, detail: "the API key is not valid for a vendor",
 	}
 	problemMetricsKey = &problem{
-		code: cloudlicenses.MissingScope, layer: cloudlicenses.LayerScope, detail: "this key is only for GET /api/v1/metrics",
+		code: core.MissingScope, layer: core.LayerScope, detail: "this key is only for GET /api/v1/metrics",
 	}
 	problemVendorMismatch = &problem{
-		code: cloudlicenses.VendorMismatch, layer: cloudlicenses.LayerHost,
+		code: core.VendorMismatch, layer: core.LayerHost,
 		detail: "the key or session belongs to a different vendor than X-Vendor-ID or the white-label host",
 	}
 )
@@ -70,7 +70,7 @@ func (c *call) authenticateVendor() *problem {
 }
 
 // ofVendor assigns the request to a vendor, unless its host or headers name a different one.
-func (c *call) ofVendor(vendor cloudlicenses.VendorID) *problem {
+func (c *call) ofVendor(vendor core.VendorID) *problem {
 	if c.site.vendor != "" && c.site.vendor != vendor {
 		return problemVendorMismatch
 	}
@@ -98,13 +98,13 @@ func (c *call) authenticateVendorKey(key string) *problem {
 	}
 	facts, err := accounts.VendorKey(c.context(), c.server.shard, c.vendor, &c.caller, !c.ctx.IsGet() && !c.ctx.IsHead())
 	switch {
-	case errors.Is(err, shard.ErrTenantNotFound), shard.RefusedWith(err, cloudlicenses.Unauthenticated):
+	case errors.Is(err, shard.ErrTenantNotFound), shard.RefusedWith(err, core.Unauthenticated):
 		return problemBadVendorKey
 	case shard.IsRefusal(err):
 		return decided(facts.Code, facts.Layer, facts.Detail, "")
 	case err != nil:
 		return c.broken(err)
-	case facts.Key.Key.Scopes.Has(cloudlicenses.ScopeMetrics) && c.route.scope != cloudlicenses.ScopeMetrics:
+	case facts.Key.Key.Scopes.Has(core.ScopeMetrics) && c.route.scope != core.ScopeMetrics:
 		return problemMetricsKey
 	}
 	c.key, c.session = &facts.Key.Key, c.caller.KeyHash
@@ -119,13 +119,13 @@ func (c *call) whose(w *fieldErrors, id *string) {
 		w.check(id != nil, "vendor_id", "is for the vendors' host alone")
 	case id == nil && c.site.vendor == "":
 		w.check(true, "vendor_id", "is missing: say which vendor's user it is")
-	case id != nil && cloudlicenses.ValidateID(*id) != nil:
-		w.check(true, "vendor_id", cloudlicenses.ErrID.Error())
+	case id != nil && core.ValidateID(*id) != nil:
+		w.check(true, "vendor_id", core.ErrID.Error())
 	case id != nil && c.site.vendor != "" && *id != string(c.site.vendor):
 		w.check(true, "vendor_id", "is another vendor than that of the white-label host")
 	default:
 		if c.vendor = c.site.vendor; id != nil {
-			c.vendor = cloudlicenses.VendorID(*id)
+			c.vendor = core.VendorID(*id)
 		}
 		c.tenant = c.vendor.Account()
 	}

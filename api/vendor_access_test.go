@@ -12,21 +12,21 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/platform"
-	"github.com/cloudlicenses/cloudlicenses/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
 )
 
 const vendorsHost = "vendors.localhost"
 
 // newVendor makes a vendor for one test. Its account is a pool without a
 // license, whose key is one of the vendor's.
-func newVendor(t testing.TB) (*pool, cloudlicenses.VendorID) {
+func newVendor(t testing.TB) (*pool, core.VendorID) {
 	t.Helper()
 	unique := newUUID(time.Now())
 	prefix := fmt.Sprintf("v%x", unique[8:])
-	id := cloudlicenses.VendorID(prefix + "-de")
+	id := core.VendorID(prefix + "-de")
 	_, _, err := platform.CreateVendor(context.Background(), live.shard, platform.CreateVendorRequest{ID: id, Name: prefix, LicensePrefix: prefix})
 	require.NoError(t, err)
 	p := &pool{t: t, tenant: id.Account()}
@@ -35,10 +35,10 @@ func newVendor(t testing.TB) (*pool, cloudlicenses.VendorID) {
 }
 
 // vendorName is what newVendor calls a vendor.
-func vendorName(id cloudlicenses.VendorID) string { return strings.TrimSuffix(string(id), "-de") }
+func vendorName(id core.VendorID) string { return strings.TrimSuffix(string(id), "-de") }
 
 // verifyHost gives a vendor a white-label host.
-func (p *pool) verifyHost(id cloudlicenses.VendorID) string {
+func (p *pool) verifyHost(id core.VendorID) string {
 	p.t.Helper()
 	host := "licenses." + string(id) + ".example.com"
 	set := vendorDo(p.t, p.key, "PATCH", "/api/v1/settings", fmt.Sprintf(`{"white_label":{"host":%q}}`, host)).wants(p.t, 200, "")
@@ -63,7 +63,7 @@ func vendorRows(v *pool, fresh func() license.User) map[string]userRow {
 	path := func(s string) func() string { return func() string { return s } }
 	rows := userRows(v, fresh)
 	n := 0
-	other := func() cloudlicenses.KeyID { _, id := v.newKey(0, time.Time{}); return id }
+	other := func() core.KeyID { _, id := v.newKey(0, time.Time{}); return id }
 	vendorDo(v.t, v.key, "POST", "/api/v1/products", `{"product_id":"cad","name":"CAD"}`).wants(v.t, 201, "")
 	maps.Copy(rows, map[string]userRow{
 		"POST /api/v1/keys":                        {path("/api/v1/keys"), path(`{"app_name":"CRM"}`), 201},
@@ -105,21 +105,21 @@ func TestVendorAccess(t *testing.T) {
 	n := 0
 	rows := vendorRows(v, func() license.User {
 		n++
-		return v.newUser(fmt.Sprint("fresh", n), cloudlicenses.RoleViewer)
+		return v.newUser(fmt.Sprint("fresh", n), core.RoleViewer)
 	})
 	expired, _ := v.newKey(0, time.Now().Add(-time.Hour))
 	revoked, revokedID := v.newKey(0, time.Time{})
 	v.revoke(revokedID)
-	scraper, _ := v.newKey(cloudlicenses.ScopeMetrics, time.Time{})
+	scraper, _ := v.newKey(core.ScopeMetrics, time.Time{})
 	unknown, stranger := secrets.NewAPIKey(v.tenant), secrets.NewAPIKey("@no-such-vendor")
-	people := map[cloudlicenses.Role]license.User{}
-	for _, role := range cloudlicenses.Roles {
+	people := map[core.Role]license.User{}
+	for _, role := range core.Roles {
 		people[role] = v.newUser(string(role), role)
 	}
-	ended := v.newSession(people[cloudlicenses.RoleOwner])
+	ended := v.newSession(people[core.RoleOwner])
 	committed(v, license.OpLogout, &license.Logout{Session: secrets.HashToken(ended)})
-	theirs := tenant.newSession(tenant.newUser("owner", cloudlicenses.RoleOwner))
-	forged := secrets.NewSessionToken(otherID.Account())[:len("clvs_")+len(otherID)+1] + v.newSession(people[cloudlicenses.RoleOwner])[len("clvs_")+len(id)+1:]
+	theirs := tenant.newSession(tenant.newUser("owner", core.RoleOwner))
+	forged := secrets.NewSessionToken(otherID.Account())[:len("clvs_")+len(otherID)+1] + v.newSession(people[core.RoleOwner])[len("clvs_")+len(id)+1:]
 
 	for _, route := range routeTable() {
 		if route.on != onVendors && route.on != forVendorUsers {
@@ -149,7 +149,7 @@ func TestVendorAccess(t *testing.T) {
 			keyCookie := header{"Cookie", cookiePlain + "=" + v.key} // browsers send cookies by themselves
 			vendorDo(t, "", route.method, path, refused, keyCookie).wants(t, 401, "unauthenticated")
 			if keyed {
-				if r := vendorDo(t, scraper, route.method, path, refused); route.scope == cloudlicenses.ScopeMetrics {
+				if r := vendorDo(t, scraper, route.method, path, refused); route.scope == core.ScopeMetrics {
 					r.wants(t, 200, "")
 				} else {
 					r.wants(t, 403, "missing_scope")
@@ -162,7 +162,7 @@ func TestVendorAccess(t *testing.T) {
 				vendorDo(t, v.key, route.method, row.path(), row.body()).wants(t, row.ok, code)
 				vendorDo(t, v.key, route.method, row.path(), row.body(), header{headerVendorID, string(id)}).wants(t, row.ok, code)
 			}
-			for _, role := range cloudlicenses.Roles {
+			for _, role := range core.Roles {
 				session := v.newSession(people[role])
 				vendorDo(t, session, route.method, path, refused, header{headerVendorID, string(otherID)}).wants(t, 403, "vendor_mismatch")
 				if !role.May(route.action) {
@@ -233,7 +233,7 @@ func TestWhoseLoginItIs(t *testing.T) {
 	for _, row := range []struct {
 		at      site
 		id      *string
-		account cloudlicenses.TenantID // empty: refused
+		account core.TenantID // empty: refused
 	}{
 		{site{}, new("v"), ""}, {shared, nil, ""}, {shared, new("a b"), ""}, {shared, new("v"), "@v"},
 		{own, nil, "@own"}, {own, new("own"), "@own"}, {own, new("v"), ""},

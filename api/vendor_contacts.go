@@ -9,9 +9,9 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -19,11 +19,11 @@ import (
 
 // shownContact is a contact in replies.
 type shownContact struct {
-	TenantID  cloudlicenses.TenantID `json:"tenant_id"`
-	Name      string                 `json:"name"`
-	Email     string                 `json:"email"`
-	Phone     string                 `json:"phone"`
-	InvitedAt *string                `json:"invited_at"`
+	TenantID  core.TenantID `json:"tenant_id"`
+	Name      string        `json:"name"`
+	Email     string        `json:"email"`
+	Phone     string        `json:"phone"`
+	InvitedAt *string       `json:"invited_at"`
 }
 
 func showContact(c *license.Contact) shownContact {
@@ -55,9 +55,9 @@ func (c *call) servePutContact() {
 		return
 	}
 	var w fieldErrors
-	put := &license.PutContact{By: c.by(), TenantID: cloudlicenses.TenantID(c.pathID), Name: in.Name, Email: w.contact(in.Email, "email"), Phone: in.Phone}
+	put := &license.PutContact{By: c.by(), TenantID: core.TenantID(c.pathID), Name: in.Name, Email: w.contact(in.Email, "email"), Phone: in.Phone}
 	if in.Name != "" {
-		w.text("name", in.Name, cloudlicenses.MaxPersonNameLength)
+		w.text("name", in.Name, core.MaxPersonNameLength)
 	}
 	w.check(!phoneNumber.MatchString(in.Phone), "phone", "must be a phone number, such as +49 711 123456")
 	if !c.valid(w) {
@@ -69,7 +69,7 @@ func (c *call) servePutContact() {
 		return
 	}
 	if len(page.Items) == 0 {
-		c.refuse(&problem{code: cloudlicenses.NotFound, detail: "the vendor has no license for this tenant"})
+		c.refuse(&problem{code: core.NotFound, detail: "the vendor has no license for this tenant"})
 		return
 	}
 	if r, ok := do(c, license.OpPutContact, put); ok {
@@ -91,22 +91,22 @@ func (c *call) keepContact(l *directory.License, email string) {
 
 // waitingCustomer is a customer that licenses wait for.
 type waitingCustomer struct {
-	TenantID   cloudlicenses.TenantID    `json:"tenant_id"`
-	CRMAccount string                    `json:"crm_account_id"`
-	Name       string                    `json:"name"`
-	Reason     waitReason                `json:"reason"`
-	Since      *string                   `json:"waiting_since"`
-	Licenses   []cloudlicenses.LicenseID `json:"license_ids"`
-	Products   []string                  `json:"product_names"`
+	TenantID   core.TenantID    `json:"tenant_id"`
+	CRMAccount string           `json:"crm_account_id"`
+	Name       string           `json:"name"`
+	Reason     waitReason       `json:"reason"`
+	Since      *string          `json:"waiting_since"`
+	Licenses   []core.LicenseID `json:"license_ids"`
+	Products   []string         `json:"product_names"`
 
 	vendorName string
 }
 
 // waitingCustomers reads a page of the customers that licenses wait for, in order of tenant, or only
 // one of them. If it returns false, the refusal has been sent.
-func (c *call) waitingCustomers(only cloudlicenses.TenantID, o listOptions) (all []waitingCustomer, next string, ok bool) {
-	list := &directory.ListLicenses{VendorID: c.vendor, TenantID: only, Status: cloudlicenses.LicenseWaitingForTenant, Limit: cloudlicenses.MaxListLimit}
-	waiting := make(map[cloudlicenses.TenantID][]*directory.License)
+func (c *call) waitingCustomers(only core.TenantID, o listOptions) (all []waitingCustomer, next string, ok bool) {
+	list := &directory.ListLicenses{VendorID: c.vendor, TenantID: only, Status: core.LicenseWaitingForTenant, Limit: core.MaxListLimit}
+	waiting := make(map[core.TenantID][]*directory.License)
 	for more := true; more; {
 		page, ok := readDirectory(c, directory.QueryLicenses, list, o)
 		if !ok {
@@ -160,20 +160,20 @@ func (c *call) serveInviteContact() {
 		return
 	}
 	var w fieldErrors
-	w.check(in.Language != "" && !cloudlicenses.Language(in.Language).Valid(), "language", "must be en or de")
+	w.check(in.Language != "" && !core.Language(in.Language).Valid(), "language", "must be en or de")
 	if !c.valid(w) {
 		return
 	}
-	found, _, ok := c.waitingCustomers(cloudlicenses.TenantID(c.pathID), listOptions{limit: 1, read: shard.ReadOptions{Linearizable: true}})
+	found, _, ok := c.waitingCustomers(core.TenantID(c.pathID), listOptions{limit: 1, read: shard.ReadOptions{Linearizable: true}})
 	if !ok {
 		return
 	}
 	if len(found) == 0 || found[0].Reason != waitsForSignUp {
-		c.refuse(&problem{code: cloudlicenses.NotFound, detail: "no license of the vendor waits for this tenant to sign up"})
+		c.refuse(&problem{code: core.NotFound, detail: "no license of the vendor waits for this tenant to sign up"})
 		return
 	}
-	if wait := c.server.invitations.take(c.vendor, cloudlicenses.MaxSignUpInvitations, cloudlicenses.SignUpInvitationWindow, time.Now()); wait > 0 {
-		c.refuse(&problem{code: cloudlicenses.RateLimited, detail: "too many invitations in one day", retryIn: wholeSeconds(wait)})
+	if wait := c.server.invitations.take(c.vendor, core.MaxSignUpInvitations, core.SignUpInvitationWindow, time.Now()); wait > 0 {
+		c.refuse(&problem{code: core.RateLimited, detail: "too many invitations in one day", retryIn: wholeSeconds(wait)})
 		return
 	}
 	to := &found[0]

@@ -6,16 +6,16 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/api/body"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
 // customerRoutes returns the routes for a vendor's customers.
 func customerRoutes() []route {
-	view, manage := cloudlicenses.ActViewLicenses, cloudlicenses.ActManageLicenses
+	view, manage := core.ActViewLicenses, core.ActManageLicenses
 	return []route{
 		{method: "GET", path: "/api/v1/customers", name: "customers", on: onVendors, action: view, handle: (*call).serveCustomers},
 		{method: "GET", path: "/api/v1/customers/search", name: "customer_search", on: onVendors, action: view, handle: (*call).serveCustomerSearch},
@@ -25,13 +25,13 @@ func customerRoutes() []route {
 
 // foundCustomer is a customer in search results.
 type foundCustomer struct {
-	CRMAccount   string                     `json:"crm_account_id"`
-	CustomerID   string                     `json:"platform_customer_id"`
-	TenantID     cloudlicenses.TenantID     `json:"tenant_id"`
-	TenantURL    string                     `json:"tenant_url"`
-	Company      string                     `json:"company_name"`
-	Status       cloudlicenses.TenantStatus `json:"status"`
-	RegisteredAt *string                    `json:"registered_at"`
+	CRMAccount   string            `json:"crm_account_id"`
+	CustomerID   string            `json:"platform_customer_id"`
+	TenantID     core.TenantID     `json:"tenant_id"`
+	TenantURL    string            `json:"tenant_url"`
+	Company      string            `json:"company_name"`
+	Status       core.TenantStatus `json:"status"`
+	RegisteredAt *string           `json:"registered_at"`
 }
 
 // shownCustomer is a customer with the vendor's settings for it and the tenant's state.
@@ -76,17 +76,17 @@ func (c *call) serveCustomerSearch() {
 	}
 	args := c.ctx.QueryArgs()
 	list := &directory.ListCustomers{
-		VendorID: c.vendor, CRMAccount: string(args.Peek("crm_account_id")), TenantID: cloudlicenses.TenantID(args.Peek("tenant_id")),
-		Name: string(args.Peek("name")), Limit: cloudlicenses.MaxListLimit,
+		VendorID: c.vendor, CRMAccount: string(args.Peek("crm_account_id")), TenantID: core.TenantID(args.Peek("tenant_id")),
+		Name: string(args.Peek("name")), Limit: core.MaxListLimit,
 	}
 	if list.CRMAccount == "" && list.TenantID == "" && list.Name == "" {
-		c.refuse(&problem{code: cloudlicenses.InvalidField, detail: "specify what to search for", invalid: []body.FieldError{
+		c.refuse(&problem{code: core.InvalidField, detail: "specify what to search for", invalid: []body.FieldError{
 			{Parameter: "crm_account_id", Detail: "send this, tenant_id or name"},
 		}})
 		return
 	}
 	var all []directory.FoundCustomer
-	for more := true; more && len(all) < cloudlicenses.MaxListLimit; {
+	for more := true; more && len(all) < core.MaxListLimit; {
 		page, fresh, err := shard.ReadDirectory(c.context(), c.server.shard, directory.QueryCustomers, list, o.read)
 		if err == nil && len(page.Items) == 0 && page.Next == "" && !o.read.Linearizable {
 			o.read.Linearizable = true // confirm an empty result at the leader
@@ -98,7 +98,7 @@ func (c *call) serveCustomerSearch() {
 		all = append(all, page.Items...)
 		list.Cursor, more = page.Next, page.Next != ""
 	}
-	c.sendFound(all[:min(len(all), cloudlicenses.MaxListLimit)], list.Name != "")
+	c.sendFound(all[:min(len(all), core.MaxListLimit)], list.Name != "")
 }
 
 // sendFound replies to a search. Searches by name list all matches.
@@ -142,8 +142,8 @@ func (c *call) serveUpdateCustomer() {
 	if !c.valid(w) {
 		return
 	}
-	if cloudlicenses.ValidateCRMAccount(set.CRMAccount) != nil { // it would go into the audit log
-		c.refuse(&problem{code: cloudlicenses.NotFound, detail: "no customer is linked with this CRM account"})
+	if core.ValidateCRMAccount(set.CRMAccount) != nil { // it would go into the audit log
+		c.refuse(&problem{code: core.NotFound, detail: "no customer is linked with this CRM account"})
 		return
 	}
 	r, ok := audited(c, license.ExternalAction{Action: "customer.update", Subject: set.CRMAccount}, func() (*directory.CustomerResult, shard.Written, error) {

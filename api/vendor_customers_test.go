@@ -11,11 +11,11 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/internal/shardtest"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/shardtest"
 )
 
 // TestSearchForCustomers goes through the directory's pages up to a hundred matches, and believes only the leader
@@ -54,7 +54,7 @@ func TestSearchForCustomers(t *testing.T) {
 // scriptWaitingLicenses gives the vendor vector licenses that wait: three for the tenant c to sign up, one for a to
 // accept the vendor, and one for b, which comes just then.
 func scriptWaitingLicenses(s *handlerScript) {
-	const waiting = cloudlicenses.LicenseWaitingForTenant
+	const waiting = core.LicenseWaitingForTenant
 	all := []directory.License{
 		{ID: "c-1", TenantID: "c", CRMAccount: "ACC-C", Company: "C AG", ProductName: "CAD", CreatedMillis: 3000},
 		{ID: "a-1", TenantID: "a", CRMAccount: "ACC-A", Company: "A AG", ProductName: "CAE", CreatedMillis: 1000},
@@ -69,7 +69,7 @@ func scriptWaitingLicenses(s *handlerScript) {
 	shardtest.DirectoryQuery(s.Script, directory.QueryLicense, func(q *directory.GetLicense) directory.LicenseResult {
 		assert.EqualValues(s.t, "vector", q.VendorID)
 		if q.ID == "b-1" {
-			return directory.LicenseResult{License: directory.License{Status: cloudlicenses.LicenseProvisioned}}
+			return directory.LicenseResult{License: directory.License{Status: core.LicenseProvisioned}}
 		}
 		return directory.LicenseResult{License: directory.License{Status: waiting}, Asked: q.ID == "a-1", VendorName: "Vector", VendorDomain: "vector.example"}
 	})
@@ -80,11 +80,11 @@ func TestCustomersThatLicensesWaitFor(t *testing.T) {
 	scriptWaitingLicenses(s)
 	a := waitingCustomer{
 		TenantID: "a", CRMAccount: "ACC-A", Name: "A AG", Reason: "vendor_not_accepted", Since: new("1970-01-01T00:00:01Z"),
-		Licenses: []cloudlicenses.LicenseID{"a-1"}, Products: []string{"CAE"},
+		Licenses: []core.LicenseID{"a-1"}, Products: []string{"CAE"},
 	}
 	c := waitingCustomer{
 		TenantID: "c", CRMAccount: "ACC-C", Name: "C AG", Reason: "tenant_missing", Since: new("1970-01-01T00:00:02Z"),
-		Licenses: []cloudlicenses.LicenseID{"c-1", "c-2", "c-3"}, Products: []string{"CAD", "CAM", "CAT"},
+		Licenses: []core.LicenseID{"c-1", "c-2", "c-3"}, Products: []string{"CAD", "CAM", "CAT"},
 	}
 	for query, want := range map[string]answeredPage[waitingCustomer]{
 		"limit=3": {Items: []waitingCustomer{a, c}}, "limit=2": {Items: []waitingCustomer{a}, Next: "b"}, "limit=1&cursor=b": {Items: []waitingCustomer{c}},
@@ -141,7 +141,7 @@ func TestVendorsOfATenant(t *testing.T) {
 	})
 	offer := directory.License{ID: "lic-1", ProductID: "cad", ProductName: "CAD", Terms: license.Contract{Cycle: "yearly", Terms: license.Terms{Total: 5, Currency: "EUR"}}}
 	shardtest.DirectoryQuery(s.Script, directory.QueryLicenses, func(q *directory.ListLicenses) directory.LicensePage {
-		assert.Equal(t, directory.ListLicenses{VendorID: "asks", TenantID: "acme", Status: cloudlicenses.LicenseWaitingForTenant, Limit: 20}, *q)
+		assert.Equal(t, directory.ListLicenses{VendorID: "asks", TenantID: "acme", Status: core.LicenseWaitingForTenant, Limit: 20}, *q)
 		return directory.LicensePage{Items: []directory.License{offer, offer}}
 	})
 	request := func() *call { return s.ofTenant("", "cursor=c&limit=3", "") }
@@ -171,8 +171,8 @@ func TestLicensesWithoutAPool(t *testing.T) {
 			{ID: "unknown", TenantID: "acme", Synced: 1}, {ID: "used", TenantID: "acme", Synced: 1},
 		}}
 	})
-	shardtest.Query(s.Script, license.QueryLicenses, func(_ cloudlicenses.TenantID, q *license.ListLicenses) license.LicensePage {
-		return map[cloudlicenses.LicenseID]license.LicensePage{"refused": {Code: cloudlicenses.NotFound}, "used": {Items: []license.LicenseState{{CommitInUse: 1}}}}[q.ID]
+	shardtest.Query(s.Script, license.QueryLicenses, func(_ core.TenantID, q *license.ListLicenses) license.LicensePage {
+		return map[core.LicenseID]license.LicensePage{"refused": {Code: core.NotFound}, "used": {Items: []license.LicenseState{{CommitInUse: 1}}}}[q.ID]
 	})
 	var pools []bool
 	for _, l := range answerOf[answeredPage[shownLicense]](t, (*call).serveVendorLicenses, s.ofVendor("", "", "")).Items {

@@ -6,9 +6,9 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/invoicing"
+	"github.com/cloudlicenses/cloudlicenses/internal/billing/invoicing"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // drafts handles GET /billing/drafts: those that wait to be issued, or what running ?period= would issue.
@@ -40,24 +40,24 @@ type correctionsBody struct {
 }
 
 // read returns the corrections of a draft in a currency.
-func (in *correctionsBody) read(currency cloudlicenses.Currency) (all []license.Correction, err error) {
+func (in *correctionsBody) read(currency core.Currency) (all []license.Correction, err error) {
 	switch {
 	case in.Items == nil:
 		return nil, invalid("/items", "is missing")
-	case len(*in.Items) > cloudlicenses.MaxCorrections:
-		return nil, invalid("/items", "must have at most "+strconv.Itoa(cloudlicenses.MaxCorrections)+" entries")
+	case len(*in.Items) > core.MaxCorrections:
+		return nil, invalid("/items", "must have at most "+strconv.Itoa(core.MaxCorrections)+" entries")
 	}
 	var w fieldErrors
 	for i, item := range *in.Items {
 		at, sign := "items/"+strconv.Itoa(i), int64(1)
-		w.text(at+"/description", item.Description, cloudlicenses.MaxCorrectionText)
+		w.text(at+"/description", item.Description, core.MaxCorrectionText)
 		if item.Amount != nil && strings.HasPrefix(string(*item.Amount), "-") {
 			*item.Amount, sign = (*item.Amount)[1:], -1
 		}
 		known := len(w)
 		minor := w.money(item.Amount, currency, at+"/amount")
 		w.check(len(w) == known && minor == 0, at+"/amount", "must not be 0")
-		w.check(minor > cloudlicenses.MaxCorrectionMinor, at+"/amount", "is too large")
+		w.check(minor > core.MaxCorrectionMinor, at+"/amount", "is too large")
 		all = append(all, license.Correction{Description: item.Description, Amount: sign * minor})
 	}
 	return all, w.err()

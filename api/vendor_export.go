@@ -10,16 +10,16 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/api/body"
-	"github.com/cloudlicenses/cloudlicenses/billing"
-	"github.com/cloudlicenses/cloudlicenses/invoicing"
+	"github.com/cloudlicenses/cloudlicenses/internal/billing"
+	"github.com/cloudlicenses/cloudlicenses/internal/billing/invoicing"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // billingRoutes returns the routes for a vendor's billing.
 func billingRoutes() []route {
 	return []route{
-		{method: "GET", path: "/api/v1/billing/overage", name: "overage_export", on: onVendors, action: cloudlicenses.ActViewCosts, handle: (*call).serveOverageExport},
+		{method: "GET", path: "/api/v1/billing/overage", name: "overage_export", on: onVendors, action: core.ActViewCosts, handle: (*call).serveOverageExport},
 	}
 }
 
@@ -48,11 +48,11 @@ type exportQuery struct {
 func (c *call) exportQuery() (q exportQuery, ok bool) {
 	args := c.ctx.QueryArgs()
 	var invalid []body.FieldError
-	if q.within, invalid = c.days(); len(invalid) == 0 && q.within.Count() > cloudlicenses.MaxExportDays {
-		invalid = append(invalid, body.FieldError{Parameter: "end_date", Detail: fmt.Sprintf("an export covers at most %d days", cloudlicenses.MaxExportDays)})
+	if q.within, invalid = c.days(); len(invalid) == 0 && q.within.Count() > core.MaxExportDays {
+		invalid = append(invalid, body.FieldError{Parameter: "end_date", Detail: fmt.Sprintf("an export covers at most %d days", core.MaxExportDays)})
 	}
-	if q.crm = string(args.Peek("customer_crm_id")); q.crm != "" && cloudlicenses.ValidateCRMAccount(q.crm) != nil {
-		invalid = append(invalid, body.FieldError{Parameter: "customer_crm_id", Detail: cloudlicenses.ErrCRMAccount.Error()})
+	if q.crm = string(args.Peek("customer_crm_id")); q.crm != "" && core.ValidateCRMAccount(q.crm) != nil {
+		invalid = append(invalid, body.FieldError{Parameter: "customer_crm_id", Detail: core.ErrCRMAccount.Error()})
 	}
 	name := "json"
 	if args.Has("format") {

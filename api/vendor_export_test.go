@@ -8,11 +8,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/billing"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/internal/shardtest"
+	"github.com/cloudlicenses/cloudlicenses/internal/billing"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/shardtest"
 )
 
 // TestExportAsAFile has its vendor and its days in its name. A PDF leaves out the licenses without overage.
@@ -34,10 +34,10 @@ func TestExportsThatCannotBeWritten(t *testing.T) {
 	var licenses []directory.License
 	var sums []license.OverageSum
 	for i := range 278 { // of 36 months each: 10,008 rows
-		id := cloudlicenses.LicenseID(fmt.Sprint("lic-", i))
+		id := core.LicenseID(fmt.Sprint("lic-", i))
 		licenses = append(licenses, directory.License{
-			ID: id, VendorID: "vector", TenantID: "acme", ProductID: cloudlicenses.ProductID(id), Revision: 1, Prices: []directory.Price{{}},
-			Terms: license.Contract{Cycle: cloudlicenses.BillingMonthly, Terms: license.Terms{Currency: "EUR"}},
+			ID: id, VendorID: "vector", TenantID: "acme", ProductID: core.ProductID(id), Revision: 1, Prices: []directory.Price{{}},
+			Terms: license.Contract{Cycle: core.BillingMonthly, Terms: license.Terms{Currency: "EUR"}},
 		})
 		for month := first; month < first+36; month++ {
 			sums = append(sums, license.OverageSum{LicenseID: id, Month: uint32(month), Currency: "EUR", Uses: 1})

@@ -9,10 +9,10 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/api/body"
-	"github.com/cloudlicenses/cloudlicenses/billing"
-	"github.com/cloudlicenses/cloudlicenses/invoicing"
+	"github.com/cloudlicenses/cloudlicenses/internal/billing"
+	"github.com/cloudlicenses/cloudlicenses/internal/billing/invoicing"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // The handlers of a seller's invoices: a vendor's, or on the admin address the platform's.
@@ -46,9 +46,9 @@ func sellerRoutes() []sellerRoute {
 // invoiceRoutes returns the routes for a vendor's invoices, and for those that tenants and vendors receive.
 func invoiceRoutes() (routes []route) {
 	add := func(on audience, method, path, name string, handle invoiceHandler) {
-		action := cloudlicenses.ActManageBilling
+		action := core.ActManageBilling
 		if method == http.MethodGet {
-			action = cloudlicenses.ActViewCosts
+			action = core.ActViewCosts
 		}
 		routes = append(routes, route{method: method, path: "/api/v1" + path, name: name, on: on, action: action, handle: handle.serve})
 	}
@@ -81,8 +81,8 @@ func (c *invoiceCall) period() (billing.Month, error) {
 // customer reads ?customer=; "" if there is none.
 func (c *invoiceCall) customer() (string, error) {
 	customer, _ := c.query("customer")
-	if _, isVendor := cloudlicenses.TenantID(customer).Vendor(); customer != "" && !isVendor && cloudlicenses.ValidateCRMAccount(customer) != nil {
-		return "", badParameter("customer", cloudlicenses.ErrCRMAccount.Error())
+	if _, isVendor := core.TenantID(customer).Vendor(); customer != "" && !isVendor && core.ValidateCRMAccount(customer) != nil {
+		return "", badParameter("customer", core.ErrCRMAccount.Error())
 	}
 	return customer, nil
 }
@@ -153,7 +153,7 @@ func (c *invoiceCall) void(ctx context.Context) (any, error) {
 			return nil, err
 		}
 	}
-	if utf8.RuneCountInString(in.Reason) > cloudlicenses.MaxVoidReason {
+	if utf8.RuneCountInString(in.Reason) > core.MaxVoidReason {
 		return nil, invalid("/reason", "has at most 200 characters: it is printed on the credit note")
 	}
 	void, mirror, written, err := invoicing.VoidInvoice(ctx, c.shard, c.seller, c.id, c.by, in.Reason)
@@ -254,5 +254,5 @@ func noEInvoice(doc *billing.Document) *problem {
 		}
 		detail = "must be pdf, since the invoice lacks: " + strings.Join(gaps, ", ")
 	}
-	return &problem{code: cloudlicenses.InvalidField, detail: billing.ErrNoEInvoice.Error(), invalid: []body.FieldError{{Parameter: "format", Detail: detail}}}
+	return &problem{code: core.InvalidField, detail: billing.ErrNoEInvoice.Error(), invalid: []body.FieldError{{Parameter: "format", Detail: detail}}}
 }

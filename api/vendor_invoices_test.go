@@ -9,11 +9,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/billing"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/internal/shardtest"
+	"github.com/cloudlicenses/cloudlicenses/internal/billing"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/shardtest"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -59,10 +59,10 @@ func TestInvoiceStory(t *testing.T) {
 
 	got := vendorDo(t, vendor.key, "GET", "/api/v1/billing/invoices/"+id, "").wants(t, 200, "")
 	require.Equal(t, "issued", got.text("state"))
-	for _, bad := range []string{`{"reason":"` + strings.Repeat("ü", cloudlicenses.MaxVoidReason+1) + `"}`, `{"reason":1}`} {
+	for _, bad := range []string{`{"reason":"` + strings.Repeat("ü", core.MaxVoidReason+1) + `"}`, `{"reason":1}`} {
 		vendorDo(t, vendor.key, "POST", "/api/v1/billing/invoices/"+id+"/void", bad).wants(t, 422, "invalid_field")
 	}
-	reason := strings.Repeat("ü", cloudlicenses.MaxVoidReason)
+	reason := strings.Repeat("ü", core.MaxVoidReason)
 	void := vendorDo(t, vendor.key, "POST", "/api/v1/billing/invoices/"+id+"/void", `{"reason":"`+reason+`"}`).wants(t, 200, "")
 	require.Equal(t, "-2500.00", fmt.Sprint(void.body["credit_note"].(map[string]any)["total"]))
 	require.Equal(t, "void", void.body["invoice"].(map[string]any)["state"])
@@ -136,7 +136,7 @@ func TestDraftsThatWait(t *testing.T) {
 	shardtest.DirectoryQuery(s.Script, directory.QueryLicenses, func(*directory.ListLicenses) directory.LicensePage {
 		return directory.LicensePage{Items: []directory.License{{
 			ID: "lic-1", VendorID: "vector", TenantID: "acme", ProductID: "cad", Revision: 1, Prices: []directory.Price{{CommitFeeMinor: 100}},
-			Terms: license.Contract{Cycle: cloudlicenses.BillingMonthly, Terms: license.Terms{Currency: "EUR", StartMillis: billing.NewMonth(2026, 3).First().UnixMillis()}},
+			Terms: license.Contract{Cycle: core.BillingMonthly, Terms: license.Terms{Currency: "EUR", StartMillis: billing.NewMonth(2026, 3).First().UnixMillis()}},
 		}}}
 	})
 	noteQuery(s, license.QueryOverageSums, license.OverageSums{ClockMillis: s.Now.UnixMilli()})
@@ -154,7 +154,7 @@ func TestDraftsThatWait(t *testing.T) {
 }
 
 // sentInvoices are the bodies that leave for an account's billing system.
-func sentInvoices(t *testing.T, account cloudlicenses.TenantID) (bodies []string) {
+func sentInvoices(t *testing.T, account core.TenantID) (bodies []string) {
 	for _, o := range outgoing(t) {
 		if o.TenantID == account && o.EndpointID == license.InvoiceEndpoint {
 			var m license.InvoiceMessage
@@ -166,7 +166,7 @@ func sentInvoices(t *testing.T, account cloudlicenses.TenantID) (bodies []string
 }
 
 // sessionAudit is the account's audit log as text.
-func sessionAudit(t *testing.T, account cloudlicenses.TenantID) string {
+func sessionAudit(t *testing.T, account core.TenantID) string {
 	page, _, err := shard.Read(t.Context(), live.shard, account, license.QueryAudit, &license.ListAudit{Limit: 1000}, shard.ReadOptions{})
 	require.NoError(t, err)
 	return fmt.Sprint(page.Items)

@@ -6,15 +6,15 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/accounts"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/accounts"
 )
 
 // vendorKeyRoutes returns the routes for a vendor's API keys and its audit log.
 func vendorKeyRoutes() []route {
-	const view, manage = cloudlicenses.ActViewKeys, cloudlicenses.ActManageKeys
+	const view, manage = core.ActViewKeys, core.ActManageKeys
 	return []route{
 		{method: "GET", path: "/api/v1/keys", name: "vendor_keys", on: onVendors, action: view, handle: (*call).serveKeys},
 		{method: "POST", path: "/api/v1/keys", name: "vendor_key_create", on: onVendors, action: manage, handle: (*call).serveGenerateVendorKey},
@@ -23,23 +23,23 @@ func vendorKeyRoutes() []route {
 		{method: "POST", path: "/api/v1/keys/{id}/rotate", name: "vendor_key_rotate", on: onVendors, action: manage, handle: (*call).serveRotateVendorKey},
 		{method: "POST", path: "/api/v1/keys/{id}/restrictions", name: "vendor_key_restrict", on: onVendors, action: manage, handle: (*call).serveRestrictKey},
 		{method: "POST", path: "/api/v1/keys/{id}/revoke", name: "vendor_key_revoke", on: onVendors, action: manage, handle: (*call).serveRevokeKey},
-		{method: "GET", path: "/api/v1/audit", name: "vendor_audit", on: onVendors, action: cloudlicenses.ActViewAudit, handle: (*call).serveAudit},
-		{method: "GET", path: "/api/v1/audit/head", name: "vendor_audit_head", on: onVendors, action: cloudlicenses.ActViewAudit, handle: (*call).serveAuditHead},
-		{method: "GET", path: "/api/v1/audit/verify", name: "vendor_audit_verify", on: onVendors, action: cloudlicenses.ActViewAudit, handle: (*call).serveVerifyAudit},
-		{method: "GET", path: "/api/v1/requests/{id}", name: "vendor_request", on: onVendors, action: cloudlicenses.ActViewAudit, handle: (*call).serveRequest},
+		{method: "GET", path: "/api/v1/audit", name: "vendor_audit", on: onVendors, action: core.ActViewAudit, handle: (*call).serveAudit},
+		{method: "GET", path: "/api/v1/audit/head", name: "vendor_audit_head", on: onVendors, action: core.ActViewAudit, handle: (*call).serveAuditHead},
+		{method: "GET", path: "/api/v1/audit/verify", name: "vendor_audit_verify", on: onVendors, action: core.ActViewAudit, handle: (*call).serveVerifyAudit},
+		{method: "GET", path: "/api/v1/requests/{id}", name: "vendor_request", on: onVendors, action: core.ActViewAudit, handle: (*call).serveRequest},
 	}
 }
 
 // handedOutToVendor is the reply that contains a key's text. It is never shown again.
 type handedOutToVendor struct {
-	ID        cloudlicenses.KeyID    `json:"key_id"`
-	APIKey    string                 `json:"api_key"`
-	VendorID  cloudlicenses.VendorID `json:"vendor_id"`
-	VendorURL string                 `json:"vendor_url"`
-	ExpiresAt *string                `json:"expires_at"`
-	CreatedAt *string                `json:"created_at"`
-	RotatedAt *string                `json:"rotated_at,omitempty"`
-	Previous  *string                `json:"previous_valid_until,omitempty"`
+	ID        core.KeyID    `json:"key_id"`
+	APIKey    string        `json:"api_key"`
+	VendorID  core.VendorID `json:"vendor_id"`
+	VendorURL string        `json:"vendor_url"`
+	ExpiresAt *string       `json:"expires_at"`
+	CreatedAt *string       `json:"created_at"`
+	RotatedAt *string       `json:"rotated_at,omitempty"`
+	Previous  *string       `json:"previous_valid_until,omitempty"`
 }
 
 func (c *call) handOutToVendor(k *license.KeyState, text string) handedOutToVendor {
@@ -58,11 +58,11 @@ func (r *restrictionsRequest) ofVendorKey(w *fieldErrors) {
 }
 
 // asker identifies the caller: a user, or a vendor's key.
-func (c *call) asker() cloudlicenses.UserID {
+func (c *call) asker() core.UserID {
 	if c.user != nil {
 		return c.user.User.ID
 	}
-	return cloudlicenses.UserID(c.key.ID)
+	return core.UserID(c.key.ID)
 }
 
 // serveGenerateVendorKey handles POST /api/v1/keys on the vendors' host. Requests with the
@@ -79,13 +79,13 @@ func (c *call) serveGenerateVendorKey() {
 	}
 	var w fieldErrors
 	key := in.key(&w, c.server.shard.Now().Truncate(time.Second))
-	w.check(in.Scopes != nil && key.Scopes != cloudlicenses.ScopeMetrics, "scopes",
+	w.check(in.Scopes != nil && key.Scopes != core.ScopeMetrics, "scopes",
 		"may only be metrics:read: without scopes, a vendor's key acts as an administrator, but not for people")
 	in.ofVendorKey(&w)
 	if !c.valid(w) {
 		return
 	}
-	key.Scopes &= cloudlicenses.ScopeMetrics
+	key.Scopes &= core.ScopeMetrics
 	key.Restrictions.CheckoutsPerMinute, key.Restrictions.RequestsPerHour = 0, 0
 	if len(header) > 0 {
 		key.ID = accounts.RepeatableKeyID(c.tenant, c.asker(), header)
@@ -103,7 +103,7 @@ func (c *call) serveRotateVendorKey() {
 		Overlap *int64 `json:"overlap_seconds"`
 	}
 	if c.decodeOptional(&in) {
-		c.rotateVendorKey(cloudlicenses.KeyID(c.pathID), in.Overlap)
+		c.rotateVendorKey(core.KeyID(c.pathID), in.Overlap)
 	}
 }
 
@@ -122,9 +122,9 @@ func (c *call) serveRotateOwnKey() {
 	if !c.valid(w) {
 		return
 	}
-	var id cloudlicenses.KeyID
+	var id core.KeyID
 	if in.ID != nil {
-		id = cloudlicenses.KeyID(*in.ID)
+		id = core.KeyID(*in.ID)
 	} else {
 		id = c.key.ID
 	}
@@ -133,11 +133,11 @@ func (c *call) serveRotateOwnKey() {
 
 // rotateVendorKey gives a key a new text; the previous one keeps working for the given number
 // of seconds.
-func (c *call) rotateVendorKey(id cloudlicenses.KeyID, seconds *int64) {
-	overlap := cloudlicenses.DefaultKeyOverlap
+func (c *call) rotateVendorKey(id core.KeyID, seconds *int64) {
+	overlap := core.DefaultKeyOverlap
 	var w fieldErrors
 	if seconds != nil {
-		limit := int64(cloudlicenses.MaxKeyOverlap / time.Second)
+		limit := int64(core.MaxKeyOverlap / time.Second)
 		w.check(*seconds < 0 || *seconds > limit, "overlap_seconds", "must be 0 to "+strconv.FormatInt(limit, 10))
 		overlap = time.Duration(min(*seconds, limit)) * time.Second
 	}

@@ -10,10 +10,10 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/notify"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/notify"
 )
 
 // millisPerDay is the length of a UTC day.
@@ -64,17 +64,17 @@ type newLicense struct {
 // check returns the request, and the errors in its fields. Checks that need the directory are
 // not made here.
 func (n *newLicense) check() (g directory.GenerateLicense, contact license.Notice, w fieldErrors) {
-	w.check(cloudlicenses.ValidateForeignID(n.OpportunityID) != nil, "crm_opportunity_id", cloudlicenses.ErrForeignID.Error())
-	w.check(cloudlicenses.ValidateCRMAccount(n.Customer.CRMAccount) != nil, "customer/crm_account_id", cloudlicenses.ErrCRMAccount.Error())
+	w.check(core.ValidateForeignID(n.OpportunityID) != nil, "crm_opportunity_id", core.ErrForeignID.Error())
+	w.check(core.ValidateCRMAccount(n.Customer.CRMAccount) != nil, "customer/crm_account_id", core.ErrCRMAccount.Error())
 	w.name(n.Customer.Name, "customer/name", true)
-	tenant := cloudlicenses.TenantID(strings.ToLower(n.Customer.TenantID))
-	w.check(tenant != "" && tenant.Validate() != nil, "customer/tenant_id", cloudlicenses.ErrTenantID.Error())
+	tenant := core.TenantID(strings.ToLower(n.Customer.TenantID))
+	w.check(tenant != "" && tenant.Validate() != nil, "customer/tenant_id", core.ErrTenantID.Error())
 	contact.Email = w.contact(n.Customer.ContactEmail, "customer/contact_email")
-	w.check(cloudlicenses.ValidateID(n.Product.ID) != nil, "product/id", cloudlicenses.ErrID.Error())
+	w.check(core.ValidateID(n.Product.ID) != nil, "product/id", core.ErrID.Error())
 	w.name(n.Product.Name, "product/name", false)
 	w.name(n.Product.Version, "product/version", false)
 	g = directory.GenerateLicense{
-		OpportunityID: n.OpportunityID, ProductID: cloudlicenses.ProductID(n.Product.ID), ProductName: n.Product.Name,
+		OpportunityID: n.OpportunityID, ProductID: core.ProductID(n.Product.ID), ProductName: n.Product.Name,
 		CRMAccount: n.Customer.CRMAccount, Company: n.Customer.Name, TenantID: tenant,
 		AutoProvision: n.AutoProvision == nil || *n.AutoProvision,
 	}
@@ -90,9 +90,9 @@ func (n *newLicense) check() (g directory.GenerateLicense, contact license.Notic
 	if pricing.Currency == nil {
 		w.check(true, "entitlement/pricing/currency", "is missing")
 	} else {
-		t.Currency = cloudlicenses.Currency(*pricing.Currency)
+		t.Currency = core.Currency(*pricing.Currency)
 		_, err := t.Currency.Decimals()
-		w.check(err != nil, "entitlement/pricing/currency", cloudlicenses.ErrCurrency.Error())
+		w.check(err != nil, "entitlement/pricing/currency", core.ErrCurrency.Error())
 	}
 	t.CommitFeeMinor = w.money(pricing.CommitFee, t.Currency, "entitlement/pricing/commit_fee_monthly")
 	t.OverageFeeMinor = w.money(pricing.OverageFee, t.Currency, "entitlement/pricing/overage_per_use")
@@ -131,7 +131,7 @@ type changedLicense struct {
 }
 
 // check returns the amendment, and the errors in its fields.
-func (n *changedLicense) check(currency cloudlicenses.Currency) (a directory.AmendLicense, w fieldErrors) {
+func (n *changedLicense) check(currency core.Currency) (a directory.AmendLicense, w fieldErrors) {
 	t := &a.Terms
 	t.Seats, a.Fields = w.seatTerms(&n.Entitlement)
 	if v := n.Product.Version; v != nil {
@@ -177,33 +177,33 @@ func (n *changedLicense) check(currency cloudlicenses.Currency) (a directory.Ame
 
 // shownLicense is a license in replies to its vendor.
 type shownLicense struct {
-	LicenseID     cloudlicenses.LicenseID     `json:"license_id"`
-	OpportunityID string                      `json:"crm_opportunity_id"`
-	Status        cloudlicenses.LicenseStatus `json:"status"`
-	Customer      shownLicensee               `json:"customer"`
-	Product       licensedProduct             `json:"product"`
-	Entitlement   shownEntitlement            `json:"entitlement"`
-	Contract      shownContract               `json:"contract"`
-	Pool          *shownPool                  `json:"pool,omitempty"`
-	ThisMonth     *shownMonth                 `json:"this_month,omitempty"`
-	PackageURL    string                      `json:"package_url"`
-	CreatedAt     *string                     `json:"created_at"`
-	ProvisionedAt *string                     `json:"provisioned_at"`
-	SuspendedAt   *string                     `json:"suspended_at"`
-	RevokedAt     *string                     `json:"revoked_at"`
+	LicenseID     core.LicenseID     `json:"license_id"`
+	OpportunityID string             `json:"crm_opportunity_id"`
+	Status        core.LicenseStatus `json:"status"`
+	Customer      shownLicensee      `json:"customer"`
+	Product       licensedProduct    `json:"product"`
+	Entitlement   shownEntitlement   `json:"entitlement"`
+	Contract      shownContract      `json:"contract"`
+	Pool          *shownPool         `json:"pool,omitempty"`
+	ThisMonth     *shownMonth        `json:"this_month,omitempty"`
+	PackageURL    string             `json:"package_url"`
+	CreatedAt     *string            `json:"created_at"`
+	ProvisionedAt *string            `json:"provisioned_at"`
+	SuspendedAt   *string            `json:"suspended_at"`
+	RevokedAt     *string            `json:"revoked_at"`
 }
 
 type shownLicensee struct {
-	CRMAccount string                 `json:"crm_account_id"`
-	Name       string                 `json:"name"`
-	TenantID   cloudlicenses.TenantID `json:"tenant_id"`
-	TenantURL  string                 `json:"tenant_url"`
+	CRMAccount string        `json:"crm_account_id"`
+	Name       string        `json:"name"`
+	TenantID   core.TenantID `json:"tenant_id"`
+	TenantURL  string        `json:"tenant_url"`
 }
 
 type licensedProduct struct {
-	ID      cloudlicenses.ProductID `json:"id"`
-	Name    string                  `json:"name"`
-	Version *string                 `json:"version"`
+	ID      core.ProductID `json:"id"`
+	Name    string         `json:"name"`
+	Version *string        `json:"version"`
 }
 
 type shownEntitlement struct {
@@ -215,10 +215,10 @@ type shownEntitlement struct {
 }
 
 type shownPricing struct {
-	CommitFee  json.Number            `json:"commit_fee_monthly"`
-	OverageFee json.Number            `json:"overage_per_use"`
-	Currency   cloudlicenses.Currency `json:"currency"`
-	Former     *formerPricing         `json:"former,omitempty"`
+	CommitFee  json.Number    `json:"commit_fee_monthly"`
+	OverageFee json.Number    `json:"overage_per_use"`
+	Currency   core.Currency  `json:"currency"`
+	Former     *formerPricing `json:"former,omitempty"`
 }
 
 // formerPricing counts until its last day, and what was raised counts after that.
@@ -230,7 +230,7 @@ type formerPricing struct {
 
 func showPricing(t *license.Terms, f *license.FormerFees, nowMillis int64) *shownPricing {
 	money := func(minor int64) json.Number {
-		return json.Number(cloudlicenses.Money{Minor: minor, Currency: t.Currency}.String())
+		return json.Number(core.Money{Minor: minor, Currency: t.Currency}.String())
 	}
 	shown := &shownPricing{CommitFee: money(t.CommitFeeMinor), OverageFee: money(t.OverageFeeMinor), Currency: t.Currency}
 	if max(nowMillis, t.StartMillis) < f.UntilMillis {
@@ -240,10 +240,10 @@ func showPricing(t *license.Terms, f *license.FormerFees, nowMillis int64) *show
 }
 
 type shownContract struct {
-	Start     *string                    `json:"start_date"`
-	End       *string                    `json:"end_date"`
-	AutoRenew bool                       `json:"auto_renew"`
-	Cycle     cloudlicenses.BillingCycle `json:"billing_cycle"`
+	Start     *string           `json:"start_date"`
+	End       *string           `json:"end_date"`
+	AutoRenew bool              `json:"auto_renew"`
+	Cycle     core.BillingCycle `json:"billing_cycle"`
 }
 
 // shownPool is a license's current use, according to the tenant's group.
@@ -290,7 +290,7 @@ func (c *call) showLicense(l *directory.License) shownLicense {
 // name checks a name chosen by people.
 func (w *fieldErrors) name(value, member string, required bool) {
 	if value != "" || required {
-		w.text(member, value, cloudlicenses.MaxNameLength)
+		w.text(member, value, core.MaxNameLength)
 	}
 }
 
@@ -300,7 +300,7 @@ func (w *fieldErrors) contact(text, member string) string {
 		return ""
 	}
 	email, err := notify.NormalizeEmail(text)
-	w.check(err != nil, member, cloudlicenses.ErrEmail.Error())
+	w.check(err != nil, member, core.ErrEmail.Error())
 	return email
 }
 
@@ -311,7 +311,7 @@ func validMessage(text string) bool {
 			return false
 		}
 	}
-	return utf8.RuneCountInString(text) <= cloudlicenses.MaxNoticeMessage
+	return utf8.RuneCountInString(text) <= core.MaxNoticeMessage
 }
 
 func (w *fieldErrors) seats(sent *int64, name string) int64 {
@@ -319,13 +319,13 @@ func (w *fieldErrors) seats(sent *int64, name string) int64 {
 		w.check(true, "entitlement/"+name, "is missing")
 		return 0
 	}
-	w.check(*sent < 0 || *sent > cloudlicenses.MaxSeats, "entitlement/"+name, "must be 0 to "+strconv.Itoa(cloudlicenses.MaxSeats))
+	w.check(*sent < 0 || *sent > core.MaxSeats, "entitlement/"+name, "must be 0 to "+strconv.Itoa(core.MaxSeats))
 	return *sent
 }
 
 // money parses an amount from its JSON text. It reports no error for an unknown currency,
 // which has already been reported.
-func (w *fieldErrors) money(sent *json.RawMessage, currency cloudlicenses.Currency, member string) int64 {
+func (w *fieldErrors) money(sent *json.RawMessage, currency core.Currency, member string) int64 {
 	if sent == nil {
 		w.check(true, member, "is missing")
 		return 0
@@ -333,7 +333,7 @@ func (w *fieldErrors) money(sent *json.RawMessage, currency cloudlicenses.Curren
 	if _, err := currency.Decimals(); err != nil {
 		return 0
 	}
-	m, err := cloudlicenses.ParseMoney(string(*sent), currency)
+	m, err := core.ParseMoney(string(*sent), currency)
 	if err != nil {
 		w.check(true, member, err.Error())
 	}
@@ -378,11 +378,11 @@ func (w *fieldErrors) end(sent json.RawMessage) (int64, bool) {
 	return last + millisPerDay, ok
 }
 
-func (w *fieldErrors) cycle(sent *string) cloudlicenses.BillingCycle {
+func (w *fieldErrors) cycle(sent *string) core.BillingCycle {
 	if sent == nil {
-		return cloudlicenses.BillingMonthly
+		return core.BillingMonthly
 	}
-	cycle := cloudlicenses.BillingCycle(*sent)
+	cycle := core.BillingCycle(*sent)
 	w.check(!cycle.Valid(), "contract/billing_cycle", "must be monthly, quarterly or yearly")
 	return cycle
 }

@@ -11,9 +11,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // Dates come as programs write them: SAP has no other word for "no end" than the last day of 9999,
@@ -113,13 +113,13 @@ func TestEachTermIsAmendedAlone(t *testing.T) {
 		{`"entitlement":{"pricing":{"commit_fee_monthly":4,"currency":"EUR"}}`, license.AmendCommitFee, contract{Terms: terms{CommitFeeMinor: 400}}},
 		{`"entitlement":{"pricing":{"overage_per_use":5}}`, license.AmendOverageFee, contract{Terms: terms{OverageFeeMinor: 500}}},
 		{`"entitlement":{"seat_terms":{"share":"none"}}`, license.AmendShare, contract{}},
-		{`"entitlement":{"seat_terms":{"share":"user_host"}}`, license.AmendShare, contract{Seats: seats{Share: cloudlicenses.ShareUserHost}}},
+		{`"entitlement":{"seat_terms":{"share":"user_host"}}`, license.AmendShare, contract{Seats: seats{Share: core.ShareUserHost}}},
 		{`"entitlement":{"seat_terms":{"linger_seconds":6}}`, license.AmendLinger, contract{Seats: seats{LingerSeconds: 6}}},
 		{`"entitlement":{"seat_terms":{"max_borrow_days":7}}`, license.AmendBorrow, contract{Seats: seats{BorrowDays: 7}}},
 		{`"entitlement":{"seat_terms":{"named_users":8}}`, license.AmendNamedUsers, contract{Seats: seats{NamedUsers: 8}}},
 		{`"entitlement":{"seat_terms":{"named_user_change_days":9}}`, license.AmendNamedChange, contract{Seats: seats{NamedChangeDays: 9}}},
 		{`"entitlement":{"metering":{"by":"peak","period":"day","free_minutes":1,"included_uses":2}}`, license.AmendMetering,
-			contract{Seats: seats{Metering: license.Metering{Unit: cloudlicenses.UnitPeakDay, FreeMinutes: 1, IncludedUses: 2}}}},
+			contract{Seats: seats{Metering: license.Metering{Unit: core.UnitPeakDay, FreeMinutes: 1, IncludedUses: 2}}}},
 		{`"contract":{"start_date":"1970-01-02"}`, license.AmendStart, contract{Terms: terms{StartMillis: millisPerDay}}},
 		{`"contract":{"end_date":"1970-01-02"}`, license.AmendEnd, contract{Terms: terms{EndMillis: 2 * millisPerDay}}},
 		{`"contract":{"end_date":null}`, license.AmendEnd, contract{}},
@@ -162,7 +162,7 @@ func TestAllTermsAreAmendedAtOnce(t *testing.T) {
 }
 
 func TestMeteringAloneShowsNoSeatTerms(t *testing.T) {
-	require.Equal(t, shownTerms{Metering: &shownMetering{By: "hours"}}, showSeatTerms(&license.SeatTerms{Metering: license.Metering{Unit: cloudlicenses.UnitSeatHour}}))
+	require.Equal(t, shownTerms{Metering: &shownMetering{By: "hours"}}, showSeatTerms(&license.SeatTerms{Metering: license.Metering{Unit: core.UnitSeatHour}}))
 }
 
 // TestHashOfAGeneration: a request that is repeated years later is compared by it.
@@ -185,14 +185,14 @@ func TestHashOfAGeneration(t *testing.T) {
 
 func TestWhenContractsAndFormerPricesAreOver(t *testing.T) {
 	for _, c := range []struct {
-		status, want cloudlicenses.LicenseStatus
+		status, want core.LicenseStatus
 		terms        license.Terms
 	}{
-		{cloudlicenses.LicenseProvisioned, cloudlicenses.LicenseExpired, license.Terms{EndMillis: 5}},
-		{cloudlicenses.LicenseProvisioned, cloudlicenses.LicenseProvisioned, license.Terms{EndMillis: 6}},
-		{cloudlicenses.LicenseProvisioned, cloudlicenses.LicenseProvisioned, license.Terms{}},
-		{cloudlicenses.LicenseProvisioned, cloudlicenses.LicenseProvisioned, license.Terms{EndMillis: 5, AutoRenew: true}},
-		{cloudlicenses.LicenseRevoked, cloudlicenses.LicenseRevoked, license.Terms{EndMillis: 5}},
+		{core.LicenseProvisioned, core.LicenseExpired, license.Terms{EndMillis: 5}},
+		{core.LicenseProvisioned, core.LicenseProvisioned, license.Terms{EndMillis: 6}},
+		{core.LicenseProvisioned, core.LicenseProvisioned, license.Terms{}},
+		{core.LicenseProvisioned, core.LicenseProvisioned, license.Terms{EndMillis: 5, AutoRenew: true}},
+		{core.LicenseRevoked, core.LicenseRevoked, license.Terms{EndMillis: 5}},
 	} {
 		require.Equal(t, c.want, statusAt(&directory.License{Status: c.status, Terms: license.Contract{Terms: c.terms}}, 5), c)
 	}

@@ -7,15 +7,15 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
 // checkedLicense is what a request to generate a license would come to. It is empty for a new license.
 type checkedLicense struct {
-	LicenseID cloudlicenses.LicenseID `json:"license_id,omitempty"` // that the same request has generated
-	Problem   json.RawMessage         `json:"problem,omitempty"`
+	LicenseID core.LicenseID  `json:"license_id,omitempty"` // that the same request has generated
+	Problem   json.RawMessage `json:"problem,omitempty"`
 }
 
 // serveCheckLicenses handles POST /api/v1/licenses/check. It changes nothing.
@@ -27,7 +27,7 @@ func (c *call) serveCheckLicenses() {
 		return
 	}
 	var w fieldErrors
-	w.check(len(in.Licenses) == 0 || len(in.Licenses) > cloudlicenses.MaxListLimit, "licenses", "must have 1 to "+strconv.Itoa(cloudlicenses.MaxListLimit)+" licenses")
+	w.check(len(in.Licenses) == 0 || len(in.Licenses) > core.MaxListLimit, "licenses", "must have 1 to "+strconv.Itoa(core.MaxListLimit)+" licenses")
 	if !c.valid(w) {
 		return
 	}
@@ -50,10 +50,10 @@ func (c *call) serveCheckLicenses() {
 }
 
 // checkLicense returns the license that a request has already generated, or why it would be refused.
-func (c *call) checkLicense(r *shard.Reader, n *newLicense) (cloudlicenses.LicenseID, *problem, error) {
+func (c *call) checkLicense(r *shard.Reader, n *newLicense) (core.LicenseID, *problem, error) {
 	g, contact, w := n.check()
 	if len(w) > 0 {
-		return "", &problem{code: cloudlicenses.InvalidField, detail: "the license has invalid fields", invalid: w}, nil
+		return "", &problem{code: core.InvalidField, detail: "the license has invalid fields", invalid: w}, nil
 	}
 	g.VendorID = c.vendor
 	g.RequestHash = hashGeneration(&g, contact)
@@ -65,7 +65,7 @@ func (c *call) checkLicense(r *shard.Reader, n *newLicense) (cloudlicenses.Licen
 			return "", nil, err
 		}
 		return result.License.ID, nil, nil
-	case refusal.Code == cloudlicenses.OpportunityConflict && c.inOtherForm(&g, contact, result.Other):
+	case refusal.Code == core.OpportunityConflict && c.inOtherForm(&g, contact, result.Other):
 		return result.Other, nil, nil
 	}
 	refusal.LicenseID = result.Other

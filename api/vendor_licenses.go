@@ -7,10 +7,10 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/platform"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -18,7 +18,7 @@ import (
 
 // vendorLicenseRoutes returns the routes for a vendor's licenses.
 func vendorLicenseRoutes() []route {
-	view, manage := cloudlicenses.ActViewLicenses, cloudlicenses.ActManageLicenses
+	view, manage := core.ActViewLicenses, core.ActManageLicenses
 	return []route{
 		{method: "POST", path: "/api/v1/licenses/generate", name: "generate", on: onVendors, action: manage, handle: (*call).serveGenerate},
 		{method: "POST", path: "/api/v1/licenses/provision", name: "provision", on: onVendors, action: manage, handle: (*call).serveProvision},
@@ -32,7 +32,7 @@ func vendorLicenseRoutes() []route {
 	}
 }
 
-func (c *call) packageURL(id cloudlicenses.LicenseID) string {
+func (c *call) packageURL(id core.LicenseID) string {
 	return c.server.VendorsURL() + "/packages/" + string(id)
 }
 
@@ -55,7 +55,7 @@ func (c *call) mayMail(contact license.Notice) bool {
 	wait := c.server.contactMails.take(c.vendor, time.Now())
 	if wait > 0 {
 		c.refuse(&problem{
-			code: cloudlicenses.RateLimited, detail: "too many emails to contacts: wait, or leave the contact out",
+			code: core.RateLimited, detail: "too many emails to contacts: wait, or leave the contact out",
 			retryIn: wholeSeconds(wait),
 		})
 	}
@@ -78,7 +78,7 @@ func (c *call) serveGenerate() {
 	action := license.ExternalAction{Action: "license.generate", ProductID: g.ProductID, Subject: g.CRMAccount}
 	r, ok := audited(c, action, func() (directory.LicenseResult, shard.Written, error) {
 		r, written, err := platform.GenerateLicense(c.context(), c.server.shard, g, contact)
-		if r.Code == cloudlicenses.OpportunityConflict && c.inOtherForm(&g, contact, r.Other) {
+		if r.Code == core.OpportunityConflict && c.inOtherForm(&g, contact, r.Other) {
 			return platform.GenerateLicense(c.context(), c.server.shard, g, contact)
 		}
 		return r, written, err
@@ -94,13 +94,13 @@ func (c *call) serveGenerate() {
 		c.keepContact(l, contact.Email)
 	}
 	c.send(status, struct {
-		LicenseID     cloudlicenses.LicenseID     `json:"license_id"`
-		OpportunityID string                      `json:"crm_opportunity_id"`
-		PackageURL    string                      `json:"package_url"`
-		Status        cloudlicenses.LicenseStatus `json:"status"`
-		Tenant        string                      `json:"customer_tenant"`
-		ProvisionedAt *string                     `json:"provisioned_at"`
-		Reason        waitReason                  `json:"reason,omitempty"`
+		LicenseID     core.LicenseID     `json:"license_id"`
+		OpportunityID string             `json:"crm_opportunity_id"`
+		PackageURL    string             `json:"package_url"`
+		Status        core.LicenseStatus `json:"status"`
+		Tenant        string             `json:"customer_tenant"`
+		ProvisionedAt *string            `json:"provisioned_at"`
+		Reason        waitReason         `json:"reason,omitempty"`
 	}{
 		l.ID, l.OpportunityID, c.packageURL(l.ID), l.Status, c.server.TenantURL(l.TenantID), timeText(l.ProvisionedMillis),
 		waitsFor(&r),
@@ -118,7 +118,7 @@ const (
 // waitsFor returns what a license waits for, or "".
 func waitsFor(r *directory.LicenseResult) waitReason {
 	switch {
-	case r.License.Status != cloudlicenses.LicenseWaitingForTenant:
+	case r.License.Status != core.LicenseWaitingForTenant:
 		return ""
 	case r.Asked:
 		return waitsForAcceptance
@@ -128,19 +128,19 @@ func waitsFor(r *directory.LicenseResult) waitReason {
 
 // statusAt returns a license's state. The directory ends a contract within seconds of its end, so
 // one that had ended before it was generated, as in an import from a CRM, is over already.
-func statusAt(l *directory.License, nowMillis int64) cloudlicenses.LicenseStatus {
+func statusAt(l *directory.License, nowMillis int64) core.LicenseStatus {
 	over := l.Terms.EndMillis != 0 && l.Terms.EndMillis <= nowMillis && !l.Terms.AutoRenew
-	if over && l.Status != cloudlicenses.LicenseRevoked {
-		return cloudlicenses.LicenseExpired
+	if over && l.Status != core.LicenseRevoked {
+		return core.LicenseExpired
 	}
 	return l.Status
 }
 
 // inOtherForm reports whether the request that generated a license was the same, except for the
 // forms of its ids, and gives g that request's hash.
-func (c *call) inOtherForm(g *directory.GenerateLicense, contact license.Notice, id cloudlicenses.LicenseID) bool {
-	opportunities := []string{g.OpportunityID, cloudlicenses.OtherCRMForm(g.OpportunityID)}
-	accounts := []string{g.CRMAccount, cloudlicenses.OtherCRMForm(g.CRMAccount)}
+func (c *call) inOtherForm(g *directory.GenerateLicense, contact license.Notice, id core.LicenseID) bool {
+	opportunities := []string{g.OpportunityID, core.OtherCRMForm(g.OpportunityID)}
+	accounts := []string{g.CRMAccount, core.OtherCRMForm(g.CRMAccount)}
 	if opportunities[1] == "" && accounts[1] == "" {
 		return false
 	}
@@ -176,8 +176,8 @@ func (c *call) serveProvision() {
 		return
 	}
 	var w fieldErrors
-	w.check(cloudlicenses.ValidateID(in.LicenseID) != nil, "license_id", cloudlicenses.ErrID.Error())
-	w.check(cloudlicenses.ValidateCRMAccount(in.Customer.CRMAccount) != nil, "customer/crm_account_id", cloudlicenses.ErrCRMAccount.Error())
+	w.check(core.ValidateID(in.LicenseID) != nil, "license_id", core.ErrID.Error())
+	w.check(core.ValidateCRMAccount(in.Customer.CRMAccount) != nil, "customer/crm_account_id", core.ErrCRMAccount.Error())
 	var contact license.Notice
 	if in.Notification != nil {
 		contact.Email = w.contact(in.Notification.Email, "notification/email")
@@ -188,7 +188,7 @@ func (c *call) serveProvision() {
 	if !c.valid(w) || !c.mayMail(contact) {
 		return
 	}
-	p := directory.ProvisionLicense{VendorID: c.vendor, ID: cloudlicenses.LicenseID(in.LicenseID), CRMAccount: in.Customer.CRMAccount}
+	p := directory.ProvisionLicense{VendorID: c.vendor, ID: core.LicenseID(in.LicenseID), CRMAccount: in.Customer.CRMAccount}
 	r, ok := audited(c, license.ExternalAction{Action: "license.provision", LicenseID: p.ID, Subject: p.CRMAccount}, func() (directory.LicenseResult, shard.Written, error) {
 		r, written, err := platform.ProvisionLicense(c.context(), c.server.shard, p, contact)
 		r.Replayed = false // the log has it anyway: the contact may have been mailed
@@ -199,18 +199,18 @@ func (c *call) serveProvision() {
 	}
 	l := &r.License
 	c.send(fasthttp.StatusOK, struct {
-		Status        cloudlicenses.LicenseStatus `json:"status"`
-		TenantURL     string                      `json:"tenant_url"`
-		ProvisionedAt *string                     `json:"provisioned_at"`
-		Notified      bool                        `json:"customer_notified"`
-		Reason        waitReason                  `json:"reason,omitempty"`
+		Status        core.LicenseStatus `json:"status"`
+		TenantURL     string             `json:"tenant_url"`
+		ProvisionedAt *string            `json:"provisioned_at"`
+		Notified      bool               `json:"customer_notified"`
+		Reason        waitReason         `json:"reason,omitempty"`
 	}{l.Status, c.server.TenantURL(l.TenantID), timeText(l.ProvisionedMillis), l.Notified, waitsFor(&r)})
 }
 
 // serveAmend handles PATCH /api/v1/licenses/{id}. The amendment is in force when the reply is
 // sent.
 func (c *call) serveAmend() {
-	id := cloudlicenses.LicenseID(c.pathID)
+	id := core.LicenseID(c.pathID)
 	before, ok := c.ownLicense(id, listOptions{})
 	if !ok {
 		return
@@ -233,17 +233,17 @@ func (c *call) serveAmend() {
 	}
 }
 
-func (c *call) serveSuspend() { c.changeStatus(cloudlicenses.LicenseSuspended, "license.suspend") }
-func (c *call) serveResume()  { c.changeStatus(cloudlicenses.LicenseProvisioned, "license.resume") }
-func (c *call) serveRevoke()  { c.changeStatus(cloudlicenses.LicenseRevoked, "license.revoke") }
+func (c *call) serveSuspend() { c.changeStatus(core.LicenseSuspended, "license.suspend") }
+func (c *call) serveResume()  { c.changeStatus(core.LicenseProvisioned, "license.resume") }
+func (c *call) serveRevoke()  { c.changeStatus(core.LicenseRevoked, "license.revoke") }
 
 // changeStatus handles POST /api/v1/licenses/{id}/suspend, resume and revoke.
-func (c *call) changeStatus(to cloudlicenses.LicenseStatus, action string) {
-	if cloudlicenses.ValidateID(string(c.pathID)) != nil { // it would go into the audit log
-		c.refuse(&problem{code: cloudlicenses.NotFound, detail: "the vendor has no such license"})
+func (c *call) changeStatus(to core.LicenseStatus, action string) {
+	if core.ValidateID(string(c.pathID)) != nil { // it would go into the audit log
+		c.refuse(&problem{code: core.NotFound, detail: "the vendor has no such license"})
 		return
 	}
-	set := directory.SetLicenseStatus{VendorID: c.vendor, ID: cloudlicenses.LicenseID(c.pathID), Status: to}
+	set := directory.SetLicenseStatus{VendorID: c.vendor, ID: core.LicenseID(c.pathID), Status: to}
 	r, ok := audited(c, license.ExternalAction{Action: action, LicenseID: set.ID}, func() (directory.LicenseResult, shard.Written, error) {
 		return platform.SetLicenseStatus(c.context(), c.server.shard, set)
 	})
@@ -264,7 +264,7 @@ func (c *call) whoIsGone() string {
 
 // ownLicense reads one of the vendor's licenses. If it returns false, the refusal has been
 // sent.
-func (c *call) ownLicense(id cloudlicenses.LicenseID, o listOptions) (*directory.License, bool) {
+func (c *call) ownLicense(id core.LicenseID, o listOptions) (*directory.License, bool) {
 	r, ok := readDirectory(c, directory.QueryLicense, &directory.GetLicense{VendorID: c.vendor, ID: id}, o)
 	return &r.License, ok
 }
@@ -276,7 +276,7 @@ func (c *call) serveVendorLicenses() {
 		return
 	}
 	args := c.ctx.QueryArgs()
-	status := cloudlicenses.LicenseStatus(args.Peek("status"))
+	status := core.LicenseStatus(args.Peek("status"))
 	if args.Has("status") && !status.Valid() {
 		c.refuseQuery("status", "is no state of a license")
 		return
@@ -286,8 +286,8 @@ func (c *call) serveVendorLicenses() {
 		return
 	}
 	list := &directory.ListLicenses{
-		VendorID: c.vendor, TenantID: cloudlicenses.TenantID(args.Peek("tenant_id")), Status: status, Search: search,
-		ProductID: cloudlicenses.ProductID(args.Peek("product_id")), CRMAccount: string(args.Peek("crm_account_id")), Cursor: o.cursor, Limit: o.limit,
+		VendorID: c.vendor, TenantID: core.TenantID(args.Peek("tenant_id")), Status: status, Search: search,
+		ProductID: core.ProductID(args.Peek("product_id")), CRMAccount: string(args.Peek("crm_account_id")), Cursor: o.cursor, Limit: o.limit,
 	}
 	if page, ok := readDirectory(c, directory.QueryLicenses, list, o); ok {
 		shown := newPage(page.Items, page.Next, c.showLicense)
@@ -307,7 +307,7 @@ func (c *call) serveVendorLicense() {
 	if !ok {
 		return
 	}
-	l, ok := c.ownLicense(cloudlicenses.LicenseID(c.pathID), o)
+	l, ok := c.ownLicense(core.LicenseID(c.pathID), o)
 	if !ok {
 		return
 	}
@@ -334,13 +334,13 @@ func (c *call) inUse(l *directory.License, shown *shownLicense, o listOptions) b
 		s := &page.Items[0]
 		pool := showPool(s)
 		shown.Pool = &pool
-		cost := cloudlicenses.Money{Minor: s.OverageMinor, Currency: s.License.Currency}
+		cost := core.Money{Minor: s.OverageMinor, Currency: s.License.Currency}
 		shown.ThisMonth = &shownMonth{s.OverageUses, json.Number(cost.String())}
 	}
 	return true
 }
 
 func showPool(s *license.LicenseState) shownPool {
-	pool := cloudlicenses.Pool{Commit: s.CommitInUse, Overage: s.OverageInUse}
+	pool := core.Pool{Commit: s.CommitInUse, Overage: s.OverageInUse}
 	return shownPool{pool.InUse(), pool.Commit, pool.Overage, s.Available(), s.Waiting, s.Held, s.Reserved, s.Borrowed}
 }

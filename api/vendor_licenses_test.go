@@ -13,16 +13,16 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/internal/shardtest"
-	"github.com/cloudlicenses/cloudlicenses/platform"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/shardtest"
 )
 
 // generation is a request to generate a license for a tenant, with members set
 // by pointer ("/contract/end_date"): a JSON text each, empty to leave it out.
-func generation(tenant cloudlicenses.TenantID, product string, set ...string) string {
+func generation(tenant core.TenantID, product string, set ...string) string {
 	year := time.Now().UTC().Year()
 	body := map[string]any{
 		"crm_opportunity_id": "SF-" + product,
@@ -277,7 +277,7 @@ func TestGenerationSaysWhichFieldIsWrong(t *testing.T) {
 	require.Len(t, vendor.newLicense(`{}`).wants(t, 422, "invalid_field").body["errors"], 12)
 	// Month ends and leap days are days.
 	vendor.newLicense(generation(tenant.tenant, "leap", "/contract/start_date", `"2024-02-29"`, "/contract/end_date", `"2024-12-31"`, "/contract/auto_renew", "false")).wants(t, 201, "")
-	longest := `"` + strings.Repeat("ü", cloudlicenses.MaxNameLength) + `"`
+	longest := `"` + strings.Repeat("ü", core.MaxNameLength) + `"`
 	vendor.newLicense(generation(tenant.tenant, "largest", "/customer/name", longest, "/product/name", longest, "/entitlement/total_licenses", "100000000",
 		"/entitlement/commit_qty", "100000000", "/entitlement/max_overage", "0")).wants(t, 201, "")
 	// None of it left anything behind.
@@ -301,7 +301,7 @@ func TestGeneratedAfterItsEnd(t *testing.T) {
 // TestWaitingForTheTenant: a license is generated before its customer is there.
 func TestWaitingForTheTenant(t *testing.T) {
 	vendor, _ := newVendor(t)
-	id := cloudlicenses.TenantID(freshID())
+	id := core.TenantID(freshID())
 	waiting := vendor.newLicense(generation(id, "davinci")).wants(t, 201, "")
 	require.Equal(t, "waiting_for_tenant", waiting.text("status"))
 	require.Nil(t, waiting.body["provisioned_at"])
@@ -325,7 +325,7 @@ func TestWaitingForTheTenant(t *testing.T) {
 func TestBlockedVendor(t *testing.T) {
 	vendor, tenant, id := licensed(t)
 	vendorID, _ := vendor.tenant.Vendor()
-	admin := tenant.newSession(tenant.newUser("admin", cloudlicenses.RoleAdmin))
+	admin := tenant.newSession(tenant.newUser("admin", core.RoleAdmin))
 	listed := tenant.as(admin, "GET", "/api/v1/vendors?consistency=linearizable", "").wants(t, 200, "").body["items"].([]any)
 	require.Len(t, listed, 1)
 	require.Equal(t, string(vendorID), listed[0].(map[string]any)["vendor_id"])
@@ -433,7 +433,7 @@ func TestPackage(t *testing.T) {
 	require.True(t, ed25519.Verify(public, []byte(parts[0]+"."+parts[1]), decoded[2]))
 	var claims packageClaims
 	require.NoError(t, json.Unmarshal(decoded[1], &claims))
-	require.Equal(t, cloudlicenses.LicenseID(id), claims.ID)
+	require.Equal(t, core.LicenseID(id), claims.ID)
 	require.Equal(t, tenant.tenant, claims.Subject)
 	require.Equal(t, live.server.VendorsURL(), claims.Issuer)
 	require.EqualValues(t, 20, claims.Entitlement.Total)
@@ -448,7 +448,7 @@ func TestPackage(t *testing.T) {
 func TestPackagesOfLicensesThatAreOver(t *testing.T) {
 	s := newHandlerScript(t)
 	shardtest.DirectoryQuery(s.Script, directory.QueryLicense, func(q *directory.GetLicense) directory.LicenseResult {
-		return directory.LicenseResult{License: directory.License{Status: cloudlicenses.LicenseStatus(q.ID)}}
+		return directory.LicenseResult{License: directory.License{Status: core.LicenseStatus(q.ID)}}
 	})
 	serve := func(status string) string {
 		c := s.ofVendor(status, "", "")
@@ -466,7 +466,7 @@ func TestPackagesOfLicensesThatAreOver(t *testing.T) {
 func TestContactMailsAreLimited(t *testing.T) {
 	vendor, id := newVendor(t)
 	tenant := newPool(t, 1, 0)
-	for range cloudlicenses.MaxContactMails - 1 {
+	for range core.MaxContactMails - 1 {
 		require.Zero(t, live.server.contactMails.take(id, time.Now()))
 	}
 	r := vendor.newLicense(generation(tenant.tenant, "a", "/auto_provision", "false")).wants(t, 201, "")

@@ -5,23 +5,23 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/invoicing"
+	"github.com/cloudlicenses/cloudlicenses/internal/billing/invoicing"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // vendorMonthRoutes returns the route for a vendor's monthly overview.
 func vendorMonthRoutes() []route {
 	return []route{
-		{method: "GET", path: "/api/v1/billing/overview", name: "vendor_month", on: onVendors, action: cloudlicenses.ActViewCosts, handle: (*call).serveVendorMonth},
+		{method: "GET", path: "/api/v1/billing/overview", name: "vendor_month", on: onVendors, action: core.ActViewCosts, handle: (*call).serveVendorMonth},
 	}
 }
 
 // shownRevenue is a month's revenue in one currency.
 type shownRevenue struct {
-	Currency  cloudlicenses.Currency `json:"currency"`
-	CommitFee json.Number            `json:"commit_fee"`
-	Overage   json.Number            `json:"overage_cost"`
-	Total     json.Number            `json:"total"`
+	Currency  core.Currency `json:"currency"`
+	CommitFee json.Number   `json:"commit_fee"`
+	Overage   json.Number   `json:"overage_cost"`
+	Total     json.Number   `json:"total"`
 }
 
 // serveVendorMonth handles GET /api/v1/billing/overview?period=YYYY-MM.

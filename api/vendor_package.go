@@ -5,8 +5,8 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // typePackage is the media type of a license package: a compact JWS (RFC 7515).
@@ -15,20 +15,20 @@ const typePackage = "application/jose"
 // packageClaims are the claims of a license package. They only state what was agreed; the
 // current use, and whether the license is still in force, must be queried from the platform.
 type packageClaims struct {
-	ID          cloudlicenses.LicenseID     `json:"jti"`
-	Issuer      string                      `json:"iss"` // the vendors' host
-	Subject     cloudlicenses.TenantID      `json:"sub"`
-	Audience    string                      `json:"aud"` // the tenant's URL
-	IssuedAt    int64                       `json:"iat"`
-	NotBefore   int64                       `json:"nbf"`           // start of the contract
-	Expires     int64                       `json:"exp,omitempty"` // end, unless open or renewed
-	VendorID    cloudlicenses.VendorID      `json:"vendor_id"`
-	Opportunity string                      `json:"crm_opportunity_id"`
-	CRMAccount  string                      `json:"crm_account_id"`
-	Status      cloudlicenses.LicenseStatus `json:"status"`
-	Product     licensedProduct             `json:"product"`
-	Entitlement packageEntitlement          `json:"entitlement"`
-	Contract    shownContract               `json:"contract"`
+	ID          core.LicenseID     `json:"jti"`
+	Issuer      string             `json:"iss"` // the vendors' host
+	Subject     core.TenantID      `json:"sub"`
+	Audience    string             `json:"aud"` // the tenant's URL
+	IssuedAt    int64              `json:"iat"`
+	NotBefore   int64              `json:"nbf"`           // start of the contract
+	Expires     int64              `json:"exp,omitempty"` // end, unless open or renewed
+	VendorID    core.VendorID      `json:"vendor_id"`
+	Opportunity string             `json:"crm_opportunity_id"`
+	CRMAccount  string             `json:"crm_account_id"`
+	Status      core.LicenseStatus `json:"status"`
+	Product     licensedProduct    `json:"product"`
+	Entitlement packageEntitlement `json:"entitlement"`
+	Contract    shownContract      `json:"contract"`
 }
 
 // packageEntitlement omits the price, since packages are passed on to others.
@@ -46,7 +46,7 @@ func (c *call) servePackage() {
 	if !ok {
 		return
 	}
-	l, ok := c.ownLicense(cloudlicenses.LicenseID(c.pathID), o)
+	l, ok := c.ownLicense(core.LicenseID(c.pathID), o)
 	if !ok {
 		return
 	}
@@ -55,8 +55,8 @@ func (c *call) servePackage() {
 	case s == nil:
 		c.refuse(problemNotReady)
 		return
-	case l.Status == cloudlicenses.LicenseRevoked, l.Status == cloudlicenses.LicenseExpired:
-		c.refuse(&problem{code: cloudlicenses.LicenseNotActive, detail: "the license is " + string(l.Status)})
+	case l.Status == core.LicenseRevoked, l.Status == core.LicenseExpired:
+		c.refuse(&problem{code: core.LicenseNotActive, detail: "the license is " + string(l.Status)})
 		return
 	}
 	claims, err := json.Marshal(c.claims(l))

@@ -3,33 +3,33 @@ package api
 import (
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/platform"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
 // vendorProductRoutes returns the routes for a vendor's catalog.
 func vendorProductRoutes() []route {
 	return []route{
-		{method: "GET", path: "/api/v1/products", name: "products", on: onVendors, action: cloudlicenses.ActViewLicenses, handle: (*call).serveProducts},
-		{method: "POST", path: "/api/v1/products", name: "product_create", on: onVendors, action: cloudlicenses.ActManageSettings, handle: (*call).serveCreateProduct},
-		{method: "GET", path: "/api/v1/products/{id}", name: "product", on: onVendors, action: cloudlicenses.ActViewLicenses, handle: (*call).serveProduct},
-		{method: "PATCH", path: "/api/v1/products/{id}", name: "product_update", on: onVendors, action: cloudlicenses.ActManageSettings, handle: (*call).serveUpdateProduct},
-		{method: "GET", path: "/api/v1/products/{id}/releases", name: "releases", on: onVendors, action: cloudlicenses.ActViewLicenses, handle: (*call).serveReleases},
-		{method: "POST", path: "/api/v1/products/{id}/releases", name: "release_register", on: onVendors, action: cloudlicenses.ActManageSettings, handle: (*call).serveRegisterRelease},
+		{method: "GET", path: "/api/v1/products", name: "products", on: onVendors, action: core.ActViewLicenses, handle: (*call).serveProducts},
+		{method: "POST", path: "/api/v1/products", name: "product_create", on: onVendors, action: core.ActManageSettings, handle: (*call).serveCreateProduct},
+		{method: "GET", path: "/api/v1/products/{id}", name: "product", on: onVendors, action: core.ActViewLicenses, handle: (*call).serveProduct},
+		{method: "PATCH", path: "/api/v1/products/{id}", name: "product_update", on: onVendors, action: core.ActManageSettings, handle: (*call).serveUpdateProduct},
+		{method: "GET", path: "/api/v1/products/{id}/releases", name: "releases", on: onVendors, action: core.ActViewLicenses, handle: (*call).serveReleases},
+		{method: "POST", path: "/api/v1/products/{id}/releases", name: "release_register", on: onVendors, action: core.ActManageSettings, handle: (*call).serveRegisterRelease},
 	}
 }
 
 // catalogProduct is a product in replies.
 type catalogProduct struct {
-	ID            cloudlicenses.ProductID `json:"product_id"`
-	Name          string                  `json:"name"`
-	Version       string                  `json:"version"`
-	MinLibVersion string                  `json:"min_lib_version"`
-	Archived      bool                    `json:"archived"`
-	CreatedAt     *string                 `json:"created_at"`
-	UpdatedAt     *string                 `json:"updated_at"`
+	ID            core.ProductID `json:"product_id"`
+	Name          string         `json:"name"`
+	Version       string         `json:"version"`
+	MinLibVersion string         `json:"min_lib_version"`
+	Archived      bool           `json:"archived"`
+	CreatedAt     *string        `json:"created_at"`
+	UpdatedAt     *string        `json:"updated_at"`
 }
 
 func showProduct(p *license.Product) catalogProduct {
@@ -59,7 +59,7 @@ func (in *productChange) command(w *fieldErrors) *license.PutProduct {
 		put.Set |= license.ChangedArchived
 		put.Product.Archived = *in.Archived
 	}
-	w.check(!cloudlicenses.ValidName(put.Product.Name), "name", "must be text without control characters, which can be invisible")
+	w.check(!core.ValidName(put.Product.Name), "name", "must be text without control characters, which can be invisible")
 	return put
 }
 
@@ -79,7 +79,7 @@ func (c *call) serveCreateProduct() {
 	if !c.valid(w) {
 		return
 	}
-	put.Create, put.Product.ID = true, cloudlicenses.ProductID(*in.ID)
+	put.Create, put.Product.ID = true, core.ProductID(*in.ID)
 	c.putProduct(put, in.MinLibVersion != nil, fasthttp.StatusCreated)
 }
 
@@ -94,7 +94,7 @@ func (c *call) serveUpdateProduct() {
 	if !c.valid(w) {
 		return
 	}
-	put.Product.ID = cloudlicenses.ProductID(c.pathID)
+	put.Product.ID = core.ProductID(c.pathID)
 	c.putProduct(put, in.MinLibVersion != nil, fasthttp.StatusOK)
 }
 
@@ -132,7 +132,7 @@ func showRelease(r *license.ProductRelease) shownRelease { return shownRelease{r
 
 // serveReleases handles GET /api/v1/products/{id}/releases.
 func (c *call) serveReleases() {
-	if page, ok := c.products(&license.ListProducts{ID: cloudlicenses.ProductID(c.pathID)}); ok {
+	if page, ok := c.products(&license.ListProducts{ID: core.ProductID(c.pathID)}); ok {
 		c.send(fasthttp.StatusOK, newPage(page.Items[0].Releases, "", showRelease))
 	}
 }
@@ -154,7 +154,7 @@ func (c *call) serveRegisterRelease() {
 		return
 	}
 	release := license.ProductRelease{Version: in.Version, Files: in.Hashes}
-	put := &license.PutProduct{Set: license.ChangedRelease, Product: license.Product{ID: cloudlicenses.ProductID(c.pathID), Releases: []license.ProductRelease{release}}}
+	put := &license.PutProduct{Set: license.ChangedRelease, Product: license.Product{ID: core.ProductID(c.pathID), Releases: []license.ProductRelease{release}}}
 	if _, ok := c.storeProduct(put, true); ok {
 		c.send(fasthttp.StatusCreated, showRelease(&release))
 	}
@@ -168,9 +168,9 @@ func (c *call) products(list *license.ListProducts) (*license.ProductPage, bool)
 	}
 	list.Cursor, list.Limit = o.cursor, o.limit
 	page, fresh, err := shard.Read(c.context(), c.server.shard, c.tenant, license.QueryProducts, list, o.read)
-	if shard.RefusedWith(err, cloudlicenses.ProductNotFound) {
+	if shard.RefusedWith(err, core.ProductNotFound) {
 		c.fresh(&fresh)
-		c.refuse(&problem{code: cloudlicenses.ProductNotFound, detail: "the vendor has no such product"})
+		c.refuse(&problem{code: core.ProductNotFound, detail: "the vendor has no such product"})
 		return nil, false
 	}
 	return page, c.answered(&fresh, err)
@@ -185,7 +185,7 @@ func (c *call) serveProducts() {
 
 // serveProduct handles GET /api/v1/products/{id}.
 func (c *call) serveProduct() {
-	if page, ok := c.products(&license.ListProducts{ID: cloudlicenses.ProductID(c.pathID)}); ok {
+	if page, ok := c.products(&license.ListProducts{ID: core.ProductID(c.pathID)}); ok {
 		c.send(fasthttp.StatusOK, showProduct(&page.Items[0]))
 	}
 }

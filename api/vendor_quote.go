@@ -7,10 +7,10 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/api/body"
-	"github.com/cloudlicenses/cloudlicenses/billing"
-	"github.com/cloudlicenses/cloudlicenses/invoicing"
+	"github.com/cloudlicenses/cloudlicenses/internal/billing"
+	"github.com/cloudlicenses/cloudlicenses/internal/billing/invoicing"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // shownQuote is what a commit fee comes to.
@@ -29,12 +29,12 @@ func (c *call) quotedContract() (line billing.ContractLine, invalid []body.Field
 			invalid = append(invalid, body.FieldError{Parameter: name, Detail: detail})
 		}
 	}
-	currency := cloudlicenses.Currency(value("currency"))
+	currency := core.Currency(value("currency"))
 	_, unknown := currency.Decimals()
-	check(unknown != nil, "currency", cloudlicenses.ErrCurrency.Error())
-	fee, err := cloudlicenses.ParseMoney(value("commit_fee_monthly"), currency)
+	check(unknown != nil, "currency", core.ErrCurrency.Error())
+	fee, err := core.ParseMoney(value("commit_fee_monthly"), currency)
 	check(unknown == nil && (err != nil || fee.Minor < 0), "commit_fee_monthly", "must be an amount of the currency, such as 1200.00")
-	cycle := cloudlicenses.BillingCycle(cmp.Or(value("billing_cycle"), string(cloudlicenses.BillingMonthly)))
+	cycle := core.BillingCycle(cmp.Or(value("billing_cycle"), string(core.BillingMonthly)))
 	check(!cycle.Valid(), "billing_cycle", "must be monthly, quarterly or yearly")
 	start, err := billing.ParseDay(value("start_date"))
 	check(err != nil, "start_date", "must be a day such as 2025-11-30")

@@ -9,31 +9,31 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/billing"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/billing"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
 // recordRoutes returns the routes for individual overage records.
 func recordRoutes() []route {
 	return []route{
-		{method: "GET", path: "/api/v1/billing/overage/records", name: "overage_records", on: onVendors, action: cloudlicenses.ActViewCosts, handle: (*call).serveOverageRecords},
-		{method: "POST", path: "/api/v1/billing/overage/records/{id}/adjust", name: "overage_adjust", on: onVendors, action: cloudlicenses.ActManageBilling, handle: (*call).serveAdjust},
+		{method: "GET", path: "/api/v1/billing/overage/records", name: "overage_records", on: onVendors, action: core.ActViewCosts, handle: (*call).serveOverageRecords},
+		{method: "POST", path: "/api/v1/billing/overage/records/{id}/adjust", name: "overage_adjust", on: onVendors, action: core.ActManageBilling, handle: (*call).serveAdjust},
 	}
 }
 
 // shownRecord is an overage record in replies to the vendor.
 type shownRecord struct {
-	ID        string                  `json:"record_id"`
-	LicenseID cloudlicenses.LicenseID `json:"license_id"`
-	LeaseID   string                  `json:"lease_id"`
-	Uses      int64                   `json:"uses"` // negative: a credit
-	UnitPrice json.Number             `json:"unit_price"`
-	Amount    json.Number             `json:"amount"`
-	Currency  cloudlicenses.Currency  `json:"currency"`
-	At        *string                 `json:"charged_at"`
-	Adjusts   *string                 `json:"adjusts"` // the record that this one credits
+	ID        string         `json:"record_id"`
+	LicenseID core.LicenseID `json:"license_id"`
+	LeaseID   string         `json:"lease_id"`
+	Uses      int64          `json:"uses"` // negative: a credit
+	UnitPrice json.Number    `json:"unit_price"`
+	Amount    json.Number    `json:"amount"`
+	Currency  core.Currency  `json:"currency"`
+	At        *string        `json:"charged_at"`
+	Adjusts   *string        `json:"adjusts"` // the record that this one credits
 }
 
 // recordID returns a record's id: its month and its number at the tenant.
@@ -54,7 +54,7 @@ func parseRecordID(id string) (month uint32, sequence uint64, ok bool) {
 
 func showRecord(o *license.Overage) shownRecord {
 	money := func(minor int64) json.Number {
-		return json.Number(cloudlicenses.Money{Minor: minor, Currency: o.Currency}.String())
+		return json.Number(core.Money{Minor: minor, Currency: o.Currency}.String())
 	}
 	shown := shownRecord{
 		ID: recordID(uint32(billing.DayAt(o.AtMillis).Month()), o.Sequence), LicenseID: o.LicenseID, LeaseID: o.LeaseID.String(), Uses: o.Uses,
@@ -78,7 +78,7 @@ func (c *call) serveOverageRecords() {
 	if !ok {
 		return
 	}
-	id := cloudlicenses.LicenseID(c.ctx.QueryArgs().Peek("license_id"))
+	id := core.LicenseID(c.ctx.QueryArgs().Peek("license_id"))
 	if id == "" {
 		c.refuseQuery("license_id", "is missing")
 		return
@@ -113,18 +113,18 @@ func (c *call) serveAdjust() {
 	}
 	month, sequence, known := parseRecordID(string(c.pathID))
 	var w fieldErrors
-	w.check(cloudlicenses.ValidateID(in.LicenseID) != nil, "license_id", cloudlicenses.ErrID.Error())
+	w.check(core.ValidateID(in.LicenseID) != nil, "license_id", core.ErrID.Error())
 	w.check(in.Uses < 1, "uses", "must be how many uses are taken back, 1 or more")
-	w.check(in.Reason == "" || utf8.RuneCountInString(in.Reason) > cloudlicenses.MaxAdjustmentReason, "reason", "has 1 to 200 characters: the customer reads it")
+	w.check(in.Reason == "" || utf8.RuneCountInString(in.Reason) > core.MaxAdjustmentReason, "reason", "has 1 to 200 characters: the customer reads it")
 	if !c.valid(w) {
 		return
 	}
-	l, ok := c.ownLicense(cloudlicenses.LicenseID(in.LicenseID), listOptions{read: shard.ReadOptions{Linearizable: true}})
+	l, ok := c.ownLicense(core.LicenseID(in.LicenseID), listOptions{read: shard.ReadOptions{Linearizable: true}})
 	if !ok {
 		return
 	}
 	if !known {
-		c.refuse(&problem{code: cloudlicenses.NotFound, detail: "there is no such record: GET /api/v1/billing/overage/records lists them"})
+		c.refuse(&problem{code: core.NotFound, detail: "there is no such record: GET /api/v1/billing/overage/records lists them"})
 		return
 	}
 	adjust := &license.Adjust{ID: intent, VendorID: c.vendor, LicenseID: l.ID, Month: month, Sequence: sequence, Uses: in.Uses, Reason: in.Reason}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // TestAdjustment: repeating an adjustment credits a charge only once. It reduces the month's
@@ -48,11 +48,11 @@ func TestAdjustment(t *testing.T) {
 	csv := string(vendor.export("&format=csv").wants(t, 200, "").raw)
 	require.Contains(t, csv, ",2,1000.00,EUR,")
 	require.Contains(t, string(vendor.export("").wants(t, 200, "").raw), `"overage_checkouts":2,"overage_cost":1000.00`)
-	owner := mercedes.newSession(mercedes.newUser("owner", cloudlicenses.RoleOwner))
+	owner := mercedes.newSession(mercedes.newUser("owner", core.RoleOwner))
 	require.Contains(t, string(mercedes.as(owner, "GET", "/api/v1/costs", "").wants(t, 200, "").raw), `"overage_checkouts":2,"overage_cost":1000.00`)
 	require.Contains(t, string(mercedes.as(owner, "GET", "/api/v1/audit?user=our%20server%20was%20down", "").wants(t, 200, "").raw), `"action":"overage.adjust"`)
 
-	for length, status := range map[int]int{cloudlicenses.MaxAdjustmentReason + 1: 422, cloudlicenses.MaxAdjustmentReason: 201} {
+	for length, status := range map[int]int{core.MaxAdjustmentReason + 1: 422, core.MaxAdjustmentReason: 201} {
 		reason := strings.Replace(body, "our server was down", strings.Repeat("ü", length), 1)
 		vendorDo(t, vendor.key, "POST", path+"/"+items[0].(map[string]any)["record_id"].(string)+"/adjust", reason, header{"Idempotency-Key", "ticket-18"}).wants(t, status, "")
 	}

@@ -7,16 +7,16 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/billing"
-	"github.com/cloudlicenses/cloudlicenses/invoicing"
+	"github.com/cloudlicenses/cloudlicenses/internal/billing"
+	"github.com/cloudlicenses/cloudlicenses/internal/billing/invoicing"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // salesRoutes returns the routes for a vendor's sales: reports, help with new licenses, and contacts.
 func salesRoutes() []route {
-	view, manage := cloudlicenses.ActViewLicenses, cloudlicenses.ActManageLicenses
+	view, manage := core.ActViewLicenses, core.ActManageLicenses
 	return []route{
-		{method: "GET", path: "/api/v1/billing/revenue", name: "vendor_revenue", on: onVendors, action: cloudlicenses.ActViewCosts, handle: (*call).serveRevenue},
+		{method: "GET", path: "/api/v1/billing/revenue", name: "vendor_revenue", on: onVendors, action: core.ActViewCosts, handle: (*call).serveRevenue},
 		{method: "GET", path: "/api/v1/billing/quote", name: "vendor_quote", on: onVendors, action: view, handle: (*call).serveQuote},
 		{method: "GET", path: "/api/v1/analytics/demand", name: "analytics_demand", on: onVendors, action: view, handle: (*call).serveDemand},
 		{method: "POST", path: "/api/v1/licenses/check", name: "license_check", on: onVendors, action: manage, handle: (*call).serveCheckLicenses},
@@ -37,7 +37,7 @@ type shownEarned struct {
 	Total     json.Number `json:"total"`
 }
 
-func showEarned(t billing.CostTotal, in cloudlicenses.Currency) shownEarned {
+func showEarned(t billing.CostTotal, in core.Currency) shownEarned {
 	return shownEarned{moneyText(t.CommitFee, in), moneyText(t.OverageCost, in), moneyText(t.Total, in)}
 }
 
@@ -47,20 +47,20 @@ type (
 		shownEarned
 	}
 	licenseEarned struct {
-		LicenseID cloudlicenses.LicenseID `json:"license_id"`
+		LicenseID core.LicenseID `json:"license_id"`
 		shownEarned
 	}
 	customerEarned struct {
-		CRMAccount string                 `json:"crm_account_id"`
-		TenantID   cloudlicenses.TenantID `json:"tenant_id"`
-		Name       string                 `json:"customer_name"`
+		CRMAccount string        `json:"crm_account_id"`
+		TenantID   core.TenantID `json:"tenant_id"`
+		Name       string        `json:"customer_name"`
 		shownEarned
 		Licenses []licenseEarned `json:"licenses"`
 	}
 	currencyEarned struct {
-		Currency  cloudlicenses.Currency `json:"currency"`
-		Months    []monthEarned          `json:"months"`
-		Customers []customerEarned       `json:"customers"`
+		Currency  core.Currency    `json:"currency"`
+		Months    []monthEarned    `json:"months"`
+		Customers []customerEarned `json:"customers"`
 	}
 )
 
@@ -112,18 +112,18 @@ func (c *call) serveRevenue() {
 
 // shownDemand is a license whose committed seats did not do.
 type shownDemand struct {
-	LicenseID   cloudlicenses.LicenseID `json:"license_id"`
-	ProductName string                  `json:"product_name"`
-	TenantID    cloudlicenses.TenantID  `json:"tenant_id"`
-	CRMAccount  string                  `json:"crm_account_id"`
-	Customer    string                  `json:"customer_name"`
-	TurnedAway  int64                   `json:"turned_away"`
-	Days        int64                   `json:"days_turned_away"`
-	Peak        int64                   `json:"peak_in_use"`
-	Needed      int64                   `json:"seats_needed"`
-	Currency    cloudlicenses.Currency  `json:"currency"`
-	CommitFee   json.Number             `json:"commit_fee,omitempty"` // both only for who may see costs
-	Overage     json.Number             `json:"overage_cost,omitempty"`
+	LicenseID   core.LicenseID `json:"license_id"`
+	ProductName string         `json:"product_name"`
+	TenantID    core.TenantID  `json:"tenant_id"`
+	CRMAccount  string         `json:"crm_account_id"`
+	Customer    string         `json:"customer_name"`
+	TurnedAway  int64          `json:"turned_away"`
+	Days        int64          `json:"days_turned_away"`
+	Peak        int64          `json:"peak_in_use"`
+	Needed      int64          `json:"seats_needed"`
+	Currency    core.Currency  `json:"currency"`
+	CommitFee   json.Number    `json:"commit_fee,omitempty"` // both only for who may see costs
+	Overage     json.Number    `json:"overage_cost,omitempty"`
 }
 
 // serveDemand handles GET /api/v1/analytics/demand?period=YYYY-MM.
@@ -151,7 +151,7 @@ func (c *call) serveDemand() {
 			LicenseID: l.License, ProductName: l.ProductName, TenantID: l.Tenant, CRMAccount: cmp.Or(l.CRMAccount, string(l.Tenant)), Customer: l.CustomerName,
 			TurnedAway: d.TurnedAway, Days: d.Days, Peak: d.Peak, Needed: d.Needed, Currency: l.Currency,
 		}
-		if c.may(cloudlicenses.ActViewCosts) {
+		if c.may(core.ActViewCosts) {
 			shown[i].CommitFee, shown[i].Overage = moneyText(d.CommitFee, l.Currency), moneyText(d.OverageCost, l.Currency)
 		}
 	}

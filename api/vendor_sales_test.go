@@ -10,17 +10,17 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/billing"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/internal/shardtest"
+	"github.com/cloudlicenses/cloudlicenses/internal/billing"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/shardtest"
 )
 
 // absentCustomer generates a license for a tenant that has not signed up.
-func (p *pool) absentCustomer(name string, set ...string) cloudlicenses.TenantID {
+func (p *pool) absentCustomer(name string, set ...string) core.TenantID {
 	p.t.Helper()
-	tenant := cloudlicenses.TenantID(name + "-" + vendorName(vendorOf(p)))
+	tenant := core.TenantID(name + "-" + vendorName(vendorOf(p)))
 	p.newLicense(generation(tenant, name, set...)).wants(p.t, 201, "")
 	return tenant
 }
@@ -100,7 +100,7 @@ func TestRevenueAndDemand(t *testing.T) {
 	}
 	require.Equal(t, "8", r.member(t, "licenses", 0, "seats_needed"))
 	require.Equal(t, "1", r.member(t, "licenses", 0, "days_turned_away"))
-	viewer := vendor.newSession(vendor.newUser("vera", cloudlicenses.RoleViewer))
+	viewer := vendor.newSession(vendor.newUser("vera", core.RoleViewer))
 	r = vendorDo(t, viewer, "GET", "/api/v1/analytics/demand?consistency=linearizable", "").wants(t, 200, "")
 	for name, want := range map[string]string{"seats_needed": "8", "commit_fee": "null", "overage_cost": "null"} {
 		require.Equal(t, want, r.member(t, "licenses", 0, name), "a viewer's %s", name)
@@ -160,7 +160,7 @@ func TestCustomersAreInvited(t *testing.T) {
 	require.Equal(t, `"tenant_missing"`, page.member(t, "items", 0, "reason"))
 	require.Equal(t, fmt.Sprintf("%q", second), vendor.sales("/api/v1/customers/waiting?cursor="+page.text("next_cursor")).member(t, "items", 0, "tenant_id"))
 
-	invite := func(tenant cloudlicenses.TenantID) *reply {
+	invite := func(tenant core.TenantID) *reply {
 		return vendorDo(t, vendor.key, "POST", "/api/v1/contacts/"+string(tenant)+"/invite", "{}")
 	}
 	put := func(body string) *reply {
@@ -219,7 +219,7 @@ func TestInvitationsAreLimited(t *testing.T) {
 	node.ask(vendorsHost, v.key, "POST", path, `{"language":"de"}`).wants(t, 200, "")
 	invite := proposed[license.InviteContact](node, "OpInviteContact")
 	require.Equal(t, &license.InviteContact{
-		By: invite.By, TenantID: cloudlicenses.TenantID("absent-" + vendorName(id)), VendorName: vendorName(id), Company: "Customer AG",
+		By: invite.By, TenantID: core.TenantID("absent-" + vendorName(id)), VendorName: vendorName(id), Company: "Customer AG",
 		BaseURL: live.server.BaseURL(), Language: "de", Licenses: 1,
 	}, invite)
 	node.ask(vendorsHost, v.key, "POST", path, "{}").waitsAbout(t, 24*time.Hour)
@@ -228,7 +228,7 @@ func TestInvitationsAreLimited(t *testing.T) {
 func TestAHundredLicensesAreChecked(t *testing.T) {
 	const short = "006A0000004Cxyz"
 	v, p, id := licensed(t, "/crm_opportunity_id", strconv.Quote(short))
-	again := generation(p.tenant, "davinci", "/crm_opportunity_id", strconv.Quote(cloudlicenses.OtherCRMForm(short)))
+	again := generation(p.tenant, "davinci", "/crm_opportunity_id", strconv.Quote(core.OtherCRMForm(short)))
 	other := generation(p.tenant, "davinci", "/crm_opportunity_id", strconv.Quote(short), "/auto_provision", "false")
 	r := newProbe(t).ask(vendorsHost, v.key, "POST", "/api/v1/licenses/check", `{"licenses":[`+again+","+other+strings.Repeat(",{}", 98)+`]}`).wants(t, 200, "")
 	results := asList(r.body["results"])

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // bodySeatTerms is entitlement.seat_terms in a body. Omitted members are nil.
@@ -43,7 +43,7 @@ type shownMetering struct {
 
 func showSeatTerms(s *license.SeatTerms) (shown shownTerms) {
 	if *s != (license.SeatTerms{Metering: s.Metering}) {
-		shown.SeatTerms = &shownSeatTerms{cloudlicenses.ShareNames[s.Share], s.LingerSeconds, s.BorrowDays, s.NamedUsers, s.NamedChangeDays}
+		shown.SeatTerms = &shownSeatTerms{core.ShareNames[s.Share], s.LingerSeconds, s.BorrowDays, s.NamedUsers, s.NamedChangeDays}
 	}
 	if m := s.Metering; m != (license.Metering{}) {
 		by, period := m.Unit.Metering()
@@ -58,9 +58,9 @@ func clipped(n int64) int32 { return int32(min(max(n, -1), math.MaxInt32)) }
 // seatTerms returns the terms that a body has, and which they are.
 func (w *fieldErrors) seatTerms(sent *bodyEntitlement) (s license.SeatTerms, fields license.AmendFields) {
 	if name := sent.SeatTerms.Share; name != nil {
-		share := slices.Index(cloudlicenses.ShareNames, *name)
+		share := slices.Index(core.ShareNames, *name)
 		w.check(share < 0, "entitlement/seat_terms/share", "must be none, user, host or user_host")
-		s.Share, fields = cloudlicenses.Share(max(0, share)), license.AmendShare
+		s.Share, fields = core.Share(max(0, share)), license.AmendShare
 	}
 	for _, term := range []struct {
 		sent  *int64
@@ -86,9 +86,9 @@ func (w *fieldErrors) seatTerms(sent *bodyEntitlement) (s license.SeatTerms, fie
 	return s, fields
 }
 
-func (w *fieldErrors) overageUnit(m *shownMetering) cloudlicenses.OverageUnit {
+func (w *fieldErrors) overageUnit(m *shownMetering) core.OverageUnit {
 	by := cmp.Or(m.By, "use")
-	unit, periods, ok := cloudlicenses.ParseOverageUnit(by, m.Period)
+	unit, periods, ok := core.ParseOverageUnit(by, m.Period)
 	switch {
 	case ok:
 	case periods == nil:

@@ -7,10 +7,10 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/platform"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -18,14 +18,14 @@ import (
 
 // shownSettings are a vendor's settings in replies.
 type shownSettings struct {
-	VendorID      cloudlicenses.VendorID `json:"vendor_id"`
-	DisplayName   string                 `json:"display_name"`
-	LicensePrefix string                 `json:"license_prefix"`
-	Region        string                 `json:"region"`
-	AutoProvision bool                   `json:"auto_provision"`
-	Branding      shownBranding          `json:"branding"`
-	Invoice       shownInvoiceHook       `json:"invoice_webhook"`
-	WhiteLabel    *shownWhiteLabel       `json:"white_label"`
+	VendorID      core.VendorID    `json:"vendor_id"`
+	DisplayName   string           `json:"display_name"`
+	LicensePrefix string           `json:"license_prefix"`
+	Region        string           `json:"region"`
+	AutoProvision bool             `json:"auto_provision"`
+	Branding      shownBranding    `json:"branding"`
+	Invoice       shownInvoiceHook `json:"invoice_webhook"`
+	WhiteLabel    *shownWhiteLabel `json:"white_label"`
 }
 
 type shownBranding struct {
@@ -73,9 +73,9 @@ type settingsChange struct {
 // vendorSettingsRoutes returns the routes for a vendor's settings.
 func vendorSettingsRoutes() []route {
 	return []route{
-		{method: "GET", path: "/api/v1/settings", name: "vendor_settings", on: onVendors, action: cloudlicenses.ActViewSettings, handle: (*call).serveSettings},
-		{method: "PATCH", path: "/api/v1/settings", name: "vendor_settings_update", on: onVendors, action: cloudlicenses.ActManageSettings, handle: (*call).serveChangeSettings},
-		{method: "POST", path: "/api/v1/settings/white-label/verify", name: "vendor_host_verify", on: onVendors, action: cloudlicenses.ActManageSettings, handle: (*call).serveVerifyHost},
+		{method: "GET", path: "/api/v1/settings", name: "vendor_settings", on: onVendors, action: core.ActViewSettings, handle: (*call).serveSettings},
+		{method: "PATCH", path: "/api/v1/settings", name: "vendor_settings_update", on: onVendors, action: core.ActManageSettings, handle: (*call).serveChangeSettings},
+		{method: "POST", path: "/api/v1/settings/white-label/verify", name: "vendor_host_verify", on: onVendors, action: core.ActManageSettings, handle: (*call).serveVerifyHost},
 	}
 }
 
@@ -163,26 +163,26 @@ func (in *settingsChange) check(c *call) (change platform.VendorChange, w fieldE
 		return true
 	}
 	text := func(member, value string, limit int) {
-		w.check(utf8.RuneCountInString(value) > limit || strings.TrimSpace(value) != value || !cloudlicenses.ValidName(value),
+		w.check(utf8.RuneCountInString(value) > limit || strings.TrimSpace(value) != value || !core.ValidName(value),
 			member, "must be text of at most 100 characters, without spaces around it and without control characters, which can be invisible")
 	}
 	if take(directory.VendorName, in.DisplayName, &public.Name) {
-		w.text("display_name", public.Name, cloudlicenses.MaxNameLength)
+		w.text("display_name", public.Name, core.MaxNameLength)
 	}
 	if in.AutoProvision != nil {
 		public.Set |= directory.VendorAutoProvision
 		public.Settings.AutoProvision = *in.AutoProvision
 	}
 	if take(directory.VendorBrandName, in.Branding.Name, &public.Settings.BrandName) {
-		text("branding/name", public.Settings.BrandName, cloudlicenses.MaxPersonNameLength)
+		text("branding/name", public.Settings.BrandName, core.MaxPersonNameLength)
 	}
 	if color := &public.Settings.BrandColor; take(directory.VendorBrandColor, in.Branding.Color, color) && *color != "" {
-		w.check(cloudlicenses.ValidateColor(*color) != nil, "branding/color", cloudlicenses.ErrColor.Error())
+		w.check(core.ValidateColor(*color) != nil, "branding/color", core.ErrColor.Error())
 	}
 	if logo := &public.Settings.BrandLogo; take(directory.VendorBrandLogo, in.Branding.LogoURL, logo) && *logo != "" {
 		// Logos must use https even if the platform itself does not: browsers may block
 		// others.
-		w.check(cloudlicenses.ValidateURL(*logo, false) != nil, "branding/logo_url", cloudlicenses.ErrURL.Error())
+		w.check(core.ValidateURL(*logo, false) != nil, "branding/logo_url", core.ErrURL.Error())
 	}
 	if host := &public.Settings.Host; take(directory.VendorHost, in.WhiteLabel.Host, host) && *host != "" {
 		normal, err := platform.NormalizeDomain(*host)
@@ -192,8 +192,8 @@ func (in *settingsChange) check(c *call) (change platform.VendorChange, w fieldE
 	if url := in.Invoice.URL; url != nil {
 		account.Set |= license.ChangedURL
 		account.Invoice.URL = *url
-		if bad := cloudlicenses.ValidateURL(*url, !c.server.secure()) != nil; *url != "" && bad {
-			w.check(true, "invoice_webhook/url", cloudlicenses.ErrURL.Error())
+		if bad := core.ValidateURL(*url, !c.server.secure()) != nil; *url != "" && bad {
+			w.check(true, "invoice_webhook/url", core.ErrURL.Error())
 		} else if *url != "" {
 			c.checkHost(&w, "invoice_webhook/url", *url)
 		}
@@ -201,7 +201,7 @@ func (in *settingsChange) check(c *call) (change platform.VendorChange, w fieldE
 	if token := in.Invoice.Token; token != nil {
 		account.Set |= license.ChangedToken
 		account.Invoice.Token = *token
-		w.check(*token != "" && cloudlicenses.ValidateBearerToken(*token) != nil, "invoice_webhook/bearer_token", cloudlicenses.ErrBearerToken.Error())
+		w.check(*token != "" && core.ValidateBearerToken(*token) != nil, "invoice_webhook/bearer_token", core.ErrBearerToken.Error())
 	}
 	return change, w
 }
@@ -241,7 +241,7 @@ func (c *call) serveVerifyHost() {
 		return
 	}
 	if vendor.Settings.Host == "" {
-		c.refuse(&problem{code: cloudlicenses.NotFound, detail: "there is no white-label host to verify: set one with PATCH /api/v1/settings"})
+		c.refuse(&problem{code: core.NotFound, detail: "there is no white-label host to verify: set one with PATCH /api/v1/settings"})
 		return
 	}
 	written, err := platform.VerifyHost(c.context(), c.server.shard, c.server.cfg.Resolver, &vendor, c.by())
@@ -258,7 +258,7 @@ func (c *call) refuseVendor(err error) {
 	switch {
 	case errors.Is(err, platform.ErrResolver):
 		c.err = err
-		c.refuse(&problem{code: cloudlicenses.Overloaded, detail: "DNS does not answer at the moment; nothing was done, try again"})
+		c.refuse(&problem{code: core.Overloaded, detail: "DNS does not answer at the moment; nothing was done, try again"})
 	default:
 		c.changed(shard.Written{}, err)
 	}

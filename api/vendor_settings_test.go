@@ -8,11 +8,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/platform"
-	"github.com/cloudlicenses/cloudlicenses/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -137,7 +137,7 @@ func TestWhiteLabelHost(t *testing.T) {
 	vendorDo(t, other.key, "PATCH", "/api/v1/settings", `{"auto_provision":false}`).wants(t, 200, "") // whatever it once claimed
 
 	// There, a log-in need not say which vendor.
-	v.newUser("ann", cloudlicenses.RoleOwner)
+	v.newUser("ann", core.RoleOwner)
 	login := func(more string) *reply {
 		return at("", "POST", "/api/v1/login", fmt.Sprintf(`{%s"email":"ann@acme.example","password":%q}`, more, testPassword), header{"Authorization", ""})
 	}
@@ -202,7 +202,7 @@ func TestOperatorsVendors(t *testing.T) {
 	shown := adminDo(t, "GET", at, "").wants(t, 200, "")
 	require.Equal(t, "active", shown.text("status"))
 	require.Equal(t, "Renamed GmbH", adminDo(t, "PATCH", at, `{"name":"Renamed GmbH"}`).wants(t, 200, "").text("name"))
-	session := v.newSession(v.newUser("ann", cloudlicenses.RoleOwner))
+	session := v.newSession(v.newUser("ann", core.RoleOwner))
 	require.Equal(t, "suspended", adminDo(t, "PATCH", at, `{"status":"suspended"}`).wants(t, 200, "").text("status"))
 	for _, token := range []string{v.key, session} {
 		require.Eventually(t, func() bool { return vendorDo(t, token, "GET", "/api/v1/me", "").StatusCode == 401 }, 5*time.Second, 10*time.Millisecond)

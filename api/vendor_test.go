@@ -7,11 +7,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/accounts"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/platform"
-	"github.com/cloudlicenses/cloudlicenses/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/accounts"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -20,7 +20,7 @@ import (
 func TestVendorUserStory(t *testing.T) {
 	v, id := newVendor(t)
 	_, otherID := newVendor(t)
-	v.newUser("ann", cloudlicenses.RoleOwner)
+	v.newUser("ann", core.RoleOwner)
 	login := func(vendor, email, password string) *reply {
 		return vendorDo(t, "", "POST", "/api/v1/login", fmt.Sprintf(`{"vendor_id":%q,"email":%q,"password":%q}`, vendor, email, password))
 	}
@@ -141,7 +141,7 @@ func TestVendorKeys(t *testing.T) {
 	ask(v.key, "POST", "/api/v1/keys/"+crmID+"/revoke", "").wants(t, 200, "")
 	works(last.text("api_key"), 401, "key_revoked")
 
-	session := v.newSession(v.newUser("ann", cloudlicenses.RoleAdmin))
+	session := v.newSession(v.newUser("ann", core.RoleAdmin))
 	ask(session, "POST", "/api/v1/keys/rotate", "").wants(t, 422, "invalid_field")
 	byUser := ask(session, "POST", "/api/v1/keys/generate", `{"app_name":"SAP"}`).wants(t, 201, "")
 	works(byUser.text("api_key"), 200, "")
@@ -169,12 +169,12 @@ func TestVendorKeyRevokedMeanwhile(t *testing.T) {
 	_, err := platform.ChangeVendor(t.Context(), live.shard, id, platform.VendorChange{Account: license.VendorSettings{By: by}})
 	require.ErrorContains(t, err, "key_revoked")
 	_, _, err = accounts.GenerateKey(t.Context(), live.shard, v.tenant, by, secrets.NewAPIKey(v.tenant), license.Key{AppName: "x"})
-	require.True(t, shard.RefusedWith(err, cloudlicenses.KeyRevoked), err)
+	require.True(t, shard.RefusedWith(err, core.KeyRevoked), err)
 
-	scraper, _ := v.newKey(cloudlicenses.ScopeMetrics, time.Time{}) // the machine does not rely on the API's check
+	scraper, _ := v.newKey(core.ScopeMetrics, time.Time{}) // the machine does not rely on the API's check
 	by.Session = secrets.HashAPIKey(live.shard.Secrets().KeyHMAC, scraper)
 	_, _, err = accounts.GenerateKey(t.Context(), live.shard, v.tenant, by, secrets.NewAPIKey(v.tenant), license.Key{AppName: "x"})
-	require.True(t, shard.RefusedWith(err, cloudlicenses.MissingScope), err)
+	require.True(t, shard.RefusedWith(err, core.MissingScope), err)
 }
 
 // TestVendorKeyKeepsItsLimits: a restricted key can't create, extend or rotate keys with fewer

@@ -16,12 +16,12 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/billing"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/invoicing"
-	"github.com/cloudlicenses/cloudlicenses/platform"
+	"github.com/cloudlicenses/cloudlicenses/internal/billing"
+	"github.com/cloudlicenses/cloudlicenses/internal/billing/invoicing"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -35,7 +35,7 @@ type specimen struct {
 func (s *specimen) fill(v reflect.Value, name string) {
 	sum := int64(crc32.ChecksumIEEE([]byte(name)))
 	switch kind := v.Kind(); {
-	case v.Type() == reflect.TypeFor[cloudlicenses.Currency]():
+	case v.Type() == reflect.TypeFor[core.Currency]():
 		v.SetString("EUR")
 	case v.Type() == reflect.TypeFor[[]byte]():
 		v.SetBytes([]byte(strconv.Quote(name)))
@@ -142,10 +142,10 @@ func callAt(now time.Time) *call {
 }
 
 func leaseViews() map[string]func(*testing.T) string {
-	seats := func(l *license.Lease) { l.TTLMillis, l.End = 61_000, cloudlicenses.EndExpired }
+	seats := func(l *license.Lease) { l.TTLMillis, l.End = 61_000, core.EndExpired }
 	pool := func(s *license.LicenseState) {
 		s.License.Total, s.CommitInUse, s.OverageInUse, s.Held, s.Reserved = 100, 20, 3, 4, 5
-		s.License.Seats.Share, s.License.Seats.Metering.Unit = 1, cloudlicenses.UnitPersonDay
+		s.License.Seats.Share, s.License.Seats.Metering.Unit = 1, core.UnitPersonDay
 	}
 	return map[string]func(*testing.T) string{
 		"grant":           viewOf(appended("{", appendGrant, "}"), seats),
@@ -170,7 +170,7 @@ func leaseViews() map[string]func(*testing.T) string {
 }
 
 func accountViews(c *call) map[string]func(*testing.T) string {
-	scopes := func(k *license.KeyState) { k.Key.Scopes = cloudlicenses.ScopeReturn }
+	scopes := func(k *license.KeyState) { k.Key.Scopes = core.ScopeReturn }
 	return map[string]func(*testing.T) string{
 		"key":             viewOf(c.server.showKey, scopes),
 		"new-key":         viewOf(func(k *license.KeyState) handedOut { return c.handOut(k, "secret") }, scopes),
@@ -187,7 +187,7 @@ func accountViews(c *call) map[string]func(*testing.T) string {
 		"endpoint":        viewOf(showEndpoint),
 		"delivery":        viewOf(showDelivery),
 		"dead-mail":       viewOf(showDeadMail, func(o *license.Outgoing) { o.Payload = []byte(`{"user_id":"u","email":"e"}`) }),
-		"plan":            viewOf(showPlan, func(r *license.TermsResult) { r.Use.Plan = cloudlicenses.PlanStartup }),
+		"plan":            viewOf(showPlan, func(r *license.TermsResult) { r.Use.Plan = core.PlanStartup }),
 		"cap":             viewOf(showCap),
 		"deletion":        viewOf(showDeletion),
 		"tenant":          viewOf(c.server.showChanged),
@@ -202,13 +202,13 @@ func accountViews(c *call) map[string]func(*testing.T) string {
 func salesViews(c *call) map[string]func(*testing.T) string {
 	contract := func(l *directory.License) {
 		l.Terms.Former.UntilMillis = l.Terms.StartMillis + 3*millisPerDay
-		l.Terms.Seats.Share, l.Terms.Seats.Metering.Unit = 2, cloudlicenses.UnitPeakMonth
+		l.Terms.Seats.Share, l.Terms.Seats.Metering.Unit = 2, core.UnitPeakMonth
 	}
 	invoice := func(v *invoicing.Invoice) {
 		v.Month, v.Total, v.Details.TaxMinor, v.Details.Payment.Days, v.Details.Language = 2025*12+10, 100_00, 19_00, 30, "en"
 		v.CreatedMillis, v.Details.Tax = 1764547200_000, license.Tax{Category: string(billing.TaxStandard), Rate: 1900, Note: "Note"} // 2025-12-01
 		f := &v.Lines[0].Facts
-		f.Kind, f.Unit, f.FirstDay, f.LastDay, v.CreditNote, v.Draft = string(billing.LineShare), cloudlicenses.UnitSeatHour, 739_000, 739_009, false, false
+		f.Kind, f.Unit, f.FirstDay, f.LastDay, v.CreditNote, v.Draft = string(billing.LineShare), core.UnitSeatHour, 739_000, 739_009, false, false
 	}
 	return map[string]func(*testing.T) string{
 		"vendors-license": viewOf(c.showLicense, contract),

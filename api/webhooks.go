@@ -11,17 +11,17 @@ import (
 	"github.com/google/uuid"
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/api/body"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/notify"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/notify"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
 // webhookRoutes returns the routes for an account's webhooks. The handlers work for tenants
 // and vendors alike.
 func webhookRoutes() []route {
-	const view, manage = cloudlicenses.ActViewSettings, cloudlicenses.ActManageSettings
+	const view, manage = core.ActViewSettings, core.ActManageSettings
 	return []route{
 		{method: "GET", path: "/api/v1/webhooks", name: "webhooks", on: forUsers, action: view, handle: (*call).serveEndpoints},
 		{method: "POST", path: "/api/v1/webhooks", name: "webhook_create", on: forUsers, action: manage, handle: (*call).serveNewEndpoint},
@@ -37,16 +37,16 @@ func webhookRoutes() []route {
 
 // shownEndpoint is an endpoint in replies; Secret is only set when it is new.
 type shownEndpoint struct {
-	ID              cloudlicenses.EndpointID      `json:"id"`
-	URL             string                        `json:"url"`
-	Kinds           []cloudlicenses.EventKind     `json:"events"` // empty: every kind
-	Enabled         bool                          `json:"enabled"`
-	Disabled        *cloudlicenses.DisabledReason `json:"disabled_reason"`
-	Failures        int64                         `json:"consecutive_failures"`
-	CreatedAt       *string                       `json:"created_at"`
-	SecretCreatedAt *string                       `json:"secret_created_at"`
-	Format          string                        `json:"format"`
-	Secret          *string                       `json:"secret,omitempty"`
+	ID              core.EndpointID      `json:"id"`
+	URL             string               `json:"url"`
+	Kinds           []core.EventKind     `json:"events"` // empty: every kind
+	Enabled         bool                 `json:"enabled"`
+	Disabled        *core.DisabledReason `json:"disabled_reason"`
+	Failures        int64                `json:"consecutive_failures"`
+	CreatedAt       *string              `json:"created_at"`
+	SecretCreatedAt *string              `json:"secret_created_at"`
+	Format          string               `json:"format"`
+	Secret          *string              `json:"secret,omitempty"`
 }
 
 func showEndpoint(e *license.Endpoint) shownEndpoint {
@@ -58,29 +58,29 @@ func showEndpoint(e *license.Endpoint) shownEndpoint {
 		s.Disabled = &e.Disabled
 	}
 	if s.Kinds == nil {
-		s.Kinds = []cloudlicenses.EventKind{}
+		s.Kinds = []core.EventKind{}
 	}
 	return s
 }
 
 // shownDelivery is a delivery in replies.
 type shownDelivery struct {
-	ID         string                      `json:"id"` // sent as webhook-id
-	EndpointID cloudlicenses.EndpointID    `json:"endpoint_id"`
-	Event      string                      `json:"event"`
-	State      cloudlicenses.DeliveryState `json:"state"`
-	Attempts   int64                       `json:"attempts"`
-	StatusCode *int64                      `json:"status_code"` // of the last response
-	Error      *string                     `json:"error"`
-	OccurredAt *string                     `json:"occurred_at"`
-	TriedAt    *string                     `json:"last_attempt_at"`
-	NextAt     *string                     `json:"next_attempt_at"` // while pending
-	Data       json.RawMessage             `json:"data"`
+	ID         string             `json:"id"` // sent as webhook-id
+	EndpointID core.EndpointID    `json:"endpoint_id"`
+	Event      string             `json:"event"`
+	State      core.DeliveryState `json:"state"`
+	Attempts   int64              `json:"attempts"`
+	StatusCode *int64             `json:"status_code"` // of the last response
+	Error      *string            `json:"error"`
+	OccurredAt *string            `json:"occurred_at"`
+	TriedAt    *string            `json:"last_attempt_at"`
+	NextAt     *string            `json:"next_attempt_at"` // while pending
+	Data       json.RawMessage    `json:"data"`
 }
 
 func showDelivery(o *license.Outgoing) shownDelivery {
 	s := shownDelivery{
-		ID: cloudlicenses.FormatDeliveryID(o.EndpointID, o.Number), EndpointID: o.EndpointID, Event: o.Kind, State: o.State, Attempts: o.Attempts,
+		ID: core.FormatDeliveryID(o.EndpointID, o.Number), EndpointID: o.EndpointID, Event: o.Kind, State: o.State, Attempts: o.Attempts,
 		OccurredAt: timeText(o.AtMillis), TriedAt: timeText(o.TriedMillis), NextAt: timeText(o.NextMillis), Data: o.Payload,
 	}
 	if o.Status != 0 {
@@ -110,7 +110,7 @@ func (c *call) serveEndpoint() {
 	if !ok {
 		return
 	}
-	query := &license.ListEndpoints{ID: cloudlicenses.EndpointID(c.pathID)}
+	query := &license.ListEndpoints{ID: core.EndpointID(c.pathID)}
 	if list, ok := read(c, license.QueryEndpoints, query, o); ok {
 		c.send(fasthttp.StatusOK, showEndpoint(&list.Items[0]))
 	}
@@ -118,9 +118,9 @@ func (c *call) serveEndpoint() {
 
 // endpointBody holds the members that a caller may set.
 type endpointBody struct {
-	URL     *string                    `json:"url"`
-	Kinds   *[]cloudlicenses.EventKind `json:"events"`
-	Enabled *bool                      `json:"enabled"`
+	URL     *string           `json:"url"`
+	Kinds   *[]core.EventKind `json:"events"`
+	Enabled *bool             `json:"enabled"`
 }
 
 // check validates the members.
@@ -135,7 +135,7 @@ func (b *endpointBody) check(c *call, w *fieldErrors) {
 	if b.Kinds == nil {
 		return
 	}
-	w.check(len(*b.Kinds) > len(cloudlicenses.EventKinds), "events", "names more kinds than there are")
+	w.check(len(*b.Kinds) > len(core.EventKinds), "events", "names more kinds than there are")
 	for i, kind := range *b.Kinds {
 		w.check(!kind.Valid(), "events/"+strconv.Itoa(i), noEventKind())
 	}
@@ -143,8 +143,8 @@ func (b *endpointBody) check(c *call, w *fieldErrors) {
 
 // noEventKind returns the error for an unknown kind, with a list of the valid ones.
 func noEventKind() string {
-	kinds := make([]string, len(cloudlicenses.EventKinds))
-	for i, kind := range cloudlicenses.EventKinds {
+	kinds := make([]string, len(core.EventKinds))
+	for i, kind := range core.EventKinds {
 		kinds[i] = string(kind)
 	}
 	return "is no kind of event: must be one of " + strings.Join(kinds, ", ")
@@ -184,14 +184,14 @@ type newEndpointBody struct {
 const pagerDutyURL = "https://events.pagerduty.com/v2/enqueue"
 
 // check validates the members, and returns the format.
-func (b *newEndpointBody) check(c *call, w *fieldErrors) (format cloudlicenses.EndpointFormat) {
+func (b *newEndpointBody) check(c *call, w *fieldErrors) (format core.EndpointFormat) {
 	if b.Format != nil && *b.Format != formatStandard {
-		format = cloudlicenses.EndpointFormat(*b.Format)
+		format = core.EndpointFormat(*b.Format)
 		w.check(format == "" || !format.Valid(), "format", "must be standard, slack or pagerduty")
 		w.check(c.vendor != "", "format", "alerts are for tenants")
 		w.check(b.Kinds != nil && len(*b.Kinds) > 0, "events", "can't be chosen: this format is for alerts")
 	}
-	if pager := format == cloudlicenses.FormatPagerDuty; pager {
+	if pager := format == core.FormatPagerDuty; pager {
 		if b.URL == nil {
 			url := pagerDutyURL
 			b.URL = &url
@@ -228,7 +228,7 @@ func (c *call) serveNewEndpoint() {
 		c.fail(fmt.Errorf("make an endpoint id: %w", err))
 		return
 	}
-	put := &license.PutEndpoint{By: c.by(), ID: cloudlicenses.EndpointID("wh-" + id.String()), URL: *in.URL, Secret: notify.NewSecret().Reveal(), Format: format}
+	put := &license.PutEndpoint{By: c.by(), ID: core.EndpointID("wh-" + id.String()), URL: *in.URL, Secret: notify.NewSecret().Reveal(), Format: format}
 	if in.RoutingKey != nil {
 		put.Secret = *in.RoutingKey
 	}
@@ -237,7 +237,7 @@ func (c *call) serveNewEndpoint() {
 	}
 	if result, ok := do(c, license.OpPutEndpoint, put); ok {
 		shown := showEndpoint(&result.Endpoint)
-		if shown.Secret = new(string); format == cloudlicenses.FormatStandard {
+		if shown.Secret = new(string); format == core.FormatStandard {
 			shown.Secret = &put.Secret
 		}
 		c.send(fasthttp.StatusCreated, shown)
@@ -255,7 +255,7 @@ func (c *call) serveUpdateEndpoint() {
 	if !c.valid(w) {
 		return
 	}
-	update := &license.UpdateEndpoint{By: c.by(), ID: cloudlicenses.EndpointID(c.pathID)}
+	update := &license.UpdateEndpoint{By: c.by(), ID: core.EndpointID(c.pathID)}
 	if in.URL != nil {
 		update.URL = *in.URL
 	}
@@ -272,7 +272,7 @@ func (c *call) serveUpdateEndpoint() {
 
 // serveRemoveEndpoint handles DELETE /api/v1/webhooks/{id}.
 func (c *call) serveRemoveEndpoint() {
-	if _, ok := do(c, license.OpRemoveEndpoint, &license.RemoveEndpoint{By: c.by(), ID: cloudlicenses.EndpointID(c.pathID)}); ok {
+	if _, ok := do(c, license.OpRemoveEndpoint, &license.RemoveEndpoint{By: c.by(), ID: core.EndpointID(c.pathID)}); ok {
 		c.done()
 	}
 }
@@ -280,8 +280,8 @@ func (c *call) serveRemoveEndpoint() {
 // serveRotateEndpoint handles POST /api/v1/webhooks/{id}/rotate.
 func (c *call) serveRotateEndpoint() {
 	rotate := &license.RotateEndpoint{
-		By: c.by(), ID: cloudlicenses.EndpointID(c.pathID), Secret: notify.NewSecret().Reveal(),
-		OverlapMillis: cloudlicenses.WebhookSecretOverlap.Milliseconds(),
+		By: c.by(), ID: core.EndpointID(c.pathID), Secret: notify.NewSecret().Reveal(),
+		OverlapMillis: core.WebhookSecretOverlap.Milliseconds(),
 	}
 	if result, ok := do(c, license.OpRotateEndpoint, rotate); ok {
 		shown := showEndpoint(&result.Endpoint)
@@ -292,7 +292,7 @@ func (c *call) serveRotateEndpoint() {
 
 // serveTestEndpoint handles POST /api/v1/webhooks/{id}/test.
 func (c *call) serveTestEndpoint() {
-	if result, ok := do(c, license.OpTestEndpoint, &license.TestEndpoint{By: c.by(), ID: cloudlicenses.EndpointID(c.pathID)}); ok {
+	if result, ok := do(c, license.OpTestEndpoint, &license.TestEndpoint{By: c.by(), ID: core.EndpointID(c.pathID)}); ok {
 		c.send(fasthttp.StatusAccepted, showDelivery(&result.Delivery))
 	}
 }
@@ -305,8 +305,8 @@ func (c *call) serveDeliveries() {
 	}
 	args := c.ctx.QueryArgs()
 	query := &license.ListDeliveries{
-		EndpointID: cloudlicenses.EndpointID(args.Peek("endpoint_id")), Cursor: o.cursor, Limit: o.limit,
-		State: cloudlicenses.DeliveryState(args.Peek("state")), Kind: cloudlicenses.EventKind(args.Peek("event")),
+		EndpointID: core.EndpointID(args.Peek("endpoint_id")), Cursor: o.cursor, Limit: o.limit,
+		State: core.DeliveryState(args.Peek("state")), Kind: core.EventKind(args.Peek("event")),
 	}
 	var invalid []body.FieldError
 	if args.Has("state") && !query.State.Valid() {
@@ -316,7 +316,7 @@ func (c *call) serveDeliveries() {
 		invalid = append(invalid, body.FieldError{Parameter: "event", Detail: noEventKind()})
 	}
 	if len(invalid) > 0 {
-		c.refuse(&problem{code: cloudlicenses.InvalidField, detail: "the query has invalid parameters", invalid: invalid})
+		c.refuse(&problem{code: core.InvalidField, detail: "the query has invalid parameters", invalid: invalid})
 		return
 	}
 	if page, ok := read(c, license.QueryDeliveries, query, o); ok {
@@ -326,9 +326,9 @@ func (c *call) serveDeliveries() {
 
 // serveReplay handles POST /api/v1/webhooks/deliveries/{id}/replay.
 func (c *call) serveReplay() {
-	endpoint, number, ok := cloudlicenses.ParseDeliveryID(string(c.pathID))
+	endpoint, number, ok := core.ParseDeliveryID(string(c.pathID))
 	if !ok {
-		c.refuse(&problem{code: cloudlicenses.NotFound, detail: "no such delivery"})
+		c.refuse(&problem{code: core.NotFound, detail: "no such delivery"})
 		return
 	}
 	find := func() (o *license.Outgoing, ok bool) {
@@ -339,7 +339,7 @@ func (c *call) serveReplay() {
 			return nil, false
 		}
 		if len(page.Items) == 0 {
-			c.refuse(&problem{code: cloudlicenses.NotFound, detail: "no such delivery, or it is no longer kept"})
+			c.refuse(&problem{code: core.NotFound, detail: "no such delivery, or it is no longer kept"})
 			return nil, false
 		}
 		return &page.Items[0], true

@@ -15,12 +15,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/accounts"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/internal/shardtest"
-	"github.com/cloudlicenses/cloudlicenses/notify"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/notify"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/accounts"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/shardtest"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -39,13 +39,13 @@ func (p *pool) pruneEndpoints() {
 }
 
 // newEndpoint makes the tenant's only endpoint.
-func (p *pool) newEndpoint() cloudlicenses.EndpointID {
+func (p *pool) newEndpoint() core.EndpointID {
 	p.t.Helper()
 	p.pruneEndpoints()
 	id, err := accounts.NewUserID() // as good as any
 	require.NoError(p.t, err)
 	return committed(p, license.OpPutEndpoint, &license.PutEndpoint{
-		By: license.By{Platform: true}, ID: cloudlicenses.EndpointID(strings.Replace(string(id), "user-", "wh-", 1)),
+		By: license.By{Platform: true}, ID: core.EndpointID(strings.Replace(string(id), "user-", "wh-", 1)),
 		URL: "https://acme.example/hook", Secret: "whsec_canary",
 	}).Endpoint.ID
 }
@@ -57,14 +57,14 @@ func (p *pool) event() {
 	p.t.Helper()
 	if p.license == "" { // a vendor's account
 		for range 2 {
-			p.newUser("new-"+strconv.Itoa(int(events.Add(1))), cloudlicenses.RoleViewer)
+			p.newUser("new-"+strconv.Itoa(int(events.Add(1))), core.RoleViewer)
 		}
 		return
 	}
 	page, _, err := shard.Read(context.Background(), live.shard, p.tenant, license.QueryLicenses, &license.ListLicenses{ID: p.license}, shard.ReadOptions{Linearizable: true})
 	require.NoError(p.t, err)
 	l := page.Items[0].License
-	for _, status := range []cloudlicenses.LicenseStatus{cloudlicenses.LicenseSuspended, cloudlicenses.LicenseProvisioned} {
+	for _, status := range []core.LicenseStatus{core.LicenseSuspended, core.LicenseProvisioned} {
 		l.Revision, l.Status = l.Revision+1, status
 		committed(p, license.OpProvision, &license.Provision{License: l})
 	}
@@ -75,7 +75,7 @@ func (p *pool) newDelivery() string {
 	p.t.Helper()
 	id := p.newEndpoint()
 	p.event()
-	return cloudlicenses.FormatDeliveryID(id, 1)
+	return core.FormatDeliveryID(id, 1)
 }
 
 // tried settles the oldest delivery that is pending to an endpoint.
@@ -106,7 +106,7 @@ func testWebhooks(dns string) notify.WebhookConfig {
 // it is set, by what deliveries are checked by.
 func TestWebhookAddresses(t *testing.T) {
 	p := newPool(t, 1, 0)
-	session := p.newSession(p.newUser("ann", cloudlicenses.RoleAdmin))
+	session := p.newSession(p.newUser("ann", core.RoleAdmin))
 	refused := func(r *reply, pointer, address string) {
 		t.Helper()
 		wrong := r.wants(t, 422, "invalid_field").body["errors"].([]any)[0].(map[string]any)
@@ -130,7 +130,7 @@ func TestWebhookAddresses(t *testing.T) {
 	p.as(session, "PATCH", "/api/v1/webhooks/"+made.text("id"), `{"url":"https://8.8.8.8/hook"}`).wants(t, 200, "")
 
 	v, _ := newVendor(t)
-	owner := v.newSession(v.newUser("ann", cloudlicenses.RoleOwner))
+	owner := v.newSession(v.newUser("ann", core.RoleOwner))
 	refused(vendorDo(t, owner, "PATCH", "/api/v1/settings", `{"invoice_webhook":{"url":"https://10.1.2.3/invoices","bearer_token":"abcdefghijklmnopqrstuvwxyz"}}`),
 		"/invoice_webhook/url", "10.1.2.3")
 	refused(vendorDo(t, owner, "PATCH", "/api/v1/settings", `{"invoice_webhook":{"url":"https://2130706433/invoices","bearer_token":"abcdefghijklmnopqrstuvwxyz"}}`),
@@ -141,7 +141,7 @@ func TestWebhookAddresses(t *testing.T) {
 // deliveries, replays one, follows the secret by another, and removes it.
 func TestWebhookStory(t *testing.T) {
 	p := newPool(t, 5, 0)
-	session := p.newSession(p.newUser("ann", cloudlicenses.RoleAdmin))
+	session := p.newSession(p.newUser("ann", core.RoleAdmin))
 	made := p.as(session, "POST", "/api/v1/webhooks", `{"url":"https://acme.example/hook?token=x","events":["license.suspended","license.resumed"]}`).wants(t, 201, "")
 	require.Regexp(t, `^whsec_[A-Za-z0-9+/]{43}=$`, made.text("secret"))
 	require.Equal(t, true, made.body["enabled"])
@@ -218,7 +218,7 @@ func TestWebhookStory(t *testing.T) {
 
 func TestWebhookBodies(t *testing.T) {
 	p := newPool(t, 1, 0)
-	session := p.newSession(p.newUser("ann", cloudlicenses.RoleOwner))
+	session := p.newSession(p.newUser("ann", core.RoleOwner))
 	for body, status := range map[string]int{
 		``: 400, `{}`: 422, `{"url":1}`: 422, `{"url":"https://a.example","x":1}`: 400, `{"url":""}`: 422, `{"url":"a.example"}`: 422,
 		`{"url":"http://a.example/"}`: 422, `{"url":"https://u:p@a.example/"}`: 422, `{"url":"https://a.example/#x"}`: 422,
@@ -231,7 +231,7 @@ func TestWebhookBodies(t *testing.T) {
 	r := p.as(session, "POST", "/api/v1/webhooks", `{"url":"http://a.example/","events":["license.amended","x"]}`).wants(t, 422, "invalid_field")
 	require.Contains(t, string(r.raw), `{"pointer":"/url","detail":"can't be used: the scheme must be https"}`)
 	require.Contains(t, string(r.raw), `{"pointer":"/events/1","detail":"is no kind of event: must be one of license.provisioned, license.amended, `)
-	for range cloudlicenses.MaxWebhookEndpoints {
+	for range core.MaxWebhookEndpoints {
 		p.as(session, "POST", "/api/v1/webhooks", `{"url":"https://a.example/"}`).wants(t, 201, "")
 	}
 	p.as(session, "POST", "/api/v1/webhooks", `{"url":"https://a.example/"}`).wants(t, 402, "plan_limit_exceeded")
@@ -241,7 +241,7 @@ func TestWebhookBodies(t *testing.T) {
 func TestOutboxOfOperators(t *testing.T) {
 	p := newPool(t, 1, 0)
 	p.newDelivery()
-	session := p.newSession(p.newUser("ann", cloudlicenses.RoleOwner))
+	session := p.newSession(p.newUser("ann", core.RoleOwner))
 	p.as(session, "POST", "/api/v1/users", `{"email":"bob@acme.example","name":"Bob","role":"viewer"}`).wants(t, 201, "")
 	view := adminDo(t, http.MethodGet, "/v1/outbox?consistency=linearizable", "").wants(t, 200, "")
 	groups := view.body["groups"].([]any)

@@ -12,12 +12,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/api/body"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // refusing are the sources that refuse for a Reason.
-var refusing = []string{"../fsm/*/*.go", "../shard/*.go", "../accounts/*.go", "../invoicing/*.go", "../platform/*.go"}
+var refusing = []string{"../fsm/*/*.go", "../shard/*.go", "../internal/tenancy/*/*.go", "../internal/billing/invoicing/*.go"}
 
 // inspect calls f for every node of the sources, without tests, that match one of the patterns.
 func inspect(t *testing.T, f func(ast.Node) bool, patterns ...string) {
@@ -38,29 +38,29 @@ func inspect(t *testing.T, f func(ast.Node) bool, patterns ...string) {
 }
 
 // declaredWhys returns the constants of reason.go by name.
-func declaredWhys(t *testing.T) map[string]cloudlicenses.Why {
+func declaredWhys(t *testing.T) map[string]core.Why {
 	t.Helper()
-	whys := map[string]cloudlicenses.Why{}
+	whys := map[string]core.Why{}
 	inspect(t, func(n ast.Node) bool {
 		if c, ok := n.(*ast.ValueSpec); ok && strings.HasPrefix(c.Names[0].Name, "Why") {
 			text, err := strconv.Unquote(c.Values[0].(*ast.BasicLit).Value)
 			require.NoError(t, err)
-			whys[c.Names[0].Name] = cloudlicenses.Why(text)
+			whys[c.Names[0].Name] = core.Why(text)
 		}
 		return true
-	}, "../reason.go")
+	}, "../internal/core/reason.go")
 	return whys
 }
 
 // TestEveryWhyHasWords checks that each Why has its words, that there are no others, and that the
 // words take as many arguments as the Reasons have.
 func TestEveryWhyHasWords(t *testing.T) {
-	declared, seen := declaredWhys(t), map[cloudlicenses.Why]bool{}
+	declared, seen := declaredWhys(t), map[core.Why]bool{}
 	for name, why := range declared {
 		require.False(t, seen[why], "%s: another Why is %q, too", name, why)
 		require.Contains(t, words, why, "%s has no words", name)
 		require.Equal(t, strings.Count(words[why], "%s"), strings.Count(germanWords[why], "%s"), "arguments of %s in German", name)
-		r, ok := cloudlicenses.ParseReason(string(why))
+		r, ok := core.ParseReason(string(why))
 		require.True(t, ok && r.Why == why, "%s: %q is not in lower_snake_case", name, why)
 		seen[why] = true
 	}
@@ -83,7 +83,7 @@ func TestEveryWhyHasWords(t *testing.T) {
 			if method.Sel.Name == "In" {
 				args--
 			}
-			if why == cloudlicenses.WhyNotOneOf {
+			if why == core.WhyNotOneOf {
 				args = min(args, 1)
 			}
 			require.Equal(t, strings.Count(words[why], "%s"), args, "arguments of %s", of.Sel.Name)
@@ -151,5 +151,5 @@ func TestOnlyFieldsAreLeftOutOfDetails(t *testing.T) {
 		detail, _ := plainBook().reword(p, p.detail)
 		require.Equal(t, p.detail, detail)
 	}
-	require.NotContains(t, string(appendProblem(nil, problemURLs{tenant: "url"}, problemNoTenant, nil, cloudlicenses.German)), "use url")
+	require.NotContains(t, string(appendProblem(nil, problemURLs{tenant: "url"}, problemNoTenant, nil, core.German)), "use url")
 }

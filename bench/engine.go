@@ -16,13 +16,13 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/bench/load"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/platform"
-	"github.com/cloudlicenses/cloudlicenses/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -32,14 +32,14 @@ type OpenMachine func(group cluster.GroupID, dir string) (cluster.Machine, error
 
 // door gives access to an engine without HTTP.
 type door interface {
-	do(ctx context.Context, tenant cloudlicenses.TenantID, cmd shard.Command) error
-	licenses(ctx context.Context, tenant cloudlicenses.TenantID, query *license.ListLicenses) (*license.LicensePage, error)
-	leases(ctx context.Context, tenant cloudlicenses.TenantID, query *license.ListLeases) (*license.LeasePage, error)
+	do(ctx context.Context, tenant core.TenantID, cmd shard.Command) error
+	licenses(ctx context.Context, tenant core.TenantID, query *license.ListLicenses) (*license.LicensePage, error)
+	leases(ctx context.Context, tenant core.TenantID, query *license.ListLeases) (*license.LeasePage, error)
 }
 
 // engineTenant is a tenant, its API key, and the door to its leader.
 type engineTenant struct {
-	id   cloudlicenses.TenantID
+	id   core.TenantID
 	door door
 	key  [32]byte // hash of the API key
 }
@@ -48,14 +48,14 @@ type engineTenant struct {
 type engineTarget struct {
 	tenants   []engineTenant
 	perTenant int
-	products  []cloudlicenses.ProductID // the same for each tenant
+	products  []core.ProductID // the same for each tenant
 }
 
 // newEngineTarget returns a target to which tenants are still to be added.
 func newEngineTarget(pools int) *engineTarget {
 	t := &engineTarget{perTenant: pools}
 	for i := range pools {
-		t.products = append(t.products, cloudlicenses.ProductID(fmt.Sprintf("%s-%04d", benchProduct, i)))
+		t.products = append(t.products, core.ProductID(fmt.Sprintf("%s-%04d", benchProduct, i)))
 	}
 	return t
 }
@@ -67,7 +67,7 @@ func (t *engineTarget) Caller(ctx context.Context, i int) (load.Caller, error) {
 		return nil, err
 	}
 	c.checkout.User = "bench-" + strconv.Itoa(i)
-	c.checkout.Count, c.checkout.TTLMillis = 1, cloudlicenses.DefaultTTL.Milliseconds()
+	c.checkout.Count, c.checkout.TTLMillis = 1, core.DefaultTTL.Milliseconds()
 	return c, nil
 }
 
@@ -108,9 +108,9 @@ func (c *engineCaller) do(t *engineTenant, cmd shard.Command) error {
 		return err
 	}
 	switch c.result.Code {
-	case cloudlicenses.OK:
+	case core.OK:
 		return nil
-	case cloudlicenses.LicenseUnavailable:
+	case core.LicenseUnavailable:
 		return load.ErrRefused
 	default:
 		return fmt.Errorf("%s: %s", c.result.Code, c.result.Detail)
@@ -200,17 +200,17 @@ type engine struct {
 // engineDoor is the door of the node that leads a tenant's group.
 type engineDoor struct{ *shard.Shard }
 
-func (d engineDoor) do(ctx context.Context, tenant cloudlicenses.TenantID, cmd shard.Command) error {
+func (d engineDoor) do(ctx context.Context, tenant core.TenantID, cmd shard.Command) error {
 	_, err := d.Commit(ctx, tenant, cmd)
 	return err
 }
 
-func (d engineDoor) licenses(ctx context.Context, tenant cloudlicenses.TenantID, query *license.ListLicenses) (*license.LicensePage, error) {
+func (d engineDoor) licenses(ctx context.Context, tenant core.TenantID, query *license.ListLicenses) (*license.LicensePage, error) {
 	page, _, err := shard.Read(ctx, d.Shard, tenant, license.QueryLicenses, query, shard.ReadOptions{Linearizable: true})
 	return page, err
 }
 
-func (d engineDoor) leases(ctx context.Context, tenant cloudlicenses.TenantID, query *license.ListLeases) (*license.LeasePage, error) {
+func (d engineDoor) leases(ctx context.Context, tenant core.TenantID, query *license.ListLeases) (*license.LeasePage, error) {
 	page, _, err := shard.Read(ctx, d.Shard, tenant, license.QueryLeases, query, shard.ReadOptions{Linearizable: true})
 	return page, err
 }
@@ -282,7 +282,7 @@ func (e *engine) stop() error {
 func (e *engine) target(ctx context.Context, tenants, pools int) (*engineTarget, error) {
 	t := newEngineTarget(pools)
 	for i := range tenants {
-		id := cloudlicenses.TenantID(benchTenant + strconv.Itoa(i))
+		id := core.TenantID(benchTenant + strconv.Itoa(i))
 		created, err := platform.CreateTenant(ctx, e.doors[0], platform.CreateTenantRequest{
 			ID:       id,
 			Licenses: []platform.LicenseSpec{{ProductID: benchProduct, Terms: license.Terms{CommitQty: seats}, Count: int64(pools)}},
@@ -301,7 +301,7 @@ func (e *engine) target(ctx context.Context, tenants, pools int) (*engineTarget,
 }
 
 // leader returns the door of the node that leads the tenant's group.
-func (e *engine) leader(ctx context.Context, tenant cloudlicenses.TenantID) (door, error) {
+func (e *engine) leader(ctx context.Context, tenant core.TenantID) (door, error) {
 	placed, err := e.doors[0].Tenant(ctx, tenant)
 	if err != nil {
 		return nil, err

@@ -16,7 +16,7 @@ import (
 	"sync/atomic"
 
 	"github.com/cloudlicenses/cloudlicenses/bench/load"
-	"github.com/cloudlicenses/cloudlicenses/internal/textfile"
+	"github.com/cloudlicenses/cloudlicenses/internal/files/textfile"
 )
 
 // target returns the cluster as a target with the given tenants, each of which has the

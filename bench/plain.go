@@ -18,11 +18,11 @@ import (
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 	"github.com/tinylib/msgp/msgp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -155,7 +155,7 @@ func (f plainFSM) Restore(io.ReadCloser) error { return errNoSnapshots }
 const plainEpoch = 1
 
 // do implements door.
-func (p *plain) do(_ context.Context, tenant cloudlicenses.TenantID, cmd shard.Command) error {
+func (p *plain) do(_ context.Context, tenant core.TenantID, cmd shard.Command) error {
 	entry := binary.BigEndian.AppendUint64(make([]byte, 0, 256), uint64(time.Now().UnixMilli()))
 	entry, err := plainCommand(entry, tenant, cmd.Op, cmd.Payload)
 	if err != nil {
@@ -176,26 +176,26 @@ func (p *plain) do(_ context.Context, tenant cloudlicenses.TenantID, cmd shard.C
 	}
 }
 
-func plainCommand(b []byte, tenant cloudlicenses.TenantID, op fsm.Op, payload msgp.Marshaler) ([]byte, error) {
+func plainCommand(b []byte, tenant core.TenantID, op fsm.Op, payload msgp.Marshaler) ([]byte, error) {
 	b = fsm.Header{Op: op, Format: fsm.LatestFormat, Epoch: plainEpoch, Tenant: tenant}.Append(b)
 	return payload.MarshalMsg(b)
 }
 
 // licenses implements door.
-func (p *plain) licenses(_ context.Context, tenant cloudlicenses.TenantID, query *license.ListLicenses) (*license.LicensePage, error) {
+func (p *plain) licenses(_ context.Context, tenant core.TenantID, query *license.ListLicenses) (*license.LicensePage, error) {
 	var page license.LicensePage
 	return &page, p.read(tenant, license.QueryLicenses.Op, query, &page)
 }
 
 // leases implements door.
-func (p *plain) leases(_ context.Context, tenant cloudlicenses.TenantID, query *license.ListLeases) (*license.LeasePage, error) {
+func (p *plain) leases(_ context.Context, tenant core.TenantID, query *license.ListLeases) (*license.LeasePage, error) {
 	var page license.LeasePage
 	return &page, p.read(tenant, license.QueryLeases.Op, query, &page)
 }
 
-func (p *plain) read(tenant cloudlicenses.TenantID, op fsm.Op, query msgp.Marshaler, page interface {
+func (p *plain) read(tenant core.TenantID, op fsm.Op, query msgp.Marshaler, page interface {
 	msgp.Unmarshaler
-	Refusal() (cloudlicenses.Code, string)
+	Refusal() (core.Code, string)
 }) error {
 	if err := p.leader.raft.Barrier(plainApplyTimeout).Error(); err != nil {
 		return err
@@ -211,7 +211,7 @@ func (p *plain) read(tenant cloudlicenses.TenantID, op fsm.Op, query msgp.Marsha
 	if _, err = page.UnmarshalMsg(answer); err != nil {
 		return err
 	}
-	if code, detail := page.Refusal(); code != cloudlicenses.OK {
+	if code, detail := page.Refusal(); code != core.OK {
 		return fmt.Errorf("%s: %s", code, detail)
 	}
 	return nil
@@ -224,11 +224,11 @@ func (p *plain) target(ctx context.Context, pools int) (*engineTarget, error) {
 	licenses := license.PutLicenses{}
 	for _, product := range t.products {
 		licenses.Licenses = append(licenses.Licenses, license.License{
-			ID: cloudlicenses.LicenseID("lic-" + product), VendorID: "bench", ProductID: product, Terms: license.Terms{Total: seats, CommitQty: seats,
-				Currency: "EUR"}, Status: cloudlicenses.LicenseProvisioned,
+			ID: core.LicenseID("lic-" + product), VendorID: "bench", ProductID: product, Terms: license.Terms{Total: seats, CommitQty: seats,
+				Currency: "EUR"}, Status: core.LicenseProvisioned,
 		})
 	}
-	key := license.Key{ID: "key-1", Hash: tenant.key, Scopes: cloudlicenses.ScopeCheckout | cloudlicenses.ScopeReturn}
+	key := license.Key{ID: "key-1", Hash: tenant.key, Scopes: core.ScopeCheckout | core.ScopeReturn}
 	var ack license.Ack
 	for _, step := range []shard.Command{
 		shard.CommandOf(license.OpTenant, &license.PutTenant{Epoch: plainEpoch}, &ack),
@@ -237,7 +237,7 @@ func (p *plain) target(ctx context.Context, pools int) (*engineTarget, error) {
 		if err := p.do(ctx, tenant.id, step); err != nil {
 			return nil, err
 		}
-		if ack.Code != cloudlicenses.OK {
+		if ack.Code != core.OK {
 			return nil, fmt.Errorf("tenant of the baseline: %s: %s", ack.Code, ack.Detail)
 		}
 	}
@@ -246,7 +246,7 @@ func (p *plain) target(ctx context.Context, pools int) (*engineTarget, error) {
 	if err := p.do(ctx, tenant.id, shard.CommandOf(license.OpKey, put, &made)); err != nil {
 		return nil, err
 	}
-	if made.Code != cloudlicenses.OK {
+	if made.Code != core.OK {
 		return nil, fmt.Errorf("key of the baseline: %s: %s", made.Code, made.Detail)
 	}
 	t.tenants = []engineTenant{tenant}

@@ -15,7 +15,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/cloudlicenses/cloudlicenses/internal/freeport"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/freeport"
 )
 
 const (

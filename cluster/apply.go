@@ -14,9 +14,9 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/internal/panics"
-	"github.com/cloudlicenses/cloudlicenses/internal/plant"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/telemetry/panics"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/plant"
 )
 
 // applier feeds Raft's log to the machine: it is a group's raft.BatchingFSM. Raft calls it
@@ -211,7 +211,7 @@ func (a *applier) wait(ctx context.Context, index uint64) error {
 	a.mu.Unlock()
 	a.wake() // the index may have been applied before the waiter was registered
 
-	timer := time.NewTimer(cloudlicenses.MinIndexWait)
+	timer := time.NewTimer(core.MinIndexWait)
 	defer timer.Stop()
 	select {
 	case <-w.done:

@@ -8,7 +8,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/cloudlicenses/cloudlicenses/internal/tracing"
+	"github.com/cloudlicenses/cloudlicenses/internal/telemetry/tracing"
 )
 
 // batcher packs the commands waiting for a group into log entries. There is no timer: a batch

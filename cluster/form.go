@@ -13,7 +13,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/cloudlicenses/cloudlicenses/internal/plant"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/plant"
 )
 
 // placement is which nodes hold each group: as the cluster was formed, or as it was changed since.

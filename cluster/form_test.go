@@ -19,7 +19,7 @@ import (
 	"github.com/hashicorp/raft"
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses/internal/freeport"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/freeport"
 )
 
 func TestPromiseBindsANode(t *testing.T) {

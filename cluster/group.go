@@ -15,8 +15,8 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/internal/plant"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/plant"
 )
 
 // group is this node's replica of one Raft group.
@@ -431,8 +431,8 @@ func (g *group) commit(ctx context.Context, commands [][]byte) ([]Reply, error) 
 	refusals, low, grows := 0, g.node.space.low.Load(), false
 	nowMillis := g.node.clock.now().UnixMilli()
 	for i, c := range commands {
-		if len(c) > cloudlicenses.MaxCommandBytes {
-			return nil, fmt.Errorf("command of %d bytes: at most %d", len(c), cloudlicenses.MaxCommandBytes)
+		if len(c) > core.MaxCommandBytes {
+			return nil, fmt.Errorf("command of %d bytes: at most %d", len(c), core.MaxCommandBytes)
 		}
 		if r := g.machine.Admit(nowMillis, c); r != nil {
 			replies[i].Value = r

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/cloudlicenses/cloudlicenses/internal/panics"
+	"github.com/cloudlicenses/cloudlicenses/internal/telemetry/panics"
 )
 
 // Halt says why a replica has stopped. After a panic a machine's state can't be trusted, so its

@@ -10,7 +10,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/cloudlicenses/cloudlicenses/internal/plant"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/plant"
 )
 
 // Nodes that are started from copies of their data folders elect leaders and commit entries a second time,

@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses/internal/plant"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/plant"
 )
 
 // TestPlantedTrustedTailIsCaught runs the test of restarts after a failed write-back in a

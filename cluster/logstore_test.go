@@ -16,7 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	"github.com/cloudlicenses/cloudlicenses/internal/crashfs"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/crashfs"
 )
 
 // openLogStore opens a log without encryption or metrics, and runs it.

@@ -3,7 +3,7 @@ package cluster
 import (
 	"time"
 
-	"github.com/cloudlicenses/cloudlicenses/internal/plant"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/plant"
 )
 
 // watch probes a connection and closes it if the peer stays silent for stallLimit. A slow

@@ -9,8 +9,8 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/cloudlicenses/cloudlicenses/internal/panics"
-	"github.com/cloudlicenses/cloudlicenses/internal/plant"
+	"github.com/cloudlicenses/cloudlicenses/internal/telemetry/panics"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/plant"
 )
 
 // verifier coalesces leadership checks: callers that arrive while one is running share the

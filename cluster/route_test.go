@@ -14,7 +14,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil"
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func failureOf[T any](_ T, err error) error { return err }
@@ -47,9 +47,9 @@ func TestWhoAnswers(t *testing.T) {
 		}
 		began := time.Now()
 		require.ErrorIs(t, failureOf(outsider.Query(ctx, 1, nil, ReadOptions{MinIndex: index + 3})), ErrNotCaughtUp)
-		require.Equal(t, cloudlicenses.MinIndexWait, time.Since(began))
+		require.Equal(t, core.MinIndexWait, time.Since(began))
 
-		longest := strings.Repeat("x", cloudlicenses.MaxCommandBytes)
+		longest := strings.Repeat("x", core.MaxCommandBytes)
 		s.propose(outsider, longest)
 		require.ErrorContains(t, failureOf(outsider.Propose(ctx, 1, []byte(longest+"x"))), "at most")
 		require.ErrorContains(t, failureOf(outsider.ProposeAll(ctx, 1, [][]byte{nil, []byte(longest + "x")})), "at most")

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/cloudlicenses/cloudlicenses/internal/panics"
+	"github.com/cloudlicenses/cloudlicenses/internal/telemetry/panics"
 )
 
 // serveForward answers the frames of one incoming forwarding connection. began is no later

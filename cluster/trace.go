@@ -8,7 +8,7 @@ import (
 	"go.opentelemetry.io/otel/attribute"
 	"go.opentelemetry.io/otel/trace"
 
-	"github.com/cloudlicenses/cloudlicenses/internal/tracing"
+	"github.com/cloudlicenses/cloudlicenses/internal/telemetry/tracing"
 )
 
 // A trace follows a request to the leader in an envelope, the payload of methodTraced:

@@ -14,7 +14,7 @@ import (
 	"go.opentelemetry.io/otel/sdk/trace/tracetest"
 	"go.opentelemetry.io/otel/trace"
 
-	"github.com/cloudlicenses/cloudlicenses/internal/tracing"
+	"github.com/cloudlicenses/cloudlicenses/internal/telemetry/tracing"
 )
 
 func TestTracedRequestToAnEarlierRelease(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
-	"github.com/cloudlicenses/cloudlicenses/internal/crashfs"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/crashfs"
 )
 
 // TestRestoreErrors lets each file operation of a Restore fail once, but for those of the new database,

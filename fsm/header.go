@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // Op identifies a machine's command or query. Numbers are never reused.
@@ -25,7 +25,7 @@ type Header struct {
 	Op     Op
 	Format Format // of the payload, and of the result that the sender expects
 	Epoch  uint32
-	Tenant cloudlicenses.TenantID
+	Tenant core.TenantID
 	// Since is the first format that has the command or query; it is not sent.
 	Since Format
 }

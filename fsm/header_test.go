@@ -7,8 +7,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // TestHeaderBytes pins the wire format, which must never change.
@@ -41,13 +41,13 @@ func FuzzHeader(f *testing.F) {
 	f.Add([]byte{})
 	f.Add(fsm.Header{Op: 1, Format: 1, Tenant: "acme"}.Append(nil))
 	f.Add([]byte{1, 1, 0, 0, 0, 1, 255, 'a'})
-	f.Add(append(fsm.Header{Tenant: cl.TenantID(strings.Repeat("a", 255))}.Append(nil), 1, 2, 3))
+	f.Add(append(fsm.Header{Tenant: core.TenantID(strings.Repeat("a", 255))}.Append(nil), 1, 2, 3))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		h, tenant, payload, err := fsm.SplitHeader(b)
 		if err != nil {
 			return
 		}
-		h.Tenant = cl.TenantID(tenant)
+		h.Tenant = core.TenantID(tenant)
 		require.True(t, bytes.Equal(b, append(h.Append(nil), payload...)))
 	})
 }

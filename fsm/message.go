@@ -3,7 +3,7 @@ package fsm
 import (
 	"github.com/tinylib/msgp/msgp"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // Message is implemented by *T for the payloads of commands, queries and their results.
@@ -16,8 +16,8 @@ type Message[T any] interface {
 // Result is a Message that a command returns.
 type Result[T any] interface {
 	Message[T]
-	// Refusal returns why the command was refused; cloudlicenses.OK if it was not.
-	Refusal() (code cloudlicenses.Code, detail string)
+	// Refusal returns why the command was refused; core.OK if it was not.
+	Refusal() (code core.Code, detail string)
 }
 
 // Nothing is the payload of a query without parameters.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses/internal/plant"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/plant"
 )
 
 // TestPlantedTornCutIsCaught runs the crash test with the bug planted: it must fail, and for

@@ -20,7 +20,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/sstable/block"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"github.com/cloudlicenses/cloudlicenses/internal/panics"
+	"github.com/cloudlicenses/cloudlicenses/internal/telemetry/panics"
 )
 
 // Owner is the machine that a store belongs to. Its lock protects the store's changes, too.

@@ -19,7 +19,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
-	"github.com/cloudlicenses/cloudlicenses/internal/crashfs"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/crashfs"
 )
 
 // TestReadsSeeWhatWaits checks that readers see the same whether records are pending, being

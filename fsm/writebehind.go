@@ -10,8 +10,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
-	"github.com/cloudlicenses/cloudlicenses/internal/panics"
-	"github.com/cloudlicenses/cloudlicenses/internal/plant"
+	"github.com/cloudlicenses/cloudlicenses/internal/telemetry/panics"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/plant"
 )
 
 // cut holds everything that changed between two points in the log. It is written to Pebble as

@@ -14,12 +14,12 @@ import (
 
 	"github.com/google/uuid"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
-	"github.com/cloudlicenses/cloudlicenses/internal/atomicfile"
-	"github.com/cloudlicenses/cloudlicenses/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/files/atomicfile"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
 )
 
 // Files in the data directory.
@@ -146,7 +146,7 @@ func (s *Shard) found(ctx context.Context, cfg BootConfig) error {
 	w, err := s.commitIn(ctx, DirectoryGroup, header, birth, &ack)
 	_, _, err = decided(&ack, w, err)
 	switch {
-	case err == nil || RefusedWith(err, cloudlicenses.AlreadyExists):
+	case err == nil || RefusedWith(err, core.AlreadyExists):
 		return nil
 	case errors.Is(err, cluster.ErrNoLeader), errors.Is(err, cluster.ErrOutcomeUnknown):
 		s.logger.Warn("founding the cluster is delayed", "error", err)

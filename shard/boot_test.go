@@ -11,7 +11,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
-	"github.com/cloudlicenses/cloudlicenses/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
 )
 
 func TestAdopt(t *testing.T) {

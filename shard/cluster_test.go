@@ -14,12 +14,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/internal/shardtest"
-	"github.com/cloudlicenses/cloudlicenses/platform"
-	"github.com/cloudlicenses/cloudlicenses/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/shardtest"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -39,11 +39,11 @@ func TestClusterServesThroughEveryNode(t *testing.T) {
 	request := platform.CreateTenantRequest{ID: "mercedes", Licenses: []platform.LicenseSpec{{ProductID: "cad", Terms: license.Terms{CommitQty: 5, MaxOverage: 15}}}}
 	tenant, err := platform.CreateTenant(t.Context(), c.Shards[1], request)
 	require.NoError(t, err)
-	require.Equal(t, cloudlicenses.LicenseID(fmt.Sprintf("lic-operator-mercedes-%d-001", time.Now().UTC().Year())), tenant.LicenseID)
+	require.Equal(t, core.LicenseID(fmt.Sprintf("lic-operator-mercedes-%d-001", time.Now().UTC().Year())), tenant.LicenseID)
 	var refusal *shard.Refusal
 	_, err = platform.CreateTenant(t.Context(), c.Shards[2], request)
 	require.ErrorAs(t, err, &refusal)
-	require.Equal(t, cloudlicenses.AlreadyExists, refusal.Code)
+	require.Equal(t, core.AlreadyExists, refusal.Code)
 
 	// 20 seats: the first five are committed, the rest overage, whichever node is asked.
 	var last shard.Written
@@ -52,12 +52,12 @@ func TestClusterServesThroughEveryNode(t *testing.T) {
 		r, last = c.Checkout(int(n)%3, tenant.APIKey, "cad", n)
 		switch {
 		case n < 5:
-			require.Equal(t, cloudlicenses.LeaseCommit, r.Lease.Type())
+			require.Equal(t, core.LeaseCommit, r.Lease.Type())
 		case n < 20:
-			require.Equal(t, cloudlicenses.OK, r.Code)
-			require.Equal(t, cloudlicenses.LeaseOverage, r.Lease.Type())
+			require.Equal(t, core.OK, r.Code)
+			require.Equal(t, core.LeaseOverage, r.Lease.Type())
 		default:
-			require.Equal(t, cloudlicenses.OverageMaxExceeded, r.Code)
+			require.Equal(t, core.OverageMaxExceeded, r.Code)
 		}
 	}
 	group := cluster.GroupID(c.Tenant("mercedes").Group)
@@ -85,7 +85,7 @@ func TestClusterServesThroughEveryNode(t *testing.T) {
 			return nil
 		})
 	}
-	go c.Shards[c.Leader(group)].ReviewLogs(leading, func(cloudlicenses.TenantID, int64, string) (string, error) { return "signed", nil })
+	go c.Shards[c.Leader(group)].ReviewLogs(leading, func(core.TenantID, int64, string) (string, error) { return "signed", nil })
 	for range 3 {
 		require.Equal(t, c.Leader(shard.DirectoryGroup), <-worked)
 	}
@@ -132,23 +132,23 @@ func TestLeaderTellsWhatFails(t *testing.T) {
 
 	_, err := platform.CreateTenant(t.Context(), c.Shards[0], platform.CreateTenantRequest{ID: "mercedes"})
 	require.NoError(t, err)
-	put := &license.PutEndpoint{By: license.By{Platform: true}, ID: "wh-1", URL: "https://mercedes.example", Secret: "s", Kinds: []cloudlicenses.EventKind{cloudlicenses.EventAuditHead}}
+	put := &license.PutEndpoint{By: license.By{Platform: true}, ID: "wh-1", URL: "https://mercedes.example", Secret: "s", Kinds: []core.EventKind{core.EventAuditHead}}
 	group := cluster.GroupID(c.Tenant("mercedes").Group)
 	ctx, stop = context.WithCancel(t.Context())
 	defer stop()
-	signed, ended := make(chan cloudlicenses.TenantID, 100), make(chan struct{})
+	signed, ended := make(chan core.TenantID, 100), make(chan struct{})
 	_, _, err = shard.Do(ctx, c.Shards[0], "mercedes", license.OpPutEndpoint, put)
 	require.NoError(t, err)
 	reviewer := booted(group)
 	go func() {
 		defer close(ended)
-		reviewer.ReviewLogs(ctx, func(account cloudlicenses.TenantID, _ int64, _ string) (string, error) {
+		reviewer.ReviewLogs(ctx, func(account core.TenantID, _ int64, _ string) (string, error) {
 			signed <- account
 			return "", errors.New("no key")
 		})
 	}()
-	require.Equal(t, cloudlicenses.TenantID("mercedes"), <-signed)
-	for _, put.ID = range []cloudlicenses.EndpointID{"wh-2", "wh-3"} { // and reviews of that
+	require.Equal(t, core.TenantID("mercedes"), <-signed)
+	for _, put.ID = range []core.EndpointID{"wh-2", "wh-3"} { // and reviews of that
 		_, _, err = shard.Do(ctx, c.Shards[0], "mercedes", license.OpPutEndpoint, put)
 		require.NoError(t, err)
 		require.Eventually(t, func() bool {
@@ -172,14 +172,14 @@ func TestClusterSurvivesItsLeader(t *testing.T) {
 	group := cluster.GroupID(c.Tenant("mercedes").Group)
 	gone := c.Leader(group)
 	askers := []int{(gone + 1) % 3, (gone + 2) % 3}
-	leases := map[cloudlicenses.LeaseID]bool{}
+	leases := map[core.LeaseID]bool{}
 	stopped := make(chan struct{})
 	for n := range byte(100) {
 		if n == 20 {
 			go func() { c.Stop(gone); close(stopped) }()
 		}
 		r, _ := c.Checkout(askers[n%2], tenant.APIKey, "cad", n)
-		require.Equal(t, cloudlicenses.OK, r.Code)
+		require.Equal(t, core.OK, r.Code)
 		require.False(t, leases[r.Lease.ID], "lease %s granted twice", r.Lease.ID)
 		leases[r.Lease.ID] = true
 	}
@@ -187,7 +187,7 @@ func TestClusterSurvivesItsLeader(t *testing.T) {
 	require.NotEqual(t, gone, c.Leader(group))
 	c.Start(gone)
 	r, w := c.Checkout(gone, tenant.APIKey, "cad", 100)
-	require.Equal(t, cloudlicenses.OK, r.Code)
+	require.Equal(t, core.OK, r.Code)
 	page, _, err := shard.Read(t.Context(), c.Shards[gone], "mercedes", license.QueryLicenses, &license.ListLicenses{Limit: 10}, shard.ReadOptions{MinIndex: w.Applied})
 	require.NoError(t, err)
 	require.Equal(t, int64(101), page.Items[0].CommitInUse)

@@ -7,11 +7,11 @@ import (
 
 	"github.com/tinylib/msgp/msgp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // Command is a tenant's command and its payload. The caller provides Result, which is
@@ -30,10 +30,10 @@ func CommandOf[P, R any, PM fsm.Message[P], RM fsm.Result[R]](c license.Command[
 
 // Refusal is a state machine's refusal of a command or a query.
 type Refusal struct {
-	Code   cloudlicenses.Code
+	Code   core.Code
 	Detail string
 	// LicenseID is the existing license behind an already_exists.
-	LicenseID cloudlicenses.LicenseID
+	LicenseID core.LicenseID
 	// Use is the plan usage that a plan_limit_exceeded was checked against.
 	Use license.PlanUse
 	// RetryAt is when the command may be retried; zero if unknown.
@@ -49,8 +49,8 @@ func (r *Refusal) Error() string {
 }
 
 // refused returns a result's code as a *Refusal, or nil if the code is OK.
-func refused(code cloudlicenses.Code, detail string) error {
-	if code == cloudlicenses.OK {
+func refused(code core.Code, detail string) error {
+	if code == core.OK {
 		return nil
 	}
 	return &Refusal{Code: code, Detail: detail}
@@ -70,7 +70,7 @@ func refusalOf(err error) *Refusal {
 func IsRefusal(err error) bool { return refusalOf(err) != nil }
 
 // RefusedWith reports whether err is a refusal with the given code.
-func RefusedWith(err error, code cloudlicenses.Code) bool {
+func RefusedWith(err error, code core.Code) bool {
 	r := refusalOf(err)
 	return r != nil && r.Code == code
 }
@@ -85,7 +85,7 @@ func WithDetail(err error, detail string) error {
 
 // Do commits a command in the tenant's group. If the command is refused, the error is a
 // *Refusal and the result has the details; other errors are those of Commit.
-func Do[P, R any, PM fsm.Message[P], RM fsm.Result[R]](ctx context.Context, s *Shard, tenant cloudlicenses.TenantID, c license.Command[P, R], payload PM) (RM, Written, error) {
+func Do[P, R any, PM fsm.Message[P], RM fsm.Result[R]](ctx context.Context, s *Shard, tenant core.TenantID, c license.Command[P, R], payload PM) (RM, Written, error) {
 	result := RM(new(R))
 	w, err := s.Commit(ctx, tenant, CommandOf(c, payload, result))
 	return decided(result, w, err)
@@ -120,7 +120,7 @@ func DoPlaced[P, R any, PM fsm.Message[P], RM fsm.Result[R]](ctx context.Context
 
 // decided returns the result's refusal, if any, as the error.
 func decided[R interface {
-	Refusal() (cloudlicenses.Code, string)
+	Refusal() (core.Code, string)
 }](result R, w Written, err error) (R, Written, error) {
 	if err == nil {
 		err = refused(result.Refusal())

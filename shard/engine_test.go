@@ -8,11 +8,11 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/tinylib/msgp/msgp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // script is an engine with scripted answers. tenants is the directory as its leader has
@@ -22,8 +22,8 @@ type script struct {
 
 	mu       sync.Mutex
 	index    uint64
-	tenants  map[cloudlicenses.TenantID]directory.Tenant
-	lagging  map[cloudlicenses.TenantID]directory.Tenant
+	tenants  map[core.TenantID]directory.Tenant
+	lagging  map[core.TenantID]directory.Tenant
 	barriers int  // linearizable reads of the directory
 	asked    int  // all reads of the directory
 	away     bool // the directory can't be read
@@ -41,13 +41,13 @@ type script struct {
 }
 
 func newScript(t *testing.T) (*script, *Shard) {
-	s := &script{t: t, index: 7, tenants: map[cloudlicenses.TenantID]directory.Tenant{}, lagging: map[cloudlicenses.TenantID]directory.Tenant{}}
+	s := &script{t: t, index: 7, tenants: map[core.TenantID]directory.Tenant{}, lagging: map[core.TenantID]directory.Tenant{}}
 	return s, New(Config{Engine: s, Domain: "example.test"})
 }
 
 // active adds an active tenant to the directory, including its local replica.
-func (s *script) active(id cloudlicenses.TenantID, group, epoch uint32) directory.Tenant {
-	t := directory.Tenant{ID: id, Status: cloudlicenses.TenantActive, Group: group, Epoch: epoch}
+func (s *script) active(id core.TenantID, group, epoch uint32) directory.Tenant {
+	t := directory.Tenant{ID: id, Status: core.TenantActive, Group: group, Epoch: epoch}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.tenants[id], s.lagging[id] = t, t
@@ -109,7 +109,7 @@ func (s *script) Query(_ context.Context, group cluster.GroupID, query []byte, o
 	require.NoError(s.t, decode(payload, &q))
 	t, ok := tenants[q.ID]
 	if !ok {
-		return reply(s.t, s.index, &directory.TenantResult{Code: cloudlicenses.TenantNotFound}), nil
+		return reply(s.t, s.index, &directory.TenantResult{Code: core.TenantNotFound}), nil
 	}
 	return reply(s.t, s.index, &directory.TenantResult{Tenant: t}), nil
 }
@@ -120,6 +120,6 @@ func reply(t testing.TB, index uint64, result msgp.Marshaler) cluster.Reply {
 	return cluster.Reply{Value: b, Index: index}
 }
 
-func ackReply(t testing.TB, index uint64, code cloudlicenses.Code) cluster.Reply {
+func ackReply(t testing.TB, index uint64, code core.Code) cluster.Reply {
 	return reply(t, index, &license.Ack{Code: code})
 }

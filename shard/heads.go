@@ -5,13 +5,13 @@ import (
 	"encoding/hex"
 	"time"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // SignHead signs the head of an account's audit log, in hex.
-type SignHead func(account cloudlicenses.TenantID, records int64, head string) (string, error)
+type SignHead func(account core.TenantID, records int64, head string) (string, error)
 
 // SendHeads sends the heads of a group's audit logs that are due on the day of now.
 func (s *Shard) SendHeads(ctx context.Context, group cluster.GroupID, now time.Time, sign SignHead) error {

@@ -8,11 +8,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
-	"github.com/cloudlicenses/cloudlicenses/internal/panics"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/telemetry/panics"
 )
 
 // settledMember is how long a node must have been there before it gets replicas by itself.
@@ -203,18 +203,18 @@ func (s *Shard) AddGroup(ctx context.Context, id uint32, region string) (added d
 			added = *known
 			return nil, nil
 		case added.ID != next:
-			return nil, &Refusal{Code: cloudlicenses.InvalidField, Detail: cloudlicenses.WhyOutOfRange.In("id", next, next)}
+			return nil, &Refusal{Code: core.InvalidField, Detail: core.WhyOutOfRange.In("id", next, next)}
 		case added.ID > cluster.MaxGroups:
-			return nil, &Refusal{Code: cloudlicenses.InvalidField, Detail: cloudlicenses.WhyOutOfRange.In("id", 1, cluster.MaxGroups)}
+			return nil, &Refusal{Code: core.InvalidField, Detail: core.WhyOutOfRange.In("id", 1, cluster.MaxGroups)}
 		}
 		group := cluster.GroupID(added.ID)
 		now.planner.regions[group] = region
 		now.planner.fill(now.placed, group)
 		if added.Nodes = slices.Sorted(slices.Values(now.placed[group])); len(added.Nodes) == 0 {
-			return nil, &Refusal{Code: cloudlicenses.RegionUnavailable, Detail: cloudlicenses.WhyRegionWithoutNode.Text(region)}
+			return nil, &Refusal{Code: core.RegionUnavailable, Detail: core.WhyRegionWithoutNode.Text(region)}
 		}
 		if away := strings.Join(now.planner.away(group), ", "); away != "" && len(added.Nodes) < now.planner.replicas {
-			return nil, &Refusal{Code: cloudlicenses.RegionUnavailable, Detail: cloudlicenses.WhyNodesAway.Text(len(added.Nodes), away)}
+			return nil, &Refusal{Code: core.RegionUnavailable, Detail: core.WhyNodesAway.Text(len(added.Nodes), away)}
 		}
 		_, _, err := DoDirectory(ctx, s, directory.OpAddGroup, &directory.AddGroup{Revision: now.record.Revision, Group: added})
 		return nil, err
@@ -230,7 +230,7 @@ func (s *Shard) RemoveNode(ctx context.Context, node string, stay bool) ([]Move,
 		leaves := slices.Contains(now.leaving, node)
 		switch {
 		case !there && !leaves:
-			return nil, &Refusal{Code: cloudlicenses.NotFound, Detail: cloudlicenses.WhyNoNode.Text(node)}
+			return nil, &Refusal{Code: core.NotFound, Detail: core.WhyNoNode.Text(node)}
 		case stay:
 			return s.change(ctx, now, now.placed, slices.DeleteFunc(slices.Clone(now.leaving), func(id string) bool { return id == node }))
 		case leaves:
@@ -239,7 +239,7 @@ func (s *Shard) RemoveNode(ctx context.Context, node string, stay bool) ([]Move,
 		delete(now.planner.nodes, node)
 		next := now.planner.plan(now.placed, false)
 		if lost := now.planner.withoutMajority(next); lost != "" {
-			return nil, &Refusal{Code: cloudlicenses.AlreadyExists, Detail: cloudlicenses.WhyMajorityNeedsNode.Text(node, lost)}
+			return nil, &Refusal{Code: core.AlreadyExists, Detail: core.WhyMajorityNeedsNode.Text(node, lost)}
 		}
 		return s.change(ctx, now, next, append(slices.Clone(now.leaving), node))
 	})
@@ -258,7 +258,7 @@ func (s *Shard) replan(ctx context.Context, plan func(*membership) ([]Move, erro
 			return nil, err
 		}
 		moves, err = plan(now)
-		if r := refusalOf(err); r == nil || r.Detail != cloudlicenses.WhyPlacementChanged.Text() {
+		if r := refusalOf(err); r == nil || r.Detail != core.WhyPlacementChanged.Text() {
 			break
 		}
 	}

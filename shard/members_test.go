@@ -13,13 +13,13 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/internal/shardtest"
-	"github.com/cloudlicenses/cloudlicenses/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/shardtest"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -56,16 +56,16 @@ func TestAddGroup(t *testing.T) {
 	require.Empty(t, s.EachFailure(func() error { return add(2, "eu-central") }), "it is there")
 	require.Equal(t, s.Init.Groups[1], added)
 
-	notNext := &shard.Refusal{Code: cloudlicenses.InvalidField, Detail: cloudlicenses.WhyOutOfRange.In("id", 3, 3)}
+	notNext := &shard.Refusal{Code: core.InvalidField, Detail: core.WhyOutOfRange.In("id", 3, 3)}
 	require.Equal(t, notNext, add(2, "us"))
 	require.Equal(t, notNext, add(4, ""))
-	require.Equal(t, &shard.Refusal{Code: cloudlicenses.RegionUnavailable, Detail: cloudlicenses.WhyRegionWithoutNode.Text("us")}, add(0, "us"))
+	require.Equal(t, &shard.Refusal{Code: core.RegionUnavailable, Detail: core.WhyRegionWithoutNode.Text("us")}, add(0, "us"))
 	s.Init.Groups[1].ID = cluster.MaxGroups - 1
 	require.NoError(t, add(0, ""))
 	s.Init.Groups[1].ID++
-	require.Equal(t, &shard.Refusal{Code: cloudlicenses.InvalidField, Detail: cloudlicenses.WhyOutOfRange.In("id", 1, cluster.MaxGroups)}, add(0, ""))
+	require.Equal(t, &shard.Refusal{Code: core.InvalidField, Detail: core.WhyOutOfRange.In("id", 1, cluster.MaxGroups)}, add(0, ""))
 	s.Init.Groups = groupsOn("n2", "n0", "n1")
-	require.Equal(t, &shard.Refusal{Code: cloudlicenses.RegionUnavailable, Detail: cloudlicenses.WhyNodesAway.Text(1, "n1, n2")}, add(0, ""))
+	require.Equal(t, &shard.Refusal{Code: core.RegionUnavailable, Detail: core.WhyNodesAway.Text(1, "n1, n2")}, add(0, ""))
 	s.Uses = 1
 	require.ErrorIs(t, add(0, ""), shard.ErrUpgrading)
 }
@@ -84,12 +84,12 @@ func TestRemoveNode(t *testing.T) {
 	require.Equal(t, placed("n1"), s.EachFailure(func() error { return remove("n1", false) }))
 	away := []shard.Move{{Group: 1, From: "n1"}, {Group: 2, From: "n1"}}
 	require.Equal(t, away, moves)
-	require.Equal(t, &shard.Refusal{Code: cloudlicenses.AlreadyExists, Detail: cloudlicenses.WhyMajorityNeedsNode.Text("n0", "0, 1, 2")}, remove("n0", false))
+	require.Equal(t, &shard.Refusal{Code: core.AlreadyExists, Detail: core.WhyMajorityNeedsNode.Text("n0", "0, 1, 2")}, remove("n0", false))
 	s.Init.Groups[1].Nodes = []string{"n0", "n1", "n2"}
-	require.Equal(t, &shard.Refusal{Code: cloudlicenses.AlreadyExists, Detail: cloudlicenses.WhyMajorityNeedsNode.Text("n1", "2")}, remove("n1", false), "half is too few")
+	require.Equal(t, &shard.Refusal{Code: core.AlreadyExists, Detail: core.WhyMajorityNeedsNode.Text("n1", "2")}, remove("n1", false), "half is too few")
 
 	s.Init.Groups, s.Init.Nodes = groupsOn("n0", "n1"), []directory.Node{{ID: "n1", State: directory.NodeGone}}
-	require.Equal(t, &shard.Refusal{Code: cloudlicenses.NotFound, Detail: cloudlicenses.WhyNoNode.Text("n1")}, remove("n1", false))
+	require.Equal(t, &shard.Refusal{Code: core.NotFound, Detail: core.WhyNoNode.Text("n1")}, remove("n1", false))
 	for dry, want := range map[bool][]any{true: nil, false: placed()} {
 		moves, err := s.Shard.Rebalance(ctx, dry)
 		require.NoError(t, err)
@@ -109,9 +109,9 @@ func TestRemoveNode(t *testing.T) {
 	require.Empty(t, s.EachFailure(func() error { return remove("n0", false) }), "it leaves already")
 	require.Equal(t, placed(), s.EachFailure(func() error { return remove("n0", true) }))
 
-	for detail, tries := range map[string]int{cloudlicenses.WhyPlacementChanged.Text(): 5, "another reason": 1} {
+	for detail, tries := range map[string]int{core.WhyPlacementChanged.Text(): 5, "another reason": 1} {
 		shardtest.DirectoryCommand(s, directory.OpPlaceGroups, func(*directory.PlaceGroups) directory.Ack {
-			return directory.Ack{Code: cloudlicenses.AlreadyExists, Detail: detail}
+			return directory.Ack{Code: core.AlreadyExists, Detail: detail}
 		})
 		require.True(t, shard.IsRefusal(remove("n0", true)))
 		require.Len(t, s.Commands(), tries, detail)
@@ -122,7 +122,7 @@ func TestNodeIsAdmittedInItsFormat(t *testing.T) {
 	s := shardtest.NewScript(t)
 	s.Uses = 1 // it has not heard from the cluster yet
 	shardtest.DirectoryCommand(s, directory.OpAdmitNode, func(c *directory.AdmitNode) directory.Admitted {
-		return map[string]directory.Admitted{"n1": {Incarnation: 3}, "n2": {Code: cloudlicenses.AlreadyExists}}[c.ID]
+		return map[string]directory.Admitted{"n1": {Incarnation: 3}, "n2": {Code: core.AlreadyExists}}[c.ID]
 	})
 	for format, want := range map[uint8]uint32{1: 0, 2: 3} {
 		incarnation, err := s.Shard.Admit(t.Context(), "n1", format)
@@ -130,7 +130,7 @@ func TestNodeIsAdmittedInItsFormat(t *testing.T) {
 		require.Equal(t, want, incarnation)
 	}
 	_, err := s.Shard.Admit(t.Context(), "n2", 2)
-	require.True(t, shard.RefusedWith(err, cloudlicenses.AlreadyExists))
+	require.True(t, shard.RefusedWith(err, core.AlreadyExists))
 }
 
 func TestRegionOfGroups(t *testing.T) {
@@ -158,10 +158,10 @@ func TestRegionsToSignUpIn(t *testing.T) {
 func TestFoundingIsRepeated(t *testing.T) {
 	t.Parallel()
 	s := shardtest.NewScript(t).Join()
-	var answers []cloudlicenses.Code
+	var answers []core.Code
 	shardtest.DirectoryQuery(s, directory.QueryCluster, func(*fsm.Nothing) directory.ClusterResult {
 		if len(answers) > 0 || !s.AtLeader {
-			return directory.ClusterResult{Code: cloudlicenses.NotFound}
+			return directory.ClusterResult{Code: core.NotFound}
 		}
 		return directory.ClusterResult{Init: s.Init}
 	})
@@ -174,13 +174,13 @@ func TestFoundingIsRepeated(t *testing.T) {
 		ack.Code, answers = answers[0], answers[1:]
 		return ack
 	})
-	boot := func(codes ...cloudlicenses.Code) error {
+	boot := func(codes ...core.Code) error {
 		answers = codes
 		return s.Shard.Boot(t.Context(), shard.BootConfig{Keys: s.Shard.Keys(), Region: "us", Domain: "example.test", DataDir: t.TempDir()})
 	}
-	require.NoError(t, boot(cloudlicenses.AlreadyExists, cloudlicenses.OK))
+	require.NoError(t, boot(core.AlreadyExists, core.OK))
 	require.Empty(t, answers)
-	require.True(t, shard.RefusedWith(boot(cloudlicenses.InvalidField), cloudlicenses.InvalidField))
+	require.True(t, shard.RefusedWith(boot(core.InvalidField), core.InvalidField))
 
 	shardtest.DirectoryCommand(s, directory.OpLead, func(*directory.Lead) (ok directory.Ack) { s.Uses = fsm.LatestFormat; return ok })
 	s.Uses = 1
@@ -204,7 +204,7 @@ func TestBootWaitsForALeader(t *testing.T) {
 	// Its proposal gets no answer, and another node founds the cluster meanwhile.
 	asked := 0
 	shardtest.DirectoryQuery(s, directory.QueryCluster, func(*fsm.Nothing) directory.ClusterResult {
-		return directory.ClusterResult{Code: map[int]cloudlicenses.Code{1: cloudlicenses.NotFound}[asked], Init: s.Init}
+		return directory.ClusterResult{Code: map[int]core.Code{1: core.NotFound}[asked], Init: s.Init}
 	})
 	s.Before = func(cluster.GroupID, bool) error {
 		asked++

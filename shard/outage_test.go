@@ -10,11 +10,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // TestMovedTenantWithoutTheDirectory checks that callers learn that nobody can tell where a tenant
@@ -24,11 +24,11 @@ func TestMovedTenantWithoutTheDirectory(t *testing.T) {
 	engine.active("mercedes", 1, 1)
 	engine.propose = func(int, cluster.GroupID, fsm.Header, string) (cluster.Reply, error) {
 		engine.away = true
-		return ackReply(t, 1, cloudlicenses.StalePlacement), nil
+		return ackReply(t, 1, core.StalePlacement), nil
 	}
 	engine.query = func(int, cluster.ReadOptions) (cluster.Reply, error) {
 		engine.away = true
-		return reply(t, 1, &license.KeyPage{Code: cloudlicenses.StalePlacement}), nil
+		return reply(t, 1, &license.KeyPage{Code: core.StalePlacement}), nil
 	}
 	for way, send := range map[string]func() error{
 		"Do": func() error { _, _, err := change(t.Context(), s, "mercedes"); return err },
@@ -137,7 +137,7 @@ func TestOutboxOfAGroup(t *testing.T) {
 		asked, payload = h.Op, sent
 	}
 	engine.query = func(n int, _ cluster.ReadOptions) (cluster.Reply, error) {
-		return []cluster.Reply{reply(t, 1, &license.OutboxState{Mails: 3}), reply(t, 1, &license.DuePage{NextMillis: 5}), reply(t, 1, &license.Delivery{Code: cloudlicenses.NotFound})}[n], nil
+		return []cluster.Reply{reply(t, 1, &license.OutboxState{Mails: 3}), reply(t, 1, &license.DuePage{NextMillis: 5}), reply(t, 1, &license.Delivery{Code: core.NotFound})}[n], nil
 	}
 	state, err := s.OutboxState(t.Context(), 2)
 	require.NoError(t, err)
@@ -153,20 +153,20 @@ func TestOutboxOfAGroup(t *testing.T) {
 	require.EqualValues(t, 7, due.Limit)
 
 	_, err = s.Delivery(t.Context(), 2, 42)
-	require.True(t, RefusedWith(err, cloudlicenses.NotFound), "it has arrived")
+	require.True(t, RefusedWith(err, core.NotFound), "it has arrived")
 	require.Equal(t, license.QueryDelivery.Op, asked)
 	var one license.GetDelivery
 	require.NoError(t, decode(payload, &one))
 	require.EqualValues(t, 42, one.Sequence)
 
-	code := cloudlicenses.OK
+	code := core.OK
 	engine.propose = func(_ int, group cluster.GroupID, h fsm.Header, _ string) (cluster.Reply, error) {
 		require.Equal(t, cluster.GroupID(2), group)
 		require.Equal(t, license.OpOutboxTried.Op, h.Op)
 		return ackReply(t, 1, code), nil
 	}
 	require.NoError(t, s.Tried(t.Context(), 2, &license.OutboxTried{Sequence: 42}))
-	code = cloudlicenses.NotFound
+	code = core.NotFound
 	require.True(t, RefusedWith(s.Tried(t.Context(), 2, &license.OutboxTried{Sequence: 42}), code))
 
 	engine.query = func(int, cluster.ReadOptions) (cluster.Reply, error) { return cluster.Reply{}, cluster.ErrClosed }

@@ -7,11 +7,11 @@ import (
 	"sync"
 	"time"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
-	"github.com/cloudlicenses/cloudlicenses/internal/panics"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/telemetry/panics"
 )
 
 // placementLife is how long a cached placement is used before the local directory replica
@@ -41,7 +41,7 @@ type places struct {
 	now   func() time.Time
 
 	mu    sync.RWMutex
-	known map[cloudlicenses.TenantID]placement
+	known map[core.TenantID]placement
 
 	barrierMu sync.Mutex
 	running   *barrier // the read in flight
@@ -57,12 +57,12 @@ type barrier struct {
 }
 
 func newPlaces(s *Shard) *places {
-	return &places{shard: s, now: time.Now, known: map[cloudlicenses.TenantID]placement{}}
+	return &places{shard: s, now: time.Now, known: map[core.TenantID]placement{}}
 }
 
 // find returns a tenant's placement from the cache, else from the local directory
 // replica, else from the directory's leader.
-func (p *places) find(ctx context.Context, tenant cloudlicenses.TenantID) (placement, error) {
+func (p *places) find(ctx context.Context, tenant core.TenantID) (placement, error) {
 	now := p.now()
 	p.mu.RLock()
 	at, ok := p.known[tenant]
@@ -70,7 +70,7 @@ func (p *places) find(ctx context.Context, tenant cloudlicenses.TenantID) (place
 	if ok && now.Before(at.until) {
 		return at, nil
 	}
-	if _, isVendor := tenant.Vendor(); !isVendor && tenant != cloudlicenses.OperatorsAccount && tenant.Validate() != nil {
+	if _, isVendor := tenant.Vendor(); !isVendor && tenant != core.OperatorsAccount && tenant.Validate() != nil {
 		return placement{}, ErrTenantNotFound
 	}
 	ctx, cancel := WithDeadline(ctx)
@@ -85,7 +85,7 @@ func (p *places) find(ctx context.Context, tenant cloudlicenses.TenantID) (place
 	case err != nil:
 		return placement{}, err
 	}
-	if result.Code == cloudlicenses.OK && served(&result.Tenant) && result.Tenant.Epoch >= at.epoch {
+	if result.Code == core.OK && served(&result.Tenant) && result.Tenant.Epoch >= at.epoch {
 		return p.keep(&result.Tenant, index), nil
 	}
 	return p.confirm(ctx, tenant)
@@ -93,7 +93,7 @@ func (p *places) find(ctx context.Context, tenant cloudlicenses.TenantID) (place
 
 // Group returns the group that a tenant's commands go to, from the cache alone. For a
 // tenant that has not been looked up yet it returns the directory's group.
-func (s *Shard) Group(tenant cloudlicenses.TenantID) cluster.GroupID {
+func (s *Shard) Group(tenant core.TenantID) cluster.GroupID {
 	s.places.mu.RLock()
 	defer s.places.mu.RUnlock()
 	return s.places.known[tenant].group
@@ -105,22 +105,22 @@ func (s *Shard) Group(tenant cloudlicenses.TenantID) cluster.GroupID {
 func served(t *directory.Tenant) bool {
 	_, isVendor := t.ID.Vendor()
 	switch t.Status {
-	case cloudlicenses.TenantActive:
+	case core.TenantActive:
 		return true
-	case cloudlicenses.TenantSuspended, cloudlicenses.TenantDeleting:
+	case core.TenantSuspended, core.TenantDeleting:
 		return !isVendor
-	case cloudlicenses.TenantPending:
+	case core.TenantPending:
 	}
 	return false
 }
 
 // Forget drops a tenant's cached placement, after its status has changed.
-func (s *Shard) Forget(tenant cloudlicenses.TenantID) { s.places.forget(tenant) }
+func (s *Shard) Forget(tenant core.TenantID) { s.places.forget(tenant) }
 
 // Tenant reads a tenant from this node's directory replica, or from the leader if the
 // replica is behind. It returns ErrTenantNotFound once the leader has confirmed that the
 // tenant does not exist; concurrent requests for unknown tenants share one confirmation.
-func (s *Shard) Tenant(ctx context.Context, id cloudlicenses.TenantID) (directory.Tenant, error) {
+func (s *Shard) Tenant(ctx context.Context, id core.TenantID) (directory.Tenant, error) {
 	if s.Secrets() == nil { // the node has not joined its cluster yet
 		return directory.Tenant{}, ErrNoSecrets
 	}
@@ -142,7 +142,7 @@ func (s *Shard) Tenant(ctx context.Context, id cloudlicenses.TenantID) (director
 }
 
 // refresh reads a tenant's placement from the directory's leader.
-func (p *places) refresh(ctx context.Context, tenant cloudlicenses.TenantID) (placement, error) {
+func (p *places) refresh(ctx context.Context, tenant core.TenantID) (placement, error) {
 	ctx, cancel := WithDeadline(ctx)
 	defer cancel()
 	p.forget(tenant)
@@ -168,7 +168,7 @@ type search struct {
 
 // next returns where to try again. While the tenant moves it waits, until there is too little time left for an
 // answer; then, or if the tenant isn't where it belongs, the error is ErrTenantMoving.
-func (f *search) next(ctx context.Context, p *places, tenant cloudlicenses.TenantID) (placement, error) {
+func (f *search) next(ctx context.Context, p *places, tenant core.TenantID) (placement, error) {
 	if f.deadline.IsZero() {
 		f.deadline = deadlineOf(ctx).Add(-answerTime)
 	}
@@ -193,7 +193,7 @@ const recheckTimeout = 250 * time.Millisecond
 
 // findAfter is find for a read that has to include the write that an X-Applied-Index stands for. If that was
 // in another license group, the tenant may have moved there.
-func (p *places) findAfter(ctx context.Context, tenant cloudlicenses.TenantID, applied string) (placement, error) {
+func (p *places) findAfter(ctx context.Context, tenant core.TenantID, applied string) (placement, error) {
 	at, err := p.find(ctx, tenant)
 	if err != nil || !strings.Contains(applied, "g") {
 		return at, err
@@ -210,7 +210,7 @@ func (p *places) findAfter(ctx context.Context, tenant cloudlicenses.TenantID, a
 
 // confirm returns the placement as of a linearizable read that began after the call, or
 // ErrTenantNotFound.
-func (p *places) confirm(ctx context.Context, tenant cloudlicenses.TenantID) (placement, error) {
+func (p *places) confirm(ctx context.Context, tenant core.TenantID) (placement, error) {
 	index, err := p.barrier(ctx)
 	if err != nil {
 		return placement{}, err
@@ -219,7 +219,7 @@ func (p *places) confirm(ctx context.Context, tenant cloudlicenses.TenantID) (pl
 	if index, err = p.ask(ctx, tenant, cluster.ReadOptions{MinIndex: index}, &result); err != nil {
 		return placement{}, err
 	}
-	if result.Code != cloudlicenses.OK || !served(&result.Tenant) {
+	if result.Code != core.OK || !served(&result.Tenant) {
 		p.forget(tenant)
 		return placement{}, ErrTenantNotFound
 	}
@@ -235,14 +235,14 @@ func (p *places) keep(t *directory.Tenant, index uint64) placement {
 	return at
 }
 
-func (p *places) forget(tenant cloudlicenses.TenantID) {
+func (p *places) forget(tenant core.TenantID) {
 	p.mu.Lock()
 	delete(p.known, tenant)
 	p.mu.Unlock()
 }
 
 // ask reads a tenant from the directory, and returns the index at which it was read.
-func (p *places) ask(ctx context.Context, tenant cloudlicenses.TenantID, opt cluster.ReadOptions, into *directory.TenantResult) (uint64, error) {
+func (p *places) ask(ctx context.Context, tenant core.TenantID, opt cluster.ReadOptions, into *directory.TenantResult) (uint64, error) {
 	reply, err := p.shard.ask(ctx, DirectoryGroup, fsm.Header{Op: directory.QueryTenant.Op}, &directory.GetTenant{ID: tenant}, opt)
 	if err != nil {
 		return 0, err
@@ -277,7 +277,7 @@ func (p *places) startBarrier() {
 	b := p.waiting
 	p.running, p.waiting = b, nil
 	go func() {
-		ctx, cancel := context.WithTimeout(context.Background(), cloudlicenses.RequestTimeout)
+		ctx, cancel := context.WithTimeout(context.Background(), core.RequestTimeout)
 		defer cancel()
 		header := fsm.Header{Op: directory.QueryCluster.Op}
 		b.err = panics.Catch(p.shard.logger, panics.Handler, func() error {

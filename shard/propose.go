@@ -13,11 +13,11 @@ import (
 
 	"github.com/tinylib/msgp/msgp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/internal/tracing"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/telemetry/tracing"
 )
 
 // The wait between two attempts to reach a leader doubles each time, with a jitter of
@@ -43,7 +43,7 @@ func deadlineOf(ctx context.Context) time.Time {
 	if deadline, has := ctx.Deadline(); has {
 		return deadline
 	}
-	return time.Now().Add(cloudlicenses.RequestTimeout)
+	return time.Now().Add(core.RequestTimeout)
 }
 
 // WithDeadline bounds ctx by RequestTimeout if it has no deadline.
@@ -51,7 +51,7 @@ func WithDeadline(ctx context.Context) (context.Context, context.CancelFunc) {
 	if _, has := ctx.Deadline(); has {
 		return ctx, noCancel
 	}
-	return context.WithTimeout(ctx, cloudlicenses.RequestTimeout)
+	return context.WithTimeout(ctx, core.RequestTimeout)
 }
 
 // tryShare is how long first attempts share one context. A context per attempt would need
@@ -94,7 +94,7 @@ func (f *firstTries) next(now time.Time) *sharedTry {
 	if try := f.current.Load(); try != nil && now.Before(try.until) {
 		return try
 	}
-	try := &sharedTry{until: now.Add(tryShare), ends: now.Add(cloudlicenses.RequestTimeout - tryShare)}
+	try := &sharedTry{until: now.Add(tryShare), ends: now.Add(core.RequestTimeout - tryShare)}
 	try.ctx, try.cancel = context.WithDeadline(context.Background(), try.ends)
 	f.current.Store(try)
 	return try
@@ -181,7 +181,7 @@ func retried(payload msgp.Marshaler, try int) msgp.Marshaler {
 }
 
 // proposeAll is propose for several commands of one tenant.
-func (s *Shard) proposeAll(ctx context.Context, at placement, tenant cloudlicenses.TenantID, cmds []Command, try int) ([]cluster.Reply, int, error) {
+func (s *Shard) proposeAll(ctx context.Context, at placement, tenant core.TenantID, cmds []Command, try int) ([]cluster.Reply, int, error) {
 	pooled, _ := batchBuffers.Get().(*[]byte) // the pool holds nothing else
 	header := fsm.Header{Format: s.Format(), Epoch: at.epoch, Tenant: tenant}
 	commands, encoded, err := encodeAll((*pooled)[:0], header, cmds, try)

@@ -8,10 +8,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // timed notes how much time the engine gets for each command.
@@ -30,7 +30,7 @@ func newTimed(t *testing.T, err error) (*timed, *Shard) {
 	engine, s := newScript(t)
 	engine.active("mercedes", 1, 1)
 	engine.propose = func(int, cluster.GroupID, fsm.Header, string) (cluster.Reply, error) {
-		return ackReply(t, 1, cloudlicenses.OK), err
+		return ackReply(t, 1, core.OK), err
 	}
 	timed := &timed{script: engine}
 	s.engine = timed
@@ -47,8 +47,8 @@ func TestEveryCommandHasItsTime(t *testing.T) {
 			_, _, err := change(t.Context(), s, "mercedes")
 			require.NoError(t, err)
 			left := engine.left[len(engine.left)-1]
-			require.Greater(t, left, cloudlicenses.RequestTimeout-2*tryShare, "%s later", later)
-			require.LessOrEqual(t, left, cloudlicenses.RequestTimeout, "%s later", later)
+			require.Greater(t, left, core.RequestTimeout-2*tryShare, "%s later", later)
+			require.LessOrEqual(t, left, core.RequestTimeout, "%s later", later)
 		}
 		hurried, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
@@ -67,13 +67,13 @@ func TestWaitForALeaderEnds(t *testing.T) {
 		_, _, err := change(t.Context(), s, "mercedes")
 		require.ErrorIs(t, err, cluster.ErrNoLeader)
 		took := time.Since(begun)
-		require.LessOrEqual(t, took, cloudlicenses.RequestTimeout)
-		require.Greater(t, took, cloudlicenses.RequestTimeout-tryShare-2*maxRetryWait)
+		require.LessOrEqual(t, took, core.RequestTimeout)
+		require.Greater(t, took, core.RequestTimeout-tryShare-2*maxRetryWait)
 		tries := len(engine.left)
 		require.Greater(t, tries, int(took/(2*maxRetryWait)))
 		require.Less(t, tries, int(took/(maxRetryWait/2))+8)
 		require.InDelta(t, engine.left[0], engine.left[1], float64(2*firstRetryWait), "a later attempt gets all the time that is left")
-		require.LessOrEqual(t, engine.left[tries-1], cloudlicenses.RequestTimeout-took+2*maxRetryWait)
+		require.LessOrEqual(t, engine.left[tries-1], core.RequestTimeout-took+2*maxRetryWait)
 	})
 }
 
@@ -114,7 +114,7 @@ func TestBatchHasEachCommandsOwnResult(t *testing.T) {
 	engine.propose = func(n int, group cluster.GroupID, h fsm.Header, _ string) (cluster.Reply, error) {
 		require.EqualValues(t, 2, group)
 		sent = append(sent, h.Op)
-		r := ackReply(t, []uint64{8, 9, 7}[n], []cloudlicenses.Code{cloudlicenses.NotFound, cloudlicenses.OK, cloudlicenses.RateLimited}[n])
+		r := ackReply(t, []uint64{8, 9, 7}[n], []core.Code{core.NotFound, core.OK, core.RateLimited}[n])
 		r.LeaderURL = "http://n2"
 		return r, nil
 	}
@@ -127,7 +127,7 @@ func TestBatchHasEachCommandsOwnResult(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, Written{Applied: "g2:9", LeaderURL: "http://n2"}, w)
 	require.Equal(t, []fsm.Op{license.OpRules.Op, license.OpTouchKey.Op, license.OpDropNotice.Op}, sent)
-	require.Equal(t, [3]license.Ack{{Code: cloudlicenses.NotFound}, {}, {Code: cloudlicenses.RateLimited}}, acks)
+	require.Equal(t, [3]license.Ack{{Code: core.NotFound}, {}, {Code: core.RateLimited}}, acks)
 
 	engine.proposed = 1
 	_, w, err = DoGroup(t.Context(), s, 2, license.OpRules, &license.SetRules{})
@@ -158,8 +158,8 @@ func TestSlowCommandIsProposedOnce(t *testing.T) {
 		takes, limit time.Duration
 		want         error
 	}{
-		{4 * time.Second, cloudlicenses.RequestTimeout, nil},
-		{26 * time.Second, cloudlicenses.RequestTimeout, cluster.ErrOutcomeUnknown},
+		{4 * time.Second, core.RequestTimeout, nil},
+		{26 * time.Second, core.RequestTimeout, cluster.ErrOutcomeUnknown},
 		{26 * time.Second, time.Minute, nil},
 	} {
 		synctest.Test(t, func(t *testing.T) {

@@ -6,23 +6,23 @@ import (
 
 	"github.com/tinylib/msgp/msgp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // Read answers a query from the tenant's group. If the query is refused, the error is a
 // *Refusal and the answer has the details.
-func Read[P, R any, PM fsm.Message[P], RM fsm.Message[R]](ctx context.Context, s *Shard, tenant cloudlicenses.TenantID, q license.Query[P, R], query PM, opt ReadOptions) (RM, Freshness, error) {
+func Read[P, R any, PM fsm.Message[P], RM fsm.Message[R]](ctx context.Context, s *Shard, tenant core.TenantID, q license.Query[P, R], query PM, opt ReadOptions) (RM, Freshness, error) {
 	answer := RM(new(R))
 	fresh, err := s.read(ctx, fsm.Header{Op: q.Op, Since: q.Since, Tenant: tenant}, query, answer, opt)
 	return answer, fresh, err
 }
 
 // ReadNow is a linearizable Read.
-func ReadNow[P, R any, PM fsm.Message[P], RM fsm.Message[R]](ctx context.Context, s *Shard, tenant cloudlicenses.TenantID, q license.Query[P, R], query PM) (RM, error) {
+func ReadNow[P, R any, PM fsm.Message[P], RM fsm.Message[R]](ctx context.Context, s *Shard, tenant core.TenantID, q license.Query[P, R], query PM) (RM, error) {
 	answer, _, err := Read[P, R, PM, RM](ctx, s, tenant, q, query, ReadOptions{Linearizable: true})
 	return answer, err
 }
@@ -81,10 +81,10 @@ func (s *Shard) read(ctx context.Context, header fsm.Header, query msgp.Marshale
 		switch {
 		case err != nil:
 			return Freshness{}, err
-		case len(code) > 0 && !linearizable && cloudlicenses.Code(code) != cloudlicenses.RateLimited:
+		case len(code) > 0 && !linearizable && core.Code(code) != core.RateLimited:
 			linearizable = true
 			continue
-		case cloudlicenses.Code(code) != cloudlicenses.StalePlacement:
+		case core.Code(code) != core.StalePlacement:
 			return freshness(at.group, reply), answered(reply.Value, answer)
 		}
 		if at, err = moved.next(ctx, s.places, header.Tenant); err != nil {
@@ -114,9 +114,9 @@ func answered(value []byte, into msgp.Unmarshaler) error {
 	if err := decode(value, into); err != nil || len(code) == 0 {
 		return err
 	}
-	r := &Refusal{Code: cloudlicenses.Code(code)}
+	r := &Refusal{Code: core.Code(code)}
 	if says, ok := into.(interface {
-		Refusal() (cloudlicenses.Code, string)
+		Refusal() (core.Code, string)
 	}); ok {
 		_, r.Detail = says.Refusal()
 	}

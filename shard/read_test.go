@@ -8,11 +8,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // overheard notes how fresh the answer to each query has to be.
@@ -98,11 +98,11 @@ func TestAnswerSaysWhereItIsFrom(t *testing.T) {
 		if n == 0 {
 			return cluster.Reply{}, cluster.ErrNoLeader
 		}
-		r := reply(t, 3, &license.SSOResult{Code: cloudlicenses.NotFound, Detail: "why"})
+		r := reply(t, 3, &license.SSOResult{Code: core.NotFound, Detail: "why"})
 		r.StalenessMillis, r.LeaderURL = 40, "http://n2"
 		return r, nil
 	}
-	want := []any{Freshness{Applied: "g2:3", StalenessMillis: 40, LeaderURL: "http://n2"}, &Refusal{Code: cloudlicenses.NotFound, Detail: "why"}}
+	want := []any{Freshness{Applied: "g2:3", StalenessMillis: 40, LeaderURL: "http://n2"}, &Refusal{Code: core.NotFound, Detail: "why"}}
 	_, fresh, err := ReadGroup(t.Context(), s, 2, license.QuerySSO, &license.GetSSO{}, ReadOptions{})
 	require.Equal(t, want, []any{fresh, err})
 	_, fresh, err = Read(t.Context(), s, "mercedes", license.QuerySSO, &license.GetSSO{}, ReadOptions{})
@@ -111,7 +111,7 @@ func TestAnswerSaysWhereItIsFrom(t *testing.T) {
 
 // TestPlacementIsKeptForASecond, and is then read from the replica alone.
 func TestPlacementIsKeptForASecond(t *testing.T) {
-	for _, id := range []cloudlicenses.TenantID{"mercedes", "@vector", cloudlicenses.OperatorsAccount} {
+	for _, id := range []core.TenantID{"mercedes", "@vector", core.OperatorsAccount} {
 		engine, s := newScript(t)
 		engine.active(id, 2, 5)
 		for i, at := range []int64{0, 999, 1000, 1999} {

@@ -11,11 +11,11 @@ import (
 
 	"github.com/tinylib/msgp/msgp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // Reader reads for one report, from whichever replicas are at hand, so that a report
@@ -133,7 +133,7 @@ func (r *Reader) whole(ctx context.Context, group cluster.GroupID, header fsm.He
 }
 
 // Tenant returns a tenant or a vendor's account, whatever its status.
-func (r *Reader) Tenant(ctx context.Context, id cloudlicenses.TenantID) (directory.Tenant, error) {
+func (r *Reader) Tenant(ctx context.Context, id core.TenantID) (directory.Tenant, error) {
 	result, err := FromDirectory(ctx, r, directory.QueryTenant, &directory.GetTenant{ID: id})
 	if refusalOf(err) != nil {
 		err = ErrTenantNotFound
@@ -146,14 +146,14 @@ var errPlacement = errors.New("the replica does not hold the tenant")
 
 // FromAccount is Read for a report. It also works for suspended tenants: charges remain
 // charges.
-func FromAccount[P, R any, PM fsm.Message[P], RM fsm.Message[R]](ctx context.Context, r *Reader, id cloudlicenses.TenantID, q license.Query[P, R], query PM) (RM, error) {
+func FromAccount[P, R any, PM fsm.Message[P], RM fsm.Message[R]](ctx context.Context, r *Reader, id core.TenantID, q license.Query[P, R], query PM) (RM, error) {
 	answer := RM(new(R))
 	return answer, r.account(ctx, id, fsm.Header{Op: q.Op, Since: q.Since}, query, answer)
 }
 
 // account answers a query from the tenant's group. A replica that does not know the
 // tenant yet is behind, so the leader is asked instead.
-func (r *Reader) account(ctx context.Context, id cloudlicenses.TenantID, header fsm.Header, query msgp.Marshaler, answer msgp.Unmarshaler) error {
+func (r *Reader) account(ctx context.Context, id core.TenantID, header fsm.Header, query msgp.Marshaler, answer msgp.Unmarshaler) error {
 	t, err := r.Tenant(ctx, id)
 	if err != nil {
 		return err
@@ -179,9 +179,9 @@ func (r *Reader) placed(ctx context.Context, t *directory.Tenant, header fsm.Hea
 	}
 	err = answered(reply.Value, answer)
 	switch {
-	case RefusedWith(err, cloudlicenses.StalePlacement):
+	case RefusedWith(err, core.StalePlacement):
 		return fmt.Errorf("read %s: %w", t.ID, errPlacement)
-	case RefusedWith(err, cloudlicenses.TenantMoving):
+	case RefusedWith(err, core.TenantMoving):
 		return fmt.Errorf("read %s: %w", t.ID, ErrTenantMoving)
 	case err == nil || refusalOf(err) != nil:
 		r.drew(group, &reply)

@@ -8,14 +8,14 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // keysFor reads a tenant's keys for a report.
-func keysFor(t *testing.T, r *Reader, tenant cloudlicenses.TenantID) error {
+func keysFor(t *testing.T, r *Reader, tenant core.TenantID) error {
 	_, err := FromAccount(t.Context(), r, tenant, license.QueryKeys, &license.ListKeys{Limit: 10})
 	return err
 }
@@ -26,7 +26,7 @@ func TestReportSaysWhatItIsBasedOn(t *testing.T) {
 	engine, s := newScript(t)
 	engine.active("mercedes", 2, 1)
 	suspended := engine.active("bmw", 1, 1)
-	suspended.Status = cloudlicenses.TenantSuspended
+	suspended.Status = core.TenantSuspended
 	engine.tenants["bmw"], engine.lagging["bmw"] = suspended, suspended
 	answers := []cluster.Reply{{Index: 9, StalenessMillis: 3}, {Index: 8, StalenessMillis: 40}, {Index: 12}, {Index: 5, StalenessMillis: -1}}
 	engine.query = func(n int, opt cluster.ReadOptions) (cluster.Reply, error) {
@@ -48,21 +48,21 @@ func TestReportSaysWhatItIsBasedOn(t *testing.T) {
 
 	refused := s.NewReader(ReadOptions{})
 	engine.query = func(int, cluster.ReadOptions) (cluster.Reply, error) {
-		return reply(t, 13, &license.KeyPage{Code: cloudlicenses.NotFound}), nil
+		return reply(t, 13, &license.KeyPage{Code: core.NotFound}), nil
 	}
-	require.True(t, RefusedWith(keysFor(t, refused, "bmw"), cloudlicenses.NotFound))
+	require.True(t, RefusedWith(keysFor(t, refused, "bmw"), core.NotFound))
 	require.Equal(t, "g1:13,d:7", refused.Freshness().Applied, "a refusal is an answer, too")
 }
 
 // TestReportOfAMovedTenant checks that a replica that does not hold the tenant is not believed.
 func TestReportOfAMovedTenant(t *testing.T) {
 	for name, c := range map[string]struct {
-		codes []cloudlicenses.Code // the answers
+		codes []core.Code // the answers
 		want  error
 	}{
-		"the replica was behind": {[]cloudlicenses.Code{cloudlicenses.StalePlacement, cloudlicenses.OK}, nil},
-		"it has moved on":        {[]cloudlicenses.Code{cloudlicenses.StalePlacement, cloudlicenses.StalePlacement}, ErrTenantMoving},
-		"it is moving":           {[]cloudlicenses.Code{cloudlicenses.TenantMoving}, ErrTenantMoving},
+		"the replica was behind": {[]core.Code{core.StalePlacement, core.OK}, nil},
+		"it has moved on":        {[]core.Code{core.StalePlacement, core.StalePlacement}, ErrTenantMoving},
+		"it is moving":           {[]core.Code{core.TenantMoving}, ErrTenantMoving},
 	} {
 		engine, s := newScript(t)
 		engine.active("mercedes", 1, 1)

@@ -8,10 +8,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/internal/panics"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/telemetry/panics"
 )
 
 // How much of the audit logs one review reads.
@@ -27,11 +27,11 @@ const (
 )
 
 // ReviewLogs reviews what is new in the audit logs of the groups that this node leads, every
-// cloudlicenses.ReviewEvery, or less often where that takes long. Every hour it looks which licenses
+// core.ReviewEvery, or less often where that takes long. Every hour it looks which licenses
 // are about to end, and whose log's head, signed by sign, is due. Where nothing is new, it costs one
 // local query per group. It returns when ctx ends.
 func (s *Shard) ReviewLogs(ctx context.Context, sign SignHead) {
-	pause := cloudlicenses.ReviewEvery
+	pause := core.ReviewEvery
 	hourly := make(map[cluster.GroupID]time.Time) // when the hourly part of a group was done
 	for {
 		select {
@@ -67,13 +67,13 @@ func (s *Shard) ReviewLogs(ctx context.Context, sign SignHead) {
 			})
 		}
 		reviews.Wait()
-		pause = max(cloudlicenses.ReviewEvery, min(reviewShare*time.Since(began), longestReviewPause))
+		pause = max(core.ReviewEvery, min(reviewShare*time.Since(began), longestReviewPause))
 	}
 }
 
 // ReviewNow reviews what is new in the log of a tenant, before a change that would cast another light
 // on it.
-func (s *Shard) ReviewNow(ctx context.Context, tenant cloudlicenses.TenantID) error {
+func (s *Shard) ReviewNow(ctx context.Context, tenant core.TenantID) error {
 	at, err := s.places.find(ctx, tenant)
 	if err != nil {
 		return err

@@ -8,10 +8,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/internal/shardtest"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/shardtest"
 )
 
 // TestLogsAreReviewed checks that new records are looked for all the time, and contracts and heads once an hour.
@@ -19,7 +19,7 @@ func TestLogsAreReviewed(t *testing.T) {
 	t.Parallel()
 	s := shardtest.NewScript(t).Join()
 	var reviews, ends, heads int
-	shardtest.Query(s, license.QueryUnreviewed, func(_ cloudlicenses.TenantID, q *license.ListUnreviewed) (none license.Review) {
+	shardtest.Query(s, license.QueryUnreviewed, func(_ core.TenantID, q *license.ListUnreviewed) (none license.Review) {
 		if q.Ends {
 			ends++
 		} else if *q == (license.ListUnreviewed{Tenants: 256, Records: 2000, NowMillis: s.Now.UnixMilli()}) {
@@ -27,16 +27,16 @@ func TestLogsAreReviewed(t *testing.T) {
 		}
 		return none
 	})
-	shardtest.Query(s, license.QueryDueHeads, func(_ cloudlicenses.TenantID, q *license.ListDueHeads) (none license.AuditHeads) {
+	shardtest.Query(s, license.QueryDueHeads, func(_ core.TenantID, q *license.ListDueHeads) (none license.AuditHeads) {
 		if q.Day == s.Now.Unix()/86_400 {
 			heads++
 		}
 		return none
 	})
 	review := func(ctx context.Context) { s.Shard.ReviewLogs(ctx, nil) }
-	s.Run(time.Hour+cloudlicenses.ReviewEvery*3/2, review)
+	s.Run(time.Hour+core.ReviewEvery*3/2, review)
 	const groups = 2
-	require.Equal(t, []int{groups * int(time.Hour/cloudlicenses.ReviewEvery+1), groups * 2, groups * 2}, []int{reviews, ends, heads})
+	require.Equal(t, []int{groups * int(time.Hour/core.ReviewEvery+1), groups * 2, groups * 2}, []int{reviews, ends, heads})
 	require.Empty(t, s.Logged())
 
 	// The first round takes three queries, and the pause after it is ten times as long, up to 15 s.

@@ -7,10 +7,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // TestReviewGoesOnUntilNothingIsNew checks that each answer is stored as it is, with a salt of its own.
@@ -38,7 +38,7 @@ func TestReviewGoesOnUntilNothingIsNew(t *testing.T) {
 		require.NoError(t, decode(payload, &review))
 		stored = append(stored, review)
 	}
-	code := cloudlicenses.OK
+	code := core.OK
 	engine.propose = func(_ int, group cluster.GroupID, _ fsm.Header, _ string) (cluster.Reply, error) {
 		require.EqualValues(t, 2, group)
 		return ackReply(t, 2, code), nil
@@ -49,7 +49,7 @@ func TestReviewGoesOnUntilNothingIsNew(t *testing.T) {
 	require.NotEqual(t, stored[0].Salt, stored[1].Salt)
 	require.NotZero(t, stored[0].Salt)
 
-	engine.queried, code = 0, cloudlicenses.NotFound
+	engine.queried, code = 0, core.NotFound
 	require.True(t, RefusedWith(s.ReviewNow(t.Context(), "mercedes"), code))
 	require.Equal(t, 3, engine.proposed, "it ends there")
 	engine.query = func(int, cluster.ReadOptions) (cluster.Reply, error) {
@@ -81,21 +81,21 @@ func TestHeadsAreSentSigned(t *testing.T) {
 		require.NoError(t, decode(payload, &heads))
 		sent = append(sent, heads.Heads[0].Signed+" "+heads.Heads[1].Signed)
 	}
-	code := cloudlicenses.OK
+	code := core.OK
 	engine.propose = func(_ int, group cluster.GroupID, _ fsm.Header, _ string) (cluster.Reply, error) {
 		require.EqualValues(t, 1, group)
 		return ackReply(t, 2, code), nil
 	}
-	sign := func(account cloudlicenses.TenantID, records int64, head string) (string, error) {
+	sign := func(account core.TenantID, records int64, head string) (string, error) {
 		return string(account) + string(rune('0'+records)) + head[:4], nil
 	}
 	day := time.Unix(3*24*60*60-1, 0)
 	require.NoError(t, s.SendHeads(t.Context(), 1, day, sign))
 	require.Equal(t, []string{"mercedes0ab00 bmw00000", "mercedes1ab00 bmw00000"}, sent)
 	broken := errors.New("no key")
-	require.ErrorIs(t, s.SendHeads(t.Context(), 1, day, func(cloudlicenses.TenantID, int64, string) (string, error) { return "", broken }), broken)
+	require.ErrorIs(t, s.SendHeads(t.Context(), 1, day, func(core.TenantID, int64, string) (string, error) { return "", broken }), broken)
 	require.Len(t, sent, 2)
-	code = cloudlicenses.NotFound
+	code = core.NotFound
 	require.True(t, RefusedWith(s.SendHeads(t.Context(), 1, day, sign), code))
 	engine.query = func(int, cluster.ReadOptions) (cluster.Reply, error) {
 		return reply(t, 1, &license.AuditHeads{More: true}), nil

@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
 )
 
 // ErrUnknownKEK means that --kek-file has no key with that identifier.
@@ -149,10 +149,10 @@ func (s *Shard) rewrapDirectory(ctx context.Context, keys, next *secrets.Keys) (
 }
 
 func (s *Shard) rewrapCertFiles(ctx context.Context, keys, next *secrets.Keys) error {
-	query := &directory.ListCertFiles{Limit: cloudlicenses.MaxListLimit}
+	query := &directory.ListCertFiles{Limit: core.MaxListLimit}
 	for {
 		page, _, err := ReadDirectory(ctx, s, directory.QueryCertFiles, query, ReadOptions{Linearizable: true})
-		if RefusedWith(err, cloudlicenses.NotFound) {
+		if RefusedWith(err, core.NotFound) {
 			return nil
 		}
 		if err != nil {

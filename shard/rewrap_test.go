@@ -10,12 +10,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/internal/shardtest"
-	"github.com/cloudlicenses/cloudlicenses/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/shardtest"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -44,10 +44,10 @@ func TestEverySecretGetsTheNextKey(t *testing.T) {
 		{Keys: []license.DataKey{{Number: 1, Account: "done", Wrapped: next.NewDataKey("done")}}, Next: 1, AppliedIndex: 1},
 		{Keys: []license.DataKey{{Number: 2, Account: "acme", Wrapped: old.NewDataKey("acme")}, {Number: 3, Account: "clear"}}, AppliedIndex: 2},
 	}
-	shardtest.Query(s, license.QueryDataKeys, func(_ cloudlicenses.TenantID, q *license.ListDataKeys) license.DataKeys { return dataKeys[q.From] })
+	shardtest.Query(s, license.QueryDataKeys, func(_ core.TenantID, q *license.ListDataKeys) license.DataKeys { return dataKeys[q.From] })
 	shardtest.DirectoryCommand(s, directory.OpRewrap, nil)
 	var successor []byte
-	shardtest.Command(s, license.OpDataKeys, func(_ cloudlicenses.TenantID, c *license.PutDataKeys) (ok license.Ack) {
+	shardtest.Command(s, license.OpDataKeys, func(_ core.TenantID, c *license.PutDataKeys) (ok license.Ack) {
 		successor, c.Keys[0].New, c.Keys[1].New = c.Keys[0].New, nil, nil
 		return ok
 	})
@@ -98,7 +98,7 @@ func TestEverySecretGetsTheNextKey(t *testing.T) {
 
 	s.Init.Secrets, s.Init.SigningKeys = rewrapped(0, s.Init.Secrets), nil
 	shardtest.DirectoryQuery(s, directory.QueryCertFiles, func(*directory.ListCertFiles) directory.CertFilePage {
-		return directory.CertFilePage{Code: cloudlicenses.NotFound}
+		return directory.CertFilePage{Code: core.NotFound}
 	})
 	require.Empty(t, s.EachFailure(func() error { return s.Shard.UseKEK(ctx, next.ID()) }), "all is done, and there are no certificates")
 	s.Init.SigningKeys = []directory.SigningKey{{Seed: []byte("damaged")}}

@@ -9,11 +9,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // moving lets mercedes be on its way from group 1 to group 2.
@@ -35,10 +35,10 @@ func TestCommandWaitsForAMove(t *testing.T) {
 				engine.active("mercedes", 2, 2)
 			}
 			if group == 1 {
-				return ackReply(t, 1, cloudlicenses.StalePlacement), nil
+				return ackReply(t, 1, core.StalePlacement), nil
 			}
 			require.EqualValues(t, 2, h.Epoch)
-			return ackReply(t, 9, cloudlicenses.OK), nil
+			return ackReply(t, 9, core.OK), nil
 		}
 		_, w, err := change(t.Context(), s, "mercedes")
 		require.NoError(t, err)
@@ -54,7 +54,7 @@ func TestWaitForAMoveEnds(t *testing.T) {
 			engine, s := newScript(t)
 			engine.moving()
 			engine.propose = func(int, cluster.GroupID, fsm.Header, string) (cluster.Reply, error) {
-				return ackReply(t, 1, cloudlicenses.StalePlacement), nil
+				return ackReply(t, 1, core.StalePlacement), nil
 			}
 			ctx, cancel := context.WithCancel(t.Context())
 			time.AfterFunc(leaves, cancel)
@@ -76,7 +76,7 @@ func TestDoubtOutlastsAMove(t *testing.T) {
 		engine, s := newScript(t)
 		engine.moving()
 		engine.propose = func(n int, _ cluster.GroupID, _ fsm.Header, _ string) (cluster.Reply, error) {
-			return ackReply(t, 1, cloudlicenses.StalePlacement), []error{cluster.ErrOutcomeUnknown, nil, cluster.ErrOverloaded}[n]
+			return ackReply(t, 1, core.StalePlacement), []error{cluster.ErrOutcomeUnknown, nil, cluster.ErrOverloaded}[n]
 		}
 		_, err := send(s)
 		require.ErrorIs(t, err, cluster.ErrOutcomeUnknown)
@@ -102,9 +102,9 @@ func TestMoveThatIsHeldUp(t *testing.T) {
 		engine.moving()
 		engine.propose = func(n int, _ cluster.GroupID, _ fsm.Header, _ string) (cluster.Reply, error) {
 			if n > 0 || c.first == ErrTenantMoving { //nolint:errorlint // the row's own value
-				return ackReply(t, 1, cloudlicenses.StalePlacement), nil
+				return ackReply(t, 1, core.StalePlacement), nil
 			}
-			return ackReply(t, 1, cloudlicenses.OK), c.first
+			return ackReply(t, 1, core.OK), c.first
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), answerTime) // leaves no time to wait
 		var err error
@@ -173,7 +173,7 @@ func TestTriesCountOnDuringAMove(t *testing.T) {
 			if n == 0 {
 				return cluster.Reply{}, cluster.ErrOutcomeUnknown
 			}
-			return reply(t, 1, &license.LeaseResult{Code: []cloudlicenses.Code{cloudlicenses.StalePlacement, cloudlicenses.LicenseUnavailable}[n-1]}), nil
+			return reply(t, 1, &license.LeaseResult{Code: []core.Code{core.StalePlacement, core.LicenseUnavailable}[n-1]}), nil
 		}
 		var err error
 		if together {
@@ -202,9 +202,9 @@ func TestPlacedCommandFollowsItsTenant(t *testing.T) {
 		engine.propose = func(n int, group cluster.GroupID, h fsm.Header, _ string) (cluster.Reply, error) {
 			require.EqualValues(t, group, h.Epoch, name)
 			if n == 0 {
-				return ackReply(t, 1, cloudlicenses.StalePlacement), nil
+				return ackReply(t, 1, core.StalePlacement), nil
 			}
-			return ackReply(t, 9, cloudlicenses.OK), nil
+			return ackReply(t, 9, core.OK), nil
 		}
 		_, w, err := DoPlaced(t.Context(), s, &placed, license.OpRules, &license.SetRules{})
 		require.Equal(t, c.want, w.Applied, name)

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
-	"github.com/cloudlicenses/cloudlicenses/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
 )
 
 // ErrNoSecrets means that Boot has not opened the cluster's secrets yet.
@@ -17,7 +17,7 @@ var ErrNoSecrets = errors.New("the cluster's secrets are not open yet")
 func (s *Shard) Secrets() *secrets.Cluster { return s.secrets.Load() }
 
 // NewDataKey returns a new key for the records of a tenant or a vendor's account, wrapped.
-func (s *Shard) NewDataKey(account cloudlicenses.TenantID) ([]byte, error) {
+func (s *Shard) NewDataKey(account core.TenantID) ([]byte, error) {
 	keys := s.keys.Load()
 	if keys == nil {
 		return nil, ErrNoSecrets

@@ -8,11 +8,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
-	"github.com/cloudlicenses/cloudlicenses/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
 )
 
 func newKeys(t *testing.T, fill byte) *secrets.Keys {
@@ -120,7 +120,7 @@ func TestNodeFitsItsCluster(t *testing.T) {
 	var unfit *cluster.UnfitError
 	require.ErrorAs(t, s.Fits(t.Context(), newKeys(t, 1)), &unfit)
 	require.ErrorIs(t, unfit.Err, secrets.ErrKEK)
-	engine.cluster = directory.ClusterResult{Code: cloudlicenses.NotFound}
+	engine.cluster = directory.ClusterResult{Code: core.NotFound}
 	require.NoError(t, s.Fits(t.Context(), nil), "the cluster is still being founded")
 	engine.away = true
 	err := s.Fits(t.Context(), keys)
@@ -135,7 +135,7 @@ func TestTenantIsRead(t *testing.T) {
 	require.Equal(t, DirectoryGroup, s.Group("mercedes"), "not looked up yet")
 	found, err := s.Tenant(t.Context(), "mercedes")
 	require.NoError(t, err)
-	require.Equal(t, cloudlicenses.TenantID("mercedes"), found.ID)
+	require.Equal(t, core.TenantID("mercedes"), found.ID)
 	require.Equal(t, cluster.GroupID(2), s.Group("mercedes"))
 	s.Forget("mercedes")
 	require.Equal(t, DirectoryGroup, s.Group("mercedes"))
@@ -145,20 +145,20 @@ func TestTenantIsRead(t *testing.T) {
 	_, err = s.Tenant(t.Context(), "mercedes")
 	require.NoError(t, err, "this node's replica is behind")
 	pending := engine.tenants["mercedes"]
-	pending.Status = cloudlicenses.TenantPending
+	pending.Status = core.TenantPending
 	engine.lagging["mercedes"] = pending
 	found, err = s.Tenant(t.Context(), "mercedes")
 	require.NoError(t, err)
 	require.Equal(t, engine.tenants["mercedes"], found, "as its leader has it")
-	for _, id := range []cloudlicenses.TenantID{"mercedes", cloudlicenses.VendorID("vector").Account()} {
+	for _, id := range []core.TenantID{"mercedes", core.VendorID("vector").Account()} {
 		suspended := engine.active(id, 2, 5)
-		suspended.Status = cloudlicenses.TenantSuspended
+		suspended.Status = core.TenantSuspended
 		engine.tenants[id], engine.lagging[id] = suspended, suspended
 		s.Forget(id)
 	}
 	_, err = s.Tenant(t.Context(), "mercedes")
 	require.NoError(t, err)
-	_, err = s.Tenant(t.Context(), cloudlicenses.VendorID("vector").Account())
+	_, err = s.Tenant(t.Context(), core.VendorID("vector").Account())
 	require.ErrorIs(t, err, ErrTenantNotFound, "a suspended vendor's account is closed")
 	engine.away = true
 	_, err = s.Tenant(t.Context(), "mercedes")

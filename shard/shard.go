@@ -10,10 +10,10 @@ import (
 
 	"github.com/tinylib/msgp/msgp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
-	"github.com/cloudlicenses/cloudlicenses/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
 )
 
 // DirectoryGroup is the Raft group of the directory; all others are license groups.
@@ -79,7 +79,7 @@ type Config struct {
 	// Domain is the platform's domain, such as "cloudlicenses.com".
 	Domain string
 	// TenantURL returns a tenant's base URL; nil means "https://<tenant>.<domain>".
-	TenantURL func(cloudlicenses.TenantID) string
+	TenantURL func(core.TenantID) string
 	// VendorsURL returns the base URL for vendors; nil means "https://vendors.<domain>".
 	VendorsURL func() string
 	Logger     *slog.Logger // nil: slog.Default()
@@ -91,7 +91,7 @@ type Config struct {
 type Shard struct {
 	node       *cluster.Node
 	engine     Engine
-	tenantURL  func(cloudlicenses.TenantID) string
+	tenantURL  func(core.TenantID) string
 	vendorsURL func() string
 	logger     *slog.Logger
 	places     *places
@@ -122,7 +122,7 @@ func New(cfg Config) *Shard {
 		s.now = time.Now
 	}
 	if s.tenantURL == nil {
-		s.tenantURL = func(id cloudlicenses.TenantID) string { return "https://" + string(id) + "." + cfg.Domain }
+		s.tenantURL = func(id core.TenantID) string { return "https://" + string(id) + "." + cfg.Domain }
 	}
 	if s.vendorsURL == nil {
 		s.vendorsURL = func() string { return "https://vendors." + cfg.Domain }
@@ -149,7 +149,7 @@ func (s *Shard) Region() string {
 }
 
 // AccountURL returns the base URL of a tenant or, for a vendor's account, the one for vendors.
-func (s *Shard) AccountURL(account cloudlicenses.TenantID) string {
+func (s *Shard) AccountURL(account core.TenantID) string {
 	if _, isVendor := account.Vendor(); isVendor {
 		return s.vendorsURL()
 	}
@@ -160,9 +160,9 @@ func (s *Shard) AccountURL(account cloudlicenses.TenantID) string {
 // result; the errors are ErrTenantNotFound, ErrTenantMoving and those of package cluster.
 //
 // If a lost leader leaves the outcome unknown, Commit retries until ctx's deadline
-// (cloudlicenses.RequestTimeout if it has none), so a command must carry an id that makes
+// (core.RequestTimeout if it has none), so a command must carry an id that makes
 // it idempotent.
-func (s *Shard) Commit(ctx context.Context, tenant cloudlicenses.TenantID, cmd Command) (Written, error) {
+func (s *Shard) Commit(ctx context.Context, tenant core.TenantID, cmd Command) (Written, error) {
 	at, err := s.places.find(ctx, tenant)
 	if err != nil {
 		return Written{}, err
@@ -171,7 +171,7 @@ func (s *Shard) Commit(ctx context.Context, tenant cloudlicenses.TenantID, cmd C
 }
 
 // commitAt is Commit from a known placement on. It follows a tenant that moves.
-func (s *Shard) commitAt(ctx context.Context, at placement, tenant cloudlicenses.TenantID, cmd Command) (Written, error) {
+func (s *Shard) commitAt(ctx context.Context, at placement, tenant core.TenantID, cmd Command) (Written, error) {
 	unanswered := 0 // tries; they may have taken effect before the tenant was fenced
 	for moved := (search{}); ; {
 		reply, tries, err := s.propose(ctx, at.group, fsm.Header{Op: cmd.Op, Since: cmd.Since, Epoch: at.epoch, Tenant: tenant}, cmd.Payload, unanswered)
@@ -194,7 +194,7 @@ func (s *Shard) commitAt(ctx context.Context, at placement, tenant cloudlicenses
 
 // CommitAll is Commit for several commands of one tenant, applied in order. An error
 // covers the whole batch: some of the commands may still have taken effect.
-func (s *Shard) CommitAll(ctx context.Context, tenant cloudlicenses.TenantID, cmds []Command) (Written, error) {
+func (s *Shard) CommitAll(ctx context.Context, tenant core.TenantID, cmds []Command) (Written, error) {
 	if len(cmds) == 0 {
 		return Written{}, nil
 	}
@@ -259,9 +259,9 @@ func settled(value []byte, into msgp.Unmarshaler) (stale bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	if code := cloudlicenses.Code(code); code == cloudlicenses.StalePlacement {
+	if code := core.Code(code); code == core.StalePlacement {
 		return true, nil
-	} else if code == cloudlicenses.TenantMoving {
+	} else if code == core.TenantMoving {
 		return false, ErrTenantMoving
 	}
 	return false, decode(value, into)

@@ -11,14 +11,14 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // change sends a command whose result is an Ack.
-func change(ctx context.Context, s *Shard, tenant cloudlicenses.TenantID) (*license.Ack, Written, error) {
+func change(ctx context.Context, s *Shard, tenant core.TenantID) (*license.Ack, Written, error) {
 	return Do(ctx, s, tenant, license.OpRules, &license.SetRules{})
 }
 
@@ -26,12 +26,12 @@ func change(ctx context.Context, s *Shard, tenant cloudlicenses.TenantID) (*lice
 func TestDefaults(t *testing.T) {
 	_, s := newScript(t)
 	require.Equal(t, "https://mercedes.example.test", s.AccountURL("mercedes"))
-	require.Equal(t, "https://vendors.example.test", s.AccountURL(cloudlicenses.VendorID("vector").Account()))
+	require.Equal(t, "https://vendors.example.test", s.AccountURL(core.VendorID("vector").Account()))
 	require.Equal(t, "example.test", s.Domain())
 	require.Same(t, slog.Default(), s.Logger())
 	require.WithinDuration(t, time.Now(), s.Now(), time.Minute)
 
-	s = New(Config{TenantURL: func(id cloudlicenses.TenantID) string { return "of " + string(id) }, VendorsURL: func() string { return "of vendors" }})
+	s = New(Config{TenantURL: func(id core.TenantID) string { return "of " + string(id) }, VendorsURL: func() string { return "of vendors" }})
 	require.Equal(t, []string{"of mercedes", "of vendors"}, []string{s.AccountURL("mercedes"), s.AccountURL("@vector")})
 }
 
@@ -42,14 +42,14 @@ func TestDoSendsToTheTenantsGroup(t *testing.T) {
 		require.Equal(t, cluster.GroupID(2), group)
 		require.Equal(t, fsm.Header{Op: license.OpRules.Op, Format: fsm.LatestFormat, Epoch: 5}, h)
 		require.Equal(t, "mercedes", tenant)
-		r := ackReply(t, 1042, cloudlicenses.NotFound)
+		r := ackReply(t, 1042, core.NotFound)
 		r.LeaderURL = "http://n2"
 		return r, nil
 	}
 	ack, w, err := change(t.Context(), s, "mercedes")
-	require.True(t, RefusedWith(err, cloudlicenses.NotFound))
+	require.True(t, RefusedWith(err, core.NotFound))
 	require.Equal(t, Written{Applied: "g2:1042", LeaderURL: "http://n2"}, w)
-	require.Equal(t, cloudlicenses.NotFound, ack.Code)
+	require.Equal(t, core.NotFound, ack.Code)
 	_, _, err = change(t.Context(), s, "mercedes")
 	require.True(t, IsRefusal(err))
 	require.Equal(t, 1, engine.asked, "the placement is cached")
@@ -60,7 +60,7 @@ func TestDoSendsToTheTenantsGroup(t *testing.T) {
 func TestUnknownTenantIsConfirmed(t *testing.T) {
 	engine, s := newScript(t)
 	engine.propose = func(int, cluster.GroupID, fsm.Header, string) (cluster.Reply, error) {
-		return ackReply(t, 1, cloudlicenses.OK), nil
+		return ackReply(t, 1, core.OK), nil
 	}
 	_, _, err := change(t.Context(), s, "mercedes")
 	require.ErrorIs(t, err, ErrTenantNotFound)
@@ -80,7 +80,7 @@ func TestUnknownTenantIsConfirmed(t *testing.T) {
 func TestInactiveTenantIsNotFound(t *testing.T) {
 	engine, s := newScript(t)
 	pending := engine.active("mercedes", 1, 1)
-	pending.Status = cloudlicenses.TenantPending
+	pending.Status = core.TenantPending
 	engine.tenants["mercedes"], engine.lagging["mercedes"] = pending, pending
 	_, _, err := change(t.Context(), s, "mercedes")
 	require.ErrorIs(t, err, ErrTenantNotFound)
@@ -88,10 +88,10 @@ func TestInactiveTenantIsNotFound(t *testing.T) {
 
 // TestSuspendedTenantIsServed checks that the tenant's group decides what is refused.
 func TestSuspendedTenantIsServed(t *testing.T) {
-	for _, status := range []cloudlicenses.TenantStatus{cloudlicenses.TenantSuspended, cloudlicenses.TenantDeleting} {
+	for _, status := range []core.TenantStatus{core.TenantSuspended, core.TenantDeleting} {
 		engine, s := newScript(t)
 		engine.propose = func(int, cluster.GroupID, fsm.Header, string) (cluster.Reply, error) {
-			return ackReply(t, 1, cloudlicenses.OK), nil
+			return ackReply(t, 1, core.OK), nil
 		}
 		tenant := engine.active("mercedes", 1, 1)
 		tenant.Status = status
@@ -107,7 +107,7 @@ func TestRemovalIsSeen(t *testing.T) {
 	now := time.Unix(1000, 0)
 	s.places.now = func() time.Time { return now }
 	engine.propose = func(int, cluster.GroupID, fsm.Header, string) (cluster.Reply, error) {
-		return ackReply(t, 1, cloudlicenses.OK), nil
+		return ackReply(t, 1, core.OK), nil
 	}
 	engine.active("mercedes", 1, 1)
 	_, _, err := change(t.Context(), s, "mercedes")
@@ -126,7 +126,7 @@ func TestDirectoryOutOfReach(t *testing.T) {
 	s.places.now = func() time.Time { return now }
 	engine.active("mercedes", 1, 1)
 	engine.propose = func(int, cluster.GroupID, fsm.Header, string) (cluster.Reply, error) {
-		return ackReply(t, 1, cloudlicenses.OK), nil
+		return ackReply(t, 1, core.OK), nil
 	}
 	_, _, err := change(t.Context(), s, "mercedes")
 	require.NoError(t, err)
@@ -146,7 +146,7 @@ func TestLaggingDirectory(t *testing.T) {
 	s.places.now = func() time.Time { return now }
 	engine.active("mercedes", 1, 1)
 	engine.propose = func(int, cluster.GroupID, fsm.Header, string) (cluster.Reply, error) {
-		return ackReply(t, 1, cloudlicenses.OK), nil
+		return ackReply(t, 1, core.OK), nil
 	}
 	_, _, err := change(t.Context(), s, "mercedes")
 	require.NoError(t, err)
@@ -194,13 +194,13 @@ func TestStalePlacementIsRefreshedOnce(t *testing.T) {
 			moved := engine.tenants["mercedes"]
 			moved.Group, moved.Epoch = 2, 2
 			engine.tenants["mercedes"] = moved
-			return ackReply(t, 1, cloudlicenses.StalePlacement), nil
+			return ackReply(t, 1, core.StalePlacement), nil
 		}
 		require.Equal(t, cluster.GroupID(2), group)
 		if n > 1 {
-			return ackReply(t, 1, cloudlicenses.StalePlacement), nil
+			return ackReply(t, 1, core.StalePlacement), nil
 		}
-		return ackReply(t, 9, cloudlicenses.OK), nil
+		return ackReply(t, 9, core.OK), nil
 	}
 	_, w, err := change(t.Context(), s, "mercedes")
 	require.NoError(t, err)
@@ -237,11 +237,11 @@ func TestCommitAllRepeatsOnlyWhatWasStale(t *testing.T) {
 		require.Equal(t, "mercedes", tenant)
 		switch n {
 		case 0:
-			return ackReply(t, 3, cloudlicenses.OK), nil
+			return ackReply(t, 3, core.OK), nil
 		case 1:
-			return ackReply(t, 4, cloudlicenses.StalePlacement), nil
+			return ackReply(t, 4, core.StalePlacement), nil
 		default:
-			return ackReply(t, 5, cloudlicenses.NotFound), nil
+			return ackReply(t, 5, core.NotFound), nil
 		}
 	}
 	var first, second license.Ack
@@ -251,14 +251,14 @@ func TestCommitAllRepeatsOnlyWhatWasStale(t *testing.T) {
 	w, err := s.CommitAll(t.Context(), "mercedes", []Command{command(&first), command(&second)})
 	require.NoError(t, err)
 	require.Equal(t, "g1:5", w.Applied)
-	require.Equal(t, cloudlicenses.OK, first.Code)
-	require.Equal(t, cloudlicenses.NotFound, second.Code)
+	require.Equal(t, core.OK, first.Code)
+	require.Equal(t, core.NotFound, second.Code)
 	require.Equal(t, 3, engine.proposed)
 }
 
 // TestFencedTenant checks that callers are told of a move, and don't try again by themselves.
 func TestFencedTenant(t *testing.T) {
-	for code, proposed := range map[cloudlicenses.Code]int{cloudlicenses.TenantMoving: 1, cloudlicenses.StalePlacement: 2} {
+	for code, proposed := range map[core.Code]int{core.TenantMoving: 1, core.StalePlacement: 2} {
 		engine, s := newScript(t)
 		placed := engine.active("mercedes", 1, 1)
 		engine.propose = func(int, cluster.GroupID, fsm.Header, string) (cluster.Reply, error) {
@@ -305,7 +305,7 @@ func TestOutcomesAreSettled(t *testing.T) {
 				if err := c.errs[min(n, len(c.errs)-1)]; err != nil {
 					return cluster.Reply{}, err
 				}
-				return ackReply(t, 1, cloudlicenses.OK), nil
+				return ackReply(t, 1, core.OK), nil
 			}
 			ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 			defer cancel()
@@ -357,7 +357,7 @@ func TestResultsAreDecodedStrictly(t *testing.T) {
 	for name, value := range map[string][]byte{
 		"nothing":  nil,
 		"no tuple": {0xc0},
-		"trailing": append(ackReply(t, 1, cloudlicenses.OK).Value, 0),
+		"trailing": append(ackReply(t, 1, core.OK).Value, 0),
 		"short":    {0x91, 0xa0},
 	} {
 		engine.propose = func(int, cluster.GroupID, fsm.Header, string) (cluster.Reply, error) {
@@ -390,7 +390,7 @@ func TestReadConfirmsRefusals(t *testing.T) {
 	engine.query = func(n int, opt cluster.ReadOptions) (cluster.Reply, error) {
 		linearizable = append(linearizable, opt.Linearizable)
 		if n == 0 {
-			return reply(t, 3, &license.KeyPage{Code: cloudlicenses.NotFound}), nil
+			return reply(t, 3, &license.KeyPage{Code: core.NotFound}), nil
 		}
 		return reply(t, 4, &license.KeyPage{Next: "x"}), nil
 	}
@@ -407,10 +407,10 @@ func TestReadKeepsARateLimit(t *testing.T) {
 	engine, s := newScript(t)
 	engine.active("mercedes", 1, 1)
 	engine.query = func(int, cluster.ReadOptions) (cluster.Reply, error) {
-		return reply(t, 3, &license.KeyPage{Code: cloudlicenses.RateLimited}), nil
+		return reply(t, 3, &license.KeyPage{Code: core.RateLimited}), nil
 	}
 	_, _, err := listKeys(t.Context(), s, ReadOptions{})
-	require.True(t, RefusedWith(err, cloudlicenses.RateLimited))
+	require.True(t, RefusedWith(err, core.RateLimited))
 	require.Equal(t, 1, engine.queried)
 }
 
@@ -426,8 +426,8 @@ func TestReadLeavesTimeForItsIndex(t *testing.T) {
 		_, _, err := listKeys(t.Context(), s, ReadOptions{MinIndex: index})
 		require.NoError(t, err)
 	}
-	require.Greater(t, clocked.left[0], cloudlicenses.MinIndexWait, "a slow read is not sent again")
-	require.Greater(t, clocked.left[1], cloudlicenses.MinIndexWait)
+	require.Greater(t, clocked.left[0], core.MinIndexWait, "a slow read is not sent again")
+	require.Greater(t, clocked.left[1], core.MinIndexWait)
 }
 
 // clocked notes how much time each read of a license group has.
@@ -448,7 +448,7 @@ func TestReadRefreshesAStalePlacement(t *testing.T) {
 	engine.active("mercedes", 1, 1)
 	engine.query = func(n int, _ cluster.ReadOptions) (cluster.Reply, error) {
 		if n < 2 {
-			return reply(t, 3, &license.KeyPage{Code: cloudlicenses.StalePlacement}), nil
+			return reply(t, 3, &license.KeyPage{Code: core.StalePlacement}), nil
 		}
 		return reply(t, 4, &license.KeyPage{}), nil
 	}
@@ -456,7 +456,7 @@ func TestReadRefreshesAStalePlacement(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, 1, engine.barriers)
 	engine.query = func(int, cluster.ReadOptions) (cluster.Reply, error) {
-		return reply(t, 3, &license.KeyPage{Code: cloudlicenses.StalePlacement}), nil
+		return reply(t, 3, &license.KeyPage{Code: core.StalePlacement}), nil
 	}
 	_, _, err = listKeys(t.Context(), s, ReadOptions{})
 	require.ErrorIs(t, err, ErrTenantMoving)

@@ -9,7 +9,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/internal/atomicfile"
+	"github.com/cloudlicenses/cloudlicenses/internal/files/atomicfile"
 )
 
 // succeed makes the state that this node has taken over from an earlier cluster that of the present one, and

@@ -4,7 +4,7 @@ import (
 	"strconv"
 	"unicode/utf8"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // Kind is the kind of operation that a body, or an entry of a batch, requests.
@@ -81,7 +81,7 @@ type Operation struct {
 	// Seats is nil unless the body has a member that a plain checkout or heartbeat doesn't.
 	Seats *SeatOptions
 	// Lease is 0 if the text is not a lease id.
-	Lease cloudlicenses.LeaseID
+	Lease core.LeaseID
 	// Invalid holds the errors of an operation in a batch.
 	Invalid []FieldError
 
@@ -122,7 +122,7 @@ func (d *Decoder) DecodeOperation(body []byte, kind Kind, o *Operation) {
 
 // operation decodes one object. If kind is None, its "op" member determines the kind.
 func (d *Decoder) operation(kind Kind, o *Operation) {
-	*o = Operation{Kind: kind, Count: 1, AllowOverage: true, TTLSeconds: int64(cloudlicenses.DefaultTTL.Seconds())}
+	*o = Operation{Kind: kind, Count: 1, AllowOverage: true, TTLSeconds: int64(core.DefaultTTL.Seconds())}
 	if !d.open('{') {
 		d.Skip()
 		if !d.Failed() {
@@ -198,38 +198,38 @@ func (d *Decoder) member(f field, o *Operation) {
 	case fieldOp:
 		d.op(o)
 	case fieldKey:
-		o.Key = d.text("/idempotency_key", cloudlicenses.MaxIdempotencyKeyLength, byteCount)
+		o.Key = d.text("/idempotency_key", core.MaxIdempotencyKeyLength, byteCount)
 	case fieldProduct:
 		o.Product = d.id("/product_id")
 	case fieldVendor:
 		o.Vendor = d.id("/vendor_id")
 	case fieldUser:
-		o.User = d.text("/user", cloudlicenses.MaxUserLength, utf8.RuneCount)
+		o.User = d.text("/user", core.MaxUserLength, utf8.RuneCount)
 	case fieldVersion:
-		o.Version = d.text("/version", cloudlicenses.MaxIDLength, byteCount)
+		o.Version = d.text("/version", core.MaxIDLength, byteCount)
 	case fieldCount:
-		o.Count = d.number64("/count", 1, cloudlicenses.MaxSeatsPerCheckout)
+		o.Count = d.number64("/count", 1, core.MaxSeatsPerCheckout)
 	case fieldTTL:
-		o.TTLSeconds = d.number64("/ttl_seconds", int64(cloudlicenses.MinTTL.Seconds()), int64(cloudlicenses.MaxTTL.Seconds()))
+		o.TTLSeconds = d.number64("/ttl_seconds", int64(core.MinTTL.Seconds()), int64(core.MaxTTL.Seconds()))
 	case fieldOverage:
 		o.AllowOverage = d.boolean("/allow_overage")
 	case fieldToken:
 		o.Token = d.boolean("/token")
 	case fieldMetadata:
-		o.Metadata = d.object("/metadata", cloudlicenses.MaxMetadataBytes)
+		o.Metadata = d.object("/metadata", core.MaxMetadataBytes)
 	case fieldCrashed:
 		o.Crashed = d.boolean("/crashed")
 	case fieldLease:
 		// A text that is not a lease id becomes lease 0, which never exists. That way the key
 		// is checked first, and the lease is then not found.
-		o.Lease, _ = cloudlicenses.ParseLeaseID(string(d.text("/lease_id", cloudlicenses.MaxIDLength, byteCount)))
+		o.Lease, _ = core.ParseLeaseID(string(d.text("/lease_id", core.MaxIDLength, byteCount)))
 	default:
 		d.seatMember(f, o)
 	}
 }
 
 func (d *Decoder) op(o *Operation) {
-	switch string(d.text("/op", cloudlicenses.MaxIDLength, byteCount)) {
+	switch string(d.text("/op", core.MaxIDLength, byteCount)) {
 	case "checkout":
 		o.Kind = Checkout
 	case "heartbeat":
@@ -269,9 +269,9 @@ func (d *Decoder) text(name string, most int, length func([]byte) int) []byte {
 
 // id decodes a vendor's or product's id.
 func (d *Decoder) id(name string) []byte {
-	s := d.text(name, cloudlicenses.MaxIDLength, byteCount)
-	if s != nil && cloudlicenses.ValidateID(string(s)) != nil {
-		d.complain(name, cloudlicenses.ErrID.Error())
+	s := d.text(name, core.MaxIDLength, byteCount)
+	if s != nil && core.ValidateID(string(s)) != nil {
+		d.complain(name, core.ErrID.Error())
 		return nil
 	}
 	return s
@@ -362,8 +362,8 @@ func (d *Decoder) DecodeBatch(body []byte, ops []Operation) []Operation {
 	case d.Failed():
 	case !seen:
 		d.complain("/operations", "is required")
-	case len(d.Invalid) == 0 && (len(ops) < 1 || len(ops) > cloudlicenses.MaxBatchOperations):
-		d.complain("/operations", "must be 1 to "+strconv.Itoa(cloudlicenses.MaxBatchOperations)+" operations")
+	case len(d.Invalid) == 0 && (len(ops) < 1 || len(ops) > core.MaxBatchOperations):
+		d.complain("/operations", "must be 1 to "+strconv.Itoa(core.MaxBatchOperations)+" operations")
 	}
 	return ops
 }
@@ -374,7 +374,7 @@ func (d *Decoder) operations(ops []Operation) []Operation {
 		return ops
 	}
 	for first := true; d.more(&first, ']'); {
-		if len(ops) > cloudlicenses.MaxBatchOperations {
+		if len(ops) > core.MaxBatchOperations {
 			d.Skip() // over the limit: the rest must only be valid JSON
 			continue
 		}

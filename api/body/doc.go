@@ -2,6 +2,6 @@
 // parser and without allocating.
 //
 // It defines the members of each operation and their limits, and imports nothing of this
-// module but the root package, so that its fuzz targets build in seconds. It must not depend
+// module but package core, so that its fuzz targets build in seconds. It must not depend
 // on HTTP.
 package body

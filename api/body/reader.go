@@ -7,7 +7,7 @@ import (
 	"unicode/utf16"
 	"unicode/utf8"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // Reader parses one JSON text (RFC 8259) strictly and without allocating. Duplicate keys,
@@ -82,8 +82,8 @@ func (r *Reader) open(what byte) bool {
 	}
 	r.at++
 	r.depth++
-	if r.depth > cloudlicenses.MaxJSONDepth {
-		r.fail("the body is nested deeper than " + strconv.Itoa(cloudlicenses.MaxJSONDepth) + " levels")
+	if r.depth > core.MaxJSONDepth {
+		r.fail("the body is nested deeper than " + strconv.Itoa(core.MaxJSONDepth) + " levels")
 		return false
 	}
 	return true

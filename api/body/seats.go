@@ -6,7 +6,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // fieldsOfSeats are the members of a checkout that SeatOptions holds.
@@ -50,19 +50,19 @@ func (d *Decoder) seatMember(f field, o *Operation) {
 	}
 	switch s := o.Seats; f {
 	case fieldWait:
-		s.WaitSeconds = d.number64("/wait_seconds", 0, int64(cloudlicenses.MaxWait.Seconds()))
+		s.WaitSeconds = d.number64("/wait_seconds", 0, int64(core.MaxWait.Seconds()))
 	case fieldTicket:
 		var ok bool
-		text := d.text("/ticket_id", cloudlicenses.MaxIDLength, byteCount)
+		text := d.text("/ticket_id", core.MaxIDLength, byteCount)
 		if s.Ticket, ok = ParseTicketID(string(text)); text != nil && !ok {
 			d.complain("/ticket_id", "is not a ticket's id")
 		}
 	case fieldFallbacks:
 		s.Fallbacks = d.fallbacks()
 	case fieldProject:
-		s.Project = d.text("/project", cloudlicenses.MaxUserLength, utf8.RuneCount)
+		s.Project = d.text("/project", core.MaxUserLength, utf8.RuneCount)
 	case fieldBorrow:
-		s.BorrowSeconds = d.number64("/borrow_seconds", int64(cloudlicenses.MinTTL.Seconds()), cloudlicenses.MaxBorrowDays*24*60*60)
+		s.BorrowSeconds = d.number64("/borrow_seconds", int64(core.MinTTL.Seconds()), core.MaxBorrowDays*24*60*60)
 	default:
 		s.Idle = d.boolean("/idle")
 	}
@@ -75,14 +75,14 @@ func (d *Decoder) fallbacks() (names []string) {
 	}
 	i := 0
 	for first := true; d.more(&first, ']'); i++ {
-		if i >= cloudlicenses.MaxFallbacks {
+		if i >= core.MaxFallbacks {
 			d.Skip()
 			continue
 		}
 		names = append(names, string(d.id("/fallbacks/"+strconv.Itoa(i))))
 	}
-	if i > cloudlicenses.MaxFallbacks {
-		d.complain("/fallbacks", "has at most "+strconv.Itoa(cloudlicenses.MaxFallbacks))
+	if i > core.MaxFallbacks {
+		d.complain("/fallbacks", "has at most "+strconv.Itoa(core.MaxFallbacks))
 	}
 	return names
 }

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // Anonymous bounds the connections that have shown neither a valid key nor a session, by client
@@ -72,7 +72,7 @@ func (a *Anonymous) closeIdle(of *list.List, spareNew bool) {
 	for range of.Len() {
 		first := of.Front()
 		v := first.Value.(*visit)
-		if spareNew && time.Since(v.since) < cloudlicenses.HeaderTimeout {
+		if spareNew && time.Since(v.since) < core.HeaderTimeout {
 			return
 		}
 		if v.conn.Answering.Load() == 0 {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // receive opens a port with bounds for anonymous connections, and returns a function that visits it.
@@ -38,7 +38,7 @@ func TestNewcomers(t *testing.T) {
 	_, first := visit()
 	_, second := visit()
 	require.True(t, first.Anonymous())
-	first.visit.Load().since = time.Now().Add(-cloudlicenses.HeaderTimeout)
+	first.visit.Load().since = time.Now().Add(-core.HeaderTimeout)
 	_, third := visit()
 	require.False(t, first.Anonymous())
 	require.True(t, second.Anonymous())

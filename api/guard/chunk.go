@@ -1,6 +1,6 @@
 package guard
 
-import "github.com/cloudlicenses/cloudlicenses"
+import "github.com/cloudlicenses/cloudlicenses/internal/core"
 
 // chunkScanner tracks the chunked coding of one body (RFC 9112, 7.1), byte by byte in the
 // framing and in jumps across the data. It refuses chunk extensions and trailer fields: nobody
@@ -62,7 +62,7 @@ func (s *chunkScanner) frame(c byte) (done bool, r *Refusal) {
 			return false, refuseChunk
 		}
 		s.size += s.left
-		if s.size > cloudlicenses.MaxBodyBytes {
+		if s.size > core.MaxBodyBytes {
 			return false, refuseBodySize
 		}
 		s.state = chunkSizeLF

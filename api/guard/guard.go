@@ -13,8 +13,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/internal/panics"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/telemetry/panics"
 )
 
 // fasthttp parses leniently, and attackers can exploit two parsers that disagree about where a
@@ -49,7 +49,7 @@ type Listener struct {
 	// ends with it. It is asked only if the body did not arrive with the head; a nil ByHead never.
 	ByHead func(conn net.Conn, head []byte) (maxBody int64, response []byte, last bool)
 	// IdleTimeout is after how long an idle connection is closed; 0 means
-	// cloudlicenses.IdleTimeout.
+	// core.IdleTimeout.
 	IdleTimeout time.Duration
 	// Anonymous bounds the connections without key and session; nil: there is no bound.
 	Anonymous *Anonymous
@@ -63,7 +63,7 @@ func (l *Listener) Accept() (net.Conn, error) {
 	}
 	g := &Conn{
 		Conn: c, logger: l.logger, refuse: l.Refuse, byHead: l.ByHead, left: l.Left, address: addressOf(c.RemoteAddr()),
-		idle: cmp.Or(l.IdleTimeout, cloudlicenses.IdleTimeout),
+		idle: cmp.Or(l.IdleTimeout, core.IdleTimeout),
 	}
 	g.outer = g
 	if t, ok := c.(tlsConn); ok {
@@ -146,7 +146,7 @@ func (g *Conn) Read(p []byte) (_ int, err error) {
 		if recovered := recover(); recovered != nil {
 			_ = panics.Report(g.logger, panics.Handler, recovered)
 			g.cleared = 0
-			err = g.reject(&Refusal{Status: 500, Code: cloudlicenses.Internal})
+			err = g.reject(&Refusal{Status: 500, Code: core.Internal})
 		}
 	}()
 	g.Answering.Store(0)
@@ -238,7 +238,7 @@ func (g *Conn) scan(b []byte) (int, *Refusal) {
 		return 0, r
 	}
 	if end == 0 {
-		if len(b) > cloudlicenses.MaxHeaderBytes {
+		if len(b) > core.MaxHeaderBytes {
 			return 0, refuseHeaderSize
 		}
 		return 0, nil
@@ -247,7 +247,7 @@ func (g *Conn) scan(b []byte) (int, *Refusal) {
 	if g.timed != deadlineIdle {
 		g.timed = deadlineOver
 	}
-	if end > cloudlicenses.MaxHeaderBytes {
+	if end > core.MaxHeaderBytes {
 		return 0, refuseHeaderSize
 	}
 	frame, r := parseHead(b[:end])
@@ -274,7 +274,7 @@ func (g *Conn) scan(b []byte) (int, *Refusal) {
 // await prepares for the rest of a body of that size, as far as it is known, and answers the request
 // if its head is enough for that.
 func (g *Conn) await(head []byte, size int64) *Refusal {
-	g.maxBody = cloudlicenses.MaxBodyBytes
+	g.maxBody = core.MaxBodyBytes
 	if g.byHead != nil {
 		maxBody, response, last := g.byHead(g.outer, head)
 		switch {
@@ -292,7 +292,7 @@ func (g *Conn) await(head []byte, size int64) *Refusal {
 		}
 	}
 	g.timed = deadlineBody
-	if g.Conn.SetReadDeadline(time.Now().Add(cloudlicenses.BodyTimeout)) != nil {
+	if g.Conn.SetReadDeadline(time.Now().Add(core.BodyTimeout)) != nil {
 		return refuseClosed
 	}
 	return nil
@@ -332,7 +332,7 @@ func (g *Conn) handOn(p []byte) int {
 	n := copy(p, g.rest[:g.cleared])
 	g.cleared -= n
 	g.rest = g.rest[:copy(g.rest, g.rest[n:])]
-	if len(g.rest) == 0 && cap(g.rest) > cloudlicenses.MaxHeaderBytes {
+	if len(g.rest) == 0 && cap(g.rest) > core.MaxHeaderBytes {
 		g.rest = nil
 	}
 	return n
@@ -381,7 +381,7 @@ func (g *Conn) timeHead() error {
 		return nil
 	}
 	g.timed = deadlineHead
-	return g.Conn.SetReadDeadline(time.Now().Add(cloudlicenses.HeaderTimeout))
+	return g.Conn.SetReadDeadline(time.Now().Add(core.HeaderTimeout))
 }
 
 // Address returns the peer's address, without port.
@@ -472,7 +472,7 @@ type Client struct {
 // Handshake runs the TLS handshake. If it fails, the connection is unusable; clients that
 // speak plain HTTP get a refusal.
 func (g *TLSConn) Handshake() error {
-	err := g.Conn.Conn.SetDeadline(time.Now().Add(cloudlicenses.HeaderTimeout))
+	err := g.Conn.Conn.SetDeadline(time.Now().Add(core.HeaderTimeout))
 	if err == nil {
 		err = panics.Catch(g.logger, panics.Handler, g.tls.Handshake) // it calls back for certificates
 	}

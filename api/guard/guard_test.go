@@ -14,7 +14,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 const goodGet = "GET /openapi.yaml HTTP/1.1\r\nHost: localhost\r\n\r\n"
@@ -185,11 +185,11 @@ func FuzzChunks(f *testing.F) {
 }
 
 func TestDeadlines(t *testing.T) {
-	require.Equal(t, 10*time.Second, cloudlicenses.HeaderTimeout)
+	require.Equal(t, 10*time.Second, core.HeaderTimeout)
 	client, server := net.Pipe()
 	defer client.Close()
 	conn := &deadlineConn{Conn: server}
-	g := &Conn{Conn: conn, refuse: func(*Refusal) []byte { return nil }, idle: cloudlicenses.IdleTimeout}
+	g := &Conn{Conn: conn, refuse: func(*Refusal) []byte { return nil }, idle: core.IdleTimeout}
 	read := func(piece string) {
 		go func() { _, _ = io.WriteString(client, piece) }()
 		buf := make([]byte, 4096)
@@ -200,7 +200,7 @@ func TestDeadlines(t *testing.T) {
 		}
 	}
 	read(goodGet)
-	require.Equal(t, []time.Duration{cloudlicenses.IdleTimeout}, conn.set, "a fresh connection idles like any other")
+	require.Equal(t, []time.Duration{core.IdleTimeout}, conn.set, "a fresh connection idles like any other")
 	g.timed, conn.set = deadlineOver, nil // as a second later
 	go func() {
 		_, _ = io.WriteString(client, goodGet[:20])
@@ -208,7 +208,7 @@ func TestDeadlines(t *testing.T) {
 	}()
 	_, err := g.Read(make([]byte, 4096))
 	require.NoError(t, err)
-	require.Equal(t, []time.Duration{cloudlicenses.IdleTimeout, cloudlicenses.HeaderTimeout}, conn.set)
+	require.Equal(t, []time.Duration{core.IdleTimeout, core.HeaderTimeout}, conn.set)
 	g.timed, conn.set = deadlineOver, nil
 	go func() {
 		for _, piece := range []string{goodGet[:20], goodGet[20:] + goodGet[:20], goodGet[20:]} {
@@ -219,11 +219,11 @@ func TestDeadlines(t *testing.T) {
 		_, err = g.Read(make([]byte, 4096))
 		require.NoError(t, err)
 	}
-	require.Equal(t, []time.Duration{cloudlicenses.IdleTimeout, cloudlicenses.HeaderTimeout, cloudlicenses.HeaderTimeout}, conn.set, "each header has its own")
+	require.Equal(t, []time.Duration{core.IdleTimeout, core.HeaderTimeout, core.HeaderTimeout}, conn.set, "each header has its own")
 	conn.set = nil
 	head := "POST /x HTTP/1.1\r\nHost: localhost\r\nContent-Length: 4\r\n\r\n"
 	read(head + "ab")
-	require.Equal(t, []time.Duration{cloudlicenses.IdleTimeout, cloudlicenses.BodyTimeout}, conn.set)
+	require.Equal(t, []time.Duration{core.IdleTimeout, core.BodyTimeout}, conn.set)
 	require.Zero(t, g.Answering.Load(), "the request is not whole yet")
 	conn.set = nil
 	read("c")
@@ -231,7 +231,7 @@ func TestDeadlines(t *testing.T) {
 	require.Empty(t, conn.set, "a body's deadline is for the whole of it")
 	require.EqualValues(t, 1, g.Answering.Load())
 	read(goodGet)
-	require.Equal(t, []time.Duration{cloudlicenses.IdleTimeout}, conn.set, "the next request has its own")
+	require.Equal(t, []time.Duration{core.IdleTimeout}, conn.set, "the next request has its own")
 
 	read(head + "ab")
 	require.NoError(t, client.Close())
@@ -254,7 +254,7 @@ func (c *deadlineConn) SetReadDeadline(at time.Time) error {
 func BenchmarkGuard(b *testing.B) {
 	raw := []byte("POST /api/v1/licenses/checkout HTTP/1.1\r\nHost: acme.localhost\r\nAuthorization: Bearer clsk_acme_0123456789012345678901234567\r\nContent-Type: application/json\r\nUser-Agent: x\r\nAccept: */*\r\nContent-Length: 29\r\n\r\n" + `{"product_id":"p","user":"u"}`)
 	g := &Conn{Conn: &repeatConn{raw: raw}}
-	buf := make([]byte, cloudlicenses.MaxHeaderBytes+512)
+	buf := make([]byte, core.MaxHeaderBytes+512)
 	b.ReportAllocs()
 	b.SetBytes(int64(len(raw)))
 	for b.Loop() {
@@ -340,7 +340,7 @@ func TestConversations(t *testing.T) {
 		}, goodGet + length + "abcde" + length + "abcde" + goodGet + chunked + "2\r\nab\r\n0\r\n\r\n" + goodGet, ended},
 		{"a wrong chunk", nil, []string{chunked, "1\r\n", "xy", "z"}, chunked + "1\r\n", refuseChunk.Detail},
 		{"a wrong head", nil, []string{"GET / HTTP/1.1\r\nHo", "st : a\r\n\r\n"}, "", refuseHeaderName.Detail},
-		{"a long head", nil, []string{"GET / HTTP/1.1\r\nX: ", strings.Repeat("x", cloudlicenses.MaxHeaderBytes)}, "", refuseHeaderSize.Detail},
+		{"a long head", nil, []string{"GET / HTTP/1.1\r\nX: ", strings.Repeat("x", core.MaxHeaderBytes)}, "", refuseHeaderSize.Detail},
 		{"as long as it may be", byHead(5, "", false), []string{length, "abcde", chunked, "5\r\nabcde\r\n", "0\r\n\r\n", end}, length + "abcde" + chunked + "5\r\nabcde\r\n0\r\n\r\n", ended},
 		{"too long", byHead(4, "", false), []string{length, "abcde"}, "", OpenBodyTooLarge},
 		{"too long in one chunk", byHead(4, "", false), []string{chunked + "5\r\n", "abcde"}, "", OpenBodyTooLarge},

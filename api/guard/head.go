@@ -3,33 +3,33 @@ package guard
 import (
 	"bytes"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // Refusal is the reason why the guard ends a connection.
 type Refusal struct {
 	Status int
-	Code   cloudlicenses.Code
+	Code   core.Code
 	Detail string // for a human reader
 
 	response []byte // the complete response, if it is already encoded
 }
 
-// OpenBodyTooLarge is the detail of a refusal for cloudlicenses.MaxOpenBodyBytes.
+// OpenBodyTooLarge is the detail of a refusal for core.MaxOpenBodyBytes.
 const OpenBodyTooLarge = "the body is larger than 16 KiB, the limit where no API key or session is needed"
 
 func malformed(detail string) *Refusal {
-	return &Refusal{Status: 400, Code: cloudlicenses.MalformedRequest, Detail: detail}
+	return &Refusal{Status: 400, Code: core.MalformedRequest, Detail: detail}
 }
 
 // All refusals by the guard, allocated once so that refusing is cheap.
 var (
 	refuseClosed     = &Refusal{}
-	refuseHeaderSize = &Refusal{Status: 431, Code: cloudlicenses.MalformedRequest, Detail: "request line and headers are larger than 16 KiB"}
-	refuseBodySize   = &Refusal{Status: 413, Code: cloudlicenses.BodyTooLarge, Detail: "the body is larger than 1 MiB"}
-	refuseOpenBody   = &Refusal{Status: 413, Code: cloudlicenses.BodyTooLarge, Detail: OpenBodyTooLarge}
-	refuseSlowHead   = &Refusal{Status: 408, Code: cloudlicenses.MalformedRequest, Detail: "the headers did not arrive in time"}
-	refuseVersion    = &Refusal{Status: 505, Code: cloudlicenses.MalformedRequest, Detail: "only HTTP/1.1 is spoken here"}
+	refuseHeaderSize = &Refusal{Status: 431, Code: core.MalformedRequest, Detail: "request line and headers are larger than 16 KiB"}
+	refuseBodySize   = &Refusal{Status: 413, Code: core.BodyTooLarge, Detail: "the body is larger than 1 MiB"}
+	refuseOpenBody   = &Refusal{Status: 413, Code: core.BodyTooLarge, Detail: OpenBodyTooLarge}
+	refuseSlowHead   = &Refusal{Status: 408, Code: core.MalformedRequest, Detail: "the headers did not arrive in time"}
+	refuseVersion    = &Refusal{Status: 505, Code: core.MalformedRequest, Detail: "only HTTP/1.1 is spoken here"}
 
 	refusePlain       = malformed("this port speaks HTTPS, and the request came as plain HTTP: use https://")
 	refuseBareLF      = malformed("a line ends in LF without CR")
@@ -109,7 +109,7 @@ func parseHead(head []byte) (framing, *Refusal) {
 	switch {
 	case f.chunked && (f.hasLength || old):
 		return framing{}, refuseBoth
-	case f.length > cloudlicenses.MaxBodyBytes:
+	case f.length > core.MaxBodyBytes:
 		return framing{}, refuseBodySize
 	}
 	return framing{length: f.length, chunked: f.chunked}, nil

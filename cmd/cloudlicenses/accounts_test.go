@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // TestTenantsAreShown: a list has a line for each tenant, and JSON all that the server says.
@@ -72,7 +72,7 @@ func TestTenantCommandLimits(t *testing.T) {
 		"PATCH /v1/tenants/acme": `{"id":"acme"}`, "POST /v1/tenants/acme/deletion": `{"id":"acme"}`,
 	})
 	create, set, remove := []string{"create", "--id", "acme"}, []string{"set", "acme"}, []string{"delete", "acme", "--confirm", "acme"}
-	most, year := strconv.Itoa(cloudlicenses.MaxRateLimit), cloudlicenses.MaxDeletionGrace
+	most, year := strconv.Itoa(core.MaxRateLimit), core.MaxDeletionGrace
 	for _, c := range []struct {
 		command []string
 		flags   []string

@@ -12,9 +12,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/spf13/pflag"
 
-	"github.com/cloudlicenses/cloudlicenses/acme"
-	"github.com/cloudlicenses/cloudlicenses/internal/textfile"
-	"github.com/cloudlicenses/cloudlicenses/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/files/textfile"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/acme"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
 )
 
 // acmeConfig has the keys for certificates from an ACME server.

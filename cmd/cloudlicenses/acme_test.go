@@ -8,8 +8,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses/acme"
-	"github.com/cloudlicenses/cloudlicenses/internal/acmetest"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/acme"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/acmetest"
 )
 
 // TestACMEConfig: three lines turn it on, and what can't work is refused before the start.

@@ -17,9 +17,9 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/cloudlicenses/cloudlicenses/agent"
-	"github.com/cloudlicenses/cloudlicenses/internal/loglimit"
-	"github.com/cloudlicenses/cloudlicenses/internal/textfile"
+	"github.com/cloudlicenses/cloudlicenses/internal/agent"
+	"github.com/cloudlicenses/cloudlicenses/internal/files/textfile"
+	"github.com/cloudlicenses/cloudlicenses/internal/telemetry/loglimit"
 )
 
 const (

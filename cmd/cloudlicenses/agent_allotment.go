@@ -12,11 +12,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/agent"
 	licenseclient "github.com/cloudlicenses/cloudlicenses/clients/go"
-	"github.com/cloudlicenses/cloudlicenses/internal/atomicfile"
-	"github.com/cloudlicenses/cloudlicenses/internal/textfile"
+	"github.com/cloudlicenses/cloudlicenses/internal/agent"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/files/atomicfile"
+	"github.com/cloudlicenses/cloudlicenses/internal/files/textfile"
 )
 
 // controlTimeout bounds a command to the agent that runs.
@@ -38,7 +38,7 @@ func siteCommand(cmd *cobra.Command, run func(context.Context, agent.Control, []
 }
 
 func checkSiteProduct(product string) error {
-	if err := cloudlicenses.ValidateID(product); err != nil {
+	if err := core.ValidateID(product); err != nil {
 		return usagef("--product %q: %s", product, err)
 	}
 	return nil
@@ -51,8 +51,8 @@ func readCarried(path string) ([]byte, error) {
 		return nil, missingFile("FILE", err)
 	}
 	defer file.Close()
-	data, err := io.ReadAll(io.LimitReader(file, cloudlicenses.MaxBodyBytes+1))
-	if len(data) > cloudlicenses.MaxBodyBytes {
+	data, err := io.ReadAll(io.LimitReader(file, core.MaxBodyBytes+1))
+	if len(data) > core.MaxBodyBytes {
 		return nil, fmt.Errorf("%s is larger than 1 MiB, so it is not a file of an agent", path)
 	}
 	return textfile.Decode(data), err
@@ -100,12 +100,12 @@ product, and adds as many as they fall short of --seats.`,
 		switch err := checkSiteProduct(wish.ProductID); {
 		case err != nil:
 			return err
-		case wish.Seats < 0 || wish.Seats > cloudlicenses.MaxSeatsPerCheckout:
-			return usagef("--seats %d: want 1 to %d", wish.Seats, cloudlicenses.MaxSeatsPerCheckout)
-		case days < 1 || days > cloudlicenses.MaxBorrowDays:
-			return usagef("--days %d: want 1 to %d", days, cloudlicenses.MaxBorrowDays)
-		case wish.Site == "" || len(wish.Site) > cloudlicenses.MaxUserLength:
-			return usagef("--name: want 1 to %d bytes", cloudlicenses.MaxUserLength)
+		case wish.Seats < 0 || wish.Seats > core.MaxSeatsPerCheckout:
+			return usagef("--seats %d: want 1 to %d", wish.Seats, core.MaxSeatsPerCheckout)
+		case days < 1 || days > core.MaxBorrowDays:
+			return usagef("--days %d: want 1 to %d", days, core.MaxBorrowDays)
+		case wish.Site == "" || len(wish.Site) > core.MaxUserLength:
+			return usagef("--name: want 1 to %d bytes", core.MaxUserLength)
 		}
 		wish.Seconds = days * 86400
 		file, err := control.Request(ctx, wish)
@@ -221,7 +221,7 @@ func submitExitCode(err error) int {
 	switch {
 	case !errors.As(err, &refusal):
 		return exitFailed
-	case refusal.Code.NoSeat() || refusal.Code == cloudlicenses.RateLimited:
+	case refusal.Code.NoSeat() || refusal.Code == core.RateLimited:
 		return exitNoSeat
 	case refusal.Status >= http.StatusInternalServerError:
 		return exitNoServer

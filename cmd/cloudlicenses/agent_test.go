@@ -16,9 +16,9 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/agent"
 	licenseclient "github.com/cloudlicenses/cloudlicenses/clients/go"
+	"github.com/cloudlicenses/cloudlicenses/internal/agent"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func TestAgentFlags(t *testing.T) {
@@ -90,7 +90,7 @@ func TestAllotmentFlags(t *testing.T) {
 func TestSubmitExitCodes(t *testing.T) {
 	require.Equal(t, exitFailed, submitExitCode(errors.New("a bad signature")))
 	for refusal, want := range map[agent.Refusal]int{
-		{Status: 409, Code: cloudlicenses.LicenseUnavailable}: 75, {Status: 429, Code: cloudlicenses.RateLimited}: 75, {Status: 500}: 69, {Status: 403}: 77,
+		{Status: 409, Code: core.LicenseUnavailable}: 75, {Status: 429, Code: core.RateLimited}: 75, {Status: 500}: 69, {Status: 403}: 77,
 	} {
 		require.Equal(t, want, submitExitCode(fmt.Errorf("submit: %w", &refusal)), refusal)
 	}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func newAuditCommand() *cobra.Command {
@@ -45,7 +45,7 @@ replica, run it against each node: logs with the same head are identical.
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			path := "/v1/tenants/" + url.PathEscape(tenant) + "/audit/verify"
-			switch err := cloudlicenses.TenantID(tenant).Validate(); {
+			switch err := core.TenantID(tenant).Validate(); {
 			case operators && tenant != "":
 				return usagef("use either --tenant or --operators")
 			case operators:

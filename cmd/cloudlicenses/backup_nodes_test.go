@@ -22,8 +22,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses/backup"
-	"github.com/cloudlicenses/cloudlicenses/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/transfer/backup"
 )
 
 // TestBackupAsksOtherNodes checks that a backup takes what one node doesn't send from another one, once, if

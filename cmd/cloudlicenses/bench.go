@@ -25,7 +25,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/bench"
 	"github.com/cloudlicenses/cloudlicenses/bench/load"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
-	"github.com/cloudlicenses/cloudlicenses/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
 )
 
 // benchReportFile is the name of the report in the --out folder.

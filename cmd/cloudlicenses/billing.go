@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func newBillingCommand() *cobra.Command {
@@ -226,9 +226,9 @@ func basisPoints(text string) (int64, error) {
 	}
 	whole, decimals, _ := strings.Cut(strings.TrimSuffix(text, "%"), ".")
 	points, err := strconv.ParseUint(whole+(decimals + "00")[:2], 10, 32)
-	if err != nil || whole == "" || len(decimals) > 2 || points > cloudlicenses.MaxShareRate || points < cloudlicenses.MinShareRate {
+	if err != nil || whole == "" || len(decimals) > 2 || points > core.MaxShareRate || points < core.MinShareRate {
 		return 0, usagef("rate %q: want %d to %d percent, with two decimals at most, or %s", text,
-			cloudlicenses.MinShareRate/100, cloudlicenses.MaxShareRate/100, defaultRate)
+			core.MinShareRate/100, core.MaxShareRate/100, defaultRate)
 	}
 	return int64(points), nil
 }

@@ -13,8 +13,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cloudlicenses/cloudlicenses/internal/atomicfile"
-	"github.com/cloudlicenses/cloudlicenses/internal/textfile"
+	"github.com/cloudlicenses/cloudlicenses/internal/files/atomicfile"
+	"github.com/cloudlicenses/cloudlicenses/internal/files/textfile"
 )
 
 // Default lifetimes of certificates, in days. To renew a node's certificate, create it again

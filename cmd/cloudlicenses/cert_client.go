@@ -16,8 +16,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cloudlicenses/cloudlicenses/internal/atomicfile"
-	"github.com/cloudlicenses/cloudlicenses/internal/textfile"
+	"github.com/cloudlicenses/cloudlicenses/internal/files/atomicfile"
+	"github.com/cloudlicenses/cloudlicenses/internal/files/textfile"
 )
 
 // Files of a tenant's CA, beside its certificate and key.

@@ -14,7 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cloudlicenses/cloudlicenses/internal/textfile"
+	"github.com/cloudlicenses/cloudlicenses/internal/files/textfile"
 )
 
 // nodesFile, beside the cluster's CA, has a line for each certificate of a node: serial number in hex, and

@@ -17,9 +17,9 @@ import (
 	"github.com/dustin/go-humanize"
 	"github.com/spf13/cobra"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/backup"
-	"github.com/cloudlicenses/cloudlicenses/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/transfer/backup"
 )
 
 const locationHelp = `
@@ -191,7 +191,7 @@ func (o *operator) placementNow(ctx context.Context) (now placementView, err err
 	if err = o.try(ctx, http.MethodGet, placementPath, nil, &now); !errors.As(err, &r) {
 		return now, err
 	}
-	if r.Code == cloudlicenses.NotCaughtUp || r.Status == http.StatusNotFound {
+	if r.Code == core.NotCaughtUp || r.Status == http.StatusNotFound {
 		return now, nil
 	}
 	err = o.call(ctx, http.MethodGet, placementPath, nil, &now)

@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func newClusterRewrapCommand() *cobra.Command {
@@ -108,7 +108,7 @@ func (o *operator) rewrap(ctx context.Context, say func(string)) (*rewrapped, er
 	}
 	say("Every node uses the new key, and encrypts its data anew.")
 	// What began before may still bring something that is wrapped with the old one.
-	if err := sleep(ctx, cloudlicenses.RequestTimeout); err != nil {
+	if err := sleep(ctx, core.RequestTimeout); err != nil {
 		return nil, err
 	}
 	for _, n := range nodes {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func newClusterTokenCommand() *cobra.Command {
@@ -94,8 +94,8 @@ that group, logs in to the operators' portal at the OpenID provider of the serve
 				Group string `json:"group,omitempty"`
 			}{args[0], scope, nil, factor, email, group}
 			if cmd.Flags().Changed("expires-in-days") {
-				if days < 1 || days > cloudlicenses.MaxKeyDays {
-					return usagef("--expires-in-days %d: want 1 to %d", days, cloudlicenses.MaxKeyDays)
+				if days < 1 || days > core.MaxKeyDays {
+					return usagef("--expires-in-days %d: want 1 to %d", days, core.MaxKeyDays)
 				}
 				request.Days = &days
 			}
@@ -105,7 +105,7 @@ that group, logs in to the operators' portal at the OpenID provider of the serve
 			var made adminToken
 			err := op.call(cmd.Context(), http.MethodPost, "/v1/tokens", request, &made)
 			var r *refusal
-			if errors.As(err, &r) && r.Code == cloudlicenses.AlreadyExists {
+			if errors.As(err, &r) && r.Code == core.AlreadyExists {
 				return fmt.Errorf("%w; if an attempt to create it was cut off, revoke it and create it again", err)
 			}
 			if err != nil {
@@ -148,7 +148,7 @@ func oneName(_ *cobra.Command, args []string) error {
 	if len(args) != 1 {
 		return usagef("specify the name of one token")
 	}
-	if err := cloudlicenses.ValidateID(args[0]); err != nil {
+	if err := core.ValidateID(args[0]); err != nil {
 		return usagef("%q: %w", args[0], err)
 	}
 	return nil

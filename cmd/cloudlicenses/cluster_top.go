@@ -21,7 +21,7 @@ import (
 	"github.com/mattn/go-isatty"
 	"github.com/spf13/cobra"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // topRows is how many tenants are shown on a terminal.
@@ -89,13 +89,13 @@ type topView struct {
 }
 
 type topTenant struct {
-	Tenant   string                        `json:"tenant_id,omitempty"`
-	Requests figure                        `json:"requests_per_second"`
-	Refused  figure                        `json:"refused_per_second"`
-	Codes    map[cloudlicenses.Code]figure `json:"refused_by_code"` // per second
-	Address  string                        `json:"refused_ip_address,omitempty"`
-	Mean     figure                        `json:"mean_ms"`
-	Slowest  figure                        `json:"slowest_ms"`
+	Tenant   string               `json:"tenant_id,omitempty"`
+	Requests figure               `json:"requests_per_second"`
+	Refused  figure               `json:"refused_per_second"`
+	Codes    map[core.Code]figure `json:"refused_by_code"` // per second
+	Address  string               `json:"refused_ip_address,omitempty"`
+	Mean     figure               `json:"mean_ms"`
+	Slowest  figure               `json:"slowest_ms"`
 }
 
 // figure is a number that is printed with two decimals in JSON.
@@ -116,12 +116,12 @@ var topOrders = map[string]func(a, b *topTenant) int{
 type nodeTraffic struct {
 	Seconds figure `json:"seconds"`
 	Items   []struct {
-		Tenant   string                       `json:"tenant_id"`
-		Requests figure                       `json:"requests"`
-		Refused  map[cloudlicenses.Code]int64 `json:"refused"`
-		Address  string                       `json:"refused_ip_address"`
-		Mean     figure                       `json:"mean_ms"`
-		Slowest  figure                       `json:"slowest_ms"`
+		Tenant   string              `json:"tenant_id"`
+		Requests figure              `json:"requests"`
+		Refused  map[core.Code]int64 `json:"refused"`
+		Address  string              `json:"refused_ip_address"`
+		Mean     figure              `json:"mean_ms"`
+		Slowest  figure              `json:"slowest_ms"`
 	} `json:"items"`
 }
 
@@ -168,7 +168,7 @@ func (v *topView) add(seen *nodeTraffic, tenants map[string]*topTenant) {
 	for _, item := range seen.Items {
 		t := tenants[item.Tenant]
 		if t == nil {
-			t = &topTenant{Tenant: item.Tenant, Codes: map[cloudlicenses.Code]figure{}}
+			t = &topTenant{Tenant: item.Tenant, Codes: map[core.Code]figure{}}
 			tenants[item.Tenant] = t
 		}
 		requests := item.Requests / seen.Seconds
@@ -215,7 +215,7 @@ func (t *topTenant) name() string { return orElse(t.Tenant, "(none)") }
 
 // why lists for what requests were refused, the most frequent first.
 func (t *topTenant) why() string {
-	codes := slices.SortedFunc(maps.Keys(t.Codes), func(a, b cloudlicenses.Code) int {
+	codes := slices.SortedFunc(maps.Keys(t.Codes), func(a, b core.Code) int {
 		return cmp.Or(cmp.Compare(t.Codes[b], t.Codes[a]), cmp.Compare(a, b))
 	})
 	parts := make([]string, len(codes))

@@ -13,8 +13,8 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // envPrefix is the prefix of the server's environment variables; the key in capitals follows.
@@ -135,14 +135,14 @@ func addServerFlags(fs *pflag.FlagSet, c *serverConfig) {
 	fs.StringVar(&c.AdminTokenFile, "admin-token-file", "", "file to store the admin token in (default: admin.token in the data folder)")
 	fs.StringSliceVar(&c.TrustedProxies, "trusted-proxies", nil, "networks (CIDR) of proxies whose X-Forwarded-For header is trusted")
 	fs.BoolVar(&c.ProxyCerts, "proxy-client-certs", false, "trust the Client-Cert header of --trusted-proxies, which must replace what clients send")
-	fs.DurationVar(&c.IdleTimeout, "idle-timeout", cloudlicenses.IdleTimeout, "how long an idle connection stays open; longer than load balancers keep theirs")
-	fs.IntVar(&c.MaxAnonymous, "max-anonymous", cloudlicenses.MaxAnonymous, "number of connections that may have shown neither a valid API key nor a session; one more closes the oldest that is idle")
-	fs.IntVar(&c.MaxPerClient, "max-anonymous-per-client", cloudlicenses.MaxAnonymousPerClient, "the same per client address, except for --trusted-proxies")
+	fs.DurationVar(&c.IdleTimeout, "idle-timeout", core.IdleTimeout, "how long an idle connection stays open; longer than load balancers keep theirs")
+	fs.IntVar(&c.MaxAnonymous, "max-anonymous", core.MaxAnonymous, "number of connections that may have shown neither a valid API key nor a session; one more closes the oldest that is idle")
+	fs.IntVar(&c.MaxPerClient, "max-anonymous-per-client", core.MaxAnonymousPerClient, "the same per client address, except for --trusted-proxies")
 	fs.StringVar(&c.DNSResolver, "dns-resolver", "", "DNS resolver (host:port) used to verify the domains of sign-ups (default: the first in /etc/resolv.conf)")
 	addMailFlags(fs, c)
 	addOpenIDFlags(fs, c)
-	fs.DurationVar(&c.DeletionGrace, "deletion-grace", cloudlicenses.DeletionGrace, "how long the deletion of a tenant can be canceled")
-	fs.Uint64Var(&c.MinFreeDisk, "min-free-disk", cloudlicenses.MinFreeDisk, "bytes to keep free on the disk of the data folder; below that, new writes are refused (503 storage_full); 0: no limit")
+	fs.DurationVar(&c.DeletionGrace, "deletion-grace", core.DeletionGrace, "how long the deletion of a tenant can be canceled")
+	fs.Uint64Var(&c.MinFreeDisk, "min-free-disk", core.MinFreeDisk, "bytes to keep free on the disk of the data folder; below that, new writes are refused (503 storage_full); 0: no limit")
 	fs.DurationVar(&c.ElectionTimeout, "election-timeout", cluster.ElectionTimeout, "how long a group waits for its leader before it elects another; longer on machines that are slow or throttled, the same on every node")
 	fs.StringVar(&c.LogLevel, "log-level", "info", "log level: debug, info, warn or error")
 	addTraceFlags(fs, &c.traceConfig, 0.01)
@@ -294,14 +294,14 @@ func (c *serverConfig) check() error {
 	if _, err := c.proxies(); err != nil {
 		return err
 	}
-	if c.DeletionGrace <= 0 || c.DeletionGrace > cloudlicenses.MaxDeletionGrace {
+	if c.DeletionGrace <= 0 || c.DeletionGrace > core.MaxDeletionGrace {
 		return usagef("--deletion-grace %s: want more than 0, at most a year", c.DeletionGrace)
 	}
 	if c.ElectionTimeout < cluster.ElectionTimeout || c.ElectionTimeout > maxElectionTimeout {
 		return usagef("--election-timeout %s: want %s to %s", c.ElectionTimeout, cluster.ElectionTimeout, maxElectionTimeout)
 	}
-	if c.IdleTimeout < time.Second || c.IdleTimeout > cloudlicenses.MaxIdleTimeout {
-		return usagef("--idle-timeout %s: want 1s to %s", c.IdleTimeout, cloudlicenses.MaxIdleTimeout)
+	if c.IdleTimeout < time.Second || c.IdleTimeout > core.MaxIdleTimeout {
+		return usagef("--idle-timeout %s: want 1s to %s", c.IdleTimeout, core.MaxIdleTimeout)
 	}
 	if c.MaxAnonymous < 1 {
 		return usagef("--max-anonymous %d: want 1 or more", c.MaxAnonymous)

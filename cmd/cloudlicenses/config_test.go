@@ -15,7 +15,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/api"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
-	"github.com/cloudlicenses/cloudlicenses/notify"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/notify"
 )
 
 // parseServer loads a configuration from flags, environment and file content.

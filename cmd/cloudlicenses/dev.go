@@ -14,10 +14,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/internal/atomicfile"
-	"github.com/cloudlicenses/cloudlicenses/internal/dnstxt"
-	"github.com/cloudlicenses/cloudlicenses/notify"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/notify"
+	"github.com/cloudlicenses/cloudlicenses/internal/files/atomicfile"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/dnstxt"
 )
 
 // Files that `dev` keeps in its folder, in addition to one folder per node.
@@ -273,7 +273,7 @@ func (d *devCluster) wire(w *nodeConfig, i int) error {
 	w.webhooks = privateWebhooks() // webhook receivers under development run on this machine
 	w.clockOffset = d.cfg.clockOffset
 	w.logger, w.log, w.traces = d.log, d.tail, d.cfg.traces
-	w.tuning.LogWriteLimit, w.minFreeDisk = devLogWriteLimit, cloudlicenses.MinFreeDisk
+	w.tuning.LogWriteLimit, w.minFreeDisk = devLogWriteLimit, core.MinFreeDisk
 	return nil
 }
 

@@ -18,9 +18,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses/cluster"
-	"github.com/cloudlicenses/cloudlicenses/internal/dnstxt"
-	"github.com/cloudlicenses/cloudlicenses/internal/freeport"
-	"github.com/cloudlicenses/cloudlicenses/notify"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/notify"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/dnstxt"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/freeport"
 )
 
 // running is a command that runs in the test's process until it is stopped.

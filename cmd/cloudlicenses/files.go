@@ -6,7 +6,7 @@ import (
 	"io/fs"
 	"os"
 
-	"github.com/cloudlicenses/cloudlicenses/internal/atomicfile"
+	"github.com/cloudlicenses/cloudlicenses/internal/files/atomicfile"
 )
 
 // Permissions of the files that commands write.

@@ -15,7 +15,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses/internal/freeport"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/freeport"
 )
 
 // freeAddress is an address of this machine that nobody listens on.

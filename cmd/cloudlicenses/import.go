@@ -12,8 +12,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/importer"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/transfer/importer"
 )
 
 // maxImportFile bounds a file to import; the largest sites' are a few megabytes.
@@ -90,21 +90,21 @@ func newImportFromCommand(dialect importer.Dialect, name, status string) *cobra.
 }
 
 func (f *importFlags) check(files []string) error {
-	_, errCurrency := cloudlicenses.Currency(f.currency).Decimals()
+	_, errCurrency := core.Currency(f.currency).Decimals()
 	switch {
 	case len(files) == 0:
 		return usagef("name the files to import: license files, options files or status reports")
 	case !slices.Contains([]string{conflictStop, conflictKeep, conflictOverwrite}, f.onConflict):
 		return usagef("--on-conflict %q: want stop, keep or overwrite", f.onConflict)
-	case f.options.Uncounted < 0 || f.options.Uncounted > cloudlicenses.MaxSeats:
-		return usagef("--uncounted %d: want 0 to %d", f.options.Uncounted, cloudlicenses.MaxSeats)
-	case f.tenant != "" && cloudlicenses.TenantID(f.tenant).Validate() != nil:
-		return usagef("--tenant %q: %w", f.tenant, cloudlicenses.ErrTenantID)
+	case f.options.Uncounted < 0 || f.options.Uncounted > core.MaxSeats:
+		return usagef("--uncounted %d: want 0 to %d", f.options.Uncounted, core.MaxSeats)
+	case f.tenant != "" && core.TenantID(f.tenant).Validate() != nil:
+		return usagef("--tenant %q: %w", f.tenant, core.ErrTenantID)
 	case errCurrency != nil:
 		return usagef("--currency %q: %w", f.currency, errCurrency)
 	}
 	for feature, id := range f.options.ProductIDs {
-		if err := cloudlicenses.ValidateID(id); err != nil {
+		if err := core.ValidateID(id); err != nil {
 			return usagef("--product %s=%s: %w", feature, id, err)
 		}
 	}

@@ -14,8 +14,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	licenseclient "github.com/cloudlicenses/cloudlicenses/clients/go"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // The credentials of an import. Those of a user have the names that the Terraform provider reads.
@@ -89,7 +89,7 @@ func (a *publicAPI) call(ctx context.Context, method, path string, body, out any
 			return nil
 		}
 		r := newRefusal(status, data)
-		if r.Status != http.StatusServiceUnavailable && r.Code != cloudlicenses.RateLimited {
+		if r.Status != http.StatusServiceUnavailable && r.Code != core.RateLimited {
 			return a.explain(r)
 		}
 		select {
@@ -124,9 +124,9 @@ func (a *publicAPI) send(ctx context.Context, method, path string, payload []byt
 // explain replaces a refusal's advice, which is for operators.
 func (a *publicAPI) explain(r *refusal) error {
 	switch {
-	case r.Code == cloudlicenses.Unauthenticated && len(r.Errors) > 0 && r.Errors[0].Pointer == "/totp":
+	case r.Code == core.Unauthenticated && len(r.Errors) > 0 && r.Errors[0].Pointer == "/totp":
 		return codedError{fmt.Errorf("%s: the user has a second factor: log in by POST /api/v1/login, and set %s to the token", a.url, sessionEnv), exitForbidden}
-	case r.Code == cloudlicenses.Unauthenticated:
+	case r.Code == core.Unauthenticated:
 		return codedError{fmt.Errorf("%s: %s; check %s", a.url, orElse(r.Detail, r.Title), a.credentials), exitForbidden}
 	case r.Status == http.StatusForbidden:
 		return codedError{fmt.Errorf("%s: %w", a.url, r), exitForbidden}
@@ -136,7 +136,7 @@ func (a *publicAPI) explain(r *refusal) error {
 
 // listPublic fetches all pages of a list from the leader.
 func listPublic[T any](ctx context.Context, a *publicAPI, path string, query url.Values) (all []T, err error) {
-	query.Set("limit", strconv.Itoa(cloudlicenses.MaxListLimit))
+	query.Set("limit", strconv.Itoa(core.MaxListLimit))
 	query.Set("consistency", "linearizable")
 	for {
 		var p page[T]

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cloudlicenses/cloudlicenses/importer"
+	"github.com/cloudlicenses/cloudlicenses/internal/transfer/importer"
 )
 
 // importJob carries a plan out. It compares all of it with the server before it changes anything.

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	licenseclient "github.com/cloudlicenses/cloudlicenses/clients/go"
-	"github.com/cloudlicenses/cloudlicenses/importer"
+	"github.com/cloudlicenses/cloudlicenses/internal/transfer/importer"
 )
 
 const (

@@ -8,14 +8,14 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/importer"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/transfer/importer"
 )
 
 // issuedLicense is a license in replies to its vendor.
 type issuedLicense struct {
-	ID       string                      `json:"license_id"`
-	Status   cloudlicenses.LicenseStatus `json:"status"`
+	ID       string             `json:"license_id"`
+	Status   core.LicenseStatus `json:"status"`
 	Customer struct {
 		Account string `json:"crm_account_id"`
 		Name    string `json:"name"`
@@ -89,7 +89,7 @@ func (j *importJob) compareVendor(ctx context.Context, a *publicAPI) error {
 func (j *importJob) findCustomer(ctx context.Context, a *publicAPI, licenses []issuedLicense) error {
 	// The search does not find a customer that has not signed up yet.
 	for _, l := range licenses {
-		if l.Status != cloudlicenses.LicenseRevoked {
+		if l.Status != core.LicenseRevoked {
 			j.crmAccount, j.customerName = orElse(j.crmAccount, l.Customer.Account), orElse(j.customerName, l.Customer.Name)
 		}
 	}
@@ -120,7 +120,7 @@ func (j *importJob) compareLicenses(a *publicAPI, p *importer.Product, issued []
 	for _, l := range issued {
 		switch {
 		case !slices.ContainsFunc(p.Licenses, l.license().Overlaps):
-		case l.Status == cloudlicenses.LicenseRevoked:
+		case l.Status == core.LicenseRevoked:
 			revoked = append(revoked, "revoked "+l.ID)
 		default:
 			live, have = append(live, l), append(have, describe(l.license()))
@@ -165,7 +165,7 @@ func (j *importJob) compareLicenses(a *publicAPI, p *importer.Product, issued []
 func licenseStates(licenses []issuedLicense) string {
 	var states []string
 	for _, l := range licenses {
-		if l.Status != cloudlicenses.LicenseProvisioned {
+		if l.Status != core.LicenseProvisioned {
 			l.ID += " (" + string(l.Status) + ")"
 		}
 		states = append(states, l.ID)

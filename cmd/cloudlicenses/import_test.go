@@ -15,7 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	licenseclient "github.com/cloudlicenses/cloudlicenses/clients/go"
-	"github.com/cloudlicenses/cloudlicenses/importer"
+	"github.com/cloudlicenses/cloudlicenses/internal/transfer/importer"
 )
 
 // importWith sets the variables of an import, and clears the others.

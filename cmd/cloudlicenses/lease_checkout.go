@@ -13,8 +13,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	licenseclient "github.com/cloudlicenses/cloudlicenses/clients/go"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // checkoutFlags are the flags shared by checkout and run.
@@ -50,7 +50,7 @@ func (f *checkoutFlags) check() error {
 		return usagef("--product is missing: set the product to check out")
 	case f.request.Count < 1:
 		return usagef("--count %d: want 1 or more", f.request.Count)
-	case f.request.TTL != 0 && (f.request.TTL < cloudlicenses.MinTTL || f.request.TTL > cloudlicenses.MaxTTL):
+	case f.request.TTL != 0 && (f.request.TTL < core.MinTTL || f.request.TTL > core.MaxTTL):
 		return usagef("--ttl %s: want 1m to 24h", f.request.TTL)
 	}
 	return nil

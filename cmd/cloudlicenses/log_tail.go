@@ -6,7 +6,7 @@ import (
 	"log/slog"
 	"sync"
 
-	"github.com/cloudlicenses/cloudlicenses/internal/loglimit"
+	"github.com/cloudlicenses/cloudlicenses/internal/telemetry/loglimit"
 )
 
 // openLog returns the logger of a process, which limits lines that are alike, and the end of what

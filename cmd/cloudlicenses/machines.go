@@ -5,12 +5,12 @@ import (
 	"log/slog"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant"
-	"github.com/cloudlicenses/cloudlicenses/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
 
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
-	"github.com/cloudlicenses/cloudlicenses/outbox"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/outbox"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 

@@ -10,8 +10,8 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/cloudlicenses/cloudlicenses/internal/textfile"
-	"github.com/cloudlicenses/cloudlicenses/notify"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/notify"
+	"github.com/cloudlicenses/cloudlicenses/internal/files/textfile"
 )
 
 // addMailFlags declares the keys for mails and webhooks. They must be the same on every node,

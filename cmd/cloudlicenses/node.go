@@ -20,25 +20,25 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/acme"
 	"github.com/cloudlicenses/cloudlicenses/api"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
-	"github.com/cloudlicenses/cloudlicenses/internal/dnstxt"
-	"github.com/cloudlicenses/cloudlicenses/internal/panics"
-	"github.com/cloudlicenses/cloudlicenses/invoicing"
-	"github.com/cloudlicenses/cloudlicenses/notify"
-	"github.com/cloudlicenses/cloudlicenses/outbox"
-	"github.com/cloudlicenses/cloudlicenses/platform"
-	"github.com/cloudlicenses/cloudlicenses/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/billing/invoicing"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/notify"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/outbox"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/acme"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/dnstxt"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/telemetry/panics"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/today"
 	"github.com/cloudlicenses/cloudlicenses/shard"
-	"github.com/cloudlicenses/cloudlicenses/today"
 )
 
 const (
 	// drainTimeout bounds a drain: finishing requests in flight, and handing over leadership.
-	drainTimeout = 2 * cloudlicenses.RequestTimeout
+	drainTimeout = 2 * core.RequestTimeout
 	// sendingTimeout is how long a drain waits for mails and webhooks that are being sent.
 	// Interrupted ones are delivered by another leader, possibly a second time.
 	sendingTimeout = 3 * time.Second
@@ -179,7 +179,7 @@ func startNode(cfg nodeConfig) (*node, error) {
 	n.engine = engine
 	n.door = shard.New(shard.Config{
 		Node: engine, Domain: cfg.domain, Logger: cfg.logger, Now: clock,
-		TenantURL:  func(id cloudlicenses.TenantID) string { return n.edge.TenantURL(id) },
+		TenantURL:  func(id core.TenantID) string { return n.edge.TenantURL(id) },
 		VendorsURL: func() string { return n.edge.VendorsURL() },
 	})
 	n.edge = n.newEdge(registry, v)

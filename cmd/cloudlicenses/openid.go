@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/cloudlicenses/cloudlicenses/api"
-	"github.com/cloudlicenses/cloudlicenses/internal/textfile"
+	"github.com/cloudlicenses/cloudlicenses/internal/files/textfile"
 )
 
 // addOpenIDFlags declares the keys for the operators' OpenID provider. They must be the same on every

@@ -17,8 +17,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/internal/textfile"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/files/textfile"
 )
 
 // Environment variables of the operators' commands.
@@ -220,7 +220,7 @@ func (o *operator) explain(r *refusal, host string) error {
 	switch {
 	case r.Code == "" && strings.Contains(r.Detail, "HTTP request to an HTTPS server"):
 		return fmt.Errorf("admin address %s speaks TLS: use https://%s", o.url, host)
-	case r.Status == http.StatusNotFound && (r.Code == "" || r.Layer == cloudlicenses.LayerHost):
+	case r.Status == http.StatusNotFound && (r.Code == "" || r.Layer == core.LayerHost):
 		return fmt.Errorf("admin address %s: %w (is this its admin address, and not its public one?)", o.url, r)
 	}
 	return r
@@ -228,11 +228,11 @@ func (o *operator) explain(r *refusal, host string) error {
 
 // refusal is a refused request (RFC 9457).
 type refusal struct {
-	Status int                 `json:"status"`
-	Code   cloudlicenses.Code  `json:"code"`
-	Title  string              `json:"title"`
-	Detail string              `json:"detail"`
-	Layer  cloudlicenses.Layer `json:"layer"`
+	Status int        `json:"status"`
+	Code   core.Code  `json:"code"`
+	Title  string     `json:"title"`
+	Detail string     `json:"detail"`
+	Layer  core.Layer `json:"layer"`
 	// Errors lists the invalid fields.
 	Errors []struct {
 		Pointer string `json:"pointer"`
@@ -268,7 +268,7 @@ func (r *refusal) Error() string {
 		msg += fmt.Sprintf(" (%d)", r.Status)
 	}
 	switch {
-	case r.Code != cloudlicenses.Unauthenticated:
+	case r.Code != core.Unauthenticated:
 	case len(r.Errors) > 0 && r.Errors[0].Pointer == "/totp":
 		msg += "; see 'cluster token login --help'"
 	default:

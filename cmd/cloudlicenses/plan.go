@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func newPlanCommand() *cobra.Command {
@@ -96,7 +96,7 @@ func newPlanShowCommand() *cobra.Command {
 				}
 				return planTable(p).print(cmd.OutOrStdout())
 			}
-			return usagef("unknown plan %q: want one of %s", args[0], strings.Join(cloudlicenses.PlanNames(), ", "))
+			return usagef("unknown plan %q: want one of %s", args[0], strings.Join(core.PlanNames(), ", "))
 		},
 	}
 	op.addTo(cmd)

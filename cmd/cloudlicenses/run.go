@@ -14,8 +14,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	licenseclient "github.com/cloudlicenses/cloudlicenses/clients/go"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // returnTimeout bounds the return of the lease after the program has ended; a lease that can't
@@ -216,7 +216,7 @@ func (r *licensedRun) regain(ctx context.Context, lost *licenseclient.Lease) <-c
 		for pause := firstPause; ; pause = min(2*pause, lastPause) {
 			request := r.flags.request
 			request.ProductID, request.Fallbacks = r.product, nil
-			if lost == nil || lost.OverageCount == 0 || time.Since(lost.ExpiresAt()) > cloudlicenses.ContinueUseWithin-time.Minute {
+			if lost == nil || lost.OverageCount == 0 || time.Since(lost.ExpiresAt()) > core.ContinueUseWithin-time.Minute {
 				request.NoOverage = true // an overage use that has just ended is continued without a charge
 			}
 			lease, err := r.client.Checkout(ctx, request)

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/cluster"
-	"github.com/cloudlicenses/cloudlicenses/internal/textfile"
+	"github.com/cloudlicenses/cloudlicenses/internal/files/textfile"
 )
 
 // nodeSecurity holds a node's TLS configurations and the secrets that all nodes share. Without

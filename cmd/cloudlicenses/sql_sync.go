@@ -13,8 +13,8 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/spf13/cobra"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/sqlsync"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/transfer/sqlsync"
 )
 
 const (
@@ -97,7 +97,7 @@ func (s *sqlSync) read(ctx context.Context, path string, out any) error {
 	var r *refusal
 	switch {
 	case !errors.As(err, &r):
-	case r.Code == cloudlicenses.TenantNotFound && r.Layer != cloudlicenses.LayerHost:
+	case r.Code == core.TenantNotFound && r.Layer != core.LayerHost:
 		return sqlsync.ErrNoTenant
 	case r.Status == http.StatusUnauthorized:
 		return sqlsync.Final(err)

@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses/sqlsync"
+	"github.com/cloudlicenses/cloudlicenses/internal/transfer/sqlsync"
 )
 
 func TestSQLSyncFlags(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func newTenantCommand() *cobra.Command {
@@ -108,7 +108,7 @@ and invite other users. Without an owner, nobody can log in.
 	fs.StringVar(&req.Company, "company", "", "company name (default: the tenant ID)")
 	fs.StringVar(&req.Region, "region", "", "region that stores the tenant's data (default: the region of the node at --admin)")
 	fs.StringVar(&req.Owner, "owner-email", "", "email address of the tenant's owner, who gets an invitation (default: none)")
-	fs.StringVar(&req.Plan, "plan", string(cloudlicenses.DefaultPlan), "plan: "+strings.Join(cloudlicenses.PlanNames(), ", "))
+	fs.StringVar(&req.Plan, "plan", string(core.DefaultPlan), "plan: "+strings.Join(core.PlanNames(), ", "))
 	fs.StringVar(&lic.Product, "license", "", "product to create a license for")
 	fs.Int64Var(&lic.Commit, "commit", 0, "number of committed seats (with --license)")
 	fs.Int64Var(&lic.MaxOverage, "max-overage", 0, "number of additional overage seats (with --license)")
@@ -121,14 +121,14 @@ func completeTenant(cmd *cobra.Command, req *createTenant, lic *createLicense) e
 	switch {
 	case req.ID == "":
 		return usagef("--id is missing: set the tenant's ID")
-	case !slices.Contains(cloudlicenses.PlanNames(), req.Plan):
-		return usagef("--plan %q: want one of %s", req.Plan, strings.Join(cloudlicenses.PlanNames(), ", "))
+	case !slices.Contains(core.PlanNames(), req.Plan):
+		return usagef("--plan %q: want one of %s", req.Plan, strings.Join(core.PlanNames(), ", "))
 	case lic.Commit < 0:
 		return usagef("--commit %d: want 0 or more", lic.Commit)
 	case lic.MaxOverage < 0:
 		return usagef("--max-overage %d: want 0 or more", lic.MaxOverage)
 	}
-	if err := cloudlicenses.TenantID(req.ID).Validate(); err != nil {
+	if err := core.TenantID(req.ID).Validate(); err != nil {
 		return usagef("--id %q: %w", req.ID, err)
 	}
 	if lic.Product != "" {

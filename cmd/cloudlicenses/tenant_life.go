@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // changedTenant is the reply to a change of a tenant.
@@ -39,8 +39,8 @@ type tenantChange struct {
 // check validates the change.
 func (c *tenantChange) check() error {
 	switch {
-	case c.Plan != "" && !slices.Contains(cloudlicenses.PlanNames(), c.Plan):
-		return usagef("--plan %q: want one of %s", c.Plan, strings.Join(cloudlicenses.PlanNames(), ", "))
+	case c.Plan != "" && !slices.Contains(core.PlanNames(), c.Plan):
+		return usagef("--plan %q: want one of %s", c.Plan, strings.Join(core.PlanNames(), ", "))
 	case c.Status != "" && c.Status != "active" && c.Status != "suspended":
 		return usagef("--status %q: want active or suspended; 'tenant delete' deletes", c.Status)
 	}
@@ -75,8 +75,8 @@ one. Tenants set the limits of individual keys themselves.
 			switch {
 			case change == (tenantChange{}) && !limits:
 				return usagef("nothing to change: set --plan, --status or --checkouts-per-minute")
-			case limits && (perMinute < 0 || perMinute > cloudlicenses.MaxRateLimit):
-				return usagef("--checkouts-per-minute %d: want 0 (no limit) to %d", perMinute, cloudlicenses.MaxRateLimit)
+			case limits && (perMinute < 0 || perMinute > core.MaxRateLimit):
+				return usagef("--checkouts-per-minute %d: want 0 (no limit) to %d", perMinute, core.MaxRateLimit)
 			}
 			if err := change.check(); err != nil {
 				return err
@@ -98,7 +98,7 @@ one. Tenants set the limits of individual keys themselves.
 		},
 	}
 	op.addTo(cmd)
-	cmd.Flags().StringVar(&change.Plan, "plan", "", "plan: "+strings.Join(cloudlicenses.PlanNames(), ", "))
+	cmd.Flags().StringVar(&change.Plan, "plan", "", "plan: "+strings.Join(core.PlanNames(), ", "))
 	cmd.Flags().StringVar(&change.Status, "status", "", "status: active or suspended")
 	cmd.Flags().Int64Var(&perMinute, "checkouts-per-minute", 0, "checkout limit for all API keys together; 0: no limit")
 	return cmd
@@ -147,7 +147,7 @@ its domain can.
 				GraceSeconds *int64 `json:"grace_seconds,omitempty"`
 			}{}
 			if cmd.Flags().Changed("grace") {
-				if grace > cloudlicenses.MaxDeletionGrace {
+				if grace > core.MaxDeletionGrace {
 					return usagef("--grace %s: want 0 to a year", grace)
 				}
 				seconds := int64(grace / time.Second)

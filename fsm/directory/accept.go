@@ -3,7 +3,7 @@ package directory
 import (
 	"slices"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() {
@@ -15,7 +15,7 @@ func init() {
 // learns nothing of it. Vendors that an operator made, or vouches for, need no acceptance.
 
 // accepts reports whether a tenant has accepted a vendor, or need not.
-func (s *state) accepts(tenant cloudlicenses.TenantID, vendor cloudlicenses.VendorID) bool {
+func (s *state) accepts(tenant core.TenantID, vendor core.VendorID) bool {
 	if v := s.vendors[vendor]; s.out.Format() < 2 || v == nil || v.Trusted || s.registrations.byID[vendor.Account()] == nil {
 		return true
 	}
@@ -43,7 +43,7 @@ func (s *state) meet(c *Customer) {
 
 // withdraw forgets that a vendor asks a tenant, if it has no license left that waits. That a tenant
 // blocked the vendor is remembered.
-func (s *state) withdraw(tenant cloudlicenses.TenantID, vendor cloudlicenses.VendorID) {
+func (s *state) withdraw(tenant core.TenantID, vendor core.VendorID) {
 	l := s.customers.link(tenant, vendor)
 	if l == nil || l.AskedMillis == 0 || l.BlockedMillis != 0 {
 		return
@@ -58,7 +58,7 @@ func (s *state) withdraw(tenant cloudlicenses.TenantID, vendor cloudlicenses.Ven
 func (s *state) acceptVendor(p *AcceptVendor) *LinkResult {
 	l := s.customers.link(p.TenantID, p.VendorID)
 	if l == nil {
-		return &LinkResult{Code: cloudlicenses.NotFound, Detail: cloudlicenses.WhyLinkMissing.Text()}
+		return &LinkResult{Code: core.NotFound, Detail: core.WhyLinkMissing.Text()}
 	}
 	if p.ByRule && l.BlockedMillis != 0 {
 		return &LinkResult{Link: s.linked(l)}
@@ -74,7 +74,7 @@ func (s *state) acceptVendor(p *AcceptVendor) *LinkResult {
 
 // unaccepted returns a vendor's licenses that wait for tenants that have not accepted it, or have not signed
 // up yet.
-func (s *state) unaccepted(vendor cloudlicenses.VendorID) (waiting []*License) {
+func (s *state) unaccepted(vendor core.VendorID) (waiting []*License) {
 	for _, l := range s.licenses.byVendor[vendor] {
 		if l.waits() && !s.accepts(l.TenantID, vendor) {
 			waiting = append(waiting, l)
@@ -93,7 +93,7 @@ func (s *state) revokeAll(licenses []*License) bool {
 		if ended++; ended > MaxEndings {
 			return false
 		}
-		s.setLicenseStatus(&SetLicenseStatus{VendorID: l.VendorID, ID: l.ID, Status: cloudlicenses.LicenseRevoked})
+		s.setLicenseStatus(&SetLicenseStatus{VendorID: l.VendorID, ID: l.ID, Status: core.LicenseRevoked})
 	}
 	return true
 }

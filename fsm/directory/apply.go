@@ -6,8 +6,8 @@ import (
 
 	"github.com/tinylib/msgp/msgp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // change is a decoded command, ready to be applied; it returns the command's result.
@@ -88,17 +88,17 @@ func (s *state) initCluster(c *Init) *Ack {
 		if s.cluster.ClusterID == c.ClusterID {
 			return &Ack{}
 		}
-		return &Ack{Code: cloudlicenses.AlreadyExists, Detail: cloudlicenses.WhyClusterExists.Text(s.cluster.ClusterID)}
+		return &Ack{Code: core.AlreadyExists, Detail: core.WhyClusterExists.Text(s.cluster.ClusterID)}
 	}
 	if c.ClusterID == "" {
-		return &Ack{Code: cloudlicenses.InvalidField, Detail: cloudlicenses.WhyMissing.In("cluster_id")}
+		return &Ack{Code: core.InvalidField, Detail: core.WhyMissing.In("cluster_id")}
 	}
 	if len(c.Groups) == 0 {
-		return &Ack{Code: cloudlicenses.InvalidField, Detail: cloudlicenses.WhyMissing.In("groups")}
+		return &Ack{Code: core.InvalidField, Detail: core.WhyMissing.In("groups")}
 	}
 	for i, g := range c.Groups {
 		if g.ID == 0 || (i > 0 && c.Groups[i-1].ID >= g.ID) {
-			return &Ack{Code: cloudlicenses.InvalidField, Detail: cloudlicenses.WhyGroupsDisordered.In("groups")}
+			return &Ack{Code: core.InvalidField, Detail: core.WhyGroupsDisordered.In("groups")}
 		}
 	}
 	s.cluster = c

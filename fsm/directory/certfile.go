@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // The commands about the files of public certificates; numbers 110–119 are reserved for them.
@@ -60,7 +60,7 @@ type ListCertFiles struct {
 //
 //msgp:tuple CertFilePage
 type CertFilePage struct {
-	Code  cloudlicenses.Code
+	Code  core.Code
 	Items []CertFile
 	Next  string
 }
@@ -94,16 +94,16 @@ func (f *CertFile) within(name string) bool {
 }
 
 func (s *state) putCertFile(c *PutCertFile) *Ack {
-	if c.Name == "" || len(c.Name) > cloudlicenses.MaxCertFileName || len(c.Content) > cloudlicenses.MaxCertFileBytes || c.ForMillis < 0 {
-		return &Ack{Code: cloudlicenses.InvalidField}
+	if c.Name == "" || len(c.Name) > core.MaxCertFileName || len(c.Content) > core.MaxCertFileBytes || c.ForMillis < 0 {
+		return &Ack{Code: core.InvalidField}
 	}
 	s.removeCertFiles(func(f *CertFile) bool { return f.ExpiresMillis != 0 && f.ExpiresMillis <= s.meta.ClockMillis })
 	at, known := s.certFiles.find(c.Name)
 	switch {
 	case known && s.certFiles[at].ExpiresMillis != 0 && !bytes.Equal(s.certFiles[at].Content, c.Content):
-		return &Ack{Code: cloudlicenses.AlreadyExists}
-	case !known && len(s.certFiles) >= cloudlicenses.MaxCertFiles:
-		return &Ack{Code: cloudlicenses.PlanLimitExceeded}
+		return &Ack{Code: core.AlreadyExists}
+	case !known && len(s.certFiles) >= core.MaxCertFiles:
+		return &Ack{Code: core.PlanLimitExceeded}
 	}
 	file := &CertFile{Name: c.Name, Content: c.Content, ModifiedMillis: s.meta.ClockMillis}
 	if c.ForMillis != 0 {
@@ -158,7 +158,7 @@ func (s *state) certFilePage(q *ListCertFiles) *CertFilePage {
 
 func (p *CertFilePage) orNothing(q *ListCertFiles) *CertFilePage {
 	if len(p.Items) == 0 && q.Cursor == "" {
-		p.Code = cloudlicenses.NotFound
+		p.Code = core.NotFound
 	}
 	return p
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/cockroachdb/datadriven"
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // Directives of conversations about the files of public certificates:
@@ -31,7 +31,7 @@ func (s *session) files(d *datadriven.TestData) string {
 	}
 	var page CertFilePage
 	ask(s.t, s.m, QueryCertFiles.Op, &ListCertFiles{Name: name, Cursor: arg(d, "cursor", ""), Limit: number(d, "limit", 0)}, &page)
-	if page.Code != cloudlicenses.OK {
+	if page.Code != core.OK {
 		return refusal(page.Code, "")
 	}
 	var b strings.Builder
@@ -44,18 +44,18 @@ func (s *session) files(d *datadriven.TestData) string {
 // TestCertFilesAreBounded: whatever an ACME server sends, the directory stays small.
 func TestCertFilesAreBounded(t *testing.T) {
 	s := newState(discard{})
-	put := func(name string, size int) cloudlicenses.Code {
+	put := func(name string, size int) core.Code {
 		return s.putCertFile(&PutCertFile{Name: name, Content: make([]byte, size)}).Code
 	}
-	require.Equal(t, cloudlicenses.InvalidField, put("", 1))
-	require.Equal(t, cloudlicenses.InvalidField, put(strings.Repeat("a", cloudlicenses.MaxCertFileName+1), 1))
-	require.Equal(t, cloudlicenses.InvalidField, put("a", cloudlicenses.MaxCertFileBytes+1))
-	for i := range cloudlicenses.MaxCertFiles - 1 { // each command would look through all of them
+	require.Equal(t, core.InvalidField, put("", 1))
+	require.Equal(t, core.InvalidField, put(strings.Repeat("a", core.MaxCertFileName+1), 1))
+	require.Equal(t, core.InvalidField, put("a", core.MaxCertFileBytes+1))
+	for i := range core.MaxCertFiles - 1 { // each command would look through all of them
 		s.certFiles.add(&CertFile{Name: fmt.Sprintf("f/%05d", i)})
 	}
-	require.Equal(t, cloudlicenses.OK, put("last", 1))
-	require.Equal(t, cloudlicenses.PlanLimitExceeded, put("g", 1))
-	require.Equal(t, cloudlicenses.OK, put("f/00007", 2), "it is there already")
+	require.Equal(t, core.OK, put("last", 1))
+	require.Equal(t, core.PlanLimitExceeded, put("g", 1))
+	require.Equal(t, core.OK, put("f/00007", 2), "it is there already")
 }
 
 func TestUnlockingDeletesNoFile(t *testing.T) {

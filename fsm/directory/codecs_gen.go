@@ -3,8 +3,8 @@
 package directory
 
 import (
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/tinylib/msgp/msgp"
 )
 
@@ -44,7 +44,7 @@ func (z *AcceptVendor) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "TenantID")
 			return
 		}
-		z.TenantID = cloudlicenses.TenantID(zb0002)
+		z.TenantID = core.TenantID(zb0002)
 	}
 	{
 		var zb0003 string
@@ -53,7 +53,7 @@ func (z *AcceptVendor) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "VendorID")
 			return
 		}
-		z.VendorID = cloudlicenses.VendorID(zb0003)
+		z.VendorID = core.VendorID(zb0003)
 	}
 	z.ByRule, bts, err = msgp.ReadBoolBytes(bts)
 	if err != nil {
@@ -99,7 +99,7 @@ func (z *Ack) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	z.Detail, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -598,7 +598,7 @@ func (z *AdmitTenant) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ID")
 			return
 		}
-		z.ID = cloudlicenses.TenantID(zb0002)
+		z.ID = core.TenantID(zb0002)
 	}
 	o = bts
 	return
@@ -640,7 +640,7 @@ func (z *Admitted) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	z.Detail, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -693,7 +693,7 @@ func (z *AdvanceMove) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ID")
 			return
 		}
-		z.ID = cloudlicenses.TenantID(zb0002)
+		z.ID = core.TenantID(zb0002)
 	}
 	z.Epoch, bts, err = msgp.ReadUint32Bytes(bts)
 	if err != nil {
@@ -757,7 +757,7 @@ func (z *AmendLicense) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "VendorID")
 				return
 			}
-			z.VendorID = cloudlicenses.VendorID(zb0002)
+			z.VendorID = core.VendorID(zb0002)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -769,7 +769,7 @@ func (z *AmendLicense) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "ID")
 				return
 			}
-			z.ID = cloudlicenses.LicenseID(zb0003)
+			z.ID = core.LicenseID(zb0003)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -940,7 +940,7 @@ func (z *BeginRemoval) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ID")
 			return
 		}
-		z.ID = cloudlicenses.TenantID(zb0002)
+		z.ID = core.TenantID(zb0002)
 	}
 	o = bts
 	return
@@ -980,7 +980,7 @@ func (z *BlockVendor) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "TenantID")
 				return
 			}
-			z.TenantID = cloudlicenses.TenantID(zb0002)
+			z.TenantID = core.TenantID(zb0002)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -992,7 +992,7 @@ func (z *BlockVendor) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "VendorID")
 				return
 			}
-			z.VendorID = cloudlicenses.VendorID(zb0003)
+			z.VendorID = core.VendorID(zb0003)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -1138,7 +1138,7 @@ func (z *CertFilePage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	var zb0003 uint32
 	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -1214,7 +1214,7 @@ func (z *ChangeTenant) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ID")
 			return
 		}
-		z.ID = cloudlicenses.TenantID(zb0002)
+		z.ID = core.TenantID(zb0002)
 	}
 	{
 		var zb0003 string
@@ -1223,7 +1223,7 @@ func (z *ChangeTenant) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Plan")
 			return
 		}
-		z.Plan = cloudlicenses.Plan(zb0003)
+		z.Plan = core.Plan(zb0003)
 	}
 	{
 		var zb0004 string
@@ -1232,7 +1232,7 @@ func (z *ChangeTenant) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Status")
 			return
 		}
-		z.Status = cloudlicenses.TenantStatus(zb0004)
+		z.Status = core.TenantStatus(zb0004)
 	}
 	z.GraceMillis, bts, err = msgp.ReadInt64Bytes(bts)
 	if err != nil {
@@ -1292,7 +1292,7 @@ func (z *ClusterResult) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	bts, err = z.Init.UnmarshalMsg(bts)
 	if err != nil {
@@ -1341,7 +1341,7 @@ func (z *CreateTenant) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ID")
 			return
 		}
-		z.ID = cloudlicenses.TenantID(zb0002)
+		z.ID = core.TenantID(zb0002)
 	}
 	z.Company, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -1536,7 +1536,7 @@ func (z *Customer) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "VendorID")
 			return
 		}
-		z.VendorID = cloudlicenses.VendorID(zb0002)
+		z.VendorID = core.VendorID(zb0002)
 	}
 	z.CRMAccount, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -1550,7 +1550,7 @@ func (z *Customer) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "TenantID")
 			return
 		}
-		z.TenantID = cloudlicenses.TenantID(zb0003)
+		z.TenantID = core.TenantID(zb0003)
 	}
 	z.Company, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -1626,7 +1626,7 @@ func (z *CustomerPage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	var zb0003 uint32
 	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -1731,7 +1731,7 @@ func (z *CustomerResult) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	z.Detail, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -1942,7 +1942,7 @@ func (z *EnterLicenses) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "TenantID")
 			return
 		}
-		z.TenantID = cloudlicenses.TenantID(zb0002)
+		z.TenantID = core.TenantID(zb0002)
 	}
 	z.Company, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -2136,7 +2136,7 @@ func (z *GenerateLicense) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "VendorID")
 			return
 		}
-		z.VendorID = cloudlicenses.VendorID(zb0002)
+		z.VendorID = core.VendorID(zb0002)
 	}
 	z.OpportunityID, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -2150,7 +2150,7 @@ func (z *GenerateLicense) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ProductID")
 			return
 		}
-		z.ProductID = cloudlicenses.ProductID(zb0003)
+		z.ProductID = core.ProductID(zb0003)
 	}
 	z.ProductName, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -2174,7 +2174,7 @@ func (z *GenerateLicense) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "TenantID")
 			return
 		}
-		z.TenantID = cloudlicenses.TenantID(zb0004)
+		z.TenantID = core.TenantID(zb0004)
 	}
 	bts, err = msgp.ReadExactBytes(bts, (z.RequestHash)[:])
 	if err != nil {
@@ -2244,7 +2244,7 @@ func (z *GetLicense) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "VendorID")
 			return
 		}
-		z.VendorID = cloudlicenses.VendorID(zb0002)
+		z.VendorID = core.VendorID(zb0002)
 	}
 	{
 		var zb0003 string
@@ -2253,7 +2253,7 @@ func (z *GetLicense) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ID")
 			return
 		}
-		z.ID = cloudlicenses.LicenseID(zb0003)
+		z.ID = core.LicenseID(zb0003)
 	}
 	o = bts
 	return
@@ -2293,7 +2293,7 @@ func (z *GetTenant) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ID")
 			return
 		}
-		z.ID = cloudlicenses.TenantID(zb0002)
+		z.ID = core.TenantID(zb0002)
 	}
 	o = bts
 	return
@@ -2333,7 +2333,7 @@ func (z *GetVendor) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ID")
 			return
 		}
-		z.ID = cloudlicenses.VendorID(zb0002)
+		z.ID = core.VendorID(zb0002)
 	}
 	o = bts
 	return
@@ -2883,7 +2883,7 @@ func (z *License) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ID")
 			return
 		}
-		z.ID = cloudlicenses.LicenseID(zb0002)
+		z.ID = core.LicenseID(zb0002)
 	}
 	{
 		var zb0003 string
@@ -2892,7 +2892,7 @@ func (z *License) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "VendorID")
 			return
 		}
-		z.VendorID = cloudlicenses.VendorID(zb0003)
+		z.VendorID = core.VendorID(zb0003)
 	}
 	{
 		var zb0004 string
@@ -2901,7 +2901,7 @@ func (z *License) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "TenantID")
 			return
 		}
-		z.TenantID = cloudlicenses.TenantID(zb0004)
+		z.TenantID = core.TenantID(zb0004)
 	}
 	z.OpportunityID, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -2915,7 +2915,7 @@ func (z *License) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ProductID")
 			return
 		}
-		z.ProductID = cloudlicenses.ProductID(zb0005)
+		z.ProductID = core.ProductID(zb0005)
 	}
 	z.ProductName, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -2981,7 +2981,7 @@ func (z *License) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Status")
 			return
 		}
-		z.Status = cloudlicenses.LicenseStatus(zb0007)
+		z.Status = core.LicenseStatus(zb0007)
 	}
 	z.Revision, bts, err = msgp.ReadUint64Bytes(bts)
 	if err != nil {
@@ -3071,7 +3071,7 @@ func (z *License) UnmarshalMsg(bts []byte) (o []byte, err error) {
 	if cap(z.Ended) >= int(zb0009) {
 		z.Ended = (z.Ended)[:zb0009]
 	} else {
-		z.Ended = make([]cloudlicenses.LicenseID, zb0009)
+		z.Ended = make([]core.LicenseID, zb0009)
 	}
 	for za0004 := range z.Ended {
 		{
@@ -3081,7 +3081,7 @@ func (z *License) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Ended", za0004)
 				return
 			}
-			z.Ended[za0004] = cloudlicenses.LicenseID(zb0010)
+			z.Ended[za0004] = core.LicenseID(zb0010)
 		}
 	}
 	z.Unfit, bts, err = msgp.ReadBoolBytes(bts)
@@ -3143,7 +3143,7 @@ func (z *LicenseFailed) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ID")
 			return
 		}
-		z.ID = cloudlicenses.LicenseID(zb0002)
+		z.ID = core.LicenseID(zb0002)
 	}
 	z.Revision, bts, err = msgp.ReadUint64Bytes(bts)
 	if err != nil {
@@ -3157,7 +3157,7 @@ func (z *LicenseFailed) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0003)
+		z.Code = core.Code(zb0003)
 	}
 	o = bts
 	return
@@ -3206,7 +3206,7 @@ func (z *LicensePage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	var zb0003 uint32
 	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -3287,7 +3287,7 @@ func (z *LicenseResult) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Code")
 				return
 			}
-			z.Code = cloudlicenses.Code(zb0002)
+			z.Code = core.Code(zb0002)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -3315,7 +3315,7 @@ func (z *LicenseResult) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Other")
 				return
 			}
-			z.Other = cloudlicenses.LicenseID(zb0003)
+			z.Other = core.LicenseID(zb0003)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -3416,7 +3416,7 @@ func (z *LicenseSynced) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ID")
 			return
 		}
-		z.ID = cloudlicenses.LicenseID(zb0002)
+		z.ID = core.LicenseID(zb0002)
 	}
 	z.Revision, bts, err = msgp.ReadUint64Bytes(bts)
 	if err != nil {
@@ -3479,7 +3479,7 @@ func (z *Life) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "ID")
 				return
 			}
-			z.ID = cloudlicenses.TenantID(zb0002)
+			z.ID = core.TenantID(zb0002)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -3507,7 +3507,7 @@ func (z *Life) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Plan")
 				return
 			}
-			z.Plan = cloudlicenses.Plan(zb0003)
+			z.Plan = core.Plan(zb0003)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -3545,7 +3545,7 @@ func (z *Life) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					err = msgp.WrapError(err, "Plans", za0001, "Plan")
 					return
 				}
-				z.Plans[za0001].Plan = cloudlicenses.Plan(zb0006)
+				z.Plans[za0001].Plan = core.Plan(zb0006)
 			}
 			z.Plans[za0001].FromMillis, bts, err = msgp.ReadInt64Bytes(bts)
 			if err != nil {
@@ -3571,7 +3571,7 @@ func (z *Life) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Before")
 				return
 			}
-			z.Before = cloudlicenses.TenantStatus(zb0007)
+			z.Before = core.TenantStatus(zb0007)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -3669,7 +3669,7 @@ func (z *LifeResult) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	z.Detail, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -3727,7 +3727,7 @@ func (z *Link) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "TenantID")
 				return
 			}
-			z.TenantID = cloudlicenses.TenantID(zb0002)
+			z.TenantID = core.TenantID(zb0002)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -3739,7 +3739,7 @@ func (z *Link) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "VendorID")
 				return
 			}
-			z.VendorID = cloudlicenses.VendorID(zb0003)
+			z.VendorID = core.VendorID(zb0003)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -3839,7 +3839,7 @@ func (z *LinkPage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	var zb0003 uint32
 	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -3916,7 +3916,7 @@ func (z *LinkResult) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	z.Detail, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -3967,7 +3967,7 @@ func (z *LinkTold) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "TenantID")
 			return
 		}
-		z.TenantID = cloudlicenses.TenantID(zb0002)
+		z.TenantID = core.TenantID(zb0002)
 	}
 	{
 		var zb0003 string
@@ -3976,7 +3976,7 @@ func (z *LinkTold) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "VendorID")
 			return
 		}
-		z.VendorID = cloudlicenses.VendorID(zb0003)
+		z.VendorID = core.VendorID(zb0003)
 	}
 	o = bts
 	return
@@ -4186,7 +4186,7 @@ func (z *ListCustomers) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "VendorID")
 			return
 		}
-		z.VendorID = cloudlicenses.VendorID(zb0002)
+		z.VendorID = core.VendorID(zb0002)
 	}
 	z.CRMAccount, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -4200,7 +4200,7 @@ func (z *ListCustomers) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "TenantID")
 			return
 		}
-		z.TenantID = cloudlicenses.TenantID(zb0003)
+		z.TenantID = core.TenantID(zb0003)
 	}
 	z.Name, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -4259,7 +4259,7 @@ func (z *ListLicenses) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "VendorID")
 				return
 			}
-			z.VendorID = cloudlicenses.VendorID(zb0002)
+			z.VendorID = core.VendorID(zb0002)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -4271,7 +4271,7 @@ func (z *ListLicenses) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "TenantID")
 				return
 			}
-			z.TenantID = cloudlicenses.TenantID(zb0003)
+			z.TenantID = core.TenantID(zb0003)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -4283,7 +4283,7 @@ func (z *ListLicenses) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Status")
 				return
 			}
-			z.Status = cloudlicenses.LicenseStatus(zb0004)
+			z.Status = core.LicenseStatus(zb0004)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -4295,7 +4295,7 @@ func (z *ListLicenses) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "ProductID")
 				return
 			}
-			z.ProductID = cloudlicenses.ProductID(zb0005)
+			z.ProductID = core.ProductID(zb0005)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -4381,7 +4381,7 @@ func (z *ListLinks) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "TenantID")
 			return
 		}
-		z.TenantID = cloudlicenses.TenantID(zb0002)
+		z.TenantID = core.TenantID(zb0002)
 	}
 	z.Cursor, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -4400,7 +4400,7 @@ func (z *ListLinks) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "VendorID")
 			return
 		}
-		z.VendorID = cloudlicenses.VendorID(zb0003)
+		z.VendorID = core.VendorID(zb0003)
 	}
 	o = bts
 	return
@@ -4446,7 +4446,7 @@ func (z *ListUnsettled) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Cursor")
 			return
 		}
-		z.Cursor = cloudlicenses.TenantID(zb0002)
+		z.Cursor = core.TenantID(zb0002)
 	}
 	o = bts
 	return
@@ -4488,7 +4488,7 @@ func (z *ListVendorEvents) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "VendorID")
 			return
 		}
-		z.VendorID = cloudlicenses.VendorID(zb0002)
+		z.VendorID = core.VendorID(zb0002)
 	}
 	z.After, bts, err = msgp.ReadUint64Bytes(bts)
 	if err != nil {
@@ -4744,7 +4744,7 @@ func (z *MoveTenant) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ID")
 			return
 		}
-		z.ID = cloudlicenses.TenantID(zb0002)
+		z.ID = core.TenantID(zb0002)
 	}
 	z.To, bts, err = msgp.ReadUint32Bytes(bts)
 	if err != nil {
@@ -5004,7 +5004,7 @@ func (z *PendingRegistrations) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	var zb0003 uint32
 	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -5219,7 +5219,7 @@ func (z *Placement) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	z.Revision, bts, err = msgp.ReadUint64Bytes(bts)
 	if err != nil {
@@ -5345,7 +5345,7 @@ func (z *PlanHistory) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ID")
 			return
 		}
-		z.ID = cloudlicenses.TenantID(zb0002)
+		z.ID = core.TenantID(zb0002)
 	}
 	var zb0003 uint32
 	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -5380,7 +5380,7 @@ func (z *PlanHistory) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Plans", za0001, "Plan")
 				return
 			}
-			z.Plans[za0001].Plan = cloudlicenses.Plan(zb0005)
+			z.Plans[za0001].Plan = core.Plan(zb0005)
 		}
 		z.Plans[za0001].FromMillis, bts, err = msgp.ReadInt64Bytes(bts)
 		if err != nil {
@@ -5444,7 +5444,7 @@ func (z *PlanPage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	var zb0003 uint32
 	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -5516,7 +5516,7 @@ func (z *PlanSpan) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Plan")
 			return
 		}
-		z.Plan = cloudlicenses.Plan(zb0002)
+		z.Plan = core.Plan(zb0002)
 	}
 	z.FromMillis, bts, err = msgp.ReadInt64Bytes(bts)
 	if err != nil {
@@ -5619,7 +5619,7 @@ func (z *ProvisionLicense) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "VendorID")
 			return
 		}
-		z.VendorID = cloudlicenses.VendorID(zb0002)
+		z.VendorID = core.VendorID(zb0002)
 	}
 	{
 		var zb0003 string
@@ -5628,7 +5628,7 @@ func (z *ProvisionLicense) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ID")
 			return
 		}
-		z.ID = cloudlicenses.LicenseID(zb0003)
+		z.ID = core.LicenseID(zb0003)
 	}
 	z.CRMAccount, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -5755,7 +5755,7 @@ func (z *PutVendor) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ID")
 			return
 		}
-		z.ID = cloudlicenses.VendorID(zb0002)
+		z.ID = core.VendorID(zb0002)
 	}
 	z.Name, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -5831,7 +5831,7 @@ func (z *Register) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ID")
 			return
 		}
-		z.ID = cloudlicenses.TenantID(zb0002)
+		z.ID = core.TenantID(zb0002)
 	}
 	z.Company, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -5939,7 +5939,7 @@ func (z *Registration) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ID")
 			return
 		}
-		z.ID = cloudlicenses.TenantID(zb0002)
+		z.ID = core.TenantID(zb0002)
 	}
 	z.Company, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -6039,7 +6039,7 @@ func (z *RegistrationResult) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	z.Detail, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -6126,7 +6126,7 @@ func (z *ReserveLicenses) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "VendorID")
 			return
 		}
-		z.VendorID = cloudlicenses.VendorID(zb0002)
+		z.VendorID = core.VendorID(zb0002)
 	}
 	{
 		var zb0003 string
@@ -6135,7 +6135,7 @@ func (z *ReserveLicenses) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "TenantID")
 			return
 		}
-		z.TenantID = cloudlicenses.TenantID(zb0003)
+		z.TenantID = core.TenantID(zb0003)
 	}
 	z.Year, bts, err = msgp.ReadInt64Bytes(bts)
 	if err != nil {
@@ -6189,7 +6189,7 @@ func (z *Reserved) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	z.Detail, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -6367,7 +6367,7 @@ func (z *SetCustomer) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "VendorID")
 			return
 		}
-		z.VendorID = cloudlicenses.VendorID(zb0002)
+		z.VendorID = core.VendorID(zb0002)
 	}
 	z.CRMAccount, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -6423,7 +6423,7 @@ func (z *SetLicenseStatus) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "VendorID")
 			return
 		}
-		z.VendorID = cloudlicenses.VendorID(zb0002)
+		z.VendorID = core.VendorID(zb0002)
 	}
 	{
 		var zb0003 string
@@ -6432,7 +6432,7 @@ func (z *SetLicenseStatus) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ID")
 			return
 		}
-		z.ID = cloudlicenses.LicenseID(zb0003)
+		z.ID = core.LicenseID(zb0003)
 	}
 	{
 		var zb0004 string
@@ -6441,7 +6441,7 @@ func (z *SetLicenseStatus) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Status")
 			return
 		}
-		z.Status = cloudlicenses.LicenseStatus(zb0004)
+		z.Status = core.LicenseStatus(zb0004)
 	}
 	o = bts
 	return
@@ -6483,7 +6483,7 @@ func (z *SetTenantStatus) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ID")
 			return
 		}
-		z.ID = cloudlicenses.TenantID(zb0002)
+		z.ID = core.TenantID(zb0002)
 	}
 	{
 		var zb0003 string
@@ -6492,7 +6492,7 @@ func (z *SetTenantStatus) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Status")
 			return
 		}
-		z.Status = cloudlicenses.TenantStatus(zb0003)
+		z.Status = core.TenantStatus(zb0003)
 	}
 	z.AtMillis, bts, err = msgp.ReadInt64Bytes(bts)
 	if err != nil {
@@ -6543,7 +6543,7 @@ func (z *SetVendor) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "ID")
 				return
 			}
-			z.ID = cloudlicenses.VendorID(zb0002)
+			z.ID = core.VendorID(zb0002)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -6639,7 +6639,7 @@ func (z *SetVendorShare) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ID")
 			return
 		}
-		z.ID = cloudlicenses.VendorID(zb0002)
+		z.ID = core.VendorID(zb0002)
 	}
 	z.Rate, bts, err = msgp.ReadInt64Bytes(bts)
 	if err != nil {
@@ -6686,7 +6686,7 @@ func (z *SetVendorStatus) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ID")
 			return
 		}
-		z.ID = cloudlicenses.VendorID(zb0002)
+		z.ID = core.VendorID(zb0002)
 	}
 	{
 		var zb0003 string
@@ -6695,7 +6695,7 @@ func (z *SetVendorStatus) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Status")
 			return
 		}
-		z.Status = cloudlicenses.TenantStatus(zb0003)
+		z.Status = core.TenantStatus(zb0003)
 	}
 	z.AtMillis, bts, err = msgp.ReadInt64Bytes(bts)
 	if err != nil {
@@ -6803,7 +6803,7 @@ func (z *SigningKeyResult) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	z.Detail, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -6886,7 +6886,7 @@ func (z *StateHash) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	z.AppliedIndex, bts, err = msgp.ReadUint64Bytes(bts)
 	if err != nil {
@@ -7076,7 +7076,7 @@ func (z *Tenant) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "ID")
 				return
 			}
-			z.ID = cloudlicenses.TenantID(zb0002)
+			z.ID = core.TenantID(zb0002)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -7120,7 +7120,7 @@ func (z *Tenant) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Status")
 				return
 			}
-			z.Status = cloudlicenses.TenantStatus(zb0003)
+			z.Status = core.TenantStatus(zb0003)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -7227,7 +7227,7 @@ func (z *TenantAdmitted) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ID")
 			return
 		}
-		z.ID = cloudlicenses.TenantID(zb0002)
+		z.ID = core.TenantID(zb0002)
 	}
 	o = bts
 	return
@@ -7276,7 +7276,7 @@ func (z *TenantPage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	var zb0003 uint32
 	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -7347,7 +7347,7 @@ func (z *TenantRemoved) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ID")
 			return
 		}
-		z.ID = cloudlicenses.TenantID(zb0002)
+		z.ID = core.TenantID(zb0002)
 	}
 	o = bts
 	return
@@ -7393,7 +7393,7 @@ func (z *TenantResult) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	z.Detail, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -7445,7 +7445,7 @@ func (z *TenantSettled) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ID")
 			return
 		}
-		z.ID = cloudlicenses.TenantID(zb0002)
+		z.ID = core.TenantID(zb0002)
 	}
 	z.Revision, bts, err = msgp.ReadUint64Bytes(bts)
 	if err != nil {
@@ -7504,7 +7504,7 @@ func (z *TokenPage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	var zb0003 uint32
 	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -7581,7 +7581,7 @@ func (z *TokenResult) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	z.Detail, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -7639,7 +7639,7 @@ func (z *Unfinished) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	var zb0003 uint32
 	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -7721,7 +7721,7 @@ func (z *Unprovisioned) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	var zb0003 uint32
 	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -7824,7 +7824,7 @@ func (z *Unregister) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ID")
 			return
 		}
-		z.ID = cloudlicenses.TenantID(zb0002)
+		z.ID = core.TenantID(zb0002)
 	}
 	o = bts
 	return
@@ -7873,7 +7873,7 @@ func (z *Unsettled) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	var zb0003 uint32
 	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -7904,7 +7904,7 @@ func (z *Unsettled) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Next")
 			return
 		}
-		z.Next = cloudlicenses.TenantID(zb0004)
+		z.Next = core.TenantID(zb0004)
 	}
 	o = bts
 	return
@@ -8038,7 +8038,7 @@ func (z *Vendor) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "ID")
 				return
 			}
-			z.ID = cloudlicenses.VendorID(zb0002)
+			z.ID = core.VendorID(zb0002)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -8074,7 +8074,7 @@ func (z *Vendor) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Status")
 				return
 			}
-			z.Status = cloudlicenses.TenantStatus(zb0003)
+			z.Status = core.TenantStatus(zb0003)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -8238,7 +8238,7 @@ func (z *VendorEvent) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "VendorID")
 			return
 		}
-		z.VendorID = cloudlicenses.VendorID(zb0002)
+		z.VendorID = core.VendorID(zb0002)
 	}
 	{
 		var zb0003 string
@@ -8247,7 +8247,7 @@ func (z *VendorEvent) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Kind")
 			return
 		}
-		z.Kind = cloudlicenses.EventKind(zb0003)
+		z.Kind = core.EventKind(zb0003)
 	}
 	{
 		var zb0004 string
@@ -8256,7 +8256,7 @@ func (z *VendorEvent) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "TenantID")
 			return
 		}
-		z.TenantID = cloudlicenses.TenantID(zb0004)
+		z.TenantID = core.TenantID(zb0004)
 	}
 	z.CRMAccount, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -8270,7 +8270,7 @@ func (z *VendorEvent) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "LicenseID")
 			return
 		}
-		z.LicenseID = cloudlicenses.LicenseID(zb0005)
+		z.LicenseID = core.LicenseID(zb0005)
 	}
 	{
 		var zb0006 string
@@ -8279,7 +8279,7 @@ func (z *VendorEvent) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ProductID")
 			return
 		}
-		z.ProductID = cloudlicenses.ProductID(zb0006)
+		z.ProductID = core.ProductID(zb0006)
 	}
 	o = bts
 	return
@@ -8389,7 +8389,7 @@ func (z *VendorHosts) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	var zb0003 uint32
 	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -8429,7 +8429,7 @@ func (z *VendorHosts) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Items", za0001, "VendorID")
 				return
 			}
-			z.Items[za0001].VendorID = cloudlicenses.VendorID(zb0005)
+			z.Items[za0001].VendorID = core.VendorID(zb0005)
 		}
 	}
 	o = bts
@@ -8510,7 +8510,7 @@ func (z *VendorPage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	var zb0003 uint32
 	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -8587,7 +8587,7 @@ func (z *VendorResult) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	z.Detail, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -8704,7 +8704,7 @@ func (z *VendorTold) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "VendorID")
 			return
 		}
-		z.VendorID = cloudlicenses.VendorID(zb0002)
+		z.VendorID = core.VendorID(zb0002)
 	}
 	z.UpTo, bts, err = msgp.ReadUint64Bytes(bts)
 	if err != nil {
@@ -8750,7 +8750,7 @@ func (z *VerifyVendorHost) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ID")
 			return
 		}
-		z.ID = cloudlicenses.VendorID(zb0002)
+		z.ID = core.VendorID(zb0002)
 	}
 	z.Host, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -8801,7 +8801,7 @@ func (z *WhiteLabel) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "VendorID")
 			return
 		}
-		z.VendorID = cloudlicenses.VendorID(zb0002)
+		z.VendorID = core.VendorID(zb0002)
 	}
 	o = bts
 	return

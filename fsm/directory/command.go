@@ -1,8 +1,8 @@
 package directory
 
 import (
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // Command identifies a command of the directory by its number, and ties it to its payload and
@@ -98,11 +98,11 @@ type Group struct {
 //
 //msgp:vartuple Vendor
 type Vendor struct {
-	ID             cloudlicenses.VendorID
+	ID             core.VendorID
 	Name           string
 	LicensePrefix  string // "vector" of lic-vector-mercedes-2025-001: 1–30 of a–z and 0–9
 	Region         string
-	Status         cloudlicenses.TenantStatus
+	Status         core.TenantStatus
 	Group          uint32
 	Epoch          uint32 // incremented by every move
 	CreatedMillis  int64
@@ -166,7 +166,7 @@ func (v *Vendor) Account() Tenant {
 //
 //msgp:tuple PutVendor
 type PutVendor struct {
-	ID            cloudlicenses.VendorID
+	ID            core.VendorID
 	Name          string
 	LicensePrefix string
 	Region        string // empty if the vendor exists: unchanged
@@ -178,7 +178,7 @@ type PutVendor struct {
 //
 //msgp:tuple SetVendorShare
 type SetVendorShare struct {
-	ID   cloudlicenses.VendorID
+	ID   core.VendorID
 	Rate int64
 }
 
@@ -186,8 +186,8 @@ type SetVendorShare struct {
 //
 //msgp:tuple SetVendorStatus
 type SetVendorStatus struct {
-	ID       cloudlicenses.VendorID
-	Status   cloudlicenses.TenantStatus
+	ID       core.VendorID
+	Status   core.TenantStatus
 	AtMillis int64
 }
 
@@ -210,7 +210,7 @@ const (
 //
 //msgp:vartuple SetVendor
 type SetVendor struct {
-	ID       cloudlicenses.VendorID
+	ID       core.VendorID
 	Set      VendorMember
 	Name     string
 	Settings VendorSettings // HostVerified is ignored
@@ -223,7 +223,7 @@ type SetVendor struct {
 //
 //msgp:tuple VerifyVendorHost
 type VerifyVendorHost struct {
-	ID   cloudlicenses.VendorID
+	ID   core.VendorID
 	Host string
 }
 
@@ -231,12 +231,12 @@ type VerifyVendorHost struct {
 //
 //msgp:vartuple Tenant
 type Tenant struct {
-	ID             cloudlicenses.TenantID
+	ID             core.TenantID
 	CustomerID     string // CUST-00001, from the platform's own sequence
 	Company        string
 	Region         string
 	Plan           string
-	Status         cloudlicenses.TenantStatus
+	Status         core.TenantStatus
 	Group          uint32
 	Epoch          uint32 // incremented by every attempt to move it
 	CreatedMillis  int64
@@ -251,7 +251,7 @@ type Tenant struct {
 //
 //msgp:tuple CreateTenant
 type CreateTenant struct {
-	ID       cloudlicenses.TenantID
+	ID       core.TenantID
 	Company  string
 	Region   string
 	Plan     string
@@ -262,8 +262,8 @@ type CreateTenant struct {
 //
 //msgp:tuple SetTenantStatus
 type SetTenantStatus struct {
-	ID       cloudlicenses.TenantID
-	Status   cloudlicenses.TenantStatus
+	ID       core.TenantID
+	Status   core.TenantStatus
 	AtMillis int64
 }
 
@@ -273,8 +273,8 @@ type SetTenantStatus struct {
 //msgp:tuple ReserveLicenses
 type ReserveLicenses struct {
 	Intent   string // the request's own id
-	VendorID cloudlicenses.VendorID
-	TenantID cloudlicenses.TenantID
+	VendorID core.VendorID
+	TenantID core.TenantID
 	Year     int64
 	Count    int64
 }
@@ -285,31 +285,31 @@ type ReserveLicenses struct {
 //
 //msgp:tuple Ack
 type Ack struct {
-	Code   cloudlicenses.Code
+	Code   core.Code
 	Detail string
 }
 
 // Refusal implements fsm.Result.
-func (r *Ack) Refusal() (cloudlicenses.Code, string) { return r.Code, r.Detail }
+func (r *Ack) Refusal() (core.Code, string) { return r.Code, r.Detail }
 
 // TenantResult is a tenant, or the reason for a refusal.
 //
 //msgp:tuple TenantResult
 type TenantResult struct {
-	Code   cloudlicenses.Code
+	Code   core.Code
 	Detail string
 	Tenant Tenant
 }
 
 // Refusal implements fsm.Result.
-func (r *TenantResult) Refusal() (cloudlicenses.Code, string) { return r.Code, r.Detail }
+func (r *TenantResult) Refusal() (core.Code, string) { return r.Code, r.Detail }
 
 // Reserved stands for the license ids First … First+Count-1 with Prefix, each number with at
 // least three digits.
 //
 //msgp:tuple Reserved
 type Reserved struct {
-	Code   cloudlicenses.Code
+	Code   core.Code
 	Detail string
 	Prefix string // "lic-vector-mercedes-2025-"
 	First  int64
@@ -317,20 +317,20 @@ type Reserved struct {
 }
 
 // Refusal implements fsm.Result.
-func (r *Reserved) Refusal() (cloudlicenses.Code, string) { return r.Code, r.Detail }
+func (r *Reserved) Refusal() (core.Code, string) { return r.Code, r.Detail }
 
 // GetTenant queries one tenant, or a vendor's account by its name.
 //
 //msgp:tuple GetTenant
 type GetTenant struct {
-	ID cloudlicenses.TenantID
+	ID core.TenantID
 }
 
 // GetVendor queries one vendor.
 //
 //msgp:tuple GetVendor
 type GetVendor struct {
-	ID cloudlicenses.VendorID
+	ID core.VendorID
 }
 
 // List queries a page of items after Cursor, ordered by id.
@@ -345,7 +345,7 @@ type List struct {
 //
 //msgp:tuple ClusterResult
 type ClusterResult struct {
-	Code cloudlicenses.Code
+	Code core.Code
 	Init Init
 }
 
@@ -353,27 +353,27 @@ type ClusterResult struct {
 //
 //msgp:tuple VendorResult
 type VendorResult struct {
-	Code   cloudlicenses.Code
+	Code   core.Code
 	Detail string
 	Vendor Vendor
 }
 
 // Refusal implements fsm.Result.
-func (r *VendorResult) Refusal() (cloudlicenses.Code, string) { return r.Code, r.Detail }
+func (r *VendorResult) Refusal() (core.Code, string) { return r.Code, r.Detail }
 
 // WhiteLabel is a verified white-label host.
 //
 //msgp:tuple WhiteLabel
 type WhiteLabel struct {
 	Host     string
-	VendorID cloudlicenses.VendorID
+	VendorID core.VendorID
 }
 
 // VendorHosts lists all verified white-label hosts, ordered by vendor.
 //
 //msgp:tuple VendorHosts
 type VendorHosts struct {
-	Code  cloudlicenses.Code
+	Code  core.Code
 	Items []WhiteLabel
 }
 
@@ -381,7 +381,7 @@ type VendorHosts struct {
 //
 //msgp:tuple TenantPage
 type TenantPage struct {
-	Code  cloudlicenses.Code
+	Code  core.Code
 	Items []Tenant
 	Next  string
 }
@@ -390,7 +390,7 @@ type TenantPage struct {
 //
 //msgp:tuple VendorPage
 type VendorPage struct {
-	Code  cloudlicenses.Code
+	Code  core.Code
 	Items []Vendor
 	Next  string
 }
@@ -400,7 +400,7 @@ type VendorPage struct {
 //
 //msgp:tuple StateHash
 type StateHash struct {
-	Code         cloudlicenses.Code
+	Code         core.Code
 	AppliedIndex uint64
 	Hash         [32]byte
 }

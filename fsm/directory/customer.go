@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() {
@@ -16,17 +16,17 @@ func init() {
 
 // customerTable holds the vendors' customers and the links between tenants and vendors.
 type customerTable struct {
-	byVendor map[cloudlicenses.VendorID][]*Customer // each ordered by CRM account
-	order    []*Customer                            // ordered by vendor, then CRM account
-	byTenant map[cloudlicenses.TenantID][]*Link     // each ordered by vendor
-	links    []*Link                                // ordered by tenant, then vendor
-	untold   []*Link                                // those not Told, in the same order
+	byVendor map[core.VendorID][]*Customer // each ordered by CRM account
+	order    []*Customer                   // ordered by vendor, then CRM account
+	byTenant map[core.TenantID][]*Link     // each ordered by vendor
+	links    []*Link                       // ordered by tenant, then vendor
+	untold   []*Link                       // those not Told, in the same order
 }
 
 func newCustomerTable() customerTable {
 	return customerTable{
-		byVendor: map[cloudlicenses.VendorID][]*Customer{},
-		byTenant: map[cloudlicenses.TenantID][]*Link{},
+		byVendor: map[core.VendorID][]*Customer{},
+		byTenant: map[core.TenantID][]*Link{},
 	}
 }
 
@@ -38,7 +38,7 @@ func (l *Link) compare(other *Link) int {
 	return cmp.Or(cmp.Compare(l.TenantID, other.TenantID), cmp.Compare(l.VendorID, other.VendorID))
 }
 
-func (t *customerTable) find(vendor cloudlicenses.VendorID, account string) *Customer {
+func (t *customerTable) find(vendor core.VendorID, account string) *Customer {
 	of := t.byVendor[vendor]
 	at, found := slices.BinarySearchFunc(of, account, func(c *Customer, account string) int { return cmp.Compare(c.CRMAccount, account) })
 	if !found {
@@ -48,17 +48,17 @@ func (t *customerTable) find(vendor cloudlicenses.VendorID, account string) *Cus
 }
 
 // customer returns the vendor's customer of a CRM account, in whatever form its id is stored.
-func (s *state) customer(vendor cloudlicenses.VendorID, account string) *Customer {
+func (s *state) customer(vendor core.VendorID, account string) *Customer {
 	c := s.customers.find(vendor, account)
-	if other := cloudlicenses.OtherCRMForm(account); c == nil && other != "" && s.out.Format() >= 2 {
+	if other := core.OtherCRMForm(account); c == nil && other != "" && s.out.Format() >= 2 {
 		c = s.customers.find(vendor, other)
 	}
 	return c
 }
 
-func (t *customerTable) link(tenant cloudlicenses.TenantID, vendor cloudlicenses.VendorID) *Link {
+func (t *customerTable) link(tenant core.TenantID, vendor core.VendorID) *Link {
 	of := t.byTenant[tenant]
-	at, found := slices.BinarySearchFunc(of, vendor, func(l *Link, vendor cloudlicenses.VendorID) int { return cmp.Compare(l.VendorID, vendor) })
+	at, found := slices.BinarySearchFunc(of, vendor, func(l *Link, vendor core.VendorID) int { return cmp.Compare(l.VendorID, vendor) })
 	if !found {
 		return nil
 	}
@@ -103,14 +103,14 @@ func keyLink(l *Link) []byte {
 
 // admitCustomer adds a customer if it is new, and links it if its tenant is active. The caller
 // has checked that the CRM account does not belong to another tenant.
-func (s *state) admitCustomer(vendor cloudlicenses.VendorID, account, company string, tenant cloudlicenses.TenantID) *Customer {
+func (s *state) admitCustomer(vendor core.VendorID, account, company string, tenant core.TenantID) *Customer {
 	c := s.customers.find(vendor, account)
 	if c == nil {
 		c = &Customer{VendorID: vendor, CRMAccount: account, TenantID: tenant, Company: company}
 		s.customers.add(c)
 	}
 	s.put(keyCustomer(c), c)
-	if t := s.tenants[tenant]; c.LinkedMillis == 0 && t != nil && t.Status == cloudlicenses.TenantActive {
+	if t := s.tenants[tenant]; c.LinkedMillis == 0 && t != nil && t.Status == core.TenantActive {
 		s.meet(c)
 	}
 	return c
@@ -119,7 +119,7 @@ func (s *state) admitCustomer(vendor cloudlicenses.VendorID, account, company st
 // linkCustomer links a customer with its tenant, which must exist.
 func (s *state) linkCustomer(c *Customer) {
 	c.LinkedMillis = s.meta.ClockMillis
-	s.tellVendor(VendorEvent{VendorID: c.VendorID, Kind: cloudlicenses.EventCustomerLinked, TenantID: c.TenantID, CRMAccount: c.CRMAccount})
+	s.tellVendor(VendorEvent{VendorID: c.VendorID, Kind: core.EventCustomerLinked, TenantID: c.TenantID, CRMAccount: c.CRMAccount})
 	if s.customers.link(c.TenantID, c.VendorID) == nil {
 		l := &Link{TenantID: c.TenantID, VendorID: c.VendorID, LinkedMillis: s.meta.ClockMillis}
 		s.customers.addLink(l)
@@ -130,7 +130,7 @@ func (s *state) linkCustomer(c *Customer) {
 
 // releaseCustomer removes a customer that is not linked and has no license left that is
 // waiting for it: a mistyped tenant id must not block a CRM account forever.
-func (s *state) releaseCustomer(vendor cloudlicenses.VendorID, account string) {
+func (s *state) releaseCustomer(vendor core.VendorID, account string) {
 	c := s.customers.find(vendor, account)
 	if c == nil || c.LinkedMillis != 0 {
 		return
@@ -147,7 +147,7 @@ func (s *state) releaseCustomer(vendor cloudlicenses.VendorID, account string) {
 
 // partCustomers removes the customers and links of a tenant that is being removed, so that
 // their CRM accounts can be used for another tenant.
-func (s *state) partCustomers(id cloudlicenses.TenantID) {
+func (s *state) partCustomers(id core.TenantID) {
 	for _, l := range slices.Clone(s.customers.byTenant[id]) {
 		for _, c := range slices.Clone(s.customers.byVendor[l.VendorID]) {
 			if c.TenantID == id {
@@ -161,7 +161,7 @@ func (s *state) partCustomers(id cloudlicenses.TenantID) {
 }
 
 // blocked reports whether a tenant has blocked a vendor.
-func (s *state) blocked(tenant cloudlicenses.TenantID, vendor cloudlicenses.VendorID) bool {
+func (s *state) blocked(tenant core.TenantID, vendor core.VendorID) bool {
 	l := s.customers.link(tenant, vendor)
 	return l != nil && l.BlockedMillis != 0
 }
@@ -187,10 +187,10 @@ func (s *state) found(c *Customer) FoundCustomer {
 func (s *state) setCustomer(p *SetCustomer) *CustomerResult {
 	c := s.customer(p.VendorID, p.CRMAccount)
 	if c == nil || c.LinkedMillis == 0 {
-		return &CustomerResult{Code: cloudlicenses.NotFound, Detail: cloudlicenses.WhyCustomerMissing.Text()}
+		return &CustomerResult{Code: core.NotFound, Detail: core.WhyCustomerMissing.Text()}
 	}
 	if p.AutoProvision > SwitchOff {
-		return &CustomerResult{Code: cloudlicenses.InvalidField, Detail: cloudlicenses.WhyNotOneOf.In("auto_provision", true, false, "null")}
+		return &CustomerResult{Code: core.InvalidField, Detail: core.WhyNotOneOf.In("auto_provision", true, false, "null")}
 	}
 	if c.AutoProvision != p.AutoProvision {
 		c.AutoProvision = p.AutoProvision
@@ -203,7 +203,7 @@ func (s *state) setCustomer(p *SetCustomer) *CustomerResult {
 func (s *state) blockVendor(p *BlockVendor) *LinkResult {
 	l := s.customers.link(p.TenantID, p.VendorID)
 	if l == nil {
-		return &LinkResult{Code: cloudlicenses.NotFound, Detail: cloudlicenses.WhyLinkMissing.Text()}
+		return &LinkResult{Code: core.NotFound, Detail: core.WhyLinkMissing.Text()}
 	}
 	if (l.BlockedMillis != 0) != p.Blocked {
 		if l.BlockedMillis = 0; p.Blocked {
@@ -216,7 +216,7 @@ func (s *state) blockVendor(p *BlockVendor) *LinkResult {
 		}
 	}
 	if p.Blocked && p.EndLicenses && !s.revokeAll(s.licenses.of(p.TenantID, p.VendorID)) {
-		return &LinkResult{Code: cloudlicenses.Overloaded, Detail: cloudlicenses.WhyLicensesEnd.Text(), Link: s.linked(l)}
+		return &LinkResult{Code: core.Overloaded, Detail: core.WhyLicensesEnd.Text(), Link: s.linked(l)}
 	}
 	return &LinkResult{Link: s.linked(l)}
 }
@@ -226,21 +226,21 @@ func (s *state) blockVendor(p *BlockVendor) *LinkResult {
 // nothing new, and would otherwise flood the vendor's endpoints until they are disabled.
 func (s *state) tellBlocked(l *Link) {
 	now := s.meta.ClockMillis
-	if l.NotifiedMillis != 0 && now < l.NotifiedMillis+cloudlicenses.BlockedEventPause.Milliseconds() {
+	if l.NotifiedMillis != 0 && now < l.NotifiedMillis+core.BlockedEventPause.Milliseconds() {
 		return
 	}
 	l.NotifiedMillis = now
 	s.dropVendorEvent(l.VendorID, func(e *VendorEvent) bool {
-		return e.Kind == cloudlicenses.EventCustomerBlocked && e.TenantID == l.TenantID
+		return e.Kind == core.EventCustomerBlocked && e.TenantID == l.TenantID
 	})
-	s.tellVendor(VendorEvent{VendorID: l.VendorID, Kind: cloudlicenses.EventCustomerBlocked, TenantID: l.TenantID})
+	s.tellVendor(VendorEvent{VendorID: l.VendorID, Kind: core.EventCustomerBlocked, TenantID: l.TenantID})
 }
 
 // linkTold ends a link's saga. Repeating it changes nothing.
 func (s *state) linkTold(p *LinkTold) *Ack {
 	l := s.customers.link(p.TenantID, p.VendorID)
 	if l == nil {
-		return &Ack{Code: cloudlicenses.NotFound, Detail: cloudlicenses.WhyLinkMissing.Text()}
+		return &Ack{Code: core.NotFound, Detail: core.WhyLinkMissing.Text()}
 	}
 	if !l.Told {
 		s.customers.untold = removeBy(s.customers.untold, l, (*Link).compare)

@@ -5,7 +5,7 @@ import (
 	"encoding/binary"
 	"slices"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() {
@@ -17,12 +17,12 @@ func init() {
 // sequence. The directory decides what happens to a license, but the account, in a group of
 // its own, has the endpoints. docs/adr/0021 explains why events go through the account.
 type vendorEvents struct {
-	ofVendor map[cloudlicenses.VendorID][]*VendorEvent // each ordered by sequence
-	vendors  []cloudlicenses.VendorID                  // sorted: vendors that have events
+	ofVendor map[core.VendorID][]*VendorEvent // each ordered by sequence
+	vendors  []core.VendorID                  // sorted: vendors that have events
 }
 
 func newVendorEvents() vendorEvents {
-	return vendorEvents{ofVendor: map[cloudlicenses.VendorID][]*VendorEvent{}}
+	return vendorEvents{ofVendor: map[core.VendorID][]*VendorEvent{}}
 }
 
 func keyVendorEvent(sequence uint64) []byte {
@@ -47,7 +47,7 @@ func (e *vendorEvents) all() []*VendorEvent {
 }
 
 // after returns the position of a vendor's first event after a sequence.
-func (e *vendorEvents) after(id cloudlicenses.VendorID, sequence uint64) int {
+func (e *vendorEvents) after(id core.VendorID, sequence uint64) int {
 	at, found := slices.BinarySearchFunc(e.ofVendor[id], sequence, func(one *VendorEvent, s uint64) int { return cmp.Compare(one.Sequence, s) })
 	if found {
 		at++
@@ -56,7 +56,7 @@ func (e *vendorEvents) after(id cloudlicenses.VendorID, sequence uint64) int {
 }
 
 // keep replaces a vendor's events with those that are left.
-func (e *vendorEvents) keep(id cloudlicenses.VendorID, left []*VendorEvent) {
+func (e *vendorEvents) keep(id core.VendorID, left []*VendorEvent) {
 	if e.ofVendor[id] = left; len(left) > 0 {
 		return
 	}
@@ -67,7 +67,7 @@ func (e *vendorEvents) keep(id cloudlicenses.VendorID, left []*VendorEvent) {
 }
 
 // dropVendorEvents removes a vendor's oldest events.
-func (s *state) dropVendorEvents(id cloudlicenses.VendorID, count int) {
+func (s *state) dropVendorEvents(id core.VendorID, count int) {
 	gone := s.events.ofVendor[id][:count]
 	for _, one := range gone {
 		s.out.Delete(keyVendorEvent(one.Sequence))
@@ -77,7 +77,7 @@ func (s *state) dropVendorEvents(id cloudlicenses.VendorID, count int) {
 }
 
 // dropVendorEvent removes the first of a vendor's events that matches, if any.
-func (s *state) dropVendorEvent(id cloudlicenses.VendorID, meant func(*VendorEvent) bool) {
+func (s *state) dropVendorEvent(id core.VendorID, meant func(*VendorEvent) bool) {
 	waiting := s.events.ofVendor[id]
 	if at := slices.IndexFunc(waiting, meant); at >= 0 {
 		s.out.Delete(keyVendorEvent(waiting[at].Sequence))
@@ -91,8 +91,8 @@ func (s *state) tellVendor(e VendorEvent) {
 	if s.vendors[e.VendorID] == nil {
 		return
 	}
-	if waiting := len(s.events.ofVendor[e.VendorID]); waiting >= cloudlicenses.MaxVendorEvents {
-		s.dropVendorEvents(e.VendorID, waiting-cloudlicenses.MaxVendorEvents+1)
+	if waiting := len(s.events.ofVendor[e.VendorID]); waiting >= core.MaxVendorEvents {
+		s.dropVendorEvents(e.VendorID, waiting-core.MaxVendorEvents+1)
 	}
 	s.meta.VendorEvents++
 	e.Sequence, e.AtMillis = s.meta.VendorEvents, s.meta.ClockMillis
@@ -101,7 +101,7 @@ func (s *state) tellVendor(e VendorEvent) {
 }
 
 // licenseEvent queues an event about a license for its vendor.
-func (s *state) licenseEvent(kind cloudlicenses.EventKind, l *License) {
+func (s *state) licenseEvent(kind core.EventKind, l *License) {
 	s.tellVendor(VendorEvent{
 		VendorID: l.VendorID, Kind: kind, TenantID: l.TenantID, CRMAccount: l.Account(), LicenseID: l.ID, ProductID: l.ProductID,
 	})
@@ -120,7 +120,7 @@ func (s *state) vendorEventPage(q *ListVendorEvents) *VendorEvents {
 	page, size := &VendorEvents{}, pageSize(q.Limit)
 	from, _ := slices.BinarySearch(s.events.vendors, q.VendorID)
 	for _, id := range s.events.vendors[from:] {
-		if v := s.vendors[id]; v == nil || v.Status != cloudlicenses.TenantActive {
+		if v := s.vendors[id]; v == nil || v.Status != core.TenantActive {
 			continue
 		}
 		events := s.events.ofVendor[id]

@@ -1,7 +1,7 @@
 package directory
 
 import (
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // The commands and queries about events for vendors; numbers 76–79 are reserved for them.
@@ -19,19 +19,19 @@ var (
 type VendorEvent struct {
 	Sequence   uint64 // one sequence for the whole cluster
 	AtMillis   int64
-	VendorID   cloudlicenses.VendorID
-	Kind       cloudlicenses.EventKind
-	TenantID   cloudlicenses.TenantID
-	CRMAccount string                  // empty: not about a single customer
-	LicenseID  cloudlicenses.LicenseID // empty: not about a license
-	ProductID  cloudlicenses.ProductID
+	VendorID   core.VendorID
+	Kind       core.EventKind
+	TenantID   core.TenantID
+	CRMAccount string         // empty: not about a single customer
+	LicenseID  core.LicenseID // empty: not about a license
+	ProductID  core.ProductID
 }
 
 // VendorTold reports that a vendor's account has received the events up to a sequence.
 //
 //msgp:tuple VendorTold
 type VendorTold struct {
-	VendorID cloudlicenses.VendorID
+	VendorID core.VendorID
 	UpTo     uint64
 }
 
@@ -41,7 +41,7 @@ type VendorTold struct {
 //
 //msgp:tuple ListVendorEvents
 type ListVendorEvents struct {
-	VendorID cloudlicenses.VendorID
+	VendorID core.VendorID
 	After    uint64 // sequence
 	Limit    int64
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/cockroachdb/datadriven"
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // TestVendorEvents checks that events about a vendor's licenses and customers wait for its
@@ -18,8 +18,8 @@ func TestVendorEvents(t *testing.T) {
 	s := newState(discard{})
 	s.advance(1000)
 	peopled(s)
-	s.vendors["vector-de"].Status = cloudlicenses.TenantActive
-	waiting := func(vendor cloudlicenses.VendorID) (kinds []cloudlicenses.EventKind) {
+	s.vendors["vector-de"].Status = core.TenantActive
+	waiting := func(vendor core.VendorID) (kinds []core.EventKind) {
 		for _, e := range s.events.all() {
 			if e.VendorID == vendor {
 				kinds = append(kinds, e.Kind)
@@ -37,23 +37,23 @@ func TestVendorEvents(t *testing.T) {
 	before := len(waiting("vector-de"))
 	s.licenseSynced(&LicenseSynced{ID: l.ID, Revision: l.Revision})
 	s.licenseSynced(&LicenseSynced{ID: l.ID, Revision: l.Revision})
-	s.setLicenseStatus(&SetLicenseStatus{VendorID: "vector-de", ID: l.ID, Status: cloudlicenses.LicenseSuspended})
-	s.setLicenseStatus(&SetLicenseStatus{VendorID: "vector-de", ID: l.ID, Status: cloudlicenses.LicenseSuspended})
-	s.setLicenseStatus(&SetLicenseStatus{VendorID: "vector-de", ID: l.ID, Status: cloudlicenses.LicenseProvisioned})
+	s.setLicenseStatus(&SetLicenseStatus{VendorID: "vector-de", ID: l.ID, Status: core.LicenseSuspended})
+	s.setLicenseStatus(&SetLicenseStatus{VendorID: "vector-de", ID: l.ID, Status: core.LicenseSuspended})
+	s.setLicenseStatus(&SetLicenseStatus{VendorID: "vector-de", ID: l.ID, Status: core.LicenseProvisioned})
 	s.blockVendor(&BlockVendor{TenantID: l.TenantID, VendorID: "vector-de", Blocked: true})
 	s.blockVendor(&BlockVendor{TenantID: l.TenantID, VendorID: "vector-de", Blocked: true})
-	s.setLicenseStatus(&SetLicenseStatus{VendorID: "vector-de", ID: l.ID, Status: cloudlicenses.LicenseRevoked})
-	require.Equal(t, []cloudlicenses.EventKind{
-		cloudlicenses.EventLicenseAmended, cloudlicenses.EventLicenseSuspended, cloudlicenses.EventLicenseResumed,
-		cloudlicenses.EventCustomerBlocked, cloudlicenses.EventLicenseRevoked,
+	s.setLicenseStatus(&SetLicenseStatus{VendorID: "vector-de", ID: l.ID, Status: core.LicenseRevoked})
+	require.Equal(t, []core.EventKind{
+		core.EventLicenseAmended, core.EventLicenseSuspended, core.EventLicenseResumed,
+		core.EventCustomerBlocked, core.EventLicenseRevoked,
 	}, waiting("vector-de")[before:])
-	require.Contains(t, waiting("vector-de"), cloudlicenses.EventCustomerLinked)
+	require.Contains(t, waiting("vector-de"), core.EventCustomerLinked)
 	require.GreaterOrEqual(t, before, had)
 
 	// However often a vendor is blocked, one event waits, and at most one per hour is added.
 	blocked := func() (n int) {
 		for _, kind := range waiting("vector-de") {
-			if kind == cloudlicenses.EventCustomerBlocked {
+			if kind == core.EventCustomerBlocked {
 				n++
 			}
 		}
@@ -66,10 +66,10 @@ func TestVendorEvents(t *testing.T) {
 	}
 	link, last := s.customers.link(l.TenantID, "vector-de"), s.meta.VendorEvents
 	again()
-	s.advance(link.NotifiedMillis + cloudlicenses.BlockedEventPause.Milliseconds() - 1)
+	s.advance(link.NotifiedMillis + core.BlockedEventPause.Milliseconds() - 1)
 	again()
 	require.Equal(t, []uint64{1, last}, []uint64{uint64(blocked()), s.meta.VendorEvents}, "within an hour")
-	s.advance(link.NotifiedMillis + cloudlicenses.BlockedEventPause.Milliseconds())
+	s.advance(link.NotifiedMillis + core.BlockedEventPause.Milliseconds())
 	again()
 	require.Equal(t, []uint64{1, last + 1}, []uint64{uint64(blocked()), s.meta.VendorEvents}, "an hour later: in the place of the other")
 	all := s.events.all()
@@ -85,11 +85,11 @@ func TestVendorEvents(t *testing.T) {
 	require.Len(t, page.Items, 1)
 	require.Equal(t, first+2, page.Items[0].Sequence)
 
-	for range cloudlicenses.MaxVendorEvents + 3 {
-		s.licenseEvent(cloudlicenses.EventLicenseAmended, l)
+	for range core.MaxVendorEvents + 3 {
+		s.licenseEvent(core.EventLicenseAmended, l)
 	}
-	require.Len(t, s.events.all(), cloudlicenses.MaxVendorEvents, "the oldest are lost")
-	require.Equal(t, s.meta.VendorEvents, s.events.all()[cloudlicenses.MaxVendorEvents-1].Sequence)
+	require.Len(t, s.events.all(), core.MaxVendorEvents, "the oldest are lost")
+	require.Equal(t, s.meta.VendorEvents, s.events.all()[core.MaxVendorEvents-1].Sequence)
 	s.vendorTold(&VendorTold{VendorID: "vector-de", UpTo: s.meta.VendorEvents})
 	require.Empty(t, s.events.all())
 	require.Empty(t, s.events.ofVendor)
@@ -101,14 +101,14 @@ func TestVendorEvents(t *testing.T) {
 func TestVendorEventPages(t *testing.T) {
 	s := newState(discard{})
 	s.advance(1000)
-	for i, status := range []cloudlicenses.TenantStatus{
-		cloudlicenses.TenantActive, cloudlicenses.TenantSuspended, cloudlicenses.TenantActive, cloudlicenses.TenantPending, cloudlicenses.TenantActive,
+	for i, status := range []core.TenantStatus{
+		core.TenantActive, core.TenantSuspended, core.TenantActive, core.TenantPending, core.TenantActive,
 	} {
-		id := cloudlicenses.VendorID(fmt.Sprintf("v%d", i))
+		id := core.VendorID(fmt.Sprintf("v%d", i))
 		s.vendors[id] = &Vendor{ID: id, Status: status}
 	}
 	for i := range 35 {
-		s.tellVendor(VendorEvent{VendorID: cloudlicenses.VendorID(fmt.Sprintf("v%d", i%5)), Kind: cloudlicenses.EventCustomerBlocked, TenantID: "mercedes"})
+		s.tellVendor(VendorEvent{VendorID: core.VendorID(fmt.Sprintf("v%d", i%5)), Kind: core.EventCustomerBlocked, TenantID: "mercedes"})
 	}
 	for i, e := range s.events.all() {
 		require.EqualValues(t, i+1, e.Sequence, "by sequence, as on the disk")
@@ -142,7 +142,7 @@ func TestVendorEventPages(t *testing.T) {
 func TestOneEventAboutBeingBlockedWaits(t *testing.T) {
 	const hour = 3_600_000
 	s, _ := provisioned()
-	s.setVendorStatus(&SetVendorStatus{ID: "vector-de", Status: cloudlicenses.TenantActive})
+	s.setVendorStatus(&SetVendorStatus{ID: "vector-de", Status: core.TenantActive})
 	s.vendorTold(&VendorTold{VendorID: "vector-de", UpTo: 2})
 	for _, c := range []struct {
 		at, told int64
@@ -153,7 +153,7 @@ func TestOneEventAboutBeingBlockedWaits(t *testing.T) {
 			s.blockVendor(&BlockVendor{TenantID: "mercedes", VendorID: "vector-de", Blocked: blocked})
 		}
 		require.Equal(t, []VendorEvent{{
-			Sequence: c.sequence, AtMillis: midYear + c.told, VendorID: "vector-de", Kind: cloudlicenses.EventCustomerBlocked, TenantID: "mercedes",
+			Sequence: c.sequence, AtMillis: midYear + c.told, VendorID: "vector-de", Kind: core.EventCustomerBlocked, TenantID: "mercedes",
 		}}, s.vendorEventPage(&ListVendorEvents{}).Items)
 	}
 }
@@ -164,18 +164,18 @@ func TestEachTenantThatBlocksIsToldOf(t *testing.T) {
 	c := sampleGenerate()
 	c.TenantID = "bmw"
 	s.apply(OpLicenseGenerate.Op, c, &LicenseResult{})
-	for _, id := range []cloudlicenses.TenantID{"mercedes", "bmw", "bmw"} {
+	for _, id := range []core.TenantID{"mercedes", "bmw", "bmw"} {
 		s.stamp += millisPerDay
 		for _, blocked := range []bool{true, false} {
 			s.apply(OpVendorBlock.Op, &BlockVendor{TenantID: id, VendorID: "vector-de", Blocked: blocked}, &LinkResult{})
 		}
 	}
 	s.disturb(&datadriven.TestData{Cmd: "restart"})
-	var blockers []cloudlicenses.TenantID
+	var blockers []core.TenantID
 	for _, e := range s.m.state.events.all() {
-		if e.Kind == cloudlicenses.EventCustomerBlocked {
+		if e.Kind == core.EventCustomerBlocked {
 			blockers = append(blockers, e.TenantID)
 		}
 	}
-	require.Equal(t, []cloudlicenses.TenantID{"mercedes", "bmw"}, blockers)
+	require.Equal(t, []core.TenantID{"mercedes", "bmw"}, blockers)
 }

@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses/internal/frozen"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/frozen"
 )
 
 // TestFrozenLogs: logs of a released format lead to the results and states that they did in its release.

@@ -10,7 +10,7 @@ import (
 	"github.com/tinylib/msgp/msgp"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
-	"github.com/cloudlicenses/cloudlicenses/internal/machinefuzz"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/machinefuzz"
 )
 
 // TestSeededFuzz fuzzes the machine along generated logs.

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() {
@@ -18,7 +18,7 @@ func init() {
 	handle(OpLicenseFailed, (*state).licenseFailed)
 }
 
-func refuseLicense(code cloudlicenses.Code, detail string) *LicenseResult {
+func refuseLicense(code core.Code, detail string) *LicenseResult {
 	return &LicenseResult{Code: code, Detail: detail}
 }
 
@@ -27,11 +27,11 @@ func refuseLicense(code cloudlicenses.Code, detail string) *LicenseResult {
 func (s *state) checkGeneration(c *GenerateLicense) (settled *LicenseResult, provision bool) {
 	vendor := s.vendors[c.VendorID]
 	if vendor == nil {
-		return refuseLicense(cloudlicenses.NotFound, cloudlicenses.WhyVendorMissing.Text()), false
+		return refuseLicense(core.NotFound, core.WhyVendorMissing.Text()), false
 	}
 	if known := s.ofOpportunity(c); known != nil {
 		if known.RequestHash != c.RequestHash {
-			return &LicenseResult{Code: cloudlicenses.OpportunityConflict, Other: known.ID, Detail: cloudlicenses.WhyOpportunityUsed.Text()}, false
+			return &LicenseResult{Code: core.OpportunityConflict, Other: known.ID, Detail: core.WhyOpportunityUsed.Text()}, false
 		}
 		return s.licensed(known, true), false
 	}
@@ -44,8 +44,8 @@ func (s *state) checkGeneration(c *GenerateLicense) (settled *LicenseResult, pro
 		return refusal, false
 	}
 	provision = c.AutoProvision && s.provisionsAlone(vendor, customer)
-	if s.licenses.waiting[c.VendorID] >= cloudlicenses.MaxWaitingLicenses && !(provision && s.takesLicenses(c.TenantID, c.VendorID)) {
-		return refuseLicense(cloudlicenses.PlanLimitExceeded, cloudlicenses.WhyLicensesWait.Text(cloudlicenses.MaxWaitingLicenses)), false
+	if s.licenses.waiting[c.VendorID] >= core.MaxWaitingLicenses && !(provision && s.takesLicenses(c.TenantID, c.VendorID)) {
+		return refuseLicense(core.PlanLimitExceeded, core.WhyLicensesWait.Text(core.MaxWaitingLicenses)), false
 	}
 	return nil, provision
 }
@@ -74,7 +74,7 @@ func (s *state) generateLicense(c *GenerateLicense) *LicenseResult {
 func (s *state) ofOpportunity(c *GenerateLicense) *License {
 	key := opportunityKey{c.VendorID, c.ProductID, c.OpportunityID}
 	l := s.licenses.byOpportunity[key]
-	if key.opportunity = cloudlicenses.OtherCRMForm(key.opportunity); l == nil && key.opportunity != "" && s.out.Format() >= 2 {
+	if key.opportunity = core.OtherCRMForm(key.opportunity); l == nil && key.opportunity != "" && s.out.Format() >= 2 {
 		l = s.licenses.byOpportunity[key]
 	}
 	return l
@@ -84,26 +84,26 @@ func (s *state) ofOpportunity(c *GenerateLicense) *License {
 func (s *state) refuseGeneration(c *GenerateLicense, customer *Customer) *LicenseResult {
 	switch {
 	case !s.foreignID(c.OpportunityID):
-		return refuseLicense(cloudlicenses.InvalidField, cloudlicenses.WhyNotAForeignID.In("crm_opportunity_id"))
+		return refuseLicense(core.InvalidField, core.WhyNotAForeignID.In("crm_opportunity_id"))
 	case !s.foreignID(c.CRMAccount), strings.Contains(c.CRMAccount, "/"):
-		return refuseLicense(cloudlicenses.InvalidField, cloudlicenses.WhyNotAForeignID.In("customer/crm_account_id"))
-	case cloudlicenses.ValidateID(string(c.ProductID)) != nil:
-		return refuseLicense(cloudlicenses.InvalidField, cloudlicenses.WhyNotAnID.In("product/id"))
+		return refuseLicense(core.InvalidField, core.WhyNotAForeignID.In("customer/crm_account_id"))
+	case core.ValidateID(string(c.ProductID)) != nil:
+		return refuseLicense(core.InvalidField, core.WhyNotAnID.In("product/id"))
 	case s.tooLong(c.ProductName):
-		return refuseLicense(cloudlicenses.InvalidField, cloudlicenses.WhyTooLong.In("product/name"))
+		return refuseLicense(core.InvalidField, core.WhyTooLong.In("product/name"))
 	case s.tooLong(c.Company):
-		return refuseLicense(cloudlicenses.InvalidField, cloudlicenses.WhyTooLong.In("customer/name"))
+		return refuseLicense(core.InvalidField, core.WhyTooLong.In("customer/name"))
 	case c.TenantID == "":
-		return refuseLicense(cloudlicenses.InvalidField, cloudlicenses.WhyCustomerNotLinked.In("customer/tenant_id"))
+		return refuseLicense(core.InvalidField, core.WhyCustomerNotLinked.In("customer/tenant_id"))
 	case c.TenantID.Validate() != nil:
-		return refuseLicense(cloudlicenses.InvalidField, cloudlicenses.WhyNotATenantID.In("customer/tenant_id"))
+		return refuseLicense(core.InvalidField, core.WhyNotATenantID.In("customer/tenant_id"))
 	case customer != nil && customer.TenantID != c.TenantID:
-		return refuseLicense(cloudlicenses.AlreadyExists, cloudlicenses.WhyCRMAccountTaken.In("customer/crm_account_id", customer.TenantID))
+		return refuseLicense(core.AlreadyExists, core.WhyCRMAccountTaken.In("customer/crm_account_id", customer.TenantID))
 	}
 	if refusal := s.refuseTenantOf(c.TenantID, c.VendorID); refusal != nil {
 		return refusal
 	}
-	if code, detail := c.Terms.Check(s.out.Format()); code != cloudlicenses.OK {
+	if code, detail := c.Terms.Check(s.out.Format()); code != core.OK {
 		return refuseLicense(code, detail)
 	}
 	if other := s.licenses.inTheWay(c.TenantID, c.VendorID, c.ProductID, &c.Terms); other != nil {
@@ -113,26 +113,26 @@ func (s *state) refuseGeneration(c *GenerateLicense, customer *Customer) *Licens
 }
 
 func refuseOverlap(other *License) *LicenseResult {
-	return &LicenseResult{Code: cloudlicenses.AlreadyExists, Other: other.ID, Detail: cloudlicenses.WhyLicenseOverlaps.Text()}
+	return &LicenseResult{Code: core.AlreadyExists, Other: other.ID, Detail: core.WhyLicenseOverlaps.Text()}
 }
 
 // refuseTenantOf returns why a tenant does not accept a vendor's licenses, or nil. A tenant
 // that does not exist yet accepts everything.
-func (s *state) refuseTenantOf(id cloudlicenses.TenantID, vendor cloudlicenses.VendorID) *LicenseResult {
+func (s *state) refuseTenantOf(id core.TenantID, vendor core.VendorID) *LicenseResult {
 	if t := s.tenants[id]; t != nil && s.accepts(id, vendor) { // others learn nothing of it: their licenses wait
 		switch t.Status {
-		case cloudlicenses.TenantActive, cloudlicenses.TenantPending:
-		case cloudlicenses.TenantSuspended:
-			return refuseLicense(cloudlicenses.LicenseNotActive, cloudlicenses.WhyTenantSuspended.Text())
+		case core.TenantActive, core.TenantPending:
+		case core.TenantSuspended:
+			return refuseLicense(core.LicenseNotActive, core.WhyTenantSuspended.Text())
 		default:
-			return refuseLicense(cloudlicenses.LicenseNotActive, cloudlicenses.WhyTenantDeleting.Text())
+			return refuseLicense(core.LicenseNotActive, core.WhyTenantDeleting.Text())
 		}
 	}
 	if s.buried(id) {
-		return refuseLicense(cloudlicenses.LicenseNotActive, cloudlicenses.WhyTenantDeleted.Text())
+		return refuseLicense(core.LicenseNotActive, core.WhyTenantDeleted.Text())
 	}
 	if s.blocked(id, vendor) {
-		return refuseLicense(cloudlicenses.LicenseNotActive, cloudlicenses.WhyVendorBlocked.Text())
+		return refuseLicense(core.LicenseNotActive, core.WhyVendorBlocked.Text())
 	}
 	return nil
 }
@@ -145,13 +145,13 @@ func (s *state) newLicense(v *Vendor, c *GenerateLicense) *License {
 	s.setSequence(k, drawn)
 	s.put(k.key(), sequenceRecord{Drawn: drawn})
 	l := &License{
-		ID:       cloudlicenses.LicenseID(fmt.Sprintf("lic-%s-%s-%04d-%03d", v.LicensePrefix, c.TenantID, year, drawn)),
+		ID:       core.LicenseID(fmt.Sprintf("lic-%s-%s-%04d-%03d", v.LicensePrefix, c.TenantID, year, drawn)),
 		VendorID: v.ID, TenantID: c.TenantID, OpportunityID: c.OpportunityID, ProductID: c.ProductID, ProductName: c.ProductName,
 		CRMAccount: c.CRMAccount, Company: c.Company, RequestHash: c.RequestHash, Terms: c.Terms,
 		Prices: []Price{{
 			FromMillis: c.Terms.StartMillis, CommitFeeMinor: c.Terms.CommitFeeMinor, OverageFeeMinor: c.Terms.OverageFeeMinor, CommitQty: c.Terms.CommitQty,
 		}},
-		Status: cloudlicenses.LicenseGenerated, Fresh: true, Notice: c.Notice, NoticeKey: c.NoticeKey, CreatedMillis: s.meta.ClockMillis,
+		Status: core.LicenseGenerated, Fresh: true, Notice: c.Notice, NoticeKey: c.NoticeKey, CreatedMillis: s.meta.ClockMillis,
 	}
 	l.TermMonths, l.TermDays = term(c.Terms.StartMillis, c.Terms.EndMillis)
 	return l
@@ -211,22 +211,22 @@ func (s *state) want(l *License) {
 	l.Unfit = false
 	s.supersede(l, &l.Terms)
 	if s.takesLicenses(l.TenantID, l.VendorID) {
-		l.Status, l.Revision = cloudlicenses.LicenseGenerated, max(l.Revision, l.Refused+1)
+		l.Status, l.Revision = core.LicenseGenerated, max(l.Revision, l.Refused+1)
 		return
 	}
-	l.Status, l.Fresh = cloudlicenses.LicenseWaitingForTenant, false
+	l.Status, l.Fresh = core.LicenseWaitingForTenant, false
 }
 
 // takesLicenses reports whether a vendor's licenses can be provisioned to a tenant: it is active, and
 // has accepted the vendor.
-func (s *state) takesLicenses(id cloudlicenses.TenantID, vendor cloudlicenses.VendorID) bool {
+func (s *state) takesLicenses(id core.TenantID, vendor core.VendorID) bool {
 	t := s.tenants[id]
-	return t != nil && t.Status == cloudlicenses.TenantActive && s.accepts(id, vendor)
+	return t != nil && t.Status == core.TenantActive && s.accepts(id, vendor)
 }
 
 // tryUnfit retries the licenses that did not fit a tenant's plan, after the plan or the
 // tenant's status has changed.
-func (s *state) tryUnfit(id cloudlicenses.TenantID) {
+func (s *state) tryUnfit(id core.TenantID) {
 	for _, l := range s.licenses.byTenant[id] {
 		switch {
 		case l.over():
@@ -248,7 +248,7 @@ func (s *state) deliver(licenses []*License) {
 		if c := s.customers.find(l.VendorID, l.Account()); c != nil && c.LinkedMillis == 0 && c.TenantID == l.TenantID {
 			s.meet(c)
 		}
-		if l.Status == cloudlicenses.LicenseWaitingForTenant && s.takesLicenses(l.TenantID, l.VendorID) {
+		if l.Status == core.LicenseWaitingForTenant && s.takesLicenses(l.TenantID, l.VendorID) {
 			s.changeLicense(l, func() { s.want(l) })
 		}
 	}
@@ -260,11 +260,11 @@ func (s *state) provisionLicense(c *ProvisionLicense) *LicenseResult {
 	l := s.licenses.byID[c.ID]
 	switch {
 	case l == nil || l.VendorID != c.VendorID:
-		return refuseLicense(cloudlicenses.NotFound, cloudlicenses.WhyLicenseMissing.Text())
-	case l.Account() != c.CRMAccount && (s.out.Format() < 2 || !cloudlicenses.SameCRMID(l.Account(), c.CRMAccount)):
-		return refuseLicense(cloudlicenses.InvalidField, cloudlicenses.WhyOtherCustomer.In("customer/crm_account_id"))
-	case l.over() || l.Status == cloudlicenses.LicenseSuspended:
-		return refuseLicense(cloudlicenses.LicenseNotActive, cloudlicenses.WhyLicenseIs.Text(l.Status))
+		return refuseLicense(core.NotFound, core.WhyLicenseMissing.Text())
+	case l.Account() != c.CRMAccount && (s.out.Format() < 2 || !core.SameCRMID(l.Account(), c.CRMAccount)):
+		return refuseLicense(core.InvalidField, core.WhyOtherCustomer.In("customer/crm_account_id"))
+	case l.over() || l.Status == core.LicenseSuspended:
+		return refuseLicense(core.LicenseNotActive, core.WhyLicenseIs.Text(l.Status))
 	case l.Revision > 0 && (c.Notice == NoticeNowhere || l.Notice != NoticeNowhere || l.NoticeKey == c.NoticeKey ||
 		s.refuseTenantOf(l.TenantID, l.VendorID) != nil):
 		return s.licensed(l, true)
@@ -296,7 +296,7 @@ func (s *state) provisionLicense(c *ProvisionLicense) *LicenseResult {
 func (s *state) licenseSynced(c *LicenseSynced) *LicenseResult {
 	l := s.licenses.byID[c.ID]
 	if l == nil || c.Revision > l.Revision {
-		return refuseLicense(cloudlicenses.NotFound, cloudlicenses.WhyLicenseMissing.Text())
+		return refuseLicense(core.NotFound, core.WhyLicenseMissing.Text())
 	}
 	if c.Revision <= l.Synced {
 		return s.licensed(l, false)
@@ -305,13 +305,13 @@ func (s *state) licenseSynced(c *LicenseSynced) *LicenseResult {
 		l.Synced, l.Fresh = c.Revision, false
 		if b := l.Before; b != nil && b.Revision <= c.Revision {
 			l.Before = nil
-			s.licenseEvent(cloudlicenses.EventLicenseAmended, l)
+			s.licenseEvent(core.EventLicenseAmended, l)
 		}
 		if l.Before == nil {
 			l.Ended = nil
 		}
-		if l.ProvisionedMillis == 0 && l.Status != cloudlicenses.LicenseRevoked {
-			s.licenseEvent(cloudlicenses.EventLicenseProvisioned, l)
+		if l.ProvisionedMillis == 0 && l.Status != core.LicenseRevoked {
+			s.licenseEvent(core.EventLicenseProvisioned, l)
 			l.ProvisionedMillis = s.meta.ClockMillis
 			l.Notified = c.Notified
 			l.Notice = NoticeNowhere
@@ -319,8 +319,8 @@ func (s *state) licenseSynced(c *LicenseSynced) *LicenseResult {
 		if c.Revision == l.Revision && l.Notice != NoticeNowhere {
 			l.Notified, l.Notice = c.Notified, NoticeNowhere
 		}
-		if l.Status == cloudlicenses.LicenseGenerated {
-			l.Status = cloudlicenses.LicenseProvisioned
+		if l.Status == core.LicenseGenerated {
+			l.Status = core.LicenseProvisioned
 		}
 	})
 	return s.licensed(l, false)
@@ -343,7 +343,7 @@ func (s *state) licenseFailed(c *LicenseFailed) *Ack {
 		ended := *l
 		s.changeLicense(l, func() {
 			l.Refused, l.Revision, l.Before, l.Ended = l.Revision, 0, nil, nil
-			l.Unfit = c.Code == cloudlicenses.PlanLimitExceeded
+			l.Unfit = c.Code == core.PlanLimitExceeded
 		})
 		s.restoreRenewal(&ended)
 	}

@@ -1,8 +1,8 @@
 package directory
 
 import (
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // The commands about licenses, customers and links; numbers 30–49 are reserved for them.
@@ -61,11 +61,11 @@ const (
 //
 //msgp:tuple License
 type License struct {
-	ID            cloudlicenses.LicenseID
-	VendorID      cloudlicenses.VendorID
-	TenantID      cloudlicenses.TenantID
+	ID            core.LicenseID
+	VendorID      core.VendorID
+	TenantID      core.TenantID
 	OpportunityID string
-	ProductID     cloudlicenses.ProductID
+	ProductID     core.ProductID
 	ProductName   string
 	CRMAccount    string // empty: see Account
 	Company       string // the customer's name as given by the vendor
@@ -76,7 +76,7 @@ type License struct {
 	// both 0: open-ended.
 	TermMonths int64
 	TermDays   int64
-	Status     cloudlicenses.LicenseStatus
+	Status     core.LicenseStatus
 	Revision   uint64
 	Synced     uint64
 	// Fresh marks a license whose generation is not complete: if its group refuses it, the
@@ -97,7 +97,7 @@ type License struct {
 	Before *Amended
 	// Ended lists the licenses whose renewal was turned off by this one's generation or
 	// amendment, as long as the group may still refuse it.
-	Ended []cloudlicenses.LicenseID
+	Ended []core.LicenseID
 	// Unfit means that the group refused to provision the license because it does not fit the
 	// tenant's plan. It is retried when the plan or the tenant's status changes.
 	Unfit bool
@@ -120,7 +120,7 @@ type Amended struct {
 //
 //msgp:tuple EnterLicenses
 type EnterLicenses struct {
-	TenantID cloudlicenses.TenantID
+	TenantID core.TenantID
 	Company  string
 	Licenses []license.License
 	// RemovedMillis is when the tenant was removed, which ended its licenses; 0: it is there.
@@ -137,14 +137,14 @@ type EnterLicenses struct {
 //
 //msgp:tuple GenerateLicense
 type GenerateLicense struct {
-	VendorID      cloudlicenses.VendorID
+	VendorID      core.VendorID
 	OpportunityID string
-	ProductID     cloudlicenses.ProductID
+	ProductID     core.ProductID
 	ProductName   string
 	CRMAccount    string
 	Company       string
-	TenantID      cloudlicenses.TenantID // empty: the tenant that the CRM account belongs to
-	RequestHash   [32]byte               // over the decoded request
+	TenantID      core.TenantID // empty: the tenant that the CRM account belongs to
+	RequestHash   [32]byte      // over the decoded request
 	Terms         license.Contract
 	AutoProvision bool
 	NoticeKey     [16]byte
@@ -156,8 +156,8 @@ type GenerateLicense struct {
 //
 //msgp:tuple ProvisionLicense
 type ProvisionLicense struct {
-	VendorID   cloudlicenses.VendorID
-	ID         cloudlicenses.LicenseID
+	VendorID   core.VendorID
+	ID         core.LicenseID
 	CRMAccount string
 	NoticeKey  [16]byte
 	Notice     NoticePlace // NoticeNowhere: the notice given at generation stands
@@ -168,7 +168,7 @@ type ProvisionLicense struct {
 //
 //msgp:tuple LicenseSynced
 type LicenseSynced struct {
-	ID       cloudlicenses.LicenseID
+	ID       core.LicenseID
 	Revision uint64
 	Notified bool
 }
@@ -179,17 +179,17 @@ type LicenseSynced struct {
 //
 //msgp:tuple LicenseFailed
 type LicenseFailed struct {
-	ID       cloudlicenses.LicenseID
+	ID       core.LicenseID
 	Revision uint64
-	Code     cloudlicenses.Code // of the refusal
+	Code     core.Code // of the refusal
 }
 
 // AmendLicense changes terms, effective immediately. The currency can't be changed.
 //
 //msgp:vartuple AmendLicense
 type AmendLicense struct {
-	VendorID cloudlicenses.VendorID
-	ID       cloudlicenses.LicenseID
+	VendorID core.VendorID
+	ID       core.LicenseID
 	Fields   license.AmendFields
 	Terms    license.Contract
 	// Revision is the one that the terms were worked out from, which must still be the license's; 0: any.
@@ -200,9 +200,9 @@ type AmendLicense struct {
 //
 //msgp:tuple SetLicenseStatus
 type SetLicenseStatus struct {
-	VendorID cloudlicenses.VendorID
-	ID       cloudlicenses.LicenseID
-	Status   cloudlicenses.LicenseStatus
+	VendorID core.VendorID
+	ID       core.LicenseID
+	Status   core.LicenseStatus
 }
 
 // EndLicenses renews or expires at most Limit licenses whose contracts have ended by the
@@ -227,9 +227,9 @@ const (
 //
 //msgp:tuple Customer
 type Customer struct {
-	VendorID      cloudlicenses.VendorID
+	VendorID      core.VendorID
 	CRMAccount    string
-	TenantID      cloudlicenses.TenantID
+	TenantID      core.TenantID
 	Company       string // the name given by the vendor
 	LinkedMillis  int64  // 0: the tenant does not exist yet
 	AutoProvision Switch // unset: the vendor's own setting applies
@@ -239,7 +239,7 @@ type Customer struct {
 //
 //msgp:tuple SetCustomer
 type SetCustomer struct {
-	VendorID      cloudlicenses.VendorID
+	VendorID      core.VendorID
 	CRMAccount    string
 	AutoProvision Switch
 }
@@ -248,8 +248,8 @@ type SetCustomer struct {
 //
 //msgp:vartuple Link
 type Link struct {
-	TenantID      cloudlicenses.TenantID
-	VendorID      cloudlicenses.VendorID
+	TenantID      core.TenantID
+	VendorID      core.VendorID
 	LinkedMillis  int64 // 0: the tenant has not accepted the vendor yet
 	BlockedMillis int64 // 0: not blocked
 	// NotifiedMillis is when an event about being blocked was last queued for the vendor; 0:
@@ -266,8 +266,8 @@ type Link struct {
 //
 //msgp:vartuple BlockVendor
 type BlockVendor struct {
-	TenantID cloudlicenses.TenantID
-	VendorID cloudlicenses.VendorID
+	TenantID core.TenantID
+	VendorID core.VendorID
 	Blocked  bool
 	// EndLicenses also revokes the vendor's licenses for the tenant. It ends many in parts, and is
 	// overloaded until none is left.
@@ -279,8 +279,8 @@ type BlockVendor struct {
 //
 //msgp:tuple AcceptVendor
 type AcceptVendor struct {
-	TenantID cloudlicenses.TenantID
-	VendorID cloudlicenses.VendorID
+	TenantID core.TenantID
+	VendorID core.VendorID
 	ByRule   bool // leaves a blocked vendor blocked
 }
 
@@ -288,19 +288,19 @@ type AcceptVendor struct {
 //
 //msgp:tuple LinkTold
 type LinkTold struct {
-	TenantID cloudlicenses.TenantID
-	VendorID cloudlicenses.VendorID
+	TenantID core.TenantID
+	VendorID core.VendorID
 }
 
 // LicenseResult is a license, or the reason for a refusal.
 //
 //msgp:vartuple LicenseResult
 type LicenseResult struct {
-	Code     cloudlicenses.Code
+	Code     core.Code
 	Detail   string
 	License  License
-	Other    cloudlicenses.LicenseID // for already_exists: the conflicting license
-	Replayed bool                    // it already existed
+	Other    core.LicenseID // for already_exists: the conflicting license
+	Replayed bool           // it already existed
 	// Further data for the saga.
 	VendorName string
 	Untold     bool // the tenant's group must be told about the vendor
@@ -319,14 +319,14 @@ func (r *LicenseResult) Vendor() string {
 }
 
 // Refusal implements fsm.Result.
-func (r *LicenseResult) Refusal() (cloudlicenses.Code, string) { return r.Code, r.Detail }
+func (r *LicenseResult) Refusal() (core.Code, string) { return r.Code, r.Detail }
 
 // GetLicense queries a license of a vendor (empty: of any vendor).
 //
 //msgp:tuple GetLicense
 type GetLicense struct {
-	VendorID cloudlicenses.VendorID
-	ID       cloudlicenses.LicenseID
+	VendorID core.VendorID
+	ID       core.LicenseID
 }
 
 // ListLicenses queries a vendor's licenses or, if only TenantID is set, a tenant's, after
@@ -334,10 +334,10 @@ type GetLicense struct {
 //
 //msgp:vartuple ListLicenses
 type ListLicenses struct {
-	VendorID   cloudlicenses.VendorID
-	TenantID   cloudlicenses.TenantID
-	Status     cloudlicenses.LicenseStatus
-	ProductID  cloudlicenses.ProductID
+	VendorID   core.VendorID
+	TenantID   core.TenantID
+	Status     core.LicenseStatus
+	ProductID  core.ProductID
 	CRMAccount string
 	Cursor     string
 	Limit      int64
@@ -348,7 +348,7 @@ type ListLicenses struct {
 //
 //msgp:tuple LicensePage
 type LicensePage struct {
-	Code  cloudlicenses.Code
+	Code  core.Code
 	Items []License
 	Next  string
 }
@@ -358,9 +358,9 @@ type LicensePage struct {
 //
 //msgp:tuple ListCustomers
 type ListCustomers struct {
-	VendorID   cloudlicenses.VendorID
+	VendorID   core.VendorID
 	CRMAccount string
-	TenantID   cloudlicenses.TenantID
+	TenantID   core.TenantID
 	Name       string
 	Cursor     string
 	Limit      int64
@@ -379,7 +379,7 @@ type FoundCustomer struct {
 //
 //msgp:tuple CustomerPage
 type CustomerPage struct {
-	Code  cloudlicenses.Code
+	Code  core.Code
 	Items []FoundCustomer
 	Next  string
 }
@@ -388,22 +388,22 @@ type CustomerPage struct {
 //
 //msgp:tuple CustomerResult
 type CustomerResult struct {
-	Code     cloudlicenses.Code
+	Code     core.Code
 	Detail   string
 	Customer FoundCustomer
 }
 
 // Refusal implements fsm.Result.
-func (r *CustomerResult) Refusal() (cloudlicenses.Code, string) { return r.Code, r.Detail }
+func (r *CustomerResult) Refusal() (core.Code, string) { return r.Code, r.Detail }
 
 // ListLinks queries a tenant's vendors after Cursor, ordered by id.
 //
 //msgp:tuple ListLinks
 type ListLinks struct {
-	TenantID cloudlicenses.TenantID
+	TenantID core.TenantID
 	Cursor   string
 	Limit    int64
-	VendorID cloudlicenses.VendorID // if set, only this one
+	VendorID core.VendorID // if set, only this one
 }
 
 // LinkedVendor is a link with the vendor's name.
@@ -421,7 +421,7 @@ type LinkedVendor struct {
 //
 //msgp:tuple LinkPage
 type LinkPage struct {
-	Code  cloudlicenses.Code
+	Code  core.Code
 	Items []LinkedVendor
 	Next  string
 }
@@ -430,20 +430,20 @@ type LinkPage struct {
 //
 //msgp:tuple LinkResult
 type LinkResult struct {
-	Code   cloudlicenses.Code
+	Code   core.Code
 	Detail string
 	Link   LinkedVendor
 }
 
 // Refusal implements fsm.Result.
-func (r *LinkResult) Refusal() (cloudlicenses.Code, string) { return r.Code, r.Detail }
+func (r *LinkResult) Refusal() (core.Code, string) { return r.Code, r.Detail }
 
 // Unprovisioned is a page of work left for sagas: licenses whose groups lag behind, ordered by
 // id, and, on the first page, links that tenants' groups don't know yet.
 //
 //msgp:tuple Unprovisioned
 type Unprovisioned struct {
-	Code     cloudlicenses.Code
+	Code     core.Code
 	Licenses []LicenseResult
 	Links    []LinkedVendor
 	Next     string

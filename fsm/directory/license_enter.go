@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() {
@@ -54,13 +54,13 @@ func (s *state) enterLicenses(c *EnterLicenses) *Ack {
 func (c *EnterLicenses) Entered(g *license.License) *License {
 	l := &License{
 		ID: g.ID, VendorID: g.VendorID, TenantID: c.TenantID, OpportunityID: string(g.ID), ProductID: g.ProductID, ProductName: g.ProductName,
-		Company: c.Company, Terms: license.Contract{Terms: g.Terms, Cycle: cloudlicenses.BillingMonthly},
+		Company: c.Company, Terms: license.Contract{Terms: g.Terms, Cycle: core.BillingMonthly},
 		Prices: []Price{{FromMillis: g.StartMillis, CommitFeeMinor: g.CommitFeeMinor, OverageFeeMinor: g.OverageFeeMinor, CommitQty: g.CommitQty}},
-		Status: cloudlicenses.LicenseProvisioned, Revision: 1, Synced: 1,
+		Status: core.LicenseProvisioned, Revision: 1, Synced: 1,
 	}
 	l.TermMonths, l.TermDays = term(g.StartMillis, g.EndMillis)
 	if c.RemovedMillis != 0 {
-		l.Status, l.RevokedMillis = cloudlicenses.LicenseRevoked, c.RemovedMillis
+		l.Status, l.RevokedMillis = core.LicenseRevoked, c.RemovedMillis
 	}
 	return l
 }

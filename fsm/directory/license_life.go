@@ -3,8 +3,8 @@ package directory
 import (
 	"slices"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() {
@@ -17,17 +17,17 @@ const (
 	// MaxEndings bounds how many licenses one EndLicenses handles.
 	MaxEndings = 1024
 	// maxPrices bounds how often a license's price can change.
-	maxPrices = cloudlicenses.MaxPrices
+	maxPrices = core.MaxPrices
 )
 
 // amendLicense changes a license's terms from now on. Repeating it changes nothing.
 func (s *state) amendLicense(c *AmendLicense) *LicenseResult {
 	l := s.licenses.byID[c.ID]
 	if l == nil || l.VendorID != c.VendorID {
-		return refuseLicense(cloudlicenses.NotFound, cloudlicenses.WhyLicenseMissing.Text())
+		return refuseLicense(core.NotFound, core.WhyLicenseMissing.Text())
 	}
 	if l.over() {
-		return refuseLicense(cloudlicenses.LicenseNotActive, cloudlicenses.WhyLicenseOver.Text(l.Status))
+		return refuseLicense(core.LicenseNotActive, core.WhyLicenseOver.Text(l.Status))
 	}
 	terms := l.Terms.Amended(c.Fields, &c.Terms)
 	if c.Fields&license.AmendFormer != 0 {
@@ -39,7 +39,7 @@ func (s *state) amendLicense(c *AmendLicense) *LicenseResult {
 	}
 	if terms != l.Terms {
 		if c.Revision != 0 && c.Revision != l.Revision {
-			return refuseLicense(cloudlicenses.InvalidField, cloudlicenses.WhyLicenseChanged.In("license_revision"))
+			return refuseLicense(core.InvalidField, core.WhyLicenseChanged.In("license_revision"))
 		}
 		if refusal := s.refuseAmendment(l, &terms); refusal != nil {
 			return refusal
@@ -58,7 +58,7 @@ func (s *state) amendLicense(c *AmendLicense) *LicenseResult {
 		if l.Revision > 0 { // else its group has no say
 			l.Before = &Amended{l.Revision + 1, l.Terms, slices.Clone(l.Prices), l.TermMonths, l.TermDays}
 		} else {
-			s.licenseEvent(cloudlicenses.EventLicenseAmended, l)
+			s.licenseEvent(core.EventLicenseAmended, l)
 		}
 		s.reprice(l, &terms)
 		if terms.StartMillis != l.Terms.StartMillis || terms.EndMillis != l.Terms.EndMillis {
@@ -75,31 +75,31 @@ func (s *state) refuseAmendment(l *License, terms *license.Contract) *LicenseRes
 	if refusal := s.refuseTenantOf(l.TenantID, l.VendorID); refusal != nil {
 		return refusal
 	}
-	if code, detail := terms.Check(s.out.Format()); code != cloudlicenses.OK {
+	if code, detail := terms.Check(s.out.Format()); code != core.OK {
 		return refuseLicense(code, detail)
 	}
 	if terms.StartMillis != l.Terms.StartMillis && l.Terms.StartMillis < s.meta.ClockMillis {
-		return refuseLicense(cloudlicenses.InvalidField, cloudlicenses.WhyHasBegun.In("contract/start_date"))
+		return refuseLicense(core.InvalidField, core.WhyHasBegun.In("contract/start_date"))
 	}
-	unused := l.Terms.StartMillis >= s.meta.ClockMillis || l.Status == cloudlicenses.LicenseGenerated || l.Status == cloudlicenses.LicenseWaitingForTenant
+	unused := l.Terms.StartMillis >= s.meta.ClockMillis || l.Status == core.LicenseGenerated || l.Status == core.LicenseWaitingForTenant
 	if terms.Seats.Metering != l.Terms.Seats.Metering && !unused { // it would be a new price, at once and unannounced
-		return refuseLicense(cloudlicenses.InvalidField, cloudlicenses.WhyMeteringFixed.In("entitlement/metering"))
+		return refuseLicense(core.InvalidField, core.WhyMeteringFixed.In("entitlement/metering"))
 	}
 	ends := terms.EndMillis != 0 && terms.EndMillis != l.Terms.EndMillis
 	if ends && terms.EndMillis <= s.meta.ClockMillis && s.out.Format() >= 2 { // those days may be invoiced
-		return refuseLicense(cloudlicenses.InvalidField, cloudlicenses.WhyEndPassed.In("contract/end_date"))
+		return refuseLicense(core.InvalidField, core.WhyEndPassed.In("contract/end_date"))
 	}
 	if other := s.licenses.holder(l, terms); other != nil {
 		return refuseOverlap(other)
 	}
 	if terms.AutoRenew && s.superseded(l, terms) {
-		return refuseLicense(cloudlicenses.InvalidField, cloudlicenses.WhyLicenseFollows.In("contract/auto_renew"))
+		return refuseLicense(core.InvalidField, core.WhyLicenseFollows.In("contract/auto_renew"))
 	}
 	if len(l.Prices) >= maxPrices {
-		return refuseLicense(cloudlicenses.Overloaded, cloudlicenses.WhyAmendedTooOften.Text())
+		return refuseLicense(core.Overloaded, core.WhyAmendedTooOften.Text())
 	}
 	if l.Before != nil {
-		return refuseLicense(cloudlicenses.Overloaded, cloudlicenses.WhyAmendmentUnderWay.Text())
+		return refuseLicense(core.Overloaded, core.WhyAmendmentUnderWay.Text())
 	}
 	return nil
 }
@@ -119,9 +119,9 @@ func (s *state) superseded(l *License, terms *license.Contract) bool {
 func refusePrice(accepted, now *license.Terms) *LicenseResult {
 	switch {
 	case accepted.CommitFeeMinor != now.CommitFeeMinor:
-		return refuseLicense(cloudlicenses.InvalidField, cloudlicenses.WhyPriceChanged.In("commit_fee_monthly"))
+		return refuseLicense(core.InvalidField, core.WhyPriceChanged.In("commit_fee_monthly"))
 	case accepted.OverageFeeMinor != now.OverageFeeMinor:
-		return refuseLicense(cloudlicenses.InvalidField, cloudlicenses.WhyPriceChanged.In("overage_per_use"))
+		return refuseLicense(core.InvalidField, core.WhyPriceChanged.In("overage_per_use"))
 	}
 	return nil
 }
@@ -181,29 +181,29 @@ func (l *License) addPrice(from int64, terms *license.Contract) {
 func (s *state) setLicenseStatus(c *SetLicenseStatus) *LicenseResult {
 	l := s.licenses.byID[c.ID]
 	if l == nil || l.VendorID != c.VendorID {
-		return refuseLicense(cloudlicenses.NotFound, cloudlicenses.WhyLicenseMissing.Text())
+		return refuseLicense(core.NotFound, core.WhyLicenseMissing.Text())
 	}
 	if l.Status == c.Status {
 		return s.licensed(l, false)
 	}
 	inForce := l.Revision > 0 && !l.over()
 	switch c.Status {
-	case cloudlicenses.LicenseSuspended, cloudlicenses.LicenseProvisioned:
+	case core.LicenseSuspended, core.LicenseProvisioned:
 		if !inForce {
-			return refuseLicense(cloudlicenses.LicenseNotActive, cloudlicenses.WhyLicenseIs.Text(l.Status))
+			return refuseLicense(core.LicenseNotActive, core.WhyLicenseIs.Text(l.Status))
 		}
-	case cloudlicenses.LicenseRevoked:
+	case core.LicenseRevoked:
 		if l.over() {
-			return refuseLicense(cloudlicenses.LicenseNotActive, cloudlicenses.WhyLicenseIs.Text(l.Status))
+			return refuseLicense(core.LicenseNotActive, core.WhyLicenseIs.Text(l.Status))
 		}
 	default:
-		return refuseLicense(cloudlicenses.InvalidField,
-			cloudlicenses.WhyNotOneOf.In("status", cloudlicenses.LicenseSuspended, cloudlicenses.LicenseProvisioned, cloudlicenses.LicenseRevoked))
+		return refuseLicense(core.InvalidField,
+			core.WhyNotOneOf.In("status", core.LicenseSuspended, core.LicenseProvisioned, core.LicenseRevoked))
 	}
-	if c.Status == cloudlicenses.LicenseProvisioned && l.Status == cloudlicenses.LicenseGenerated {
+	if c.Status == core.LicenseProvisioned && l.Status == core.LicenseGenerated {
 		return s.licensed(l, false) // being provisioned
 	}
-	if c.Status == cloudlicenses.LicenseProvisioned {
+	if c.Status == core.LicenseProvisioned {
 		if refusal := s.refuseTenantOf(l.TenantID, l.VendorID); refusal != nil {
 			return refusal
 		}
@@ -211,20 +211,20 @@ func (s *state) setLicenseStatus(c *SetLicenseStatus) *LicenseResult {
 	s.changeLicense(l, func() {
 		l.Status, l.SuspendedMillis = c.Status, 0
 		switch c.Status {
-		case cloudlicenses.LicenseSuspended:
+		case core.LicenseSuspended:
 			l.SuspendedMillis = s.meta.ClockMillis
-			s.licenseEvent(cloudlicenses.EventLicenseSuspended, l)
-		case cloudlicenses.LicenseRevoked:
+			s.licenseEvent(core.EventLicenseSuspended, l)
+		case core.LicenseRevoked:
 			l.RevokedMillis = s.meta.ClockMillis
-			s.licenseEvent(cloudlicenses.EventLicenseRevoked, l)
+			s.licenseEvent(core.EventLicenseRevoked, l)
 		default:
-			s.licenseEvent(cloudlicenses.EventLicenseResumed, l)
+			s.licenseEvent(core.EventLicenseResumed, l)
 		}
 		l.Fresh = false
 		l.revise()
 	})
 	// It never took another license's place.
-	if l.Status == cloudlicenses.LicenseRevoked && l.Synced == 0 {
+	if l.Status == core.LicenseRevoked && l.Synced == 0 {
 		s.restoreRenewal(l)
 	}
 	s.releaseCustomer(l.VendorID, l.Account())
@@ -234,7 +234,7 @@ func (s *state) setLicenseStatus(c *SetLicenseStatus) *LicenseResult {
 // endLicensesOf revokes the licenses of a tenant that is being removed, as of a certain time. It
 // revokes at most MaxEndings in one go, and reports whether all are over. The tenant's group need
 // not be told, since it grants nothing any more. The agreed terms are kept for the vendors' bills.
-func (s *state) endLicensesOf(id cloudlicenses.TenantID, atMillis int64) bool {
+func (s *state) endLicensesOf(id core.TenantID, atMillis int64) bool {
 	ended := 0
 	for _, l := range s.licenses.byTenant[id] {
 		if l.over() && !l.lags() {
@@ -246,8 +246,8 @@ func (s *state) endLicensesOf(id cloudlicenses.TenantID, atMillis int64) bool {
 		ended++
 		s.changeLicense(l, func() {
 			if !l.over() {
-				l.Status, l.RevokedMillis = cloudlicenses.LicenseRevoked, atMillis
-				s.licenseEvent(cloudlicenses.EventLicenseRevoked, l)
+				l.Status, l.RevokedMillis = core.LicenseRevoked, atMillis
+				s.licenseEvent(core.EventLicenseRevoked, l)
 			}
 			l.SuspendedMillis, l.Before, l.Fresh = 0, nil, false
 			l.Notice, l.Synced = NoticeNowhere, l.Revision
@@ -288,11 +288,11 @@ func (s *state) endLicenses(c *EndLicenses) *Ack {
 		}
 		s.changeLicense(l, func() {
 			if end <= now {
-				l.Status = cloudlicenses.LicenseExpired
-				s.licenseEvent(cloudlicenses.EventLicenseExpired, l)
+				l.Status = core.LicenseExpired
+				s.licenseEvent(core.EventLicenseExpired, l)
 				return
 			}
-			s.licenseEvent(cloudlicenses.EventLicenseRenewed, l)
+			s.licenseEvent(core.EventLicenseRenewed, l)
 			l.Terms.EndMillis = end
 			l.revise()
 		})

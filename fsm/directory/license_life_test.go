@@ -7,8 +7,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/tinylib/msgp/msgp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func amendment(fields license.AmendFields, change func(*license.Contract)) *AmendLicense {
@@ -24,7 +24,7 @@ func TestAnswerAboutAnEarlierRevisionLeavesAnAmendmentOpen(t *testing.T) {
 		func(s *state) { s.licenseFailed(&LicenseFailed{ID: firstLicense, Revision: 2}) },
 	} {
 		s, l := provisioned()
-		s.setLicenseStatus(&SetLicenseStatus{VendorID: "vector-de", ID: l.ID, Status: cloudlicenses.LicenseSuspended})
+		s.setLicenseStatus(&SetLicenseStatus{VendorID: "vector-de", ID: l.ID, Status: core.LicenseSuspended})
 		require.Empty(t, outcome(s.amendLicense(amendment(license.AmendTotal, func(c *license.Contract) { c.Total = 10 }))))
 		answer(s)
 		require.EqualValues(t, 10, l.Terms.Total)
@@ -50,7 +50,7 @@ func TestMeteringIsFixedOnceALicenseCanBeUsed(t *testing.T) {
 		amend.ID = l.ID
 		want := ""
 		if c.fixed {
-			want = "invalid_field " + cloudlicenses.WhyMeteringFixed.In("entitlement/metering")
+			want = "invalid_field " + core.WhyMeteringFixed.In("entitlement/metering")
 		}
 		require.Equal(t, want, outcome(s.amendLicense(amend)), name)
 	}
@@ -83,15 +83,15 @@ func TestOpenEndedContractsOverlapAllLaterOnes(t *testing.T) {
 // TestOnlyWhatIsProvisionedAtOncePassesTheWaitingLicenses of a vendor that has as many as it may.
 func TestOnlyWhatIsProvisionedAtOncePassesTheWaitingLicenses(t *testing.T) {
 	s, _ := provisioned()
-	s.licenses.waiting["vector-de"] = cloudlicenses.MaxWaitingLicenses
-	require.Equal(t, cloudlicenses.PlanLimitExceeded, s.generated(func(c *GenerateLicense) { c.ProductID, c.AutoProvision = "cam", false }).Code)
+	s.licenses.waiting["vector-de"] = core.MaxWaitingLicenses
+	require.Equal(t, core.PlanLimitExceeded, s.generated(func(c *GenerateLicense) { c.ProductID, c.AutoProvision = "cam", false }).Code)
 	require.Empty(t, outcome(s.generated(func(c *GenerateLicense) { c.ProductID = "cam" })))
 }
 
 // TestBothFormsOfASalesforceIDAreOneCustomer, but not for nodes of the first release.
 func TestBothFormsOfASalesforceIDAreOneCustomer(t *testing.T) {
 	const short, long = "001A0000006Vm9r", "001A0000006Vm9rIAC"
-	for out, want := range map[sink]cloudlicenses.Code{discard{}: cloudlicenses.OK, firstFormat{}: cloudlicenses.InvalidField} {
+	for out, want := range map[sink]core.Code{discard{}: core.OK, firstFormat{}: core.InvalidField} {
 		s, _ := provisioned()
 		s.out = out
 		l := s.generated(func(c *GenerateLicense) { c.ProductID, c.CRMAccount, c.AutoProvision = "cam", short, false }).License
@@ -119,13 +119,13 @@ func TestGenerationIsTriedWithoutEffect(t *testing.T) {
 // TestLicenseWaitsUntilItIsProvisionedOrOver, and counts against its vendor's limit that long.
 func TestLicenseWaitsUntilItIsProvisionedOrOver(t *testing.T) {
 	s, _ := provisioned()
-	var ids []cloudlicenses.LicenseID
-	for _, product := range []cloudlicenses.ProductID{"a", "b", "c"} {
+	var ids []core.LicenseID
+	for _, product := range []core.ProductID{"a", "b", "c"} {
 		ids = append(ids, s.generated(func(c *GenerateLicense) { c.ProductID, c.AutoProvision = product, false }).License.ID)
 	}
 	require.Equal(t, 3, s.licenses.waiting["vector-de"])
 	s.provisionLicense(&ProvisionLicense{VendorID: "vector-de", ID: ids[0], CRMAccount: "ACC-98765"})
-	s.setLicenseStatus(&SetLicenseStatus{VendorID: "vector-de", ID: ids[1], Status: cloudlicenses.LicenseRevoked})
+	s.setLicenseStatus(&SetLicenseStatus{VendorID: "vector-de", ID: ids[1], Status: core.LicenseRevoked})
 	require.Equal(t, 1, s.licenses.waiting["vector-de"])
 }
 
@@ -138,14 +138,14 @@ func TestLicenseThatIsOnlyGeneratedHoldsItsTime(t *testing.T) {
 	require.Equal(t, refuseOverlap(&next), s.amendLicense(amendment(license.AmendEnd, func(c *license.Contract) { c.EndMillis += millisPerDay })))
 	s.advance(dayMillisOf("2040-01-01"))
 	s.endLicenses(&EndLicenses{Limit: 10})
-	require.Equal(t, cloudlicenses.LicenseGenerated, s.licenses.byID[next.ID].Status)
+	require.Equal(t, core.LicenseGenerated, s.licenses.byID[next.ID].Status)
 }
 
 func TestAmendmentOfAnotherRevisionIsRefused(t *testing.T) {
 	s, _ := provisioned()
 	c := amendment(license.AmendTotal, func(c *license.Contract) { c.Total = 10 })
 	c.Revision = 2
-	require.Equal(t, "invalid_field "+cloudlicenses.WhyLicenseChanged.In("license_revision"), outcome(s.amendLicense(c)))
+	require.Equal(t, "invalid_field "+core.WhyLicenseChanged.In("license_revision"), outcome(s.amendLicense(c)))
 	c.Revision = 1
 	for range 2 {
 		require.EqualValues(t, 2, s.amendLicense(c).License.Revision, "it can be repeated")
@@ -160,7 +160,7 @@ func TestContractsEndInParts(t *testing.T) {
 	many := &EnterLicenses{TenantID: "bmw"}
 	for i := range 2*MaxEndings + 2 {
 		id := fmt.Sprint("lic-", i)
-		many.Licenses = append(many.Licenses, license.License{ID: cloudlicenses.LicenseID(id), ProductID: cloudlicenses.ProductID(id), Terms: license.Terms{EndMillis: s.stamp}})
+		many.Licenses = append(many.Licenses, license.License{ID: core.LicenseID(id), ProductID: core.ProductID(id), Terms: license.Terms{EndMillis: s.stamp}})
 	}
 	s.apply(OpLicensesEnter.Op, many, &Ack{})
 	require.Equal(t, command(OpLicensesEnd.Op, &EndLicenses{Limit: 1024}), s.m.Due(0))
@@ -182,7 +182,7 @@ func TestSuccessorRevisesWhatGroupsKnow(t *testing.T) {
 		s.reviseAll()
 		require.Equal(t, []uint64{want, 0, want}, []uint64{l.Revision, waits.Revision, lags.Revision})
 		require.Equal(t, []*License{l, lags}, s.licenses.unfinished)
-		require.Equal(t, []cloudlicenses.TenantID{"bmw", "mercedes"}, s.lives.ids)
+		require.Equal(t, []core.TenantID{"bmw", "mercedes"}, s.lives.ids)
 		require.Equal(t, want, s.lives.byID["bmw"].Revision)
 	}
 }

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 const (
@@ -19,8 +19,8 @@ const (
 )
 
 func pageSize(limit int64) int {
-	if limit < 1 || limit > cloudlicenses.MaxListLimit {
-		return cloudlicenses.DefaultListLimit
+	if limit < 1 || limit > core.MaxListLimit {
+		return core.DefaultListLimit
 	}
 	return int(limit)
 }
@@ -36,7 +36,7 @@ func init() {
 func (s *state) oneLicense(q *GetLicense) *LicenseResult {
 	l := s.licenses.byID[q.ID]
 	if l == nil || (q.VendorID != "" && l.VendorID != q.VendorID) {
-		return refuseLicense(cloudlicenses.NotFound, cloudlicenses.WhyLicenseMissing.Text())
+		return refuseLicense(core.NotFound, core.WhyLicenseMissing.Text())
 	}
 	return s.licensed(l, false)
 }
@@ -59,7 +59,7 @@ func (s *state) licensePage(q *ListLicenses) *LicensePage {
 			break
 		}
 		if (q.VendorID == "" || l.VendorID == q.VendorID) && (q.Status == "" || l.Status == q.Status) &&
-			(q.ProductID == "" || l.ProductID == q.ProductID) && (q.CRMAccount == "" || cloudlicenses.SameCRMID(l.Account(), q.CRMAccount)) &&
+			(q.ProductID == "" || l.ProductID == q.ProductID) && (q.CRMAccount == "" || core.SameCRMID(l.Account(), q.CRMAccount)) &&
 			search.Finds(string(l.ID), l.OpportunityID, l.Company, l.Account(), string(l.TenantID), string(l.ProductID), l.ProductName) {
 			page.Items = append(page.Items, *l)
 		}
@@ -71,9 +71,9 @@ func (s *state) licensePage(q *ListLicenses) *LicensePage {
 // is resumed.
 func (s *state) unprovisioned(q *List) *Unprovisioned {
 	u := &Unprovisioned{}
-	active := func(id cloudlicenses.TenantID) bool {
+	active := func(id core.TenantID) bool {
 		t := s.tenants[id]
-		return t != nil && t.Status == cloudlicenses.TenantActive
+		return t != nil && t.Status == core.TenantActive
 	}
 	of := s.licenses.unfinished
 	from, found := slices.BinarySearchFunc(of, q.Cursor, func(l *License, cursor string) int { return cmp.Compare(string(l.ID), cursor) })

@@ -8,8 +8,8 @@ import (
 	"github.com/cockroachdb/datadriven"
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // licenseDirectives are a session's directives about licenses, customers and links. Days are
@@ -75,9 +75,9 @@ func has(d *datadriven.TestData, key string) bool {
 func (s *session) termsOf(d *datadriven.TestData) license.Contract {
 	return license.Contract{
 		Terms: license.Terms{Constraint: arg(d, "version", ""), Total: number(d, "total", 20), CommitQty: number(d, "commit", 5), MaxOverage: number(d, "overage", 15),
-			CommitFeeMinor: number(d, "fee", 500_000), OverageFeeMinor: number(d, "use", 50_000), Currency: cloudlicenses.Currency(arg(d, "currency", "EUR")),
+			CommitFeeMinor: number(d, "fee", 500_000), OverageFeeMinor: number(d, "use", 50_000), Currency: core.Currency(arg(d, "currency", "EUR")),
 			StartMillis: dayMillis(d, "start", dayMillisOf("2025-01-01")), EndMillis: endMillis(d, dayMillisOf("2026-01-01")),
-			AutoRenew: has(d, "renew")}, Cycle: cloudlicenses.BillingCycle(arg(d, "cycle", "monthly")),
+			AutoRenew: has(d, "renew")}, Cycle: core.BillingCycle(arg(d, "cycle", "monthly")),
 	}
 }
 
@@ -92,8 +92,8 @@ func dayMillisOf(text string) int64 {
 func (s *session) generate(d *datadriven.TestData) string {
 	product := arg(d, "product", "davinci")
 	c := &GenerateLicense{
-		VendorID: cloudlicenses.VendorID(arg(d, "vendor", "vector-de")), OpportunityID: arg(d, "opp", "SF-1"),
-		ProductID: cloudlicenses.ProductID(product), ProductName: strings.ToUpper(product), CRMAccount: arg(d, "crm", "ACC-1"),
+		VendorID: core.VendorID(arg(d, "vendor", "vector-de")), OpportunityID: arg(d, "opp", "SF-1"),
+		ProductID: core.ProductID(product), ProductName: strings.ToUpper(product), CRMAccount: arg(d, "crm", "ACC-1"),
 		Company: arg(d, "company", "Mercedes-Benz AG"), TenantID: tenantID(arg(d, "tenant", "mercedes")), Terms: s.termsOf(d),
 		AutoProvision: !has(d, "manual"), RequestHash: [32]byte{byte(number(d, "body", 1))}, Notice: NoticePlace(number(d, "notice", 0)),
 	}
@@ -108,7 +108,7 @@ func (s *session) generate(d *datadriven.TestData) string {
 func (s *session) provision(d *datadriven.TestData) string {
 	var r LicenseResult
 	s.apply(OpLicenseProvision.Op, &ProvisionLicense{
-		VendorID: cloudlicenses.VendorID(arg(d, "vendor", "vector-de")), ID: cloudlicenses.LicenseID(arg(d, "id", "")),
+		VendorID: core.VendorID(arg(d, "vendor", "vector-de")), ID: core.LicenseID(arg(d, "id", "")),
 		CRMAccount: arg(d, "crm", "ACC-1"), Notice: NoticePlace(number(d, "notice", 0)),
 	}, &r)
 	return showLicenseResult(&r)
@@ -117,18 +117,18 @@ func (s *session) provision(d *datadriven.TestData) string {
 func (s *session) synced(d *datadriven.TestData) string {
 	var r LicenseResult
 	s.apply(OpLicenseSynced.Op, &LicenseSynced{
-		ID: cloudlicenses.LicenseID(arg(d, "id", "")), Revision: uint64(number(d, "revision", 1)), Notified: arg(d, "notified", "") != "",
+		ID: core.LicenseID(arg(d, "id", "")), Revision: uint64(number(d, "revision", 1)), Notified: arg(d, "notified", "") != "",
 	}, &r)
 	return showLicenseResult(&r)
 }
 
 func (s *session) failed(d *datadriven.TestData) string {
-	return s.ack(OpLicenseFailed.Op, &LicenseFailed{ID: cloudlicenses.LicenseID(arg(d, "id", "")), Revision: uint64(number(d, "revision", 1))})
+	return s.ack(OpLicenseFailed.Op, &LicenseFailed{ID: core.LicenseID(arg(d, "id", "")), Revision: uint64(number(d, "revision", 1))})
 }
 
 func (s *session) amend(d *datadriven.TestData) string {
 	c := &AmendLicense{
-		VendorID: cloudlicenses.VendorID(arg(d, "vendor", "vector-de")), ID: cloudlicenses.LicenseID(arg(d, "id", "")), Terms: s.termsOf(d),
+		VendorID: core.VendorID(arg(d, "vendor", "vector-de")), ID: core.LicenseID(arg(d, "id", "")), Terms: s.termsOf(d),
 	}
 	for key, field := range map[string]license.AmendFields{
 		"version": license.AmendConstraint, "total": license.AmendTotal, "commit": license.AmendCommitQty, "overage": license.AmendMaxOverage, "fee": license.AmendCommitFee,
@@ -146,8 +146,8 @@ func (s *session) amend(d *datadriven.TestData) string {
 func (s *session) licenseStatus(d *datadriven.TestData) string {
 	var r LicenseResult
 	s.apply(OpLicenseStatus.Op, &SetLicenseStatus{
-		VendorID: cloudlicenses.VendorID(arg(d, "vendor", "vector-de")), ID: cloudlicenses.LicenseID(arg(d, "id", "")),
-		Status: cloudlicenses.LicenseStatus(arg(d, "to", "")),
+		VendorID: core.VendorID(arg(d, "vendor", "vector-de")), ID: core.LicenseID(arg(d, "id", "")),
+		Status: core.LicenseStatus(arg(d, "to", "")),
 	}, &r)
 	return showLicenseResult(&r)
 }
@@ -169,9 +169,9 @@ func (s *session) end(*datadriven.TestData) string {
 func (s *session) customer(d *datadriven.TestData) string {
 	var r CustomerResult
 	s.apply(OpCustomer.Op, &SetCustomer{
-		VendorID: cloudlicenses.VendorID(arg(d, "vendor", "vector-de")), CRMAccount: arg(d, "crm", "ACC-1"), AutoProvision: Switch(number(d, "auto", 0)),
+		VendorID: core.VendorID(arg(d, "vendor", "vector-de")), CRMAccount: arg(d, "crm", "ACC-1"), AutoProvision: Switch(number(d, "auto", 0)),
 	}, &r)
-	if r.Code != cloudlicenses.OK {
+	if r.Code != core.OK {
 		return refusal(r.Code, r.Detail)
 	}
 	return showCustomer(&r.Customer)
@@ -180,22 +180,22 @@ func (s *session) customer(d *datadriven.TestData) string {
 func (s *session) block(d *datadriven.TestData) string {
 	var r LinkResult
 	s.apply(OpVendorBlock.Op, &BlockVendor{
-		TenantID: tenantID(arg(d, "tenant", "mercedes")), VendorID: cloudlicenses.VendorID(arg(d, "vendor", "vector-de")), Blocked: !has(d, "un"),
+		TenantID: tenantID(arg(d, "tenant", "mercedes")), VendorID: core.VendorID(arg(d, "vendor", "vector-de")), Blocked: !has(d, "un"),
 	}, &r)
-	if r.Code != cloudlicenses.OK {
+	if r.Code != core.OK {
 		return refusal(r.Code, r.Detail)
 	}
 	return showLink(&r.Link)
 }
 
 func (s *session) told(d *datadriven.TestData) string {
-	return s.ack(OpLinkTold.Op, &LinkTold{TenantID: tenantID(arg(d, "tenant", "mercedes")), VendorID: cloudlicenses.VendorID(arg(d, "vendor", "vector-de"))})
+	return s.ack(OpLinkTold.Op, &LinkTold{TenantID: tenantID(arg(d, "tenant", "mercedes")), VendorID: core.VendorID(arg(d, "vendor", "vector-de"))})
 }
 
 func (s *session) license(d *datadriven.TestData) string {
 	var r LicenseResult
-	ask(s.t, s.m, QueryLicense.Op, &GetLicense{VendorID: cloudlicenses.VendorID(arg(d, "vendor", "")), ID: cloudlicenses.LicenseID(arg(d, "id", ""))}, &r)
-	if r.Code != cloudlicenses.OK {
+	ask(s.t, s.m, QueryLicense.Op, &GetLicense{VendorID: core.VendorID(arg(d, "vendor", "")), ID: core.LicenseID(arg(d, "id", ""))}, &r)
+	if r.Code != core.OK {
 		return refusal(r.Code, r.Detail)
 	}
 	l := &r.License
@@ -213,8 +213,8 @@ func (s *session) license(d *datadriven.TestData) string {
 func (s *session) licenseList(d *datadriven.TestData) string {
 	var page LicensePage
 	ask(s.t, s.m, QueryLicenses.Op, &ListLicenses{
-		VendorID: cloudlicenses.VendorID(arg(d, "vendor", "")), TenantID: tenantID(arg(d, "tenant", "")), Status: cloudlicenses.LicenseStatus(arg(d, "status", "")),
-		ProductID: cloudlicenses.ProductID(arg(d, "product", "")), CRMAccount: arg(d, "crm", ""), Cursor: arg(d, "cursor", ""), Limit: number(d, "limit", 0),
+		VendorID: core.VendorID(arg(d, "vendor", "")), TenantID: tenantID(arg(d, "tenant", "")), Status: core.LicenseStatus(arg(d, "status", "")),
+		ProductID: core.ProductID(arg(d, "product", "")), CRMAccount: arg(d, "crm", ""), Cursor: arg(d, "cursor", ""), Limit: number(d, "limit", 0),
 	}, &page)
 	var b strings.Builder
 	for i := range page.Items {
@@ -227,7 +227,7 @@ func (s *session) licenseList(d *datadriven.TestData) string {
 func (s *session) customerList(d *datadriven.TestData) string {
 	var page CustomerPage
 	ask(s.t, s.m, QueryCustomers.Op, &ListCustomers{
-		VendorID: cloudlicenses.VendorID(arg(d, "vendor", "vector-de")), CRMAccount: arg(d, "crm", ""), TenantID: tenantID(arg(d, "tenant", "")),
+		VendorID: core.VendorID(arg(d, "vendor", "vector-de")), CRMAccount: arg(d, "crm", ""), TenantID: tenantID(arg(d, "tenant", "")),
 		Name: arg(d, "name", ""), Cursor: arg(d, "cursor", ""), Limit: number(d, "limit", 0),
 	}, &page)
 	var b strings.Builder
@@ -263,7 +263,7 @@ func (s *session) unprovisionedList(*datadriven.TestData) string {
 }
 
 func showLicenseResult(r *LicenseResult) string {
-	if r.Code != cloudlicenses.OK {
+	if r.Code != core.OK {
 		out := refusal(r.Code, r.Detail)
 		if r.Other != "" {
 			out += "in the way: " + string(r.Other) + "\n"

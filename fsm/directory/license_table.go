@@ -4,47 +4,47 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // licenseTable holds the licenses with their indexes. Before a license is changed, it is
 // removed from the indexes that depend on its state (unlist), and afterwards it is put back
 // (list).
 type licenseTable struct {
-	byID          map[cloudlicenses.LicenseID]*License
+	byID          map[core.LicenseID]*License
 	byOpportunity map[opportunityKey]*License
-	byVendor      map[cloudlicenses.VendorID][]*License // each ordered by id
-	byTenant      map[cloudlicenses.TenantID][]*License // each ordered by id
-	order         []*License                            // ordered by id
-	products      []*License                            // ordered by tenant, vendor, product and id
-	ending        []*License                            // those that will end, by end, then id
-	unfinished    []*License                            // those whose group lags behind, by id
-	waiting       map[cloudlicenses.VendorID]int        // licenses that wait, see waits
-	held          map[linkKey]int64                     // licenses that the tenant's group knows
+	byVendor      map[core.VendorID][]*License // each ordered by id
+	byTenant      map[core.TenantID][]*License // each ordered by id
+	order         []*License                   // ordered by id
+	products      []*License                   // ordered by tenant, vendor, product and id
+	ending        []*License                   // those that will end, by end, then id
+	unfinished    []*License                   // those whose group lags behind, by id
+	waiting       map[core.VendorID]int        // licenses that wait, see waits
+	held          map[linkKey]int64            // licenses that the tenant's group knows
 }
 
 // linkKey identifies a tenant's licenses from a vendor.
 type linkKey struct {
-	tenant cloudlicenses.TenantID
-	vendor cloudlicenses.VendorID
+	tenant core.TenantID
+	vendor core.VendorID
 }
 
 // opportunityKey is the key by which generation is idempotent.
 type opportunityKey struct {
-	vendor      cloudlicenses.VendorID
-	product     cloudlicenses.ProductID
+	vendor      core.VendorID
+	product     core.ProductID
 	opportunity string
 }
 
 func newLicenseTable() licenseTable {
 	return licenseTable{
-		byID:          map[cloudlicenses.LicenseID]*License{},
+		byID:          map[core.LicenseID]*License{},
 		byOpportunity: map[opportunityKey]*License{},
-		byVendor:      map[cloudlicenses.VendorID][]*License{},
-		byTenant:      map[cloudlicenses.TenantID][]*License{},
-		waiting:       map[cloudlicenses.VendorID]int{},
+		byVendor:      map[core.VendorID][]*License{},
+		byTenant:      map[core.TenantID][]*License{},
+		waiting:       map[core.VendorID]int{},
 		held:          map[linkKey]int64{},
 	}
 }
@@ -71,13 +71,13 @@ func (l *License) compareEnd(other *License) int {
 
 // over reports whether a license has ended permanently.
 func (l *License) over() bool {
-	return l.Status == cloudlicenses.LicenseRevoked || l.Status == cloudlicenses.LicenseExpired
+	return l.Status == core.LicenseRevoked || l.Status == core.LicenseExpired
 }
 
 // refused reports whether a license's group refused it. Until it is provisioned again, it does
 // not prevent other licenses from covering the same time.
 func (l *License) refused() bool {
-	return l.Refused > 0 && l.Revision == 0 && l.Status != cloudlicenses.LicenseWaitingForTenant
+	return l.Refused > 0 && l.Revision == 0 && l.Status != core.LicenseWaitingForTenant
 }
 
 // lags reports whether the license's group has yet to learn of a revision.
@@ -128,7 +128,7 @@ func (t *licenseTable) add(fresh ...*License) {
 }
 
 // ofProduct returns a tenant's licenses of a vendor's product, ordered by id.
-func (t *licenseTable) ofProduct(tenant cloudlicenses.TenantID, vendor cloudlicenses.VendorID, product cloudlicenses.ProductID) []*License {
+func (t *licenseTable) ofProduct(tenant core.TenantID, vendor core.VendorID, product core.ProductID) []*License {
 	first := &License{TenantID: tenant, VendorID: vendor, ProductID: product}
 	from, _ := slices.BinarySearchFunc(t.products, first, (*License).compareProduct)
 	to := from
@@ -139,7 +139,7 @@ func (t *licenseTable) ofProduct(tenant cloudlicenses.TenantID, vendor cloudlice
 }
 
 // of returns a tenant's licenses from a vendor, ordered by product and id.
-func (t *licenseTable) of(tenant cloudlicenses.TenantID, vendor cloudlicenses.VendorID) []*License {
+func (t *licenseTable) of(tenant core.TenantID, vendor core.VendorID) []*License {
 	first := &License{TenantID: tenant, VendorID: vendor}
 	from, _ := slices.BinarySearchFunc(t.products, first, (*License).compareProduct)
 	to := from
@@ -199,7 +199,7 @@ func (t *licenseTable) unlist(l *License) {
 	}
 }
 
-func keyLicense(id cloudlicenses.LicenseID) []byte { return append([]byte{kindLicense}, id...) }
+func keyLicense(id core.LicenseID) []byte { return append([]byte{kindLicense}, id...) }
 
 // changeLicense calls change to modify l, and updates the table and the record on disk. A
 // license's identity (ids, vendor, tenant, opportunity, product) never changes.
@@ -217,9 +217,9 @@ func overlap(a, b *license.Contract) bool {
 
 // inTheWay returns a license of the same tenant, vendor and product whose contract overlaps
 // these terms, or nil. A refused license also counts, since it may still be provisioned.
-func (t *licenseTable) inTheWay(tenant cloudlicenses.TenantID, vendor cloudlicenses.VendorID, product cloudlicenses.ProductID, terms *license.Contract) *License {
+func (t *licenseTable) inTheWay(tenant core.TenantID, vendor core.VendorID, product core.ProductID, terms *license.Contract) *License {
 	for _, o := range t.ofProduct(tenant, vendor, product) {
-		if o.Status != cloudlicenses.LicenseRevoked && overlap(terms, &o.Terms) {
+		if o.Status != core.LicenseRevoked && overlap(terms, &o.Terms) {
 			return o
 		}
 	}
@@ -230,7 +230,7 @@ func (t *licenseTable) inTheWay(tenant cloudlicenses.TenantID, vendor cloudlicen
 // or nil. Refused licenses don't count.
 func (t *licenseTable) holder(l *License, terms *license.Contract) *License {
 	for _, o := range t.beside(l) {
-		if o != l && o.Status != cloudlicenses.LicenseRevoked && !o.refused() && overlap(terms, &o.Terms) {
+		if o != l && o.Status != core.LicenseRevoked && !o.refused() && overlap(terms, &o.Terms) {
 			return o
 		}
 	}

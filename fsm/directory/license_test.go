@@ -8,9 +8,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/tinylib/msgp/msgp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 type licenseSample struct {
@@ -42,7 +42,7 @@ func licenseSamples() []licenseSample {
 		{OpLicenseSynced.Op, &LicenseSynced{ID: id, Revision: 1}},
 		{OpLicenseFailed.Op, &LicenseFailed{ID: id, Revision: 1}},
 		{OpLicenseAmend.Op, &AmendLicense{VendorID: "vector-de", ID: id, Fields: license.AmendTotal | license.AmendEnd, Terms: sampleTerms()}},
-		{OpLicenseStatus.Op, &SetLicenseStatus{VendorID: "vector-de", ID: id, Status: cloudlicenses.LicenseSuspended}},
+		{OpLicenseStatus.Op, &SetLicenseStatus{VendorID: "vector-de", ID: id, Status: core.LicenseSuspended}},
 		{OpLicensesEnd.Op, &EndLicenses{Limit: 10}},
 		{OpCustomer.Op, &SetCustomer{VendorID: "vector-de", CRMAccount: "ACC-98765", AutoProvision: SwitchOff}},
 		{OpVendorBlock.Op, &BlockVendor{TenantID: "mercedes", VendorID: "vector-de", Blocked: true}},
@@ -57,16 +57,16 @@ func peopled(s *state) {
 	s.cluster = twoRegions()
 	s.putVendor(&PutVendor{ID: "vector-de", LicensePrefix: "vector", Region: "eu"})
 	s.createTenant(&CreateTenant{ID: "mercedes", Region: "eu", Plan: "free"})
-	s.setTenantStatus(&SetTenantStatus{ID: "mercedes", Status: cloudlicenses.TenantActive})
+	s.setTenantStatus(&SetTenantStatus{ID: "mercedes", Status: core.TenantActive})
 	s.generateLicense(sampleGenerate())
 }
 
 // randomLicenseCommand returns commands with few distinct ids, so that they affect each other.
 func randomLicenseCommand(r *rand.Rand) []byte {
-	vendor := cloudlicenses.VendorID(fmt.Sprintf("v%d", r.IntN(3)))
+	vendor := core.VendorID(fmt.Sprintf("v%d", r.IntN(3)))
 	tenant := tenantID(fmt.Sprintf("t%d", r.IntN(6)))
 	account := fmt.Sprintf("ACC-%s-%d", tenant, r.IntN(2))
-	id := cloudlicenses.LicenseID(fmt.Sprintf("lic-p%d-%s-1970-%03d", r.IntN(10), tenant, 1+r.IntN(3)))
+	id := core.LicenseID(fmt.Sprintf("lic-p%d-%s-1970-%03d", r.IntN(10), tenant, 1+r.IntN(3)))
 	terms := sampleTerms()
 	terms.StartMillis = int64(r.IntN(30)) * millisPerDay
 	terms.EndMillis = terms.StartMillis + int64(1+r.IntN(40))*millisPerDay
@@ -74,7 +74,7 @@ func randomLicenseCommand(r *rand.Rand) []byte {
 	switch r.IntN(10) {
 	case 0, 1, 2, 3:
 		return command(OpLicenseGenerate.Op, &GenerateLicense{
-			VendorID: vendor, OpportunityID: fmt.Sprintf("SF-%d", r.IntN(60)), ProductID: cloudlicenses.ProductID(fmt.Sprintf("p%d", r.IntN(2))),
+			VendorID: vendor, OpportunityID: fmt.Sprintf("SF-%d", r.IntN(60)), ProductID: core.ProductID(fmt.Sprintf("p%d", r.IntN(2))),
 			CRMAccount: account, Company: "C", TenantID: tenant, RequestHash: [32]byte{byte(r.IntN(2))}, Terms: terms, AutoProvision: r.IntN(3) > 0,
 			Notice: NoticePlace(r.IntN(3)),
 		})
@@ -85,7 +85,7 @@ func randomLicenseCommand(r *rand.Rand) []byte {
 	case 7:
 		return command(OpLicenseAmend.Op, &AmendLicense{VendorID: vendor, ID: id, Fields: license.AmendFields(r.IntN(1 << 10)), Terms: terms})
 	case 8:
-		states := []cloudlicenses.LicenseStatus{cloudlicenses.LicenseSuspended, cloudlicenses.LicenseProvisioned, cloudlicenses.LicenseRevoked}
+		states := []core.LicenseStatus{core.LicenseSuspended, core.LicenseProvisioned, core.LicenseRevoked}
 		return command(OpLicenseStatus.Op, &SetLicenseStatus{VendorID: vendor, ID: id, Status: states[r.IntN(3)]})
 	}
 	return [][]byte{
@@ -106,7 +106,7 @@ func TestLicenseInvariants(t *testing.T) {
 	for seed := range uint64(40) {
 		s := stateAfter(randomLog(rand.New(rand.NewPCG(seed, 7)), 400))
 		generated += len(s.licenses.order)
-		waiting := map[cloudlicenses.VendorID]int{}
+		waiting := map[core.VendorID]int{}
 		for i, l := range s.licenses.order {
 			require.True(t, i == 0 || s.licenses.order[i-1].ID < l.ID)
 			require.Same(t, l, s.licenses.byID[l.ID])
@@ -116,10 +116,10 @@ func TestLicenseInvariants(t *testing.T) {
 			if l.waits() {
 				waiting[l.VendorID]++
 			}
-			if l.Status == cloudlicenses.LicenseProvisioned {
+			if l.Status == core.LicenseProvisioned {
 				require.Positive(t, l.Synced, "%+v", l)
 			}
-			if l.Status != cloudlicenses.LicenseRevoked && !l.refused() {
+			if l.Status != core.LicenseRevoked && !l.refused() {
 				require.Nil(t, s.licenses.holder(l, &l.Terms), "%+v", l)
 			}
 		}
@@ -142,12 +142,12 @@ func contains(list []*License, l *License) bool {
 
 // agreed returns a session in which mercedes has a license from vector-de, starting on
 // 2025-01-01 at 5000.00 a month, that its group does not know yet.
-func agreed(t *testing.T) (*session, cloudlicenses.LicenseID) {
+func agreed(t *testing.T) (*session, core.LicenseID) {
 	s := newSession(t)
 	s.apply(OpInit.Op, &Init{ClusterID: "c-1", Groups: []Group{{ID: 1, Region: "eu"}}}, &Ack{})
 	s.apply(OpVendor.Op, &PutVendor{ID: "vector-de", Name: "V", LicensePrefix: "vector", Region: "eu"}, &VendorResult{})
 	s.apply(OpTenant.Op, &CreateTenant{ID: "mercedes", Company: "M", Region: "eu", Plan: "enterprise"}, &TenantResult{})
-	s.apply(OpTenantUp.Op, &SetTenantStatus{ID: "mercedes", Status: cloudlicenses.TenantActive}, &TenantResult{})
+	s.apply(OpTenantUp.Op, &SetTenantStatus{ID: "mercedes", Status: core.TenantActive}, &TenantResult{})
 	s.stamp = dayMillisOf("2025-01-01")
 	terms := sampleTerms()
 	terms.CommitFeeMinor, terms.StartMillis, terms.EndMillis = 500_000, s.stamp, dayMillisOf("2026-01-01")
@@ -156,7 +156,7 @@ func agreed(t *testing.T) (*session, cloudlicenses.LicenseID) {
 		VendorID: "vector-de", OpportunityID: "SF-1", ProductID: "davinci", CRMAccount: "ACC-1", Company: "C", TenantID: "mercedes",
 		Terms: terms, AutoProvision: true,
 	}, &r)
-	require.Equal(t, cloudlicenses.OK, r.Code, r.Detail)
+	require.Equal(t, core.OK, r.Code, r.Detail)
 	return s, r.License.ID
 }
 
@@ -171,15 +171,15 @@ func TestBegunContractKeepsItsStart(t *testing.T) {
 		return r
 	}
 	r := start("2025-02-01")
-	require.Equal(t, cloudlicenses.OK, r.Code, "on its first moment it has not been charged")
+	require.Equal(t, core.OK, r.Code, "on its first moment it has not been charged")
 	require.Equal(t, []Price{{FromMillis: dayMillisOf("2025-02-01"), CommitFeeMinor: 1, OverageFeeMinor: r.License.Terms.OverageFeeMinor, CommitQty: 5}}, r.License.Prices)
 	s.stamp = dayMillisOf("2025-09-15")
 	for _, day := range []string{"2025-10-01", "2025-01-01"} {
 		r = start(day)
-		require.Equal(t, cloudlicenses.InvalidField, r.Code)
+		require.Equal(t, core.InvalidField, r.Code)
 		require.Contains(t, r.Detail, "contract/start_date: ")
 	}
-	require.Equal(t, cloudlicenses.OK, start("2025-02-01").Code, "the start that it has")
+	require.Equal(t, core.OK, start("2025-02-01").Code, "the start that it has")
 }
 
 // TestFailureOfAnEarlierRevision checks that it undoes nothing that has been revised since.
@@ -190,8 +190,8 @@ func TestFailureOfAnEarlierRevision(t *testing.T) {
 	require.EqualValues(t, 2, r.License.Revision)
 	s.apply(OpLicenseFailed.Op, &LicenseFailed{ID: id, Revision: 1}, &Ack{})
 	s.apply(OpLicenseSynced.Op, &LicenseSynced{ID: id, Revision: 2}, &r)
-	require.Equal(t, cloudlicenses.OK, r.Code, r.Detail)
-	require.Equal(t, cloudlicenses.LicenseProvisioned, r.License.Status)
+	require.Equal(t, core.OK, r.Code, r.Detail)
+	require.Equal(t, core.LicenseProvisioned, r.License.Status)
 }
 
 // TestRevisionsRise checks that a license that its group refused is later provisioned with a
@@ -203,7 +203,7 @@ func TestRevisionsRise(t *testing.T) {
 	generate.OpportunityID, generate.ProductID, generate.AutoProvision = "SF-2", "canoe", false
 	var r LicenseResult
 	s.apply(OpLicenseGenerate.Op, generate, &r)
-	require.Equal(t, cloudlicenses.OK, r.Code, r.Detail)
+	require.Equal(t, core.OK, r.Code, r.Detail)
 	provision := &ProvisionLicense{VendorID: "vector-de", ID: r.License.ID, CRMAccount: "ACC-1"}
 	s.apply(OpLicenseProvision.Op, provision, &r)
 	require.EqualValues(t, 1, r.License.Revision)
@@ -212,7 +212,7 @@ func TestRevisionsRise(t *testing.T) {
 	require.EqualValues(t, 2, r.License.Revision)
 	s.apply(OpLicenseFailed.Op, &LicenseFailed{ID: provision.ID, Revision: 1}, &Ack{})
 	s.apply(OpLicenseSynced.Op, &LicenseSynced{ID: provision.ID, Revision: 2}, &r)
-	require.Equal(t, cloudlicenses.OK, r.Code, r.Detail)
+	require.Equal(t, core.OK, r.Code, r.Detail)
 	require.EqualValues(t, 2, r.License.Synced)
 }
 
@@ -226,16 +226,16 @@ func TestPlanGrowsBeforeRefusal(t *testing.T) {
 		generate.OpportunityID, generate.ProductID, generate.AutoProvision = "SF-2", "canoe", false
 		var r LicenseResult
 		s.apply(OpLicenseGenerate.Op, generate, &r)
-		require.Equal(t, cloudlicenses.OK, r.Code, r.Detail)
+		require.Equal(t, core.OK, r.Code, r.Detail)
 		s.apply(OpLicenseProvision.Op, &ProvisionLicense{VendorID: "vector-de", ID: r.License.ID, CRMAccount: "ACC-1"}, &r)
 		require.EqualValues(t, 1, r.License.Revision)
-		refused := &LicenseFailed{ID: r.License.ID, Revision: 1, Code: cloudlicenses.PlanLimitExceeded}
+		refused := &LicenseFailed{ID: r.License.ID, Revision: 1, Code: core.PlanLimitExceeded}
 		if !late {
 			s.apply(OpLicenseFailed.Op, refused, &Ack{})
 		}
 		var life LifeResult
 		s.apply(OpChangeTenant.Op, &ChangeTenant{ID: "mercedes", Plan: "startup"}, &life)
-		require.Equal(t, cloudlicenses.OK, life.Code, life.Detail)
+		require.Equal(t, core.OK, life.Code, life.Detail)
 		s.apply(OpTenantSettled.Op, &TenantSettled{ID: "mercedes", Revision: life.Life.Revision}, &life)
 		s.apply(OpLicenseFailed.Op, refused, &Ack{})
 		require.EqualValues(t, 2, s.find(r.License.ID).Revision, "late: %t", late)
@@ -251,7 +251,7 @@ func TestNoticeOfProvisioned(t *testing.T) {
 	change := func(c ChangeTenant) {
 		c.ID = "mercedes"
 		s.apply(OpChangeTenant.Op, &c, &life)
-		require.Equal(t, cloudlicenses.OK, life.Code, life.Detail)
+		require.Equal(t, core.OK, life.Code, life.Detail)
 		if c.Plan != "" {
 			s.apply(OpTenantSettled.Op, &TenantSettled{ID: "mercedes", Revision: life.Life.Revision}, &life)
 		}
@@ -263,15 +263,15 @@ func TestNoticeOfProvisioned(t *testing.T) {
 		s.apply(OpLicenseProvision.Op, &ProvisionLicense{
 			VendorID: "vector-de", ID: id, CRMAccount: s.find(id).CRMAccount, Notice: NoticeAtTenant, NoticeKey: [16]byte{key},
 		}, &r)
-		require.Equal(t, cloudlicenses.OK, r.Code, r.Detail)
+		require.Equal(t, core.OK, r.Code, r.Detail)
 		return r.License.Revision
 	}
-	change(ChangeTenant{Status: cloudlicenses.TenantSuspended})
+	change(ChangeTenant{Status: core.TenantSuspended})
 	require.Equal(t, before, tell(9))
-	change(ChangeTenant{Status: cloudlicenses.TenantActive})
+	change(ChangeTenant{Status: core.TenantActive})
 	require.Equal(t, before+1, tell(9))
 	require.Equal(t, before+1, tell(9), "said again")
-	s.apply(OpLicenseFailed.Op, &LicenseFailed{ID: id, Revision: before + 1, Code: cloudlicenses.PlanLimitExceeded}, &Ack{})
+	s.apply(OpLicenseFailed.Op, &LicenseFailed{ID: id, Revision: before + 1, Code: core.PlanLimitExceeded}, &Ack{})
 	require.Equal(t, before+1, s.find(id).Revision)
 	change(ChangeTenant{Plan: "startup"})
 	require.Equal(t, before+2, s.find(id).Revision)
@@ -289,10 +289,10 @@ func TestTwoAmendmentsInOneMoment(t *testing.T) {
 	var r LicenseResult
 	for _, fee := range []int64{400_000, 300_000} {
 		s.apply(OpLicenseAmend.Op, &AmendLicense{VendorID: "vector-de", ID: id, Fields: license.AmendCommitFee, Terms: license.Contract{Terms: license.Terms{CommitFeeMinor: fee}}}, &r)
-		require.Equal(t, cloudlicenses.OK, r.Code, r.Detail)
+		require.Equal(t, core.OK, r.Code, r.Detail)
 		// The next amendment requires this.
 		s.apply(OpLicenseSynced.Op, &LicenseSynced{ID: id, Revision: r.License.Revision}, &r)
-		require.Equal(t, cloudlicenses.OK, r.Code, r.Detail)
+		require.Equal(t, core.OK, r.Code, r.Detail)
 	}
 	require.Len(t, r.License.Prices, 2)
 	require.EqualValues(t, 500_000, r.License.Prices[0].CommitFeeMinor)
@@ -303,7 +303,7 @@ func TestTwoAmendmentsInOneMoment(t *testing.T) {
 // TestBlockedVendorResumes checks that a blocked vendor can't resume a license.
 func TestBlockedVendorResumes(t *testing.T) {
 	s, id := agreed(t)
-	status := func(to cloudlicenses.LicenseStatus) cloudlicenses.Code {
+	status := func(to core.LicenseStatus) core.Code {
 		var r LicenseResult
 		s.apply(OpLicenseStatus.Op, &SetLicenseStatus{VendorID: "vector-de", ID: id, Status: to}, &r)
 		return r.Code
@@ -311,13 +311,13 @@ func TestBlockedVendorResumes(t *testing.T) {
 	block := func(blocked bool) {
 		s.apply(OpVendorBlock.Op, &BlockVendor{TenantID: "mercedes", VendorID: "vector-de", Blocked: blocked}, &LinkResult{})
 	}
-	require.Equal(t, cloudlicenses.OK, status(cloudlicenses.LicenseSuspended))
+	require.Equal(t, core.OK, status(core.LicenseSuspended))
 	block(true)
-	require.Equal(t, cloudlicenses.LicenseNotActive, status(cloudlicenses.LicenseProvisioned))
+	require.Equal(t, core.LicenseNotActive, status(core.LicenseProvisioned))
 	block(false)
-	require.Equal(t, cloudlicenses.OK, status(cloudlicenses.LicenseProvisioned))
+	require.Equal(t, core.OK, status(core.LicenseProvisioned))
 	block(true)
-	require.Equal(t, cloudlicenses.OK, status(cloudlicenses.LicenseRevoked), "what ends may be ended")
+	require.Equal(t, core.OK, status(core.LicenseRevoked), "what ends may be ended")
 }
 
 // TestWaitingLicensesAreBounded checks the limit on licenses for tenants that don't exist yet,
@@ -326,16 +326,16 @@ func TestWaitingLicensesAreBounded(t *testing.T) {
 	s, _ := provisioned()
 	generate := func(tenant string, n int) *LicenseResult {
 		return s.generated(func(c *GenerateLicense) {
-			c.CRMAccount, c.TenantID, c.ProductID = "ACC-"+tenant, tenantID(tenant), cloudlicenses.ProductID(fmt.Sprint("p", n))
+			c.CRMAccount, c.TenantID, c.ProductID = "ACC-"+tenant, tenantID(tenant), core.ProductID(fmt.Sprint("p", n))
 		})
 	}
 	var last *LicenseResult
-	for n := range cloudlicenses.MaxWaitingLicenses {
+	for n := range core.MaxWaitingLicenses {
 		last = generate("nobody", n)
-		require.Equal(t, cloudlicenses.LicenseWaitingForTenant, last.License.Status, last.Detail)
+		require.Equal(t, core.LicenseWaitingForTenant, last.License.Status, last.Detail)
 	}
-	require.Equal(t, "plan_limit_exceeded "+cloudlicenses.WhyLicensesWait.Text(10_000), outcome(generate("nobody", cloudlicenses.MaxWaitingLicenses)))
-	require.EqualValues(t, 1, generate("mercedes", cloudlicenses.MaxWaitingLicenses).License.Revision, "it need not wait")
-	require.Empty(t, outcome(s.setLicenseStatus(&SetLicenseStatus{VendorID: "vector-de", ID: last.License.ID, Status: cloudlicenses.LicenseRevoked})))
-	require.Equal(t, cloudlicenses.OK, generate("nobody", cloudlicenses.MaxWaitingLicenses+1).Code)
+	require.Equal(t, "plan_limit_exceeded "+core.WhyLicensesWait.Text(10_000), outcome(generate("nobody", core.MaxWaitingLicenses)))
+	require.EqualValues(t, 1, generate("mercedes", core.MaxWaitingLicenses).License.Revision, "it need not wait")
+	require.Empty(t, outcome(s.setLicenseStatus(&SetLicenseStatus{VendorID: "vector-de", ID: last.License.ID, Status: core.LicenseRevoked})))
+	require.Equal(t, core.OK, generate("nobody", core.MaxWaitingLicenses+1).Code)
 }

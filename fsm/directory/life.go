@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() {
@@ -19,12 +19,12 @@ func init() {
 
 // lives holds the tenants that have changed since their creation.
 type lives struct {
-	byID    map[cloudlicenses.TenantID]*Life
-	ids     []cloudlicenses.TenantID // sorted
-	removed []cloudlicenses.TenantID // sorted: those that are tombstones
+	byID    map[core.TenantID]*Life
+	ids     []core.TenantID // sorted
+	removed []core.TenantID // sorted: those that are tombstones
 }
 
-func newLives() lives { return lives{byID: map[cloudlicenses.TenantID]*Life{}} }
+func newLives() lives { return lives{byID: map[core.TenantID]*Life{}} }
 
 func (s *state) addLife(l *Life) {
 	g := &s.lives
@@ -43,7 +43,7 @@ func (s *state) bury(l *Life) {
 }
 
 // buried reports whether the id belonged to a tenant that was deleted.
-func (s *state) buried(id cloudlicenses.TenantID) bool {
+func (s *state) buried(id core.TenantID) bool {
 	l := s.lives.byID[id]
 	return l != nil && l.RemovedMillis != 0
 }
@@ -53,7 +53,7 @@ func (s *state) life(t *Tenant) *Life {
 	if l := s.lives.byID[t.ID]; l != nil {
 		return l
 	}
-	plan := cloudlicenses.Plan(t.Plan)
+	plan := core.Plan(t.Plan)
 	return &Life{ID: t.ID, Plan: plan, Plans: []PlanSpan{{plan, t.VerifiedMillis}}}
 }
 
@@ -64,7 +64,7 @@ func (s *state) putLife(l *Life) {
 	s.put(keyLife(l.ID), l)
 }
 
-func refuseLife(code cloudlicenses.Code, detail string) *LifeResult {
+func refuseLife(code core.Code, detail string) *LifeResult {
 	return &LifeResult{Code: code, Detail: detail}
 }
 
@@ -73,7 +73,7 @@ func refuseLife(code cloudlicenses.Code, detail string) *LifeResult {
 func (s *state) changeTenant(c *ChangeTenant) *LifeResult {
 	t := s.tenants[c.ID]
 	if t == nil {
-		return refuseLife(cloudlicenses.TenantNotFound, "")
+		return refuseLife(core.TenantNotFound, "")
 	}
 	l := s.life(t)
 	status, refusal := s.nextStatus(t, l, c)
@@ -83,10 +83,10 @@ func (s *state) changeTenant(c *ChangeTenant) *LifeResult {
 	plan := l.Plan
 	if c.Plan != "" {
 		if !c.Plan.Valid() {
-			return refuseLife(cloudlicenses.InvalidField, cloudlicenses.WhyUnknown.In("plan"))
+			return refuseLife(core.InvalidField, core.WhyUnknown.In("plan"))
 		}
-		if l.Settled < l.Revision && l.Plan != cloudlicenses.Plan(t.Plan) && c.Plan != l.Plan {
-			return refuseLife(cloudlicenses.Overloaded, cloudlicenses.WhyPlanChanging.Text())
+		if l.Settled < l.Revision && l.Plan != core.Plan(t.Plan) && c.Plan != l.Plan {
+			return refuseLife(core.Overloaded, core.WhyPlanChanging.Text())
 		}
 		plan = c.Plan
 	}
@@ -95,7 +95,7 @@ func (s *state) changeTenant(c *ChangeTenant) *LifeResult {
 	}
 	switch status {
 	case t.Status:
-	case cloudlicenses.TenantDeleting:
+	case core.TenantDeleting:
 		l.Before, l.DeleteMillis = t.Status, s.meta.ClockMillis+max(0, c.GraceMillis)
 	default:
 		l.Before, l.DeleteMillis = "", 0
@@ -108,42 +108,42 @@ func (s *state) changeTenant(c *ChangeTenant) *LifeResult {
 }
 
 // nextStatus returns the status that a change leads to, or a refusal.
-func (s *state) nextStatus(t *Tenant, l *Life, c *ChangeTenant) (cloudlicenses.TenantStatus, *LifeResult) {
-	deleting := t.Status == cloudlicenses.TenantDeleting
+func (s *state) nextStatus(t *Tenant, l *Life, c *ChangeTenant) (core.TenantStatus, *LifeResult) {
+	deleting := t.Status == core.TenantDeleting
 	switch {
-	case t.Status == cloudlicenses.TenantPending:
-		return "", refuseLife(cloudlicenses.VerificationPending, cloudlicenses.WhyTenantUnverified.Text())
+	case t.Status == core.TenantPending:
+		return "", refuseLife(core.VerificationPending, core.WhyTenantUnverified.Text())
 	case l.Removing, l.EndedMillis != 0:
-		return "", refuseLife(cloudlicenses.TenantNotFound, cloudlicenses.WhyDeletionFinal.Text())
+		return "", refuseLife(core.TenantNotFound, core.WhyDeletionFinal.Text())
 	case c.Cancel && deleting:
 		return l.Before, nil
 	case c.Cancel, c.Status == "", c.Status == t.Status:
 		return t.Status, nil
 	case deleting:
-		return "", refuseLife(cloudlicenses.InvalidField, cloudlicenses.WhyTenantDeleting.In("status"))
-	case c.Status == cloudlicenses.TenantActive, c.Status == cloudlicenses.TenantSuspended, c.Status == cloudlicenses.TenantDeleting:
+		return "", refuseLife(core.InvalidField, core.WhyTenantDeleting.In("status"))
+	case c.Status == core.TenantActive, c.Status == core.TenantSuspended, c.Status == core.TenantDeleting:
 		return c.Status, nil
 	}
-	return "", refuseLife(cloudlicenses.InvalidField, cloudlicenses.WhyNotOneOf.In("status", cloudlicenses.TenantActive, cloudlicenses.TenantSuspended, cloudlicenses.TenantDeleting))
+	return "", refuseLife(core.InvalidField, core.WhyNotOneOf.In("status", core.TenantActive, core.TenantSuspended, core.TenantDeleting))
 }
 
 // tenantSettled records that the tenant's group has handled a revision.
 func (s *state) tenantSettled(c *TenantSettled) *LifeResult {
 	t, l := s.tenants[c.ID], s.lives.byID[c.ID]
 	if t == nil || l == nil {
-		return refuseLife(cloudlicenses.TenantNotFound, "")
+		return refuseLife(core.TenantNotFound, "")
 	}
 	if c.Revision == l.Revision && l.Settled < l.Revision {
 		l.Settled = l.Revision
 		if c.PlanRefused {
-			l.Plan = cloudlicenses.Plan(t.Plan)
-		} else if l.Plan != cloudlicenses.Plan(t.Plan) {
+			l.Plan = core.Plan(t.Plan)
+		} else if l.Plan != core.Plan(t.Plan) {
 			t.Plan = string(l.Plan)
 			l.Plans = append(l.Plans, PlanSpan{l.Plan, s.meta.ClockMillis})
 			s.put(keyTenant(t.ID), t)
 		}
 		s.putLife(l)
-		if !c.PlanRefused && t.Status == cloudlicenses.TenantActive {
+		if !c.PlanRefused && t.Status == core.TenantActive {
 			s.tryUnfit(t.ID)
 			if s.out.Format() >= 2 { // a vendor may have been accepted meanwhile
 				s.deliver(slices.Clone(s.licenses.byTenant[t.ID]))
@@ -160,17 +160,17 @@ func (s *state) beginRemoval(c *BeginRemoval) *LifeResult {
 	t, l := s.tenants[c.ID], s.lives.byID[c.ID]
 	switch {
 	case t == nil || l == nil:
-		return refuseLife(cloudlicenses.TenantNotFound, "")
+		return refuseLife(core.TenantNotFound, "")
 	case l.Removing:
-	case t.Status != cloudlicenses.TenantDeleting || l.Settled < l.Revision || l.DeleteMillis > s.meta.ClockMillis || t.Move != nil:
-		return refuseLife(cloudlicenses.InvalidField, cloudlicenses.WhyNotDueYet.In("status"))
+	case t.Status != core.TenantDeleting || l.Settled < l.Revision || l.DeleteMillis > s.meta.ClockMillis || t.Move != nil:
+		return refuseLife(core.InvalidField, core.WhyNotDueYet.In("status"))
 	default:
 		if s.out.Format() >= 2 && l.EndedMillis == 0 {
 			l.EndedMillis = max(l.DeleteMillis, monthOf(s.meta.ClockMillis)-1) // earlier months may be invoiced
 			s.putLife(l)
 		}
 		if l.EndedMillis != 0 && !s.endLicensesOf(c.ID, l.EndedMillis) {
-			return refuseLife(cloudlicenses.Overloaded, cloudlicenses.WhyLicensesEnd.Text())
+			return refuseLife(core.Overloaded, core.WhyLicensesEnd.Text())
 		}
 		l.Removing = true
 		s.putLife(l)
@@ -186,10 +186,10 @@ func (s *state) tenantRemoved(c *TenantRemoved) *Ack {
 	}
 	t, l := s.tenants[c.ID], s.lives.byID[c.ID]
 	if t == nil || l == nil || !l.Removing {
-		return &Ack{Code: cloudlicenses.TenantNotFound, Detail: cloudlicenses.WhyNothingUnderWay.Text()}
+		return &Ack{Code: core.TenantNotFound, Detail: core.WhyNothingUnderWay.Text()}
 	}
 	if !s.endLicensesOf(c.ID, cmp.Or(l.EndedMillis, s.meta.ClockMillis)) {
-		return &Ack{Code: cloudlicenses.Overloaded, Detail: cloudlicenses.WhyLicensesEnd.Text()}
+		return &Ack{Code: core.Overloaded, Detail: core.WhyLicensesEnd.Text()}
 	}
 	l.RemovedMillis = max(1, s.meta.ClockMillis)
 	l.Actor = ""
@@ -220,7 +220,7 @@ func (s *state) lifeOf(q *GetTenant) *LifeResult {
 	if t := s.tenants[q.ID]; t != nil {
 		return &LifeResult{Tenant: *t, Life: *s.life(t)}
 	}
-	return refuseLife(cloudlicenses.TenantNotFound, "")
+	return refuseLife(core.TenantNotFound, "")
 }
 
 // unsettled answers QueryUnsettled.
@@ -235,7 +235,7 @@ func (s *state) unsettled(q *ListUnsettled) *Unsettled {
 		if t == nil {
 			continue
 		}
-		due := t.Status == cloudlicenses.TenantDeleting && l.DeleteMillis <= q.NowMillis && t.Move == nil
+		due := t.Status == core.TenantDeleting && l.DeleteMillis <= q.NowMillis && t.Move == nil
 		if l.Settled >= l.Revision && !l.Removing && !due {
 			continue
 		}
@@ -278,4 +278,4 @@ func (s *state) plans(q *List) *PlanPage {
 	return page
 }
 
-func keyLife(id cloudlicenses.TenantID) []byte { return append([]byte{kindLife}, id...) }
+func keyLife(id core.TenantID) []byte { return append([]byte{kindLife}, id...) }

@@ -1,7 +1,7 @@
 package directory
 
 import (
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // The commands about a tenant's life; numbers 60–69 are reserved for them. Append only, like
@@ -25,10 +25,10 @@ var (
 //
 //msgp:tuple ChangeTenant
 type ChangeTenant struct {
-	ID   cloudlicenses.TenantID
-	Plan cloudlicenses.Plan // empty: unchanged
+	ID   core.TenantID
+	Plan core.Plan // empty: unchanged
 	// Status is active (resume), suspended or deleting; empty: unchanged.
-	Status cloudlicenses.TenantStatus
+	Status core.TenantStatus
 	// GraceMillis is how long a deletion can be canceled.
 	GraceMillis int64
 	// Cancel cancels a deletion: the tenant gets its previous status back.
@@ -41,7 +41,7 @@ type ChangeTenant struct {
 //
 //msgp:tuple TenantSettled
 type TenantSettled struct {
-	ID          cloudlicenses.TenantID
+	ID          core.TenantID
 	Revision    uint64
 	PlanRefused bool
 }
@@ -50,21 +50,21 @@ type TenantSettled struct {
 //
 //msgp:tuple BeginRemoval
 type BeginRemoval struct {
-	ID cloudlicenses.TenantID
+	ID core.TenantID
 }
 
 // TenantRemoved ends a removal: the tenant is a tombstone, and its domain is free.
 //
 //msgp:tuple TenantRemoved
 type TenantRemoved struct {
-	ID cloudlicenses.TenantID
+	ID core.TenantID
 }
 
 // PlanSpan is a tenant's plan from a certain time on, until the next span.
 //
 //msgp:tuple PlanSpan
 type PlanSpan struct {
-	Plan       cloudlicenses.Plan
+	Plan       core.Plan
 	FromMillis int64
 }
 
@@ -73,16 +73,16 @@ type PlanSpan struct {
 //
 //msgp:vartuple Life
 type Life struct {
-	ID       cloudlicenses.TenantID
-	Revision uint64             // the revision that the tenant's group has handled
-	Settled  uint64             // the revision that the tenant's group has
-	Plan     cloudlicenses.Plan // passed to the group; Tenant.Plan is in effect
-	Plans    []PlanSpan         // plans that have been in effect, by time
-	Actor    string             // of the latest change
+	ID       core.TenantID
+	Revision uint64     // the revision that the tenant's group has handled
+	Settled  uint64     // the revision that the tenant's group has
+	Plan     core.Plan  // passed to the group; Tenant.Plan is in effect
+	Plans    []PlanSpan // plans that have been in effect, by time
+	Actor    string     // of the latest change
 	// For a tenant that is being deleted:
-	Before       cloudlicenses.TenantStatus // its status again if the deletion is canceled
-	DeleteMillis int64                      // when its removal may begin
-	Removing     bool                       // the deletion can't be canceled anymore
+	Before       core.TenantStatus // its status again if the deletion is canceled
+	DeleteMillis int64             // when its removal may begin
+	Removing     bool              // the deletion can't be canceled anymore
 	// RemovedMillis is when the removal was complete; 0: it is not.
 	RemovedMillis int64
 	// EndedMillis is when the tenant's licenses and its plan ended; 0: with RemovedMillis.
@@ -93,37 +93,37 @@ type Life struct {
 //
 //msgp:tuple LifeResult
 type LifeResult struct {
-	Code   cloudlicenses.Code
+	Code   core.Code
 	Detail string
 	Tenant Tenant
 	Life   Life
 }
 
 // Refusal implements fsm.Result.
-func (r *LifeResult) Refusal() (cloudlicenses.Code, string) { return r.Code, r.Detail }
+func (r *LifeResult) Refusal() (core.Code, string) { return r.Code, r.Detail }
 
 // ListUnsettled queries the tenants whose sagas have work to do.
 //
 //msgp:tuple ListUnsettled
 type ListUnsettled struct {
 	NowMillis int64
-	Cursor    cloudlicenses.TenantID // the last id of the previous page
+	Cursor    core.TenantID // the last id of the previous page
 }
 
 // Unsettled is a page of tenants, ordered by id.
 //
 //msgp:tuple Unsettled
 type Unsettled struct {
-	Code  cloudlicenses.Code
+	Code  core.Code
 	Items []LifeResult
-	Next  cloudlicenses.TenantID // cursor of the next page; empty on the last page
+	Next  core.TenantID // cursor of the next page; empty on the last page
 }
 
 // PlanHistory lists the plans that a tenant has had, for billing their fees.
 //
 //msgp:tuple PlanHistory
 type PlanHistory struct {
-	ID            cloudlicenses.TenantID
+	ID            core.TenantID
 	Plans         []PlanSpan
 	RemovedMillis int64 // when the last plan ended; 0: it has not
 }
@@ -132,7 +132,7 @@ type PlanHistory struct {
 //
 //msgp:tuple PlanPage
 type PlanPage struct {
-	Code  cloudlicenses.Code
+	Code  core.Code
 	Items []PlanHistory
 	Next  string
 }

@@ -12,9 +12,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/tinylib/msgp/msgp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // tenantLife runs the directives about a tenant's life.
@@ -27,7 +27,7 @@ func (s *session) tenantLife(d *datadriven.TestData) string {
 	switch d.Cmd {
 	case "change":
 		s.apply(OpChangeTenant.Op, &ChangeTenant{
-			ID: id, Plan: cloudlicenses.Plan(arg(d, "plan", "")), Status: cloudlicenses.TenantStatus(arg(d, "status", "")),
+			ID: id, Plan: core.Plan(arg(d, "plan", "")), Status: core.TenantStatus(arg(d, "status", "")),
 			GraceMillis: number(d, "grace", 0), Cancel: has("cancel"), Actor: arg(d, "actor", "operator"),
 		}, &r)
 	case "settled":
@@ -60,7 +60,7 @@ func (s *session) tenantLife(d *datadriven.TestData) string {
 }
 
 func showLife(r *LifeResult) string {
-	if r.Code != cloudlicenses.OK {
+	if r.Code != core.OK {
 		return refusal(r.Code, r.Detail)
 	}
 	l := &r.Life
@@ -71,7 +71,7 @@ func showLife(r *LifeResult) string {
 	return text + "\n"
 }
 
-func randomLife(r *rand.Rand, tenant cloudlicenses.TenantID) []byte {
+func randomLife(r *rand.Rand, tenant core.TenantID) []byte {
 	switch r.IntN(5) {
 	case 0:
 		return command(OpTenantSettled.Op, &TenantSettled{ID: tenant, Revision: r.Uint64N(4), PlanRefused: r.IntN(3) == 0})
@@ -80,8 +80,8 @@ func randomLife(r *rand.Rand, tenant cloudlicenses.TenantID) []byte {
 	case 2:
 		return command(OpTenantRemoved.Op, &TenantRemoved{ID: tenant})
 	default:
-		plans := []cloudlicenses.Plan{"", "", cloudlicenses.PlanFree, cloudlicenses.PlanEnterprise, "gold"}
-		states := []cloudlicenses.TenantStatus{"", cloudlicenses.TenantActive, cloudlicenses.TenantSuspended, cloudlicenses.TenantDeleting, "nonsense"}
+		plans := []core.Plan{"", "", core.PlanFree, core.PlanEnterprise, "gold"}
+		states := []core.TenantStatus{"", core.TenantActive, core.TenantSuspended, core.TenantDeleting, "nonsense"}
 		return command(OpChangeTenant.Op, &ChangeTenant{
 			ID: tenant, Plan: plans[r.IntN(len(plans))], Status: states[r.IntN(len(states))], GraceMillis: r.Int64N(2000),
 			Cancel: r.IntN(5) == 0, Actor: "a",
@@ -91,7 +91,7 @@ func randomLife(r *rand.Rand, tenant cloudlicenses.TenantID) []byte {
 
 func lifeSamples() [][]byte {
 	return [][]byte{
-		command(OpChangeTenant.Op, &ChangeTenant{ID: "t1", Plan: cloudlicenses.PlanFree, Status: cloudlicenses.TenantDeleting, GraceMillis: 7, Cancel: true, Actor: "u"}),
+		command(OpChangeTenant.Op, &ChangeTenant{ID: "t1", Plan: core.PlanFree, Status: core.TenantDeleting, GraceMillis: 7, Cancel: true, Actor: "u"}),
 		command(OpTenantSettled.Op, &TenantSettled{ID: "t1", Revision: 3, PlanRefused: true}),
 		command(OpBeginRemoval.Op, &BeginRemoval{ID: "t1"}),
 		command(OpTenantRemoved.Op, &TenantRemoved{ID: "t1"}),
@@ -118,13 +118,13 @@ func TestUnsettledArePaged(t *testing.T) {
 	s.advance(1000)
 	const held = 2*maxUnfinished + 1
 	for i := range held {
-		id := cloudlicenses.TenantID(fmt.Sprintf("held-%03d", i))
-		s.tenants[id] = &Tenant{ID: id, Status: cloudlicenses.TenantDeleting}
+		id := core.TenantID(fmt.Sprintf("held-%03d", i))
+		s.tenants[id] = &Tenant{ID: id, Status: core.TenantDeleting}
 		s.addLife(&Life{ID: id, Revision: 1, Settled: 1, DeleteMillis: 1})
 	}
-	s.tenants["zzz"] = &Tenant{ID: "zzz", Status: cloudlicenses.TenantSuspended}
+	s.tenants["zzz"] = &Tenant{ID: "zzz", Status: core.TenantSuspended}
 	s.addLife(&Life{ID: "zzz", Revision: 2, Settled: 1})
-	var seen []cloudlicenses.TenantID
+	var seen []core.TenantID
 	ask := &ListUnsettled{NowMillis: 1000}
 	for pages := 1; ; pages++ {
 		page := s.unsettled(ask)
@@ -138,40 +138,40 @@ func TestUnsettledArePaged(t *testing.T) {
 		}
 	}
 	require.Len(t, seen, held+1)
-	require.Equal(t, cloudlicenses.TenantID("zzz"), seen[held])
+	require.Equal(t, core.TenantID("zzz"), seen[held])
 	require.True(t, slices.IsSorted(seen))
 }
 
 // A tenant with many licenses is removed in several entries, none of which takes long.
 func TestRemovalEndsLicensesInParts(t *testing.T) {
 	s := newSession(t)
-	do := func(op fsm.Op, payload msgp.Marshaler) cloudlicenses.Code {
+	do := func(op fsm.Op, payload msgp.Marshaler) core.Code {
 		var r Ack
 		s.apply(op, payload, &r)
 		return r.Code
 	}
 	s.apply(OpInit.Op, &Init{ClusterID: "c", Groups: []Group{{ID: 1, Region: "eu-central", Nodes: []string{"n1"}}}}, &Ack{})
 	s.apply(OpTenant.Op, &CreateTenant{ID: "acme", Company: "Acme", Region: "eu-central", Plan: "enterprise"}, &TenantResult{})
-	s.apply(OpTenantUp.Op, &SetTenantStatus{ID: "acme", Status: cloudlicenses.TenantActive}, &TenantResult{})
+	s.apply(OpTenantUp.Op, &SetTenantStatus{ID: "acme", Status: core.TenantActive}, &TenantResult{})
 	const all = 2*MaxEndings + 1
 	many := &EnterLicenses{TenantID: "acme"}
 	for i := range all {
 		id := fmt.Sprintf("lic-operator-acme-2026-%04d", i)
-		many.Licenses = append(many.Licenses, license.License{ID: cloudlicenses.LicenseID(id), VendorID: "operator", ProductID: cloudlicenses.ProductID(id)})
+		many.Licenses = append(many.Licenses, license.License{ID: core.LicenseID(id), VendorID: "operator", ProductID: core.ProductID(id)})
 	}
-	require.Equal(t, cloudlicenses.OK, do(OpLicensesEnter.Op, many))
-	s.apply(OpChangeTenant.Op, &ChangeTenant{ID: "acme", Status: cloudlicenses.TenantDeleting}, &LifeResult{})
+	require.Equal(t, core.OK, do(OpLicensesEnter.Op, many))
+	s.apply(OpChangeTenant.Op, &ChangeTenant{ID: "acme", Status: core.TenantDeleting}, &LifeResult{})
 	s.apply(OpTenantSettled.Op, &TenantSettled{ID: "acme", Revision: 1}, &LifeResult{})
-	var codes []cloudlicenses.Code
+	var codes []core.Code
 	for range 4 {
 		var r LifeResult
 		s.apply(OpBeginRemoval.Op, &BeginRemoval{ID: "acme"}, &r)
 		codes = append(codes, r.Code)
 	}
-	require.Equal(t, []cloudlicenses.Code{cloudlicenses.Overloaded, cloudlicenses.Overloaded, cloudlicenses.OK, cloudlicenses.OK}, codes)
-	require.Equal(t, cloudlicenses.OK, do(OpTenantRemoved.Op, &TenantRemoved{ID: "acme"}))
+	require.Equal(t, []core.Code{core.Overloaded, core.Overloaded, core.OK, core.OK}, codes)
+	require.Equal(t, core.OK, do(OpTenantRemoved.Op, &TenantRemoved{ID: "acme"}))
 	for _, l := range s.m.state.licenses.byTenant["acme"] {
-		require.Equal(t, cloudlicenses.LicenseRevoked, l.Status)
+		require.Equal(t, core.LicenseRevoked, l.Status)
 	}
 	require.Len(t, s.m.state.licenses.byTenant["acme"], all, "for the vendor's bills")
 }
@@ -179,13 +179,13 @@ func TestRemovalEndsLicensesInParts(t *testing.T) {
 // TestRemovalAcrossAnUpgrade: the first release ends a tenant's licenses at once and at the end of its removal. If the
 // cluster is upgraded before that, they end in parts.
 func TestRemovalAcrossAnUpgrade(t *testing.T) {
-	for out, want := range map[sink][]string{firstFormat{}: {""}, discard{}: {"overloaded " + cloudlicenses.WhyLicensesEnd.Text(), ""}} {
+	for out, want := range map[sink][]string{firstFormat{}: {""}, discard{}: {"overloaded " + core.WhyLicensesEnd.Text(), ""}} {
 		s, l := provisioned()
 		s.out = firstFormat{}
 		s.enterMany("mercedes", MaxEndings)
 		s.deleting("mercedes")
 		require.Empty(t, outcome(s.beginRemoval(&BeginRemoval{ID: "mercedes"})))
-		require.Equal(t, cloudlicenses.LicenseProvisioned, l.Status)
+		require.Equal(t, core.LicenseProvisioned, l.Status)
 		s.out = out
 		s.advance(midYear + 7)
 		for _, step := range want {
@@ -193,7 +193,7 @@ func TestRemovalAcrossAnUpgrade(t *testing.T) {
 			require.Equal(t, step, outcome(s.tenantRemoved(&TenantRemoved{ID: "mercedes"})))
 		}
 		for _, l := range s.licenses.order {
-			require.Equal(t, []any{cloudlicenses.LicenseRevoked, midYear + 7}, []any{l.Status, l.RevokedMillis})
+			require.Equal(t, []any{core.LicenseRevoked, midYear + 7}, []any{l.Status, l.RevokedMillis})
 		}
 	}
 }
@@ -202,8 +202,8 @@ func TestDeletionIsFinalOnceLicensesBeginToEnd(t *testing.T) {
 	s, _ := provisioned()
 	s.enterMany("mercedes", MaxEndings)
 	s.deleting("mercedes")
-	require.Equal(t, cloudlicenses.Overloaded, s.beginRemoval(&BeginRemoval{ID: "mercedes"}).Code)
-	require.Equal(t, "tenant_not_found "+cloudlicenses.WhyDeletionFinal.Text(), outcome(s.changeTenant(&ChangeTenant{ID: "mercedes", Cancel: true})))
+	require.Equal(t, core.Overloaded, s.beginRemoval(&BeginRemoval{ID: "mercedes"}).Code)
+	require.Equal(t, "tenant_not_found "+core.WhyDeletionFinal.Text(), outcome(s.changeTenant(&ChangeTenant{ID: "mercedes", Cancel: true})))
 	s.advance(dayMillisOf("2025-09-01"))
 	require.Equal(t, midYear, s.beginRemoval(&BeginRemoval{ID: "mercedes"}).Life.EndedMillis, "the others end as of the same time")
 }
@@ -211,7 +211,7 @@ func TestDeletionIsFinalOnceLicensesBeginToEnd(t *testing.T) {
 // TestRemovalEndsTheSagaOfARevokedLicense, which keeps the time of its own end.
 func TestRemovalEndsTheSagaOfARevokedLicense(t *testing.T) {
 	s, l := provisioned()
-	s.setLicenseStatus(&SetLicenseStatus{VendorID: "vector-de", ID: l.ID, Status: cloudlicenses.LicenseRevoked})
+	s.setLicenseStatus(&SetLicenseStatus{VendorID: "vector-de", ID: l.ID, Status: core.LicenseRevoked})
 	s.advance(midYear + 7)
 	s.deleting("mercedes")
 	require.Empty(t, outcome(s.beginRemoval(&BeginRemoval{ID: "mercedes"})))
@@ -221,10 +221,10 @@ func TestRemovalEndsTheSagaOfARevokedLicense(t *testing.T) {
 // TestPlansArePaged, of tenants that are there and of those that were removed.
 func TestPlansArePaged(t *testing.T) {
 	s, _ := provisioned()
-	for _, id := range []cloudlicenses.TenantID{"audi", "bmw", "opel", "seat"} {
+	for _, id := range []core.TenantID{"audi", "bmw", "opel", "seat"} {
 		s.activeTenant(id)
 	}
-	for _, id := range []cloudlicenses.TenantID{"audi", "opel", "seat"} {
+	for _, id := range []core.TenantID{"audi", "opel", "seat"} {
 		s.deleting(id)
 		s.beginRemoval(&BeginRemoval{ID: id})
 		require.Empty(t, outcome(s.tenantRemoved(&TenantRemoved{ID: id})))
@@ -249,5 +249,5 @@ func TestPlansArePaged(t *testing.T) {
 
 func TestDeletionIsNeverDueInThePast(t *testing.T) {
 	s, _ := provisioned()
-	require.Equal(t, midYear, s.changeTenant(&ChangeTenant{ID: "mercedes", Status: cloudlicenses.TenantDeleting, GraceMillis: -1}).Life.DeleteMillis)
+	require.Equal(t, midYear, s.changeTenant(&ChangeTenant{ID: "mercedes", Status: core.TenantDeleting, GraceMillis: -1}).Life.DeleteMillis)
 }

@@ -9,8 +9,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // crowded returns the state after many random commands. Tests share it, and only read it.
@@ -33,8 +33,8 @@ func TestLicenseLists(t *testing.T) {
 	s := crowded()
 	var filters []ListLicenses
 	for _, of := range []ListLicenses{{VendorID: "v0"}, {VendorID: "v1"}, {TenantID: "t1"}, {TenantID: "t2"}, {VendorID: "v1", TenantID: "t1"}} {
-		for _, of.Status = range []cloudlicenses.LicenseStatus{"", cloudlicenses.LicenseExpired, cloudlicenses.LicenseProvisioned} {
-			for _, of.ProductID = range []cloudlicenses.ProductID{"", "p1"} {
+		for _, of.Status = range []core.LicenseStatus{"", core.LicenseExpired, core.LicenseProvisioned} {
+			for _, of.ProductID = range []core.ProductID{"", "p1"} {
 				for _, of.CRMAccount = range []string{"", "ACC-t1-0"} {
 					filters = append(filters, of)
 				}
@@ -65,7 +65,7 @@ func TestLicenseLists(t *testing.T) {
 func TestCustomerLists(t *testing.T) {
 	s := crowded()
 	found := 0
-	for _, tenant := range []cloudlicenses.TenantID{"", "t1", "t2"} {
+	for _, tenant := range []core.TenantID{"", "t1", "t2"} {
 		for _, account := range []string{"", "ACC-t1-0", "ACC-t9-0"} {
 			for _, name := range []string{"", "C", "x"} {
 				var want []FoundCustomer
@@ -91,7 +91,7 @@ func TestLinkLists(t *testing.T) {
 	s := crowded()
 	most := 0
 	for tenant := range s.tenants {
-		for _, vendor := range []cloudlicenses.VendorID{"", "v0", "v2"} {
+		for _, vendor := range []core.VendorID{"", "v0", "v2"} {
 			var want []LinkedVendor
 			for _, l := range s.customers.links {
 				if l.TenantID == tenant && (vendor == "" || l.VendorID == vendor) {
@@ -114,7 +114,7 @@ func TestUnprovisionedLists(t *testing.T) {
 	s := crowded()
 	var want []LicenseResult
 	for _, l := range s.licenses.unfinished {
-		if tenant := s.tenants[l.TenantID]; tenant != nil && tenant.Status == cloudlicenses.TenantActive {
+		if tenant := s.tenants[l.TenantID]; tenant != nil && tenant.Status == core.TenantActive {
 			want = append(want, *s.licensed(l, true))
 		}
 	}
@@ -137,17 +137,17 @@ func TestUnprovisionedLists(t *testing.T) {
 func TestPendingRegistrations(t *testing.T) {
 	s := newState(discard{})
 	s.cluster = twoRegions()
-	for i, id := range []cloudlicenses.TenantID{"audi", "bmw", "mercedes"} {
+	for i, id := range []core.TenantID{"audi", "bmw", "mercedes"} {
 		s.meta.ClockMillis = int64(100 * (i + 1))
 		c := sampleRegister()
 		c.ID, c.Domain = id, string(id)+".com"
-		require.Equal(t, cloudlicenses.OK, s.register(c).Code)
+		require.Equal(t, core.OK, s.register(c).Code)
 	}
-	require.Equal(t, cloudlicenses.OK, s.admitTenant(&AdmitTenant{ID: "bmw", Intent: [16]byte{1}}).Code)
+	require.Equal(t, core.OK, s.admitTenant(&AdmitTenant{ID: "bmw", Intent: [16]byte{1}}).Code)
 	s.meta.ClockMillis = 100 + RegistrationLifeMillis // before the next entry removes it
 	pending := s.pendingRegistrations(nil)
 	require.Len(t, pending.Items, 1)
-	require.Equal(t, cloudlicenses.TenantID("mercedes"), pending.Items[0].ID)
+	require.Equal(t, core.TenantID("mercedes"), pending.Items[0].ID)
 	s.meta.ClockMillis--
 	require.Equal(t, []Registration{*s.registrations.byID["audi"], pending.Items[0]}, s.pendingRegistrations(nil).Items)
 }
@@ -162,7 +162,7 @@ func TestLicensesAreSearched(t *testing.T) {
 	}
 	s.enterLicenses(&EnterLicenses{TenantID: "mercedes", Licenses: []license.License{{ID: "own", VendorID: "operator"}}})
 	require.Len(t, s.licensePage(&ListLicenses{TenantID: "mercedes", Search: "mercedes"}).Items, 2)
-	require.Equal(t, cloudlicenses.NotFound, s.oneLicense(&GetLicense{VendorID: "vector-de", ID: "own"}).Code)
+	require.Equal(t, core.NotFound, s.oneLicense(&GetLicense{VendorID: "vector-de", ID: "own"}).Code)
 
 	s.enterMany("mercedes", 2000)
 	q := &ListLicenses{VendorID: "vector-de", Search: "davinci"}
@@ -175,7 +175,7 @@ func TestPagesAreBounded(t *testing.T) {
 	s, _ := provisioned()
 	s.enterMany("mercedes", 101)
 	for i := range 101 {
-		id := cloudlicenses.TenantID(fmt.Sprint("tenant-", i))
+		id := core.TenantID(fmt.Sprint("tenant-", i))
 		s.activeTenant(id)
 		s.admitCustomer("vector-de", string(id), "", id)
 	}
@@ -189,7 +189,7 @@ func TestPagesAreBounded(t *testing.T) {
 
 	for i := range 101 {
 		c := sampleRegister()
-		c.ID, c.Domain = cloudlicenses.TenantID("new-"+strings.Repeat("x", i%20+1)+strings.Repeat("y", i/20)), fmt.Sprint(i, ".example")
+		c.ID, c.Domain = core.TenantID("new-"+strings.Repeat("x", i%20+1)+strings.Repeat("y", i/20)), fmt.Sprint(i, ".example")
 		require.Empty(t, outcome(s.register(c)))
 		require.Empty(t, outcome(s.admitTenant(&AdmitTenant{ID: c.ID, Intent: c.Intent})))
 	}
@@ -215,7 +215,7 @@ func TestLongScansEndEarly(t *testing.T) {
 	s, _ := provisioned()
 	s.enterMany("mercedes", maxScanned)
 	s.reviseAll()
-	s.changeTenant(&ChangeTenant{ID: "mercedes", Status: cloudlicenses.TenantSuspended})
+	s.changeTenant(&ChangeTenant{ID: "mercedes", Status: core.TenantSuspended})
 	require.Equal(t, &Unprovisioned{Next: "lic-mercedes-09999"}, s.unprovisioned(&List{}))
 	for i := range maxScanned {
 		s.admitCustomer("vector-de", fmt.Sprintf("B-%05d", i), "", "absent")
@@ -225,11 +225,11 @@ func TestLongScansEndEarly(t *testing.T) {
 
 func TestVerifiedHostsAreListedByVendor(t *testing.T) {
 	s, _ := provisioned()
-	for _, id := range []cloudlicenses.VendorID{"c", "a", "b"} {
+	for _, id := range []core.VendorID{"c", "a", "b"} {
 		s.putVendor(&PutVendor{ID: id, Name: "V", LicensePrefix: string(id), Region: "eu"})
 		s.setVendor(&SetVendor{ID: id, Set: VendorHost, Settings: VendorSettings{Host: string(id) + ".example"}})
 	}
-	for _, id := range []cloudlicenses.VendorID{"c", "a"} {
+	for _, id := range []core.VendorID{"c", "a"} {
 		s.verifyVendorHost(&VerifyVendorHost{ID: id, Host: string(id) + ".example"})
 	}
 	require.Equal(t, []WhiteLabel{{"a.example", "a"}, {"c.example", "c"}}, s.vendorHosts(nil).Items)

@@ -9,9 +9,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/tinylib/msgp/msgp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // lively generates the log of a cluster in which two tenants buy from two vendors. Its commands are
@@ -29,11 +29,11 @@ func newLively(t testing.TB, seed uint64, fs vfs.FS) *lively {
 	g.apply(t, OpInit.Op, twoRegions())
 	for i := range 2 {
 		id := fmt.Sprint("v", i)
-		g.apply(t, OpVendor.Op, &PutVendor{ID: cloudlicenses.VendorID(id), Name: id, LicensePrefix: id, Region: "eu"})
+		g.apply(t, OpVendor.Op, &PutVendor{ID: core.VendorID(id), Name: id, LicensePrefix: id, Region: "eu"})
 		tenant := tenantID(fmt.Sprint("t", i))
 		g.apply(t, OpTenant.Op, &CreateTenant{ID: tenant, Company: "C", Region: "eu", Plan: "free"})
 		if i == 0 {
-			g.apply(t, OpTenantUp.Op, &SetTenantStatus{ID: tenant, Status: cloudlicenses.TenantActive})
+			g.apply(t, OpTenantUp.Op, &SetTenantStatus{ID: tenant, Status: core.TenantActive})
 		}
 	}
 	return g
@@ -76,7 +76,7 @@ func (g *lively) terms() license.Contract {
 
 func (g *lively) step() (fsm.Op, msgp.Marshaler) {
 	tenant := tenantID(fmt.Sprint("t", g.r.IntN(2)))
-	vendor := cloudlicenses.VendorID(fmt.Sprint("v", g.r.IntN(2)))
+	vendor := core.VendorID(fmt.Sprint("v", g.r.IntN(2)))
 	switch known := g.m.state.licenses.order; {
 	case g.chance(15):
 		return g.tenantStep(tenant)
@@ -85,8 +85,8 @@ func (g *lively) step() (fsm.Op, msgp.Marshaler) {
 	case g.chance(10):
 		own := license.License{ProductID: "cad", Terms: g.terms().Terms}
 		c := &EnterLicenses{TenantID: tenant, Company: "C", All: g.chance(20)}
-		for _, own.VendorID = range []cloudlicenses.VendorID{"v1", cloudlicenses.OperatorVendor} {
-			own.ID = cloudlicenses.LicenseID(fmt.Sprintf("own-%s-%s-%d", own.VendorID, tenant, g.r.IntN(5)))
+		for _, own.VendorID = range []core.VendorID{"v1", core.OperatorVendor} {
+			own.ID = core.LicenseID(fmt.Sprintf("own-%s-%s-%d", own.VendorID, tenant, g.r.IntN(5)))
 			c.Licenses = append(c.Licenses, own)
 		}
 		return OpLicensesEnter.Op, c
@@ -104,20 +104,20 @@ func (g *lively) licenseStep(l *License) (fsm.Op, msgp.Marshaler) {
 	case 0, 1, 2:
 		return OpLicenseSynced.Op, &LicenseSynced{ID: l.ID, Revision: revision, Notified: g.chance(50)}
 	case 3, 4:
-		return OpLicenseFailed.Op, &LicenseFailed{ID: l.ID, Revision: revision, Code: []cloudlicenses.Code{cloudlicenses.PlanLimitExceeded, cloudlicenses.InvalidField}[g.r.IntN(2)]}
+		return OpLicenseFailed.Op, &LicenseFailed{ID: l.ID, Revision: revision, Code: []core.Code{core.PlanLimitExceeded, core.InvalidField}[g.r.IntN(2)]}
 	case 5, 6:
 		return OpLicenseAmend.Op, &AmendLicense{VendorID: l.VendorID, ID: l.ID, Fields: license.AmendFields(1 << g.r.IntN(10)), Terms: g.terms()}
 	case 7:
 		return OpLicenseProvision.Op, &ProvisionLicense{VendorID: l.VendorID, ID: l.ID, CRMAccount: l.Account(), Notice: NoticePlace(g.r.IntN(3)), NoticeKey: [16]byte{byte(g.r.IntN(3))}}
 	case 8:
-		states := []cloudlicenses.LicenseStatus{cloudlicenses.LicenseSuspended, cloudlicenses.LicenseProvisioned, cloudlicenses.LicenseProvisioned, cloudlicenses.LicenseRevoked}
+		states := []core.LicenseStatus{core.LicenseSuspended, core.LicenseProvisioned, core.LicenseProvisioned, core.LicenseRevoked}
 		return OpLicenseStatus.Op, &SetLicenseStatus{VendorID: l.VendorID, ID: l.ID, Status: states[g.r.IntN(4)]}
 	}
 	return OpLicensesEnd.Op, &EndLicenses{Limit: 1 + g.r.Int64N(3)}
 }
 
 // tenantStep returns what may happen to a tenant and its links.
-func (g *lively) tenantStep(id cloudlicenses.TenantID) (fsm.Op, msgp.Marshaler) {
+func (g *lively) tenantStep(id core.TenantID) (fsm.Op, msgp.Marshaler) {
 	revision := uint64(0)
 	if l := g.m.state.lives.byID[id]; l != nil {
 		revision = l.Revision
@@ -132,18 +132,18 @@ func (g *lively) tenantStep(id cloudlicenses.TenantID) (fsm.Op, msgp.Marshaler) 
 	case 3:
 		return OpLinkTold.Op, &LinkTold{TenantID: id, VendorID: "v0"}
 	case 4:
-		return OpTenantUp.Op, &SetTenantStatus{ID: id, Status: cloudlicenses.TenantActive}
+		return OpTenantUp.Op, &SetTenantStatus{ID: id, Status: core.TenantActive}
 	case 5:
 		return OpBeginRemoval.Op, &BeginRemoval{ID: id}
 	case 6:
 		return OpTenantRemoved.Op, &TenantRemoved{ID: id}
 	}
-	states := []cloudlicenses.TenantStatus{"", "", "", cloudlicenses.TenantSuspended, cloudlicenses.TenantActive, cloudlicenses.TenantActive, cloudlicenses.TenantDeleting}
+	states := []core.TenantStatus{"", "", "", core.TenantSuspended, core.TenantActive, core.TenantActive, core.TenantDeleting}
 	if id == "t0" { // it stays
 		states = states[:6]
 	}
 	return OpChangeTenant.Op, &ChangeTenant{
-		ID: id, Plan: []cloudlicenses.Plan{"", cloudlicenses.PlanFree, cloudlicenses.PlanStartup}[g.r.IntN(3)], Status: states[g.r.IntN(len(states))],
+		ID: id, Plan: []core.Plan{"", core.PlanFree, core.PlanStartup}[g.r.IntN(3)], Status: states[g.r.IntN(len(states))],
 		GraceMillis: g.r.Int64N(2 * millisPerDay), Cancel: g.chance(40), Actor: "u",
 	}
 }

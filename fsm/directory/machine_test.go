@@ -14,8 +14,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/tinylib/msgp/msgp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // randomLog returns entries of one to three commands of all kinds, in which ids and intents
@@ -39,7 +39,7 @@ func randomLog(r *rand.Rand, entries int) []entry {
 
 func randomCommand(r *rand.Rand) []byte {
 	tenant := tenantID(fmt.Sprintf("t%d", r.IntN(40)))
-	vendor := cloudlicenses.VendorID(fmt.Sprintf("v%d", r.IntN(8)))
+	vendor := core.VendorID(fmt.Sprintf("v%d", r.IntN(8)))
 	switch r.IntN(19) {
 	case 9, 10, 11, 12, 13, 14, 15, 16:
 		return randomLicenseCommand(r)
@@ -52,7 +52,7 @@ func randomCommand(r *rand.Rand) []byte {
 	case 2:
 		return command(OpTenant.Op, &CreateTenant{ID: tenant, Company: "C", Region: []string{"eu", "us", "asia"}[r.IntN(3)], Plan: "free", AtMillis: r.Int64N(2)})
 	case 3:
-		states := []cloudlicenses.TenantStatus{cloudlicenses.TenantActive, cloudlicenses.TenantSuspended, "nonsense"}
+		states := []core.TenantStatus{core.TenantActive, core.TenantSuspended, "nonsense"}
 		return command(OpTenantUp.Op, &SetTenantStatus{ID: tenant, Status: states[r.IntN(3)]})
 	case 4:
 		host := fmt.Sprintf("h%d.com", r.IntN(4))
@@ -64,7 +64,7 @@ func randomCommand(r *rand.Rand) []byte {
 		case 1, 2:
 			return command(OpVendorSet.Op, &SetVendor{ID: vendor, Set: VendorMember(r.IntN(64)), Name: "N", Settings: VendorSettings{BrandName: "B", Host: host}})
 		}
-		states := []cloudlicenses.TenantStatus{cloudlicenses.TenantActive, cloudlicenses.TenantSuspended, "nonsense"}
+		states := []core.TenantStatus{core.TenantActive, core.TenantSuspended, "nonsense"}
 		return command(OpVendorStatus.Op, &SetVendorStatus{ID: vendor, Status: states[r.IntN(3)]})
 	case 5, 6:
 		return randomSignUp(r, tenant, vendor)
@@ -78,7 +78,7 @@ func randomCommand(r *rand.Rand) []byte {
 }
 
 // randomSignUp returns a step in the sign-up of a tenant or a vendor.
-func randomSignUp(r *rand.Rand, tenant cloudlicenses.TenantID, vendor cloudlicenses.VendorID) []byte {
+func randomSignUp(r *rand.Rand, tenant core.TenantID, vendor core.VendorID) []byte {
 	c := &Register{
 		Intent: [16]byte{byte(r.IntN(2))}, ID: tenant, Company: "C", Domain: fmt.Sprintf("d%d.com", r.IntN(30)), Region: "eu", Plan: "free", Groups: []uint32{1, 2},
 	}
@@ -328,7 +328,7 @@ func TestAnswersAreInTheSendersFormat(t *testing.T) {
 	answer, err := s.m.Query(inFirstFormat(command(QueryTenant.Op, &GetTenant{ID: "mercedes"})))
 	require.NoError(t, err)
 	require.Equal(t, encode(tenant, fsm.FirstFormat), answer)
-	activate := command(OpTenantUp.Op, &SetTenantStatus{ID: "mercedes", Status: cloudlicenses.TenantActive})
+	activate := command(OpTenantUp.Op, &SetTenantStatus{ID: "mercedes", Status: core.TenantActive})
 	results, err := s.m.Apply(100, s.stamp, [][]byte{inFirstFormat(activate), activate}, true)
 	require.NoError(t, err)
 	require.Equal(t, [][]byte{answer, encode(tenant, fsm.LatestFormat)}, results)

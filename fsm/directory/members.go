@@ -3,7 +3,7 @@ package directory
 import (
 	"slices"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // The commands that change which nodes the cluster has, and what they hold.
@@ -69,13 +69,13 @@ type AdmitNode struct {
 //
 //msgp:tuple Admitted
 type Admitted struct {
-	Code        cloudlicenses.Code
+	Code        core.Code
 	Detail      string
 	Incarnation uint32
 }
 
 // Refusal implements fsm.Result.
-func (r *Admitted) Refusal() (cloudlicenses.Code, string) { return r.Code, r.Detail }
+func (r *Admitted) Refusal() (core.Code, string) { return r.Code, r.Detail }
 
 // DismissNode makes a node that leaves one that is gone.
 //
@@ -101,11 +101,11 @@ func (c *Init) Node(id string) Node {
 
 func (s *state) placeGroups(c *PlaceGroups) *Ack {
 	if s.cluster == nil {
-		return &Ack{Code: cloudlicenses.NotFound}
+		return &Ack{Code: core.NotFound}
 	}
 	sameID := func(a, b Group) bool { return a.ID == b.ID }
 	if c.Revision != s.cluster.Revision || !slices.EqualFunc(c.Groups, s.cluster.Groups, sameID) {
-		return &Ack{Code: cloudlicenses.AlreadyExists, Detail: cloudlicenses.WhyPlacementChanged.Text()}
+		return &Ack{Code: core.AlreadyExists, Detail: core.WhyPlacementChanged.Text()}
 	}
 	next := *s.cluster
 	next.Groups, next.Directory, next.Nodes = c.Groups, c.Directory, slices.Clone(next.Nodes)
@@ -140,16 +140,16 @@ func (c *Init) NextGroup() uint32 { return c.Groups[len(c.Groups)-1].ID + 1 }
 
 func (s *state) addGroup(c *AddGroup) *Ack {
 	if s.cluster == nil {
-		return &Ack{Code: cloudlicenses.NotFound}
+		return &Ack{Code: core.NotFound}
 	}
 	g := c.Group
 	switch known := s.cluster.Group(g.ID); {
 	case known != nil && known.Region == g.Region:
 		return &Ack{}
 	case c.Revision != s.cluster.Revision || g.ID != s.cluster.NextGroup():
-		return &Ack{Code: cloudlicenses.AlreadyExists, Detail: cloudlicenses.WhyPlacementChanged.Text()}
+		return &Ack{Code: core.AlreadyExists, Detail: core.WhyPlacementChanged.Text()}
 	case len(g.Nodes) == 0:
-		return &Ack{Code: cloudlicenses.InvalidField, Detail: cloudlicenses.WhyMissing.In("nodes")}
+		return &Ack{Code: core.InvalidField, Detail: core.WhyMissing.In("nodes")}
 	}
 	g.Founders = nil
 	for _, id := range g.Nodes {
@@ -163,7 +163,7 @@ func (s *state) addGroup(c *AddGroup) *Ack {
 
 func (s *state) admitNode(c *AdmitNode) *Admitted {
 	if s.cluster == nil {
-		return &Admitted{Code: cloudlicenses.NotFound}
+		return &Admitted{Code: core.NotFound}
 	}
 	admitted := s.cluster.Node(c.ID)
 	admitted.Incarnation++
@@ -176,7 +176,7 @@ func (s *state) admitNode(c *AdmitNode) *Admitted {
 
 func (s *state) dismissNode(c *DismissNode) *Ack {
 	if s.cluster == nil {
-		return &Ack{Code: cloudlicenses.NotFound}
+		return &Ack{Code: core.NotFound}
 	}
 	if n := s.cluster.Node(c.ID); n.State == NodeLeaves {
 		n.State = NodeGone

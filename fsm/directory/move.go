@@ -3,8 +3,8 @@ package directory
 import (
 	"slices"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // The directory decides in which group a tenant goes on, see docs/adr/0035-moving-a-tenant.md.
@@ -45,7 +45,7 @@ type Move struct {
 //
 //msgp:tuple MoveTenant
 type MoveTenant struct {
-	ID     cloudlicenses.TenantID
+	ID     core.TenantID
 	To     uint32
 	Cancel bool // To is ignored; a move that is decided goes on
 }
@@ -54,7 +54,7 @@ type MoveTenant struct {
 //
 //msgp:tuple AdvanceMove
 type AdvanceMove struct {
-	ID    cloudlicenses.TenantID
+	ID    core.TenantID
 	Epoch uint32
 	Stage MoveStage
 	// Copied means, of MoveCopying, that the source is fenced and the target has everything.
@@ -65,7 +65,7 @@ type AdvanceMove struct {
 //
 //msgp:tuple Placement
 type Placement struct {
-	Code     cloudlicenses.Code
+	Code     core.Code
 	Revision uint64 // as in Init
 	Groups   []Group
 	Tenants  []int64  // how many each of Groups has
@@ -81,23 +81,23 @@ func init() {
 func (s *state) moveTenant(c *MoveTenant) *TenantResult {
 	t := s.tenants[c.ID]
 	if t == nil {
-		return refuseTenant(cloudlicenses.TenantNotFound, "")
+		return refuseTenant(core.TenantNotFound, "")
 	}
 	if c.Cancel {
 		return s.cancelMove(t)
 	}
 	switch from, to := s.cluster.Group(t.Group), s.cluster.Group(c.To); {
 	case t.Move != nil && (t.Move.To != c.To || t.Move.Canceled):
-		return refuseTenant(cloudlicenses.AlreadyExists, cloudlicenses.WhyTenantMoves.Text(t.Move.To))
+		return refuseTenant(core.AlreadyExists, core.WhyTenantMoves.Text(t.Move.To))
 	case t.Move != nil, t.Group == c.To:
 	case from == nil || to == nil:
-		return refuseTenant(cloudlicenses.InvalidField, cloudlicenses.WhyNoGroup.In("group", c.To))
+		return refuseTenant(core.InvalidField, core.WhyNoGroup.In("group", c.To))
 	case to.Region != from.Region: // the tenant's, unless the cluster was restored in another
-		return refuseTenant(cloudlicenses.RegionUnavailable, cloudlicenses.WhyGroupElsewhere.Text(c.To, from.Region))
-	case t.Status == cloudlicenses.TenantPending:
-		return refuseTenant(cloudlicenses.VerificationPending, cloudlicenses.WhyTenantUnverified.Text())
-	case t.Status == cloudlicenses.TenantDeleting:
-		return refuseTenant(cloudlicenses.InvalidField, cloudlicenses.WhyTenantDeleting.In("status"))
+		return refuseTenant(core.RegionUnavailable, core.WhyGroupElsewhere.Text(c.To, from.Region))
+	case t.Status == core.TenantPending:
+		return refuseTenant(core.VerificationPending, core.WhyTenantUnverified.Text())
+	case t.Status == core.TenantDeleting:
+		return refuseTenant(core.InvalidField, core.WhyTenantDeleting.In("status"))
 	default:
 		s.moving = insertSorted(s.moving, t.ID)
 		s.putMove(t, &Move{From: t.Group, To: c.To, SinceMillis: s.meta.ClockMillis})
@@ -121,7 +121,7 @@ func (s *state) cancelMove(t *Tenant) *TenantResult {
 func (s *state) advanceMove(c *AdvanceMove) *TenantResult {
 	t := s.tenants[c.ID]
 	if t == nil || t.Move == nil || t.Epoch != c.Epoch || t.Move.Stage != c.Stage {
-		return refuseTenant(cloudlicenses.AlreadyExists, cloudlicenses.WhyPlacementChanged.Text())
+		return refuseTenant(core.AlreadyExists, core.WhyPlacementChanged.Text())
 	}
 	if c.Stage != MoveWaiting { // a backup needs the groups' states from the same stage as the directory's
 		revised := *s.cluster
@@ -153,14 +153,14 @@ func (s *state) advanceMove(c *AdvanceMove) *TenantResult {
 // putMove stores a tenant with its move; nil: that is over.
 func (s *state) putMove(t *Tenant, m *Move) {
 	if t.Move = m; m == nil {
-		s.moving = slices.DeleteFunc(s.moving, func(id cloudlicenses.TenantID) bool { return id == t.ID })
+		s.moving = slices.DeleteFunc(s.moving, func(id core.TenantID) bool { return id == t.ID })
 	}
 	s.put(keyTenant(t.ID), t)
 }
 
 func (s *state) placement(*fsm.Nothing) *Placement {
 	if s.cluster == nil {
-		return &Placement{Code: cloudlicenses.NotFound}
+		return &Placement{Code: core.NotFound}
 	}
 	p := &Placement{Revision: s.cluster.Revision, Groups: s.cluster.Groups}
 	for _, g := range p.Groups {

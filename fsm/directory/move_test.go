@@ -7,7 +7,7 @@ import (
 	"github.com/cockroachdb/datadriven"
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() {
@@ -21,7 +21,7 @@ var stageNames = map[string]MoveStage{"waiting": MoveWaiting, "copying": MoveCop
 
 // move runs the directives that change where tenants are, and prints the placement.
 func (s *session) move(d *datadriven.TestData) (text string) {
-	id := cloudlicenses.TenantID(arg(d, "id", ""))
+	id := core.TenantID(arg(d, "id", ""))
 	var r TenantResult
 	switch d.Cmd {
 	case "move":
@@ -38,7 +38,7 @@ func (s *session) move(d *datadriven.TestData) (text string) {
 			return refused
 		}
 	}
-	if r.Code != cloudlicenses.OK {
+	if r.Code != core.OK {
 		return refusal(r.Code, r.Detail)
 	}
 	var p Placement
@@ -69,7 +69,7 @@ func TestMovesGoOnWhenDiskIsLow(t *testing.T) {
 
 func TestOnlyAMoveAdvances(t *testing.T) {
 	s, _ := provisioned()
-	for _, id := range []cloudlicenses.TenantID{"mercedes", "absent"} {
-		require.Equal(t, "already_exists "+cloudlicenses.WhyPlacementChanged.Text(), outcome(s.advanceMove(&AdvanceMove{ID: id, Epoch: 1})))
+	for _, id := range []core.TenantID{"mercedes", "absent"} {
+		require.Equal(t, "already_exists "+core.WhyPlacementChanged.Text(), outcome(s.advanceMove(&AdvanceMove{ID: id, Epoch: 1})))
 	}
 }

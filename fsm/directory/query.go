@@ -6,8 +6,8 @@ import (
 
 	"github.com/tinylib/msgp/msgp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() {
@@ -39,7 +39,7 @@ func (s *state) query(query []byte) (msgp.Marshaler, fsm.Format, error) {
 
 func (s *state) birth(*fsm.Nothing) *ClusterResult {
 	if s.cluster == nil {
-		return &ClusterResult{Code: cloudlicenses.NotFound}
+		return &ClusterResult{Code: core.NotFound}
 	}
 	return &ClusterResult{Init: *s.cluster}
 }
@@ -49,14 +49,14 @@ func (s *state) stateHash(*fsm.Nothing) *StateHash {
 }
 
 func (s *state) oneTenant(q *GetTenant) *TenantResult {
-	if q.ID == cloudlicenses.OperatorsAccount && s.cluster != nil && len(s.cluster.Groups) > 0 {
+	if q.ID == core.OperatorsAccount && s.cluster != nil && len(s.cluster.Groups) > 0 {
 		first := &s.cluster.Groups[0]
-		return &TenantResult{Tenant: Tenant{ID: q.ID, Region: first.Region, Status: cloudlicenses.TenantActive, Group: first.ID, Epoch: firstEpoch}}
+		return &TenantResult{Tenant: Tenant{ID: q.ID, Region: first.Region, Status: core.TenantActive, Group: first.ID, Epoch: firstEpoch}}
 	}
 	if t := s.account(q.ID); t != nil {
 		return &TenantResult{Tenant: *t}
 	}
-	return refuseTenant(cloudlicenses.TenantNotFound, "")
+	return refuseTenant(core.TenantNotFound, "")
 }
 
 func (s *state) tenantPage(q *List) *TenantPage {
@@ -85,8 +85,8 @@ func (s *state) vendorPage(q *List) *VendorPage {
 
 // pageLimit returns the maximum number of items on a page.
 func pageLimit(q *List) int {
-	if q.Limit < 1 || q.Limit > cloudlicenses.MaxListLimit {
-		return cloudlicenses.DefaultListLimit
+	if q.Limit < 1 || q.Limit > core.MaxListLimit {
+		return core.DefaultListLimit
 	}
 	return int(q.Limit)
 }

@@ -5,13 +5,13 @@ import (
 	"encoding/binary"
 	"fmt"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 //go:generate go run github.com/tinylib/msgp@v1.6.5 -file=records.go -o=records_gen.go -io=false -tests=false -unexported
 //msgp:limit arrays:1048576 maps:0
-//msgp:shim cloudlicenses.TenantID as:string using:string/cloudlicenses.TenantID mode:cast
-//msgp:shim cloudlicenses.VendorID as:string using:string/cloudlicenses.VendorID mode:cast
+//msgp:shim core.TenantID as:string using:string/core.TenantID mode:cast
+//msgp:shim core.VendorID as:string using:string/core.VendorID mode:cast
 
 // Keys of the directory's records on disk. The first byte is the kind; kinds
 // are append only. Values are the msgpack tuples of the named types. Ids hold
@@ -80,8 +80,8 @@ type intentRecord struct {
 
 // sequenceKey identifies a sequence of license ids.
 type sequenceKey struct {
-	vendor cloudlicenses.VendorID
-	tenant cloudlicenses.TenantID
+	vendor core.VendorID
+	tenant core.TenantID
 	year   int64
 }
 
@@ -111,16 +111,16 @@ func parseSequenceKey(key []byte) (sequenceKey, error) {
 		return sequenceKey{}, fmt.Errorf("sequence key %q is damaged", key)
 	}
 	return sequenceKey{
-		vendor: cloudlicenses.VendorID(vendor),
-		tenant: cloudlicenses.TenantID(tenant),
+		vendor: core.VendorID(vendor),
+		tenant: core.TenantID(tenant),
 		year:   int64(binary.BigEndian.Uint32(rest)),
 	}, nil
 }
 
-func keyTenant(id cloudlicenses.TenantID) []byte { return append([]byte{kindTenant}, id...) }
+func keyTenant(id core.TenantID) []byte { return append([]byte{kindTenant}, id...) }
 
 func keyToken(name string) []byte { return append([]byte{kindToken}, name...) }
 
-func keyVendor(id cloudlicenses.VendorID) []byte { return append([]byte{kindVendor}, id...) }
+func keyVendor(id core.VendorID) []byte { return append([]byte{kindVendor}, id...) }
 
 func keyCertFile(name string) []byte { return append([]byte{kindCertFile}, name...) }

@@ -3,7 +3,7 @@
 package directory
 
 import (
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/tinylib/msgp/msgp"
 )
 
@@ -173,7 +173,7 @@ func (z *sequenceKey) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					err = msgp.WrapError(err, "vendor")
 					return
 				}
-				z.vendor = cloudlicenses.VendorID(zb0002)
+				z.vendor = core.VendorID(zb0002)
 			}
 		case "tenant":
 			{
@@ -183,7 +183,7 @@ func (z *sequenceKey) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					err = msgp.WrapError(err, "tenant")
 					return
 				}
-				z.tenant = cloudlicenses.TenantID(zb0003)
+				z.tenant = core.TenantID(zb0003)
 			}
 		case "year":
 			z.year, bts, err = msgp.ReadInt64Bytes(bts)

@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func TestRecordsThatNoMachineWritesAreRefused(t *testing.T) {
@@ -20,7 +20,7 @@ func TestRecordsThatNoMachineWritesAreRefused(t *testing.T) {
 }
 
 func TestResultsSayWhyTheyRefuse(t *testing.T) {
-	const code = cloudlicenses.NotFound
+	const code = core.NotFound
 	for _, refusal := range []string{
 		outcome(&CustomerResult{Code: code, Detail: "why"}), outcome(&Admitted{Code: code, Detail: "why"}), outcome(&SigningKeyResult{Code: code, Detail: "why"}),
 		outcome(&TokenResult{Code: code, Detail: "why"}), outcome(&RegistrationResult{Code: code, Detail: "why"}),

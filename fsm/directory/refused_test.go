@@ -8,8 +8,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // TestRegistrationIsKept checks that a registration has all that was sent, and which ones are refused.
@@ -34,7 +34,7 @@ func TestRegistrationIsKept(t *testing.T) {
 		"no tenant id":       func(r, _ *Register) { r.ID = "b_w" },
 		"no vendor id":       func(_, r *Register) { r.ID = "@v_r" },
 		"no company":         func(r, _ *Register) { r.Company = "" },
-		"a long company":     func(r, _ *Register) { r.Company = strings.Repeat("c", cloudlicenses.MaxNameLength+1) },
+		"a long company":     func(r, _ *Register) { r.Company = strings.Repeat("c", core.MaxNameLength+1) },
 		"no domain":          func(_, r *Register) { r.Domain = "" },
 		"a long domain":      func(r, _ *Register) { r.Domain = strings.Repeat("d", 254) },
 		"a reserved look":    func(r, _ *Register) { r.ID = "adrnin" },
@@ -42,19 +42,19 @@ func TestRegistrationIsKept(t *testing.T) {
 	} {
 		one, other := tenant, vendor
 		change(&one, &other)
-		codes := []cloudlicenses.Code{s.refused(&one), s.refused(&other)}
-		require.ElementsMatch(t, []cloudlicenses.Code{cloudlicenses.InvalidField, cloudlicenses.OK}, codes, name)
+		codes := []core.Code{s.refused(&one), s.refused(&other)}
+		require.ElementsMatch(t, []core.Code{core.InvalidField, core.OK}, codes, name)
 	}
-	tenant.Company, tenant.Domain = strings.Repeat("c", cloudlicenses.MaxNameLength), strings.Repeat("d", 253)
-	require.Equal(t, cloudlicenses.OK, s.refused(&tenant))
+	tenant.Company, tenant.Domain = strings.Repeat("c", core.MaxNameLength), strings.Repeat("d", 253)
+	require.Equal(t, core.OK, s.refused(&tenant))
 }
 
 // refused returns the code with which a registration would be refused.
-func (s *state) refused(c *Register) cloudlicenses.Code {
+func (s *state) refused(c *Register) core.Code {
 	if r := s.refuseRegistration(c); r != nil {
 		return r.Code
 	}
-	return cloudlicenses.OK
+	return core.OK
 }
 
 // TestTextsAreBounded checks that each text may be as long as its limit, in characters or bytes, and
@@ -62,43 +62,43 @@ func (s *state) refused(c *Register) cloudlicenses.Code {
 func TestTextsAreBounded(t *testing.T) {
 	s := newState(discard{})
 	peopled(s)
-	set := func(member VendorMember, settings VendorSettings, name string) cloudlicenses.Code {
+	set := func(member VendorMember, settings VendorSettings, name string) core.Code {
 		return s.setVendor(&SetVendor{ID: "vector-de", Set: member, Name: name, Settings: settings}).Code
 	}
-	require.Equal(t, cloudlicenses.OK, set(VendorName, VendorSettings{}, "Vector")) // no settings without a name
+	require.Equal(t, core.OK, set(VendorName, VendorSettings{}, "Vector")) // no settings without a name
 	for what, c := range map[string]struct {
 		most int
-		code func(text string) cloudlicenses.Code
+		code func(text string) core.Code
 	}{
-		"company": {cloudlicenses.MaxNameLength, func(text string) cloudlicenses.Code {
+		"company": {core.MaxNameLength, func(text string) core.Code {
 			return s.createTenant(&CreateTenant{ID: "bmw", Company: text, Region: "eu", Plan: "free"}).Code
 		}},
-		"vendor": {cloudlicenses.MaxNameLength, func(text string) cloudlicenses.Code {
+		"vendor": {core.MaxNameLength, func(text string) core.Code {
 			return s.putVendor(&PutVendor{ID: "other", Name: text, LicensePrefix: "other", Region: "eu"}).Code
 		}},
-		"product": {cloudlicenses.MaxNameLength, func(text string) cloudlicenses.Code {
+		"product": {core.MaxNameLength, func(text string) core.Code {
 			c := sampleGenerate()
 			c.OpportunityID, c.ProductID, c.ProductName = "SF-2", "a", text
 			return s.generateLicense(c).Code
 		}},
-		"customer": {cloudlicenses.MaxNameLength, func(text string) cloudlicenses.Code {
+		"customer": {core.MaxNameLength, func(text string) core.Code {
 			c := sampleGenerate()
 			c.OpportunityID, c.ProductID, c.Company = "SF-3", "b", text
 			return s.generateLicense(c).Code
 		}},
-		"vendor's new name": {cloudlicenses.MaxNameLength, func(text string) cloudlicenses.Code { return set(VendorName, VendorSettings{}, text) }},
-		"brand":             {cloudlicenses.MaxNameLength, func(text string) cloudlicenses.Code { return set(VendorBrandName, VendorSettings{BrandName: text}, "") }},
-		"color": {cloudlicenses.MaxIDLength / 2, func(text string) cloudlicenses.Code {
+		"vendor's new name": {core.MaxNameLength, func(text string) core.Code { return set(VendorName, VendorSettings{}, text) }},
+		"brand":             {core.MaxNameLength, func(text string) core.Code { return set(VendorBrandName, VendorSettings{BrandName: text}, "") }},
+		"color": {core.MaxIDLength / 2, func(text string) core.Code {
 			return set(VendorBrandColor, VendorSettings{BrandColor: text}, "")
 		}},
-		"logo": {cloudlicenses.MaxURLLength / 2, func(text string) cloudlicenses.Code { return set(VendorBrandLogo, VendorSettings{BrandLogo: text}, "") }},
-		"host": {maxDomainLength / 2, func(text string) cloudlicenses.Code { return set(VendorHost, VendorSettings{Host: text}, "") }},
-		"intent": {cloudlicenses.MaxIdempotencyKeyLength / 2, func(text string) cloudlicenses.Code {
+		"logo": {core.MaxURLLength / 2, func(text string) core.Code { return set(VendorBrandLogo, VendorSettings{BrandLogo: text}, "") }},
+		"host": {maxDomainLength / 2, func(text string) core.Code { return set(VendorHost, VendorSettings{Host: text}, "") }},
+		"intent": {core.MaxIdempotencyKeyLength / 2, func(text string) core.Code {
 			return s.reserveLicenses(&ReserveLicenses{Intent: text, VendorID: "vector-de", TenantID: "mercedes", Year: 2025, Count: 1}).Code
 		}},
 	} {
-		require.Equal(t, cloudlicenses.InvalidField, c.code(strings.Repeat("ü", c.most+1)), what)
-		require.Equal(t, cloudlicenses.OK, c.code(strings.Repeat("ü", c.most)), what)
+		require.Equal(t, core.InvalidField, c.code(strings.Repeat("ü", c.most+1)), what)
+		require.Equal(t, core.OK, c.code(strings.Repeat("ü", c.most)), what)
 	}
 }
 
@@ -115,7 +115,7 @@ func TestLongTextIsNamed(t *testing.T) {
 		"customer/name": outcome(s.generated(func(c *GenerateLicense) { c.Company = long })),
 		"intent":        outcome(s.reserveLicenses(&ReserveLicenses{Intent: long})),
 	} {
-		require.Equal(t, "invalid_field "+cloudlicenses.WhyTooLong.In(member), refusal)
+		require.Equal(t, "invalid_field "+core.WhyTooLong.In(member), refusal)
 	}
 }
 
@@ -132,11 +132,11 @@ func TestPricesAndTokensAreBounded(t *testing.T) {
 		full[i].FromMillis = l.Terms.StartMillis + int64(i)
 	}
 	l.Prices = full
-	require.Equal(t, "overloaded "+cloudlicenses.WhyAmendedTooOften.Text(), outcome(s.amendLicense(amend)))
+	require.Equal(t, "overloaded "+core.WhyAmendedTooOften.Text(), outcome(s.amendLicense(amend)))
 	l.Prices = full[:maxPrices-1]
-	require.Equal(t, cloudlicenses.OK, s.amendLicense(amend).Code)
+	require.Equal(t, core.OK, s.amendLicense(amend).Code)
 
-	for people, most := range map[string]int{"": cloudlicenses.MaxSessions, "group": cloudlicenses.MaxOpenIDSessions} {
+	for people, most := range map[string]int{"": core.MaxSessions, "group": core.MaxOpenIDSessions} {
 		token := &AdminToken{People: []byte(people)}
 		for n := range most + 1 {
 			require.Len(t, token.Sessions, n)
@@ -149,13 +149,13 @@ func TestPricesAndTokensAreBounded(t *testing.T) {
 		require.Nil(t, token.Session([32]byte{}), "the oldest makes room")
 	}
 
-	create := func(n int) cloudlicenses.Code {
+	create := func(n int) core.Code {
 		return s.createToken(&CreateToken{Name: fmt.Sprint("t", n), TokenHash: [32]byte{1, byte(n), byte(n >> 8)}, AtMillis: 1}).Code
 	}
-	for n := range cloudlicenses.MaxAdminTokens {
-		require.Equal(t, cloudlicenses.OK, create(n))
+	for n := range core.MaxAdminTokens {
+		require.Equal(t, core.OK, create(n))
 	}
-	require.Equal(t, cloudlicenses.PlanLimitExceeded, create(cloudlicenses.MaxAdminTokens))
+	require.Equal(t, core.PlanLimitExceeded, create(core.MaxAdminTokens))
 	s.revokeToken(&RevokeToken{Name: "t0"})
 	require.Empty(t, outcome(s.createToken(&CreateToken{Name: "t0", TokenHash: [32]byte{2}})), "it takes the place of a revoked one")
 }
@@ -167,12 +167,12 @@ func TestEndingsInParts(t *testing.T) {
 	many := &EnterLicenses{TenantID: "mercedes"}
 	for i := range MaxEndings {
 		id := fmt.Sprintf("lic-vector-mercedes-2026-%04d", i)
-		many.Licenses = append(many.Licenses, license.License{ID: cloudlicenses.LicenseID(id), VendorID: "vector-de", ProductID: cloudlicenses.ProductID(id)})
+		many.Licenses = append(many.Licenses, license.License{ID: core.LicenseID(id), VendorID: "vector-de", ProductID: core.ProductID(id)})
 	}
 	s.enterLicenses(many)
 	block := &BlockVendor{TenantID: "mercedes", VendorID: "vector-de", Blocked: true, EndLicenses: true}
-	require.Equal(t, "overloaded "+cloudlicenses.WhyLicensesEnd.Text(), outcome(s.blockVendor(block)), "one is left")
-	require.Equal(t, cloudlicenses.OK, s.blockVendor(block).Code)
+	require.Equal(t, "overloaded "+core.WhyLicensesEnd.Text(), outcome(s.blockVendor(block)), "one is left")
+	require.Equal(t, core.OK, s.blockVendor(block).Code)
 	require.False(t, slices.ContainsFunc(s.licenses.order, func(l *License) bool { return !l.over() }))
 }
 
@@ -182,7 +182,7 @@ func TestLongListsEndEarly(t *testing.T) {
 	peopled(s)
 	many := &EnterLicenses{TenantID: "mercedes"}
 	for i := range maxScanned {
-		many.Licenses = append(many.Licenses, license.License{ID: cloudlicenses.LicenseID(fmt.Sprintf("lic-%05d", i)), VendorID: "vector-de"})
+		many.Licenses = append(many.Licenses, license.License{ID: core.LicenseID(fmt.Sprintf("lic-%05d", i)), VendorID: "vector-de"})
 	}
 	s.enterLicenses(many)
 	q := &ListLicenses{VendorID: "vector-de", ProductID: "davinci"}
@@ -205,11 +205,11 @@ func TestEnteredOfARemovedTenant(t *testing.T) {
 		{TenantID: "mercedes", RemovedMillis: 7, Licenses: []license.License{{ID: "lic-b"}}},
 		{TenantID: "gone", RemovedMillis: 7, Licenses: []license.License{{ID: "lic-c"}}},
 	} {
-		require.Equal(t, cloudlicenses.OK, s.enterLicenses(&c).Code)
+		require.Equal(t, core.OK, s.enterLicenses(&c).Code)
 	}
 	require.Nil(t, s.licenses.byID["lic-a"])
 	require.Nil(t, s.licenses.byID["lic-b"])
-	require.Equal(t, cloudlicenses.LicenseRevoked, s.licenses.byID["lic-c"].Status)
+	require.Equal(t, core.LicenseRevoked, s.licenses.byID["lic-c"].Status)
 	require.EqualValues(t, 7, s.licenses.byID["lic-c"].RevokedMillis)
 }
 
@@ -228,17 +228,17 @@ func TestSharesOfPastMonths(t *testing.T) {
 	at := func(day string, rate int64) (v Vendor) {
 		s.advance(dayMillisOf(day))
 		r := s.setVendorShare(&SetVendorShare{ID: "vector-de", Rate: rate})
-		require.Equal(t, cloudlicenses.OK, r.Code, r.Detail)
+		require.Equal(t, core.OK, r.Code, r.Detail)
 		return r.Vendor
 	}
 	at("2025-02-10", 300)
-	at("2025-02-20", cloudlicenses.MinShareRate)
-	v := at("2025-04-10", cloudlicenses.MaxShareRate)
-	for day, want := range map[string]int64{"2025-01-31": 0, "2025-02-01": cloudlicenses.MinShareRate, "2025-03-31": cloudlicenses.MinShareRate, "2025-04-01": cloudlicenses.MaxShareRate} {
+	at("2025-02-20", core.MinShareRate)
+	v := at("2025-04-10", core.MaxShareRate)
+	for day, want := range map[string]int64{"2025-01-31": 0, "2025-02-01": core.MinShareRate, "2025-03-31": core.MinShareRate, "2025-04-01": core.MaxShareRate} {
 		require.Equal(t, want, v.ShareAt(dayMillisOf(day)), day)
 	}
-	for _, rate := range []int64{cloudlicenses.MinShareRate - 1, cloudlicenses.MaxShareRate + 1} {
-		require.Equal(t, cloudlicenses.InvalidField, s.setVendorShare(&SetVendorShare{ID: "vector-de", Rate: rate}).Code)
+	for _, rate := range []int64{core.MinShareRate - 1, core.MaxShareRate + 1} {
+		require.Equal(t, core.InvalidField, s.setVendorShare(&SetVendorShare{ID: "vector-de", Rate: rate}).Code)
 	}
 }
 
@@ -246,24 +246,24 @@ func TestSharesOfPastMonths(t *testing.T) {
 func TestValuesAtTheirLimits(t *testing.T) {
 	s, _ := provisioned()
 	text, intents := func(n int) string { return strings.Repeat("x", n) }, 0
-	reserve := func(length int, year, count int64) cloudlicenses.Code {
+	reserve := func(length int, year, count int64) core.Code {
 		intents++
 		return s.reserveLicenses(&ReserveLicenses{Intent: fmt.Sprintf("%0*d", length, intents), VendorID: "vector-de", TenantID: "mercedes", Year: year, Count: count}).Code
 	}
-	file := func(name, content int, millis int64) cloudlicenses.Code {
+	file := func(name, content int, millis int64) core.Code {
 		return s.putCertFile(&PutCertFile{Name: text(name), Content: make([]byte, content), ForMillis: millis}).Code
 	}
-	host := func(length int) cloudlicenses.Code {
+	host := func(length int) core.Code {
 		return s.setVendor(&SetVendor{ID: "vector-de", Set: VendorName | VendorHost, Name: "V", Settings: VendorSettings{Host: text(length)}}).Code
 	}
-	found := func(ids ...uint32) cloudlicenses.Code {
+	found := func(ids ...uint32) core.Code {
 		birth := &Init{ClusterID: "c"}
 		for _, id := range ids {
 			birth.Groups = append(birth.Groups, Group{ID: id})
 		}
 		return newState(discard{}).initCluster(birth).Code
 	}
-	for i, c := range [][2]cloudlicenses.Code{
+	for i, c := range [][2]core.Code{
 		{reserve(255, 2025, 1), reserve(256, 2025, 1)},
 		{reserve(1, 1970, 1), reserve(1, 1969, 1)},
 		{reserve(1, 9999, 1), reserve(1, 10_000, 1)},
@@ -275,7 +275,7 @@ func TestValuesAtTheirLimits(t *testing.T) {
 		{found(1), found(0)},
 		{found(1, 2), found(1, 1)},
 	} {
-		require.Equal(t, [2]cloudlicenses.Code{cloudlicenses.OK, cloudlicenses.InvalidField}, c, "row %d", i)
+		require.Equal(t, [2]core.Code{core.OK, core.InvalidField}, c, "row %d", i)
 	}
 }
 
@@ -294,11 +294,11 @@ func TestTextsInTheFirstFormat(t *testing.T) {
 
 func TestNothingIsPlacedBeforeTheClusterIsFounded(t *testing.T) {
 	s := newState(discard{})
-	require.Equal(t, cloudlicenses.NotFound, s.addGroup(&AddGroup{}).Code)
-	require.Equal(t, cloudlicenses.NotFound, s.placement(nil).Code)
-	require.Equal(t, cloudlicenses.InvalidField, s.rewrap(&Rewrap{Old: []byte("a"), New: []byte("b")}).Code)
-	require.Equal(t, cloudlicenses.TenantNotFound, s.oneTenant(&GetTenant{ID: cloudlicenses.OperatorsAccount}).Code)
+	require.Equal(t, core.NotFound, s.addGroup(&AddGroup{}).Code)
+	require.Equal(t, core.NotFound, s.placement(nil).Code)
+	require.Equal(t, core.InvalidField, s.rewrap(&Rewrap{Old: []byte("a"), New: []byte("b")}).Code)
+	require.Equal(t, core.TenantNotFound, s.oneTenant(&GetTenant{ID: core.OperatorsAccount}).Code)
 	s.cluster = twoRegions()
-	require.Equal(t, Tenant{ID: cloudlicenses.OperatorsAccount, Region: "eu", Status: cloudlicenses.TenantActive, Group: 1, Epoch: 1},
-		s.oneTenant(&GetTenant{ID: cloudlicenses.OperatorsAccount}).Tenant)
+	require.Equal(t, Tenant{ID: core.OperatorsAccount, Region: "eu", Status: core.TenantActive, Group: 1, Epoch: 1},
+		s.oneTenant(&GetTenant{ID: core.OperatorsAccount}).Tenant)
 }

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() {
@@ -29,12 +29,12 @@ const (
 
 // registrations holds the sign-ups and what they reserve.
 type registrations struct {
-	byID     map[cloudlicenses.TenantID]*Registration
-	ids      []cloudlicenses.TenantID          // sorted
-	byDomain map[string]cloudlicenses.TenantID // by domainKey; see claim
-	byPrefix map[string]cloudlicenses.TenantID // vendors' license prefixes
-	pending  []*Registration                   // not verified, ordered by expiry, then id
-	vendors  int                               // how many of pending are vendors'
+	byID     map[core.TenantID]*Registration
+	ids      []core.TenantID          // sorted
+	byDomain map[string]core.TenantID // by domainKey; see claim
+	byPrefix map[string]core.TenantID // vendors' license prefixes
+	pending  []*Registration          // not verified, ordered by expiry, then id
+	vendors  int                      // how many of pending are vendors'
 	// looks counts the ids of tenants, vendors and registrations by skeleton, to detect
 	// similar ones.
 	looks map[string]int
@@ -42,9 +42,9 @@ type registrations struct {
 
 func newRegistrations() registrations {
 	return registrations{
-		byID:     map[cloudlicenses.TenantID]*Registration{},
-		byDomain: map[string]cloudlicenses.TenantID{},
-		byPrefix: map[string]cloudlicenses.TenantID{},
+		byID:     map[core.TenantID]*Registration{},
+		byDomain: map[string]core.TenantID{},
+		byPrefix: map[string]core.TenantID{},
 		looks:    map[string]int{},
 	}
 }
@@ -54,7 +54,7 @@ func (r *Registration) compareExpiry(other *Registration) int {
 }
 
 // domainKey keeps the domains of vendors separate from those of tenants.
-func domainKey(id cloudlicenses.TenantID, domain string) string {
+func domainKey(id core.TenantID, domain string) string {
 	if _, isVendor := id.Vendor(); isVendor {
 		return "@" + domain
 	}
@@ -156,7 +156,7 @@ func (s *state) register(c *Register) *RegistrationResult {
 	}
 	group := s.place(c.Region, append([]uint32{}, c.Groups...), held)
 	if group == 0 {
-		return &RegistrationResult{Code: cloudlicenses.RegionUnavailable, Detail: cloudlicenses.WhyRegionWithoutGroup.Text(c.Region)}
+		return &RegistrationResult{Code: core.RegionUnavailable, Detail: core.WhyRegionWithoutGroup.Text(c.Region)}
 	}
 	r := &Registration{
 		Intent: c.Intent, ID: c.ID, Company: c.Company, Domain: c.Domain, Region: c.Region, Plan: c.Plan, Prefix: c.Prefix,
@@ -171,29 +171,29 @@ func (s *state) register(c *Register) *RegistrationResult {
 // refuseRegistration returns why a registration is refused, or nil.
 func (s *state) refuseRegistration(c *Register) *RegistrationResult {
 	g := &s.registrations
-	refuse := func(code cloudlicenses.Code, detail string) *RegistrationResult {
+	refuse := func(code core.Code, detail string) *RegistrationResult {
 		return &RegistrationResult{Code: code, Detail: detail}
 	}
 	vendor, isVendor := c.ID.Vendor()
-	invalidID, valid := c.ID.ValidateSignUp(), cloudlicenses.ValidateID(c.Plan) == nil && c.Prefix == ""
+	invalidID, valid := c.ID.ValidateSignUp(), core.ValidateID(c.Plan) == nil && c.Prefix == ""
 	if isVendor {
-		invalidID, valid = vendor.ValidateSignUp(), c.Plan == "" && cloudlicenses.ValidateLicensePrefix(c.Prefix) == nil
+		invalidID, valid = vendor.ValidateSignUp(), c.Plan == "" && core.ValidateLicensePrefix(c.Prefix) == nil
 	}
 	switch {
 	case invalidID != nil && isVendor:
-		return refuse(cloudlicenses.InvalidField, cloudlicenses.WhyNotAVendorID.In("id"))
+		return refuse(core.InvalidField, core.WhyNotAVendorID.In("id"))
 	case invalidID != nil:
-		return refuse(cloudlicenses.InvalidField, cloudlicenses.WhyNotATenantID.In("id"))
+		return refuse(core.InvalidField, core.WhyNotATenantID.In("id"))
 	case c.Company == "" || s.tooLong(c.Company), c.Domain == "" || len(c.Domain) > 253, !valid:
-		return refuse(cloudlicenses.InvalidField, cloudlicenses.WhyRegistrationInvalid.Text())
+		return refuse(core.InvalidField, core.WhyRegistrationInvalid.Text())
 	case g.looks[c.ID.Skeleton()] > 0:
-		return refuse(cloudlicenses.AlreadyExists, "id")
+		return refuse(core.AlreadyExists, "id")
 	case g.proved(domainKey(c.ID, c.Domain)), s.out.Format() < 2 && g.byDomain[domainKey(c.ID, c.Domain)] != "":
-		return refuse(cloudlicenses.AlreadyExists, "domain")
+		return refuse(core.AlreadyExists, "domain")
 	case isVendor && s.prefixTaken(c.Prefix):
-		return refuse(cloudlicenses.AlreadyExists, "license_prefix")
-	case g.waiting(isVendor) >= cloudlicenses.MaxPendingRegistrations:
-		return refuse(cloudlicenses.Overloaded, cloudlicenses.WhyRegistrationsWait.Text())
+		return refuse(core.AlreadyExists, "license_prefix")
+	case g.waiting(isVendor) >= core.MaxPendingRegistrations:
+		return refuse(core.Overloaded, core.WhyRegistrationsWait.Text())
 	}
 	return nil
 }
@@ -217,13 +217,13 @@ func (s *state) unregister(c *Unregister) *Ack {
 func (s *state) admitTenant(c *AdmitTenant) *TenantResult {
 	r := s.registrations.byID[c.ID]
 	if r == nil || r.Intent != c.Intent {
-		return refuseTenant(cloudlicenses.TenantNotFound, cloudlicenses.WhyRegistrationMissing.Text())
+		return refuseTenant(core.TenantNotFound, core.WhyRegistrationMissing.Text())
 	}
 	if made := s.account(c.ID); made != nil {
 		return &TenantResult{Tenant: *made} // operators can't use a registered id
 	}
 	if s.registrations.proved(domainKey(r.ID, r.Domain)) {
-		return refuseTenant(cloudlicenses.AlreadyExists, DomainProved)
+		return refuseTenant(core.AlreadyExists, DomainProved)
 	}
 	s.registrations.settle(r)
 	r.Status = RegistrationVerified
@@ -232,7 +232,7 @@ func (s *state) admitTenant(c *AdmitTenant) *TenantResult {
 	if id, isVendor := r.ID.Vendor(); isVendor {
 		v := &Vendor{
 			ID: id, Name: r.Company, LicensePrefix: r.Prefix, Region: r.Region,
-			Status: cloudlicenses.TenantPending, Group: r.Group, Epoch: firstEpoch, CreatedMillis: s.meta.ClockMillis,
+			Status: core.TenantPending, Group: r.Group, Epoch: firstEpoch, CreatedMillis: s.meta.ClockMillis,
 			Settings: newVendorSettings(),
 		}
 		s.addVendor(v)
@@ -242,7 +242,7 @@ func (s *state) admitTenant(c *AdmitTenant) *TenantResult {
 	s.meta.Customers++
 	t := &Tenant{
 		ID: r.ID, CustomerID: fmt.Sprintf("CUST-%05d", s.meta.Customers), Company: r.Company, Region: r.Region, Plan: r.Plan,
-		Status: cloudlicenses.TenantPending, Group: r.Group, Epoch: firstEpoch, CreatedMillis: s.meta.ClockMillis,
+		Status: core.TenantPending, Group: r.Group, Epoch: firstEpoch, CreatedMillis: s.meta.ClockMillis,
 	}
 	s.addTenant(t)
 	s.put(keyTenant(t.ID), t)
@@ -250,7 +250,7 @@ func (s *state) admitTenant(c *AdmitTenant) *TenantResult {
 }
 
 // account returns a tenant by its id, or a vendor's account by its name; nil if there is none.
-func (s *state) account(id cloudlicenses.TenantID) *Tenant {
+func (s *state) account(id core.TenantID) *Tenant {
 	if vendor, ok := id.Vendor(); ok {
 		if v := s.vendors[vendor]; v != nil {
 			account := v.Account()
@@ -265,7 +265,7 @@ func (s *state) account(id cloudlicenses.TenantID) *Tenant {
 func (s *state) tenantAdmitted(c *TenantAdmitted) *Ack {
 	r := s.registrations.byID[c.ID]
 	if r == nil || r.Status == RegistrationPending {
-		return &Ack{Code: cloudlicenses.TenantNotFound, Detail: cloudlicenses.WhyNothingUnderWay.Text()}
+		return &Ack{Code: core.TenantNotFound, Detail: core.WhyNothingUnderWay.Text()}
 	}
 	if r.Status == RegistrationVerified {
 		r.Status = RegistrationDone
@@ -279,7 +279,7 @@ func (s *state) registration(q *GetTenant) *RegistrationResult {
 	if r := s.registrations.byID[q.ID]; r != nil {
 		return &RegistrationResult{Registration: *r}
 	}
-	return &RegistrationResult{Code: cloudlicenses.TenantNotFound}
+	return &RegistrationResult{Code: core.TenantNotFound}
 }
 
 // unfinished answers QueryRegistrations.
@@ -307,6 +307,6 @@ func (s *state) pendingRegistrations(*fsm.Nothing) *PendingRegistrations {
 	return result
 }
 
-func keyRegistration(id cloudlicenses.TenantID) []byte {
+func keyRegistration(id core.TenantID) []byte {
 	return append([]byte{kindRegistration}, id...)
 }

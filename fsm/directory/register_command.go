@@ -1,8 +1,8 @@
 package directory
 
 import (
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // The commands about sign-ups. Append only, like those in command.go.
@@ -42,7 +42,7 @@ const DomainProved = "domain_proved"
 //msgp:tuple Register
 type Register struct {
 	Intent    [16]byte // makes the command idempotent
-	ID        cloudlicenses.TenantID
+	ID        core.TenantID
 	Company   string
 	Domain    string // A-labels, lower case
 	Region    string
@@ -58,7 +58,7 @@ type Register struct {
 //msgp:tuple Unregister
 type Unregister struct {
 	Intent [16]byte
-	ID     cloudlicenses.TenantID
+	ID     core.TenantID
 }
 
 // AdmitTenant creates the tenant, or the vendor, of a registration whose domain is verified.
@@ -67,14 +67,14 @@ type Unregister struct {
 //msgp:tuple AdmitTenant
 type AdmitTenant struct {
 	Intent [16]byte
-	ID     cloudlicenses.TenantID
+	ID     core.TenantID
 }
 
 // TenantAdmitted ends a registration's saga.
 //
 //msgp:tuple TenantAdmitted
 type TenantAdmitted struct {
-	ID cloudlicenses.TenantID
+	ID core.TenantID
 }
 
 // Registration is a sign-up. It is kept after its tenant has been created, since it reserves
@@ -83,7 +83,7 @@ type TenantAdmitted struct {
 //msgp:tuple Registration
 type Registration struct {
 	Intent        [16]byte
-	ID            cloudlicenses.TenantID
+	ID            core.TenantID
 	Company       string
 	Domain        string
 	Region        string
@@ -101,19 +101,19 @@ type Registration struct {
 //
 //msgp:tuple RegistrationResult
 type RegistrationResult struct {
-	Code         cloudlicenses.Code
+	Code         core.Code
 	Detail       string
 	Registration Registration
 }
 
 // Refusal implements fsm.Result.
-func (r *RegistrationResult) Refusal() (cloudlicenses.Code, string) { return r.Code, r.Detail }
+func (r *RegistrationResult) Refusal() (core.Code, string) { return r.Code, r.Detail }
 
 // Unfinished lists tenants and vendors' accounts whose sagas are in progress, ordered by id.
 //
 //msgp:tuple Unfinished
 type Unfinished struct {
-	Code  cloudlicenses.Code
+	Code  core.Code
 	Items []Tenant
 }
 
@@ -121,6 +121,6 @@ type Unfinished struct {
 //
 //msgp:tuple PendingRegistrations
 type PendingRegistrations struct {
-	Code  cloudlicenses.Code
+	Code  core.Code
 	Items []Registration
 }

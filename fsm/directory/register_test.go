@@ -10,7 +10,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // signUp runs the directives about registrations.
@@ -49,7 +49,7 @@ func (s *session) signUp(d *datadriven.TestData) string {
 }
 
 func showRegistration(r *RegistrationResult) string {
-	if r.Code != cloudlicenses.OK {
+	if r.Code != core.OK {
 		return refusal(r.Code, r.Detail)
 	}
 	x := &r.Registration
@@ -93,19 +93,19 @@ func TestWaitingRegistrationsAreBounded(t *testing.T) {
 			}
 			return command(OpRegister.Op, c)
 		}
-		for n := range cloudlicenses.MaxPendingRegistrations {
+		for n := range core.MaxPendingRegistrations {
 			log = append(log, entry{stamp: 2, commands: [][]byte{registration(n, vendors)}})
 		}
 		replay(t, m, log)
 		try := func(stamp int64, vendor bool) (r RegistrationResult) {
-			results, err := m.Apply(m.AppliedIndex()+1, stamp, [][]byte{registration(cloudlicenses.MaxPendingRegistrations, vendor)}, true)
+			results, err := m.Apply(m.AppliedIndex()+1, stamp, [][]byte{registration(core.MaxPendingRegistrations, vendor)}, true)
 			require.NoError(t, err)
 			require.NoError(t, decode(results[0], &r))
 			return r
 		}
-		require.Equal(t, cloudlicenses.Overloaded, try(2, vendors).Code)
-		require.Equal(t, cloudlicenses.OK, try(2, !vendors).Code)
-		require.Equal(t, cloudlicenses.OK, try(3+RegistrationLifeMillis, vendors).Code, "the others have expired")
+		require.Equal(t, core.Overloaded, try(2, vendors).Code)
+		require.Equal(t, core.OK, try(2, !vendors).Code)
+		require.Equal(t, core.OK, try(3+RegistrationLifeMillis, vendors).Code, "the others have expired")
 		require.NoError(t, m.Close())
 	}
 }

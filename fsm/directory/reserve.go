@@ -3,8 +3,8 @@ package directory
 import (
 	"fmt"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // reserveLicenses reserves license ids from the sequence of vendor, tenant and year. Repeating
@@ -15,13 +15,13 @@ func (s *state) reserveLicenses(c *ReserveLicenses) *Reserved {
 	}
 	if known := s.intents[c.Intent]; known != nil {
 		if known.Request != *c {
-			return &Reserved{Code: cloudlicenses.IdempotencyKeyReused, Detail: cloudlicenses.WhyIntentReused.Text()}
+			return &Reserved{Code: core.IdempotencyKeyReused, Detail: core.WhyIntentReused.Text()}
 		}
 		return &Reserved{Prefix: known.Prefix, First: known.First, Count: c.Count}
 	}
 	vendor := s.vendors[c.VendorID]
 	if vendor == nil {
-		return &Reserved{Code: cloudlicenses.NotFound, Detail: cloudlicenses.WhyVendorMissing.Text()}
+		return &Reserved{Code: core.NotFound, Detail: core.WhyVendorMissing.Text()}
 	}
 	sequence := sequenceKey{vendor: c.VendorID, tenant: c.TenantID, year: c.Year}
 	drawn := s.sequences[sequence]
@@ -44,22 +44,22 @@ func validateReservation(c *ReserveLicenses) *Reserved {
 	var detail string
 	switch {
 	case c.Intent == "":
-		detail = cloudlicenses.WhyMissing.In("intent")
-	case len(c.Intent) > cloudlicenses.MaxIdempotencyKeyLength:
-		detail = cloudlicenses.WhyTooLong.In("intent")
+		detail = core.WhyMissing.In("intent")
+	case len(c.Intent) > core.MaxIdempotencyKeyLength:
+		detail = core.WhyTooLong.In("intent")
 	case c.TenantID.Validate() != nil:
-		detail = cloudlicenses.WhyNotATenantID.In("tenant_id")
+		detail = core.WhyNotATenantID.In("tenant_id")
 	case c.Year < license.MinYear || c.Year > license.MaxYear:
-		detail = cloudlicenses.WhyOutOfRange.In("year", license.MinYear, license.MaxYear)
-	case c.Count < 1 || c.Count > cloudlicenses.MaxProvisionedLicenses:
-		detail = cloudlicenses.WhyOutOfRange.In("count", 1, cloudlicenses.MaxProvisionedLicenses)
+		detail = core.WhyOutOfRange.In("year", license.MinYear, license.MaxYear)
+	case c.Count < 1 || c.Count > core.MaxProvisionedLicenses:
+		detail = core.WhyOutOfRange.In("count", 1, core.MaxProvisionedLicenses)
 	default:
 		return nil
 	}
-	return &Reserved{Code: cloudlicenses.InvalidField, Detail: detail}
+	return &Reserved{Code: core.InvalidField, Detail: detail}
 }
 
 // ID returns the i-th license id of a reservation, from 0.
-func (r *Reserved) ID(i int64) cloudlicenses.LicenseID {
-	return cloudlicenses.LicenseID(fmt.Sprintf("%s%03d", r.Prefix, r.First+i))
+func (r *Reserved) ID(i int64) core.LicenseID {
+	return core.LicenseID(fmt.Sprintf("%s%03d", r.Prefix, r.First+i))
 }

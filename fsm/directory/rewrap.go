@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"slices"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // OpRewrap replaces a secret by itself, wrapped with another key of --kek-file.
@@ -22,7 +22,7 @@ func init() { handle(OpRewrap, (*state).rewrap) }
 
 func (s *state) rewrap(c *Rewrap) *Ack {
 	if s.cluster == nil || len(c.Old) == 0 || len(c.New) == 0 {
-		return &Ack{Code: cloudlicenses.InvalidField}
+		return &Ack{Code: core.InvalidField}
 	}
 	if bytes.Equal(s.cluster.Secrets, c.Old) {
 		s.cluster.Secrets = c.New

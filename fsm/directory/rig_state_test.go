@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // firstFormat is the sink of a cluster that still has nodes of the first release.
@@ -32,7 +32,7 @@ func provisioned() (*state, *License) {
 
 // outcome returns the code of a result and the Reason of its refusal, in one line.
 func outcome(r interface {
-	Refusal() (cloudlicenses.Code, string)
+	Refusal() (core.Code, string)
 }) string {
 	code, detail := r.Refusal()
 	return strings.TrimSpace(string(code) + " " + detail)
@@ -47,22 +47,22 @@ func (s *state) generated(change func(*GenerateLicense)) *LicenseResult {
 }
 
 // deleting makes a tenant's deletion due.
-func (s *state) deleting(id cloudlicenses.TenantID) {
-	life := s.changeTenant(&ChangeTenant{ID: id, Status: cloudlicenses.TenantDeleting}).Life
+func (s *state) deleting(id core.TenantID) {
+	life := s.changeTenant(&ChangeTenant{ID: id, Status: core.TenantDeleting}).Life
 	s.tenantSettled(&TenantSettled{ID: id, Revision: life.Revision})
 }
 
-func (s *state) activeTenant(id cloudlicenses.TenantID) {
+func (s *state) activeTenant(id core.TenantID) {
 	s.createTenant(&CreateTenant{ID: id, Company: "The " + strings.ToUpper(string(id)) + " Group", Region: "eu", Plan: "free"})
-	s.setTenantStatus(&SetTenantStatus{ID: id, Status: cloudlicenses.TenantActive})
+	s.setTenantStatus(&SetTenantStatus{ID: id, Status: core.TenantActive})
 }
 
 // enterMany enters so many licenses that were made with a tenant.
-func (s *state) enterMany(id cloudlicenses.TenantID, count int) {
+func (s *state) enterMany(id core.TenantID, count int) {
 	many := &EnterLicenses{TenantID: id}
 	for i := range count {
 		name := fmt.Sprintf("lic-%s-%05d", id, i)
-		many.Licenses = append(many.Licenses, license.License{ID: cloudlicenses.LicenseID(name), VendorID: "vector-de", ProductID: cloudlicenses.ProductID(name)})
+		many.Licenses = append(many.Licenses, license.License{ID: core.LicenseID(name), VendorID: "vector-de", ProductID: core.ProductID(name)})
 	}
 	s.enterLicenses(many)
 }

@@ -7,8 +7,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/tinylib/msgp/msgp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // byHand leaves every write and flush to the test.
@@ -81,4 +81,4 @@ func twoRegions() *Init {
 	}
 }
 
-func tenantID(s string) cloudlicenses.TenantID { return cloudlicenses.TenantID(s) }
+func tenantID(s string) core.TenantID { return core.TenantID(s) }

@@ -11,8 +11,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/tinylib/msgp/msgp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // TestSession runs the conversations in testdata. Directives:
@@ -77,7 +77,7 @@ func (s *session) run(_ *testing.T, d *datadriven.TestData) string {
 	case "signing-key":
 		var r SigningKeyResult
 		s.apply(OpSigningKey.Op, &AddSigningKey{Seed: []byte(arg(d, "seed", "")), WaitMillis: number(d, "wait", 0)}, &r)
-		if r.Code != cloudlicenses.OK {
+		if r.Code != core.OK {
 			return refusal(r.Code, r.Detail)
 		}
 		return fmt.Sprintf("%s from %d\n", r.Key.Seed, r.Key.FromMillis)
@@ -120,17 +120,17 @@ func (s *session) change(d *datadriven.TestData) string {
 		id := arg(d, "id", "")
 		var r VendorResult
 		s.apply(OpVendor.Op, &PutVendor{
-			ID: cloudlicenses.VendorID(id), Name: arg(d, "name", id), LicensePrefix: arg(d, "prefix", id), Region: arg(d, "region", "eu"),
+			ID: core.VendorID(id), Name: arg(d, "name", id), LicensePrefix: arg(d, "prefix", id), Region: arg(d, "region", "eu"),
 		}, &r)
 		return showVendorResult(&r)
 	case "vendor-status":
 		var r VendorResult
 		s.apply(OpVendorStatus.Op, &SetVendorStatus{
-			ID: cloudlicenses.VendorID(arg(d, "id", "")), Status: cloudlicenses.TenantStatus(arg(d, "status", "")),
+			ID: core.VendorID(arg(d, "id", "")), Status: core.TenantStatus(arg(d, "status", "")),
 		}, &r)
 		return showVendorResult(&r)
 	case "set-vendor":
-		c := &SetVendor{ID: cloudlicenses.VendorID(arg(d, "id", "")), Name: arg(d, "name", ""), Settings: VendorSettings{
+		c := &SetVendor{ID: core.VendorID(arg(d, "id", "")), Name: arg(d, "name", ""), Settings: VendorSettings{
 			AutoProvision: arg(d, "auto", "") == "true", BrandName: arg(d, "brand", ""), BrandColor: arg(d, "color", ""),
 			BrandLogo: arg(d, "logo", ""), Host: arg(d, "host", ""), HostVerified: true,
 		}}
@@ -144,7 +144,7 @@ func (s *session) change(d *datadriven.TestData) string {
 		return showVendorResult(&r)
 	case "verify-host":
 		var r VendorResult
-		s.apply(OpVendorHost.Op, &VerifyVendorHost{ID: cloudlicenses.VendorID(arg(d, "id", "")), Host: arg(d, "host", "")}, &r)
+		s.apply(OpVendorHost.Op, &VerifyVendorHost{ID: core.VendorID(arg(d, "id", "")), Host: arg(d, "host", "")}, &r)
 		return showVendorResult(&r)
 	case "tenant":
 		var r TenantResult
@@ -155,15 +155,15 @@ func (s *session) change(d *datadriven.TestData) string {
 		return showTenantResult(&r)
 	case "status":
 		var r TenantResult
-		s.apply(OpTenantUp.Op, &SetTenantStatus{ID: tenantID(arg(d, "id", "")), Status: cloudlicenses.TenantStatus(arg(d, "status", ""))}, &r)
+		s.apply(OpTenantUp.Op, &SetTenantStatus{ID: tenantID(arg(d, "id", "")), Status: core.TenantStatus(arg(d, "status", ""))}, &r)
 		return showTenantResult(&r)
 	default: // reserve
 		var r Reserved
 		s.apply(OpReserve.Op, &ReserveLicenses{
-			Intent: arg(d, "intent", ""), VendorID: cloudlicenses.VendorID(arg(d, "vendor", "")), TenantID: tenantID(arg(d, "tenant", "")),
+			Intent: arg(d, "intent", ""), VendorID: core.VendorID(arg(d, "vendor", "")), TenantID: tenantID(arg(d, "tenant", "")),
 			Year: number(d, "year", 2025), Count: number(d, "count", 1),
 		}, &r)
-		if r.Code != cloudlicenses.OK {
+		if r.Code != core.OK {
 			return refusal(r.Code, r.Detail)
 		}
 		return fmt.Sprintf("%s … %s\n", r.ID(0), r.ID(r.Count-1))
@@ -173,7 +173,7 @@ func (s *session) change(d *datadriven.TestData) string {
 func (s *session) ack(op fsm.Op, payload msgp.Marshaler) string {
 	var r Ack
 	s.apply(op, payload, &r)
-	if r.Code != cloudlicenses.OK {
+	if r.Code != core.OK {
 		return refusal(r.Code, r.Detail)
 	}
 	return "ok\n"
@@ -231,7 +231,7 @@ func (s *session) question(d *datadriven.TestData) string {
 	case "cluster":
 		var r ClusterResult
 		ask(s.t, s.m, QueryCluster.Op, nil, &r)
-		if r.Code != cloudlicenses.OK {
+		if r.Code != core.OK {
 			return refusal(r.Code, "")
 		}
 		fmt.Fprintf(&b, "%s %s, %d groups\n", r.Init.ClusterID, r.Init.Domain, len(r.Init.Groups))
@@ -244,7 +244,7 @@ func (s *session) question(d *datadriven.TestData) string {
 		return showTenantResult(&r)
 	case "get-vendor":
 		var r VendorResult
-		ask(s.t, s.m, QueryVendor.Op, &GetVendor{ID: cloudlicenses.VendorID(arg(d, "id", ""))}, &r)
+		ask(s.t, s.m, QueryVendor.Op, &GetVendor{ID: core.VendorID(arg(d, "id", ""))}, &r)
 		return showVendorResult(&r)
 	case "tenants":
 		var page TenantPage
@@ -268,7 +268,7 @@ func (s *session) question(d *datadriven.TestData) string {
 
 func showTenantResult(r *TenantResult) string {
 	switch {
-	case r.Code == cloudlicenses.OK:
+	case r.Code == core.OK:
 		return showTenant(&r.Tenant)
 	case r.Tenant.ID != "":
 		return refusal(r.Code, r.Detail) + showTenant(&r.Tenant)
@@ -283,7 +283,7 @@ func showTenant(t *Tenant) string {
 
 func showVendorResult(r *VendorResult) string {
 	switch {
-	case r.Code == cloudlicenses.OK:
+	case r.Code == core.OK:
 		return showVendor(&r.Vendor)
 	case r.Vendor.ID != "":
 		return refusal(r.Code, r.Detail) + showVendor(&r.Vendor)
@@ -300,7 +300,7 @@ func showVendor(v *Vendor) string {
 	return line
 }
 
-func refusal(code cloudlicenses.Code, detail string) string {
+func refusal(code core.Code, detail string) string {
 	return strings.TrimSuffix(fmt.Sprintf("refused: %s: %s", code, detail), ": ") + "\n"
 }
 

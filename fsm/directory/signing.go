@@ -1,7 +1,7 @@
 package directory
 
 import (
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // OpSigningKey adds a key that signs lease tokens, license packages and heads of audit logs.
@@ -28,19 +28,19 @@ type AddSigningKey struct {
 //
 //msgp:tuple SigningKeyResult
 type SigningKeyResult struct {
-	Code   cloudlicenses.Code
+	Code   core.Code
 	Detail string
 	Key    SigningKey
 }
 
 // Refusal implements fsm.Result.
-func (r *SigningKeyResult) Refusal() (cloudlicenses.Code, string) { return r.Code, r.Detail }
+func (r *SigningKeyResult) Refusal() (core.Code, string) { return r.Code, r.Detail }
 
 func init() { handle(OpSigningKey, (*state).addSigningKey) }
 
 func (s *state) addSigningKey(c *AddSigningKey) *SigningKeyResult {
 	if s.cluster == nil {
-		return &SigningKeyResult{Code: cloudlicenses.NotFound}
+		return &SigningKeyResult{Code: core.NotFound}
 	}
 	keys := s.cluster.SigningKeys
 	if len(keys) > 0 && keys[len(keys)-1].FromMillis > s.meta.ClockMillis {

@@ -9,8 +9,8 @@ import (
 
 	"github.com/tinylib/msgp/msgp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // intentMemoryMillis is how long a reservation's intent is remembered, by the machine's clock.
@@ -36,17 +36,17 @@ type state struct {
 
 	cluster *Init // nil before Init
 
-	vendors   map[cloudlicenses.VendorID]*Vendor
-	vendorIDs []cloudlicenses.VendorID          // sorted
-	prefixes  map[string]cloudlicenses.VendorID // by LicensePrefix
+	vendors   map[core.VendorID]*Vendor
+	vendorIDs []core.VendorID          // sorted
+	prefixes  map[string]core.VendorID // by LicensePrefix
 
 	vendorsPerGroup map[uint32]int64
-	hosts           map[string]cloudlicenses.VendorID // verified white-label hosts
+	hosts           map[string]core.VendorID // verified white-label hosts
 
-	tenants   map[cloudlicenses.TenantID]*Tenant
-	tenantIDs []cloudlicenses.TenantID // sorted
-	perGroup  map[uint32]int64         // tenants by group
-	moving    []cloudlicenses.TenantID // sorted
+	tenants   map[core.TenantID]*Tenant
+	tenantIDs []core.TenantID  // sorted
+	perGroup  map[uint32]int64 // tenants by group
+	moving    []core.TenantID  // sorted
 
 	sequences     map[sequenceKey]int64
 	sequenceOrder []sequenceKey // in order of their keys on disk
@@ -66,15 +66,15 @@ type state struct {
 func newState(out sink) *state {
 	return &state{
 		out:       out,
-		vendors:   map[cloudlicenses.VendorID]*Vendor{},
-		prefixes:  map[string]cloudlicenses.VendorID{},
-		tenants:   map[cloudlicenses.TenantID]*Tenant{},
+		vendors:   map[core.VendorID]*Vendor{},
+		prefixes:  map[string]core.VendorID{},
+		tenants:   map[core.TenantID]*Tenant{},
 		perGroup:  map[uint32]int64{},
 		sequences: map[sequenceKey]int64{},
 		intents:   map[string]*intentRecord{},
 
 		vendorsPerGroup: map[uint32]int64{},
-		hosts:           map[string]cloudlicenses.VendorID{},
+		hosts:           map[string]core.VendorID{},
 
 		registrations: newRegistrations(),
 		licenses:      newLicenseTable(),

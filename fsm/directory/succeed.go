@@ -1,7 +1,7 @@
 package directory
 
 import (
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // OpSucceed makes the state that of a new cluster.
@@ -22,11 +22,11 @@ func init() { handle(OpSucceed, (*state).succeed) }
 func (s *state) succeed(c *SucceedCluster) *Ack {
 	switch {
 	case s.cluster == nil:
-		return &Ack{Code: cloudlicenses.NotFound}
+		return &Ack{Code: core.NotFound}
 	case s.cluster.ClusterID == c.ClusterID:
 		return &Ack{}
 	case s.cluster.ClusterID != c.From:
-		return &Ack{Code: cloudlicenses.AlreadyExists, Detail: cloudlicenses.WhyClusterExists.Text(s.cluster.ClusterID)}
+		return &Ack{Code: core.AlreadyExists, Detail: core.WhyClusterExists.Text(s.cluster.ClusterID)}
 	}
 	next := *s.cluster
 	next.ClusterID, next.Secrets, next.Groups = c.ClusterID, c.Secrets, c.Groups
@@ -56,7 +56,7 @@ func (s *state) reviseAll() {
 		}
 	}
 	for _, id := range s.tenantIDs {
-		if t := s.tenants[id]; t.Status != cloudlicenses.TenantPending {
+		if t := s.tenants[id]; t.Status != core.TenantPending {
 			l := s.life(t)
 			l.Revision = next(l.Revision)
 			s.putLife(l)

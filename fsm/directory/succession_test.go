@@ -6,16 +6,16 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/tinylib/msgp/msgp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // find returns a license; nil: there is none.
-func (s *session) find(id cloudlicenses.LicenseID) *License {
+func (s *session) find(id core.LicenseID) *License {
 	var r LicenseResult
 	ask(s.t, s.m, QueryLicense.Op, &GetLicense{ID: id}, &r)
-	if r.Code != cloudlicenses.OK {
+	if r.Code != core.OK {
 		return nil
 	}
 	return &r.License
@@ -24,21 +24,21 @@ func (s *session) find(id cloudlicenses.LicenseID) *License {
 // TestRefusedSuccessorGivesTheRenewalBack checks that a license renews again if its successor
 // is refused, unless its vendor has turned renewal off or another license follows it.
 func TestRefusedSuccessorGivesTheRenewalBack(t *testing.T) {
-	renews := func(s *session, id cloudlicenses.LicenseID) bool {
+	renews := func(s *session, id core.LicenseID) bool {
 		return s.find(id).Terms.AutoRenew
 	}
 	amend := func(s *session, c *AmendLicense) (r LicenseResult) {
 		c.VendorID = "vector-de"
 		s.apply(OpLicenseAmend.Op, c, &r)
-		require.Equal(t, cloudlicenses.OK, r.Code, r.Detail)
+		require.Equal(t, core.OK, r.Code, r.Detail)
 		return r
 	}
 	synced := func(s *session, l *License) {
 		var r LicenseResult
 		s.apply(OpLicenseSynced.Op, &LicenseSynced{ID: l.ID, Revision: l.Revision}, &r)
-		require.Equal(t, cloudlicenses.OK, r.Code, r.Detail)
+		require.Equal(t, core.OK, r.Code, r.Detail)
 	}
-	begin := func() (*session, cloudlicenses.LicenseID) {
+	begin := func() (*session, core.LicenseID) {
 		s, id := agreed(t)
 		r := amend(s, &AmendLicense{ID: id, Fields: license.AmendAutoRenew, Terms: license.Contract{Terms: license.Terms{AutoRenew: true}}})
 		synced(s, &r.License)
@@ -53,7 +53,7 @@ func TestRefusedSuccessorGivesTheRenewalBack(t *testing.T) {
 			VendorID: "vector-de", OpportunityID: opportunity, ProductID: "davinci", CRMAccount: "ACC-1", Company: "C", TenantID: "mercedes",
 			Terms: terms, AutoProvision: true,
 		}, &r)
-		require.Equal(t, cloudlicenses.OK, r.Code, r.Detail)
+		require.Equal(t, core.OK, r.Code, r.Detail)
 		return &r.License
 	}
 	refuse := func(s *session, l *License) {
@@ -96,14 +96,14 @@ func TestRefusedDatesGiveTheRenewalBack(t *testing.T) {
 	apply := func(op fsm.Op, payload msgp.Marshaler) *License {
 		var r LicenseResult
 		s.apply(op, payload, &r)
-		require.Equal(t, cloudlicenses.OK, r.Code, r.Detail)
+		require.Equal(t, core.OK, r.Code, r.Detail)
 		return &r.License
 	}
 	synced := func(l *License) { apply(OpLicenseSynced.Op, &LicenseSynced{ID: l.ID, Revision: l.Revision}) }
 	terms := sampleTerms()
 	terms.StartMillis, terms.EndMillis, terms.AutoRenew = dayMillisOf("2025-07-01"), dayMillisOf("2026-01-01"), false
 	// It would conflict with the others.
-	apply(OpLicenseStatus.Op, &SetLicenseStatus{VendorID: "vector-de", ID: id, Status: cloudlicenses.LicenseRevoked})
+	apply(OpLicenseStatus.Op, &SetLicenseStatus{VendorID: "vector-de", ID: id, Status: core.LicenseRevoked})
 	generate := &GenerateLicense{
 		VendorID: "vector-de", OpportunityID: "SF-2", ProductID: "davinci", CRMAccount: "ACC-1", Company: "C", TenantID: "mercedes", Terms: terms, AutoProvision: true,
 	}
@@ -143,20 +143,20 @@ func TestSuccessorThatDoesNotCome(t *testing.T) {
 		t.Helper()
 		var r LicenseResult
 		s.apply(op, payload, &r)
-		require.Equal(t, cloudlicenses.OK, r.Code, r.Detail)
+		require.Equal(t, core.OK, r.Code, r.Detail)
 		return &r.License
 	}
 	synced := func(l *License) { apply(OpLicenseSynced.Op, &LicenseSynced{ID: l.ID, Revision: l.Revision}) }
 	provision := func(l *License) *License {
 		return apply(OpLicenseProvision.Op, &ProvisionLicense{VendorID: "vector-de", ID: l.ID, CRMAccount: "ACC-1"})
 	}
-	refuse := func(l *License, code cloudlicenses.Code) {
+	refuse := func(l *License, code core.Code) {
 		s.apply(OpLicenseFailed.Op, &LicenseFailed{ID: l.ID, Revision: l.Revision, Code: code}, &Ack{})
 	}
 	terms := sampleTerms()
 	terms.StartMillis, terms.EndMillis, terms.AutoRenew = dayMillisOf("2026-01-01"), dayMillisOf("2026-02-01"), false
 	begin := func() (first, next *License) {
-		var id cloudlicenses.LicenseID
+		var id core.LicenseID
 		s, id = agreed(t)
 		synced(apply(OpLicenseAmend.Op, &AmendLicense{VendorID: "vector-de", ID: id, Fields: license.AmendAutoRenew, Terms: license.Contract{Terms: license.Terms{AutoRenew: true}}}))
 		next = apply(OpLicenseGenerate.Op, &GenerateLicense{
@@ -168,25 +168,25 @@ func TestSuccessorThatDoesNotCome(t *testing.T) {
 	renews := func(l *License) bool { return s.find(l.ID).Terms.AutoRenew }
 
 	first, next := begin() // refused, then revoked: renewal is restored once
-	refuse(provision(next), cloudlicenses.AlreadyExists)
+	refuse(provision(next), core.AlreadyExists)
 	require.True(t, renews(first))
 	revision := s.find(first.ID).Revision
-	apply(OpLicenseStatus.Op, &SetLicenseStatus{VendorID: "vector-de", ID: next.ID, Status: cloudlicenses.LicenseRevoked})
+	apply(OpLicenseStatus.Op, &SetLicenseStatus{VendorID: "vector-de", ID: next.ID, Status: core.LicenseRevoked})
 	require.Equal(t, revision, s.find(first.ID).Revision)
 
 	first, next = begin() // it fits once the plan has grown
-	refuse(provision(next), cloudlicenses.PlanLimitExceeded)
+	refuse(provision(next), core.PlanLimitExceeded)
 	require.True(t, renews(first))
 	life := func(op fsm.Op, payload msgp.Marshaler) {
 		var r LifeResult
 		s.apply(op, payload, &r)
-		require.Equal(t, cloudlicenses.OK, r.Code, r.Detail)
+		require.Equal(t, core.OK, r.Code, r.Detail)
 	}
-	life(OpChangeTenant.Op, &ChangeTenant{ID: "mercedes", Plan: cloudlicenses.PlanStartup})
+	life(OpChangeTenant.Op, &ChangeTenant{ID: "mercedes", Plan: core.PlanStartup})
 	life(OpTenantSettled.Op, &TenantSettled{ID: "mercedes", Revision: 1})
 	require.EqualValues(t, 2, s.find(next.ID).Revision, "it is tried again")
 	require.False(t, renews(first))
-	refuse(s.find(next.ID), cloudlicenses.PlanLimitExceeded)
+	refuse(s.find(next.ID), core.PlanLimitExceeded)
 	require.True(t, renews(first))
 
 	// The first license renews into its successor's time.
@@ -195,20 +195,20 @@ func TestSuccessorThatDoesNotCome(t *testing.T) {
 	require.Equal(t, dayMillisOf("2027-01-01"), s.find(first.ID).Terms.EndMillis)
 	var r LicenseResult
 	s.apply(OpLicenseProvision.Op, &ProvisionLicense{VendorID: "vector-de", ID: next.ID, CRMAccount: "ACC-1"}, &r)
-	require.Equal(t, cloudlicenses.AlreadyExists, r.Code)
+	require.Equal(t, core.AlreadyExists, r.Code)
 	require.Equal(t, first.ID, r.Other)
 	apply(OpLicenseAmend.Op, &AmendLicense{VendorID: "vector-de", ID: first.ID, Fields: license.AmendTotal, Terms: license.Contract{Terms: license.Terms{Total: 12}}})
 
 	first, next = begin() // revoked, whether it was being provisioned or not
-	apply(OpLicenseStatus.Op, &SetLicenseStatus{VendorID: "vector-de", ID: next.ID, Status: cloudlicenses.LicenseRevoked})
+	apply(OpLicenseStatus.Op, &SetLicenseStatus{VendorID: "vector-de", ID: next.ID, Status: core.LicenseRevoked})
 	require.True(t, renews(first))
 	first, next = begin()
 	provision(next)
-	apply(OpLicenseStatus.Op, &SetLicenseStatus{VendorID: "vector-de", ID: next.ID, Status: cloudlicenses.LicenseRevoked})
+	apply(OpLicenseStatus.Op, &SetLicenseStatus{VendorID: "vector-de", ID: next.ID, Status: core.LicenseRevoked})
 	require.True(t, renews(first))
 	first, next = begin() // but not once it was provisioned
 	synced(provision(next))
-	apply(OpLicenseStatus.Op, &SetLicenseStatus{VendorID: "vector-de", ID: next.ID, Status: cloudlicenses.LicenseRevoked})
+	apply(OpLicenseStatus.Op, &SetLicenseStatus{VendorID: "vector-de", ID: next.ID, Status: core.LicenseRevoked})
 	require.False(t, renews(first))
 }
 
@@ -220,7 +220,7 @@ func TestRefusedAmendmentLeavesNoTrace(t *testing.T) {
 		var r LicenseResult
 		s.apply(OpLicenseAmend.Op, &AmendLicense{VendorID: "vector-de", ID: id, Fields: license.AmendAutoRenew, Terms: license.Contract{Terms: license.Terms{AutoRenew: true}}}, &r)
 		s.apply(OpLicenseSynced.Op, &LicenseSynced{ID: id, Revision: r.License.Revision}, &r)
-		require.Equal(t, cloudlicenses.OK, r.Code, r.Detail)
+		require.Equal(t, core.OK, r.Code, r.Detail)
 		terms := sampleTerms()
 		terms.StartMillis, terms.EndMillis = dayMillisOf("2026-01-01"), dayMillisOf("2026-02-01")
 		var next LicenseResult
@@ -228,14 +228,14 @@ func TestRefusedAmendmentLeavesNoTrace(t *testing.T) {
 			VendorID: "vector-de", OpportunityID: "SF-2", ProductID: "davinci", CRMAccount: "ACC-1", Company: "C", TenantID: "mercedes",
 			Terms: terms, AutoProvision: true,
 		}, &next)
-		require.Equal(t, cloudlicenses.OK, next.Code, next.Detail)
+		require.Equal(t, core.OK, next.Code, next.Detail)
 		amend := &AmendLicense{VendorID: "vector-de", ID: id, Fields: license.AmendAutoRenew | license.AmendTotal, Terms: license.Contract{Terms: license.Terms{Total: 12}}}
 		if refused {
 			amend.Terms.Total = 1 << 40
 		}
 		s.apply(OpLicenseAmend.Op, amend, &r)
-		require.Equal(t, refused, r.Code == cloudlicenses.InvalidEntitlement, r.Detail)
-		s.apply(OpLicenseFailed.Op, &LicenseFailed{ID: next.License.ID, Revision: next.License.Revision, Code: cloudlicenses.AlreadyExists}, &Ack{})
+		require.Equal(t, refused, r.Code == core.InvalidEntitlement, r.Detail)
+		s.apply(OpLicenseFailed.Op, &LicenseFailed{ID: next.License.ID, Revision: next.License.Revision, Code: core.AlreadyExists}, &Ack{})
 		require.Nil(t, s.find(next.License.ID))
 		require.Equal(t, refused, s.find(id).Terms.AutoRenew)
 	}

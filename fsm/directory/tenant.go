@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // firstEpoch is the placement epoch of a tenant that has never moved.
@@ -28,26 +28,26 @@ func (s *state) place(region string, allowed []uint32, held map[uint32]int64) ui
 // createTenant creates and places a tenant.
 func (s *state) createTenant(c *CreateTenant) *TenantResult {
 	if c.ID.Validate() != nil {
-		return refuseTenant(cloudlicenses.InvalidField, cloudlicenses.WhyNotATenantID.In("id"))
+		return refuseTenant(core.InvalidField, core.WhyNotATenantID.In("id"))
 	}
 	if known := s.tenants[c.ID]; known != nil {
-		return &TenantResult{Code: cloudlicenses.AlreadyExists, Detail: cloudlicenses.WhyIDTaken.Text(), Tenant: *known}
+		return &TenantResult{Code: core.AlreadyExists, Detail: core.WhyIDTaken.Text(), Tenant: *known}
 	}
 	if s.buried(c.ID) {
-		return refuseTenant(cloudlicenses.AlreadyExists, cloudlicenses.WhyTenantDeleted.Text())
+		return refuseTenant(core.AlreadyExists, core.WhyTenantDeleted.Text())
 	}
 	if s.registrations.byID[c.ID] != nil {
-		return refuseTenant(cloudlicenses.AlreadyExists, cloudlicenses.WhyIDSignedUp.Text())
+		return refuseTenant(core.AlreadyExists, core.WhyIDSignedUp.Text())
 	}
 	switch {
 	case s.tooLong(c.Company):
-		return refuseTenant(cloudlicenses.InvalidField, cloudlicenses.WhyTooLong.In("company"))
-	case !cloudlicenses.Plan(c.Plan).Valid():
-		return refuseTenant(cloudlicenses.InvalidField, cloudlicenses.WhyUnknown.In("plan"))
+		return refuseTenant(core.InvalidField, core.WhyTooLong.In("company"))
+	case !core.Plan(c.Plan).Valid():
+		return refuseTenant(core.InvalidField, core.WhyUnknown.In("plan"))
 	}
 	group := s.place(c.Region, nil, s.perGroup)
 	if group == 0 {
-		return refuseTenant(cloudlicenses.RegionUnavailable, cloudlicenses.WhyRegionWithoutGroup.Text(c.Region))
+		return refuseTenant(core.RegionUnavailable, core.WhyRegionWithoutGroup.Text(c.Region))
 	}
 	s.meta.Customers++
 	t := &Tenant{
@@ -56,7 +56,7 @@ func (s *state) createTenant(c *CreateTenant) *TenantResult {
 		Company:       c.Company,
 		Region:        c.Region,
 		Plan:          c.Plan,
-		Status:        cloudlicenses.TenantPending,
+		Status:        core.TenantPending,
 		Group:         group,
 		Epoch:         firstEpoch,
 		CreatedMillis: c.AtMillis,
@@ -74,42 +74,42 @@ func (s *state) createTenant(c *CreateTenant) *TenantResult {
 func (s *state) setTenantStatus(c *SetTenantStatus) *TenantResult {
 	t := s.tenants[c.ID]
 	if t == nil {
-		return refuseTenant(cloudlicenses.TenantNotFound, "")
+		return refuseTenant(core.TenantNotFound, "")
 	}
 	if detail := refuseStatus(t.Status, c.Status); detail != "" {
-		return refuseTenant(cloudlicenses.InvalidField, detail)
+		return refuseTenant(core.InvalidField, detail)
 	}
 	if t.Status == c.Status {
 		return &TenantResult{Tenant: *t}
 	}
 	t.Status = c.Status
-	if c.Status == cloudlicenses.TenantActive && t.VerifiedMillis == 0 {
+	if c.Status == core.TenantActive && t.VerifiedMillis == 0 {
 		t.VerifiedMillis = c.AtMillis
 		if t.VerifiedMillis == 0 {
 			t.VerifiedMillis = s.meta.ClockMillis
 		}
 	}
 	s.put(keyTenant(t.ID), t)
-	if t.Status == cloudlicenses.TenantActive {
+	if t.Status == core.TenantActive {
 		s.deliver(s.licenses.byTenant[t.ID])
 	}
 	return &TenantResult{Tenant: *t}
 }
 
-func refuseTenant(code cloudlicenses.Code, detail string) *TenantResult {
+func refuseTenant(code core.Code, detail string) *TenantResult {
 	return &TenantResult{Code: code, Detail: detail}
 }
 
 // refuseStatus returns the Reason why a tenant or a vendor can't change from one status to another,
 // or "".
-func refuseStatus(from, to cloudlicenses.TenantStatus) string {
+func refuseStatus(from, to core.TenantStatus) string {
 	switch to {
-	case cloudlicenses.TenantPending, cloudlicenses.TenantActive, cloudlicenses.TenantSuspended, cloudlicenses.TenantDeleting:
+	case core.TenantPending, core.TenantActive, core.TenantSuspended, core.TenantDeleting:
 	default:
-		return cloudlicenses.WhyUnknown.In("status")
+		return core.WhyUnknown.In("status")
 	}
-	if from == cloudlicenses.TenantDeleting && to != from {
-		return cloudlicenses.WhyDeletionFinal.In("status")
+	if from == core.TenantDeleting && to != from {
+		return core.WhyDeletionFinal.In("status")
 	}
 	return ""
 }

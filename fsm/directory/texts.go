@@ -3,7 +3,7 @@ package directory
 import (
 	"unicode/utf8"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // What texts may be. All replicas have to agree, so in format 1 the rules are those of the first
@@ -12,14 +12,14 @@ import (
 // tooLong reports whether a name has too many characters.
 func (s *state) tooLong(name string) bool {
 	if s.out.Format() < 2 {
-		return len(name) > cloudlicenses.MaxNameLength
+		return len(name) > core.MaxNameLength
 	}
-	return utf8.RuneCountInString(name) > cloudlicenses.MaxNameLength
+	return utf8.RuneCountInString(name) > core.MaxNameLength
 }
 
 // foreignID reports whether a text may be a CRM's own id.
 func (s *state) foreignID(id string) bool {
-	if cloudlicenses.ValidateForeignID(id) != nil {
+	if core.ValidateForeignID(id) != nil {
 		return false
 	}
 	for i := 0; s.out.Format() < 2 && i < len(id); i++ {

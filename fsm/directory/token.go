@@ -3,7 +3,7 @@ package directory
 import (
 	"slices"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() {
@@ -56,7 +56,7 @@ func (s *state) putToken(t *AdminToken) *TokenResult {
 	return &TokenResult{Token: *t}
 }
 
-func refuseToken(code cloudlicenses.Code, detail string) *TokenResult {
+func refuseToken(code core.Code, detail string) *TokenResult {
 	return &TokenResult{Code: code, Detail: detail}
 }
 
@@ -65,16 +65,16 @@ func (s *state) createToken(c *CreateToken) *TokenResult {
 	switch {
 	case known != nil && known.TokenHash == c.TokenHash: // repeated
 		return &TokenResult{Token: *known}
-	case cloudlicenses.ValidateID(c.Name) != nil:
-		return refuseToken(cloudlicenses.InvalidField, cloudlicenses.WhyNotAnID.In("name"))
+	case core.ValidateID(c.Name) != nil:
+		return refuseToken(core.InvalidField, core.WhyNotAnID.In("name"))
 	case c.TokenHash == [32]byte{}:
-		return refuseToken(cloudlicenses.InvalidField, cloudlicenses.WhyMissing.In("token"))
+		return refuseToken(core.InvalidField, core.WhyMissing.In("token"))
 	case c.ExpiresMillis != 0 && c.ExpiresMillis <= c.AtMillis:
-		return refuseToken(cloudlicenses.InvalidField, cloudlicenses.WhyEndPassed.In("expires_in_days"))
+		return refuseToken(core.InvalidField, core.WhyEndPassed.In("expires_in_days"))
 	case known != nil && known.RevokedMillis == 0:
-		return refuseToken(cloudlicenses.AlreadyExists, cloudlicenses.WhyTokenExists.Text())
-	case len(s.tokens.names) >= cloudlicenses.MaxAdminTokens && known == nil:
-		return refuseToken(cloudlicenses.PlanLimitExceeded, cloudlicenses.WhyTokensFull.Text())
+		return refuseToken(core.AlreadyExists, core.WhyTokenExists.Text())
+	case len(s.tokens.names) >= core.MaxAdminTokens && known == nil:
+		return refuseToken(core.PlanLimitExceeded, core.WhyTokensFull.Text())
 	}
 	return s.putToken(&AdminToken{
 		Name: c.Name, TokenHash: c.TokenHash, ReadOnly: c.ReadOnly, CreatedMillis: c.AtMillis, ExpiresMillis: c.ExpiresMillis, Factor: c.Factor,
@@ -86,11 +86,11 @@ func (s *state) revokeToken(c *RevokeToken) *TokenResult {
 	t := s.token(c.Name)
 	switch {
 	case t == nil:
-		return refuseToken(cloudlicenses.NotFound, cloudlicenses.WhyTokenMissing.Text())
+		return refuseToken(core.NotFound, core.WhyTokenMissing.Text())
 	case t.RevokedMillis != 0:
 		return &TokenResult{Token: *t}
 	case t.keepsOpen() && !slices.ContainsFunc(s.tokenNames(), func(name string) bool { return name != t.Name && s.token(name).keepsOpen() }):
-		return refuseToken(cloudlicenses.ForbiddenRole, cloudlicenses.WhyLastToken.Text())
+		return refuseToken(core.ForbiddenRole, core.WhyLastToken.Text())
 	}
 	t.RevokedMillis, t.Sessions = max(c.AtMillis, 1), nil
 	return s.putToken(t)
@@ -107,11 +107,11 @@ func (s *state) logInToken(c *LogInToken) *TokenResult {
 	t := s.token(c.Name)
 	switch {
 	case t == nil || t.TokenHash != c.TokenHash || t.RevokedMillis != 0 || len(t.Factor) == 0:
-		return refuseToken(cloudlicenses.NotFound, cloudlicenses.WhyTokenMissing.Text())
+		return refuseToken(core.NotFound, core.WhyTokenMissing.Text())
 	case t.session(c.Session.TokenHash) >= 0: // repeated
 		return &TokenResult{Token: *t}
 	case c.Step <= t.FactorStep:
-		return refuseToken(cloudlicenses.Unauthenticated, cloudlicenses.WhyOtherCode.In("totp"))
+		return refuseToken(core.Unauthenticated, core.WhyOtherCode.In("totp"))
 	}
 	t.openSession(&c.Session, c.AtMillis)
 	t.FactorStep = c.Step
@@ -121,13 +121,13 @@ func (s *state) logInToken(c *LogInToken) *TokenResult {
 // openSession makes room for a session and adds it. Those opened by OpenID are kept for as long as
 // their log-in could be repeated.
 func (t *AdminToken) openSession(session *AdminSession, now int64) {
-	repeatable := now - cloudlicenses.SSOLoginLife.Milliseconds()
+	repeatable := now - core.SSOLoginLife.Milliseconds()
 	t.Sessions = slices.DeleteFunc(t.Sessions, func(other AdminSession) bool {
 		return !other.Open(now) && (len(other.Person) == 0 || other.OpenedMillis <= repeatable)
 	})
-	most := cloudlicenses.MaxSessions
+	most := core.MaxSessions
 	if len(t.People) > 0 {
-		most = cloudlicenses.MaxOpenIDSessions
+		most = core.MaxOpenIDSessions
 	}
 	if len(t.Sessions) >= most {
 		t.Sessions = t.Sessions[1:]
@@ -139,11 +139,11 @@ func (s *state) logInByOpenID(c *OpenIDLogIn) *TokenResult {
 	t, now := s.token(c.Name), c.Session.OpenedMillis
 	switch {
 	case t == nil || t.TokenHash != c.TokenHash || t.RevokedMillis != 0 || len(t.People) == 0:
-		return refuseToken(cloudlicenses.NotFound, cloudlicenses.WhyTokenMissing.Text())
+		return refuseToken(core.NotFound, core.WhyTokenMissing.Text())
 	case t.session(c.Session.TokenHash) >= 0: // a repeated command
 		return &TokenResult{Token: *t}
 	case slices.ContainsFunc(t.Sessions, func(other AdminSession) bool { return other.State == c.Session.State }):
-		return refuseToken(cloudlicenses.Unauthenticated, cloudlicenses.WhyLoginRepeated.Text())
+		return refuseToken(core.Unauthenticated, core.WhyLoginRepeated.Text())
 	}
 	t.openSession(&c.Session, now)
 	return s.putToken(t)
@@ -152,7 +152,7 @@ func (s *state) logInByOpenID(c *OpenIDLogIn) *TokenResult {
 func (s *state) logOutToken(c *LogOutToken) *TokenResult {
 	t := s.token(c.Name)
 	if t == nil {
-		return refuseToken(cloudlicenses.NotFound, cloudlicenses.WhyTokenMissing.Text())
+		return refuseToken(core.NotFound, core.WhyTokenMissing.Text())
 	}
 	at := t.session(c.SessionHash)
 	if at < 0 {
@@ -182,7 +182,7 @@ func (t *AdminToken) session(hash [32]byte) int {
 func (s *state) useToken(c *UseToken) *TokenResult {
 	t := s.token(c.Name)
 	if t == nil || t.TokenHash != c.TokenHash {
-		return refuseToken(cloudlicenses.NotFound, cloudlicenses.WhyTokenMissing.Text())
+		return refuseToken(core.NotFound, core.WhyTokenMissing.Text())
 	}
 	session := t.Session(c.Session)
 	seen := session != nil && session.SeenMillis < c.AtMillis && session.Open(c.AtMillis)

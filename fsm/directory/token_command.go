@@ -1,6 +1,6 @@
 package directory
 
-import "github.com/cloudlicenses/cloudlicenses"
+import "github.com/cloudlicenses/cloudlicenses/internal/core"
 
 // FirstToken is the name of the admin token that the cluster made at its first start. Its text is
 // among the cluster's secrets, so its TokenHash is zero.
@@ -56,7 +56,7 @@ type AdminSession struct {
 
 // Open reports whether the session has neither expired nor gone without use for too long.
 func (s *AdminSession) Open(nowMillis int64) bool {
-	idle := len(s.Person) > 0 && nowMillis >= s.SeenMillis+cloudlicenses.SessionIdle.Milliseconds()
+	idle := len(s.Person) > 0 && nowMillis >= s.SeenMillis+core.SessionIdle.Milliseconds()
 	return nowMillis < s.ExpiresMillis && !idle
 }
 
@@ -134,19 +134,19 @@ type FindToken struct {
 //
 //msgp:tuple TokenResult
 type TokenResult struct {
-	Code   cloudlicenses.Code
+	Code   core.Code
 	Detail string
 	Token  AdminToken
 }
 
 // Refusal implements fsm.Result.
-func (r *TokenResult) Refusal() (cloudlicenses.Code, string) { return r.Code, r.Detail }
+func (r *TokenResult) Refusal() (core.Code, string) { return r.Code, r.Detail }
 
 // TokenPage is a page of tokens, revoked ones included, ordered by name.
 //
 //msgp:tuple TokenPage
 type TokenPage struct {
-	Code  cloudlicenses.Code
+	Code  core.Code
 	Items []AdminToken
 	Next  string
 }

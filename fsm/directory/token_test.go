@@ -8,7 +8,7 @@ import (
 	"github.com/cockroachdb/datadriven"
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // Directives of conversations about admin tokens:
@@ -62,7 +62,7 @@ func (s *session) adminTokens(d *datadriven.TestData) string {
 		}
 		return b.String() + fmt.Sprintf("next: %q\n", page.Next)
 	}
-	if r.Code != cloudlicenses.OK {
+	if r.Code != core.OK {
 		return refusal(r.Code, r.Detail)
 	}
 	return showToken(&r.Token)
@@ -112,7 +112,7 @@ func TestSessionInUseStays(t *testing.T) {
 			TokenHash: [32]byte{n}, Person: []byte("ann"), OpenedMillis: at, SeenMillis: at, ExpiresMillis: at + 12*60*minute,
 		}, at)
 	}
-	for n := range byte(cloudlicenses.MaxOpenIDSessions) {
+	for n := range byte(core.MaxOpenIDSessions) {
 		open(n, minute)
 	}
 	token.Sessions[0].SeenMillis = 119 * minute

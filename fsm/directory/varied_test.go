@@ -11,16 +11,16 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/tinylib/msgp/msgp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // variedLog is livelyLog with the commands that it leaves out: vendors sign up and are accepted, trusted and
 // suspended, and operators change nodes, placement, tokens and keys.
 func variedLog(t testing.TB, seed uint64, entries int) []entry {
 	g := newLively(t, seed, vfs.NewMem())
-	for _, id := range []cloudlicenses.TenantID{"@s0", "@s1"} {
+	for _, id := range []core.TenantID{"@s0", "@s1"} {
 		c := g.signUp(id)
 		c.Domain = string(id[1:]) + ".example"
 		g.apply(t, OpRegister.Op, c)
@@ -43,7 +43,7 @@ const minute = int64(60_000)
 
 func oneOf[T any](g *lively, all ...T) T { return all[g.r.IntN(len(all))] }
 
-func (g *lively) signUp(id cloudlicenses.TenantID) *Register {
+func (g *lively) signUp(id core.TenantID) *Register {
 	c := &Register{ID: id, Company: string(id), Domain: oneOf(g, "a.example", "b.example", "c.example"), Region: "eu", Plan: "free", Groups: []uint32{1, 2}}
 	if vendor, ok := id.Vendor(); ok {
 		c.Plan, c.Prefix = "", string(vendor)
@@ -53,7 +53,7 @@ func (g *lively) signUp(id cloudlicenses.TenantID) *Register {
 
 // marketStep returns what vendors and tenants do with each other.
 func (g *lively) marketStep() (fsm.Op, msgp.Marshaler) {
-	tenant, vendor := oneOf[cloudlicenses.TenantID](g, "t0", "t0", "t1", "audi", "bmw", "opel"), oneOf[cloudlicenses.VendorID](g, "v0", "s0", "s0", "s1")
+	tenant, vendor := oneOf[core.TenantID](g, "t0", "t0", "t1", "audi", "bmw", "opel"), oneOf[core.VendorID](g, "v0", "s0", "s0", "s1")
 	account := fmt.Sprint("ACC-", tenant, g.r.IntN(2))
 	switch known := g.m.state.licenses.order; g.r.IntN(20) {
 	case 0:
@@ -61,7 +61,7 @@ func (g *lively) marketStep() (fsm.Op, msgp.Marshaler) {
 	case 1:
 		return OpAdmit.Op, &AdmitTenant{ID: oneOf(g, tenant, tenant, "@s2")}
 	case 2:
-		return OpTenantUp.Op, &SetTenantStatus{ID: tenant, Status: cloudlicenses.TenantActive, AtMillis: oneOf(g, 0, g.now-1)}
+		return OpTenantUp.Op, &SetTenantStatus{ID: tenant, Status: core.TenantActive, AtMillis: oneOf(g, 0, g.now-1)}
 	case 3:
 		return g.tenantStep(tenant)
 	case 4:
@@ -69,7 +69,7 @@ func (g *lively) marketStep() (fsm.Op, msgp.Marshaler) {
 	case 5:
 		return OpVendorBlock.Op, &BlockVendor{TenantID: tenant, VendorID: vendor, Blocked: g.chance(40), EndLicenses: g.chance(50)}
 	case 6:
-		return OpVendorStatus.Op, &SetVendorStatus{ID: vendor, Status: oneOf(g, cloudlicenses.TenantActive, cloudlicenses.TenantSuspended)}
+		return OpVendorStatus.Op, &SetVendorStatus{ID: vendor, Status: oneOf(g, core.TenantActive, core.TenantSuspended)}
 	case 7:
 		return OpVendorSet.Op, &SetVendor{ID: vendor, Set: oneOf(g, VendorTrusted, VendorAutoProvision), Trusted: g.chance(30), Settings: VendorSettings{AutoProvision: g.chance(80)}}
 	case 8:
@@ -83,7 +83,7 @@ func (g *lively) marketStep() (fsm.Op, msgp.Marshaler) {
 		}
 	}
 	return OpLicenseGenerate.Op, &GenerateLicense{
-		VendorID: vendor, OpportunityID: fmt.Sprint("SF-", g.r.IntN(1000)), ProductID: oneOf[cloudlicenses.ProductID](g, "cad", "cam"), ProductName: "P", CRMAccount: account,
+		VendorID: vendor, OpportunityID: fmt.Sprint("SF-", g.r.IntN(1000)), ProductID: oneOf[core.ProductID](g, "cad", "cam"), ProductName: "P", CRMAccount: account,
 		Company: "C", TenantID: oneOf(g, tenant, tenant, tenant, ""), Terms: g.terms(), AutoProvision: g.chance(80), Notice: NoticePlace(g.r.IntN(3)), NoticeKey: [16]byte{1},
 	}
 }
@@ -103,7 +103,7 @@ func (g *lively) termsStep(l *License) (fsm.Op, msgp.Marshaler) {
 // operatorsStep returns what operators and nodes do with the cluster.
 func (g *lively) operatorsStep() (fsm.Op, msgp.Marshaler) {
 	s, node, file := g.m.state, oneOf(g, "n1", "n2", "n3"), oneOf(g, "a", "a/b", "b")
-	tenant := s.tenants[oneOf[cloudlicenses.TenantID](g, "t0", "t1")]
+	tenant := s.tenants[oneOf[core.TenantID](g, "t0", "t1")]
 	switch g.r.IntN(20) {
 	case 0:
 		return OpAdmitNode.Op, &AdmitNode{ID: node}
@@ -115,7 +115,7 @@ func (g *lively) operatorsStep() (fsm.Op, msgp.Marshaler) {
 		added := Group{ID: min(6, s.cluster.NextGroup()), Region: "eu", Nodes: []string{"n4", node}, Founders: []Node{{ID: "n9"}}}
 		return OpAddGroup.Op, &AddGroup{Revision: s.cluster.Revision, Group: added}
 	case 4:
-		return OpTenantUp.Op, &SetTenantStatus{ID: tenant.ID, Status: cloudlicenses.TenantActive}
+		return OpTenantUp.Op, &SetTenantStatus{ID: tenant.ID, Status: core.TenantActive}
 	case 5:
 		return OpMoveTenant.Op, &MoveTenant{ID: tenant.ID, To: uint32(1 + g.r.IntN(4)), Cancel: g.chance(25)}
 	case 6, 7:

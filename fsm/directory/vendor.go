@@ -1,38 +1,38 @@
 package directory
 
 import (
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // putVendor creates a vendor and places its account.
 func (s *state) putVendor(c *PutVendor) *VendorResult {
 	switch {
-	case cloudlicenses.ValidateID(string(c.ID)) != nil:
-		return refuseVendor(cloudlicenses.InvalidField, cloudlicenses.WhyNotAnID.In("id"))
-	case cloudlicenses.ValidateLicensePrefix(c.LicensePrefix) != nil:
-		return refuseVendor(cloudlicenses.InvalidField, cloudlicenses.WhyNotAPrefix.In("license_prefix"))
+	case core.ValidateID(string(c.ID)) != nil:
+		return refuseVendor(core.InvalidField, core.WhyNotAnID.In("id"))
+	case core.ValidateLicensePrefix(c.LicensePrefix) != nil:
+		return refuseVendor(core.InvalidField, core.WhyNotAPrefix.In("license_prefix"))
 	case s.tooLong(c.Name):
-		return refuseVendor(cloudlicenses.InvalidField, cloudlicenses.WhyTooLong.In("name"))
+		return refuseVendor(core.InvalidField, core.WhyTooLong.In("name"))
 	}
 	if known := s.vendors[c.ID]; known != nil {
 		if known.Name == c.Name && known.LicensePrefix == c.LicensePrefix && (c.Region == "" || known.Region == c.Region) {
 			return &VendorResult{Vendor: *known}
 		}
-		return &VendorResult{Code: cloudlicenses.AlreadyExists, Detail: cloudlicenses.WhyIDTaken.Text(), Vendor: *known}
+		return &VendorResult{Code: core.AlreadyExists, Detail: core.WhyIDTaken.Text(), Vendor: *known}
 	}
 	switch {
 	case s.registrations.byID[c.ID.Account()] != nil:
-		return refuseVendor(cloudlicenses.AlreadyExists, cloudlicenses.WhyIDSignedUp.Text())
+		return refuseVendor(core.AlreadyExists, core.WhyIDSignedUp.Text())
 	case s.prefixTaken(c.LicensePrefix):
-		return refuseVendor(cloudlicenses.AlreadyExists, cloudlicenses.WhyPrefixTaken.Text())
+		return refuseVendor(core.AlreadyExists, core.WhyPrefixTaken.Text())
 	}
 	group := s.place(c.Region, nil, s.vendorsPerGroup)
 	if group == 0 {
-		return refuseVendor(cloudlicenses.RegionUnavailable, cloudlicenses.WhyRegionWithoutGroup.Text(c.Region))
+		return refuseVendor(core.RegionUnavailable, core.WhyRegionWithoutGroup.Text(c.Region))
 	}
 	v := &Vendor{
 		ID: c.ID, Name: c.Name, LicensePrefix: c.LicensePrefix, Region: c.Region,
-		Status: cloudlicenses.TenantPending, Group: group, Epoch: firstEpoch, CreatedMillis: c.AtMillis,
+		Status: core.TenantPending, Group: group, Epoch: firstEpoch, CreatedMillis: c.AtMillis,
 		Settings: newVendorSettings(),
 	}
 	if v.CreatedMillis == 0 {
@@ -48,19 +48,19 @@ func (s *state) putVendor(c *PutVendor) *VendorResult {
 func (s *state) setVendorStatus(c *SetVendorStatus) *VendorResult {
 	v := s.vendors[c.ID]
 	if v == nil {
-		return refuseVendor(cloudlicenses.NotFound, cloudlicenses.WhyVendorMissing.Text())
+		return refuseVendor(core.NotFound, core.WhyVendorMissing.Text())
 	}
 	if detail := refuseStatus(v.Status, c.Status); detail != "" {
-		return refuseVendor(cloudlicenses.InvalidField, detail)
+		return refuseVendor(core.InvalidField, detail)
 	}
 	if v.Status == c.Status {
 		return &VendorResult{Vendor: *v}
 	}
-	if c.Status == cloudlicenses.TenantSuspended && !s.revokeAll(s.unaccepted(v.ID)) {
-		return refuseVendor(cloudlicenses.Overloaded, cloudlicenses.WhyLicensesEnd.Text())
+	if c.Status == core.TenantSuspended && !s.revokeAll(s.unaccepted(v.ID)) {
+		return refuseVendor(core.Overloaded, core.WhyLicensesEnd.Text())
 	}
 	v.Status = c.Status
-	if c.Status == cloudlicenses.TenantActive && v.VerifiedMillis == 0 {
+	if c.Status == core.TenantActive && v.VerifiedMillis == 0 {
 		v.VerifiedMillis = c.AtMillis
 		if v.VerifiedMillis == 0 {
 			v.VerifiedMillis = s.meta.ClockMillis
@@ -70,7 +70,7 @@ func (s *state) setVendorStatus(c *SetVendorStatus) *VendorResult {
 	return &VendorResult{Vendor: *v}
 }
 
-func refuseVendor(code cloudlicenses.Code, detail string) *VendorResult {
+func refuseVendor(code core.Code, detail string) *VendorResult {
 	return &VendorResult{Code: code, Detail: detail}
 }
 
@@ -83,5 +83,5 @@ func (s *state) vendor(q *GetVendor) *VendorResult {
 	if v := s.vendors[q.ID]; v != nil {
 		return &VendorResult{Vendor: *v}
 	}
-	return &VendorResult{Code: cloudlicenses.NotFound}
+	return &VendorResult{Code: core.NotFound}
 }

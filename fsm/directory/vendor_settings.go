@@ -3,8 +3,8 @@ package directory
 import (
 	"slices"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() {
@@ -21,7 +21,7 @@ func newVendorSettings() VendorSettings { return VendorSettings{AutoProvision: t
 func (s *state) setVendor(c *SetVendor) *VendorResult {
 	v := s.vendors[c.ID]
 	if v == nil {
-		return refuseVendor(cloudlicenses.NotFound, cloudlicenses.WhyVendorMissing.Text())
+		return refuseVendor(core.NotFound, core.WhyVendorMissing.Text())
 	}
 	name, settings := v.Name, v.Settings
 	for _, member := range []struct {
@@ -44,14 +44,14 @@ func (s *state) setVendor(c *SetVendor) *VendorResult {
 	}
 	switch owner := s.hosts[settings.Host]; {
 	case name == "":
-		return refuseVendor(cloudlicenses.InvalidField, cloudlicenses.WhyMissing.In("display_name"))
+		return refuseVendor(core.InvalidField, core.WhyMissing.In("display_name"))
 	case s.tooLong(name):
-		return refuseVendor(cloudlicenses.InvalidField, cloudlicenses.WhyTooLong.In("display_name"))
-	case s.tooLong(settings.BrandName), len(settings.BrandColor) > cloudlicenses.MaxIDLength,
-		len(settings.BrandLogo) > cloudlicenses.MaxURLLength, len(settings.Host) > maxDomainLength:
-		return refuseVendor(cloudlicenses.InvalidField, cloudlicenses.WhyTooLong.In("branding"))
+		return refuseVendor(core.InvalidField, core.WhyTooLong.In("display_name"))
+	case s.tooLong(settings.BrandName), len(settings.BrandColor) > core.MaxIDLength,
+		len(settings.BrandLogo) > core.MaxURLLength, len(settings.Host) > maxDomainLength:
+		return refuseVendor(core.InvalidField, core.WhyTooLong.In("branding"))
 	case settings.Host != v.Settings.Host && owner != "" && owner != v.ID:
-		return refuseVendor(cloudlicenses.AlreadyExists, cloudlicenses.WhyHostTaken.Text())
+		return refuseVendor(core.AlreadyExists, core.WhyHostTaken.Text())
 	}
 	if !c.Check {
 		s.replaceSettings(v, name, settings)
@@ -70,9 +70,9 @@ func (s *state) setVendorShare(c *SetVendorShare) *VendorResult {
 	v := s.vendors[c.ID]
 	switch {
 	case v == nil:
-		return refuseVendor(cloudlicenses.NotFound, cloudlicenses.WhyVendorMissing.Text())
-	case c.Rate != 0 && (c.Rate < cloudlicenses.MinShareRate || c.Rate > cloudlicenses.MaxShareRate):
-		return refuseVendor(cloudlicenses.InvalidField, cloudlicenses.WhyOutOfRange.In("basis_points", cloudlicenses.MinShareRate, cloudlicenses.MaxShareRate))
+		return refuseVendor(core.NotFound, core.WhyVendorMissing.Text())
+	case c.Rate != 0 && (c.Rate < core.MinShareRate || c.Rate > core.MaxShareRate):
+		return refuseVendor(core.InvalidField, core.WhyOutOfRange.In("basis_points", core.MinShareRate, core.MaxShareRate))
 	case v.ShareRate != c.Rate:
 		month, n := monthOf(s.meta.ClockMillis), len(v.PastShares)
 		changed := n > 0 && v.PastShares[n-1].BeforeMillis == month
@@ -92,14 +92,14 @@ const maxDomainLength = 253
 func (s *state) verifyVendorHost(c *VerifyVendorHost) *VendorResult {
 	v := s.vendors[c.ID]
 	if v == nil {
-		return refuseVendor(cloudlicenses.NotFound, cloudlicenses.WhyVendorMissing.Text())
+		return refuseVendor(core.NotFound, core.WhyVendorMissing.Text())
 	}
 	owner := s.hosts[c.Host]
 	switch {
 	case c.Host == "" || v.Settings.Host != c.Host:
-		return refuseVendor(cloudlicenses.InvalidField, cloudlicenses.WhyHostChanged.In("white_label_host"))
+		return refuseVendor(core.InvalidField, core.WhyHostChanged.In("white_label_host"))
 	case owner != "" && owner != v.ID:
-		return refuseVendor(cloudlicenses.AlreadyExists, cloudlicenses.WhyHostTaken.Text())
+		return refuseVendor(core.AlreadyExists, core.WhyHostTaken.Text())
 	}
 	settings := v.Settings
 	settings.HostVerified = true

@@ -3,7 +3,7 @@ package license
 import (
 	"encoding/hex"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // The commands and queries about a user's own account and how an account's users log in. Their
@@ -74,7 +74,7 @@ type GetLoginRules struct{}
 //
 //msgp:tuple LoginRulesResult
 type LoginRulesResult struct {
-	Code  cloudlicenses.Code
+	Code  core.Code
 	Rules LoginRules
 }
 
@@ -90,7 +90,7 @@ type ListSessions struct {
 //
 //msgp:tuple SessionList
 type SessionList struct {
-	Code  cloudlicenses.Code
+	Code  core.Code
 	Items []ListedSession
 }
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // The messages about alerts. They are raised by Review.
@@ -21,8 +21,8 @@ const MailAlert = MailPrefix + "alert"
 //
 //msgp:tuple AlertRules
 type AlertRules struct {
-	Off      []cloudlicenses.AlertRule // rules that don't alert
-	TimeZone string                    // IANA name; empty: UTC
+	Off      []core.AlertRule // rules that don't alert
+	TimeZone string           // IANA name; empty: UTC
 	// Checkouts outside of the business hours alert. No days: always open.
 	BusinessDays uint8 // bit n: day n of the week, Sunday = 0
 	BusinessFrom int64
@@ -34,7 +34,7 @@ type AlertRules struct {
 }
 
 // Wants reports whether a rule alerts.
-func (r *AlertRules) Wants(rule cloudlicenses.AlertRule) bool { return !slices.Contains(r.Off, rule) }
+func (r *AlertRules) Wants(rule core.AlertRule) bool { return !slices.Contains(r.Off, rule) }
 
 // The methods below depend on the node's time zones. So a node's query calls them, and never a
 // replica that applies a command.
@@ -109,14 +109,14 @@ func (n News) Members() (members []string) {
 //
 //msgp:vartuple Alert
 type Alert struct {
-	ID   cloudlicenses.AlertID
-	Rule cloudlicenses.AlertRule
+	ID   core.AlertID
+	Rule core.AlertRule
 	// Subject is what the alert is about, for its rule: the same again counts, and is no new alert.
 	Subject     string
-	Status      cloudlicenses.AlertStatus
-	KeyID       cloudlicenses.KeyID
-	LicenseID   cloudlicenses.LicenseID
-	ProductID   cloudlicenses.ProductID
+	Status      core.AlertStatus
+	KeyID       core.KeyID
+	LicenseID   core.LicenseID
+	ProductID   core.ProductID
 	User        string
 	Hostname    string
 	Address     string
@@ -133,7 +133,7 @@ type Alert struct {
 	HandledMillis int64
 	// Asker is who made a request: a user's address, or the domain that a vendor has proved.
 	Asker   string
-	LeaseID cloudlicenses.LeaseID // seat_wanted
+	LeaseID core.LeaseID // seat_wanted
 }
 
 // AskBack asks for the seats of a live lease. It only writes an audit record, of which the review makes
@@ -142,7 +142,7 @@ type Alert struct {
 //msgp:tuple AskBack
 type AskBack struct {
 	By      By
-	LeaseID cloudlicenses.LeaseID
+	LeaseID core.LeaseID
 }
 
 // HandleAlert acknowledges or resolves an alert.
@@ -150,28 +150,28 @@ type AskBack struct {
 //msgp:tuple HandleAlert
 type HandleAlert struct {
 	By     By
-	ID     cloudlicenses.AlertID
-	Status cloudlicenses.AlertStatus // acknowledged or resolved
+	ID     core.AlertID
+	Status core.AlertStatus // acknowledged or resolved
 }
 
 // AlertResult holds the alert after the change, or the reason for a refusal.
 //
 //msgp:tuple AlertResult
 type AlertResult struct {
-	Code   cloudlicenses.Code
+	Code   core.Code
 	Detail string
 	Alert  Alert
 }
 
 // Refusal implements fsm.Result.
-func (r *AlertResult) Refusal() (cloudlicenses.Code, string) { return r.Code, r.Detail }
+func (r *AlertResult) Refusal() (core.Code, string) { return r.Code, r.Detail }
 
 // ListAlerts lists alerts, the latest first.
 //
 //msgp:tuple ListAlerts
 type ListAlerts struct {
-	Status cloudlicenses.AlertStatus // empty: all
-	Rule   cloudlicenses.AlertRule   // empty: all
+	Status core.AlertStatus // empty: all
+	Rule   core.AlertRule   // empty: all
 	Cursor string
 	Limit  int64
 }
@@ -180,7 +180,7 @@ type ListAlerts struct {
 //
 //msgp:tuple AlertPage
 type AlertPage struct {
-	Code  cloudlicenses.Code
+	Code  core.Code
 	Items []Alert
 	Next  string
 }

@@ -1,8 +1,8 @@
 package license
 
-import "github.com/cloudlicenses/cloudlicenses"
+import "github.com/cloudlicenses/cloudlicenses/internal/core"
 
-// Accounts whose webhooks subscribe to cloudlicenses.EventAuditHead get the signed head of their audit
+// Accounts whose webhooks subscribe to core.EventAuditHead get the signed head of their audit
 // log once a day. The query finds the heads that are due. A machine can't sign, so the group's leader
 // does, and the command with the signed heads sends them.
 var (
@@ -21,7 +21,7 @@ type ListDueHeads struct {
 //
 //msgp:tuple AuditHeads
 type AuditHeads struct {
-	Code  cloudlicenses.Code
+	Code  core.Code
 	Day   int64
 	Heads []AuditHead
 	More  bool // there are others
@@ -31,7 +31,7 @@ type AuditHeads struct {
 //
 //msgp:tuple AuditHead
 type AuditHead struct {
-	TenantID cloudlicenses.TenantID
+	TenantID core.TenantID
 	Records  int64
 	Head     [32]byte
 	Signed   string // in commands
@@ -52,7 +52,7 @@ type ListLogLengths struct {
 //
 //msgp:tuple LogLength
 type LogLength struct {
-	TenantID cloudlicenses.TenantID
+	TenantID core.TenantID
 	Records  uint64
 }
 
@@ -60,7 +60,7 @@ type LogLength struct {
 //
 //msgp:tuple LogLengths
 type LogLengths struct {
-	Code        cloudlicenses.Code
+	Code        core.Code
 	Items       []LogLength
 	Next        string
 	ClockMillis int64 // of the machine

@@ -1,7 +1,7 @@
 package license
 
 import (
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // The queries about billing; numbers 80–89 are reserved for them and for invoices.
@@ -15,7 +15,7 @@ var (
 //
 //msgp:tuple SumOverage
 type SumOverage struct {
-	VendorID   cloudlicenses.VendorID // empty: all vendors
+	VendorID   core.VendorID // empty: all vendors
 	FromMillis int64
 	ToMillis   int64
 	Cursor     string
@@ -26,9 +26,9 @@ type SumOverage struct {
 //
 //msgp:tuple OverageSum
 type OverageSum struct {
-	LicenseID  cloudlicenses.LicenseID
+	LicenseID  core.LicenseID
 	Month      uint32 // year × 12 + month, January = 0
-	Currency   cloudlicenses.Currency
+	Currency   core.Currency
 	PriceMinor int64
 	Uses       int64
 	Minor      int64 // saturates at the largest amount instead of overflowing
@@ -41,7 +41,7 @@ type OverageSum struct {
 //
 //msgp:tuple OverageSums
 type OverageSums struct {
-	Code  cloudlicenses.Code
+	Code  core.Code
 	Items []OverageSum // by month, then by first occurrence
 	Next  string
 	// ClockMillis is the replica's clock: no later charge can be dated before it.
@@ -57,6 +57,6 @@ type GetRules struct{ Reserved bool }
 //
 //msgp:tuple RulesResult
 type RulesResult struct {
-	Code  cloudlicenses.Code
+	Code  core.Code
 	Rules Rules
 }

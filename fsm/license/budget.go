@@ -1,7 +1,7 @@
 package license
 
 import (
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // The commands and queries about who causes overage, and about budgets; numbers 205–212 are reserved for them.
@@ -44,8 +44,8 @@ type SumCaused struct {
 //msgp:tuple CausedSum
 type CausedSum struct {
 	Cause    uint64 // see Overage.Cause
-	KeyID    cloudlicenses.KeyID
-	Currency cloudlicenses.Currency
+	KeyID    core.KeyID
+	Currency core.Currency
 	Minor    int64 // saturates at the largest amount instead of overflowing
 }
 
@@ -53,7 +53,7 @@ type CausedSum struct {
 //
 //msgp:tuple CausedSums
 type CausedSums struct {
-	Code  cloudlicenses.Code
+	Code  core.Code
 	Items []CausedSum
 	Next  uint64
 }
@@ -66,7 +66,7 @@ const MaxCausesAsked = 200
 //msgp:tuple GetCauses
 type GetCauses struct {
 	Causes []uint64
-	Keys   []cloudlicenses.KeyID
+	Keys   []core.KeyID
 }
 
 // KeyName is what costs say about a key.
@@ -81,7 +81,7 @@ type KeyName struct {
 //
 //msgp:tuple Causes
 type Causes struct {
-	Code   cloudlicenses.Code
+	Code   core.Code
 	Causes []Cause
 	Keys   []KeyName
 }
@@ -92,9 +92,9 @@ type Causes struct {
 //msgp:tuple Budget
 type Budget struct {
 	Number   uint64 // set by the machine
-	Axis     cloudlicenses.CostAxis
+	Axis     core.CostAxis
 	Name     string // compared in lower case; a key's id
-	Currency cloudlicenses.Currency
+	Currency core.Currency
 	Minor    int64 // positive
 	// The latest mail about it, set by the machine.
 	MailedMonth   uint32
@@ -121,13 +121,13 @@ type NamedBudget struct {
 //
 //msgp:tuple BudgetResult
 type BudgetResult struct {
-	Code   cloudlicenses.Code
+	Code   core.Code
 	Detail string
 	Number uint64
 }
 
 // Refusal implements fsm.Result.
-func (r *BudgetResult) Refusal() (cloudlicenses.Code, string) { return r.Code, r.Detail }
+func (r *BudgetResult) Refusal() (core.Code, string) { return r.Code, r.Detail }
 
 // DeleteBudget deletes a budget, if it is there.
 //
@@ -146,7 +146,7 @@ type ListBudgets struct{ Reserved bool }
 //
 //msgp:tuple Budgets
 type Budgets struct {
-	Code  cloudlicenses.Code
+	Code  core.Code
 	Items []NamedBudget
 }
 
@@ -154,7 +154,7 @@ type Budgets struct {
 //
 //msgp:tuple BudgetedTenant
 type BudgetedTenant struct {
-	TenantID cloudlicenses.TenantID
+	TenantID core.TenantID
 	Revision uint64 // changes with every overage record and every change of a budget
 }
 
@@ -162,7 +162,7 @@ type BudgetedTenant struct {
 //
 //msgp:tuple Budgeted
 type Budgeted struct {
-	Code  cloudlicenses.Code
+	Code  core.Code
 	Month uint32
 	Items []BudgetedTenant
 }
@@ -207,7 +207,7 @@ func (b *Budget) Mailed(month uint32) int64 {
 //
 //msgp:tuple ListNextUses
 type ListNextUses struct {
-	LicenseID cloudlicenses.LicenseID // empty: all
+	LicenseID core.LicenseID // empty: all
 	Cursor    string
 	Limit     int64
 	NowMillis int64 // the asking node's clock: the machine's own stands still without writes
@@ -226,10 +226,10 @@ const (
 //
 //msgp:tuple NextUse
 type NextUse struct {
-	LicenseID    cloudlicenses.LicenseID
+	LicenseID    core.LicenseID
 	Outcome      string
 	PriceMinor   int64 // of an overage use
-	Currency     cloudlicenses.Currency
+	Currency     core.Currency
 	Metering     Metering
 	IncludedLeft int64
 }
@@ -238,7 +238,7 @@ type NextUse struct {
 //
 //msgp:tuple NextUses
 type NextUses struct {
-	Code  cloudlicenses.Code
+	Code  core.Code
 	Items []NextUse
 	Next  string
 }

@@ -1,7 +1,7 @@
 package license
 
 import (
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // The commands and the query about the CAs of a tenant's client certificates. Their numbers are
@@ -19,7 +19,7 @@ var (
 //
 //msgp:tuple ClientCA
 type ClientCA struct {
-	ID          cloudlicenses.ClientCAID
+	ID          core.ClientCAID
 	Subject     string // for people
 	Certificate []byte // DER
 	AddedMillis int64  // set by the machine
@@ -54,7 +54,7 @@ type Certificate struct {
 //
 //msgp:tuple Issued
 type Issued struct {
-	By     cloudlicenses.ClientCAID
+	By     core.ClientCAID
 	Serial [SerialLength]byte // big endian
 }
 
@@ -75,7 +75,7 @@ type PutClientCAs struct {
 //msgp:tuple RemoveClientCA
 type RemoveClientCA struct {
 	By By
-	ID cloudlicenses.ClientCAID
+	ID core.ClientCAID
 }
 
 // PutClientCRL replaces a CA's revocation list, unless it is an older one. The sender has checked
@@ -84,7 +84,7 @@ type RemoveClientCA struct {
 //msgp:tuple PutClientCRL
 type PutClientCRL struct {
 	By      By
-	ID      cloudlicenses.ClientCAID
+	ID      core.ClientCAID
 	CRL     CRL
 	Serials []byte `msg:"Serials,limit=1048576"` // of the revoked certificates: SerialLength bytes each, big endian, ascending
 }
@@ -98,10 +98,10 @@ type ListClientCAs struct{}
 //
 //msgp:tuple ClientCAs
 type ClientCAs struct {
-	Code   cloudlicenses.Code
+	Code   core.Code
 	Detail string
 	Items  []ClientCA
 }
 
 // Refusal implements fsm.Result.
-func (r *ClientCAs) Refusal() (cloudlicenses.Code, string) { return r.Code, r.Detail }
+func (r *ClientCAs) Refusal() (core.Code, string) { return r.Code, r.Detail }

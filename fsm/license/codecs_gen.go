@@ -3,7 +3,7 @@
 package license
 
 import (
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/tinylib/msgp/msgp"
 )
 
@@ -136,7 +136,7 @@ func (z *Ack) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	{
 		var zb0003 string
@@ -145,7 +145,7 @@ func (z *Ack) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Layer")
 			return
 		}
-		z.Layer = cloudlicenses.Layer(zb0003)
+		z.Layer = core.Layer(zb0003)
 	}
 	z.Detail, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -159,7 +159,7 @@ func (z *Ack) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "LicenseID")
 			return
 		}
-		z.LicenseID = cloudlicenses.LicenseID(zb0004)
+		z.LicenseID = core.LicenseID(zb0004)
 	}
 	bts, err = z.Use.UnmarshalMsg(bts)
 	if err != nil {
@@ -294,7 +294,7 @@ func (z *Adjust) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "VendorID")
 			return
 		}
-		z.VendorID = cloudlicenses.VendorID(zb0002)
+		z.VendorID = core.VendorID(zb0002)
 	}
 	{
 		var zb0003 string
@@ -303,7 +303,7 @@ func (z *Adjust) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "LicenseID")
 			return
 		}
-		z.LicenseID = cloudlicenses.LicenseID(zb0003)
+		z.LicenseID = core.LicenseID(zb0003)
 	}
 	z.Month, bts, err = msgp.ReadUint32Bytes(bts)
 	if err != nil {
@@ -371,7 +371,7 @@ func (z *AdjustResult) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	z.Detail, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -449,7 +449,7 @@ func (z *Alert) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "ID")
 				return
 			}
-			z.ID = cloudlicenses.AlertID(zb0002)
+			z.ID = core.AlertID(zb0002)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -461,7 +461,7 @@ func (z *Alert) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Rule")
 				return
 			}
-			z.Rule = cloudlicenses.AlertRule(zb0003)
+			z.Rule = core.AlertRule(zb0003)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -481,7 +481,7 @@ func (z *Alert) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Status")
 				return
 			}
-			z.Status = cloudlicenses.AlertStatus(zb0004)
+			z.Status = core.AlertStatus(zb0004)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -493,7 +493,7 @@ func (z *Alert) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "KeyID")
 				return
 			}
-			z.KeyID = cloudlicenses.KeyID(zb0005)
+			z.KeyID = core.KeyID(zb0005)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -505,7 +505,7 @@ func (z *Alert) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "LicenseID")
 				return
 			}
-			z.LicenseID = cloudlicenses.LicenseID(zb0006)
+			z.LicenseID = core.LicenseID(zb0006)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -517,7 +517,7 @@ func (z *Alert) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "ProductID")
 				return
 			}
-			z.ProductID = cloudlicenses.ProductID(zb0007)
+			z.ProductID = core.ProductID(zb0007)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -645,7 +645,7 @@ func (z *Alert) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "LeaseID")
 				return
 			}
-			z.LeaseID = cloudlicenses.LeaseID(zb0009)
+			z.LeaseID = core.LeaseID(zb0009)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -705,7 +705,7 @@ func (z *AlertPage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	var zb0003 uint32
 	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -782,7 +782,7 @@ func (z *AlertResult) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	z.Detail, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -848,7 +848,7 @@ func (z *AlertRules) UnmarshalMsg(bts []byte) (o []byte, err error) {
 	if cap(z.Off) >= int(zb0002) {
 		z.Off = (z.Off)[:zb0002]
 	} else {
-		z.Off = make([]cloudlicenses.AlertRule, zb0002)
+		z.Off = make([]core.AlertRule, zb0002)
 	}
 	for za0001 := range z.Off {
 		{
@@ -858,7 +858,7 @@ func (z *AlertRules) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Off", za0001)
 				return
 			}
-			z.Off[za0001] = cloudlicenses.AlertRule(zb0003)
+			z.Off[za0001] = core.AlertRule(zb0003)
 		}
 	}
 	z.TimeZone, bts, err = msgp.ReadStringBytes(bts)
@@ -1022,7 +1022,7 @@ func (z *AskBack) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "LeaseID")
 			return
 		}
-		z.LeaseID = cloudlicenses.LeaseID(zb0002)
+		z.LeaseID = core.LeaseID(zb0002)
 	}
 	o = bts
 	return
@@ -1063,7 +1063,7 @@ func (z *Attempt) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "TenantID")
 			return
 		}
-		z.TenantID = cloudlicenses.TenantID(zb0002)
+		z.TenantID = core.TenantID(zb0002)
 	}
 	z.Epoch, bts, err = msgp.ReadUint32Bytes(bts)
 	if err != nil {
@@ -1162,7 +1162,7 @@ func (z *Audit) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "KeyID")
 				return
 			}
-			z.KeyID = cloudlicenses.KeyID(zb0002)
+			z.KeyID = core.KeyID(zb0002)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -1174,7 +1174,7 @@ func (z *Audit) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "LicenseID")
 				return
 			}
-			z.LicenseID = cloudlicenses.LicenseID(zb0003)
+			z.LicenseID = core.LicenseID(zb0003)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -1186,7 +1186,7 @@ func (z *Audit) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "ProductID")
 				return
 			}
-			z.ProductID = cloudlicenses.ProductID(zb0004)
+			z.ProductID = core.ProductID(zb0004)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -1198,7 +1198,7 @@ func (z *Audit) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "LeaseID")
 				return
 			}
-			z.LeaseID = cloudlicenses.LeaseID(zb0005)
+			z.LeaseID = core.LeaseID(zb0005)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -1349,7 +1349,7 @@ func (z *AuditHead) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "TenantID")
 			return
 		}
-		z.TenantID = cloudlicenses.TenantID(zb0002)
+		z.TenantID = core.TenantID(zb0002)
 	}
 	z.Records, bts, err = msgp.ReadInt64Bytes(bts)
 	if err != nil {
@@ -1414,7 +1414,7 @@ func (z *AuditHeads) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	z.Day, bts, err = msgp.ReadInt64Bytes(bts)
 	if err != nil {
@@ -1499,7 +1499,7 @@ func (z *AuditPage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	var zb0003 uint32
 	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -1574,7 +1574,7 @@ func (z *AuditProof) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	z.Valid, bts, err = msgp.ReadBoolBytes(bts)
 	if err != nil {
@@ -1642,7 +1642,7 @@ func (z *Billed) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "LicenseID")
 			return
 		}
-		z.LicenseID = cloudlicenses.LicenseID(zb0002)
+		z.LicenseID = core.LicenseID(zb0002)
 	}
 	var zb0003 uint32
 	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -1722,7 +1722,7 @@ func (z *BilledPage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	var zb0003 uint32
 	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -1757,7 +1757,7 @@ func (z *BilledPage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Items", za0001, "LicenseID")
 				return
 			}
-			z.Items[za0001].LicenseID = cloudlicenses.LicenseID(zb0005)
+			z.Items[za0001].LicenseID = core.LicenseID(zb0005)
 		}
 		var zb0006 uint32
 		zb0006, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -1843,7 +1843,7 @@ func (z *Budget) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Axis")
 			return
 		}
-		z.Axis = cloudlicenses.CostAxis(zb0002)
+		z.Axis = core.CostAxis(zb0002)
 	}
 	z.Name, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -1857,7 +1857,7 @@ func (z *Budget) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Currency")
 			return
 		}
-		z.Currency = cloudlicenses.Currency(zb0003)
+		z.Currency = core.Currency(zb0003)
 	}
 	z.Minor, bts, err = msgp.ReadInt64Bytes(bts)
 	if err != nil {
@@ -1914,7 +1914,7 @@ func (z *BudgetResult) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	z.Detail, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -2014,7 +2014,7 @@ func (z *Budgeted) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	z.Month, bts, err = msgp.ReadUint32Bytes(bts)
 	if err != nil {
@@ -2054,7 +2054,7 @@ func (z *Budgeted) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Items", za0001, "TenantID")
 				return
 			}
-			z.Items[za0001].TenantID = cloudlicenses.TenantID(zb0005)
+			z.Items[za0001].TenantID = core.TenantID(zb0005)
 		}
 		z.Items[za0001].Revision, bts, err = msgp.ReadUint64Bytes(bts)
 		if err != nil {
@@ -2104,7 +2104,7 @@ func (z *BudgetedTenant) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "TenantID")
 			return
 		}
-		z.TenantID = cloudlicenses.TenantID(zb0002)
+		z.TenantID = core.TenantID(zb0002)
 	}
 	z.Revision, bts, err = msgp.ReadUint64Bytes(bts)
 	if err != nil {
@@ -2160,7 +2160,7 @@ func (z *Budgets) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	var zb0003 uint32
 	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -2389,7 +2389,7 @@ func (z *Buyer) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Orders", za0001, "LicenseID")
 				return
 			}
-			z.Orders[za0001].LicenseID = cloudlicenses.LicenseID(zb0004)
+			z.Orders[za0001].LicenseID = core.LicenseID(zb0004)
 		}
 		z.Orders[za0001].PurchaseOrder, bts, err = msgp.ReadStringBytes(bts)
 		if err != nil {
@@ -2721,7 +2721,7 @@ func (z *Cap) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "LicenseID")
 			return
 		}
-		z.LicenseID = cloudlicenses.LicenseID(zb0002)
+		z.LicenseID = core.LicenseID(zb0002)
 	}
 	{
 		var zb0003 string
@@ -2730,7 +2730,7 @@ func (z *Cap) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "KeyID")
 			return
 		}
-		z.KeyID = cloudlicenses.KeyID(zb0003)
+		z.KeyID = core.KeyID(zb0003)
 	}
 	z.MaxUses, bts, err = msgp.ReadInt64Bytes(bts)
 	if err != nil {
@@ -2749,7 +2749,7 @@ func (z *Cap) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Currency")
 			return
 		}
-		z.Currency = cloudlicenses.Currency(zb0004)
+		z.Currency = core.Currency(zb0004)
 	}
 	o = bts
 	return
@@ -2794,7 +2794,7 @@ func (z *CapUse) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "LicenseID")
 			return
 		}
-		z.LicenseID = cloudlicenses.LicenseID(zb0002)
+		z.LicenseID = core.LicenseID(zb0002)
 	}
 	{
 		var zb0003 string
@@ -2803,7 +2803,7 @@ func (z *CapUse) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "KeyID")
 			return
 		}
-		z.KeyID = cloudlicenses.KeyID(zb0003)
+		z.KeyID = core.KeyID(zb0003)
 	}
 	z.Name, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -2827,7 +2827,7 @@ func (z *CapUse) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Currency")
 			return
 		}
-		z.Currency = cloudlicenses.Currency(zb0004)
+		z.Currency = core.Currency(zb0004)
 	}
 	o = bts
 	return
@@ -2923,7 +2923,7 @@ func (z *CausedSum) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "KeyID")
 			return
 		}
-		z.KeyID = cloudlicenses.KeyID(zb0002)
+		z.KeyID = core.KeyID(zb0002)
 	}
 	{
 		var zb0003 string
@@ -2932,7 +2932,7 @@ func (z *CausedSum) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Currency")
 			return
 		}
-		z.Currency = cloudlicenses.Currency(zb0003)
+		z.Currency = core.Currency(zb0003)
 	}
 	z.Minor, bts, err = msgp.ReadInt64Bytes(bts)
 	if err != nil {
@@ -2986,7 +2986,7 @@ func (z *CausedSums) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	var zb0003 uint32
 	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -3072,7 +3072,7 @@ func (z *Causes) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	var zb0003 uint32
 	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -3285,7 +3285,7 @@ func (z *Certificate) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Chain", za0002, "By")
 				return
 			}
-			z.Chain[za0002].By = cloudlicenses.ClientCAID(zb0005)
+			z.Chain[za0002].By = core.ClientCAID(zb0005)
 		}
 		bts, err = msgp.ReadExactBytes(bts, (z.Chain[za0002].Serial)[:])
 		if err != nil {
@@ -3537,7 +3537,7 @@ func (z *Checkout) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "VendorID")
 				return
 			}
-			z.VendorID = cloudlicenses.VendorID(zb0002)
+			z.VendorID = core.VendorID(zb0002)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -3549,7 +3549,7 @@ func (z *Checkout) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "ProductID")
 				return
 			}
-			z.ProductID = cloudlicenses.ProductID(zb0003)
+			z.ProductID = core.ProductID(zb0003)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -3816,7 +3816,7 @@ func (z *ClientCA) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ID")
 			return
 		}
-		z.ID = cloudlicenses.ClientCAID(zb0002)
+		z.ID = core.ClientCAID(zb0002)
 	}
 	z.Subject, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -3901,7 +3901,7 @@ func (z *ClientCAs) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	z.Detail, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -3990,7 +3990,7 @@ func (z *Concern) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "TenantID")
 			return
 		}
-		z.TenantID = cloudlicenses.TenantID(zb0002)
+		z.TenantID = core.TenantID(zb0002)
 	}
 	{
 		var zb0003 string
@@ -3999,7 +3999,7 @@ func (z *Concern) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "LicenseID")
 			return
 		}
-		z.LicenseID = cloudlicenses.LicenseID(zb0003)
+		z.LicenseID = core.LicenseID(zb0003)
 	}
 	{
 		var zb0004 string
@@ -4008,7 +4008,7 @@ func (z *Concern) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "VendorID")
 			return
 		}
-		z.VendorID = cloudlicenses.VendorID(zb0004)
+		z.VendorID = core.VendorID(zb0004)
 	}
 	z.Product, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -4155,7 +4155,7 @@ func (z *Concerns) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	var zb0003 uint32
 	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -4307,7 +4307,7 @@ func (z *Contact) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "TenantID")
 			return
 		}
-		z.TenantID = cloudlicenses.TenantID(zb0002)
+		z.TenantID = core.TenantID(zb0002)
 	}
 	z.Name, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -4376,7 +4376,7 @@ func (z *ContactPage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	var zb0003 uint32
 	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -4453,7 +4453,7 @@ func (z *ContactResult) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	z.Detail, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -4568,7 +4568,7 @@ func (z *Contract) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Currency")
 				return
 			}
-			z.Currency = cloudlicenses.Currency(zb0002)
+			z.Currency = core.Currency(zb0002)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -4604,7 +4604,7 @@ func (z *Contract) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Cycle")
 				return
 			}
-			z.Cycle = cloudlicenses.BillingCycle(zb0003)
+			z.Cycle = core.BillingCycle(zb0003)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -4734,7 +4734,7 @@ func (z *Cost) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Currency")
 			return
 		}
-		z.Currency = cloudlicenses.Currency(zb0002)
+		z.Currency = core.Currency(zb0002)
 	}
 	z.Minor, bts, err = msgp.ReadInt64Bytes(bts)
 	if err != nil {
@@ -4786,7 +4786,7 @@ func (z *DataKey) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Account")
 			return
 		}
-		z.Account = cloudlicenses.TenantID(zb0002)
+		z.Account = core.TenantID(zb0002)
 	}
 	var zb0003 uint32
 	zb0003, bts, err = msgp.ReadBytesHeader(bts)
@@ -4858,7 +4858,7 @@ func (z *DataKeys) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	var zb0003 uint32
 	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -4898,7 +4898,7 @@ func (z *DataKeys) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Keys", za0001, "Account")
 				return
 			}
-			z.Keys[za0001].Account = cloudlicenses.TenantID(zb0005)
+			z.Keys[za0001].Account = core.TenantID(zb0005)
 		}
 		var zb0006 uint32
 		zb0006, bts, err = msgp.ReadBytesHeader(bts)
@@ -4989,7 +4989,7 @@ func (z *DaySum) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Currency")
 			return
 		}
-		z.Currency = cloudlicenses.Currency(zb0002)
+		z.Currency = core.Currency(zb0002)
 	}
 	z.PriceMinor, bts, err = msgp.ReadInt64Bytes(bts)
 	if err != nil {
@@ -5062,7 +5062,7 @@ func (z *DecideFingerprint) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ID")
 			return
 		}
-		z.ID = cloudlicenses.FingerprintID(zb0002)
+		z.ID = core.FingerprintID(zb0002)
 	}
 	{
 		var zb0003 string
@@ -5071,7 +5071,7 @@ func (z *DecideFingerprint) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Status")
 			return
 		}
-		z.Status = cloudlicenses.FingerprintStatus(zb0003)
+		z.Status = core.FingerprintStatus(zb0003)
 	}
 	z.SetName, bts, err = msgp.ReadBoolBytes(bts)
 	if err != nil {
@@ -5125,7 +5125,7 @@ func (z *DeclineRequest) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "VendorID")
 			return
 		}
-		z.VendorID = cloudlicenses.VendorID(zb0002)
+		z.VendorID = core.VendorID(zb0002)
 	}
 	z.VendorName, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -5139,7 +5139,7 @@ func (z *DeclineRequest) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "LicenseID")
 			return
 		}
-		z.LicenseID = cloudlicenses.LicenseID(zb0003)
+		z.LicenseID = core.LicenseID(zb0003)
 	}
 	z.ID, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -5190,7 +5190,7 @@ func (z *DefaultVendor) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ProductID")
 			return
 		}
-		z.ProductID = cloudlicenses.ProductID(zb0002)
+		z.ProductID = core.ProductID(zb0002)
 	}
 	{
 		var zb0003 string
@@ -5199,7 +5199,7 @@ func (z *DefaultVendor) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "VendorID")
 			return
 		}
-		z.VendorID = cloudlicenses.VendorID(zb0003)
+		z.VendorID = core.VendorID(zb0003)
 	}
 	o = bts
 	return
@@ -5298,7 +5298,7 @@ func (z *Delivery) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Code")
 				return
 			}
-			z.Code = cloudlicenses.Code(zb0002)
+			z.Code = core.Code(zb0002)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -5367,7 +5367,7 @@ func (z *Delivery) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Disabled")
 				return
 			}
-			z.Disabled = cloudlicenses.DisabledReason(zb0004)
+			z.Disabled = core.DisabledReason(zb0004)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -5387,7 +5387,7 @@ func (z *Delivery) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Format")
 				return
 			}
-			z.Format = cloudlicenses.EndpointFormat(zb0005)
+			z.Format = core.EndpointFormat(zb0005)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -5399,7 +5399,7 @@ func (z *Delivery) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Language")
 				return
 			}
-			z.Language = cloudlicenses.Language(zb0006)
+			z.Language = core.Language(zb0006)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -5463,7 +5463,7 @@ func (z *DeliveryPage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	var zb0003 uint32
 	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -5679,7 +5679,7 @@ func (z *DuePage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	var zb0003 uint32
 	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -5784,7 +5784,7 @@ func (z *DueWeek) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "TenantID")
 			return
 		}
-		z.TenantID = cloudlicenses.TenantID(zb0002)
+		z.TenantID = core.TenantID(zb0002)
 	}
 	z.Monday, bts, err = msgp.ReadInt64Bytes(bts)
 	if err != nil {
@@ -5843,7 +5843,7 @@ func (z *DueWeeks) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	var zb0003 uint32
 	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -5878,7 +5878,7 @@ func (z *DueWeeks) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Items", za0001, "TenantID")
 				return
 			}
-			z.Items[za0001].TenantID = cloudlicenses.TenantID(zb0005)
+			z.Items[za0001].TenantID = core.TenantID(zb0005)
 		}
 		z.Items[za0001].Monday, bts, err = msgp.ReadInt64Bytes(bts)
 		if err != nil {
@@ -6023,7 +6023,7 @@ func (z *EndedTenant) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	z.Detail, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -6085,7 +6085,7 @@ func (z *Endpoint) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "ID")
 				return
 			}
-			z.ID = cloudlicenses.EndpointID(zb0002)
+			z.ID = core.EndpointID(zb0002)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -6111,7 +6111,7 @@ func (z *Endpoint) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if cap(z.Kinds) >= int(zb0003) {
 			z.Kinds = (z.Kinds)[:zb0003]
 		} else {
-			z.Kinds = make([]cloudlicenses.EventKind, zb0003)
+			z.Kinds = make([]core.EventKind, zb0003)
 		}
 		for za0001 := range z.Kinds {
 			{
@@ -6121,7 +6121,7 @@ func (z *Endpoint) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					err = msgp.WrapError(err, "Kinds", za0001)
 					return
 				}
-				z.Kinds[za0001] = cloudlicenses.EventKind(zb0004)
+				z.Kinds[za0001] = core.EventKind(zb0004)
 			}
 		}
 		if zb0001--; zb0001 == 0 {
@@ -6134,7 +6134,7 @@ func (z *Endpoint) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Disabled")
 				return
 			}
-			z.Disabled = cloudlicenses.DisabledReason(zb0005)
+			z.Disabled = core.DisabledReason(zb0005)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -6170,7 +6170,7 @@ func (z *Endpoint) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Format")
 				return
 			}
-			z.Format = cloudlicenses.EndpointFormat(zb0006)
+			z.Format = core.EndpointFormat(zb0006)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -6233,7 +6233,7 @@ func (z *EndpointPage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	var zb0003 uint32
 	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -6304,7 +6304,7 @@ func (z *EndpointResult) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	z.Detail, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -6368,7 +6368,7 @@ func (z *Expect) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Attempt", "TenantID")
 			return
 		}
-		z.Attempt.TenantID = cloudlicenses.TenantID(zb0003)
+		z.Attempt.TenantID = core.TenantID(zb0003)
 	}
 	z.Attempt.Epoch, bts, err = msgp.ReadUint32Bytes(bts)
 	if err != nil {
@@ -6502,7 +6502,7 @@ func (z *ExternalAction) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "LicenseID")
 				return
 			}
-			z.LicenseID = cloudlicenses.LicenseID(zb0002)
+			z.LicenseID = core.LicenseID(zb0002)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -6514,7 +6514,7 @@ func (z *ExternalAction) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "ProductID")
 				return
 			}
-			z.ProductID = cloudlicenses.ProductID(zb0003)
+			z.ProductID = core.ProductID(zb0003)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -6542,7 +6542,7 @@ func (z *ExternalAction) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Outcome")
 				return
 			}
-			z.Outcome = cloudlicenses.Code(zb0004)
+			z.Outcome = core.Code(zb0004)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -6974,7 +6974,7 @@ func (z *Fingerprint) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ID")
 			return
 		}
-		z.ID = cloudlicenses.FingerprintID(zb0002)
+		z.ID = core.FingerprintID(zb0002)
 	}
 	z.Text, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -7003,7 +7003,7 @@ func (z *Fingerprint) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Status")
 			return
 		}
-		z.Status = cloudlicenses.FingerprintStatus(zb0003)
+		z.Status = core.FingerprintStatus(zb0003)
 	}
 	z.DecidedBy, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -7100,7 +7100,7 @@ func (z *FingerprintPage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	var zb0003 uint32
 	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -7195,7 +7195,7 @@ func (z *FingerprintResult) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	z.Detail, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -7309,7 +7309,7 @@ func (z *FingerprintUse) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "KeyID")
 			return
 		}
-		z.KeyID = cloudlicenses.KeyID(zb0002)
+		z.KeyID = core.KeyID(zb0002)
 	}
 	{
 		var zb0003 string
@@ -7318,7 +7318,7 @@ func (z *FingerprintUse) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ProductID")
 			return
 		}
-		z.ProductID = cloudlicenses.ProductID(zb0003)
+		z.ProductID = core.ProductID(zb0003)
 	}
 	z.FirstMillis, bts, err = msgp.ReadInt64Bytes(bts)
 	if err != nil {
@@ -7424,7 +7424,7 @@ func (z *FreeSeats) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "LicenseID")
 			return
 		}
-		z.LicenseID = cloudlicenses.LicenseID(zb0002)
+		z.LicenseID = core.LicenseID(zb0002)
 	}
 	{
 		var zb0003 string
@@ -7433,7 +7433,7 @@ func (z *FreeSeats) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "VendorID")
 			return
 		}
-		z.VendorID = cloudlicenses.VendorID(zb0003)
+		z.VendorID = core.VendorID(zb0003)
 	}
 	{
 		var zb0004 string
@@ -7442,7 +7442,7 @@ func (z *FreeSeats) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ProductID")
 			return
 		}
-		z.ProductID = cloudlicenses.ProductID(zb0004)
+		z.ProductID = core.ProductID(zb0004)
 	}
 	z.ProductName, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -7521,7 +7521,7 @@ func (z *FreeSeatsPage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	var zb0003 uint32
 	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -7627,7 +7627,7 @@ func (z *GetCauses) UnmarshalMsg(bts []byte) (o []byte, err error) {
 	if cap(z.Keys) >= int(zb0003) {
 		z.Keys = (z.Keys)[:zb0003]
 	} else {
-		z.Keys = make([]cloudlicenses.KeyID, zb0003)
+		z.Keys = make([]core.KeyID, zb0003)
 	}
 	for za0002 := range z.Keys {
 		{
@@ -7637,7 +7637,7 @@ func (z *GetCauses) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Keys", za0002)
 				return
 			}
-			z.Keys[za0002] = cloudlicenses.KeyID(zb0004)
+			z.Keys[za0002] = core.KeyID(zb0004)
 		}
 	}
 	o = bts
@@ -7875,7 +7875,7 @@ func (z *GetPage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Attempt", "TenantID")
 			return
 		}
-		z.Attempt.TenantID = cloudlicenses.TenantID(zb0003)
+		z.Attempt.TenantID = core.TenantID(zb0003)
 	}
 	z.Attempt.Epoch, bts, err = msgp.ReadUint32Bytes(bts)
 	if err != nil {
@@ -7995,7 +7995,7 @@ func (z *GetSeries) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "VendorID")
 			return
 		}
-		z.VendorID = cloudlicenses.VendorID(zb0002)
+		z.VendorID = core.VendorID(zb0002)
 	}
 	{
 		var zb0003 string
@@ -8004,7 +8004,7 @@ func (z *GetSeries) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "LicenseID")
 			return
 		}
-		z.LicenseID = cloudlicenses.LicenseID(zb0003)
+		z.LicenseID = core.LicenseID(zb0003)
 	}
 	z.Grain, bts, err = msgp.ReadUint8Bytes(bts)
 	if err != nil {
@@ -8279,7 +8279,7 @@ func (z *GroupPage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	var zb0003 uint32
 	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -8354,7 +8354,7 @@ func (z *Habit) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "KeyID")
 			return
 		}
-		z.KeyID = cloudlicenses.KeyID(zb0002)
+		z.KeyID = core.KeyID(zb0002)
 	}
 	z.FirstMillis, bts, err = msgp.ReadInt64Bytes(bts)
 	if err != nil {
@@ -8425,7 +8425,7 @@ func (z *HandleAlert) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ID")
 			return
 		}
-		z.ID = cloudlicenses.AlertID(zb0002)
+		z.ID = core.AlertID(zb0002)
 	}
 	{
 		var zb0003 string
@@ -8434,7 +8434,7 @@ func (z *HandleAlert) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Status")
 			return
 		}
-		z.Status = cloudlicenses.AlertStatus(zb0003)
+		z.Status = core.AlertStatus(zb0003)
 	}
 	o = bts
 	return
@@ -8486,7 +8486,7 @@ func (z *Heartbeat) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "LeaseID")
 				return
 			}
-			z.LeaseID = cloudlicenses.LeaseID(zb0002)
+			z.LeaseID = core.LeaseID(zb0002)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -8561,7 +8561,7 @@ func (z *Heatmap) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	var zb0003 uint32
 	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -8695,7 +8695,7 @@ func (z *InviteContact) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "TenantID")
 			return
 		}
-		z.TenantID = cloudlicenses.TenantID(zb0002)
+		z.TenantID = core.TenantID(zb0002)
 	}
 	z.VendorName, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -8836,7 +8836,7 @@ func (z *Invoice) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "TenantID")
 				return
 			}
-			z.TenantID = cloudlicenses.TenantID(zb0002)
+			z.TenantID = core.TenantID(zb0002)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -8864,7 +8864,7 @@ func (z *Invoice) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Currency")
 				return
 			}
-			z.Currency = cloudlicenses.Currency(zb0003)
+			z.Currency = core.Currency(zb0003)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -8997,7 +8997,7 @@ func (z *InvoiceDelivery) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "State")
 			return
 		}
-		z.State = cloudlicenses.DeliveryState(zb0002)
+		z.State = core.DeliveryState(zb0002)
 	}
 	z.Attempts, bts, err = msgp.ReadInt64Bytes(bts)
 	if err != nil {
@@ -9278,7 +9278,7 @@ func (z *InvoiceHookResult) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	var zb0003 uint32
 	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -9345,7 +9345,7 @@ func (z *InvoiceLine) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "LicenseID")
 				return
 			}
-			z.LicenseID = cloudlicenses.LicenseID(zb0002)
+			z.LicenseID = core.LicenseID(zb0002)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -9453,7 +9453,7 @@ func (z *InvoicePage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	var zb0003 uint32
 	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -9531,7 +9531,7 @@ func (z *InvoiceResult) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	z.Detail, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -9781,7 +9781,7 @@ func (z *InvoiceTerms) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	z.Detail, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -9913,7 +9913,7 @@ func (z *InvoicedResult) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	z.Month, bts, err = msgp.ReadUint32Bytes(bts)
 	if err != nil {
@@ -10064,7 +10064,7 @@ func (z *Issued) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "By")
 			return
 		}
-		z.By = cloudlicenses.ClientCAID(zb0002)
+		z.By = core.ClientCAID(zb0002)
 	}
 	bts, err = msgp.ReadExactBytes(bts, (z.Serial)[:])
 	if err != nil {
@@ -10189,7 +10189,7 @@ func (z *Kept) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "TenantID")
 			return
 		}
-		z.TenantID = cloudlicenses.TenantID(zb0002)
+		z.TenantID = core.TenantID(zb0002)
 	}
 	{
 		var zb0003 string
@@ -10198,7 +10198,7 @@ func (z *Kept) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "LicenseID")
 			return
 		}
-		z.LicenseID = cloudlicenses.LicenseID(zb0003)
+		z.LicenseID = core.LicenseID(zb0003)
 	}
 	z.Month, bts, err = msgp.ReadUint32Bytes(bts)
 	if err != nil {
@@ -10293,7 +10293,7 @@ func (z *KeptPage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	var zb0003 uint32
 	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -10387,7 +10387,7 @@ func (z *Key) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ID")
 			return
 		}
-		z.ID = cloudlicenses.KeyID(zb0002)
+		z.ID = core.KeyID(zb0002)
 	}
 	bts, err = msgp.ReadExactBytes(bts, (z.Hash)[:])
 	if err != nil {
@@ -10411,7 +10411,7 @@ func (z *Key) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Scopes")
 			return
 		}
-		z.Scopes = cloudlicenses.Scope(zb0003)
+		z.Scopes = core.Scope(zb0003)
 	}
 	z.CreatedMillis, bts, err = msgp.ReadInt64Bytes(bts)
 	if err != nil {
@@ -10537,7 +10537,7 @@ func (z *KeyFacts) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	{
 		var zb0003 string
@@ -10546,7 +10546,7 @@ func (z *KeyFacts) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Layer")
 			return
 		}
-		z.Layer = cloudlicenses.Layer(zb0003)
+		z.Layer = core.Layer(zb0003)
 	}
 	var zb0004 uint32
 	zb0004, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -10681,7 +10681,7 @@ func (z *KeyPage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	var zb0003 uint32
 	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -10776,7 +10776,7 @@ func (z *KeyResult) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	z.Detail, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -10943,7 +10943,7 @@ func (z *Lease) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "ID")
 				return
 			}
-			z.ID = cloudlicenses.LeaseID(zb0002)
+			z.ID = core.LeaseID(zb0002)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -10955,7 +10955,7 @@ func (z *Lease) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "LicenseID")
 				return
 			}
-			z.LicenseID = cloudlicenses.LicenseID(zb0003)
+			z.LicenseID = core.LicenseID(zb0003)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -10967,7 +10967,7 @@ func (z *Lease) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "VendorID")
 				return
 			}
-			z.VendorID = cloudlicenses.VendorID(zb0004)
+			z.VendorID = core.VendorID(zb0004)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -10979,7 +10979,7 @@ func (z *Lease) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "ProductID")
 				return
 			}
-			z.ProductID = cloudlicenses.ProductID(zb0005)
+			z.ProductID = core.ProductID(zb0005)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -10991,7 +10991,7 @@ func (z *Lease) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "KeyID")
 				return
 			}
-			z.KeyID = cloudlicenses.KeyID(zb0006)
+			z.KeyID = core.KeyID(zb0006)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -11075,7 +11075,7 @@ func (z *Lease) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "End")
 				return
 			}
-			z.End = cloudlicenses.EndReason(zb0007)
+			z.End = core.EndReason(zb0007)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -11237,7 +11237,7 @@ func (z *LeasePage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	{
 		var zb0003 string
@@ -11246,7 +11246,7 @@ func (z *LeasePage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Layer")
 			return
 		}
-		z.Layer = cloudlicenses.Layer(zb0003)
+		z.Layer = core.Layer(zb0003)
 	}
 	z.Detail, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -11346,7 +11346,7 @@ func (z *LeaseResult) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Code")
 				return
 			}
-			z.Code = cloudlicenses.Code(zb0002)
+			z.Code = core.Code(zb0002)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -11358,7 +11358,7 @@ func (z *LeaseResult) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Layer")
 				return
 			}
-			z.Layer = cloudlicenses.Layer(zb0003)
+			z.Layer = core.Layer(zb0003)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -11550,7 +11550,7 @@ func (z *License) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "ID")
 				return
 			}
-			z.ID = cloudlicenses.LicenseID(zb0002)
+			z.ID = core.LicenseID(zb0002)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -11562,7 +11562,7 @@ func (z *License) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "VendorID")
 				return
 			}
-			z.VendorID = cloudlicenses.VendorID(zb0003)
+			z.VendorID = core.VendorID(zb0003)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -11574,7 +11574,7 @@ func (z *License) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "ProductID")
 				return
 			}
-			z.ProductID = cloudlicenses.ProductID(zb0004)
+			z.ProductID = core.ProductID(zb0004)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -11642,7 +11642,7 @@ func (z *License) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Currency")
 				return
 			}
-			z.Currency = cloudlicenses.Currency(zb0005)
+			z.Currency = core.Currency(zb0005)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -11678,7 +11678,7 @@ func (z *License) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Status")
 				return
 			}
-			z.Status = cloudlicenses.LicenseStatus(zb0006)
+			z.Status = core.LicenseStatus(zb0006)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -11782,7 +11782,7 @@ func (z *LicenseOrder) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "LicenseID")
 			return
 		}
-		z.LicenseID = cloudlicenses.LicenseID(zb0002)
+		z.LicenseID = core.LicenseID(zb0002)
 	}
 	z.PurchaseOrder, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -11843,7 +11843,7 @@ func (z *LicensePage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	{
 		var zb0003 string
@@ -11852,7 +11852,7 @@ func (z *LicensePage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Layer")
 			return
 		}
-		z.Layer = cloudlicenses.Layer(zb0003)
+		z.Layer = core.Layer(zb0003)
 	}
 	z.Detail, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -12105,7 +12105,7 @@ func (z *LimitedKey) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ID")
 			return
 		}
-		z.ID = cloudlicenses.KeyID(zb0002)
+		z.ID = core.KeyID(zb0002)
 	}
 	z.AppName, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -12187,7 +12187,7 @@ func (z *LimitedPage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	var zb0003 uint32
 	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -12266,7 +12266,7 @@ func (z *LineFacts) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ProductID")
 			return
 		}
-		z.ProductID = cloudlicenses.ProductID(zb0002)
+		z.ProductID = core.ProductID(zb0002)
 	}
 	z.Name, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -12295,7 +12295,7 @@ func (z *LineFacts) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Unit")
 			return
 		}
-		z.Unit = cloudlicenses.OverageUnit(zb0003)
+		z.Unit = core.OverageUnit(zb0003)
 	}
 	z.Revenue, bts, err = msgp.ReadInt64Bytes(bts)
 	if err != nil {
@@ -12350,7 +12350,7 @@ func (z *LinkVendor) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "VendorID")
 				return
 			}
-			z.VendorID = cloudlicenses.VendorID(zb0002)
+			z.VendorID = core.VendorID(zb0002)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -12428,7 +12428,7 @@ func (z *ListAlerts) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Status")
 			return
 		}
-		z.Status = cloudlicenses.AlertStatus(zb0002)
+		z.Status = core.AlertStatus(zb0002)
 	}
 	{
 		var zb0003 string
@@ -12437,7 +12437,7 @@ func (z *ListAlerts) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Rule")
 			return
 		}
-		z.Rule = cloudlicenses.AlertRule(zb0003)
+		z.Rule = core.AlertRule(zb0003)
 	}
 	z.Cursor, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -12520,7 +12520,7 @@ func (z *ListAudit) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "KeyID")
 				return
 			}
-			z.KeyID = cloudlicenses.KeyID(zb0002)
+			z.KeyID = core.KeyID(zb0002)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -12572,7 +12572,7 @@ func (z *ListAudit) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "ProductID")
 				return
 			}
-			z.ProductID = cloudlicenses.ProductID(zb0003)
+			z.ProductID = core.ProductID(zb0003)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -12584,7 +12584,7 @@ func (z *ListAudit) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "LicenseID")
 				return
 			}
-			z.LicenseID = cloudlicenses.LicenseID(zb0004)
+			z.LicenseID = core.LicenseID(zb0004)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -12808,7 +12808,7 @@ func (z *ListConcerns) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "VendorID")
 			return
 		}
-		z.VendorID = cloudlicenses.VendorID(zb0002)
+		z.VendorID = core.VendorID(zb0002)
 	}
 	z.NowMillis, bts, err = msgp.ReadInt64Bytes(bts)
 	if err != nil {
@@ -12984,7 +12984,7 @@ func (z *ListDeliveries) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "EndpointID")
 			return
 		}
-		z.EndpointID = cloudlicenses.EndpointID(zb0002)
+		z.EndpointID = core.EndpointID(zb0002)
 	}
 	z.Number, bts, err = msgp.ReadUint64Bytes(bts)
 	if err != nil {
@@ -13008,7 +13008,7 @@ func (z *ListDeliveries) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "State")
 			return
 		}
-		z.State = cloudlicenses.DeliveryState(zb0003)
+		z.State = core.DeliveryState(zb0003)
 	}
 	{
 		var zb0004 string
@@ -13017,7 +13017,7 @@ func (z *ListDeliveries) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Kind")
 			return
 		}
-		z.Kind = cloudlicenses.EventKind(zb0004)
+		z.Kind = core.EventKind(zb0004)
 	}
 	o = bts
 	return
@@ -13205,7 +13205,7 @@ func (z *ListEndpoints) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ID")
 			return
 		}
-		z.ID = cloudlicenses.EndpointID(zb0002)
+		z.ID = core.EndpointID(zb0002)
 	}
 	o = bts
 	return
@@ -13249,7 +13249,7 @@ func (z *ListFingerprints) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Status")
 			return
 		}
-		z.Status = cloudlicenses.FingerprintStatus(zb0002)
+		z.Status = core.FingerprintStatus(zb0002)
 	}
 	{
 		var zb0003 string
@@ -13258,7 +13258,7 @@ func (z *ListFingerprints) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "KeyID")
 			return
 		}
-		z.KeyID = cloudlicenses.KeyID(zb0003)
+		z.KeyID = core.KeyID(zb0003)
 	}
 	{
 		var zb0004 string
@@ -13267,7 +13267,7 @@ func (z *ListFingerprints) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ProductID")
 			return
 		}
-		z.ProductID = cloudlicenses.ProductID(zb0004)
+		z.ProductID = core.ProductID(zb0004)
 	}
 	z.Cursor, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -13320,7 +13320,7 @@ func (z *ListFreeSeats) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "UserID")
 			return
 		}
-		z.UserID = cloudlicenses.UserID(zb0002)
+		z.UserID = core.UserID(zb0002)
 	}
 	{
 		var zb0003 string
@@ -13329,7 +13329,7 @@ func (z *ListFreeSeats) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ID")
 			return
 		}
-		z.ID = cloudlicenses.LicenseID(zb0003)
+		z.ID = core.LicenseID(zb0003)
 	}
 	z.Cursor, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -13563,7 +13563,7 @@ func (z *ListLeases) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "LicenseID")
 				return
 			}
-			z.LicenseID = cloudlicenses.LicenseID(zb0002)
+			z.LicenseID = core.LicenseID(zb0002)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -13658,7 +13658,7 @@ func (z *ListLicenses) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ID")
 			return
 		}
-		z.ID = cloudlicenses.LicenseID(zb0002)
+		z.ID = core.LicenseID(zb0002)
 	}
 	z.Cursor, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -13789,7 +13789,7 @@ func (z *ListNextUses) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "LicenseID")
 			return
 		}
-		z.LicenseID = cloudlicenses.LicenseID(zb0002)
+		z.LicenseID = core.LicenseID(zb0002)
 	}
 	z.Cursor, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -13847,7 +13847,7 @@ func (z *ListOverage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "LicenseID")
 			return
 		}
-		z.LicenseID = cloudlicenses.LicenseID(zb0002)
+		z.LicenseID = core.LicenseID(zb0002)
 	}
 	z.Month, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -13946,7 +13946,7 @@ func (z *ListProducts) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ID")
 			return
 		}
-		z.ID = cloudlicenses.ProductID(zb0002)
+		z.ID = core.ProductID(zb0002)
 	}
 	z.Cursor, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -14015,7 +14015,7 @@ func (z *ListQueue) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "LicenseID")
 			return
 		}
-		z.LicenseID = cloudlicenses.LicenseID(zb0002)
+		z.LicenseID = core.LicenseID(zb0002)
 	}
 	z.Lingering, bts, err = msgp.ReadBoolBytes(bts)
 	if err != nil {
@@ -14071,7 +14071,7 @@ func (z *ListSeatRequests) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "VendorID")
 			return
 		}
-		z.VendorID = cloudlicenses.VendorID(zb0002)
+		z.VendorID = core.VendorID(zb0002)
 	}
 	{
 		var zb0003 string
@@ -14080,7 +14080,7 @@ func (z *ListSeatRequests) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "LicenseID")
 			return
 		}
-		z.LicenseID = cloudlicenses.LicenseID(zb0003)
+		z.LicenseID = core.LicenseID(zb0003)
 	}
 	o = bts
 	return
@@ -14176,7 +14176,7 @@ func (z *ListUnreviewed) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Only")
 			return
 		}
-		z.Only = cloudlicenses.TenantID(zb0002)
+		z.Only = core.TenantID(zb0002)
 	}
 	z.Ends, bts, err = msgp.ReadBoolBytes(bts)
 	if err != nil {
@@ -14276,7 +14276,7 @@ func (z *ListUsers) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ID")
 			return
 		}
-		z.ID = cloudlicenses.UserID(zb0002)
+		z.ID = core.UserID(zb0002)
 	}
 	z.Cursor, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -14379,7 +14379,7 @@ func (z *LogLength) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "TenantID")
 			return
 		}
-		z.TenantID = cloudlicenses.TenantID(zb0002)
+		z.TenantID = core.TenantID(zb0002)
 	}
 	z.Records, bts, err = msgp.ReadUint64Bytes(bts)
 	if err != nil {
@@ -14433,7 +14433,7 @@ func (z *LogLengths) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	var zb0003 uint32
 	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -14468,7 +14468,7 @@ func (z *LogLengths) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Items", za0001, "TenantID")
 				return
 			}
-			z.Items[za0001].TenantID = cloudlicenses.TenantID(zb0005)
+			z.Items[za0001].TenantID = core.TenantID(zb0005)
 		}
 		z.Items[za0001].Records, bts, err = msgp.ReadUint64Bytes(bts)
 		if err != nil {
@@ -14665,7 +14665,7 @@ func (z *LoginFacts) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Code")
 				return
 			}
-			z.Code = cloudlicenses.Code(zb0002)
+			z.Code = core.Code(zb0002)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -14677,7 +14677,7 @@ func (z *LoginFacts) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "UserID")
 				return
 			}
-			z.UserID = cloudlicenses.UserID(zb0003)
+			z.UserID = core.UserID(zb0003)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -14853,7 +14853,7 @@ func (z *LoginRulesResult) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	var zb0003 uint32
 	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -14968,7 +14968,7 @@ func (z *Mail) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Purpose")
 			return
 		}
-		z.Purpose = cloudlicenses.TokenPurpose(zb0002)
+		z.Purpose = core.TokenPurpose(zb0002)
 	}
 	z.ExpiresMillis, bts, err = msgp.ReadInt64Bytes(bts)
 	if err != nil {
@@ -15034,7 +15034,7 @@ func (z *MailToken) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ID")
 			return
 		}
-		z.ID = cloudlicenses.UserID(zb0002)
+		z.ID = core.UserID(zb0002)
 	}
 	z.Email, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -15153,7 +15153,7 @@ func (z *Metering) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Unit")
 				return
 			}
-			z.Unit = cloudlicenses.OverageUnit(zb0002)
+			z.Unit = core.OverageUnit(zb0002)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -15230,7 +15230,7 @@ func (z *MinClientVersion) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "VendorID")
 				return
 			}
-			z.VendorID = cloudlicenses.VendorID(zb0002)
+			z.VendorID = core.VendorID(zb0002)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -15242,7 +15242,7 @@ func (z *MinClientVersion) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "ProductID")
 				return
 			}
-			z.ProductID = cloudlicenses.ProductID(zb0003)
+			z.ProductID = core.ProductID(zb0003)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -15470,7 +15470,7 @@ func (z *NamedUsers) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	z.Detail, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -15682,7 +15682,7 @@ func (z *NextUse) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "LicenseID")
 			return
 		}
-		z.LicenseID = cloudlicenses.LicenseID(zb0002)
+		z.LicenseID = core.LicenseID(zb0002)
 	}
 	z.Outcome, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -15701,7 +15701,7 @@ func (z *NextUse) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Currency")
 			return
 		}
-		z.Currency = cloudlicenses.Currency(zb0003)
+		z.Currency = core.Currency(zb0003)
 	}
 	var zb0004 uint32
 	zb0004, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -15717,7 +15717,7 @@ func (z *NextUse) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Metering", "Unit")
 				return
 			}
-			z.Metering.Unit = cloudlicenses.OverageUnit(zb0005)
+			z.Metering.Unit = core.OverageUnit(zb0005)
 		}
 		if zb0004--; zb0004 == 0 {
 			break
@@ -15798,7 +15798,7 @@ func (z *NextUses) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	var zb0003 uint32
 	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -15915,7 +15915,7 @@ func (z *NoticeResult) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	var zb0003 uint32
 	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -16028,7 +16028,7 @@ func (z *OutboxState) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	z.Mails, bts, err = msgp.ReadInt64Bytes(bts)
 	if err != nil {
@@ -16178,7 +16178,7 @@ func (z *Outgoing) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "TenantID")
 			return
 		}
-		z.TenantID = cloudlicenses.TenantID(zb0002)
+		z.TenantID = core.TenantID(zb0002)
 	}
 	z.Kind, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -16223,7 +16223,7 @@ func (z *Outgoing) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "EndpointID")
 			return
 		}
-		z.EndpointID = cloudlicenses.EndpointID(zb0004)
+		z.EndpointID = core.EndpointID(zb0004)
 	}
 	z.Number, bts, err = msgp.ReadUint64Bytes(bts)
 	if err != nil {
@@ -16237,7 +16237,7 @@ func (z *Outgoing) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "State")
 			return
 		}
-		z.State = cloudlicenses.DeliveryState(zb0005)
+		z.State = core.DeliveryState(zb0005)
 	}
 	z.Lane, bts, err = msgp.ReadUint8Bytes(bts)
 	if err != nil {
@@ -16322,7 +16322,7 @@ func (z *Overage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "LicenseID")
 				return
 			}
-			z.LicenseID = cloudlicenses.LicenseID(zb0002)
+			z.LicenseID = core.LicenseID(zb0002)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -16334,7 +16334,7 @@ func (z *Overage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "LeaseID")
 				return
 			}
-			z.LeaseID = cloudlicenses.LeaseID(zb0003)
+			z.LeaseID = core.LeaseID(zb0003)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -16346,7 +16346,7 @@ func (z *Overage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "KeyID")
 				return
 			}
-			z.KeyID = cloudlicenses.KeyID(zb0004)
+			z.KeyID = core.KeyID(zb0004)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -16374,7 +16374,7 @@ func (z *Overage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Currency")
 				return
 			}
-			z.Currency = cloudlicenses.Currency(zb0005)
+			z.Currency = core.Currency(zb0005)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -16462,7 +16462,7 @@ func (z *OverageDay) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "LicenseID")
 			return
 		}
-		z.LicenseID = cloudlicenses.LicenseID(zb0002)
+		z.LicenseID = core.LicenseID(zb0002)
 	}
 	bts, err = z.Sum.UnmarshalMsg(bts)
 	if err != nil {
@@ -16520,7 +16520,7 @@ func (z *OverageDays) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	var zb0003 uint32
 	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -16555,7 +16555,7 @@ func (z *OverageDays) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Items", za0001, "LicenseID")
 				return
 			}
-			z.Items[za0001].LicenseID = cloudlicenses.LicenseID(zb0005)
+			z.Items[za0001].LicenseID = core.LicenseID(zb0005)
 		}
 		bts, err = z.Items[za0001].Sum.UnmarshalMsg(bts)
 		if err != nil {
@@ -16624,7 +16624,7 @@ func (z *OveragePage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	var zb0003 uint32
 	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -16701,7 +16701,7 @@ func (z *OverageSum) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "LicenseID")
 			return
 		}
-		z.LicenseID = cloudlicenses.LicenseID(zb0002)
+		z.LicenseID = core.LicenseID(zb0002)
 	}
 	z.Month, bts, err = msgp.ReadUint32Bytes(bts)
 	if err != nil {
@@ -16715,7 +16715,7 @@ func (z *OverageSum) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Currency")
 			return
 		}
-		z.Currency = cloudlicenses.Currency(zb0003)
+		z.Currency = core.Currency(zb0003)
 	}
 	z.PriceMinor, bts, err = msgp.ReadInt64Bytes(bts)
 	if err != nil {
@@ -16785,7 +16785,7 @@ func (z *OverageSums) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	var zb0003 uint32
 	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -16947,7 +16947,7 @@ func (z *Page) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Attempt", "TenantID")
 			return
 		}
-		z.Attempt.TenantID = cloudlicenses.TenantID(zb0003)
+		z.Attempt.TenantID = core.TenantID(zb0003)
 	}
 	z.Attempt.Epoch, bts, err = msgp.ReadUint32Bytes(bts)
 	if err != nil {
@@ -17169,7 +17169,7 @@ func (z *PageResult) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	bts, err = z.Page.UnmarshalMsg(bts)
 	if err != nil {
@@ -17521,7 +17521,7 @@ func (z *PasskeyFacts) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	bts, err = z.User.UnmarshalMsg(bts)
 	if err != nil {
@@ -17579,7 +17579,7 @@ func (z *PasskeyList) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	var zb0003 uint32
 	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -17733,7 +17733,7 @@ func (z *PasskeyProof) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "UserID")
 			return
 		}
-		z.UserID = cloudlicenses.UserID(zb0002)
+		z.UserID = core.UserID(zb0002)
 	}
 	var zb0003 uint32
 	zb0003, bts, err = msgp.ReadBytesHeader(bts)
@@ -17870,7 +17870,7 @@ func (z *PlanUse) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Plan")
 			return
 		}
-		z.Plan = cloudlicenses.Plan(zb0002)
+		z.Plan = core.Plan(zb0002)
 	}
 	z.Vendors, bts, err = msgp.ReadInt64Bytes(bts)
 	if err != nil {
@@ -17937,7 +17937,7 @@ func (z *PriceChange) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Currency")
 			return
 		}
-		z.Currency = cloudlicenses.Currency(zb0002)
+		z.Currency = core.Currency(zb0002)
 	}
 	z.CommitFeeMinor, bts, err = msgp.ReadInt64Bytes(bts)
 	if err != nil {
@@ -18025,7 +18025,7 @@ func (z *Product) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "ID")
 				return
 			}
-			z.ID = cloudlicenses.ProductID(zb0002)
+			z.ID = core.ProductID(zb0002)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -18196,7 +18196,7 @@ func (z *ProductPage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	var zb0003 uint32
 	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -18338,7 +18338,7 @@ func (z *ProductResult) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	z.Detail, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -18407,7 +18407,7 @@ func (z *ProductUse) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "TenantID")
 			return
 		}
-		z.TenantID = cloudlicenses.TenantID(zb0002)
+		z.TenantID = core.TenantID(zb0002)
 	}
 	{
 		var zb0003 string
@@ -18416,7 +18416,7 @@ func (z *ProductUse) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "VendorID")
 			return
 		}
-		z.VendorID = cloudlicenses.VendorID(zb0003)
+		z.VendorID = core.VendorID(zb0003)
 	}
 	{
 		var zb0004 string
@@ -18425,7 +18425,7 @@ func (z *ProductUse) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ProductID")
 			return
 		}
-		z.ProductID = cloudlicenses.ProductID(zb0004)
+		z.ProductID = core.ProductID(zb0004)
 	}
 	z.Total, bts, err = msgp.ReadInt64Bytes(bts)
 	if err != nil {
@@ -18510,7 +18510,7 @@ func (z *ProductUse) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "OverageCosts", za0001, "Currency")
 				return
 			}
-			z.OverageCosts[za0001].Currency = cloudlicenses.Currency(zb0007)
+			z.OverageCosts[za0001].Currency = core.Currency(zb0007)
 		}
 		z.OverageCosts[za0001].Minor, bts, err = msgp.ReadInt64Bytes(bts)
 		if err != nil {
@@ -18800,7 +18800,7 @@ func (z *PutClientCRL) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ID")
 			return
 		}
-		z.ID = cloudlicenses.ClientCAID(zb0002)
+		z.ID = core.ClientCAID(zb0002)
 	}
 	bts, err = z.CRL.UnmarshalMsg(bts)
 	if err != nil {
@@ -18880,7 +18880,7 @@ func (z *PutContact) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "TenantID")
 			return
 		}
-		z.TenantID = cloudlicenses.TenantID(zb0002)
+		z.TenantID = core.TenantID(zb0002)
 	}
 	z.Name, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -19072,7 +19072,7 @@ func (z *PutEndpoint) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "ID")
 				return
 			}
-			z.ID = cloudlicenses.EndpointID(zb0002)
+			z.ID = core.EndpointID(zb0002)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -19098,7 +19098,7 @@ func (z *PutEndpoint) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if cap(z.Kinds) >= int(zb0003) {
 			z.Kinds = (z.Kinds)[:zb0003]
 		} else {
-			z.Kinds = make([]cloudlicenses.EventKind, zb0003)
+			z.Kinds = make([]core.EventKind, zb0003)
 		}
 		for za0001 := range z.Kinds {
 			{
@@ -19108,7 +19108,7 @@ func (z *PutEndpoint) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					err = msgp.WrapError(err, "Kinds", za0001)
 					return
 				}
-				z.Kinds[za0001] = cloudlicenses.EventKind(zb0004)
+				z.Kinds[za0001] = core.EventKind(zb0004)
 			}
 		}
 		if zb0001--; zb0001 == 0 {
@@ -19129,7 +19129,7 @@ func (z *PutEndpoint) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Format")
 				return
 			}
-			z.Format = cloudlicenses.EndpointFormat(zb0005)
+			z.Format = core.EndpointFormat(zb0005)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -19367,7 +19367,7 @@ func (z *PutNamedUsers) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "LicenseID")
 			return
 		}
-		z.LicenseID = cloudlicenses.LicenseID(zb0002)
+		z.LicenseID = core.LicenseID(zb0002)
 	}
 	var zb0003 uint32
 	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -19443,7 +19443,7 @@ func (z *PutNotice) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "VendorID")
 			return
 		}
-		z.VendorID = cloudlicenses.VendorID(zb0002)
+		z.VendorID = core.VendorID(zb0002)
 	}
 	var zb0003 uint32
 	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -19642,7 +19642,7 @@ func (z *PutSSO) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "DefaultRole")
 				return
 			}
-			z.DefaultRole = cloudlicenses.Role(zb0003)
+			z.DefaultRole = core.Role(zb0003)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -19814,7 +19814,7 @@ func (z *PutSignUp) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Language")
 				return
 			}
-			z.Language = cloudlicenses.Language(zb0002)
+			z.Language = core.Language(zb0002)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -19884,7 +19884,7 @@ func (z *PutTenant) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Plan")
 			return
 		}
-		z.Plan = cloudlicenses.Plan(zb0002)
+		z.Plan = core.Plan(zb0002)
 	}
 	var zb0003 uint32
 	zb0003, bts, err = msgp.ReadBytesHeader(bts)
@@ -19965,7 +19965,7 @@ func (z *PutUser) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "ID")
 				return
 			}
-			z.ID = cloudlicenses.UserID(zb0002)
+			z.ID = core.UserID(zb0002)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -19993,7 +19993,7 @@ func (z *PutUser) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Role")
 				return
 			}
-			z.Role = cloudlicenses.Role(zb0003)
+			z.Role = core.Role(zb0003)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -20037,7 +20037,7 @@ func (z *PutUser) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Language")
 				return
 			}
-			z.Language = cloudlicenses.Language(zb0005)
+			z.Language = core.Language(zb0005)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -20323,7 +20323,7 @@ func (z *Refusals) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	z.Count, bts, err = msgp.ReadInt64Bytes(bts)
 	if err != nil {
@@ -20374,7 +20374,7 @@ func (z *Release) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "LeaseID")
 			return
 		}
-		z.LeaseID = cloudlicenses.LeaseID(zb0002)
+		z.LeaseID = core.LeaseID(zb0002)
 	}
 	o = bts
 	return
@@ -20424,7 +20424,7 @@ func (z *RemoveClientCA) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ID")
 			return
 		}
-		z.ID = cloudlicenses.ClientCAID(zb0002)
+		z.ID = core.ClientCAID(zb0002)
 	}
 	o = bts
 	return
@@ -20474,7 +20474,7 @@ func (z *RemoveEndpoint) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ID")
 			return
 		}
-		z.ID = cloudlicenses.EndpointID(zb0002)
+		z.ID = core.EndpointID(zb0002)
 	}
 	o = bts
 	return
@@ -20652,7 +20652,7 @@ func (z *RemoveUser) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ID")
 			return
 		}
-		z.ID = cloudlicenses.UserID(zb0002)
+		z.ID = core.UserID(zb0002)
 	}
 	o = bts
 	return
@@ -20755,7 +20755,7 @@ func (z *Replay) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "EndpointID")
 			return
 		}
-		z.EndpointID = cloudlicenses.EndpointID(zb0002)
+		z.EndpointID = core.EndpointID(zb0002)
 	}
 	z.Sequence, bts, err = msgp.ReadUint64Bytes(bts)
 	if err != nil {
@@ -20818,7 +20818,7 @@ func (z *RequestSeats) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "LicenseID")
 			return
 		}
-		z.LicenseID = cloudlicenses.LicenseID(zb0002)
+		z.LicenseID = core.LicenseID(zb0002)
 	}
 	z.CommitQty, bts, err = msgp.ReadInt64Bytes(bts)
 	if err != nil {
@@ -20980,7 +20980,7 @@ func (z *RestrictKey) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ID")
 			return
 		}
-		z.ID = cloudlicenses.KeyID(zb0002)
+		z.ID = core.KeyID(zb0002)
 	}
 	{
 		var zb0003 uint8
@@ -21219,7 +21219,7 @@ func (z *Return) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "LeaseID")
 				return
 			}
-			z.LeaseID = cloudlicenses.LeaseID(zb0002)
+			z.LeaseID = core.LeaseID(zb0002)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -21288,7 +21288,7 @@ func (z *Review) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	var zb0003 uint32
 	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -21396,7 +21396,7 @@ func (z *ReviewedLog) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "TenantID")
 			return
 		}
-		z.TenantID = cloudlicenses.TenantID(zb0002)
+		z.TenantID = core.TenantID(zb0002)
 	}
 	z.After, bts, err = msgp.ReadUint64Bytes(bts)
 	if err != nil {
@@ -21571,7 +21571,7 @@ func (z *RevokeKey) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ID")
 			return
 		}
-		z.ID = cloudlicenses.KeyID(zb0002)
+		z.ID = core.KeyID(zb0002)
 	}
 	z.ReleaseLeases, bts, err = msgp.ReadBoolBytes(bts)
 	if err != nil {
@@ -21628,7 +21628,7 @@ func (z *RotateEndpoint) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ID")
 			return
 		}
-		z.ID = cloudlicenses.EndpointID(zb0002)
+		z.ID = core.EndpointID(zb0002)
 	}
 	z.Secret, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -21690,7 +21690,7 @@ func (z *RotateKey) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ID")
 			return
 		}
-		z.ID = cloudlicenses.KeyID(zb0002)
+		z.ID = core.KeyID(zb0002)
 	}
 	bts, err = msgp.ReadExactBytes(bts, (z.Hash)[:])
 	if err != nil {
@@ -21902,7 +21902,7 @@ func (z *Rules) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					err = msgp.WrapError(err, "DefaultVendors", za0003, "ProductID")
 					return
 				}
-				z.DefaultVendors[za0003].ProductID = cloudlicenses.ProductID(zb0006)
+				z.DefaultVendors[za0003].ProductID = core.ProductID(zb0006)
 			}
 			{
 				var zb0007 string
@@ -21911,7 +21911,7 @@ func (z *Rules) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					err = msgp.WrapError(err, "DefaultVendors", za0003, "VendorID")
 					return
 				}
-				z.DefaultVendors[za0003].VendorID = cloudlicenses.VendorID(zb0007)
+				z.DefaultVendors[za0003].VendorID = core.VendorID(zb0007)
 			}
 		}
 		if zb0001--; zb0001 == 0 {
@@ -21924,7 +21924,7 @@ func (z *Rules) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Fingerprints")
 				return
 			}
-			z.Fingerprints = cloudlicenses.FingerprintMode(zb0008)
+			z.Fingerprints = core.FingerprintMode(zb0008)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -22000,7 +22000,7 @@ func (z *RulesResult) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	bts, err = z.Rules.UnmarshalMsg(bts)
 	if err != nil {
@@ -22113,7 +22113,7 @@ func (z *SSO) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "DefaultRole")
 				return
 			}
-			z.DefaultRole = cloudlicenses.Role(zb0003)
+			z.DefaultRole = core.Role(zb0003)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -22251,7 +22251,7 @@ func (z *SSOLogin) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "UserID")
 				return
 			}
-			z.UserID = cloudlicenses.UserID(zb0002)
+			z.UserID = core.UserID(zb0002)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -22392,7 +22392,7 @@ func (z *SSOResult) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	z.Detail, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -22460,7 +22460,7 @@ func (z *SeatRequest) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "LicenseID")
 				return
 			}
-			z.LicenseID = cloudlicenses.LicenseID(zb0002)
+			z.LicenseID = core.LicenseID(zb0002)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -22472,7 +22472,7 @@ func (z *SeatRequest) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "VendorID")
 				return
 			}
-			z.VendorID = cloudlicenses.VendorID(zb0003)
+			z.VendorID = core.VendorID(zb0003)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -22621,7 +22621,7 @@ func (z *SeatRequestResult) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	z.Detail, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -22679,7 +22679,7 @@ func (z *SeatRequests) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	var zb0003 uint32
 	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -22843,7 +22843,7 @@ func (z *SeatRules) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "ProductID")
 				return
 			}
-			z.ProductID = cloudlicenses.ProductID(zb0002)
+			z.ProductID = core.ProductID(zb0002)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -22948,7 +22948,7 @@ func (z *SeatRulesPage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	var zb0003 uint32
 	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -23025,7 +23025,7 @@ func (z *SeatTerms) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Share")
 				return
 			}
-			z.Share = cloudlicenses.Share(zb0002)
+			z.Share = core.Share(zb0002)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -23076,7 +23076,7 @@ func (z *SeatTerms) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					err = msgp.WrapError(err, "Metering", "Unit")
 					return
 				}
-				z.Metering.Unit = cloudlicenses.OverageUnit(zb0004)
+				z.Metering.Unit = core.OverageUnit(zb0004)
 			}
 			if zb0003--; zb0003 == 0 {
 				break
@@ -23286,7 +23286,7 @@ func (z *SeenFingerprint) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "KeyID")
 			return
 		}
-		z.KeyID = cloudlicenses.KeyID(zb0002)
+		z.KeyID = core.KeyID(zb0002)
 	}
 	{
 		var zb0003 string
@@ -23295,7 +23295,7 @@ func (z *SeenFingerprint) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ProductID")
 			return
 		}
-		z.ProductID = cloudlicenses.ProductID(zb0003)
+		z.ProductID = core.ProductID(zb0003)
 	}
 	z.Hostname, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -23358,7 +23358,7 @@ func (z *Series) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	var zb0003 uint32
 	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -23493,7 +23493,7 @@ func (z *SeriesPoint) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					err = msgp.WrapError(err, "Refusals", za0001, "Code")
 					return
 				}
-				z.Refusals[za0001].Code = cloudlicenses.Code(zb0004)
+				z.Refusals[za0001].Code = core.Code(zb0004)
 			}
 			z.Refusals[za0001].Count, bts, err = msgp.ReadInt64Bytes(bts)
 			if err != nil {
@@ -23719,7 +23719,7 @@ func (z *SessionFacts) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Code")
 				return
 			}
-			z.Code = cloudlicenses.Code(zb0002)
+			z.Code = core.Code(zb0002)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -23830,7 +23830,7 @@ func (z *SessionList) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	var zb0003 uint32
 	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -24266,7 +24266,7 @@ func (z *SetPreferences) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Language")
 			return
 		}
-		z.Language = cloudlicenses.Language(zb0002)
+		z.Language = core.Language(zb0002)
 	}
 	z.SetWeeklyMail, bts, err = msgp.ReadBoolBytes(bts)
 	if err != nil {
@@ -24398,7 +24398,7 @@ func (z *SetTerms) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Plan")
 			return
 		}
-		z.Plan = cloudlicenses.Plan(zb0002)
+		z.Plan = core.Plan(zb0002)
 	}
 	{
 		var zb0003 string
@@ -24407,7 +24407,7 @@ func (z *SetTerms) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Status")
 			return
 		}
-		z.Status = cloudlicenses.TenantStatus(zb0003)
+		z.Status = core.TenantStatus(zb0003)
 	}
 	z.Actor, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -24466,7 +24466,7 @@ func (z *Settle) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Attempt", "TenantID")
 			return
 		}
-		z.Attempt.TenantID = cloudlicenses.TenantID(zb0003)
+		z.Attempt.TenantID = core.TenantID(zb0003)
 	}
 	z.Attempt.Epoch, bts, err = msgp.ReadUint32Bytes(bts)
 	if err != nil {
@@ -24519,7 +24519,7 @@ func (z *Share) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "LicenseID")
 				return
 			}
-			z.LicenseID = cloudlicenses.LicenseID(zb0002)
+			z.LicenseID = core.LicenseID(zb0002)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -24790,7 +24790,7 @@ func (z *StateHash) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	z.AppliedIndex, bts, err = msgp.ReadUint64Bytes(bts)
 	if err != nil {
@@ -24891,7 +24891,7 @@ func (z *SumHeatmap) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "VendorID")
 			return
 		}
-		z.VendorID = cloudlicenses.VendorID(zb0002)
+		z.VendorID = core.VendorID(zb0002)
 	}
 	{
 		var zb0003 string
@@ -24900,7 +24900,7 @@ func (z *SumHeatmap) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "LicenseID")
 			return
 		}
-		z.LicenseID = cloudlicenses.LicenseID(zb0003)
+		z.LicenseID = core.LicenseID(zb0003)
 	}
 	z.From, bts, err = msgp.ReadUint32Bytes(bts)
 	if err != nil {
@@ -24990,7 +24990,7 @@ func (z *SumOverage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "VendorID")
 			return
 		}
-		z.VendorID = cloudlicenses.VendorID(zb0002)
+		z.VendorID = core.VendorID(zb0002)
 	}
 	z.FromMillis, bts, err = msgp.ReadInt64Bytes(bts)
 	if err != nil {
@@ -25062,7 +25062,7 @@ func (z *SumUse) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "VendorID")
 			return
 		}
-		z.VendorID = cloudlicenses.VendorID(zb0002)
+		z.VendorID = core.VendorID(zb0002)
 	}
 	z.UsedOnly, bts, err = msgp.ReadBoolBytes(bts)
 	if err != nil {
@@ -25131,7 +25131,7 @@ func (z *Tail) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	z.Head, bts, err = msgp.ReadUint64Bytes(bts)
 	if err != nil {
@@ -25404,7 +25404,7 @@ func (z *TermsResult) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Code")
 				return
 			}
-			z.Code = cloudlicenses.Code(zb0002)
+			z.Code = core.Code(zb0002)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -25432,7 +25432,7 @@ func (z *TermsResult) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Status")
 				return
 			}
-			z.Status = cloudlicenses.TenantStatus(zb0003)
+			z.Status = core.TenantStatus(zb0003)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -25525,7 +25525,7 @@ func (z *TestEndpoint) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ID")
 			return
 		}
-		z.ID = cloudlicenses.EndpointID(zb0002)
+		z.ID = core.EndpointID(zb0002)
 	}
 	o = bts
 	return
@@ -25571,7 +25571,7 @@ func (z *TestedEndpoint) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	z.Detail, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -25674,7 +25674,7 @@ func (z *Ticket) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "LicenseID")
 				return
 			}
-			z.LicenseID = cloudlicenses.LicenseID(zb0002)
+			z.LicenseID = core.LicenseID(zb0002)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -25686,7 +25686,7 @@ func (z *Ticket) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "ProductID")
 				return
 			}
-			z.ProductID = cloudlicenses.ProductID(zb0003)
+			z.ProductID = core.ProductID(zb0003)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -25698,7 +25698,7 @@ func (z *Ticket) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "KeyID")
 				return
 			}
-			z.KeyID = cloudlicenses.KeyID(zb0004)
+			z.KeyID = core.KeyID(zb0004)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -25837,7 +25837,7 @@ func (z *TicketPage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	{
 		var zb0003 string
@@ -25846,7 +25846,7 @@ func (z *TicketPage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Layer")
 			return
 		}
-		z.Layer = cloudlicenses.Layer(zb0003)
+		z.Layer = core.Layer(zb0003)
 	}
 	z.Detail, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -25926,7 +25926,7 @@ func (z *TokenFacts) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Code")
 				return
 			}
-			z.Code = cloudlicenses.Code(zb0002)
+			z.Code = core.Code(zb0002)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -26175,7 +26175,7 @@ func (z *UpdateEndpoint) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ID")
 			return
 		}
-		z.ID = cloudlicenses.EndpointID(zb0002)
+		z.ID = core.EndpointID(zb0002)
 	}
 	z.URL, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -26200,7 +26200,7 @@ func (z *UpdateEndpoint) UnmarshalMsg(bts []byte) (o []byte, err error) {
 	if cap(z.Kinds) >= int(zb0003) {
 		z.Kinds = (z.Kinds)[:zb0003]
 	} else {
-		z.Kinds = make([]cloudlicenses.EventKind, zb0003)
+		z.Kinds = make([]core.EventKind, zb0003)
 	}
 	for za0001 := range z.Kinds {
 		{
@@ -26210,7 +26210,7 @@ func (z *UpdateEndpoint) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Kinds", za0001)
 				return
 			}
-			z.Kinds[za0001] = cloudlicenses.EventKind(zb0004)
+			z.Kinds[za0001] = core.EventKind(zb0004)
 		}
 	}
 	z.Enable, bts, err = msgp.ReadBoolBytes(bts)
@@ -26280,7 +26280,7 @@ func (z *UpdateUser) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ID")
 			return
 		}
-		z.ID = cloudlicenses.UserID(zb0002)
+		z.ID = core.UserID(zb0002)
 	}
 	z.Name, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -26294,7 +26294,7 @@ func (z *UpdateUser) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Role")
 			return
 		}
-		z.Role = cloudlicenses.Role(zb0003)
+		z.Role = core.Role(zb0003)
 	}
 	{
 		var zb0004 string
@@ -26303,7 +26303,7 @@ func (z *UpdateUser) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Status")
 			return
 		}
-		z.Status = cloudlicenses.UserStatus(zb0004)
+		z.Status = core.UserStatus(zb0004)
 	}
 	z.DropFactor, bts, err = msgp.ReadBoolBytes(bts)
 	if err != nil {
@@ -26366,7 +26366,7 @@ func (z *Usage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "LicenseID")
 			return
 		}
-		z.LicenseID = cloudlicenses.LicenseID(zb0002)
+		z.LicenseID = core.LicenseID(zb0002)
 	}
 	z.Month, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -26421,7 +26421,7 @@ func (z *Usage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Refusals", za0001, "Code")
 				return
 			}
-			z.Refusals[za0001].Code = cloudlicenses.Code(zb0005)
+			z.Refusals[za0001].Code = core.Code(zb0005)
 		}
 		z.Refusals[za0001].Count, bts, err = msgp.ReadInt64Bytes(bts)
 		if err != nil {
@@ -26490,7 +26490,7 @@ func (z *UsagePage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	var zb0003 uint32
 	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -26577,7 +26577,7 @@ func (z *UsePage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	{
 		var zb0003 string
@@ -26586,7 +26586,7 @@ func (z *UsePage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Layer")
 			return
 		}
-		z.Layer = cloudlicenses.Layer(zb0003)
+		z.Layer = core.Layer(zb0003)
 	}
 	z.Detail, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -26675,7 +26675,7 @@ func (z *User) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "ID")
 				return
 			}
-			z.ID = cloudlicenses.UserID(zb0002)
+			z.ID = core.UserID(zb0002)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -26703,7 +26703,7 @@ func (z *User) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Role")
 				return
 			}
-			z.Role = cloudlicenses.Role(zb0003)
+			z.Role = core.Role(zb0003)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -26715,7 +26715,7 @@ func (z *User) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Status")
 				return
 			}
-			z.Status = cloudlicenses.UserStatus(zb0004)
+			z.Status = core.UserStatus(zb0004)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -26767,7 +26767,7 @@ func (z *User) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Language")
 				return
 			}
-			z.Language = cloudlicenses.Language(zb0005)
+			z.Language = core.Language(zb0005)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -26835,7 +26835,7 @@ func (z *UserPage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	var zb0003 uint32
 	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -26920,7 +26920,7 @@ func (z *UserResult) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	z.Detail, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -27006,7 +27006,7 @@ func (z *VendorEvent) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Kind")
 			return
 		}
-		z.Kind = cloudlicenses.EventKind(zb0002)
+		z.Kind = core.EventKind(zb0002)
 	}
 	{
 		var zb0003 string
@@ -27015,7 +27015,7 @@ func (z *VendorEvent) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "TenantID")
 			return
 		}
-		z.TenantID = cloudlicenses.TenantID(zb0003)
+		z.TenantID = core.TenantID(zb0003)
 	}
 	z.CRMAccount, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -27029,7 +27029,7 @@ func (z *VendorEvent) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "LicenseID")
 			return
 		}
-		z.LicenseID = cloudlicenses.LicenseID(zb0004)
+		z.LicenseID = core.LicenseID(zb0004)
 	}
 	{
 		var zb0005 string
@@ -27038,7 +27038,7 @@ func (z *VendorEvent) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ProductID")
 			return
 		}
-		z.ProductID = cloudlicenses.ProductID(zb0005)
+		z.ProductID = core.ProductID(zb0005)
 	}
 	o = bts
 	return
@@ -27388,7 +27388,7 @@ func (z *WatchResult) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Code")
 			return
 		}
-		z.Code = cloudlicenses.Code(zb0002)
+		z.Code = core.Code(zb0002)
 	}
 	z.Detail, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -27449,7 +27449,7 @@ func (z *WatchSeats) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "LicenseID")
 			return
 		}
-		z.LicenseID = cloudlicenses.LicenseID(zb0002)
+		z.LicenseID = core.LicenseID(zb0002)
 	}
 	z.Off, bts, err = msgp.ReadBoolBytes(bts)
 	if err != nil {
@@ -27495,7 +27495,7 @@ func (z *Watcher) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "UserID")
 			return
 		}
-		z.UserID = cloudlicenses.UserID(zb0002)
+		z.UserID = core.UserID(zb0002)
 	}
 	z.UntilMillis, bts, err = msgp.ReadInt64Bytes(bts)
 	if err != nil {
@@ -27572,7 +27572,7 @@ func (z *Watchers) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Users", za0001, "UserID")
 				return
 			}
-			z.Users[za0001].UserID = cloudlicenses.UserID(zb0004)
+			z.Users[za0001].UserID = core.UserID(zb0004)
 		}
 		z.Users[za0001].UntilMillis, bts, err = msgp.ReadInt64Bytes(bts)
 		if err != nil {
@@ -27632,7 +27632,7 @@ func (z *WithdrawRequest) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "LicenseID")
 			return
 		}
-		z.LicenseID = cloudlicenses.LicenseID(zb0002)
+		z.LicenseID = core.LicenseID(zb0002)
 	}
 	z.ID, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {

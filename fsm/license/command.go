@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // Command is a command of the tenant machine. Its type parameters are its payload and its
@@ -69,8 +69,8 @@ type Checkout struct {
 	// BodyHash is a hash of the decoded body. It detects an Idempotency-Key reused with a
 	// different body, which is refused.
 	BodyHash     uint64
-	VendorID     cloudlicenses.VendorID // empty: any
-	ProductID    cloudlicenses.ProductID
+	VendorID     core.VendorID // empty: any
+	ProductID    core.ProductID
 	User         string
 	Count        int64  // seats, ≥ 1
 	AppVersion   string // empty: any
@@ -90,7 +90,7 @@ type Checkout struct {
 //msgp:vartuple Heartbeat
 type Heartbeat struct {
 	Caller  Caller
-	LeaseID cloudlicenses.LeaseID
+	LeaseID core.LeaseID
 	Idle    bool `since:"2"` // nobody uses its program
 	// BorrowMillis extends a borrowed lease to the entry's time plus so much; its TTL doesn't.
 	BorrowMillis int64 `since:"2"`
@@ -101,7 +101,7 @@ type Heartbeat struct {
 //msgp:vartuple Return
 type Return struct {
 	Caller  Caller
-	LeaseID cloudlicenses.LeaseID
+	LeaseID core.LeaseID
 	Crashed bool `since:"2"` // its program ended without returning it
 }
 
@@ -110,7 +110,7 @@ type Return struct {
 //msgp:tuple Release
 type Release struct {
 	Actor   string
-	LeaseID cloudlicenses.LeaseID
+	LeaseID core.LeaseID
 }
 
 // Lead opens a leader's term. No live lease expires until at least a third of its TTL, one
@@ -136,7 +136,7 @@ type PutTenant struct {
 	URL   string // issuer of its lease tokens, fixed at creation
 	// CheckoutsPerMinute is the initial limit across all of the tenant's keys; 0: no limit.
 	CheckoutsPerMinute int64
-	Plan               cloudlicenses.Plan // initial plan; empty: no limits
+	Plan               core.Plan // initial plan; empty: no limits
 	// DataKey is the tenant's wrapped data key for encryption at rest (fsm.Sealer); empty: its
 	// records are stored unencrypted.
 	DataKey []byte
@@ -146,12 +146,12 @@ type PutTenant struct {
 //
 //msgp:vartuple License
 type License struct {
-	ID          cloudlicenses.LicenseID
-	VendorID    cloudlicenses.VendorID
-	ProductID   cloudlicenses.ProductID
+	ID          core.LicenseID
+	VendorID    core.VendorID
+	ProductID   core.ProductID
 	ProductName string
 	Terms       `msg:",flatten"`
-	Status      cloudlicenses.LicenseStatus
+	Status      core.LicenseStatus
 	// Revision is the directory's change counter; 0: made with its tenant, and never changed.
 	Revision uint64
 	Notified bool       // a mail to its contact is, or was, in the outbox
@@ -181,16 +181,16 @@ type Rules struct {
 	// DefaultVendors say whose license a checkout gets where several vendors have the product.
 	DefaultVendors []DefaultVendor `since:"2"`
 	// Fingerprints is what happens to unknown application fingerprints; empty: learn.
-	Fingerprints cloudlicenses.FingerprintMode `since:"2"`
-	Alerts       AlertRules                    `since:"2"`
+	Fingerprints core.FingerprintMode `since:"2"`
+	Alerts       AlertRules           `since:"2"`
 }
 
 // DefaultVendor is the vendor of a product for checkouts that name none.
 //
 //msgp:tuple DefaultVendor
 type DefaultVendor struct {
-	ProductID cloudlicenses.ProductID
-	VendorID  cloudlicenses.VendorID
+	ProductID core.ProductID
+	VendorID  core.VendorID
 }
 
 // AcceptsDomain reports whether vendors that own a domain are accepted at once.
@@ -201,7 +201,7 @@ func (r *Rules) AcceptsDomain(domain string) bool {
 }
 
 // VendorOf returns the default vendor of a product, if there is one.
-func (r *Rules) VendorOf(product cloudlicenses.ProductID) cloudlicenses.VendorID {
+func (r *Rules) VendorOf(product core.ProductID) core.VendorID {
 	at := slices.IndexFunc(r.DefaultVendors, func(d DefaultVendor) bool { return d.ProductID == product })
 	if at < 0 {
 		return ""
@@ -214,14 +214,14 @@ func (r *Rules) VendorOf(product cloudlicenses.ProductID) cloudlicenses.VendorID
 //
 //msgp:tuple Cap
 type Cap struct {
-	LicenseID cloudlicenses.LicenseID
-	KeyID     cloudlicenses.KeyID
+	LicenseID core.LicenseID
+	KeyID     core.KeyID
 	MaxUses   int64 // -1: no cap
 	MaxMinor  int64 // in Currency; -1: no cap
 	// Currency is the currency of MaxMinor. Charges in any other currency neither count
 	// against the cap nor are limited by it. Empty: the cap applies to every currency, each on
 	// its own.
-	Currency cloudlicenses.Currency
+	Currency core.Currency
 }
 
 // SetRules replaces the tenant's rules, except for the parts in Keep. Changes of different parts at the
@@ -278,11 +278,11 @@ func (s *SetRules) Over(old *Rules) Rules {
 //
 //msgp:tuple Ack
 type Ack struct {
-	Code   cloudlicenses.Code
-	Layer  cloudlicenses.Layer // the layer of the access chain that refused
-	Detail string              // a cloudlicenses.Reason, as in all results; empty: the code says it all
+	Code   core.Code
+	Layer  core.Layer // the layer of the access chain that refused
+	Detail string     // a core.Reason, as in all results; empty: the code says it all
 	// LicenseID is the conflicting license, with already_exists.
-	LicenseID cloudlicenses.LicenseID
+	LicenseID core.LicenseID
 	// Use is the current usage, without the refused licenses, with plan_limit_exceeded.
 	Use PlanUse
 	// Notified reports, for Provision, that the license's contact was mailed.
@@ -290,15 +290,15 @@ type Ack struct {
 }
 
 // Refusal implements fsm.Result.
-func (r *Ack) Refusal() (cloudlicenses.Code, string) { return r.Code, r.Detail }
+func (r *Ack) Refusal() (core.Code, string) { return r.Code, r.Detail }
 
 // LeaseResult is the result of Checkout, Heartbeat, Return and Release. Which fields are set
 // depends on the command and the Code.
 //
 //msgp:vartuple LeaseResult
 type LeaseResult struct {
-	Code     cloudlicenses.Code
-	Layer    cloudlicenses.Layer
+	Code     core.Code
+	Layer    core.Layer
 	Detail   string
 	Replayed bool // a repeated checkout, answered with its original reply
 	Lease    Lease
@@ -308,7 +308,7 @@ type LeaseResult struct {
 }
 
 // Refusal implements fsm.Result.
-func (r *LeaseResult) Refusal() (cloudlicenses.Code, string) { return r.Code, r.Detail }
+func (r *LeaseResult) Refusal() (core.Code, string) { return r.Code, r.Detail }
 
 // RatePolicy names a rate limit.
 type RatePolicy uint8
@@ -335,11 +335,11 @@ type Rate struct {
 //
 //msgp:vartuple Lease
 type Lease struct {
-	ID            cloudlicenses.LeaseID
-	LicenseID     cloudlicenses.LicenseID
-	VendorID      cloudlicenses.VendorID
-	ProductID     cloudlicenses.ProductID
-	KeyID         cloudlicenses.KeyID
+	ID            core.LeaseID
+	LicenseID     core.LicenseID
+	VendorID      core.VendorID
+	ProductID     core.ProductID
+	KeyID         core.KeyID
 	User          string
 	Hostname      string
 	Fingerprint   string
@@ -349,7 +349,7 @@ type Lease struct {
 	IssuedMillis  int64
 	ExpiresMillis int64 // in a checkout's result the initial expiry, even if replayed
 	EndedMillis   int64
-	End           cloudlicenses.EndReason
+	End           core.EndReason
 	Extra         *LeaseExtra `since:"2"` // nil: a plain lease
 }
 
@@ -367,11 +367,11 @@ type LeaseExtra struct {
 func (l *Lease) Borrowed() bool { return l.Extra != nil && l.Extra.Borrowed }
 
 // Type is LeaseOverage if at least one seat is overage.
-func (l *Lease) Type() cloudlicenses.LeaseType {
+func (l *Lease) Type() core.LeaseType {
 	if l.OverageCount > 0 {
-		return cloudlicenses.LeaseOverage
+		return core.LeaseOverage
 	}
-	return cloudlicenses.LeaseCommit
+	return core.LeaseCommit
 }
 
 // OpSkipIDs leaves a gap in the ids of leases, overage records and deliveries. After a disaster, the

@@ -6,14 +6,14 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // TestKeptRules: each part of the rules is kept by its own bit, and alone.
 func TestKeptRules(t *testing.T) {
 	old := Rules{
 		DenyOverage: true, Caps: []Cap{{KeyID: "k"}}, AcceptDomains: []string{"example.com"}, DefaultVendors: []DefaultVendor{{"p", "v"}},
-		Fingerprints: cl.FingerprintsEnforce, Alerts: AlertRules{NoMail: true},
+		Fingerprints: core.FingerprintsEnforce, Alerts: AlertRules{NoMail: true},
 	}
 	for part, want := range map[RuleParts]Rules{
 		0: {}, 1: {DenyOverage: true}, 2: {Caps: old.Caps}, 4: {AcceptDomains: old.AcceptDomains}, 8: {DefaultVendors: old.DefaultVendors},
@@ -61,15 +61,15 @@ func TestAvailableSeats(t *testing.T) {
 
 // TestRefusalsGiveTheirReason: callers read both from any result.
 func TestRefusalsGiveTheirReason(t *testing.T) {
-	for _, result := range []interface{ Refusal() (cl.Code, string) }{
+	for _, result := range []interface{ Refusal() (core.Code, string) }{
 		&Ack{}, &AdjustResult{}, &AlertResult{}, &AuditProof{}, &BudgetResult{}, &ClientCAs{}, &ContactResult{}, &EndedTenant{}, &EndpointResult{},
 		&FingerprintResult{}, &InvoiceResult{}, &InvoiceTerms{}, &KeyFacts{}, &KeyResult{}, &LeasePage{}, &LeaseResult{}, &LicensePage{}, &NamedUsers{},
 		&ProductResult{}, &SSOResult{}, &SeatRequestResult{}, &TermsResult{}, &TestedEndpoint{}, &TicketPage{}, &UsePage{}, &UserResult{}, &WatchResult{},
 	} {
 		fields := reflect.ValueOf(result).Elem()
-		fields.FieldByName("Code").SetString(string(cl.NotFound))
+		fields.FieldByName("Code").SetString(string(core.NotFound))
 		fields.FieldByName("Detail").SetString("why")
 		code, reason := result.Refusal()
-		require.Equal(t, []any{cl.NotFound, "why"}, []any{code, reason}, "%T", result)
+		require.Equal(t, []any{core.NotFound, "why"}, []any{code, reason}, "%T", result)
 	}
 }

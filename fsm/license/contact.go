@@ -1,7 +1,7 @@
 package license
 
 import (
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // The messages about a vendor's contacts, which its account keeps.
@@ -19,7 +19,7 @@ const MailSignUpInvitation = MailPrefix + "sign_up_invitation"
 //
 //msgp:tuple Contact
 type Contact struct {
-	TenantID      cloudlicenses.TenantID
+	TenantID      core.TenantID
 	Name          string
 	Email         string
 	Phone         string
@@ -32,7 +32,7 @@ type Contact struct {
 //msgp:tuple PutContact
 type PutContact struct {
 	By        By
-	TenantID  cloudlicenses.TenantID
+	TenantID  core.TenantID
 	Name      string
 	Email     string
 	Phone     string
@@ -45,7 +45,7 @@ type PutContact struct {
 //msgp:tuple InviteContact
 type InviteContact struct {
 	By         By
-	TenantID   cloudlicenses.TenantID
+	TenantID   core.TenantID
 	VendorName string
 	Company    string // the customer's, as the vendor calls it
 	BaseURL    string // of the platform's own host
@@ -57,13 +57,13 @@ type InviteContact struct {
 //
 //msgp:tuple ContactResult
 type ContactResult struct {
-	Code    cloudlicenses.Code
+	Code    core.Code
 	Detail  string
 	Contact Contact
 }
 
 // Refusal implements fsm.Result.
-func (r *ContactResult) Refusal() (cloudlicenses.Code, string) { return r.Code, r.Detail }
+func (r *ContactResult) Refusal() (core.Code, string) { return r.Code, r.Detail }
 
 // ListContacts lists a vendor's contacts in order of tenant, after Cursor.
 //
@@ -77,7 +77,7 @@ type ListContacts struct {
 //
 //msgp:tuple ContactPage
 type ContactPage struct {
-	Code  cloudlicenses.Code
+	Code  core.Code
 	Items []Contact
 	Next  string // empty on the last page
 }

@@ -1,6 +1,6 @@
 package license
 
-import "github.com/cloudlicenses/cloudlicenses"
+import "github.com/cloudlicenses/cloudlicenses/internal/core"
 
 // OpReplaceDataKey replaces an account's data key. What lies under the old one is encrypted anew by
 // each replica on its own.
@@ -24,9 +24,9 @@ var (
 //
 //msgp:tuple DataKey
 type DataKey struct {
-	Number  uint32                 // the account's in the group; 0: the group
-	Account cloudlicenses.TenantID // empty: the group
-	Wrapped []byte                 // empty: the group's first key, which is derived and not stored
+	Number  uint32        // the account's in the group; 0: the group
+	Account core.TenantID // empty: the group
+	Wrapped []byte        // empty: the group's first key, which is derived and not stored
 }
 
 // NewDataKey replaces a data key, unless it is no longer Old.
@@ -57,7 +57,7 @@ type ListDataKeys struct {
 //
 //msgp:tuple DataKeys
 type DataKeys struct {
-	Code cloudlicenses.Code
+	Code core.Code
 	Keys []DataKey
 	Next uint32 // where the next page begins; 0: this was the last
 	// Replacing means that the replica may still have records under keys that were replaced.

@@ -1,7 +1,7 @@
 package license
 
 import (
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // OpTellVendor passes the directory's events on to a vendor's account. Append only.
@@ -22,9 +22,9 @@ type TellVendor struct {
 type VendorEvent struct {
 	Sequence   uint64 // assigned by the directory
 	AtMillis   int64
-	Kind       cloudlicenses.EventKind
-	TenantID   cloudlicenses.TenantID
-	CRMAccount string                  // empty: not about a single customer
-	LicenseID  cloudlicenses.LicenseID // empty: not about a license
-	ProductID  cloudlicenses.ProductID
+	Kind       core.EventKind
+	TenantID   core.TenantID
+	CRMAccount string         // empty: not about a single customer
+	LicenseID  core.LicenseID // empty: not about a license
+	ProductID  core.ProductID
 }

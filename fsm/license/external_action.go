@@ -1,7 +1,7 @@
 package license
 
 import (
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // The commands that record in an account what happens elsewhere. Append only.
@@ -23,13 +23,13 @@ type ExternalAction struct {
 	ID        [16]byte
 	By        By
 	Action    string // license.generate, license.amend, vendor.block, …
-	LicenseID cloudlicenses.LicenseID
-	ProductID cloudlicenses.ProductID
+	LicenseID core.LicenseID
+	ProductID core.ProductID
 	Subject   string // what else it affected: a CRM account, a vendor
 	// Operator names who acted, if By is the platform; empty: the platform itself.
 	Operator string `since:"2"`
 	// Outcome is OK, or why the action failed, perhaps after a part of it.
-	Outcome cloudlicenses.Code `since:"2"`
+	Outcome core.Code `since:"2"`
 }
 
 // DropIntent discards a logged intent.
@@ -46,8 +46,8 @@ type DropIntent struct {
 //
 //msgp:vartuple MinClientVersion
 type MinClientVersion struct {
-	VendorID      cloudlicenses.VendorID
-	ProductID     cloudlicenses.ProductID
+	VendorID      core.VendorID
+	ProductID     core.ProductID
 	MinLibVersion string           // semver; empty: any
 	AtMillis      int64            // when the catalog changed
 	Releases      []ProductRelease `since:"2"`
@@ -58,19 +58,19 @@ type MinClientVersion struct {
 //msgp:tuple Adjust
 type Adjust struct {
 	ID        [16]byte
-	VendorID  cloudlicenses.VendorID  // must be the license's vendor
-	LicenseID cloudlicenses.LicenseID // must be the record's license
-	Month     uint32                  // month of the charge: year × 12 + month, January = 0
-	Sequence  uint64                  // of the record
-	Uses      int64                   // to reverse
-	Reason    string                  // for the tenant's audit log
+	VendorID  core.VendorID  // must be the license's vendor
+	LicenseID core.LicenseID // must be the record's license
+	Month     uint32         // month of the charge: year × 12 + month, January = 0
+	Sequence  uint64         // of the record
+	Uses      int64          // to reverse
+	Reason    string         // for the tenant's audit log
 }
 
 // AdjustResult holds the adjusting record, or the reason for a refusal.
 //
 //msgp:tuple AdjustResult
 type AdjustResult struct {
-	Code     cloudlicenses.Code
+	Code     core.Code
 	Detail   string
 	Record   Overage
 	Left     int64 // uses that can still be reversed
@@ -78,4 +78,4 @@ type AdjustResult struct {
 }
 
 // Refusal implements fsm.Result.
-func (r *AdjustResult) Refusal() (cloudlicenses.Code, string) { return r.Code, r.Detail }
+func (r *AdjustResult) Refusal() (core.Code, string) { return r.Code, r.Detail }

@@ -3,7 +3,7 @@ package license
 import (
 	"slices"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // The messages about application fingerprints. They are learned by Review.
@@ -18,8 +18,8 @@ var (
 type SeenFingerprint struct {
 	Fingerprint string // as sent; empty: the checkout had none
 	Binary      string
-	KeyID       cloudlicenses.KeyID
-	ProductID   cloudlicenses.ProductID
+	KeyID       core.KeyID
+	ProductID   core.ProductID
 	Hostname    string
 	AtMillis    int64
 	Refused     bool // by the tenant's fingerprint mode
@@ -30,12 +30,12 @@ type SeenFingerprint struct {
 //
 //msgp:tuple Fingerprint
 type Fingerprint struct {
-	ID            cloudlicenses.FingerprintID
+	ID            core.FingerprintID
 	Text          string // as sent; empty: none was
 	Binary        string // hash of the program's file, as last sent
 	Hostname      string // of its latest use that was recorded
 	Name          string // given by a user
-	Status        cloudlicenses.FingerprintStatus
+	Status        core.FingerprintStatus
 	DecidedBy     string // who set the status; empty: it was learned
 	DecidedMillis int64
 	FirstMillis   int64
@@ -47,8 +47,8 @@ type Fingerprint struct {
 //
 //msgp:tuple FingerprintUse
 type FingerprintUse struct {
-	KeyID       cloudlicenses.KeyID
-	ProductID   cloudlicenses.ProductID
+	KeyID       core.KeyID
+	ProductID   core.ProductID
 	FirstMillis int64
 	SeenMillis  int64 // to the day
 }
@@ -58,8 +58,8 @@ type FingerprintUse struct {
 //msgp:tuple DecideFingerprint
 type DecideFingerprint struct {
 	By      By
-	ID      cloudlicenses.FingerprintID
-	Status  cloudlicenses.FingerprintStatus // allowed or blocked
+	ID      core.FingerprintID
+	Status  core.FingerprintStatus // allowed or blocked
 	SetName bool
 	Name    string
 }
@@ -68,13 +68,13 @@ type DecideFingerprint struct {
 //
 //msgp:tuple FingerprintResult
 type FingerprintResult struct {
-	Code        cloudlicenses.Code
+	Code        core.Code
 	Detail      string
 	Fingerprint FingerprintState
 }
 
 // Refusal implements fsm.Result.
-func (r *FingerprintResult) Refusal() (cloudlicenses.Code, string) { return r.Code, r.Detail }
+func (r *FingerprintResult) Refusal() (core.Code, string) { return r.Code, r.Detail }
 
 // FingerprintState is a fingerprint with the release that its program belongs to.
 //
@@ -90,9 +90,9 @@ type FingerprintState struct {
 //
 //msgp:tuple ListFingerprints
 type ListFingerprints struct {
-	Status    cloudlicenses.FingerprintStatus // empty: all
-	KeyID     cloudlicenses.KeyID             // empty: all
-	ProductID cloudlicenses.ProductID         // empty: all
+	Status    core.FingerprintStatus // empty: all
+	KeyID     core.KeyID             // empty: all
+	ProductID core.ProductID         // empty: all
 	Cursor    string
 	Limit     int64
 }
@@ -108,7 +108,7 @@ func (l *ListFingerprints) Wants(f *Fingerprint) bool {
 //
 //msgp:tuple FingerprintPage
 type FingerprintPage struct {
-	Code  cloudlicenses.Code
+	Code  core.Code
 	Items []FingerprintState
 	Next  string
 }

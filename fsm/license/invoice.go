@@ -3,7 +3,7 @@ package license
 import (
 	"encoding/json"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // The commands about invoices, which are kept in vendors' accounts; numbers 81–89 are reserved
@@ -24,7 +24,7 @@ var (
 //
 //msgp:vartuple InvoiceLine
 type InvoiceLine struct {
-	LicenseID   cloudlicenses.LicenseID
+	LicenseID   core.LicenseID
 	Description string
 	Amount      int64
 	Quantity    int64
@@ -44,10 +44,10 @@ type Invoice struct {
 	Revision      int64
 	Voids         string // for a credit note: the invoice that it cancels
 	CRMAccount    string
-	TenantID      cloudlicenses.TenantID // if there is no CRM account
+	TenantID      core.TenantID // if there is no CRM account
 	CustomerName  string
 	Month         uint32
-	Currency      cloudlicenses.Currency
+	Currency      core.Currency
 	Lines         []InvoiceLine
 	Total         int64
 	CreatedMillis int64 // set by the machine
@@ -62,7 +62,7 @@ type Invoice struct {
 //
 //msgp:tuple InvoiceDelivery
 type InvoiceDelivery struct {
-	State       cloudlicenses.DeliveryState
+	State       core.DeliveryState
 	Attempts    int64
 	Status      int64 // HTTP status of the last reply
 	Error       string
@@ -97,14 +97,14 @@ type Tick struct{ Reserved bool }
 //
 //msgp:tuple InvoiceResult
 type InvoiceResult struct {
-	Code    cloudlicenses.Code
+	Code    core.Code
 	Detail  string
 	Invoice Invoice
 	Fresh   bool // it was created by this command
 }
 
 // Refusal implements fsm.Result.
-func (r *InvoiceResult) Refusal() (cloudlicenses.Code, string) { return r.Code, r.Detail }
+func (r *InvoiceResult) Refusal() (core.Code, string) { return r.Code, r.Detail }
 
 // ListInvoices lists an account's invoices, newest month first, then by id, after Cursor (an
 // id).
@@ -121,7 +121,7 @@ type ListInvoices struct {
 //
 //msgp:tuple InvoicePage
 type InvoicePage struct {
-	Code  cloudlicenses.Code
+	Code  core.Code
 	Items []Invoice
 	Next  string
 }
@@ -135,18 +135,18 @@ type GetInvoiced struct{ Reserved bool }
 //
 //msgp:tuple InvoicedResult
 type InvoicedResult struct {
-	Code  cloudlicenses.Code
+	Code  core.Code
 	Month uint32
 }
 
 // Unsent reports whether an invoice has neither been sent nor is about to be.
 func (v *Invoice) Unsent() bool {
-	return v.Sent.State == "" || v.Sent.State == cloudlicenses.DeliveryFailed
+	return v.Sent.State == "" || v.Sent.State == core.DeliveryFailed
 }
 
 // InvoiceEndpoint is the endpoint that a vendor's invoices are sent to. It works like a
 // webhook endpoint, but uses the URL and bearer token from the vendor's settings.
-const InvoiceEndpoint cloudlicenses.EndpointID = "invoices"
+const InvoiceEndpoint core.EndpointID = "invoices"
 
 // InvoiceMessage is the payload of an invoice's delivery: Body is sent unchanged, identified
 // by ID.
@@ -168,7 +168,7 @@ var (
 //
 //msgp:vartuple Share
 type Share struct {
-	LicenseID cloudlicenses.LicenseID
+	LicenseID core.LicenseID
 	Overage   bool
 	First     uint32 // year × 12 + month, January = 0
 	Last      uint32 // inclusive
@@ -219,7 +219,7 @@ type Span struct {
 //
 //msgp:tuple Billed
 type Billed struct {
-	LicenseID cloudlicenses.LicenseID
+	LicenseID core.LicenseID
 	Spans     []Span
 }
 
@@ -236,7 +236,7 @@ type ListBilled struct {
 //
 //msgp:tuple BilledPage
 type BilledPage struct {
-	Code  cloudlicenses.Code
+	Code  core.Code
 	Items []Billed
 	Next  string // empty on the last page
 }

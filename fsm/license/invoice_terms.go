@@ -3,7 +3,7 @@ package license
 import (
 	"fmt"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // The messages about what invoices say besides their amounts; numbers 180–194 are reserved for them.
@@ -81,7 +81,7 @@ func (s NumberSeries) Next() string { return fmt.Sprintf("%s%04d", s.Prefix, s.F
 // Numbering returns the series in use.
 func (s *InvoiceSettings) Numbering() NumberSeries {
 	if len(s.Series) == 0 {
-		return NumberSeries{Prefix: cloudlicenses.DefaultNumberPrefix, First: 1}
+		return NumberSeries{Prefix: core.DefaultNumberPrefix, First: 1}
 	}
 	return s.Series[0]
 }
@@ -114,7 +114,7 @@ type Buyer struct {
 //
 //msgp:tuple LicenseOrder
 type LicenseOrder struct {
-	LicenseID     cloudlicenses.LicenseID
+	LicenseID     core.LicenseID
 	PurchaseOrder string
 }
 
@@ -160,7 +160,7 @@ type GetInvoiceTerms struct {
 //
 //msgp:tuple InvoiceTerms
 type InvoiceTerms struct {
-	Code        cloudlicenses.Code
+	Code        core.Code
 	Detail      string
 	Settings    InvoiceSettings
 	Buyer       Buyer
@@ -168,7 +168,7 @@ type InvoiceTerms struct {
 }
 
 // Refusal implements fsm.Result.
-func (r *InvoiceTerms) Refusal() (cloudlicenses.Code, string) { return r.Code, r.Detail }
+func (r *InvoiceTerms) Refusal() (core.Code, string) { return r.Code, r.Detail }
 
 // InvoiceDetails are what held when an invoice was issued. They never change. The machine numbers every
 // invoice that names its seller.
@@ -197,12 +197,12 @@ type InvoiceDetails struct {
 //msgp:tuple LineFacts
 type LineFacts struct {
 	Kind          string // a billing.LineKind, or LineCorrection
-	ProductID     cloudlicenses.ProductID
+	ProductID     core.ProductID
 	Name          string // of the product or plan
 	Seats         int64
 	FirstDay      uint32 // Unix days
 	LastDay       uint32
-	Unit          cloudlicenses.OverageUnit
+	Unit          core.OverageUnit
 	Revenue       int64 // of a share: the amount is Rate of it
 	Rate          int64
 	PurchaseOrder string

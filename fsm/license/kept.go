@@ -1,7 +1,7 @@
 package license
 
 import (
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // The messages about data that vendors' accounts keep of removed tenants.
@@ -17,7 +17,7 @@ var (
 //msgp:tuple DaySum
 type DaySum struct {
 	Day        uint32 // Unix days
-	Currency   cloudlicenses.Currency
+	Currency   core.Currency
 	PriceMinor int64
 	Uses       int64
 	Minor      int64 // saturates at the largest amount instead of overflowing
@@ -28,7 +28,7 @@ type DaySum struct {
 //
 //msgp:tuple OverageDay
 type OverageDay struct {
-	LicenseID cloudlicenses.LicenseID
+	LicenseID core.LicenseID
 	Sum       DaySum
 }
 
@@ -36,7 +36,7 @@ type OverageDay struct {
 //
 //msgp:tuple OverageDays
 type OverageDays struct {
-	Code        cloudlicenses.Code
+	Code        core.Code
 	Items       []OverageDay
 	Next        string
 	ClockMillis int64
@@ -50,8 +50,8 @@ type OverageDays struct {
 //
 //msgp:tuple Kept
 type Kept struct {
-	TenantID  cloudlicenses.TenantID
-	LicenseID cloudlicenses.LicenseID
+	TenantID  core.TenantID
+	LicenseID core.LicenseID
 	Month     uint32   // year × 12 + month, January = 0; 0: none
 	Days      []DaySum // ordered by day
 	Company   string   // the tenant's company
@@ -82,7 +82,7 @@ type ListKept struct {
 //
 //msgp:tuple KeptPage
 type KeptPage struct {
-	Code  cloudlicenses.Code
+	Code  core.Code
 	Items []Kept
 	Next  string // empty on the last page
 }

@@ -1,7 +1,7 @@
 package license
 
 import (
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // The commands about API keys, besides OpKey and OpRevokeKey; numbers 40–49 are reserved for
@@ -17,11 +17,11 @@ var (
 //
 //msgp:tuple Key
 type Key struct {
-	ID            cloudlicenses.KeyID
+	ID            core.KeyID
 	Hash          [32]byte // of the current secret
 	AppName       string
 	AppType       string
-	Scopes        cloudlicenses.Scope
+	Scopes        core.Scope
 	CreatedMillis int64
 	ExpiresMillis int64 // 0: never
 	RevokedMillis int64 // 0: not revoked
@@ -86,7 +86,7 @@ const (
 //msgp:tuple RestrictKey
 type RestrictKey struct {
 	By           By
-	ID           cloudlicenses.KeyID
+	ID           core.KeyID
 	Set          Restricted
 	Restrictions Restrictions
 }
@@ -97,7 +97,7 @@ type RestrictKey struct {
 //msgp:tuple RotateKey
 type RotateKey struct {
 	By            By
-	ID            cloudlicenses.KeyID
+	ID            core.KeyID
 	Hash          [32]byte
 	OverlapMillis int64
 }
@@ -107,7 +107,7 @@ type RotateKey struct {
 //msgp:tuple RevokeKey
 type RevokeKey struct {
 	By            By
-	ID            cloudlicenses.KeyID
+	ID            core.KeyID
 	ReleaseLeases bool
 }
 
@@ -132,13 +132,13 @@ type KeyState struct {
 //
 //msgp:tuple KeyResult
 type KeyResult struct {
-	Code   cloudlicenses.Code
+	Code   core.Code
 	Detail string
 	Key    KeyState
 }
 
 // Refusal implements fsm.Result.
-func (r *KeyResult) Refusal() (cloudlicenses.Code, string) { return r.Code, r.Detail }
+func (r *KeyResult) Refusal() (core.Code, string) { return r.Code, r.Detail }
 
 // Queries about keys, besides QueryKeys.
 var (
@@ -159,14 +159,14 @@ type FindKey struct {
 //
 //msgp:tuple KeyFacts
 type KeyFacts struct {
-	Code   cloudlicenses.Code
-	Layer  cloudlicenses.Layer
+	Code   core.Code
+	Layer  core.Layer
 	Key    KeyState
 	Detail string
 }
 
 // Refusal implements fsm.Result.
-func (k *KeyFacts) Refusal() (cloudlicenses.Code, string) { return k.Code, k.Detail }
+func (k *KeyFacts) Refusal() (core.Code, string) { return k.Code, k.Detail }
 
 // ListLimited lists the keys whose checkouts a rate limit refuses.
 //
@@ -180,7 +180,7 @@ type ListLimited struct {
 //
 //msgp:tuple LimitedKey
 type LimitedKey struct {
-	ID          cloudlicenses.KeyID
+	ID          core.KeyID
 	AppName     string
 	Policy      RatePolicy // of the latest refusal
 	Limit       int64
@@ -193,6 +193,6 @@ type LimitedKey struct {
 //
 //msgp:tuple LimitedPage
 type LimitedPage struct {
-	Code  cloudlicenses.Code
+	Code  core.Code
 	Items []LimitedKey
 }

@@ -1,7 +1,7 @@
 package license
 
 import (
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // The commands for a tenant's life cycle; numbers 90–99 are reserved for them. Append only.
@@ -23,17 +23,17 @@ var (
 //msgp:tuple SetTerms
 type SetTerms struct {
 	Revision uint64 // of the directory's record; grows with every change
-	Plan     cloudlicenses.Plan
-	Status   cloudlicenses.TenantStatus // active, suspended or deleting
-	Actor    string                     // a user id, or another name for who made the change
+	Plan     core.Plan
+	Status   core.TenantStatus // active, suspended or deleting
+	Actor    string            // a user id, or another name for who made the change
 }
 
-// PlanUse compares a tenant's usage with the limits of its plan (cloudlicenses.Unlimited: no
+// PlanUse compares a tenant's usage with the limits of its plan (core.Unlimited: no
 // limit).
 //
 //msgp:tuple PlanUse
 type PlanUse struct {
-	Plan       cloudlicenses.Plan
+	Plan       core.Plan
 	Vendors    int64
 	MaxVendors int64
 	Seats      int64
@@ -46,10 +46,10 @@ type PlanUse struct {
 //
 //msgp:vartuple TermsResult
 type TermsResult struct {
-	Code     cloudlicenses.Code
+	Code     core.Code
 	Detail   string
 	Revision uint64
-	Status   cloudlicenses.TenantStatus
+	Status   core.TenantStatus
 	Use      PlanUse
 	Country  string // of the company, as given at sign-up
 	TaxID    string
@@ -58,7 +58,7 @@ type TermsResult struct {
 }
 
 // Refusal implements fsm.Result.
-func (r *TermsResult) Refusal() (cloudlicenses.Code, string) { return r.Code, r.Detail }
+func (r *TermsResult) Refusal() (core.Code, string) { return r.Code, r.Detail }
 
 // GetTerms asks for a tenant's terms.
 //
@@ -77,7 +77,7 @@ type EndTenant struct {
 //
 //msgp:tuple EndedTenant
 type EndedTenant struct {
-	Code   cloudlicenses.Code
+	Code   core.Code
 	Detail string
 	Left   int64
 	// Charged is the sequence number of the tenant's latest overage record.
@@ -85,7 +85,7 @@ type EndedTenant struct {
 }
 
 // Refusal implements fsm.Result.
-func (r *EndedTenant) Refusal() (cloudlicenses.Code, string) { return r.Code, r.Detail }
+func (r *EndedTenant) Refusal() (core.Code, string) { return r.Code, r.Detail }
 
 // RemoveTenant deletes all of a tenant's data, including its data key. Only its name remains,
 // which this group never accepts again.

@@ -1,6 +1,6 @@
 package license
 
-import "github.com/cloudlicenses/cloudlicenses"
+import "github.com/cloudlicenses/cloudlicenses/internal/core"
 
 // A tenant moves to another group page by page, see docs/adr/0035-moving-a-tenant.md. Each attempt has an
 // epoch of its own: the one that the tenant has afterwards, whichever group it is in then. The commands
@@ -18,7 +18,7 @@ var (
 //
 //msgp:tuple Attempt
 type Attempt struct {
-	TenantID cloudlicenses.TenantID
+	TenantID core.TenantID
 	Epoch    uint32
 }
 
@@ -74,7 +74,7 @@ type GetPage struct {
 //
 //msgp:tuple PageResult
 type PageResult struct {
-	Code cloudlicenses.Code
+	Code core.Code
 	Page Page
 	// CaughtUp means that the pages so far have all that was applied when this round of changes began.
 	CaughtUp bool

@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // TestOrderOfRequests: open ones come first, then the latest, then by license.
@@ -30,7 +30,7 @@ func TestOrderOfRequests(t *testing.T) {
 func TestOrderOfUse(t *testing.T) {
 	all := ProductUse{TenantID: "z", CommitCheckouts: 1, OverageCheckouts: 2, NoSeat: 4, OtherRefusals: 8, Waiting: 16, CommitInUse: 32, OverageUses: 64}
 	require.EqualValues(t, 31, all.Asked())
-	use := func(tenant cl.TenantID, vendor cl.VendorID, product cl.ProductID) ProductUse {
+	use := func(tenant core.TenantID, vendor core.VendorID, product core.ProductID) ProductUse {
 		return ProductUse{TenantID: tenant, VendorID: vendor, ProductID: product}
 	}
 	page := UsePage{Omitted: 10, Items: []ProductUse{use("b", "a", "a"), use("a", "b", "a"), use("a", "a", "c"), use("a", "a", "b"), all}}

@@ -4,7 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // The commands and queries about passkeys; numbers 150–159 are reserved for them. Append only.
@@ -70,7 +70,7 @@ type RemovePasskey struct {
 //
 //msgp:tuple PasskeyProof
 type PasskeyProof struct {
-	UserID     cloudlicenses.UserID
+	UserID     core.UserID
 	Credential []byte
 	Count      uint32 // the signature counter
 	BackedUp   bool
@@ -108,7 +108,7 @@ type ListPasskeys struct {
 //
 //msgp:tuple PasskeyList
 type PasskeyList struct {
-	Code  cloudlicenses.Code
+	Code  core.Code
 	Items []Passkey
 }
 
@@ -123,7 +123,7 @@ type FindPasskey struct {
 //
 //msgp:tuple PasskeyFacts
 type PasskeyFacts struct {
-	Code    cloudlicenses.Code
+	Code    core.Code
 	User    User
 	Passkey Passkey
 }

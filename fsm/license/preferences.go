@@ -1,7 +1,7 @@
 package license
 
 import (
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // OpSetPreferences changes what users choose for themselves.
@@ -12,7 +12,7 @@ var OpSetPreferences = Command[SetPreferences, UserResult]{Op: 233, Since: 2}
 //msgp:tuple SetPreferences
 type SetPreferences struct {
 	By            By
-	Language      cloudlicenses.Language // empty: unchanged
+	Language      core.Language // empty: unchanged
 	SetWeeklyMail bool
 	WeeklyMail    bool // with SetWeeklyMail
 }

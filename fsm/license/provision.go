@@ -1,7 +1,7 @@
 package license
 
 import (
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // The commands that provision vendors' licenses to a tenant; numbers 60–69 are reserved for
@@ -50,7 +50,7 @@ type Notice struct {
 //
 //msgp:vartuple LinkVendor
 type LinkVendor struct {
-	VendorID cloudlicenses.VendorID
+	VendorID core.VendorID
 	Name     string
 	Domain   string `since:"2"` // that the vendor owns; empty: an operator made the vendor
 	Asks     bool   `since:"2"` // the tenant has not accepted the vendor yet
@@ -62,7 +62,7 @@ type LinkVendor struct {
 //msgp:tuple PutNotice
 type PutNotice struct {
 	Key           [16]byte
-	VendorID      cloudlicenses.VendorID
+	VendorID      core.VendorID
 	Notice        Notice
 	ExpiresMillis int64
 }
@@ -85,6 +85,6 @@ type FindNotice struct {
 //
 //msgp:tuple NoticeResult
 type NoticeResult struct {
-	Code   cloudlicenses.Code
+	Code   core.Code
 	Notice Notice
 }

@@ -5,8 +5,8 @@ import (
 	"math"
 	"math/bits"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // The queries of the tenant machine, numbered separately from its commands. A query changes
@@ -40,7 +40,7 @@ type Access struct {
 //msgp:tuple ListLicenses
 type ListLicenses struct {
 	Access Access
-	ID     cloudlicenses.LicenseID // if set, only this license (not_found if missing)
+	ID     core.LicenseID // if set, only this license (not_found if missing)
 	Cursor string
 	Limit  int64
 }
@@ -69,8 +69,8 @@ func (s *LicenseState) Available() int64 {
 //
 //msgp:tuple LicensePage
 type LicensePage struct {
-	Code   cloudlicenses.Code
-	Layer  cloudlicenses.Layer
+	Code   core.Code
+	Layer  core.Layer
 	Detail string
 	Items  []LicenseState
 	Next   string
@@ -78,7 +78,7 @@ type LicensePage struct {
 }
 
 // Refusal implements fsm.Result.
-func (p *LicensePage) Refusal() (cloudlicenses.Code, string) { return p.Code, p.Detail }
+func (p *LicensePage) Refusal() (core.Code, string) { return p.Code, p.Detail }
 
 // ListLeases lists live leases in order of lease id, after Cursor (a decimal number). A key
 // sees only its own leases.
@@ -86,8 +86,8 @@ func (p *LicensePage) Refusal() (cloudlicenses.Code, string) { return p.Code, p.
 //msgp:vartuple ListLeases
 type ListLeases struct {
 	Access    Access
-	LicenseID cloudlicenses.LicenseID // empty: all
-	User      string                  // empty: all
+	LicenseID core.LicenseID // empty: all
+	User      string         // empty: all
 	Cursor    string
 	Limit     int64
 	Search    string `since:"2"` // words in the user or the hostname
@@ -97,8 +97,8 @@ type ListLeases struct {
 //
 //msgp:tuple LeasePage
 type LeasePage struct {
-	Code   cloudlicenses.Code
-	Layer  cloudlicenses.Layer
+	Code   core.Code
+	Layer  core.Layer
 	Detail string
 	Items  []Lease
 	Next   string
@@ -106,7 +106,7 @@ type LeasePage struct {
 }
 
 // Refusal implements fsm.Result.
-func (p *LeasePage) Refusal() (cloudlicenses.Code, string) { return p.Code, p.Detail }
+func (p *LeasePage) Refusal() (core.Code, string) { return p.Code, p.Detail }
 
 // ListKeys lists the tenant's keys in order of id, after Cursor.
 //
@@ -121,7 +121,7 @@ type ListKeys struct {
 //
 //msgp:tuple KeyPage
 type KeyPage struct {
-	Code  cloudlicenses.Code
+	Code  core.Code
 	Items []KeyState
 	Next  string
 }
@@ -139,7 +139,7 @@ type ListUsage struct {
 //
 //msgp:tuple Refusals
 type Refusals struct {
-	Code  cloudlicenses.Code
+	Code  core.Code
 	Count int64
 }
 
@@ -147,7 +147,7 @@ type Refusals struct {
 //
 //msgp:tuple Usage
 type Usage struct {
-	LicenseID        cloudlicenses.LicenseID
+	LicenseID        core.LicenseID
 	Month            string
 	CommitCheckouts  int64      // granted without overage
 	OverageCheckouts int64      // granted with at least one overage seat
@@ -161,7 +161,7 @@ type Usage struct {
 //
 //msgp:tuple UsagePage
 type UsagePage struct {
-	Code  cloudlicenses.Code
+	Code  core.Code
 	Items []Usage
 	Next  string
 }
@@ -170,7 +170,7 @@ type UsagePage struct {
 //
 //msgp:tuple ListOverage
 type ListOverage struct {
-	LicenseID cloudlicenses.LicenseID // empty: all
+	LicenseID core.LicenseID // empty: all
 	Month     string
 	Cursor    string
 	Limit     int64
@@ -182,12 +182,12 @@ type ListOverage struct {
 //msgp:vartuple Overage
 type Overage struct {
 	Sequence   uint64 // per tenant, from 1
-	LicenseID  cloudlicenses.LicenseID
-	LeaseID    cloudlicenses.LeaseID
-	KeyID      cloudlicenses.KeyID
+	LicenseID  core.LicenseID
+	LeaseID    core.LeaseID
+	KeyID      core.KeyID
 	Uses       int64
 	PriceMinor int64 // per use
-	Currency   cloudlicenses.Currency
+	Currency   core.Currency
 	AtMillis   int64
 	// Adjusts is the Sequence of the record that this one adjusts, and AdjustsMonth the month
 	// of that record; Uses is then negative. 0: this is a charge.
@@ -219,7 +219,7 @@ func (o *Overage) Cost() int64 {
 //
 //msgp:tuple OveragePage
 type OveragePage struct {
-	Code  cloudlicenses.Code
+	Code  core.Code
 	Items []Overage
 	Next  string
 }
@@ -231,16 +231,16 @@ type ListAudit struct {
 	FromMillis int64
 	ToMillis   int64 // 0: no upper bound
 	User       string
-	KeyID      cloudlicenses.KeyID
+	KeyID      core.KeyID
 	Result     string
 	Newest     bool
 	Cursor     string
 	Limit      int64
 
-	Action    string                  `since:"2"` // or its family: "key" has "key.revoke"
-	ProductID cloudlicenses.ProductID `since:"2"`
-	LicenseID cloudlicenses.LicenseID `since:"2"`
-	Search    string                  `since:"2"` // words in the names, addresses and ids of a record
+	Action    string         `since:"2"` // or its family: "key" has "key.revoke"
+	ProductID core.ProductID `since:"2"`
+	LicenseID core.LicenseID `since:"2"`
+	Search    string         `since:"2"` // words in the names, addresses and ids of a record
 	// MostScanned ends the page early, once so many records have been looked at; 0: the machine's own bound.
 	MostScanned int64 `since:"2"`
 }
@@ -257,10 +257,10 @@ type Audit struct {
 	AtMillis     int64
 	Action       string // checkout, return, heartbeat, expire, release, …
 	Result       string // "success" or the refusal's code
-	KeyID        cloudlicenses.KeyID
-	LicenseID    cloudlicenses.LicenseID
-	ProductID    cloudlicenses.ProductID
-	LeaseID      cloudlicenses.LeaseID
+	KeyID        core.KeyID
+	LicenseID    core.LicenseID
+	ProductID    core.ProductID
+	LeaseID      core.LeaseID
 	User         string
 	Hostname     string
 	Address      string
@@ -278,7 +278,7 @@ type Audit struct {
 //
 //msgp:tuple PriceChange
 type PriceChange struct {
-	Currency        cloudlicenses.Currency
+	Currency        core.Currency
 	CommitFeeMinor  int64
 	OverageFeeMinor int64
 	Former          FormerFees
@@ -288,7 +288,7 @@ type PriceChange struct {
 //
 //msgp:tuple AuditPage
 type AuditPage struct {
-	Code  cloudlicenses.Code
+	Code  core.Code
 	Items []Audit
 	Next  string
 }
@@ -307,7 +307,7 @@ type VerifyAudit struct {
 //
 //msgp:tuple AuditProof
 type AuditProof struct {
-	Code    cloudlicenses.Code
+	Code    core.Code
 	Valid   bool
 	Records int64
 	Head    [32]byte
@@ -315,7 +315,7 @@ type AuditProof struct {
 }
 
 // Refusal implements fsm.Result.
-func (p *AuditProof) Refusal() (cloudlicenses.Code, string) { return p.Code, p.Detail }
+func (p *AuditProof) Refusal() (core.Code, string) { return p.Code, p.Detail }
 
 // Outgoing is one delivery: a mail, or a webhook call to one endpoint. The group's leader
 // delivers it at least once.
@@ -323,16 +323,16 @@ func (p *AuditProof) Refusal() (cloudlicenses.Code, string) { return p.Code, p.D
 //msgp:tuple Outgoing
 type Outgoing struct {
 	Sequence     uint64 // per group; a replay gets a new one
-	TenantID     cloudlicenses.TenantID
+	TenantID     core.TenantID
 	Kind         string // such as "mail.welcome", or an event kind
 	AtMillis     int64  // when the event occurred
 	QueuedMillis int64
 	Payload      []byte // JSON: the mail's contents, or the event's data
 
-	EndpointID cloudlicenses.EndpointID // for a webhook; empty: a mail
-	Number     uint64                   // per endpoint, from 1; a replay keeps it
+	EndpointID core.EndpointID // for a webhook; empty: a mail
+	Number     uint64          // per endpoint, from 1; a replay keeps it
 
-	State       cloudlicenses.DeliveryState
+	State       core.DeliveryState
 	Lane        uint8 // in the schedule, while pending
 	Attempts    int64 // so far
 	TriedMillis int64 // last attempt; 0: none
@@ -355,7 +355,7 @@ const (
 //
 //msgp:tuple StateHash
 type StateHash struct {
-	Code         cloudlicenses.Code
+	Code         core.Code
 	AppliedIndex uint64
 	Hash         [32]byte
 }

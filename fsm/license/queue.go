@@ -1,7 +1,7 @@
 package license
 
 import (
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // A ticket is a checkout that waits. It goes by the checkout's Intent, so that repeating the checkout
@@ -27,9 +27,9 @@ type CheckoutOptions struct {
 //msgp:vartuple Ticket
 type Ticket struct {
 	Intent         [16]byte
-	LicenseID      cloudlicenses.LicenseID // whose seats are offered, or in whose queue it is furthest
-	ProductID      cloudlicenses.ProductID
-	KeyID          cloudlicenses.KeyID
+	LicenseID      core.LicenseID // whose seats are offered, or in whose queue it is furthest
+	ProductID      core.ProductID
+	KeyID          core.KeyID
 	User           string
 	Hostname       string
 	Project        string
@@ -54,9 +54,9 @@ type LeaveQueue struct {
 //msgp:tuple ListQueue
 type ListQueue struct {
 	Access    Access
-	Intent    [16]byte                // if set, only the key's ticket with it
-	LicenseID cloudlicenses.LicenseID // empty: all
-	Lingering bool                    // lists that license's lingering seats instead, each like a ticket that is offered them
+	Intent    [16]byte       // if set, only the key's ticket with it
+	LicenseID core.LicenseID // empty: all
+	Lingering bool           // lists that license's lingering seats instead, each like a ticket that is offered them
 	Cursor    string
 	Limit     int64
 }
@@ -65,8 +65,8 @@ type ListQueue struct {
 //
 //msgp:tuple TicketPage
 type TicketPage struct {
-	Code   cloudlicenses.Code
-	Layer  cloudlicenses.Layer
+	Code   core.Code
+	Layer  core.Layer
 	Detail string
 	Items  []Ticket
 	Next   string
@@ -74,4 +74,4 @@ type TicketPage struct {
 }
 
 // Refusal implements fsm.Result.
-func (p *TicketPage) Refusal() (cloudlicenses.Code, string) { return p.Code, p.Detail }
+func (p *TicketPage) Refusal() (core.Code, string) { return p.Code, p.Detail }

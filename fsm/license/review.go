@@ -1,7 +1,7 @@
 package license
 
 import (
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // What a group's leader makes of its tenants' audit logs, off the way of checkouts. The query reads
@@ -20,8 +20,8 @@ var (
 type ListUnreviewed struct {
 	Tenants int64
 	Records int64
-	Only    cloudlicenses.TenantID // if set, only this tenant's log
-	Ends    bool                   // look for licenses that are about to end instead
+	Only    core.TenantID // if set, only this tenant's log
+	Ends    bool          // look for licenses that are about to end instead
 	// NowMillis is the asking node's clock: the machine's own stands still without writes.
 	NowMillis int64
 }
@@ -30,7 +30,7 @@ type ListUnreviewed struct {
 //
 //msgp:tuple Review
 type Review struct {
-	Code cloudlicenses.Code
+	Code core.Code
 	Logs []ReviewedLog
 	// Salt is random. The first one that a tenant gets keeps its facts from being guessed.
 	Salt [16]byte
@@ -41,7 +41,7 @@ type Review struct {
 //
 //msgp:tuple ReviewedLog
 type ReviewedLog struct {
-	TenantID      cloudlicenses.TenantID
+	TenantID      core.TenantID
 	After         uint64 // the last record of the review before
 	Through       uint64 // the last record of this one
 	ThroughMillis int64  // of the block with that record
@@ -58,7 +58,7 @@ type ReviewedLog struct {
 //
 //msgp:tuple Habit
 type Habit struct {
-	KeyID       cloudlicenses.KeyID
+	KeyID       core.KeyID
 	FirstMillis int64 // first checkout that was reviewed
 	Hour        int64 // of the latest one, in Unix hours
 	Count       int64 // checkouts in that hour

@@ -8,8 +8,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func millis(t *testing.T, text string) int64 {
@@ -22,31 +22,31 @@ func millis(t *testing.T, text string) int64 {
 // TestContracts: what is refused of a contract, and what is just allowed.
 func TestContracts(t *testing.T) {
 	start, end := millis(t, "2026-01-01T00:00:00Z"), millis(t, "2026-01-02T00:00:00Z")
-	good := Contract{Terms: Terms{Total: 3, CommitQty: 2, MaxOverage: 1, Currency: "EUR", StartMillis: start, EndMillis: end, AutoRenew: true}, Cycle: cl.BillingMonthly}
+	good := Contract{Terms: Terms{Total: 3, CommitQty: 2, MaxOverage: 1, Currency: "EUR", StartMillis: start, EndMillis: end, AutoRenew: true}, Cycle: core.BillingMonthly}
 	for name, c := range map[string]struct {
 		change func(*Contract)
-		want   cl.Code
+		want   core.Code
 		where  string
 	}{
-		"as it is":            {func(*Contract) {}, cl.OK, ""},
-		"endless":             {func(c *Contract) { c.EndMillis, c.AutoRenew = 0, false }, cl.OK, ""},
-		"first and last year": {func(c *Contract) { c.StartMillis, c.EndMillis = 0, millis(t, "9999-12-31T00:00:00Z") }, cl.OK, ""},
+		"as it is":            {func(*Contract) {}, core.OK, ""},
+		"endless":             {func(c *Contract) { c.EndMillis, c.AutoRenew = 0, false }, core.OK, ""},
+		"first and last year": {func(c *Contract) { c.StartMillis, c.EndMillis = 0, millis(t, "9999-12-31T00:00:00Z") }, core.OK, ""},
 		"in the last year": {func(c *Contract) {
 			c.StartMillis, c.EndMillis, c.AutoRenew = millis(t, "9999-01-01T00:00:00Z"), 0, false
-		}, cl.OK, ""},
-		"any version":          {func(c *Contract) { c.Constraint = ">=1.2" }, cl.OK, ""},
-		"seats":                {func(c *Contract) { c.Total = -1 }, cl.InvalidEntitlement, "entitlement"},
-		"start within a day":   {func(c *Contract) { c.StartMillis++ }, cl.InvalidField, "contract/start_date"},
-		"before 1970":          {func(c *Contract) { c.StartMillis = -millisPerDay }, cl.InvalidField, "contract/start_date"},
-		"after 9999":           {func(c *Contract) { c.StartMillis = millis(t, "9999-12-31T00:00:00Z") + millisPerDay }, cl.InvalidField, "contract/start_date"},
-		"end within a day":     {func(c *Contract) { c.EndMillis++ }, cl.InvalidField, "contract/end_date"},
-		"ends as it starts":    {func(c *Contract) { c.EndMillis = c.StartMillis }, cl.InvalidField, "contract/end_date"},
-		"endless, but renewed": {func(c *Contract) { c.EndMillis = 0 }, cl.InvalidField, "contract/auto_renew"},
-		"cycle":                {func(c *Contract) { c.Cycle = "weekly" }, cl.InvalidField, "contract/billing_cycle"},
-		"commit fee":           {func(c *Contract) { c.CommitFeeMinor = -1 }, cl.InvalidField, "entitlement/pricing"},
-		"overage fee":          {func(c *Contract) { c.OverageFeeMinor = -1 }, cl.InvalidField, "entitlement/pricing"},
-		"currency":             {func(c *Contract) { c.Currency = "XXX" }, cl.InvalidField, "entitlement/pricing/currency"},
-		"version":              {func(c *Contract) { c.Constraint = "newest" }, cl.InvalidField, "product/version"},
+		}, core.OK, ""},
+		"any version":          {func(c *Contract) { c.Constraint = ">=1.2" }, core.OK, ""},
+		"seats":                {func(c *Contract) { c.Total = -1 }, core.InvalidEntitlement, "entitlement"},
+		"start within a day":   {func(c *Contract) { c.StartMillis++ }, core.InvalidField, "contract/start_date"},
+		"before 1970":          {func(c *Contract) { c.StartMillis = -millisPerDay }, core.InvalidField, "contract/start_date"},
+		"after 9999":           {func(c *Contract) { c.StartMillis = millis(t, "9999-12-31T00:00:00Z") + millisPerDay }, core.InvalidField, "contract/start_date"},
+		"end within a day":     {func(c *Contract) { c.EndMillis++ }, core.InvalidField, "contract/end_date"},
+		"ends as it starts":    {func(c *Contract) { c.EndMillis = c.StartMillis }, core.InvalidField, "contract/end_date"},
+		"endless, but renewed": {func(c *Contract) { c.EndMillis = 0 }, core.InvalidField, "contract/auto_renew"},
+		"cycle":                {func(c *Contract) { c.Cycle = "weekly" }, core.InvalidField, "contract/billing_cycle"},
+		"commit fee":           {func(c *Contract) { c.CommitFeeMinor = -1 }, core.InvalidField, "entitlement/pricing"},
+		"overage fee":          {func(c *Contract) { c.OverageFeeMinor = -1 }, core.InvalidField, "entitlement/pricing"},
+		"currency":             {func(c *Contract) { c.Currency = "XXX" }, core.InvalidField, "entitlement/pricing/currency"},
+		"version":              {func(c *Contract) { c.Constraint = "newest" }, core.InvalidField, "product/version"},
 	} {
 		contract := good
 		c.change(&contract)
@@ -59,7 +59,7 @@ func TestContracts(t *testing.T) {
 // TestAmendments: each field is amended by its own bit, and alone.
 func TestAmendments(t *testing.T) {
 	before := Contract{Former: FormerFees{UntilMillis: 1}}
-	after := Contract{Terms: Terms{Constraint: "1", Total: 2, CommitQty: 3, MaxOverage: 4, CommitFeeMinor: 5, OverageFeeMinor: 6, StartMillis: 7, EndMillis: 8, AutoRenew: true}, Cycle: cl.BillingYearly}
+	after := Contract{Terms: Terms{Constraint: "1", Total: 2, CommitQty: 3, MaxOverage: 4, CommitFeeMinor: 5, OverageFeeMinor: 6, StartMillis: 7, EndMillis: 8, AutoRenew: true}, Cycle: core.BillingYearly}
 	fields := map[AmendFields]string{
 		AmendConstraint: "Constraint", AmendTotal: "Total", AmendCommitQty: "CommitQty", AmendMaxOverage: "MaxOverage", AmendCommitFee: "CommitFeeMinor",
 		AmendOverageFee: "OverageFeeMinor", AmendStart: "StartMillis", AmendEnd: "EndMillis", AmendAutoRenew: "AutoRenew", AmendCycle: "Cycle", AmendFormer: "Former",
@@ -112,7 +112,7 @@ func TestHours(t *testing.T) {
 	unknown := AlertRules{TimeZone: "Mars/Olympus", QuietFrom: 0, QuietTo: 60}
 	require.Equal(t, millis(t, "2026-12-24T01:00:00Z"), unknown.QuietUntil(millis(t, "2026-12-24T00:00:00Z")), "it counts as UTC")
 
-	off := AlertRules{Off: []cl.AlertRule{"a"}}
+	off := AlertRules{Off: []core.AlertRule{"a"}}
 	require.False(t, off.Wants("a"))
 	require.True(t, off.Wants("b"))
 	require.Equal(t, []string{"ip_address", "hostname", "fingerprint"}, (NewAddress | NewHostname | NewFingerprint).Members())
@@ -156,17 +156,17 @@ func TestFilters(t *testing.T) {
 	for domain, accepted := range map[string]bool{"example.com": true, "de.example.com": true, "notexample.com": false, "com": false, "": false} {
 		require.Equal(t, accepted, rules.AcceptsDomain(domain), domain)
 	}
-	require.Equal(t, []cl.VendorID{"v1", "v2", ""}, []cl.VendorID{rules.VendorOf("p1"), rules.VendorOf("p2"), rules.VendorOf("p3")})
+	require.Equal(t, []core.VendorID{"v1", "v2", ""}, []core.VendorID{rules.VendorOf("p1"), rules.VendorOf("p2"), rules.VendorOf("p3")})
 
 	require.False(t, (&Rules{AcceptDomains: []string{""}}).AcceptsDomain(""), "a vendor without a domain")
-	require.Equal(t, cl.LeaseCommit, (&Lease{Count: 2}).Type())
-	require.Equal(t, cl.LeaseOverage, (&Lease{Count: 2, OverageCount: 1}).Type())
+	require.Equal(t, core.LeaseCommit, (&Lease{Count: 2}).Type())
+	require.Equal(t, core.LeaseOverage, (&Lease{Count: 2, OverageCount: 1}).Type())
 }
 
 // TestFreshSessions: a log-in proves an identity for a while; one by single sign-on doesn't.
 func TestFreshSessions(t *testing.T) {
 	const now = int64(10_000_000_000)
-	fresh := cl.FreshLogin.Milliseconds()
+	fresh := core.FreshLogin.Milliseconds()
 	for want, sessions := range map[bool][]Session{
 		true:  {{IssuedMillis: now - fresh + 1}, {ConfirmedMillis: now - fresh + 1}, {IssuedMillis: 1, ConfirmedMillis: now, SSO: true}},
 		false: {{IssuedMillis: now - fresh}, {ConfirmedMillis: now - fresh}, {IssuedMillis: now, SSO: true}},
@@ -185,7 +185,7 @@ func TestPrices(t *testing.T) {
 	require.Equal(t, int64(math.MaxInt64), Price(math.MaxInt64, 1))
 	require.Equal(t, int64(math.MaxInt64), Price(math.MaxInt64, 2))
 	require.Equal(t, int64(math.MaxInt64), Price(math.MaxInt64, math.MaxInt64))
-	for state, unsent := range map[cl.DeliveryState]bool{"": true, cl.DeliveryFailed: true, cl.DeliveryPending: false, cl.DeliveryDelivered: false} {
+	for state, unsent := range map[core.DeliveryState]bool{"": true, core.DeliveryFailed: true, core.DeliveryPending: false, core.DeliveryDelivered: false} {
 		invoice := Invoice{}
 		invoice.Sent.State = state
 		require.Equal(t, unsent, invoice.Unsent(), state)

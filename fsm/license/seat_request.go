@@ -3,7 +3,7 @@ package license
 import (
 	"cmp"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // The messages about requests for another number of committed seats. A request is kept in the
@@ -39,8 +39,8 @@ const (
 //msgp:vartuple SeatRequest
 type SeatRequest struct {
 	ID          string
-	LicenseID   cloudlicenses.LicenseID
-	VendorID    cloudlicenses.VendorID
+	LicenseID   core.LicenseID
+	VendorID    core.VendorID
 	ProductName string
 	Status      RequestStatus
 	BeforeQty   int64 // committed seats at the time
@@ -62,7 +62,7 @@ type SeatRequest struct {
 type RequestSeats struct {
 	By        By
 	ID        string
-	LicenseID cloudlicenses.LicenseID
+	LicenseID core.LicenseID
 	CommitQty int64
 	Note      string
 }
@@ -72,7 +72,7 @@ type RequestSeats struct {
 //msgp:tuple WithdrawRequest
 type WithdrawRequest struct {
 	By        By
-	LicenseID cloudlicenses.LicenseID
+	LicenseID core.LicenseID
 	ID        string // empty: whichever it is
 }
 
@@ -80,9 +80,9 @@ type WithdrawRequest struct {
 //
 //msgp:tuple DeclineRequest
 type DeclineRequest struct {
-	VendorID   cloudlicenses.VendorID
+	VendorID   core.VendorID
 	VendorName string
-	LicenseID  cloudlicenses.LicenseID
+	LicenseID  core.LicenseID
 	ID         string
 	Answer     string
 }
@@ -99,27 +99,27 @@ type AnnounceRequest struct {
 //
 //msgp:tuple SeatRequestResult
 type SeatRequestResult struct {
-	Code    cloudlicenses.Code
+	Code    core.Code
 	Detail  string
 	Request SeatRequest
 }
 
 // Refusal implements fsm.Result.
-func (r *SeatRequestResult) Refusal() (cloudlicenses.Code, string) { return r.Code, r.Detail }
+func (r *SeatRequestResult) Refusal() (core.Code, string) { return r.Code, r.Detail }
 
 // ListSeatRequests asks for a tenant's requests. Empty filters match everything.
 //
 //msgp:tuple ListSeatRequests
 type ListSeatRequests struct {
-	VendorID  cloudlicenses.VendorID
-	LicenseID cloudlicenses.LicenseID
+	VendorID  core.VendorID
+	LicenseID core.LicenseID
 }
 
 // SeatRequests are at most MaxSeatRequestsListed requests, in the order of CompareRequests.
 //
 //msgp:tuple SeatRequests
 type SeatRequests struct {
-	Code  cloudlicenses.Code
+	Code  core.Code
 	Items []SeatRequest
 }
 

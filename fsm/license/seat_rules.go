@@ -1,7 +1,7 @@
 package license
 
 import (
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // The commands and queries about who gets a tenant's seats; numbers 171–179 are reserved for them.
@@ -54,7 +54,7 @@ type SeatRule struct {
 //
 //msgp:vartuple SeatRules
 type SeatRules struct {
-	ProductID      cloudlicenses.ProductID
+	ProductID      core.ProductID
 	Rules          []SeatRule
 	BorrowLowWater int64 // committed seats that can't be borrowed
 	IdleMillis     int64 // for how long a lease must be idle to be reclaimed
@@ -107,7 +107,7 @@ type ListByName struct {
 //
 //msgp:tuple SeatRulesPage
 type SeatRulesPage struct {
-	Code  cloudlicenses.Code
+	Code  core.Code
 	Items []SeatRules
 	Next  string
 }
@@ -116,7 +116,7 @@ type SeatRulesPage struct {
 //
 //msgp:tuple GroupPage
 type GroupPage struct {
-	Code  cloudlicenses.Code
+	Code  core.Code
 	Items []Group
 	Next  string
 }
@@ -126,7 +126,7 @@ type GroupPage struct {
 //msgp:tuple PutNamedUsers
 type PutNamedUsers struct {
 	By        By
-	LicenseID cloudlicenses.LicenseID
+	LicenseID core.LicenseID
 	Users     []string // in lower case
 }
 
@@ -142,7 +142,7 @@ type NamedUser struct {
 //
 //msgp:tuple NamedUsers
 type NamedUsers struct {
-	Code       cloudlicenses.Code
+	Code       core.Code
 	Detail     string
 	Max        int64
 	ChangeDays int64
@@ -150,4 +150,4 @@ type NamedUsers struct {
 }
 
 // Refusal implements fsm.Result.
-func (n *NamedUsers) Refusal() (cloudlicenses.Code, string) { return n.Code, n.Detail }
+func (n *NamedUsers) Refusal() (core.Code, string) { return n.Code, n.Detail }

@@ -3,7 +3,7 @@ package license
 import (
 	"time"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // SeatTerms are what a vendor says about how the seats of a license are used, and how its overage
@@ -11,7 +11,7 @@ import (
 //
 //msgp:vartuple SeatTerms
 type SeatTerms struct {
-	Share           cloudlicenses.Share
+	Share           core.Share
 	LingerSeconds   int32
 	BorrowDays      int32 // 0: no borrowing
 	NamedUsers      int32 // 0: anybody
@@ -23,7 +23,7 @@ type SeatTerms struct {
 //
 //msgp:vartuple Metering
 type Metering struct {
-	Unit         cloudlicenses.OverageUnit
+	Unit         core.OverageUnit
 	FreeMinutes  int32
 	IncludedUses int32 // of each month
 }
@@ -53,24 +53,24 @@ func (s SeatTerms) amended(fields AmendFields, to *SeatTerms) SeatTerms {
 // Check returns the Reason why the terms are not valid, or "".
 func (s *SeatTerms) Check() string {
 	switch {
-	case s.Share > cloudlicenses.ShareUserHost:
-		return cloudlicenses.WhyUnknown.In("entitlement/seat_terms/share")
+	case s.Share > core.ShareUserHost:
+		return core.WhyUnknown.In("entitlement/seat_terms/share")
 	case !s.Metering.Unit.Valid():
-		return cloudlicenses.WhyUnknown.In("entitlement/metering/by")
+		return core.WhyUnknown.In("entitlement/metering/by")
 	}
 	for _, term := range []struct {
 		field       string
 		value, most int32
 	}{
-		{"seat_terms/linger_seconds", s.LingerSeconds, int32(cloudlicenses.MaxLinger / time.Second)},
-		{"seat_terms/max_borrow_days", s.BorrowDays, cloudlicenses.MaxBorrowDays},
-		{"seat_terms/named_users", s.NamedUsers, cloudlicenses.MaxNamedUsers},
-		{"seat_terms/named_user_change_days", s.NamedChangeDays, cloudlicenses.MaxNamedChangeDays},
-		{"metering/free_minutes", s.Metering.FreeMinutes, cloudlicenses.MaxFreeMinutes},
-		{"metering/included_uses", s.Metering.IncludedUses, cloudlicenses.MaxIncludedUses},
+		{"seat_terms/linger_seconds", s.LingerSeconds, int32(core.MaxLinger / time.Second)},
+		{"seat_terms/max_borrow_days", s.BorrowDays, core.MaxBorrowDays},
+		{"seat_terms/named_users", s.NamedUsers, core.MaxNamedUsers},
+		{"seat_terms/named_user_change_days", s.NamedChangeDays, core.MaxNamedChangeDays},
+		{"metering/free_minutes", s.Metering.FreeMinutes, core.MaxFreeMinutes},
+		{"metering/included_uses", s.Metering.IncludedUses, core.MaxIncludedUses},
 	} {
 		if term.value < 0 || term.value > term.most {
-			return cloudlicenses.WhyOutOfRange.In("entitlement/"+term.field, 0, term.most)
+			return core.WhyOutOfRange.In("entitlement/"+term.field, 0, term.most)
 		}
 	}
 	return ""

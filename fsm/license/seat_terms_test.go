@@ -5,8 +5,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // TestSeatTermsAreBounded checks each term at its limit, beyond it and below zero.
@@ -24,7 +24,7 @@ func TestSeatTermsAreBounded(t *testing.T) {
 		{&terms.Metering.FreeMinutes, 1440, "metering/free_minutes"},
 		{&terms.Metering.IncludedUses, 1_000_000_000, "metering/included_uses"},
 	} {
-		refused := cl.WhyOutOfRange.In("entitlement/"+c.field, 0, c.most)
+		refused := core.WhyOutOfRange.In("entitlement/"+c.field, 0, c.most)
 		for value, want := range map[int32]string{-1: refused, 0: "", c.most: "", c.most + 1: refused} {
 			terms = SeatTerms{}
 			*c.term = value
@@ -32,24 +32,24 @@ func TestSeatTermsAreBounded(t *testing.T) {
 		}
 	}
 	for terms, want := range map[SeatTerms]string{
-		{Share: cl.ShareUserHost, Metering: Metering{Unit: cl.UnitSeatHour}}: "",
-		{Share: cl.ShareUserHost + 1}:                                        "entitlement/seat_terms/share: unknown",
-		{Metering: Metering{Unit: cl.UnitSeatHour + 1}}:                      "entitlement/metering/by: unknown",
+		{Share: core.ShareUserHost, Metering: Metering{Unit: core.UnitSeatHour}}: "",
+		{Share: core.ShareUserHost + 1}:                                          "entitlement/seat_terms/share: unknown",
+		{Metering: Metering{Unit: core.UnitSeatHour + 1}}:                        "entitlement/metering/by: unknown",
 	} {
 		require.Equal(t, want, terms.Check())
-		contract := Contract{Terms: Terms{Currency: "EUR"}, Cycle: cl.BillingMonthly, Seats: terms}
+		contract := Contract{Terms: Terms{Currency: "EUR"}, Cycle: core.BillingMonthly, Seats: terms}
 		code, why := contract.Check(fsm.LatestFormat)
 		require.Equal(t, want, why)
-		require.Equal(t, want != "", code == cl.InvalidField)
+		require.Equal(t, want != "", code == core.InvalidField)
 	}
 }
 
 // TestSeatTermsAreAmended: each term is amended by its own bit, and alone.
 func TestSeatTermsAreAmended(t *testing.T) {
-	metering := Metering{Unit: cl.UnitPeakDay, FreeMinutes: 6, IncludedUses: 7}
-	to := Contract{Seats: SeatTerms{Share: cl.ShareHost, LingerSeconds: 2, BorrowDays: 3, NamedUsers: 4, NamedChangeDays: 5, Metering: metering}}
+	metering := Metering{Unit: core.UnitPeakDay, FreeMinutes: 6, IncludedUses: 7}
+	to := Contract{Seats: SeatTerms{Share: core.ShareHost, LingerSeconds: 2, BorrowDays: 3, NamedUsers: 4, NamedChangeDays: 5, Metering: metering}}
 	for field, want := range map[AmendFields]SeatTerms{
-		AmendShare: {Share: cl.ShareHost}, AmendLinger: {LingerSeconds: 2}, AmendBorrow: {BorrowDays: 3},
+		AmendShare: {Share: core.ShareHost}, AmendLinger: {LingerSeconds: 2}, AmendBorrow: {BorrowDays: 3},
 		AmendNamedUsers: {NamedUsers: 4}, AmendNamedChange: {NamedChangeDays: 5}, AmendMetering: {Metering: metering}, AmendTotal: {},
 	} {
 		require.Equal(t, Contract{Seats: want}, Contract{}.Amended(field, &to))

@@ -3,7 +3,7 @@ package license
 import (
 	"time"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // The queries about the use of licenses over time.
@@ -17,8 +17,8 @@ var (
 //
 //msgp:tuple GetSeries
 type GetSeries struct {
-	VendorID  cloudlicenses.VendorID // must be the license's vendor; empty: any
-	LicenseID cloudlicenses.LicenseID
+	VendorID  core.VendorID // must be the license's vendor; empty: any
+	LicenseID core.LicenseID
 	Grain     uint8
 	From      uint32
 	To        uint32 // at most MaxAnalyticsHours, …Days, …Months after From
@@ -44,7 +44,7 @@ type SeriesPoint struct {
 //
 //msgp:tuple Series
 type Series struct {
-	Code   cloudlicenses.Code
+	Code   core.Code
 	Points []SeriesPoint
 }
 
@@ -61,7 +61,7 @@ type TailAudit struct {
 //
 //msgp:tuple Tail
 type Tail struct {
-	Code       cloudlicenses.Code
+	Code       core.Code
 	Head       uint64 // sequence of the last record
 	HeadMillis int64  // no later record is older than this
 	Items      []Audit
@@ -74,8 +74,8 @@ type Tail struct {
 //
 //msgp:tuple SumHeatmap
 type SumHeatmap struct {
-	VendorID  cloudlicenses.VendorID // must be the license's vendor; empty: any
-	LicenseID cloudlicenses.LicenseID
+	VendorID  core.VendorID // must be the license's vendor; empty: any
+	LicenseID core.LicenseID
 	From      uint32 // Unix hours
 	To        uint32 // at most MaxHeatmapDays after From
 }
@@ -95,7 +95,7 @@ type HeatmapCell struct {
 //
 //msgp:tuple Heatmap
 type Heatmap struct {
-	Code  cloudlicenses.Code
+	Code  core.Code
 	Cells []HeatmapCell
 }
 

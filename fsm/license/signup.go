@@ -1,6 +1,6 @@
 package license
 
-import "github.com/cloudlicenses/cloudlicenses"
+import "github.com/cloudlicenses/cloudlicenses/internal/core"
 
 // The commands about sign-ups; numbers 30–39 are reserved for them. Append only. They name a
 // tenant that need not exist yet.
@@ -21,7 +21,7 @@ type PutSignUp struct {
 	Email         string
 	Name          string
 	ExpiresMillis int64
-	Language      cloudlicenses.Language `since:"2"`
+	Language      core.Language `since:"2"`
 }
 
 // TrySignUp verifies a token. It is refused with verification_failed, also if there is no

@@ -1,7 +1,7 @@
 package license
 
 import (
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // The commands and queries about single sign-on; numbers 100–109 are reserved for them. Append
@@ -27,7 +27,7 @@ type SSO struct {
 	EmailDomains []string // allowed domains, in lower case and sorted
 	// DefaultRole is the role of new users who log in without an invitation; empty: they are
 	// refused.
-	DefaultRole cloudlicenses.Role
+	DefaultRole core.Role
 	Enforce     bool // only owners may log in with a password
 	// ByOwner is set if an owner chose the issuer. Owners can't log in through an issuer
 	// chosen by an administrator.
@@ -53,7 +53,7 @@ type PutSSO struct {
 	ClientID     string
 	ClientSecret string // empty: unchanged
 	EmailDomains []string
-	DefaultRole  cloudlicenses.Role
+	DefaultRole  core.Role
 	Enforce      bool
 	TrustEmail   bool `since:"2"`
 }
@@ -72,10 +72,10 @@ type RemoveSSO struct {
 //msgp:vartuple SSOLogin
 type SSOLogin struct {
 	Revision int64
-	Subject  string               // the `sub` claim: the provider's id for the person
-	Email    string               // normalized, and verified by the provider
-	UserID   cloudlicenses.UserID // if a user is created
-	Name     string               // if a user is created
+	Subject  string      // the `sub` claim: the provider's id for the person
+	Email    string      // normalized, and verified by the provider
+	UserID   core.UserID // if a user is created
+	Name     string      // if a user is created
 	// State is the SHA-256 of the state parameter that the log-in began with. It can open one
 	// session, before UntilMillis.
 	State       [32]byte
@@ -98,10 +98,10 @@ type GetSSO struct{}
 //
 //msgp:tuple SSOResult
 type SSOResult struct {
-	Code   cloudlicenses.Code
+	Code   core.Code
 	Detail string
 	SSO    SSO
 }
 
 // Refusal implements fsm.Result.
-func (r *SSOResult) Refusal() (cloudlicenses.Code, string) { return r.Code, r.Detail }
+func (r *SSOResult) Refusal() (core.Code, string) { return r.Code, r.Detail }

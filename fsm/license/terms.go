@@ -3,8 +3,8 @@ package license
 import (
 	"time"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 const millisPerDay = 24 * 60 * 60 * 1000
@@ -27,7 +27,7 @@ type Terms struct {
 	// per overage use.
 	CommitFeeMinor  int64
 	OverageFeeMinor int64
-	Currency        cloudlicenses.Currency
+	Currency        core.Currency
 	StartMillis     int64 // first moment of the contract, a UTC midnight
 	EndMillis       int64 // first moment after it, likewise; 0: open-ended
 	// AutoRenew renews the contract at its end for its original length. A tenant's license stays
@@ -58,7 +58,7 @@ func (f *FormerFees) At(clock int64, t Terms) Terms {
 //msgp:vartuple Contract
 type Contract struct {
 	Terms  `msg:",flatten"`
-	Cycle  cloudlicenses.BillingCycle
+	Cycle  core.BillingCycle
 	Former FormerFees `since:"2"`
 	Seats  SeatTerms  `since:"2"`
 }
@@ -128,33 +128,33 @@ func (c Contract) Amended(fields AmendFields, to *Contract) Contract {
 }
 
 // Check validates a contract on its own, by the rules of a format. The Reason of a refusal has a field.
-func (c *Contract) Check(f fsm.Format) (cloudlicenses.Code, string) {
-	e := cloudlicenses.Entitlement{Total: c.Total, CommitQty: c.CommitQty, MaxOverage: c.MaxOverage}
+func (c *Contract) Check(f fsm.Format) (core.Code, string) {
+	e := core.Entitlement{Total: c.Total, CommitQty: c.CommitQty, MaxOverage: c.MaxOverage}
 	year := time.UnixMilli(c.StartMillis).UTC().Year()
 	switch {
 	case !e.Valid():
-		return cloudlicenses.InvalidEntitlement, cloudlicenses.WhySeatsDontFit.In("entitlement")
+		return core.InvalidEntitlement, core.WhySeatsDontFit.In("entitlement")
 	case c.StartMillis%millisPerDay != 0, year < MinYear, year > MaxYear:
-		return cloudlicenses.InvalidField, cloudlicenses.WhyNotADay.In("contract/start_date", MinYear, MaxYear)
+		return core.InvalidField, core.WhyNotADay.In("contract/start_date", MinYear, MaxYear)
 	case c.EndMillis%millisPerDay != 0, c.EndMillis != 0 && c.EndMillis <= c.StartMillis:
-		return cloudlicenses.InvalidField, cloudlicenses.WhyEndsBeforeStart.In("contract/end_date")
+		return core.InvalidField, core.WhyEndsBeforeStart.In("contract/end_date")
 	case c.EndMillis == 0 && c.AutoRenew:
-		return cloudlicenses.InvalidField, cloudlicenses.WhyEndless.In("contract/auto_renew")
+		return core.InvalidField, core.WhyEndless.In("contract/auto_renew")
 	case !c.Cycle.Valid():
-		return cloudlicenses.InvalidField, cloudlicenses.WhyNotOneOf.In("contract/billing_cycle", cloudlicenses.BillingMonthly, cloudlicenses.BillingQuarterly, cloudlicenses.BillingYearly)
+		return core.InvalidField, core.WhyNotOneOf.In("contract/billing_cycle", core.BillingMonthly, core.BillingQuarterly, core.BillingYearly)
 	case c.CommitFeeMinor < 0, c.OverageFeeMinor < 0:
-		return cloudlicenses.InvalidField, cloudlicenses.WhyNegative.In("entitlement/pricing")
+		return core.InvalidField, core.WhyNegative.In("entitlement/pricing")
 	}
 	if _, err := c.Currency.Decimals(); err != nil {
-		return cloudlicenses.InvalidField, cloudlicenses.WhyNotACurrency.In("entitlement/pricing/currency")
+		return core.InvalidField, core.WhyNotACurrency.In("entitlement/pricing/currency")
 	}
 	if detail := c.Seats.Check(); detail != "" {
-		return cloudlicenses.InvalidField, detail
+		return core.InvalidField, detail
 	}
 	if c.Constraint != "" {
 		if _, err := ParseVersionRange(c.Constraint, f); err != nil {
-			return cloudlicenses.InvalidField, cloudlicenses.WhyNotAVersionRange.In("product/version")
+			return core.InvalidField, core.WhyNotAVersionRange.In("product/version")
 		}
 	}
-	return cloudlicenses.OK, ""
+	return core.OK, ""
 }

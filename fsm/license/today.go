@@ -1,6 +1,6 @@
 package license
 
-import "github.com/cloudlicenses/cloudlicenses"
+import "github.com/cloudlicenses/cloudlicenses/internal/core"
 
 // The queries about what needs somebody's attention.
 var (
@@ -13,15 +13,15 @@ var (
 //
 //msgp:tuple ListConcerns
 type ListConcerns struct {
-	VendorID  cloudlicenses.VendorID // if the query names no tenant
-	NowMillis int64                  // the asking node's clock: the machine's own stands still without writes
+	VendorID  core.VendorID // if the query names no tenant
+	NowMillis int64         // the asking node's clock: the machine's own stands still without writes
 }
 
 // Concerns is what needs attention. A vendor gets only Licenses.
 //
 //msgp:tuple Concerns
 type Concerns struct {
-	Code     cloudlicenses.Code
+	Code     core.Code
 	Licenses []Concern
 	Caps     []CapUse // that are nearly used
 	Wanted   int64    // open alerts about a seat that somebody asks for
@@ -32,9 +32,9 @@ type Concerns struct {
 //
 //msgp:tuple Concern
 type Concern struct {
-	TenantID  cloudlicenses.TenantID
-	LicenseID cloudlicenses.LicenseID
-	VendorID  cloudlicenses.VendorID
+	TenantID  core.TenantID
+	LicenseID core.LicenseID
+	VendorID  core.VendorID
 	Product   string // its name, or else its id
 	Total     int64
 
@@ -46,7 +46,7 @@ type Concern struct {
 	SinceMillis int64 // start of the hour in which the first of those was refused
 	RaiseMillis int64 // from when a raised price counts; 0: none is ahead
 
-	// Of the last cloudlicenses.LostDemandDays:
+	// Of the last core.LostDemandDays:
 	LostDays   int64 // those on which users found no seat
 	LostPeople int64 // the most users on one of them
 	Missing    int64 // by how much the peak and those users of a day exceed Total
@@ -54,7 +54,7 @@ type Concern struct {
 	EndMillis int64 // 0: the contract doesn't end soon, or another follows it
 	Renews    bool
 
-	// The request for seats, while it is open, and for the tenant also cloudlicenses.AnswerDays after its answer.
+	// The request for seats, while it is open, and for the tenant also core.AnswerDays after its answer.
 	Request       RequestStatus
 	RequestMillis int64 // when it was made, or answered
 	WantedQty     int64
@@ -65,12 +65,12 @@ type Concern struct {
 //
 //msgp:tuple CapUse
 type CapUse struct {
-	LicenseID cloudlicenses.LicenseID
-	KeyID     cloudlicenses.KeyID
+	LicenseID core.LicenseID
+	KeyID     core.KeyID
 	Name      string // of the product or the application
 	Used      int64
 	Limit     int64
-	Currency  cloudlicenses.Currency
+	Currency  core.Currency
 }
 
 // SumLastDay asks for the 24 hours up to the current one. Each point has the sums of the licenses'

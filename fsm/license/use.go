@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // QueryUse covers its tenant or, if it names none, all tenants of the group.
@@ -15,9 +15,9 @@ var QueryUse = Query[SumUse, UsePage]{Op: 126, Since: 2}
 //
 //msgp:tuple SumUse
 type SumUse struct {
-	Access   Access                 // a key needs ScopeMetrics
-	VendorID cloudlicenses.VendorID // empty: all
-	UsedOnly bool                   // leaves out licenses that nobody has asked for in the month
+	Access   Access        // a key needs ScopeMetrics
+	VendorID core.VendorID // empty: all
+	UsedOnly bool          // leaves out licenses that nobody has asked for in the month
 	Limit    int64
 }
 
@@ -25,9 +25,9 @@ type SumUse struct {
 //
 //msgp:tuple ProductUse
 type ProductUse struct {
-	TenantID  cloudlicenses.TenantID
-	VendorID  cloudlicenses.VendorID
-	ProductID cloudlicenses.ProductID
+	TenantID  core.TenantID
+	VendorID  core.VendorID
+	ProductID core.ProductID
 
 	Total        int64 // seats of the license in force
 	CommitQty    int64
@@ -54,7 +54,7 @@ func (u *ProductUse) Asked() int64 {
 //
 //msgp:tuple Cost
 type Cost struct {
-	Currency cloudlicenses.Currency
+	Currency core.Currency
 	Minor    int64
 }
 
@@ -62,8 +62,8 @@ type Cost struct {
 //
 //msgp:tuple UsePage
 type UsePage struct {
-	Code    cloudlicenses.Code
-	Layer   cloudlicenses.Layer
+	Code    core.Code
+	Layer   core.Layer
 	Detail  string
 	Rate    Rate // the limit that refused the query
 	Items   []ProductUse
@@ -71,7 +71,7 @@ type UsePage struct {
 }
 
 // Refusal implements fsm.Result.
-func (p *UsePage) Refusal() (cloudlicenses.Code, string) { return p.Code, p.Detail }
+func (p *UsePage) Refusal() (core.Code, string) { return p.Code, p.Detail }
 
 // Keep orders the items, and omits those beyond the limit.
 func (p *UsePage) Keep(limit int) {

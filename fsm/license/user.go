@@ -1,7 +1,7 @@
 package license
 
 import (
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // The commands about a tenant's users; numbers 15–29 are reserved for them. Append only.
@@ -31,18 +31,18 @@ type By struct {
 //
 //msgp:vartuple User
 type User struct {
-	ID              cloudlicenses.UserID
+	ID              core.UserID
 	Email           string // normalized; unique within the tenant
 	Name            string
-	Role            cloudlicenses.Role
-	Status          cloudlicenses.UserStatus
+	Role            core.Role
+	Status          core.UserStatus
 	SecondFactor    bool // log-in requires a code
 	CreatedMillis   int64
-	LastLoginMillis int64                  // 0: never
-	SSO             bool                   // bound to an identity at an OpenID provider
-	Passkeys        int64                  `since:"2"` // how many the user has
-	Language        cloudlicenses.Language `since:"2"` // of mails
-	NoWeeklyMail    bool                   `since:"2"`
+	LastLoginMillis int64         // 0: never
+	SSO             bool          // bound to an identity at an OpenID provider
+	Passkeys        int64         `since:"2"` // how many the user has
+	Language        core.Language `since:"2"` // of mails
+	NoWeeklyMail    bool          `since:"2"`
 }
 
 // PutUser creates a user. Idempotent by id. The sender has validated e-mail and name. A user
@@ -53,13 +53,13 @@ type User struct {
 //msgp:vartuple PutUser
 type PutUser struct {
 	By           By
-	ID           cloudlicenses.UserID
+	ID           core.UserID
 	Email        string
 	Name         string
-	Role         cloudlicenses.Role
-	PasswordHash []byte                 // computed by the sender; empty: none yet
-	Mail         Mail                   // no mail if Token is empty
-	Language     cloudlicenses.Language `since:"2"` // empty: English, or unchanged
+	Role         core.Role
+	PasswordHash []byte        // computed by the sender; empty: none yet
+	Mail         Mail          // no mail if Token is empty
+	Language     core.Language `since:"2"` // empty: English, or unchanged
 }
 
 // Mail is a one-time token to be sent by mail. The machine keeps only its hash; the token
@@ -68,7 +68,7 @@ type PutUser struct {
 //msgp:tuple Mail
 type Mail struct {
 	Token         string
-	Purpose       cloudlicenses.TokenPurpose
+	Purpose       core.TokenPurpose
 	ExpiresMillis int64
 	Company       string // for the mail's text
 }
@@ -80,10 +80,10 @@ type Mail struct {
 //msgp:tuple UpdateUser
 type UpdateUser struct {
 	By     By
-	ID     cloudlicenses.UserID
-	Name   string                   // empty: unchanged
-	Role   cloudlicenses.Role       // empty: unchanged
-	Status cloudlicenses.UserStatus // active, disabled, or empty: unchanged
+	ID     core.UserID
+	Name   string          // empty: unchanged
+	Role   core.Role       // empty: unchanged
+	Status core.UserStatus // active, disabled, or empty: unchanged
 	// DropFactor removes another user's second factor and passkeys, for users who have lost the
 	// device with them.
 	DropFactor bool
@@ -97,7 +97,7 @@ type UpdateUser struct {
 //msgp:tuple RemoveUser
 type RemoveUser struct {
 	By By
-	ID cloudlicenses.UserID
+	ID core.UserID
 }
 
 // MailToken mails a token to a user found by ID, or by Email if ID is empty. By Email, the
@@ -106,7 +106,7 @@ type RemoveUser struct {
 //msgp:tuple MailToken
 type MailToken struct {
 	By    By
-	ID    cloudlicenses.UserID
+	ID    core.UserID
 	Email string
 	Mail  Mail
 }
@@ -177,7 +177,7 @@ type SecondFactor struct {
 //
 //msgp:tuple UserResult
 type UserResult struct {
-	Code         cloudlicenses.Code
+	Code         core.Code
 	Detail       string
 	User         User
 	Session      Session
@@ -187,7 +187,7 @@ type UserResult struct {
 }
 
 // Refusal implements fsm.Result.
-func (r *UserResult) Refusal() (cloudlicenses.Code, string) { return r.Code, r.Detail }
+func (r *UserResult) Refusal() (core.Code, string) { return r.Code, r.Detail }
 
 // Session is a session as shown to its own user. Times are Unix milliseconds.
 //
@@ -211,7 +211,7 @@ func (s *Session) Fresh(nowMillis int64) bool {
 	if !s.SSO {
 		proved = max(proved, s.IssuedMillis)
 	}
-	return nowMillis < proved+cloudlicenses.FreshLogin.Milliseconds()
+	return nowMillis < proved+core.FreshLogin.Milliseconds()
 }
 
 // The queries about a tenant's users; numbers 15–29 are reserved for them.
@@ -226,7 +226,7 @@ var (
 //
 //msgp:tuple ListUsers
 type ListUsers struct {
-	ID     cloudlicenses.UserID // if set, only this user (not_found if missing)
+	ID     core.UserID // if set, only this user (not_found if missing)
 	Cursor string
 	Limit  int64
 }
@@ -235,7 +235,7 @@ type ListUsers struct {
 //
 //msgp:tuple UserPage
 type UserPage struct {
-	Code  cloudlicenses.Code
+	Code  core.Code
 	Items []User
 	Next  string
 }
@@ -253,8 +253,8 @@ type FindLogin struct {
 //
 //msgp:vartuple LoginFacts
 type LoginFacts struct {
-	Code         cloudlicenses.Code
-	UserID       cloudlicenses.UserID // empty: no such user
+	Code         core.Code
+	UserID       core.UserID // empty: no such user
 	PasswordHash []byte
 	Secret       []byte // of the second factor; empty: none
 	LockedMillis int64  // end of the source's lock-out, in Unix ms
@@ -276,7 +276,7 @@ type FindSession struct {
 //
 //msgp:vartuple SessionFacts
 type SessionFacts struct {
-	Code    cloudlicenses.Code
+	Code    core.Code
 	User    User
 	Session Session
 	Pending []byte // secret of a second factor that hasn't been confirmed yet
@@ -298,7 +298,7 @@ type FindToken struct {
 //
 //msgp:vartuple TokenFacts
 type TokenFacts struct {
-	Code  cloudlicenses.Code
+	Code  core.Code
 	Email string
 	Name  string `since:"2"`
 }

@@ -1,7 +1,7 @@
 package license
 
 import (
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // The commands of vendors' accounts; numbers 50–59 are reserved for them. Append only.
@@ -67,7 +67,7 @@ type ProductRelease struct {
 //
 //msgp:vartuple Product
 type Product struct {
-	ID            cloudlicenses.ProductID
+	ID            core.ProductID
 	Name          string
 	Constraint    string // semver range for licenses without one of their own; empty: any version
 	MinLibVersion string // of client libraries; empty: any
@@ -100,13 +100,13 @@ type TouchKey struct {
 //
 //msgp:tuple ProductResult
 type ProductResult struct {
-	Code    cloudlicenses.Code
+	Code    core.Code
 	Detail  string
 	Product Product
 }
 
 // Refusal implements fsm.Result.
-func (r *ProductResult) Refusal() (cloudlicenses.Code, string) { return r.Code, r.Detail }
+func (r *ProductResult) Refusal() (core.Code, string) { return r.Code, r.Detail }
 
 // GetInvoiceHook asks where a vendor's invoices are sent.
 //
@@ -118,7 +118,7 @@ type GetInvoiceHook struct{ Reserved bool }
 //
 //msgp:tuple InvoiceHookResult
 type InvoiceHookResult struct {
-	Code    cloudlicenses.Code
+	Code    core.Code
 	Invoice InvoiceHook
 }
 
@@ -126,7 +126,7 @@ type InvoiceHookResult struct {
 //
 //msgp:tuple ListProducts
 type ListProducts struct {
-	ID     cloudlicenses.ProductID // if set, only this product (not_found if missing)
+	ID     core.ProductID // if set, only this product (not_found if missing)
 	Cursor string
 	Limit  int64
 }
@@ -135,7 +135,7 @@ type ListProducts struct {
 //
 //msgp:tuple ProductPage
 type ProductPage struct {
-	Code  cloudlicenses.Code
+	Code  core.Code
 	Items []Product
 	Next  string
 }

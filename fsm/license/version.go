@@ -9,8 +9,8 @@ import (
 
 	"github.com/Masterminds/semver/v3"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // Versions are compared as vendors write them: 8.1.0.2153, 8.2.0-SP1 and "2026.1 SP2" come after
@@ -132,10 +132,10 @@ func ParseVersionRange(text string, f fsm.Format) (*VersionRange, error) {
 
 // Check returns invalid_field for a text that can't be compared with the range, and
 // version_not_allowed for a version outside of it.
-func (r *VersionRange) Check(version string, f fsm.Format) cloudlicenses.Code {
+func (r *VersionRange) Check(version string, f fsm.Format) core.Code {
 	v, err := ParseVersion(version, f)
 	if err != nil {
-		return cloudlicenses.InvalidField
+		return core.InvalidField
 	}
 	in, of := r.long, v.long
 	if f < 2 || r.form == semantic && v.form == semantic {
@@ -143,11 +143,11 @@ func (r *VersionRange) Check(version string, f fsm.Format) cloudlicenses.Code {
 	}
 	switch {
 	case v.form == semantic && v.plain != nil && r.plain != nil && r.plain.Check(v.plain): // what was allowed stays allowed
-		return cloudlicenses.OK
+		return core.OK
 	case in == nil, of == nil, (v.form == release) != (r.form == release):
-		return cloudlicenses.InvalidField
+		return core.InvalidField
 	case !in.Check(of):
-		return cloudlicenses.VersionNotAllowed
+		return core.VersionNotAllowed
 	}
-	return cloudlicenses.OK
+	return core.OK
 }

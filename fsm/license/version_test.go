@@ -7,8 +7,8 @@ import (
 	"github.com/Masterminds/semver/v3"
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func TestVersionsAsVendorsWriteThem(t *testing.T) {
@@ -29,7 +29,7 @@ func TestVersionsAsVendorsWriteThem(t *testing.T) {
 	} {
 		r, err := ParseVersionRange(c.in, fsm.LatestFormat)
 		require.NoError(t, err, c.in)
-		for want, versions := range map[cl.Code]string{cl.OK: c.allowed, cl.VersionNotAllowed: c.refused, cl.InvalidField: c.unclear} {
+		for want, versions := range map[core.Code]string{core.OK: c.allowed, core.VersionNotAllowed: c.refused, core.InvalidField: c.unclear} {
 			for _, version := range strings.Fields(versions) {
 				require.Equal(t, want, r.Check(version, fsm.LatestFormat), "%s in %s", version, c.in)
 			}
@@ -56,11 +56,11 @@ func TestSemanticVersionsCompareAsEver(t *testing.T) {
 				if err != nil || oldErr != nil || f > fsm.FirstFormat && i > 8 {
 					continue
 				}
-				want := cl.InvalidField
+				want := core.InvalidField
 				if v, err := semver.NewVersion(version); err == nil {
-					want = cl.VersionNotAllowed
+					want = core.VersionNotAllowed
 					if old.Check(v) {
-						want = cl.OK
+						want = core.OK
 					}
 				}
 				require.Equal(t, want, r.Check(version, f), "%s in %s, format %d", version, in, f)
@@ -108,11 +108,11 @@ func TestNearlySemanticVersions(t *testing.T) {
 		r, err := ParseVersionRange(text, fsm.LatestFormat)
 		require.NoError(t, err)
 		for _, version := range []string{"V8.1.0", " 8.1.0", "8.1.0 ", "V8"} {
-			require.Equal(t, cl.InvalidField, r.Check(version, fsm.FirstFormat), version)
-			require.Equal(t, cl.OK, r.Check(version, fsm.LatestFormat), version)
+			require.Equal(t, core.InvalidField, r.Check(version, fsm.FirstFormat), version)
+			require.Equal(t, core.OK, r.Check(version, fsm.LatestFormat), version)
 		}
-		require.Equal(t, cl.OK, r.Check("8.0.0", fsm.LatestFormat))
-		require.Equal(t, cl.VersionNotAllowed, r.Check("V7.9.0", fsm.LatestFormat))
+		require.Equal(t, core.OK, r.Check("8.0.0", fsm.LatestFormat))
+		require.Equal(t, core.VersionNotAllowed, r.Check("V7.9.0", fsm.LatestFormat))
 	}
 }
 
@@ -126,7 +126,7 @@ func FuzzVersions(f *testing.F) {
 			if other, err := ParseVersion(rangeText, format); err == nil && invalid == nil {
 				v.Before(other, format)
 			}
-			if r, err := ParseVersionRange(rangeText, format); err == nil && r.Check(text, format) == cl.OK {
+			if r, err := ParseVersionRange(rangeText, format); err == nil && r.Check(text, format) == core.OK {
 				require.NoError(t, invalid)
 			}
 		}

@@ -1,7 +1,7 @@
 package license
 
 import (
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // The messages about free seats, and the users who want to be told of one.
@@ -19,7 +19,7 @@ const MailSeatFree = MailPrefix + "seat_free"
 //msgp:tuple WatchSeats
 type WatchSeats struct {
 	By        By
-	LicenseID cloudlicenses.LicenseID
+	LicenseID core.LicenseID
 	Off       bool
 }
 
@@ -27,9 +27,9 @@ type WatchSeats struct {
 //
 //msgp:tuple FreeSeats
 type FreeSeats struct {
-	LicenseID   cloudlicenses.LicenseID
-	VendorID    cloudlicenses.VendorID
-	ProductID   cloudlicenses.ProductID
+	LicenseID   core.LicenseID
+	VendorID    core.VendorID
+	ProductID   core.ProductID
 	ProductName string
 	InUse       int64
 	Waiting     int64 // tickets
@@ -43,20 +43,20 @@ type FreeSeats struct {
 //
 //msgp:tuple WatchResult
 type WatchResult struct {
-	Code   cloudlicenses.Code
+	Code   core.Code
 	Detail string
 	Seats  FreeSeats
 }
 
 // Refusal implements fsm.Result.
-func (r *WatchResult) Refusal() (cloudlicenses.Code, string) { return r.Code, r.Detail }
+func (r *WatchResult) Refusal() (core.Code, string) { return r.Code, r.Detail }
 
 // ListFreeSeats lists the licenses in force after Cursor, in order of id.
 //
 //msgp:tuple ListFreeSeats
 type ListFreeSeats struct {
-	UserID cloudlicenses.UserID    // whose watches are shown
-	ID     cloudlicenses.LicenseID // empty: all
+	UserID core.UserID    // whose watches are shown
+	ID     core.LicenseID // empty: all
 	Cursor string
 	Limit  int64
 }
@@ -65,7 +65,7 @@ type ListFreeSeats struct {
 //
 //msgp:tuple FreeSeatsPage
 type FreeSeatsPage struct {
-	Code  cloudlicenses.Code
+	Code  core.Code
 	Items []FreeSeats
 	Next  string
 }
@@ -81,6 +81,6 @@ type Watchers struct {
 //
 //msgp:tuple Watcher
 type Watcher struct {
-	UserID      cloudlicenses.UserID
+	UserID      core.UserID
 	UntilMillis int64
 }

@@ -1,8 +1,8 @@
 package license
 
 import (
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // The commands about webhooks and the outbox; numbers 70–79 are reserved for them. Append
@@ -21,14 +21,14 @@ var (
 //
 //msgp:vartuple Endpoint
 type Endpoint struct {
-	ID            cloudlicenses.EndpointID
+	ID            core.EndpointID
 	URL           string
-	Kinds         []cloudlicenses.EventKind // empty: all kinds
-	Disabled      cloudlicenses.DisabledReason
+	Kinds         []core.EventKind // empty: all kinds
+	Disabled      core.DisabledReason
 	Failures      int64 // consecutive failed attempts
 	CreatedMillis int64
-	SecretMillis  int64                        // when the newest secret was set
-	Format        cloudlicenses.EndpointFormat `since:"2"`
+	SecretMillis  int64               // when the newest secret was set
+	Format        core.EndpointFormat `since:"2"`
 }
 
 // PutEndpoint creates an endpoint. Idempotent by id. The sender has validated URL and kinds,
@@ -37,11 +37,11 @@ type Endpoint struct {
 //msgp:vartuple PutEndpoint
 type PutEndpoint struct {
 	By     By
-	ID     cloudlicenses.EndpointID
+	ID     core.EndpointID
 	URL    string
-	Kinds  []cloudlicenses.EventKind
-	Secret string                       // "whsec_…"; for PagerDuty the integration's key
-	Format cloudlicenses.EndpointFormat `since:"2"`
+	Kinds  []core.EventKind
+	Secret string              // "whsec_…"; for PagerDuty the integration's key
+	Format core.EndpointFormat `since:"2"`
 }
 
 // UpdateEndpoint changes the fields that are set.
@@ -49,10 +49,10 @@ type PutEndpoint struct {
 //msgp:tuple UpdateEndpoint
 type UpdateEndpoint struct {
 	By       By
-	ID       cloudlicenses.EndpointID
+	ID       core.EndpointID
 	URL      string // empty: unchanged
 	SetKinds bool
-	Kinds    []cloudlicenses.EventKind // with SetKinds; empty: all kinds
+	Kinds    []core.EventKind // with SetKinds; empty: all kinds
 	Enable   bool
 	Disable  bool
 }
@@ -62,7 +62,7 @@ type UpdateEndpoint struct {
 //msgp:tuple RemoveEndpoint
 type RemoveEndpoint struct {
 	By By
-	ID cloudlicenses.EndpointID
+	ID core.EndpointID
 }
 
 // RotateEndpoint gives an endpoint a new secret. The previous one continues to sign for
@@ -71,7 +71,7 @@ type RemoveEndpoint struct {
 //msgp:tuple RotateEndpoint
 type RotateEndpoint struct {
 	By            By
-	ID            cloudlicenses.EndpointID
+	ID            core.EndpointID
 	Secret        string
 	OverlapMillis int64
 }
@@ -80,13 +80,13 @@ type RotateEndpoint struct {
 //
 //msgp:tuple EndpointResult
 type EndpointResult struct {
-	Code     cloudlicenses.Code
+	Code     core.Code
 	Detail   string
 	Endpoint Endpoint
 }
 
 // Refusal implements fsm.Result.
-func (r *EndpointResult) Refusal() (cloudlicenses.Code, string) { return r.Code, r.Detail }
+func (r *EndpointResult) Refusal() (core.Code, string) { return r.Code, r.Detail }
 
 // Replay repeats a delivery that was delivered or has failed, or makes a pending one due at
 // once. The receiver can recognize it by its id, which doesn't change.
@@ -94,7 +94,7 @@ func (r *EndpointResult) Refusal() (cloudlicenses.Code, string) { return r.Code,
 //msgp:tuple Replay
 type Replay struct {
 	By         By
-	EndpointID cloudlicenses.EndpointID
+	EndpointID core.EndpointID
 	Sequence   uint64 // the delivery's latest sequence number
 }
 
@@ -103,20 +103,20 @@ type Replay struct {
 //msgp:tuple TestEndpoint
 type TestEndpoint struct {
 	By By
-	ID cloudlicenses.EndpointID
+	ID core.EndpointID
 }
 
 // TestedEndpoint holds the pending delivery of a test event.
 //
 //msgp:tuple TestedEndpoint
 type TestedEndpoint struct {
-	Code     cloudlicenses.Code
+	Code     core.Code
 	Detail   string
 	Delivery Outgoing
 }
 
 // Refusal implements fsm.Result.
-func (r *TestedEndpoint) Refusal() (cloudlicenses.Code, string) { return r.Code, r.Detail }
+func (r *TestedEndpoint) Refusal() (core.Code, string) { return r.Code, r.Detail }
 
 // Outcomes of a delivery attempt.
 const (
@@ -153,14 +153,14 @@ var (
 //
 //msgp:tuple ListEndpoints
 type ListEndpoints struct {
-	ID cloudlicenses.EndpointID // if set, only this endpoint (not_found if missing)
+	ID core.EndpointID // if set, only this endpoint (not_found if missing)
 }
 
 // EndpointPage holds the endpoints, all on one page.
 //
 //msgp:tuple EndpointPage
 type EndpointPage struct {
-	Code  cloudlicenses.Code
+	Code  core.Code
 	Items []Endpoint
 }
 
@@ -168,19 +168,19 @@ type EndpointPage struct {
 //
 //msgp:tuple ListDeliveries
 type ListDeliveries struct {
-	EndpointID cloudlicenses.EndpointID // empty: all
-	Number     uint64                   // if set, only the delivery with this number
+	EndpointID core.EndpointID // empty: all
+	Number     uint64          // if set, only the delivery with this number
 	Cursor     string
 	Limit      int64
-	State      cloudlicenses.DeliveryState // empty: all
-	Kind       cloudlicenses.EventKind     // empty: all
+	State      core.DeliveryState // empty: all
+	Kind       core.EventKind     // empty: all
 }
 
 // DeliveryPage is a page of deliveries.
 //
 //msgp:tuple DeliveryPage
 type DeliveryPage struct {
-	Code  cloudlicenses.Code
+	Code  core.Code
 	Items []Outgoing
 	Next  string
 }
@@ -216,7 +216,7 @@ type DueItem struct {
 //
 //msgp:tuple DuePage
 type DuePage struct {
-	Code       cloudlicenses.Code
+	Code       core.Code
 	Items      []DueItem
 	Cursor     []byte
 	NextMillis int64
@@ -234,23 +234,23 @@ type GetDelivery struct {
 //
 //msgp:vartuple Delivery
 type Delivery struct {
-	Code     cloudlicenses.Code
+	Code     core.Code
 	Outgoing Outgoing
 	Gone     bool // the account or the endpoint no longer exists
 	URL      string
 	Secrets  []string // currently valid, newest first
 	Bearer   string   // for invoices only
-	Disabled cloudlicenses.DisabledReason
+	Disabled core.DisabledReason
 	Failures int64
-	Format   cloudlicenses.EndpointFormat `since:"2"`
-	Language cloudlicenses.Language       `since:"2"` // of a mail's recipient
+	Format   core.EndpointFormat `since:"2"`
+	Language core.Language       `since:"2"` // of a mail's recipient
 }
 
 // OutboxState counts the group's pending and permanently failed deliveries.
 //
 //msgp:tuple OutboxState
 type OutboxState struct {
-	Code         cloudlicenses.Code
+	Code         core.Code
 	Mails        int64 // pending
 	Webhooks     int64 // pending
 	DeadMails    int64

@@ -1,6 +1,6 @@
 package license
 
-import "github.com/cloudlicenses/cloudlicenses"
+import "github.com/cloudlicenses/cloudlicenses/internal/core"
 
 // The weekly mail. A group's leader asks which accounts are due, finds out what there is to say, and
 // proposes that. An account's week is done by the first such command, so a mail is queued once however
@@ -28,7 +28,7 @@ type ListDueWeeks struct {
 //
 //msgp:tuple DueWeeks
 type DueWeeks struct {
-	Code  cloudlicenses.Code
+	Code  core.Code
 	Items []DueWeek
 	Next  int64 // 0 on the last page
 }
@@ -37,7 +37,7 @@ type DueWeeks struct {
 //
 //msgp:tuple DueWeek
 type DueWeek struct {
-	TenantID  cloudlicenses.TenantID
+	TenantID  core.TenantID
 	Monday    int64 // in Unix days
 	DueMillis int64 // when that day's morning was for the account
 }
@@ -49,7 +49,7 @@ type DueWeek struct {
 type MailWeek struct {
 	Monday    int64
 	DueMillis int64
-	Today     []byte // a cloudlicenses.Today as JSON; empty: there is nothing to say, and no mail
+	Today     []byte // a core.Today as JSON; empty: there is nothing to say, and no mail
 	// To is the address of the operators, whose account has no users. Today is then a notify.OperatorsWeek.
 	To string
 }

@@ -5,25 +5,25 @@ import (
 
 	"github.com/tinylib/msgp/msgp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/internal/plant"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/plant"
 )
 
 // asking is a request to be checked by the access chain.
 type asking struct {
 	key    *key
 	caller *license.Caller
-	scope  cloudlicenses.Scope // required by the request
+	scope  core.Scope // required by the request
 	now    int64
 	format fsm.Format // that the machine uses
 }
 
 // link is one step of the access chain. Any code other than OK is a refusal.
 type link struct {
-	layer  cloudlicenses.Layer
-	refuse func(a asking) cloudlicenses.Code
+	layer  core.Layer
+	refuse func(a asking) core.Code
 }
 
 // accessChain is checked in order; the first refusal is the answer. Host and tenant are
@@ -31,60 +31,60 @@ type link struct {
 // is known. What follows for checkouts alone isn't listed here: the fingerprint (fingerprint.go), and
 // last the rate limits, because checking them also counts the request (see rate.go).
 var accessChain = []link{
-	{cloudlicenses.LayerKey, refuseExpiredKey},
-	{cloudlicenses.LayerKey, refuseRevokedKey},
-	{cloudlicenses.LayerScope, refuseScope},
-	{cloudlicenses.LayerHostname, refuseHostname},
-	{cloudlicenses.LayerAddress, refuseAddress},
-	{cloudlicenses.LayerCertificate, refuseCertificate},
+	{core.LayerKey, refuseExpiredKey},
+	{core.LayerKey, refuseRevokedKey},
+	{core.LayerScope, refuseScope},
+	{core.LayerHostname, refuseHostname},
+	{core.LayerAddress, refuseAddress},
+	{core.LayerCertificate, refuseCertificate},
 }
 
 // refuseExpiredKey refuses an expired key, or a rotated secret whose overlap is over.
-func refuseExpiredKey(a asking) cloudlicenses.Code {
+func refuseExpiredKey(a asking) core.Code {
 	if a.key.ExpiresMillis != 0 && a.now >= a.key.ExpiresMillis || a.now >= a.key.secretUntil(&a.caller.KeyHash) {
-		return cloudlicenses.KeyExpired
+		return core.KeyExpired
 	}
-	return cloudlicenses.OK
+	return core.OK
 }
 
 // lateMillis is how long a revoked key keeps working with the planted bug, as if it were
 // cached.
 const lateMillis = 200
 
-func refuseRevokedKey(a asking) cloudlicenses.Code {
+func refuseRevokedKey(a asking) core.Code {
 	if plant.On(plant.LateRevocation) && a.now < a.key.RevokedMillis+lateMillis {
-		return cloudlicenses.OK
+		return core.OK
 	}
 	if a.key.RevokedMillis != 0 {
-		return cloudlicenses.KeyRevoked
+		return core.KeyRevoked
 	}
-	return cloudlicenses.OK
+	return core.OK
 }
 
-func refuseScope(a asking) cloudlicenses.Code {
+func refuseScope(a asking) core.Code {
 	if !a.key.Scopes.Has(a.scope) {
-		return cloudlicenses.MissingScope
+		return core.MissingScope
 	}
-	return cloudlicenses.OK
+	return core.OK
 }
 
 // refuseHostname requires one of the key's hostnames, ignoring case. The first format knows only
 // that of ASCII letters, and takes the dot at the end for a part of the name.
-func refuseHostname(a asking) cloudlicenses.Code {
+func refuseHostname(a asking) core.Code {
 	allowed := a.key.Restrictions.Hostnames
-	same := cloudlicenses.SameHostname
+	same := core.SameHostname
 	if a.format == fsm.FirstFormat {
 		same = equalLower
 	}
 	for i := range allowed {
 		if same(a.caller.Hostname, allowed[i]) {
-			return cloudlicenses.OK
+			return core.OK
 		}
 	}
 	if len(allowed) > 0 {
-		return cloudlicenses.HostnameNotAllowed
+		return core.HostnameNotAllowed
 	}
-	return cloudlicenses.OK
+	return core.OK
 }
 
 // equalLower reports whether text equals lower, ignoring the case of ASCII letters. There is
@@ -107,42 +107,42 @@ func equalLower(text, lower string) bool {
 
 // refuseAddress requires an address within one of the key's networks. IPv4-mapped IPv6
 // addresses count as IPv4.
-func refuseAddress(a asking) cloudlicenses.Code {
+func refuseAddress(a asking) core.Code {
 	if len(a.key.networks) == 0 {
-		return cloudlicenses.OK
+		return core.OK
 	}
 	address, err := netip.ParseAddr(a.caller.Address)
 	if err != nil {
-		return cloudlicenses.IPNotAllowed
+		return core.IPNotAllowed
 	}
 	address = address.Unmap().WithZone("")
 	for _, network := range a.key.networks {
 		if network.Contains(address) {
-			return cloudlicenses.OK
+			return core.OK
 		}
 	}
-	return cloudlicenses.IPNotAllowed
+	return core.IPNotAllowed
 }
 
-func refuseCertificate(a asking) cloudlicenses.Code {
+func refuseCertificate(a asking) core.Code {
 	code, _ := a.key.checkCertificate(a.caller)
 	return code
 }
 
 // admitted finds the caller's key and runs the access chain. It returns a nil key if the key
 // is unknown; such a refusal leaves no trace in the tenant's records.
-func (t *tenant) admitted(c *license.Caller, scope cloudlicenses.Scope, now int64, f fsm.Format) (*key, cloudlicenses.Layer, cloudlicenses.Code) {
+func (t *tenant) admitted(c *license.Caller, scope core.Scope, now int64, f fsm.Format) (*key, core.Layer, core.Code) {
 	k := t.keyByHash[c.KeyHash]
 	if k == nil {
-		return nil, cloudlicenses.LayerKey, cloudlicenses.Unauthenticated
+		return nil, core.LayerKey, core.Unauthenticated
 	}
 	a := asking{key: k, caller: c, scope: scope, now: now, format: f}
 	for i := range accessChain {
-		if code := accessChain[i].refuse(a); code != cloudlicenses.OK {
+		if code := accessChain[i].refuse(a); code != core.OK {
 			return k, accessChain[i].layer, code
 		}
 	}
-	return k, cloudlicenses.LayerNone, cloudlicenses.OK
+	return k, core.LayerNone, core.OK
 }
 
 // Admit refuses commands that must not fill the log before they are proposed: from unknown
@@ -151,15 +151,15 @@ func (t *tenant) admitted(c *license.Caller, scope cloudlicenses.Scope, now int6
 func (m *Machine) Admit(_ int64, command []byte) []byte {
 	h, name, payload, err := fsm.SplitHeader(command)
 	if err != nil {
-		return appendRecord(nil, &license.Ack{Code: cloudlicenses.Internal, Detail: err.Error()}, fsm.FirstFormat)
+		return appendRecord(nil, &license.Ack{Code: core.Internal, Detail: err.Error()}, fsm.FirstFormat)
 	}
 	o := operations[h.Op]
 	if o == nil || h.Format.Check() != nil {
-		return appendRecord(nil, &license.Ack{Code: cloudlicenses.Internal, Detail: errUnknownOp.Error()}, h.Format)
+		return appendRecord(nil, &license.Ack{Code: core.Internal, Detail: errUnknownOp.Error()}, h.Format)
 	}
 	if o.check != nil {
 		if err := o.check(payload); err != nil {
-			return appendRecord(nil, &license.InvoiceResult{Code: cloudlicenses.Internal, Detail: o.name + ": " + err.Error()}, h.Format)
+			return appendRecord(nil, &license.InvoiceResult{Code: core.Internal, Detail: o.name + ": " + err.Error()}, h.Format)
 		}
 	}
 	if !o.byKey {
@@ -167,18 +167,18 @@ func (m *Machine) Admit(_ int64, command []byte) []byte {
 	}
 	hash, err := callerHash(payload)
 	if err != nil {
-		return appendRecord(nil, &license.LeaseResult{Code: cloudlicenses.Internal, Detail: err.Error()}, h.Format)
+		return appendRecord(nil, &license.LeaseResult{Code: core.Internal, Detail: err.Error()}, h.Format)
 	}
 	m.admission.RLock()
-	t := m.state.tenants[cloudlicenses.TenantID(name)]
+	t := m.state.tenants[core.TenantID(name)]
 	here := t != nil && t.epoch == h.Epoch
 	known := here && t.keyByHash[hash] != nil
 	m.admission.RUnlock()
 	switch {
 	case !here:
-		return appendRecord(nil, &license.LeaseResult{Code: cloudlicenses.StalePlacement}, h.Format)
+		return appendRecord(nil, &license.LeaseResult{Code: core.StalePlacement}, h.Format)
 	case !known:
-		return appendRecord(nil, &license.LeaseResult{Code: cloudlicenses.Unauthenticated, Layer: cloudlicenses.LayerKey}, h.Format)
+		return appendRecord(nil, &license.LeaseResult{Code: core.Unauthenticated, Layer: core.LayerKey}, h.Format)
 	}
 	return nil
 }

@@ -1,8 +1,8 @@
 package tenant
 
 import (
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() {
@@ -18,21 +18,21 @@ func (m *Machine) applyAdjust(t *tenant, p *license.Adjust) (*license.AdjustResu
 	}
 	l := t.licenses[o.LicenseID]
 	if l == nil || l.VendorID != p.VendorID || l.ID != p.LicenseID || o.Adjusts != 0 {
-		return &license.AdjustResult{Code: cloudlicenses.NotFound, Detail: cloudlicenses.WhyOverageMissing.Text()}, nil
+		return &license.AdjustResult{Code: core.NotFound, Detail: core.WhyOverageMissing.Text()}, nil
 	}
 	for i := range taken.Made {
 		if a := &taken.Made[i]; a.ID == p.ID && a.Record.Uses == -p.Uses {
 			return &license.AdjustResult{Record: a.Record, Replayed: true}, nil
 		} else if a.ID == p.ID {
-			return &license.AdjustResult{Code: cloudlicenses.IdempotencyKeyReused}, nil
+			return &license.AdjustResult{Code: core.IdempotencyKeyReused}, nil
 		}
 	}
 	left := o.Uses - taken.Uses
 	switch {
 	case p.Uses < 1 || p.Uses > left:
-		return &license.AdjustResult{Code: cloudlicenses.InvalidField, Detail: cloudlicenses.WhyMoreThanLeft.In("uses"), Left: left}, nil
-	case len(taken.Made) >= cloudlicenses.MaxAdjustments:
-		return &license.AdjustResult{Code: cloudlicenses.InvalidField, Detail: cloudlicenses.WhyAdjustedTooOften.In("uses"), Left: left}, nil
+		return &license.AdjustResult{Code: core.InvalidField, Detail: core.WhyMoreThanLeft.In("uses"), Left: left}, nil
+	case len(taken.Made) >= core.MaxAdjustments:
+		return &license.AdjustResult{Code: core.InvalidField, Detail: core.WhyAdjustedTooOften.In("uses"), Left: left}, nil
 	}
 	record := m.adjust(t, l, o, p)
 	taken.Uses += p.Uses

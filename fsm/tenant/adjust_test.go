@@ -7,18 +7,18 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // chargedOnce creates a tenant with a single overage record.
 func chargedOnce(r *rig, uses int64) {
-	key := license.Key{ID: "key-1", Hash: keyHash("k"), Scopes: cl.ScopeCheckout | cl.ScopeReturn}
+	key := license.Key{ID: "key-1", Hash: keyHash("k"), Scopes: core.ScopeCheckout | core.ScopeReturn}
 	r.apply(
 		encode(license.OpTenant.Op, "acme", 1, &license.PutTenant{Epoch: 1}),
 		encode(license.OpLicenses.Op, "acme", 1, &license.PutLicenses{Licenses: []license.License{{
-			ID: "lic-1", VendorID: "vector", ProductID: "cad", Terms: license.Terms{Total: 2 * uses, MaxOverage: 2 * uses, OverageFeeMinor: 50_000, Currency: "EUR"}, Status: cl.LicenseProvisioned,
+			ID: "lic-1", VendorID: "vector", ProductID: "cad", Terms: license.Terms{Total: 2 * uses, MaxOverage: 2 * uses, OverageFeeMinor: 50_000, Currency: "EUR"}, Status: core.LicenseProvisioned,
 		}}}),
 		encode(license.OpKey.Op, "acme", 1, &license.PutKey{By: platform, Key: key}),
 		encode(license.OpCheckout.Op, "acme", 1, &license.Checkout{
@@ -44,14 +44,14 @@ func TestAdjust(t *testing.T) {
 		func(p *license.Adjust) { p.VendorID = "other" }, func(p *license.Adjust) { p.LicenseID = "lic-2" },
 		func(p *license.Adjust) { p.Sequence = 2 }, func(p *license.Adjust) { p.Month-- },
 	} {
-		require.Equal(t, cl.NotFound, adjust(9, 1, set).Code)
+		require.Equal(t, core.NotFound, adjust(9, 1, set).Code)
 	}
-	require.Equal(t, cl.InvalidField, adjust(9, 0, nil).Code)
-	require.Equal(t, cl.InvalidField, adjust(9, 6, nil).Code)
+	require.Equal(t, core.InvalidField, adjust(9, 0, nil).Code)
+	require.Equal(t, core.InvalidField, adjust(9, 6, nil).Code)
 
 	r.now += 40 * 24 * hour // another month
 	first := adjust(1, 2, nil)
-	require.Equal(t, cl.OK, first.Code, first.Detail)
+	require.Equal(t, core.OK, first.Code, first.Detail)
 	require.Equal(t, int64(3), first.Left)
 	require.Equal(t, license.Overage{
 		Sequence: 2, LicenseID: "lic-1", LeaseID: 1, KeyID: "key-1", Uses: -2, PriceMinor: 50_000, Currency: "EUR", AtMillis: r.now, Adjusts: 1, AdjustsMonth: month, Cause: 1,
@@ -60,12 +60,12 @@ func TestAdjust(t *testing.T) {
 	again := adjust(1, 2, nil)
 	require.True(t, again.Replayed)
 	require.Equal(t, first.Record, again.Record)
-	require.Equal(t, cl.IdempotencyKeyReused, adjust(1, 1, nil).Code)
-	require.Equal(t, cl.InvalidField, adjust(2, 4, nil).Code, "three are left")
+	require.Equal(t, core.IdempotencyKeyReused, adjust(1, 1, nil).Code)
+	require.Equal(t, core.InvalidField, adjust(2, 4, nil).Code, "three are left")
 	require.Equal(t, int64(0), adjust(3, 3, nil).Left)
-	require.Equal(t, cl.InvalidField, adjust(4, 1, nil).Code)
+	require.Equal(t, core.InvalidField, adjust(4, 1, nil).Code)
 	next := license.PeriodOf(license.ByMonth, time.UnixMilli(r.now))
-	require.Equal(t, cl.NotFound, adjust(5, 1, func(p *license.Adjust) { p.Month, p.Sequence = next, 2 }).Code, "an adjustment is not adjusted")
+	require.Equal(t, core.NotFound, adjust(5, 1, func(p *license.Adjust) { p.Month, p.Sequence = next, 2 }).Code, "an adjustment is not adjusted")
 
 	var sums license.OverageSums
 	ask(t, r.m, "acme", license.QueryOverageSums.Op, &license.SumOverage{FromMillis: epochStart - hour, ToMillis: r.now + hour}, &sums)
@@ -81,12 +81,12 @@ func TestAdjust(t *testing.T) {
 // TestAdjustmentsAreBounded checks that a record is adjusted so many times only.
 func TestAdjustmentsAreBounded(t *testing.T) {
 	r := newRig(t, fastStore())
-	chargedOnce(r, cl.MaxAdjustments+1)
+	chargedOnce(r, core.MaxAdjustments+1)
 	month := license.PeriodOf(license.ByMonth, time.UnixMilli(r.now))
-	for i := range uint64(cl.MaxAdjustments + 1) {
+	for i := range uint64(core.MaxAdjustments + 1) {
 		want := ""
-		if i == cl.MaxAdjustments {
-			want = "invalid_field: " + cl.WhyAdjustedTooOften.In("uses")
+		if i == core.MaxAdjustments {
+			want = "invalid_field: " + core.WhyAdjustedTooOften.In("uses")
 		}
 		require.Equal(t, want, do(r, "acme", license.OpAdjust, &license.Adjust{ID: serial(i + 1), VendorID: "vector", LicenseID: "lic-1", Month: month, Sequence: 1, Uses: 1}))
 	}
@@ -99,9 +99,9 @@ func TestTakenBackIsNotShown(t *testing.T) {
 	r.apply(
 		encode(license.OpTenant.Op, "acme", 1, &license.PutTenant{Epoch: 1}),
 		encode(license.OpLicenses.Op, "acme", 1, &license.PutLicenses{Licenses: []license.License{{
-			ID: "lic-1", VendorID: "vector", ProductID: "cad", Terms: license.Terms{Total: 90, MaxOverage: 90, OverageFeeMinor: 1000_00, Currency: "EUR"}, Status: cl.LicenseProvisioned,
+			ID: "lic-1", VendorID: "vector", ProductID: "cad", Terms: license.Terms{Total: 90, MaxOverage: 90, OverageFeeMinor: 1000_00, Currency: "EUR"}, Status: core.LicenseProvisioned,
 		}}}),
-		encode(license.OpKey.Op, "acme", 1, &license.PutKey{By: platform, Key: license.Key{ID: "key-1", Hash: keyHash("k"), Scopes: cl.ScopeCheckout | cl.ScopeReturn}}),
+		encode(license.OpKey.Op, "acme", 1, &license.PutKey{By: platform, Key: license.Key{ID: "key-1", Hash: keyHash("k"), Scopes: core.ScopeCheckout | core.ScopeReturn}}),
 	)
 	serials := uint64(0)
 	charge := func(uses int64) {
@@ -109,7 +109,7 @@ func TestTakenBackIsNotShown(t *testing.T) {
 		result := decodeLease(t, r.apply(encode(license.OpCheckout.Op, "acme", 1, &license.Checkout{
 			Caller: license.Caller{KeyHash: keyHash("k")}, ProductID: "cad", User: "u", Count: uses, TTLMillis: 60_000, AllowOverage: true, Intent: serial(serials),
 		}))[0])
-		require.Equal(t, cl.OK, result.Code, result.Detail)
+		require.Equal(t, core.OK, result.Code, result.Detail)
 	}
 	takeBack := func(month uint32, sequence uint64, uses int64) {
 		serials++
@@ -117,7 +117,7 @@ func TestTakenBackIsNotShown(t *testing.T) {
 		decode(t, r.apply(encode(license.OpAdjust.Op, "acme", 1, &license.Adjust{
 			ID: serial(serials), VendorID: "vector", LicenseID: "lic-1", Month: month, Sequence: sequence, Uses: uses, Reason: "by mistake",
 		}))[0], &result)
-		require.Equal(t, cl.OK, result.Code, result.Detail)
+		require.Equal(t, core.OK, result.Code, result.Detail)
 	}
 	shown := func() [2]int64 {
 		var page license.LicensePage
@@ -156,14 +156,14 @@ func TestAdjustmentFreesCaps(t *testing.T) {
 			chargedOnce(r, 5)
 			r.apply(encode(license.OpReturn.Op, "acme", 1, &license.Return{Caller: license.Caller{KeyHash: keyHash("k")}, LeaseID: 1}))
 			rules := &license.SetRules{By: license.By{Platform: true}, Rules: license.Rules{Caps: []license.Cap{cap}}}
-			require.Equal(t, cl.OK, decodeAck(t, r.apply(encode(license.OpRules.Op, "acme", 1, rules))[0]).Code)
+			require.Equal(t, core.OK, decodeAck(t, r.apply(encode(license.OpRules.Op, "acme", 1, rules))[0]).Code)
 			serials := uint64(100)
-			charge := func(uses int64) cl.Code {
+			charge := func(uses int64) core.Code {
 				serials++
 				result := decodeLease(t, r.apply(encode(license.OpCheckout.Op, "acme", 1, &license.Checkout{
 					Caller: license.Caller{KeyHash: keyHash("k")}, ProductID: "cad", User: "u", Count: uses, TTLMillis: 60_000, AllowOverage: true, Intent: serial(serials),
 				}))[0])
-				if result.Code == cl.OK {
+				if result.Code == core.OK {
 					r.apply(encode(license.OpReturn.Op, "acme", 1, &license.Return{Caller: license.Caller{KeyHash: keyHash("k")}, LeaseID: result.Lease.ID}))
 				}
 				return result.Code
@@ -174,20 +174,20 @@ func TestAdjustmentFreesCaps(t *testing.T) {
 				decode(t, r.apply(encode(license.OpAdjust.Op, "acme", 1, &license.Adjust{
 					ID: serial(serials), VendorID: "vector", LicenseID: "lic-1", Month: month, Sequence: sequence, Uses: uses, Reason: "by mistake",
 				}))[0], &result)
-				require.Equal(t, cl.OK, result.Code, result.Detail)
+				require.Equal(t, core.OK, result.Code, result.Detail)
 			}
 			month := license.PeriodOf(license.ByMonth, time.UnixMilli(r.now))
-			require.Equal(t, cl.OverageCapReached, charge(2))
+			require.Equal(t, core.OverageCapReached, charge(2))
 			adjust(month, 1, 3)
 			r.reopen()
-			require.Equal(t, cl.OK, charge(4))
-			require.Equal(t, cl.OverageCapReached, charge(1))
+			require.Equal(t, core.OK, charge(4))
+			require.Equal(t, core.OverageCapReached, charge(1))
 
 			r.now += 40 * 24 * hour
 			adjust(month, 1, 2)
-			require.Equal(t, cl.OverageCapReached, charge(7))
-			require.Equal(t, cl.OK, charge(6))
-			require.Equal(t, cl.OverageCapReached, charge(1))
+			require.Equal(t, core.OverageCapReached, charge(7))
+			require.Equal(t, core.OK, charge(6))
+			require.Equal(t, core.OverageCapReached, charge(1))
 		})
 	}
 }
@@ -217,12 +217,12 @@ func TestAdjustmentsTakeBackWhatThereIs(t *testing.T) {
 				require.True(rt, result.Replayed)
 				require.Equal(rt, first.Record, result.Record)
 			case known:
-				require.Equal(rt, cl.IdempotencyKeyReused, result.Code)
+				require.Equal(rt, core.IdempotencyKeyReused, result.Code)
 			case p.Uses < 1 || taken+p.Uses > 5:
-				require.Equal(rt, cl.InvalidField, result.Code)
+				require.Equal(rt, core.InvalidField, result.Code)
 				require.Equal(rt, 5-taken, result.Left)
 			default:
-				require.Equal(rt, cl.OK, result.Code, result.Detail)
+				require.Equal(rt, core.OK, result.Code, result.Detail)
 				accepted[p.ID] = result
 				taken += p.Uses
 			}
@@ -252,18 +252,18 @@ func TestAdjustmentIsExplained(t *testing.T) {
 			ID: serial(o.index), VendorID: "vector", LicenseID: "lic-cad", Month: november, Sequence: sequence, Uses: uses, Reason: "by mistake",
 		})
 	}
-	require.Equal(t, license.AdjustResult{Code: cl.NotFound, Detail: cl.WhyOverageMissing.Text()}, adjust(2, 1))
-	require.Equal(t, license.AdjustResult{Code: cl.InvalidField, Detail: cl.WhyMoreThanLeft.In("uses"), Left: 40}, adjust(1, 41))
+	require.Equal(t, license.AdjustResult{Code: core.NotFound, Detail: core.WhyOverageMissing.Text()}, adjust(2, 1))
+	require.Equal(t, license.AdjustResult{Code: core.InvalidField, Detail: core.WhyMoreThanLeft.In("uses"), Left: 40}, adjust(1, 41))
 	o.reopen()
 	require.EqualValues(t, 38, adjust(1, 2).Left)
 	o.reopen()
 	o.requireLogged(license.Audit{
 		Action: "overage.adjust", Result: succeeded, LicenseID: "lic-cad", ProductID: "cad", LeaseID: 1, KeyID: "k1", User: "by mistake", Count: 2, OverageCount: -2, Actor: "vector",
 	})
-	for range cl.MaxAdjustments - 1 {
+	for range core.MaxAdjustments - 1 {
 		adjust(1, 2)
 	}
-	require.Equal(t, license.AdjustResult{Code: cl.InvalidField, Detail: cl.WhyAdjustedTooOften.In("uses"), Left: 8}, adjust(1, 1))
+	require.Equal(t, license.AdjustResult{Code: core.InvalidField, Detail: core.WhyAdjustedTooOften.In("uses"), Left: 8}, adjust(1, 1))
 }
 
 // TestIncludedUseComesBack: an included use that is taken back is included again, and a paid one is not.

@@ -8,18 +8,18 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // TestLeastRoleOfCommands: the machine checks the role itself, as it may have changed since the handler did.
 func TestLeastRoleOfCommands(t *testing.T) {
-	least := map[string]cl.Role{}
-	for role, names := range map[cl.Role]string{
-		cl.RoleViewer:  "OpLogIntent",
-		cl.RoleBilling: "OpBudget OpDeleteBudget OpIssueInvoice OpResendInvoice OpVoidInvoice OpInvoiceSettings OpBuyer OpCorrections",
-		cl.RoleAdmin: "OpKey OpRestrictKey OpRotateKey OpRevokeKey OpPutClientCAs OpRemoveClientCA OpPutClientCRL " +
+	least := map[string]core.Role{}
+	for role, names := range map[core.Role]string{
+		core.RoleViewer:  "OpLogIntent",
+		core.RoleBilling: "OpBudget OpDeleteBudget OpIssueInvoice OpResendInvoice OpVoidInvoice OpInvoiceSettings OpBuyer OpCorrections",
+		core.RoleAdmin: "OpKey OpRestrictKey OpRotateKey OpRevokeKey OpPutClientCAs OpRemoveClientCA OpPutClientCRL " +
 			"OpHandleAlert OpDecideFingerprint OpPutContact OpInviteContact OpRules OpSeatRules OpGroup OpNamedUsers OpLoginRules " +
 			"OpPutSSO OpRemoveSSO OpPutEndpoint OpVendorSettings OpPutProduct OpRequestSeats OpWithdrawRequest",
 	} {
@@ -28,7 +28,7 @@ func TestLeastRoleOfCommands(t *testing.T) {
 		}
 	}
 	o := newOffice(t, "@vector")
-	for rank, role := range cl.Roles {
+	for rank, role := range core.Roles {
 		by, tried := o.hire(string(role), role), 0
 		for _, s := range samples() {
 			if least[s.name] == "" {
@@ -36,7 +36,7 @@ func TestLeastRoleOfCommands(t *testing.T) {
 			}
 			reflect.ValueOf(s.body).Elem().FieldByName("By").Set(reflect.ValueOf(by))
 			code := codeOf(t, o.apply(encode(s.op, o.name, 1, s.body))[0])
-			require.Equal(t, rank > slices.Index(cl.Roles, least[s.name]), code == cl.ForbiddenRole, "%s by %s: %s", s.name, role, code)
+			require.Equal(t, rank > slices.Index(core.Roles, least[s.name]), code == core.ForbiddenRole, "%s by %s: %s", s.name, role, code)
 			tried++
 		}
 		require.Len(t, least, tried)
@@ -52,10 +52,10 @@ func TestUnreadableCommandsAreNotAdmitted(t *testing.T) {
 		"a later format": encodeIn(fsm.LatestFormat+1, license.OpTick.Op, "", 0, nil),
 	} {
 		refusal := decodeAck(t, o.m.Admit(o.now, command))
-		require.Equal(t, cl.Internal, refusal.Code, name)
+		require.Equal(t, core.Internal, refusal.Code, name)
 		require.NotEmpty(t, refusal.Detail, name)
 	}
 	refusal := decodeLease(t, o.m.Admit(o.now, encode(license.OpCheckout.Op, "acme", 1, nil)))
-	require.Equal(t, cl.Internal, refusal.Code)
+	require.Equal(t, core.Internal, refusal.Code)
 	require.NotEmpty(t, refusal.Detail)
 }

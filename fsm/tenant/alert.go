@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() {
@@ -22,39 +22,39 @@ func init() {
 // alert's id.
 const actionAlert = "alert."
 
-var alertMemory = cloudlicenses.AlertMemory.Milliseconds()
+var alertMemory = core.AlertMemory.Milliseconds()
 
 // alertData is the payload of events about an alert, and part of the mail's.
 type alertData struct {
-	TenantID    cloudlicenses.TenantID    `json:"tenant_id"`
-	TenantURL   string                    `json:"tenant_url"`
-	ID          string                    `json:"alert_id"`
-	Rule        cloudlicenses.AlertRule   `json:"rule"`
-	Status      cloudlicenses.AlertStatus `json:"status"`
-	Count       int64                     `json:"count"`
-	At          string                    `json:"occurred_at"`
-	KeyID       cloudlicenses.KeyID       `json:"api_key_id,omitempty"`
-	AppName     string                    `json:"app_name,omitempty"`
-	LicenseID   cloudlicenses.LicenseID   `json:"license_id,omitempty"`
-	ProductID   cloudlicenses.ProductID   `json:"product_id,omitempty"`
-	Product     string                    `json:"product_name,omitempty"`
-	User        string                    `json:"user,omitempty"`
-	Hostname    string                    `json:"hostname,omitempty"`
-	Address     string                    `json:"ip_address,omitempty"`
-	Fingerprint string                    `json:"fingerprint,omitempty"`
-	New         []string                  `json:"new,omitempty"` // members above that the key never had before
-	Value       int64                     `json:"value,omitempty"`
-	Usual       int64                     `json:"usual,omitempty"`
-	Asker       string                    `json:"asked_by,omitempty"`
-	LeaseID     string                    `json:"lease_id,omitempty"`
+	TenantID    core.TenantID    `json:"tenant_id"`
+	TenantURL   string           `json:"tenant_url"`
+	ID          string           `json:"alert_id"`
+	Rule        core.AlertRule   `json:"rule"`
+	Status      core.AlertStatus `json:"status"`
+	Count       int64            `json:"count"`
+	At          string           `json:"occurred_at"`
+	KeyID       core.KeyID       `json:"api_key_id,omitempty"`
+	AppName     string           `json:"app_name,omitempty"`
+	LicenseID   core.LicenseID   `json:"license_id,omitempty"`
+	ProductID   core.ProductID   `json:"product_id,omitempty"`
+	Product     string           `json:"product_name,omitempty"`
+	User        string           `json:"user,omitempty"`
+	Hostname    string           `json:"hostname,omitempty"`
+	Address     string           `json:"ip_address,omitempty"`
+	Fingerprint string           `json:"fingerprint,omitempty"`
+	New         []string         `json:"new,omitempty"` // members above that the key never had before
+	Value       int64            `json:"value,omitempty"`
+	Usual       int64            `json:"usual,omitempty"`
+	Asker       string           `json:"asked_by,omitempty"`
+	LeaseID     string           `json:"lease_id,omitempty"`
 }
 
 // alertMail is the JSON payload of mail.alert.
 type alertMail struct {
 	alertData
-	UserID cloudlicenses.UserID `json:"user_id"`
-	Email  string               `json:"email"`
-	Name   string               `json:"name"`
+	UserID core.UserID `json:"user_id"`
+	Email  string      `json:"email"`
+	Name   string      `json:"name"`
 }
 
 func (t *tenant) alertData(a *license.Alert) *alertData {
@@ -76,15 +76,15 @@ func (t *tenant) alertData(a *license.Alert) *alertData {
 	return d
 }
 
-func (t *tenant) nextAlert() cloudlicenses.AlertID {
+func (t *tenant) nextAlert() core.AlertID {
 	if n := len(t.alerts); n > 0 {
 		return t.alerts[n-1].ID + 1
 	}
 	return 1
 }
 
-func (t *tenant) findAlert(id cloudlicenses.AlertID) *license.Alert {
-	at, found := slices.BinarySearchFunc(t.alerts, id, func(a *license.Alert, id cloudlicenses.AlertID) int { return cmp.Compare(a.ID, id) })
+func (t *tenant) findAlert(id core.AlertID) *license.Alert {
+	at, found := slices.BinarySearchFunc(t.alerts, id, func(a *license.Alert, id core.AlertID) int { return cmp.Compare(a.ID, id) })
 	if !found {
 		return nil
 	}
@@ -99,9 +99,9 @@ func (m *Machine) storeAlert(t *tenant, a *license.Alert) {
 func (m *Machine) raise(t *tenant, found *license.Alert) {
 	now := m.state.clock
 	at := slices.IndexFunc(t.alerts, func(a *license.Alert) bool {
-		return a.Status != cloudlicenses.AlertResolved && a.Rule == found.Rule && a.Subject == found.Subject
+		return a.Status != core.AlertResolved && a.Rule == found.Rule && a.Subject == found.Subject
 	})
-	if found.Status == cloudlicenses.AlertResolved {
+	if found.Status == core.AlertResolved {
 		if at >= 0 {
 			m.settleAlert(t, t.alerts[at], found.Status, found.HandledBy)
 		}
@@ -118,7 +118,7 @@ func (m *Machine) raise(t *tenant, found *license.Alert) {
 			m.storeAlert(t, same)
 			return
 		}
-		m.settleAlert(t, same, cloudlicenses.AlertResolved, actorPlatform)
+		m.settleAlert(t, same, core.AlertResolved, actorPlatform)
 	}
 	told := 0
 	for i := len(t.alerts) - 1; i >= 0 && t.alerts[i].FirstMillis > now-millisPerHour; i-- {
@@ -127,8 +127,8 @@ func (m *Machine) raise(t *tenant, found *license.Alert) {
 		}
 	}
 	a := *found
-	a.ID, a.Status = t.nextAlert(), cloudlicenses.AlertOpen
-	if t.alerts = append(t.alerts, &a); len(t.alerts) > cloudlicenses.MaxAlerts {
+	a.ID, a.Status = t.nextAlert(), core.AlertOpen
+	if t.alerts = append(t.alerts, &a); len(t.alerts) > core.MaxAlerts {
 		at := t.alertToForget()
 		m.store.Delete(key48(nil, prefixAlert, t.number, uint64(t.alerts[at].ID)))
 		t.alerts = slices.Delete(t.alerts, at, at+1)
@@ -139,7 +139,7 @@ func (m *Machine) raise(t *tenant, found *license.Alert) {
 		User: a.User, Hostname: a.Hostname, Address: a.Address, Fingerprint: a.Fingerprint, Actor: a.ID.String(),
 	}
 	m.recordAudit(t)
-	if told < cloudlicenses.MaxAlertsTold {
+	if told < core.MaxAlertsTold {
 		m.tellAlert(t, &a)
 	}
 }
@@ -162,12 +162,12 @@ func (t *tenant) alertToForget() int {
 // tellAlert sends messages about a new alert. Those to people wait for the end of the quiet hours.
 func (m *Machine) tellAlert(t *tenant, a *license.Alert) {
 	data := t.alertData(a)
-	m.emitLater(t, cloudlicenses.EventAlertRaised, data, a.QuietMillis)
-	if t.rules.Alerts.NoMail || a.Rule == cloudlicenses.AlertOverage || a.Rule == cloudlicenses.AlertVendorWaits { // these have mails of their own
+	m.emitLater(t, core.EventAlertRaised, data, a.QuietMillis)
+	if t.rules.Alerts.NoMail || a.Rule == core.AlertOverage || a.Rule == core.AlertVendorWaits { // these have mails of their own
 		return
 	}
 	holds := func(u *user) bool {
-		return a.Rule == cloudlicenses.AlertSeatWanted && u.User.Status == cloudlicenses.UserActive && strings.EqualFold(u.User.Email, a.User)
+		return a.Rule == core.AlertSeatWanted && u.User.Status == core.UserActive && strings.EqualFold(u.User.Email, a.User)
 	}
 	for _, u := range t.mailed(func(u *user) bool { return u.leads() || holds(u) }) {
 		m.enqueue(t, nil, &license.Outgoing{
@@ -178,37 +178,37 @@ func (m *Machine) tellAlert(t *tenant, a *license.Alert) {
 }
 
 // settleAlert acknowledges or resolves an alert, and tells those who were told of it.
-func (m *Machine) settleAlert(t *tenant, a *license.Alert, status cloudlicenses.AlertStatus, by string) {
+func (m *Machine) settleAlert(t *tenant, a *license.Alert, status core.AlertStatus, by string) {
 	a.Status, a.HandledBy, a.HandledMillis = status, by, m.state.clock
 	m.storeAlert(t, a)
-	kind := cloudlicenses.EventAlertAcknowledged
-	if status == cloudlicenses.AlertResolved {
-		kind = cloudlicenses.EventAlertResolved
+	kind := core.EventAlertAcknowledged
+	if status == core.AlertResolved {
+		kind = core.EventAlertResolved
 	}
 	m.emitLater(t, kind, t.alertData(a), a.QuietMillis)
 }
 
 // resolveAlerts resolves the alerts about a key that was revoked.
-func (m *Machine) resolveAlerts(t *tenant, id cloudlicenses.KeyID, by string) {
+func (m *Machine) resolveAlerts(t *tenant, id core.KeyID, by string) {
 	for _, a := range t.alerts {
-		if a.KeyID == id && a.Status != cloudlicenses.AlertResolved {
-			m.settleAlert(t, a, cloudlicenses.AlertResolved, by)
+		if a.KeyID == id && a.Status != core.AlertResolved {
+			m.settleAlert(t, a, core.AlertResolved, by)
 		}
 	}
 }
 
 // applyHandleAlert acknowledges or resolves an alert. What has been done stays as it is.
 func (m *Machine) applyHandleAlert(t *tenant, p *license.HandleAlert) (*license.AlertResult, error) {
-	_, actor, code := m.asker(t, &p.By, cloudlicenses.ActManageAlerts)
+	_, actor, code := m.asker(t, &p.By, core.ActManageAlerts)
 	a := t.findAlert(p.ID)
 	switch {
-	case code != cloudlicenses.OK:
+	case code != core.OK:
 		return &license.AlertResult{Code: code}, nil
 	case a == nil:
-		return &license.AlertResult{Code: cloudlicenses.NotFound, Detail: cloudlicenses.WhyAlertMissing.Text()}, nil
-	case p.Status != cloudlicenses.AlertAcknowledged && p.Status != cloudlicenses.AlertResolved:
-		return &license.AlertResult{Code: cloudlicenses.InvalidField, Detail: cloudlicenses.WhyUnknown.In("status")}, nil
-	case a.Status == cloudlicenses.AlertOpen, a.Status == cloudlicenses.AlertAcknowledged && p.Status == cloudlicenses.AlertResolved:
+		return &license.AlertResult{Code: core.NotFound, Detail: core.WhyAlertMissing.Text()}, nil
+	case p.Status != core.AlertAcknowledged && p.Status != core.AlertResolved:
+		return &license.AlertResult{Code: core.InvalidField, Detail: core.WhyUnknown.In("status")}, nil
+	case a.Status == core.AlertOpen, a.Status == core.AlertAcknowledged && p.Status == core.AlertResolved:
 		m.settleAlert(t, a, p.Status, actor)
 	}
 	return &license.AlertResult{Alert: *a}, nil
@@ -219,7 +219,7 @@ func (q *question) alerts(ask *license.ListAlerts) (*license.AlertPage, error) {
 	page := &license.AlertPage{}
 	before, ok := parseCursor(ask.Cursor)
 	if !ok {
-		page.Code = cloudlicenses.InvalidField
+		page.Code = core.InvalidField
 		return page, nil
 	}
 	code, err := q.read(func(v view) error {
@@ -272,16 +272,16 @@ func (h *stateHasher) alerts(t *tenant) {
 func refuseAlertRules(r *license.AlertRules) string {
 	for _, rule := range r.Off {
 		if !rule.Valid() {
-			return cloudlicenses.WhyUnknown.In("alerts/rules")
+			return core.WhyUnknown.In("alerts/rules")
 		}
 	}
 	for _, minute := range []int64{r.BusinessFrom, r.BusinessTo, r.QuietFrom, r.QuietTo} {
 		if minute < 0 || minute > minutesPerDay {
-			return cloudlicenses.WhyOutOfRange.In("alerts", 0, minutesPerDay)
+			return core.WhyOutOfRange.In("alerts", 0, minutesPerDay)
 		}
 	}
-	if len(r.TimeZone) > cloudlicenses.MaxIDLength || r.BusinessDays > 0x7f {
-		return cloudlicenses.WhyUnknown.In("alerts")
+	if len(r.TimeZone) > core.MaxIDLength || r.BusinessDays > 0x7f {
+		return core.WhyUnknown.In("alerts")
 	}
 	return ""
 }

@@ -7,19 +7,19 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // TestAlertSaysWhatHappened follows an alert with every detail to the log, an endpoint and a mailbox.
 func TestAlertSaysWhatHappened(t *testing.T) {
 	o := newOffice(t, "acme")
 	o.provide(floating("cad", 1, 1))
-	ann := o.hire("ann", cl.RoleOwner)
+	ann := o.hire("ann", core.RoleOwner)
 	o.subscribe()
 	o.catchUp()
 	o.alarm(license.Alert{
-		Rule: cl.AlertNewSource, KeyID: "k1", LicenseID: "lic-cad", ProductID: "cad", User: "alice", Hostname: "ws-1", Address: "10.0.0.1", Fingerprint: "fp",
+		Rule: core.AlertNewSource, KeyID: "k1", LicenseID: "lic-cad", ProductID: "cad", User: "alice", Hostname: "ws-1", Address: "10.0.0.1", Fingerprint: "fp",
 		News: license.NewHostname, Value: 7, Usual: 5, Count: 3, QuietMillis: o.now + hour, Asker: "bob", LeaseID: 4,
 	})
 	o.requireLogged(license.Audit{
@@ -35,31 +35,31 @@ func TestAlertSaysWhatHappened(t *testing.T) {
 		"mail.alert", about+`"status":"open", "user_id":"user-ann", "email":"ann@acme.example", "name":"ann"}`)
 	require.Equal(t, []int64{o.now, o.now + hour}, []int64{sent[0].NextMillis, sent[1].NextMillis}, "only people have quiet hours")
 
-	handle := func(status cl.AlertStatus) license.AlertResult {
+	handle := func(status core.AlertStatus) license.AlertResult {
 		o.now += minute
 		return outcome(o, license.OpHandleAlert, &license.HandleAlert{By: ann, ID: 1, Status: status})
 	}
-	require.Equal(t, license.AlertResult{Code: cl.InvalidField, Detail: "status: unknown"}, handle(cl.AlertOpen))
-	acknowledged := handle(cl.AlertAcknowledged).Alert
+	require.Equal(t, license.AlertResult{Code: core.InvalidField, Detail: "status: unknown"}, handle(core.AlertOpen))
+	acknowledged := handle(core.AlertAcknowledged).Alert
 	require.Equal(t, []any{"ann@acme.example", o.now}, []any{acknowledged.HandledBy, acknowledged.HandledMillis})
 	o.requireSent("alert.acknowledged", about+`"status":"acknowledged"}`)
-	require.Equal(t, acknowledged, handle(cl.AlertAcknowledged).Alert)
-	resolved := handle(cl.AlertResolved).Alert
+	require.Equal(t, acknowledged, handle(core.AlertAcknowledged).Alert)
+	resolved := handle(core.AlertResolved).Alert
 	o.requireSent("alert.resolved", about+`"status":"resolved"}`)
-	require.Equal(t, resolved, handle(cl.AlertResolved).Alert)
-	require.Equal(t, resolved, handle(cl.AlertAcknowledged).Alert)
+	require.Equal(t, resolved, handle(core.AlertResolved).Alert)
+	require.Equal(t, resolved, handle(core.AlertAcknowledged).Alert)
 	o.requireSent()
 	o.reopen()
 }
 
 func TestWhoIsMailedAnAlert(t *testing.T) {
 	o := newOffice(t, "acme")
-	for name, role := range map[string]cl.Role{"ann": cl.RoleAdmin, "bob": cl.RoleViewer, "eve": cl.RoleViewer} {
+	for name, role := range map[string]core.Role{"ann": core.RoleAdmin, "bob": core.RoleViewer, "eve": core.RoleViewer} {
 		o.hire(name, role)
 	}
-	passed(o, license.OpUpdateUser, &license.UpdateUser{By: platform, ID: "user-eve", Status: cl.UserDisabled})
+	passed(o, license.OpUpdateUser, &license.UpdateUser{By: platform, ID: "user-eve", Status: core.UserDisabled})
 	o.catchUp()
-	mailed := func(rule cl.AlertRule, user string) (names []string) {
+	mailed := func(rule core.AlertRule, user string) (names []string) {
 		o.alarm(license.Alert{Rule: rule, Subject: fmt.Sprint(o.index), User: user})
 		for _, mail := range o.sent() {
 			var to struct{ Name string }
@@ -68,40 +68,40 @@ func TestWhoIsMailedAnAlert(t *testing.T) {
 		}
 		return names
 	}
-	require.Equal(t, []string{"ann"}, mailed(cl.AlertOffHours, "bob@acme.example"))
-	require.Equal(t, []string{"ann", "bob"}, mailed(cl.AlertSeatWanted, "Bob@acme.example"), "who holds the seat")
-	require.Equal(t, []string{"ann"}, mailed(cl.AlertSeatWanted, "eve@acme.example"), "she is disabled")
-	require.Empty(t, mailed(cl.AlertOverage, ""))
-	require.Empty(t, mailed(cl.AlertVendorWaits, ""))
+	require.Equal(t, []string{"ann"}, mailed(core.AlertOffHours, "bob@acme.example"))
+	require.Equal(t, []string{"ann", "bob"}, mailed(core.AlertSeatWanted, "Bob@acme.example"), "who holds the seat")
+	require.Equal(t, []string{"ann"}, mailed(core.AlertSeatWanted, "eve@acme.example"), "she is disabled")
+	require.Empty(t, mailed(core.AlertOverage, ""))
+	require.Empty(t, mailed(core.AlertVendorWaits, ""))
 	o.rule(license.Rules{Alerts: license.AlertRules{NoMail: true}})
-	require.Empty(t, mailed(cl.AlertOffHours, ""))
+	require.Empty(t, mailed(core.AlertOffHours, ""))
 }
 
 // TestSameAlertCounts: what happens again counts in the alert of its rule and subject until that is resolved.
 func TestSameAlertCounts(t *testing.T) {
 	o := newOffice(t, "acme")
-	o.alarm(license.Alert{Rule: cl.AlertNewSource, Subject: "k1", Count: 1, News: license.NewAddress, Hostname: "ws-1", QuietMillis: 5})
-	passed(o, license.OpHandleAlert, &license.HandleAlert{By: platform, ID: 1, Status: cl.AlertAcknowledged})
+	o.alarm(license.Alert{Rule: core.AlertNewSource, Subject: "k1", Count: 1, News: license.NewAddress, Hostname: "ws-1", QuietMillis: 5})
+	passed(o, license.OpHandleAlert, &license.HandleAlert{By: platform, ID: 1, Status: core.AlertAcknowledged})
 	o.now += minute
 	o.alarm(
-		license.Alert{Rule: cl.AlertNewSource, Subject: "k1", Count: 2, News: license.NewHostname, Hostname: "ws-2"},
-		license.Alert{Rule: cl.AlertOffHours, Subject: "k1"})
+		license.Alert{Rule: core.AlertNewSource, Subject: "k1", Count: 2, News: license.NewHostname, Hostname: "ws-2"},
+		license.Alert{Rule: core.AlertOffHours, Subject: "k1"})
 	o.reopen()
 	want := []license.Alert{{
-		ID: 1, Rule: cl.AlertNewSource, Subject: "k1", Status: cl.AlertAcknowledged, Count: 3, News: license.NewAddress | license.NewHostname, Hostname: "ws-2",
+		ID: 1, Rule: core.AlertNewSource, Subject: "k1", Status: core.AlertAcknowledged, Count: 3, News: license.NewAddress | license.NewHostname, Hostname: "ws-2",
 		FirstMillis: epochStart, LastMillis: o.now, QuietMillis: 5, HandledBy: "platform", HandledMillis: epochStart,
-	}, {ID: 2, Rule: cl.AlertOffHours, Subject: "k1", Status: cl.AlertOpen, FirstMillis: o.now, LastMillis: o.now}}
+	}, {ID: 2, Rule: core.AlertOffHours, Subject: "k1", Status: core.AlertOpen, FirstMillis: o.now, LastMillis: o.now}}
 	require.Equal(t, want, o.alerts())
 
 	o.alarm(
-		license.Alert{Rule: cl.AlertNewSource, Subject: "k1", Status: cl.AlertResolved, HandledBy: "ann"},
-		license.Alert{Rule: cl.AlertNewSource, Subject: "k2", Status: cl.AlertResolved},
-		license.Alert{Rule: cl.AlertNewSource, Subject: "k1"})
-	want[0].Status, want[0].HandledBy, want[0].HandledMillis = cl.AlertResolved, "ann", o.now
-	require.Equal(t, append(want, license.Alert{ID: 3, Rule: cl.AlertNewSource, Subject: "k1", Status: cl.AlertOpen, FirstMillis: o.now, LastMillis: o.now}), o.alerts())
+		license.Alert{Rule: core.AlertNewSource, Subject: "k1", Status: core.AlertResolved, HandledBy: "ann"},
+		license.Alert{Rule: core.AlertNewSource, Subject: "k2", Status: core.AlertResolved},
+		license.Alert{Rule: core.AlertNewSource, Subject: "k1"})
+	want[0].Status, want[0].HandledBy, want[0].HandledMillis = core.AlertResolved, "ann", o.now
+	require.Equal(t, append(want, license.Alert{ID: 3, Rule: core.AlertNewSource, Subject: "k1", Status: core.AlertOpen, FirstMillis: o.now, LastMillis: o.now}), o.alerts())
 }
 
-func manyAlerts(rule cl.AlertRule, count int) (alerts []license.Alert) {
+func manyAlerts(rule core.AlertRule, count int) (alerts []license.Alert) {
 	for i := range count {
 		alerts = append(alerts, license.Alert{Rule: rule, Subject: fmt.Sprint(i)})
 	}
@@ -116,28 +116,28 @@ func TestAlertsAreToldAgainAfterAnHour(t *testing.T) {
 		o.alarm(alerts...)
 		return len(o.sent())
 	}
-	require.Equal(t, 20, told(manyAlerts(cl.AlertNewSource, 21)...))
-	require.Equal(t, 20, told(manyAlerts(cl.AlertSeatWanted, 21)...))
+	require.Equal(t, 20, told(manyAlerts(core.AlertNewSource, 21)...))
+	require.Equal(t, 20, told(manyAlerts(core.AlertSeatWanted, 21)...))
 	o.now += hour - 1
-	require.Zero(t, told(license.Alert{Rule: cl.AlertOffHours}))
+	require.Zero(t, told(license.Alert{Rule: core.AlertOffHours}))
 	o.now++
-	require.Equal(t, 1, told(license.Alert{Rule: cl.AlertLockOut}))
+	require.Equal(t, 1, told(license.Alert{Rule: core.AlertLockOut}))
 }
 
 // TestRequestsGoFirstOnceTheyAreMost: until then the oldest alert is forgotten, of whatever rule.
 func TestRequestsGoFirstOnceTheyAreMost(t *testing.T) {
 	o := newOffice(t, "acme")
-	o.alarm(append(manyAlerts(cl.AlertNewSource, cl.MaxAlerts/2+1), manyAlerts(cl.AlertSeatWanted, cl.MaxAlerts/2)...)...)
+	o.alarm(append(manyAlerts(core.AlertNewSource, core.MaxAlerts/2+1), manyAlerts(core.AlertSeatWanted, core.MaxAlerts/2)...)...)
 	require.EqualValues(t, 2, o.alerts()[0].ID)
-	o.alarm(license.Alert{Rule: cl.AlertVendorWaits})
+	o.alarm(license.Alert{Rule: core.AlertVendorWaits})
 	require.EqualValues(t, 2, o.alerts()[0].ID)
 }
 
 func TestRevocationResolvesTheKeysAlerts(t *testing.T) {
 	o := newOffice(t, "acme")
-	ann := o.hire("ann", cl.RoleOwner)
-	o.alarm(license.Alert{Rule: cl.AlertNewSource, KeyID: "k1"}, license.Alert{Rule: cl.AlertOffHours, KeyID: "k1"}, license.Alert{Rule: cl.AlertUnusualRate, KeyID: "k2"})
-	passed(o, license.OpHandleAlert, &license.HandleAlert{By: platform, ID: 1, Status: cl.AlertResolved})
+	ann := o.hire("ann", core.RoleOwner)
+	o.alarm(license.Alert{Rule: core.AlertNewSource, KeyID: "k1"}, license.Alert{Rule: core.AlertOffHours, KeyID: "k1"}, license.Alert{Rule: core.AlertUnusualRate, KeyID: "k2"})
+	passed(o, license.OpHandleAlert, &license.HandleAlert{By: platform, ID: 1, Status: core.AlertResolved})
 	passed(o, license.OpRevokeKey, &license.RevokeKey{By: ann, ID: "k1"})
 	var got []string
 	for _, a := range o.alerts() {
@@ -149,18 +149,18 @@ func TestRevocationResolvesTheKeysAlerts(t *testing.T) {
 // TestPagerDutyHearsOfAResolutionAfterTheQuietHours, and so never before the alert itself.
 func TestPagerDutyHearsOfAResolutionAfterTheQuietHours(t *testing.T) {
 	o := newOffice(t, "acme")
-	passed(o, license.OpPutEndpoint, &license.PutEndpoint{By: platform, ID: "wh-1", URL: "https://pager.example", Secret: "s", Format: cl.FormatPagerDuty})
-	o.alarm(license.Alert{Rule: cl.AlertOffHours, QuietMillis: o.now + hour})
+	passed(o, license.OpPutEndpoint, &license.PutEndpoint{By: platform, ID: "wh-1", URL: "https://pager.example", Secret: "s", Format: core.FormatPagerDuty})
+	o.alarm(license.Alert{Rule: core.AlertOffHours, QuietMillis: o.now + hour})
 	o.catchUp()
-	passed(o, license.OpHandleAlert, &license.HandleAlert{By: platform, ID: 1, Status: cl.AlertResolved})
+	passed(o, license.OpHandleAlert, &license.HandleAlert{By: platform, ID: 1, Status: core.AlertResolved})
 	require.Equal(t, o.now+hour, o.sent()[0].NextMillis)
 }
 
 // TestAlertKeepsItsLatestTime when something earlier is found later.
 func TestAlertKeepsItsLatestTime(t *testing.T) {
 	o := newOffice(t, "acme")
-	o.alarm(license.Alert{Rule: cl.AlertOffHours})
+	o.alarm(license.Alert{Rule: core.AlertOffHours})
 	o.now -= minute
-	o.alarm(license.Alert{Rule: cl.AlertOffHours})
+	o.alarm(license.Alert{Rule: core.AlertOffHours})
 	require.Equal(t, epochStart, o.alerts()[0].LastMillis)
 }

@@ -7,9 +7,9 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // The audit log is a chain of blocks. Each entry that creates audit records for a tenant adds
@@ -67,13 +67,13 @@ const (
 func (m *Machine) describeLease(action, result string, l *lease) {
 	m.entry = license.Audit{
 		Action: action, Result: result, KeyID: l.key.ID, LicenseID: l.pool.ID, ProductID: l.pool.ProductID,
-		LeaseID: cloudlicenses.LeaseID(l.id), User: l.user, Hostname: l.hostname, Fingerprint: l.fingerprint,
+		LeaseID: core.LeaseID(l.id), User: l.user, Hostname: l.hostname, Fingerprint: l.fingerprint,
 		Count: l.seats(), OverageCount: int64(l.overage),
 	}
 }
 
 // describeCaller initializes m.entry for the refusal of a caller.
-func (m *Machine) describeCaller(action string, code cloudlicenses.Code, k *key, c *license.Caller) {
+func (m *Machine) describeCaller(action string, code core.Code, k *key, c *license.Caller) {
 	m.entry = license.Audit{
 		Action: action, Result: string(code), KeyID: k.ID,
 		Hostname: c.Hostname, Address: c.Address, Fingerprint: c.Fingerprint, LibVersion: c.LibVersion, Binary: c.Binary,

@@ -3,8 +3,8 @@ package tenant
 import (
 	"encoding/hex"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() {
@@ -17,10 +17,10 @@ const maxHeads = 1000
 
 // auditHeadData is the payload of audit.head.
 type auditHeadData struct {
-	TenantID cloudlicenses.TenantID `json:"tenant_id"`
-	Records  int64                  `json:"records"`
-	Head     string                 `json:"head"`
-	Signed   string                 `json:"signed"`
+	TenantID core.TenantID `json:"tenant_id"`
+	Records  int64         `json:"records"`
+	Head     string        `json:"head"`
+	Signed   string        `json:"signed"`
 }
 
 // headDue reports whether the account is to get the head of its log on a day. An endpoint gets its
@@ -30,7 +30,7 @@ func (t *tenant) headDue(day int64) bool {
 		return false
 	}
 	for _, e := range t.hooks {
-		if e.wants(cloudlicenses.EventAuditHead) && e.Endpoint.CreatedMillis < day*millisPerDay {
+		if e.wants(core.EventAuditHead) && e.Endpoint.CreatedMillis < day*millisPerDay {
 			return true
 		}
 	}
@@ -69,7 +69,7 @@ func (m *Machine) applySendHeads(p *license.AuditHeads) (*license.Ack, error) {
 		}
 		t.reviewed.HeadDay = p.Day
 		m.put(key4(prefixReviewed, t.number), &t.reviewed)
-		m.emit(t, cloudlicenses.EventAuditHead, &auditHeadData{t.name, h.Records, hex.EncodeToString(h.Head[:]), h.Signed})
+		m.emit(t, core.EventAuditHead, &auditHeadData{t.name, h.Records, hex.EncodeToString(h.Head[:]), h.Signed})
 	}
-	return m.acked(cloudlicenses.OK, ""), nil
+	return m.acked(core.OK, ""), nil
 }

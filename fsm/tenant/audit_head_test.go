@@ -6,15 +6,15 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // TestWhoGetsTheHead: an account that has subscribed before the day began, once a day.
 func TestWhoGetsTheHead(t *testing.T) {
 	o := newOffice(t, "acme")
-	o.subscribe(cl.EventAuditHead)
-	o.neighbor("deaf").subscribe(cl.EventUserCreated)
+	o.subscribe(core.EventAuditHead)
+	o.neighbor("deaf").subscribe(core.EventUserCreated)
 	moving := o.neighbor("moving")
 	moving.subscribe()
 	moving.fence()
@@ -38,7 +38,7 @@ func TestHeadsComeByTheThousand(t *testing.T) {
 	o := newOffice(t, "acme")
 	var commands [][]byte
 	for i := range 1001 {
-		name := cl.TenantID(fmt.Sprint("t", i))
+		name := core.TenantID(fmt.Sprint("t", i))
 		commands = append(commands, encode(license.OpTenant.Op, name, 1, &license.PutTenant{Epoch: 1}),
 			encode(license.OpPutEndpoint.Op, name, 1, &license.PutEndpoint{By: platform, ID: "wh-1", URL: "https://hooks.example", Secret: "s"}))
 	}

@@ -8,9 +8,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/tinylib/msgp/msgp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // TestTamperingShows checks that any change to a tenant's audit log on disk makes its
@@ -51,7 +51,7 @@ func TestTamperingShows(t *testing.T) {
 			m, err := Open(Config{Dir: "data", FS: vfs.NewMem(), Store: fsm.Options{WriteEvery: -1, FlushEvery: -1}})
 			require.NoError(t, err)
 			defer func() { require.NoError(t, m.Close()) }()
-			apply := func(index uint64, tenant cloudlicenses.TenantID, op fsm.Op, body msgp.Marshaler) {
+			apply := func(index uint64, tenant core.TenantID, op fsm.Op, body msgp.Marshaler) {
 				command := fsm.Header{Op: op, Format: fsm.LatestFormat, Epoch: 1, Tenant: tenant}.Append(nil)
 				command, err := body.MarshalMsg(command)
 				require.NoError(t, err)
@@ -59,17 +59,17 @@ func TestTamperingShows(t *testing.T) {
 				require.NoError(t, err)
 			}
 			index := uint64(0)
-			for _, tenant := range []cloudlicenses.TenantID{"acme", "globex"} {
+			for _, tenant := range []core.TenantID{"acme", "globex"} {
 				index++
 				apply(index, tenant, license.OpTenant.Op, &license.PutTenant{Epoch: 1})
 				for _, user := range []string{"ann", "bob", "carl", "dora"} {
 					index++
 					apply(index, tenant, license.OpPutUser.Op, &license.PutUser{
-						By: license.By{Platform: true}, ID: cloudlicenses.UserID("user-" + user), Email: user + "@acme", Role: cloudlicenses.RoleOwner,
+						By: license.By{Platform: true}, ID: core.UserID("user-" + user), Email: user + "@acme", Role: core.RoleOwner,
 					})
 				}
 			}
-			verify := func(tenant cloudlicenses.TenantID) (proof license.AuditProof) {
+			verify := func(tenant core.TenantID) (proof license.AuditProof) {
 				out, err := m.Query(append(fsm.Header{Op: license.QueryVerify.Op, Format: fsm.LatestFormat, Epoch: 1, Tenant: tenant}.Append(nil), 0x91, 0xc2))
 				require.NoError(t, err)
 				require.NoError(t, decode(&proof, out))

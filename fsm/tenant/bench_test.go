@@ -10,9 +10,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // BenchmarkApply measures checkouts and returns through Apply alone, including audit, usage,
@@ -31,20 +31,20 @@ func benchmarkApply(b *testing.B, tenants int) {
 	require.NoError(b, err)
 	defer func() { require.NoError(b, m.Close()) }()
 	const pools, perEntry = 64, 128
-	products := make([]cl.ProductID, pools)
+	products := make([]core.ProductID, pools)
 	for i := range products {
-		products[i] = cl.ProductID(fmt.Sprintf("cad-%02d", i))
+		products[i] = core.ProductID(fmt.Sprintf("cad-%02d", i))
 	}
-	key := license.Key{ID: "key-1", Hash: keyHash("bench"), Scopes: cl.ScopeCheckout | cl.ScopeReturn}
-	names := make([]cl.TenantID, tenants)
+	key := license.Key{ID: "key-1", Hash: keyHash("bench"), Scopes: core.ScopeCheckout | core.ScopeReturn}
+	names := make([]core.TenantID, tenants)
 	index := uint64(0)
 	for i := range names {
-		names[i] = cl.TenantID(fmt.Sprintf("acme-%d", i))
+		names[i] = core.TenantID(fmt.Sprintf("acme-%d", i))
 		licenses := license.PutLicenses{}
 		for _, product := range products[:max(1, pools/tenants)] {
 			licenses.Licenses = append(licenses.Licenses, license.License{
-				ID: "lic-" + cl.LicenseID(product), VendorID: "vector", ProductID: product, Terms: license.Terms{Total: 1000, CommitQty: 1000, MaxOverage: 0,
-					Currency: "EUR"}, Status: cl.LicenseProvisioned,
+				ID: "lic-" + core.LicenseID(product), VendorID: "vector", ProductID: product, Terms: license.Terms{Total: 1000, CommitQty: 1000, MaxOverage: 0,
+					Currency: "EUR"}, Status: core.LicenseProvisioned,
 			})
 		}
 		index++
@@ -72,7 +72,7 @@ func benchmarkApply(b *testing.B, tenants int) {
 			if tenants == 1 {
 				product = products[lease%pools]
 			}
-			own := cl.LeaseID((lease-1)/uint64(tenants) + 1) // each tenant counts its leases from 1
+			own := core.LeaseID((lease-1)/uint64(tenants) + 1) // each tenant counts its leases from 1
 			checkout := license.Checkout{
 				Caller: caller, ProductID: product, User: "alice@example.com", Count: 1, TTLMillis: 300_000, AllowOverage: true,
 			}

@@ -3,9 +3,9 @@ package tenant
 import (
 	"slices"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // A contract may change after one of its months was billed, so the contract doesn't tell which
@@ -18,12 +18,12 @@ func init() {
 	answer(license.QueryBilled, (*question).billed)
 }
 
-func billedKey(t *tenant, id cloudlicenses.LicenseID) []byte {
+func billedKey(t *tenant, id core.LicenseID) []byte {
 	return append(key4(prefixBilled, t.number), id...)
 }
 
 // billed reads what has been billed of a license.
-func billed(store *fsm.Store, t *tenant, id cloudlicenses.LicenseID) (*license.Billed, error) {
+func billed(store *fsm.Store, t *tenant, id core.LicenseID) (*license.Billed, error) {
 	b := &license.Billed{LicenseID: id}
 	value, err := store.Get(billedKey(t, id))
 	if err != nil || value == nil {
@@ -50,7 +50,7 @@ func isBilled(b *license.Billed, s *license.Share) bool {
 
 // validShare reports whether an invoice of a month may bill a share. Only prepaid fees are of later months.
 func validShare(s *license.Share, month uint32) bool {
-	if s.LicenseID == "" || len(s.LicenseID) > cloudlicenses.MaxIDLength {
+	if s.LicenseID == "" || len(s.LicenseID) > core.MaxIDLength {
 		return false
 	}
 	if s.Prepaid {
@@ -85,17 +85,17 @@ func (m *Machine) applyIssueInvoice(t *tenant, p *license.IssueInvoice) (*licens
 		return refusal, err
 	}
 	if same, err := m.hasCorrections(t, v); !same || err != nil {
-		return refusedInvoice(cloudlicenses.AlreadyExists, cloudlicenses.WhyDraftChanged.Text()), err
+		return refusedInvoice(core.AlreadyExists, core.WhyDraftChanged.Text()), err
 	}
 	billedBy := v.ID
 	if v.Total == 0 {
 		billedBy = "" // it is not stored, so it can't be voided
 	}
-	records := make(map[cloudlicenses.LicenseID]*license.Billed, len(p.Shares))
+	records := make(map[core.LicenseID]*license.Billed, len(p.Shares))
 	for i := range p.Shares {
 		s := &p.Shares[i]
 		if !validShare(s, v.Month) {
-			return refusedInvoice(cloudlicenses.InvalidField, cloudlicenses.WhyMonthsInvalid.In("shares")), nil
+			return refusedInvoice(core.InvalidField, core.WhyMonthsInvalid.In("shares")), nil
 		}
 		b := records[s.LicenseID]
 		if b == nil {
@@ -105,7 +105,7 @@ func (m *Machine) applyIssueInvoice(t *tenant, p *license.IssueInvoice) (*licens
 			records[s.LicenseID] = b
 		}
 		if isBilled(b, s) {
-			return refusedInvoice(cloudlicenses.AlreadyExists, cloudlicenses.WhyAlreadyBilled.In("shares", s.LicenseID)), nil
+			return refusedInvoice(core.AlreadyExists, core.WhyAlreadyBilled.In("shares", s.LicenseID)), nil
 		}
 		addBilled(b, s, billedBy)
 	}
@@ -123,7 +123,7 @@ func (m *Machine) applyIssueInvoice(t *tenant, p *license.IssueInvoice) (*licens
 	if err := m.issue(t, v, p.Body, actionInvoiceIssue, actor, &p.By); err != nil {
 		return nil, err
 	}
-	m.emit(t, cloudlicenses.EventInvoiceIssued, dataOf(v))
+	m.emit(t, core.EventInvoiceIssued, dataOf(v))
 	return &license.InvoiceResult{Invoice: *v, Fresh: true}, nil
 }
 
@@ -152,7 +152,7 @@ func (m *Machine) unbill(t *tenant, v *license.Invoice) error {
 
 // applyResendInvoice resends an invoice that could not be sent.
 func (m *Machine) applyResendInvoice(t *tenant, p *license.ResendInvoice) (*license.InvoiceResult, error) {
-	if _, _, code := m.asker(t, &p.By, cloudlicenses.ActManageBilling); code != cloudlicenses.OK {
+	if _, _, code := m.asker(t, &p.By, core.ActManageBilling); code != core.OK {
 		return refusedInvoice(code, ""), nil
 	}
 	v, err := invoice(m.store, t, p.ID)
@@ -160,7 +160,7 @@ func (m *Machine) applyResendInvoice(t *tenant, p *license.ResendInvoice) (*lice
 		return nil, err
 	}
 	if v == nil {
-		return refusedInvoice(cloudlicenses.NotFound, cloudlicenses.WhyInvoiceMissing.Text()), nil
+		return refusedInvoice(core.NotFound, core.WhyInvoiceMissing.Text()), nil
 	}
 	if v.Unsent() && !v.Void && m.sendInvoice(t, v, p.Body) {
 		m.storeInvoice(t, v)
@@ -176,12 +176,12 @@ func (q *question) billed(ask *license.ListBilled) (*license.BilledPage, error) 
 		lo := key4(prefixBilled, v.tenant.number)
 		hi := successor(lo)
 		if ask.Cursor != "" {
-			lo = append(billedKey(v.tenant, cloudlicenses.LicenseID(ask.Cursor)), 0)
+			lo = append(billedKey(v.tenant, core.LicenseID(ask.Cursor)), 0)
 		}
 		scan, err = v.store.Scan(lo, hi)
 		return err
 	})
-	if err != nil || code != cloudlicenses.OK {
+	if err != nil || code != core.OK {
 		return &license.BilledPage{Code: code}, err
 	}
 	for size := pageSize(ask.Limit); err == nil && scan.Next(); {

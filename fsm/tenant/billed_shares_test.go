@@ -6,13 +6,13 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func TestValidShares(t *testing.T) {
 	const month = 100
-	long := cl.LicenseID(strings.Repeat("x", cl.MaxIDLength))
+	long := core.LicenseID(strings.Repeat("x", core.MaxIDLength))
 	for want, shares := range map[bool][]license.Share{
 		true: {
 			{LicenseID: long, First: month, Last: month},
@@ -58,7 +58,7 @@ func TestShareReplacesTheVoidSpansWithinIt(t *testing.T) {
 }
 
 func TestMonthOfAnInvoicesID(t *testing.T) {
-	longest := "inv-2026-11-" + strings.Repeat("x", cl.MaxIDLength-12)
+	longest := "inv-2026-11-" + strings.Repeat("x", core.MaxIDLength-12)
 	for id, valid := range map[string]bool{
 		"inv-2026-11-x": true, "void-inv-2026-11-x": true, longest: true,
 		longest + "x": false, "inv-2026-11-": false, "inv-2026-11_x": false, "2026-11-x": false, "inv-2026-13-x": false,

@@ -7,15 +7,15 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/tinylib/msgp/msgp"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // TestBilled checks that what one invoice bills can't be billed by another unless the first is
 // void. The machine restarts after every command.
 func TestBilled(t *testing.T) {
-	const account, month = cl.TenantID("@vector-de"), uint32(2026*12 + 9)
+	const account, month = core.TenantID("@vector-de"), uint32(2026*12 + 9)
 	r := newRig(t, fastStore())
 	do := func(op fsm.Op, body msgp.Marshaler) (result license.InvoiceResult) {
 		t.Helper()
@@ -33,20 +33,20 @@ func TestBilled(t *testing.T) {
 	billed := func() []license.Billed {
 		var page license.BilledPage
 		askAt(t, r.m, account, 1, license.QueryBilled.Op, &license.ListBilled{}, &page)
-		require.Equal(t, cl.OK, page.Code)
+		require.Equal(t, core.OK, page.Code)
 		return page.Items
 	}
 	fees := license.Share{LicenseID: "lic-1", First: month - 2, Last: month}
 	overage := license.Share{LicenseID: "lic-1", Overage: true, First: month, Last: month}
-	require.Equal(t, cl.InvalidField, issue("", 1, license.Share{LicenseID: "lic-1", First: month, Last: month + 1}).Code)
-	require.Equal(t, cl.InvalidField, issue("", 1, license.Share{First: month, Last: month}).Code)
-	require.Equal(t, cl.AlreadyExists, issue("", 1, fees, fees).Code)
+	require.Equal(t, core.InvalidField, issue("", 1, license.Share{LicenseID: "lic-1", First: month, Last: month + 1}).Code)
+	require.Equal(t, core.InvalidField, issue("", 1, license.Share{First: month, Last: month}).Code)
+	require.Equal(t, core.AlreadyExists, issue("", 1, fees, fees).Code)
 	require.Empty(t, billed(), "what is refused bills nothing")
 	require.True(t, issue("", 1, overage, fees).Fresh)
 	require.False(t, issue("", 1, overage, fees).Fresh, "said again, it is the same")
 	last := fees
 	last.First = last.Last
-	require.Equal(t, cl.AlreadyExists, issue("-p2", 1, last).Code)
+	require.Equal(t, core.AlreadyExists, issue("-p2", 1, last).Code)
 	other := license.Share{LicenseID: "lic-0", First: month, Last: month}
 	require.True(t, issue("-p2", 1, other).Fresh)
 	id := sampleInvoice().ID
@@ -85,10 +85,10 @@ func TestBilled(t *testing.T) {
 	nothing.ID, nothing.Lines, nothing.Total = id+"-p3", append(nothing.Lines, license.InvoiceLine{LicenseID: "lic-2", Amount: -nothing.Total, Quantity: 1}), 0
 	share := license.Share{LicenseID: "lic-2", First: month, Last: month}
 	put := do(license.OpIssueInvoice.Op, &license.IssueInvoice{By: by, Invoice: nothing, Body: []byte("{}"), Shares: []license.Share{share}})
-	require.Equal(t, cl.OK, put.Code)
+	require.Equal(t, core.OK, put.Code)
 	require.False(t, put.Fresh, "nobody is sent an invoice over nothing")
 	require.Equal(t, []license.Span{{First: month, Last: month}}, billed()[2].Spans, "there is no invoice that could be voided")
-	require.Equal(t, cl.AlreadyExists, issue("-p3", 1, share).Code)
+	require.Equal(t, core.AlreadyExists, issue("-p3", 1, share).Code)
 	require.True(t, issue("-p3", 1).Fresh)
 	twin := newRig(t, fsm.Options{})
 	for _, e := range r.log {
@@ -101,7 +101,7 @@ func TestBilled(t *testing.T) {
 // reaches the log.
 func TestInvoicesOfAnySize(t *testing.T) {
 	r := newRig(t, fsm.Options{})
-	const account = cl.TenantID("@vector-de")
+	const account = core.TenantID("@vector-de")
 	r.apply(encode(license.OpTenant.Op, account, 1, &license.PutTenant{Epoch: 1}))
 	by, long := license.By{Platform: true}, sampleInvoice()
 	long.Lines = make([]license.InvoiceLine, 65_537)
@@ -115,7 +115,7 @@ func TestInvoicesOfAnySize(t *testing.T) {
 		var refusal license.InvoiceResult
 		require.NotNil(t, r.m.Admit(r.now, command))
 		decode(t, r.m.Admit(r.now, command), &refusal)
-		require.Equal(t, cl.Internal, refusal.Code)
+		require.Equal(t, core.Internal, refusal.Code)
 		require.Contains(t, refusal.Detail, "limit exceeded")
 	}
 	require.Nil(t, r.m.Admit(r.now, encode(license.OpIssueInvoice.Op, account, 1, &license.IssueInvoice{By: by, Invoice: sampleInvoice(), Body: body[1:]})))
@@ -124,7 +124,7 @@ func TestInvoicesOfAnySize(t *testing.T) {
 // TestCapCountsEveryCurrency checks that a cap on a key's uses counts those charged in any
 // currency.
 func TestCapCountsEveryCurrency(t *testing.T) {
-	const tenant = cl.TenantID("acme")
+	const tenant = core.TenantID("acme")
 	r := newRig(t, fastStore())
 	euros, dollars := sampleLicense(), sampleLicense()
 	euros.Total, euros.CommitQty, euros.MaxOverage = 15, 0, 15
@@ -133,37 +133,37 @@ func TestCapCountsEveryCurrency(t *testing.T) {
 	r.apply(
 		encode(license.OpTenant.Op, tenant, 1, &license.PutTenant{Epoch: 1}),
 		encode(license.OpLicenses.Op, tenant, 1, &license.PutLicenses{Licenses: []license.License{euros, dollars}}),
-		encode(license.OpKey.Op, tenant, 1, &license.PutKey{By: platform, Key: license.Key{ID: "key-1", Hash: keyHash("k1"), Scopes: cl.ScopeCheckout, CreatedMillis: epochStart}}),
+		encode(license.OpKey.Op, tenant, 1, &license.PutKey{By: platform, Key: license.Key{ID: "key-1", Hash: keyHash("k1"), Scopes: core.ScopeCheckout, CreatedMillis: epochStart}}),
 		encode(license.OpRules.Op, tenant, 1, &license.SetRules{By: platform, Rules: license.Rules{Caps: []license.Cap{{KeyID: "key-1", MaxUses: 2, MaxMinor: -1}}}}),
 	)
-	for n, product := range []cl.ProductID{"cad", "cam", "cad"} {
+	for n, product := range []core.ProductID{"cad", "cam", "cad"} {
 		got := decodeLease(t, r.apply(encode(license.OpCheckout.Op, tenant, 1, &license.Checkout{
 			Caller: sampleCaller(), VendorID: "vector", ProductID: product, User: "alice", Count: 1, TTLMillis: 3600 * second, AllowOverage: true,
 			Intent: serial(uint64(n + 1)), Request: serial(uint64(n + 1)),
 		}))[0])
-		require.Equal(t, n == 2, got.Code != cl.OK, "%s: %s", product, got.Code)
+		require.Equal(t, n == 2, got.Code != core.OK, "%s: %s", product, got.Code)
 	}
 }
 
 // TestRefusalsNameTheirCaller checks that the audit record of a refusal says all that is
 // known of who asked.
 func TestRefusalsNameTheirCaller(t *testing.T) {
-	const tenant = cl.TenantID("acme")
+	const tenant = core.TenantID("acme")
 	r := newRig(t, fastStore())
 	r.apply(
 		encode(license.OpTenant.Op, tenant, 1, &license.PutTenant{Epoch: 1}),
-		encode(license.OpKey.Op, tenant, 1, &license.PutKey{By: platform, Key: license.Key{ID: "key-1", Hash: keyHash("k1"), Scopes: cl.ScopeCheckout, CreatedMillis: epochStart}}),
+		encode(license.OpKey.Op, tenant, 1, &license.PutKey{By: platform, Key: license.Key{ID: "key-1", Hash: keyHash("k1"), Scopes: core.ScopeCheckout, CreatedMillis: epochStart}}),
 	)
 	caller := sampleCaller()
 	got := decodeLease(t, r.apply(encode(license.OpCheckout.Op, tenant, 1, &license.Checkout{
 		Caller: caller, VendorID: "vector", ProductID: "cad", User: "alice", Count: 2, TTLMillis: 3600 * second, Intent: serial(1), Request: serial(1),
 	}))[0])
-	require.Equal(t, cl.ProductNotFound, got.Code)
+	require.Equal(t, core.ProductNotFound, got.Code)
 	var log license.AuditPage
 	ask(t, r.m, tenant, license.QueryAudit.Op, &license.ListAudit{Newest: true}, &log)
 	require.Equal(t, license.Audit{
 		Sequence: log.Items[0].Sequence, AtMillis: log.Items[0].AtMillis,
-		Action: "checkout", Result: string(cl.ProductNotFound), KeyID: "key-1", ProductID: "cad", User: "alice", Count: 2,
+		Action: "checkout", Result: string(core.ProductNotFound), KeyID: "key-1", ProductID: "cad", User: "alice", Count: 2,
 		Hostname: caller.Hostname, Address: caller.Address, Fingerprint: caller.Fingerprint, LibVersion: caller.LibVersion,
 	}, log.Items[0])
 }
@@ -180,8 +180,8 @@ func TestVoidInvoiceBillsNoneOfItsLicenses(t *testing.T) {
 	require.True(t, issue(o.neighbor("@other"), v, shares...).Fresh)
 	part := v
 	part.ID += "-p2"
-	require.Equal(t, license.InvoiceResult{Code: cl.AlreadyExists, Detail: cl.WhyAlreadyBilled.In("shares", "lic-2")}, issue(o, part, shares[1]))
-	require.Equal(t, license.InvoiceResult{Code: cl.InvalidField, Detail: cl.WhyMonthsInvalid.In("shares")}, issue(o, part, license.Share{}))
+	require.Equal(t, license.InvoiceResult{Code: core.AlreadyExists, Detail: core.WhyAlreadyBilled.In("shares", "lic-2")}, issue(o, part, shares[1]))
+	require.Equal(t, license.InvoiceResult{Code: core.InvalidField, Detail: core.WhyMonthsInvalid.In("shares")}, issue(o, part, license.Share{}))
 
 	passed(o, license.OpVoidInvoice, canceling(v))
 	require.Equal(t, []license.Billed{

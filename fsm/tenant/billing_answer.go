@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() {
@@ -58,7 +58,7 @@ func (q *question) sumOverage(ask *license.SumOverage, daily bool) (*summing, er
 	sums := &summing{ask: ask, daily: daily, places: make(map[sumOf]int)}
 	month, after, ok := parseSumCursor(ask.Cursor)
 	if !ok || ask.FromMillis < 0 || ask.ToMillis <= ask.FromMillis || ask.ToMillis > maxStamp {
-		sums.code = cloudlicenses.InvalidField
+		sums.code = core.InvalidField
 		return sums, nil
 	}
 	first, last := grainMonth.number(ask.FromMillis), grainMonth.number(ask.ToMillis-1)
@@ -76,7 +76,7 @@ func (q *question) sumOverage(ask *license.SumOverage, daily bool) (*summing, er
 		scan, err = v.store.Scan(lo, key44(nil, prefixOverage, number, last+1))
 		return err
 	})
-	if err != nil || code != cloudlicenses.OK {
+	if err != nil || code != core.OK {
 		sums.code = code
 		return sums, err
 	}
@@ -91,8 +91,8 @@ func (q *question) sumOverage(ask *license.SumOverage, daily bool) (*summing, er
 var maxStamp = time.Date(10000, 1, 1, 0, 0, 0, 0, time.UTC).UnixMilli()
 
 // licensesOf returns the ids of the tenant's licenses from a vendor.
-func (t *tenant) licensesOf(vendor cloudlicenses.VendorID) map[cloudlicenses.LicenseID]bool {
-	ids := make(map[cloudlicenses.LicenseID]bool)
+func (t *tenant) licensesOf(vendor core.VendorID) map[core.LicenseID]bool {
+	ids := make(map[core.LicenseID]bool)
 	for _, l := range t.licenseByNumber {
 		if l.VendorID == vendor {
 			ids[l.ID] = true
@@ -105,9 +105,9 @@ func (t *tenant) licensesOf(vendor cloudlicenses.VendorID) map[cloudlicenses.Lic
 type summing struct {
 	ask      *license.SumOverage
 	daily    bool
-	licenses map[cloudlicenses.LicenseID]bool // nil: all
+	licenses map[core.LicenseID]bool // nil: all
 
-	code   cloudlicenses.Code
+	code   core.Code
 	places map[sumOf]int // index in order and sums
 	order  []sumOf
 	sums   []struct{ uses, minor int64 }
@@ -117,10 +117,10 @@ type summing struct {
 
 // sumOf is the key that records are grouped by.
 type sumOf struct {
-	license  cloudlicenses.LicenseID
+	license  core.LicenseID
 	month    uint32
 	day      uint32 // Unix days; 0 where sums are by month
-	currency cloudlicenses.Currency
+	currency core.Currency
 	price    int64
 	adjusts  bool
 }

@@ -6,8 +6,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func TestSumsOfOverageArePaged(t *testing.T) {
@@ -25,7 +25,7 @@ func TestSumsOfOverageArePaged(t *testing.T) {
 		ask.Cursor = next
 	}
 	end := time.Date(10000, 1, 1, 0, 0, 0, 0, time.UTC).UnixMilli()
-	for period, want := range map[[2]int64]cl.Code{{0, end}: cl.OK, {0, end + 1}: cl.InvalidField, {-1, 5}: cl.InvalidField, {5, 5}: cl.InvalidField, {5, 6}: cl.OK} {
+	for period, want := range map[[2]int64]core.Code{{0, end}: core.OK, {0, end + 1}: core.InvalidField, {-1, 5}: core.InvalidField, {5, 5}: core.InvalidField, {5, 6}: core.OK} {
 		require.Equal(t, want, answerTo(o, "acme", license.QueryOverageSums, &license.SumOverage{FromMillis: period[0], ToMillis: period[1]}).Code, period)
 	}
 }
@@ -45,7 +45,7 @@ func TestSumsAreOfOneVendor(t *testing.T) {
 	o, rival := newOffice(t, "acme"), floating("sim", 10, 0)
 	rival.VendorID = "rival"
 	o.provide(floating("cad", 10, 0), rival, floating("cam", 10, 0))
-	for i, product := range []cl.ProductID{"cad", "sim", "cam", "cad"} {
+	for i, product := range []core.ProductID{"cad", "sim", "cam", "cad"} {
 		o.seat(product, "alice", int64(i+1))
 	}
 	require.Equal(t, []license.OverageSum{

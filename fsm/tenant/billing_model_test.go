@@ -3,8 +3,8 @@ package tenant_test
 import (
 	"time"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // setRules is the model of SetRules.
@@ -17,11 +17,11 @@ func (m *model) setRules(t *modelTenant, b *license.SetRules) license.Ack {
 			}
 		}
 		if known == nil || (c.Currency != "" && c.Currency != known.Currency) {
-			return license.Ack{Code: cl.InvalidField}
+			return license.Ack{Code: core.InvalidField}
 		}
 		for _, o := range b.Rules.Caps[:i] {
 			if o.LicenseID == c.LicenseID && o.KeyID == c.KeyID && o.Currency == c.Currency {
-				return license.Ack{Code: cl.InvalidField}
+				return license.Ack{Code: core.InvalidField}
 			}
 		}
 	}
@@ -30,7 +30,7 @@ func (m *model) setRules(t *modelTenant, b *license.SetRules) license.Ack {
 }
 
 // counted adds up what counts against a cap in the current month.
-func (m *model) counted(t *modelTenant, l *modelLicense, key cl.KeyID, c *license.Cap) (uses, minor int64) {
+func (m *model) counted(t *modelTenant, l *modelLicense, key core.KeyID, c *license.Cap) (uses, minor int64) {
 	for _, o := range t.overage {
 		of := monthOf(o.AtMillis)
 		if o.Adjusts != 0 { // counts in the month of the record it adjusts
@@ -47,7 +47,7 @@ func (m *model) counted(t *modelTenant, l *modelLicense, key cl.KeyID, c *licens
 }
 
 // capPassed reports whether so many more uses would be more than a cap allows.
-func (m *model) capPassed(t *modelTenant, l *modelLicense, key cl.KeyID, more int64) bool {
+func (m *model) capPassed(t *modelTenant, l *modelLicense, key core.KeyID, more int64) bool {
 	for _, limit := range t.rules.Caps {
 		if (limit.LicenseID != "" && limit.LicenseID != l.ID) || (limit.KeyID != "" && limit.KeyID != key) {
 			continue
@@ -129,7 +129,7 @@ func (m *model) adjust(t *modelTenant, b *license.Adjust) license.AdjustResult {
 		}
 	}
 	if of == nil {
-		return license.AdjustResult{Code: cl.NotFound}
+		return license.AdjustResult{Code: core.NotFound}
 	}
 	left := t.left(of)
 	for _, a := range t.adjusted {
@@ -140,11 +140,11 @@ func (m *model) adjust(t *modelTenant, b *license.Adjust) license.AdjustResult {
 		case a.id == b.ID && a.record.Uses == -b.Uses:
 			return license.AdjustResult{Record: a.record, Replayed: true}
 		case a.id == b.ID:
-			return license.AdjustResult{Code: cl.IdempotencyKeyReused}
+			return license.AdjustResult{Code: core.IdempotencyKeyReused}
 		}
 	}
 	if b.Uses < 1 || b.Uses > left {
-		return license.AdjustResult{Code: cl.InvalidField, Left: left}
+		return license.AdjustResult{Code: core.InvalidField, Left: left}
 	}
 	record := *of
 	record.Sequence, record.Uses, record.AtMillis = uint64(len(t.overage)+1), -b.Uses, m.clock

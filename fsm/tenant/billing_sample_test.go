@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // billingQuerySamples has one row per query about billing. Append only.
@@ -78,16 +78,16 @@ func (s *session) sums(a arguments) string {
 	start := time.UnixMilli(epochStart).UTC()
 	month := time.Date(start.Year(), start.Month(), 1, 0, 0, 0, 0, time.UTC)
 	q := license.SumOverage{
-		VendorID:   cl.VendorID(a.text("vendor", "")),
+		VendorID:   core.VendorID(a.text("vendor", "")),
 		FromMillis: a.time("from", month.UnixMilli()), ToMillis: a.time("to", month.AddDate(0, 1, 0).UnixMilli()),
 	}
 	for range 1000 {
 		var page license.OverageSums
 		askAt(s.r.t, s.r.m, s.tenant, s.epoch, license.QueryOverageSums.Op, &q, &page)
-		require.Equal(s.r.t, cl.OK, page.Code)
+		require.Equal(s.r.t, core.OK, page.Code)
 		for _, o := range page.Items {
 			fmt.Fprintf(&out, "%s %d-%02d: %d × %s = %s %s\n", o.LicenseID, o.Month/12, o.Month%12+1, o.Uses,
-				cl.Money{Minor: o.PriceMinor, Currency: o.Currency}, cl.Money{Minor: o.Minor, Currency: o.Currency}, o.Currency)
+				core.Money{Minor: o.PriceMinor, Currency: o.Currency}, core.Money{Minor: o.Minor, Currency: o.Currency}, o.Currency)
 		}
 		if q.Cursor = page.Next; q.Cursor == "" {
 			break
@@ -101,7 +101,7 @@ func (s *session) sums(a arguments) string {
 
 // requireSums compares sums of overage over various periods with the model's charges: over all
 // of them, up to some day, and for one vendor.
-func requireSums(t rapid.TB, machine *tenant.Machine, name cl.TenantID, tenant *modelTenant, clock int64) {
+func requireSums(t rapid.TB, machine *tenant.Machine, name core.TenantID, tenant *modelTenant, clock int64) {
 	t.Helper()
 	const day = 24 * hour
 	first, last := epochStart/day*day, clock/day*day+day
@@ -130,7 +130,7 @@ func requireSums(t rapid.TB, machine *tenant.Machine, name cl.TenantID, tenant *
 		for more := true; more; {
 			var page license.OverageSums
 			askAt(t, machine, name, 1, license.QueryOverageSums.Op, &ask, &page)
-			require.Equal(t, cl.OK, page.Code)
+			require.Equal(t, core.OK, page.Code)
 			require.LessOrEqual(t, page.ClockMillis, clock)
 			for _, s := range page.Items {
 				of := s

@@ -6,8 +6,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // lending returns a tenant whose license has three committed seats, of which alice has borrowed two for a
@@ -35,32 +35,32 @@ func TestExtensionIsCheckedLikeBorrowing(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		change func(*office, license.License)
-		code   cl.Code
+		code   core.Code
 		why    string // empty: not looked at
 	}{
 		"license suspended": {func(o *office, l license.License) {
-			l.Status = cl.LicenseSuspended
+			l.Status = core.LicenseSuspended
 			o.provide(l)
-		}, cl.LicenseNotActive, cl.WhyLicenseSuspended.Text()},
+		}, core.LicenseNotActive, core.WhyLicenseSuspended.Text()},
 		"tenant suspended": {func(o *office, _ license.License) {
-			passed(o, license.OpTerms, &license.SetTerms{Revision: 1, Plan: cl.PlanEnterprise, Status: cl.TenantSuspended})
-		}, cl.LicenseNotActive, cl.WhyTenantSuspended.Text()},
+			passed(o, license.OpTerms, &license.SetTerms{Revision: 1, Plan: core.PlanEnterprise, Status: core.TenantSuspended})
+		}, core.LicenseNotActive, core.WhyTenantSuspended.Text()},
 		"fewer days": {func(o *office, l license.License) {
 			l.Seats.BorrowDays = 6
 			o.provide(l)
-		}, cl.BorrowNotAllowed, cl.WhyBorrowTooLong.Text(6)},
+		}, core.BorrowNotAllowed, core.WhyBorrowTooLong.Text(6)},
 		"another is named": {func(o *office, l license.License) {
 			l.Seats.NamedUsers = 1
 			o.provide(l)
 			passed(o, license.OpNamedUsers, &license.PutNamedUsers{By: platform, LicenseID: l.ID, Users: []string{"bob"}})
-		}, cl.SeatNotAllowed, cl.WhyNotNamed.Text(1)},
-		"excluded":             {rules(0, rule(license.RuleExclude, "alice", 0)), cl.SeatNotAllowed, ""},
-		"at the floor":         {rules(1), cl.OK, ""},
-		"below the floor":      {rules(2), cl.BorrowNotAllowed, cl.WhyBorrowFloor.Text(1)},
-		"at a limit":           {rules(0, rule(license.RuleMax, "alice", 2)), cl.OK, ""},
-		"over a limit":         {rules(0, rule(license.RuleMax, "alice", 1)), cl.SeatLimitReached, ""},
-		"her own reservation":  {rules(0, rule(license.RuleReserve, "alice", 2), rule(license.RuleReserve, "carl", 1)), cl.OK, ""},
-		"more than she is due": {rules(0, rule(license.RuleReserve, "alice", 1), rule(license.RuleReserve, "carl", 1)), cl.BorrowNotAllowed, cl.WhyReservationLacks.Text()},
+		}, core.SeatNotAllowed, core.WhyNotNamed.Text(1)},
+		"excluded":             {rules(0, rule(license.RuleExclude, "alice", 0)), core.SeatNotAllowed, ""},
+		"at the floor":         {rules(1), core.OK, ""},
+		"below the floor":      {rules(2), core.BorrowNotAllowed, core.WhyBorrowFloor.Text(1)},
+		"at a limit":           {rules(0, rule(license.RuleMax, "alice", 2)), core.OK, ""},
+		"over a limit":         {rules(0, rule(license.RuleMax, "alice", 1)), core.SeatLimitReached, ""},
+		"her own reservation":  {rules(0, rule(license.RuleReserve, "alice", 2), rule(license.RuleReserve, "carl", 1)), core.OK, ""},
+		"more than she is due": {rules(0, rule(license.RuleReserve, "alice", 1), rule(license.RuleReserve, "carl", 1)), core.BorrowNotAllowed, core.WhyReservationLacks.Text()},
 	} {
 		t.Run(name, func(t *testing.T) {
 			o, l := lending(t)
@@ -78,11 +78,11 @@ func TestExtensionIsLoggedAndNamesItsUser(t *testing.T) {
 	o.provide(l)
 	o.reopen()
 	o.catchUp()
-	extend := func(id cl.LeaseID) license.LeaseResult {
+	extend := func(id core.LeaseID) license.LeaseResult {
 		return outcome(o, license.OpHeartbeat, &license.Heartbeat{Caller: workstation("k1"), LeaseID: id, BorrowMillis: 2 * oneDay})
 	}
 	require.Equal(t, o.now+2*oneDay, extend(1).Lease.ExpiresMillis)
-	require.Equal(t, license.LeaseResult{Code: cl.BorrowNotAllowed, Detail: cl.WhyNotBorrowed.Text()}, extend(2))
+	require.Equal(t, license.LeaseResult{Code: core.BorrowNotAllowed, Detail: core.WhyNotBorrowed.Text()}, extend(2))
 	o.reopen()
 	o.requireLogged(license.Audit{
 		Action: "borrow", Result: succeeded, KeyID: "k1", LicenseID: "lic-cad", ProductID: "cad", LeaseID: 1, User: "alice", Hostname: "ws-1", Address: "10.0.0.1", Fingerprint: "fp", Count: 2,

@@ -5,12 +5,12 @@ import (
 	"encoding/json"
 	"slices"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // No checkout looks at a budget. The group's leader adds up the overage records of tenants that have
-// any, and reports what it has found (invoicing/budgets.go).
+// any, and reports what it has found (internal/billing/invoicing/budgets.go).
 
 func init() {
 	handle(license.OpBudget, (*Machine).applyBudget)
@@ -31,40 +31,40 @@ const mailedBudgets = 20
 
 // budgetMail is the JSON payload of mail.budget.
 type budgetMail struct {
-	TenantID  cloudlicenses.TenantID `json:"tenant_id"`
-	TenantURL string                 `json:"tenant_url"`
-	UserID    cloudlicenses.UserID   `json:"user_id"`
-	Email     string                 `json:"email"`
-	Name      string                 `json:"name"`
-	Budgets   []budgetLine           `json:"budgets"` // the first mailedBudgets
-	Count     int                    `json:"count"`   // of all that have reached a mark
+	TenantID  core.TenantID `json:"tenant_id"`
+	TenantURL string        `json:"tenant_url"`
+	UserID    core.UserID   `json:"user_id"`
+	Email     string        `json:"email"`
+	Name      string        `json:"name"`
+	Budgets   []budgetLine  `json:"budgets"` // the first mailedBudgets
+	Count     int           `json:"count"`   // of all that have reached a mark
 }
 
 type budgetLine struct {
-	Axis     cloudlicenses.CostAxis `json:"by"`
-	Name     string                 `json:"name"`
-	Percent  int64                  `json:"percent"`
-	Spent    json.Number            `json:"spent"`
-	Amount   json.Number            `json:"amount"`
-	Currency cloudlicenses.Currency `json:"currency"`
+	Axis     core.CostAxis `json:"by"`
+	Name     string        `json:"name"`
+	Percent  int64         `json:"percent"`
+	Spent    json.Number   `json:"spent"`
+	Amount   json.Number   `json:"amount"`
+	Currency core.Currency `json:"currency"`
 }
 
 func (m *Machine) applyBudget(t *tenant, p *license.PutBudget) (*license.BudgetResult, error) {
-	_, actor, code := m.asker(t, &p.By, cloudlicenses.ActManageBilling)
-	if code != cloudlicenses.OK {
+	_, actor, code := m.asker(t, &p.By, core.ActManageBilling)
+	if code != core.OK {
 		return &license.BudgetResult{Code: code}, nil
 	}
-	want, name := &p.Budget, cloudlicenses.LowerName(p.Budget.Name)
+	want, name := &p.Budget, core.LowerName(p.Budget.Name)
 	at := slices.IndexFunc(t.budgets, func(b license.Budget) bool {
-		return b.Axis == want.Axis && b.Currency == want.Currency && cloudlicenses.LowerName(b.Name) == name
+		return b.Axis == want.Axis && b.Currency == want.Currency && core.LowerName(b.Name) == name
 	})
 	switch {
-	case want.Axis == cloudlicenses.CostByKey && t.keyByID[cloudlicenses.KeyID(want.Name)] == nil:
-		return &license.BudgetResult{Code: cloudlicenses.InvalidField, Detail: cloudlicenses.WhyKeyMissing.In("id")}, nil
+	case want.Axis == core.CostByKey && t.keyByID[core.KeyID(want.Name)] == nil:
+		return &license.BudgetResult{Code: core.InvalidField, Detail: core.WhyKeyMissing.In("id")}, nil
 	case at >= 0 && t.budgets[at].Minor == want.Minor:
 		return &license.BudgetResult{Number: t.budgets[at].Number}, nil
-	case at < 0 && len(t.budgets) >= cloudlicenses.MaxBudgets:
-		return &license.BudgetResult{Code: cloudlicenses.InvalidField, Detail: cloudlicenses.WhyTooMany.In("budgets", cloudlicenses.MaxBudgets)}, nil
+	case at < 0 && len(t.budgets) >= core.MaxBudgets:
+		return &license.BudgetResult{Code: core.InvalidField, Detail: core.WhyTooMany.In("budgets", core.MaxBudgets)}, nil
 	}
 	// A change takes a number too, by which the leader notices it.
 	number := m.nextNumber(t)
@@ -79,8 +79,8 @@ func (m *Machine) applyBudget(t *tenant, p *license.PutBudget) (*license.BudgetR
 }
 
 func (m *Machine) applyDeleteBudget(t *tenant, p *license.DeleteBudget) (*license.Ack, error) {
-	_, actor, code := m.asker(t, &p.By, cloudlicenses.ActManageBilling)
-	if at, found := t.findBudget(p.Number); found && code == cloudlicenses.OK {
+	_, actor, code := m.asker(t, &p.By, core.ActManageBilling)
+	if at, found := t.findBudget(p.Number); found && code == core.OK {
 		m.store.Delete(key48(nil, prefixBudget, t.number, p.Number))
 		m.auditBudget(t, actionDeleteBudget, &t.budgets[at], actor, &p.By)
 		t.budgets = slices.Delete(t.budgets, at, at+1)
@@ -90,8 +90,8 @@ func (m *Machine) applyDeleteBudget(t *tenant, p *license.DeleteBudget) (*licens
 
 func (m *Machine) auditBudget(t *tenant, action string, b *license.Budget, actor string, by *license.By) {
 	m.entry = license.Audit{Action: action, Result: resultSuccess, User: b.Name, Actor: actor, Address: by.Address}
-	if b.Axis == cloudlicenses.CostByKey {
-		m.entry.User, m.entry.KeyID = "", cloudlicenses.KeyID(b.Name)
+	if b.Axis == core.CostByKey {
+		m.entry.User, m.entry.KeyID = "", core.KeyID(b.Name)
 	}
 	m.recordAudit(t)
 }
@@ -101,7 +101,7 @@ func (t *tenant) findBudget(number uint64) (at int, found bool) {
 }
 
 func (t *tenant) budgetLabel(b *license.Budget) string {
-	if k := t.keyByID[cloudlicenses.KeyID(b.Name)]; k != nil && b.Axis == cloudlicenses.CostByKey {
+	if k := t.keyByID[core.KeyID(b.Name)]; k != nil && b.Axis == core.CostByKey {
 		return cmp.Or(k.AppName, b.Name)
 	}
 	return b.Name
@@ -132,7 +132,7 @@ func (m *Machine) applyBudgetsSpent(t *tenant, p *license.BudgetsSpent) (*licens
 			m.send(t, license.MailBudget, mustJSON(&letter))
 		}
 	}
-	return m.acked(cloudlicenses.OK, ""), nil
+	return m.acked(core.OK, ""), nil
 }
 
 func (l *loader) budget(key, value []byte) error {

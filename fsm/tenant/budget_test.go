@@ -9,16 +9,16 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // budgetSamples has one row per command about budgets. Append only.
 func budgetSamples() []sample {
 	return []sample{
 		{"OpBudget", license.OpBudget.Op, true, &license.PutBudget{By: platform, Budget: license.Budget{
-			Number: 1, Axis: cl.CostByPerson, Name: "alice", Currency: "EUR", Minor: 100_000, MailedMonth: 24322, MailedPercent: 80,
+			Number: 1, Axis: core.CostByPerson, Name: "alice", Currency: "EUR", Minor: 100_000, MailedMonth: 24322, MailedPercent: 80,
 		}}},
 		{"OpDeleteBudget", license.OpDeleteBudget.Op, true, &license.DeleteBudget{By: platform, Number: 1}},
 		{"OpBudgetsSpent", license.OpBudgetsSpent.Op, true, &license.BudgetsSpent{Month: 24322, Items: []license.BudgetSpent{{Number: 1, Minor: 80_000}}}},
@@ -31,7 +31,7 @@ func budgetQuerySamples() []sample {
 		{"QueryBudgets", license.QueryBudgets.Op, true, &license.ListBudgets{}},
 		{"QueryBudgeted", license.QueryBudgeted.Op, false, &license.ListBudgets{}},
 		{"QueryCausedSums", license.QueryCausedSums.Op, true, &license.SumCaused{Month: 24322, After: 1, Limit: 5}},
-		{"QueryCauses", license.QueryCauses.Op, true, &license.GetCauses{Causes: []uint64{1}, Keys: []cl.KeyID{"key-1"}}},
+		{"QueryCauses", license.QueryCauses.Op, true, &license.GetCauses{Causes: []uint64{1}, Keys: []core.KeyID{"key-1"}}},
 		{"QueryNextUses", license.QueryNextUses.Op, true, &license.ListNextUses{LicenseID: "lic-1", Cursor: "lic-0", Limit: 5, NowMillis: epochStart}},
 	}
 }
@@ -62,7 +62,7 @@ func TestCausesAreForgottenAlike(t *testing.T) {
 func TestBudgetMarks(t *testing.T) {
 	r := newRig(t, fastStore())
 	chargedOnce(r, 1)
-	r.apply(encode(license.OpBudget.Op, "acme", 1, &license.PutBudget{By: platform, Budget: license.Budget{Axis: cl.CostByKey, Name: "key-1", Currency: "EUR", Minor: 101}}))
+	r.apply(encode(license.OpBudget.Op, "acme", 1, &license.PutBudget{By: platform, Budget: license.Budget{Axis: core.CostByKey, Name: "key-1", Currency: "EUR", Minor: 101}}))
 	month := license.PeriodOf(license.ByMonth, time.UnixMilli(r.now))
 	mailed := func(month uint32, spent int64) int64 {
 		r.apply(encode(license.OpBudgetsSpent.Op, "acme", 1, &license.BudgetsSpent{Month: month, Items: []license.BudgetSpent{{Number: 1, Minor: spent}, {Number: 2}}}))
@@ -84,7 +84,7 @@ func TestBudgetMarks(t *testing.T) {
 	require.Equal(t, sent, belongings(t, to, "acme"))
 }
 
-func (o *office) budget(axis cl.CostAxis, name string, currency cl.Currency, minor int64) license.BudgetResult {
+func (o *office) budget(axis core.CostAxis, name string, currency core.Currency, minor int64) license.BudgetResult {
 	o.t.Helper()
 	return outcome(o, license.OpBudget, &license.PutBudget{By: operator, Budget: license.Budget{Axis: axis, Name: name, Currency: currency, Minor: minor}})
 }
@@ -92,49 +92,49 @@ func (o *office) budget(axis cl.CostAxis, name string, currency cl.Currency, min
 // TestBudgetIsOfAnAxisANameAndACurrency sets, changes and deletes budgets.
 func TestBudgetIsOfAnAxisANameAndACurrency(t *testing.T) {
 	o := newOffice(t, "acme")
-	viewer := o.hire("vera", cl.RoleViewer)
+	viewer := o.hire("vera", core.RoleViewer)
 	o.catchUp()
-	require.Equal(t, []license.BudgetResult{{Number: 1}, {Number: 1}, {Number: 2}, {Code: cl.InvalidField, Detail: cl.WhyKeyMissing.In("id")}}, []license.BudgetResult{
-		o.budget(cl.CostByPerson, "Alice", "EUR", 100), o.budget(cl.CostByPerson, "alice", "EUR", 100), o.budget(cl.CostByKey, "k1", "EUR", 200), o.budget(cl.CostByKey, "k2", "EUR", 200),
+	require.Equal(t, []license.BudgetResult{{Number: 1}, {Number: 1}, {Number: 2}, {Code: core.InvalidField, Detail: core.WhyKeyMissing.In("id")}}, []license.BudgetResult{
+		o.budget(core.CostByPerson, "Alice", "EUR", 100), o.budget(core.CostByPerson, "alice", "EUR", 100), o.budget(core.CostByKey, "k1", "EUR", 200), o.budget(core.CostByKey, "k2", "EUR", 200),
 	})
 	o.requireLogged(
 		license.Audit{Action: "budget.set", Result: succeeded, User: "Alice", Actor: "platform", Address: "10.0.0.9"},
 		license.Audit{Action: "budget.set", Result: succeeded, KeyID: "k1", Actor: "platform", Address: "10.0.0.9"})
-	o.budget(cl.CostByProject, "k1", "EUR", 300)
-	o.budget(cl.CostByPerson, "alice", "USD", 400)
-	o.budget(cl.CostByPerson, "bob", "EUR", 500)
+	o.budget(core.CostByProject, "k1", "EUR", 300)
+	o.budget(core.CostByPerson, "alice", "USD", 400)
+	o.budget(core.CostByPerson, "bob", "EUR", 500)
 	passed(o, license.OpBudgetsSpent, &license.BudgetsSpent{Month: november, Items: []license.BudgetSpent{{Number: 1, Minor: 100}}})
-	require.Equal(t, license.BudgetResult{Number: 1}, o.budget(cl.CostByPerson, "ALICE", "EUR", 150))
+	require.Equal(t, license.BudgetResult{Number: 1}, o.budget(core.CostByPerson, "ALICE", "EUR", 150))
 	o.catchUp()
 
-	require.Equal(t, cl.ForbiddenRole, outcome(o, license.OpDeleteBudget, &license.DeleteBudget{By: viewer, Number: 1}).Code)
+	require.Equal(t, core.ForbiddenRole, outcome(o, license.OpDeleteBudget, &license.DeleteBudget{By: viewer, Number: 1}).Code)
 	for range 2 {
 		passed(o, license.OpDeleteBudget, &license.DeleteBudget{By: operator, Number: 5})
 	}
 	o.requireLogged(license.Audit{Action: "budget.delete", Result: succeeded, User: "bob", Actor: "platform", Address: "10.0.0.9"})
 	o.reopen()
 	require.Equal(t, []license.NamedBudget{
-		{Budget: license.Budget{Number: 1, Axis: cl.CostByPerson, Name: "Alice", Currency: "EUR", Minor: 150}, Label: "Alice"},
-		{Budget: license.Budget{Number: 2, Axis: cl.CostByKey, Name: "k1", Currency: "EUR", Minor: 200}, Label: "App k1"},
-		{Budget: license.Budget{Number: 3, Axis: cl.CostByProject, Name: "k1", Currency: "EUR", Minor: 300}, Label: "k1"},
-		{Budget: license.Budget{Number: 4, Axis: cl.CostByPerson, Name: "alice", Currency: "USD", Minor: 400}, Label: "alice"},
+		{Budget: license.Budget{Number: 1, Axis: core.CostByPerson, Name: "Alice", Currency: "EUR", Minor: 150}, Label: "Alice"},
+		{Budget: license.Budget{Number: 2, Axis: core.CostByKey, Name: "k1", Currency: "EUR", Minor: 200}, Label: "App k1"},
+		{Budget: license.Budget{Number: 3, Axis: core.CostByProject, Name: "k1", Currency: "EUR", Minor: 300}, Label: "k1"},
+		{Budget: license.Budget{Number: 4, Axis: core.CostByPerson, Name: "alice", Currency: "USD", Minor: 400}, Label: "alice"},
 	}, answerTo(o, "acme", license.QueryBudgets, &license.ListBudgets{}).Items)
 }
 
 func TestBudgetsAreBounded(t *testing.T) {
 	o := newOffice(t, "acme")
-	o.hire("bill", cl.RoleBilling)
+	o.hire("bill", core.RoleBilling)
 	spent := &license.BudgetsSpent{Month: november}
 	var commands [][]byte
-	for i := range cl.MaxBudgets {
+	for i := range core.MaxBudgets {
 		commands = append(commands, encode(license.OpBudget.Op, "acme", 1, &license.PutBudget{By: platform, Budget: license.Budget{
-			Axis: cl.CostAxes[i%2*2], Name: strconv.Itoa(i), Currency: "EUR", Minor: 1,
+			Axis: core.CostAxes[i%2*2], Name: strconv.Itoa(i), Currency: "EUR", Minor: 1,
 		}}))
 		spent.Items = append(spent.Items, license.BudgetSpent{Number: uint64(i + 1), Minor: 1})
 	}
 	o.apply(commands...)
-	require.Equal(t, license.BudgetResult{Code: cl.InvalidField, Detail: cl.WhyTooMany.In("budgets", 2000)}, o.budget(cl.CostByPerson, "more", "EUR", 1))
-	require.Equal(t, license.BudgetResult{Number: 1}, o.budget(cl.CostByPerson, "0", "EUR", 2), "one that is there can change")
+	require.Equal(t, license.BudgetResult{Code: core.InvalidField, Detail: core.WhyTooMany.In("budgets", 2000)}, o.budget(core.CostByPerson, "more", "EUR", 1))
+	require.Equal(t, license.BudgetResult{Number: 1}, o.budget(core.CostByPerson, "0", "EUR", 2), "one that is there can change")
 
 	passed(o, license.OpBudgetsSpent, spent)
 	var mail struct {
@@ -142,18 +142,18 @@ func TestBudgetsAreBounded(t *testing.T) {
 		Count   int
 	}
 	require.NoError(t, json.Unmarshal(o.sent()[0].Payload, &mail))
-	require.Equal(t, []int{20, cl.MaxBudgets - 1}, []int{len(mail.Budgets), mail.Count})
+	require.Equal(t, []int{20, core.MaxBudgets - 1}, []int{len(mail.Budgets), mail.Count})
 }
 
 // TestBudgetMail checks who is told of a mark, and which tenants the leader goes on adding up for.
 func TestBudgetMail(t *testing.T) {
 	o := newOffice(t, "acme")
 	o.provide(floating("cad", 10, 0))
-	o.hire("ann", cl.RoleAdmin)
-	o.hire("bill", cl.RoleBilling)
+	o.hire("ann", core.RoleAdmin)
+	o.hire("bill", core.RoleBilling)
 	o.neighbor("without")
 	moving := o.neighbor("moving")
-	moving.budget(cl.CostByPerson, "alice", "EUR", 1)
+	moving.budget(core.CostByPerson, "alice", "EUR", 1)
 	moving.fence()
 	watched := func(revisions ...uint64) {
 		t.Helper()
@@ -166,7 +166,7 @@ func TestBudgetMail(t *testing.T) {
 	spend := func(month uint32, minor int64) {
 		passed(o, license.OpBudgetsSpent, &license.BudgetsSpent{Month: month, Items: []license.BudgetSpent{{Number: 1, Minor: minor}}})
 	}
-	o.budget(cl.CostByKey, "k1", "EUR", 1000_00)
+	o.budget(core.CostByKey, "k1", "EUR", 1000_00)
 	watched(1)
 	o.seat("cad", "alice", 1)
 	watched(2)
@@ -187,13 +187,13 @@ func TestBudgetMail(t *testing.T) {
 // TestBudgetMailGoesToAllWhoPay and have accepted their invitation. It passes over budgets that are gone, or far from a mark.
 func TestBudgetMailGoesToAllWhoPay(t *testing.T) {
 	o := newOffice(t, "acme")
-	o.hire("ann", cl.RoleOwner)
-	o.hire("bill", cl.RoleBilling)
-	passed(o, license.OpPutUser, &license.PutUser{By: platform, ID: "ivy", Email: "ivy@acme.example", Role: cl.RoleBilling})
+	o.hire("ann", core.RoleOwner)
+	o.hire("bill", core.RoleBilling)
+	passed(o, license.OpPutUser, &license.PutUser{By: platform, ID: "ivy", Email: "ivy@acme.example", Role: core.RoleBilling})
 	passed(o, license.OpKey, &license.PutKey{By: platform, Key: license.Key{ID: "nameless", Hash: keyHash("nameless")}})
-	o.budget(cl.CostByPerson, "alice", "EUR", 100)
-	o.budget(cl.CostByKey, "nameless", "JPY", 200)
-	o.budget(cl.CostByProject, "eq", "EUR", 300)
+	o.budget(core.CostByPerson, "alice", "EUR", 100)
+	o.budget(core.CostByKey, "nameless", "JPY", 200)
+	o.budget(core.CostByProject, "eq", "EUR", 300)
 	passed(o, license.OpBudgetsSpent, &license.BudgetsSpent{Month: november, Items: []license.BudgetSpent{
 		{Number: 9, Minor: 999}, {Number: 1, Minor: 1}, {Number: 2, Minor: 250}, {Number: 3, Minor: 240},
 	}})

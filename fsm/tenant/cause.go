@@ -6,9 +6,9 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // Overage records are not sealed, so they name no people. They have the number of a cause, which is the sequence
@@ -85,7 +85,7 @@ func (q *question) causedSums(ask *license.SumCaused) (page *license.CausedSums,
 		scan, err = v.store.Scan(key448(nil, prefixOverage, v.tenant.number, ask.Month, ask.After+1), successor(month))
 		return err
 	})
-	if err != nil || page.Code != cloudlicenses.OK {
+	if err != nil || page.Code != core.OK {
 		return page, err
 	}
 	err = sumByCause(page, scan, pageSize(ask.Limit))
@@ -121,7 +121,7 @@ func sumByCause(page *license.CausedSums, scan *fsm.Scan, limit int) error {
 // causes answers QueryCauses.
 func (q *question) causes(ask *license.GetCauses) (found *license.Causes, err error) {
 	if max(len(ask.Causes), len(ask.Keys)) > license.MaxCausesAsked {
-		return &license.Causes{Code: cloudlicenses.InvalidField}, nil
+		return &license.Causes{Code: core.InvalidField}, nil
 	}
 	found = &license.Causes{Causes: make([]license.Cause, len(ask.Causes)), Keys: make([]license.KeyName, len(ask.Keys))}
 	found.Code, err = q.read(func(v view) error {

@@ -5,8 +5,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // TestChargesHaveTheirCauses: the same person and project have one number, that of their first record.
@@ -29,12 +29,12 @@ func TestChargesHaveTheirCauses(t *testing.T) {
 	require.Equal(t, license.CausedSums{Items: []license.CausedSum{sum(1, 500_00)}},
 		answerTo(o, "acme", license.QueryCausedSums, &license.SumCaused{Month: november, After: 3, Limit: 3}))
 
-	found := answerTo(o, "acme", license.QueryCauses, &license.GetCauses{Causes: []uint64{2, 3, 1}, Keys: []cl.KeyID{"unknown", "k2"}})
+	found := answerTo(o, "acme", license.QueryCauses, &license.GetCauses{Causes: []uint64{2, 3, 1}, Keys: []core.KeyID{"unknown", "k2"}})
 	require.Equal(t, []license.Cause{{User: "alice", Project: "eq"}, {}, {User: "alice"}}, found.Causes)
 	require.Empty(t, found.Keys[0].AppName)
 	require.Equal(t, license.KeyName{AppName: "Lab", Metadata: []byte(`{"department":"R&D"}`)}, found.Keys[1])
-	for count, want := range map[int]cl.Code{200: cl.OK, 201: cl.InvalidField} {
+	for count, want := range map[int]core.Code{200: core.OK, 201: core.InvalidField} {
 		require.Equal(t, want, answerTo(o, "acme", license.QueryCauses, &license.GetCauses{Causes: make([]uint64, count)}).Code)
-		require.Equal(t, want, answerTo(o, "acme", license.QueryCauses, &license.GetCauses{Keys: make([]cl.KeyID, count)}).Code)
+		require.Equal(t, want, answerTo(o, "acme", license.QueryCauses, &license.GetCauses{Keys: make([]core.KeyID, count)}).Code)
 	}
 }

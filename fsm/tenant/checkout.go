@@ -3,10 +3,10 @@ package tenant
 import (
 	"time"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/internal/plant"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/plant"
 )
 
 func init() {
@@ -18,27 +18,27 @@ func init() {
 func (m *Machine) applyCheckout(t *tenant, c *license.Checkout) (*license.LeaseResult, error) {
 	s := m.state
 	m.result = license.LeaseResult{}
-	k, layer, code := t.admitted(&c.Caller, cloudlicenses.ScopeCheckout, s.clock, m.store.Format())
+	k, layer, code := t.admitted(&c.Caller, core.ScopeCheckout, s.clock, m.store.Format())
 	if k == nil {
 		m.result.Code, m.result.Layer = code, layer
 		return &m.result, nil
 	}
-	if code != cloudlicenses.OK {
+	if code != core.OK {
 		lic, _, _ := s.findLicense(t, c.VendorID, c.ProductID)
 		return m.refuseCheckout(t, k, lic, code, layer, k.refusal(code, &c.Caller, s.clock)), nil
 	}
 	if t.guardsFingerprints() && s.refusesFingerprint(t, k, c) {
 		lic, _, _ := s.findLicense(t, c.VendorID, c.ProductID)
-		return m.refuseCheckout(t, k, lic, cloudlicenses.FingerprintBlocked, cloudlicenses.LayerFingerprint, ""), nil
+		return m.refuseCheckout(t, k, lic, core.FingerprintBlocked, core.LayerFingerprint, ""), nil
 	}
 	if detail := checkNumbers(c); detail != "" {
-		return m.refuseCheckout(t, k, nil, cloudlicenses.InvalidField, cloudlicenses.LayerNone, detail), nil
+		return m.refuseCheckout(t, k, nil, core.InvalidField, core.LayerNone, detail), nil
 	}
 	if done, err := m.replay(t, k, c); done || err != nil {
 		return &m.result, err
 	}
 	if s.staleAttempts.isStale(k.scoped(c.Request), c.Try) {
-		m.result = license.LeaseResult{Code: cloudlicenses.OutcomeUnknown, Detail: cloudlicenses.WhyLaterTryRefused.Text()}
+		m.result = license.LeaseResult{Code: core.OutcomeUnknown, Detail: core.WhyLaterTryRefused.Text()}
 		return &m.result, nil
 	}
 	m.use(k)
@@ -51,10 +51,10 @@ func (m *Machine) applyCheckout(t *tenant, c *license.Checkout) (*license.LeaseR
 	}
 	var err error
 	switch lic, code, detail := m.licenseFor(t, c, c.ProductID); {
-	case c.Options != nil, code == cloudlicenses.OK && lic.seating != nil:
+	case c.Options != nil, code == core.OK && lic.seating != nil:
 		err = m.seatCheckout(t, k, c)
-	case code != cloudlicenses.OK:
-		m.refuseCheckout(t, k, lic, code, cloudlicenses.LayerNone, detail)
+	case code != core.OK:
+		m.refuseCheckout(t, k, lic, code, core.LayerNone, detail)
 	default:
 		err = m.takeSeats(t, k, lic, c)
 	}
@@ -65,14 +65,14 @@ func (m *Machine) applyCheckout(t *tenant, c *license.Checkout) (*license.LeaseR
 // checkNumbers rejects values that no sender may send, so that they never end up in a lease.
 func checkNumbers(c *license.Checkout) (detail string) {
 	switch {
-	case c.Count < 1 || c.Count > cloudlicenses.MaxSeatsPerCheckout:
-		return cloudlicenses.WhyOutOfRange.In("count", 1, cloudlicenses.MaxSeatsPerCheckout)
-	case c.TTLMillis < 1 || c.TTLMillis > int64(cloudlicenses.MaxTTL/time.Millisecond):
-		return cloudlicenses.WhyOutOfRange.In("ttl_seconds", 1, int64(cloudlicenses.MaxTTL/time.Second))
-	case c.Options != nil && len(c.Options.Fallbacks) > cloudlicenses.MaxFallbacks:
-		return cloudlicenses.WhyTooMany.In("fallbacks", cloudlicenses.MaxFallbacks)
+	case c.Count < 1 || c.Count > core.MaxSeatsPerCheckout:
+		return core.WhyOutOfRange.In("count", 1, core.MaxSeatsPerCheckout)
+	case c.TTLMillis < 1 || c.TTLMillis > int64(core.MaxTTL/time.Millisecond):
+		return core.WhyOutOfRange.In("ttl_seconds", 1, int64(core.MaxTTL/time.Second))
+	case c.Options != nil && len(c.Options.Fallbacks) > core.MaxFallbacks:
+		return core.WhyTooMany.In("fallbacks", core.MaxFallbacks)
 	case c.Options != nil && c.Options.BorrowMillis > 0 && c.Options.Waits:
-		return cloudlicenses.WhyContradictory.In("wait_seconds")
+		return core.WhyContradictory.In("wait_seconds")
 	}
 	return ""
 }
@@ -87,7 +87,7 @@ func (m *Machine) takeSeats(t *tenant, k *key, lic *pool, c *license.Checkout) e
 		}
 	}
 	commit, overage, credited, code := m.seats(t, k, lic, c)
-	if code != cloudlicenses.OK {
+	if code != core.OK {
 		ended, err := m.collect(lic, s.clock)
 		if err != nil {
 			return err
@@ -96,8 +96,8 @@ func (m *Machine) takeSeats(t *tenant, k *key, lic *pool, c *license.Checkout) e
 			commit, overage, credited, code = m.seats(t, k, lic, c)
 		}
 	}
-	if code != cloudlicenses.OK {
-		m.refuseCheckout(t, k, lic, code, cloudlicenses.LayerNone, "")
+	if code != core.OK {
+		m.refuseCheckout(t, k, lic, code, core.LayerNone, "")
 		return nil
 	}
 	l := m.grant(t, k, lic, c, commit, overage, nil)
@@ -116,17 +116,17 @@ func (m *Machine) takeSeats(t *tenant, k *key, lic *pool, c *license.Checkout) e
 // seats decides by the license's entitlement and the tenant's rules and caps, without changing
 // anything. Of the overage seats, credited ones continue an earlier use and are not charged
 // again.
-func (m *Machine) seats(t *tenant, k *key, lic *pool, c *license.Checkout) (commit, overage, credited int64, code cloudlicenses.Code) {
+func (m *Machine) seats(t *tenant, k *key, lic *pool, c *license.Checkout) (commit, overage, credited int64, code core.Code) {
 	allow := c.AllowOverage && !t.rules.DenyOverage
 	commit, overage, code = lic.seats.Grant(lic.entitlement(), c.Count, allow)
-	if code != cloudlicenses.OK || overage == 0 {
+	if code != core.OK || overage == 0 {
 		return commit, overage, 0, code
 	}
 	credited = min(overage, m.credit(holder{lic, k, c.User}, c.Caller.Hostname))
 	if charged := overage - credited; charged > 0 && m.state.capPassed(t, k, lic, charged) {
-		return 0, 0, 0, cloudlicenses.OverageCapReached
+		return 0, 0, 0, core.OverageCapReached
 	}
-	return commit, overage, credited, cloudlicenses.OK
+	return commit, overage, credited, core.OK
 }
 
 // firstExpiry is the expiry promised in a checkout's reply.
@@ -177,7 +177,7 @@ func (s *state) admitLease(t *tenant, l *lease) {
 }
 
 // refuseCheckout records the refusal of a known key and returns the reply. lic may be nil.
-func (m *Machine) refuseCheckout(t *tenant, k *key, lic *pool, code cloudlicenses.Code, layer cloudlicenses.Layer, detail string) *license.LeaseResult {
+func (m *Machine) refuseCheckout(t *tenant, k *key, lic *pool, code core.Code, layer core.Layer, detail string) *license.LeaseResult {
 	c := &m.checkout
 	m.refuseEarlierAttempts(k, c)
 	m.countRefusal(lic, code)
@@ -196,7 +196,7 @@ func (m *Machine) refuseCheckout(t *tenant, k *key, lic *pool, code cloudlicense
 
 // findLicense finds the license in force for a checkout of the product. If there is none, it
 // returns the latest license along with the refusal.
-func (s *state) findLicense(t *tenant, vendor cloudlicenses.VendorID, product cloudlicenses.ProductID) (*pool, cloudlicenses.Code, string) {
+func (s *state) findLicense(t *tenant, vendor core.VendorID, product core.ProductID) (*pool, core.Code, string) {
 	var latest, current *pool
 	several := false
 	for _, l := range t.products[product] {
@@ -219,34 +219,34 @@ func (s *state) findLicense(t *tenant, vendor cloudlicenses.VendorID, product cl
 	}
 	switch {
 	case several && current.VendorID != t.rules.VendorOf(product):
-		return nil, cloudlicenses.InvalidField, cloudlicenses.WhySeveralVendors.In("vendor_id")
+		return nil, core.InvalidField, core.WhySeveralVendors.In("vendor_id")
 	case current != nil:
-		return current, cloudlicenses.OK, ""
+		return current, core.OK, ""
 	case latest != nil:
-		return latest, cloudlicenses.LicenseNotActive, ""
+		return latest, core.LicenseNotActive, ""
 	}
-	return nil, cloudlicenses.ProductNotFound, ""
+	return nil, core.ProductNotFound, ""
 }
 
 // inForce reports whether seats of l may be granted at a time.
 func (l *pool) inForce(clock int64) bool {
-	return l.Status == cloudlicenses.LicenseProvisioned && clock >= l.StartMillis && !l.ended(clock)
+	return l.Status == core.LicenseProvisioned && clock >= l.StartMillis && !l.ended(clock)
 }
 
 // acceptsVersion checks an application's version against the license's constraint, by the rules of
 // a format.
-func (l *pool) acceptsVersion(version string, f fsm.Format) (cloudlicenses.Code, string) {
+func (l *pool) acceptsVersion(version string, f fsm.Format) (core.Code, string) {
 	if l.constraint == nil || version == "" {
-		return cloudlicenses.OK, ""
+		return core.OK, ""
 	}
 	if l.lastVersion != version || l.lastFormat != f {
 		l.lastVersion, l.lastFormat, l.lastVerdict = version, f, l.constraint.Check(version, f)
 	}
 	switch l.lastVerdict {
-	case cloudlicenses.InvalidField:
-		return l.lastVerdict, cloudlicenses.WhyNotAVersion.In("version")
-	case cloudlicenses.VersionNotAllowed:
-		return l.lastVerdict, cloudlicenses.WhyVersionNotCovered.Text(l.Constraint)
+	case core.InvalidField:
+		return l.lastVerdict, core.WhyNotAVersion.In("version")
+	case core.VersionNotAllowed:
+		return l.lastVerdict, core.WhyVersionNotCovered.Text(l.Constraint)
 	}
-	return cloudlicenses.OK, ""
+	return core.OK, ""
 }

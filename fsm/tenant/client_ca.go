@@ -7,8 +7,8 @@ import (
 	"slices"
 	"sort"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // A node verifies the signatures, dates and purpose of a client certificate, since that depends on
@@ -43,7 +43,7 @@ func (ca *clientCA) revokes(serial *[license.SerialLength]byte) bool {
 	return i < n && bytes.Equal(at(i), serial[:])
 }
 
-func (t *tenant) clientCA(id cloudlicenses.ClientCAID) *clientCA {
+func (t *tenant) clientCA(id core.ClientCAID) *clientCA {
 	for _, ca := range t.cas {
 		if ca.CA.ID == id {
 			return ca
@@ -54,14 +54,14 @@ func (t *tenant) clientCA(id cloudlicenses.ClientCAID) *clientCA {
 
 // checkCertificate decides whether a client certificate satisfies the key. The Reason says why not,
 // if the code leaves it open.
-func (k *key) checkCertificate(c *license.Caller) (cloudlicenses.Code, string) {
-	const no = cloudlicenses.ClientCertificateMismatch
+func (k *key) checkCertificate(c *license.Caller) (core.Code, string) {
+	const no = core.ClientCertificateMismatch
 	r, cert := &k.Restrictions, c.Certificate
 	switch {
 	case !r.CertRequired:
-		return cloudlicenses.OK, ""
+		return core.OK, ""
 	case c.CertName == "" && cert == nil:
-		return cloudlicenses.ClientCertificateRequired, ""
+		return core.ClientCertificateRequired, ""
 	}
 	if cert == nil { // the command is of the first format
 		cert = &license.Certificate{Name: c.CertName, ByCluster: true}
@@ -73,9 +73,9 @@ func (k *key) checkCertificate(c *license.Caller) (cloudlicenses.Code, string) {
 	case r.CertName != "" && r.CertName != cert.Name:
 		return no, ""
 	case r.CertSAN != "" && !slices.Contains(cert.SANs, r.CertSAN):
-		return no, cloudlicenses.WhyCertOtherSAN.Text()
+		return no, core.WhyCertOtherSAN.Text()
 	}
-	return cloudlicenses.OK, ""
+	return core.OK, ""
 }
 
 // distrusts returns the Reason why a certificate doesn't count at the tenant, or "". The cluster's
@@ -96,18 +96,18 @@ func (t *tenant) distrusts(cert *license.Certificate) string {
 		case !ca.revokes(&issued.Serial):
 			trusted = true
 		case i == 0:
-			return cloudlicenses.WhyCertRevoked.Text()
+			return core.WhyCertRevoked.Text()
 		default:
-			return cloudlicenses.WhyCertCARevoked.Text()
+			return core.WhyCertCARevoked.Text()
 		}
 	}
 	if !trusted {
-		return cloudlicenses.WhyCertOtherCA.Text()
+		return core.WhyCertOtherCA.Text()
 	}
 	return ""
 }
 
-func refusedClientCAs(code cloudlicenses.Code, detail string) *license.ClientCAs {
+func refusedClientCAs(code core.Code, detail string) *license.ClientCAs {
 	return &license.ClientCAs{Code: code, Detail: detail}
 }
 
@@ -130,22 +130,22 @@ func (m *Machine) auditClientCA(t *tenant, action string, ca *license.ClientCA, 
 }
 
 func (m *Machine) applyPutClientCAs(t *tenant, p *license.PutClientCAs) (*license.ClientCAs, error) {
-	_, actor, code := m.asker(t, &p.By, cloudlicenses.ActManageKeys)
-	if code != cloudlicenses.OK {
+	_, actor, code := m.asker(t, &p.By, core.ActManageKeys)
+	if code != core.OK {
 		return refusedClientCAs(code, ""), nil
 	}
-	added := make(map[cloudlicenses.ClientCAID]bool)
+	added := make(map[core.ClientCAID]bool)
 	for i := range p.CAs {
 		ca := &p.CAs[i]
 		if ca.ID == "" || len(ca.Certificate) == 0 {
-			return refusedClientCAs(cloudlicenses.InvalidField, cloudlicenses.WhyMissing.In("certificates")), nil
+			return refusedClientCAs(core.InvalidField, core.WhyMissing.In("certificates")), nil
 		}
 		if t.clientCA(ca.ID) == nil {
 			added[ca.ID] = true
 		}
 	}
-	if len(t.cas)+len(added) > cloudlicenses.MaxClientCAs {
-		return refusedClientCAs(cloudlicenses.PlanLimitExceeded, cloudlicenses.WhyClientCAsFull.Text(cloudlicenses.MaxClientCAs)), nil
+	if len(t.cas)+len(added) > core.MaxClientCAs {
+		return refusedClientCAs(core.PlanLimitExceeded, core.WhyClientCAsFull.Text(core.MaxClientCAs)), nil
 	}
 	for i := range p.CAs {
 		put := &p.CAs[i]
@@ -168,13 +168,13 @@ func (m *Machine) applyPutClientCAs(t *tenant, p *license.PutClientCAs) (*licens
 }
 
 func (m *Machine) applyRemoveClientCA(t *tenant, p *license.RemoveClientCA) (*license.ClientCAs, error) {
-	_, actor, code := m.asker(t, &p.By, cloudlicenses.ActManageKeys)
+	_, actor, code := m.asker(t, &p.By, core.ActManageKeys)
 	ca := t.clientCA(p.ID)
 	switch {
-	case code != cloudlicenses.OK:
+	case code != core.OK:
 		return refusedClientCAs(code, ""), nil
 	case ca == nil:
-		return refusedClientCAs(cloudlicenses.NotFound, cloudlicenses.WhyClientCAMissing.Text()), nil
+		return refusedClientCAs(core.NotFound, core.WhyClientCAMissing.Text()), nil
 	}
 	t.cas = slices.DeleteFunc(t.cas, func(other *clientCA) bool { return other == ca })
 	m.store.Delete(key44(nil, prefixClientCA, t.number, ca.number))
@@ -183,19 +183,19 @@ func (m *Machine) applyRemoveClientCA(t *tenant, p *license.RemoveClientCA) (*li
 }
 
 func (m *Machine) applyPutClientCRL(t *tenant, p *license.PutClientCRL) (*license.ClientCAs, error) {
-	_, actor, code := m.asker(t, &p.By, cloudlicenses.ActManageKeys)
+	_, actor, code := m.asker(t, &p.By, core.ActManageKeys)
 	ca := t.clientCA(p.ID)
 	switch {
-	case code != cloudlicenses.OK:
+	case code != core.OK:
 		return refusedClientCAs(code, ""), nil
 	case ca == nil:
-		return refusedClientCAs(cloudlicenses.NotFound, cloudlicenses.WhyClientCAMissing.Text()), nil
-	case len(p.Serials)/license.SerialLength > cloudlicenses.MaxRevoked:
-		return refusedClientCAs(cloudlicenses.InvalidField, cloudlicenses.WhyTooMany.In("crl", cloudlicenses.MaxRevoked)), nil
+		return refusedClientCAs(core.NotFound, core.WhyClientCAMissing.Text()), nil
+	case len(p.Serials)/license.SerialLength > core.MaxRevoked:
+		return refusedClientCAs(core.InvalidField, core.WhyTooMany.In("crl", core.MaxRevoked)), nil
 	case p.CRL == ca.CA.CRL && bytes.Equal(p.Serials, ca.Serials): // a repeated command
 		return t.clientCAs(), nil
 	case older(&p.CRL, &ca.CA.CRL):
-		return refusedClientCAs(cloudlicenses.InvalidField, cloudlicenses.WhyOlderCRL.In("crl", rfc3339(ca.CA.CRL.ThisMillis))), nil
+		return refusedClientCAs(core.InvalidField, core.WhyOlderCRL.In("crl", rfc3339(ca.CA.CRL.ThisMillis))), nil
 	}
 	ca.CA.CRL, ca.Serials = p.CRL, bytes.Clone(p.Serials)
 	m.storeClientCA(t, ca)

@@ -10,9 +10,9 @@ import (
 	"github.com/tinylib/msgp/msgp"
 	"pgregory.net/rapid"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // clientCACommand builds the body of a command line about the CAs of client certificates.
@@ -21,13 +21,13 @@ func (s *session) clientCACommand(name string, a arguments) (op fsm.Op, body msg
 	case "put-cas":
 		put := &license.PutClientCAs{By: a.by()}
 		for _, id := range a.list("ids") {
-			put.CAs = append(put.CAs, license.ClientCA{ID: cl.ClientCAID(id), Subject: "CA " + id, Certificate: []byte(id + a.text("renewed", ""))})
+			put.CAs = append(put.CAs, license.ClientCA{ID: core.ClientCAID(id), Subject: "CA " + id, Certificate: []byte(id + a.text("renewed", ""))})
 		}
 		return license.OpPutClientCAs.Op, put, true
 	case "remove-ca":
-		return license.OpRemoveClientCA.Op, &license.RemoveClientCA{By: a.by(), ID: cl.ClientCAID(a.text("id", ""))}, true
+		return license.OpRemoveClientCA.Op, &license.RemoveClientCA{By: a.by(), ID: core.ClientCAID(a.text("id", ""))}, true
 	case "revoke-certs":
-		put := &license.PutClientCRL{By: a.by(), ID: cl.ClientCAID(a.text("id", "")), CRL: license.CRL{
+		put := &license.PutClientCRL{By: a.by(), ID: core.ClientCAID(a.text("id", "")), CRL: license.CRL{
 			Number: a.text("number", ""), ThisMillis: a.time("issued", s.r.now), NextMillis: a.time("next", 0), Revoked: int64(len(a.list("serials"))),
 		}}
 		for _, text := range a.list("serials") {
@@ -60,7 +60,7 @@ func (a arguments) certificate() *license.Certificate {
 	cert := &license.Certificate{Problem: a.text("problem", ""), Name: a.text("name", a.text("cert", "")), SANs: a.list("sans"), ByCluster: a.has("cert") || a.has("cluster")}
 	for _, text := range a.list("issued") {
 		by, serial, _ := strings.Cut(text, "/")
-		cert.Chain = append(cert.Chain, license.Issued{By: cl.ClientCAID(by), Serial: certSerial(a.t, serial)})
+		cert.Chain = append(cert.Chain, license.Issued{By: core.ClientCAID(by), Serial: certSerial(a.t, serial)})
 	}
 	return cert
 }
@@ -68,7 +68,7 @@ func (a arguments) certificate() *license.Certificate {
 func (s *session) showClientCAs(out *strings.Builder, b []byte) {
 	var r license.ClientCAs
 	decode(s.r.t, b, &r)
-	if r.Code != cl.OK {
+	if r.Code != core.OK {
 		fmt.Fprintln(out, strings.TrimSuffix(fmt.Sprintf("%s: %s", r.Code, r.Detail), ": "))
 		return
 	}

@@ -6,8 +6,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func TestRevocationListsOnlyGoForward(t *testing.T) {
@@ -21,7 +21,7 @@ func TestRevocationListsOnlyGoForward(t *testing.T) {
 		{"9", "9", 0, true}, {"9", "9", -1, false},
 		{"9", "", 1, true}, {"9", "", -1, false}, {"", "9", 1, true}, {"", "9", -1, false},
 	} {
-		id := cl.ClientCAID(fmt.Sprint("ca-", i))
+		id := core.ClientCAID(fmt.Sprint("ca-", i))
 		passed(o, license.OpPutClientCAs, &license.PutClientCAs{By: platform, CAs: []license.ClientCA{{ID: id, Certificate: []byte("der")}}})
 		passed(o, license.OpPutClientCRL, &license.PutClientCRL{By: platform, ID: id, CRL: license.CRL{Number: c.first, ThisMillis: o.now}})
 		second := license.CRL{Number: c.second, ThisMillis: o.now + c.later, NextMillis: 1}
@@ -29,7 +29,7 @@ func TestRevocationListsOnlyGoForward(t *testing.T) {
 		if c.taken {
 			require.Equal(t, second, got.Items[i].CRL, c)
 		} else {
-			require.Equal(t, license.ClientCAs{Code: cl.InvalidField, Detail: cl.WhyOlderCRL.In("crl", "2026-11-20T10:00:00Z")}, got, c)
+			require.Equal(t, license.ClientCAs{Code: core.InvalidField, Detail: core.WhyOlderCRL.In("crl", "2026-11-20T10:00:00Z")}, got, c)
 		}
 	}
 	passed(o, license.OpRemoveClientCA, &license.RemoveClientCA{By: platform, ID: "ca-3"})
@@ -47,7 +47,7 @@ func TestRefusalSaysWhichCertificateIsRevoked(t *testing.T) {
 	o.requireLogged(license.Audit{Action: "client_ca.add", Result: succeeded, User: "Acme CA", Actor: "platform", Address: "10.0.0.9"})
 	caller := workstation("k2")
 	caller.Certificate = &license.Certificate{Chain: []license.Issued{{By: "ca", Serial: certSerial(t, "1")}, {By: "ca", Serial: certSerial(t, "2")}}}
-	for _, c := range [][2]string{{"1", cl.WhyCertRevoked.Text()}, {"2", cl.WhyCertCARevoked.Text()}, {"3", ""}} {
+	for _, c := range [][2]string{{"1", core.WhyCertRevoked.Text()}, {"2", core.WhyCertCARevoked.Text()}, {"3", ""}} {
 		revoked := certSerial(t, c[0])
 		for range 2 {
 			passed(o, license.OpPutClientCRL, &license.PutClientCRL{By: operator, ID: "ca", Serials: revoked[:]})
@@ -55,19 +55,19 @@ func TestRefusalSaysWhichCertificateIsRevoked(t *testing.T) {
 		o.requireLogged(license.Audit{Action: "client_ca.revocations", Result: succeeded, User: "Acme CA", Actor: "platform", Address: "10.0.0.9"})
 		facts := answerTo(o, "acme", license.QueryKey, &license.FindKey{Caller: caller})
 		require.Equal(t, c[1], facts.Detail)
-		require.Equal(t, c[1] != "", facts.Code == cl.ClientCertificateMismatch)
+		require.Equal(t, c[1] != "", facts.Code == core.ClientCertificateMismatch)
 	}
 }
 
 // TestKnownCAsTakeNoRoom and hold up none that come after them.
 func TestKnownCAsTakeNoRoom(t *testing.T) {
 	d, put := newDesk(t, "acme"), &license.PutClientCAs{By: platform}
-	for i := range cl.MaxClientCAs {
-		put.CAs = append(put.CAs, license.ClientCA{ID: cl.ClientCAID(fmt.Sprint("ca-", i)), Certificate: []byte("der"), AddedMillis: d.now})
+	for i := range core.MaxClientCAs {
+		put.CAs = append(put.CAs, license.ClientCA{ID: core.ClientCAID(fmt.Sprint("ca-", i)), Certificate: []byte("der"), AddedMillis: d.now})
 		require.Equal(t, put.CAs, carryOut(d, license.OpPutClientCAs, put).Items)
 		d.now += minute
 	}
 	put.CAs[1].Certificate = nil
-	turnDown(d, license.OpPutClientCAs, put, cl.InvalidField, cl.WhyMissing.In("certificates"))
+	turnDown(d, license.OpPutClientCAs, put, core.InvalidField, core.WhyMissing.In("certificates"))
 	d.reopen()
 }

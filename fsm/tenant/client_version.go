@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"reflect"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() {
@@ -76,13 +76,13 @@ func (l *pool) refuses(library string, format fsm.Format) string {
 	case l.minClient.allows(library, format):
 		return ""
 	case library == "":
-		return cloudlicenses.WhyClientUnknown.Text(l.minClient.MinLibVersion)
+		return core.WhyClientUnknown.Text(l.minClient.MinLibVersion)
 	default:
-		return cloudlicenses.WhyClientTooOld.Text(l.minClient.MinLibVersion)
+		return core.WhyClientTooOld.Text(l.minClient.MinLibVersion)
 	}
 }
 
-func (t *tenant) minClientOf(vendor cloudlicenses.VendorID, product cloudlicenses.ProductID) *minClientVersion {
+func (t *tenant) minClientOf(vendor core.VendorID, product core.ProductID) *minClientVersion {
 	for _, f := range t.minClients {
 		if f.ProductID == product && f.VendorID == vendor {
 			return f
@@ -106,22 +106,22 @@ func (m *Machine) applySetMinClient(t *tenant, p *license.MinClientVersion) (*li
 	f := t.minClientOf(p.VendorID, p.ProductID)
 	switch {
 	case f != nil && (reflect.DeepEqual(f.MinClientVersion, *p) || f.AtMillis > p.AtMillis):
-		return m.acked(cloudlicenses.OK, ""), nil
+		return m.acked(core.OK, ""), nil
 	case f == nil && p.MinLibVersion == "" && len(p.Releases) == 0:
-		return m.acked(cloudlicenses.OK, ""), nil
+		return m.acked(core.OK, ""), nil
 	}
 	fresh := f == nil
 	if fresh {
 		f = &minClientVersion{number: uint32(len(t.minClients)) + 1}
 	}
 	if err := f.set(*p, m.store.Format()); err != nil {
-		return m.acked(cloudlicenses.InvalidField, cloudlicenses.WhyNotAVersion.In("min_lib_version")), nil //nolint:nilerr // a refusal
+		return m.acked(core.InvalidField, core.WhyNotAVersion.In("min_lib_version")), nil //nolint:nilerr // a refusal
 	}
 	if fresh {
 		t.admitMinClient(f)
 	}
 	m.put(key44(nil, prefixMinClient, t.number, f.number), &f.MinClientVersion)
-	return m.acked(cloudlicenses.OK, ""), nil
+	return m.acked(core.OK, ""), nil
 }
 
 func (l *loader) minClient(key, value []byte) error {

@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() {
@@ -28,7 +28,7 @@ func (q *question) concerns(ask *license.ListConcerns) (*license.Concerns, error
 			scan.found.Wanted, scan.found.Alerts = v.tenant.openAlerts()
 			return nil
 		})
-		if err != nil || code != cloudlicenses.OK {
+		if err != nil || code != core.OK {
 			return &license.Concerns{Code: code}, err
 		}
 	}
@@ -39,7 +39,7 @@ func (q *question) concerns(ask *license.ListConcerns) (*license.Concerns, error
 		}
 	}
 	if q.name != "" && q.gone() {
-		return &license.Concerns{Code: cloudlicenses.StalePlacement}, nil
+		return &license.Concerns{Code: core.StalePlacement}, nil
 	}
 	return &scan.found, nil
 }
@@ -101,14 +101,14 @@ func (c *concernScan) look(v view, l *pool, now int64) error {
 // request fills in a request for seats that is open, or was answered lately.
 func (c *concernScan) request(r license.SeatRequest, l *pool, now int64, found *license.Concern) {
 	answered := r.Status == license.RequestGranted || r.Status == license.RequestDeclined
-	if r.Status == license.RequestOpen || answered && c.only != nil && now-r.AnsweredMillis < cloudlicenses.AnswerDays*millisPerDay {
+	if r.Status == license.RequestOpen || answered && c.only != nil && now-r.AnsweredMillis < core.AnswerDays*millisPerDay {
 		found.Request, found.RequestMillis, found.WantedQty, found.CommitQty = r.Status, max(r.AskedMillis, r.AnsweredMillis), r.CommitQty, l.CommitQty
 	}
 }
 
 // inForce fills in what can be the matter with a license in force.
 func (c *concernScan) inForce(v view, l *pool, now int64, found *license.Concern) error {
-	if l.EndMillis != 0 && l.EndMillis-now <= cloudlicenses.ContractEndsDays*millisPerDay && !l.followed() {
+	if l.EndMillis != 0 && l.EndMillis-now <= core.ContractEndsDays*millisPerDay && !l.followed() {
 		found.EndMillis, found.Renews = l.EndMillis, l.AutoRenew
 	}
 	if err := v.lostDemand(l, now, found); err != nil || c.only == nil {
@@ -123,13 +123,13 @@ func (c *concernScan) inForce(v view, l *pool, now int64, found *license.Concern
 // followed reports whether the vendor has another license for the product that begins after this one.
 func (l *pool) followed() bool {
 	return slices.ContainsFunc(l.tenant.products[l.ProductID], func(next *pool) bool {
-		return next.VendorID == l.VendorID && next.StartMillis >= l.EndMillis && next.Status != cloudlicenses.LicenseRevoked
+		return next.VendorID == l.VendorID && next.StartMillis >= l.EndMillis && next.Status != core.LicenseRevoked
 	})
 }
 
 // lostDemand fills in who found no seat lately. Most licenses are ruled out by their month's counters.
 func (v view) lostDemand(l *pool, now int64, c *license.Concern) error {
-	from := max(0, now-(cloudlicenses.LostDemandDays-1)*millisPerDay)
+	from := max(0, now-(core.LostDemandDays-1)*millisPerDay)
 	refused := false
 	for month := grainMonth.number(from); l.recent != nil && !refused && month <= grainMonth.number(now); month++ {
 		u, err := v.usageOf(l, grainMonth, month)
@@ -174,7 +174,7 @@ func (v view) shortage(l *pool, now int64, c *license.Concern) error {
 
 // denied returns the checkouts that were refused overage, if the tenant's rules still deny it.
 func (v view) denied(u *usageRecord) int64 {
-	at := slices.IndexFunc(u.Refusals, func(r license.Refusals) bool { return r.Code == cloudlicenses.OverageDeclined })
+	at := slices.IndexFunc(u.Refusals, func(r license.Refusals) bool { return r.Code == core.OverageDeclined })
 	if at < 0 || !v.tenant.rules.DenyOverage {
 		return 0
 	}
@@ -187,8 +187,8 @@ func (v view) capsNearlyUsed(now int64) (near []license.CapUse) {
 	for i := range v.tenant.rules.Caps {
 		c := &v.tenant.rules.Caps[i]
 		name, sums := v.spentUnder(c, month, now)
-		add := func(used, limit int64, currency cloudlicenses.Currency) {
-			if reached(0, used, limit) >= cloudlicenses.NearlyUsed {
+		add := func(used, limit int64, currency core.Currency) {
+			if reached(0, used, limit) >= core.NearlyUsed {
 				near = append(near, license.CapUse{LicenseID: c.LicenseID, KeyID: c.KeyID, Name: name, Used: used, Limit: limit, Currency: currency})
 			}
 		}
@@ -217,11 +217,11 @@ func (v view) spentUnder(c *license.Cap, month uint32, now int64) (string, []spe
 
 // openAlerts counts the open alerts about wanted seats, and those that no Concern or link tells of.
 func (t *tenant) openAlerts() (wanted, others int64) {
-	told := []cloudlicenses.AlertRule{cloudlicenses.AlertSeatsRefused, cloudlicenses.AlertLicenseEnds, cloudlicenses.AlertVendorWaits}
+	told := []core.AlertRule{core.AlertSeatsRefused, core.AlertLicenseEnds, core.AlertVendorWaits}
 	for _, a := range t.alerts {
 		switch {
-		case a.Status != cloudlicenses.AlertOpen, slices.Contains(told, a.Rule):
-		case a.Rule == cloudlicenses.AlertSeatWanted:
+		case a.Status != core.AlertOpen, slices.Contains(told, a.Rule):
+		case a.Rule == core.AlertSeatWanted:
 			wanted++
 		default:
 			others++
@@ -234,12 +234,12 @@ func (t *tenant) openAlerts() (wanted, others int64) {
 func (q *question) lastDay(ask *license.SumLastDay) (*license.Series, error) {
 	const hours = 24
 	sum := &license.Series{Points: make([]license.SeriesPoint, hours)}
-	var used []cloudlicenses.LicenseID
+	var used []core.LicenseID
 	var first, counted uint32 // the first hour, and the first that the machine's clock has not reached
 	code, err := q.read(func(v view) error {
 		first = max(hours, grainHour.number(max(v.state.clock, ask.NowMillis))+1) - hours
 		counted = v.state.now[grainHour].number + 1
-		var held cloudlicenses.Pool
+		var held core.Pool
 		for _, l := range v.tenant.licenseByNumber {
 			if l.recent != nil && (l.recent.hour.Period >= first || l.seats.InUse() > 0) {
 				used = append(used, l.ID)
@@ -255,7 +255,7 @@ func (q *question) lastDay(ask *license.SumLastDay) (*license.Series, error) {
 		return nil
 	})
 	sum.Code = code
-	for i := 0; i < len(used) && first < counted && err == nil && sum.Code == cloudlicenses.OK; i++ {
+	for i := 0; i < len(used) && first < counted && err == nil && sum.Code == core.OK; i++ {
 		err = q.periods(&license.GetSeries{LicenseID: used[i], Grain: license.ByHour, From: first, To: counted}, &sum.Code, func(u *usageRecord) {
 			p, one := &sum.Points[u.Period-first], u.point()
 			p.PeakInUse, p.OveragePeak, p.TurnedAway = p.PeakInUse+one.PeakInUse, p.OveragePeak+one.OveragePeak, p.TurnedAway+one.TurnedAway

@@ -7,20 +7,20 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-func (r *rig) concerns(tenant cl.TenantID, vendor cl.VendorID, now int64) []license.Concern {
+func (r *rig) concerns(tenant core.TenantID, vendor core.VendorID, now int64) []license.Concern {
 	r.t.Helper()
 	var found license.Concerns
 	ask(r.t, r.m, tenant, license.QueryConcerns.Op, &license.ListConcerns{VendorID: vendor, NowMillis: now}, &found)
-	require.Equal(r.t, cl.OK, found.Code)
+	require.Equal(r.t, core.OK, found.Code)
 	return found.Licenses
 }
 
 // crowd has so many users ask for a seat of a vendor's license, for a minute.
-func (r *rig) crowd(vendor cl.VendorID, users int) {
+func (r *rig) crowd(vendor core.VendorID, users int) {
 	for i := range users {
 		r.apply(encode(license.OpCheckout.Op, "acme", 1, &license.Checkout{
 			Caller: license.Caller{KeyHash: keyHash("k")}, VendorID: vendor, ProductID: "cad", User: fmt.Sprint("u", i), Count: 1,
@@ -59,10 +59,10 @@ func TestConcernsOfManyLicenses(t *testing.T) {
 	put := &license.PutLicenses{}
 	for i := range 500 {
 		l := sampleLicense()
-		l.ID, l.ProductID, l.Status = cl.LicenseID(fmt.Sprint("lic-", i)), cl.ProductID(fmt.Sprint("p", i)), ""
+		l.ID, l.ProductID, l.Status = core.LicenseID(fmt.Sprint("lic-", i)), core.ProductID(fmt.Sprint("p", i)), ""
 		put.Licenses = append(put.Licenses, l)
 	}
-	require.Equal(t, cl.OK, codeOf(t, r.apply(encode(license.OpLicenses.Op, "acme", 1, put))[0]))
+	require.Equal(t, core.OK, codeOf(t, r.apply(encode(license.OpLicenses.Op, "acme", 1, put))[0]))
 	require.Len(t, r.concerns("acme", "", r.now), 500)
 	require.Len(t, r.concerns("", "vector", r.now), 500)
 	require.Empty(t, r.concerns("acme", "", r.now+hour), "they are over")
@@ -93,19 +93,19 @@ func endingLicenses(o *office) {
 		l.EndMillis = o.now + in
 		return l
 	}
-	follows := func(product string, vendor cl.VendorID, status cl.LicenseStatus) license.License {
+	follows := func(product string, vendor core.VendorID, status core.LicenseStatus) license.License {
 		l := floating(product, 1, 1)
 		l.ID, l.VendorID, l.Status, l.StartMillis = l.ID+"-next", vendor, status, o.now+10*oneDay
 		return l
 	}
 	renews, suspended := ends("renews", 2*oneDay), ends("suspended", 3*oneDay)
-	renews.AutoRenew, suspended.Status = true, cl.LicenseSuspended
+	renews.AutoRenew, suspended.Status = true, core.LicenseSuspended
 	o.provide(
 		floating("endless", 1, 1), ends("over", 0), ends("last", 1), ends("week", 7*oneDay), ends("longer", 7*oneDay+1),
 		ends("month", 30*oneDay), ends("later", 30*oneDay+1), renews, suspended,
-		ends("followed", 10*oneDay), follows("followed", "vector", cl.LicenseProvisioned),
-		ends("rival", 10*oneDay), follows("rival", "other", cl.LicenseProvisioned),
-		ends("canceled", 10*oneDay), follows("canceled", "vector", cl.LicenseRevoked))
+		ends("followed", 10*oneDay), follows("followed", "vector", core.LicenseProvisioned),
+		ends("rival", 10*oneDay), follows("rival", "other", core.LicenseProvisioned),
+		ends("canceled", 10*oneDay), follows("canceled", "vector", core.LicenseRevoked))
 }
 
 func TestContractsThatEndAreConcerns(t *testing.T) {
@@ -116,7 +116,7 @@ func TestContractsThatEndAreConcerns(t *testing.T) {
 	moving.fence()
 	ends := func(product string, in int64) license.Concern {
 		return license.Concern{
-			TenantID: "acme", LicenseID: cl.LicenseID("lic-" + product), VendorID: "vector", Product: strings.ToUpper(product), Total: 1, EndMillis: o.now + in, Renews: product == "renews",
+			TenantID: "acme", LicenseID: core.LicenseID("lic-" + product), VendorID: "vector", Product: strings.ToUpper(product), Total: 1, EndMillis: o.now + in, Renews: product == "renews",
 		}
 	}
 	want := []license.Concern{
@@ -124,7 +124,7 @@ func TestContractsThatEndAreConcerns(t *testing.T) {
 	}
 	require.Equal(t, want, o.concerns("acme", "", o.now))
 	require.Equal(t, want, o.concerns("", "vector", o.now))
-	require.Equal(t, license.Concerns{Code: cl.StalePlacement}, answerTo(o, "moving", license.QueryConcerns, &license.ListConcerns{}))
+	require.Equal(t, license.Concerns{Code: core.StalePlacement}, answerTo(o, "moving", license.QueryConcerns, &license.ListConcerns{}))
 }
 
 // TestRequestIsAConcernUntilAWeekAfterItsAnswer: the vendor's ends with the answer.
@@ -174,7 +174,7 @@ func TestDeniedOverageIsAConcern(t *testing.T) {
 	require.Empty(t, o.concerns("acme", "", o.now))
 	for range 2 {
 		o.now += hour
-		require.Equal(t, cl.OverageDeclined, outcome(o, license.OpCheckout, o.wanted("cad", "bob", 1)).Code)
+		require.Equal(t, core.OverageDeclined, outcome(o, license.OpCheckout, o.wanted("cad", "bob", 1)).Code)
 	}
 	require.Equal(t, []license.Concern{{TenantID: "acme", LicenseID: "lic-cad", VendorID: "vector", Product: "CAD", Total: 2, Denied: 2, SinceMillis: epochStart + hour}}, o.concerns("acme", "", o.now))
 	o.rule(license.Rules{})
@@ -203,7 +203,7 @@ func TestCapsNearlyUsed(t *testing.T) {
 	}
 	require.Equal(t, want, near(0))
 	require.Empty(t, near(o.now+11*oneDay), "December")
-	cad.Status = cl.LicenseSuspended
+	cad.Status = core.LicenseSuspended
 	o.provide(cad)
 	require.Equal(t, want[2:], near(0))
 	passed(o, license.OpRevokeKey, &license.RevokeKey{By: platform, ID: "k1"})
@@ -213,11 +213,11 @@ func TestCapsNearlyUsed(t *testing.T) {
 // TestOpenAlertsAreCounted, but for those that are concerns of their own.
 func TestOpenAlertsAreCounted(t *testing.T) {
 	o := newOffice(t, "acme")
-	for _, rule := range cl.AlertRules {
+	for _, rule := range core.AlertRules {
 		o.alarm(license.Alert{Rule: rule})
 	}
-	passed(o, license.OpHandleAlert, &license.HandleAlert{By: platform, ID: 1, Status: cl.AlertAcknowledged})
-	o.alarm(license.Alert{Rule: cl.AlertSeatWanted, Subject: "another"})
+	passed(o, license.OpHandleAlert, &license.HandleAlert{By: platform, ID: 1, Status: core.AlertAcknowledged})
+	o.alarm(license.Alert{Rule: core.AlertSeatWanted, Subject: "another"})
 	require.Equal(t, license.Concerns{Wanted: 2, Alerts: 5}, answerTo(o, "acme", license.QueryConcerns, &license.ListConcerns{}))
 }
 
@@ -229,7 +229,7 @@ func TestLastDayWhileNothingHappens(t *testing.T) {
 	o.seat("cam", "bob", 3)
 	for later, first := range map[int64]int64{23 * hour: 4, 24 * hour: 3, 48 * hour: 3} {
 		day := answerTo(o, "acme", license.QueryLastDay, &license.SumLastDay{NowMillis: o.now + later})
-		require.Equal(t, cl.OK, day.Code)
+		require.Equal(t, core.OK, day.Code)
 		last := uint32((o.now + later) / hour)
 		require.Equal(t, license.SeriesPoint{Period: last - 23, PeakInUse: first, OveragePeak: 2}, day.Points[0])
 		require.Equal(t, license.SeriesPoint{Period: last, PeakInUse: 3, OveragePeak: 2}, day.Points[23])
@@ -245,7 +245,7 @@ func TestShortageIsATenantsOwnConcern(t *testing.T) {
 	for _, d := range desks {
 		d.provide("lic-1", 1, 0)
 		d.seat("ann", 1)
-		turnDown(d, license.OpCheckout, d.wish("bob", 1), cl.LicenseUnavailable, "")
+		turnDown(d, license.OpCheckout, d.wish("bob", 1), core.LicenseUnavailable, "")
 		d.enqueue(d.patientWish("cem", 1))
 		lost = append(lost, license.Concern{TenantID: d.name, LicenseID: "lic-1", VendorID: "vector", Product: "CAD", Total: 1, LostDays: 1, LostPeople: 1, Missing: 1})
 	}
@@ -260,9 +260,9 @@ func TestShortageIsATenantsOwnConcern(t *testing.T) {
 func TestLastDayAddsUpItsLicenses(t *testing.T) {
 	o := newOffice(t, "acme")
 	o.provide(floating("cad", 3, 1), floating("cam", 7, 3))
-	for product, seats := range map[cl.ProductID]int64{"cad": 3, "cam": 7} {
+	for product, seats := range map[core.ProductID]int64{"cad": 3, "cam": 7} {
 		o.seat(product, "alice", seats)
-		require.Equal(t, cl.OverageMaxExceeded, outcome(o, license.OpCheckout, o.wanted(product, "bob", 1)).Code)
+		require.Equal(t, core.OverageMaxExceeded, outcome(o, license.OpCheckout, o.wanted(product, "bob", 1)).Code)
 	}
 	now := uint32(o.now / hour)
 	require.Equal(t, []license.SeriesPoint{{Period: now, PeakInUse: 10, OveragePeak: 6, TurnedAway: 2}, {Period: now + 1, PeakInUse: 10, OveragePeak: 6}},
@@ -272,7 +272,7 @@ func TestLastDayAddsUpItsLicenses(t *testing.T) {
 func TestCapWithoutANameGoesByAnID(t *testing.T) {
 	d := newDesk(t, "acme")
 	d.provide("lic-1", 0, 1, func(l *license.License) { l.ProductName = "" })
-	carryOut(d, license.OpKey, &license.PutKey{By: platform, Key: license.Key{ID: "k2", Hash: keyHash("k2"), Scopes: cl.ScopeCheckout}})
+	carryOut(d, license.OpKey, &license.PutKey{By: platform, Key: license.Key{ID: "k2", Hash: keyHash("k2"), Scopes: core.ScopeCheckout}})
 	d.setRules(license.Rules{Caps: []license.Cap{{LicenseID: "lic-1", MaxUses: 1, MaxMinor: -1}, {KeyID: "k2", MaxUses: 1, MaxMinor: -1}}})
 	c := d.wish("ann", 1)
 	c.Caller.KeyHash = keyHash("k2")

@@ -4,9 +4,9 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // A vendor's account keeps one contact for each customer, until the customer's tenant is removed.
@@ -25,31 +25,31 @@ const (
 
 // signUpInvitationMail is the JSON payload of mail.sign_up_invitation.
 type signUpInvitationMail struct {
-	BaseURL    string                 `json:"base_url"`
-	Customer   cloudlicenses.TenantID `json:"customer_tenant_id"`
-	Company    string                 `json:"company"`
-	Email      string                 `json:"email"`
-	Name       string                 `json:"name,omitempty"`
-	VendorName string                 `json:"vendor_name"`
-	Language   string                 `json:"language,omitempty"`
-	Count      int64                  `json:"count"`
+	BaseURL    string        `json:"base_url"`
+	Customer   core.TenantID `json:"customer_tenant_id"`
+	Company    string        `json:"company"`
+	Email      string        `json:"email"`
+	Name       string        `json:"name,omitempty"`
+	VendorName string        `json:"vendor_name"`
+	Language   string        `json:"language,omitempty"`
+	Count      int64         `json:"count"`
 }
 
-func contactKey(account *tenant, customer cloudlicenses.TenantID) []byte {
+func contactKey(account *tenant, customer core.TenantID) []byte {
 	return append(key4(prefixContact, account.number), customer...)
 }
 
 // contactFor returns a customer's contact, which may be empty, and who asks. It is refused if they may not change it.
-func (m *Machine) contactFor(t *tenant, by *license.By, customer cloudlicenses.TenantID) (r *license.ContactResult, actor string, err error) {
-	_, actor, code := m.asker(t, by, cloudlicenses.ActManageLicenses)
+func (m *Machine) contactFor(t *tenant, by *license.By, customer core.TenantID) (r *license.ContactResult, actor string, err error) {
+	_, actor, code := m.asker(t, by, core.ActManageLicenses)
 	_, isVendor := t.name.Vendor()
 	switch {
-	case code != cloudlicenses.OK:
+	case code != core.OK:
 		return &license.ContactResult{Code: code}, "", nil
 	case !isVendor:
-		return &license.ContactResult{Code: cloudlicenses.InvalidField, Detail: cloudlicenses.WhyVendorsOnly.Text()}, "", nil
+		return &license.ContactResult{Code: core.InvalidField, Detail: core.WhyVendorsOnly.Text()}, "", nil
 	case customer.Validate() != nil:
-		return &license.ContactResult{Code: cloudlicenses.InvalidField, Detail: cloudlicenses.WhyNotATenantID.In("tenant_id")}, "", nil
+		return &license.ContactResult{Code: core.InvalidField, Detail: core.WhyNotATenantID.In("tenant_id")}, "", nil
 	}
 	r = &license.ContactResult{Contact: license.Contact{TenantID: customer}}
 	value, err := m.store.Get(contactKey(t, customer))
@@ -62,14 +62,14 @@ func (m *Machine) contactFor(t *tenant, by *license.By, customer cloudlicenses.T
 	return r, actor, nil
 }
 
-func (m *Machine) auditContact(t *tenant, action, actor string, by *license.By, customer cloudlicenses.TenantID) {
+func (m *Machine) auditContact(t *tenant, action, actor string, by *license.By, customer core.TenantID) {
 	m.entry = license.Audit{Action: action, Result: resultSuccess, User: string(customer), Actor: actor, Address: by.Address}
 	m.recordAudit(t)
 }
 
 func (m *Machine) applyPutContact(t *tenant, p *license.PutContact) (*license.ContactResult, error) {
 	r, actor, err := m.contactFor(t, &p.By, p.TenantID)
-	if err != nil || r.Code != cloudlicenses.OK {
+	if err != nil || r.Code != core.OK {
 		return r, err
 	}
 	nobody := license.Contact{TenantID: p.TenantID}
@@ -93,14 +93,14 @@ func (m *Machine) applyPutContact(t *tenant, p *license.PutContact) (*license.Co
 
 func (m *Machine) applyInviteContact(t *tenant, p *license.InviteContact) (*license.ContactResult, error) {
 	r, actor, err := m.contactFor(t, &p.By, p.TenantID)
-	if err != nil || r.Code != cloudlicenses.OK {
+	if err != nil || r.Code != core.OK {
 		return r, err
 	}
 	c := &r.Contact
 	switch {
 	case c.Email == "":
-		return &license.ContactResult{Code: cloudlicenses.InvalidField, Detail: cloudlicenses.WhyMissing.In("email")}, nil
-	case m.state.clock < c.InvitedMillis+cloudlicenses.SignUpInvitationPause.Milliseconds():
+		return &license.ContactResult{Code: core.InvalidField, Detail: core.WhyMissing.In("email")}, nil
+	case m.state.clock < c.InvitedMillis+core.SignUpInvitationPause.Milliseconds():
 		return r, nil
 	}
 	c.InvitedMillis = m.state.clock
@@ -116,11 +116,11 @@ func (m *Machine) applyInviteContact(t *tenant, p *license.InviteContact) (*lice
 func (q *question) contacts(ask *license.ListContacts) (*license.ContactPage, error) {
 	var scan *fsm.Scan
 	code, err := q.read(func(v view) (err error) {
-		after := append(contactKey(v.tenant, cloudlicenses.TenantID(ask.Cursor)), 0)
+		after := append(contactKey(v.tenant, core.TenantID(ask.Cursor)), 0)
 		scan, err = v.store.Scan(after, successor(contactKey(v.tenant, "")))
 		return err
 	})
-	if err != nil || code != cloudlicenses.OK {
+	if err != nil || code != core.OK {
 		return &license.ContactPage{Code: code}, err
 	}
 	page := &license.ContactPage{}

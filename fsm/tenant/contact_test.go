@@ -5,8 +5,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func (o *office) contacts() []license.Contact {
@@ -21,8 +21,8 @@ func TestContactIsKeptUntilItIsRemoved(t *testing.T) {
 	put := func(c license.Contact, ifMissing bool) license.ContactResult {
 		return outcome(o, license.OpPutContact, &license.PutContact{By: operator, TenantID: c.TenantID, Name: c.Name, Email: c.Email, Phone: c.Phone, IfMissing: ifMissing})
 	}
-	require.Equal(t, license.ContactResult{Code: cl.InvalidField, Detail: cl.WhyNotATenantID.In("tenant_id")}, put(license.Contact{TenantID: "no id", Name: "X"}, false))
-	require.Equal(t, license.ContactResult{Code: cl.InvalidField, Detail: cl.WhyVendorsOnly.Text()},
+	require.Equal(t, license.ContactResult{Code: core.InvalidField, Detail: core.WhyNotATenantID.In("tenant_id")}, put(license.Contact{TenantID: "no id", Name: "X"}, false))
+	require.Equal(t, license.ContactResult{Code: core.InvalidField, Detail: core.WhyVendorsOnly.Text()},
 		outcome(o.neighbor("acme"), license.OpPutContact, &license.PutContact{By: operator, TenantID: "bmw", Name: "X"}))
 	require.Equal(t, bob, put(bob, true).Contact)
 	require.Equal(t, bob, put(license.Contact{TenantID: "bmw", Name: "Other"}, true).Contact)
@@ -52,7 +52,7 @@ func TestContactIsInvitedOnceAMinute(t *testing.T) {
 			By: operator, TenantID: "acme", VendorName: "Vector", Company: "Acme", BaseURL: "https://example.com", Language: "de", Licenses: 3,
 		})
 	}
-	require.Equal(t, license.ContactResult{Code: cl.InvalidField, Detail: "email: missing"}, invite())
+	require.Equal(t, license.ContactResult{Code: core.InvalidField, Detail: "email: missing"}, invite())
 	put("Ann", "ann@acme.example")
 	o.catchUp()
 	for range 2 {

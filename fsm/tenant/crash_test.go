@@ -15,7 +15,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/internal/crashfs"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/crashfs"
 )
 
 // camera takes crash clones of a file system that is being written to.

@@ -10,10 +10,10 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // nobody owns a store whose records a test changes.
@@ -26,7 +26,7 @@ func filled(t *testing.T) *rig {
 	t.Helper()
 	r := lived(t, 4)
 	r.apply(encode(license.OpTenant.Op, "@vector", 1, &license.PutTenant{Epoch: 1, DataKey: []byte("wrapped")}))
-	for _, name := range []cl.TenantID{"acme", "@vector"} {
+	for _, name := range []core.TenantID{"acme", "@vector"} {
 		for _, s := range samples() {
 			if s.ofTenant && s.op != license.OpTenant.Op && !strings.HasPrefix(s.name, "OpRemove") && !strings.HasPrefix(s.name, "OpDrop") {
 				r.apply(encode(s.op, name, 1, s.body))
@@ -38,7 +38,7 @@ func filled(t *testing.T) *rig {
 	alert := license.ReviewedLog{TenantID: "acme", Timed: true, Facts: []string{"last"}, Alerts: []license.Alert{sampleAlert()}, Habits: []license.Habit{{KeyID: "key-last", FirstMillis: 1}}}
 	r.apply(
 		encode(license.OpLicenses.Op, "acme", 1, &license.PutLicenses{Licenses: []license.License{lic}}),
-		encode(license.OpKey.Op, "acme", 1, &license.PutKey{By: platform, Key: license.Key{ID: "key-last", Hash: keyHash("last"), Scopes: cl.ScopeCheckout}}),
+		encode(license.OpKey.Op, "acme", 1, &license.PutKey{By: platform, Key: license.Key{ID: "key-last", Hash: keyHash("last"), Scopes: core.ScopeCheckout}}),
 		encode(license.OpCheckout.Op, "acme", 1, &license.Checkout{
 			Caller: license.Caller{KeyHash: keyHash("last"), Fingerprint: "last"}, ProductID: "last", User: "u", Count: 1, TTLMillis: hour, AllowOverage: true, Intent: serial(1 << 40),
 		}),

@@ -3,9 +3,9 @@ package tenant
 import (
 	"bytes"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() {
@@ -16,10 +16,10 @@ func init() {
 
 func (m *Machine) applyReplaceDataKey(t *tenant, p *license.ReplaceDataKey) (*license.Ack, error) {
 	if len(p.DataKey) == 0 {
-		return m.acked(cloudlicenses.InvalidField, cloudlicenses.WhyMissing.In("data_key")), nil
+		return m.acked(core.InvalidField, core.WhyMissing.In("data_key")), nil
 	}
 	m.store.Set(key4(prefixDataKey, t.number), p.DataKey)
-	return m.acked(cloudlicenses.OK, ""), nil
+	return m.acked(core.OK, ""), nil
 }
 
 func (m *Machine) applyDataKeys(p *license.PutDataKeys) (*license.Ack, error) {
@@ -34,7 +34,7 @@ func (m *Machine) applyDataKeys(p *license.PutDataKeys) (*license.Ack, error) {
 			m.store.Set(at, key.New)
 		}
 	}
-	return m.acked(cloudlicenses.OK, ""), nil
+	return m.acked(core.OK, ""), nil
 }
 
 // dataKeys answers QueryDataKeys.

@@ -6,8 +6,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // TestDataKeysAreListedAndReplaced: the group's comes first, also while it is not stored.
@@ -23,7 +23,7 @@ func TestDataKeysAreListedAndReplaced(t *testing.T) {
 		return append(keys, fmt.Sprint("next ", page.Next))
 	}
 	require.Equal(t, []string{"0 =", "next 0"}, listed(0, 10))
-	for _, name := range []cl.TenantID{"a", "b", "c"} {
+	for _, name := range []core.TenantID{"a", "b", "c"} {
 		o.apply(encode(license.OpTenant.Op, name, 1, &license.PutTenant{Epoch: 1, DataKey: []byte(name + "1")}))
 	}
 	require.Equal(t, []string{"0 =", "2 a=a1", "next 3"}, listed(0, 2))

@@ -8,8 +8,8 @@ import (
 
 	"github.com/tinylib/msgp/msgp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // writeDirty writes the changes that the store doesn't have yet. The caller holds mu, between
@@ -311,8 +311,8 @@ func (l *loader) lease(key, value []byte) error {
 
 // checkLease checks the record of a live lease against its tenant.
 func (t *tenant) checkLease(r *leaseRecord) error {
-	if r.ID > t.leaseSequence || r.End != cloudlicenses.EndNone ||
-		r.CommitSeats < 0 || r.OverageSeats < 0 || r.CommitSeats+r.OverageSeats > cloudlicenses.MaxSeatsPerCheckout {
+	if r.ID > t.leaseSequence || r.End != core.EndNone ||
+		r.CommitSeats < 0 || r.OverageSeats < 0 || r.CommitSeats+r.OverageSeats > core.MaxSeatsPerCheckout {
 		return fmt.Errorf("lease %d makes no sense", r.ID)
 	}
 	lic, _, err := t.parts(r.License, r.Key)

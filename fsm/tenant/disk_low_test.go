@@ -5,9 +5,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // TestSmallCommands checks that commands accepted when disk space is low create nothing new.
@@ -15,7 +15,7 @@ func TestSmallCommands(t *testing.T) {
 	r := newRig(t, fastStore())
 	small := map[fsm.Op]bool{license.OpHeartbeat.Op: true, license.OpReturn.Op: true, license.OpRelease.Op: true, license.OpOutboxTried.Op: true, license.OpSettle.Op: true, license.OpLeaveQueue.Op: true}
 	for _, s := range samples() {
-		tenant, epoch := cl.TenantID(""), uint32(0)
+		tenant, epoch := core.TenantID(""), uint32(0)
 		if s.ofTenant {
 			tenant, epoch = "acme", 1
 		}

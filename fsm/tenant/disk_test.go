@@ -7,9 +7,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // TestUsersAreCountedOnAfterARestart has as many as are known one by one, and more than that.
@@ -53,7 +53,7 @@ func TestMemoriesEndInOrderAfterARestart(t *testing.T) {
 	first := newOffice(t, "acme")
 	offices := []*office{first, first.neighbor("bmw")}
 	for _, o := range offices {
-		o.hire("ann", cl.RoleAdmin)
+		o.hire("ann", core.RoleAdmin)
 	}
 	for _, o := range slices.Backward(offices) {
 		o.now += 20 * second

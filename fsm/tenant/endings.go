@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // endingDays are how many days before its end a license is announced, the fewest first.
@@ -40,7 +40,7 @@ func (q *question) endings(ask *license.ListUnreviewed) (*license.Review, error)
 	return review, nil
 }
 
-func (q *question) endingsOf(name cloudlicenses.TenantID, ask *license.ListUnreviewed) (license.ReviewedLog, error) {
+func (q *question) endingsOf(name core.TenantID, ask *license.ListUnreviewed) (license.ReviewedLog, error) {
 	log := license.ReviewedLog{TenantID: name, Timed: true}
 	look := newLookout(&log, ask)
 	for at, more := 0, true; more && look.err == nil && len(log.Facts) < maxFindings; at += stretch {
@@ -62,7 +62,7 @@ func (q *question) endingsOf(name cloudlicenses.TenantID, ask *license.ListUnrev
 // that end on the same day share one.
 func (o *lookout) ending(l *pool) {
 	left := l.EndMillis - o.now
-	if l.EndMillis == 0 || l.AutoRenew || left <= 0 || left > endingDays[len(endingDays)-1]*millisPerDay || l.Status != cloudlicenses.LicenseProvisioned || l.followed() {
+	if l.EndMillis == 0 || l.AutoRenew || left <= 0 || left > endingDays[len(endingDays)-1]*millisPerDay || l.Status != core.LicenseProvisioned || l.followed() {
 		return
 	}
 	at := slices.IndexFunc(endingDays[:], func(days int64) bool { return left <= days*millisPerDay })
@@ -70,7 +70,7 @@ func (o *lookout) ending(l *pool) {
 	if !o.learn(fmt.Sprintf("ends\x00%s\x00%d\x00%d", l.ID, l.EndMillis, days)) {
 		return
 	}
-	alert := o.raise(cloudlicenses.AlertLicenseEnds, fmt.Sprintf("%s %d", day(l.EndMillis-1), days), &license.Audit{
+	alert := o.raise(core.AlertLicenseEnds, fmt.Sprintf("%s %d", day(l.EndMillis-1), days), &license.Audit{
 		AtMillis: o.now, LicenseID: l.ID, ProductID: l.ProductID,
 	})
 	if alert != nil {

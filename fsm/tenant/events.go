@@ -4,59 +4,59 @@ import (
 	"encoding/json"
 	"time"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // licenseData is the payload of events about a license.
 type licenseData struct {
-	TenantID      cloudlicenses.TenantID      `json:"tenant_id"`
-	LicenseID     cloudlicenses.LicenseID     `json:"license_id"`
-	VendorID      cloudlicenses.VendorID      `json:"vendor_id"`
-	ProductID     cloudlicenses.ProductID     `json:"product_id"`
-	ProductName   string                      `json:"product_name"`
-	Version       string                      `json:"version"`
-	Status        cloudlicenses.LicenseStatus `json:"status"`
-	TotalLicenses int64                       `json:"total_licenses"`
-	CommitQty     int64                       `json:"commit_qty"`
-	MaxOverage    int64                       `json:"max_overage"`
-	StartDate     string                      `json:"start_date"`
-	EndDate       *string                     `json:"end_date"` // inclusive; null: open-ended
+	TenantID      core.TenantID      `json:"tenant_id"`
+	LicenseID     core.LicenseID     `json:"license_id"`
+	VendorID      core.VendorID      `json:"vendor_id"`
+	ProductID     core.ProductID     `json:"product_id"`
+	ProductName   string             `json:"product_name"`
+	Version       string             `json:"version"`
+	Status        core.LicenseStatus `json:"status"`
+	TotalLicenses int64              `json:"total_licenses"`
+	CommitQty     int64              `json:"commit_qty"`
+	MaxOverage    int64              `json:"max_overage"`
+	StartDate     string             `json:"start_date"`
+	EndDate       *string            `json:"end_date"` // inclusive; null: open-ended
 }
 
 // userData is the payload of events about a user.
 type userData struct {
-	TenantID cloudlicenses.TenantID `json:"tenant_id"`
-	UserID   cloudlicenses.UserID   `json:"user_id"`
-	Email    string                 `json:"email"`
-	Name     string                 `json:"name"`
-	Role     cloudlicenses.Role     `json:"role"`
+	TenantID core.TenantID `json:"tenant_id"`
+	UserID   core.UserID   `json:"user_id"`
+	Email    string        `json:"email"`
+	Name     string        `json:"name"`
+	Role     core.Role     `json:"role"`
 }
 
 // provisionedMail is the JSON payload of mail.provisioned. The recipient is a user, or a
 // license's contact, who may not be one.
 type provisionedMail struct {
-	TenantID   cloudlicenses.TenantID `json:"tenant_id"`
-	TenantURL  string                 `json:"tenant_url"`
-	UserID     cloudlicenses.UserID   `json:"user_id,omitempty"`
-	Email      string                 `json:"email"`
-	Name       string                 `json:"name,omitempty"`
-	Message    string                 `json:"message,omitempty"`   // written by the vendor
-	VendorID   cloudlicenses.VendorID `json:"vendor_id,omitempty"` // if the same for all licenses
-	VendorName string                 `json:"vendor_name,omitempty"`
-	Licenses   []provisionedLine      `json:"licenses"` // the first announcedLicenses
-	Count      int                    `json:"count"`    // of all licenses
+	TenantID   core.TenantID     `json:"tenant_id"`
+	TenantURL  string            `json:"tenant_url"`
+	UserID     core.UserID       `json:"user_id,omitempty"`
+	Email      string            `json:"email"`
+	Name       string            `json:"name,omitempty"`
+	Message    string            `json:"message,omitempty"`   // written by the vendor
+	VendorID   core.VendorID     `json:"vendor_id,omitempty"` // if the same for all licenses
+	VendorName string            `json:"vendor_name,omitempty"`
+	Licenses   []provisionedLine `json:"licenses"` // the first announcedLicenses
+	Count      int               `json:"count"`    // of all licenses
 }
 
 type provisionedLine struct {
-	ID         cloudlicenses.LicenseID `json:"license_id"`
-	Product    string                  `json:"product_name"`
-	Seats      int64                   `json:"total_licenses"`
-	CommitQty  int64                   `json:"commit_qty"`
-	MaxOverage int64                   `json:"max_overage"`
-	Currency   cloudlicenses.Currency  `json:"currency,omitempty"`
-	CommitFee  json.Number             `json:"commit_fee_monthly,omitempty"`
-	UseFee     json.Number             `json:"overage_per_use,omitempty"`
+	ID         core.LicenseID `json:"license_id"`
+	Product    string         `json:"product_name"`
+	Seats      int64          `json:"total_licenses"`
+	CommitQty  int64          `json:"commit_qty"`
+	MaxOverage int64          `json:"max_overage"`
+	Currency   core.Currency  `json:"currency,omitempty"`
+	CommitFee  json.Number    `json:"commit_fee_monthly,omitempty"`
+	UseFee     json.Number    `json:"overage_per_use,omitempty"`
 }
 
 // announcedLicenses limits how many licenses one mail lists.
@@ -66,7 +66,7 @@ func day(millis int64) string { return time.UnixMilli(millis).UTC().Format(time.
 
 // licenseEvent records a vendor's change to a license in the audit log and notifies the
 // account's endpoints. price may be nil.
-func (m *Machine) licenseEvent(t *tenant, kind cloudlicenses.EventKind, l *license.License, price *license.PriceChange) {
+func (m *Machine) licenseEvent(t *tenant, kind core.EventKind, l *license.License, price *license.PriceChange) {
 	m.entry = license.Audit{Action: string(kind), Result: resultSuccess, LicenseID: l.ID, ProductID: l.ProductID, Actor: string(l.VendorID), Price: price}
 	m.recordAudit(t)
 	if len(t.hooks) == 0 {
@@ -84,20 +84,20 @@ func (m *Machine) licenseEvent(t *tenant, kind cloudlicenses.EventKind, l *licen
 }
 
 // statusEvent reports a change of a license's status, if it has changed.
-func (m *Machine) statusEvent(t *tenant, before cloudlicenses.LicenseStatus, l *license.License) {
+func (m *Machine) statusEvent(t *tenant, before core.LicenseStatus, l *license.License) {
 	switch {
 	case before == l.Status:
-	case l.Status == cloudlicenses.LicenseSuspended:
-		m.licenseEvent(t, cloudlicenses.EventLicenseSuspended, l, nil)
-	case l.Status == cloudlicenses.LicenseProvisioned:
-		m.licenseEvent(t, cloudlicenses.EventLicenseResumed, l, nil)
-	case l.Status == cloudlicenses.LicenseRevoked:
-		m.licenseEvent(t, cloudlicenses.EventLicenseRevoked, l, nil)
+	case l.Status == core.LicenseSuspended:
+		m.licenseEvent(t, core.EventLicenseSuspended, l, nil)
+	case l.Status == core.LicenseProvisioned:
+		m.licenseEvent(t, core.EventLicenseResumed, l, nil)
+	case l.Status == core.LicenseRevoked:
+		m.licenseEvent(t, core.EventLicenseRevoked, l, nil)
 	}
 }
 
 // userEvent notifies the account's endpoints of an event about a user.
-func (m *Machine) userEvent(t *tenant, kind cloudlicenses.EventKind, u *user) {
+func (m *Machine) userEvent(t *tenant, kind core.EventKind, u *user) {
 	m.emit(t, kind, &userData{TenantID: t.name, UserID: u.User.ID, Email: u.User.Email, Name: u.User.Name, Role: u.User.Role})
 }
 
@@ -106,7 +106,7 @@ func (m *Machine) userEvent(t *tenant, kind cloudlicenses.EventKind, u *user) {
 // empty.
 func (m *Machine) announceProvisioned(t *tenant, licenses []*license.License, vendor string) error {
 	for _, l := range licenses {
-		m.licenseEvent(t, cloudlicenses.EventLicenseProvisioned, l, m.firstPrice(l))
+		m.licenseEvent(t, core.EventLicenseProvisioned, l, m.firstPrice(l))
 	}
 	letter := provisionedMail{TenantID: t.name, TenantURL: t.url, VendorID: licenses[0].VendorID, VendorName: vendor, Count: len(licenses)}
 	for _, u := range t.mailed((*user).leads) {

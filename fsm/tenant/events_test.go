@@ -8,14 +8,14 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func TestNewLicenseIsAnnounced(t *testing.T) {
 	o, l := newOffice(t, "acme"), floating("cad", 7, 2)
-	o.hire("ann", cl.RoleAdmin)
-	o.hire("bill", cl.RoleBilling)
+	o.hire("ann", core.RoleAdmin)
+	o.hire("bill", core.RoleBilling)
 	o.subscribe()
 	o.catchUp()
 	l.Constraint, l.CommitFeeMinor, l.Revision = ">=8", 20_50, 1
@@ -41,7 +41,7 @@ type licenseMail struct {
 
 func TestMailListsTwentyLicenses(t *testing.T) {
 	o := newOffice(t, "acme")
-	o.hire("ann", cl.RoleOwner)
+	o.hire("ann", core.RoleOwner)
 	put := &license.PutLicenses{}
 	for i := range 21 {
 		put.Licenses = append(put.Licenses, floating(fmt.Sprint("p", i), 1, 1))

@@ -1,9 +1,9 @@
 package tenant
 
 import (
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/internal/plant"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/plant"
 )
 
 func init() {
@@ -31,7 +31,7 @@ func (m *Machine) applyLead(*license.Lead) (*license.Ack, error) {
 	for s := m.state; plant.On(plant.TicketsLost) && len(s.tickets.heap) > 0; {
 		m.dropHold(s.byNumber[s.tickets.heap[0].tenant-1].seats.holds[s.tickets.heap[0].number])
 	}
-	return m.acked(cloudlicenses.OK, ""), nil
+	return m.acked(core.OK, ""), nil
 }
 
 // expiry returns when a lease may expire, in Unix ms: at its expires time, but no earlier than
@@ -89,7 +89,7 @@ func (m *Machine) applyExpire(e *license.Expire) (*license.Ack, error) {
 		}
 	}
 	m.expireTickets(e.Limit)
-	return m.acked(cloudlicenses.OK, ""), nil
+	return m.acked(core.OK, ""), nil
 }
 
 // collect ends all leases of a pool that are due at now and returns how many.
@@ -111,7 +111,7 @@ func (m *Machine) expire(l *lease, by *license.Caller) error {
 	if err != nil {
 		return err
 	}
-	m.endLease(l, cloudlicenses.EndExpired)
+	m.endLease(l, core.EndExpired)
 	if overage > 0 {
 		m.addCredit(l, overage)
 	}

@@ -10,10 +10,10 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // oneLicense returns a rig with one tenant, one license and one key.
@@ -25,7 +25,7 @@ func oneLicense(t *testing.T, o fsm.Options, total, commit int64) *rig {
 	r.apply(
 		encode(license.OpTenant.Op, "acme", 1, &license.PutTenant{Epoch: 1}),
 		encode(license.OpLicenses.Op, "acme", 1, &license.PutLicenses{Licenses: []license.License{l}}),
-		encode(license.OpKey.Op, "acme", 1, &license.PutKey{By: platform, Key: license.Key{ID: "k1", Hash: keyHash("k1"), Scopes: cl.ScopeCheckout | cl.ScopeReturn}}),
+		encode(license.OpKey.Op, "acme", 1, &license.PutKey{By: platform, Key: license.Key{ID: "k1", Hash: keyHash("k1"), Scopes: core.ScopeCheckout | core.ScopeReturn}}),
 	)
 	return r
 }
@@ -78,7 +78,7 @@ func TestDueLooksPastHeartbeats(t *testing.T) {
 	for range 5 {
 		r.now += 50 * second
 		var beats [][]byte
-		for id := range cl.LeaseID(n - 1) { // all but the last
+		for id := range core.LeaseID(n - 1) { // all but the last
 			beats = append(beats, encode(license.OpHeartbeat.Op, "acme", 1, &license.Heartbeat{Caller: license.Caller{KeyHash: keyHash("k1")}, LeaseID: id + 1}))
 		}
 		r.apply(beats...)
@@ -99,13 +99,13 @@ func TestExpiryNeverByOwnClock(t *testing.T) {
 	r.apply(
 		encode(license.OpTenant.Op, "acme", 1, &license.PutTenant{Epoch: 1}),
 		encode(license.OpLicenses.Op, "acme", 1, &license.PutLicenses{Licenses: []license.License{l}}),
-		encode(license.OpKey.Op, "acme", 1, &license.PutKey{By: platform, Key: license.Key{ID: "k1", Hash: keyHash("k1"), Scopes: cl.ScopeCheckout}}),
+		encode(license.OpKey.Op, "acme", 1, &license.PutKey{By: platform, Key: license.Key{ID: "k1", Hash: keyHash("k1"), Scopes: core.ScopeCheckout}}),
 		checkoutOf(1, minute), checkoutOf(2, minute),
 	)
-	require.Equal(t, cl.OverageMaxExceeded, decodeLease(t, r.apply(checkoutOf(3, minute))[0]).Code, "wants overage_max_exceeded")
+	require.Equal(t, core.OverageMaxExceeded, decodeLease(t, r.apply(checkoutOf(3, minute))[0]).Code, "wants overage_max_exceeded")
 	require.Nil(t, r.m.Due(r.now))
 	r.now += minute
-	require.Equal(t, cl.OK, decodeLease(t, r.apply(checkoutOf(4, minute))[0]).Code)
+	require.Equal(t, core.OK, decodeLease(t, r.apply(checkoutOf(4, minute))[0]).Code)
 }
 
 // TestTornCutWouldChargeTwice checks that after a crash right behind a write-behind, replaying
@@ -194,16 +194,16 @@ func TestReadersBesideApply(t *testing.T) {
 		persist(t, r.m, r.fs, fmt.Sprint("snapshot-", i))
 		time.Sleep(5 * time.Millisecond) // yield the processor
 	})
-	lease := cl.LeaseID(0)
+	lease := core.LeaseID(0)
 	for i := range uint64(400) {
 		r.now++
 		got := r.apply(checkoutOf(2*i, hour), checkoutOf(2*i+1, hour))
-		require.Equal(t, cl.OK, decodeLease(t, got[0]).Code)
+		require.Equal(t, core.OK, decodeLease(t, got[0]).Code)
 		lease += 2
 		if i%40 >= 20 {
 			continue
 		}
-		back := func(id cl.LeaseID) []byte {
+		back := func(id core.LeaseID) []byte {
 			return encode(license.OpReturn.Op, "acme", 1, &license.Return{Caller: license.Caller{KeyHash: keyHash("k1")}, LeaseID: id})
 		}
 		r.apply(back(lease), back(lease-1))

@@ -4,8 +4,8 @@ import (
 	"crypto/sha256"
 	"slices"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // StoreOf returns how a machine opens its folder.
@@ -29,7 +29,7 @@ type Belongings struct {
 
 // BelongingsOf returns them; nil: the machine has nothing of the tenant but, maybe, a tombstone. Deliveries and
 // gathered mails are left out, as their numbers are the group's.
-func BelongingsOf(m *Machine, name cloudlicenses.TenantID) (*Belongings, error) {
+func BelongingsOf(m *Machine, name core.TenantID) (*Belongings, error) {
 	if err := m.Flush(); err != nil {
 		return nil, err
 	}

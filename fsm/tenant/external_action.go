@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // Changes that an account's users and API keys make to licenses, customers and vendors are
@@ -27,16 +27,16 @@ const noteMemory = int64(time.Minute / time.Millisecond)
 // applyLogIntent stores who is about to do what elsewhere. If the outcome is never reported,
 // because a node was lost, the intent still ends up in the audit log (see forgetIntended).
 func (m *Machine) applyLogIntent(t *tenant, p *license.ExternalAction) (*license.Ack, error) {
-	_, actor, code := m.asker(t, &p.By, cloudlicenses.ActViewLicenses)
+	_, actor, code := m.asker(t, &p.By, core.ActViewLicenses)
 	switch {
-	case code != cloudlicenses.OK:
+	case code != core.OK:
 		return m.acked(code, ""), nil
 	case p.ID == [16]byte{}:
-		return m.acked(cloudlicenses.InvalidField, cloudlicenses.WhyMissing.In("id")), nil
+		return m.acked(core.InvalidField, core.WhyMissing.In("id")), nil
 	case t.intended(p.ID) >= 0:
-		return m.acked(cloudlicenses.OK, ""), nil
-	case len(t.notes) >= cloudlicenses.MaxIntended:
-		return m.acked(cloudlicenses.Overloaded, cloudlicenses.WhyActionsWait.Text()), nil
+		return m.acked(core.OK, ""), nil
+	case len(t.notes) >= core.MaxIntended:
+		return m.acked(core.Overloaded, core.WhyActionsWait.Text()), nil
 	}
 	if p.By.Platform && p.Operator != "" {
 		actor = p.Operator
@@ -49,7 +49,7 @@ func (m *Machine) applyLogIntent(t *tenant, p *license.ExternalAction) (*license
 		ID: p.ID, AtMillis: s.clock, Action: p.Action, LicenseID: p.LicenseID, ProductID: p.ProductID, Subject: p.Subject, Actor: actor, Address: p.By.Address,
 	})
 	s.touchTenant(t)
-	return m.acked(cloudlicenses.OK, ""), nil
+	return m.acked(core.OK, ""), nil
 }
 
 // intended returns the index of an intent, or -1 if it is unknown or has been dropped.
@@ -78,10 +78,10 @@ func (m *Machine) applyLogAction(t *tenant, p *license.ExternalAction) (*license
 			n.AtMillis = 0
 			m.recordAction(t, &n, cmp.Or(string(p.Outcome), resultSuccess))
 		}
-		return m.acked(cloudlicenses.OK, ""), nil // if it is repeated, the record already exists
+		return m.acked(core.OK, ""), nil // if it is repeated, the record already exists
 	}
-	_, actor, code := m.asker(t, &p.By, cloudlicenses.ActViewLicenses)
-	if code == cloudlicenses.OK {
+	_, actor, code := m.asker(t, &p.By, core.ActViewLicenses)
+	if code == core.OK {
 		m.recordAction(t, &intentRecord{
 			Action: p.Action, LicenseID: p.LicenseID, ProductID: p.ProductID, Subject: p.Subject, Actor: actor, Address: p.By.Address,
 		}, resultSuccess)
@@ -94,7 +94,7 @@ func (m *Machine) applyDropIntent(t *tenant, p *license.DropIntent) (*license.Ac
 	if at := t.intended(p.ID); at >= 0 {
 		m.takeIntended(t, at)
 	}
-	return m.acked(cloudlicenses.OK, ""), nil
+	return m.acked(core.OK, ""), nil
 }
 
 // recordAction writes an intent to the audit log, with its own time if it has one.
@@ -121,7 +121,7 @@ func (m *Machine) forgetIntended() {
 	for _, t := range slices.Clone(m.state.noting) {
 		for len(t.notes) > 0 && m.state.clock-t.notes[0].AtMillis >= noteMemory {
 			n := m.takeIntended(t, 0)
-			m.recordAction(t, &n, string(cloudlicenses.OutcomeUnknown))
+			m.recordAction(t, &n, string(core.OutcomeUnknown))
 		}
 	}
 }

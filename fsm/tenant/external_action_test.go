@@ -6,9 +6,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/tinylib/msgp/msgp"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // TestIntendedNotes checks that an intent appears in the audit log exactly once: as done, or
@@ -17,12 +17,12 @@ import (
 func TestIntendedNotes(t *testing.T) {
 	r := newRig(t, fastStore())
 	r.apply(encode(license.OpTenant.Op, "acme", 1, &license.PutTenant{Epoch: 1}))
-	do := func(op fsm.Op, body msgp.Marshaler) cl.Code {
+	do := func(op fsm.Op, body msgp.Marshaler) core.Code {
 		ack := decodeAck(t, r.apply(encode(op, "acme", 1, body))[0])
 		r.reopen()
 		return ack.Code
 	}
-	note := func(id uint64, action string, lic cl.LicenseID) *license.ExternalAction {
+	note := func(id uint64, action string, lic core.LicenseID) *license.ExternalAction {
 		return &license.ExternalAction{By: license.By{Platform: true, Address: "10.0.0.1"}, Action: action, LicenseID: lic, ID: serial(id), Operator: "ann"}
 	}
 	log := func() (all []string) {
@@ -38,23 +38,23 @@ func TestIntendedNotes(t *testing.T) {
 		require.True(t, proof.Valid)
 		return all
 	}
-	require.Equal(t, cl.Unauthenticated, do(license.OpLogIntent.Op, &license.ExternalAction{Action: "x", ID: serial(1)}))
-	require.Equal(t, cl.InvalidField, do(license.OpLogIntent.Op, &license.ExternalAction{By: license.By{Platform: true}, Action: "x"}))
+	require.Equal(t, core.Unauthenticated, do(license.OpLogIntent.Op, &license.ExternalAction{Action: "x", ID: serial(1)}))
+	require.Equal(t, core.InvalidField, do(license.OpLogIntent.Op, &license.ExternalAction{By: license.By{Platform: true}, Action: "x"}))
 	for range 2 { // each is repeated
-		require.Equal(t, cl.OK, do(license.OpLogIntent.Op, note(1, "license.generate", "")))
+		require.Equal(t, core.OK, do(license.OpLogIntent.Op, note(1, "license.generate", "")))
 	}
-	require.Equal(t, cl.OK, do(license.OpLogIntent.Op, note(2, "license.amend", "lic-2")))
-	require.Equal(t, cl.OK, do(license.OpLogIntent.Op, note(3, "license.revoke", "lic-3")))
+	require.Equal(t, core.OK, do(license.OpLogIntent.Op, note(2, "license.amend", "lic-2")))
+	require.Equal(t, core.OK, do(license.OpLogIntent.Op, note(3, "license.revoke", "lic-3")))
 	require.Empty(t, log())
 	for range 2 {
-		require.Equal(t, cl.OK, do(license.OpLogAction.Op, note(1, "license.generate", "lic-1")))
-		require.Equal(t, cl.OK, do(license.OpDropIntent.Op, &license.DropIntent{ID: serial(2)}))
+		require.Equal(t, core.OK, do(license.OpLogAction.Op, note(1, "license.generate", "lic-1")))
+		require.Equal(t, core.OK, do(license.OpDropIntent.Op, &license.DropIntent{ID: serial(2)}))
 	}
 	require.Equal(t, []string{"license.generate lic-1 success"}, log())
 
 	begun := r.now
 	r.now += minute - 1
-	require.Equal(t, cl.OK, do(license.OpDropIntent.Op, &license.DropIntent{ID: serial(9)}))
+	require.Equal(t, core.OK, do(license.OpDropIntent.Op, &license.DropIntent{ID: serial(9)}))
 	require.Len(t, log(), 1)
 	require.Nil(t, r.m.Due(r.now))
 	r.now += minute
@@ -72,31 +72,31 @@ func TestIntendedNotes(t *testing.T) {
 		if newest {
 			page.Items[0] = first
 		}
-		require.Equal(t, string(cl.OutcomeUnknown), page.Items[0].Result)
+		require.Equal(t, string(core.OutcomeUnknown), page.Items[0].Result)
 		require.Equal(t, begun, page.Items[0].AtMillis)
 		require.Empty(t, page.Next)
 	}
-	require.Equal(t, cl.OK, do(license.OpDropIntent.Op, &license.DropIntent{ID: serial(3)}), "too late")
-	require.Equal(t, cl.OK, do(license.OpLogAction.Op, note(3, "license.revoke", "lic-3")))
+	require.Equal(t, core.OK, do(license.OpDropIntent.Op, &license.DropIntent{ID: serial(3)}), "too late")
+	require.Equal(t, core.OK, do(license.OpLogAction.Op, note(3, "license.revoke", "lic-3")))
 	require.Equal(t, []string{"license.generate lic-1 success", "license.revoke lic-3 outcome_unknown"}, log())
 
 	refused := note(4, "tenant.change", "")
-	require.Equal(t, cl.OK, do(license.OpLogIntent.Op, refused))
-	refused.Outcome = cl.PlanLimitExceeded
-	require.Equal(t, cl.OK, do(license.OpLogAction.Op, refused))
+	require.Equal(t, core.OK, do(license.OpLogIntent.Op, refused))
+	refused.Outcome = core.PlanLimitExceeded
+	require.Equal(t, core.OK, do(license.OpLogAction.Op, refused))
 	require.Equal(t, "tenant.change  plan_limit_exceeded", log()[2])
 }
 
 // TestActionIsLoggedWithItsActor: only the platform can name somebody else.
 func TestActionIsLoggedWithItsActor(t *testing.T) {
 	o := newOffice(t, "@vector")
-	ann := o.hire("ann", cl.RoleViewer)
+	ann := o.hire("ann", core.RoleViewer)
 	o.catchUp()
 	action := license.ExternalAction{By: ann, Action: "license.amend", LicenseID: "lic-1", ProductID: "cad", Subject: "ACC-1", Operator: "root"}
 	want := license.Audit{Action: "license.amend", Result: succeeded, LicenseID: "lic-1", ProductID: "cad", User: "ACC-1", Actor: "ann@acme.example", Address: "10.0.0.8"}
 	passed(o, license.OpLogAction, &action)
 	o.requireLogged(want)
-	require.Equal(t, cl.Unauthenticated, outcome(o, license.OpLogAction, &license.ExternalAction{Action: "license.amend"}).Code)
+	require.Equal(t, core.Unauthenticated, outcome(o, license.OpLogAction, &license.ExternalAction{Action: "license.amend"}).Code)
 	o.requireLogged()
 
 	action.ID = serial(1)

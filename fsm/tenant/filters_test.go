@@ -8,9 +8,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/tinylib/msgp/msgp"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // TestFilters checks that every filter of a list leaves exactly what matches, in order, whatever the
@@ -36,7 +36,7 @@ func TestFilters(t *testing.T) {
 		}
 		all := leases(license.ListLeases{})
 		require.NotEmpty(t, all)
-		for _, id := range []cl.LicenseID{"", "lic-0", "lic-1"} {
+		for _, id := range []core.LicenseID{"", "lic-0", "lic-1"} {
 			for _, user := range []string{"", "alice", "bob"} {
 				require.Equal(t, matching(all, func(l *license.Lease) bool { return (id == "" || l.LicenseID == id) && (user == "" || l.User == user) }),
 					leases(license.ListLeases{LicenseID: id, User: user}))
@@ -51,7 +51,7 @@ func TestFilters(t *testing.T) {
 		}
 		charged := overage(license.ListOverage{Month: "2026-11"})
 		require.NotEmpty(t, charged)
-		for _, id := range []cl.LicenseID{"lic-0", "lic-1", "lic-2"} {
+		for _, id := range []core.LicenseID{"lic-0", "lic-1", "lic-2"} {
 			require.Equal(t, matching(charged, func(o *license.Overage) bool { return o.LicenseID == id }), overage(license.ListOverage{Month: "2026-11", LicenseID: id}))
 		}
 		require.Empty(t, overage(license.ListOverage{Month: "2026-10"}))

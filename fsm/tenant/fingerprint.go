@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() {
@@ -20,7 +20,7 @@ const (
 	actionFingerprintBlock = "fingerprint.block"
 )
 
-var fingerprintMemory = cloudlicenses.FingerprintMemory.Milliseconds()
+var fingerprintMemory = core.FingerprintMemory.Milliseconds()
 
 // fingerprintTable holds the application fingerprints that a tenant's programs have used. They are
 // learned from the audit log (review.go), so a checkout only looks them up.
@@ -34,7 +34,7 @@ type fingerprintTable struct {
 // fingerprintName is under which name a checkout's fingerprint is known: the fingerprint itself, or,
 // without one, the key and the product. No client can send the latter, as headers have no control
 // characters.
-func fingerprintName(text string, key cloudlicenses.KeyID, product cloudlicenses.ProductID) string {
+func fingerprintName(text string, key core.KeyID, product core.ProductID) string {
 	if text != "" {
 		return text
 	}
@@ -60,23 +60,23 @@ func (p *fingerprintTable) admit(f *license.Fingerprint) {
 
 func (p *fingerprintTable) count(f *license.Fingerprint, by int) {
 	switch f.Status {
-	case cloudlicenses.StatusBlocked:
+	case core.StatusBlocked:
 		p.blocked += by
-	case cloudlicenses.StatusWaiting:
+	case core.StatusWaiting:
 		p.waiting += by
-	case cloudlicenses.StatusAllowed:
+	case core.StatusAllowed:
 	}
 }
 
-func (p *fingerprintTable) next() cloudlicenses.FingerprintID {
+func (p *fingerprintTable) next() core.FingerprintID {
 	if n := len(p.order); n > 0 {
 		return p.order[n-1].ID + 1
 	}
 	return 1
 }
 
-func (p *fingerprintTable) find(id cloudlicenses.FingerprintID) *license.Fingerprint {
-	at, found := slices.BinarySearchFunc(p.order, id, func(f *license.Fingerprint, id cloudlicenses.FingerprintID) int { return cmp.Compare(f.ID, id) })
+func (p *fingerprintTable) find(id core.FingerprintID) *license.Fingerprint {
+	at, found := slices.BinarySearchFunc(p.order, id, func(f *license.Fingerprint, id core.FingerprintID) int { return cmp.Compare(f.ID, id) })
 	if !found {
 		return nil
 	}
@@ -85,7 +85,7 @@ func (p *fingerprintTable) find(id cloudlicenses.FingerprintID) *license.Fingerp
 
 // guardsFingerprints reports whether the fingerprint of a checkout matters at all.
 func (t *tenant) guardsFingerprints() bool {
-	return t.fingerprints.blocked > 0 || t.rules.Fingerprints == cloudlicenses.FingerprintsEnforce
+	return t.fingerprints.blocked > 0 || t.rules.Fingerprints == core.FingerprintsEnforce
 }
 
 // refusesFingerprint reports whether the fingerprint of a checkout is refused: a blocked one always,
@@ -94,9 +94,9 @@ func (t *tenant) guardsFingerprints() bool {
 func (s *state) refusesFingerprint(t *tenant, k *key, c *license.Checkout) bool {
 	f := t.fingerprints.byName[fingerprintName(c.Caller.Fingerprint, k.ID, c.ProductID)]
 	switch {
-	case f != nil && f.Status == cloudlicenses.StatusBlocked:
+	case f != nil && f.Status == core.StatusBlocked:
 		return true
-	case t.rules.Fingerprints != cloudlicenses.FingerprintsEnforce, f != nil && f.Status == cloudlicenses.StatusAllowed:
+	case t.rules.Fingerprints != core.FingerprintsEnforce, f != nil && f.Status == core.StatusAllowed:
 		return false
 	}
 	lic, _, _ := s.findLicense(t, c.VendorID, c.ProductID)
@@ -105,7 +105,7 @@ func (s *state) refusesFingerprint(t *tenant, k *key, c *license.Checkout) bool 
 
 // releaseOf returns the version under which the vendor of a product has registered a program's file,
 // or "".
-func (t *tenant) releaseOf(product cloudlicenses.ProductID, binary string) string {
+func (t *tenant) releaseOf(product core.ProductID, binary string) string {
 	if binary == "" {
 		return ""
 	}
@@ -129,27 +129,27 @@ func (t *tenant) isNews(s *license.SeenFingerprint) bool {
 
 // learnsFingerprints reports whether the tenant allows whatever fingerprint is used.
 func (t *tenant) learnsFingerprints() bool {
-	return t.rules.Fingerprints == "" || t.rules.Fingerprints == cloudlicenses.FingerprintsLearn
+	return t.rules.Fingerprints == "" || t.rules.Fingerprints == core.FingerprintsLearn
 }
 
 // learns reports whether a use makes a waiting fingerprint an allowed one.
 func (t *tenant) learns(f *license.Fingerprint, s *license.SeenFingerprint) bool {
-	return f.Status == cloudlicenses.StatusWaiting && t.learnedStatus(s) == cloudlicenses.StatusAllowed
+	return f.Status == core.StatusWaiting && t.learnedStatus(s) == core.StatusAllowed
 }
 
-func (t *tenant) learnedStatus(s *license.SeenFingerprint) cloudlicenses.FingerprintStatus {
+func (t *tenant) learnedStatus(s *license.SeenFingerprint) core.FingerprintStatus {
 	if s.Fingerprint != "" && !s.Refused && (t.learnsFingerprints() || t.releaseOf(s.ProductID, s.Binary) != "") {
-		return cloudlicenses.StatusAllowed
+		return core.StatusAllowed
 	}
-	return cloudlicenses.StatusWaiting
+	return core.StatusWaiting
 }
 
 // reviewFingerprints adds to a review what the records say about fingerprints that isn't known yet.
 func (t *tenant) reviewFingerprints(log *license.ReviewedLog, records []license.Audit) {
 	type use struct {
 		name    string
-		key     cloudlicenses.KeyID
-		product cloudlicenses.ProductID
+		key     core.KeyID
+		product core.ProductID
 		refused bool
 	}
 	seen := make(map[use]bool)
@@ -158,7 +158,7 @@ func (t *tenant) reviewFingerprints(log *license.ReviewedLog, records []license.
 	}
 	for i := range records {
 		a := &records[i]
-		refused := a.Result == string(cloudlicenses.FingerprintBlocked)
+		refused := a.Result == string(core.FingerprintBlocked)
 		if a.Action != actionCheckout || a.Result != resultSuccess && !refused || a.Fingerprint == "" && t.learnsFingerprints() {
 			continue
 		}
@@ -190,10 +190,10 @@ func (m *Machine) learnFingerprint(t *tenant, s *license.SeenFingerprint) {
 	} else if at := useOf(f, s); at >= 0 {
 		f.Uses[at].SeenMillis = max(f.Uses[at].SeenMillis, s.AtMillis)
 	} else {
-		f.Uses = append(f.Uses[max(0, len(f.Uses)-cloudlicenses.MaxFingerprintUses+1):], use)
+		f.Uses = append(f.Uses[max(0, len(f.Uses)-core.MaxFingerprintUses+1):], use)
 	}
 	if t.learns(f, s) {
-		m.setFingerprintStatus(t, f, cloudlicenses.StatusAllowed)
+		m.setFingerprintStatus(t, f, core.StatusAllowed)
 	}
 	if s.Binary != "" {
 		f.Binary = s.Binary
@@ -202,7 +202,7 @@ func (m *Machine) learnFingerprint(t *tenant, s *license.SeenFingerprint) {
 	m.storeFingerprint(t, f)
 }
 
-func (m *Machine) setFingerprintStatus(t *tenant, f *license.Fingerprint, status cloudlicenses.FingerprintStatus) {
+func (m *Machine) setFingerprintStatus(t *tenant, f *license.Fingerprint, status core.FingerprintStatus) {
 	t.fingerprints.count(f, -1)
 	f.Status = status
 	t.fingerprints.count(f, 1)
@@ -216,21 +216,21 @@ func (m *Machine) storeFingerprint(t *tenant, f *license.Fingerprint) {
 // need be: a tenth of those that wait, or once a day all that haven't been used for long.
 func (m *Machine) makeFingerprintRoom(t *tenant) bool {
 	p, now := &t.fingerprints, m.state.clock
-	if p.waiting >= cloudlicenses.MaxFingerprintsWaiting {
-		excess := cloudlicenses.MaxFingerprintsWaiting / 10
+	if p.waiting >= core.MaxFingerprintsWaiting {
+		excess := core.MaxFingerprintsWaiting / 10
 		m.forgetFingerprints(t, func(f *license.Fingerprint) bool {
-			if f.Status != cloudlicenses.StatusWaiting || excess == 0 {
+			if f.Status != core.StatusWaiting || excess == 0 {
 				return false
 			}
 			excess--
 			return true
 		})
 	}
-	if len(p.order) >= cloudlicenses.MaxFingerprints && now >= t.reviewed.ForgotMillis+millisPerDay {
+	if len(p.order) >= core.MaxFingerprints && now >= t.reviewed.ForgotMillis+millisPerDay {
 		t.reviewed.ForgotMillis = now
 		m.forgetFingerprints(t, func(f *license.Fingerprint) bool { return f.DecidedBy == "" && now >= f.SeenMillis+fingerprintMemory })
 	}
-	return len(p.order) < cloudlicenses.MaxFingerprints
+	return len(p.order) < core.MaxFingerprints
 }
 
 // forgetFingerprints forgets the fingerprints for which drop returns true, except for the latest:
@@ -251,18 +251,18 @@ func (m *Machine) forgetFingerprints(t *tenant, drop func(*license.Fingerprint) 
 
 // applyDecideFingerprint allows or blocks a fingerprint.
 func (m *Machine) applyDecideFingerprint(t *tenant, p *license.DecideFingerprint) (*license.FingerprintResult, error) {
-	_, actor, code := m.asker(t, &p.By, cloudlicenses.ActManageFingerprints)
+	_, actor, code := m.asker(t, &p.By, core.ActManageFingerprints)
 	f := t.fingerprints.find(p.ID)
 	action := actionFingerprintAllow
 	switch {
-	case code != cloudlicenses.OK:
+	case code != core.OK:
 		return &license.FingerprintResult{Code: code}, nil
 	case f == nil:
-		return &license.FingerprintResult{Code: cloudlicenses.NotFound, Detail: cloudlicenses.WhyFingerprintMissing.Text()}, nil
-	case p.Status == cloudlicenses.StatusBlocked:
+		return &license.FingerprintResult{Code: core.NotFound, Detail: core.WhyFingerprintMissing.Text()}, nil
+	case p.Status == core.StatusBlocked:
 		action = actionFingerprintBlock
-	case p.Status != cloudlicenses.StatusAllowed:
-		return &license.FingerprintResult{Code: cloudlicenses.InvalidField, Detail: cloudlicenses.WhyUnknown.In("status")}, nil
+	case p.Status != core.StatusAllowed:
+		return &license.FingerprintResult{Code: core.InvalidField, Detail: core.WhyUnknown.In("status")}, nil
 	}
 	if p.SetName {
 		f.Name = p.Name
@@ -313,7 +313,7 @@ func (q *question) fingerprints(ask *license.ListFingerprints) (*license.Fingerp
 	page := &license.FingerprintPage{}
 	before, ok := parseCursor(ask.Cursor)
 	if !ok {
-		page.Code = cloudlicenses.InvalidField
+		page.Code = core.InvalidField
 		return page, nil
 	}
 	for more := true; more; {
@@ -340,7 +340,7 @@ func (q *question) fingerprints(ask *license.ListFingerprints) (*license.Fingerp
 			}
 			return nil
 		})
-		if err != nil || code != cloudlicenses.OK {
+		if err != nil || code != core.OK {
 			return &license.FingerprintPage{Code: code}, err
 		}
 	}

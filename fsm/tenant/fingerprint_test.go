@@ -6,11 +6,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-func (o *office) fingerprints(status cl.FingerprintStatus) []license.FingerprintState {
+func (o *office) fingerprints(status core.FingerprintStatus) []license.FingerprintState {
 	o.t.Helper()
 	return answerTo(o, o.name, license.QueryFingerprints, &license.ListFingerprints{Status: status}).Items
 }
@@ -19,7 +19,7 @@ func (o *office) fingerprints(status cl.FingerprintStatus) []license.Fingerprint
 func TestWhatIsNewsOfAFingerprint(t *testing.T) {
 	o := newOffice(t, "acme")
 	o.provide(floating("cad", 100, 100), floating("cam", 100, 100))
-	news := func(product cl.ProductID, binary string) int {
+	news := func(product core.ProductID, binary string) int {
 		for i := range 40 { // more than are looked at at a time
 			c := o.wanted(product, fmt.Sprint(i), 1)
 			c.Caller.Binary, c.TTLMillis = binary, 1
@@ -35,7 +35,7 @@ func TestWhatIsNewsOfAFingerprint(t *testing.T) {
 	require.Equal(t, []int{0, 1}, []int{news("cad", "b"), news("cad", "b")}, "a day after it was last recorded")
 	seen := epochStart + 3 + oneDay
 	require.Equal(t, []license.FingerprintState{{Fingerprint: license.Fingerprint{
-		ID: 1, Text: "fp", Binary: "b", Hostname: "ws-1", Status: cl.StatusAllowed, FirstMillis: epochStart, SeenMillis: seen,
+		ID: 1, Text: "fp", Binary: "b", Hostname: "ws-1", Status: core.StatusAllowed, FirstMillis: epochStart, SeenMillis: seen,
 		Uses: []license.FingerprintUse{
 			{KeyID: "k1", ProductID: "cad", FirstMillis: epochStart, SeenMillis: seen},
 			{KeyID: "k1", ProductID: "cam", FirstMillis: epochStart + 4, SeenMillis: epochStart + 4},
@@ -46,18 +46,18 @@ func TestWhatIsNewsOfAFingerprint(t *testing.T) {
 // TestRefusedFingerprintWaits, even if the tenant learns again by the time of the review.
 func TestRefusedFingerprintWaits(t *testing.T) {
 	o := newOffice(t, "acme")
-	o.rule(license.Rules{Fingerprints: cl.FingerprintsEnforce})
-	require.Equal(t, license.LeaseResult{Code: cl.FingerprintBlocked, Layer: cl.LayerFingerprint}, outcome(o, license.OpCheckout, o.wanted("unknown", "alice", 1)))
+	o.rule(license.Rules{Fingerprints: core.FingerprintsEnforce})
+	require.Equal(t, license.LeaseResult{Code: core.FingerprintBlocked, Layer: core.LayerFingerprint}, outcome(o, license.OpCheckout, o.wanted("unknown", "alice", 1)))
 	o.rule(license.Rules{})
 	o.reviewed()
-	require.Len(t, o.fingerprints(cl.StatusWaiting), 1)
+	require.Len(t, o.fingerprints(core.StatusWaiting), 1)
 	o.catchUp()
 
-	decide := func(status cl.FingerprintStatus) license.FingerprintResult {
+	decide := func(status core.FingerprintStatus) license.FingerprintResult {
 		return outcome(o, license.OpDecideFingerprint, &license.DecideFingerprint{By: operator, ID: 1, Status: status})
 	}
-	require.Equal(t, license.FingerprintResult{Code: cl.InvalidField, Detail: "status: unknown"}, decide(cl.StatusWaiting))
-	for status, action := range map[cl.FingerprintStatus]string{cl.StatusAllowed: "fingerprint.allow", cl.StatusBlocked: "fingerprint.block"} {
+	require.Equal(t, license.FingerprintResult{Code: core.InvalidField, Detail: "status: unknown"}, decide(core.StatusWaiting))
+	for status, action := range map[core.FingerprintStatus]string{core.StatusAllowed: "fingerprint.allow", core.StatusBlocked: "fingerprint.block"} {
 		decided := decide(status).Fingerprint
 		o.requireLogged(license.Audit{Action: action, Result: succeeded, Fingerprint: "fp", Hostname: "ws-1", Actor: "platform", Address: "10.0.0.9"})
 		o.reopen()
@@ -72,24 +72,24 @@ func TestReleaseVouchesForAFingerprint(t *testing.T) {
 	catalog := func(releases ...license.ProductRelease) {
 		passed(o, license.OpSetMinClientVersion, &license.MinClientVersion{VendorID: "vector", ProductID: "cad", Releases: releases})
 	}
-	checkout := func(product cl.ProductID, fingerprint string) cl.Code {
+	checkout := func(product core.ProductID, fingerprint string) core.Code {
 		c := o.wanted(product, "alice", 1)
 		c.Caller.Fingerprint, c.Caller.Binary = fingerprint, binaryHash("a")
 		return outcome(o, license.OpCheckout, c).Code
 	}
 	catalog(license.ProductRelease{Version: "8.1", Files: []string{binaryHash("a")}})
-	o.rule(license.Rules{Fingerprints: cl.FingerprintsAlert})
-	require.Equal(t, []cl.Code{cl.OK, cl.OK, cl.OK}, []cl.Code{checkout("cad", "fp"), checkout("cam", "fp"), checkout("cad", "")})
+	o.rule(license.Rules{Fingerprints: core.FingerprintsAlert})
+	require.Equal(t, []core.Code{core.OK, core.OK, core.OK}, []core.Code{checkout("cad", "fp"), checkout("cam", "fp"), checkout("cad", "")})
 	o.reviewed()
 	var got []string
 	for _, f := range o.fingerprints("") {
 		got = append(got, fmt.Sprintf("%q %s %q", f.Fingerprint.Text, f.Fingerprint.Status, f.Release))
 	}
 	require.Equal(t, []string{`"" waiting ""`, `"fp" allowed "8.1"`}, got)
-	o.rule(license.Rules{Fingerprints: cl.FingerprintsEnforce})
-	require.Equal(t, []cl.Code{cl.OK, cl.FingerprintBlocked}, []cl.Code{checkout("cad", "new"), checkout("cam", "new")})
+	o.rule(license.Rules{Fingerprints: core.FingerprintsEnforce})
+	require.Equal(t, []core.Code{core.OK, core.FingerprintBlocked}, []core.Code{checkout("cad", "new"), checkout("cam", "new")})
 	catalog()
-	require.Equal(t, cl.FingerprintBlocked, checkout("cad", "new"))
+	require.Equal(t, core.FingerprintBlocked, checkout("cad", "new"))
 }
 
 // TestOldFingerprintIsFound behind more than a query looks at at a time.
@@ -100,38 +100,38 @@ func TestOldFingerprintIsFound(t *testing.T) {
 		log.Fingerprints = append(log.Fingerprints, license.SeenFingerprint{Fingerprint: fmt.Sprint(i), Refused: i <= 4})
 	}
 	o.groupwide(license.OpReview.Op, &license.Review{Logs: []license.ReviewedLog{log}})
-	var ids []cl.FingerprintID
-	for _, f := range o.fingerprints(cl.StatusWaiting) {
+	var ids []core.FingerprintID
+	for _, f := range o.fingerprints(core.StatusWaiting) {
 		ids = append(ids, f.Fingerprint.ID)
 	}
-	require.Equal(t, []cl.FingerprintID{5, 4, 3, 2, 1}, ids)
+	require.Equal(t, []core.FingerprintID{5, 4, 3, 2, 1}, ids)
 }
 
 // TestFingerprintKeepsItsLatestUses, its latest times, and its file while checkouts name none.
 func TestFingerprintKeepsItsLatestUses(t *testing.T) {
 	o := newOffice(t, "acme")
 	log := license.ReviewedLog{TenantID: "acme", Through: 1}
-	want := license.Fingerprint{ID: 1, Text: "fp", Binary: "a", Status: cl.StatusBlocked, FirstMillis: 1, SeenMillis: 11, DecidedBy: "platform", DecidedMillis: o.now}
+	want := license.Fingerprint{ID: 1, Text: "fp", Binary: "a", Status: core.StatusBlocked, FirstMillis: 1, SeenMillis: 11, DecidedBy: "platform", DecidedMillis: o.now}
 	for at := int64(1); at <= 11; at++ {
-		key := cl.KeyID(fmt.Sprint("k", at))
+		key := core.KeyID(fmt.Sprint("k", at))
 		log.Fingerprints = append(log.Fingerprints, license.SeenFingerprint{Fingerprint: "fp", Binary: "a", KeyID: key, AtMillis: at})
 		want.Uses = append(want.Uses, license.FingerprintUse{KeyID: key, FirstMillis: at, SeenMillis: at})
 	}
 	log.Fingerprints, want.Uses = append(log.Fingerprints, license.SeenFingerprint{Fingerprint: "fp", KeyID: "k5", AtMillis: 2}), want.Uses[1:]
 	o.groupwide(license.OpReview.Op, &license.Review{Logs: []license.ReviewedLog{log}})
-	require.Equal(t, want, passed(o, license.OpDecideFingerprint, &license.DecideFingerprint{By: platform, ID: 1, Status: cl.StatusBlocked}).Fingerprint.Fingerprint)
+	require.Equal(t, want, passed(o, license.OpDecideFingerprint, &license.DecideFingerprint{By: platform, ID: 1, Status: core.StatusBlocked}).Fingerprint.Fingerprint)
 }
 
 // TestReviewTellsUsesOfAFingerprintApart by product and by whether they were refused. Other refusals are no uses.
 func TestReviewTellsUsesOfAFingerprintApart(t *testing.T) {
 	o := newOffice(t, "acme")
 	o.provide(floating("cad", 1, 1), floating("cam", 1, 1), floating("none", 0, 0))
-	require.Equal(t, cl.LicenseUnavailable, outcome(o, license.OpCheckout, o.wanted("none", "alice", 1)).Code)
+	require.Equal(t, core.LicenseUnavailable, outcome(o, license.OpCheckout, o.wanted("none", "alice", 1)).Code)
 	o.seat("cad", "alice", 1)
 	o.seat("cam", "alice", 1)
-	o.rule(license.Rules{Fingerprints: cl.FingerprintsEnforce})
-	require.Equal(t, cl.FingerprintBlocked, outcome(o, license.OpCheckout, o.wanted("cad", "alice", 1)).Code)
-	seen := func(product cl.ProductID, refused bool) license.SeenFingerprint {
+	o.rule(license.Rules{Fingerprints: core.FingerprintsEnforce})
+	require.Equal(t, core.FingerprintBlocked, outcome(o, license.OpCheckout, o.wanted("cad", "alice", 1)).Code)
+	seen := func(product core.ProductID, refused bool) license.SeenFingerprint {
 		return license.SeenFingerprint{Fingerprint: "fp", KeyID: "k1", ProductID: product, Hostname: "ws-1", AtMillis: o.now, Refused: refused}
 	}
 	require.Equal(t, []license.SeenFingerprint{seen("cad", false), seen("cam", false), seen("cad", true)}, o.reviewed().Fingerprints)

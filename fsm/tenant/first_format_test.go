@@ -5,9 +5,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // While a cluster uses the first format, this release has to decide as the first one did.
@@ -34,7 +34,7 @@ func TestUsesAreContinuedOnTheirHostInTheFirstFormat(t *testing.T) {
 
 func TestRepliesInTheFirstFormat(t *testing.T) {
 	o := newOfficeIn(t, fsm.FirstFormat, "acme")
-	o.hire("ann", cl.RoleOwner)
+	o.hire("ann", core.RoleOwner)
 	o.provide(floating("cad", 1, 1), floating("cam", 1, 1))
 	sent := o.sent()
 	require.Equal(t, []int64{o.now, o.now}, []int64{sent[0].NextMillis, sent[1].NextMillis}, "no mail waits for more licenses")
@@ -46,12 +46,12 @@ func TestRepliesInTheFirstFormat(t *testing.T) {
 
 	o.key("k2", license.Restrictions{Hostnames: []string{"ws-1."}})
 	c.Caller = workstation("k2")
-	require.Equal(t, cl.HostnameNotAllowed, outcome(o, license.OpCheckout, c).Code)
+	require.Equal(t, core.HostnameNotAllowed, outcome(o, license.OpCheckout, c).Code)
 
-	passed(o, license.OpTerms, &license.SetTerms{Revision: 1, Plan: cl.PlanStartup, Status: cl.TenantActive})
+	passed(o, license.OpTerms, &license.SetTerms{Revision: 1, Plan: core.PlanStartup, Status: core.TenantActive})
 	o.format = fsm.LatestFormat
-	require.Zero(t, passed(o, license.OpTerms, &license.SetTerms{Revision: 2, Plan: cl.PlanStartup, Status: cl.TenantActive}).AuditDays, "its log was promised for good")
-	require.EqualValues(t, 90, passed(o, license.OpTerms, &license.SetTerms{Revision: 3, Plan: cl.PlanFree, Status: cl.TenantActive}).AuditDays)
+	require.Zero(t, passed(o, license.OpTerms, &license.SetTerms{Revision: 2, Plan: core.PlanStartup, Status: core.TenantActive}).AuditDays, "its log was promised for good")
+	require.EqualValues(t, 90, passed(o, license.OpTerms, &license.SetTerms{Revision: 3, Plan: core.PlanFree, Status: core.TenantActive}).AuditDays)
 }
 
 func TestFloorIsCheckedAnewInALaterFormat(t *testing.T) {
@@ -60,7 +60,7 @@ func TestFloorIsCheckedAnewInALaterFormat(t *testing.T) {
 	passed(o, license.OpSetMinClientVersion, &license.MinClientVersion{VendorID: "vector", ProductID: "cad", MinLibVersion: "1.0.0"})
 	c := o.wanted("cad", "alice", 1)
 	c.Caller.LibVersion = "1.2.3.4"
-	require.Equal(t, cl.VersionNotAllowed, outcome(o, license.OpCheckout, c).Code)
+	require.Equal(t, core.VersionNotAllowed, outcome(o, license.OpCheckout, c).Code)
 	o.format = fsm.LatestFormat
 	passed(o, license.OpCheckout, c)
 }

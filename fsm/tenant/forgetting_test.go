@@ -8,9 +8,9 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // bareTenant returns a machine and its only tenant, for tests that need more of something than commands could
@@ -40,7 +40,7 @@ func TestUnusedFingerprintsMakeRoom(t *testing.T) {
 		table.admit(&f)
 	}
 	filler := &license.Fingerprint{ID: 4, Text: "in use", SeenMillis: now}
-	table.order = append(table.order, slices.Repeat([]*license.Fingerprint{filler}, cl.MaxFingerprints-4)...)
+	table.order = append(table.order, slices.Repeat([]*license.Fingerprint{filler}, core.MaxFingerprints-4)...)
 	known := func() []string { return slices.Sorted(maps.Keys(table.byName)) }
 
 	require.True(t, learned("last"))
@@ -75,7 +75,7 @@ func TestTooManyFactsAreLearnedAnew(t *testing.T) {
 		require.NoError(t, err)
 		return is
 	}
-	acme.reviewed.Facts = cl.MaxFacts - 2
+	acme.reviewed.Facts = core.MaxFacts - 2
 	m.learnFacts(acme, []string{"a", "b"})
 	require.True(t, known("a") && known("b"))
 	require.EqualValues(t, 1, k.habit.FirstMillis)

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
-	"github.com/cloudlicenses/cloudlicenses/internal/frozen"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/frozen"
 )
 
 // TestFrozenEncodings: commands and queries are encoded in a released format as its release did.

@@ -13,7 +13,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant"
-	"github.com/cloudlicenses/cloudlicenses/internal/machinefuzz"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/machinefuzz"
 )
 
 // TestSeededFuzz fuzzes the machine along the log of each session, and along a random one.

@@ -10,9 +10,9 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // smallStore returns options for a store that is cheap to open.
@@ -295,7 +295,7 @@ func TestAdmitNeverDecidesInFavor(t *testing.T) {
 			refused++
 			early, late := decodeLease(t, refusal), decodeLease(t, result)
 			require.Equal(t, late.Code, early.Code)
-			require.Contains(t, []cl.Code{cl.Unauthenticated, cl.StalePlacement}, early.Code)
+			require.Contains(t, []core.Code{core.Unauthenticated, core.StalePlacement}, early.Code)
 		}
 	}
 	require.Positive(t, refused)

@@ -9,16 +9,16 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // Vendors provision hundreds of licenses one by one. Whoever is told about them gets a mail about the
 // first one at once, and from then on a list of the others every quarter of an hour.
 
 var (
-	gatherMillis = cloudlicenses.ProvisionedMailEvery.Milliseconds()
+	gatherMillis = core.ProvisionedMailEvery.Milliseconds()
 	// gatherClosed is how long before it is due a mail takes no more licenses, in ms: it may
 	// already have been read for delivery when a delayed entry is applied.
 	gatherClosed = time.Minute.Milliseconds()

@@ -7,14 +7,14 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // TestMailTakesLicensesUntilItMayHaveLeft: that is a minute before it is due, or once it has been tried.
 func TestMailTakesLicensesUntilItMayHaveLeft(t *testing.T) {
 	o := newOffice(t, "acme")
-	o.hire("ann", cl.RoleOwner)
+	o.hire("ann", core.RoleOwner)
 	provide := func(after int64) {
 		o.now = epochStart + after
 		o.provide(floating(fmt.Sprint("p", o.index), 1, 1))
@@ -40,9 +40,9 @@ func TestMailTakesLicensesUntilItMayHaveLeft(t *testing.T) {
 // TestWithdrawnMailDelaysNothing: who gets such mails again begins anew.
 func TestWithdrawnMailDelaysNothing(t *testing.T) {
 	o := newOffice(t, "acme")
-	o.hire("ann", cl.RoleAdmin)
+	o.hire("ann", core.RoleAdmin)
 	o.provide(floating("a", 1, 1), floating("b", 1, 1))
-	for _, role := range []cl.Role{cl.RoleViewer, cl.RoleAdmin} {
+	for _, role := range []core.Role{core.RoleViewer, core.RoleAdmin} {
 		passed(o, license.OpUpdateUser, &license.UpdateUser{By: platform, ID: "user-ann", Role: role})
 	}
 	o.provide(floating("c", 1, 1))
@@ -57,7 +57,7 @@ func TestWithdrawnMailDelaysNothing(t *testing.T) {
 // TestWaitingMailCountsAllItsLicenses, and lists twenty, each with its own fees.
 func TestWaitingMailCountsAllItsLicenses(t *testing.T) {
 	o := newOffice(t, "acme")
-	o.hire("ann", cl.RoleOwner)
+	o.hire("ann", core.RoleOwner)
 	var fees []int64
 	for _, count := range []int{1, 15, 4, 3} {
 		put := &license.PutLicenses{}

@@ -6,21 +6,21 @@ import (
 	"slices"
 	"time"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // seatWorld is what a generator remembers beyond a plain one, to use all of docs/seats.md.
 type seatWorld struct {
-	metering map[cl.LicenseID]license.Metering // which never changes
-	leases   []seatLease                       // roughly the live ones
-	tickets  []step                            // roughly those that wait
-	restless bool                              // few users, much overage, many crashes
+	metering map[core.LicenseID]license.Metering // which never changes
+	leases   []seatLease                         // roughly the live ones
+	tickets  []step                              // roughly those that wait
+	restless bool                                // few users, much overage, many crashes
 }
 
 type seatLease struct {
-	tenant   cl.TenantID
-	id       cl.LeaseID
+	tenant   core.TenantID
+	id       core.LeaseID
 	caller   license.Caller
 	borrowed bool
 }
@@ -29,7 +29,7 @@ type seatLease struct {
 func generatorFor(seed uint64) *generator {
 	g := newGenerator(seeded(seed))
 	if seed%2 == 1 {
-		g.seats = &seatWorld{metering: map[cl.LicenseID]license.Metering{}, restless: seed%6 == 1}
+		g.seats = &seatWorld{metering: map[core.LicenseID]license.Metering{}, restless: seed%6 == 1}
 	}
 	return g
 }
@@ -42,13 +42,13 @@ func someOf(g *generator, all ...string) []string {
 }
 
 // seatFounding adds groups, rules and a user of an OpenID provider to a tenant's first entry.
-func (g *generator) seatFounding(tenant cl.TenantID, steps []step) []step {
+func (g *generator) seatFounding(tenant core.TenantID, steps []step) []step {
 	for _, s := range steps {
 		g.addTerms(s)
 	}
 	return append(steps,
 		g.to(license.OpPutSSO.Op, tenant, &license.PutSSO{
-			By: platform, Issuer: "https://id.acme", ClientID: "cloudlicenses", ClientSecret: "secret", EmailDomains: []string{"sso.example"}, DefaultRole: cl.RoleViewer,
+			By: platform, Issuer: "https://id.acme", ClientID: "cloudlicenses", ClientSecret: "secret", EmailDomains: []string{"sso.example"}, DefaultRole: core.RoleViewer,
 		}),
 		g.to(license.OpSSOLogin.Op, tenant, &license.SSOLogin{
 			Revision: 1, Subject: "dee", Email: "dee@sso.example", UserID: "user-dee", Name: "Dee", State: sum("state"), UntilMillis: g.now + hour,
@@ -71,11 +71,11 @@ func (g *generator) addTerms(s step) {
 	}
 	if _, known := g.seats.metering[l.ID]; !known {
 		g.seats.metering[l.ID] = license.Metering{
-			Unit: cl.OverageUnit(max(0, g.pick(9)-2)), FreeMinutes: oneOf[int32](g, 0, 0, 1, 10), IncludedUses: oneOf[int32](g, 0, 0, 3),
+			Unit: core.OverageUnit(max(0, g.pick(9)-2)), FreeMinutes: oneOf[int32](g, 0, 0, 1, 10), IncludedUses: oneOf[int32](g, 0, 0, 3),
 		}
 	}
 	l.Seats = license.SeatTerms{
-		Share: cl.Share(max(0, g.pick(7)-3)), LingerSeconds: oneOf[int32](g, 0, 0, 0, 20, 300), BorrowDays: oneOf[int32](g, 0, 1, 1, 30),
+		Share: core.Share(max(0, g.pick(7)-3)), LingerSeconds: oneOf[int32](g, 0, 0, 0, 20, 300), BorrowDays: oneOf[int32](g, 0, 1, 1, 30),
 		NamedUsers: oneOf[int32](g, 0, 0, 0, 0, 0, 3), NamedChangeDays: oneOf[int32](g, 0, 1), Metering: g.seats.metering[l.ID],
 	}
 	if g.chance(15) {
@@ -88,13 +88,13 @@ func (g *generator) addTerms(s step) {
 	l.CommitQty, l.Total = l.CommitQty+more, l.Total+more
 }
 
-func (g *generator) group(tenant cl.TenantID, name string) step {
+func (g *generator) group(tenant core.TenantID, name string) step {
 	return g.to(license.OpGroup.Op, tenant, &license.PutGroup{By: platform, Group: license.Group{
 		Name: name, Users: someOf(g, "alice", "b*"), Hosts: someOf(g, "hil-*"), EmailDomains: someOf(g, "acme.example", "me.example"), SSOGroups: someOf(g, "cae", "other"),
 	}})
 }
 
-func (g *generator) seatRules(tenant cl.TenantID, product cl.ProductID) step {
+func (g *generator) seatRules(tenant core.TenantID, product core.ProductID) step {
 	rules := license.SeatRules{ProductID: product, BorrowLowWater: oneOf[int64](g, 0, 0, 1, 2), IdleMillis: oneOf(g, 0, 0, 20*second)}
 	for range g.pick(5) {
 		r := oneOf(g,
@@ -166,7 +166,7 @@ func (g *generator) seatStep() step {
 	return s
 }
 
-func (g *generator) seatAdministration(tenant cl.TenantID) step {
+func (g *generator) seatAdministration(tenant core.TenantID) step {
 	switch g.pick(9) {
 	case 0, 1:
 		return g.group(tenant, oneOf(g, "g0", "g1", "g2"))
@@ -174,17 +174,17 @@ func (g *generator) seatAdministration(tenant cl.TenantID) step {
 		return g.to(license.OpGroup.Op, tenant, &license.PutGroup{By: platform, Group: license.Group{Name: oneOf(g, "g1", "g2")}, Delete: true})
 	case 3, 4, 5:
 		return g.to(license.OpNamedUsers.Op, tenant, &license.PutNamedUsers{
-			By: platform, LicenseID: cl.LicenseID(fmt.Sprint("lic-", g.pick(4))), Users: someOf(g, "alice", "bob", "dee@sso.example", "eve"),
+			By: platform, LicenseID: core.LicenseID(fmt.Sprint("lic-", g.pick(4))), Users: someOf(g, "alice", "bob", "dee@sso.example", "eve"),
 		})
 	}
-	return g.seatRules(tenant, oneOf[cl.ProductID](g, "cad", "cam"))
+	return g.seatRules(tenant, oneOf[core.ProductID](g, "cad", "cam"))
 }
 
-func (g *generator) seatCheckout(tenant cl.TenantID) *license.Checkout {
+func (g *generator) seatCheckout(tenant core.TenantID) *license.Checkout {
 	g.serial++
 	c := &license.Checkout{
 		Intent: serial(g.serial), Request: serial(g.serial), IntentByClient: g.chance(70),
-		VendorID: "vector", ProductID: oneOf[cl.ProductID](g, "cad", "cad", "cad", "cam"),
+		VendorID: "vector", ProductID: oneOf[core.ProductID](g, "cad", "cad", "cad", "cam"),
 		User:  oneOf(g, "alice", "alice", "Alice", "bob", "bob", "cy@rd.acme.example", "dee@sso.example"),
 		Count: int64(1 + g.pick(2)*g.pick(3)), TTLMillis: oneOf[int64](g, 60, 90, 300, 3600, 86400, 86400) * second, AllowOverage: g.chance(60),
 		Caller: license.Caller{KeyHash: keyHash(string(tenant) + oneOf(g, " k0", " k0", " k0", " k0", " k2", " k1")), Hostname: oneOf(g, "ws-1", "ws-1", "WS-1", "hil-1", "hil-2", ""), Address: "10.0.0.1"},
@@ -241,26 +241,26 @@ func (g *generator) leaseStep(l seatLease) step {
 
 // saw keeps the lists of tickets and leases up to date.
 func (w *seatWorld) saw(s step, r license.LeaseResult) {
-	forget := func(id cl.LeaseID) {
+	forget := func(id core.LeaseID) {
 		w.leases = slices.DeleteFunc(w.leases, func(l seatLease) bool { return l.tenant == s.tenant && l.id == id })
 	}
 	switch b := s.body.(type) {
 	case *license.Checkout:
 		w.tickets = slices.DeleteFunc(w.tickets, func(o step) bool {
 			c, _ := o.body.(*license.Checkout)
-			return c.Intent == b.Intent && r.Code != cl.IdempotencyKeyReused && (r.Code != cl.OK || r.Ticket != nil || r.Replayed)
+			return c.Intent == b.Intent && r.Code != core.IdempotencyKeyReused && (r.Code != core.OK || r.Ticket != nil || r.Replayed)
 		})
 		if r.Ticket != nil {
 			w.tickets = append(w.tickets, s)
-		} else if r.Code == cl.OK && !r.Replayed {
+		} else if r.Code == core.OK && !r.Replayed {
 			w.leases = append(w.leases, seatLease{s.tenant, r.Lease.ID, b.Caller, r.Lease.Borrowed()})
 		}
 	case *license.Return:
-		if r.Code != cl.LeaseBorrowed {
+		if r.Code != core.LeaseBorrowed {
 			forget(b.LeaseID)
 		}
 	case *license.Heartbeat:
-		if r.Code != cl.OK && b.BorrowMillis == 0 {
+		if r.Code != core.OK && b.BorrowMillis == 0 {
 			forget(b.LeaseID)
 		}
 	}

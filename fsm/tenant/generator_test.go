@@ -8,9 +8,9 @@ import (
 	"github.com/tinylib/msgp/msgp"
 	"pgregory.net/rapid"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // generator generates entries for a world small enough for all its parts to interact: two
@@ -19,13 +19,13 @@ type generator struct {
 	pick   func(n int) int // 0 … n−1
 	now    int64
 	serial uint64
-	tried  int                 // roughly the first pending delivery
-	leases map[cl.TenantID]int // roughly the number of lease ids assigned
+	tried  int                   // roughly the first pending delivery
+	leases map[core.TenantID]int // roughly the number of lease ids assigned
 	// Used intents, to be repeated with the same or a different body.
-	intents map[cl.TenantID][]*license.Checkout
+	intents map[core.TenantID][]*license.Checkout
 	// The overage records, roughly, and their number.
-	charged  map[cl.TenantID][]license.Overage
-	sequence map[cl.TenantID]uint64
+	charged  map[core.TenantID][]license.Overage
+	sequence map[core.TenantID]uint64
 	adjusts  []*license.Adjust
 	secrets  map[string]string // of "<tenant> k<i>": the latest secret's name
 	// The latest revision of a license, by tenant and id.
@@ -35,8 +35,8 @@ type generator struct {
 
 func newGenerator(pick func(int) int) *generator {
 	return &generator{
-		pick: pick, now: epochStart, leases: map[cl.TenantID]int{}, intents: map[cl.TenantID][]*license.Checkout{}, secrets: map[string]string{},
-		charged: map[cl.TenantID][]license.Overage{}, sequence: map[cl.TenantID]uint64{}, revisions: map[string]int{},
+		pick: pick, now: epochStart, leases: map[core.TenantID]int{}, intents: map[core.TenantID][]*license.Checkout{}, secrets: map[string]string{},
+		charged: map[core.TenantID][]license.Overage{}, sequence: map[core.TenantID]uint64{}, revisions: map[string]int{},
 	}
 }
 
@@ -48,7 +48,7 @@ func seeded(seed uint64) func(int) int {
 
 func (g *generator) chance(percent int) bool { return g.pick(100) < percent }
 
-var worldTenants = []cl.TenantID{"acme", "globex"}
+var worldTenants = []core.TenantID{"acme", "globex"}
 
 // founding returns the entries that every world begins with.
 func (g *generator) founding() (entries [][]step) {
@@ -69,7 +69,7 @@ func (g *generator) founding() (entries [][]step) {
 	return append(entries, []step{{license.OpLead.Op, "", 0, &license.Lead{Node: "n1"}}})
 }
 
-func (g *generator) to(op fsm.Op, tenant cl.TenantID, body msgp.Marshaler) step {
+func (g *generator) to(op fsm.Op, tenant core.TenantID, body msgp.Marshaler) step {
 	return step{op, tenant, 1, body}
 }
 
@@ -77,10 +77,10 @@ func (g *generator) to(op fsm.Op, tenant cl.TenantID, body msgp.Marshaler) step 
 // vendors; lic-2 has no committed seats.
 func (g *generator) license(i int) license.License {
 	l := license.License{
-		ID: cl.LicenseID(fmt.Sprint("lic-", i)), VendorID: cl.VendorID([]string{"vector", "siemens", "vector"}[i%3]),
-		ProductID: cl.ProductID([]string{"cad", "cad", "cam"}[i%3]), ProductName: "CAD", Terms: license.Terms{Currency: "EUR",
+		ID: core.LicenseID(fmt.Sprint("lic-", i)), VendorID: core.VendorID([]string{"vector", "siemens", "vector"}[i%3]),
+		ProductID: core.ProductID([]string{"cad", "cad", "cam"}[i%3]), ProductName: "CAD", Terms: license.Terms{Currency: "EUR",
 			StartMillis: epochStart - hour, OverageFeeMinor: int64(100 * (1 + g.pick(3))), CommitQty: int64(g.pick(4))},
-		Status: cl.LicenseProvisioned,
+		Status: core.LicenseProvisioned,
 	}
 	if i == 2 {
 		l.CommitQty = 0
@@ -93,16 +93,16 @@ func (g *generator) license(i int) license.License {
 	return l
 }
 
-func (g *generator) key(tenant cl.TenantID, i int) license.Key {
+func (g *generator) key(tenant core.TenantID, i int) license.Key {
 	k := license.Key{
-		ID: cl.KeyID(fmt.Sprint("k", i)), Hash: keyHash(fmt.Sprint(tenant, " k", i)), AppName: "app", AppType: "desktop",
-		Scopes: cl.ScopeCheckout | cl.ScopeReturn, CreatedMillis: g.now,
+		ID: core.KeyID(fmt.Sprint("k", i)), Hash: keyHash(fmt.Sprint(tenant, " k", i)), AppName: "app", AppType: "desktop",
+		Scopes: core.ScopeCheckout | core.ScopeReturn, CreatedMillis: g.now,
 	}
 	if i == 2 && g.chance(50) {
 		k.ExpiresMillis = g.now + int64(g.pick(40))*minute
 	}
 	if i == 2 && g.chance(30) {
-		k.Scopes = cl.ScopeCheckout
+		k.Scopes = core.ScopeCheckout
 	}
 	if i == 1 {
 		k.Restrictions = g.restrictions()
@@ -130,17 +130,17 @@ func (g *generator) restrictions() (r license.Restrictions) {
 }
 
 // rotate rotates a key to one of a few secrets.
-func (g *generator) rotate(tenant cl.TenantID) *license.RotateKey {
+func (g *generator) rotate(tenant core.TenantID) *license.RotateKey {
 	i := 1 + g.pick(3)
 	name := fmt.Sprint(tenant, " k", i)
 	g.secrets[name] = fmt.Sprint(name, "#", g.pick(8))
 	return &license.RotateKey{
-		By: platform, ID: cl.KeyID(fmt.Sprint("k", i)), Hash: keyHash(g.secrets[name]),
+		By: platform, ID: core.KeyID(fmt.Sprint("k", i)), Hash: keyHash(g.secrets[name]),
 		OverlapMillis: []int64{0, minute, hour, 24 * hour}[g.pick(4)],
 	}
 }
 
-func (g *generator) caller(tenant cl.TenantID) license.Caller {
+func (g *generator) caller(tenant core.TenantID) license.Caller {
 	i := g.pick(10)
 	name := fmt.Sprint(tenant, " k", []int{0, 0, 0, 0, 0, 1, 1, 1, 2, 3}[i]) // k3 doesn't exist
 	if latest := g.secrets[name]; latest != "" && g.chance(80) {
@@ -200,17 +200,17 @@ func (g *generator) one() step {
 	}
 }
 
-func (g *generator) administration(tenant cl.TenantID) step {
+func (g *generator) administration(tenant core.TenantID) step {
 	switch g.pick(16) {
 	case 0, 1, 2, 14:
 		return g.provisioned(tenant)
 	case 3:
 		return g.to(license.OpRules.Op, tenant, &license.SetRules{By: license.By{Platform: true}, Rules: g.rules()})
 	case 4:
-		return g.to(license.OpRevokeKey.Op, tenant, &license.RevokeKey{By: platform, ID: cl.KeyID(fmt.Sprint("k", 2+g.pick(2))), ReleaseLeases: g.chance(50)})
+		return g.to(license.OpRevokeKey.Op, tenant, &license.RevokeKey{By: platform, ID: core.KeyID(fmt.Sprint("k", 2+g.pick(2))), ReleaseLeases: g.chance(50)})
 	case 5:
 		l := g.license(g.pick(3))
-		l.ID = cl.LicenseID(fmt.Sprint("lic-", g.pick(5)))
+		l.ID = core.LicenseID(fmt.Sprint("lic-", g.pick(5)))
 		return g.to(license.OpLicenses.Op, tenant, &license.PutLicenses{Licenses: []license.License{l}})
 	case 6:
 		stale := g.to(license.OpCheckout.Op, tenant, g.checkout(tenant))
@@ -226,7 +226,7 @@ func (g *generator) administration(tenant cl.TenantID) step {
 	case 8:
 		all := license.RestrictHostnames | license.RestrictNetworks | license.RestrictCertificate | license.RestrictMinute | license.RestrictHour
 		return g.to(license.OpRestrictKey.Op, tenant, &license.RestrictKey{
-			By: platform, ID: cl.KeyID(fmt.Sprint("k", 1+g.pick(3))), Set: all, Restrictions: g.restrictions(),
+			By: platform, ID: core.KeyID(fmt.Sprint("k", 1+g.pick(3))), Set: all, Restrictions: g.restrictions(),
 		})
 	case 9:
 		return g.to(license.OpLimitTenant.Op, tenant, &license.LimitTenant{By: platform, CheckoutsPerMinute: int64(g.pick(3) * 40)})
@@ -244,26 +244,26 @@ func (g *generator) rules() license.Rules {
 		if c.MaxMinor < 0 {
 			c.MaxMinor = -1
 		} else if g.chance(50) {
-			c.Currency = []cl.Currency{"EUR", "JPY"}[g.pick(2)]
+			c.Currency = []core.Currency{"EUR", "JPY"}[g.pick(2)]
 		}
 		if g.chance(50) {
-			c.LicenseID = cl.LicenseID(fmt.Sprint("lic-", g.pick(3)))
+			c.LicenseID = core.LicenseID(fmt.Sprint("lic-", g.pick(3)))
 		} else {
-			c.KeyID = cl.KeyID(fmt.Sprint("k", g.pick(3)))
+			c.KeyID = core.KeyID(fmt.Sprint("k", g.pick(3)))
 		}
 		r.Caps = append(r.Caps, c)
 	}
 	return r
 }
 
-func (g *generator) lease(tenant cl.TenantID) cl.LeaseID {
+func (g *generator) lease(tenant core.TenantID) core.LeaseID {
 	if g.chance(10) {
-		return cl.LeaseID(g.pick(g.leases[tenant] + 2))
+		return core.LeaseID(g.pick(g.leases[tenant] + 2))
 	}
-	return cl.LeaseID(max(1, g.leases[tenant]-g.pick(6)))
+	return core.LeaseID(max(1, g.leases[tenant]-g.pick(6)))
 }
 
-func (g *generator) checkout(tenant cl.TenantID) *license.Checkout {
+func (g *generator) checkout(tenant core.TenantID) *license.Checkout {
 	if used := g.intents[tenant]; len(used) > 0 && g.chance(15) {
 		again := *used[max(0, len(used)-1-g.pick(5))]
 		if g.chance(20) && again.IntentByClient {
@@ -283,7 +283,7 @@ func (g *generator) checkout(tenant cl.TenantID) *license.Checkout {
 	g.serial++
 	c := &license.Checkout{
 		Caller: g.caller(tenant), Intent: serial(g.serial), IntentByClient: g.chance(50),
-		VendorID: cl.VendorID([]string{"vector", "vector", "siemens", ""}[g.pick(4)]), ProductID: cl.ProductID([]string{"cad", "cad", "cam", "nil"}[min(3, g.pick(16)/5)]),
+		VendorID: core.VendorID([]string{"vector", "vector", "siemens", ""}[g.pick(4)]), ProductID: core.ProductID([]string{"cad", "cad", "cam", "nil"}[min(3, g.pick(16)/5)]),
 		User: []string{"alice", "bob"}[g.pick(2)], Count: int64(1 + g.pick(2)*g.pick(3)),
 		TTLMillis: []int64{60, 60, 90, 300, 3600, 86400}[g.pick(6)] * second, AllowOverage: !g.chance(10),
 		Request: serial(g.serial), Try: uint8(max(0, g.pick(6)-3)),
@@ -303,7 +303,7 @@ func (g *generator) saw(s step, result license.LeaseResult) {
 	if g.seats != nil {
 		g.seats.saw(s, result)
 	}
-	if s.op == license.OpCheckout.Op && result.Code == cl.OK {
+	if s.op == license.OpCheckout.Op && result.Code == core.OK {
 		// No new charge if the use of an earlier lease continues.
 		if int(result.Lease.ID) > g.leases[s.tenant] && result.Lease.OverageCount > 0 {
 			g.sequence[s.tenant]++
@@ -315,14 +315,14 @@ func (g *generator) saw(s step, result license.LeaseResult) {
 	}
 }
 
-func (g *generator) sawAdjustment(tenant cl.TenantID, made bool) {
+func (g *generator) sawAdjustment(tenant core.TenantID, made bool) {
 	if made {
 		g.sequence[tenant]++
 	}
 }
 
 // adjust reverses uses of one of the latest records, or repeats an earlier command.
-func (g *generator) adjust(tenant cl.TenantID) *license.Adjust {
+func (g *generator) adjust(tenant core.TenantID) *license.Adjust {
 	if n := len(g.adjusts); n > 0 && g.chance(20) {
 		again := *g.adjusts[max(0, n-1-g.pick(3))]
 		again.Uses += int64(g.pick(4) / 3)
@@ -382,7 +382,7 @@ func generate(t rapid.TB, seed uint64, n int, look func(*rig)) *rig {
 			if steps[j].op == license.OpAdjust.Op {
 				var r license.AdjustResult
 				decode(t, result, &r)
-				g.sawAdjustment(steps[j].tenant, r.Code == cl.OK && !r.Replayed)
+				g.sawAdjustment(steps[j].tenant, r.Code == core.OK && !r.Replayed)
 			}
 		}
 		look(r)

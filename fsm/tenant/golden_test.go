@@ -15,9 +15,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/tinylib/msgp/msgp"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // sample is a command or query with every field set, so that any change to its encoding shows.
@@ -38,7 +38,7 @@ func sampleCaller() license.Caller {
 func sampleLicense() license.License {
 	return license.License{
 		ID: "lic-vector-acme-2025-001", VendorID: "vector", ProductID: "cad", ProductName: "CAD", Terms: license.Terms{Constraint: ">=8.0.0", Total: 20, CommitQty: 5,
-			MaxOverage: 15, CommitFeeMinor: 500_000, OverageFeeMinor: 50_000, Currency: "EUR", StartMillis: epochStart, EndMillis: epochStart + hour}, Status: cl.LicenseProvisioned,
+			MaxOverage: 15, CommitFeeMinor: 500_000, OverageFeeMinor: 50_000, Currency: "EUR", StartMillis: epochStart, EndMillis: epochStart + hour}, Status: core.LicenseProvisioned,
 	}
 }
 
@@ -55,11 +55,11 @@ func samples() []sample {
 		{"OpLead", license.OpLead.Op, false, &license.Lead{Node: "n1"}},
 		{"OpExpire", license.OpExpire.Op, false, &license.Expire{Limit: 1024}},
 		{"OpTenant", license.OpTenant.Op, true, &license.PutTenant{
-			Epoch: 1, URL: "https://acme.localhost", CheckoutsPerMinute: 6000, Plan: cl.PlanEnterprise, DataKey: []byte("wrapped"),
+			Epoch: 1, URL: "https://acme.localhost", CheckoutsPerMinute: 6000, Plan: core.PlanEnterprise, DataKey: []byte("wrapped"),
 		}},
 		{"OpLicenses", license.OpLicenses.Op, true, &license.PutLicenses{Licenses: []license.License{sampleLicense()}}},
 		{"OpKey", license.OpKey.Op, true, &license.PutKey{By: platform, Key: license.Key{
-			ID: "key-1", Hash: keyHash("k1"), AppName: "app", AppType: "desktop", Scopes: cl.ScopeCheckout | cl.ScopeReturn,
+			ID: "key-1", Hash: keyHash("k1"), AppName: "app", AppType: "desktop", Scopes: core.ScopeCheckout | core.ScopeReturn,
 			CreatedMillis: epochStart, ExpiresMillis: epochStart + hour, RevokedMillis: 0, Metadata: []byte(`{"a":1}`),
 			Restrictions: sampleRestrictions(), RotatedMillis: epochStart, Earlier: []license.Secret{{Hash: keyHash("k0"), UntilMillis: epochStart, RotatedMillis: epochStart}}, Origin: keyHash("k0"),
 		}}},
@@ -206,7 +206,7 @@ func TestEveryCommandApplies(t *testing.T) {
 		}
 	}
 	for _, s := range samples() {
-		tenant := cl.TenantID("acme")
+		tenant := core.TenantID("acme")
 		if !s.ofTenant {
 			tenant = ""
 		}
@@ -239,15 +239,15 @@ func TestTenantElsewhereIsNoEmptyTenant(t *testing.T) {
 		if !s.ofTenant {
 			continue
 		}
-		for tenant, epoch := range map[cl.TenantID]uint32{"acme": 1, "bmw": 1} {
+		for tenant, epoch := range map[core.TenantID]uint32{"acme": 1, "bmw": 1} {
 			reply, err := r.m.Query(encode(s.op, tenant, epoch, s.body))
 			require.NoError(t, err, s.name)
 			_, rest, err := msgp.ReadArrayHeaderBytes(reply)
 			require.NoError(t, err, s.name)
 			code, _, err := msgp.ReadStringBytes(rest)
 			require.NoError(t, err, s.name)
-			if code != string(cl.InvalidField) { // some samples are refused before that
-				require.Equal(t, string(cl.StalePlacement), code, "%s of %s", s.name, tenant)
+			if code != string(core.InvalidField) { // some samples are refused before that
+				require.Equal(t, string(core.StalePlacement), code, "%s of %s", s.name, tenant)
 			}
 		}
 	}
@@ -264,7 +264,7 @@ func grows(t *testing.T, s sample) bool {
 }
 
 // moreFields adds a field to the payload's outer tuple.
-func moreFields(t *testing.T, s sample, tenant cl.TenantID) []byte {
+func moreFields(t *testing.T, s sample, tenant core.TenantID) []byte {
 	t.Helper()
 	b := encode(s.op, tenant, 1, nil)
 	at := len(b)

@@ -10,9 +10,9 @@ import (
 
 	"github.com/tinylib/msgp/msgp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() { answer(license.QueryHash, (*question).hash) }
@@ -165,5 +165,5 @@ func (q *question) hash(*fsm.Nothing) (*license.StateHash, error) {
 	m := q.m
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	return &license.StateHash{Code: cloudlicenses.OK, AppliedIndex: m.state.applied, Hash: m.state.hash(m.store.Format())}, nil
+	return &license.StateHash{Code: core.OK, AppliedIndex: m.state.applied, Hash: m.state.hash(m.store.Format())}, nil
 }

@@ -5,8 +5,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func lingers(product string, seconds int32) license.License {
@@ -21,7 +21,7 @@ func TestShorterLingerCountsAtOnce(t *testing.T) {
 	o.provide(lingers("cad", 600), lingers("cam", 600))
 	o.giveBack(o.seat("cad", "Alice", 3))
 	o.giveBack(o.seat("cam", "Alice", 1))
-	until := func(id cl.LicenseID) int64 {
+	until := func(id core.LicenseID) int64 {
 		return answerTo(o, "acme", license.QueryQueue, &license.ListQueue{LicenseID: id, Lingering: true}).Items[0].ExpiresMillis - epochStart
 	}
 	o.provide(lingers("cad", 900))
@@ -89,7 +89,7 @@ func TestSeatOfTheOtherTypeEndsLingering(t *testing.T) {
 }
 
 // queueFor has a user ask for committed seats, and wait if need be.
-func (o *office) queueFor(product cl.ProductID, user string, count int64) license.LeaseResult {
+func (o *office) queueFor(product core.ProductID, user string, count int64) license.LeaseResult {
 	o.t.Helper()
 	c := o.wanted(product, user, count)
 	c.AllowOverage, c.IntentByClient, c.Options = false, true, &license.CheckoutOptions{Waits: true}

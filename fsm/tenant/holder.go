@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // A program that crashes and starts again is one use. Its holder may come back
@@ -38,7 +38,7 @@ type credit struct {
 }
 
 // creditMemory is how long an expired overage use can be continued.
-const creditMemory = int64(cloudlicenses.ContinueUseWithin / time.Millisecond)
+const creditMemory = int64(core.ContinueUseWithin / time.Millisecond)
 
 // addCredit records overage seats of an expired lease as credit.
 func (m *Machine) addCredit(l *lease, seats int64) {
@@ -144,7 +144,7 @@ const openCharges = 1000
 // counted by user alone, which is cheap.
 func (m *Machine) openCharge(l *lease, uses int64) {
 	t := l.pool.tenant
-	if m.store.Format() < 2 || t.held[l.user] < 2 || l.pool.Seats.Metering.Unit != cloudlicenses.UnitUse {
+	if m.store.Format() < 2 || t.held[l.user] < 2 || l.pool.Seats.Metering.Unit != core.UnitUse {
 		return
 	}
 	c := &openCharge{sequence: t.overageSequence, holder: l.holder(), lease: l.id, at: m.state.clock, issued: l.issued, uses: uses}

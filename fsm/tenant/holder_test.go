@@ -5,8 +5,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // crashed has alice's program take an overage seat, die, and start so many times before its lease expires.
@@ -52,7 +52,7 @@ func TestVendorCannotTakeBackWhatWasContinued(t *testing.T) {
 	o := crashed(t, 1)
 	o.now += minute
 	o.tick()
-	require.Equal(t, license.AdjustResult{Code: cl.InvalidField, Detail: cl.WhyMoreThanLeft.In("uses")},
+	require.Equal(t, license.AdjustResult{Code: core.InvalidField, Detail: core.WhyMoreThanLeft.In("uses")},
 		outcome(o, license.OpAdjust, &license.Adjust{ID: serial(1), VendorID: "vector", LicenseID: "lic-cad", Month: november, Sequence: 2, Uses: 1}))
 }
 
@@ -64,7 +64,7 @@ func TestSeatsTakenOverAreRemembered(t *testing.T) {
 	o.now += second
 	c := o.wanted("cad", "alice", 1)
 	first := passed(o, license.OpCheckout, c).Lease
-	require.Equal(t, cl.LeaseOverage, first.Type())
+	require.Equal(t, core.LeaseOverage, first.Type())
 	o.reopen()
 	passed(o, license.OpReturn, &license.Return{Caller: c.Caller, LeaseID: dead.ID, Crashed: true})
 	o.reopen()
@@ -79,7 +79,7 @@ func TestUseIsContinuedBeyondACap(t *testing.T) {
 	o.rule(license.Rules{Caps: []license.Cap{{LicenseID: "lic-cad", MaxUses: 0, MaxMinor: -1}}})
 	o.now += minute
 	o.tick()
-	require.Equal(t, cl.OverageCapReached, outcome(o, license.OpCheckout, o.wanted("cad", "alice", 2)).Code)
+	require.Equal(t, core.OverageCapReached, outcome(o, license.OpCheckout, o.wanted("cad", "alice", 2)).Code)
 	o.seat("cad", "alice", 1)
 }
 

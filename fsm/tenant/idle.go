@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 const actionReclaim = "reclaim" // an idle lease is released for a ticket
@@ -26,7 +26,7 @@ func (m *Machine) setIdle(l *lease, idle bool) {
 // reclaim releases idle leases if that serves a want, the longest idle first, and no more than it takes. It
 // reports whether it did.
 func (m *Machine) reclaim(lic *pool, w *want, kept *ahead) bool {
-	served := func() bool { return m.quote(lic, w, kept).code == cloudlicenses.OK }
+	served := func() bool { return m.quote(lic, w, kept).code == core.OK }
 	var taken [][]*lease
 	enough := false
 	for _, leases := range m.reclaimable(lic, w) {
@@ -47,7 +47,7 @@ func (m *Machine) reclaim(lic *pool, w *want, kept *ahead) bool {
 	for _, l := range needed {
 		m.unseat(l)
 		l.extra.Reclaimed = true
-		m.endLease(l, cloudlicenses.EndReleased)
+		m.endLease(l, core.EndReleased)
 		m.describeLease(actionReclaim, resultSuccess, l)
 		m.recordAudit(lic.tenant)
 	}

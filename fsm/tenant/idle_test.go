@@ -5,8 +5,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // TestNoMoreIsReclaimedThanItTakes: the longest idle lease stays if another one has to go anyway, and is enough.
@@ -27,6 +27,6 @@ func TestNoMoreIsReclaimedThanItTakes(t *testing.T) {
 	require.Contains(t, o.logged(), license.Audit{
 		Action: "reclaim", Result: succeeded, KeyID: "k1", LicenseID: "lic-cad", ProductID: "cad", LeaseID: large.ID, User: "bob", Hostname: "ws-1", Fingerprint: "fp", Count: 2,
 	})
-	require.Equal(t, license.LeaseResult{Code: cl.LeaseReleased, Detail: cl.WhyReclaimed.Text()}, idle(large))
+	require.Equal(t, license.LeaseResult{Code: core.LeaseReleased, Detail: core.WhyReclaimed.Text()}, idle(large))
 	require.Equal(t, &license.LeaseExtra{IdleMillis: epochStart}, idle(small).Lease.Extra)
 }

@@ -4,9 +4,9 @@ import (
 	"encoding/binary"
 	"time"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/internal/plant"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/plant"
 )
 
 // intentKey identifies a request.
@@ -70,8 +70,8 @@ func (i *intents) drop(s intentSlot, lease uint64) {
 }
 
 const (
-	serverMemory = int64(cloudlicenses.RequestIDMemory / time.Millisecond)
-	clientMemory = int64(cloudlicenses.IdempotencyAfterEnd / time.Millisecond)
+	serverMemory = int64(core.RequestIDMemory / time.Millisecond)
+	clientMemory = int64(core.IdempotencyAfterEnd / time.Millisecond)
 )
 
 // scoped mixes the API key into the intent. The key's first hash is a secret HMAC that
@@ -142,7 +142,7 @@ func (r *leaseRecord) storedIntent() storedIntent {
 	switch {
 	case !r.IntentByClient:
 		i.until = r.IssuedMillis + serverMemory
-	case r.End != cloudlicenses.EndNone:
+	case r.End != core.EndNone:
 		i.until = r.EndedMillis + clientMemory
 	}
 	return i
@@ -166,11 +166,11 @@ func (m *Machine) replay(t *tenant, k *key, c *license.Checkout) (bool, error) {
 	}
 	if r.IntentByClient && r.BodyHash != c.BodyHash {
 		lic := t.licenseByNumber[r.License-1]
-		m.refuseCheckout(t, k, lic, cloudlicenses.IdempotencyKeyReused, cloudlicenses.LayerNone, "")
+		m.refuseCheckout(t, k, lic, core.IdempotencyKeyReused, core.LayerNone, "")
 		return true, nil
 	}
 	if m.store.Format() < 2 {
-		r.EndedMillis, r.End = 0, cloudlicenses.EndNone
+		r.EndedMillis, r.End = 0, core.EndNone
 	}
 	if r.Extra == nil || !r.Extra.Borrowed {
 		r.ExpiresMillis = firstExpiry(r.IssuedMillis, r.TTLMillis)

@@ -4,9 +4,9 @@ import (
 	"encoding/json"
 	"strings"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() {
@@ -61,7 +61,7 @@ func (l *loader) book(key, value []byte) error {
 // "inv-2025-11-8a51f0c94be2d0137f66" or "void-inv-2025-11-…".
 func invoiceMonth(id string) (uint32, bool) {
 	rest, ok := strings.CutPrefix(strings.TrimPrefix(id, "void-"), "inv-")
-	if !ok || len(rest) < len("2025-11-x") || rest[7] != '-' || len(id) > cloudlicenses.MaxIDLength {
+	if !ok || len(rest) < len("2025-11-x") || rest[7] != '-' || len(id) > core.MaxIDLength {
 		return 0, false
 	}
 	return parseMonth(rest[:7])
@@ -89,7 +89,7 @@ func (m *Machine) storeInvoice(t *tenant, inv *license.Invoice) {
 	m.put(invoiceKey(t, inv.Month, inv.ID), inv)
 }
 
-func refusedInvoice(code cloudlicenses.Code, detail string) *license.InvoiceResult {
+func refusedInvoice(code core.Code, detail string) *license.InvoiceResult {
 	return &license.InvoiceResult{Code: code, Detail: detail}
 }
 
@@ -103,11 +103,11 @@ func invalidInvoice(v *license.Invoice) string {
 	}
 	switch {
 	case !ok || month != v.Month || v.Revision < 1 || numbered != (v.Revision > 1) || numbered && revision != count(v.Revision).String():
-		return cloudlicenses.WhyNotOfItsMonth.In("id")
+		return core.WhyNotOfItsMonth.In("id")
 	case total != v.Total || len(v.Lines) == 0:
-		return cloudlicenses.WhyNotOfItsLines.In("total")
+		return core.WhyNotOfItsLines.In("total")
 	case (v.CRMAccount == "") == (v.TenantID == ""):
-		return cloudlicenses.WhyInvoiceCustomer.In("customer")
+		return core.WhyInvoiceCustomer.In("customer")
 	}
 	return ""
 }
@@ -127,16 +127,16 @@ func invoiceBefore(v *license.Invoice) string {
 
 // issuable makes the checks of a new invoice that don't depend on other invoices.
 func (m *Machine) issuable(t *tenant, by *license.By, v *license.Invoice) (actor string, refusal *license.InvoiceResult) {
-	_, actor, code := m.asker(t, by, cloudlicenses.ActManageBilling)
+	_, actor, code := m.asker(t, by, core.ActManageBilling)
 	_, isVendor := t.name.Vendor()
 	detail := invalidInvoice(v)
 	switch {
-	case code != cloudlicenses.OK:
+	case code != core.OK:
 		return "", refusedInvoice(code, "")
 	case !isVendor:
-		return "", refusedInvoice(cloudlicenses.InvalidField, cloudlicenses.WhyVendorsOnly.Text())
+		return "", refusedInvoice(core.InvalidField, core.WhyVendorsOnly.Text())
 	case detail != "":
-		return "", refusedInvoice(cloudlicenses.InvalidField, detail)
+		return "", refusedInvoice(core.InvalidField, detail)
 	}
 	return actor, nil
 }
@@ -149,7 +149,7 @@ func (m *Machine) refuseUnlessVoided(t *tenant, v *license.Invoice) (refusal *li
 	}
 	earlier, err := invoice(m.store, t, id)
 	if err == nil && (earlier == nil || !earlier.Void) {
-		refusal = refusedInvoice(cloudlicenses.InvalidField, cloudlicenses.WhyEarlierNotVoid.In("revision"))
+		refusal = refusedInvoice(core.InvalidField, core.WhyEarlierNotVoid.In("revision"))
 	}
 	return refusal, err
 }
@@ -157,16 +157,16 @@ func (m *Machine) refuseUnlessVoided(t *tenant, v *license.Invoice) (refusal *li
 // invoiceData is the payload of events about invoices. For a voided invoice it describes the
 // credit note that cancels it.
 type invoiceData struct {
-	InvoiceID    string                 `json:"invoice_id"`
-	Number       string                 `json:"number,omitempty"`
-	Voids        *string                `json:"voids"` // the invoice it cancels
-	VoidReason   *string                `json:"void_reason"`
-	Period       string                 `json:"period"`
-	CRMAccount   string                 `json:"crm_account_id"`
-	TenantID     cloudlicenses.TenantID `json:"tenant_id"`
-	CustomerName string                 `json:"customer_name"`
-	Total        json.Number            `json:"total"`
-	Currency     cloudlicenses.Currency `json:"currency"`
+	InvoiceID    string        `json:"invoice_id"`
+	Number       string        `json:"number,omitempty"`
+	Voids        *string       `json:"voids"` // the invoice it cancels
+	VoidReason   *string       `json:"void_reason"`
+	Period       string        `json:"period"`
+	CRMAccount   string        `json:"crm_account_id"`
+	TenantID     core.TenantID `json:"tenant_id"`
+	CustomerName string        `json:"customer_name"`
+	Total        json.Number   `json:"total"`
+	Currency     core.Currency `json:"currency"`
 }
 
 func dataOf(v *license.Invoice) *invoiceData {
@@ -217,7 +217,7 @@ func (m *Machine) sendInvoice(t *tenant, v *license.Invoice, body []byte) bool {
 		TenantID: t.name, Kind: kindInvoice, AtMillis: m.state.clock, EndpointID: license.InvoiceEndpoint, Number: e.Deliveries,
 		Payload: mustJSON(&license.InvoiceMessage{ID: v.ID, Body: body}),
 	})
-	v.Sent = license.InvoiceDelivery{State: cloudlicenses.DeliveryPending, NextMillis: m.state.clock}
+	v.Sent = license.InvoiceDelivery{State: core.DeliveryPending, NextMillis: m.state.clock}
 	return true
 }
 
@@ -240,8 +240,8 @@ func (m *Machine) invoiceTried(t *tenant, o *license.Outgoing) error {
 
 // applyVoidInvoice voids an invoice.
 func (m *Machine) applyVoidInvoice(t *tenant, p *license.VoidInvoice) (*license.InvoiceResult, error) {
-	_, actor, code := m.asker(t, &p.By, cloudlicenses.ActManageBilling)
-	if code != cloudlicenses.OK {
+	_, actor, code := m.asker(t, &p.By, core.ActManageBilling)
+	if code != core.OK {
 		return refusedInvoice(code, ""), nil
 	}
 	v, err := invoice(m.store, t, p.ID)
@@ -251,14 +251,14 @@ func (m *Machine) applyVoidInvoice(t *tenant, p *license.VoidInvoice) (*license.
 	mirror := &p.Mirror
 	switch {
 	case v == nil:
-		return refusedInvoice(cloudlicenses.NotFound, cloudlicenses.WhyInvoiceMissing.Text()), nil
+		return refusedInvoice(core.NotFound, core.WhyInvoiceMissing.Text()), nil
 	case v.Void:
 		return &license.InvoiceResult{Invoice: *v}, nil
 	case v.Voids != "":
-		return refusedInvoice(cloudlicenses.InvalidField, cloudlicenses.WhyCreditNote.In("id")), nil
+		return refusedInvoice(core.InvalidField, core.WhyCreditNote.In("id")), nil
 	case invalidInvoice(mirror) != "" || mirror.ID != "void-"+v.ID || mirror.Voids != v.ID || mirror.Total != -v.Total ||
 		mirror.Details.TaxMinor != -v.Details.TaxMinor || mirror.Month != v.Month:
-		return refusedInvoice(cloudlicenses.InvalidField, cloudlicenses.WhyDoesNotCancel.In("mirror")), nil
+		return refusedInvoice(core.InvalidField, core.WhyDoesNotCancel.In("mirror")), nil
 	}
 	if err := m.unbill(t, v); err != nil {
 		return nil, err
@@ -268,7 +268,7 @@ func (m *Machine) applyVoidInvoice(t *tenant, p *license.VoidInvoice) (*license.
 	if err := m.issue(t, mirror, p.Body, actionInvoiceVoid, actor, &p.By); err != nil {
 		return nil, err
 	}
-	m.emit(t, cloudlicenses.EventInvoiceVoided, dataOf(mirror))
+	m.emit(t, core.EventInvoiceVoided, dataOf(mirror))
 	return &license.InvoiceResult{Invoice: *v, Fresh: true}, nil
 }
 
@@ -278,11 +278,11 @@ func (m *Machine) applyInvoiced(t *tenant, p *license.Invoiced) (*license.Ack, e
 		b.month = p.Month
 		m.storeBook(t)
 	}
-	return m.acked(cloudlicenses.OK, ""), nil
+	return m.acked(core.OK, ""), nil
 }
 
 func (m *Machine) applyTick(*license.Tick) (*license.Ack, error) {
-	return m.acked(cloudlicenses.OK, ""), nil
+	return m.acked(core.OK, ""), nil
 }
 
 // invoices answers QueryInvoices.
@@ -293,7 +293,7 @@ func (q *question) invoices(ask *license.ListInvoices) (*license.InvoicePage, er
 		after, ok = invoiceMonth(ask.Cursor)
 	}
 	if !ok {
-		return &license.InvoicePage{Code: cloudlicenses.InvalidField}, nil
+		return &license.InvoicePage{Code: core.InvalidField}, nil
 	}
 	var scan *fsm.Scan
 	code, err := q.read(func(v view) (err error) {
@@ -302,7 +302,7 @@ func (q *question) invoices(ask *license.ListInvoices) (*license.InvoicePage, er
 			if one != nil {
 				page.Items = []license.Invoice{*one}
 			} else if err == nil {
-				page.Code = cloudlicenses.NotFound
+				page.Code = core.NotFound
 			}
 			return err
 		}
@@ -318,7 +318,7 @@ func (q *question) invoices(ask *license.ListInvoices) (*license.InvoicePage, er
 		scan, err = v.store.Scan(lo, hi)
 		return err
 	})
-	if err != nil || code != cloudlicenses.OK {
+	if err != nil || code != core.OK {
 		return &license.InvoicePage{Code: code}, err
 	}
 	if scan == nil {

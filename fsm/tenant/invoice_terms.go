@@ -5,9 +5,9 @@ import (
 
 	"github.com/tinylib/msgp/msgp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // The settings of invoices, buyers and the corrections of drafts are needed once a month, so they stay
@@ -45,7 +45,7 @@ func stored(store *fsm.Store, key []byte, into msgp.Unmarshaler) error {
 	return decode(into, value)
 }
 
-func refusedTerms(code cloudlicenses.Code, detail string) *license.InvoiceTerms {
+func refusedTerms(code core.Code, detail string) *license.InvoiceTerms {
 	return &license.InvoiceTerms{Code: code, Detail: detail}
 }
 
@@ -56,17 +56,17 @@ func (m *Machine) auditTerms(t *tenant, action, about, actor string, by *license
 
 // applyInvoiceSettings replaces a vendor's settings, and chooses the series of its numbers.
 func (m *Machine) applyInvoiceSettings(t *tenant, p *license.SetInvoiceSettings) (*license.InvoiceTerms, error) {
-	_, actor, code := m.asker(t, &p.By, cloudlicenses.ActManageBilling)
+	_, actor, code := m.asker(t, &p.By, core.ActManageBilling)
 	_, isVendor := t.name.Vendor()
 	switch {
-	case code != cloudlicenses.OK:
+	case code != core.OK:
 		return refusedTerms(code, ""), nil
 	case !isVendor:
-		return refusedTerms(cloudlicenses.InvalidField, cloudlicenses.WhyVendorsOnly.Text()), nil
-	case !cloudlicenses.ValidNumberPrefix(p.Prefix):
-		return refusedTerms(cloudlicenses.InvalidField, cloudlicenses.WhyNotANumberPrefix.In("number_prefix")), nil
-	case p.First < 0 || p.First > cloudlicenses.MaxFirstNumber:
-		return refusedTerms(cloudlicenses.InvalidField, cloudlicenses.WhyOutOfRange.In("first_number", 1, cloudlicenses.MaxFirstNumber)), nil
+		return refusedTerms(core.InvalidField, core.WhyVendorsOnly.Text()), nil
+	case !core.ValidNumberPrefix(p.Prefix):
+		return refusedTerms(core.InvalidField, core.WhyNotANumberPrefix.In("number_prefix")), nil
+	case p.First < 0 || p.First > core.MaxFirstNumber:
+		return refusedTerms(core.InvalidField, core.WhyOutOfRange.In("first_number", 1, core.MaxFirstNumber)), nil
 	}
 	var before license.InvoiceSettings
 	if err := stored(m.store, key4(prefixInvoicing, t.number), &before); err != nil {
@@ -81,11 +81,11 @@ func (m *Machine) applyInvoiceSettings(t *tenant, p *license.SetInvoiceSettings)
 		}
 	}
 	switch now := &series[0]; {
-	case len(series) > cloudlicenses.MaxNumberSeries:
-		return refusedTerms(cloudlicenses.InvalidField, cloudlicenses.WhyTooMany.In("number_prefix", cloudlicenses.MaxNumberSeries)), nil
+	case len(series) > core.MaxNumberSeries:
+		return refusedTerms(core.InvalidField, core.WhyTooMany.In("number_prefix", core.MaxNumberSeries)), nil
 	case p.First == 0 || p.First == now.First:
 	case now.Issued > 0:
-		return refusedTerms(cloudlicenses.InvalidField, cloudlicenses.WhySeriesBegun.In("first_number", now.First)), nil
+		return refusedTerms(core.InvalidField, core.WhySeriesBegun.In("first_number", now.First)), nil
 	default:
 		now.First = p.First
 	}
@@ -112,13 +112,13 @@ func (m *Machine) number(t *tenant, v *license.Invoice) error {
 
 // applyBuyer replaces what a vendor has entered about a customer, or a tenant about itself.
 func (m *Machine) applyBuyer(t *tenant, p *license.SetBuyer) (*license.InvoiceTerms, error) {
-	_, actor, code := m.asker(t, &p.By, cloudlicenses.ActManageBilling)
+	_, actor, code := m.asker(t, &p.By, core.ActManageBilling)
 	_, isVendor := t.name.Vendor()
 	switch {
-	case code != cloudlicenses.OK:
+	case code != core.OK:
 		return refusedTerms(code, ""), nil
 	case isVendor == (p.Customer == ""):
-		return refusedTerms(cloudlicenses.NotFound, cloudlicenses.WhyCustomerMissing.Text()), nil
+		return refusedTerms(core.NotFound, core.WhyCustomerMissing.Text()), nil
 	}
 	m.put(buyerKey(t, p.Customer), &p.Buyer)
 	m.auditTerms(t, actionInvoiceBuyer, p.Customer, actor, &p.By)
@@ -127,8 +127,8 @@ func (m *Machine) applyBuyer(t *tenant, p *license.SetBuyer) (*license.InvoiceTe
 
 // applyCorrections replaces the corrections of a draft.
 func (m *Machine) applyCorrections(t *tenant, p *license.SetCorrections) (*license.InvoiceTerms, error) {
-	_, actor, code := m.asker(t, &p.By, cloudlicenses.ActManageBilling)
-	if code != cloudlicenses.OK {
+	_, actor, code := m.asker(t, &p.By, core.ActManageBilling)
+	if code != core.OK {
 		return refusedTerms(code, ""), nil
 	}
 	issued, err := invoice(m.store, t, p.ID)
@@ -137,9 +137,9 @@ func (m *Machine) applyCorrections(t *tenant, p *license.SetCorrections) (*licen
 	}
 	switch _, valid := invoiceMonth(p.ID); {
 	case !valid || issued != nil:
-		return refusedTerms(cloudlicenses.NotFound, cloudlicenses.WhyDraftMissing.Text()), nil
-	case len(p.Items) > cloudlicenses.MaxCorrections:
-		return refusedTerms(cloudlicenses.InvalidField, cloudlicenses.WhyTooMany.In("items", cloudlicenses.MaxCorrections)), nil
+		return refusedTerms(core.NotFound, core.WhyDraftMissing.Text()), nil
+	case len(p.Items) > core.MaxCorrections:
+		return refusedTerms(core.InvalidField, core.WhyTooMany.In("items", core.MaxCorrections)), nil
 	case len(p.Items) == 0:
 		m.store.Delete(correctionsKey(t, p.ID))
 	default:
@@ -189,8 +189,8 @@ func (q *question) invoicesLike(ask *license.FindInvoices) (*license.InvoicePage
 	}
 	for _, id := range ask.IDs {
 		month, ok := invoiceMonth(id)
-		if !ok || len(ask.IDs) > cloudlicenses.MaxListLimit {
-			return &license.InvoicePage{Code: cloudlicenses.InvalidField}, nil
+		if !ok || len(ask.IDs) > core.MaxListLimit {
+			return &license.InvoicePage{Code: core.InvalidField}, nil
 		}
 		code, err := q.read(func(v view) error { // one at a time, so that commands get their turn
 			if err := each(v.store, invoiceKey(v.tenant, month, id), take); err != nil {
@@ -198,7 +198,7 @@ func (q *question) invoicesLike(ask *license.FindInvoices) (*license.InvoicePage
 			}
 			return each(v.store, invoiceKey(v.tenant, month, "void-"+id), take)
 		})
-		if err != nil || code != cloudlicenses.OK {
+		if err != nil || code != core.OK {
 			return &license.InvoicePage{Code: code}, err
 		}
 	}

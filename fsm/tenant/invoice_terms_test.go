@@ -9,13 +9,13 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/tinylib/msgp/msgp"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-const sellerAccount = cl.TenantID("@vector-de")
+const sellerAccount = core.TenantID("@vector-de")
 
 // billingTerms is a rig with a vendor that has settings, a buyer and a corrected draft, and with acme, which has
 // entered itself.
@@ -34,13 +34,13 @@ const (
 
 func newBillingTerms(t *testing.T) billingTerms {
 	r := billingTerms{newRig(t, fastStore()), t}
-	for _, name := range []cl.TenantID{sellerAccount, "acme"} {
+	for _, name := range []core.TenantID{sellerAccount, "acme"} {
 		r.apply(encode(license.OpTenant.Op, name, 1, &license.PutTenant{Epoch: 1, DataKey: []byte(name)}))
 	}
-	set := func(op fsm.Op, name cl.TenantID, body msgp.Marshaler) {
+	set := func(op fsm.Op, name core.TenantID, body msgp.Marshaler) {
 		var terms license.InvoiceTerms
 		decode(t, r.apply(encode(op, name, 1, body))[0], &terms)
-		require.Equal(t, cl.OK, terms.Code, terms.Detail)
+		require.Equal(t, core.OK, terms.Code, terms.Detail)
 	}
 	set(license.OpInvoiceSettings.Op, sellerAccount, &license.SetInvoiceSettings{
 		By: platform, Prefix: "RE-", First: 1001, Settings: license.InvoiceSettings{Seller: license.Party{Name: sellerName}},
@@ -108,9 +108,9 @@ func TestOwnEntryMovesWithItsTenant(t *testing.T) {
 
 func TestOwnEntryGoesWithItsTenant(t *testing.T) {
 	r := newBillingTerms(t)
-	r.apply(encode(license.OpTerms.Op, "acme", 1, &license.SetTerms{Revision: 1, Plan: cl.PlanEnterprise, Status: cl.TenantDeleting}))
+	r.apply(encode(license.OpTerms.Op, "acme", 1, &license.SetTerms{Revision: 1, Plan: core.PlanEnterprise, Status: core.TenantDeleting}))
 	r.apply(encode(license.OpEndTenant.Op, "acme", 1, &license.EndTenant{Limit: 100}))
-	require.Equal(t, cl.OK, decodeAck(t, r.apply(encode(license.OpRemoveTenant.Op, "acme", 1, &license.RemoveTenant{Epoch: 1}))[0]).Code)
+	require.Equal(t, core.OK, decodeAck(t, r.apply(encode(license.OpRemoveTenant.Op, "acme", 1, &license.RemoveTenant{Epoch: 1}))[0]).Code)
 	require.NoError(t, r.m.Close())
 	require.ElementsMatch(t, []string{sellerName, buyerName, goodwill}, r.said())
 }
@@ -133,31 +133,31 @@ func TestSeriesGoesOnWhereItWasLeft(t *testing.T) {
 	o := newOffice(t, "@vector")
 	require.Equal(t, "INV-0001", o.nextNumber())
 	o.numberBy("UNUSED-", 7)
-	for _, first := range []int64{cl.MaxFirstNumber, 50, 0} {
-		require.Equal(t, cl.OK, o.numberBy("RE-", first).Code, first)
+	for _, first := range []int64{core.MaxFirstNumber, 50, 0} {
+		require.Equal(t, core.OK, o.numberBy("RE-", first).Code, first)
 	}
 	require.Equal(t, "RE-0050", o.nextNumber())
 	require.Equal(t, []license.NumberSeries{{Prefix: "INV-", First: 1, Issued: 1}, {Prefix: "RE-", First: 50, Issued: 1}}, o.numberBy("INV-", 1).Settings.Series)
-	outOfRange := cl.WhyOutOfRange.In("first_number", 1, cl.MaxFirstNumber)
+	outOfRange := core.WhyOutOfRange.In("first_number", 1, core.MaxFirstNumber)
 	for _, c := range []struct {
 		prefix string
 		first  int64
 		why    string
 	}{
-		{"RE-", 51, cl.WhySeriesBegun.In("first_number", 50)}, {"A1", 1, cl.WhyNotANumberPrefix.In("number_prefix")},
-		{"A-", -1, outOfRange}, {"A-", cl.MaxFirstNumber + 1, outOfRange},
+		{"RE-", 51, core.WhySeriesBegun.In("first_number", 50)}, {"A1", 1, core.WhyNotANumberPrefix.In("number_prefix")},
+		{"A-", -1, outOfRange}, {"A-", core.MaxFirstNumber + 1, outOfRange},
 	} {
-		require.Equal(t, license.InvoiceTerms{Code: cl.InvalidField, Detail: c.why}, o.numberBy(c.prefix, c.first))
+		require.Equal(t, license.InvoiceTerms{Code: core.InvalidField, Detail: c.why}, o.numberBy(c.prefix, c.first))
 	}
 	require.Equal(t, "INV-0002", o.nextNumber())
-	require.Equal(t, license.InvoiceTerms{Code: cl.InvalidField, Detail: cl.WhyVendorsOnly.Text()}, o.neighbor("acme").numberBy("A-", 1))
+	require.Equal(t, license.InvoiceTerms{Code: core.InvalidField, Detail: core.WhyVendorsOnly.Text()}, o.neighbor("acme").numberBy("A-", 1))
 }
 
 // TestWhatIsEnteredForInvoices checks the replies, the log, and who enters a buyer for whom.
 func TestWhatIsEnteredForInvoices(t *testing.T) {
 	o, draft := newOffice(t, "@vector"), sampleInvoice().ID
 	acme, buyer := o.neighbor("acme"), license.Buyer{Reference: "04011000"}
-	missing := license.InvoiceTerms{Code: cl.NotFound, Detail: cl.WhyCustomerMissing.Text()}
+	missing := license.InvoiceTerms{Code: core.NotFound, Detail: core.WhyCustomerMissing.Text()}
 	require.Equal(t, missing, outcome(o, license.OpBuyer, &license.SetBuyer{By: operator, Buyer: buyer}))
 	require.Equal(t, missing, outcome(acme, license.OpBuyer, &license.SetBuyer{By: operator, Customer: "ACC-1", Buyer: buyer}))
 	require.Equal(t, license.InvoiceTerms{Buyer: buyer}, outcome(o, license.OpBuyer, &license.SetBuyer{By: operator, Customer: "ACC-1", Buyer: buyer}))
@@ -166,19 +166,19 @@ func TestWhatIsEnteredForInvoices(t *testing.T) {
 	correct := func(id string, items []license.Correction) license.InvoiceTerms {
 		return outcome(o, license.OpCorrections, &license.SetCorrections{By: operator, ID: id, Items: items})
 	}
-	items := slices.Repeat([]license.Correction{{Description: "Goodwill", Amount: -1}}, cl.MaxCorrections+1)
-	require.Equal(t, license.InvoiceTerms{Code: cl.InvalidField, Detail: cl.WhyTooMany.In("items", 10)}, correct(draft, items))
+	items := slices.Repeat([]license.Correction{{Description: "Goodwill", Amount: -1}}, core.MaxCorrections+1)
+	require.Equal(t, license.InvoiceTerms{Code: core.InvalidField, Detail: core.WhyTooMany.In("items", 10)}, correct(draft, items))
 	require.Equal(t, license.InvoiceTerms{Corrections: items[1:]}, correct(draft, items[1:]))
 	entered := func(action, about string) license.Audit {
 		return license.Audit{Action: action, Result: succeeded, User: about, Actor: "platform", Address: "10.0.0.9"}
 	}
 	o.requireLogged(entered("invoice.buyer", "ACC-1"), entered("invoice.settings", ""), entered("invoice.correct", draft))
 	issue := &license.IssueInvoice{By: platform, Invoice: sampleInvoice()}
-	require.Equal(t, license.InvoiceResult{Code: cl.AlreadyExists, Detail: cl.WhyDraftChanged.Text()}, outcome(o, license.OpIssueInvoice, issue))
+	require.Equal(t, license.InvoiceResult{Code: core.AlreadyExists, Detail: core.WhyDraftChanged.Text()}, outcome(o, license.OpIssueInvoice, issue))
 	correct(draft, nil)
 	passed(o, license.OpIssueInvoice, issue)
 	for _, id := range []string{draft, "x"} {
-		require.Equal(t, license.InvoiceTerms{Code: cl.NotFound, Detail: cl.WhyDraftMissing.Text()}, correct(id, items[:1]), id)
+		require.Equal(t, license.InvoiceTerms{Code: core.NotFound, Detail: core.WhyDraftMissing.Text()}, correct(id, items[:1]), id)
 	}
 }
 
@@ -186,13 +186,13 @@ func TestSeriesOfNumbersAreBounded(t *testing.T) {
 	o, v := newOffice(t, "@vector"), sampleInvoice()
 	v.Details.Seller.Name = "Vector"
 	var commands [][]byte
-	for i := range cl.MaxNumberSeries {
+	for i := range core.MaxNumberSeries {
 		v.ID = fmt.Sprint("inv-2026-10-", i)
 		commands = append(commands, encode(license.OpInvoiceSettings.Op, o.name, 1, &license.SetInvoiceSettings{By: platform, Prefix: fmt.Sprint(i, "-")}),
 			encode(license.OpIssueInvoice.Op, o.name, 1, &license.IssueInvoice{By: platform, Invoice: v}))
 	}
 	o.apply(commands...)
-	require.Equal(t, cl.WhyTooMany.In("number_prefix", 1000), o.numberBy("RE-", 1).Detail)
+	require.Equal(t, core.WhyTooMany.In("number_prefix", 1000), o.numberBy("RE-", 1).Detail)
 	require.Len(t, o.numberBy("0-", 1).Settings.Series, 1000)
 }
 
@@ -211,7 +211,7 @@ func TestInvoiceHasEachCorrectionOfItsDraft(t *testing.T) {
 	require.Equal(t, want, inquire(d, license.QueryInvoiceTerms, &license.GetInvoiceTerms{Customer: "ACC-1", ID: v.ID}))
 
 	for _, c := range want.Corrections {
-		turnDown(d, license.OpIssueInvoice, &license.IssueInvoice{By: platform, Invoice: v}, cl.AlreadyExists, cl.WhyDraftChanged.Text())
+		turnDown(d, license.OpIssueInvoice, &license.IssueInvoice{By: platform, Invoice: v}, core.AlreadyExists, core.WhyDraftChanged.Text())
 		v.Lines = append(v.Lines, license.InvoiceLine{Description: c.Description, Amount: c.Amount, Facts: license.LineFacts{Kind: license.LineCorrection}})
 		v.Total += c.Amount
 	}

@@ -8,19 +8,19 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/tinylib/msgp/msgp"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // TestInvoices checks that an invoice is stored and sent once, even if the command is
 // repeated, is voided by its credit note, and records the outcome of its delivery. The machine
 // restarts after every command.
 func TestInvoices(t *testing.T) {
-	const account = cl.TenantID("@vector-de")
+	const account = core.TenantID("@vector-de")
 	r := newRig(t, fastStore())
 	by := license.By{Platform: true}
-	do := func(op fsm.Op, to cl.TenantID, body msgp.Marshaler, into msgp.Unmarshaler) {
+	do := func(op fsm.Op, to core.TenantID, body msgp.Marshaler, into msgp.Unmarshaler) {
 		t.Helper()
 		epoch := uint32(1)
 		if to == "" {
@@ -35,7 +35,7 @@ func TestInvoices(t *testing.T) {
 	put := func(v license.Invoice) (result license.InvoiceResult) {
 		body := []byte(`{"total":22000.00}`)
 		do(license.OpIssueInvoice.Op, account, &license.IssueInvoice{By: by, Invoice: v, Body: body}, &result)
-		if result.Code == cl.OK && !result.Fresh {
+		if result.Code == core.OK && !result.Fresh {
 			do(license.OpResendInvoice.Op, account, &license.ResendInvoice{By: by, ID: v.ID, Body: body}, &result)
 		}
 		return result
@@ -45,9 +45,9 @@ func TestInvoices(t *testing.T) {
 	do(license.OpTenant.Op, "acme", &license.PutTenant{Epoch: 1}, &ack)
 	var refused license.InvoiceResult
 	do(license.OpIssueInvoice.Op, "acme", &license.IssueInvoice{By: by, Invoice: sampleInvoice()}, &refused)
-	require.Equal(t, cl.InvalidField, refused.Code, "a tenant bills nobody")
+	require.Equal(t, core.InvalidField, refused.Code, "a tenant bills nobody")
 	do(license.OpIssueInvoice.Op, account, &license.IssueInvoice{Invoice: sampleInvoice()}, &refused)
-	require.Equal(t, cl.Unauthenticated, refused.Code)
+	require.Equal(t, core.Unauthenticated, refused.Code)
 	for _, spoil := range []func(*license.Invoice){
 		func(v *license.Invoice) { v.ID = "x" },
 		func(v *license.Invoice) { v.Month++ },
@@ -61,7 +61,7 @@ func TestInvoices(t *testing.T) {
 	} {
 		v := sampleInvoice()
 		spoil(&v)
-		require.Equal(t, cl.InvalidField, put(v).Code, "%+v", v)
+		require.Equal(t, core.InvalidField, put(v).Code, "%+v", v)
 	}
 
 	// There is nowhere to send it yet: it is stored, and sent once there is.
@@ -77,10 +77,10 @@ func TestInvoices(t *testing.T) {
 	do(license.OpVendorSettings.Op, account, &license.VendorSettings{
 		By: by, Set: license.ChangedURL | license.ChangedToken, Invoice: license.InvoiceHook{URL: "https://vector.com/api/billing/invoices", Token: "key-1"},
 	}, &ack)
-	require.Equal(t, cl.OK, ack.Code, ack.Detail)
+	require.Equal(t, core.OK, ack.Code, ack.Detail)
 	again := put(sampleInvoice())
 	require.False(t, again.Fresh)
-	require.Equal(t, license.InvoiceDelivery{State: cl.DeliveryPending, NextMillis: r.now}, again.Invoice.Sent)
+	require.Equal(t, license.InvoiceDelivery{State: core.DeliveryPending, NextMillis: r.now}, again.Invoice.Sent)
 	put(sampleInvoice())
 	require.Len(t, pending(), 1, "said three times, sent once")
 
@@ -99,25 +99,25 @@ func TestInvoices(t *testing.T) {
 	one := func() license.Invoice {
 		var page license.InvoicePage
 		askAt(t, r.m, account, 1, license.QueryInvoices.Op, &license.ListInvoices{ID: sampleInvoice().ID}, &page)
-		require.Equal(t, cl.OK, page.Code)
+		require.Equal(t, core.OK, page.Code)
 		return page.Items[0]
 	}
 	tried(1, license.TriedRetry, 503)
 	require.Equal(t, license.InvoiceDelivery{
-		State: cl.DeliveryPending, Attempts: 1, Status: 503, Error: "text", TriedMillis: r.now, NextMillis: r.now + hour,
+		State: core.DeliveryPending, Attempts: 1, Status: 503, Error: "text", TriedMillis: r.now, NextMillis: r.now + hour,
 	}, one().Sent)
 	tried(2, license.TriedDisabled, 410)
-	require.Equal(t, cl.DeliveryFailed, one().Sent.State)
-	require.Equal(t, cl.DeliveryPending, put(sampleInvoice()).Invoice.Sent.State, "by hand, it is sent again")
+	require.Equal(t, core.DeliveryFailed, one().Sent.State)
+	require.Equal(t, core.DeliveryPending, put(sampleInvoice()).Invoice.Sent.State, "by hand, it is sent again")
 	sequence = pending()[0].Sequence
 	ask(t, r.m, "", license.QueryDelivery.Op, &license.GetDelivery{Sequence: sequence}, &d)
-	require.Equal(t, cl.DisabledGone, d.Disabled)
+	require.Equal(t, core.DisabledGone, d.Disabled)
 	do(license.OpVendorSettings.Op, account, &license.VendorSettings{By: by, Set: license.ChangedToken, Invoice: license.InvoiceHook{Token: "key-2"}}, &ack)
 	ask(t, r.m, "", license.QueryDelivery.Op, &license.GetDelivery{Sequence: sequence}, &d)
 	require.Empty(t, d.Disabled, "a new key is a new beginning")
 	require.Equal(t, "key-2", d.Bearer)
 	tried(1, license.TriedDelivered, 200)
-	require.Equal(t, cl.DeliveryDelivered, one().Sent.State)
+	require.Equal(t, core.DeliveryDelivered, one().Sent.State)
 	put(sampleInvoice())
 	require.Empty(t, pending(), "what has arrived is not sent again")
 
@@ -130,10 +130,10 @@ func TestInvoices(t *testing.T) {
 	}
 	wrong := *void
 	wrong.Mirror.Total--
-	require.Equal(t, cl.InvalidField, voided(wrong).Code)
+	require.Equal(t, core.InvalidField, voided(wrong).Code)
 	wrong = *void
 	wrong.ID = "inv-2026-10-none"
-	require.Equal(t, cl.NotFound, voided(wrong).Code)
+	require.Equal(t, core.NotFound, voided(wrong).Code)
 	require.Equal(t, void.Mirror.VoidReason, voided(*void).Invoice.VoidReason)
 	wrong = *void
 	wrong.Mirror.VoidReason = "something else"
@@ -143,7 +143,7 @@ func TestInvoices(t *testing.T) {
 	require.Len(t, pending(), 1, "the mirror is sent")
 	wrong = *void
 	wrong.ID = void.Mirror.ID
-	require.Equal(t, cl.InvalidField, voided(wrong).Code, "a mirror is not voided")
+	require.Equal(t, core.InvalidField, voided(wrong).Code, "a mirror is not voided")
 	require.True(t, put(sampleInvoice()).Invoice.Void, "a void invoice stays void")
 	require.Len(t, pending(), 1)
 	second := sampleInvoice()
@@ -187,7 +187,7 @@ func TestInvoices(t *testing.T) {
 // TestVoidInvoiceIsNotSent checks that an invoice that was voided before it could be sent stays
 // unsent.
 func TestVoidInvoiceIsNotSent(t *testing.T) {
-	const account = cl.TenantID("@vector-de")
+	const account = core.TenantID("@vector-de")
 	r, by := newRig(t, fastStore()), license.By{Platform: true}
 	hook := license.InvoiceHook{URL: "https://vector.com/api/billing/invoices", Token: "key-1"}
 	results := r.apply(
@@ -199,7 +199,7 @@ func TestVoidInvoiceIsNotSent(t *testing.T) {
 	)
 	var resent license.InvoiceResult
 	decode(t, results[4], &resent)
-	require.Equal(t, cl.OK, resent.Code, resent.Detail)
+	require.Equal(t, core.OK, resent.Code, resent.Detail)
 	require.True(t, resent.Invoice.Void)
 	require.Empty(t, resent.Invoice.Sent.State)
 	require.Empty(t, outbox(t, r.m))
@@ -218,7 +218,7 @@ func TestInvoiceIsAnnounced(t *testing.T) {
 	o, v := newOffice(t, "@vector"), sampleInvoice()
 	o.subscribe()
 	o.catchUp()
-	v.Details.Seller.Name, v.Sent.State = "Vector", cl.DeliveryDelivered
+	v.Details.Seller.Name, v.Sent.State = "Vector", core.DeliveryDelivered
 	issued := passed(o, license.OpIssueInvoice, &license.IssueInvoice{By: operator, Invoice: v})
 	want := v
 	want.CreatedMillis, want.Details.Number, want.Sent.State = o.now, "INV-0001", ""
@@ -244,7 +244,7 @@ func TestWhatIsWrongWithAnInvoice(t *testing.T) {
 	o, v := newOffice(t, "@vector"), sampleInvoice()
 	v.Details.TaxMinor = 418_000
 	passed(o, license.OpIssueInvoice, &license.IssueInvoice{By: platform, Invoice: v})
-	id := cl.WhyNotOfItsMonth.In("id")
+	id := core.WhyNotOfItsMonth.In("id")
 	for i, c := range []struct {
 		spoil func(*license.Invoice)
 		why   string
@@ -254,13 +254,13 @@ func TestWhatIsWrongWithAnInvoice(t *testing.T) {
 		{func(v *license.Invoice) { v.Revision = 2 }, id},
 		{func(v *license.Invoice) { v.ID += "-r1" }, id},
 		{func(v *license.Invoice) { v.ID, v.Revision = v.ID+"-r3", 2 }, id},
-		{func(v *license.Invoice) { v.Lines, v.Total = nil, 0 }, cl.WhyNotOfItsLines.In("total")},
-		{func(v *license.Invoice) { v.CRMAccount = "" }, cl.WhyInvoiceCustomer.In("customer")},
-		{func(v *license.Invoice) { v.ID, v.Revision = v.ID+"-r2", 2 }, cl.WhyEarlierNotVoid.In("revision")},
+		{func(v *license.Invoice) { v.Lines, v.Total = nil, 0 }, core.WhyNotOfItsLines.In("total")},
+		{func(v *license.Invoice) { v.CRMAccount = "" }, core.WhyInvoiceCustomer.In("customer")},
+		{func(v *license.Invoice) { v.ID, v.Revision = v.ID+"-r2", 2 }, core.WhyEarlierNotVoid.In("revision")},
 	} {
 		spoiled := v
 		c.spoil(&spoiled)
-		require.Equal(t, license.InvoiceResult{Code: cl.InvalidField, Detail: c.why}, outcome(o, license.OpIssueInvoice, &license.IssueInvoice{By: platform, Invoice: spoiled}), i)
+		require.Equal(t, license.InvoiceResult{Code: core.InvalidField, Detail: c.why}, outcome(o, license.OpIssueInvoice, &license.IssueInvoice{By: platform, Invoice: spoiled}), i)
 	}
 	for i, spoil := range []func(*license.Invoice){
 		func(v *license.Invoice) { v.Lines[0].Amount++ },
@@ -271,11 +271,11 @@ func TestWhatIsWrongWithAnInvoice(t *testing.T) {
 	} {
 		void := canceling(v)
 		spoil(&void.Mirror)
-		require.Equal(t, license.InvoiceResult{Code: cl.InvalidField, Detail: cl.WhyDoesNotCancel.In("mirror")}, outcome(o, license.OpVoidInvoice, void), i)
+		require.Equal(t, license.InvoiceResult{Code: core.InvalidField, Detail: core.WhyDoesNotCancel.In("mirror")}, outcome(o, license.OpVoidInvoice, void), i)
 	}
 	void := canceling(v)
 	passed(o, license.OpVoidInvoice, void)
-	require.Equal(t, license.InvoiceResult{Code: cl.InvalidField, Detail: cl.WhyCreditNote.In("id")}, outcome(o, license.OpVoidInvoice, canceling(void.Mirror)))
+	require.Equal(t, license.InvoiceResult{Code: core.InvalidField, Detail: core.WhyCreditNote.In("id")}, outcome(o, license.OpVoidInvoice, canceling(void.Mirror)))
 
 	v.Lines, v.Total, v.ID = []license.InvoiceLine{{Description: "Nothing"}}, 0, v.ID+"-p2"
 	require.Equal(t, license.InvoiceResult{Invoice: v}, passed(o, license.OpIssueInvoice, &license.IssueInvoice{By: platform, Invoice: v}), "it is not stored")
@@ -343,12 +343,12 @@ func TestEachRevisionFollowsAVoidOne(t *testing.T) {
 	third := revision("-r3", 3)
 	for _, earlier := range []*license.IssueInvoice{revision("", 1), revision("-r2", 2)} {
 		carryOut(d, license.OpIssueInvoice, earlier)
-		turnDown(d, license.OpIssueInvoice, third, cl.InvalidField, cl.WhyEarlierNotVoid.In("revision"))
+		turnDown(d, license.OpIssueInvoice, third, core.InvalidField, core.WhyEarlierNotVoid.In("revision"))
 		carryOut(d, license.OpVoidInvoice, canceling(earlier.Invoice))
 	}
-	turnDown(d, license.OpVoidInvoice, canceling(third.Invoice), cl.NotFound, cl.WhyInvoiceMissing.Text())
-	turnDown(d, license.OpResendInvoice, &license.ResendInvoice{By: platform, ID: third.Invoice.ID}, cl.NotFound, cl.WhyInvoiceMissing.Text())
-	turnDown(d.open("acme"), license.OpIssueInvoice, third, cl.InvalidField, cl.WhyVendorsOnly.Text())
+	turnDown(d, license.OpVoidInvoice, canceling(third.Invoice), core.NotFound, core.WhyInvoiceMissing.Text())
+	turnDown(d, license.OpResendInvoice, &license.ResendInvoice{By: platform, ID: third.Invoice.ID}, core.NotFound, core.WhyInvoiceMissing.Text())
+	turnDown(d.open("acme"), license.OpIssueInvoice, third, core.InvalidField, core.WhyVendorsOnly.Text())
 	require.True(t, carryOut(d, license.OpIssueInvoice, third).Fresh)
 }
 

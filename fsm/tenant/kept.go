@@ -3,9 +3,9 @@ package tenant
 import (
 	"encoding/hex"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // A tenant's overage data outlives the tenant in its vendors' accounts: exports and the
@@ -24,15 +24,15 @@ func keptKey(k *license.Kept, account *tenant) []byte {
 // applyKeepOverage stores the given records. It is idempotent.
 func (m *Machine) applyKeepOverage(t *tenant, p *license.KeepOverage) (*license.Ack, error) {
 	if _, isVendor := t.name.Vendor(); !isVendor {
-		return m.acked(cloudlicenses.InvalidField, cloudlicenses.WhyVendorsOnly.Text()), nil
+		return m.acked(core.InvalidField, core.WhyVendorsOnly.Text()), nil
 	}
 	for i := range p.Items {
 		k := &p.Items[i]
 		switch {
 		case k.TenantID.Validate() != nil:
-			return m.acked(cloudlicenses.InvalidField, cloudlicenses.WhyNotATenantID.In("tenant_id")), nil
-		case len(k.LicenseID) > cloudlicenses.MaxIDLength:
-			return m.acked(cloudlicenses.InvalidField, cloudlicenses.WhyTooLong.In("license_id")), nil
+			return m.acked(core.InvalidField, core.WhyNotATenantID.In("tenant_id")), nil
+		case len(k.LicenseID) > core.MaxIDLength:
+			return m.acked(core.InvalidField, core.WhyTooLong.In("license_id")), nil
 		}
 	}
 	for i := range p.Items {
@@ -41,7 +41,7 @@ func (m *Machine) applyKeepOverage(t *tenant, p *license.KeepOverage) (*license.
 			m.store.Delete(contactKey(t, k.TenantID))
 		}
 	}
-	return m.acked(cloudlicenses.OK, ""), nil
+	return m.acked(core.OK, ""), nil
 }
 
 // kept answers QueryKept. The cursor is the last record's key in hex, without prefix and
@@ -49,7 +49,7 @@ func (m *Machine) applyKeepOverage(t *tenant, p *license.KeepOverage) (*license.
 func (q *question) kept(ask *license.ListKept) (*license.KeptPage, error) {
 	after, err := hex.DecodeString(ask.Cursor)
 	if err != nil || ask.To < ask.From {
-		return &license.KeptPage{Code: cloudlicenses.InvalidField}, nil
+		return &license.KeptPage{Code: core.InvalidField}, nil
 	}
 	page := &license.KeptPage{}
 	var scan *fsm.Scan
@@ -61,7 +61,7 @@ func (q *question) kept(ask *license.ListKept) (*license.KeptPage, error) {
 		scan, err = v.store.Scan(lo, successor(key44(nil, prefixKept, v.tenant.number, ask.To)))
 		return err
 	})
-	if err != nil || code != cloudlicenses.OK {
+	if err != nil || code != core.OK {
 		return &license.KeptPage{Code: code}, err
 	}
 	last := ""

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() {
@@ -30,11 +30,11 @@ const (
 )
 
 var (
-	maxKeyOverlap = cloudlicenses.MaxKeyOverlap.Milliseconds()
-	keyUseTouch   = cloudlicenses.KeyUseTouch.Milliseconds()
+	maxKeyOverlap = core.MaxKeyOverlap.Milliseconds()
+	keyUseTouch   = core.KeyUseTouch.Milliseconds()
 )
 
-func refusedKey(code cloudlicenses.Code, detail string) *license.KeyResult {
+func refusedKey(code core.Code, detail string) *license.KeyResult {
 	return &license.KeyResult{Code: code, Detail: detail}
 }
 
@@ -51,7 +51,7 @@ func (k *key) ended(now int64) bool {
 
 // applyKey creates a key. An existing one is left unchanged.
 func (m *Machine) applyKey(t *tenant, p *license.PutKey) (*license.KeyResult, error) {
-	_, actor, code := m.asker(t, &p.By, cloudlicenses.ActManageKeys)
+	_, actor, code := m.asker(t, &p.By, core.ActManageKeys)
 	maker := m.keyOf(t, &p.By)
 	if maker != nil {
 		maker.inherit(&p.Key)
@@ -62,20 +62,20 @@ func (m *Machine) applyKey(t *tenant, p *license.PutKey) (*license.KeyResult, er
 	}
 	same := t.keyByID[p.Key.ID]
 	switch {
-	case code != cloudlicenses.OK:
+	case code != core.OK:
 		return refusedKey(code, ""), nil
 	case same != nil && same.Origin == p.Key.Hash: // a repeated command
 		return same.result(), nil
 	case same != nil:
-		return refusedKey(cloudlicenses.AlreadyExists, cloudlicenses.WhyKeyExists.Text(same.ID)), nil
+		return refusedKey(core.AlreadyExists, core.WhyKeyExists.Text(same.ID)), nil
 	case t.keyByHash[p.Key.Hash] != nil:
-		return refusedKey(cloudlicenses.AlreadyExists, cloudlicenses.WhyHashTaken.Text()), nil
+		return refusedKey(core.AlreadyExists, core.WhyHashTaken.Text()), nil
 	case p.Key.ID == "":
-		return refusedKey(cloudlicenses.InvalidField, cloudlicenses.WhyMissing.In("key_id")), nil
+		return refusedKey(core.InvalidField, core.WhyMissing.In("key_id")), nil
 	case detail != "":
-		return refusedKey(cloudlicenses.InvalidField, detail), nil
-	case t.keysInForce(m.state.clock) >= cloudlicenses.MaxKeys:
-		return refusedKey(cloudlicenses.PlanLimitExceeded, cloudlicenses.WhyKeysFull.Text()), nil
+		return refusedKey(core.InvalidField, detail), nil
+	case t.keysInForce(m.state.clock) >= core.MaxKeys:
+		return refusedKey(core.PlanLimitExceeded, core.WhyKeysFull.Text()), nil
 	}
 	k := &key{Key: p.Key, number: uint32(len(t.keyByNumber)) + 1, tenant: t, networks: networks}
 	k.Metadata = bytes.Clone(k.Metadata)
@@ -93,23 +93,23 @@ func (m *Machine) applyKey(t *tenant, p *license.PutKey) (*license.KeyResult, er
 // or "".
 func checkRestrictions(r *license.Restrictions) (networks []netip.Prefix, detail string) {
 	switch {
-	case len(r.Hostnames) > cloudlicenses.MaxKeyHostnames:
-		return nil, cloudlicenses.WhyTooMany.In("allowed_hostnames", cloudlicenses.MaxKeyHostnames)
-	case len(r.Networks) > cloudlicenses.MaxKeyNetworks:
-		return nil, cloudlicenses.WhyTooMany.In("allowed_ip_ranges", cloudlicenses.MaxKeyNetworks)
+	case len(r.Hostnames) > core.MaxKeyHostnames:
+		return nil, core.WhyTooMany.In("allowed_hostnames", core.MaxKeyHostnames)
+	case len(r.Networks) > core.MaxKeyNetworks:
+		return nil, core.WhyTooMany.In("allowed_ip_ranges", core.MaxKeyNetworks)
 	case r.CertName != "" && !r.CertRequired:
-		return nil, cloudlicenses.WhyNeedsField.In("client_cert_cn", "require_mtls")
+		return nil, core.WhyNeedsField.In("client_cert_cn", "require_mtls")
 	case r.CertSAN != "" && !r.CertRequired:
-		return nil, cloudlicenses.WhyNeedsField.In("client_cert_san", "require_mtls")
-	case r.CheckoutsPerMinute < 0 || r.CheckoutsPerMinute > cloudlicenses.MaxRateLimit:
-		return nil, cloudlicenses.WhyOutOfRange.In("checkouts_per_minute", 0, cloudlicenses.MaxRateLimit)
-	case r.RequestsPerHour < 0 || r.RequestsPerHour > cloudlicenses.MaxRateLimit:
-		return nil, cloudlicenses.WhyOutOfRange.In("requests_per_hour", 0, cloudlicenses.MaxRateLimit)
+		return nil, core.WhyNeedsField.In("client_cert_san", "require_mtls")
+	case r.CheckoutsPerMinute < 0 || r.CheckoutsPerMinute > core.MaxRateLimit:
+		return nil, core.WhyOutOfRange.In("checkouts_per_minute", 0, core.MaxRateLimit)
+	case r.RequestsPerHour < 0 || r.RequestsPerHour > core.MaxRateLimit:
+		return nil, core.WhyOutOfRange.In("requests_per_hour", 0, core.MaxRateLimit)
 	}
 	for _, text := range r.Networks {
 		network, err := netip.ParsePrefix(text)
 		if err != nil {
-			return nil, cloudlicenses.WhyNotANetwork.In("allowed_ip_ranges", text)
+			return nil, core.WhyNotANetwork.In("allowed_ip_ranges", text)
 		}
 		networks = append(networks, network)
 	}
@@ -149,13 +149,13 @@ func (m *Machine) auditKey(action string, k *key, actor string, by *license.By) 
 
 // applyRestrictKey replaces some of a key's restrictions, effective from now on.
 func (m *Machine) applyRestrictKey(t *tenant, p *license.RestrictKey) (*license.KeyResult, error) {
-	_, actor, code := m.asker(t, &p.By, cloudlicenses.ActManageKeys)
+	_, actor, code := m.asker(t, &p.By, core.ActManageKeys)
 	k := t.keyByID[p.ID]
 	switch {
-	case code != cloudlicenses.OK:
+	case code != core.OK:
 		return refusedKey(code, ""), nil
 	case k == nil:
-		return refusedKey(cloudlicenses.NotFound, cloudlicenses.WhyKeyMissing.Text()), nil
+		return refusedKey(core.NotFound, core.WhyKeyMissing.Text()), nil
 	}
 	next := k.Restrictions
 	if p.Set&license.RestrictHostnames != 0 {
@@ -178,7 +178,7 @@ func (m *Machine) applyRestrictKey(t *tenant, p *license.RestrictKey) (*license.
 		detail = m.keyOf(t, &p.By).exceeded(k.ExpiresMillis, &next, networks)
 	}
 	if detail != "" {
-		return refusedKey(cloudlicenses.InvalidField, detail), nil
+		return refusedKey(core.InvalidField, detail), nil
 	}
 	if p.Set&(license.RestrictMinute|license.RestrictHour) != 0 {
 		k.refused = limitRefusals{} // by the earlier limit
@@ -192,23 +192,23 @@ func (m *Machine) applyRestrictKey(t *tenant, p *license.RestrictKey) (*license.
 // applyRotateKey gives a key a new secret.
 func (m *Machine) applyRotateKey(t *tenant, p *license.RotateKey) (*license.KeyResult, error) {
 	now := m.state.clock
-	_, actor, code := m.asker(t, &p.By, cloudlicenses.ActManageKeys)
+	_, actor, code := m.asker(t, &p.By, core.ActManageKeys)
 	k := t.keyByID[p.ID]
 	switch {
-	case code != cloudlicenses.OK:
+	case code != core.OK:
 		return refusedKey(code, ""), nil
 	case k == nil:
-		return refusedKey(cloudlicenses.NotFound, cloudlicenses.WhyKeyMissing.Text()), nil
+		return refusedKey(core.NotFound, core.WhyKeyMissing.Text()), nil
 	case k.Hash == p.Hash: // a repeated command
 		return k.result(), nil
 	case t.keyByHash[p.Hash] != nil:
-		return refusedKey(cloudlicenses.AlreadyExists, cloudlicenses.WhyHashTaken.Text()), nil
+		return refusedKey(core.AlreadyExists, core.WhyHashTaken.Text()), nil
 	case k.ended(now):
-		return refusedKey(cloudlicenses.InvalidField, cloudlicenses.WhyKeyEnded.Text()), nil
+		return refusedKey(core.InvalidField, core.WhyKeyEnded.Text()), nil
 	case m.wider(t, &p.By, k):
-		return refusedKey(cloudlicenses.MissingScope, cloudlicenses.WhyLessThanOtherKey.Text()), nil
+		return refusedKey(core.MissingScope, core.WhyLessThanOtherKey.Text()), nil
 	case p.OverlapMillis < 0 || p.OverlapMillis > maxKeyOverlap:
-		return refusedKey(cloudlicenses.InvalidField, cloudlicenses.WhyOutOfRange.In("overlap_seconds", 0, maxKeyOverlap/1000)), nil
+		return refusedKey(core.InvalidField, core.WhyOutOfRange.In("overlap_seconds", 0, maxKeyOverlap/1000)), nil
 	}
 	earlier := append(slices.Clone(k.Earlier), license.Secret{Hash: k.Hash, UntilMillis: now + p.OverlapMillis, RotatedMillis: now})
 	if p.OverlapMillis == 0 {
@@ -217,7 +217,7 @@ func (m *Machine) applyRotateKey(t *tenant, p *license.RotateKey) (*license.KeyR
 		}
 	}
 	m.admission.Lock()
-	for len(earlier) > cloudlicenses.MaxEarlierSecrets {
+	for len(earlier) > core.MaxEarlierSecrets {
 		delete(t.keyByHash, earlier[0].Hash)
 		earlier = earlier[1:]
 	}
@@ -232,13 +232,13 @@ func (m *Machine) applyRotateKey(t *tenant, p *license.RotateKey) (*license.KeyR
 // applyRevokeKey permanently revokes a key and, if requested, releases its leases in the order
 // in which they were granted, except for borrowed ones.
 func (m *Machine) applyRevokeKey(t *tenant, r *license.RevokeKey) (*license.KeyResult, error) {
-	_, actor, code := m.asker(t, &r.By, cloudlicenses.ActManageKeys)
+	_, actor, code := m.asker(t, &r.By, core.ActManageKeys)
 	k := t.keyByID[r.ID]
 	switch {
-	case code != cloudlicenses.OK:
+	case code != core.OK:
 		return refusedKey(code, ""), nil
 	case k == nil:
-		return refusedKey(cloudlicenses.NotFound, cloudlicenses.WhyKeyMissing.Text()), nil
+		return refusedKey(core.NotFound, core.WhyKeyMissing.Text()), nil
 	}
 	if k.RevokedMillis == 0 {
 		k.RevokedMillis = m.state.clock
@@ -273,17 +273,17 @@ func (m *Machine) use(k *key) {
 // refusal returns the Reason for a refusal whose code leaves something open: what is wrong with the
 // client certificate, or that only the secret that was sent has expired, not the key itself.
 // Otherwise it returns "".
-func (k *key) refusal(code cloudlicenses.Code, c *license.Caller, now int64) string {
-	if k != nil && code == cloudlicenses.ClientCertificateMismatch {
+func (k *key) refusal(code core.Code, c *license.Caller, now int64) string {
+	if k != nil && code == core.ClientCertificateMismatch {
 		_, why := k.checkCertificate(c)
 		return why
 	}
-	if k == nil || code != cloudlicenses.KeyExpired || k.ended(now) {
+	if k == nil || code != core.KeyExpired || k.ended(now) {
 		return ""
 	}
 	for i := range k.Earlier {
 		if s := &k.Earlier[i]; s.Hash == c.KeyHash {
-			return cloudlicenses.WhySecretRotated.Text(k.ID, rfc3339(s.RotatedMillis), rfc3339(s.UntilMillis))
+			return core.WhySecretRotated.Text(k.ID, rfc3339(s.RotatedMillis), rfc3339(s.UntilMillis))
 		}
 	}
 	return ""
@@ -310,13 +310,13 @@ func (q *question) key(ask *license.FindKey) (*license.KeyFacts, error) {
 	code, err := q.read(func(v view) error {
 		var k *key
 		now := max(v.state.clock, ask.NowMillis)
-		if k, facts.Layer, facts.Code = v.tenant.admitted(&ask.Caller, 0, now, v.store.Format()); facts.Code == cloudlicenses.OK {
+		if k, facts.Layer, facts.Code = v.tenant.admitted(&ask.Caller, 0, now, v.store.Format()); facts.Code == core.OK {
 			facts.Key = k.state()
 		}
 		facts.Detail = k.refusal(facts.Code, &ask.Caller, now)
 		return nil
 	})
-	if code != cloudlicenses.OK {
+	if code != core.OK {
 		facts.Code = code
 	}
 	return facts, err

@@ -4,8 +4,8 @@ import (
 	"net/netip"
 	"slices"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // A vendor's key may create and change other keys, but none with wider permissions than its
@@ -52,17 +52,17 @@ func (k *key) exceeded(expiresMillis int64, r *license.Restrictions, networks []
 	}
 	switch {
 	case k.ExpiresMillis != 0 && (expiresMillis == 0 || expiresMillis > k.ExpiresMillis):
-		return cloudlicenses.WhyMoreThanOwnKey.In("expires_in_days")
+		return core.WhyMoreThanOwnKey.In("expires_in_days")
 	case len(mine.Hostnames) > 0 && (len(r.Hostnames) == 0 || slices.ContainsFunc(r.Hostnames, func(name string) bool { return !slices.Contains(mine.Hostnames, name) })):
-		return cloudlicenses.WhyMoreThanOwnKey.In("allowed_hostnames")
+		return core.WhyMoreThanOwnKey.In("allowed_hostnames")
 	case len(k.networks) > 0 && (len(networks) == 0 || slices.ContainsFunc(networks, func(n netip.Prefix) bool { return !within(n) })):
-		return cloudlicenses.WhyMoreThanOwnKey.In("allowed_ip_ranges")
+		return core.WhyMoreThanOwnKey.In("allowed_ip_ranges")
 	case mine.CertRequired && !r.CertRequired:
-		return cloudlicenses.WhyMoreThanOwnKey.In("require_mtls")
+		return core.WhyMoreThanOwnKey.In("require_mtls")
 	case mine.CertName != "" && r.CertName != mine.CertName:
-		return cloudlicenses.WhyMoreThanOwnKey.In("client_cert_cn")
+		return core.WhyMoreThanOwnKey.In("client_cert_cn")
 	case mine.CertSAN != "" && r.CertSAN != mine.CertSAN:
-		return cloudlicenses.WhyMoreThanOwnKey.In("client_cert_san")
+		return core.WhyMoreThanOwnKey.In("client_cert_san")
 	}
 	return ""
 }

@@ -6,8 +6,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // TestKeyMakesNoWiderKey checks each limit of a vendor's key against those of the keys that it
@@ -28,11 +28,11 @@ func TestKeyMakesNoWiderKey(t *testing.T) {
 		made++
 		id := fmt.Sprint("key-", made)
 		return decodeKey(t, r.apply(encode(license.OpKey.Op, account, 1, &license.PutKey{
-			By: license.By{Session: keyHash("mine")}, Key: license.Key{ID: cl.KeyID(id), Hash: keyHash(id), ExpiresMillis: expires, Restrictions: restrict},
+			By: license.By{Session: keyHash("mine")}, Key: license.Key{ID: core.KeyID(id), Hash: keyHash(id), ExpiresMillis: expires, Restrictions: restrict},
 		}))[0])
 	}
 	inherited := makes(0, license.Restrictions{})
-	require.Equal(t, cl.OK, inherited.Code, inherited.Detail)
+	require.Equal(t, core.OK, inherited.Code, inherited.Detail)
 	require.Equal(t, mine, inherited.Key.Key.Restrictions)
 	require.Equal(t, r.now+day, inherited.Key.Key.ExpiresMillis)
 
@@ -54,11 +54,11 @@ func TestKeyMakesNoWiderKey(t *testing.T) {
 	} {
 		got := makes(c.expires, c.restrict)
 		if c.field == "" {
-			require.Equal(t, cl.OK, got.Code, "%+v: %s", c, got.Detail)
+			require.Equal(t, core.OK, got.Code, "%+v: %s", c, got.Detail)
 			continue
 		}
-		require.Equal(t, cl.InvalidField, got.Code, "%+v", c)
-		require.Equal(t, cl.WhyMoreThanOwnKey.In(c.field), got.Detail, "%+v", c)
+		require.Equal(t, core.InvalidField, got.Code, "%+v", c)
+		require.Equal(t, core.WhyMoreThanOwnKey.In(c.field), got.Detail, "%+v", c)
 	}
 
 	// Keys that others made: one that allows more in any way is neither changed nor taken over.
@@ -75,7 +75,7 @@ func TestKeyMakesNoWiderKey(t *testing.T) {
 		{func(k *license.Key) { k.Restrictions.CertName = "" }, "client_cert_cn"},
 	} {
 		id := fmt.Sprint("other-", i)
-		other := license.Key{ID: cl.KeyID(id), Hash: keyHash(id), ExpiresMillis: r.now + day, Restrictions: mine}
+		other := license.Key{ID: core.KeyID(id), Hash: keyHash(id), ExpiresMillis: r.now + day, Restrictions: mine}
 		c.widen(&other)
 		by := license.By{Session: keyHash("mine")}
 		results := r.apply(
@@ -85,12 +85,12 @@ func TestKeyMakesNoWiderKey(t *testing.T) {
 		)
 		restricted, rotated := decodeKey(t, results[1]), decodeKey(t, results[2])
 		if c.field == "" {
-			require.Equal(t, cl.OK, restricted.Code, restricted.Detail)
-			require.Equal(t, cl.OK, rotated.Code, rotated.Detail)
+			require.Equal(t, core.OK, restricted.Code, restricted.Detail)
+			require.Equal(t, core.OK, rotated.Code, rotated.Detail)
 			continue
 		}
-		require.Equal(t, cl.WhyMoreThanOwnKey.In(c.field), restricted.Detail)
-		require.Equal(t, []any{cl.MissingScope, cl.WhyLessThanOtherKey.Text()}, []any{rotated.Code, rotated.Detail}, c.field)
+		require.Equal(t, core.WhyMoreThanOwnKey.In(c.field), restricted.Detail)
+		require.Equal(t, []any{core.MissingScope, core.WhyLessThanOtherKey.Text()}, []any{rotated.Code, rotated.Detail}, c.field)
 	}
 }
 
@@ -101,12 +101,12 @@ func TestKeyPassesOnOnlyTheLimitsThatItHas(t *testing.T) {
 	makes := func(maker string, expires int64, r license.Restrictions) license.KeyResult {
 		id := fmt.Sprint("key-", o.index)
 		return outcome(o, license.OpKey, &license.PutKey{
-			By: license.By{Session: keyHash(maker)}, Key: license.Key{ID: cl.KeyID(id), Hash: keyHash(id), ExpiresMillis: expires, Restrictions: r},
+			By: license.By{Session: keyHash(maker)}, Key: license.Key{ID: core.KeyID(id), Hash: keyHash(id), ExpiresMillis: expires, Restrictions: r},
 		})
 	}
 	narrow := license.Restrictions{Hostnames: []string{"ci"}, Networks: []string{"10.0.0.0/8"}, CertRequired: true, CertName: "ci", CertSAN: "other.example"}
-	require.Equal(t, cl.OK, makes("k1", 0, license.Restrictions{}).Code)
+	require.Equal(t, core.OK, makes("k1", 0, license.Restrictions{}).Code)
 	require.Equal(t, narrow, makes("k1", o.now+hour, narrow).Key.Key.Restrictions)
 	require.Equal(t, license.Restrictions{CertRequired: true, CertSAN: "ci.example"}, makes("san", 0, license.Restrictions{}).Key.Key.Restrictions)
-	require.Equal(t, cl.WhyMoreThanOwnKey.In("client_cert_san"), makes("san", 0, narrow).Detail)
+	require.Equal(t, core.WhyMoreThanOwnKey.In("client_cert_san"), makes("san", 0, narrow).Detail)
 }

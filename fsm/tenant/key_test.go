@@ -7,21 +7,21 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // TestRotatedSecretSaysWhenItEnded, unless the key itself has. Every secret is known after a restart.
 func TestRotatedSecretSaysWhenItEnded(t *testing.T) {
 	o := newOffice(t, "acme")
 	passed(o, license.OpKey, &license.PutKey{By: platform, Key: license.Key{
-		ID: "k2", Hash: keyHash("a"), Scopes: cl.ScopeCheckout, ExpiresMillis: o.now + oneDay, Restrictions: license.Restrictions{Networks: []string{"10.0.0.0/24"}},
+		ID: "k2", Hash: keyHash("a"), Scopes: core.ScopeCheckout, ExpiresMillis: o.now + oneDay, Restrictions: license.Restrictions{Networks: []string{"10.0.0.0/24"}},
 	}})
 	rotate := func(secret string, overlap int64) string {
 		return do(o.rig, "acme", license.OpRotateKey, &license.RotateKey{By: operator, ID: "k2", Hash: keyHash(secret), OverlapMillis: overlap})
 	}
 	for _, overlap := range []int64{-1, 30*oneDay + 1} {
-		require.Equal(t, "invalid_field: "+cl.WhyOutOfRange.In("overlap_seconds", 0, 30*24*3600), rotate("b", overlap))
+		require.Equal(t, "invalid_field: "+core.WhyOutOfRange.In("overlap_seconds", 0, 30*24*3600), rotate("b", overlap))
 	}
 	o.catchUp()
 	require.Empty(t, rotate("b", 30*oneDay))
@@ -33,17 +33,17 @@ func TestRotatedSecretSaysWhenItEnded(t *testing.T) {
 		facts := answerTo(o, "acme", license.QueryKey, &license.FindKey{Caller: license.Caller{KeyHash: keyHash(secret), Address: address}, NowMillis: now})
 		return strings.TrimSpace(string(facts.Code) + " " + facts.Detail)
 	}
-	rotated := cl.WhySecretRotated.Text("k2", "2026-11-20T11:00:00Z", "2026-11-20T12:00:00Z")
+	rotated := core.WhySecretRotated.Text("k2", "2026-11-20T11:00:00Z", "2026-11-20T12:00:00Z")
 	require.Empty(t, told("b", "10.0.0.1", o.now+hour-1))
 	require.Equal(t, "ip_not_allowed", told("b", "10.0.1.1", o.now))
 	require.Equal(t, "key_expired "+rotated, told("b", "10.0.0.1", o.now+hour))
 	require.Equal(t, "key_expired", told("b", "10.0.0.1", epochStart+oneDay))
 	require.Equal(t, "unauthenticated", told("d", "10.0.0.1", o.now))
 	o.now += hour
-	require.Equal(t, license.LeaseResult{Code: cl.KeyExpired, Layer: cl.LayerKey, Detail: rotated},
+	require.Equal(t, license.LeaseResult{Code: core.KeyExpired, Layer: core.LayerKey, Detail: rotated},
 		outcome(o, license.OpHeartbeat, &license.Heartbeat{Caller: workstation("b"), LeaseID: 1}))
 	o.now = epochStart + oneDay
-	require.Equal(t, "invalid_field: "+cl.WhyKeyEnded.Text(), rotate("d", 0))
+	require.Equal(t, "invalid_field: "+core.WhyKeyEnded.Text(), rotate("d", 0))
 }
 
 // TestKeysUseIsNotedOnceAMinute, by checkouts and by what follows them.
@@ -64,7 +64,7 @@ func TestMostLimitedKeysAreListed(t *testing.T) {
 	o := newOffice(t, "acme")
 	for i := range 101 {
 		id := fmt.Sprintf("key-%03d", 100-i)
-		o.key(cl.KeyID(id), license.Restrictions{CheckoutsPerMinute: 1})
+		o.key(core.KeyID(id), license.Restrictions{CheckoutsPerMinute: 1})
 		for range 2 + i%2 {
 			c := o.wanted("cad", "alice", 1)
 			c.Caller = workstation(id)
@@ -90,7 +90,7 @@ func TestRevokedKeyStaysRevoked(t *testing.T) {
 	passed(o, license.OpRevokeKey, &license.RevokeKey{By: operator, ID: "k1"})
 	o.reopen()
 	o.requireLogged(license.Audit{Action: "key.revoke", Result: succeeded, KeyID: "k1", Actor: "platform", Address: "10.0.0.9"})
-	require.Equal(t, cl.KeyRevoked, outcome(o, license.OpCheckout, o.wanted("cad", "alice", 1)).Code)
+	require.Equal(t, core.KeyRevoked, outcome(o, license.OpCheckout, o.wanted("cad", "alice", 1)).Code)
 }
 
 // TestNewKeyHasNoPast, whatever its command says.

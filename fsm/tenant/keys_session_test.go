@@ -9,14 +9,14 @@ import (
 	"github.com/tinylib/msgp/msgp"
 	"pgregory.net/rapid"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // keyCommand builds the body of a command line about keys.
 func (s *session) keyCommand(name string, a arguments) (op fsm.Op, body msgp.Marshaler, known bool) {
-	id := cl.KeyID(a.text("id", "k1"))
+	id := core.KeyID(a.text("id", "k1"))
 	switch name {
 	case "key":
 		return license.OpKey.Op, s.key(a), true
@@ -59,7 +59,7 @@ func (a arguments) restrictions() license.Restrictions {
 func (s *session) key(a arguments) *license.PutKey {
 	id := a.text("id", "k1")
 	key := license.Key{
-		ID: cl.KeyID(id), Hash: keyHash(a.text("secret", id)), AppName: "app", AppType: "desktop",
+		ID: core.KeyID(id), Hash: keyHash(a.text("secret", id)), AppName: "app", AppType: "desktop",
 		CreatedMillis: s.r.now, ExpiresMillis: a.time("expires", 0), Restrictions: a.restrictions(),
 	}
 	scopes := a.list("scopes")
@@ -67,7 +67,7 @@ func (s *session) key(a arguments) *license.PutKey {
 		scopes = []string{"license:checkout", "license:return"}
 	}
 	for _, name := range scopes {
-		scope, ok := cl.ParseScope(name)
+		scope, ok := core.ParseScope(name)
 		require.True(s.r.t, ok, name)
 		key.Scopes |= scope
 	}
@@ -81,8 +81,8 @@ func isKeyOp(op fsm.Op) bool {
 func decodeKey(t rapid.TB, b []byte) license.KeyResult {
 	t.Helper()
 	var k license.KeyResult
-	if bytes.Equal(b, mustMarshal(&license.Ack{Code: cl.StalePlacement})) {
-		return license.KeyResult{Code: cl.StalePlacement}
+	if bytes.Equal(b, mustMarshal(&license.Ack{Code: core.StalePlacement})) {
+		return license.KeyResult{Code: core.StalePlacement}
 	}
 	decode(t, b, &k)
 	return k
@@ -90,9 +90,9 @@ func decodeKey(t rapid.TB, b []byte) license.KeyResult {
 
 func (s *session) showKey(out *strings.Builder, k license.KeyResult) {
 	switch {
-	case k.Code != cl.OK && k.Detail != "":
+	case k.Code != core.OK && k.Detail != "":
 		fmt.Fprintf(out, "%s: %s\n", k.Code, k.Detail)
-	case k.Code != cl.OK:
+	case k.Code != core.OK:
 		fmt.Fprintln(out, k.Code)
 	default:
 		fmt.Fprintln(out, keyLine(&k.Key))
@@ -150,7 +150,7 @@ func (s *session) keys(arguments) string {
 	for range 1000 {
 		var page license.KeyPage
 		askAt(s.r.t, s.r.m, s.tenant, s.epoch, license.QueryKeys.Op, &q, &page)
-		require.Equal(s.r.t, cl.OK, page.Code)
+		require.Equal(s.r.t, core.OK, page.Code)
 		require.LessOrEqual(s.r.t, len(page.Items), 2)
 		for i := range page.Items {
 			fmt.Fprintln(&out, keyLine(&page.Items[i]))

@@ -7,9 +7,9 @@ import (
 
 	"github.com/tinylib/msgp/msgp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() {
@@ -21,14 +21,14 @@ func init() {
 }
 
 const (
-	endedMemory  = int64(cloudlicenses.EndedLeaseMemory / time.Millisecond)
+	endedMemory  = int64(core.EndedLeaseMemory / time.Millisecond)
 	endedBuckets = 25 // 24 hours can span 25 hourly buckets
 )
 
 // applyHeartbeat extends a lease by its TTL. A lease lives until it is ended explicitly, so a
 // heartbeat still saves an overdue lease if it is applied before the Expire.
 func (m *Machine) applyHeartbeat(t *tenant, h *license.Heartbeat) (*license.LeaseResult, error) {
-	l, done, err := m.ownLease(t, actionHeartbeat, &h.Caller, h.LeaseID, cloudlicenses.ScopeCheckout, cloudlicenses.EndNone)
+	l, done, err := m.ownLease(t, actionHeartbeat, &h.Caller, h.LeaseID, core.ScopeCheckout, core.EndNone)
 	if done || err != nil {
 		return &m.result, err
 	}
@@ -52,50 +52,50 @@ func (m *Machine) applyHeartbeat(t *tenant, h *license.Heartbeat) (*license.Leas
 // repeats the reply. The lease of a crashed program ends as if it had expired by now, so that its
 // use can be continued.
 func (m *Machine) applyReturn(t *tenant, r *license.Return) (*license.LeaseResult, error) {
-	repeats := cloudlicenses.EndReturned
+	repeats := core.EndReturned
 	if r.Crashed {
-		repeats = cloudlicenses.EndExpired
+		repeats = core.EndExpired
 	}
-	l, done, err := m.ownLease(t, actionReturn, &r.Caller, r.LeaseID, cloudlicenses.ScopeReturn, repeats)
+	l, done, err := m.ownLease(t, actionReturn, &r.Caller, r.LeaseID, core.ScopeReturn, repeats)
 	if done || err != nil {
 		return &m.result, err
 	}
 	if r.Crashed && l.borrowed() {
-		m.refuseLease(t, actionReturn, l.key, &r.Caller, r.LeaseID, l.pool, cloudlicenses.LeaseBorrowed, cloudlicenses.LayerNone)
+		m.refuseLease(t, actionReturn, l.key, &r.Caller, r.LeaseID, l.pool, core.LeaseBorrowed, core.LayerNone)
 		return &m.result, nil
 	}
 	if r.Crashed {
 		if err := m.expire(l, &r.Caller); err != nil {
 			return nil, err
 		}
-		m.result = license.LeaseResult{Lease: m.endedPublic(l, cloudlicenses.EndExpired)}
+		m.result = license.LeaseResult{Lease: m.endedPublic(l, core.EndExpired)}
 		return &m.result, nil
 	}
-	m.endLease(l, cloudlicenses.EndReturned)
+	m.endLease(l, core.EndReturned)
 	if l.pool.Seats.LingerSeconds > 0 {
 		m.linger(l, int64(l.overage)-l.extras().Uncounted)
 	}
 	m.describeLease(actionReturn, resultSuccess, l)
 	m.entry.Address, m.entry.LibVersion = r.Caller.Address, r.Caller.LibVersion
 	m.recordAudit(t)
-	m.result = license.LeaseResult{Lease: m.endedPublic(l, cloudlicenses.EndReturned)}
+	m.result = license.LeaseResult{Lease: m.endedPublic(l, core.EndReturned)}
 	return &m.result, nil
 }
 
 // ownLease finds a live lease held by the caller's key. If there is none, done is true and the
 // reply is in m.result: for a lease that has ended in the way that the request repeats, the first one.
-func (m *Machine) ownLease(t *tenant, action string, c *license.Caller, id cloudlicenses.LeaseID, scope cloudlicenses.Scope, repeats cloudlicenses.EndReason) (l *lease, done bool, err error) {
+func (m *Machine) ownLease(t *tenant, action string, c *license.Caller, id core.LeaseID, scope core.Scope, repeats core.EndReason) (l *lease, done bool, err error) {
 	k, layer, code := t.admitted(c, scope, m.state.clock, m.store.Format())
 	if k == nil {
 		m.result = license.LeaseResult{Code: code, Layer: layer}
 		return nil, true, nil
 	}
-	if code == cloudlicenses.OK {
+	if code == core.OK {
 		m.use(k)
 		if l = t.leases.byID[uint64(id)]; l != nil && l.key == k {
 			return l, false, nil
 		}
-		code = cloudlicenses.LeaseNotFound
+		code = core.LeaseNotFound
 		found := false
 		if l == nil {
 			if found, err = m.findEnded(t, uint64(id)); err != nil {
@@ -110,7 +110,7 @@ func (m *Machine) ownLease(t *tenant, action string, c *license.Caller, id cloud
 			code = endCode(m.record.End)
 			m.refuseLease(t, action, k, c, id, t.licenseByNumber[m.record.License-1], code, layer)
 			if x := m.record.Extra; x != nil && x.Reclaimed {
-				m.result.Detail = cloudlicenses.WhyReclaimed.Text()
+				m.result.Detail = core.WhyReclaimed.Text()
 			}
 			return nil, true, nil
 		}
@@ -120,7 +120,7 @@ func (m *Machine) ownLease(t *tenant, action string, c *license.Caller, id cloud
 }
 
 // refuseLease records the refusal of a known key and sets the reply.
-func (m *Machine) refuseLease(t *tenant, action string, k *key, c *license.Caller, id cloudlicenses.LeaseID, lic *pool, code cloudlicenses.Code, layer cloudlicenses.Layer) {
+func (m *Machine) refuseLease(t *tenant, action string, k *key, c *license.Caller, id core.LeaseID, lic *pool, code core.Code, layer core.Layer) {
 	m.countRefusal(lic, code)
 	m.describeCaller(action, code, k, c)
 	m.entry.LeaseID = id
@@ -132,32 +132,32 @@ func (m *Machine) refuseLease(t *tenant, action string, k *key, c *license.Calle
 }
 
 // endCode returns the code for a request that names an ended lease.
-func endCode(end cloudlicenses.EndReason) cloudlicenses.Code {
-	if end == cloudlicenses.EndExpired {
-		return cloudlicenses.LeaseExpired
+func endCode(end core.EndReason) core.Code {
+	if end == core.EndExpired {
+		return core.LeaseExpired
 	}
-	return cloudlicenses.LeaseReleased
+	return core.LeaseReleased
 }
 
 // applyRelease ends a lease at the request of the tenant's administrator.
 func (m *Machine) applyRelease(t *tenant, r *license.Release) (*license.LeaseResult, error) {
 	if l := t.leases.byID[uint64(r.LeaseID)]; l != nil {
 		if l.borrowed() {
-			m.result = license.LeaseResult{Code: cloudlicenses.LeaseBorrowed}
+			m.result = license.LeaseResult{Code: core.LeaseBorrowed}
 			return &m.result, nil
 		}
 		if _, err := m.handOver(l); err != nil { // it may be what a dead program left
 			return nil, err
 		}
 		m.release(l, r.Actor)
-		m.result = license.LeaseResult{Lease: m.endedPublic(l, cloudlicenses.EndReleased)}
+		m.result = license.LeaseResult{Lease: m.endedPublic(l, core.EndReleased)}
 		return &m.result, nil
 	}
 	found, err := m.findEnded(t, uint64(r.LeaseID))
 	if err != nil {
 		return nil, err
 	}
-	m.result = license.LeaseResult{Code: cloudlicenses.LeaseNotFound}
+	m.result = license.LeaseResult{Code: core.LeaseNotFound}
 	if found {
 		m.result = license.LeaseResult{Code: endCode(m.record.End), Lease: t.publicRecord(&m.record)}
 	}
@@ -166,14 +166,14 @@ func (m *Machine) applyRelease(t *tenant, r *license.Release) (*license.LeaseRes
 
 // release ends a live lease against its holder's will.
 func (m *Machine) release(l *lease, actor string) {
-	m.endLease(l, cloudlicenses.EndReleased)
+	m.endLease(l, core.EndReleased)
 	m.describeLease(actionRelease, resultSuccess, l)
 	m.entry.Actor = actor
 	m.recordAudit(l.pool.tenant)
 }
 
 // endLease frees a live lease's seats and moves its record to the ended leases.
-func (m *Machine) endLease(l *lease, reason cloudlicenses.EndReason) {
+func (m *Machine) endLease(l *lease, reason core.EndReason) {
 	s, lic := m.state, l.pool
 	t := lic.tenant
 	s.accrue(m.store, lic)
@@ -296,14 +296,14 @@ func (l *lease) record(r *leaseRecord) {
 func (s *state) public(l *lease) license.Lease {
 	extra, _ := l.extra.public()
 	return license.Lease{
-		ID: cloudlicenses.LeaseID(l.id), LicenseID: l.pool.ID, VendorID: l.pool.VendorID, ProductID: l.pool.ProductID,
+		ID: core.LeaseID(l.id), LicenseID: l.pool.ID, VendorID: l.pool.VendorID, ProductID: l.pool.ProductID,
 		KeyID: l.key.ID, User: l.user, Hostname: l.hostname, Fingerprint: l.fingerprint,
 		Count: l.seats(), OverageCount: int64(l.overage), TTLMillis: int64(l.ttl),
 		IssuedMillis: l.issued, ExpiresMillis: s.expiry(l), Extra: extra,
 	}
 }
 
-func (m *Machine) endedPublic(l *lease, reason cloudlicenses.EndReason) license.Lease {
+func (m *Machine) endedPublic(l *lease, reason core.EndReason) license.Lease {
 	p := m.state.public(l)
 	p.ExpiresMillis = l.expires
 	p.EndedMillis, p.End = m.state.clock, reason
@@ -315,7 +315,7 @@ func (t *tenant) publicRecord(r *leaseRecord) license.Lease {
 	lic, k := t.licenseByNumber[r.License-1], t.keyByNumber[r.Key-1]
 	extra, shared := r.Extra.public()
 	return license.Lease{
-		ID: cloudlicenses.LeaseID(r.ID), LicenseID: lic.ID, VendorID: lic.VendorID, ProductID: lic.ProductID,
+		ID: core.LeaseID(r.ID), LicenseID: lic.ID, VendorID: lic.VendorID, ProductID: lic.ProductID,
 		KeyID: k.ID, User: r.User, Hostname: r.Hostname, Fingerprint: r.Fingerprint,
 		Count: r.CommitSeats + r.OverageSeats + shared, OverageCount: r.OverageSeats, TTLMillis: r.TTLMillis,
 		IssuedMillis: r.IssuedMillis, ExpiresMillis: r.ExpiresMillis, EndedMillis: r.EndedMillis, End: r.End, Extra: extra,

@@ -5,8 +5,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // TestLifeOfALease compares every reply and every audit record of a lease that is returned.
@@ -36,20 +36,20 @@ func TestLifeOfALease(t *testing.T) {
 
 	o.now += 50 * minute
 	o.apply(o.m.Lead("n2")) // whose grace is no part of an ended lease
-	lease.EndedMillis, lease.End = o.now, cl.EndReturned
+	lease.EndedMillis, lease.End = o.now, core.EndReturned
 	for range 2 {
 		require.Equal(t, license.LeaseResult{Lease: lease}, outcome(o, license.OpReturn, &license.Return{Caller: workstation("k1"), LeaseID: 1}))
 		o.reopen()
 	}
 	record.Action, record.Binary = "return", ""
 	o.requireLogged(record)
-	require.Equal(t, license.LeaseResult{Code: cl.LeaseReleased, Lease: lease}, outcome(o, license.OpRelease, &license.Release{LeaseID: 1}))
-	require.Equal(t, license.LeaseResult{Code: cl.LeaseReleased}, outcome(o, license.OpHeartbeat, beat))
+	require.Equal(t, license.LeaseResult{Code: core.LeaseReleased, Lease: lease}, outcome(o, license.OpRelease, &license.Release{LeaseID: 1}))
+	require.Equal(t, license.LeaseResult{Code: core.LeaseReleased}, outcome(o, license.OpHeartbeat, beat))
 	o.requireLogged(license.Audit{
 		Action: "heartbeat", Result: "lease_released", KeyID: "k1", LicenseID: "lic-cad", ProductID: "cad", LeaseID: 1, Hostname: "ws-1", Address: "10.0.0.1", Fingerprint: "fp", LibVersion: "1.2.3",
 	})
 	beat.Caller = workstation("unknown")
-	require.Equal(t, license.LeaseResult{Code: cl.Unauthenticated, Layer: cl.LayerKey}, outcome(o, license.OpHeartbeat, beat))
+	require.Equal(t, license.LeaseResult{Code: core.Unauthenticated, Layer: core.LayerKey}, outcome(o, license.OpHeartbeat, beat))
 	o.requireLogged()
 }
 
@@ -57,7 +57,7 @@ func TestLifeOfALease(t *testing.T) {
 func TestWhoEndedALease(t *testing.T) {
 	o := newOffice(t, "acme")
 	o.provide(floating("cad", 10, 10))
-	ended := func(action string, id cl.LeaseID) license.Audit {
+	ended := func(action string, id core.LeaseID) license.Audit {
 		return license.Audit{Action: action, Result: succeeded, KeyID: "k1", LicenseID: "lic-cad", ProductID: "cad", LeaseID: id, User: "alice", Hostname: "ws-1", Fingerprint: "fp", Count: 1}
 	}
 	for range 3 {
@@ -77,7 +77,7 @@ func TestWhoEndedALease(t *testing.T) {
 func TestServersRequestIDIsNoIdempotencyKey(t *testing.T) {
 	o := newOffice(t, "acme")
 	o.provide(floating("cad", 10, 10))
-	for byClient, want := range map[bool]cl.Code{false: cl.OK, true: cl.IdempotencyKeyReused} {
+	for byClient, want := range map[bool]core.Code{false: core.OK, true: core.IdempotencyKeyReused} {
 		c := o.wanted("cad", "alice", 1)
 		c.IntentByClient = byClient
 		passed(o, license.OpCheckout, c)

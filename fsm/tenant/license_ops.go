@@ -4,9 +4,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() {
@@ -17,11 +17,11 @@ func init() {
 // unchanged.
 func (m *Machine) applyLicenses(t *tenant, p *license.PutLicenses) (*license.Ack, error) {
 	type line struct {
-		vendor  cloudlicenses.VendorID
-		product cloudlicenses.ProductID
+		vendor  core.VendorID
+		product core.ProductID
 	}
 	fresh := make([]*license.License, 0, len(p.Licenses))
-	ids := make(map[cloudlicenses.LicenseID]bool, len(p.Licenses))
+	ids := make(map[core.LicenseID]bool, len(p.Licenses))
 	lines := make(map[line][]*license.License, len(p.Licenses))
 	for i := range p.Licenses {
 		l := &p.Licenses[i]
@@ -29,9 +29,9 @@ func (m *Machine) applyLicenses(t *tenant, p *license.PutLicenses) (*license.Ack
 			continue
 		}
 		if l.Status == "" {
-			l.Status = cloudlicenses.LicenseProvisioned
+			l.Status = core.LicenseProvisioned
 		}
-		if code, detail := m.checkLicense(l); code != cloudlicenses.OK {
+		if code, detail := m.checkLicense(l); code != core.OK {
 			return m.acked(code, string(l.ID)+"/"+detail), nil
 		}
 		other := t.overlapping(l)
@@ -41,7 +41,7 @@ func (m *Machine) applyLicenses(t *tenant, p *license.PutLicenses) (*license.Ack
 				other = o.ID
 			}
 		}
-		if other != "" && l.Status != cloudlicenses.LicenseRevoked {
+		if other != "" && l.Status != core.LicenseRevoked {
 			return m.refuseOverlap(other), nil
 		}
 		ids[l.ID] = true
@@ -62,32 +62,32 @@ func (m *Machine) applyLicenses(t *tenant, p *license.PutLicenses) (*license.Ack
 			return nil, err
 		}
 	}
-	return m.acked(cloudlicenses.OK, ""), nil
+	return m.acked(core.OK, ""), nil
 }
 
-func (m *Machine) refuseOverlap(other cloudlicenses.LicenseID) *license.Ack {
-	m.ack = license.Ack{Code: cloudlicenses.AlreadyExists, Detail: cloudlicenses.WhyLicenseOverlaps.Text(), LicenseID: other}
+func (m *Machine) refuseOverlap(other core.LicenseID) *license.Ack {
+	m.ack = license.Ack{Code: core.AlreadyExists, Detail: core.WhyLicenseOverlaps.Text(), LicenseID: other}
 	return &m.ack
 }
 
 // checkLicense validates a license on its own. The Reason of a refusal has a field.
-func (m *Machine) checkLicense(l *license.License) (cloudlicenses.Code, string) {
-	e := cloudlicenses.Entitlement{Total: l.Total, CommitQty: l.CommitQty, MaxOverage: l.MaxOverage}
+func (m *Machine) checkLicense(l *license.License) (core.Code, string) {
+	e := core.Entitlement{Total: l.Total, CommitQty: l.CommitQty, MaxOverage: l.MaxOverage}
 	switch {
 	case !e.Valid():
-		return cloudlicenses.InvalidEntitlement, cloudlicenses.WhySeatsDontFit.In("entitlement")
+		return core.InvalidEntitlement, core.WhySeatsDontFit.In("entitlement")
 	case l.EndMillis != 0 && l.EndMillis <= l.StartMillis:
-		return cloudlicenses.InvalidField, cloudlicenses.WhyEndsBeforeStart.In("contract/end_date")
+		return core.InvalidField, core.WhyEndsBeforeStart.In("contract/end_date")
 	case l.CommitFeeMinor < 0 || l.OverageFeeMinor < 0:
-		return cloudlicenses.InvalidField, cloudlicenses.WhyNegative.In("entitlement/pricing")
+		return core.InvalidField, core.WhyNegative.In("entitlement/pricing")
 	}
 	if detail := l.Seats.Check(); detail != "" {
-		return cloudlicenses.InvalidField, detail
+		return core.InvalidField, detail
 	}
 	if _, err := m.state.constraint(l.Constraint, m.store.Format()); err != nil {
-		return cloudlicenses.InvalidField, cloudlicenses.WhyNotAVersionRange.In("version")
+		return core.InvalidField, core.WhyNotAVersionRange.In("version")
 	}
-	return cloudlicenses.OK, ""
+	return core.OK, ""
 }
 
 // constraint parses a version range once for all licenses that use it.
@@ -107,9 +107,9 @@ func (s *state) constraint(text string, f fsm.Format) (*license.VersionRange, er
 }
 
 // overlapping returns a license that conflicts with l, or "".
-func (t *tenant) overlapping(l *license.License) cloudlicenses.LicenseID {
+func (t *tenant) overlapping(l *license.License) core.LicenseID {
 	for _, o := range t.products[l.ProductID] {
-		if o.ID != l.ID && o.VendorID == l.VendorID && o.Status != cloudlicenses.LicenseRevoked && overlap(l, &o.License) {
+		if o.ID != l.ID && o.VendorID == l.VendorID && o.Status != core.LicenseRevoked && overlap(l, &o.License) {
 			return o.ID
 		}
 	}
@@ -155,12 +155,12 @@ func (t *tenant) order(fresh []*pool) {
 
 // shareTexts interns the license's strings, since many licenses share those of a few vendors.
 func (s *state) shareTexts(l *pool) {
-	l.VendorID = cloudlicenses.VendorID(s.share(string(l.VendorID)))
-	l.Currency = cloudlicenses.Currency(s.share(string(l.Currency)))
-	l.Status = cloudlicenses.LicenseStatus(s.share(string(l.Status)))
+	l.VendorID = core.VendorID(s.share(string(l.VendorID)))
+	l.Currency = core.Currency(s.share(string(l.Currency)))
+	l.Status = core.LicenseStatus(s.share(string(l.Status)))
 	l.Constraint = s.share(l.Constraint)
 	l.constraint, _ = s.constraint(l.Constraint, fsm.LatestFormat)
-	l.lastVersion, l.lastVerdict = "", cloudlicenses.OK
+	l.lastVersion, l.lastVerdict = "", core.OK
 }
 
 func (m *Machine) storeLicense(l *pool) {
@@ -176,20 +176,20 @@ func (l *pool) ended(clock int64) bool {
 // whyInactive says why a license is not in force.
 func (l *pool) whyInactive(clock int64) string {
 	switch {
-	case l.Status == cloudlicenses.LicenseRevoked:
-		return cloudlicenses.WhyLicenseRevoked.Text()
+	case l.Status == core.LicenseRevoked:
+		return core.WhyLicenseRevoked.Text()
 	case l.ended(clock):
-		return cloudlicenses.WhyLicenseEnded.Text(day(l.EndMillis - 1))
+		return core.WhyLicenseEnded.Text(day(l.EndMillis - 1))
 	case clock < l.StartMillis:
-		return cloudlicenses.WhyLicenseBegins.Text(day(l.StartMillis))
+		return core.WhyLicenseBegins.Text(day(l.StartMillis))
 	}
-	return cloudlicenses.WhyLicenseSuspended.Text()
+	return core.WhyLicenseSuspended.Text()
 }
 
 // statusAt returns the public status of a license.
-func (l *pool) statusAt(clock int64) cloudlicenses.LicenseStatus {
-	if l.Status != cloudlicenses.LicenseRevoked && l.ended(clock) {
-		return cloudlicenses.LicenseExpired
+func (l *pool) statusAt(clock int64) core.LicenseStatus {
+	if l.Status != core.LicenseRevoked && l.ended(clock) {
+		return core.LicenseExpired
 	}
 	return l.Status
 }

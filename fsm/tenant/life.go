@@ -3,8 +3,8 @@ package tenant
 import (
 	"slices"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() {
@@ -25,17 +25,17 @@ const (
 // applyTerms applies the status, and the plan if the current usage fits it.
 func (m *Machine) applyTerms(t *tenant, p *license.SetTerms) (*license.TermsResult, error) {
 	switch p.Status {
-	case cloudlicenses.TenantActive, cloudlicenses.TenantSuspended, cloudlicenses.TenantDeleting:
+	case core.TenantActive, core.TenantSuspended, core.TenantDeleting:
 	default:
-		return &license.TermsResult{Code: cloudlicenses.InvalidField, Detail: cloudlicenses.WhyNotOneOf.In("status", cloudlicenses.TenantActive, cloudlicenses.TenantSuspended, cloudlicenses.TenantDeleting)}, nil
+		return &license.TermsResult{Code: core.InvalidField, Detail: core.WhyNotOneOf.In("status", core.TenantActive, core.TenantSuspended, core.TenantDeleting)}, nil
 	}
 	if !p.Plan.Valid() {
-		return &license.TermsResult{Code: cloudlicenses.InvalidField, Detail: cloudlicenses.WhyUnknown.In("plan")}, nil
+		return &license.TermsResult{Code: core.InvalidField, Detail: core.WhyUnknown.In("plan")}, nil
 	}
 	s := m.state
 	if p.Revision < t.revision {
 		result := s.terms(t)
-		result.Code, result.Detail = cloudlicenses.AlreadyExists, cloudlicenses.WhyLaterChange.Text()
+		result.Code, result.Detail = core.AlreadyExists, core.WhyLaterChange.Text()
 		return result, nil
 	}
 	if p.Revision > t.revision {
@@ -44,7 +44,7 @@ func (m *Machine) applyTerms(t *tenant, p *license.SetTerms) (*license.TermsResu
 	result := s.terms(t)
 	if t.plan != p.Plan {
 		result.Use = s.planUse(t, p.Plan, nil)
-		result.Code, result.Detail = cloudlicenses.PlanLimitExceeded, cloudlicenses.WhyPlanTooSmall.Text()
+		result.Code, result.Detail = core.PlanLimitExceeded, core.WhyPlanTooSmall.Text()
 	}
 	return result, nil
 }
@@ -54,14 +54,14 @@ func (m *Machine) applyTerms(t *tenant, p *license.SetTerms) (*license.TermsResu
 func (m *Machine) takeTerms(t *tenant, p *license.SetTerms) {
 	s := m.state
 	actor := p.Actor
-	if u := t.users.byID[cloudlicenses.UserID(actor)]; u != nil {
+	if u := t.users.byID[core.UserID(actor)]; u != nil {
 		actor = u.User.Email
 	}
 	t.revision = p.Revision
 	if p.Plan != t.plan {
 		result := resultSuccess
 		if use := s.planUse(t, p.Plan, nil); exceedsPlan(&use) {
-			result = string(cloudlicenses.PlanLimitExceeded)
+			result = string(core.PlanLimitExceeded)
 		} else {
 			t.plan = p.Plan
 			m.keepAudit(t)
@@ -98,21 +98,21 @@ func (q *question) terms(*license.GetTerms) (*license.TermsResult, error) {
 
 // refuseStanding refuses checkouts unless the tenant is active. Existing leases can still be
 // extended and returned.
-func (t *tenant) refuseStanding() (cloudlicenses.Code, string) {
+func (t *tenant) refuseStanding() (core.Code, string) {
 	switch t.status {
-	case cloudlicenses.TenantSuspended:
-		return cloudlicenses.LicenseNotActive, cloudlicenses.WhyTenantSuspended.Text()
-	case cloudlicenses.TenantDeleting:
-		return cloudlicenses.LicenseNotActive, cloudlicenses.WhyTenantDeleting.Text()
+	case core.TenantSuspended:
+		return core.LicenseNotActive, core.WhyTenantSuspended.Text()
+	case core.TenantDeleting:
+		return core.LicenseNotActive, core.WhyTenantDeleting.Text()
 	default:
-		return cloudlicenses.OK, ""
+		return core.OK, ""
 	}
 }
 
 // applyEndTenant revokes the tenant's keys and ends its leases, oldest first.
 func (m *Machine) applyEndTenant(t *tenant, p *license.EndTenant) (*license.EndedTenant, error) {
-	if t.status != cloudlicenses.TenantDeleting {
-		return &license.EndedTenant{Code: cloudlicenses.InvalidField, Detail: cloudlicenses.WhyNotDeleting.In("status")}, nil
+	if t.status != core.TenantDeleting {
+		return &license.EndedTenant{Code: core.InvalidField, Detail: core.WhyNotDeleting.In("status")}, nil
 	}
 	for _, k := range t.keyByNumber {
 		if k.RevokedMillis == 0 {
@@ -132,20 +132,20 @@ func (m *Machine) applyEndTenant(t *tenant, p *license.EndTenant) (*license.Ende
 }
 
 // applyRemoveTenant removes all that is left of a tenant.
-func (m *Machine) applyRemoveTenant(name cloudlicenses.TenantID, p *license.RemoveTenant) (*license.Ack, error) {
+func (m *Machine) applyRemoveTenant(name core.TenantID, p *license.RemoveTenant) (*license.Ack, error) {
 	s := m.state
 	t := s.tenants[name]
 	switch {
 	case t == nil && s.removed[name]:
-		return m.acked(cloudlicenses.OK, ""), nil
+		return m.acked(core.OK, ""), nil
 	case t == nil || t.epoch != p.Epoch:
-		return m.acked(cloudlicenses.StalePlacement, ""), nil
-	case t.status != cloudlicenses.TenantDeleting:
-		return m.acked(cloudlicenses.InvalidField, cloudlicenses.WhyNotDeleting.In("status")), nil
+		return m.acked(core.StalePlacement, ""), nil
+	case t.status != core.TenantDeleting:
+		return m.acked(core.InvalidField, core.WhyNotDeleting.In("status")), nil
 	case len(t.leases.byID) > 0:
-		return m.acked(cloudlicenses.InvalidField, cloudlicenses.WhyLeasesLive.In("leases")), nil
+		return m.acked(core.InvalidField, core.WhyLeasesLive.In("leases")), nil
 	case t.overageSequence != p.Charged:
-		return m.acked(cloudlicenses.InvalidField, cloudlicenses.WhyOverageNotKept.In("charged")), nil
+		return m.acked(core.InvalidField, core.WhyOverageNotKept.In("charged")), nil
 	}
-	return m.acked(cloudlicenses.OK, ""), m.removeTenant(t)
+	return m.acked(core.OK, ""), m.removeTenant(t)
 }

@@ -1,8 +1,8 @@
 package tenant_test
 
 import (
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // lifeSamples has one row per command for a tenant's life cycle. They come last, because they
@@ -23,7 +23,7 @@ func lifeSamples() []sample {
 			TenantID: "bmw", LicenseID: "lic-1", Month: 2026*12 + 10, Company: "BMW AG", Own: sampleLicense(), EndMillis: epochStart,
 			Days: []license.DaySum{{Day: 20_400, Currency: "EUR", PriceMinor: 50_000, Uses: -1, Minor: -50_000, Adjustment: true}},
 		}}}},
-		{"OpTerms", license.OpTerms.Op, true, &license.SetTerms{Revision: 1, Plan: cl.PlanProfessional, Status: cl.TenantDeleting, Actor: "user-9"}},
+		{"OpTerms", license.OpTerms.Op, true, &license.SetTerms{Revision: 1, Plan: core.PlanProfessional, Status: core.TenantDeleting, Actor: "user-9"}},
 		{"OpEndTenant", license.OpEndTenant.Op, true, &license.EndTenant{Limit: 1000}},
 		{"OpRemoveTenant", license.OpRemoveTenant.Op, true, &license.RemoveTenant{Epoch: 1, Charged: 2}},
 	}

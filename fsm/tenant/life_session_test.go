@@ -6,9 +6,9 @@ import (
 
 	"github.com/tinylib/msgp/msgp"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // lifeCommand builds the body of a command line about the tenant's life cycle.
@@ -16,8 +16,8 @@ func (s *session) lifeCommand(name string, a arguments) (op fsm.Op, body msgp.Ma
 	switch name {
 	case "terms":
 		return license.OpTerms.Op, &license.SetTerms{
-			Revision: uint64(a.number("revision", 1)), Plan: cl.Plan(a.text("plan", "free")),
-			Status: cl.TenantStatus(a.text("status", "active")), Actor: a.text("actor", "operator"),
+			Revision: uint64(a.number("revision", 1)), Plan: core.Plan(a.text("plan", "free")),
+			Status: core.TenantStatus(a.text("status", "active")), Actor: a.text("actor", "operator"),
 		}, true
 	case "end-tenant":
 		return license.OpEndTenant.Op, &license.EndTenant{Limit: a.number("limit", 1000)}, true
@@ -37,8 +37,8 @@ func (s *session) showLife(out *strings.Builder, op fsm.Op, result []byte) bool 
 	case license.OpEndTenant.Op:
 		var r license.EndedTenant
 		decode(s.r.t, result, &r)
-		if r.Code != cl.OK {
-			s.showCode(out, r.Code, cl.LayerNone, r.Detail, "")
+		if r.Code != core.OK {
+			s.showCode(out, r.Code, core.LayerNone, r.Detail, "")
 			break
 		}
 		fmt.Fprintf(out, "%d leases left, %d records of overage\n", r.Left, r.Charged)
@@ -49,10 +49,10 @@ func (s *session) showLife(out *strings.Builder, op fsm.Op, result []byte) bool 
 }
 
 func (s *session) showTerms(out *strings.Builder, r *license.TermsResult) {
-	if r.Code != cl.OK {
-		s.showCode(out, r.Code, cl.LayerNone, r.Detail, "")
+	if r.Code != core.OK {
+		s.showCode(out, r.Code, core.LayerNone, r.Detail, "")
 	}
-	if r.Use.Plan != "" || r.Code == cl.OK {
+	if r.Use.Plan != "" || r.Code == core.OK {
 		fmt.Fprintf(out, "revision %d %s, %s\n", r.Revision, r.Status, useLine(&r.Use))
 	}
 	if r.Country != "" {

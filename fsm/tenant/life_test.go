@@ -5,8 +5,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // TestTenantIsRemovedOnlyAtItsEnd checks each thing that keeps it.
@@ -15,21 +15,21 @@ func TestTenantIsRemovedOnlyAtItsEnd(t *testing.T) {
 	o.provide(floating("cad", 2, 2))
 	o.seat("cad", "alice", 1)
 	o.seat("cad", "bob", 1)
-	remove := func(name cl.TenantID, epoch uint32) string {
+	remove := func(name core.TenantID, epoch uint32) string {
 		return do(o.rig, name, license.OpRemoveTenant, &license.RemoveTenant{Epoch: epoch})
 	}
-	terms := func(plan cl.Plan, status cl.TenantStatus) string {
+	terms := func(plan core.Plan, status core.TenantStatus) string {
 		return do(o.rig, "acme", license.OpTerms, &license.SetTerms{Revision: 1, Plan: plan, Status: status})
 	}
-	notDeleting := "invalid_field: " + cl.WhyNotDeleting.In("status")
+	notDeleting := "invalid_field: " + core.WhyNotDeleting.In("status")
 	require.Equal(t, notDeleting, remove("acme", 1))
 	require.Equal(t, notDeleting, do(o.rig, "acme", license.OpEndTenant, &license.EndTenant{Limit: 1}))
-	require.Equal(t, "invalid_field: plan: unknown", terms("gold", cl.TenantDeleting))
-	require.Equal(t, `invalid_field: status: not_one_of "active" "suspended" "deleting"`, terms(cl.PlanFree, cl.TenantPending))
-	require.Empty(t, terms(cl.PlanFree, cl.TenantDeleting))
+	require.Equal(t, "invalid_field: plan: unknown", terms("gold", core.TenantDeleting))
+	require.Equal(t, `invalid_field: status: not_one_of "active" "suspended" "deleting"`, terms(core.PlanFree, core.TenantPending))
+	require.Empty(t, terms(core.PlanFree, core.TenantDeleting))
 	require.Equal(t, license.EndedTenant{Left: 1}, outcome(o, license.OpEndTenant, &license.EndTenant{Limit: 1}))
 	o.reopen()
-	require.Equal(t, "invalid_field: "+cl.WhyLeasesLive.In("leases"), remove("acme", 1))
+	require.Equal(t, "invalid_field: "+core.WhyLeasesLive.In("leases"), remove("acme", 1))
 	passed(o, license.OpEndTenant, &license.EndTenant{Limit: 1})
 	require.Equal(t, "stale_placement", remove("acme", 2))
 	require.Equal(t, "stale_placement", remove("bmw", 1))
@@ -46,7 +46,7 @@ func TestEndOfATenantRevokesEveryKey(t *testing.T) {
 	d.key("k3", 0)
 	carryOut(d, license.OpRevokeKey, &license.RevokeKey{By: platform, ID: "k1"})
 	d.now += minute
-	carryOut(d, license.OpTerms, &license.SetTerms{Revision: 1, Plan: cl.PlanFree, Status: cl.TenantDeleting})
+	carryOut(d, license.OpTerms, &license.SetTerms{Revision: 1, Plan: core.PlanFree, Status: core.TenantDeleting})
 	carryOut(d, license.OpEndTenant, &license.EndTenant{})
 	d.reopen()
 	var revoked []int64
@@ -54,5 +54,5 @@ func TestEndOfATenantRevokesEveryKey(t *testing.T) {
 		revoked = append(revoked, k.Key.RevokedMillis)
 	}
 	require.Equal(t, []int64{epochStart, d.now, d.now}, revoked)
-	turnDown(d, license.OpRemoveTenant, &license.RemoveTenant{Epoch: 1, Charged: 1}, cl.InvalidField, cl.WhyOverageNotKept.In("charged"))
+	turnDown(d, license.OpRemoveTenant, &license.RemoveTenant{Epoch: 1, Charged: 1}, core.InvalidField, core.WhyOverageNotKept.In("charged"))
 }

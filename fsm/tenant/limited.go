@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // Checkouts refused by a rate limit are not in the audit log, so each replica counts them by key
@@ -13,7 +13,7 @@ import (
 
 func init() { answer(license.QueryLimited, (*question).limited) }
 
-var limitedMemory = cloudlicenses.LimitedMemory.Milliseconds()
+var limitedMemory = core.LimitedMemory.Milliseconds()
 
 // limitRefusals counts a key's refused checkouts from the first one since its limit last left it
 // alone.
@@ -61,6 +61,6 @@ func (q *question) limited(ask *license.ListLimited) (*license.LimitedPage, erro
 	slices.SortFunc(page.Items, func(a, b license.LimitedKey) int {
 		return cmp.Or(cmp.Compare(b.Refused, a.Refused), cmp.Compare(a.ID, b.ID))
 	})
-	page.Items = page.Items[:min(len(page.Items), cloudlicenses.MaxListLimit)]
+	page.Items = page.Items[:min(len(page.Items), core.MaxListLimit)]
 	return page, err
 }

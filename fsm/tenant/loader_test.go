@@ -8,9 +8,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/tinylib/msgp/msgp"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // loading returns a loader that has tenant 1 with two licenses, of which the first is in use, and with a key,
@@ -96,7 +96,7 @@ func TestNumberedRecordsAreLoadedOnce(t *testing.T) {
 	requireOnlyFirstLoads(t, under(prefixFingerprint, 6, &license.Fingerprint{ID: 6, Uses: uses}), under(prefixFingerprint, 6, &license.Fingerprint{ID: 7, Uses: uses}),
 		under(prefixFingerprint, 5, &license.Fingerprint{ID: 5, Uses: uses}), under(prefixFingerprint, 6, &license.Fingerprint{ID: 6, Text: "fp"}))
 	requireOnlyFirstLoads(t, under(prefixCause, 6, &license.Cause{User: "bob"}), under(prefixCause, 6, &license.Cause{User: "alice"}))
-	ca := func(number uint32, id cl.ClientCAID) storedRecord {
+	ca := func(number uint32, id core.ClientCAID) storedRecord {
 		return storedRecord{key44(nil, prefixClientCA, 1, number), &clientCARecord{CA: license.ClientCA{ID: id}}}
 	}
 	requireOnlyFirstLoads(t, ca(6, "other"), ca(5, "other"), ca(6, "ca"))
@@ -109,13 +109,13 @@ func TestImpossibleLeasesAreNotLoaded(t *testing.T) {
 		return storedRecord{key48(nil, prefixLease, 1, max(9, r.ID)), r}
 	}
 	requireOnlyFirstLoads(t, live(func(*leaseRecord) {}),
-		live(func(r *leaseRecord) { r.ID = 8 }), live(func(r *leaseRecord) { r.ID = 10 }), live(func(r *leaseRecord) { r.End = cl.EndReturned }),
+		live(func(r *leaseRecord) { r.ID = 8 }), live(func(r *leaseRecord) { r.ID = 10 }), live(func(r *leaseRecord) { r.End = core.EndReturned }),
 		live(func(r *leaseRecord) { r.CommitSeats = -1 }), live(func(r *leaseRecord) { r.OverageSeats = -1 }),
-		live(func(r *leaseRecord) { r.OverageSeats = cl.MaxSeatsPerCheckout - 1 }),
+		live(func(r *leaseRecord) { r.OverageSeats = core.MaxSeatsPerCheckout - 1 }),
 		live(func(r *leaseRecord) { r.License = 0 }), live(func(r *leaseRecord) { r.License = 3 }),
 		live(func(r *leaseRecord) { r.Key = 0 }), live(func(r *leaseRecord) { r.Key = 2 }),
 		live(func(r *leaseRecord) { r.Extra = &leaseExtra{Counting: true} }))
-	ended := &leaseRecord{ID: 9, License: 1, Key: 1, End: cl.EndReturned}
+	ended := &leaseRecord{ID: 9, License: 1, Key: 1, End: core.EndReturned}
 	requireOnlyFirstLoads(t, storedRecord{endedKey(nil, 0, 1, 9), ended}, storedRecord{endedKey(nil, 0, 1, 9+endedTogether), ended},
 		storedRecord{endedKey(nil, 0, 0, 9), ended}, storedRecord{endedKey(nil, 0, 4, 9), ended}, storedRecord{append(endedKey(nil, 0, 1, 9), 0), ended})
 }

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // lookout finds in new audit records what is unusual, and what is to be remembered so that it is usual
@@ -20,15 +20,15 @@ type lookout struct {
 	log    *license.ReviewedLog
 	known  map[string]bool // facts looked up or found, and whether they are known by now
 	usual  map[source]bool // where granted checkouts came from: nothing is new about the next ones
-	habits map[cloudlicenses.KeyID]*license.Habit
-	wanted map[cloudlicenses.LeaseID]bool // those that were asked back; nil: not looked up yet
+	habits map[core.KeyID]*license.Habit
+	wanted map[core.LeaseID]bool // those that were asked back; nil: not looked up yet
 	now    int64
 	err    error
 }
 
 // source is what a checkout says of where it comes from.
 type source struct {
-	key                            cloudlicenses.KeyID
+	key                            core.KeyID
 	address, hostname, fingerprint string
 }
 
@@ -37,13 +37,13 @@ const (
 	// some reads from disk.
 	recordsPerLook = 32
 	// learningMillis is how long a key teaches what is usual for it, from its first checkout on.
-	learningMillis = int64(cloudlicenses.AlertLearning / time.Millisecond)
+	learningMillis = int64(core.AlertLearning / time.Millisecond)
 	// recentMillis is how old a record may be to alert anybody: older ones only teach.
-	recentMillis = int64(cloudlicenses.AlertRecent / time.Millisecond)
+	recentMillis = int64(core.AlertRecent / time.Millisecond)
 )
 
 func newLookout(log *license.ReviewedLog, ask *license.ListUnreviewed) *lookout {
-	return &lookout{log: log, now: ask.NowMillis, known: make(map[string]bool), usual: make(map[source]bool), habits: make(map[cloudlicenses.KeyID]*license.Habit)}
+	return &lookout{log: log, now: ask.NowMillis, known: make(map[string]bool), usual: make(map[source]bool), habits: make(map[core.KeyID]*license.Habit)}
 }
 
 // lookAt looks at some records. The caller holds mu for reading.
@@ -59,7 +59,7 @@ func (o *lookout) lookAt(v view, records []license.Audit) error {
 		case success && (a.Action == actionLogin || a.Action == actionSSOLogin || a.Action == actionPasskeyLogin):
 			o.loggedIn(a)
 		case a.Action == actionLockOut:
-			o.raise(cloudlicenses.AlertLockOut, a.User, a)
+			o.raise(core.AlertLockOut, a.User, a)
 		case success:
 			o.request(a)
 		}
@@ -76,7 +76,7 @@ func (o *lookout) finish() {
 }
 
 // habit returns the habit of a key as of the records looked at so far, or nil if the key is gone.
-func (o *lookout) habit(id cloudlicenses.KeyID) *license.Habit {
+func (o *lookout) habit(id core.KeyID) *license.Habit {
 	h := o.habits[id]
 	if k := o.tenant.keyByID[id]; h == nil && k != nil {
 		now := k.habit
@@ -100,11 +100,11 @@ func (o *lookout) granted(a *license.Audit) {
 		h.FirstMillis = a.AtMillis
 	}
 	if news := o.news(a, true); news != 0 && taught(h, a.AtMillis) {
-		o.raise(cloudlicenses.AlertNewSource, string(a.KeyID), a).addNews(news)
+		o.raise(core.AlertNewSource, string(a.KeyID), a).addNews(news)
 	}
 	o.countCheckout(h, a)
 	if o.tenant.rules.Alerts.OffHours(a.AtMillis) {
-		o.raise(cloudlicenses.AlertOffHours, string(a.KeyID), a)
+		o.raise(core.AlertOffHours, string(a.KeyID), a)
 	}
 	if l := o.tenant.licenses[a.LicenseID]; l != nil && a.OverageCount > 0 {
 		o.overage(l, a)
@@ -118,8 +118,8 @@ func (o *lookout) countCheckout(h *license.Habit, a *license.Audit) {
 		h.Hour, h.Count = hour, 0
 	}
 	h.Count++
-	if h.Count == max(cloudlicenses.UnusualFactor*h.Usual, cloudlicenses.MinUnusualRate)+1 && taught(h, a.AtMillis) {
-		if alert := o.raise(cloudlicenses.AlertUnusualRate, string(a.KeyID), a); alert != nil {
+	if h.Count == max(core.UnusualFactor*h.Usual, core.MinUnusualRate)+1 && taught(h, a.AtMillis) {
+		if alert := o.raise(core.AlertUnusualRate, string(a.KeyID), a); alert != nil {
 			alert.Value, alert.Usual = h.Count, h.Usual
 		}
 	}
@@ -132,20 +132,20 @@ func (o *lookout) overage(l *pool, a *license.Audit) {
 	if l.usage.Period != month || percent == 0 || !o.learn(fmt.Sprintf("overage\x00%s\x00%d\x00%d", l.ID, month, percent)) {
 		return
 	}
-	if alert := o.raise(cloudlicenses.AlertOverage, fmt.Sprintf("%s %s %d", l.ID, monthText(month), percent), a); alert != nil {
+	if alert := o.raise(core.AlertOverage, fmt.Sprintf("%s %s %d", l.ID, monthText(month), percent), a); alert != nil {
 		alert.Value = percent
 	}
 }
 
 // refused alerts if the program found no seat, or was kept away from a place that is new to its key.
 func (o *lookout) refused(a *license.Audit) {
-	switch code := cloudlicenses.Code(a.Result); {
+	switch code := core.Code(a.Result); {
 	case code.NoSeat():
-		o.raise(cloudlicenses.AlertSeatsRefused, string(a.LicenseID), a)
-	case code == cloudlicenses.FingerprintBlocked || code == cloudlicenses.HostnameNotAllowed || code == cloudlicenses.IPNotAllowed:
+		o.raise(core.AlertSeatsRefused, string(a.LicenseID), a)
+	case code == core.FingerprintBlocked || code == core.HostnameNotAllowed || code == core.IPNotAllowed:
 		if h := o.habit(a.KeyID); h != nil && taught(h, a.AtMillis) {
 			if news := o.news(a, false); news != 0 {
-				o.raise(cloudlicenses.AlertNewSource, string(a.KeyID), a).addNews(news)
+				o.raise(core.AlertNewSource, string(a.KeyID), a).addNews(news)
 			}
 		}
 	}
@@ -181,13 +181,13 @@ func (o *lookout) news(a *license.Audit, learn bool) (news license.News) {
 func (o *lookout) loggedIn(a *license.Audit) {
 	first := o.learn("user\x00" + a.User)
 	if o.learn("user\x00"+a.User+"\x00"+a.Address) && !first {
-		o.raise(cloudlicenses.AlertNewLogin, a.User, a)
+		o.raise(core.AlertNewLogin, a.User, a)
 	}
 }
 
 // raise adds an alert to the findings, or counts it if it is among them. It returns nil if the tenant
 // doesn't want it, or if the record is too old to alert anybody.
-func (o *lookout) raise(rule cloudlicenses.AlertRule, subject string, a *license.Audit) *found {
+func (o *lookout) raise(rule core.AlertRule, subject string, a *license.Audit) *found {
 	rules := &o.tenant.rules.Alerts
 	if !rules.Wants(rule) || a.AtMillis < o.now-recentMillis {
 		return nil
@@ -247,7 +247,7 @@ func knows(store *fsm.Store, t *tenant, fact string) (bool, error) {
 
 // learnFacts remembers facts. If there are too many, the tenant forgets them all and learns anew.
 func (m *Machine) learnFacts(t *tenant, facts []string) {
-	if t.reviewed.Facts+int64(len(facts)) > cloudlicenses.MaxFacts {
+	if t.reviewed.Facts+int64(len(facts)) > core.MaxFacts {
 		of := key4(prefixFact, t.number)
 		m.store.DeleteRange(of, successor(of))
 		t.reviewed.Facts = 0

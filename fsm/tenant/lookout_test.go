@@ -8,8 +8,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // raised reviews the log, and returns the rule and subject of each alert with what was new.
@@ -29,7 +29,7 @@ func TestKeyAlertsOnceItHasTaughtForADay(t *testing.T) {
 		By: platform, ID: "k1", Set: license.RestrictHostnames | license.RestrictNetworks,
 		Restrictions: license.Restrictions{Hostnames: []string{"ws-1"}, Networks: []string{"10.0.0.0/24"}},
 	})
-	o.rule(license.Rules{Fingerprints: cl.FingerprintsAlert})
+	o.rule(license.Rules{Fingerprints: core.FingerprintsAlert})
 	from := func(hostname, address, fingerprint string) []string {
 		c := o.wanted("cad", "alice", 1)
 		c.Caller.Hostname, c.Caller.Address, c.Caller.Fingerprint = hostname, address, fingerprint
@@ -54,7 +54,7 @@ func TestKeyAlertsOnceItHasTaughtForADay(t *testing.T) {
 func TestOneCheckoutRaisesSeveralAlerts(t *testing.T) {
 	o := newOffice(t, "acme")
 	o.provide(floating("cad", 100, 100))
-	for range cl.MinUnusualRate + 1 {
+	for range core.MinUnusualRate + 1 {
 		o.seat("cad", "alice", 1)
 	}
 	require.Empty(t, o.raised(), "a key's first day")
@@ -90,7 +90,7 @@ func TestOverageAlertsOnceForEachMarkOfAMonth(t *testing.T) {
 
 func TestLoginsAlertFromANewAddress(t *testing.T) {
 	o := newOffice(t, "acme")
-	o.hire("ann", cl.RoleAdmin)
+	o.hire("ann", core.RoleAdmin)
 	passed(o, license.OpPutSSO, &license.PutSSO{By: platform, Issuer: "https://id.example", ClientID: "c", ClientSecret: "s", EmailDomains: []string{"acme.example"}})
 	require.Empty(t, o.raised())
 	logIn := func(address string, right bool) {
@@ -105,7 +105,7 @@ func TestLoginsAlertFromANewAddress(t *testing.T) {
 		Revision: 1, Subject: "ann", Email: "ann@acme.example", State: sum("state"), UntilMillis: o.now + minute, Session: sum("sso"), Address: "10.0.0.3",
 	})
 	require.Equal(t, []string{"new_login ann@acme.example"}, o.raised())
-	for range cl.LoginFailures {
+	for range core.LoginFailures {
 		logIn("10.0.0.4", false)
 	}
 	require.Equal(t, []string{"lock_out ann@acme.example"}, o.raised())
@@ -118,7 +118,7 @@ func TestOverageAlertNamesWhoTookOverage(t *testing.T) {
 	o.seat("cad", "alice", 1)
 	o.seat("cad", "bob", 1)
 	require.Equal(t, []license.Alert{{
-		Rule: cl.AlertOverage, Subject: "lic-cad 2026-11 100", KeyID: "k1", LicenseID: "lic-cad", ProductID: "cad", User: "bob", Hostname: "ws-1", Address: "10.0.0.1",
+		Rule: core.AlertOverage, Subject: "lic-cad 2026-11 100", KeyID: "k1", LicenseID: "lic-cad", ProductID: "cad", User: "bob", Hostname: "ws-1", Address: "10.0.0.1",
 		Fingerprint: "fp", Value: 100, Count: 1, FirstMillis: o.now, LastMillis: o.now,
 	}}, o.reviewed().Alerts)
 }
@@ -134,15 +134,15 @@ func TestOneReviewGathersWhatIsNewToAKey(t *testing.T) {
 	c := o.wanted("cad", "alice", 1)
 	c.Caller.Hostname = "ws-2"
 	passed(o, license.OpCheckout, c)
-	o.rule(license.Rules{Fingerprints: cl.FingerprintsEnforce})
+	o.rule(license.Rules{Fingerprints: core.FingerprintsEnforce})
 	for range 2 {
 		o.now += minute
 		c = o.wanted("cad", "bob", 1)
 		c.Caller.Fingerprint = "other"
-		require.Equal(t, cl.FingerprintBlocked, outcome(o, license.OpCheckout, c).Code)
+		require.Equal(t, core.FingerprintBlocked, outcome(o, license.OpCheckout, c).Code)
 	}
 	require.Equal(t, []license.Alert{{
-		Rule: cl.AlertNewSource, Subject: "k1", KeyID: "k1", LicenseID: "lic-cad", ProductID: "cad", User: "bob", Hostname: "ws-1", Address: "10.0.0.1",
+		Rule: core.AlertNewSource, Subject: "k1", KeyID: "k1", LicenseID: "lic-cad", ProductID: "cad", User: "bob", Hostname: "ws-1", Address: "10.0.0.1",
 		Fingerprint: "other", News: license.NewHostname | license.NewFingerprint, Count: 3, FirstMillis: first, LastMillis: o.now,
 	}}, o.reviewed().Alerts)
 }
@@ -161,9 +161,9 @@ func TestEachKeyHasHabitsOfItsOwn(t *testing.T) {
 	var want []license.Habit
 	for i := range 9 {
 		id := fmt.Sprint("a", i)
-		o.key(cl.KeyID(id), license.Restrictions{})
+		o.key(core.KeyID(id), license.Restrictions{})
 		from(id, id, i+1)
-		want = append(want, license.Habit{KeyID: cl.KeyID(id), FirstMillis: o.now, Hour: o.now / hour, Count: int64(i + 1)})
+		want = append(want, license.Habit{KeyID: core.KeyID(id), FirstMillis: o.now, Hour: o.now / hour, Count: int64(i + 1)})
 	}
 	require.Equal(t, want, o.reviewed().Habits)
 	o.reopen()

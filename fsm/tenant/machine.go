@@ -12,10 +12,10 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/tinylib/msgp/msgp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/internal/plant"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/plant"
 )
 
 // Config configures a machine.
@@ -247,13 +247,13 @@ func (m *Machine) applyCommand(command []byte) (msgp.Marshaler, error) {
 		return nil, errTenant
 	}
 	var t *tenant
-	var newcomer cloudlicenses.TenantID
+	var newcomer core.TenantID
 	switch o.subject {
 	case subjectGroup:
 	case subjectName:
-		newcomer = cloudlicenses.TenantID(name)
+		newcomer = core.TenantID(name)
 	case subjectTenant:
-		if t = m.state.tenants[cloudlicenses.TenantID(name)]; t == nil || t.epoch != h.Epoch {
+		if t = m.state.tenants[core.TenantID(name)]; t == nil || t.epoch != h.Epoch {
 			return m.refuseStale(o), nil
 		}
 	}
@@ -262,13 +262,13 @@ func (m *Machine) applyCommand(command []byte) (msgp.Marshaler, error) {
 
 func (m *Machine) refuseStale(o *operation) msgp.Marshaler {
 	if o.leased {
-		m.result = license.LeaseResult{Code: cloudlicenses.StalePlacement}
+		m.result = license.LeaseResult{Code: core.StalePlacement}
 		return &m.result
 	}
-	return m.acked(cloudlicenses.StalePlacement, "")
+	return m.acked(core.StalePlacement, "")
 }
 
-func (m *Machine) acked(code cloudlicenses.Code, detail string) *license.Ack {
+func (m *Machine) acked(code core.Code, detail string) *license.Ack {
 	m.ack = license.Ack{Code: code, Detail: detail}
 	return &m.ack
 }

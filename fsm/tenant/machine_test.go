@@ -8,10 +8,10 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/tinylib/msgp/msgp"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // TestCommandThatMakesNoSenseEndsTheMachine: replicas that went on without it would differ.
@@ -72,7 +72,7 @@ func TestQueriesThatCannotBeAnswered(t *testing.T) {
 		require.ErrorIs(t, err, fsm.ErrClosed, op)
 	}
 	require.Empty(t, inquire(d.of(""), license.QueryUnreviewed, &license.ListUnreviewed{}).Logs)
-	require.Equal(t, cl.NotFound, inquire(d.of(""), license.QueryPage, &license.GetPage{Attempt: license.Attempt{TenantID: "acme", Epoch: 2}, Number: 1}).Code)
+	require.Equal(t, core.NotFound, inquire(d.of(""), license.QueryPage, &license.GetPage{Attempt: license.Attempt{TenantID: "acme", Epoch: 2}, Number: 1}).Code)
 }
 
 // TestCommandsOfAnotherEpochDoNothing, and say so.
@@ -82,7 +82,7 @@ func TestCommandsOfAnotherEpochDoNothing(t *testing.T) {
 	byName := []fsm.Op{license.OpTenant.Op, license.OpRemoveTenant.Op, license.OpPutSignUp.Op, license.OpTrySignUp.Op}
 	for _, s := range samples() {
 		if s.ofTenant && !slices.Contains(byName, s.op) {
-			require.Equal(t, cl.StalePlacement, codeOf(t, d.apply(encode(s.op, "acme", 2, s.body))[0]), s.name)
+			require.Equal(t, core.StalePlacement, codeOf(t, d.apply(encode(s.op, "acme", 2, s.body))[0]), s.name)
 		}
 	}
 	require.Equal(t, before, hashOf(t, d.m).Hash)

@@ -8,9 +8,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // TestRepeatedRequestChangesNothing checks that a granted checkout applied again with its
@@ -36,7 +36,7 @@ func TestRepeatedRequestChangesNothing(t *testing.T) {
 				}
 				got := decodeLease(t, first)
 				g.saw(s, got)
-				if got.Code != cl.OK || got.Replayed {
+				if got.Code != core.OK || got.Replayed {
 					continue
 				}
 				granted = append(granted, s)
@@ -69,17 +69,17 @@ func requireOnlyIndexMoved(t *testing.T, before, after license.StateHash) {
 
 // pools returns the use of all pools of the tenants, and each tenant's number of live leases
 // in the form of a pool.
-func pools(t *testing.T, m *tenant.Machine) (all []cl.Pool) {
+func pools(t *testing.T, m *tenant.Machine) (all []core.Pool) {
 	t.Helper()
 	for _, tenant := range worldTenants {
 		var page license.LicensePage
 		ask(t, m, tenant, license.QueryLicenses.Op, &license.ListLicenses{Limit: 100}, &page)
 		for _, l := range page.Items {
-			all = append(all, cl.Pool{Commit: l.CommitInUse, Overage: l.OverageInUse})
+			all = append(all, core.Pool{Commit: l.CommitInUse, Overage: l.OverageInUse})
 		}
 		var leases license.LeasePage
 		ask(t, m, tenant, license.QueryLeases.Op, &license.ListLeases{Limit: 100}, &leases)
-		all = append(all, cl.Pool{Commit: int64(len(leases.Items))})
+		all = append(all, core.Pool{Commit: int64(len(leases.Items))})
 	}
 	return all
 }
@@ -106,16 +106,16 @@ func TestCheckoutAndReturnRestore(t *testing.T) {
 				continue
 			}
 			got := decodeLease(t, r.apply(s.encode())[0])
-			if got.Code != cl.OK || got.Replayed {
+			if got.Code != core.OK || got.Replayed {
 				require.Equal(t, before, pools(t, r.m), "a refusal or a replay changes no pool")
 				continue
 			}
 			require.NotEqual(t, before, pools(t, r.m))
 			back := encode(license.OpReturn.Op, s.tenant, 1, &license.Return{Caller: checkout.Caller, LeaseID: got.Lease.ID})
-			if ended := decodeLease(t, r.apply(back)[0]); ended.Code == cl.MissingScope {
+			if ended := decodeLease(t, r.apply(back)[0]); ended.Code == core.MissingScope {
 				r.apply(encode(license.OpRelease.Op, s.tenant, 1, &license.Release{Actor: "admin", LeaseID: got.Lease.ID}))
 			} else {
-				require.Equal(t, cl.OK, ended.Code)
+				require.Equal(t, core.OK, ended.Code)
 			}
 			require.Equal(t, before, pools(t, r.m))
 			restored++

@@ -3,8 +3,8 @@ package tenant
 import (
 	"strings"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // Unless overage is counted by use, a meter charges it. It knows until when its period runs and how many uses of
@@ -57,12 +57,12 @@ func (st *seating) countedSeats(person string) (seats int64) {
 // usesFor returns how many uses the caps take a quote's overage for.
 func (l *pool) usesFor(w *want, q *quote) int64 {
 	unit := l.Seats.Metering.Unit
-	if unit == cloudlicenses.UnitUse || q.overage == 0 {
+	if unit == core.UnitUse || q.overage == 0 {
 		return q.overage - q.paid - q.credited
 	}
 	person := l.personOf(w.asker, l.shareKey(w))
 	mt, seats := l.seating.meters[person], q.overage
-	if unit == cloudlicenses.UnitSeatHour { // an hour for each seat, of which one has been charged if any counts
+	if unit == core.UnitSeatHour { // an hour for each seat, of which one has been charged if any counts
 		return seats + max(0, l.seating.countedSeats(person)-1)
 	}
 	if !strings.HasPrefix(person, alone) {
@@ -77,7 +77,7 @@ func (l *pool) usesFor(w *want, q *quote) int64 {
 // beginUse charges a new lease, now or after its free minutes. By use, that is so many seats.
 func (m *Machine) beginUse(l *lease, uses int64) {
 	terms := &l.pool.Seats.Metering
-	if terms.Unit != cloudlicenses.UnitUse {
+	if terms.Unit != core.UnitUse {
 		uses = int64(l.overage)
 	}
 	if uses == 0 {
@@ -106,7 +106,7 @@ func (m *Machine) meterLease(l *lease, at int64) {
 		x.FreeUntilMillis, x.Uncounted = 0, 0
 		l.track()
 		m.state.touchLease(l)
-		if lic.Seats.Metering.Unit != cloudlicenses.UnitUse {
+		if lic.Seats.Metering.Unit != core.UnitUse {
 			m.startCounting(l, at)
 		} else if uses > 0 {
 			m.charge(lic.tenant, l.key, lic, l, l.cause(), uses)
@@ -163,17 +163,17 @@ func (mt *meter) admit() {
 	setIn(&mt.pool.tenant.seats.meters, mt.number, mt)
 }
 
-func (mt *meter) byHours() bool { return mt.pool.Seats.Metering.Unit == cloudlicenses.UnitSeatHour }
+func (mt *meter) byHours() bool { return mt.pool.Seats.Metering.Unit == core.UnitSeatHour }
 
 // periodEnd returns when a meter's period ends that begins at a time.
 func (l *pool) periodEnd(at int64) int64 {
 	g := grainMonth
 	switch l.Seats.Metering.Unit {
-	case cloudlicenses.UnitPersonHour:
+	case core.UnitPersonHour:
 		return at + millisPerHour
-	case cloudlicenses.UnitPersonDay:
+	case core.UnitPersonDay:
 		return at + millisPerDay
-	case cloudlicenses.UnitPeakDay:
+	case core.UnitPeakDay:
 		g = grainDay
 	default:
 	}
@@ -280,7 +280,7 @@ func (m *Machine) continueMetered(l *lease, commit, overage int64) (commitLeft, 
 			continue
 		}
 		seats := int64(later.overage)
-		if l.pool.Seats.Metering.Unit == cloudlicenses.UnitUse {
+		if l.pool.Seats.Metering.Unit == core.UnitUse {
 			seats = later.extra.Uncounted
 		}
 		taken := min(commit, seats)
@@ -307,7 +307,7 @@ func (l *lease) leavesTo(later *lease) bool {
 // paidOverage returns the overage seats of a lease whose use has been charged, and can go on. A meter needs none.
 func (l *lease) paidOverage() int64 {
 	switch {
-	case l.pool.Seats.Metering.Unit != cloudlicenses.UnitUse:
+	case l.pool.Seats.Metering.Unit != core.UnitUse:
 		return 0
 	case l.extra != nil:
 		return int64(l.overage) - l.extra.Uncounted

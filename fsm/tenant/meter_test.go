@@ -5,14 +5,14 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // TestHoursOfSeveralLeasesHaveNoSingleCause: the first hour is Ann's, and what she and Bob use together is nobody's.
 func TestHoursOfSeveralLeasesHaveNoSingleCause(t *testing.T) {
 	d := newDesk(t, "acme")
-	d.provide("lic-1", 0, 2, licensedTerms(license.SeatTerms{Metering: license.Metering{Unit: cl.UnitSeatHour}}))
+	d.provide("lic-1", 0, 2, licensedTerms(license.SeatTerms{Metering: license.Metering{Unit: core.UnitSeatHour}}))
 	d.seat("ann", 1)
 	d.seat("bob", 1)
 	d.pass(30 * minute)

@@ -1,8 +1,8 @@
 package tenant_test
 
 import (
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // administer is the model's part for everything that is not about a lease.
@@ -35,16 +35,16 @@ func (m *model) event(t *modelTenant) {
 }
 
 func entitled(l license.License) bool {
-	return cl.Entitlement{Total: l.Total, CommitQty: l.CommitQty, MaxOverage: l.MaxOverage}.Valid()
+	return core.Entitlement{Total: l.Total, CommitQty: l.CommitQty, MaxOverage: l.MaxOverage}.Valid()
 }
 
 // refuseOverlap refuses l if its period overlaps that of a license in force for the same product
 // of the vendor, among those that may be in the way.
 func (t *modelTenant) refuseOverlap(l license.License, among func(*modelLicense) bool) license.Ack {
 	for _, o := range t.licenses {
-		if o.VendorID == l.VendorID && o.ProductID == l.ProductID && o.Status != cl.LicenseRevoked && among(o) &&
+		if o.VendorID == l.VendorID && o.ProductID == l.ProductID && o.Status != core.LicenseRevoked && among(o) &&
 			(o.EndMillis == 0 || l.StartMillis < o.EndMillis) && (l.EndMillis == 0 || o.StartMillis < l.EndMillis) {
-			return license.Ack{Code: cl.AlreadyExists, LicenseID: o.ID}
+			return license.Ack{Code: core.AlreadyExists, LicenseID: o.ID}
 		}
 	}
 	return license.Ack{}
@@ -61,9 +61,9 @@ func (m *model) provision(t *modelTenant, b *license.PutLicenses) license.Ack {
 			continue
 		}
 		if !entitled(l) {
-			return license.Ack{Code: cl.InvalidEntitlement}
+			return license.Ack{Code: core.InvalidEntitlement}
 		}
-		if refusal := t.refuseOverlap(l, func(*modelLicense) bool { return true }); refusal.Code != cl.OK {
+		if refusal := t.refuseOverlap(l, func(*modelLicense) bool { return true }); refusal.Code != core.OK {
 			return refusal
 		}
 		fresh = append(fresh, newModelLicense(l))

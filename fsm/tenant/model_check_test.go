@@ -10,10 +10,10 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 var seatWorlds = flag.Int("worlds", 60, "how many worlds TestSeatsLikeModel plays")
@@ -72,7 +72,7 @@ func TestSeatsLikeModel(t *testing.T) {
 		return
 	}
 	cases := slices.Clone(seatCases)
-	for unit := cl.UnitUse + 1; unit.Valid(); unit++ {
+	for unit := core.UnitUse + 1; unit.Valid(); unit++ {
 		cases = append(cases, "charged: "+unit.Noun(), "paid already: "+unit.Noun(), "charged again: "+unit.Noun())
 	}
 	for _, name := range slices.Sorted(maps.Keys(reached)) {
@@ -103,7 +103,7 @@ func likeModel(t rapid.TB, g *generator, s step, expected any, result []byte) (a
 	case license.LeaseResult:
 		got := decodeLease(t, result)
 		g.saw(s, got)
-		if got.Detail = ""; got.Code != cl.OK {
+		if got.Detail = ""; got.Code != core.OK {
 			got.Lease, want.Lease = license.Lease{}, license.Lease{}
 		}
 		if got.Ticket != nil {
@@ -116,12 +116,12 @@ func likeModel(t rapid.TB, g *generator, s step, expected any, result []byte) (a
 	case license.AdjustResult:
 		var got license.AdjustResult
 		decode(t, result, &got)
-		g.sawAdjustment(s.tenant, got.Code == cl.OK && !got.Replayed)
+		g.sawAdjustment(s.tenant, got.Code == core.OK && !got.Replayed)
 		got.Detail = ""
 		return want, got
 	case license.KeyResult:
 		got := decodeKey(t, result)
-		if got.Detail, got.Key.LastUsedMillis = "", 0; got.Code != cl.OK {
+		if got.Detail, got.Key.LastUsedMillis = "", 0; got.Code != core.OK {
 			got.Key = license.KeyState{}
 		}
 		return fmt.Sprintf("%+v", want), fmt.Sprintf("%+v", got) // as text, in which an empty list is like none
@@ -163,7 +163,7 @@ func requireSeats(t rapid.TB, machine *tenant.Machine, m *model) {
 		}
 		var live []license.Lease
 		for _, l := range of.leases {
-			if shown := l.shown(); l.End == cl.EndNone {
+			if shown := l.shown(); l.End == core.EndNone {
 				shown.ExpiresMillis = m.effective(l)
 				live = append(live, shown)
 			}
@@ -176,7 +176,7 @@ func requireSeats(t rapid.TB, machine *tenant.Machine, m *model) {
 	}
 }
 
-func requireQueue(t rapid.TB, machine *tenant.Machine, m *model, name cl.TenantID) {
+func requireQueue(t rapid.TB, machine *tenant.Machine, m *model, name core.TenantID) {
 	t.Helper()
 	var want, got []license.Ticket
 	for _, h := range m.tenants[name].holds {
@@ -193,7 +193,7 @@ func requireQueue(t rapid.TB, machine *tenant.Machine, m *model, name cl.TenantI
 	require.Equal(t, want, got, "tickets of %s", name)
 }
 
-func requireCharges(t rapid.TB, machine *tenant.Machine, name cl.TenantID, of *modelTenant, month string) {
+func requireCharges(t rapid.TB, machine *tenant.Machine, name core.TenantID, of *modelTenant, month string) {
 	t.Helper()
 	var want, got []license.Overage
 	for _, o := range of.overage {

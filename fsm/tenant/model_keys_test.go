@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // modelKey is a key with every secret it ever had and every use that counted.
@@ -15,7 +15,7 @@ type modelKey struct {
 	minute, hour []int64 // checkouts that each of its limits has counted
 }
 
-func (t *modelTenant) key(id cl.KeyID) *modelKey {
+func (t *modelTenant) key(id core.KeyID) *modelKey {
 	for _, k := range t.keys {
 		if k.ID == id {
 			return k
@@ -25,7 +25,7 @@ func (t *modelTenant) key(id cl.KeyID) *modelKey {
 }
 
 // access is the chain but for the rate.
-func (m *model) access(t *modelTenant, c license.Caller, scope cl.Scope) (cl.KeyID, *license.LeaseResult) {
+func (m *model) access(t *modelTenant, c license.Caller, scope core.Scope) (core.KeyID, *license.LeaseResult) {
 	for _, k := range t.keys {
 		until := int64(0)
 		for _, secret := range k.Earlier {
@@ -36,29 +36,29 @@ func (m *model) access(t *modelTenant, c license.Caller, scope cl.Scope) (cl.Key
 		if k.Hash != c.KeyHash && until == 0 {
 			continue
 		}
-		refuse := func(code cl.Code, layer cl.Layer) (cl.KeyID, *license.LeaseResult) {
+		refuse := func(code core.Code, layer core.Layer) (core.KeyID, *license.LeaseResult) {
 			return k.ID, &license.LeaseResult{Code: code, Layer: layer}
 		}
 		r := k.Restrictions
 		switch {
 		case k.ExpiresMillis != 0 && m.clock >= k.ExpiresMillis, k.Hash != c.KeyHash && m.clock >= until:
-			return refuse(cl.KeyExpired, cl.LayerKey)
+			return refuse(core.KeyExpired, core.LayerKey)
 		case k.RevokedMillis != 0:
-			return refuse(cl.KeyRevoked, cl.LayerKey)
+			return refuse(core.KeyRevoked, core.LayerKey)
 		case !k.Scopes.Has(scope):
-			return refuse(cl.MissingScope, cl.LayerScope)
+			return refuse(core.MissingScope, core.LayerScope)
 		case len(r.Hostnames) > 0 && !slices.Contains(r.Hostnames, strings.ToLower(c.Hostname)):
-			return refuse(cl.HostnameNotAllowed, cl.LayerHostname)
+			return refuse(core.HostnameNotAllowed, core.LayerHostname)
 		case len(r.Networks) > 0 && !within(r.Networks, c.Address):
-			return refuse(cl.IPNotAllowed, cl.LayerAddress)
+			return refuse(core.IPNotAllowed, core.LayerAddress)
 		case r.CertRequired && c.CertName == "":
-			return refuse(cl.ClientCertificateRequired, cl.LayerCertificate)
+			return refuse(core.ClientCertificateRequired, core.LayerCertificate)
 		case r.CertRequired && r.CertName != "" && r.CertName != c.CertName:
-			return refuse(cl.ClientCertificateMismatch, cl.LayerCertificate)
+			return refuse(core.ClientCertificateMismatch, core.LayerCertificate)
 		}
 		return k.ID, nil
 	}
-	return "", &license.LeaseResult{Code: cl.Unauthenticated, Layer: cl.LayerKey}
+	return "", &license.LeaseResult{Code: core.Unauthenticated, Layer: core.LayerKey}
 }
 
 func within(networks []string, text string) bool {
@@ -80,7 +80,7 @@ func counting(events []int64, now, slot int64) (left []int64) {
 }
 
 // limit counts a checkout, unless a limit is reached.
-func (m *model) limit(t *modelTenant, id cl.KeyID) (nearest license.Rate, refused bool) {
+func (m *model) limit(t *modelTenant, id core.KeyID) (nearest license.Rate, refused bool) {
 	k := t.key(id)
 	limits := []struct {
 		policy license.RatePolicy
@@ -132,7 +132,7 @@ func (m *model) manageKeys(t *modelTenant, body any) license.KeyResult {
 	case *license.RestrictKey:
 		k := t.key(b.ID)
 		if k == nil {
-			return license.KeyResult{Code: cl.NotFound}
+			return license.KeyResult{Code: core.NotFound}
 		}
 		k.Restrictions = b.Restrictions // the generator sets them all
 		return k.result()
@@ -140,13 +140,13 @@ func (m *model) manageKeys(t *modelTenant, body any) license.KeyResult {
 		k := t.key(b.ID)
 		switch {
 		case k == nil:
-			return license.KeyResult{Code: cl.NotFound}
+			return license.KeyResult{Code: core.NotFound}
 		case k.Hash == b.Hash:
 			return k.result()
 		case t.knows(b.Hash):
-			return license.KeyResult{Code: cl.AlreadyExists}
+			return license.KeyResult{Code: core.AlreadyExists}
 		case k.RevokedMillis != 0 || k.ExpiresMillis != 0 && m.clock >= k.ExpiresMillis:
-			return license.KeyResult{Code: cl.InvalidField}
+			return license.KeyResult{Code: core.InvalidField}
 		}
 		k.Earlier = append(slices.Clone(k.Earlier), license.Secret{Hash: k.Hash, UntilMillis: m.clock + b.OverlapMillis, RotatedMillis: m.clock})
 		for i := range k.Earlier {
@@ -154,20 +154,20 @@ func (m *model) manageKeys(t *modelTenant, body any) license.KeyResult {
 				k.Earlier[i].UntilMillis = m.clock
 			}
 		}
-		k.Earlier = k.Earlier[max(0, len(k.Earlier)-cl.MaxEarlierSecrets):]
+		k.Earlier = k.Earlier[max(0, len(k.Earlier)-core.MaxEarlierSecrets):]
 		k.Hash, k.RotatedMillis = b.Hash, m.clock
 		return k.result()
 	case *license.RevokeKey:
 		k := t.key(b.ID)
 		if k == nil {
-			return license.KeyResult{Code: cl.NotFound}
+			return license.KeyResult{Code: core.NotFound}
 		}
 		if k.RevokedMillis == 0 {
 			k.RevokedMillis = m.clock
 		}
 		for _, l := range t.leases {
-			if b.ReleaseLeases && l.KeyID == k.ID && l.End == cl.EndNone && !l.extra.Borrowed {
-				m.end(t, l, cl.EndReleased)
+			if b.ReleaseLeases && l.KeyID == k.ID && l.End == core.EndNone && !l.extra.Borrowed {
+				m.end(t, l, core.EndReleased)
 			}
 		}
 		for _, h := range slices.Clone(t.holds) {

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // modelPerson is whose overage counts together; by peak and by hours, the zero value is everybody.
@@ -81,7 +81,7 @@ func (t *modelTenant) counting(of *modelLicense, person modelPerson) (leases []*
 }
 
 // uncounted returns the uses that leases in their free minutes will cost: those of a key, or with none all.
-func (t *modelTenant) uncounted(of *modelLicense, key cl.KeyID) (uses int64) {
+func (t *modelTenant) uncounted(of *modelLicense, key core.KeyID) (uses int64) {
 	for _, l := range t.live(of) {
 		if key == "" || l.KeyID == key {
 			uses += l.uncounted
@@ -92,10 +92,10 @@ func (t *modelTenant) uncounted(of *modelLicense, key cl.KeyID) (uses int64) {
 
 // usesAtOnce returns what the caps take a grant to cost.
 func (m *model) usesAtOnce(t *modelTenant, l *modelLicense, w modelWant, q modelQuote) int64 {
-	if l.Seats.Metering.Unit == cl.UnitUse || q.Overage == 0 {
+	if l.Seats.Metering.Unit == core.UnitUse || q.Overage == 0 {
 		return q.Overage - q.lingered - q.credit
 	}
-	if l.Seats.Metering.Unit == cl.UnitSeatHour {
+	if l.Seats.Metering.Unit == core.UnitSeatHour {
 		_, seats := t.counting(l, modelPerson{})
 		return q.Overage + max(0, seats-1)
 	}
@@ -111,7 +111,7 @@ func (m *model) usesAtOnce(t *modelTenant, l *modelLicense, w modelWant, q model
 
 func (m *model) beginUse(t *modelTenant, l *modelLease, q modelQuote) {
 	terms := l.license.Seats.Metering
-	if l.uncounted = q.Overage; terms.Unit == cl.UnitUse {
+	if l.uncounted = q.Overage; terms.Unit == core.UnitUse {
 		l.uncounted -= q.lingered + q.credit
 	}
 	if l.uncounted > 0 && terms.FreeMinutes > 0 {
@@ -132,7 +132,7 @@ func (m *model) meter(t *modelTenant, l *modelLease, at int64) {
 	m.reach(l.freeUntil != 0, "free minutes are over")
 	uses := l.uncounted
 	l.freeUntil, l.uncounted = 0, 0
-	if l.license.Seats.Metering.Unit == cl.UnitUse {
+	if l.license.Seats.Metering.Unit == core.UnitUse {
 		m.charge(t, l, uses, false)
 		return
 	}
@@ -160,7 +160,7 @@ func (m *model) topUp(t *modelTenant, p *modelPeriod, l *modelLease, at int64, g
 	leases, seats := t.counting(p.license, p.person)
 	needs, paid := seats, p.paid
 	p.next = p.until
-	if p.license.Seats.Metering.Unit == cl.UnitSeatHour {
+	if p.license.Seats.Metering.Unit == core.UnitSeatHour {
 		used := int64(0)
 		for _, s := range t.spans {
 			if s.lease.license == p.license {
@@ -178,7 +178,7 @@ func (m *model) topUp(t *modelTenant, p *modelPeriod, l *modelLease, at int64, g
 	p.paid = max(needs, paid)
 	if !m.reach(!p.license.inForceAt(at), "counts beyond its license") {
 		unit, others := p.license.Seats.Metering.Unit, slices.ContainsFunc(leases, func(other *modelLease) bool { return other != l })
-		m.charge(t, l, p.paid-paid, others && !unit.ByPerson() && (turns || unit == cl.UnitSeatHour))
+		m.charge(t, l, p.paid-paid, others && !unit.ByPerson() && (turns || unit == core.UnitSeatHour))
 	}
 	return p.paid > paid
 }
@@ -210,7 +210,7 @@ func (m *model) pass(t *modelTenant) {
 		for _, l := range t.leases {
 			if l.span != nil {
 				due(l.ExpiresMillis, func() { m.meter(t, l, l.ExpiresMillis) })
-			} else if l.End == cl.EndNone && l.freeUntil != 0 && l.freeUntil < l.ExpiresMillis {
+			} else if l.End == core.EndNone && l.freeUntil != 0 && l.freeUntil < l.ExpiresMillis {
 				due(l.freeUntil, func() { m.meter(t, l, l.freeUntil) })
 			}
 		}
@@ -274,13 +274,13 @@ func (l *modelLease) succeeds(dead *modelLease) bool {
 // mayInherit: seats that rules count pass only to a live lease for which the same rules hold.
 func (l *modelLease) mayInherit(dead *modelLease) bool {
 	a, b := l.asker(), dead.asker()
-	return l.End != cl.EndNone || !dead.ruled || a.same(b, license.TraitHost) && a.same(b, license.TraitProject)
+	return l.End != core.EndNone || !dead.ruled || a.same(b, license.TraitHost) && a.same(b, license.TraitProject)
 }
 
 // continueMetered lets the successors of a dead lease whose overage counts by time, or not yet, take over its committed
 // seats and its paid uses. It returns what is left of both.
 func (m *model) continueMetered(t *modelTenant, dead *modelLease) (commit, paid int64) {
-	byUse := dead.license.Seats.Metering.Unit == cl.UnitUse
+	byUse := dead.license.Seats.Metering.Unit == core.UnitUse
 	if commit = dead.commit(); byUse {
 		paid = dead.OverageCount - dead.uncounted
 	}

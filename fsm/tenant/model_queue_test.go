@@ -5,8 +5,8 @@ import (
 	"math"
 	"slices"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 const (
@@ -21,7 +21,7 @@ type modelHold struct {
 
 	// The seats that are set aside for it.
 	at *modelLicense // nil: it waits
-	cl.Pool
+	core.Pool
 	paid     int64 // of Overage
 	reserved map[int]int64
 
@@ -38,7 +38,7 @@ func (h *modelHold) want() modelWant {
 	return modelWant{modelAsker: h.modelAsker, count: h.count, overage: h.overage, ticket: h}
 }
 
-func (t *modelTenant) ticket(key cl.KeyID, intent [16]byte) *modelHold {
+func (t *modelTenant) ticket(key core.KeyID, intent [16]byte) *modelHold {
 	for _, h := range t.holds {
 		if h.count > 0 && h.key == key && h.intent == intent {
 			return h
@@ -120,8 +120,8 @@ func (m *model) keep(t *modelTenant, l *modelLicense, h *modelHold, kept modelKe
 		return l.Seats.LingerSeconds > 3600 && o.hold != nil && o.hold.count == 0 && !o.same(h.modelAsker, license.TraitUser)
 	})
 	switch {
-	case !m.heard(t, h) || q.code == cl.SeatNotAllowed || !m.waitingHelps(t, l, h.want(), gone.Commit):
-	case !m.reach(q.code == cl.SeatLimitReached, "waits for its limit"):
+	case !m.heard(t, h) || q.code == core.SeatNotAllowed || !m.waitingHelps(t, l, h.want(), gone.Commit):
+	case !m.reach(q.code == core.SeatLimitReached, "waits for its limit"):
 		kept.commit, kept.overage = true, kept.overage || m.mayHaveOverage(t, l, h.want(), 1)
 		kept.reserves = append(kept.reserves, m.fitting(t, l, license.RuleReserve, h.modelAsker)...)
 	case !kept.commit:
@@ -147,11 +147,11 @@ func (m *model) serveQueues(t *modelTenant) {
 			if !m.inForce(l) || !m.heard(t, h) {
 				continue
 			}
-			if code := m.quote(t, l, h.want(), kept).code; !kept.commit && mayPass(code) && code != cl.SeatLimitReached {
+			if code := m.quote(t, l, h.want(), kept).code; !kept.commit && mayPass(code) && code != core.SeatLimitReached {
 				m.reclaim(t, l, h.want(), kept)
 			}
 			q := m.quote(t, l, h.want(), kept)
-			if q.code != cl.OK {
+			if q.code != core.OK {
 				kept = m.keep(t, l, h, kept)
 				continue
 			}
@@ -168,7 +168,7 @@ func (m *model) serveQueues(t *modelTenant) {
 // goOn answers the checkout of a ticket.
 func (m *model) goOn(t *modelTenant, h *modelHold, c *license.Checkout) license.LeaseResult {
 	if h.bodyHash != c.BodyHash {
-		return license.LeaseResult{Code: cl.IdempotencyKeyReused}
+		return license.LeaseResult{Code: core.IdempotencyKeyReused}
 	}
 	a := m.attempt(t, h.key, c)
 	a.ticket = h
@@ -186,7 +186,7 @@ func (m *model) claim(t *modelTenant, a *modelAttempt) (r license.LeaseResult, g
 		return r, false
 	}
 	q := m.quote(t, l, a.modelWant, m.keptFrom(t, l, math.MinInt64))
-	if !m.reach(q.code == cl.OK, "offer claimed") {
+	if !m.reach(q.code == core.OK, "offer claimed") {
 		return r, false
 	}
 	return m.grant(t, l, a, q), true
@@ -198,10 +198,10 @@ func (m *model) wait(t *modelTenant, a *modelAttempt) license.LeaseResult {
 	for _, l := range a.licenses {
 		code := m.quote(t, l, a.modelWant, modelKept{commit: true, overage: true}).code
 		switch {
-		case code == cl.OK || mayPass(code) && m.waitingHelps(t, l, a.modelWant, 0):
+		case code == core.OK || mayPass(code) && m.waitingHelps(t, l, a.modelWant, 0):
 			queues = append(queues, l)
-		case l == a.refuser && m.reach(mayPass(code) && code != cl.SeatLimitReached, "waiting can't help"):
-			a.code = cl.LicenseUnavailable
+		case l == a.refuser && m.reach(mayPass(code) && code != core.SeatLimitReached, "waiting can't help"):
+			a.code = core.LicenseUnavailable
 		case l == a.refuser:
 			a.code = code
 		}
@@ -250,7 +250,7 @@ func (m *model) showTicket(t *modelTenant, h *modelHold) license.Ticket {
 
 // giveUp ends a ticket without a lease, which counts as a refusal.
 func (m *model) giveUp(t *modelTenant, h *modelHold) {
-	m.refuse(&modelAttempt{modelWant: h.want(), refuser: h.queues[0], code: cl.LicenseUnavailable})
+	m.refuse(&modelAttempt{modelWant: h.want(), refuser: h.queues[0], code: core.LicenseUnavailable})
 	t.drop(h)
 }
 
@@ -269,18 +269,18 @@ func (m *model) expireTickets(t *modelTenant) {
 func (m *model) linger(t *modelTenant, l *modelLease, overage int64) {
 	of := l.license
 	closed := m.closedTo(t, of, l.asker(), modelKept{})
-	seats := cl.Pool{Commit: max(0, min(l.commit(), of.CommitQty-closed.Commit)), Overage: max(0, min(overage, of.capacity()-closed.Overage))}
+	seats := core.Pool{Commit: max(0, min(l.commit(), of.CommitQty-closed.Commit)), Overage: max(0, min(overage, of.capacity()-closed.Overage))}
 	if of.Seats.LingerSeconds == 0 || l.extra.Borrowed || seats.InUse() == 0 {
 		return
 	}
 	h := &modelHold{modelAsker: l.asker(), since: m.clock, until: m.clock + int64(of.Seats.LingerSeconds)*second, at: of, Pool: seats, paid: seats.Overage}
 	t.holds = append(t.holds, h)
 	m.useReserved(t, of, h.modelAsker, h.Commit, &h.reserved)
-	m.reach(l.End == cl.EndExpired, "lingers after an expiry")
+	m.reach(l.End == core.EndExpired, "lingers after an expiry")
 }
 
 // takeLingering takes as many lingering seats from a user as they get: of the same type first, and the oldest first.
-func (m *model) takeLingering(t *modelTenant, l *modelLicense, a modelAsker, got cl.Pool) {
+func (m *model) takeLingering(t *modelTenant, l *modelLicense, a modelAsker, got core.Pool) {
 	var holds []*modelHold
 	changed := map[*modelHold]bool{}
 	take := func(h *modelHold, from, wanted *int64) {
@@ -313,10 +313,10 @@ func (m *model) takeLingering(t *modelTenant, l *modelLicense, a modelAsker, got
 func (m *model) reclaim(t *modelTenant, l *modelLicense, w modelWant, kept modelKept) {
 	servedWithout := func(sets [][]*modelLease) bool {
 		for _, lease := range slices.Concat(sets...) {
-			lease.End = cl.EndReleased
-			defer func() { lease.End = cl.EndNone }()
+			lease.End = core.EndReleased
+			defer func() { lease.End = core.EndNone }()
 		}
-		return m.quote(t, l, w, kept).code == cl.OK
+		return m.quote(t, l, w, kept).code == core.OK
 	}
 	idle := m.idle(t, l, w)
 	for n := range idle {
@@ -331,7 +331,7 @@ func (m *model) reclaim(t *modelTenant, l *modelLicense, w modelWant, kept model
 		}
 		for _, lease := range slices.Concat(needed...) {
 			m.reach(true, "reclaimed")
-			m.end(t, lease, cl.EndReleased)
+			m.end(t, lease, core.EndReleased)
 		}
 		return
 	}

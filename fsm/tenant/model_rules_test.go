@@ -6,13 +6,13 @@ import (
 	"slices"
 	"strings"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // modelAsker is what rules know of a checkout, as it was sent.
 type modelAsker struct {
-	key                 cl.KeyID
+	key                 core.KeyID
 	user, host, project string
 }
 
@@ -155,14 +155,14 @@ func reservedBy(rules []license.SeatRule) (seats int64) {
 
 func (m *model) putSeatRules(t *modelTenant, next license.SeatRules) license.Ack {
 	for _, r := range next.Rules {
-		if _, known := t.groups[r.Name]; r.By == license.TraitGroup && !known || r.By == license.TraitKey && t.key(cl.KeyID(r.Name)) == nil {
-			return license.Ack{Code: cl.InvalidField}
+		if _, known := t.groups[r.Name]; r.By == license.TraitGroup && !known || r.By == license.TraitKey && t.key(core.KeyID(r.Name)) == nil {
+			return license.Ack{Code: core.InvalidField}
 		}
 	}
 	old := t.seatRules[next.ProductID]
 	l, code := m.licenseFor(t, &license.Checkout{ProductID: next.ProductID})
-	if code == cl.OK && reservedBy(next.Rules) > max(l.CommitQty, reservedBy(old.Rules)) {
-		return license.Ack{Code: cl.InvalidField}
+	if code == core.OK && reservedBy(next.Rules) > max(l.CommitQty, reservedBy(old.Rules)) {
+		return license.Ack{Code: core.InvalidField}
 	}
 	if t.seatRules[next.ProductID] = next; !old.Empty() || !next.Empty() {
 		m.applyRules(t, next.ProductID)
@@ -171,7 +171,7 @@ func (m *model) putSeatRules(t *modelTenant, next license.SeatRules) license.Ack
 }
 
 // applyRules lets leases, and then holds, use a product's reservations, the oldest first, and ranks its tickets anew.
-func (m *model) applyRules(t *modelTenant, product cl.ProductID) {
+func (m *model) applyRules(t *modelTenant, product core.ProductID) {
 	for _, l := range t.licenses {
 		if l.ProductID != product {
 			continue
@@ -209,14 +209,14 @@ func (m *model) limitLingering(t *modelTenant, l *modelLicense) {
 }
 
 func (m *model) putGroup(t *modelTenant, b *license.PutGroup) license.Ack {
-	var naming []cl.ProductID
+	var naming []core.ProductID
 	for _, product := range slices.Sorted(maps.Keys(t.seatRules)) {
 		if slices.ContainsFunc(t.seatRules[product].Rules, func(r license.SeatRule) bool { return r.By == license.TraitGroup && r.Name == b.Group.Name }) {
 			naming = append(naming, product)
 		}
 	}
 	if m.reach(b.Delete && naming != nil, "group in use") {
-		return license.Ack{Code: cl.InvalidField}
+		return license.Ack{Code: core.InvalidField}
 	}
 	if t.groups[b.Group.Name] = b.Group; b.Delete {
 		delete(t.groups, b.Group.Name)
@@ -238,13 +238,13 @@ func (m *model) putNamedUsers(t *modelTenant, b *license.PutNamedUsers) license.
 	l := t.license(b.LicenseID)
 	switch {
 	case l == nil:
-		return license.NamedUsers{Code: cl.NotFound}
+		return license.NamedUsers{Code: core.NotFound}
 	case l.Seats.NamedUsers == 0 || len(b.Users) > int(l.Seats.NamedUsers):
-		return license.NamedUsers{Code: cl.InvalidField}
+		return license.NamedUsers{Code: core.InvalidField}
 	}
 	for user, since := range l.named {
 		if m.reach(!slices.Contains(b.Users, user) && m.clock < since+int64(l.Seats.NamedChangeDays)*24*hour, "named too lately") {
-			return license.NamedUsers{Code: cl.InvalidField}
+			return license.NamedUsers{Code: core.InvalidField}
 		}
 	}
 	maps.DeleteFunc(l.named, func(user string, _ int64) bool { return m.reach(!slices.Contains(b.Users, user), "name taken off") })

@@ -3,8 +3,8 @@ package tenant_test
 import (
 	"slices"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // The model has one way through a checkout, so the machine's short way for plain ones is held to the same rules.
@@ -12,7 +12,7 @@ import (
 // modelTaker is a lease or a hold, as far as it keeps seats from others.
 type modelTaker struct {
 	modelAsker
-	cl.Pool
+	core.Pool
 	reserved map[int]int64 // of Commit, by the index of the rule
 	borrowed bool
 	hold     *modelHold // nil: a lease
@@ -20,7 +20,7 @@ type modelTaker struct {
 
 func (t *modelTenant) takers(of *modelLicense) (all []modelTaker) {
 	for _, l := range t.live(of) {
-		all = append(all, modelTaker{l.asker(), cl.Pool{Commit: l.commit(), Overage: l.OverageCount}, l.reserved, l.extra.Borrowed, nil})
+		all = append(all, modelTaker{l.asker(), core.Pool{Commit: l.commit(), Overage: l.OverageCount}, l.reserved, l.extra.Borrowed, nil})
 	}
 	for _, h := range t.holds {
 		if h.at == of {
@@ -31,7 +31,7 @@ func (t *modelTenant) takers(of *modelLicense) (all []modelTaker) {
 }
 
 // seatsOf adds up the seats of the takers that count; with nil, all do.
-func seatsOf(takers []modelTaker, counts func(modelTaker) bool) (p cl.Pool) {
+func seatsOf(takers []modelTaker, counts func(modelTaker) bool) (p core.Pool) {
 	for _, o := range takers {
 		if counts == nil || counts(o) {
 			p.Commit, p.Overage = p.Commit+o.Commit, p.Overage+o.Overage
@@ -42,7 +42,7 @@ func seatsOf(takers []modelTaker, counts func(modelTaker) bool) (p cl.Pool) {
 
 func (t *modelTenant) live(of *modelLicense) (live []*modelLease) {
 	for _, l := range t.leases {
-		if l.license == of && l.End == cl.EndNone {
+		if l.license == of && l.End == core.EndNone {
 			live = append(live, l)
 		}
 	}
@@ -97,12 +97,12 @@ type modelRoom struct {
 
 // modelQuote is what a license gives to a want.
 type modelQuote struct {
-	cl.Pool
+	core.Pool
 	shared   int64
 	lingered int64 // of Overage: uses that go on after a return
 	credit   int64 // of Overage: uses that go on after an expiry
 	over     int   // the limit that refuses
-	code     cl.Code
+	code     core.Code
 }
 
 // owns reports whether the seats of a taker are there for a want: those that are offered to it, or else those
@@ -123,7 +123,7 @@ func (m *model) owns(t *modelTenant, l *modelLicense, w modelWant, o modelTaker)
 }
 
 // closedTo returns the seats that somebody can't have unless they are their own already.
-func (m *model) closedTo(t *modelTenant, l *modelLicense, a modelAsker, kept modelKept) cl.Pool {
+func (m *model) closedTo(t *modelTenant, l *modelLicense, a modelAsker, kept modelKept) core.Pool {
 	taken, unused := seatsOf(t.takers(l), nil), t.unused(l)
 	free, open := max(0, l.CommitQty-taken.Commit), int64(0)
 	if !kept.commit {
@@ -144,9 +144,9 @@ func (m *model) closedTo(t *modelTenant, l *modelLicense, a modelAsker, kept mod
 func (m *model) quote(t *modelTenant, l *modelLicense, w modelWant, kept modelKept) (q modelQuote) {
 	switch {
 	case !m.allowed(t, l, w.modelAsker):
-		return modelQuote{code: cl.SeatNotAllowed}
+		return modelQuote{code: core.SeatNotAllowed}
 	case w.borrows && m.reach(t.seatRules[l.ProductID].BorrowLowWater > 0 && t.borrowed(l)+w.count > t.borrowable(l), "borrowing below the floor"):
-		return modelQuote{code: cl.BorrowNotAllowed}
+		return modelQuote{code: core.BorrowNotAllowed}
 	}
 	for _, o := range t.sharing(l, m.shareKey(t, l, w)) {
 		q.shared = max(q.shared, min(w.count, o.Count))
@@ -159,14 +159,14 @@ func (m *model) quote(t *modelTenant, l *modelLicense, w modelWant, kept modelKe
 		kept.room = nil
 	}
 	if over := m.limitPassed(t, l, w.modelAsker, slices.DeleteFunc(t.takers(l), owned), w.count-q.shared, kept.room); over >= 0 {
-		return modelQuote{code: cl.SeatLimitReached, over: over}
+		return modelQuote{code: core.SeatLimitReached, over: over}
 	}
 	closed, own := m.closedTo(t, l, w.modelAsker, kept), seatsOf(t.takers(l), owned)
 	closed.Commit, closed.Overage = closed.Commit-own.Commit, closed.Overage-own.Overage
-	e := cl.Entitlement{Total: l.Total, CommitQty: l.CommitQty, MaxOverage: l.MaxOverage}
-	if q.Commit, q.Overage, q.code = grantByTable(e, closed, w.count-q.shared, w.overage && !t.rules.DenyOverage); q.code != cl.OK {
+	e := core.Entitlement{Total: l.Total, CommitQty: l.CommitQty, MaxOverage: l.MaxOverage}
+	if q.Commit, q.Overage, q.code = grantByTable(e, closed, w.count-q.shared, w.overage && !t.rules.DenyOverage); q.code != core.OK {
 		if w.borrows {
-			q.code = cl.LicenseUnavailable
+			q.code = core.LicenseUnavailable
 		}
 		return modelQuote{code: q.code}
 	}
@@ -177,7 +177,7 @@ func (m *model) quote(t *modelTenant, l *modelLicense, w modelWant, kept modelKe
 	}
 	q.credit = min(q.Overage-q.lingered, m.credit(t, l, w.modelAsker))
 	if uses := m.usesAtOnce(t, l, w, q); uses > 0 && m.capPassed(t, l, w.key, uses) {
-		return modelQuote{code: cl.OverageCapReached}
+		return modelQuote{code: core.OverageCapReached}
 	}
 	return q
 }
@@ -189,10 +189,10 @@ type modelAttempt struct {
 	options  license.CheckoutOptions
 	licenses []*modelLicense
 	refuser  *modelLicense // may be nil
-	code     cl.Code
+	code     core.Code
 }
 
-func (m *model) attempt(t *modelTenant, key cl.KeyID, c *license.Checkout) *modelAttempt {
+func (m *model) attempt(t *modelTenant, key core.KeyID, c *license.Checkout) *modelAttempt {
 	a := &modelAttempt{checkout: c}
 	if c.Options != nil {
 		a.options = *c.Options
@@ -200,17 +200,17 @@ func (m *model) attempt(t *modelTenant, key cl.KeyID, c *license.Checkout) *mode
 	borrows := a.options.BorrowMillis > 0
 	a.modelWant = modelWant{modelAsker{key, c.User, c.Caller.Hostname, a.options.Project}, c.Count, c.AllowOverage && !borrows, borrows, nil}
 	for i, name := range append([]string{string(c.ProductID)}, a.options.Fallbacks...) {
-		l, code := m.licenseFor(t, &license.Checkout{VendorID: c.VendorID, ProductID: cl.ProductID(name)})
-		if byID := t.license(cl.LicenseID(name)); i > 0 && byID != nil && m.inForce(byID) && (c.VendorID == "" || c.VendorID == byID.VendorID) {
-			l, code = byID, cl.OK
+		l, code := m.licenseFor(t, &license.Checkout{VendorID: c.VendorID, ProductID: core.ProductID(name)})
+		if byID := t.license(core.LicenseID(name)); i > 0 && byID != nil && m.inForce(byID) && (c.VendorID == "" || c.VendorID == byID.VendorID) {
+			l, code = byID, core.OK
 		}
-		if code == cl.OK && m.reach(!l.lends(a.options.BorrowMillis), "borrowing against the terms") {
-			code = cl.BorrowNotAllowed
+		if code == core.OK && m.reach(!l.lends(a.options.BorrowMillis), "borrowing against the terms") {
+			code = core.BorrowNotAllowed
 		}
 		if i == 0 {
 			a.refuser, a.code = l, code
 		}
-		if a.code != cl.InvalidField && code == cl.OK && !slices.Contains(a.licenses, l) {
+		if a.code != core.InvalidField && code == core.OK && !slices.Contains(a.licenses, l) {
 			a.licenses = append(a.licenses, l)
 		}
 	}
@@ -218,8 +218,8 @@ func (m *model) attempt(t *modelTenant, key cl.KeyID, c *license.Checkout) *mode
 }
 
 // mayPass reports whether a refusal may end when others return seats.
-func mayPass(code cl.Code) bool {
-	return slices.Contains([]cl.Code{cl.LicenseUnavailable, cl.OverageMaxExceeded, cl.OverageDeclined, cl.OverageCapReached, cl.SeatLimitReached}, code)
+func mayPass(code core.Code) bool {
+	return slices.Contains([]core.Code{core.LicenseUnavailable, core.OverageMaxExceeded, core.OverageDeclined, core.OverageCapReached, core.SeatLimitReached}, code)
 }
 
 // place grants a checkout that has no ticket, queues it or refuses it.
@@ -248,16 +248,16 @@ func (m *model) try(t *modelTenant, a *modelAttempt) (r license.LeaseResult, gra
 	for i, l := range a.licenses {
 		quotes[i] = m.quote(t, l, a.modelWant, m.keptFrom(t, l, m.rank(t, a)))
 		code := quotes[i].code
-		if code != cl.OK && (l == a.refuser || mayPass(code) && !mayPass(a.code)) {
+		if code != core.OK && (l == a.refuser || mayPass(code) && !mayPass(a.code)) {
 			a.refuser, a.code = l, code
 		}
-		m.reach(code != cl.OK && m.quote(t, l, a.modelWant, modelKept{}).code == cl.OK, "seats kept for a ticket")
+		m.reach(code != core.OK && m.quote(t, l, a.modelWant, modelKept{}).code == core.OK, "seats kept for a ticket")
 	}
-	first := slices.IndexFunc(quotes, func(q modelQuote) bool { return q.code == cl.OK })
+	first := slices.IndexFunc(quotes, func(q modelQuote) bool { return q.code == core.OK })
 	if first < 0 {
 		return r, false
 	}
-	i := max(first, slices.IndexFunc(quotes, func(q modelQuote) bool { return q.code == cl.OK && q.Overage == 0 }))
+	i := max(first, slices.IndexFunc(quotes, func(q modelQuote) bool { return q.code == core.OK && q.Overage == 0 }))
 	m.reach(a.licenses[i].ProductID != a.checkout.ProductID, "fallback")
 	m.reach(i > first, "fallback before overage")
 	m.reach(t.queue(a.licenses[i]) != nil, "ticket passed by right")
@@ -268,10 +268,10 @@ func (m *model) refuse(a *modelAttempt) license.LeaseResult {
 	if a.refuser != nil {
 		a.refuser.hour(m.clock).refuse(a.code)
 	}
-	if a.code == cl.LicenseUnavailable || a.code == cl.OverageMaxExceeded {
+	if a.code == core.LicenseUnavailable || a.code == core.OverageMaxExceeded {
 		a.refuser.hour(m.clock).turnedAway[a.user] = true
 	}
-	m.reach(a.code == cl.SeatLimitReached, "over a limit")
+	m.reach(a.code == core.SeatLimitReached, "over a limit")
 	return license.LeaseResult{Code: a.code}
 }
 
@@ -284,7 +284,7 @@ func (m *model) grant(t *modelTenant, l *modelLicense, a *modelAttempt, q modelQ
 	m.name(l, a.user)
 	c := a.checkout
 	lease := &modelLease{license: l, shareKey: m.shareKey(t, l, a.modelWant), Lease: license.Lease{
-		ID: cl.LeaseID(len(t.leases) + 1), LicenseID: l.ID, VendorID: l.VendorID, ProductID: l.ProductID, KeyID: a.key,
+		ID: core.LeaseID(len(t.leases) + 1), LicenseID: l.ID, VendorID: l.VendorID, ProductID: l.ProductID, KeyID: a.key,
 		User: c.User, Hostname: c.Caller.Hostname, Fingerprint: c.Caller.Fingerprint, Count: c.Count, OverageCount: q.Overage,
 		TTLMillis: c.TTLMillis, IssuedMillis: m.clock, ExpiresMillis: m.clock + c.TTLMillis,
 	}, extra: license.LeaseExtra{Project: a.project, SharedCount: q.shared, Borrowed: a.borrows}}
@@ -307,7 +307,7 @@ func (m *model) grant(t *modelTenant, l *modelLicense, a *modelAttempt, q modelQ
 	m.beginUse(t, lease, q)
 	t.stir(l)
 	m.reach(seatsIn(lease.reserved) > 0, "reserved seat")
-	m.reach(q.shared > 0, "shared by "+cl.ShareNames[l.Seats.Share])
+	m.reach(q.shared > 0, "shared by "+core.ShareNames[l.Seats.Share])
 	m.checkLimits(t, lease)
 	return license.LeaseResult{Lease: lease.shown()}
 }
@@ -325,7 +325,7 @@ func (m *model) lentUntil(l *modelLicense, millis int64) int64 {
 func (m *model) beat(t *modelTenant, l *modelLease, b *license.Heartbeat) license.LeaseResult {
 	switch {
 	case b.BorrowMillis > 0:
-		if code := m.refuseExtension(t, l, b); m.reach(code != cl.OK, "extension refused") {
+		if code := m.refuseExtension(t, l, b); m.reach(code != core.OK, "extension refused") {
 			l.license.hour(m.clock).refuse(code)
 			return license.LeaseResult{Code: code}
 		}
@@ -349,22 +349,22 @@ func (m *model) beat(t *modelTenant, l *modelLease, b *license.Heartbeat) licens
 	return license.LeaseResult{Lease: shown}
 }
 
-func (m *model) refuseExtension(t *modelTenant, l *modelLease, b *license.Heartbeat) cl.Code {
+func (m *model) refuseExtension(t *modelTenant, l *modelLease, b *license.Heartbeat) core.Code {
 	switch {
 	case !l.extra.Borrowed || b.Caller.Fingerprint != l.Fingerprint:
-		return cl.BorrowNotAllowed
+		return core.BorrowNotAllowed
 	case !m.inForce(l.license):
-		return cl.LicenseNotActive
+		return core.LicenseNotActive
 	case !l.license.lends(b.BorrowMillis):
-		return cl.BorrowNotAllowed
+		return core.BorrowNotAllowed
 	case !m.allowed(t, l.license, l.asker()):
-		return cl.SeatNotAllowed
+		return core.SeatNotAllowed
 	case t.borrowed(l.license) > t.borrowable(l.license):
-		return cl.BorrowNotAllowed
+		return core.BorrowNotAllowed
 	case m.overLimit(t, l.license, l.asker(), t.takers(l.license), 0):
-		return cl.SeatLimitReached
+		return core.SeatLimitReached
 	case seatsIn(l.reserved) < l.Count && seatsIn(t.unused(l.license)) > max(0, l.license.CommitQty-seatsOf(t.takers(l.license), nil).Commit):
-		return cl.BorrowNotAllowed
+		return core.BorrowNotAllowed
 	}
-	return cl.OK
+	return core.OK
 }

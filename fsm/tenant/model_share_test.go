@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // modelShareKey is what leases that share have in common; the zero value shares with none.
@@ -15,11 +15,11 @@ func (m *model) shareKey(t *modelTenant, l *modelLicense, w modelWant) (key mode
 	user, host := w.trait(license.TraitUser), w.trait(license.TraitHost)
 	switch share := l.Seats.Share; {
 	case w.borrows:
-	case share == cl.ShareUser:
+	case share == core.ShareUser:
 		key.user = user
-	case share == cl.ShareHost:
+	case share == core.ShareHost:
 		key.host = host
-	case share == cl.ShareUserHost && host != "":
+	case share == core.ShareUserHost && host != "":
 		key = modelShareKey{user: user, host: host}
 	}
 	if key != (modelShareKey{}) {
@@ -76,7 +76,7 @@ func (m *model) passSeats(t *modelTenant, l *modelLease) {
 	case overage == 0:
 	case l.freeUntil != 0 && (heir.OverageCount == 0 || heir.freeUntil != 0):
 		heir.freeUntil = l.freeUntil
-	case l.license.Seats.Metering.Unit != cl.UnitUse:
+	case l.license.Seats.Metering.Unit != core.UnitUse:
 		heir.freeUntil = 0
 	}
 	m.reach(m.reservations(t, l.license, l.asker()) != m.reservations(t, l.license, heir.asker()), passedUnderNewRules)

@@ -7,15 +7,15 @@ import (
 
 	"github.com/tinylib/msgp/msgp"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // step is a command not yet encoded.
 type step struct {
 	op     fsm.Op
-	tenant cl.TenantID
+	tenant core.TenantID
 	epoch  uint32
 	body   msgp.Marshaler
 }
@@ -27,7 +27,7 @@ func (s step) encode() []byte { return encode(s.op, s.tenant, s.epoch, s.body) }
 type model struct {
 	clock     int64
 	leadSince int64
-	tenants   map[cl.TenantID]*modelTenant
+	tenants   map[core.TenantID]*modelTenant
 	sequence  uint64
 	pending   map[uint64]int64 // attempts made, by sequence
 	reached   map[string]int   // how often each case has come about
@@ -45,13 +45,13 @@ type modelTenant struct {
 	causes   map[license.Cause]uint64
 	voids    []modelVoid
 	adjusted []modelAdjustment
-	refused  map[cl.LicenseID]modelRefusal
+	refused  map[core.LicenseID]modelRefusal
 
 	perMinute int64
 	checkouts []int64 // when one was counted
 	hook      bool    // has an endpoint that gets everything
 
-	seatRules map[cl.ProductID]license.SeatRules
+	seatRules map[core.ProductID]license.SeatRules
 	groups    map[string]license.Group
 	ssoGroups map[string][]string // by e-mail address
 	holds     []*modelHold        // as they came
@@ -84,7 +84,7 @@ type modelLease struct {
 }
 
 type modelIntent struct {
-	key      cl.KeyID
+	key      core.KeyID
 	intent   [16]byte
 	byClient bool
 	bodyHash uint64
@@ -92,7 +92,7 @@ type modelIntent struct {
 }
 
 func newModel() *model {
-	return &model{tenants: map[cl.TenantID]*modelTenant{}, pending: map[uint64]int64{}, reached: map[string]int{}}
+	return &model{tenants: map[core.TenantID]*modelTenant{}, pending: map[uint64]int64{}, reached: map[string]int{}}
 }
 
 // apply applies an entry and returns a result per command: an Ack or a
@@ -161,8 +161,8 @@ func (m *model) one(s step) any {
 		t := m.tenants[s.tenant]
 		if t == nil {
 			t = &modelTenant{
-				perMinute: b.CheckoutsPerMinute, refused: map[cl.LicenseID]modelRefusal{},
-				seatRules: map[cl.ProductID]license.SeatRules{}, groups: map[string]license.Group{}, ssoGroups: map[string][]string{},
+				perMinute: b.CheckoutsPerMinute, refused: map[core.LicenseID]modelRefusal{},
+				seatRules: map[core.ProductID]license.SeatRules{}, groups: map[string]license.Group{}, ssoGroups: map[string][]string{},
 			}
 			m.tenants[s.tenant] = t
 		}
@@ -174,7 +174,7 @@ func (m *model) one(s step) any {
 	switch b := s.body.(type) {
 	case *license.Checkout, *license.Heartbeat, *license.Return, *license.Release, *license.LeaveQueue:
 		if stale {
-			return license.LeaseResult{Code: cl.StalePlacement}
+			return license.LeaseResult{Code: core.StalePlacement}
 		}
 		return m.lease(t, b)
 	case *license.PutNamedUsers:
@@ -186,17 +186,17 @@ func (m *model) one(s step) any {
 		return nil
 	case *license.Adjust:
 		if stale {
-			return license.Ack{Code: cl.StalePlacement}
+			return license.Ack{Code: core.StalePlacement}
 		}
 		return m.adjust(t, b)
 	case *license.PutKey, *license.RestrictKey, *license.RotateKey, *license.RevokeKey:
 		if stale {
-			return license.Ack{Code: cl.StalePlacement}
+			return license.Ack{Code: core.StalePlacement}
 		}
 		return m.manageKeys(t, b)
 	default:
 		if stale {
-			return license.Ack{Code: cl.StalePlacement}
+			return license.Ack{Code: core.StalePlacement}
 		}
 		return m.administer(t, s.body)
 	}
@@ -207,7 +207,7 @@ func (m *model) lease(t *modelTenant, body any) license.LeaseResult {
 	case *license.Checkout:
 		return m.checkout(t, b)
 	case *license.Heartbeat:
-		key, refusal := m.access(t, b.Caller, cl.ScopeCheckout)
+		key, refusal := m.access(t, b.Caller, core.ScopeCheckout)
 		if refusal != nil {
 			return *refusal
 		}
@@ -218,7 +218,7 @@ func (m *model) lease(t *modelTenant, body any) license.LeaseResult {
 		}
 		return m.beat(t, l, b)
 	case *license.LeaveQueue:
-		key, refusal := m.access(t, b.Caller, cl.ScopeCheckout)
+		key, refusal := m.access(t, b.Caller, core.ScopeCheckout)
 		if refusal != nil {
 			return *refusal
 		}
@@ -227,16 +227,16 @@ func (m *model) lease(t *modelTenant, body any) license.LeaseResult {
 		}
 		return license.LeaseResult{}
 	case *license.Return:
-		key, refusal := m.access(t, b.Caller, cl.ScopeReturn)
+		key, refusal := m.access(t, b.Caller, core.ScopeReturn)
 		if refusal != nil {
 			return *refusal
 		}
 		l, refusal := m.find(t, b.LeaseID, key)
-		if l != nil && (l.End == cl.EndReturned && !b.Crashed || l.End == cl.EndExpired && b.Crashed) {
+		if l != nil && (l.End == core.EndReturned && !b.Crashed || l.End == core.EndExpired && b.Crashed) {
 			return license.LeaseResult{Lease: l.shown()}
 		}
 		if refusal == nil && m.reach(b.Crashed && l.extra.Borrowed, "borrowed lease stays") {
-			refusal = &license.LeaseResult{Code: cl.LeaseBorrowed}
+			refusal = &license.LeaseResult{Code: core.LeaseBorrowed}
 		}
 		if refusal != nil {
 			m.countLease(l, refusal)
@@ -245,7 +245,7 @@ func (m *model) lease(t *modelTenant, body any) license.LeaseResult {
 		if b.Crashed {
 			m.expireLease(t, l)
 		} else {
-			m.end(t, l, cl.EndReturned)
+			m.end(t, l, core.EndReturned)
 			m.linger(t, l, l.OverageCount-l.uncounted)
 			m.reach(l.extra.Borrowed, "returned early")
 		}
@@ -256,9 +256,9 @@ func (m *model) lease(t *modelTenant, body any) license.LeaseResult {
 			return *refusal
 		}
 		if l.extra.Borrowed {
-			return license.LeaseResult{Code: cl.LeaseBorrowed}
+			return license.LeaseResult{Code: core.LeaseBorrowed}
 		}
-		m.end(t, l, cl.EndReleased)
+		m.end(t, l, core.EndReleased)
 		m.settle(t, l)
 		return license.LeaseResult{Lease: l.shown()}
 	}
@@ -267,8 +267,8 @@ func (m *model) lease(t *modelTenant, body any) license.LeaseResult {
 
 // find finds a live lease; key empty: the administrator's. An ended one is
 // returned beside its refusal.
-func (m *model) find(t *modelTenant, id cl.LeaseID, key cl.KeyID) (*modelLease, *license.LeaseResult) {
-	missing := &license.LeaseResult{Code: cl.LeaseNotFound}
+func (m *model) find(t *modelTenant, id core.LeaseID, key core.KeyID) (*modelLease, *license.LeaseResult) {
+	missing := &license.LeaseResult{Code: core.LeaseNotFound}
 	if id < 1 || int(id) > len(t.leases) {
 		return nil, missing
 	}
@@ -276,19 +276,19 @@ func (m *model) find(t *modelTenant, id cl.LeaseID, key cl.KeyID) (*modelLease, 
 	switch {
 	case key != "" && l.KeyID != key:
 		return nil, missing
-	case l.End == cl.EndNone:
+	case l.End == core.EndNone:
 		return l, nil
-	case m.clock >= l.EndedMillis+cl.EndedLeaseMemory.Milliseconds():
+	case m.clock >= l.EndedMillis+core.EndedLeaseMemory.Milliseconds():
 		return nil, missing
-	case l.End == cl.EndExpired:
-		return l, &license.LeaseResult{Code: cl.LeaseExpired}
+	case l.End == core.EndExpired:
+		return l, &license.LeaseResult{Code: core.LeaseExpired}
 	}
-	return l, &license.LeaseResult{Code: cl.LeaseReleased}
+	return l, &license.LeaseResult{Code: core.LeaseReleased}
 }
 
 // modelVoid is a request of which a later try was refused.
 type modelVoid struct {
-	key     cl.KeyID
+	key     core.KeyID
 	request [16]byte
 	try     uint8
 	until   int64
@@ -296,14 +296,14 @@ type modelVoid struct {
 
 func (m *model) checkout(t *modelTenant, c *license.Checkout) license.LeaseResult {
 	r := m.decide(t, c)
-	if key, _ := m.access(t, c.Caller, cl.ScopeCheckout); key != "" && (r.Code != cl.OK || r.Ticket != nil) && r.Code != cl.OutcomeUnknown && c.Try > 0 {
-		t.voids = append(t.voids, modelVoid{key, c.Request, c.Try, m.clock + cl.RequestIDMemory.Milliseconds()})
+	if key, _ := m.access(t, c.Caller, core.ScopeCheckout); key != "" && (r.Code != core.OK || r.Ticket != nil) && r.Code != core.OutcomeUnknown && c.Try > 0 {
+		t.voids = append(t.voids, modelVoid{key, c.Request, c.Try, m.clock + core.RequestIDMemory.Milliseconds()})
 	}
 	return r
 }
 
 // void reports whether the latest refusal of the request makes this try void.
-func (m *model) void(t *modelTenant, key cl.KeyID, c *license.Checkout) bool {
+func (m *model) void(t *modelTenant, key core.KeyID, c *license.Checkout) bool {
 	for i := len(t.voids) - 1; i >= 0; i-- {
 		if v := t.voids[i]; v.key == key && v.request == c.Request {
 			return m.clock < v.until && c.Try < v.try
@@ -313,7 +313,7 @@ func (m *model) void(t *modelTenant, key cl.KeyID, c *license.Checkout) bool {
 }
 
 func (m *model) decide(t *modelTenant, c *license.Checkout) license.LeaseResult {
-	key, refusal := m.access(t, c.Caller, cl.ScopeCheckout)
+	key, refusal := m.access(t, c.Caller, core.ScopeCheckout)
 	if refusal != nil {
 		if l, _ := m.licenseFor(t, c); l != nil && key != "" {
 			l.hour(m.clock).refuse(refusal.Code)
@@ -326,23 +326,23 @@ func (m *model) decide(t *modelTenant, c *license.Checkout) license.LeaseResult 
 			continue
 		}
 		if in.byClient && in.bodyHash != c.BodyHash {
-			t.leases[in.first.ID-1].license.hour(m.clock).refuse(cl.IdempotencyKeyReused)
-			return license.LeaseResult{Code: cl.IdempotencyKeyReused}
+			t.leases[in.first.ID-1].license.hour(m.clock).refuse(core.IdempotencyKeyReused)
+			return license.LeaseResult{Code: core.IdempotencyKeyReused}
 		}
 		return license.LeaseResult{Replayed: true, Lease: t.leases[in.first.ID-1].replayed(in.first)}
 	}
 	if m.void(t, key, c) {
-		return license.LeaseResult{Code: cl.OutcomeUnknown}
+		return license.LeaseResult{Code: core.OutcomeUnknown}
 	}
 	if h := t.ticket(key, c.Intent); h != nil {
 		return m.goOn(t, h, c)
 	}
 	if m.reach(c.Options != nil && c.Options.Continues, "ticket is gone") {
-		return license.LeaseResult{Code: cl.TicketExpired}
+		return license.LeaseResult{Code: core.TicketExpired}
 	}
 	rate, limited := m.limit(t, key)
 	if limited {
-		return license.LeaseResult{Code: cl.RateLimited, Layer: cl.LayerRate, Rate: rate}
+		return license.LeaseResult{Code: core.RateLimited, Layer: core.LayerRate, Rate: rate}
 	}
 	r := m.place(t, m.attempt(t, key, c))
 	r.Rate = rate
@@ -366,22 +366,22 @@ func (l *modelLease) replayed(first license.Lease) license.Lease {
 
 func (m *model) remembered(t *modelTenant, in modelIntent) bool {
 	if !in.byClient {
-		return m.clock < in.first.IssuedMillis+cl.RequestIDMemory.Milliseconds()
+		return m.clock < in.first.IssuedMillis+core.RequestIDMemory.Milliseconds()
 	}
 	lease := t.leases[in.first.ID-1]
-	return lease.End == cl.EndNone || m.clock < lease.EndedMillis+cl.IdempotencyAfterEnd.Milliseconds()
+	return lease.End == core.EndNone || m.clock < lease.EndedMillis+core.IdempotencyAfterEnd.Milliseconds()
 }
 
 // countLease counts the refusal of an ended lease to its license.
 func (m *model) countLease(l *modelLease, refusal *license.LeaseResult) {
-	if l != nil && refusal.Code != cl.LeaseNotFound {
+	if l != nil && refusal.Code != core.LeaseNotFound {
 		l.license.hour(m.clock).refuse(refusal.Code)
 	}
 }
 
 // licenseFor finds the license for a checkout. If none is in force, it returns the latest one
 // along with the refusal.
-func (m *model) licenseFor(t *modelTenant, c *license.Checkout) (*modelLicense, cl.Code) {
+func (m *model) licenseFor(t *modelTenant, c *license.Checkout) (*modelLicense, core.Code) {
 	var latest, current *modelLicense
 	for _, l := range t.licenses {
 		if l.ProductID == c.ProductID && (c.VendorID == "" || c.VendorID == l.VendorID) {
@@ -390,7 +390,7 @@ func (m *model) licenseFor(t *modelTenant, c *license.Checkout) (*modelLicense, 
 			}
 			if m.inForce(l) {
 				if current != nil && current.VendorID != l.VendorID {
-					return nil, cl.InvalidField
+					return nil, core.InvalidField
 				}
 				current = l // the one created last, while revisions of several are on their way
 			}
@@ -398,11 +398,11 @@ func (m *model) licenseFor(t *modelTenant, c *license.Checkout) (*modelLicense, 
 	}
 	switch {
 	case latest == nil:
-		return nil, cl.ProductNotFound
+		return nil, core.ProductNotFound
 	case current == nil:
-		return latest, cl.LicenseNotActive
+		return latest, core.LicenseNotActive
 	}
-	return current, cl.OK
+	return current, core.OK
 }
 
 func (m *model) inForce(l *modelLicense) bool {
@@ -410,7 +410,7 @@ func (m *model) inForce(l *modelLicense) bool {
 }
 
 func (l *modelLicense) inForceAt(at int64) bool {
-	return l.Status == cl.LicenseProvisioned && at >= l.StartMillis && (l.EndMillis == 0 || l.AutoRenew || at < l.EndMillis)
+	return l.Status == core.LicenseProvisioned && at >= l.StartMillis && (l.EndMillis == 0 || l.AutoRenew || at < l.EndMillis)
 }
 
 // price is what an overage use costs now.
@@ -422,11 +422,11 @@ func (m *model) price(l *modelLicense) int64 {
 }
 
 // grantByTable is the rule of who gets which seat.
-func grantByTable(e cl.Entitlement, p cl.Pool, n int64, allow bool) (commit, overage int64, code cl.Code) {
+func grantByTable(e core.Entitlement, p core.Pool, n int64, allow bool) (commit, overage int64, code core.Code) {
 	capacity := min(e.MaxOverage, e.Total-e.CommitQty)
-	full := cl.OverageMaxExceeded
+	full := core.OverageMaxExceeded
 	if capacity == 0 {
-		full = cl.LicenseUnavailable
+		full = core.LicenseUnavailable
 	}
 	if e.Total-p.InUse() < n {
 		return 0, 0, full
@@ -435,22 +435,22 @@ func grantByTable(e cl.Entitlement, p cl.Pool, n int64, allow bool) (commit, ove
 	}
 	switch overage = n - commit; {
 	case overage == 0:
-		return commit, 0, cl.OK
+		return commit, 0, core.OK
 	case capacity == 0:
-		return 0, 0, cl.LicenseUnavailable
+		return 0, 0, core.LicenseUnavailable
 	case !allow && p.Overage < capacity:
-		return 0, 0, cl.OverageDeclined
+		return 0, 0, core.OverageDeclined
 	case p.Overage+overage > capacity:
-		return 0, 0, cl.OverageMaxExceeded
+		return 0, 0, core.OverageMaxExceeded
 	}
-	return commit, overage, cl.OK
+	return commit, overage, core.OK
 }
 
 // continuable returns the ended leases whose use the caller can continue, in the order in
 // which they ended.
-func (m *model) continuable(t *modelTenant, id cl.LicenseID, key cl.KeyID, user string) (found []*modelLease) {
+func (m *model) continuable(t *modelTenant, id core.LicenseID, key core.KeyID, user string) (found []*modelLease) {
 	for _, l := range t.leases {
-		if l.End == cl.EndExpired && l.credit > 0 && m.clock < l.EndedMillis+cl.ContinueUseWithin.Milliseconds() &&
+		if l.End == core.EndExpired && l.credit > 0 && m.clock < l.EndedMillis+core.ContinueUseWithin.Milliseconds() &&
 			l.LicenseID == id && l.KeyID == key && l.User == user {
 			found = append(found, l)
 		}
@@ -496,7 +496,7 @@ func (m *model) collect(t *modelTenant, of ...*modelLicense) (some bool) {
 
 // expireLease ends a lease whose program has died. Its overage seats can be continued.
 func (m *model) expireLease(t *modelTenant, l *modelLease) {
-	m.end(t, l, cl.EndExpired)
+	m.end(t, l, core.EndExpired)
 	l.credit = m.settle(t, l)
 	m.linger(t, l, 0)
 }
@@ -511,13 +511,13 @@ func (m *model) settle(t *modelTenant, l *modelLease) int64 {
 	seats := make([][]*modelLease, commit) // who could have had each committed seat
 	for _, o := range slices.Clone(t.overage) {
 		charged := t.leases[o.LeaseID-1]
-		if o.Adjusts != 0 || !charged.succeeds(l) || !t.whoHas(&o).mayInherit(l) || l.license.Seats.Metering.Unit != cl.UnitUse {
+		if o.Adjusts != 0 || !charged.succeeds(l) || !t.whoHas(&o).mayInherit(l) || l.license.Seats.Metering.Unit != core.UnitUse {
 			continue
 		}
 		has, taken := t.whoHas(&o), int64(0)
 		for i, had := range seats {
 			busy := slices.ContainsFunc(had, func(l *modelLease) bool { // of a lease that is forgotten, nobody knows how early it ended
-				return l.End == cl.EndNone || max(l.EndedMillis, m.clock-cl.EndedLeaseMemory.Milliseconds()) > charged.IssuedMillis
+				return l.End == core.EndNone || max(l.EndedMillis, m.clock-core.EndedLeaseMemory.Milliseconds()) > charged.IssuedMillis
 			})
 			if !busy && taken < t.left(&o) {
 				seats[i], taken = append(had, has), taken+1
@@ -530,7 +530,7 @@ func (m *model) settle(t *modelTenant, l *modelLease) int64 {
 		if overage -= uses - taken; uses > taken {
 			heir = has
 		}
-		if has.End == cl.EndNone {
+		if has.End == core.EndNone {
 			m.takeOver(t, has, min(taken, has.OverageCount-has.uncounted))
 		} else {
 			has.credit -= min(uses, has.credit)
@@ -555,7 +555,7 @@ func (t *modelTenant) whoHas(o *license.Overage) *modelLease {
 	return l
 }
 
-func (m *model) end(t *modelTenant, l *modelLease, reason cl.EndReason) {
+func (m *model) end(t *modelTenant, l *modelLease, reason core.EndReason) {
 	m.stopCounting(t, l, m.clock)
 	m.reach(l.uncounted > 0, "ended within its free minutes")
 	l.ruled = seatsIn(l.reserved) > 0 || l.extra.SharedCount < l.Count && m.fitting(t, l.license, license.RuleMax, l.asker()) != nil
@@ -564,16 +564,16 @@ func (m *model) end(t *modelTenant, l *modelLease, reason cl.EndReason) {
 	t.stir(l.license)
 }
 
-func (t *modelTenant) pool(of *modelLicense) (p cl.Pool) {
+func (t *modelTenant) pool(of *modelLicense) (p core.Pool) {
 	for _, l := range t.leases {
-		if l.license == of && l.End == cl.EndNone {
+		if l.license == of && l.End == core.EndNone {
 			p.Commit, p.Overage = p.Commit+l.commit(), p.Overage+l.OverageCount
 		}
 	}
 	return p
 }
 
-func (t *modelTenant) license(id cl.LicenseID) *modelLicense {
+func (t *modelTenant) license(id core.LicenseID) *modelLicense {
 	for _, l := range t.licenses {
 		if l.ID == id {
 			return l

@@ -11,8 +11,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // modelHour is what a license was used for in an hour. The model knows hours
@@ -33,10 +33,10 @@ func (l *modelLicense) hour(millis int64) *modelHour {
 	return l.hours[number]
 }
 
-func (h *modelHour) refuse(code cl.Code) { h.refusals(code, 1) }
+func (h *modelHour) refuse(code core.Code) { h.refusals(code, 1) }
 
-func (h *modelHour) refusals(code cl.Code, count int64) {
-	i, found := slices.BinarySearchFunc(h.Refusals, code, func(r license.Refusals, c cl.Code) int { return cmp.Compare(r.Code, c) })
+func (h *modelHour) refusals(code core.Code, count int64) {
+	i, found := slices.BinarySearchFunc(h.Refusals, code, func(r license.Refusals, c core.Code) int { return cmp.Compare(r.Code, c) })
 	if !found {
 		h.Refusals = slices.Insert(h.Refusals, i, license.Refusals{Code: code})
 	}
@@ -44,7 +44,7 @@ func (h *modelHour) refusals(code cl.Code, count int64) {
 }
 
 // peaks notes what is in use.
-func (h *modelHour) peaks(pool cl.Pool) {
+func (h *modelHour) peaks(pool core.Pool) {
 	h.PeakInUse, h.OveragePeak = max(h.PeakInUse, pool.InUse()), max(h.OveragePeak, pool.Overage)
 }
 
@@ -80,7 +80,7 @@ func (l *modelLicense) series(grain uint8) (points []license.SeriesPoint) {
 }
 
 // requireSeries compares the series of a tenant's licenses in every grain.
-func requireSeries(t rapid.TB, machine *tenant.Machine, name cl.TenantID, tenant *modelTenant, clock int64) {
+func requireSeries(t rapid.TB, machine *tenant.Machine, name core.TenantID, tenant *modelTenant, clock int64) {
 	t.Helper()
 	for grain, width := range map[uint8]uint32{license.ByHour: 700, license.ByDay: 300, license.ByMonth: 12} {
 		now := license.PeriodOf(grain, time.UnixMilli(clock))
@@ -89,7 +89,7 @@ func requireSeries(t rapid.TB, machine *tenant.Machine, name cl.TenantID, tenant
 			ask.From = ask.To - width
 			var page license.Series
 			askAt(t, machine, name, 1, license.QuerySeries.Op, &ask, &page)
-			require.Equal(t, cl.OK, page.Code)
+			require.Equal(t, core.OK, page.Code)
 			var want []license.SeriesPoint
 			for _, p := range l.series(grain) {
 				if p.Period >= ask.From {

@@ -3,8 +3,8 @@ package tenant
 import (
 	"cmp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // What a group has of a tenant while it moves. Only the directory decides where it goes on.
@@ -34,16 +34,16 @@ func (m *Machine) applyFence(a *license.Attempt) (*license.Ack, error) {
 	s := m.state
 	t := s.leaving(a)
 	if t == nil {
-		return m.acked(cloudlicenses.NotFound, ""), nil
+		return m.acked(core.NotFound, ""), nil
 	}
 	m.withdraw(t)
 	t.place, s.away[t.name] = placeFenced, t
 	s.touchTenant(t)
-	return m.acked(cloudlicenses.OK, ""), nil
+	return m.acked(core.OK, ""), nil
 }
 
 // anywhere returns a tenant whatever its presence; nil: it has never been here, or was removed.
-func (s *state) anywhere(name cloudlicenses.TenantID) *tenant {
+func (s *state) anywhere(name core.TenantID) *tenant {
 	return cmp.Or(s.tenants[name], s.away[name])
 }
 
@@ -67,7 +67,7 @@ func (m *Machine) applySettle(p *license.Settle) (*license.Ack, error) {
 	case !p.Here && (t == nil || t.place != placeHere):
 		_, err = m.vacate(name, epoch) // also if it has nothing: an Expect may still be on its way
 	case !p.Here || t == nil:
-		return m.acked(cloudlicenses.NotFound, ""), nil
+		return m.acked(core.NotFound, ""), nil
 	case t.place == placeHere:
 		m.admission.Lock()
 		t.epoch = epoch
@@ -79,14 +79,14 @@ func (m *Machine) applySettle(p *license.Settle) (*license.Ack, error) {
 	case t.place == placeArrived && t.epoch == epoch:
 		err = m.moveIn(t)
 	default:
-		return m.acked(cloudlicenses.NotFound, ""), nil
+		return m.acked(core.NotFound, ""), nil
 	}
-	return m.acked(cloudlicenses.OK, ""), err
+	return m.acked(core.OK, ""), err
 }
 
 // vacate deletes what the group has of a tenant that is out of service, and returns its tombstone. A tenant
 // keeps its number, in case it comes back.
-func (m *Machine) vacate(name cloudlicenses.TenantID, epoch uint32) (*tenant, error) {
+func (m *Machine) vacate(name core.TenantID, epoch uint32) (*tenant, error) {
 	s := m.state
 	left := newTenant(name, uint32(len(s.byNumber))+1)
 	left.epoch, left.place = epoch, placeLeft

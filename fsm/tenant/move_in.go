@@ -8,8 +8,8 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() {
@@ -80,11 +80,11 @@ func (m *Machine) applyExpect(p *license.Expect) (*license.Ack, error) {
 	before := s.away[name]
 	switch {
 	case before != nil && before.arrival != nil && before.epoch == p.Attempt.Epoch:
-		return m.acked(cloudlicenses.OK, ""), nil
+		return m.acked(core.OK, ""), nil
 	case name.Validate() != nil:
-		return m.acked(cloudlicenses.InvalidField, cloudlicenses.WhyNotATenantID.In("tenant_id")), nil
+		return m.acked(core.InvalidField, core.WhyNotATenantID.In("tenant_id")), nil
 	case s.tenants[name] != nil, s.removed[name], before != nil && (before.epoch >= p.Attempt.Epoch || before.place == placeFenced):
-		return m.acked(cloudlicenses.AlreadyExists, ""), nil
+		return m.acked(core.AlreadyExists, ""), nil
 	}
 	t, err := m.vacate(name, p.Attempt.Epoch)
 	if err != nil {
@@ -94,7 +94,7 @@ func (m *Machine) applyExpect(p *license.Expect) (*license.Ack, error) {
 	if len(p.DataKey) > 0 {
 		m.store.Set(key4(prefixDataKey, t.number), p.DataKey)
 	}
-	return m.acked(cloudlicenses.OK, ""), nil
+	return m.acked(core.OK, ""), nil
 }
 
 // applyReceive stores the next page. One that makes no sense ends the attempt here, before the directory has
@@ -104,13 +104,13 @@ func (m *Machine) applyReceive(p *license.Page) (*license.Ack, error) {
 	t := s.away[p.Attempt.TenantID]
 	switch {
 	case t == nil || t.arrival == nil || t.epoch != p.Attempt.Epoch:
-		return m.acked(cloudlicenses.NotFound, ""), nil
+		return m.acked(core.NotFound, ""), nil
 	case p.Number <= t.arrival.pages:
-		return m.acked(cloudlicenses.OK, ""), nil
+		return m.acked(core.OK, ""), nil
 	case p.Number > t.arrival.pages+1 || t.place == placeArrived:
-		return m.acked(cloudlicenses.NotFound, ""), nil
+		return m.acked(core.NotFound, ""), nil
 	case p.Last && p.ClockMillis > s.clock, slices.ContainsFunc(p.Records, s.endsLater):
-		return m.acked(cloudlicenses.NotCaughtUp, ""), nil // a tenant's time never goes back
+		return m.acked(core.NotCaughtUp, ""), nil // a tenant's time never goes back
 	}
 	err := m.storePage(t, p)
 	if err == nil && p.Last {
@@ -123,7 +123,7 @@ func (m *Machine) applyReceive(p *license.Page) (*license.Ack, error) {
 		t.place = placeArrived
 	}
 	s.touchTenant(t)
-	return m.acked(cloudlicenses.OK, ""), nil
+	return m.acked(core.OK, ""), nil
 }
 
 // errCopy marks what is wrong with a tenant's copy, and so on every replica.
@@ -136,7 +136,7 @@ func (m *Machine) refuseCopy(t *tenant, err error) (*license.Ack, error) {
 	}
 	m.cfg.Logger.Error("a tenant can't move here", "tenant", string(t.name), "error", err)
 	_, err = m.vacate(t.name, t.epoch)
-	return m.acked(cloudlicenses.InvalidField, ""), err
+	return m.acked(core.InvalidField, ""), err
 }
 
 // endsLater reports whether a record has leases that ended in an hour that the clock has not reached.

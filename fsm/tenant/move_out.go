@@ -7,9 +7,9 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() { answer(license.QueryPage, (*question).page) }
@@ -41,7 +41,7 @@ type export struct {
 func (q *question) page(ask *license.GetPage) (*license.PageResult, error) {
 	e := q.m.exportOf(ask)
 	if e == nil {
-		return &license.PageResult{Code: cloudlicenses.NotFound}, nil
+		return &license.PageResult{Code: core.NotFound}, nil
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -49,14 +49,14 @@ func (q *question) page(ask *license.GetPage) (*license.PageResult, error) {
 		e.latest, e.size = license.PageResult{Page: license.Page{Attempt: e.attempt, Number: ask.Number}}, 0
 		if err := e.fill(q.m); err != nil {
 			q.m.endExport(&e.attempt)
-			e.latest.Code = cloudlicenses.NotFound
+			e.latest.Code = core.NotFound
 			if !errors.Is(err, fsm.ErrWatchEnded) && !errors.Is(err, fsm.ErrClosed) {
 				return nil, err
 			}
 		}
 	}
-	if ask.Number != e.latest.Page.Number || e.latest.Code != cloudlicenses.OK {
-		return &license.PageResult{Code: cloudlicenses.NotFound}, nil
+	if ask.Number != e.latest.Page.Number || e.latest.Code != core.OK {
+		return &license.PageResult{Code: core.NotFound}, nil
 	}
 	page := e.latest
 	return &page, nil

@@ -8,8 +8,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // withLeases begins to move a tenant that has so many leases of a minute, and a pending delivery.
@@ -19,7 +19,7 @@ func withLeases(t *testing.T, leases int) *transfer {
 	from.apply(
 		encode(license.OpTenant.Op, "acme", 1, &license.PutTenant{Epoch: 1, DataKey: []byte("acme")}),
 		encode(license.OpLicenses.Op, "acme", 1, &license.PutLicenses{Licenses: []license.License{lic}}),
-		encode(license.OpKey.Op, "acme", 1, &license.PutKey{By: platform, Key: license.Key{ID: "key-1", Hash: keyHash("k1"), Scopes: cl.ScopeCheckout}}),
+		encode(license.OpKey.Op, "acme", 1, &license.PutKey{By: platform, Key: license.Key{ID: "key-1", Hash: keyHash("k1"), Scopes: core.ScopeCheckout}}),
 		encode(license.OpPutEndpoint.Op, "acme", 1, &license.PutEndpoint{By: platform, ID: "wh-1", URL: "https://a.example", Secret: "s"}),
 	)
 	var checkouts [][]byte
@@ -42,7 +42,7 @@ func checkoutAt(epoch uint32, n int) []byte {
 func liveLeases(t *testing.T, r *rig, epoch uint32) []license.Lease {
 	var page license.LeasePage
 	askAt(t, r.m, "acme", epoch, license.QueryLeases.Op, &license.ListLeases{Limit: 10_000}, &page)
-	require.Equal(t, cl.OK, page.Code)
+	require.Equal(t, core.OK, page.Code)
 	return page.Items
 }
 
@@ -58,16 +58,16 @@ func TestFencedTenantDoesNothing(t *testing.T) {
 		}
 		for _, r := range []*rig{m.from, m.to} {
 			for epoch := range uint32(3) {
-				require.Equal(t, cl.StalePlacement, decodeLease(t, r.apply(checkoutAt(epoch, 9))[0]).Code)
-				require.Equal(t, cl.StalePlacement, decodeLease(t, r.m.Admit(r.now, checkoutAt(epoch, 9))).Code)
-				require.Equal(t, cl.StalePlacement, decodeAck(t, r.apply(encode(license.OpTenant.Op, "acme", epoch, &license.PutTenant{Epoch: epoch}))[0]).Code)
+				require.Equal(t, core.StalePlacement, decodeLease(t, r.apply(checkoutAt(epoch, 9))[0]).Code)
+				require.Equal(t, core.StalePlacement, decodeLease(t, r.m.Admit(r.now, checkoutAt(epoch, 9))).Code)
+				require.Equal(t, core.StalePlacement, decodeAck(t, r.apply(encode(license.OpTenant.Op, "acme", epoch, &license.PutTenant{Epoch: epoch}))[0]).Code)
 			}
 			r.now += hour
 			require.Zero(t, r.tick(), "no lease expires while its holder can't extend it")
 		}
 		var d license.Delivery
 		ask(t, m.from.m, "", license.QueryDelivery.Op, &license.GetDelivery{Sequence: sequences[0]}, &d)
-		require.Equal(t, cl.TenantMoving, d.Code)
+		require.Equal(t, core.TenantMoving, d.Code)
 		m.do(m.from, license.OpOutboxTried.Op, &license.OutboxTried{Sequence: sequences[0], Attempt: 1, Result: license.TriedDelivered})
 	}
 
@@ -85,22 +85,22 @@ func TestLateCommandsOfAnAttempt(t *testing.T) {
 	m := withLeases(t, 3)
 	first := m.page()
 	m.settle(m.from)
-	require.Equal(t, cl.NotFound, m.do(m.from, license.OpFence.Op, &m.attempt))
-	require.Equal(t, cl.AlreadyExists, m.do(m.to, license.OpExpect.Op, &license.Expect{Attempt: m.attempt}))
-	require.Equal(t, cl.NotFound, m.read(2).Code)
-	require.Equal(t, cl.NotFound, m.read(1).Code)
+	require.Equal(t, core.NotFound, m.do(m.from, license.OpFence.Op, &m.attempt))
+	require.Equal(t, core.AlreadyExists, m.do(m.to, license.OpExpect.Op, &license.Expect{Attempt: m.attempt}))
+	require.Equal(t, core.NotFound, m.read(2).Code)
+	require.Equal(t, core.NotFound, m.read(1).Code)
 
 	next := beginTransfer(t, m.from, m.to, "acme", 3)
-	require.Equal(t, cl.NotFound, m.do(m.to, license.OpReceive.Op, &first.Page))
-	require.Equal(t, cl.NotFound, next.read(2).Code, "the first page comes first")
-	require.Equal(t, cl.NotFound, m.do(m.to, license.OpReceive.Op, &license.Page{Attempt: next.attempt, Number: 2}), "a page is missing")
-	require.Equal(t, cl.NotFound, m.do(m.to, license.OpSettle.Op, &license.Settle{Attempt: next.attempt, Here: true}), "not all is there")
-	require.Equal(t, cl.NotFound, m.do(m.from, license.OpSettle.Op, &license.Settle{Attempt: next.attempt}), "a tenant at work is never deleted")
-	require.Equal(t, cl.AlreadyExists, m.do(m.from, license.OpExpect.Op, &license.Expect{Attempt: next.attempt}))
+	require.Equal(t, core.NotFound, m.do(m.to, license.OpReceive.Op, &first.Page))
+	require.Equal(t, core.NotFound, next.read(2).Code, "the first page comes first")
+	require.Equal(t, core.NotFound, m.do(m.to, license.OpReceive.Op, &license.Page{Attempt: next.attempt, Number: 2}), "a page is missing")
+	require.Equal(t, core.NotFound, m.do(m.to, license.OpSettle.Op, &license.Settle{Attempt: next.attempt, Here: true}), "not all is there")
+	require.Equal(t, core.NotFound, m.do(m.from, license.OpSettle.Op, &license.Settle{Attempt: next.attempt}), "a tenant at work is never deleted")
+	require.Equal(t, core.AlreadyExists, m.do(m.from, license.OpExpect.Op, &license.Expect{Attempt: next.attempt}))
 	next.complete()
-	require.Equal(t, cl.AlreadyExists, m.do(m.from, license.OpExpect.Op, &license.Expect{Attempt: next.attempt}))
+	require.Equal(t, core.AlreadyExists, m.do(m.from, license.OpExpect.Op, &license.Expect{Attempt: next.attempt}))
 	m.settle(m.from)
-	require.Equal(t, cl.StalePlacement, decodeLease(t, m.from.apply(checkoutAt(2, 0))[0]).Code, "the earlier decision lifts no later fence")
+	require.Equal(t, core.StalePlacement, decodeLease(t, m.from.apply(checkoutAt(2, 0))[0]).Code, "the earlier decision lifts no later fence")
 	next.settle(m.to)
 	require.True(t, decodeLease(t, m.to.apply(checkoutAt(3, 0))[0]).Replayed)
 	require.Len(t, liveLeases(t, m.to, 3), 4)
@@ -152,7 +152,7 @@ func TestTargetChecksTheCopy(t *testing.T) {
 		last := m.read(2).Page
 		require.True(t, last.Last)
 		damage(&last)
-		require.Equal(t, cl.InvalidField, m.do(m.to, license.OpReceive.Op, &last), name)
+		require.Equal(t, core.InvalidField, m.do(m.to, license.OpReceive.Op, &last), name)
 		require.Nil(t, belongings(t, m.to, "acme"), name)
 		require.Equal(t, neighbor, belongings(t, m.to, "neighbor"), name)
 		m.to.reopen()
@@ -166,16 +166,16 @@ func TestTimeOfAMovedTenantNeverGoesBack(t *testing.T) {
 	m.do(m.from, license.OpFence.Op, &m.attempt)
 	last := m.read(2).Page
 	m.to.now += second - 1
-	require.Equal(t, cl.NotCaughtUp, m.do(m.to, license.OpReceive.Op, &last))
+	require.Equal(t, core.NotCaughtUp, m.do(m.to, license.OpReceive.Op, &last))
 	m.to.now++
-	require.Equal(t, cl.OK, m.do(m.to, license.OpReceive.Op, &last))
+	require.Equal(t, core.OK, m.do(m.to, license.OpReceive.Op, &last))
 
 	m = withLeases(t, 3)
 	m.from.now += hour
 	m.from.tick()
 	require.NoError(t, m.from.m.Flush())
 	early := m.read(1).Page
-	require.Equal(t, cl.NotCaughtUp, m.do(m.to, license.OpReceive.Op, &early), "its leases ended in the next hour")
+	require.Equal(t, core.NotCaughtUp, m.do(m.to, license.OpReceive.Op, &early), "its leases ended in the next hour")
 }
 
 func TestSnapshotHoldsBackTheLastPage(t *testing.T) {
@@ -205,7 +205,7 @@ func TestManyPagesAndARestoredCluster(t *testing.T) {
 		m.do(r, license.OpSkipIDs.Op, &license.SkipIDs{})
 	}
 	for _, r := range []*rig{m.from, m.to} { // whichever the directory names
-		require.Equal(t, cl.OK, m.do(r, license.OpSettle.Op, &license.Settle{Attempt: m.attempt, Here: true}))
+		require.Equal(t, core.OK, m.do(r, license.OpSettle.Op, &license.Settle{Attempt: m.attempt, Here: true}))
 		require.Equal(t, want, liveLeases(t, r, 2))
 		r.apply(encode(license.OpRelease.Op, "acme", 2, &license.Release{LeaseID: 1}))
 		require.EqualValues(t, 2_000_000_001, decodeLease(t, r.apply(checkoutAt(2, 9999))[0]).Lease.ID)
@@ -220,20 +220,20 @@ func TestManyPagesAndARestoredCluster(t *testing.T) {
 func TestStepsOfAMoveInTheWrongPlace(t *testing.T) {
 	m := withLeases(t, 1)
 	m.page()
-	require.Equal(t, cl.OK, m.do(m.to, license.OpExpect.Op, &license.Expect{Attempt: m.attempt}), "repeated, it keeps the pages")
-	require.Equal(t, cl.NotFound, m.read(3).Code, "a page is left out")
+	require.Equal(t, core.OK, m.do(m.to, license.OpExpect.Op, &license.Expect{Attempt: m.attempt}), "repeated, it keeps the pages")
+	require.Equal(t, core.NotFound, m.read(3).Code, "a page is left out")
 	m.complete()
-	require.Equal(t, cl.NotFound, m.read(m.pages+1).Code, "after the last page")
+	require.Equal(t, core.NotFound, m.read(m.pages+1).Code, "after the last page")
 	later := license.Attempt{TenantID: "acme", Epoch: 3}
-	require.Equal(t, cl.NotFound, m.do(m.to, license.OpSettle.Op, &license.Settle{Attempt: later, Here: true}), "the copy is of an earlier attempt")
+	require.Equal(t, core.NotFound, m.do(m.to, license.OpSettle.Op, &license.Settle{Attempt: later, Here: true}), "the copy is of an earlier attempt")
 	m.settle(m.to)
-	require.Equal(t, cl.NotFound, m.do(m.from, license.OpReceive.Op, &license.Page{Attempt: m.attempt, Number: 1}), "where it has left")
+	require.Equal(t, core.NotFound, m.do(m.from, license.OpReceive.Op, &license.Page{Attempt: m.attempt, Number: 1}), "where it has left")
 	require.Len(t, liveLeases(t, m.to, 2), 2)
 
 	stranger := license.Attempt{TenantID: "bmw", Epoch: 2}
-	require.Equal(t, cl.NotFound, m.do(m.to, license.OpSettle.Op, &license.Settle{Attempt: stranger, Here: true}))
-	require.Equal(t, cl.OK, m.do(m.to, license.OpSettle.Op, &license.Settle{Attempt: stranger}))
-	require.Equal(t, cl.AlreadyExists, m.do(m.to, license.OpExpect.Op, &license.Expect{Attempt: stranger}), "overtaken by its end")
+	require.Equal(t, core.NotFound, m.do(m.to, license.OpSettle.Op, &license.Settle{Attempt: stranger, Here: true}))
+	require.Equal(t, core.OK, m.do(m.to, license.OpSettle.Op, &license.Settle{Attempt: stranger}))
+	require.Equal(t, core.AlreadyExists, m.do(m.to, license.OpExpect.Op, &license.Expect{Attempt: stranger}), "overtaken by its end")
 }
 
 // TestEachStepOfAMoveIsStored by itself, and not only along with an earlier change of the tenant.
@@ -241,7 +241,7 @@ func TestEachStepOfAMoveIsStored(t *testing.T) {
 	m := withLeases(t, 1)
 	m.from.reopen()
 	m.to.reopen()
-	require.Equal(t, cl.OK, m.do(m.from, license.OpFence.Op, &m.attempt))
+	require.Equal(t, core.OK, m.do(m.from, license.OpFence.Op, &m.attempt))
 	m.from.reopen()
 	for !m.page().Page.Last {
 		require.Less(t, m.pages, uint64(10))
@@ -249,25 +249,25 @@ func TestEachStepOfAMoveIsStored(t *testing.T) {
 	}
 	m.to.reopen()
 	for _, r := range []*rig{m.to, m.from} { // once is enough
-		require.Equal(t, cl.OK, m.do(r, license.OpSettle.Op, &license.Settle{Attempt: m.attempt, Here: r == m.to}))
+		require.Equal(t, core.OK, m.do(r, license.OpSettle.Op, &license.Settle{Attempt: m.attempt, Here: r == m.to}))
 		r.reopen()
 	}
-	require.Equal(t, cl.OK, m.do(m.to, license.OpSettle.Op, &license.Settle{Attempt: license.Attempt{TenantID: "bmw", Epoch: 2}}))
+	require.Equal(t, core.OK, m.do(m.to, license.OpSettle.Op, &license.Settle{Attempt: license.Attempt{TenantID: "bmw", Epoch: 2}}))
 	m.to.reopen()
 	require.Len(t, liveLeases(t, m.to, 2), 2)
 }
 
 func TestRemovedTenantNeverMovesIn(t *testing.T) {
 	d := newDesk(t, "acme")
-	carryOut(d, license.OpTerms, &license.SetTerms{Revision: 1, Plan: cl.PlanFree, Status: cl.TenantDeleting})
+	carryOut(d, license.OpTerms, &license.SetTerms{Revision: 1, Plan: core.PlanFree, Status: core.TenantDeleting})
 	attempt := license.Attempt{TenantID: "acme", Epoch: 2}
-	require.Equal(t, cl.OK, inquire(d.of(""), license.QueryPage, &license.GetPage{Attempt: attempt, Number: 1}).Code)
+	require.Equal(t, core.OK, inquire(d.of(""), license.QueryPage, &license.GetPage{Attempt: attempt, Number: 1}).Code)
 	carryOut(d, license.OpRemoveTenant, &license.RemoveTenant{Epoch: 1})
 	for range 2 {
-		require.Equal(t, cl.NotFound, inquire(d.of(""), license.QueryPage, &license.GetPage{Attempt: attempt, Number: 2}).Code, "nor out")
+		require.Equal(t, core.NotFound, inquire(d.of(""), license.QueryPage, &license.GetPage{Attempt: attempt, Number: 2}).Code, "nor out")
 	}
 	before := hashOf(t, d.m).Hash
-	turnDown(d.of(""), license.OpExpect, &license.Expect{Attempt: attempt}, cl.AlreadyExists, "")
+	turnDown(d.of(""), license.OpExpect, &license.Expect{Attempt: attempt}, core.AlreadyExists, "")
 	carryOut(d.of(""), license.OpSettle, &license.Settle{Attempt: attempt})
 	require.Equal(t, before, hashOf(t, d.m).Hash)
 }
@@ -287,7 +287,7 @@ func TestWhatFallsDueMovesWithItsTenant(t *testing.T) {
 	to.now += minute
 	to.tick()
 	var log license.AuditPage
-	askAt(t, to.m, "acme", 2, license.QueryAudit.Op, &license.ListAudit{Action: "vendor.block", Result: string(cl.OutcomeUnknown)}, &log)
+	askAt(t, to.m, "acme", 2, license.QueryAudit.Op, &license.ListAudit{Action: "vendor.block", Result: string(core.OutcomeUnknown)}, &log)
 	require.Len(t, log.Items, 1)
 	var licenses license.LicensePage
 	askAt(t, to.m, "acme", 2, license.QueryLicenses.Op, &license.ListLicenses{}, &licenses)
@@ -297,19 +297,19 @@ func TestWhatFallsDueMovesWithItsTenant(t *testing.T) {
 // TestOutboxMovesWithItsTenant, as it is at the end of the move, and without that of others.
 func TestOutboxMovesWithItsTenant(t *testing.T) {
 	d, to := newDesk(t, "acme"), emptyGroup(t, fastStore())
-	d.user("ann", cl.RoleOwner)
+	d.user("ann", core.RoleOwner)
 	d.provide("lic-1", 1, 0) // 1: a mail, which delays the next of its kind
-	d.endpoint("wh-1", cl.FormatStandard)
+	d.endpoint("wh-1", core.FormatStandard)
 	d.testEvent("wh-1")
 	d.testEvent("wh-1")
 	other := d.open("bmw")
-	carryOut(other, license.OpPutUser, other.invitation("bob", cl.RoleOwner, "t"))
+	carryOut(other, license.OpPutUser, other.invitation("bob", core.RoleOwner, "t"))
 	m := beginTransfer(t, d.rig, to, "acme", 2)
 	m.page()
 	d.tried(2, license.TriedFailed)
 	m.do(d.rig, license.OpSettle.Op, &license.Settle{Attempt: license.Attempt{TenantID: "acme", Epoch: 1}, Here: true}) // late, and no end of this attempt
 	m.complete()
-	require.Equal(t, cl.NotFound, m.do(to, license.OpReceive.Op, &license.Page{Attempt: m.attempt, Number: m.pages + 1}), "after the last page")
+	require.Equal(t, core.NotFound, m.do(to, license.OpReceive.Op, &license.Page{Attempt: m.attempt, Number: m.pages + 1}), "after the last page")
 	m.settle(to)
 	to.reopen()
 	for r, want := range map[*rig]license.OutboxState{d.rig: {Mails: 1, OldestMillis: d.now}, to: {Mails: 1, Webhooks: 1, DeadWebhooks: 1, OldestMillis: d.now}} {
@@ -336,8 +336,8 @@ func TestMetersRunWhereTheirTenantIs(t *testing.T) {
 	neighbor.provide("lic-1", 1, 0)
 	neighbor.seat("bob", 1)
 	to := neighbor.rig
-	for product, metering := range map[cl.ProductID]license.Metering{"hours": {Unit: cl.UnitSeatHour}, "free": {FreeMinutes: 5}} {
-		d.provide(cl.LicenseID(product), 0, 1, licensedProduct(product), licensedTerms(license.SeatTerms{Metering: metering}))
+	for product, metering := range map[core.ProductID]license.Metering{"hours": {Unit: core.UnitSeatHour}, "free": {FreeMinutes: 5}} {
+		d.provide(core.LicenseID(product), 0, 1, licensedProduct(product), licensedTerms(license.SeatTerms{Metering: metering}))
 		c := d.wish("ann", 1)
 		c.ProductID, c.TTLMillis = product, 90*minute
 		carryOut(d, license.OpCheckout, c)
@@ -350,11 +350,11 @@ func TestMetersRunWhereTheirTenantIs(t *testing.T) {
 	neighbor.pass(hour)
 	var charged license.OveragePage
 	askAt(t, to.m, "acme", 2, license.QueryOverage.Op, &license.ListOverage{Month: "2026-11"}, &charged)
-	var of []cl.LicenseID
+	var of []core.LicenseID
 	for _, o := range charged.Items {
 		of = append(of, o.LicenseID)
 	}
-	require.Equal(t, []cl.LicenseID{"hours", "free", "hours"}, of)
+	require.Equal(t, []core.LicenseID{"hours", "free", "hours"}, of)
 	to.now += hour
 	to.tick()
 	require.Empty(t, liveLeases(t, to, 2))
@@ -388,7 +388,7 @@ func TestNothingOfAFencedTenantFallsDue(t *testing.T) {
 // TestWhatIsCutFromTheLogDuringAMoveStaysBehind: the free plan keeps 90 days.
 func TestWhatIsCutFromTheLogDuringAMoveStaysBehind(t *testing.T) {
 	d, to := newDesk(t, "acme"), emptyGroup(t, fastStore())
-	carryOut(d, license.OpTerms, &license.SetTerms{Revision: 1, Plan: cl.PlanFree, Status: cl.TenantActive})
+	carryOut(d, license.OpTerms, &license.SetTerms{Revision: 1, Plan: core.PlanFree, Status: core.TenantActive})
 	d.now += 30 * oneDay
 	d.key("k2", 0)
 	require.NoError(t, d.m.WriteBehind())

@@ -12,10 +12,10 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/tinylib/msgp/msgp"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // moveSamples has one row per command of a move. Append only.
@@ -40,13 +40,13 @@ type transfer struct {
 	pages    uint64
 }
 
-func beginTransfer(t *testing.T, from, to *rig, name cl.TenantID, epoch uint32) *transfer {
+func beginTransfer(t *testing.T, from, to *rig, name core.TenantID, epoch uint32) *transfer {
 	m := &transfer{t: t, from: from, to: to, attempt: license.Attempt{TenantID: name, Epoch: epoch}}
-	require.Equal(t, cl.OK, m.do(to, license.OpExpect.Op, &license.Expect{Attempt: m.attempt, DataKey: fmt.Appendf(nil, "key %d", epoch)}))
+	require.Equal(t, core.OK, m.do(to, license.OpExpect.Op, &license.Expect{Attempt: m.attempt, DataKey: fmt.Appendf(nil, "key %d", epoch)}))
 	return m
 }
 
-func (m *transfer) do(r *rig, op fsm.Op, body msgp.Marshaler) cl.Code {
+func (m *transfer) do(r *rig, op fsm.Op, body msgp.Marshaler) core.Code {
 	m.t.Helper()
 	return decodeAck(m.t, r.apply(encode(op, "", 0, body))[0]).Code
 }
@@ -61,10 +61,10 @@ func (m *transfer) page() license.PageResult {
 	m.t.Helper()
 	m.pages++
 	next := m.read(m.pages)
-	require.Equal(m.t, cl.OK, next.Code)
+	require.Equal(m.t, core.OK, next.Code)
 	require.Equal(m.t, next, m.read(m.pages), "a page can be read again")
 	for range 2 {
-		require.Equal(m.t, cl.OK, m.do(m.to, license.OpReceive.Op, &next.Page))
+		require.Equal(m.t, core.OK, m.do(m.to, license.OpReceive.Op, &next.Page))
 	}
 	return next
 }
@@ -72,7 +72,7 @@ func (m *transfer) page() license.PageResult {
 // complete fences the tenant and sends the rest.
 func (m *transfer) complete() {
 	m.t.Helper()
-	require.Equal(m.t, cl.OK, m.do(m.from, license.OpFence.Op, &m.attempt))
+	require.Equal(m.t, core.OK, m.do(m.from, license.OpFence.Op, &m.attempt))
 	for range 1000 {
 		if m.page().Page.Last {
 			return
@@ -85,11 +85,11 @@ func (m *transfer) complete() {
 func (m *transfer) settle(home *rig) {
 	m.t.Helper()
 	for _, r := range []*rig{m.to, m.from, m.to, m.from} {
-		require.Equal(m.t, cl.OK, m.do(r, license.OpSettle.Op, &license.Settle{Attempt: m.attempt, Here: r == home}))
+		require.Equal(m.t, core.OK, m.do(r, license.OpSettle.Op, &license.Settle{Attempt: m.attempt, Here: r == home}))
 	}
 }
 
-func belongings(t *testing.T, r *rig, name cl.TenantID) *tenant.Belongings {
+func belongings(t *testing.T, r *rig, name core.TenantID) *tenant.Belongings {
 	t.Helper()
 	b, err := tenant.BelongingsOf(r.m, name)
 	require.NoError(t, err)
@@ -97,7 +97,7 @@ func belongings(t *testing.T, r *rig, name cl.TenantID) *tenant.Belongings {
 }
 
 // countRecords returns how many records of a kind a tenant has.
-func countRecords(t *testing.T, r *rig, name cl.TenantID, prefix byte) (count int) {
+func countRecords(t *testing.T, r *rig, name core.TenantID, prefix byte) (count int) {
 	t.Helper()
 	for key := range belongings(t, r, name).Records {
 		if key[0] == prefix {
@@ -108,7 +108,7 @@ func countRecords(t *testing.T, r *rig, name cl.TenantID, prefix byte) (count in
 }
 
 // pendingOf returns a tenant's pending deliveries that have a receiver, without what is the group's.
-func pendingOf(t *testing.T, r *rig, name cl.TenantID) (pending []license.Outgoing, sequences []uint64) {
+func pendingOf(t *testing.T, r *rig, name core.TenantID) (pending []license.Outgoing, sequences []uint64) {
 	for _, o := range outbox(t, r.m) {
 		var d license.Delivery
 		ask(t, r.m, "", license.QueryDelivery.Op, &license.GetDelivery{Sequence: o.Sequence}, &d)
@@ -146,7 +146,7 @@ func TestEverythingMoves(t *testing.T) {
 			if m == nil || m.attempt != (license.Attempt{TenantID: s.tenant, Epoch: s.epoch + 1}) {
 				m = beginTransfer(t, s.r, to, s.tenant, s.epoch+1)
 			}
-			if m.pages++; m.read(m.pages).Code == cl.OK {
+			if m.pages++; m.read(m.pages).Code == core.OK {
 				m.pages--
 				for _, r := range m.page().Page.Records {
 					kinds[r.Key[0]] = true
@@ -282,7 +282,7 @@ func (w *movingWorld) move() {
 			w.other.reopen()
 		}
 	}
-	if w.m.pages > 0 && w.m.do(w.other, license.OpReceive.Op, &license.Page{Attempt: w.m.attempt, Number: w.m.pages + 1}) == cl.NotFound && w.g.chance(75) { // it has all
+	if w.m.pages > 0 && w.m.do(w.other, license.OpReceive.Op, &license.Page{Attempt: w.m.attempt, Number: w.m.pages + 1}) == core.NotFound && w.g.chance(75) { // it has all
 		w.home, w.other, w.moved = w.other, w.home, w.moved+1
 	} else {
 		w.failed++

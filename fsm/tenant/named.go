@@ -4,8 +4,8 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() {
@@ -55,17 +55,17 @@ func (l *pool) namedUsers() *license.NamedUsers {
 
 // applyNamedUsers replaces a license's named users. Those who stay keep the time since when they are named.
 func (m *Machine) applyNamedUsers(t *tenant, p *license.PutNamedUsers) (*license.NamedUsers, error) {
-	_, actor, code := m.asker(t, &p.By, cloudlicenses.ActManageSettings)
+	_, actor, code := m.asker(t, &p.By, core.ActManageSettings)
 	l, users := t.licenses[p.LicenseID], slices.Compact(slices.Sorted(slices.Values(p.Users)))
 	switch {
-	case code != cloudlicenses.OK:
+	case code != core.OK:
 		return &license.NamedUsers{Code: code}, nil
 	case l == nil:
-		return &license.NamedUsers{Code: cloudlicenses.NotFound, Detail: cloudlicenses.WhyLicenseMissing.Text()}, nil
+		return &license.NamedUsers{Code: core.NotFound, Detail: core.WhyLicenseMissing.Text()}, nil
 	case l.Seats.NamedUsers == 0:
-		return &license.NamedUsers{Code: cloudlicenses.InvalidField, Detail: cloudlicenses.WhyNoNamedUsers.Text()}, nil
+		return &license.NamedUsers{Code: core.InvalidField, Detail: core.WhyNoNamedUsers.Text()}, nil
 	case len(users) > int(l.Seats.NamedUsers):
-		return &license.NamedUsers{Code: cloudlicenses.InvalidField, Detail: cloudlicenses.WhyTooMany.In("users", l.Seats.NamedUsers)}, nil
+		return &license.NamedUsers{Code: core.InvalidField, Detail: core.WhyTooMany.In("users", l.Seats.NamedUsers)}, nil
 	}
 	leaving := slices.DeleteFunc(l.seating.sortedNamed(), func(u *namedUser) bool {
 		_, stays := slices.BinarySearch(users, u.User)
@@ -73,7 +73,7 @@ func (m *Machine) applyNamedUsers(t *tenant, p *license.PutNamedUsers) (*license
 	})
 	for _, u := range leaving {
 		if until := u.SinceMillis + int64(l.Seats.NamedChangeDays)*millisPerDay; until > m.state.clock {
-			return &license.NamedUsers{Code: cloudlicenses.InvalidField, Detail: cloudlicenses.WhyNamedLately.In("users", u.User, rfc3339(until))}, nil
+			return &license.NamedUsers{Code: core.InvalidField, Detail: core.WhyNamedLately.In("users", u.User, rfc3339(until))}, nil
 		}
 	}
 	for _, u := range leaving {
@@ -93,14 +93,14 @@ func (m *Machine) applyNamedUsers(t *tenant, p *license.PutNamedUsers) (*license
 
 // namedUsers answers QueryNamedUsers; the name is a license's id.
 func (q *question) namedUsers(ask *license.ListByName) (*license.NamedUsers, error) {
-	shown := &license.NamedUsers{Code: cloudlicenses.NotFound, Detail: cloudlicenses.WhyLicenseMissing.Text()}
+	shown := &license.NamedUsers{Code: core.NotFound, Detail: core.WhyLicenseMissing.Text()}
 	code, err := q.read(func(v view) error {
-		if l := v.tenant.licenses[cloudlicenses.LicenseID(ask.Name)]; l != nil {
+		if l := v.tenant.licenses[core.LicenseID(ask.Name)]; l != nil {
 			shown = l.namedUsers()
 		}
 		return nil
 	})
-	if code != cloudlicenses.OK {
+	if code != core.OK {
 		shown = &license.NamedUsers{Code: code}
 	}
 	return shown, err

@@ -5,8 +5,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func TestNamedUsersAreListed(t *testing.T) {
@@ -19,7 +19,7 @@ func TestNamedUsersAreListed(t *testing.T) {
 	for id, want := range map[string]license.NamedUsers{
 		"lic-1": {Max: 3, ChangeDays: 7, Users: []license.NamedUser{{User: "ann", SinceMillis: epochStart + hour}, {User: "bob", SinceMillis: epochStart}}},
 		"lic-2": {},
-		"lic-3": {Code: cl.NotFound, Detail: cl.WhyLicenseMissing.Text()},
+		"lic-3": {Code: core.NotFound, Detail: core.WhyLicenseMissing.Text()},
 	} {
 		require.Equal(t, want, inquire(d, license.QueryNamedUsers, &license.ListByName{Name: id}), id)
 	}
@@ -29,11 +29,11 @@ func TestNamedUsersAreReplaced(t *testing.T) {
 	d := newDesk(t, "acme")
 	d.provide("lic-1", 5, 0, licensedTerms(license.SeatTerms{NamedUsers: 3, NamedChangeDays: 7}))
 	d.provide("lic-2", 5, 0, licensedProduct("cam"))
-	put := func(id cl.LicenseID, users ...string) *license.PutNamedUsers {
+	put := func(id core.LicenseID, users ...string) *license.PutNamedUsers {
 		return &license.PutNamedUsers{By: operator, LicenseID: id, Users: users}
 	}
-	turnDown(d, license.OpNamedUsers, put("lic-3"), cl.NotFound, cl.WhyLicenseMissing.Text())
-	turnDown(d, license.OpNamedUsers, put("lic-2"), cl.InvalidField, cl.WhyNoNamedUsers.Text())
+	turnDown(d, license.OpNamedUsers, put("lic-3"), core.NotFound, core.WhyLicenseMissing.Text())
+	turnDown(d, license.OpNamedUsers, put("lic-2"), core.InvalidField, core.WhyNoNamedUsers.Text())
 	d.skip()
 	carryOut(d, license.OpNamedUsers, put("lic-1", "bob", "ann", "bob", "ann"))
 	require.Equal(t, []license.Audit{
@@ -42,7 +42,7 @@ func TestNamedUsersAreReplaced(t *testing.T) {
 	d.now += oneDay
 	d.seat("cem", 1)
 	d.now += 7*oneDay - 1
-	turnDown(d, license.OpNamedUsers, put("lic-1"), cl.InvalidField, cl.WhyNamedLately.In("users", "cem", "2026-11-28T10:00:00Z"))
+	turnDown(d, license.OpNamedUsers, put("lic-1"), core.InvalidField, core.WhyNamedLately.In("users", "cem", "2026-11-28T10:00:00Z"))
 	d.now++
 	require.Equal(t, []license.NamedUser{{User: "dan", SinceMillis: d.now}}, carryOut(d, license.OpNamedUsers, put("lic-1", "dan")).Users)
 	d.reopen()

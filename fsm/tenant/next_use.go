@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() { answer(license.QueryNextUses, (*question).nextUses) }
@@ -45,7 +45,7 @@ func (s *state) nextOutcome(l *pool, now int64) string {
 	}
 	_, overage, code := taken.Grant(l.entitlement(), 1, !l.tenant.rules.DenyOverage)
 	switch {
-	case code != cloudlicenses.OK:
+	case code != core.OK:
 		return license.NextRefused
 	case overage == 0:
 		return license.NextCommitted
@@ -61,7 +61,7 @@ func (s *state) nextOutcome(l *pool, now int64) string {
 
 // belowPaidPeak reports whether a license that is charged by its peak has been charged for one more seat than count now.
 func (l *pool) belowPaidPeak(now int64) bool {
-	if unit := l.Seats.Metering.Unit; l.seating == nil || unit != cloudlicenses.UnitPeakDay && unit != cloudlicenses.UnitPeakMonth {
+	if unit := l.Seats.Metering.Unit; l.seating == nil || unit != core.UnitPeakDay && unit != core.UnitPeakMonth {
 		return false
 	}
 	mt := l.seating.meters[""]

@@ -6,8 +6,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // TestNextUse says what one more seat would cost, of one committed seat and two of overage.
@@ -35,12 +35,12 @@ func TestNextUse(t *testing.T) {
 		"uses are included":      {license.Metering{IncludedUses: 2}, over, 0, "included", 1},
 		"they are spent":         {license.Metering{IncludedUses: 1}, over, 0, "charged", 0},
 		"they are new":           {license.Metering{IncludedUses: 1}, over, nextMonth, "included", 1},
-		"no peak yet":            {license.Metering{Unit: cl.UnitPeakDay}, full, 0, "charged", 0},
-		"at the peak":            {license.Metering{Unit: cl.UnitPeakDay}, over, 0, "charged", 0},
-		"below the day's peak":   {license.Metering{Unit: cl.UnitPeakDay}, back, midnight - 1, "paid", 0},
-		"below yesterday's peak": {license.Metering{Unit: cl.UnitPeakDay}, back, midnight, "charged", 0},
-		"below the month's peak": {license.Metering{Unit: cl.UnitPeakMonth}, back, midnight, "paid", 0},
-		"hours have no peak":     {license.Metering{Unit: cl.UnitSeatHour}, func(d *desk) { full(d); id := d.seat("bob", 1); d.giveBack(id) }, 0, "charged", 0},
+		"no peak yet":            {license.Metering{Unit: core.UnitPeakDay}, full, 0, "charged", 0},
+		"at the peak":            {license.Metering{Unit: core.UnitPeakDay}, over, 0, "charged", 0},
+		"below the day's peak":   {license.Metering{Unit: core.UnitPeakDay}, back, midnight - 1, "paid", 0},
+		"below yesterday's peak": {license.Metering{Unit: core.UnitPeakDay}, back, midnight, "charged", 0},
+		"below the month's peak": {license.Metering{Unit: core.UnitPeakMonth}, back, midnight, "paid", 0},
+		"hours have no peak":     {license.Metering{Unit: core.UnitSeatHour}, func(d *desk) { full(d); id := d.seat("bob", 1); d.giveBack(id) }, 0, "charged", 0},
 		"the seat is reserved": {license.Metering{}, func(d *desk) {
 			d.setSeatRules(license.SeatRule{Kind: license.RuleReserve, By: license.TraitUser, Name: "bob", Number: 1})
 		}, 0, "charged", 0},
@@ -57,8 +57,8 @@ func TestNextUse(t *testing.T) {
 // TestNextUsesAreOfLicensesInForce, at the price that counts by the asking node's clock.
 func TestNextUsesAreOfLicensesInForce(t *testing.T) {
 	d := newDesk(t, "acme")
-	for _, id := range []cl.LicenseID{"d", "c", "b", "a"} {
-		d.provide(id, 1, 0, licensedProduct(cl.ProductID(id)), func(l *license.License) {
+	for _, id := range []core.LicenseID{"d", "c", "b", "a"} {
+		d.provide(id, 1, 0, licensedProduct(core.ProductID(id)), func(l *license.License) {
 			l.OverageFeeMinor, l.Former = 9, license.FormerFees{UntilMillis: epochStart + hour, OverageFeeMinor: 7}
 		})
 	}

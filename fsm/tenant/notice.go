@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() {
@@ -36,7 +36,7 @@ func (m *Machine) removeNotice(t *tenant, at int) {
 func (m *Machine) applyPutNotice(t *tenant, p *license.PutNotice) (*license.Ack, error) {
 	if at := t.findNotice(p.Key[:]); at >= 0 {
 		if t.notices[at].PutNotice == *p {
-			return m.acked(cloudlicenses.OK, ""), nil
+			return m.acked(core.OK, ""), nil
 		}
 		m.removeNotice(t, at)
 	}
@@ -45,18 +45,18 @@ func (m *Machine) applyPutNotice(t *tenant, p *license.PutNotice) (*license.Ack,
 			m.removeNotice(t, i)
 		}
 	}
-	if len(t.notices) >= cloudlicenses.MaxNotices || t.noticesOf(p.VendorID) >= cloudlicenses.MaxVendorNotices {
-		return m.acked(cloudlicenses.Overloaded, cloudlicenses.WhyNoticesWait.Text()), nil
+	if len(t.notices) >= core.MaxNotices || t.noticesOf(p.VendorID) >= core.MaxVendorNotices {
+		return m.acked(core.Overloaded, core.WhyNoticesWait.Text()), nil
 	}
 	n := &notice{PutNotice: *p, number: t.nextNotice()}
 	t.notices = append(t.notices, n)
 	m.put(key48(nil, prefixNotice, t.number, n.number), &n.PutNotice)
-	return m.acked(cloudlicenses.OK, ""), nil
+	return m.acked(core.OK, ""), nil
 }
 
 // noticesOf counts a vendor's notices at a tenant, so that no vendor uses up the tenant's
 // limit. It returns 0 in a vendor's own account, where all notices are the vendor's.
-func (t *tenant) noticesOf(vendor cloudlicenses.VendorID) (count int) {
+func (t *tenant) noticesOf(vendor core.VendorID) (count int) {
 	if _, own := t.name.Vendor(); own {
 		return 0
 	}
@@ -79,7 +79,7 @@ func (m *Machine) applyDropNotice(t *tenant, p *license.DropNotice) (*license.Ac
 	if at := t.findNotice(p.Key); at >= 0 {
 		m.removeNotice(t, at)
 	}
-	return m.acked(cloudlicenses.OK, ""), nil
+	return m.acked(core.OK, ""), nil
 }
 
 // takeNotice returns the notice sent along with the command, or else the stored one if it
@@ -99,14 +99,14 @@ func (m *Machine) takeNotice(t *tenant, key [16]byte, along license.Notice) lice
 
 // notice answers QueryNotice.
 func (q *question) notice(ask *license.FindNotice) (*license.NoticeResult, error) {
-	result := &license.NoticeResult{Code: cloudlicenses.NotFound}
+	result := &license.NoticeResult{Code: core.NotFound}
 	code, err := q.read(func(v view) error {
 		if at := v.tenant.findNotice(ask.Key); at >= 0 && v.tenant.notices[at].ExpiresMillis > v.state.clock {
-			result.Code, result.Notice = cloudlicenses.OK, v.tenant.notices[at].Notice
+			result.Code, result.Notice = core.OK, v.tenant.notices[at].Notice
 		}
 		return nil
 	})
-	if code != cloudlicenses.OK {
+	if code != core.OK {
 		result.Code = code
 	}
 	return result, err

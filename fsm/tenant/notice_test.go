@@ -6,8 +6,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // TestNoVendorFillsNotices checks that one vendor's waiting notices leave room for those of
@@ -16,7 +16,7 @@ func TestNoVendorFillsNotices(t *testing.T) {
 	r := newRig(t, fastStore())
 	r.apply(encode(license.OpTenant.Op, "acme", 1, &license.PutTenant{Epoch: 1}))
 	number := uint64(0)
-	put := func(vendor cl.VendorID, n int) (last cl.Code) {
+	put := func(vendor core.VendorID, n int) (last core.Code) {
 		commands := make([][]byte, 0, n)
 		for range n {
 			number++
@@ -27,13 +27,13 @@ func TestNoVendorFillsNotices(t *testing.T) {
 		results := r.apply(commands...)
 		return decodeAck(t, results[n-1]).Code
 	}
-	require.Equal(t, cl.OK, put("greedy", cl.MaxVendorNotices))
-	require.Equal(t, cl.Overloaded, put("greedy", 1))
-	require.Equal(t, cl.OK, put("modest", 1))
+	require.Equal(t, core.OK, put("greedy", core.MaxVendorNotices))
+	require.Equal(t, core.Overloaded, put("greedy", 1))
+	require.Equal(t, core.OK, put("modest", 1))
 	r.reopen()
-	require.Equal(t, cl.Overloaded, put("greedy", 1))
+	require.Equal(t, core.Overloaded, put("greedy", 1))
 	r.now += hour
-	require.Equal(t, cl.OK, put("greedy", 1), "those have expired")
+	require.Equal(t, core.OK, put("greedy", 1), "those have expired")
 	require.Equal(t, 1, countRecords(t, r, "acme", 'N'))
 }
 
@@ -44,15 +44,15 @@ func TestNotifiedIsTrue(t *testing.T) {
 	r.apply(encode(license.OpTenant.Op, "acme", 1, &license.PutTenant{Epoch: 1}))
 	put := func(key byte) [16]byte {
 		p := &license.PutNotice{Key: [16]byte{key}, VendorID: "vector", Notice: license.Notice{Email: "it@acme.example"}, ExpiresMillis: r.now + hour}
-		require.Equal(t, cl.OK, decodeAck(t, r.apply(encode(license.OpPutNotice.Op, "acme", 1, p))[0]).Code)
+		require.Equal(t, core.OK, decodeAck(t, r.apply(encode(license.OpPutNotice.Op, "acme", 1, p))[0]).Code)
 		return p.Key
 	}
-	provision := func(id cl.LicenseID, revision uint64, key [16]byte) license.Ack {
+	provision := func(id core.LicenseID, revision uint64, key [16]byte) license.Ack {
 		l := sampleLicense()
-		l.ID, l.ProductID, l.Revision = id, cl.ProductID(id), revision
+		l.ID, l.ProductID, l.Revision = id, core.ProductID(id), revision
 		l.EndMillis = 0
 		ack := decodeAck(t, r.apply(encode(license.OpProvision.Op, "acme", 1, &license.Provision{License: l, NoticeKey: key}))[0])
-		require.Equal(t, cl.OK, ack.Code, ack.Detail)
+		require.Equal(t, core.OK, ack.Code, ack.Detail)
 		return ack
 	}
 	key := put(1)
@@ -75,7 +75,7 @@ func TestNoticeIsFoundUntilItExpires(t *testing.T) {
 	d.pass(hour - 1)
 	require.Equal(t, license.NoticeResult{Notice: put.Notice}, inquire(d, license.QueryNotice, &license.FindNotice{Key: put.Key[:]}))
 	d.pass(1)
-	require.Equal(t, license.NoticeResult{Code: cl.NotFound}, inquire(d, license.QueryNotice, &license.FindNotice{Key: put.Key[:]}))
+	require.Equal(t, license.NoticeResult{Code: core.NotFound}, inquire(d, license.QueryNotice, &license.FindNotice{Key: put.Key[:]}))
 }
 
 // TestNoticesAreBounded in a vendor's own account as well, where it may have all of them.
@@ -87,16 +87,16 @@ func TestNoticesAreBounded(t *testing.T) {
 	put := func(i int) *license.PutNotice {
 		return &license.PutNotice{Key: serial(uint64(i)), VendorID: "vector", ExpiresMillis: d.now + hour}
 	}
-	carryOutMany(d, license.OpPutNotice, cl.MaxNotices, put)
-	turnDown(d, license.OpPutNotice, put(cl.MaxNotices), cl.Overloaded, cl.WhyNoticesWait.Text())
+	carryOutMany(d, license.OpPutNotice, core.MaxNotices, put)
+	turnDown(d, license.OpPutNotice, put(core.MaxNotices), core.Overloaded, core.WhyNoticesWait.Text())
 }
 
 // TestLaterRevisionMailsTheStoredNotice, but not the one sent along, which may have been mailed before.
 func TestLaterRevisionMailsTheStoredNotice(t *testing.T) {
-	for status, want := range map[cl.LicenseStatus][]string{
-		cl.LicenseProvisioned: {`mail.provisioned {"tenant_id":"acme","tenant_url":"https://portal","email":"it@acme.example","message":"Hello","vendor_id":"vector",` +
+	for status, want := range map[core.LicenseStatus][]string{
+		core.LicenseProvisioned: {`mail.provisioned {"tenant_id":"acme","tenant_url":"https://portal","email":"it@acme.example","message":"Hello","vendor_id":"vector",` +
 			`"vendor_name":"Vector","licenses":[{"license_id":"lic-1","product_name":"CAD","total_licenses":3,"commit_qty":2,"max_overage":1}],"count":1}`},
-		cl.LicenseRevoked: nil,
+		core.LicenseRevoked: nil,
 	} {
 		d := newDesk(t, "acme")
 		d.provide("lic-1", 1, 0)
@@ -112,7 +112,7 @@ func TestLaterRevisionMailsTheStoredNotice(t *testing.T) {
 // TestStrangerGetsNoNotice, except while there may be nodes of the first release, which mail anybody.
 func TestStrangerGetsNoNotice(t *testing.T) {
 	for d, mailed := range map[*desk]bool{newDesk(t, "acme"): false, firstFormatDesk(t): true} {
-		d.user("ann", cl.RoleOwner)
+		d.user("ann", core.RoleOwner)
 		ack := carryOut(d, license.OpProvision, &license.Provision{License: d.revision("lic-1", 1, 0), Notice: license.Notice{Email: "it@rival.example"}})
 		require.Equal(t, mailed, ack.Notified)
 	}

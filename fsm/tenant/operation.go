@@ -7,9 +7,9 @@ import (
 
 	"github.com/tinylib/msgp/msgp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // subject is what the header of a command refers to.
@@ -27,7 +27,7 @@ type operation struct {
 	subject subject
 	leased  bool // its result is a LeaseResult
 	// apply decodes a payload and applies it. t is nil unless the subject is a tenant.
-	apply func(m *Machine, name cloudlicenses.TenantID, t *tenant, payload []byte) (msgp.Marshaler, error)
+	apply func(m *Machine, name core.TenantID, t *tenant, payload []byte) (msgp.Marshaler, error)
 
 	// check decodes payloads that may grow beyond what can be decoded, so that Admit can
 	// refuse them; nil: the payload can't grow that large.
@@ -80,7 +80,7 @@ func handle[P, R any, PM fsm.Message[P], RM fsm.Result[R]](c license.Command[P, 
 // handleInto is like handle, for frequent commands: the payload is decoded into a struct that
 // the machine reuses.
 func handleInto[P, R any, PM fsm.Message[P], RM fsm.Result[R]](c license.Command[P, R], into func(*Machine) PM, apply func(*Machine, *tenant, PM) (RM, error)) *operation {
-	return register(c, operation{subject: subjectTenant, apply: func(m *Machine, _ cloudlicenses.TenantID, t *tenant, payload []byte) (msgp.Marshaler, error) {
+	return register(c, operation{subject: subjectTenant, apply: func(m *Machine, _ core.TenantID, t *tenant, payload []byte) (msgp.Marshaler, error) {
 		command := into(m)
 		*command = *new(P) // fields of later formats may be missing in the payload
 		if err := decode(command, payload); err != nil {
@@ -91,8 +91,8 @@ func handleInto[P, R any, PM fsm.Message[P], RM fsm.Result[R]](c license.Command
 }
 
 // handleNamed registers the handler of a command for a tenant that may not exist here.
-func handleNamed[P, R any, PM fsm.Message[P], RM fsm.Result[R]](c license.Command[P, R], apply func(*Machine, cloudlicenses.TenantID, PM) (RM, error)) *operation {
-	return register(c, operation{subject: subjectName, apply: func(m *Machine, name cloudlicenses.TenantID, _ *tenant, payload []byte) (msgp.Marshaler, error) {
+func handleNamed[P, R any, PM fsm.Message[P], RM fsm.Result[R]](c license.Command[P, R], apply func(*Machine, core.TenantID, PM) (RM, error)) *operation {
+	return register(c, operation{subject: subjectName, apply: func(m *Machine, name core.TenantID, _ *tenant, payload []byte) (msgp.Marshaler, error) {
 		command := PM(new(P))
 		if err := decode(command, payload); err != nil {
 			return nil, err
@@ -103,7 +103,7 @@ func handleNamed[P, R any, PM fsm.Message[P], RM fsm.Result[R]](c license.Comman
 
 // handleGroup registers the handler of a command for the whole group.
 func handleGroup[P, R any, PM fsm.Message[P], RM fsm.Result[R]](c license.Command[P, R], apply func(*Machine, PM) (RM, error)) *operation {
-	return register(c, operation{apply: func(m *Machine, _ cloudlicenses.TenantID, _ *tenant, payload []byte) (msgp.Marshaler, error) {
+	return register(c, operation{apply: func(m *Machine, _ core.TenantID, _ *tenant, payload []byte) (msgp.Marshaler, error) {
 		command := PM(new(P))
 		if err := decode(command, payload); err != nil {
 			return nil, err

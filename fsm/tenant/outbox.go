@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() {
@@ -54,19 +54,19 @@ func (m *Machine) send(t *tenant, kind string, payload []byte) {
 
 // emit adds an event to the outbox, as one delivery for each endpoint that subscribes to its
 // kind.
-func (m *Machine) emit(t *tenant, kind cloudlicenses.EventKind, data any) {
+func (m *Machine) emit(t *tenant, kind core.EventKind, data any) {
 	m.emitLater(t, kind, data, 0)
 }
 
 // emitLater is like emit, but endpoints that tell people wait until a time in Unix ms.
-func (m *Machine) emitLater(t *tenant, kind cloudlicenses.EventKind, data any, peopleMillis int64) {
+func (m *Machine) emitLater(t *tenant, kind core.EventKind, data any, peopleMillis int64) {
 	var payload []byte
 	for _, e := range t.hooks {
 		if !e.wants(kind) {
 			continue
 		}
-		if e.Pending >= cloudlicenses.MaxPendingDeliveries {
-			e.Endpoint.Disabled = cloudlicenses.DisabledOverflow
+		if e.Pending >= core.MaxPendingDeliveries {
+			e.Endpoint.Disabled = core.DisabledOverflow
 			m.storeEndpoint(t, e)
 			continue
 		}
@@ -78,7 +78,7 @@ func (m *Machine) emitLater(t *tenant, kind cloudlicenses.EventKind, data any, p
 			TenantID: t.name, Kind: string(kind), AtMillis: m.state.clock, Payload: payload,
 			EndpointID: e.Endpoint.ID, Number: e.Deliveries,
 		}
-		if e.Endpoint.Format != cloudlicenses.FormatStandard {
+		if e.Endpoint.Format != core.FormatStandard {
 			o.NextMillis = peopleMillis
 		}
 		m.enqueue(t, e, o)
@@ -99,7 +99,7 @@ func mustJSON(v any) []byte {
 func (m *Machine) enqueue(t *tenant, e *endpoint, o *license.Outgoing) {
 	s := m.state
 	s.outboxSequence++
-	o.Sequence, o.QueuedMillis, o.NextMillis, o.State = s.outboxSequence, s.clock, max(o.NextMillis, s.clock), cloudlicenses.DeliveryPending
+	o.Sequence, o.QueuedMillis, o.NextMillis, o.State = s.outboxSequence, s.clock, max(o.NextMillis, s.clock), core.DeliveryPending
 	s.pending(o, 1)
 	if e != nil {
 		e.Pending++
@@ -145,17 +145,17 @@ func (m *Machine) unscheduleDelivery(o *license.Outgoing) {
 // first report counts, except that a successful delivery always does.
 func (m *Machine) applyOutboxTried(p *license.OutboxTried) (*license.Ack, error) {
 	if p.Result < license.TriedDelivered || p.Result > license.TriedDisabled || p.Attempt < 0 || p.Attempt == 0 && p.Result != license.TriedFailed {
-		return m.acked(cloudlicenses.InvalidField, cloudlicenses.WhyUnknown.In("result")), nil
+		return m.acked(core.InvalidField, core.WhyUnknown.In("result")), nil
 	}
 	o, err := m.outgoing(p.Sequence)
 	if err != nil {
 		return nil, fmt.Errorf("outbox: %w", err)
 	}
 	if o == nil || p.Attempt != 0 && p.Attempt != o.Attempts+1 && p.Result != license.TriedDelivered {
-		return m.acked(cloudlicenses.OK, ""), nil
+		return m.acked(core.OK, ""), nil
 	}
 	if m.state.away[o.TenantID] != nil { // it is fenced: the attempt is made again where it goes on
-		return m.acked(cloudlicenses.OK, ""), nil
+		return m.acked(core.OK, ""), nil
 	}
 	t := m.state.tenants[o.TenantID]
 	var e *endpoint
@@ -187,7 +187,7 @@ func (m *Machine) applyOutboxTried(p *license.OutboxTried) (*license.Ack, error)
 	if err == nil && e != nil && e.ofInvoices() {
 		err = m.invoiceTried(t, o)
 	}
-	return m.acked(cloudlicenses.OK, ""), err
+	return m.acked(core.OK, ""), err
 }
 
 // settleMail completes a mail. If it failed, it is remembered without its contents, which may
@@ -199,15 +199,15 @@ func (m *Machine) settleMail(o *license.Outgoing, result uint8) error {
 		return nil
 	}
 	var about struct {
-		UserID cloudlicenses.UserID `json:"user_id,omitempty"`
-		Email  string               `json:"email,omitempty"`
+		UserID core.UserID `json:"user_id,omitempty"`
+		Email  string      `json:"email,omitempty"`
 	}
 	if err := json.Unmarshal(o.Payload, &about); err != nil {
 		about.UserID = "" // not one of ours: nothing to remember
 	}
-	o.Payload, o.State, o.NextMillis = mustJSON(about), cloudlicenses.DeliveryFailed, 0
+	o.Payload, o.State, o.NextMillis = mustJSON(about), core.DeliveryFailed, 0
 	m.put(scheduleKey(laneDead, s.clock, o.Sequence), o)
-	if s.outbox.DeadMails++; s.outbox.DeadMails <= cloudlicenses.MaxDeadMails {
+	if s.outbox.DeadMails++; s.outbox.DeadMails <= core.MaxDeadMails {
 		return nil
 	}
 	scan, err := m.store.Scan([]byte{prefixSchedule, laneDead}, []byte{prefixSchedule, laneDead + 1})
@@ -226,20 +226,20 @@ func (m *Machine) settleWebhook(t *tenant, e *endpoint, o *license.Outgoing, res
 	s := m.state
 	s.pending(o, -1)
 	e.Pending--
-	o.NextMillis, o.State = 0, cloudlicenses.DeliveryFailed
+	o.NextMillis, o.State = 0, core.DeliveryFailed
 	if result == license.TriedDelivered {
-		o.State, e.Endpoint.Failures = cloudlicenses.DeliveryDelivered, 0
+		o.State, e.Endpoint.Failures = core.DeliveryDelivered, 0
 	} else {
 		e.Endpoint.Failures++
 		s.outbox.DeadWebhooks++
 	}
 	if result == license.TriedDisabled {
-		e.Endpoint.Disabled = cloudlicenses.DisabledGone
+		e.Endpoint.Disabled = core.DisabledGone
 	}
 	m.put(deliveryKey(t, o.Sequence), o)
 	at, _ := slices.BinarySearch(e.Settled, o.Sequence)
 	e.Settled = slices.Insert(e.Settled, at, o.Sequence)
-	for len(e.Settled) > cloudlicenses.DeliveryLog {
+	for len(e.Settled) > core.DeliveryLog {
 		if err := m.forgetOldest(t, e); err != nil {
 			return err
 		}
@@ -259,7 +259,7 @@ func (m *Machine) forgetDelivery(t *tenant, e *endpoint, sequence uint64) error 
 	if err != nil {
 		return err
 	}
-	if o != nil && o.State == cloudlicenses.DeliveryFailed {
+	if o != nil && o.State == core.DeliveryFailed {
 		m.state.outbox.DeadWebhooks--
 	}
 	m.store.Delete(deliveryKey(t, sequence))
@@ -291,12 +291,12 @@ func (m *Machine) applyReplay(t *tenant, p *license.Replay) (*license.EndpointRe
 	case err != nil:
 		return nil, fmt.Errorf("outbox: %w", err)
 	case o == nil || o.EndpointID != p.EndpointID:
-		return refusedEndpoint(cloudlicenses.NotFound, cloudlicenses.WhyDeliveryMissing.Text()), nil
+		return refusedEndpoint(core.NotFound, core.WhyDeliveryMissing.Text()), nil
 	case e.Endpoint.Disabled != "":
-		return refusedEndpoint(cloudlicenses.InvalidField, cloudlicenses.WhyEndpointDisabled.Text()), nil
+		return refusedEndpoint(core.InvalidField, core.WhyEndpointDisabled.Text()), nil
 	}
 	m.auditEndpoint(t, actionHookReplay, actor, &p.By, p.EndpointID)
-	if o.State == cloudlicenses.DeliveryPending {
+	if o.State == core.DeliveryPending {
 		m.unscheduleDelivery(o)
 		o.NextMillis = m.state.clock
 		m.schedule(t, e, o)

@@ -6,18 +6,18 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func TestImpossibleAttemptsAreRefused(t *testing.T) {
 	d := newDesk(t, "acme")
-	carryOut(d, license.OpPutUser, d.invitation("ann", cl.RoleOwner, "t"))
+	carryOut(d, license.OpPutUser, d.invitation("ann", core.RoleOwner, "t"))
 	for _, tried := range []license.OutboxTried{
 		{Attempt: 1}, {Attempt: 1, Result: license.TriedDisabled + 1}, {Attempt: -1, Result: license.TriedDelivered}, {Result: license.TriedDelivered},
 	} {
 		tried.Sequence = 1
-		turnDown(d.of(""), license.OpOutboxTried, &tried, cl.InvalidField, cl.WhyUnknown.In("result"))
+		turnDown(d.of(""), license.OpOutboxTried, &tried, core.InvalidField, core.WhyUnknown.In("result"))
 	}
 	require.Len(t, outbox(t, d.m), 1)
 }
@@ -25,7 +25,7 @@ func TestImpossibleAttemptsAreRefused(t *testing.T) {
 func TestDeadMailsArePaged(t *testing.T) {
 	d := newDesk(t, "acme")
 	for _, id := range []string{"ann", "bob", "cem"} {
-		carryOut(d, license.OpPutUser, d.invitation(id, cl.RoleOwner, id))
+		carryOut(d, license.OpPutUser, d.invitation(id, core.RoleOwner, id))
 	}
 	for _, sequence := range []uint64{2, 3, 1} {
 		d.now += second
@@ -47,7 +47,7 @@ func TestDueReadsNothingButItsLane(t *testing.T) {
 	for _, q := range []license.ListDue{
 		{}, {Lane: license.LaneFailing + 1}, {Lane: license.LaneMail, Cursor: []byte("A\x01")}, {Lane: license.LaneMail, Cursor: []byte("Q\x02")},
 	} {
-		require.Equal(t, cl.InvalidField, inquire(group, license.QueryDue, &q).Code, "%+v", q)
+		require.Equal(t, core.InvalidField, inquire(group, license.QueryDue, &q).Code, "%+v", q)
 	}
 }
 
@@ -56,7 +56,7 @@ func TestOutboxHeadWakesTheDeliverer(t *testing.T) {
 	d := newDesk(t, "acme")
 	attempt := license.Attempt{TenantID: "acme", Epoch: 2}
 	for i, step := range []func(){
-		func() { carryOut(d, license.OpPutUser, d.invitation("ann", cl.RoleOwner, "t")) },
+		func() { carryOut(d, license.OpPutUser, d.invitation("ann", core.RoleOwner, "t")) },
 		func() { d.tried(1, license.TriedRetry) },
 		func() {
 			carryOut(d.of(""), license.OpFence, &attempt)
@@ -75,7 +75,7 @@ func TestOutboxHeadWakesTheDeliverer(t *testing.T) {
 
 func TestRetryIsNeverDueInThePast(t *testing.T) {
 	d := newDesk(t, "acme")
-	carryOut(d, license.OpPutUser, d.invitation("ann", cl.RoleOwner, "t"))
+	carryOut(d, license.OpPutUser, d.invitation("ann", core.RoleOwner, "t"))
 	d.now += minute
 	d.tried(1, license.TriedRetry)
 	require.Equal(t, d.now, d.pending(1).Outgoing.NextMillis)

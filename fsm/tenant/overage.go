@@ -3,8 +3,8 @@ package tenant
 import (
 	"math"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func addUp(a, b int64) int64 {
@@ -19,7 +19,7 @@ func addUp(a, b int64) int64 {
 
 // spentIn returns the key's overage in a month: the uses in all currencies, and the amount
 // charged in one currency.
-func (k *key) spentIn(month uint32, currency cloudlicenses.Currency) (uses, minor int64) {
+func (k *key) spentIn(month uint32, currency core.Currency) (uses, minor int64) {
 	if k.spent.Month != month {
 		return 0, 0
 	}
@@ -33,7 +33,7 @@ func (k *key) spentIn(month uint32, currency cloudlicenses.Currency) (uses, mino
 }
 
 // spend adds to the key's charges. Reversed charges are negative.
-func (k *key) spend(month uint32, currency cloudlicenses.Currency, uses, minor int64) {
+func (k *key) spend(month uint32, currency core.Currency, uses, minor int64) {
 	if k.spent.Month != month {
 		k.spent = spendRecord{Month: month}
 	}
@@ -75,7 +75,7 @@ func (m *Machine) book(t *tenant, k *key, l *pool, lease *lease, cause license.C
 	t.overageSequence++
 	s.touchTenant(t)
 	m.overage = license.Overage{
-		Sequence: t.overageSequence, LicenseID: l.ID, LeaseID: cloudlicenses.LeaseID(lease.id), KeyID: k.ID,
+		Sequence: t.overageSequence, LicenseID: l.ID, LeaseID: core.LeaseID(lease.id), KeyID: k.ID,
 		Uses: uses, PriceMinor: fee, Currency: l.Currency, AtMillis: s.clock, Cause: m.causeNumber(t, cause),
 	}
 	m.keyBytes = key448(m.keyBytes, prefixOverage, t.number, s.now[grainMonth].number, t.overageSequence)

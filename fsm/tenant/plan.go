@@ -4,14 +4,14 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // planUse compares a tenant's usage with a plan's limits, as if the licenses in with were
 // added and the one in without (nil: none) removed. A tenant without a plan has no limits.
-func (s *state) planUse(t *tenant, plan cloudlicenses.Plan, without *pool, with ...*license.License) license.PlanUse {
-	u := license.PlanUse{Plan: plan, MaxVendors: cloudlicenses.Unlimited, MaxSeats: cloudlicenses.Unlimited}
+func (s *state) planUse(t *tenant, plan core.Plan, without *pool, with ...*license.License) license.PlanUse {
+	u := license.PlanUse{Plan: plan, MaxVendors: core.Unlimited, MaxSeats: core.Unlimited}
 	if terms, known := plan.Terms(); known {
 		u.MaxVendors, u.MaxSeats = terms.MaxVendors, terms.MaxSeats
 	}
@@ -30,7 +30,7 @@ func (s *state) planUse(t *tenant, plan cloudlicenses.Plan, without *pool, with 
 
 // planCount counts vendors, and seats over time.
 type planCount struct {
-	vendors map[cloudlicenses.VendorID]bool
+	vendors map[core.VendorID]bool
 	changes []seatChange
 }
 
@@ -42,11 +42,11 @@ func (c *planCount) add(l *license.License, clock int64) {
 	if l.AutoRenew {
 		end = 0 // it continues past that date
 	}
-	if l.Status == cloudlicenses.LicenseRevoked || (end != 0 && end <= clock) {
+	if l.Status == core.LicenseRevoked || (end != 0 && end <= clock) {
 		return
 	}
 	if c.vendors == nil {
-		c.vendors = make(map[cloudlicenses.VendorID]bool)
+		c.vendors = make(map[core.VendorID]bool)
 	}
 	c.vendors[l.VendorID] = true
 	c.changes = append(c.changes, seatChange{max(clock, l.StartMillis), l.Total})
@@ -69,23 +69,23 @@ func (c *planCount) peak() (most int64) {
 
 // exceedsPlan reports whether the usage exceeds the plan's limits.
 func exceedsPlan(u *license.PlanUse) bool {
-	limits := cloudlicenses.PlanTerms{MaxVendors: u.MaxVendors, MaxSeats: u.MaxSeats}
+	limits := core.PlanTerms{MaxVendors: u.MaxVendors, MaxSeats: u.MaxSeats}
 	return !limits.Allow(u.Vendors, u.Seats)
 }
 
 // planDetail returns the Reason that says which limit would be exceeded.
-func planDetail(u *license.PlanUse, id cloudlicenses.TenantID) string {
-	if u.MaxVendors != cloudlicenses.Unlimited && u.Vendors > u.MaxVendors {
-		return cloudlicenses.WhyPlanVendorsExceeded.Text(u.Plan, id, u.MaxVendors, u.Vendors)
+func planDetail(u *license.PlanUse, id core.TenantID) string {
+	if u.MaxVendors != core.Unlimited && u.Vendors > u.MaxVendors {
+		return core.WhyPlanVendorsExceeded.Text(u.Plan, id, u.MaxVendors, u.Vendors)
 	}
-	return cloudlicenses.WhyPlanSeatsExceeded.Text(u.Plan, id, u.MaxSeats, u.Seats)
+	return core.WhyPlanSeatsExceeded.Text(u.Plan, id, u.MaxSeats, u.Seats)
 }
 
 // overPlan checks whether adding licenses, or replacing the one in without, would exceed a
 // limit of the tenant's plan. A change that doesn't increase the usage is always allowed. It
 // returns the usage before and after the change.
 func (s *state) overPlan(t *tenant, without *pool, with ...*license.License) (before, after license.PlanUse, over bool) {
-	if terms, known := t.plan.Terms(); !known || (terms.MaxVendors == cloudlicenses.Unlimited && terms.MaxSeats == cloudlicenses.Unlimited) {
+	if terms, known := t.plan.Terms(); !known || (terms.MaxVendors == core.Unlimited && terms.MaxSeats == core.Unlimited) {
 		return before, after, false
 	}
 	if after = s.planUse(t, t.plan, without, with...); !exceedsPlan(&after) {
@@ -96,6 +96,6 @@ func (s *state) overPlan(t *tenant, without *pool, with ...*license.License) (be
 }
 
 func (m *Machine) refuseOverPlan(t *tenant, before, after license.PlanUse) *license.Ack {
-	m.ack = license.Ack{Code: cloudlicenses.PlanLimitExceeded, Detail: planDetail(&after, t.name), Use: before}
+	m.ack = license.Ack{Code: core.PlanLimitExceeded, Detail: planDetail(&after, t.name), Use: before}
 	return &m.ack
 }

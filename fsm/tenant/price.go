@@ -3,28 +3,28 @@ package tenant
 import (
 	"encoding/json"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // raiseMail is the JSON payload of mail.price_raise.
 type raiseMail struct {
-	TenantID        cloudlicenses.TenantID  `json:"tenant_id"`
-	TenantURL       string                  `json:"tenant_url"`
-	UserID          cloudlicenses.UserID    `json:"user_id"`
-	Email           string                  `json:"email"`
-	Name            string                  `json:"name"`
-	VendorID        cloudlicenses.VendorID  `json:"vendor_id"`
-	VendorName      string                  `json:"vendor_name"`
-	LicenseID       cloudlicenses.LicenseID `json:"license_id"`
-	Product         string                  `json:"product_name"`
-	Currency        cloudlicenses.Currency  `json:"currency"`
-	CommitFee       json.Number             `json:"commit_fee_monthly"`
-	CommitFeeBefore json.Number             `json:"commit_fee_before"`
-	UseFee          json.Number             `json:"overage_per_use"`
-	UseFeeBefore    json.Number             `json:"overage_before"`
-	From            string                  `json:"from"` // the first day on which it counts
+	TenantID        core.TenantID  `json:"tenant_id"`
+	TenantURL       string         `json:"tenant_url"`
+	UserID          core.UserID    `json:"user_id"`
+	Email           string         `json:"email"`
+	Name            string         `json:"name"`
+	VendorID        core.VendorID  `json:"vendor_id"`
+	VendorName      string         `json:"vendor_name"`
+	LicenseID       core.LicenseID `json:"license_id"`
+	Product         string         `json:"product_name"`
+	Currency        core.Currency  `json:"currency"`
+	CommitFee       json.Number    `json:"commit_fee_monthly"`
+	CommitFeeBefore json.Number    `json:"commit_fee_before"`
+	UseFee          json.Number    `json:"overage_per_use"`
+	UseFeeBefore    json.Number    `json:"overage_before"`
+	From            string         `json:"from"` // the first day on which it counts
 }
 
 // overageFee returns what an overage use costs at a time.

@@ -3,9 +3,9 @@ package tenant
 import (
 	"strings"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() {
@@ -21,14 +21,14 @@ const (
 
 // linkMail is the JSON payload of these mails.
 type linkMail struct {
-	TenantID   cloudlicenses.TenantID `json:"tenant_id"`
-	TenantURL  string                 `json:"tenant_url"`
-	UserID     cloudlicenses.UserID   `json:"user_id"`
-	Email      string                 `json:"email"`
-	Name       string                 `json:"name"`
-	VendorID   cloudlicenses.VendorID `json:"vendor_id"`
-	VendorName string                 `json:"vendor_name"`
-	Domain     string                 `json:"domain,omitempty"`
+	TenantID   core.TenantID `json:"tenant_id"`
+	TenantURL  string        `json:"tenant_url"`
+	UserID     core.UserID   `json:"user_id"`
+	Email      string        `json:"email"`
+	Name       string        `json:"name"`
+	VendorID   core.VendorID `json:"vendor_id"`
+	VendorName string        `json:"vendor_name"`
+	Domain     string        `json:"domain,omitempty"`
 }
 
 func (m *Machine) applyProvision(t *tenant, p *license.Provision) (*license.Ack, error) {
@@ -41,7 +41,7 @@ func (m *Machine) applyProvision(t *tenant, p *license.Provision) (*license.Ack,
 		return m.provisioned(&known.License), nil
 	}
 	if l.Status == "" {
-		l.Status = cloudlicenses.LicenseProvisioned
+		l.Status = core.LicenseProvisioned
 	}
 	if m.refuseProvision(t, known, l) {
 		m.keepRejection(t, l)
@@ -50,7 +50,7 @@ func (m *Machine) applyProvision(t *tenant, p *license.Provision) (*license.Ack,
 	if known != nil {
 		// The notice sent along may have been mailed with the previous revision.
 		notice := m.noticeFor(t, p, license.Notice{})
-		told := notice.Email != "" && l.Status != cloudlicenses.LicenseRevoked
+		told := notice.Email != "" && l.Status != core.LicenseRevoked
 		known.Notified = known.Notified || told
 		m.revise(t, known, l, p.VendorName)
 		if told {
@@ -61,10 +61,10 @@ func (m *Machine) applyProvision(t *tenant, p *license.Provision) (*license.Ack,
 		return m.provisioned(&known.License), nil
 	}
 	notice := m.noticeFor(t, p, p.Notice)
-	l.Notified = notice.Email != "" && l.Status != cloudlicenses.LicenseRevoked
+	l.Notified = notice.Email != "" && l.Status != core.LicenseRevoked
 	t.order([]*pool{m.provision(t, l)})
 	m.state.touchTenant(t)
-	if l.Status != cloudlicenses.LicenseRevoked {
+	if l.Status != core.LicenseRevoked {
 		if err := m.announceProvisioned(t, []*license.License{l}, p.VendorName); err != nil {
 			return nil, err
 		}
@@ -78,7 +78,7 @@ func (m *Machine) applyProvision(t *tenant, p *license.Provision) (*license.Ack,
 // refuseProvision checks a revision against the current state. If it is refused, m.ack has the
 // reason.
 func (m *Machine) refuseProvision(t *tenant, known *pool, l *license.License) bool {
-	if code, detail := m.checkLicense(l); code != cloudlicenses.OK {
+	if code, detail := m.checkLicense(l); code != core.OK {
 		m.acked(code, detail)
 		return true
 	}
@@ -103,12 +103,12 @@ func (m *Machine) provisioned(l *license.License) *license.Ack {
 // foreign returns a license that conflicts with l and was made with the tenant, which the
 // directory may learn of only afterwards; or "". The directory has already resolved all other
 // conflicts, and revisions may arrive in any order.
-func (t *tenant) foreign(l *license.License) cloudlicenses.LicenseID {
-	if l.Status == cloudlicenses.LicenseRevoked {
+func (t *tenant) foreign(l *license.License) core.LicenseID {
+	if l.Status == core.LicenseRevoked {
 		return ""
 	}
 	for _, o := range t.products[l.ProductID] {
-		if o.Revision == 0 && o.VendorID == l.VendorID && o.Status != cloudlicenses.LicenseRevoked && overlap(l, &o.License) {
+		if o.Revision == 0 && o.VendorID == l.VendorID && o.Status != core.LicenseRevoked && overlap(l, &o.License) {
 			return o.ID
 		}
 	}
@@ -135,10 +135,10 @@ func (m *Machine) revise(t *tenant, l *pool, next *license.License, vendor strin
 		return
 	}
 	price := m.priceChange(&before, &l.License)
-	m.licenseEvent(t, cloudlicenses.EventLicenseAmended, &l.License, price)
+	m.licenseEvent(t, core.EventLicenseAmended, &l.License, price)
 	m.answerRequest(l, vendor)
 	raised := l.CommitFeeMinor > before.CommitFeeMinor || l.OverageFeeMinor > before.OverageFeeMinor
-	if price != nil && raised && l.Status != cloudlicenses.LicenseRevoked {
+	if price != nil && raised && l.Status != core.LicenseRevoked {
 		m.mailRaise(t, &l.License, vendor, price)
 	}
 }
@@ -187,7 +187,7 @@ func (m *Machine) mailNotice(t *tenant, l *license.License, vendor string, n lic
 func (m *Machine) applyLinkVendor(t *tenant, p *license.LinkVendor) (*license.Ack, error) {
 	for i := range t.links {
 		if t.links[i].VendorID == p.VendorID {
-			return m.acked(cloudlicenses.OK, ""), nil
+			return m.acked(core.OK, ""), nil
 		}
 	}
 	t.links = append(t.links, linkRecord{VendorID: p.VendorID, Name: p.Name, AtMillis: m.state.clock})
@@ -204,5 +204,5 @@ func (m *Machine) applyLinkVendor(t *tenant, p *license.LinkVendor) (*license.Ac
 			Domain: p.Domain,
 		}))
 	}
-	return m.acked(cloudlicenses.OK, ""), nil
+	return m.acked(core.OK, ""), nil
 }

@@ -7,8 +7,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // TestLicenseMadeWithTheTenantIsInTheWay of one for the same vendor, product and time.
@@ -17,9 +17,9 @@ func TestLicenseMadeWithTheTenantIsInTheWay(t *testing.T) {
 		own  func(*license.License)
 		want license.Ack
 	}{
-		"in force":          {func(*license.License) {}, license.Ack{Code: cl.AlreadyExists, Detail: cl.WhyLicenseOverlaps.Text(), LicenseID: "own"}},
+		"in force":          {func(*license.License) {}, license.Ack{Code: core.AlreadyExists, Detail: core.WhyLicenseOverlaps.Text(), LicenseID: "own"}},
 		"ended before":      {func(l *license.License) { l.StartMillis, l.EndMillis = 0, epochStart }, license.Ack{}},
-		"revoked":           {licensedStatus(cl.LicenseRevoked), license.Ack{}},
+		"revoked":           {licensedStatus(core.LicenseRevoked), license.Ack{}},
 		"of another vendor": {func(l *license.License) { l.VendorID = "rival" }, license.Ack{}},
 	} {
 		d := newDesk(t, "acme")
@@ -33,8 +33,8 @@ func TestLicenseMadeWithTheTenantIsInTheWay(t *testing.T) {
 func TestVendorIsAnnouncedOnce(t *testing.T) {
 	for asks, kind := range map[bool]string{false: "mail.vendor_linked", true: "mail.vendor_asks"} {
 		d := newDesk(t, "acme")
-		d.user("ann", cl.RoleAdmin)
-		d.user("bill", cl.RoleBilling)
+		d.user("ann", core.RoleAdmin)
+		d.user("bill", core.RoleBilling)
 		for range 2 {
 			carryOut(d, license.OpLinkVendor, &license.LinkVendor{VendorID: "vector", Name: "Vector", Domain: "vector.example", Asks: asks})
 		}
@@ -47,12 +47,12 @@ func TestVendorIsAnnouncedOnce(t *testing.T) {
 func TestRaiseIsMailedToThoseWhoPay(t *testing.T) {
 	for d, mails := range map[*desk]int{newDesk(t, "acme"): 20, firstFormatDesk(t): 0} {
 		d.provide("lic-1", 1, 0)
-		d.user("adam", cl.RoleAdmin)
-		d.user("gone", cl.RoleBilling)
-		d.setStatus("gone", cl.UserDisabled)
+		d.user("adam", core.RoleAdmin)
+		d.user("gone", core.RoleBilling)
+		d.setStatus("gone", core.UserDisabled)
 		var want []string
 		for i := range 21 {
-			d.user(fmt.Sprint(i), cl.RoleBilling)
+			d.user(fmt.Sprint(i), core.RoleBilling)
 			if i < mails {
 				want = append(want, fmt.Sprint(i, "@acme.example"))
 			}
@@ -78,7 +78,7 @@ func TestLicenseLeavesThePlanWhenItEnds(t *testing.T) {
 // TestFeesAreMailedFromTheSecondFormatOn: those of a new license, and a raise of the monthly one.
 func TestFeesAreMailedFromTheSecondFormatOn(t *testing.T) {
 	for d, told := range map[*desk]bool{newDesk(t, "acme"): true, firstFormatDesk(t): false} {
-		d.user("ann", cl.RoleOwner)
+		d.user("ann", core.RoleOwner)
 		d.provide("lic-1", 1, 0)
 		require.Equal(t, told, strings.Contains(d.mails()[0], `"commit_fee_monthly":5000.00,"overage_per_use":500.00`))
 		d.provide("lic-1", 1, 0, func(l *license.License) { l.CommitFeeMinor++ })
@@ -89,13 +89,13 @@ func TestFeesAreMailedFromTheSecondFormatOn(t *testing.T) {
 // TestRaiseSaysWhatEachFeeWas, and from when it counts: for a contract that has yet to begin, from its beginning.
 func TestRaiseSaysWhatEachFeeWas(t *testing.T) {
 	d := newDesk(t, "acme")
-	d.user("bill", cl.RoleBilling)
+	d.user("bill", core.RoleBilling)
 	d.provide("lic-1", 1, 0, func(l *license.License) { l.StartMillis += 3 * oneDay })
 	d.provide("lic-1", 1, 0, func(l *license.License) { l.CommitFeeMinor, l.OverageFeeMinor = 6000_00, 400_00 })
 	require.Equal(t, []string{`mail.price_raise {"tenant_id":"acme","tenant_url":"https://portal","user_id":"bill","email":"bill@acme.example","name":"BILL",` +
 		`"vendor_id":"vector","vendor_name":"Vector","license_id":"lic-1","product_name":"CAD","currency":"EUR",` +
 		`"commit_fee_monthly":6000.00,"commit_fee_before":5000.00,"overage_per_use":400.00,"overage_before":500.00,"from":"2026-11-23"}`}, d.mails())
-	d.provide("lic-1", 1, 0, licensedStatus(cl.LicenseRevoked), func(l *license.License) { l.CommitFeeMinor++ })
+	d.provide("lic-1", 1, 0, licensedStatus(core.LicenseRevoked), func(l *license.License) { l.CommitFeeMinor++ })
 	require.Empty(t, d.mails(), "nobody pays for what is revoked")
 }
 
@@ -103,28 +103,28 @@ func TestRaiseSaysWhatEachFeeWas(t *testing.T) {
 func TestRevisionKeepsWhatCannotChange(t *testing.T) {
 	d := newDesk(t, "acme")
 	d.provide("lic-1", 1, 1)
-	countedBy := func(unit cl.OverageUnit) cl.OverageUnit {
+	countedBy := func(unit core.OverageUnit) core.OverageUnit {
 		d.provide("lic-1", 1, 1, licensedProduct("cam"), func(l *license.License) { l.VendorID, l.Seats.Metering.Unit = "rival", unit })
 		l := inquire(d, license.QueryLicenses, &license.ListLicenses{}).Items[0].License
 		require.Equal(t, "vector cad", fmt.Sprint(l.VendorID, " ", l.ProductID))
 		return l.Seats.Metering.Unit
 	}
 	lease := d.seat("ann", 1)
-	require.Equal(t, cl.UnitUse, countedBy(cl.UnitPeakDay))
+	require.Equal(t, core.UnitUse, countedBy(core.UnitPeakDay))
 	d.giveBack(lease)
-	require.Equal(t, cl.UnitPeakDay, countedBy(cl.UnitPeakDay))
+	require.Equal(t, core.UnitPeakDay, countedBy(core.UnitPeakDay))
 	d.giveBack(d.seat("ann", 2))
-	require.Equal(t, cl.UnitPeakDay, countedBy(cl.UnitUse))
+	require.Equal(t, core.UnitPeakDay, countedBy(core.UnitUse))
 	d.pass(oneDay)
-	require.Equal(t, cl.UnitUse, countedBy(cl.UnitUse))
+	require.Equal(t, core.UnitUse, countedBy(core.UnitUse))
 }
 
 func TestEachVendorIsAnnouncedToAllWhoLead(t *testing.T) {
 	d := newDesk(t, "acme")
-	d.user("ann", cl.RoleOwner)
-	d.user("adam", cl.RoleAdmin)
+	d.user("ann", core.RoleOwner)
+	d.user("adam", core.RoleAdmin)
 	for _, want := range [][]string{{"ann@acme.example", "adam@acme.example"}, nil} {
-		for _, vendor := range []cl.VendorID{"vector", "rival"} {
+		for _, vendor := range []core.VendorID{"vector", "rival"} {
 			carryOut(d, license.OpLinkVendor, &license.LinkVendor{VendorID: vendor})
 			require.Equal(t, want, d.recipients("mail.vendor_linked"))
 		}

@@ -7,9 +7,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/tinylib/msgp/msgp"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func noticeKey(n uint64) []byte {
@@ -48,12 +48,12 @@ func (s *session) provisionCommand(name string, a arguments) (fsm.Op, msgp.Marsh
 		l := s.license(a)
 		if name == "status" {
 			l = s.licenseNow(l.ID)
-			l.Status = cl.LicenseStatus(a.text("to", ""))
+			l.Status = core.LicenseStatus(a.text("to", ""))
 		}
 		l.Revision = uint64(s.steps)
 		return license.OpProvision.Op, &license.Provision{License: l}, true
 	case "link":
-		return license.OpLinkVendor.Op, &license.LinkVendor{VendorID: cl.VendorID(a.text("vendor", "vector")), Name: a.text("name", "Vector GmbH")}, true
+		return license.OpLinkVendor.Op, &license.LinkVendor{VendorID: core.VendorID(a.text("vendor", "vector")), Name: a.text("name", "Vector GmbH")}, true
 	case "put-notice":
 		return license.OpPutNotice.Op, &license.PutNotice{Key: key, Notice: notice, ExpiresMillis: s.r.now + a.duration("life", hour)}, true
 	case "drop-notice":
@@ -62,7 +62,7 @@ func (s *session) provisionCommand(name string, a arguments) (fsm.Op, msgp.Marsh
 	return 0, nil, false
 }
 
-func (s *session) licenseNow(id cl.LicenseID) license.License {
+func (s *session) licenseNow(id core.LicenseID) license.License {
 	var page license.LicensePage
 	askAt(s.r.t, s.r.m, s.tenant, s.epoch, license.QueryLicenses.Op, &license.ListLicenses{ID: id}, &page)
 	require.Len(s.r.t, page.Items, 1)
@@ -101,7 +101,7 @@ func (s *session) contracts(arguments) string {
 }
 
 // provisioned is a revision of a license: usually the next, or the latest or an earlier one again.
-func (g *generator) provisioned(tenant cl.TenantID) step {
+func (g *generator) provisioned(tenant core.TenantID) step {
 	l := g.license(g.pick(4))
 	of := string(tenant) + string(l.ID)
 	g.revisions[of] = max(1, g.revisions[of]+g.pick(4)-1)
@@ -113,7 +113,7 @@ func (g *generator) provisioned(tenant cl.TenantID) step {
 		l.EndMillis = g.now + int64(g.pick(60))*minute
 	}
 	if g.chance(20) {
-		l.Status = []cl.LicenseStatus{cl.LicenseSuspended, cl.LicenseSuspended, cl.LicenseRevoked}[g.pick(3)]
+		l.Status = []core.LicenseStatus{core.LicenseSuspended, core.LicenseSuspended, core.LicenseRevoked}[g.pick(3)]
 	}
 	return g.to(license.OpProvision.Op, tenant, &license.Provision{License: l, VendorName: "Vector"})
 }
@@ -136,18 +136,18 @@ func (m *model) revise(t *modelTenant, b *license.Provision) license.Ack {
 	}
 	var refusal license.Ack
 	if !entitled(next) {
-		refusal.Code = cl.InvalidEntitlement
-	} else if known == nil && next.Status != cl.LicenseRevoked {
+		refusal.Code = core.InvalidEntitlement
+	} else if known == nil && next.Status != core.LicenseRevoked {
 		// Of the licenses that the directory knows, it makes sure itself.
 		refusal = t.refuseOverlap(next, func(o *modelLicense) bool { return o.Revision == 0 })
 	}
-	if refusal.Code != cl.OK {
-		t.refused[next.ID] = modelRefusal{next.Revision, m.clock + cl.RefusedRevisionMemory.Milliseconds(), refusal}
+	if refusal.Code != core.OK {
+		t.refused[next.ID] = modelRefusal{next.Revision, m.clock + core.RefusedRevisionMemory.Milliseconds(), refusal}
 		return refusal
 	}
 	if known == nil {
 		t.licenses = append(t.licenses, newModelLicense(next))
-		if next.Status != cl.LicenseRevoked {
+		if next.Status != core.LicenseRevoked {
 			m.event(t)
 		}
 		return license.Ack{}

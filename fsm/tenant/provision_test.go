@@ -5,20 +5,20 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // TestOwnedAddresses checks which addresses count as the tenant's, so that a vendor can't mail strangers.
 func TestOwnedAddresses(t *testing.T) {
 	made := &tenant{}
 	require.True(t, made.owns("x@other.example", ""), "nobody can tell")
-	add := func(email string, role cl.Role) {
-		made.users.order = append(made.users.order, &user{userRecord: userRecord{User: license.User{Email: email, Role: role, Status: cl.UserActive}}})
+	add := func(email string, role core.Role) {
+		made.users.order = append(made.users.order, &user{userRecord: userRecord{User: license.User{Email: email, Role: role, Status: core.UserActive}}})
 	}
-	add("dev@dev.example", cl.RoleViewer)
+	add("dev@dev.example", core.RoleViewer)
 	require.True(t, made.owns("x@other.example", ""))
-	add("ann@it.acme.example", cl.RoleOwner)
+	add("ann@it.acme.example", core.RoleOwner)
 	for address, of := range map[string][2]bool{ // without a domain, and with acme.com
 		"dev@dev.example":      {true, true},
 		"x@dev.example":        {false, false},

@@ -9,9 +9,9 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() {
@@ -26,7 +26,7 @@ func (q *question) usage(ask *license.ListUsage) (*license.UsagePage, error) {
 	page := &license.UsagePage{}
 	month, ok := parseMonth(ask.Month)
 	if !ok {
-		page.Code = cloudlicenses.InvalidField
+		page.Code = core.InvalidField
 		return page, nil
 	}
 	limit, after := pageSize(ask.Limit), ask.Cursor
@@ -54,7 +54,7 @@ func (q *question) usage(ask *license.ListUsage) (*license.UsagePage, error) {
 		if err != nil {
 			return nil, err
 		}
-		if code != cloudlicenses.OK {
+		if code != core.OK {
 			return &license.UsagePage{Code: code}, nil
 		}
 	}
@@ -80,7 +80,7 @@ func (q *question) overage(ask *license.ListOverage) (*license.OveragePage, erro
 	month, ok := parseMonth(ask.Month)
 	after, fine := parseCursor(ask.Cursor)
 	if !ok || !fine {
-		page.Code = cloudlicenses.InvalidField
+		page.Code = core.InvalidField
 		return page, nil
 	}
 	var scan *fsm.Scan
@@ -89,7 +89,7 @@ func (q *question) overage(ask *license.ListOverage) (*license.OveragePage, erro
 		scan, err = v.store.Scan(key448(nil, prefixOverage, number, month, after+1), key444(nil, prefixOverage, number, month+1, 0))
 		return err
 	})
-	if err != nil || code != cloudlicenses.OK {
+	if err != nil || code != core.OK {
 		return &license.OveragePage{Code: code}, err
 	}
 	limit := pageSize(ask.Limit)
@@ -117,14 +117,14 @@ func (q *question) overage(ask *license.ListOverage) (*license.OveragePage, erro
 func (q *question) audit(ask *license.ListAudit) (*license.AuditPage, error) {
 	at, after, ok := parseAuditCursor(ask.Cursor)
 	if !ok {
-		return &license.AuditPage{Code: cloudlicenses.InvalidField}, nil
+		return &license.AuditPage{Code: core.InvalidField}, nil
 	}
 	var scan *fsm.Scan
 	code, err := q.read(func(v view) (err error) {
 		scan, err = scanAudit(ask, v, at, after)
 		return err
 	})
-	if err != nil || code != cloudlicenses.OK {
+	if err != nil || code != core.OK {
 		return &license.AuditPage{Code: code}, err
 	}
 	page, err := auditPage(ask, scan, after, nil)
@@ -270,14 +270,14 @@ func (q *question) verify(ask *license.VerifyAudit) (*license.AuditProof, error)
 		scan, err = v.store.Scan(prefix, successor(prefix))
 		return err
 	})
-	if err != nil || code != cloudlicenses.OK {
+	if err != nil || code != core.OK {
 		return &license.AuditProof{Code: code}, err
 	}
 	switch {
 	case ask.HeadOnly:
 		return &license.AuditProof{Valid: true, Records: int64(want.sequence), Head: want.head}, nil
 	case uint64(ask.Records) < want.from.Sequence && ask.Records > 0:
-		return &license.AuditProof{Code: cloudlicenses.InvalidField, Detail: cloudlicenses.WhyRecordsGone.In("signed")}, scan.Close()
+		return &license.AuditProof{Code: core.InvalidField, Detail: core.WhyRecordsGone.In("signed")}, scan.Close()
 	}
 	proof := recompute(scan, want, ask)
 	return proof, scan.Close()

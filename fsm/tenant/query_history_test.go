@@ -7,17 +7,17 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // auditNumbers returns the numbers of the records on a page, and its cursor.
 func (d *desk) auditNumbers(q license.ListAudit) (numbers []uint64, next string) {
 	d.t.Helper()
 	page := inquire(d, license.QueryAudit, &q)
-	require.Equal(d.t, cl.OK, page.Code)
+	require.Equal(d.t, core.OK, page.Code)
 	for _, a := range page.Items {
 		numbers = append(numbers, a.Sequence)
 	}
@@ -46,7 +46,7 @@ func TestAuditLogIsSearched(t *testing.T) {
 // TestLongSearchOfTheAuditLogEndsEarly, with a cursor to go on from.
 func TestLongSearchOfTheAuditLogEndsEarly(t *testing.T) {
 	d := newDesk(t, "acme")
-	for _, id := range []cl.KeyID{"k2", "k3", "k4", "k5"} {
+	for _, id := range []core.KeyID{"k2", "k3", "k4", "k5"} {
 		d.now += second
 		d.key(id, 0)
 	}
@@ -64,13 +64,13 @@ func TestLongSearchOfTheAuditLogEndsEarly(t *testing.T) {
 func TestHistoryRefusesWhatItCannotRead(t *testing.T) {
 	d := newDesk(t, "acme")
 	for _, month := range []string{"", "2026-13", "2026-1", "2026-11-20"} {
-		require.Equal(t, cl.InvalidField, inquire(d, license.QueryUsage, &license.ListUsage{Month: month}).Code, month)
-		require.Equal(t, cl.InvalidField, inquire(d, license.QueryOverage, &license.ListOverage{Month: month}).Code, month)
+		require.Equal(t, core.InvalidField, inquire(d, license.QueryUsage, &license.ListUsage{Month: month}).Code, month)
+		require.Equal(t, core.InvalidField, inquire(d, license.QueryOverage, &license.ListOverage{Month: month}).Code, month)
 	}
 	for _, cursor := range []string{"x-1", "1-x", "1"} {
-		require.Equal(t, cl.InvalidField, inquire(d, license.QueryAudit, &license.ListAudit{Cursor: cursor}).Code, cursor)
+		require.Equal(t, core.InvalidField, inquire(d, license.QueryAudit, &license.ListAudit{Cursor: cursor}).Code, cursor)
 	}
-	require.Equal(t, cl.StalePlacement, inquire(d.of("bmw"), license.QueryAudit, &license.ListAudit{}).Code)
+	require.Equal(t, core.StalePlacement, inquire(d.of("bmw"), license.QueryAudit, &license.ListAudit{}).Code)
 }
 
 // TestUsageIsPaged has more licenses than are read at a time, of which few are used.
@@ -78,9 +78,9 @@ func TestUsageIsPaged(t *testing.T) {
 	d := newDesk(t, "acme")
 	carryOutMany(d, license.OpProvision, 130, func(i int) *license.Provision {
 		id := fmt.Sprintf("%03d", i)
-		return &license.Provision{License: d.revision(cl.LicenseID(id), 1, 0, licensedProduct(cl.ProductID(id)))}
+		return &license.Provision{License: d.revision(core.LicenseID(id), 1, 0, licensedProduct(core.ProductID(id)))}
 	})
-	for _, product := range []cl.ProductID{"000", "128", "129"} {
+	for _, product := range []core.ProductID{"000", "128", "129"} {
 		c := d.wish("ann", 1)
 		c.ProductID = product
 		carryOut(d, license.OpCheckout, c)
@@ -105,7 +105,7 @@ func TestAuditLogIsVerifiedAgainstAnEarlierHead(t *testing.T) {
 		return inquire(d, license.QueryVerify, &license.VerifyAudit{Records: records, Head: head})
 	}
 	first := head()
-	carryOut(d, license.OpTerms, &license.SetTerms{Revision: 1, Plan: cl.PlanFree, Status: cl.TenantActive})
+	carryOut(d, license.OpTerms, &license.SetTerms{Revision: 1, Plan: core.PlanFree, Status: core.TenantActive})
 	last := head()
 	require.Equal(t, license.AuditProof{Valid: true, Records: 2, Head: last.Head}, last)
 	require.Equal(t, last, verify(1, first.Head))
@@ -118,9 +118,9 @@ func TestAuditLogIsVerifiedAgainstAnEarlierHead(t *testing.T) {
 
 	for i := range 4 { // the free plan keeps 90 days
 		d.now += 60 * 24 * hour
-		d.key(cl.KeyID(fmt.Sprint("later-", i)), 0)
+		d.key(core.KeyID(fmt.Sprint("later-", i)), 0)
 	}
-	require.Equal(t, license.AuditProof{Code: cl.InvalidField, Detail: cl.WhyRecordsGone.In("signed")}, verify(1, first.Head))
+	require.Equal(t, license.AuditProof{Code: core.InvalidField, Detail: core.WhyRecordsGone.In("signed")}, verify(1, first.Head))
 	require.Equal(t, head(), verify(0, [32]byte{}))
 	require.Equal(t, head(), inquire(d, license.QueryVerify, &license.VerifyAudit{HeadOnly: true, Records: 1}))
 }
@@ -128,7 +128,7 @@ func TestAuditLogIsVerifiedAgainstAnEarlierHead(t *testing.T) {
 // TestLogLengths lists the customers that are here.
 func TestLogLengths(t *testing.T) {
 	group := newDesk(t, "acme").of("")
-	for _, name := range []cl.TenantID{"@vector", "audi", "bmw"} {
+	for _, name := range []core.TenantID{"@vector", "audi", "bmw"} {
 		group.open(name).key("k2", 0)
 	}
 	carryOut(group, license.OpFence, &license.Attempt{TenantID: "audi", Epoch: 2})
@@ -138,7 +138,7 @@ func TestLogLengths(t *testing.T) {
 		{Limit: 1}:     {Items: []license.LogLength{acme}, Next: "3", ClockMillis: epochStart},
 		{Cursor: "3"}:  {Items: []license.LogLength{bmw}, ClockMillis: epochStart},
 		{Cursor: "99"}: {ClockMillis: epochStart},
-		{Cursor: "x"}:  {Code: cl.InvalidField},
+		{Cursor: "x"}:  {Code: core.InvalidField},
 	} {
 		require.Equal(t, want, inquire(group, license.QueryLogLengths, &q), "%+v", q)
 	}
@@ -173,10 +173,10 @@ func TestRewrittenLatestRecordShows(t *testing.T) {
 func TestAuditLogIsCutAtTheLatestMarkThatIsOldEnough(t *testing.T) {
 	for later, want := range map[int64][]uint64{-1: {3, 4, 5}, 0: {4, 5}} {
 		d := newDesk(t, "acme")
-		carryOut(d, license.OpTerms, &license.SetTerms{Revision: 1, Plan: cl.PlanFree, Status: cl.TenantActive})
+		carryOut(d, license.OpTerms, &license.SetTerms{Revision: 1, Plan: core.PlanFree, Status: core.TenantActive})
 		for i, after := range []int64{30 * oneDay, 30 * oneDay, 90*oneDay + later} {
 			d.now += after
-			d.key(cl.KeyID(fmt.Sprint("later-", i)), 0)
+			d.key(core.KeyID(fmt.Sprint("later-", i)), 0)
 		}
 		got, _ := d.auditNumbers(license.ListAudit{})
 		require.Equal(t, want, got)

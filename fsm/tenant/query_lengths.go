@@ -3,9 +3,9 @@ package tenant
 import (
 	"strconv"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() { answer(license.QueryLogLengths, (*question).logLengths) }
@@ -14,7 +14,7 @@ func init() { answer(license.QueryLogLengths, (*question).logLengths) }
 func (q *question) logLengths(ask *license.ListLogLengths) (*license.LogLengths, error) {
 	after, ok := parseCursor(ask.Cursor)
 	if !ok {
-		return &license.LogLengths{Code: cloudlicenses.InvalidField}, nil
+		return &license.LogLengths{Code: core.InvalidField}, nil
 	}
 	q.m.mu.RLock()
 	defer q.m.mu.RUnlock()

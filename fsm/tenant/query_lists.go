@@ -5,9 +5,9 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() {
@@ -21,15 +21,15 @@ func (q *question) licenses(ask *license.ListLicenses) (*license.LicensePage, er
 	page := &license.LicensePage{}
 	code, err := q.read(func(v view) error {
 		var k *key
-		k, page.Rate, page.Layer, page.Code = v.counted(&ask.Access, cloudlicenses.ScopeCheckout)
-		if page.Code != cloudlicenses.OK {
+		k, page.Rate, page.Layer, page.Code = v.counted(&ask.Access, core.ScopeCheckout)
+		if page.Code != core.OK {
 			page.Detail = v.refusal(k, page.Code, &ask.Access)
 			return nil
 		}
 		if ask.ID != "" {
 			l := v.tenant.licenses[ask.ID]
 			if l == nil {
-				page.Code = cloudlicenses.NotFound
+				page.Code = core.NotFound
 				return nil
 			}
 			page.Items = []license.LicenseState{v.state.shown(l)}
@@ -45,7 +45,7 @@ func (q *question) licenses(ask *license.ListLicenses) (*license.LicensePage, er
 		}
 		return nil
 	})
-	if code != cloudlicenses.OK {
+	if code != core.OK {
 		page.Code = code
 	}
 	return page, err
@@ -82,7 +82,7 @@ func (q *question) leases(ask *license.ListLeases) (*license.LeasePage, error) {
 	page := &license.LeasePage{}
 	after, ok := parseCursor(ask.Cursor)
 	if !ok {
-		page.Code, page.Detail = cloudlicenses.InvalidField, cloudlicenses.WhyNotACursor.In("cursor")
+		page.Code, page.Detail = core.InvalidField, core.WhyNotACursor.In("cursor")
 		return page, nil
 	}
 	limit, search := pageSize(ask.Limit), fsm.ParseSearch(ask.Search)
@@ -90,11 +90,11 @@ func (q *question) leases(ask *license.ListLeases) (*license.LeasePage, error) {
 		code, err := q.read(func(v view) error {
 			var k *key
 			if scanned == 0 {
-				k, page.Rate, page.Layer, page.Code = v.counted(&ask.Access, cloudlicenses.ScopeCheckout)
+				k, page.Rate, page.Layer, page.Code = v.counted(&ask.Access, core.ScopeCheckout)
 			} else {
-				k, page.Layer, page.Code = v.asker(&ask.Access, cloudlicenses.ScopeCheckout)
+				k, page.Layer, page.Code = v.asker(&ask.Access, core.ScopeCheckout)
 			}
-			if page.Code != cloudlicenses.OK {
+			if page.Code != core.OK {
 				page.Detail = v.refusal(k, page.Code, &ask.Access)
 				more = false
 				return nil
@@ -124,7 +124,7 @@ func (q *question) leases(ask *license.ListLeases) (*license.LeasePage, error) {
 		if err != nil {
 			return nil, err
 		}
-		if code != cloudlicenses.OK {
+		if code != core.OK {
 			return &license.LeasePage{Code: code}, nil
 		}
 	}
@@ -149,7 +149,7 @@ func (q *question) keys(ask *license.ListKeys) (*license.KeyPage, error) {
 	limit := pageSize(ask.Limit)
 	ids, code, err := q.firstKeys(ask, limit+1)
 	page := &license.KeyPage{Code: code}
-	if err != nil || code != cloudlicenses.OK {
+	if err != nil || code != core.OK {
 		return page, err
 	}
 	if len(ids) > limit {
@@ -169,9 +169,9 @@ func (q *question) keys(ask *license.ListKeys) (*license.KeyPage, error) {
 
 // firstKeys returns the n smallest ids after the cursor that the search finds, in order. The keys are not kept
 // in that order, so it goes through all of them, and holds the lock only to copy their names.
-func (q *question) firstKeys(ask *license.ListKeys, n int) (ids []cloudlicenses.KeyID, code cloudlicenses.Code, err error) {
+func (q *question) firstKeys(ask *license.ListKeys, n int) (ids []core.KeyID, code core.Code, err error) {
 	type named struct {
-		id  cloudlicenses.KeyID
+		id  core.KeyID
 		app string
 	}
 	var names []named
@@ -185,7 +185,7 @@ func (q *question) firstKeys(ask *license.ListKeys, n int) (ids []cloudlicenses.
 			}
 			return nil
 		})
-		if err != nil || code != cloudlicenses.OK {
+		if err != nil || code != core.OK {
 			return nil, code, err
 		}
 		for _, k := range names {

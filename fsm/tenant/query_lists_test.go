@@ -6,8 +6,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // TestLeasesAreSearchedAndPaged has more leases than are read at a time.
@@ -22,26 +22,26 @@ func TestLeasesAreSearchedAndPaged(t *testing.T) {
 	d.giveBack(2)
 	for _, c := range []struct {
 		q    license.ListLeases
-		want []cl.LeaseID
+		want []core.LeaseID
 		next string
 	}{
-		{license.ListLeases{Limit: 2}, []cl.LeaseID{1, 3}, "3"},
-		{license.ListLeases{Limit: 2, Cursor: "3"}, []cl.LeaseID{4, 5}, "5"},
-		{license.ListLeases{Limit: 2, Cursor: "2048"}, []cl.LeaseID{2049, 2050}, ""},
-		{license.ListLeases{Search: "USER205"}, []cl.LeaseID{205, 2050}, ""},
-		{license.ListLeases{Search: "host2049."}, []cl.LeaseID{2049}, ""},
-		{license.ListLeases{User: "user7."}, []cl.LeaseID{7}, ""},
+		{license.ListLeases{Limit: 2}, []core.LeaseID{1, 3}, "3"},
+		{license.ListLeases{Limit: 2, Cursor: "3"}, []core.LeaseID{4, 5}, "5"},
+		{license.ListLeases{Limit: 2, Cursor: "2048"}, []core.LeaseID{2049, 2050}, ""},
+		{license.ListLeases{Search: "USER205"}, []core.LeaseID{205, 2050}, ""},
+		{license.ListLeases{Search: "host2049."}, []core.LeaseID{2049}, ""},
+		{license.ListLeases{User: "user7."}, []core.LeaseID{7}, ""},
 		{license.ListLeases{LicenseID: "lic-2"}, nil, ""},
 	} {
 		page := inquire(d, license.QueryLeases, &c.q)
-		var ids []cl.LeaseID
+		var ids []core.LeaseID
 		for _, l := range page.Items {
 			ids = append(ids, l.ID)
 		}
 		require.Equal(t, []any{c.want, c.next}, []any{ids, page.Next}, "%+v", c.q)
 	}
 	require.Len(t, inquire(d, license.QueryLeases, &license.ListLeases{}).Items, 50)
-	require.Equal(t, license.LeasePage{Code: cl.InvalidField, Detail: cl.WhyNotACursor.In("cursor")}, inquire(d, license.QueryLeases, &license.ListLeases{Cursor: "x"}))
+	require.Equal(t, license.LeasePage{Code: core.InvalidField, Detail: core.WhyNotACursor.In("cursor")}, inquire(d, license.QueryLeases, &license.ListLeases{Cursor: "x"}))
 }
 
 // TestKeysAreListedByID has more keys than are read at a time, made in the reverse order.
@@ -49,7 +49,7 @@ func TestKeysAreListedByID(t *testing.T) {
 	d := newDesk(t, "acme")
 	carryOutMany(d, license.OpKey, 2050, func(i int) *license.PutKey {
 		id := fmt.Sprintf("a%04d", 2050-i)
-		return &license.PutKey{By: platform, Key: license.Key{ID: cl.KeyID(id), Hash: keyHash(id), AppName: fmt.Sprint("tool", i, ".")}}
+		return &license.PutKey{By: platform, Key: license.Key{ID: core.KeyID(id), Hash: keyHash(id), AppName: fmt.Sprint("tool", i, ".")}}
 	})
 	for q, want := range map[license.ListKeys]string{
 		{Limit: 2}: "a0001 a0002 >a0002", {Limit: 2, Cursor: "a0002"}: "a0003 a0004 >a0004", {Limit: 2, Cursor: "a2049"}: "a2050 k1 >",
@@ -71,19 +71,19 @@ func TestRefusedReadsSayWhy(t *testing.T) {
 	d.enqueue(d.patientWish("bob", 1))
 	carryOut(d, license.OpRotateKey, &license.RotateKey{By: platform, ID: "k1", Hash: keyHash("new"), OverlapMillis: minute})
 	d.now += minute // on the asking node's clock alone
-	old, why := d.asKey("k1"), cl.WhySecretRotated.Text("k1", "2026-11-20T10:00:00Z", "2026-11-20T10:01:00Z")
+	old, why := d.asKey("k1"), core.WhySecretRotated.Text("k1", "2026-11-20T10:00:00Z", "2026-11-20T10:01:00Z")
 	licenses := inquire(d, license.QueryLicenses, &license.ListLicenses{Access: old})
 	layer := licenses.Layer
-	require.NotEqual(t, cl.LayerNone, layer)
-	require.Equal(t, license.LicensePage{Code: cl.KeyExpired, Layer: layer, Detail: why}, licenses)
-	require.Equal(t, license.LeasePage{Code: cl.KeyExpired, Layer: layer, Detail: why}, inquire(d, license.QueryLeases, &license.ListLeases{Access: old}))
-	require.Equal(t, license.TicketPage{Code: cl.KeyExpired, Layer: layer, Detail: why}, inquire(d, license.QueryQueue, &license.ListQueue{Access: old}))
-	require.Equal(t, license.UsePage{Code: cl.KeyExpired, Layer: layer, Detail: why}, inquire(d, license.QueryUse, &license.SumUse{Access: old}))
+	require.NotEqual(t, core.LayerNone, layer)
+	require.Equal(t, license.LicensePage{Code: core.KeyExpired, Layer: layer, Detail: why}, licenses)
+	require.Equal(t, license.LeasePage{Code: core.KeyExpired, Layer: layer, Detail: why}, inquire(d, license.QueryLeases, &license.ListLeases{Access: old}))
+	require.Equal(t, license.TicketPage{Code: core.KeyExpired, Layer: layer, Detail: why}, inquire(d, license.QueryQueue, &license.ListQueue{Access: old}))
+	require.Equal(t, license.UsePage{Code: core.KeyExpired, Layer: layer, Detail: why}, inquire(d, license.QueryUse, &license.SumUse{Access: old}))
 
 	bob := intentOf("bob")
 	d.now-- // before the ticket ends, but after the secret has
 	carryOut(d, license.OpRotateKey, &license.RotateKey{By: platform, ID: "k1", Hash: keyHash("newer")})
-	require.Equal(t, license.LeaseResult{Code: cl.KeyExpired, Layer: layer, Detail: cl.WhySecretRotated.Text("k1", "2026-11-20T10:00:59Z", "2026-11-20T10:00:59Z")},
+	require.Equal(t, license.LeaseResult{Code: core.KeyExpired, Layer: layer, Detail: core.WhySecretRotated.Text("k1", "2026-11-20T10:00:59Z", "2026-11-20T10:00:59Z")},
 		submit(d, license.OpLeaveQueue, &license.LeaveQueue{Caller: d.asKey("new").Caller, Intent: bob[:]}))
 	require.Len(t, inquire(d, license.QueryQueue, &license.ListQueue{}).Items, 1)
 }

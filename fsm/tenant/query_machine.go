@@ -4,9 +4,9 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // stretch is how many records a query reads each time it holds the lock, so that long lists
@@ -22,7 +22,7 @@ const maxPage = 10_000
 
 func pageSize(limit int64) int {
 	if limit <= 0 {
-		return cloudlicenses.DefaultListLimit
+		return core.DefaultListLimit
 	}
 	return int(min(limit, maxPage))
 }
@@ -44,7 +44,7 @@ func (m *Machine) Query(query []byte) ([]byte, error) {
 	if known == nil {
 		return nil, fmt.Errorf("query %d: %w: unknown number", h.Op, errQuery)
 	}
-	q := &question{m: m, name: cloudlicenses.TenantID(name), epoch: h.Epoch}
+	q := &question{m: m, name: core.TenantID(name), epoch: h.Epoch}
 	r, err := known(q, payload)
 	if err != nil && len(name) > 0 && q.gone() { // its data key went while its records were read: now it is told so
 		r, err = known(q, payload)
@@ -68,7 +68,7 @@ func (m *Machine) reading(look func()) {
 // question is a query being answered.
 type question struct {
 	m     *Machine
-	name  cloudlicenses.TenantID
+	name  core.TenantID
 	epoch uint32
 }
 
@@ -81,7 +81,7 @@ type view struct {
 
 // read runs look under the read lock. It returns StalePlacement if the tenant is not here, or
 // has a different epoch from the query's.
-func (q *question) read(look func(v view) error) (cloudlicenses.Code, error) {
+func (q *question) read(look func(v view) error) (core.Code, error) {
 	m := q.m
 	m.mu.RLock()
 	defer m.mu.RUnlock()
@@ -90,38 +90,38 @@ func (q *question) read(look func(v view) error) (cloudlicenses.Code, error) {
 	}
 	t := m.state.tenants[q.name]
 	if t == nil || t.epoch != q.epoch {
-		return cloudlicenses.StalePlacement, nil
+		return core.StalePlacement, nil
 	}
-	return cloudlicenses.OK, look(view{m.state, t, m.store})
+	return core.OK, look(view{m.state, t, m.store})
 }
 
 // gone reports whether the tenant is not here as the query knows it.
 func (q *question) gone() bool {
 	code, _ := q.read(func(view) error { return nil })
-	return code == cloudlicenses.StalePlacement
+	return code == core.StalePlacement
 }
 
 // asker runs the access chain for a query. The key is nil if the platform itself is asking.
-func (v view) asker(a *license.Access, scope cloudlicenses.Scope) (*key, cloudlicenses.Layer, cloudlicenses.Code) {
+func (v view) asker(a *license.Access, scope core.Scope) (*key, core.Layer, core.Code) {
 	if !a.ByKey {
-		return nil, cloudlicenses.LayerNone, cloudlicenses.OK
+		return nil, core.LayerNone, core.OK
 	}
 	return v.tenant.admitted(&a.Caller, scope, max(v.state.clock, a.NowMillis), v.store.Format())
 }
 
 // refusal returns further details of a refusal by asker.
-func (v view) refusal(k *key, code cloudlicenses.Code, a *license.Access) string {
+func (v view) refusal(k *key, code core.Code, a *license.Access) string {
 	return k.refusal(code, &a.Caller, max(v.state.clock, a.NowMillis))
 }
 
 // counted is like asker, but counts the query against the key's rate limit.
-func (v view) counted(a *license.Access, scope cloudlicenses.Scope) (*key, license.Rate, cloudlicenses.Layer, cloudlicenses.Code) {
+func (v view) counted(a *license.Access, scope core.Scope) (*key, license.Rate, core.Layer, core.Code) {
 	k, layer, code := v.asker(a, scope)
-	if k == nil || code != cloudlicenses.OK || a.Uncounted {
+	if k == nil || code != core.OK || a.Uncounted {
 		return k, license.Rate{}, layer, code
 	}
 	if rate, refused := v.countRead(k, max(v.state.clock, a.NowMillis)); refused {
-		return k, rate, cloudlicenses.LayerRate, cloudlicenses.RateLimited
+		return k, rate, core.LayerRate, core.RateLimited
 	}
 	return k, license.Rate{}, layer, code
 }

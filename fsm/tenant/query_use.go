@@ -5,9 +5,9 @@ import (
 	"math"
 	"slices"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() { answer(license.QueryUse, (*question).use) }
@@ -26,13 +26,13 @@ func (q *question) use(ask *license.SumUse) (*license.UsePage, error) {
 	if q.name != "" {
 		code, err := q.read(func(v view) error {
 			var k *key
-			if k, page.Rate, page.Layer, page.Code = v.counted(&ask.Access, cloudlicenses.ScopeMetrics); page.Code != cloudlicenses.OK {
+			if k, page.Rate, page.Layer, page.Code = v.counted(&ask.Access, core.ScopeMetrics); page.Code != core.OK {
 				page.Detail = v.refusal(k, page.Code, &ask.Access)
 			}
 			scan.tenant, scan.end = int(v.tenant.number)-1, int(v.tenant.number)
 			return nil
 		})
-		if page.Code = cmp.Or(code, page.Code); err != nil || page.Code != cloudlicenses.OK {
+		if page.Code = cmp.Or(code, page.Code); err != nil || page.Code != core.OK {
 			return page, err
 		}
 	}
@@ -47,7 +47,7 @@ func (q *question) use(ask *license.SumUse) (*license.UsePage, error) {
 	}
 	page.Keep(limit)
 	if q.name != "" && q.gone() {
-		return &license.UsePage{Code: cloudlicenses.StalePlacement}, nil
+		return &license.UsePage{Code: core.StalePlacement}, nil
 	}
 	return page, nil
 }

@@ -6,17 +6,17 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-func (r *rig) use(tenant cl.TenantID, q license.SumUse) (page license.UsePage) {
+func (r *rig) use(tenant core.TenantID, q license.SumUse) (page license.UsePage) {
 	r.t.Helper()
 	ask(r.t, r.m, tenant, license.QueryUse.Op, &q, &page)
 	return page
 }
 
-func vendorsOf(page license.UsePage) (vendors []cl.VendorID) {
+func vendorsOf(page license.UsePage) (vendors []core.VendorID) {
 	for _, u := range page.Items {
 		vendors = append(vendors, u.VendorID)
 	}
@@ -29,27 +29,27 @@ func TestUseKeepsWhatIsAskedForMost(t *testing.T) {
 	put := &license.PutLicenses{}
 	for i := range 3000 {
 		l := sampleLicense()
-		l.ID, l.VendorID, l.ProductID, l.EndMillis, l.Status = cl.LicenseID(fmt.Sprint("lic-", i)), "z", cl.ProductID(fmt.Sprint("p", i)), 0, ""
+		l.ID, l.VendorID, l.ProductID, l.EndMillis, l.Status = core.LicenseID(fmt.Sprint("lic-", i)), "z", core.ProductID(fmt.Sprint("p", i)), 0, ""
 		put.Licenses = append(put.Licenses, l)
 	}
-	require.Equal(t, cl.OK, codeOf(t, r.apply(encode(license.OpLicenses.Op, "acme", 1, put))[0]))
-	for _, vendor := range []cl.VendorID{"c", "b", "c"} {
-		require.Equal(t, cl.OK, r.take(vendor).Code)
+	require.Equal(t, core.OK, codeOf(t, r.apply(encode(license.OpLicenses.Op, "acme", 1, put))[0]))
+	for _, vendor := range []core.VendorID{"c", "b", "c"} {
+		require.Equal(t, core.OK, r.take(vendor).Code)
 	}
-	for _, tenant := range []cl.TenantID{"acme", ""} {
+	for _, tenant := range []core.TenantID{"acme", ""} {
 		page := r.use(tenant, license.SumUse{Limit: 3})
-		require.Equal(t, []cl.VendorID{"c", "b", "a"}, vendorsOf(page))
+		require.Equal(t, []core.VendorID{"c", "b", "a"}, vendorsOf(page))
 		require.EqualValues(t, 3000, page.Omitted)
-		require.Equal(t, []cl.VendorID{"c", "b"}, vendorsOf(r.use(tenant, license.SumUse{UsedOnly: true})))
-		require.Equal(t, []cl.VendorID{"b"}, vendorsOf(r.use(tenant, license.SumUse{VendorID: "b"})))
+		require.Equal(t, []core.VendorID{"c", "b"}, vendorsOf(r.use(tenant, license.SumUse{UsedOnly: true})))
+		require.Equal(t, []core.VendorID{"b"}, vendorsOf(r.use(tenant, license.SumUse{VendorID: "b"})))
 	}
-	require.Equal(t, cl.StalePlacement, r.use("nobody", license.SumUse{}).Code)
+	require.Equal(t, core.StalePlacement, r.use("nobody", license.SumUse{}).Code)
 }
 
 // TestUseBeginsWithTheMonth: the machine's clock need not have reached it.
 func TestUseBeginsWithTheMonth(t *testing.T) {
 	r := working(t, license.Restrictions{}, "a")
-	require.Equal(t, cl.OK, r.take("a").Code)
+	require.Equal(t, core.OK, r.take("a").Code)
 	now := r.use("acme", license.SumUse{}).Items[0]
 	require.Equal(t, [2]int64{1, 1}, [2]int64{now.CommitInUse, now.CommitCheckouts})
 	later := r.use("acme", license.SumUse{Access: license.Access{NowMillis: r.now + 32*24*3600_000}}).Items[0]
@@ -58,7 +58,7 @@ func TestUseBeginsWithTheMonth(t *testing.T) {
 
 // TestUseSumsTheLicensesOfAProduct: one that has ended in the month, the one in force, and not one to come.
 func TestUseSumsTheLicensesOfAProduct(t *testing.T) {
-	for currency, costs := range map[cl.Currency][]license.Cost{
+	for currency, costs := range map[core.Currency][]license.Cost{
 		"EUR": {{Currency: "EUR", Minor: 190_000}},
 		"USD": {{Currency: "EUR", Minor: 50_000}, {Currency: "USD", Minor: 140_000}},
 	} {
@@ -74,20 +74,20 @@ func TestUseSumsTheLicensesOfAProduct(t *testing.T) {
 		for _, version := range []string{"7", "7", "8"} {
 			c := d.wish("cem", 1)
 			c.AppVersion = version
-			require.NotEqual(t, cl.OK, submit(d, license.OpCheckout, c).Code)
+			require.NotEqual(t, core.OK, submit(d, license.OpCheckout, c).Code)
 		}
 		d.now += hour
 		d.seat("dan", 1)
 		d.seat("eve", 1)
 		d.seat("fay", 4)
 		d.enqueue(d.patientWish("gus", 1))
-		d.key("metrics", cl.ScopeMetrics)
+		d.key("metrics", core.ScopeMetrics)
 		require.Equal(t, license.UsePage{Items: []license.ProductUse{{
 			TenantID: "acme", VendorID: "vector", ProductID: "cad", Total: 7, CommitQty: 4, CommitInUse: 5, OverageInUse: 3, Waiting: 1,
 			CommitCheckouts: 3, OverageCheckouts: 2, NoSeat: 1, OtherRefusals: 2, OverageUses: 3, OverageCosts: costs,
 		}}}, d.use("acme", license.SumUse{Access: d.asKey("metrics")}))
 		refused := d.use("acme", license.SumUse{Access: d.asKey("k1")})
-		require.Equal(t, cl.MissingScope, refused.Code)
+		require.Equal(t, core.MissingScope, refused.Code)
 		require.Empty(t, refused.Items)
 	}
 }
@@ -110,15 +110,15 @@ func TestUseIsOfTheMonth(t *testing.T) {
 // TestUseAddsUpLicensesThatAreInForceTogether, their queues, and refusals of every kind.
 func TestUseAddsUpLicensesThatAreInForceTogether(t *testing.T) {
 	d := newDesk(t, "acme")
-	for i, id := range []cl.LicenseID{"lic-1", "lic-2"} {
+	for i, id := range []core.LicenseID{"lic-1", "lic-2"} {
 		seats := int64(i + 1)
 		d.provide(id, seats, 1, func(l *license.License) { l.Constraint = ">=8" })
 		d.seat("ann", seats+1)
-		turnDown(d, license.OpCheckout, d.wish("bob", 1), cl.OverageMaxExceeded, "")
+		turnDown(d, license.OpCheckout, d.wish("bob", 1), core.OverageMaxExceeded, "")
 		for _, version := range []string{"7", "seven"} {
 			c := d.wish("cem", 1)
 			c.AppVersion = version
-			require.NotEqual(t, cl.OK, submit(d, license.OpCheckout, c).Code)
+			require.NotEqual(t, core.OK, submit(d, license.OpCheckout, c).Code)
 		}
 		d.enqueue(d.patientWish(string(id), 1))
 	}

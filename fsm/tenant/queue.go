@@ -4,8 +4,8 @@ import (
 	"math"
 	"slices"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() {
@@ -22,8 +22,8 @@ const (
 )
 
 var (
-	ticketLife = cloudlicenses.TicketLife.Milliseconds()
-	offerLife  = cloudlicenses.OfferLife.Milliseconds()
+	ticketLife = core.TicketLife.Milliseconds()
+	offerLife  = core.OfferLife.Milliseconds()
 )
 
 // rank returns the priority of a checkout in the queue. One that doesn't wait comes after all that do.
@@ -72,16 +72,16 @@ func (m *Machine) hasChance(lic *pool, h *hold, kept *ahead) bool {
 // while it depends on seats that linger for hours.
 func (m *Machine) keepFor(lic *pool, h *hold, q *quote, kept *ahead) {
 	w, gone := h.want(), int64(0)
-	if int64(lic.Seats.LingerSeconds) > int64(cloudlicenses.MaxWait.Seconds()) {
+	if int64(lic.Seats.LingerSeconds) > int64(core.MaxWait.Seconds()) {
 		gone = lic.seating.lingered
 		for _, own := range lic.seating.lingering[h.asker.user] {
 			gone -= own.Commit
 		}
 	}
-	if q.code == cloudlicenses.SeatNotAllowed || !m.withinReach(lic, w, &q.fit, gone) {
+	if q.code == core.SeatNotAllowed || !m.withinReach(lic, w, &q.fit, gone) {
 		return
 	}
-	if q.code == cloudlicenses.SeatLimitReached {
+	if q.code == core.SeatLimitReached {
 		if !kept.commit {
 			setIn(&kept.room, q.over, kept.room[q.over]+h.Count)
 		}
@@ -111,7 +111,7 @@ func (m *Machine) stir(lic *pool) {
 func (m *Machine) serveQueues() {
 	for i := 0; i < len(m.stirred); i++ { // an offer stirs the other queues of its ticket
 		lic := m.stirred[i]
-		if code, _ := lic.tenant.refuseStanding(); code == cloudlicenses.OK && lic.inForce(m.state.clock) {
+		if code, _ := lic.tenant.refuseStanding(); code == core.OK && lic.inForce(m.state.clock) {
 			m.serve(lic)
 		}
 		lic.seating.stirred = false
@@ -130,10 +130,10 @@ func (m *Machine) serve(lic *pool) {
 			continue
 		}
 		q := m.quote(lic, h.want(), kept)
-		if !kept.commit && noSeat(q.code) && q.code != cloudlicenses.SeatLimitReached && m.reclaim(lic, h.want(), kept) {
+		if !kept.commit && noSeat(q.code) && q.code != core.SeatLimitReached && m.reclaim(lic, h.want(), kept) {
 			q = m.quote(lic, h.want(), kept)
 		}
-		if q.code == cloudlicenses.OK {
+		if q.code == core.OK {
 			m.offer(lic, h, &q)
 			continue
 		}
@@ -163,9 +163,9 @@ func (m *Machine) continueTicket(t *tenant, k *key, c *license.Checkout) bool {
 		return false
 	case h == nil:
 		m.refuseEarlierAttempts(k, c)
-		m.result = license.LeaseResult{Code: cloudlicenses.TicketExpired}
+		m.result = license.LeaseResult{Code: core.TicketExpired}
 	case h.BodyHash != c.BodyHash:
-		m.refuseCheckout(t, k, nil, cloudlicenses.IdempotencyKeyReused, cloudlicenses.LayerNone, "")
+		m.refuseCheckout(t, k, nil, core.IdempotencyKeyReused, core.LayerNone, "")
 	default:
 		if a := m.newAttempt(t, k, c, h); !m.claim(a) {
 			m.wait(a)
@@ -182,10 +182,10 @@ func (m *Machine) claim(a *attempt) bool {
 	}
 	lic := h.pool(h.License)
 	q := m.quote(lic, &a.want, m.aheadOf(lic, math.MinInt64))
-	if q.code == cloudlicenses.OK {
+	if q.code == core.OK {
 		m.seat(lic, a, &q)
 	}
-	return q.code == cloudlicenses.OK
+	return q.code == core.OK
 }
 
 // wait gives a checkout a ticket, or renews its ticket, in the queues in which waiting can help.
@@ -230,13 +230,13 @@ func (m *Machine) worthWaitingFor(a *attempt) (licenses []uint32) {
 	for _, lic := range a.pools {
 		q := m.quote(lic, &a.want, &ahead{commit: true, overage: true})
 		switch {
-		case q.code != cloudlicenses.OK && !noSeat(q.code):
-		case q.code != cloudlicenses.OK && !m.withinReach(lic, &a.want, &q.fit, 0):
-			if q.code != cloudlicenses.SeatLimitReached {
-				q = q.refused(cloudlicenses.LicenseUnavailable, cloudlicenses.WhyNeverEnough.Text())
+		case q.code != core.OK && !noSeat(q.code):
+		case q.code != core.OK && !m.withinReach(lic, &a.want, &q.fit, 0):
+			if q.code != core.SeatLimitReached {
+				q = q.refused(core.LicenseUnavailable, core.WhyNeverEnough.Text())
 			}
-		case a.ticket == nil && len(lic.seating.waiting) >= cloudlicenses.MaxWaiting:
-			q = q.refused(cloudlicenses.LicenseUnavailable, cloudlicenses.WhyQueueFull.Text())
+		case a.ticket == nil && len(lic.seating.waiting) >= core.MaxWaiting:
+			q = q.refused(core.LicenseUnavailable, core.WhyQueueFull.Text())
 		default:
 			licenses = append(licenses, lic.number)
 			continue
@@ -250,10 +250,10 @@ func (m *Machine) worthWaitingFor(a *attempt) (licenses []uint32) {
 
 // applyLeaveQueue ends a ticket at its caller's request.
 func (m *Machine) applyLeaveQueue(t *tenant, p *license.LeaveQueue) (*license.LeaseResult, error) {
-	k, layer, code := t.admitted(&p.Caller, cloudlicenses.ScopeCheckout, m.state.clock, m.store.Format())
+	k, layer, code := t.admitted(&p.Caller, core.ScopeCheckout, m.state.clock, m.store.Format())
 	ticket := ticketKey{key: k}
 	copy(ticket.intent[:], p.Intent)
-	if h := t.seats.tickets[ticket]; h != nil && code == cloudlicenses.OK {
+	if h := t.seats.tickets[ticket]; h != nil && code == core.OK {
 		m.giveUp(actionLeave, h)
 	}
 	return &license.LeaseResult{Code: code, Layer: layer, Detail: k.refusal(code, &p.Caller, m.state.clock)}, nil
@@ -262,7 +262,7 @@ func (m *Machine) applyLeaveQueue(t *tenant, p *license.LeaveQueue) (*license.Le
 // giveUp ends a ticket that was not served. It is demand that found no seat, as a refusal is.
 func (m *Machine) giveUp(action string, h *hold) {
 	lic := h.pool(h.Licenses[0])
-	m.countRefusal(lic, cloudlicenses.LicenseUnavailable)
+	m.countRefusal(lic, core.LicenseUnavailable)
 	lic.recent.of(turnedAway).count(h.User)
 	m.auditHold(action, h)
 	m.dropHold(h)

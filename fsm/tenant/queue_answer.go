@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() { answer(license.QueryQueue, (*question).queue) }
@@ -16,17 +16,17 @@ func (q *question) queue(ask *license.ListQueue) (*license.TicketPage, error) {
 	page := &license.TicketPage{}
 	after, ok := parseCursor(ask.Cursor)
 	if !ok {
-		page.Code, page.Detail = cloudlicenses.InvalidField, cloudlicenses.WhyNotACursor.In("cursor")
+		page.Code, page.Detail = core.InvalidField, core.WhyNotACursor.In("cursor")
 		return page, nil
 	}
 	code, err := q.read(func(v view) error {
 		var k *key
-		if k, page.Rate, page.Layer, page.Code = v.counted(&ask.Access, cloudlicenses.ScopeCheckout); page.Code != cloudlicenses.OK {
+		if k, page.Rate, page.Layer, page.Code = v.counted(&ask.Access, core.ScopeCheckout); page.Code != core.OK {
 			page.Detail = v.refusal(k, page.Code, &ask.Access)
 			return nil
 		}
 		if ask.Lingering && v.tenant.licenses[ask.LicenseID] == nil {
-			page.Code, page.Detail = cloudlicenses.NotFound, cloudlicenses.WhyLicenseMissing.Text()
+			page.Code, page.Detail = core.NotFound, core.WhyLicenseMissing.Text()
 			return nil
 		}
 		found := v.tenant.findTickets(k, ask, after)
@@ -38,7 +38,7 @@ func (q *question) queue(ask *license.ListQueue) (*license.TicketPage, error) {
 		}
 		return nil
 	})
-	if code != cloudlicenses.OK {
+	if code != core.OK {
 		page.Code = code
 	}
 	return page, err

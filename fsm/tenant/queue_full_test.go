@@ -5,13 +5,13 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // TestFullQueueTakesNoNewTicket, but keeps those that it has. Filling one by checkouts would take long.
 func TestFullQueueTakesNoNewTicket(t *testing.T) {
 	m := &Machine{state: newState()}
-	lic := &pool{number: 1, tenant: newTenant("acme", 1), seats: cl.Pool{Commit: 1}}
+	lic := &pool{number: 1, tenant: newTenant("acme", 1), seats: core.Pool{Commit: 1}}
 	lic.Total, lic.CommitQty = 1, 1
 	waitsIn := func(waiting int, ticket *hold) ([]uint32, quote) {
 		lic.seated().waiting = make([]*hold, waiting)
@@ -19,11 +19,11 @@ func TestFullQueueTakesNoNewTicket(t *testing.T) {
 		licenses := m.worthWaitingFor(a)
 		return licenses, a.quote
 	}
-	licenses, _ := waitsIn(cl.MaxWaiting-1, nil)
+	licenses, _ := waitsIn(core.MaxWaiting-1, nil)
 	require.Equal(t, []uint32{1}, licenses)
-	licenses, _ = waitsIn(cl.MaxWaiting, &hold{})
+	licenses, _ = waitsIn(core.MaxWaiting, &hold{})
 	require.Equal(t, []uint32{1}, licenses)
-	licenses, refusal := waitsIn(cl.MaxWaiting, nil)
+	licenses, refusal := waitsIn(core.MaxWaiting, nil)
 	require.Empty(t, licenses)
-	require.Equal(t, quote{code: cl.LicenseUnavailable, detail: cl.WhyQueueFull.Text()}, refusal)
+	require.Equal(t, quote{code: core.LicenseUnavailable, detail: core.WhyQueueFull.Text()}, refusal)
 }

@@ -6,13 +6,13 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func TestQueueIsListed(t *testing.T) {
 	d := newDesk(t, "acme")
-	d.key("k2", cl.ScopeCheckout)
+	d.key("k2", core.ScopeCheckout)
 	d.provide("lic-1", 2, 0)
 	d.provide("lic-2", 1, 0, licensedProduct("cam"), licensedTerms(license.SeatTerms{LingerSeconds: 600}))
 	d.setSeatRules(license.SeatRule{Kind: license.RulePriority, By: license.TraitUser, Name: "cem", Number: 5})
@@ -52,9 +52,9 @@ func TestQueueIsListed(t *testing.T) {
 		}
 		require.Equal(t, c.want, string(page.Code)+got+page.Next, "%+v", c.q)
 	}
-	require.Equal(t, license.TicketPage{Code: cl.NotFound, Detail: cl.WhyLicenseMissing.Text()},
+	require.Equal(t, license.TicketPage{Code: core.NotFound, Detail: core.WhyLicenseMissing.Text()},
 		inquire(d, license.QueryQueue, &license.ListQueue{LicenseID: "lic-3", Lingering: true}))
-	require.Equal(t, license.TicketPage{Code: cl.InvalidField, Detail: cl.WhyNotACursor.In("cursor")}, inquire(d, license.QueryQueue, &license.ListQueue{Cursor: "x"}))
+	require.Equal(t, license.TicketPage{Code: core.InvalidField, Detail: core.WhyNotACursor.In("cursor")}, inquire(d, license.QueryQueue, &license.ListQueue{Cursor: "x"}))
 }
 
 // TestWaitIsEstimated from how long seats were held and linger, and from how many must come back.
@@ -73,8 +73,8 @@ func TestWaitIsEstimated(t *testing.T) {
 // TestNothingIsOfferedThatCannotBeCheckedOut, and an offer is no promise.
 func TestNothingIsOfferedThatCannotBeCheckedOut(t *testing.T) {
 	for name, stop := range map[string]func(*desk){
-		cl.WhyTenantSuspended.Text():  (*desk).suspend,
-		cl.WhyLicenseSuspended.Text(): func(d *desk) { d.provide("lic-1", 2, 0, licensedStatus(cl.LicenseSuspended)) },
+		core.WhyTenantSuspended.Text():  (*desk).suspend,
+		core.WhyLicenseSuspended.Text(): func(d *desk) { d.provide("lic-1", 2, 0, licensedStatus(core.LicenseSuspended)) },
 	} {
 		d := newDesk(t, "acme")
 		d.provide("lic-1", 2, 0)
@@ -86,7 +86,7 @@ func TestNothingIsOfferedThatCannotBeCheckedOut(t *testing.T) {
 		d.giveBack(amy)
 		tickets := inquire(d, license.QueryQueue, &license.ListQueue{}).Items
 		require.Equal(t, [2]int64{0, 1}, [2]int64{tickets[0].Place, tickets[1].Place}, name)
-		turnDown(d, license.OpCheckout, d.patientWish("bob", 1), cl.LicenseNotActive, name)
+		turnDown(d, license.OpCheckout, d.patientWish("bob", 1), core.LicenseNotActive, name)
 	}
 }
 
@@ -102,7 +102,7 @@ func TestNoSeatIsKeptForWhoWaitsLongerThanAnybodyCan(t *testing.T) {
 		d.seat("dan", 1)
 		d.giveBack(d.seat("ann", 1))
 		d.enqueue(d.patientWish(c.waits, 3))
-		require.Equal(t, c.kept, submit(d, license.OpCheckout, d.wish("cem", 1)).Detail == cl.WhySeatsKept.Text(), "%+v", c)
+		require.Equal(t, c.kept, submit(d, license.OpCheckout, d.wish("cem", 1)).Detail == core.WhySeatsKept.Text(), "%+v", c)
 	}
 }
 

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/internal/plant"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/plant"
 )
 
 // want is a checkout or a ticket, as far as seats are concerned.
@@ -33,17 +33,17 @@ type quote struct {
 	fit             fit
 
 	over   tallyKey // the limit that refuses it
-	code   cloudlicenses.Code
+	code   core.Code
 	detail string
 }
 
-func (q quote) refused(code cloudlicenses.Code, detail string) quote {
+func (q quote) refused(code core.Code, detail string) quote {
 	return quote{fit: q.fit, over: q.over, code: code, detail: detail}
 }
 
 // noSeat reports whether a refusal may end when others return their seats.
-func noSeat(code cloudlicenses.Code) bool {
-	return code.NoSeat() || code == cloudlicenses.OverageDeclined || code == cloudlicenses.OverageCapReached || code == cloudlicenses.SeatLimitReached
+func noSeat(code core.Code) bool {
+	return code.NoSeat() || code == core.OverageDeclined || code == core.OverageCapReached || code == core.SeatLimitReached
 }
 
 // ownHolds returns the holds in a pool whose seats are a want's.
@@ -61,11 +61,11 @@ func (m *Machine) quote(l *pool, w *want, before *ahead) quote {
 	own := l.ownHolds(w, &q.fit)
 	switch {
 	case q.fit.refusal != "":
-		return q.refused(cloudlicenses.SeatNotAllowed, q.fit.refusal)
+		return q.refused(core.SeatNotAllowed, q.fit.refusal)
 	case !l.hasRoomFor(w.user):
-		return q.refused(cloudlicenses.SeatNotAllowed, cloudlicenses.WhyNotNamed.Text(l.Seats.NamedUsers))
+		return q.refused(core.SeatNotAllowed, core.WhyNotNamed.Text(l.Seats.NamedUsers))
 	case w.borrows && st.rules.BorrowLowWater > 0 && st.borrowed+w.count > l.borrowable():
-		return q.refused(cloudlicenses.BorrowNotAllowed, cloudlicenses.WhyBorrowFloor.Text(l.borrowable()))
+		return q.refused(core.BorrowNotAllowed, core.WhyBorrowFloor.Text(l.borrowable()))
 	}
 	if set := st.shares[l.shareKey(w)]; set != nil {
 		q.shared = min(w.count, set.seats)
@@ -75,12 +75,12 @@ func (m *Machine) quote(l *pool, w *want, before *ahead) quote {
 		return q
 	}
 	if q.over, q.detail = st.overLimit(&q.fit, own, n, before); q.detail != "" {
-		return q.refused(cloudlicenses.SeatLimitReached, q.detail)
+		return q.refused(core.SeatLimitReached, q.detail)
 	}
 	e, allow := l.entitlement(), w.overage && !l.tenant.rules.DenyOverage
-	if q.commit, q.overage, q.code = l.takenFrom(&q.fit, own, before).Grant(e, n, allow); q.code != cloudlicenses.OK {
+	if q.commit, q.overage, q.code = l.takenFrom(&q.fit, own, before).Grant(e, n, allow); q.code != core.OK {
 		if q.detail = l.whoHas(&q.fit, own, n, allow); w.borrows {
-			q.code, q.detail = cloudlicenses.LicenseUnavailable, cmp.Or(q.detail, cloudlicenses.WhyNoneToBorrow.Text())
+			q.code, q.detail = core.LicenseUnavailable, cmp.Or(q.detail, core.WhyNoneToBorrow.Text())
 		}
 		return q.refused(q.code, q.detail)
 	}
@@ -89,35 +89,35 @@ func (m *Machine) quote(l *pool, w *want, before *ahead) quote {
 	}
 	q.credited = min(q.overage-q.paid, m.credit(holder{l, w.key, w.sent}, w.sentHost))
 	if uses := l.usesFor(w, &q); uses > 0 && m.state.capPassed(l.tenant, w.key, l, uses) {
-		return q.refused(cloudlicenses.OverageCapReached, "")
+		return q.refused(core.OverageCapReached, "")
 	}
 	return q
 }
 
 // whoHas returns the Reason why seats are refused although they are not in use; "": they are in use.
 func (l *pool) whoHas(f *fit, own []*hold, n int64, allowOverage bool) string {
-	enough := func(taken cloudlicenses.Pool) bool {
+	enough := func(taken core.Pool) bool {
 		_, _, code := taken.Grant(l.entitlement(), n, allowOverage)
-		return code == cloudlicenses.OK
+		return code == core.OK
 	}
 	switch st := l.seating; {
 	case !enough(l.seats):
 		return ""
 	case enough(l.takenFrom(f, own, &ahead{})):
-		return cloudlicenses.WhySeatsKept.Text()
-	case enough(cloudlicenses.Pool{Commit: l.seats.Commit + st.aside.Commit, Overage: l.seats.Overage + st.aside.Overage}):
-		return cloudlicenses.WhySeatsReserved.Text()
+		return core.WhySeatsKept.Text()
+	case enough(core.Pool{Commit: l.seats.Commit + st.aside.Commit, Overage: l.seats.Overage + st.aside.Overage}):
+		return core.WhySeatsReserved.Text()
 	case len(st.lingering) > 0:
-		return cloudlicenses.WhySeatsLinger.Text(l.Seats.LingerSeconds)
+		return core.WhySeatsLinger.Text(l.Seats.LingerSeconds)
 	}
-	return cloudlicenses.WhySeatsKept.Text()
+	return core.WhySeatsKept.Text()
 }
 
 // takenFrom returns the seats that somebody can't have: those in use, and those that are set aside, reserved
 // or kept for others.
-func (l *pool) takenFrom(f *fit, own []*hold, before *ahead) cloudlicenses.Pool {
+func (l *pool) takenFrom(f *fit, own []*hold, before *ahead) core.Pool {
 	st := l.seating
-	taken := cloudlicenses.Pool{Commit: l.seats.Commit + st.aside.Commit, Overage: l.seats.Overage + st.aside.Overage}
+	taken := core.Pool{Commit: l.seats.Commit + st.aside.Commit, Overage: l.seats.Overage + st.aside.Overage}
 	if plant.On(plant.OfferNotKept) && len(own) == 0 && len(st.lingering) == 0 {
 		taken = l.seats
 	}
@@ -164,7 +164,7 @@ func (st *seating) overLimit(f *fit, own []*hold, n int64, before *ahead) (tally
 			if r.Per != "" {
 				whom = string(r.Per) + " " + cmp.Or(limit.name, "unknown")
 			}
-			return limit, cloudlicenses.WhyOverLimit.Text(r.Number, whom)
+			return limit, core.WhyOverLimit.Text(r.Number, whom)
 		}
 	}
 	return tallyKey{}, ""

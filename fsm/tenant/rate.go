@@ -3,8 +3,8 @@ package tenant
 import (
 	"sync"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // Rate limits are the last layer of the access chain. They are part of the machine's state, so
@@ -25,11 +25,11 @@ const actionTenantLimit = "tenant.limit"
 func (m *Machine) applyLimitTenant(t *tenant, p *license.LimitTenant) (*license.Ack, error) {
 	switch {
 	case !p.By.Platform:
-		return m.acked(cloudlicenses.ForbiddenRole, ""), nil
-	case p.CheckoutsPerMinute < 0 || p.CheckoutsPerMinute > cloudlicenses.MaxRateLimit:
-		return m.acked(cloudlicenses.InvalidField, cloudlicenses.WhyOutOfRange.In("checkouts_per_minute", 0, cloudlicenses.MaxRateLimit)), nil
+		return m.acked(core.ForbiddenRole, ""), nil
+	case p.CheckoutsPerMinute < 0 || p.CheckoutsPerMinute > core.MaxRateLimit:
+		return m.acked(core.InvalidField, core.WhyOutOfRange.In("checkouts_per_minute", 0, core.MaxRateLimit)), nil
 	case t.checkoutsPerMinute == p.CheckoutsPerMinute:
-		return m.acked(cloudlicenses.OK, ""), nil
+		return m.acked(core.OK, ""), nil
 	}
 	t.checkoutsPerMinute = p.CheckoutsPerMinute
 	for _, k := range t.keyByNumber {
@@ -38,7 +38,7 @@ func (m *Machine) applyLimitTenant(t *tenant, p *license.LimitTenant) (*license.
 	m.state.touchTenant(t)
 	m.entry = license.Audit{Action: actionTenantLimit, Result: resultSuccess, Actor: actorPlatform, Address: p.By.Address}
 	m.recordAudit(t)
-	return m.acked(cloudlicenses.OK, ""), nil
+	return m.acked(core.OK, ""), nil
 }
 
 // readCount counts a key's reads answered by this replica.
@@ -97,7 +97,7 @@ func (m *Machine) takeRate(t *tenant, k *key) (nearest license.Rate, refused boo
 func (m *Machine) refuseRate(k *key, r license.Rate) *license.LeaseResult {
 	m.refuseEarlierAttempts(k, &m.checkout)
 	k.countLimited(r, m.state.clock)
-	m.result = license.LeaseResult{Code: cloudlicenses.RateLimited, Layer: cloudlicenses.LayerRate, Rate: r}
+	m.result = license.LeaseResult{Code: core.RateLimited, Layer: core.LayerRate, Rate: r}
 	return &m.result
 }
 

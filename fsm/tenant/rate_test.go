@@ -5,16 +5,16 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func TestTenantsLimitIsBounded(t *testing.T) {
 	d := newDesk(t, "acme")
-	for _, limit := range []int64{-1, cl.MaxRateLimit + 1} {
-		turnDown(d, license.OpLimitTenant, &license.LimitTenant{By: platform, CheckoutsPerMinute: limit}, cl.InvalidField, cl.WhyOutOfRange.In("checkouts_per_minute", 0, 1_000_000))
+	for _, limit := range []int64{-1, core.MaxRateLimit + 1} {
+		turnDown(d, license.OpLimitTenant, &license.LimitTenant{By: platform, CheckoutsPerMinute: limit}, core.InvalidField, core.WhyOutOfRange.In("checkouts_per_minute", 0, 1_000_000))
 	}
-	carryOut(d, license.OpLimitTenant, &license.LimitTenant{By: platform, CheckoutsPerMinute: cl.MaxRateLimit})
+	carryOut(d, license.OpLimitTenant, &license.LimitTenant{By: platform, CheckoutsPerMinute: core.MaxRateLimit})
 }
 
 // TestRefusedReadWaitsForTheOldestRequest, be that a read or a checkout.
@@ -28,14 +28,14 @@ func TestRefusedReadWaitsForTheOldestRequest(t *testing.T) {
 		}
 		for _, request := range requests {
 			if request == "read" {
-				require.Equal(t, cl.OK, read().Code)
+				require.Equal(t, core.OK, read().Code)
 			} else {
 				d.seat("ann", 1)
 			}
 			d.now += 10 * minute
 		}
 		require.Equal(t, license.LicensePage{ // the first counts until an hour after the end of its minute
-			Code: cl.RateLimited, Layer: cl.LayerRate, Rate: license.Rate{Policy: license.RateKeyHour, Limit: 2, AfterMillis: 41 * minute},
+			Code: core.RateLimited, Layer: core.LayerRate, Rate: license.Rate{Policy: license.RateKeyHour, Limit: 2, AfterMillis: 41 * minute},
 		}, read(), requests)
 	}
 }
@@ -43,18 +43,18 @@ func TestRefusedReadWaitsForTheOldestRequest(t *testing.T) {
 // TestNewLimitForgetsWhatTheOldOneRefused, be it the tenant's or a key's. The same limit again is no change.
 func TestNewLimitForgetsWhatTheOldOneRefused(t *testing.T) {
 	d := newDesk(t, "acme")
-	d.key("k2", cl.ScopeCheckout)
+	d.key("k2", core.ScopeCheckout)
 	limited := func() int { return len(inquire(d, license.QueryLimited, &license.ListLimited{}).Items) }
 	limit := &license.LimitTenant{By: operator, CheckoutsPerMinute: 1}
 	d.skip()
 	carryOut(d, license.OpLimitTenant, limit)
 	require.Equal(t, []license.Audit{{Action: "tenant.limit", Result: succeeded, Actor: "platform", Address: "10.0.0.9"}}, d.records())
-	turnDown(d, license.OpCheckout, d.wish("ann", 1), cl.ProductNotFound, "")
+	turnDown(d, license.OpCheckout, d.wish("ann", 1), core.ProductNotFound, "")
 	refuseBoth := func() {
 		for _, key := range []string{"k1", "k2"} {
 			c := d.wish("ann", 1)
 			c.Caller.KeyHash = keyHash(key)
-			turnDown(d, license.OpCheckout, c, cl.RateLimited, "")
+			turnDown(d, license.OpCheckout, c, core.RateLimited, "")
 		}
 	}
 	refuseBoth()
@@ -72,7 +72,7 @@ func TestNewLimitForgetsWhatTheOldOneRefused(t *testing.T) {
 func TestEveryListCountsAsARead(t *testing.T) {
 	d := newDesk(t, "acme")
 	carryOut(d, license.OpKey, &license.PutKey{By: platform, Key: license.Key{
-		ID: "k2", Hash: keyHash("k2"), Scopes: cl.ScopeCheckout | cl.ScopeMetrics, Restrictions: license.Restrictions{RequestsPerHour: 3},
+		ID: "k2", Hash: keyHash("k2"), Scopes: core.ScopeCheckout | core.ScopeMetrics, Restrictions: license.Restrictions{RequestsPerHour: 3},
 	}})
 	for _, want := range []license.Rate{{}, {Policy: license.RateKeyHour, Limit: 3, AfterMillis: 61 * minute}} {
 		require.Equal(t, want, inquire(d, license.QueryLeases, &license.ListLeases{Access: d.asKey("k2")}).Rate)

@@ -1,27 +1,27 @@
 package tenant
 
 import (
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 //go:generate go run github.com/tinylib/msgp@v1.6.5 -file=records.go -o=records_gen.go -io=false -tests=false -unexported
 //msgp:limit arrays:65536 maps:0
-//msgp:shim cloudlicenses.Code as:string using:string/cloudlicenses.Code mode:cast
-//msgp:shim cloudlicenses.Currency as:string using:string/cloudlicenses.Currency mode:cast
-//msgp:shim cloudlicenses.EndReason as:uint8 using:uint8/cloudlicenses.EndReason mode:cast
-//msgp:shim cloudlicenses.KeyID as:string using:string/cloudlicenses.KeyID mode:cast
-//msgp:shim cloudlicenses.Layer as:string using:string/cloudlicenses.Layer mode:cast
-//msgp:shim cloudlicenses.LicenseID as:string using:string/cloudlicenses.LicenseID mode:cast
-//msgp:shim cloudlicenses.Plan as:string using:string/cloudlicenses.Plan mode:cast
-//msgp:shim cloudlicenses.ProductID as:string using:string/cloudlicenses.ProductID mode:cast
-//msgp:shim cloudlicenses.Role as:string using:string/cloudlicenses.Role mode:cast
-//msgp:shim cloudlicenses.TenantID as:string using:string/cloudlicenses.TenantID mode:cast
-//msgp:shim cloudlicenses.TenantStatus as:string using:string/cloudlicenses.TenantStatus mode:cast
-//msgp:shim cloudlicenses.TokenPurpose as:string using:string/cloudlicenses.TokenPurpose mode:cast
-//msgp:shim cloudlicenses.UserID as:string using:string/cloudlicenses.UserID mode:cast
-//msgp:shim cloudlicenses.UserStatus as:string using:string/cloudlicenses.UserStatus mode:cast
-//msgp:shim cloudlicenses.VendorID as:string using:string/cloudlicenses.VendorID mode:cast
+//msgp:shim core.Code as:string using:string/core.Code mode:cast
+//msgp:shim core.Currency as:string using:string/core.Currency mode:cast
+//msgp:shim core.EndReason as:uint8 using:uint8/core.EndReason mode:cast
+//msgp:shim core.KeyID as:string using:string/core.KeyID mode:cast
+//msgp:shim core.Layer as:string using:string/core.Layer mode:cast
+//msgp:shim core.LicenseID as:string using:string/core.LicenseID mode:cast
+//msgp:shim core.Plan as:string using:string/core.Plan mode:cast
+//msgp:shim core.ProductID as:string using:string/core.ProductID mode:cast
+//msgp:shim core.Role as:string using:string/core.Role mode:cast
+//msgp:shim core.TenantID as:string using:string/core.TenantID mode:cast
+//msgp:shim core.TenantStatus as:string using:string/core.TenantStatus mode:cast
+//msgp:shim core.TokenPurpose as:string using:string/core.TokenPurpose mode:cast
+//msgp:shim core.UserID as:string using:string/core.UserID mode:cast
+//msgp:shim core.UserStatus as:string using:string/core.UserStatus mode:cast
+//msgp:shim core.VendorID as:string using:string/core.VendorID mode:cast
 
 // metaRecord is the state of the machine as a whole.
 //
@@ -49,7 +49,7 @@ type outboxCounts struct {
 //
 //msgp:vartuple tenantRecord
 type tenantRecord struct {
-	Name            cloudlicenses.TenantID
+	Name            core.TenantID
 	Epoch           uint32
 	URL             string
 	Rules           license.Rules
@@ -63,8 +63,8 @@ type tenantRecord struct {
 	// CheckoutsPerMinute limits all keys together; 0: no limit.
 	CheckoutsPerMinute int64
 	Minute             windowRecord
-	Plan               cloudlicenses.Plan
-	Status             cloudlicenses.TenantStatus
+	Plan               core.Plan
+	Status             core.TenantStatus
 	Revision           uint64 // of Plan and Status, assigned by the directory
 	Country            string
 	TaxID              string
@@ -95,8 +95,8 @@ type intentRecord struct {
 	ID        [16]byte
 	AtMillis  int64
 	Action    string
-	LicenseID cloudlicenses.LicenseID
-	ProductID cloudlicenses.ProductID
+	LicenseID core.LicenseID
+	ProductID core.ProductID
 	Subject   string
 	Actor     string
 	Address   string
@@ -184,7 +184,7 @@ type spendRecord struct {
 //
 //msgp:tuple spend
 type spend struct {
-	Currency cloudlicenses.Currency
+	Currency core.Currency
 	Uses     int64
 	Minor    int64
 }
@@ -206,7 +206,7 @@ type leaseRecord struct {
 	IssuedMillis   int64
 	ExpiresMillis  int64
 	EndedMillis    int64
-	End            cloudlicenses.EndReason
+	End            core.EndReason
 	Intent         [16]byte
 	IntentByClient bool
 	BodyHash       uint64
@@ -356,7 +356,7 @@ type bookRecord struct {
 //
 //msgp:tuple linkRecord
 type linkRecord struct {
-	VendorID cloudlicenses.VendorID
+	VendorID core.VendorID
 	Name     string
 	AtMillis int64
 }
@@ -366,7 +366,7 @@ type linkRecord struct {
 //
 //msgp:tuple rejectedRecord
 type rejectedRecord struct {
-	LicenseID cloudlicenses.LicenseID
+	LicenseID core.LicenseID
 	Revision  uint64
 	AtMillis  int64
 	Ack       license.Ack
@@ -386,15 +386,15 @@ type gatheredRecord struct {
 //msgp:tuple recipient
 type recipient struct {
 	Email   string
-	UserID  cloudlicenses.UserID // empty: a license's contact
-	Message string               // written by the vendor, for a contact
+	UserID  core.UserID // empty: a license's contact
+	Message string      // written by the vendor, for a contact
 }
 
 // signUpRecord is a sign-up. Its key is its number, in order of creation.
 //
 //msgp:tuple signUpRecord
 type signUpRecord struct {
-	Tenant cloudlicenses.TenantID
+	Tenant core.TenantID
 	Put    license.PutSignUp
 	// Tries since HourMillis: Wrong with a wrong token, Right with the right one.
 	HourMillis int64
@@ -472,7 +472,7 @@ type loginRecord struct {
 //msgp:tuple tokenRecord
 type tokenRecord struct {
 	Hash          [32]byte // SHA-256
-	Purpose       cloudlicenses.TokenPurpose
+	Purpose       core.TokenPurpose
 	ExpiresMillis int64
 }
 

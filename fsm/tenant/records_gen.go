@@ -3,8 +3,8 @@
 package tenant
 
 import (
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/tinylib/msgp/msgp"
 )
 
@@ -662,7 +662,7 @@ func (z *gatheredRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "To", "UserID")
 			return
 		}
-		z.To.UserID = cloudlicenses.UserID(zb0003)
+		z.To.UserID = core.UserID(zb0003)
 	}
 	z.To.Message, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -1136,7 +1136,7 @@ func (z *intentRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "LicenseID")
 			return
 		}
-		z.LicenseID = cloudlicenses.LicenseID(zb0002)
+		z.LicenseID = core.LicenseID(zb0002)
 	}
 	{
 		var zb0003 string
@@ -1145,7 +1145,7 @@ func (z *intentRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "ProductID")
 			return
 		}
-		z.ProductID = cloudlicenses.ProductID(zb0003)
+		z.ProductID = core.ProductID(zb0003)
 	}
 	z.Subject, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -1725,7 +1725,7 @@ func (z *leaseRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "End")
 				return
 			}
-			z.End = cloudlicenses.EndReason(zb0002)
+			z.End = core.EndReason(zb0002)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -1834,7 +1834,7 @@ func (z *linkRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "VendorID")
 			return
 		}
-		z.VendorID = cloudlicenses.VendorID(zb0002)
+		z.VendorID = core.VendorID(zb0002)
 	}
 	z.Name, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -2266,7 +2266,7 @@ func (z *recipient) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "UserID")
 			return
 		}
-		z.UserID = cloudlicenses.UserID(zb0002)
+		z.UserID = core.UserID(zb0002)
 	}
 	z.Message, bts, err = msgp.ReadStringBytes(bts)
 	if err != nil {
@@ -2318,7 +2318,7 @@ func (z *rejectedRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "LicenseID")
 			return
 		}
-		z.LicenseID = cloudlicenses.LicenseID(zb0002)
+		z.LicenseID = core.LicenseID(zb0002)
 	}
 	z.Revision, bts, err = msgp.ReadUint64Bytes(bts)
 	if err != nil {
@@ -2499,7 +2499,7 @@ func (z *signUpRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Tenant")
 			return
 		}
-		z.Tenant = cloudlicenses.TenantID(zb0002)
+		z.Tenant = core.TenantID(zb0002)
 	}
 	bts, err = z.Put.UnmarshalMsg(bts)
 	if err != nil {
@@ -2619,7 +2619,7 @@ func (z *spend) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Currency")
 			return
 		}
-		z.Currency = cloudlicenses.Currency(zb0002)
+		z.Currency = core.Currency(zb0002)
 	}
 	z.Uses, bts, err = msgp.ReadInt64Bytes(bts)
 	if err != nil {
@@ -2708,7 +2708,7 @@ func (z *spendRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Sums", za0001, "Currency")
 				return
 			}
-			z.Sums[za0001].Currency = cloudlicenses.Currency(zb0004)
+			z.Sums[za0001].Currency = core.Currency(zb0004)
 		}
 		z.Sums[za0001].Uses, bts, err = msgp.ReadInt64Bytes(bts)
 		if err != nil {
@@ -2993,7 +2993,7 @@ func (z *tenantRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Name")
 				return
 			}
-			z.Name = cloudlicenses.TenantID(zb0002)
+			z.Name = core.TenantID(zb0002)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -3133,7 +3133,7 @@ func (z *tenantRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Plan")
 				return
 			}
-			z.Plan = cloudlicenses.Plan(zb0005)
+			z.Plan = core.Plan(zb0005)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -3145,7 +3145,7 @@ func (z *tenantRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Status")
 				return
 			}
-			z.Status = cloudlicenses.TenantStatus(zb0006)
+			z.Status = core.TenantStatus(zb0006)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -3341,7 +3341,7 @@ func (z *tokenRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Purpose")
 			return
 		}
-		z.Purpose = cloudlicenses.TokenPurpose(zb0002)
+		z.Purpose = core.TokenPurpose(zb0002)
 	}
 	z.ExpiresMillis, bts, err = msgp.ReadInt64Bytes(bts)
 	if err != nil {

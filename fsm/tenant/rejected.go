@@ -8,9 +8,9 @@ import (
 
 	"github.com/Masterminds/semver/v3"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // Once refused, a revision stays refused, whatever has changed since: the directory rolls back
@@ -19,7 +19,7 @@ import (
 // doesn't know.
 
 // rejectionMemory is how long a refusal is remembered, in ms.
-const rejectionMemory = int64(cloudlicenses.RefusedRevisionMemory / time.Millisecond)
+const rejectionMemory = int64(core.RefusedRevisionMemory / time.Millisecond)
 
 // rejectedRevision is the latest refused revision of a license.
 type rejectedRevision struct {
@@ -45,7 +45,7 @@ func (m *Machine) rejection(t *tenant, l *license.License, known *pool) *rejecte
 	return nil
 }
 
-func (t *tenant) findRejected(id cloudlicenses.LicenseID) int {
+func (t *tenant) findRejected(id core.LicenseID) int {
 	return slices.IndexFunc(t.rejected, func(r *rejectedRevision) bool { return r.LicenseID == id })
 }
 
@@ -58,7 +58,7 @@ func (m *Machine) keepRejection(t *tenant, l *license.License) {
 	if at := t.findRejected(l.ID); at >= 0 {
 		m.removeRejected(t, at)
 	}
-	for len(t.rejected) >= cloudlicenses.MaxRefusedRevisions || len(t.rejected) > 0 && m.state.clock-t.rejected[0].AtMillis >= rejectionMemory {
+	for len(t.rejected) >= core.MaxRefusedRevisions || len(t.rejected) > 0 && m.state.clock-t.rejected[0].AtMillis >= rejectionMemory {
 		m.removeRejected(t, 0)
 	}
 	r := &rejectedRevision{rejectedRecord{LicenseID: l.ID, Revision: l.Revision, AtMillis: m.state.clock, Ack: m.ack}, t.nextRejected()}
@@ -69,25 +69,25 @@ func (m *Machine) keepRejection(t *tenant, l *license.License) {
 // firstWords returns the sentence that is stored in place of a Reason in the first format, so that
 // replicas of the first release have the same records.
 func firstWords(l *license.License, detail string) string {
-	r, _ := cloudlicenses.ParseReason(detail)
+	r, _ := core.ParseReason(detail)
 	args := make([]any, len(r.Args))
 	for i, arg := range r.Args {
 		args[i] = arg
 	}
 	switch r.Why {
-	case cloudlicenses.WhyLicenseOverlaps:
+	case core.WhyLicenseOverlaps:
 		return "a license of this product is in force in that time"
-	case cloudlicenses.WhyPlanVendorsExceeded:
+	case core.WhyPlanVendorsExceeded:
 		return fmt.Sprintf("the plan %s of %s allows licenses of %s vendors, and these would be of %s: the customer has to choose a larger plan", args...)
-	case cloudlicenses.WhyPlanSeatsExceeded:
+	case core.WhyPlanSeatsExceeded:
 		return fmt.Sprintf("the plan %s of %s allows %s seats in all, and these would be %s: the customer has to choose a larger plan", args...)
-	case cloudlicenses.WhySeatsDontFit:
+	case core.WhySeatsDontFit:
 		return "want 0 ≤ commit_qty ≤ total_licenses, max_overage ≥ 0 and total_licenses ≤ commit_qty + max_overage"
-	case cloudlicenses.WhyEndsBeforeStart:
+	case core.WhyEndsBeforeStart:
 		return "contract dates: the end is not after the start"
-	case cloudlicenses.WhyNegative:
+	case core.WhyNegative:
 		return "fees: want no negative amount"
-	case cloudlicenses.WhyNotAVersionRange:
+	case core.WhyNotAVersionRange:
 		if _, err := semver.NewConstraint(l.Constraint); err != nil {
 			return "version: " + err.Error()
 		}

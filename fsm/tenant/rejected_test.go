@@ -8,9 +8,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // refusals provisions to a tenant whose plan can be changed.
@@ -21,19 +21,19 @@ type refusals struct {
 
 func newRefusals(t *testing.T) *refusals {
 	r := &refusals{rig: newRig(t, fastStore())}
-	r.apply(encode(license.OpTenant.Op, "acme", 1, &license.PutTenant{Epoch: 1, Plan: cl.PlanFree}))
+	r.apply(encode(license.OpTenant.Op, "acme", 1, &license.PutTenant{Epoch: 1, Plan: core.PlanFree}))
 	return r
 }
 
-func (r *refusals) plan(plan cl.Plan) {
+func (r *refusals) plan(plan core.Plan) {
 	r.revision++
-	r.apply(encode(license.OpTerms.Op, "acme", 1, &license.SetTerms{Revision: r.revision, Plan: plan, Status: cl.TenantActive, Actor: "operator"}))
+	r.apply(encode(license.OpTerms.Op, "acme", 1, &license.SetTerms{Revision: r.revision, Plan: plan, Status: core.TenantActive, Actor: "operator"}))
 }
 
 // provision returns what is said of a revision with so many seats.
-func (r *refusals) provision(id cl.LicenseID, revision uint64, seats int64) license.Ack {
+func (r *refusals) provision(id core.LicenseID, revision uint64, seats int64) license.Ack {
 	l := sampleLicense()
-	l.ID, l.ProductID, l.Revision, l.EndMillis = id, cl.ProductID(id), revision, 0
+	l.ID, l.ProductID, l.Revision, l.EndMillis = id, core.ProductID(id), revision, 0
 	l.Total, l.CommitQty, l.MaxOverage = seats, seats, 0
 	return decodeAck(r.t, r.apply(encode(license.OpProvision.Op, "acme", 1, &license.Provision{License: l}))[0])
 }
@@ -43,37 +43,37 @@ func (r *refusals) provision(id cl.LicenseID, revision uint64, seats int64) lice
 func TestRefusedRevisionStaysRefused(t *testing.T) {
 	r := newRefusals(t)
 	refused := r.provision("lic-1", 2, 11)
-	require.Equal(t, cl.PlanLimitExceeded, refused.Code)
-	r.plan(cl.PlanEnterprise)
+	require.Equal(t, core.PlanLimitExceeded, refused.Code)
+	r.plan(core.PlanEnterprise)
 	require.Equal(t, refused, r.provision("lic-1", 2, 11))
 	r.reopen()
 	require.Equal(t, refused, r.provision("lic-1", 2, 11))
 	require.Equal(t, refused, r.provision("lic-1", 1, 1), "what came before it")
-	require.Equal(t, cl.OK, r.provision("lic-1", 3, 11).Code)
+	require.Equal(t, core.OK, r.provision("lic-1", 3, 11).Code)
 
 	// An amendment.
-	require.Equal(t, cl.InvalidEntitlement, r.provision("lic-1", 5, -1).Code)
-	require.Equal(t, cl.InvalidEntitlement, r.provision("lic-1", 5, 12).Code)
-	require.Equal(t, cl.OK, r.provision("lic-1", 4, 12).Code, "the group has not refused it")
-	require.Equal(t, cl.OK, r.provision("lic-1", 6, 12).Code)
-	require.Equal(t, cl.InvalidEntitlement, r.provision("lic-1", 5, 12).Code, "said late")
+	require.Equal(t, core.InvalidEntitlement, r.provision("lic-1", 5, -1).Code)
+	require.Equal(t, core.InvalidEntitlement, r.provision("lic-1", 5, 12).Code)
+	require.Equal(t, core.OK, r.provision("lic-1", 4, 12).Code, "the group has not refused it")
+	require.Equal(t, core.OK, r.provision("lic-1", 6, 12).Code)
+	require.Equal(t, core.InvalidEntitlement, r.provision("lic-1", 5, 12).Code, "said late")
 }
 
 // TestRefusalsAreForgotten checks that refusals are forgotten after a day, and the oldest ones
 // earlier if there are too many.
 func TestRefusalsAreForgotten(t *testing.T) {
 	r := newRefusals(t)
-	for i := range cl.MaxRefusedRevisions + 1 {
-		require.Equal(t, cl.PlanLimitExceeded, r.provision(cl.LicenseID(fmt.Sprintf("lic-%d", i)), 1, 11).Code)
+	for i := range core.MaxRefusedRevisions + 1 {
+		require.Equal(t, core.PlanLimitExceeded, r.provision(core.LicenseID(fmt.Sprintf("lic-%d", i)), 1, 11).Code)
 	}
-	r.plan(cl.PlanEnterprise)
-	require.Equal(t, cl.OK, r.provision("lic-0", 1, 11).Code)
-	require.Equal(t, cl.PlanLimitExceeded, r.provision("lic-1", 1, 11).Code)
+	r.plan(core.PlanEnterprise)
+	require.Equal(t, core.OK, r.provision("lic-0", 1, 11).Code)
+	require.Equal(t, core.PlanLimitExceeded, r.provision("lic-1", 1, 11).Code)
 
-	r.now += int64(cl.RefusedRevisionMemory / time.Millisecond)
-	require.Equal(t, cl.InvalidEntitlement, r.provision("lic-last", 1, -1).Code)
+	r.now += int64(core.RefusedRevisionMemory / time.Millisecond)
+	require.Equal(t, core.InvalidEntitlement, r.provision("lic-last", 1, -1).Code)
 	require.Equal(t, 1, countRecords(t, r.rig, "acme", 'r'))
-	require.Equal(t, cl.OK, r.provision("lic-1", 1, 11).Code)
+	require.Equal(t, core.OK, r.provision("lic-1", 1, 11).Code)
 }
 
 // keptRefusals has a revision for every reason to refuse one, and the Detail that is stored: a
@@ -117,11 +117,11 @@ func TestKeptRefusalsByFormat(t *testing.T) {
 	l.EndMillis, l.Total, l.CommitQty, l.MaxOverage = 0, 1, 1, 0
 	provision := func(f fsm.Format, revision uint64, at int) string {
 		one := l
-		one.ID, one.Revision = cl.LicenseID(fmt.Sprintf("lic-%d", at+1)), revision
+		one.ID, one.Revision = core.LicenseID(fmt.Sprintf("lic-%d", at+1)), revision
 		keptRefusals[at].change(&one)
 		return decodeAck(t, r.apply(encodeIn(f, license.OpProvision.Op, "acme", 1, &license.Provision{License: one}))[0]).Detail
 	}
-	r.apply(encodeIn(fsm.FirstFormat, license.OpTenant.Op, "acme", 1, &license.PutTenant{Epoch: 1, Plan: cl.PlanFree}))
+	r.apply(encodeIn(fsm.FirstFormat, license.OpTenant.Op, "acme", 1, &license.PutTenant{Epoch: 1, Plan: core.PlanFree}))
 	r.apply(encodeIn(fsm.FirstFormat, license.OpLicenses.Op, "acme", 1, &license.PutLicenses{Licenses: []license.License{l}}))
 	for i, want := range keptRefusals {
 		require.Equal(t, want.first, provision(fsm.FirstFormat, 1, i))
@@ -141,10 +141,10 @@ func TestKeptRefusalsByFormat(t *testing.T) {
 
 func TestRefusalIsKeptForADay(t *testing.T) {
 	r := newRefusals(t)
-	require.Equal(t, cl.PlanLimitExceeded, r.provision("lic-1", 1, 11).Code)
-	r.plan(cl.PlanEnterprise)
+	require.Equal(t, core.PlanLimitExceeded, r.provision("lic-1", 1, 11).Code)
+	r.plan(core.PlanEnterprise)
 	r.now += 24*hour - 1
-	require.Equal(t, cl.PlanLimitExceeded, r.provision("lic-1", 1, 11).Code)
+	require.Equal(t, core.PlanLimitExceeded, r.provision("lic-1", 1, 11).Code)
 	r.now++
-	require.Equal(t, cl.OK, r.provision("lic-1", 1, 11).Code)
+	require.Equal(t, core.OK, r.provision("lic-1", 1, 11).Code)
 }

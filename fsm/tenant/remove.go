@@ -3,8 +3,8 @@ package tenant
 import (
 	"slices"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // removeTenant removes a tenant that has no leases, and leaves a tombstone.
@@ -96,7 +96,7 @@ func (m *Machine) removeOutgoing(t *tenant) error {
 // countDeadWebhooks adds a tenant's failed webhook deliveries to the group's count, or subtracts them.
 func (m *Machine) countDeadWebhooks(t *tenant, by int64) error {
 	return m.eachOutgoing(key4(prefixDelivery, t.number), func(_ []byte, o *license.Outgoing) {
-		if o.State == cloudlicenses.DeliveryFailed {
+		if o.State == core.DeliveryFailed {
 			m.state.outbox.DeadWebhooks += by
 		}
 	})
@@ -141,5 +141,5 @@ func (s *state) forgetDirty(t *tenant) {
 
 // refuseRemoved refuses a name that this group never accepts again.
 func (m *Machine) refuseRemoved() *license.Ack {
-	return m.acked(cloudlicenses.AlreadyExists, cloudlicenses.WhyTenantDeleted.Text())
+	return m.acked(core.AlreadyExists, core.WhyTenantDeleted.Text())
 }

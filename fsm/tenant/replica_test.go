@@ -9,9 +9,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // TestModel compares the machine with the model: every reply, and after every
@@ -58,8 +58,8 @@ func requireLikeModel(t rapid.TB, machine *tenant.Machine, m *model) {
 		for _, got := range licenses.Items {
 			want := tenant.license(got.License.ID)
 			shown := want.License
-			if shown.Status != cl.LicenseRevoked && shown.EndMillis != 0 && !shown.AutoRenew && m.clock >= shown.EndMillis {
-				shown.Status = cl.LicenseExpired
+			if shown.Status != core.LicenseRevoked && shown.EndMillis != 0 && !shown.AutoRenew && m.clock >= shown.EndMillis {
+				shown.Status = core.LicenseExpired
 			}
 			require.Equal(t, shown, got.License)
 			for _, u := range want.usage() {
@@ -88,8 +88,8 @@ func requireLikeModel(t rapid.TB, machine *tenant.Machine, m *model) {
 // requireUsage compares usage, leaving out records that say nothing.
 func requireUsage(t rapid.TB, want, got []license.Usage, of string) {
 	t.Helper()
-	said := func(all []license.Usage) map[cl.LicenseID]license.Usage {
-		kept := map[cl.LicenseID]license.Usage{}
+	said := func(all []license.Usage) map[core.LicenseID]license.Usage {
+		kept := map[core.LicenseID]license.Usage{}
 		for _, u := range all {
 			if len(u.Refusals) == 0 {
 				u.Refusals = nil

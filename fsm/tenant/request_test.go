@@ -6,8 +6,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // reviewedAlerts does what the group's leader does, and returns the tenant's alerts, the latest first.
@@ -34,24 +34,24 @@ func TestWantedSeatAlertsUntilItsLeaseEnds(t *testing.T) {
 	} {
 		d := newDesk(t, "acme")
 		d.provide("lic-1", 1, 0)
-		vera := d.user("vera", cl.RoleViewer)
+		vera := d.user("vera", core.RoleViewer)
 		wish := d.wish("ann", 1)
 		wish.Caller.Fingerprint = "fp"
 		carryOut(d, license.OpCheckout, wish)
 		d.skip()
-		turnDown(d, license.OpAskBack, &license.AskBack{By: vera, LeaseID: 2}, cl.LeaseNotFound, "")
+		turnDown(d, license.OpAskBack, &license.AskBack{By: vera, LeaseID: 2}, core.LeaseNotFound, "")
 		carryOut(d, license.OpAskBack, &license.AskBack{By: vera, LeaseID: 1})
 		require.Equal(t, []license.Audit{{
 			Action: "lease.ask_back", Result: "success", KeyID: "k1", LicenseID: "lic-1", ProductID: "cad", LeaseID: 1, User: "ann", Hostname: "ws-1",
 			Fingerprint: "fp", Count: 1, Actor: "vera@acme.example", Address: "10.0.0.1",
 		}}, d.records())
 		want := license.Alert{
-			ID: 1, Rule: cl.AlertSeatWanted, Subject: "lease-1", Status: cl.AlertOpen, LicenseID: "lic-1", ProductID: "cad", User: "ann", Hostname: "ws-1",
+			ID: 1, Rule: core.AlertSeatWanted, Subject: "lease-1", Status: core.AlertOpen, LicenseID: "lic-1", ProductID: "cad", User: "ann", Hostname: "ws-1",
 			Count: 1, FirstMillis: epochStart, LastMillis: epochStart, Asker: "vera@acme.example", LeaseID: 1,
 		}
 		require.Equal(t, []license.Alert{want}, d.reviewedAlerts())
 		c.end(d)
-		want.Status, want.HandledBy, want.HandledMillis = cl.AlertResolved, c.by, d.now
+		want.Status, want.HandledBy, want.HandledMillis = core.AlertResolved, c.by, d.now
 		require.Equal(t, []license.Alert{want}, d.reviewedAlerts())
 	}
 }
@@ -59,7 +59,7 @@ func TestWantedSeatAlertsUntilItsLeaseEnds(t *testing.T) {
 func TestNobodyIsAlertedOfARequestThatIsOver(t *testing.T) {
 	d := newDesk(t, "acme")
 	d.provide("lic-1", 2, 0)
-	for _, lease := range []cl.LeaseID{d.seat("ann", 1), d.seat("bob", 1)} {
+	for _, lease := range []core.LeaseID{d.seat("ann", 1), d.seat("bob", 1)} {
 		carryOut(d, license.OpAskBack, &license.AskBack{By: platform, LeaseID: lease})
 	}
 	carryOut(d, license.OpLinkVendor, &license.LinkVendor{VendorID: "lease-1", Asks: true}) // the same subject, of another rule
@@ -68,7 +68,7 @@ func TestNobodyIsAlertedOfARequestThatIsOver(t *testing.T) {
 	for _, a := range d.reviewedAlerts() {
 		open = append(open, fmt.Sprint(a.Rule, " ", a.Subject))
 	}
-	require.Equal(t, []string{string(cl.AlertVendorWaits) + " lease-1", string(cl.AlertSeatWanted) + " lease-2"}, open)
+	require.Equal(t, []string{string(core.AlertVendorWaits) + " lease-1", string(core.AlertSeatWanted) + " lease-2"}, open)
 }
 
 // TestVendorWaitsUntilItIsAnswered. It goes by the domain that it has proved, or else by its id.
@@ -77,17 +77,17 @@ func TestVendorWaitsUntilItIsAnswered(t *testing.T) {
 		{"vendor.accept", "vector.example", "vector.example"}, {"vendor.refuse", "", "vector"}, {"vendor.block", "", "vector"},
 	} {
 		d := newDesk(t, "acme")
-		ann := d.user("ann", cl.RoleOwner)
+		ann := d.user("ann", core.RoleOwner)
 		d.skip()
 		carryOut(d, license.OpLinkVendor, &license.LinkVendor{VendorID: "vector", Name: "Vector", Domain: c.domain, Asks: true})
 		require.Equal(t, []license.Audit{{Action: "vendor.ask", Result: "success", User: "vector", Actor: c.asker}}, d.records())
 		carryOut(d, license.OpLogAction, &license.ExternalAction{By: ann, Action: "vendor.unblock", Subject: "vector"})
 		want := license.Alert{
-			ID: 1, Rule: cl.AlertVendorWaits, Subject: "vector", Status: cl.AlertOpen, Count: 1, FirstMillis: epochStart, LastMillis: epochStart, Asker: c.asker,
+			ID: 1, Rule: core.AlertVendorWaits, Subject: "vector", Status: core.AlertOpen, Count: 1, FirstMillis: epochStart, LastMillis: epochStart, Asker: c.asker,
 		}
 		require.Equal(t, []license.Alert{want}, d.reviewedAlerts())
 		carryOut(d, license.OpLogAction, &license.ExternalAction{By: ann, Action: c.decision, Subject: "vector"})
-		want.Status, want.HandledBy, want.HandledMillis = cl.AlertResolved, "ann@acme.example", d.now
+		want.Status, want.HandledBy, want.HandledMillis = core.AlertResolved, "ann@acme.example", d.now
 		require.Equal(t, []license.Alert{want}, d.reviewedAlerts())
 	}
 }

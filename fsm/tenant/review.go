@@ -4,9 +4,9 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() {
@@ -14,7 +14,7 @@ func init() {
 	answer(license.QueryUnreviewed, (*question).unreviewed)
 }
 
-var reviewBack = cloudlicenses.ReviewBack.Milliseconds()
+var reviewBack = core.ReviewBack.Milliseconds()
 
 // maxFindings ends a review early, so that its command stays small.
 const maxFindings = 2000
@@ -34,15 +34,15 @@ func (s *state) noteUnreviewed(t *tenant) {
 // unreviewed answers QueryUnreviewed.
 func (q *question) unreviewed(ask *license.ListUnreviewed) (*license.Review, error) {
 	m, review := q.m, &license.Review{}
-	var names []cloudlicenses.TenantID
+	var names []core.TenantID
 	m.reading(func() {
 		waiting := m.state.unreviewed
-		names = make([]cloudlicenses.TenantID, min(len(waiting), pageSize(ask.Tenants)))
+		names = make([]core.TenantID, min(len(waiting), pageSize(ask.Tenants)))
 		for i := range names {
 			names[i] = waiting[i].name
 		}
 		if review.More = len(names) < len(waiting); ask.Only != "" {
-			names, review.More = []cloudlicenses.TenantID{ask.Only}, false
+			names, review.More = []core.TenantID{ask.Only}, false
 		}
 	})
 	found := 0
@@ -69,7 +69,7 @@ func (q *question) unreviewed(ask *license.ListUnreviewed) (*license.Review, err
 
 // review reads what is new in a tenant's log, and returns what there is to remember of it. Through is 0
 // if nothing is new.
-func (q *question) review(name cloudlicenses.TenantID, ask *license.ListUnreviewed) (log license.ReviewedLog, more bool, err error) {
+func (q *question) review(name core.TenantID, ask *license.ListUnreviewed) (log license.ReviewedLog, more bool, err error) {
 	m, list := q.m, &license.ListAudit{Limit: ask.Records}
 	var scan *fsm.Scan
 	m.reading(func() {
@@ -147,7 +147,7 @@ func (m *Machine) applyReview(r *license.Review) (*license.Ack, error) {
 	for _, t := range behind { // after those that have waited longer
 		s.noteUnreviewed(t)
 	}
-	return m.acked(cloudlicenses.OK, ""), nil
+	return m.acked(core.OK, ""), nil
 }
 
 // applyFindings stores what a lookout has found. Alerts are raised last, as they are news to the log.

@@ -7,9 +7,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/tinylib/msgp/msgp"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // reviewSamples has one row per command about the review of audit logs. Append only.
@@ -20,8 +20,8 @@ func reviewSamples() []sample {
 			Fingerprints: []license.SeenFingerprint{{Fingerprint: "fp", Binary: binaryHash("a"), KeyID: "key-1", ProductID: "cad", Hostname: "ws-1", AtMillis: epochStart, Refused: true}},
 			Habits:       []license.Habit{{KeyID: "key-1", FirstMillis: epochStart, Hour: 5, Count: 6, Usual: 7}}, Facts: []string{"fact"}, Alerts: []license.Alert{sampleAlert()},
 		}}, Salt: [16]byte{1}, More: true}},
-		{"OpHandleAlert", license.OpHandleAlert.Op, true, &license.HandleAlert{By: platform, ID: 1, Status: cl.AlertAcknowledged}},
-		{"OpDecideFingerprint", license.OpDecideFingerprint.Op, true, &license.DecideFingerprint{By: platform, ID: 1, Status: cl.StatusBlocked, SetName: true, Name: "Lab"}},
+		{"OpHandleAlert", license.OpHandleAlert.Op, true, &license.HandleAlert{By: platform, ID: 1, Status: core.AlertAcknowledged}},
+		{"OpDecideFingerprint", license.OpDecideFingerprint.Op, true, &license.DecideFingerprint{By: platform, ID: 1, Status: core.StatusBlocked, SetName: true, Name: "Lab"}},
 		{"OpMailWeek", license.OpMailWeek.Op, true, &license.MailWeek{Monday: 20_003, DueMillis: epochStart, Today: []byte(`{"items":[]}`)}},
 		{"OpSendHeads", license.OpSendHeads.Op, false, &license.AuditHeads{Day: 20_000, Heads: []license.AuditHead{{TenantID: "acme", Records: 1, Head: [32]byte{1}, Signed: "a.b.c"}}, More: true}},
 		{"OpReplaceDataKey", license.OpReplaceDataKey.Op, true, &license.ReplaceDataKey{DataKey: []byte("wrapped")}},
@@ -34,8 +34,8 @@ func reviewSamples() []sample {
 func reviewQuerySamples() []sample {
 	return []sample{
 		{"QueryUnreviewed", license.QueryUnreviewed.Op, false, &license.ListUnreviewed{Tenants: 10, Records: 100, Only: "acme", Ends: true, NowMillis: epochStart}},
-		{"QueryAlerts", license.QueryAlerts.Op, true, &license.ListAlerts{Status: cl.AlertOpen, Rule: cl.AlertOffHours, Cursor: "7", Limit: 50}},
-		{"QueryFingerprints", license.QueryFingerprints.Op, true, &license.ListFingerprints{Status: cl.StatusWaiting, KeyID: "key-1", ProductID: "cad", Cursor: "7", Limit: 50}},
+		{"QueryAlerts", license.QueryAlerts.Op, true, &license.ListAlerts{Status: core.AlertOpen, Rule: core.AlertOffHours, Cursor: "7", Limit: 50}},
+		{"QueryFingerprints", license.QueryFingerprints.Op, true, &license.ListFingerprints{Status: core.StatusWaiting, KeyID: "key-1", ProductID: "cad", Cursor: "7", Limit: 50}},
 		{"QueryDataKeys", license.QueryDataKeys.Op, false, &license.ListDataKeys{From: 1, Limit: 10}},
 		{"QueryConcerns", license.QueryConcerns.Op, true, &license.ListConcerns{VendorID: "vector", NowMillis: epochStart}},
 		{"QueryDueWeeks", license.QueryDueWeeks.Op, false, &license.ListDueWeeks{NowMillis: epochStart, From: 1}},
@@ -46,7 +46,7 @@ func reviewQuerySamples() []sample {
 
 func sampleAlert() license.Alert {
 	return license.Alert{
-		Rule: cl.AlertNewSource, Subject: "key-1", KeyID: "key-1", LicenseID: "lic-1", ProductID: "cad", User: "alice", Hostname: "ws-1", Address: "10.0.0.1",
+		Rule: core.AlertNewSource, Subject: "key-1", KeyID: "key-1", LicenseID: "lic-1", ProductID: "cad", User: "alice", Hostname: "ws-1", Address: "10.0.0.1",
 		Fingerprint: "fp", News: license.NewAddress, Value: 1, Usual: 2, Count: 3, FirstMillis: epochStart, LastMillis: epochStart, QuietMillis: epochStart + hour,
 	}
 }
@@ -69,12 +69,12 @@ func (s *session) reviewCommand(name string, a arguments) (op fsm.Op, body msgp.
 			VendorID: "vector", ProductID: "cad", AtMillis: s.r.now, Releases: []license.ProductRelease{release},
 		}, true
 	}
-	if status := map[string]cl.AlertStatus{"acknowledge": cl.AlertAcknowledged, "resolve": cl.AlertResolved}[name]; status != "" {
-		return license.OpHandleAlert.Op, &license.HandleAlert{By: a.by(), ID: cl.AlertID(a.number("alert", 0)), Status: status}, true
+	if status := map[string]core.AlertStatus{"acknowledge": core.AlertAcknowledged, "resolve": core.AlertResolved}[name]; status != "" {
+		return license.OpHandleAlert.Op, &license.HandleAlert{By: a.by(), ID: core.AlertID(a.number("alert", 0)), Status: status}, true
 	}
-	status := map[string]cl.FingerprintStatus{"allow": cl.StatusAllowed, "block": cl.StatusBlocked}[name]
+	status := map[string]core.FingerprintStatus{"allow": core.StatusAllowed, "block": core.StatusBlocked}[name]
 	return license.OpDecideFingerprint.Op, &license.DecideFingerprint{
-		By: a.by(), ID: cl.FingerprintID(a.number("fingerprint", 0)), Status: status, SetName: a.has("name"), Name: a.text("name", ""),
+		By: a.by(), ID: core.FingerprintID(a.number("fingerprint", 0)), Status: status, SetName: a.has("name"), Name: a.text("name", ""),
 	}, status != ""
 }
 
@@ -94,7 +94,7 @@ func (s *session) review(a arguments) string {
 			showReviewed(&out, &found.Logs[i])
 		}
 		command := encode(license.OpReview.Op, "", 0, &found)
-		require.Equal(s.r.t, cl.OK, decodeAck(s.r.t, s.r.apply(command)[0]).Code)
+		require.Equal(s.r.t, core.OK, decodeAck(s.r.t, s.r.apply(command)[0]).Code)
 		before := hashOf(s.r.t, s.r.m).Hash
 		s.r.apply(command)
 		require.Equal(s.r.t, before, hashOf(s.r.t, s.r.m).Hash, "the same review again, by another leader, changes nothing")
@@ -124,7 +124,7 @@ func (s *session) burst(a arguments) string {
 	for range count {
 		c := s.checkout(a)
 		c.Count = 1
-		require.Equal(s.r.t, cl.OK, decodeLease(s.r.t, s.r.apply(encode(license.OpCheckout.Op, s.tenant, s.epoch, c))[0]).Code)
+		require.Equal(s.r.t, core.OK, decodeLease(s.r.t, s.r.apply(encode(license.OpCheckout.Op, s.tenant, s.epoch, c))[0]).Code)
 	}
 	return fmt.Sprintf("%d granted\n", count)
 }
@@ -161,7 +161,7 @@ func showFingerprint(out *strings.Builder, shown *license.FingerprintState) {
 // showDecided shows the result of a decision about a fingerprint.
 func (s *session) showDecided(out *strings.Builder, result []byte) {
 	var r license.FingerprintResult
-	if decode(s.r.t, result, &r); r.Code != cl.OK {
+	if decode(s.r.t, result, &r); r.Code != core.OK {
 		fmt.Fprintf(out, "%s %s\n", r.Code, r.Detail)
 		return
 	}
@@ -189,7 +189,7 @@ func showAlert(out *strings.Builder, a *license.Alert) {
 // showHandled shows the result of a command about an alert.
 func (s *session) showHandled(out *strings.Builder, result []byte) {
 	var r license.AlertResult
-	if decode(s.r.t, result, &r); r.Code != cl.OK {
+	if decode(s.r.t, result, &r); r.Code != core.OK {
 		fmt.Fprintf(out, "%s %s\n", r.Code, r.Detail)
 		return
 	}
@@ -198,11 +198,11 @@ func (s *session) showHandled(out *strings.Builder, result []byte) {
 
 func (s *session) alerts(a arguments) string {
 	var out strings.Builder
-	q := license.ListAlerts{Status: cl.AlertStatus(a.text("status", "")), Rule: cl.AlertRule(a.text("rule", "")), Limit: 2}
+	q := license.ListAlerts{Status: core.AlertStatus(a.text("status", "")), Rule: core.AlertRule(a.text("rule", "")), Limit: 2}
 	for range 1000 {
 		var page license.AlertPage
 		askAt(s.r.t, s.r.m, s.tenant, s.epoch, license.QueryAlerts.Op, &q, &page)
-		require.Equal(s.r.t, cl.OK, page.Code)
+		require.Equal(s.r.t, core.OK, page.Code)
 		for i := range page.Items {
 			showAlert(&out, &page.Items[i])
 		}
@@ -218,11 +218,11 @@ func (s *session) alerts(a arguments) string {
 
 func (s *session) fingerprints(a arguments) string {
 	var out strings.Builder
-	q := license.ListFingerprints{Status: cl.FingerprintStatus(a.text("status", "")), KeyID: cl.KeyID(a.text("key", "")), ProductID: cl.ProductID(a.text("product", "")), Limit: 2}
+	q := license.ListFingerprints{Status: core.FingerprintStatus(a.text("status", "")), KeyID: core.KeyID(a.text("key", "")), ProductID: core.ProductID(a.text("product", "")), Limit: 2}
 	for range 1000 {
 		var page license.FingerprintPage
 		askAt(s.r.t, s.r.m, s.tenant, s.epoch, license.QueryFingerprints.Op, &q, &page)
-		require.Equal(s.r.t, cl.OK, page.Code)
+		require.Equal(s.r.t, core.OK, page.Code)
 		for i := range page.Items {
 			showFingerprint(&out, &page.Items[i])
 		}
@@ -241,7 +241,7 @@ func (s *session) fingerprints(a arguments) string {
 func (a arguments) alertRules() license.AlertRules {
 	r := license.AlertRules{TimeZone: a.text("zone", "")}
 	for _, rule := range a.list("off") {
-		r.Off = append(r.Off, cl.AlertRule(rule))
+		r.Off = append(r.Off, core.AlertRule(rule))
 	}
 	if hours := a.list("business"); len(hours) == 2 {
 		r.BusinessDays, r.BusinessFrom, r.BusinessTo = 0b0111110, a.parse(hours[0]), a.parse(hours[1])

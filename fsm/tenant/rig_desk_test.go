@@ -9,22 +9,22 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/tinylib/msgp/msgp"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // desk is one account on a rig, for tests that compare whole replies, mails and audit records.
 type desk struct {
 	*rig
-	name     cl.TenantID
+	name     core.TenantID
 	format   fsm.Format // of its commands
-	licenses map[cl.LicenseID]license.License
+	licenses map[core.LicenseID]license.License
 	// The last mail and the last audit record that the test has seen.
 	mailed, audited uint64
 }
 
-func newDesk(t *testing.T, name cl.TenantID) *desk {
+func newDesk(t *testing.T, name core.TenantID) *desk {
 	return (&desk{rig: newRig(t, fastStore()), format: fsm.LatestFormat}).open(name)
 }
 
@@ -34,16 +34,16 @@ func firstFormatDesk(t *testing.T) *desk {
 }
 
 // of returns the desk of another name in the same group; "" is the group itself.
-func (d *desk) of(name cl.TenantID) *desk {
-	return &desk{rig: d.rig, name: name, format: d.format, licenses: map[cl.LicenseID]license.License{}}
+func (d *desk) of(name core.TenantID) *desk {
+	return &desk{rig: d.rig, name: name, format: d.format, licenses: map[core.LicenseID]license.License{}}
 }
 
 // open makes another account in the same group, with the key k1.
-func (d *desk) open(name cl.TenantID) *desk {
+func (d *desk) open(name core.TenantID) *desk {
 	d.t.Helper()
 	next := d.of(name)
 	carryOut(next, license.OpTenant, &license.PutTenant{Epoch: 1, URL: "https://portal"})
-	next.key("k1", cl.ScopeCheckout|cl.ScopeReturn)
+	next.key("k1", core.ScopeCheckout|core.ScopeReturn)
 	next.skip()
 	return next
 }
@@ -60,12 +60,12 @@ func carryOut[P, R any, PM fsm.Message[P], RM fsm.Result[R]](d *desk, c license.
 	d.t.Helper()
 	result := submit[P, R, PM, RM](d, c, payload)
 	code, detail := RM(&result).Refusal()
-	require.Equal(d.t, cl.OK, code, detail)
+	require.Equal(d.t, core.OK, code, detail)
 	return result
 }
 
 // turnDown is submit for a command that must be refused for a reason.
-func turnDown[P, R any, PM fsm.Message[P], RM fsm.Result[R]](d *desk, c license.Command[P, R], payload PM, code cl.Code, reason string) {
+func turnDown[P, R any, PM fsm.Message[P], RM fsm.Result[R]](d *desk, c license.Command[P, R], payload PM, code core.Code, reason string) {
 	d.t.Helper()
 	result := submit[P, R, PM, RM](d, c, payload)
 	got, detail := RM(&result).Refusal()
@@ -144,7 +144,7 @@ func (d *desk) skip() {
 	d.records()
 }
 
-func (d *desk) key(id cl.KeyID, scopes cl.Scope) {
+func (d *desk) key(id core.KeyID, scopes core.Scope) {
 	d.t.Helper()
 	carryOut(d, license.OpKey, &license.PutKey{By: platform, Key: license.Key{ID: id, Hash: keyHash(string(id)), AppName: "App", Scopes: scopes}})
 }
@@ -155,10 +155,10 @@ func (d *desk) asKey(id string) license.Access {
 }
 
 // user adds the user with the id ann, the address ann@acme.example, the name ANN and the password p, and opens the session ann.
-func (d *desk) user(id string, role cl.Role) license.By {
+func (d *desk) user(id string, role core.Role) license.By {
 	d.t.Helper()
 	carryOut(d, license.OpPutUser, &license.PutUser{
-		By: platform, ID: cl.UserID(id), Email: id + "@acme.example", Name: strings.ToUpper(id), Role: role, PasswordHash: []byte("p"),
+		By: platform, ID: core.UserID(id), Email: id + "@acme.example", Name: strings.ToUpper(id), Role: role, PasswordHash: []byte("p"),
 	})
 	carryOut(d, license.OpLogin, d.login(id, id))
 	return d.session(id)
@@ -172,7 +172,7 @@ func (d *desk) session(name string) license.By {
 	return license.By{Session: sum(name), Address: "10.0.0.1"}
 }
 
-func (d *desk) setStatus(id cl.UserID, status cl.UserStatus) license.User {
+func (d *desk) setStatus(id core.UserID, status core.UserStatus) license.User {
 	d.t.Helper()
 	return carryOut(d, license.OpUpdateUser, &license.UpdateUser{By: platform, ID: id, Status: status}).User
 }
@@ -189,11 +189,11 @@ func (d *desk) setSeatRules(rules ...license.SeatRule) {
 
 func (d *desk) suspend() {
 	d.t.Helper()
-	carryOut(d, license.OpTerms, &license.SetTerms{Revision: 1, Plan: cl.PlanEnterprise, Status: cl.TenantSuspended})
+	carryOut(d, license.OpTerms, &license.SetTerms{Revision: 1, Plan: core.PlanEnterprise, Status: core.TenantSuspended})
 }
 
 // revision returns the next revision of a license. The first is of the product cad, with so many committed and overage seats.
-func (d *desk) revision(id cl.LicenseID, commit, overage int64, changes ...func(*license.License)) license.License {
+func (d *desk) revision(id core.LicenseID, commit, overage int64, changes ...func(*license.License)) license.License {
 	l, known := d.licenses[id]
 	if !known {
 		l = sampleLicense()
@@ -208,16 +208,16 @@ func (d *desk) revision(id cl.LicenseID, commit, overage int64, changes ...func(
 }
 
 // provide provisions or amends a license.
-func (d *desk) provide(id cl.LicenseID, commit, overage int64, changes ...func(*license.License)) {
+func (d *desk) provide(id core.LicenseID, commit, overage int64, changes ...func(*license.License)) {
 	d.t.Helper()
 	carryOut(d, license.OpProvision, &license.Provision{License: d.revision(id, commit, overage, changes...), VendorName: "Vector"})
 }
 
-func licensedProduct(id cl.ProductID) func(*license.License) {
+func licensedProduct(id core.ProductID) func(*license.License) {
 	return func(l *license.License) { l.ProductID = id }
 }
 
-func licensedStatus(status cl.LicenseStatus) func(*license.License) {
+func licensedStatus(status core.LicenseStatus) func(*license.License) {
 	return func(l *license.License) { l.Status = status }
 }
 
@@ -240,7 +240,7 @@ func (d *desk) patientWish(user string, count int64) *license.Checkout {
 	return c
 }
 
-func (d *desk) seat(user string, count int64) cl.LeaseID {
+func (d *desk) seat(user string, count int64) core.LeaseID {
 	d.t.Helper()
 	return carryOut(d, license.OpCheckout, d.wish(user, count)).Lease.ID
 }
@@ -252,7 +252,7 @@ func (d *desk) enqueue(c *license.Checkout) license.Ticket {
 	return *ticket
 }
 
-func (d *desk) giveBack(id cl.LeaseID) {
+func (d *desk) giveBack(id core.LeaseID) {
 	d.t.Helper()
 	carryOut(d, license.OpReturn, &license.Return{Caller: license.Caller{KeyHash: keyHash("k1")}, LeaseID: id})
 }

@@ -9,9 +9,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/tinylib/msgp/msgp"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 const (
@@ -27,24 +27,24 @@ var operator = license.By{Platform: true, Address: "10.0.0.9"}
 // last looked.
 type office struct {
 	*rig
-	name       cl.TenantID
+	name       core.TenantID
 	format     fsm.Format
 	lastLogged uint64
 	lastSent   uint64
 }
 
 // newOffice returns a tenant with the key k1, on a rig of its own.
-func newOffice(t *testing.T, name cl.TenantID) *office {
+func newOffice(t *testing.T, name core.TenantID) *office {
 	return newOfficeIn(t, fsm.LatestFormat, name)
 }
 
-func newOfficeIn(t *testing.T, f fsm.Format, name cl.TenantID) *office {
+func newOfficeIn(t *testing.T, f fsm.Format, name core.TenantID) *office {
 	first := office{rig: newRig(t, fsm.Options{WriteEvery: -1, FlushEvery: -1, MemTableBytes: 256 << 10, CacheBytes: 1 << 20}), format: f}
 	return first.neighbor(name)
 }
 
 // neighbor returns another such tenant of the same group.
-func (o *office) neighbor(name cl.TenantID) *office {
+func (o *office) neighbor(name core.TenantID) *office {
 	o.t.Helper()
 	n := &office{rig: o.rig, name: name, format: o.format}
 	passed(n, license.OpTenant, &license.PutTenant{Epoch: 1, URL: "https://" + string(name) + ".example"})
@@ -65,12 +65,12 @@ func passed[P, R any, PM fsm.Message[P], RM fsm.Result[R]](o *office, c license.
 	o.t.Helper()
 	result := outcome[P, R, PM, RM](o, c, payload)
 	code, detail := RM(&result).Refusal()
-	require.Equal(o.t, cl.OK, code, detail)
+	require.Equal(o.t, core.OK, code, detail)
 	return result
 }
 
 // answerTo asks a query of a tenant, or without a name of the group.
-func answerTo[P, R any, PM fsm.Message[P], RM fsm.Message[R]](o *office, name cl.TenantID, q license.Query[P, R], payload PM) (reply R) {
+func answerTo[P, R any, PM fsm.Message[P], RM fsm.Message[R]](o *office, name core.TenantID, q license.Query[P, R], payload PM) (reply R) {
 	o.t.Helper()
 	ask(o.t, o.m, name, q.Op, payload, RM(&reply))
 	return reply
@@ -79,7 +79,7 @@ func answerTo[P, R any, PM fsm.Message[P], RM fsm.Message[R]](o *office, name cl
 // groupwide applies a command that names no tenant.
 func (o *office) groupwide(op fsm.Op, payload msgp.Marshaler) {
 	o.t.Helper()
-	require.Equal(o.t, cl.OK, decodeAck(o.t, o.apply(encodeIn(o.format, op, "", 0, payload))[0]).Code)
+	require.Equal(o.t, core.OK, decodeAck(o.t, o.apply(encodeIn(o.format, op, "", 0, payload))[0]).Code)
 }
 
 // fence stops the tenant, as for the end of a move.
@@ -88,24 +88,24 @@ func (o *office) fence() {
 	o.groupwide(license.OpFence.Op, &license.Attempt{TenantID: o.name, Epoch: 2})
 }
 
-func (o *office) key(id cl.KeyID, r license.Restrictions) {
+func (o *office) key(id core.KeyID, r license.Restrictions) {
 	o.t.Helper()
 	passed(o, license.OpKey, &license.PutKey{By: platform, Key: license.Key{
-		ID: id, Hash: keyHash(string(id)), AppName: "App " + string(id), Scopes: cl.ScopeCheckout | cl.ScopeReturn, Restrictions: r,
+		ID: id, Hash: keyHash(string(id)), AppName: "App " + string(id), Scopes: core.ScopeCheckout | core.ScopeReturn, Restrictions: r,
 	}})
 }
 
 // hire adds the user name@acme.example, who is logged in.
-func (o *office) hire(name string, role cl.Role) license.By {
+func (o *office) hire(name string, role core.Role) license.By {
 	o.t.Helper()
 	email := name + "@acme.example"
-	passed(o, license.OpPutUser, &license.PutUser{By: platform, ID: cl.UserID("user-" + name), Email: email, Name: name, Role: role, PasswordHash: []byte("hash")})
+	passed(o, license.OpPutUser, &license.PutUser{By: platform, ID: core.UserID("user-" + name), Email: email, Name: name, Role: role, PasswordHash: []byte("hash")})
 	passed(o, license.OpLogin, &license.Login{Email: email, PasswordOK: true, PasswordSum: sum("hash"), Session: sum(name), Address: "10.0.0.8"})
 	return license.By{Session: sum(name), Address: "10.0.0.8"}
 }
 
 // subscribe adds a webhook endpoint.
-func (o *office) subscribe(kinds ...cl.EventKind) {
+func (o *office) subscribe(kinds ...core.EventKind) {
 	o.t.Helper()
 	passed(o, license.OpPutEndpoint, &license.PutEndpoint{By: platform, ID: "wh-1", URL: "https://hooks.example", Secret: "s", Kinds: kinds})
 }
@@ -118,7 +118,7 @@ func (o *office) rule(rules license.Rules) {
 // floating returns the endless license lic-<product> of the vendor vector. An overage use costs 500 euros.
 func floating(product string, total, commit int64) license.License {
 	return license.License{
-		ID: cl.LicenseID("lic-" + product), VendorID: "vector", ProductID: cl.ProductID(product), ProductName: strings.ToUpper(product), Status: cl.LicenseProvisioned,
+		ID: core.LicenseID("lic-" + product), VendorID: "vector", ProductID: core.ProductID(product), ProductName: strings.ToUpper(product), Status: core.LicenseProvisioned,
 		Terms: license.Terms{Total: total, CommitQty: commit, MaxOverage: total - commit, OverageFeeMinor: 500_00, Currency: "EUR"},
 	}
 }
@@ -132,7 +132,7 @@ func (o *office) provide(licenses ...license.License) {
 	}
 }
 
-func (o *office) pool(id cl.LicenseID) license.LicenseState {
+func (o *office) pool(id core.LicenseID) license.LicenseState {
 	o.t.Helper()
 	page := answerTo(o, o.name, license.QueryLicenses, &license.ListLicenses{ID: id})
 	require.Len(o.t, page.Items, 1)
@@ -145,14 +145,14 @@ func workstation(key string) license.Caller {
 }
 
 // wanted returns a checkout by k1 for an hour, which may take overage. Each has an intent of its own.
-func (o *office) wanted(product cl.ProductID, user string, count int64) *license.Checkout {
+func (o *office) wanted(product core.ProductID, user string, count int64) *license.Checkout {
 	return &license.Checkout{
 		Caller: workstation("k1"), ProductID: product, User: user, Count: count, TTLMillis: hour, AllowOverage: true, Intent: intentOf(fmt.Sprint(o.index, user)),
 	}
 }
 
 // seat checks out seats, which must be there.
-func (o *office) seat(product cl.ProductID, user string, count int64) license.Lease {
+func (o *office) seat(product core.ProductID, user string, count int64) license.Lease {
 	o.t.Helper()
 	return passed(o, license.OpCheckout, o.wanted(product, user, count)).Lease
 }

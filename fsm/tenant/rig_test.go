@@ -19,9 +19,9 @@ import (
 	"github.com/tinylib/msgp/msgp"
 	"pgregory.net/rapid"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // epochStart is where every test's clock begins: ten days before the end of
@@ -157,7 +157,7 @@ func (r *rig) tick() (entries int) {
 			return entries
 		}
 		entries++
-		require.Equal(r.t, cl.OK, decodeAck(r.t, r.apply(slices.Clone(due))[0]).Code)
+		require.Equal(r.t, core.OK, decodeAck(r.t, r.apply(slices.Clone(due))[0]).Code)
 	}
 	r.t.Fatal("Due never ends")
 	return 0
@@ -168,17 +168,17 @@ func hashOf(t rapid.TB, m *tenant.Machine) license.StateHash {
 	t.Helper()
 	var h license.StateHash
 	ask(t, m, "", license.QueryHash.Op, nil, &h)
-	require.Equal(t, cl.OK, h.Code)
+	require.Equal(t, core.OK, h.Code)
 	return h
 }
 
 // ask sends a query (body nil: an empty payload) at epoch 1 and decodes its
 // reply.
-func ask(t rapid.TB, m *tenant.Machine, tenant cl.TenantID, op fsm.Op, body msgp.Marshaler, reply msgp.Unmarshaler) {
+func ask(t rapid.TB, m *tenant.Machine, tenant core.TenantID, op fsm.Op, body msgp.Marshaler, reply msgp.Unmarshaler) {
 	askAt(t, m, tenant, 1, op, body, reply)
 }
 
-func askAt(t rapid.TB, m *tenant.Machine, tenant cl.TenantID, epoch uint32, op fsm.Op, body msgp.Marshaler, reply msgp.Unmarshaler) {
+func askAt(t rapid.TB, m *tenant.Machine, tenant core.TenantID, epoch uint32, op fsm.Op, body msgp.Marshaler, reply msgp.Unmarshaler) {
 	out, err := m.Query(encode(op, tenant, epoch, body))
 	if err != nil {
 		require.NoError(t, err)
@@ -197,7 +197,7 @@ func outbox(t rapid.TB, m *tenant.Machine) (all []license.Outgoing) {
 			for _, item := range page.Items {
 				var d license.Delivery
 				ask(t, m, "", license.QueryDelivery.Op, &license.GetDelivery{Sequence: item.Sequence}, &d)
-				require.Equal(t, cl.OK, d.Code)
+				require.Equal(t, core.OK, d.Code)
 				all = append(all, d.Outgoing)
 			}
 		}
@@ -207,12 +207,12 @@ func outbox(t rapid.TB, m *tenant.Machine) (all []license.Outgoing) {
 }
 
 // encode builds a command or query.
-func encode(op fsm.Op, tenant cl.TenantID, epoch uint32, body msgp.Marshaler) []byte {
+func encode(op fsm.Op, tenant core.TenantID, epoch uint32, body msgp.Marshaler) []byte {
 	return encodeIn(fsm.LatestFormat, op, tenant, epoch, body)
 }
 
 // encodeIn is encode by a node that uses an earlier format.
-func encodeIn(f fsm.Format, op fsm.Op, tenant cl.TenantID, epoch uint32, body msgp.Marshaler) []byte {
+func encodeIn(f fsm.Format, op fsm.Op, tenant core.TenantID, epoch uint32, body msgp.Marshaler) []byte {
 	if tenant == "" {
 		epoch = 0
 	}

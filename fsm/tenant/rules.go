@@ -3,8 +3,8 @@ package tenant
 import (
 	"strconv"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() {
@@ -13,21 +13,21 @@ func init() {
 
 // applyRules replaces the tenant's rules and records in the audit log who did it.
 func (m *Machine) applyRules(t *tenant, r *license.SetRules) (*license.Ack, error) {
-	_, actor, code := m.asker(t, &r.By, cloudlicenses.ActManageSettings)
-	if code != cloudlicenses.OK {
+	_, actor, code := m.asker(t, &r.By, core.ActManageSettings)
+	if code != core.OK {
 		return m.acked(code, ""), nil
 	}
-	if len(r.Rules.Caps) > cloudlicenses.MaxCaps {
-		return m.acked(cloudlicenses.InvalidField, cloudlicenses.WhyTooMany.In("caps", cloudlicenses.MaxCaps)), nil
+	if len(r.Rules.Caps) > core.MaxCaps {
+		return m.acked(core.InvalidField, core.WhyTooMany.In("caps", core.MaxCaps)), nil
 	}
 	if r.Rules.Fingerprints != "" && !r.Rules.Fingerprints.Valid() {
-		return m.acked(cloudlicenses.InvalidField, cloudlicenses.WhyUnknown.In("fingerprints")), nil
+		return m.acked(core.InvalidField, core.WhyUnknown.In("fingerprints")), nil
 	}
 	if detail := refuseAlertRules(&r.Rules.Alerts); detail != "" {
-		return m.acked(cloudlicenses.InvalidField, detail), nil
+		return m.acked(core.InvalidField, detail), nil
 	}
 	if detail := refuseVendorRules(&r.Rules); detail != "" {
-		return m.acked(cloudlicenses.InvalidField, detail), nil
+		return m.acked(core.InvalidField, detail), nil
 	}
 	seen := make(map[license.Cap]bool, len(r.Rules.Caps))
 	for i := range r.Rules.Caps {
@@ -35,10 +35,10 @@ func (m *Machine) applyRules(t *tenant, r *license.SetRules) (*license.Ack, erro
 		subject := license.Cap{LicenseID: c.LicenseID, KeyID: c.KeyID, Currency: c.Currency}
 		at := "caps/" + strconv.Itoa(i)
 		if detail := t.refuseCap(c, at); detail != "" {
-			return m.acked(cloudlicenses.InvalidField, detail), nil
+			return m.acked(core.InvalidField, detail), nil
 		}
 		if seen[subject] {
-			return m.acked(cloudlicenses.InvalidField, cloudlicenses.WhyCapRepeated.In(at)), nil
+			return m.acked(core.InvalidField, core.WhyCapRepeated.In(at)), nil
 		}
 		seen[subject] = true
 	}
@@ -47,21 +47,21 @@ func (m *Machine) applyRules(t *tenant, r *license.SetRules) (*license.Ack, erro
 	m.state.touchTenant(t)
 	m.entry = license.Audit{Action: actionSettings, Result: resultSuccess, Actor: actor, Address: r.By.Address}
 	m.recordAudit(t)
-	return m.acked(cloudlicenses.OK, ""), nil
+	return m.acked(core.OK, ""), nil
 }
 
 // refuseVendorRules returns the Reason why the rules on vendors are not valid, or "".
 func refuseVendorRules(r *license.Rules) string {
 	switch {
-	case len(r.AcceptDomains) > cloudlicenses.MaxVendorRules:
-		return cloudlicenses.WhyTooMany.In("accept_domains", cloudlicenses.MaxVendorRules)
-	case len(r.DefaultVendors) > cloudlicenses.MaxVendorRules:
-		return cloudlicenses.WhyTooMany.In("default_vendors", cloudlicenses.MaxVendorRules)
+	case len(r.AcceptDomains) > core.MaxVendorRules:
+		return core.WhyTooMany.In("accept_domains", core.MaxVendorRules)
+	case len(r.DefaultVendors) > core.MaxVendorRules:
+		return core.WhyTooMany.In("default_vendors", core.MaxVendorRules)
 	}
 	for i := range r.DefaultVendors {
 		d := &r.DefaultVendors[i]
-		if cloudlicenses.ValidateID(string(d.ProductID)) != nil || cloudlicenses.ValidateID(string(d.VendorID)) != nil {
-			return cloudlicenses.WhyNotAnID.In("default_vendors/" + string(d.ProductID))
+		if core.ValidateID(string(d.ProductID)) != nil || core.ValidateID(string(d.VendorID)) != nil {
+			return core.WhyNotAnID.In("default_vendors/" + string(d.ProductID))
 		}
 	}
 	return ""
@@ -71,17 +71,17 @@ func refuseVendorRules(r *license.Rules) string {
 func (t *tenant) refuseCap(c *license.Cap, at string) (detail string) {
 	switch {
 	case (c.LicenseID == "") == (c.KeyID == ""):
-		return cloudlicenses.WhyCapSubject.In(at)
+		return core.WhyCapSubject.In(at)
 	case c.LicenseID != "" && t.licenses[c.LicenseID] == nil:
-		return cloudlicenses.WhyLicenseMissing.In(at + "/license_id")
+		return core.WhyLicenseMissing.In(at + "/license_id")
 	case c.KeyID != "" && t.keyByID[c.KeyID] == nil:
-		return cloudlicenses.WhyKeyMissing.In(at + "/key_id")
+		return core.WhyKeyMissing.In(at + "/key_id")
 	case c.MaxUses < -1:
-		return cloudlicenses.WhyNegative.In(at + "/max_uses")
+		return core.WhyNegative.In(at + "/max_uses")
 	case c.MaxMinor < -1:
-		return cloudlicenses.WhyNegative.In(at + "/max_cost")
+		return core.WhyNegative.In(at + "/max_cost")
 	case c.LicenseID != "" && c.Currency != "" && c.Currency != t.licenses[c.LicenseID].Currency:
-		return cloudlicenses.WhyLicenseCurrency.In(at+"/currency", t.licenses[c.LicenseID].Currency)
+		return core.WhyLicenseCurrency.In(at+"/currency", t.licenses[c.LicenseID].Currency)
 	}
 	return ""
 }
@@ -116,7 +116,7 @@ func (l *pool) uncountedUnder(c *license.Cap, k *key) int64 {
 }
 
 // countsMoney reports whether charges in a currency count against the cap's amount.
-func countsMoney(c *license.Cap, in cloudlicenses.Currency) bool {
+func countsMoney(c *license.Cap, in core.Currency) bool {
 	return c.MaxMinor >= 0 && (c.Currency == "" || c.Currency == in)
 }
 

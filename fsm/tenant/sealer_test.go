@@ -11,9 +11,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // testSealer opens data keys whose wrapped form is any text: the machines of
@@ -42,7 +42,7 @@ func TestSealedFolderNeedsItsKeys(t *testing.T) {
 	r := newRig(t, smallStore())
 	r.apply(encode(license.OpTenant.Op, "acme", 1, &license.PutTenant{Epoch: 1, DataKey: []byte("a")}))
 	r.apply(encode(license.OpPutUser.Op, "acme", 1, &license.PutUser{
-		By: license.By{Platform: true}, ID: "user-1", Email: "ann@acme", Name: "Ann", Role: cl.RoleOwner, PasswordHash: []byte("p"),
+		By: license.By{Platform: true}, ID: "user-1", Email: "ann@acme", Name: "Ann", Role: core.RoleOwner, PasswordHash: []byte("p"),
 	}))
 	require.NoError(t, r.m.Close())
 	for name, sealer := range map[string]fsm.Sealer{"none": nil, "another": otherSealer{}} {

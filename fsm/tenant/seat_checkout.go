@@ -3,12 +3,12 @@ package tenant
 import (
 	"slices"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // licenseFor finds the license of a product that can serve a checkout. It may return one with a refusal.
-func (m *Machine) licenseFor(t *tenant, c *license.Checkout, product cloudlicenses.ProductID) (*pool, cloudlicenses.Code, string) {
+func (m *Machine) licenseFor(t *tenant, c *license.Checkout, product core.ProductID) (*pool, core.Code, string) {
 	lic, code, detail := m.state.findLicense(t, c.VendorID, product)
 	if lic == nil {
 		return nil, code, detail
@@ -18,27 +18,27 @@ func (m *Machine) licenseFor(t *tenant, c *license.Checkout, product cloudlicens
 }
 
 // accepts checks a license and its tenant, and the versions of a checkout.
-func (m *Machine) accepts(lic *pool, c *license.Checkout) (code cloudlicenses.Code, detail string) {
+func (m *Machine) accepts(lic *pool, c *license.Checkout) (code core.Code, detail string) {
 	format := m.store.Format()
 	if !lic.inForce(m.state.clock) {
 		if format >= 2 {
 			detail = lic.whyInactive(m.state.clock)
 		}
-		return cloudlicenses.LicenseNotActive, detail
+		return core.LicenseNotActive, detail
 	}
-	if code, detail = lic.tenant.refuseStanding(); code != cloudlicenses.OK {
+	if code, detail = lic.tenant.refuseStanding(); code != core.OK {
 		return code, detail
 	}
-	if code, detail = lic.acceptsVersion(c.AppVersion, format); code != cloudlicenses.OK {
+	if code, detail = lic.acceptsVersion(c.AppVersion, format); code != core.OK {
 		return code, detail
 	}
 	if detail = lic.refuses(c.Caller.LibVersion, format); detail != "" {
-		return cloudlicenses.VersionNotAllowed, detail
+		return core.VersionNotAllowed, detail
 	}
 	if c.Options != nil && c.Options.BorrowMillis > 0 {
 		return lic.lends(c.Options.BorrowMillis)
 	}
-	return cloudlicenses.OK, ""
+	return core.OK, ""
 }
 
 // attempt is a checkout on the long way: one with options, or of a pool with a seating.
@@ -62,21 +62,21 @@ func (m *Machine) newAttempt(t *tenant, k *key, c *license.Checkout, ticket *hol
 	a.want = want{newAsker(k, c.User, c.Caller.Hostname, a.options.Project), c.Count, c.AllowOverage && !borrows, borrows, ticket}
 	a.by, a.quote.code, a.quote.detail = m.licenseFor(t, c, c.ProductID)
 	switch a.quote.code {
-	case cloudlicenses.InvalidField: // the caller's mistake, which a fallback would hide
+	case core.InvalidField: // the caller's mistake, which a fallback would hide
 		return a
-	case cloudlicenses.OK:
+	case core.OK:
 		a.pools = append(a.pools, a.by)
 	default:
 	}
 	for _, name := range a.options.Fallbacks {
-		var code cloudlicenses.Code
-		lic := t.licenses[cloudlicenses.LicenseID(name)]
+		var code core.Code
+		lic := t.licenses[core.LicenseID(name)]
 		if lic != nil && (c.VendorID == "" || c.VendorID == lic.VendorID) {
 			code, _ = m.accepts(lic, c)
 		} else {
-			lic, code, _ = m.licenseFor(t, c, cloudlicenses.ProductID(name))
+			lic, code, _ = m.licenseFor(t, c, core.ProductID(name))
 		}
-		if code == cloudlicenses.OK && !slices.Contains(a.pools, lic) {
+		if code == core.OK && !slices.Contains(a.pools, lic) {
 			a.pools = append(a.pools, lic)
 		}
 	}
@@ -113,7 +113,7 @@ func (m *Machine) seatCheckout(t *tenant, k *key, c *license.Checkout) error {
 }
 
 func (m *Machine) refuseAttempt(a *attempt) {
-	m.refuseCheckout(a.key.tenant, a.key, a.by, a.quote.code, cloudlicenses.LayerNone, a.quote.detail)
+	m.refuseCheckout(a.key.tenant, a.key, a.by, a.quote.code, core.LayerNone, a.quote.detail)
 }
 
 // try grants a checkout without a ticket if it can, from committed seats of any pool before overage.
@@ -123,9 +123,9 @@ func (m *Machine) try(a *attempt) bool {
 	for _, lic := range a.pools {
 		q := m.quote(lic, &a.want, m.aheadOf(lic, m.rank(a)))
 		switch {
-		case q.code == cloudlicenses.OK && (served == nil || q.overage == 0):
+		case q.code == core.OK && (served == nil || q.overage == 0):
 			served, best = lic, q
-		case q.code != cloudlicenses.OK && (lic == a.by || noSeat(q.code) && !noSeat(a.quote.code)):
+		case q.code != core.OK && (lic == a.by || noSeat(q.code) && !noSeat(a.quote.code)):
 			a.by, a.quote = lic, q
 		}
 		if served != nil && best.overage == 0 {

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // asker is who wants seats, or has them.
@@ -17,7 +17,7 @@ type asker struct {
 }
 
 func newAsker(k *key, user, host, project string) *asker {
-	lower := cloudlicenses.LowerName
+	lower := core.LowerName
 	return &asker{k, lower(user), lower(strings.TrimSuffix(host, ".")), lower(project), user, host, project}
 }
 
@@ -121,7 +121,7 @@ func (p *productRules) fit(t *tenant, a *asker) (f fit) {
 		case license.RuleInclude:
 			included = true
 		case license.RuleExclude:
-			f.refusal = cloudlicenses.WhyExcluded.Text(r.By, r.Name)
+			f.refusal = core.WhyExcluded.Text(r.By, r.Name)
 		case license.RulePriority:
 			if !ranked {
 				f.priority, ranked = r.Number, true
@@ -129,7 +129,7 @@ func (p *productRules) fit(t *tenant, a *asker) (f fit) {
 		}
 	}
 	if !included && f.refusal == "" {
-		f.refusal = cloudlicenses.WhyNotIncluded.Text()
+		f.refusal = core.WhyNotIncluded.Text()
 	}
 	return f
 }
@@ -195,7 +195,7 @@ func (g *group) has(t *tenant, a *asker) bool {
 		}
 	}
 	u := t.users.byEmail[a.user]
-	return u != nil && u.User.SSO && u.User.Status != cloudlicenses.UserDisabled && slices.ContainsFunc(g.SSOGroups, func(name string) bool {
+	return u != nil && u.User.SSO && u.User.Status != core.UserDisabled && slices.ContainsFunc(g.SSOGroups, func(name string) bool {
 		_, found := slices.BinarySearch(u.Groups, name)
 		return found
 	})

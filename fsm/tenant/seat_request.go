@@ -7,8 +7,8 @@ import (
 	"slices"
 	"unicode/utf8"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() {
@@ -28,31 +28,31 @@ const (
 
 // seatRequestMail is the JSON payload of mail.seat_request and mail.seat_answer.
 type seatRequestMail struct {
-	TenantURL  string                  `json:"tenant_url"`
-	UserID     cloudlicenses.UserID    `json:"user_id"`
-	Email      string                  `json:"email"`
-	Name       string                  `json:"name"`
-	Party      string                  `json:"party"` // the customer or the vendor
-	LicenseID  cloudlicenses.LicenseID `json:"license_id"`
-	Product    string                  `json:"product_name"`
-	Status     license.RequestStatus   `json:"status"`
-	BeforeQty  int64                   `json:"commit_qty_before"`
-	CommitQty  int64                   `json:"commit_qty"`
-	GrantedQty int64                   `json:"granted_commit_qty,omitempty"`
-	AskedBy    string                  `json:"asked_by"`
-	Message    string                  `json:"message,omitempty"`
-	Currency   cloudlicenses.Currency  `json:"currency,omitempty"`
-	CommitFee  json.Number             `json:"commit_fee_monthly,omitempty"`
-	From       string                  `json:"from,omitempty"` // the day from which a raised fee counts
+	TenantURL  string                `json:"tenant_url"`
+	UserID     core.UserID           `json:"user_id"`
+	Email      string                `json:"email"`
+	Name       string                `json:"name"`
+	Party      string                `json:"party"` // the customer or the vendor
+	LicenseID  core.LicenseID        `json:"license_id"`
+	Product    string                `json:"product_name"`
+	Status     license.RequestStatus `json:"status"`
+	BeforeQty  int64                 `json:"commit_qty_before"`
+	CommitQty  int64                 `json:"commit_qty"`
+	GrantedQty int64                 `json:"granted_commit_qty,omitempty"`
+	AskedBy    string                `json:"asked_by"`
+	Message    string                `json:"message,omitempty"`
+	Currency   core.Currency         `json:"currency,omitempty"`
+	CommitFee  json.Number           `json:"commit_fee_monthly,omitempty"`
+	From       string                `json:"from,omitempty"` // the day from which a raised fee counts
 }
 
-func refusedRequest(code cloudlicenses.Code, detail string) *license.SeatRequestResult {
+func refusedRequest(code core.Code, detail string) *license.SeatRequestResult {
 	return &license.SeatRequestResult{Code: code, Detail: detail}
 }
 
 // over reports whether a license has ended for good.
 func (l *pool) over(clock int64) bool {
-	return l.Status == cloudlicenses.LicenseRevoked || l.ended(clock)
+	return l.Status == core.LicenseRevoked || l.ended(clock)
 }
 
 // shownRequest returns a license's request, which ends with the license; without one its ID is empty.
@@ -78,19 +78,19 @@ func (m *Machine) auditRequest(action string, l *pool, actor, address string) {
 }
 
 func (m *Machine) applyRequestSeats(t *tenant, p *license.RequestSeats) (*license.SeatRequestResult, error) {
-	_, actor, code := m.asker(t, &p.By, cloudlicenses.ActManageSettings)
+	_, actor, code := m.asker(t, &p.By, core.ActManageSettings)
 	l, now := t.licenses[p.LicenseID], m.state.clock
 	switch {
-	case code != cloudlicenses.OK:
+	case code != core.OK:
 		return refusedRequest(code, ""), nil
 	case l == nil:
-		return refusedRequest(cloudlicenses.NotFound, ""), nil
-	case cloudlicenses.ValidateID(p.ID) != nil:
-		return refusedRequest(cloudlicenses.InvalidField, cloudlicenses.WhyNotAnID.In("request_id")), nil
-	case p.CommitQty < 0 || p.CommitQty > cloudlicenses.MaxSeats:
-		return refusedRequest(cloudlicenses.InvalidField, cloudlicenses.WhyOutOfRange.In("commit_qty", 0, cloudlicenses.MaxSeats)), nil
-	case utf8.RuneCountInString(p.Note) > cloudlicenses.MaxNoticeMessage:
-		return refusedRequest(cloudlicenses.InvalidField, cloudlicenses.WhyTooLong.In("note")), nil
+		return refusedRequest(core.NotFound, ""), nil
+	case core.ValidateID(p.ID) != nil:
+		return refusedRequest(core.InvalidField, core.WhyNotAnID.In("request_id")), nil
+	case p.CommitQty < 0 || p.CommitQty > core.MaxSeats:
+		return refusedRequest(core.InvalidField, core.WhyOutOfRange.In("commit_qty", 0, core.MaxSeats)), nil
+	case utf8.RuneCountInString(p.Note) > core.MaxNoticeMessage:
+		return refusedRequest(core.InvalidField, core.WhyTooLong.In("note")), nil
 	}
 	last, today := m.state.shownRequest(l), int64(0)
 	if last.AskedMillis/millisPerDay == now/millisPerDay {
@@ -100,11 +100,11 @@ func (m *Machine) applyRequestSeats(t *tenant, p *license.RequestSeats) (*licens
 	case last.ID == p.ID, last.Status == license.RequestOpen && last.CommitQty == p.CommitQty && last.Note == p.Note:
 		return &license.SeatRequestResult{Request: last}, nil
 	case l.over(now):
-		return refusedRequest(cloudlicenses.LicenseNotActive, l.whyInactive(now)), nil
+		return refusedRequest(core.LicenseNotActive, l.whyInactive(now)), nil
 	case p.CommitQty == l.CommitQty:
-		return refusedRequest(cloudlicenses.InvalidField, cloudlicenses.WhySeatsUnchanged.In("commit_qty")), nil
-	case today >= cloudlicenses.MaxSeatRequestsADay:
-		return refusedRequest(cloudlicenses.InvalidField, cloudlicenses.WhyRequestedTooOften.Text(cloudlicenses.MaxSeatRequestsADay)), nil
+		return refusedRequest(core.InvalidField, core.WhySeatsUnchanged.In("commit_qty")), nil
+	case today >= core.MaxSeatRequestsADay:
+		return refusedRequest(core.InvalidField, core.WhyRequestedTooOften.Text(core.MaxSeatRequestsADay)), nil
 	}
 	m.auditRequest(actionRequestSeats, l, actor, p.By.Address)
 	return m.storeRequest(l, license.SeatRequest{
@@ -114,13 +114,13 @@ func (m *Machine) applyRequestSeats(t *tenant, p *license.RequestSeats) (*licens
 }
 
 func (m *Machine) applyWithdrawRequest(t *tenant, p *license.WithdrawRequest) (*license.SeatRequestResult, error) {
-	_, actor, code := m.asker(t, &p.By, cloudlicenses.ActManageSettings)
+	_, actor, code := m.asker(t, &p.By, core.ActManageSettings)
 	l := t.licenses[p.LicenseID]
 	switch {
-	case code != cloudlicenses.OK:
+	case code != core.OK:
 		return refusedRequest(code, ""), nil
 	case t.seatRequests[l] == nil:
-		return refusedRequest(cloudlicenses.NotFound, cloudlicenses.WhyRequestMissing.Text()), nil
+		return refusedRequest(core.NotFound, core.WhyRequestMissing.Text()), nil
 	}
 	r := m.state.shownRequest(l)
 	if r.Status != license.RequestOpen || p.ID != "" && p.ID != r.ID {
@@ -134,16 +134,16 @@ func (m *Machine) applyWithdrawRequest(t *tenant, p *license.WithdrawRequest) (*
 func (m *Machine) applyDeclineRequest(t *tenant, p *license.DeclineRequest) (*license.SeatRequestResult, error) {
 	l := t.licenses[p.LicenseID]
 	if t.seatRequests[l] == nil || l.VendorID != p.VendorID {
-		return refusedRequest(cloudlicenses.NotFound, cloudlicenses.WhyRequestMissing.Text()), nil
+		return refusedRequest(core.NotFound, core.WhyRequestMissing.Text()), nil
 	}
 	r := m.state.shownRequest(l)
 	switch {
 	case r.ID == p.ID && r.Status == license.RequestDeclined:
 		return &license.SeatRequestResult{Request: r}, nil
 	case r.ID != p.ID || r.Status != license.RequestOpen:
-		return refusedRequest(cloudlicenses.InvalidField, cloudlicenses.WhyRequestOver.In("request_id")), nil
-	case utf8.RuneCountInString(p.Answer) > cloudlicenses.MaxNoticeMessage:
-		return refusedRequest(cloudlicenses.InvalidField, cloudlicenses.WhyTooLong.In("answer")), nil
+		return refusedRequest(core.InvalidField, core.WhyRequestOver.In("request_id")), nil
+	case utf8.RuneCountInString(p.Answer) > core.MaxNoticeMessage:
+		return refusedRequest(core.InvalidField, core.WhyTooLong.In("answer")), nil
 	}
 	r.Status, r.Answer, r.AnsweredMillis = license.RequestDeclined, p.Answer, m.state.clock
 	m.auditRequest(actionDeclineRequest, l, string(l.VendorID), "")
@@ -172,10 +172,10 @@ func (m *Machine) answerRequest(l *pool, vendor string) {
 
 func (m *Machine) applyAnnounceRequest(t *tenant, p *license.AnnounceRequest) (*license.Ack, error) {
 	if _, isVendor := t.name.Vendor(); !isVendor {
-		return m.acked(cloudlicenses.InvalidField, cloudlicenses.WhyVendorsOnly.Text()), nil
+		return m.acked(core.InvalidField, core.WhyVendorsOnly.Text()), nil
 	}
 	m.mailRequest(t, license.MailSeatRequest, &p.Request, seatRequestMail{Party: p.Company, Message: p.Request.Note})
-	return m.acked(cloudlicenses.OK, ""), nil
+	return m.acked(core.OK, ""), nil
 }
 
 // mailRequest completes a letter about a request, and sends it to an account's owners and administrators.
@@ -200,7 +200,7 @@ func (q *question) seatRequests(ask *license.ListSeatRequests) (*license.SeatReq
 		return nil
 	})
 	slices.SortFunc(all, func(a, b license.SeatRequest) int { return license.CompareRequests(&a, &b) })
-	return &license.SeatRequests{Code: code, Items: all[:min(len(all), cloudlicenses.MaxSeatRequestsListed)]}, err
+	return &license.SeatRequests{Code: code, Items: all[:min(len(all), core.MaxSeatRequestsListed)]}, err
 }
 
 // poolOf returns the license that a record's key names after its tenant.

@@ -7,17 +7,17 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // askingForSeats returns a tenant whose owner Ann has asked for 8 committed seats instead of 5, and the request.
 func askingForSeats(t *testing.T) (*desk, license.SeatRequest) {
 	d := newDesk(t, "acme")
 	d.provide("lic-1", 5, 0)
-	ann := d.user("ann", cl.RoleOwner)
-	d.user("bill", cl.RoleBilling)
-	carryOut(d, license.OpPutUser, &license.PutUser{By: platform, ID: "ivy", Email: "ivy@acme.example", Role: cl.RoleAdmin}) // only invited
+	ann := d.user("ann", core.RoleOwner)
+	d.user("bill", core.RoleBilling)
+	carryOut(d, license.OpPutUser, &license.PutUser{By: platform, ID: "ivy", Email: "ivy@acme.example", Role: core.RoleAdmin}) // only invited
 	d.skip()
 	want := license.SeatRequest{
 		ID: "r1", LicenseID: "lic-1", VendorID: "vector", ProductName: "CAD", Status: license.RequestOpen,
@@ -42,31 +42,31 @@ func TestSeatRequestIsChecked(t *testing.T) {
 	request := func(id string, qty int64, note string) *license.RequestSeats {
 		return &license.RequestSeats{By: platform, ID: id, LicenseID: "lic-1", CommitQty: qty, Note: note}
 	}
-	turnDown(d, license.OpRequestSeats, &license.RequestSeats{By: d.session("bill"), ID: "r2", LicenseID: "lic-1"}, cl.ForbiddenRole, "")
-	turnDown(d, license.OpRequestSeats, &license.RequestSeats{By: platform, ID: "r2", LicenseID: "lic-2"}, cl.NotFound, "")
-	outOfRange := cl.WhyOutOfRange.In("commit_qty", 0, cl.MaxSeats)
+	turnDown(d, license.OpRequestSeats, &license.RequestSeats{By: d.session("bill"), ID: "r2", LicenseID: "lic-1"}, core.ForbiddenRole, "")
+	turnDown(d, license.OpRequestSeats, &license.RequestSeats{By: platform, ID: "r2", LicenseID: "lic-2"}, core.NotFound, "")
+	outOfRange := core.WhyOutOfRange.In("commit_qty", 0, core.MaxSeats)
 	for p, reason := range map[*license.RequestSeats]string{
-		request("r 2", 9, ""):                       cl.WhyNotAnID.In("request_id"),
+		request("r 2", 9, ""):                       core.WhyNotAnID.In("request_id"),
 		request("r2", -1, ""):                       outOfRange,
-		request("r2", cl.MaxSeats+1, ""):            outOfRange,
-		request("r2", 9, strings.Repeat("x", 2001)): cl.WhyTooLong.In("note"),
-		request("r2", 5, ""):                        cl.WhySeatsUnchanged.In("commit_qty"),
+		request("r2", core.MaxSeats+1, ""):          outOfRange,
+		request("r2", 9, strings.Repeat("x", 2001)): core.WhyTooLong.In("note"),
+		request("r2", 5, ""):                        core.WhySeatsUnchanged.In("commit_qty"),
 	} {
-		turnDown(d, license.OpRequestSeats, p, cl.InvalidField, reason)
+		turnDown(d, license.OpRequestSeats, p, core.InvalidField, reason)
 	}
 	require.Equal(t, first, carryOut(d, license.OpRequestSeats, request("r1", 9, "")).Request, "repeated")
 	require.Equal(t, first, carryOut(d, license.OpRequestSeats, request("r2", 8, "please")).Request, "the same wish")
 	require.Empty(t, d.records())
 
 	for i, p := range []*license.RequestSeats{
-		request("r2", 8, ""), request("r3", 0, ""), request("r4", cl.MaxSeats, ""), request("r5", 9, strings.Repeat("ü", 2000)),
+		request("r2", 8, ""), request("r3", 0, ""), request("r4", core.MaxSeats, ""), request("r5", 9, strings.Repeat("ü", 2000)),
 		request("r6", 6, ""), request("r7", 7, ""), request("r8", 8, ""), request("r9", 9, ""), request("r10", 10, ""),
 	} {
 		got := carryOut(d, license.OpRequestSeats, p).Request
 		require.Equal(t, []any{p.ID, int64(i + 2)}, []any{got.ID, got.OfDay})
 	}
 	d.now = epochStart + 14*hour - 1
-	turnDown(d, license.OpRequestSeats, request("r11", 11, ""), cl.InvalidField, cl.WhyRequestedTooOften.Text(10))
+	turnDown(d, license.OpRequestSeats, request("r11", 11, ""), core.InvalidField, core.WhyRequestedTooOften.Text(10))
 	d.now++
 	require.EqualValues(t, 1, carryOut(d, license.OpRequestSeats, request("r11", 11, "")).Request.OfDay, "on the next day")
 }
@@ -76,8 +76,8 @@ func TestSeatRequestIsWithdrawn(t *testing.T) {
 	withdraw := func(id string) license.SeatRequest {
 		return carryOut(d, license.OpWithdrawRequest, &license.WithdrawRequest{By: d.session("ann"), LicenseID: "lic-1", ID: id}).Request
 	}
-	turnDown(d, license.OpWithdrawRequest, &license.WithdrawRequest{By: d.session("bill"), LicenseID: "lic-1"}, cl.ForbiddenRole, "")
-	turnDown(d, license.OpWithdrawRequest, &license.WithdrawRequest{By: platform, LicenseID: "lic-2"}, cl.NotFound, cl.WhyRequestMissing.Text())
+	turnDown(d, license.OpWithdrawRequest, &license.WithdrawRequest{By: d.session("bill"), LicenseID: "lic-1"}, core.ForbiddenRole, "")
+	turnDown(d, license.OpWithdrawRequest, &license.WithdrawRequest{By: platform, LicenseID: "lic-2"}, core.NotFound, core.WhyRequestMissing.Text())
 	require.Equal(t, want, withdraw("r0"), "another one")
 	want.Status, want.AnsweredMillis = license.RequestWithdrawn, d.now
 	require.Equal(t, want, withdraw("r1"))
@@ -87,7 +87,7 @@ func TestSeatRequestIsWithdrawn(t *testing.T) {
 		{Action: "seats.withdraw", Result: "success", LicenseID: "lic-1", ProductID: "cad", Actor: "ann@acme.example", Address: "10.0.0.1"},
 	}, d.records())
 	d.reopen()
-	turnDown(d, license.OpDeclineRequest, &license.DeclineRequest{VendorID: "vector", LicenseID: "lic-1", ID: "r1"}, cl.InvalidField, cl.WhyRequestOver.In("request_id"))
+	turnDown(d, license.OpDeclineRequest, &license.DeclineRequest{VendorID: "vector", LicenseID: "lic-1", ID: "r1"}, core.InvalidField, core.WhyRequestOver.In("request_id"))
 	d.provide("lic-1", 6, 0)
 	require.Equal(t, []license.SeatRequest{want}, d.seatRequests(), "nothing answers it any more")
 
@@ -98,23 +98,23 @@ func TestSeatRequestIsWithdrawn(t *testing.T) {
 
 func TestSeatRequestIsDeclined(t *testing.T) {
 	d, want := askingForSeats(t)
-	decline := func(vendor cl.VendorID, id, answer string) *license.DeclineRequest {
+	decline := func(vendor core.VendorID, id, answer string) *license.DeclineRequest {
 		return &license.DeclineRequest{VendorID: vendor, VendorName: "Vector", LicenseID: "lic-1", ID: id, Answer: answer}
 	}
-	over, answer := cl.WhyRequestOver.In("request_id"), strings.Repeat("ü", 2000)
-	turnDown(d, license.OpDeclineRequest, &license.DeclineRequest{VendorID: "vector", LicenseID: "lic-2"}, cl.NotFound, cl.WhyRequestMissing.Text())
-	turnDown(d, license.OpDeclineRequest, decline("rival", "r1", ""), cl.NotFound, cl.WhyRequestMissing.Text())
-	turnDown(d, license.OpDeclineRequest, decline("vector", "r0", ""), cl.InvalidField, over)
-	turnDown(d, license.OpDeclineRequest, decline("vector", "r1", answer+"x"), cl.InvalidField, cl.WhyTooLong.In("answer"))
+	over, answer := core.WhyRequestOver.In("request_id"), strings.Repeat("ü", 2000)
+	turnDown(d, license.OpDeclineRequest, &license.DeclineRequest{VendorID: "vector", LicenseID: "lic-2"}, core.NotFound, core.WhyRequestMissing.Text())
+	turnDown(d, license.OpDeclineRequest, decline("rival", "r1", ""), core.NotFound, core.WhyRequestMissing.Text())
+	turnDown(d, license.OpDeclineRequest, decline("vector", "r0", ""), core.InvalidField, over)
+	turnDown(d, license.OpDeclineRequest, decline("vector", "r1", answer+"x"), core.InvalidField, core.WhyTooLong.In("answer"))
 	want.Status, want.Answer, want.AnsweredMillis = license.RequestDeclined, answer, d.now
 	for range 2 {
 		require.Equal(t, want, carryOut(d, license.OpDeclineRequest, decline("vector", "r1", answer)).Request)
 	}
-	turnDown(d, license.OpDeclineRequest, decline("vector", "r0", ""), cl.InvalidField, over)
+	turnDown(d, license.OpDeclineRequest, decline("vector", "r0", ""), core.InvalidField, over)
 	require.Equal(t, []license.Audit{{Action: "seats.decline", Result: "success", LicenseID: "lic-1", ProductID: "cad", Actor: "vector"}}, d.records())
 	require.Equal(t, []string{"mail.seat_answer " + seatMailToAnn + `"party":"Vector","license_id":"lic-1","product_name":"CAD","status":"declined",` +
 		`"commit_qty_before":5,"commit_qty":8,"asked_by":"ann@acme.example","message":"` + answer + `"}`}, d.mails())
-	d.provide("lic-1", 5, 0, licensedStatus(cl.LicenseRevoked))
+	d.provide("lic-1", 5, 0, licensedStatus(core.LicenseRevoked))
 	require.Equal(t, []license.SeatRequest{want}, d.seatRequests())
 }
 
@@ -147,14 +147,14 @@ func TestAmendmentAnswersSeatRequest(t *testing.T) {
 
 func TestSeatRequestEndsWithItsLicense(t *testing.T) {
 	for reason, end := range map[string]func(*license.License){
-		cl.WhyLicenseRevoked.Text():           licensedStatus(cl.LicenseRevoked),
-		cl.WhyLicenseEnded.Text("2026-11-20"): func(l *license.License) { l.EndMillis = epochStart + minute },
+		core.WhyLicenseRevoked.Text():           licensedStatus(core.LicenseRevoked),
+		core.WhyLicenseEnded.Text("2026-11-20"): func(l *license.License) { l.EndMillis = epochStart + minute },
 	} {
 		d, want := askingForSeats(t)
 		d.provide("lic-1", 5, 0, end)
 		want.Status = license.RequestClosed
 		require.Equal(t, []license.SeatRequest{want}, d.seatRequests())
-		turnDown(d, license.OpRequestSeats, &license.RequestSeats{By: platform, ID: "r2", LicenseID: "lic-1", CommitQty: 9}, cl.LicenseNotActive, reason)
+		turnDown(d, license.OpRequestSeats, &license.RequestSeats{By: platform, ID: "r2", LicenseID: "lic-1", CommitQty: 9}, core.LicenseNotActive, reason)
 	}
 }
 
@@ -176,9 +176,9 @@ func TestVendorSeesOnlyItsOwnSeatRequests(t *testing.T) {
 func TestSeatRequestIsMailedToTheVendor(t *testing.T) {
 	d, request := askingForSeats(t)
 	announce := &license.AnnounceRequest{Request: request, Company: "Acme"}
-	turnDown(d, license.OpAnnounceRequest, announce, cl.InvalidField, cl.WhyVendorsOnly.Text())
+	turnDown(d, license.OpAnnounceRequest, announce, core.InvalidField, core.WhyVendorsOnly.Text())
 	vendor := d.open("@vector")
-	vendor.user("ann", cl.RoleAdmin)
+	vendor.user("ann", core.RoleAdmin)
 	carryOut(vendor, license.OpAnnounceRequest, announce)
 	require.Equal(t, []string{"mail.seat_request " + seatMailToAnn + `"party":"Acme","license_id":"lic-1","product_name":"CAD","status":"open",` +
 		`"commit_qty_before":5,"commit_qty":8,"asked_by":"ann@acme.example","message":"please"}`}, vendor.mails())
@@ -198,7 +198,7 @@ func TestRequestForFewerSeatsIsAnswered(t *testing.T) {
 		},
 	} {
 		d, _ := askingForSeats(t)
-		d.user("adam", cl.RoleAdmin)
+		d.user("adam", core.RoleAdmin)
 		carryOut(d, license.OpRequestSeats, &license.RequestSeats{By: platform, ID: "r2", LicenseID: "lic-1", CommitQty: 3})
 		answer(d)
 		mails := d.mails()

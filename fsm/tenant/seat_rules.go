@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() {
@@ -27,19 +27,19 @@ const (
 
 // applySeatRules replaces a product's rules. Its leases and holds count for the new ones at once.
 func (m *Machine) applySeatRules(t *tenant, p *license.PutSeatRules) (*license.Ack, error) {
-	_, actor, code := m.asker(t, &p.By, cloudlicenses.ActManageSettings)
-	if code != cloudlicenses.OK {
+	_, actor, code := m.asker(t, &p.By, core.ActManageSettings)
+	if code != core.OK {
 		return m.acked(code, ""), nil
 	}
 	if detail := m.state.refuseSeatRules(t, &p.Rules); detail != "" {
-		return m.acked(cloudlicenses.InvalidField, detail), nil
+		return m.acked(core.InvalidField, detail), nil
 	}
 	product, action := p.Rules.ProductID, actionDeleteRules
 	if old := t.seats.rules[product]; old != nil {
 		m.store.Delete(key48(nil, prefixSeatRules, t.number, old.number))
 		delete(t.seats.rules, product)
 	} else if p.Rules.Empty() {
-		return m.acked(cloudlicenses.OK, ""), nil
+		return m.acked(core.OK, ""), nil
 	}
 	if !p.Rules.Empty() {
 		rules := newProductRules(&p.Rules, m.nextNumber(t))
@@ -53,17 +53,17 @@ func (m *Machine) applySeatRules(t *tenant, p *license.PutSeatRules) (*license.A
 	}
 	m.recordAudit(t)
 	m.recount(t, product)
-	return m.acked(cloudlicenses.OK, ""), nil
+	return m.acked(core.OK, ""), nil
 }
 
 // refuseSeatRules returns the Reason why rules don't fit the tenant, or "".
 func (s *state) refuseSeatRules(t *tenant, r *license.SeatRules) string {
 	old := t.seats.rules[r.ProductID]
 	switch {
-	case len(r.Rules) > cloudlicenses.MaxSeatRules:
-		return cloudlicenses.WhyTooMany.In("rules", cloudlicenses.MaxSeatRules)
-	case old == nil && !r.Empty() && len(t.seats.rules) >= cloudlicenses.MaxRuledProducts:
-		return cloudlicenses.WhyTooMany.In("products", cloudlicenses.MaxRuledProducts)
+	case len(r.Rules) > core.MaxSeatRules:
+		return core.WhyTooMany.In("rules", core.MaxSeatRules)
+	case old == nil && !r.Empty() && len(t.seats.rules) >= core.MaxRuledProducts:
+		return core.WhyTooMany.In("products", core.MaxRuledProducts)
 	}
 	seen := make(map[license.RuleKind]int)
 	for i := range r.Rules {
@@ -72,17 +72,17 @@ func (s *state) refuseSeatRules(t *tenant, r *license.SeatRules) string {
 		seen[rule.Kind]++
 		switch {
 		case rule.By == license.TraitGroup && t.seats.groups[rule.Name] == nil:
-			return cloudlicenses.WhyGroupMissing.In(at+"group", rule.Name)
-		case rule.By == license.TraitKey && t.keyByID[cloudlicenses.KeyID(rule.Name)] == nil:
-			return cloudlicenses.WhyKeyMissing.In(at + "key_id")
-		case rule.Kind != license.RulePriority && (rule.Number < 0 || rule.Number > cloudlicenses.MaxSeats):
-			return cloudlicenses.WhyOutOfRange.In(at+"seats", 0, cloudlicenses.MaxSeats)
+			return core.WhyGroupMissing.In(at+"group", rule.Name)
+		case rule.By == license.TraitKey && t.keyByID[core.KeyID(rule.Name)] == nil:
+			return core.WhyKeyMissing.In(at + "key_id")
+		case rule.Kind != license.RulePriority && (rule.Number < 0 || rule.Number > core.MaxSeats):
+			return core.WhyOutOfRange.In(at+"seats", 0, core.MaxSeats)
 		}
 	}
 	// A license may shrink below what is reserved; other changes of its rules must still be possible.
 	lic, code, _ := s.findLicense(t, "", r.ProductID)
-	if seats := reservedBy(r); code == cloudlicenses.OK && seats > lic.CommitQty && seats > cmp.Or(old, noRules).reservedSeats {
-		return cloudlicenses.WhyReservesTooMany.In("reserve", seats, lic.CommitQty)
+	if seats := reservedBy(r); code == core.OK && seats > lic.CommitQty && seats > cmp.Or(old, noRules).reservedSeats {
+		return core.WhyReservesTooMany.In("reserve", seats, lic.CommitQty)
 	}
 	return ""
 }
@@ -97,7 +97,7 @@ func reservedBy(r *license.SeatRules) (seats int64) {
 }
 
 // recount tallies the leases and holds of a product anew, oldest first, and puts its tickets in order.
-func (m *Machine) recount(t *tenant, product cloudlicenses.ProductID) {
+func (m *Machine) recount(t *tenant, product core.ProductID) {
 	for _, lic := range t.products[product] {
 		lic.adoptTerms()
 		st := lic.seated()
@@ -130,20 +130,20 @@ func (m *Machine) recount(t *tenant, product cloudlicenses.ProductID) {
 
 // applyGroup makes, replaces or deletes a group.
 func (m *Machine) applyGroup(t *tenant, p *license.PutGroup) (*license.Ack, error) {
-	_, actor, code := m.asker(t, &p.By, cloudlicenses.ActManageSettings)
+	_, actor, code := m.asker(t, &p.By, core.ActManageSettings)
 	name, action := p.Group.Name, actionDeleteGroup
 	old, products := t.seats.groups[name], t.seats.naming(name)
 	switch {
-	case code != cloudlicenses.OK:
+	case code != core.OK:
 		return m.acked(code, ""), nil
 	case p.Delete && old == nil:
-		return m.acked(cloudlicenses.OK, ""), nil
+		return m.acked(core.OK, ""), nil
 	case p.Delete && len(products) > 0:
-		return m.acked(cloudlicenses.InvalidField, cloudlicenses.WhyGroupInUse.Text(products[0])), nil
-	case old == nil && len(t.seats.groups) >= cloudlicenses.MaxGroups:
-		return m.acked(cloudlicenses.InvalidField, cloudlicenses.WhyTooMany.In("groups", cloudlicenses.MaxGroups)), nil
-	case !p.Delete && t.seats.patternsWith(&p.Group) > cloudlicenses.MaxGroupPatterns:
-		return m.acked(cloudlicenses.InvalidField, cloudlicenses.WhyTooManyPatterns.Text(cloudlicenses.MaxGroupPatterns)), nil
+		return m.acked(core.InvalidField, core.WhyGroupInUse.Text(products[0])), nil
+	case old == nil && len(t.seats.groups) >= core.MaxGroups:
+		return m.acked(core.InvalidField, core.WhyTooMany.In("groups", core.MaxGroups)), nil
+	case !p.Delete && t.seats.patternsWith(&p.Group) > core.MaxGroupPatterns:
+		return m.acked(core.InvalidField, core.WhyTooManyPatterns.Text(core.MaxGroupPatterns)), nil
 	}
 	if old != nil {
 		m.store.Delete(key48(nil, prefixGroup, t.number, old.number))
@@ -160,7 +160,7 @@ func (m *Machine) applyGroup(t *tenant, p *license.PutGroup) (*license.Ack, erro
 	for _, product := range products {
 		m.recount(t, product)
 	}
-	return m.acked(cloudlicenses.OK, ""), nil
+	return m.acked(core.OK, ""), nil
 }
 
 // patternsWith returns how many entries of all groups a checkout may have to try one by one, if g were among them.
@@ -175,7 +175,7 @@ func (s *seatTables) patternsWith(g *license.Group) int {
 }
 
 // naming returns the products whose rules name a group, in order.
-func (s *seatTables) naming(group string) (products []cloudlicenses.ProductID) {
+func (s *seatTables) naming(group string) (products []core.ProductID) {
 	for product, rules := range s.rules {
 		if slices.ContainsFunc(rules.Rules, func(r license.SeatRule) bool { return r.By == license.TraitGroup && r.Name == group }) {
 			products = append(products, product)
@@ -225,8 +225,8 @@ func (q *question) groups(ask *license.ListByName) (page *license.GroupPage, err
 		})
 		return nil
 	})
-	if page.Code == cloudlicenses.OK && ask.Name != "" && len(page.Items) == 0 {
-		page.Code = cloudlicenses.NotFound
+	if page.Code == core.OK && ask.Name != "" && len(page.Items) == 0 {
+		page.Code = core.NotFound
 	}
 	return page, err
 }

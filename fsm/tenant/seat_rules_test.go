@@ -7,8 +7,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func TestSeatRulesAreChecked(t *testing.T) {
@@ -21,22 +21,22 @@ func TestSeatRulesAreChecked(t *testing.T) {
 	reserve := func(seats int64) license.SeatRule {
 		return license.SeatRule{Kind: license.RuleReserve, By: license.TraitUser, Name: "ann", Number: seats}
 	}
-	many := slices.Repeat([]license.SeatRule{most(1)}, cl.MaxSeatRules+1)
+	many := slices.Repeat([]license.SeatRule{most(1)}, core.MaxSeatRules+1)
 	for p, reason := range map[*license.PutSeatRules]string{
-		put(many...):                       cl.WhyTooMany.In("rules", 1000),
-		put(most(-1)):                      cl.WhyOutOfRange.In("max/0/seats", 0, cl.MaxSeats),
-		put(reserve(1), most(1), most(-1)): cl.WhyOutOfRange.In("max/1/seats", 0, cl.MaxSeats),
-		put(most(cl.MaxSeats + 1)):         cl.WhyOutOfRange.In("max/0/seats", 0, cl.MaxSeats),
-		put(reserve(2), reserve(2)):        cl.WhyReservesTooMany.In("reserve", 4, 3),
+		put(many...):                       core.WhyTooMany.In("rules", 1000),
+		put(most(-1)):                      core.WhyOutOfRange.In("max/0/seats", 0, core.MaxSeats),
+		put(reserve(1), most(1), most(-1)): core.WhyOutOfRange.In("max/1/seats", 0, core.MaxSeats),
+		put(most(core.MaxSeats + 1)):       core.WhyOutOfRange.In("max/0/seats", 0, core.MaxSeats),
+		put(reserve(2), reserve(2)):        core.WhyReservesTooMany.In("reserve", 4, 3),
 	} {
-		turnDown(d, license.OpSeatRules, p, cl.InvalidField, reason)
+		turnDown(d, license.OpSeatRules, p, core.InvalidField, reason)
 	}
 	d.setSeatRules(many[1:]...)
-	d.setSeatRules(most(0), most(cl.MaxSeats), license.SeatRule{Kind: license.RulePriority, Number: -1}, reserve(3))
+	d.setSeatRules(most(0), most(core.MaxSeats), license.SeatRule{Kind: license.RulePriority, Number: -1}, reserve(3))
 
 	d.provide("lic-1", 1, 0)
 	d.setSeatRules(reserve(3)) // what was reserved before the license shrank may stay
-	turnDown(d, license.OpSeatRules, put(reserve(4)), cl.InvalidField, cl.WhyReservesTooMany.In("reserve", 4, 1))
+	turnDown(d, license.OpSeatRules, put(reserve(4)), core.InvalidField, core.WhyReservesTooMany.In("reserve", 4, 1))
 }
 
 func TestRuledProductsAreBounded(t *testing.T) {
@@ -45,10 +45,10 @@ func TestRuledProductsAreBounded(t *testing.T) {
 	}
 	d := newDesk(t, "acme")
 	put := func(i int) *license.PutSeatRules {
-		return &license.PutSeatRules{By: platform, Rules: license.SeatRules{ProductID: cl.ProductID(fmt.Sprint(i)), IdleMillis: hour}}
+		return &license.PutSeatRules{By: platform, Rules: license.SeatRules{ProductID: core.ProductID(fmt.Sprint(i)), IdleMillis: hour}}
 	}
-	carryOutMany(d, license.OpSeatRules, cl.MaxRuledProducts, put)
-	turnDown(d, license.OpSeatRules, put(-1), cl.InvalidField, cl.WhyTooMany.In("products", 10_000))
+	carryOutMany(d, license.OpSeatRules, core.MaxRuledProducts, put)
+	turnDown(d, license.OpSeatRules, put(-1), core.InvalidField, core.WhyTooMany.In("products", 10_000))
 	carryOut(d, license.OpSeatRules, put(0))
 	d.setSeatRules() // deletes what is not there
 }
@@ -65,12 +65,12 @@ func TestGroupsAreBounded(t *testing.T) {
 	carryOut(d, license.OpGroup, put("b", 0, 1000, 1000))
 	carryOut(d, license.OpGroup, put("b", 0, 1000, 1000))
 	more := put("b", 1, 1000, 1000)
-	turnDown(d, license.OpGroup, more, cl.InvalidField, cl.WhyTooManyPatterns.Text(5000))
+	turnDown(d, license.OpGroup, more, core.InvalidField, core.WhyTooManyPatterns.Text(5000))
 	more.Delete = true
 	carryOut(d, license.OpGroup, more)
 
-	carryOutMany(d, license.OpGroup, cl.MaxGroups-1, func(i int) *license.PutGroup { return put(fmt.Sprint(i), 0, 0, 0) })
-	turnDown(d, license.OpGroup, put("b", 0, 0, 0), cl.InvalidField, cl.WhyTooMany.In("groups", 1000))
+	carryOutMany(d, license.OpGroup, core.MaxGroups-1, func(i int) *license.PutGroup { return put(fmt.Sprint(i), 0, 0, 0) })
+	turnDown(d, license.OpGroup, put("b", 0, 0, 0), core.InvalidField, core.WhyTooMany.In("groups", 1000))
 	carryOut(d, license.OpGroup, put("a", 0, 0, 0))
 }
 
@@ -82,13 +82,13 @@ func TestRulesAndGroupsArePagedByName(t *testing.T) {
 	groups := []license.Group{{Name: "a"}, {Name: "b"}, {Name: "c", Users: many, Hosts: many, EmailDomains: many, SSOGroups: many}, {Name: "d", Users: []string{"ann"}}}
 	var rules []license.SeatRules
 	for _, g := range groups {
-		rules = append(rules, license.SeatRules{ProductID: cl.ProductID(g.Name), Rules: []license.SeatRule{{Kind: license.RuleInclude, By: license.TraitGroup, Name: g.Name}}})
+		rules = append(rules, license.SeatRules{ProductID: core.ProductID(g.Name), Rules: []license.SeatRule{{Kind: license.RuleInclude, By: license.TraitGroup, Name: g.Name}}})
 		carryOut(d, license.OpGroup, &license.PutGroup{By: platform, Group: g})
 		carryOut(d, license.OpSeatRules, &license.PutSeatRules{By: platform, Rules: rules[len(rules)-1]})
 	}
 	for q, want := range map[license.ListByName]license.GroupPage{
 		{Limit: 2}: {Items: groups[:2], Next: "b"}, {Cursor: "b"}: {Items: groups[2:3], Next: "c"}, {Cursor: "c", Limit: 1}: {Items: groups[3:]},
-		{Name: "b"}: {Items: groups[1:2]}, {Name: "e"}: {Code: cl.NotFound},
+		{Name: "b"}: {Items: groups[1:2]}, {Name: "e"}: {Code: core.NotFound},
 	} {
 		require.Equal(t, want, inquire(d, license.QueryGroups, &q), "%+v", q)
 	}
@@ -99,7 +99,7 @@ func TestRulesAndGroupsArePagedByName(t *testing.T) {
 
 // TestProvidersGroupsCountWhileTheUserIsBound, and not disabled.
 func TestProvidersGroupsCountWhileTheUserIsBound(t *testing.T) {
-	for _, change := range []license.UpdateUser{{Status: cl.UserDisabled}, {DropIdentity: true}} {
+	for _, change := range []license.UpdateUser{{Status: core.UserDisabled}, {DropIdentity: true}} {
 		d := withProvider(t)
 		d.provide("lic-1", 5, 0)
 		for name, sso := range map[string][]string{"cae": {"cae"}, "other": nil} {
@@ -112,7 +112,7 @@ func TestProvidersGroupsCountWhileTheUserIsBound(t *testing.T) {
 		d.seat("sam@acme.example", 1)
 		change.By, change.ID = platform, "sam"
 		carryOut(d, license.OpUpdateUser, &change)
-		turnDown(d, license.OpCheckout, d.wish("sam@acme.example", 1), cl.SeatNotAllowed, cl.WhyNotIncluded.Text())
+		turnDown(d, license.OpCheckout, d.wish("sam@acme.example", 1), core.SeatNotAllowed, core.WhyNotIncluded.Text())
 	}
 }
 
@@ -123,14 +123,14 @@ func TestNameLikeItsPatternCountsOnce(t *testing.T) {
 	d.setSeatRules(license.SeatRule{Kind: license.RuleMax, By: license.TraitUser, Name: "a*", Number: 2})
 	d.seat("a*", 1)
 	d.seat("ann", 1)
-	turnDown(d, license.OpCheckout, d.wish("amy", 1), cl.SeatLimitReached, cl.WhyOverLimit.Text(2, "user a*"))
+	turnDown(d, license.OpCheckout, d.wish("amy", 1), core.SeatLimitReached, core.WhyOverLimit.Text(2, "user a*"))
 }
 
 func TestExclusionIsNamedBeforeAMissingInclusion(t *testing.T) {
 	d := newDesk(t, "acme")
 	d.provide("lic-1", 5, 0)
 	d.setSeatRules(license.SeatRule{Kind: license.RuleInclude, By: license.TraitUser, Name: "ann"}, license.SeatRule{Kind: license.RuleExclude, By: license.TraitUser, Name: "bob"})
-	turnDown(d, license.OpCheckout, d.wish("bob", 1), cl.SeatNotAllowed, cl.WhyExcluded.Text("user", "bob"))
+	turnDown(d, license.OpCheckout, d.wish("bob", 1), core.SeatNotAllowed, core.WhyExcluded.Text("user", "bob"))
 }
 
 // TestRulesNameHostsKeysAndProjects, in any case. A hostname may end in a dot.
@@ -141,25 +141,25 @@ func TestRulesNameHostsKeysAndProjects(t *testing.T) {
 	c.Caller.Hostname, c.Options = "WS-1.", &license.CheckoutOptions{Project: "EQ"}
 	for by, name := range map[license.Trait]string{license.TraitUser: "ann", license.TraitHost: "ws-1", license.TraitProject: "eq", license.TraitKey: "k1"} {
 		d.setSeatRules(license.SeatRule{Kind: license.RuleExclude, By: by, Name: name})
-		turnDown(d, license.OpCheckout, c, cl.SeatNotAllowed, cl.WhyExcluded.Text(by, name))
+		turnDown(d, license.OpCheckout, c, core.SeatNotAllowed, core.WhyExcluded.Text(by, name))
 	}
 	d.setSeatRules(license.SeatRule{Kind: license.RuleMax, Per: license.TraitHost})
-	turnDown(d, license.OpCheckout, c, cl.SeatLimitReached, cl.WhyOverLimit.Text(0, "host ws-1"))
+	turnDown(d, license.OpCheckout, c, core.SeatLimitReached, core.WhyOverLimit.Text(0, "host ws-1"))
 	c.Caller.Hostname = ""
-	turnDown(d, license.OpCheckout, c, cl.SeatLimitReached, cl.WhyOverLimit.Text(0, "host unknown"))
+	turnDown(d, license.OpCheckout, c, core.SeatLimitReached, core.WhyOverLimit.Text(0, "host unknown"))
 }
 
 // TestChangesOfGroupsAndRulesAreLogged, but not the deletion of what isn't there.
 func TestChangesOfGroupsAndRulesAreLogged(t *testing.T) {
 	d, group := newDesk(t, "acme"), license.Group{Name: "adas"}
 	carryOut(d, license.OpGroup, &license.PutGroup{By: operator, Group: group})
-	products := []cl.ProductID{"sim", "cad", "cam"}
+	products := []core.ProductID{"sim", "cad", "cam"}
 	for _, product := range products {
 		rule := license.SeatRule{Kind: license.RuleInclude, By: license.TraitGroup, Name: "adas"}
 		carryOut(d, license.OpSeatRules, &license.PutSeatRules{By: operator, Rules: license.SeatRules{ProductID: product, Rules: []license.SeatRule{rule}}})
 	}
 	remove := &license.PutGroup{By: operator, Group: group, Delete: true}
-	turnDown(d, license.OpGroup, remove, cl.InvalidField, cl.WhyGroupInUse.Text("cad"))
+	turnDown(d, license.OpGroup, remove, core.InvalidField, core.WhyGroupInUse.Text("cad"))
 	d.skip()
 	var want []license.Audit
 	for _, product := range products {
@@ -178,7 +178,7 @@ func TestChangesOfGroupsAndRulesAreLogged(t *testing.T) {
 func TestRulesKeepWhatACommandLeavesOut(t *testing.T) {
 	d := newDesk(t, "acme")
 	d.setRules(license.Rules{DenyOverage: true})
-	carryOut(d, license.OpRules, &license.SetRules{By: platform, Keep: license.RuleDenyOverage, Rules: license.Rules{Fingerprints: cl.FingerprintsAlert}})
+	carryOut(d, license.OpRules, &license.SetRules{By: platform, Keep: license.RuleDenyOverage, Rules: license.Rules{Fingerprints: core.FingerprintsAlert}})
 	rules := inquire(d, license.QueryRules, &license.GetRules{}).Rules
-	require.Equal(t, []any{true, cl.FingerprintsAlert}, []any{rules.DenyOverage, rules.Fingerprints})
+	require.Equal(t, []any{true, core.FingerprintsAlert}, []any{rules.DenyOverage, rules.Fingerprints})
 }

@@ -5,8 +5,8 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // seating is what a pool needs once it is more than a count of seats. A pool without one takes the short way
@@ -16,7 +16,7 @@ import (
 type seating struct {
 	rules            *productRules
 	tallies          map[tallyKey]int64
-	aside            cloudlicenses.Pool // seats of holds
+	aside            core.Pool // seats of holds
 	borrowed         int64
 	borrowedFor      map[tallyKey]int64 // of the tallies
 	borrowedReserved int64
@@ -80,7 +80,7 @@ type seatTables struct {
 	holds    map[uint64]*hold
 	tickets  map[ticketKey]*hold
 	meters   map[uint64]*meter
-	rules    map[cloudlicenses.ProductID]*productRules
+	rules    map[core.ProductID]*productRules
 	groups   map[string]*group
 }
 

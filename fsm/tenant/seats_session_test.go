@@ -8,9 +8,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/tinylib/msgp/msgp"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func seatSamples() []sample {
@@ -48,10 +48,10 @@ func seatQuerySamples() []sample {
 
 // seatTerms reads share=, linger=, borrow-days=, named=, change-days=, by=, period=, free= and included=.
 func (a arguments) seatTerms() license.SeatTerms {
-	unit, _, ok := cl.ParseOverageUnit(a.text("by", "use"), a.text("period", ""))
+	unit, _, ok := core.ParseOverageUnit(a.text("by", "use"), a.text("period", ""))
 	require.True(a.t, ok, a.line)
 	return license.SeatTerms{
-		Share: cl.Share(slices.Index(cl.ShareNames, a.text("share", "none"))), LingerSeconds: int32(a.duration("linger", 0) / 1000),
+		Share: core.Share(slices.Index(core.ShareNames, a.text("share", "none"))), LingerSeconds: int32(a.duration("linger", 0) / 1000),
 		BorrowDays: int32(a.number("borrow-days", 0)), NamedUsers: int32(a.number("named", 0)), NamedChangeDays: int32(a.number("change-days", 0)),
 		Metering: license.Metering{Unit: unit, FreeMinutes: int32(a.duration("free", 0) / 60_000), IncludedUses: int32(a.number("included", 0))},
 	}
@@ -82,9 +82,9 @@ func (s *session) seatCommand(name string, a arguments) (fsm.Op, msgp.Marshaler,
 			Name: a.text("name", ""), Users: a.list("users"), Hosts: a.list("hosts"), EmailDomains: a.list("domains"), SSOGroups: a.list("sso"),
 		}}, true
 	case "named-users":
-		return license.OpNamedUsers.Op, &license.PutNamedUsers{By: a.by(), LicenseID: cl.LicenseID(a.text("id", "lic-1")), Users: a.list("users")}, true
+		return license.OpNamedUsers.Op, &license.PutNamedUsers{By: a.by(), LicenseID: core.LicenseID(a.text("id", "lic-1")), Users: a.list("users")}, true
 	case "seat-rules":
-		r := license.SeatRules{ProductID: cl.ProductID(a.text("product", "cad")), BorrowLowWater: a.number("lowwater", 0), IdleMillis: a.duration("idle", 0)}
+		r := license.SeatRules{ProductID: core.ProductID(a.text("product", "cad")), BorrowLowWater: a.number("lowwater", 0), IdleMillis: a.duration("idle", 0)}
 		for _, kind := range []license.RuleKind{license.RuleReserve, license.RuleMax, license.RuleInclude, license.RuleExclude, license.RulePriority} {
 			for _, text := range a.list(string(kind)) {
 				text, per, _ := strings.Cut(text, "/")
@@ -103,7 +103,7 @@ func (s *session) seatCommand(name string, a arguments) (fsm.Op, msgp.Marshaler,
 
 // showSeats shows the results of those commands, and reports whether it was one.
 func (s *session) showSeats(out *strings.Builder, op fsm.Op, result []byte) bool {
-	var code cl.Code
+	var code core.Code
 	var detail string
 	switch op {
 	case license.OpLeaveQueue.Op:
@@ -121,7 +121,7 @@ func (s *session) showSeats(out *strings.Builder, op fsm.Op, result []byte) bool
 	default:
 		return false
 	}
-	if code == cl.OK {
+	if code == core.OK {
 		code = "ok"
 	}
 	fmt.Fprintln(out, strings.TrimSpace(string(code)+" "+detail))
@@ -138,7 +138,7 @@ func ticketLine(t *license.Ticket) string {
 // queue shows the tickets, paging through them two at a time.
 func (s *session) queue(a arguments) string {
 	var out strings.Builder
-	for q := (license.ListQueue{LicenseID: cl.LicenseID(a.text("id", "")), Limit: 2}); ; {
+	for q := (license.ListQueue{LicenseID: core.LicenseID(a.text("id", "")), Limit: 2}); ; {
 		var page license.TicketPage
 		askAt(s.r.t, s.r.m, s.tenant, s.epoch, license.QueryQueue.Op, &q, &page)
 		for i := range page.Items {

@@ -6,9 +6,9 @@ import (
 
 	"github.com/tinylib/msgp/msgp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // The usage of a license is counted by hour, day and month, in UTC. The record of a period is
@@ -28,7 +28,7 @@ const (
 const millisPerDay = 24 * millisPerHour
 
 // hoursKept is the minimum number of hours for which the hourly series is kept.
-const hoursKept = int64(cloudlicenses.HourSeriesKept / time.Hour)
+const hoursKept = int64(core.HourSeriesKept / time.Hour)
 
 // number returns the period that contains a time in Unix milliseconds.
 func (g grain) number(millis int64) uint32 { return license.PeriodAt(uint8(g), millis) }

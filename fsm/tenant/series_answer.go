@@ -3,9 +3,9 @@ package tenant
 import (
 	"slices"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() {
@@ -17,11 +17,11 @@ func init() {
 func (g grain) most() uint32 {
 	switch g {
 	case grainHour:
-		return max(cloudlicenses.MaxAnalyticsHours, cloudlicenses.MaxHeatmapDays*24)
+		return max(core.MaxAnalyticsHours, core.MaxHeatmapDays*24)
 	case grainDay:
-		return cloudlicenses.MaxAnalyticsDays
+		return core.MaxAnalyticsDays
 	default:
-		return cloudlicenses.MaxAnalyticsMonths
+		return core.MaxAnalyticsMonths
 	}
 }
 
@@ -53,10 +53,10 @@ func (q *question) heatmap(ask *license.SumHeatmap) (*license.Heatmap, error) {
 
 // periods calls take, in order, for each period in which the license was used. It holds the
 // lock only while reading from memory.
-func (q *question) periods(ask *license.GetSeries, refusal *cloudlicenses.Code, take func(*usageRecord)) error {
+func (q *question) periods(ask *license.GetSeries, refusal *core.Code, take func(*usageRecord)) error {
 	g, from, to := grain(ask.Grain), ask.From, ask.To
 	if g >= grains || to <= from || to-from > g.most() {
-		*refusal = cloudlicenses.InvalidField
+		*refusal = core.InvalidField
 		return nil
 	}
 	var open []usageRecord
@@ -64,7 +64,7 @@ func (q *question) periods(ask *license.GetSeries, refusal *cloudlicenses.Code, 
 	code, err := q.read(func(v view) (err error) {
 		l := v.tenant.licenses[ask.LicenseID]
 		if l == nil || ask.VendorID != "" && l.VendorID != ask.VendorID {
-			*refusal = cloudlicenses.NotFound
+			*refusal = core.NotFound
 			return nil
 		}
 		first := to // the first period in memory
@@ -96,7 +96,7 @@ func (q *question) periods(ask *license.GetSeries, refusal *cloudlicenses.Code, 
 		}
 		return err
 	})
-	if code != cloudlicenses.OK {
+	if code != core.OK {
 		*refusal = code
 	}
 	if err == nil && scan != nil {

@@ -8,9 +8,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // BenchmarkYear reads a year of a license by day, and three months of
@@ -20,12 +20,12 @@ func BenchmarkYear(b *testing.B) {
 	require.NoError(b, err)
 	defer func() { require.NoError(b, m.Close()) }()
 	const licensed, days = 50, 365
-	key := license.Key{ID: "key-1", Hash: keyHash("bench"), Scopes: cl.ScopeCheckout | cl.ScopeReturn}
+	key := license.Key{ID: "key-1", Hash: keyHash("bench"), Scopes: core.ScopeCheckout | core.ScopeReturn}
 	put := license.PutLicenses{}
 	for i := range licensed {
 		id := fmt.Sprintf("lic-%04d", i)
 		put.Licenses = append(put.Licenses, license.License{
-			ID: cl.LicenseID(id), VendorID: "vector", ProductID: cl.ProductID(id), Terms: license.Terms{Total: 1000, CommitQty: 1000, Currency: "EUR"}, Status: cl.LicenseProvisioned,
+			ID: core.LicenseID(id), VendorID: "vector", ProductID: core.ProductID(id), Terms: license.Terms{Total: 1000, CommitQty: 1000, Currency: "EUR"}, Status: core.LicenseProvisioned,
 		})
 	}
 	_, err = m.Apply(1, epochStart, [][]byte{
@@ -48,13 +48,13 @@ func BenchmarkYear(b *testing.B) {
 		now += 24 * hour
 		index++
 		for i := range commands {
-			commands[i] = encode(license.OpHeartbeat.Op, "acme", 1, &license.Heartbeat{Caller: caller, LeaseID: cl.LeaseID(i + 1)})
+			commands[i] = encode(license.OpHeartbeat.Op, "acme", 1, &license.Heartbeat{Caller: caller, LeaseID: core.LeaseID(i + 1)})
 		}
 		_, err = m.Apply(index, now-hour, commands, false)
 		require.NoError(b, err)
 	}
 	for i := range commands {
-		commands[i] = encode(license.OpReturn.Op, "acme", 1, &license.Return{Caller: caller, LeaseID: cl.LeaseID(i + 1)})
+		commands[i] = encode(license.OpReturn.Op, "acme", 1, &license.Return{Caller: caller, LeaseID: core.LeaseID(i + 1)})
 	}
 	_, err = m.Apply(index+1, now, commands, false)
 	require.NoError(b, err)

@@ -6,23 +6,23 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // TestHoursAreForgotten checks that hourly usage is kept for HourSeriesKept and daily usage
 // forever, also across a restart.
 func TestHoursAreForgotten(t *testing.T) {
 	r := newRig(t, fastStore())
-	key := license.Key{ID: "key-1", Hash: keyHash("k"), Scopes: cl.ScopeCheckout | cl.ScopeReturn}
+	key := license.Key{ID: "key-1", Hash: keyHash("k"), Scopes: core.ScopeCheckout | core.ScopeReturn}
 	caller := license.Caller{KeyHash: key.Hash}
 	r.apply(
 		encode(license.OpTenant.Op, "acme", 1, &license.PutTenant{Epoch: 1}),
 		encode(license.OpLicenses.Op, "acme", 1, &license.PutLicenses{Licenses: []license.License{{
-			ID: "lic-1", VendorID: "vector", ProductID: "cad", Terms: license.Terms{Total: 1, CommitQty: 1, Currency: "EUR", StartMillis: epochStart}, Status: cl.LicenseProvisioned,
+			ID: "lic-1", VendorID: "vector", ProductID: "cad", Terms: license.Terms{Total: 1, CommitQty: 1, Currency: "EUR", StartMillis: epochStart}, Status: core.LicenseProvisioned,
 		}}}),
 		encode(license.OpKey.Op, "acme", 1, &license.PutKey{By: platform, Key: key}))
-	lease := cl.LeaseID(0)
+	lease := core.LeaseID(0)
 	use := func(at int64) {
 		lease++
 		r.now = at
@@ -34,10 +34,10 @@ func TestHoursAreForgotten(t *testing.T) {
 		first := license.PeriodOf(grain, time.UnixMilli(epochStart))
 		var page license.Series
 		ask(t, r.m, "acme", license.QuerySeries.Op, &license.GetSeries{LicenseID: "lic-1", Grain: grain, From: first, To: first + 5}, &page)
-		require.Equal(t, cl.OK, page.Code)
+		require.Equal(t, core.OK, page.Code)
 		return len(page.Points)
 	}
-	kept := cl.HourSeriesKept.Milliseconds()
+	kept := core.HourSeriesKept.Milliseconds()
 	use(epochStart)
 	use(epochStart + hour)
 	for _, step := range []struct {
@@ -56,11 +56,11 @@ func TestHoursAreForgotten(t *testing.T) {
 // peak of the next one, and warn of nothing there.
 func TestHeldSeatsCountInTheirMonth(t *testing.T) {
 	r := newRig(t, fastStore())
-	key := license.Key{ID: "key-1", Hash: keyHash("k"), Scopes: cl.ScopeCheckout | cl.ScopeReturn}
+	key := license.Key{ID: "key-1", Hash: keyHash("k"), Scopes: core.ScopeCheckout | core.ScopeReturn}
 	r.apply(
 		encode(license.OpTenant.Op, "acme", 1, &license.PutTenant{Epoch: 1}),
 		encode(license.OpLicenses.Op, "acme", 1, &license.PutLicenses{Licenses: []license.License{{
-			ID: "lic-1", VendorID: "vector", ProductID: "cad", Terms: license.Terms{Total: 10, MaxOverage: 10, Currency: "EUR"}, Status: cl.LicenseProvisioned,
+			ID: "lic-1", VendorID: "vector", ProductID: "cad", Terms: license.Terms{Total: 10, MaxOverage: 10, Currency: "EUR"}, Status: core.LicenseProvisioned,
 		}}}),
 		encode(license.OpKey.Op, "acme", 1, &license.PutKey{By: platform, Key: key}))
 	month := license.PeriodOf(license.ByMonth, time.UnixMilli(r.now)) + 1
@@ -69,7 +69,7 @@ func TestHeldSeatsCountInTheirMonth(t *testing.T) {
 	lease := decodeLease(t, r.apply(encode(license.OpCheckout.Op, "acme", 1, &license.Checkout{
 		Caller: license.Caller{KeyHash: key.Hash}, ProductID: "cad", User: "u", Count: 3, TTLMillis: 24 * hour, AllowOverage: true, Intent: serial(1),
 	}))[0])
-	require.Equal(t, cl.OK, lease.Code, lease.Detail)
+	require.Equal(t, core.OK, lease.Code, lease.Detail)
 	peaks := func() (peaks [2]int64) {
 		var page license.Series
 		ask(t, r.m, "acme", license.QuerySeries.Op, &license.GetSeries{LicenseID: "lic-1", Grain: license.ByMonth, From: month, To: month + 1}, &page)
@@ -94,15 +94,15 @@ func TestHeldSeatsCountInTheirMonth(t *testing.T) {
 // person in each period, also after a restart, whatever was refused besides.
 func TestPeopleTurnedAwayCountOnce(t *testing.T) {
 	r := newRig(t, fastStore())
-	key := license.Key{ID: "key-1", Hash: keyHash("k"), Scopes: cl.ScopeCheckout | cl.ScopeReturn}
+	key := license.Key{ID: "key-1", Hash: keyHash("k"), Scopes: core.ScopeCheckout | core.ScopeReturn}
 	r.apply(
 		encode(license.OpTenant.Op, "acme", 1, &license.PutTenant{Epoch: 1}),
 		encode(license.OpLicenses.Op, "acme", 1, &license.PutLicenses{Licenses: []license.License{{
-			ID: "lic-1", VendorID: "vector", ProductID: "cad", Terms: license.Terms{Total: 1, CommitQty: 1, Currency: "EUR", StartMillis: epochStart, Constraint: ">=8"}, Status: cl.LicenseProvisioned,
+			ID: "lic-1", VendorID: "vector", ProductID: "cad", Terms: license.Terms{Total: 1, CommitQty: 1, Currency: "EUR", StartMillis: epochStart, Constraint: ">=8"}, Status: core.LicenseProvisioned,
 		}}}),
 		encode(license.OpKey.Op, "acme", 1, &license.PutKey{By: platform, Key: key}))
 	tries := 0
-	try := func(user, version string) cl.Code {
+	try := func(user, version string) core.Code {
 		tries++
 		return decodeLease(t, r.apply(encode(license.OpCheckout.Op, "acme", 1, &license.Checkout{
 			Caller: license.Caller{KeyHash: key.Hash}, ProductID: "cad", User: user, Count: 1, TTLMillis: 24 * hour, AppVersion: version, Intent: serial(uint64(tries)),
@@ -119,16 +119,16 @@ func TestPeopleTurnedAwayCountOnce(t *testing.T) {
 		return page.Points[0].TurnedAway, requests
 	}
 	r.now = epochStart
-	require.Equal(t, cl.OK, try("ann", "8"))
+	require.Equal(t, core.OK, try("ann", "8"))
 	for range 142 {
-		require.Equal(t, cl.LicenseUnavailable, try("bob", "8"))
+		require.Equal(t, core.LicenseUnavailable, try("bob", "8"))
 	}
 	r.reopen()
-	require.Equal(t, cl.LicenseUnavailable, try("bob", "8"))
-	require.Equal(t, cl.LicenseUnavailable, try("cem", "8"))
-	require.Equal(t, cl.VersionNotAllowed, try("dan", "7"), "more seats would not help")
+	require.Equal(t, core.LicenseUnavailable, try("bob", "8"))
+	require.Equal(t, core.LicenseUnavailable, try("cem", "8"))
+	require.Equal(t, core.VersionNotAllowed, try("dan", "7"), "more seats would not help")
 	r.now += hour
-	require.Equal(t, cl.LicenseUnavailable, try("bob", "8"))
+	require.Equal(t, core.LicenseUnavailable, try("bob", "8"))
 	r.reopen()
 	for _, want := range []struct {
 		grain            uint8
@@ -144,16 +144,16 @@ func TestPeopleTurnedAwayCountOnce(t *testing.T) {
 func TestSeriesAreBounded(t *testing.T) {
 	d := newDesk(t, "acme")
 	d.provide("lic-1", 1, 0)
-	code := func(grain uint8, from, to uint32) cl.Code {
+	code := func(grain uint8, from, to uint32) core.Code {
 		return inquire(d, license.QuerySeries, &license.GetSeries{VendorID: "vector", LicenseID: "lic-1", Grain: grain, From: from, To: to}).Code
 	}
 	for grain, most := range map[uint8]uint32{license.ByHour: 92 * 24, license.ByDay: 366, license.ByMonth: 60} {
 		now := license.PeriodAt(grain, d.now)
-		require.Equal(t, cl.OK, code(grain, now, now+most))
-		require.Equal(t, cl.InvalidField, code(grain, now, now+most+1))
-		require.Equal(t, cl.InvalidField, code(grain, now, now))
+		require.Equal(t, core.OK, code(grain, now, now+most))
+		require.Equal(t, core.InvalidField, code(grain, now, now+most+1))
+		require.Equal(t, core.InvalidField, code(grain, now, now))
 	}
-	require.Equal(t, cl.InvalidField, code(license.ByMonth+1, 1, 2))
+	require.Equal(t, core.InvalidField, code(license.ByMonth+1, 1, 2))
 }
 
 // TestFirstFormatTurnedSomebodyAway: it has only counted their requests.

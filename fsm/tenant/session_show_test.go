@@ -9,10 +9,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // shows are the lines of a session that are no command of the machine: they
@@ -41,13 +41,13 @@ func clock(millis int64) string {
 	return at.Format("2006-01-02T15:04:05.999")
 }
 
-func (s *session) showCode(out *strings.Builder, code cl.Code, layer cl.Layer, detail, mentions string) {
-	if code == cl.OK {
+func (s *session) showCode(out *strings.Builder, code core.Code, layer core.Layer, detail, mentions string) {
+	if code == core.OK {
 		fmt.Fprintln(out, "ok")
 		return
 	}
 	fmt.Fprint(out, code)
-	if layer != cl.LayerNone {
+	if layer != core.LayerNone {
 		fmt.Fprintf(out, " (%s)", layer)
 	}
 	if mentions != "" {
@@ -57,7 +57,7 @@ func (s *session) showCode(out *strings.Builder, code cl.Code, layer cl.Layer, d
 }
 
 func (s *session) showLease(out *strings.Builder, op fsm.Op, l license.LeaseResult, mentions string) {
-	if l.Code != cl.OK {
+	if l.Code != core.OK {
 		s.showCode(out, l.Code, l.Layer, l.Detail, mentions)
 		showRate(out, l.Rate)
 		return
@@ -86,8 +86,8 @@ func (s *session) showLease(out *strings.Builder, op fsm.Op, l license.LeaseResu
 	showRate(out, l.Rate)
 }
 
-func endName(r cl.EndReason) string {
-	return map[cl.EndReason]string{cl.EndNone: "live", cl.EndReturned: "returned", cl.EndExpired: "expired", cl.EndReleased: "released"}[r]
+func endName(r core.EndReason) string {
+	return map[core.EndReason]string{core.EndNone: "live", core.EndReturned: "returned", core.EndExpired: "expired", core.EndReleased: "released"}[r]
 }
 
 // showPools shows the pools that have changed since they were last shown.
@@ -102,10 +102,10 @@ func (s *session) showPools(out *strings.Builder) {
 }
 
 func poolLine(l license.LicenseState) string {
-	p := cl.Pool{Commit: l.CommitInUse, Overage: l.OverageInUse}
-	e := cl.Entitlement{Total: l.License.Total, CommitQty: l.License.CommitQty, MaxOverage: l.License.MaxOverage}
+	p := core.Pool{Commit: l.CommitInUse, Overage: l.OverageInUse}
+	e := core.Entitlement{Total: l.License.Total, CommitQty: l.License.CommitQty, MaxOverage: l.License.MaxOverage}
 	line := fmt.Sprintf("%s: %d+%d of %d/%d/%d, %d free", l.License.ID, p.Commit, p.Overage, e.Total, e.CommitQty, e.MaxOverage, l.Available()) + seatCounts(&l)
-	if l.License.Status != cl.LicenseProvisioned {
+	if l.License.Status != core.LicenseProvisioned {
 		line += ", " + string(l.License.Status)
 	}
 	return line
@@ -117,10 +117,10 @@ func (s *session) allLicenses() (all []license.LicenseState) {
 	for range 1000 {
 		var page license.LicensePage
 		askAt(s.r.t, s.r.m, s.tenant, s.epoch, license.QueryLicenses.Op, &q, &page)
-		if page.Code == cl.TenantNotFound || page.Code == cl.StalePlacement {
+		if page.Code == core.TenantNotFound || page.Code == core.StalePlacement {
 			return nil
 		}
-		require.Equal(s.r.t, cl.OK, page.Code)
+		require.Equal(s.r.t, core.OK, page.Code)
 		require.LessOrEqual(s.r.t, len(page.Items), 2)
 		all = append(all, page.Items...)
 		if q.Cursor = page.Next; q.Cursor == "" {
@@ -153,7 +153,7 @@ func (s *session) tick(arguments) string {
 
 // admit asks whether the leader would propose a checkout at all.
 func (s *session) admit(a arguments) string {
-	tenant := cl.TenantID(a.text("tenant", string(s.tenant)))
+	tenant := core.TenantID(a.text("tenant", string(s.tenant)))
 	refusal := s.r.m.Admit(s.r.now, encode(license.OpCheckout.Op, tenant, uint32(a.number("epoch", int64(s.epoch))), s.checkout(a)))
 	if refusal == nil {
 		return "proposed\n"
@@ -173,11 +173,11 @@ func (s *session) access(a arguments) license.Access {
 
 func (s *session) leases(a arguments) string {
 	var out strings.Builder
-	q := license.ListLeases{Access: s.access(a), LicenseID: cl.LicenseID(a.text("license", "")), User: a.text("user", ""), Limit: a.number("limit", 3)}
+	q := license.ListLeases{Access: s.access(a), LicenseID: core.LicenseID(a.text("license", "")), User: a.text("user", ""), Limit: a.number("limit", 3)}
 	for range 1000 {
 		var page license.LeasePage
 		askAt(s.r.t, s.r.m, s.tenant, s.epoch, license.QueryLeases.Op, &q, &page)
-		if page.Code != cl.OK {
+		if page.Code != core.OK {
 			s.showCode(&out, page.Code, page.Layer, page.Detail, "")
 			showRate(&out, page.Rate)
 			return out.String()
@@ -198,10 +198,10 @@ func (s *session) leases(a arguments) string {
 
 func (s *session) licenses(a arguments) string {
 	var out strings.Builder
-	q := license.ListLicenses{Access: s.access(a), ID: cl.LicenseID(a.text("id", "")), Limit: 100}
+	q := license.ListLicenses{Access: s.access(a), ID: core.LicenseID(a.text("id", "")), Limit: 100}
 	var page license.LicensePage
 	askAt(s.r.t, s.r.m, s.tenant, s.epoch, license.QueryLicenses.Op, &q, &page)
-	if page.Code != cl.OK {
+	if page.Code != core.OK {
 		s.showCode(&out, page.Code, page.Layer, page.Detail, "")
 	}
 	for _, l := range page.Items {
@@ -216,7 +216,7 @@ func (s *session) usage(a arguments) string {
 	for range 1000 {
 		var page license.UsagePage
 		askAt(s.r.t, s.r.m, s.tenant, s.epoch, license.QueryUsage.Op, &q, &page)
-		require.Equal(s.r.t, cl.OK, page.Code)
+		require.Equal(s.r.t, core.OK, page.Code)
 		for _, u := range page.Items {
 			fmt.Fprintf(&out, "%s %s: %d commit, %d overage checkouts, %d uses, peak %d, %.3f seat-seconds", u.LicenseID, u.Month,
 				u.CommitCheckouts, u.OverageCheckouts, u.OverageUses, u.PeakInUse, float64(u.SeatMillis)/1000)
@@ -241,10 +241,10 @@ func (s *session) overage(a arguments) string {
 	for range 1000 {
 		var page license.OveragePage
 		askAt(s.r.t, s.r.m, s.tenant, s.epoch, license.QueryOverage.Op, &q, &page)
-		require.Equal(s.r.t, cl.OK, page.Code)
+		require.Equal(s.r.t, core.OK, page.Code)
 		for _, o := range page.Items {
 			fmt.Fprintf(&out, "#%d %s %s by %s: %d × %s %s at %s\n", o.Sequence, o.LicenseID, o.LeaseID, o.KeyID, o.Uses,
-				cl.Money{Minor: o.PriceMinor, Currency: o.Currency}, o.Currency, clock(o.AtMillis))
+				core.Money{Minor: o.PriceMinor, Currency: o.Currency}, o.Currency, clock(o.AtMillis))
 		}
 		if q.Cursor = page.Next; q.Cursor == "" {
 			break
@@ -259,13 +259,13 @@ func (s *session) overage(a arguments) string {
 func (s *session) audit(a arguments) string {
 	var out strings.Builder
 	q := license.ListAudit{
-		User: a.text("user", ""), KeyID: cl.KeyID(a.text("key", "")), Result: a.text("result", ""),
+		User: a.text("user", ""), KeyID: core.KeyID(a.text("key", "")), Result: a.text("result", ""),
 		FromMillis: a.time("from", 0), ToMillis: a.time("to", 0), Limit: a.number("limit", 3), Newest: a.text("order", "") == "newest",
 	}
 	for range 1000 {
 		var page license.AuditPage
 		askAt(s.r.t, s.r.m, s.tenant, s.epoch, license.QueryAudit.Op, &q, &page)
-		require.Equal(s.r.t, cl.OK, page.Code)
+		require.Equal(s.r.t, core.OK, page.Code)
 		require.LessOrEqual(s.r.t, int64(len(page.Items)), q.Limit)
 		for _, r := range page.Items {
 			fmt.Fprintf(&out, "#%d %s %s %s", r.Sequence, clock(r.AtMillis), r.Action, r.Result)

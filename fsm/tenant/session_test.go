@@ -13,9 +13,9 @@ import (
 	"github.com/tinylib/msgp/msgp"
 	"pgregory.net/rapid"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // TestSessions runs every file below testdata/sessions. Each file is one
@@ -45,10 +45,10 @@ func TestSessions(t *testing.T) {
 				var proof license.AuditProof
 				askAt(t, s.r.m, s.tenant, s.epoch, license.QueryVerify.Op, &license.VerifyAudit{}, &proof)
 				if s.removed {
-					require.Equal(t, cl.StalePlacement, proof.Code)
+					require.Equal(t, core.StalePlacement, proof.Code)
 					return
 				}
-				require.Equal(t, cl.OK, proof.Code)
+				require.Equal(t, core.OK, proof.Code)
 				require.True(t, proof.Valid, proof.Detail)
 			})
 		})
@@ -58,17 +58,17 @@ func TestSessions(t *testing.T) {
 // session reads and writes a datadriven file.
 type session struct {
 	r      *rig
-	tenant cl.TenantID
+	tenant core.TenantID
 	epoch  uint32
 	steps  int
 	serial uint64
 	// removed: the tenant is no more.
 	removed bool
-	shown   map[cl.LicenseID]string // the pool line last shown
+	shown   map[core.LicenseID]string // the pool line last shown
 }
 
 func newSession(t *testing.T) *session {
-	return &session{r: newRig(t, fastStore()), tenant: "acme", epoch: 1, shown: map[cl.LicenseID]string{}}
+	return &session{r: newRig(t, fastStore()), tenant: "acme", epoch: 1, shown: map[core.LicenseID]string{}}
 }
 
 // run runs a directive: its own line, then each line below it as one more
@@ -98,7 +98,7 @@ func (s *session) run(d *datadriven.TestData) string {
 func (s *session) propose(ops []fsm.Op, bodies []msgp.Marshaler, a arguments) string {
 	commands := make([][]byte, len(ops))
 	epoch := uint32(a.number("epoch", int64(s.epoch)))
-	tenant := cl.TenantID(a.text("tenant", string(s.tenant)))
+	tenant := core.TenantID(a.text("tenant", string(s.tenant)))
 	for i := range ops {
 		if put, ok := bodies[i].(*license.PutTenant); ok {
 			s.epoch = max(s.epoch, put.Epoch)
@@ -153,8 +153,8 @@ func (s *session) propose(ops []fsm.Op, bodies []msgp.Marshaler, a arguments) st
 			}
 			ack := decodeAck(s.r.t, result)
 			s.showCode(&out, ack.Code, ack.Layer, ack.Detail, a.text("mentions", ""))
-			s.removed = s.removed || ops[i] == license.OpRemoveTenant.Op && ack.Code == cl.OK
-			if ack.Code == cl.PlanLimitExceeded {
+			s.removed = s.removed || ops[i] == license.OpRemoveTenant.Op && ack.Code == core.OK
+			if ack.Code == core.PlanLimitExceeded {
 				fmt.Fprintf(&out, "%s\n%s\n", useLine(&ack.Use), ack.Detail)
 			}
 			if ack.LicenseID != "" {
@@ -171,7 +171,7 @@ func (s *session) command(name string, a arguments) (fsm.Op, msgp.Marshaler) {
 	switch name {
 	case "tenant":
 		return license.OpTenant.Op, &license.PutTenant{
-			Epoch: uint32(a.number("epoch", 1)), URL: "https://acme.localhost", Plan: cl.Plan(a.text("plan", "")), DataKey: []byte(a.text("data-key", "wrapped")),
+			Epoch: uint32(a.number("epoch", 1)), URL: "https://acme.localhost", Plan: core.Plan(a.text("plan", "")), DataKey: []byte(a.text("data-key", "wrapped")),
 			CheckoutsPerMinute: a.number("per-minute", 0),
 		}
 	case "license":
@@ -179,11 +179,11 @@ func (s *session) command(name string, a arguments) (fsm.Op, msgp.Marshaler) {
 	case "checkout":
 		return license.OpCheckout.Op, s.checkout(a)
 	case "heartbeat":
-		return license.OpHeartbeat.Op, &license.Heartbeat{Caller: s.caller(a), LeaseID: cl.LeaseID(a.number("lease", 0)), Idle: a.has("idle"), BorrowMillis: a.duration("borrow", 0)}
+		return license.OpHeartbeat.Op, &license.Heartbeat{Caller: s.caller(a), LeaseID: core.LeaseID(a.number("lease", 0)), Idle: a.has("idle"), BorrowMillis: a.duration("borrow", 0)}
 	case "return":
-		return license.OpReturn.Op, &license.Return{Caller: s.caller(a), LeaseID: cl.LeaseID(a.number("lease", 0)), Crashed: a.has("crashed")}
+		return license.OpReturn.Op, &license.Return{Caller: s.caller(a), LeaseID: core.LeaseID(a.number("lease", 0)), Crashed: a.has("crashed")}
 	case "release":
-		return license.OpRelease.Op, &license.Release{Actor: a.text("actor", "admin@acme"), LeaseID: cl.LeaseID(a.number("lease", 0))}
+		return license.OpRelease.Op, &license.Release{Actor: a.text("actor", "admin@acme"), LeaseID: core.LeaseID(a.number("lease", 0))}
 	case "lead":
 		return license.OpLead.Op, &license.Lead{Node: a.text("node", "n1")}
 	case "expire":
@@ -244,12 +244,12 @@ func (s *session) license(a arguments) license.License {
 		former = license.FormerFees{UntilMillis: until, CommitFeeMinor: 500_000, OverageFeeMinor: a.number("former", 50_000)}
 	}
 	return license.License{
-		Seats: a.seatTerms(), Former: former, ID: cl.LicenseID(a.text("id", "lic-1")), VendorID: cl.VendorID(a.text("vendor", "vector")),
-		ProductID: cl.ProductID(a.text("product", "cad")), ProductName: "CAD", Terms: license.Terms{Constraint: a.text("constraint", ""),
+		Seats: a.seatTerms(), Former: former, ID: core.LicenseID(a.text("id", "lic-1")), VendorID: core.VendorID(a.text("vendor", "vector")),
+		ProductID: core.ProductID(a.text("product", "cad")), ProductName: "CAD", Terms: license.Terms{Constraint: a.text("constraint", ""),
 			Total: a.number("total", 20), CommitQty: a.number("commit", 5), MaxOverage: a.number("overage", 15),
-			CommitFeeMinor: 500_000, OverageFeeMinor: a.number("fee", 50_000), Currency: cl.Currency(a.text("currency", "EUR")),
+			CommitFeeMinor: 500_000, OverageFeeMinor: a.number("fee", 50_000), Currency: core.Currency(a.text("currency", "EUR")),
 			StartMillis: a.time("start", epochStart-240*hour), EndMillis: a.time("end", 0)},
-		Status: cl.LicenseStatus(a.text("status", string(cl.LicenseProvisioned))),
+		Status: core.LicenseStatus(a.text("status", string(core.LicenseProvisioned))),
 	}
 }
 
@@ -264,9 +264,9 @@ func (s *session) caller(a arguments) license.Caller {
 func (s *session) checkout(a arguments) *license.Checkout {
 	s.serial++
 	c := &license.Checkout{
-		Caller: s.caller(a), Intent: serial(s.serial), VendorID: cl.VendorID(a.text("vendor", "")),
-		ProductID: cl.ProductID(a.text("product", "cad")), User: a.text("user", "alice"), Count: a.number("count", 1),
-		AppVersion: a.text("version", ""), TTLMillis: a.duration("ttl", cl.DefaultTTL.Milliseconds()), AllowOverage: !a.has("no-overage"),
+		Caller: s.caller(a), Intent: serial(s.serial), VendorID: core.VendorID(a.text("vendor", "")),
+		ProductID: core.ProductID(a.text("product", "cad")), User: a.text("user", "alice"), Count: a.number("count", 1),
+		AppVersion: a.text("version", ""), TTLMillis: a.duration("ttl", core.DefaultTTL.Milliseconds()), AllowOverage: !a.has("no-overage"),
 	}
 	a.addOptions(c)
 	c.BodyHash = bodyHash(c)
@@ -280,16 +280,16 @@ func (s *session) checkout(a arguments) *license.Checkout {
 
 // rules reads caps as cap=(license:lic-1:uses=3) or cap=(key:k1:minor=5000).
 func (s *session) rules(a arguments) *license.SetRules {
-	set := &license.SetRules{By: a.by(), Rules: license.Rules{DenyOverage: a.has("deny"), Fingerprints: cl.FingerprintMode(a.text("fingerprints", "")), Alerts: a.alertRules()}}
+	set := &license.SetRules{By: a.by(), Rules: license.Rules{DenyOverage: a.has("deny"), Fingerprints: core.FingerprintMode(a.text("fingerprints", "")), Alerts: a.alertRules()}}
 	for _, text := range a.list("caps") {
 		of, limit, _ := strings.Cut(text, "=")
 		parts := strings.Split(of, ":")
 		require.Len(s.r.t, parts, 3, text)
 		c := license.Cap{MaxUses: -1, MaxMinor: -1}
 		if parts[0] == "key" {
-			c.KeyID = cl.KeyID(parts[1])
+			c.KeyID = core.KeyID(parts[1])
 		} else {
-			c.LicenseID = cl.LicenseID(parts[1])
+			c.LicenseID = core.LicenseID(parts[1])
 		}
 		switch parts[2] {
 		case "uses":
@@ -297,7 +297,7 @@ func (s *session) rules(a arguments) *license.SetRules {
 		case "minor":
 			c.MaxMinor = a.parse(limit)
 		default: // a currency
-			c.MaxMinor, c.Currency = a.parse(limit), cl.Currency(parts[2])
+			c.MaxMinor, c.Currency = a.parse(limit), core.Currency(parts[2])
 		}
 		set.Rules.Caps = append(set.Rules.Caps, c)
 	}

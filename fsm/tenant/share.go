@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // The leases of a set that shares own, between them, as many seats as the largest of them counts. What a lease
@@ -18,7 +18,7 @@ func (l *pool) shareKey(w *want) string {
 		return ""
 	}
 	key := l.withReservations(sharers, w.asker)
-	if set := l.seating.shares[key]; set != nil && len(set.leases) >= cloudlicenses.MaxSharing {
+	if set := l.seating.shares[key]; set != nil && len(set.leases) >= core.MaxSharing {
 		return ""
 	}
 	return key
@@ -73,11 +73,11 @@ func (l *pool) rekeyShares(leases []*lease) {
 func (l *pool) sharers(w *want) string {
 	share := l.Seats.Share
 	switch {
-	case share == cloudlicenses.ShareNone, w.borrows, share&cloudlicenses.ShareHost != 0 && w.host == "":
+	case share == core.ShareNone, w.borrows, share&core.ShareHost != 0 && w.host == "":
 		return ""
-	case share == cloudlicenses.ShareUser:
+	case share == core.ShareUser:
 		return "u" + w.user
-	case share == cloudlicenses.ShareHost:
+	case share == core.ShareHost:
 		return "h" + w.host
 	}
 	return "b" + w.user + "\x00" + w.host
@@ -112,7 +112,7 @@ func (m *Machine) passSeats(l *lease, counted bool) {
 	to := heir.extra
 	if overage > 0 && !counted && (heir.overage == 0 || to.FreeUntilMillis != 0) {
 		to.FreeUntilMillis = x.FreeUntilMillis
-	} else if overage > 0 && l.pool.Seats.Metering.Unit != cloudlicenses.UnitUse {
+	} else if overage > 0 && l.pool.Seats.Metering.Unit != core.UnitUse {
 		to.FreeUntilMillis = 0
 	}
 	heir.commit, heir.overage = heir.commit+int32(commit), heir.overage+int32(overage)

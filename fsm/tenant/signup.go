@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() {
@@ -18,7 +18,7 @@ func init() {
 
 // signUps holds the sign-ups whose tokens have not expired.
 type signUps struct {
-	byTenant map[cloudlicenses.TenantID]*signUp
+	byTenant map[core.TenantID]*signUp
 	order    []*signUp // by number, which is nearly the order of expiry
 }
 
@@ -37,7 +37,7 @@ func (g *signUps) next() uint64 {
 
 func (g *signUps) admit(u *signUp) {
 	if g.byTenant == nil {
-		g.byTenant = make(map[cloudlicenses.TenantID]*signUp)
+		g.byTenant = make(map[core.TenantID]*signUp)
 	}
 	g.byTenant[u.Tenant] = u
 	g.order = append(g.order, u)
@@ -70,71 +70,71 @@ func (m *Machine) expireSignUps() {
 	}
 }
 
-func (m *Machine) applyPutSignUp(name cloudlicenses.TenantID, p *license.PutSignUp) (*license.Ack, error) {
+func (m *Machine) applyPutSignUp(name core.TenantID, p *license.PutSignUp) (*license.Ack, error) {
 	s := m.state
 	known := s.signUps.byTenant[name]
 	switch {
 	case known != nil && known.Put.TokenHash == p.TokenHash:
-		return m.acked(cloudlicenses.OK, ""), nil
+		return m.acked(core.OK, ""), nil
 	case p.ExpiresMillis <= s.clock:
-		return m.acked(cloudlicenses.VerificationFailed, cloudlicenses.WhyRegistrationExpired.Text()), nil
+		return m.acked(core.VerificationFailed, core.WhyRegistrationExpired.Text()), nil
 	case known != nil:
 		m.removeSignUp(known)
 	}
 	u := &signUp{number: s.signUps.next(), signUpRecord: signUpRecord{Tenant: name, Put: *p}}
 	s.signUps.admit(u)
 	m.put(key8(prefixSignUp, u.number), &u.signUpRecord)
-	return m.acked(cloudlicenses.OK, ""), nil
+	return m.acked(core.OK, ""), nil
 }
 
-func (m *Machine) applyTrySignUp(name cloudlicenses.TenantID, p *license.TrySignUp) (*license.Ack, error) {
+func (m *Machine) applyTrySignUp(name core.TenantID, p *license.TrySignUp) (*license.Ack, error) {
 	s := m.state
 	u := s.signUps.byTenant[name]
 	if u == nil || u.Put.ExpiresMillis <= s.clock {
-		return m.acked(cloudlicenses.VerificationFailed, cloudlicenses.WhyRegistrationToken.Text()), nil
+		return m.acked(core.VerificationFailed, core.WhyRegistrationToken.Text()), nil
 	}
 	if s.clock-u.HourMillis >= millisPerHour {
 		u.HourMillis, u.Wrong, u.Right = s.clock, 0, 0
 	}
 	right := subtle.ConstantTimeCompare(p.TokenHash, u.Put.TokenHash[:]) == 1
-	tries, limit := &u.Wrong, int64(cloudlicenses.MaxWrongTries)
+	tries, limit := &u.Wrong, int64(core.MaxWrongTries)
 	if right {
-		tries, limit = &u.Right, cloudlicenses.MaxRightTries
+		tries, limit = &u.Right, core.MaxRightTries
 	}
 	if *tries >= limit {
-		return m.acked(cloudlicenses.RateLimited, cloudlicenses.WhyTooManyTries.Text()), nil
+		return m.acked(core.RateLimited, core.WhyTooManyTries.Text()), nil
 	}
 	*tries++
 	m.put(key8(prefixSignUp, u.number), &u.signUpRecord)
 	if !right {
-		return m.acked(cloudlicenses.VerificationFailed, cloudlicenses.WhyRegistrationToken.Text()), nil
+		return m.acked(core.VerificationFailed, core.WhyRegistrationToken.Text()), nil
 	}
-	return m.acked(cloudlicenses.OK, ""), nil
+	return m.acked(core.OK, ""), nil
 }
 
 func (m *Machine) applyOwnSignUp(t *tenant, p *license.OwnSignUp) (*license.Ack, error) {
 	s := m.state
 	signUp := s.signUps.byTenant[t.name]
 	if signUp == nil || signUp.Put.Email == "" {
-		return m.acked(cloudlicenses.OK, ""), nil
+		return m.acked(core.OK, ""), nil
 	}
 	who := &signUp.Put
-	if t.users.byEmail[who.Email] == nil && t.users.byID[cloudlicenses.UserID(p.UserID)] == nil {
+	if t.users.byEmail[who.Email] == nil && t.users.byID[core.UserID(p.UserID)] == nil {
 		u := &user{number: t.users.next()}
 		u.User = license.User{
-			ID: cloudlicenses.UserID(p.UserID), Email: who.Email, Name: who.Name, Role: cloudlicenses.RoleOwner,
-			Status: cloudlicenses.UserInvited, CreatedMillis: s.clock, Language: who.Language,
+			ID: core.UserID(p.UserID), Email: who.Email, Name: who.Name, Role: core.RoleOwner,
+			Status: core.UserInvited, CreatedMillis: s.clock, Language: who.Language,
 		}
 		t.users.admit(u)
 		m.auditUser(t, actionUserCreate, resultSuccess, actorPlatform, "", u)
-		m.mail(t, u, &license.Mail{Token: p.Token, Purpose: cloudlicenses.TokenWelcome, ExpiresMillis: p.ExpiresMillis, Company: p.Company}, actorPlatform)
+		m.mail(t, u, &license.Mail{Token: p.Token, Purpose: core.TokenWelcome, ExpiresMillis: p.ExpiresMillis, Company: p.Company}, actorPlatform)
 		m.storeUser(t, u)
 	}
 	t.country, t.taxID = who.Country, who.TaxID
 	s.touchTenant(t)
 	who.Email, who.Name, who.Country, who.TaxID = "", "", "", ""
 	m.put(key8(prefixSignUp, signUp.number), &signUp.signUpRecord)
-	return m.acked(cloudlicenses.OK, ""), nil
+	return m.acked(core.OK, ""), nil
 }
 
 func (l *loader) signUp(key, value []byte) error {

@@ -1,8 +1,8 @@
 package tenant
 
 import (
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() { handleGroup(license.OpSkipIDs, (*Machine).applySkipIDs) }
@@ -31,5 +31,5 @@ func (m *Machine) applySkipIDs(*license.SkipIDs) (*license.Ack, error) {
 			s.touchTenant(t)
 		}
 	}
-	return m.acked(cloudlicenses.OK, ""), nil
+	return m.acked(core.OK, ""), nil
 }

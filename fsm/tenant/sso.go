@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() {
@@ -27,7 +27,7 @@ const (
 	actorSSO = "sso"
 )
 
-func refusedSSO(code cloudlicenses.Code, detail string) *license.SSOResult {
+func refusedSSO(code core.Code, detail string) *license.SSOResult {
 	return &license.SSOResult{Code: code, Detail: detail}
 }
 
@@ -43,8 +43,8 @@ func (m *Machine) storeSSO(t *tenant, s license.SSO, action, issuer, actor, addr
 }
 
 func (m *Machine) applyPutSSO(t *tenant, p *license.PutSSO) (*license.SSOResult, error) {
-	who, actor, code := m.asker(t, &p.By, cloudlicenses.ActManageSettings)
-	if code != cloudlicenses.OK {
+	who, actor, code := m.asker(t, &p.By, core.ActManageSettings)
+	if code != core.OK {
 		return refusedSSO(code, ""), nil
 	}
 	known := t.sso.Issuer == p.Issuer && t.sso.ClientID == p.ClientID
@@ -53,23 +53,23 @@ func (m *Machine) applyPutSSO(t *tenant, p *license.PutSSO) (*license.SSOResult,
 	}
 	switch {
 	case p.Issuer == "":
-		return refusedSSO(cloudlicenses.InvalidField, cloudlicenses.WhyMissing.In("issuer")), nil
+		return refusedSSO(core.InvalidField, core.WhyMissing.In("issuer")), nil
 	case p.ClientID == "":
-		return refusedSSO(cloudlicenses.InvalidField, cloudlicenses.WhyMissing.In("client_id")), nil
+		return refusedSSO(core.InvalidField, core.WhyMissing.In("client_id")), nil
 	case p.ClientSecret == "":
-		return refusedSSO(cloudlicenses.InvalidField, cloudlicenses.WhySecretNeeded.In("client_secret")), nil
+		return refusedSSO(core.InvalidField, core.WhySecretNeeded.In("client_secret")), nil
 	case len(p.EmailDomains) == 0:
-		return refusedSSO(cloudlicenses.InvalidField, cloudlicenses.WhyMissing.In("email_domains")), nil
-	case p.DefaultRole == cloudlicenses.RoleOwner || p.DefaultRole != "" && !p.DefaultRole.Valid():
-		return refusedSSO(cloudlicenses.InvalidField, cloudlicenses.WhyNotOneOf.In("default_role", cloudlicenses.RoleAdmin, cloudlicenses.RoleBilling, cloudlicenses.RoleViewer)), nil
+		return refusedSSO(core.InvalidField, core.WhyMissing.In("email_domains")), nil
+	case p.DefaultRole == core.RoleOwner || p.DefaultRole != "" && !p.DefaultRole.Valid():
+		return refusedSSO(core.InvalidField, core.WhyNotOneOf.In("default_role", core.RoleAdmin, core.RoleBilling, core.RoleViewer)), nil
 	}
-	byOwner := who == nil || who.User.Role == cloudlicenses.RoleOwner
+	byOwner := who == nil || who.User.Role == core.RoleOwner
 	if p.TrustEmail && !byOwner && !(t.sso.TrustEmail && t.sso.Issuer == p.Issuer) {
-		return refusedSSO(cloudlicenses.ForbiddenRole, cloudlicenses.WhyOwnerTrusts.Text()), nil
+		return refusedSSO(core.ForbiddenRole, core.WhyOwnerTrusts.Text()), nil
 	}
 	vouched := t.sso.Issuer == p.Issuer && t.sso.ByOwner && (t.sso.TrustEmail || !p.TrustEmail)
 	if byOwner && !vouched && m.stale(t, &p.By) { // the issuer could let anybody in as an owner
-		return refusedSSO(cloudlicenses.Unauthenticated, cloudlicenses.WhyProofMissing.Text()), nil
+		return refusedSSO(core.Unauthenticated, core.WhyProofMissing.Text()), nil
 	}
 	next := license.SSO{
 		Revision: t.sso.Revision, Issuer: p.Issuer, ClientID: p.ClientID, ClientSecret: p.ClientSecret,
@@ -92,9 +92,9 @@ func sameSSO(s, other *license.SSO) bool {
 }
 
 func (m *Machine) applyRemoveSSO(t *tenant, p *license.RemoveSSO) (*license.SSOResult, error) {
-	_, actor, code := m.asker(t, &p.By, cloudlicenses.ActManageSettings)
+	_, actor, code := m.asker(t, &p.By, core.ActManageSettings)
 	switch {
-	case code != cloudlicenses.OK:
+	case code != core.OK:
 		return refusedSSO(code, ""), nil
 	case t.sso.Issuer == "":
 		return &license.SSOResult{SSO: t.sso}, nil
@@ -110,41 +110,41 @@ func allowsEmail(s *license.SSO, email string) bool {
 
 // passwordsOff reports whether a user can only log in with single sign-on.
 func (t *tenant) passwordsOff(u *user) bool {
-	return t.sso.Issuer != "" && t.sso.Enforce && u.User.Role != cloudlicenses.RoleOwner
+	return t.sso.Issuer != "" && t.sso.Enforce && u.User.Role != core.RoleOwner
 }
 
 // refuseSSO decides whether p may log in as u. u is nil if there is no such user yet.
-func (m *Machine) refuseSSO(t *tenant, u *user, p *license.SSOLogin) (cloudlicenses.Code, string) {
-	const no = cloudlicenses.Unauthenticated
+func (m *Machine) refuseSSO(t *tenant, u *user, p *license.SSOLogin) (core.Code, string) {
+	const no = core.Unauthenticated
 	switch {
 	case t.sso.Issuer == "":
-		return cloudlicenses.NotFound, cloudlicenses.WhySSOMissing.Text()
+		return core.NotFound, core.WhySSOMissing.Text()
 	case t.sso.Revision != p.Revision:
-		return no, cloudlicenses.WhySSOChanged.Text()
+		return no, core.WhySSOChanged.Text()
 	case m.state.clock >= p.UntilMillis:
-		return no, cloudlicenses.WhyLoginTooLate.Text()
+		return no, core.WhyLoginTooLate.Text()
 	case p.Subject == "":
-		return no, cloudlicenses.WhySubjectMissing.Text()
+		return no, core.WhySubjectMissing.Text()
 	case !allowsEmail(&t.sso, p.Email):
-		return no, cloudlicenses.WhyDomainNotAllowed.Text()
+		return no, core.WhyDomainNotAllowed.Text()
 	case u == nil && t.sso.DefaultRole == "":
-		return no, cloudlicenses.WhyNotInvited.Text()
-	case u == nil && len(t.users.order) >= cloudlicenses.MaxUsers:
-		return cloudlicenses.PlanLimitExceeded, cloudlicenses.WhyUsersFull.Text()
+		return no, core.WhyNotInvited.Text()
+	case u == nil && len(t.users.order) >= core.MaxUsers:
+		return core.PlanLimitExceeded, core.WhyUsersFull.Text()
 	case u == nil:
-		return cloudlicenses.OK, ""
-	case u.User.Status == cloudlicenses.UserDisabled:
-		return no, cloudlicenses.WhyUserDisabled.Text()
-	case u.User.Role == cloudlicenses.RoleOwner && !t.sso.ByOwner:
-		return no, cloudlicenses.WhyOwnerByPassword.Text()
+		return core.OK, ""
+	case u.User.Status == core.UserDisabled:
+		return no, core.WhyUserDisabled.Text()
+	case u.User.Role == core.RoleOwner && !t.sso.ByOwner:
+		return no, core.WhyOwnerByPassword.Text()
 	case u.User.SSO && u.Identity != (identityRecord{t.sso.Issuer, p.Subject}):
-		return no, cloudlicenses.WhyOtherSubject.Text()
+		return no, core.WhyOtherSubject.Text()
 	case slices.ContainsFunc(u.Logins, func(l loginRecord) bool { return l.State == p.State }):
-		return no, cloudlicenses.WhyLoginRepeated.Text()
-	case len(u.Logins) >= cloudlicenses.MaxSSOLogins:
-		return cloudlicenses.RateLimited, cloudlicenses.WhyTooManyLogins.Text()
+		return no, core.WhyLoginRepeated.Text()
+	case len(u.Logins) >= core.MaxSSOLogins:
+		return core.RateLimited, core.WhyTooManyLogins.Text()
 	}
-	return cloudlicenses.OK, ""
+	return core.OK, ""
 }
 
 // known finds the user bound to an identity.
@@ -172,7 +172,7 @@ func (m *Machine) applySSOLogin(t *tenant, p *license.SSOLogin) (*license.UserRe
 	if u != nil {
 		u.Logins = slices.DeleteFunc(u.Logins, func(l loginRecord) bool { return l.UntilMillis <= now })
 	}
-	if code, detail := m.refuseSSO(t, u, p); code != cloudlicenses.OK {
+	if code, detail := m.refuseSSO(t, u, p); code != core.OK {
 		if u != nil {
 			m.auditUser(t, actionSSOLogin, string(code), u.User.Email, p.Address, u)
 			m.storeUser(t, u)
@@ -181,19 +181,19 @@ func (m *Machine) applySSOLogin(t *tenant, p *license.SSOLogin) (*license.UserRe
 	}
 	if u == nil {
 		if t.users.byID[p.UserID] != nil || p.UserID == "" {
-			return refusedUser(cloudlicenses.AlreadyExists, cloudlicenses.WhyIDTaken.Text()), nil
+			return refusedUser(core.AlreadyExists, core.WhyIDTaken.Text()), nil
 		}
 		u = &user{number: t.users.next()}
 		u.User = license.User{ID: p.UserID, Email: p.Email, Name: p.Name, Role: t.sso.DefaultRole, CreatedMillis: now}
 		t.users.admit(u)
 		m.auditUser(t, actionUserCreate, resultSuccess, actorSSO, p.Address, u)
-		m.userEvent(t, cloudlicenses.EventUserCreated, u)
+		m.userEvent(t, core.EventUserCreated, u)
 	}
 	if !u.User.SSO {
 		u.Identity, u.User.SSO = identityRecord{t.sso.Issuer, p.Subject}, true
 		m.auditUser(t, actionUserBind, resultSuccess, actorSSO, p.Address, u)
 	}
-	u.User.Status, u.Groups = cloudlicenses.UserActive, p.Groups
+	u.User.Status, u.Groups = core.UserActive, p.Groups
 	u.Logins = append(u.Logins, loginRecord{State: p.State, UntilMillis: p.UntilMillis})
 	m.forgive(t, sha256.Sum256([]byte(u.User.Email)), license.Source{})
 	return m.logIn(t, u, actionSSOLogin, p.Session, license.Session{
@@ -204,7 +204,7 @@ func (m *Machine) applySSOLogin(t *tenant, p *license.SSOLogin) (*license.UserRe
 // confirmedAt returns when a person has proved who they are by the provider's clock, but no time that
 // is still to come.
 func confirmedAt(authMillis, now int64) int64 {
-	if authMillis < 0 || authMillis > now+cloudlicenses.SSOClockSkew.Milliseconds() {
+	if authMillis < 0 || authMillis > now+core.SSOClockSkew.Milliseconds() {
 		return 0
 	}
 	return min(authMillis, now)
@@ -221,8 +221,8 @@ func (q *question) sso(*license.GetSSO) (*license.SSOResult, error) {
 		}
 		return nil
 	})
-	if r.Code = code; code == cloudlicenses.OK && r.SSO.Issuer == "" {
-		r.Code, r.Detail = cloudlicenses.NotFound, cloudlicenses.WhySSOMissing.Text()
+	if r.Code = code; code == core.OK && r.SSO.Issuer == "" {
+		r.Code, r.Detail = core.NotFound, core.WhySSOMissing.Text()
 	}
 	return r, err
 }

@@ -1,8 +1,8 @@
 package tenant_test
 
 import (
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // ssoSamples has one row per command about single sign-on. Append only.
@@ -11,7 +11,7 @@ func ssoSamples() []sample {
 	return []sample{
 		{"OpPutSSO", license.OpPutSSO.Op, true, &license.PutSSO{
 			By: by, Issuer: "https://id.acme", ClientID: "cloudlicenses", ClientSecret: "secret", EmailDomains: []string{"acme"},
-			DefaultRole: cl.RoleViewer, Enforce: true,
+			DefaultRole: core.RoleViewer, Enforce: true,
 		}},
 		{"OpRemoveSSO", license.OpRemoveSSO.Op, true, &license.RemoveSSO{By: by}},
 		{"OpSSOLogin", license.OpSSOLogin.Op, true, &license.SSOLogin{

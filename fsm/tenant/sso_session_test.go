@@ -6,9 +6,9 @@ import (
 
 	"github.com/tinylib/msgp/msgp"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // ssoCommand builds the body of a command line about single sign-on.
@@ -17,13 +17,13 @@ func (s *session) ssoCommand(name string, a arguments) (op fsm.Op, body msgp.Mar
 	case "put-sso":
 		return license.OpPutSSO.Op, &license.PutSSO{
 			By: a.by(), Issuer: a.text("issuer", "https://id.acme"), ClientID: a.text("client", "c1"), ClientSecret: a.text("secret", ""),
-			EmailDomains: a.list("domains"), DefaultRole: cl.Role(a.text("default", "")), Enforce: a.has("enforce"), TrustEmail: a.has("trust"),
+			EmailDomains: a.list("domains"), DefaultRole: core.Role(a.text("default", "")), Enforce: a.has("enforce"), TrustEmail: a.has("trust"),
 		}, true
 	case "remove-sso":
 		return license.OpRemoveSSO.Op, &license.RemoveSSO{By: a.by()}, true
 	case "sso-login":
 		return license.OpSSOLogin.Op, &license.SSOLogin{
-			Revision: a.number("revision", 1), Subject: a.text("sub", a.text("email", "ann@acme")), Email: a.text("email", "ann@acme"), UserID: cl.UserID("user-" + a.text("id", "1")), Name: a.text("name", "Ann"),
+			Revision: a.number("revision", 1), Subject: a.text("sub", a.text("email", "ann@acme")), Email: a.text("email", "ann@acme"), UserID: core.UserID("user-" + a.text("id", "1")), Name: a.text("name", "Ann"),
 			State: sum(a.text("state", a.text("session", ""))), UntilMillis: s.r.now + a.duration("life", 10*minute),
 			Session: sum(a.text("session", "")), Address: "10.0.0.1", AuthMillis: s.authTime(a), Groups: a.list("groups"),
 		}, true
@@ -45,9 +45,9 @@ func (s *session) showSSO(out *strings.Builder, b []byte) {
 	var r license.SSOResult
 	decode(s.r.t, b, &r)
 	switch {
-	case r.Code != cl.OK && r.Detail != "":
+	case r.Code != core.OK && r.Detail != "":
 		fmt.Fprintf(out, "%s: %s\n", r.Code, r.Detail)
-	case r.Code != cl.OK:
+	case r.Code != core.OK:
 		fmt.Fprintln(out, r.Code)
 	case r.SSO.Issuer == "":
 		fmt.Fprintf(out, "revision %d: none\n", r.SSO.Revision)

@@ -7,12 +7,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func providerSettings() *license.PutSSO {
-	return &license.PutSSO{By: platform, Issuer: "https://id.acme.example", ClientID: "c", ClientSecret: "s", EmailDomains: []string{"acme.example"}, DefaultRole: cl.RoleViewer}
+	return &license.PutSSO{By: platform, Issuer: "https://id.acme.example", ClientID: "c", ClientSecret: "s", EmailDomains: []string{"acme.example"}, DefaultRole: core.RoleViewer}
 }
 
 // withProvider returns a tenant whose provider may let anybody of acme.example in.
@@ -24,7 +24,7 @@ func withProvider(t *testing.T) *desk {
 
 func (d *desk) providerLogin(id, session string) *license.SSOLogin {
 	return &license.SSOLogin{
-		Revision: 1, Subject: id, Email: id + "@acme.example", UserID: cl.UserID(id), Name: strings.ToUpper(id), State: sum(session), UntilMillis: d.now + minute,
+		Revision: 1, Subject: id, Email: id + "@acme.example", UserID: core.UserID(id), Name: strings.ToUpper(id), State: sum(session), UntilMillis: d.now + minute,
 		Session: sum(session), Address: "10.0.0.1", Browser: "Firefox", AuthMillis: d.now,
 	}
 }
@@ -67,7 +67,7 @@ func TestProvidersSessionNeedsNoSecondFactor(t *testing.T) {
 	carryOut(d, license.OpLoginRules, &license.SetLoginRules{By: platform, NeedsFactor: true})
 	carryOut(d, license.OpSSOLogin, d.providerLogin("sam", "sam"))
 	require.Equal(t, license.SessionFacts{
-		User: license.User{ID: "sam", Email: "sam@acme.example", Name: "SAM", Role: cl.RoleViewer, Status: cl.UserActive, CreatedMillis: d.now, LastLoginMillis: d.now, SSO: true},
+		User: license.User{ID: "sam", Email: "sam@acme.example", Name: "SAM", Role: core.RoleViewer, Status: core.UserActive, CreatedMillis: d.now, LastLoginMillis: d.now, SSO: true},
 		Session: license.Session{
 			IssuedMillis: d.now, SeenMillis: d.now, ConfirmedMillis: d.now, ExpiresMillis: d.now + 12*hour, IdleMillis: hour / 2, Address: "10.0.0.1", Browser: "Firefox", SSO: true,
 		},
@@ -76,9 +76,9 @@ func TestProvidersSessionNeedsNoSecondFactor(t *testing.T) {
 
 	// Sam has no password, so not even the sum of an empty one proves anything.
 	sam := d.session("sam")
-	turnDown(d, license.OpConfirmSession, &license.ConfirmSession{By: sam, PasswordSum: sum("")}, cl.InvalidField, cl.WhyOtherPassword.In("password"))
-	turnDown(d, license.OpChangePassword, &license.ChangePassword{By: sam, PasswordSum: sum(""), PasswordHash: []byte("p")}, cl.InvalidField, cl.WhyOtherPassword.In("old_password"))
-	turnDown(d, license.OpChangePassword, &license.ChangePassword{By: sam}, cl.InvalidField, cl.WhyMissing.In("password"))
+	turnDown(d, license.OpConfirmSession, &license.ConfirmSession{By: sam, PasswordSum: sum("")}, core.InvalidField, core.WhyOtherPassword.In("password"))
+	turnDown(d, license.OpChangePassword, &license.ChangePassword{By: sam, PasswordSum: sum(""), PasswordHash: []byte("p")}, core.InvalidField, core.WhyOtherPassword.In("old_password"))
+	turnDown(d, license.OpChangePassword, &license.ChangePassword{By: sam}, core.InvalidField, core.WhyMissing.In("password"))
 }
 
 func TestProvidersTimeOfProofIsNeverAhead(t *testing.T) {
@@ -94,27 +94,27 @@ func TestProviderAddsUsersWithinTheLimit(t *testing.T) {
 	d := withProvider(t)
 	nameless := d.providerLogin("sam", "first")
 	nameless.UserID = ""
-	turnDown(d, license.OpSSOLogin, nameless, cl.AlreadyExists, cl.WhyIDTaken.Text())
-	carryOutMany(d, license.OpSSOLogin, cl.MaxUsers, func(i int) *license.SSOLogin { return d.providerLogin(fmt.Sprint(i), fmt.Sprint(i)) })
-	turnDown(d, license.OpSSOLogin, d.providerLogin("sam", "sam"), cl.PlanLimitExceeded, cl.WhyUsersFull.Text())
+	turnDown(d, license.OpSSOLogin, nameless, core.AlreadyExists, core.WhyIDTaken.Text())
+	carryOutMany(d, license.OpSSOLogin, core.MaxUsers, func(i int) *license.SSOLogin { return d.providerLogin(fmt.Sprint(i), fmt.Sprint(i)) })
+	turnDown(d, license.OpSSOLogin, d.providerLogin("sam", "sam"), core.PlanLimitExceeded, core.WhyUsersFull.Text())
 	carryOut(d, license.OpSSOLogin, d.providerLogin("7", "again"))
 }
 
 // TestOwnerProvesWhoTheyAreToTrustAProviderMore, but not for its other settings.
 func TestOwnerProvesWhoTheyAreToTrustAProviderMore(t *testing.T) {
 	for name, c := range map[string]struct {
-		role          cl.Role
-		first         cl.Role // who has set the provider up
-		before, after bool    // whether its addresses are trusted
+		role          core.Role
+		first         core.Role // who has set the provider up
+		before, after bool      // whether its addresses are trusted
 		issuer        string
-		want          cl.Code
+		want          core.Code
 	}{
-		"as it was":             {cl.RoleOwner, cl.RoleOwner, false, false, "", cl.OK},
-		"still trusted":         {cl.RoleOwner, cl.RoleOwner, true, true, "", cl.OK},
-		"trusted anew":          {cl.RoleOwner, cl.RoleOwner, false, true, "", cl.Unauthenticated},
-		"another issuer":        {cl.RoleOwner, cl.RoleOwner, false, false, "/other", cl.Unauthenticated},
-		"an administrator's":    {cl.RoleOwner, cl.RoleAdmin, false, false, "", cl.Unauthenticated},
-		"nobody vouches for it": {cl.RoleAdmin, cl.RoleOwner, false, false, "/other", cl.OK},
+		"as it was":             {core.RoleOwner, core.RoleOwner, false, false, "", core.OK},
+		"still trusted":         {core.RoleOwner, core.RoleOwner, true, true, "", core.OK},
+		"trusted anew":          {core.RoleOwner, core.RoleOwner, false, true, "", core.Unauthenticated},
+		"another issuer":        {core.RoleOwner, core.RoleOwner, false, false, "/other", core.Unauthenticated},
+		"an administrator's":    {core.RoleOwner, core.RoleAdmin, false, false, "", core.Unauthenticated},
+		"nobody vouches for it": {core.RoleAdmin, core.RoleOwner, false, false, "/other", core.OK},
 	} {
 		d, p := newDesk(t, "acme"), providerSettings()
 		p.By, p.TrustEmail = d.user("bob", c.first), c.before
@@ -128,11 +128,11 @@ func TestOwnerProvesWhoTheyAreToTrustAProviderMore(t *testing.T) {
 // TestProviderEndsALockOut, and the users whom it adds are announced.
 func TestProviderEndsALockOut(t *testing.T) {
 	d := withProvider(t)
-	d.endpoint("wh-1", cl.FormatStandard)
+	d.endpoint("wh-1", core.FormatStandard)
 	d.failLogins(5, license.Source{})
 	carryOut(d, license.OpSSOLogin, d.providerLogin("ann", "ann"))
 	require.Zero(t, inquire(d, license.QueryLogin, &license.FindLogin{Email: "ann@acme.example"}).LockedMillis)
-	d.user("bob", cl.RoleBilling)
+	d.user("bob", core.RoleBilling)
 	var events []string
 	for _, o := range outbox(t, d.m) {
 		events = append(events, o.Kind+" "+string(o.Payload))

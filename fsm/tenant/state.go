@@ -5,9 +5,9 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // state is the machine's working copy in memory, guarded by Machine.mu. Whatever Admit reads
@@ -17,10 +17,10 @@ type state struct {
 	leadSince int64 // clock at the latest Lead
 	applied   uint64
 
-	tenants  map[cloudlicenses.TenantID]*tenant // also guarded by admission
-	byNumber []*tenant                          // [number − 1]; removed tenants leave a tombstone
-	removed  map[cloudlicenses.TenantID]bool
-	away     map[cloudlicenses.TenantID]*tenant // those that move, or have left; not in tenants
+	tenants  map[core.TenantID]*tenant // also guarded by admission
+	byNumber []*tenant                 // [number − 1]; removed tenants leave a tombstone
+	removed  map[core.TenantID]bool
+	away     map[core.TenantID]*tenant // those that move, or have left; not in tenants
 
 	outboxSequence uint64
 	outbox         outboxCounts
@@ -53,9 +53,9 @@ type state struct {
 
 func newState() *state {
 	s := &state{
-		tenants:     make(map[cloudlicenses.TenantID]*tenant),
-		removed:     make(map[cloudlicenses.TenantID]bool),
-		away:        make(map[cloudlicenses.TenantID]*tenant),
+		tenants:     make(map[core.TenantID]*tenant),
+		removed:     make(map[core.TenantID]bool),
+		away:        make(map[core.TenantID]*tenant),
 		intents:     newIntents(),
 		texts:       make(map[string]string),
 		constraints: make(map[string]*license.VersionRange),
@@ -67,14 +67,14 @@ func newState() *state {
 // tenant is a tenant with all its live data.
 type tenant struct {
 	number uint32
-	name   cloudlicenses.TenantID
+	name   core.TenantID
 	epoch  uint32 // also guarded by admission
 	url    string
 	rules  license.Rules
 	logins license.LoginRules
 
-	plan     cloudlicenses.Plan
-	status   cloudlicenses.TenantStatus
+	plan     core.Plan
+	status   core.TenantStatus
 	revision uint64 // of plan and status
 	country  string
 	taxID    string
@@ -82,14 +82,14 @@ type tenant struct {
 	place    presence
 	arrival  *arrival // nil unless it moves here
 
-	licenses        map[cloudlicenses.LicenseID]*pool
-	products        map[cloudlicenses.ProductID][]*pool // in order of creation
-	licenseByNumber []*pool                             // [number − 1]
-	licenseOrder    []*pool                             // by id
-	seatRequests    map[*pool]*license.SeatRequest      // the latest of each license
+	licenses        map[core.LicenseID]*pool
+	products        map[core.ProductID][]*pool     // in order of creation
+	licenseByNumber []*pool                        // [number − 1]
+	licenseOrder    []*pool                        // by id
+	seatRequests    map[*pool]*license.SeatRequest // the latest of each license
 
 	keyByHash   map[[32]byte]*key // also guarded by admission
-	keyByID     map[cloudlicenses.KeyID]*key
+	keyByID     map[core.KeyID]*key
 	keyByNumber []*key // [number − 1]
 
 	leases leaseTable
@@ -140,7 +140,7 @@ type pool struct {
 	number uint32
 	tenant *tenant
 
-	seats   cloudlicenses.Pool
+	seats   core.Pool
 	usage   usageRecord // for the current month
 	taken   takenRecord // charges reversed in a month
 	recent  *recent     // nil: never used
@@ -151,7 +151,7 @@ type pool struct {
 	minClient   *minClientVersion     // nil: any client library
 	constraint  *license.VersionRange // nil: any version
 	lastVersion string                // the version that lastVerdict is for
-	lastVerdict cloudlicenses.Code
+	lastVerdict core.Code
 	lastFormat  fsm.Format
 
 	leases  []*lease // heap, ordered by lower bound of expiry; see expiry.go
@@ -160,8 +160,8 @@ type pool struct {
 	dirty   bool
 }
 
-func (l *pool) entitlement() cloudlicenses.Entitlement {
-	return cloudlicenses.Entitlement{Total: l.Total, CommitQty: l.CommitQty, MaxOverage: l.MaxOverage}
+func (l *pool) entitlement() core.Entitlement {
+	return core.Entitlement{Total: l.Total, CommitQty: l.CommitQty, MaxOverage: l.MaxOverage}
 }
 
 // key is an API key with its charges and its use.

@@ -8,9 +8,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/tinylib/msgp/msgp"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // lived returns a machine after a random log. What came first is on disk, the rest in memory.
@@ -32,11 +32,11 @@ func TestHeatmap(t *testing.T) {
 	r := lived(t, 4)
 	refused, used := int64(0), int64(0)
 	from := license.PeriodAt(license.ByHour, epochStart)
-	for _, id := range []cl.LicenseID{"lic-0", "lic-1", "lic-2"} {
-		for _, hours := range []uint32{30, cl.MaxHeatmapDays * 24} {
+	for _, id := range []core.LicenseID{"lic-0", "lic-1", "lic-2"} {
+		for _, hours := range []uint32{30, core.MaxHeatmapDays * 24} {
 			var series license.Series
 			ask(t, r.m, "acme", license.QuerySeries.Op, &license.GetSeries{LicenseID: id, Grain: license.ByHour, From: from, To: from + hours}, &series)
-			require.Equal(t, cl.OK, series.Code)
+			require.Equal(t, core.OK, series.Code)
 			var want []license.HeatmapCell
 			if len(series.Points) > 0 {
 				want = make([]license.HeatmapCell, license.HoursPerWeek)
@@ -58,9 +58,9 @@ func TestHeatmap(t *testing.T) {
 	}
 	require.Positive(t, refused)
 	require.Positive(t, used)
-	for code, q := range map[cl.Code]license.SumHeatmap{
-		cl.InvalidField: {LicenseID: "lic-0", From: from, To: from + cl.MaxHeatmapDays*24 + 1},
-		cl.NotFound:     {LicenseID: "lic-0", VendorID: "other", From: from, To: from + 1},
+	for code, q := range map[core.Code]license.SumHeatmap{
+		core.InvalidField: {LicenseID: "lic-0", From: from, To: from + core.MaxHeatmapDays*24 + 1},
+		core.NotFound:     {LicenseID: "lic-0", VendorID: "other", From: from, To: from + 1},
 	} {
 		var got license.Heatmap
 		ask(t, r.m, "acme", license.QueryHeatmap.Op, &q, &got)
@@ -83,7 +83,7 @@ func TestOverageDays(t *testing.T) {
 	middle := records[len(records)/2].AtMillis
 	for _, span := range [][2]int64{{0, r.now + 1}, {0, middle}, {middle, r.now + 1}} {
 		type sums map[license.OverageDay][2]int64 // uses and money, by the rest
-		add := func(to sums, id cl.LicenseID, d license.DaySum) {
+		add := func(to sums, id core.LicenseID, d license.DaySum) {
 			of := license.OverageDay{LicenseID: id, Sum: d}
 			of.Sum.Uses, of.Sum.Minor = 0, 0
 			to[of] = [2]int64{to[of][0] + d.Uses, to[of][1] + d.Minor}
@@ -126,12 +126,12 @@ func TestTail(t *testing.T) {
 		}
 		var tail license.Tail
 		ask(t, r.m, "acme", license.QueryTail.Op, &query, &tail)
-		require.Equal(t, cl.OK, tail.Code)
+		require.Equal(t, core.OK, tail.Code)
 		require.Equal(t, all[max(after, len(all)-limit):], tail.Items)
 		require.Equal(t, len(all)-after > limit, tail.Skipped)
 		require.EqualValues(t, len(all), tail.Head)
 		require.Equal(t, all[len(all)-1].AtMillis, tail.HeadMillis)
-		about := map[cl.LicenseID]bool{}
+		about := map[core.LicenseID]bool{}
 		for _, a := range tail.Items {
 			about[a.LicenseID] = true
 		}

@@ -3,9 +3,9 @@ package tenant
 import (
 	"slices"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() {
@@ -29,7 +29,7 @@ func (q *question) tail(ask *license.TailAudit) (*license.Tail, error) {
 		scan, err = scanAudit(&list, v, ask.AfterMillis, ask.After)
 		return err
 	})
-	if err != nil || code != cloudlicenses.OK {
+	if err != nil || code != core.OK {
 		return &license.Tail{Code: code}, err
 	}
 	if scan == nil {
@@ -54,9 +54,9 @@ func (q *question) tail(ask *license.TailAudit) (*license.Tail, error) {
 }
 
 // pools adds the pools of the licenses that the records refer to.
-func (q *question) pools(tail *license.Tail) (cloudlicenses.Code, error) {
+func (q *question) pools(tail *license.Tail) (core.Code, error) {
 	return q.read(func(v view) error {
-		seen := make(map[cloudlicenses.LicenseID]bool)
+		seen := make(map[core.LicenseID]bool)
 		for i := range tail.Items {
 			id := tail.Items[i].LicenseID
 			if l := v.tenant.licenses[id]; l != nil && !seen[id] {

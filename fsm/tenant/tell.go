@@ -3,8 +3,8 @@ package tenant
 import (
 	"time"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() {
@@ -14,19 +14,19 @@ func init() {
 // vendorEventData is the payload of an event for a vendor. It contains ids but no personal
 // data.
 type vendorEventData struct {
-	VendorID   cloudlicenses.VendorID  `json:"vendor_id"`
-	TenantID   cloudlicenses.TenantID  `json:"tenant_id"`
-	CRMAccount string                  `json:"crm_account_id,omitempty"`
-	LicenseID  cloudlicenses.LicenseID `json:"license_id,omitempty"`
-	ProductID  cloudlicenses.ProductID `json:"product_id,omitempty"`
-	OccurredAt string                  `json:"occurred_at"`
+	VendorID   core.VendorID  `json:"vendor_id"`
+	TenantID   core.TenantID  `json:"tenant_id"`
+	CRMAccount string         `json:"crm_account_id,omitempty"`
+	LicenseID  core.LicenseID `json:"license_id,omitempty"`
+	ProductID  core.ProductID `json:"product_id,omitempty"`
+	OccurredAt string         `json:"occurred_at"`
 }
 
 // applyTellVendor adds each event to the outbox once: events are numbered and arrive in order.
 func (m *Machine) applyTellVendor(t *tenant, p *license.TellVendor) (*license.Ack, error) {
 	vendor, isVendor := t.name.Vendor()
 	if !isVendor {
-		return m.acked(cloudlicenses.InvalidField, cloudlicenses.WhyVendorsOnly.Text()), nil
+		return m.acked(core.InvalidField, core.WhyVendorsOnly.Text()), nil
 	}
 	before := t.vendor.told
 	for i := range p.Events {
@@ -43,7 +43,7 @@ func (m *Machine) applyTellVendor(t *tenant, p *license.TellVendor) (*license.Ac
 	if t.vendor.told != before {
 		m.put(key4(prefixTold, t.number), &toldRecord{t.vendor.told})
 	}
-	return m.acked(cloudlicenses.OK, ""), nil
+	return m.acked(core.OK, ""), nil
 }
 
 func (l *loader) told(key, value []byte) error {

@@ -1,8 +1,8 @@
 package tenant
 
 import (
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() {
@@ -10,14 +10,14 @@ func init() {
 }
 
 // applyTenant creates a tenant or raises its epoch. Idempotent.
-func (m *Machine) applyTenant(name cloudlicenses.TenantID, p *license.PutTenant) (*license.Ack, error) {
+func (m *Machine) applyTenant(name core.TenantID, p *license.PutTenant) (*license.Ack, error) {
 	s := m.state
 	t := s.tenants[name]
 	switch {
 	case s.removed[name]:
 		return m.refuseRemoved(), nil
 	case s.away[name] != nil:
-		return m.acked(cloudlicenses.StalePlacement, ""), nil
+		return m.acked(core.StalePlacement, ""), nil
 	case t == nil:
 		t = newTenant(name, uint32(len(s.byNumber))+1)
 		t.epoch, t.url, t.checkoutsPerMinute = p.Epoch, p.URL, p.CheckoutsPerMinute
@@ -34,23 +34,23 @@ func (m *Machine) applyTenant(name cloudlicenses.TenantID, p *license.PutTenant)
 		m.admission.Unlock()
 		s.byNumber = append(s.byNumber, t)
 	case p.Epoch <= t.epoch:
-		return m.acked(cloudlicenses.OK, ""), nil
+		return m.acked(core.OK, ""), nil
 	default:
 		m.admission.Lock()
 		t.epoch = p.Epoch
 		m.admission.Unlock()
 	}
 	s.touchTenant(t)
-	return m.acked(cloudlicenses.OK, ""), nil
+	return m.acked(core.OK, ""), nil
 }
 
-func newTenant(name cloudlicenses.TenantID, number uint32) *tenant {
+func newTenant(name core.TenantID, number uint32) *tenant {
 	return &tenant{
-		number: number, name: name, status: cloudlicenses.TenantActive,
-		licenses:  make(map[cloudlicenses.LicenseID]*pool),
-		products:  make(map[cloudlicenses.ProductID][]*pool),
+		number: number, name: name, status: core.TenantActive,
+		licenses:  make(map[core.LicenseID]*pool),
+		products:  make(map[core.ProductID][]*pool),
 		keyByHash: make(map[[32]byte]*key),
-		keyByID:   make(map[cloudlicenses.KeyID]*key),
+		keyByID:   make(map[core.KeyID]*key),
 	}
 }
 

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // accrue brings a license's counters up to the clock. It must run before the license changes:
@@ -92,8 +92,8 @@ func (u *usageRecord) charged(uses, minor int64) {
 }
 
 // refused counts a refusal with the given code.
-func (u *usageRecord) refused(code cloudlicenses.Code) {
-	i, found := slices.BinarySearchFunc(u.Refusals, code, func(r license.Refusals, code cloudlicenses.Code) int {
+func (u *usageRecord) refused(code core.Code) {
+	i, found := slices.BinarySearchFunc(u.Refusals, code, func(r license.Refusals, code core.Code) int {
 		return strings.Compare(string(r.Code), string(code))
 	})
 	if !found {
@@ -103,7 +103,7 @@ func (u *usageRecord) refused(code cloudlicenses.Code) {
 }
 
 // countRefusal counts a refusal of a known key. lic is nil if no license was involved.
-func (m *Machine) countRefusal(lic *pool, code cloudlicenses.Code) {
+func (m *Machine) countRefusal(lic *pool, code core.Code) {
 	if lic == nil {
 		return
 	}
@@ -116,7 +116,7 @@ func (m *Machine) countRefusal(lic *pool, code cloudlicenses.Code) {
 }
 
 // public returns the public view of a month's record.
-func (u *usageRecord) public(id cloudlicenses.LicenseID) license.Usage {
+func (u *usageRecord) public(id core.LicenseID) license.Usage {
 	return license.Usage{
 		LicenseID: id, Month: monthText(u.Period),
 		CommitCheckouts: u.CommitCheckouts, OverageCheckouts: u.OverageCheckouts, OverageUses: u.OverageUses,

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() {
@@ -41,18 +41,18 @@ type user struct {
 }
 
 func (u *user) owns() bool {
-	return u.User.Role == cloudlicenses.RoleOwner && u.User.Status != cloudlicenses.UserDisabled
+	return u.User.Role == core.RoleOwner && u.User.Status != core.UserDisabled
 }
 
 // leads reports whether a user is told about new vendors and licenses.
 func (u *user) leads() bool {
-	return (u.User.Role == cloudlicenses.RoleOwner || u.User.Role == cloudlicenses.RoleAdmin) && u.User.Status != cloudlicenses.UserDisabled
+	return (u.User.Role == core.RoleOwner || u.User.Role == core.RoleAdmin) && u.User.Status != core.UserDisabled
 }
 
 // userTable holds the users of a tenant. Its maps are nil until there is a user.
 type userTable struct {
 	order   []*user // by number, which is in order of creation
-	byID    map[cloudlicenses.UserID]*user
+	byID    map[core.UserID]*user
 	byEmail map[string]*user
 	// Keyed by the hashes of sessions and tokens that are live or have recently expired.
 	bySession map[[32]byte]*user
@@ -72,7 +72,7 @@ func (t *userTable) next() uint32 {
 // admit adds a user to the tables. Its number must be the highest.
 func (t *userTable) admit(u *user) {
 	if t.byID == nil {
-		t.byID = make(map[cloudlicenses.UserID]*user)
+		t.byID = make(map[core.UserID]*user)
 		t.byEmail = make(map[string]*user)
 		t.bySession = make(map[[32]byte]*user)
 		t.byToken = make(map[[32]byte]*user)
@@ -116,7 +116,7 @@ func everyToken(*tokenRecord) bool { return true }
 // otherOwner reports whether there is another active owner.
 func (t *userTable) otherOwner(than *user) bool {
 	return slices.ContainsFunc(t.order, func(u *user) bool {
-		return u != than && u.owns() && u.User.Status == cloudlicenses.UserActive
+		return u != than && u.owns() && u.User.Status == core.UserActive
 	})
 }
 
@@ -126,9 +126,9 @@ func (m *Machine) storeUser(t *tenant, u *user) {
 }
 
 // wrongRole is the Reason for refusing a role.
-var wrongRole = cloudlicenses.WhyNotOneOf.In("role", cloudlicenses.RoleOwner, cloudlicenses.RoleAdmin, cloudlicenses.RoleBilling, cloudlicenses.RoleViewer)
+var wrongRole = core.WhyNotOneOf.In("role", core.RoleOwner, core.RoleAdmin, core.RoleBilling, core.RoleViewer)
 
-func refusedUser(code cloudlicenses.Code, detail string) *license.UserResult {
+func refusedUser(code core.Code, detail string) *license.UserResult {
 	return &license.UserResult{Code: code, Detail: detail}
 }
 
@@ -142,30 +142,30 @@ func (m *Machine) auditUser(t *tenant, action, result, actor, address string, u 
 
 // asker identifies who made the request and checks that their role allows the action. The user
 // is nil for the platform itself and for a vendor's key.
-func (m *Machine) asker(t *tenant, by *license.By, action cloudlicenses.Action) (u *user, name string, code cloudlicenses.Code) {
+func (m *Machine) asker(t *tenant, by *license.By, action core.Action) (u *user, name string, code core.Code) {
 	if by.Platform {
-		return nil, actorPlatform, cloudlicenses.OK
+		return nil, actorPlatform, core.OK
 	}
 	u, s := t.users.session(by.Session, m.state.clock)
 	switch {
 	case s == nil:
 		k, code := m.vendorKey(t, by.Session, action)
-		if code != cloudlicenses.OK {
+		if code != core.OK {
 			return nil, "", code
 		}
-		return nil, string(k.ID), cloudlicenses.OK
+		return nil, string(k.ID), core.OK
 	case !u.User.Role.May(action):
-		return nil, "", cloudlicenses.ForbiddenRole
+		return nil, "", core.ForbiddenRole
 	}
-	return u, u.User.Email, cloudlicenses.OK
+	return u, u.User.Email, core.OK
 }
 
 // manageRoles returns the action required to manage users with these roles.
-func manageRoles(roles ...cloudlicenses.Role) cloudlicenses.Action {
-	if slices.Contains(roles, cloudlicenses.RoleOwner) {
-		return cloudlicenses.ActManageOwners
+func manageRoles(roles ...core.Role) core.Action {
+	if slices.Contains(roles, core.RoleOwner) {
+		return core.ActManageOwners
 	}
-	return cloudlicenses.ActManageUsers
+	return core.ActManageUsers
 }
 
 // applyPutUser creates a user. An existing one is left unchanged, or invited again.
@@ -173,28 +173,28 @@ func (m *Machine) applyPutUser(t *tenant, p *license.PutUser) (*license.UserResu
 	_, actor, code := m.asker(t, &p.By, manageRoles(p.Role))
 	same, taken := t.users.byID[p.ID], t.users.byEmail[p.Email]
 	switch {
-	case code != cloudlicenses.OK:
+	case code != core.OK:
 		return refusedUser(code, ""), nil
 	case same != nil && same.User.Email == p.Email:
 		return same.result(), nil
 	case same != nil:
-		return refusedUser(cloudlicenses.AlreadyExists, cloudlicenses.WhyIDTaken.Text()), nil
+		return refusedUser(core.AlreadyExists, core.WhyIDTaken.Text()), nil
 	case p.ID == "":
-		return refusedUser(cloudlicenses.InvalidField, cloudlicenses.WhyMissing.In("id")), nil
+		return refusedUser(core.InvalidField, core.WhyMissing.In("id")), nil
 	case p.Email == "":
-		return refusedUser(cloudlicenses.InvalidField, cloudlicenses.WhyMissing.In("email")), nil
-	case taken != nil && (taken.User.Status != cloudlicenses.UserInvited || p.Mail.Token == ""):
-		return refusedUser(cloudlicenses.AlreadyExists, cloudlicenses.WhyEmailTaken.Text()), nil
+		return refusedUser(core.InvalidField, core.WhyMissing.In("email")), nil
+	case taken != nil && (taken.User.Status != core.UserInvited || p.Mail.Token == ""):
+		return refusedUser(core.AlreadyExists, core.WhyEmailTaken.Text()), nil
 	case !p.Role.Valid():
-		return refusedUser(cloudlicenses.InvalidField, wrongRole), nil
+		return refusedUser(core.InvalidField, wrongRole), nil
 	case p.Mail.Token != "" && !p.Mail.Purpose.Valid():
-		return refusedUser(cloudlicenses.InvalidField, cloudlicenses.WhyUnknown.In("purpose")), nil
+		return refusedUser(core.InvalidField, core.WhyUnknown.In("purpose")), nil
 	case taken != nil:
 		return m.inviteAgain(t, taken, p)
 	case m.mustProve(t, &p.By, p.Role):
-		return refusedUser(cloudlicenses.Unauthenticated, cloudlicenses.WhyProofMissing.Text()), nil
-	case len(t.users.order) >= cloudlicenses.MaxUsers:
-		return refusedUser(cloudlicenses.PlanLimitExceeded, cloudlicenses.WhyUsersFull.Text()), nil
+		return refusedUser(core.Unauthenticated, core.WhyProofMissing.Text()), nil
+	case len(t.users.order) >= core.MaxUsers:
+		return refusedUser(core.PlanLimitExceeded, core.WhyUsersFull.Text()), nil
 	}
 	if wait := m.invitedLately(t, p.Email, &p.Mail); wait > 0 {
 		return m.refusedInvitation(wait), nil
@@ -202,14 +202,14 @@ func (m *Machine) applyPutUser(t *tenant, p *license.PutUser) (*license.UserResu
 	u := &user{number: t.users.next()}
 	u.User = license.User{
 		ID: p.ID, Email: p.Email, Name: p.Name, Role: p.Role,
-		Status: cloudlicenses.UserInvited, CreatedMillis: m.state.clock, Language: p.Language,
+		Status: core.UserInvited, CreatedMillis: m.state.clock, Language: p.Language,
 	}
 	if len(p.PasswordHash) > 0 {
-		u.PasswordHash, u.User.Status = bytes.Clone(p.PasswordHash), cloudlicenses.UserActive
+		u.PasswordHash, u.User.Status = bytes.Clone(p.PasswordHash), core.UserActive
 	}
 	t.users.admit(u)
 	m.auditUser(t, actionUserCreate, resultSuccess, actor, p.By.Address, u)
-	m.userEvent(t, cloudlicenses.EventUserCreated, u)
+	m.userEvent(t, core.EventUserCreated, u)
 	if p.Mail.Token != "" {
 		m.mail(t, u, &p.Mail, actor)
 	}
@@ -220,16 +220,16 @@ func (m *Machine) applyPutUser(t *tenant, p *license.PutUser) (*license.UserResu
 // applyUpdateUser changes a user's name, role or status, or drops the second factor or
 // identity.
 func (m *Machine) applyUpdateUser(t *tenant, p *license.UpdateUser) (*license.UserResult, error) {
-	asker, actor, code := m.asker(t, &p.By, cloudlicenses.ActManageUsers)
-	if code != cloudlicenses.OK {
+	asker, actor, code := m.asker(t, &p.By, core.ActManageUsers)
+	if code != core.OK {
 		return refusedUser(code, ""), nil
 	}
 	u := t.users.byID[p.ID]
 	switch {
 	case u == nil:
-		return refusedUser(cloudlicenses.NotFound, cloudlicenses.WhyUserMissing.Text()), nil
+		return refusedUser(core.NotFound, core.WhyUserMissing.Text()), nil
 	case p.DropFactor && u == asker:
-		return refusedUser(cloudlicenses.InvalidField, cloudlicenses.WhyOwnSecondFactor.In("totp")), nil
+		return refusedUser(core.InvalidField, core.WhyOwnSecondFactor.In("totp")), nil
 	}
 	changed := u.User
 	changed.SSO = u.User.SSO && !p.DropIdentity
@@ -242,42 +242,42 @@ func (m *Machine) applyUpdateUser(t *tenant, p *license.UpdateUser) (*license.Us
 	if p.Role != "" {
 		changed.Role = p.Role
 	}
-	if changed.Role == cloudlicenses.RoleOwner && u.User.Role != changed.Role {
+	if changed.Role == core.RoleOwner && u.User.Role != changed.Role {
 		changed.Passkeys = 0 // an administrator's own OpenID provider may have let somebody else add them
 	}
 	switch {
-	case p.Status == cloudlicenses.UserDisabled:
+	case p.Status == core.UserDisabled:
 		changed.Status = p.Status
-	case p.Status == cloudlicenses.UserActive && (len(u.PasswordHash) > 0 || changed.Passkeys > 0):
+	case p.Status == core.UserActive && (len(u.PasswordHash) > 0 || changed.Passkeys > 0):
 		changed.Status = p.Status
-	case p.Status == cloudlicenses.UserActive:
-		changed.Status = cloudlicenses.UserInvited // becomes active once there is a password
+	case p.Status == core.UserActive:
+		changed.Status = core.UserInvited // becomes active once there is a password
 	case p.Status != "":
-		return refusedUser(cloudlicenses.InvalidField, cloudlicenses.WhyNotOneOf.In("status", cloudlicenses.UserActive, cloudlicenses.UserDisabled)), nil
+		return refusedUser(core.InvalidField, core.WhyNotOneOf.In("status", core.UserActive, core.UserDisabled)), nil
 	}
 	_, _, code = m.asker(t, &p.By, manageRoles(u.User.Role, changed.Role))
 	after := user{userRecord: userRecord{User: changed}}
 	switch {
-	case code != cloudlicenses.OK:
+	case code != core.OK:
 		return refusedUser(code, ""), nil
 	case !changed.Role.Valid():
-		return refusedUser(cloudlicenses.InvalidField, wrongRole), nil
+		return refusedUser(core.InvalidField, wrongRole), nil
 	case u.owns() && !after.owns() && !t.users.otherOwner(u):
-		return refusedUser(cloudlicenses.ForbiddenRole, cloudlicenses.WhyLastOwner.Text()), nil
+		return refusedUser(core.ForbiddenRole, core.WhyLastOwner.Text()), nil
 	case changed == u.User:
 		return u.result(), nil
 	case !onlyRenamed(changed, u.User) && m.mustProve(t, &p.By, u.User.Role, changed.Role):
-		return refusedUser(cloudlicenses.Unauthenticated, cloudlicenses.WhyProofMissing.Text()), nil
+		return refusedUser(core.Unauthenticated, core.WhyProofMissing.Text()), nil
 	}
 	lost := m.dropFactors(t, u, &changed, actor, p.By.Address)
 	unbound := changed.SSO != u.User.SSO
-	if changed.Role != u.User.Role || changed.Status == cloudlicenses.UserDisabled || lost || unbound {
+	if changed.Role != u.User.Role || changed.Status == core.UserDisabled || lost || unbound {
 		t.users.dropSessions(u, everySession)
 	}
 	if p.DropFactor { // keep the step, so that no code is accepted twice
 		u.Secret = nil
 	}
-	if changed.Status == cloudlicenses.UserDisabled {
+	if changed.Status == core.UserDisabled {
 		t.users.dropTokens(u, everyToken)
 	}
 	if unbound {
@@ -319,22 +319,22 @@ func onlyRenamed(changed, from license.User) bool {
 
 // applyRemoveUser removes a user with all sessions and tokens.
 func (m *Machine) applyRemoveUser(t *tenant, p *license.RemoveUser) (*license.UserResult, error) {
-	_, actor, code := m.asker(t, &p.By, cloudlicenses.ActManageUsers)
-	if code != cloudlicenses.OK {
+	_, actor, code := m.asker(t, &p.By, core.ActManageUsers)
+	if code != core.OK {
 		return refusedUser(code, ""), nil
 	}
 	u := t.users.byID[p.ID]
 	if u == nil {
-		return refusedUser(cloudlicenses.NotFound, cloudlicenses.WhyUserMissing.Text()), nil
+		return refusedUser(core.NotFound, core.WhyUserMissing.Text()), nil
 	}
 	_, _, code = m.asker(t, &p.By, manageRoles(u.User.Role))
 	switch {
-	case code != cloudlicenses.OK:
+	case code != core.OK:
 		return refusedUser(code, ""), nil
 	case u.owns() && !t.users.otherOwner(u):
-		return refusedUser(cloudlicenses.ForbiddenRole, cloudlicenses.WhyLastOwner.Text()), nil
+		return refusedUser(core.ForbiddenRole, core.WhyLastOwner.Text()), nil
 	case m.mustProve(t, &p.By, u.User.Role):
-		return refusedUser(cloudlicenses.Unauthenticated, cloudlicenses.WhyProofMissing.Text()), nil
+		return refusedUser(core.Unauthenticated, core.WhyProofMissing.Text()), nil
 	}
 	t.users.dropSessions(u, everySession)
 	t.users.dropTokens(u, everyToken)
@@ -343,7 +343,7 @@ func (m *Machine) applyRemoveUser(t *tenant, p *license.RemoveUser) (*license.Us
 	delete(t.users.byEmail, u.User.Email)
 	m.store.Delete(key44(nil, prefixUser, t.number, u.number))
 	m.auditUser(t, actionUserRemove, resultSuccess, actor, p.By.Address, u)
-	m.userEvent(t, cloudlicenses.EventUserRemoved, u)
+	m.userEvent(t, core.EventUserRemoved, u)
 	return u.result(), m.withdrawProvisioned(t, u)
 }
 
@@ -353,17 +353,17 @@ const again = int64(time.Minute / time.Millisecond)
 // applyMailToken mails a one-time token. If requested by address alone, the reply reveals
 // neither whether there is such a user nor whether a mail was sent recently.
 func (m *Machine) applyMailToken(t *tenant, p *license.MailToken) (*license.UserResult, error) {
-	_, actor, code := m.asker(t, &p.By, cloudlicenses.ActManageUsers)
+	_, actor, code := m.asker(t, &p.By, core.ActManageUsers)
 	switch {
-	case code != cloudlicenses.OK:
+	case code != core.OK:
 		return refusedUser(code, ""), nil
 	case p.Mail.Token == "":
-		return refusedUser(cloudlicenses.InvalidField, cloudlicenses.WhyMissing.In("token")), nil
+		return refusedUser(core.InvalidField, core.WhyMissing.In("token")), nil
 	case !p.Mail.Purpose.Valid():
-		return refusedUser(cloudlicenses.InvalidField, cloudlicenses.WhyUnknown.In("purpose")), nil
+		return refusedUser(core.InvalidField, core.WhyUnknown.In("purpose")), nil
 	case p.ID == "":
 		u := t.users.byEmail[p.Email]
-		if u != nil && u.User.Status != cloudlicenses.UserDisabled && u.tooSoon(&p.Mail, again) == 0 {
+		if u != nil && u.User.Status != core.UserDisabled && u.tooSoon(&p.Mail, again) == 0 {
 			m.mail(t, u, &p.Mail, actor)
 			m.storeUser(t, u)
 		}
@@ -371,14 +371,14 @@ func (m *Machine) applyMailToken(t *tenant, p *license.MailToken) (*license.User
 	}
 	u := t.users.byID[p.ID]
 	if u == nil {
-		return refusedUser(cloudlicenses.NotFound, cloudlicenses.WhyUserMissing.Text()), nil
+		return refusedUser(core.NotFound, core.WhyUserMissing.Text()), nil
 	}
 	_, _, code = m.asker(t, &p.By, manageRoles(u.User.Role))
 	switch {
-	case code != cloudlicenses.OK:
+	case code != core.OK:
 		return refusedUser(code, ""), nil
-	case u.User.Status == cloudlicenses.UserDisabled:
-		return refusedUser(cloudlicenses.InvalidField, cloudlicenses.WhyUserDisabled.In("status")), nil
+	case u.User.Status == core.UserDisabled:
+		return refusedUser(core.InvalidField, core.WhyUserDisabled.In("status")), nil
 	}
 	if t.users.byToken[sha256.Sum256([]byte(p.Mail.Token))] != u { // not a repeated command
 		m.mail(t, u, &p.Mail, actor)
@@ -401,17 +401,17 @@ func (u *user) tooSoon(mail *license.Mail, pause int64) (wait int64) {
 
 // tokenMail is the JSON payload of mail.welcome, mail.invite and mail.reset.
 type tokenMail struct {
-	TenantID  cloudlicenses.TenantID `json:"tenant_id,omitempty"`
-	VendorID  cloudlicenses.VendorID `json:"vendor_id,omitempty"` // for vendors' users
-	TenantURL string                 `json:"tenant_url"`          // or the vendors' host
-	Company   string                 `json:"company,omitempty"`
-	UserID    cloudlicenses.UserID   `json:"user_id"`
-	Email     string                 `json:"email"`
-	Name      string                 `json:"name"`
-	Role      cloudlicenses.Role     `json:"role"`
-	InvitedBy string                 `json:"invited_by,omitempty"`
-	Token     string                 `json:"token"`
-	ExpiresAt string                 `json:"expires_at"`
+	TenantID  core.TenantID `json:"tenant_id,omitempty"`
+	VendorID  core.VendorID `json:"vendor_id,omitempty"` // for vendors' users
+	TenantURL string        `json:"tenant_url"`          // or the vendors' host
+	Company   string        `json:"company,omitempty"`
+	UserID    core.UserID   `json:"user_id"`
+	Email     string        `json:"email"`
+	Name      string        `json:"name"`
+	Role      core.Role     `json:"role"`
+	InvitedBy string        `json:"invited_by,omitempty"`
+	Token     string        `json:"token"`
+	ExpiresAt string        `json:"expires_at"`
 }
 
 // mail adds a token to the outbox and stores its hash. It replaces an earlier token of the
@@ -420,7 +420,7 @@ func (m *Machine) mail(t *tenant, u *user, mail *license.Mail, actor string) {
 	t.users.dropTokens(u, func(k *tokenRecord) bool {
 		return k.Purpose == mail.Purpose || k.ExpiresMillis <= m.state.clock
 	})
-	if mail.Purpose == cloudlicenses.TokenInvite {
+	if mail.Purpose == core.TokenInvite {
 		m.invited(t, u.User.Email, mail.ExpiresMillis)
 	}
 	token := tokenRecord{sha256.Sum256([]byte(mail.Token)), mail.Purpose, mail.ExpiresMillis}

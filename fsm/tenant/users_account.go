@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() {
@@ -27,11 +27,11 @@ const (
 
 // Bounds of sessions, and the rules of new accounts, in milliseconds.
 const (
-	sessionLife    = int64(cloudlicenses.SessionLife / time.Millisecond)
-	sessionIdle    = int64(cloudlicenses.SessionIdle / time.Millisecond)
-	minSessionLife = int64(cloudlicenses.MinSessionLife / time.Millisecond)
-	minSessionIdle = int64(cloudlicenses.MinSessionIdle / time.Millisecond)
-	maxSessionLife = int64(cloudlicenses.MaxSessionLife / time.Millisecond)
+	sessionLife    = int64(core.SessionLife / time.Millisecond)
+	sessionIdle    = int64(core.SessionIdle / time.Millisecond)
+	minSessionLife = int64(core.MinSessionLife / time.Millisecond)
+	minSessionIdle = int64(core.MinSessionIdle / time.Millisecond)
+	maxSessionLife = int64(core.MaxSessionLife / time.Millisecond)
 )
 
 // applyChangePassword replaces the password of the user who asks.
@@ -39,13 +39,13 @@ func (m *Machine) applyChangePassword(t *tenant, p *license.ChangePassword) (*li
 	u, s := t.users.session(p.By.Session, m.state.clock)
 	switch {
 	case s == nil:
-		return refusedUser(cloudlicenses.Unauthenticated, ""), nil
+		return refusedUser(core.Unauthenticated, ""), nil
 	case len(p.PasswordHash) == 0:
-		return refusedUser(cloudlicenses.InvalidField, cloudlicenses.WhyMissing.In("password")), nil
+		return refusedUser(core.InvalidField, core.WhyMissing.In("password")), nil
 	case bytes.Equal(u.PasswordHash, p.PasswordHash): // a repeated command
 		return u.result(), nil
 	case len(u.PasswordHash) == 0 || sha256.Sum256(u.PasswordHash) != p.PasswordSum:
-		return refusedUser(cloudlicenses.InvalidField, cloudlicenses.WhyOtherPassword.In("old_password")), nil
+		return refusedUser(core.InvalidField, core.WhyOtherPassword.In("old_password")), nil
 	}
 	s.Session.ConfirmedMillis = m.state.clock
 	t.users.dropSessions(u, func(s *sessionRecord) bool { return s.Hash != p.By.Session })
@@ -63,9 +63,9 @@ func (m *Machine) applyConfirmSession(t *tenant, p *license.ConfirmSession) (*li
 	u, s := t.users.session(p.By.Session, m.state.clock)
 	switch {
 	case s == nil:
-		return refusedUser(cloudlicenses.Unauthenticated, ""), nil
+		return refusedUser(core.Unauthenticated, ""), nil
 	case len(u.PasswordHash) == 0 || sha256.Sum256(u.PasswordHash) != p.PasswordSum:
-		return refusedUser(cloudlicenses.InvalidField, cloudlicenses.WhyOtherPassword.In("password")), nil
+		return refusedUser(core.InvalidField, core.WhyOtherPassword.In("password")), nil
 	}
 	s.Session.ConfirmedMillis = m.state.clock
 	m.storeUser(t, u)
@@ -83,15 +83,15 @@ func (m *Machine) stale(t *tenant, by *license.By) bool {
 }
 
 // mustProve reports whether who asks has to do so before a change of users with these roles.
-func (m *Machine) mustProve(t *tenant, by *license.By, roles ...cloudlicenses.Role) bool {
-	return slices.Contains(roles, cloudlicenses.RoleOwner) && m.stale(t, by)
+func (m *Machine) mustProve(t *tenant, by *license.By, roles ...core.Role) bool {
+	return slices.Contains(roles, core.RoleOwner) && m.stale(t, by)
 }
 
 // applyEndSessions ends one session of the user who asks, or all others.
 func (m *Machine) applyEndSessions(t *tenant, p *license.EndSessions) (*license.UserResult, error) {
 	u, s := t.users.session(p.By.Session, m.state.clock)
 	if s == nil {
-		return refusedUser(cloudlicenses.Unauthenticated, ""), nil
+		return refusedUser(core.Unauthenticated, ""), nil
 	}
 	before := len(u.Sessions)
 	t.users.dropSessions(u, func(s *sessionRecord) bool {
@@ -105,7 +105,7 @@ func (m *Machine) applyEndSessions(t *tenant, p *license.EndSessions) (*license.
 		m.auditUser(t, actionSessionsEnd, resultSuccess, u.User.Email, p.By.Address, u)
 		m.storeUser(t, u)
 	case p.ID != "":
-		return refusedUser(cloudlicenses.NotFound, cloudlicenses.WhySessionMissing.Text()), nil
+		return refusedUser(core.NotFound, core.WhySessionMissing.Text()), nil
 	}
 	return u.result(), nil
 }
@@ -117,7 +117,7 @@ func (q *question) sessions(ask *license.ListSessions) (*license.SessionList, er
 		now := max(v.state.clock, ask.NowMillis)
 		u, s := v.tenant.users.session(ask.Session, now)
 		if s == nil {
-			list.Code = cloudlicenses.Unauthenticated
+			list.Code = core.Unauthenticated
 			return nil
 		}
 		for i := range u.Sessions {
@@ -128,7 +128,7 @@ func (q *question) sessions(ask *license.ListSessions) (*license.SessionList, er
 		slices.Reverse(list.Items)
 		return nil
 	})
-	if code != cloudlicenses.OK {
+	if code != core.OK {
 		list.Code = code
 	}
 	return list, err
@@ -150,16 +150,16 @@ func (t *tenant) needsFactor(u *user, s *license.Session) bool {
 
 // applyLoginRules changes the account's rules for logging in.
 func (m *Machine) applyLoginRules(t *tenant, p *license.SetLoginRules) (*license.Ack, error) {
-	_, actor, code := m.asker(t, &p.By, cloudlicenses.ActManageSettings)
+	_, actor, code := m.asker(t, &p.By, core.ActManageSettings)
 	next := loginRules(t)
 	next.LifeMillis, next.IdleMillis = cmp.Or(p.LifeMillis, next.LifeMillis), cmp.Or(p.IdleMillis, next.IdleMillis)
 	switch {
-	case code != cloudlicenses.OK:
+	case code != core.OK:
 		return m.acked(code, ""), nil
 	case next.LifeMillis < minSessionLife || next.LifeMillis > maxSessionLife:
-		return m.acked(cloudlicenses.InvalidField, cloudlicenses.WhyOutOfRange.In("session_minutes", minSessionLife/60_000, maxSessionLife/60_000)), nil
+		return m.acked(core.InvalidField, core.WhyOutOfRange.In("session_minutes", minSessionLife/60_000, maxSessionLife/60_000)), nil
 	case next.IdleMillis < minSessionIdle || next.IdleMillis > next.LifeMillis:
-		return m.acked(cloudlicenses.InvalidField, cloudlicenses.WhyOutOfRange.In("idle_minutes", minSessionIdle/60_000, next.LifeMillis/60_000)), nil
+		return m.acked(core.InvalidField, core.WhyOutOfRange.In("idle_minutes", minSessionIdle/60_000, next.LifeMillis/60_000)), nil
 	case p.KeepFactor:
 	case p.NeedsFactor:
 		next.FactorSinceMillis = cmp.Or(next.FactorSinceMillis, m.state.clock)
@@ -167,13 +167,13 @@ func (m *Machine) applyLoginRules(t *tenant, p *license.SetLoginRules) (*license
 		next.FactorSinceMillis = 0
 	}
 	if next == loginRules(t) {
-		return m.acked(cloudlicenses.OK, ""), nil
+		return m.acked(core.OK, ""), nil
 	}
 	t.logins = next
 	m.state.touchTenant(t)
 	m.entry = license.Audit{Action: actionLoginRules, Result: resultSuccess, Actor: actor, Address: p.By.Address}
 	m.recordAudit(t)
-	return m.acked(cloudlicenses.OK, ""), nil
+	return m.acked(core.OK, ""), nil
 }
 
 // loginRules answers QueryLoginRules.
@@ -189,22 +189,22 @@ func (q *question) loginRules(*license.GetLoginRules) (*license.LoginRulesResult
 
 // accountMail is the JSON payload of mail.account.
 type accountMail struct {
-	TenantID  cloudlicenses.TenantID `json:"tenant_id,omitempty"`
-	VendorID  cloudlicenses.VendorID `json:"vendor_id,omitempty"` // for vendors' users
-	TenantURL string                 `json:"tenant_url"`          // or the vendors' host
-	UserID    cloudlicenses.UserID   `json:"user_id"`
-	Email     string                 `json:"email"`
-	Name      string                 `json:"name"`
-	Event     license.AccountEvent   `json:"event"`
-	Address   string                 `json:"address,omitempty"` // of the client that caused it
-	At        string                 `json:"at"`
-	Passkeys  []string               `json:"passkeys,omitempty"` // names of those that it is about
+	TenantID  core.TenantID        `json:"tenant_id,omitempty"`
+	VendorID  core.VendorID        `json:"vendor_id,omitempty"` // for vendors' users
+	TenantURL string               `json:"tenant_url"`          // or the vendors' host
+	UserID    core.UserID          `json:"user_id"`
+	Email     string               `json:"email"`
+	Name      string               `json:"name"`
+	Event     license.AccountEvent `json:"event"`
+	Address   string               `json:"address,omitempty"` // of the client that caused it
+	At        string               `json:"at"`
+	Passkeys  []string             `json:"passkeys,omitempty"` // names of those that it is about
 }
 
 // mailAccount tells a user what has happened to their account. A new password leaves the passkeys as
 // they are: the mail names them, so that the user misses no stranger's.
 func (m *Machine) mailAccount(t *tenant, u *user, event license.AccountEvent, address string, passkeys ...string) {
-	if m.store.Format() < 2 || u.User.Status != cloudlicenses.UserActive {
+	if m.store.Format() < 2 || u.User.Status != core.UserActive {
 		return
 	}
 	letter := accountMail{

@@ -7,8 +7,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // accountMailToAnn is the mail about an event that was caused from 10.0.0.1.
@@ -33,14 +33,14 @@ func (d *desk) failLogins(count int, source license.Source) {
 	for range count {
 		wrong := d.login("ann", fmt.Sprint(d.index))
 		wrong.PasswordOK, wrong.Source = false, source
-		turnDown(d, license.OpLogin, wrong, cl.Unauthenticated, "")
+		turnDown(d, license.OpLogin, wrong, core.Unauthenticated, "")
 	}
 }
 
 func TestUserIsToldWhatHappensToTheAccount(t *testing.T) {
-	for name, whose := range map[cl.TenantID]string{"acme": `"tenant_id":"acme"`, "@vector": `"vendor_id":"vector"`} {
+	for name, whose := range map[core.TenantID]string{"acme": `"tenant_id":"acme"`, "@vector": `"vendor_id":"vector"`} {
 		d := newDesk(t, name)
-		ann := d.user("ann", cl.RoleOwner)
+		ann := d.user("ann", core.RoleOwner)
 		told := func(event string, passkeys ...string) {
 			t.Helper()
 			require.Equal(t, []string{strings.Replace(accountMailToAnn(event, passkeys...), `"tenant_id":"acme"`, whose, 1)}, d.mails())
@@ -59,12 +59,12 @@ func TestUserIsToldWhatHappensToTheAccount(t *testing.T) {
 		told("passkey_removed", "phone")
 		for range 2 {
 			copied := &license.PasskeyLogin{Proof: d.proof("laptop", 5), Session: sum("copy"), Address: "10.0.0.1"}
-			turnDown(d, license.OpPasskeyLogin, copied, cl.InvalidField, cl.WhyPasskeyCopied.In("passkey"))
+			turnDown(d, license.OpPasskeyLogin, copied, core.InvalidField, core.WhyPasskeyCopied.In("passkey"))
 		}
 		told("passkey_copied", "laptop")
 		d.failLogins(5, license.Source{Known: true})
 		told("login_locked")
-		carryOut(d, license.OpMailToken, &license.MailToken{By: platform, ID: "ann", Mail: d.token("t", cl.TokenReset, hour)})
+		carryOut(d, license.OpMailToken, &license.MailToken{By: platform, ID: "ann", Mail: d.token("t", core.TokenReset, hour)})
 		d.skip()
 		carryOut(d, license.OpSetPassword, &license.SetPassword{TokenHash: sum("t"), PasswordHash: []byte("r"), Address: "10.0.0.1"})
 		told("password_changed", "laptop")
@@ -74,10 +74,10 @@ func TestUserIsToldWhatHappensToTheAccount(t *testing.T) {
 // TestLostSecondFactorIsDropped by an administrator, with the sessions and the lock-out that its loss has caused.
 func TestLostSecondFactorIsDropped(t *testing.T) {
 	d := newDesk(t, "acme")
-	adam := d.user("adam", cl.RoleAdmin)
-	d.addFactor(d.user("ann", cl.RoleViewer))
+	adam := d.user("adam", core.RoleAdmin)
+	d.addFactor(d.user("ann", core.RoleViewer))
 	d.failLogins(5, license.Source{Known: true})
-	session := func() cl.Code {
+	session := func() core.Code {
 		return inquire(d, license.QuerySession, &license.FindSession{Session: sum("ann")}).Code
 	}
 	facts := func() license.LoginFacts {
@@ -85,7 +85,7 @@ func TestLostSecondFactorIsDropped(t *testing.T) {
 	}
 	carryOut(d, license.OpUpdateUser, &license.UpdateUser{By: adam, ID: "ann", Name: "Anna"})
 	carryOut(d, license.OpUpdateUser, &license.UpdateUser{By: adam, ID: "ann", Name: "ANN"})
-	require.Equal(t, cl.OK, session(), "a new name takes nothing away")
+	require.Equal(t, core.OK, session(), "a new name takes nothing away")
 	require.Equal(t, license.LoginFacts{UserID: "ann", PasswordHash: []byte("p"), Secret: []byte("totp"), Step: 7, KnownLockedMillis: d.now + 15*minute}, facts())
 	d.skip()
 
@@ -95,7 +95,7 @@ func TestLostSecondFactorIsDropped(t *testing.T) {
 		{Action: "user.second_factor", Result: "success", User: "ann@acme.example", Actor: "adam@acme.example", Address: "10.0.0.1"},
 		{Action: "user.update", Result: "success", User: "ann@acme.example", Actor: "adam@acme.example", Address: "10.0.0.1"},
 	}, d.records())
-	require.Equal(t, cl.Unauthenticated, session())
+	require.Equal(t, core.Unauthenticated, session())
 	d.reopen()
 	got := facts()
 	require.Equal(t, []any{0, int64(7), int64(0)}, []any{len(got.Secret), got.Step, got.KnownLockedMillis})
@@ -103,18 +103,18 @@ func TestLostSecondFactorIsDropped(t *testing.T) {
 
 func TestDisabledUserIsToldNothing(t *testing.T) {
 	d := newDesk(t, "acme")
-	d.user("ann", cl.RoleViewer)
-	d.setStatus("ann", cl.UserDisabled)
+	d.user("ann", core.RoleViewer)
+	d.setStatus("ann", core.UserDisabled)
 	d.failLogins(5, license.Source{})
 	require.Empty(t, d.mails())
 }
 
 func TestSecondFactorIsConfirmedOnce(t *testing.T) {
 	d := newDesk(t, "acme")
-	ann := d.user("ann", cl.RoleViewer)
+	ann := d.user("ann", core.RoleViewer)
 	nothing := func(step int64, secret string) {
 		t.Helper()
-		turnDown(d, license.OpSecondFactor, &license.SecondFactor{By: ann, Step: step, Secret: []byte(secret)}, cl.InvalidField, cl.WhyNothingToConfirm.In("code"))
+		turnDown(d, license.OpSecondFactor, &license.SecondFactor{By: ann, Step: step, Secret: []byte(secret)}, core.InvalidField, core.WhyNothingToConfirm.In("code"))
 	}
 	nothing(7, "")
 	carryOut(d, license.OpSecondFactor, &license.SecondFactor{By: ann, Secret: []byte("totp")})
@@ -129,12 +129,12 @@ func TestSecondFactorIsConfirmedOnce(t *testing.T) {
 
 func TestLoginRulesAreBounded(t *testing.T) {
 	d := newDesk(t, "acme")
-	life, idle := cl.WhyOutOfRange.In("session_minutes", 60, 1440), cl.WhyOutOfRange.In("idle_minutes", 15, 720)
+	life, idle := core.WhyOutOfRange.In("session_minutes", 60, 1440), core.WhyOutOfRange.In("idle_minutes", 15, 720)
 	for set, reason := range map[license.SetLoginRules]string{
 		{LifeMillis: hour - 1}: life, {LifeMillis: 24*hour + 1}: life, {IdleMillis: 15*minute - 1}: idle, {IdleMillis: 12*hour + 1}: idle,
 	} {
 		set.By = platform
-		turnDown(d, license.OpLoginRules, &set, cl.InvalidField, reason)
+		turnDown(d, license.OpLoginRules, &set, core.InvalidField, reason)
 	}
 	for _, c := range []struct {
 		set  license.SetLoginRules
@@ -158,19 +158,19 @@ func TestLoginRulesAreBounded(t *testing.T) {
 func TestSessionInUseEndsAllTheSame(t *testing.T) {
 	d := newDesk(t, "acme")
 	carryOut(d, license.OpLoginRules, &license.SetLoginRules{By: platform, LifeMillis: hour, IdleMillis: hour})
-	touch := &license.TouchSession{Session: d.user("ann", cl.RoleViewer).Session}
+	touch := &license.TouchSession{Session: d.user("ann", core.RoleViewer).Session}
 	d.now += hour - 1
 	carryOut(d, license.OpLogin, d.login("ann", "later"))
 	carryOut(d, license.OpTouchSession, touch)
 	d.now++
 	require.Len(t, inquire(d, license.QuerySessions, &license.ListSessions{Session: sum("later"), NowMillis: d.now}).Items, 1)
-	turnDown(d, license.OpTouchSession, touch, cl.Unauthenticated, "")
+	turnDown(d, license.OpTouchSession, touch, core.Unauthenticated, "")
 }
 
 // TestLockOutLastsItsTime, whatever others do meanwhile.
 func TestLockOutLastsItsTime(t *testing.T) {
 	d := newDesk(t, "acme")
-	d.user("ann", cl.RoleViewer)
+	d.user("ann", core.RoleViewer)
 	known, client := license.Source{Known: true}, license.Source{Client: [16]byte{1}}
 	from := func(source license.Source) license.UserResult {
 		login := d.login("ann", fmt.Sprint(d.index))
@@ -181,19 +181,19 @@ func TestLockOutLastsItsTime(t *testing.T) {
 	d.now += 14 * minute
 	d.failLogins(4, known)
 	d.now += 14 * minute
-	turnDown(d, license.OpLogin, d.login("stranger", "s"), cl.Unauthenticated, "") // makes room among the guards
-	require.Equal(t, license.UserResult{Code: cl.LoginLocked, LockedMillis: d.now + minute}, from(known))
+	turnDown(d, license.OpLogin, d.login("stranger", "s"), core.Unauthenticated, "") // makes room among the guards
+	require.Equal(t, license.UserResult{Code: core.LoginLocked, LockedMillis: d.now + minute}, from(known))
 
 	d.now += minute
 	d.failLogins(5, license.Source{}) // at a node that names no source
-	require.Equal(t, cl.OK, from(known).Code)
-	require.Equal(t, license.UserResult{Code: cl.LoginLocked, LockedMillis: d.now + 15*minute}, from(client))
+	require.Equal(t, core.OK, from(known).Code)
+	require.Equal(t, license.UserResult{Code: core.LoginLocked, LockedMillis: d.now + 15*minute}, from(client))
 }
 
 // TestAccountsInTheFirstFormat have the sessions, records and mails that the first release makes of the same log.
 func TestAccountsInTheFirstFormat(t *testing.T) {
 	d := firstFormatDesk(t)
-	ann := d.user("ann", cl.RoleViewer)
+	ann := d.user("ann", core.RoleViewer)
 	require.Equal(t, license.Session{IssuedMillis: d.now, SeenMillis: d.now, ExpiresMillis: d.now + 24*hour},
 		inquire(d, license.QuerySession, &license.FindSession{Session: ann.Session}).Session)
 	d.now += hour // no new proof is asked for
@@ -220,12 +220,12 @@ func TestNewPasswordEndsTokensAndALockOut(t *testing.T) {
 		},
 	} {
 		d := newDesk(t, "acme")
-		d.user("ann", cl.RoleViewer)
-		carryOut(d, license.OpMailToken, &license.MailToken{By: platform, ID: "ann", Mail: d.token("t", cl.TokenReset, hour)})
+		d.user("ann", core.RoleViewer)
+		carryOut(d, license.OpMailToken, &license.MailToken{By: platform, ID: "ann", Mail: d.token("t", core.TokenReset, hour)})
 		d.failLogins(5, license.Source{})
 		d.skip()
 		change(d)
-		require.Equal(t, cl.NotFound, inquire(d, license.QueryToken, &license.FindToken{TokenHash: sum("t")}).Code, name)
+		require.Equal(t, core.NotFound, inquire(d, license.QueryToken, &license.FindToken{TokenHash: sum("t")}).Code, name)
 		login := d.login("ann", "next")
 		login.PasswordSum = sum("q")
 		carryOut(d, license.OpLogin, login)
@@ -241,7 +241,7 @@ func TestNewPasswordEndsTokensAndALockOut(t *testing.T) {
 // TestLoginForgivesTheFailuresOfItsSource alone. Twenty of all clients together lock out those that aren't known.
 func TestLoginForgivesTheFailuresOfItsSource(t *testing.T) {
 	d := newDesk(t, "acme")
-	d.user("ann", cl.RoleViewer)
+	d.user("ann", core.RoleViewer)
 	client := func(n byte) license.Source { return license.Source{Client: [16]byte{n}} }
 	locked := func() bool {
 		return inquire(d, license.QueryLogin, &license.FindLogin{Email: "ann@acme.example", Source: client(99)}).LockedMillis > 0

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() {
@@ -28,8 +28,8 @@ func (q *question) users(ask *license.ListUsers) (*license.UserPage, error) {
 		}
 		return nil
 	})
-	if page.Code = code; code == cloudlicenses.OK && ask.ID != "" && len(page.Items) == 0 {
-		page.Code = cloudlicenses.NotFound
+	if page.Code = code; code == core.OK && ask.ID != "" && len(page.Items) == 0 {
+		page.Code = core.NotFound
 	}
 	slices.SortFunc(page.Items, func(a, b license.User) int { return strings.Compare(string(a.ID), string(b.ID)) })
 	if limit := pageSize(ask.Limit); len(page.Items) > limit {
@@ -46,7 +46,7 @@ func (q *question) login(ask *license.FindLogin) (*license.LoginFacts, error) {
 		if g := v.tenant.users.guards.byEmail[sha256.Sum256([]byte(ask.Email))]; g != nil {
 			facts.LockedMillis, facts.KnownLockedMillis = g.lockedFor(ask.Source), g.lockedFor(license.Source{Known: true})
 		}
-		if u := v.tenant.users.byEmail[ask.Email]; u != nil && u.User.Status == cloudlicenses.UserActive {
+		if u := v.tenant.users.byEmail[ask.Email]; u != nil && u.User.Status == core.UserActive {
 			facts.UserID, facts.Step = u.User.ID, u.Step
 			facts.PasswordHash, facts.Secret = bytes.Clone(u.PasswordHash), bytes.Clone(u.Secret)
 		}
@@ -62,14 +62,14 @@ func (q *question) session(ask *license.FindSession) (*license.SessionFacts, err
 	code, err := q.read(func(v view) error {
 		u, s := v.tenant.users.session(ask.Session, max(v.state.clock, ask.NowMillis))
 		if s == nil {
-			facts.Code = cloudlicenses.Unauthenticated
+			facts.Code = core.Unauthenticated
 			return nil
 		}
 		facts.User, facts.Session, facts.Pending = u.User, s.Session, bytes.Clone(u.Pending)
 		facts.NeedsFactor = v.tenant.needsFactor(u, &s.Session)
 		return nil
 	})
-	if code != cloudlicenses.OK {
+	if code != core.OK {
 		facts.Code = code
 	}
 	return facts, err
@@ -81,13 +81,13 @@ func (q *question) token(ask *license.FindToken) (*license.TokenFacts, error) {
 	code, err := q.read(func(v view) error {
 		u := v.tenant.users.token(ask.TokenHash, max(v.state.clock, ask.NowMillis))
 		if u == nil {
-			facts.Code = cloudlicenses.NotFound
+			facts.Code = core.NotFound
 			return nil
 		}
 		facts.Email, facts.Name = u.User.Email, u.User.Name
 		return nil
 	})
-	if code != cloudlicenses.OK {
+	if code != core.OK {
 		facts.Code = code
 	}
 	return facts, err

@@ -3,8 +3,8 @@ package tenant
 import (
 	"slices"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // guard tracks the failed log-ins of an address.
@@ -67,11 +67,11 @@ func (g *guard) locks(now int64) bool {
 // fail counts a failure, and locks the source out after too many. Many sources together lock out
 // all but the known browsers.
 func (g *guard) fail(source license.Source, now int64) {
-	most := int64(cloudlicenses.LoginFailures)
+	most := int64(core.LoginFailures)
 	if source != (license.Source{}) { // older nodes name none
-		most = cloudlicenses.MaxLoginFailures
+		most = core.MaxLoginFailures
 		s := g.source(source, now)
-		if s.Failures++; s.Failures >= cloudlicenses.LoginFailures {
+		if s.Failures++; s.Failures >= core.LoginFailures {
 			s.Failures, s.SinceMillis, s.LockedMillis = 0, now, now+loginLock
 		}
 	}
@@ -134,7 +134,7 @@ func (m *Machine) makeRoom(t *tenant, now int64) {
 			strangers++
 		}
 	}
-	excess := strangers - cloudlicenses.MaxLoginGuards + 1
+	excess := strangers - core.MaxLoginGuards + 1
 	table.order = slices.DeleteFunc(table.order, func(g *guard) bool {
 		switch {
 		case g.ended(now):

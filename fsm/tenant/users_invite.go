@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // inviteAgain sends a new link to u, who was invited but hasn't accepted yet, so that losing
@@ -20,12 +20,12 @@ func (m *Machine) inviteAgain(t *tenant, u *user, p *license.PutUser) (*license.
 	}
 	_, actor, code := m.asker(t, &p.By, manageRoles(u.User.Role, p.Role))
 	switch {
-	case code != cloudlicenses.OK:
+	case code != core.OK:
 		return refusedUser(code, ""), nil
-	case u.owns() && p.Role != cloudlicenses.RoleOwner && !t.users.otherOwner(u):
-		return refusedUser(cloudlicenses.ForbiddenRole, cloudlicenses.WhyLastOwner.Text()), nil
+	case u.owns() && p.Role != core.RoleOwner && !t.users.otherOwner(u):
+		return refusedUser(core.ForbiddenRole, core.WhyLastOwner.Text()), nil
 	case m.mustProve(t, &p.By, u.User.Role, p.Role):
-		return refusedUser(cloudlicenses.Unauthenticated, cloudlicenses.WhyProofMissing.Text()), nil
+		return refusedUser(core.Unauthenticated, core.WhyProofMissing.Text()), nil
 	}
 	if wait := max(u.tooSoon(&p.Mail, inviteAgain), m.invitedLately(t, p.Email, &p.Mail)); wait > 0 {
 		return m.refusedInvitation(wait), nil
@@ -54,12 +54,12 @@ func (m *Machine) inviteAgain(t *tenant, u *user, p *license.PutUser) (*license.
 
 // inviteAgain and inviteLife are in milliseconds.
 const (
-	inviteAgain = int64(cloudlicenses.InviteAgain / time.Millisecond)
-	inviteLife  = int64(cloudlicenses.InviteLife / time.Millisecond)
+	inviteAgain = int64(core.InviteAgain / time.Millisecond)
+	inviteLife  = int64(core.InviteLife / time.Millisecond)
 )
 
 func (m *Machine) refusedInvitation(wait int64) *license.UserResult {
-	return &license.UserResult{Code: cloudlicenses.RateLimited, Detail: cloudlicenses.WhyInvitedLately.Text(), LockedMillis: m.state.clock + wait}
+	return &license.UserResult{Code: core.RateLimited, Detail: core.WhyInvitedLately.Text(), LockedMillis: m.state.clock + wait}
 }
 
 // invitation is the last invitation sent to an address.
@@ -94,14 +94,14 @@ func (i *invitationTable) admit(one *invitation) {
 // same address or because the table is full, or 0 if it may be sent now.
 func (m *Machine) invitedLately(t *tenant, email string, mail *license.Mail) int64 {
 	table := &t.users.invitations
-	if mail.Token == "" || mail.Purpose != cloudlicenses.TokenInvite {
+	if mail.Token == "" || mail.Purpose != core.TokenInvite {
 		return 0
 	}
 	m.forgetInvitations(t, func(i *invitation) bool { return i.ExpiresMillis-inviteLife+inviteAgain <= m.state.clock })
 	if last := table.byEmail[sha256.Sum256([]byte(email))]; last != nil {
 		return max(0, last.ExpiresMillis+inviteAgain-mail.ExpiresMillis)
 	}
-	if len(table.order) >= cloudlicenses.MaxUsers {
+	if len(table.order) >= core.MaxUsers {
 		return table.order[0].ExpiresMillis - inviteLife + inviteAgain - m.state.clock
 	}
 	return 0

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() {
@@ -20,8 +20,8 @@ func init() {
 }
 
 var (
-	loginWindow = cloudlicenses.LoginWindow.Milliseconds()
-	loginLock   = cloudlicenses.LoginLock.Milliseconds()
+	loginWindow = core.LoginWindow.Milliseconds()
+	loginLock   = core.LoginLock.Milliseconds()
 )
 
 // The sessions of the first release, and of accounts that were made with it.
@@ -62,14 +62,14 @@ func (m *Machine) applySetPassword(t *tenant, p *license.SetPassword) (*license.
 	u := t.users.token(p.TokenHash, m.state.clock)
 	switch {
 	case len(p.PasswordHash) == 0:
-		return refusedUser(cloudlicenses.InvalidField, cloudlicenses.WhyMissing.In("password")), nil
+		return refusedUser(core.InvalidField, core.WhyMissing.In("password")), nil
 	case u == nil:
 		for _, done := range t.users.order { // a repeated command
 			if done.LastToken == p.TokenHash && bytes.Equal(done.PasswordHash, p.PasswordHash) {
 				return done.result(), nil
 			}
 		}
-		return refusedUser(cloudlicenses.InvalidField, cloudlicenses.WhyTokenInvalid.In("token")), nil
+		return refusedUser(core.InvalidField, core.WhyTokenInvalid.In("token")), nil
 	}
 	t.users.dropSessions(u, everySession)
 	t.users.dropTokens(u, everyToken)
@@ -77,7 +77,7 @@ func (m *Machine) applySetPassword(t *tenant, p *license.SetPassword) (*license.
 		m.mailAccount(t, u, license.AccountPassword, p.Address, u.passkeyNames()...)
 	}
 	u.PasswordHash, u.LastToken = bytes.Clone(p.PasswordHash), p.TokenHash
-	u.User.Status = cloudlicenses.UserActive // a disabled user has no tokens
+	u.User.Status = core.UserActive // a disabled user has no tokens
 	m.forgive(t, sha256.Sum256([]byte(u.User.Email)), license.Source{})
 	m.auditUser(t, actionUserPassword, resultSuccess, u.User.Email, p.Address, u)
 	m.storeUser(t, u)
@@ -97,32 +97,32 @@ func (m *Machine) applyLogin(t *tenant, p *license.Login) (*license.UserResult, 
 		locked := g.lockedFor(p.Source)
 		switch {
 		case g.Last == [16]byte(p.Session[:16]):
-			return refusedUser(cloudlicenses.Unauthenticated, ""), nil
+			return refusedUser(core.Unauthenticated, ""), nil
 		case locked > now:
-			return &license.UserResult{Code: cloudlicenses.LoginLocked, LockedMillis: locked}, nil
+			return &license.UserResult{Code: core.LoginLocked, LockedMillis: locked}, nil
 		}
 	}
-	fits := u != nil && u.User.Status == cloudlicenses.UserActive && p.PasswordOK &&
+	fits := u != nil && u.User.Status == core.UserActive && p.PasswordOK &&
 		len(u.PasswordHash) > 0 && sha256.Sum256(u.PasswordHash) == p.PasswordSum
 	if fits && t.passwordsOff(u) {
-		m.auditUser(t, actionLogin, string(cloudlicenses.Unauthenticated), u.User.Email, p.Address, u)
-		return &license.UserResult{Code: cloudlicenses.Unauthenticated, NeedsSSO: true}, nil
+		m.auditUser(t, actionLogin, string(core.Unauthenticated), u.User.Email, p.Address, u)
+		return &license.UserResult{Code: core.Unauthenticated, NeedsSSO: true}, nil
 	}
 	if fits && len(u.Secret) > 0 {
 		if !p.CodeSent {
-			return &license.UserResult{Code: cloudlicenses.Unauthenticated, NeedsCode: true}, nil
+			return &license.UserResult{Code: core.Unauthenticated, NeedsCode: true}, nil
 		}
 		fits = p.Step > u.Step
 	}
 	if !fits {
 		begins := m.guard(t, sum, u, p)
 		if u != nil {
-			m.auditUser(t, actionLogin, string(cloudlicenses.Unauthenticated), u.User.Email, p.Address, u)
+			m.auditUser(t, actionLogin, string(core.Unauthenticated), u.User.Email, p.Address, u)
 		}
 		if u != nil && begins && m.store.Format() >= 2 {
 			m.auditUser(t, actionLockOut, resultSuccess, u.User.Email, p.Address, u)
 		}
-		return refusedUser(cloudlicenses.Unauthenticated, ""), nil
+		return refusedUser(core.Unauthenticated, ""), nil
 	}
 	if len(u.Secret) > 0 {
 		u.Step = p.Step
@@ -135,7 +135,7 @@ func (m *Machine) applyLogin(t *tenant, p *license.Login) (*license.UserResult, 
 func (m *Machine) logIn(t *tenant, u *user, action string, hash [32]byte, opened license.Session) *license.UserResult {
 	now := m.state.clock
 	t.users.dropSessions(u, func(s *sessionRecord) bool { return !s.live(now) })
-	if excess := len(u.Sessions) - cloudlicenses.MaxSessions + 1; excess > 0 {
+	if excess := len(u.Sessions) - core.MaxSessions + 1; excess > 0 {
 		t.users.dropSessions(u, func(*sessionRecord) bool { excess--; return excess >= 0 })
 	}
 	address := opened.Address
@@ -169,7 +169,7 @@ func (m *Machine) applyLogout(t *tenant, p *license.Logout) (*license.UserResult
 func (m *Machine) applyTouchSession(t *tenant, p *license.TouchSession) (*license.UserResult, error) {
 	u, s := t.users.session(p.Session, m.state.clock)
 	if s == nil {
-		return refusedUser(cloudlicenses.Unauthenticated, ""), nil
+		return refusedUser(core.Unauthenticated, ""), nil
 	}
 	s.Session.SeenMillis = m.state.clock
 	m.storeUser(t, u)
@@ -178,18 +178,18 @@ func (m *Machine) applyTouchSession(t *tenant, p *license.TouchSession) (*licens
 
 // applySecondFactor enrolls, confirms or removes a user's own second factor.
 func (m *Machine) applySecondFactor(t *tenant, p *license.SecondFactor) (*license.UserResult, error) {
-	u, actor, code := m.asker(t, &p.By, cloudlicenses.ActOwnAccount)
+	u, actor, code := m.asker(t, &p.By, core.ActOwnAccount)
 	switch {
-	case code != cloudlicenses.OK:
+	case code != core.OK:
 		return refusedUser(code, ""), nil
 	case u == nil:
-		return refusedUser(cloudlicenses.InvalidField, cloudlicenses.WhyUsersOnly.Text()), nil
+		return refusedUser(core.InvalidField, core.WhyUsersOnly.Text()), nil
 	case p.Step == 0 && len(p.Secret) > 0: // enroll
 		if len(u.Secret) > 0 {
-			return refusedUser(cloudlicenses.AlreadyExists, cloudlicenses.WhySecondFactorExists.Text()), nil
+			return refusedUser(core.AlreadyExists, core.WhySecondFactorExists.Text()), nil
 		}
 		if m.stale(t, &p.By) {
-			return refusedUser(cloudlicenses.Unauthenticated, cloudlicenses.WhyProofMissing.Text()), nil
+			return refusedUser(core.Unauthenticated, core.WhyProofMissing.Text()), nil
 		}
 		u.Pending = bytes.Clone(p.Secret)
 		m.storeUser(t, u)
@@ -198,7 +198,7 @@ func (m *Machine) applySecondFactor(t *tenant, p *license.SecondFactor) (*licens
 	case p.Step > 0 && len(u.Secret) > 0 && u.Step == p.Step && bytes.Equal(u.Secret, p.Secret):
 		return u.result(), nil
 	case p.Step > 0 && (len(p.Secret) == 0 || !bytes.Equal(u.Pending, p.Secret)):
-		return refusedUser(cloudlicenses.InvalidField, cloudlicenses.WhyNothingToConfirm.In("code")), nil
+		return refusedUser(core.InvalidField, core.WhyNothingToConfirm.In("code")), nil
 	case p.Step > 0: // confirm
 		u.Secret, u.Pending, u.Step = u.Pending, nil, p.Step
 		u.User.SecondFactor = true

@@ -6,8 +6,8 @@ import (
 	"math"
 	"slices"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() {
@@ -76,9 +76,9 @@ func (u *user) refuseAnswer(c *license.Challenge, now int64) *license.UserResult
 	}
 	switch {
 	case now >= c.UntilMillis || u.answered(c):
-		return refusedUser(cloudlicenses.InvalidField, cloudlicenses.WhyPasskeyWrong.In("passkey"))
-	case lately >= cloudlicenses.MaxSSOLogins:
-		return refusedUser(cloudlicenses.RateLimited, cloudlicenses.WhyTooManyLogins.Text())
+		return refusedUser(core.InvalidField, core.WhyPasskeyWrong.In("passkey"))
+	case lately >= core.MaxSSOLogins:
+		return refusedUser(core.RateLimited, core.WhyTooManyLogins.Text())
 	}
 	return nil
 }
@@ -94,21 +94,21 @@ func (m *Machine) applyAddPasskey(t *tenant, p *license.AddPasskey) (*license.Us
 	now := m.state.clock
 	u, s := t.users.session(p.By.Session, now)
 	if s == nil {
-		return refusedUser(cloudlicenses.Unauthenticated, ""), nil
+		return refusedUser(core.Unauthenticated, ""), nil
 	}
 	if who, _ := t.users.passkey(p.Passkey.Credential); who == u && u.answered(&p.Challenge) { // a repeated command
 		return u.result(), nil
 	} else if who != nil {
-		return refusedUser(cloudlicenses.AlreadyExists, cloudlicenses.WhyPasskeyExists.Text()), nil
+		return refusedUser(core.AlreadyExists, core.WhyPasskeyExists.Text()), nil
 	}
 	refused := u.refuseAnswer(&p.Challenge, now)
 	switch {
 	case m.stale(t, &p.By):
-		return refusedUser(cloudlicenses.Unauthenticated, cloudlicenses.WhyProofMissing.Text()), nil
+		return refusedUser(core.Unauthenticated, core.WhyProofMissing.Text()), nil
 	case refused != nil:
 		return refused, nil
-	case len(u.Passkeys) >= cloudlicenses.MaxPasskeys:
-		return refusedUser(cloudlicenses.PlanLimitExceeded, cloudlicenses.WhyPasskeysFull.Text()), nil
+	case len(u.Passkeys) >= core.MaxPasskeys:
+		return refusedUser(core.PlanLimitExceeded, core.WhyPasskeysFull.Text()), nil
 	}
 	added := p.Passkey
 	added.AddedMillis, added.UsedMillis = now, 0
@@ -124,14 +124,14 @@ func (m *Machine) applyAddPasskey(t *tenant, p *license.AddPasskey) (*license.Us
 func (m *Machine) applyRemovePasskey(t *tenant, p *license.RemovePasskey) (*license.UserResult, error) {
 	u, s := t.users.session(p.By.Session, m.state.clock)
 	if s == nil {
-		return refusedUser(cloudlicenses.Unauthenticated, ""), nil
+		return refusedUser(core.Unauthenticated, ""), nil
 	}
 	at := slices.IndexFunc(u.Passkeys, func(k license.Passkey) bool { return license.PasskeyID(k.Credential) == p.ID })
 	switch {
 	case at < 0:
-		return refusedUser(cloudlicenses.NotFound, cloudlicenses.WhyPasskeyMissing.Text()), nil
+		return refusedUser(core.NotFound, core.WhyPasskeyMissing.Text()), nil
 	case m.stale(t, &p.By):
-		return refusedUser(cloudlicenses.Unauthenticated, cloudlicenses.WhyProofMissing.Text()), nil
+		return refusedUser(core.Unauthenticated, core.WhyProofMissing.Text()), nil
 	}
 	m.mailAccount(t, u, license.AccountPasskeyGone, p.By.Address, u.Passkeys[at].Name)
 	u.setPasskeys(slices.Delete(u.Passkeys, at, at+1))
@@ -149,16 +149,16 @@ func (m *Machine) refusePasskey(t *tenant, u *user, p *license.PasskeyProof, add
 	k := u.passkey(p.Credential)
 	switch {
 	case k == nil || u.User.ID != p.UserID:
-		return refusedUser(cloudlicenses.InvalidField, cloudlicenses.WhyPasskeyUnknown.In("passkey"))
-	case u.User.Status != cloudlicenses.UserActive:
-		return refusedUser(cloudlicenses.Unauthenticated, cloudlicenses.WhyUserDisabled.Text())
+		return refusedUser(core.InvalidField, core.WhyPasskeyUnknown.In("passkey"))
+	case u.User.Status != core.UserActive:
+		return refusedUser(core.Unauthenticated, core.WhyUserDisabled.Text())
 	case p.Count <= k.Count && (p.Count > 0 || k.Count > 0):
 		if k.Count != math.MaxUint32 {
 			k.Count = math.MaxUint32 // no number is higher
 			m.mailAccount(t, u, license.AccountPasskeyCopied, address, k.Name)
 			m.auditUser(t, actionPasskeyCopied, resultSuccess, u.User.Email, address, u)
 		}
-		return refusedUser(cloudlicenses.InvalidField, cloudlicenses.WhyPasskeyCopied.In("passkey"))
+		return refusedUser(core.InvalidField, core.WhyPasskeyCopied.In("passkey"))
 	}
 	return nil
 }
@@ -178,7 +178,7 @@ func (m *Machine) applyPasskeyLogin(t *tenant, p *license.PasskeyLogin) (*licens
 	}
 	u := t.users.byID[p.Proof.UserID]
 	if u == nil {
-		return refusedUser(cloudlicenses.InvalidField, cloudlicenses.WhyPasskeyUnknown.In("passkey")), nil
+		return refusedUser(core.InvalidField, core.WhyPasskeyUnknown.In("passkey")), nil
 	}
 	if refused := u.refuseAnswer(&p.Proof.Challenge, now); refused != nil {
 		return refused, nil
@@ -186,10 +186,10 @@ func (m *Machine) applyPasskeyLogin(t *tenant, p *license.PasskeyLogin) (*licens
 	u.answer(&p.Proof.Challenge, now)
 	refused := m.refusePasskey(t, u, &p.Proof, p.Address)
 	if refused == nil && t.passwordsOff(u) {
-		refused = refusedUser(cloudlicenses.Unauthenticated, cloudlicenses.WhyOnlySSO.Text())
+		refused = refusedUser(core.Unauthenticated, core.WhyOnlySSO.Text())
 	}
 	if refused != nil {
-		m.auditUser(t, actionPasskeyLogin, string(cloudlicenses.Unauthenticated), u.User.Email, p.Address, u)
+		m.auditUser(t, actionPasskeyLogin, string(core.Unauthenticated), u.User.Email, p.Address, u)
 		m.storeUser(t, u)
 		return refused, nil
 	}
@@ -203,7 +203,7 @@ func (m *Machine) applyPasskeyConfirm(t *tenant, p *license.PasskeyConfirm) (*li
 	now := m.state.clock
 	u, s := t.users.session(p.By.Session, now)
 	if s == nil {
-		return refusedUser(cloudlicenses.Unauthenticated, ""), nil
+		return refusedUser(core.Unauthenticated, ""), nil
 	}
 	if u.answered(&p.Proof.Challenge) && s.Session.ConfirmedMillis > 0 && s.Session.Fresh(now) { // a repeated command
 		return &license.UserResult{User: u.User, Session: s.Session}, nil
@@ -228,13 +228,13 @@ func (q *question) passkeys(ask *license.ListPasskeys) (*license.PasskeyList, er
 	code, err := q.read(func(v view) error {
 		u, s := v.tenant.users.session(ask.Session, max(v.state.clock, ask.NowMillis))
 		if s == nil {
-			list.Code = cloudlicenses.Unauthenticated
+			list.Code = core.Unauthenticated
 			return nil
 		}
 		list.Items = slices.Clone(u.Passkeys)
 		return nil
 	})
-	if code != cloudlicenses.OK {
+	if code != core.OK {
 		list.Code = code
 	}
 	return list, err
@@ -246,13 +246,13 @@ func (q *question) passkey(ask *license.FindPasskey) (*license.PasskeyFacts, err
 	code, err := q.read(func(v view) error {
 		u, k := v.tenant.users.passkey(ask.Credential)
 		if u == nil {
-			facts.Code = cloudlicenses.NotFound
+			facts.Code = core.NotFound
 			return nil
 		}
 		facts.User, facts.Passkey = u.User, *k
 		return nil
 	})
-	if code != cloudlicenses.OK {
+	if code != core.OK {
 		facts.Code = code
 	}
 	return facts, err

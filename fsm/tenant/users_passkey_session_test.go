@@ -6,9 +6,9 @@ import (
 
 	"github.com/tinylib/msgp/msgp"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func (s *session) challenge(a arguments) license.Challenge {
@@ -17,7 +17,7 @@ func (s *session) challenge(a arguments) license.Challenge {
 
 func (s *session) passkeyProof(a arguments) license.PasskeyProof {
 	return license.PasskeyProof{
-		UserID: cl.UserID("user-" + a.text("id", "1")), Credential: []byte(a.text("key", "")), Count: uint32(a.number("count", 0)),
+		UserID: core.UserID("user-" + a.text("id", "1")), Credential: []byte(a.text("key", "")), Count: uint32(a.number("count", 0)),
 		BackedUp: a.has("backed-up"), Challenge: s.challenge(a),
 	}
 }
@@ -64,7 +64,7 @@ func passkeyLine(k *license.Passkey) string {
 func (s *session) passkeys(a arguments) string {
 	var list license.PasskeyList
 	ask(s.r.t, s.r.m, s.tenant, license.QueryPasskeys.Op, &license.ListPasskeys{Session: sum(a.text("session", "")), NowMillis: s.r.now}, &list)
-	if list.Code != cl.OK {
+	if list.Code != core.OK {
 		return fmt.Sprintln(list.Code)
 	}
 	var out strings.Builder
@@ -77,7 +77,7 @@ func (s *session) passkeys(a arguments) string {
 func (s *session) passkey(a arguments) string {
 	var facts license.PasskeyFacts
 	ask(s.r.t, s.r.m, s.tenant, license.QueryPasskey.Op, &license.FindPasskey{Credential: []byte(a.text("key", ""))}, &facts)
-	if facts.Code != cl.OK {
+	if facts.Code != core.OK {
 		return fmt.Sprintln(facts.Code)
 	}
 	return fmt.Sprintln(facts.User.Email, passkeyLine(&facts.Passkey))

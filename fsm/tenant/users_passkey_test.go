@@ -6,8 +6,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // newPasskey adds one whose counter is 5.
@@ -24,27 +24,27 @@ func (d *desk) proof(name string, count uint32) license.PasskeyProof {
 
 func TestPasskeyAnswersAreBounded(t *testing.T) {
 	d := newDesk(t, "acme")
-	ann := d.user("ann", cl.RoleViewer)
+	ann := d.user("ann", core.RoleViewer)
 	carryOut(d, license.OpAddPasskey, d.newPasskey(ann, "phone"))
-	turnDown(d, license.OpAddPasskey, d.newPasskey(ann, "phone"), cl.AlreadyExists, cl.WhyPasskeyExists.Text())
+	turnDown(d, license.OpAddPasskey, d.newPasskey(ann, "phone"), core.AlreadyExists, core.WhyPasskeyExists.Text())
 	for i := range uint32(19) {
 		carryOut(d, license.OpPasskeyConfirm, &license.PasskeyConfirm{By: ann, Proof: d.proof("phone", 6+i)})
 	}
 	d.now += 5*minute - 1
-	turnDown(d, license.OpPasskeyConfirm, &license.PasskeyConfirm{By: ann, Proof: d.proof("phone", 99)}, cl.RateLimited, cl.WhyTooManyLogins.Text())
+	turnDown(d, license.OpPasskeyConfirm, &license.PasskeyConfirm{By: ann, Proof: d.proof("phone", 99)}, core.RateLimited, core.WhyTooManyLogins.Text())
 	d.now++
 	confirm := &license.PasskeyConfirm{By: ann, Proof: d.proof("phone", 99)}
 	require.Equal(t, d.now, carryOut(d, license.OpPasskeyConfirm, confirm).Session.ConfirmedMillis)
 	d.now += 10 * minute
-	turnDown(d, license.OpPasskeyConfirm, confirm, cl.InvalidField, cl.WhyPasskeyWrong.In("passkey"))
+	turnDown(d, license.OpPasskeyConfirm, confirm, core.InvalidField, core.WhyPasskeyWrong.In("passkey"))
 }
 
 func TestPasskeyIsEnoughToBeActiveAgain(t *testing.T) {
 	d := withProvider(t)
 	carryOut(d, license.OpSSOLogin, d.providerLogin("ann", "ann"))
 	carryOut(d, license.OpAddPasskey, d.newPasskey(d.session("ann"), "phone"))
-	d.setStatus("ann", cl.UserDisabled)
-	require.Equal(t, cl.UserActive, d.setStatus("ann", cl.UserActive).Status)
+	d.setStatus("ann", core.UserDisabled)
+	require.Equal(t, core.UserActive, d.setStatus("ann", core.UserActive).Status)
 	d.skip()
 	carryOut(d, license.OpUpdateUser, &license.UpdateUser{By: license.By{Platform: true, Address: "10.0.0.1"}, ID: "ann", DropFactor: true})
 	require.Equal(t, []string{accountMailToAnn("passkey_removed", "phone")}, d.mails())

@@ -4,8 +4,8 @@ import (
 	"encoding/json"
 	"slices"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() {
@@ -16,9 +16,9 @@ func (m *Machine) applySetPreferences(t *tenant, p *license.SetPreferences) (*li
 	u, s := t.users.session(p.By.Session, m.state.clock)
 	switch {
 	case s == nil:
-		return refusedUser(cloudlicenses.Unauthenticated, ""), nil
+		return refusedUser(core.Unauthenticated, ""), nil
 	case p.Language != "" && !p.Language.Valid():
-		return refusedUser(cloudlicenses.InvalidField, cloudlicenses.WhyNotOneOf.In("language", cloudlicenses.English, cloudlicenses.German)), nil
+		return refusedUser(core.InvalidField, core.WhyNotOneOf.In("language", core.English, core.German)), nil
 	}
 	if p.Language != "" {
 		u.User.Language = p.Language
@@ -32,7 +32,7 @@ func (m *Machine) applySetPreferences(t *tenant, p *license.SetPreferences) (*li
 
 // languageOf returns the language for a mail, by the member "email" of its payload. Somebody who is
 // no user, such as a license's contact, is written to in that of the account's first owner.
-func (t *userTable) languageOf(payload []byte) cloudlicenses.Language {
+func (t *userTable) languageOf(payload []byte) core.Language {
 	var to struct {
 		Email string `json:"email"`
 	}

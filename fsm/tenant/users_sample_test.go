@@ -1,21 +1,21 @@
 package tenant_test
 
 import (
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // userSamples has one row per command about users. Append only.
 func userSamples() []sample {
 	by := license.By{Platform: true, Session: sum("s"), Address: "10.0.0.1"}
-	mail := license.Mail{Token: "token", Purpose: cl.TokenInvite, ExpiresMillis: epochStart + hour, Company: "Acme AG"}
+	mail := license.Mail{Token: "token", Purpose: core.TokenInvite, ExpiresMillis: epochStart + hour, Company: "Acme AG"}
 	challenge := license.Challenge{Hash: sum("challenge"), UntilMillis: epochStart + hour}
 	proof := license.PasskeyProof{UserID: "user-1", Credential: []byte("credential"), Count: 7, BackedUp: true, Challenge: challenge}
 	return []sample{
 		{"OpPutUser", license.OpPutUser.Op, true, &license.PutUser{
-			By: by, ID: "user-1", Email: "ann@acme", Name: "Ann", Role: cl.RoleOwner, PasswordHash: []byte("$argon2id$"), Mail: mail,
+			By: by, ID: "user-1", Email: "ann@acme", Name: "Ann", Role: core.RoleOwner, PasswordHash: []byte("$argon2id$"), Mail: mail,
 		}},
-		{"OpUpdateUser", license.OpUpdateUser.Op, true, &license.UpdateUser{By: by, ID: "user-1", Name: "Anna", Role: cl.RoleAdmin, Status: cl.UserDisabled, DropFactor: true, DropIdentity: true}},
+		{"OpUpdateUser", license.OpUpdateUser.Op, true, &license.UpdateUser{By: by, ID: "user-1", Name: "Anna", Role: core.RoleAdmin, Status: core.UserDisabled, DropFactor: true, DropIdentity: true}},
 		{"OpRemoveUser", license.OpRemoveUser.Op, true, &license.RemoveUser{By: by, ID: "user-2"}},
 		{"OpMailToken", license.OpMailToken.Op, true, &license.MailToken{By: by, ID: "user-1", Email: "ann@acme", Mail: mail}},
 		{"OpSetPassword", license.OpSetPassword.Op, true, &license.SetPassword{TokenHash: sum("token"), PasswordHash: []byte("$argon2id$"), Address: "10.0.0.1"}},

@@ -9,9 +9,9 @@ import (
 	"github.com/tinylib/msgp/msgp"
 	"pgregory.net/rapid"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // sum is the hash that a session or token of this name is known by.
@@ -33,7 +33,7 @@ func (s *session) mail(a arguments) license.Mail {
 		return license.Mail{}
 	}
 	return license.Mail{
-		Token: a.text("token", ""), Purpose: cl.TokenPurpose(a.text("purpose", "invite")),
+		Token: a.text("token", ""), Purpose: core.TokenPurpose(a.text("purpose", "invite")),
 		ExpiresMillis: s.r.now + a.duration("life", hour), Company: a.text("company", ""),
 	}
 }
@@ -49,12 +49,12 @@ func (a arguments) source() license.Source {
 
 // userCommand builds the body of a command line about users.
 func (s *session) userCommand(name string, a arguments) (op fsm.Op, body msgp.Marshaler, known bool) {
-	id := cl.UserID("user-" + a.text("id", "1"))
+	id := core.UserID("user-" + a.text("id", "1"))
 	email := a.text("email", "ann@acme")
 	switch name {
 	case "put-user":
 		put := &license.PutUser{
-			By: a.by(), ID: id, Email: email, Name: a.text("name", "Ann"), Role: cl.Role(a.text("role", "owner")), Mail: s.mail(a),
+			By: a.by(), ID: id, Email: email, Name: a.text("name", "Ann"), Role: core.Role(a.text("role", "owner")), Mail: s.mail(a),
 		}
 		if a.has("password") {
 			put.PasswordHash = []byte(a.text("password", ""))
@@ -62,7 +62,7 @@ func (s *session) userCommand(name string, a arguments) (op fsm.Op, body msgp.Ma
 		return license.OpPutUser.Op, put, true
 	case "update-user":
 		return license.OpUpdateUser.Op, &license.UpdateUser{
-			By: a.by(), ID: id, Name: a.text("name", ""), Role: cl.Role(a.text("role", "")), Status: cl.UserStatus(a.text("status", "")), DropIdentity: a.has("unbind"), DropFactor: a.has("lost"),
+			By: a.by(), ID: id, Name: a.text("name", ""), Role: core.Role(a.text("role", "")), Status: core.UserStatus(a.text("status", "")), DropIdentity: a.has("unbind"), DropFactor: a.has("lost"),
 		}, true
 	case "remove-user":
 		return license.OpRemoveUser.Op, &license.RemoveUser{By: a.by(), ID: id}, true
@@ -111,8 +111,8 @@ func isUserOp(op fsm.Op) bool {
 func decodeUser(t rapid.TB, b []byte) license.UserResult {
 	t.Helper()
 	var u license.UserResult
-	if bytes.Equal(b, mustMarshal(&license.Ack{Code: cl.StalePlacement})) {
-		return license.UserResult{Code: cl.StalePlacement}
+	if bytes.Equal(b, mustMarshal(&license.Ack{Code: core.StalePlacement})) {
+		return license.UserResult{Code: core.StalePlacement}
 	}
 	decode(t, b, &u)
 	return u
@@ -128,15 +128,15 @@ func mustMarshal(m msgp.Marshaler) []byte {
 
 func (s *session) showUser(out *strings.Builder, u license.UserResult) {
 	switch {
-	case u.Code == cl.LoginLocked || u.Code == cl.RateLimited && u.LockedMillis > 0:
+	case u.Code == core.LoginLocked || u.Code == core.RateLimited && u.LockedMillis > 0:
 		fmt.Fprintf(out, "%s until %s\n", u.Code, clock(u.LockedMillis))
-	case u.Code != cl.OK && u.NeedsSSO:
+	case u.Code != core.OK && u.NeedsSSO:
 		fmt.Fprintf(out, "%s: single sign-on wanted\n", u.Code)
-	case u.Code != cl.OK && u.NeedsCode:
+	case u.Code != core.OK && u.NeedsCode:
 		fmt.Fprintf(out, "%s: code wanted\n", u.Code)
-	case u.Code != cl.OK && u.Detail != "":
+	case u.Code != core.OK && u.Detail != "":
 		fmt.Fprintf(out, "%s: %s\n", u.Code, u.Detail)
-	case u.Code != cl.OK:
+	case u.Code != core.OK:
 		fmt.Fprintln(out, u.Code)
 	case u.User.ID == "":
 		fmt.Fprintln(out, "ok")
@@ -176,7 +176,7 @@ func init() {
 func (s *session) sessions(a arguments) string {
 	var list license.SessionList
 	ask(s.r.t, s.r.m, s.tenant, license.QuerySessions.Op, &license.ListSessions{Session: sum(a.text("session", "")), NowMillis: s.r.now}, &list)
-	if list.Code != cl.OK {
+	if list.Code != core.OK {
 		return fmt.Sprintln(list.Code)
 	}
 	var out strings.Builder
@@ -190,8 +190,8 @@ func (s *session) sessions(a arguments) string {
 func (s *session) users(a arguments) string {
 	var out strings.Builder
 	var page license.UserPage
-	ask(s.r.t, s.r.m, s.tenant, license.QueryUsers.Op, &license.ListUsers{ID: cl.UserID(a.text("id", "")), Cursor: a.text("cursor", ""), Limit: a.number("limit", 0)}, &page)
-	if page.Code != cl.OK {
+	ask(s.r.t, s.r.m, s.tenant, license.QueryUsers.Op, &license.ListUsers{ID: core.UserID(a.text("id", "")), Cursor: a.text("cursor", ""), Limit: a.number("limit", 0)}, &page)
+	if page.Code != core.OK {
 		return fmt.Sprintln(page.Code)
 	}
 	for i := range page.Items {
@@ -206,7 +206,7 @@ func (s *session) users(a arguments) string {
 func (s *session) who(a arguments) string {
 	var facts license.SessionFacts
 	ask(s.r.t, s.r.m, s.tenant, license.QuerySession.Op, &license.FindSession{Session: sum(a.text("session", "")), NowMillis: s.r.now}, &facts)
-	if facts.Code != cl.OK {
+	if facts.Code != core.OK {
 		return fmt.Sprintln(facts.Code)
 	}
 	if facts.NeedsFactor {

@@ -6,9 +6,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // TestOldestSessionEnds checks that a user has at most MaxSessions sessions, and that it is the
@@ -17,39 +17,39 @@ func TestOldestSessionEnds(t *testing.T) {
 	r := newRig(t, smallStore())
 	r.apply(
 		encode(license.OpTenant.Op, "acme", 1, &license.PutTenant{Epoch: 1}),
-		encode(license.OpPutUser.Op, "acme", 1, &license.PutUser{By: platform, ID: "user-1", Email: "ann@acme", Name: "Ann", Role: cl.RoleOwner, PasswordHash: []byte("p")}),
+		encode(license.OpPutUser.Op, "acme", 1, &license.PutUser{By: platform, ID: "user-1", Email: "ann@acme", Name: "Ann", Role: core.RoleOwner, PasswordHash: []byte("p")}),
 	)
-	const all = cl.MaxSessions + 3
+	const all = core.MaxSessions + 3
 	for i := range all {
 		r.now += second
 		login := &license.Login{Email: "ann@acme", PasswordOK: true, PasswordSum: sum("p"), Session: sum(fmt.Sprint(i))}
-		require.Equal(t, cl.OK, decodeUser(t, r.apply(encode(license.OpLogin.Op, "acme", 1, login))[0]).Code)
+		require.Equal(t, core.OK, decodeUser(t, r.apply(encode(license.OpLogin.Op, "acme", 1, login))[0]).Code)
 	}
 	r.reopen()
 	var live []int
 	for i := range all {
 		var facts license.SessionFacts
 		ask(t, r.m, "acme", license.QuerySession.Op, &license.FindSession{Session: sum(fmt.Sprint(i)), NowMillis: r.now}, &facts)
-		if facts.Code == cl.OK {
+		if facts.Code == core.OK {
 			live = append(live, i)
 		}
 	}
-	require.Len(t, live, cl.MaxSessions)
-	require.Equal(t, all-cl.MaxSessions, live[0])
+	require.Len(t, live, core.MaxSessions)
+	require.Equal(t, all-core.MaxSessions, live[0])
 }
 
 // TestSessionsOfOldAccounts checks that an account from before format 2 keeps the sessions of the
 // first release until its owner chooses others, and that a new one begins with shorter ones.
 func TestSessionsOfOldAccounts(t *testing.T) {
 	r := newRig(t, fastStore())
-	lasts := func(account cl.TenantID) [2]int64 {
+	lasts := func(account core.TenantID) [2]int64 {
 		r.now += minute
 		in := decodeUser(t, r.apply(encode(license.OpLogin.Op, account, 1, &license.Login{
 			Email: "ann@acme", PasswordOK: true, PasswordSum: sum("p"), Session: sum(fmt.Sprint(account, r.now)),
 		}))[0])
 		return [2]int64{in.Session.ExpiresMillis - in.Session.IssuedMillis, in.Session.IdleMillis}
 	}
-	put := &license.PutUser{By: platform, ID: "user-1", Email: "ann@acme", Name: "Ann", Role: cl.RoleOwner, PasswordHash: []byte("p")}
+	put := &license.PutUser{By: platform, ID: "user-1", Email: "ann@acme", Name: "Ann", Role: core.RoleOwner, PasswordHash: []byte("p")}
 	r.apply(encodeIn(fsm.FirstFormat, license.OpTenant.Op, "old", 1, &license.PutTenant{Epoch: 1}), encodeIn(fsm.FirstFormat, license.OpPutUser.Op, "old", 1, put))
 	r.apply(encode(license.OpTenant.Op, "new", 1, &license.PutTenant{Epoch: 1}), encode(license.OpPutUser.Op, "new", 1, put))
 	require.Equal(t, [2]int64{24 * hour, 2 * hour}, lasts("old"))

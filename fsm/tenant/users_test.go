@@ -7,28 +7,28 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-func (d *desk) token(token string, purpose cl.TokenPurpose, life int64) license.Mail {
+func (d *desk) token(token string, purpose core.TokenPurpose, life int64) license.Mail {
 	return license.Mail{Token: token, Purpose: purpose, ExpiresMillis: d.now + life, Company: "Acme"}
 }
 
-func (d *desk) invitation(id string, role cl.Role, token string) *license.PutUser {
+func (d *desk) invitation(id string, role core.Role, token string) *license.PutUser {
 	return &license.PutUser{
-		By: platform, ID: cl.UserID(id), Email: id + "@acme.example", Name: strings.ToUpper(id), Role: role, Mail: d.token(token, cl.TokenInvite, 7*24*hour),
+		By: platform, ID: core.UserID(id), Email: id + "@acme.example", Name: strings.ToUpper(id), Role: role, Mail: d.token(token, core.TokenInvite, 7*24*hour),
 	}
 }
 
 // TestTokenMails are of a tenant or of a vendor, and name who has invited unless that is the platform.
 func TestTokenMails(t *testing.T) {
-	for name, whose := range map[cl.TenantID]string{"acme": `"tenant_id":"acme"`, "@vector": `"vendor_id":"vector"`} {
+	for name, whose := range map[core.TenantID]string{"acme": `"tenant_id":"acme"`, "@vector": `"vendor_id":"vector"`} {
 		d := newDesk(t, name)
-		invite := d.invitation("bob", cl.RoleViewer, "t1")
-		invite.By = d.user("ann", cl.RoleOwner)
+		invite := d.invitation("bob", core.RoleViewer, "t1")
+		invite.By = d.user("ann", core.RoleOwner)
 		carryOut(d, license.OpPutUser, invite)
-		carryOut(d, license.OpMailToken, &license.MailToken{By: platform, Email: "bob@acme.example", Mail: d.token("t2", cl.TokenReset, hour)})
+		carryOut(d, license.OpMailToken, &license.MailToken{By: platform, Email: "bob@acme.example", Mail: d.token("t2", core.TokenReset, hour)})
 		head := " {" + whose + `,"tenant_url":"https://portal","company":"Acme","user_id":"bob","email":"bob@acme.example","name":"BOB","role":"viewer",`
 		require.Equal(t, []string{
 			"mail.invite" + head + `"invited_by":"ann@acme.example","token":"t1","expires_at":"2026-11-27T10:00:00Z"}`,
@@ -40,36 +40,36 @@ func TestTokenMails(t *testing.T) {
 		}
 		bob := license.TokenFacts{Email: "bob@acme.example", Name: "BOB"}
 		require.Equal(t, bob, find("t2", d.now+hour-1))
-		require.Equal(t, license.TokenFacts{Code: cl.NotFound}, find("t2", d.now+hour), "although the other token lives")
+		require.Equal(t, license.TokenFacts{Code: core.NotFound}, find("t2", d.now+hour), "although the other token lives")
 		require.Equal(t, bob, find("t1", d.now+hour))
 	}
 }
 
 func TestWhoGetsNoToken(t *testing.T) {
 	d := newDesk(t, "acme")
-	d.user("ann", cl.RoleOwner)
-	adam := d.user("adam", cl.RoleAdmin)
-	turnDown(d, license.OpMailToken, &license.MailToken{By: adam, ID: "ann", Mail: d.token("t", cl.TokenReset, hour)}, cl.ForbiddenRole, "")
-	turnDown(d, license.OpMailToken, &license.MailToken{By: adam, ID: "bob", Mail: d.token("t", cl.TokenReset, hour)}, cl.NotFound, cl.WhyUserMissing.Text())
-	vera := d.user("vera", cl.RoleViewer)
-	turnDown(d, license.OpMailToken, &license.MailToken{By: vera, Email: "ann@acme.example", Mail: d.token("t", cl.TokenReset, hour)}, cl.ForbiddenRole, "")
-	d.setStatus("adam", cl.UserDisabled)
-	carryOut(d, license.OpMailToken, &license.MailToken{By: platform, Email: "adam@acme.example", Mail: d.token("t", cl.TokenReset, hour)})
+	d.user("ann", core.RoleOwner)
+	adam := d.user("adam", core.RoleAdmin)
+	turnDown(d, license.OpMailToken, &license.MailToken{By: adam, ID: "ann", Mail: d.token("t", core.TokenReset, hour)}, core.ForbiddenRole, "")
+	turnDown(d, license.OpMailToken, &license.MailToken{By: adam, ID: "bob", Mail: d.token("t", core.TokenReset, hour)}, core.NotFound, core.WhyUserMissing.Text())
+	vera := d.user("vera", core.RoleViewer)
+	turnDown(d, license.OpMailToken, &license.MailToken{By: vera, Email: "ann@acme.example", Mail: d.token("t", core.TokenReset, hour)}, core.ForbiddenRole, "")
+	d.setStatus("adam", core.UserDisabled)
+	carryOut(d, license.OpMailToken, &license.MailToken{By: platform, Email: "adam@acme.example", Mail: d.token("t", core.TokenReset, hour)})
 	require.Empty(t, d.mails())
 	require.Empty(t, inquire(d, license.QueryLogin, &license.FindLogin{Email: "adam@acme.example"}).PasswordHash, "and has no password to be checked")
 }
 
 func TestOwnerWhoIsOnlyInvitedReplacesNone(t *testing.T) {
 	d := newDesk(t, "acme")
-	d.user("ann", cl.RoleOwner)
-	carryOut(d, license.OpPutUser, d.invitation("bob", cl.RoleOwner, "t"))
-	turnDown(d, license.OpRemoveUser, &license.RemoveUser{By: platform, ID: "ann"}, cl.ForbiddenRole, cl.WhyLastOwner.Text())
+	d.user("ann", core.RoleOwner)
+	carryOut(d, license.OpPutUser, d.invitation("bob", core.RoleOwner, "t"))
+	turnDown(d, license.OpRemoveUser, &license.RemoveUser{By: platform, ID: "ann"}, core.ForbiddenRole, core.WhyLastOwner.Text())
 }
 
 func TestUsersAreListedByID(t *testing.T) {
 	d := newDesk(t, "acme")
 	for _, id := range []string{"cem", "ann", "bob"} {
-		d.user(id, cl.RoleViewer)
+		d.user(id, core.RoleViewer)
 	}
 	for q, want := range map[license.ListUsers]string{
 		{Limit: 3}: "ann bob cem >", {Limit: 2}: "ann bob >bob", {Cursor: "bob"}: "cem >", {Cursor: "cem"}: ">", {ID: "bob"}: "bob >", {ID: "dan"}: "not_found>",
@@ -86,33 +86,33 @@ func TestUsersAreListedByID(t *testing.T) {
 // TestInvitedAgainInAnotherRole, or as the only owner in the same.
 func TestInvitedAgainInAnotherRole(t *testing.T) {
 	d := newDesk(t, "acme")
-	carryOut(d, license.OpPutUser, d.invitation("ann", cl.RoleOwner, "t1"))
-	carryOut(d, license.OpPutUser, d.invitation("bob", cl.RoleViewer, "t2"))
+	carryOut(d, license.OpPutUser, d.invitation("ann", core.RoleOwner, "t1"))
+	carryOut(d, license.OpPutUser, d.invitation("bob", core.RoleViewer, "t2"))
 	d.now += 10 * minute
-	ann, bob := d.invitation("ann", cl.RoleOwner, "t3"), d.invitation("bob", cl.RoleBilling, "t4")
-	ann.ID, bob.ID, bob.Language = "new", "new", cl.German
+	ann, bob := d.invitation("ann", core.RoleOwner, "t3"), d.invitation("bob", core.RoleBilling, "t4")
+	ann.ID, bob.ID, bob.Language = "new", "new", core.German
 	carryOut(d, license.OpPutUser, ann)
-	demoted := d.invitation("ann", cl.RoleAdmin, "t5")
+	demoted := d.invitation("ann", core.RoleAdmin, "t5")
 	demoted.ID = "new"
-	turnDown(d, license.OpPutUser, demoted, cl.ForbiddenRole, cl.WhyLastOwner.Text())
+	turnDown(d, license.OpPutUser, demoted, core.ForbiddenRole, core.WhyLastOwner.Text())
 	require.Equal(t, license.User{
-		ID: "bob", Email: "bob@acme.example", Name: "BOB", Role: cl.RoleBilling, Status: cl.UserInvited, CreatedMillis: epochStart, Language: cl.German,
+		ID: "bob", Email: "bob@acme.example", Name: "BOB", Role: core.RoleBilling, Status: core.UserInvited, CreatedMillis: epochStart, Language: core.German,
 	}, carryOut(d, license.OpPutUser, bob).User)
 }
 
 func TestPreferencesChangeWhatIsSet(t *testing.T) {
 	d := newDesk(t, "acme")
-	vera := d.user("vera", cl.RoleViewer)
-	turnDown(d, license.OpSetPreferences, &license.SetPreferences{By: vera, Language: "fr"}, cl.InvalidField, cl.WhyNotOneOf.In("language", "en", "de"))
+	vera := d.user("vera", core.RoleViewer)
+	turnDown(d, license.OpSetPreferences, &license.SetPreferences{By: vera, Language: "fr"}, core.InvalidField, core.WhyNotOneOf.In("language", "en", "de"))
 	for _, c := range []struct {
 		set      license.SetPreferences
-		language cl.Language
+		language core.Language
 		noMail   bool
 	}{
-		{license.SetPreferences{Language: cl.German}, cl.German, false},
-		{license.SetPreferences{SetWeeklyMail: true}, cl.German, true},
-		{license.SetPreferences{Language: cl.English, WeeklyMail: true}, cl.English, true},
-		{license.SetPreferences{SetWeeklyMail: true, WeeklyMail: true}, cl.English, false},
+		{license.SetPreferences{Language: core.German}, core.German, false},
+		{license.SetPreferences{SetWeeklyMail: true}, core.German, true},
+		{license.SetPreferences{Language: core.English, WeeklyMail: true}, core.English, true},
+		{license.SetPreferences{SetWeeklyMail: true, WeeklyMail: true}, core.English, false},
 	} {
 		c.set.By = vera
 		u := carryOut(d, license.OpSetPreferences, &c.set).User
@@ -124,8 +124,8 @@ func TestPreferencesChangeWhatIsSet(t *testing.T) {
 // TestMailIsInItsReadersLanguage, or for somebody who is no user in the first owner's.
 func TestMailIsInItsReadersLanguage(t *testing.T) {
 	d := newDesk(t, "acme")
-	for i, language := range []cl.Language{cl.English, cl.German, ""} {
-		invite := d.invitation(fmt.Sprint(i), []cl.Role{cl.RoleAdmin, cl.RoleOwner, cl.RoleOwner}[i], fmt.Sprint(i))
+	for i, language := range []core.Language{core.English, core.German, ""} {
+		invite := d.invitation(fmt.Sprint(i), []core.Role{core.RoleAdmin, core.RoleOwner, core.RoleOwner}[i], fmt.Sprint(i))
 		invite.Language = language
 		carryOut(d, license.OpPutUser, invite)
 	}
@@ -135,11 +135,11 @@ func TestMailIsInItsReadersLanguage(t *testing.T) {
 	mailTo(d)
 	mailTo(d.open("bmw"))
 	only := d.open("audi")
-	invite := only.invitation("ann", cl.RoleOwner, "t")
-	invite.Language = cl.German
+	invite := only.invitation("ann", core.RoleOwner, "t")
+	invite.Language = core.German
 	carryOut(only, license.OpPutUser, invite)
 	mailTo(only)
-	for i, want := range []cl.Language{cl.English, cl.German, "", cl.German, "", cl.German, cl.German} {
+	for i, want := range []core.Language{core.English, core.German, "", core.German, "", core.German, core.German} {
 		require.Equal(t, want, inquire(d.of(""), license.QueryDelivery, &license.GetDelivery{Sequence: uint64(i + 1)}).Language, i)
 	}
 }
@@ -147,10 +147,10 @@ func TestMailIsInItsReadersLanguage(t *testing.T) {
 // TestResetIsMailedOnceAMinute to an address. By id there is no pause, but a repeated command sends nothing.
 func TestResetIsMailedOnceAMinute(t *testing.T) {
 	d := newDesk(t, "acme")
-	carryOut(d, license.OpPutUser, d.invitation("ann", cl.RoleViewer, "t"))
+	carryOut(d, license.OpPutUser, d.invitation("ann", core.RoleViewer, "t"))
 	d.skip()
-	mailed := func(id cl.UserID, token string) int {
-		carryOut(d, license.OpMailToken, &license.MailToken{By: platform, ID: id, Email: "ann@acme.example", Mail: d.token(token, cl.TokenReset, hour)})
+	mailed := func(id core.UserID, token string) int {
+		carryOut(d, license.OpMailToken, &license.MailToken{By: platform, ID: id, Email: "ann@acme.example", Mail: d.token(token, core.TokenReset, hour)})
 		return len(d.mails())
 	}
 	require.Equal(t, 1, mailed("", "a"))
@@ -159,7 +159,7 @@ func TestResetIsMailedOnceAMinute(t *testing.T) {
 	d.now++
 	require.Equal(t, []int{1, 1, 0}, []int{mailed("", "b"), mailed("ann", "c"), mailed("ann", "c")})
 	d.reopen()
-	for token, want := range map[string]cl.Code{"t": cl.OK, "a": cl.NotFound, "b": cl.NotFound, "c": cl.OK} {
+	for token, want := range map[string]core.Code{"t": core.OK, "a": core.NotFound, "b": core.NotFound, "c": core.OK} {
 		require.Equal(t, want, inquire(d, license.QueryToken, &license.FindToken{TokenHash: sum(token)}).Code, token)
 	}
 }
@@ -167,21 +167,21 @@ func TestResetIsMailedOnceAMinute(t *testing.T) {
 // TestAnotherRoleEndsWhatAnInvitedUserHad: the sessions of single sign-on, every token, and a mail that waits.
 func TestAnotherRoleEndsWhatAnInvitedUserHad(t *testing.T) {
 	d := withProvider(t)
-	carryOut(d, license.OpPutUser, d.invitation("ann", cl.RoleAdmin, "t1"))
+	carryOut(d, license.OpPutUser, d.invitation("ann", core.RoleAdmin, "t1"))
 	d.now += 10 * minute
 	carryOut(d, license.OpSSOLogin, d.providerLogin("ann", "ann"))
-	require.Equal(t, cl.UserInvited, d.setStatus("ann", cl.UserActive).Status, "she has no password")
-	carryOut(d, license.OpMailToken, &license.MailToken{By: platform, ID: "ann", Mail: d.token("reset", cl.TokenReset, hour)})
+	require.Equal(t, core.UserInvited, d.setStatus("ann", core.UserActive).Status, "she has no password")
+	carryOut(d, license.OpMailToken, &license.MailToken{By: platform, ID: "ann", Mail: d.token("reset", core.TokenReset, hour)})
 	d.provide("lic-1", 1, 0)
-	again := func(role cl.Role) cl.Code {
+	again := func(role core.Role) core.Code {
 		invite := d.invitation("ann", role, string(role))
 		invite.ID = "new"
 		carryOut(d, license.OpPutUser, invite)
 		d.now += 10 * minute
 		return inquire(d, license.QuerySession, &license.FindSession{Session: sum("ann")}).Code
 	}
-	require.Equal(t, cl.OK, again(cl.RoleAdmin))
-	require.Equal(t, cl.NotFound, inquire(d, license.QueryToken, &license.FindToken{TokenHash: sum("reset")}).Code)
-	require.Equal(t, cl.Unauthenticated, again(cl.RoleViewer))
+	require.Equal(t, core.OK, again(core.RoleAdmin))
+	require.Equal(t, core.NotFound, inquire(d, license.QueryToken, &license.FindToken{TokenHash: sum("reset")}).Code)
+	require.Equal(t, core.Unauthenticated, again(core.RoleViewer))
 	require.Empty(t, d.recipients(license.MailProvisioned))
 }

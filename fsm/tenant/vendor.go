@@ -8,9 +8,9 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() {
@@ -33,7 +33,7 @@ const (
 type catalog struct {
 	invoice  license.InvoiceHook
 	book     book
-	products map[cloudlicenses.ProductID]*product
+	products map[core.ProductID]*product
 	byNumber []*product
 	byID     []*product // by id
 	told     uint64     // sequence of the last event received from the directory
@@ -47,7 +47,7 @@ type product struct {
 // admit adds a product to the tables. Its number must be the highest.
 func (c *catalog) admit(p *product) {
 	if c.products == nil {
-		c.products = make(map[cloudlicenses.ProductID]*product)
+		c.products = make(map[core.ProductID]*product)
 	}
 	c.products[p.ID] = p
 	c.byNumber = append(c.byNumber, p)
@@ -61,52 +61,52 @@ func (c *catalog) find(id string) (int, bool) {
 
 // vendorKey returns the account's key with this hash if it is currently valid and allows the
 // action. A key may do anything on behalf of its vendor except manage users.
-func (m *Machine) vendorKey(t *tenant, hash [32]byte, action cloudlicenses.Action) (*key, cloudlicenses.Code) {
+func (m *Machine) vendorKey(t *tenant, hash [32]byte, action core.Action) (*key, core.Code) {
 	_, isVendor := t.name.Vendor()
 	k := t.keyByHash[hash]
 	if !isVendor || k == nil {
-		return nil, cloudlicenses.Unauthenticated
+		return nil, core.Unauthenticated
 	}
 	a := asking{key: k, caller: &license.Caller{KeyHash: hash}, now: m.state.clock}
-	for _, refuse := range []func(asking) cloudlicenses.Code{refuseExpiredKey, refuseRevokedKey} {
-		if code := refuse(a); code != cloudlicenses.OK {
+	for _, refuse := range []func(asking) core.Code{refuseExpiredKey, refuseRevokedKey} {
+		if code := refuse(a); code != core.OK {
 			return nil, code
 		}
 	}
-	if k.Scopes.Has(cloudlicenses.ScopeMetrics) {
-		return nil, cloudlicenses.MissingScope
+	if k.Scopes.Has(core.ScopeMetrics) {
+		return nil, core.MissingScope
 	}
-	if !cloudlicenses.VendorKeyMay(action) {
-		return nil, cloudlicenses.ForbiddenRole
+	if !core.VendorKeyMay(action) {
+		return nil, core.ForbiddenRole
 	}
-	return k, cloudlicenses.OK
+	return k, core.OK
 }
 
 // applyTouchKey records the use of a key.
 func (m *Machine) applyTouchKey(t *tenant, p *license.TouchKey) (*license.Ack, error) {
 	k := t.keyByHash[p.Hash]
 	if k == nil {
-		return m.acked(cloudlicenses.NotFound, cloudlicenses.WhyKeyMissing.Text()), nil
+		return m.acked(core.NotFound, core.WhyKeyMissing.Text()), nil
 	}
 	m.use(k)
-	return m.acked(cloudlicenses.OK, ""), nil
+	return m.acked(core.OK, ""), nil
 }
 
 // applyVendorSettings checks that the caller may change the settings, records the change in
 // the audit log, and stores where invoices are sent.
 func (m *Machine) applyVendorSettings(t *tenant, p *license.VendorSettings) (*license.Ack, error) {
 	_, isVendor := t.name.Vendor()
-	_, actor, code := m.asker(t, &p.By, cloudlicenses.ActManageSettings)
+	_, actor, code := m.asker(t, &p.By, core.ActManageSettings)
 	now := t.vendor.invoice
 	switch {
-	case code != cloudlicenses.OK:
+	case code != core.OK:
 		return m.acked(code, ""), nil
 	case !isVendor:
-		return m.acked(cloudlicenses.InvalidField, cloudlicenses.WhyVendorsOnly.Text()), nil
-	case len(p.Invoice.URL) > cloudlicenses.MaxURLLength:
-		return m.acked(cloudlicenses.InvalidField, cloudlicenses.WhyTooLong.In("invoice_webhook/url")), nil
-	case len(p.Invoice.Token) > cloudlicenses.MaxBearerToken:
-		return m.acked(cloudlicenses.InvalidField, cloudlicenses.WhyTooLong.In("invoice_webhook/bearer_token")), nil
+		return m.acked(core.InvalidField, core.WhyVendorsOnly.Text()), nil
+	case len(p.Invoice.URL) > core.MaxURLLength:
+		return m.acked(core.InvalidField, core.WhyTooLong.In("invoice_webhook/url")), nil
+	case len(p.Invoice.Token) > core.MaxBearerToken:
+		return m.acked(core.InvalidField, core.WhyTooLong.In("invoice_webhook/bearer_token")), nil
 	}
 	if p.Set&license.ChangedURL != 0 && p.Invoice.URL != now.URL {
 		now = license.InvoiceHook{URL: p.Invoice.URL}
@@ -115,7 +115,7 @@ func (m *Machine) applyVendorSettings(t *tenant, p *license.VendorSettings) (*li
 		now.Token = p.Invoice.Token
 	}
 	if now.URL == "" && now.Token != "" {
-		return m.acked(cloudlicenses.InvalidField, cloudlicenses.WhyURLMissing.In("invoice_webhook/bearer_token")), nil
+		return m.acked(core.InvalidField, core.WhyURLMissing.In("invoice_webhook/bearer_token")), nil
 	}
 	m.entry = license.Audit{Action: actionSettings, Result: resultSuccess, Actor: actor, Address: p.By.Address}
 	m.recordAudit(t)
@@ -127,29 +127,29 @@ func (m *Machine) applyVendorSettings(t *tenant, p *license.VendorSettings) (*li
 		}
 		m.put(key4(prefixInvoiceHook, t.number), &now)
 	}
-	return m.acked(cloudlicenses.OK, ""), nil
+	return m.acked(core.OK, ""), nil
 }
 
-func refusedProduct(code cloudlicenses.Code, detail string) *license.ProductResult {
+func refusedProduct(code core.Code, detail string) *license.ProductResult {
 	return &license.ProductResult{Code: code, Detail: detail}
 }
 
 // applyPutProduct creates or changes a product.
 func (m *Machine) applyPutProduct(t *tenant, p *license.PutProduct) (*license.ProductResult, error) {
 	_, isVendor := t.name.Vendor()
-	_, actor, code := m.asker(t, &p.By, cloudlicenses.ActManageSettings)
+	_, actor, code := m.asker(t, &p.By, core.ActManageSettings)
 	switch {
-	case code != cloudlicenses.OK:
+	case code != core.OK:
 		return refusedProduct(code, ""), nil
 	case !isVendor:
-		return refusedProduct(cloudlicenses.InvalidField, cloudlicenses.WhyVendorsOnly.Text()), nil
+		return refusedProduct(core.InvalidField, core.WhyVendorsOnly.Text()), nil
 	}
 	known := t.vendor.products[p.Product.ID]
 	if p.Create {
 		return m.createProduct(t, p, known, actor), nil
 	}
 	if known == nil {
-		return refusedProduct(cloudlicenses.ProductNotFound, cloudlicenses.WhyProductMissing.Text()), nil
+		return refusedProduct(core.ProductNotFound, core.WhyProductMissing.Text()), nil
 	}
 	next := known.Product
 	for _, member := range []struct {
@@ -167,7 +167,7 @@ func (m *Machine) applyPutProduct(t *tenant, p *license.PutProduct) (*license.Pr
 		}
 	}
 	if detail := invalidProduct(&next, m.store.Format()); detail != "" {
-		return refusedProduct(cloudlicenses.InvalidField, detail), nil
+		return refusedProduct(core.InvalidField, detail), nil
 	}
 	if !reflect.DeepEqual(next, known.Product) {
 		next.UpdatedMillis = m.state.clock
@@ -186,13 +186,13 @@ func (m *Machine) createProduct(t *tenant, p *license.PutProduct, known *product
 	detail := invalidProduct(&made.Product, m.store.Format())
 	switch {
 	case detail != "":
-		return refusedProduct(cloudlicenses.InvalidField, detail)
+		return refusedProduct(core.InvalidField, detail)
 	case known != nil && reflect.DeepEqual(known.Product, made.Product):
 		return &license.ProductResult{Product: known.Product}
 	case known != nil:
-		return refusedProduct(cloudlicenses.AlreadyExists, cloudlicenses.WhyProductExists.Text())
-	case len(t.vendor.byNumber) >= cloudlicenses.MaxProducts:
-		return refusedProduct(cloudlicenses.PlanLimitExceeded, cloudlicenses.WhyProductsFull.Text())
+		return refusedProduct(core.AlreadyExists, core.WhyProductExists.Text())
+	case len(t.vendor.byNumber) >= core.MaxProducts:
+		return refusedProduct(core.PlanLimitExceeded, core.WhyProductsFull.Text())
 	}
 	t.vendor.admit(made)
 	m.changedProduct(t, made, actionProductCreate, actor, &p.By)
@@ -206,7 +206,7 @@ func released(known, added []license.ProductRelease) []license.ProductRelease {
 		return slices.ContainsFunc(added, func(a license.ProductRelease) bool { return a.Version == r.Version })
 	})
 	next = append(next, added...)
-	return next[max(0, len(next)-cloudlicenses.MaxReleases):]
+	return next[max(0, len(next)-core.MaxReleases):]
 }
 
 func (m *Machine) changedProduct(t *tenant, p *product, action, actor string, by *license.By) {
@@ -217,29 +217,29 @@ func (m *Machine) changedProduct(t *tenant, p *product, action, actor string, by
 
 // invalidProduct returns the Reason why a product is not valid, or "".
 func invalidProduct(p *license.Product, f fsm.Format) string {
-	if cloudlicenses.ValidateID(string(p.ID)) != nil {
-		return cloudlicenses.WhyNotAnID.In("product_id")
+	if core.ValidateID(string(p.ID)) != nil {
+		return core.WhyNotAnID.In("product_id")
 	}
 	if p.Name == "" {
-		return cloudlicenses.WhyMissing.In("name")
+		return core.WhyMissing.In("name")
 	}
-	if utf8.RuneCountInString(p.Name) > cloudlicenses.MaxUserLength {
-		return cloudlicenses.WhyTooLong.In("name")
+	if utf8.RuneCountInString(p.Name) > core.MaxUserLength {
+		return core.WhyTooLong.In("name")
 	}
-	if len(p.Constraint) > cloudlicenses.MaxVersionLength {
-		return cloudlicenses.WhyTooLong.In("version")
+	if len(p.Constraint) > core.MaxVersionLength {
+		return core.WhyTooLong.In("version")
 	}
-	if len(p.MinLibVersion) > cloudlicenses.MaxVersionLength {
-		return cloudlicenses.WhyTooLong.In("min_lib_version")
+	if len(p.MinLibVersion) > core.MaxVersionLength {
+		return core.WhyTooLong.In("min_lib_version")
 	}
 	if p.Constraint != "" {
 		if _, err := license.ParseVersionRange(p.Constraint, f); err != nil {
-			return cloudlicenses.WhyNotAVersionRange.In("version")
+			return core.WhyNotAVersionRange.In("version")
 		}
 	}
 	if p.MinLibVersion != "" {
 		if _, err := license.ParseVersion(p.MinLibVersion, f); err != nil {
-			return cloudlicenses.WhyNotAVersion.In("min_lib_version")
+			return core.WhyNotAVersion.In("min_lib_version")
 		}
 	}
 	for i := range p.Releases {
@@ -254,15 +254,15 @@ func invalidProduct(p *license.Product, f fsm.Format) string {
 func invalidRelease(r *license.ProductRelease) string {
 	switch {
 	case r.Version == "":
-		return cloudlicenses.WhyMissing.In("version")
-	case len(r.Version) > cloudlicenses.MaxVersionLength:
-		return cloudlicenses.WhyTooLong.In("version")
-	case len(r.Files) > cloudlicenses.MaxReleaseFiles:
-		return cloudlicenses.WhyTooMany.In("hashes", cloudlicenses.MaxReleaseFiles)
+		return core.WhyMissing.In("version")
+	case len(r.Version) > core.MaxVersionLength:
+		return core.WhyTooLong.In("version")
+	case len(r.Files) > core.MaxReleaseFiles:
+		return core.WhyTooMany.In("hashes", core.MaxReleaseFiles)
 	}
 	for i, file := range r.Files {
-		if !cloudlicenses.ValidBinaryHash(file) {
-			return cloudlicenses.WhyNotAFileHash.In("hashes/" + strconv.Itoa(i))
+		if !core.ValidBinaryHash(file) {
+			return core.WhyNotAFileHash.In("hashes/" + strconv.Itoa(i))
 		}
 	}
 	return ""
@@ -287,7 +287,7 @@ func (q *question) products(ask *license.ListProducts) (*license.ProductPage, er
 		if ask.ID != "" {
 			p := c.products[ask.ID]
 			if p == nil {
-				page.Code = cloudlicenses.ProductNotFound
+				page.Code = core.ProductNotFound
 				return nil
 			}
 			page.Items = []license.Product{p.Product}
@@ -307,7 +307,7 @@ func (q *question) products(ask *license.ListProducts) (*license.ProductPage, er
 		}
 		return nil
 	})
-	if code != cloudlicenses.OK {
+	if code != core.OK {
 		page.Code = code
 	}
 	return page, err

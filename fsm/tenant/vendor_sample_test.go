@@ -1,8 +1,8 @@
 package tenant_test
 
 import (
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // vendorSamples has one row per command of vendors' accounts. Append only.
@@ -23,7 +23,7 @@ func vendorSamples() []sample {
 			By: by, TenantID: "bmw", VendorName: "Vector", Company: "BMW", BaseURL: "https://localhost", Language: "de", Licenses: 2,
 		}},
 		{"OpTellVendor", license.OpTellVendor.Op, true, &license.TellVendor{Events: []license.VendorEvent{{
-			Sequence: 7, AtMillis: epochStart, Kind: cl.EventLicenseRenewed, TenantID: "acme", CRMAccount: "ACC-1", LicenseID: "lic-1", ProductID: "cad",
+			Sequence: 7, AtMillis: epochStart, Kind: core.EventLicenseRenewed, TenantID: "acme", CRMAccount: "ACC-1", LicenseID: "lic-1", ProductID: "cad",
 		}}}},
 	}
 }

@@ -6,9 +6,9 @@ import (
 
 	"github.com/tinylib/msgp/msgp"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // vendorCommand builds the body of a command line about a vendor's account:
@@ -38,7 +38,7 @@ func (s *session) vendorCommand(name string, a arguments) (op fsm.Op, body msgp.
 			Set: changed("name", license.ChangedName) | changed("version", license.ChangedConstraint) |
 				changed("lib", license.ChangedMinLibVersion) | changed("archived", license.ChangedArchived),
 			Product: license.Product{
-				ID: cl.ProductID(a.text("id", "")), Name: a.text("name", ""), Constraint: a.text("version", ""),
+				ID: core.ProductID(a.text("id", "")), Name: a.text("name", ""), Constraint: a.text("version", ""),
 				MinLibVersion: a.text("lib", ""), Archived: a.text("archived", "") == "true",
 			},
 		}, true
@@ -56,7 +56,7 @@ func productLine(p *license.Product) string {
 
 func (s *session) showProduct(out *strings.Builder, result []byte) {
 	var r license.ProductResult
-	if decode(s.r.t, result, &r); r.Code != cl.OK {
+	if decode(s.r.t, result, &r); r.Code != core.OK {
 		fmt.Fprintln(out, strings.TrimSuffix(fmt.Sprintf("%s: %s", r.Code, r.Detail), ": "))
 		return
 	}
@@ -72,7 +72,7 @@ func init() {
 
 // account makes the following lines those of another tenant or account.
 func (s *session) account(a arguments) string {
-	s.tenant = cl.TenantID(a.text("name", "acme"))
+	s.tenant = core.TenantID(a.text("name", "acme"))
 	return ""
 }
 
@@ -80,9 +80,9 @@ func (s *session) products(a arguments) string {
 	var out strings.Builder
 	var page license.ProductPage
 	ask(s.r.t, s.r.m, s.tenant, license.QueryProducts.Op, &license.ListProducts{
-		ID: cl.ProductID(a.text("id", "")), Cursor: a.text("cursor", ""), Limit: a.number("limit", 0),
+		ID: core.ProductID(a.text("id", "")), Cursor: a.text("cursor", ""), Limit: a.number("limit", 0),
 	}, &page)
-	if page.Code != cl.OK {
+	if page.Code != core.OK {
 		return fmt.Sprintln(page.Code)
 	}
 	for i := range page.Items {
@@ -103,7 +103,7 @@ func (s *session) invoiceHook(arguments) string {
 func (s *session) findKey(a arguments) string {
 	var r license.KeyFacts
 	ask(s.r.t, s.r.m, s.tenant, license.QueryKey.Op, &license.FindKey{Caller: s.caller(a), NowMillis: s.r.now + a.duration("later", 0)}, &r)
-	if r.Code != cl.OK {
+	if r.Code != core.OK {
 		return fmt.Sprintf("%s (%s)\n", r.Code, r.Layer)
 	}
 	line := fmt.Sprintf("%s of %s", r.Key.Key.ID, r.Key.Key.AppName)

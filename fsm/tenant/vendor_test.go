@@ -8,20 +8,20 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func TestKeyForMetricsChangesNothing(t *testing.T) {
 	d := newDesk(t, "@vector")
-	d.key("metrics", cl.ScopeMetrics)
-	turnDown(d, license.OpVendorSettings, &license.VendorSettings{By: license.By{Session: keyHash("metrics")}}, cl.MissingScope, "")
+	d.key("metrics", core.ScopeMetrics)
+	turnDown(d, license.OpVendorSettings, &license.VendorSettings{By: license.By{Session: keyHash("metrics")}}, core.MissingScope, "")
 }
 
 // TestProductKeepsItsLatestReleases, each version once. Lists leave them out.
 func TestProductKeepsItsLatestReleases(t *testing.T) {
 	d := newDesk(t, "@vector")
-	want := license.Product{ID: "cad", Name: "CAD", MinLibVersion: "1.0.0-" + strings.Repeat("a", cl.MaxVersionLength-6)}
+	want := license.Product{ID: "cad", Name: "CAD", MinLibVersion: "1.0.0-" + strings.Repeat("a", core.MaxVersionLength-6)}
 	carryOut(d, license.OpPutProduct, &license.PutProduct{By: platform, Create: true, Product: want})
 	d.now += hour
 	release := func(version int, files ...string) license.ProductRelease {

@@ -4,8 +4,8 @@ import (
 	"encoding/json"
 	"strconv"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // When overage reaches 50, 80 or 100 % of its limit, the tenant is warned, once a month for
@@ -25,27 +25,27 @@ const (
 
 // warning is the payload of the event overage.warning, and part of the mail's.
 type warning struct {
-	TenantID  cloudlicenses.TenantID  `json:"tenant_id"`
-	LicenseID cloudlicenses.LicenseID `json:"license_id"`
-	VendorID  cloudlicenses.VendorID  `json:"vendor_id"`
-	ProductID cloudlicenses.ProductID `json:"product_id"`
-	Product   string                  `json:"product_name"`
-	KeyID     cloudlicenses.KeyID     `json:"key_id,omitempty"` // if it is a key's cap
-	Period    string                  `json:"period"`
-	Meter     string                  `json:"meter"`
-	Percent   int64                   `json:"percent"`
-	Used      json.Number             `json:"used"`
-	Limit     json.Number             `json:"limit"`
-	Currency  cloudlicenses.Currency  `json:"currency,omitempty"` // if Meter is cost
+	TenantID  core.TenantID  `json:"tenant_id"`
+	LicenseID core.LicenseID `json:"license_id"`
+	VendorID  core.VendorID  `json:"vendor_id"`
+	ProductID core.ProductID `json:"product_id"`
+	Product   string         `json:"product_name"`
+	KeyID     core.KeyID     `json:"key_id,omitempty"` // if it is a key's cap
+	Period    string         `json:"period"`
+	Meter     string         `json:"meter"`
+	Percent   int64          `json:"percent"`
+	Used      json.Number    `json:"used"`
+	Limit     json.Number    `json:"limit"`
+	Currency  core.Currency  `json:"currency,omitempty"` // if Meter is cost
 }
 
 // overageMail is the JSON payload of mail.overage_warning.
 type overageMail struct {
 	warning
-	TenantURL string               `json:"tenant_url"`
-	UserID    cloudlicenses.UserID `json:"user_id"`
-	Email     string               `json:"email"`
-	Name      string               `json:"name"`
+	TenantURL string      `json:"tenant_url"`
+	UserID    core.UserID `json:"user_id"`
+	Email     string      `json:"email"`
+	Name      string      `json:"name"`
 }
 
 // reached returns the highest mark crossed by a rise from before to after, or 0. There are no
@@ -96,15 +96,15 @@ func (m *Machine) warnCaps(t *tenant, k *key, l *pool, charged, cost int64) {
 
 func count(n int64) json.Number { return json.Number(strconv.FormatInt(n, 10)) }
 
-func amount(minor int64, c cloudlicenses.Currency) json.Number {
-	return json.Number(cloudlicenses.Money{Minor: minor, Currency: c}.String())
+func amount(minor int64, c core.Currency) json.Number {
+	return json.Number(core.Money{Minor: minor, Currency: c}.String())
 }
 
 // warn adds a warning to the outbox: for endpoints, owners and billing users.
 func (m *Machine) warn(t *tenant, l *pool, w *warning) {
 	w.TenantID, w.LicenseID, w.VendorID, w.ProductID, w.Product = t.name, l.ID, l.VendorID, l.ProductID, l.ProductName
 	w.Period = monthText(m.state.now[grainMonth].number)
-	m.emit(t, cloudlicenses.EventOverageWarning, w)
+	m.emit(t, core.EventOverageWarning, w)
 	for _, u := range t.mailed((*user).pays) {
 		m.send(t, license.MailOverage, mustJSON(&overageMail{*w, t.url, u.User.ID, u.User.Email, u.User.Name}))
 	}
@@ -112,19 +112,19 @@ func (m *Machine) warn(t *tenant, l *pool, w *warning) {
 
 // pays reports whether a user gets mails about money.
 func (u *user) pays() bool {
-	return (u.User.Role == cloudlicenses.RoleOwner || u.User.Role == cloudlicenses.RoleBilling) && u.User.Status != cloudlicenses.UserDisabled
+	return (u.User.Role == core.RoleOwner || u.User.Role == core.RoleBilling) && u.User.Status != core.UserDisabled
 }
 
 // active narrows the recipients of a mail to those who have accepted their invitation. Anybody can be invited, so
 // a mail that a user words and can cause again and again must not go to the others.
 func active(wanted func(*user) bool) func(*user) bool {
-	return func(u *user) bool { return u.User.Status == cloudlicenses.UserActive && wanted(u) }
+	return func(u *user) bool { return u.User.Status == core.UserActive && wanted(u) }
 }
 
 // mailed returns the users who get a mail that is for such ones, at most MaxNotified.
 func (t *tenant) mailed(wanted func(*user) bool) (all []*user) {
 	for _, u := range t.users.order {
-		if wanted(u) && len(all) < cloudlicenses.MaxNotified {
+		if wanted(u) && len(all) < core.MaxNotified {
 			all = append(all, u)
 		}
 	}

@@ -3,15 +3,15 @@ package tenant_test
 import (
 	"testing"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // TestEachCapWarnsByItself: of uses and of money, of a license and of a key, and only of its own currency.
 func TestEachCapWarnsByItself(t *testing.T) {
 	o := newOffice(t, "acme")
 	o.provide(floating("cad", 100, 0), floating("cam", 100, 0))
-	o.subscribe(cl.EventOverageWarning)
+	o.subscribe(core.EventOverageWarning)
 	o.rule(license.Rules{Caps: []license.Cap{
 		{LicenseID: "lic-cam", MaxUses: 4, MaxMinor: -1},
 		{LicenseID: "lic-cad", MaxUses: 5, MaxMinor: 4000_00},

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // A user who finds no seat can watch the license. The command that frees one mails everybody who does, and
@@ -18,18 +18,18 @@ func init() {
 
 // seatFreeMail is the JSON payload of mail.seat_free.
 type seatFreeMail struct {
-	TenantURL string                  `json:"tenant_url"`
-	UserID    cloudlicenses.UserID    `json:"user_id"`
-	Email     string                  `json:"email"`
-	Name      string                  `json:"name"`
-	LicenseID cloudlicenses.LicenseID `json:"license_id"`
-	Product   string                  `json:"product_name"`
-	Overage   bool                    `json:"overage"` // no committed seat is free
+	TenantURL string         `json:"tenant_url"`
+	UserID    core.UserID    `json:"user_id"`
+	Email     string         `json:"email"`
+	Name      string         `json:"name"`
+	LicenseID core.LicenseID `json:"license_id"`
+	Product   string         `json:"product_name"`
+	Overage   bool           `json:"overage"` // no committed seat is free
 }
 
 // freeSeats returns what somebody whom no rule names could check out of a license in force, and until when a
 // user watches it.
-func (s *state) freeSeats(l *pool, id cloudlicenses.UserID) license.FreeSeats {
+func (s *state) freeSeats(l *pool, id core.UserID) license.FreeSeats {
 	free := license.FreeSeats{
 		LicenseID: l.ID, VendorID: l.VendorID, ProductID: l.ProductID, ProductName: cmp.Or(l.ProductName, string(l.ProductID)), InUse: l.seats.InUse(),
 	}
@@ -66,17 +66,17 @@ func (s *state) capped(l *pool) bool {
 }
 
 func (m *Machine) applyWatchSeats(t *tenant, p *license.WatchSeats) (*license.WatchResult, error) {
-	u, _, code := m.asker(t, &p.By, cloudlicenses.ActViewLeases)
+	u, _, code := m.asker(t, &p.By, core.ActViewLeases)
 	l, now := t.licenses[p.LicenseID], m.state.clock
 	switch {
-	case code != cloudlicenses.OK:
+	case code != core.OK:
 		return &license.WatchResult{Code: code}, nil
 	case u == nil:
-		return &license.WatchResult{Code: cloudlicenses.ForbiddenRole}, nil
+		return &license.WatchResult{Code: core.ForbiddenRole}, nil
 	case l == nil:
-		return &license.WatchResult{Code: cloudlicenses.NotFound}, nil
+		return &license.WatchResult{Code: core.NotFound}, nil
 	case !p.Off && !l.inForce(now):
-		return &license.WatchResult{Code: cloudlicenses.LicenseNotActive, Detail: l.whyInactive(now)}, nil
+		return &license.WatchResult{Code: core.LicenseNotActive, Detail: l.whyInactive(now)}, nil
 	}
 	var users []license.Watcher
 	if l.watchers != nil {
@@ -85,7 +85,7 @@ func (m *Machine) applyWatchSeats(t *tenant, p *license.WatchSeats) (*license.Wa
 		})
 	}
 	if free := m.state.freeSeats(l, ""); !p.Off && free.Commit+free.Overage == 0 {
-		users = append(users, license.Watcher{UserID: u.User.ID, UntilMillis: now + cloudlicenses.WatchLife.Milliseconds()})
+		users = append(users, license.Watcher{UserID: u.User.ID, UntilMillis: now + core.WatchLife.Milliseconds()})
 	}
 	m.setWatchers(l, users)
 	return &license.WatchResult{Seats: m.state.freeSeats(l, u.User.ID)}, nil
@@ -108,7 +108,7 @@ func (m *Machine) tellWatchers() {
 	s := m.state
 	for _, l := range m.watched {
 		t := l.tenant
-		if code, _ := t.refuseStanding(); code != cloudlicenses.OK || l.watchers == nil || s.tenants[t.name] != t || !l.inForce(s.clock) {
+		if code, _ := t.refuseStanding(); code != core.OK || l.watchers == nil || s.tenants[t.name] != t || !l.inForce(s.clock) {
 			continue
 		}
 		free := s.freeSeats(l, "")
@@ -116,7 +116,7 @@ func (m *Machine) tellWatchers() {
 			continue
 		}
 		for _, w := range l.watchers.Users {
-			if u := t.users.byID[w.UserID]; u != nil && u.User.Status == cloudlicenses.UserActive && w.UntilMillis > s.clock {
+			if u := t.users.byID[w.UserID]; u != nil && u.User.Status == core.UserActive && w.UntilMillis > s.clock {
 				m.send(t, license.MailSeatFree, mustJSON(&seatFreeMail{
 					TenantURL: t.url, UserID: u.User.ID, Email: u.User.Email, Name: u.User.Name, LicenseID: l.ID, Product: free.ProductName, Overage: free.Commit == 0,
 				}))

@@ -7,22 +7,22 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // watched returns a rig whose one license has no seats, and is watched by a viewer. The function gives the license seats.
 func watched(t *testing.T) (*rig, func(r *rig, epoch uint32)) {
 	r, l := newRig(t, fastStore()), sampleLicense()
 	l.Total, l.CommitQty, l.MaxOverage, l.EndMillis, l.Revision = 0, 0, 0, 0, 1
-	r.apply(encode(license.OpTenant.Op, "acme", 1, &license.PutTenant{Epoch: 1, Plan: cl.PlanEnterprise, DataKey: []byte("key")}))
+	r.apply(encode(license.OpTenant.Op, "acme", 1, &license.PutTenant{Epoch: 1, Plan: core.PlanEnterprise, DataKey: []byte("key")}))
 	require.Empty(t, do(r, "acme", license.OpProvision, &license.Provision{License: l}))
-	require.Empty(t, do(r, "acme", license.OpPutUser, &license.PutUser{By: platform, ID: "user-1", Email: "vera@acme.example", Name: "Vera", Role: cl.RoleViewer, PasswordHash: []byte("hash")}))
+	require.Empty(t, do(r, "acme", license.OpPutUser, &license.PutUser{By: platform, ID: "user-1", Email: "vera@acme.example", Name: "Vera", Role: core.RoleViewer, PasswordHash: []byte("hash")}))
 	require.Empty(t, do(r, "acme", license.OpLogin, &license.Login{Email: "vera@acme.example", PasswordOK: true, PasswordSum: sum("hash"), Session: sum("s")}))
 	require.Empty(t, do(r, "acme", license.OpWatchSeats, &license.WatchSeats{By: license.By{Session: sum("s")}, LicenseID: l.ID}))
 	return r, func(r *rig, epoch uint32) {
 		l.Total, l.CommitQty, l.Revision = l.Total+1, l.CommitQty+1, l.Revision+1
-		require.Equal(t, cl.OK, decodeAck(t, r.apply(encode(license.OpProvision.Op, "acme", epoch, &license.Provision{License: l}))[0]).Code)
+		require.Equal(t, core.OK, decodeAck(t, r.apply(encode(license.OpProvision.Op, "acme", epoch, &license.Provision{License: l}))[0]).Code)
 	}
 }
 
@@ -56,7 +56,7 @@ func TestWatchAndRequestAreKept(t *testing.T) {
 
 func TestWatchLapses(t *testing.T) {
 	r, addSeat := watched(t)
-	r.now += cl.WatchLife.Milliseconds()
+	r.now += core.WatchLife.Milliseconds()
 	addSeat(r, 1)
 	require.Zero(t, freeSeatMails(t, r))
 }
@@ -96,10 +96,10 @@ func TestFreeSeats(t *testing.T) {
 
 func TestFreeSeatsAreOfLicensesInForce(t *testing.T) {
 	d := newDesk(t, "acme")
-	for _, id := range []cl.LicenseID{"d", "c", "b", "a"} {
-		d.provide(id, 1, 0, licensedProduct(cl.ProductID(id)), func(l *license.License) { l.ProductName = "" })
+	for _, id := range []core.LicenseID{"d", "c", "b", "a"} {
+		d.provide(id, 1, 0, licensedProduct(core.ProductID(id)), func(l *license.License) { l.ProductName = "" })
 	}
-	d.provide("b", 1, 0, licensedStatus(cl.LicenseSuspended))
+	d.provide("b", 1, 0, licensedStatus(core.LicenseSuspended))
 	for q, want := range map[license.ListFreeSeats]string{
 		{}: "a c d >", {Limit: 2}: "a c >c", {Limit: 2, Cursor: "c"}: "d >", {ID: "c"}: "c >", {ID: "b"}: ">",
 	} {
@@ -127,22 +127,22 @@ func TestWhoIsToldOfAFreeSeat(t *testing.T) {
 	}{
 		"she":                  {func(*desk) {}, nil, vera},
 		"once if asked twice":  {func(d *desk) { watch(d, d.session("vera"), false) }, nil, vera},
-		"each who watches":     {func(d *desk) { watch(d, d.user("will", cl.RoleViewer), false) }, nil, []string{vera[0], mail("will", false)}},
+		"each who watches":     {func(d *desk) { watch(d, d.user("will", core.RoleViewer), false) }, nil, []string{vera[0], mail("will", false)}},
 		"not after she stops":  {func(d *desk) { watch(d, d.session("vera"), true) }, nil, nil},
-		"though another stops": {func(d *desk) { watch(d, d.user("will", cl.RoleViewer), true) }, nil, vera},
-		"not if disabled":      {func(d *desk) { d.setStatus("vera", cl.UserDisabled) }, nil, nil},
+		"though another stops": {func(d *desk) { watch(d, d.user("will", core.RoleViewer), true) }, nil, vera},
+		"not if disabled":      {func(d *desk) { d.setStatus("vera", core.UserDisabled) }, nil, nil},
 		"not if removed":       {func(d *desk) { carryOut(d, license.OpRemoveUser, &license.RemoveUser{By: platform, ID: "vera"}) }, nil, nil},
 		"of overage, once":     {func(d *desk) { d.setRules(license.Rules{}) }, []string{mail("vera", true)}, nil},
 		"not of other rules":   {func(d *desk) { d.setRules(license.Rules{DenyOverage: true}) }, nil, vera},
 		"not if it is offered": {func(d *desk) { d.enqueue(d.patientWish("bob", 1)) }, nil, nil},
-		"license suspended":    {func(d *desk) { d.provide("lic-1", 1, 1, licensedStatus(cl.LicenseSuspended)) }, nil, nil},
+		"license suspended":    {func(d *desk) { d.provide("lic-1", 1, 1, licensedStatus(core.LicenseSuspended)) }, nil, nil},
 		"tenant suspended":     {(*desk).suspend, nil, nil},
 	} {
 		d := newDesk(t, "acme")
 		d.provide("lic-1", 1, 1)
 		d.setRules(license.Rules{DenyOverage: true})
 		lease := d.seat("ann", 1)
-		watch(d, d.user("vera", cl.RoleViewer), false)
+		watch(d, d.user("vera", core.RoleViewer), false)
 		c.before(d)
 		require.Equal(t, c.early, d.mails(), name)
 		d.giveBack(lease)
@@ -154,18 +154,18 @@ func TestWatchIsShownToItsUserForAWeek(t *testing.T) {
 	d := newDesk(t, "acme")
 	d.provide("lic-1", 0, 0)
 	d.provide("lic-2", 0, 1, licensedProduct("cam"))
-	d.provide("lic-3", 0, 0, licensedProduct("cae"), licensedStatus(cl.LicenseRevoked))
-	vera := d.user("vera", cl.RoleViewer)
-	turnDown(d, license.OpWatchSeats, &license.WatchSeats{LicenseID: "lic-1"}, cl.Unauthenticated, "")
-	turnDown(d, license.OpWatchSeats, &license.WatchSeats{By: platform, LicenseID: "lic-1"}, cl.ForbiddenRole, "")
-	turnDown(d, license.OpWatchSeats, &license.WatchSeats{By: vera, LicenseID: "lic-0"}, cl.NotFound, "")
-	turnDown(d, license.OpWatchSeats, &license.WatchSeats{By: vera, LicenseID: "lic-3"}, cl.LicenseNotActive, cl.WhyLicenseRevoked.Text())
+	d.provide("lic-3", 0, 0, licensedProduct("cae"), licensedStatus(core.LicenseRevoked))
+	vera := d.user("vera", core.RoleViewer)
+	turnDown(d, license.OpWatchSeats, &license.WatchSeats{LicenseID: "lic-1"}, core.Unauthenticated, "")
+	turnDown(d, license.OpWatchSeats, &license.WatchSeats{By: platform, LicenseID: "lic-1"}, core.ForbiddenRole, "")
+	turnDown(d, license.OpWatchSeats, &license.WatchSeats{By: vera, LicenseID: "lic-0"}, core.NotFound, "")
+	turnDown(d, license.OpWatchSeats, &license.WatchSeats{By: vera, LicenseID: "lic-3"}, core.LicenseNotActive, core.WhyLicenseRevoked.Text())
 	carryOut(d, license.OpWatchSeats, &license.WatchSeats{By: vera, LicenseID: "lic-3", Off: true})
 	require.Zero(t, carryOut(d, license.OpWatchSeats, &license.WatchSeats{By: vera, LicenseID: "lic-2"}).Seats.WatchedMillis, "a seat is free")
 
 	const week = 7 * 24 * hour
 	require.Equal(t, epochStart+week, carryOut(d, license.OpWatchSeats, &license.WatchSeats{By: vera, LicenseID: "lic-1"}).Seats.WatchedMillis)
-	until := func(id cl.UserID) int64 {
+	until := func(id core.UserID) int64 {
 		return inquire(d, license.QueryFreeSeats, &license.ListFreeSeats{UserID: id}).Items[0].WatchedMillis
 	}
 	d.pass(week - 1)
@@ -179,13 +179,13 @@ func TestWatchIsShownToItsUserForAWeek(t *testing.T) {
 func TestRulesFreeTheSeatsOfSeveralLicenses(t *testing.T) {
 	d := newDesk(t, "acme")
 	d.setRules(license.Rules{DenyOverage: true})
-	vera := d.user("vera", cl.RoleViewer)
+	vera := d.user("vera", core.RoleViewer)
 	for i, overage := range []int64{1, 0, 1, 1} {
-		id := cl.LicenseID(fmt.Sprint("lic-", i))
-		d.provide(id, 0, overage, licensedProduct(cl.ProductID(id)))
+		id := core.LicenseID(fmt.Sprint("lic-", i))
+		d.provide(id, 0, overage, licensedProduct(core.ProductID(id)))
 		carryOut(d, license.OpWatchSeats, &license.WatchSeats{By: vera, LicenseID: id})
 	}
-	d.provide("lic-0", 0, 1, licensedStatus(cl.LicenseSuspended))
+	d.provide("lic-0", 0, 1, licensedStatus(core.LicenseSuspended))
 	d.setRules(license.Rules{})
 	require.Len(t, d.recipients(license.MailSeatFree), 2)
 	d.reopen()

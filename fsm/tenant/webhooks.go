@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() {
@@ -38,12 +38,12 @@ func (e *endpoint) ofInvoices() bool { return e.Endpoint.ID == license.InvoiceEn
 
 // wants reports whether the endpoint is enabled and subscribes to events of this kind. Slack and
 // PagerDuty are told of alerts alone.
-func (e *endpoint) wants(kind cloudlicenses.EventKind) bool {
+func (e *endpoint) wants(kind core.EventKind) bool {
 	switch e.Endpoint.Format {
-	case cloudlicenses.FormatStandard:
-	case cloudlicenses.FormatSlack:
-		return e.Endpoint.Disabled == "" && kind == cloudlicenses.EventAlertRaised
-	case cloudlicenses.FormatPagerDuty:
+	case core.FormatStandard:
+	case core.FormatSlack:
+		return e.Endpoint.Disabled == "" && kind == core.EventAlertRaised
+	case core.FormatPagerDuty:
 		return e.Endpoint.Disabled == "" && kind.OfAlert()
 	}
 	return e.Endpoint.Disabled == "" && (len(e.Endpoint.Kinds) == 0 || slices.Contains(e.Endpoint.Kinds, kind))
@@ -57,7 +57,7 @@ func (t *tenant) nextEndpoint() uint32 {
 }
 
 // endpoint finds an endpoint by id. An account has only a few.
-func (t *tenant) endpoint(id cloudlicenses.EndpointID) *endpoint {
+func (t *tenant) endpoint(id core.EndpointID) *endpoint {
 	if id == license.InvoiceEndpoint {
 		return t.vendor.book.endpoint
 	}
@@ -82,36 +82,36 @@ func (e *endpoint) result() *license.EndpointResult {
 	return &license.EndpointResult{Endpoint: e.Endpoint}
 }
 
-func refusedEndpoint(code cloudlicenses.Code, detail string) *license.EndpointResult {
+func refusedEndpoint(code core.Code, detail string) *license.EndpointResult {
 	return &license.EndpointResult{Code: code, Detail: detail}
 }
 
-func (m *Machine) auditEndpoint(t *tenant, action, actor string, by *license.By, id cloudlicenses.EndpointID) {
+func (m *Machine) auditEndpoint(t *tenant, action, actor string, by *license.By, id core.EndpointID) {
 	m.entry = license.Audit{Action: action, Result: resultSuccess, User: string(id), Actor: actor, Address: by.Address}
 	m.recordAudit(t)
 }
 
 // applyPutEndpoint creates an endpoint. An existing one is left unchanged.
 func (m *Machine) applyPutEndpoint(t *tenant, p *license.PutEndpoint) (*license.EndpointResult, error) {
-	_, actor, code := m.asker(t, &p.By, cloudlicenses.ActManageSettings)
+	_, actor, code := m.asker(t, &p.By, core.ActManageSettings)
 	same := t.endpoint(p.ID)
 	switch {
-	case code != cloudlicenses.OK:
+	case code != core.OK:
 		return refusedEndpoint(code, ""), nil
 	case same != nil && same.Endpoint.URL == p.URL:
 		return same.result(), nil
 	case same != nil:
-		return refusedEndpoint(cloudlicenses.AlreadyExists, cloudlicenses.WhyIDTaken.Text()), nil
+		return refusedEndpoint(core.AlreadyExists, core.WhyIDTaken.Text()), nil
 	case p.ID == "":
-		return refusedEndpoint(cloudlicenses.InvalidField, cloudlicenses.WhyMissing.In("id")), nil
+		return refusedEndpoint(core.InvalidField, core.WhyMissing.In("id")), nil
 	case p.Secret == "":
-		return refusedEndpoint(cloudlicenses.InvalidField, cloudlicenses.WhyMissing.In("secret")), nil
+		return refusedEndpoint(core.InvalidField, core.WhyMissing.In("secret")), nil
 	case p.URL == "":
-		return refusedEndpoint(cloudlicenses.InvalidField, cloudlicenses.WhyMissing.In("url")), nil
+		return refusedEndpoint(core.InvalidField, core.WhyMissing.In("url")), nil
 	case !p.Format.Valid():
-		return refusedEndpoint(cloudlicenses.InvalidField, cloudlicenses.WhyUnknown.In("format")), nil
-	case len(t.hooks) >= cloudlicenses.MaxWebhookEndpoints:
-		return refusedEndpoint(cloudlicenses.PlanLimitExceeded, cloudlicenses.WhyEndpointsFull.Text()), nil
+		return refusedEndpoint(core.InvalidField, core.WhyUnknown.In("format")), nil
+	case len(t.hooks) >= core.MaxWebhookEndpoints:
+		return refusedEndpoint(core.PlanLimitExceeded, core.WhyEndpointsFull.Text()), nil
 	}
 	e := &endpoint{number: t.nextEndpoint()}
 	e.Endpoint = license.Endpoint{ID: p.ID, URL: p.URL, Kinds: p.Kinds, CreatedMillis: m.state.clock, SecretMillis: m.state.clock, Format: p.Format}
@@ -124,13 +124,13 @@ func (m *Machine) applyPutEndpoint(t *tenant, p *license.PutEndpoint) (*license.
 
 // managed finds an endpoint and checks that the caller may change it. Otherwise it returns a
 // refusal.
-func (m *Machine) managed(t *tenant, by *license.By, id cloudlicenses.EndpointID) (e *endpoint, actor string, refusal *license.EndpointResult) {
-	_, actor, code := m.asker(t, by, cloudlicenses.ActManageSettings)
-	if code != cloudlicenses.OK {
+func (m *Machine) managed(t *tenant, by *license.By, id core.EndpointID) (e *endpoint, actor string, refusal *license.EndpointResult) {
+	_, actor, code := m.asker(t, by, core.ActManageSettings)
+	if code != core.OK {
 		return nil, "", refusedEndpoint(code, "")
 	}
 	if e = t.endpoint(id); e == nil || e.ofInvoices() {
-		return nil, "", refusedEndpoint(cloudlicenses.NotFound, cloudlicenses.WhyEndpointMissing.Text())
+		return nil, "", refusedEndpoint(core.NotFound, core.WhyEndpointMissing.Text())
 	}
 	return e, actor, nil
 }
@@ -142,9 +142,9 @@ func (m *Machine) applyUpdateEndpoint(t *tenant, p *license.UpdateEndpoint) (*li
 	case refusal != nil:
 		return refusal, nil
 	case p.Enable && p.Disable:
-		return refusedEndpoint(cloudlicenses.InvalidField, cloudlicenses.WhyContradictory.In("enabled")), nil
-	case p.Enable && e.Pending >= cloudlicenses.MaxPendingDeliveries:
-		return refusedEndpoint(cloudlicenses.InvalidField, cloudlicenses.WhyDeliveriesWait.In("enabled")), nil
+		return refusedEndpoint(core.InvalidField, core.WhyContradictory.In("enabled")), nil
+	case p.Enable && e.Pending >= core.MaxPendingDeliveries:
+		return refusedEndpoint(core.InvalidField, core.WhyDeliveriesWait.In("enabled")), nil
 	}
 	if p.URL != "" && p.URL != e.Endpoint.URL {
 		e.Endpoint.URL, e.Endpoint.Failures = p.URL, 0
@@ -156,7 +156,7 @@ func (m *Machine) applyUpdateEndpoint(t *tenant, p *license.UpdateEndpoint) (*li
 	case p.Enable:
 		e.Endpoint.Disabled, e.Endpoint.Failures = "", 0
 	case p.Disable && e.Endpoint.Disabled == "":
-		e.Endpoint.Disabled = cloudlicenses.DisabledByUser
+		e.Endpoint.Disabled = core.DisabledByUser
 	}
 	m.auditEndpoint(t, actionHookUpdate, actor, &p.By, p.ID)
 	m.storeEndpoint(t, e)
@@ -189,11 +189,11 @@ func (m *Machine) applyRotateEndpoint(t *tenant, p *license.RotateEndpoint) (*li
 	case refusal != nil:
 		return refusal, nil
 	case p.Secret == "":
-		return refusedEndpoint(cloudlicenses.InvalidField, cloudlicenses.WhyMissing.In("secret")), nil
-	case e.Endpoint.Format != cloudlicenses.FormatStandard:
-		return refusedEndpoint(cloudlicenses.InvalidField, cloudlicenses.WhyUnsigned.Text()), nil
+		return refusedEndpoint(core.InvalidField, core.WhyMissing.In("secret")), nil
+	case e.Endpoint.Format != core.FormatStandard:
+		return refusedEndpoint(core.InvalidField, core.WhyUnsigned.Text()), nil
 	case p.OverlapMillis < 0:
-		return refusedEndpoint(cloudlicenses.InvalidField, cloudlicenses.WhyNegative.In("overlap_seconds")), nil
+		return refusedEndpoint(core.InvalidField, core.WhyNegative.In("overlap_seconds")), nil
 	case e.Secrets[0].Text == p.Secret: // a repeated command
 		return e.result(), nil
 	}
@@ -201,7 +201,7 @@ func (m *Machine) applyRotateEndpoint(t *tenant, p *license.RotateEndpoint) (*li
 	e.Secrets[0].UntilMillis = now + p.OverlapMillis
 	kept := slices.DeleteFunc(e.Secrets, func(s endpointSecret) bool { return s.UntilMillis <= now })
 	kept = append([]endpointSecret{{Text: p.Secret}}, kept...)
-	e.Secrets = kept[:min(len(kept), cloudlicenses.MaxWebhookSecrets)]
+	e.Secrets = kept[:min(len(kept), core.MaxWebhookSecrets)]
 	e.Endpoint.SecretMillis = now
 	m.auditEndpoint(t, actionHookRotate, actor, &p.By, p.ID)
 	m.storeEndpoint(t, e)
@@ -213,18 +213,18 @@ func (m *Machine) applyTestEndpoint(t *tenant, p *license.TestEndpoint) (*licens
 	switch {
 	case refusal != nil:
 		return &license.TestedEndpoint{Code: refusal.Code, Detail: refusal.Detail}, nil
-	case e.Endpoint.Format != cloudlicenses.FormatStandard:
-		return &license.TestedEndpoint{Code: cloudlicenses.InvalidField, Detail: cloudlicenses.WhyAlertsOnly.Text()}, nil
+	case e.Endpoint.Format != core.FormatStandard:
+		return &license.TestedEndpoint{Code: core.InvalidField, Detail: core.WhyAlertsOnly.Text()}, nil
 	case e.Endpoint.Disabled != "":
-		return &license.TestedEndpoint{Code: cloudlicenses.InvalidField, Detail: cloudlicenses.WhyEndpointDisabled.Text()}, nil
-	case e.Pending >= cloudlicenses.MaxPendingDeliveries:
-		return &license.TestedEndpoint{Code: cloudlicenses.InvalidField, Detail: cloudlicenses.WhyDeliveriesWait.Text()}, nil
+		return &license.TestedEndpoint{Code: core.InvalidField, Detail: core.WhyEndpointDisabled.Text()}, nil
+	case e.Pending >= core.MaxPendingDeliveries:
+		return &license.TestedEndpoint{Code: core.InvalidField, Detail: core.WhyDeliveriesWait.Text()}, nil
 	}
 	m.auditEndpoint(t, actionHookTest, actor, &p.By, p.ID)
 	e.Deliveries++
 	r := &license.TestedEndpoint{Delivery: license.Outgoing{
-		TenantID: t.name, Kind: string(cloudlicenses.EventTest), AtMillis: m.state.clock, EndpointID: p.ID, Number: e.Deliveries,
-		Payload: mustJSON(map[string]cloudlicenses.EndpointID{"endpoint_id": p.ID}),
+		TenantID: t.name, Kind: string(core.EventTest), AtMillis: m.state.clock, EndpointID: p.ID, Number: e.Deliveries,
+		Payload: mustJSON(map[string]core.EndpointID{"endpoint_id": p.ID}),
 	}}
 	m.enqueue(t, e, &r.Delivery)
 	return r, nil

@@ -5,9 +5,9 @@ import (
 	"errors"
 	"strconv"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() {
@@ -30,8 +30,8 @@ func (q *question) endpoints(ask *license.ListEndpoints) (*license.EndpointPage,
 		}
 		return nil
 	})
-	if page.Code = code; code == cloudlicenses.OK && ask.ID != "" && len(page.Items) == 0 {
-		page.Code = cloudlicenses.NotFound
+	if page.Code = code; code == core.OK && ask.ID != "" && len(page.Items) == 0 {
+		page.Code = core.NotFound
 	}
 	return page, err
 }
@@ -40,10 +40,10 @@ func (q *question) endpoints(ask *license.ListEndpoints) (*license.EndpointPage,
 func (q *question) deliveries(ask *license.ListDeliveries) (*license.DeliveryPage, error) {
 	before, ok := parseCursor(ask.Cursor)
 	if !ok {
-		return &license.DeliveryPage{Code: cloudlicenses.InvalidField}, nil
+		return &license.DeliveryPage{Code: core.InvalidField}, nil
 	}
 	var scan *fsm.Scan
-	there := map[cloudlicenses.EndpointID]bool{}
+	there := map[core.EndpointID]bool{}
 	code, err := q.read(func(v view) (err error) {
 		for _, e := range v.tenant.hooks {
 			there[e.Endpoint.ID] = true
@@ -55,7 +55,7 @@ func (q *question) deliveries(ask *license.ListDeliveries) (*license.DeliveryPag
 		scan, err = v.store.Scan(key48(nil, prefixDelivery, number, from), key4(prefixDelivery, number+1))
 		return err
 	})
-	if err != nil || code != cloudlicenses.OK {
+	if err != nil || code != core.OK {
 		return &license.DeliveryPage{Code: code}, err
 	}
 	return pageOf(scan, ask.Limit, func(o *license.Outgoing) bool {
@@ -103,7 +103,7 @@ func (q *question) scanGroup(lo, hi []byte) (*fsm.Scan, error) {
 func (q *question) deadMails(ask *license.ListDeadMails) (*license.DeliveryPage, error) {
 	after, ok := parseCursor(ask.Cursor)
 	if !ok {
-		return &license.DeliveryPage{Code: cloudlicenses.InvalidField}, nil
+		return &license.DeliveryPage{Code: core.InvalidField}, nil
 	}
 	scan, err := q.scanGroup([]byte{prefixSchedule, laneDead}, []byte{prefixSchedule, laneDead + 1})
 	if err != nil {
@@ -126,7 +126,7 @@ func (q *question) due(ask *license.ListDue) (*license.DuePage, error) {
 		lo = append(append([]byte(nil), ask.Cursor...), 0)
 	}
 	if ask.Lane < license.LaneMail || ask.Lane > license.LaneFailing || len(lo) < 2 || lo[0] != prefixSchedule || lo[1] != ask.Lane {
-		return &license.DuePage{Code: cloudlicenses.InvalidField}, nil
+		return &license.DuePage{Code: core.InvalidField}, nil
 	}
 	scan, err := q.scanGroup(lo, []byte{prefixSchedule, ask.Lane + 1})
 	if err != nil {
@@ -165,10 +165,10 @@ func (q *question) delivery(ask *license.GetDelivery) (*license.Delivery, error)
 	}
 	o, err := m.outgoing(ask.Sequence)
 	if err != nil || o == nil {
-		return &license.Delivery{Code: cloudlicenses.NotFound}, err
+		return &license.Delivery{Code: core.NotFound}, err
 	}
 	if m.state.away[o.TenantID] != nil {
-		return &license.Delivery{Code: cloudlicenses.TenantMoving}, nil
+		return &license.Delivery{Code: core.TenantMoving}, nil
 	}
 	d := &license.Delivery{Outgoing: *o}
 	t := m.state.tenants[o.TenantID]

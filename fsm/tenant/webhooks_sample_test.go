@@ -1,14 +1,14 @@
 package tenant_test
 
 import (
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // webhookSamples has one row per command about what leaves. Append only.
 func webhookSamples() []sample {
 	by := license.By{Platform: true, Session: sum("s"), Address: "10.0.0.1"}
-	kinds := []cl.EventKind{cl.EventLicenseProvisioned, cl.EventUserCreated}
+	kinds := []core.EventKind{core.EventLicenseProvisioned, core.EventUserCreated}
 	return []sample{
 		{"OpPutEndpoint", license.OpPutEndpoint.Op, true, &license.PutEndpoint{By: by, ID: "wh-1", URL: "https://acme.example/hook", Kinds: kinds, Secret: "whsec_1"}},
 		{"OpUpdateEndpoint", license.OpUpdateEndpoint.Op, true, &license.UpdateEndpoint{
@@ -28,7 +28,7 @@ func webhookSamples() []sample {
 func webhookQuerySamples() []sample {
 	return []sample{
 		{"QueryEndpoints", license.QueryEndpoints.Op, true, &license.ListEndpoints{ID: "wh-1"}},
-		{"QueryDeliveries", license.QueryDeliveries.Op, true, &license.ListDeliveries{EndpointID: "wh-1", Number: 3, Cursor: "7", Limit: 50, State: cl.DeliveryFailed, Kind: cl.EventUserCreated}},
+		{"QueryDeliveries", license.QueryDeliveries.Op, true, &license.ListDeliveries{EndpointID: "wh-1", Number: 3, Cursor: "7", Limit: 50, State: core.DeliveryFailed, Kind: core.EventUserCreated}},
 		{"QueryDue", license.QueryDue.Op, false, &license.ListDue{Lane: license.LaneWebhook, NowMillis: epochStart, Cursor: []byte("Q\x02123"), Limit: 50}},
 		{"QueryDelivery", license.QueryDelivery.Op, false, &license.GetDelivery{Sequence: 1}},
 		{"QueryDeadMails", license.QueryDeadMails.Op, false, &license.ListDeadMails{Cursor: "7", Limit: 50}},

@@ -6,14 +6,14 @@ import (
 
 	"github.com/tinylib/msgp/msgp"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-func (a arguments) kinds() (kinds []cl.EventKind) {
+func (a arguments) kinds() (kinds []core.EventKind) {
 	for _, kind := range a.list("kinds") {
-		kinds = append(kinds, cl.EventKind(kind))
+		kinds = append(kinds, core.EventKind(kind))
 	}
 	return kinds
 }
@@ -24,12 +24,12 @@ var triedResults = map[string]uint8{
 
 // webhookCommand builds the body of a command line about what leaves.
 func (s *session) webhookCommand(name string, a arguments) (op fsm.Op, body msgp.Marshaler, known bool) {
-	id := cl.EndpointID("wh-" + a.text("id", "1"))
+	id := core.EndpointID("wh-" + a.text("id", "1"))
 	switch name {
 	case "put-endpoint":
 		return license.OpPutEndpoint.Op, &license.PutEndpoint{
 			By: a.by(), ID: id, URL: a.text("url", "https://acme.example/hook"), Kinds: a.kinds(), Secret: a.text("secret", "whsec_1"),
-			Format: cl.EndpointFormat(a.text("format", "")),
+			Format: core.EndpointFormat(a.text("format", "")),
 		}, true
 	case "update-endpoint":
 		return license.OpUpdateEndpoint.Op, &license.UpdateEndpoint{
@@ -58,9 +58,9 @@ func (s *session) showEndpoint(out *strings.Builder, result []byte) {
 	var e license.EndpointResult
 	decode(s.r.t, result, &e)
 	switch {
-	case e.Code != cl.OK && e.Detail != "":
+	case e.Code != core.OK && e.Detail != "":
 		fmt.Fprintf(out, "%s: %s\n", e.Code, e.Detail)
-	case e.Code != cl.OK:
+	case e.Code != core.OK:
 		fmt.Fprintln(out, e.Code)
 	default:
 		fmt.Fprintln(out, endpointLine(&e.Endpoint))
@@ -83,7 +83,7 @@ func outgoingLine(o *license.Outgoing) string {
 	if o.EndpointID != "" {
 		line += fmt.Sprintf(" to %s no. %d", o.EndpointID, o.Number)
 	}
-	if o.State != cl.DeliveryPending {
+	if o.State != core.DeliveryPending {
 		line += " " + string(o.State)
 	}
 	if o.Attempts > 0 {
@@ -106,8 +106,8 @@ func init() {
 
 func (s *session) endpoints(a arguments) string {
 	var page license.EndpointPage
-	ask(s.r.t, s.r.m, s.tenant, license.QueryEndpoints.Op, &license.ListEndpoints{ID: cl.EndpointID(a.text("id", ""))}, &page)
-	if page.Code != cl.OK {
+	ask(s.r.t, s.r.m, s.tenant, license.QueryEndpoints.Op, &license.ListEndpoints{ID: core.EndpointID(a.text("id", ""))}, &page)
+	if page.Code != core.OK {
 		return fmt.Sprintln(page.Code)
 	}
 	var out strings.Builder
@@ -119,7 +119,7 @@ func (s *session) endpoints(a arguments) string {
 
 func (s *session) showDeliveries(page *license.DeliveryPage, payload bool) string {
 	var out strings.Builder
-	if page.Code != cl.OK {
+	if page.Code != core.OK {
 		return fmt.Sprintln(page.Code)
 	}
 	for i := range page.Items {
@@ -140,7 +140,7 @@ func (s *session) showDeliveries(page *license.DeliveryPage, payload bool) strin
 func (s *session) deliveries(a arguments) string {
 	var page license.DeliveryPage
 	ask(s.r.t, s.r.m, s.tenant, license.QueryDeliveries.Op, &license.ListDeliveries{
-		EndpointID: cl.EndpointID(a.text("endpoint", "")), Number: uint64(a.number("number", 0)), Cursor: a.text("cursor", ""), Limit: a.number("limit", 0),
+		EndpointID: core.EndpointID(a.text("endpoint", "")), Number: uint64(a.number("number", 0)), Cursor: a.text("cursor", ""), Limit: a.number("limit", 0),
 	}, &page)
 	return s.showDeliveries(&page, a.has("payload"))
 }
@@ -176,7 +176,7 @@ func (s *session) due(a arguments) string {
 func (s *session) delivery(a arguments) string {
 	var d license.Delivery
 	ask(s.r.t, s.r.m, "", license.QueryDelivery.Op, &license.GetDelivery{Sequence: uint64(a.number("sequence", 1))}, &d)
-	if d.Code != cl.OK {
+	if d.Code != core.OK {
 		return fmt.Sprintln(d.Code)
 	}
 	return fmt.Sprintf("%s\n  %s\n  url=%q secrets=%v gone=%v disabled=%q failures=%d\n",

@@ -6,8 +6,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // TestOutboxIsBounded checks the limits on an endpoint's log, on its pending deliveries, and
@@ -26,7 +26,7 @@ func TestOutboxIsBounded(t *testing.T) {
 	l := sampleLicense()
 	for range 5 {
 		var entry [][]byte
-		for range cl.MaxPendingDeliveries / 4 {
+		for range core.MaxPendingDeliveries / 4 {
 			l.Revision++
 			l.CommitFeeMinor++
 			entry = append(entry, encode(license.OpProvision.Op, "acme", 1, &license.Provision{License: l}))
@@ -35,23 +35,23 @@ func TestOutboxIsBounded(t *testing.T) {
 	}
 	var endpoints license.EndpointPage
 	ask(t, r.m, "acme", license.QueryEndpoints.Op, &license.ListEndpoints{}, &endpoints)
-	require.Equal(t, cl.DisabledOverflow, endpoints.Items[0].Disabled)
+	require.Equal(t, core.DisabledOverflow, endpoints.Items[0].Disabled)
 	var state license.OutboxState
 	ask(t, r.m, "", license.QueryOutboxState.Op, nil, &state)
-	require.EqualValues(t, cl.MaxPendingDeliveries, state.Webhooks)
+	require.EqualValues(t, core.MaxPendingDeliveries, state.Webhooks)
 
 	result := r.apply(encode(license.OpUpdateEndpoint.Op, "acme", 1, &license.UpdateEndpoint{By: platform, ID: "wh-1", Enable: true}))
 	var refused license.EndpointResult
 	decode(t, result[0], &refused)
-	require.Equal(t, cl.InvalidField, refused.Code, "as long as so many wait")
+	require.Equal(t, core.InvalidField, refused.Code, "as long as so many wait")
 
 	var settle [][]byte
-	for i := range cl.DeliveryLog + 20 {
+	for i := range core.DeliveryLog + 20 {
 		outcome := license.TriedDelivered
 		if i%2 == 0 {
 			outcome = license.TriedFailed
 		}
-		settle = append(settle, encode(license.OpOutboxTried.Op, "", 0, &license.OutboxTried{Sequence: uint64(cl.DeliveryLog + 20 - i), Attempt: 1, Result: outcome}))
+		settle = append(settle, encode(license.OpOutboxTried.Op, "", 0, &license.OutboxTried{Sequence: uint64(core.DeliveryLog + 20 - i), Attempt: 1, Result: outcome}))
 	}
 	r.apply(settle...)
 	r.reopen()
@@ -59,24 +59,24 @@ func TestOutboxIsBounded(t *testing.T) {
 	ask(t, r.m, "acme", license.QueryDeliveries.Op, &license.ListDeliveries{Limit: 20_000}, &log)
 	settled := 0
 	for _, o := range log.Items {
-		if o.State != cl.DeliveryPending {
+		if o.State != core.DeliveryPending {
 			settled++
 			require.Greater(t, o.Sequence, uint64(20), "the oldest are forgotten")
 		}
 	}
-	require.Equal(t, cl.DeliveryLog, settled)
+	require.Equal(t, core.DeliveryLog, settled)
 	ask(t, r.m, "", license.QueryOutboxState.Op, nil, &state)
-	require.EqualValues(t, cl.DeliveryLog/2, state.DeadWebhooks)
+	require.EqualValues(t, core.DeliveryLog/2, state.DeadWebhooks)
 
-	for i := range cl.MaxDeadMails + 3 {
+	for i := range core.MaxDeadMails + 3 {
 		r.apply(encode(license.OpPutUser.Op, "acme", 1, &license.PutUser{
-			By: platform, ID: "user-1", Email: "ann@acme", Name: "Ann", Role: cl.RoleOwner,
-			Mail: license.Mail{Token: "t", Purpose: cl.TokenWelcome, ExpiresMillis: r.now + hour},
+			By: platform, ID: "user-1", Email: "ann@acme", Name: "Ann", Role: core.RoleOwner,
+			Mail: license.Mail{Token: "t", Purpose: core.TokenWelcome, ExpiresMillis: r.now + hour},
 		}))
 		if i > 0 {
 			r.now += 1000
 			r.apply(encode(license.OpMailToken.Op, "acme", 1, &license.MailToken{
-				By: platform, ID: "user-1", Mail: license.Mail{Token: fmt.Sprint("token-", i), Purpose: cl.TokenReset, ExpiresMillis: r.now + hour},
+				By: platform, ID: "user-1", Mail: license.Mail{Token: fmt.Sprint("token-", i), Purpose: core.TokenReset, ExpiresMillis: r.now + hour},
 			}))
 		}
 		var due license.DuePage
@@ -85,19 +85,19 @@ func TestOutboxIsBounded(t *testing.T) {
 		r.apply(encode(license.OpOutboxTried.Op, "", 0, &license.OutboxTried{Sequence: due.Items[0].Sequence, Attempt: 1, Result: license.TriedFailed}))
 	}
 	ask(t, r.m, "", license.QueryOutboxState.Op, nil, &state)
-	require.EqualValues(t, cl.MaxDeadMails, state.DeadMails)
+	require.EqualValues(t, core.MaxDeadMails, state.DeadMails)
 	var dead license.DeliveryPage
 	ask(t, r.m, "", license.QueryDeadMails.Op, &license.ListDeadMails{Limit: 2000}, &dead)
-	require.Len(t, dead.Items, cl.MaxDeadMails)
+	require.Len(t, dead.Items, core.MaxDeadMails)
 	require.Equal(t, string(dead.Items[0].Payload), `{"user_id":"user-1","email":"ann@acme"}`)
 }
 
-func (d *desk) endpoint(id cl.EndpointID, format cl.EndpointFormat) {
+func (d *desk) endpoint(id core.EndpointID, format core.EndpointFormat) {
 	d.t.Helper()
 	carryOut(d, license.OpPutEndpoint, &license.PutEndpoint{By: platform, ID: id, URL: "https://acme.example/hook", Secret: "s0", Format: format})
 }
 
-func (d *desk) testEvent(id cl.EndpointID) license.Outgoing {
+func (d *desk) testEvent(id core.EndpointID) license.Outgoing {
 	d.t.Helper()
 	return carryOut(d, license.OpTestEndpoint, &license.TestEndpoint{By: platform, ID: id}).Delivery
 }
@@ -114,36 +114,36 @@ func (d *desk) pending(sequence uint64) license.Delivery {
 
 func TestEndpointIsTested(t *testing.T) {
 	d := newDesk(t, "acme")
-	ann := d.user("ann", cl.RoleAdmin)
-	d.endpoint("wh-1", cl.FormatStandard)
-	d.endpoint("slack", cl.FormatSlack)
-	d.endpoint("off", cl.FormatStandard)
+	ann := d.user("ann", core.RoleAdmin)
+	d.endpoint("wh-1", core.FormatStandard)
+	d.endpoint("slack", core.FormatSlack)
+	d.endpoint("off", core.FormatStandard)
 	carryOut(d, license.OpUpdateEndpoint, &license.UpdateEndpoint{By: platform, ID: "off", Disable: true})
 	d.skip()
-	turnDown(d, license.OpTestEndpoint, &license.TestEndpoint{By: ann, ID: "wh-2"}, cl.NotFound, cl.WhyEndpointMissing.Text())
-	turnDown(d, license.OpTestEndpoint, &license.TestEndpoint{By: ann, ID: "slack"}, cl.InvalidField, cl.WhyAlertsOnly.Text())
-	turnDown(d, license.OpTestEndpoint, &license.TestEndpoint{By: ann, ID: "off"}, cl.InvalidField, cl.WhyEndpointDisabled.Text())
+	turnDown(d, license.OpTestEndpoint, &license.TestEndpoint{By: ann, ID: "wh-2"}, core.NotFound, core.WhyEndpointMissing.Text())
+	turnDown(d, license.OpTestEndpoint, &license.TestEndpoint{By: ann, ID: "slack"}, core.InvalidField, core.WhyAlertsOnly.Text())
+	turnDown(d, license.OpTestEndpoint, &license.TestEndpoint{By: ann, ID: "off"}, core.InvalidField, core.WhyEndpointDisabled.Text())
 	want := license.Outgoing{
 		Sequence: 1, TenantID: "acme", Kind: "webhook.test", AtMillis: d.now, QueuedMillis: d.now, NextMillis: d.now, Payload: []byte(`{"endpoint_id":"wh-1"}`),
-		EndpointID: "wh-1", Number: 1, State: cl.DeliveryPending, Lane: license.LaneWebhook,
+		EndpointID: "wh-1", Number: 1, State: core.DeliveryPending, Lane: license.LaneWebhook,
 	}
 	require.Equal(t, want, carryOut(d, license.OpTestEndpoint, &license.TestEndpoint{By: ann, ID: "wh-1"}).Delivery)
 	require.Equal(t, license.Delivery{Outgoing: want, URL: "https://acme.example/hook", Secrets: []string{"s0"}}, d.pending(1))
 	require.Equal(t, []license.Audit{{Action: "webhook.test", Result: "success", User: "wh-1", Actor: "ann@acme.example", Address: "10.0.0.1"}}, d.records())
 	if !raced {
 		test := &license.TestEndpoint{By: ann, ID: "wh-1"}
-		carryOutMany(d, license.OpTestEndpoint, cl.MaxPendingDeliveries-1, func(int) *license.TestEndpoint { return test })
-		turnDown(d, license.OpTestEndpoint, test, cl.InvalidField, cl.WhyDeliveriesWait.Text())
-		turnDown(d, license.OpUpdateEndpoint, &license.UpdateEndpoint{By: ann, ID: "wh-1", Enable: true}, cl.InvalidField, cl.WhyDeliveriesWait.In("enabled"))
-		d.endpoint("wh-2", cl.FormatStandard)
-		d.user("bob", cl.RoleViewer)
-		require.EqualValues(t, "wh-2", d.pending(cl.MaxPendingDeliveries+1).Outgoing.EndpointID, "a full endpoint holds up no other")
+		carryOutMany(d, license.OpTestEndpoint, core.MaxPendingDeliveries-1, func(int) *license.TestEndpoint { return test })
+		turnDown(d, license.OpTestEndpoint, test, core.InvalidField, core.WhyDeliveriesWait.Text())
+		turnDown(d, license.OpUpdateEndpoint, &license.UpdateEndpoint{By: ann, ID: "wh-1", Enable: true}, core.InvalidField, core.WhyDeliveriesWait.In("enabled"))
+		d.endpoint("wh-2", core.FormatStandard)
+		d.user("bob", core.RoleViewer)
+		require.EqualValues(t, "wh-2", d.pending(core.MaxPendingDeliveries+1).Outgoing.EndpointID, "a full endpoint holds up no other")
 		d.reopen()
 	}
 }
 
 func TestDisabledEndpointIsToldOfNoAlert(t *testing.T) {
-	for _, format := range []cl.EndpointFormat{cl.FormatStandard, cl.FormatSlack, cl.FormatPagerDuty} {
+	for _, format := range []core.EndpointFormat{core.FormatStandard, core.FormatSlack, core.FormatPagerDuty} {
 		d := newDesk(t, "acme")
 		d.endpoint("off", format)
 		d.endpoint("on", format)
@@ -151,14 +151,14 @@ func TestDisabledEndpointIsToldOfNoAlert(t *testing.T) {
 		carryOut(d, license.OpLinkVendor, &license.LinkVendor{VendorID: "vector", Asks: true})
 		d.reviewedAlerts()
 		require.Len(t, outbox(t, d.m), 1)
-		require.Equal(t, []any{cl.EndpointID("on"), format}, []any{d.pending(1).Outgoing.EndpointID, d.pending(1).Format})
+		require.Equal(t, []any{core.EndpointID("on"), format}, []any{d.pending(1).Outgoing.EndpointID, d.pending(1).Format})
 	}
 }
 
 // TestUpdateLeavesAnEndpointsStateAlone, unless it enables it or names another receiver.
 func TestUpdateLeavesAnEndpointsStateAlone(t *testing.T) {
 	d := newDesk(t, "acme")
-	d.endpoint("wh-1", cl.FormatStandard)
+	d.endpoint("wh-1", core.FormatStandard)
 	update := func(u license.UpdateEndpoint) string {
 		u.By, u.ID = platform, "wh-1"
 		e := carryOut(d, license.OpUpdateEndpoint, &u).Endpoint
@@ -174,7 +174,7 @@ func TestUpdateLeavesAnEndpointsStateAlone(t *testing.T) {
 
 func TestFiveSecretsSignUntilTheyExpire(t *testing.T) {
 	d := newDesk(t, "acme")
-	d.endpoint("wh-1", cl.FormatStandard)
+	d.endpoint("wh-1", core.FormatStandard)
 	sequence := d.testEvent("wh-1").Sequence
 	for i := range int64(5) {
 		carryOut(d, license.OpRotateEndpoint, &license.RotateEndpoint{By: platform, ID: "wh-1", Secret: fmt.Sprint("s", i+1), OverlapMillis: (i + 1) * hour})
@@ -188,15 +188,15 @@ func TestFiveSecretsSignUntilTheyExpire(t *testing.T) {
 
 func TestDeliveriesAreFiltered(t *testing.T) {
 	d := newDesk(t, "acme")
-	d.endpoint("wh-1", cl.FormatStandard)
+	d.endpoint("wh-1", core.FormatStandard)
 	d.tried(d.testEvent("wh-1").Sequence, license.TriedFailed)
 	d.testEvent("wh-1")
-	d.user("ann", cl.RoleViewer)
+	d.user("ann", core.RoleViewer)
 	other := d.open("bmw")
-	other.endpoint("wh-1", cl.FormatStandard)
+	other.endpoint("wh-1", core.FormatStandard)
 	other.testEvent("wh-1")
 	for q, want := range map[license.ListDeliveries]string{
-		{}: "3 2 1 >", {State: cl.DeliveryPending}: "3 2 >", {Kind: cl.EventTest}: "2 1 >", {Number: 2}: "2 >", {EndpointID: "wh-2"}: ">",
+		{}: "3 2 1 >", {State: core.DeliveryPending}: "3 2 >", {Kind: core.EventTest}: "2 1 >", {Number: 2}: "2 >", {EndpointID: "wh-2"}: ">",
 		{Limit: 2}: "3 2 >2", {Cursor: "2"}: "1 >",
 	} {
 		page, got := inquire(d, license.QueryDeliveries, &q), ""
@@ -218,7 +218,7 @@ func TestInvoicesGoWhereTheSettingsSay(t *testing.T) {
 	hook := license.InvoiceHook{URL: "https://vector.example/invoices", Token: "bearer"}
 	set(hook)
 	carryOut(d, license.OpIssueInvoice, &license.IssueInvoice{By: platform, Invoice: sampleInvoice(), Body: []byte("{}"), Shares: []license.Share{{LicenseID: "lic-1", First: 1, Last: 1}}})
-	turnDown(d, license.OpRemoveEndpoint, &license.RemoveEndpoint{By: platform, ID: license.InvoiceEndpoint}, cl.NotFound, cl.WhyEndpointMissing.Text())
+	turnDown(d, license.OpRemoveEndpoint, &license.RemoveEndpoint{By: platform, ID: license.InvoiceEndpoint}, core.NotFound, core.WhyEndpointMissing.Text())
 	for hook, gone := range map[license.InvoiceHook]bool{hook: false, {URL: hook.URL}: true, {}: true} {
 		set(hook)
 		got := d.pending(1)
@@ -228,12 +228,12 @@ func TestInvoicesGoWhereTheSettingsSay(t *testing.T) {
 
 func TestKindsOfAnEndpointChangeOnlyIfSet(t *testing.T) {
 	d := newDesk(t, "acme")
-	d.endpoint("wh-1", cl.FormatStandard)
-	d.endpoint("wh-2", cl.FormatStandard)
-	kinds := []cl.EventKind{cl.EventUserCreated}
+	d.endpoint("wh-1", core.FormatStandard)
+	d.endpoint("wh-2", core.FormatStandard)
+	kinds := []core.EventKind{core.EventUserCreated}
 	carryOut(d, license.OpUpdateEndpoint, &license.UpdateEndpoint{By: platform, ID: "wh-2", SetKinds: true, Kinds: kinds})
 	carryOut(d, license.OpUpdateEndpoint, &license.UpdateEndpoint{By: platform, ID: "wh-2"})
 	require.Equal(t, license.EndpointPage{Items: []license.Endpoint{{ID: "wh-2", URL: "https://acme.example/hook", Kinds: kinds, CreatedMillis: d.now, SecretMillis: d.now}}},
 		inquire(d, license.QueryEndpoints, &license.ListEndpoints{ID: "wh-2"}))
-	require.Equal(t, cl.NotFound, inquire(d, license.QueryEndpoints, &license.ListEndpoints{ID: "wh-3"}).Code)
+	require.Equal(t, core.NotFound, inquire(d, license.QueryEndpoints, &license.ListEndpoints{ID: "wh-3"}).Code)
 }

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() {
@@ -23,11 +23,11 @@ const (
 
 // weeklyMail is the JSON payload of mail.weekly.
 type weeklyMail struct {
-	TenantURL string               `json:"tenant_url"`
-	UserID    cloudlicenses.UserID `json:"user_id"`
-	Email     string               `json:"email"`
-	Name      string               `json:"name"`
-	Today     json.RawMessage      `json:"today"`
+	TenantURL string          `json:"tenant_url"`
+	UserID    core.UserID     `json:"user_id"`
+	Email     string          `json:"email"`
+	Name      string          `json:"name"`
+	Today     json.RawMessage `json:"today"`
 }
 
 // operatorsMail is the JSON payload of mail.operators_week.
@@ -39,7 +39,7 @@ type operatorsMail struct {
 // readsWeekly returns whether a user gets the weekly mail that was due at a time.
 func readsWeekly(dueMillis int64) func(*user) bool {
 	return func(u *user) bool {
-		return u.leads() && u.User.Status == cloudlicenses.UserActive && !u.User.NoWeeklyMail && u.User.CreatedMillis < dueMillis
+		return u.leads() && u.User.Status == core.UserActive && !u.User.NoWeeklyMail && u.User.CreatedMillis < dueMillis
 	}
 }
 
@@ -57,7 +57,7 @@ func (q *question) dueWeeks(ask *license.ListDueWeeks) (*license.DueWeeks, error
 		all, due.Next = all[:from+stretch], int64(from+stretch)
 	}
 	for _, t := range all[from:] {
-		if m.state.tenants[t.name] != t || t.status != cloudlicenses.TenantActive || t.reviewed.MailedMonday >= monday {
+		if m.state.tenants[t.name] != t || t.status != core.TenantActive || t.reviewed.MailedMonday >= monday {
 			continue
 		}
 		if _, vendor := t.name.Vendor(); !vendor && !t.isCustomer() {
@@ -79,9 +79,9 @@ func (q *question) dueWeeks(ask *license.ListDueWeeks) (*license.DueWeeks, error
 func (m *Machine) applyMailWeek(t *tenant, p *license.MailWeek) (*license.Ack, error) {
 	switch {
 	case len(p.Today) > 0 && !json.Valid(p.Today):
-		return m.acked(cloudlicenses.InvalidField, cloudlicenses.WhyUnknown.In("today")), nil
+		return m.acked(core.InvalidField, core.WhyUnknown.In("today")), nil
 	case p.Monday <= t.reviewed.MailedMonday:
-		return m.acked(cloudlicenses.OK, ""), nil
+		return m.acked(core.OK, ""), nil
 	}
 	t.reviewed.MailedMonday = p.Monday
 	m.put(key4(prefixReviewed, t.number), &t.reviewed)
@@ -94,5 +94,5 @@ func (m *Machine) applyMailWeek(t *tenant, p *license.MailWeek) (*license.Ack, e
 			m.send(t, license.MailWeekly, mustJSON(&weeklyMail{t.url, u.User.ID, u.User.Email, u.User.Name, p.Today}))
 		}
 	}
-	return m.acked(cloudlicenses.OK, ""), nil
+	return m.acked(core.OK, ""), nil
 }

@@ -7,8 +7,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // TestWeekIsDueOnMondayMorning: in the tenant's time zone, for a day, and until it is done.
@@ -22,7 +22,7 @@ func TestWeekIsDueOnMondayMorning(t *testing.T) {
 		return page.Items
 	}
 	require.Empty(t, due("2026-11-23T06:00:00Z"), "nobody would get it")
-	require.Empty(t, do(r, "acme", license.OpPutUser, &license.PutUser{By: platform, ID: "user-1", Email: "ann@acme.com", Name: "Ann", Role: cl.RoleOwner, PasswordHash: []byte("$argon2id$")}))
+	require.Empty(t, do(r, "acme", license.OpPutUser, &license.PutUser{By: platform, ID: "user-1", Email: "ann@acme.com", Name: "Ann", Role: core.RoleOwner, PasswordHash: []byte("$argon2id$")}))
 	require.Empty(t, due("2026-11-23T05:59:59Z"))
 	require.Len(t, due("2026-11-23T06:00:00Z"), 1)
 	require.Len(t, due("2026-11-24T05:59:59Z"), 1)
@@ -33,7 +33,7 @@ func TestWeekIsDueOnMondayMorning(t *testing.T) {
 	week := due("2026-11-22T21:00:00Z")[0]
 
 	mail := &license.MailWeek{Monday: week.Monday, DueMillis: week.DueMillis, Today: []byte(`{"items":`)}
-	require.Equal(t, cl.InvalidField, codeOf(t, r.apply(encode(license.OpMailWeek.Op, "acme", 1, mail))[0]))
+	require.Equal(t, core.InvalidField, codeOf(t, r.apply(encode(license.OpMailWeek.Op, "acme", 1, mail))[0]))
 	mail.Today = []byte(`{"items":[]}`)
 	require.Empty(t, do(r, "acme", license.OpMailWeek, mail))
 	r.reopen()
@@ -48,12 +48,12 @@ const firstMonday, firstMondayMorning = 20_780, (20_780*24 + 6) * hour
 
 func TestWhoGetsTheWeeklyMail(t *testing.T) {
 	d := newDesk(t, "acme")
-	d.user("ann", cl.RoleAdmin)
-	d.user("bill", cl.RoleBilling)
-	carryOut(d, license.OpSetPreferences, &license.SetPreferences{By: d.user("quiet", cl.RoleOwner), SetWeeklyMail: true})
-	carryOut(d, license.OpPutUser, d.invitation("invited", cl.RoleOwner, "t"))
+	d.user("ann", core.RoleAdmin)
+	d.user("bill", core.RoleBilling)
+	carryOut(d, license.OpSetPreferences, &license.SetPreferences{By: d.user("quiet", core.RoleOwner), SetWeeklyMail: true})
+	carryOut(d, license.OpPutUser, d.invitation("invited", core.RoleOwner, "t"))
 	d.now = firstMondayMorning
-	d.user("late", cl.RoleOwner)
+	d.user("late", core.RoleOwner)
 	d.skip()
 	carryOut(d, license.OpMailWeek, &license.MailWeek{Monday: firstMonday, DueMillis: d.now, Today: []byte(`{"items":[]}`)})
 	require.Equal(t, []string{`mail.weekly {"tenant_url":"https://portal","user_id":"ann","email":"ann@acme.example","name":"ANN","today":{"items":[]}}`}, d.mails())
@@ -67,18 +67,18 @@ func TestWhoGetsTheWeeklyMail(t *testing.T) {
 func TestWhoseWeekIsDue(t *testing.T) {
 	d := newDesk(t, "acme")
 	group := d.of("")
-	d.user("ann", cl.RoleOwner)
-	for _, name := range []cl.TenantID{"@vector", cl.OperatorsAccount, "suspended", "moving"} {
-		d.open(name).user("ann", cl.RoleOwner)
+	d.user("ann", core.RoleOwner)
+	for _, name := range []core.TenantID{"@vector", core.OperatorsAccount, "suspended", "moving"} {
+		d.open(name).user("ann", core.RoleOwner)
 	}
 	d.of("suspended").suspend()
 	carryOut(group, license.OpFence, &license.Attempt{TenantID: "moving", Epoch: 2})
 	var others [][]byte
 	for i := range 2048 - 5 {
-		others = append(others, encode(license.OpTenant.Op, cl.TenantID(fmt.Sprint("t", i)), 1, &license.PutTenant{Epoch: 1}))
+		others = append(others, encode(license.OpTenant.Op, core.TenantID(fmt.Sprint("t", i)), 1, &license.PutTenant{Epoch: 1}))
 	}
 	d.apply(others...)
-	due := func(from, next int64, names ...cl.TenantID) {
+	due := func(from, next int64, names ...core.TenantID) {
 		t.Helper()
 		want := license.DueWeeks{Next: next}
 		for _, name := range names {
@@ -87,7 +87,7 @@ func TestWhoseWeekIsDue(t *testing.T) {
 		require.Equal(t, want, inquire(group, license.QueryDueWeeks, &license.ListDueWeeks{NowMillis: firstMondayMorning, From: from}))
 	}
 	due(0, 0, "acme", "@vector")
-	d.open("last").user("ann", cl.RoleOwner)
+	d.open("last").user("ann", core.RoleOwner)
 	due(0, 2048, "acme", "@vector")
 	due(2048, 0, "last")
 }
@@ -97,8 +97,8 @@ func TestEachTenantHasItsOwnMorning(t *testing.T) {
 	tokyo := d.open("tokyo")
 	tokyo.setRules(license.Rules{Alerts: license.AlertRules{TimeZone: "Asia/Tokyo"}})
 	for _, of := range []*desk{d, tokyo} {
-		of.user("ann", cl.RoleOwner)
-		of.user("adam", cl.RoleAdmin)
+		of.user("ann", core.RoleOwner)
+		of.user("adam", core.RoleAdmin)
 	}
 	require.Equal(t, []license.DueWeek{
 		{TenantID: "acme", Monday: firstMonday, DueMillis: firstMondayMorning}, {TenantID: "tokyo", Monday: firstMonday, DueMillis: firstMondayMorning - 9*hour},

@@ -17,14 +17,14 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/api"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant"
-	"github.com/cloudlicenses/cloudlicenses/internal/shardtest"
-	"github.com/cloudlicenses/cloudlicenses/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/shardtest"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -66,12 +66,12 @@ func newRig(t *testing.T) *rig {
 	_, _, err = shard.Do(t.Context(), s, "acme", license.OpTenant, &license.PutTenant{Epoch: 1})
 	require.NoError(t, err)
 	_, _, err = shard.Do(t.Context(), s, "acme", license.OpLicenses, &license.PutLicenses{Licenses: []license.License{{
-		ID: "lic-vector-acme-2026-001", VendorID: "vector", ProductID: "cad", Status: cloudlicenses.LicenseProvisioned,
+		ID: "lic-vector-acme-2026-001", VendorID: "vector", ProductID: "cad", Status: core.LicenseProvisioned,
 		Terms: license.Terms{Total: 100_000, CommitQty: 100_000, Currency: "EUR"},
 	}}})
 	require.NoError(t, err)
 	_, _, err = shard.Do(t.Context(), s, "acme", license.OpKey, &license.PutKey{By: license.By{Platform: true}, Key: license.Key{
-		ID: "key-1", Hash: secrets.HashAPIKey(s.Secrets().KeyHMAC, r.key), Scopes: cloudlicenses.ScopeCheckout | cloudlicenses.ScopeReturn,
+		ID: "key-1", Hash: secrets.HashAPIKey(s.Secrets().KeyHMAC, r.key), Scopes: core.ScopeCheckout | core.ScopeReturn,
 	}})
 	require.NoError(t, err)
 

@@ -17,7 +17,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cloudlicenses/cloudlicenses/internal/acmetest"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/acmetest"
 )
 
 // acmeCluster is a secured cluster of three processes that get their certificates from an ACME server.

@@ -5,8 +5,8 @@ package client
 import (
 	"fmt"
 
-	cl "github.com/cloudlicenses/cloudlicenses"
-	"github.com/cloudlicenses/cloudlicenses/billing"
+	"github.com/cloudlicenses/cloudlicenses/internal/billing"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 var november = billing.NewMonth(2026, 11).Days()
@@ -29,7 +29,7 @@ func sampleInvoice(change func(*billing.Document)) *billing.Document {
 		Lines: []billing.DocumentLine{
 			{Kind: billing.LineCommit, Name: "Bus Analyzer Pro", License: "lic-2026-001", Period: november, Seats: 5, Quantity: 1, Amount: 500000},
 			{Kind: billing.LineOverage, Name: "Bus Analyzer Pro", License: "lic-2026-001", Period: november, Quantity: 44, UnitPrice: 49990, Amount: 2199560},
-			{Kind: billing.LineOverage, Name: "Flash Tool", License: "lic-2026-002", Period: november, Unit: cl.UnitSeatHour, Quantity: 10},
+			{Kind: billing.LineOverage, Name: "Flash Tool", License: "lic-2026-002", Period: november, Unit: core.UnitSeatHour, Quantity: 10},
 			{Kind: billing.LineAdjustment, Name: "Bus Analyzer Pro", License: "lic-2026-001", Period: november, Quantity: 1, Amount: -99980},
 		},
 	}
@@ -81,7 +81,7 @@ var sampleInvoices = map[string]func(*billing.Document){
 		for i := range 38 {
 			d.Lines = append(d.Lines, billing.DocumentLine{
 				Kind: billing.LineCommit, Name: "Steuergerätekalibrierungswerkzeug für Nutzfahrzeuge, Enterprise Edition", Seats: int64(1 + i*i),
-				License: cl.LicenseID(fmt.Sprintf("lic-%03d", i)), Period: (november.Start.Month() + billing.Month(i%12)).Days(), Amount: 123456789 * int64(i+1),
+				License: core.LicenseID(fmt.Sprintf("lic-%03d", i)), Period: (november.Start.Month() + billing.Month(i%12)).Days(), Amount: 123456789 * int64(i+1),
 			})
 		}
 	},

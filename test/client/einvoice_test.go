@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses/billing"
+	"github.com/cloudlicenses/cloudlicenses/internal/billing"
 )
 
 // TestEInvoices has e-invoices checked by the validator of the Mustang project, which has the schemas and rules

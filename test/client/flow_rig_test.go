@@ -24,8 +24,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cloudlicenses/cloudlicenses/internal/dnstxt"
-	"github.com/cloudlicenses/cloudlicenses/internal/mailbox"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/dnstxt"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/mailbox"
 )
 
 // platformDomain is that of the platform in the recorded requests.

@@ -18,8 +18,8 @@ import (
 
 	standardwebhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
 
-	"github.com/cloudlicenses/cloudlicenses/internal/dnstxt"
-	"github.com/cloudlicenses/cloudlicenses/internal/mailbox"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/dnstxt"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/mailbox"
 )
 
 // ask sends a request to an address under a Host until a leader has answered it,

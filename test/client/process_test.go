@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cloudlicenses/cloudlicenses/internal/freeport"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/freeport"
 )
 
 // binary is the server, built once for all tests.

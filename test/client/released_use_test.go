@@ -13,7 +13,7 @@ import (
 	"github.com/descope/virtualwebauthn"
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses/internal/acmetest"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/acmetest"
 )
 
 // These steps of TestKeepRelease make a release write every kind of record.

@@ -14,7 +14,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses/sqlsync"
+	"github.com/cloudlicenses/cloudlicenses/internal/transfer/sqlsync"
 )
 
 // scriptedCopy is the copy of a node that says what the test wants. Each tenant has a license, a key,

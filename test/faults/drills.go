@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cloudlicenses/cloudlicenses/internal/plant"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/plant"
 )
 
 // drills has the tests that catch the bugs which real processes show too rarely:
@@ -22,7 +22,7 @@ var drills = []struct{ plant, folder, tests string }{
 	{plant.HalfVote, "./cluster", "^TestPlantedBugsAreCaught$/^half-vote$"},
 	{plant.SkippedEntries, "./cluster", "^TestPlantedBugsAreCaught$/^skipped-entries$"},
 	{plant.TrustedTail, "./cluster", "^TestPlantedTrustedTail"},
-	{plant.LateRevocation, "./accounts", "^TestPlantedLateRevocation"},
+	{plant.LateRevocation, "./internal/tenancy/accounts", "^TestPlantedLateRevocation"},
 }
 
 // passedTest finds the tests that passed, and had none within them, in the output.

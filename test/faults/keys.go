@@ -12,7 +12,7 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/cloudlicenses/cloudlicenses/internal/atomicfile"
+	"github.com/cloudlicenses/cloudlicenses/internal/files/atomicfile"
 )
 
 // keyKinds replace the keys and certificates of a secured cluster, by the steps of docs/operations.md.

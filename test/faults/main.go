@@ -41,7 +41,7 @@ func parseFlags() options {
 	flag.BoolVar(&opt.netns, "netns", false, "one network namespace per node, secured, with partitions (root)")
 	flag.BoolVar(&opt.secure, "secure", false, "with certificates and keys, which are replaced among the faults (--netns has them, too)")
 	flag.BoolVar(&opt.disk, "disk", installed("strace"), "spoil fsync calls (needs strace)")
-	flag.StringVar(&opt.plant, "plant", "", "build with this bug planted (internal/plant)")
+	flag.StringVar(&opt.plant, "plant", "", "build with this bug planted (internal/testing/plant)")
 	flag.BoolVar(&opt.aged, "aged", false, "start nodes and connections seconds before their counters wrap or expire (plant.ShortOf)")
 	flag.BoolVar(&opt.prove, "prove", false, "prove that every planted bug is caught")
 	flag.BoolVar(&opt.control, "control", false, "with --prove: also show that nothing is found without the bug")

@@ -6,7 +6,7 @@ import (
 	"github.com/anishathalye/porcupine"
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // TestDecideAgreesWithPool compares the two seat tables, written apart, for
@@ -19,8 +19,8 @@ func TestDecideAgreesWithPool(t *testing.T) {
 					for n := int64(1); n <= 5; n++ {
 						for _, allow := range []bool{false, true} {
 							gotC, gotO, gotCode := entitlement{c, m}.decide(commitLive, overageLive, n, allow)
-							e := cloudlicenses.Entitlement{Total: c + m, CommitQty: c, MaxOverage: m}
-							wantC, wantO, wantCode := cloudlicenses.Pool{Commit: commitLive, Overage: overageLive}.Grant(e, n, allow)
+							e := core.Entitlement{Total: c + m, CommitQty: c, MaxOverage: m}
+							wantC, wantO, wantCode := core.Pool{Commit: commitLive, Overage: overageLive}.Grant(e, n, allow)
 							require.Equal(t, []any{wantC, wantO, string(wantCode)}, []any{gotC, gotO, gotCode},
 								"C=%d M=%d live=%d+%d n=%d allow=%t", c, m, commitLive, overageLive, n, allow)
 						}

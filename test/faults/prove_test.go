@@ -8,12 +8,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses/internal/plant"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/plant"
 )
 
 // TestEveryPlantIsProven: a bug that can be planted has a trial or a drill.
 func TestEveryPlantIsProven(t *testing.T) {
-	source, err := os.ReadFile("../../internal/plant/names.go")
+	source, err := os.ReadFile("../../internal/testing/plant/names.go")
 	require.NoError(t, err)
 	names := regexp.MustCompile(`(?m)^\t\w+ += "([a-z-]+)"`).FindAllStringSubmatch(string(source), -1)
 	require.NotEmpty(t, names)

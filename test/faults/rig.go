@@ -18,7 +18,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/cloudlicenses/cloudlicenses/internal/freeport"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/freeport"
 )
 
 const (

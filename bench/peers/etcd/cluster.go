@@ -18,7 +18,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/cloudlicenses/cloudlicenses/bench/peers/peer"
-	"github.com/cloudlicenses/cloudlicenses/internal/freeport"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/freeport"
 )
 
 // members of the cluster.

@@ -4,7 +4,7 @@ import { formatDuration, formatRoughly } from './duration';
 import { allUnits, formatUses, unitNamed, unitOf, units } from './metering';
 import { meteringSentences, seatSentences } from './seat-terms';
 
-const [server = ''] = Object.values<string>(import.meta.glob('../../../../seats.go', { query: '?raw', import: 'default', eager: true }));
+const [server = ''] = Object.values<string>(import.meta.glob('../../../../internal/core/seats.go', { query: '?raw', import: 'default', eager: true }));
 
 test('the units are the server’s, by metering and by name', () => {
   // UnitPeakDay: {"peak", "day", "daily peak seat"},

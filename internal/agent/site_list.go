@@ -1,0 +1,99 @@
+package agent
+
+import (
+	"fmt"
+	"maps"
+	"net/http"
+	"net/url"
+	"path"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+func (s *Site) read(r *http.Request) reply {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	who, query := callerOf(r.Header), r.URL.Query()
+	items := map[string]object{} // by their cursors
+	switch {
+	case r.Method == http.MethodDelete:
+		s.leave(s.ticketOf(intentsOf(who, "", path.Base(r.URL.Path))))
+		return reply{status: http.StatusNoContent}
+	case r.URL.Path == pathJWKS:
+		return reply{status: http.StatusOK, body: object{"keys": encode([]jwk{jwkOf(s.key)})}}
+	case r.URL.Path == pathLicenses:
+		return page(s.licenses(), query)
+	case r.URL.Path == pathLeases:
+		owner, now := hash(who.key), s.clock.now()
+		for id, l := range s.live {
+			if l.Owner == owner {
+				items[id] = l.shown(now.Add(time.Until(l.until))).with("hostname", l.Hostname).with("api_key_id", "")
+			}
+		}
+		return page(items, query, "license_id", "user")
+	case r.URL.Path == pathQueue:
+		owner := hash(who.key)
+		for i, t := range s.queue {
+			if t.owner == owner {
+				items[fmt.Sprintf("%05d", i)] = s.shownTicket(t).with("hostname", t.hostname).with("api_key_id", "").with("priority", 0)
+			}
+		}
+		return page(items, query, "license_id")
+	}
+	if license := s.licenses()[path.Base(r.URL.Path)]; license != nil {
+		return reply{status: http.StatusOK, body: license}
+	}
+	return refuse(http.StatusNotFound, core.NotFound, "the site has no allotment of this license")
+}
+
+// licenses shows the allotments of each product as one license, by its id.
+func (s *Site) licenses() map[string]object {
+	items := map[string]object{}
+	for product := range s.usage {
+		held := s.held(product)
+		if len(held) == 0 {
+			continue
+		}
+		last, seats, inUse := held[len(held)-1], seatsOf(held), s.inUse(product, 0, nil)
+		item := objectOf(map[string]any{
+			"license_id": last.LicenseID, "vendor_id": "", "product_id": product, "product_name": product, "version": nil,
+			"status": core.LicenseProvisioned, "total_licenses": seats, "commit_qty": seats, "max_overage": 0,
+			"in_use": inUse, "commit_in_use": inUse, "overage_in_use": 0, "available": max(0, seats-inUse),
+			"start_date": s.usage[product].Since.Format(time.DateOnly), "end_date": last.EndsAt.Add(-time.Second).Format(time.DateOnly),
+		})
+		if waiting, _ := s.ahead(product, nil); waiting > 0 {
+			item["waiting"] = encode(waiting)
+		}
+		items[last.LicenseID] = item
+	}
+	return items
+}
+
+// page returns the part of a list that a query asks for. filters are the members that it may select by.
+func page(items map[string]object, query url.Values, filters ...string) reply {
+	limit := core.DefaultListLimit
+	if query.Has("limit") {
+		var err error
+		if limit, err = strconv.Atoi(query.Get("limit")); err != nil || limit < 1 || limit > core.MaxListLimit {
+			return invalid("parameter", "limit", fmt.Sprintf("must be 1 to %d", core.MaxListLimit))
+		}
+	}
+	var last string
+	var next *string
+	shown := []object{}
+	for _, cursor := range slices.Sorted(maps.Keys(items)) {
+		differs := func(name string) bool { return query.Get(name) != "" && query.Get(name) != items[cursor].text(name) }
+		if cursor <= query.Get("cursor") || slices.ContainsFunc(filters, differs) {
+			continue
+		}
+		if len(shown) == limit {
+			next = &last
+			break
+		}
+		shown, last = append(shown, items[cursor]), cursor
+	}
+	return reply{status: http.StatusOK, body: objectOf(map[string]any{"items": shown, "next_cursor": next})}
+}

@@ -1,0 +1,164 @@
+package billing
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+// Cycle is how often the commit fee is billed; the value is the contract's billing_cycle.
+// Overage is billed monthly in arrears, whatever the cycle.
+type Cycle string
+
+// The billing cycles.
+const (
+	CycleMonthly   Cycle = "monthly"
+	CycleQuarterly Cycle = "quarterly"
+	CycleYearly    Cycle = "yearly"
+)
+
+// months returns the number of months in a cycle; 0 for an unknown one.
+func (c Cycle) months() Month {
+	switch c {
+	case CycleMonthly:
+		return 1
+	case CycleQuarterly:
+		return 3
+	case CycleYearly:
+		return 12
+	}
+	return 0
+}
+
+// Price is a version of a license's price, in force from a day until the next version.
+// The first one comes from the generated license, later ones from amendments.
+type Price struct {
+	From             Day
+	CommitFeeMonthly int64 // minor units for a whole calendar month
+	OveragePerUse    int64 // minor units; a use already charged carries its own price
+	CommitQty        int64 // seats that the fee covers
+}
+
+// ContractLine holds the parts of a license's contract that matter for billing.
+type ContractLine struct {
+	License      core.LicenseID
+	Vendor       core.VendorID
+	VendorName   string // for the tenant's view; may be empty
+	Tenant       core.TenantID
+	CRMAccount   string // the customer's id in the vendor's CRM; may be empty
+	CustomerName string // company name
+	Product      core.ProductID
+	ProductName  string
+	Currency     core.Currency
+	Prices       []Price // in ascending order of From; the first is in force at Start
+	Start, End   Day     // both inclusive
+	Cycle        Cycle
+	Unit         core.OverageUnit // what one overage use is
+	// RevokedOn is the license's last day, which is billed in full; the contract does not
+	// cover the days after it. Zero: not revoked.
+	RevokedOn Day
+	// Paid lists the days whose commit fee other licenses of the product bill, see MarkPaid.
+	Paid []Range
+	// SuspendedOn is the day on which the current suspension began; zero: not suspended.
+	// It does not lower the fee, which is prorated "only where the contract covers part"
+	// of a month: the contract still covers the days. It is here so that a tenant's costs
+	// can show it.
+	SuspendedOn Day
+}
+
+// ErrContract means that a contract line cannot be billed; the text says why.
+var ErrContract = errors.New("contract line cannot be billed")
+
+// Validate returns ErrContract, core.ErrCurrency or nil.
+func (c *ContractLine) Validate() error {
+	if _, err := c.Currency.Decimals(); err != nil {
+		return fmt.Errorf("license %s: %w", c.License, err)
+	}
+	refuse := func(why string) error { return fmt.Errorf("%w: license %s: %s", ErrContract, c.License, why) }
+	switch {
+	case c.License == "" || c.Vendor == "" || c.Tenant == "" || c.Product == "":
+		return refuse("license, vendor, tenant and product are required")
+	case (Range{c.Start, c.End}).Validate() != nil:
+		return refuse("it ends before it begins")
+	case c.Cycle.months() == 0:
+		return refuse("unknown billing cycle")
+	case !c.Unit.Valid():
+		return refuse("unknown unit of overage")
+	case len(c.Prices) == 0 || c.Prices[0].From > c.Start:
+		return refuse("no price is in force at its start")
+	}
+	for i, p := range c.Prices {
+		if p.CommitFeeMonthly < 0 || p.OveragePerUse < 0 || p.CommitQty < 0 {
+			return refuse("negative price")
+		}
+		if i > 0 && p.From <= c.Prices[i-1].From {
+			return refuse("prices are not in order of their first day")
+		}
+	}
+	return nil
+}
+
+// appendUnit appends the member that says what the license's overage uses are, unless they are checkouts.
+func (c *ContractLine) appendUnit(b []byte) []byte {
+	if c.Unit == core.UnitUse {
+		return b
+	}
+	return appendTextField(b, "overage_unit", c.Unit.Noun())
+}
+
+// covered returns the days that the contract covers, up to a revocation.
+func (c *ContractLine) covered() Range {
+	r := Range{c.Start, c.End}
+	if c.RevokedOn != 0 {
+		r.End = min(r.End, c.RevokedOn)
+	}
+	return r
+}
+
+// MarkPaid sets Paid in the contracts of a vendor or a tenant, which are in the order in which
+// they were made. A product has one license at a time, but the next one may begin on the day of
+// the revocation, or before. What the revoked one bills is not billed again.
+func MarkPaid(contracts []*ContractLine) {
+	type product struct {
+		tenant  core.TenantID
+		vendor  core.VendorID
+		product core.ProductID
+	}
+	revoked := make(map[product][]Range)
+	for _, c := range contracts {
+		of, days := product{c.Tenant, c.Vendor, c.Product}, c.covered()
+		for _, paid := range revoked[of] {
+			if paid.intersect(days).Count() > 0 {
+				c.Paid = append(c.Paid, paid)
+			}
+		}
+		free := !slices.ContainsFunc(c.Prices, func(p Price) bool { return p.CommitFeeMonthly != 0 && p.From <= days.End })
+		if c.RevokedOn != 0 && !free {
+			revoked[of] = append(revoked[of], days)
+		}
+	}
+}
+
+// unpaid returns the days of a range that are not in c.Paid, in order. It may use the room given.
+func (c *ContractLine) unpaid(days Range, room []Range) []Range {
+	left := append(room, days)
+	for _, paid := range c.Paid {
+		var next []Range
+		for _, r := range left {
+			next = append(next, Range{r.Start, min(r.End, paid.Start-1)}, Range{max(r.Start, paid.End+1), r.End})
+		}
+		left = slices.DeleteFunc(next, func(r Range) bool { return r.Count() == 0 })
+	}
+	return left
+}
+
+// customer identifies a customer of a vendor. Two tenants may share a CRM account; in an
+// export they remain separate customers.
+type customer struct {
+	crmAccount string
+	tenant     core.TenantID
+}
+
+func (c *ContractLine) customer() customer { return customer{c.CRMAccount, c.Tenant} }

@@ -1,0 +1,451 @@
+package billing
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+// InvoiceID identifies an invoice or credit note, such as
+// "inv-2025-11-8a51f0c94be2d0137f66". It is derived only from vendor, customer, currency,
+// period, part and revision, so billing the same month twice yields the same invoice; it
+// reveals nothing about the customer.
+type InvoiceID string
+
+// InvoiceKind distinguishes invoices from credit notes.
+type InvoiceKind string
+
+// The kinds of invoices.
+const (
+	KindInvoice    InvoiceKind = "invoice"
+	KindCreditNote InvoiceKind = "credit_note"
+)
+
+// InvoiceState is the state of an invoice. A draft has none: it is computed
+// whenever it is looked at.
+type InvoiceState string
+
+// The states of an invoice.
+const (
+	InvoiceIssued InvoiceState = "issued"
+	InvoiceVoid   InvoiceState = "void"
+)
+
+// LineItem is a line of an invoice.
+type LineItem struct {
+	License     core.LicenseID
+	Description string // such as "Overage (44 checkouts)"
+	Amount      int64  // minor units, rounded once
+	Quantity    int64  // overage: number of uses, otherwise 1; negative on a credit note
+	UnitPrice   int64  // minor units; if PerUnit is set, Amount = Quantity × UnitPrice
+	PerUnit     bool   // whether UnitPrice is shown
+	Fee         Month  // the month of a commit fee; zero: overage of the invoice's month
+	// Prepaid marks a fee that is or was billed in advance, and Before is what its month has been
+	// billed with so far.
+	Prepaid bool
+	Before  int64
+
+	// What it bills, as in DocumentLine.
+	Kind    LineKind
+	Product core.ProductID
+	Name    string
+	Seats   int64
+	Days    Range
+	Unit    core.OverageUnit
+	Revenue int64
+	Rate    BasisPoints
+}
+
+// line returns a line of the license, with the seats that are committed at the end of its days.
+func (c *ContractLine) line(kind LineKind, days Range) LineItem {
+	item := LineItem{License: c.License, Kind: kind, Product: c.Product, Name: c.ProductName, Days: days}
+	for i, p := range c.Prices {
+		if i == 0 || p.From <= days.End {
+			item.Seats = p.CommitQty
+		}
+	}
+	return item
+}
+
+// Mark records the billing of a license's commit fee or overage for a month.
+type Mark uint8
+
+// The marks. Zero means not billed.
+const (
+	MarkBilled Mark = 1
+	MarkAgain  Mark = 2 // billed by a void invoice that is to be replaced
+)
+
+// Books record what a vendor's invoices have billed, whatever the contracts were at the
+// time.
+type Books struct {
+	// From is the first month that is invoiced automatically. Cycles that closed earlier
+	// are billed only with the invoice of their closing month.
+	From Month
+	// Through is the last month up to which invoices have been made. Cycles that closed
+	// after it, but before the month being run, are left to their own run.
+	Through Month
+	Fees    map[core.LicenseID]map[Month]Mark
+	Overage map[core.LicenseID]Mark // for the month being run
+
+	InAdvance bool // commit fees are billed when their cycle begins
+	// Prepaid has the months that were billed in advance. In Fees they are MarkBilled.
+	Prepaid map[core.LicenseID]map[Month]Prepaid
+}
+
+// Invoice is what a vendor bills a customer for a month in one currency. Its amounts
+// are net: tax is added when it is issued, see TaxOn.
+type Invoice struct {
+	ID    InvoiceID
+	Kind  InvoiceKind
+	State InvoiceState
+	// from 1; more than one if a single invoice could not hold the customer's month
+	Part         int
+	Revision     int       // from 1; a voided invoice is replaced by the next revision
+	Voids        InvoiceID // on a mirror: the invoice that it cancels
+	VoidReason   string    // reason for voiding, or empty; a mirror has its invoice's
+	Vendor       core.VendorID
+	CRMAccount   string        // the customer, or empty
+	Tenant       core.TenantID // the customer if there is no CRM account, else empty
+	CustomerName string
+	Period       Month
+	Currency     core.Currency
+	Lines        []LineItem
+	Total        int64 // minor units, the sum of the lines
+}
+
+// Errors of invoices.
+var (
+	// ErrVoid means that the invoice is already void.
+	ErrVoid = errors.New("invoice is void already")
+	// ErrMirror means that the document cancels an invoice and can't be voided itself;
+	// the month is invoiced again instead.
+	ErrMirror = errors.New("the mirror of a voided invoice cannot be voided")
+	// ErrDuplicate means that two contract lines have the same license id.
+	ErrDuplicate = errors.New("license has two contract lines")
+)
+
+// Invoices computes the invoices of a month: the commit fees due with it (Due) and the
+// overage of that month, which is billed monthly in arrears whatever the cycle. Whatever
+// has been billed already is left out. There is one invoice for each vendor, customer and
+// currency, in that order. A customer is a CRM account, or a tenant that has none;
+// tenants that share a CRM account are billed together.
+//
+// Lines are sorted by product and license: commit fees by day, then overage by unit
+// price, then adjustments. A commit fee of 0 has no line. An invoice with a total of 0
+// only records what it bills and is not issued. If adjustments make the total negative,
+// it is issued as a credit note that voids nothing. An invoice that exceeds
+// core.MaxInvoiceLines or MaxInvoiceBytes is split into parts.
+//
+// Errors: ErrContract, ErrDuplicate, ErrRecord, ErrOverflow, ErrPeriod for a sum of
+// another month, core.ErrCurrency.
+func Invoices(period Month, contracts []ContractLine, sums []OverageSum, books *Books) ([]Invoice, error) {
+	byLicense := make(map[core.LicenseID]*ContractLine, len(contracts))
+	var drafts drafts
+	for i := range contracts {
+		c := &contracts[i]
+		if err := c.Validate(); err != nil {
+			return nil, err
+		}
+		if byLicense[c.License] != nil {
+			return nil, fmt.Errorf("%w: %s", ErrDuplicate, c.License)
+		}
+		byLicense[c.License] = c
+		if err := drafts.addCommit(period, c, books); err != nil {
+			return nil, err
+		}
+	}
+	for _, s := range sums {
+		c := byLicense[s.License]
+		if c == nil {
+			return nil, fmt.Errorf("%w: license %s: no contract line", ErrContract, s.License)
+		}
+		if s.Month != period {
+			return nil, fmt.Errorf("%w: license %s, %s", ErrPeriod, s.License, s.Month)
+		}
+		if err := s.Validate(); err != nil {
+			return nil, err
+		}
+		if books.Overage[s.License] != MarkBilled {
+			drafts.addOverage(c, s)
+		}
+	}
+	return drafts.invoices(period)
+}
+
+// draft is an invoice line along with the fields that it is sorted by.
+type draft struct {
+	contract *ContractLine
+	currency core.Currency
+	rank     int   // commit fee, overage or adjustment
+	from     int64 // first day or unit price
+	uses     int64
+	item     LineItem
+}
+
+const (
+	rankCommit = iota
+	rankOverage
+	rankAdjustment
+)
+
+type drafts []draft
+
+// account returns the customer as invoices distinguish them.
+func (d *draft) account() customer {
+	if d.contract.CRMAccount != "" {
+		return customer{crmAccount: d.contract.CRMAccount}
+	}
+	return customer{tenant: d.contract.Tenant}
+}
+
+func (ds *drafts) addCommit(period Month, c *ContractLine, books *Books) error {
+	for _, m := range append(Due(c, period, books), dueInAdvance(c, period, books)...) {
+		if err := ds.addFees(period, c, m, m > period); err != nil {
+			return err
+		}
+	}
+	return ds.addPrepaid(period, c, books)
+}
+
+// addFees adds the commit fees of a month.
+func (ds *drafts) addFees(period Month, c *ContractLine, m Month, prepaid bool) error {
+	fees, err := appendCommitFees(nil, c, m)
+	for _, f := range fees {
+		if f.Minor != 0 {
+			item := c.line(LineCommit, f.Days)
+			item.Description, item.Amount, item.Quantity, item.Fee, item.Prepaid = commitText(c.ProductName, f, period), f.Minor, 1, m, prepaid
+			*ds = append(*ds, draft{contract: c, currency: c.Currency, rank: rankCommit, from: int64(f.Days.Start), item: item})
+		}
+	}
+	return err
+}
+
+// commitText describes a commit fee, including its days or month if it is not for the
+// whole month of the invoice.
+func commitText(product string, f CommitFee, period Month) string {
+	text := fmt.Sprintf("%s - Commit (%s)", product, counted(f.CommitQty, "license"))
+	switch {
+	case !f.Whole():
+		return text + ", " + f.Days.String()
+	case f.Month != period:
+		return text + ", " + f.Month.String()
+	}
+	return text
+}
+
+func counted(n int64, noun string) string {
+	if n != 1 && n != -1 {
+		noun += "s"
+	}
+	return strconv.FormatInt(n, 10) + " " + noun
+}
+
+func (ds *drafts) addOverage(c *ContractLine, s OverageSum) {
+	d := draft{contract: c, currency: s.Currency, rank: rankOverage, from: s.UnitPrice, uses: s.Uses, item: c.line(LineOverage, s.Month.Days())}
+	d.item.Amount, d.item.Quantity, d.item.UnitPrice, d.item.PerUnit, d.item.Unit = s.Minor, s.Uses, s.UnitPrice, true, c.Unit
+	if s.Adjustment { // all adjustments of a license share a line, whatever their price
+		d.rank, d.from, d.item.Kind = rankAdjustment, 0, LineAdjustment
+		d.item.Quantity, d.item.UnitPrice, d.item.PerUnit = 1, 0, false
+	}
+	if s.Uses != 0 || s.Minor != 0 {
+		*ds = append(*ds, d)
+	}
+}
+
+func (d *draft) describe() {
+	switch d.rank {
+	case rankOverage:
+		d.item.Description = fmt.Sprintf("%s - Overage (%s)", d.contract.ProductName, counted(d.uses, d.contract.Unit.Noun()))
+	case rankAdjustment:
+		d.item.Description = d.contract.ProductName + " - Overage adjustment"
+		if d.uses != 0 {
+			d.item.Description += fmt.Sprintf(" (%s)", counted(d.uses, d.contract.Unit.Noun()))
+		}
+	}
+}
+
+func compareInvoices(a, b draft) int {
+	ca, cb := a.account(), b.account()
+	return cmp.Or(
+		strings.Compare(string(a.contract.Vendor), string(b.contract.Vendor)),
+		strings.Compare(ca.crmAccount, cb.crmAccount),
+		strings.Compare(string(ca.tenant), string(cb.tenant)),
+		strings.Compare(string(a.currency), string(b.currency)),
+	)
+}
+
+func compareDrafts(a, b draft) int {
+	return cmp.Or(
+		compareInvoices(a, b),
+		strings.Compare(string(a.contract.Product), string(b.contract.Product)),
+		strings.Compare(string(a.contract.License), string(b.contract.License)),
+		cmp.Compare(a.rank, b.rank),
+		cmp.Compare(a.from, b.from),
+	)
+}
+
+// invoices sorts the lines, adds up equal ones and makes the invoices.
+func (ds drafts) invoices(period Month) ([]Invoice, error) {
+	slices.SortStableFunc(ds, compareDrafts)
+	var invoices []Invoice
+	for len(ds) > 0 {
+		end := 1
+		for end < len(ds) && compareInvoices(ds[0], ds[end]) == 0 {
+			end++
+		}
+		invoice, err := ds[:end].invoice(period)
+		if err != nil {
+			return nil, err
+		}
+		if invoices, err = invoice.appendParts(invoices); err != nil {
+			return nil, err
+		}
+		ds = ds[end:]
+	}
+	return invoices, nil
+}
+
+func (ds drafts) invoice(period Month) (Invoice, error) {
+	c, who := ds[0].contract, ds[0].account()
+	v := Invoice{
+		Kind: KindInvoice, State: InvoiceIssued, Vendor: c.Vendor, CRMAccount: who.crmAccount, Tenant: who.tenant,
+		CustomerName: c.CustomerName, Period: period, Currency: ds[0].currency,
+	}
+	for i := 0; i < len(ds); {
+		d := ds[i]
+		// merge sums of the same price
+		for i++; i < len(ds) && compareDrafts(d, ds[i]) == 0; i++ {
+			var err error
+			if d.uses, err = add(d.uses, ds[i].uses); err != nil {
+				return v, err
+			}
+			if d.item.Amount, err = add(d.item.Amount, ds[i].item.Amount); err != nil {
+				return v, err
+			}
+			if d.item.PerUnit {
+				d.item.Quantity = d.uses
+			}
+		}
+		d.describe()
+		v.Lines = append(v.Lines, d.item)
+	}
+	return v, nil
+}
+
+// appendParts appends an invoice in parts of at most MaxInvoiceLines and MaxInvoiceBytes.
+// The lines of a license for one month stay together.
+func (v Invoice) appendParts(all []Invoice) ([]Invoice, error) {
+	for part, lines := 1, v.Lines; len(lines) > 0; part++ {
+		end, size := 0, 0
+		for end < min(len(lines), core.MaxInvoiceLines) {
+			if size += lines[end].size(); size > core.MaxInvoiceBytes {
+				break
+			}
+			end++
+		}
+		for end < len(lines) && end > 0 && lines[end-1].License == lines[end].License && lines[end-1].Fee == lines[end].Fee {
+			end--
+		}
+		if end == 0 {
+			return nil, fmt.Errorf("%w: license %s: one month of it has more lines than an invoice", ErrContract, lines[0].License)
+		}
+		p := v
+		if err := p.SetLines(lines[:end:end]); err != nil {
+			return nil, err
+		}
+		lines = lines[end:]
+		all = append(all, p.WithPart(part))
+	}
+	return all, nil
+}
+
+// SetLines gives a new invoice its lines, and the total and the kind that follow from them. Error:
+// ErrOverflow.
+func (v *Invoice) SetLines(lines []LineItem) (err error) {
+	v.Lines, v.Total, v.Kind = lines, 0, KindInvoice
+	for i := range lines {
+		if v.Total, err = add(v.Total, lines[i].Amount); err != nil {
+			return err
+		}
+	}
+	if v.Total < 0 {
+		v.Kind = KindCreditNote
+	}
+	return nil
+}
+
+// size returns the maximum number of bytes that a line takes up in the message that is
+// sent, in which its JSON may be escaped once more.
+func (l *LineItem) size() int {
+	const numbers = 160                    // including field names
+	text, _ := json.Marshal(l.Description) //nolint:errchkjson // a string always encodes
+	return len(text) + numbers
+}
+
+// WithRevision returns a new invoice as revision n ≥ 1 of its customer and period: after
+// an invoice was voided, its replacement is the next revision.
+func (v Invoice) WithRevision(n int) Invoice {
+	v.Revision = n
+	h := sha256.New()
+	for _, text := range []string{string(v.Vendor), v.CRMAccount, string(v.Tenant), string(v.Currency)} {
+		h.Write(binary.BigEndian.AppendUint32(nil, uint32(len(text))))
+		h.Write([]byte(text))
+	}
+	h.Write(binary.BigEndian.AppendUint32(nil, uint32(v.Period)))
+	v.ID = InvoiceID("inv-" + v.Period.String() + "-" + hex.EncodeToString(h.Sum(nil)[:10]))
+	if v.Part > 1 {
+		v.ID += InvoiceID("-p" + strconv.Itoa(v.Part))
+	}
+	if n > 1 {
+		v.ID += InvoiceID("-r" + strconv.Itoa(n))
+	}
+	return v
+}
+
+// WithPart returns a new invoice as part n ≥ 1 of its customer and period.
+func (v Invoice) WithPart(n int) Invoice {
+	v.Part = n
+	return v.WithRevision(1)
+}
+
+// Void returns the voided invoice and its mirror, a credit note with the same lines and
+// with amounts and quantities negated, so that the two add up to 0. (The mirror of an
+// invoice with a negative total is an invoice.) Errors: ErrVoid, ErrMirror, ErrOverflow.
+func (v Invoice) Void() (void, mirror Invoice, err error) {
+	switch {
+	case v.State == InvoiceVoid:
+		return v, Invoice{}, ErrVoid
+	case v.Voids != "":
+		return v, Invoice{}, ErrMirror
+	}
+	void, mirror = v, v
+	void.State = InvoiceVoid
+	mirror.ID, mirror.Voids, mirror.Kind = "void-"+v.ID, v.ID, KindCreditNote
+	if v.Kind == KindCreditNote {
+		mirror.Kind = KindInvoice
+	}
+	mirror.Lines = slices.Clone(v.Lines)
+	if mirror.Total, err = negate(v.Total); err != nil {
+		return v, Invoice{}, err
+	}
+	for i := range mirror.Lines {
+		line := &mirror.Lines[i]
+		if line.Amount, err = negate(line.Amount); err != nil {
+			return v, Invoice{}, err
+		}
+		if line.Quantity, err = negate(line.Quantity); err != nil {
+			return v, Invoice{}, err
+		}
+	}
+	return void, mirror, nil
+}

@@ -1,0 +1,127 @@
+package invoicing
+
+import (
+	"context"
+	"errors"
+	"strings"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/billing"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/shard"
+)
+
+// UsageFilter selects the vendor's licenses to analyze: every non-empty field must match.
+type UsageFilter struct {
+	CRMAccount string
+	Tenant     core.TenantID
+	Product    core.ProductID
+	License    core.LicenseID
+}
+
+func (f *UsageFilter) fits(c *billing.ContractLine) bool {
+	return (f.CRMAccount == "" || core.SameCRMID(accountOf(c), f.CRMAccount)) && (f.Tenant == "" || c.Tenant == f.Tenant) &&
+		(f.Product == "" || c.Product == f.Product) && (f.License == "" || c.License == f.License)
+}
+
+// Periods are the periods of a grain (license.ByHour, ByDay, ByMonth) in [From, To).
+type Periods struct {
+	Grain    uint8
+	From, To uint32
+}
+
+// LicenseUsage is the usage of one of a vendor's licenses.
+type LicenseUsage struct {
+	Contract billing.ContractLine
+	Points   []license.SeriesPoint
+}
+
+// VendorUsage returns the usage of at most limit of a vendor's licenses, in order of
+// license id, starting after cursor. Replicas answer it.
+func VendorUsage(ctx context.Context, s *shard.Shard, vendor core.VendorID, filter UsageFilter, in Periods, cursor string, limit int, opt shard.ReadOptions) (all []LicenseUsage, next string, fresh shard.Freshness, err error) {
+	r := newReader(s, opt)
+	contracts, err := r.fitting(ctx, vendor, &filter)
+	if err != nil {
+		return nil, "", shard.Freshness{}, err
+	}
+	for i := range contracts {
+		c := &contracts[i]
+		if strings.Compare(string(c.License), cursor) <= 0 {
+			continue
+		}
+		if len(all) == limit {
+			next = string(all[limit-1].Contract.License)
+			break
+		}
+		points, err := r.series(ctx, c.Tenant, vendor, c.License, in)
+		if err != nil {
+			return nil, "", shard.Freshness{}, err
+		}
+		all = append(all, LicenseUsage{*c, points})
+	}
+	return all, next, r.Freshness(), nil
+}
+
+// fitting returns a vendor's contracts that match the filter, in order of license id.
+func (r *reader) fitting(ctx context.Context, vendor core.VendorID, filter *UsageFilter) ([]billing.ContractLine, error) {
+	contracts, err := r.contracts(ctx, directory.ListLicenses{VendorID: vendor})
+	if err != nil {
+		return nil, err
+	}
+	fitting := contracts[:0]
+	for i := range contracts {
+		if filter.fits(&contracts[i]) {
+			fitting = append(fitting, contracts[i])
+		}
+	}
+	return fitting, nil
+}
+
+// series reads the usage of a license by period. It is empty for a tenant that was
+// removed, and for a license that the replica does not know yet.
+func (r *reader) series(ctx context.Context, tenant core.TenantID, vendor core.VendorID, id core.LicenseID, in Periods) ([]license.SeriesPoint, error) {
+	found, err := shard.FromAccount(ctx, r.Reader, tenant, license.QuerySeries, &license.GetSeries{VendorID: vendor, LicenseID: id, Grain: in.Grain, From: in.From, To: in.To})
+	if errors.Is(err, shard.ErrTenantNotFound) || shard.RefusedWith(err, core.NotFound) {
+		return nil, nil
+	}
+	return found.Points, err
+}
+
+// VendorHeatmap sums the hours [from, to) of a vendor's licenses by hour of the week,
+// which starts on Monday at 00:00 UTC.
+func VendorHeatmap(ctx context.Context, s *shard.Shard, vendor core.VendorID, filter UsageFilter, from, to uint32, opt shard.ReadOptions) (cells [license.HoursPerWeek]license.HeatmapCell, fresh shard.Freshness, err error) {
+	r := newReader(s, opt)
+	contracts, err := r.fitting(ctx, vendor, &filter)
+	if err != nil {
+		return cells, shard.Freshness{}, err
+	}
+	for i := range contracts {
+		c := &contracts[i]
+		sum, err := shard.FromAccount(ctx, r.Reader, c.Tenant, license.QueryHeatmap, &license.SumHeatmap{VendorID: vendor, LicenseID: c.License, From: from, To: to})
+		if errors.Is(err, shard.ErrTenantNotFound) || shard.RefusedWith(err, core.NotFound) {
+			continue
+		}
+		if err != nil {
+			return cells, shard.Freshness{}, err
+		}
+		for j := range sum.Cells {
+			cell, add := &cells[j], &sum.Cells[j]
+			cell.Checkouts += add.Checkouts
+			cell.OverageUses += add.OverageUses
+			cell.Refused += add.Refused
+			cell.SeatMillis += add.SeatMillis
+		}
+	}
+	return cells, r.Freshness(), nil
+}
+
+// LicenseHistory returns the usage of one of a tenant's licenses; found is false if the
+// tenant has no such license.
+func LicenseHistory(ctx context.Context, s *shard.Shard, tenant core.TenantID, id core.LicenseID, in Periods, opt shard.ReadOptions) (points []license.SeriesPoint, found bool, fresh shard.Freshness, err error) {
+	series, fresh, err := shard.Read(ctx, s, tenant, license.QuerySeries, &license.GetSeries{LicenseID: id, Grain: in.Grain, From: in.From, To: in.To}, opt)
+	if shard.RefusedWith(err, core.NotFound) {
+		return nil, false, fresh, nil
+	}
+	return series.Points, err == nil, fresh, err
+}

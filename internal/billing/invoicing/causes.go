@@ -1,0 +1,93 @@
+package invoicing
+
+import (
+	"context"
+	"encoding/json"
+	"maps"
+	"slices"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/billing"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/shard"
+)
+
+// ReadCaused returns a tenant's overage of a month so far, with whom it was charged for. It is of the same
+// records as the tenant's costs.
+func ReadCaused(ctx context.Context, s *shard.Shard, tenant core.TenantID, month billing.Month, opt shard.ReadOptions) ([]billing.Caused, shard.Freshness, error) {
+	r := newReader(s, opt)
+	all, err := r.caused(ctx, tenant, month)
+	return all, r.Freshness(), err
+}
+
+func (r *reader) caused(ctx context.Context, tenant core.TenantID, month billing.Month) ([]billing.Caused, error) {
+	sums := make(map[license.CausedSum]int64)
+	causes, keys := make(map[uint64]license.Cause), make(map[core.KeyID]keyName)
+	ask := license.SumCaused{Month: uint32(month), Limit: reportRecords}
+	for more := true; more; {
+		page, err := shard.FromAccount(ctx, r.Reader, tenant, license.QueryCausedSums, &ask)
+		if err != nil {
+			return nil, err
+		}
+		for _, sum := range page.Items {
+			minor := sum.Minor
+			sum.Minor = 0
+			before := sums[sum]
+			if sums[sum] += minor; (sums[sum] > before) != (minor > 0) {
+				return nil, billing.ErrOverflow
+			}
+			causes[sum.Cause], keys[sum.KeyID] = license.Cause{}, keyName{}
+		}
+		ask.After, more = page.Next, page.Next != 0
+	}
+	if err := r.name(ctx, tenant, causes, keys); err != nil {
+		return nil, err
+	}
+	all := make([]billing.Caused, 0, len(sums))
+	for sum, minor := range sums {
+		cause, key := causes[sum.Cause], keys[sum.KeyID]
+		all = append(all, billing.Caused{
+			Person: cause.User, Project: cause.Project, Shared: cause.Shared, Key: sum.KeyID, KeyName: key.app, Department: key.department,
+			Currency: sum.Currency, Minor: minor,
+		})
+	}
+	return all, nil
+}
+
+type keyName struct{ app, department string }
+
+// name fills in the values of both maps.
+func (r *reader) name(ctx context.Context, tenant core.TenantID, causes map[uint64]license.Cause, keys map[core.KeyID]keyName) error {
+	numbers, ids := slices.Sorted(maps.Keys(causes)), slices.Sorted(maps.Keys(keys))
+	for len(numbers)+len(ids) > 0 {
+		ask := license.GetCauses{Causes: numbers[:min(len(numbers), license.MaxCausesAsked)], Keys: ids[:min(len(ids), license.MaxCausesAsked)]}
+		found, err := shard.FromAccount(ctx, r.Reader, tenant, license.QueryCauses, &ask)
+		if err != nil {
+			return err
+		}
+		for i, cause := range found.Causes {
+			causes[numbers[i]] = cause
+		}
+		for i, key := range found.Keys {
+			keys[ids[i]] = keyName{key.AppName, departmentOf(key.Metadata)}
+		}
+		numbers, ids = numbers[len(ask.Causes):], ids[len(ask.Keys):]
+	}
+	return nil
+}
+
+// departmentOf returns the department in a key's metadata: a text, or a number such as a cost center's.
+func departmentOf(metadata []byte) string {
+	var members struct {
+		Department json.RawMessage `json:"department"`
+	}
+	var text string
+	var number json.Number
+	switch {
+	case json.Unmarshal(metadata, &members) != nil:
+	case json.Unmarshal(members.Department, &text) == nil:
+	case json.Unmarshal(members.Department, &number) == nil:
+		text = number.String()
+	}
+	return text
+}

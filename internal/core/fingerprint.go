@@ -1,0 +1,67 @@
+package core
+
+import (
+	"encoding/hex"
+	"strconv"
+	"strings"
+)
+
+// FingerprintMode says what a tenant does about application fingerprints that it doesn't know. A
+// blocked one is refused in every mode.
+type FingerprintMode string
+
+// The modes.
+const (
+	FingerprintsLearn   FingerprintMode = "learn"   // the default: whatever is used is allowed from then on
+	FingerprintsAlert   FingerprintMode = "alert"   // it may be used, and waits for a decision
+	FingerprintsEnforce FingerprintMode = "enforce" // it is refused until somebody allows it
+)
+
+// Valid reports whether m is one of the modes.
+func (m FingerprintMode) Valid() bool {
+	return m == FingerprintsLearn || m == FingerprintsAlert || m == FingerprintsEnforce
+}
+
+// FingerprintStatus is what a tenant has decided about a fingerprint.
+type FingerprintStatus string
+
+// The statuses of fingerprints.
+const (
+	StatusAllowed FingerprintStatus = "allowed"
+	StatusBlocked FingerprintStatus = "blocked"
+	StatusWaiting FingerprintStatus = "waiting" // for a decision
+)
+
+// Valid reports whether s is one of the statuses.
+func (s FingerprintStatus) Valid() bool {
+	return s == StatusAllowed || s == StatusBlocked || s == StatusWaiting
+}
+
+// FingerprintID is the number of a fingerprint in its tenant's own sequence, starting at 1. Its
+// public form is "fp-<number>".
+type FingerprintID uint64
+
+const fingerprintPrefix = "fp-"
+
+// String returns the public form.
+func (id FingerprintID) String() string {
+	return fingerprintPrefix + strconv.FormatUint(uint64(id), 10)
+}
+
+// ParseFingerprintID parses the public form, or returns false.
+func ParseFingerprintID(s string) (FingerprintID, bool) {
+	n, err := strconv.ParseUint(strings.TrimPrefix(s, fingerprintPrefix), 10, 64)
+	id := FingerprintID(n)
+	return id, err == nil && n > 0 && id.String() == s
+}
+
+// ValidBinaryHash reports whether s is the hash of a program's file as clients send it: "sha256:"
+// and 64 lower-case hexadecimal digits.
+func ValidBinaryHash(s string) bool {
+	digits, ok := strings.CutPrefix(s, "sha256:")
+	if !ok || len(digits) != 64 || strings.ToLower(digits) != digits {
+		return false
+	}
+	_, err := hex.DecodeString(digits)
+	return err == nil
+}

@@ -1,0 +1,117 @@
+package core
+
+import "time"
+
+// Limits of the queue, of seat rules and of a license's seat terms.
+const (
+	// MaxWait bounds how long one checkout request waits for a seat (422).
+	MaxWait = time.Hour
+	// TicketLife is how long a ticket keeps its place without a request, and OfferLife how long seats
+	// are offered to it (410 ticket_expired).
+	TicketLife = 60 * time.Second
+	OfferLife  = 30 * time.Second
+	// MaxWaiting bounds the queue of a license (409), and MaxWaitingRequests the requests that a node
+	// keeps open for their seats (202 at once).
+	MaxWaiting         = 10_000
+	MaxWaitingRequests = 10_000
+	// MaxFallbacks bounds the fallbacks of a checkout (422).
+	MaxFallbacks = 16
+
+	// MaxBorrowDays, MaxLinger, MaxNamedUsers, MaxNamedChangeDays, MaxFreeMinutes and MaxIncludedUses bound
+	// those terms of a license (422).
+	MaxBorrowDays      = 30
+	MaxLinger          = 30 * 24 * time.Hour
+	MaxNamedUsers      = 10_000
+	MaxNamedChangeDays = 3650
+	MaxFreeMinutes     = 1440
+	MaxIncludedUses    = 1_000_000_000
+
+	// MaxSeatRules bounds the rules of a product, MaxRuledProducts the products that have any, and
+	// MaxPriority a rule's level either way (422).
+	MaxSeatRules     = 1000
+	MaxRuledProducts = 10_000
+	MaxPriority      = 100
+	// MaxGroups bounds a tenant's groups, and MaxGroupEntries the entries of one (422).
+	MaxGroups       = 1000
+	MaxGroupEntries = 10_000
+	// MaxGroupPatterns bounds the entries of all of a tenant's groups that a checkout has to try one by one:
+	// names with *, and groups of the OpenID provider (422).
+	MaxGroupPatterns = 5000
+	// MaxSharing bounds the leases that share seats with each other; one more takes seats of its own.
+	MaxSharing = 1000
+	// MaxSSOGroups bounds the groups that are kept of a user's log-in; the rest are ignored.
+	MaxSSOGroups = 500
+
+	// MaxSeatRequestsADay bounds how often a vendor is asked about one license (422), and
+	// MaxSeatRequestsListed the requests in a list, which has the open ones first.
+	MaxSeatRequestsADay   = 10
+	MaxSeatRequestsListed = 5000
+	// WatchLife is how long a user waits for a mail about a license's next free seat.
+	WatchLife = 7 * 24 * time.Hour
+)
+
+// Share says whose leases of a license share their seats.
+type Share uint8
+
+// The ways to share. Values are stored.
+const (
+	ShareNone     Share = 0
+	ShareUser     Share = 1
+	ShareHost     Share = 2
+	ShareUserHost Share = ShareUser | ShareHost
+)
+
+// ShareNames are the public names of the ways to share, by value.
+var ShareNames = []string{"none", "user", "host", "user_host"}
+
+// OverageUnit says what one overage use of a license is.
+type OverageUnit uint8
+
+// The units of overage. Values are stored: append only.
+const (
+	UnitUse OverageUnit = iota
+	UnitPersonHour
+	UnitPersonDay
+	UnitPersonMonth
+	UnitPeakDay
+	UnitPeakMonth
+	UnitSeatHour
+)
+
+var overageUnits = [...]struct{ by, period, noun string }{
+	UnitUse:         {"use", "", "checkout"},
+	UnitPersonHour:  {"person", "1h", "person-hour"},
+	UnitPersonDay:   {"person", "24h", "person-day"},
+	UnitPersonMonth: {"person", "month", "person-month"},
+	UnitPeakDay:     {"peak", "day", "daily peak seat"},
+	UnitPeakMonth:   {"peak", "month", "monthly peak seat"},
+	UnitSeatHour:    {"hours", "", "seat-hour"},
+}
+
+// Valid reports whether u is one of the units.
+func (u OverageUnit) Valid() bool { return int(u) < len(overageUnits) }
+
+// Metering returns the public form of a valid unit. Not every kind has a period.
+func (u OverageUnit) Metering() (by, period string) {
+	return overageUnits[u].by, overageUnits[u].period
+}
+
+// Noun returns what invoices call one use of a valid unit.
+func (u OverageUnit) Noun() string { return overageUnits[u].noun }
+
+// ByPerson reports whether each person is counted alone.
+func (u OverageUnit) ByPerson() bool { return u >= UnitPersonHour && u <= UnitPersonMonth }
+
+// ParseOverageUnit is the reverse of Metering. If there is no such unit, periods has those that by can have;
+// it is nil if by itself is unknown.
+func ParseOverageUnit(by, period string) (u OverageUnit, periods []string, ok bool) {
+	for i, known := range overageUnits {
+		switch {
+		case known.by == by && known.period == period:
+			return OverageUnit(i), nil, true
+		case known.by == by:
+			periods = append(periods, known.period)
+		}
+	}
+	return UnitUse, periods, false
+}

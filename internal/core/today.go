@@ -1,0 +1,104 @@
+package core
+
+import (
+	"encoding/json"
+	"time"
+)
+
+// Severity says how soon something needs somebody.
+type Severity string
+
+// The severities, the most pressing first.
+const (
+	SeverityUrgent  Severity = "urgent"  // people can't work now
+	SeverityWarning Severity = "warning" // they won't, or it costs money, if nobody acts
+	SeverityInfo    Severity = "info"
+)
+
+// TodayKind says what a TodayItem is about, and so which of its fields are set.
+type TodayKind string
+
+// What needs a customer's people.
+const (
+	TodaySeatsShort    TodayKind = "seats_short"    // People found no seat today, or are Waiting
+	TodaySeatsFull     TodayKind = "seats_full"     // no seat is free, and nobody has missed one today
+	TodayOverageDenied TodayKind = "overage_denied" // Count checkouts were refused today by the tenant's own rule
+	TodayKeyLimited    TodayKind = "key_limited"    // a rate limit has refused Count checkouts
+	TodayCapNear       TodayKind = "cap_near"       // a monthly cap on overage is Percent used
+	TodayBudgetNear    TodayKind = "budget_near"    // the month's Budget is Percent spent
+	TodaySeatsWanted   TodayKind = "seats_wanted"   // Count users ask for seats that others hold
+	TodayVendorWaits   TodayKind = "vendor_waits"   // a vendor waits to be accepted
+	TodayPriceRaised   TodayKind = "price_raised"   // the prices of Count licenses rise on Date
+	TodaySeatsGranted  TodayKind = "seats_granted"  // the vendor has answered a request for Wanted committed seats with Seats
+	TodaySeatsDeclined TodayKind = "seats_declined" // the vendor has declined a request for Wanted committed seats
+	TodayAlertsOpen    TodayKind = "alerts_open"    // Count alerts are open that are no item of their own
+)
+
+// What needs a vendor's people.
+const (
+	TodaySeatsRequested TodayKind = "seats_requested" // a customer asks for Wanted committed seats in place of Seats
+	TodayNotSignedUp    TodayKind = "not_signed_up"   // Count licenses wait for their customer to sign up
+	TodayNotAccepted    TodayKind = "not_accepted"    // Count licenses wait for their customer to accept the vendor
+	TodayDraftsOpen     TodayKind = "drafts_open"     // the invoices of the month that begins on Date wait as drafts
+	TodayInvoicesFailed TodayKind = "invoices_failed" // Count invoices could not be delivered
+)
+
+// What needs both.
+const (
+	// TodayDemandLost: on Days of the last LostDemandDays up to People a day found no seat, and the
+	// license is still Seats short of that demand.
+	TodayDemandLost TodayKind = "demand_lost"
+	// TodayContractEnds: Count contracts end on Date, which is in Days, and no other follows them.
+	TodayContractEnds TodayKind = "contract_ends"
+	// TodayContractRenews is the same for contracts that renew by themselves; only vendors are told.
+	TodayContractRenews TodayKind = "contract_renews"
+)
+
+// What is worth an item.
+const (
+	LostDemandDays   = 7  // back, including today
+	ContractEndsDays = 30 // ahead
+	AnswerDays       = 7  // after a vendor has answered a request
+	NearlyUsed       = 80 // percent of a cap or budget
+	MaxTodayOfAKind  = 20 // items; more are only counted
+)
+
+// TodayItem is something that needs a customer's or a vendor's people. It has facts and no words,
+// and is the same in the API and in the weekly mail. An item about several licenses names the first.
+type TodayItem struct {
+	Kind     TodayKind `json:"kind"`
+	Severity Severity  `json:"severity"`
+	Since    time.Time `json:"since,omitzero"`
+
+	LicenseID  LicenseID `json:"license_id,omitempty"`
+	Product    string    `json:"product_name,omitempty"`
+	VendorID   VendorID  `json:"vendor_id,omitempty"`
+	Vendor     string    `json:"vendor_name,omitempty"`
+	Domain     string    `json:"vendor_domain,omitempty"` // that the vendor has proved
+	CRMAccount string    `json:"crm_account_id,omitempty"`
+	Customer   string    `json:"customer_name,omitempty"`
+	KeyID      KeyID     `json:"key_id,omitempty"`
+	AppName    string    `json:"app_name,omitempty"`
+	Budget     string    `json:"budget_name,omitempty"` // the person, key, project or department
+	Policy     string    `json:"policy,omitempty"`      // of a rate limit, as in the RateLimit-Policy header
+
+	Count   int64  `json:"count,omitempty"`
+	Seats   int64  `json:"seats,omitempty"`
+	Wanted  int64  `json:"wanted,omitempty"` // committed seats, by the license's request
+	Full    bool   `json:"full,omitempty"`   // no seat is free now
+	People  int64  `json:"people,omitempty"`
+	Waiting int64  `json:"waiting,omitempty"`
+	Days    int64  `json:"days,omitempty"`
+	Date    string `json:"date,omitempty"` // YYYY-MM-DD
+
+	Percent  int64       `json:"percent,omitempty"`
+	Used     json.Number `json:"used,omitempty"`
+	Limit    json.Number `json:"limit,omitempty"`
+	Currency Currency    `json:"currency,omitempty"` // of Used and Limit; empty: they are counts
+}
+
+// Today is what needs an account's people, the most pressing first.
+type Today struct {
+	Items   []TodayItem `json:"items"`
+	Omitted int64       `json:"omitted"`
+}

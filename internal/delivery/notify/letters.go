@@ -1,0 +1,420 @@
+package notify
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	htmltemplate "html/template"
+	"net/url"
+	"strings"
+	"text/template"
+	"time"
+	"unicode/utf8"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+// Letter is the content of a mail, as plain text and as HTML.
+type Letter struct{ Subject, Text, HTML string }
+
+// A base URL below is a tenant's URL without a path: "https://<tenant>.<domain>". Text
+// chosen by people (names, products) may contain anything: it is cut to one line of 100
+// characters, and escaped in HTML.
+
+// Mails with a token go to users of tenants and of vendors. Those to a vendor's users
+// have the base URL of the vendors' host, and a VendorID that is added to the link, since
+// the host does not identify the vendor.
+
+// TenantWelcome tells the administrator of a tenant or a vendor that it has been created.
+type TenantWelcome struct {
+	TenantURL string // base URL
+	VendorID  core.VendorID
+	Company   string // may be empty
+	Token     string // one-time token for POST /api/v1/password
+	Expires   time.Time
+}
+
+// UserInvitation invites somebody to join a tenant.
+type UserInvitation struct {
+	TenantURL string // base URL
+	VendorID  core.VendorID
+	Name      string // name of the person invited; may be empty
+	InvitedBy string // may be empty
+	Role      string // for display; may be empty
+	Token     string // one-time token for POST /api/v1/password
+	Expires   time.Time
+}
+
+// PasswordReset contains the link for setting a new password.
+type PasswordReset struct {
+	TenantURL string // base URL
+	VendorID  core.VendorID
+	Token     string // one-time token for POST /api/v1/password
+	Expires   time.Time
+}
+
+// LicenseProvisioned informs a tenant of new licenses.
+type LicenseProvisioned struct {
+	TenantURL string               // base URL
+	Vendor    string               // the vendor's name; may be empty
+	Message   string               // written by the vendor; may be empty
+	Licenses  []ProvisionedLicense // the first ones
+	Count     int                  // the total number of licenses
+}
+
+// ProvisionedLicense is an entry in the list of licenses.
+type ProvisionedLicense struct {
+	ID                        core.LicenseID
+	Product                   string // the product's name; may be empty
+	Seats, Commit, MaxOverage int    // total, committed and overage seats; Seats 0: not shown
+	CommitFee, UseFee         string // per month and per overage use, such as "EUR 5000.00"; empty: not shown
+}
+
+// Meter is the quantity that an overage warning is about.
+type Meter int
+
+const (
+	// OverageSeats is the number of overage seats in use, against the license's maximum.
+	OverageSeats Meter = iota + 1
+	// MonthlyUses is the month's overage uses, against the tenant's cap.
+	MonthlyUses
+	// MonthlyAmount is the month's overage cost, against the tenant's cap.
+	MonthlyAmount
+)
+
+// OverageWarning warns that a certain share of the permitted overage has been used.
+type OverageWarning struct {
+	TenantURL   string // base URL
+	Percent     int    // the threshold that was passed: 50, 80 or 100
+	License     core.LicenseID
+	Product     string // the product's name
+	Meter       Meter
+	Used, Limit string // for display: "12", "EUR 6000.00"
+}
+
+// VendorLinked informs a tenant that a vendor can now provision licenses to it.
+type VendorLinked struct {
+	TenantURL string // base URL
+	Vendor    string // the vendor's name
+	VendorID  core.VendorID
+	Domain    string // that it owns; empty: an operator made its account
+}
+
+// AccountNotice tells a user what has happened to their account.
+type AccountNotice struct {
+	TenantURL string // base URL
+	Event     string // a key of accountTexts
+	Address   string // of the client that caused it; may be empty
+	At        time.Time
+	Passkeys  []string // names of those that it is about
+}
+
+// Letter returns the mail's content, or an error if the URL is invalid or the event is unknown.
+func (a AccountNotice) Letter(lang core.Language) (Letter, error) {
+	l := accountLetters[a.Event]
+	if l == nil {
+		return Letter{}, fmt.Errorf("account notice: event %q", a.Event)
+	}
+	var items []fields
+	for _, name := range a.Passkeys {
+		items = append(items, fields{"Name": name})
+	}
+	return l.render(lang, a.TenantURL, "/reset", nil, fields{"Address": a.Address, "At": a.At, "Passkeys": len(items)}, items)
+}
+
+// VendorAsks tells a tenant that a vendor asks to be accepted.
+type VendorAsks struct {
+	TenantURL string // base URL
+	Vendor    string // the vendor's name, as it calls itself
+	Domain    string // that it owns
+}
+
+// PriceRaise tells a tenant that a vendor raises the price of a license.
+type PriceRaise struct {
+	TenantURL string // base URL
+	Vendor    string // the vendor's name
+	License   core.LicenseID
+	Product   string // the product's name
+	From      string // the day from which the new price counts, such as 2026-01-01
+	// Amounts for display, such as "EUR 5000.00".
+	CommitFee, CommitFeeBefore string // per month
+	UseFee, UseFeeBefore       string // per overage use
+}
+
+// Letter returns the mail's content, or an error if the URL is invalid.
+func (w TenantWelcome) Letter(lang core.Language) (Letter, error) {
+	l := welcomeLetter
+	if w.VendorID != "" {
+		l = vendorWelcomeLetter
+	}
+	return l.render(lang, w.TenantURL, "/welcome", oneTime(w.VendorID, w.Token), fields{"Company": w.Company, "Expires": w.Expires}, nil)
+}
+
+// Letter returns the mail's content, or an error if the URL is invalid.
+func (i UserInvitation) Letter(lang core.Language) (Letter, error) {
+	return invitationLetter.render(lang, i.TenantURL, "/welcome", oneTime(i.VendorID, i.Token),
+		fields{"Name": i.Name, "InvitedBy": i.InvitedBy, "Role": core.In(lang, i.Role, germanRoles[core.Role(i.Role)]), "Expires": i.Expires}, nil)
+}
+
+// Letter returns the mail's content, or an error if the URL is invalid.
+func (p PasswordReset) Letter(lang core.Language) (Letter, error) {
+	return resetLetter.render(lang, p.TenantURL, "/welcome", oneTime(p.VendorID, p.Token), fields{"Expires": p.Expires}, nil)
+}
+
+// Letter returns the mail's content, or an error if the URL is invalid.
+func (p LicenseProvisioned) Letter(lang core.Language) (Letter, error) {
+	var items []fields
+	for _, l := range p.Licenses {
+		items = append(items, fields{"ID": string(l.ID), "Product": l.Product, "Seats": l.Seats, "Commit": l.Commit, "MaxOverage": l.MaxOverage, "CommitFee": amount(l.CommitFee), "UseFee": amount(l.UseFee)})
+	}
+	count, product := max(p.Count, len(p.Licenses)), ""
+	if count == 1 && len(p.Licenses) == 1 {
+		product = p.Licenses[0].Product
+	}
+	return provisionedLetter.render(lang, p.TenantURL, "/licenses", nil,
+		fields{"Vendor": p.Vendor, "Product": product, "Message": words(p.Message), "Count": count, "More": count - len(p.Licenses)}, items)
+}
+
+// Letter returns the mail's content, or an error if the URL is invalid or the threshold
+// or meter is unknown.
+func (o OverageWarning) Letter(lang core.Language) (Letter, error) {
+	if meterTexts[o.Meter] == "" || o.Percent != 50 && o.Percent != 80 && o.Percent != 100 {
+		return Letter{}, fmt.Errorf("overage warning: meter %d at %d %%", o.Meter, o.Percent)
+	}
+	return overageLetter.render(lang, o.TenantURL, "/licenses", nil, fields{
+		"Percent": o.Percent, "License": string(o.License), "Product": o.Product,
+		"Meter": core.In(lang, meterTexts, germanMeterTexts)[o.Meter], "Used": amount(o.Used), "Limit": amount(o.Limit),
+	}, nil)
+}
+
+// Letter returns the mail's content, or an error if the URL is invalid.
+func (v VendorLinked) Letter(lang core.Language) (Letter, error) {
+	return vendorLetter.render(lang, v.TenantURL, "/settings", url.Values{"tab": {"vendors"}}, fields{"Vendor": v.Vendor, "VendorID": string(v.VendorID), "Domain": v.Domain}, nil)
+}
+
+// Letter returns the mail's content, or an error if the URL is invalid.
+func (v VendorAsks) Letter(lang core.Language) (Letter, error) {
+	return askingVendorLetter.render(lang, v.TenantURL, "/settings", url.Values{"tab": {"vendors"}}, fields{"Vendor": v.Vendor, "Domain": v.Domain}, nil)
+}
+
+// Letter returns the mail's content, or an error if the URL is invalid.
+func (r PriceRaise) Letter(lang core.Language) (Letter, error) {
+	return raiseLetter.render(lang, r.TenantURL, "/licenses/"+url.PathEscape(string(r.License)), nil,
+		fields{"Vendor": r.Vendor, "License": string(r.License), "Product": r.Product, "From": day(r.From)},
+		[]fields{
+			{"Monthly": true, "Price": amount(r.CommitFee), "Before": amount(r.CommitFeeBefore)},
+			{"Monthly": false, "Price": amount(r.UseFee), "Before": amount(r.UseFeeBefore)},
+		})
+}
+
+// The parsed texts. A mistake in one of them makes the process, and every test, fail at
+// startup.
+var (
+	welcomeLetter       = parse(welcomeText, germanWelcomeText, needsToken)
+	vendorWelcomeLetter = parse(vendorWelcomeText, germanVendorWelcomeText, needsToken)
+	invitationLetter    = parse(invitationText, germanInvitationText, needsToken)
+	resetLetter         = parse(resetText, germanResetText, needsToken)
+	provisionedLetter   = parse(provisionedText, germanProvisionedText, needsNone)
+	overageLetter       = parse(overageText, germanOverageText, needsNone)
+	raiseLetter         = parse(raiseText, germanRaiseText, needsNone)
+	vendorLetter        = parse(vendorText, germanVendorText, needsNone)
+	accountLetters      = func() map[string]*letter {
+		letters := make(map[string]*letter, len(accountTexts))
+		for event, t := range accountTexts {
+			letters[event] = parse(t, germanAccountTexts[event], needsNone)
+		}
+		return letters
+	}()
+	askingVendorLetter = parse(askingVendorText, germanAskingVendorText, needsNone)
+	alertLetter        = parse(alertText, germanAlertText, needsNone)
+	seatWantedLetter   = parse(seatWantedText, germanSeatWantedText, needsNone)
+	keyAlertLetter     = parse(keyAlertText, germanKeyAlertText, needsNone)
+)
+
+const needsToken, needsNone = true, false
+
+// fields are the values that a text can refer to: strings, numbers, times, amounts and days.
+type fields map[string]any
+
+// letter is a kind of mail, in both languages.
+type letter struct {
+	english, german *wording
+	token           bool // whether the link carries a token
+}
+
+// wording is a parsed text.
+type wording struct {
+	language            core.Language
+	subject, item, more *template.Template
+	before, after       []*template.Template
+	link                string
+}
+
+func parse(english, german text, token bool) *letter {
+	return &letter{english.parse(core.English, footer), german.parse(core.German, germanFooter), token}
+}
+
+func (t text) parse(lang core.Language, end string) *wording {
+	one := func(s string) *template.Template {
+		return template.Must(template.New("").Option("missingkey=error").Parse(s))
+	}
+	w := &wording{language: lang, subject: one(t.subject), item: one(t.item), more: one(t.more), link: t.link}
+	for _, s := range t.before {
+		w.before = append(w.before, one(s))
+	}
+	for _, s := range append(t.after, end) {
+		w.after = append(w.after, one(s))
+	}
+	return w
+}
+
+// page holds the filled-in parts of a letter for the HTML layout.
+type page struct {
+	Language, Subject, Label, URL string
+	Before, Items, After          []string
+}
+
+// oneTime returns the query of a link with a one-time token, or nil without a token.
+func oneTime(vendor core.VendorID, token string) url.Values {
+	if token == "" {
+		return nil
+	}
+	query := url.Values{"token": {token}}
+	if vendor != "" {
+		query.Set("vendor_id", string(vendor))
+	}
+	return query
+}
+
+// render fills in the letter, with a link to path under base.
+func (l *letter) render(lang core.Language, base, path string, query url.Values, f fields, items []fields) (Letter, error) {
+	u, err := parseBase(base)
+	if err != nil {
+		return Letter{}, err
+	}
+	if l.token && query == nil {
+		return Letter{}, errors.New("a letter with a one-time link needs a token")
+	}
+	f["Site"] = u.Host
+	u.Path, u.RawQuery = path, query.Encode()
+	w := core.In(lang, l.english, l.german)
+	p := page{Language: string(w.language), Label: w.link, URL: u.String()}
+	clean(lang, f)
+	subject, err := fill([]*template.Template{w.subject}, f)
+	if err != nil || len(subject) == 0 {
+		return Letter{}, errors.Join(errors.New("a letter without a subject"), err)
+	}
+	p.Subject = shorten(subject[0], maxSubject)
+	if p.Before, err = fill(w.before, f); err != nil {
+		return Letter{}, err
+	}
+	if p.After, err = fill(w.after, f); err != nil {
+		return Letter{}, err
+	}
+	for _, item := range items {
+		clean(lang, item)
+		line, err := fill([]*template.Template{w.item}, item)
+		if err != nil {
+			return Letter{}, err
+		}
+		p.Items = append(p.Items, line...)
+	}
+	more, err := fill([]*template.Template{w.more}, f)
+	if err != nil {
+		return Letter{}, err
+	}
+	p.Items = append(p.Items, more...)
+	var html bytes.Buffer
+	if err := layout.Execute(&html, p); err != nil {
+		return Letter{}, fmt.Errorf("a letter's HTML: %w", err)
+	}
+	return Letter{Subject: p.Subject, Text: p.plain(), HTML: html.String()}, nil
+}
+
+// fill executes the templates and omits those with empty output.
+func fill(templates []*template.Template, f fields) ([]string, error) {
+	var out []string
+	for _, t := range templates {
+		var b strings.Builder
+		if err := t.Execute(&b, map[string]any(f)); err != nil {
+			return nil, fmt.Errorf("a letter's text: %w", err)
+		}
+		if b.Len() > 0 {
+			out = append(out, b.String())
+		}
+	}
+	return out, nil
+}
+
+// words is a paragraph written by a user, which may be longer than a line.
+type words string
+
+// maxWords is the maximum length of such a paragraph, in characters.
+const maxWords = 2000
+
+func (w words) String() string {
+	plain := strings.Map(func(r rune) rune {
+		if core.NotOfName(r) {
+			return ' '
+		}
+		return r
+	}, strings.ToValidUTF8(string(w), "\ufffd"))
+	return shorten(strings.Join(strings.Fields(plain), " "), maxWords)
+}
+
+func shorten(s string, characters int) string {
+	if utf8.RuneCountInString(s) <= characters {
+		return s
+	}
+	return string([]rune(s)[:characters-1]) + "…"
+}
+
+// parseBase parses a tenant's base URL.
+func parseBase(base string) (*url.URL, error) {
+	u, err := url.Parse(base)
+	if err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Host == "" || u.User != nil ||
+		strings.Trim(u.Path, "/") != "" || u.RawQuery != "" || u.Fragment != "" {
+		return nil, fmt.Errorf("not a tenant's base URL: %q", base)
+	}
+	return u, nil
+}
+
+// plain returns the plain-text part. Its lines end in LF, which the transport turns into
+// CRLF.
+func (p page) plain() string {
+	var b strings.Builder
+	paragraphs := func(list []string) {
+		for _, s := range list {
+			b.WriteString(s + "\n\n")
+		}
+	}
+	paragraphs(p.Before)
+	for _, item := range p.Items {
+		b.WriteString("- " + item + "\n")
+	}
+	if len(p.Items) > 0 {
+		b.WriteString("\n")
+	}
+	b.WriteString(p.Label + ":\n" + p.URL + "\n\n")
+	paragraphs(p.After[:len(p.After)-1])
+	b.WriteString("-- \n" + p.After[len(p.After)-1] + "\n")
+	return b.String()
+}
+
+// layout is the HTML part. It loads no external resources.
+var layout = htmltemplate.Must(htmltemplate.New("").Parse(`<!DOCTYPE html>
+<html lang="{{.Language}}">
+<head><meta charset="utf-8"><meta name="viewport" content="width=device-width"><title>{{.Subject}}</title></head>
+<body style="margin:0;padding:24px;background:#f5f6f8;color:#1f2933;font:16px/1.5 sans-serif">
+<div style="max-width:560px;margin:0 auto;padding:24px;background:#ffffff;border-radius:8px">
+{{range .Before}}<p>{{.}}</p>
+{{end}}{{with .Items}}<ul>
+{{range .}}<li>{{.}}</li>
+{{end}}</ul>
+{{end}}<p><a href="{{.URL}}" style="display:inline-block;padding:10px 18px;background:#1c5fd4;color:#ffffff;border-radius:6px;text-decoration:none">{{.Label}}</a></p>
+<p style="font-size:13px;color:#52606d;word-break:break-all">{{.URL}}</p>
+{{range .After}}<p style="font-size:14px;color:#52606d">{{.}}</p>
+{{end}}</div>
+</body>
+</html>
+`))

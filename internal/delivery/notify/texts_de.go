@@ -1,0 +1,208 @@
+package notify
+
+import "github.com/cloudlicenses/cloudlicenses/internal/core"
+
+// This file has the German of texts.go, in the same order.
+
+const germanTimeFormat = "02.01.2006 um 15:04 Uhr (UTC)"
+
+const germanFooter = "Diese E-Mail wurde vom Lizenzserver {{.Site}} gesendet. Antworten werden nicht gelesen."
+
+const germanLinkOnce = "Der Link funktioniert einmal und ist bis zum {{.Expires}} gültig."
+
+var germanWelcomeText = text{
+	subject: "Ihr Lizenzserver {{.Site}} ist bereit",
+	before: []string{
+		"Willkommen{{with .Company}}, {{.}}{{end}}.",
+		"Ihre Domain ist bestätigt und {{.Site}} ist eingerichtet. Legen Sie Ihr Passwort fest, um sich anzumelden.",
+	},
+	link:  "Passwort festlegen",
+	after: []string{germanLinkOnce, "Hersteller können Ihnen ab sofort Lizenzen bereitstellen. Erstellen Sie API-Schlüssel für Ihre Anwendungen."},
+}
+
+var germanVendorWelcomeText = text{
+	subject: "Ihr Herstellerkonto bei {{.Site}} ist bereit",
+	before: []string{
+		"Willkommen{{with .Company}}, {{.}}{{end}}.",
+		"Ihre Domain ist bestätigt und Ihr Herstellerkonto bei {{.Site}} ist eingerichtet. Legen Sie Ihr Passwort fest, um sich anzumelden.",
+	},
+	link:  "Passwort festlegen",
+	after: []string{germanLinkOnce, "Erstellen Sie einen API-Schlüssel für Ihr CRM und Ihre erste Lizenz."},
+}
+
+var germanInvitationText = text{
+	subject: "Einladung zu {{.Site}}",
+	before: []string{
+		"Guten Tag{{with .Name}} {{.}}{{end}},",
+		`{{or .InvitedBy "ein Administrator"}} hat Sie{{with .Role}} mit der Rolle „{{.}}“{{end}} zum Lizenzserver {{.Site}} eingeladen. Legen Sie ein Passwort fest, um sich anzumelden.`,
+	},
+	link:  "Passwort festlegen",
+	after: []string{germanLinkOnce + " Wenn Sie diese Einladung nicht erwartet haben, ignorieren Sie sie."},
+}
+
+var germanRoles = map[core.Role]string{
+	core.RoleOwner: "Inhaber", core.RoleAdmin: "Administrator", core.RoleBilling: "Buchhaltung", core.RoleViewer: "Betrachter",
+}
+
+var germanResetText = text{
+	subject: "Neues Passwort für {{.Site}} festlegen",
+	before:  []string{"Für Ihr Konto bei {{.Site}} wurde ein neues Passwort angefordert."},
+	link:    "Neues Passwort festlegen",
+	after:   []string{germanLinkOnce, "Wenn Sie das nicht waren, ignorieren Sie diese E-Mail. Ihr Passwort bleibt dann unverändert."},
+}
+
+var germanProvisionedText = text{
+	subject: "{{if eq .Count 1}}Neue Lizenz{{else}}{{.Count}} neue Lizenzen{{end}}{{with .Vendor}} von {{.}}{{end}}{{with .Product}}: {{.}}{{end}}",
+	before: []string{
+		`{{or .Vendor "Ein Hersteller"}} hat {{if eq .Count 1}}eine neue Lizenz{{else}}{{.Count}} neue Lizenzen{{end}} für {{.Site}} bereitgestellt.`,
+		`{{with .Message.String}}{{or $.Vendor "Der Hersteller"}} schreibt: {{.}}{{end}}`,
+	},
+	item:  "{{or .Product .ID}}{{with .Seats}}: {{.}} {{if eq . 1}}Platz{{else}}Plätze{{end}}, {{$.Commit}} fest und bis zu {{$.MaxOverage}} als Mehrnutzung{{end}}{{with .CommitFee}}, für {{.}} im Monat und {{$.UseFee}} je Mehrnutzung{{end}}{{if .Product}} ({{.ID}}){{end}}",
+	more:  "{{with .More}}und {{.}} weitere{{end}}",
+	link:  "Lizenzen anzeigen",
+	after: []string{"Ihre Anwendungen können die Plätze mit einem Ihrer API-Schlüssel belegen."},
+}
+
+var germanOverageText = text{
+	subject: "{{if ge .Percent 100}}Mehrnutzung ausgeschöpft{{else}}Mehrnutzung zu {{.Percent}} % ausgeschöpft{{end}}: {{.Product}}",
+	before: []string{
+		"{{.Product}} ({{.License}}): {{.Used}} von {{.Limit}} {{.Meter}}, also mindestens {{.Percent}} %.",
+		"{{if ge .Percent 100}}Belegungen über die festen Plätze hinaus werden abgewiesen, bis wieder Spielraum besteht.{{else}}Belegungen über die festen Plätze hinaus werden einzeln berechnet und ab der Obergrenze abgewiesen.{{end}}",
+	},
+	link:  "Nutzung anzeigen",
+	after: []string{"In den Einstellungen legen Sie fest, wer wie viel Mehrnutzung in Anspruch nehmen darf."},
+}
+
+var germanMeterTexts = map[Meter]string{
+	OverageSeats:  "Plätzen für Mehrnutzung sind belegt",
+	MonthlyUses:   "Mehrnutzungen dieses Monats sind verbraucht",
+	MonthlyAmount: "für Mehrnutzung sind in diesem Monat ausgegeben",
+}
+
+var germanAskingVendorText = text{
+	subject: "{{.Vendor}} möchte Lizenzen für {{.Site}} bereitstellen",
+	before: []string{
+		"{{.Vendor}}, Inhaber der Domain {{.Domain}}, hat eine Lizenz für {{.Site}} erstellt. Sie gilt erst, wenn Sie diesen Hersteller annehmen.",
+	},
+	link:  "Angebot ansehen",
+	after: []string{"Dort können Sie den Hersteller annehmen oder ablehnen. Wenn Sie ihn nicht kennen, lehnen Sie ab. Für Sie ändert sich dann nichts."},
+}
+
+const (
+	germanAlertLine = "{{.Title}} ({{.Site}}, am {{.At}})."
+	germanAlertOnce = "Solange die Warnung offen ist, werden Wiederholungen dort gezählt und lösen keine weitere E-Mail aus."
+)
+
+var germanAlertText = text{
+	subject: "{{.Title}}",
+	before:  []string{germanAlertLine},
+	item:    "{{.Fact}}",
+	link:    "Warnung anzeigen",
+	after:   []string{germanAlertOnce},
+}
+
+var germanKeyAlertText = text{
+	subject: "Ungewöhnliche Lizenznutzung: {{.Title}}",
+	before:  []string{germanAlertLine},
+	item:    "{{.Fact}}",
+	link:    "API-Schlüssel widerrufen",
+	after: []string{
+		"Der Link zeigt alle Warnungen und fragt nach, bevor etwas widerrufen wird. Wenn Ihnen diese Nutzung bekannt ist, bestätigen Sie dort die Warnung.",
+		germanAlertOnce,
+	},
+}
+
+var germanSeatWantedText = text{
+	subject: "{{.Title}}",
+	before:  []string{germanAlertLine},
+	item:    "{{.Fact}}",
+	link:    "Anfrage anzeigen",
+	after: []string{
+		"Wenn es Ihr Platz ist und Sie ihn entbehren können, schließen Sie die Anwendung. Andernfalls behalten Sie ihn, sofern kein Administrator ihn freigibt.",
+	},
+}
+
+var germanFactNames = map[string]string{
+	"User": "Benutzer", "Hostname": "Hostname", "IP address": "IP-Adresse", "Application fingerprint": "Fingerabdruck der Anwendung",
+	"Product": "Produkt", "License": "Lizenz", "API key": "API-Schlüssel",
+}
+
+var germanRaiseText = text{
+	subject: "{{.Vendor}} erhöht den Preis für {{.Product}}",
+	before: []string{
+		"{{.Vendor}} hat den Preis für {{.Product}} ({{.License}}) bei {{.Site}} geändert. Der neue Preis gilt ab dem {{.From}}.",
+	},
+	item:  "{{if .Monthly}}Grundgebühr pro Monat{{else}}Je Mehrnutzung{{end}}: {{.Price}}{{if ne .Price .Before}} statt {{.Before}}{{else}}, wie bisher{{end}}",
+	link:  "Lizenz anzeigen",
+	after: []string{"Soll der neue Preis schon früher gelten, nehmen Sie ihn dort an. Wenn Sie nicht einverstanden sind, wenden Sie sich an den Hersteller."},
+}
+
+var germanVendorText = text{
+	subject: "{{.Vendor}} ist jetzt mit {{.Site}} verknüpft",
+	before: []string{
+		"Der Hersteller {{.Vendor}} ({{or .Domain .VendorID}}) hat seinen Kundendatensatz mit {{.Site}} verknüpft und kann Ihnen Lizenzen bereitstellen.",
+	},
+	link:  "Hersteller anzeigen",
+	after: []string{"Wenn Sie diesen Hersteller nicht kennen, blockieren Sie ihn dort. Er kann dann nichts mehr bereitstellen."},
+}
+
+const (
+	germanWhence      = "{{with .Address}} von der Adresse {{.}} aus{{end}}"
+	germanNewPassword = "Neues Passwort festlegen"
+	germanNeither     = "Wenn weder Sie noch ein Administrator das getan haben, legen Sie sofort ein neues Passwort fest."
+)
+
+var germanAccountTexts = map[string]text{
+	"login_locked": {
+		subject: "Fehlgeschlagene Anmeldeversuche bei {{.Site}}",
+		before: []string{
+			"Am {{.At}} wurden für Ihr Konto bei {{.Site}} zu viele falsche Passwörter oder Codes eingegeben{{with .Address}}, zuletzt von der Adresse {{.}} aus{{end}}.",
+			"Die Anmeldung ist deshalb für 15 Minuten eingeschränkt. Warten Sie so lange oder legen Sie ein neues Passwort fest. Das hebt die Sperre sofort auf.",
+		},
+		link:  germanNewPassword,
+		after: []string{"Falls Sie das nicht waren: Ihr Passwort wurde nicht erraten."},
+	},
+	"password_changed": {
+		subject: "Ihr Passwort für {{.Site}} wurde geändert",
+		before: []string{
+			"Das Passwort Ihres Kontos bei {{.Site}} wurde am {{.At}}" + germanWhence + " geändert.",
+			"{{if .Passkeys}}Mit diesen Passkeys ist die Anmeldung weiterhin möglich. Entfernen Sie auf Ihrer Kontoseite alle, die Sie nicht kennen:{{end}}",
+		},
+		item:  "{{.Name}}",
+		link:  germanNewPassword,
+		after: []string{"Wenn Sie das nicht waren, legen Sie sofort ein neues Passwort fest und informieren Sie einen Administrator."},
+	},
+	"passkey_added": {
+		subject: "Neuer Passkey für Ihr Konto bei {{.Site}}",
+		before:  []string{"Ihrem Konto bei {{.Site}} wurde am {{.At}}" + germanWhence + " ein Passkey hinzugefügt. Er erlaubt die Anmeldung ohne Ihr Passwort:"},
+		item:    "{{.Name}}",
+		link:    germanNewPassword,
+		after:   []string{"Wenn Sie das nicht waren, legen Sie sofort ein neues Passwort fest und entfernen Sie den Passkey auf Ihrer Kontoseite."},
+	},
+	"passkey_removed": {
+		subject: "Ein Passkey Ihres Kontos bei {{.Site}} wurde entfernt",
+		before:  []string{"Am {{.At}} wurde" + germanWhence + " Folgendes aus Ihrem Konto bei {{.Site}} entfernt. Die Anmeldung ist damit nicht mehr möglich:"},
+		item:    "{{.Name}}",
+		link:    germanNewPassword,
+		after:   []string{germanNeither},
+	},
+	"passkey_copied": {
+		subject: "Ein Passkey Ihres Kontos bei {{.Site}} wurde möglicherweise kopiert",
+		before:  []string{"Am {{.At}} wurde dieser Passkey Ihres Kontos bei {{.Site}}" + germanWhence + " so verwendet, wie es ein einzelnes Gerät nie tut. Die Anmeldung ist damit nicht mehr möglich:"},
+		item:    "{{.Name}}",
+		link:    germanNewPassword,
+		after:   []string{"Melden Sie sich mit Ihrem Passwort an, entfernen Sie den Passkey auf Ihrer Kontoseite und fügen Sie einen neuen hinzu. Informieren Sie einen Administrator, wenn Sie das nicht waren."},
+	},
+	"second_factor_added": {
+		subject: "Zweiter Faktor für Ihr Konto bei {{.Site}} eingerichtet",
+		before:  []string{"Für Ihr Konto bei {{.Site}} wurde am {{.At}}" + germanWhence + " ein zweiter Faktor eingerichtet. Zur Anmeldung mit Passwort brauchen Sie jetzt auch einen Code."},
+		link:    germanNewPassword,
+		after:   []string{"Wenn Sie das nicht waren, legen Sie sofort ein neues Passwort fest und bitten Sie einen Administrator, den zweiten Faktor zu entfernen."},
+	},
+	"second_factor_removed": {
+		subject: "Zweiter Faktor Ihres Kontos bei {{.Site}} entfernt",
+		before:  []string{"Der zweite Faktor Ihres Kontos bei {{.Site}} wurde am {{.At}}" + germanWhence + " entfernt. Zur Anmeldung genügt jetzt Ihr Passwort."},
+		link:    germanNewPassword,
+		after:   []string{germanNeither},
+	},
+}

@@ -1,0 +1,103 @@
+package notify
+
+import (
+	"cmp"
+	"net/url"
+	"strconv"
+	"strings"
+	"text/template"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+// Weekly tells the owners and administrators of a tenant or a vendor what needs them.
+type Weekly struct {
+	TenantURL string        // base URL
+	VendorID  core.VendorID // empty: it goes to a tenant's user
+	Today     core.Today
+}
+
+// Letter returns the mail's content, or an error if the URL is invalid. Items of a kind that a later
+// release has added are only counted.
+func (w Weekly) Letter(lang core.Language) (Letter, error) {
+	var failed error
+	say := func(t both, f fields) string {
+		clean(lang, f)
+		said, err := fill([]*template.Template{core.In(lang, t.english, t.german)}, f)
+		failed = cmp.Or(failed, err)
+		return strings.Join(said, "")
+	}
+	known, home := tenantLines, "/home"
+	if w.VendorID != "" {
+		known, home = vendorLines, "/dashboard"
+	}
+	d, more := Digest{BaseURL: w.TenantURL}, w.Today.Omitted
+	for i := range w.Today.Items {
+		it := &w.Today.Items[i]
+		line, ok := known[it.Kind]
+		if !ok {
+			more++
+			continue
+		}
+		f := fieldsOf(it)
+		d.Lines = append(d.Lines, DigestLine{it.Severity, say(line.text, f), Link{say(line.action, f), line.path(it)}})
+	}
+	f := fields{"Count": int64(len(d.Lines)) + more, "More": more, "VendorID": string(w.VendorID)}
+	d.Subject, d.Intro, d.More, d.Note = say(weeklySubject, f), say(weeklyIntro, f), say(weeklyMore, f), say(weeklyNote, f)
+	d.Home, d.Stop = Link{say(weeklyHome, f), home}, Link{say(weeklyStop, f), "/account"}
+	if failed != nil {
+		return Letter{}, failed
+	}
+	return d.Letter(lang)
+}
+
+func fieldsOf(it *core.TodayItem) fields {
+	shown := func(n string) amount { return amount(strings.TrimSpace(string(it.Currency) + " " + n)) }
+	return fields{
+		"Product": it.Product, "Vendor": it.Vendor, "Domain": it.Domain, "Customer": it.Customer, "App": it.AppName, "Budget": it.Budget,
+		"Count": it.Count, "Seats": it.Seats, "Wanted": it.Wanted, "People": it.People, "Waiting": it.Waiting, "Days": it.Days, "Date": day(it.Date),
+		"Percent": it.Percent, "Used": shown(it.Used.String()), "Limit": shown(it.Limit.String()),
+	}
+}
+
+// both is a text in English and German.
+type both struct{ english, german *template.Template }
+
+// inBoth parses texts, in which {{some .Count "seat" "seats"}} is "1 seat" or "4 seats".
+func inBoth(english, german string) both {
+	one := func(lang core.Language, s string) *template.Template {
+		some := func(n int64, one, many string) string {
+			if n == 1 {
+				return "1 " + one
+			}
+			return amount(strconv.FormatInt(n, 10)).in(lang) + " " + many
+		}
+		return template.Must(template.New("").Option("missingkey=error").Funcs(template.FuncMap{"some": some}).Parse(s))
+	}
+	return both{one(core.English, english), one(core.German, german)}
+}
+
+// weeklyLine is what the mail says of a kind of item, and where it leads.
+type weeklyLine struct {
+	text, action both
+	path         func(*core.TodayItem) string
+}
+
+func to(path string) func(*core.TodayItem) string {
+	return func(*core.TodayItem) string { return path }
+}
+
+func toLicense(it *core.TodayItem) string {
+	return "/licenses/" + url.PathEscape(string(it.LicenseID))
+}
+
+// toLicenses leads to an item's license or, if there are several, to those of its vendor or customer.
+func toLicenses(it *core.TodayItem) string {
+	switch {
+	case it.Count <= 1:
+		return toLicense(it)
+	case it.VendorID != "":
+		return "/licenses?vendor=" + url.QueryEscape(string(it.VendorID))
+	}
+	return "/licenses?crm_account_id=" + url.QueryEscape(it.CRMAccount)
+}

@@ -1,0 +1,117 @@
+package notify
+
+import "github.com/cloudlicenses/cloudlicenses/internal/core"
+
+// This file has the wording of the weekly mail. Unlike the home page's it names dates, since a mail is
+// read later.
+
+var (
+	weeklySubject = inBoth(
+		`Your licenses this week: {{some .Count "thing needs" "things need"}} your attention`,
+		`Ihre Lizenzen in dieser Woche: {{some .Count "Punkt braucht" "Punkte brauchen"}} Ihre Aufmerksamkeit`)
+	weeklyIntro = inBoth("Here is what needs your attention this week.", "Das steht in dieser Woche an.")
+	weeklyMore  = inBoth("{{with .More}}And {{.}} more.{{end}}", "{{with .More}}Und {{.}} weitere.{{end}}")
+	weeklyHome  = inBoth("Open the portal", "Portal öffnen")
+	weeklyNote  = inBoth(
+		"{{with .VendorID}}Your vendor ID is {{.}}. {{end}}You get this email on Mondays, if there is something to say.",
+		"{{with .VendorID}}Ihre Hersteller-ID lautet {{.}}. {{end}}Sie erhalten diese E-Mail montags, wenn etwas ansteht.")
+	weeklyStop = inBoth("Turn it off", "Abbestellen")
+
+	viewLicense = inBoth("View license{{if gt .Count 1}}s{{end}}", "Lizenz{{if gt .Count 1}}en{{end}} ansehen")
+	review      = inBoth("Review", "Prüfen")
+)
+
+const (
+	lostText       = `{{if eq .Days 1}}{{some .People "person was" "people were"}} turned away on one{{else}}up to {{some .People "person a day was" "people a day were"}} turned away on {{.Days}}{{end}} of the last 7 days`
+	germanLostText = `An {{if eq .Days 1}}einem{{else}}{{.Days}}{{end}} der letzten 7 Tage {{if eq .People 1}}wurde eine Person{{else}}wurden {{if gt .Days 1}}bis zu {{end}}{{.People}} Personen{{end}} abgewiesen`
+)
+
+var tenantLines = map[core.TodayKind]weeklyLine{
+	core.TodaySeatsShort: {inBoth(
+		`{{.Product}}: {{with .People}}{{some . "person was" "people were"}} turned away today{{end}}{{if and .People .Waiting}} and {{end}}{{with .Waiting}}{{some . "is" "are"}} waiting{{end}}`,
+		`{{.Product}}: {{with .People}}{{some . "Person wurde" "Personen wurden"}} heute abgewiesen{{end}}{{if and .People .Waiting}} und {{end}}{{with .Waiting}}{{some . "wartet" "warten"}}{{end}}`,
+	), viewLicense, toLicense},
+	core.TodayDemandLost: {inBoth(
+		`{{.Product}} is {{some .Seats "seat" "seats"}} short: `+lostText,
+		`Bei {{.Product}} {{if eq .Seats 1}}fehlt{{else}}fehlen{{end}} {{some .Seats "Platz" "Plätze"}}: `+germanLostText,
+	), viewLicense, toLicense},
+	core.TodayOverageDenied: {inBoth(
+		`{{.Product}}: {{some .Count "checkout was" "checkouts were"}} refused today because overage is turned off`,
+		`{{.Product}}: {{some .Count "Belegung wurde" "Belegungen wurden"}} heute abgewiesen, weil Mehrnutzung ausgeschaltet ist`,
+	), inBoth("Allow overage", "Mehrnutzung erlauben"), to("/settings?tab=overage")},
+	core.TodayKeyLimited: {inBoth(
+		`A rate limit has refused {{some .Count "checkout" "checkouts"}} by “{{.App}}”`,
+		`Ein Anfragelimit hat {{some .Count "Belegung" "Belegungen"}} von „{{.App}}“ abgewiesen`,
+	), inBoth("View keys", "Schlüssel ansehen"), to("/keys")},
+	core.TodayCapNear: {inBoth(
+		`{{or .Product .App}} has used {{.Percent}}% of this month’s overage cap: {{.Used}} of {{.Limit}}`,
+		`{{or .Product .App}} hat {{.Percent}} % der monatlichen Obergrenze für Mehrnutzung verbraucht: {{.Used}} von {{.Limit}}`,
+	), inBoth("Change cap", "Obergrenze ändern"), to("/settings?tab=overage")},
+	core.TodayBudgetNear: {inBoth(
+		`{{.Budget}} has used {{.Percent}}% of this month’s budget: {{.Used}} of {{.Limit}}`,
+		`{{.Budget}} hat {{.Percent}} % des Monatsbudgets verbraucht: {{.Used}} von {{.Limit}}`,
+	), inBoth("View costs", "Kosten ansehen"), to("/costs")},
+	core.TodaySeatsWanted: {inBoth(
+		`Colleagues are asking for {{some .Count "seat" "seats"}} that others hold`,
+		`Es gibt {{some .Count "Bitte um einen Platz, der belegt ist" "Bitten um Plätze, die belegt sind"}}`,
+	), review, to("/alerts?status=open&rule=seat_wanted")},
+	core.TodayVendorWaits: {inBoth(
+		`{{.Vendor}}{{with .Domain}} ({{.}}){{end}} wants to provide licenses to you`,
+		`{{.Vendor}}{{with .Domain}} ({{.}}){{end}} möchte Ihnen Lizenzen bereitstellen`,
+	), review, to("/settings?tab=vendors")},
+	core.TodayPriceRaised: {inBoth(
+		`{{.Vendor}} is raising the price of {{if eq .Count 1}}{{.Product}}{{else}}{{.Count}} licenses{{end}} on {{.Date}}`,
+		`{{.Vendor}} erhöht zum {{.Date}} den Preis von {{if eq .Count 1}}{{.Product}}{{else}}{{.Count}} Lizenzen{{end}}`,
+	), viewLicense, toLicenses},
+	core.TodayContractEnds: {inBoth(
+		`{{if eq .Count 1}}{{.Product}} ends{{else}}{{.Count}} licenses from {{.Vendor}} end{{end}} on {{.Date}}, without renewal`,
+		`{{if eq .Count 1}}{{.Product}} endet{{else}}{{.Count}} Lizenzen von {{.Vendor}} enden{{end}} am {{.Date}}, ohne Verlängerung`,
+	), viewLicense, toLicenses},
+	core.TodaySeatsGranted: {inBoth(
+		`{{.Vendor}} has answered your request: {{.Product}} now has {{some .Seats "committed seat" "committed seats"}}`,
+		`{{.Vendor}} hat Ihre Anfrage beantwortet: {{.Product}} hat jetzt {{some .Seats "festen Platz" "feste Plätze"}}`,
+	), viewLicense, toLicense},
+	core.TodaySeatsDeclined: {inBoth(
+		`{{.Vendor}} has declined your request for {{some .Wanted "committed seat" "committed seats"}} of {{.Product}}`,
+		`{{.Vendor}} hat Ihre Anfrage über {{some .Wanted "festen Platz" "feste Plätze"}} für {{.Product}} abgelehnt`,
+	), viewLicense, toLicense},
+	core.TodayAlertsOpen: {inBoth(
+		`{{some .Count "alert is" "alerts are"}} open`,
+		`{{some .Count "Warnung ist" "Warnungen sind"}} offen`,
+	), review, to("/alerts?status=open")},
+}
+
+var vendorLines = map[core.TodayKind]weeklyLine{
+	core.TodaySeatsRequested: {inBoth(
+		`{{.Customer}} is asking for {{some .Wanted "committed seat" "committed seats"}} of {{.Product}} instead of {{.Seats}}`,
+		`{{.Customer}} bittet um {{some .Wanted "festen Platz" "feste Plätze"}} für {{.Product}} statt {{.Seats}}`,
+	), inBoth("Answer", "Beantworten"), to("/requests")},
+	core.TodayDemandLost: {inBoth(
+		`{{.Customer}} needs {{some .Seats "more seat" "more seats"}} of {{.Product}}: `+lostText,
+		`{{.Customer}} braucht {{some .Seats "weiteren Platz" "weitere Plätze"}} für {{.Product}}: `+germanLostText,
+	), viewLicense, toLicense},
+	core.TodayContractEnds: {inBoth(
+		`{{.Customer}}: {{if eq .Count 1}}the contract for {{.Product}} ends{{else}}{{.Count}} contracts end{{end}} on {{.Date}}, without renewal`,
+		`{{.Customer}}: {{if eq .Count 1}}Der Vertrag für {{.Product}} endet{{else}}{{.Count}} Verträge enden{{end}} am {{.Date}}, ohne Verlängerung`,
+	), viewLicense, toLicenses},
+	core.TodayContractRenews: {inBoth(
+		`{{.Customer}}: {{if eq .Count 1}}the contract for {{.Product}} renews{{else}}{{.Count}} contracts renew{{end}} automatically after {{.Date}}`,
+		`{{.Customer}}: {{if eq .Count 1}}Der Vertrag für {{.Product}} verlängert{{else}}{{.Count}} Verträge verlängern{{end}} sich nach dem {{.Date}} automatisch`,
+	), viewLicense, toLicenses},
+	core.TodayNotSignedUp: {inBoth(
+		`{{.Customer}} has not signed up yet: {{some .Count "license is" "licenses are"}} waiting`,
+		`{{.Customer}} hat sich noch nicht registriert: {{some .Count "Lizenz wartet" "Lizenzen warten"}}`,
+	), inBoth("Invite", "Einladen"), to("/customers/waiting")},
+	core.TodayNotAccepted: {inBoth(
+		`{{.Customer}} has not accepted you as a vendor yet: {{some .Count "license is" "licenses are"}} waiting`,
+		`{{.Customer}} hat Sie noch nicht als Hersteller angenommen: {{some .Count "Lizenz wartet" "Lizenzen warten"}}`,
+	), viewLicense, toLicenses},
+	core.TodayDraftsOpen: {inBoth(
+		`Last month’s invoices are ready as drafts`,
+		`Die Rechnungen des letzten Monats liegen als Entwürfe bereit`,
+	), review, to("/billing/invoices")},
+	core.TodayInvoicesFailed: {inBoth(
+		`{{some .Count "invoice" "invoices"}} could not be delivered to your billing system`,
+		`{{some .Count "Rechnung konnte" "Rechnungen konnten"}} nicht an Ihr Abrechnungssystem übermittelt werden`,
+	), inBoth("View invoices", "Rechnungen ansehen"), to("/billing/invoices")},
+}

@@ -1,0 +1,209 @@
+package outbox
+
+import (
+	"context"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/testutil"
+	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/cluster"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/notify"
+)
+
+// TestRecords checks what is sent for a record: to an endpoint in its format, or else by mail.
+func TestRecords(t *testing.T) {
+	d := New(Config{Sender: &notify.Sender{}})
+	defer d.Close(t.Context())
+	g := newDrain(d, &node{}, testGroup)
+	const alert = `{"tenant_id":"acme","tenant_url":"https://acme.example","alert_id":"alert-1","rule":"lock_out","user":"ann"}`
+	to := func(format core.EndpointFormat, kind, payload string, secrets ...string) *license.Delivery {
+		return &license.Delivery{Format: format, URL: "https://hook.example", Secrets: secrets, Outgoing: license.Outgoing{EndpointID: "wh-1", Number: 3, AtMillis: 60_000, Kind: kind, Payload: []byte(payload)}}
+	}
+	mail := func(kind, payload string) *license.Delivery {
+		return &license.Delivery{Outgoing: license.Outgoing{Sequence: 7, Kind: kind, Payload: []byte(payload)}}
+	}
+	gone, disabled := to("", "", "{}"), to("", "", "{}")
+	gone.Gone, disabled.Disabled = true, "by_receiver"
+	invoice := to("", "", "no JSON")
+	invoice.Outgoing.EndpointID = license.InvoiceEndpoint
+	for name, c := range map[string]struct {
+		of   *license.Delivery
+		want string // in the body, or in the error
+	}{
+		"event":                     {to(core.FormatStandard, "user.created", `{"a":1}`, notify.NewSecret().Reveal()), `{"type":"user.created","timestamp":"1970-01-01T00:01:00Z","data":{"a":1}}`},
+		"event with two secrets":    {to(core.FormatStandard, "user.created", `{}`, notify.NewSecret().Reveal(), notify.NewSecret().Reveal()), `"data":{}`},
+		"event with a bad secret":   {to(core.FormatStandard, "user.created", `{}`, "secret"), "error: not a webhook secret"},
+		"event that is no JSON":     {to(core.FormatStandard, "user.created", `{`), "error: an event's body"},
+		"Slack":                     {to(core.FormatSlack, "alert.raised", alert), `{"text":"ann is locked out`},
+		"PagerDuty":                 {to(core.FormatPagerDuty, "alert.resolved", alert, "key", "older"), `{"routing_key":"key","event_action":"resolve"`},
+		"PagerDuty without a key":   {to(core.FormatPagerDuty, "alert.resolved", alert), "error: an alert's body: " + errUnknown.Error()},
+		"PagerDuty, no alert":       {to(core.FormatPagerDuty, "user.created", alert, "key"), "error: an alert's body: not a webhook"},
+		"format of a later release": {to("teams", "alert.raised", alert, "key"), "error: an alert's body: " + errUnknown.Error()},
+		"alert that is no JSON":     {to(core.FormatSlack, "alert.raised", "{"), "error: an alert's data can't be read"},
+		"invoice that is no JSON":   {invoice, "error: an invoice's body"},
+		"removed endpoint":          {gone, "error: " + errGone.Error()},
+		"disabled endpoint":         {disabled, "error: " + errDisabled.Error()},
+		"mail of an alert":          {mail(license.MailAlert, alert), "ann is locked out"},
+		"mail without a token":      {mail("mail.vendor_asks", `{"tenant_url":"https://acme.example","vendor_name":"Vector"}`), "Vector"},
+		"mail that is no JSON":      {mail("mail.vendor_asks", "canary"), "error: a mail's payload can't be read"},
+	} {
+		r, err := g.record(c.of)
+		var got string
+		switch {
+		case err != nil:
+			got = "error: " + err.Error()
+		case r.Mail != nil:
+			got = r.Mail.Text
+		default:
+			got = string(r.Webhook.Body)
+			require.Equal(t, "https://hook.example", r.Webhook.URL)
+			require.Equal(t, notify.ID("wh-1-3"), r.Webhook.ID)
+			require.Equal(t, c.of.Format != core.FormatStandard, r.Webhook.Unsigned, name)
+			require.True(t, r.Webhook.Unsigned || len(r.Webhook.Secrets) == len(c.of.Secrets), name)
+		}
+		require.Contains(t, got, c.want, name)
+	}
+}
+
+// counted is a node whose group's outbox has this state, or can't be read.
+type counted struct {
+	*node
+	state license.OutboxState
+	err   error
+}
+
+func (c *counted) OutboxState(context.Context, cluster.GroupID) (*license.OutboxState, error) {
+	return &c.state, c.err
+}
+
+// TestMetrics checks that each figure is where operators look for it.
+func TestMetrics(t *testing.T) {
+	registry := prometheus.NewRegistry()
+	d := New(Config{Sender: &notify.Sender{}, Metrics: registry})
+	defer d.Close(t.Context())
+	// The oldest is from a node whose clock is ahead.
+	n := &counted{&node{}, license.OutboxState{Mails: 1, Webhooks: 2, DeadMails: 3, DeadWebhooks: 4, OldestMillis: time.Now().Add(time.Hour).UnixMilli()}, nil}
+	n.leads.Store(true)
+	d.groups[testGroup] = newDrain(d, n, testGroup)
+	require.NoError(t, testutil.GatherAndCompare(registry, strings.NewReader(`
+# HELP cloudlicenses_outbox_dead Deliveries that failed for good and are still remembered, told by the group's leader.
+# TYPE cloudlicenses_outbox_dead gauge
+cloudlicenses_outbox_dead{group="7",type="mail"} 3
+cloudlicenses_outbox_dead{group="7",type="webhook"} 4
+# HELP cloudlicenses_outbox_oldest_seconds How long the oldest pending delivery waits, told by the group's leader.
+# TYPE cloudlicenses_outbox_oldest_seconds gauge
+cloudlicenses_outbox_oldest_seconds{group="7"} 0
+# HELP cloudlicenses_outbox_pending Deliveries that have not arrived yet, told by the group's leader.
+# TYPE cloudlicenses_outbox_pending gauge
+cloudlicenses_outbox_pending{group="7",type="mail"} 1
+cloudlicenses_outbox_pending{group="7",type="webhook"} 2
+# HELP cloudlicenses_mail_configured 1 where this node can send mail.
+# TYPE cloudlicenses_mail_configured gauge
+cloudlicenses_mail_configured 0
+`), "cloudlicenses_outbox_dead", "cloudlicenses_outbox_oldest_seconds", "cloudlicenses_outbox_pending", "cloudlicenses_mail_configured"))
+	n.state.OldestMillis = time.Now().Add(-time.Hour).UnixMilli()
+	families, err := registry.Gather()
+	require.NoError(t, err)
+	for _, f := range families {
+		if f.GetName() == "cloudlicenses_outbox_oldest_seconds" {
+			require.InDelta(t, 1.5*3600, f.GetMetric()[0].GetGauge().GetValue(), 1800)
+		}
+	}
+	pending := func() int {
+		count, err := testutil.GatherAndCount(registry, "cloudlicenses_outbox_pending")
+		require.NoError(t, err)
+		return count
+	}
+	require.Equal(t, 2, pending())
+	n.err = errBroken
+	require.Zero(t, pending(), "others are still told")
+	n.err = nil
+	n.leads.Store(false)
+	require.Zero(t, pending(), "the leader tells")
+	n.leads.Store(true)
+	for id := range cluster.GroupID(4) { // that it has led
+		d.groups[id] = newDrain(d, n, id)
+	}
+	for range 10 { // in any order
+		require.Equal(t, 2, pending())
+	}
+}
+
+// TestPayloadsOfMails checks that a mail says everything that its payload does. The wording is notify's.
+func TestPayloadsOfMails(t *testing.T) {
+	const url, de = "https://acme.example", core.German
+	d := New(Config{Sender: &notify.Sender{Now: func() time.Time { return time.Unix(60, 0) }}, From: notify.Address{Email: "from@example.test"}})
+	defer d.Close(t.Context())
+	g := newDrain(d, &node{}, testGroup)
+	mailOf := func(kind, members string) (*notify.Message, error) {
+		r, err := g.record(&license.Delivery{Language: de, Outgoing: license.Outgoing{
+			Sequence: 3, TenantID: "@vector", Kind: kind, AtMillis: 5, Payload: []byte(`{"tenant_url":"` + url + `","email":"ann@acme.example","name":"Ann\nLee",` + members + `}`),
+		}})
+		return r.Mail, err
+	}
+	const seats = `"party":"Vector","license_id":"lic-1","product_name":"CAD","status":"granted","commit_qty_before":5,"commit_qty":9,"granted_commit_qty":8,` +
+		`"asked_by":"Bob","message":"Yes","currency":"EUR","commit_fee_monthly":80.00,"from":"2027-01-01"`
+	ofSeats := notify.Seats{
+		TenantURL: url, Party: "Vector", LicenseID: "lic-1", Product: "CAD", Status: "granted", BeforeQty: 5, CommitQty: 9, GrantedQty: 8,
+		AskedBy: "Bob", Message: "Yes", Currency: "EUR", CommitFee: "80.00", From: "2027-01-01",
+	}.Letter
+	in := func(lang core.Language, letter func(core.Language) (notify.Letter, error)) notify.Letter {
+		l, err := letter(lang)
+		require.NoError(t, err)
+		return l
+	}
+	for _, c := range []struct {
+		kind, members string
+		want          notify.Letter
+	}{
+		{"mail.reset", `"token":"t","expires_at":"1970-01-01T00:01:01Z"`, in(de, notify.PasswordReset{TenantURL: url, VendorID: "vector", Token: "t", Expires: time.Unix(61, 0)}.Letter)},
+		{"mail.vendor_linked", `"vendor_name":"V","domain":"v.example"`, in(de, notify.VendorLinked{TenantURL: url, Vendor: "V", Domain: "v.example"}.Letter)},
+		{"mail.vendor_asks", `"vendor_name":"V","domain":"v.example"`, in(de, notify.VendorAsks{TenantURL: url, Vendor: "V", Domain: "v.example"}.Letter)},
+		{"mail.seat_request", seats, in(de, ofSeats)},
+		{"mail.seat_answer", seats, in(de, ofSeats)},
+		{"mail.seat_free", `"overage":true`, in(de, notify.Seats{TenantURL: url, Overage: true}.Letter)},
+		{"mail.alert", `"rule":"lock_out","user":"bob"`, in(de, notify.Alert{TenantURL: url, Rule: core.AlertLockOut, User: "bob"}.Letter)},
+		{"mail.sign_up_invitation", `"base_url":"https://example.test"`, in(de, notify.SignUpInvitation{BaseURL: "https://example.test", Name: "Ann Lee"}.Letter)},
+		{
+			"mail.provisioned", `"licenses":[{"license_id":"lic-1"},{"license_id":"lic-2"}]`,
+			in(de, notify.LicenseProvisioned{TenantURL: url, Licenses: []notify.ProvisionedLicense{{ID: "lic-1"}, {ID: "lic-2"}}}.Letter),
+		},
+		{
+			"mail.budget", `"count":3,"budgets":[{"name":"A"},{"name":"B"}]`,
+			in(de, notify.BudgetWarning{TenantURL: url, Count: 3, Budgets: []notify.ReachedBudget{{Name: "A"}, {Name: "B"}}}.Letter),
+		},
+		{
+			"mail.sign_up_invitation", `"base_url":"https://example.test","customer_tenant_id":"acme","company":"Acme","vendor_name":"V","count":2,"language":"en"`,
+			in(core.English, notify.SignUpInvitation{BaseURL: "https://example.test", Tenant: "acme", Company: "Acme", Name: "Ann Lee", Vendor: "V", Count: 2}.Letter),
+		},
+		{"mail.weekly", `"today":{"omitted":3}`, in(de, notify.Weekly{TenantURL: url, VendorID: "vector", Today: core.Today{Omitted: 3}}.Letter)},
+		{"mail.operators_week", `"week":{"portal_url":"https://n1.example","checkouts":9}`, in(de, func(core.Language) (notify.Letter, error) {
+			return (&notify.OperatorsWeek{PortalURL: "https://n1.example", Checkouts: 9}).Letter()
+		})},
+		{
+			"mail.budget", `"count":1,"budgets":[{"by":"project","name":"ADAS","percent":80,"spent":4200.00,"amount":5000.00,"currency":"EUR"}]`,
+			in(de, notify.BudgetWarning{TenantURL: url, Count: 1, Budgets: []notify.ReachedBudget{
+				{Axis: core.CostByProject, Name: "ADAS", Percent: 80, Spent: "EUR 4200.00", Amount: "EUR 5000.00"},
+			}}.Letter),
+		},
+		{
+			"mail.overage_warning", `"meter":"uses","percent":100,"used":44,"limit":45`,
+			in(de, notify.OverageWarning{TenantURL: url, Meter: notify.MonthlyUses, Percent: 100, Used: "44", Limit: "45"}.Letter),
+		},
+	} {
+		got, err := mailOf(c.kind, c.members)
+		require.NoError(t, err, c.kind)
+		require.Equal(t, &notify.Message{
+			ID: notify.ID("g7-3").For("ann@acme.example"), From: d.cfg.From, To: notify.Address{Name: "Ann Lee", Email: "ann@acme.example"},
+			Subject: c.want.Subject, Text: c.want.Text, HTML: c.want.HTML, Date: time.UnixMilli(5),
+		}, got, c.kind)
+	}
+	_, err := mailOf("mail.reset", `"token":"t","expires_at":"1970-01-01T00:01:00Z"`)
+	require.ErrorIs(t, err, errExpired)
+}

@@ -1,0 +1,105 @@
+package backup
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"mime/multipart"
+	"net/textproto"
+	"os"
+	"path/filepath"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
+)
+
+// Captured is a group's state in a folder of plain files, which don't change while they are sent.
+type Captured struct {
+	Group
+	Dir string
+}
+
+// partName is the header with the name of an object.
+const partName = "Object"
+
+// Send writes groups to parts: first their descriptions, then each object that the receiver does not have.
+func Send(parts *multipart.Writer, keys *secrets.Keys, groups []Captured, have func(object string) bool) error {
+	s, err := newSealer(keys)
+	if err != nil {
+		return err
+	}
+	described := make([]Group, len(groups))
+	for i := range groups {
+		described[i] = groups[i].Group
+		if err := s.describe(&described[i], groups[i].Dir); err != nil {
+			return fmt.Errorf("read the state of group %d: %w", groups[i].ID, err)
+		}
+	}
+	w, err := parts.CreatePart(textproto.MIMEHeader{"Content-Type": {"application/json"}})
+	if err == nil {
+		err = json.NewEncoder(w).Encode(described)
+	}
+	if err != nil {
+		return err
+	}
+	sent := map[string]bool{}
+	for i, g := range described {
+		for _, f := range g.Files {
+			if sent[f.Object] || have(f.Object) {
+				continue
+			}
+			sent[f.Object] = true
+			if err := s.sendFile(parts, filepath.Join(groups[i].Dir, f.Name), f.Object); err != nil {
+				return err
+			}
+		}
+	}
+	return parts.Close()
+}
+
+func (s *sealer) sendFile(parts *multipart.Writer, path, object string) error {
+	content, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = content.Close() }()
+	w, err := parts.CreatePart(textproto.MIMEHeader{"Content-Type": {"application/octet-stream"}, partName: {object}})
+	if err != nil {
+		return err
+	}
+	return s.encrypt(w, content)
+}
+
+// Receive stores what Send has written, and returns the groups' descriptions.
+func Receive(parts *multipart.Reader, have func(object string) bool, put func(object string, content io.Reader) error) ([]Group, error) {
+	var groups []Group
+	first, err := parts.NextRawPart()
+	if err == nil {
+		err = json.NewDecoder(first).Decode(&groups)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("read what the backup has: %w", err)
+	}
+	got := map[string]bool{}
+	for {
+		part, err := parts.NextRawPart()
+		if errors.Is(err, io.EOF) { // or cut off, which shows below
+			break
+		}
+		object := ""
+		if err == nil {
+			object = part.Header.Get(partName)
+			err = put(object, part)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("read a part of the backup: %w", err)
+		}
+		got[object] = true
+	}
+	for _, object := range (&Backup{Groups: groups}).Objects() {
+		if !got[object] && !have(object) {
+			return nil, errors.New("the backup was cut off")
+		}
+	}
+	return groups, nil
+}

@@ -1,0 +1,220 @@
+package importer
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+// aimed is an option with the lines of a feature that it is for.
+type aimed struct {
+	*option
+	grants []*grant
+}
+
+// applyOptions hands each option to its features.
+func (r *reader) applyOptions() {
+	if !r.hasOptions {
+		r.options = r.reserved
+	}
+	licensed := len(r.grants) > 0
+	for _, o := range r.options {
+		if !licensed && !o.all {
+			r.feature(o.feature)
+		}
+	}
+	all := r.sortedFeatures()
+	for _, o := range r.options {
+		features := all
+		switch {
+		case !o.all:
+			if features = r.featuresNamed(o.feature); len(features) == 0 {
+				r.noteStray(o)
+			}
+		case len(all) == 0 && !licensed:
+			r.note(o.Place, NotUnderstood, "%s is for all features, but the files name none: add the license file or a status report", o.keyword)
+		case !licensed:
+			r.note(o.Place, Differs, "%s is only for the features that the options name: add the license file or a status report", o.keyword)
+		}
+		for _, f := range features {
+			r.aim(o, f)
+		}
+	}
+}
+
+// noteStray explains an option whose feature has become no product.
+func (r *reader) noteStray(o *option) {
+	for _, b := range r.packages {
+		if b.used && b.suite && slices.ContainsFunc(b.components, func(c component) bool { return strings.EqualFold(c.name, o.feature) }) {
+			r.note(o.Place, NoCounterpart, "%s is a component of the suite %s: rules are for the whole suite", o.feature, b.name)
+			return
+		}
+	}
+	r.note(o.Place, LeftOut, "no seats of %s are imported", o.feature)
+}
+
+func (r *reader) aim(o *option, f *feature) {
+	grants := f.grants
+	switch {
+	case o.attribute == "":
+	case len(grants) == 0 || grants[0].origin != fromLicense:
+		r.note(o.Place, Differs, "is for all seats of %s: without the license file, %s selects no pool", f.name, brief(o.attribute))
+	default:
+		upgraded := o.attribute == "VERSION" && slices.ContainsFunc(f.upgrades, o.selects)
+		if grants = slices.DeleteFunc(slices.Clone(grants), func(g *grant) bool { return !upgraded && !o.selects(g) }); len(grants) == 0 {
+			r.note(o.Place, LeftOut, "no line of %s has %s=%s", f.name, brief(o.attribute), brief(o.value))
+			return
+		}
+	}
+	if len(grants) < len(f.grants) && (o.kind == ruleReserve || o.kind >= rulePriority) {
+		r.note(o.Place, Differs, "is for all seats of %s, whose pools become one", f.name)
+	}
+	switch last := f.settings[o.kind]; {
+	case o.who:
+		f.rules = append(f.rules, aimed{o, grants})
+		return
+	case last == nil || last.all || !o.all:
+		f.settings[o.kind] = o
+	}
+	switch {
+	case o.kind == setIdle:
+		r.note(o.Place, Differs, "%s: an idle seat is taken back only when somebody waits for it", o.keyword)
+	case o.kind >= setLinger && len(f.grants) == 0:
+		r.note(o.Place, NoCounterpart, "%s is a term of the license: it needs the license file, and the vendor's key", o.keyword)
+	}
+}
+
+// rulesOf returns the seat rules of a feature.
+func (r *reader) rulesOf(f *feature, p *Product) (rules Rules) {
+	var seats int64
+	if len(p.Licenses) > 0 {
+		seats = p.Licenses[0].Seats
+	}
+	var reserved int64
+	for _, a := range f.rules {
+		if !r.coversAll(f, a) {
+			r.note(a.Place, NoCounterpart, "%s for some of the seats of %s, whose pools become one, restricts nobody; a reservation keeps seats for somebody", a.keyword, f.name)
+			continue
+		}
+		if a.kind == ruleInclude && len(a.grants) < len(f.grants) {
+			r.note(a.Place, Differs, "is for all seats of %s, whose pools become one", f.name)
+		}
+		for _, who := range r.whoOf(a.option) {
+			r.addRule(&rules, f, a.option, who)
+			if a.kind == ruleReserve {
+				if reserved += a.number; seats > 0 && reserved > seats {
+					r.note(a.Place, Differs, "more seats of %s are reserved than the %d that there are", f.name, seats)
+				}
+			}
+		}
+	}
+	r.noteOverlaps(f, &rules)
+	if o := f.settings[setIdle]; o != nil {
+		rules.IdleSeconds = r.bounded(o.Place, "idle_timeout_seconds", o.number, int64(core.MaxTTL/time.Second))
+	}
+	rules.BorrowLowWater = r.lowWater(f, seats)
+	if rules.count() > core.MaxSeatRules {
+		rules.Include, rules.Exclude = r.intoGroup(rules.Include, p.ID+"-include"), r.intoGroup(rules.Exclude, p.ID+"-exclude")
+	}
+	if rules.count() > core.MaxSeatRules {
+		r.note(f.rules[0].Place, NotUnderstood, "%s has more than %d rules: put users and hosts into groups", f.name, core.MaxSeatRules)
+	}
+	return rules
+}
+
+func (s *Rules) count() int {
+	return len(s.Reserve) + len(s.Max) + len(s.Include) + len(s.Exclude) + len(s.Priority)
+}
+
+// coversAll reports whether a rule may hold for the one pool that a feature's lines become. A
+// restriction of some of them must not shut anybody out of the others.
+func (r *reader) coversAll(f *feature, a aimed) bool {
+	if a.kind == ruleReserve || a.kind == rulePriority || len(a.grants) == len(f.grants) {
+		return true
+	}
+	return a.kind != ruleMax && !slices.ContainsFunc(f.grants, func(g *grant) bool {
+		return !slices.ContainsFunc(f.rules, func(b aimed) bool {
+			return b.kind == a.kind && slices.Contains(b.grants, g) && (a.kind == ruleInclude || b.whoType == a.whoType && b.name == a.name)
+		})
+	})
+}
+
+// addRule adds a rule. Of several for the same people reservations add up; otherwise the first counts.
+func (r *reader) addRule(rules *Rules, f *feature, o *option, who Who) {
+	list := []*[]Rule{&rules.Reserve, &rules.Max, &rules.Include, &rules.Exclude, &rules.Priority}[o.kind]
+	at := slices.IndexFunc(*list, func(rule Rule) bool { return rule.Who == who })
+	rule := Rule{Who: who}
+	switch o.kind {
+	case ruleReserve, ruleMax:
+		rule.Seats = new(r.bounded(o.Place, "the number of seats", o.number, core.MaxSeats))
+	case rulePriority:
+		// In RLM 1 comes first, and any priority before none.
+		rule.Level = new(min(core.MaxPriority+1-r.bounded(o.Place, "a priority", o.number, core.MaxPriority), core.MaxPriority))
+	default:
+	}
+	switch {
+	case at < 0:
+		*list = append(*list, rule)
+	case o.kind == ruleReserve:
+		*(*list)[at].Seats = min(*(*list)[at].Seats+*rule.Seats, core.MaxSeats)
+	case o.kind == ruleMax && *(*list)[at].Seats != *rule.Seats:
+		r.note(o.Place, LeftOut, "an earlier MAX of %s counts for %s", f.name, who)
+	}
+}
+
+// noteOverlaps explains rules that work together in another way here.
+func (r *reader) noteOverlaps(f *feature, rules *Rules) {
+	includeAll := slices.ContainsFunc(f.rules, func(a aimed) bool { return a.kind == ruleInclude && a.all })
+	for _, a := range f.rules {
+		if a.kind == ruleInclude && !a.all && includeAll {
+			r.note(a.Place, Differs, "INCLUDE and INCLUDEALL become one list: whoever is on either may use the product")
+		}
+		if a.kind == ruleMax && slices.ContainsFunc(rules.Max, func(each Rule) bool { return each.Per == lower(a.whoType) && *each.Seats < a.number }) {
+			r.note(a.Place, Differs, "all limits hold, so the lower one for each %s wins", lower(a.whoType))
+		}
+	}
+}
+
+// lowWater returns how many of so many seats can't be borrowed. RLM says how many can.
+func (r *reader) lowWater(f *feature, seats int64) int64 {
+	if o := f.settings[setLowWater]; o != nil {
+		return r.bounded(o.Place, "borrow_lowwater", o.number, core.MaxSeats)
+	}
+	var floor int64
+	for _, g := range f.grants {
+		if most, err := parseNumber(g.attributes["MAX_ROAM_COUNT"]); err == nil && g.start <= r.today {
+			floor += max(g.seats-most, 0)
+			r.note(g.Place, Differs, "max_roam_count becomes borrow_lowwater, which the tenant can change")
+		}
+	}
+	if o := f.settings[setRoamCount]; o != nil {
+		if seats == 0 {
+			r.note(o.Place, NoCounterpart, "ROAM_MAX_COUNT becomes borrow_lowwater only with the number of seats: add the license file or a status report")
+		}
+		floor = max(floor, seats-o.number)
+	}
+	return min(floor, seats)
+}
+
+// intoGroup replaces the rules for single users and hosts by one for a group of them.
+func (r *reader) intoGroup(rules []Rule, name string) (rest []Rule) {
+	var g *Group
+	for _, rule := range rules {
+		if rule.User == "" && rule.Host == "" || g != nil && len(g.Users)+len(g.Hosts) == core.MaxGroupEntries {
+			rest = append(rest, rule)
+			continue
+		}
+		if g == nil {
+			g = r.groups.get(groupKey{"", name})
+			rest = append(rest, Rule{Who: Who{Group: g.Name}})
+		}
+		if rule.User != "" {
+			g.Users = append(g.Users, rule.User)
+		} else {
+			g.Hosts = append(g.Hosts, rule.Host)
+		}
+	}
+	return rest
+}

@@ -1,0 +1,126 @@
+package sqlsync
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/url"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+// Source reads a path of a node's admin address, and decodes the reply into out.
+type Source func(ctx context.Context, path string, out any) error
+
+// ErrNoTenant is what a Source returns for a tenant that does not exist.
+var ErrNoTenant = errors.New("there is no such tenant")
+
+// maxStaleness is how far a replica may be behind. One that is cut off still answers.
+const maxStaleness = 30 * time.Second
+
+// errEnough ends a list early.
+var errEnough = errors.New("enough pages")
+
+// page is a page of any list.
+type page struct {
+	Items json.RawMessage `json:"items"`
+	Next  string          `json:"next_cursor"`
+	// Of a group's tenants:
+	ClusterID string    `json:"cluster_id"`
+	Clock     time.Time `json:"clock"`
+	Staleness int64     `json:"staleness_ms"` // -1: unknown
+}
+
+// pages calls take with each page of a list, until it returns an error.
+func (s Source) pages(ctx context.Context, path string, query url.Values, take func(*page) error) error {
+	query.Set("limit", strconv.Itoa(core.MaxListLimit))
+	for {
+		var p page
+		if err := s(ctx, path+"?"+query.Encode(), &p); err != nil {
+			return err
+		}
+		if err := take(&p); err != nil || p.Next == "" {
+			return err
+		}
+		query.Set("cursor", p.Next)
+	}
+}
+
+// tenant is what a round knows of a tenant before it copies it.
+type tenant struct {
+	ID      string    `json:"id"`
+	Group   int       `json:"group"`
+	Status  string    `json:"status"`
+	Plan    string    `json:"plan"`
+	Company string    `json:"company"`
+	Created time.Time `json:"created_at"`
+
+	placed  bool      // its group has it; not so while it is created or moved
+	records uint64    // in its audit log
+	clock   time.Time // of its group
+	stale   error     // the node's replica of its group is too far behind to be copied
+}
+
+// tenants lists the tenants. It also returns the id of the cluster.
+func (s Source) tenants(ctx context.Context) (all []*tenant, cluster string, err error) {
+	err = s.pages(ctx, "/v1/tenants", url.Values{}, func(p *page) error {
+		var some []*tenant
+		err := json.Unmarshal(p.Items, &some)
+		all = append(all, some...)
+		return err
+	})
+	byID, groups := make(map[string]*tenant, len(all)), map[int]bool{}
+	for _, t := range all {
+		byID[t.ID], groups[t.Group] = t, true
+	}
+	stale := map[int]error{}
+	groups[1] = true // every cluster has it, and it says which cluster this is
+	for group := range groups {
+		if err != nil {
+			break
+		}
+		err = s.pages(ctx, fmt.Sprintf("/v1/groups/%d/tenants", group), url.Values{}, func(p *page) error {
+			if cluster = p.ClusterID; p.Staleness < 0 || p.Staleness > maxStaleness.Milliseconds() {
+				stale[group] = fmt.Errorf("the node's replica of group %d is not up to date: the node is cut off or catching up, or the group has no leader", group)
+				return nil
+			}
+			var logs []struct {
+				ID      string `json:"tenant_id"`
+				Records uint64 `json:"audit_records"`
+			}
+			err := json.Unmarshal(p.Items, &logs)
+			for _, log := range logs {
+				if t := byID[log.ID]; t != nil {
+					t.placed, t.records, t.clock = true, log.Records, p.Clock
+				}
+			}
+			return err
+		})
+	}
+	for _, t := range all {
+		t.stale = stale[t.Group]
+	}
+	return all, cluster, err
+}
+
+// escapes matches a surrogate pair, or else any other escape of JSON.
+var escapes = regexp.MustCompile(`(?i)\\ud[89ab]..\\ud[c-f]..|\\u....|\\.`)
+
+// storable replaces what JSON can say and PostgreSQL's text can't hold: NUL, and half a surrogate pair.
+// One user's odd text would otherwise stop the copy of the tenant for good.
+func storable(text []byte) string {
+	return escapes.ReplaceAllStringFunc(strings.ToValidUTF8(string(text), "\ufffd"), func(escape string) string {
+		if len(escape) != len(`\u0000`) {
+			return escape
+		}
+		if r, err := strconv.ParseUint(escape[2:], 16, 16); err == nil && (r == 0 || 0xd800 <= r && r <= 0xdfff) {
+			return `\ufffd`
+		}
+		return escape
+	})
+}
