@@ -31,7 +31,7 @@ func constants(t *testing.T, path string) (names []string) {
 			for _, v := range value.Values {
 				ast.Inspect(v, func(n ast.Node) bool {
 					of, ok := n.(*ast.Ident)
-					borrowed = borrowed || ok && of.Name == "cloudlicenses"
+					borrowed = borrowed || ok && of.Name == "core"
 					return true
 				})
 			}
