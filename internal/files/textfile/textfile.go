@@ -4,18 +4,11 @@ package textfile
 import (
 	"bytes"
 	"os"
-	"regexp"
 	"slices"
 
 	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/encoding/unicode/utf32"
-)
-
-var (
-	lineEnd = regexp.MustCompile(`\r+\n|\r`)
-	// Files that were concatenated, such as certificates, have a mark at the start of each part.
-	byteOrderMark = regexp.MustCompile(`(?m)^\x{feff}+`)
 )
 
 // Read is os.ReadFile followed by Decode.
@@ -30,8 +23,21 @@ func Read(path string) ([]byte, error) {
 // Decode converts UTF-16 and UTF-32 to UTF-8, and line ends to "\n". It drops byte-order marks, and the zeros or
 // Ctrl-Z that some tools append. Other bytes stay as they are, even if they are not UTF-8: they may be a password.
 func Decode(data []byte) []byte {
-	data = lineEnd.ReplaceAll(toUTF8(data), []byte("\n"))
-	return bytes.TrimRight(byteOrderMark.ReplaceAll(data, nil), "\x00\x1a")
+	text := make([]byte, 0, len(data))
+	for line := range bytes.Lines(toUTF8(data)) {
+		line, ended := bytes.CutSuffix(line, []byte("\n"))
+		if ended {
+			line = bytes.TrimRight(line, "\r")
+		}
+		for part := range bytes.SplitSeq(line, []byte("\r")) {
+			// Files that were concatenated, such as certificates, have a mark at the start of each part.
+			text = append(append(text, bytes.TrimLeft(part, "\ufeff")...), '\n')
+		}
+		if !ended {
+			text = text[:len(text)-1]
+		}
+	}
+	return bytes.TrimRight(text, "\x00\x1a")
 }
 
 // toUTF8 decodes UTF-16 and UTF-32, which Notepad and PowerShell write, and returns anything else as it is.

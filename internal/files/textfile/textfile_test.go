@@ -20,6 +20,7 @@ func TestDecode(t *testing.T) {
 		"\x00\x00\xfe\xff\x00\x00\x00\xe4":  "ä",
 		"a\x00\x00\x00b\x00\x00\x00":        "ab",
 		"\x00\x00\x00a\x00\x00\x00b":        "ab",
+		"a\r\r\ufeff\ufeffb\ufeff\r":        "a\n\nb\ufeff\n",
 		"a\r\n\x1a":                         "a\n",
 		" p\xe4ss\t":                        " p\xe4ss\t",
 	} {
