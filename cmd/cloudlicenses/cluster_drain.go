@@ -61,21 +61,23 @@ func (o *operator) drain(ctx context.Context, node string, cancel bool, wait tim
 	if err := o.call(ctx, http.MethodGet, "/v1/cluster", nil, &status); err != nil {
 		return err
 	}
-	its := *o
-	its.url = ""
-	for _, n := range status.Nodes {
-		if n.ID == node {
-			its.url = n.Admin
-		}
-	}
-	if its.url == "" {
+	at := slices.IndexFunc(status.Nodes, func(n nodeStatus) bool { return n.ID == node && n.Admin != "" })
+	if at < 0 {
 		return fmt.Errorf("there is no node %s", node)
 	}
+	its := *o
+	its.url = status.Nodes[at].Admin
 	request := struct {
 		Cancel bool `json:"cancel"`
 	}{cancel}
-	if err := its.call(ctx, http.MethodPost, "/v1/cluster/drain", &request, nil); err != nil || cancel {
-		return err
+	if err := its.call(ctx, http.MethodPost, "/v1/cluster/drain", &request, nil); err != nil {
+		if state := status.Nodes[at].State; state != "alive" {
+			return fmt.Errorf("can't reach %s, whose state is %q: %w", node, state, err)
+		}
+		return fmt.Errorf("node %s: %w", node, err)
+	}
+	if cancel {
+		return nil
 	}
 	return o.await(ctx, wait, func(s *clusterStatus) string {
 		lack := s.needs(node, &status)
@@ -124,12 +126,16 @@ func (s *clusterStatus) needs(node string, earlier *clusterStatus) string {
 		}
 	}
 	slices.Sort(majority)
+	var while string
 	switch {
-	case len(majority) > 0 && len(drained) > 0:
-		return fmt.Sprintf("don't stop %s while %s is drained, too: %s would lose the majority; 'cluster drain %s --cancel' takes this drain back",
-			node, strings.Join(drained, ", "), groupList(majority), node)
+	case len(drained) == 1:
+		while = " while " + drained[0] + " is drained, too"
+	case len(drained) > 1:
+		while = " while " + strings.Join(drained, ", ") + " are drained, too"
+	}
+	switch {
 	case len(majority) > 0:
-		return fmt.Sprintf("don't stop %s: %s would lose the majority", node, groupList(majority))
+		return fmt.Sprintf("don't stop %s%s: %s would lose the majority; 'cluster drain %[1]s --cancel' takes this drain back", node, while, groupList(majority))
 	case len(behind) > 0:
 		return fmt.Sprintf("don't stop %s yet: replicas are still catching up (%s)", node, strings.Join(behind, "; "))
 	case len(leads) > 0:

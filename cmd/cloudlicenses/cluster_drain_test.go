@@ -1,8 +1,13 @@
 package main
 
 import (
+	"context"
+	"io"
+	"net/http"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/stretchr/testify/require"
 )
@@ -32,6 +37,34 @@ func TestDrain(t *testing.T) {
 	require.Contains(t, errs, "there is no node n9")
 	nodes[0].drain(t)
 	nodes[2].drain(t)
+}
+
+func TestCallsEndWhenTheirNodeHangs(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		o := &operator{url: "http://n1", http: &http.Client{Transport: hangingNode{"n3"}}}
+		began := time.Now()
+		err := o.drain(t.Context(), "n3", false, time.Second)
+		require.ErrorIs(t, err, errNodeHangs)
+		require.ErrorContains(t, err, `can't reach n3, whose state is "dead"`)
+		require.Equal(t, time.Minute+probeInterval+probeTimeout, time.Since(began), "n1 was slow, and was waited for")
+	})
+}
+
+// hangingNode is a cluster in which one node answers nothing, and the others take a minute for the status.
+type hangingNode struct{ host string }
+
+func (h hangingNode) RoundTrip(r *http.Request) (*http.Response, error) {
+	var answered <-chan time.Time
+	if r.URL.Host != h.host {
+		answered = time.After(map[string]time.Duration{"/v1/cluster": time.Minute}[r.URL.Path])
+	}
+	select {
+	case <-r.Context().Done():
+		return nil, context.Cause(r.Context())
+	case <-answered:
+		const status = `{"nodes":[{"id":"n3","state":"dead","admin":"http://n3"}]}`
+		return &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(strings.NewReader(status))}, nil
+	}
 }
 
 func TestDrainWaitsForReplicasThatAreBehind(t *testing.T) {

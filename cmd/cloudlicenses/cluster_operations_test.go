@@ -58,7 +58,7 @@ func statuses(t *testing.T, all ...*clusterStatus) (replies []string) {
 }
 
 func TestWhenANodeCanBeStopped(t *testing.T) {
-	const loses = "don't stop n1: group 0 would lose the majority"
+	const loses = "don't stop n1: group 0 would lose the majority; 'cluster drain n1 --cancel' takes this drain back"
 	for _, c := range [][3]string{
 		{"n1=drained n2 n3", "n2:n1,n2,n3", ""},
 		{"", "n1:n1,n2,n3 -:n1,n2,n3 n1:n1,n2,n3", "n1 still leads groups 0, 2"},
@@ -67,7 +67,7 @@ func TestWhenANodeCanBeStopped(t *testing.T) {
 		{"", "n2:n1,n2,n3,N4", loses},
 		{"", "n2:n1+,n2", ""},
 		{"", "n2:n1,n2,n3,n4", ""},
-		{"n2=drained n3=drained", "n4:n1,n2,n3,n4,n5", "don't stop n1 while n2, n3 is drained, too: group 0 would lose the majority; 'cluster drain n1 --cancel' takes this drain back"},
+		{"n2=drained n3=drained", "n4:n1,n2,n3,n4,n5", "don't stop n1 while n2, n3 are drained, too: group 0 would lose the majority; 'cluster drain n1 --cancel' takes this drain back"},
 		{"", "-:n2,N3,N4", ""},
 		{"n2=drained", "n3:n1,n2,n3,n4,n5", ""},
 		{"n1=drained n2=drained n3", "n3:n1,n2,n3", "don't stop n1 while n2 is drained, too: group 0 would lose the majority; 'cluster drain n1 --cancel' takes this drain back"},

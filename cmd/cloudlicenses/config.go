@@ -2,6 +2,7 @@ package main
 
 import (
 	"errors"
+	"fmt"
 	"maps"
 	"net"
 	"net/netip"
@@ -107,6 +108,13 @@ type serverConfig struct {
 // hyphens.
 func addServerFlags(fs *pflag.FlagSet, c *serverConfig) {
 	fs.String("config", "", "YAML file with these settings; its keys have underscores (node_id: n1)")
+	file := fs.Lookup("config")
+	file.Value = checkedValue{file.Value, func(path string) (string, error) {
+		if earlier := file.Value.String(); earlier != "" && earlier != path {
+			c.remarks = append(c.remarks, fmt.Sprintf("--config %s is ignored: only the last --config is read, and files are not merged", earlier))
+		}
+		return path, nil
+	}}
 
 	fs.StringVar(&c.NodeID, "node-id", "", "permanent name of this node in the cluster (required)")
 	fs.StringVar(&c.DataDir, "data-dir", "", "folder for this node's data; created if missing (required)")
@@ -172,9 +180,17 @@ func (c *serverConfig) load(fs *pflag.FlagSet, environ []string) (err error) {
 	if err != nil {
 		return usageError{err}
 	}
-	maps.Copy(settings, variables)
-	fs.Visit(func(f *pflag.Flag) { delete(settings, flagKey(f.Name)) })
-	c.remarks, c.origins = remarks, origins{}
+	fs.Visit(func(f *pflag.Flag) {
+		delete(settings, flagKey(f.Name))
+		delete(variables, flagKey(f.Name))
+	})
+	c.remarks, c.origins = append(c.remarks, remarks...), origins{}
+	for _, key := range slices.Sorted(maps.Keys(variables)) {
+		if variables[key].text == "" && settings[key].text != "" {
+			c.remarks = append(c.remarks, fmt.Sprintf("%s%s is empty, and overrides %s, which is %s", envPrefix, strings.ToUpper(key), key, settings[key].origin))
+		}
+		settings[key] = variables[key]
+	}
 	for _, key := range slices.Sorted(maps.Keys(settings)) {
 		c.origins[key] = settings[key].origin
 		err = errors.Join(err, settings[key].applyTo(flags[key]))

@@ -95,6 +95,29 @@ func TestNodesKeepMisreadValues(t *testing.T) {
 	require.NotContains(t, cfg.remarks[0], "s3cret")
 }
 
+func TestWhiteSpaceAroundAPlace(t *testing.T) {
+	dir := t.TempDir()
+	for _, key := range []string{"REGION", "ZONE"} {
+		_, err := parseServer(t, "data_dir: "+dir, []string{envPrefix + key + "=eu-west\r"})
+		require.ErrorContains(t, err, strings.ToLower(key)+` "eu-west\r" begins or ends with white space`)
+	}
+	writeText(t, filepath.Join(dir, "node.json"), `{"node_id":"n1"}`)
+	cfg, err := parseServer(t, "data_dir: "+dir, nil, "--region", "eu-west ")
+	require.NoError(t, err)
+	require.Equal(t, "eu-west ", cfg.Region, "its groups are placed by that name")
+	require.Equal(t, []string{`region "eu-west " begins or ends with white space, which makes it another region than "eu-west"; this node keeps it`}, cfg.remarks)
+}
+
+func TestDroppedSettingsAreNamed(t *testing.T) {
+	first, last := fileWith(t, "region: eu-west"), fileWith(t, "zone: a")
+	cfg, err := parseServer(t, "", []string{envPrefix + "ZONE="}, "--config", first, "--config", last)
+	require.NoError(t, err)
+	require.Equal(t, []string{
+		"--config " + first + " is ignored: only the last --config is read, and files are not merged",
+		"CLOUDLICENSES_ZONE is empty, and overrides zone, which is set in " + last,
+	}, cfg.remarks)
+}
+
 func TestFilesSavedOnWindows(t *testing.T) {
 	for _, saved := range []encoding.Encoding{
 		unicode.UTF8BOM, unicode.UTF16(unicode.LittleEndian, unicode.UseBOM), unicode.UTF16(unicode.BigEndian, unicode.UseBOM),

@@ -76,6 +76,16 @@ func (c *serverConfig) keepMisread(settings map[string]setting) error {
 			keep(key, places[key])
 		}
 	}
+	for _, key := range slices.Sorted(maps.Keys(places)) {
+		// Such as the carriage return of an environment file that was saved on Windows.
+		if place := *places[key]; place != strings.TrimSpace(place) {
+			problem := fmt.Sprintf("%s %q begins or ends with white space, which makes it another %[1]s than %[3]q", key, place, strings.TrimSpace(place))
+			if stored == "" {
+				return usagef("%s: remove it", problem)
+			}
+			c.remarks = append(c.remarks, problem+"; this node keeps it")
+		}
+	}
 	if s := settings["join_token"]; s.misread != "" {
 		const how = "YAML's value in decimal (010 is 8, true is 1)"
 		if stored == "" {

@@ -14,6 +14,7 @@ import (
 	"os"
 	"strings"
 	"time"
+	"unicode"
 
 	"github.com/spf13/cobra"
 
@@ -34,6 +35,9 @@ const (
 	operatorTimeout = 15 * time.Minute
 	// operatorPatience is how long a call is retried while there is no leader.
 	operatorPatience = 15 * time.Second
+	// A node that takes long over a call is probed every probeInterval, and hangs if a probe is not
+	// answered within probeTimeout.
+	probeInterval, probeTimeout = 3 * time.Second, 10 * time.Second
 	// maxAdminReply bounds the size of a response.
 	maxAdminReply = 64 << 20
 )
@@ -87,7 +91,11 @@ func (o *operator) connect() error {
 		if err != nil {
 			return missingFile("--admin-token-file", err)
 		}
-		o.token = strings.TrimSpace(string(data))
+		o.token = string(data)
+	}
+	o.token = strings.TrimSpace(o.token)
+	if strings.ContainsFunc(o.token, unicode.IsControl) {
+		return usagef("the admin token in %s has several lines or a control character: want the token alone", orElse(o.tokenFile, adminTokenEnv))
 	}
 	if o.token == "" {
 		return usagef("no admin token: set %s or --admin-token-file (each node stores it in admin.token in its data folder)", adminTokenEnv)
@@ -165,6 +173,9 @@ func (o *operator) call(ctx context.Context, method, path string, body, out any)
 
 // try is one attempt of call.
 func (o *operator) try(ctx context.Context, method, path string, payload []byte, out any) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	go o.watch(ctx, cancel)
 	resp, err := o.send(ctx, method, path, payload)
 	if err != nil {
 		return err
@@ -181,6 +192,27 @@ func (o *operator) try(ctx context.Context, method, path string, payload []byte,
 		return fmt.Errorf("reply of %s: %w", o.url, err)
 	}
 	return nil
+}
+
+// errNodeHangs ends a call to a node that accepts connections but answers nothing, as a frozen process does.
+var errNodeHangs = errors.New("the node does not answer")
+
+// watch cancels a call whose node hangs. A timeout couldn't tell that from a call that has much to do.
+func (o *operator) watch(ctx context.Context, cancel context.CancelCauseFunc) {
+	for hangs := false; !hangs; {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(probeInterval):
+		}
+		probe, end := context.WithTimeout(ctx, probeTimeout)
+		if resp, err := o.send(probe, http.MethodGet, "/healthz", nil); err == nil {
+			_ = resp.Body.Close()
+		}
+		hangs = ctx.Err() == nil && probe.Err() != nil
+		end()
+	}
+	cancel(errNodeHangs)
 }
 
 // send sends a request once, and returns the response unless it is a refusal.
