@@ -256,6 +256,9 @@ func (o *operator) fetchGroups(ctx context.Context, url string, ids []uint32, st
 	}
 	node := *o
 	node.url = url
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	go node.watch(ctx, cancel)
 	resp, err := node.send(ctx, http.MethodPost, "/v1/cluster/backup", payload)
 	if err != nil {
 		return nil, err

@@ -47,6 +47,8 @@ func TestCallsEndWhenTheirNodeHangs(t *testing.T) {
 		require.ErrorIs(t, err, errNodeHangs)
 		require.ErrorContains(t, err, `can't reach n3, whose state is "dead"`)
 		require.Equal(t, time.Minute+probeInterval+probeTimeout, time.Since(began), "n1 was slow, and was waited for")
+		_, err = o.fetchGroups(t.Context(), "http://n3", []uint32{0}, &countingStore{})
+		require.ErrorIs(t, err, errNodeHangs, "a backup goes on to the next node")
 	})
 }
 

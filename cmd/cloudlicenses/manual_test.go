@@ -22,7 +22,7 @@ func TestManualHasEveryKeyAndMetric(t *testing.T) {
 	})
 	table := readText(t, "../../docs/monitoring.md")
 	metric, found := regexp.MustCompile(`"(cloudlicenses_[a-z_]+)"`), 0
-	for _, folder := range []string{"api", "cluster", "cmd", "internal/delivery", "internal/security", "shard"} {
+	for _, folder := range []string{"api", "cluster", "cmd", "internal", "shard"} {
 		require.NoError(t, filepath.WalkDir("../../"+folder, func(path string, _ fs.DirEntry, err error) error {
 			if err == nil && strings.HasSuffix(path, ".go") && !strings.HasSuffix(path, "_test.go") {
 				for _, m := range metric.FindAllStringSubmatch(readText(t, path), -1) {
