@@ -2,8 +2,8 @@ import { defineConfig } from 'vitest/config';
 
 const timed = 'e2e/speed.test.ts';
 
-// Real processes and a real browser need time to start.
-const common = { environment: 'node', testTimeout: 90_000, hookTimeout: 120_000 } as const;
+// These limits only end what hangs. Beside CI's other stages, a slow machine takes five times as long as an idle one.
+const common = { environment: 'node', testTimeout: 400_000, hookTimeout: 300_000, expect: { poll: { timeout: 30_000 } } } as const;
 
 // Tests wait much of the time, so two processors bear two files at once with ease. `speed`
 // measures time, and so runs alone, on a machine that does nothing else: npm run speed.

@@ -19,7 +19,7 @@ afterAll(async () => {
 
 const failover = { timeout: 45_000 }; // gossip's suspicion, an election, a start
 
-test('a node that is away and groups without leader stand on top, and afterwards whom that hurt', { timeout: 240_000 }, async () => {
+test('a node that is away and groups without leader stand on top, and afterwards whom that hurt', async () => {
   const { context, page, noErrors } = await openPage(browser);
   await page.goto(servers.adminURL('n1', '/'));
   await page.getByLabel('Operator token').fill(servers.adminToken);
@@ -47,7 +47,7 @@ test('a node that is away and groups without leader stand on top, and afterwards
   servers.run('n2');
   servers.run('n3');
   const outage = page.getByRole('listitem').filter({ hasText: /^Checkouts were interrupted for .*: License group/ }).filter({ hasText: '1 request failed' });
-  await outage.getByRole('link', { name: 'HELLA GmbH & Co. KGaA' }).waitFor({ timeout: 90_000 });
+  await outage.getByRole('link', { name: 'HELLA GmbH & Co. KGaA' }).waitFor();
   await alert.first().waitFor({ state: 'detached', ...failover });
   await page.getByRole('img', { name: /^Node n3: Alive since / }).waitFor(failover);
   await page.getByRole('region', { name: 'Errors per second' }).locator('.recharts-line').waitFor(failover);

@@ -5,7 +5,7 @@ import { join, resolve } from 'node:path';
 import type axeCore from 'axe-core';
 import { chromium, type Browser, type BrowserContext, type Page } from 'playwright-core';
 
-import { until, type Cluster } from './cluster';
+import { stepTimeout, until, type Cluster } from './cluster';
 
 // The shell is the same browser without the windows, which take a third of its time.
 const shell = '/usr/bin/chromium-headless-shell';
@@ -39,6 +39,7 @@ export function openBrowser({ pageMemory = false, optimized = false } = {}): Pro
  */
 export async function openPage(browser: Browser, { locale = 'en-US', loadAhead = false } = {}): Promise<{ context: BrowserContext; page: Page; noErrors: () => void }> {
   const context = await browser.newContext({ viewport: wide, locale, timezoneId: 'Europe/Berlin', colorScheme: 'light', reducedMotion: 'reduce' });
+  context.setDefaultTimeout(stepTimeout);
   if (!loadAhead) await context.addInitScript("Object.defineProperty(navigator.connection, 'saveData', { value: true })");
   const page = await context.newPage();
   const errors: string[] = [];

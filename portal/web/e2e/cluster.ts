@@ -44,8 +44,11 @@ interface Ask {
   headers?: Readonly<Record<string, string>>;
 }
 
+/** How long a step may take, in milliseconds, unless its speed is what is tested. */
+export const stepTimeout = 90_000;
+
 /** Waits until a condition holds; the error says what was waited for. */
-export async function until<T>(what: string, look: () => Promise<T | undefined> | T | undefined, millis = 20_000): Promise<T> {
+export async function until<T>(what: string, look: () => Promise<T | undefined> | T | undefined, millis = stepTimeout): Promise<T> {
   const end = Date.now() + millis;
   while (Date.now() < end) {
     const found = await look();
@@ -120,7 +123,7 @@ export class Cluster {
       const ready = await until('dev to be ready', async () => {
         if (ending(child) !== undefined) throw new Error(`dev ended with ${ending(child)}`);
         return existsSync(file) ? (JSON.parse(await readFile(file, 'utf8')) as Ready) : undefined;
-      }, 90_000);
+      });
       const cluster = new Cluster(ready, port, child, folder);
       child.once('close', (code) => {
         if (!cluster.stopping || code !== 0) process.stderr.write(`dev on port ${port} ended with ${ending(child)}: ${log}

@@ -103,7 +103,7 @@ function faultsOnPaper(): string[] {
   return [...new Set(faults)].slice(0, 3);
 }
 
-test.concurrent.each(portals)('no page of the $name jumps, and each prints whole', { timeout: 240_000 }, async ({ open, also }) => {
+test.concurrent.each(portals)('no page of the $name jumps, and each prints whole', async ({ open, also }) => {
   const { context, page, noErrors } = await openPage(browser);
   await page.addInitScript(watch);
   await open(page);
@@ -133,7 +133,7 @@ test('a click shows at once on a slow line, and other pages come ahead', async (
   let arrive: (() => void) | undefined;
   const slow = new Promise<void>((done) => (arrive = done));
   await page.route('**/assets/Costs-*.js', (route) => slow.then(() => route.continue()));
-  const ahead = page.waitForRequest('**/assets/Webhooks-*.js', { timeout: 60_000 });
+  const ahead = page.waitForRequest('**/assets/Webhooks-*.js');
   await enter(page, cluster, 'tenant', '/users');
   const link = page.getByRole('navigation', { name: 'Main navigation' }).getByRole('link', { name: 'Costs' });
   await link.click();

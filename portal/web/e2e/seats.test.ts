@@ -197,4 +197,4 @@ test('a vendor sets seat terms, and its customer sets rules and sees who holds a
   expect((Date.parse(freeAgain ?? '') - Date.now()) / 3_600_000).toBeCloseTo(2, 1);
   vendor.noErrors();
   tenant.noErrors();
-}, 240_000);
+});

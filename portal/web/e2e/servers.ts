@@ -64,7 +64,7 @@ export class Servers {
       await until('three servers to be ready', () => {
         if (nodes.some((n) => n.process.exitCode !== null)) throw new Error(`a server ended: ${log}`);
         return readyFiles.every(existsSync) || undefined;
-      }, 90_000);
+      });
       const { admin_token: token } = JSON.parse(await readFile(readyFiles[0] ?? '', 'utf8')) as { admin_token: string };
       return new Servers(nodes, await balance(nodes), folder, token);
     } catch (error) {
@@ -120,7 +120,7 @@ export class Servers {
       } catch {
         return undefined; // none listens yet
       }
-    }, 90_000);
+    });
   }
 
   private node(id: string): Node {

@@ -24,13 +24,13 @@ test('the badge says when the connection is lost, and when it is back', async ()
   const badge = page.locator('[data-live]');
   await page.locator('[data-live="live"]').waitFor();
   cluster.freeze(); // the connection stays, and says nothing any more
-  await page.locator('[data-live="reconnecting"], [data-live="offline"]').waitFor({ timeout: 40_000 });
+  await page.locator('[data-live="reconnecting"], [data-live="offline"]').waitFor();
   await badge.hover();
   await page.getByRole('tooltip').getByText(/Nothing is missed|out of date/).waitFor();
   cluster.thaw();
-  await page.locator('[data-live="live"]').waitFor({ timeout: 40_000 });
+  await page.locator('[data-live="live"]').waitFor();
   await context.close();
-}, 120_000);
+});
 
 test('a list that cannot be read says why and by which id, and is read again', async () => {
   const { context, page } = await openPage(browser);

@@ -72,7 +72,7 @@ test('keys are sorted, searched, exported and revoked over the whole list', asyn
       await page.getByRole('link', { name: 'API keys' }).click();
       await rows(page).first().waitFor();
     });
-    await page.getByText(`${count(all)} rows`, { exact: true }).waitFor({ timeout: 80_000 });
+    await page.getByText(`${count(all)} rows`, { exact: true }).waitFor();
   });
   await button(page, 'Application').press('Enter');
   await page.locator('th[aria-sort="ascending"]', { hasText: 'Application' }).waitFor();
@@ -96,7 +96,7 @@ test('keys are sorted, searched, exported and revoked over the whole list', asyn
   await page.keyboard.press('Escape');
   await button(page, 'Next').click();
   await page.reload();
-  await page.getByText(`26–50 of ${count(sizes.keys / 2)}`).waitFor({ timeout: 80_000 });
+  await page.getByText(`26–50 of ${count(sizes.keys / 2)}`).waitFor();
   const lines = (await timed('keys, CSV', () => exported(page, 'CSV'))).toString().trimEnd().split('\r\n');
   expect(lines[0]).toMatch(/^\ufeffApplication,ID,Application type,Department,Contact,Status,/);
   expect(lines[0]).not.toContain('Permissions');

@@ -21,7 +21,7 @@ afterAll(async () => {
   await servers?.stop();
 });
 
-test('without a leader every page says in red that nobody can check out, until it is over', { timeout: 240_000 }, async () => {
+test('without a leader every page says in red that nobody can check out, until it is over', async () => {
   const made = await servers.admin('POST', '/v1/tenants', { id: tenant, company: 'Acme', owner_email: owner, licenses: { product: 'cad', commit: 5, max_overage: 5 } });
   expect(made.status, made.body).toBe(201);
   const link = new URL(welcomeLink(await mailTo(servers.mailDir, owner)));
