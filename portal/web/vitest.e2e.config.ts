@@ -2,7 +2,7 @@ import { defineConfig } from 'vitest/config';
 
 const timed = 'e2e/speed.test.ts';
 
-// These limits only end what hangs. Beside CI's other stages, a slow machine takes five times as long as an idle one.
+// These limits only end what hangs. Beside CI's other stages, a slow machine takes several times as long as an idle one.
 const common = { environment: 'node', testTimeout: 400_000, hookTimeout: 300_000, expect: { poll: { timeout: 30_000 } } } as const;
 
 // Tests wait much of the time, so two processors bear two files at once with ease. `speed`

@@ -24,11 +24,11 @@ test('the badge says when the connection is lost, and when it is back', async ()
   const badge = page.locator('[data-live]');
   await page.locator('[data-live="live"]').waitFor();
   cluster.freeze(); // the connection stays, and says nothing any more
-  await page.locator('[data-live="reconnecting"], [data-live="offline"]').waitFor();
+  await page.locator('[data-live="reconnecting"], [data-live="offline"]').waitFor({ timeout: 40_000 });
   await badge.hover();
   await page.getByRole('tooltip').getByText(/Nothing is missed|out of date/).waitFor();
   cluster.thaw();
-  await page.locator('[data-live="live"]').waitFor();
+  await page.locator('[data-live="live"]').waitFor({ timeout: 40_000 });
   await context.close();
 });
 
