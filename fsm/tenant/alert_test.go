@@ -54,9 +54,9 @@ func TestAlertSaysWhatHappened(t *testing.T) {
 
 func TestWhoIsMailedAnAlert(t *testing.T) {
 	o := newOffice(t, "acme")
-	for name, role := range map[string]core.Role{"ann": core.RoleAdmin, "bob": core.RoleViewer, "eve": core.RoleViewer} {
-		o.hire(name, role)
-	}
+	o.hire("ann", core.RoleAdmin)
+	o.hire("bob", core.RoleViewer)
+	o.hire("eve", core.RoleViewer)
 	passed(o, license.OpUpdateUser, &license.UpdateUser{By: platform, ID: "user-eve", Status: core.UserDisabled})
 	o.catchUp()
 	mailed := func(rule core.AlertRule, user string) (names []string) {
