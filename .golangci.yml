@@ -62,7 +62,7 @@ linters:
             - pkg: net/http
               desc: a machine sends nothing; write a record to the outbox
             - pkg: github.com/cloudlicenses/cloudlicenses/cluster
-              desc: a machine never knows Raft; declare the method set in fsm and let cmd adapt it
+              desc: a machine never knows Raft; declare the method set in fsm and let node/engine adapt it
             - pkg: github.com/hashicorp/raft
               desc: a machine never knows Raft
         "cluster (bytes in, bytes out, no package of ours but core)":
@@ -70,7 +70,7 @@ linters:
           files: ["**/cluster/*.go", "!$test"]
           deny:
             - pkg: github.com/cloudlicenses/cloudlicenses/fsm
-              desc: cluster never knows what a command means; cmd hands it a Machine
+              desc: cluster never knows what a command means; node/engine hands it a Machine
             - pkg: github.com/cloudlicenses/cloudlicenses/shard
               desc: shard stands on cluster, not the other way round
             - pkg: github.com/cloudlicenses/cloudlicenses/api
@@ -92,9 +92,7 @@ linters:
             - pkg: github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform
               desc: shard is the door to the groups; what is done through it has a package of its own
             - pkg: github.com/cloudlicenses/cloudlicenses/fsm/tenant
-              desc: messages are in fsm/license; cmd alone opens the machine
-            - pkg: github.com/cloudlicenses/cloudlicenses/cmd
-              desc: cmd wires; nothing imports it
+              desc: messages are in fsm/license; node/engine opens the machine
             - pkg: github.com/valyala/fasthttp
               desc: shard never knows HTTP
             - pkg: net/http
@@ -116,9 +114,7 @@ linters:
             - pkg: github.com/cloudlicenses/cloudlicenses/api
               desc: HTTP belongs to api, which calls these packages
             - pkg: github.com/cloudlicenses/cloudlicenses/fsm/tenant
-              desc: messages are in fsm/license; cmd alone opens the machine
-            - pkg: github.com/cloudlicenses/cloudlicenses/cmd
-              desc: cmd wires; nothing imports it
+              desc: messages are in fsm/license; node/engine opens the machine
             - pkg: github.com/hashicorp
               desc: the cluster is reached through shard
             - pkg: github.com/valyala/fasthttp
@@ -134,7 +130,7 @@ linters:
             - pkg: github.com/hashicorp
               desc: api reaches the cluster through shard
             - pkg: github.com/cloudlicenses/cloudlicenses/fsm/tenant
-              desc: messages are in fsm/license; cmd alone opens the machine
+              desc: messages are in fsm/license; node/engine opens the machine
             - pkg: github.com/cockroachdb/pebble
               desc: api reaches storage through shard
             - pkg: github.com/cloudlicenses/cloudlicenses/clients
@@ -144,9 +140,9 @@ linters:
           files: ["**/acme/*.go", "!$test"]
           deny:
             - pkg: github.com/cloudlicenses/cloudlicenses/api
-              desc: cmd tells acme by Config.Serves who is served
+              desc: node tells acme by Config.Serves who is served
             - pkg: github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform
-              desc: cmd tells acme by Config.Serves who is served
+              desc: node tells acme by Config.Serves who is served
         "sqlsync (a client of the admin address)":
           list-mode: strict
           files: ["**/sqlsync/*.go", "!$test"]
@@ -221,18 +217,33 @@ linters:
             - golang.org/x/text/
           deny:
             - pkg: net
-              desc: a server that a license file names is never contacted; cmd carries the plan out
+              desc: a server that a license file names is never contacted; the command carries the plan out
             - pkg: os
               desc: importer reads nothing but its arguments
-        "server (only cmd imports the client)":
+        "server (only commands import the client)":
           list-mode: lax
           files: ["**/cluster/*.go", "**/shard/*.go", "**/accounts/*.go", "**/invoicing/*.go", "**/platform/*.go", "**/fsm/*.go", "**/fsm/**/*.go", "**/internal/core/*.go", "!$test"]
           deny:
             - pkg: github.com/cloudlicenses/cloudlicenses/clients
               desc: the server never imports a client
+        "workstation commands (nothing of the server)":
+          list-mode: strict
+          files: ["**/cli/workstation/*.go", "**/cli/agentcmd/*.go", "**/cli/cmdutil/*.go", "**/security/pki/*.go", "!$test"]
+          allow:
+            - $gostd
+            - github.com/cloudlicenses/cloudlicenses/clients/go$
+            - github.com/cloudlicenses/cloudlicenses/internal/agent$
+            - github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil$
+            - github.com/cloudlicenses/cloudlicenses/internal/cli/workstation$
+            - github.com/cloudlicenses/cloudlicenses/internal/core$
+            - github.com/cloudlicenses/cloudlicenses/internal/files
+            - github.com/cloudlicenses/cloudlicenses/internal/security/pki$
+            - github.com/cloudlicenses/cloudlicenses/internal/telemetry/loglimit$
+            - github.com/spf13/
+            - golang.org/x/
         "msgpack (one codec)":
           list-mode: lax
-          files: ["$all", "!**/cmd/cloudlicenses/debug.go"]
+          files: ["$all", "!**/internal/cli/manage/debug.go"]
           deny:
             - pkg: github.com/vmihailenco/msgpack
               desc: codecs are generated by tinylib/msgp (docs/adr/0001)
@@ -311,12 +322,9 @@ linters:
         linters: [errcheck]
         text: Error return value of `.*([Cc]lose|Shutdown)` is not checked
       # A command's words are its documentation.
-      - path: ^cmd/
-        linters: [revive]
-        text: package-comments
-      - path: ^cmd/
+      - path: ^internal/cli/
         linters: [funlen]
-        source: ^func new\w*Command\(
+        source: ^func [nN]ew\w*Command\(
 
 formatters:
   enable: [gofmt]

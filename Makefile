@@ -9,7 +9,8 @@ BIN     := bin/cloudlicenses
 # bench/results is what a benchmark of this very commit leaves.
 COMMIT  := $(shell git rev-parse --short=12 HEAD 2>/dev/null || echo unknown)$(if $(shell git status --porcelain -- . ':!bench/results' 2>/dev/null),+dirty)
 VERSION ?= $(shell git describe --tags --match 'v[0-9]*' --always --dirty 2>/dev/null || echo devel)
-LDFLAGS := -s -w -X main.version=$(VERSION) -X main.commit=$(COMMIT)
+BUILD   := github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil
+LDFLAGS := -s -w -X $(BUILD).Version=$(VERSION) -X $(BUILD).Commit=$(COMMIT)
 # Every module of the workspace.
 MODULES := . clients/go bench/peers
 CLIENTS := go python cpp rust typescript java

@@ -16,10 +16,10 @@ import (
 	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/delivery/notify"
+	"github.com/cloudlicenses/cloudlicenses/internal/node/engine"
 	"github.com/cloudlicenses/cloudlicenses/internal/telemetry/monitor"
 )
 
@@ -189,8 +189,9 @@ func TestRefusalBeforeTheRouteIsTheTenants(t *testing.T) {
 func TestNodeKeepsObserving(t *testing.T) {
 	cfg := nodeConfig("n1", t.TempDir())
 	cfg.BootstrapExpect = 3
-	node, err := cluster.Start(cfg)
+	started, err := engine.Start(cfg)
 	require.NoError(t, err)
+	node := started.Node
 	defer func() { require.NoError(t, node.Shutdown(context.Background())) }()
 	var looks int
 	s := New(Config{Node: node, NodeID: "n1", Warnings: func() []string { looks++; return nil }})

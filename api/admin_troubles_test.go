@@ -19,10 +19,10 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/delivery/notify"
+	"github.com/cloudlicenses/cloudlicenses/internal/node/engine"
 	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
 	"github.com/cloudlicenses/cloudlicenses/internal/telemetry/monitor"
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/freeport"
@@ -54,12 +54,12 @@ func startThreeNodes(t *testing.T) *threeNodes {
 		if i == 2 {
 			cfg.MinFreeDisk, cfg.Now = n3sReserve, func() time.Time { return time.Now().Add(time.Duration(c.ahead.Load())) }
 		}
-		node, err := cluster.Start(cfg)
+		node, err := engine.Start(cfg)
 		require.NoError(t, err)
-		c.stop[i] = sync.OnceFunc(func() { require.NoError(t, node.Shutdown(context.Background())) })
+		c.stop[i] = sync.OnceFunc(func() { require.NoError(t, node.Node.Shutdown(context.Background())) })
 		t.Cleanup(c.stop[i])
 		c.servers[i], _ = newEdge(t, func(edge *Config) {
-			edge.Node, edge.NodeID, edge.Shard = node, cfg.NodeID, shard.New(shard.Config{Node: node, Domain: "localhost", Logger: cfg.Logger})
+			edge.Node, edge.NodeID, edge.Shard = node.Node, cfg.NodeID, node.Shard
 		})
 	}
 	return c

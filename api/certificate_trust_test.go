@@ -5,7 +5,6 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"io"
-	"log/slog"
 	"slices"
 	"strings"
 	"testing"
@@ -13,9 +12,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
-	"github.com/cloudlicenses/cloudlicenses/shard"
+	"github.com/cloudlicenses/cloudlicenses/internal/node/engine"
 )
 
 // TestRevokedIssuer: a tenant has uploaded its root and its issuing CA, which the root has revoked. Nothing
@@ -101,13 +99,12 @@ func TestLongNames(t *testing.T) {
 func TestUntrustedWithoutLeader(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 	defer cancel()
-	dir := t.TempDir()
-	node, err := cluster.Start(nodeConfig("alone", dir))
+	node, err := engine.Start(nodeConfig("alone", t.TempDir()))
 	require.NoError(t, err)
-	v := newTrusts(shard.New(shard.Config{Node: node, Domain: "localhost", Logger: slog.New(slog.DiscardHandler)}), nil)
-	require.NoError(t, v.shard.Boot(ctx, shard.BootConfig{Keys: testKeys, Region: "eu-central", Domain: "localhost", DataDir: dir}))
+	v := newTrusts(node.Shard, nil)
+	require.NoError(t, node.Boot(ctx))
 	require.GreaterOrEqual(t, v.shard.Format(), ownCAsFormat)
-	require.NoError(t, node.Shutdown(ctx))
+	require.NoError(t, node.Node.Shutdown(ctx))
 	known := &trust{readAt: time.Now().Add(time.Hour), checked: newCache[[32]byte, *checked](1)}
 	v.tenants.Add("acme", known)
 	shown := newTestCA(t, "Stranger", nil, nil).client("ws", nil)

@@ -19,11 +19,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses/cluster"
-	"github.com/cloudlicenses/cloudlicenses/fsm"
-	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/fsm/tenant"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/node/engine"
 	"github.com/cloudlicenses/cloudlicenses/internal/security/dnstxt"
 	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
 	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
@@ -65,56 +63,14 @@ var testKeys = func() *secrets.Keys {
 	return keys
 }()
 
-// machine is a machine of fsm as cluster hosts it.
-type machine struct {
-	unchanged
-	apply    func(uint64, int64, [][]byte, bool) ([][]byte, error)
-	snapshot func() (fsm.Snapshot, error)
-}
-
-// unchanged are the methods that both packages know by the same types.
-type unchanged interface {
-	AppliedIndex() uint64
-	Format() uint8
-	Admit(nowMillis int64, command []byte) []byte
-	AllowedWhenDiskLow(command []byte) bool
-	Lead(node string) []byte
-	Due(nowMillis int64) []byte
-	Query(query []byte) ([]byte, error)
-	Restore(dir string) error
-	Close() error
-}
-
-func (m machine) Apply(e cluster.Entry) ([][]byte, error) {
-	return m.apply(e.Index, e.StampMillis, e.Commands, e.WantResults)
-}
-
-func (m machine) Snapshot() (cluster.Snapshot, error) { return m.snapshot() }
-
-func openMachine(group cluster.GroupID, dir string) (cluster.Machine, error) {
-	if group == 0 {
-		m, err := directory.Open(directory.Config{Dir: dir})
-		if err != nil {
-			return nil, err
-		}
-		return machine{m, m.Apply, m.Snapshot}, nil
-	}
-	m, err := tenant.Open(tenant.Config{Dir: dir, Group: uint32(group), Sealer: testKeys})
-	if err != nil {
-		return nil, err
-	}
-	return machine{m, m.Apply, m.Snapshot}, nil
-}
-
 // nodeConfig is that of a node that forms a cluster by itself.
-func nodeConfig(id, dir string) cluster.Config {
-	return cluster.Config{
-		NodeID: id, Format: uint8(fsm.LatestFormat), DataDir: dir, RaftAddr: "127.0.0.1:0", GossipAddr: "127.0.0.1:0",
+func nodeConfig(id, dir string) engine.Config {
+	return engine.Config{KEKs: testKeys, Domain: "localhost", Config: cluster.Config{
+		NodeID: id, DataDir: dir, RaftAddr: "127.0.0.1:0", GossipAddr: "127.0.0.1:0",
 		BootstrapExpect: 1, Groups: 2, Replicas: 1, Region: "eu-central", Zone: "a", Version: "test",
-		HTTPURL: "http://127.0.0.1:1", AdminURL: "http://127.0.0.1:2",
-		NewMachine: openMachine, Fatal: func(err error) { panic(err) },
+		HTTPURL: "http://127.0.0.1:1", AdminURL: "http://127.0.0.1:2", Fatal: func(err error) { panic(err) },
 		Logger: slog.New(slog.DiscardHandler), Metrics: prometheus.NewRegistry(),
-	}
+	}}
 }
 
 func startLive() (stop func() error, err error) {
@@ -129,10 +85,11 @@ func startLive() (stop func() error, err error) {
 	live.registry = prometheus.NewRegistry()
 	cfg := nodeConfig("n1", dir)
 	cfg.Metrics = live.registry
-	live.node, err = cluster.Start(cfg)
+	node, err := engine.Start(cfg)
 	if err != nil {
 		return nil, err
 	}
+	live.node, live.shard = node.Node, node.Shard
 	edge, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		return nil, err
@@ -145,7 +102,6 @@ func startLive() (stop func() error, err error) {
 	if live.dns, err = dnstxt.Listen("127.0.0.1:0"); err != nil {
 		return nil, err
 	}
-	live.shard = shard.New(shard.Config{Node: live.node, Domain: "localhost", Logger: cfg.Logger})
 	live.server = New(Config{
 		Shard: live.shard, Node: live.node, NodeID: "n1", Domain: "localhost", Scheme: "http",
 		Port: edge.Addr().(*net.TCPAddr).Port, Logger: logger, Metrics: live.registry, DevDNS: live.dns,
@@ -154,7 +110,7 @@ func startLive() (stop func() error, err error) {
 	live.node.AnswerWith(live.server.answerNode)
 	go func() { _ = live.server.Serve(edge) }()
 	go func() { _ = live.server.ServeAdmin(admin) }()
-	if err := live.shard.Boot(ctx, shard.BootConfig{Keys: testKeys, Region: "eu-central", Domain: "localhost", DataDir: dir}); err != nil {
+	if err := node.Boot(ctx); err != nil {
 		return nil, err
 	}
 	return func() error {

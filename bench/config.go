@@ -41,8 +41,6 @@ type Config struct {
 	Binary string
 	// PeersBinary is the bench-peers executable; empty: not available.
 	PeersBinary string
-	// OpenMachine opens state machines for an engine in this process.
-	OpenMachine OpenMachine
 	// Dir is the parent of the data directories; empty: the system's temporary directory.
 	Dir string
 	// Out is the directory for profiles, which is created if it is missing.

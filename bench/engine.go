@@ -18,17 +18,13 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/bench/load"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
-	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/node/engine"
 	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
 	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
-
-// OpenMachine opens the state machine of a group in the given directory; group 0 is the
-// directory group.
-type OpenMachine func(group cluster.GroupID, dir string) (cluster.Machine, error)
 
 // door gives access to an engine without HTTP.
 type door interface {
@@ -186,14 +182,12 @@ type engineConfig struct {
 	dir    string
 	nodes  int
 	groups int
-	open   OpenMachine
 }
 
-// engine is a set of nodes in this process that communicate over loopback and write to
+// engines is a set of nodes in this process that communicate over loopback and write to
 // disk, but have no HTTP edge.
-type engine struct {
-	nodes  []*cluster.Node
-	doors  []*shard.Shard
+type engines struct {
+	nodes  []*engine.Engine
 	failed chan error // receives the errors that stop a node
 }
 
@@ -218,9 +212,12 @@ func (d engineDoor) leases(ctx context.Context, tenant core.TenantID, query *lic
 // discard drops the nodes' logs; errors that matter are returned.
 var discard = slog.New(slog.NewTextHandler(io.Discard, nil))
 
+// benchKEKs returns the key of nodes and machines in this process.
+func benchKEKs() (*secrets.Keys, error) { return secrets.NewKeys(make([]byte, secrets.KEKBytes)) }
+
 // startEngine starts the nodes and waits until they are ready.
-func startEngine(ctx context.Context, cfg engineConfig) (*engine, error) {
-	e := &engine{failed: make(chan error, cfg.nodes)}
+func startEngine(ctx context.Context, cfg engineConfig) (*engines, error) {
+	e := &engines{failed: make(chan error, cfg.nodes)}
 	addrs, err := addresses(2 * cfg.nodes)
 	if err != nil {
 		return nil, err
@@ -229,33 +226,26 @@ func startEngine(ctx context.Context, cfg engineConfig) (*engine, error) {
 	ctx, cancel := context.WithTimeout(ctx, readyWithin)
 	defer cancel()
 	fatal := func(err error) { e.failed <- err; cancel() } // called at most once per node
+	keks, err := benchKEKs()
+	if err != nil {
+		return nil, err
+	}
 	for i := range cfg.nodes {
-		node, err := cluster.Start(cluster.Config{
-			NodeID: "n" + strconv.Itoa(i+1), Format: uint8(fsm.LatestFormat), DataDir: filepath.Join(cfg.dir, strconv.Itoa(i+1)),
+		node, err := engine.Start(engine.Config{KEKs: keks, Domain: domain, Config: cluster.Config{
+			NodeID: "n" + strconv.Itoa(i+1), DataDir: filepath.Join(cfg.dir, strconv.Itoa(i+1)),
 			RaftAddr: raftAddrs[i], GossipAddr: gossip[i], Join: gossip, Keys: cluster.Keys{JoinTokens: []string{joinToken}},
 			BootstrapExpect: cfg.nodes, Groups: cfg.groups, Replicas: cfg.nodes, Region: "local",
 			HTTPURL: "http://" + strconv.Itoa(i+1), AdminURL: "http://" + strconv.Itoa(i+1),
-			NewMachine: cfg.open, Logger: discard, Fatal: fatal,
-		})
+			Logger: discard, Fatal: fatal,
+		}})
 		if err != nil {
 			return nil, errors.Join(err, e.stop())
 		}
 		e.nodes = append(e.nodes, node)
-		e.doors = append(e.doors, shard.New(shard.Config{Node: node, Domain: domain, Logger: discard}))
-	}
-	// Boot concurrently: the directory's leader founds the cluster, while the others wait
-	// for it.
-	keys, err := secrets.NewKeys(make([]byte, secrets.KEKBytes))
-	if err != nil {
-		return nil, errors.Join(err, e.stop())
 	}
 	boots, ctx := errgroup.WithContext(ctx)
-	for i, door := range e.doors {
-		boots.Go(func() error {
-			return door.Boot(ctx, shard.BootConfig{
-				Keys: keys, Region: "local", Domain: domain, DataDir: filepath.Join(cfg.dir, strconv.Itoa(i+1)),
-			})
-		})
+	for _, node := range e.nodes {
+		boots.Go(func() error { return node.Boot(ctx) })
 	}
 	if err := boots.Wait(); err != nil {
 		return nil, errors.Join(err, e.stop())
@@ -264,12 +254,12 @@ func startEngine(ctx context.Context, cfg engineConfig) (*engine, error) {
 }
 
 // stop shuts down all nodes. It also returns the errors of nodes that failed earlier.
-func (e *engine) stop() error {
+func (e *engines) stop() error {
 	ctx, cancel := context.WithTimeout(context.Background(), exitWithin)
 	defer cancel()
 	errs := make([]error, len(e.nodes))
 	for i, n := range e.nodes {
-		errs[i] = n.Shutdown(ctx)
+		errs[i] = n.Node.Shutdown(ctx)
 	}
 	for len(e.failed) > 0 {
 		errs = append(errs, <-e.failed)
@@ -279,11 +269,11 @@ func (e *engine) stop() error {
 
 // target creates tenants with pools, one after the other, so that they are spread evenly
 // over the groups.
-func (e *engine) target(ctx context.Context, tenants, pools int) (*engineTarget, error) {
+func (e *engines) target(ctx context.Context, tenants, pools int) (*engineTarget, error) {
 	t := newEngineTarget(pools)
 	for i := range tenants {
 		id := core.TenantID(benchTenant + strconv.Itoa(i))
-		created, err := platform.CreateTenant(ctx, e.doors[0], platform.CreateTenantRequest{
+		created, err := platform.CreateTenant(ctx, e.nodes[0].Shard, platform.CreateTenantRequest{
 			ID:       id,
 			Licenses: []platform.LicenseSpec{{ProductID: benchProduct, Terms: license.Terms{CommitQty: seats}, Count: int64(pools)}},
 		})
@@ -294,23 +284,23 @@ func (e *engine) target(ctx context.Context, tenants, pools int) (*engineTarget,
 		if err != nil {
 			return nil, err
 		}
-		key := secrets.HashAPIKey(e.doors[0].Secrets().KeyHMAC, created.APIKey)
+		key := secrets.HashAPIKey(e.nodes[0].Shard.Secrets().KeyHMAC, created.APIKey)
 		t.tenants = append(t.tenants, engineTenant{id: id, door: leader, key: key})
 	}
 	return t, nil
 }
 
 // leader returns the door of the node that leads the tenant's group.
-func (e *engine) leader(ctx context.Context, tenant core.TenantID) (door, error) {
-	placed, err := e.doors[0].Tenant(ctx, tenant)
+func (e *engines) leader(ctx context.Context, tenant core.TenantID) (door, error) {
+	placed, err := e.nodes[0].Shard.Tenant(ctx, tenant)
 	if err != nil {
 		return nil, err
 	}
 	var found door
 	err = await(ctx, "leader", readyWithin, func() error {
 		for i, n := range e.nodes {
-			if n.Leads(cluster.GroupID(placed.Group)) {
-				found = engineDoor{e.doors[i]}
+			if n.Node.Leads(cluster.GroupID(placed.Group)) {
+				found = engineDoor{e.nodes[i].Shard}
 				return nil
 			}
 		}

@@ -22,6 +22,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/node/engine"
 	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
@@ -58,7 +59,7 @@ type plainReplica struct {
 }
 
 // startPlain starts the replicas and waits for a leader.
-func startPlain(ctx context.Context, dir string, open OpenMachine) (*plain, error) {
+func startPlain(ctx context.Context, dir string) (*plain, error) {
 	addrs, err := addresses(plainNodes)
 	if err != nil {
 		return nil, err
@@ -69,7 +70,7 @@ func startPlain(ctx context.Context, dir string, open OpenMachine) (*plain, erro
 	}
 	p := &plain{}
 	for i, addr := range addrs {
-		r, err := openPlain(filepath.Join(dir, strconv.Itoa(i)), strconv.Itoa(i), addr, open)
+		r, err := openPlain(filepath.Join(dir, strconv.Itoa(i)), strconv.Itoa(i), addr)
 		if err == nil {
 			p.replicas = append(p.replicas, r)
 			err = r.raft.BootstrapCluster(servers).Error()
@@ -91,13 +92,16 @@ func startPlain(ctx context.Context, dir string, open OpenMachine) (*plain, erro
 }
 
 // openPlain opens a replica in dir.
-func openPlain(dir, id, addr string, open OpenMachine) (*plainReplica, error) {
+func openPlain(dir, id, addr string) (*plainReplica, error) {
+	keks, err := benchKEKs()
+	if err != nil {
+		return nil, err
+	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
 	}
 	r := &plainReplica{}
-	var err error
-	if r.machine, err = open(plainGroup, filepath.Join(dir, "machine")); err != nil {
+	if r.machine, err = (engine.Machines{KEKs: keks, Logger: discard}).Open(plainGroup, filepath.Join(dir, "machine")); err != nil {
 		return nil, err
 	}
 	if r.store, err = raftboltdb.New(raftboltdb.Options{Path: filepath.Join(dir, "raft.db")}); err != nil {

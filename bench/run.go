@@ -234,7 +234,7 @@ func (r *runner) start(ctx context.Context, p plan) (s *subject, stop func() err
 	dir := filepath.Join(r.dir, strconv.Itoa(r.rigs))
 	remove := func() error { return os.RemoveAll(dir) }
 	if p.mode == ModeEngine {
-		e, err := startEngine(ctx, engineConfig{dir: dir, nodes: p.nodes, groups: p.groups, open: r.cfg.OpenMachine})
+		e, err := startEngine(ctx, engineConfig{dir: dir, nodes: p.nodes, groups: p.groups})
 		if err != nil {
 			return nil, nil, errors.Join(err, remove())
 		}
@@ -299,7 +299,7 @@ func (r *runner) startEcho(ctx context.Context, wait time.Duration) (s *subject,
 func (r *runner) baseline(ctx context.Context, scenarios []string, callers []int) error {
 	dir := filepath.Join(r.dir, "baseline")
 	defer func() { _ = os.RemoveAll(dir) }()
-	p, err := startPlain(ctx, dir, r.cfg.OpenMachine)
+	p, err := startPlain(ctx, dir)
 	if err != nil {
 		return err
 	}

@@ -3,62 +3,22 @@
 package bench
 
 import (
-	"io"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/cloudlicenses/cloudlicenses/fsm/tenant"
-
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses/bench/load"
-	"github.com/cloudlicenses/cloudlicenses/cluster"
-	"github.com/cloudlicenses/cloudlicenses/fsm"
-	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 )
-
-// machine is the interface that both state machines share.
-type machine interface {
-	Apply(index uint64, stampMillis int64, commands [][]byte, wantResults bool) ([][]byte, error)
-	AppliedIndex() uint64
-	Format() uint8
-	Admit(nowMillis int64, command []byte) []byte
-	AllowedWhenDiskLow(command []byte) bool
-	Lead(node string) []byte
-	Due(nowMillis int64) []byte
-	Query(query []byte) ([]byte, error)
-	Snapshot() (fsm.Snapshot, error)
-	Restore(dir string) error
-	Close() error
-}
-
-type hosted struct{ machine }
-
-func (h hosted) Apply(e cluster.Entry) ([][]byte, error) {
-	return h.machine.Apply(e.Index, e.StampMillis, e.Commands, e.WantResults)
-}
-
-func (h hosted) Snapshot() (cluster.Snapshot, error) { return h.machine.Snapshot() }
-
-func openMachine(group cluster.GroupID, dir string) (cluster.Machine, error) {
-	logger := slog.New(slog.NewTextHandler(io.Discard, nil))
-	if group == 0 {
-		m, err := directory.Open(directory.Config{Dir: dir, Logger: logger})
-		return hosted{m}, err
-	}
-	m, err := tenant.Open(tenant.Config{Dir: dir, Logger: logger, Group: uint32(group)})
-	return hosted{m}, err
-}
 
 // TestEngine puts the engine under load with two different numbers of groups, and its
 // baseline.
 func TestEngine(t *testing.T) {
 	cfg := quickConfig(t)
-	cfg.Mode, cfg.Groups, cfg.Tenants, cfg.EngineBaseline, cfg.OpenMachine = ModeEngine, []int{1, 2}, 2, true, openMachine
+	cfg.Mode, cfg.Groups, cfg.Tenants, cfg.EngineBaseline = ModeEngine, []int{1, 2}, 2, true
 	cfg.Scenarios, cfg.Profile, cfg.Out = []string{Spread}, "cpu", t.TempDir()
 	report, err := Run(t.Context(), cfg)
 	require.NoError(t, err)
@@ -84,7 +44,7 @@ func TestEngine(t *testing.T) {
 
 // Seats held in the engine are included in both counters and leases.
 func TestEngineVerifies(t *testing.T) {
-	e, err := startEngine(t.Context(), engineConfig{dir: t.TempDir(), nodes: 1, groups: 1, open: openMachine})
+	e, err := startEngine(t.Context(), engineConfig{dir: t.TempDir(), nodes: 1, groups: 1})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, e.stop()) })
 	target, err := e.target(t.Context(), 1, 3)

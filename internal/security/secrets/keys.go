@@ -245,6 +245,24 @@ func (k *Keys) Mark(dataDir string) error {
 	return nil
 }
 
+// Unlock is Fit followed by LogKey, as a node does when it starts.
+func (k *Keys) Unlock(dataDir string) (logKey cipher.AEAD, _ error) {
+	if err := k.Fit(dataDir); err != nil {
+		return nil, err
+	}
+	return k.LogKey(dataDir)
+}
+
+// OpenFolder returns the keys that encrypt a data directory's records, and the one for its log.
+func OpenFolder(keks [][]byte, dataDir string) (*Keys, cipher.AEAD, error) {
+	keys, err := NewKeys(keks...)
+	if err != nil {
+		return nil, nil, err
+	}
+	logKey, err := keys.Unlock(dataDir)
+	return keys, logKey, err
+}
+
 // LogKey returns the key of the node's own log, and creates it if the data directory has none.
 // The key is stored there in wrapped form and is never replicated. LogKey returns ErrKEK if it
 // was wrapped with a different key.

@@ -24,44 +24,23 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/fsm/tenant"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/node/engine"
 	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/freeport"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
-// machine is the interface that both state machines share.
-type machine interface {
-	Apply(index uint64, stampMillis int64, commands [][]byte, wantResults bool) ([][]byte, error)
-	AppliedIndex() uint64
-	Format() uint8
-	Admit(nowMillis int64, command []byte) []byte
-	AllowedWhenDiskLow(command []byte) bool
-	Lead(node string) []byte
-	Due(nowMillis int64) []byte
-	Query(query []byte) ([]byte, error)
-	Snapshot() (fsm.Snapshot, error)
-	Restore(dir string) error
-	Close() error
+// counted counts the queries of a machine.
+type counted struct {
+	cluster.Machine
+	asked *atomic.Int64
 }
 
-// hosted adapts a machine to package cluster.
-type hosted struct {
-	machine
-	asked *atomic.Int64 // number of queries
+func (c counted) Query(query []byte) ([]byte, error) {
+	c.asked.Add(1)
+	return c.Machine.Query(query)
 }
-
-func (h hosted) Query(query []byte) ([]byte, error) {
-	h.asked.Add(1)
-	return h.machine.Query(query)
-}
-
-func (h hosted) Apply(e cluster.Entry) ([][]byte, error) {
-	return h.machine.Apply(e.Index, e.StampMillis, e.Commands, e.WantResults)
-}
-
-func (h hosted) Snapshot() (cluster.Snapshot, error) { return h.machine.Snapshot() }
 
 // Trio is three real nodes in this process, with real sockets and disks.
 type Trio struct {
@@ -113,42 +92,34 @@ func (c *Trio) Folder(i int) string { return filepath.Join(c.Dir, fmt.Sprintf("n
 // Start starts nodes, and returns once all of them serve requests.
 func (c *Trio) Start(which ...int) {
 	logger := slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelError}))
+	var started [3]*engine.Engine
 	for _, i := range which {
-		keys := c.keys[i]
-		logKey, err := keys.LogKey(c.Folder(i))
-		require.NoError(c.T, err)
-		node, err := cluster.Start(cluster.Config{
-			LogKey: logKey, Format: uint8(c.Format),
-			NodeID: fmt.Sprintf("n%d", i), DataDir: c.Folder(i), RaftAddr: c.raft[i], GossipAddr: c.gossip[i], Join: c.gossip[:],
-			BootstrapExpect: 3, Groups: 2, Replicas: cmp.Or(c.Replicas, 3), Region: c.Boot(i).Region, HTTPURL: fmt.Sprintf("http://n%d.test", i), Logger: logger,
+		boot := c.Boot(i)
+		node, err := engine.Start(engine.Config{KEKs: boot.Keys, Domain: boot.Domain, Config: cluster.Config{
+			Format: uint8(c.Format),
+			NodeID: fmt.Sprintf("n%d", i), DataDir: boot.DataDir, RaftAddr: c.raft[i], GossipAddr: c.gossip[i], Join: c.gossip[:],
+			BootstrapExpect: 3, Groups: 2, Replicas: cmp.Or(c.Replicas, 3), Region: boot.Region, HTTPURL: fmt.Sprintf("http://n%d.test", i), Logger: logger,
 			Fatal: func(err error) { c.T.Errorf("node n%d: %v", i, err) },
 			NewMachine: func(id cluster.GroupID, dir string) (cluster.Machine, error) {
-				if id == shard.DirectoryGroup {
-					m, err := directory.Open(directory.Config{Dir: dir, Logger: logger})
-					return hosted{m, &c.Asked[i][id]}, err
-				}
-				m, err := tenant.Open(tenant.Config{Dir: dir, Logger: logger, Group: uint32(id), Sealer: keys})
-				return hosted{m, &c.Asked[i][id]}, err
+				m, err := engine.Machines{KEKs: boot.Keys, Logger: logger}.Open(id, dir)
+				return counted{m, &c.Asked[i][id]}, err
 			},
 			// The nodes share one clock. If a test moves it while they compare it, none must stop leading.
 			Tuning: cluster.Tuning{SnapshotEntries: 50, ClockPatience: -1, MaxClockOffset: math.MaxInt64}, Now: c.Now,
-		})
+		}})
 		require.NoError(c.T, err)
 		c.mu.Lock()
-		c.Nodes[i] = node
-		c.Shards[i] = shard.New(shard.Config{Node: node, Domain: "example.test", Logger: logger, Now: c.Now})
+		started[i], c.Nodes[i], c.Shards[i] = node, node.Node, node.Shard
 		c.mu.Unlock()
 	}
 	var booting sync.WaitGroup
 	errs := make([]error, 3)
 	for _, i := range which {
-		booting.Add(1)
-		go func() {
-			defer booting.Done()
+		booting.Go(func() {
 			ctx, cancel := context.WithTimeout(c.T.Context(), 30*time.Second)
 			defer cancel()
-			errs[i] = c.Shards[i].Boot(ctx, c.Boot(i))
-		}()
+			errs[i] = started[i].Boot(ctx)
+		})
 	}
 	booting.Wait()
 	for _, i := range which {

@@ -1,6 +1,0 @@
-//go:build !linux
-
-package main
-
-// availableMemory returns 0: the memory is not known here.
-func availableMemory() int64 { return 0 }

@@ -1,0 +1,414 @@
+//go:build linux
+
+package benchcmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"math"
+	"os"
+	"os/signal"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/cloudlicenses/cloudlicenses/bench"
+	"github.com/cloudlicenses/cloudlicenses/bench/load"
+	"github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil"
+	"github.com/cloudlicenses/cloudlicenses/internal/files"
+)
+
+// benchReportFile is the name of the report in the --out folder.
+const benchReportFile = "bench.json"
+
+// benchFlags are the flags of `bench` that do not belong to its configuration.
+type benchFlags struct {
+	rate   string
+	out    string
+	full   bool
+	output cmdutil.OutputFormat
+}
+
+// NewCommand returns the command `bench`.
+func NewCommand() *cobra.Command {
+	cfg := bench.Config{Sizes: bench.DefaultSizes}
+	var flags benchFlags
+	cmd := &cobra.Command{
+		Use:   "bench",
+		Short: "Measure the performance of a cluster",
+		Long: `Puts a cluster under load and reports its throughput, latency and resource usage.
+
+By default, bench starts three server processes on loopback, with their data in a new
+folder in --dir, which must be on a real disk. At the end, it stops the servers and
+removes the folder. To measure a running cluster instead, use --url.
+
+Each caller checks out a seat, returns it, and starts again; each checkout and each
+return is one operation. By default, callers run in a closed loop: they send the next
+request as soon as the last one is answered. With --rate, they run in an open loop:
+operations are due at a fixed rate, however long earlier ones take, and latency is
+measured from the time when an operation is due.
+
+After each measurement, bench checks that the cluster's counters, its leases and the
+seats held by the callers agree. If they don't, the measurement fails.
+
+Scenarios (--scenario):
+` + benchScenarios() + `
+Each result includes the machine, the commit of this program, the cluster's settings,
+and the CPU seconds that the servers and the client used per 100,000 operations. If the
+servers run in this process, the client's figure covers both. If the cluster's disk is
+on this machine, the result also includes the median time of an append with fdatasync,
+measured just before.
+
+The client shares the processors with the servers. Compare results only with others
+from the same run, such as those of --echo and --peers, not with results from another
+machine.`,
+		Example: `  # Scenarios hot and spread with 1 to 256 callers, and an echo server for comparison:
+  cloudlicenses bench --echo
+
+  # Latency at half of the highest rate, in an open loop:
+  cloudlicenses bench --scenario spread --callers 256 --rate half
+
+  # A CPU profile of the leader:
+  cloudlicenses bench --scenario hot --callers 256 --profile cpu --out profiles
+  go tool pprof -http :6060 profiles/*.cpu.pprof
+  # (for --profile allocs, add -sample_index=alloc_space)
+
+  # The engine without HTTP, with 1 to 16 license groups, and plain raft-boltdb for comparison:
+  cloudlicenses bench --mode engine --callers 256 --groups 1,2,4,8,16 --engine-baseline
+
+  # A running cluster, using a tenant created for the measurement:
+  cloudlicenses tenant create --id load --license cad --commit 1000 --max-overage 0 --count 10
+  cloudlicenses bench --url http://127.0.0.1:8080 --host load.localhost --api-key clsk_load_… --product cad --pools 10
+
+  # Performance before and after a change:
+  cloudlicenses bench --out before
+  cloudlicenses bench --out after
+  cloudlicenses bench compare before/bench.json after/bench.json`,
+		Args: cmdutil.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if err := checkBenchFlags(cmd.Flags(), cfg.Scenarios); err != nil {
+				return err
+			}
+			if err := completeBench(&cfg, &flags); err != nil {
+				return err
+			}
+			ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGINT, syscall.SIGTERM)
+			defer stop()
+			return runBench(ctx, cfg, &flags, cmd.OutOrStdout(), cmd.ErrOrStderr())
+		},
+	}
+	cmd.Flags().SortFlags = false
+	addBenchFlags(cmd.Flags(), &cfg, &flags)
+	cmd.AddCommand(newBenchCompareCommand(), newBenchScaleCommand(), newEchoServerCommand())
+	return cmd
+}
+
+// benchScenarios returns the list of scenarios for the help text.
+func benchScenarios() string {
+	var b strings.Builder
+	for i, name := range bench.ScenarioNames() {
+		fmt.Fprintf(&b, "  %-11s %s\n", name, bench.ScenarioTexts()[i])
+	}
+	return b.String()
+}
+
+func addBenchFlags(fs *pflag.FlagSet, cfg *bench.Config, flags *benchFlags) {
+	fs.StringSliceVar(&cfg.Scenarios, "scenario", []string{bench.Hot, bench.Spread}, "scenarios to measure (see above)")
+	fs.IntSliceVar(&cfg.Callers, "callers", []int{1, 16, 64, 256}, "numbers of concurrent callers to measure with; each caller has its own connection")
+	fs.DurationVar(&cfg.Duration, "duration", 10*time.Second, "duration of each measurement")
+	fs.DurationVar(&cfg.Warmup, "warmup", 2*time.Second, "warm-up time before each measurement")
+	fs.StringVar(&flags.rate, "rate", "", "run an open loop with this many operations per second, or with 'half' of the highest rate that the scenario reaches in this run (default: closed loop)")
+	fs.IntVar(&cfg.Pools, "pools", 1000, "number of license pools in scenario spread")
+	fs.IntVar(&cfg.Tenants, "tenants", 1, "number of tenants that share the load")
+	fs.IntVar(&cfg.Batch, "batch", 0, "use the batch endpoint with this many operations per request (1–1000)")
+	fs.BoolVar(&cfg.Gathered, "gathered", false, "let all callers share one Go client, which sends what they want at the same time together")
+	fs.StringVar(&cfg.Route, "route", bench.RouteLeader, "node that receives the requests: leader (of the tenant's group) or any (which forwards them)")
+	fs.BoolVar(&cfg.TLS, "tls", false, "secure the cluster with certificates and use HTTPS")
+	fs.IntVar(&cfg.Nodes, "nodes", 3, "number of nodes in the cluster")
+	fs.IntSliceVar(&cfg.Groups, "groups", []int{3}, "numbers of license groups to measure with, each on a new cluster")
+	fs.StringVar(&cfg.Mode, "mode", bench.ModeHTTP, "http, or engine: all nodes in this process, without HTTP")
+	fs.BoolVar(&cfg.Echo, "echo", false, "also measure an echo server: the same HTTP server with nothing behind it")
+	fs.BoolVar(&cfg.EngineBaseline, "engine-baseline", false, "also measure the same state machine on plain raft-boltdb, with one command per log entry")
+	fs.StringSliceVar(&cfg.Peers, "peers", nil, "also measure other systems: "+strings.Join(bench.PeerNames, ", ")+" (requires bench-peers in the same folder as this program)")
+	fs.StringVar(&cfg.Profile, "profile", "", "profile the leader (with --mode engine: this process) during each measurement and save the profile in --out: "+strings.Join(bench.Profiles, ", "))
+	fs.BoolVar(&flags.full, "full", false, "measure the whole performance table with its own scenarios, and compare the results with the goals")
+	fs.StringVar(&cfg.URL, "url", "", "measure a running cluster instead: URL of one of its nodes")
+	fs.StringVar(&cfg.Host, "host", "", "host name of the tenant, if it is not in the URL (with --url)")
+	fs.StringVar(&cfg.APIKey, "api-key", "", "API key of the tenant (with --url; default: LICENSE_API_KEY)")
+	fs.StringVar(&cfg.CAFile, "ca-file", "", "CA certificate of a secured cluster: ca.crt from 'cert create-ca' (with --url)")
+	fs.StringVar(&cfg.Product, "product", "p", "name of the licensed products without their number: PRODUCT-0000, PRODUCT-0001, … (with --url)")
+	fs.StringVar(&cfg.Dir, "dir", "", "folder for the data of the measured systems; must be on a real disk (default: the system's temporary folder)")
+	fs.StringVar(&flags.out, "out", "", "folder for "+benchReportFile+", plots and profiles; created if missing")
+	fs.Uint64Var(&cfg.Seed, "seed", 1, "random seed for the order in which pools are used")
+	fs.IntVar(&cfg.Sizes.BilledTenants, "billed-tenants", cfg.Sizes.BilledTenants, "number of customers in scenario billing")
+	fs.IntVar(&cfg.Sizes.BilledRecords, "billed-records", cfg.Sizes.BilledRecords, "total number of overage records in scenario billing")
+	fs.IntVar(&cfg.Sizes.Dashboards, "dashboards", cfg.Sizes.Dashboards, "number of open event streams in scenario dashboards")
+	fs.IntVar(&cfg.Sizes.Leases, "leases", cfg.Sizes.Leases, "number of live leases in scenario million")
+	fs.IntVar(&cfg.Sizes.Kills, "kills", cfg.Sizes.Kills, "number of times the leader is killed in scenario kills")
+	fs.IntVar(&cfg.Sizes.Moves, "moves", cfg.Sizes.Moves, "number of moves in scenario moves")
+	fs.IntVar(&cfg.Sizes.MovedLeases, "moved-leases", cfg.Sizes.MovedLeases, "number of live leases in scenario moves")
+	fs.DurationVar(&cfg.Sizes.Idle, "idle", cfg.Sizes.Idle, "duration of scenario idle")
+	fs.DurationVar(&cfg.Sizes.Elections, "elections", cfg.Sizes.Elections, "duration of scenario elections")
+	flags.output.AddTo(fs)
+}
+
+// benchSizes maps flags that apply to only one scenario to that scenario.
+var benchSizes = map[string]string{
+	"leases": "million", "billed-tenants": "billing", "billed-records": "billing", "dashboards": "dashboards",
+	"kills": "kills", "moves": "moves", "moved-leases": "moves", "idle": "idle", "elections": "elections",
+}
+
+// checkBenchFlags returns an error for flags that would have no effect.
+func checkBenchFlags(fs *pflag.FlagSet, scenarios []string) error {
+	url, full := fs.Changed("url"), fs.Changed("full")
+	for _, rule := range []struct {
+		broken bool
+		flags  []string
+		why    string
+	}{
+		{url, []string{"full", "nodes", "groups", "tenants"}, "can't be used with --url: it applies only to a cluster that bench starts"},
+		{!url, []string{"host", "api-key", "ca-file", "product"}, "requires --url: it applies only to a running cluster"},
+		{full, []string{"scenario", "rate", "batch", "gathered", "mode", "route", "tls", "nodes", "groups", "tenants", "echo", "engine-baseline", "peers", "profile"}, "can't be used with --full, which measures everything"},
+	} {
+		for _, name := range rule.flags {
+			if rule.broken && fs.Changed(name) {
+				return cmdutil.Usagef("--%s %s", name, rule.why)
+			}
+		}
+	}
+	if full {
+		return nil
+	}
+	for _, name := range slices.Sorted(maps.Keys(benchSizes)) {
+		if scenario := benchSizes[name]; fs.Changed(name) && !slices.Contains(scenarios, scenario) {
+			return cmdutil.Usagef("--%s requires --scenario %s", name, scenario)
+		}
+	}
+	own := func(scenario string) bool { return !bench.SettledCallers(scenario) }
+	if fs.Changed("callers") && len(scenarios) > 0 && !slices.ContainsFunc(scenarios, own) {
+		return cmdutil.Usagef("--callers can't be used with scenario %s, which sets the number itself", scenarios[0])
+	}
+	return nil
+}
+
+// completeBench fills in the parts of the configuration that are not set by flags directly.
+func completeBench(cfg *bench.Config, flags *benchFlags) error {
+	var err error
+	if cfg.Binary, err = os.Executable(); err != nil {
+		return err
+	}
+	if peers := filepath.Join(filepath.Dir(cfg.Binary), "bench-peers"); files.Exists(peers) {
+		cfg.PeersBinary = peers
+	}
+	_, cfg.Commit = cmdutil.BuildVersion()
+	cfg.Out = flags.out
+	for _, name := range cfg.Peers {
+		if !slices.Contains(bench.PeerNames, name) {
+			return cmdutil.Usagef("--peers %q: want one or more of %s", name, strings.Join(bench.PeerNames, ", "))
+		}
+	}
+	switch flags.rate {
+	case "":
+	case "half":
+		cfg.HalfRate = true
+	default:
+		if cfg.Rate, err = strconv.ParseFloat(flags.rate, 64); err != nil || cfg.Rate <= 0 { // too high a rate is reported later
+			return cmdutil.Usagef("--rate %q: want operations per second, or half", flags.rate)
+		}
+	}
+	if cfg.URL != "" {
+		if cfg.APIKey = cmp.Or(cfg.APIKey, os.Getenv("LICENSE_API_KEY")); cfg.APIKey == "" {
+			return cmdutil.Usagef("no API key: set the tenant's API key with --api-key or LICENSE_API_KEY")
+		}
+	}
+	return nil
+}
+
+// runBench runs the benchmark, then prints and saves the results, even if something failed.
+func runBench(ctx context.Context, cfg bench.Config, flags *benchFlags, stdout, stderr io.Writer) error {
+	progress := newBenchProgress(ctx, stderr)
+	cfg.Progress = progress
+	measure := bench.Run
+	if flags.full {
+		measure = bench.Full
+	}
+	report, err := measure(ctx, cfg)
+	progress.close()
+	if report == nil {
+		return cmdutil.UsageError{Err: err}
+	}
+	if flags.out != "" && len(report.Results) > 0 {
+		err = errors.Join(err, report.Write(filepath.Join(flags.out, benchReportFile)))
+		_, plotErr := report.Plot(flags.out)
+		err = errors.Join(err, plotErr)
+	}
+	switch {
+	case err != nil && len(report.Results)+len(report.Missing) == 0:
+		return err
+	case flags.output == cmdutil.OutputJSON:
+		return errors.Join(err, cmdutil.PrintJSON(stdout, report))
+	}
+	return errors.Join(err, printBench(stdout, report))
+}
+
+// printBench prints a report as tables.
+func printBench(w io.Writer, report *bench.Report) error {
+	loads := &cmdutil.Table{Header: []string{"SYSTEM", "SCHEME", "SCENARIO", "CALLERS", "OPS/S", "P50 µs", "P99 µs", "P99.9 µs", "MAX µs", "FSYNC µs", "SERVERS s/100k", "CLIENT s/100k", "OTHERS cores", "REFUSED", "FAILED"}}
+	figures := &cmdutil.Table{Header: []string{"SCENARIO", "SCHEME", "FIGURE", "VALUE"}}
+	costs := &cmdutil.Table{Header: []string{"COST PER OPERATION", "ALLOCATIONS", "ALLOCATED bytes", "DISK bytes", "LOOPBACK bytes", "COMMANDS per entry"}}
+	for i := range report.Results {
+		r := &report.Results[i]
+		if r.Operations > 0 {
+			loads.Add(benchRow(r)...)
+			if r.Figures["allocations_per_operation"] > 0 {
+				costs.Add(benchCosts(r)...)
+			}
+		}
+		for _, name := range slices.Sorted(maps.Keys(r.Figures)) {
+			if r.Operations == 0 || !slices.Contains(benchCostNames, name) {
+				figures.Add(r.Scenario, r.Scheme, name, strconv.FormatFloat(math.Round(r.Figures[name]*100)/100, 'f', -1, 64))
+			}
+		}
+	}
+	goals := &cmdutil.Table{Header: []string{"MEASURE", "GOAL", "FIGURE", "VERDICT"}}
+	for _, g := range report.Goals {
+		goals.Add(g.Measure, g.Goal, g.Figure, g.Verdict)
+	}
+	var err error
+	for _, t := range []*cmdutil.Table{loads, costs, figures, goals} {
+		if len(t.Rows) > 0 {
+			err = errors.Join(err, t.Print(w))
+			_, blank := fmt.Fprintln(w)
+			err = errors.Join(err, blank)
+		}
+	}
+	for _, m := range report.Missing {
+		_, missing := fmt.Fprintln(w, "missing:", m)
+		err = errors.Join(err, missing)
+	}
+	_, last := fmt.Fprintf(w, "Measured on %s with %s, commit %s\n", report.Machine, report.Go, report.Commit)
+	return errors.Join(err, last)
+}
+
+func benchRow(r *load.Result) []string {
+	whole := func(v float64) string { return strconv.FormatFloat(v, 'f', 0, 64) }
+	scenario := r.Scenario
+	if r.RateAsked > 0 {
+		scenario += " at " + whole(r.RateAsked) + "/s"
+	}
+	servers, fsync := "", "" // empty for another machine, or servers in the client's process
+	if r.ServerCPU > 0 {
+		servers = fmt.Sprintf("%.2f", r.ServerCPU)
+	}
+	if r.FsyncMicros > 0 {
+		fsync = whole(r.FsyncMicros)
+	}
+	return []string{
+		r.System, r.Scheme, scenario, strconv.Itoa(r.Callers), whole(r.OpsPerSecond),
+		whole(r.Latency.P50), whole(r.Latency.P99), whole(r.Latency.P999), whole(r.Latency.Max), fsync,
+		servers, fmt.Sprintf("%.2f", r.ClientCPU), fmt.Sprintf("%.1f", r.OthersCPU), strconv.FormatInt(r.Refused, 10), strconv.FormatInt(r.Failed, 10),
+	}
+}
+
+// benchCostNames are the figures of a load that are printed in a separate table.
+var benchCostNames = []string{"allocations_per_operation", "allocated_bytes_per_operation", "disk_bytes_per_operation", "wire_bytes_per_operation", "commands_per_log_entry"}
+
+func benchCosts(r *load.Result) []string {
+	row := []string{r.Name()}
+	for _, name := range benchCostNames {
+		row = append(row, strconv.FormatFloat(r.Figures[name], 'f', 1, 64))
+	}
+	return row
+}
+
+func newBenchCompareCommand() *cobra.Command {
+	var output cmdutil.OutputFormat
+	cmd := &cobra.Command{
+		Use:   "compare OLD.json NEW.json",
+		Short: "Compare two reports",
+		Long: `Compares the closed-loop measurements that two reports have in common, and shows which
+changes in throughput are statistically significant. The command applies a two-sided
+Mann-Whitney U test to the operations in each second of the old and the new
+measurement. A change counts as real if p < 0.05.
+
+Both reports need at least four seconds of a measurement. Repeated measurements in a
+report are combined. Batches, groups and other special settings are part of a
+measurement's name, so only measurements with the same settings are compared.
+
+The command also lists what it can't compare: measurements with a different number of
+pools, open loops (because their rate is fixed), and measurements that only one report
+has.
+
+The seconds of one run are not independent, because other programs on the machine
+affect many of them. Measure on a machine that is otherwise idle, and repeat
+measurements with surprising results.`,
+		Example: `  cloudlicenses bench compare before/bench.json after/bench.json`,
+		Args:    cmdutil.ExactArgs(2, "the old report and the new one"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			before, err := bench.ReadReport(args[0])
+			if err != nil {
+				return err
+			}
+			after, err := bench.ReadReport(args[1])
+			if err != nil {
+				return err
+			}
+			compared := bench.Compare(before, after)
+			if len(compared.Changes) == 0 {
+				return fmt.Errorf("the reports have no measurements to compare: %s", strings.Join(compared.LeftOut, "; "))
+			}
+			if output == cmdutil.OutputJSON {
+				return cmdutil.PrintJSON(cmd.OutOrStdout(), compared)
+			}
+			if compared.OtherMachine != "" {
+				if _, err := fmt.Fprintf(cmd.OutOrStdout(), "The reports are from different machines: %s. This may be the cause of changes.\n\n", compared.OtherMachine); err != nil {
+					return err
+				}
+			}
+			t := cmdutil.Table{Header: []string{"MEASUREMENT", "OLD OPS/S", "NEW OPS/S", "OLD P50 µs", "NEW P50 µs", "CHANGE"}}
+			for _, c := range compared.Changes {
+				t.Add(c.Name, fmt.Sprintf("%.0f", c.Old), fmt.Sprintf("%.0f", c.New), fmt.Sprintf("%.0f", c.OldP50), fmt.Sprintf("%.0f", c.NewP50), c.Verdict())
+			}
+			if err := t.Print(cmd.OutOrStdout()); err != nil {
+				return err
+			}
+			for _, what := range compared.LeftOut {
+				if _, err := fmt.Fprintln(cmd.OutOrStdout(), "not compared:", what); err != nil {
+					return err
+				}
+			}
+			return nil
+		},
+	}
+	output.AddTo(cmd.Flags())
+	return cmd
+}
+
+// newEchoServerCommand returns the command that `bench --echo` starts.
+func newEchoServerCommand() *cobra.Command {
+	var addr string
+	var wait time.Duration
+	cmd := &cobra.Command{
+		Use:    "echo-server",
+		Short:  "Run a node's HTTP server with nothing behind it",
+		Hidden: true,
+		Long: `Grants every checkout and accepts every return, using the HTTP server, decoder and
+encoder of a node. Runs until it is stopped.`,
+		Example: `  cloudlicenses bench echo-server --http 127.0.0.1:9000`,
+		Args:    cmdutil.NoArgs,
+		RunE:    func(cmd *cobra.Command, _ []string) error { return bench.ServeEcho(cmd.Context(), addr, wait) },
+	}
+	cmd.Flags().StringVar(&addr, "http", "127.0.0.1:0", "listen address")
+	cmd.Flags().DurationVar(&wait, "wait", 0, "how long to wait before each reply")
+	return cmd
+}

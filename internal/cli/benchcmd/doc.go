@@ -1,0 +1,2 @@
+// Package benchcmd has the command `bench`.
+package benchcmd

@@ -1,0 +1,88 @@
+// Package cmdutil has what commands share: exit codes, the syntax of flags, output, signals and connections.
+// It imports nothing of the server.
+package cmdutil
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+)
+
+// NewGroup returns a command that only contains others. Without arguments it prints its help.
+// An unknown subcommand is an error, which cobra only checks for at the root.
+func NewGroup(use, short, long string, children ...*cobra.Command) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: use, Short: short, Long: long,
+		SuggestionsMinimumDistance: 2,
+		Args: func(cmd *cobra.Command, args []string) error {
+			if len(args) == 0 {
+				return nil
+			}
+			return Usagef("%s", UnknownCommand(cmd, args[0]))
+		},
+		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+	}
+	cmd.AddCommand(children...)
+	return cmd
+}
+
+// UnknownCommand returns the message for a word that names none of the commands of cmd.
+func UnknownCommand(cmd *cobra.Command, word string) string {
+	msg := fmt.Sprintf("unknown command %q for %q", word, cmd.CommandPath())
+	if near := cmd.SuggestionsFor(word); len(near) > 0 {
+		begins := slices.IndexFunc(near, func(name string) bool { return strings.HasPrefix(name, word) })
+		msg += fmt.Sprintf("; did you mean %q?", near[max(0, begins)])
+	}
+	return msg
+}
+
+// ExactArgs requires n arguments; otherwise it returns a usage error.
+func ExactArgs(n int, what string) cobra.PositionalArgs {
+	return func(cmd *cobra.Command, args []string) error {
+		if len(args) == n {
+			return nil
+		}
+		if n == 0 {
+			return Usagef("%q takes no arguments, but got %q", cmd.CommandPath(), args[0])
+		}
+		return Usagef("%q requires %s", cmd.CommandPath(), what)
+	}
+}
+
+// NoArgs is ExactArgs for commands that take only flags.
+var NoArgs = ExactArgs(0, "")
+
+// Nearest returns the name that is at most two edits (or a third of the word)
+// away from word, or "".
+func Nearest(word string, names []string) string {
+	best, bestDistance := "", max(2, len(word)/3)+1
+	for _, name := range slices.Sorted(slices.Values(names)) {
+		if d := editDistance(word, name); d < bestDistance {
+			best, bestDistance = name, d
+		}
+	}
+	return best
+}
+
+// editDistance returns the Levenshtein distance.
+func editDistance(a, b string) int {
+	row := make([]int, len(b)+1)
+	for j := range row {
+		row[j] = j
+	}
+	for i := range len(a) {
+		diagonal := row[0]
+		row[0] = i + 1
+		for j := range len(b) {
+			cost := diagonal
+			if a[i] != b[j] {
+				cost++
+			}
+			diagonal = row[j+1]
+			row[j+1] = min(cost, row[j]+1, row[j+1]+1)
+		}
+	}
+	return row[len(b)]
+}

@@ -1,0 +1,4 @@
+package cmdutil
+
+// DisableCoreDumps does nothing on Windows.
+func DisableCoreDumps() error { return nil }

@@ -1,0 +1,63 @@
+package cmdutil
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/files/textfile"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/pki"
+)
+
+// PresentCertificate makes a transport present a client certificate; it is read for each connection, so
+// it can be renewed while a program runs.
+func PresentCertificate(transport *http.Transport, certFile, keyFile string) error {
+	if certFile == "" && keyFile == "" {
+		return nil
+	}
+	current, err := pki.FollowKeyPair(certFile, keyFile)
+	if err != nil {
+		return Usagef("%s and %s: %s", EnvClientCert, EnvClientKey, err)
+	}
+	if transport.TLSClientConfig == nil {
+		transport.TLSClientConfig = &tls.Config{MinVersion: tls.VersionTLS12}
+	}
+	transport.TLSClientConfig.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return current(), nil }
+	return nil
+}
+
+// NewHTTPTransport returns Go's default transport, with the CA of a secured cluster if caFile
+// is given.
+func NewHTTPTransport(caFile string) (*http.Transport, error) {
+	transport, ok := http.DefaultTransport.(*http.Transport)
+	if !ok {
+		return nil, errors.New("http.DefaultTransport was replaced")
+	}
+	transport = transport.Clone()
+	if caFile == "" {
+		return transport, nil
+	}
+	data, err := textfile.Read(caFile)
+	if err != nil {
+		return nil, MissingFile("--ca-file", err)
+	}
+	pool := x509.NewCertPool()
+	if !pool.AppendCertsFromPEM(data) {
+		return nil, fmt.Errorf("--ca-file %s contains no PEM certificate", caFile)
+	}
+	transport.TLSClientConfig = &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: pool}
+	return transport, nil
+}
+
+// MissingFile returns the error for a file named by a flag. It is a usage error if the file
+// does not exist.
+func MissingFile(flag string, err error) error {
+	err = fmt.Errorf("%s: %w", flag, err)
+	if errors.Is(err, os.ErrNotExist) {
+		return UsageError{err}
+	}
+	return err
+}

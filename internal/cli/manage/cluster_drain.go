@@ -1,0 +1,147 @@
+package manage
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil"
+)
+
+func newClusterDrainCommand() *cobra.Command {
+	op := &operator{}
+	var cancel bool
+	var wait time.Duration
+	cmd := &cobra.Command{
+		Use:   "drain NODE",
+		Short: "Prepare a node for a stop",
+		Long: `Makes a node hand over the groups that it leads, and says whether the others can
+do without it and without other drained nodes. A replica counts once it has caught up.
+The node goes on serving requests, and leads nothing until it is restarted, or until
+--cancel. The exit code is 0 once it can be stopped.
+` + operatorEnvironment,
+		Example: `  cloudlicenses cluster drain n2 --wait 5m && ssh n2 systemctl stop cloudlicenses
+  cloudlicenses cluster drain n2 --cancel`,
+		Args: cmdutil.ExactArgs(1, "the ID of a node"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := op.connect(); err != nil {
+				return err
+			}
+			err := op.drain(cmd.Context(), args[0], cancel, wait)
+			if err != nil {
+				return err
+			}
+			text := args[0] + " leads nothing, and every group keeps a majority without it: stop it now."
+			if cancel {
+				text = args[0] + " may lead groups again."
+			}
+			if op.output == cmdutil.OutputJSON {
+				return cmdutil.PrintJSON(cmd.OutOrStdout(), struct {
+					Node    string `json:"node"`
+					Drained bool   `json:"drained"`
+				}{args[0], !cancel})
+			}
+			_, err = fmt.Fprintln(cmd.OutOrStdout(), text)
+			return err
+		},
+	}
+	op.addTo(cmd)
+	cmd.Flags().BoolVar(&cancel, "cancel", false, "let the node lead groups again")
+	cmd.Flags().DurationVar(&wait, "wait", 10*time.Second, "how long to wait until the node can be stopped")
+	return cmd
+}
+
+// drain drains a node, or cancels that. It returns once the node can be stopped.
+func (o *operator) drain(ctx context.Context, node string, cancel bool, wait time.Duration) error {
+	var status clusterStatus
+	if err := o.call(ctx, http.MethodGet, "/v1/cluster", nil, &status); err != nil {
+		return err
+	}
+	at := slices.IndexFunc(status.Nodes, func(n nodeStatus) bool { return n.ID == node && n.Admin != "" })
+	if at < 0 {
+		return fmt.Errorf("there is no node %s", node)
+	}
+	its := *o
+	its.url = status.Nodes[at].Admin
+	request := struct {
+		Cancel bool `json:"cancel"`
+	}{cancel}
+	if err := its.call(ctx, http.MethodPost, "/v1/cluster/drain", &request, nil); err != nil {
+		if state := status.Nodes[at].State; state != "alive" {
+			return fmt.Errorf("can't reach %s, whose state is %q: %w", node, state, err)
+		}
+		return fmt.Errorf("node %s: %w", node, err)
+	}
+	if cancel {
+		return nil
+	}
+	return o.await(ctx, wait, func(s *clusterStatus) string {
+		lack := s.needs(node, &status)
+		status = *s
+		return lack
+	})
+}
+
+// needs says why a node can't be stopped now; empty: it can. Other drained nodes may be stopped at any moment.
+// Under load no follower has the very latest entry, so it must have what was committed in an earlier status.
+func (s *clusterStatus) needs(node string, earlier *clusterStatus) string {
+	var leads, majority, drained, behind []string
+	committed := map[uint32]uint64{}
+	for _, g := range earlier.Groups {
+		committed[g.ID] = g.CommitIndex
+	}
+	for _, n := range s.Nodes {
+		if n.Drained && n.ID != node {
+			drained = append(drained, n.ID)
+		}
+	}
+	for _, g := range s.Groups {
+		id := strconv.FormatUint(uint64(g.ID), 10)
+		if g.Leader != nil && *g.Leader == node {
+			leads = append(leads, id)
+		}
+		others, voters, member := 0, 0, false
+		var lagging []string
+		for _, r := range g.Replicas {
+			member = member || r.Node == node
+			if r.Role == "learner" {
+				continue
+			}
+			voters++
+			if r.Node != node && r.Role != "unknown" && !slices.Contains(drained, r.Node) {
+				others++
+				if r.Behind || r.AppliedIndex < committed[g.ID] {
+					lagging = append(lagging, r.Node)
+				}
+			}
+		}
+		if member && others < voters/2+1 {
+			majority = append(majority, id)
+		} else if member && others-len(lagging) < voters/2+1 {
+			behind = append(behind, "group "+id+" on "+strings.Join(lagging, ", "))
+		}
+	}
+	slices.Sort(majority)
+	var while string
+	switch {
+	case len(drained) == 1:
+		while = " while " + drained[0] + " is drained, too"
+	case len(drained) > 1:
+		while = " while " + strings.Join(drained, ", ") + " are drained, too"
+	}
+	switch {
+	case len(majority) > 0:
+		return fmt.Sprintf("don't stop %s%s: %s would lose the majority; 'cluster drain %[1]s --cancel' takes this drain back", node, while, groupList(majority))
+	case len(behind) > 0:
+		return fmt.Sprintf("don't stop %s yet: replicas are still catching up (%s)", node, strings.Join(behind, "; "))
+	case len(leads) > 0:
+		return fmt.Sprintf("%s still leads %s", node, groupList(leads))
+	}
+	return ""
+}

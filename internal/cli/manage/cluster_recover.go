@@ -1,0 +1,96 @@
+package manage
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"strconv"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/spf13/cobra"
+
+	"github.com/cloudlicenses/cloudlicenses/cluster"
+	"github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil"
+	"github.com/cloudlicenses/cloudlicenses/internal/node"
+)
+
+func newClusterRecoverCommand() *cobra.Command {
+	var dataDir, kek, confirm string
+	var unsafe bool
+	cmd := &cobra.Command{
+		Use:   "recover",
+		Short: "Make a new cluster of a node that is left",
+		Long: `For when the data of most nodes is lost for good, so that the cluster has no
+majority and waits for ever. Stop the node that is left, and run this on its
+machine. It shows how far the node's state goes, and changes nothing without
+--confirm. If several nodes are left, use the one whose state goes furthest.
+
+With --confirm, the node becomes a new cluster with the same tenants, licenses,
+leases, keys and tokens. Start it, and then the others with empty data folders:
+they join it under their earlier names and settings. Nodes that still have data
+of the earlier cluster are refused.`,
+		Example: `  cloudlicenses cluster recover --data-dir /var/lib/cloudlicenses --kek-file /etc/cloudlicenses/kek.key`,
+		Args:    cmdutil.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			_, logKey, err := openFolder(dataDir, kek)
+			if err != nil {
+				return err
+			}
+			left, err := cluster.OpenStopped(dataDir, logKey, slog.New(slog.DiscardHandler))
+			if err != nil {
+				return fmt.Errorf("%w (this folder may be all that is left: copy it before you remove anything)", node.ExplainStart(dataDir, err))
+			}
+			if unsafe && confirm == "" {
+				confirm = left.ClusterID
+			}
+			return errors.Join(recoverCluster(cmd.OutOrStdout(), left, confirm), left.Close())
+		},
+	}
+	cmd.Flags().StringVar(&dataDir, "data-dir", "", "data folder of the node that is left")
+	cmd.Flags().StringVar(&kek, "kek-file", "", "file with the key that protects the cluster's secrets (default: kek.key in the data folder)")
+	cmd.Flags().StringVar(&confirm, "confirm", "", "the cluster's ID, to go on")
+	cmd.Flags().BoolVar(&unsafe, "unsafe", false, "go on without --confirm, whichever cluster the folder is of")
+	return cmd
+}
+
+// recoverCluster shows what a node has and, once that is confirmed, makes a new cluster of it.
+func recoverCluster(w io.Writer, left *cluster.StoppedNode, confirm string) error {
+	if left.ClusterID == "" {
+		return errors.New("this node has not joined its cluster yet: it has nothing to recover")
+	}
+	groups := cmdutil.Table{Header: []string{"GROUP", "LAST ENTRY", "LAST CHANGE"}}
+	for _, g := range left.Groups {
+		at := ""
+		if !g.At.IsZero() {
+			at = g.At.UTC().Format(time.RFC3339)
+		}
+		groups.Add(strconv.FormatUint(uint64(g.ID), 10), strconv.FormatUint(g.Index, 10), at)
+	}
+	if _, err := fmt.Fprintf(w, "Node %s of cluster %s has:\n\n", left.NodeID, left.ClusterID); err != nil {
+		return err
+	}
+	if err := groups.Print(w); err != nil {
+		return err
+	}
+	if len(left.Missing) > 0 {
+		return fmt.Errorf("it has nothing of group %v of the cluster, so no cluster can be made of it", left.Missing)
+	}
+	if confirm == "" {
+		_, err := fmt.Fprintf(w, "\nWhat other nodes had beyond that is lost. Nothing has changed yet. To go on, add\n--confirm %s\n", left.ClusterID)
+		return err
+	}
+	if confirm != left.ClusterID {
+		return cmdutil.Usagef("--confirm %s is not the cluster's ID, %s", confirm, left.ClusterID)
+	}
+	id, err := uuid.NewV7()
+	if err != nil {
+		return fmt.Errorf("make a cluster id: %w", err)
+	}
+	if err := left.Succeed(id.String()); err != nil {
+		return err
+	}
+	_, err = fmt.Fprintf(w, "\nThe node is the new cluster %s now. Start it, and then the other nodes\nwith empty data folders.\n", id)
+	return err
+}

@@ -1,0 +1,79 @@
+package manage
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/dustin/go-humanize"
+	"github.com/google/uuid"
+	"github.com/spf13/cobra"
+
+	"github.com/cloudlicenses/cloudlicenses/cluster"
+	"github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil"
+)
+
+func newClusterRestoreCommand() *cobra.Command {
+	var name, kek string
+	folder := &cluster.RestoredFolder{}
+	cmd := &cobra.Command{
+		Use:   "restore LOCATION",
+		Short: "Make a new cluster of a backup",
+		Long: `Makes the data folder of a new cluster's first node from a backup, with the same
+tenants, licenses, leases, keys and tokens. Run it on that node's machine, and start
+the node. Then start the others, with empty data folders: they join it and copy its
+state. The new cluster may have more or fewer nodes than the earlier one.
+
+Stop the earlier cluster first: two clusters with the same tenants would grant the
+same seats twice.
+` + locationHelp,
+		Example: `  cloudlicenses cluster restore /mnt/backups --kek-file kek.key --data-dir /var/lib/cloudlicenses --node-id n1 --nodes n1,n2,n3`,
+		Args:    oneLocation,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			switch {
+			case folder.Dir == "":
+				return cmdutil.Usagef("--data-dir is missing: the folder to make")
+			case folder.NodeID == "":
+				return cmdutil.Usagef("--node-id is missing: the node that the folder is for")
+			case !slices.Contains(folder.Nodes, folder.NodeID):
+				return cmdutil.Usagef("--nodes must name the nodes of the new cluster, %s among them", folder.NodeID)
+			case folder.Replicas < 1:
+				return cmdutil.Usagef("--replicas must be positive")
+			}
+			began := time.Now()
+			store, b, keys, err := openBackup(cmd.Context(), args[0], name, kek)
+			if err != nil {
+				return err
+			}
+			if err := b.Check(keys); err != nil {
+				return err
+			}
+			id, err := uuid.NewV7()
+			if err != nil {
+				return fmt.Errorf("make a cluster id: %w", err)
+			}
+			folder.ClusterID, folder.Succeeds = id.String(), b.Groups[0].ClusterID
+			groups := make([]cluster.RestoredGroup, len(b.Groups))
+			for i := range b.Groups {
+				g := &b.Groups[i]
+				groups[i] = cluster.RestoredGroup{
+					ID: cluster.GroupID(g.ID), Index: g.Entry, Term: g.Term, Applied: g.Applied,
+					Fill: func(dir string) error { return store.Fetch(cmd.Context(), g, keys, dir) },
+				}
+			}
+			if err := cluster.Restore(folder, groups); err != nil {
+				return fmt.Errorf("restore backup %s: %w", b.Name, err)
+			}
+			_, err = fmt.Fprintf(cmd.OutOrStdout(), "Restored backup %s, %s in %s, as cluster %s. Start node %s, and then the others\nwith empty data folders.\n",
+				b.Name, humanize.Bytes(uint64(b.Size())), time.Since(began).Round(100*time.Millisecond), id, folder.NodeID)
+			return err
+		},
+	}
+	cmd.Flags().StringVar(&name, "backup", "", "name of the backup (default: the latest)")
+	cmd.Flags().StringVar(&kek, "kek-file", "", "file with the key that protects the cluster's secrets (required)")
+	cmd.Flags().StringVar(&folder.Dir, "data-dir", "", "data folder to make; it must be empty or missing (required)")
+	cmd.Flags().StringVar(&folder.NodeID, "node-id", "", "ID of the node that the folder is for (required)")
+	cmd.Flags().StringSliceVar(&folder.Nodes, "nodes", nil, "IDs of all nodes of the new cluster (required)")
+	cmd.Flags().IntVar(&folder.Replicas, "replicas", 3, "replicas of each license group")
+	return cmd
+}

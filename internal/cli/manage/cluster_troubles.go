@@ -1,0 +1,120 @@
+package manage
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// troubles says what is wrong with a cluster, since when, whom it hurts and what to do, a line each.
+func (s *clusterStatus) troubles() []string {
+	away := map[string]string{} // how nodes that don't run are described
+	for _, n := range s.Nodes {
+		if n.State != "alive" {
+			since := cmp.Or(s.since["node "+n.ID+" "+n.State], cmp.Or(toSecond(n.Since), "before this node started"))
+			away[n.ID] = fmt.Sprintf("%s (%s since %s)", n.ID, n.State, since)
+		}
+	}
+	found := map[string][]string{} // groups, by what is wrong with them
+	since := map[string]string{}   // the first of them
+	outvoted := s.outvoted()
+	for _, g := range s.Groups {
+		trouble := cmp.Or(g.halts(), g.difference(outvoted), g.trouble(away))
+		if trouble == "" {
+			continue
+		}
+		id := strconv.FormatUint(uint64(g.ID), 10)
+		found[trouble] = append(found[trouble], id)
+		if leaderless := s.since["leader "+id+" "]; g.Leader == nil && leaderless != "" && (since[trouble] == "" || leaderless < since[trouble]) {
+			since[trouble] = leaderless
+		}
+	}
+	lines := make([]string, 0, len(found))
+	for trouble, groups := range found {
+		lines = append(lines, strings.Replace(trouble, "%s", groupList(groups)+sinceThen(since[trouble]), 1))
+	}
+	slices.Sort(lines)
+	slices.Reverse(lines) // what has stopped comes first
+	for _, node := range slices.Sorted(maps.Keys(s.warnings)) {
+		for _, warning := range s.warnings[node] {
+			lines = append(lines, node+": "+warning+".")
+		}
+	}
+	for _, n := range s.Nodes {
+		if n.Drained {
+			lines = append(lines, fmt.Sprintf("%s: drained. 'cluster drain %[1]s' says whether it can be stopped; with --cancel it leads again.", n.ID))
+		}
+	}
+	if len(lines) == 0 {
+		return []string{fmt.Sprintf("All is well: nodes %d, groups %d.", len(s.Nodes), len(s.Groups))}
+	}
+	return lines
+}
+
+// toSecond cuts a time's fractions of a second off.
+func toSecond(at string) string {
+	if parsed, err := time.Parse(time.RFC3339Nano, at); err == nil {
+		return parsed.UTC().Format(time.RFC3339)
+	}
+	return at
+}
+
+// sinceThen is for the end of a clause; empty: nobody knows.
+func sinceThen(at string) string {
+	if at == "" {
+		return ""
+	}
+	return " (since " + at + ")"
+}
+
+// trouble says what is wrong with a group, with %s in place of its name; empty: nothing.
+func (g *groupStatus) trouble(away map[string]string) string {
+	voters, learners := 0, 0
+	var missing, behind []string
+	for _, r := range g.Replicas {
+		switch {
+		case r.Role == "unknown" || away[r.Node] != "":
+			missing = append(missing, cmp.Or(away[r.Node], r.Node+" (does not answer)"))
+		case r.Role == "learner":
+			learners++
+		default:
+			voters++
+			if r.Behind {
+				behind = append(behind, r.Node)
+			}
+		}
+	}
+	slices.Sort(missing)
+	spare := voters - (len(g.Replicas)-learners)/2 - 1
+	who := strings.Join(missing, ", ")
+	switch {
+	case g.Leader == nil && spare < 0:
+		return "Without a majority: %s. Its tenants can't check out. Missing: " + who + ". Start them; if their data is lost, see 'cluster recover --help' and 'cluster restore --help'."
+	case g.Leader == nil:
+		return "Without a leader: %s. Its tenants can't check out. If this lasts, compare the nodes' clocks and logs."
+	case len(missing) > 0 && spare > 0:
+		return "Short of a replica: %s. Missing: " + who + ". Start it, or a node with its ID and an empty data folder."
+	case len(missing) > 0:
+		return "One step from an outage: %s. Missing: " + who + ". Start it, or a node with its ID and an empty data folder."
+	case len(behind) > 0:
+		return "Catching up: %s on " + strings.Join(behind, ", ") + ". Stop no other node until that is done."
+	case learners > 0 && spare == 0:
+		return "One step from an outage: %s, until nodes that have just joined have copied the state."
+	case len(g.Replicas) == 1:
+		return "On one disk only: %s. Its loss is the loss of their data."
+	case voters == 2 && learners == 0:
+		return "On two nodes only: %s. If either is away, their tenants can't check out: add a third node."
+	}
+	return ""
+}
+
+func groupList(ids []string) string {
+	if len(ids) == 1 {
+		return "group " + ids[0]
+	}
+	return "groups " + strings.Join(ids, ", ")
+}

@@ -1,0 +1,266 @@
+package manage
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil"
+	"github.com/cloudlicenses/cloudlicenses/internal/transfer/importer"
+)
+
+// importJob carries a plan out. It compares all of it with the server before it changes anything.
+type importJob struct {
+	*importFlags
+	plan  *importer.Plan
+	today string
+
+	// knownIDs are the ids of the products that exist, by their lower case.
+	knownIDs map[string][]string
+	changes  []*importChange
+	skipped  string // the half for which there are no credentials
+}
+
+// importChange is one thing that the files ask for.
+type importChange struct {
+	Kind   string `json:"kind"`
+	Name   string `json:"name"`
+	Result string `json:"result"`
+	Remark string `json:"remark,omitempty"`
+	// Difference says how what exists differs from the files; none: it doesn't exist, or is the same.
+	Difference []string `json:"difference,omitempty"`
+
+	// make creates or overwrites it; nil: there is nothing to do, or it can't be overwritten.
+	make func(context.Context) error
+}
+
+// The results of a change.
+const (
+	resultPending     = "not made"
+	resultCreated     = "created"
+	resultUnchanged   = "unchanged"
+	resultConflict    = "differs"
+	resultKept        = "kept"
+	resultOverwritten = "overwritten"
+)
+
+// add records a change, with the result that it has until it is made.
+func (j *importJob) add(c *importChange, exists bool) {
+	switch {
+	case len(c.Difference) > 0:
+		c.Result = resultConflict
+	case exists:
+		c.Result, c.make = resultUnchanged, nil
+	default:
+		c.Result = resultPending
+	}
+	j.changes = append(j.changes, c)
+}
+
+func (j *importJob) run(ctx context.Context) error {
+	if !j.ignoreErrors && slices.ContainsFunc(j.plan.Notes, func(n importer.Note) bool { return n.Kind == importer.NotUnderstood }) {
+		return errors.New("nothing was changed, since lines were not understood: mend them, or add --ignore-errors")
+	}
+	if len(j.plan.Products) == 0 && len(j.plan.Groups) == 0 {
+		return errors.New("the files have nothing to import")
+	}
+	if len(j.plan.Daemons) > 1 && len(j.options.Daemons) == 0 {
+		return cmdutil.Usagef("the files have features of several vendors (%s): choose with --daemon", strings.Join(j.plan.Daemons, ", "))
+	}
+	vendor, err := connectVendor(j.caFile)
+	if err != nil {
+		return err
+	}
+	tenant, logOut, err := connectTenant(ctx, j.caFile)
+	defer logOut()
+	switch {
+	case err != nil:
+		return err
+	case vendor == nil && tenant == nil:
+		return cmdutil.Usagef("--apply needs a vendor's key in %s, or a tenant's user in %s and %s", vendorKeyEnv, emailEnv, passwordEnv)
+	case vendor == nil:
+		j.skipped = "Products and licenses are left to the vendor: " + vendorKeyEnv + " is not set."
+	case tenant == nil:
+		j.skipped = "Groups and seat rules are left to the tenant: " + emailEnv + " is not set."
+	}
+	if err := j.compare(ctx, vendor, tenant); err != nil {
+		j.changes = nil
+		return err
+	}
+	if err := j.settleConflicts(); err != nil {
+		return err
+	}
+	return j.make(ctx)
+}
+
+// compare finds the changes of both halves; a client is nil without its credentials.
+func (j *importJob) compare(ctx context.Context, vendor, tenant *publicAPI) error {
+	j.knownIDs = map[string][]string{}
+	if tenant != nil {
+		var host struct {
+			TenantID string `json:"tenant_id"`
+		}
+		if err := tenant.call(ctx, http.MethodGet, "/api/v1/login", nil, &host); err != nil {
+			return err
+		}
+		if j.tenant = cmp.Or(j.tenant, host.TenantID); j.tenant != host.TenantID || j.tenant == "" {
+			return cmdutil.Usagef("%s is not the URL of the tenant %s", tenant.url, j.tenant)
+		}
+	}
+	if vendor != nil {
+		if err := j.compareVendor(ctx, vendor); err != nil {
+			return err
+		}
+	}
+	if tenant == nil {
+		return nil
+	}
+	// Rules are made before licenses, so that a run that stops half way leaves no product open to everybody.
+	licenses := j.changes
+	j.changes = nil
+	err := j.compareTenant(ctx, tenant, vendor != nil)
+	j.changes = append(j.changes, licenses...)
+	return err
+}
+
+func (j *importJob) settleConflicts() error {
+	for _, c := range j.changes {
+		switch {
+		case c.Result != resultConflict:
+		case j.onConflict == conflictKeep:
+			c.Result, c.make = resultKept, nil
+		case j.onConflict == conflictStop:
+			return errors.New("nothing was changed, since what exists differs from the files (- exists, + is in the files): add --on-conflict keep or overwrite")
+		case c.make == nil:
+			return fmt.Errorf("nothing was changed, since the %s of %s can't be overwritten: %s", c.Kind, c.Name, c.Remark)
+		}
+	}
+	return nil
+}
+
+func (j *importJob) make(ctx context.Context) error {
+	for _, c := range j.changes {
+		if c.make == nil {
+			continue
+		}
+		if err := c.make(ctx); err != nil {
+			return fmt.Errorf("%s %s: %w; the same command goes on from here", c.Kind, c.Name, err)
+		}
+		if c.Result == resultConflict {
+			c.Result = resultOverwritten
+		} else {
+			c.Result = resultCreated
+		}
+	}
+	return nil
+}
+
+func (j *importJob) print(out *strings.Builder) {
+	t := cmdutil.Table{Header: []string{"KIND", "NAME", "RESULT", "REMARK"}}
+	for _, c := range j.changes {
+		t.Add(c.Kind, c.Name, c.Result, c.Remark)
+	}
+	if len(t.Rows) > 0 {
+		_ = t.Print(out) // a Builder takes everything
+	}
+	for _, c := range j.changes {
+		if len(c.Difference) > 0 {
+			fmt.Fprintf(out, "\n%s %s:\n  %s\n", c.Kind, c.Name, strings.Join(c.Difference, "\n  "))
+		}
+	}
+	if j.skipped != "" && len(j.changes) > 0 {
+		out.WriteString("\n" + j.skipped + "\n")
+	}
+}
+
+// know records a product that exists.
+func (j *importJob) know(id string) {
+	j.knownIDs[strings.ToLower(id)] = append(j.knownIDs[strings.ToLower(id)], id)
+}
+
+// productID returns the id of a planned product, in the case of one that exists: rules for "matlab"
+// would do nothing for "MATLAB".
+func (j *importJob) productID(p *importer.Product) (id string, exists bool) {
+	ids := j.knownIDs[strings.ToLower(p.ID)]
+	if len(ids) > 0 && !slices.Contains(ids, p.ID) {
+		return ids[0], true
+	}
+	return p.ID, len(ids) > 0
+}
+
+// compareTenant finds the changes of groups and seat rules.
+func (j *importJob) compareTenant(ctx context.Context, a *publicAPI, withVendor bool) error {
+	licenses, err := listPublic[struct {
+		ProductID string `json:"product_id"`
+	}](ctx, a, "/api/v1/licenses", url.Values{})
+	if err != nil {
+		return err
+	}
+	for _, l := range licenses {
+		j.know(l.ProductID)
+	}
+	if err := j.compareGroups(ctx, a); err != nil {
+		return err
+	}
+	type productRules struct {
+		ProductID string `json:"product_id"`
+		importer.Rules
+	}
+	all, err := listPublic[productRules](ctx, a, "/api/v1/seat-rules", url.Values{})
+	if err != nil {
+		return err
+	}
+	existing := map[string][]string{}
+	for _, rules := range all {
+		existing[rules.ProductID] = rules.Describe()
+	}
+	for _, p := range j.plan.Products {
+		id, licensed := j.productID(&p)
+		have, want := existing[id], p.Rules.Describe()
+		c := &importChange{Kind: "seat rules", Name: id, make: func(ctx context.Context) error {
+			return a.call(ctx, http.MethodPut, "/api/v1/seat-rules/"+url.PathEscape(id), p.Rules, nil)
+		}}
+		switch {
+		case len(want) == 0 && len(have) == 0:
+			continue
+		case len(want) == 0:
+			c.Remark = "the files have none for this product"
+		case len(have) > 0:
+			c.Difference = importer.Difference(have, want)
+		}
+		if !licensed && (!withVendor || len(p.Licenses) == 0) {
+			c.Remark = "no license of this product yet; if it has another id, use --product"
+		}
+		j.add(c, len(have) > 0)
+	}
+	return nil
+}
+
+func (j *importJob) compareGroups(ctx context.Context, a *publicAPI) error {
+	groups, err := listPublic[importer.Group](ctx, a, "/api/v1/groups", url.Values{})
+	if err != nil {
+		return err
+	}
+	for _, want := range j.plan.Groups {
+		c := &importChange{Kind: "group", Name: want.Name}
+		at := slices.IndexFunc(groups, func(g importer.Group) bool { return g.Name == want.Name })
+		switch members := want.Describe(); {
+		case at >= 0 && len(members) > 0:
+			// The files know nothing of these, so they stay.
+			want.EmailDomains, want.SSOGroups = groups[at].EmailDomains, groups[at].SSOGroups
+			c.Difference = importer.Difference(groups[at].Describe(), members)
+		case at < 0 && len(members) == 0:
+			c.Remark = "has no members yet"
+		}
+		c.make = func(ctx context.Context) error {
+			return a.call(ctx, http.MethodPut, "/api/v1/groups/"+url.PathEscape(want.Name), want, nil)
+		}
+		j.add(c, at >= 0)
+	}
+	return nil
+}

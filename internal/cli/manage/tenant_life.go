@@ -1,0 +1,180 @@
+package manage
+
+import (
+	"cmp"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+// changedTenant is the reply to a change of a tenant.
+type changedTenant struct {
+	tenantInfo
+	DeletesAt string `json:"deletes_at,omitempty"`
+}
+
+// printChanged prints a tenant after a change.
+func printChanged(cmd *cobra.Command, op *operator, t *changedTenant) error {
+	if op.output == cmdutil.OutputJSON {
+		return cmdutil.PrintJSON(cmd.OutOrStdout(), t)
+	}
+	shown := tenantTable(t.tenantInfo)
+	shown.Header = append(shown.Header, "DELETES AT")
+	shown.Rows[0] = append(shown.Rows[0], cmp.Or(t.DeletesAt, "-"))
+	return shown.Print(cmd.OutOrStdout())
+}
+
+// tenantChange is a change made by `tenant set`.
+type tenantChange struct {
+	Plan   string `json:"plan,omitempty"`
+	Status string `json:"status,omitempty"`
+}
+
+// check validates the change.
+func (c *tenantChange) check() error {
+	switch {
+	case c.Plan != "" && !slices.Contains(core.PlanNames(), c.Plan):
+		return cmdutil.Usagef("--plan %q: want one of %s", c.Plan, strings.Join(core.PlanNames(), ", "))
+	case c.Status != "" && c.Status != "active" && c.Status != "suspended":
+		return cmdutil.Usagef("--status %q: want active or suspended; 'tenant delete' deletes", c.Status)
+	}
+	return nil
+}
+
+func newTenantSetCommand() *cobra.Command {
+	op := &operator{}
+	var change tenantChange
+	var perMinute int64
+	cmd := &cobra.Command{
+		Use:   "set ID",
+		Short: "Change a tenant's plan, status or checkout limit",
+		Long: `Changes a tenant's plan, status or checkout limit.
+
+A new plan takes effect immediately. It is refused if it is too small for what the
+tenant uses.
+
+While a tenant is suspended, it can't check out licenses. Existing leases can still
+be renewed and returned, and users can log in.
+
+--checkouts-per-minute limits the checkouts of all the tenant's API keys together.
+Tenants that signed up start with a limit, those created with 'tenant create' without
+one. Tenants set the limits of individual keys themselves.
+` + operatorEnvironment,
+		Example: `  cloudlicenses tenant set mercedes --plan professional
+  cloudlicenses tenant set mercedes --status suspended
+  cloudlicenses tenant set mercedes --checkouts-per-minute 60000`,
+		Args: cmdutil.ExactArgs(1, "the tenant's ID"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			limits := cmd.Flags().Changed("checkouts-per-minute")
+			switch {
+			case change == (tenantChange{}) && !limits:
+				return cmdutil.Usagef("nothing to change: set --plan, --status or --checkouts-per-minute")
+			case limits && (perMinute < 0 || perMinute > core.MaxRateLimit):
+				return cmdutil.Usagef("--checkouts-per-minute %d: want 0 (no limit) to %d", perMinute, core.MaxRateLimit)
+			}
+			if err := change.check(); err != nil {
+				return err
+			}
+			if err := op.connect(); err != nil {
+				return err
+			}
+			path := "/v1/tenants/" + url.PathEscape(args[0])
+			if limits {
+				if err := limitTenant(cmd, op, path, args[0], perMinute); err != nil || change == (tenantChange{}) {
+					return err
+				}
+			}
+			var t changedTenant
+			if err := op.call(cmd.Context(), http.MethodPatch, path, change, &t); err != nil {
+				return err
+			}
+			return printChanged(cmd, op, &t)
+		},
+	}
+	op.addTo(cmd)
+	cmd.Flags().StringVar(&change.Plan, "plan", "", "plan: "+strings.Join(core.PlanNames(), ", "))
+	cmd.Flags().StringVar(&change.Status, "status", "", "status: active or suspended")
+	cmd.Flags().Int64Var(&perMinute, "checkouts-per-minute", 0, "checkout limit for all API keys together; 0: no limit")
+	return cmd
+}
+
+// limitTenant sets a tenant's checkout limit and prints it.
+func limitTenant(cmd *cobra.Command, op *operator, path, tenant string, perMinute int64) error {
+	body := struct {
+		PerMinute int64 `json:"checkouts_per_minute"`
+	}{perMinute}
+	var done map[string]any
+	if err := op.call(cmd.Context(), http.MethodPut, path+"/limits", body, &done); err != nil {
+		return err
+	}
+	if op.output == cmdutil.OutputJSON {
+		return cmdutil.PrintJSON(cmd.OutOrStdout(), done)
+	}
+	t := cmdutil.Table{Header: []string{"TENANT", "CHECKOUTS PER MINUTE"}}
+	t.Add(tenant, strconv.FormatInt(perMinute, 10))
+	return t.Print(cmd.OutOrStdout())
+}
+
+func newTenantDeleteCommand() *cobra.Command {
+	op := &operator{}
+	var confirm string
+	var grace time.Duration
+	var cancel bool
+	cmd := &cobra.Command{
+		Use:   "delete ID",
+		Short: "Delete a tenant, or cancel its deletion",
+		Long: `Deletes a tenant after a grace period. The tenant can't check out licenses from now
+on. Until the grace period ends, you can cancel the deletion with --cancel.
+
+After that, the tenant's leases end, its API keys are revoked, and all its data is
+removed along with the key that encrypts it. The tenant's ID can't be used again, but
+its domain can.
+` + operatorEnvironment,
+		Example: `  cloudlicenses tenant delete mercedes --confirm mercedes
+  cloudlicenses tenant delete mercedes --cancel`,
+		Args: cmdutil.ExactArgs(1, "the tenant's ID"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if !cancel && confirm != args[0] {
+				return cmdutil.Usagef("--confirm %s is missing: repeat the tenant's ID to confirm the deletion", args[0])
+			}
+			body := struct {
+				GraceSeconds *int64 `json:"grace_seconds,omitempty"`
+			}{}
+			if cmd.Flags().Changed("grace") {
+				if grace > core.MaxDeletionGrace {
+					return cmdutil.Usagef("--grace %s: want 0 to a year", grace)
+				}
+				seconds := int64(grace / time.Second)
+				body.GraceSeconds = &seconds
+			}
+			if err := op.connect(); err != nil {
+				return err
+			}
+			var t changedTenant
+			var err error
+			path := "/v1/tenants/" + url.PathEscape(args[0]) + "/deletion"
+			if cancel {
+				err = op.call(cmd.Context(), http.MethodDelete, path, nil, &t)
+			} else {
+				err = op.call(cmd.Context(), http.MethodPost, path, body, &t)
+			}
+			if err != nil {
+				return err
+			}
+			return printChanged(cmd, op, &t)
+		},
+	}
+	op.addTo(cmd)
+	cmd.Flags().StringVar(&confirm, "confirm", "", "the tenant's ID again, to confirm the deletion")
+	cmd.Flags().DurationVar(&grace, "grace", 0, "grace period, such as 30d (default: the server's --deletion-grace)")
+	cmd.Flags().BoolVar(&cancel, "cancel", false, "cancel the deletion")
+	return cmd
+}

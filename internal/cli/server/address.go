@@ -1,0 +1,147 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"net/url"
+	"slices"
+	"strconv"
+	"syscall"
+	"time"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil"
+)
+
+// flagAddress is a listen address with the flag that set it, for error messages.
+type flagAddress struct{ flag, value string }
+
+func (c *serverConfig) addresses() []flagAddress {
+	return []flagAddress{
+		{"--http", c.HTTP}, {"--admin", c.Admin}, {"--raft", c.Raft}, {"--gossip", c.Gossip},
+	}
+}
+
+// validateAddresses checks the syntax of all addresses.
+func (c *serverConfig) validateAddresses() error {
+	for _, a := range c.addresses() {
+		if _, _, err := cmdutil.SplitAddress(a.value); err != nil {
+			return cmdutil.Usagef("%s %q: %w", a.flag, a.value, err)
+		}
+	}
+	for _, a := range []flagAddress{{"--raft", c.Raft}, {"--gossip", c.Gossip}} {
+		host, _, err := cmdutil.SplitAddress(a.value)
+		if err != nil || isUnspecified(host) {
+			return cmdutil.Usagef("%s %s: set the address at which the other nodes reach this one, not a wildcard address", a.flag, a.value)
+		}
+	}
+	for _, u := range []flagAddress{{"--advertise-http", c.AdvertiseHTTP}, {"--advertise-admin", c.AdvertiseAdmin}} {
+		if u.value == "" {
+			continue
+		}
+		parsed, err := url.Parse(u.value)
+		if err != nil || parsed.Host == "" || (parsed.Scheme != "http" && parsed.Scheme != "https") {
+			return cmdutil.Usagef("%s %q: want a base URL such as https://n1.example.com:8080", u.flag, u.value)
+		}
+	}
+	for _, j := range c.Join {
+		if _, _, err := cmdutil.SplitAddress(j); err != nil {
+			return cmdutil.Usagef("--join %q: %w", j, err)
+		}
+	}
+	return nil
+}
+
+// lookupTimeout bounds the lookup of a host name in a listen address.
+const lookupTimeout = 5 * time.Second
+
+// lookupHost resolves a host name on this machine.
+func lookupHost(name string) ([]netip.Addr, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), lookupTimeout)
+	defer cancel()
+	return net.DefaultResolver.LookupNetIP(ctx, "ip", name)
+}
+
+// isLoopback reports whether a listen address is reachable only from this machine. For a name,
+// "localhost" included, all addresses that lookup returns must be loopback addresses.
+func isLoopback(address string, lookup func(name string) ([]netip.Addr, error)) bool {
+	host, _, err := cmdutil.SplitAddress(address)
+	if err != nil || host == "" {
+		return false
+	}
+	ips := make([]netip.Addr, 1)
+	if ips[0], err = netip.ParseAddr(host); err != nil {
+		ips, err = lookup(host)
+	}
+	return err == nil && len(ips) > 0 && !slices.ContainsFunc(ips, func(ip netip.Addr) bool { return !ip.Unmap().IsLoopback() })
+}
+
+func isUnspecified(host string) bool {
+	if host == "" {
+		return true
+	}
+	ip, err := netip.ParseAddr(host)
+	return err == nil && ip.IsUnspecified()
+}
+
+// listen opens a TCP listener; errors name the flag that set the address.
+func listen(flag, address string) (net.Listener, error) {
+	ln, err := net.Listen("tcp", address)
+	if err != nil {
+		return nil, explainListen(flag, address, err)
+	}
+	return ln, nil
+}
+
+// listenNear opens a TCP listener on a port that nobody asked for, but that may be in a bookmark:
+// where it can't be opened, the system chooses another.
+func listenNear(name, host string, port int) (net.Listener, error) {
+	if port > 0 && port <= 65535 {
+		if ln, err := net.Listen("tcp", net.JoinHostPort(host, strconv.Itoa(port))); err == nil {
+			return ln, nil
+		}
+	}
+	return listen(name, net.JoinHostPort(host, "0"))
+}
+
+// explainListen adds the port, the flag and a remedy to the error of a failed listen.
+func explainListen(flag, address string, err error) error {
+	switch {
+	case errors.Is(err, syscall.EADDRINUSE):
+		_, port, _ := cmdutil.SplitAddress(address)
+		return fmt.Errorf("port %d is in use: %s %s can't be opened; stop what listens there ('ss -ltnp sport = :%d' shows it) or choose another with %s", port, flag, address, port, flag)
+	case errors.Is(err, syscall.EADDRNOTAVAIL):
+		return fmt.Errorf("%s %s is not an address of this machine", flag, address)
+	case errors.Is(err, syscall.EACCES):
+		return fmt.Errorf("%s %s: no permission to open this port; ports below 1024 need CAP_NET_BIND_SERVICE", flag, address)
+	default:
+		return fmt.Errorf("%s %s: %w", flag, address, err)
+	}
+}
+
+// checkFree checks early that an address is free which another package will open later, so
+// that the error can name its flag.
+func checkFree(flag, address string) error {
+	ln, err := listen(flag, address)
+	if err != nil {
+		return err
+	}
+	return ln.Close()
+}
+
+// baseURL returns the URL of a listener. An unspecified host is replaced by that of fallback
+// (the raft address, which is always reachable).
+func baseURL(scheme string, ln net.Listener, fallback string) string {
+	host, port, err := net.SplitHostPort(ln.Addr().String())
+	if err != nil {
+		return scheme + "://" + ln.Addr().String()
+	}
+	if isUnspecified(host) {
+		if h, _, err := cmdutil.SplitAddress(fallback); err == nil {
+			host = h
+		}
+	}
+	return scheme + "://" + net.JoinHostPort(host, port)
+}

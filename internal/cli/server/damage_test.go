@@ -1,0 +1,48 @@
+package server
+
+import (
+	"bytes"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/cli/clitest"
+	"github.com/cloudlicenses/cloudlicenses/internal/files"
+)
+
+// TestDamagedTable: a node with a damaged database stops with advice on what to remove, and
+// following it works.
+func TestDamagedTable(t *testing.T) {
+	t.Parallel()
+	nodes := clitest.StartNodes(t, 3, "--bootstrap-expect", "3", "--groups", "1")
+	for _, n := range nodes {
+		clitest.Becomes(t, "http://"+n.HTTP+"/healthz", 200)
+	}
+	broken := nodes[2]
+	folder := broken.Args[4]
+	broken.Drain(t)
+	tables, err := filepath.Glob(filepath.Join(folder, "groups", "1", "*", "*.sst"))
+	require.NoError(t, err)
+	require.NotEmpty(t, tables)
+	for _, table := range tables {
+		content, err := os.ReadFile(table)
+		require.NoError(t, err)
+		require.NoError(t, os.WriteFile(table, bytes.Repeat([]byte{0x5a}, len(content)), files.ModeSecret))
+	}
+	cmd := exec.CommandContext(t.Context(), os.Args[0], broken.Args...) // it ends its process
+	cmd.Env = append(os.Environ(), clitest.AsBinary+"=1")
+	cmd.WaitDelay = time.Second
+	out, err := cmd.CombinedOutput()
+	require.Error(t, err)
+	require.Contains(t, string(out), "remove the node's whole data folder "+folder+" ")
+	require.NoError(t, os.RemoveAll(folder))
+	broken.Run(t)
+	clitest.Becomes(t, "http://"+broken.HTTP+"/healthz", 200)
+	for _, n := range nodes {
+		n.Drain(t)
+	}
+}

@@ -1,0 +1,262 @@
+package workstation
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	licenseclient "github.com/cloudlicenses/cloudlicenses/clients/go"
+	"github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil"
+)
+
+// borrower is the client for borrowed seats. Only that has a fingerprint: a tenant that has allowed this
+// command's checkouts knows them without one.
+func (w *workstation) borrower(stderr io.Writer) (*licenseclient.Client, error) {
+	return w.connectAs(stderr, licenseclient.MachineFingerprint("cloudlicenses"))
+}
+
+// borrowTime is the value of --for.
+type borrowTime time.Duration
+
+// String implements pflag.Value.
+func (b *borrowTime) String() string {
+	if *b == 0 {
+		return ""
+	}
+	return time.Duration(*b).String()
+}
+
+// Type implements pflag.Value.
+func (b *borrowTime) Type() string { return "time" }
+
+// Set implements pflag.Value.
+func (b *borrowTime) Set(text string) error {
+	d, err := cmdutil.ParseDuration(text)
+	if err != nil || d < licenseclient.MinBorrow || d > licenseclient.MaxBorrow {
+		return errors.New("want 1m to 30d, such as 8h or 7d")
+	}
+	*b = borrowTime(d)
+	return nil
+}
+
+// borrowFlags are the flags of borrow and its subcommands.
+type borrowFlags struct {
+	workstation
+	request licenseclient.CheckoutRequest
+	span    borrowTime
+	output  cmdutil.OutputFormat
+}
+
+// runE checks the required flags that a command has, and calls do with a client.
+func (f *borrowFlags) runE(do func(*cobra.Command, *licenseclient.Client) error) func(*cobra.Command, []string) error {
+	return func(cmd *cobra.Command, _ []string) error {
+		switch fs := cmd.Flags(); {
+		case fs.Lookup("product") != nil && f.request.ProductID == "":
+			return cmdutil.Usagef("--product is missing: set the product")
+		case fs.Lookup("for") != nil && f.span == 0:
+			return cmdutil.Usagef("--for is missing: set the time, such as 8h or 7d")
+		case fs.Lookup("count") != nil && f.request.Count < 1:
+			return cmdutil.Usagef("--count %d: want 1 or more", f.request.Count)
+		}
+		client, err := f.borrower(cmd.ErrOrStderr())
+		if err != nil {
+			return err
+		}
+		defer client.Close()
+		return do(cmd, client)
+	}
+}
+
+// NewBorrowCommand returns the command `borrow`.
+func NewBorrowCommand() *cobra.Command {
+	var f borrowFlags
+	cmd := cmdutil.NewGroup("borrow", "Borrow a license for use without a network",
+		`Borrows committed seats for up to 30 days, if the vendor allows it. Until then,
+'cloudlicenses run' starts programs on this machine, for this user, without asking the
+server. If the product is borrowed already, that seat is extended.
+
+Nobody else can release a borrowed seat, so return it when you are back. Its proof is in
+cloudlicenses/leases in your cache folder: don't clear that meanwhile.
+
+The exit code is 75 if no seat is free, 77 if the license or the API key doesn't allow it,
+and 69 if no server answers.
+`+EnvironmentHelp,
+		newBorrowListCommand(), newBorrowExtendCommand(), newBorrowReturnCommand())
+	cmd.Example = `  cloudlicenses borrow --product davinci-configurator-se --for 7d
+  cloudlicenses run --product davinci-configurator-se -- davinci`
+	cmd.RunE = f.runE(func(cmd *cobra.Command, client *licenseclient.Client) error {
+		if has, err := client.Borrowed(f.request.ProductID); err == nil && (has.User != f.request.User || has.Count != f.request.Count) {
+			return fmt.Errorf("%s is borrowed already, with --user %s --count %d: return it first", has.ProductID, has.User, has.Count)
+		}
+		seat, err := client.Borrow(cmd.Context(), f.request, time.Duration(f.span))
+		if err != nil {
+			return explainCheckout(client, &f.request, err)
+		}
+		return printBorrowed(cmd.OutOrStdout(), f.output, seat)
+	})
+	f.addTo(cmd)
+	addSeatFlags(cmd, &f.request, "product to borrow (required)")
+	cmd.Flags().Var(&f.span, "for", "how long to borrow: 1m to 30d (required)")
+	f.output.AddTo(cmd.Flags())
+	return cmd
+}
+
+func newBorrowListCommand() *cobra.Command {
+	var f borrowFlags
+	cmd := &cobra.Command{
+		Use:   "list",
+		Short: "List borrowed licenses and the time that is left",
+		Long: `Lists what this machine has borrowed from the tenant, and says why if a seat can't be
+used. It needs no network.
+` + EnvironmentHelp,
+		Example: `  cloudlicenses borrow list`,
+		Args:    cmdutil.NoArgs,
+		RunE: f.runE(func(cmd *cobra.Command, client *licenseclient.Client) error {
+			seats, err := client.BorrowedSeats()
+			if err != nil {
+				return fmt.Errorf("list borrowed seats: %w", err)
+			}
+			rows := make([]borrowedRow, len(seats))
+			for i, seat := range seats {
+				rows[i] = describeBorrowed(seat)
+			}
+			if f.output == cmdutil.OutputJSON {
+				return cmdutil.PrintJSON(cmd.OutOrStdout(), rows)
+			}
+			return borrowedTable(rows...).Print(cmd.OutOrStdout())
+		}),
+	}
+	f.output.AddTo(cmd.Flags())
+	return cmd
+}
+
+func newBorrowExtendCommand() *cobra.Command {
+	var f borrowFlags
+	cmd := &cobra.Command{
+		Use:   "extend",
+		Short: "Borrow a license for longer",
+		Long: `Extends a borrowed seat. The time counts from now, and never shortens it.
+` + EnvironmentHelp,
+		Example: `  cloudlicenses borrow extend --product davinci-configurator-se --for 14d`,
+		Args:    cmdutil.NoArgs,
+		RunE: f.runE(func(cmd *cobra.Command, client *licenseclient.Client) error {
+			seat, err := client.Borrowed(f.request.ProductID)
+			if err == nil {
+				err = seat.Extend(cmd.Context(), time.Duration(f.span))
+			}
+			if err != nil {
+				return cmdutil.CodedError{Err: fmt.Errorf("extension of %s: %w", f.request.ProductID, explainServer(client, err)), Code: exitCodeOf(err)}
+			}
+			return printBorrowed(cmd.OutOrStdout(), f.output, seat)
+		}),
+	}
+	f.addTo(cmd)
+	cmd.Flags().StringVar(&f.request.ProductID, "product", "", "borrowed product (required)")
+	cmd.Flags().Var(&f.span, "for", "how long to borrow from now on: 1m to 30d (required)")
+	f.output.AddTo(cmd.Flags())
+	return cmd
+}
+
+func newBorrowReturnCommand() *cobra.Command {
+	var f borrowFlags
+	cmd := &cobra.Command{
+		Use:   "return",
+		Short: "Return a borrowed license early",
+		Long: `Returns a borrowed seat. It can't be used from then on, even if the server doesn't
+answer: in that case run the command again, so that others can have the seat.
+` + EnvironmentHelp,
+		Example: `  cloudlicenses borrow return --product davinci-configurator-se`,
+		Args:    cmdutil.NoArgs,
+		RunE: f.runE(func(cmd *cobra.Command, client *licenseclient.Client) error {
+			if err := client.ReturnBorrowed(cmd.Context(), f.request.ProductID); err != nil {
+				code, failed := exitCodeOf(err), fmt.Errorf("return of %s: %w", f.request.ProductID, explainServer(client, err))
+				if code == cmdutil.ExitNoServer {
+					failed = fmt.Errorf("%w\nThe seat can't be used here any more. Run this again when you are online, so that others can have it", failed)
+				}
+				return cmdutil.CodedError{Err: failed, Code: code}
+			}
+			_, err := fmt.Fprintf(cmd.OutOrStdout(), "The borrowed seat of %s is returned.\n", f.request.ProductID)
+			return err
+		}),
+	}
+	f.addTo(cmd)
+	cmd.Flags().StringVar(&f.request.ProductID, "product", "", "borrowed product (required)")
+	return cmd
+}
+
+// returnLease returns any lease by its ID. The proof of a borrowed one must not stay behind.
+func returnLease(ctx context.Context, client *licenseclient.Client, id string) (*licenseclient.Receipt, error) {
+	seats, _ := client.BorrowedSeats() // a folder that can't be read proves nothing
+	for _, seat := range seats {
+		if seat.ID == id && id != "" {
+			if err := seat.Return(ctx); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return client.Return(ctx, id) // once more gives the same receipt
+}
+
+// borrowedRow is a borrowed seat as it is printed.
+type borrowedRow struct {
+	LeaseID          string    `json:"lease_id"`
+	LicenseID        string    `json:"license_id"`
+	ProductID        string    `json:"product_id"`
+	User             string    `json:"user"`
+	Count            int       `json:"count"`
+	ExpiresAt        time.Time `json:"expires_at,omitzero"`
+	RemainingSeconds int64     `json:"remaining_seconds"`
+	Problem          string    `json:"problem,omitempty"` // why it can't be used
+}
+
+func describeBorrowed(seat *licenseclient.BorrowedSeat) borrowedRow {
+	row := borrowedRow{LeaseID: seat.ID, LicenseID: seat.LicenseID, ProductID: seat.ProductID, User: seat.User, Count: seat.Count}
+	if err := seat.Check(); err != nil {
+		row.Problem = whyUnusable(err)
+	}
+	row.ExpiresAt, row.RemainingSeconds = seat.ExpiresAt(), int64(seat.Remaining()/time.Second)
+	return row
+}
+
+// whyUnusable returns the reason of an ErrNotBorrowed.
+func whyUnusable(err error) string {
+	return strings.TrimPrefix(err.Error(), licenseclient.ErrNotBorrowed.Error()+": ")
+}
+
+func printBorrowed(w io.Writer, output cmdutil.OutputFormat, seat *licenseclient.BorrowedSeat) error {
+	if output == cmdutil.OutputJSON {
+		return cmdutil.PrintJSON(w, describeBorrowed(seat))
+	}
+	return borrowedTable(describeBorrowed(seat)).Print(w)
+}
+
+func borrowedTable(rows ...borrowedRow) *cmdutil.Table {
+	t := &cmdutil.Table{Header: []string{"LEASE", "PRODUCT", "SEATS", "USER", "EXPIRES", "LEFT"}}
+	for _, r := range rows {
+		if r.Problem != "" {
+			t.Add(r.LeaseID, r.ProductID, "", "", "", "none: "+r.Problem)
+		} else {
+			t.Add(r.LeaseID, r.ProductID, strconv.Itoa(r.Count), r.User, r.ExpiresAt.UTC().Format(time.RFC3339), roughSpan(time.Duration(r.RemainingSeconds)*time.Second))
+		}
+	}
+	return t
+}
+
+// roughSpan writes a time in its two largest units, rounded down: 6d23h, 7h59m, 14m, 40s.
+func roughSpan(d time.Duration) string {
+	switch {
+	case d >= cmdutil.Day:
+		return fmt.Sprintf("%dd%dh", d/cmdutil.Day, d%cmdutil.Day/time.Hour)
+	case d >= time.Hour:
+		return fmt.Sprintf("%dh%dm", d/time.Hour, d%time.Hour/time.Minute)
+	case d >= time.Minute:
+		return fmt.Sprintf("%dm", d/time.Minute)
+	}
+	return fmt.Sprintf("%ds", d/time.Second)
+}

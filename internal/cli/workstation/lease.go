@@ -1,0 +1,367 @@
+// Package workstation has the commands that hold seats: `run`, `checkout`, `return`, `leases` and `borrow`.
+// They use the Go client, and nothing of the server.
+package workstation
+
+import (
+	"cmp"
+	"context"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"os"
+	"os/user"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	licenseclient "github.com/cloudlicenses/cloudlicenses/clients/go"
+	"github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil"
+)
+
+const checkoutExitCodes = `
+The exit code is 75 if no seat is free (try again later, or use --wait), 77 if the license
+or the API key doesn't allow it, and 69 if no server answers.
+`
+
+// EnvironmentHelp ends the help of the commands that connect to a license server.
+const EnvironmentHelp = `
+Set LICENSE_SERVER_URL to the tenant's URL and LICENSE_API_KEY to an API key. If the
+server's certificate was issued by the cluster's own CA, also set --ca-file. If the
+API key requires a client certificate, set LICENSE_CLIENT_CERT and LICENSE_CLIENT_KEY to
+its files (PEM).`
+
+// workstation connects to a tenant's license server. It holds the flags shared by checkout,
+// return, leases and run.
+type workstation struct {
+	caFile    string
+	timeout   time.Duration
+	endpoints []string
+}
+
+func (w *workstation) addTo(cmd *cobra.Command) {
+	cmd.Flags().StringVar(&w.caFile, "ca-file", "", "CA certificate of a cluster with its own CA: ca.crt from 'cert create-ca'")
+	cmd.Flags().DurationVar(&w.timeout, "timeout", licenseclient.DefaultTimeout, "time limit for requests, including retries")
+	cmd.Flags().StringSliceVar(&w.endpoints, "endpoint", nil, "URL of another node, tried when LICENSE_SERVER_URL doesn't answer; can be repeated")
+}
+
+// connect creates the client, and warns if its certificate expires soon. It sends nothing.
+func (w *workstation) connect(stderr io.Writer) (*licenseclient.Client, error) {
+	return w.connectAs(stderr, "")
+}
+
+// connectAs is connect with an application's fingerprint.
+func (w *workstation) connectAs(stderr io.Writer, fingerprint string) (*licenseclient.Client, error) {
+	const wantURL, wantKey = "the tenant's URL (https://<tenant>.<domain>)", "an API key of the tenant (clsk_…)"
+	switch url, key := os.Getenv(licenseclient.EnvServerURL), os.Getenv(licenseclient.EnvAPIKey); {
+	case url == "" && key == "":
+		return nil, cmdutil.Usagef("%s and %s are not set: want %s and %s", licenseclient.EnvServerURL, licenseclient.EnvAPIKey, wantURL, wantKey)
+	case url == "":
+		return nil, cmdutil.Usagef("%s is not set: want %s", licenseclient.EnvServerURL, wantURL)
+	case key == "":
+		return nil, cmdutil.Usagef("%s is not set: want %s", licenseclient.EnvAPIKey, wantKey)
+	}
+	transport, err := cmdutil.NewHTTPTransport(w.caFile)
+	if err != nil {
+		return nil, err
+	}
+	if err := cmdutil.PresentCertificate(transport, os.Getenv(cmdutil.EnvClientCert), os.Getenv(cmdutil.EnvClientKey)); err != nil {
+		return nil, err
+	}
+	if warning := cmdutil.ClientCertWarning(); warning != "" {
+		_, _ = fmt.Fprintln(stderr, "cloudlicenses:", warning)
+	}
+	v, _ := cmdutil.BuildVersion()
+	client, err := licenseclient.New(licenseclient.Options{
+		ServerURL:   os.Getenv(licenseclient.EnvServerURL),
+		APIKey:      os.Getenv(licenseclient.EnvAPIKey),
+		HTTPClient:  &http.Client{Transport: transport},
+		UserAgent:   "cloudlicenses/" + v,
+		Timeout:     w.timeout,
+		Endpoints:   w.endpoints,
+		Fingerprint: fingerprint,
+	})
+	if err != nil {
+		named := strings.NewReplacer("ServerURL", licenseclient.EnvServerURL, "APIKey", licenseclient.EnvAPIKey, "Endpoints", "--endpoint")
+		return nil, cmdutil.Usagef("%s", named.Replace(strings.TrimPrefix(err.Error(), licenseclient.ErrConfig.Error()+": ")))
+	}
+	return client, nil
+}
+
+// exitCodeOf tells a script whether another try may help, and when.
+func exitCodeOf(err error) int {
+	var refusal *licenseclient.Error
+	var unfinished *licenseclient.UnfinishedError
+	switch {
+	case errors.As(err, &refusal):
+		switch refusal.Code {
+		case licenseclient.ErrLicenseUnavailable, licenseclient.ErrOverageMaxExceeded, licenseclient.ErrOverageDeclined, licenseclient.ErrOverageCapReached,
+			licenseclient.ErrSeatLimitReached, licenseclient.ErrRateLimited:
+			return cmdutil.ExitNoSeat
+		default:
+		}
+		if refusal.Retryable || refusal.Code == "" || refusal.Status >= http.StatusInternalServerError {
+			return cmdutil.ExitNoServer
+		}
+		return cmdutil.ExitForbidden
+	case errors.As(err, &unfinished):
+		return cmdutil.ExitNoServer
+	}
+	return cmdutil.ExitFailed
+}
+
+// explainCheckout explains a refused checkout, and gives it its exit code.
+func explainCheckout(client *licenseclient.Client, request *licenseclient.CheckoutRequest, err error) error {
+	return cmdutil.CodedError{Err: explainFields(client, request, err), Code: exitCodeOf(err)}
+}
+
+// explainFields names the flags behind the invalid fields of a refused checkout.
+func explainFields(client *licenseclient.Client, request *licenseclient.CheckoutRequest, err error) error {
+	var refusal *licenseclient.Error
+	if !errors.As(err, &refusal) || refusal.Code != licenseclient.ErrInvalidField || len(refusal.Fields) == 0 {
+		return fmt.Errorf("checkout of %s: %w", request.ProductID, explainServer(client, err))
+	}
+	var wrong []string
+	for _, field := range refusal.Fields {
+		flag := checkoutFlag[strings.TrimRight(field.Pointer, "/0123456789")] // without the index in a list
+		if flag == "" {
+			flag = field.Pointer + field.Parameter + field.Header
+		}
+		if flag == "--app-version" {
+			flag += " " + request.Version
+		}
+		wrong = append(wrong, flag+": "+field.Detail)
+	}
+	return fmt.Errorf("checkout of %s: %s (%w)", request.ProductID, strings.Join(wrong, "; "), refusal.Code)
+}
+
+// refusedOnWindows is WSAECONNREFUSED; Go's ECONNREFUSED is a number of its own there.
+const refusedOnWindows = syscall.Errno(10061)
+
+// explainServer explains errors that are caused by a wrong server URL.
+func explainServer(client *licenseclient.Client, err error) error {
+	u, parseErr := url.Parse(client.ServerURL())
+	var unknownCA x509.UnknownAuthorityError
+	switch {
+	case parseErr != nil:
+		return err
+	case errors.As(err, &unknownCA):
+		return fmt.Errorf("%s is %s, whose certificate was issued by an unknown CA: set the cluster's CA with --ca-file (ca.crt from 'cert create-ca')",
+			licenseclient.EnvServerURL, client.ServerURL())
+	case errors.Is(err, syscall.ECONNREFUSED), errors.Is(err, refusedOnWindows):
+		return fmt.Errorf("connection refused: nothing listens at %s, which is %s; is the server running there?", u.Host, licenseclient.EnvServerURL)
+	case errors.Is(err, http.ErrSchemeMismatch):
+		return fmt.Errorf("%s is %s, which speaks plain HTTP: use http://%s", licenseclient.EnvServerURL, client.ServerURL(), u.Host)
+	case !errors.Is(err, licenseclient.ErrNotFound):
+		return err
+	}
+	return fmt.Errorf("%w; %s is %s: use %s://<tenant>.%s", err, licenseclient.EnvServerURL, client.ServerURL(), u.Scheme, u.Host)
+}
+
+// currentUser returns the login name of the user who runs the command.
+func currentUser() string {
+	if u, err := user.Current(); err == nil && u.Username != "" {
+		return filepath.Base(u.Username) // without the domain, on Windows
+	}
+	return "unknown"
+}
+
+// NewCheckoutCommand returns the command `checkout`.
+func NewCheckoutCommand() *cobra.Command {
+	var w workstation
+	var flags checkoutFlags
+	var output cmdutil.OutputFormat
+	cmd := &cobra.Command{
+		Use:   "checkout",
+		Short: "Check out a license",
+		Long: `Checks out a license and prints the lease. The lease is not renewed: it ends after its
+TTL, or when you return it with 'cloudlicenses return'. To hold a license for as long
+as a program runs, use 'cloudlicenses run'.
+` + checkoutExitCodes + EnvironmentHelp,
+		Example: `  export LICENSE_SERVER_URL=https://mercedes.cloudlicenses.com LICENSE_API_KEY=clsk_mercedes_…
+  cloudlicenses checkout --product davinci-configurator-se --user alice@mercedes.com
+  cloudlicenses checkout --product davinci-configurator-se --ttl 8h --output json`,
+		Args: cmdutil.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if err := flags.check(); err != nil {
+				return err
+			}
+			client, err := w.connect(cmd.ErrOrStderr())
+			if err != nil {
+				return err
+			}
+			defer client.Close()
+			flags.timeout = w.timeout
+			lease, err := checkoutAlone(cmd.Context(), client, &flags, cmd.ErrOrStderr())
+			if err != nil {
+				return err
+			}
+			return printLease(cmd, output, lease)
+		},
+	}
+	w.addTo(cmd)
+	flags.addTo(cmd)
+	cmd.Flags().BoolVar(&flags.request.Token, "token", false, "also request a signed token for the lease")
+	output.AddTo(cmd.Flags())
+	return cmd
+}
+
+func printLease(cmd *cobra.Command, output cmdutil.OutputFormat, lease *licenseclient.Lease) error {
+	if output == cmdutil.OutputJSON {
+		return cmdutil.PrintJSON(cmd.OutOrStdout(), struct {
+			LeaseID          string    `json:"lease_id"`
+			LicenseID        string    `json:"license_id"`
+			ProductID        string    `json:"product_id"`
+			User             string    `json:"user"`
+			Type             string    `json:"type"`
+			Count            int       `json:"count"`
+			OverageCount     int       `json:"overage_count"`
+			SharedCount      int       `json:"shared_count,omitempty"`
+			IssuedAt         time.Time `json:"issued_at"`
+			ExpiresAt        time.Time `json:"expires_at"`
+			HeartbeatSeconds float64   `json:"heartbeat_seconds"`
+			Token            string    `json:"token,omitempty"`
+		}{
+			lease.ID, lease.LicenseID, lease.ProductID, lease.User, string(lease.Type), lease.Count, lease.OverageCount, lease.SharedCount,
+			lease.IssuedAt, lease.ExpiresAt(), lease.HeartbeatInterval.Seconds(), lease.Token(),
+		})
+	}
+	t := cmdutil.Table{Header: []string{"LEASE", "LICENSE", "TYPE", "SEATS", "OVERAGE", "USER", "EXPIRES"}}
+	t.Add(lease.ID, lease.LicenseID, string(lease.Type), strconv.Itoa(lease.Count), strconv.Itoa(lease.OverageCount),
+		lease.User, lease.ExpiresAt().UTC().Format(time.RFC3339))
+	if err := t.Print(cmd.OutOrStdout()); err != nil {
+		return err
+	}
+	if token := lease.Token(); token != "" {
+		_, err := fmt.Fprintf(cmd.OutOrStdout(), "\n%s\n", token)
+		return err
+	}
+	return nil
+}
+
+// NewReturnCommand returns the command `return`.
+func NewReturnCommand() *cobra.Command {
+	var w workstation
+	var output cmdutil.OutputFormat
+	cmd := &cobra.Command{
+		Use:   "return LEASE…",
+		Short: "Return licenses",
+		Long: `Returns licenses by the IDs of their leases. Returning a lease twice is not an error.
+If a lease can't be returned, the command still returns the others, and exits with
+code 1. With --output json, it prints one object for each returned lease.
+` + EnvironmentHelp,
+		Example: `  cloudlicenses return lease-42
+  cloudlicenses return lease-42 lease-43`,
+		Args: func(cmd *cobra.Command, args []string) error {
+			if len(args) == 0 {
+				return cmdutil.Usagef("%q requires the ID of a lease, such as lease-42", cmd.CommandPath())
+			}
+			return nil
+		},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			client, err := w.connect(cmd.ErrOrStderr())
+			if err != nil {
+				return err
+			}
+			defer client.Close()
+			ctx, cancel := context.WithTimeout(cmd.Context(), cmp.Or(w.timeout, licenseclient.DefaultTimeout)) // for all returns together
+			defer cancel()
+			var failed error
+			t := cmdutil.Table{Header: []string{"LEASE", "LICENSE", "TYPE", "RETURNED"}}
+			for _, id := range args {
+				receipt, err := returnLease(ctx, client, id)
+				switch {
+				case err != nil:
+					failed = errors.Join(failed, fmt.Errorf("return of %s: %w", id, explainServer(client, err)))
+				case output == cmdutil.OutputJSON:
+					failed = errors.Join(failed, cmdutil.PrintJSON(cmd.OutOrStdout(), receipt))
+				default:
+					t.Add(receipt.LeaseID, receipt.LicenseID, string(receipt.Type), receipt.ReturnedAt.UTC().Format(time.RFC3339))
+				}
+			}
+			if len(t.Rows) > 0 {
+				failed = errors.Join(failed, t.Print(cmd.OutOrStdout()))
+			}
+			return failed
+		},
+	}
+	w.addTo(cmd)
+	output.AddTo(cmd.Flags())
+	return cmd
+}
+
+// NewLeasesCommand returns the command `leases`.
+func NewLeasesCommand() *cobra.Command {
+	var w workstation
+	var filter licenseclient.LeaseFilter
+	var waiting bool
+	var output cmdutil.OutputFormat
+	cmd := &cobra.Command{
+		Use:   "leases",
+		Short: "List live leases",
+		Long: `Lists the live leases that were checked out with the API key or, with --waiting, its
+checkouts that are in the queue.
+` + EnvironmentHelp,
+		Example: `  cloudlicenses leases
+  cloudlicenses leases --user alice@mercedes.com --output json`,
+		Args: cmdutil.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			client, err := w.connect(cmd.ErrOrStderr())
+			if err != nil {
+				return err
+			}
+			defer client.Close()
+			ctx, cancel := context.WithTimeout(cmd.Context(), w.timeout)
+			defer cancel()
+			if waiting {
+				return printQueue(ctx, cmd, client, filter, output)
+			}
+			leases := []licenseclient.LeaseInfo{}
+			for lease, err := range client.Leases(ctx, filter) {
+				if err != nil {
+					return cmdutil.CodedError{Err: fmt.Errorf("list leases: %w", explainServer(client, err)), Code: exitCodeOf(err)}
+				}
+				leases = append(leases, lease)
+			}
+			if output == cmdutil.OutputJSON {
+				return cmdutil.PrintJSON(cmd.OutOrStdout(), leases)
+			}
+			t := cmdutil.Table{Header: []string{"LEASE", "PRODUCT", "TYPE", "SEATS", "OVERAGE", "USER", "HOSTNAME", "EXPIRES"}}
+			for _, l := range leases {
+				t.Add(l.LeaseID, l.ProductID, string(l.Type), strconv.Itoa(l.Count), strconv.Itoa(l.OverageCount),
+					l.User, l.Hostname, l.ExpiresAt.UTC().Format(time.RFC3339))
+			}
+			return t.Print(cmd.OutOrStdout())
+		},
+	}
+	w.addTo(cmd)
+	cmd.Flags().StringVar(&filter.LicenseID, "license", "", "list only leases of this license ID")
+	cmd.Flags().StringVar(&filter.User, "user", "", "list only leases of this user")
+	cmd.Flags().BoolVar(&waiting, "waiting", false, "list who waits for a seat instead")
+	output.AddTo(cmd.Flags())
+	return cmd
+}
+
+func printQueue(ctx context.Context, cmd *cobra.Command, client *licenseclient.Client, filter licenseclient.LeaseFilter, output cmdutil.OutputFormat) error {
+	tickets := []licenseclient.Ticket{}
+	t := cmdutil.Table{Header: []string{"PLACE", "PRODUCT", "STATUS", "SEATS", "USER", "HOSTNAME", "SINCE"}}
+	for ticket, err := range client.Queue(ctx, filter.LicenseID) {
+		if err != nil {
+			return cmdutil.CodedError{Err: fmt.Errorf("list the queue: %w", explainServer(client, err)), Code: exitCodeOf(err)}
+		}
+		if filter.User == "" || filter.User == ticket.User {
+			tickets = append(tickets, ticket)
+			t.Add(strconv.Itoa(ticket.Place), ticket.ProductID, ticket.Status, strconv.Itoa(ticket.Count), ticket.User, ticket.Hostname, ticket.QueuedAt.UTC().Format(time.RFC3339))
+		}
+	}
+	if output == cmdutil.OutputJSON {
+		return cmdutil.PrintJSON(cmd.OutOrStdout(), tickets)
+	}
+	return t.Print(cmd.OutOrStdout())
+}

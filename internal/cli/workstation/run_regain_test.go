@@ -1,0 +1,145 @@
+package workstation
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	licenseclient "github.com/cloudlicenses/cloudlicenses/clients/go"
+	"github.com/cloudlicenses/cloudlicenses/internal/cli/clitest"
+	"github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil"
+)
+
+// pretended is a program that runs for some time, or until it gets a signal.
+type pretended struct {
+	lasts   time.Duration
+	signals chan os.Signal
+}
+
+func (p pretended) Signal(s os.Signal) error {
+	p.signals <- s
+	return nil
+}
+
+func (p pretended) Wait() error {
+	select {
+	case s := <-p.signals:
+		return cmdutil.StoppedError{Signal: s}
+	case <-time.After(p.lasts):
+		return nil
+	}
+}
+
+// runOfCAM is a run that has asked for cad and got its fallback, with the lease of its first checkout.
+func runOfCAM(t *testing.T, server http.Handler, told io.Writer) (*licensedRun, *licenseclient.Lease) {
+	r := &licensedRun{
+		client: clientOf(t, server), program: &exec.Cmd{Stderr: told}, product: "cam",
+		flags: &checkoutFlags{request: licenseclient.CheckoutRequest{ProductID: "cad", User: "ann", Fallbacks: []string{"cam"}}},
+	}
+	lease, err := r.client.Checkout(t.Context(), r.flags.request)
+	require.NoError(t, err)
+	return r, lease
+}
+
+// TestRunOutlivesItsLeases: each heartbeat finds its lease expired, the third after the program's end.
+func TestRunOutlivesItsLeases(t *testing.T) {
+	const lost = `cloudlicenses: lease-%d is lost: .*lease_expired.*\n`
+	const goesOn = lost + `cloudlicenses: the program goes on with lease-%d\n`
+	const without = lost + `cloudlicenses: the program runs without a license: .*\n`
+	for _, c := range []struct {
+		onLost         string
+		again          []string
+		ended          error
+		told, returned string
+	}{
+		{lostWarn, []string{granted(2), granted(3)}, nil, fmt.Sprintf(goesOn+goesOn, 1, 2, 2, 3), clitest.Returns + ` {"lease_id":"lease-3"}`},
+		{lostWarn, []string{clitest.NoSeat}, nil, fmt.Sprintf(without, 1), ""},
+		{lostWarn, []string{clitest.KeyRevoked}, nil, fmt.Sprintf(without, 1), ""},
+		{lostStop, []string{granted(2)}, cmdutil.StoppedError{Signal: syscall.SIGTERM}, fmt.Sprintf(lost, 1), ""},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			s := clitest.NewScripted(clitest.Script{clitest.Checkouts: append([]string{granted(1)}, c.again...), clitest.Heartbeats: {`410 {"code":"lease_expired"}`}, clitest.Returns: {clitest.Receipt}})
+			told := &clitest.LockedBuffer{}
+			r, lease := runOfCAM(t, s, told)
+			r.onLost, r.started = c.onLost, pretended{205 * time.Second, make(chan os.Signal, 1)}
+			keep, stop := context.WithCancel(t.Context())
+			defer stop()
+			lease.KeepAlive(keep)
+			require.Equal(t, c.ended, r.see(keep, stop, lease, nil, nil))
+			require.Regexp(t, "^"+c.told+"$", told.String())
+			returned := slices.DeleteFunc(s.Changed(), func(request string) bool { return !strings.HasPrefix(request, clitest.Returns) })
+			require.Equal(t, c.returned, strings.Join(returned, "\n"))
+		})
+	}
+}
+
+// TestRegainingCostsNothing: overage is taken only to continue a use that the server still remembers.
+func TestRegainingCostsNothing(t *testing.T) {
+	const free = `,"allow_overage":false`
+	for _, c := range []struct {
+		overage int
+		since   time.Duration
+		want    string
+	}{{0, 0, free}, {1, 9 * time.Minute, ""}, {1, 9*time.Minute + time.Second, free}} {
+		synctest.Test(t, func(t *testing.T) {
+			first := fmt.Sprintf(`{"lease_id":"lease-1","overage_count":%d,"expires_at":%q,"heartbeat_seconds":100}`, c.overage, time.Now().Add(-c.since).Format(time.RFC3339))
+			s := clitest.NewScripted(clitest.Script{clitest.Checkouts: {first, granted(2)}})
+			r, lost := runOfCAM(t, s, io.Discard)
+			require.Equal(t, "lease-2", (<-r.regain(t.Context(), lost)).ID)
+			require.Equal(t, clitest.Checkouts+` {"product_id":"cam","user":"ann"`+c.want+"}", s.Changed()[1], c)
+		})
+	}
+}
+
+// TestRegainingEndsAtARefusal: the user hears of the first failure and the last.
+func TestRegainingEndsAtARefusal(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := clitest.NewScripted(clitest.Script{clitest.Checkouts: {granted(1), clitest.NoSeat, clitest.NoSeat, clitest.NoSeat, clitest.NoSeat, clitest.NoSeat, clitest.NoSeat, clitest.KeyRevoked}})
+		var told strings.Builder
+		r, _ := runOfCAM(t, s, &told)
+		require.Nil(t, <-r.regain(t.Context(), nil))
+		require.Equal(t, "0s 0s 1s 3s 7s 15s 25s 35s", s.AskedAt())
+		require.Contains(t, s.Changed()[1], `"allow_overage":false`, "a borrowed seat was a committed one")
+		require.Regexp(t, "^.*without a license: .*no seat.*\n.*without a license: .*revoked.*\n$", told.String())
+	})
+}
+
+// TestRunTellsOfAReturnThatWaits: if the server is away when the program ends, the user is told.
+func TestRunTellsOfAReturnThatWaits(t *testing.T) {
+	const waits, fails = `cloudlicenses: lease-1 can't be returned yet, trying for 10s more: .*\n`, `cloudlicenses: lease-1 was not returned \(it will expire\): .*\n`
+	for _, c := range []struct {
+		away        time.Duration
+		reply, want string
+	}{
+		{0, clitest.Receipt, ""}, {0, clitest.KeyRevoked, fails}, {2 * time.Second, clitest.Receipt, waits + "cloudlicenses: lease-1 is returned\n"}, {12 * time.Second, clitest.Receipt, waits + fails},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			s := clitest.NewScripted(clitest.Script{clitest.Checkouts: {granted(1)}, clitest.Returns: {c.reply}})
+			var told strings.Builder
+			_, lease := runOfCAM(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				if r.Method+" "+r.URL.Path == clitest.Returns {
+					select {
+					case <-time.After(c.away - time.Since(s.Began)):
+					case <-r.Context().Done():
+						w.WriteHeader(http.StatusGatewayTimeout)
+						return
+					}
+				}
+				s.ServeHTTP(w, r)
+			}), &told)
+			giveBack(t.Context(), lease, false, &told)
+			require.Regexp(t, "^"+c.want+"$", told.String())
+		})
+	}
+}

@@ -1,0 +1,332 @@
+package workstation
+
+import (
+	"context"
+	"crypto/tls"
+	"encoding/json"
+	"fmt"
+	"io"
+	"log"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/api"
+	"github.com/cloudlicenses/cloudlicenses/internal/cli/clitest"
+	"github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil"
+	"github.com/cloudlicenses/cloudlicenses/shard"
+)
+
+// TestWorkstation uses the commands of a workstation with one cluster.
+func TestWorkstation(t *testing.T) {
+	dir := t.TempDir()
+	dev, file := clitest.StartCommand(t, filepath.Join(dir, "ready.json"), "dev", "--data-dir", filepath.Join(dir, "data"), "--http", "127.0.0.1:0", "--nodes", "1")
+	defer dev.Drain(t)
+	t.Setenv("XDG_CACHE_HOME", dir)
+	t.Setenv("LICENSE_SERVER_URL", file.Demo.TenantURL)
+	t.Setenv("LICENSE_API_KEY", file.Demo.APIKey)
+	t.Run("signals", func(t *testing.T) { passSignalsOn(t, &file) })
+	t.Run("what runs", func(t *testing.T) { keepTheLicenseOfWhatRuns(t, &file) })
+	t.Run("wait", func(t *testing.T) { waitForASeat(t, &file) })
+	for _, product := range []string{"cad", "cam", "fem", "sim"} {
+		generateSeat(t, &file, product)
+	}
+	t.Run("queue", waitInTheQueue)
+	t.Run("borrow", borrowAndRunOffline)
+	t.Run("borrow two", borrowTwoProducts)
+}
+
+// passSignalsOn uses a separate process, since signals are per process.
+func passSignalsOn(t *testing.T, file *cmdutil.ReadyFile) {
+	binary, err := os.Executable()
+	require.NoError(t, err)
+
+	run := exec.CommandContext(t.Context(), binary, "run", "--product", file.Demo.ProductID, "--",
+		"sh", "-c", `trap 'echo stopping; exit 9' TERM; echo started; while :; do sleep 0.05; done`)
+	run.Env = append(os.Environ(), clitest.AsBinary+"=1")
+	printed := &clitest.LockedBuffer{}
+	run.Stdout, run.Stderr = printed, printed
+	require.NoError(t, run.Start())
+	require.Eventually(t, func() bool { return strings.Contains(printed.String(), "started") }, time.Minute, 10*time.Millisecond)
+	require.Contains(t, clitest.MustRun(t, "leases"), file.Demo.ProductID)
+	require.NoError(t, run.Process.Signal(syscall.SIGTERM))
+	err = run.Wait()
+	var exit *exec.ExitError
+	require.ErrorAs(t, err, &exit, printed.String())
+	require.Equal(t, 9, exit.ExitCode(), "the program's own")
+	require.Contains(t, printed.String(), "stopping")
+	require.JSONEq(t, `[]`, clitest.MustRun(t, "leases", "-o", "json"), "the lease was returned")
+
+	code, _, errs := clitest.RunCommand(t, "run", "--product", "unknown", "--", "true")
+	require.Equal(t, cmdutil.ExitForbidden, code)
+	require.Contains(t, errs, "product_not_found")
+	code, _, _ = clitest.RunCommand(t, "run", "--product", file.Demo.ProductID, "--", "/does/not/exist")
+	require.Equal(t, exitNotFound, code)
+}
+
+// keepTheLicenseOfWhatRuns: a program has its license for as long as it runs, although its launcher
+// has ended, or `run` was killed.
+func keepTheLicenseOfWhatRuns(t *testing.T, file *cmdutil.ReadyFile) {
+	if runtime.GOOS != "linux" {
+		t.Skip("only Linux tells what a program leaves running")
+	}
+	dir := t.TempDir()
+	users := func() (names []string) {
+		var leases []struct{ User string }
+		require.NoError(t, json.Unmarshal([]byte(clitest.MustRun(t, "leases", "-o", "json")), &leases))
+		for _, l := range leases {
+			names = append(names, l.User)
+		}
+		return names
+	}
+	// Each program runs until its file is there, or the test is over.
+	until := func(name string) string {
+		return "while [ -d " + dir + " ] && [ ! -e " + filepath.Join(dir, name) + " ]; do sleep 0.02; done"
+	}
+	started := func(name string) string { return ": >" + filepath.Join(dir, name+".started") + "; " }
+	awaitStart := func(name string) {
+		require.Eventually(t, func() bool { _, err := os.Stat(filepath.Join(dir, name+".started")); return err == nil }, time.Minute, 10*time.Millisecond)
+		require.Contains(t, users(), name)
+	}
+	end := func(name string) { require.NoError(t, os.WriteFile(filepath.Join(dir, name), nil, 0o600)) }
+
+	told := &clitest.LockedBuffer{}
+	code := clitest.Execute(t.Context(), []string{"run", "--product", file.Demo.ProductID, "--user", "launched", "--", "sh", "-c", "(" + until("launched") + ") & echo launched; exit 3"}, nil, io.Discard, told)
+	require.Equal(t, 3, code, told)
+	require.Eventually(t, func() bool { return strings.Contains(told.String(), "sh has ended, and left running: sh (") }, time.Minute, 10*time.Millisecond)
+	require.Equal(t, []string{"launched"}, users())
+
+	binary, err := os.Executable()
+	require.NoError(t, err)
+	killed := exec.CommandContext(t.Context(), binary, "run", "--product", file.Demo.ProductID, "--user", "killed", "--", "sh", "-c", started("killed")+until("killed"))
+	require.NoError(t, killed.Start())
+	awaitStart("killed")
+	require.NoError(t, killed.Process.Kill())
+	require.Error(t, killed.Wait())
+	clitest.MustRun(t, "run", "--product", file.Demo.ProductID, "--user", "next", "--", "true") // it ends what crashed programs left
+	require.Equal(t, []string{"launched", "killed"}, users())
+
+	// Who ends the program means what it started, too.
+	ended := exec.CommandContext(t.Context(), binary, "run", "--product", file.Demo.ProductID, "--user", "ended", "--", "sh", "-c", "("+until("never")+") & "+started("ended")+"wait")
+	require.NoError(t, ended.Start())
+	awaitStart("ended")
+	require.NoError(t, ended.Process.Signal(syscall.SIGTERM))
+	require.Error(t, ended.Wait())
+	require.Equal(t, []string{"launched", "killed"}, users())
+
+	// A signal that doesn't ask it to end means the program alone.
+	reloaded := exec.CommandContext(t.Context(), binary, "run", "--product", file.Demo.ProductID, "--user", "reloaded", "--", "sh", "-c",
+		"trap 'exit 0' HUP; ("+until("launched")+") & touch "+filepath.Join(dir, "trapped")+"; while :; do sleep 0.02; done")
+	require.NoError(t, reloaded.Start())
+	require.Eventually(t, func() bool { _, err := os.Stat(filepath.Join(dir, "trapped")); return err == nil }, time.Minute, 10*time.Millisecond)
+	require.NoError(t, reloaded.Process.Signal(syscall.SIGHUP))
+	require.NoError(t, reloaded.Wait())
+	require.Equal(t, []string{"launched", "killed", "reloaded"}, users())
+
+	end("launched")
+	end("killed")
+	require.Eventually(t, func() bool { return len(users()) == 0 }, time.Minute, 10*time.Millisecond)
+
+	code, _, errs := clitest.RunCommand(t, "run", "--product", file.Demo.ProductID, "--return-at-exit", "--", "sh", "-c", "("+until("daemon")+") >/dev/null 2>&1 &")
+	require.Equal(t, cmdutil.ExitOK, code, errs)
+	require.Empty(t, users())
+	end("daemon")
+
+	// A daemon has a session of its own, and needs no license.
+	detach := "setsid sh -c 'touch " + filepath.Join(dir, "detached") + "; " + until("server") + "' >/dev/null 2>&1 & " + until("detached")
+	require.Empty(t, clitest.MustRun(t, "run", "--product", file.Demo.ProductID, "--", "sh", "-c", detach))
+	require.Empty(t, users())
+	end("server")
+
+	// A shell's $(…) does not wait for the process that keeps the license.
+	captured := exec.CommandContext(t.Context(), binary, "run", "--product", file.Demo.ProductID, "--user", "captured", "--", "sh", "-c", "("+until("captured")+") >/dev/null 2>&1 &")
+	captured.WaitDelay = time.Minute
+	out, err := captured.CombinedOutput()
+	require.NoError(t, err, string(out))
+	require.Equal(t, []string{"captured"}, users())
+	end("captured")
+	require.Eventually(t, func() bool { return len(users()) == 0 }, time.Minute, 10*time.Millisecond)
+}
+
+// waitForASeat: without --wait a script can tell "no seat free" from a failure; with it,
+// the program starts as soon as a seat comes free.
+func waitForASeat(t *testing.T, file *cmdutil.ReadyFile) {
+	var all struct {
+		ID string `json:"lease_id"`
+	}
+	require.NoError(t, json.Unmarshal([]byte(clitest.MustRun(t, "checkout", "--product", file.Demo.ProductID, "--count", "20", "-o", "json")), &all))
+	for _, args := range [][]string{{"checkout", "--product", file.Demo.ProductID}, {"run", "--product", file.Demo.ProductID, "--wait", "100ms", "--", "true"}} {
+		code, _, errs := clitest.RunCommand(t, args...)
+		require.Equal(t, cmdutil.ExitNoSeat, code, errs)
+	}
+	stdout, stderr := &clitest.LockedBuffer{}, &clitest.LockedBuffer{}
+	ended := make(chan int, 1)
+	go func() {
+		ended <- clitest.Execute(t.Context(), []string{"run", "--product", file.Demo.ProductID, "--wait", "1m", "--", "echo", "started"}, nil, stdout, stderr)
+	}()
+	require.Eventually(t, func() bool { return strings.Contains(stderr.String(), "waiting for one for up to 1m") }, 20*time.Second, 10*time.Millisecond)
+	require.Empty(t, stdout.String())
+	clitest.MustRun(t, "return", all.ID)
+	require.Equal(t, cmdutil.ExitOK, <-ended, stderr.String())
+	require.Equal(t, "started\n", stdout.String())
+}
+
+// TestRunTellsWhyNoServerAnswers: for an unknown authority the error names the missing flag,
+// and for a closed port it says that nothing is listening.
+func TestRunTellsWhyNoServerAnswers(t *testing.T) {
+	server := httptest.NewUnstartedServer(http.NotFoundHandler())
+	server.Config.ErrorLog = log.New(io.Discard, "", 0)
+	server.StartTLS()
+	defer server.Close()
+	gone := clitest.FreeAddress(t)
+	t.Setenv("LICENSE_API_KEY", "clsk_acme_x")
+	exitCodes := map[string]string{
+		"run --product p --timeout 2s -- true": "69", "checkout --product p --timeout 2s": "69", "leases --timeout 2s": "69",
+		"return lease-1 --timeout 2s": "1", // as if one of several can't be returned
+	}
+	for address, want := range map[string]string{server.URL: "--ca-file", "http://" + gone: "connection refused: nothing listens at " + gone} {
+		t.Setenv("LICENSE_SERVER_URL", address)
+		outcomes := map[string]chan string{}
+		for line := range exitCodes { // each waits for its timeout
+			outcome := make(chan string, 1)
+			outcomes[line] = outcome
+			go func() { outcome <- clitest.Said(t, line) }()
+		}
+		for line, code := range exitCodes {
+			told := <-outcomes[line]
+			require.Regexp(t, "^"+code+" cloudlicenses: ", told, line)
+			require.Contains(t, told, want, line)
+			require.LessOrEqual(t, strings.Count(told, "connection refused"), 1, told)
+			require.NotContains(t, told, "/api/v1", "the URL is named once")
+		}
+	}
+}
+
+// TestRunTellsOfHTTPS: http:// to an HTTPS port, of a node or a proxy, is reported at once.
+func TestRunTellsOfHTTPS(t *testing.T) {
+	secure := clitest.ServingAs(t, clitest.NewCerts(t), "n1")
+	ln, err := net.Listen("tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	node := api.New(api.Config{Domain: "localhost", Shard: shard.New(shard.Config{Domain: "localhost"})})
+	served := make(chan error, 1)
+	go func() { served <- node.Serve(tls.NewListener(ln, secure)) }()
+	defer func() { require.NoError(t, node.Shutdown(context.Background())); require.NoError(t, <-served) }()
+	proxy := httptest.NewUnstartedServer(http.NotFoundHandler())
+	proxy.Config.ErrorLog = log.New(io.Discard, "", 0)
+	proxy.StartTLS()
+	defer proxy.Close()
+	t.Setenv("LICENSE_API_KEY", "clsk_acme_x")
+	for address, want := range map[string]string{
+		ln.Addr().String():             "checkout of p: license server: this port speaks HTTPS",
+		proxy.Listener.Addr().String(): "after 1 attempt: license server: Client sent an HTTP request to an HTTPS server.",
+	} {
+		t.Setenv("LICENSE_SERVER_URL", "http://"+address)
+		code, _, errs := clitest.RunCommand(t, "run", "--product", "p", "--", "true")
+		require.Contains(t, []int{cmdutil.ExitForbidden, cmdutil.ExitNoServer}, code)
+		require.Contains(t, errs, want)
+	}
+}
+
+// TestRunRegainsItsSeat: if the lease expires while the program runs, as after the machine's sleep, the
+// program goes on with a new one. One that an administrator has released is not replaced.
+func TestRunRegainsItsSeat(t *testing.T) {
+	for ended, want := range map[string]string{"lease_expired": "lease-2", "lease_released": ""} {
+		var mu sync.Mutex
+		var leases int
+		var returned string
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			mu.Lock()
+			defer mu.Unlock()
+			now := time.Now().UTC()
+			var sent struct {
+				ID string `json:"lease_id"`
+			}
+			_ = json.NewDecoder(r.Body).Decode(&sent)
+			switch {
+			case strings.HasSuffix(r.URL.Path, "/checkout"):
+				leases++
+				w.WriteHeader(http.StatusCreated)
+				_ = json.NewEncoder(w).Encode(map[string]any{
+					"lease_id": fmt.Sprintf("lease-%d", leases), "license_id": "l", "product_id": "p", "user": "u", "type": "commit", "count": 1,
+					"issued_at": now, "expires_at": now.Add(3 * time.Second), "heartbeat_seconds": 0.2,
+				})
+			case strings.HasSuffix(r.URL.Path, "/heartbeat") && sent.ID == "lease-1":
+				w.WriteHeader(http.StatusGone)
+				_, _ = fmt.Fprintf(w, `{"code":%q,"status":410}`, ended)
+			case strings.HasSuffix(r.URL.Path, "/heartbeat"):
+				_ = json.NewEncoder(w).Encode(map[string]any{"lease_id": sent.ID, "expires_at": now.Add(3 * time.Second)})
+			default:
+				returned = sent.ID
+				_ = json.NewEncoder(w).Encode(map[string]any{"lease_id": sent.ID, "type": "commit", "returned_at": now, "reason": "returned"})
+			}
+		}))
+		t.Setenv("LICENSE_SERVER_URL", server.URL)
+		t.Setenv("LICENSE_API_KEY", "clsk_acme_x")
+		stdin, program := io.Pipe()
+		stdout, stderr := &clitest.LockedBuffer{}, &clitest.LockedBuffer{}
+		exited := make(chan int, 1)
+		go func() {
+			exited <- clitest.Execute(t.Context(), []string{"run", "--product", "p", "--", "cat"}, stdin, stdout, stderr)
+		}()
+		told := "the program goes on with lease-2"
+		if want == "" {
+			told = "lease-1 is lost"
+		}
+		require.Eventually(t, func() bool { return strings.Contains(stderr.String(), told) }, time.Minute, 10*time.Millisecond)
+		require.NoError(t, program.Close())
+		require.Equal(t, cmdutil.ExitOK, <-exited, stderr.String())
+		server.Close()
+		require.Equal(t, want, returned, stderr.String())
+	}
+}
+
+// TestRunTellsOfACrash: a program that a signal ends is returned as crashed, so that starting it again is
+// no second use; one that somebody ends, or that fails, is not.
+func TestRunTellsOfACrash(t *testing.T) {
+	for program, want := range map[string]struct {
+		code    int
+		crashed bool
+	}{
+		"kill -SEGV $$": {139, true}, "kill -9 $$": {137, true}, "exit 139": {139, true}, // as a shell says of its program
+		"kill -TERM $$": {143, false}, "exit 1": {1, false}, "true": {0, false},
+	} {
+		for _, flag := range []string{"--return-at-exit=false", "--return-at-exit"} {
+			s := clitest.PlayLicenses(t, clitest.Script{clitest.Checkouts: {granted(1)}, clitest.Returns: {clitest.Receipt}})
+			code, _, errs := clitest.RunCommand(t, "run", "--product", "p", flag, "--", "sh", "-c", program)
+			require.Equal(t, want.code, code, errs)
+			require.NotContains(t, errs, "cloudlicenses:")
+			require.Equal(t, want.crashed, strings.Contains(s.Changed()[1], `"crashed":true`), program)
+		}
+	}
+	for code, want := range map[int]bool{127: false, 128: false, 129: false, 130: false, 131: false, 132: true, 141: false, 191: true, 192: false} {
+		require.Equal(t, want, crashed(cmdutil.ExitError{Code: code}), code)
+	}
+}
+
+// TestRunStartsAsAShellDoes: the program has the name that was typed, and one that can't start holds no seat.
+func TestRunStartsAsAShellDoes(t *testing.T) {
+	t.Setenv("OWN", "kept")
+	s := clitest.PlayLicenses(t, clitest.Script{clitest.Checkouts: {granted(1)}, clitest.Returns: {clitest.Receipt}})
+	require.Equal(t, "sh kept lease-1 cam\n", clitest.MustRun(t, "run", "--product", "cad", "sh", "-c", "echo $0 $OWN $CLOUDLICENSES_LEASE_ID $CLOUDLICENSES_PRODUCT_ID"))
+	require.Regexp(t, `^cloudlicenses/\S+ `, s.Header(clitest.Checkouts, "User-Agent"))
+	require.Empty(t, s.Header(clitest.Checkouts, "X-App-Fingerprint"))
+
+	s, text := clitest.PlayLicenses(t, s.Replies), clitest.FileWith(t, "no program")
+	require.Regexp(t, "^127 cloudlicenses: .*not found", clitest.Said(t, "run --product cad no-such-program"))
+	require.Regexp(t, "^126 cloudlicenses: .*permission denied", clitest.Said(t, "run --product cad "+text))
+	require.Empty(t, s.Changed())
+	require.NoError(t, os.Chmod(text, 0o700))
+	require.Regexp(t, "^126 cloudlicenses: .*exec format error", clitest.Said(t, "run --product cad "+text))
+	require.Equal(t, []string{clitest.Returns + ` {"lease_id":"lease-1"}`}, s.Changed()[1:])
+}

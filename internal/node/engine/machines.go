@@ -1,0 +1,83 @@
+package engine
+
+import (
+	"fmt"
+	"log/slog"
+
+	"github.com/cloudlicenses/cloudlicenses/cluster"
+	"github.com/cloudlicenses/cloudlicenses/fsm"
+	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
+	"github.com/cloudlicenses/cloudlicenses/shard"
+)
+
+// stateMachine is the common interface of both state machines of fsm. They don't depend on
+// package cluster, so a few types differ from those of cluster.Machine.
+type stateMachine interface {
+	Apply(index uint64, stampMillis int64, commands [][]byte, wantResults bool) ([][]byte, error)
+	AppliedIndex() uint64
+	Format() uint8
+	Admit(nowMillis int64, command []byte) []byte
+	AllowedWhenDiskLow(command []byte) bool
+	Lead(node string) []byte
+	Due(nowMillis int64) []byte
+	Query(query []byte) ([]byte, error)
+	Snapshot() (fsm.Snapshot, error)
+	Purge() error
+	Restore(dir string) error
+	Close() error
+}
+
+// hosted adapts a state machine of fsm to cluster.Machine.
+type hosted struct {
+	stateMachine
+	// pulse, if set, is called on every pulse of a group that this node leads.
+	pulse func(nowMillis int64)
+}
+
+// Due implements cluster.Machine. It is only called on the leader, on every pulse.
+func (h hosted) Due(nowMillis int64) []byte {
+	if h.pulse != nil {
+		h.pulse(nowMillis)
+	}
+	return h.stateMachine.Due(nowMillis)
+}
+
+// Apply implements cluster.Machine.
+func (h hosted) Apply(e cluster.Entry) ([][]byte, error) {
+	return h.stateMachine.Apply(e.Index, e.StampMillis, e.Commands, e.WantResults)
+}
+
+// Snapshot implements cluster.Machine.
+func (h hosted) Snapshot() (cluster.Snapshot, error) { return h.stateMachine.Snapshot() }
+
+// Machines opens the state machines of a node.
+type Machines struct {
+	KEKs   *secrets.Keys // unwrap the tenants' data keys
+	Logger *slog.Logger
+	// Fatal is as in fsm.Options.
+	Fatal func(error)
+	// Pulse, if set, is told about the outbox of each license group that the node leads.
+	Pulse func(group cluster.GroupID, outboxHead uint64, nowMillis int64)
+}
+
+// Open opens the machine of a group in a folder.
+func (m Machines) Open(group cluster.GroupID, dir string) (cluster.Machine, error) {
+	logger, options := m.Logger.With("group", uint32(group)), fsm.Options{Fatal: m.Fatal}
+	if group == shard.DirectoryGroup {
+		machine, err := directory.Open(directory.Config{Dir: dir, Store: options, Logger: logger})
+		if err != nil {
+			return nil, fmt.Errorf("group %d: %w", group, err)
+		}
+		return hosted{stateMachine: machine}, nil
+	}
+	machine, err := tenant.Open(tenant.Config{Dir: dir, Store: options, Logger: logger, Group: uint32(group), Sealer: m.KEKs})
+	if err != nil {
+		return nil, fmt.Errorf("group %d: %w", group, err)
+	}
+	if m.Pulse == nil {
+		return hosted{stateMachine: machine}, nil
+	}
+	return hosted{machine, func(nowMillis int64) { m.Pulse(group, machine.OutboxHead(), nowMillis) }}, nil
+}

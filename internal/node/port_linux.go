@@ -1,0 +1,37 @@
+package node
+
+import (
+	"errors"
+	"math"
+	"net"
+
+	"golang.org/x/sys/unix"
+)
+
+// RefuseConnections stops listening, but keeps the socket bound. Without SO_REUSEADDR no other
+// process can bind the port in the meantime.
+func RefuseConnections(ln *net.TCPListener) error {
+	return control(ln, func(fd int) error {
+		return errors.Join(unix.Shutdown(fd, unix.SHUT_RD), unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_REUSEADDR, 0))
+	})
+}
+
+// TakeConnections makes the socket listen again.
+func TakeConnections(ln *net.TCPListener) error {
+	return control(ln, func(fd int) error {
+		// The system reduces the backlog to its own limit.
+		return errors.Join(unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_REUSEADDR, 1), unix.Listen(fd, math.MaxUint16))
+	})
+}
+
+func control(ln *net.TCPListener, do func(fd int) error) error {
+	raw, err := ln.SyscallConn()
+	if err != nil {
+		return err
+	}
+	var done error
+	if err := raw.Control(func(fd uintptr) { done = do(int(fd)) }); err != nil {
+		return err
+	}
+	return done
+}
