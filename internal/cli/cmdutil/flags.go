@@ -3,7 +3,6 @@ package cmdutil
 import (
 	"errors"
 	"fmt"
-	"math"
 	"math/big"
 	"regexp"
 	"slices"
@@ -151,7 +150,11 @@ func duration(signed bool) func(string) (string, error) {
 	}
 }
 
+// maxDays is about as long as a time.Duration gets.
+const maxDays = 100_000
+
 var (
+	errTooLong  = fmt.Errorf("want fewer than %d days", maxDays)
 	errDuration = errors.New("want a duration with a unit (ms, s, m, h or d), such as 90s, 1h30m or 30d")
 	leadingDays = regexp.MustCompile(`^([-+]?)([\d.]+)d(\d.*[a-z])?$`)
 )
@@ -160,8 +163,11 @@ var (
 func ParseDuration(text string) (time.Duration, error) {
 	if m := leadingDays.FindStringSubmatch(text); m != nil {
 		sign, days, rest := m[1], m[2], m[3]
+		if n, _ := strconv.ParseFloat(days, 64); n >= maxDays {
+			return 0, errTooLong
+		}
 		asHours, err := time.ParseDuration(days + "h")
-		if err != nil || asHours > math.MaxInt64/24 {
+		if err != nil {
 			return 0, errDuration
 		}
 		text = sign + (24 * asHours).String() + rest

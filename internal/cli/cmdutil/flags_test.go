@@ -15,8 +15,12 @@ func TestParseDuration(t *testing.T) {
 		require.NoError(t, err, text)
 		require.Equal(t, want, got, text)
 	}
-	for _, text := range []string{"", "30", "1e3", "d", ".d", "1d2", "1d1d", "1d-1h", "1ds", "1w", "30 d", "213504d", "106751d24h"} {
+	for _, text := range []string{"", "30", "1e3", "d", ".d", "1d2", "1d1d", "1d-1h", "1ds", "1w", "30 d"} {
 		_, err := ParseDuration(text)
 		require.ErrorIs(t, err, errDuration, text)
+	}
+	for _, text := range []string{"100000d", "213504d", "106751d24h", "99999999999999999999d"} {
+		_, err := ParseDuration(text)
+		require.ErrorIs(t, err, errTooLong, text)
 	}
 }
