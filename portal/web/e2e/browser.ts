@@ -95,14 +95,15 @@ async function runAxe(checked: string): Promise<{ violations: axeCore.Result[]; 
   const visible = [...document.body.querySelectorAll('*')].map((e) => Number(e.checkVisibility({ visibilityProperty: true })));
   const markup = document.body.outerHTML + visible.join('');
   const rules = markup === checked ? { runOnly: ['color-contrast', 'link-in-text-block'] } : {};
+  const open = [...document.querySelectorAll('[aria-modal="true"]')].filter((dialog) => dialog.checkVisibility());
   // Only an experimental rule reads the style sheets that axe would load.
-  const { violations } = await inPage.run(document, { resultTypes: ['violations'], preload: { assets: ['media'] }, ...rules });
+  const { violations } = await inPage.run(open.length > 0 ? open : document, { resultTypes: ['violations'], preload: { assets: ['media'] }, ...rules });
   return { violations, markup };
 }
 
 /**
- * Fails on anything that axe finds, in both themes. Axe runs in the page itself,
- * which has no frames, and lists violations alone: most of its time goes into the rest.
+ * Fails on anything that axe finds, in both themes: in the open dialogs, or else in the whole page. Axe runs in
+ * the page itself, which has no frames, and lists violations alone: most of its time goes into the rest.
  * Where the dark theme shows the same markup as the light one, only colors are left to check.
  */
 export async function axe(page: Page): Promise<void> {
