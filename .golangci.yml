@@ -3,7 +3,6 @@
 version: "2"
 
 run:
-  timeout: 40m
   relative-path-mode: cfg
   build-tags: [clients, integrations, system]
 
