@@ -81,8 +81,19 @@ test('a role sees what it may, and is told of what it may not', async () => {
 test('on a phone the navigation opens, leads on and closes; the scheme is kept', async () => {
   const { context, page, noErrors } = await openPage(browser);
   await page.setViewportSize(phone);
+  // Pressed as soon as it is there, which is before the redirect to the start page.
+  await page.addInitScript(() => {
+    const watcher = new MutationObserver(() => {
+      const button = document.querySelector<HTMLElement>('[aria-label="Open navigation"]');
+      if (button === null) return;
+      watcher.disconnect();
+      button.click();
+    });
+    if (window.location.pathname === '/') watcher.observe(document, { childList: true, subtree: true });
+  });
   await enter(page, cluster);
-  await page.getByRole('button', { name: 'Open navigation' }).click();
+  await page.getByRole('heading', { name: 'Home', level: 1 }).waitFor();
+  expect(await page.getByRole('button', { name: 'Close navigation' }).count()).toBe(1);
   await page.getByRole('navigation', { name: 'Main navigation' }).getByRole('link', { name: 'Users' }).click();
   await page.getByRole('heading', { name: 'Users', level: 1 }).waitFor();
   expect(await page.evaluate(() => document.documentElement.scrollWidth <= window.innerWidth)).toBe(true);

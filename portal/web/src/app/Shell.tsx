@@ -23,9 +23,8 @@ export default function Shell({ definition }: { definition: SiteDefinition }) {
   const session = useSession().data;
   const [opened, { toggle, close }] = useDisclosure();
   const { pathname } = useLocation();
-  const main = useMainFocus(pathname);
+  const main = useNewPage(pathname, close);
   useLiveStream(definition.live);
-  useEffect(close, [close, pathname]);
   const pages = useMemo(() => definition.pages.filter((p) => p.nav !== undefined && may(session, p.permission)), [definition, session]);
   useLoadAhead(pages);
   return (
@@ -83,15 +82,18 @@ function Links({ pages, pathname }: { pages: readonly ShellPage[]; pathname: str
   ));
 }
 
-// Another page begins at its top, for the eye and for screen readers.
-function useMainFocus(pathname: string) {
+// Another page begins at its top, for the eye and for screen readers. The redirect from "/" to the start
+// page is none: somebody may have opened the navigation or the search by then.
+function useNewPage(pathname: string, closeNavigation: () => void) {
   const main = useRef<HTMLElement>(null);
   const shown = useRef(pathname);
   useEffect(() => {
-    if (shown.current === pathname) return;
+    const before = shown.current;
     shown.current = pathname;
+    if (before === pathname || before === '/') return;
+    closeNavigation();
     main.current?.focus({ preventScroll: true });
     window.scrollTo(0, 0);
-  }, [pathname]);
+  }, [closeNavigation, pathname]);
   return main;
 }
