@@ -134,6 +134,24 @@ linters:
               desc: api reaches storage through shard
             - pkg: github.com/cloudlicenses/cloudlicenses/clients
               desc: the server never imports a client
+        "api's packages (one for each audience, which imports no other)":
+          list-mode: lax
+          files: ["**/api/*/*.go", "!$test"]
+          deny:
+            - pkg: github.com/cloudlicenses/cloudlicenses/api/seats
+              desc: share it through edge, problem or wire, or have api.New hand it over
+            - pkg: github.com/cloudlicenses/cloudlicenses/api/account
+              desc: share it through edge, problem or wire, or have api.New hand it over
+            - pkg: github.com/cloudlicenses/cloudlicenses/api/tenants
+              desc: share it through edge, problem or wire, or have api.New hand it over
+            - pkg: github.com/cloudlicenses/cloudlicenses/api/vendors
+              desc: share it through edge, problem or wire, or have api.New hand it over
+            - pkg: github.com/cloudlicenses/cloudlicenses/api/invoices
+              desc: share it through edge, problem or wire, or have api.New hand it over
+            - pkg: github.com/cloudlicenses/cloudlicenses/api/public
+              desc: share it through edge, problem or wire, or have api.New hand it over
+            - pkg: github.com/cloudlicenses/cloudlicenses/api/admin
+              desc: share it through edge, problem or wire, or have api.New hand it over
         "acme (stands on shard, and is told who is served)":
           list-mode: lax
           files: ["**/acme/*.go", "!$test"]
@@ -320,6 +338,10 @@ linters:
       - path: _test\.go$
         linters: [errcheck]
         text: Error return value of `.*([Cc]lose|Shutdown)` is not checked
+      # These are parts of tests, which several packages share.
+      - path: ^internal/testing/apitest/
+        linters: [revive, bodyclose, errcheck]
+        text: should have comment|comment on exported|response body must be closed|Close` is not checked
       # A command's words are its documentation.
       - path: ^internal/cli/
         linters: [funlen]

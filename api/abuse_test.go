@@ -13,16 +13,17 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/apitest"
 )
 
 // TestSlowConnections: a thousand connections that never finish a header or body do not affect
 // others, which take as long as without them.
 func TestSlowConnections(t *testing.T) {
-	p := newPool(t, 1000, 0)
+	p := apitest.NewPool(t, 1000, 0)
 	fifty := func() time.Duration {
 		start := time.Now()
 		for range 50 {
-			p.checkout("u").wants(t, 201, "")
+			p.Checkout("u").Wants(t, 201, "")
 		}
 		return time.Since(start)
 	}
@@ -32,7 +33,7 @@ func TestSlowConnections(t *testing.T) {
 		post("Content-Length: 1000000\r\n", "{"), post("Transfer-Encoding: chunked\r\n", "fff\r\n{"),
 	}
 	for i := range 1000 {
-		conn, err := net.Dial("tcp", live.edge)
+		conn, err := net.Dial("tcp", apitest.Live.Edge)
 		require.NoError(t, err)
 		defer conn.Close()
 		_, err = io.WriteString(conn, beginnings[i%len(beginnings)])
@@ -44,23 +45,23 @@ func TestSlowConnections(t *testing.T) {
 // TestLog: a 5xx is logged in one line with everything needed to find it, but without the key.
 // Client errors are not logged.
 func TestLog(t *testing.T) {
-	log := &lockedBuffer{}
-	_, address := newEdge(t, func(cfg *Config) { cfg.Logger = slog.New(slog.NewJSONHandler(log, nil)) })
+	log := &apitest.LockedBuffer{}
+	_, address := apitest.NewEdge(t, func(cfg *apitest.Config) { cfg.Logger = slog.New(slog.NewJSONHandler(log, nil)) })
 	key := secrets.NewAPIKey("mercedes")
-	send(t, address, "mercedes.localhost", http.MethodGet, "/nope", "").wants(t, 404, "not_found")
-	send(t, address, "mercedes.localhost", http.MethodPost, pathCheckout, "{", header{"Authorization", "Bearer x"}).wants(t, 401, "unauthenticated")
+	apitest.Send(t, address, "mercedes.localhost", http.MethodGet, "/nope", "").Wants(t, 404, "not_found")
+	apitest.Send(t, address, "mercedes.localhost", http.MethodPost, apitest.PathCheckout, "{", apitest.Header{"Authorization", "Bearer x"}).Wants(t, 401, "unauthenticated")
 	require.Empty(t, log.String())
-	r := send(t, address, "mercedes.localhost", http.MethodPost, pathCheckout, `{"product_id":"p","user":"canary-user"}`,
-		header{"Authorization", "Bearer " + key}).wants(t, 503, "no_leader")
-	require.Eventually(t, func() bool { return strings.Contains(log.String(), r.text("request_id")) }, 5*time.Second, time.Millisecond)
+	r := apitest.Send(t, address, "mercedes.localhost", http.MethodPost, apitest.PathCheckout, `{"product_id":"p","user":"canary-user"}`,
+		apitest.Header{"Authorization", "Bearer " + key}).Wants(t, 503, "no_leader")
+	require.Eventually(t, func() bool { return strings.Contains(log.String(), r.Text("request_id")) }, 5*time.Second, time.Millisecond)
 	for _, want := range []string{`"tenant":"mercedes"`, `"route":"checkout"`, `"status":503`, `"code":"no_leader"`} {
 		require.Contains(t, log.String(), want)
 	}
 	require.Equal(t, 1, strings.Count(log.String(), "\n"))
-	_, r = ask(t, address, "POST "+pathCheckout+" HTTP/1.1\r\nHost: mercedes.localhost\r\nAuthorization: Bearer "+key+"\r\nContent-Length: 2\r\n\r\n")
-	r.wants(t, 503, "no_leader")
-	require.Eventually(t, func() bool { return strings.Contains(log.String(), r.text("request_id")) }, 5*time.Second, time.Millisecond, "refused before its body arrived")
+	_, r = ask(t, address, "POST "+apitest.PathCheckout+" HTTP/1.1\r\nHost: mercedes.localhost\r\nAuthorization: Bearer "+key+"\r\nContent-Length: 2\r\n\r\n")
+	r.Wants(t, 503, "no_leader")
+	require.Eventually(t, func() bool { return strings.Contains(log.String(), r.Text("request_id")) }, 5*time.Second, time.Millisecond, "refused before its body arrived")
 	require.NotContains(t, log.String(), key[len("clsk_mercedes_"):])
 	require.NotContains(t, log.String(), "canary-user")
-	require.NotContains(t, live.log.String(), "clsk_")
+	require.NotContains(t, apitest.Live.Log.String(), "clsk_")
 }

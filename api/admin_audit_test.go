@@ -1,9 +1,7 @@
 package api
 
 import (
-	"context"
 	"fmt"
-	"net/http/httptest"
 	"net/url"
 	"strings"
 	"testing"
@@ -11,19 +9,21 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
+	"github.com/cloudlicenses/cloudlicenses/api/admin"
+	"github.com/cloudlicenses/cloudlicenses/api/edge"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/apitest"
 )
 
 // TestOperatorsAudit makes every change that operators can make, and finds each in the log with the
 // operator's name and address.
 func TestOperatorsAudit(t *testing.T) {
-	name, token := newOperator(t, "all")
-	defer adminDo(t, "POST", "/v1/tokens/"+name+"/revoke", "")
-	adminDo(t, "POST", "/v1/cluster/signing-keys", "") // the next one finds a key that waits
-	unique := newUUID(time.Now())
+	name, token := apitest.NewOperator(t, "all")
+	defer apitest.AdminDo(t, "POST", "/v1/tokens/"+name+"/revoke", "")
+	apitest.AdminDo(t, "POST", "/v1/cluster/signing-keys", "") // the next one finds a key that waits
+	unique := edge.NewUUID(time.Now())
 	tenant, vendor := fmt.Sprintf("aud%x", unique[8:]), fmt.Sprintf("aud%x-de", unique[8:])
-	done := map[string]bool{"PUT /v1/dev/dns": true, patternLogIn: true, patternLogOut: true} // these change nothing that lasts
-	done[patternOpenID], done[patternOpenIDFinish] = true, true                               // TestOperatorsOpenID
+	done := map[string]bool{"PUT /v1/dev/dns": true, admin.PatternLogIn: true, admin.PatternLogOut: true} // these change nothing that lasts
+	done[admin.PatternOpenID], done[admin.PatternOpenIDFinish] = true, true                               // TestOperatorsOpenID
 	var want []string
 	for _, change := range []struct {
 		pattern, body string
@@ -76,78 +76,70 @@ func TestOperatorsAudit(t *testing.T) {
 	} {
 		ids := strings.NewReplacer("TENANT", tenant, "VENDOR", vendor, "TOKEN", name+"-2", "{tenant}", tenant, "{vendor}", vendor, "{token}", name+"-2", "{id}", "session-0")
 		method, path, _ := strings.Cut(ids.Replace(change.pattern), " ")
-		r := withToken(t, token, method, path, ids.Replace(change.body))
-		require.Equal(t, change.status, r.StatusCode, "%s: %s", change.pattern, r.raw)
+		r := apitest.WithToken(t, token, method, path, ids.Replace(change.body))
+		require.Equal(t, change.status, r.StatusCode, "%s: %s", change.pattern, r.Raw)
 		if change.record != "" {
 			want = append(want, ids.Replace(change.record))
 		}
 		done[change.pattern] = true
 	}
-	for _, row := range adminTable() {
-		require.True(t, done[row.pattern] || strings.HasPrefix(row.pattern, "GET "), "%s is not in this test", row.pattern)
+	for _, row := range liveAPI().Admin.Routes() {
+		require.True(t, done[row.Pattern] || strings.HasPrefix(row.Pattern, "GET "), "%s is not in this test", row.Pattern)
 	}
 	records := func(token string) []string {
 		var found []string
 		for cursor := ""; ; {
-			r := withToken(t, token, "GET", "/v1/audit?consistency=linearizable&limit=100&cursor="+url.QueryEscape(cursor), "").wants(t, 200, "")
-			for _, item := range r.body["items"].([]any) {
+			r := apitest.WithToken(t, token, "GET", "/v1/audit?consistency=linearizable&limit=100&cursor="+url.QueryEscape(cursor), "").Wants(t, 200, "")
+			for _, item := range r.Body["items"].([]any) {
 				if a := item.(map[string]any); a["actor"] == name {
 					require.Equal(t, "127.0.0.1", a["ip_address"])
 					found = append(found, strings.TrimSuffix(fmt.Sprint(a["action"], " ", a["user"], " ", a["result"]), " success"))
 				}
 			}
-			if cursor = r.text("next_cursor"); cursor == "" {
+			if cursor = r.Text("next_cursor"); cursor == "" {
 				return found
 			}
 		}
 	}
 	require.Equal(t, want, records(token))
-	_, reads := newOperator(t, "read")
+	_, reads := apitest.NewOperator(t, "read")
 	require.Equal(t, want, records(reads))
 
 	// The customer sees that an operator acted, not which one.
-	own := adminDo(t, "GET", "/v1/tenants/"+tenant+"/audit", "").wants(t, 200, "")
-	require.Contains(t, string(own.raw), `"actor":"operator"`)
-	require.NotContains(t, string(own.raw), name)
+	own := apitest.AdminDo(t, "GET", "/v1/tenants/"+tenant+"/audit", "").Wants(t, 200, "")
+	require.Contains(t, string(own.Raw), `"actor":"operator"`)
+	require.NotContains(t, string(own.Raw), name)
 
-	require.Equal(t, true, withToken(t, reads, "GET", "/v1/audit/verify", "").wants(t, 200, "").body["valid"])
-	adminDo(t, "GET", "/v1/audit?from=x", "").wants(t, 422, "invalid_field")
+	require.Equal(t, true, apitest.WithToken(t, reads, "GET", "/v1/audit/verify", "").Wants(t, 200, "").Body["valid"])
+	apitest.AdminDo(t, "GET", "/v1/audit?from=x", "").Wants(t, 422, "invalid_field")
 }
 
 // TestAuditOfPartialChange: a tenant is suspended although it doesn't fit into the plan that was
 // requested with it, and the log has that.
 func TestAuditOfPartialChange(t *testing.T) {
-	name, token := newOperator(t, "all")
-	defer adminDo(t, "POST", "/v1/tokens/"+name+"/revoke", "")
-	p := newPool(t, 50, 0)
-	withToken(t, token, "PATCH", "/v1/tenants/"+string(p.tenant), `{"plan":"free","status":"suspended"}`).wants(t, 402, "plan_limit_exceeded")
-	require.Equal(t, "suspended", adminDo(t, "GET", "/v1/tenants/"+string(p.tenant)+"?consistency=linearizable", "").text("status"))
-	last := adminDo(t, "GET", "/v1/audit?order=desc&limit=1", "").wants(t, 200, "").body["items"].([]any)[0].(map[string]any)
-	require.Equal(t, []any{name, "tenant.change", string(p.tenant) + " plan=free status=suspended", "plan_limit_exceeded"},
+	name, token := apitest.NewOperator(t, "all")
+	defer apitest.AdminDo(t, "POST", "/v1/tokens/"+name+"/revoke", "")
+	p := apitest.NewPool(t, 50, 0)
+	apitest.WithToken(t, token, "PATCH", "/v1/tenants/"+string(p.Tenant), `{"plan":"free","status":"suspended"}`).Wants(t, 402, "plan_limit_exceeded")
+	require.Equal(t, "suspended", apitest.AdminDo(t, "GET", "/v1/tenants/"+string(p.Tenant)+"?consistency=linearizable", "").Text("status"))
+	last := apitest.AdminDo(t, "GET", "/v1/audit?order=desc&limit=1", "").Wants(t, 200, "").Body["items"].([]any)[0].(map[string]any)
+	require.Equal(t, []any{name, "tenant.change", string(p.Tenant) + " plan=free status=suspended", "plan_limit_exceeded"},
 		[]any{last["actor"], last["action"], last["user"], last["result"]})
 }
 
 func TestLongSubjectsAreCut(t *testing.T) {
 	name := strings.Repeat("ä", 256)
-	adminDo(t, "PATCH", "/v1/vendors/nobody", member("name", name)).wants(t, 404, "not_found")
-	last := adminDo(t, "GET", "/v1/audit?order=desc&limit=1", "").wants(t, 200, "").items()[0]
+	apitest.AdminDo(t, "PATCH", "/v1/vendors/nobody", apitest.Member("name", name)).Wants(t, 404, "not_found")
+	last := apitest.AdminDo(t, "GET", "/v1/audit?order=desc&limit=1", "").Wants(t, 200, "").Items()[0]
 	require.Equal(t, "nobody name="+name[:488], last["user"], "500 bytes")
-	members(t, last, `{"action":"vendor.change","result":"not_found","ip_address":"127.0.0.1"}`)
-	adminDo(t, "PATCH", "/v1/vendors/no-body", member("name", name)).wants(t, 404, "not_found")
-	members(t, adminDo(t, "GET", "/v1/audit?order=desc&limit=1", "").items()[0], member("user", "no-body name="+name[:486]))
-}
-
-func TestOutcomeIsLoggedAfterTheOperatorHasGone(t *testing.T) {
-	ctx, leave := context.WithCancel(t.Context())
-	c := live.server.netCall(httptest.NewRecorder(), httptest.NewRequestWithContext(ctx, "POST", "/", nil))
-	c.operator, c.r.RemoteAddr = &directory.AdminToken{Name: "gone"}, "socket"
-	require.NoError(t, c.logged("tenant.keep", "acme", func() error { leave(); return nil }))
-	members(t, adminDo(t, "GET", "/v1/audit?order=desc&limit=1", "").items()[0], `{"actor":"gone","result":"success","ip_address":"socket"}`)
+	apitest.Members(t, last, `{"action":"vendor.change","result":"not_found","ip_address":"127.0.0.1"}`)
+	apitest.AdminDo(t, "PATCH", "/v1/vendors/no-body", apitest.Member("name", name)).Wants(t, 404, "not_found")
+	apitest.Members(t, apitest.AdminDo(t, "GET", "/v1/audit?order=desc&limit=1", "").Items()[0], apitest.Member("user", "no-body name="+name[:486]))
 }
 
 func TestWhatTheLogSaysOfChanges(t *testing.T) {
-	_, vendor := newVendor(t)
-	id := freshID()
+	_, vendor := apitest.NewVendor(t)
+	id := apitest.FreshID()
 	fill := strings.NewReplacer("$T", id, "$V", string(vendor)).Replace
 	for _, c := range [][3]string{
 		{"POST /v1/tenants", `{"id":"$T","plan":"startup"}`, "tenant.create $T plan=startup"},
@@ -169,8 +161,8 @@ func TestWhatTheLogSaysOfChanges(t *testing.T) {
 		{"POST /v1/groups", `{"region":"nowhere"}`, "cluster.add_group region=nowhere"},
 	} {
 		method, path, _ := strings.Cut(fill(c[0]), " ")
-		adminDo(t, method, path, fill(c[1]))
-		last := adminDo(t, "GET", "/v1/audit?order=desc&limit=1", "").wants(t, 200, "").items()[0]
+		apitest.AdminDo(t, method, path, fill(c[1]))
+		last := apitest.AdminDo(t, "GET", "/v1/audit?order=desc&limit=1", "").Wants(t, 200, "").Items()[0]
 		require.Equal(t, fill(c[2]), fmt.Sprint(last["action"], " ", last["user"]))
 	}
 }

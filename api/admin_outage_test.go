@@ -15,6 +15,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/apitest"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -57,10 +58,10 @@ func (n *secondNode) Query(ctx context.Context, group cluster.GroupID, query []b
 
 // startSecond returns such a node and its admin address.
 func startSecond(t *testing.T, format fsm.Format) (*secondNode, string) {
-	node, quiet := &secondNode{Engine: live.node, format: uint8(format)}, slog.New(slog.NewTextHandler(io.Discard, nil))
-	s := shard.New(shard.Config{Node: live.node, Engine: node, Domain: "localhost", Logger: quiet})
-	require.NoError(t, s.Boot(t.Context(), shard.BootConfig{Keys: testKeys, Region: "eu-central", Domain: "localhost", DataDir: t.TempDir()}))
-	server := New(Config{Shard: s, Node: live.node, NodeID: "n2", Domain: "localhost", Scheme: "http", Logger: quiet, Metrics: prometheus.NewRegistry()})
+	node, quiet := &secondNode{Engine: apitest.Live.Node, format: uint8(format)}, slog.New(slog.NewTextHandler(io.Discard, nil))
+	s := shard.New(shard.Config{Node: apitest.Live.Node, Engine: node, Domain: "localhost", Logger: quiet})
+	require.NoError(t, s.Boot(t.Context(), shard.BootConfig{Keys: apitest.TestKeys, Region: "eu-central", Domain: "localhost", DataDir: t.TempDir()}))
+	server := apitest.New(apitest.Config{Shard: s, Node: apitest.Live.Node, NodeID: "n2", Domain: "localhost", Scheme: "http", Logger: quiet, Metrics: prometheus.NewRegistry()})
 	admin, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	go func() { _ = server.ServeAdmin(admin) }()
@@ -76,32 +77,32 @@ func startSecond(t *testing.T, format fsm.Format) (*secondNode, string) {
 // only for reads and for what mends a cluster.
 func TestRevokedTokenOnCutOffNode(t *testing.T) {
 	t.Parallel()
-	p := newPool(t, 1, 0)
-	limits, limit := "/v1/tenants/"+string(p.tenant)+"/limits", `{"checkouts_per_minute":7}`
+	p := apitest.NewPool(t, 1, 0)
+	limits, limit := "/v1/tenants/"+string(p.Tenant)+"/limits", `{"checkouts_per_minute":7}`
 	for _, format := range []fsm.Format{fsm.FirstFormat, fsm.LatestFormat} {
-		name, token := newOperator(t, "all")
+		name, token := apitest.NewOperator(t, "all")
 		if format == fsm.FirstFormat {
-			token = live.shard.Secrets().AdminToken // there is no other one
+			token = apitest.Live.Shard.Secrets().AdminToken // there is no other one
 		}
 		node, admin := startSecond(t, format)
-		do := func(method, path, body string) *reply {
-			return send(t, admin, "", method, path, body, header{"Authorization", "Bearer " + token})
+		do := func(method, path, body string) *apitest.Reply {
+			return apitest.Send(t, admin, "", method, path, body, apitest.Header{"Authorization", "Bearer " + token})
 		}
-		do("PUT", limits, limit).wants(t, 200, "")
+		do("PUT", limits, limit).Wants(t, 200, "")
 		node.cut.Store(true)
-		adminDo(t, "POST", "/v1/tokens/"+name+"/revoke", "").wants(t, 200, "")
+		apitest.AdminDo(t, "POST", "/v1/tokens/"+name+"/revoke", "").Wants(t, 200, "")
 
-		do("PUT", limits, limit).wants(t, 503, "no_leader")
-		do("POST", "/v1/tokens", `{"name":"thief","scope":"all"}`).wants(t, 503, "no_leader")
-		do("GET", "/v1/cluster", "").wants(t, 200, "")
-		do("HEAD", "/v1/plans", "").wants(t, 200, "")
-		do("GET", "/v1/tenants/"+string(p.tenant)+"/leases", "").wants(t, 200, "")
-		do("POST", "/v1/cluster/upgrade", `{"hold":false}`).wants(t, 200, "")
-		do("POST", "/v1/cluster/join", `{"addresses":["127.0.0.1:x"]}`).wants(t, 422, "invalid_field")
+		do("PUT", limits, limit).Wants(t, 503, "no_leader")
+		do("POST", "/v1/tokens", `{"name":"thief","scope":"all"}`).Wants(t, 503, "no_leader")
+		do("GET", "/v1/cluster", "").Wants(t, 200, "")
+		do("HEAD", "/v1/plans", "").Wants(t, 200, "")
+		do("GET", "/v1/tenants/"+string(p.Tenant)+"/leases", "").Wants(t, 200, "")
+		do("POST", "/v1/cluster/upgrade", `{"hold":false}`).Wants(t, 200, "")
+		do("POST", "/v1/cluster/join", `{"addresses":["127.0.0.1:x"]}`).Wants(t, 422, "invalid_field")
 
 		node.cut.Store(false)
 		if format == fsm.LatestFormat {
-			do("GET", "/v1/cluster", "").wants(t, 401, "key_revoked")
+			do("GET", "/v1/cluster", "").Wants(t, 401, "key_revoked")
 		}
 	}
 }
@@ -110,36 +111,36 @@ func TestRevokedTokenOnCutOffNode(t *testing.T) {
 // the audit log can't be written. Other changes wait for the log.
 func TestRevokedWithoutAudit(t *testing.T) {
 	node, admin := startSecond(t, fsm.LatestFormat)
-	name, token := newOperator(t, "all")
-	other, stolen := newOperator(t, "all")
-	defer adminDo(t, "POST", "/v1/tokens/"+other+"/revoke", "")
-	do := func(token, path, body string) *reply {
-		return send(t, admin, "", "POST", path, body, header{"Authorization", "Bearer " + token})
+	name, token := apitest.NewOperator(t, "all")
+	other, stolen := apitest.NewOperator(t, "all")
+	defer apitest.AdminDo(t, "POST", "/v1/tokens/"+other+"/revoke", "")
+	do := func(token, path, body string) *apitest.Reply {
+		return apitest.Send(t, admin, "", "POST", path, body, apitest.Header{"Authorization", "Bearer " + token})
 	}
 	node.full.Store(true)
-	do(stolen, "/v1/tokens", `{"name":"thief","scope":"all"}`).wants(t, 503, "storage_full")
-	do(stolen, "/v1/cluster/upgrade", `{"hold":false}`).wants(t, 200, "")
-	do(stolen, "/v1/cluster/remove", `{"node":"nobody"}`).wants(t, 404, "not_found")
-	do(stolen, "/v1/tokens/"+name+"/revoke", "").wants(t, 200, "")
-	do(token, "/v1/cluster/upgrade", `{"hold":false}`).wants(t, 401, "key_revoked")
+	do(stolen, "/v1/tokens", `{"name":"thief","scope":"all"}`).Wants(t, 503, "storage_full")
+	do(stolen, "/v1/cluster/upgrade", `{"hold":false}`).Wants(t, 200, "")
+	do(stolen, "/v1/cluster/remove", `{"node":"nobody"}`).Wants(t, 404, "not_found")
+	do(stolen, "/v1/tokens/"+name+"/revoke", "").Wants(t, 200, "")
+	do(token, "/v1/cluster/upgrade", `{"hold":false}`).Wants(t, 401, "key_revoked")
 }
 
 // TestNoAuditBeforeFormat2: a cluster that still has an older release changes as before.
 func TestNoAuditBeforeFormat2(t *testing.T) {
 	_, admin := startSecond(t, fsm.FirstFormat)
-	records := func() any { return adminDo(t, "GET", "/v1/audit/verify", "").wants(t, 200, "").body["records"] }
-	p := newPool(t, 1, 0)
-	adminDo(t, "PUT", "/v1/tenants/"+string(p.tenant)+"/limits", `{"checkouts_per_minute":6}`).wants(t, 200, "") // opens the log
+	records := func() any { return apitest.AdminDo(t, "GET", "/v1/audit/verify", "").Wants(t, 200, "").Body["records"] }
+	p := apitest.NewPool(t, 1, 0)
+	apitest.AdminDo(t, "PUT", "/v1/tenants/"+string(p.Tenant)+"/limits", `{"checkouts_per_minute":6}`).Wants(t, 200, "") // opens the log
 	before := records()
-	send(t, admin, "", "PUT", "/v1/tenants/"+string(p.tenant)+"/limits", `{"checkouts_per_minute":7}`,
-		header{"Authorization", "Bearer " + live.shard.Secrets().AdminToken}).wants(t, 200, "")
+	apitest.Send(t, admin, "", "PUT", "/v1/tenants/"+string(p.Tenant)+"/limits", `{"checkouts_per_minute":7}`,
+		apitest.Header{"Authorization", "Bearer " + apitest.Live.Shard.Secrets().AdminToken}).Wants(t, 200, "")
 	require.Equal(t, before, records())
 }
 
 // TestOnlyFinishingRaisesTheFormat, which takes the directory's leader.
 func TestOnlyFinishingRaisesTheFormat(t *testing.T) {
-	node := newProbe(t)
-	node.format, node.down = fsm.FirstFormat, true
-	node.ask("", live.shard.Secrets().AdminToken, "POST", "/v1/cluster/upgrade", `{"hold":false}`).wants(t, 200, "")
-	node.ask("", live.shard.Secrets().AdminToken, "POST", "/v1/cluster/upgrade", `{"finish":true}`).wants(t, 503, "storage_full")
+	node := apitest.NewProbe(t)
+	node.ClusterFormat, node.Down = fsm.FirstFormat, true
+	node.Ask("", apitest.Live.Shard.Secrets().AdminToken, "POST", "/v1/cluster/upgrade", `{"hold":false}`).Wants(t, 200, "")
+	node.Ask("", apitest.Live.Shard.Secrets().AdminToken, "POST", "/v1/cluster/upgrade", `{"finish":true}`).Wants(t, 503, "storage_full")
 }

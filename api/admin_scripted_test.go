@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"log/slog"
-	"math"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -13,7 +12,6 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
-	"github.com/valyala/fasthttp"
 
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
@@ -21,60 +19,43 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/delivery/notify"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/apitest"
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/shardtest"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
-// operatorsScript returns a probe whose cluster is a script, and a function that asks its admin address as the
-// operator "ann".
-func operatorsScript(t *testing.T, change ...func(*Config)) (*probe, *shardtest.Script, func(request string) *reply) {
-	node, script := newProbe(t, change...), shardtest.NewScript(t)
-	node.Engine = script
-	shardtest.DirectoryQuery(script, directory.QueryToken, func(*directory.FindToken) directory.TokenResult {
-		return directory.TokenResult{Token: directory.AdminToken{Name: "ann", UsedMillis: math.MaxInt64}}
-	})
-	shardtest.Command(script, license.OpLogIntent, nil)
-	shardtest.Command(script, license.OpLogAction, nil)
-	return node, script, func(request string) *reply {
-		t.Helper()
-		method, rest, _ := strings.Cut(request, " ")
-		path, body, _ := strings.Cut(rest, " ")
-		return node.ask("", "token", method, path, body)
-	}
-}
-
 // TestOperatorsListsPassOnWhatIsAsked: fifty items by default, and the month that runs.
 func TestOperatorsListsPassOnWhatIsAsked(t *testing.T) {
-	node, p := newProbe(t), newPool(t, 1, 0)
+	node, p := apitest.NewProbe(t), apitest.NewPool(t, 1, 0)
 	get := func(path string) {
-		node.ask("", live.shard.Secrets().AdminToken, "GET", strings.Replace(path, "$T", "/v1/tenants/"+string(p.tenant), 1), "")
+		node.Ask("", apitest.Live.Shard.Secrets().AdminToken, "GET", strings.Replace(path, "$T", "/v1/tenants/"+string(p.Tenant), 1), "")
 	}
 	const second = "?limit=7&cursor=5"
 	get("$T/licenses")
-	require.Equal(t, &license.ListLicenses{Limit: 50}, proposed[license.ListLicenses](node, "QueryLicenses"))
+	require.Equal(t, &license.ListLicenses{Limit: 50}, apitest.Proposed[license.ListLicenses](node, "QueryLicenses"))
 	get("$T/licenses" + second)
-	require.Equal(t, &license.ListLicenses{Limit: 7, Cursor: "5"}, proposed[license.ListLicenses](node, "QueryLicenses"))
+	require.Equal(t, &license.ListLicenses{Limit: 7, Cursor: "5"}, apitest.Proposed[license.ListLicenses](node, "QueryLicenses"))
 	get("$T/usage" + second + "&month=2001-02")
-	require.Equal(t, &license.ListUsage{Month: "2001-02", Limit: 7, Cursor: "5"}, proposed[license.ListUsage](node, "QueryUsage"))
+	require.Equal(t, &license.ListUsage{Month: "2001-02", Limit: 7, Cursor: "5"}, apitest.Proposed[license.ListUsage](node, "QueryUsage"))
 	get("$T/overage" + second + "&month=2001-03")
-	require.Equal(t, &license.ListOverage{Month: "2001-03", Limit: 7, Cursor: "5"}, proposed[license.ListOverage](node, "QueryOverage"))
+	require.Equal(t, &license.ListOverage{Month: "2001-03", Limit: 7, Cursor: "5"}, apitest.Proposed[license.ListOverage](node, "QueryOverage"))
 	get("$T/keys" + second)
-	require.Equal(t, &license.ListKeys{Limit: 7, Cursor: "5"}, proposed[license.ListKeys](node, "QueryKeys"))
+	require.Equal(t, &license.ListKeys{Limit: 7, Cursor: "5"}, apitest.Proposed[license.ListKeys](node, "QueryKeys"))
 	get("/v1/groups/1/dead-mails" + second)
-	require.Equal(t, &license.ListDeadMails{Limit: 7, Cursor: "5"}, proposed[license.ListDeadMails](node, "QueryDeadMails"))
+	require.Equal(t, &license.ListDeadMails{Limit: 7, Cursor: "5"}, apitest.Proposed[license.ListDeadMails](node, "QueryDeadMails"))
 	get("/v1/audit" + second + "&user=u&after=1&after_time=2025-01-01")
-	require.Equal(t, &license.ListAudit{User: "u", Limit: 7, Cursor: "5"}, proposed[license.ListAudit](node, "QueryAudit"))
-	for _, row := range platformInvoiceRoutes() {
+	require.Equal(t, &license.ListAudit{User: "u", Limit: 7, Cursor: "5"}, apitest.Proposed[license.ListAudit](node, "QueryAudit"))
+	for _, row := range platformInvoiceRoutes(nil) {
 		if method, path := methodAndPath(row); method == "GET" {
-			require.Contains(t, string(node.ask("", live.shard.Secrets().AdminToken, method, path+"?limit=0", "").raw), `"parameter":"limit"`, path)
+			require.Contains(t, string(node.Ask("", apitest.Live.Shard.Secrets().AdminToken, method, path+"?limit=0", "").Raw), `"parameter":"limit"`, path)
 		}
 	}
 }
 
 // TestOutboxOfEachGroup: of a group's mails that wait, the next one says why.
 func TestOutboxOfEachGroup(t *testing.T) {
-	node, script, ask := operatorsScript(t)
-	node.now = time.UnixMilli(5000)
+	node, script, ask := apitest.OperatorsScript(t)
+	node.Now = time.UnixMilli(5000)
 	var states int
 	shardtest.Query(script, license.QueryOutboxState, func(core.TenantID, *fsm.Nothing) license.OutboxState {
 		if states++; states%2 == 0 {
@@ -109,19 +90,19 @@ func TestOutboxOfEachGroup(t *testing.T) {
 	} {
 		next, then = c.next, c.then
 		require.Equal(t, `{"groups":[{"id":1,"pending":{"mails":1,"webhooks":2},"dead":{"mails":3,"webhooks":4},"oldest_at":"1970-01-01T00:00:01Z"`+c.want+`},`+
-			`{"id":2,"pending":{"mails":0,"webhooks":9},"dead":{"mails":0,"webhooks":0},"oldest_at":null}]}`+"\n", string(ask("GET /v1/outbox").raw))
+			`{"id":2,"pending":{"mails":0,"webhooks":9},"dead":{"mails":0,"webhooks":0},"oldest_at":null}]}`+"\n", string(ask("GET /v1/outbox").Raw))
 	}
 	require.False(t, script.AtLeader)
 	ask("GET /v1/outbox?consistency=linearizable")
 	require.True(t, script.AtLeader)
-	for node.failing = 2; node.failing <= 6; node.failing++ {
+	for node.Failing = 2; node.Failing <= 6; node.Failing++ {
 		states = 0
-		ask("GET /v1/outbox").wants(t, 503, "storage_full")
+		ask("GET /v1/outbox").Wants(t, 503, "storage_full")
 	}
 }
 
 func TestGroupsAsOperatorsSeeThem(t *testing.T) {
-	_, script, ask := operatorsScript(t)
+	_, script, ask := apitest.OperatorsScript(t)
 	shardtest.DirectoryQuery(script, directory.QueryPlacement, func(*fsm.Nothing) directory.Placement {
 		return directory.Placement{
 			Revision: 9, Groups: []directory.Group{{ID: 1, Region: "eu", Nodes: []string{"a"}}, {ID: 4, Region: "us", Nodes: []string{"b"}}}, Tenants: []int64{5, 6},
@@ -130,45 +111,45 @@ func TestGroupsAsOperatorsSeeThem(t *testing.T) {
 	})
 	require.JSONEq(t, `{"revision":9,"groups":[{"id":1,"region":"eu","nodes":["a"],"tenants":5},{"id":4,"region":"us","nodes":["b"],"tenants":6}],"moving":[
 		{"tenant_id":"acme","group":1,"move":{"from":0,"to":0,"stage":"settling","attempts":0,"canceled":false,"since":null}},{"tenant_id":"bmw","group":4,"move":null}]}`,
-		string(ask("GET /v1/cluster/placement").raw))
+		string(ask("GET /v1/cluster/placement").Raw))
 	shardtest.Query(script, license.QueryLogLengths, func(core.TenantID, *license.ListLogLengths) license.LogLengths {
 		return license.LogLengths{ClockMillis: 2000}
 	})
-	members(t, ask("GET /v1/groups/2/tenants").body, `{"cluster_id":"`+live.node.ClusterID()+`","clock":"1970-01-01T00:00:02Z"}`)
+	apitest.Members(t, ask("GET /v1/groups/2/tenants").Body, `{"cluster_id":"`+apitest.Live.Node.ClusterID()+`","clock":"1970-01-01T00:00:02Z"}`)
 	shardtest.Query(script, license.QueryHash, func(core.TenantID, *fsm.Nothing) license.StateHash {
 		return license.StateHash{AppliedIndex: 5, Hash: [32]byte{0: 0xab, 31: 1}}
 	})
-	require.JSONEq(t, `{"group":2,"applied_index":5,"hash":"ab`+strings.Repeat("0", 61)+`1"}`, string(ask("GET /v1/groups/2/hash?consistency=linearizable").raw))
+	require.JSONEq(t, `{"group":2,"applied_index":5,"hash":"ab`+strings.Repeat("0", 61)+`1"}`, string(ask("GET /v1/groups/2/hash?consistency=linearizable").Raw))
 	require.True(t, script.AtLeader)
 }
 
 // TestOperatorsLogBeforeItsFirstChange is empty, and whole.
 func TestOperatorsLogBeforeItsFirstChange(t *testing.T) {
-	_, script, ask := operatorsScript(t)
+	_, script, ask := apitest.OperatorsScript(t)
 	shardtest.Query(script, license.QueryVerify, func(core.TenantID, *license.VerifyAudit) license.AuditProof {
 		return license.AuditProof{Code: core.StalePlacement}
 	})
 	script.Tenants[core.OperatorsAccount] = directory.Tenant{}
-	require.JSONEq(t, `{"items":[],"next_cursor":null}`, string(ask("GET /v1/audit").raw))
+	require.JSONEq(t, `{"items":[],"next_cursor":null}`, string(ask("GET /v1/audit").Raw))
 	delete(script.Tenants, core.OperatorsAccount)
-	members(t, ask("GET /v1/audit/verify").wants(t, 200, "").body, `{"valid":true,"records":0}`)
+	apitest.Members(t, ask("GET /v1/audit/verify").Wants(t, 200, "").Body, `{"valid":true,"records":0}`)
 }
 
 // TestChangesThatTheOperatorsLogMisses are in the node's own.
 func TestChangesThatTheOperatorsLogMisses(t *testing.T) {
-	var log lockedBuffer
-	node, script, ask := operatorsScript(t, func(cfg *Config) { cfg.Logger = slog.New(slog.NewTextHandler(&log, nil)) })
+	var log apitest.LockedBuffer
+	node, script, ask := apitest.OperatorsScript(t, func(cfg *apitest.Config) { cfg.Logger = slog.New(slog.NewTextHandler(&log, nil)) })
 	shardtest.DirectoryCommand(script, directory.OpTokenRevoke, nil)
-	node.now = time.UnixMilli(5000)
-	ask("POST /v1/tokens/bob/revoke").wants(t, 200, "")
+	node.Now = time.UnixMilli(5000)
+	ask("POST /v1/tokens/bob/revoke").Wants(t, 200, "")
 	require.Equal(t, &directory.RevokeToken{Name: "bob", AtMillis: 5000}, script.Commands()[1])
 	require.Empty(t, log.String())
-	node.failing = 2
-	ask("POST /v1/tokens/bob/revoke").wants(t, 200, "")
+	node.Failing = 2
+	ask("POST /v1/tokens/bob/revoke").Wants(t, 200, "")
 	require.Len(t, script.Commands(), 1, "the log gets no outcome of what it doesn't know")
 	require.Contains(t, log.String(), `WARN msg="an operator's change is missing in the audit log" operator=ann address=192.0.2.7 action=token.revoke subject=bob error=`)
-	node.failing = 4
-	ask("POST /v1/tokens/bob/revoke").wants(t, 200, "")
+	node.Failing = 4
+	ask("POST /v1/tokens/bob/revoke").Wants(t, 200, "")
 	require.Contains(t, log.String(), `WARN msg="an operator's change is in the audit log without its outcome" operator=ann error=`)
 }
 
@@ -185,12 +166,12 @@ func (s silentGroups) Propose(ctx context.Context, group cluster.GroupID, comman
 
 // TestRevocationWaitsLittleForTheLog: two seconds, while other changes wait as long as any request.
 func TestRevocationWaitsLittleForTheLog(t *testing.T) {
-	node, script, ask := operatorsScript(t)
+	node, script, ask := apitest.OperatorsScript(t)
 	shardtest.DirectoryCommand(script, directory.OpTokenRevoke, nil)
 	node.Engine = silentGroups{script}
 	synctest.Test(t, func(t *testing.T) {
 		began := time.Now()
-		ask("POST /v1/tokens/bob/revoke").wants(t, 200, "")
+		ask("POST /v1/tokens/bob/revoke").Wants(t, 200, "")
 		require.Equal(t, 2*time.Second, time.Since(began))
 		require.Equal(t, 503, ask("DELETE /v1/tokens/bob/sessions/1").StatusCode)
 		require.Greater(t, time.Since(began), 4*time.Second)
@@ -199,21 +180,21 @@ func TestRevocationWaitsLittleForTheLog(t *testing.T) {
 
 // TestNewSigningKeyIsCreated: the reply names the key that the directory has got.
 func TestNewSigningKeyIsCreated(t *testing.T) {
-	node, script, ask := operatorsScript(t)
+	node, script, ask := apitest.OperatorsScript(t)
 	shardtest.DirectoryCommand(script, directory.OpSigningKey, func(add *directory.AddSigningKey) (r directory.SigningKeyResult) {
 		r.Key.Seed = add.Seed
 		script.Init.SigningKeys = append(script.Init.SigningKeys, r.Key)
 		return r
 	})
-	id := ask("POST /v1/cluster/signing-keys").wants(t, 201, "").text("kid")
-	require.Equal(t, node.server.signersNow()[1].id, id)
-	node.failing = 3
-	ask("POST /v1/cluster/signing-keys").wants(t, 503, "storage_full")
+	id := ask("POST /v1/cluster/signing-keys").Wants(t, 201, "").Text("kid")
+	require.Equal(t, whole(node.Server).Signers.All()[1].ID, id)
+	node.Failing = 3
+	ask("POST /v1/cluster/signing-keys").Wants(t, 503, "storage_full")
 }
 
 // TestWeeklyMailIsDueOnMondays at 6:00 UTC. It is tried again each minute, for a day.
 func TestWeeklyMailIsDueOnMondays(t *testing.T) {
-	node, script, _ := operatorsScript(t)
+	node, script, _ := apitest.OperatorsScript(t)
 	var sent []string
 	shardtest.Command(script, license.OpMailWeek, func(_ core.TenantID, mail *license.MailWeek) license.Ack {
 		var week notify.OperatorsWeek
@@ -230,39 +211,14 @@ func TestWeeklyMailIsDueOnMondays(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) { // begins on Saturday, 1 January 2000
 			ctx, cancel := context.WithTimeout(t.Context(), period+time.Second)
 			defer cancel()
-			node.server.MailOperators(ctx, "ops@example.com", "https://admin")
+			whole(node.Server).Admin.MailOperators(ctx, "ops@example.com", "https://admin")
 		})
 	}
-	node.format = fsm.FirstFormat
+	node.ClusterFormat = fsm.FirstFormat
 	mailFor(3 * day)
 	require.Empty(t, sent)
-	node.format = fsm.LatestFormat
+	node.ClusterFormat = fsm.LatestFormat
 	mailFor(11 * day)
 	require.Len(t, sent, 2+24*60)
 	require.Equal(t, []string{"Mon 3 06:00 10959 ops@example.com https://admin", "Mon 3 06:01 10959 ops@example.com https://admin", "Mon 10 06:00 10966 ops@example.com https://admin"}, sent[:3])
-}
-
-// TestUseIsSummedOverGroups: a node has the 200 products that were asked for most, and a vendor 2,000.
-func TestUseIsSummedOverGroups(t *testing.T) {
-	node, script, _ := operatorsScript(t)
-	node.now = time.UnixMilli(5000)
-	var asked []license.SumUse
-	shardtest.Query(script, license.QueryUse, func(_ core.TenantID, q *license.SumUse) license.UsePage {
-		asked = append(asked, *q)
-		return license.UsePage{Items: make([]license.ProductUse, q.Limit-1), Omitted: 10}
-	})
-	all := node.server.useOfLedGroups()
-	require.Equal(t, []int64{200, 218}, []int64{int64(len(all.Items)), all.Omitted})
-	node.steps, node.failing = nil, 1
-	require.Len(t, node.server.useOfLedGroups().Items, 199, "a group that can't answer is left out")
-	node.failing = 0
-	c := node.server.acquire(&fasthttp.RequestCtx{})
-	c.vendor = "vector"
-	c.serveVendorMetrics()
-	require.Contains(t, string(c.ctx.Response.Body()), "cloudlicenses_products_omitted 2018\n")
-	c.tenant = "acme"
-	c.serveMetrics()
-	now := license.Access{NowMillis: 5000}
-	require.Equal(t, []license.SumUse{{Access: now, UsedOnly: true, Limit: 200}, {Access: now, VendorID: "vector", Limit: 2000}}, []license.SumUse{asked[0], asked[3]})
-	require.EqualValues(t, 2000, asked[5].Limit)
 }

@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"crypto/tls"
 	"io"
-	"log/slog"
 	"net"
 	"net/http"
 	"strings"
@@ -15,8 +14,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/valyala/fasthttp"
 
-	"github.com/cloudlicenses/cloudlicenses/api/guard"
+	"github.com/cloudlicenses/cloudlicenses/api/edge"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/apitest"
 )
 
 // TestConnectedAhead: a connection that was idle for longer than the header timeout still
@@ -25,7 +25,7 @@ func TestConnectedAhead(t *testing.T) {
 	t.Parallel()
 	secure, _, _ := serveH2(t)
 	for name, at := range map[string]struct{ scheme, address string }{
-		"HTTP/1.1": {"http", live.edge}, "HTTP/1.1 over TLS": {"https", secure}, "HTTP/2.0": {"https", secure},
+		"HTTP/1.1": {"http", apitest.Live.Edge}, "HTTP/1.1 over TLS": {"https", secure}, "HTTP/2.0": {"https", secure},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -53,7 +53,7 @@ func TestConnectedAhead(t *testing.T) {
 func TestPlainOnTLS(t *testing.T) {
 	t.Parallel()
 	secure, _, _ := serveH2(t)
-	for _, request := range []string{goodGet, post("Content-Length: 60000\r\n", strings.Repeat(" ", 60_000))} {
+	for _, request := range []string{apitest.GoodGet, post("Content-Length: 60000\r\n", strings.Repeat(" ", 60_000))} {
 		responses := exchange(t, secure, request)
 		require.Len(t, responses, 1)
 		require.Equal(t, 400, responses[0].StatusCode)
@@ -68,10 +68,10 @@ func TestPlainOnTLS(t *testing.T) {
 // later requests of a connection. The refusal is marked as retryable.
 func TestSlowHead(t *testing.T) {
 	t.Parallel()
-	for _, before := range []string{"", goodGet} {
+	for _, before := range []string{"", apitest.GoodGet} {
 		t.Run("", func(t *testing.T) {
 			t.Parallel()
-			conn, err := net.Dial("tcp", live.edge)
+			conn, err := net.Dial("tcp", apitest.Live.Edge)
 			require.NoError(t, err)
 			defer conn.Close()
 			require.NoError(t, conn.SetDeadline(time.Now().Add(2*core.HeaderTimeout)))
@@ -84,7 +84,7 @@ func TestSlowHead(t *testing.T) {
 				_, err = io.Copy(io.Discard, response.Body)
 				require.NoError(t, err)
 			}
-			_, err = io.WriteString(conn, goodGet[:20])
+			_, err = io.WriteString(conn, apitest.GoodGet[:20])
 			require.NoError(t, err)
 			response, err := http.ReadResponse(r, nil)
 			require.NoError(t, err)
@@ -99,7 +99,7 @@ func TestSlowHead(t *testing.T) {
 // TestAdminConnectionsLeave checks that closed connections make room on the admin address, whose
 // places are a share of the files that may be open.
 func TestAdminConnectionsLeave(t *testing.T) {
-	s, _ := newEdge(t, nil)
+	s, _ := apitest.NewEdge(t, nil)
 	var files syscall.Rlimit
 	require.NoError(t, syscall.Getrlimit(syscall.RLIMIT_NOFILE, &files))
 	few := files
@@ -108,62 +108,15 @@ func TestAdminConnectionsLeave(t *testing.T) {
 	t.Cleanup(func() { require.NoError(t, syscall.Setrlimit(syscall.RLIMIT_NOFILE, &files)) })
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
-	go func() { _ = s.ServeAdmin(ln) }() // newEdge shuts it down
+	go func() { _ = s.ServeAdmin(ln) }() // apitest.NewEdge shuts it down
 	once := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: 10 * time.Second}
-	require.EqualValues(t, few.Cur/2, connections())
-	require.Less(t, connections(), fasthttp.DefaultConcurrency, "or it refuses before the guard does")
-	for i := range connections()/adminShare + 1 {
+	require.EqualValues(t, few.Cur/2, edge.Connections())
+	require.Less(t, edge.Connections(), fasthttp.DefaultConcurrency, "or it refuses before the guard does")
+	for i := range edge.Connections()/8 + 1 { // the admin address has an eighth
 		response, err := once.Get("http://" + ln.Addr().String() + "/problems/overloaded")
 		require.NoError(t, err, "connection %d", i)
 		require.NoError(t, response.Body.Close())
 	}
-}
-
-// TestConnectionsHavePlaces: beyond a port's limit, new connections wait until another is
-// closed. Open ones are not affected, and every place is released.
-func TestConnectionsHavePlaces(t *testing.T) {
-	s, _ := newEdge(t, nil)
-	ln, err := net.Listen("tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	log := &lockedBuffer{}
-	port := guard.NewPort(ln, 2, slog.New(slog.NewJSONHandler(log, nil)))
-	done := make(chan error, 1)
-	go func() { done <- s.http.Serve(&guard.Listener{Port: port, Refuse: s.refuseRaw}) }()
-	t.Cleanup(func() { require.NoError(t, port.Close()); require.NoError(t, <-done) })
-	dial := func() (net.Conn, *bufio.Reader) {
-		conn, err := net.Dial("tcp", ln.Addr().String())
-		require.NoError(t, err)
-		require.NoError(t, conn.SetDeadline(time.Now().Add(10*time.Second)))
-		return conn, bufio.NewReader(conn)
-	}
-	ask := func(conn net.Conn, r *bufio.Reader) {
-		_, err := io.WriteString(conn, goodGet)
-		require.NoError(t, err)
-		response, err := http.ReadResponse(r, nil)
-		require.NoError(t, err)
-		_, err = io.Copy(io.Discard, response.Body)
-		require.NoError(t, err)
-		require.Equal(t, 200, response.StatusCode)
-	}
-	for range 3 {
-		one, oneReader := dial()
-		two, twoReader := dial()
-		ask(one, oneReader)
-		ask(two, twoReader)
-		three, threeReader := dial()
-		_, err := io.WriteString(three, goodGet)
-		require.NoError(t, err)
-		ask(one, oneReader)
-		ask(two, twoReader)
-		require.Zero(t, threeReader.Buffered())
-		require.NoError(t, one.Close())
-		response, err := http.ReadResponse(threeReader, nil)
-		require.NoError(t, err)
-		require.Equal(t, 200, response.StatusCode)
-		require.NoError(t, two.Close())
-		require.NoError(t, three.Close())
-	}
-	require.Equal(t, 1, strings.Count(log.String(), "new ones wait"), "at most once a minute")
 }
 
 // fullListener fails for the first connections, as if the system were out of resources.
@@ -184,14 +137,14 @@ func (l *fullListener) Accept() (net.Conn, error) {
 // TestTooManyOpenFiles: if the system is out of resources, the port retries until it can
 // accept connections.
 func TestTooManyOpenFiles(t *testing.T) {
-	s, _ := newEdge(t, nil)
+	s, _ := apitest.NewEdge(t, nil)
 	for name, serve := range map[string]func(net.Listener) error{"public": s.Serve, "admin": s.ServeAdmin} {
 		ln, err := net.Listen("tcp", "127.0.0.1:0")
 		require.NoError(t, err)
 		go func() {
 			_ = serve(&fullListener{ln, []error{syscall.EMFILE, syscall.ENFILE, syscall.ENOBUFS, syscall.ENOMEM, syscall.EMFILE}})
 		}()
-		response, err := client.Get("http://" + ln.Addr().String() + "/problems/overloaded")
+		response, err := apitest.Client.Get("http://" + ln.Addr().String() + "/problems/overloaded")
 		require.NoError(t, err, name)
 		require.NoError(t, response.Body.Close())
 	}
@@ -201,12 +154,12 @@ func TestTooManyOpenFiles(t *testing.T) {
 // unless somebody sets it.
 func TestIdleConnectionsEnd(t *testing.T) {
 	require.Greater(t, core.IdleTimeout, 600*time.Second)
-	_, address := newEdge(t, func(cfg *Config) { cfg.IdleTimeout = 50 * time.Millisecond })
+	_, address := apitest.NewEdge(t, func(cfg *apitest.Config) { cfg.IdleTimeout = 50 * time.Millisecond })
 	conn, err := net.Dial("tcp", address)
 	require.NoError(t, err)
 	defer conn.Close()
 	require.NoError(t, conn.SetDeadline(time.Now().Add(10*time.Second)))
-	_, err = io.WriteString(conn, goodGet)
+	_, err = io.WriteString(conn, apitest.GoodGet)
 	require.NoError(t, err)
 	_, err = io.Copy(io.Discard, conn) // until the server closes it
 	require.NoError(t, err)

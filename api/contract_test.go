@@ -1,86 +1,37 @@
 package api
 
 import (
-	"net/http"
-	"net/http/httptest"
 	"slices"
 	"sort"
 	"strings"
-	"sync"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/cloudlicenses/cloudlicenses/api/problem"
+	"github.com/cloudlicenses/cloudlicenses/api/wire"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/apitest"
 )
-
-// validRequest reports whether openapi.yaml allows a request, and why not.
-func validRequest(method, host, path, body string, headers ...header) (bool, string) {
-	request := httptest.NewRequest(method, "http://"+host+path, nil)
-	for _, h := range headers {
-		if h.value != "" {
-			// The tests speak plain HTTP, where the cookie has no prefix.
-			request.Header.Set(h.name, strings.Replace(h.value, cookiePlain+"=", cookieSecure+"=", 1))
-		}
-	}
-	request.Header.Set("Content-Type", typeJSON)
-	o, err := findSpecOperation(request)
-	if err == nil {
-		err = o.allowsRequest(request, []byte(strings.TrimPrefix(body, "\ufeff")))
-	}
-	if err != nil {
-		return false, err.Error()
-	}
-	return true, ""
-}
-
-var routerOfAllHosts = sync.OnceValue(func() *router { return newRouter(routeTable(), func(audience) bool { return true }) })
-
-// keepsContract requires that an answered exchange is as openapi.yaml says:
-// the reply always, the request where it was not refused. send does so for every exchange.
-func keepsContract(t testing.TB, host, method, path, body string, headers []header, r *reply) {
-	t.Helper()
-	routed := path
-	if cut := strings.IndexByte(path, '?'); cut >= 0 {
-		routed = path[:cut]
-	}
-	rows, _ := routerOfAllHosts().find([]byte(routed))
-	known := choose(rows, []byte(method)) != nil
-	if host == "" { // the admin address
-		known = strings.HasPrefix(routed, "/v1/") && r.text("code") != "not_found" && r.StatusCode != http.StatusMethodNotAllowed
-	}
-	if !known || method == http.MethodHead || r.StatusCode == http.StatusRequestHeaderFieldsTooLarge {
-		return
-	}
-	o, err := findSpecOperation(httptest.NewRequest(method, "http://"+host+path, nil))
-	if err == nil {
-		err = o.allowsResponse(r.Response, r.raw)
-	}
-	require.NoError(t, err, "%s %s → %d %s", method, path, r.StatusCode, r.raw)
-	if r.StatusCode < 300 && !(strings.HasSuffix(path, "/batch") && strings.Contains(string(r.raw), `"status":422`)) {
-		ok, why := validRequest(method, host, path, body, headers...)
-		require.True(t, ok, "%s %s was answered with %d, but openapi.yaml refuses it: %s", method, path, r.StatusCode, why)
-	}
-}
 
 // TestRoutesAreTheSpec: openapi.yaml has exactly the routes that are served.
 func TestRoutesAreTheSpec(t *testing.T) {
 	var described, served []string
-	paths := specRoot().get("paths")
-	for path := range paths.members() {
-		for method := range paths.get(path).members() {
+	paths := apitest.SpecRoot().Get("paths")
+	for path := range paths.Members() {
+		for method := range paths.Get(path).Members() {
 			if method != "parameters" {
 				described = append(described, strings.ToUpper(method)+" "+path)
-				require.NotEmpty(t, paths.get(path, method, "operationId").text())
-				require.NotEmpty(t, paths.get(path, method, "summary").text())
+				require.NotEmpty(t, paths.Get(path, method, "operationId").Text())
+				require.NotEmpty(t, paths.Get(path, method, "summary").Text())
 			}
 		}
 	}
-	for _, row := range routeTable() {
-		served = append(served, row.method+" "+row.path)
+	for _, row := range liveAPI().Routes() {
+		served = append(served, row.Method+" "+row.Path)
 	}
-	for _, row := range adminTable() {
-		served = append(served, row.pattern)
+	for _, row := range liveAPI().Admin.Routes() {
+		served = append(served, row.Pattern)
 	}
 	sort.Strings(described)
 	sort.Strings(served)
@@ -91,37 +42,34 @@ func TestRoutesAreTheSpec(t *testing.T) {
 // TestRoutesAreToldApart: metrics and logs have a route's name.
 func TestRoutesAreToldApart(t *testing.T) {
 	names := make(map[string]string)
-	for _, r := range routeTable() {
-		require.NotEmpty(t, r.name, r.path)
-		other, taken := names[r.name]
-		require.False(t, taken && other != r.method+r.path, "%s is the name of %s and %s %s", r.name, other, r.method, r.path)
-		names[r.name] = r.method + r.path
+	for _, r := range liveAPI().Routes() {
+		require.NotEmpty(t, r.Name, r.Path)
+		other, taken := names[r.Name]
+		require.False(t, taken && other != r.Method+r.Path, "%s is the name of %s and %s %s", r.Name, other, r.Method, r.Path)
+		names[r.Name] = r.Method + r.Path
 	}
 }
 
 // TestCodesAreTheSpec: openapi.yaml lists every code, and only those.
 func TestCodesAreTheSpec(t *testing.T) {
-	schemas := specRoot().get("components", "schemas")
-	described := append(schemas.get("Code", "enum").texts(), schemas.get("Subcode", openList).texts()...)
+	schemas := apitest.SpecRoot().Get("components", "schemas")
+	described := append(schemas.Get("Code", "enum").Texts(), schemas.Get("Subcode", apitest.OpenList).Texts()...)
 	var known []string
-	for i := range problemTypes {
-		known = append(known, string(problemTypes[i].code))
-		code, _ := problemTypes[i].code.Public()
-		require.Equal(t, problemTypes[problemTypeOf(code)].status, problemTypes[i].status, "a subcode has the status of its code")
+	for i := range problem.Types {
+		known = append(known, string(problem.Types[i].Code))
+		code, _ := problem.Types[i].Code.Public()
+		require.Equal(t, problem.Types[problem.TypeOf(code)].Status, problem.Types[i].Status, "a subcode has the status of its code")
 	}
 	sort.Strings(described)
 	sort.Strings(known)
 	require.Equal(t, known, described)
-	require.Equal(t, permissions(func(core.Action) bool { return true }), schemas.get("Permission", openList).texts())
-	layered := schemas.get("Layer", "enum").texts()
-	for i, layer := range layers {
-		require.Equal(t, string(layer), layered[i])
-	}
 }
 
 // TestOpenListsAreTheSpec: the lists that grow with releases are open, and have today's values.
 func TestOpenListsAreTheSpec(t *testing.T) {
-	listed := func(name string) []string { return specRoot().get("components", "schemas", name, openList).texts() }
+	listed := func(name string) []string {
+		return apitest.SpecRoot().Get("components", "schemas", name, apitest.OpenList).Texts()
+	}
 	require.ElementsMatch(t, asStrings(core.EventKinds), listed("EventKind"))
 	require.ElementsMatch(t, asStrings(core.AlertRules), listed("AlertRule"))
 	require.ElementsMatch(t, (^core.Scope(0)).Names(), listed("ScopeName"))
@@ -137,7 +85,7 @@ func asStrings[T ~string](values []T) (all []string) {
 // Programs send every member that is not set as null, and clients are generated from this. Where a
 // change takes null as a value, its description says so.
 func TestOptionalMembersOfRequestsTakeNull(t *testing.T) {
-	document := specRoot().members()
+	document := apitest.SpecRoot().Members()
 	schemas := document["components"].(map[string]any)["schemas"].(map[string]any)
 	resolve := func(s any) map[string]any {
 		schema := s.(map[string]any)
@@ -174,7 +122,7 @@ func TestOptionalMembersOfRequestsTakeNull(t *testing.T) {
 		for method, operation := range item.(map[string]any) {
 			operation, _ := operation.(map[string]any)
 			if body, ok := operation["requestBody"].(map[string]any); ok {
-				look(method+" "+path, body["content"].(map[string]any)[typeJSON].(map[string]any)["schema"])
+				look(method+" "+path, body["content"].(map[string]any)[wire.TypeJSON].(map[string]any)["schema"])
 			}
 		}
 	}
@@ -183,12 +131,12 @@ func TestOptionalMembersOfRequestsTakeNull(t *testing.T) {
 // Clients that are generated for Java take any of the schemas of a oneOf for any object, and refuse
 // an answer that fits two.
 func TestRepliesHaveOneSchema(t *testing.T) {
-	require.NotRegexp(t, `oneOf:\s+- (\{ )?\$ref`, string(openAPI))
+	require.NotRegexp(t, `oneOf:\s+- (\{ )?\$ref`, string(apitest.Spec()))
 }
 
 // Generators make up a name for an enum or object that has none, and a new type wherever it is used.
 func TestEnumsAndObjectsHaveNames(t *testing.T) {
-	document := specRoot().members()
+	document := apitest.SpecRoot().Members()
 	var look func(at []string, node any)
 	look = func(at []string, node any) {
 		switch node := node.(type) {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/apitest"
 )
 
 // vectors is a file of testdata/crm; see the README there.
@@ -70,7 +71,7 @@ func sameAs(t *testing.T, about string, want, got any, partly bool) {
 		}
 	case string:
 		if m := platformURL.FindStringSubmatch(want); m != nil {
-			want = strings.Replace(live.server.TenantURL("@"), "@", m[1], 1) + m[2]
+			want = strings.Replace(apitest.Live.Server.TenantURL("@"), "@", m[1], 1) + m[2]
 		}
 		if prefix, ok := strings.CutSuffix(want, "*"); ok {
 			require.True(t, strings.HasPrefix(got.(string), prefix), about)
@@ -85,10 +86,10 @@ func sameAs(t *testing.T, about string, want, got any, partly bool) {
 // TestCRMVectors runs what CRM systems send against the API.
 func TestCRMVectors(t *testing.T) {
 	ctx := context.Background()
-	_, _, err := platform.CreateVendor(ctx, live.shard, platform.CreateVendorRequest{ID: "vector-de", Name: "Vector Informatik GmbH", LicensePrefix: "vector"})
+	_, _, err := platform.CreateVendor(ctx, apitest.Live.Shard, platform.CreateVendorRequest{ID: "vector-de", Name: "Vector Informatik GmbH", LicensePrefix: "vector"})
 	require.NoError(t, err)
-	account := &pool{t: t, tenant: core.VendorID("vector-de").Account()}
-	key, _ := account.newKey(0, time.Time{})
+	account := &apitest.Pool{T: t, Tenant: core.VendorID("vector-de").Account()}
+	key, _ := account.NewKey(0, time.Time{})
 	files, err := filepath.Glob("testdata/crm/*.json")
 	require.NoError(t, err)
 	require.NotEmpty(t, files)
@@ -98,16 +99,16 @@ func TestCRMVectors(t *testing.T) {
 			require.NoError(t, err)
 			var v vectors
 			require.NoError(t, json.Unmarshal(text, &v))
-			_, err = platform.CreateTenant(ctx, live.shard, platform.CreateTenantRequest{ID: v.Tenant.ID, Company: v.Tenant.Company})
+			_, err = platform.CreateTenant(ctx, apitest.Live.Shard, platform.CreateTenantRequest{ID: v.Tenant.ID, Company: v.Tenant.Company})
 			require.NoError(t, err)
 			for _, x := range v.Exchanges {
-				headers := []header{{"Authorization", "Bearer " + key}}
+				headers := []apitest.Header{{"Authorization", "Bearer " + key}}
 				for name, value := range x.Request.Headers {
-					headers = append(headers, header{name, value})
+					headers = append(headers, apitest.Header{name, value})
 				}
-				r := send(t, live.edge, vendorsHost, x.Request.Method, x.Request.Path, x.Request.Body, headers...)
-				require.Equal(t, x.Reply.Status, r.StatusCode, "%s: %s", x.About, r.raw)
-				sameAs(t, x.About, x.Reply.Body, r.body, x.Reply.Status >= 400)
+				r := apitest.Send(t, apitest.Live.Edge, apitest.VendorsHost, x.Request.Method, x.Request.Path, x.Request.Body, headers...)
+				require.Equal(t, x.Reply.Status, r.StatusCode, "%s: %s", x.About, r.Raw)
+				sameAs(t, x.About, x.Reply.Body, r.Body, x.Reply.Status >= 400)
 			}
 		})
 	}

@@ -13,11 +13,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/apitest"
 )
 
 // clientAt returns an HTTP client whose connections come from a loopback address.
 func clientAt(t *testing.T, address string) *http.Client {
-	transport := &http.Transport{DialContext: dialerAt(t, address).DialContext, MaxIdleConnsPerHost: 100}
+	transport := &http.Transport{DialContext: apitest.DialerAt(t, address).DialContext, MaxIdleConnsPerHost: 100}
 	t.Cleanup(transport.CloseIdleConnections)
 	return &http.Client{Transport: transport, Timeout: 20 * time.Second}
 }
@@ -26,19 +27,19 @@ func clientAt(t *testing.T, address string) *http.Client {
 // tenants don't shut out the people of others.
 func TestFloodOfLogins(t *testing.T) {
 	const flooded, connections = 4, 80
-	var pools []*pool
+	var pools []*apitest.Pool
 	for range 2 * flooded {
-		p := newPool(t, 1, 0)
-		p.newUser("ann", core.RoleOwner)
+		p := apitest.NewPool(t, 1, 0)
+		p.NewUser("ann", core.RoleOwner)
 		pools = append(pools, p)
 	}
-	login := func(client *http.Client, p *pool, email, password string) int {
-		request, err := http.NewRequest(http.MethodPost, "http://"+live.edge+"/api/v1/login", strings.NewReader(fmt.Sprintf(`{"email":%q,"password":%q}`, email, password)))
+	login := func(client *http.Client, p *apitest.Pool, email, password string) int {
+		request, err := http.NewRequest(http.MethodPost, "http://"+apitest.Live.Edge+"/api/v1/login", strings.NewReader(fmt.Sprintf(`{"email":%q,"password":%q}`, email, password)))
 		if err != nil {
 			t.Error(err)
 			return 0
 		}
-		request.Host = string(p.tenant) + ".localhost"
+		request.Host = string(p.Tenant) + ".localhost"
 		response, err := client.Do(request)
 		if err != nil {
 			t.Error(err)
@@ -71,6 +72,6 @@ func TestFloodOfLogins(t *testing.T) {
 	// One at a time, so that each waits only for one turn of every flooded tenant.
 	right := clientAt(t, "127.0.0.1")
 	for _, p := range pools[flooded:] {
-		require.Equal(t, 200, login(right, p, "ann@acme.example", testPassword))
+		require.Equal(t, 200, login(right, p, "ann@acme.example", apitest.TestPassword))
 	}
 }

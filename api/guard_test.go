@@ -3,10 +3,8 @@ package api
 import (
 	"bufio"
 	"bytes"
-	"context"
 	"fmt"
 	"io"
-	"log/slog"
 	"net"
 	"net/http"
 	"strings"
@@ -15,35 +13,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
-	"github.com/cloudlicenses/cloudlicenses/shard"
+	"github.com/cloudlicenses/cloudlicenses/api/wire"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/apitest"
 )
-
-// newEdge starts an API server on loopback without a cluster. Requests that need one are
-// refused with no_leader.
-func newEdge(t testing.TB, change func(*Config)) (*Server, string) {
-	t.Helper()
-	cfg := Config{
-		NodeID: "n1", Domain: "localhost", Scheme: "http", Port: 8080,
-		Shard:  shard.New(shard.Config{Domain: "localhost"}),
-		Logger: slog.New(slog.NewTextHandler(io.Discard, nil)),
-	}
-	if change != nil {
-		change(&cfg)
-	}
-	s := New(cfg)
-	ln, err := net.Listen("tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	done := make(chan error, 1)
-	go func() { done <- s.Serve(ln) }()
-	t.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
-		defer cancel()
-		require.NoError(t, s.Shutdown(ctx))
-		require.NoError(t, <-done)
-	})
-	return s, ln.Addr().String()
-}
 
 // exchange sends raw bytes, in the given pieces, and returns every response
 // up to the end of the connection.
@@ -75,8 +47,6 @@ func exchange(t testing.TB, address string, pieces ...string) []*http.Response {
 		responses = append(responses, response)
 	}
 }
-
-const goodGet = "GET /openapi.yaml HTTP/1.1\r\nHost: localhost\r\n\r\n"
 
 // smuggled must never be answered with 200: it follows a request whose framing is ambiguous.
 const smuggled = "GET /openapi.yaml HTTP/1.1\r\nHost: localhost\r\nX-Smuggled: 1\r\n\r\n"
@@ -180,12 +150,12 @@ var refusedRaw = []struct {
 }
 
 func TestGuardRefuses(t *testing.T) {
-	_, address := newEdge(t, nil)
+	_, address := apitest.NewEdge(t, nil)
 	for _, c := range refusedRaw {
 		t.Run(c.name, func(t *testing.T) {
 			for way, pieces := range map[string][]string{
 				"at once":       {c.raw + smuggled},
-				"behind a good": {goodGet + c.raw + smuggled},
+				"behind a good": {apitest.GoodGet + c.raw + smuggled},
 				"in two pieces": {c.raw[:len(c.raw)/2], c.raw[len(c.raw)/2:] + smuggled},
 			} {
 				responses := exchange(t, address, pieces...)
@@ -198,8 +168,8 @@ func TestGuardRefuses(t *testing.T) {
 				last := responses[0]
 				require.Equal(t, c.status, last.StatusCode, way)
 				require.True(t, last.Close, "%s: connection must close", way)
-				require.Equal(t, typeProblem, last.Header.Get("Content-Type"), way)
-				require.NotEmpty(t, last.Header.Get(headerRequestID), way)
+				require.Equal(t, wire.TypeProblem, last.Header.Get("Content-Type"), way)
+				require.NotEmpty(t, last.Header.Get(wire.HeaderRequestID), way)
 			}
 		})
 	}
@@ -208,14 +178,14 @@ func TestGuardRefuses(t *testing.T) {
 // TestGuardPasses: valid requests are accepted, whether whole, in pieces or pipelined.
 func TestGuardPasses(t *testing.T) {
 	t.Parallel()
-	_, address := newEdge(t, nil)
+	_, address := apitest.NewEdge(t, nil)
 	body := `{"product_id":"p","user":"u"}`
 	chunked := fmt.Sprintf("%x\r\n%s\r\n%X\r\n%s\r\n0\r\n\r\n", 10, body[:10], len(body)-10, body[10:])
 	for _, c := range []struct {
 		name, raw string
 		status    int
 	}{
-		{"path", goodGet, 200},
+		{"path", apitest.GoodGet, 200},
 		{"port in the host", "GET /openapi.yaml HTTP/1.1\r\nHost: LOCALHOST.:8080\r\n\r\n", 200},
 		{"absolute target", "GET http://Localhost/openapi.yaml HTTP/1.1\r\nHost: localhost\r\n\r\n", 200},
 		{"query with escapes", "GET /openapi.yaml?a=%2f..%00//x HTTP/1.1\r\nHost: localhost\r\n\r\n", 200},
@@ -238,10 +208,10 @@ func TestGuardPasses(t *testing.T) {
 			for i := 0; i < len(c.raw) && i < 63; i++ {
 				byByte = append(byByte, c.raw[i:i+1])
 			}
-			byByte = append(byByte, c.raw[len(byByte):]+goodGet)
+			byByte = append(byByte, c.raw[len(byByte):]+apitest.GoodGet)
 			for way, pieces := range map[string][]string{
-				"at once": {c.raw + goodGet}, "pipelined": {goodGet + c.raw + goodGet},
-				"in halves": {c.raw[:len(c.raw)/2], c.raw[len(c.raw)/2:] + goodGet}, "byte by byte": byByte,
+				"at once": {c.raw + apitest.GoodGet}, "pipelined": {apitest.GoodGet + c.raw + apitest.GoodGet},
+				"in halves": {c.raw[:len(c.raw)/2], c.raw[len(c.raw)/2:] + apitest.GoodGet}, "byte by byte": byByte,
 			} {
 				responses := exchange(t, address, pieces...)
 				want := []int{c.status, 200}
@@ -256,22 +226,4 @@ func TestGuardPasses(t *testing.T) {
 			}
 		})
 	}
-}
-
-// TestLogIsSummedUp: of many identical failures, a few are logged in full and the rest as a
-// count.
-func TestLogIsSummedUp(t *testing.T) {
-	log := &lockedBuffer{}
-	s, address := newEdge(t, func(cfg *Config) { cfg.Logger = slog.New(slog.NewJSONHandler(log, nil)) })
-	key := header{"Authorization", "Bearer " + secrets.NewAPIKey("mercedes")}
-	for range 50 {
-		send(t, address, "mercedes.localhost", http.MethodPost, pathCheckout, `{"product_id":"p","user":"u"}`, key).wants(t, 503, "no_leader")
-	}
-	send(t, address, "mercedes.localhost", http.MethodPost, "/api/v1/licenses/return", `{"lease_id":"lease-1"}`, key).wants(t, 503, "no_leader")
-	require.Eventually(t, func() bool { return strings.Contains(log.String(), `"route":"return"`) }, 5*time.Second, time.Millisecond)
-	require.Equal(t, linesWhole, strings.Count(log.String(), `"route":"checkout"`))
-	s.lines.sum()
-	require.Equal(t, linesWhole+1, strings.Count(log.String(), `"route":"checkout"`))
-	require.Contains(t, log.String(), "and 47 more like it in the last minute")
-	require.Equal(t, 1, strings.Count(log.String(), `"route":"return"`))
 }

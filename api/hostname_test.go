@@ -5,11 +5,14 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/api/wire"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/apitest"
 )
 
 // TestHostnamesCostNoSeat: a name that only informs is taken as well as it can be.
 func TestHostnamesCostNoSeat(t *testing.T) {
-	p := newPool(t, 20, 0)
+	p := apitest.NewPool(t, 20, 0)
 	for sent, shown := range map[string]string{
 		"M\xdcLLER-PC":              "MÜLLER-PC", // as Python sends it
 		"MÜLLER-PC":                 "MÜLLER-PC",
@@ -20,8 +23,8 @@ func TestHostnamesCostNoSeat(t *testing.T) {
 		strings.Repeat("h", 300):    strings.Repeat("h", 256),
 		strings.Repeat("\xfc", 200): strings.Repeat("ü", 128),
 	} {
-		lease := p.checkout("u", header{headerHostname, sent}).wants(t, 201, "").text("lease_id")
-		for _, item := range p.do("GET", "/api/v1/leases?consistency=linearizable", "").wants(t, 200, "").body["items"].([]any) {
+		lease := p.Checkout("u", apitest.Header{wire.HeaderHostname, sent}).Wants(t, 201, "").Text("lease_id")
+		for _, item := range p.Do("GET", "/api/v1/leases?consistency=linearizable", "").Wants(t, 200, "").Body["items"].([]any) {
 			if item := item.(map[string]any); item["lease_id"] == lease {
 				require.Equal(t, shown, item["hostname"])
 			}

@@ -8,8 +8,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/cloudlicenses/cloudlicenses/api/edge"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/apitest"
 )
 
 // ownNames are the routes whose ids each account counts or chooses by itself: another's may be one's own.
@@ -18,39 +20,39 @@ var ownNames = []string{"/api/v1/leases/", "/api/v1/budgets/", "/api/v1/products
 // TestObjectsOfOthers asks every route that has an id for an object of another account, and for one that
 // does not exist. Nobody can tell the two apart.
 func TestObjectsOfOthers(t *testing.T) {
-	fresh := func(p *pool) func() license.User {
+	fresh := func(p *apitest.Pool) func() license.User {
 		n := 0
 		return func() license.User {
 			n++
-			return p.newUser(fmt.Sprint("fresh", n), core.RoleViewer)
+			return p.NewUser(fmt.Sprint("fresh", n), core.RoleViewer)
 		}
 	}
-	asker, other := newPool(t, 5, 0), newPool(t, 500, 0)
-	session := asker.admin()
-	vendor, _ := newVendor(t)
-	otherVendor, _ := newVendor(t)
-	vendorSession := vendor.admin()
+	asker, other := apitest.NewPool(t, 5, 0), apitest.NewPool(t, 500, 0)
+	session := asker.Admin()
+	vendor, _ := apitest.NewVendor(t)
+	otherVendor, _ := apitest.NewVendor(t)
+	vendorSession := vendor.Admin()
 	for _, host := range []struct {
 		name   string
-		serves func(audience) bool
+		serves func(edge.Audience) bool
 		rows   map[string]userRow
-		ask    func(method, path, body string) *reply
+		ask    func(method, path, body string) *apitest.Reply
 	}{
-		{"tenant", func(on audience) bool { return !on.ofVendors() }, userRows(other, fresh(other)), func(method, path, body string) *reply {
-			return asker.as(session, method, path, body)
+		{"tenant", func(on edge.Audience) bool { return !on.OfVendors() }, userRows(other, fresh(other)), func(method, path, body string) *apitest.Reply {
+			return asker.As(session, method, path, body)
 		}},
-		{"vendor", audience.ofVendors, vendorRows(otherVendor, fresh(otherVendor)), func(method, path, body string) *reply {
-			return vendorDo(t, vendorSession, method, path, body)
+		{"vendor", edge.Audience.OfVendors, vendorRows(otherVendor, fresh(otherVendor)), func(method, path, body string) *apitest.Reply {
+			return apitest.VendorDo(t, vendorSession, method, path, body)
 		}},
 	} {
 		asked := 0
-		for _, route := range routeTable() {
-			before, after, hasID := strings.Cut(route.path, "{id}")
-			if route.action == 0 || !host.serves(route.on) || !hasID || slices.Contains(ownNames, before) {
+		for _, route := range liveAPI().Routes() {
+			before, after, hasID := strings.Cut(route.Path, "{id}")
+			if route.Action == 0 || !host.serves(route.On) || !hasID || slices.Contains(ownNames, before) {
 				continue
 			}
 			asked++
-			name := route.method + " " + route.path
+			name := route.Method + " " + route.Path
 			row, ok := host.rows[name]
 			require.True(t, ok, "route %s has no row", name)
 			t.Run(host.name+" "+name, func(t *testing.T) {
@@ -61,12 +63,12 @@ func TestObjectsOfOthers(t *testing.T) {
 					last = "2"
 				}
 				body := row.body()
-				theirs := host.ask(route.method, path+"?"+query, body)
-				nobodys := host.ask(route.method, before+id[:len(id)-1]+last+after+"?"+query, body)
-				require.Equal(t, 404, theirs.StatusCode, "%s", theirs.raw)
-				delete(theirs.body, "request_id")
-				delete(nobodys.body, "request_id")
-				require.Equal(t, nobodys.body, theirs.body)
+				theirs := host.ask(route.Method, path+"?"+query, body)
+				nobodys := host.ask(route.Method, before+id[:len(id)-1]+last+after+"?"+query, body)
+				require.Equal(t, 404, theirs.StatusCode, "%s", theirs.Raw)
+				delete(theirs.Body, "request_id")
+				delete(nobodys.Body, "request_id")
+				require.Equal(t, nobodys.Body, theirs.Body)
 			})
 		}
 		require.Greater(t, asked, 15)

@@ -1,282 +1,45 @@
 package api
 
 import (
-	"bytes"
 	"cmp"
 	"encoding/json"
-	"errors"
-	"fmt"
-	"mime"
 	"net/http"
 	"net/url"
-	"slices"
-	"strconv"
-	"strings"
-	"sync"
 	"testing"
 
-	"github.com/knadh/koanf/parsers/yaml"
-	"github.com/santhosh-tekuri/jsonschema/v6"
 	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/api/wire"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/apitest"
 )
-
-// This file finds the schemas of an exchange in openapi.yaml. They are plain JSON Schema, as in all
-// of OpenAPI 3.1. The validators that know OpenAPI itself either take minutes to compile, or compile
-// a schema for each value. That the file is valid OpenAPI is checked in test/openapi.
-
-// specPart is a value in openapi.yaml.
-type specPart struct {
-	pointer string // RFC 6901, as the fragment of a URL
-	value   any    // nil: there is none
-}
-
-var specRoot = sync.OnceValue(func() specPart {
-	document, err := yaml.Parser().Unmarshal(openAPI)
-	if err != nil {
-		panic(err)
-	}
-	return specPart{"#", document}
-})
-
-var pointerEscapes = strings.NewReplacer("~", "~0", "/", "~1")
-
-// get returns the part under some names or indexes. It follows references on the way there.
-func (p specPart) get(path ...string) specPart {
-	for _, name := range path {
-		members, _ := p.value.(map[string]any)
-		if ref, ok := members["$ref"].(string); ok {
-			p = specRoot().get(strings.Split(ref, "/")[1:]...)
-			if members = p.members(); members == nil {
-				panic("openapi.yaml has no " + ref)
-			}
-		}
-		value := members[name]
-		if items, ok := p.value.([]any); ok {
-			i, _ := strconv.Atoi(name)
-			value = items[i]
-		}
-		p = specPart{p.pointer + "/" + url.PathEscape(pointerEscapes.Replace(name)), value}
-	}
-	return p
-}
-
-func (p specPart) members() map[string]any {
-	members, _ := p.value.(map[string]any)
-	return members
-}
-
-func (p specPart) items() []specPart {
-	list, _ := p.value.([]any)
-	items := make([]specPart, len(list))
-	for i := range list {
-		items[i] = p.get(strconv.Itoa(i))
-	}
-	return items
-}
-
-func (p specPart) text() string {
-	text, _ := p.value.(string)
-	return text
-}
-
-func (p specPart) texts() (texts []string) {
-	for _, item := range p.items() {
-		texts = append(texts, item.text())
-	}
-	return texts
-}
-
-// openList is the keyword of an enum that later releases may add to.
-const openList = "x-extensible-enum"
-
-// specCompiler keeps the schemas that it has compiled. It takes open lists as closed, since this
-// release sends and accepts only the values that it lists.
-var specCompiler = sync.OnceValue(func() *jsonschema.Compiler {
-	closed, err := yaml.Parser().Unmarshal(bytes.ReplaceAll(openAPI, []byte(openList+":"), []byte("enum:")))
-	if err != nil {
-		panic(err)
-	}
-	compiler := jsonschema.NewCompiler()
-	if err := compiler.AddResource("openapi.yaml", closed); err != nil {
-		panic(err)
-	}
-	return compiler
-})
-
-var specCompiling sync.Mutex
-
-// allows checks a value against the schema p.
-func (p specPart) allows(value any) error {
-	specCompiling.Lock()
-	schema, err := specCompiler().Compile("openapi.yaml" + p.pointer)
-	specCompiling.Unlock()
-	if err != nil {
-		panic(err)
-	}
-	return schema.Validate(value)
-}
-
-// allowsTexts checks the values that were sent for the parameter or header p.
-func (p specPart) allowsTexts(name string, texts []string) error {
-	if len(texts) == 0 && p.get("required").value == true {
-		return fmt.Errorf("%s is missing", name)
-	}
-	for _, text := range texts {
-		var value any = text
-		if kind := p.get("schema", "type").text(); kind == "integer" || kind == "boolean" {
-			value, _ = jsonschema.UnmarshalJSON(strings.NewReader(text)) // nil is neither
-		}
-		if err := p.get("schema").allows(value); err != nil {
-			return fmt.Errorf("%s: %w", name, err)
-		}
-	}
-	return nil
-}
-
-// allowsBody checks a body against the request body or response p.
-func (p specPart) allowsBody(contentType string, body []byte) error {
-	if p.get("content").value == nil {
-		return nil
-	}
-	mediaType, _, _ := mime.ParseMediaType(contentType)
-	content := p.get("content", mediaType)
-	if content.value == nil {
-		return fmt.Errorf("the body can't be of the type %q", contentType)
-	}
-	if !strings.HasSuffix(mediaType, "json") {
-		return nil
-	}
-	value, err := jsonschema.UnmarshalJSON(bytes.NewReader(body))
-	if err != nil {
-		return fmt.Errorf("the body: %w", err)
-	}
-	return content.get("schema").allows(value)
-}
-
-// specOperation is the operation that a request names.
-type specOperation struct {
-	specPart
-	parameters []specPart
-	inPath     url.Values
-}
-
-// findSpecOperation finds the operation of a request. Of two paths that match, that with fewer parameters wins.
-func findSpecOperation(r *http.Request) (found specOperation, err error) {
-	paths, sent := specRoot().get("paths"), strings.Split(r.URL.EscapedPath(), "/")
-	for template := range paths.members() {
-		inPath, ok := matchTemplate(template, sent)
-		if !ok || found.value != nil && len(inPath) >= len(found.inPath) {
-			continue
-		}
-		if o := paths.get(template, strings.ToLower(r.Method)); o.value != nil {
-			found = specOperation{o, append(paths.get(template, "parameters").items(), o.get("parameters").items()...), inPath}
-		}
-	}
-	if found.value == nil {
-		err = errors.New("there is no such operation")
-	}
-	return found, err
-}
-
-func matchTemplate(template string, sent []string) (inPath url.Values, ok bool) {
-	if strings.Count(template, "/") != len(sent)-1 {
-		return nil, false
-	}
-	inPath = url.Values{}
-	for i, segment := range strings.Split(template, "/") {
-		if value, _ := url.PathUnescape(sent[i]); strings.HasPrefix(segment, "{") {
-			inPath.Set(strings.Trim(segment, "{}"), value)
-		} else if segment != value {
-			return nil, false
-		}
-	}
-	return inPath, true
-}
-
-// allowsRequest checks the credentials, parameters and body of a request.
-func (o specOperation) allowsRequest(r *http.Request, body []byte) error {
-	var errs []error
-	ways := o.get("security")
-	if ways.value == nil {
-		ways = specRoot().get("security")
-	}
-	if ways := ways.items(); len(ways) > 0 && !slices.ContainsFunc(ways, func(way specPart) bool { return way.isUsedBy(r) }) {
-		errs = append(errs, errors.New("credentials are missing"))
-	}
-	for _, p := range o.parameters {
-		name := p.get("name").text()
-		sent := map[string][]string{"path": o.inPath[name], "query": r.URL.Query()[name], "header": r.Header.Values(name)}
-		errs = append(errs, p.allowsTexts(name, sent[p.get("in").text()]))
-	}
-	if wanted := o.get("requestBody"); len(body) > 0 || wanted.get("required").value == true {
-		errs = append(errs, wanted.allowsBody(r.Header.Get("Content-Type"), body))
-	}
-	return errors.Join(errs...)
-}
-
-// isUsedBy reports whether a request has what the security requirement p names: a bearer token, or a cookie.
-func (p specPart) isUsedBy(r *http.Request) bool {
-	for name := range p.members() {
-		cookie := specRoot().get("components", "securitySchemes", name, "name").text()
-		if cookie == "" && !strings.HasPrefix(strings.ToLower(r.Header.Get("Authorization")), "bearer ") ||
-			cookie != "" && len(r.CookiesNamed(cookie)) == 0 {
-			return false
-		}
-	}
-	return true
-}
-
-// reflectNothing are the operations whose success need not say what state it reflects: some ask or change nothing.
-var reflectNothing = []string{"me", "loginWays", "finishSSO", "batch", "rotateTenantDataKey", "rotateVendorDataKey"}
-
-// allowsResponse checks the status, headers and body of a response. Other successes than those of
-// reflectNothing must have those headers about the state that they can have.
-func (o specOperation) allowsResponse(r *http.Response, body []byte) error {
-	response := o.get("responses", strconv.Itoa(r.StatusCode))
-	if response.value == nil {
-		response = o.get("responses", "default")
-	}
-	if response.value == nil {
-		return errors.New("there is no such status")
-	}
-	errs := []error{response.allowsBody(r.Header.Get("Content-Type"), body)}
-	reflects := r.StatusCode < http.StatusBadRequest && !slices.Contains(reflectNothing, o.get("operationId").text())
-	for name := range response.get("headers").members() {
-		errs = append(errs, response.get("headers", name).allowsTexts(name, r.Header.Values(name)))
-		if reflects && (name == headerApplied || name == headerStaleness) && r.Header[name] == nil {
-			errs = append(errs, fmt.Errorf("%s is missing", name))
-		}
-	}
-	return errors.Join(errs...)
-}
 
 func TestSpecRefusesRequests(t *testing.T) {
 	const checkout = `{"product_id":"cad","user":"ann"}`
-	key := header{"Authorization", "Bearer k"}
+	key := apitest.Header{"Authorization", "Bearer k"}
 	for _, c := range []struct {
 		method, path, body string
-		header             header
+		header             apitest.Header
 		why                string
 	}{
-		{"POST", pathCheckout, checkout, key, ""},
-		{"POST", pathCheckout, checkout, header{"Cookie", cookiePlain + "=s"}, "credentials are missing"},
-		{"POST", pathCheckout, `{"product_id":"cad"}`, key, "missing property 'user'"},
-		{"POST", pathCheckout, "", key, "the body: EOF"},
-		{"PUT", pathCheckout, checkout, key, "no such operation"},
-		{"GET", "/api/v1/me", "", header{"Cookie", cookiePlain + "=s"}, ""},
-		{"GET", "/api/v1/me", "", header{"Cookie", "other=s"}, "credentials are missing"},
+		{"POST", apitest.PathCheckout, checkout, key, ""},
+		{"POST", apitest.PathCheckout, checkout, apitest.Header{"Cookie", apitest.SessionCookie + "=s"}, "credentials are missing"},
+		{"POST", apitest.PathCheckout, `{"product_id":"cad"}`, key, "missing property 'user'"},
+		{"POST", apitest.PathCheckout, "", key, "the body: EOF"},
+		{"PUT", apitest.PathCheckout, checkout, key, "no such operation"},
+		{"GET", "/api/v1/me", "", apitest.Header{"Cookie", apitest.SessionCookie + "=s"}, ""},
+		{"GET", "/api/v1/me", "", apitest.Header{"Cookie", "other=s"}, "credentials are missing"},
 		{"GET", "/api/v1/leases?limit=1", "", key, ""},
 		{"GET", "/api/v1/leases?limit=0", "", key, "minimum"},
 		{"GET", "/api/v1/leases?limit=few", "", key, "want integer"},
 	} {
-		ok, why := validRequest(c.method, "x.localhost", c.path, c.body, c.header)
+		ok, why := apitest.ValidRequest(c.method, "x.localhost", c.path, c.body, c.header)
 		require.Equal(t, c.why == "", ok, "%v: %s", c, why)
 		require.Contains(t, why, c.why)
 	}
 }
 
 func TestSpecRefusesResponses(t *testing.T) {
-	o, err := findSpecOperation(&http.Request{Method: "POST", URL: &url.URL{Path: pathHeartbeat}})
+	o, err := apitest.FindSpecOperation(&http.Request{Method: "POST", URL: &url.URL{Path: apitest.PathHeartbeat}})
 	require.NoError(t, err)
 	beat, err := json.Marshal(map[string]string{"lease_id": "lease-1", "expires_at": "2026-01-01T00:00:00Z"})
 	require.NoError(t, err)
@@ -286,16 +49,16 @@ func TestSpecRefusesResponses(t *testing.T) {
 	}{
 		{200, "", "", ""},
 		{200, "", `{"lease_id":1,"expires_at":""}`, "want string"},
-		{200, headerRequestID, "", headerRequestID + " is missing"},
-		{200, headerApplied, "", headerApplied + " is missing"},
+		{200, wire.HeaderRequestID, "", wire.HeaderRequestID + " is missing"},
+		{200, wire.HeaderApplied, "", wire.HeaderApplied + " is missing"},
 		{200, "Content-Type", "", "can't be of the type"},
 		{201, "", "", "can't be of the type"}, // not a problem, as all other statuses are
 	} {
 		r := &http.Response{StatusCode: c.status, Header: http.Header{
-			"Content-Type": {typeJSON}, headerRequestID: {"1"}, headerApplied: {"g1:1"},
+			"Content-Type": {wire.TypeJSON}, wire.HeaderRequestID: {"1"}, wire.HeaderApplied: {"g1:1"},
 		}}
 		r.Header.Del(c.without)
-		if err := o.allowsResponse(r, []byte(cmp.Or(c.body, string(beat)))); c.why == "" {
+		if err := o.AllowsResponse(r, []byte(cmp.Or(c.body, string(beat)))); c.why == "" {
 			require.NoError(t, err)
 		} else {
 			require.ErrorContains(t, err, c.why)

@@ -9,8 +9,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/cloudlicenses/cloudlicenses/api/wire"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/apitest"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -28,157 +30,135 @@ func number(t *testing.T, body map[string]any, names ...string) any {
 // TestPlanStory: a tenant's administrator goes up and down between plans, and
 // an operator does.
 func TestPlanStory(t *testing.T) {
-	p := newPool(t, 15, 0)
-	admin := p.newSession(p.newUser("ann", core.RoleAdmin))
-	plan := p.as(admin, "GET", "/api/v1/plan", "").wants(t, 200, "")
-	require.Equal(t, "enterprise", plan.text("plan"))
-	require.Nil(t, plan.body["price_monthly"])
-	require.Nil(t, number(t, plan.body, "seats", "limit"))
-	require.Equal(t, json.Number("15"), number(t, plan.body, "seats", "in_use"))
-	require.NotEmpty(t, plan.Header.Get(headerStaleness))
+	p := apitest.NewPool(t, 15, 0)
+	admin := p.NewSession(p.NewUser("ann", core.RoleAdmin))
+	plan := p.As(admin, "GET", "/api/v1/plan", "").Wants(t, 200, "")
+	require.Equal(t, "enterprise", plan.Text("plan"))
+	require.Nil(t, plan.Body["price_monthly"])
+	require.Nil(t, number(t, plan.Body, "seats", "limit"))
+	require.Equal(t, json.Number("15"), number(t, plan.Body, "seats", "in_use"))
+	require.NotEmpty(t, plan.Header.Get(wire.HeaderStaleness))
 
-	down := p.as(admin, "PATCH", "/api/v1/plan", `{"plan":"startup"}`).wants(t, 200, "")
-	require.Equal(t, json.Number("49.00"), down.body["price_monthly"])
-	require.Equal(t, json.Number("100"), number(t, down.body, "seats", "limit"))
-	require.Equal(t, "startup", p.as(admin, "GET", "/api/v1/plan", "", header{headerMinIndex, down.Header.Get(headerApplied)}).text("plan"))
+	down := p.As(admin, "PATCH", "/api/v1/plan", `{"plan":"startup"}`).Wants(t, 200, "")
+	require.Equal(t, json.Number("49.00"), down.Body["price_monthly"])
+	require.Equal(t, json.Number("100"), number(t, down.Body, "seats", "limit"))
+	require.Equal(t, "startup", p.As(admin, "GET", "/api/v1/plan", "", apitest.Header{wire.HeaderMinIndex, down.Header.Get(wire.HeaderApplied)}).Text("plan"))
 
-	refused := p.as(admin, "PATCH", "/api/v1/plan", `{"plan":"free"}`).wants(t, 402, "plan_limit_exceeded")
-	require.Equal(t, json.Number("10"), number(t, refused.body, "limits", "seats", "limit"))
-	require.Equal(t, json.Number("15"), number(t, refused.body, "limits", "seats", "in_use"))
-	require.Equal(t, "startup", p.as(admin, "GET", "/api/v1/plan", "").text("plan"))
+	refused := p.As(admin, "PATCH", "/api/v1/plan", `{"plan":"free"}`).Wants(t, 402, "plan_limit_exceeded")
+	require.Equal(t, json.Number("10"), number(t, refused.Body, "limits", "seats", "limit"))
+	require.Equal(t, json.Number("15"), number(t, refused.Body, "limits", "seats", "in_use"))
+	require.Equal(t, "startup", p.As(admin, "GET", "/api/v1/plan", "").Text("plan"))
 	for _, bad := range []string{`{}`, `{"plan":"gold"}`, `{"plan":""}`} {
-		p.as(admin, "PATCH", "/api/v1/plan", bad).wants(t, 422, "invalid_field")
+		p.As(admin, "PATCH", "/api/v1/plan", bad).Wants(t, 422, "invalid_field")
 	}
 
-	at := "/v1/tenants/" + string(p.tenant)
-	adminDo(t, "PATCH", at, `{"plan":"free"}`).wants(t, 402, "plan_limit_exceeded")
-	require.Equal(t, "professional", adminDo(t, "PATCH", at, `{"plan":"professional"}`).wants(t, 200, "").text("plan"))
-	adminDo(t, "PATCH", at, `{"plan":"gold"}`).wants(t, 422, "invalid_field")
-	adminDo(t, "PATCH", "/v1/tenants/nobody-here", `{"plan":"free"}`).wants(t, 404, "tenant_not_found")
-	require.Len(t, adminDo(t, "GET", "/v1/plans", "").wants(t, 200, "").body["items"], 4)
+	at := "/v1/tenants/" + string(p.Tenant)
+	apitest.AdminDo(t, "PATCH", at, `{"plan":"free"}`).Wants(t, 402, "plan_limit_exceeded")
+	require.Equal(t, "professional", apitest.AdminDo(t, "PATCH", at, `{"plan":"professional"}`).Wants(t, 200, "").Text("plan"))
+	apitest.AdminDo(t, "PATCH", at, `{"plan":"gold"}`).Wants(t, 422, "invalid_field")
+	apitest.AdminDo(t, "PATCH", "/v1/tenants/nobody-here", `{"plan":"free"}`).Wants(t, 404, "tenant_not_found")
+	require.Len(t, apitest.AdminDo(t, "GET", "/v1/plans", "").Wants(t, 200, "").Body["items"], 4)
 }
 
 // TestVendorsLicensesFitThePlan: what a vendor generates, provisions or amends
 // past the tenant's plan is refused without a word on the plan, leaves no
 // license behind, and goes through by the same request once the plan has grown.
 func TestVendorsLicensesFitThePlan(t *testing.T) {
-	vendor, _ := newVendor(t)
-	p := newPool(t, 1, 0)
-	at := "/v1/tenants/" + string(p.tenant)
-	adminDo(t, "PATCH", at, `{"plan":"startup"}`).wants(t, 200, "")
-	over := func(r *reply) {
+	vendor, _ := apitest.NewVendor(t)
+	p := apitest.NewPool(t, 1, 0)
+	at := "/v1/tenants/" + string(p.Tenant)
+	apitest.AdminDo(t, "PATCH", at, `{"plan":"startup"}`).Wants(t, 200, "")
+	over := func(r *apitest.Reply) {
 		t.Helper()
-		r.wants(t, 402, "plan_limit_exceeded")
-		require.Nil(t, r.body["limits"], "the plan, and the seats of other vendors, are the customer's business")
-		require.Equal(t, "the customer's plan has no room for this: the customer needs a larger one", r.text("detail"))
+		r.Wants(t, 402, "plan_limit_exceeded")
+		require.Nil(t, r.Body["limits"], "the plan, and the seats of other vendors, are the customer's business")
+		require.Equal(t, "the customer's plan has no room for this: the customer needs a larger one", r.Text("detail"))
 	}
 	large := []string{"/entitlement/total_licenses", "100", "/entitlement/commit_qty", "100", "/entitlement/max_overage", "0"}
-	generate := generation(p.tenant, "davinci", large...)
-	over(vendor.newLicense(generate))
-	require.Empty(t, vendorDo(t, vendor.key, "GET", "/api/v1/licenses", "").wants(t, 200, "").body["items"])
+	generate := apitest.Generation(p.Tenant, "davinci", large...)
+	over(vendor.NewLicense(generate))
+	require.Empty(t, apitest.VendorDo(t, vendor.Key, "GET", "/api/v1/licenses", "").Wants(t, 200, "").Body["items"])
 
-	manual := vendor.newLicense(generation(p.tenant, "canoe", append(large, "/auto_provision", "false")...)).wants(t, 201, "").text("license_id")
-	provision := fmt.Sprintf(`{"license_id":%q,"customer":{"crm_account_id":"ACC-%s"}}`, manual, p.tenant)
-	over(vendorDo(t, vendor.key, "POST", "/api/v1/licenses/provision", provision))
-	require.Equal(t, "generated", vendorDo(t, vendor.key, "GET", "/api/v1/licenses/"+manual, "").wants(t, 200, "").text("status"))
+	manual := vendor.NewLicense(apitest.Generation(p.Tenant, "canoe", append(large, "/auto_provision", "false")...)).Wants(t, 201, "").Text("license_id")
+	provision := fmt.Sprintf(`{"license_id":%q,"customer":{"crm_account_id":"ACC-%s"}}`, manual, p.Tenant)
+	over(apitest.VendorDo(t, vendor.Key, "POST", "/api/v1/licenses/provision", provision))
+	require.Equal(t, "generated", apitest.VendorDo(t, vendor.Key, "GET", "/api/v1/licenses/"+manual, "").Wants(t, 200, "").Text("status"))
 
-	small := vendor.newLicense(generation(p.tenant, "canape")).wants(t, 201, "").text("license_id")
+	small := vendor.NewLicense(apitest.Generation(p.Tenant, "canape")).Wants(t, 201, "").Text("license_id")
 	amend := `{"entitlement":{"total_licenses":100,"commit_qty":100,"max_overage":0}}`
-	over(vendorDo(t, vendor.key, "PATCH", "/api/v1/licenses/"+small, amend))
-	require.Equal(t, json.Number("20"), number(t, vendorDo(t, vendor.key, "GET", "/api/v1/licenses/"+small, "").wants(t, 200, "").body, "entitlement", "total_licenses"))
+	over(apitest.VendorDo(t, vendor.Key, "PATCH", "/api/v1/licenses/"+small, amend))
+	require.Equal(t, json.Number("20"), number(t, apitest.VendorDo(t, vendor.Key, "GET", "/api/v1/licenses/"+small, "").Wants(t, 200, "").Body, "entitlement", "total_licenses"))
 
-	adminDo(t, "PATCH", at, `{"plan":"professional"}`).wants(t, 200, "")
-	vendor.newLicense(generate).wants(t, 201, "")
-	require.Equal(t, "provisioned", vendorDo(t, vendor.key, "POST", "/api/v1/licenses/provision", provision).wants(t, 200, "").text("status"))
-	vendorDo(t, vendor.key, "PATCH", "/api/v1/licenses/"+small, amend).wants(t, 200, "")
-	owner := p.newSession(p.newUser("ann", core.RoleOwner))
-	require.Equal(t, json.Number("301"), number(t, p.as(owner, "GET", "/api/v1/plan", "").wants(t, 200, "").body, "seats", "in_use"))
+	apitest.AdminDo(t, "PATCH", at, `{"plan":"professional"}`).Wants(t, 200, "")
+	vendor.NewLicense(generate).Wants(t, 201, "")
+	require.Equal(t, "provisioned", apitest.VendorDo(t, vendor.Key, "POST", "/api/v1/licenses/provision", provision).Wants(t, 200, "").Text("status"))
+	apitest.VendorDo(t, vendor.Key, "PATCH", "/api/v1/licenses/"+small, amend).Wants(t, 200, "")
+	owner := p.NewSession(p.NewUser("ann", core.RoleOwner))
+	require.Equal(t, json.Number("301"), number(t, p.As(owner, "GET", "/api/v1/plan", "").Wants(t, 200, "").Body, "seats", "in_use"))
 }
 
 // TestSuspension: nothing is checked out, what is out is returned, and people
 // may log in.
 func TestSuspension(t *testing.T) {
-	p := newPool(t, 5, 0)
-	lease := p.checkout("alice").wants(t, 201, "").text("lease_id")
-	owner := p.newSession(p.newUser("ann", core.RoleOwner))
-	at := "/v1/tenants/" + string(p.tenant)
-	require.Equal(t, "suspended", adminDo(t, "PATCH", at, `{"status":"suspended"}`).wants(t, 200, "").text("status"))
-	require.Contains(t, p.checkout("bob").wants(t, 409, "license_not_active").text("detail"), "suspended")
-	p.post("/api/v1/licenses/heartbeat", fmt.Sprintf(`{"lease_id":%q}`, lease)).wants(t, 200, "")
-	p.post("/api/v1/licenses/return", fmt.Sprintf(`{"lease_id":%q}`, lease)).wants(t, 200, "")
-	require.Equal(t, "suspended", p.as(owner, "GET", "/api/v1/plan", "").wants(t, 200, "").text("status"))
-	p.login("ann@acme.example", testPassword, "").wants(t, 200, "")
-	p.as(owner, "DELETE", "/api/v1/deletion", "").wants(t, 200, "")
-	p.checkout("bob").wants(t, 409, "license_not_active") // taking back what is not under way resumes nothing
-	adminDo(t, "PATCH", at, `{"status":"active"}`).wants(t, 200, "")
-	p.checkout("bob").wants(t, 201, "")
-	adminDo(t, "PATCH", at, `{"status":"deleting"}`).wants(t, 422, "invalid_field")
+	p := apitest.NewPool(t, 5, 0)
+	lease := p.Checkout("alice").Wants(t, 201, "").Text("lease_id")
+	owner := p.NewSession(p.NewUser("ann", core.RoleOwner))
+	at := "/v1/tenants/" + string(p.Tenant)
+	require.Equal(t, "suspended", apitest.AdminDo(t, "PATCH", at, `{"status":"suspended"}`).Wants(t, 200, "").Text("status"))
+	require.Contains(t, p.Checkout("bob").Wants(t, 409, "license_not_active").Text("detail"), "suspended")
+	p.Post("/api/v1/licenses/heartbeat", fmt.Sprintf(`{"lease_id":%q}`, lease)).Wants(t, 200, "")
+	p.Post("/api/v1/licenses/return", fmt.Sprintf(`{"lease_id":%q}`, lease)).Wants(t, 200, "")
+	require.Equal(t, "suspended", p.As(owner, "GET", "/api/v1/plan", "").Wants(t, 200, "").Text("status"))
+	p.Login("ann@acme.example", apitest.TestPassword, "").Wants(t, 200, "")
+	p.As(owner, "DELETE", "/api/v1/deletion", "").Wants(t, 200, "")
+	p.Checkout("bob").Wants(t, 409, "license_not_active") // taking back what is not under way resumes nothing
+	apitest.AdminDo(t, "PATCH", at, `{"status":"active"}`).Wants(t, 200, "")
+	p.Checkout("bob").Wants(t, 201, "")
+	apitest.AdminDo(t, "PATCH", at, `{"status":"deleting"}`).Wants(t, 422, "invalid_field")
 }
 
 // TestDeletionStory: an owner deletes the tenant by its id, takes that back,
 // and in the end it is gone for good, and its domain free.
 func TestDeletionStory(t *testing.T) {
-	id := freshID()
-	r := askApex(t, "register", signUp(id)).wants(t, 201, "")
-	name, token := recordOf(t, r)
-	require.NoError(t, live.dns.Set(name, "cloudlicenses-verify="+token))
-	askApex(t, "verify", verification(id, token)).wants(t, 200, "")
-	p := &pool{t: t, tenant: core.TenantID(id)}
-	owner := p.newSession(p.newUser("ann", core.RoleOwner))
+	id := apitest.FreshID()
+	r := apitest.AskApex(t, "register", apitest.SignUp(id)).Wants(t, 201, "")
+	name, token := apitest.RecordOf(t, r)
+	require.NoError(t, apitest.Live.DNS.Set(name, "cloudlicenses-verify="+token))
+	apitest.AskApex(t, "verify", apitest.Verification(id, token)).Wants(t, 200, "")
+	p := &apitest.Pool{T: t, Tenant: core.TenantID(id)}
+	owner := p.NewSession(p.NewUser("ann", core.RoleOwner))
 
-	p.as(owner, "POST", "/api/v1/deletion", `{}`).wants(t, 422, "invalid_field")
-	p.as(owner, "POST", "/api/v1/deletion", `{"tenant_id":"another"}`).wants(t, 422, "invalid_field")
-	begun := p.as(owner, "POST", "/api/v1/deletion", fmt.Sprintf(`{"tenant_id":%q}`, id)).wants(t, 202, "")
-	require.Equal(t, "deleting", begun.text("status"))
-	deletesAt, err := time.Parse(time.RFC3339, begun.text("deletes_at"))
+	p.As(owner, "POST", "/api/v1/deletion", `{}`).Wants(t, 422, "invalid_field")
+	p.As(owner, "POST", "/api/v1/deletion", `{"tenant_id":"another"}`).Wants(t, 422, "invalid_field")
+	begun := p.As(owner, "POST", "/api/v1/deletion", fmt.Sprintf(`{"tenant_id":%q}`, id)).Wants(t, 202, "")
+	require.Equal(t, "deleting", begun.Text("status"))
+	deletesAt, err := time.Parse(time.RFC3339, begun.Text("deletes_at"))
 	require.NoError(t, err)
 	require.InDelta(t, float64(30*24), time.Until(deletesAt).Hours(), 1)
-	require.Equal(t, begun.text("deletes_at"), p.as(owner, "POST", "/api/v1/deletion", fmt.Sprintf(`{"tenant_id":%q}`, id)).wants(t, 202, "").text("deletes_at"), "the same again")
-	require.Equal(t, begun.raw, p.as(owner, "GET", "/api/v1/deletion", "").wants(t, 200, "").raw)
-	kept := p.as(owner, "DELETE", "/api/v1/deletion", "").wants(t, 200, "")
-	require.Equal(t, "active", kept.text("status"))
-	require.Nil(t, kept.body["deletes_at"])
+	require.Equal(t, begun.Text("deletes_at"), p.As(owner, "POST", "/api/v1/deletion", fmt.Sprintf(`{"tenant_id":%q}`, id)).Wants(t, 202, "").Text("deletes_at"), "the same again")
+	require.Equal(t, begun.Raw, p.As(owner, "GET", "/api/v1/deletion", "").Wants(t, 200, "").Raw)
+	kept := p.As(owner, "DELETE", "/api/v1/deletion", "").Wants(t, 200, "")
+	require.Equal(t, "active", kept.Text("status"))
+	require.Nil(t, kept.Body["deletes_at"])
 
 	at := "/v1/tenants/" + id
-	adminDo(t, "POST", at+"/deletion", `{"grace_seconds":-1}`).wants(t, 422, "invalid_field")
-	require.NotEmpty(t, adminDo(t, "POST", at+"/deletion", "").wants(t, 202, "").text("deletes_at"))
-	require.Equal(t, "active", adminDo(t, "DELETE", at+"/deletion", "").wants(t, 200, "").text("status"))
-	adminDo(t, "POST", at+"/deletion", `{"grace_seconds":0}`).wants(t, 202, "")
+	apitest.AdminDo(t, "POST", at+"/deletion", `{"grace_seconds":-1}`).Wants(t, 422, "invalid_field")
+	require.NotEmpty(t, apitest.AdminDo(t, "POST", at+"/deletion", "").Wants(t, 202, "").Text("deletes_at"))
+	require.Equal(t, "active", apitest.AdminDo(t, "DELETE", at+"/deletion", "").Wants(t, 200, "").Text("status"))
+	apitest.AdminDo(t, "POST", at+"/deletion", `{"grace_seconds":0}`).Wants(t, 202, "")
 
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	go platform.ResumeLives(ctx, live.shard)
+	go platform.ResumeLives(ctx, apitest.Live.Shard)
 	require.Eventually(t, func() bool {
-		_, _, err := platform.Life(ctx, live.shard, p.tenant)
+		_, _, err := platform.Life(ctx, apitest.Live.Shard, p.Tenant)
 		return shard.RefusedWith(err, core.TenantNotFound)
 	}, 20*time.Second, 20*time.Millisecond)
-	adminDo(t, "GET", at, "").wants(t, 404, "tenant_not_found")
-	adminDo(t, "DELETE", at+"/deletion", "").wants(t, 404, "tenant_not_found")
-	p.as(owner, "GET", "/api/v1/plan", "").wants(t, 404, "tenant_not_found")
-	_, err = platform.CreateTenant(ctx, live.shard, platform.CreateTenantRequest{ID: p.tenant})
+	apitest.AdminDo(t, "GET", at, "").Wants(t, 404, "tenant_not_found")
+	apitest.AdminDo(t, "DELETE", at+"/deletion", "").Wants(t, 404, "tenant_not_found")
+	p.As(owner, "GET", "/api/v1/plan", "").Wants(t, 404, "tenant_not_found")
+	_, err = platform.CreateTenant(ctx, apitest.Live.Shard, platform.CreateTenantRequest{ID: p.Tenant})
 	require.ErrorContains(t, err, string(core.WhyTenantDeleted))
-	askApex(t, "register", signUp(id, "company.domain", freshID()+".com")).wants(t, 409, "already_exists")
-	askApex(t, "register", signUp(freshID(), "company.domain", id+".com")).wants(t, 201, "")
-}
-
-// TestRegistrationsAreLimited asks with addresses that nobody else in these
-// tests has.
-func TestRegistrationsAreLimited(t *testing.T) {
-	for range core.MaxRegistrations {
-		require.Zero(t, live.server.registrations.take("198.51.100.7", time.Now()))
-	}
-	wait := live.server.registrations.take("198.51.100.7", time.Now())
-	require.Greater(t, wait, core.RegistrationWindow-time.Minute)
-	for range core.MaxRegistrations { // and whatever other tests have taken
-		live.server.registrations.take("127.0.0.1", time.Now())
-	}
-	t.Cleanup(func() { live.server.registrations = registrations{} })
-	limited := askApex(t, "register", signUp(freshID())).wants(t, 429, "rate_limited")
-	require.NotEmpty(t, limited.Header.Get("Retry-After"))
-	vendorDo(t, "", "POST", "/api/v1/vendors/register", vendorSignUp(freshID())).wants(t, 429, "rate_limited")
-	askApex(t, "register", `{}`).wants(t, 422, "invalid_field") // what is wrong is told, and costs nothing
-}
-
-func TestPriceOfAPlanHasItsCents(t *testing.T) {
-	require.Equal(t, new(json.Number("123.05")), planPrice(&core.PlanTerms{FeeMinor: 123_05}))
+	apitest.AskApex(t, "register", apitest.SignUp(id, "company.domain", apitest.FreshID()+".com")).Wants(t, 409, "already_exists")
+	apitest.AskApex(t, "register", apitest.SignUp(apitest.FreshID(), "company.domain", id+".com")).Wants(t, 201, "")
 }

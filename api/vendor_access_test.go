@@ -1,70 +1,31 @@
 package api
 
 import (
-	"context"
 	"crypto/tls"
 	"fmt"
 	"maps"
 	"net/http"
-	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/cloudlicenses/cloudlicenses/api/edge"
+	"github.com/cloudlicenses/cloudlicenses/api/wire"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
-	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/apitest"
 )
-
-const vendorsHost = "vendors.localhost"
-
-// newVendor makes a vendor for one test. Its account is a pool without a
-// license, whose key is one of the vendor's.
-func newVendor(t testing.TB) (*pool, core.VendorID) {
-	t.Helper()
-	unique := newUUID(time.Now())
-	prefix := fmt.Sprintf("v%x", unique[8:])
-	id := core.VendorID(prefix + "-de")
-	_, _, err := platform.CreateVendor(context.Background(), live.shard, platform.CreateVendorRequest{ID: id, Name: prefix, LicensePrefix: prefix})
-	require.NoError(t, err)
-	p := &pool{t: t, tenant: id.Account()}
-	p.key, _ = p.newKey(0, time.Time{})
-	return p, id
-}
-
-// vendorName is what newVendor calls a vendor.
-func vendorName(id core.VendorID) string { return strings.TrimSuffix(string(id), "-de") }
-
-// verifyHost gives a vendor a white-label host.
-func (p *pool) verifyHost(id core.VendorID) string {
-	p.t.Helper()
-	host := "licenses." + string(id) + ".example.com"
-	set := vendorDo(p.t, p.key, "PATCH", "/api/v1/settings", fmt.Sprintf(`{"white_label":{"host":%q}}`, host)).wants(p.t, 200, "")
-	record := set.body["white_label"].(map[string]any)["dns_record"].(map[string]any)
-	require.NoError(p.t, live.dns.Set(record["name"].(string), record["value"].(string)))
-	vendorDo(p.t, p.key, "POST", "/api/v1/settings/white-label/verify", "").wants(p.t, 200, "")
-	return host
-}
-
-// vendorDo sends a request to the vendors' host.
-func vendorDo(t testing.TB, token, method, path, body string, headers ...header) *reply {
-	t.Helper()
-	if token != "" {
-		headers = append([]header{{"Authorization", "Bearer " + token}}, headers...)
-	}
-	return send(t, live.edge, vendorsHost, method, path, body, headers...)
-}
 
 // vendorRows has a row for every route of the vendors' host that needs a key or
 // a session; one without fails the test.
-func vendorRows(v *pool, fresh func() license.User) map[string]userRow {
+func vendorRows(v *apitest.Pool, fresh func() license.User) map[string]userRow {
 	path := func(s string) func() string { return func() string { return s } }
 	rows := userRows(v, fresh)
 	n := 0
-	other := func() core.KeyID { _, id := v.newKey(0, time.Time{}); return id }
-	vendorDo(v.t, v.key, "POST", "/api/v1/products", `{"product_id":"cad","name":"CAD"}`).wants(v.t, 201, "")
+	other := func() core.KeyID { _, id := v.NewKey(0, time.Time{}); return id }
+	apitest.VendorDo(v.T, v.Key, "POST", "/api/v1/products", `{"product_id":"cad","name":"CAD"}`).Wants(v.T, 201, "")
 	maps.Copy(rows, map[string]userRow{
 		"POST /api/v1/keys":                        {path("/api/v1/keys"), path(`{"app_name":"CRM"}`), 201},
 		"POST /api/v1/keys/rotate":                 {path("/api/v1/keys/rotate"), func() string { return fmt.Sprintf(`{"key_id":%q}`, other()) }, 200},
@@ -73,8 +34,8 @@ func vendorRows(v *pool, fresh func() license.User) map[string]userRow {
 		"GET /api/v1/me":                           {path("/api/v1/me"), path(""), 200},
 		"GET /api/v1/settings":                     {path("/api/v1/settings"), path(""), 200},
 		"GET /api/v1/billing/invoices":             {path("/api/v1/billing/invoices"), path(""), 200},
-		"GET /api/v1/billing/invoices/{id}":        {func() string { return "/api/v1/billing/invoices/" + v.newInvoice() }, path(""), 200},
-		"POST /api/v1/billing/invoices/{id}/void":  {func() string { return "/api/v1/billing/invoices/" + v.newInvoice() + "/void" }, path(""), 200},
+		"GET /api/v1/billing/invoices/{id}":        {func() string { return "/api/v1/billing/invoices/" + v.NewInvoice() }, path(""), 200},
+		"POST /api/v1/billing/invoices/{id}/void":  {func() string { return "/api/v1/billing/invoices/" + v.NewInvoice() + "/void" }, path(""), 200},
 		"POST /api/v1/billing/invoices/run":        {path("/api/v1/billing/invoices/run?period=2026-09"), path(""), 200},
 		"GET /api/v1/billing/overage":              {path("/api/v1/billing/overage?start_date=2026-11-01&end_date=2026-11-30"), path(""), 200},
 		"GET /api/v1/billing/overview":             {path("/api/v1/billing/overview"), path(""), 200},
@@ -99,94 +60,94 @@ func vendorRows(v *pool, fresh func() license.User) map[string]userRow {
 // TestVendorAccess asks every route of the vendors' host with every kind of key
 // and session.
 func TestVendorAccess(t *testing.T) {
-	v, id := newVendor(t)
-	other, otherID := newVendor(t)
-	tenant := newPool(t, 1, 0)
+	v, id := apitest.NewVendor(t)
+	other, otherID := apitest.NewVendor(t)
+	tenant := apitest.NewPool(t, 1, 0)
 	n := 0
 	rows := vendorRows(v, func() license.User {
 		n++
-		return v.newUser(fmt.Sprint("fresh", n), core.RoleViewer)
+		return v.NewUser(fmt.Sprint("fresh", n), core.RoleViewer)
 	})
-	expired, _ := v.newKey(0, time.Now().Add(-time.Hour))
-	revoked, revokedID := v.newKey(0, time.Time{})
-	v.revoke(revokedID)
-	scraper, _ := v.newKey(core.ScopeMetrics, time.Time{})
-	unknown, stranger := secrets.NewAPIKey(v.tenant), secrets.NewAPIKey("@no-such-vendor")
+	expired, _ := v.NewKey(0, time.Now().Add(-time.Hour))
+	revoked, revokedID := v.NewKey(0, time.Time{})
+	v.Revoke(revokedID)
+	scraper, _ := v.NewKey(core.ScopeMetrics, time.Time{})
+	unknown, stranger := secrets.NewAPIKey(v.Tenant), secrets.NewAPIKey("@no-such-vendor")
 	people := map[core.Role]license.User{}
 	for _, role := range core.Roles {
-		people[role] = v.newUser(string(role), role)
+		people[role] = v.NewUser(string(role), role)
 	}
-	ended := v.newSession(people[core.RoleOwner])
-	committed(v, license.OpLogout, &license.Logout{Session: secrets.HashToken(ended)})
-	theirs := tenant.newSession(tenant.newUser("owner", core.RoleOwner))
-	forged := secrets.NewSessionToken(otherID.Account())[:len("clvs_")+len(otherID)+1] + v.newSession(people[core.RoleOwner])[len("clvs_")+len(id)+1:]
+	ended := v.NewSession(people[core.RoleOwner])
+	apitest.Committed(v, license.OpLogout, &license.Logout{Session: secrets.HashToken(ended)})
+	theirs := tenant.NewSession(tenant.NewUser("owner", core.RoleOwner))
+	forged := secrets.NewSessionToken(otherID.Account())[:len("clvs_")+len(otherID)+1] + v.NewSession(people[core.RoleOwner])[len("clvs_")+len(id)+1:]
 
-	for _, route := range routeTable() {
-		if route.on != onVendors && route.on != forVendorUsers {
+	for _, route := range liveAPI().Routes() {
+		if route.On != edge.OnVendors && route.On != edge.ForVendorUsers {
 			continue
 		}
-		name := route.method + " " + route.path
+		name := route.Method + " " + route.Path
 		row, ok := rows[name]
 		require.True(t, ok, "route %s has no row in vendorRows", name)
 		t.Run(name, func(t *testing.T) {
-			path, refused, keyed := row.path(), row.body(), route.on == onVendors // what is refused needs nothing new
+			path, refused, keyed := row.path(), row.body(), route.On == edge.OnVendors // what is refused needs nothing new
 			code := map[int]string{404: "not_found", 422: "invalid_field"}[row.ok]
 			for token, refusal := range map[string]string{
-				"": "unauthenticated", "x": "unauthenticated", v.key[:len(v.key)-1] + "!": "unauthenticated",
-				unknown: "unauthenticated", stranger: "unauthenticated", tenant.key: "unauthenticated",
+				"": "unauthenticated", "x": "unauthenticated", v.Key[:len(v.Key)-1] + "!": "unauthenticated",
+				unknown: "unauthenticated", stranger: "unauthenticated", tenant.Key: "unauthenticated",
 				expired: "key_expired", revoked: "key_revoked",
-				"clvs_": "unauthenticated", secrets.NewSessionToken(v.tenant): "unauthenticated",
+				"clvs_": "unauthenticated", secrets.NewSessionToken(v.Tenant): "unauthenticated",
 				secrets.NewSessionToken("@no-such-vendor"): "unauthenticated",
-				secrets.NewSessionToken(tenant.tenant):     "unauthenticated",
+				secrets.NewSessionToken(tenant.Tenant):     "unauthenticated",
 				ended:                                      "unauthenticated", theirs: "unauthenticated", forged: "unauthenticated",
 			} {
 				if !keyed {
 					refusal = "unauthenticated"
 				}
-				r := vendorDo(t, token, route.method, path, refused).wants(t, 401, refusal)
-				require.Equal(t, "key", r.text("layer"), token)
+				r := apitest.VendorDo(t, token, route.Method, path, refused).Wants(t, 401, refusal)
+				require.Equal(t, "key", r.Text("layer"), token)
 			}
-			keyCookie := header{"Cookie", cookiePlain + "=" + v.key} // browsers send cookies by themselves
-			vendorDo(t, "", route.method, path, refused, keyCookie).wants(t, 401, "unauthenticated")
+			keyCookie := apitest.Header{"Cookie", apitest.SessionCookie + "=" + v.Key} // browsers send cookies by themselves
+			apitest.VendorDo(t, "", route.Method, path, refused, keyCookie).Wants(t, 401, "unauthenticated")
 			if keyed {
-				if r := vendorDo(t, scraper, route.method, path, refused); route.scope == core.ScopeMetrics {
-					r.wants(t, 200, "")
+				if r := apitest.VendorDo(t, scraper, route.Method, path, refused); route.Scope == core.ScopeMetrics {
+					r.Wants(t, 200, "")
 				} else {
-					r.wants(t, 403, "missing_scope")
+					r.Wants(t, 403, "missing_scope")
 				}
-				for _, named := range []string{string(otherID), "no-such-vendor", string(tenant.tenant)} {
-					r := vendorDo(t, v.key, route.method, path, refused, header{headerVendorID, named}).wants(t, 403, "vendor_mismatch")
-					require.Equal(t, "host", r.text("layer"))
+				for _, named := range []string{string(otherID), "no-such-vendor", string(tenant.Tenant)} {
+					r := apitest.VendorDo(t, v.Key, route.Method, path, refused, apitest.Header{wire.HeaderVendorID, named}).Wants(t, 403, "vendor_mismatch")
+					require.Equal(t, "host", r.Text("layer"))
 				}
-				vendorDo(t, other.key, route.method, path, refused, header{headerVendorID, string(id)}).wants(t, 403, "vendor_mismatch")
-				vendorDo(t, v.key, route.method, row.path(), row.body()).wants(t, row.ok, code)
-				vendorDo(t, v.key, route.method, row.path(), row.body(), header{headerVendorID, string(id)}).wants(t, row.ok, code)
+				apitest.VendorDo(t, other.Key, route.Method, path, refused, apitest.Header{wire.HeaderVendorID, string(id)}).Wants(t, 403, "vendor_mismatch")
+				apitest.VendorDo(t, v.Key, route.Method, row.path(), row.body()).Wants(t, row.ok, code)
+				apitest.VendorDo(t, v.Key, route.Method, row.path(), row.body(), apitest.Header{wire.HeaderVendorID, string(id)}).Wants(t, row.ok, code)
 			}
 			for _, role := range core.Roles {
-				session := v.newSession(people[role])
-				vendorDo(t, session, route.method, path, refused, header{headerVendorID, string(otherID)}).wants(t, 403, "vendor_mismatch")
-				if !role.May(route.action) {
-					vendorDo(t, session, route.method, path, refused).wants(t, 403, "forbidden_role")
+				session := v.NewSession(people[role])
+				apitest.VendorDo(t, session, route.Method, path, refused, apitest.Header{wire.HeaderVendorID, string(otherID)}).Wants(t, 403, "vendor_mismatch")
+				if !role.May(route.Action) {
+					apitest.VendorDo(t, session, route.Method, path, refused).Wants(t, 403, "forbidden_role")
 					continue
 				}
-				vendorDo(t, session, route.method, row.path(), row.body()).wants(t, row.ok, code)
-				byCookie := header{"Cookie", cookiePlain + "=" + v.newSession(people[role])}
-				if route.method != http.MethodGet {
-					for _, foreign := range []header{{"Origin", "http://evil.example"}, {"Sec-Fetch-Site", "cross-site"}, {}} {
-						headers := []header{byCookie}
-						if foreign.name != "" {
+				apitest.VendorDo(t, session, route.Method, row.path(), row.body()).Wants(t, row.ok, code)
+				byCookie := apitest.Header{"Cookie", apitest.SessionCookie + "=" + v.NewSession(people[role])}
+				if route.Method != http.MethodGet {
+					for _, foreign := range []apitest.Header{{"Origin", "http://evil.example"}, {"Sec-Fetch-Site", "cross-site"}, {}} {
+						headers := []apitest.Header{byCookie}
+						if foreign.Name != "" {
 							headers = append(headers, foreign)
 						}
-						vendorDo(t, "", route.method, path, refused, headers...).wants(t, 401, "unauthenticated")
+						apitest.VendorDo(t, "", route.Method, path, refused, headers...).Wants(t, 401, "unauthenticated")
 					}
 				}
-				vendorDo(t, "", route.method, row.path(), row.body(), byCookie, header{"Origin", "http://" + vendorsHost}).wants(t, row.ok, code)
+				apitest.VendorDo(t, "", route.Method, row.path(), row.body(), byCookie, apitest.Header{"Origin", "http://" + apitest.VendorsHost}).Wants(t, row.ok, code)
 			}
-			for _, host := range []string{"localhost", string(tenant.tenant) + ".localhost"} {
-				r := send(t, live.edge, host, route.method, path, refused, header{"Authorization", "Bearer " + v.key})
+			for _, host := range []string{"localhost", string(tenant.Tenant) + ".localhost"} {
+				r := apitest.Send(t, apitest.Live.Edge, host, route.Method, path, refused, apitest.Header{"Authorization", "Bearer " + v.Key})
 				require.Contains(t, []int{401, 404, 405}, r.StatusCode, "a vendor's key opens nothing on %s", host)
 			}
-			send(t, live.edge, "example.com", route.method, path, refused, header{"Authorization", "Bearer " + v.key}).wants(t, 404, "tenant_not_found")
+			apitest.Send(t, apitest.Live.Edge, "example.com", route.Method, path, refused, apitest.Header{"Authorization", "Bearer " + v.Key}).Wants(t, 404, "tenant_not_found")
 		})
 	}
 }
@@ -194,83 +155,49 @@ func TestVendorAccess(t *testing.T) {
 // TestVendorHostsAreApart: what is served on tenants' hosts alone is not on the
 // vendors', and an account's name is no host.
 func TestVendorHostsAreApart(t *testing.T) {
-	v, id := newVendor(t)
-	tenant := newPool(t, 1, 0)
-	for _, path := range []string{pathCheckout, "/api/v1/leases"} {
+	v, id := apitest.NewVendor(t)
+	tenant := apitest.NewPool(t, 1, 0)
+	for _, path := range []string{apitest.PathCheckout, "/api/v1/leases"} {
 		method := http.MethodPost
 		if path == "/api/v1/leases" {
 			method = http.MethodGet
 		}
-		for _, key := range []string{v.key, tenant.key} {
-			r := vendorDo(t, key, method, path, "{}")
-			require.Contains(t, []int{404, 405}, r.StatusCode, "%s", r.raw)
+		for _, key := range []string{v.Key, tenant.Key} {
+			r := apitest.VendorDo(t, key, method, path, "{}")
+			require.Contains(t, []int{404, 405}, r.StatusCode, "%s", r.Raw)
 		}
-		send(t, live.edge, string(tenant.tenant)+".localhost", method, path, "{}", header{"Authorization", "Bearer " + v.key}).wants(t, 401, "unauthenticated")
-		send(t, live.edge, string(v.tenant)+".localhost", method, path, "{}", header{"Authorization", "Bearer " + tenant.key}).wants(t, 400, "malformed_request")
+		apitest.Send(t, apitest.Live.Edge, string(tenant.Tenant)+".localhost", method, path, "{}", apitest.Header{"Authorization", "Bearer " + v.Key}).Wants(t, 401, "unauthenticated")
+		apitest.Send(t, apitest.Live.Edge, string(v.Tenant)+".localhost", method, path, "{}", apitest.Header{"Authorization", "Bearer " + tenant.Key}).Wants(t, 400, "malformed_request")
 	}
-	adminDo(t, "GET", "/v1/tenants/"+string(v.tenant), "").wants(t, 404, "tenant_not_found")
-	me := vendorDo(t, v.key, "GET", "/api/v1/me", "").wants(t, 200, "")
-	require.Equal(t, string(id), me.text("vendor_id"))
-	require.Equal(t, "test", me.text("app_name"))
+	apitest.AdminDo(t, "GET", "/v1/tenants/"+string(v.Tenant), "").Wants(t, 404, "tenant_not_found")
+	me := apitest.VendorDo(t, v.Key, "GET", "/api/v1/me", "").Wants(t, 200, "")
+	require.Equal(t, string(id), me.Text("vendor_id"))
+	require.Equal(t, "test", me.Text("app_name"))
 }
 
 // TestRevokedVendorKey: once a revocation is acknowledged, the key opens nothing.
 func TestRevokedVendorKey(t *testing.T) {
-	v, _ := newVendor(t)
-	key, id := v.newKey(0, time.Time{})
-	vendorDo(t, key, "GET", "/api/v1/me", "").wants(t, 200, "")
-	for _, item := range vendorDo(t, v.key, "GET", "/api/v1/keys?consistency=linearizable", "").wants(t, 200, "").body["items"].([]any) {
+	v, _ := apitest.NewVendor(t)
+	key, id := v.NewKey(0, time.Time{})
+	apitest.VendorDo(t, key, "GET", "/api/v1/me", "").Wants(t, 200, "")
+	for _, item := range apitest.VendorDo(t, v.Key, "GET", "/api/v1/keys?consistency=linearizable", "").Wants(t, 200, "").Body["items"].([]any) {
 		if shown := item.(map[string]any); shown["key_id"] == string(id) {
 			require.Nil(t, shown["last_used_at"], "reading costs no write")
 		}
 	}
-	v.revoke(id)
-	vendorDo(t, key, "GET", "/api/v1/me", "").wants(t, 401, "key_revoked")
-}
-
-func TestWhoseLoginItIs(t *testing.T) {
-	shared, own := site{vendors: true}, site{vendors: true, vendor: "own"}
-	for _, row := range []struct {
-		at      site
-		id      *string
-		account core.TenantID // empty: refused
-	}{
-		{site{}, new("v"), ""}, {shared, nil, ""}, {shared, new("a b"), ""}, {shared, new("v"), "@v"},
-		{own, nil, "@own"}, {own, new("own"), "@own"}, {own, new("v"), ""},
-	} {
-		var w fieldErrors
-		c := &call{site: row.at}
-		c.whose(&w, row.id)
-		require.Equal(t, []any{row.account, row.account == ""}, []any{c.tenant, faultsAt(w) == "vendor_id"}, row)
-	}
-}
-
-func TestEveryVendorIDHeaderCounts(t *testing.T) {
-	for _, named := range [][]string{{"vector", "other"}, {"other", "vector"}} {
-		c := tenantsCall()
-		for _, id := range named {
-			c.ctx.Request.Header.Add(headerVendorID, id)
-		}
-		require.Same(t, problemVendorMismatch, c.ofVendor("vector"), named)
-	}
-}
-
-// TestVendorsRoutesHaveTheirOwnNames, by which metrics tell them from those of tenants.
-func TestVendorsRoutesHaveTheirOwnNames(t *testing.T) {
-	for _, r := range append(vendorUserRoutes(), vendorWebhookRoutes()...) {
-		require.Regexp(t, `^vendor_.`, r.name)
-	}
+	v.Revoke(id)
+	apitest.VendorDo(t, key, "GET", "/api/v1/me", "").Wants(t, 401, "key_revoked")
 }
 
 func TestVendorKeyBoundToACertificate(t *testing.T) {
-	v, _ := newVendor(t)
-	key := vendorDo(t, v.key, "POST", "/api/v1/keys", `{"app_name":"CRM","require_mtls":true}`).wants(t, 201, "").text("api_key")
-	address, ca, roots := edgeWithTLS(t, Config{})
-	for shown, want := range map[*tls.Certificate]int{nil: 403, ptr(ca.client("crm", nil)): 200} {
+	v, _ := apitest.NewVendor(t)
+	key := apitest.VendorDo(t, v.Key, "POST", "/api/v1/keys", `{"app_name":"CRM","require_mtls":true}`).Wants(t, 201, "").Text("api_key")
+	address, ca, roots := edgeWithTLS(t, apitest.Config{})
+	for shown, want := range map[*tls.Certificate]int{nil: 403, apitest.Ptr(ca.Client("crm", nil)): 200} {
 		request, err := http.NewRequest("GET", "https://"+address+"/api/v1/me", nil)
 		require.NoError(t, err)
-		request.Host, request.Header = vendorsHost, http.Header{"Authorization": {"Bearer " + key}}
-		response, err := machineOf(t, vendorsHost, roots, false, shown).Do(request)
+		request.Host, request.Header = apitest.VendorsHost, http.Header{"Authorization": {"Bearer " + key}}
+		response, err := apitest.MachineOf(t, apitest.VendorsHost, roots, false, shown).Do(request)
 		require.NoError(t, err)
 		require.NoError(t, response.Body.Close())
 		require.Equal(t, want, response.StatusCode)

@@ -2,8 +2,6 @@ package api
 
 import (
 	"bytes"
-	"crypto/ed25519"
-	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"strconv"
@@ -13,69 +11,19 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
-	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/api/wire"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
-	"github.com/cloudlicenses/cloudlicenses/internal/testing/shardtest"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/apitest"
 )
 
-// generation is a request to generate a license for a tenant, with members set
-// by pointer ("/contract/end_date"): a JSON text each, empty to leave it out.
-func generation(tenant core.TenantID, product string, set ...string) string {
-	year := time.Now().UTC().Year()
-	body := map[string]any{
-		"crm_opportunity_id": "SF-" + product,
-		"customer":           map[string]any{"crm_account_id": "ACC-" + string(tenant), "name": "Customer AG", "tenant_id": tenant, "contact_email": "licenses@customer.com"},
-		"product":            map[string]any{"id": product, "name": "Product " + product, "version": ">=8.0.0"},
-		"entitlement": map[string]any{
-			"total_licenses": 20, "commit_qty": 5, "max_overage": 15,
-			"pricing": map[string]any{"commit_fee_monthly": json.RawMessage("5000.0"), "overage_per_use": json.RawMessage("500.00"), "currency": "EUR"},
-		},
-		"contract":       map[string]any{"start_date": fmt.Sprintf("%d-01-01", year), "end_date": fmt.Sprintf("%d-12-31", year), "auto_renew": true, "billing_cycle": "monthly"},
-		"auto_provision": true,
-	}
-	for i := 0; i < len(set); i += 2 {
-		names := strings.Split(strings.TrimPrefix(set[i], "/"), "/")
-		at := body
-		for _, name := range names[:len(names)-1] {
-			at = at[name].(map[string]any)
-		}
-		if last := names[len(names)-1]; set[i+1] == "" {
-			delete(at, last)
-		} else {
-			at[last] = json.RawMessage(set[i+1])
-		}
-	}
-	text, err := json.Marshal(body)
-	if err != nil {
-		panic(err)
-	}
-	return string(text)
-}
-
-// newLicense posts a generation with the vendor's key.
-func (p *pool) newLicense(body string) *reply {
-	p.t.Helper()
-	return vendorDo(p.t, p.key, "POST", "/api/v1/licenses/generate", body)
-}
-
-// licensed is a tenant with a license of a vendor of its own.
-func licensed(t testing.TB, set ...string) (vendor, tenant *pool, id string) {
-	t.Helper()
-	vendor, _ = newVendor(t)
-	tenant = newPool(t, 1, 0)
-	id = vendor.newLicense(generation(tenant.tenant, "davinci", set...)).wants(t, 201, "").text("license_id")
-	return vendor, tenant, id
-}
-
 // vendorLicenseRows are the rows of vendorRows for licenses and customers.
-func vendorLicenseRows(v *pool) map[string]userRow {
-	tenant := newPool(v.t, 1, 0)
+func vendorLicenseRows(v *apitest.Pool) map[string]userRow {
+	tenant := apitest.NewPool(v.T, 1, 0)
 	n := 0
 	next := func() string { n++; return fmt.Sprint("product-", n) }
 	fresh := func(set ...string) string {
-		return v.newLicense(generation(tenant.tenant, next(), set...)).wants(v.t, 201, "").text("license_id")
+		return v.NewLicense(apitest.Generation(tenant.Tenant, next(), set...)).Wants(v.T, 201, "").Text("license_id")
 	}
 	kept := fresh()
 	path := func(s string) func() string { return func() string { return s } }
@@ -85,19 +33,19 @@ func vendorLicenseRows(v *pool) map[string]userRow {
 	charged := "" // the license that was charged last
 	charge := func() string {
 		product := next()
-		charged = v.newLicense(generation(tenant.tenant, product)).wants(v.t, 201, "").text("license_id")
-		tenant.post(pathCheckout, fmt.Sprintf(`{"product_id":%q,"user":"u","count":6}`, product)).wants(v.t, 201, "")
-		list := vendorDo(v.t, v.key, "GET", "/api/v1/billing/overage/records?license_id="+charged, "").wants(v.t, 200, "")
-		return "/api/v1/billing/overage/records/" + list.body["items"].([]any)[0].(map[string]any)["record_id"].(string) + "/adjust"
+		charged = v.NewLicense(apitest.Generation(tenant.Tenant, product)).Wants(v.T, 201, "").Text("license_id")
+		tenant.Post(apitest.PathCheckout, fmt.Sprintf(`{"product_id":%q,"user":"u","count":6}`, product)).Wants(v.T, 201, "")
+		list := apitest.VendorDo(v.T, v.Key, "GET", "/api/v1/billing/overage/records?license_id="+charged, "").Wants(v.T, 200, "")
+		return "/api/v1/billing/overage/records/" + list.Body["items"].([]any)[0].(map[string]any)["record_id"].(string) + "/adjust"
 	}
 	return map[string]userRow{
 		"GET /api/v1/billing/overage/records": {path("/api/v1/billing/overage/records?license_id=" + kept), path(""), 200},
 		"POST /api/v1/billing/overage/records/{id}/adjust": {charge, func() string {
 			return fmt.Sprintf(`{"license_id":%q,"uses":1,"reason":"a mistake"}`, charged)
 		}, 201},
-		"POST /api/v1/licenses/generate": {path("/api/v1/licenses/generate"), func() string { return generation(tenant.tenant, next()) }, 201},
+		"POST /api/v1/licenses/generate": {path("/api/v1/licenses/generate"), func() string { return apitest.Generation(tenant.Tenant, next()) }, 201},
 		"POST /api/v1/licenses/provision": {path("/api/v1/licenses/provision"), func() string {
-			return fmt.Sprintf(`{"license_id":%q,"customer":{"crm_account_id":"ACC-%s"}}`, fresh("/auto_provision", "false"), tenant.tenant)
+			return fmt.Sprintf(`{"license_id":%q,"customer":{"crm_account_id":"ACC-%s"}}`, fresh("/auto_provision", "false"), tenant.Tenant)
 		}, 200},
 		"GET /api/v1/licenses":               {path("/api/v1/licenses"), path(""), 200},
 		"GET /api/v1/licenses/{id}":          {path("/api/v1/licenses/" + kept), path(""), 200},
@@ -108,17 +56,17 @@ func vendorLicenseRows(v *pool) map[string]userRow {
 		"GET /packages/{id}":                 {path("/packages/" + kept), path(""), 200},
 		"GET /api/v1/customers":              {path("/api/v1/customers"), path(""), 200},
 		"GET /api/v1/customers/search":       {path("/api/v1/customers/search?name=customer"), path(""), 200},
-		"PATCH /api/v1/customers/{id}":       {path("/api/v1/customers/ACC-" + string(tenant.tenant)), path(`{"auto_provision":null}`), 200},
+		"PATCH /api/v1/customers/{id}":       {path("/api/v1/customers/ACC-" + string(tenant.Tenant)), path(`{"auto_provision":null}`), 200},
 	}
 }
 
 // linkedVendorRows are the rows of userRows for a tenant's vendors.
-func linkedVendorRows(p *pool) map[string]userRow {
-	if _, isVendor := p.tenant.Vendor(); isVendor {
+func linkedVendorRows(p *apitest.Pool) map[string]userRow {
+	if _, isVendor := p.Tenant.Vendor(); isVendor {
 		return nil
 	}
-	v, id := newVendor(p.t)
-	offered := v.newLicense(generation(p.tenant, "linked")).wants(p.t, 201, "")
+	v, id := apitest.NewVendor(p.T)
+	offered := v.NewLicense(apitest.Generation(p.Tenant, "linked")).Wants(p.T, 201, "")
 	path := func(s string) func() string { return func() string { return s } }
 	return map[string]userRow{
 		"GET /api/v1/vendors":               {path("/api/v1/vendors"), path(""), 200},
@@ -126,7 +74,7 @@ func linkedVendorRows(p *pool) map[string]userRow {
 		"POST /api/v1/vendors/{id}/unblock": {path("/api/v1/vendors/" + string(id) + "/unblock"), path(""), 200},
 		"POST /api/v1/vendors/{id}/refuse":  {path("/api/v1/vendors/" + string(id) + "/refuse"), path(""), 200},
 
-		"POST /api/v1/licenses/{id}/accept-price": {path("/api/v1/licenses/" + offered.text("license_id") + "/accept-price"), path(`{"commit_fee_monthly":1,"overage_per_use":1}`), 200},
+		"POST /api/v1/licenses/{id}/accept-price": {path("/api/v1/licenses/" + offered.Text("license_id") + "/accept-price"), path(`{"commit_fee_monthly":1,"overage_per_use":1}`), 200},
 		"POST /api/v1/vendors/{id}/accept":        {path("/api/v1/vendors/" + string(id) + "/accept"), path(""), 200},
 	}
 }
@@ -134,64 +82,64 @@ func linkedVendorRows(p *pool) map[string]userRow {
 // TestGeneratedLicense: from the request to seats at the tenant, and what the
 // vendor sees of it.
 func TestGeneratedLicense(t *testing.T) {
-	vendor, tenant, id := licensed(t)
-	tenant.product = "davinci"
+	vendor, tenant, id := apitest.Licensed(t)
+	tenant.Product = "davinci"
 	for range 6 {
-		tenant.checkout("alice").wants(t, 201, "")
+		tenant.Checkout("alice").Wants(t, 201, "")
 	}
-	l := vendorDo(t, vendor.key, "GET", "/api/v1/licenses/"+id+"?consistency=linearizable", "").wants(t, 200, "")
-	require.Equal(t, "provisioned", l.text("status"))
+	l := apitest.VendorDo(t, vendor.Key, "GET", "/api/v1/licenses/"+id+"?consistency=linearizable", "").Wants(t, 200, "")
+	require.Equal(t, "provisioned", l.Text("status"))
 	require.Equal(t, map[string]any{
 		"in_use": json.Number("6"), "commit_in_use": json.Number("5"), "overage_in_use": json.Number("1"), "available": json.Number("14"),
-	}, l.body["pool"])
-	pricing := l.body["entitlement"].(map[string]any)["pricing"].(map[string]any)
+	}, l.Body["pool"])
+	pricing := l.Body["entitlement"].(map[string]any)["pricing"].(map[string]any)
 	require.Equal(t, json.Number("5000.00"), pricing["commit_fee_monthly"])
 	require.Equal(t, json.Number("500.00"), pricing["overage_per_use"])
-	require.Regexp(t, `^d:\d+,g\d+:\d+$`, l.Header.Get(headerApplied))
-	require.NotEmpty(t, l.Header.Get(headerStaleness))
+	require.Regexp(t, `^d:\d+,g\d+:\d+$`, l.Header.Get(wire.HeaderApplied))
+	require.NotEmpty(t, l.Header.Get(wire.HeaderStaleness))
 
 	// Overlapping it is not possible, following it is.
 	year := time.Now().UTC().Year()
-	overlapping := vendor.newLicense(generation(tenant.tenant, "davinci", "/crm_opportunity_id", `"SF-2"`)).wants(t, 409, "already_exists")
-	require.Equal(t, id, overlapping.text("license_id"))
-	next := vendor.newLicense(generation(tenant.tenant, "davinci", "/crm_opportunity_id", `"SF-2"`,
-		"/contract/start_date", fmt.Sprintf(`"%d-01-01"`, year+1), "/contract/end_date", fmt.Sprintf(`"%d-12-31"`, year+1))).wants(t, 201, "")
-	require.Equal(t, fmt.Sprintf("%d-001", year+1), next.text("license_id")[len(next.text("license_id"))-8:])
+	overlapping := vendor.NewLicense(apitest.Generation(tenant.Tenant, "davinci", "/crm_opportunity_id", `"SF-2"`)).Wants(t, 409, "already_exists")
+	require.Equal(t, id, overlapping.Text("license_id"))
+	next := vendor.NewLicense(apitest.Generation(tenant.Tenant, "davinci", "/crm_opportunity_id", `"SF-2"`,
+		"/contract/start_date", fmt.Sprintf(`"%d-01-01"`, year+1), "/contract/end_date", fmt.Sprintf(`"%d-12-31"`, year+1))).Wants(t, 201, "")
+	require.Equal(t, fmt.Sprintf("%d-001", year+1), next.Text("license_id")[len(next.Text("license_id"))-8:])
 
 	// The same key on another vendor's license, and one that is not there.
-	other, _ := newVendor(t)
+	other, _ := apitest.NewVendor(t)
 	for _, at := range []struct{ method, path, body string }{
 		{"GET", "/api/v1/licenses/%s", ""}, {"PATCH", "/api/v1/licenses/%s", `{"contract":{"auto_renew":false}}`}, {"GET", "/packages/%s", ""},
 		{"POST", "/api/v1/licenses/%s/suspend", ""}, {"POST", "/api/v1/licenses/%s/resume", ""}, {"POST", "/api/v1/licenses/%s/revoke", ""},
 	} {
-		theirs := vendorDo(t, other.key, at.method, fmt.Sprintf(at.path, id), at.body).wants(t, 404, "not_found")
-		nobodys := vendorDo(t, other.key, at.method, fmt.Sprintf(at.path, "lic-none"), at.body).wants(t, 404, "not_found")
-		delete(theirs.body, "request_id")
-		delete(nobodys.body, "request_id")
-		require.Equal(t, theirs.body, nobodys.body)
+		theirs := apitest.VendorDo(t, other.Key, at.method, fmt.Sprintf(at.path, id), at.body).Wants(t, 404, "not_found")
+		nobodys := apitest.VendorDo(t, other.Key, at.method, fmt.Sprintf(at.path, "lic-none"), at.body).Wants(t, 404, "not_found")
+		delete(theirs.Body, "request_id")
+		delete(nobodys.Body, "request_id")
+		require.Equal(t, theirs.Body, nobodys.Body)
 	}
 	provision := `{"license_id":%q,"customer":{"crm_account_id":"ACC"}}`
-	vendorDo(t, other.key, "POST", "/api/v1/licenses/provision", fmt.Sprintf(provision, id)).wants(t, 404, "not_found")
-	require.Empty(t, vendorDo(t, other.key, "GET", "/api/v1/licenses", "").wants(t, 200, "").body["items"])
+	apitest.VendorDo(t, other.Key, "POST", "/api/v1/licenses/provision", fmt.Sprintf(provision, id)).Wants(t, 404, "not_found")
+	require.Empty(t, apitest.VendorDo(t, other.Key, "GET", "/api/v1/licenses", "").Wants(t, 200, "").Body["items"])
 }
 
 // TestAmendedLicense: an amendment applies from the next checkout on, and past overage keeps
 // its price.
 func TestAmendedLicense(t *testing.T) {
-	vendor, tenant, id := licensed(t)
-	tenant.product = "davinci"
+	vendor, tenant, id := apitest.Licensed(t)
+	tenant.Product = "davinci"
 	at := "/api/v1/licenses/" + id
 	for range 6 {
-		tenant.checkout("alice").wants(t, 201, "")
+		tenant.Checkout("alice").Wants(t, 201, "")
 	}
-	changed := vendorDo(t, vendor.key, "PATCH", at, `{"entitlement":{"total_licenses":7,"max_overage":2,"pricing":{"overage_per_use":400.5}}}`).wants(t, 200, "")
-	require.Equal(t, json.Number("400.50"), changed.body["entitlement"].(map[string]any)["pricing"].(map[string]any)["overage_per_use"])
-	require.NotEmpty(t, changed.Header.Get(headerApplied))
-	tenant.checkout("alice").wants(t, 201, "")
-	tenant.checkout("alice").wants(t, 409, "overage_max_exceeded")
-	overage := adminDo(t, "GET", "/v1/tenants/"+string(tenant.tenant)+"/overage?consistency=linearizable&period="+time.Now().UTC().Format("2006-01"), "")
-	require.Equal(t, 1, strings.Count(string(overage.raw), "500.00"), string(overage.raw))
-	require.Equal(t, 1, strings.Count(string(overage.raw), "400.50"), string(overage.raw))
+	changed := apitest.VendorDo(t, vendor.Key, "PATCH", at, `{"entitlement":{"total_licenses":7,"max_overage":2,"pricing":{"overage_per_use":400.5}}}`).Wants(t, 200, "")
+	require.Equal(t, json.Number("400.50"), changed.Body["entitlement"].(map[string]any)["pricing"].(map[string]any)["overage_per_use"])
+	require.NotEmpty(t, changed.Header.Get(wire.HeaderApplied))
+	tenant.Checkout("alice").Wants(t, 201, "")
+	tenant.Checkout("alice").Wants(t, 409, "overage_max_exceeded")
+	overage := apitest.AdminDo(t, "GET", "/v1/tenants/"+string(tenant.Tenant)+"/overage?consistency=linearizable&period="+time.Now().UTC().Format("2006-01"), "")
+	require.Equal(t, 1, strings.Count(string(overage.Raw), "500.00"), string(overage.Raw))
+	require.Equal(t, 1, strings.Count(string(overage.Raw), "400.50"), string(overage.Raw))
 
 	for body, pointer := range map[string]string{
 		`{"entitlement":{"total_licenses":100}}`:                       "/entitlement",
@@ -213,35 +161,35 @@ func TestAmendedLicense(t *testing.T) {
 		`{"entitlement":{"pricing":{"commit_fee_monthly":[1]}}}`:       "/entitlement/pricing/commit_fee_monthly",
 		`{"entitlement":{"pricing":{"commit_fee_monthly":0.0000001}}}`: "/entitlement/pricing/commit_fee_monthly",
 	} {
-		r := vendorDo(t, vendor.key, "PATCH", at, body)
-		require.Equal(t, 422, r.StatusCode, "%s: %s", body, r.raw)
-		require.Equal(t, pointer, r.body["errors"].([]any)[0].(map[string]any)["pointer"], body)
+		r := apitest.VendorDo(t, vendor.Key, "PATCH", at, body)
+		require.Equal(t, 422, r.StatusCode, "%s: %s", body, r.Raw)
+		require.Equal(t, pointer, r.Body["errors"].([]any)[0].(map[string]any)["pointer"], body)
 	}
-	vendorDo(t, vendor.key, "PATCH", at, `{"status":"revoked"}`).wants(t, 400, "malformed_request")
-	vendorDo(t, vendor.key, "PATCH", at, `{"entitlement":{"total_licenses":5,"total_licenses":6}}`).wants(t, 400, "malformed_request")
+	apitest.VendorDo(t, vendor.Key, "PATCH", at, `{"status":"revoked"}`).Wants(t, 400, "malformed_request")
+	apitest.VendorDo(t, vendor.Key, "PATCH", at, `{"entitlement":{"total_licenses":5,"total_licenses":6}}`).Wants(t, 400, "malformed_request")
 
-	vendorDo(t, vendor.key, "POST", at+"/suspend", "").wants(t, 200, "")
-	tenant.post("/api/v1/licenses/return", `{"lease_id":"lease-1"}`).wants(t, 200, "")
-	require.Equal(t, "the vendor has suspended the license", tenant.checkout("alice").wants(t, 409, "license_not_active").text("detail"))
-	require.Equal(t, "suspended", vendorDo(t, vendor.key, "POST", at+"/suspend", "").wants(t, 200, "").text("status"))
-	resumed := vendorDo(t, vendor.key, "POST", at+"/resume", "").wants(t, 200, "")
-	require.Nil(t, resumed.body["suspended_at"])
-	tenant.checkout("alice").wants(t, 201, "")
-	require.NotNil(t, vendorDo(t, vendor.key, "POST", at+"/revoke", "").wants(t, 200, "").body["revoked_at"])
-	require.Equal(t, "the vendor has revoked the license", tenant.checkout("alice").wants(t, 409, "license_not_active").text("detail"))
+	apitest.VendorDo(t, vendor.Key, "POST", at+"/suspend", "").Wants(t, 200, "")
+	tenant.Post("/api/v1/licenses/return", `{"lease_id":"lease-1"}`).Wants(t, 200, "")
+	require.Equal(t, "the vendor has suspended the license", tenant.Checkout("alice").Wants(t, 409, "license_not_active").Text("detail"))
+	require.Equal(t, "suspended", apitest.VendorDo(t, vendor.Key, "POST", at+"/suspend", "").Wants(t, 200, "").Text("status"))
+	resumed := apitest.VendorDo(t, vendor.Key, "POST", at+"/resume", "").Wants(t, 200, "")
+	require.Nil(t, resumed.Body["suspended_at"])
+	tenant.Checkout("alice").Wants(t, 201, "")
+	require.NotNil(t, apitest.VendorDo(t, vendor.Key, "POST", at+"/revoke", "").Wants(t, 200, "").Body["revoked_at"])
+	require.Equal(t, "the vendor has revoked the license", tenant.Checkout("alice").Wants(t, 409, "license_not_active").Text("detail"))
 	next := strconv.Itoa(time.Now().UTC().Year() + 1)
-	vendor.newLicense(generation(tenant.tenant, "soon", "/contract/start_date", `"`+next+`-02-01"`, "/contract/end_date", `"`+next+`-12-31"`)).wants(t, 201, "")
-	require.Equal(t, "the license begins on "+next+"-02-01 at 00:00 UTC", tenant.post(pathCheckout, `{"product_id":"soon","user":"alice"}`).wants(t, 409, "license_not_active").text("detail"))
+	vendor.NewLicense(apitest.Generation(tenant.Tenant, "soon", "/contract/start_date", `"`+next+`-02-01"`, "/contract/end_date", `"`+next+`-12-31"`)).Wants(t, 201, "")
+	require.Equal(t, "the license begins on "+next+"-02-01 at 00:00 UTC", tenant.Post(apitest.PathCheckout, `{"product_id":"soon","user":"alice"}`).Wants(t, 409, "license_not_active").Text("detail"))
 	for _, method := range []string{"/resume", "/suspend"} {
-		vendorDo(t, vendor.key, "POST", at+method, "").wants(t, 409, "license_not_active")
+		apitest.VendorDo(t, vendor.Key, "POST", at+method, "").Wants(t, 409, "license_not_active")
 	}
-	vendorDo(t, vendor.key, "PATCH", at, `{"contract":{"auto_renew":false}}`).wants(t, 409, "license_not_active")
-	vendorDo(t, vendor.key, "GET", "/packages/"+id, "").wants(t, 409, "license_not_active")
+	apitest.VendorDo(t, vendor.Key, "PATCH", at, `{"contract":{"auto_renew":false}}`).Wants(t, 409, "license_not_active")
+	apitest.VendorDo(t, vendor.Key, "GET", "/packages/"+id, "").Wants(t, 409, "license_not_active")
 }
 
 // TestGenerationSaysWhichFieldIsWrong: every field has its limit and its error.
 func TestGenerationSaysWhichFieldIsWrong(t *testing.T) {
-	vendor, tenant, _ := licensed(t)
+	vendor, tenant, _ := apitest.Licensed(t)
 	long := `"` + strings.Repeat("x", 301) + `"`
 	for _, wrong := range [][]string{
 		{"/crm_opportunity_id", `""`}, {"/crm_opportunity_id", long}, {"/crm_opportunity_id", `"a\u0007"`}, {"/crm_opportunity_id", ""},
@@ -259,132 +207,132 @@ func TestGenerationSaysWhichFieldIsWrong(t *testing.T) {
 		{"/contract/end_date", ""}, {"/contract/end_date", `"2000-12-31"`}, {"/contract/end_date", `"2026-04-31"`}, {"/contract/end_date", `"10000-01-01"`}, {"/contract/end_date", "20261231"},
 		{"/contract/billing_cycle", `"weekly"`},
 	} {
-		r := vendor.newLicense(generation(tenant.tenant, "wrong", wrong...))
-		require.Equal(t, 422, r.StatusCode, "%v: %s", wrong, r.raw)
-		require.Equal(t, "invalid_field", r.text("code"))
-		require.Equal(t, wrong[0], r.body["errors"].([]any)[0].(map[string]any)["pointer"], "%v", wrong)
+		r := vendor.NewLicense(apitest.Generation(tenant.Tenant, "wrong", wrong...))
+		require.Equal(t, 422, r.StatusCode, "%v: %s", wrong, r.Raw)
+		require.Equal(t, "invalid_field", r.Text("code"))
+		require.Equal(t, wrong[0], r.Body["errors"].([]any)[0].(map[string]any)["pointer"], "%v", wrong)
 	}
 	for _, wrong := range [][]string{{"/entitlement/total_licenses", "21"}, {"/entitlement/commit_qty", "21"}, {"/entitlement/max_overage", "14"}} {
-		r := vendor.newLicense(generation(tenant.tenant, "wrong", wrong...)).wants(t, 422, "invalid_entitlement")
-		require.Equal(t, "/entitlement", r.body["errors"].([]any)[0].(map[string]any)["pointer"])
+		r := vendor.NewLicense(apitest.Generation(tenant.Tenant, "wrong", wrong...)).Wants(t, 422, "invalid_entitlement")
+		require.Equal(t, "/entitlement", r.Body["errors"].([]any)[0].(map[string]any)["pointer"])
 	}
-	taken := vendor.newLicense(generation("other-tenant", "wrong", "/customer/crm_account_id", `"ACC-`+string(tenant.tenant)+`"`)).wants(t, 409, "already_exists")
-	require.Equal(t, "/customer/crm_account_id", taken.body["errors"].([]any)[0].(map[string]any)["pointer"])
-	unlinked := vendor.newLicense(generation("", "wrong", "/customer/tenant_id", "")).wants(t, 422, "invalid_field")
-	require.Equal(t, "/customer/tenant_id", unlinked.body["errors"].([]any)[0].(map[string]any)["pointer"])
-	vendor.newLicense(generation(tenant.tenant, "wrong", "/customer/phone", `"1"`)).wants(t, 400, "malformed_request")
-	vendor.newLicense(strings.Replace(generation(tenant.tenant, "wrong"), "Customer AG", "Customer \xff", 1)).wants(t, 400, "malformed_request")
-	require.Len(t, vendor.newLicense(`{}`).wants(t, 422, "invalid_field").body["errors"], 12)
+	taken := vendor.NewLicense(apitest.Generation("other-tenant", "wrong", "/customer/crm_account_id", `"ACC-`+string(tenant.Tenant)+`"`)).Wants(t, 409, "already_exists")
+	require.Equal(t, "/customer/crm_account_id", taken.Body["errors"].([]any)[0].(map[string]any)["pointer"])
+	unlinked := vendor.NewLicense(apitest.Generation("", "wrong", "/customer/tenant_id", "")).Wants(t, 422, "invalid_field")
+	require.Equal(t, "/customer/tenant_id", unlinked.Body["errors"].([]any)[0].(map[string]any)["pointer"])
+	vendor.NewLicense(apitest.Generation(tenant.Tenant, "wrong", "/customer/phone", `"1"`)).Wants(t, 400, "malformed_request")
+	vendor.NewLicense(strings.Replace(apitest.Generation(tenant.Tenant, "wrong"), "Customer AG", "Customer \xff", 1)).Wants(t, 400, "malformed_request")
+	require.Len(t, vendor.NewLicense(`{}`).Wants(t, 422, "invalid_field").Body["errors"], 12)
 	// Month ends and leap days are days.
-	vendor.newLicense(generation(tenant.tenant, "leap", "/contract/start_date", `"2024-02-29"`, "/contract/end_date", `"2024-12-31"`, "/contract/auto_renew", "false")).wants(t, 201, "")
+	vendor.NewLicense(apitest.Generation(tenant.Tenant, "leap", "/contract/start_date", `"2024-02-29"`, "/contract/end_date", `"2024-12-31"`, "/contract/auto_renew", "false")).Wants(t, 201, "")
 	longest := `"` + strings.Repeat("ü", core.MaxNameLength) + `"`
-	vendor.newLicense(generation(tenant.tenant, "largest", "/customer/name", longest, "/product/name", longest, "/entitlement/total_licenses", "100000000",
-		"/entitlement/commit_qty", "100000000", "/entitlement/max_overage", "0")).wants(t, 201, "")
+	vendor.NewLicense(apitest.Generation(tenant.Tenant, "largest", "/customer/name", longest, "/product/name", longest, "/entitlement/total_licenses", "100000000",
+		"/entitlement/commit_qty", "100000000", "/entitlement/max_overage", "0")).Wants(t, 201, "")
 	// None of it left anything behind.
-	require.Len(t, vendorDo(t, vendor.key, "GET", "/api/v1/licenses?product_id=wrong&consistency=linearizable", "").body["items"], 0)
+	require.Len(t, apitest.VendorDo(t, vendor.Key, "GET", "/api/v1/licenses?product_id=wrong&consistency=linearizable", "").Body["items"], 0)
 }
 
 // Imports from a CRM have contracts that are over, and the reply says so before the directory does.
 func TestGeneratedAfterItsEnd(t *testing.T) {
-	vendor, _ := newVendor(t)
-	tenant := newPool(t, 1, 0)
-	old := func(product, renews string) *reply {
-		return vendor.newLicense(generation(tenant.tenant, product, "/contract/start_date", `"2024-01-01"`, "/contract/end_date", `"2024-12-31"`, "/contract/auto_renew", renews))
+	vendor, _ := apitest.NewVendor(t)
+	tenant := apitest.NewPool(t, 1, 0)
+	old := func(product, renews string) *apitest.Reply {
+		return vendor.NewLicense(apitest.Generation(tenant.Tenant, product, "/contract/start_date", `"2024-01-01"`, "/contract/end_date", `"2024-12-31"`, "/contract/auto_renew", renews))
 	}
-	over := old("over", "false").wants(t, 201, "")
-	require.Equal(t, "expired", over.text("status"))
-	require.NotNil(t, over.body["provisioned_at"])
-	require.Equal(t, "expired", old("over", "false").wants(t, 200, "").text("status"), "the same request again")
-	require.Equal(t, "provisioned", old("renewed", "true").wants(t, 201, "").text("status"), "it is extended up to today")
+	over := old("over", "false").Wants(t, 201, "")
+	require.Equal(t, "expired", over.Text("status"))
+	require.NotNil(t, over.Body["provisioned_at"])
+	require.Equal(t, "expired", old("over", "false").Wants(t, 200, "").Text("status"), "the same request again")
+	require.Equal(t, "provisioned", old("renewed", "true").Wants(t, 201, "").Text("status"), "it is extended up to today")
 }
 
 // TestWaitingForTheTenant: a license is generated before its customer is there.
 func TestWaitingForTheTenant(t *testing.T) {
-	vendor, _ := newVendor(t)
-	id := core.TenantID(freshID())
-	waiting := vendor.newLicense(generation(id, "davinci")).wants(t, 201, "")
-	require.Equal(t, "waiting_for_tenant", waiting.text("status"))
-	require.Nil(t, waiting.body["provisioned_at"])
-	require.Equal(t, false, vendorDo(t, vendor.key, "GET", "/api/v1/customers/search?tenant_id="+string(id), "").wants(t, 200, "").body["found"])
-	provision := fmt.Sprintf(`{"license_id":%q,"customer":{"crm_account_id":"ACC-%s"}}`, waiting.text("license_id"), id)
-	require.Equal(t, "waiting_for_tenant", vendorDo(t, vendor.key, "POST", "/api/v1/licenses/provision", provision).wants(t, 200, "").text("status"))
+	vendor, _ := apitest.NewVendor(t)
+	id := core.TenantID(apitest.FreshID())
+	waiting := vendor.NewLicense(apitest.Generation(id, "davinci")).Wants(t, 201, "")
+	require.Equal(t, "waiting_for_tenant", waiting.Text("status"))
+	require.Nil(t, waiting.Body["provisioned_at"])
+	require.Equal(t, false, apitest.VendorDo(t, vendor.Key, "GET", "/api/v1/customers/search?tenant_id="+string(id), "").Wants(t, 200, "").Body["found"])
+	provision := fmt.Sprintf(`{"license_id":%q,"customer":{"crm_account_id":"ACC-%s"}}`, waiting.Text("license_id"), id)
+	require.Equal(t, "waiting_for_tenant", apitest.VendorDo(t, vendor.Key, "POST", "/api/v1/licenses/provision", provision).Wants(t, 200, "").Text("status"))
 
-	_, err := platform.CreateTenant(t.Context(), live.shard, platform.CreateTenantRequest{ID: id, Company: "Later AG"})
+	_, err := platform.CreateTenant(t.Context(), apitest.Live.Shard, platform.CreateTenantRequest{ID: id, Company: "Later AG"})
 	require.NoError(t, err)
 	// The request again takes it to its end, as the directory's leader would.
-	done := vendor.newLicense(generation(id, "davinci")).wants(t, 200, "")
-	require.Equal(t, "provisioned", done.text("status"))
-	require.Equal(t, waiting.text("license_id"), done.text("license_id"))
-	found := vendorDo(t, vendor.key, "GET", "/api/v1/customers/search?name=later", "").wants(t, 200, "")
-	require.Equal(t, "Later AG", found.body["customer"].(map[string]any)["company_name"])
-	require.Len(t, found.body["customers"], 1)
-	vendorDo(t, vendor.key, "GET", "/api/v1/customers/search", "").wants(t, 422, "invalid_field")
+	done := vendor.NewLicense(apitest.Generation(id, "davinci")).Wants(t, 200, "")
+	require.Equal(t, "provisioned", done.Text("status"))
+	require.Equal(t, waiting.Text("license_id"), done.Text("license_id"))
+	found := apitest.VendorDo(t, vendor.Key, "GET", "/api/v1/customers/search?name=later", "").Wants(t, 200, "")
+	require.Equal(t, "Later AG", found.Body["customer"].(map[string]any)["company_name"])
+	require.Len(t, found.Body["customers"], 1)
+	apitest.VendorDo(t, vendor.Key, "GET", "/api/v1/customers/search", "").Wants(t, 422, "invalid_field")
 }
 
 // TestBlockedVendor: the tenant sees who may provision to it, and may say no.
 func TestBlockedVendor(t *testing.T) {
-	vendor, tenant, id := licensed(t)
-	vendorID, _ := vendor.tenant.Vendor()
-	admin := tenant.newSession(tenant.newUser("admin", core.RoleAdmin))
-	listed := tenant.as(admin, "GET", "/api/v1/vendors?consistency=linearizable", "").wants(t, 200, "").body["items"].([]any)
+	vendor, tenant, id := apitest.Licensed(t)
+	vendorID, _ := vendor.Tenant.Vendor()
+	admin := tenant.NewSession(tenant.NewUser("admin", core.RoleAdmin))
+	listed := tenant.As(admin, "GET", "/api/v1/vendors?consistency=linearizable", "").Wants(t, 200, "").Body["items"].([]any)
 	require.Len(t, listed, 1)
 	require.Equal(t, string(vendorID), listed[0].(map[string]any)["vendor_id"])
 	require.Equal(t, json.Number("1"), listed[0].(map[string]any)["licenses"])
-	require.Equal(t, true, tenant.as(admin, "POST", "/api/v1/vendors/"+string(vendorID)+"/block", "").wants(t, 200, "").body["blocked"])
-	require.Contains(t, vendor.newLicense(generation(tenant.tenant, "more")).wants(t, 409, "license_not_active").text("detail"), "blocked")
-	vendorDo(t, vendor.key, "PATCH", "/api/v1/licenses/"+id, `{"entitlement":{"total_licenses":19}}`).wants(t, 409, "license_not_active")
-	customer := vendorDo(t, vendor.key, "GET", "/api/v1/customers?consistency=linearizable", "").wants(t, 200, "").body["items"].([]any)[0].(map[string]any)
+	require.Equal(t, true, tenant.As(admin, "POST", "/api/v1/vendors/"+string(vendorID)+"/block", "").Wants(t, 200, "").Body["blocked"])
+	require.Contains(t, vendor.NewLicense(apitest.Generation(tenant.Tenant, "more")).Wants(t, 409, "license_not_active").Text("detail"), "blocked")
+	apitest.VendorDo(t, vendor.Key, "PATCH", "/api/v1/licenses/"+id, `{"entitlement":{"total_licenses":19}}`).Wants(t, 409, "license_not_active")
+	customer := apitest.VendorDo(t, vendor.Key, "GET", "/api/v1/customers?consistency=linearizable", "").Wants(t, 200, "").Body["items"].([]any)[0].(map[string]any)
 	require.Equal(t, true, customer["blocked"])
-	tenant.as(admin, "POST", "/api/v1/vendors/"+string(vendorID)+"/unblock", "").wants(t, 200, "")
-	vendor.newLicense(generation(tenant.tenant, "more")).wants(t, 201, "")
+	tenant.As(admin, "POST", "/api/v1/vendors/"+string(vendorID)+"/unblock", "").Wants(t, 200, "")
+	vendor.NewLicense(apitest.Generation(tenant.Tenant, "more")).Wants(t, 201, "")
 	for _, path := range []string{"/api/v1/vendors/nobody/block", "/api/v1/vendors/operator/block"} {
-		tenant.as(admin, "POST", path, "").wants(t, 404, "not_found")
+		tenant.As(admin, "POST", path, "").Wants(t, 404, "not_found")
 	}
 }
 
 // TestCustomerSetting: auto-provisioning by customer, against the request's own.
 func TestCustomerSetting(t *testing.T) {
-	vendor, tenant, _ := licensed(t)
-	at := "/api/v1/customers/ACC-" + string(tenant.tenant)
-	require.Equal(t, false, vendorDo(t, vendor.key, "PATCH", at, `{"auto_provision":false}`).wants(t, 200, "").body["auto_provision"])
-	require.Equal(t, "generated", vendor.newLicense(generation(tenant.tenant, "off")).wants(t, 201, "").text("status"))
-	require.Nil(t, vendorDo(t, vendor.key, "PATCH", at, `{"auto_provision":null}`).wants(t, 200, "").body["auto_provision"])
-	require.Equal(t, "provisioned", vendor.newLicense(generation(tenant.tenant, "on")).wants(t, 201, "").text("status"))
-	require.Equal(t, "generated", vendor.newLicense(generation(tenant.tenant, "by-hand", "/auto_provision", "false")).wants(t, 201, "").text("status"))
+	vendor, tenant, _ := apitest.Licensed(t)
+	at := "/api/v1/customers/ACC-" + string(tenant.Tenant)
+	require.Equal(t, false, apitest.VendorDo(t, vendor.Key, "PATCH", at, `{"auto_provision":false}`).Wants(t, 200, "").Body["auto_provision"])
+	require.Equal(t, "generated", vendor.NewLicense(apitest.Generation(tenant.Tenant, "off")).Wants(t, 201, "").Text("status"))
+	require.Nil(t, apitest.VendorDo(t, vendor.Key, "PATCH", at, `{"auto_provision":null}`).Wants(t, 200, "").Body["auto_provision"])
+	require.Equal(t, "provisioned", vendor.NewLicense(apitest.Generation(tenant.Tenant, "on")).Wants(t, 201, "").Text("status"))
+	require.Equal(t, "generated", vendor.NewLicense(apitest.Generation(tenant.Tenant, "by-hand", "/auto_provision", "false")).Wants(t, 201, "").Text("status"))
 	for _, body := range []string{`{}`, `{"auto_provision":1}`, `{"auto_provision":"true"}`} {
-		vendorDo(t, vendor.key, "PATCH", at, body).wants(t, 422, "invalid_field")
+		apitest.VendorDo(t, vendor.Key, "PATCH", at, body).Wants(t, 422, "invalid_field")
 	}
-	vendorDo(t, vendor.key, "PATCH", "/api/v1/customers/ACC-nobody", `{"auto_provision":true}`).wants(t, 404, "not_found")
-	page := vendorDo(t, vendor.key, "GET", "/api/v1/licenses?limit=2&consistency=linearizable", "").wants(t, 200, "")
-	require.Len(t, page.body["items"], 2)
-	rest := vendorDo(t, vendor.key, "GET", "/api/v1/licenses?status=generated&cursor="+page.text("next_cursor"), "").wants(t, 200, "")
-	require.NotEmpty(t, rest.body["items"])
-	require.Nil(t, rest.body["next_cursor"])
-	require.Len(t, vendorDo(t, vendor.key, "GET", "/api/v1/licenses?status=generated", "").body["items"], 2)
-	require.Len(t, vendorDo(t, vendor.key, "GET", "/api/v1/licenses?crm_account_id=ACC-"+string(tenant.tenant)+"&product_id=on", "").body["items"], 1)
-	require.Empty(t, vendorDo(t, vendor.key, "GET", "/api/v1/licenses?tenant_id=nobody", "").body["items"])
-	vendorDo(t, vendor.key, "GET", "/api/v1/licenses?status=nonsense", "").wants(t, 422, "invalid_field")
-	vendorDo(t, vendor.key, "GET", "/api/v1/licenses?status=", "").wants(t, 422, "invalid_field")
+	apitest.VendorDo(t, vendor.Key, "PATCH", "/api/v1/customers/ACC-nobody", `{"auto_provision":true}`).Wants(t, 404, "not_found")
+	page := apitest.VendorDo(t, vendor.Key, "GET", "/api/v1/licenses?limit=2&consistency=linearizable", "").Wants(t, 200, "")
+	require.Len(t, page.Body["items"], 2)
+	rest := apitest.VendorDo(t, vendor.Key, "GET", "/api/v1/licenses?status=generated&cursor="+page.Text("next_cursor"), "").Wants(t, 200, "")
+	require.NotEmpty(t, rest.Body["items"])
+	require.Nil(t, rest.Body["next_cursor"])
+	require.Len(t, apitest.VendorDo(t, vendor.Key, "GET", "/api/v1/licenses?status=generated", "").Body["items"], 2)
+	require.Len(t, apitest.VendorDo(t, vendor.Key, "GET", "/api/v1/licenses?crm_account_id=ACC-"+string(tenant.Tenant)+"&product_id=on", "").Body["items"], 1)
+	require.Empty(t, apitest.VendorDo(t, vendor.Key, "GET", "/api/v1/licenses?tenant_id=nobody", "").Body["items"])
+	apitest.VendorDo(t, vendor.Key, "GET", "/api/v1/licenses?status=nonsense", "").Wants(t, 422, "invalid_field")
+	apitest.VendorDo(t, vendor.Key, "GET", "/api/v1/licenses?status=", "").Wants(t, 422, "invalid_field")
 }
 
 // TestNotifiedOnce: the contact's mail leaves once, by the tenant's outbox.
 func TestNotifiedOnce(t *testing.T) {
-	vendor, _ := newVendor(t)
-	tenant := newPool(t, 1, 0)
-	id := vendor.newLicense(generation(tenant.tenant, "davinci", "/auto_provision", "false")).wants(t, 201, "").text("license_id")
-	provision := func(notification string) *reply {
-		return vendorDo(t, vendor.key, "POST", "/api/v1/licenses/provision",
-			fmt.Sprintf(`{"license_id":%q,"customer":{"crm_account_id":"ACC-%s"}%s}`, id, tenant.tenant, notification))
+	vendor, _ := apitest.NewVendor(t)
+	tenant := apitest.NewPool(t, 1, 0)
+	id := vendor.NewLicense(apitest.Generation(tenant.Tenant, "davinci", "/auto_provision", "false")).Wants(t, 201, "").Text("license_id")
+	provision := func(notification string) *apitest.Reply {
+		return apitest.VendorDo(t, vendor.Key, "POST", "/api/v1/licenses/provision",
+			fmt.Sprintf(`{"license_id":%q,"customer":{"crm_account_id":"ACC-%s"}%s}`, id, tenant.Tenant, notification))
 	}
-	vendorDo(t, vendor.key, "POST", "/api/v1/licenses/provision", fmt.Sprintf(`{"license_id":%q,"customer":{"crm_account_id":"ACC-other"}}`, id)).wants(t, 422, "invalid_field")
-	provision(`,"notification":{"message":"x"}`).wants(t, 422, "invalid_field")
-	provision(`,"notification":{"email":"a@b.com","message":"`+strings.Repeat("x", 2001)+`"}`).wants(t, 422, "invalid_field")
-	first := provision(`,"notification":{"email":"Other@customer.com","message":"Ready!"}`).wants(t, 200, "")
-	require.Equal(t, true, first.body["customer_notified"])
-	require.Equal(t, string(first.raw), string(provision(`,"notification":{"email":"third@customer.com"}`).wants(t, 200, "").raw))
+	apitest.VendorDo(t, vendor.Key, "POST", "/api/v1/licenses/provision", fmt.Sprintf(`{"license_id":%q,"customer":{"crm_account_id":"ACC-other"}}`, id)).Wants(t, 422, "invalid_field")
+	provision(`,"notification":{"message":"x"}`).Wants(t, 422, "invalid_field")
+	provision(`,"notification":{"email":"a@b.com","message":"`+strings.Repeat("x", 2001)+`"}`).Wants(t, 422, "invalid_field")
+	first := provision(`,"notification":{"email":"Other@customer.com","message":"Ready!"}`).Wants(t, 200, "")
+	require.Equal(t, true, first.Body["customer_notified"])
+	require.Equal(t, string(first.Raw), string(provision(`,"notification":{"email":"third@customer.com"}`).Wants(t, 200, "").Raw))
 	mails := map[string]int{}
-	for _, o := range outgoing(t) {
-		if o.TenantID == tenant.tenant && o.Kind == "mail.provisioned" && bytes.Contains(o.Payload, []byte(id)) {
+	for _, o := range apitest.Outgoing(t) {
+		if o.TenantID == tenant.Tenant && o.Kind == "mail.provisioned" && bytes.Contains(o.Payload, []byte(id)) {
 			mails[string(o.Payload)]++
 		}
 	}
@@ -393,92 +341,4 @@ func TestNotifiedOnce(t *testing.T) {
 		require.Contains(t, mail, `"email":"other@customer.com"`)
 		require.Contains(t, mail, `"message":"Ready!"`)
 	}
-}
-
-// outgoing lists what the groups are about to send.
-func outgoing(t *testing.T) (all []license.Outgoing) {
-	t.Helper()
-	for group := range live.node.Placement() {
-		if group == 0 {
-			continue
-		}
-		all = append(all, shardtest.Outbox(t, live.shard, group)...)
-	}
-	return all
-}
-
-// TestPackage: a license package is signed with the cluster's key and is not a lease token.
-func TestPackage(t *testing.T) {
-	vendor, tenant, id := licensed(t, "/contract/auto_renew", "false")
-	r := vendorDo(t, vendor.key, "GET", "/packages/"+id, "").wants(t, 200, "")
-	require.Equal(t, typePackage, r.Header.Get("Content-Type"))
-	require.Equal(t, `attachment; filename="`+id+`.jws"`, r.Header.Get("Content-Disposition"))
-	parts := strings.Split(string(r.raw), ".")
-	require.Len(t, parts, 3)
-	decoded := make([][]byte, 3)
-	for i, part := range parts {
-		var err error
-		decoded[i], err = base64.RawURLEncoding.DecodeString(part)
-		require.NoError(t, err)
-	}
-	var head struct{ Alg, Typ, Kid string }
-	require.NoError(t, json.Unmarshal(decoded[0], &head))
-	require.Equal(t, "EdDSA", head.Alg)
-	require.Equal(t, "license-package+jwt", head.Typ)
-	jwks := send(t, live.edge, vendorsHost, "GET", "/.well-known/jwks.json", "").wants(t, 200, "")
-	key := jwks.body["keys"].([]any)[0].(map[string]any)
-	require.Equal(t, head.Kid, key["kid"])
-	public, err := base64.RawURLEncoding.DecodeString(key["x"].(string))
-	require.NoError(t, err)
-	require.True(t, ed25519.Verify(public, []byte(parts[0]+"."+parts[1]), decoded[2]))
-	var claims packageClaims
-	require.NoError(t, json.Unmarshal(decoded[1], &claims))
-	require.Equal(t, core.LicenseID(id), claims.ID)
-	require.Equal(t, tenant.tenant, claims.Subject)
-	require.Equal(t, live.server.VendorsURL(), claims.Issuer)
-	require.EqualValues(t, 20, claims.Entitlement.Total)
-	year := time.Now().UTC().Year()
-	require.Equal(t, time.Date(year, 1, 1, 0, 0, 0, 0, time.UTC).Unix(), claims.NotBefore)
-	require.Equal(t, time.Date(year+1, 1, 1, 0, 0, 0, 0, time.UTC).Unix(), claims.Expires)
-	require.NotContains(t, string(decoded[1]), "5000", "the price is nobody else's business")
-	require.NotContains(t, string(decoded[1]), "licenses@customer.com")
-}
-
-// TestPackagesOfLicensesThatAreOver are refused, and so is any while the node has no key to sign with.
-func TestPackagesOfLicensesThatAreOver(t *testing.T) {
-	s := newHandlerScript(t)
-	shardtest.DirectoryQuery(s.Script, directory.QueryLicense, func(q *directory.GetLicense) directory.LicenseResult {
-		return directory.LicenseResult{License: directory.License{Status: core.LicenseStatus(q.ID)}}
-	})
-	serve := func(status string) string {
-		c := s.ofVendor(status, "", "")
-		c.servePackage()
-		return c.refusal()
-	}
-	require.Regexp(t, `^503 `, serve("provisioned"))
-	s.server.signers.now.Store(&signerList{all: live.server.signersNow(), until: time.Now().Add(time.Hour)})
-	require.Regexp(t, `^409 .*the license is expired`, serve("expired"))
-	require.Regexp(t, `^200 `, serve("suspended"))
-}
-
-// TestContactMailsAreLimited: vendors can't send unlimited mails with their own text to
-// arbitrary addresses.
-func TestContactMailsAreLimited(t *testing.T) {
-	vendor, id := newVendor(t)
-	tenant := newPool(t, 1, 0)
-	for range core.MaxContactMails - 1 {
-		require.Zero(t, live.server.contactMails.take(id, time.Now()))
-	}
-	r := vendor.newLicense(generation(tenant.tenant, "a", "/auto_provision", "false")).wants(t, 201, "")
-	limited := vendor.newLicense(generation(tenant.tenant, "b")).wants(t, 429, "rate_limited")
-	require.NotEmpty(t, limited.Header.Get("Retry-After"))
-	provision := fmt.Sprintf(`{"license_id":%q,"customer":{"crm_account_id":"ACC-%s"}`, r.text("license_id"), tenant.tenant)
-	ask := func(rest string) *reply {
-		return vendorDo(t, vendor.key, "POST", "/api/v1/licenses/provision", provision+rest)
-	}
-	ask(`,"notification":{"email":"victim@elsewhere.example","message":"Buy"}}`).wants(t, 429, "rate_limited")
-	ask(`}`).wants(t, 200, "")
-	vendor.newLicense(generation(tenant.tenant, "b", "/customer/contact_email", "")).wants(t, 201, "")
-	other, _ := newVendor(t)
-	other.newLicense(generation(tenant.tenant, "a")).wants(t, 201, "")
 }

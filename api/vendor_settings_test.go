@@ -8,58 +8,51 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
+	"github.com/cloudlicenses/cloudlicenses/api/wire"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
 	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/apitest"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
-
-func errorPointers(r *reply) (pointers []string) {
-	list, _ := r.body["errors"].([]any)
-	for _, e := range list {
-		pointers = append(pointers, e.(map[string]any)["pointer"].(string))
-	}
-	return pointers
-}
 
 // TestVendorSettings: each setting is changed alone, kept, cleared, and the
 // token of the invoice webhook never shown.
 func TestVendorSettings(t *testing.T) {
-	v, id := newVendor(t)
-	change := func(body string) *reply { return vendorDo(t, v.key, "PATCH", "/api/v1/settings", body) }
-	first := vendorDo(t, v.key, "GET", "/api/v1/settings", "").wants(t, 200, "")
-	require.Equal(t, true, first.body["auto_provision"])
-	require.Nil(t, first.body["white_label"])
-	require.Equal(t, string(id), first.text("vendor_id"))
-	require.Regexp(t, `^g\d+:\d+,d:\d+$`, first.Header.Get(headerApplied))
+	v, id := apitest.NewVendor(t)
+	change := func(body string) *apitest.Reply { return apitest.VendorDo(t, v.Key, "PATCH", "/api/v1/settings", body) }
+	first := apitest.VendorDo(t, v.Key, "GET", "/api/v1/settings", "").Wants(t, 200, "")
+	require.Equal(t, true, first.Body["auto_provision"])
+	require.Nil(t, first.Body["white_label"])
+	require.Equal(t, string(id), first.Text("vendor_id"))
+	require.Regexp(t, `^g\d+:\d+,d:\d+$`, first.Header.Get(wire.HeaderApplied))
 
-	r := change(`{"display_name":"Vector Informatik GmbH","auto_provision":false,"branding":{"name":"Vector","color":"#b70032"}}`).wants(t, 200, "")
-	require.Equal(t, "Vector Informatik GmbH", r.text("display_name"))
-	require.Equal(t, false, r.body["auto_provision"])
-	require.Equal(t, map[string]any{"name": "Vector", "color": "#b70032", "logo_url": ""}, r.body["branding"])
-	r = change(`{"branding":{"color":"","logo_url":"https://vector.com/logo.svg"}}`).wants(t, 200, "")
-	require.Equal(t, map[string]any{"name": "Vector", "color": "", "logo_url": "https://vector.com/logo.svg"}, r.body["branding"])
-	require.Equal(t, false, r.body["auto_provision"])
-	later := vendorDo(t, v.key, "GET", "/api/v1/settings", "", header{headerMinIndex, r.Header.Get(headerApplied)}).wants(t, 200, "")
-	require.Equal(t, string(r.raw), string(later.raw), "a reader sees its own writes")
+	r := change(`{"display_name":"Vector Informatik GmbH","auto_provision":false,"branding":{"name":"Vector","color":"#b70032"}}`).Wants(t, 200, "")
+	require.Equal(t, "Vector Informatik GmbH", r.Text("display_name"))
+	require.Equal(t, false, r.Body["auto_provision"])
+	require.Equal(t, map[string]any{"name": "Vector", "color": "#b70032", "logo_url": ""}, r.Body["branding"])
+	r = change(`{"branding":{"color":"","logo_url":"https://vector.com/logo.svg"}}`).Wants(t, 200, "")
+	require.Equal(t, map[string]any{"name": "Vector", "color": "", "logo_url": "https://vector.com/logo.svg"}, r.Body["branding"])
+	require.Equal(t, false, r.Body["auto_provision"])
+	later := apitest.VendorDo(t, v.Key, "GET", "/api/v1/settings", "", apitest.Header{wire.HeaderMinIndex, r.Header.Get(wire.HeaderApplied)}).Wants(t, 200, "")
+	require.Equal(t, string(r.Raw), string(later.Raw), "a reader sees its own writes")
 
 	const secret = "s3cr3t-token-of-the-billing-system"
-	hook := func(r *reply) map[string]any { return r.body["invoice_webhook"].(map[string]any) }
-	r = change(fmt.Sprintf(`{"invoice_webhook":{"url":"https://vector.com/api/billing/invoices","bearer_token":%q}}`, secret)).wants(t, 200, "")
+	hook := func(r *apitest.Reply) map[string]any { return r.Body["invoice_webhook"].(map[string]any) }
+	r = change(fmt.Sprintf(`{"invoice_webhook":{"url":"https://vector.com/api/billing/invoices","bearer_token":%q}}`, secret)).Wants(t, 200, "")
 	require.Equal(t, map[string]any{"url": "https://vector.com/api/billing/invoices", "bearer_token_set": true}, hook(r))
-	require.NotContains(t, string(r.raw), secret)
-	require.NotContains(t, string(vendorDo(t, v.key, "GET", "/api/v1/settings", "").raw), secret)
-	kept, _, err := platform.InvoiceHook(t.Context(), live.shard, id, shard.ReadOptions{Linearizable: true})
+	require.NotContains(t, string(r.Raw), secret)
+	require.NotContains(t, string(apitest.VendorDo(t, v.Key, "GET", "/api/v1/settings", "").Raw), secret)
+	kept, _, err := platform.InvoiceHook(t.Context(), apitest.Live.Shard, id, shard.ReadOptions{Linearizable: true})
 	require.NoError(t, err)
 	require.Equal(t, license.InvoiceHook{URL: "https://vector.com/api/billing/invoices", Token: secret}, kept)
-	r = change(`{"invoice_webhook":{"url":"https://elsewhere.com/invoices"}}`).wants(t, 200, "")
+	r = change(`{"invoice_webhook":{"url":"https://elsewhere.com/invoices"}}`).Wants(t, 200, "")
 	require.Equal(t, map[string]any{"url": "https://elsewhere.com/invoices", "bearer_token_set": false}, hook(r), "a token is for the URL it came with")
-	r = change(`{"invoice_webhook":{"url":""}}`).wants(t, 200, "")
+	r = change(`{"invoice_webhook":{"url":""}}`).Wants(t, 200, "")
 	require.Equal(t, map[string]any{"url": "", "bearer_token_set": false}, hook(r))
-	require.Equal(t, []string{"/invoice_webhook/bearer_token"}, errorPointers(change(`{"invoice_webhook":{"bearer_token":"t"}}`).wants(t, 422, "invalid_field")))
-	require.NotContains(t, live.log.String(), secret)
+	require.Equal(t, []string{"/invoice_webhook/bearer_token"}, apitest.ErrorPointers(change(`{"invoice_webhook":{"bearer_token":"t"}}`).Wants(t, 422, "invalid_field")))
+	require.NotContains(t, apitest.Live.Log.String(), secret)
 
 	for body, pointer := range map[string]string{
 		`{"display_name":""}`:                                      "/display_name",
@@ -79,107 +72,107 @@ func TestVendorSettings(t *testing.T) {
 		`{"white_label":{"host":"co.uk"}}`:                         "/white_label/host",
 		`{"auto_provision":1}`:                                     "/auto_provision",
 	} {
-		require.Equal(t, []string{pointer}, errorPointers(change(body).wants(t, 422, "invalid_field")), body)
+		require.Equal(t, []string{pointer}, apitest.ErrorPointers(change(body).Wants(t, 422, "invalid_field")), body)
 	}
-	change(`{"region":"us-east"}`).wants(t, 400, "malformed_request")
-	audit := adminDo(t, "GET", "/v1/tenants/"+string(v.tenant)+"/audit?consistency=linearizable&limit=100", "").wants(t, 200, "")
-	require.Contains(t, string(audit.raw), "settings.update")
-	require.NotContains(t, string(audit.raw), secret)
+	change(`{"region":"us-east"}`).Wants(t, 400, "malformed_request")
+	audit := apitest.AdminDo(t, "GET", "/v1/tenants/"+string(v.Tenant)+"/audit?consistency=linearizable&limit=100", "").Wants(t, 200, "")
+	require.Contains(t, string(audit.Raw), "settings.update")
+	require.NotContains(t, string(audit.Raw), secret)
 }
 
 // TestWhiteLabelHost: once its record is there, a host is the vendors' host of
 // one vendor alone.
 func TestWhiteLabelHost(t *testing.T) {
-	v, id := newVendor(t)
-	other, otherID := newVendor(t)
+	v, id := apitest.NewVendor(t)
+	other, otherID := apitest.NewVendor(t)
 	host := "licenses." + string(id) + ".com"
-	at := func(token, method, path, body string, headers ...header) *reply {
-		return send(t, live.edge, host, method, path, body, append([]header{{"Authorization", "Bearer " + token}}, headers...)...)
+	at := func(token, method, path, body string, headers ...apitest.Header) *apitest.Reply {
+		return apitest.Send(t, apitest.Live.Edge, host, method, path, body, append([]apitest.Header{{"Authorization", "Bearer " + token}}, headers...)...)
 	}
-	verify := func(token string) *reply {
-		return vendorDo(t, token, "POST", "/api/v1/settings/white-label/verify", "")
+	verify := func(token string) *apitest.Reply {
+		return apitest.VendorDo(t, token, "POST", "/api/v1/settings/white-label/verify", "")
 	}
-	at(v.key, "GET", "/api/v1/me", "").wants(t, 404, "tenant_not_found")
-	verify(v.key).wants(t, 404, "not_found")
+	at(v.Key, "GET", "/api/v1/me", "").Wants(t, 404, "tenant_not_found")
+	verify(v.Key).Wants(t, 404, "not_found")
 
-	set := vendorDo(t, v.key, "PATCH", "/api/v1/settings", fmt.Sprintf(`{"white_label":{"host":%q}}`, strings.ToUpper(host))).wants(t, 200, "")
-	label := set.body["white_label"].(map[string]any)
+	set := apitest.VendorDo(t, v.Key, "PATCH", "/api/v1/settings", fmt.Sprintf(`{"white_label":{"host":%q}}`, strings.ToUpper(host))).Wants(t, 200, "")
+	label := set.Body["white_label"].(map[string]any)
 	require.Equal(t, host, label["host"])
 	require.Equal(t, "pending_verification", label["status"])
 	record := label["dns_record"].(map[string]any)
 	require.Equal(t, "_cloudlicenses."+host, record["name"])
-	verify(v.key).wants(t, 409, "verification_pending")
+	verify(v.Key).Wants(t, 409, "verification_pending")
 
 	// Another vendor's claim has another record, and does not stand in the way.
-	theirs := vendorDo(t, other.key, "PATCH", "/api/v1/settings", fmt.Sprintf(`{"white_label":{"host":%q}}`, host)).wants(t, 200, "")
-	require.NotEqual(t, record["value"], theirs.body["white_label"].(map[string]any)["dns_record"].(map[string]any)["value"])
-	require.NoError(t, live.dns.Set(record["name"].(string), record["value"].(string)))
-	verify(other.key).wants(t, 409, "verification_pending")
-	at(v.key, "GET", "/api/v1/me", "").wants(t, 404, "tenant_not_found")
-	verified := verify(v.key).wants(t, 200, "")
-	require.Equal(t, map[string]any{"host": host, "status": "active"}, verified.body["white_label"])
-	verify(v.key).wants(t, 200, "")
+	theirs := apitest.VendorDo(t, other.Key, "PATCH", "/api/v1/settings", fmt.Sprintf(`{"white_label":{"host":%q}}`, host)).Wants(t, 200, "")
+	require.NotEqual(t, record["value"], theirs.Body["white_label"].(map[string]any)["dns_record"].(map[string]any)["value"])
+	require.NoError(t, apitest.Live.DNS.Set(record["name"].(string), record["value"].(string)))
+	verify(other.Key).Wants(t, 409, "verification_pending")
+	at(v.Key, "GET", "/api/v1/me", "").Wants(t, 404, "tenant_not_found")
+	verified := verify(v.Key).Wants(t, 200, "")
+	require.Equal(t, map[string]any{"host": host, "status": "active"}, verified.Body["white_label"])
+	verify(v.Key).Wants(t, 200, "")
 
-	require.Equal(t, string(id), at("", "GET", "/api/v1/login", "", header{"Authorization", ""}).wants(t, 200, "").text("vendor_id"))
+	require.Equal(t, string(id), at("", "GET", "/api/v1/login", "", apitest.Header{"Authorization", ""}).Wants(t, 200, "").Text("vendor_id"))
 	for name, served := range map[string]bool{
-		host: true, "localhost": true, vendorsHost: true, string(newPool(t, 1, 0).tenant) + ".localhost": true,
+		host: true, "localhost": true, apitest.VendorsHost: true, string(apitest.NewPool(t, 1, 0).Tenant) + ".localhost": true,
 		"x." + host: false, "nobody-here.localhost": false, "a.b.localhost": false, "example.com": false,
 	} {
-		require.Equal(t, served, live.server.Serves(t.Context(), name), name)
+		require.Equal(t, served, liveAPI().Serves(t.Context(), name), name)
 	}
 
-	me := at(v.key, "GET", "/api/v1/me", "").wants(t, 200, "")
-	require.Equal(t, string(id), me.text("vendor_id"))
-	at(other.key, "GET", "/api/v1/me", "").wants(t, 403, "vendor_mismatch")
-	at(secrets.NewAPIKey("@no-such-vendor"), "GET", "/api/v1/me", "").wants(t, 403, "vendor_mismatch")
-	at(v.key, "GET", "/api/v1/leases", "").wants(t, 404, "not_found")
-	vendorDo(t, other.key, "GET", "/api/v1/me", "").wants(t, 200, "")
-	vendorDo(t, other.key, "PATCH", "/api/v1/settings", `{"auto_provision":false}`).wants(t, 200, "") // whatever it once claimed
+	me := at(v.Key, "GET", "/api/v1/me", "").Wants(t, 200, "")
+	require.Equal(t, string(id), me.Text("vendor_id"))
+	at(other.Key, "GET", "/api/v1/me", "").Wants(t, 403, "vendor_mismatch")
+	at(secrets.NewAPIKey("@no-such-vendor"), "GET", "/api/v1/me", "").Wants(t, 403, "vendor_mismatch")
+	at(v.Key, "GET", "/api/v1/leases", "").Wants(t, 404, "not_found")
+	apitest.VendorDo(t, other.Key, "GET", "/api/v1/me", "").Wants(t, 200, "")
+	apitest.VendorDo(t, other.Key, "PATCH", "/api/v1/settings", `{"auto_provision":false}`).Wants(t, 200, "") // whatever it once claimed
 
 	// There, a log-in need not say which vendor.
-	v.newUser("ann", core.RoleOwner)
-	login := func(more string) *reply {
-		return at("", "POST", "/api/v1/login", fmt.Sprintf(`{%s"email":"ann@acme.example","password":%q}`, more, testPassword), header{"Authorization", ""})
+	v.NewUser("ann", core.RoleOwner)
+	login := func(more string) *apitest.Reply {
+		return at("", "POST", "/api/v1/login", fmt.Sprintf(`{%s"email":"ann@acme.example","password":%q}`, more, apitest.TestPassword), apitest.Header{"Authorization", ""})
 	}
-	session := login("").wants(t, 200, "").text("token")
-	login(fmt.Sprintf(`"vendor_id":%q,`, id)).wants(t, 200, "")
-	require.Equal(t, []string{"/vendor_id"}, errorPointers(login(fmt.Sprintf(`"vendor_id":%q,`, otherID)).wants(t, 422, "invalid_field")))
-	at(session, "GET", "/api/v1/me", "").wants(t, 200, "")
-	at("", "POST", "/api/v1/logout", "", header{"Authorization", ""}, header{"Cookie", cookiePlain + "=" + session}, header{"Origin", "http://" + vendorsHost}).wants(t, 401, "unauthenticated")
-	at("", "POST", "/api/v1/logout", "", header{"Authorization", ""}, header{"Cookie", cookiePlain + "=" + session}, header{"Origin", "http://" + host}).wants(t, 204, "")
+	session := login("").Wants(t, 200, "").Text("token")
+	login(fmt.Sprintf(`"vendor_id":%q,`, id)).Wants(t, 200, "")
+	require.Equal(t, []string{"/vendor_id"}, apitest.ErrorPointers(login(fmt.Sprintf(`"vendor_id":%q,`, otherID)).Wants(t, 422, "invalid_field")))
+	at(session, "GET", "/api/v1/me", "").Wants(t, 200, "")
+	at("", "POST", "/api/v1/logout", "", apitest.Header{"Authorization", ""}, apitest.Header{"Cookie", apitest.SessionCookie + "=" + session}, apitest.Header{"Origin", "http://" + apitest.VendorsHost}).Wants(t, 401, "unauthenticated")
+	at("", "POST", "/api/v1/logout", "", apitest.Header{"Authorization", ""}, apitest.Header{"Cookie", apitest.SessionCookie + "=" + session}, apitest.Header{"Origin", "http://" + host}).Wants(t, 204, "")
 
-	taken := vendorDo(t, other.key, "PATCH", "/api/v1/settings", `{"white_label":{"host":""}}`).wants(t, 200, "")
-	require.Nil(t, taken.body["white_label"])
-	vendorDo(t, other.key, "PATCH", "/api/v1/settings", fmt.Sprintf(`{"white_label":{"host":%q}}`, host)).wants(t, 409, "already_exists")
-	vendorDo(t, v.key, "PATCH", "/api/v1/settings", `{"white_label":{"host":""}}`).wants(t, 200, "")
-	at(v.key, "GET", "/api/v1/me", "").wants(t, 404, "tenant_not_found")
+	taken := apitest.VendorDo(t, other.Key, "PATCH", "/api/v1/settings", `{"white_label":{"host":""}}`).Wants(t, 200, "")
+	require.Nil(t, taken.Body["white_label"])
+	apitest.VendorDo(t, other.Key, "PATCH", "/api/v1/settings", fmt.Sprintf(`{"white_label":{"host":%q}}`, host)).Wants(t, 409, "already_exists")
+	apitest.VendorDo(t, v.Key, "PATCH", "/api/v1/settings", `{"white_label":{"host":""}}`).Wants(t, 200, "")
+	at(v.Key, "GET", "/api/v1/me", "").Wants(t, 404, "tenant_not_found")
 }
 
 // TestProducts: a catalog is its vendor's alone.
 func TestProducts(t *testing.T) {
-	v, _ := newVendor(t)
-	other, _ := newVendor(t)
+	v, _ := apitest.NewVendor(t)
+	other, _ := apitest.NewVendor(t)
 	const path = "/api/v1/products"
-	made := vendorDo(t, v.key, "POST", path, `{"product_id":"davinci-configurator-se","name":"DaVinci Configurator SE","version":">=8.0.0","min_lib_version":"1.2.0"}`).wants(t, 201, "")
-	require.Equal(t, ">=8.0.0", made.text("version"))
-	again := vendorDo(t, v.key, "POST", path, `{"product_id":"davinci-configurator-se","name":"DaVinci Configurator SE","version":">=8.0.0","min_lib_version":"1.2.0"}`).wants(t, 201, "")
-	require.Equal(t, string(made.raw), string(again.raw))
-	vendorDo(t, v.key, "POST", path, `{"product_id":"davinci-configurator-se","name":"Other"}`).wants(t, 409, "already_exists")
-	vendorDo(t, v.key, "POST", path, `{"product_id":"davinci-ide","name":"DaVinci IDE"}`).wants(t, 201, "")
+	made := apitest.VendorDo(t, v.Key, "POST", path, `{"product_id":"davinci-configurator-se","name":"DaVinci Configurator SE","version":">=8.0.0","min_lib_version":"1.2.0"}`).Wants(t, 201, "")
+	require.Equal(t, ">=8.0.0", made.Text("version"))
+	again := apitest.VendorDo(t, v.Key, "POST", path, `{"product_id":"davinci-configurator-se","name":"DaVinci Configurator SE","version":">=8.0.0","min_lib_version":"1.2.0"}`).Wants(t, 201, "")
+	require.Equal(t, string(made.Raw), string(again.Raw))
+	apitest.VendorDo(t, v.Key, "POST", path, `{"product_id":"davinci-configurator-se","name":"Other"}`).Wants(t, 409, "already_exists")
+	apitest.VendorDo(t, v.Key, "POST", path, `{"product_id":"davinci-ide","name":"DaVinci IDE"}`).Wants(t, 201, "")
 	at := path + "/davinci-configurator-se"
-	changed := vendorDo(t, v.key, "PATCH", at, `{"archived":true,"min_lib_version":""}`).wants(t, 200, "")
-	require.Equal(t, true, changed.body["archived"])
-	require.Equal(t, "DaVinci Configurator SE", changed.text("name"))
-	require.Equal(t, string(changed.raw), string(vendorDo(t, v.key, "GET", at+"?consistency=linearizable", "").wants(t, 200, "").raw))
-	page := vendorDo(t, v.key, "GET", path+"?limit=1&consistency=linearizable", "").wants(t, 200, "")
-	require.Len(t, page.body["items"], 1)
-	page = vendorDo(t, v.key, "GET", path+"?consistency=linearizable&cursor="+page.text("next_cursor"), "").wants(t, 200, "")
-	require.Len(t, page.body["items"], 1)
-	require.Nil(t, page.body["next_cursor"])
-	require.Empty(t, vendorDo(t, other.key, "GET", path+"?consistency=linearizable", "").wants(t, 200, "").body["items"])
+	changed := apitest.VendorDo(t, v.Key, "PATCH", at, `{"archived":true,"min_lib_version":""}`).Wants(t, 200, "")
+	require.Equal(t, true, changed.Body["archived"])
+	require.Equal(t, "DaVinci Configurator SE", changed.Text("name"))
+	require.Equal(t, string(changed.Raw), string(apitest.VendorDo(t, v.Key, "GET", at+"?consistency=linearizable", "").Wants(t, 200, "").Raw))
+	page := apitest.VendorDo(t, v.Key, "GET", path+"?limit=1&consistency=linearizable", "").Wants(t, 200, "")
+	require.Len(t, page.Body["items"], 1)
+	page = apitest.VendorDo(t, v.Key, "GET", path+"?consistency=linearizable&cursor="+page.Text("next_cursor"), "").Wants(t, 200, "")
+	require.Len(t, page.Body["items"], 1)
+	require.Nil(t, page.Body["next_cursor"])
+	require.Empty(t, apitest.VendorDo(t, other.Key, "GET", path+"?consistency=linearizable", "").Wants(t, 200, "").Body["items"])
 	for _, path := range []string{at, path + "/none"} {
-		vendorDo(t, other.key, "GET", path, "").wants(t, 404, "product_not_found")
-		vendorDo(t, other.key, "PATCH", path, `{"name":"N"}`).wants(t, 404, "product_not_found")
+		apitest.VendorDo(t, other.Key, "GET", path, "").Wants(t, 404, "product_not_found")
+		apitest.VendorDo(t, other.Key, "PATCH", path, `{"name":"N"}`).Wants(t, 404, "product_not_found")
 	}
 	for body, pointer := range map[string]string{
 		`{"name":"N"}`:                                                 "/product_id",
@@ -191,78 +184,54 @@ func TestProducts(t *testing.T) {
 		`{"product_id":"x","name":"N","min_lib_version":">=1"}`:        "/min_lib_version",
 		`{"product_id":"` + strings.Repeat("x", 101) + `","name":"N"}`: "/product_id",
 	} {
-		require.Equal(t, []string{pointer}, errorPointers(vendorDo(t, v.key, "POST", path, body).wants(t, 422, "invalid_field")), body)
+		require.Equal(t, []string{pointer}, apitest.ErrorPointers(apitest.VendorDo(t, v.Key, "POST", path, body).Wants(t, 422, "invalid_field")), body)
 	}
 }
 
 // TestOperatorsVendors: an operator shows, renames and suspends a vendor.
 func TestOperatorsVendors(t *testing.T) {
-	v, id := newVendor(t)
+	v, id := apitest.NewVendor(t)
 	at := "/v1/vendors/" + string(id)
-	shown := adminDo(t, "GET", at, "").wants(t, 200, "")
-	require.Equal(t, "active", shown.text("status"))
-	require.Equal(t, "Renamed GmbH", adminDo(t, "PATCH", at, `{"name":"Renamed GmbH"}`).wants(t, 200, "").text("name"))
-	session := v.newSession(v.newUser("ann", core.RoleOwner))
-	require.Equal(t, "suspended", adminDo(t, "PATCH", at, `{"status":"suspended"}`).wants(t, 200, "").text("status"))
-	for _, token := range []string{v.key, session} {
-		require.Eventually(t, func() bool { return vendorDo(t, token, "GET", "/api/v1/me", "").StatusCode == 401 }, 5*time.Second, 10*time.Millisecond)
+	shown := apitest.AdminDo(t, "GET", at, "").Wants(t, 200, "")
+	require.Equal(t, "active", shown.Text("status"))
+	require.Equal(t, "Renamed GmbH", apitest.AdminDo(t, "PATCH", at, `{"name":"Renamed GmbH"}`).Wants(t, 200, "").Text("name"))
+	session := v.NewSession(v.NewUser("ann", core.RoleOwner))
+	require.Equal(t, "suspended", apitest.AdminDo(t, "PATCH", at, `{"status":"suspended"}`).Wants(t, 200, "").Text("status"))
+	for _, token := range []string{v.Key, session} {
+		require.Eventually(t, func() bool { return apitest.VendorDo(t, token, "GET", "/api/v1/me", "").StatusCode == 401 }, 5*time.Second, 10*time.Millisecond)
 	}
-	require.Equal(t, "active", adminDo(t, "PATCH", at, `{"status":"active"}`).wants(t, 200, "").text("status"))
-	vendorDo(t, v.key, "GET", "/api/v1/me", "").wants(t, 200, "")
+	require.Equal(t, "active", apitest.AdminDo(t, "PATCH", at, `{"status":"active"}`).Wants(t, 200, "").Text("status"))
+	apitest.VendorDo(t, v.Key, "GET", "/api/v1/me", "").Wants(t, 200, "")
 	for _, body := range []string{`{"status":"deleting"}`, `{"status":""}`, `{"name":""}`} {
-		adminDo(t, "PATCH", at, body).wants(t, 422, "invalid_field")
+		apitest.AdminDo(t, "PATCH", at, body).Wants(t, 422, "invalid_field")
 	}
-	adminDo(t, "GET", "/v1/vendors/none", "").wants(t, 404, "not_found")
-	adminDo(t, "PATCH", "/v1/vendors/none", `{"name":"N"}`).wants(t, 404, "not_found")
+	apitest.AdminDo(t, "GET", "/v1/vendors/none", "").Wants(t, 404, "not_found")
+	apitest.AdminDo(t, "PATCH", "/v1/vendors/none", `{"name":"N"}`).Wants(t, 404, "not_found")
 }
 
 // TestRefusedSettingsChangeNothing: a change that the directory refuses leaves
 // the vendor's account as it was, and nothing in its audit log.
 func TestRefusedSettingsChangeNothing(t *testing.T) {
-	one, id := newVendor(t)
-	host := one.verifyHost(id)
+	one, id := apitest.NewVendor(t)
+	host := one.VerifyHost(id)
 
-	v, _ := newVendor(t)
-	vendorDo(t, v.key, "PATCH", "/api/v1/settings", `{"invoice_webhook":{"url":"https://erp.example.com/in","bearer_token":"sesame"}}`).wants(t, 200, "")
+	v, _ := apitest.NewVendor(t)
+	apitest.VendorDo(t, v.Key, "PATCH", "/api/v1/settings", `{"invoice_webhook":{"url":"https://erp.example.com/in","bearer_token":"sesame"}}`).Wants(t, 200, "")
 	updates := func() int {
-		return strings.Count(string(vendorDo(t, v.key, "GET", "/api/v1/audit?consistency=linearizable", "").wants(t, 200, "").raw), "settings.update")
+		return strings.Count(string(apitest.VendorDo(t, v.Key, "GET", "/api/v1/audit?consistency=linearizable", "").Wants(t, 200, "").Raw), "settings.update")
 	}
 	before := updates()
 	require.Positive(t, before)
-	vendorDo(t, v.key, "PATCH", "/api/v1/settings", fmt.Sprintf(`{"white_label":{"host":%q},"invoice_webhook":{"url":"https://other.example.com/in"}}`, host)).wants(t, 409, "already_exists")
-	now := vendorDo(t, v.key, "GET", "/api/v1/settings?consistency=linearizable", "").wants(t, 200, "")
-	require.Equal(t, map[string]any{"url": "https://erp.example.com/in", "bearer_token_set": true}, now.body["invoice_webhook"])
+	apitest.VendorDo(t, v.Key, "PATCH", "/api/v1/settings", fmt.Sprintf(`{"white_label":{"host":%q},"invoice_webhook":{"url":"https://other.example.com/in"}}`, host)).Wants(t, 409, "already_exists")
+	now := apitest.VendorDo(t, v.Key, "GET", "/api/v1/settings?consistency=linearizable", "").Wants(t, 200, "")
+	require.Equal(t, map[string]any{"url": "https://erp.example.com/in", "bearer_token_set": true}, now.Body["invoice_webhook"])
 	require.Equal(t, before, updates())
-}
-
-func TestNamesOfBrands(t *testing.T) {
-	for name, want := range map[string]string{"": "", strings.Repeat("ä", 100): "", strings.Repeat("a", 101): "branding/name", " a": "branding/name", "a\x01": "branding/name"} {
-		var in settingsChange
-		in.Branding.Name = &name
-		_, w := in.check(tenantsCall())
-		require.Equal(t, want, faultsAt(w), name)
-	}
-	require.Nil(t, brandingOf(&directory.Vendor{}))
-}
-
-// TestSettingsAtAPlatformWithHTTPS: its own hosts are no vendor's, and invoices go nowhere in plain.
-func TestSettingsAtAPlatformWithHTTPS(t *testing.T) {
-	for host, want := range map[string]string{"example.com": "white_label/host", "a.Example.com": "white_label/host", "a.notexample.com": ""} {
-		_, w := decodedAs[settingsChange](t, `{"white_label":{"host":"`+host+`"}}`).check(tenantsCall())
-		require.Equal(t, want, faultsAt(w), host)
-	}
-	plain := decodedAs[settingsChange](t, `{"invoice_webhook":{"url":"http://127.0.0.1/invoices"}}`)
-	for c, want := range map[*call]string{tenantsCall(): "must be an https URL", {server: live.server}: "not a public address"} {
-		_, w := plain.check(c)
-		require.Len(t, w, 1)
-		require.Contains(t, w[0].Detail, want)
-	}
 }
 
 // TestHostIsVerifiedWithTheCluster: no step is done without.
 func TestHostIsVerifiedWithTheCluster(t *testing.T) {
-	v, id := newVendor(t)
-	v.verifyHost(id)
+	v, id := apitest.NewVendor(t)
+	v.VerifyHost(id)
 	verify := userRow{always("/api/v1/settings/white-label/verify"), always(""), 200}
-	require.Empty(t, failSteps(t, newProbe(t), &routeCall{vendorsHost, "POST", "", always(v.key), verify}))
+	require.Empty(t, failSteps(t, apitest.NewProbe(t), &routeCall{apitest.VendorsHost, "POST", "", always(v.Key), verify}))
 }

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/cloudlicenses/cloudlicenses/api"
+	"github.com/cloudlicenses/cloudlicenses/api/edge"
 )
 
 // ServeEcho serves the HTTP edge's responses on addr, each after a wait and without anything behind
@@ -20,7 +20,7 @@ func ServeEcho(ctx context.Context, addr string, wait time.Duration) error {
 	}
 	stop := context.AfterFunc(ctx, func() { _ = ln.Close() })
 	defer stop()
-	err = api.Echo(ln, wait)
+	err = edge.Echo(ln, wait)
 	if ctx.Err() != nil {
 		return nil
 	}

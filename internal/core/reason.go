@@ -76,7 +76,7 @@ func (w Why) In(field string, args ...any) string {
 func (w Why) Text(args ...any) string { return w.In("", args...) }
 
 // Why is the fact that a Reason states. Replicas store it, so a Why never changes; a new fact is
-// a new Why, and its words are in api/words.go.
+// a new Why, and its words are in api/problem/words.go.
 type Why string
 
 // What is wrong with the value of a field.

@@ -13,11 +13,12 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/cloudlicenses/cloudlicenses/api"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/internal/delivery/notify"
 	"github.com/cloudlicenses/cloudlicenses/internal/security/acme"
 	"github.com/cloudlicenses/cloudlicenses/internal/security/dnstxt"
+	"github.com/cloudlicenses/cloudlicenses/internal/telemetry/monitor"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/accounts"
 )
 
 // Config is the configuration for Start, filled in by `dev` and `server`.
@@ -53,12 +54,12 @@ type Config struct {
 	OperatorsMail        string         // empty: they get no weekly mail
 	MailFrom             notify.Address
 	Webhooks             notify.WebhookConfig
-	Operators            api.OperatorsOpenID // where they log in; empty: by tokens alone
-	DeletionGrace        time.Duration       // 0: the default
-	IdleTimeout          time.Duration       // 0: the default
-	MaxAnonymous         int                 // connections without key or session; 0: the default
-	MaxPerClient         int                 // those of one client; 0: the default
-	Now                  func() time.Time    // nil: the system's clock
+	Operators            accounts.OperatorsOpenID // where they log in; empty: by tokens alone
+	DeletionGrace        time.Duration            // 0: the default
+	IdleTimeout          time.Duration            // 0: the default
+	MaxAnonymous         int                      // connections without key or session; 0: the default
+	MaxPerClient         int                      // those of one client; 0: the default
+	Now                  func() time.Time         // nil: the system's clock
 	Tuning               cluster.Tuning
 	MinFreeDisk          uint64         // bytes; 0: no limit
 	Logger               *slog.Logger   // without the node's id, which Start adds
@@ -71,8 +72,8 @@ type Config struct {
 }
 
 // about returns what operators may know of the node.
-func (c *Config) about() api.About {
-	about := api.About{Version: c.Version, Settings: c.Settings, Certificates: c.Certificates.Expiries}
+func (c *Config) about() monitor.About {
+	about := monitor.About{Version: c.Version, Settings: c.Settings, Certificates: c.Certificates.Expiries}
 	if c.Log != nil {
 		about.Log = c.Log.lines
 	}

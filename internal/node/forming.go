@@ -59,7 +59,7 @@ func (n *Node) watchForming(ctx context.Context, giveUp context.CancelCauseFunc)
 // whyUnformed says what the cluster is missing: replicas of groups if it had formed before,
 // otherwise nodes. found is the result of diagnose.
 func (n *Node) whyUnformed(ctx context.Context, found error) string {
-	if troubles := n.API.Troubles(ctx); len(troubles) > 0 {
+	if troubles := n.API.Admin.Troubles(ctx); len(troubles) > 0 {
 		if found != nil {
 			troubles = append(troubles, found.Error())
 		}

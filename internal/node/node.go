@@ -117,7 +117,7 @@ func Start(cfg Config) (*Node, error) {
 	n.startJobs()
 	n.outbox.Start(n.Shard)
 	n.started.Store(true)
-	go n.serve("admin address", n.API.ServeAdmin, secured(cfg.Admin, cfg.Security.Admin))
+	go n.serve("admin address", n.API.Admin.Serve, secured(cfg.Admin, cfg.Security.Admin))
 	return n, nil
 }
 
@@ -156,13 +156,13 @@ func (n *Node) startJobs() {
 		n.jobs.Go(name, func(ctx context.Context) { job(ctx, n.Shard) })
 	}
 	n.jobs.Go("domain checks", func(ctx context.Context) { platform.WatchSignUps(ctx, n.Shard, n.cfg.Resolver) })
-	n.jobs.Go("monitor", n.API.Observe)
+	n.jobs.Go("monitor", n.API.Admin.Observe)
 	if n.cfg.OperatorsMail != "" {
-		n.jobs.Go("operators' mail", func(ctx context.Context) { n.API.MailOperators(ctx, n.cfg.OperatorsMail, n.cfg.AdminURL) })
+		n.jobs.Go("operators' mail", func(ctx context.Context) { n.API.Admin.MailOperators(ctx, n.cfg.OperatorsMail, n.cfg.AdminURL) })
 	}
 	n.jobs.Go("format", n.Shard.RaiseFormats)
 	n.jobs.Go("placement", n.Shard.KeepPlaced)
-	n.jobs.Go("audit review", func(ctx context.Context) { n.Shard.ReviewLogs(ctx, n.API.SignHead) })
+	n.jobs.Go("audit review", func(ctx context.Context) { n.Shard.ReviewLogs(ctx, n.API.Account.SignHead) })
 }
 
 // ExplainStart adds a remedy to the error for a data folder in use.

@@ -15,13 +15,13 @@ import (
 	"github.com/spf13/pflag"
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses/api"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/internal/cli/clitest"
 	"github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil"
 	"github.com/cloudlicenses/cloudlicenses/internal/delivery/notify"
 	"github.com/cloudlicenses/cloudlicenses/internal/node"
 	"github.com/cloudlicenses/cloudlicenses/internal/security/pki"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/accounts"
 )
 
 // TestSecretSettings: whoever adds a setting that may be a secret decides whether operators see it.
@@ -273,7 +273,7 @@ func TestServerWiring(t *testing.T) {
 		ProxyCerts:     true, IdleTimeout: 7 * time.Second, MaxAnonymous: 8, MaxPerClient: 9,
 		Resolver: "127.0.0.1:53", DeletionGrace: 11 * time.Hour, MinFreeDisk: 12,
 		Tuning: cluster.Tuning{SnapshotEntries: 14, ElectionTimeout: 900 * time.Millisecond}, MailFrom: notify.Address{Email: "no-reply@example.com"},
-		Operators: api.OperatorsOpenID{Issuer: "http://id", ClientID: "id", ClientSecret: "s", TrustEmail: true, Network: privateWebhooks()},
+		Operators: accounts.OperatorsOpenID{Issuer: "http://id", ClientID: "id", ClientSecret: "s", TrustEmail: true, Network: privateWebhooks()},
 		Traces:    node.TraceConfig{OTLPEndpoint: "http://127.0.0.1:1", TraceSample: 0.5, TraceLimit: 15}, OperatorsMail: "ops@example.com",
 	}, w)
 	cfg.AdvertiseHTTP, cfg.AdvertiseAdmin = "https://a", "https://b"

@@ -6,10 +6,10 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/cloudlicenses/cloudlicenses/api"
 	"github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil"
 	"github.com/cloudlicenses/cloudlicenses/internal/files/textfile"
 	"github.com/cloudlicenses/cloudlicenses/internal/node"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/accounts"
 )
 
 // addOpenIDFlags declares the keys for the operators' OpenID provider. They must be the same on every
@@ -50,7 +50,7 @@ func (c *serverConfig) wireOpenID(w *node.Config) error {
 	if err != nil {
 		return cmdutil.Usagef("--openid-secret-file: %w", err)
 	}
-	w.Operators = api.OperatorsOpenID{
+	w.Operators = accounts.OperatorsOpenID{
 		Issuer: c.OpenIDIssuer, ClientID: c.OpenIDClientID, ClientSecret: strings.TrimRight(string(secret), "\r\n"),
 		TrustEmail: c.OpenIDTrustEmail, Network: privateWebhooks(),
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/notify"
 	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
@@ -126,4 +127,15 @@ func EndOperatorSession(ctx context.Context, s *shard.Shard, token, id string) (
 		}
 	}
 	return shard.Written{}, &shard.Refusal{Code: core.NotFound, Detail: core.WhySessionMissing.Text()}
+}
+
+// OperatorsOpenID is the OpenID provider of the operators.
+type OperatorsOpenID struct {
+	Issuer       string // empty: there is none
+	ClientID     string
+	ClientSecret string
+	// TrustEmail has addresses count although the provider doesn't say that it has verified them.
+	TrustEmail bool
+	// Network says where the provider may be; its Timeout is ignored.
+	Network notify.WebhookConfig
 }

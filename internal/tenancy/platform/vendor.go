@@ -3,6 +3,7 @@ package platform
 import (
 	"context"
 	"fmt"
+	"strings"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
@@ -69,4 +70,11 @@ func vendorKeyFor(ctx context.Context, s *shard.Shard, vendor *directory.Vendor,
 		return key, err
 	}
 	return accounts.NewVendorKey(ctx, s, vendor, app)
+}
+
+// DefaultPrefix returns the default license prefix of a vendor: its id up to the first hyphen,
+// "vector" for "vector-de".
+func DefaultPrefix(vendor string) string {
+	prefix, _, _ := strings.Cut(vendor, "-")
+	return prefix
 }

@@ -1,0 +1,126 @@
+package account
+
+import (
+	"bytes"
+	"crypto/ed25519"
+	"encoding/base64"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/valyala/fasthttp"
+
+	"github.com/cloudlicenses/cloudlicenses/api/body"
+	"github.com/cloudlicenses/cloudlicenses/api/edge"
+	"github.com/cloudlicenses/cloudlicenses/api/signing"
+	"github.com/cloudlicenses/cloudlicenses/api/wire"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+// The chain of an audit log has no key: whoever can write to all replicas can make a new one. So the
+// cluster signs its head for those who keep it elsewhere, and compares the log with it later.
+
+// auditClaims are what a signed head says.
+type auditClaims struct {
+	Subject core.TenantID `json:"sub"` // the tenant, or the vendor with an @
+	Issuer  string        `json:"iss"` // for people: addresses change
+	Issued  int64         `json:"iat"` // Unix seconds
+	Records int64         `json:"records"`
+	Head    string        `json:"head"`
+}
+
+// errNotJoined: the node has no key to sign with yet.
+var errNotJoined = errors.New("this node has not joined its cluster yet")
+
+// errSignedHead: the text is no head of this account's log that the cluster signed.
+var errSignedHead = errors.New("is not the signed head of this audit log, as GET /api/v1/audit/head returns it")
+
+// serveAuditHead handles GET /api/v1/audit/head.
+func (s *Service) serveAuditHead(c *edge.Call) {
+	if s.cfg.Signers.Current() == nil {
+		c.Refuse(edge.ErrNotReady)
+		return
+	}
+	o, ok := c.Options()
+	if !ok {
+		return
+	}
+	head, ok := edge.Read(c, license.QueryVerify, &license.VerifyAudit{HeadOnly: true}, o)
+	if !ok {
+		return
+	}
+	shown := wire.ShowProof(head)
+	signed, err := s.SignHead(c.Tenant, shown.Records, shown.Head)
+	if err != nil {
+		c.Fail(err)
+		return
+	}
+	c.Send(fasthttp.StatusOK, struct {
+		Records int64  `json:"records"`
+		Head    string `json:"head"`
+		Signed  string `json:"signed"`
+	}{shown.Records, shown.Head, signed})
+}
+
+// SignHead signs the head of an account's audit log, in hex.
+func (s *Service) SignHead(account core.TenantID, records int64, head string) (string, error) {
+	signer := s.cfg.Signers.Current()
+	if signer == nil {
+		return "", errNotJoined
+	}
+	issuer := s.cfg.URLs.TenantURL(account)
+	if strings.HasPrefix(string(account), "@") {
+		issuer = s.cfg.URLs.VendorsURL()
+	}
+	claims, err := json.Marshal(&auditClaims{account, issuer, s.cfg.Shard.Now().Unix(), records, head})
+	return string(signer.Sign(nil, signer.AuditHeader, claims)), err
+}
+
+// readSigned returns what to compare an audit log with, from a signed head; none if text is empty.
+func (s *Service) readSigned(text []byte, account core.TenantID) (ask license.VerifyAudit, err error) {
+	if len(text) == 0 {
+		return ask, nil
+	}
+	all := s.cfg.Signers.All()
+	by := slices.IndexFunc(all, func(one *signing.Signer) bool { return bytes.HasPrefix(text, one.AuditHeader) })
+	last := bytes.LastIndexByte(text, '.')
+	if by < 0 || last < len(all[by].AuditHeader) {
+		return ask, errSignedHead
+	}
+	signer := all[by]
+	signature, err := base64.RawURLEncoding.AppendDecode(nil, text[last+1:])
+	if err != nil || !ed25519.Verify(signer.Key.Public().(ed25519.PublicKey), text[:last], signature) {
+		return ask, errSignedHead
+	}
+	var claims auditClaims
+	plain, err := base64.RawURLEncoding.AppendDecode(nil, text[len(signer.AuditHeader):last])
+	if err != nil || json.Unmarshal(plain, &claims) != nil || claims.Subject != account {
+		return ask, errSignedHead
+	}
+	head, err := hex.DecodeString(claims.Head)
+	if err != nil || copy(ask.Head[:], head) != len(ask.Head) {
+		return ask, errSignedHead
+	}
+	ask.Records = claims.Records
+	return ask, nil
+}
+
+// serveVerifyAudit handles GET /api/v1/audit/verify: the replica that answers recomputes the
+// whole hash chain.
+func (s *Service) serveVerifyAudit(c *edge.Call) {
+	o, ok := c.Options()
+	if !ok {
+		return
+	}
+	ask, err := s.readSigned(c.HTTP.QueryArgs().Peek("signed"), c.Tenant)
+	if err != nil {
+		c.RefuseParameters([]body.FieldError{{Parameter: "signed", Detail: err.Error()}})
+		return
+	}
+	if proof, ok := edge.Read(c, license.QueryVerify, &ask, o); ok {
+		c.Send(fasthttp.StatusOK, wire.ShowProof(proof))
+	}
+}

@@ -1,0 +1,129 @@
+package account
+
+import (
+	"slices"
+	"strconv"
+
+	"github.com/valyala/fasthttp"
+
+	"github.com/cloudlicenses/cloudlicenses/api/edge"
+	"github.com/cloudlicenses/cloudlicenses/api/problem"
+	"github.com/cloudlicenses/cloudlicenses/api/wire"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/accounts"
+)
+
+// userRoutes returns the routes for a tenant's users.
+func (s *Service) userRoutes() []edge.Route {
+	return slices.Concat(s.accountRoutes(), passkeyRoutes(), []edge.Route{
+		{Method: "POST", Path: "/api/v1/password", Name: "password", On: edge.OnTenantOpen, Handle: servePassword},
+		{Method: "POST", Path: "/api/v1/password/reset", Name: "password_reset", On: edge.OnTenantOpen, Handle: serveReset},
+		{Method: "GET", Path: "/api/v1/login", Name: "login_ways", On: edge.OnTenantOpen, Handle: serveLoginWays},
+		{Method: "POST", Path: "/api/v1/login", Name: "login", On: edge.OnTenantOpen, Handle: serveLogin},
+		{Method: "POST", Path: "/api/v1/logout", Name: "logout", On: edge.ForUsers, Action: core.ActOwnAccount, Handle: serveLogout},
+		{Method: "GET", Path: "/api/v1/me", Name: "me", On: edge.ForUsers, Action: core.ActOwnAccount, Handle: serveMe},
+		{Method: "GET", Path: "/api/v1/users", Name: "users", On: edge.ForUsers, Action: core.ActViewUsers, Handle: serveUsers},
+		{Method: "POST", Path: "/api/v1/users", Name: "user_invite", On: edge.ForUsers, Action: core.ActManageUsers, Handle: serveInvite},
+		{Method: "PATCH", Path: "/api/v1/users/{id}", Name: "user_update", On: edge.ForUsers, Action: core.ActManageUsers, Handle: serveUpdateUser},
+		{Method: "DELETE", Path: "/api/v1/users/{id}", Name: "user_remove", On: edge.ForUsers, Action: core.ActManageUsers, Handle: serveRemoveUser},
+	})
+}
+
+// serveUsers handles GET /api/v1/users.
+func serveUsers(c *edge.Call) {
+	o, ok := c.Options()
+	if !ok {
+		return
+	}
+	if list, ok := edge.Read(c, license.QueryUsers, &license.ListUsers{Cursor: o.Cursor, Limit: o.Limit}, o); ok {
+		c.Send(fasthttp.StatusOK, wire.NewPage(list.Items, list.Next, wire.ShowUser))
+	}
+}
+
+// serveInvite handles POST /api/v1/users: it mails an invitation. If the user was invited
+// before but has not joined yet, it sends a new one (200).
+func serveInvite(c *edge.Call) {
+	var in struct {
+		Email *string   `json:"email"`
+		Name  *string   `json:"name"`
+		Role  core.Role `json:"role"`
+	}
+	if !c.Decode(&in) {
+		return
+	}
+	var w problem.Fields
+	email := w.Email(in.Email)
+	w.Check(in.Name == nil || core.ValidatePersonName(*in.Name) != nil, "name", core.ErrPersonName.Error())
+	w.Check(!in.Role.Valid(), "role", "must be owner, admin, billing or viewer")
+	if !c.Valid(w) {
+		return
+	}
+	id, err := accounts.NewUserID()
+	if err != nil {
+		c.Fail(err)
+		return
+	}
+	result, ok := edge.Do(c, license.OpPutUser, &license.PutUser{
+		By: c.By(), ID: id, Email: email, Name: *in.Name, Role: in.Role, Language: c.NewUsersLanguage(),
+		Mail: accounts.NewMail(c.Shard, core.TokenInvite),
+	})
+	switch {
+	case !ok:
+	case result.User.ID == id:
+		c.Send(fasthttp.StatusCreated, wire.ShowUser(&result.User))
+	default:
+		c.Send(fasthttp.StatusOK, wire.ShowUser(&result.User))
+	}
+}
+
+// serveUpdateUser handles PATCH /api/v1/users/{id}.
+func serveUpdateUser(c *edge.Call) {
+	var in struct {
+		Name   *string          `json:"name"`
+		Role   *core.Role       `json:"role"`
+		Status *core.UserStatus `json:"status"`
+		TOTP   *bool            `json:"totp"`
+		SSO    *bool            `json:"sso"`
+	}
+	if !c.Decode(&in) {
+		return
+	}
+	update := &license.UpdateUser{By: c.By(), ID: core.UserID(c.PathID)}
+	var w problem.Fields
+	if in.Name != nil {
+		update.Name = *in.Name
+		w.Check(core.ValidatePersonName(update.Name) != nil, "name", core.ErrPersonName.Error())
+	}
+	if in.Role != nil {
+		update.Role = *in.Role
+		w.Check(!update.Role.Valid(), "role", "must be owner, admin, billing or viewer")
+	}
+	if in.Status != nil {
+		update.Status = *in.Status
+		w.Check(update.Status != core.UserActive && update.Status != core.UserDisabled, "status", "must be active or disabled")
+	}
+	if in.TOTP != nil {
+		update.DropFactor = !*in.TOTP
+		w.Check(*in.TOTP, "totp", "may only be false: people set up a second factor themselves")
+	}
+	if in.SSO != nil {
+		update.DropIdentity = !*in.SSO
+		w.Check(*in.SSO, "sso", "may only be false: people are bound by their first single sign-on")
+	}
+	if !c.Valid(w) {
+		return
+	}
+	if result, ok := edge.Do(c, license.OpUpdateUser, update); ok {
+		c.Send(fasthttp.StatusOK, wire.ShowUser(&result.User))
+	}
+}
+
+// serveRemoveUser handles DELETE /api/v1/users/{id}.
+func serveRemoveUser(c *edge.Call) {
+	if _, ok := edge.Do(c, license.OpRemoveUser, &license.RemoveUser{By: c.By(), ID: core.UserID(c.PathID)}); ok {
+		c.Done()
+	}
+}
+
+var invalidPassword = "must be at most " + strconv.Itoa(core.MaxPasswordBytes) + " bytes"

@@ -1,0 +1,59 @@
+package edge
+
+import (
+	"cmp"
+	"net/netip"
+	"time"
+
+	"github.com/cloudlicenses/cloudlicenses/api/guard"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
+)
+
+// anonymous returns the bounds for connections without a valid key or session, on an address with
+// so many places: a quarter of them is for the others.
+func (s *Server) anonymous(places int) *guard.Anonymous {
+	return &guard.Anonymous{
+		All:       min(cmp.Or(s.cfg.MaxAnonymous, core.MaxAnonymous), max(places*3/4, 1)),
+		PerClient: cmp.Or(s.cfg.MaxAnonymousPerClient, core.MaxAnonymousPerClient),
+		ClientOf: func(address string) netip.Addr {
+			peer, err := netip.ParseAddr(address)
+			if err != nil || s.proxies.trust(peer) {
+				return netip.Addr{} // a proxy has many clients, and bounds them itself
+			}
+			return secrets.ClientOf(address)
+		},
+		Refused: func(address string) {
+			s.metrics.refused(core.LayerRate)
+			s.refused.count(refusalKey{layer: core.LayerRate, address: address, code: core.Overloaded}, time.Now())
+		},
+	}
+}
+
+// recognize tells the guard, after an answer, whether it knows the client now.
+func (c *Call) recognize() {
+	g := guard.Of(c.HTTP.Conn())
+	if g == nil {
+		return
+	}
+	switch c.code {
+	case core.Unauthenticated, core.KeyExpired, core.KeyRevoked:
+		g.Unknown()
+	default:
+		if g.Anonymous() && c.known() {
+			g.Known()
+		}
+	}
+}
+
+// known reports whether an answered request had a valid key or session. One that nobody could check
+// counts as valid until it is refused: without a leader, clients must not push each other out.
+func (c *Call) known() bool {
+	switch {
+	case c.User != nil || c.Key != nil:
+		return true
+	case c.Route == nil || c.Route.On.open():
+		return false
+	}
+	return c.code == core.OK || c.decided || c.code == core.NoLeader
+}

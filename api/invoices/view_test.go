@@ -1,0 +1,31 @@
+package invoices
+
+import (
+	"testing"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/billing"
+	"github.com/cloudlicenses/cloudlicenses/internal/billing/invoicing"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/apitest"
+)
+
+func TestViews(t *testing.T) {
+	invoice := func(v *invoicing.Invoice) {
+		v.Month, v.Total, v.Details.TaxMinor, v.Details.Payment.Days, v.Details.Language = 2025*12+10, 100_00, 19_00, 30, "en"
+		v.CreatedMillis, v.Details.Tax = 1764547200_000, license.Tax{Category: string(billing.TaxStandard), Rate: 1900, Note: "Note"} // 2025-12-01
+		f := &v.Lines[0].Facts
+		f.Kind, f.Unit, f.FirstDay, f.LastDay, v.CreditNote, v.Draft = string(billing.LineShare), core.UnitSeatHour, 739_000, 739_009, false, false
+	}
+	apitest.Views(t, map[string]func(*testing.T) string{
+		"invoice": apitest.ViewOf(new(Request).show, invoice),
+		"invoice-line": apitest.ViewOf(func(v *license.Invoice) shownInvoiceLine {
+			v.Lines = append(v.Lines, license.InvoiceLine{})
+			v.Lines[0].Facts.PurchaseOrder = ""
+			return showInvoiceLine(v, &v.Lines[0], &billing.DocumentLine{License: "lic-1"})
+		}),
+		"invoice-sum":      apitest.ViewOf(showInvoiceSum),
+		"invoice-settings": apitest.ViewOf(showInvoiceSettings, func(s *license.InvoiceSettings) { s.Series = nil }),
+		"buyer":            apitest.ViewOf(showBuyer, func(c *invoicing.Customer) { c.Buyer.Tax.Category = string(billing.TaxReverseCharge) }),
+	})
+}

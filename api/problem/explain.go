@@ -1,0 +1,26 @@
+package problem
+
+import (
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+// Explanation is the reply to a problem type's URL.
+type Explanation struct {
+	Code      core.Code `json:"code"`
+	Subcode   core.Code `json:"subcode,omitempty"`
+	Title     string    `json:"title"`
+	Status    int       `json:"status"`
+	Retryable bool      `json:"retryable"`
+	Meaning   string    `json:"meaning"`
+	ToDo      string    `json:"to_do"`
+}
+
+// Explain says what a code means, and what to do about it.
+func Explain(code core.Code) (Explanation, *Problem) {
+	m := &Types[TypeOf(code)]
+	if m.Code != code {
+		return Explanation{}, &Problem{Code: core.NotFound, Detail: "no problem has this code"}
+	}
+	code, subcode := code.Public()
+	return Explanation{code, subcode, m.Title, m.Status, m.Retryable(), m.meaning, m.toDo}, nil
+}

@@ -1,0 +1,227 @@
+package problem
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"strconv"
+	"time"
+
+	"github.com/valyala/fasthttp"
+
+	"github.com/cloudlicenses/cloudlicenses/api/body"
+	"github.com/cloudlicenses/cloudlicenses/api/wire"
+	"github.com/cloudlicenses/cloudlicenses/cluster"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
+	"github.com/cloudlicenses/cloudlicenses/shard"
+)
+
+// Error lets admin handlers return a problem as an error.
+func (p *Problem) Error() string { return string(p.Code) + ": " + p.Detail }
+
+// OfQuery converts the refusal of a query. A field that a machine refuses without naming it is taken for the
+// cursor, so handlers must check all other parameters themselves.
+func OfQuery(r *shard.Refusal) *Problem {
+	if r.Code == core.InvalidField && r.Detail == "" {
+		return BadParameter("cursor", Words[core.WhyNotACursor])
+	}
+	return OfRefusal(r, InQuery)
+}
+
+// OfRefusal converts a refusal by a state machine; for where see decided.
+func OfRefusal(r *shard.Refusal, where string) *Problem {
+	p := OfDecision(r.Code, core.LayerNone, r.Detail, where)
+	p.LicenseID = r.LicenseID
+	if r.Use.Plan != "" {
+		p.Use = &r.Use
+	}
+	if !r.RetryAt.IsZero() {
+		p.RetryIn = SecondsUntil(r.RetryAt.UnixMilli())
+	}
+	return p
+}
+
+// Problem is a refusal to be sent to a client (RFC 9457).
+type Problem struct {
+	Code      core.Code
+	Status    int // 0: the default of the code
+	Layer     core.Layer
+	Detail    string
+	Invalid   []body.FieldError
+	LicenseID core.LicenseID
+	Use       *license.PlanUse // with plan_limit_exceeded; nil: unknown
+	RetryIn   int              // seconds for Retry-After; 0: the default of the code
+	Remedy    string           // path to POST to before the same request succeeds; empty: none
+}
+
+// BodyTooLarge is the detail of body_too_large.
+const BodyTooLarge = "the body is larger than 1 MiB"
+
+// InQuery tells decided that the invalid field is a query parameter.
+const InQuery = "?"
+
+// OfDecision converts a refusal by a state machine. where is the JSON pointer of the object that
+// contains the field that its Reason names, or InQuery.
+func OfDecision(code core.Code, layer core.Layer, detail, where string) *Problem {
+	field, what := Reworded(detail)
+	p := &Problem{Code: code, Layer: layer, Detail: what}
+	if detail == core.WhyProofMissing.Text() {
+		p.Remedy = PathConfirm
+	}
+	switch {
+	case field == "":
+		return p
+	case where == InQuery:
+		p.Invalid = []body.FieldError{{Parameter: field, Detail: what}}
+	default:
+		p.Invalid = []body.FieldError{{Pointer: where + "/" + field, Detail: what}}
+	}
+	p.Detail = field + ": " + what
+	return p
+}
+
+// AppendCode appends the members that name a code.
+func AppendCode(b []byte, c core.Code) []byte {
+	code, subcode := c.Public()
+	if b = wire.AppendMember(b, `,"code":`, string(code)); subcode != "" {
+		b = wire.AppendMember(b, `,"subcode":`, string(subcode))
+	}
+	return b
+}
+
+// CodeOf maps an error of the system to a code. Only errors that are not expected in a running
+// cluster are internal, and worth logging. Clients don't see the errors themselves, which contain
+// names and addresses of nodes.
+func CodeOf(err error) core.Code {
+	switch {
+	case errors.Is(err, shard.ErrTenantNotFound):
+		return core.TenantNotFound
+	case errors.Is(err, cluster.ErrOutcomeUnknown): // also if a later try found the tenant moving
+		return core.OutcomeUnknown
+	case errors.Is(err, shard.ErrTenantMoving):
+		return core.TenantMoving
+	case errors.Is(err, cluster.ErrOverloaded), errors.Is(err, secrets.ErrHashing):
+		return core.Overloaded
+	case errors.Is(err, cluster.ErrStorageFull):
+		return core.StorageFull
+	case errors.Is(err, cluster.ErrNotCaughtUp), errors.Is(err, shard.ErrUpgrading):
+		return core.NotCaughtUp
+	case errors.Is(err, cluster.ErrNoLeader), errors.Is(err, cluster.ErrNoGroup), errors.Is(err, cluster.ErrClosed):
+		return core.NoLeader
+	case errors.Is(err, shard.ErrAppliedIndex):
+		return core.InvalidField
+	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
+		return core.OutcomeUnknown
+	}
+	return core.Internal
+}
+
+// URLs are the URL parts shared by all problems of a node.
+type URLs struct {
+	Prefix string // of the type's URL: https://<domain>/problems/
+	Tenant string // pattern of a tenant's URL: https://{tenant}.<domain>
+}
+
+// Append appends the JSON of a problem, for a request that asked for a language or for none.
+func Append(b []byte, urls URLs, p *Problem, requestID []byte, asked core.Language) []byte {
+	m, book := &Types[TypeOf(p.Code)], phrasebookOf(asked)
+	status := p.Status
+	if status == 0 {
+		status = m.Status
+	}
+	b = append(b, `{"type":"`...)
+	b = append(b, urls.Prefix...)
+	b = append(b, m.Code...)
+	b = append(b, `","title":"`...)
+	b = append(b, book.Say(m.Title)...)
+	b = append(b, `","status":`...)
+	b = strconv.AppendInt(b, int64(status), 10)
+	b = append(b, `,"detail":`...)
+	detail, invalid := book.reword(p, cmp.Or(p.Detail, m.detail, m.Title))
+	if p.Code == core.TenantNotFound && p.Layer == core.LayerHost && asked != core.German {
+		detail += ": use " + urls.Tenant
+	}
+	b = wire.AppendString(b, detail)
+	b = append(AppendCode(b, m.Code), `,"request_id":"`...)
+	b = append(b, requestID...)
+	b = append(b, `","retryable":`...)
+	b = strconv.AppendBool(b, m.Retryable() || status == fasthttp.StatusRequestTimeout) // RFC 9110, 15.5.9
+	if p.Layer != core.LayerNone {
+		b = append(b, `,"layer":`...)
+		b = wire.AppendString(b, string(p.Layer))
+	}
+	if p.LicenseID != "" {
+		b = append(b, `,"license_id":`...)
+		b = wire.AppendString(b, string(p.LicenseID))
+	}
+	if p.Use != nil {
+		if limits, err := json.Marshal(wire.ShowLimits(p.Use)); err == nil { // strings and numbers always encode
+			b = append(append(b, `,"limits":`...), limits...)
+		}
+	}
+	if p.Remedy != "" {
+		b = append(b, `,"remedy":`...)
+		b = wire.AppendString(b, p.Remedy)
+	}
+	b = AppendFieldErrors(b, invalid)
+	return append(b, '}')
+}
+
+// AppendFieldErrors appends the "errors" member if there are any.
+func AppendFieldErrors(b []byte, invalid []body.FieldError) []byte {
+	for i := range invalid {
+		if i == 0 {
+			b = append(b, `,"errors":[`...)
+		} else {
+			b = append(b, ',')
+		}
+		e := &invalid[i]
+		switch {
+		case e.Parameter != "":
+			b = wire.AppendString(append(b, `{"parameter":`...), e.Parameter)
+		case e.Header != "":
+			b = wire.AppendString(append(b, `{"header":`...), e.Header)
+		default:
+			b = wire.AppendString(append(b, `{"pointer":`...), e.Pointer)
+		}
+		b = wire.AppendString(append(b, `,"detail":`...), e.Detail)
+		b = append(b, '}')
+	}
+	if len(invalid) > 0 {
+		b = append(b, ']')
+	}
+	return b
+}
+
+// Paths that problems name as the way out.
+const (
+	PathFactor      = "/api/v1/me/totp"
+	PathConfirm     = "/api/v1/me/confirm"
+	PathSSOCallback = "/api/v1/sso/callback"
+	PathSSOLogin    = "/api/v1/sso/login"
+)
+
+// WholeSeconds converts a wait to seconds for Retry-After, rounded up.
+func WholeSeconds(wait time.Duration) int { return int((wait + time.Second - 1) / time.Second) }
+
+// SecondsOf returns in how many seconds quota becomes available.
+func SecondsOf(r *license.Rate) int { return int((r.AfterMillis + 999) / 1000) }
+
+// After sets Retry-After if the quota is exhausted.
+func (p *Problem) After(r *license.Rate) *Problem {
+	if r.Remaining == 0 && r.Policy != license.RateNone && p.Code == core.RateLimited {
+		p.RetryIn = max(1, SecondsOf(r))
+	}
+	return p
+}
+
+// SecondsUntil returns the value for Retry-After.
+func SecondsUntil(millis int64) int {
+	return max(1, int((time.Until(time.UnixMilli(millis))+time.Second-1)/time.Second))
+}
+
+// ParamConfirm, at PathSSOLogin, has the provider ask the person to log in, even if it knows them already.
+const ParamConfirm = "confirm"

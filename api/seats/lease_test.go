@@ -1,0 +1,124 @@
+package seats
+
+import (
+	"crypto/sha256"
+	"encoding/base64"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/api/body"
+	"github.com/cloudlicenses/cloudlicenses/api/edge"
+	"github.com/cloudlicenses/cloudlicenses/api/wire"
+	"github.com/cloudlicenses/cloudlicenses/fsm"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/apitest"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/apitest/edgetest"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/shardtest"
+	"github.com/cloudlicenses/cloudlicenses/shard"
+)
+
+// operationOf decodes one operation of a batch.
+func operationOf(t *testing.T, text string) *body.Operation {
+	var d body.Decoder
+	ops := d.DecodeBatch([]byte(`{"operations":[`+text+`]}`), nil)
+	require.Empty(t, d.Problem)
+	require.Empty(t, ops[0].Invalid)
+	return &ops[0]
+}
+
+func TestCommandsOfABatch(t *testing.T) {
+	node, ticket := apitest.NewProbe(t), [16]byte{15: 1}
+	c := callOf(edgetest.NewCall(node.Server))
+	c.Caller, c.batch = license.Caller{Fingerprint: "fp"}, &batch{}
+	const plain = `{"op":"checkout","product_id":"cad","user":"u"`
+	for _, text := range []string{
+		plain + `,"vendor_id":"v","count":2,"version":"8.1","ttl_seconds":90,"metadata":{"a":1},"project":"x","fallbacks":["cam"],"borrow_seconds":120,"idempotency_key":"k"}`,
+		plain + `}`, plain + `,"wait_seconds":1}`, plain + `,"ticket_id":"` + body.TicketID(ticket) + `"}`,
+		`{"op":"heartbeat","lease_id":"lease-4","idle":true,"borrow_seconds":60}`, `{"op":"return","lease_id":"lease-5","crashed":true}`,
+	} {
+		c.batch.ops = append(c.batch.ops, *operationOf(t, text))
+	}
+	c.fillBatch(nil)
+	b := c.batch
+	require.Equal(t, license.Checkout{
+		Caller: c.Caller, Intent: edge.IntentOf([]byte("k")), IntentByClient: true, BodyHash: b.ops[0].Hash(), Request: c.ID.Raw,
+		VendorID: "v", ProductID: "cad", User: "u", Count: 2, AppVersion: "8.1", TTLMillis: 90_000, AllowOverage: true, Metadata: []byte(`{"a":1}`),
+		Options: &license.CheckoutOptions{Project: "x", Fallbacks: []string{"cam"}, BorrowMillis: 120_000},
+	}, b.checkouts[0])
+	require.Equal(t, []any{false, uint64(0)}, []any{b.checkouts[1].IntentByClient, b.checkouts[1].BodyHash})
+	require.Equal(t, []any{true, &license.CheckoutOptions{Waits: true}}, []any{b.checkouts[2].IntentByClient, b.checkouts[2].Options})
+	require.Equal(t, []any{ticket, &license.CheckoutOptions{Waits: true, Continues: true}}, []any{b.checkouts[3].Intent, b.checkouts[3].Options})
+	require.NotEqual(t, b.checkouts[1].Intent, b.checkouts[2].Intent)
+	require.NotEqual(t, b.checkouts[1].Request, b.checkouts[2].Request)
+	require.Equal(t, []license.Heartbeat{{Caller: c.Caller, LeaseID: 4, Idle: true, BorrowMillis: 60_000}}, b.heartbeats)
+	require.Equal(t, []license.Return{{Caller: c.Caller, LeaseID: 5, Crashed: true}}, b.returns)
+	clear(b.ops[0].Metadata)
+	require.Equal(t, `{"a":1}`, string(b.checkouts[0].Metadata), "a command may outlive its request")
+	require.Equal(t, []int{6, 6}, []int{len(b.commands), len(b.results)})
+
+	node.ClusterFormat = fsm.FirstFormat
+	require.False(t, c.heartbeatOf(&b.ops[4]).Idle, "the lease must still be extended")
+}
+
+// A request may be repeated at a node of another release, so these must not change.
+func TestIntentsOfIdempotencyKeys(t *testing.T) {
+	for want, sent := range map[string][2]string{"own": {"own", "all"}, "batch\x00all\x00\x00\x00\x01\x02": {"", "all"}} {
+		sum := sha256.Sum256([]byte(want))
+		intent, byClient := batchIntent([]byte(sent[0]), []byte(sent[1]), 258, time.Now())
+		require.Equal(t, sum[:16], intent[:])
+		require.True(t, byClient)
+	}
+	for key, want := range map[string]bool{"": false, "a": true, strings.Repeat("a", 255): true, strings.Repeat("a", 256): false, "a\tb": false} {
+		require.Equal(t, want, edge.ValidIdempotencyKey([]byte(key)), key)
+	}
+}
+
+func TestClaimsOfLeaseTokens(t *testing.T) {
+	c := callOf(edgetest.NewCall(apitest.Live.Server))
+	c.Tenant = "acme"
+	l := &license.Lease{ID: 4, LicenseID: "lic-1", ProductID: "cad", User: "ann", Fingerprint: "fp", Count: 3, OverageCount: 1, TTLMillis: 60_000, IssuedMillis: 5000, ExpiresMillis: 100_999}
+	for _, since := range []string{`"iat":40`, `"iat":5,"brw":true`} {
+		claims, err := base64.RawURLEncoding.DecodeString(strings.Split(string(c.appendToken(nil, l)), ".")[1])
+		require.NoError(t, err)
+		require.JSONEq(t, `{"jti":"lease-4","sub":"ann","iss":"`+apitest.Live.Server.TenantURL("acme")+`",`+since+`,"exp":100,"lic":"lic-1","prd":"cad","typ":"overage","cnt":3,"fpr":"fp"}`, string(claims))
+		require.Equal(t, l.Borrowed(), hasToken(&body.Operation{}, l))
+		l.Extra = &license.LeaseExtra{Borrowed: true}
+	}
+	l.End = core.EndExpired
+	require.False(t, hasToken(&body.Operation{Token: true}, l))
+}
+
+// TestOnlyClientsRepeatCheckouts: that a node has tried again by itself makes no reply a repetition.
+func TestOnlyClientsRepeatCheckouts(t *testing.T) {
+	s := edgetest.NewHandlerScript(t)
+	shardtest.Command(s.Script, license.OpCheckout, func(core.TenantID, *license.Checkout) license.LeaseResult {
+		return license.LeaseResult{Replayed: true}
+	})
+	c := callOf(s.OfTenant("", "", `{"product_id":"cad","user":"u"}`))
+	c.serveCheckout()
+	require.Equal(t, 201, c.HTTP.Response.StatusCode())
+	require.Empty(t, c.HTTP.Response.Header.Peek(wire.HeaderReplayed))
+
+	c.batch = &batch{ops: []body.Operation{c.Op}, results: []license.LeaseResult{c.lease}}
+	c.appendOutcomes()
+	require.Contains(t, string(c.Out), `"status":201`)
+	require.NotContains(t, string(c.Out), "replayed")
+}
+
+// TestReleasedBatchHoldsNothing of its request, but keeps its buffers.
+func TestReleasedBatchHoldsNothing(t *testing.T) {
+	b := &batch{
+		keyed: true, ops: []body.Operation{{Count: 1}}, checkouts: []license.Checkout{{User: "u"}}, heartbeats: []license.Heartbeat{{LeaseID: 1}},
+		returns: []license.Return{{LeaseID: 1}}, results: []license.LeaseResult{{Replayed: true}}, commands: make([]shard.Command, 1),
+	}
+	b.release()
+	require.False(t, b.keyed)
+	require.Zero(t, len(b.ops)+len(b.checkouts)+len(b.heartbeats)+len(b.returns)+len(b.results)+len(b.commands))
+	for _, kept := range []any{b.ops[:1][0], b.checkouts[:1][0], b.heartbeats[:1][0], b.returns[:1][0], b.results[:1][0], b.commands[:1][0]} {
+		require.Zero(t, kept)
+	}
+}

@@ -1,0 +1,152 @@
+package seats
+
+import (
+	"encoding/json"
+
+	"github.com/valyala/fasthttp"
+
+	"github.com/cloudlicenses/cloudlicenses/api/edge"
+	"github.com/cloudlicenses/cloudlicenses/api/problem"
+	"github.com/cloudlicenses/cloudlicenses/api/wire"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
+	"github.com/cloudlicenses/cloudlicenses/shard"
+)
+
+// prices returns a license's prices if the caller is a user who may see costs, else nil.
+func (c *call) prices(l *license.License) *wire.ShownPricing {
+	if c.User == nil || !c.User.User.Role.May(core.ActViewCosts) {
+		return nil
+	}
+	return wire.ShowPricing(&l.Terms, &l.Former, c.Shard.Now().UnixMilli())
+}
+
+// serveLicenses handles GET /api/v1/licenses.
+func (c *call) serveLicenses() {
+	o, ok := c.Options()
+	if !ok {
+		return
+	}
+	page, ok := c.licenses(&license.ListLicenses{Access: c.Access(), Cursor: o.Cursor, Limit: o.Limit}, o)
+	if !ok {
+		return
+	}
+	c.Out = append(c.Out[:0], `{"items":[`...)
+	for i := range page.Items {
+		if i > 0 {
+			c.Out = append(c.Out, ',')
+		}
+		c.Out = wire.AppendLicense(c.Out, &page.Items[i], c.prices(&page.Items[i].License))
+	}
+	c.finishPage(page.Next)
+}
+
+// licenses reads a page of licenses. If it returns false, the refusal has been sent.
+func (c *call) licenses(query *license.ListLicenses, o edge.ListOptions) (*license.LicensePage, bool) {
+	page, fresh, err := shard.Read(c.Context(), c.Shard, c.Tenant, license.QueryLicenses, query, o.Read)
+	return page, c.Admitted(&fresh, err, page.Layer, &page.Rate)
+}
+
+// serveLicense handles GET /api/v1/licenses/{id}.
+func (c *call) serveLicense() {
+	if o, ok := c.Options(); ok {
+		c.sendLicense(o)
+	}
+}
+
+func (c *call) sendLicense(o edge.ListOptions) {
+	page, ok := c.licenses(&license.ListLicenses{Access: c.Access(), ID: core.LicenseID(c.PathID), Limit: 1}, o)
+	if !ok {
+		return
+	}
+	if len(page.Items) == 0 {
+		c.Refuse(&problem.Problem{Code: core.NotFound})
+		return
+	}
+	c.Out = wire.AppendLicense(c.Out[:0], &page.Items[0], c.prices(&page.Items[0].License))
+	c.Reply(fasthttp.StatusOK)
+}
+
+// serveAcceptPrice handles POST /api/v1/licenses/{id}/accept-price.
+func (c *call) serveAcceptPrice() {
+	var in struct {
+		CommitFee  *json.RawMessage `json:"commit_fee_monthly"`
+		OverageFee *json.RawMessage `json:"overage_per_use"`
+	}
+	if !c.Decode(&in) {
+		return
+	}
+	now := edge.ListOptions{Read: shard.ReadOptions{Linearizable: true}}
+	page, ok := c.licenses(&license.ListLicenses{Access: c.Access(), ID: core.LicenseID(c.PathID), Limit: 1}, now)
+	if !ok {
+		return
+	}
+	if len(page.Items) == 0 {
+		c.Refuse(&problem.Problem{Code: core.NotFound})
+		return
+	}
+	l := &page.Items[0].License
+	var w problem.Fields
+	fees := license.Terms{
+		CommitFeeMinor: w.Money(in.CommitFee, l.Currency, "commit_fee_monthly"), OverageFeeMinor: w.Money(in.OverageFee, l.Currency, "overage_per_use"),
+	}
+	if !c.Valid(w) {
+		return
+	}
+	if l.Former.UntilMillis > c.Shard.Now().UnixMilli() {
+		action := license.ExternalAction{Action: "license.accept_price", LicenseID: l.ID, ProductID: l.ProductID}
+		_, ok = edge.Audited(c.Call, action, func() (struct{}, shard.Written, error) {
+			_, written, err := platform.AcceptPrice(c.Context(), c.Shard, l, fees)
+			return struct{}{}, written, err
+		})
+	}
+	if ok {
+		c.sendLicense(now)
+	}
+}
+
+// serveLeases handles GET /api/v1/leases: the key's own live leases; for users, all of the
+// tenant's.
+func (c *call) serveLeases() {
+	o, ok := c.Options()
+	if !ok {
+		return
+	}
+	search, ok := c.Search()
+	if !ok {
+		return
+	}
+	args := c.HTTP.QueryArgs()
+	query := &license.ListLeases{
+		Access:    c.Access(),
+		LicenseID: core.LicenseID(args.Peek("license_id")),
+		User:      string(args.Peek("user")),
+		Cursor:    o.Cursor,
+		Limit:     o.Limit,
+		Search:    search,
+	}
+	page, fresh, err := shard.Read(c.Context(), c.Shard, c.Tenant, license.QueryLeases, query, o.Read)
+	if !c.Admitted(&fresh, err, page.Layer, &page.Rate) {
+		return
+	}
+	c.Out = append(c.Out[:0], `{"items":[`...)
+	for i := range page.Items {
+		if i > 0 {
+			c.Out = append(c.Out, ',')
+		}
+		c.Out = wire.AppendLease(c.Out, &page.Items[i])
+	}
+	c.finishPage(page.Next)
+}
+
+// finishPage closes the list and sends the reply.
+func (c *call) finishPage(next string) {
+	if c.Out = append(c.Out, `],"next_cursor":`...); next == "" {
+		c.Out = append(c.Out, "null"...)
+	} else {
+		c.Out = wire.AppendString(c.Out, next)
+	}
+	c.Out = append(c.Out, '}')
+	c.Reply(fasthttp.StatusOK)
+}

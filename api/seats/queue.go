@@ -1,0 +1,193 @@
+package seats
+
+import (
+	"context"
+	"sync/atomic"
+	"time"
+
+	"github.com/valyala/fasthttp"
+
+	"github.com/cloudlicenses/cloudlicenses/api/body"
+	"github.com/cloudlicenses/cloudlicenses/api/edge"
+	"github.com/cloudlicenses/cloudlicenses/api/guard"
+	"github.com/cloudlicenses/cloudlicenses/api/problem"
+	"github.com/cloudlicenses/cloudlicenses/api/wire"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/shard"
+)
+
+// The queue is in the tenant's group. A request that waits only watches its ticket at this node's replica, and
+// repeats its checkout when there is an offer, so nothing is lost with the node.
+
+const (
+	// A request looks at its ticket the more often, the further ahead it is.
+	lookPerPlace = 25 * time.Millisecond
+	longestLook  = time.Second
+	// renewEvery leaves a ticket enough time for its caller to find another node.
+	renewEvery = core.TicketLife / 4
+)
+
+// waiters counts the requests that wait for a seat at this node.
+type waiters struct {
+	count  atomic.Int64
+	closed atomic.Bool
+}
+
+// abandoned reports whether nobody would get the reply, so that no seat is taken for them.
+func (c *call) abandoned() bool {
+	if stream, ok := c.HTTP.UserValue(edge.StreamKey{}).(context.Context); ok {
+		return stream.Err() != nil
+	}
+	g := guard.Of(c.HTTP.Conn())
+	return g != nil && g.Gone()
+}
+
+// awaitSeat waits with the ticket in c.lease. It returns true once that has a lease; otherwise the reply has been sent.
+func (c *call) awaitSeat() bool {
+	if !c.Op.Seats.Waits() { // it has found a ticket by its Idempotency-Key
+		c.sendTicket(c.lease.Ticket)
+		return false
+	}
+	began, w := time.Now(), &c.service.waiters
+	c.Pause(began)
+	until, renewed := began.Add(time.Duration(c.Op.Seats.WaitSeconds)*time.Second), began
+	if w.count.Add(1) > core.MaxWaitingRequests {
+		until = began
+	}
+	defer func() {
+		w.count.Add(-1)
+		c.Waited = time.Since(began)
+	}()
+	c.checkout.Options.Continues = true
+	ticket, applied := c.lease.Ticket, string(c.HTTP.Response.Header.Peek(wire.HeaderApplied))
+	for time.Now().Before(until) {
+		time.Sleep(min(time.Until(until), longestLook, lookPerPlace*time.Duration(1+ticket.Place)))
+		if w.closed.Load() || c.abandoned() {
+			break
+		}
+		var decide bool
+		if ticket, decide = c.lookAt(ticket, applied); !decide && time.Since(renewed) < renewEvery {
+			continue
+		}
+		if c.abandoned() { // a look can take seconds while there is no leader
+			break
+		}
+		c.checkout.Request, c.lease = edge.NewUUID(time.Now()), license.LeaseResult{}
+		written, err := c.Shard.Commit(c.Context(), c.Tenant, shard.CommandOf(license.OpCheckout, &c.checkout, &c.lease))
+		if err != nil { // a 503 would not tell the caller its ticket
+			continue
+		}
+		if !c.accepted(written) {
+			return false
+		}
+		if ticket, applied, renewed = c.lease.Ticket, written.Applied, time.Now(); ticket == nil {
+			return true
+		}
+	}
+	c.sendTicket(ticket)
+	return false
+}
+
+func (c *call) sendTicket(t *license.Ticket) {
+	c.Out = append(appendTicket(c.Out[:0], t), '}')
+	c.Reply(fasthttp.StatusAccepted)
+}
+
+// lookAt returns a ticket as it is now, and whether its checkout has to be decided again: seats are offered, or
+// it has ended. If no replica answers, it is as it was.
+func (c *call) lookAt(ticket *license.Ticket, applied string) (now *license.Ticket, decide bool) {
+	access := c.Access()
+	access.Uncounted = true
+	page, _, err := shard.Read(c.Context(), c.Shard, c.Tenant, license.QueryQueue,
+		&license.ListQueue{Access: access, Intent: ticket.Intent}, shard.ReadOptions{MinIndex: applied})
+	if err != nil || len(page.Items) == 0 {
+		return ticket, err == nil || shard.IsRefusal(err)
+	}
+	return &page.Items[0], page.Items[0].Place == 0
+}
+
+// appendTicket appends a ticket, without the closing brace.
+func appendTicket(b []byte, t *license.Ticket) []byte {
+	status := "waiting"
+	if t.Place == 0 {
+		status = "offered"
+	}
+	b = wire.AppendMember(b, `{"ticket_id":`, body.TicketID(t.Intent))
+	b = wire.AppendMember(b, `,"status":`, status)
+	b = wire.AppendMember(b, `,"license_id":`, string(t.LicenseID))
+	b = wire.AppendMember(b, `,"product_id":`, string(t.ProductID))
+	b = wire.AppendMember(b, `,"user":`, t.User)
+	b = wire.AppendNumber(b, `,"count":`, t.Count)
+	b = wire.AppendNumber(b, `,"place":`, t.Place)
+	if t.EstimateMillis < 0 {
+		b = append(b, `,"estimated_wait_seconds":null`...)
+	} else {
+		b = wire.AppendNumber(b, `,"estimated_wait_seconds":`, t.EstimateMillis/1000)
+	}
+	b = wire.AppendTime(append(b, `,"queued_at":`...), t.QueuedMillis)
+	return wire.AppendTime(append(b, `,"expires_at":`...), t.ExpiresMillis)
+}
+
+// serveQueue handles GET /api/v1/queue: the key's own tickets; for users, all of the tenant's.
+func (c *call) serveQueue() {
+	o, ok := c.Options()
+	if !ok {
+		return
+	}
+	query := &license.ListQueue{Access: c.Access(), LicenseID: core.LicenseID(c.HTTP.QueryArgs().Peek("license_id")), Cursor: o.Cursor, Limit: o.Limit}
+	page, fresh, err := shard.Read(c.Context(), c.Shard, c.Tenant, license.QueryQueue, query, o.Read)
+	if !c.Admitted(&fresh, err, page.Layer, &page.Rate) {
+		return
+	}
+	c.Out = append(c.Out[:0], `{"items":[`...)
+	for i := range page.Items {
+		if i > 0 {
+			c.Out = append(c.Out, ',')
+		}
+		t := &page.Items[i]
+		c.Out = wire.AppendMember(appendTicket(c.Out, t), `,"hostname":`, t.Hostname)
+		c.Out = wire.AppendMember(c.Out, `,"project":`, t.Project)
+		c.Out = wire.AppendMember(c.Out, `,"api_key_id":`, string(t.KeyID))
+		c.Out = append(wire.AppendNumber(c.Out, `,"priority":`, t.Priority), '}')
+	}
+	c.finishPage(page.Next)
+}
+
+// serveLeaveQueue handles DELETE /api/v1/queue/{id}.
+func (c *call) serveLeaveQueue() {
+	ticket, ok := body.ParseTicketID(string(c.PathID)) // the key is checked first
+	if !commit(c, license.OpLeaveQueue, &license.LeaveQueue{Caller: c.Caller, Intent: ticket[:]}) {
+		return
+	}
+	if !ok {
+		c.Refuse(&problem.Problem{Code: core.NotFound, Detail: "that is not a ticket's id"})
+		return
+	}
+	c.Done()
+}
+
+// shownLingering is seats that linger, in replies.
+type shownLingering struct {
+	User     string  `json:"user"`
+	Hostname string  `json:"hostname"`
+	Count    int64   `json:"count"`
+	Since    *string `json:"since"`
+	Until    *string `json:"until"`
+}
+
+func showLingering(t *license.Ticket) shownLingering {
+	return shownLingering{t.User, t.Hostname, t.Count, wire.TimeText(t.QueuedMillis), wire.TimeText(t.ExpiresMillis)}
+}
+
+// serveLingering handles GET /api/v1/licenses/{id}/lingering.
+func (c *call) serveLingering() {
+	o, ok := c.Options()
+	if !ok {
+		return
+	}
+	query := &license.ListQueue{LicenseID: core.LicenseID(c.PathID), Lingering: true, Cursor: o.Cursor, Limit: o.Limit}
+	if found, ok := edge.Read(c.Call, license.QueryQueue, query, o); ok {
+		c.Send(fasthttp.StatusOK, wire.NewPage(found.Items, found.Next, showLingering))
+	}
+}

@@ -1,0 +1,135 @@
+package signing
+
+import (
+	"context"
+	"crypto/ed25519"
+	"crypto/sha256"
+	"encoding/base64"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/cloudlicenses/cloudlicenses/shard"
+)
+
+// A lease token is a compact JWS (RFC 7515), signed with an Ed25519 key of the cluster (RFC 8037).
+// Tokens are only created on request, since a signature costs as much CPU time as a checkout.
+
+// Signer signs tokens with one of the cluster's keys.
+type Signer struct {
+	Key    ed25519.PrivateKey
+	from   time.Time // when it begins to sign
+	ID     string    // kid
+	Header []byte    // base64url of a token's protected header, with the dot
+	// PackageHeader and AuditHeader are the same for license packages and heads of audit logs.
+	// Their types differ, so that none can be passed off as another.
+	PackageHeader, AuditHeader []byte
+	JWK                        string // the public key, as /.well-known/jwks.json has it
+}
+
+// NewSigner derives the signer from the 32-byte seed. The key's id is its
+// thumbprint (RFC 7638).
+func NewSigner(seed []byte) *Signer {
+	key := ed25519.NewKeyFromSeed(seed)
+	x := base64.RawURLEncoding.EncodeToString(key.Public().(ed25519.PublicKey))
+	sum := sha256.Sum256([]byte(`{"crv":"Ed25519","kty":"OKP","x":"` + x + `"}`))
+	kid := base64.RawURLEncoding.EncodeToString(sum[:])
+	header := func(kind string) []byte {
+		text := `{"alg":"EdDSA","typ":"` + kind + `","kid":"` + kid + `"}`
+		return []byte(base64.RawURLEncoding.EncodeToString([]byte(text)) + ".")
+	}
+	return &Signer{
+		Key: key, ID: kid,
+		Header: header("JWT"), PackageHeader: header("license-package+jwt"), AuditHeader: header("audit-head+jwt"),
+		JWK: `{"kty":"OKP","crv":"Ed25519","use":"sig","alg":"EdDSA","kid":"` + kid + `","x":"` + x + `"}`,
+	}
+}
+
+// Sign appends a compact JWS with one of the headers.
+func (s *Signer) Sign(b, header, claims []byte) []byte {
+	start := len(b)
+	b = base64.RawURLEncoding.AppendEncode(append(b, header...), claims)
+	signature := ed25519.Sign(s.Key, b[start:])
+	return base64.RawURLEncoding.AppendEncode(append(b, '.'), signature)
+}
+
+// signersLife is how long the cluster's keys are used before this node's replica of the directory is
+// asked again, and also the timeout of that read.
+const signersLife = time.Second
+
+// Keys caches the cluster's signers.
+type Keys struct {
+	shard   *shard.Shard
+	now     atomic.Pointer[signerList]
+	reading sync.Mutex // held while the keys are read
+}
+
+// NewKeys returns the cache of a node.
+func NewKeys(s *shard.Shard) *Keys { return &Keys{shard: s} }
+
+type signerList struct {
+	all   []*Signer // oldest first
+	until time.Time
+}
+
+// All returns all signers, oldest first, or nil if the node has not joined its cluster yet.
+func (s *Keys) All() []*Signer {
+	list := s.now.Load()
+	switch {
+	case list == nil:
+		s.reading.Lock()
+		defer s.reading.Unlock()
+		list = s.read()
+	case time.Now().After(list.until) && s.reading.TryLock(): // others keep using the old list
+		defer s.reading.Unlock()
+		list = s.read()
+	}
+	return list.all
+}
+
+// read reads the keys, unless another caller just has. If they can't be read, the old ones
+// stay in use, or the first one, which every client knows.
+func (s *Keys) read() *signerList {
+	old := s.now.Load()
+	if old != nil && time.Now().Before(old.until) {
+		return old
+	}
+	own := s.shard.Secrets()
+	if own == nil {
+		return &signerList{}
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), signersLife)
+	defer cancel()
+	keys, err := s.shard.SigningKeys(ctx)
+	next := &signerList{}
+	switch {
+	case err == nil:
+		for i, key := range keys {
+			if old != nil && i < len(old.all) { // keys are only ever added
+				next.all = append(next.all, old.all[i])
+				continue
+			}
+			made := NewSigner(key.Seed)
+			made.from = key.From
+			next.all = append(next.all, made)
+		}
+	case old != nil:
+		next.all = old.all
+	default:
+		next.all = []*Signer{NewSigner(own.TokenSeed)}
+	}
+	next.until = time.Now().Add(signersLife)
+	s.now.Store(next)
+	return next
+}
+
+// Current returns the signer whose turn it is, or nil if the node has not joined its cluster yet.
+func (s *Keys) Current() *Signer {
+	all := s.All()
+	for i := len(all) - 1; i >= 0; i-- {
+		if i == 0 || !s.shard.Now().Before(all[i].from) {
+			return all[i]
+		}
+	}
+	return nil
+}

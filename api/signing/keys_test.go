@@ -1,0 +1,65 @@
+package signing
+
+import (
+	"encoding/base64"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm"
+	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/apitest"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/shardtest"
+)
+
+// TestKeyID holds the thumbprint against the example of RFC 8037, appendix A.
+func TestKeyID(t *testing.T) {
+	seed, err := base64.RawURLEncoding.DecodeString("nWGxne_9WmC6hEr0kuwsxERJxWl7MmkZcDusAxyuf2A")
+	require.NoError(t, err)
+	const id = `"alg":"EdDSA","kid":"kPrK_qmxVWaYVA9wwBF6Iuo3vVzz7TxHCTwXBygrS4k"`
+	s := NewSigner(seed)
+	require.JSONEq(t, `{"kty":"OKP","crv":"Ed25519","use":"sig",`+id+`,"x":"11qYAYKxCrfVS_7TyWQHOg7hcvPapiMlrwIaaPcHURo"}`, s.JWK)
+	for kind, header := range map[string][]byte{"JWT": s.Header, "license-package+jwt": s.PackageHeader, "audit-head+jwt": s.AuditHeader} {
+		text, err := base64.RawURLEncoding.DecodeString(strings.TrimSuffix(string(header), "."))
+		require.NoError(t, err)
+		require.JSONEq(t, `{"typ":"`+kind+`",`+id+`}`, string(text))
+	}
+}
+
+// TestTokensAreSignedWithoutTheDirectory: by the keys that are known, or else by the first.
+func TestTokensAreSignedWithoutTheDirectory(t *testing.T) {
+	node := apitest.NewProbe(t)
+	node.Down = true
+	require.Equal(t, NewSigner(apitest.Live.Shard.Secrets().TokenSeed).ID, keysOf(node).Current().ID)
+	known := []*Signer{{ID: "first"}, {ID: "second"}}
+	keysOf(node).now.Store(&signerList{all: known})
+	require.Equal(t, known, keysOf(node).All())
+	require.Equal(t, "second", keysOf(node).Current().ID)
+	node.Ask("unseen.localhost", "", "GET", "/api/v1/login", "").Wants(t, 503, "storage_full")
+}
+
+// TestSigningKeysAreReadOnceASecond, and each signs from its very moment on.
+func TestSigningKeysAreReadOnceASecond(t *testing.T) {
+	node, script, _ := apitest.OperatorsScript(t)
+	reads := 0
+	shardtest.DirectoryQuery(script, directory.QueryCluster, func(*fsm.Nothing) directory.ClusterResult { reads++; return directory.ClusterResult{} })
+	synctest.Test(t, func(t *testing.T) {
+		for range 5 {
+			require.Len(t, keysOf(node).All(), 1)
+			keysOf(node).read()
+			time.Sleep(600 * time.Millisecond)
+		}
+		require.Equal(t, 3, reads)
+		all := []*Signer{{ID: "a", from: time.Now().Add(time.Hour)}, {ID: "b", from: time.Now().Add(1)}, {ID: "c", from: time.Now().Add(2)}}
+		keysOf(node).now.Store(&signerList{all: all, until: time.Now().Add(time.Second)})
+		for _, want := range all {
+			require.Same(t, want, keysOf(node).Current())
+			time.Sleep(time.Nanosecond)
+		}
+	})
+}
+
+func keysOf(node *apitest.Probe) *Keys { return apitest.Part[*Keys](node.Server) }

@@ -1,0 +1,56 @@
+package tenants
+
+import (
+	"github.com/valyala/fasthttp"
+
+	"github.com/cloudlicenses/cloudlicenses/api/edge"
+	"github.com/cloudlicenses/cloudlicenses/api/wire"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+// freeSeatRoutes returns the routes that tell any user which seats are free, now or by mail.
+func freeSeatRoutes() []edge.Route {
+	const watch, view = "/api/v1/licenses/{id}/watch", core.ActViewLeases
+	return []edge.Route{
+		{Method: "GET", Path: "/api/v1/free-seats", Name: "free_seats", On: edge.ForUsers, Action: view, Handle: serveFreeSeats},
+		{Method: "PUT", Path: watch, Name: "watch", On: edge.ForUsers, Action: view, Handle: func(c *edge.Call) { watchSeats(c, false) }},
+		{Method: "DELETE", Path: watch, Name: "unwatch", On: edge.ForUsers, Action: view, Handle: func(c *edge.Call) { watchSeats(c, true) }},
+	}
+}
+
+// shownFreeSeats are a license's free seats in replies.
+type shownFreeSeats struct {
+	LicenseID    core.LicenseID `json:"license_id"`
+	VendorID     core.VendorID  `json:"vendor_id"`
+	ProductID    core.ProductID `json:"product_id"`
+	ProductName  string         `json:"product_name"`
+	InUse        int64          `json:"in_use"`
+	Waiting      int64          `json:"waiting"`
+	Commit       int64          `json:"free_commit"`
+	Overage      int64          `json:"free_overage"`
+	WatchedUntil *string        `json:"watched_until"`
+}
+
+func showFreeSeats(f *license.FreeSeats) shownFreeSeats {
+	return shownFreeSeats{f.LicenseID, f.VendorID, f.ProductID, f.ProductName, f.InUse, f.Waiting, f.Commit, f.Overage, wire.TimeText(f.WatchedMillis)}
+}
+
+// serveFreeSeats handles GET /api/v1/free-seats.
+func serveFreeSeats(c *edge.Call) {
+	o, ok := c.Options()
+	if !ok {
+		return
+	}
+	list := &license.ListFreeSeats{UserID: c.User.User.ID, ID: core.LicenseID(c.HTTP.QueryArgs().Peek("license_id")), Cursor: o.Cursor, Limit: o.Limit}
+	if page, ok := edge.Read(c, license.QueryFreeSeats, list, o); ok {
+		c.Send(fasthttp.StatusOK, wire.NewPage(page.Items, page.Next, showFreeSeats))
+	}
+}
+
+// watchSeats handles PUT and DELETE /api/v1/licenses/{id}/watch.
+func watchSeats(c *edge.Call, off bool) {
+	if result, ok := edge.Do(c, license.OpWatchSeats, &license.WatchSeats{By: c.By(), LicenseID: core.LicenseID(c.PathID), Off: off}); ok {
+		c.Send(fasthttp.StatusOK, showFreeSeats(&result.Seats))
+	}
+}

@@ -1,0 +1,133 @@
+package tenants
+
+import (
+	"encoding/json"
+
+	"github.com/valyala/fasthttp"
+
+	"github.com/cloudlicenses/cloudlicenses/api/edge"
+	"github.com/cloudlicenses/cloudlicenses/api/problem"
+	"github.com/cloudlicenses/cloudlicenses/api/wire"
+	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
+	"github.com/cloudlicenses/cloudlicenses/shard"
+)
+
+// lifeRoutes returns the routes for a tenant's plan and its deletion.
+func (s *Service) lifeRoutes() []edge.Route {
+	return []edge.Route{
+		{Method: "GET", Path: "/api/v1/plan", Name: "plan", On: edge.ForUsers, Action: core.ActViewSettings, Handle: servePlan},
+		{Method: "PATCH", Path: "/api/v1/plan", Name: "plan_change", On: edge.ForUsers, Action: core.ActManageSettings, Handle: serveChangePlan},
+		{Method: "GET", Path: "/api/v1/deletion", Name: "deletion", On: edge.ForUsers, Action: core.ActDeleteTenant, Handle: serveDeletion},
+		{Method: "POST", Path: "/api/v1/deletion", Name: "deletion_begin", On: edge.ForUsers, Action: core.ActDeleteTenant, Handle: s.serveDelete},
+		{Method: "DELETE", Path: "/api/v1/deletion", Name: "deletion_cancel", On: edge.ForUsers, Action: core.ActDeleteTenant, Handle: serveKeep},
+	}
+}
+
+// shownPlan is a tenant's plan. The price is null if it is agreed with each tenant.
+type shownPlan struct {
+	wire.ShownLimits
+	Price     *json.Number      `json:"price_monthly"`
+	Currency  core.Currency     `json:"currency"`
+	Status    core.TenantStatus `json:"status"`
+	AuditDays *int64            `json:"audit_days"`
+}
+
+func showPlan(t *license.TermsResult) shownPlan {
+	shown := shownPlan{ShownLimits: wire.ShowLimits(&t.Use), Currency: core.PlanCurrency, Status: t.Status, AuditDays: wire.KeptFor(t.AuditDays)}
+	if terms, known := t.Use.Plan.Terms(); known {
+		shown.Price = wire.PlanPrice(&terms)
+	}
+	return shown
+}
+
+// servePlan handles GET /api/v1/plan.
+func servePlan(c *edge.Call) {
+	o, ok := c.Options()
+	if !ok {
+		return
+	}
+	if terms, ok := edge.Read(c, license.QueryTerms, &license.GetTerms{}, o); ok {
+		c.Send(fasthttp.StatusOK, showPlan(terms))
+	}
+}
+
+// serveChangePlan handles PATCH /api/v1/plan.
+func serveChangePlan(c *edge.Call) {
+	var in struct {
+		Plan *core.Plan `json:"plan"`
+	}
+	if !c.Decode(&in) {
+		return
+	}
+	var w problem.Fields
+	w.Check(in.Plan == nil || !in.Plan.Valid(), "plan", problem.MustBePlan)
+	if !c.Valid(w) {
+		return
+	}
+	_, written, err := platform.ChangeTenant(c.Context(), c.Shard, c.Tenant, platform.TenantChange{Plan: *in.Plan, Actor: string(c.User.User.ID)})
+	if !c.Changed(written, err) {
+		return
+	}
+	terms, _, err := platform.Terms(c.Context(), c.Shard, c.Tenant, shard.ReadOptions{Linearizable: true})
+	if err != nil {
+		c.Fail(err)
+		return
+	}
+	c.Send(fasthttp.StatusOK, showPlan(&terms))
+}
+
+// shownDeletion says whether a tenant is being deleted, and when its data will be gone.
+type shownDeletion struct {
+	TenantID  core.TenantID     `json:"tenant_id"`
+	Status    core.TenantStatus `json:"status"`
+	DeletesAt *string           `json:"deletes_at"`
+}
+
+func showDeletion(r *directory.LifeResult) shownDeletion {
+	return shownDeletion{r.Tenant.ID, r.Tenant.Status, wire.TimeText(r.Life.DeleteMillis)}
+}
+
+// serveDeletion handles GET /api/v1/deletion.
+func serveDeletion(c *edge.Call) {
+	life, fresh, err := platform.Life(c.Context(), c.Shard, c.Tenant)
+	if c.Answered(&fresh, err) {
+		c.Send(fasthttp.StatusOK, showDeletion(&life))
+	}
+}
+
+// serveDelete handles POST /api/v1/deletion. The body must name the tenant, to prevent
+// accidental deletion.
+func (s *Service) serveDelete(c *edge.Call) {
+	var in struct {
+		TenantID core.TenantID `json:"tenant_id"`
+	}
+	if !c.Decode(&in) {
+		return
+	}
+	var w problem.Fields
+	w.Check(in.TenantID != c.Tenant, "tenant_id", "must be the id of this tenant, to confirm that it is meant: "+string(c.Tenant))
+	if !c.Valid(w) {
+		return
+	}
+	if c.Shard.Format() >= 2 && !c.User.Session.Fresh(c.Shard.Now().UnixMilli()) { // older nodes can't confirm it
+		c.Refuse(problem.OfDecision(core.Unauthenticated, core.LayerKey, core.WhyProofMissing.Text(), ""))
+		return
+	}
+	life, written, err := platform.ChangeTenant(c.Context(), c.Shard, c.Tenant, platform.TenantChange{
+		Status: core.TenantDeleting, Grace: s.cfg.DeletionGrace, Actor: string(c.User.User.ID),
+	})
+	if c.Changed(written, err) {
+		c.Send(fasthttp.StatusAccepted, showDeletion(&life))
+	}
+}
+
+// serveKeep handles DELETE /api/v1/deletion: it cancels the deletion.
+func serveKeep(c *edge.Call) {
+	life, written, err := platform.ChangeTenant(c.Context(), c.Shard, c.Tenant, platform.TenantChange{Cancel: true, Actor: string(c.User.User.ID)})
+	if c.Changed(written, err) {
+		c.Send(fasthttp.StatusOK, showDeletion(&life))
+	}
+}

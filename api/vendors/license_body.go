@@ -1,0 +1,249 @@
+package vendors
+
+import (
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/cloudlicenses/cloudlicenses/api/edge"
+	"github.com/cloudlicenses/cloudlicenses/api/problem"
+	"github.com/cloudlicenses/cloudlicenses/api/wire"
+	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+// Parts shared by the bodies for generating and amending licenses. Omitted members are nil.
+type (
+	bodyPricing struct {
+		CommitFee  *json.RawMessage `json:"commit_fee_monthly"`
+		OverageFee *json.RawMessage `json:"overage_per_use"`
+		Currency   *string          `json:"currency"`
+	}
+	bodyEntitlement struct {
+		Total      *int64              `json:"total_licenses"`
+		CommitQty  *int64              `json:"commit_qty"`
+		MaxOverage *int64              `json:"max_overage"`
+		Pricing    bodyPricing         `json:"pricing"`
+		SeatTerms  bodySeatTerms       `json:"seat_terms"`
+		Metering   *wire.ShownMetering `json:"metering"`
+	}
+	bodyContract struct {
+		Start     *string         `json:"start_date"`
+		End       json.RawMessage `json:"end_date"` // null: none
+		AutoRenew *bool           `json:"auto_renew"`
+		Cycle     *string         `json:"billing_cycle"`
+	}
+)
+
+// newLicense is the body of POST /api/v1/licenses/generate.
+type newLicense struct {
+	OpportunityID string `json:"crm_opportunity_id"`
+	Customer      struct {
+		CRMAccount   string `json:"crm_account_id"`
+		Name         string `json:"name"`
+		TenantID     string `json:"tenant_id"`
+		ContactEmail string `json:"contact_email"`
+	} `json:"customer"`
+	Product struct {
+		ID      string `json:"id"`
+		Name    string `json:"name"`
+		Version string `json:"version"`
+	} `json:"product"`
+	Entitlement   bodyEntitlement `json:"entitlement"`
+	Contract      bodyContract    `json:"contract"`
+	AutoProvision *bool           `json:"auto_provision"`
+}
+
+// check returns the request, and the errors in its fields. Checks that need the directory are
+// not made here.
+func (n *newLicense) check() (g directory.GenerateLicense, contact license.Notice, w problem.Fields) {
+	w.Check(core.ValidateForeignID(n.OpportunityID) != nil, "crm_opportunity_id", core.ErrForeignID.Error())
+	w.Check(core.ValidateCRMAccount(n.Customer.CRMAccount) != nil, "customer/crm_account_id", core.ErrCRMAccount.Error())
+	checkName(&w, n.Customer.Name, "customer/name", true)
+	tenant := core.TenantID(strings.ToLower(n.Customer.TenantID))
+	w.Check(tenant != "" && tenant.Validate() != nil, "customer/tenant_id", core.ErrTenantID.Error())
+	contact.Email = w.Contact(n.Customer.ContactEmail, "customer/contact_email")
+	w.Check(core.ValidateID(n.Product.ID) != nil, "product/id", core.ErrID.Error())
+	checkName(&w, n.Product.Name, "product/name", false)
+	checkName(&w, n.Product.Version, "product/version", false)
+	g = directory.GenerateLicense{
+		OpportunityID: n.OpportunityID, ProductID: core.ProductID(n.Product.ID), ProductName: n.Product.Name,
+		CRMAccount: n.Customer.CRMAccount, Company: n.Customer.Name, TenantID: tenant,
+		AutoProvision: n.AutoProvision == nil || *n.AutoProvision,
+	}
+	if g.ProductName == "" {
+		g.ProductName = n.Product.ID
+	}
+	t := &g.Terms
+	t.Constraint = n.Product.Version
+	t.Total = readSeats(&w, n.Entitlement.Total, "total_licenses")
+	t.CommitQty = readSeats(&w, n.Entitlement.CommitQty, "commit_qty")
+	t.MaxOverage = readSeats(&w, n.Entitlement.MaxOverage, "max_overage")
+	pricing := &n.Entitlement.Pricing
+	if pricing.Currency == nil {
+		w.Check(true, "entitlement/pricing/currency", "is missing")
+	} else {
+		t.Currency = core.Currency(*pricing.Currency)
+		_, err := t.Currency.Decimals()
+		w.Check(err != nil, "entitlement/pricing/currency", core.ErrCurrency.Error())
+	}
+	t.CommitFeeMinor = w.Money(pricing.CommitFee, t.Currency, "entitlement/pricing/commit_fee_monthly")
+	t.OverageFeeMinor = w.Money(pricing.OverageFee, t.Currency, "entitlement/pricing/overage_per_use")
+	w.Check(n.Contract.Start == nil, "contract/start_date", "is missing")
+	w.Check(n.Contract.End == nil, "contract/end_date", "is missing")
+	t.StartMillis, _ = readDay(&w, n.Contract.Start, "contract/start_date")
+	t.EndMillis, _ = readEnd(&w, n.Contract.End)
+	t.AutoRenew = n.Contract.AutoRenew != nil && *n.Contract.AutoRenew
+	t.Cycle = readCycle(&w, n.Contract.Cycle)
+	t.Seats, _ = readSeatTerms(&w, &n.Entitlement)
+	return g, contact, w
+}
+
+// hashGeneration hashes a decoded request, so that equivalent requests have the same hash. It
+// may be compared with hashes made long ago, so its format must never change.
+func hashGeneration(g *directory.GenerateLicense, contact license.Notice) [32]byte {
+	t := &g.Terms
+	text := fmt.Appendf(nil, "1 %q %q %q %q %q %q %q %q %d %d %d %d %d %q %d %d %t %q %t",
+		g.VendorID, g.OpportunityID, g.ProductID, g.ProductName, g.CRMAccount, g.Company, g.TenantID,
+		t.Constraint, t.Total, t.CommitQty, t.MaxOverage, t.CommitFeeMinor, t.OverageFeeMinor, t.Currency,
+		t.StartMillis, t.EndMillis, t.AutoRenew, string(t.Cycle)+" "+contact.Email, g.AutoProvision)
+	if s := &t.Seats; *s != (license.SeatTerms{}) {
+		text = fmt.Appendf(text, " %d %d %d %d %d %d %d %d", s.Share, s.LingerSeconds, s.BorrowDays, s.NamedUsers, s.NamedChangeDays,
+			s.Metering.Unit, s.Metering.FreeMinutes, s.Metering.IncludedUses)
+	}
+	return sha256.Sum256(text)
+}
+
+// changedLicense is the body of PATCH /api/v1/licenses/{id}.
+type changedLicense struct {
+	Product struct {
+		Version *string `json:"version"`
+	} `json:"product"`
+	Entitlement bodyEntitlement `json:"entitlement"`
+	Contract    bodyContract    `json:"contract"`
+}
+
+// check returns the amendment, and the errors in its fields.
+func (n *changedLicense) check(currency core.Currency) (a directory.AmendLicense, w problem.Fields) {
+	t := &a.Terms
+	t.Seats, a.Fields = readSeatTerms(&w, &n.Entitlement)
+	if v := n.Product.Version; v != nil {
+		checkName(&w, *v, "product/version", false)
+		t.Constraint, a.Fields = *v, a.Fields|license.AmendConstraint
+	}
+	for _, seats := range []struct {
+		sent  *int64
+		name  string
+		into  *int64
+		field license.AmendFields
+	}{
+		{n.Entitlement.Total, "total_licenses", &t.Total, license.AmendTotal},
+		{n.Entitlement.CommitQty, "commit_qty", &t.CommitQty, license.AmendCommitQty},
+		{n.Entitlement.MaxOverage, "max_overage", &t.MaxOverage, license.AmendMaxOverage},
+	} {
+		if seats.sent != nil {
+			*seats.into, a.Fields = readSeats(&w, seats.sent, seats.name), a.Fields|seats.field
+		}
+	}
+	pricing := &n.Entitlement.Pricing
+	w.Check(pricing.Currency != nil && *pricing.Currency != string(currency), "entitlement/pricing/currency", "can't change: it is "+string(currency))
+	if pricing.CommitFee != nil {
+		t.CommitFeeMinor, a.Fields = w.Money(pricing.CommitFee, currency, "entitlement/pricing/commit_fee_monthly"), a.Fields|license.AmendCommitFee
+	}
+	if pricing.OverageFee != nil {
+		t.OverageFeeMinor, a.Fields = w.Money(pricing.OverageFee, currency, "entitlement/pricing/overage_per_use"), a.Fields|license.AmendOverageFee
+	}
+	if first, ok := readDay(&w, n.Contract.Start, "contract/start_date"); ok {
+		t.StartMillis, a.Fields = first, a.Fields|license.AmendStart
+	}
+	if end, ok := readEnd(&w, n.Contract.End); ok {
+		t.EndMillis, a.Fields = end, a.Fields|license.AmendEnd
+	}
+	if n.Contract.AutoRenew != nil {
+		t.AutoRenew, a.Fields = *n.Contract.AutoRenew, a.Fields|license.AmendAutoRenew
+	}
+	if n.Contract.Cycle != nil {
+		t.Cycle, a.Fields = readCycle(&w, n.Contract.Cycle), a.Fields|license.AmendCycle
+	}
+	return a, w
+}
+
+// checkName checks a name chosen by people.
+func checkName(w *problem.Fields, value, member string, required bool) {
+	if value != "" || required {
+		w.Text(member, value, core.MaxNameLength)
+	}
+}
+
+func readSeats(w *problem.Fields, sent *int64, name string) int64 {
+	if sent == nil {
+		w.Check(true, "entitlement/"+name, "is missing")
+		return 0
+	}
+	w.Check(*sent < 0 || *sent > core.MaxSeats, "entitlement/"+name, "must be 0 to "+strconv.Itoa(core.MaxSeats))
+	return *sent
+}
+
+// readDay parses a date and returns its first millisecond, or false if there is none. Programs that
+// have no dates write midnight; its zone doesn't matter, since a day is meant.
+func readDay(w *problem.Fields, sent *string, member string) (int64, bool) {
+	if sent == nil {
+		return 0, false
+	}
+	date, midnight, _ := strings.Cut(strings.TrimSpace(*sent), "T")
+	at, err := time.Parse(time.DateOnly, date)
+	if err != nil || !midnightOnly.MatchString(midnight) || at.Year() < license.MinYear || at.Year() > license.MaxYear {
+		w.Check(true, member, "must be a day as 2025-12-31, of the years 1970 to 9999")
+		return 0, false
+	}
+	return at.UnixMilli(), true
+}
+
+// midnightOnly matches what may follow a date and its T.
+var midnightOnly = regexp.MustCompile(`^(00:00(:00(\.0+)?)?(Z|[+-]\d\d:?\d\d)?)?$`)
+
+// endless is the day that SAP and others write where a contract has no end.
+const endless = "9999-12-31"
+
+// readEnd parses a contract's last day and returns the first millisecond after it; 0: it has no end.
+// It returns false if there is none in the body.
+func readEnd(w *problem.Fields, sent json.RawMessage) (int64, bool) {
+	var day *string
+	switch {
+	case sent == nil:
+		return 0, false
+	case json.Unmarshal(sent, &day) != nil:
+		w.Check(true, "contract/end_date", "must be a string, or null for a contract without an end")
+		return 0, false
+	case day == nil || strings.HasPrefix(*day, endless):
+		return 0, true
+	}
+	last, ok := readDay(w, day, "contract/end_date")
+	return last + wire.MillisPerDay, ok
+}
+
+func readCycle(w *problem.Fields, sent *string) core.BillingCycle {
+	if sent == nil {
+		return core.BillingMonthly
+	}
+	cycle := core.BillingCycle(*sent)
+	w.Check(!cycle.Valid(), "contract/billing_cycle", "must be monthly, quarterly or yearly")
+	return cycle
+}
+
+func showLicense(c *edge.Call, l *directory.License) wire.ShownLicense {
+	offer := wire.ShowOffer(l, c.Shard.Now().UnixMilli())
+	return wire.ShownLicense{
+		LicenseID: l.ID, OpportunityID: l.OpportunityID, Status: l.Status,
+		Customer: wire.ShownLicensee{l.Account(), l.Company, l.TenantID, c.URLs.TenantURL(l.TenantID)},
+		Product:  offer.Product, Entitlement: offer.Entitlement, Contract: offer.Contract,
+		PackageURL: packageURL(c, l.ID),
+		CreatedAt:  wire.TimeText(l.CreatedMillis), ProvisionedAt: wire.TimeText(l.ProvisionedMillis),
+		SuspendedAt: wire.TimeText(l.SuspendedMillis), RevokedAt: wire.TimeText(l.RevokedMillis),
+	}
+}
