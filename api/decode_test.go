@@ -56,7 +56,7 @@ func TestBodiesAsProgramsWriteThem(t *testing.T) {
 	} {
 		p := edge.Strictly([]byte(text), &v)
 		require.Equal(t, core.MalformedRequest, p.Code, text)
-		require.Equal(t, want, p.Detail)
+		require.Equal(t, want, p.Message().Error())
 	}
 }
 

@@ -184,7 +184,7 @@ func serveRotateKey(c *edge.Call) {
 	var w problem.Fields
 	if in.Overlap != nil {
 		limit := int64(core.MaxKeyOverlap / time.Second)
-		w.Check(*in.Overlap < 0 || *in.Overlap > limit, "overlap_seconds", "must be 0 to "+strconv.FormatInt(limit, 10))
+		w.Check(*in.Overlap < 0 || *in.Overlap > limit, "overlap_seconds", "must be 0 to %d", limit)
 		overlap = time.Duration(*in.Overlap) * time.Second
 	}
 	if !c.Valid(w) {
@@ -231,7 +231,7 @@ func (r *keyRequest) key(w *problem.Fields, now time.Time) license.Key {
 	key := license.Key{AppType: defaultAppType, Scopes: core.ScopeCheckout | core.ScopeReturn, CreatedMillis: now.UnixMilli()}
 	if w.Check(r.AppName == nil, "app_name", "is missing"); r.AppName != nil {
 		key.AppName = *r.AppName
-		w.Check(!validAppName(key.AppName), "app_name", "must be 1 to "+strconv.Itoa(core.MaxAppNameLength)+" characters without control characters, which can be invisible")
+		w.Check(!validAppName(key.AppName), "app_name", "must be 1 to %d characters without control characters, which can be invisible", core.MaxAppNameLength)
 	}
 	if r.AppType != nil {
 		key.AppType = *r.AppType
@@ -247,13 +247,13 @@ func (r *keyRequest) key(w *problem.Fields, now time.Time) license.Key {
 		}
 	}
 	if r.Days != nil {
-		w.Check(*r.Days < 1 || *r.Days > core.MaxKeyDays, "expires_in_days", "must be 1 to "+strconv.Itoa(core.MaxKeyDays))
+		w.Check(*r.Days < 1 || *r.Days > core.MaxKeyDays, "expires_in_days", "must be 1 to %d", core.MaxKeyDays)
 		key.ExpiresMillis = now.Add(time.Duration(min(*r.Days, core.MaxKeyDays)) * 24 * time.Hour).UnixMilli()
 	}
 	if r.Metadata != nil {
 		key.Metadata = *r.Metadata
 		w.Check(key.Metadata[0] != '{' || len(key.Metadata) > core.MaxMetadataBytes, "metadata",
-			"must be an object of at most "+strconv.Itoa(core.MaxMetadataBytes)+" bytes")
+			"must be an object of at most %d bytes", core.MaxMetadataBytes)
 	}
 	restrictions, set := r.restrictions(w)
 	key.Restrictions = accounts.DefaultRestrictions()

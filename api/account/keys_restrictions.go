@@ -30,9 +30,9 @@ type restrictionsRequest struct {
 func (r *restrictionsRequest) restrictions(w *problem.Fields) (out license.Restrictions, set license.Restricted) {
 	if r.Hostnames != nil {
 		set |= license.RestrictHostnames
-		w.Check(len(*r.Hostnames) > core.MaxKeyHostnames, "allowed_hostnames", "must be at most "+strconv.Itoa(core.MaxKeyHostnames))
+		w.Check(len(*r.Hostnames) > core.MaxKeyHostnames, "allowed_hostnames", "must be at most %d", core.MaxKeyHostnames)
 		for i, text := range *r.Hostnames {
-			w.Check(!validHostname(text), "allowed_hostnames/"+strconv.Itoa(i), "must be a name of at most "+strconv.Itoa(edge.MaxHostnameLength)+" bytes without control characters")
+			w.Check(!validHostname(text), "allowed_hostnames/"+strconv.Itoa(i), "must be a name of at most %d bytes without control characters", edge.MaxHostnameLength)
 			if name := core.LowerHostname(text); !slices.Contains(out.Hostnames, name) {
 				out.Hostnames = append(out.Hostnames, name)
 			}
@@ -40,7 +40,7 @@ func (r *restrictionsRequest) restrictions(w *problem.Fields) (out license.Restr
 	}
 	if r.Networks != nil {
 		set |= license.RestrictNetworks
-		w.Check(len(*r.Networks) > core.MaxKeyNetworks, "allowed_ip_ranges", "must be at most "+strconv.Itoa(core.MaxKeyNetworks))
+		w.Check(len(*r.Networks) > core.MaxKeyNetworks, "allowed_ip_ranges", "must be at most %d", core.MaxKeyNetworks)
 		for i, text := range *r.Networks {
 			network, ok := parseNetwork(text)
 			w.Check(!ok, "allowed_ip_ranges/"+strconv.Itoa(i), "must be an IPv4 or IPv6 network, such as 10.0.0.0/8, or an address")
@@ -56,13 +56,13 @@ func (r *restrictionsRequest) restrictions(w *problem.Fields) (out license.Restr
 			out.CertName = *r.CertName
 			w.Check(!out.CertRequired && out.CertName != "", "client_cert_cn", "needs require_mtls to be true")
 			w.Check(len(out.CertName) > edge.MaxCertName || !edge.Printable([]byte(out.CertName)), "client_cert_cn",
-				"must be a common name of at most "+strconv.Itoa(edge.MaxCertName)+" bytes")
+				"must be a common name of at most %d bytes", edge.MaxCertName)
 		}
 		if r.CertSAN != nil && *r.CertSAN != "" {
 			san, kind := edge.ParseSAN(*r.CertSAN)
 			out.CertSAN = san
 			w.Check(!out.CertRequired, "client_cert_san", "needs require_mtls to be true")
-			w.Check(kind == edge.SANNone, "client_cert_san", "must be a DNS name, an email address or a URI, of at most "+strconv.Itoa(core.MaxCertSANLength)+" characters of ASCII")
+			w.Check(kind == edge.SANNone, "client_cert_san", "must be a DNS name, an email address or a URI, of at most %d characters of ASCII", core.MaxCertSANLength)
 		}
 	}
 	out.CheckoutsPerMinute, set = rateLimit(w, r.PerMinute, "checkouts_per_minute", set, license.RestrictMinute)
@@ -74,7 +74,7 @@ func rateLimit(w *problem.Fields, limit *int64, member string, set, bit license.
 	if limit == nil {
 		return 0, set
 	}
-	w.Check(*limit < 1 || *limit > core.MaxRateLimit, member, "must be 1 to "+strconv.Itoa(core.MaxRateLimit))
+	w.Check(*limit < 1 || *limit > core.MaxRateLimit, member, "must be 1 to %d", core.MaxRateLimit)
 	return *limit, set | bit
 }
 

@@ -120,7 +120,7 @@ func serveLogin(c *edge.Call) {
 	c.Whose(&w, in.VendorID)
 	email := w.Email(in.Email)
 	w.Check(in.Password == nil, "password", "is missing")
-	w.Check(in.Password != nil && len(*in.Password) > core.MaxPasswordBytes, "password", invalidPassword)
+	w.Check(in.Password != nil && len(*in.Password) > core.MaxPasswordBytes, "password", "must be at most %d bytes", core.MaxPasswordBytes)
 	w.Check(len(in.TOTP) > 16, "totp", "must be a code of six digits")
 	if !c.Valid(w) {
 		return
@@ -152,7 +152,7 @@ func refusedLogin(r *license.UserResult) *problem.Problem {
 	case r.Code == core.LoginLocked:
 		p.Detail, p.RetryIn = "too many attempts failed: wait, or ask for a new password", problem.SecondsUntil(r.LockedMillis)
 	case r.Code == core.Unauthenticated && r.NeedsSSO:
-		p.Detail = "passwords are turned off: log in by GET " + problem.PathSSOLogin
+		p.Detail, p.Args = "passwords are turned off: log in by GET %s", []any{problem.PathSSOLogin}
 	case r.Code == core.Unauthenticated && r.NeedsCode:
 		p.Detail = "the account has a second factor: send its code as totp"
 		p.Invalid = []body.FieldError{{Pointer: "/totp", Detail: "is missing"}}

@@ -4,7 +4,6 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"slices"
-	"strconv"
 
 	"github.com/valyala/fasthttp"
 
@@ -137,7 +136,7 @@ func serveVendorSeatRequests(c *edge.Call) {
 
 // checkCommittedSeats checks a number of committed seats.
 func checkCommittedSeats(w *problem.Fields, seats int64) {
-	w.Check(seats < 0 || seats > core.MaxSeats, "commit_qty", "must be 0 to "+strconv.Itoa(core.MaxSeats))
+	w.Check(seats < 0 || seats > core.MaxSeats, "commit_qty", "must be 0 to %d", core.MaxSeats)
 }
 
 const notAMessage = "has at most 2000 characters of text"

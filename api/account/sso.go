@@ -80,7 +80,7 @@ func serveSSO(c *edge.Call) {
 	if shard.RefusedWith(err, core.NotFound) {
 		c.Fresh(&fresh)
 		_, what := problem.Reworded(r.Detail)
-		c.Refuse(&problem.Problem{Code: r.Code, Detail: what + ": PUT it here; the redirect_uri to register at the provider is " + redirectURI(c)})
+		c.Refuse(&problem.Problem{Code: r.Code, Detail: "%s: PUT it here; the redirect_uri to register at the provider is %s", Args: []any{what.Error(), redirectURI(c)}})
 	} else if c.Answered(&fresh, err) {
 		c.Send(fasthttp.StatusOK, showSSO(c, &r.SSO))
 	}
@@ -113,12 +113,12 @@ func (b *ssoBody) check(w *problem.Fields, allowHTTP bool) *license.PutSSO {
 	if w.Check(b.ClientID == nil, "client_id", "is missing"); b.ClientID != nil {
 		put.ClientID = *b.ClientID
 		w.Check(!wire.Visible(put.ClientID) || put.ClientID == "" || len(put.ClientID) > core.MaxClientIDLength, "client_id",
-			"must be 1 to "+strconv.Itoa(core.MaxClientIDLength)+" characters of ASCII")
+			"must be 1 to %d characters of ASCII", core.MaxClientIDLength)
 	}
 	w.Check(!wire.Visible(b.ClientSecret) || len(b.ClientSecret) > core.MaxClientSecretLength, "client_secret",
-		"must be at most "+strconv.Itoa(core.MaxClientSecretLength)+" characters of ASCII")
+		"must be at most %d characters of ASCII", core.MaxClientSecretLength)
 	w.Check(len(b.EmailDomains) < 1 || len(b.EmailDomains) > core.MaxSSODomains, "email_domains",
-		"must be 1 to "+strconv.Itoa(core.MaxSSODomains)+" domains")
+		"must be 1 to %d domains", core.MaxSSODomains)
 	if len(b.EmailDomains) <= core.MaxSSODomains {
 		for i, text := range b.EmailDomains {
 			email, err := notify.NormalizeEmail("x@" + text)
@@ -242,7 +242,7 @@ func (s *Service) serveSSOCallback(c *edge.Call) {
 	case !ok:
 		c.Refuse(&problem.Problem{
 			Code: core.Unauthenticated, Layer: core.LayerKey,
-			Detail: openid.DetailNotBegun + ": start with GET " + problem.PathSSOLogin,
+			Detail: "%s: start with GET %s", Args: []any{problem.Message{Key: openid.DetailNotBegun}, problem.PathSSOLogin},
 		})
 		return
 	}

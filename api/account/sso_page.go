@@ -1,7 +1,6 @@
 package account
 
 import (
-	"encoding/json"
 	"html/template"
 	"strings"
 	"unicode"
@@ -70,15 +69,14 @@ func tellPerson(c *edge.Call) {
 	if c.HTTP.Response.StatusCode() < fasthttp.StatusBadRequest || !isPerson(c) {
 		return
 	}
-	var sent struct{ Detail string }
-	if err := json.Unmarshal(c.HTTP.Response.Body(), &sent); err != nil || sent.Detail == "" {
+	if c.Refusal == nil {
 		return
 	}
-	why, _, _ := strings.Cut(sent.Detail, ": start with GET ") // which the link does
+	why, _, _ := strings.Cut(c.Refusal.Message().Error(), ": start with GET ") // which the link does
 	// A browser that comes by itself can't send X-Language.
 	title, german := "The login did not work", strings.HasPrefix(string(c.HTTP.Request.Header.Peek("Accept-Language")), string(core.German))
 	if german {
-		title, why = "Die Anmeldung hat nicht geklappt", problem.Say(core.German, why)
+		title, why = "Die Anmeldung hat nicht geklappt", c.Refusal.Message().In(core.German)
 	}
 	first, size := utf8.DecodeRuneInString(why)
 	var page strings.Builder

@@ -53,7 +53,7 @@ func TestPageOfAFailedLogin(t *testing.T) {
 		"de-DE": `(?s)lang="de".*<h1>Die Anmeldung hat nicht geklappt</h1>\n<p>[^<]*Browser[^<]*</p>\n<p><a href="/api/v1/sso/login">Erneut anmelden</a>.*<small>Anfrage `,
 	} {
 		c.HTTP.Request.Header.Set("Accept-Language", language)
-		c.Refuse(&problem.Problem{Code: core.Unauthenticated, Detail: openid.DetailNotBegun + ": start with GET " + problem.PathSSOLogin})
+		c.Refuse(&problem.Problem{Code: core.Unauthenticated, Detail: "%s: start with GET %s", Args: []any{problem.Message{Key: openid.DetailNotBegun}, problem.PathSSOLogin}})
 		tellPerson(c)
 		require.Regexp(t, want+string(c.ID.Text[:]), string(c.HTTP.Response.Body()))
 	}

@@ -2,7 +2,6 @@ package account
 
 import (
 	"slices"
-	"strconv"
 
 	"github.com/valyala/fasthttp"
 
@@ -125,5 +124,3 @@ func serveRemoveUser(c *edge.Call) {
 		c.Done()
 	}
 }
-
-var invalidPassword = "must be at most " + strconv.Itoa(core.MaxPasswordBytes) + " bytes"

@@ -1,7 +1,6 @@
 package account
 
 import (
-	"strconv"
 	"time"
 
 	"github.com/valyala/fasthttp"
@@ -133,7 +132,7 @@ func rotateVendorKey(c *edge.Call, id core.KeyID, seconds *int64) {
 	var w problem.Fields
 	if seconds != nil {
 		limit := int64(core.MaxKeyOverlap / time.Second)
-		w.Check(*seconds < 0 || *seconds > limit, "overlap_seconds", "must be 0 to "+strconv.FormatInt(limit, 10))
+		w.Check(*seconds < 0 || *seconds > limit, "overlap_seconds", "must be 0 to %d", limit)
 		overlap = time.Duration(min(*seconds, limit)) * time.Second
 	}
 	if !c.Valid(w) {

@@ -140,17 +140,17 @@ func (b *endpointBody) check(c *edge.Call, network notify.WebhookConfig, w *prob
 	}
 	w.Check(len(*b.Kinds) > len(core.EventKinds), "events", "names more kinds than there are")
 	for i, kind := range *b.Kinds {
-		w.Check(!kind.Valid(), "events/"+strconv.Itoa(i), noEventKind())
+		w.Check(!kind.Valid(), "events/"+strconv.Itoa(i), "%s", noEventKind())
 	}
 }
 
 // noEventKind returns the error for an unknown kind, with a list of the valid ones.
-func noEventKind() string {
+func noEventKind() error {
 	kinds := make([]string, len(core.EventKinds))
 	for i, kind := range core.EventKinds {
 		kinds[i] = string(kind)
 	}
-	return "is no kind of event: must be one of " + strings.Join(kinds, ", ")
+	return problem.Errorf("is no kind of event: must be one of %s", strings.Join(kinds, ", "))
 }
 
 // detailOfURL returns what is wrong with a URL, without the prefix of package notify.
@@ -304,7 +304,7 @@ func serveDeliveries(c *edge.Call) {
 		invalid = append(invalid, body.FieldError{Parameter: "state", Detail: "must be pending, delivered or failed"})
 	}
 	if args.Has("event") && !query.Kind.Valid() {
-		invalid = append(invalid, body.FieldError{Parameter: "event", Detail: noEventKind()})
+		invalid = append(invalid, body.FieldError{Parameter: "event", Detail: "%s", Args: []any{noEventKind()}})
 	}
 	if len(invalid) > 0 {
 		c.Refuse(&problem.Problem{Code: core.InvalidField, Detail: "the query has invalid parameters", Invalid: invalid})

@@ -29,7 +29,7 @@ func (c *Call) Listed() (limit int64, cursor string, err error) {
 		if err != nil || n < 1 || n > core.MaxListLimit {
 			return 0, "", &problem.Problem{
 				Code: core.InvalidField, Detail: "the query has invalid parameters",
-				Invalid: []body.FieldError{{Parameter: "limit", Detail: "must be 1 to " + strconv.Itoa(core.MaxListLimit)}},
+				Invalid: []body.FieldError{{Parameter: "limit", Detail: "must be 1 to %d", Args: []any{core.MaxListLimit}}},
 			}
 		}
 		limit = n
@@ -83,7 +83,7 @@ func (c *Call) createVendor() error {
 		return problem.InvalidMember("/id", core.ErrID.Error())
 	}
 	if utf8.RuneCountInString(body.Name) > core.MaxUserLength {
-		return problem.InvalidMember("/name", "must be at most "+strconv.Itoa(core.MaxUserLength)+" characters")
+		return problem.InvalidMember("/name", "must be at most %d characters", core.MaxUserLength)
 	}
 	id := core.VendorID(body.ID)
 	known, err := c.knownVendor(id)
@@ -153,7 +153,7 @@ func (c *Call) setVendor() error {
 	var name string
 	if body.Name != nil {
 		if name = *body.Name; name == "" || utf8.RuneCountInString(name) > core.MaxUserLength {
-			return problem.InvalidMember("/name", "must be 1–"+strconv.Itoa(core.MaxUserLength)+" characters")
+			return problem.InvalidMember("/name", "must be 1–%d characters", core.MaxUserLength)
 		}
 	}
 	var status core.TenantStatus
@@ -242,14 +242,14 @@ func (c *Call) createTenant() error {
 	}
 	id := core.TenantID(body.ID)
 	if err := id.Validate(); err != nil {
-		return problem.InvalidMember("/id", err.Error())
+		return problem.InvalidMember("/id", "%s", err)
 	}
 	if body.Plan != "" && !slices.Contains(core.PlanNames(), body.Plan) {
-		return problem.InvalidMember("/plan", "must be one of "+strings.Join(core.PlanNames(), ", "))
+		return problem.InvalidMember("/plan", "must be one of %s", strings.Join(core.PlanNames(), ", "))
 	}
 	for _, member := range [...]struct{ pointer, value string }{{"/company", body.Company}, {"/region", body.Region}} {
 		if utf8.RuneCountInString(member.value) > core.MaxUserLength {
-			return problem.InvalidMember(member.pointer, "must be at most "+strconv.Itoa(core.MaxUserLength)+" characters")
+			return problem.InvalidMember(member.pointer, "must be at most %d characters", core.MaxUserLength)
 		}
 	}
 	request := platform.CreateTenantRequest{ID: id, Company: body.Company, Region: body.Region, Plan: body.Plan}

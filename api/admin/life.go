@@ -2,6 +2,7 @@ package admin
 
 import (
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/api/problem"
@@ -57,7 +58,7 @@ func (c *Call) setTenant() error {
 	}
 	switch {
 	case in.Plan != "" && !in.Plan.Valid():
-		return problem.InvalidMember("/plan", problem.MustBePlan)
+		return problem.InvalidMember("/plan", "must be one of %s", strings.Join(core.PlanNames(), ", "))
 	case in.Status != "" && in.Status != core.TenantActive && in.Status != core.TenantSuspended:
 		return problem.InvalidMember("/status", "must be active or suspended")
 	}

@@ -140,7 +140,7 @@ func (c *Call) enter(pending accounts.PendingSSO, person *accounts.Person) error
 		return err
 	}
 	if t == nil {
-		return tokenProblem(core.Unauthenticated, person.Email+" is no operator: another one can change that, by 'cloudlicenses cluster token create'")
+		return tokenProblem(core.Unauthenticated, "%s is no operator: another one can change that, by 'cloudlicenses cluster token create'", person.Email)
 	}
 	c.operator, c.person = t, person.Email
 	var text string

@@ -81,7 +81,7 @@ func (c *Call) hours() (time.Duration, error) {
 	const most = int(monitor.Memory / time.Hour)
 	hours, err := strconv.Atoi(cmp.Or(c.R.URL.Query().Get("hours"), "24"))
 	if err != nil || hours < 1 || hours > most {
-		return 0, &problem.Problem{Code: core.InvalidField, Detail: "hours must be a whole number from 1 to " + strconv.Itoa(most)}
+		return 0, &problem.Problem{Code: core.InvalidField, Detail: "hours must be a whole number from 1 to %d", Args: []any{most}}
 	}
 	return time.Duration(hours) * time.Hour, nil
 }

@@ -78,7 +78,7 @@ func (c *Call) addGroup() error {
 		return err
 	}
 	if utf8.RuneCountInString(body.Region) > core.MaxUserLength {
-		return problem.InvalidMember("/region", "must be at most "+strconv.Itoa(core.MaxUserLength)+" characters")
+		return problem.InvalidMember("/region", "must be at most %d characters", core.MaxUserLength)
 	}
 	var added directory.Group
 	err := c.Logged("cluster.add_group", changed("", "region", body.Region), func() (err error) {

@@ -164,7 +164,7 @@ func (s *Server) problems(mux *http.ServeMux) http.Handler {
 		}
 		allow := strings.Join(methods, ", ")
 		w.Header().Set("Allow", allow)
-		c.Refuse(&problem.Problem{Code: core.MethodNotAllowed, Detail: "this path takes " + allow})
+		c.Refuse(&problem.Problem{Code: core.MethodNotAllowed, Detail: "this path takes %s", Args: []any{allow}})
 	})
 }
 

@@ -3,9 +3,7 @@ package admin
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"net/http"
-	"strconv"
 	"strings"
 	"time"
 	"unicode"
@@ -84,9 +82,9 @@ func (c *Call) identified() *problem.Problem {
 	case t.Name == "":
 		return tokenProblem(core.Unauthenticated, "the admin token is wrong")
 	case t.RevokedMillis != 0:
-		return tokenProblem(core.KeyRevoked, fmt.Sprintf("the admin token %s was revoked: ask another operator for a new one", t.Name))
+		return tokenProblem(core.KeyRevoked, "the admin token %s was revoked: ask another operator for a new one", t.Name)
 	case t.ExpiresMillis != 0 && now >= t.ExpiresMillis:
-		return tokenProblem(core.KeyExpired, fmt.Sprintf("the admin token %s has expired: ask another operator for a new one", t.Name))
+		return tokenProblem(core.KeyExpired, "the admin token %s has expired: ask another operator for a new one", t.Name)
 	case session != nil && !session.Open(now):
 		return tokenProblem(core.Unauthenticated, "the session has expired: log in again")
 	}
@@ -113,7 +111,7 @@ func (c *Call) authorized(all bool) *problem.Problem {
 	case c.operator.ReadOnly && all:
 		return &problem.Problem{
 			Code: core.MissingScope, Layer: core.LayerScope,
-			Detail: fmt.Sprintf("the admin token %s may only read: this takes one with the scope %s", c.operator.Name, scopeAll),
+			Detail: "the admin token %s may only read: this takes one with the scope %s", Args: []any{c.operator.Name, scopeAll},
 		}
 	}
 	return nil
@@ -160,8 +158,8 @@ func (c *Call) logOut() error {
 	return nil
 }
 
-func tokenProblem(code core.Code, detail string) *problem.Problem {
-	return &problem.Problem{Code: code, Layer: core.LayerKey, Detail: detail}
+func tokenProblem(code core.Code, detail string, args ...any) *problem.Problem {
+	return &problem.Problem{Code: code, Layer: core.LayerKey, Detail: detail, Args: args}
 }
 
 type tokenView struct {
@@ -216,7 +214,7 @@ func peopleOf(email, group *string) (accounts.People, error) {
 		}
 	case group != nil:
 		if people.Group = *group; *group == "" || len(*group) > core.MaxSubjectLength || strings.ContainsFunc(*group, unicode.IsControl) {
-			return people, problem.InvalidMember("/group", "must be 1 to "+strconv.Itoa(core.MaxSubjectLength)+" bytes without control characters")
+			return people, problem.InvalidMember("/group", "must be 1 to %d bytes without control characters", core.MaxSubjectLength)
 		}
 	}
 	return people, nil
@@ -241,7 +239,7 @@ func (c *Call) createToken() error {
 	case in.Scope != scopeRead && in.Scope != scopeAll:
 		return problem.InvalidMember("/scope", "must be read or all")
 	case in.Days != nil && (*in.Days < 1 || *in.Days > core.MaxKeyDays):
-		return problem.InvalidMember("/expires_in_days", "must be 1 to "+strconv.Itoa(core.MaxKeyDays))
+		return problem.InvalidMember("/expires_in_days", "must be 1 to %d", core.MaxKeyDays)
 	case in.Group != nil && in.TOTP:
 		return problem.InvalidMember("/totp", "is for one person, not for a group")
 	}

@@ -93,7 +93,9 @@ type FieldError struct {
 	Pointer   string // JSON pointer into the body (RFC 6901), or
 	Parameter string // the query parameter's name, or
 	Header    string // the header's name
-	Detail    string
+	// Detail is the key of a problem.Message, and Args are its arguments.
+	Detail string
+	Args   []any
 }
 
 // Decoder decodes the bodies of lease operations. Syntax errors and unknown or duplicate
@@ -109,8 +111,8 @@ func (d *Decoder) Reset(body []byte) {
 	d.Invalid = nil
 }
 
-func (d *Decoder) complain(name, detail string) {
-	d.Invalid = append(d.Invalid, FieldError{Pointer: name, Detail: detail})
+func (d *Decoder) complain(name, detail string, args ...any) {
+	d.Invalid = append(d.Invalid, FieldError{Pointer: name, Detail: detail, Args: args})
 }
 
 // DecodeOperation decodes a body of the given kind.
@@ -319,7 +321,7 @@ func (d *Decoder) object(name string, most int) []byte {
 		return nil
 	}
 	if d.at-start > most {
-		d.complain(name, "must be at most "+strconv.Itoa(most)+" bytes")
+		d.complain(name, "must be at most %d bytes", most)
 		return nil
 	}
 	return d.Reader.text[start:d.at]

@@ -11,7 +11,7 @@ import (
 // faults writes errors as "pointer: detail".
 func faults(of []FieldError) (texts []string) {
 	for _, e := range of {
-		texts = append(texts, e.Pointer+": "+e.Detail)
+		texts = append(texts, e.Pointer+": "+fmt.Sprintf(e.Detail, e.Args...))
 	}
 	return texts
 }

@@ -82,7 +82,7 @@ func (d *Decoder) fallbacks() (names []string) {
 		names = append(names, string(d.id("/fallbacks/"+strconv.Itoa(i))))
 	}
 	if i > core.MaxFallbacks {
-		d.complain("/fallbacks", "has at most "+strconv.Itoa(core.MaxFallbacks))
+		d.complain("/fallbacks", "has at most %d", core.MaxFallbacks)
 	}
 	return names
 }

@@ -69,9 +69,11 @@ type Call struct {
 	Tenant core.TenantID // a tenant, or a vendor's account; empty: none
 	Vendor core.VendorID // on the vendors' host; empty: unknown
 	code   core.Code     // of the reply; empty: success
-	Err    error         // the cause of a 5xx
-	load   *load         // that the request counts in; nil: none
-	weight int64         // number of operations counted in load
+	// Refusal is the problem that was sent; nil: none.
+	Refusal *problem.Problem
+	Err     error // the cause of a 5xx
+	load    *load // that the request counts in; nil: none
+	weight  int64 // number of operations counted in load
 	// entered is when the request was admitted.
 	entered time.Time
 	// Waited is how long it has waited for a seat, which is not the server being slow.
@@ -114,7 +116,7 @@ func (s *Server) Release(c *Call) {
 		return
 	}
 	c.HTTP, c.Route, c.PathID, c.Tenant, c.code, c.Err, c.User = nil, nil, nil, "", "", nil, nil
-	c.Site, c.Vendor, c.Key = site{}, "", nil
+	c.Site, c.Vendor, c.Key, c.Refusal = site{}, "", nil, nil
 	c.load, c.weight, c.decided, c.traced, c.Waited, c.Granted = nil, 0, false, nil, 0, 0
 	c.Decoder.Reset(nil)
 	c.Op = body.Operation{}
@@ -172,7 +174,7 @@ func (c *Call) find() bool {
 	if c.Route = choose(rows, c.HTTP.Method()); c.Route == nil {
 		methods := allowed(rows)
 		c.HTTP.Response.Header.Set("Allow", methods)
-		c.Refuse(&problem.Problem{Code: core.MethodNotAllowed, Detail: "this path takes " + methods})
+		c.Refuse(&problem.Problem{Code: core.MethodNotAllowed, Detail: "this path takes %s", Args: []any{methods}})
 		return false
 	}
 	c.PathID, c.Tenant = id, at.tenant
@@ -261,7 +263,7 @@ func (c *Call) Reply(status int) {
 // Refuse sends a problem as the reply.
 func (c *Call) Refuse(p *problem.Problem) {
 	m := &problem.Types[problem.TypeOf(p.Code)]
-	c.code = m.Code
+	c.code, c.Refusal = m.Code, p
 	status := p.Status
 	if status == 0 {
 		status = m.Status

@@ -69,7 +69,7 @@ func Strictly(text []byte, v any) *problem.Problem {
 	case !errors.As(err, &misfit):
 		return &problem.Problem{Code: core.MalformedRequest, Detail: err.Error()}
 	case errors.Is(err, json.ErrUnknownName):
-		return &problem.Problem{Code: core.MalformedRequest, Detail: "unknown member " + strconv.Quote(misfit.JSONPointer.LastToken())}
+		return &problem.Problem{Code: core.MalformedRequest, Detail: "unknown member %s", Args: []any{strconv.Quote(misfit.JSONPointer.LastToken())}}
 	}
 	return problem.InvalidMember(string(misfit.JSONPointer), mustBe(misfit.GoType))
 }

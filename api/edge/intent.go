@@ -2,7 +2,6 @@ package edge
 
 import (
 	"crypto/sha256"
-	"strconv"
 
 	"github.com/cloudlicenses/cloudlicenses/api/body"
 	"github.com/cloudlicenses/cloudlicenses/api/problem"
@@ -15,7 +14,7 @@ var ErrIdempotencyKey = &problem.Problem{
 	Code: core.InvalidField, Detail: "a header is not valid",
 	Invalid: []body.FieldError{{
 		Header: wire.HeaderIdempotency,
-		Detail: "must be 1 to " + strconv.Itoa(core.MaxIdempotencyKeyLength) + " bytes without control characters",
+		Detail: "must be 1 to %d bytes without control characters", Args: []any{core.MaxIdempotencyKeyLength},
 	}},
 }
 

@@ -46,14 +46,14 @@ func ParseAuditQuery(value func(string) string) (license.ListAudit, []body.Field
 		ProductID: core.ProductID(value("product_id")), LicenseID: core.LicenseID(value("license_id")),
 	}
 	var invalid []body.FieldError
-	check := func(bad bool, name, detail string) {
+	check := func(bad bool, name, detail string, args ...any) {
 		if bad {
-			invalid = append(invalid, body.FieldError{Parameter: name, Detail: detail})
+			invalid = append(invalid, body.FieldError{Parameter: name, Detail: detail, Args: args})
 		}
 	}
-	check(utf8.RuneCountInString(query.User) > core.MaxUserLength, "user", "must be at most "+strconv.Itoa(core.MaxUserLength)+" characters")
+	check(utf8.RuneCountInString(query.User) > core.MaxUserLength, "user", "must be at most %d characters", core.MaxUserLength)
 	for _, name := range [...]string{"key_id", "action", "product_id", "license_id"} {
-		check(len(value(name)) > core.MaxIDLength, name, "must be at most "+strconv.Itoa(core.MaxIDLength)+" bytes")
+		check(len(value(name)) > core.MaxIDLength, name, "must be at most %d bytes", core.MaxIDLength)
 	}
 	check(len(query.Result) > core.MaxIDLength, "result", "must be success or the code of a refusal")
 	for _, bound := range [...]struct {
@@ -127,7 +127,7 @@ var (
 		Parameter: ParamConsistency, Detail: `may only be "linearizable"`,
 	}}}
 	problemVendorID = &problem.Problem{Code: core.InvalidField, Detail: "a header is not valid", Invalid: []body.FieldError{{
-		Header: wire.HeaderVendorID, Detail: "must be at most " + strconv.Itoa(core.MaxIDLength) + " bytes",
+		Header: wire.HeaderVendorID, Detail: "must be at most %d bytes", Args: []any{core.MaxIDLength},
 	}}}
 )
 
@@ -154,7 +154,7 @@ func (c *Call) Options() (o ListOptions, ok bool) {
 	if args.Has("limit") {
 		n, err := strconv.ParseInt(string(args.Peek("limit")), 10, 64)
 		if o.Limit = n; err != nil || n < 1 || n > core.MaxListLimit {
-			invalid = append(invalid, body.FieldError{Parameter: "limit", Detail: "must be 1 to " + strconv.Itoa(core.MaxListLimit)})
+			invalid = append(invalid, body.FieldError{Parameter: "limit", Detail: "must be 1 to %d", Args: []any{core.MaxListLimit}})
 		}
 	}
 	if o.Cursor = string(args.Peek("cursor")); len(o.Cursor) > core.MaxIDLength {

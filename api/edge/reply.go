@@ -45,8 +45,8 @@ func (c *Call) Preferred(types ...string) string {
 }
 
 // RefuseQuery refuses the request because of one query parameter.
-func (c *Call) RefuseQuery(name, detail string) {
-	c.RefuseParameters([]body.FieldError{{Parameter: name, Detail: detail}})
+func (c *Call) RefuseQuery(name, detail string, args ...any) {
+	c.RefuseParameters([]body.FieldError{{Parameter: name, Detail: detail, Args: args}})
 }
 
 // RefuseParameters refuses the request because of several query parameters.

@@ -1,7 +1,6 @@
 package edge
 
 import (
-	"strconv"
 	"unicode/utf8"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
@@ -21,7 +20,7 @@ const (
 func (c *Call) Search() (text string, ok bool) {
 	text = string(c.HTTP.QueryArgs().Peek("q"))
 	if utf8.RuneCountInString(text) > core.MaxSearchLength {
-		c.RefuseQuery("q", "must be at most "+strconv.Itoa(core.MaxSearchLength)+" characters")
+		c.RefuseQuery("q", "must be at most %d characters", core.MaxSearchLength)
 		return "", false
 	}
 	return text, true

@@ -37,7 +37,7 @@ var (
 	}
 	problemFactor = &problem.Problem{
 		Code: core.ForbiddenRole, Layer: core.LayerScope, Remedy: problem.PathFactor,
-		Detail: "this account demands a second factor, and you have none: set it up with POST " + problem.PathFactor,
+		Detail: "this account demands a second factor, and you have none: set it up with POST %s", Args: []any{problem.PathFactor},
 	}
 	problemRole = &problem.Problem{
 		Code: core.ForbiddenRole, Layer: core.LayerScope,

@@ -46,7 +46,7 @@ func (in *correctionsBody) read(currency core.Currency) (all []license.Correctio
 	case in.Items == nil:
 		return nil, problem.InvalidMember("/items", "is missing")
 	case len(*in.Items) > core.MaxCorrections:
-		return nil, problem.InvalidMember("/items", "must have at most "+strconv.Itoa(core.MaxCorrections)+" entries")
+		return nil, problem.InvalidMember("/items", "must have at most %d entries", core.MaxCorrections)
 	}
 	var w problem.Fields
 	for i, item := range *in.Items {

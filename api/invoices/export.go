@@ -51,7 +51,7 @@ func readExportQuery(c *edge.Call) (q exportQuery, ok bool) {
 	args := c.HTTP.QueryArgs()
 	var invalid []body.FieldError
 	if q.within, invalid = c.Days(); len(invalid) == 0 && q.within.Count() > core.MaxExportDays {
-		invalid = append(invalid, body.FieldError{Parameter: "end_date", Detail: fmt.Sprintf("an export covers at most %d days", core.MaxExportDays)})
+		invalid = append(invalid, body.FieldError{Parameter: "end_date", Detail: "an export covers at most %d days", Args: []any{core.MaxExportDays}})
 	}
 	if q.crm = string(args.Peek("customer_crm_id")); q.crm != "" && core.ValidateCRMAccount(q.crm) != nil {
 		invalid = append(invalid, body.FieldError{Parameter: "customer_crm_id", Detail: core.ErrCRMAccount.Error()})

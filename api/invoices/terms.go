@@ -101,7 +101,7 @@ func readLines(w *problem.Fields, member, value string, limit, most int) string 
 		}
 	}
 	readOptional(w, member, strings.Join(lines, " "), limit)
-	w.Check(len(lines) > most, member, "must have at most "+strconv.Itoa(most)+" lines")
+	w.Check(len(lines) > most, member, "must have at most %d lines", most)
 	return strings.Join(lines, "\n")
 }
 
@@ -229,7 +229,7 @@ func (in *invoiceBuyer) read() (*license.Buyer, error) {
 	}
 	w.Check(!validInvoiceLanguage(in.Language), "language", wrongInvoiceLanguage)
 	if len(in.Orders) > core.MaxLicenseOrders {
-		return nil, problem.InvalidMember("/license_orders", "must have at most "+strconv.Itoa(core.MaxLicenseOrders)+" entries")
+		return nil, problem.InvalidMember("/license_orders", "must have at most %d entries", core.MaxLicenseOrders)
 	}
 	seen := make(map[core.LicenseID]bool)
 	for i, o := range in.Orders {

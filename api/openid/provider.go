@@ -40,7 +40,7 @@ func ProblemOf(err error) *problem.Problem {
 		_, what, _ := strings.Cut(err.Error(), ": ")
 		return &problem.Problem{
 			Code: core.Unauthenticated, Layer: core.LayerKey,
-			Detail: "the OpenID provider did not say who you are: " + what,
+			Detail: "the OpenID provider did not say who you are: %s", Args: []any{what},
 		}
 	case errors.Is(err, ErrProviderBusy):
 		return &problem.Problem{Code: core.Overloaded, Detail: ErrProviderBusy.Error()}

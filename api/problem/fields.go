@@ -4,8 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"strconv"
-	"strings"
 	"unicode/utf8"
 
 	"github.com/cloudlicenses/cloudlicenses/api/body"
@@ -14,18 +12,18 @@ import (
 )
 
 // InvalidMember returns a 422 about one member of the body.
-func InvalidMember(pointer, detail string) *Problem {
+func InvalidMember(pointer, detail string, args ...any) *Problem {
 	return &Problem{
 		Code: core.InvalidField, Detail: "the body has invalid fields",
-		Invalid: []body.FieldError{{Pointer: pointer, Detail: detail}},
+		Invalid: []body.FieldError{{Pointer: pointer, Detail: detail, Args: args}},
 	}
 }
 
 // BadParameter returns a 422 about one parameter of the query.
-func BadParameter(name, detail string) *Problem {
+func BadParameter(name, detail string, args ...any) *Problem {
 	return &Problem{
 		Code: core.InvalidField, Detail: "the query has invalid parameters",
-		Invalid: []body.FieldError{{Parameter: name, Detail: detail}},
+		Invalid: []body.FieldError{{Parameter: name, Detail: detail, Args: args}},
 	}
 }
 
@@ -40,11 +38,8 @@ func (w Fields) Err() error {
 // Text checks a plain-text field.
 func (w *Fields) Text(member, value string, limit int) {
 	w.Check(value == "" || utf8.RuneCountInString(value) > limit || !core.ValidName(value),
-		member, "must be 1–"+strconv.Itoa(limit)+" characters without control characters, which can be invisible")
+		member, "must be 1–%d characters without control characters, which can be invisible", limit)
 }
-
-// MustBePlan is the detail for a plan that does not exist.
-var MustBePlan = "must be one of " + strings.Join(core.PlanNames(), ", ")
 
 // Within checks a number that is required.
 func (w *Fields) Within(sent *int64, member string, least, most int64) int64 {
@@ -52,7 +47,7 @@ func (w *Fields) Within(sent *int64, member string, least, most int64) int64 {
 		w.Check(true, member, "is missing")
 		return 0
 	}
-	w.Check(*sent < least || *sent > most, member, "must be "+strconv.FormatInt(least, 10)+" to "+strconv.FormatInt(most, 10))
+	w.Check(*sent < least || *sent > most, member, "must be %d to %d", least, most)
 	return *sent
 }
 
@@ -60,9 +55,9 @@ func (w *Fields) Within(sent *int64, member string, least, most int64) int64 {
 type Fields []body.FieldError
 
 // Check adds an error about a member if it is bad.
-func (w *Fields) Check(bad bool, member, detail string) {
+func (w *Fields) Check(bad bool, member, detail string, args ...any) {
 	if bad {
-		*w = append(*w, body.FieldError{Pointer: "/" + member, Detail: detail})
+		*w = append(*w, body.FieldError{Pointer: "/" + member, Detail: detail, Args: args})
 	}
 }
 
@@ -122,6 +117,6 @@ func (w *Fields) Reachable(ctx context.Context, network notify.WebhookConfig, me
 	case errors.Unwrap(err) == nil: // a name that resolves to a private address
 		w.Check(true, member, "can't be used: its host has a private address")
 	default:
-		w.Check(true, member, "can't be used: its host is "+err.Error())
+		w.Check(true, member, "can't be used: its host is %s", err.Error())
 	}
 }

@@ -20,7 +20,13 @@ import (
 )
 
 // Error lets admin handlers return a problem as an error.
-func (p *Problem) Error() string { return string(p.Code) + ": " + p.Detail }
+func (p *Problem) Error() string { return string(p.Code) + ": " + Message{p.Detail, p.Args}.Error() }
+
+// Message returns the detail, or else that of its code.
+func (p *Problem) Message() Message {
+	t := &Types[TypeOf(p.Code)]
+	return Message{cmp.Or(p.Detail, t.detail, t.Title), p.Args}
+}
 
 // OfQuery converts the refusal of a query. A field that a machine refuses without naming it is taken for the
 // cursor, so handlers must check all other parameters themselves.
@@ -49,7 +55,8 @@ type Problem struct {
 	Code      core.Code
 	Status    int // 0: the default of the code
 	Layer     core.Layer
-	Detail    string
+	Detail    string // the key of a Message
+	Args      []any  // and its arguments
 	Invalid   []body.FieldError
 	LicenseID core.LicenseID
 	Use       *license.PlanUse // with plan_limit_exceeded; nil: unknown
@@ -67,7 +74,7 @@ const InQuery = "?"
 // contains the field that its Reason names, or InQuery.
 func OfDecision(code core.Code, layer core.Layer, detail, where string) *Problem {
 	field, what := Reworded(detail)
-	p := &Problem{Code: code, Layer: layer, Detail: what}
+	p := &Problem{Code: code, Layer: layer, Detail: what.Key, Args: what.Args}
 	if detail == core.WhyProofMissing.Text() {
 		p.Remedy = PathConfirm
 	}
@@ -75,11 +82,19 @@ func OfDecision(code core.Code, layer core.Layer, detail, where string) *Problem
 	case field == "":
 		return p
 	case where == InQuery:
-		p.Invalid = []body.FieldError{{Parameter: field, Detail: what}}
+		p.Invalid = []body.FieldError{{Parameter: field, Detail: what.Key, Args: what.Args}}
 	default:
-		p.Invalid = []body.FieldError{{Pointer: where + "/" + field, Detail: what}}
+		p.Invalid = []body.FieldError{{Pointer: where + "/" + field, Detail: what.Key, Args: what.Args}}
 	}
-	p.Detail = field + ": " + what
+	return p.Naming(field)
+}
+
+// namedField is the detail that repeats a problem's one invalid field for programs.
+const namedField = "%s: %s"
+
+// Naming has the detail of a problem with one invalid field say what is wrong with it.
+func (p *Problem) Naming(field string) *Problem {
+	p.Detail, p.Args = namedField, []any{field, Message{p.Invalid[0].Detail, p.Invalid[0].Args}}
 	return p
 }
 
@@ -127,7 +142,7 @@ type URLs struct {
 
 // Append appends the JSON of a problem, for a request that asked for a language or for none.
 func Append(b []byte, urls URLs, p *Problem, requestID []byte, asked core.Language) []byte {
-	m, book := &Types[TypeOf(p.Code)], phrasebookOf(asked)
+	m, texts := &Types[TypeOf(p.Code)], catalogOf(asked)
 	status := p.Status
 	if status == 0 {
 		status = m.Status
@@ -136,11 +151,14 @@ func Append(b []byte, urls URLs, p *Problem, requestID []byte, asked core.Langua
 	b = append(b, urls.Prefix...)
 	b = append(b, m.Code...)
 	b = append(b, `","title":"`...)
-	b = append(b, book.Say(m.Title)...)
+	b = append(b, texts.say(m.Title, nil)...)
 	b = append(b, `","status":`...)
 	b = strconv.AppendInt(b, int64(status), 10)
 	b = append(b, `,"detail":`...)
-	detail, invalid := book.reword(p, cmp.Or(p.Detail, m.detail, m.Title))
+	detail := p.Message().In(asked)
+	if p.Detail == namedField && texts != forPrograms { // people see the error at its field
+		detail = texts.say("the body has invalid fields", nil)
+	}
 	if p.Code == core.TenantNotFound && p.Layer == core.LayerHost && asked != core.German {
 		detail += ": use " + urls.Tenant
 	}
@@ -166,12 +184,12 @@ func Append(b []byte, urls URLs, p *Problem, requestID []byte, asked core.Langua
 		b = append(b, `,"remedy":`...)
 		b = wire.AppendString(b, p.Remedy)
 	}
-	b = AppendFieldErrors(b, invalid)
+	b = AppendFieldErrors(b, p.Invalid, asked)
 	return append(b, '}')
 }
 
 // AppendFieldErrors appends the "errors" member if there are any.
-func AppendFieldErrors(b []byte, invalid []body.FieldError) []byte {
+func AppendFieldErrors(b []byte, invalid []body.FieldError, asked core.Language) []byte {
 	for i := range invalid {
 		if i == 0 {
 			b = append(b, `,"errors":[`...)
@@ -187,7 +205,7 @@ func AppendFieldErrors(b []byte, invalid []body.FieldError) []byte {
 		default:
 			b = wire.AppendString(append(b, `{"pointer":`...), e.Pointer)
 		}
-		b = wire.AppendString(append(b, `,"detail":`...), e.Detail)
+		b = wire.AppendString(append(b, `,"detail":`...), Message{e.Detail, e.Args}.In(asked))
 		b = append(b, '}')
 	}
 	if len(invalid) > 0 {

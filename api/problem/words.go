@@ -245,25 +245,20 @@ var Words = map[core.Why]string{
 
 // Reworded returns the field that the Detail of a refusal is about, if any, and the words for what is
 // wrong. What another release says, in a sentence or by a Why unknown here, is shown as it is.
-func Reworded(detail string) (field, what string) {
+func Reworded(detail string) (field string, what Message) {
 	r, ok := core.ParseReason(detail)
 	if !ok {
-		return "", detail
+		return "", Message{Key: detail}
 	}
-	args := r.Args
-	if n := len(args) - 1; r.Why == core.WhyNotOneOf && n > 0 {
-		args = []string{strings.Join(args[:n], ", ") + " or " + args[n]}
+	what.Key = Words[r.Why]
+	for _, arg := range r.Args {
+		what.Args = append(what.Args, arg)
 	}
-	parts := strings.Split(Words[r.Why], "%s")
-	if len(parts) != len(args)+1 || Words[r.Why] == "" {
-		return r.Field, core.Reason{Why: r.Why, Args: r.Args}.String()
+	if r.Why == core.WhyNotOneOf && len(r.Args) > 1 {
+		what.Args = []any{OneOf(r.Args)}
 	}
-	var b strings.Builder
-	for i, part := range parts {
-		b.WriteString(part)
-		if i < len(args) {
-			b.WriteString(args[i])
-		}
+	if strings.Count(what.Key, "%s") != len(what.Args) || what.Key == "" {
+		what = Message{Key: core.Reason{Why: r.Why, Args: r.Args}.String()}
 	}
-	return r.Field, b.String()
+	return r.Field, what
 }

@@ -12,7 +12,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses/api/body"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -87,16 +86,15 @@ func TestReworded(t *testing.T) {
 		`caps: of_a_later_release "a" "b"`:    {"caps", `of_a_later_release "a" "b"`},
 	} {
 		field, what := Reworded(detail)
-		require.Equal(t, want, [2]string{field, what}, detail)
+		require.Equal(t, want, [2]string{field, what.Error()}, detail)
 	}
 }
 
 func TestOnlyFieldsAreLeftOutOfDetails(t *testing.T) {
-	one := body.FieldError{Pointer: "/a", Detail: "is missing"}
-	for _, p := range []*Problem{{Detail: "why", Invalid: []body.FieldError{one}}, {Detail: "a: is missing", Invalid: []body.FieldError{one, one}}} {
-		detail, _ := plainBook().reword(p, p.Detail)
-		require.Equal(t, p.Detail, detail)
-	}
+	p := InvalidMember("/a", "is missing")
+	p.Detail = "why"
+	require.Contains(t, string(Append(nil, URLs{}, p, nil, core.English)), `"detail":"why"`)
+	require.Contains(t, string(Append(nil, URLs{}, p.Naming("a"), nil, core.English)), `"detail":"some entries are not valid"`)
 	require.NotContains(t, string(Append(nil, URLs{Tenant: "url"}, noTenant, nil, core.German)), "use url")
 }
 

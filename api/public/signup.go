@@ -84,10 +84,10 @@ func (n *newRegistration) check() (in platform.SignUp, w problem.Fields) {
 	in = readSignUp(&w, &n.Company, n.Tenant.Region, &n.Admin)
 	in.ID, in.Plan = core.TenantID(n.Tenant.ID), n.Tenant.Plan
 	if err := in.ID.ValidateSignUp(); err != nil {
-		w.Check(true, "tenant/id", err.Error())
+		w.Check(true, "tenant/id", "%s", err)
 	}
 	w.Check(core.ValidateID(in.Region) != nil, "tenant/region", "must be a region, such as eu-central")
-	w.Check(!slices.Contains(core.PlanNames(), in.Plan), "tenant/plan", "must be one of "+strings.Join(core.PlanNames(), ", "))
+	w.Check(!slices.Contains(core.PlanNames(), in.Plan), "tenant/plan", "must be one of %s", strings.Join(core.PlanNames(), ", "))
 	return in, w
 }
 
@@ -181,7 +181,7 @@ func (s *Service) serveVerify(c *edge.Call) {
 
 // checkVerification checks the fields of a verification.
 func checkVerification(w *problem.Fields, member, what, id, token string) {
-	w.Check(id == "" || len(id) > core.MaxIDLength, member, "must be "+what)
+	w.Check(id == "" || len(id) > core.MaxIDLength, member, "must be %s", what)
 	w.Check(token == "" || len(token) > maxToken, "verification_token", "must be what follows cloudlicenses-verify= in the record's value")
 }
 
@@ -208,7 +208,7 @@ func refuseSignUp(c *edge.Call, err error, where string) {
 	case refusal.Code != core.AlreadyExists:
 		c.Refuse(problem.OfRefusal(refusal, where))
 	case refusal.Detail == directory.DomainProved:
-		c.Refuse(&problem.Problem{Code: core.AlreadyExists, Detail: "another sign-up has proved before that the domain is its own: it belongs to that " + where[1:]})
+		c.Refuse(&problem.Problem{Code: core.AlreadyExists, Detail: "another sign-up has proved before that the domain is its own: it belongs to that %s", Args: []any{where[1:]}})
 	case refusal.Detail == "domain":
 		taken("the domain belongs to another "+where[1:], "/company/domain", "has a "+where[1:]+" already")
 	case refusal.Detail == "license_prefix":

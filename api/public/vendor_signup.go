@@ -42,7 +42,7 @@ func (s *Service) serveVendorRegister(c *edge.Call) {
 	in := readSignUp(&w, &n.Company, n.Vendor.Region, &n.Admin)
 	id := core.VendorID(n.Vendor.ID)
 	if err := id.ValidateSignUp(); err != nil {
-		w.Check(true, "vendor/id", err.Error())
+		w.Check(true, "vendor/id", "%s", err)
 	}
 	w.Check(core.ValidateID(in.Region) != nil, "vendor/region", "must be a region, such as eu-central")
 	in.ID, in.Prefix = id.Account(), n.Vendor.LicensePrefix

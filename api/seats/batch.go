@@ -218,7 +218,7 @@ func (c *call) appendRefused(p *problem.Problem) {
 	b = problem.AppendCode(b, m.Code)
 	b = wire.AppendMember(b, `,"title":`, m.Title)
 	if p.Detail != "" {
-		b = wire.AppendMember(b, `,"detail":`, p.Detail)
+		b = wire.AppendMember(b, `,"detail":`, p.Message().Error())
 	}
 	b = append(b, `,"retryable":`...)
 	b = strconv.AppendBool(b, m.Retryable())
@@ -230,5 +230,5 @@ func (c *call) appendRefused(p *problem.Problem) {
 		b = append(b, `,"retry_after_seconds":`...)
 		b = strconv.AppendInt(b, int64(p.RetryIn), 10)
 	}
-	c.Out = append(problem.AppendFieldErrors(b, p.Invalid), '}')
+	c.Out = append(problem.AppendFieldErrors(b, p.Invalid, ""), '}')
 }

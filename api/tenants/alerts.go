@@ -233,7 +233,7 @@ func (in *alertRulesChange) apply(w *problem.Fields, r *license.AlertRules) {
 		return
 	}
 	for rule, wanted := range *in.Rules {
-		w.Check(!rule.Valid(), "alerts/rules", "has an unknown rule: "+strings.ToValidUTF8(string(rule), "?"))
+		w.Check(!rule.Valid(), "alerts/rules", "has an unknown rule: %s", strings.ToValidUTF8(string(rule), "?"))
 		r.Off = slices.DeleteFunc(slices.Clone(r.Off), func(off core.AlertRule) bool { return off == rule })
 		if !wanted {
 			r.Off = append(r.Off, rule)

@@ -6,9 +6,7 @@ import (
 	"crypto/x509"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -105,7 +103,7 @@ func serveAddClientCAs(c *edge.Call) {
 	latest := make(map[core.ClientCAID]time.Time) // expiry
 	for i, cert := range certs {
 		if err = checkCA(cert, c.Shard.Now()); err != nil {
-			err = fmt.Errorf("certificate %d (%s) %w", i+1, edge.SubjectOf(cert), err)
+			err = problem.Errorf("certificate %d (%s) %s", i+1, edge.SubjectOf(cert), err)
 			break
 		}
 		id := edge.ClientCAID(cert)
@@ -138,9 +136,7 @@ func file(c *edge.Call, in any, member *string) ([]byte, bool) {
 
 // invalidFile says what is wrong with an uploaded file.
 func invalidFile(member string, err error) *problem.Problem {
-	p := problem.InvalidMember("/"+member, err.Error())
-	p.Detail = member + ": " + err.Error()
-	return p
+	return problem.InvalidMember("/"+member, "%s", err).Naming(member)
 }
 
 // checkCA returns an error unless client certificates can be verified with a certificate.
@@ -151,7 +147,7 @@ func checkCA(cert *x509.Certificate, now time.Time) error {
 	case cert.KeyUsage != 0 && cert.KeyUsage&x509.KeyUsageCertSign == 0:
 		return errors.New("is of a CA that may not sign certificates")
 	case now.After(cert.NotAfter):
-		return errors.New("expired at " + cert.NotAfter.UTC().Format(time.RFC3339))
+		return problem.Errorf("expired at %s", cert.NotAfter.UTC().Format(time.RFC3339))
 	}
 	return nil
 }
@@ -189,7 +185,7 @@ func serveClientCRL(c *edge.Call) {
 		}
 	}
 	if put.ID == "" {
-		c.Refuse(invalidFile("crl", errors.New("is of none of the tenant's CAs: it was issued by "+crl.Issuer.String())))
+		c.Refuse(invalidFile("crl", problem.Errorf("is of none of the tenant's CAs: it was issued by %s", crl.Issuer.String())))
 		return
 	}
 	if put.CRL, put.Serials, err = revocations(crl); err != nil {
@@ -211,7 +207,7 @@ func parseCRL(file []byte) (*x509.RevocationList, error) {
 	}
 	crl, err := x509.ParseRevocationList(ders[0])
 	if err != nil {
-		return nil, errors.New("can't be read as a revocation list: " + strings.TrimPrefix(err.Error(), "x509: "))
+		return nil, problem.Errorf("can't be read as a revocation list: %s", strings.TrimPrefix(err.Error(), "x509: "))
 	}
 	for _, extension := range crl.Extensions {
 		if extension.Critical { // such as a delta list, or one for some certificates only (RFC 5280, 5.2.4 and 5.2.5)
@@ -231,7 +227,7 @@ func revocations(crl *x509.RevocationList) (l license.CRL, serials []byte, err e
 		l.NextMillis = crl.NextUpdate.UnixMilli()
 	}
 	if len(crl.RevokedCertificateEntries) > core.MaxRevoked {
-		return l, nil, errors.New("revokes more than " + strconv.Itoa(core.MaxRevoked) + " certificates: leave out those that have expired")
+		return l, nil, problem.Errorf("revokes more than %d certificates: leave out those that have expired", core.MaxRevoked)
 	}
 	sorted := make([][license.SerialLength]byte, 0, len(crl.RevokedCertificateEntries))
 	for _, entry := range crl.RevokedCertificateEntries {

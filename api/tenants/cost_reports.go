@@ -106,7 +106,7 @@ func serveCostMonths(c *edge.Call) {
 		months, err = strconv.Atoi(string(args.Peek("months")))
 	}
 	if err != nil || months < 1 || months > core.MaxCostMonths {
-		c.RefuseQuery("months", "must be 1 to "+strconv.Itoa(core.MaxCostMonths))
+		c.RefuseQuery("months", "must be 1 to %d", core.MaxCostMonths)
 		return
 	}
 	first := max(last+1-billing.Month(months), billing.NewMonth(1, 1))

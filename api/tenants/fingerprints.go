@@ -1,7 +1,6 @@
 package tenants
 
 import (
-	"strconv"
 	"unicode/utf8"
 
 	"github.com/valyala/fasthttp"
@@ -111,7 +110,7 @@ func decideFingerprint(c *edge.Call, status core.FingerprintStatus) {
 		command.Name = *in.Name
 	}
 	var w problem.Fields
-	w.Check(utf8.RuneCountInString(command.Name) > core.MaxAppNameLength, "name", "must be at most "+strconv.Itoa(core.MaxAppNameLength)+" characters")
+	w.Check(utf8.RuneCountInString(command.Name) > core.MaxAppNameLength, "name", "must be at most %d characters", core.MaxAppNameLength)
 	w.Check(!edge.Printable([]byte(command.Name)), "name", "must be text without control characters")
 	if !c.Valid(w) {
 		return

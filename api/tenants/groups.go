@@ -36,7 +36,7 @@ func (s *shownGroup) check(name string) (g license.Group, w problem.Fields) {
 	g.Name = core.LowerName(name)
 	w.Check(s.Name != "" && core.LowerName(s.Name) != g.Name, "name", "is not the one in the path")
 	if len(s.Users)+len(s.Hosts)+len(s.EmailDomains)+len(s.SSOGroups) > core.MaxGroupEntries {
-		w.Check(true, "users", "has, with the other lists, at most "+strconv.Itoa(core.MaxGroupEntries))
+		w.Check(true, "users", "has, with the other lists, at most %d", core.MaxGroupEntries)
 		return g, w
 	}
 	for i, text := range s.EmailDomains {
@@ -145,7 +145,7 @@ func servePutNamedUsers(c *edge.Call) {
 	}
 	var w problem.Fields
 	w.Check(in.Users == nil, "users", "is missing")
-	w.Check(len(in.Users) > core.MaxNamedUsers, "users", "has at most "+strconv.Itoa(core.MaxNamedUsers))
+	w.Check(len(in.Users) > core.MaxNamedUsers, "users", "has at most %d", core.MaxNamedUsers)
 	users := readNames(&w, in.Users[:min(len(in.Users), core.MaxNamedUsers)], "users", license.TraitUser)
 	if !c.Valid(w) {
 		return

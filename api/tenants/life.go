@@ -2,6 +2,7 @@ package tenants
 
 import (
 	"encoding/json"
+	"strings"
 
 	"github.com/valyala/fasthttp"
 
@@ -63,7 +64,7 @@ func serveChangePlan(c *edge.Call) {
 		return
 	}
 	var w problem.Fields
-	w.Check(in.Plan == nil || !in.Plan.Valid(), "plan", problem.MustBePlan)
+	w.Check(in.Plan == nil || !in.Plan.Valid(), "plan", "must be one of %s", strings.Join(core.PlanNames(), ", "))
 	if !c.Valid(w) {
 		return
 	}
@@ -108,7 +109,7 @@ func (s *Service) serveDelete(c *edge.Call) {
 		return
 	}
 	var w problem.Fields
-	w.Check(in.TenantID != c.Tenant, "tenant_id", "must be the id of this tenant, to confirm that it is meant: "+string(c.Tenant))
+	w.Check(in.TenantID != c.Tenant, "tenant_id", "must be the id of this tenant, to confirm that it is meant: %s", string(c.Tenant))
 	if !c.Valid(w) {
 		return
 	}

@@ -4,10 +4,10 @@ import (
 	"bytes"
 	"crypto/x509"
 	"errors"
-	"fmt"
 	"strings"
 
 	"github.com/cloudlicenses/cloudlicenses/api/edge"
+	"github.com/cloudlicenses/cloudlicenses/api/problem"
 	"github.com/cloudlicenses/cloudlicenses/internal/files/textfile"
 )
 
@@ -48,7 +48,7 @@ func derOf(file []byte, kind string) ([][]byte, error) {
 	case len(found) > 0:
 		return found, nil
 	case others[edge.PEMCRL]:
-		return nil, errors.New("is a revocation list: POST it to " + pathClientCRL)
+		return nil, problem.Errorf("is a revocation list: POST it to %s", pathClientCRL)
 	case others[edge.PEMCertificate]:
 		return nil, errors.New("is a certificate, not a revocation list")
 	case others["CERTIFICATE REQUEST"], others["NEW CERTIFICATE REQUEST"]:
@@ -66,7 +66,7 @@ func parseCAs(file []byte) ([]*x509.Certificate, error) {
 	certs := make([]*x509.Certificate, len(ders))
 	for i, der := range ders {
 		if certs[i], err = x509.ParseCertificate(der); err != nil {
-			return nil, fmt.Errorf("certificate %d can't be read: %s", i+1, strings.TrimPrefix(err.Error(), "x509: "))
+			return nil, problem.Errorf("certificate %d can't be read: %s", i+1, strings.TrimPrefix(err.Error(), "x509: "))
 		}
 	}
 	return certs, nil

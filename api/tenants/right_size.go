@@ -128,7 +128,7 @@ func serveRightSize(c *edge.Call) {
 	if args := c.HTTP.QueryArgs(); args.Has("commit_qty") {
 		var err error
 		if seats, err = strconv.ParseInt(string(args.Peek("commit_qty")), 10, 64); err != nil || seats < 0 || seats > core.MaxSeats {
-			c.RefuseQuery("commit_qty", "must be 0 to "+strconv.Itoa(core.MaxSeats))
+			c.RefuseQuery("commit_qty", "must be 0 to %d", core.MaxSeats)
 			return
 		}
 	}

@@ -100,7 +100,7 @@ func (s *shownSeatRules) check(product core.ProductID) (r license.SeatRules, w p
 	for _, kind := range ruleKinds {
 		for i, sent := range *s.list(kind) {
 			if len(r.Rules) == core.MaxSeatRules {
-				w.Check(true, string(kind), "makes it more than "+strconv.Itoa(core.MaxSeatRules)+" rules: put users and hosts into groups")
+				w.Check(true, string(kind), "makes it more than %d rules: put users and hosts into groups", core.MaxSeatRules)
 				return r, w
 			}
 			r.Rules = append(r.Rules, sent.check(&w, kind, string(kind)+"/"+strconv.Itoa(i)))

@@ -202,7 +202,7 @@ func serveChangeTenantSettings(c *edge.Call) {
 
 // acceptedDomains validates the domains whose vendors are accepted unseen.
 func acceptedDomains(w *problem.Fields, sent []string) []string {
-	w.Check(len(sent) > core.MaxVendorRules, "vendors/accept_domains", "has at most "+strconv.Itoa(core.MaxVendorRules))
+	w.Check(len(sent) > core.MaxVendorRules, "vendors/accept_domains", "has at most %d", core.MaxVendorRules)
 	var domains []string
 	for i, text := range sent[:min(len(sent), core.MaxVendorRules)] {
 		domain, err := platform.NormalizeDomain(strings.TrimSpace(text))
@@ -217,7 +217,7 @@ func acceptedDomains(w *problem.Fields, sent []string) []string {
 
 // defaultVendors validates the vendors named for products, ordered by product.
 func defaultVendors(w *problem.Fields, sent map[core.ProductID]core.VendorID) []license.DefaultVendor {
-	w.Check(len(sent) > core.MaxVendorRules, "vendors/defaults", "has at most "+strconv.Itoa(core.MaxVendorRules))
+	w.Check(len(sent) > core.MaxVendorRules, "vendors/defaults", "has at most %d", core.MaxVendorRules)
 	var defaults []license.DefaultVendor
 	for _, product := range slices.Sorted(maps.Keys(sent)) {
 		w.Check(core.ValidateID(string(product)) != nil || core.ValidateID(string(sent[product])) != nil, "vendors/defaults", "must map product ids to vendor ids")
@@ -230,7 +230,7 @@ func defaultVendors(w *problem.Fields, sent map[core.ProductID]core.VendorID) []
 // the currency must be given.
 func newCaps(c *edge.Call, w *problem.Fields, sent []capSet) []license.Cap {
 	if len(sent) > core.MaxCaps {
-		w.Check(true, "overage/caps", "has at most "+strconv.Itoa(core.MaxCaps))
+		w.Check(true, "overage/caps", "has at most %d", core.MaxCaps)
 		return nil
 	}
 	caps := make([]license.Cap, 0, len(sent))

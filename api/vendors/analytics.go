@@ -2,7 +2,6 @@ package vendors
 
 import (
 	"encoding/json"
-	"fmt"
 	"strconv"
 	"time"
 
@@ -81,7 +80,7 @@ func (q *usageQuery) cover(name string) []body.FieldError {
 	start, end := time.UnixMilli(q.within.Start.UnixMillis()), time.UnixMilli((q.within.End+1).UnixMillis()-1)
 	q.in = invoicing.Periods{Grain: q.grain, From: license.PeriodOf(q.grain, start), To: license.PeriodOf(q.grain, end) + 1}
 	if q.in.To-q.in.From > q.most {
-		return []body.FieldError{{Parameter: "end_date", Detail: fmt.Sprintf("by %s, a reply covers at most %d %ss", q.name, q.most, q.name)}}
+		return []body.FieldError{{Parameter: "end_date", Detail: "by %s, a reply covers at most %d %ss", Args: []any{q.name, q.most, q.name}}}
 	}
 	return nil
 }
@@ -253,7 +252,7 @@ func serveHeatmap(c *edge.Call) {
 	}
 	within, invalid := c.Days()
 	if len(invalid) == 0 && within.Count() > core.MaxHeatmapDays {
-		invalid = append(invalid, body.FieldError{Parameter: "end_date", Detail: fmt.Sprintf("a heat map covers at most %d days", core.MaxHeatmapDays)})
+		invalid = append(invalid, body.FieldError{Parameter: "end_date", Detail: "a heat map covers at most %d days", Args: []any{core.MaxHeatmapDays}})
 	}
 	filter, ok := usageFilter(c, &invalid)
 	if !ok {

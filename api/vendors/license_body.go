@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"regexp"
-	"strconv"
 	"strings"
 	"time"
 
@@ -151,7 +150,7 @@ func (n *changedLicense) check(currency core.Currency) (a directory.AmendLicense
 		}
 	}
 	pricing := &n.Entitlement.Pricing
-	w.Check(pricing.Currency != nil && *pricing.Currency != string(currency), "entitlement/pricing/currency", "can't change: it is "+string(currency))
+	w.Check(pricing.Currency != nil && *pricing.Currency != string(currency), "entitlement/pricing/currency", "can't change: it is %s", string(currency))
 	if pricing.CommitFee != nil {
 		t.CommitFeeMinor, a.Fields = w.Money(pricing.CommitFee, currency, "entitlement/pricing/commit_fee_monthly"), a.Fields|license.AmendCommitFee
 	}
@@ -185,7 +184,7 @@ func readSeats(w *problem.Fields, sent *int64, name string) int64 {
 		w.Check(true, "entitlement/"+name, "is missing")
 		return 0
 	}
-	w.Check(*sent < 0 || *sent > core.MaxSeats, "entitlement/"+name, "must be 0 to "+strconv.Itoa(core.MaxSeats))
+	w.Check(*sent < 0 || *sent > core.MaxSeats, "entitlement/"+name, "must be 0 to %d", core.MaxSeats)
 	return *sent
 }
 

@@ -3,7 +3,6 @@ package vendors
 import (
 	"encoding/json"
 	"errors"
-	"strconv"
 
 	"github.com/valyala/fasthttp"
 
@@ -29,7 +28,7 @@ func serveCheckLicenses(c *edge.Call) {
 		return
 	}
 	var w problem.Fields
-	w.Check(len(in.Licenses) == 0 || len(in.Licenses) > core.MaxListLimit, "licenses", "must have 1 to "+strconv.Itoa(core.MaxListLimit)+" licenses")
+	w.Check(len(in.Licenses) == 0 || len(in.Licenses) > core.MaxListLimit, "licenses", "must have 1 to %d licenses", core.MaxListLimit)
 	if !c.Valid(w) {
 		return
 	}

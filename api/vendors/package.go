@@ -59,7 +59,7 @@ func (s *Service) servePackage(c *edge.Call) {
 		c.Refuse(edge.ErrNotReady)
 		return
 	case l.Status == core.LicenseRevoked, l.Status == core.LicenseExpired:
-		c.Refuse(&problem.Problem{Code: core.LicenseNotActive, Detail: "the license is " + string(l.Status)})
+		c.Refuse(&problem.Problem{Code: core.LicenseNotActive, Detail: "the license is %s", Args: []any{string(l.Status)}})
 		return
 	}
 	claims, err := json.Marshal(claims(c, l))

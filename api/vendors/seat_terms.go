@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"math"
 	"slices"
-	"strings"
 
 	"github.com/cloudlicenses/cloudlicenses/api/problem"
 	"github.com/cloudlicenses/cloudlicenses/api/wire"
@@ -50,7 +49,7 @@ func readSeatTerms(w *problem.Fields, sent *bodyEntitlement) (s license.SeatTerm
 		fields |= license.AmendMetering
 	}
 	if field, what := problem.Reworded(s.Check()); field != "" {
-		w.Check(true, field, what)
+		w.Check(true, field, what.Key, what.Args...)
 	}
 	return s, fields
 }
@@ -63,9 +62,9 @@ func readOverageUnit(w *problem.Fields, m *wire.ShownMetering) core.OverageUnit 
 	case periods == nil:
 		w.Check(true, "entitlement/metering/by", "must be use, person, peak or hours")
 	case periods[0] == "":
-		w.Check(true, "entitlement/metering/period", "must be left out with "+by)
+		w.Check(true, "entitlement/metering/period", "must be left out with %s", by)
 	default:
-		w.Check(true, "entitlement/metering/period", "must be "+strings.Join(periods, " or ")+" with "+by)
+		w.Check(true, "entitlement/metering/period", "must be %s with %s", problem.OneOf(periods), by)
 	}
 	return unit
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/cloudlicenses/cloudlicenses/api/problem"
 	"github.com/cloudlicenses/cloudlicenses/api/wire"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
@@ -37,7 +38,7 @@ func TestSettingsAtAPlatformWithHTTPS(t *testing.T) {
 	for want, network := range map[string]notify.WebhookConfig{"must be an https URL": {}, "not a public address": apitest.Live.Server.Config.Webhooks} {
 		_, w := plain.check(edgetest.TenantsCall(), network)
 		require.Len(t, w, 1)
-		require.Contains(t, w[0].Detail, want)
+		require.Contains(t, problem.Message{Key: w[0].Detail, Args: w[0].Args}.Error(), want)
 	}
 }
 

@@ -99,6 +99,9 @@ type reservedIDError TenantID
 
 func (e reservedIDError) Error() string { return string(e) + " is reserved" }
 
+// Words implements WordedError.
+func (e reservedIDError) Words() (string, []any) { return "%s is reserved", []any{string(e)} }
+
 // Is makes a reservedIDError match ErrTenantID.
 func (e reservedIDError) Is(target error) bool { return target == ErrTenantID }
 

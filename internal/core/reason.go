@@ -340,3 +340,10 @@ const (
 	WhyDraftMissing     Why = "draft_missing"
 	WhyDraftChanged     Why = "draft_changed"
 )
+
+// WordedError is an error whose text has arguments, and can be translated.
+type WordedError interface {
+	error
+	// Words returns the text with a %s for each argument.
+	Words() (key string, args []any)
+}

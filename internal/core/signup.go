@@ -47,6 +47,9 @@ type reservedVendorError VendorID
 
 func (e reservedVendorError) Error() string { return string(e) + " is reserved" }
 
+// Words implements WordedError.
+func (e reservedVendorError) Words() (string, []any) { return reservedIDError(e).Words() }
+
 // Is makes a reservedVendorError match ErrVendorID.
 func (e reservedVendorError) Is(target error) bool { return target == ErrVendorID }
 
