@@ -175,6 +175,7 @@ linters:
             - github.com/cloudlicenses/cloudlicenses/internal/core$
             - github.com/cloudlicenses/cloudlicenses/internal/files/
             - github.com/cloudlicenses/cloudlicenses/internal/telemetry/
+            - github.com/golang-jwt/jwt/v5
             - go.etcd.io/bbolt
             - golang.org/x/sys/unix$
         "notify (records in, outcomes out; knows core and how to send)":

@@ -1,15 +1,12 @@
 package account
 
 import (
-	"bytes"
-	"crypto/ed25519"
-	"encoding/base64"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
-	"slices"
 	"strings"
 
+	"github.com/golang-jwt/jwt/v5"
 	"github.com/valyala/fasthttp"
 
 	"github.com/cloudlicenses/cloudlicenses/api/body"
@@ -25,6 +22,8 @@ import (
 
 // auditClaims are what a signed head says.
 type auditClaims struct {
+	jwt.RegisteredClaims `json:"-"` // only for its methods
+
 	Subject core.TenantID `json:"sub"` // the tenant, or the vendor with an @
 	Issuer  string        `json:"iss"` // for people: addresses change
 	Issued  int64         `json:"iat"` // Unix seconds
@@ -75,7 +74,7 @@ func (s *Service) SignHead(account core.TenantID, records int64, head string) (s
 	if strings.HasPrefix(string(account), "@") {
 		issuer = s.cfg.URLs.VendorsURL()
 	}
-	claims, err := json.Marshal(&auditClaims{account, issuer, s.cfg.Shard.Now().Unix(), records, head})
+	claims, err := json.Marshal(&auditClaims{Subject: account, Issuer: issuer, Issued: s.cfg.Shard.Now().Unix(), Records: records, Head: head})
 	return string(signer.Sign(nil, signer.AuditHeader, claims)), err
 }
 
@@ -84,20 +83,8 @@ func (s *Service) readSigned(text []byte, account core.TenantID) (ask license.Ve
 	if len(text) == 0 {
 		return ask, nil
 	}
-	all := s.cfg.Signers.All()
-	by := slices.IndexFunc(all, func(one *signing.Signer) bool { return bytes.HasPrefix(text, one.AuditHeader) })
-	last := bytes.LastIndexByte(text, '.')
-	if by < 0 || last < len(all[by].AuditHeader) {
-		return ask, errSignedHead
-	}
-	signer := all[by]
-	signature, err := base64.RawURLEncoding.AppendDecode(nil, text[last+1:])
-	if err != nil || !ed25519.Verify(signer.Key.Public().(ed25519.PublicKey), text[:last], signature) {
-		return ask, errSignedHead
-	}
 	var claims auditClaims
-	plain, err := base64.RawURLEncoding.AppendDecode(nil, text[len(signer.AuditHeader):last])
-	if err != nil || json.Unmarshal(plain, &claims) != nil || claims.Subject != account {
+	if s.cfg.Signers.Verify(string(text), signing.AuditHead, &claims) != nil || claims.Subject != account {
 		return ask, errSignedHead
 	}
 	head, err := hex.DecodeString(claims.Head)

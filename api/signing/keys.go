@@ -9,15 +9,20 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/golang-jwt/jwt/v5"
+
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
 // A lease token is a compact JWS (RFC 7515), signed with an Ed25519 key of the cluster (RFC 8037).
 // Tokens are only created on request, since a signature costs as much CPU time as a checkout.
 
+// AuditHead is the type of a signed head of an audit log.
+const AuditHead = "audit-head+jwt"
+
 // Signer signs tokens with one of the cluster's keys.
 type Signer struct {
-	Key    ed25519.PrivateKey
+	key    ed25519.PrivateKey
 	from   time.Time // when it begins to sign
 	ID     string    // kid
 	Header []byte    // base64url of a token's protected header, with the dot
@@ -39,17 +44,18 @@ func NewSigner(seed []byte) *Signer {
 		return []byte(base64.RawURLEncoding.EncodeToString([]byte(text)) + ".")
 	}
 	return &Signer{
-		Key: key, ID: kid,
-		Header: header("JWT"), PackageHeader: header("license-package+jwt"), AuditHeader: header("audit-head+jwt"),
+		key: key, ID: kid,
+		Header: header("JWT"), PackageHeader: header("license-package+jwt"), AuditHeader: header(AuditHead),
 		JWK: `{"kty":"OKP","crv":"Ed25519","use":"sig","alg":"EdDSA","kid":"` + kid + `","x":"` + x + `"}`,
 	}
 }
 
-// Sign appends a compact JWS with one of the headers.
+// Sign appends a compact JWS with one of the headers. It is on the hot path, and nodes of earlier releases
+// recognize an audit head by the very bytes of its header, which a library would order differently.
 func (s *Signer) Sign(b, header, claims []byte) []byte {
 	start := len(b)
 	b = base64.RawURLEncoding.AppendEncode(append(b, header...), claims)
-	signature := ed25519.Sign(s.Key, b[start:])
+	signature := ed25519.Sign(s.key, b[start:])
 	return base64.RawURLEncoding.AppendEncode(append(b, '.'), signature)
 }
 
@@ -132,4 +138,17 @@ func (s *Keys) Current() *Signer {
 		}
 	}
 	return nil
+}
+
+// Verify reads the claims of a token that has this type, and is signed by one of the keys. It checks no claim.
+func (s *Keys) Verify(token, kind string, claims jwt.Claims) error {
+	_, err := jwt.ParseWithClaims(token, claims, func(t *jwt.Token) (any, error) {
+		for _, signer := range s.All() {
+			if t.Header["kid"] == signer.ID && t.Header["typ"] == kind {
+				return signer.key.Public(), nil
+			}
+		}
+		return nil, jwt.ErrInvalidKey
+	}, jwt.WithValidMethods([]string{jwt.SigningMethodEdDSA.Alg()}), jwt.WithoutClaimsValidation())
+	return err
 }

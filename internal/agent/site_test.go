@@ -376,3 +376,14 @@ func TestSettlementAfterYears(t *testing.T) {
 		require.Equal(t, []string{s.allotments["lease-2"].Token}, contentOf[Settlement](t, file).Tokens)
 	})
 }
+
+type tokenHeader struct {
+	Algorithm string `json:"alg"`
+	Type      string `json:"typ"`
+	KeyID     string `json:"kid"`
+}
+
+func decodePart(part string, into any) bool {
+	text, err := base64url.DecodeString(part)
+	return err == nil && json.Unmarshal(text, into) == nil
+}

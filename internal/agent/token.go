@@ -10,6 +10,8 @@ import (
 	"net/url"
 	"strings"
 	"time"
+
+	"github.com/golang-jwt/jwt/v5"
 )
 
 var base64url = base64.RawURLEncoding.Strict()
@@ -28,6 +30,8 @@ type Allotment struct {
 
 // claims are those of a lease's token.
 type claims struct {
+	jwt.RegisteredClaims `json:"-"` // only for its methods: the library checks none of these claims
+
 	ID          string `json:"jti"`
 	User        string `json:"sub"`
 	Issuer      string `json:"iss"`
@@ -39,12 +43,6 @@ type claims struct {
 	Count       int64  `json:"cnt"`
 	Fingerprint string `json:"fpr"`
 	Borrowed    bool   `json:"brw,omitempty"`
-}
-
-type tokenHeader struct {
-	Algorithm string `json:"alg"`
-	Type      string `json:"typ"`
-	KeyID     string `json:"kid"`
 }
 
 // jwk is a public key (RFC 8037).
@@ -72,8 +70,13 @@ func publicOf(key ed25519.PrivateKey) ed25519.PublicKey {
 func fingerprintOf(key ed25519.PublicKey) string { return "agent:" + hash(string(key)) }
 
 func signToken(key ed25519.PrivateKey, c *claims) string {
-	text := base64url.EncodeToString(encode(tokenHeader{"EdDSA", "JWT", jwkOf(key).ID})) + "." + base64url.EncodeToString(encode(c))
-	return text + "." + base64url.EncodeToString(ed25519.Sign(key, []byte(text)))
+	token := jwt.NewWithClaims(jwt.SigningMethodEdDSA, c)
+	token.Header["kid"] = jwkOf(key).ID
+	text, err := token.SignedString(key)
+	if err != nil { // texts and numbers always encode
+		panic("sign a token: " + err.Error())
+	}
+	return text
 }
 
 // Trust says whose allotments count. The keys alone don't, since a cluster signs for all its tenants.
@@ -99,24 +102,33 @@ func NewTrust(tenant *url.URL, jwks []byte) (*Trust, error) {
 	return t, nil
 }
 
-func decodePart(part string, into any) bool {
-	text, err := base64url.DecodeString(part)
-	return err == nil && json.Unmarshal(text, into) == nil
+var errNoToken = errors.New("the allotment is not the token of a lease")
+
+// keyOf returns the key that a token says it is signed by.
+func (t *Trust) keyOf(token *jwt.Token) (ed25519.PublicKey, error) {
+	if token.Method != jwt.SigningMethodEdDSA || token.Header["typ"] != "JWT" {
+		return nil, errNoToken
+	}
+	id, _ := token.Header["kid"].(string)
+	if t.keys[id] == nil {
+		return nil, fmt.Errorf("the allotment is signed by the key %q, which is not among the server's that are known here", id)
+	}
+	return t.keys[id], nil
 }
 
 // allotment verifies that a token is an allotment for the agent with this key. It may have ended.
 func (t *Trust) allotment(token string, agent ed25519.PublicKey) (*Allotment, error) {
-	var header tokenHeader
 	var c claims
-	parts := strings.Split(token, ".")
-	if len(parts) != 3 || !decodePart(parts[0], &header) || !decodePart(parts[1], &c) || header.Algorithm != "EdDSA" || header.Type != "JWT" {
-		return nil, errors.New("the allotment is not the token of a lease")
-	}
-	key := t.keys[header.KeyID]
-	if key == nil {
-		return nil, fmt.Errorf("the allotment is signed by the key %q, which is not among the server's that are known here", header.KeyID)
-	}
-	if signature, err := base64url.DecodeString(parts[2]); err != nil || !ed25519.Verify(key, []byte(parts[0]+"."+parts[1]), signature) {
+	var key ed25519.PublicKey
+	noKey := errNoToken
+	_, err := jwt.ParseWithClaims(token, &c, func(parsed *jwt.Token) (any, error) {
+		key, noKey = t.keyOf(parsed)
+		return key, noKey
+	}, jwt.WithStrictDecoding(), jwt.WithoutClaimsValidation())
+	switch {
+	case noKey != nil:
+		return nil, noKey
+	case err != nil:
 		return nil, errors.New("the allotment's signature does not hold")
 	}
 	switch issuer, err := url.Parse(c.Issuer); {
