@@ -5,7 +5,7 @@ import (
 	"sync"
 )
 
-// Answerer answers what nodes ask each other with Ask. Questions and answers are the program's own.
+// Answerer answers what nodes ask each other with Ask. Questions and answers are the program's own, encoded by Marshal.
 type Answerer func(question []byte) ([]byte, error)
 
 // AnswerWith sets who answers at this node.

@@ -3,7 +3,6 @@ package cluster
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"slices"
 	"sync"
 	"time"
@@ -85,7 +84,7 @@ func (n *Node) Past(ctx context.Context) map[string][]Span {
 	var mu sync.Mutex
 	n.askPeers(ctx, methodPast, func(id string, reply []byte) {
 		var spans []Span
-		if json.Unmarshal(reply, &spans) != nil {
+		if Unmarshal(reply, &spans) != nil {
 			return
 		}
 		mu.Lock()

@@ -24,7 +24,7 @@ func TestPlantedBugsAreCaught(t *testing.T) {
 		{plant.WrongNode, "TestAddressThatIsTakenOverExpelsNobody", `does not contain "n3"`},
 		{plant.WrongNode, "TestOneNodeIsNoMajority", "An error is expected"},
 		{plant.TermBack, "TestTermNeverGoesBack", "Not equal"},
-		{plant.HalfVote, "TestVoteIsWrittenWhole", "killed between the two"},
+		{plant.HalfVote, "TestVoteSurvivesAKillAfterEachWrite", "killed between the two"},
 		{plant.SkippedEntries, "TestReplayThatIsStoppedLeavesNothingOut", "entries are left out"},
 	} {
 		t.Run(c.bug+"/"+c.test, func(t *testing.T) {

@@ -16,8 +16,10 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
+	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+	"go.etcd.io/bbolt"
 )
 
 // Guarantees that hashicorp/raft itself does not give, tested with only our storage and
@@ -31,9 +33,13 @@ type disk struct {
 	cache  *raft.LogCache // of what was stored through it
 }
 
-func newDisk(t *testing.T) disk {
-	logs := testLogStore(t, vfs.NewMem())
-	stores, err := openStableStore(filepath.Join(t.TempDir(), "stable.db"), slog.Default())
+func newDisk(t *testing.T) disk { return diskWith(t, nil) }
+
+// diskWith returns a disk with an empty log, whose stable store has this content.
+func diskWith(t *testing.T, stable []byte) disk {
+	logs, path := testLogStore(t, vfs.NewMem()), filepath.Join(t.TempDir(), "stable.db")
+	require.NoError(t, os.WriteFile(path, stable, 0o600))
+	stores, err := openStableStore(path, slog.Default())
 	require.NoError(t, err)
 	snaps, err := openSnapshotStore(t.TempDir())
 	require.NoError(t, err)
@@ -122,40 +128,6 @@ func TestTermNeverGoesBack(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, term+1, durable)
 	}
-}
-
-// A crash at any moment leaves either the earlier vote or the new one.
-func TestVoteIsWrittenWhole(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "stable.db")
-	stores, err := openStableStore(path, slog.Default())
-	require.NoError(t, err)
-	defer stores.close()
-	type vote struct {
-		term      uint64
-		candidate string
-	}
-	crash := func() vote {
-		b, err := os.ReadFile(path)
-		require.NoError(t, err)
-		left := filepath.Join(t.TempDir(), "stable.db")
-		require.NoError(t, os.WriteFile(left, b, 0o600))
-		again, err := openStableStore(left, slog.Default())
-		require.NoError(t, err)
-		defer again.close()
-		term, err := again.group(1).GetUint64(keyLastVoteTerm)
-		require.NoError(t, err)
-		candidate, err := again.group(1).Get(keyLastVoteCand)
-		require.NoError(t, err)
-		return vote{term, string(candidate)}
-	}
-	g := stores.group(1)
-	require.NoError(t, g.SetUint64(keyLastVoteTerm, 4)) // as Raft does it
-	require.NoError(t, g.Set(keyLastVoteCand, []byte("n4")))
-	require.Equal(t, vote{4, "n4"}, crash())
-	require.NoError(t, g.SetUint64(keyLastVoteTerm, 7))
-	require.Equal(t, vote{4, "n4"}, crash(), "killed between the two")
-	require.NoError(t, g.Set(keyLastVoteCand, []byte("n7")))
-	require.Equal(t, vote{7, "n7"}, crash())
 }
 
 // strict counts commands and accepts each index only once.
@@ -275,4 +247,57 @@ func TestOnlyCommandsAreMissed(t *testing.T) {
 	require.NoError(t, d.log.StoreLogs([]*raft.Log{config, command, again}))
 	require.NoError(t, d.log.passed(3, 3))
 	require.ErrorContains(t, d.log.passed(2, 3), "entry 2 was left out")
+}
+
+// killable keeps what a kill after each write would leave of a stable store.
+type killable struct {
+	*raftboltdb.BoltStore
+	path string
+	left [][]byte
+}
+
+func (k *killable) Set(key, value []byte) error {
+	err := k.BoltStore.Set(key, value)
+	k.left = append(k.left, failureless(os.ReadFile(k.path)))
+	return err
+}
+
+// A replica that voted for "old" in term 4 is killed after each write of its vote for "new" in term 7.
+// Started again, it gives no second vote in either term, and takes none for one that it has never given.
+func TestVoteSurvivesAKillAfterEachWrite(t *testing.T) {
+	start := func(d disk) (votes func(candidate string, term, lastIndex uint64) bool) {
+		require.NoError(t, d.log.StoreLogs([]*raft.Log{configured("own", "old", "new", "other")}))
+		_, trans := d.open(t, idle{}, time.Minute)
+		return func(candidate string, term, lastIndex uint64) bool {
+			var vote raft.RequestVoteResponse
+			ask := raft.RequestVoteRequest{RPCHeader: headerOf(candidate), Term: term, LastLogIndex: lastIndex, LastLogTerm: 1}
+			require.NoError(t, openTransport(t).RequestVote("own", trans.LocalAddr(), &ask, &vote))
+			return vote.Granted
+		}
+	}
+	d := newDisk(t)
+	file := &killable{BoltStore: d.stable.store.db.(*raftboltdb.BoltStore), path: d.stable.store.sum.path}
+	d.stable.store.db = file
+	votes := start(d)
+	require.True(t, votes("old", 4, 1))
+	require.True(t, votes("new", 7, 1))
+	require.Len(t, file.left, 6, "each vote writes the current term, its candidate and its term")
+	for i, left := range file.left[3:] {
+		answered, votes := i == 2, start(diskWith(t, left))
+		require.False(t, votes("new", 4, 1), "write %d: a second vote in the earlier term", i)
+		require.False(t, votes("old", 7, 0), "write %d: killed between the two, it votes for one whose log is behind", i)
+		require.Equal(t, !answered, votes("other", 7, 1), "write %d", i)
+		require.Equal(t, answered, votes("new", 7, 1), "write %d: one vote in the term", i)
+	}
+
+	// Earlier releases read the bucket of raft-boltdb themselves.
+	path := filepath.Join(t.TempDir(), "stable.db")
+	require.NoError(t, os.WriteFile(path, file.left[5], 0o600))
+	db := failureless(bbolt.Open(path, 0o600, nil))
+	defer db.Close()
+	require.NoError(t, db.View(func(tx *bbolt.Tx) error {
+		conf := tx.Bucket([]byte("conf"))
+		require.Equal(t, []string{"\x00\x00\x00\x00\x00\x00\x00\x07", "new"}, []string{string(conf.Get([]byte("g1/LastVoteTerm"))), string(conf.Get([]byte("g1/LastVoteCand")))})
+		return nil
+	}))
 }

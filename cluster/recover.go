@@ -14,6 +14,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/hashicorp/raft"
+	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 )
 
 // StoppedNode is the data folder of a node that does not run, opened in order to make a new cluster
@@ -161,7 +162,7 @@ func (s *StoppedNode) Succeed(clusterID string) error {
 // newest configuration in its log, whether or not it is committed.
 func (s *StoppedNode) appoint(g *StoppedGroup) error {
 	term, err := s.stable.group(g.ID).GetUint64(keyCurrentTerm)
-	if err != nil && !errors.Is(err, errNoKey) {
+	if err != nil && !errors.Is(err, raftboltdb.ErrKeyNotFound) {
 		return err
 	}
 	return s.logs.group(g.ID).StoreLog(&raft.Log{

@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"context"
 	"encoding/binary"
-	"encoding/json"
 	"fmt"
 	"io"
 	"net"
@@ -214,9 +213,9 @@ func (n *Node) answer(ctx context.Context, m method, group GroupID, payload []by
 	case methodClock:
 		return binary.BigEndian.AppendUint64(nil, uint64(n.clock.now().UnixMicro())), nil
 	case methodStatus:
-		return n.statusJSON()
+		return n.Marshal(n.ownStatus())
 	case methodPast:
-		return json.Marshal(n.past.spans())
+		return n.Marshal(n.past.spans())
 	case methodAsk:
 		return n.answerAsked(payload)
 	case methodPlacement:

@@ -26,6 +26,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/hashicorp/memberlist"
 	"github.com/hashicorp/raft"
+	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 	"github.com/stretchr/testify/require"
 )
 
@@ -121,9 +122,8 @@ func (s *sim) open(name string) *simNode {
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	require.NoError(s.t, os.MkdirAll(cfg.DataDir, 0o700))
 	var err error
-	n.stable, err = openStableStore(filepath.Join(cfg.DataDir, "stable.db"), n.log)
+	n.stable, err = openStableWith(raftboltdb.Options{Path: filepath.Join(cfg.DataDir, "stable.db"), NoSync: true}, n.log)
 	require.NoError(s.t, errors.Join(err, n.loadIdentity(), n.loadPlacement()))
-	n.stable.db.NoSync = true
 	n.logs, err = openLogStore("log", s.logs[name], 64<<10, time.Hour, n.fail)
 	require.NoError(s.t, err)
 	n.port = &port{

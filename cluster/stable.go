@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -15,32 +16,38 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 	"go.etcd.io/bbolt"
 	bolterrors "go.etcd.io/bbolt/errors"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/plant"
 )
 
-// stableStore is the StableStore (term and vote) of all groups of a node, in one file in the
-// format of raft-boltdb. It is written only at elections.
+// stableStore is the StableStore (term and vote) of all groups of a node, in one file of
+// raft-boltdb. It is written only at elections.
 type stableStore struct {
-	db  *bbolt.DB
+	db interface {
+		raft.StableStore
+		io.Closer
+	}
 	sum sumFile
 	log *slog.Logger
 	// fail is called when a write fails: the node must end. May be nil.
 	fail func(error)
 }
 
-// stableBucket is the bucket in which raft-boltdb keeps a StableStore's keys.
-var stableBucket = []byte("conf")
-
 func openStableStore(path string, log *slog.Logger) (*stableStore, error) {
+	return openStableWith(raftboltdb.Options{Path: path}, log)
+}
+
+func openStableWith(options raftboltdb.Options, log *slog.Logger) (*stableStore, error) {
+	path := options.Path
 	s := &stableStore{sum: sumFile{path: path}, log: log}
 	if err := s.sum.check(); err != nil {
 		return nil, damagedStable(path, err)
 	}
 	var err error
-	s.db, err = openBolt(path)
+	s.db, err = openBolt(options)
 	switch {
 	case errors.Is(err, bolterrors.ErrTimeout):
 		return nil, fmt.Errorf("%s is locked: another process uses this data folder", path)
@@ -62,24 +69,15 @@ func (s *stableStore) writeSum() {
 
 // openBolt opens the file. It recovers from bbolt's panics on invalid content, and from reads
 // outside of the file, which it maps into memory.
-func openBolt(path string) (db *bbolt.DB, err error) {
+func openBolt(options raftboltdb.Options) (db *raftboltdb.BoltStore, err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
 		if r := recover(); r != nil {
 			err = fmt.Errorf("%v", r)
 		}
 	}()
-	if db, err = bbolt.Open(path, 0o600, &bbolt.Options{Timeout: time.Second}); err != nil {
-		return nil, err
-	}
-	err = db.Update(func(tx *bbolt.Tx) error {
-		_, err := tx.CreateBucketIfNotExists(stableBucket)
-		return err
-	})
-	if err != nil {
-		return nil, errors.Join(err, db.Close())
-	}
-	return db, nil
+	options.BoltOptions = &bbolt.Options{Timeout: time.Second}
+	return raftboltdb.New(options)
 }
 
 func damagedStable(path string, err error) error {
@@ -121,21 +119,19 @@ var (
 	keyLastVoteCand = []byte("LastVoteCand")
 )
 
-// errNoKey has the text by which hashicorp/raft recognizes a missing key.
-var errNoKey = errors.New("not found")
-
 var _ raft.StableStore = (*groupStable)(nil)
 
 // Set implements raft.StableStore. Raft writes a vote's term first and then its candidate
-// (hashicorp/raft#661). Here both become durable together with the latter; otherwise a crash
-// in between would leave a vote for the candidate of an earlier term.
+// (hashicorp/raft#661), so a crash in between would leave a vote for the candidate of an earlier term.
+// Here the candidate comes first. With it alone the vote is still that of an earlier term, in which
+// Raft answers no request: it has written the current term before.
 func (g *groupStable) Set(k, v []byte) error {
-	if !bytes.Equal(k, keyLastVoteCand) || g.voteTerm == nil {
-		return g.write(k, v)
+	if err := g.write(k, v); err != nil || !bytes.Equal(k, keyLastVoteCand) || g.voteTerm == nil {
+		return err
 	}
 	term := g.voteTerm
 	g.voteTerm = nil
-	return g.write(keyLastVoteTerm, term, k, v)
+	return g.write(keyLastVoteTerm, term)
 }
 
 // SetUint64 implements raft.StableStore.
@@ -168,7 +164,7 @@ func (g *groupStable) SetUint64(k []byte, v uint64) error {
 // over from a crash. A later term means that the group has elected leaders.
 func (g *groupStable) beginAnew() error {
 	switch term, err := g.GetUint64(keyCurrentTerm); {
-	case errors.Is(err, errNoKey):
+	case errors.Is(err, raftboltdb.ErrKeyNotFound):
 		return nil
 	case err != nil:
 		return err
@@ -179,36 +175,22 @@ func (g *groupStable) beginAnew() error {
 	return g.write(keyCurrentTerm, make([]byte, 8))
 }
 
-// write stores pairs of keys and values durably, all or none.
-func (g *groupStable) write(pairs ...[]byte) error {
+// write stores a value durably.
+func (g *groupStable) write(k, v []byte) error {
 	g.store.sum.order.Lock()
-	err := g.store.db.Update(func(tx *bbolt.Tx) error {
-		bucket := tx.Bucket(stableBucket)
-		for ; len(pairs) > 0; pairs = pairs[2:] {
-			if err := bucket.Put(append([]byte(g.prefix), pairs[0]...), pairs[1]); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
+	err := g.store.db.Set(append([]byte(g.prefix), k...), v)
 	g.store.sum.order.Unlock()
 	g.store.sum.timer.Reset(sumDelay)
 	if err != nil && g.store.fail != nil {
-		g.store.fail(fmt.Errorf("write %s: %w", g.store.db.Path(), err))
+		g.store.fail(fmt.Errorf("write %s: %w", g.store.sum.path, err))
 		runtime.Goexit() // Raft would panic or continue: its goroutine ends with the node
 	}
 	return err
 }
 
 // Get implements raft.StableStore.
-func (g *groupStable) Get(k []byte) (v []byte, err error) {
-	err = g.store.db.View(func(tx *bbolt.Tx) error {
-		if v = bytes.Clone(tx.Bucket(stableBucket).Get(append([]byte(g.prefix), k...))); v == nil {
-			return errNoKey
-		}
-		return nil
-	})
-	return v, err
+func (g *groupStable) Get(k []byte) ([]byte, error) {
+	return g.store.db.Get(append([]byte(g.prefix), k...))
 }
 
 // GetUint64 implements raft.StableStore.
@@ -218,7 +200,7 @@ func (g *groupStable) GetUint64(k []byte) (uint64, error) {
 		return 0, err
 	}
 	if len(v) != 8 {
-		return 0, fmt.Errorf("%s has %d bytes for %s%s", g.store.db.Path(), len(v), g.prefix, k)
+		return 0, fmt.Errorf("%s has %d bytes for %s%s", g.store.sum.path, len(v), g.prefix, k)
 	}
 	if bytes.Equal(k, keyCurrentTerm) {
 		g.term.Store(binary.BigEndian.Uint64(v))

@@ -3,7 +3,6 @@ package cluster
 import (
 	"context"
 	"encoding/binary"
-	"encoding/json"
 	"math"
 	"sort"
 	"sync"
@@ -200,8 +199,6 @@ func (n *Node) ownStatus() []ownStatus {
 	return all
 }
 
-func (n *Node) statusJSON() ([]byte, error) { return json.Marshal(n.ownStatus()) }
-
 // Groups asks every node for its replicas (briefly) and returns all groups in
 // order of id.
 func (n *Node) Groups(ctx context.Context) []GroupStatus { return n.mergeStatus(n.askStatus(ctx)) }
@@ -212,7 +209,7 @@ func (n *Node) askStatus(ctx context.Context) map[string][]ownStatus {
 	var mu sync.Mutex
 	n.askPeers(ctx, methodStatus, func(id string, reply []byte) {
 		var s []ownStatus
-		if json.Unmarshal(reply, &s) != nil {
+		if Unmarshal(reply, &s) != nil {
 			return
 		}
 		mu.Lock()

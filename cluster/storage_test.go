@@ -18,6 +18,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 	"github.com/hashicorp/raft"
+	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 	"github.com/stretchr/testify/require"
 	"go.etcd.io/bbolt"
 )
@@ -334,9 +335,14 @@ func (f stableFiles) reopen(t *testing.T, dir string) (map[string]string, error)
 	s.sum.closed = true // nobody reads the next one
 	defer s.close()
 	all := map[string]string{}
-	return all, s.db.View(func(tx *bbolt.Tx) error {
-		return tx.Bucket(stableBucket).ForEach(func(k, v []byte) error { all[string(k)] = string(v); return nil })
-	})
+	for group := range GroupID(3) {
+		for _, key := range [][]byte{keyLastVoteTerm, keyLastVoteCand} {
+			if v, err := s.group(group).Get(key); err == nil {
+				all[fmt.Sprint(group, string(key))] = string(v)
+			}
+		}
+	}
+	return all, nil
 }
 
 // A vote must not change or be forgotten because a bit of the file did.
@@ -349,7 +355,7 @@ func TestStableStoreNoticesFlippedBits(t *testing.T) {
 		before := readStable(t, path)
 		want, err := before.reopen(t, copies)
 		require.NoError(t, err)
-		require.NoError(t, s.group(GroupID(term%3)).write(keyLastVoteTerm, binary.BigEndian.AppendUint64(nil, term), keyLastVoteCand, []byte("n1")))
+		require.NoError(t, s.group(GroupID(term%3)).write([][]byte{keyLastVoteTerm, keyLastVoteCand}[term%2], binary.BigEndian.AppendUint64(nil, term)))
 		// Killed after it wrote the pages, before the meta page.
 		killed := readStable(t, path)
 		copy(killed.db, before.db[:2*os.Getpagesize()])
@@ -384,7 +390,7 @@ func TestStableStoreOfTheFirstRelease(t *testing.T) {
 		db, err := bbolt.Open(path, 0o600, nil)
 		require.NoError(t, err)
 		require.NoError(t, db.Update(func(tx *bbolt.Tx) error {
-			b, err := tx.CreateBucketIfNotExists(stableBucket)
+			b, err := tx.CreateBucketIfNotExists([]byte("conf"))
 			require.NoError(t, err)
 			return b.Put([]byte("g1/CurrentTerm"), binary.BigEndian.AppendUint64(nil, term))
 		}))
@@ -471,7 +477,7 @@ func TestVoteThatCannotBeWrittenEndsTheNode(t *testing.T) {
 	s, _ := openStable(t)
 	g, failed := s.group(1), make(chan error, 1)
 	require.NoError(t, g.Set(keyLastVoteCand, []byte("n2")))
-	require.ErrorIs(t, failureOf(g.Get(keyLastVoteTerm)), errNoKey)
+	require.ErrorIs(t, failureOf(g.Get(keyLastVoteTerm)), raftboltdb.ErrKeyNotFound)
 	require.ErrorContains(t, failureOf(g.GetUint64(keyLastVoteCand)), "has 2 bytes")
 	require.NoError(t, s.close())
 	s.fail = func(err error) { failed <- err }

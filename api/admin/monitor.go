@@ -3,7 +3,6 @@ package admin
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"maps"
 	"net/http"
 	"slices"
@@ -15,6 +14,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/api/edge"
 	"github.com/cloudlicenses/cloudlicenses/api/problem"
 	"github.com/cloudlicenses/cloudlicenses/api/wire"
+	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/telemetry/monitor"
@@ -40,7 +40,7 @@ type nodeAnswer struct {
 // AnswerNode implements cluster.Answerer.
 func (s *Server) AnswerNode(question []byte) ([]byte, error) {
 	var q nodeQuestion
-	if err := json.Unmarshal(question, &q); err != nil {
+	if err := cluster.Unmarshal(question, &q); err != nil {
 		return nil, err
 	}
 	var a nodeAnswer
@@ -56,19 +56,19 @@ func (s *Server) AnswerNode(question []byte) ([]byte, error) {
 	if q.Machine {
 		a.Machine = s.machine()
 	}
-	return json.Marshal(&a)
+	return s.cfg.Node.Marshal(&a)
 }
 
 // askNodes returns the answers of the nodes that are there, by their ids.
 func (s *Server) askNodes(ctx context.Context, q *nodeQuestion) (map[string]nodeAnswer, error) {
-	question, err := json.Marshal(q)
+	question, err := s.cfg.Node.Marshal(q)
 	if err != nil {
 		return nil, err
 	}
 	answers := map[string]nodeAnswer{}
 	for node, text := range s.cfg.Node.Ask(ctx, question) {
 		var a nodeAnswer
-		if err := json.Unmarshal(text, &a); err != nil {
+		if err := cluster.Unmarshal(text, &a); err != nil {
 			return nil, err
 		}
 		answers[node] = a

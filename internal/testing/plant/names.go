@@ -17,7 +17,7 @@ const (
 	LateReplies     = "late-replies"      // stale or learners' replies confirm a leader
 	WrongNode       = "wrong-node"        // a node's old address is trusted without a check
 	TermBack        = "term-back"         // heartbeats are handled outside Raft's main loop
-	HalfVote        = "half-vote"         // a vote takes two writes, with a crash in between
+	HalfVote        = "half-vote"         // a vote's term is written before its candidate
 	SkippedEntries  = "skipped-entries"   // stopping a node during log replay skips entries
 	TrustedTail     = "trusted-tail"      // the log's end is trusted as the page cache has it
 	OfferNotKept    = "offer-not-kept"    // seats that are offered to a ticket count as free
