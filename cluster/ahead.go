@@ -8,62 +8,26 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/cloudlicenses/cloudlicenses/cluster/raftlog"
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/plant"
 )
-
-// A leader's own disk and its followers write an entry at the same time. Raft counts the
-// leader itself as soon as StoreLogs returns, which here is before its disk has confirmed the
-// write. The effects of that early vote are held back until it has:
-//
-//   - the leader applies an entry, and so answers, only once its own write is
-//     durable (applier);
-//   - it tells its followers no commit index past its durable one
-//     (cappedTransport), so they do not apply such an entry either;
-//   - once it leads no more, it vouches for an entry to its successor, by
-//     reading it for AppendEntries, only when the write is durable (ownLog);
-//   - whatever is no plain command of a leader waits for its own write and all
-//     before it, and so does every cut of the log.
-//
-// A leader that crashes in between comes back without the entry, but nobody has seen an effect
-// of it. As long as the leader runs, its log holds the entry, and it votes for no candidate
-// that lacks it. See docs/adr/0010.
-
-// leads reports whether Raft is writing as the leader. It may be deposed during the write;
-// what went ahead is then like any deposed leader's uncommitted entries.
-func (g *groupLog) leads() bool {
-	leading := g.leading.Load()
-	return leading != nil && (*leading)()
-}
-
-// mayGoAhead reports whether StoreLogs may return before the write is durable.
-func (g *groupLog) mayGoAhead(logs []*raft.Log) bool {
-	if !g.leads() {
-		return false
-	}
-	for _, l := range logs {
-		if l.Type != raft.LogCommand {
-			return false
-		}
-	}
-	return true
-}
 
 // ownLog is a group's log as Raft sees it.
 type ownLog struct {
 	*raft.LogCache
-	log *groupLog
+	log *raftlog.Log
 }
 
 // GetLog implements raft.LogStore.
 func (l ownLog) GetLog(index uint64, out *raft.Log) error {
-	if l.log.leads() {
+	if l.log.Leads() {
 		return l.LogCache.GetLog(index, out)
 	}
-	if err := l.log.await(index); err != nil {
+	if err := l.log.Await(index); err != nil {
 		return err
 	}
 	err := l.LogCache.GetLog(index, out)
-	if m := l.log.installed.Load(); m != nil && m.Index == index && errors.Is(err, raft.ErrLogNotFound) {
+	if m := l.log.Installed.Load(); m != nil && m.Index == index && errors.Is(err, raft.ErrLogNotFound) {
 		// A follower whose log continues beyond its snapshot looks only in the log for the
 		// term of the entry before the next one.
 		*out = raft.Log{Index: m.Index, Term: m.Term, Type: noEntry}
@@ -80,7 +44,7 @@ const noEntry raft.LogType = 255
 // not repeat a commit index that a follower already knows.
 type cappedTransport struct {
 	*raft.NetworkTransport
-	log     *groupLog
+	log     *raftlog.Log
 	follows func() bool
 	stop    <-chan struct{} // closed when the group ends
 	doubts  *atomic.Uint64  // about what peers know, see tidings
@@ -107,8 +71,8 @@ func (t cappedTransport) SetHeartbeatHandler(handle func(raft.RPC)) {
 			handle(rpc)
 			return
 		}
-		t.log.beats.RLock()
-		defer t.log.beats.RUnlock()
+		t.log.Beats.RLock()
+		defer t.log.Beats.RUnlock()
 		if !t.follows() || !ofTerm(rpc, termOf(handle)) {
 			rpc.Respond(nil, errNoFollower)
 			return
@@ -149,7 +113,7 @@ func (t cappedTransport) cap(args *raft.AppendEntriesRequest) error {
 	}
 	args.LeaderCommitIndex = min(args.LeaderCommitIndex, last)
 	if !plant.On(plant.AnswerAhead) {
-		args.LeaderCommitIndex = min(args.LeaderCommitIndex, t.log.durable.Load())
+		args.LeaderCommitIndex = min(args.LeaderCommitIndex, t.log.Durable.Load())
 	}
 	return nil
 }
@@ -168,7 +132,7 @@ func (t cappedTransport) AppendEntries(id raft.ServerID, target raft.ServerAddre
 	}
 	for began := time.Now(); ; {
 		err := t.NetworkTransport.AppendEntries(id, target, args, resp)
-		if err == nil || !unreached(err) || !t.log.leads() || time.Since(began) > unreachPatience {
+		if err == nil || !unreached(err) || !t.log.Leads() || time.Since(began) > unreachPatience {
 			return err
 		}
 		select {

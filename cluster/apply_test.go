@@ -13,6 +13,9 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/hashicorp/raft"
 	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/cluster/raftlog"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/logtest"
 )
 
 func TestWhatAnApplierAsksAndTells(t *testing.T) {
@@ -24,7 +27,7 @@ func TestWhatAnApplierAsksAndTells(t *testing.T) {
 		a.durable = func(index uint64) error {
 			tell("await %d", index)
 			time.Sleep(time.Second)
-			return map[uint64]error{8: errLogClosed}[index]
+			return map[uint64]error{8: raftlog.ErrClosed}[index]
 		}
 		a.passed = func(from, to uint64) error { tell("passed %d to %d", from, to); return nil }
 		a.answer = func(data []byte, results [][]byte, index uint64, began time.Time) {
@@ -92,15 +95,15 @@ func TestStateGoesThroughASnapshot(t *testing.T) {
 
 	// At a start, only a machine that lacks one of its commands is restored.
 	logs := restingLog(t, vfs.NewMem())
-	defer logs.close()
+	defer logs.Close()
 	for applied, want := range [][]string{{"a", "b"}, {"a", "b"}, nil} {
 		m, dir := &journal{state: journalState{Applied: uint64(applied)}}, t.TempDir()
 		require.NoError(t, os.MkdirAll(dir+"/restore-1/state", 0o700))
-		g := &group{log: logs.group(1), snaps: s, machine: m, apply: newApplier(1, m, 99, dir, nil)}
-		require.NoError(t, g.log.StoreLogs(entries(1, 2, 1)))
+		g := &group{log: logs.Group(1), snaps: s, machine: m, apply: newApplier(1, m, 99, dir, nil)}
+		require.NoError(t, g.log.StoreLogs(logtest.Entries(1, 2, 1)))
 		require.True(t, failureless(g.recover()))
 		require.Equal(t, want, m.now().Commands)
-		requireLog(t, g.log, 0, 0, 0)
+		logtest.RequireLog(t, g.log, 0, 0, 0)
 		require.Empty(t, s.inUse)
 		if want != nil {
 			require.NoDirExists(t, dir+"/restore-1")
@@ -112,11 +115,11 @@ func TestStateGoesThroughASnapshot(t *testing.T) {
 	require.NoError(t, errors.Join(err, a.Restore(stream)))
 	require.Empty(t, s.inUse)
 	broken := &restored{echoMachine{broken: true}}
-	require.ErrorContains(t, failureOf((&group{log: logs.group(1), snaps: s, machine: broken, apply: newApplier(1, broken, 99, t.TempDir(), nil)}).recover()), "restore its newest snapshot: broken")
+	require.ErrorContains(t, failureOf((&group{log: logs.Group(1), snaps: s, machine: broken, apply: newApplier(1, broken, 99, t.TempDir(), nil)}).recover()), "restore its newest snapshot: broken")
 	require.Empty(t, s.inUse)
 
 	require.NoError(t, os.Remove(s.dir+"/"+sink.ID()+"/data/state"))
-	require.ErrorContains(t, failureOf((&group{log: logs.group(1), snaps: s, machine: broken}).recover()), "open its newest snapshot")
+	require.ErrorContains(t, failureOf((&group{log: logs.Group(1), snaps: s, machine: broken}).recover()), "open its newest snapshot")
 
 	require.EqualError(t, failureOf(newApplier(1, new(echoMachine), 99, "", nil).Snapshot()), "no")
 	state := new(released)

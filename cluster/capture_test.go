@@ -13,6 +13,9 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/hashicorp/raft"
 	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/cluster/raftlog"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/logtest"
 )
 
 func TestCapturedStateIsRestored(t *testing.T) {
@@ -61,14 +64,6 @@ func TestCapturedStateIsRestored(t *testing.T) {
 		s.stop(n)
 		require.Empty(t, s.open("m3").Succeeds())
 	})
-}
-
-// failureless returns the result of a call that can't fail.
-func failureless[T any](result T, err error) T {
-	if err != nil {
-		panic(err)
-	}
-	return result
 }
 
 func TestNoNodeStartsOnAnUnfinishedRestore(t *testing.T) {
@@ -130,8 +125,8 @@ func TestHowMuchOfTheLogStays(t *testing.T) {
 			for range 35 {
 				s.propose(n, "small")
 			}
-			g.log.appended.Store(c.bytes)
-			g.log.entries.Store(c.entries)
+			g.log.Appended.Store(c.bytes)
+			g.log.Entries.Store(c.entries)
 			g.sending.arrived.Store(c.sends)
 			if c.low {
 				n.free.Store(999)
@@ -140,7 +135,7 @@ func TestHowMuchOfTheLogStays(t *testing.T) {
 			s.pass(TickInterval)
 			first, last := n.LogRange(1)
 			require.Equal(t, c.stay, last-first+1, c)
-			require.Equal(t, c.bytes == 3999, g.log.appended.Load() != 0 || g.log.entries.Load() != 0, "they count from the last snapshot")
+			require.Equal(t, c.bytes == 3999, g.log.Appended.Load() != 0 || g.log.Entries.Load() != 0, "they count from the last snapshot")
 		}
 	})
 }
@@ -167,9 +162,9 @@ func TestReplicaThatHasLostAPartOfItsLog(t *testing.T) {
 		"only a state is left": {applied: 1, lost: "its log ends at 0 but its state is from 1"},
 	} {
 		logs := testLogStore(t, vfs.NewMem())
-		g := &group{node: new(Node), log: logs.group(1), snaps: failureless(openSnapshotStore(t.TempDir())), machine: &echoMachine{applied: c.applied}}
+		g := &group{node: new(Node), log: logs.Group(1), snaps: failureless(openSnapshotStore(t.TempDir())), machine: &echoMachine{applied: c.applied}}
 		if c.first > 0 {
-			require.NoError(t, g.log.StoreLogs(entries(c.first, c.last, 1)))
+			require.NoError(t, g.log.StoreLogs(logtest.Entries(c.first, c.last, 1)))
 		}
 		if c.snapshot > 0 {
 			takeSnapshot(t, g.snaps, c.snapshot, nil)
@@ -181,7 +176,7 @@ func TestReplicaThatHasLostAPartOfItsLog(t *testing.T) {
 		} else {
 			require.ErrorContains(t, err, c.lost, name)
 		}
-		require.NoError(t, logs.close())
+		require.NoError(t, logs.Close())
 	}
 }
 
@@ -190,23 +185,23 @@ func TestHowFarAStoppedNodeHasCome(t *testing.T) {
 	require.NoError(t, os.WriteFile(dir+"/node.json", []byte(`{"node_id":"n1","cluster_id":"old","hold_format":1,"incarnation":2}`), 0o600))
 	require.NoError(t, os.WriteFile(dir+"/placement.json", []byte(`{"id":"f","revision":3,"nodes":{"n1":"a","n2":"b"},"groups":[`+
 		`{"id":0,"nodes":["n1","n2"]},{"id":1,"nodes":["n2","n3"]},{"id":2,"nodes":["n1"]},{"id":3,"nodes":["n1"]},{"id":4,"nodes":["n2"]}]}`), 0o600))
-	logs := failureless(readLogStore(dir+"/log", vfs.Default, testSegmentBytes, func(error) {}))
-	logs.sealing = logSeal{logKey(t, 1)}
+	logs := failureless(raftlog.Open(dir+"/log", vfs.Default, testSegmentBytes, func(error) {}))
+	logs.Encrypt(logtest.LogKey(t, 1))
 	stamped := func(index, term uint64, at int64) *raft.Log {
 		return &raft.Log{Index: index, Term: term, Data: appendEntry(nil, 1, at, nil)}
 	}
-	require.NoError(t, logs.group(0).StoreLogs([]*raft.Log{stamped(4, 2, 1000), stamped(5, 2, 2000), {Index: 6, Term: 3, Type: raft.LogNoop}}))
-	require.NoError(t, logs.group(1).StoreLog(&raft.Log{Index: 7, Term: 2, Type: raft.LogNoop}))
-	require.NoError(t, logs.group(2).StoreLog(stamped(8, 1, 3000)))
-	require.NoError(t, logs.close())
+	require.NoError(t, logs.Group(0).StoreLogs([]*raft.Log{stamped(4, 2, 1000), stamped(5, 2, 2000), {Index: 6, Term: 3, Type: raft.LogNoop}}))
+	require.NoError(t, logs.Group(1).StoreLog(&raft.Log{Index: 7, Term: 2, Type: raft.LogNoop}))
+	require.NoError(t, logs.Group(2).StoreLog(stamped(8, 1, 3000)))
+	require.NoError(t, logs.Close())
 	takeSnapshot(t, failureless(openSnapshotStore(dir+"/snapshots/2")), 8, nil)
 	takeSnapshot(t, failureless(openSnapshotStore(dir+"/snapshots/3")), 9, nil)
 
-	require.ErrorContains(t, failureOf(OpenStopped(dir, logKey(t, 2), slog.Default())), "does not open under the node's log key")
+	require.ErrorContains(t, failureOf(OpenStopped(dir, logtest.LogKey(t, 2), slog.Default())), "does not open under the node's log key")
 	require.NoError(t, os.WriteFile(dir+"/log/notes", nil, 0o600))
-	require.ErrorContains(t, failureOf(OpenStopped(dir, logKey(t, 1), slog.Default())), "notes is no file of this log")
+	require.ErrorContains(t, failureOf(OpenStopped(dir, logtest.LogKey(t, 1), slog.Default())), "notes is no file of this log")
 	require.NoError(t, os.Remove(dir+"/log/notes"))
-	stopped, err := OpenStopped(dir, logKey(t, 1), slog.Default())
+	stopped, err := OpenStopped(dir, logtest.LogKey(t, 1), slog.Default())
 	require.NoError(t, err)
 	defer func() { require.NoError(t, stopped.Close()) }()
 	require.Equal(t, []any{"n1", "old", []GroupID{4}}, []any{stopped.NodeID, stopped.ClusterID, stopped.Missing})
@@ -215,18 +210,18 @@ func TestHowFarAStoppedNodeHasCome(t *testing.T) {
 		{ID: 3, Index: 9, term: 1, snapshot: stopped.Groups[3].snapshot},
 	}, stopped.Groups)
 	require.NoDirExists(t, dir+"/snapshots/4")
-	require.EqualValues(t, 6, stopped.logs.group(0).durable.Load())
+	require.EqualValues(t, 6, stopped.logs.Group(0).Durable.Load())
 	require.ErrorContains(t, stopped.Succeed("new"), "has nothing of group [4]")
 
 	stopped.Missing, stopped.placed.Groups = nil, stopped.placed.Groups[:2]
-	require.NoError(t, stopped.stable.group(0).Set(keyCurrentTerm, []byte{1}))
+	require.NoError(t, stopped.stable.Group(0).Set(raftlog.KeyCurrentTerm, []byte{1}))
 	require.ErrorContains(t, stopped.Succeed("new"), "group 0: ")
-	require.NoError(t, errors.Join(stopped.stable.group(0).SetUint64(keyCurrentTerm, 2), stopped.stable.group(1).SetUint64(keyCurrentTerm, 5)))
-	require.NoError(t, stopped.logs.group(3).StoreLogs(entries(2, 3, 1))) // below its snapshot
+	require.NoError(t, errors.Join(stopped.stable.Group(0).SetUint64(raftlog.KeyCurrentTerm, 2), stopped.stable.Group(1).SetUint64(raftlog.KeyCurrentTerm, 5)))
+	require.NoError(t, stopped.logs.Group(3).StoreLogs(logtest.Entries(2, 3, 1))) // below its snapshot
 	require.NoError(t, stopped.Succeed("new"))
 	for id, want := range [][2]uint64{{7, 3}, {8, 5}, {9, 1}, {10, 1}} {
 		var l raft.Log
-		require.NoError(t, stopped.logs.group(GroupID(id)).GetLog(want[0], &l))
+		require.NoError(t, stopped.logs.Group(GroupID(id)).GetLog(want[0], &l))
 		require.Equal(t, []any{want[1], raft.LogConfiguration, onlyVoter("n1")}, []any{l.Term, l.Type, raft.DecodeConfiguration(l.Data)})
 	}
 	require.JSONEq(t, `{"node_id":"n1","cluster_id":"new","succeeds":"old"}`, string(failureless(os.ReadFile(dir+"/node.json"))))

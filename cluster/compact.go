@@ -30,7 +30,7 @@ func (g *group) compact() {
 
 // snapshot stores the group's state, and removes the part of the log that is no longer needed.
 func (g *group) snapshot() error {
-	size, entries := g.log.appended.Load(), g.log.entries.Load()
+	size, entries := g.log.Appended.Load(), g.log.Entries.Load()
 	trailing := uint64(entries)
 	if keep := g.node.cfg.Tuning.SnapshotBytes / trailingShare; size > keep {
 		trailing = uint64(float64(entries) * float64(keep) / float64(size))
@@ -42,8 +42,8 @@ func (g *group) snapshot() error {
 	if err := g.store(trailing); err != nil {
 		return err
 	}
-	g.log.appended.Add(-size)
-	g.log.entries.Add(-entries)
+	g.log.Appended.Add(-size)
+	g.log.Entries.Add(-entries)
 	return nil
 }
 

@@ -1,6 +1,8 @@
 package cluster
 
-import "errors"
+import (
+	"errors"
+)
 
 var (
 	// ErrNoLeader means that no leader is known or reachable; nothing was proposed.

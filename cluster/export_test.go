@@ -19,7 +19,9 @@ func (n *Node) LogRange(id GroupID) (first, last uint64) {
 func (n *Node) Pause() { n.ticked.Add(-int64(2 * longPause)) }
 
 // HandOver gives a group to another node.
-func (n *Node) HandOver(id GroupID) error { return n.group(id).raft.LeadershipTransfer().Error() }
+func (n *Node) HandOver(id GroupID) error {
+	return n.group(id).raft.LeadershipTransfer().Error()
+}
 
 // AskForVote asks a peer for its vote in the next term, for a candidate that then fails.
 func (n *Node) AskForVote(id GroupID, peer, address, candidate string) error {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/cloudlicenses/cloudlicenses/cluster/raftlog"
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/plant"
 )
 
@@ -393,7 +394,7 @@ func (n *Node) promise(b []byte) error {
 		return errors.New("known by another address")
 	}
 	// The promise must be durable before it counts: a founder that restarts must remember it.
-	if err := writeFileSync(n.promisePath(), []byte(p.ID)); err != nil {
+	if err := raftlog.WriteFile(n.promisePath(), []byte(p.ID)); err != nil {
 		return err
 	}
 	n.promised, n.promisedUntil = p.ID, now.Add(formPromise)

@@ -15,6 +15,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/cloudlicenses/cloudlicenses/cluster/raftlog"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/plant"
 )
@@ -25,7 +26,7 @@ type group struct {
 	node    *Node
 	machine Machine
 	raft    *raft.Raft
-	log     *groupLog
+	log     *raftlog.Log
 	snaps   *snapshotStore
 	trans   cappedTransport
 	apply   *applier
@@ -85,7 +86,7 @@ func (n *Node) openGroup(id GroupID, form []raft.Server) (*group, error) {
 	if g.machine, err = n.cfg.NewMachine(id, dir); err != nil {
 		return nil, fmt.Errorf("open group %d: %w", id, err)
 	}
-	g.log = n.logs.group(id)
+	g.log = n.logs.Group(id)
 	if g.snaps, err = openSnapshotStore(filepath.Join(n.cfg.DataDir, "snapshots", name)); err != nil {
 		return nil, err
 	}
@@ -189,16 +190,16 @@ func (g *group) startRaft(form []raft.Server) error {
 	}
 	g.trans = cappedTransport{network, g.log, state(raft.Follower), g.stop, &stream.doubts}
 	leading := state(raft.Leader)
-	g.log.leading.Store(&leading)
+	g.log.Leading.Store(&leading)
 	cache, err := raft.NewLogCache(logCacheEntries, g.log)
 	if err != nil {
 		return err
 	}
 	log := ownLog{cache, g.log}
 	if !plant.On(plant.AnswerAhead) {
-		g.apply.durable = g.log.await
+		g.apply.durable = g.log.Await
 	}
-	g.apply.passed = g.log.passed
+	g.apply.passed = g.log.Passed
 	g.snaps.installed = func(m *raft.SnapshotMeta) error {
 		last, err := log.LastIndex()
 		if err != nil {
@@ -210,10 +211,10 @@ func (g *group) startRaft(form []raft.Server) error {
 		}
 		return trimLog(log, m)
 	}
-	stable := n.stable.group(g.id)
-	stable.beats = &g.log.beats
+	stable := n.stable.Group(g.id)
+	stable.Beats = &g.log.Beats
 	if len(form) > 0 {
-		if err := stable.beginAnew(); err != nil {
+		if err := stable.BeginAnew(); err != nil {
 			return fmt.Errorf("group %d: %w: remove the data folder %s and start the node again, it is rebuilt from the others", g.id, err, n.cfg.DataDir)
 		}
 		if err := raft.BootstrapCluster(cfg, log, stable, g.snaps, g.trans, raft.Configuration{Servers: form}); err != nil {
@@ -494,7 +495,7 @@ func (g *group) beat(number uint64) {
 			go g.raft.VerifyLeader() // sends a heartbeat to every follower at once
 		}
 	}
-	if g.log.appended.Load() >= g.node.cfg.Tuning.SnapshotBytes || g.log.entries.Load() >= g.node.cfg.Tuning.SnapshotEntries {
+	if g.log.Appended.Load() >= g.node.cfg.Tuning.SnapshotBytes || g.log.Entries.Load() >= g.node.cfg.Tuning.SnapshotEntries {
 		poke(g.grown)
 	}
 	if number%uint64(time.Second/TickInterval) == 0 && g.logsSkipped() {
@@ -535,5 +536,5 @@ func (g *group) shutDown() error {
 	// Close the transport first: Raft waits for its calls to end.
 	err := g.trans.Close()
 	g.trans.CloseStreams()
-	return errors.Join(err, g.raft.Shutdown().Error(), g.log.await(^uint64(0)), g.machine.Close())
+	return errors.Join(err, g.raft.Shutdown().Error(), g.log.Await(^uint64(0)), g.machine.Close())
 }

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"crypto/cipher"
 	"crypto/tls"
 	"errors"
 	"io"
@@ -17,6 +18,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/testutil"
 	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/logtest"
 )
 
 // scraped returns the metrics that are read from the node at a scrape.
@@ -122,11 +125,11 @@ func TestSnapshotInPlaceOfTheLastEntryEndsTheNode(t *testing.T) {
 	simulate(t, func(t *testing.T, s *sim) {
 		s.noElections()
 		n := s.open("n1")
-		require.NoError(t, n.logs.group(1).StoreLogs(entries(1, 5, 1)))
+		require.NoError(t, n.logs.Group(1).StoreLogs(logtest.Entries(1, 5, 1)))
 		g := failureless(n.openGroup(1, nil))
 		n.groups[1] = g
 		require.NoError(t, errors.Join(g.snaps.installed(&raft.SnapshotMeta{Index: 5, Term: 1}), g.snaps.installed(&raft.SnapshotMeta{Index: 3, Term: 2}), n.ended()))
-		requireLog(t, g.log, 4, 5, 1)
+		logtest.RequireLog(t, g.log, 4, 5, 1)
 		require.NoError(t, g.snaps.installed(&raft.SnapshotMeta{Index: 5, Term: 2}))
 		require.ErrorContains(t, n.ended(), "group 1: a snapshot has taken the place of the log's last entry, 5")
 		require.Equal(t, 1<<10, g.trans.TimeoutScale, "a snapshot is given time by the kilobyte")
@@ -185,7 +188,7 @@ func TestNodeIsReadyOnceItHasCaughtUp(t *testing.T) {
 
 func TestStartUsesItsSettings(t *testing.T) {
 	server, client := certified(t)
-	key, failed, tuned := logKey(t, 1), make(chan error, 1), new(memberlist.Config)
+	key, failed, tuned := logtest.LogKey(t, 1), make(chan error, 1), new(memberlist.Config)
 	began := time.Now().UnixMilli()
 	n, err := Start(Config{
 		NodeID: "n1", DataDir: t.TempDir() + "/new", RaftAddr: "127.0.0.1:0", GossipAddr: "127.0.0.1:0", TLSServer: server, TLSClient: client, LogKey: key, MinFreeDisk: 7,
@@ -196,7 +199,16 @@ func TestStartUsesItsSettings(t *testing.T) {
 	defer func() { require.NoError(t, n.Shutdown(context.Background())) }()
 	free, reserve, _ := n.Space()
 	require.Positive(t, free)
-	require.Equal(t, []any{uint64(7), logSeal{key}, int64(testSegmentBytes), uint8(1), uint8(1)}, []any{reserve, n.logs.sealing, n.logs.segmentBytes, n.port.format(), n.ownMeta().Format})
+	require.Equal(t, []any{uint64(7), uint8(1), uint8(1)}, []any{reserve, n.port.format(), n.ownMeta().Format})
+	for i := range uint64(3) {
+		require.NoError(t, n.logs.Group(9).StoreLog(&raft.Log{Index: i + 1, Term: 1, Type: raft.LogNoop, Data: make([]byte, testSegmentBytes)}))
+	}
+	require.GreaterOrEqual(t, n.logs.Segments(), 3)
+	read := func(key cipher.AEAD) error {
+		return ReadLog(n.cfg.DataDir, key, func(*LoggedEntry) error { return nil })
+	}
+	require.NoError(t, read(key))
+	require.Error(t, read(nil), "the log is encrypted")
 	require.Equal(t, []time.Duration{time.Second, time.Second, time.Hour}, []time.Duration{n.guard.limit, n.clock.limit, n.clock.patience})
 	require.GreaterOrEqual(t, n.born, began)
 	require.LessOrEqual(t, n.born, time.Now().UnixMilli())
@@ -227,7 +239,7 @@ func TestStartUsesItsSettings(t *testing.T) {
 		require.ErrorContains(t, failureOf(Start(second)), want)
 	}
 
-	n.stable.fail(io.EOF)
+	n.stable.Fail(io.EOF)
 	require.Equal(t, io.EOF, <-failed)
 }
 

@@ -10,6 +10,9 @@ import (
 	"github.com/hashicorp/raft"
 	"github.com/prometheus/client_golang/prometheus/testutil"
 	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/cluster/raftlog"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/logtest"
 )
 
 func TestDrainedNodeLeadsNothing(t *testing.T) {
@@ -212,7 +215,7 @@ func TestMoveWaitsForItsNodes(t *testing.T) {
 		require.Equal(t, "n1? n2 n3 n4 ", roles(0))
 		require.Equal(t, []string{"a"}, n4.journal(1).now().Commands)
 		require.NoDirExists(t, n1.cfg.DataDir+"/snapshots/1")
-		requireLog(t, n1.logs.group(1), 0, 0, 0)
+		logtest.RequireLog(t, n1.logs.Group(1), 0, 0, 0)
 
 		to.Revision, to.Folders = 2, map[string]Folder{"n1": {Gone: true}}
 		for _, n := range s.all()[1:] {
@@ -263,7 +266,7 @@ func TestRemovalOfAReplicaIsFinishedAfterACrash(t *testing.T) {
 		n := s.open("n1")
 		n.placed = &placement{Revision: 1, Groups: []placedGroup{{ID: 1, Nodes: []string{"n2"}, Founders: []string{"n1"}}, {ID: 2, Founders: []string{"n1"}}}}
 		require.NoError(t, os.MkdirAll(n.cfg.DataDir+"/groups/1", 0o700))
-		require.NoError(t, n.logs.group(1).StoreLogs(entries(1, 3, 1)))
+		require.NoError(t, n.logs.Group(1).StoreLogs(logtest.Entries(1, 3, 1)))
 		require.NoError(t, n.dropping(1, true))
 		require.NotContains(t, string(failureless(n.placementJSON())), "dropping")
 		s.stop(n)
@@ -271,7 +274,7 @@ func TestRemovalOfAReplicaIsFinishedAfterACrash(t *testing.T) {
 		n = s.open("n1")
 		require.NoError(t, n.form(t.Context()))
 		require.Equal(t, []bool{false, false}, []bool{n.Holds(1), n.stores(1)})
-		requireLog(t, n.logs.group(1), 0, 0, 0)
+		logtest.RequireLog(t, n.logs.Group(1), 0, 0, 0)
 		require.Empty(t, n.placed.Dropping)
 		require.Equal(t, []placedGroup{{ID: 1, Nodes: []string{"n2"}}, {ID: 2, Founders: []string{"n1"}}}, n.placed.Groups, "it must not found the group a second time")
 	})
@@ -318,7 +321,7 @@ func TestNodeThatStopsHandsOver(t *testing.T) {
 		}
 		require.Less(t, time.Since(began), TickInterval, "nobody waits for a timeout")
 		require.True(t, connection.closed)
-		require.ErrorIs(t, n1.logs.err(), errLogClosed)
+		require.ErrorIs(t, n1.logs.Group(9).StoreLogs(logtest.Entries(1, 1, 1)), raftlog.ErrClosed)
 		require.ErrorIs(t, n1.group(1).batch.propose(t.Context(), [][]byte{nil}, make([]Reply, 1)), ErrClosed)
 	})
 }

@@ -10,6 +10,8 @@ import (
 
 	"github.com/hashicorp/raft"
 	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/cluster/raftlog"
 )
 
 func openTransport(t *testing.T) *raft.NetworkTransport {
@@ -23,21 +25,21 @@ func openTransport(t *testing.T) *raft.NetworkTransport {
 // own term. Other calls always go to the main goroutine.
 func TestOnlyFollowersTakeHeartbeats(t *testing.T) {
 	var follows atomic.Bool
-	receiver := cappedTransport{openTransport(t), &groupLog{}, follows.Load, nil, nil}
+	receiver := cappedTransport{openTransport(t), &raftlog.Log{}, follows.Load, nil, nil}
 	handled, term := 0, uint64(1)
 	receiver.SetHeartbeatHandler(func(rpc raft.RPC) { // as Raft does it
 		asked, _ := rpc.Command.(*raft.AppendEntriesRequest)
-		if receiver.log.beats.TryLock() {
+		if receiver.log.Beats.TryLock() {
 			t.Error("a term can begin while a heartbeat is handled")
-			receiver.log.beats.Unlock()
+			receiver.log.Beats.Unlock()
 		}
 		if asked.Term >= term {
 			handled++
 		}
 		rpc.Respond(&raft.AppendEntriesResponse{Term: term, Success: asked.Term >= term}, nil)
 	})
-	sender := cappedTransport{openTransport(t), &groupLog{}, nil, nil, &atomic.Uint64{}}
-	sender.log.durable.Store(3)
+	sender := cappedTransport{openTransport(t), &raftlog.Log{}, nil, nil, &atomic.Uint64{}}
+	sender.log.Durable.Store(3)
 	call := func(commitIndex uint64) (raft.AppendEntriesResponse, error) {
 		var reply raft.AppendEntriesResponse
 		err := sender.AppendEntries("r", receiver.LocalAddr(), &raft.AppendEntriesRequest{
@@ -90,14 +92,14 @@ func TestOnlyFollowersTakeHeartbeats(t *testing.T) {
 // Followers are told of no more than what the call contains and what is durable here, and get no
 // entry of which this node has only the term.
 func TestCommitIndexIsCapped(t *testing.T) {
-	sender := cappedTransport{log: &groupLog{}}
+	sender := cappedTransport{log: &raftlog.Log{}}
 	entries := []*raft.Log{{Index: 6}, {Index: 7}}
 	for _, c := range []struct {
 		durable uint64
 		entries []*raft.Log
 		want    uint64
 	}{{100, entries, 7}, {7, entries, 7}, {6, entries, 6}, {100, nil, 5}, {4, nil, 4}} {
-		sender.log.durable.Store(c.durable)
+		sender.log.Durable.Store(c.durable)
 		args := raft.AppendEntriesRequest{PrevLogEntry: 5, Entries: c.entries, LeaderCommitIndex: 50}
 		require.NoError(t, sender.cap(&args))
 		require.Equal(t, c.want, args.LeaderCommitIndex)
@@ -105,13 +107,6 @@ func TestCommitIndexIsCapped(t *testing.T) {
 	hollow := &raft.AppendEntriesRequest{Entries: []*raft.Log{{Index: 6, Type: noEntry}, {Index: 7}}}
 	require.ErrorIs(t, sender.AppendEntries("r", "", hollow, nil), raft.ErrLogNotFound)
 	require.ErrorIs(t, failureOf((&cappedPipeline{trans: sender}).AppendEntries(hollow, nil)), raft.ErrLogNotFound)
-}
-
-func leadersLog() *groupLog {
-	g := new(groupLog)
-	leads := func() bool { return true }
-	g.leading.Store(&leads)
-	return g
 }
 
 // Replication to an unreachable peer is retried within one call, and succeeds as soon as the
@@ -148,7 +143,7 @@ func TestReplicationWaitsForAPeer(t *testing.T) {
 	require.NoError(t, back.Close())
 	back.CloseStreams()
 	began := time.Now()
-	sender.log = &groupLog{}
+	sender.log = &raftlog.Log{}
 	require.Error(t, call(), "who leads no more waits for nobody")
 	sender.log = leadersLog()
 	close(stop)
@@ -184,7 +179,7 @@ func TestReplicationWaitsForAGroup(t *testing.T) {
 // or if Raft asks sooner than at its regular interval.
 func TestWhatIsCommittedIsToldOnce(t *testing.T) {
 	receiver := openTransport(t)
-	sender := cappedTransport{openTransport(t), &groupLog{}, nil, nil, &atomic.Uint64{}}
+	sender := cappedTransport{openTransport(t), &raftlog.Log{}, nil, nil, &atomic.Uint64{}}
 	p, err := sender.AppendEntriesPipeline("r", receiver.LocalAddr())
 	require.NoError(t, err)
 	defer p.Close()
@@ -206,7 +201,7 @@ func TestWhatIsCommittedIsToldOnce(t *testing.T) {
 		}, &raft.AppendEntriesResponse{})
 		require.NoError(t, err)
 	}
-	sender.log.durable.Store(1)
+	sender.log.Durable.Store(1)
 	send(0, 0, &raft.Log{Index: 1, Term: 2})
 	hear()
 	send(1, 1)
@@ -216,7 +211,7 @@ func TestWhatIsCommittedIsToldOnce(t *testing.T) {
 	send(1, 1, &raft.Log{Index: 2, Term: 2})
 	hear()
 	send(2, 2) // limited to what is durable here
-	sender.log.durable.Store(2)
+	sender.log.Durable.Store(2)
 	send(2, 2)
 	hear()
 	send(2, 2)

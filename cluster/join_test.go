@@ -177,7 +177,9 @@ func TestReplicaComesAndGoes(t *testing.T) {
 			err, releases = releases[0], releases[1:]
 			return nil, err
 		})
-		n.cfg.NewMachine = func(id GroupID, _ string) (Machine, error) { return new(journal), map[GroupID]error{1: io.EOF}[id] }
+		n.cfg.NewMachine = func(id GroupID, _ string) (Machine, error) {
+			return new(journal), map[GroupID]error{1: io.EOF}[id]
+		}
 		n.placed = &placement{Groups: []placedGroup{{ID: 1, Nodes: []string{"n1"}}, {ID: 2, Nodes: []string{"n1"}}}}
 		n.followPlacement(t.Context())
 		require.False(t, n.Holds(2), "nothing has been changed")

@@ -1,6 +1,8 @@
 package cluster
 
-import "time"
+import (
+	"time"
+)
 
 // The engine's own limits and intervals. docs/adr notes which values were measured.
 const (
@@ -70,19 +72,11 @@ const (
 	// logCacheEntries is the number of recent entries kept in memory.
 	logCacheEntries = 256
 
-	// segmentBytes is the size of a log file.
-	segmentBytes = 16 << 20
-	// snapshotBytes is how much log a group writes between two snapshots; 1/trailingShare of
-	// it is kept for followers that lag.
-	snapshotBytes = 64 << 20
+	// 1/trailingShare of the log that a group writes between two snapshots is kept for followers that lag.
 	trailingShare = 4
 	// snapshotEntries bounds the number of entries between two snapshots, for when they are
 	// small.
 	snapshotEntries = 1 << 20
-
-	// logWriteLimit ends the process when a system call of a log write takes longer than this:
-	// otherwise heartbeats would continue and keep a stuck leader in office.
-	logWriteLimit = 2 * time.Second
 
 	// idleAnnounce is how often a leader announces its applied index when idle; while the
 	// index grows, it does so every TickInterval.

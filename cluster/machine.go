@@ -1,7 +1,9 @@
 package cluster
 
+import "github.com/cloudlicenses/cloudlicenses/cluster/raftlog"
+
 // GroupID identifies a Raft group; 0 is the directory.
-type GroupID uint32
+type GroupID = raftlog.GroupID
 
 // Entry is one log entry: commands that were proposed together.
 type Entry struct {

@@ -63,8 +63,5 @@ func (m stateMetrics) Collect(c chan<- prometheus.Metric) {
 	}
 	ahead, _ := n.ClockOffset()
 	gauge(descClock, ahead.Seconds())
-	n.logs.mu.Lock()
-	segments := len(n.logs.segments)
-	n.logs.mu.Unlock()
-	gauge(descSegments, float64(segments))
+	gauge(descSegments, float64(n.logs.Segments()))
 }

@@ -19,6 +19,8 @@ import (
 	"github.com/hashicorp/memberlist"
 	"github.com/hashicorp/raft"
 	"golang.org/x/sync/singleflight"
+
+	"github.com/cloudlicenses/cloudlicenses/cluster/raftlog"
 )
 
 // Tuning holds limits and hooks that tests override. Zero values mean the defaults.
@@ -48,10 +50,10 @@ func (t *Tuning) defaults() {
 		t.ElectionTimeout = ElectionTimeout
 	}
 	if t.SegmentBytes == 0 {
-		t.SegmentBytes = segmentBytes
+		t.SegmentBytes = raftlog.SegmentBytes
 	}
 	if t.SnapshotBytes == 0 {
-		t.SnapshotBytes = snapshotBytes
+		t.SnapshotBytes = raftlog.SnapshotBytes
 	}
 	if t.SnapshotEntries == 0 {
 		t.SnapshotEntries = snapshotEntries
@@ -63,7 +65,7 @@ func (t *Tuning) defaults() {
 		t.ClockPatience = clockPatience
 	}
 	if t.LogWriteLimit == 0 {
-		t.LogWriteLimit = logWriteLimit
+		t.LogWriteLimit = raftlog.WriteLimit
 	}
 	if t.LeaderRest == 0 {
 		t.LeaderRest = time.Minute
@@ -96,8 +98,8 @@ type Node struct {
 	log        *slog.Logger
 	raftLogger hclog.Logger
 	born       int64 // this process's start, Unix milliseconds
-	logs       *logStore
-	stable     *stableStore
+	logs       *raftlog.Store
+	stable     *raftlog.StableStore
 	port       *port
 	gossip     *memberlist.Memberlist
 	keyring    *memberlist.Keyring // nil: gossip is plain
@@ -189,22 +191,23 @@ func (n *Node) open() error {
 	}
 	var err error
 	// The stable store's lock guards the whole folder.
-	if n.stable, err = openStableStore(filepath.Join(dir, "stable.db"), n.log); err != nil {
+	if n.stable, err = raftlog.OpenStable(filepath.Join(dir, "stable.db"), n.log); err != nil {
 		return err
 	}
-	n.stable.fail = n.fail
+	n.stable.Fail = n.fail
 	if err := n.loadIdentity(); err != nil {
 		return err
 	}
 	if err := n.loadPlacement(); err != nil {
 		return err
 	}
-	logs, err := readLogStore(filepath.Join(dir, "log"), n.cfg.Tuning.FS, n.cfg.Tuning.SegmentBytes, n.fail)
+	logs, err := raftlog.Open(filepath.Join(dir, "log"), n.cfg.Tuning.FS, n.cfg.Tuning.SegmentBytes, n.fail)
 	if err != nil {
 		return fmt.Errorf("%w; if the folder is damaged, remove %s and start the node again: it is rebuilt from the others", err, dir)
 	}
-	logs.latency, logs.sealing = n.metrics.logWrite, logSeal{n.cfg.LogKey}
-	logs.run(n.cfg.Tuning.LogWriteLimit)
+	logs.Latency = n.metrics.logWrite
+	logs.Encrypt(n.cfg.LogKey)
+	logs.Run(n.cfg.Tuning.LogWriteLimit)
 	n.logs = logs
 	if err := n.openPort(); err != nil {
 		return err
@@ -456,7 +459,7 @@ func (n *Node) storeIdentity(id identity) error {
 	if err != nil {
 		return err
 	}
-	return writeFileSync(filepath.Join(n.cfg.DataDir, "node.json"), b)
+	return raftlog.WriteFile(filepath.Join(n.cfg.DataDir, "node.json"), b)
 }
 
 // ServerAddr implements raft.ServerAddressProvider. A node's address is the one gossip
@@ -572,10 +575,10 @@ func (n *Node) closeStores() error {
 		n.port.close()
 	}
 	if n.logs != nil {
-		errs = append(errs, n.logs.close())
+		errs = append(errs, n.logs.Close())
 	}
 	if n.stable != nil {
-		errs = append(errs, n.stable.close())
+		errs = append(errs, n.stable.Close())
 	}
 	return errors.Join(errs...)
 }

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/cloudlicenses/cloudlicenses/cluster/raftlog"
 )
 
 // Placement is which nodes hold the groups, and which data folders may be used, after an operator has
@@ -153,7 +155,7 @@ func (n *Node) storePlacement(p *placement) error {
 	if err != nil {
 		return err
 	}
-	return writeFileSync(n.placementPath(), b)
+	return raftlog.WriteFile(n.placementPath(), b)
 }
 
 // ErrRemoved means that this node does not belong to the cluster any more. It still answers, so it can be
@@ -284,7 +286,7 @@ func (n *Node) stores(id GroupID) bool {
 }
 
 func (n *Node) finishDrop(id GroupID) error {
-	log := n.logs.group(id)
+	log := n.logs.Group(id)
 	last, _ := log.LastIndex()
 	err := log.DeleteRange(0, last)
 	for _, kept := range []string{"snapshots", "groups"} {

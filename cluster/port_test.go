@@ -193,7 +193,9 @@ func (l *fussyListener) Accept() (net.Conn, error) {
 func TestPortOutlastsAFailureAndAGroup(t *testing.T) {
 	far := testPort(t, "", "", nil, func(p *port) { p.listener = &fussyListener{Listener: p.listener} })
 	near, stream := testPort(t, "", "", nil), far.stream(1, nil)
-	dial := func() error { return failureOf(near.dial(stream.Addr().String(), connRaft, 1, "", time.Minute)) }
+	dial := func() error {
+		return failureOf(near.dial(stream.Addr().String(), connRaft, 1, "", time.Minute))
+	}
 	require.NoError(t, dial())
 	require.NoError(t, errors.Join(stream.Close(), stream.Close()))
 	require.ErrorIs(t, dial(), errNoReplica)

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"os"
 	"path/filepath"
 	"sync"
 	"sync/atomic"
@@ -16,10 +15,11 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
-	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
-	"go.etcd.io/bbolt"
+
+	"github.com/cloudlicenses/cloudlicenses/cluster/raftlog"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/logtest"
 )
 
 // Guarantees that hashicorp/raft itself does not give, tested with only our storage and
@@ -27,27 +27,23 @@ import (
 
 // disk is a replica's persistent storage.
 type disk struct {
-	log    *groupLog
-	stable *groupStable
+	log    *raftlog.Log
+	stable *raftlog.Stable
 	snaps  *snapshotStore
 	cache  *raft.LogCache // of what was stored through it
 }
 
-func newDisk(t *testing.T) disk { return diskWith(t, nil) }
-
-// diskWith returns a disk with an empty log, whose stable store has this content.
-func diskWith(t *testing.T, stable []byte) disk {
-	logs, path := testLogStore(t, vfs.NewMem()), filepath.Join(t.TempDir(), "stable.db")
-	require.NoError(t, os.WriteFile(path, stable, 0o600))
-	stores, err := openStableStore(path, slog.Default())
+func newDisk(t *testing.T) disk {
+	logs := testLogStore(t, vfs.NewMem())
+	stores, err := raftlog.OpenStable(filepath.Join(t.TempDir(), "stable.db"), slog.Default())
 	require.NoError(t, err)
 	snaps, err := openSnapshotStore(t.TempDir())
 	require.NoError(t, err)
-	d := disk{logs.group(1), stores.group(1), snaps, failureless(raft.NewLogCache(logCacheEntries, logs.group(1)))}
-	d.stable.beats = &d.log.beats
+	d := disk{logs.Group(1), stores.Group(1), snaps, failureless(raft.NewLogCache(logCacheEntries, logs.Group(1)))}
+	d.stable.Beats = &d.log.Beats
 	t.Cleanup(func() {
-		require.NoError(t, logs.close())
-		require.NoError(t, stores.close())
+		require.NoError(t, logs.Close())
+		require.NoError(t, stores.Close())
 	})
 	return d
 }
@@ -61,7 +57,7 @@ func (d disk) open(t *testing.T, fsm raft.FSM, patience time.Duration) (*raft.Ra
 		return func() bool { r := started.Load(); return r != nil && r.State() == s }
 	}
 	leading := in(raft.Leader)
-	d.log.leading.Store(&leading)
+	d.log.Leading.Store(&leading)
 	trans := cappedTransport{openTransport(t), d.log, in(raft.Follower), make(chan struct{}), &atomic.Uint64{}}
 	cfg := raft.DefaultConfig()
 	cfg.LocalID, cfg.NoSnapshotRestoreOnStart, cfg.BatchApplyCh = "own", true, true
@@ -99,7 +95,7 @@ func (idle) Restore(r io.ReadCloser) error       { _, err := io.Copy(io.Discard,
 func TestTermNeverGoesBack(t *testing.T) {
 	d := newDisk(t)
 	require.NoError(t, d.log.StoreLogs([]*raft.Log{configured("own", "old", "new")}))
-	require.NoError(t, d.stable.SetUint64(keyCurrentTerm, 1))
+	require.NoError(t, d.stable.SetUint64(raftlog.KeyCurrentTerm, 1))
 	r, trans := d.open(t, idle{}, time.Minute)
 	old, candidate := openTransport(t), openTransport(t)
 	for term := uint64(2); term < 60; term += 2 {
@@ -124,7 +120,7 @@ func TestTermNeverGoesBack(t *testing.T) {
 		}
 		require.True(t, vote.Granted)
 		require.Equal(t, term+1, r.CurrentTerm())
-		durable, err := d.stable.GetUint64(keyCurrentTerm)
+		durable, err := d.stable.GetUint64(raftlog.KeyCurrentTerm)
 		require.NoError(t, err)
 		require.Equal(t, term+1, durable)
 	}
@@ -182,7 +178,7 @@ func TestReplayThatIsStoppedLeavesNothingOut(t *testing.T) {
 	}
 	stored := failureless(raft.NewLogCache(2*last, d.log))
 	require.NoError(t, stored.StoreLogs(log))
-	require.NoError(t, d.stable.SetUint64(keyCurrentTerm, 1))
+	require.NoError(t, d.stable.SetUint64(raftlog.KeyCurrentTerm, 1))
 	for round := range 80 {
 		m := &strict{}
 		h := &heldReplay{
@@ -209,9 +205,9 @@ func TestReplayThatIsStoppedLeavesNothingOut(t *testing.T) {
 // continues beyond it. The follower must still accept the leader's entries.
 func TestSnapshotOverADivergedLogSettles(t *testing.T) {
 	d := newDisk(t)
-	require.NoError(t, d.log.StoreLogs(append([]*raft.Log{configured("own", "old", "new")}, entries(2, 10, 1)...)))
-	require.NoError(t, d.log.StoreLogs(entries(11, 13, 2))) // from a deposed leader
-	require.NoError(t, d.stable.SetUint64(keyCurrentTerm, 2))
+	require.NoError(t, d.log.StoreLogs(append([]*raft.Log{configured("own", "old", "new")}, logtest.Entries(2, 10, 1)...)))
+	require.NoError(t, d.log.StoreLogs(logtest.Entries(11, 13, 2))) // from a deposed leader
+	require.NoError(t, d.stable.SetUint64(raftlog.KeyCurrentTerm, 2))
 	r, trans := d.open(t, idle{}, time.Minute)
 	leader := openTransport(t)
 	from, err := openSnapshotStore(t.TempDir())
@@ -229,11 +225,11 @@ func TestSnapshotOverADivergedLogSettles(t *testing.T) {
 	require.True(t, installed.Success)
 	var reply raft.AppendEntriesResponse
 	require.NoError(t, leader.AppendEntries("own", trans.LocalAddr(), &raft.AppendEntriesRequest{
-		RPCHeader: headerOf("new"), Term: 3, PrevLogEntry: 11, PrevLogTerm: 3, Entries: entries(12, 12, 3), LeaderCommitIndex: 12,
+		RPCHeader: headerOf("new"), Term: 3, PrevLogEntry: 11, PrevLogTerm: 3, Entries: logtest.Entries(12, 12, 3), LeaderCommitIndex: 12,
 	}, &reply))
 	require.True(t, reply.Success)
 	require.Equal(t, uint64(12), r.AppliedIndex())
-	requireLog(t, d.log, 12, 12, 3)
+	logtest.RequireLog(t, d.log, 12, 12, 3)
 }
 
 // A snapshot may end with a configuration entry, which machines never see: the node must still
@@ -245,59 +241,6 @@ func TestOnlyCommandsAreMissed(t *testing.T) {
 	again := configured("own")
 	again.Index = 3
 	require.NoError(t, d.log.StoreLogs([]*raft.Log{config, command, again}))
-	require.NoError(t, d.log.passed(3, 3))
-	require.ErrorContains(t, d.log.passed(2, 3), "entry 2 was left out")
-}
-
-// killable keeps what a kill after each write would leave of a stable store.
-type killable struct {
-	*raftboltdb.BoltStore
-	path string
-	left [][]byte
-}
-
-func (k *killable) Set(key, value []byte) error {
-	err := k.BoltStore.Set(key, value)
-	k.left = append(k.left, failureless(os.ReadFile(k.path)))
-	return err
-}
-
-// A replica that voted for "old" in term 4 is killed after each write of its vote for "new" in term 7.
-// Started again, it gives no second vote in either term, and takes none for one that it has never given.
-func TestVoteSurvivesAKillAfterEachWrite(t *testing.T) {
-	start := func(d disk) (votes func(candidate string, term, lastIndex uint64) bool) {
-		require.NoError(t, d.log.StoreLogs([]*raft.Log{configured("own", "old", "new", "other")}))
-		_, trans := d.open(t, idle{}, time.Minute)
-		return func(candidate string, term, lastIndex uint64) bool {
-			var vote raft.RequestVoteResponse
-			ask := raft.RequestVoteRequest{RPCHeader: headerOf(candidate), Term: term, LastLogIndex: lastIndex, LastLogTerm: 1}
-			require.NoError(t, openTransport(t).RequestVote("own", trans.LocalAddr(), &ask, &vote))
-			return vote.Granted
-		}
-	}
-	d := newDisk(t)
-	file := &killable{BoltStore: d.stable.store.db.(*raftboltdb.BoltStore), path: d.stable.store.sum.path}
-	d.stable.store.db = file
-	votes := start(d)
-	require.True(t, votes("old", 4, 1))
-	require.True(t, votes("new", 7, 1))
-	require.Len(t, file.left, 6, "each vote writes the current term, its candidate and its term")
-	for i, left := range file.left[3:] {
-		answered, votes := i == 2, start(diskWith(t, left))
-		require.False(t, votes("new", 4, 1), "write %d: a second vote in the earlier term", i)
-		require.False(t, votes("old", 7, 0), "write %d: killed between the two, it votes for one whose log is behind", i)
-		require.Equal(t, !answered, votes("other", 7, 1), "write %d", i)
-		require.Equal(t, answered, votes("new", 7, 1), "write %d: one vote in the term", i)
-	}
-
-	// Earlier releases read the bucket of raft-boltdb themselves.
-	path := filepath.Join(t.TempDir(), "stable.db")
-	require.NoError(t, os.WriteFile(path, file.left[5], 0o600))
-	db := failureless(bbolt.Open(path, 0o600, nil))
-	defer db.Close()
-	require.NoError(t, db.View(func(tx *bbolt.Tx) error {
-		conf := tx.Bucket([]byte("conf"))
-		require.Equal(t, []string{"\x00\x00\x00\x00\x00\x00\x00\x07", "new"}, []string{string(conf.Get([]byte("g1/LastVoteTerm"))), string(conf.Get([]byte("g1/LastVoteCand")))})
-		return nil
-	}))
+	require.NoError(t, d.log.Passed(3, 3))
+	require.ErrorContains(t, d.log.Passed(2, 3), "entry 2 was left out")
 }

@@ -2,15 +2,13 @@ package cluster
 
 import (
 	"crypto/cipher"
-	"errors"
-	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
-	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/hashicorp/raft"
+
+	"github.com/cloudlicenses/cloudlicenses/cluster/raftlog"
 )
 
 // LoggedEntry is an entry of a node's log.
@@ -29,54 +27,17 @@ type LoggedEntry struct {
 // were written. An entry may be there again, in a later term, if it was not committed. key opens
 // encrypted entries. It changes nothing, and also serves while the node runs.
 func ReadLog(dataDir string, key cipher.AEAD, visit func(*LoggedEntry) error) error {
-	fs, dir := vfs.Default, filepath.Join(dataDir, "log")
-	names, err := fs.List(dir)
-	if err != nil {
-		return err
-	}
-	var numbers []uint64
-	for _, name := range names {
-		if number, ok := parseSegmentName(name); ok {
-			numbers = append(numbers, number)
-		}
-	}
-	slices.Sort(numbers)
-	for _, number := range numbers {
-		content, err := readFile(fs, fs.PathJoin(dir, segmentName(number)))
-		if errors.Is(err, os.ErrNotExist) {
-			continue // the node has removed it meanwhile
-		}
-		if err != nil {
-			return err
-		}
-		_, _, err = scanSegment(content, number, func(_ int, r *logRecord) error {
-			if r.kind != recordEntry {
-				return nil
-			}
-			entry, err := readEntry(logSeal{key}, r)
-			if err != nil {
-				return err
-			}
+	return raftlog.Walk(filepath.Join(dataDir, "log"), key, func(group GroupID, l *raft.Log) error {
+		entry := &LoggedEntry{Group: group, Index: l.Index, Term: l.Term, Type: "command"}
+		if l.Type != raft.LogCommand {
+			entry.Type = strings.ToLower(strings.TrimPrefix(l.Type.String(), "Log"))
 			return visit(entry)
-		})
+		}
+		_, e, err := splitEntry(l.Data)
 		if err != nil {
 			return err
 		}
-	}
-	return nil
-}
-
-func readEntry(seal logSeal, r *logRecord) (*LoggedEntry, error) {
-	var l raft.Log
-	if err := seal.decode(r.group, r.index, r.body, &l); err != nil {
-		return nil, err
-	}
-	entry := &LoggedEntry{Group: r.group, Index: r.index, Term: l.Term, Type: "command"}
-	if l.Type != raft.LogCommand {
-		entry.Type = strings.ToLower(strings.TrimPrefix(l.Type.String(), "Log"))
-		return entry, nil
-	}
-	_, e, err := splitEntry(l.Data)
-	entry.At, entry.Commands = time.UnixMilli(e.StampMillis), e.Commands
-	return entry, err
+		entry.At, entry.Commands = time.UnixMilli(e.StampMillis), e.Commands
+		return visit(entry)
+	})
 }

@@ -11,20 +11,23 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/hashicorp/raft"
 	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/cluster/raftlog"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/logtest"
 )
 
 // TestReadLog checks that the whole log can be read in order, although it has several files, and
 // entries that were cut, while the node has it open.
 func TestReadLog(t *testing.T) {
-	dir, key := t.TempDir(), logKey(t, 1)
-	s, err := readLogStore(filepath.Join(dir, "log"), vfs.Default, 4<<10, func(err error) { t.Error(err) })
+	dir, key := t.TempDir(), logtest.LogKey(t, 1)
+	s, err := raftlog.Open(filepath.Join(dir, "log"), vfs.Default, 4<<10, func(err error) { t.Error(err) })
 	require.NoError(t, err)
-	s.sealing = logSeal{key}
-	s.run(logWriteLimit)
-	defer func() { require.NoError(t, s.close()) }()
+	s.Encrypt(key)
+	s.Run(raftlog.WriteLimit)
+	defer func() { require.NoError(t, s.Close()) }()
 	var want []LoggedEntry
 	put := func(group GroupID, l *raft.Log, as LoggedEntry) {
-		require.NoError(t, s.group(group).StoreLogs([]*raft.Log{l}))
+		require.NoError(t, s.Group(group).StoreLogs([]*raft.Log{l}))
 		as.Group, as.Index, as.Term = group, l.Index, l.Term
 		want = append(want, as)
 	}
@@ -34,26 +37,27 @@ func TestReadLog(t *testing.T) {
 		put(1, &raft.Log{Index: i + 1, Term: 2, Type: raft.LogCommand, Data: data}, LoggedEntry{Type: "command", At: stamped, Commands: [][]byte{make([]byte, 100), []byte("b")}})
 	}
 	put(2, &raft.Log{Index: 1, Term: 1, Type: raft.LogConfiguration, Data: []byte("x")}, LoggedEntry{Type: "configuration"})
-	require.NoError(t, s.group(1).DeleteRange(300, 300))
+	require.NoError(t, s.Group(1).DeleteRange(300, 300))
 	put(1, &raft.Log{Index: 300, Term: 3, Type: raft.LogNoop}, LoggedEntry{Type: "noop"})
 
 	var got []LoggedEntry
 	require.NoError(t, ReadLog(dir, key, func(e *LoggedEntry) error { got = append(got, *e); return nil }))
 	require.Equal(t, want, got)
-	require.Error(t, ReadLog(dir, logKey(t, 2), func(*LoggedEntry) error { return nil }))
+	require.Error(t, ReadLog(dir, logtest.LogKey(t, 2), func(*LoggedEntry) error { return nil }))
 	require.ErrorIs(t, ReadLog(dir, key, func(*LoggedEntry) error { return io.EOF }), io.EOF)
 	require.ErrorIs(t, ReadLog(t.TempDir(), key, nil), os.ErrNotExist)
 
 	got = nil
+	second := failureless(filepath.Glob(filepath.Join(dir, "log", "*02.log")))[0]
 	require.NoError(t, ReadLog(dir, key, func(e *LoggedEntry) error {
 		got = append(got, *e)
-		return os.RemoveAll(filepath.Join(dir, "log", segmentName(2))) // as the node does meanwhile
+		return os.RemoveAll(second) // as the node does meanwhile
 	}))
 	require.Less(t, len(got), len(want))
 	require.Equal(t, want[len(want)-1], got[len(got)-1])
-	require.NoError(t, s.group(3).StoreLogs(entries(1, 1, 1)))
-	require.NoError(t, os.Mkdir(filepath.Join(dir, "log", segmentName(2)), 0o700))
+	require.NoError(t, s.Group(3).StoreLogs(logtest.Entries(1, 1, 1)))
+	require.NoError(t, os.Mkdir(second, 0o700))
 	require.ErrorIs(t, ReadLog(dir, key, func(*LoggedEntry) error { return nil }), syscall.EISDIR)
-	require.NoError(t, os.Remove(filepath.Join(dir, "log", segmentName(2))))
+	require.NoError(t, os.Remove(second))
 	require.ErrorIs(t, ReadLog(dir, key, func(*LoggedEntry) error { return nil }), errEntry)
 }

@@ -15,6 +15,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/hashicorp/raft"
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
+
+	"github.com/cloudlicenses/cloudlicenses/cluster/raftlog"
 )
 
 // StoppedNode is the data folder of a node that does not run, opened in order to make a new cluster
@@ -29,8 +31,8 @@ type StoppedNode struct {
 	dir      string
 	identity identity
 	placed   placement
-	stable   *stableStore
-	logs     *logStore
+	stable   *raftlog.StableStore
+	logs     *raftlog.Store
 }
 
 // StoppedGroup is how far a node's replica of a group goes.
@@ -57,15 +59,15 @@ func OpenStopped(dir string, key cipher.AEAD, logger *slog.Logger) (*StoppedNode
 	}
 	s.NodeID, s.ClusterID = s.identity.NodeID, s.identity.ClusterID
 	var err error
-	if s.stable, err = openStableStore(filepath.Join(dir, "stable.db"), logger); err != nil {
+	if s.stable, err = raftlog.OpenStable(filepath.Join(dir, "stable.db"), logger); err != nil {
 		return nil, err
 	}
-	s.logs, err = readLogStore(filepath.Join(dir, "log"), vfs.Default, segmentBytes, func(error) {}) // close returns it, too
+	s.logs, err = raftlog.Open(filepath.Join(dir, "log"), vfs.Default, raftlog.SegmentBytes, func(error) {}) // close returns it, too
 	if err != nil {
-		return nil, errors.Join(err, s.stable.close())
+		return nil, errors.Join(err, s.stable.Close())
 	}
-	s.logs.sealing = logSeal{key}
-	s.logs.run(time.Minute)
+	s.logs.Encrypt(key)
+	s.logs.Run(time.Minute)
 	for _, g := range s.placed.Groups {
 		found, err := s.look(g.ID)
 		if err != nil {
@@ -83,7 +85,7 @@ func OpenStopped(dir string, key cipher.AEAD, logger *slog.Logger) (*StoppedNode
 // look finds the end of a group's log, or of its newest snapshot if that goes further.
 func (s *StoppedNode) look(id GroupID) (StoppedGroup, error) {
 	found := StoppedGroup{ID: id}
-	log := s.logs.group(id)
+	log := s.logs.Group(id)
 	first, _ := log.FirstIndex()
 	last, _ := log.LastIndex()
 	for at := last; at >= first && at > 0 && found.At.IsZero(); at-- {
@@ -129,7 +131,7 @@ func (s *StoppedNode) Succeed(clusterID string) error {
 		if g.snapshot == nil {
 			continue
 		}
-		if err := trimLog(s.logs.group(g.ID), g.snapshot); err != nil { // as a start does
+		if err := trimLog(s.logs.Group(g.ID), g.snapshot); err != nil { // as a start does
 			return fmt.Errorf("group %d: %w", g.ID, err)
 		}
 	}
@@ -140,7 +142,7 @@ func (s *StoppedNode) Succeed(clusterID string) error {
 	}
 	b, err := json.Marshal(next)
 	if err == nil {
-		err = writeFileSync(filepath.Join(s.dir, "node.json"), b)
+		err = raftlog.WriteFile(filepath.Join(s.dir, "node.json"), b)
 	}
 	if err != nil {
 		return err
@@ -155,17 +157,17 @@ func (s *StoppedNode) Succeed(clusterID string) error {
 	if b, err = json.Marshal(placed); err != nil {
 		return err
 	}
-	return writeFileSync(filepath.Join(s.dir, "placement.json"), b)
+	return raftlog.WriteFile(filepath.Join(s.dir, "placement.json"), b)
 }
 
 // appoint appends a configuration to a group's log in which this node is the only voter. Raft uses the
 // newest configuration in its log, whether or not it is committed.
 func (s *StoppedNode) appoint(g *StoppedGroup) error {
-	term, err := s.stable.group(g.ID).GetUint64(keyCurrentTerm)
+	term, err := s.stable.Group(g.ID).GetUint64(raftlog.KeyCurrentTerm)
 	if err != nil && !errors.Is(err, raftboltdb.ErrKeyNotFound) {
 		return err
 	}
-	return s.logs.group(g.ID).StoreLog(&raft.Log{
+	return s.logs.Group(g.ID).StoreLog(&raft.Log{
 		Index: g.Index + 1, Term: max(term, g.term), Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(onlyVoter(s.NodeID)),
 	})
 }
@@ -183,5 +185,5 @@ func (p *placement) reserve(node string) {
 
 // Close closes the folder.
 func (s *StoppedNode) Close() error {
-	return errors.Join(s.logs.close(), s.stable.close())
+	return errors.Join(s.logs.Close(), s.stable.Close())
 }

@@ -10,6 +10,8 @@ import (
 	"strconv"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/cloudlicenses/cloudlicenses/cluster/raftlog"
 )
 
 // RestoredFolder describes a data folder that is made of the states of another cluster's groups.
@@ -43,7 +45,7 @@ func Restore(f *RestoredFolder, groups []RestoredGroup) error {
 		return err
 	}
 	unfinished := filepath.Join(f.Dir, unfinishedFile)
-	if err := writeFileSync(unfinished, nil); err != nil {
+	if err := raftlog.WriteFile(unfinished, nil); err != nil {
 		return err
 	}
 	if err := f.fillAll(groups); err != nil {
@@ -56,16 +58,16 @@ func Restore(f *RestoredFolder, groups []RestoredGroup) error {
 const unfinishedFile = "unfinished-restore"
 
 func (f *RestoredFolder) fillAll(groups []RestoredGroup) error {
-	stable, err := openStableStore(filepath.Join(f.Dir, "stable.db"), slog.Default())
+	stable, err := raftlog.OpenStable(filepath.Join(f.Dir, "stable.db"), slog.Default())
 	if err != nil {
 		return err
 	}
 	for i := range groups {
 		if err := f.fill(&groups[i], stable); err != nil {
-			return errors.Join(fmt.Errorf("group %d: %w", groups[i].ID, err), stable.close())
+			return errors.Join(fmt.Errorf("group %d: %w", groups[i].ID, err), stable.Close())
 		}
 	}
-	if err := stable.close(); err != nil {
+	if err := stable.Close(); err != nil {
 		return err
 	}
 	nodes := map[string]string{}
@@ -80,7 +82,7 @@ func (f *RestoredFolder) fillAll(groups []RestoredGroup) error {
 	}{{"placement.json", placed}, {"node.json", identity{NodeID: f.NodeID, ClusterID: f.ClusterID, Succeeds: f.Succeeds}}} {
 		b, err := json.Marshal(file.content)
 		if err == nil {
-			err = writeFileSync(filepath.Join(f.Dir, file.name), b)
+			err = raftlog.WriteFile(filepath.Join(f.Dir, file.name), b)
 		}
 		if err != nil {
 			return err
@@ -90,7 +92,7 @@ func (f *RestoredFolder) fillAll(groups []RestoredGroup) error {
 }
 
 // fill stores a group's state as a snapshot whose configuration has only this node.
-func (f *RestoredFolder) fill(g *RestoredGroup, stable *stableStore) error {
+func (f *RestoredFolder) fill(g *RestoredGroup, stable *raftlog.StableStore) error {
 	snapshots, err := openSnapshotStore(filepath.Join(f.Dir, "snapshots", strconv.FormatUint(uint64(g.ID), 10)))
 	if err != nil {
 		return err
@@ -113,7 +115,7 @@ func (f *RestoredFolder) fill(g *RestoredGroup, stable *stableStore) error {
 	if err := k.Close(); err != nil {
 		return err
 	}
-	return stable.group(g.ID).SetUint64(keyCurrentTerm, g.Term)
+	return stable.Group(g.ID).SetUint64(raftlog.KeyCurrentTerm, g.Term)
 }
 
 func onlyVoter(node string) raft.Configuration {

@@ -17,8 +17,6 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-func failureOf[T any](_ T, err error) error { return err }
-
 func TestWhoAnswers(t *testing.T) {
 	simulate(t, func(t *testing.T, s *sim) {
 		outsider := s.form(4)[3]

@@ -28,6 +28,8 @@ import (
 	"github.com/hashicorp/raft"
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/cluster/raftlog"
 )
 
 // sim is a cluster of real nodes that are connected by pipes, and hear each other's gossip at once. Its clock
@@ -122,7 +124,7 @@ func (s *sim) open(name string) *simNode {
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	require.NoError(s.t, os.MkdirAll(cfg.DataDir, 0o700))
 	var err error
-	n.stable, err = openStableWith(raftboltdb.Options{Path: filepath.Join(cfg.DataDir, "stable.db"), NoSync: true}, n.log)
+	n.stable, err = raftlog.OpenStableWith(raftboltdb.Options{Path: filepath.Join(cfg.DataDir, "stable.db"), NoSync: true}, n.log)
 	require.NoError(s.t, errors.Join(err, n.loadIdentity(), n.loadPlacement()))
 	n.logs, err = openLogStore("log", s.logs[name], 64<<10, time.Hour, n.fail)
 	require.NoError(s.t, err)

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/cloudlicenses/cloudlicenses/cluster/raftlog"
 )
 
 // An entry that halts every replica was acknowledged to nobody, so the group can go on without it.
@@ -79,8 +81,8 @@ func (m *marks) set(index uint64, to mark) error {
 		return err
 	}
 	halts := filepath.Dir(m.dir)
-	err := writeFileSync(filepath.Join(m.dir, strconv.FormatUint(index, 10)), []byte(to))
-	if err = errors.Join(err, syncDir(vfs.Default, halts), syncDir(vfs.Default, filepath.Dir(halts))); err != nil {
+	err := raftlog.WriteFile(filepath.Join(m.dir, strconv.FormatUint(index, 10)), []byte(to))
+	if err = errors.Join(err, raftlog.SyncDir(vfs.Default, halts), raftlog.SyncDir(vfs.Default, filepath.Dir(halts))); err != nil {
 		return err
 	}
 	m.mu.Lock()

@@ -13,6 +13,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/hashicorp/raft"
+
+	"github.com/cloudlicenses/cloudlicenses/cluster/raftlog"
 )
 
 // snapshotStore keeps a group's snapshots as folders:
@@ -41,7 +43,7 @@ type snapshotStore struct {
 // them against the term of the snapshot's last entry.
 func trimLog(log raft.LogStore, m *raft.SnapshotMeta) error {
 	if own, ok := log.(ownLog); ok {
-		own.log.installed.Store(m)
+		own.log.Installed.Store(m)
 	}
 	first, err := log.FirstIndex()
 	if err != nil || first == 0 || first > m.Index {
@@ -325,10 +327,10 @@ func (k *snapshotSink) seal() error {
 	if err != nil {
 		return err
 	}
-	if err := syncDir(vfs.Default, k.dataDir()); err != nil {
+	if err := raftlog.SyncDir(vfs.Default, k.dataDir()); err != nil {
 		return err
 	}
-	if err := writeFileSync(filepath.Join(k.tmp, "meta.json"), b); err != nil {
+	if err := raftlog.WriteFile(filepath.Join(k.tmp, "meta.json"), b); err != nil {
 		return err
 	}
 	final := filepath.Join(k.store.dir, k.meta.ID)
@@ -339,7 +341,7 @@ func (k *snapshotSink) seal() error {
 	if err := os.Rename(k.tmp, final); err != nil {
 		return err
 	}
-	return syncDir(vfs.Default, k.store.dir)
+	return raftlog.SyncDir(vfs.Default, k.store.dir)
 }
 
 // Cancel implements raft.SnapshotSink.

@@ -13,6 +13,8 @@ import (
 	"strings"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/cloudlicenses/cloudlicenses/cluster/raftlog"
 )
 
 // A snapshot is transferred as its folder's files, in order of name:
@@ -119,7 +121,7 @@ func readStream(r io.Reader, dir string) error {
 			if _, err := br.ReadByte(); err != io.EOF {
 				return fmt.Errorf("%w: bytes after its end", errStream)
 			}
-			return syncDir(vfs.Default, dir)
+			return raftlog.SyncDir(vfs.Default, dir)
 		}
 		if err := readStreamFile(br, dir, int(length)); err != nil {
 			return err
@@ -156,33 +158,4 @@ func readStreamFile(br *bufio.Reader, dir string, nameLength int) error {
 		return fmt.Errorf("%w: checksum of %s", errStream, name)
 	}
 	return dst.Sync()
-}
-
-// syncDir makes the directory entries of a folder durable.
-func syncDir(fs vfs.FS, dir string) error {
-	d, err := fs.OpenDir(dir)
-	if err != nil {
-		return err
-	}
-	return errors.Join(d.Sync(), d.Close())
-}
-
-// writeFileSync replaces the file at path with content, atomically and durably.
-func writeFileSync(path string, content []byte) error {
-	tmp := path + ".tmp"
-	f, err := os.OpenFile(tmp, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
-	if err != nil {
-		return err
-	}
-	if _, err := f.Write(content); err != nil {
-		f.Close()
-		return err
-	}
-	if err := errors.Join(f.Sync(), f.Close()); err != nil {
-		return err
-	}
-	if err := os.Rename(tmp, path); err != nil {
-		return err
-	}
-	return syncDir(vfs.Default, filepath.Dir(path))
 }

@@ -2,24 +2,21 @@ package cluster
 
 import (
 	"errors"
-	"fmt"
 	"io"
 	"os"
-	"slices"
 	"strings"
-	"sync/atomic"
 	"syscall"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/hashicorp/raft"
 	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/cluster/raftlog"
 )
 
 // watchedFolders is the real disk. It calls folderSync, if there is one, before a folder is synced.
 type watchedFolders struct{ vfs.FS }
-
-var folderSync atomic.Pointer[func(dir string) error]
 
 func (w watchedFolders) OpenDir(dir string) (vfs.File, error) {
 	if before := folderSync.Load(); before != nil {
@@ -33,27 +30,6 @@ func (w watchedFolders) OpenDir(dir string) (vfs.File, error) {
 func TestMain(m *testing.M) {
 	vfs.Default = watchedFolders{vfs.Default}
 	m.Run()
-}
-
-// syncsBelow runs do, and returns the folders below root that it syncs, each with what it holds then. The
-// sync with the number failing, counted from 1, fails.
-func syncsBelow(root string, failing int, do func() error) (synced []string, err error) {
-	before := func(dir string) error {
-		name, below := strings.CutPrefix(dir, root)
-		if !below {
-			return nil
-		}
-		names := failureless(vfs.Default.List(dir))
-		slices.Sort(names)
-		if synced = append(synced, fmt.Sprint(name, names)); len(synced) == failing {
-			return syscall.EIO
-		}
-		return nil
-	}
-	folderSync.Store(&before)
-	defer folderSync.Store(nil)
-	err = do()
-	return synced, err
 }
 
 // Nodes of different releases send each other streams like this.
@@ -109,16 +85,16 @@ func TestSmallFileIsReplacedWhole(t *testing.T) {
 	dir := t.TempDir()
 	path := dir + "/file"
 	require.NoError(t, os.WriteFile(path+".tmp", []byte("left over by a crash"), 0o600))
-	require.Equal(t, []string{"[file]"}, failureless(syncsBelow(dir, 0, func() error { return writeFileSync(path, []byte("old")) })))
+	require.Equal(t, []string{"[file]"}, failureless(syncsBelow(dir, 0, func() error { return raftlog.WriteFile(path, []byte("old")) })))
 	// One device takes no write, the other no sync.
 	for device, want := range map[string]error{"/dev/full": syscall.ENOSPC, "/dev/null": syscall.EINVAL} {
 		require.NoError(t, os.Symlink(device, path+".tmp"))
-		require.ErrorIs(t, writeFileSync(path, []byte("new")), want)
+		require.ErrorIs(t, raftlog.WriteFile(path, []byte("new")), want)
 		require.NoError(t, os.Remove(path+".tmp"))
 	}
 	require.Equal(t, "old", string(failureless(os.ReadFile(path))))
-	require.NoError(t, writeFileSync(path, nil))
+	require.NoError(t, raftlog.WriteFile(path, nil))
 	require.EqualValues(t, 0o600, failureless(os.Stat(path)).Mode())
 	require.NoError(t, os.Mkdir(dir+"/folder", 0o700))
-	require.Error(t, writeFileSync(dir+"/folder", nil))
+	require.Error(t, raftlog.WriteFile(dir+"/folder", nil))
 }

@@ -78,7 +78,9 @@ func TestSpansOfForwardedRequests(t *testing.T) {
 			require.Equal(t, want, described(spans))
 		}
 		const forwarded, forward = "forward>forwarded server group=1", "request>forward client group=1 leader=n1"
-		traced(func(ctx context.Context) { require.NoError(t, failureOf(other.ProposeAll(ctx, 1, make([][]byte, 2)))) },
+		traced(func(ctx context.Context) {
+			require.NoError(t, failureOf(other.ProposeAll(ctx, 1, make([][]byte, 2))))
+		},
 			"propose>commit internal log_index=4 commands=2", "propose>apply internal log_index=4 commands=2",
 			"forwarded>propose internal group=1 commands=2", forwarded, forward)
 		traced(func(ctx context.Context) {

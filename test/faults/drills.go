@@ -19,9 +19,9 @@ var drills = []struct{ plant, folder, tests string }{
 	{plant.LateReplies, "./cluster", "^TestPlantedBugsAreCaught$/^late-replies$"},
 	{plant.WrongNode, "./cluster", "^TestPlantedBugsAreCaught$/^wrong-node$"},
 	{plant.TermBack, "./cluster", "^TestPlantedBugsAreCaught$/^term-back$"},
-	{plant.HalfVote, "./cluster", "^TestPlantedBugsAreCaught$/^half-vote$"},
+	{plant.HalfVote, "./cluster/raftlog", "^TestPlantedBugsAreCaught$/^half-vote$"},
 	{plant.SkippedEntries, "./cluster", "^TestPlantedBugsAreCaught$/^skipped-entries$"},
-	{plant.TrustedTail, "./cluster", "^TestPlantedTrustedTail"},
+	{plant.TrustedTail, "./cluster/raftlog", "^TestPlantedBugsAreCaught$/^trusted-tail$"},
 	{plant.LateRevocation, "./internal/tenancy/accounts", "^TestPlantedLateRevocation"},
 }
 

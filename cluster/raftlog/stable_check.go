@@ -1,4 +1,4 @@
-package cluster
+package raftlog
 
 import (
 	"encoding/binary"
@@ -61,7 +61,7 @@ func (f *sumFile) write() error {
 		return err
 	}
 	b := binary.BigEndian.AppendUint64(nil, newest.transaction)
-	return writeFileSync(f.name(), binary.BigEndian.AppendUint32(b, sum))
+	return WriteFile(f.name(), binary.BigEndian.AppendUint32(b, sum))
 }
 
 // check refuses a stable.db that is damaged, as far as its checksums tell. bbolt maps the file
@@ -147,7 +147,7 @@ func (m *boltMeta) sum(content []byte) (uint32, error) {
 	sum := uint32(0)
 	for page := range m.pages {
 		if !unused[page] {
-			sum = crc32.Update(sum, castagnoli, content[page*m.pageSize:][:m.pageSize])
+			sum = crc32.Update(sum, checksums, content[page*m.pageSize:][:m.pageSize])
 		}
 	}
 	return sum, nil

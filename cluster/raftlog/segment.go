@@ -1,4 +1,4 @@
-package cluster
+package raftlog
 
 import (
 	"encoding/binary"
@@ -72,7 +72,7 @@ func finishRecords(b []byte, segment uint64, synced uint32) {
 		length := binary.BigEndian.Uint32(b[4:])
 		binary.BigEndian.PutUint64(b[8:], segment)
 		binary.BigEndian.PutUint32(b[16:], synced)
-		binary.BigEndian.PutUint32(b, crc32.Checksum(b[4:length], castagnoli))
+		binary.BigEndian.PutUint32(b, crc32.Checksum(b[4:length], checksums))
 		b = b[recordSize(length):]
 	}
 }
@@ -95,7 +95,7 @@ func parseRecord(b []byte, segment uint64) (r logRecord, ok bool) {
 	}
 	length := binary.BigEndian.Uint32(b[4:])
 	if length < recordHeader || uint64(length) > uint64(len(b)) || binary.BigEndian.Uint64(b[8:]) != segment ||
-		binary.BigEndian.Uint32(b) != crc32.Checksum(b[4:length], castagnoli) {
+		binary.BigEndian.Uint32(b) != crc32.Checksum(b[4:length], checksums) {
 		return r, false
 	}
 	return logRecord{
@@ -244,3 +244,16 @@ const logCategory = vfs.WriteCategoryUnspecified
 
 // isSpare reports whether a file in the log's folder is a spare.
 func isSpare(name string) bool { return strings.HasPrefix(filepath.Base(name), sparePrefix) }
+
+// The defaults that the log is made for.
+const (
+	// SegmentBytes is the size of a log file.
+	SegmentBytes = 16 << 20
+	// SnapshotBytes is how much log a group writes between two snapshots.
+	SnapshotBytes = 64 << 20
+	// WriteLimit ends the process when a system call of a log write takes longer than this:
+	// otherwise heartbeats would continue and keep a stuck leader in office.
+	WriteLimit = 2 * time.Second
+)
+
+var checksums = crc32.MakeTable(crc32.Castagnoli)

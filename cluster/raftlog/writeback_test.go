@@ -1,4 +1,4 @@
-package cluster
+package raftlog
 
 import (
 	"errors"
@@ -9,6 +9,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/logtest"
 )
 
 const pageBytes = 4096
@@ -149,8 +151,8 @@ func (f *cachedFile) Sync() error {
 // disk itself: they survive the loss of the page cache.
 func TestRestartAfterAFailedWriteBack(t *testing.T) {
 	const segment, batch = 8 * pageBytes, 100 // entries of two pages
-	open := func(fs vfs.FS) *logStore {
-		s, err := openLogStore("log", fs, segment, logWriteLimit, func(error) {})
+	open := func(fs vfs.FS) *Store {
+		s, err := openLogStore("log", fs, segment, WriteLimit, func(error) {})
 		require.NoError(t, err)
 		return s
 	}
@@ -159,25 +161,25 @@ func TestRestartAfterAFailedWriteBack(t *testing.T) {
 		fs := newPageCache(n)
 		s := open(fs)
 		var acknowledged uint64
-		for acknowledged < 12*batch && s.group(1).StoreLogs(entries(acknowledged+1, acknowledged+batch, 1)) == nil {
+		for acknowledged < 12*batch && s.Group(1).StoreLogs(logtest.Entries(acknowledged+1, acknowledged+batch, 1)) == nil {
 			acknowledged += batch
 		}
-		if err := s.close(); err != nil {
+		if err := s.Close(); err != nil {
 			failed++
 		} else if fs.syncs < n {
 			break
 		}
 
 		s = open(fs)
-		last, _ := s.group(1).LastIndex()
+		last, _ := s.Group(1).LastIndex()
 		require.GreaterOrEqual(t, last, acknowledged, "sync %d failed", n)
-		require.NoError(t, s.group(1).StoreLogs(entries(last+1, last+batch, 1)))
-		require.NoError(t, s.close())
+		require.NoError(t, s.Group(1).StoreLogs(logtest.Entries(last+1, last+batch, 1)))
+		require.NoError(t, s.Close())
 
 		fs.drop(t)
 		s = open(fs)
-		requireLog(t, s.group(1), 1, last+batch, 1)
-		require.NoError(t, s.close())
+		logtest.RequireLog(t, s.Group(1), 1, last+batch, 1)
+		require.NoError(t, s.Close())
 	}
 	// How many syncs are of entries depends on when the next segment is prepared.
 	require.GreaterOrEqual(t, failed, 6, "failures of the entries' own syncs")

@@ -1,4 +1,4 @@
-package cluster
+package raftlog
 
 import (
 	"bytes"
@@ -20,9 +20,9 @@ import (
 )
 
 // openStable opens a new stable store, which the caller closes.
-func openStable(t *testing.T) (s *stableStore, path string) {
+func openStable(t *testing.T) (s *StableStore, path string) {
 	path = filepath.Join(t.TempDir(), "stable.db")
-	s, err := openStableStore(path, slog.Default())
+	s, err := OpenStable(path, slog.Default())
 	require.NoError(t, err)
 	return s, path
 }
@@ -32,7 +32,7 @@ func TestWhatTheChecksumTellsOfAStableStore(t *testing.T) {
 	s, path := openStable(t)
 	s.writeSum()
 	early := readStable(t, path)
-	require.NoError(t, errors.Join(s.group(1).SetUint64(keyCurrentTerm, 7), s.close()))
+	require.NoError(t, errors.Join(s.Group(1).SetUint64(KeyCurrentTerm, 7), s.Close()))
 	require.EqualValues(t, 0o600, failureless(os.Stat(path)).Mode())
 	late, page := readStable(t, path), os.Getpagesize()
 	changed := func(b []byte, places ...int) []byte {
@@ -71,10 +71,10 @@ func TestWhatTheChecksumTellsOfAStableStore(t *testing.T) {
 				require.NoError(t, os.WriteFile(dir+file, content, 0o600))
 			}
 		}
-		s, err := openStableStore(dir+"/stable.db", slog.Default())
+		s, err := OpenStable(dir+"/stable.db", slog.Default())
 		if c.refusal == "" {
 			require.NoError(t, err, name)
-			require.NoError(t, s.close())
+			require.NoError(t, s.Close())
 		} else {
 			require.ErrorContains(t, err, fmt.Sprintf("%s/stable.db is damaged (%s): remove the data folder %[1]s and", dir, c.refusal), name)
 		}
@@ -117,59 +117,59 @@ func TestChecksumFollowsASecondLater(t *testing.T) {
 			synctest.Wait()
 			before = readStable(t, path).sum
 			require.NotEqual(t, early, before)
-			require.NoError(t, s.group(1).SetUint64(keyCurrentTerm, term+1))
+			require.NoError(t, s.Group(1).SetUint64(KeyCurrentTerm, term+1))
 		}
 
 		require.NoError(t, os.WriteFile(s.sum.name(), bytes.Repeat([]byte{9}, 12), 0o600))
 		require.NoError(t, s.sum.check(), "a file that is in use may be changing")
-		require.NoError(t, errors.Join(s.close(), s.sum.check(), os.Remove(s.sum.name()), s.sum.write()))
+		require.NoError(t, errors.Join(s.Close(), s.sum.check(), os.Remove(s.sum.name()), s.sum.write()))
 		require.NoFileExists(t, s.sum.name(), "the folder may be another process's by now")
 	})
 }
 
 func TestTermOnDiskOnlyRises(t *testing.T) {
 	s, path := openStable(t)
-	defer s.close()
-	writer, reader := s.group(1), s.group(1)
-	require.NoError(t, writer.SetUint64(keyCurrentTerm, 5))
+	defer s.Close()
+	writer, reader := s.Group(1), s.Group(1)
+	require.NoError(t, writer.SetUint64(KeyCurrentTerm, 5))
 	require.NoError(t, errors.Join(writer.SetUint64(keyLastVoteTerm, 3), writer.Set(keyLastVoteCand, []byte("n2")), writer.SetUint64([]byte("other"), 9)))
-	for _, key := range [][]byte{keyCurrentTerm, keyLastVoteTerm} {
+	for _, key := range [][]byte{KeyCurrentTerm, keyLastVoteTerm} {
 		require.NoError(t, failureOf(reader.GetUint64(key)))
 	}
 	before := failureless(os.ReadFile(path))
-	for _, g := range []*groupStable{writer, reader} {
-		require.NoError(t, g.SetUint64(keyCurrentTerm, 5))
+	for _, g := range []*Stable{writer, reader} {
+		require.NoError(t, g.SetUint64(KeyCurrentTerm, 5))
 		var heartbeat sync.WaitGroup
-		heartbeat.Go(func() { t.Errorf("a heartbeat of an earlier term goes on with %v", g.SetUint64(keyCurrentTerm, 4)) })
+		heartbeat.Go(func() { t.Errorf("a heartbeat of an earlier term goes on with %v", g.SetUint64(KeyCurrentTerm, 4)) })
 		heartbeat.Wait()
 	}
 	require.True(t, bytes.Equal(before, failureless(os.ReadFile(path))), "nothing is written")
 	require.EqualValues(t, 9, failureless(reader.GetUint64([]byte("other"))))
 
-	writer.beats.RLock()
+	writer.Beats.RLock()
 	var election sync.WaitGroup
-	election.Go(func() { require.NoError(t, writer.SetUint64(keyCurrentTerm, 6)) })
+	election.Go(func() { require.NoError(t, writer.SetUint64(KeyCurrentTerm, 6)) })
 	require.Eventually(t, func() bool {
-		free := writer.beats.TryRLock()
+		free := writer.Beats.TryRLock()
 		if free {
-			writer.beats.RUnlock()
+			writer.Beats.RUnlock()
 		}
 		return !free
 	}, time.Minute, time.Millisecond)
-	require.EqualValues(t, 5, failureless(s.group(1).GetUint64(keyCurrentTerm)), "no term begins while a heartbeat is handled")
-	writer.beats.RUnlock()
+	require.EqualValues(t, 5, failureless(s.Group(1).GetUint64(KeyCurrentTerm)), "no term begins while a heartbeat is handled")
+	writer.Beats.RUnlock()
 	election.Wait()
 }
 
 func TestWhichGroupsBeginAnew(t *testing.T) {
 	s, _ := openStable(t)
-	defer s.close()
-	begun, elected, damaged := s.group(1), s.group(2), s.group(3)
-	require.NoError(t, errors.Join(begun.SetUint64(keyCurrentTerm, 1), elected.SetUint64(keyCurrentTerm, 2), damaged.Set(keyCurrentTerm, []byte{1})))
-	require.NoError(t, errors.Join(s.group(0).beginAnew(), begun.beginAnew()))
-	require.Zero(t, failureless(s.group(1).GetUint64(keyCurrentTerm)))
-	require.NoError(t, begun.SetUint64(keyCurrentTerm, 1))
-	require.EqualValues(t, 1, failureless(s.group(1).GetUint64(keyCurrentTerm)))
-	require.EqualError(t, elected.beginAnew(), "its log and its snapshots are gone")
-	require.ErrorContains(t, damaged.beginAnew(), "has 1 bytes")
+	defer s.Close()
+	begun, elected, damaged := s.Group(1), s.Group(2), s.Group(3)
+	require.NoError(t, errors.Join(begun.SetUint64(KeyCurrentTerm, 1), elected.SetUint64(KeyCurrentTerm, 2), damaged.Set(KeyCurrentTerm, []byte{1})))
+	require.NoError(t, errors.Join(s.Group(0).BeginAnew(), begun.BeginAnew()))
+	require.Zero(t, failureless(s.Group(1).GetUint64(KeyCurrentTerm)))
+	require.NoError(t, begun.SetUint64(KeyCurrentTerm, 1))
+	require.EqualValues(t, 1, failureless(s.Group(1).GetUint64(KeyCurrentTerm)))
+	require.EqualError(t, elected.BeginAnew(), "its log and its snapshots are gone")
+	require.ErrorContains(t, damaged.BeginAnew(), "has 1 bytes")
 }

@@ -1,4 +1,4 @@
-package cluster
+package raftlog
 
 import (
 	"fmt"
@@ -12,6 +12,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/logtest"
 )
 
 // killedAt makes a file system's n-th change and everything after it fail, as if the process
@@ -29,17 +31,17 @@ func killedAt(fs vfs.FS, n int64) vfs.FS {
 // writeUntilKilled appends and cuts entries until that fails, and returns the last entry of
 // group 2 that was acknowledged.
 func writeUntilKilled(fs vfs.FS) (acknowledged uint64) {
-	s, err := openLogStore("log", fs, 1<<10, logWriteLimit, func(error) {})
+	s, err := openLogStore("log", fs, 1<<10, WriteLimit, func(error) {})
 	if err != nil {
 		return 0
 	}
-	defer s.close()
-	idle, busy := s.group(1), s.group(2)
-	if idle.StoreLogs(entries(1, 2, 1)) != nil {
+	defer s.Close()
+	idle, busy := s.Group(1), s.Group(2)
+	if idle.StoreLogs(logtest.Entries(1, 2, 1)) != nil {
 		return 0
 	}
 	for i := uint64(1); i <= 60; i += 3 {
-		if busy.StoreLogs(entries(i, i+2, 1)) != nil {
+		if busy.StoreLogs(logtest.Entries(i, i+2, 1)) != nil {
 			return acknowledged
 		}
 		acknowledged = i + 2
@@ -59,44 +61,44 @@ func TestKilledThenPowerLoss(t *testing.T) {
 		fs := vfs.NewCrashableMem()
 		acknowledged := writeUntilKilled(killedAt(fs, n))
 		for m := int64(1); m < 12; m++ {
-			if s, err := openLogStore("log", killedAt(fs, m), 1<<10, logWriteLimit, func(error) {}); err == nil {
-				_ = s.close()
+			if s, err := openLogStore("log", killedAt(fs, m), 1<<10, WriteLimit, func(error) {}); err == nil {
+				_ = s.Close()
 			}
 		}
-		s, err := openLogStore("log", fs, 1<<10, logWriteLimit, func(error) {})
+		s, err := openLogStore("log", fs, 1<<10, WriteLimit, func(error) {})
 		require.NoError(t, err, what)
-		busy := s.group(2)
+		busy := s.Group(2)
 		last, _ := busy.LastIndex()
 		require.GreaterOrEqual(t, last, acknowledged, what)
-		require.NoError(t, busy.StoreLogs(entries(last+1, last+1, 2)), what)
+		require.NoError(t, busy.StoreLogs(logtest.Entries(last+1, last+1, 2)), what)
 		lost := fs.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: 0})
-		require.NoError(t, s.close())
-		again, err := openLogStore("log", lost, 1<<10, logWriteLimit, func(error) {})
+		require.NoError(t, s.Close())
+		again, err := openLogStore("log", lost, 1<<10, WriteLimit, func(error) {})
 		require.NoError(t, err, what)
-		got, _ := again.group(2).LastIndex()
+		got, _ := again.Group(2).LastIndex()
 		require.Equal(t, last+1, got, what)
-		require.NoError(t, again.close())
+		require.NoError(t, again.Close())
 	}
 }
 
 // An entry written ahead of the disk is not counted as durable after it was cut.
 func TestNothingIsConfirmedAfterItWasCut(t *testing.T) {
-	s, err := openLogStore("log", vfs.NewMem(), 1<<20, logWriteLimit, func(error) {})
+	s, err := openLogStore("log", vfs.NewMem(), 1<<20, WriteLimit, func(error) {})
 	require.NoError(t, err)
-	defer s.close()
-	g := s.group(1)
+	defer s.Close()
+	g := s.Group(1)
 	leads := func() bool { return true }
-	g.leading.Store(&leads)
-	require.NoError(t, g.StoreLogs(entries(1, 5, 1)))
-	require.NoError(t, g.await(5))
+	g.Leading.Store(&leads)
+	require.NoError(t, g.StoreLogs(logtest.Entries(1, 5, 1)))
+	require.NoError(t, g.Await(5))
 	for round := range 5000 {
-		require.NoError(t, g.StoreLogs(entries(6, 10, 1)))
+		require.NoError(t, g.StoreLogs(logtest.Entries(6, 10, 1)))
 		for s.synced.Load() < s.position() {
 			runtime.Gosched()
 		}
 		require.NoError(t, g.DeleteRange(6, 10))
 		for range 50 {
-			require.LessOrEqual(t, g.durable.Load(), uint64(5), "round %d", round)
+			require.LessOrEqual(t, g.Durable.Load(), uint64(5), "round %d", round)
 		}
 	}
 }
@@ -114,17 +116,17 @@ func TestLogWithoutRoomForASpare(t *testing.T) {
 		return nil
 	}))
 	s := testLogStore(t, fs)
-	g := s.group(1)
-	require.NoError(t, g.StoreLogs(entries(1, 3, 1)))
+	g := s.Group(1)
+	require.NoError(t, g.StoreLogs(logtest.Entries(1, 3, 1)))
 	full.Store(true)
 	for i := uint64(4); i < 300; i++ {
-		require.NoError(t, g.StoreLogs(entries(i, i, 1)))
+		require.NoError(t, g.StoreLogs(logtest.Entries(i, i, 1)))
 	}
 	require.Eventually(t, func() bool { return tried.Load() > 0 }, 10*time.Second, time.Millisecond)
-	require.NoError(t, s.close())
+	require.NoError(t, s.Close())
 	s = testLogStore(t, fs)
-	defer s.close()
-	requireLog(t, s.group(1), 1, 299, 1)
+	defer s.Close()
+	logtest.RequireLog(t, s.Group(1), 1, 299, 1)
 }
 
 // On a nearly full disk the log reserves no space in advance, and continues.
@@ -132,10 +134,10 @@ func TestNoSpareOnADiskThatIsNearlyFull(t *testing.T) {
 	fs := vfs.NewMem()
 	fs.TestingSetDiskUsage(vfs.DiskUsage{AvailBytes: spareRoom*testSegmentBytes - 1})
 	s := testLogStore(t, fs)
-	require.NoError(t, s.group(1).StoreLogs(entries(1, 200, 1)))
-	require.NoError(t, s.group(1).StoreLogs(entries(201, 201, 1)))
+	require.NoError(t, s.Group(1).StoreLogs(logtest.Entries(1, 200, 1)))
+	require.NoError(t, s.Group(1).StoreLogs(logtest.Entries(201, 201, 1)))
 	require.Greater(t, len(segmentsOf(t, fs)), 1)
-	require.NoError(t, s.close())
+	require.NoError(t, s.Close())
 	s.ensureSpare(nil)
 	require.Empty(t, s.spares)
 	fs.TestingSetDiskUsage(vfs.DiskUsage{AvailBytes: spareRoom * testSegmentBytes})
@@ -153,19 +155,19 @@ func TestLogStartsOnAFullDisk(t *testing.T) {
 		}
 		return nil
 	}))
-	s, err := openLogStore("log", fs, testSegmentBytes, logWriteLimit, func(error) {})
+	s, err := openLogStore("log", fs, testSegmentBytes, WriteLimit, func(error) {})
 	require.NoError(t, err)
-	require.NoError(t, s.group(1).StoreLogs(entries(1, 9, 1)))
+	require.NoError(t, s.Group(1).StoreLogs(logtest.Entries(1, 9, 1)))
 	full.Store(true)
-	require.ErrorIs(t, s.group(1).StoreLogs(entries(10, 10, 1)), syscall.ENOSPC)
-	require.ErrorIs(t, s.close(), syscall.ENOSPC)
+	require.ErrorIs(t, s.Group(1).StoreLogs(logtest.Entries(10, 10, 1)), syscall.ENOSPC)
+	require.ErrorIs(t, s.Close(), syscall.ENOSPC)
 
 	s = testLogStore(t, fs)
-	requireLog(t, s.group(1), 1, 9, 1)
+	logtest.RequireLog(t, s.Group(1), 1, 9, 1)
 	full.Store(false)
-	require.NoError(t, s.group(1).StoreLogs(entries(10, 10, 1)))
-	requireLog(t, s.group(1), 1, 10, 1)
-	require.NoError(t, s.close())
+	require.NoError(t, s.Group(1).StoreLogs(logtest.Entries(10, 10, 1)))
+	logtest.RequireLog(t, s.Group(1), 1, 10, 1)
+	require.NoError(t, s.Close())
 }
 
 // A corrupted record ends the node when it is to be moved. If it were skipped, it would hold
@@ -173,22 +175,22 @@ func TestLogStartsOnAFullDisk(t *testing.T) {
 func TestRotIsToldWhenARecordIsMoved(t *testing.T) {
 	fs := vfs.NewMem()
 	var failed atomic.Pointer[error]
-	s, err := openLogStore("log", fs, testSegmentBytes, logWriteLimit, func(err error) { failed.Store(&err) })
+	s, err := openLogStore("log", fs, testSegmentBytes, WriteLimit, func(err error) { failed.Store(&err) })
 	require.NoError(t, err)
-	idle, busy := s.group(1), s.group(2)
-	require.NoError(t, idle.StoreLogs(entries(1, 3, 1)))
+	idle, busy := s.Group(1), s.Group(2)
+	require.NoError(t, idle.StoreLogs(logtest.Entries(1, 3, 1)))
 	f, err := fs.OpenReadWrite("log/"+segmentsOf(t, fs)[0], logCategory)
 	require.NoError(t, err)
 	_, err = f.WriteAt([]byte{0xff}, recordHeader+10)
 	require.NoError(t, err)
 	require.NoError(t, f.Close())
 	for i := uint64(1); failed.Load() == nil && i < 100_000; i += 10 {
-		if busy.StoreLogs(entries(i, i+9, 1)) != nil || i > 100 && busy.DeleteRange(i-100, i-91) != nil {
+		if busy.StoreLogs(logtest.Entries(i, i+9, 1)) != nil || i > 100 && busy.DeleteRange(i-100, i-91) != nil {
 			break
 		}
 	}
 	// Writes are refused as soon as the store has failed; fail is called right after.
 	require.Eventually(t, func() bool { return failed.Load() != nil }, 10*time.Second, time.Millisecond)
 	require.ErrorContains(t, *failed.Load(), "entry 1 of group 1")
-	_ = s.close()
+	_ = s.Close()
 }

@@ -1,6 +1,7 @@
-package cluster
+package raftlog
 
 import (
+	"crypto/cipher"
 	"errors"
 	"fmt"
 	"path/filepath"
@@ -14,7 +15,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/plant"
 )
 
-// logStore is the Raft log of all groups of a node: one stream of records in segments, so that
+// Store is the Raft log of all groups of a node: one stream of records in segments, so that
 // one fdatasync covers every group that is writing at that moment (see segment.go for the
 // format, and docs/adr/0012).
 //
@@ -22,7 +23,7 @@ import (
 // that is pending: sync takes the writing lock, and goroutines that arrive in the meantime
 // find their records written when they get it. Only a leader's commands, which do not wait,
 // are written by a goroutine of the store.
-type logStore struct {
+type Store struct {
 	sealing logSeal // set before the first entry is read or written
 
 	dir          string
@@ -30,8 +31,8 @@ type logStore struct {
 	segmentBytes int64
 	fail         func(error)
 	opened       time.Time
-	// latency is called with the duration of every synced write.
-	latency func(time.Duration)
+	// Latency is called with the duration of every synced write.
+	Latency func(time.Duration)
 
 	written sync.Mutex // held while records are written to the file; taken before mu
 	joined  []byte     // buffer to join chunks for one write; written held
@@ -40,7 +41,7 @@ type logStore struct {
 	failure atomic.Pointer[error]
 
 	mu        sync.Mutex
-	groups    map[GroupID]*groupLog
+	groups    map[GroupID]*Log
 	segments  []*segment   // oldest first; the last one is being written
 	spares    []string     // paths of files to reuse
 	made      uint64       // number of spares so far, for unique names
@@ -62,7 +63,7 @@ type chunk struct {
 
 // aheadWrite is a leader's write that nobody waited for.
 type aheadWrite struct {
-	group *groupLog
+	group *Log
 	last  uint64 // its last entry
 	end   uint64 // position after it
 }
@@ -76,7 +77,7 @@ type logPlace struct {
 const (
 	// keptSpares is how many files are kept for reuse: as many as a snapshot frees, so that a busy group
 	// needs no new ones.
-	keptSpares = snapshotBytes/segmentBytes + 1
+	keptSpares = SnapshotBytes/SegmentBytes + 1
 	// After each piece of a spare, the disk is left alone for spareRest times as long as the piece took,
 	// up to longestRest: segments wait to be freed meanwhile.
 	spareRest   = 3
@@ -94,15 +95,16 @@ const (
 	skippedSync = 300 * time.Millisecond
 )
 
-var errLogClosed = errors.New("the log is closed")
+// ErrClosed is the error of a log that has been closed.
+var ErrClosed = errors.New("the log is closed")
 
-// readLogStore reads the node's log; its settings must be set before run. fail is called once,
+// Open reads the node's log; its settings must be set before run. fail is called once,
 // when a write failed or hung for run's limit: the node must end, since what it has
 // acknowledged may not be on disk.
-func readLogStore(dir string, fs vfs.FS, segmentBytes int64, fail func(error)) (*logStore, error) {
-	s := &logStore{
-		dir: dir, fs: fs, segmentBytes: segmentBytes, fail: fail, opened: time.Now(), latency: func(time.Duration) {},
-		groups: map[GroupID]*groupLog{},
+func Open(dir string, fs vfs.FS, segmentBytes int64, fail func(error)) (*Store, error) {
+	s := &Store{
+		dir: dir, fs: fs, segmentBytes: segmentBytes, fail: fail, opened: time.Now(), Latency: func(time.Duration) {},
+		groups: map[GroupID]*Log{},
 		push:   make(chan struct{}, 1), clean: make(chan struct{}, 1), stop: make(chan struct{}),
 	}
 	if err := s.recover(); err != nil {
@@ -114,9 +116,9 @@ func readLogStore(dir string, fs vfs.FS, segmentBytes int64, fail func(error)) (
 	return s, nil
 }
 
-// run starts the background goroutines, which run until close.
-func (s *logStore) run(limit time.Duration) {
-	poke(s.clean)
+// Run starts the background goroutines, which run until close.
+func (s *Store) Run(limit time.Duration) {
+	wake(s.clean)
 	s.stopped.Add(3)
 	go s.watch(limit)
 	go s.pusher()
@@ -124,7 +126,7 @@ func (s *logStore) run(limit time.Duration) {
 }
 
 // pusher writes the records that went ahead.
-func (s *logStore) pusher() {
+func (s *Store) pusher() {
 	defer s.stopped.Done()
 	for {
 		select {
@@ -136,14 +138,14 @@ func (s *logStore) pusher() {
 	}
 }
 
-// close makes everything durable and closes the files.
-func (s *logStore) close() error {
+// Close makes everything durable and closes the files.
+func (s *Store) Close() error {
 	err := s.sync(s.position())
 	close(s.stop)
 	s.stopped.Wait()
 	s.written.Lock()
 	defer s.written.Unlock()
-	s.failure.CompareAndSwap(nil, &errLogClosed)
+	s.failure.CompareAndSwap(nil, &ErrClosed)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	errs := []error{err}
@@ -154,14 +156,14 @@ func (s *logStore) close() error {
 }
 
 // position returns the position after the last record.
-func (s *logStore) position() uint64 {
+func (s *Store) position() uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.appended
 }
 
 // appendLocked queues a chunk of records and returns its position. The caller holds mu.
-func (s *logStore) appendLocked(data []byte) uint64 {
+func (s *Store) appendLocked(data []byte) uint64 {
 	at := s.appended
 	s.unwritten = append(s.unwritten, chunk{at, data})
 	s.appended += uint64(len(data))
@@ -170,7 +172,7 @@ func (s *logStore) appendLocked(data []byte) uint64 {
 
 // sync returns once everything before a position is durable. An error ends the node
 // (hashicorp/raft would continue).
-func (s *logStore) sync(position uint64) error {
+func (s *Store) sync(position uint64) error {
 	if s.synced.Load() >= position {
 		return nil
 	}
@@ -187,12 +189,12 @@ func (s *logStore) sync(position uint64) error {
 	if err := s.flush(); err != nil {
 		return s.failed(err)
 	}
-	s.latency(time.Since(start))
+	s.Latency(time.Since(start))
 	return nil
 }
 
 // flush writes everything pending and makes it durable. The caller holds written.
-func (s *logStore) flush() error {
+func (s *Store) flush() error {
 	s.mu.Lock()
 	taken, end := s.unwritten, s.appended
 	s.mu.Unlock()
@@ -224,14 +226,14 @@ func (s *logStore) flush() error {
 }
 
 // current returns the segment being written. The caller holds written.
-func (s *logStore) current() *segment {
+func (s *Store) current() *segment {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.segments[len(s.segments)-1]
 }
 
 // write writes chunks, the first ones of unwritten, to the file. The caller holds written.
-func (s *logStore) write(chunks []chunk) error {
+func (s *Store) write(chunks []chunk) error {
 	for len(chunks) > 0 {
 		seg := s.current()
 		if seg.size > 0 && seg.size+int64(len(chunks[0].data)) > s.segmentBytes {
@@ -257,14 +259,14 @@ func (s *logStore) write(chunks []chunk) error {
 }
 
 // syncedIn returns up to which offset a segment is on disk.
-func (s *logStore) syncedIn(seg *segment) uint32 {
+func (s *Store) syncedIn(seg *segment) uint32 {
 	return uint32(max(s.synced.Load(), seg.base) - seg.base)
 }
 
 // piece returns the data for the next write: the first chunk, joined with as many of the
 // following ones as fit in the segment and in pieceBytes. n is how many chunks that is. The
 // caller holds written.
-func (s *logStore) piece(chunks []chunk, room int64) (data []byte, n int) {
+func (s *Store) piece(chunks []chunk, room int64) (data []byte, n int) {
 	size := 0
 	for _, c := range chunks {
 		if size += len(c.data); int64(size) > min(room, pieceBytes) {
@@ -283,11 +285,11 @@ func (s *logStore) piece(chunks []chunk, room int64) (data []byte, n int) {
 }
 
 // confirm records that everything before end is durable. The caller holds written.
-func (s *logStore) confirm(end uint64) {
+func (s *Store) confirm(end uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for len(s.ahead) > 0 && s.ahead[0].end <= end {
-		s.ahead[0].group.durable.Store(s.ahead[0].last)
+		s.ahead[0].group.Durable.Store(s.ahead[0].last)
 		s.ahead = s.ahead[1:]
 	}
 	s.synced.Store(end) // last: once it is visible, the groups' durable indexes are up to date
@@ -298,7 +300,7 @@ func (s *logStore) confirm(end uint64) {
 }
 
 // rotate seals a segment and begins the next. The caller holds written.
-func (s *logStore) rotate(old *segment) (*segment, error) {
+func (s *Store) rotate(old *segment) (*segment, error) {
 	if err := s.seal(old); err != nil {
 		return nil, err
 	}
@@ -306,12 +308,12 @@ func (s *logStore) rotate(old *segment) (*segment, error) {
 	if err != nil {
 		return nil, err
 	}
-	poke(s.clean)
+	wake(s.clean)
 	return next, nil
 }
 
 // seal ends a segment and makes all of it durable.
-func (s *logStore) seal(old *segment) error {
+func (s *Store) seal(old *segment) error {
 	end := appendRecord(nil, recordSeal, 0, 0, nil)
 	finishRecords(end, old.number, s.syncedIn(old))
 	if _, err := old.file.WriteAt(end, old.size); err != nil {
@@ -323,7 +325,7 @@ func (s *logStore) seal(old *segment) error {
 }
 
 // begin opens a new segment, reusing a spare file if there is one.
-func (s *logStore) begin(number, base uint64) (*segment, error) {
+func (s *Store) begin(number, base uint64) (*segment, error) {
 	seg := &segment{number: number, path: s.fs.PathJoin(s.dir, segmentName(number)), base: base}
 	s.mu.Lock()
 	var spare string
@@ -342,7 +344,7 @@ func (s *logStore) begin(number, base uint64) (*segment, error) {
 		return nil, err
 	}
 	s.gotOn()
-	if err := syncDir(s.fs, s.dir); err != nil {
+	if err := SyncDir(s.fs, s.dir); err != nil {
 		return nil, errors.Join(err, seg.file.Close())
 	}
 	s.gotOn()
@@ -353,7 +355,7 @@ func (s *logStore) begin(number, base uint64) (*segment, error) {
 }
 
 // find returns the segment that contains a written position. The caller holds mu.
-func (s *logStore) find(at uint64) *segment {
+func (s *Store) find(at uint64) *segment {
 	i, _ := slices.BinarySearchFunc(s.segments, at, func(seg *segment, at uint64) int {
 		if seg.end() <= at {
 			return -1
@@ -371,7 +373,7 @@ var errMoved = errors.New("the record is not where it was, or is damaged")
 
 // read calls use with the record at a place. It returns errMoved if the record is no longer
 // there.
-func (s *logStore) read(place logPlace, use func(r *logRecord) error) error {
+func (s *Store) read(place logPlace, use func(r *logRecord) error) error {
 	s.mu.Lock()
 	if len(s.unwritten) > 0 && place.at >= s.unwritten[0].at {
 		defer s.mu.Unlock()
@@ -403,17 +405,35 @@ func (s *logStore) read(place logPlace, use func(r *logRecord) error) error {
 }
 
 // err returns the store's first failure, or nil.
-func (s *logStore) err() error {
+func (s *Store) err() error {
 	if err := s.failure.Load(); err != nil {
 		return *err
 	}
 	return nil
 }
 
-func (s *logStore) failed(err error) error {
+func (s *Store) failed(err error) error {
 	err = fmt.Errorf("write log %s: %w", filepath.Clean(s.dir), err)
 	if s.failure.CompareAndSwap(nil, &err) {
 		s.fail(err)
 	}
 	return err
 }
+
+// wake wakes the goroutine that receives from c, unless it is about to wake up.
+func wake(c chan<- struct{}) {
+	select {
+	case c <- struct{}{}:
+	default:
+	}
+}
+
+// Segments returns how many files the log has.
+func (s *Store) Segments() int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return len(s.segments)
+}
+
+// Encrypt sets the key of the entries; nil: they are written in the clear. Call it before Run.
+func (s *Store) Encrypt(key cipher.AEAD) { s.sealing = logSeal{key} }

@@ -1,4 +1,4 @@
-package cluster
+package raftlog
 
 import (
 	"encoding/binary"
@@ -14,11 +14,11 @@ import (
 // This file has the log's recovery at open, and the reuse of its files.
 
 // recover reads the existing segments. New records go to the last one.
-func (s *logStore) recover() error {
+func (s *Store) recover() error {
 	if err := s.fs.MkdirAll(s.dir, 0o700); err != nil {
 		return err
 	}
-	if err := syncDir(s.fs, s.fs.PathDir(s.dir)); err != nil {
+	if err := SyncDir(s.fs, s.fs.PathDir(s.dir)); err != nil {
 		return err
 	}
 	names, err := s.fs.List(s.dir)
@@ -58,11 +58,11 @@ func (s *logStore) recover() error {
 		_, err := s.begin(1, 0)
 		return err
 	}
-	return syncDir(s.fs, s.dir) // the previous process may have died before it did this
+	return SyncDir(s.fs, s.dir) // the previous process may have died before it did this
 }
 
 // recoverSegment reads a segment. The last one is prepared for writing.
-func (s *logStore) recoverSegment(number uint64, last bool, found map[GroupID]map[uint64]logPlace) error {
+func (s *Store) recoverSegment(number uint64, last bool, found map[GroupID]map[uint64]logPlace) error {
 	seg := &segment{number: number, path: s.fs.PathJoin(s.dir, segmentName(number)), base: s.appended}
 	content, err := readFile(s.fs, seg.path)
 	if err != nil {
@@ -140,7 +140,7 @@ func replay(found map[GroupID]map[uint64]logPlace, r *logRecord, place logPlace)
 }
 
 // recoverGroups builds the groups' indexes from the entries found.
-func (s *logStore) recoverGroups(found map[GroupID]map[uint64]logPlace) error {
+func (s *Store) recoverGroups(found map[GroupID]map[uint64]logPlace) error {
 	for id, entries := range found {
 		g := s.groupLocked(id)
 		if len(entries) == 0 {
@@ -158,14 +158,14 @@ func (s *logStore) recoverGroups(found map[GroupID]map[uint64]logPlace) error {
 			}
 			g.places[i] = place
 		}
-		g.durable.Store(g.lastLocked())
+		g.Durable.Store(g.lastLocked())
 	}
 	return nil
 }
 
 // ensureSpare makes a file for the next segment unless there is one. If the disk has no room
 // for it, the log continues without: a segment can also grow. For rest see makeSpare.
-func (s *logStore) ensureSpare(rest func(took time.Duration) error) {
+func (s *Store) ensureSpare(rest func(took time.Duration) error) {
 	s.mu.Lock()
 	there := len(s.spares) > 0
 	s.made++
@@ -184,24 +184,24 @@ func (s *logStore) ensureSpare(rest func(took time.Duration) error) {
 }
 
 // nearlyFull reports whether the disk's remaining space is needed for what must be written.
-func (s *logStore) nearlyFull() bool {
+func (s *Store) nearlyFull() bool {
 	usage, err := s.fs.GetDiskUsage(s.dir)
 	return err == nil && usage.AvailBytes < spareRoom*uint64(s.segmentBytes)
 }
 
 // giveWay leaves the disk to the log after a piece of a spare. The log's syncs wait for whatever else the
 // disk was given.
-func (s *logStore) giveWay(took time.Duration) error {
+func (s *Store) giveWay(took time.Duration) error {
 	select {
 	case <-time.After(min(spareRest*took, longestRest)):
 		return nil
 	case <-s.stop:
-		return errLogClosed
+		return ErrClosed
 	}
 }
 
 // cleaner frees segments and keeps a spare ready.
-func (s *logStore) cleaner() {
+func (s *Store) cleaner() {
 	defer s.stopped.Done()
 	for {
 		select {
@@ -218,7 +218,7 @@ func (s *logStore) cleaner() {
 }
 
 // tidy frees all the segments it can.
-func (s *logStore) tidy() error {
+func (s *Store) tidy() error {
 	for {
 		moved, err := s.relocate()
 		if err == nil {
@@ -232,7 +232,7 @@ func (s *logStore) tidy() error {
 
 // retire frees the oldest segments if they hold no live entries. It always starts with the
 // oldest: a cut in a later segment must outlive the entries it removes.
-func (s *logStore) retire() error {
+func (s *Store) retire() error {
 	s.mu.Lock()
 	live, _ := s.liveLocked()
 	end := s.appended
@@ -267,7 +267,7 @@ func (s *logStore) retire() error {
 }
 
 // giveBack turns a segment into a spare, or removes it.
-func (s *logStore) giveBack(old *segment, spare string) error {
+func (s *Store) giveBack(old *segment, spare string) error {
 	old.reading.Lock() // never unlocked: nobody can find the segment anymore
 	err := old.file.Close()
 	if spare == "" {
@@ -277,7 +277,7 @@ func (s *logStore) giveBack(old *segment, spare string) error {
 	}
 	// This must be durable before the next segment goes: a gap in the numbers counts as
 	// damage.
-	if err = errors.Join(err, syncDir(s.fs, s.dir)); err != nil || spare == "" {
+	if err = errors.Join(err, SyncDir(s.fs, s.dir)); err != nil || spare == "" {
 		return err
 	}
 	s.mu.Lock()
@@ -288,7 +288,7 @@ func (s *logStore) giveBack(old *segment, spare string) error {
 
 // liveLocked returns the position of the oldest live entry and the total size of all live
 // entries. The caller holds mu.
-func (s *logStore) liveLocked() (oldest uint64, size int64) {
+func (s *Store) liveLocked() (oldest uint64, size int64) {
 	oldest = s.appended
 	for _, g := range s.groups {
 		for _, p := range g.places {
@@ -302,7 +302,7 @@ func (s *logStore) liveLocked() (oldest uint64, size int64) {
 // relocate rewrites the entries of the oldest segment when the log has grown far beyond its
 // live entries; otherwise a group that rarely writes would keep that segment forever. It works
 // in pieces, so that other writes wait for one piece at most.
-func (s *logStore) relocate() (moved bool, err error) {
+func (s *Store) relocate() (moved bool, err error) {
 	s.mu.Lock()
 	_, size := s.liveLocked()
 	oldest := s.segments[0]
@@ -342,7 +342,7 @@ func (s *logStore) relocate() (moved bool, err error) {
 
 // movingEntry is an entry to be rewritten.
 type movingEntry struct {
-	group *groupLog
+	group *Log
 	index uint64
 	place logPlace
 }
@@ -366,7 +366,7 @@ func (e movingEntry) move() error {
 }
 
 // moved appends an entry's record at a new place, if the entry is still at the old one.
-func (g *groupLog) moved(index uint64, from logPlace, record []byte) {
+func (g *Log) moved(index uint64, from logPlace, record []byte) {
 	s := g.store
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -1,4 +1,4 @@
-package cluster
+package raftlog
 
 import (
 	"crypto/cipher"
@@ -14,7 +14,10 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// groupLog is one group's part of the log: a raft.LogStore. Raft appends entries and truncates
+// GroupID identifies a Raft group; 0 is the directory.
+type GroupID uint32
+
+// Log is one group's part of the log: a raft.LogStore. Raft appends entries and truncates
 // the tail on one goroutine, truncates the head on its snapshot goroutine, and reads from
 // others.
 //
@@ -28,24 +31,24 @@ import (
 // In version 2, ext and data are encrypted together with the node's log key: nonce,
 // ciphertext, tag. The associated data is the group, the index and the fields before them, but
 // not the record's position, since records are moved.
-type groupLog struct {
-	store *logStore
+type Log struct {
+	store *Store
 	id    GroupID
-	// appended is the number of bytes written since the last snapshot, and entries the number
+	// Appended is the number of bytes written since the last snapshot, and entries the number
 	// of entries.
-	appended atomic.Int64
-	entries  atomic.Int64
+	Appended atomic.Int64
+	Entries  atomic.Int64
 
-	// leading reports whether Raft is the leader; set once Raft is being started. durable is
+	// Leading reports whether Raft is the leader; set once Raft is being started. durable is
 	// the highest index that the disk has confirmed; changed under the store's mu.
-	leading atomic.Pointer[func() bool]
-	durable atomic.Uint64
-	// beats is held for reading while a heartbeat is handled outside Raft's main goroutine,
+	Leading atomic.Pointer[func() bool]
+	Durable atomic.Uint64
+	// Beats is held for reading while a heartbeat is handled outside Raft's main goroutine,
 	// and for writing while a term begins.
-	beats sync.RWMutex
-	// installed describes the newest snapshot taken over from a leader or found at the start;
+	Beats sync.RWMutex
+	// Installed describes the newest snapshot taken over from a leader or found at the start;
 	// nil: none.
-	installed atomic.Pointer[raft.SnapshotMeta]
+	Installed atomic.Pointer[raft.SnapshotMeta]
 
 	first  uint64     // index of the first entry, if there is one; the store's mu
 	places []logPlace // of the entries from first on; the store's mu
@@ -57,26 +60,26 @@ const (
 	logSealed      = 2
 )
 
-var _ raft.LogStore = (*groupLog)(nil)
+var _ raft.LogStore = (*Log)(nil)
 
-// group opens the log of one group.
-func (s *logStore) group(id GroupID) *groupLog {
+// Group opens the log of one group.
+func (s *Store) Group(id GroupID) *Log {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.groupLocked(id)
 }
 
-func (s *logStore) groupLocked(id GroupID) *groupLog {
+func (s *Store) groupLocked(id GroupID) *Log {
 	g := s.groups[id]
 	if g == nil {
-		g = &groupLog{store: s, id: id}
+		g = &Log{store: s, id: id}
 		s.groups[id] = g
 	}
 	return g
 }
 
 // FirstIndex implements raft.LogStore.
-func (g *groupLog) FirstIndex() (uint64, error) {
+func (g *Log) FirstIndex() (uint64, error) {
 	g.store.mu.Lock()
 	defer g.store.mu.Unlock()
 	if len(g.places) == 0 {
@@ -86,14 +89,14 @@ func (g *groupLog) FirstIndex() (uint64, error) {
 }
 
 // LastIndex implements raft.LogStore.
-func (g *groupLog) LastIndex() (uint64, error) {
+func (g *Log) LastIndex() (uint64, error) {
 	g.store.mu.Lock()
 	defer g.store.mu.Unlock()
 	return g.lastLocked(), nil
 }
 
 // lastLocked returns the index of the last entry; 0: there is none. The caller holds mu.
-func (g *groupLog) lastLocked() uint64 {
+func (g *Log) lastLocked() uint64 {
 	if len(g.places) == 0 {
 		return 0
 	}
@@ -101,7 +104,7 @@ func (g *groupLog) lastLocked() uint64 {
 }
 
 // place returns the position of an entry, or false if the log does not have it.
-func (g *groupLog) place(index uint64) (logPlace, bool) {
+func (g *Log) place(index uint64) (logPlace, bool) {
 	g.store.mu.Lock()
 	defer g.store.mu.Unlock()
 	if len(g.places) == 0 || index < g.first || index > g.lastLocked() {
@@ -111,7 +114,7 @@ func (g *groupLog) place(index uint64) (logPlace, bool) {
 }
 
 // GetLog implements raft.LogStore.
-func (g *groupLog) GetLog(index uint64, out *raft.Log) error {
+func (g *Log) GetLog(index uint64, out *raft.Log) error {
 	for {
 		at, ok := g.place(index)
 		if !ok {
@@ -135,9 +138,9 @@ func (g *groupLog) GetLog(index uint64, out *raft.Log) error {
 	}
 }
 
-// passed returns an error if there is a command among the entries in a range. Other entries
+// Passed returns an error if there is a command among the entries in a range. Other entries
 // change nothing in a machine, and those no longer in the log are covered by a snapshot.
-func (g *groupLog) passed(from, to uint64) error {
+func (g *Log) Passed(from, to uint64) error {
 	for index := from; index <= to; index++ {
 		var l raft.Log
 		switch err := g.GetLog(index, &l); {
@@ -243,12 +246,12 @@ func appendLogHeader(b []byte, l *raft.Log) []byte {
 }
 
 // StoreLog implements raft.LogStore.
-func (g *groupLog) StoreLog(l *raft.Log) error { return g.StoreLogs([]*raft.Log{l}) }
+func (g *Log) StoreLog(l *raft.Log) error { return g.StoreLogs([]*raft.Log{l}) }
 
 // StoreLogs implements raft.LogStore. Entries are durable when it returns, except for a
 // leader's commands, for which await waits. An error ends the node (hashicorp/raft would
 // continue).
-func (g *groupLog) StoreLogs(logs []*raft.Log) error {
+func (g *Log) StoreLogs(logs []*raft.Log) error {
 	if len(logs) == 0 {
 		return nil
 	}
@@ -259,10 +262,10 @@ func (g *groupLog) StoreLogs(logs []*raft.Log) error {
 	if err != nil {
 		return g.store.failed(err)
 	}
-	g.appended.Add(int64(len(records)))
-	g.entries.Add(int64(len(logs)))
+	g.Appended.Add(int64(len(records)))
+	g.Entries.Add(int64(len(logs)))
 	if ahead {
-		poke(g.store.push)
+		wake(g.store.push)
 		return g.store.err()
 	}
 	if err := g.store.sync(end); err != nil {
@@ -270,12 +273,12 @@ func (g *groupLog) StoreLogs(logs []*raft.Log) error {
 	}
 	g.store.mu.Lock()
 	defer g.store.mu.Unlock()
-	g.durable.Store(max(g.durable.Load(), min(last, g.lastLocked())))
+	g.Durable.Store(max(g.Durable.Load(), min(last, g.lastLocked())))
 	return nil
 }
 
 // encode returns the entries' records and their places, relative to the first record.
-func (g *groupLog) encode(logs []*raft.Log) (records []byte, places []logPlace) {
+func (g *Log) encode(logs []*raft.Log) (records []byte, places []logPlace) {
 	seal := g.store.sealing
 	length := func(l *raft.Log) uint32 {
 		return uint32(recordHeader + logValueHeader + seal.overhead() + len(l.Extensions) + len(l.Data))
@@ -294,7 +297,7 @@ func (g *groupLog) encode(logs []*raft.Log) (records []byte, places []logPlace) 
 }
 
 // append appends encoded records to the log and returns the position after them.
-func (g *groupLog) append(first uint64, records []byte, places []logPlace, ahead bool) (end uint64, err error) {
+func (g *Log) append(first uint64, records []byte, places []logPlace, ahead bool) (end uint64, err error) {
 	s := g.store
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -316,9 +319,9 @@ func (g *groupLog) append(first uint64, records []byte, places []logPlace, ahead
 	return s.appended, nil
 }
 
-// await returns once every entry written up to index is durable. An error ends the node.
-func (g *groupLog) await(index uint64) error {
-	if g.durable.Load() >= index {
+// Await returns once every entry written up to index is durable. An error ends the node.
+func (g *Log) Await(index uint64) error {
+	if g.Durable.Load() >= index {
 		return nil
 	}
 	s := g.store
@@ -334,7 +337,7 @@ func (g *groupLog) await(index uint64) error {
 
 // DeleteRange implements raft.LogStore: it removes the head after a snapshot, or the tail when
 // a new leader's entries replace it.
-func (g *groupLog) DeleteRange(low, high uint64) error {
+func (g *Log) DeleteRange(low, high uint64) error {
 	s := g.store
 	if err := s.sync(s.position()); err != nil { // none may be confirmed after its removal
 		return err
@@ -358,11 +361,48 @@ func (g *groupLog) DeleteRange(low, high uint64) error {
 	} else {
 		g.places = g.places[:low-g.first]
 	}
-	g.durable.Store(min(g.durable.Load(), g.lastLocked()))
+	g.Durable.Store(min(g.Durable.Load(), g.lastLocked()))
 	s.mu.Unlock()
-	poke(s.clean)
+	wake(s.clean)
 	if high < last {
 		return nil // if the head reappears after a crash, the log is merely longer
 	}
 	return s.sync(end) // the tail must be gone durably before Raft continues
+}
+
+// A leader's own disk and its followers write an entry at the same time. Raft counts the
+// leader itself as soon as StoreLogs returns, which here is before its disk has confirmed the
+// write. The effects of that early vote are held back until it has:
+//
+//   - the leader applies an entry, and so answers, only once its own write is
+//     durable (applier);
+//   - it tells its followers no commit index past its durable one
+//     (cappedTransport), so they do not apply such an entry either;
+//   - once it leads no more, it vouches for an entry to its successor, by
+//     reading it for AppendEntries, only when the write is durable (ownLog);
+//   - whatever is no plain command of a leader waits for its own write and all
+//     before it, and so does every cut of the log.
+//
+// A leader that crashes in between comes back without the entry, but nobody has seen an effect
+// of it. As long as the leader runs, its log holds the entry, and it votes for no candidate
+// that lacks it. See docs/adr/0010.
+
+// Leads reports whether Raft is writing as the leader. It may be deposed during the write;
+// what went ahead is then like any deposed leader's uncommitted entries.
+func (g *Log) Leads() bool {
+	leading := g.Leading.Load()
+	return leading != nil && (*leading)()
+}
+
+// mayGoAhead reports whether StoreLogs may return before the write is durable.
+func (g *Log) mayGoAhead(logs []*raft.Log) bool {
+	if !g.Leads() {
+		return false
+	}
+	for _, l := range logs {
+		if l.Type != raft.LogCommand {
+			return false
+		}
+	}
+	return true
 }

@@ -1,27 +1,20 @@
-package cluster
+package raftlog
 
 import (
 	"bytes"
-	"crypto/cipher"
 	"testing"
 	"time"
 
 	"github.com/hashicorp/raft"
 	"github.com/stretchr/testify/require"
-	"golang.org/x/crypto/chacha20poly1305"
-)
 
-func logKey(t *testing.T, fill byte) cipher.AEAD {
-	t.Helper()
-	aead, err := chacha20poly1305.NewX(bytes.Repeat([]byte{fill}, chacha20poly1305.KeySize))
-	require.NoError(t, err)
-	return aead
-}
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/logtest"
+)
 
 // TestLogSeal checks that an entry can be read back only under its own key, group and index,
 // whatever its content, and that none of its content is stored in plaintext.
 func TestLogSeal(t *testing.T) {
-	seal := logSeal{logKey(t, 1)}
+	seal := logSeal{logtest.LogKey(t, 1)}
 	for _, l := range []raft.Log{
 		{Index: 7, Term: 3, Type: raft.LogCommand, Data: []byte("a secret"), Extensions: []byte("another"), AppendedAt: time.Unix(1, 2)},
 		{Index: 7, Term: 3, Type: raft.LogNoop},
@@ -47,7 +40,7 @@ func TestLogSeal(t *testing.T) {
 
 		require.Error(t, seal.decode(1, 7, b, &got), "another group's")
 		require.Error(t, seal.decode(2, 8, b, &got), "another place's")
-		require.Error(t, logSeal{logKey(t, 2)}.decode(2, 7, b, &got))
+		require.Error(t, logSeal{logtest.LogKey(t, 2)}.decode(2, 7, b, &got))
 		require.Error(t, logSeal{}.decode(2, 7, b, &got))
 		for _, at := range []int{0, 1, 5, 20, logValueHeader, len(b) - 1} {
 			b[at] ^= 4

@@ -1,4 +1,4 @@
-package cluster
+package raftlog
 
 import (
 	"bytes"
@@ -17,16 +17,8 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/crashfs"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/logtest"
 )
-
-// openLogStore opens a log without encryption or metrics, and runs it.
-func openLogStore(dir string, fs vfs.FS, segmentBytes int64, limit time.Duration, fail func(error)) (*logStore, error) {
-	s, err := readLogStore(dir, fs, segmentBytes, fail)
-	if err == nil {
-		s.run(limit)
-	}
-	return s, err
-}
 
 // segmentsOf returns the names of the segments in a log's folder, oldest first.
 func segmentsOf(t require.TestingT, fs vfs.FS) (names []string) {
@@ -46,10 +38,10 @@ func segmentsOf(t require.TestingT, fs vfs.FS) (names []string) {
 func TestLogGivesSegmentsBack(t *testing.T) {
 	fs := vfs.NewMem()
 	s := testLogStore(t, fs)
-	idle, busy := s.group(1), s.group(2)
-	require.NoError(t, idle.StoreLogs(entries(1, 10, 1)))
+	idle, busy := s.Group(1), s.Group(2)
+	require.NoError(t, idle.StoreLogs(logtest.Entries(1, 10, 1)))
 	for i := uint64(1); i <= 2000; i += 10 {
-		require.NoError(t, busy.StoreLogs(entries(i, i+9, 1)))
+		require.NoError(t, busy.StoreLogs(logtest.Entries(i, i+9, 1)))
 		if i > 100 {
 			require.NoError(t, busy.DeleteRange(i-100, i-91))
 		}
@@ -60,17 +52,17 @@ func TestLogGivesSegmentsBack(t *testing.T) {
 	first := s.segments[0].number
 	s.mu.Unlock()
 	require.Greater(t, first, uint64(1), "the one with the idle group's entries has gone")
-	requireLog(t, idle, 1, 10, 1)
-	requireLog(t, busy, 1901, 2000, 1)
-	require.NoError(t, s.close())
+	logtest.RequireLog(t, idle, 1, 10, 1)
+	logtest.RequireLog(t, busy, 1901, 2000, 1)
+	require.NoError(t, s.Close())
 
 	s = testLogStore(t, fs)
-	defer s.close()
-	requireLog(t, s.group(1), 1, 10, 1)
-	last, _ := s.group(2).LastIndex()
+	defer s.Close()
+	logtest.RequireLog(t, s.Group(1), 1, 10, 1)
+	last, _ := s.Group(2).LastIndex()
 	require.Equal(t, uint64(2000), last)
-	require.NoError(t, s.group(1).DeleteRange(1, 10))
-	requireLog(t, s.group(1), 0, 0, 0)
+	require.NoError(t, s.Group(1).DeleteRange(1, 10))
+	logtest.RequireLog(t, s.Group(1), 0, 0, 0)
 }
 
 // modelLog is the expected content of a group's log.
@@ -81,7 +73,7 @@ type modelLog struct {
 
 func (m *modelLog) last() uint64 { return m.first + uint64(len(m.terms)) - 1 }
 
-func (m *modelLog) require(t require.TestingT, g *groupLog) {
+func (m *modelLog) require(t require.TestingT, g *Log) {
 	first, _ := g.FirstIndex()
 	last, _ := g.LastIndex()
 	// After a crash, a head that was cut may be back.
@@ -95,7 +87,7 @@ func (m *modelLog) require(t require.TestingT, g *groupLog) {
 		var got raft.Log
 		index := m.first + uint64(i)
 		require.NoError(t, g.GetLog(index, &got))
-		require.Equal(t, *entries(index, index, term)[0], got)
+		require.Equal(t, *logtest.Entries(index, index, term)[0], got)
 	}
 }
 
@@ -104,23 +96,23 @@ func (m *modelLog) require(t require.TestingT, g *groupLog) {
 func TestLogAgainstItsModel(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		fs := crashfs.New()
-		open := func() *logStore {
-			s, err := openLogStore("log", fs, 1<<10, logWriteLimit, func(err error) { rt.Errorf("log store failed: %v", err) })
+		open := func() *Store {
+			s, err := openLogStore("log", fs, 1<<10, WriteLimit, func(err error) { rt.Errorf("log store failed: %v", err) })
 			require.NoError(rt, err)
 			return s
 		}
 		s := open()
-		defer func() { require.NoError(rt, s.close()) }()
+		defer func() { require.NoError(rt, s.Close()) }()
 		models := []*modelLog{{first: 1}, {first: 1}, {first: 1}}
 		steps := rapid.Uint64Range(1, 60).Draw(rt, "steps")
 		for term := uint64(1); term <= steps; term++ {
 			id := rapid.IntRange(0, len(models)-1).Draw(rt, "group")
-			m, g := models[id], s.group(GroupID(id))
+			m, g := models[id], s.Group(GroupID(id))
 			switch rapid.SampledFrom([]string{"append", "append", "append", "head", "tail", "restart", "crash"}).Draw(rt, "step") {
 			case "append":
 				from := m.first + uint64(len(m.terms))
 				to := from + uint64(rapid.IntRange(0, 12).Draw(rt, "more"))
-				require.NoError(rt, g.StoreLogs(entries(from, to, term)))
+				require.NoError(rt, g.StoreLogs(logtest.Entries(from, to, term)))
 				for range to - from + 1 {
 					m.terms = append(m.terms, term)
 				}
@@ -137,19 +129,19 @@ func TestLogAgainstItsModel(t *testing.T) {
 					m.terms = m.terms[:len(m.terms)-n]
 				}
 			case "restart":
-				require.NoError(rt, s.close())
+				require.NoError(rt, s.Close())
 				s = open()
 			case "crash":
 				seed := rapid.Uint64().Draw(rt, "crash")
 				lost := fs.CrashClone(vfs.CrashCloneCfg{
 					UnsyncedDataPercent: rapid.SampledFrom([]int{0, 50, 100}).Draw(rt, "unsynced"), RNG: rand.New(rand.NewPCG(seed, seed)),
 				})
-				require.NoError(rt, s.close())
+				require.NoError(rt, s.Close())
 				fs = &crashfs.FS{MemFS: lost}
 				s = open()
 			}
 			for id, m := range models {
-				m.require(rt, s.group(GroupID(id)))
+				m.require(rt, s.Group(GroupID(id)))
 			}
 		}
 	})
@@ -160,12 +152,12 @@ func TestLogAgainstItsModel(t *testing.T) {
 func TestLogForgetsWhatLiesBehindATornWrite(t *testing.T) {
 	fs := vfs.NewMem()
 	s := testLogStore(t, fs)
-	require.NoError(t, s.group(1).StoreLogs(entries(1, 3, 1)))
+	require.NoError(t, s.Group(1).StoreLogs(logtest.Entries(1, 3, 1)))
 	names := segmentsOf(t, fs)
 	path := "log/" + names[len(names)-1]
 	content, err := readFile(fs, path)
 	require.NoError(t, err)
-	require.NoError(t, s.close())
+	require.NoError(t, s.Close())
 
 	// Entry 2 is torn; entry 3, of the same write, is complete.
 	r, ok := parseRecord(content, 1)
@@ -173,12 +165,12 @@ func TestLogForgetsWhatLiesBehindATornWrite(t *testing.T) {
 	content[r.size+recordHeader] ^= 1
 	writeFile(t, fs, path, content)
 	s = testLogStore(t, fs)
-	requireLog(t, s.group(1), 1, 1, 1)
-	require.NoError(t, s.group(1).StoreLogs(entries(2, 2, 2)))
-	require.NoError(t, s.close())
+	logtest.RequireLog(t, s.Group(1), 1, 1, 1)
+	require.NoError(t, s.Group(1).StoreLogs(logtest.Entries(2, 2, 2)))
+	require.NoError(t, s.Close())
 	s = testLogStore(t, fs)
-	defer s.close()
-	last, _ := s.group(1).LastIndex()
+	defer s.Close()
+	last, _ := s.Group(1).LastIndex()
 	require.Equal(t, uint64(2), last)
 }
 
@@ -187,13 +179,13 @@ func TestLogForgetsWhatLiesBehindATornWrite(t *testing.T) {
 func TestLogEndsBeforeATornRecord(t *testing.T) {
 	fs := vfs.NewMem()
 	s := testLogStore(t, fs)
-	require.NoError(t, s.group(1).StoreLogs(entries(1, 2, 1)))
-	require.NoError(t, s.group(1).StoreLogs(entries(3, 5, 1)))
+	require.NoError(t, s.Group(1).StoreLogs(logtest.Entries(1, 2, 1)))
+	require.NoError(t, s.Group(1).StoreLogs(logtest.Entries(3, 5, 1)))
 	names := segmentsOf(t, fs)
 	path := "log/" + names[len(names)-1]
 	whole, err := readFile(fs, path)
 	require.NoError(t, err)
-	require.NoError(t, s.close())
+	require.NoError(t, s.Close())
 	places := map[uint64]int{} // of each entry's record
 	_, _, err = scanSegment(whole, 1, func(offset int, r *logRecord) error { places[r.index] = offset; return nil })
 	require.NoError(t, err)
@@ -202,8 +194,8 @@ func TestLogEndsBeforeATornRecord(t *testing.T) {
 		content[places[torn]+recordHeader] ^= 1
 		writeFile(t, fs, path, content)
 		s := testLogStore(t, fs)
-		requireLog(t, s.group(1), 1, torn-1, 1)
-		require.NoError(t, s.close())
+		logtest.RequireLog(t, s.Group(1), 1, torn-1, 1)
+		require.NoError(t, s.Close())
 	}
 }
 
@@ -221,9 +213,9 @@ func TestDamagedLogIsRefused(t *testing.T) {
 	fs := vfs.NewMem()
 	s := testLogStore(t, fs)
 	for i := uint64(1); i <= 120; i++ {
-		require.NoError(t, s.group(1).StoreLogs(entries(i, i, 1)))
+		require.NoError(t, s.Group(1).StoreLogs(logtest.Entries(i, i, 1)))
 	}
-	require.NoError(t, s.close())
+	require.NoError(t, s.Close())
 	names := segmentsOf(t, fs)
 	require.Greater(t, len(names), 1)
 	damaged := 0
@@ -241,36 +233,36 @@ func TestDamagedLogIsRefused(t *testing.T) {
 				}
 				writeFile(t, copied, "log/"+other, b)
 			}
-			s, err := openLogStore("log", copied, testSegmentBytes, logWriteLimit, func(error) {})
+			s, err := openLogStore("log", copied, testSegmentBytes, WriteLimit, func(error) {})
 			if err != nil {
 				require.ErrorContains(t, err, strings.TrimSuffix(name, segmentSuffix))
 				damaged++
 				continue
 			}
-			g := s.group(1)
+			g := s.Group(1)
 			last, _ := g.LastIndex()
 			for i := uint64(1); i <= last; i++ {
 				var got raft.Log
 				require.NoError(t, g.GetLog(i, &got))
-				require.Equal(t, *entries(i, i, 1)[0], got)
+				require.Equal(t, *logtest.Entries(i, i, 1)[0], got)
 			}
 			if n < len(names)-1 {
 				require.Equal(t, uint64(120), last, "byte %d of %s", at, name)
 			} else {
 				require.GreaterOrEqual(t, last, uint64(119), "byte %d of %s: only the last write has no witness", at, name)
 			}
-			require.NoError(t, s.close())
+			require.NoError(t, s.Close())
 		}
 	}
 	require.NotZero(t, damaged)
 
 	require.NoError(t, fs.Remove("log/"+names[1]))
 	if len(names) > 2 {
-		_, err := openLogStore("log", fs, testSegmentBytes, logWriteLimit, func(error) {})
+		_, err := openLogStore("log", fs, testSegmentBytes, WriteLimit, func(error) {})
 		require.ErrorContains(t, err, "is missing")
 	}
 	writeFile(t, fs, "log/MANIFEST-000001", nil)
-	_, err := openLogStore("log", fs, testSegmentBytes, logWriteLimit, func(error) {})
+	_, err := openLogStore("log", fs, testSegmentBytes, WriteLimit, func(error) {})
 	require.ErrorContains(t, err, "another version's")
 }
 
@@ -281,9 +273,9 @@ func TestLogUnderManyGroups(t *testing.T) {
 	errs := make(chan error, 8)
 	for id := GroupID(1); id <= 8; id++ {
 		groups.Go(func() {
-			g := s.group(id)
+			g := s.Group(id)
 			for i := uint64(1); i <= 300; i++ {
-				if err := g.StoreLogs(entries(i, i, uint64(id))); err != nil {
+				if err := g.StoreLogs(logtest.Entries(i, i, uint64(id))); err != nil {
 					errs <- err
 					return
 				}
@@ -305,8 +297,8 @@ func TestLogUnderManyGroups(t *testing.T) {
 	groups.Wait()
 	close(errs)
 	require.NoError(t, <-errs)
-	requireLog(t, s.group(1), 1, 300, 1)
-	require.NoError(t, s.close())
+	logtest.RequireLog(t, s.Group(1), 1, 300, 1)
+	require.NoError(t, s.Close())
 }
 
 func FuzzScanSegment(f *testing.F) {

@@ -1,4 +1,4 @@
-package cluster
+package raftlog
 
 import (
 	"sync"
@@ -10,6 +10,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/logtest"
 )
 
 // A single call that does not return ends the node, whichever step of a write it is.
@@ -34,14 +36,14 @@ func TestLogCallThatHangs(t *testing.T) {
 		go func() { // continues into the next segment
 			var err error
 			for i := uint64(1); err == nil; i++ {
-				err = s.group(1).StoreLogs(entries(i, i, 1))
+				err = s.Group(1).StoreLogs(logtest.Entries(i, i, 1))
 			}
 			written <- err
 		}()
 		require.ErrorContains(t, <-failed, "the disk is stuck")
 		close(hung)
 		require.Error(t, <-written)
-		_ = s.close()
+		_ = s.Close()
 	}
 }
 
@@ -59,14 +61,16 @@ func TestLogCallsThatAreSlow(t *testing.T) {
 	s.written.Lock() // until all of them wait
 	var writers sync.WaitGroup
 	for id := range GroupID(groups) {
-		writers.Go(func() { require.NoError(t, s.group(id).StoreLogs(entries(1, testSegmentBytes/100, 1))) })
+		writers.Go(func() {
+			require.NoError(t, s.Group(id).StoreLogs(logtest.Entries(1, testSegmentBytes/100, 1)))
+		})
 	}
 	require.Eventually(t, func() bool { s.mu.Lock(); defer s.mu.Unlock(); return len(s.unwritten) == groups }, 10*time.Second, time.Millisecond)
 	began := time.Now()
 	s.written.Unlock()
 	writers.Wait()
 	require.Greater(t, time.Since(began), 3*limit)
-	require.NoError(t, s.close())
+	require.NoError(t, s.Close())
 }
 
 // The watchdog only counts time during which the process ran, separately for each call.
@@ -105,7 +109,7 @@ func TestSlowProcessIsNoStuckDisk(t *testing.T) {
 	}
 	require.True(t, w.hangs(1, 102, 100))
 	synctest.Test(t, func(t *testing.T) {
-		var s logStore
+		var s Store
 		s.since.Store(1)
 		require.False(t, s.returns(1))
 		time.AfterFunc(190*time.Millisecond, func() { s.since.Store(0) })
@@ -129,6 +133,6 @@ func TestWhenADiskCountsAsStuck(t *testing.T) {
 		s.begun() // another write joins the one that waits
 		require.NoError(t, after(1599*time.Millisecond))
 		require.ErrorContains(t, after(time.Millisecond), "a write has not returned for 2s")
-		require.NoError(t, s.close())
+		require.NoError(t, s.Close())
 	})
 }

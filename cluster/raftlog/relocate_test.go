@@ -1,4 +1,4 @@
-package cluster
+package raftlog
 
 import (
 	"errors"
@@ -11,6 +11,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 	"github.com/hashicorp/raft"
 	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/logtest"
 )
 
 const manyEntries = 100_000
@@ -31,15 +33,15 @@ func slowWrites(fs vfs.FS, each func()) vfs.FS {
 func TestManyRestarts(t *testing.T) {
 	fs := slowWrites(vfs.NewMem(), func() {})
 	for start := uint64(1); start <= relocateFrom+4; start++ {
-		s, err := openLogStore("log", fs, 8<<20, logWriteLimit, func(err error) { t.Errorf("start %d: %v", start, err) })
+		s, err := openLogStore("log", fs, 8<<20, WriteLimit, func(err error) { t.Errorf("start %d: %v", start, err) })
 		require.NoError(t, err)
 		if start == 1 {
-			require.NoError(t, s.group(1).StoreLogs(entries(1, manyEntries, 1)))
+			require.NoError(t, s.Group(1).StoreLogs(logtest.Entries(1, manyEntries, 1)))
 		}
-		require.NoError(t, s.group(2).StoreLogs(entries(start, start, 1)))
-		last, _ := s.group(1).LastIndex()
+		require.NoError(t, s.Group(2).StoreLogs(logtest.Entries(start, start, 1)))
+		last, _ := s.Group(1).LastIndex()
 		require.Equal(t, uint64(manyEntries), last)
-		require.NoError(t, s.close())
+		require.NoError(t, s.Close())
 		require.LessOrEqual(t, len(segmentsOf(t, fs)), 2, "start %d", start)
 	}
 }
@@ -48,14 +50,14 @@ func TestManyRestarts(t *testing.T) {
 // for more than one piece of them, and the watchdog does not consider the disk stuck.
 func TestCommitsGoOnWhileEntriesAreMoved(t *testing.T) {
 	const segment = 8 << 20
-	var s *logStore
+	var s *Store
 	var longest atomic.Uint64 // most bytes that a sync has had to write
 	fs := slowWrites(vfs.NewMem(), func() { longest.Store(max(longest.Load(), s.position()-s.synced.Load())) })
-	s, err := readLogStore("log", fs, segment, func(err error) { t.Error(err) })
+	s, err := Open("log", fs, segment, func(err error) { t.Error(err) })
 	require.NoError(t, err)
-	idle, busy := s.group(1), s.group(2)
-	require.NoError(t, idle.StoreLogs(entries(1, manyEntries, 1)))
-	large := entries(1, 1, 1)
+	idle, busy := s.Group(1), s.Group(2)
+	require.NoError(t, idle.StoreLogs(logtest.Entries(1, manyEntries, 1)))
+	large := logtest.Entries(1, 1, 1)
 	large[0].Data = make([]byte, segment/2)
 	for index := uint64(1); len(segmentsOf(t, fs)) <= relocateFrom; index++ {
 		large[0].Index = index
@@ -64,28 +66,28 @@ func TestCommitsGoOnWhileEntriesAreMoved(t *testing.T) {
 	}
 	longest.Store(0)
 
-	s.run(logWriteLimit)
+	s.Run(WriteLimit)
 	commits := uint64(0)
 	for oldest := segmentsOf(t, fs)[0]; s.err() == nil && segmentsOf(t, fs)[0] == oldest; {
 		commits++
-		require.NoError(t, busy.StoreLogs(entries(1000+commits, 1000+commits, 1)))
+		require.NoError(t, busy.StoreLogs(logtest.Entries(1000+commits, 1000+commits, 1)))
 	}
 	require.Greater(t, commits, uint64(manyEntries*64/pieceBytes), "one for each piece at least")
 	require.Less(t, longest.Load(), uint64(2*pieceBytes))
-	requireLog(t, idle, 1, manyEntries, 1)
-	require.NoError(t, s.close())
+	logtest.RequireLog(t, idle, 1, manyEntries, 1)
+	require.NoError(t, s.Close())
 
 	s = testLogStore(t, fs)
-	requireLog(t, s.group(1), 1, manyEntries, 1)
-	require.NoError(t, s.close())
+	logtest.RequireLog(t, s.Group(1), 1, manyEntries, 1)
+	require.NoError(t, s.Close())
 }
 
 // An entry that is cut or replaced just before it would be moved stays so, also after a restart.
 func TestMovedEntryDoesNotComeBack(t *testing.T) {
 	fs := vfs.NewMem()
 	s := testLogStore(t, fs)
-	g := s.group(1)
-	require.NoError(t, g.StoreLogs(entries(1, 5, 1)))
+	g := s.Group(1)
+	require.NoError(t, g.StoreLogs(logtest.Entries(1, 5, 1)))
 	var moving []movingEntry
 	for index := uint64(1); index <= 5; index++ {
 		place, there := g.place(index)
@@ -93,24 +95,24 @@ func TestMovedEntryDoesNotComeBack(t *testing.T) {
 		moving = append(moving, movingEntry{g, index, place})
 	}
 	require.NoError(t, g.DeleteRange(3, 5))
-	require.NoError(t, g.StoreLogs(entries(3, 4, 2)))
+	require.NoError(t, g.StoreLogs(logtest.Entries(3, 4, 2)))
 	require.NoError(t, g.DeleteRange(1, 1))
 	for _, e := range moving {
 		require.NoError(t, e.move())
 	}
 	for range 2 {
-		first, _ := s.group(1).FirstIndex()
-		last, _ := s.group(1).LastIndex()
+		first, _ := s.Group(1).FirstIndex()
+		last, _ := s.Group(1).LastIndex()
 		require.Equal(t, [2]uint64{2, 4}, [2]uint64{first, last})
 		for index, term := range map[uint64]uint64{2: 1, 3: 2, 4: 2} {
 			var got raft.Log
-			require.NoError(t, s.group(1).GetLog(index, &got))
-			require.Equal(t, *entries(index, index, term)[0], got)
+			require.NoError(t, s.Group(1).GetLog(index, &got))
+			require.Equal(t, *logtest.Entries(index, index, term)[0], got)
 		}
-		require.NoError(t, s.close())
+		require.NoError(t, s.Close())
 		s = testLogStore(t, fs)
 	}
-	require.NoError(t, s.close())
+	require.NoError(t, s.Close())
 }
 
 // An entry that is moved, replaced or cut while its old place is read is answered from where it is now.
@@ -126,9 +128,9 @@ func TestEntryThatLeavesWhileItIsRead(t *testing.T) {
 		return io.ErrUnexpectedEOF
 	}))
 	s := testLogStore(t, fs)
-	defer s.close()
-	g := s.group(1)
-	require.NoError(t, g.StoreLogs(entries(1, 4, 1)))
+	defer s.Close()
+	g := s.Group(1)
+	require.NoError(t, g.StoreLogs(logtest.Entries(1, 4, 1)))
 	var got raft.Log
 	read := func(index uint64, do func() error) error {
 		during = do
@@ -139,9 +141,9 @@ func TestEntryThatLeavesWhileItIsRead(t *testing.T) {
 		place, _ := g.place(1)
 		return movingEntry{g, 1, place}.move()
 	}))
-	require.Equal(t, *entries(1, 1, 1)[0], got)
-	require.NoError(t, read(4, func() error { return errors.Join(g.DeleteRange(4, 4), g.StoreLogs(entries(4, 4, 2))) }))
-	require.Equal(t, *entries(4, 4, 2)[0], got)
+	require.Equal(t, *logtest.Entries(1, 1, 1)[0], got)
+	require.NoError(t, read(4, func() error { return errors.Join(g.DeleteRange(4, 4), g.StoreLogs(logtest.Entries(4, 4, 2))) }))
+	require.Equal(t, *logtest.Entries(4, 4, 2)[0], got)
 	require.ErrorIs(t, read(4, func() error { return g.DeleteRange(4, 4) }), raft.ErrLogNotFound)
 	require.ErrorContains(t, read(3, func() error { return nil }), "read log entry 3 of group 1", "it is still there")
 }

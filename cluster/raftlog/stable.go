@@ -1,4 +1,4 @@
-package cluster
+package raftlog
 
 import (
 	"bytes"
@@ -23,26 +23,28 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/plant"
 )
 
-// stableStore is the StableStore (term and vote) of all groups of a node, in one file of
+// StableStore is the StableStore (term and vote) of all groups of a node, in one file of
 // raft-boltdb. It is written only at elections.
-type stableStore struct {
+type StableStore struct {
 	db interface {
 		raft.StableStore
 		io.Closer
 	}
 	sum sumFile
 	log *slog.Logger
-	// fail is called when a write fails: the node must end. May be nil.
-	fail func(error)
+	// Fail is called when a write fails: the node must end. May be nil.
+	Fail func(error)
 }
 
-func openStableStore(path string, log *slog.Logger) (*stableStore, error) {
-	return openStableWith(raftboltdb.Options{Path: path}, log)
+// OpenStable opens or creates the file at path. It refuses one that is damaged.
+func OpenStable(path string, log *slog.Logger) (*StableStore, error) {
+	return OpenStableWith(raftboltdb.Options{Path: path}, log)
 }
 
-func openStableWith(options raftboltdb.Options, log *slog.Logger) (*stableStore, error) {
+// OpenStableWith is OpenStable with the options of raft-boltdb.
+func OpenStableWith(options raftboltdb.Options, log *slog.Logger) (*StableStore, error) {
 	path := options.Path
-	s := &stableStore{sum: sumFile{path: path}, log: log}
+	s := &StableStore{sum: sumFile{path: path}, log: log}
 	if err := s.sum.check(); err != nil {
 		return nil, damagedStable(path, err)
 	}
@@ -61,7 +63,7 @@ func openStableWith(options raftboltdb.Options, log *slog.Logger) (*stableStore,
 }
 
 // writeSum writes the file's checksum. Without it the file still serves.
-func (s *stableStore) writeSum() {
+func (s *StableStore) writeSum() {
 	if err := s.sum.write(); err != nil {
 		s.log.Warn("write the checksum of "+s.sum.path, "err", err)
 	}
@@ -85,11 +87,13 @@ func damagedStable(path string, err error) error {
 		path, err, filepath.Dir(path))
 }
 
-func (s *stableStore) group(id GroupID) *groupStable {
-	return &groupStable{store: s, prefix: fmt.Sprintf("g%d/", id), beats: new(sync.RWMutex)}
+// Group returns the part of the store that is one group's.
+func (s *StableStore) Group(id GroupID) *Stable {
+	return &Stable{store: s, prefix: fmt.Sprintf("g%d/", id), Beats: new(sync.RWMutex)}
 }
 
-func (s *stableStore) close() error {
+// Close writes the checksum, and closes the file.
+func (s *StableStore) Close() error {
 	s.sum.timer.Stop()
 	s.writeSum()
 	s.sum.writing.Lock()
@@ -98,14 +102,14 @@ func (s *stableStore) close() error {
 	return s.db.Close()
 }
 
-// groupStable is one group's part of the store. Raft's main goroutine writes to it, and a
+// Stable is one group's part of the store. Raft's main goroutine writes to it, and a
 // heartbeat handled outside that goroutine may repeat the current term.
-type groupStable struct {
-	store  *stableStore
+type Stable struct {
+	store  *StableStore
 	prefix string
-	// beats is held for reading by such heartbeats, so that no term begins while one is
+	// Beats is held for reading by such heartbeats, so that no term begins while one is
 	// handled.
-	beats *sync.RWMutex
+	Beats *sync.RWMutex
 	// term is the current term, as last read or written.
 	term atomic.Uint64
 	// voteTerm is the term of a vote whose candidate is not written yet.
@@ -114,18 +118,18 @@ type groupStable struct {
 
 // Keys of hashicorp/raft.
 var (
-	keyCurrentTerm  = []byte("CurrentTerm")
+	KeyCurrentTerm  = []byte("CurrentTerm")
 	keyLastVoteTerm = []byte("LastVoteTerm")
 	keyLastVoteCand = []byte("LastVoteCand")
 )
 
-var _ raft.StableStore = (*groupStable)(nil)
+var _ raft.StableStore = (*Stable)(nil)
 
 // Set implements raft.StableStore. Raft writes a vote's term first and then its candidate
 // (hashicorp/raft#661), so a crash in between would leave a vote for the candidate of an earlier term.
 // Here the candidate comes first. With it alone the vote is still that of an earlier term, in which
 // Raft answers no request: it has written the current term before.
-func (g *groupStable) Set(k, v []byte) error {
+func (g *Stable) Set(k, v []byte) error {
 	if err := g.write(k, v); err != nil || !bytes.Equal(k, keyLastVoteCand) || g.voteTerm == nil {
 		return err
 	}
@@ -135,21 +139,21 @@ func (g *groupStable) Set(k, v []byte) error {
 }
 
 // SetUint64 implements raft.StableStore.
-func (g *groupStable) SetUint64(k []byte, v uint64) error {
+func (g *Stable) SetUint64(k []byte, v uint64) error {
 	value := binary.BigEndian.AppendUint64(nil, v)
 	switch {
 	case bytes.Equal(k, keyLastVoteTerm) && !plant.On(plant.HalfVote):
 		g.voteTerm = value
 		return nil
-	case bytes.Equal(k, keyCurrentTerm):
+	case bytes.Equal(k, KeyCurrentTerm):
 		switch now := g.term.Load(); {
 		case v == now:
 			return nil
 		case v < now && !plant.On(plant.TermBack): // a heartbeat overtaken by a later term
 			runtime.Goexit()
 		}
-		g.beats.Lock()
-		defer g.beats.Unlock()
+		g.Beats.Lock()
+		defer g.Beats.Unlock()
 		if err := g.write(k, value); err != nil {
 			return err
 		}
@@ -159,11 +163,11 @@ func (g *groupStable) SetUint64(k []byte, v uint64) error {
 	return g.write(k, value)
 }
 
-// beginAnew prepares the keys of a group that has neither log nor snapshot for
+// BeginAnew prepares the keys of a group that has neither log nor snapshot for
 // BootstrapCluster. BootstrapCluster writes term 1 before the log, so term 1 alone is left
 // over from a crash. A later term means that the group has elected leaders.
-func (g *groupStable) beginAnew() error {
-	switch term, err := g.GetUint64(keyCurrentTerm); {
+func (g *Stable) BeginAnew() error {
+	switch term, err := g.GetUint64(KeyCurrentTerm); {
 	case errors.Is(err, raftboltdb.ErrKeyNotFound):
 		return nil
 	case err != nil:
@@ -172,29 +176,29 @@ func (g *groupStable) beginAnew() error {
 		return errors.New("its log and its snapshots are gone")
 	}
 	g.term.Store(0)
-	return g.write(keyCurrentTerm, make([]byte, 8))
+	return g.write(KeyCurrentTerm, make([]byte, 8))
 }
 
 // write stores a value durably.
-func (g *groupStable) write(k, v []byte) error {
+func (g *Stable) write(k, v []byte) error {
 	g.store.sum.order.Lock()
 	err := g.store.db.Set(append([]byte(g.prefix), k...), v)
 	g.store.sum.order.Unlock()
 	g.store.sum.timer.Reset(sumDelay)
-	if err != nil && g.store.fail != nil {
-		g.store.fail(fmt.Errorf("write %s: %w", g.store.sum.path, err))
+	if err != nil && g.store.Fail != nil {
+		g.store.Fail(fmt.Errorf("write %s: %w", g.store.sum.path, err))
 		runtime.Goexit() // Raft would panic or continue: its goroutine ends with the node
 	}
 	return err
 }
 
 // Get implements raft.StableStore.
-func (g *groupStable) Get(k []byte) ([]byte, error) {
+func (g *Stable) Get(k []byte) ([]byte, error) {
 	return g.store.db.Get(append([]byte(g.prefix), k...))
 }
 
 // GetUint64 implements raft.StableStore.
-func (g *groupStable) GetUint64(k []byte) (uint64, error) {
+func (g *Stable) GetUint64(k []byte) (uint64, error) {
 	v, err := g.Get(k)
 	if err != nil {
 		return 0, err
@@ -202,7 +206,7 @@ func (g *groupStable) GetUint64(k []byte) (uint64, error) {
 	if len(v) != 8 {
 		return 0, fmt.Errorf("%s has %d bytes for %s%s", g.store.sum.path, len(v), g.prefix, k)
 	}
-	if bytes.Equal(k, keyCurrentTerm) {
+	if bytes.Equal(k, KeyCurrentTerm) {
 		g.term.Store(binary.BigEndian.Uint64(v))
 	}
 	return binary.BigEndian.Uint64(v), nil

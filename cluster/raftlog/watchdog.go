@@ -1,4 +1,4 @@
-package cluster
+package raftlog
 
 import (
 	"fmt"
@@ -23,7 +23,7 @@ const (
 // log has returned within limit. The limit is per call, however many a write takes. since is
 // when the last call returned, or when the wait began, as returned by moment; 0: nothing is
 // waiting.
-func (s *logStore) watch(limit time.Duration) {
+func (s *Store) watch(limit time.Duration) {
 	defer s.stopped.Done()
 	ticker := time.NewTicker(limit / watchTicks)
 	defer ticker.Stop()
@@ -45,7 +45,7 @@ func (s *logStore) watch(limit time.Duration) {
 // returns reports whether the call in progress since then has returned after all. Its
 // goroutine may be waiting for a processor, which takes seconds if the process gets almost no
 // CPU time, so the watchdog queues up behind it a few times.
-func (s *logStore) returns(since int64) bool {
+func (s *Store) returns(since int64) bool {
 	for range watchTurns {
 		time.Sleep(watchTurn)
 		runtime.Gosched()
@@ -75,13 +75,13 @@ func (w *watchdog) hangs(since, now int64, limit time.Duration) bool {
 
 // moment converts a time to nanoseconds since the store was opened, by the monotonic clock, so
 // that setting the wall clock does not make a write look old.
-func (s *logStore) moment(at time.Time) int64 { return max(1, int64(at.Sub(s.opened))) }
+func (s *Store) moment(at time.Time) int64 { return max(1, int64(at.Sub(s.opened))) }
 
 // begun notes that something is waiting to become durable.
-func (s *logStore) begun() { s.since.CompareAndSwap(0, s.moment(time.Now())) }
+func (s *Store) begun() { s.since.CompareAndSwap(0, s.moment(time.Now())) }
 
 // gotOn notes that a system call has returned; the next one gets the whole limit.
-func (s *logStore) gotOn() {
+func (s *Store) gotOn() {
 	if s.since.Load() != 0 {
 		s.since.Store(s.moment(time.Now()))
 	}

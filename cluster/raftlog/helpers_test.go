@@ -1,0 +1,52 @@
+package raftlog
+
+import (
+	"testing"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
+)
+
+// failureless returns the result of a call that can't fail.
+func failureless[T any](result T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return result
+}
+
+func leadersLog() *Log {
+	g := new(Log)
+	leads := func() bool { return true }
+	g.Leading.Store(&leads)
+	return g
+}
+
+// restingLog opens a log that does nothing by itself.
+func restingLog(t *testing.T, fs vfs.FS) *Store {
+	s, err := Open("log", fs, testSegmentBytes, func(err error) { t.Error(err) })
+	require.NoError(t, err)
+	return s
+}
+
+// openLogStore opens a log without encryption or metrics, and runs it.
+func openLogStore(dir string, fs vfs.FS, segmentBytes int64, limit time.Duration, fail func(error)) (*Store, error) {
+	s, err := Open(dir, fs, segmentBytes, fail)
+	if err == nil {
+		s.Run(limit)
+	}
+	return s, err
+}
+
+func failureOf[T any](_ T, err error) error { return err }
+
+// testSegmentBytes is small, so that segments are often begun and freed.
+const testSegmentBytes = 4 << 10
+
+func testLogStore(t *testing.T, fs vfs.FS) *Store {
+	fail := func(err error) { t.Errorf("log store failed: %v", err) }
+	s, err := openLogStore("log", fs, testSegmentBytes, WriteLimit, fail)
+	require.NoError(t, err)
+	return s
+}

@@ -1,0 +1,302 @@
+package raftlog
+
+import (
+	"bytes"
+	"encoding/binary"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
+	"github.com/hashicorp/raft"
+	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
+	"github.com/stretchr/testify/require"
+	"go.etcd.io/bbolt"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/logtest"
+)
+
+func TestLogStoreKeepsGroupsApart(t *testing.T) {
+	s := testLogStore(t, vfs.NewMem())
+	defer s.Close()
+	one, two := s.Group(1), s.Group(2)
+	logtest.RequireLog(t, one, 0, 0, 0)
+	require.NoError(t, one.StoreLogs(logtest.Entries(1, 20, 1)))
+	require.NoError(t, two.StoreLogs(logtest.Entries(5, 9, 3)))
+
+	require.NoError(t, one.DeleteRange(1, 7), "head, after a snapshot")
+	logtest.RequireLog(t, one, 8, 20, 1)
+	require.NoError(t, one.DeleteRange(15, 20), "tail, replaced by a new leader")
+	logtest.RequireLog(t, one, 8, 14, 1)
+	require.NoError(t, one.DeleteRange(8, 14))
+	logtest.RequireLog(t, one, 0, 0, 0)
+	logtest.RequireLog(t, two, 5, 9, 3)
+}
+
+func TestLogStoreKeepsWhatItAcknowledgedAcrossAPowerLoss(t *testing.T) {
+	fs := vfs.NewCrashableMem()
+	s := testLogStore(t, fs)
+	one := s.Group(1)
+	for i := uint64(1); i <= 50; i++ {
+		require.NoError(t, one.StoreLogs(logtest.Entries(i, i, 1)))
+		if i == 30 {
+			require.NoError(t, one.DeleteRange(28, 30))
+			require.NoError(t, one.StoreLogs(logtest.Entries(28, 30, 2)))
+		}
+		lost := fs.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: 0})
+		again := testLogStore(t, lost)
+		g := again.Group(1)
+		last, _ := g.LastIndex()
+		require.Equal(t, i, last)
+		var got raft.Log
+		require.NoError(t, g.GetLog(last, &got))
+		if i == 30 {
+			require.Equal(t, uint64(2), got.Term)
+		}
+		require.NoError(t, again.Close())
+	}
+	require.NoError(t, s.Close())
+}
+
+// What a leader wrote ahead can be lost with power, and does not count as durable until it is
+// synced; await returns once it is on disk. Cutting the tail waits for the disk, and lowers
+// the durable index.
+func TestLeaderWritesAhead(t *testing.T) {
+	fs := vfs.NewCrashableMem()
+	var disk sync.RWMutex
+	held := errorfs.Wrap(fs, errorfs.InjectorFunc(func(op errorfs.Op) error {
+		if op.Kind == errorfs.OpFileSync || op.Kind == errorfs.OpFileSyncData || op.Kind == errorfs.OpFileSyncTo {
+			disk.RLock()
+			defer disk.RUnlock()
+		}
+		return nil
+	}))
+	s := testLogStore(t, held)
+	one := s.Group(1)
+	leads := true
+	leading := func() bool { return leads }
+	one.Leading.Store(&leading)
+	onDisk := func() uint64 {
+		again := testLogStore(t, fs.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: 0}))
+		defer again.Close()
+		g := again.Group(1)
+		last, _ := g.LastIndex()
+		return last
+	}
+	noop := logtest.Entries(1, 1, 1)
+	noop[0].Type = raft.LogNoop
+	require.NoError(t, one.StoreLogs(noop))
+	require.Equal(t, uint64(1), one.Durable.Load())
+
+	disk.Lock()
+	require.NoError(t, one.StoreLogs(logtest.Entries(2, 4, 1)))
+	require.NoError(t, one.StoreLogs(logtest.Entries(5, 6, 1)))
+	last, _ := one.LastIndex()
+	require.Equal(t, []uint64{6, 1, 1}, []uint64{last, one.Durable.Load(), onDisk()})
+	require.NotZero(t, s.since.Load(), "the watchdog sees it")
+	disk.Unlock()
+	require.NoError(t, one.Await(4))
+	require.GreaterOrEqual(t, one.Durable.Load(), uint64(4))
+	require.GreaterOrEqual(t, onDisk(), uint64(4))
+
+	require.NoError(t, one.StoreLogs(logtest.Entries(7, 9, 1)))
+	leads = false
+	var got raft.Log
+	require.NoError(t, one.Await(8))
+	require.NoError(t, one.GetLog(8, &got))
+	require.GreaterOrEqual(t, onDisk(), uint64(9), "they were one write")
+	leads = true
+	require.NoError(t, one.StoreLogs(logtest.Entries(10, 12, 1)))
+	leads = false
+	require.NoError(t, one.DeleteRange(8, 12))
+	require.Equal(t, []uint64{7, 7}, []uint64{one.Durable.Load(), onDisk()})
+	require.NoError(t, one.StoreLogs(logtest.Entries(8, 8, 2)))
+	require.Equal(t, []uint64{8, 8}, []uint64{one.Durable.Load(), onDisk()})
+	require.Zero(t, s.since.Load())
+
+	leads = true
+	require.NoError(t, one.StoreLogs(logtest.Entries(9, 9, 2)))
+	require.Eventually(t, func() bool { return one.Durable.Load() == 9 }, time.Second, time.Millisecond, "though nobody waits for it")
+	require.NoError(t, s.Close())
+}
+
+func FuzzDecodeLog(f *testing.F) {
+	f.Add(logSeal{}.append(nil, 1, logtest.Entries(3, 3, 7)[0]))
+	f.Add([]byte{logVersion})
+	f.Fuzz(func(t *testing.T, b []byte) {
+		var l raft.Log
+		if decodeLog(3, b, &l) == nil {
+			require.Equal(t, b, logSeal{}.append(nil, 1, &l))
+		}
+	})
+}
+
+// hashicorp/raft recognizes the error for a missing key only by its text.
+func TestStableStoreSaysNotFoundAndKeepsGroupsApart(t *testing.T) {
+	s, err := OpenStable(filepath.Join(t.TempDir(), "stable.db"), slog.Default())
+	require.NoError(t, err)
+	defer s.Close()
+	one, two := s.Group(1), s.Group(11)
+	_, err = one.Get([]byte("LastVoteCand"))
+	require.EqualError(t, err, "not found")
+	require.NoError(t, one.Set([]byte("k"), []byte("v")))
+	require.NoError(t, one.SetUint64([]byte("CurrentTerm"), 7))
+	_, err = two.Get([]byte("k"))
+	require.EqualError(t, err, "not found")
+	_, err = two.GetUint64([]byte("CurrentTerm"))
+	require.EqualError(t, err, "not found")
+	term, err := one.GetUint64([]byte("CurrentTerm"))
+	require.NoError(t, err)
+	require.Equal(t, uint64(7), term)
+}
+
+// stableFiles are a stable store's two files.
+type stableFiles struct{ db, sum []byte }
+
+func readStable(t *testing.T, path string) stableFiles {
+	db, err := os.ReadFile(path)
+	require.NoError(t, err)
+	sum, err := os.ReadFile(strings.TrimSuffix(path, "db") + "sum")
+	require.NoError(t, err)
+	return stableFiles{db, sum}
+}
+
+// reopen opens a copy of the files in a folder and returns all values in it.
+func (f stableFiles) reopen(t *testing.T, dir string) (map[string]string, error) {
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "stable.db"), f.db, 0o600))
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "stable.sum"), f.sum, 0o600))
+	s, err := OpenStable(filepath.Join(dir, "stable.db"), slog.Default())
+	if err != nil {
+		return nil, err
+	}
+	s.sum.closed = true // nobody reads the next one
+	defer s.Close()
+	all := map[string]string{}
+	for group := range GroupID(3) {
+		for _, key := range [][]byte{keyLastVoteTerm, keyLastVoteCand} {
+			if v, err := s.Group(group).Get(key); err == nil {
+				all[fmt.Sprint(group, string(key))] = string(v)
+			}
+		}
+	}
+	return all, nil
+}
+
+// A vote must not change or be forgotten because a bit of the file did.
+func TestStableStoreNoticesFlippedBits(t *testing.T) {
+	t.Parallel()
+	s, path := openStable(t)
+	copies := t.TempDir()
+	for term := uint64(1); term <= 9; term++ {
+		s.writeSum()
+		before := readStable(t, path)
+		want, err := before.reopen(t, copies)
+		require.NoError(t, err)
+		require.NoError(t, s.Group(GroupID(term%3)).write([][]byte{keyLastVoteTerm, keyLastVoteCand}[term%2], binary.BigEndian.AppendUint64(nil, term)))
+		// Killed after it wrote the pages, before the meta page.
+		killed := readStable(t, path)
+		copy(killed.db, before.db[:2*os.Getpagesize()])
+		got, err := killed.reopen(t, copies)
+		require.NoError(t, err)
+		require.Equal(t, want, got)
+	}
+	require.NoError(t, s.Close())
+	whole := readStable(t, path)
+	want, err := whole.reopen(t, copies)
+	require.NoError(t, err)
+	require.Len(t, want, 6)
+	refused := 0
+	for at := 0; at < len(whole.db); at += 23 {
+		flipped := stableFiles{bytes.Clone(whole.db), whole.sum}
+		flipped.db[at] ^= 1 << (at % 8)
+		got, err := flipped.reopen(t, copies)
+		if err != nil {
+			require.ErrorContains(t, err, "is damaged", "byte %d", at)
+			refused++
+			continue
+		}
+		require.Equal(t, want, got, "byte %d", at) // an unused page
+	}
+	require.Greater(t, refused, 300)
+}
+
+// The first release writes no checksums: what it wrote last counts.
+func TestStableStoreOfTheFirstRelease(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "stable.db")
+	for term := uint64(3); term < 6; term++ {
+		db, err := bbolt.Open(path, 0o600, nil)
+		require.NoError(t, err)
+		require.NoError(t, db.Update(func(tx *bbolt.Tx) error {
+			b, err := tx.CreateBucketIfNotExists([]byte("conf"))
+			require.NoError(t, err)
+			return b.Put([]byte("g1/CurrentTerm"), binary.BigEndian.AppendUint64(nil, term))
+		}))
+		require.NoError(t, db.Close())
+		for range 2 {
+			s, err := OpenStable(path, slog.Default())
+			require.NoError(t, err)
+			got, err := s.Group(1).GetUint64(KeyCurrentTerm)
+			require.NoError(t, err)
+			require.Equal(t, term, got)
+			require.NoError(t, s.Close())
+		}
+	}
+}
+
+func TestStableStoreThatIsCutShortIsRefused(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "stable.db")
+	s, err := OpenStable(path, slog.Default())
+	require.NoError(t, err)
+	require.NoError(t, s.Group(1).SetUint64([]byte("CurrentTerm"), 7))
+	require.NoError(t, s.Close())
+	whole, err := os.ReadFile(path)
+	require.NoError(t, err)
+	for size := 1; size < len(whole); size += 509 {
+		require.NoError(t, os.WriteFile(path, whole[:size], 0o600))
+		s, err := OpenStable(path, slog.Default())
+		if err == nil { // truncated within unused pages
+			term, err := s.Group(1).GetUint64([]byte("CurrentTerm"))
+			require.NoError(t, err)
+			require.Equal(t, uint64(7), term)
+			require.NoError(t, s.Close())
+			continue
+		}
+		require.ErrorContains(t, err, "start the node again", "cut to %d bytes", size)
+	}
+	for at := 0; at < len(whole); at += 4096 {
+		noise := bytes.Clone(whole)
+		copy(noise[at:], bytes.Repeat([]byte("x"), 4096))
+		// bbolt keeps the lock of a file it panicked on.
+		noisy := filepath.Join(t.TempDir(), "stable.db")
+		require.NoError(t, os.WriteFile(noisy, noise, 0o600))
+		s, err := OpenStable(noisy, slog.Default())
+		if err == nil { // an unreferenced page, or the other meta page
+			require.NoError(t, s.Close())
+			continue
+		}
+		require.ErrorContains(t, err, "is damaged", "page at %d", at)
+	}
+}
+
+// Raft would panic, or go on without having stored its vote.
+func TestVoteThatCannotBeWrittenEndsTheNode(t *testing.T) {
+	s, _ := openStable(t)
+	g, failed := s.Group(1), make(chan error, 1)
+	require.NoError(t, g.Set(keyLastVoteCand, []byte("n2")))
+	require.ErrorIs(t, failureOf(g.Get(keyLastVoteTerm)), raftboltdb.ErrKeyNotFound)
+	require.ErrorContains(t, failureOf(g.GetUint64(keyLastVoteCand)), "has 2 bytes")
+	require.NoError(t, s.Close())
+	s.Fail = func(err error) { failed <- err }
+	go func() {
+		defer close(failed)
+		t.Errorf("Raft goes on with %v", g.SetUint64(KeyCurrentTerm, 2))
+	}()
+	require.ErrorContains(t, <-failed, "database not open")
+	<-failed
+}
