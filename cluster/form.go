@@ -552,7 +552,7 @@ func (g *group) caughtUp(ctx context.Context, node string, want uint64) bool {
 	defer cancel()
 	b, err := p.call(ctx, methodStatus, 0)
 	var replicas []ownStatus
-	if err != nil || json.Unmarshal(b, &replicas) != nil {
+	if err != nil || Unmarshal(b, &replicas) != nil {
 		return false
 	}
 	for _, s := range replicas {

@@ -35,7 +35,7 @@ const (
 	methodQuery      method = 3  // flags u8, min index u64, query → reply
 	methodAnnounce   method = 4  // one way: applied indexes, from leaders
 	methodClock      method = 5  // → Unix microseconds
-	methodStatus     method = 6  // → JSON of the replicas here
+	methodStatus     method = 6  // → control message of the replicas here
 	methodPlacement  method = 7  // → JSON of the placement; empty: none yet
 	methodPromise    method = 8  // JSON of a placement → OK if this node joins that formation
 	methodForm       method = 9  // JSON of a placement → OK once stored: the cluster is formed
@@ -43,7 +43,7 @@ const (
 	methodGoodbye    method = 11 // id of a node that is leaving on purpose
 	methodReleased   method = 12 // id of a node → OK if the group has no replica there any more
 	methodVoid       method = 13 // incarnation of the callee's data folder, which may not be used
-	methodPast       method = 16 // → JSON of the spans that this node has observed
+	methodPast       method = 16 // → control message of the spans that this node has observed
 	methodAsk        method = 17 // the program's own question → its answer
 	methodHistory    method = 20 // history, id of the caller → history
 	methodTraced     method = 21 // a proposal or query in an envelope (trace.go) → its reply
