@@ -242,7 +242,7 @@ func (s *Service) serveSSOCallback(c *edge.Call) {
 	case !ok:
 		c.Refuse(&problem.Problem{
 			Code: core.Unauthenticated, Layer: core.LayerKey,
-			Detail: "%s: start with GET %s", Args: []any{problem.Message{Key: openid.DetailNotBegun}, problem.PathSSOLogin},
+			Detail: detailStartOver, Args: []any{problem.Message{Key: openid.DetailNotBegun}, problem.PathSSOLogin},
 		})
 		return
 	}

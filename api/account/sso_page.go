@@ -9,6 +9,7 @@ import (
 	"github.com/valyala/fasthttp"
 
 	"github.com/cloudlicenses/cloudlicenses/api/edge"
+	"github.com/cloudlicenses/cloudlicenses/api/openid"
 	"github.com/cloudlicenses/cloudlicenses/api/problem"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
@@ -72,11 +73,15 @@ func tellPerson(c *edge.Call) {
 	if c.Refusal == nil {
 		return
 	}
-	why, _, _ := strings.Cut(c.Refusal.Message().Error(), ": start with GET ") // which the link does
+	message := c.Refusal.Message()
+	if message.Key == detailStartOver { // which the link does
+		message = problem.Message{Key: openid.DetailNotBegun}
+	}
+	why := message.Error()
 	// A browser that comes by itself can't send X-Language.
 	title, german := "The login did not work", strings.HasPrefix(string(c.HTTP.Request.Header.Peek("Accept-Language")), string(core.German))
 	if german {
-		title, why = "Die Anmeldung hat nicht geklappt", c.Refusal.Message().In(core.German)
+		title, why = "Die Anmeldung hat nicht geklappt", message.In(core.German)
 	}
 	first, size := utf8.DecodeRuneInString(why)
 	var page strings.Builder
@@ -92,3 +97,6 @@ func tellPerson(c *edge.Call) {
 	h.Set("Referrer-Policy", "no-referrer")
 	c.HTTP.Response.SetBodyString(page.String())
 }
+
+// detailStartOver is the detail of a callback for a login that has not begun.
+const detailStartOver = "%s: start with GET %s"

@@ -140,7 +140,7 @@ func (d *Decoder) operation(kind Kind, o *Operation) {
 		case d.Failed():
 			return
 		case f&allowed == 0:
-			d.fail("unknown member " + quoteName(name))
+			d.fail("unknown member %s", quoteName(name))
 			return
 		case o.seen&f != 0:
 			d.duplicate(name)
@@ -350,7 +350,7 @@ func (d *Decoder) DecodeBatch(body []byte, ops []Operation) []Operation {
 		case d.Failed():
 			return ops
 		case string(name) != "operations":
-			d.fail("unknown member " + quoteName(name))
+			d.fail("unknown member %s", quoteName(name))
 			return ops
 		case seen:
 			d.duplicate(name)

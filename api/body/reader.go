@@ -20,6 +20,7 @@ type Reader struct {
 	at      int
 	depth   int
 	Problem string // the error, for a human reader; empty: none so far
+	Args    []any  // for the %s in Problem, where that can be translated
 	scratch []byte
 }
 
@@ -42,9 +43,9 @@ func (r *Reader) Text() []byte { return r.text }
 func (r *Reader) Failed() bool { return r.Problem != "" }
 
 // fail records the first error and stops parsing.
-func (r *Reader) fail(problem string) {
+func (r *Reader) fail(problem string, args ...any) {
 	if r.Problem == "" {
-		r.Problem = problem
+		r.Problem, r.Args = problem, args
 	}
 	r.at = len(r.text)
 }

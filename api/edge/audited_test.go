@@ -36,7 +36,7 @@ func TestFiltersOfAuditLogs(t *testing.T) {
 	}, query)
 	for _, name := range []string{"action", "product_id", "license_id"} {
 		_, wrong = ParseAuditQuery(url.Values{name: {id + "a"}}.Get)
-		require.Equal(t, []body.FieldError{{Parameter: name, Detail: "must be at most 100 bytes"}}, wrong)
+		require.Equal(t, []body.FieldError{{Parameter: name, Detail: "must be at most %d bytes", Args: []any{100}}}, wrong)
 	}
 }
 

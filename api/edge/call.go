@@ -314,7 +314,7 @@ func (c *Call) Fail(err error) {
 func (c *Call) Decoded() bool {
 	switch {
 	case c.Decoder.Failed():
-		c.Refuse(&problem.Problem{Code: core.MalformedRequest, Detail: c.Decoder.Problem})
+		c.Refuse(&problem.Problem{Code: core.MalformedRequest, Detail: c.Decoder.Problem, Args: c.Decoder.Args})
 	case len(c.Decoder.Invalid) > 0:
 		c.Refuse(&problem.Problem{Code: core.InvalidField, Detail: "the body has invalid fields", Invalid: c.Decoder.Invalid})
 	default:

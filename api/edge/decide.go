@@ -46,7 +46,7 @@ func (c *Call) Changed(w shard.Written, err error) bool {
 	}
 	p := problem.OfRefusal(r, "")
 	if c.Vendor != "" && p.Use != nil { // a customer's plan, and its seats from other vendors, are no vendor's business
-		p.Use, p.Detail = nil, "the customer's plan has no room for this: the customer needs a larger one"
+		p.Use, p.Args, p.Detail = nil, nil, "the customer's plan has no room for this: the customer needs a larger one"
 	}
 	if r.Detail == "" && r.Code == core.Unauthenticated && c.Key == nil {
 		p = problemNoSession

@@ -27,6 +27,6 @@ func TestMembersOfAnotherType(t *testing.T) {
 	}
 	require.Nil(t, Strictly([]byte(`{"number":2e1,"text":" u\u0308 "}`), &in))
 	require.Equal(t, []any{20, "ü"}, []any{in.Number, **in.Text})
-	require.Equal(t, &problem.Problem{Code: core.MalformedRequest, Detail: `unknown member "b"`}, Strictly([]byte(`{"object":{"b":1}}`), &in))
+	require.Equal(t, &problem.Problem{Code: core.MalformedRequest, Detail: "unknown member %s", Args: []any{`"b"`}}, Strictly([]byte(`{"object":{"b":1}}`), &in))
 	require.Equal(t, &problem.Problem{Code: core.MalformedRequest, Detail: "unexpected data after the value at byte 2"}, Strictly([]byte(`{}{}`), &in))
 }

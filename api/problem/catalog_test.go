@@ -17,6 +17,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/cloudlicenses/cloudlicenses/internal/billing"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -110,7 +111,7 @@ func TestProblemsHaveGerman(t *testing.T) {
 		}, "api/"+file)
 	}
 	require.Greater(t, checked, 200, "the handlers have moved, or say their details in another way")
-	for _, err := range []error{core.ErrEmail, core.ErrPersonName, core.ErrPassword} {
+	for _, err := range []error{core.ErrEmail, core.ErrPersonName, core.ErrPassword, billing.ErrNoEInvoice} {
 		assert.NotEqual(t, err.Error(), Message{"%s", []any{err}}.In(core.German))
 	}
 	for _, c := range []*catalog{english, german()} {

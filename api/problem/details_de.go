@@ -143,7 +143,10 @@ var germanDetails = map[string]string{
 	"may only be false: people are bound by their first single sign-on":                         "lässt sich nur ausschalten: Die Verknüpfung entsteht beim ersten Single Sign-on",
 
 	// Single sign-on.
-	"%s: start with GET %s": "%s",
+	"%s: start with GET %s": "%s: Beginnen Sie mit GET %s",
+	"a draft, or an invoice that lacks details, is no e-invoice": "ein Entwurf oder eine Rechnung mit fehlenden Angaben ist keine E-Rechnung",
+	"must be a tenant id": "muss eine Mandanten-ID sein",
+	"must be a vendor id": "muss eine Hersteller-ID sein",
 	"this browser has not started such a login, or too long ago":                    "diese Anmeldung wurde nicht in diesem Browser begonnen oder liegt zu lange zurück",
 	"can't be used: it has a query":                                                 "darf keine Parameter enthalten",
 	"must be 1 to %d domains":                                                       "muss 1 bis %s Domains enthalten",

@@ -158,7 +158,7 @@ func (s *Service) serveVerify(c *edge.Call) {
 	}
 	n.Token = bareToken(n.Token)
 	var w problem.Fields
-	checkVerification(&w, "tenant_id", "a tenant id", n.TenantID, n.Token)
+	checkVerification(&w, "tenant_id", "must be a tenant id", n.TenantID, n.Token)
 	if !c.Valid(w) {
 		return
 	}
@@ -180,8 +180,8 @@ func (s *Service) serveVerify(c *edge.Call) {
 }
 
 // checkVerification checks the fields of a verification.
-func checkVerification(w *problem.Fields, member, what, id, token string) {
-	w.Check(id == "" || len(id) > core.MaxIDLength, member, "must be %s", what)
+func checkVerification(w *problem.Fields, member, noID, id, token string) {
+	w.Check(id == "" || len(id) > core.MaxIDLength, member, noID)
 	w.Check(token == "" || len(token) > maxToken, "verification_token", "must be what follows cloudlicenses-verify= in the record's value")
 }
 

@@ -77,7 +77,7 @@ func (s *Service) serveVendorVerify(c *edge.Call) {
 	}
 	n.Token = bareToken(n.Token)
 	var w problem.Fields
-	checkVerification(&w, "vendor_id", "a vendor id", n.VendorID, n.Token)
+	checkVerification(&w, "vendor_id", "must be a vendor id", n.VendorID, n.Token)
 	if !c.Valid(w) {
 		return
 	}

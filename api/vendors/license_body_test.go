@@ -92,7 +92,8 @@ func TestEachTermIsAmendedAlone(t *testing.T) {
 	for metering, want := range map[wire.ShownMetering]string{{Period: "day"}: "must be left out with use", {By: "peak"}: "must be day or month with peak"} {
 		var w problem.Fields
 		readOverageUnit(&w, &metering)
-		require.Equal(t, problem.Fields{{Pointer: "/entitlement/metering/period", Detail: want}}, w)
+		require.Equal(t, "entitlement/metering/period", apitest.FaultsAt(w))
+		require.EqualError(t, problem.Errorf(w[0].Detail, w[0].Args...), want)
 	}
 }
 
