@@ -302,3 +302,13 @@ type TokenFacts struct {
 	Email string
 	Name  string `since:"2"`
 }
+
+// Leads reports whether a user is told about new vendors and licenses.
+func (u *User) Leads() bool {
+	return (u.Role == core.RoleOwner || u.Role == core.RoleAdmin) && u.Status != core.UserDisabled
+}
+
+// Pays reports whether a user gets mails about money.
+func (u *User) Pays() bool {
+	return (u.Role == core.RoleOwner || u.Role == core.RoleBilling) && u.Status != core.UserDisabled
+}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/plant"
 )
@@ -28,7 +29,7 @@ type link struct {
 
 // accessChain is checked in order; the first refusal is the answer. Host and tenant are
 // checked before a request gets here, and looking up asking.key has established that the key
-// is known. What follows for checkouts alone isn't listed here: the fingerprint (fingerprint.go), and
+// is known. What follows for checkouts alone isn't listed here: the fingerprint (refusesFingerprint), and
 // last the rate limits, because checking them also counts the request (see rate.go).
 var accessChain = []link{
 	{core.LayerKey, refuseExpiredKey},
@@ -87,24 +88,6 @@ func refuseHostname(a asking) core.Code {
 	return core.OK
 }
 
-// equalLower reports whether text equals lower, ignoring the case of ASCII letters. There is
-// no Unicode case folding: the Kelvin sign does not match "k".
-func equalLower(text, lower string) bool {
-	if len(text) != len(lower) {
-		return false
-	}
-	for i := range len(text) {
-		c := text[i]
-		if c >= 'A' && c <= 'Z' {
-			c += 'a' - 'A'
-		}
-		if c != lower[i] {
-			return false
-		}
-	}
-	return true
-}
-
 // refuseAddress requires an address within one of the key's networks. IPv4-mapped IPv6
 // addresses count as IPv4.
 func refuseAddress(a asking) core.Code {
@@ -151,15 +134,15 @@ func (t *tenant) admitted(c *license.Caller, scope core.Scope, now int64, f fsm.
 func (m *Machine) Admit(_ int64, command []byte) []byte {
 	h, name, payload, err := fsm.SplitHeader(command)
 	if err != nil {
-		return appendRecord(nil, &license.Ack{Code: core.Internal, Detail: err.Error()}, fsm.FirstFormat)
+		return txn.Append(nil, &license.Ack{Code: core.Internal, Detail: err.Error()}, fsm.FirstFormat)
 	}
 	o := operations[h.Op]
 	if o == nil || h.Format.Check() != nil {
-		return appendRecord(nil, &license.Ack{Code: core.Internal, Detail: errUnknownOp.Error()}, h.Format)
+		return txn.Append(nil, &license.Ack{Code: core.Internal, Detail: errUnknownOp.Error()}, h.Format)
 	}
 	if o.check != nil {
 		if err := o.check(payload); err != nil {
-			return appendRecord(nil, &license.InvoiceResult{Code: core.Internal, Detail: o.name + ": " + err.Error()}, h.Format)
+			return txn.Append(nil, &license.InvoiceResult{Code: core.Internal, Detail: o.name + ": " + err.Error()}, h.Format)
 		}
 	}
 	if !o.byKey {
@@ -167,7 +150,7 @@ func (m *Machine) Admit(_ int64, command []byte) []byte {
 	}
 	hash, err := callerHash(payload)
 	if err != nil {
-		return appendRecord(nil, &license.LeaseResult{Code: core.Internal, Detail: err.Error()}, h.Format)
+		return txn.Append(nil, &license.LeaseResult{Code: core.Internal, Detail: err.Error()}, h.Format)
 	}
 	m.admission.RLock()
 	t := m.state.tenants[core.TenantID(name)]
@@ -176,9 +159,9 @@ func (m *Machine) Admit(_ int64, command []byte) []byte {
 	m.admission.RUnlock()
 	switch {
 	case !here:
-		return appendRecord(nil, &license.LeaseResult{Code: core.StalePlacement}, h.Format)
+		return txn.Append(nil, &license.LeaseResult{Code: core.StalePlacement}, h.Format)
 	case !known:
-		return appendRecord(nil, &license.LeaseResult{Code: core.Unauthenticated, Layer: core.LayerKey}, h.Format)
+		return txn.Append(nil, &license.LeaseResult{Code: core.Unauthenticated, Layer: core.LayerKey}, h.Format)
 	}
 	return nil
 }
@@ -199,4 +182,23 @@ func callerHash(payload []byte) (hash [32]byte, err error) {
 		_, err = msgp.ReadExactBytes(rest, hash[:])
 	}
 	return hash, err
+}
+
+// guardsFingerprints reports whether the fingerprint of a checkout matters at all.
+func (t *tenant) guardsFingerprints() bool {
+	return t.alerts.BlocksAny() || t.rules.Fingerprints == core.FingerprintsEnforce
+}
+
+// refusesFingerprint reports whether the fingerprint of a checkout is refused: a blocked one always,
+// and one that isn't allowed if the tenant enforces that. The program of a registered release counts
+// as allowed.
+func (s *state) refusesFingerprint(t *tenant, k *key, c *license.Checkout) bool {
+	switch status := t.alerts.FingerprintStatus(c.Caller.Fingerprint, k.ID, c.ProductID); {
+	case status == core.StatusBlocked:
+		return true
+	case t.rules.Fingerprints != core.FingerprintsEnforce, status == core.StatusAllowed:
+		return false
+	}
+	lic, _, _ := s.findLicense(t, c.VendorID, c.ProductID)
+	return c.Caller.Fingerprint == "" || lic == nil || lic.minClient.releaseOf(c.Caller.Binary) == ""
 }

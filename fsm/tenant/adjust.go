@@ -2,6 +2,9 @@ package tenant
 
 import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -37,9 +40,9 @@ func (m *Machine) applyAdjust(t *tenant, p *license.Adjust) (*license.AdjustResu
 	record := m.adjust(t, l, o, p)
 	taken.Uses += p.Uses
 	taken.Made = append(taken.Made, adjustment{ID: p.ID, Record: record})
-	m.put(key48(nil, prefixAdjusted, t.number, o.Sequence), taken)
+	m.put(layout.Key48(nil, layout.PrefixAdjusted, t.number, o.Sequence), taken)
 	m.entry = license.Audit{
-		Action: "overage.adjust", Result: resultSuccess, LicenseID: l.ID, ProductID: l.ProductID, LeaseID: o.LeaseID, KeyID: o.KeyID,
+		Action: "overage.adjust", Result: audit.Success, LicenseID: l.ID, ProductID: l.ProductID, LeaseID: o.LeaseID, KeyID: o.KeyID,
 		User: p.Reason, Count: p.Uses, OverageCount: -p.Uses, Actor: string(p.VendorID),
 	}
 	m.recordAudit(t)
@@ -50,17 +53,17 @@ func (m *Machine) applyAdjust(t *tenant, p *license.Adjust) (*license.AdjustResu
 // no such record.
 func (m *Machine) chargeOf(t *tenant, month uint32, sequence uint64) (*license.Overage, *adjustedRecord, error) {
 	o, taken := &license.Overage{}, &adjustedRecord{}
-	value, err := m.store.Get(key448(nil, prefixOverage, t.number, month, sequence))
+	value, err := m.store.Get(layout.Key448(nil, layout.PrefixOverage, t.number, month, sequence))
 	if err != nil || value == nil {
 		return o, taken, err
 	}
-	if err := decode(o, value); err != nil {
+	if err := txn.Decode(o, value); err != nil {
 		return nil, nil, err
 	}
-	if value, err = m.store.Get(key48(nil, prefixAdjusted, t.number, sequence)); err != nil || value == nil {
+	if value, err = m.store.Get(layout.Key48(nil, layout.PrefixAdjusted, t.number, sequence)); err != nil || value == nil {
 		return o, taken, err
 	}
-	return o, taken, decode(taken, value)
+	return o, taken, txn.Decode(taken, value)
 }
 
 // adjust writes the adjustment in the current month, as past months have been billed.
@@ -73,7 +76,7 @@ func (m *Machine) adjust(t *tenant, l *pool, o *license.Overage, p *license.Adju
 		Uses: -p.Uses, PriceMinor: o.PriceMinor, Currency: o.Currency, AtMillis: m.state.clock, Adjusts: o.Sequence, AdjustsMonth: p.Month,
 		Cause: o.Cause,
 	}
-	m.put(key448(nil, prefixOverage, t.number, month, t.overageSequence), &record)
+	m.put(layout.Key448(nil, layout.PrefixOverage, t.number, month, t.overageSequence), &record)
 	minor := license.Price(o.PriceMinor, p.Uses)
 	switch {
 	case p.Month == month:

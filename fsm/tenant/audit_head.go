@@ -4,6 +4,7 @@ import (
 	"encoding/hex"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -26,32 +27,24 @@ type auditHeadData struct {
 // headDue reports whether the account is to get the head of its log on a day. An endpoint gets its
 // first one the day after it was added.
 func (t *tenant) headDue(day int64) bool {
-	if t.reviewed.HeadDay >= day || t.place != placeHere {
-		return false
-	}
-	for _, e := range t.hooks {
-		if e.wants(core.EventAuditHead) && e.Endpoint.CreatedMillis < day*millisPerDay {
-			return true
-		}
-	}
-	return false
+	return t.alerts.HeadDay() < day && t.place == placeHere && t.endpoints.Subscribed(core.EventAuditHead, day*millisPerDay)
 }
 
 // dueHeads answers QueryDueHeads.
 func (q *question) dueHeads(ask *license.ListDueHeads) (*license.AuditHeads, error) {
 	m, due := q.m, &license.AuditHeads{Day: ask.Day}
-	for at, over := 0, false; !over && !due.More; at += stretch {
+	for at, over := 0, false; !over && !due.More; at += txn.Stretch {
 		m.reading(func() {
 			all := m.state.byNumber
 			if over = m.closed || at >= len(all); !over {
-				for _, t := range all[at:min(len(all), at+stretch)] {
+				for _, t := range all[at:min(len(all), at+txn.Stretch)] {
 					if t == nil || !t.headDue(ask.Day) {
 						continue
 					}
 					if due.More = len(due.Heads) == maxHeads; due.More {
 						break
 					}
-					due.Heads = append(due.Heads, license.AuditHead{TenantID: t.name, Records: int64(t.audit.sequence), Head: t.audit.head})
+					due.Heads = append(due.Heads, license.AuditHead{TenantID: t.name, Records: int64(t.audit.Len()), Head: t.audit.State().Head})
 				}
 			}
 		})
@@ -67,9 +60,8 @@ func (m *Machine) applySendHeads(p *license.AuditHeads) (*license.Ack, error) {
 		if t == nil || !t.headDue(p.Day) {
 			continue
 		}
-		t.reviewed.HeadDay = p.Day
-		m.put(key4(prefixReviewed, t.number), &t.reviewed)
-		m.emit(t, core.EventAuditHead, &auditHeadData{t.name, h.Records, hex.EncodeToString(h.Head[:]), h.Signed})
+		m.on(t).alerts().SetHeadDay(p.Day)
+		m.on(t).Emit(core.EventAuditHead, &auditHeadData{t.name, h.Records, hex.EncodeToString(h.Head[:]), h.Signed}, 0)
 	}
 	return m.acked(core.OK, ""), nil
 }

@@ -10,6 +10,8 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -72,14 +74,14 @@ func TestTamperingShows(t *testing.T) {
 			verify := func(tenant core.TenantID) (proof license.AuditProof) {
 				out, err := m.Query(append(fsm.Header{Op: license.QueryVerify.Op, Format: fsm.LatestFormat, Epoch: 1, Tenant: tenant}.Append(nil), 0x91, 0xc2))
 				require.NoError(t, err)
-				require.NoError(t, decode(&proof, out))
+				require.NoError(t, txn.Decode(&proof, out))
 				return proof
 			}
 			require.True(t, verify("acme").Valid)
 			require.EqualValues(t, 4, verify("acme").Records)
 
 			var blocks []block
-			scan, err := m.store.Scan(key4(prefixAudit, 1), successor(key4(prefixAudit, 1)))
+			scan, err := m.store.Scan(layout.Key4(layout.PrefixAudit, 1), layout.Successor(layout.Key4(layout.PrefixAudit, 1)))
 			require.NoError(t, err)
 			for scan.Next() {
 				blocks = append(blocks, block{slices.Clone(scan.Key()), slices.Clone(scan.Value())})

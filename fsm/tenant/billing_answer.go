@@ -4,10 +4,12 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -57,7 +59,7 @@ func (q *question) overageDays(ask *license.SumOverage) (*license.OverageDays, e
 func (q *question) sumOverage(ask *license.SumOverage, daily bool) (*summing, error) {
 	sums := &summing{ask: ask, daily: daily, places: make(map[sumOf]int)}
 	month, after, ok := parseSumCursor(ask.Cursor)
-	if !ok || ask.FromMillis < 0 || ask.ToMillis <= ask.FromMillis || ask.ToMillis > maxStamp {
+	if !ok || ask.FromMillis < 0 || ask.ToMillis <= ask.FromMillis || ask.ToMillis > calendar.End {
 		sums.code = core.InvalidField
 		return sums, nil
 	}
@@ -65,15 +67,15 @@ func (q *question) sumOverage(ask *license.SumOverage, daily bool) (*summing, er
 	var scan *fsm.Scan
 	code, err := q.read(func(v view) (err error) {
 		number := v.tenant.number
-		lo := key44(nil, prefixOverage, number, first)
+		lo := layout.Key44(nil, layout.PrefixOverage, number, first)
 		if ask.Cursor != "" {
-			lo = key448(nil, prefixOverage, number, month, after+1)
+			lo = layout.Key448(nil, layout.PrefixOverage, number, month, after+1)
 		}
 		sums.clock = v.state.clock
 		if ask.VendorID != "" {
 			sums.licenses = v.tenant.licensesOf(ask.VendorID)
 		}
-		scan, err = v.store.Scan(lo, key44(nil, prefixOverage, number, last+1))
+		scan, err = v.store.Scan(lo, layout.Key44(nil, layout.PrefixOverage, number, last+1))
 		return err
 	})
 	if err != nil || code != core.OK {
@@ -86,9 +88,6 @@ func (q *question) sumOverage(ask *license.SumOverage, daily bool) (*summing, er
 	}
 	return sums, err
 }
-
-// maxStamp is the first moment of the year 10000.
-var maxStamp = time.Date(10000, 1, 1, 0, 0, 0, 0, time.UTC).UnixMilli()
 
 // licensesOf returns the ids of the tenant's licenses from a vendor.
 func (t *tenant) licensesOf(vendor core.VendorID) map[core.LicenseID]bool {
@@ -138,7 +137,7 @@ func (s *summing) add(scan *fsm.Scan) error {
 			s.next = strconv.FormatUint(uint64(month), 10) + "-" + strconv.FormatUint(o.Sequence, 10)
 			return nil
 		}
-		if err := decode(&o, scan.Value()); err != nil {
+		if err := txn.Decode(&o, scan.Value()); err != nil {
 			return err
 		}
 		if o.AtMillis >= monthEnd { // records are in order of time

@@ -2,6 +2,7 @@ package tenant
 
 import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -95,7 +96,7 @@ func (m *Machine) extendBorrowing(l *lease, h *license.Heartbeat) {
 	m.name(l.pool, l.asker().user)
 	l.expires = max(l.expires, s.lentUntil(l.pool, h.BorrowMillis))
 	s.touchLease(l)
-	m.describeLease(actionBorrow, resultSuccess, l)
+	m.describeLease(actionBorrow, audit.Success, l)
 	m.entry.Address = h.Caller.Address
 	m.recordAudit(t)
 	m.result = license.LeaseResult{Lease: s.public(l)}

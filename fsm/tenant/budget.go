@@ -6,6 +6,9 @@ import (
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -73,7 +76,7 @@ func (m *Machine) applyBudget(t *tenant, p *license.PutBudget) (*license.BudgetR
 	}
 	b := &t.budgets[at]
 	b.Minor, b.MailedMonth, b.MailedPercent = want.Minor, 0, 0 // another amount has other marks
-	m.put(key48(nil, prefixBudget, t.number, b.Number), b)
+	m.put(layout.Key48(nil, layout.PrefixBudget, t.number, b.Number), b)
 	m.auditBudget(t, actionSetBudget, b, actor, &p.By)
 	return &license.BudgetResult{Number: b.Number}, nil
 }
@@ -81,7 +84,7 @@ func (m *Machine) applyBudget(t *tenant, p *license.PutBudget) (*license.BudgetR
 func (m *Machine) applyDeleteBudget(t *tenant, p *license.DeleteBudget) (*license.Ack, error) {
 	_, actor, code := m.asker(t, &p.By, core.ActManageBilling)
 	if at, found := t.findBudget(p.Number); found && code == core.OK {
-		m.store.Delete(key48(nil, prefixBudget, t.number, p.Number))
+		m.store.Delete(layout.Key48(nil, layout.PrefixBudget, t.number, p.Number))
 		m.auditBudget(t, actionDeleteBudget, &t.budgets[at], actor, &p.By)
 		t.budgets = slices.Delete(t.budgets, at, at+1)
 	}
@@ -89,7 +92,7 @@ func (m *Machine) applyDeleteBudget(t *tenant, p *license.DeleteBudget) (*licens
 }
 
 func (m *Machine) auditBudget(t *tenant, action string, b *license.Budget, actor string, by *license.By) {
-	m.entry = license.Audit{Action: action, Result: resultSuccess, User: b.Name, Actor: actor, Address: by.Address}
+	m.entry = license.Audit{Action: action, Result: audit.Success, User: b.Name, Actor: actor, Address: by.Address}
 	if b.Axis == core.CostByKey {
 		m.entry.User, m.entry.KeyID = "", core.KeyID(b.Name)
 	}
@@ -121,15 +124,15 @@ func (m *Machine) applyBudgetsSpent(t *tenant, p *license.BudgetsSpent) (*licens
 			continue
 		}
 		b.MailedMonth, b.MailedPercent = p.Month, mark
-		m.put(key48(nil, prefixBudget, t.number, b.Number), b)
+		m.put(layout.Key48(nil, layout.PrefixBudget, t.number, b.Number), b)
 		if letter.Count++; letter.Count <= mailedBudgets {
-			letter.Budgets = append(letter.Budgets, budgetLine{b.Axis, t.budgetLabel(b), mark, amount(spent.Minor, b.Currency), amount(b.Minor, b.Currency), b.Currency})
+			letter.Budgets = append(letter.Budgets, budgetLine{b.Axis, t.budgetLabel(b), mark, txn.Amount(spent.Minor, b.Currency), txn.Amount(b.Minor, b.Currency), b.Currency})
 		}
 	}
 	if letter.Count > 0 {
-		for _, u := range t.mailed(active((*user).pays)) {
-			letter.UserID, letter.Email, letter.Name = u.User.ID, u.User.Email, u.User.Name
-			m.send(t, license.MailBudget, mustJSON(&letter))
+		for _, u := range t.users.Recipients(active((*license.User).Pays)) {
+			letter.UserID, letter.Email, letter.Name = u.ID, u.Email, u.Name
+			m.on(t).Mail(license.MailBudget, &letter, 0)
 		}
 	}
 	return m.acked(core.OK, ""), nil
@@ -147,7 +150,7 @@ func (l *loader) budget(key, value []byte) error {
 
 func (h *stateHasher) budgets(t *tenant) {
 	for i := range t.budgets {
-		h.add(&t.budgets[i])
+		h.Add(&t.budgets[i])
 	}
 }
 

@@ -8,6 +8,8 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -39,7 +41,7 @@ func (m *Machine) causeNumber(t *tenant, c license.Cause) uint64 {
 	}
 	t.knowCause(c, t.overageSequence)
 	stored := c // so that only a new one goes to the heap
-	m.put(key48(nil, prefixCause, t.number, t.overageSequence), &stored)
+	m.put(layout.Key48(nil, layout.PrefixCause, t.number, t.overageSequence), &stored)
 	return t.overageSequence
 }
 
@@ -57,7 +59,7 @@ func (l *loader) cause(key, value []byte) error {
 	if err != nil {
 		return err
 	}
-	if err := decode(&c, value); err != nil || t.causes[c] != 0 {
+	if err := txn.Decode(&c, value); err != nil || t.causes[c] != 0 {
 		return cmp.Or(err, errSeatRecord)
 	}
 	t.knowCause(c, binary.BigEndian.Uint64(key[5:]))
@@ -71,8 +73,8 @@ func (h *stateHasher) causes(t *tenant) {
 	}
 	for _, number := range slices.Sorted(maps.Keys(byNumber)) {
 		c := byNumber[number]
-		h.number(number)
-		h.add(&c)
+		h.Number(number)
+		h.Add(&c)
 	}
 }
 
@@ -81,14 +83,14 @@ func (q *question) causedSums(ask *license.SumCaused) (page *license.CausedSums,
 	page = &license.CausedSums{}
 	var scan *fsm.Scan
 	page.Code, err = q.read(func(v view) (err error) {
-		month := key44(nil, prefixOverage, v.tenant.number, ask.Month)
-		scan, err = v.store.Scan(key448(nil, prefixOverage, v.tenant.number, ask.Month, ask.After+1), successor(month))
+		month := layout.Key44(nil, layout.PrefixOverage, v.tenant.number, ask.Month)
+		scan, err = v.store.Scan(layout.Key448(nil, layout.PrefixOverage, v.tenant.number, ask.Month, ask.After+1), layout.Successor(month))
 		return err
 	})
 	if err != nil || page.Code != core.OK {
 		return page, err
 	}
-	err = sumByCause(page, scan, pageSize(ask.Limit))
+	err = sumByCause(page, scan, txn.PageSize(ask.Limit))
 	if closeErr := scan.Close(); err == nil {
 		err = closeErr
 	}
@@ -104,7 +106,7 @@ func sumByCause(page *license.CausedSums, scan *fsm.Scan, limit int) error {
 			return nil
 		}
 		o.Cause = 0 // records of the first format have none
-		if err := decode(&o, scan.Value()); err != nil {
+		if err := txn.Decode(&o, scan.Value()); err != nil {
 			return err
 		}
 		of := license.CausedSum{Cause: o.Cause, KeyID: o.KeyID, Currency: o.Currency}
@@ -131,9 +133,9 @@ func (q *question) causes(ask *license.GetCauses) (found *license.Causes, err er
 			}
 		}
 		for i, number := range ask.Causes {
-			value, err := v.store.Get(key48(nil, prefixCause, v.tenant.number, number))
+			value, err := v.store.Get(layout.Key48(nil, layout.PrefixCause, v.tenant.number, number))
 			if value != nil {
-				err = decode(&found.Causes[i], value)
+				err = txn.Decode(&found.Causes[i], value)
 			}
 			if err != nil {
 				return err

@@ -5,6 +5,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/plant"
 )
@@ -159,7 +160,7 @@ func (m *Machine) grant(t *tenant, k *key, lic *pool, c *license.Checkout, commi
 		m.warnSeats(t, lic)
 	}
 
-	m.describeLease(actionCheckout, resultSuccess, l)
+	m.describeLease(audit.ActionCheckout, audit.Success, l)
 	m.entry.Address, m.entry.LibVersion, m.entry.Binary = c.Caller.Address, c.Caller.LibVersion, c.Caller.Binary
 	m.recordAudit(t)
 	if plant.On(plant.MachinePanic) && c.User == plant.MachinePanic {
@@ -184,7 +185,7 @@ func (m *Machine) refuseCheckout(t *tenant, k *key, lic *pool, code core.Code, l
 	if lic != nil && code.NoSeat() && m.store.Format() >= 2 {
 		lic.recent.of(turnedAway).count(c.User)
 	}
-	m.describeCaller(actionCheckout, code, k, &c.Caller)
+	m.describeCaller(audit.ActionCheckout, code, k, &c.Caller)
 	m.entry.ProductID, m.entry.User, m.entry.Count = c.ProductID, c.User, c.Count
 	if lic != nil {
 		m.entry.LicenseID = lic.ID

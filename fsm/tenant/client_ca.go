@@ -8,6 +8,9 @@ import (
 	"sort"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -120,12 +123,12 @@ func (t *tenant) clientCAs() *license.ClientCAs {
 }
 
 func (m *Machine) storeClientCA(t *tenant, ca *clientCA) {
-	m.keyBytes = key44(m.keyBytes, prefixClientCA, t.number, ca.number)
+	m.keyBytes = layout.Key44(m.keyBytes, layout.PrefixClientCA, t.number, ca.number)
 	m.put(m.keyBytes, &ca.clientCARecord)
 }
 
 func (m *Machine) auditClientCA(t *tenant, action string, ca *license.ClientCA, actor string, by *license.By) {
-	m.entry = license.Audit{Action: action, Result: resultSuccess, User: ca.Subject, Actor: actor, Address: by.Address}
+	m.entry = license.Audit{Action: action, Result: audit.Success, User: ca.Subject, Actor: actor, Address: by.Address}
 	m.recordAudit(t)
 }
 
@@ -177,7 +180,7 @@ func (m *Machine) applyRemoveClientCA(t *tenant, p *license.RemoveClientCA) (*li
 		return refusedClientCAs(core.NotFound, core.WhyClientCAMissing.Text()), nil
 	}
 	t.cas = slices.DeleteFunc(t.cas, func(other *clientCA) bool { return other == ca })
-	m.store.Delete(key44(nil, prefixClientCA, t.number, ca.number))
+	m.store.Delete(layout.Key44(nil, layout.PrefixClientCA, t.number, ca.number))
 	m.auditClientCA(t, actionClientCARemove, &ca.CA, actor, &p.By)
 	return t.clientCAs(), nil
 }
@@ -228,7 +231,7 @@ func (l *loader) clientCA(key, value []byte) error {
 		return err
 	}
 	ca := &clientCA{number: number}
-	if err := decode(&ca.clientCARecord, value); err != nil {
+	if err := txn.Decode(&ca.clientCARecord, value); err != nil {
 		return err
 	}
 	if n := len(t.cas); n > 0 && number <= t.cas[n-1].number || t.clientCA(ca.CA.ID) != nil {
@@ -240,7 +243,7 @@ func (l *loader) clientCA(key, value []byte) error {
 
 func (h *stateHasher) clientCAs(list []*clientCA) {
 	for _, ca := range list {
-		h.number(uint64(ca.number))
-		h.add(&ca.clientCARecord)
+		h.Number(uint64(ca.number))
+		h.Add(&ca.clientCARecord)
 	}
 }

@@ -6,6 +6,8 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -120,7 +122,7 @@ func (m *Machine) applySetMinClient(t *tenant, p *license.MinClientVersion) (*li
 	if fresh {
 		t.admitMinClient(f)
 	}
-	m.put(key44(nil, prefixMinClient, t.number, f.number), &f.MinClientVersion)
+	m.put(layout.Key44(nil, layout.PrefixMinClient, t.number, f.number), &f.MinClientVersion)
 	return m.acked(core.OK, ""), nil
 }
 
@@ -130,7 +132,7 @@ func (l *loader) minClient(key, value []byte) error {
 		return err
 	}
 	var r license.MinClientVersion
-	if err := decode(&r, value); err != nil {
+	if err := txn.Decode(&r, value); err != nil {
 		return err
 	}
 	if int(number) != len(t.minClients)+1 {
@@ -142,4 +144,18 @@ func (l *loader) minClient(key, value []byte) error {
 	}
 	t.admitMinClient(f)
 	return nil
+}
+
+// releaseOf returns the version under which the vendor of a product has registered a program's file,
+// or "".
+func (t *tenant) releaseOf(product core.ProductID, binary string) string {
+	if binary == "" {
+		return ""
+	}
+	for _, l := range t.products[product] {
+		if version := l.minClient.releaseOf(binary); version != "" {
+			return version
+		}
+	}
+	return ""
 }

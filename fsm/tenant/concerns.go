@@ -6,6 +6,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -25,7 +26,7 @@ func (q *question) concerns(ask *license.ListConcerns) (*license.Concerns, error
 		code, err := q.read(func(v view) error {
 			scan.only, scan.tenant = v.tenant, int(v.tenant.number)-1
 			scan.found.Caps = v.capsNearlyUsed(max(v.state.clock, ask.NowMillis))
-			scan.found.Wanted, scan.found.Alerts = v.tenant.openAlerts()
+			scan.found.Wanted, scan.found.Alerts = v.tenant.alerts.CountOpen()
 			return nil
 		})
 		if err != nil || code != core.OK {
@@ -60,7 +61,7 @@ func (c *concernScan) advance(m *Machine) (more bool, err error) {
 		return false, fsm.ErrClosed
 	}
 	s := m.state
-	for n := 0; n < stretch; n++ {
+	for n := 0; n < txn.Stretch; n++ {
 		if c.tenant >= len(s.byNumber) || c.only != nil && s.byNumber[c.tenant].name != c.only.name {
 			return false, nil
 		}
@@ -213,21 +214,6 @@ func (v view) spentUnder(c *license.Cap, month uint32, now int64) (string, []spe
 		return cmp.Or(l.ProductName, string(l.ProductID)), []spend{{Currency: l.Currency, Uses: uses, Minor: minor}}
 	}
 	return "", nil
-}
-
-// openAlerts counts the open alerts about wanted seats, and those that no Concern or link tells of.
-func (t *tenant) openAlerts() (wanted, others int64) {
-	told := []core.AlertRule{core.AlertSeatsRefused, core.AlertLicenseEnds, core.AlertVendorWaits}
-	for _, a := range t.alerts {
-		switch {
-		case a.Status != core.AlertOpen, slices.Contains(told, a.Rule):
-		case a.Rule == core.AlertSeatWanted:
-			wanted++
-		default:
-			others++
-		}
-	}
-	return wanted, others
 }
 
 // lastDay answers QueryLastDay.

@@ -5,6 +5,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -18,13 +19,13 @@ func (m *Machine) applyReplaceDataKey(t *tenant, p *license.ReplaceDataKey) (*li
 	if len(p.DataKey) == 0 {
 		return m.acked(core.InvalidField, core.WhyMissing.In("data_key")), nil
 	}
-	m.store.Set(key4(prefixDataKey, t.number), p.DataKey)
+	m.store.Set(layout.Key4(layout.PrefixDataKey, t.number), p.DataKey)
 	return m.acked(core.OK, ""), nil
 }
 
 func (m *Machine) applyDataKeys(p *license.PutDataKeys) (*license.Ack, error) {
 	for _, key := range p.Keys {
-		at := key4(prefixDataKey, key.Number)
+		at := layout.Key4(layout.PrefixDataKey, key.Number)
 		now, err := m.store.Get(at)
 		if err != nil {
 			return nil, err

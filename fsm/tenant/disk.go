@@ -9,6 +9,9 @@ import (
 	"github.com/tinylib/msgp/msgp"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/delivery"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -18,18 +21,18 @@ func (m *Machine) writeDirty(w *fsm.Writer) {
 	s := m.state
 	var key, value []byte
 	set := func(k []byte, r msgp.Marshaler) {
-		value = appendRecord(value[:0], r, m.store.Format())
+		value = txn.Append(value[:0], r, m.store.Format())
 		w.Set(k, value)
 	}
-	set([]byte{prefixMeta}, s.meta())
+	set([]byte{layout.PrefixMeta}, s.meta())
 	for _, t := range s.dirtyTenants {
 		t.dirty = false
-		set(key4(prefixTenant, t.number), t.record())
+		set(layout.Key4(layout.PrefixTenant, t.number), t.record())
 	}
 	var latest latestRecord // reused for all licenses, as this runs many times a second
 	for _, l := range s.dirtyLicenses {
 		l.dirty = false
-		key = key44(key, prefixLatest, l.tenant.number, l.number)
+		key = layout.Key44(key, layout.PrefixLatest, l.tenant.number, l.number)
 		set(key, l.latest(&latest))
 		if l.recent != nil {
 			l.writeUsers(set)
@@ -38,10 +41,10 @@ func (m *Machine) writeDirty(w *fsm.Writer) {
 	for _, k := range s.dirtyKeys {
 		k.dirty = false
 		if k.spent.Month != 0 {
-			key = key44(key, prefixSpend, k.tenant.number, k.number)
+			key = layout.Key44(key, layout.PrefixSpend, k.tenant.number, k.number)
 			set(key, &k.spent)
 		}
-		key = key44(key, prefixKeyUse, k.tenant.number, k.number)
+		key = layout.Key44(key, layout.PrefixKeyUse, k.tenant.number, k.number)
 		set(key, k.useRecord())
 	}
 	var r leaseRecord
@@ -52,7 +55,7 @@ func (m *Machine) writeDirty(w *fsm.Writer) {
 		}
 		l.stored = true
 		l.record(&r)
-		key = key48(key, prefixLease, l.pool.tenant.number, l.id)
+		key = layout.Key48(key, layout.PrefixLease, l.pool.tenant.number, l.id)
 		set(key, &r)
 	}
 	s.dirtyTenants = reuse(s.dirtyTenants)
@@ -73,7 +76,7 @@ func reuse[T any](list []*T) []*T {
 func (s *state) meta() *metaRecord {
 	return &metaRecord{
 		ClockMillis: s.clock, LeadSinceMillis: s.leadSince, Tenants: uint32(len(s.byNumber)),
-		OutboxSequence: s.outboxSequence, Outbox: s.outbox, EndedFloor: s.endedFloor,
+		OutboxSequence: s.outbox.Sequence, Outbox: s.outbox.Counts, EndedFloor: s.endedFloor,
 	}
 }
 
@@ -90,7 +93,7 @@ func load(store *fsm.Store) (*state, error) {
 		if kind.load == nil {
 			continue
 		}
-		if err := each(store, []byte{kind.prefix}, l.take); err != nil {
+		if err := txn.Each(store, []byte{kind.prefix}, l.take); err != nil {
 			return nil, fmt.Errorf("records %q: %w", kind.prefix, err)
 		}
 	}
@@ -104,29 +107,12 @@ func (l *loader) take(key, value []byte) error {
 	switch {
 	case err != nil:
 		return err
-	case kind.prefix != prefixTenant && number > 0 && int(number) <= len(l.s.byNumber) && l.s.byNumber[number-1].arrival != nil:
+	case kind.prefix != layout.PrefixTenant && number > 0 && int(number) <= len(l.s.byNumber) && l.s.byNumber[number-1].arrival != nil:
 		return l.s.byNumber[number-1].arrival.keep(key, value, l.s.clock)
-	case kind.prefix == prefixEnded:
+	case kind.prefix == layout.PrefixEnded:
 		return l.ended(key, value)
 	}
 	return kind.load(l, key, value)
-}
-
-func each(store *fsm.Store, prefix []byte, take func(key, value []byte) error) (err error) {
-	scan, err := store.Scan(prefix, successor(prefix))
-	if err != nil {
-		return err
-	}
-	for scan.Next() {
-		if err = take(scan.Key(), scan.Value()); err != nil {
-			err = fmt.Errorf("key %x: %w", scan.Key(), err)
-			break
-		}
-	}
-	if closeErr := scan.Close(); err == nil {
-		err = closeErr
-	}
-	return err
 }
 
 // loader loads records into a new state, one kind after the other.
@@ -145,13 +131,13 @@ type loader struct {
 
 func (l *loader) meta(_, value []byte) error {
 	var r metaRecord
-	if err := decode(&r, value); err != nil {
+	if err := txn.Decode(&r, value); err != nil {
 		return err
 	}
 	s := l.s
 	s.setClock(r.ClockMillis)
 	s.leadSince, s.endedFloor = r.LeadSinceMillis, r.EndedFloor
-	s.outboxSequence, s.outbox = r.OutboxSequence, r.Outbox
+	s.outbox = delivery.Outbox{Sequence: r.OutboxSequence, Counts: r.Outbox}
 	l.hasMeta, l.tenants = true, r.Tenants
 	return nil
 }
@@ -174,7 +160,7 @@ func (l *loader) keyNumbers(key []byte, length int) (t *tenant, number uint32, e
 
 func (l *loader) tenant(key, value []byte) error {
 	var r tenantRecord
-	if err := decode(&r, value); err != nil {
+	if err := txn.Decode(&r, value); err != nil {
 		return err
 	}
 	number := uint32(len(l.s.byNumber)) + 1
@@ -183,9 +169,7 @@ func (l *loader) tenant(key, value []byte) error {
 		return fmt.Errorf("want tenant %d", number)
 	}
 	t := tenantOf(&r, number)
-	if len(t.notes) > 0 {
-		l.s.noting = append(l.s.noting, t)
-	}
+	l.s.noteIntents(t)
 	switch {
 	case t.removed:
 		l.s.removed[r.Name] = true
@@ -205,7 +189,7 @@ func (l *loader) license(key, value []byte) error {
 		return err
 	}
 	lic := &pool{tenant: t, number: number}
-	if err := decode(&lic.License, value); err != nil {
+	if err := txn.Decode(&lic.License, value); err != nil {
 		return err
 	}
 	if int(number) != len(t.licenseByNumber)+1 {
@@ -227,7 +211,7 @@ func (l *loader) latest(key, value []byte) error {
 		return fmt.Errorf("no license %d", number)
 	}
 	var r latestRecord
-	if err := decode(&r, value); err != nil {
+	if err := txn.Decode(&r, value); err != nil {
 		return err
 	}
 	lic := t.licenseByNumber[number-1]
@@ -256,7 +240,7 @@ func (l *loader) users(key, value []byte) error {
 		return fmt.Errorf("no license %d in use", number)
 	}
 	var r usersRecord
-	if err := decode(&r, value); err != nil {
+	if err := txn.Decode(&r, value); err != nil {
 		return err
 	}
 	recent := t.licenseByNumber[number-1].recent
@@ -296,7 +280,7 @@ func (l *loader) lease(key, value []byte) error {
 		return err
 	}
 	var r leaseRecord
-	if err := decode(&r, value); err != nil {
+	if err := txn.Decode(&r, value); err != nil {
 		return err
 	}
 	if r.ID != binary.BigEndian.Uint64(key[5:]) {
@@ -382,7 +366,7 @@ func (l *loader) credit(key, value []byte) error {
 		return err
 	}
 	var r creditRecord
-	if err := decode(&r, value); err != nil {
+	if err := txn.Decode(&r, value); err != nil {
 		return err
 	}
 	lic, k, err := t.parts(r.License, r.Key)
@@ -402,7 +386,7 @@ func (l *loader) openCharge(key, value []byte) error {
 		return err
 	}
 	var r openChargeRecord
-	if err := decode(&r, value); err != nil {
+	if err := txn.Decode(&r, value); err != nil {
 		return err
 	}
 	lic, k, err := t.parts(r.License, r.Key)
@@ -429,13 +413,13 @@ func (l *loader) finish() error {
 		s.timeTenant(t)
 		if t.place == placeFenced {
 			s.suspend(t)
-		} else if !t.removed && t.reviewed.Sequence < t.audit.sequence {
+		} else if !t.removed && t.alerts.Unreviewed(&t.audit) {
 			s.noteUnreviewed(t)
 		}
 	}
 	hour := s.clock / millisPerHour
 	for _, h := range []int64{hour - 1, hour} { // intents outlive their leases by 15 minutes
-		if err := each(l.store, endedKey(nil, max(0, h), 0, 0)[:5], l.take); err != nil {
+		if err := txn.Each(l.store, endedKey(nil, max(0, h), 0, 0)[:5], l.take); err != nil {
 			return fmt.Errorf("ended leases: %w", err)
 		}
 	}

@@ -1,6 +1,6 @@
-// Package tenant implements the tenant machine: licenses and their pools, checkout, return,
-// heartbeat, expiry, API keys, users and their sessions, usage, overage records, the audit
-// chain and the outbox of the tenants in one Raft group.
+// Package tenant implements the tenant machine, which holds the tenants of one Raft group. This package
+// has what a checkout touches: licenses and their pools, leases, queues, API keys, usage and overage. Users,
+// invoices, delivery, audit logs and alerts are parts in packages of their own, see parts.go.
 //
 // Its messages are defined in package license.
 //

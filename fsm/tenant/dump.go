@@ -1,13 +1,17 @@
 package tenant
 
-import "github.com/cloudlicenses/cloudlicenses/fsm"
+import (
+	"github.com/cloudlicenses/cloudlicenses/fsm"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+)
 
 // Dump calls visit with every record in a machine's folder, which must not be in use. The
 // messages of a record are one after the other; what precedes them in an audit block is left out.
 func Dump(cfg Config, visit func(key, messages []byte) error) error {
 	return fsm.ReadRecords(cfg.store(), func(key, value []byte) error {
-		if key[0] == prefixAudit && len(value) >= auditHeader {
-			value = value[auditHeader:]
+		if key[0] == layout.PrefixAudit {
+			value = audit.Messages(value)
 		}
 		return visit(key, value)
 	})

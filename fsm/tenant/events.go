@@ -2,9 +2,11 @@ package tenant
 
 import (
 	"encoding/json"
-	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -22,15 +24,6 @@ type licenseData struct {
 	MaxOverage    int64              `json:"max_overage"`
 	StartDate     string             `json:"start_date"`
 	EndDate       *string            `json:"end_date"` // inclusive; null: open-ended
-}
-
-// userData is the payload of events about a user.
-type userData struct {
-	TenantID core.TenantID `json:"tenant_id"`
-	UserID   core.UserID   `json:"user_id"`
-	Email    string        `json:"email"`
-	Name     string        `json:"name"`
-	Role     core.Role     `json:"role"`
 }
 
 // provisionedMail is the JSON payload of mail.provisioned. The recipient is a user, or a
@@ -62,25 +55,23 @@ type provisionedLine struct {
 // announcedLicenses limits how many licenses one mail lists.
 const announcedLicenses = 20
 
-func day(millis int64) string { return time.UnixMilli(millis).UTC().Format(time.DateOnly) }
-
 // licenseEvent records a vendor's change to a license in the audit log and notifies the
 // account's endpoints. price may be nil.
 func (m *Machine) licenseEvent(t *tenant, kind core.EventKind, l *license.License, price *license.PriceChange) {
-	m.entry = license.Audit{Action: string(kind), Result: resultSuccess, LicenseID: l.ID, ProductID: l.ProductID, Actor: string(l.VendorID), Price: price}
+	m.entry = license.Audit{Action: string(kind), Result: audit.Success, LicenseID: l.ID, ProductID: l.ProductID, Actor: string(l.VendorID), Price: price}
 	m.recordAudit(t)
-	if len(t.hooks) == 0 {
+	if !t.endpoints.Any() {
 		return
 	}
 	data := licenseData{
 		TenantID: t.name, LicenseID: l.ID, VendorID: l.VendorID, ProductID: l.ProductID, ProductName: l.ProductName, Version: l.Constraint,
-		Status: l.Status, TotalLicenses: l.Total, CommitQty: l.CommitQty, MaxOverage: l.MaxOverage, StartDate: day(l.StartMillis),
+		Status: l.Status, TotalLicenses: l.Total, CommitQty: l.CommitQty, MaxOverage: l.MaxOverage, StartDate: calendar.FormatDay(l.StartMillis),
 	}
 	if l.EndMillis != 0 {
-		last := day(l.EndMillis - 1)
+		last := calendar.FormatDay(l.EndMillis - 1)
 		data.EndDate = &last
 	}
-	m.emit(t, kind, &data)
+	m.on(t).Emit(kind, &data, 0)
 }
 
 // statusEvent reports a change of a license's status, if it has changed.
@@ -96,11 +87,6 @@ func (m *Machine) statusEvent(t *tenant, before core.LicenseStatus, l *license.L
 	}
 }
 
-// userEvent notifies the account's endpoints of an event about a user.
-func (m *Machine) userEvent(t *tenant, kind core.EventKind, u *user) {
-	m.emit(t, kind, &userData{TenantID: t.name, UserID: u.User.ID, Email: u.User.Email, Name: u.User.Name, Role: u.User.Role})
-}
-
 // announceProvisioned announces the licenses created by one command: with one event per
 // license to the endpoints, and a single mail to owners and administrators. vendor may be
 // empty.
@@ -109,17 +95,17 @@ func (m *Machine) announceProvisioned(t *tenant, licenses []*license.License, ve
 		m.licenseEvent(t, core.EventLicenseProvisioned, l, m.firstPrice(l))
 	}
 	letter := provisionedMail{TenantID: t.name, TenantURL: t.url, VendorID: licenses[0].VendorID, VendorName: vendor, Count: len(licenses)}
-	for _, u := range t.mailed((*user).leads) {
+	for _, u := range t.users.Recipients((*license.User).Leads) {
 		if letter.Licenses == nil {
 			letter.list(licenses)
 			for i := range letter.Licenses {
 				if p := m.firstPrice(licenses[i]); p != nil { // the license's contact may not see prices
 					letter.Licenses[i].Currency = p.Currency
-					letter.Licenses[i].CommitFee, letter.Licenses[i].UseFee = amount(p.CommitFeeMinor, p.Currency), amount(p.OverageFeeMinor, p.Currency)
+					letter.Licenses[i].CommitFee, letter.Licenses[i].UseFee = txn.Amount(p.CommitFeeMinor, p.Currency), txn.Amount(p.OverageFeeMinor, p.Currency)
 				}
 			}
 		}
-		letter.UserID, letter.Email, letter.Name = u.User.ID, u.User.Email, u.User.Name
+		letter.UserID, letter.Email, letter.Name = u.ID, u.Email, u.Name
 		if err := m.mailProvisioned(t, &letter); err != nil {
 			return err
 		}

@@ -2,11 +2,13 @@ package tenant
 
 import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/plant"
 )
 
 func init() {
+	handleGroup(license.OpTick, (*Machine).applyTick)
 	handleGroup(license.OpLead, (*Machine).applyLead)
 	handleGroup(license.OpExpire, (*Machine).applyExpire)
 }
@@ -116,7 +118,7 @@ func (m *Machine) expire(l *lease, by *license.Caller) error {
 		m.addCredit(l, overage)
 	}
 	m.linger(l, 0)
-	m.describeLease(actionExpire, resultSuccess, l)
+	m.describeLease(audit.ActionExpire, audit.Success, l)
 	if by != nil {
 		m.entry.Address, m.entry.LibVersion = by.Address, by.LibVersion
 	}
@@ -324,4 +326,8 @@ func (h *poolHeap) remove(i int) {
 		(*h).rise(i)
 		(*h).sink(int(moved.heapPos))
 	}
+}
+
+func (m *Machine) applyTick(*license.Tick) (*license.Ack, error) {
+	return m.acked(core.OK, ""), nil
 }

@@ -1,10 +1,11 @@
 package tenant
 
 import (
-	"crypto/sha256"
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -41,9 +42,9 @@ func BelongingsOf(m *Machine, name core.TenantID) (*Belongings, error) {
 		return nil, nil
 	}
 	left := 0
-	err := each(m.store, nil, func(key, value []byte) error {
-		if number, _, _ := scopeOf(key); number == t.number && key[0] != prefixTenant {
-			if left++; key[0] != prefixDataKey && key[0] != prefixDelivery && key[0] != prefixGathered {
+	err := txn.Each(m.store, nil, func(key, value []byte) error {
+		if number, _, _ := scopeOf(key); number == t.number && key[0] != layout.PrefixTenant {
+			if left++; key[0] != layout.PrefixDataKey && key[0] != layout.PrefixDelivery && key[0] != layout.PrefixGathered {
 				b.Records[string(renumbered(key, 0))] = slices.Clone(value)
 			}
 		}
@@ -63,8 +64,8 @@ func BelongingsOf(m *Machine, name core.TenantID) (*Belongings, error) {
 	}
 	plain := *t
 	plain.number, plain.epoch, plain.place, plain.gathered = 0, 0, placeHere, nil
-	h := &stateHasher{h: sha256.New(), format: m.store.Format()}
+	h := &stateHasher{txn.NewHasher(m.store.Format())}
 	s.hashTenant(h, &plain)
-	h.h.Sum(b.Memory[:0])
+	b.Memory = h.Sum()
 	return b, err
 }

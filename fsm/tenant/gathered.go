@@ -11,6 +11,9 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/delivery"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -34,7 +37,7 @@ type gathered struct {
 // mailProvisioned sends a mail about new licenses, or adds them to the one that is waiting.
 func (m *Machine) mailProvisioned(t *tenant, letter *provisionedMail) error {
 	if m.store.Format() == fsm.FirstFormat {
-		m.send(t, license.MailProvisioned, mustJSON(letter))
+		m.on(t).Mail(license.MailProvisioned, letter, 0)
 		return nil
 	}
 	now := m.state.clock
@@ -49,16 +52,15 @@ func (m *Machine) mailProvisioned(t *tenant, letter *provisionedMail) error {
 		due = max(now, latest.DueMillis+gatherMillis)
 		m.forgetGathered(latest)
 	}
-	m.enqueue(t, nil, &license.Outgoing{TenantID: t.name, Kind: license.MailProvisioned, AtMillis: now, NextMillis: due, Payload: mustJSON(letter)})
-	g := &gathered{gatheredRecord{to, due}, t, m.state.outboxSequence}
+	g := &gathered{gatheredRecord{to, due}, t, m.on(t).delivery().Send(license.MailProvisioned, letter, due)}
 	m.state.admitGathered(g)
-	m.put(key48(nil, prefixGathered, t.number, g.sequence), &g.gatheredRecord)
+	m.put(layout.Key48(nil, layout.PrefixGathered, t.number, g.sequence), &g.gatheredRecord)
 	return nil
 }
 
 // addProvisioned adds the licenses of a letter to a mail, unless it has left.
 func (m *Machine) addProvisioned(sequence uint64, letter *provisionedMail) (added bool, err error) {
-	o, err := m.outgoing(sequence)
+	o, err := delivery.Pending(m.store, sequence)
 	if err != nil || o == nil || o.TenantID != letter.TenantID || o.Attempts > 0 {
 		return false, err
 	}
@@ -71,25 +73,23 @@ func (m *Machine) addProvisioned(sequence uint64, letter *provisionedMail) (adde
 	}
 	all.Count += letter.Count
 	all.Licenses = append(all.Licenses, letter.Licenses[:min(len(letter.Licenses), announcedLicenses-len(all.Licenses))]...)
-	o.Payload = mustJSON(&all)
-	m.put(key8(prefixOutbox, sequence), o)
+	m.outbox().Rewrite(o, &all)
 	return true, nil
 }
 
 // withdrawProvisioned drops the mail about new licenses that is waiting for a user who gets no more
 // of them.
-func (m *Machine) withdrawProvisioned(t *tenant, u *user) error {
-	latest := t.gathered[recipient{Email: u.User.Email, UserID: u.User.ID}]
+func (m *Machine) withdrawProvisioned(t *tenant, u *license.User) error {
+	latest := t.gathered[recipient{Email: u.Email, UserID: u.ID}]
 	if latest == nil {
 		return nil
 	}
-	o, err := m.outgoing(latest.sequence)
+	o, err := delivery.Pending(m.store, latest.sequence)
 	if err != nil {
 		return fmt.Errorf("outbox: %w", err)
 	}
 	if o != nil {
-		m.unscheduleDelivery(o)
-		m.state.pending(o, -1)
+		m.outbox().Withdraw(o)
 	}
 	m.forgetGathered(latest)
 	return nil
@@ -105,7 +105,7 @@ func (s *state) admitGathered(g *gathered) {
 
 func (m *Machine) forgetGathered(g *gathered) {
 	delete(g.tenant.gathered, g.To)
-	m.store.Delete(key48(nil, prefixGathered, g.tenant.number, g.sequence))
+	m.store.Delete(layout.Key48(nil, layout.PrefixGathered, g.tenant.number, g.sequence))
 }
 
 // expireGathered forgets the mails that no longer delay the next one. Those queued behind a mail that
@@ -129,7 +129,7 @@ func (l *loader) loadGathered(key, value []byte) error {
 		return err
 	}
 	g := &gathered{tenant: t, sequence: binary.BigEndian.Uint64(key[5:])}
-	if err := decode(&g.gatheredRecord, value); err != nil {
+	if err := txn.Decode(&g.gatheredRecord, value); err != nil {
 		return err
 	}
 	l.gathered = append(l.gathered, g)
@@ -141,7 +141,7 @@ func bySequence(a, b *gathered) int { return cmp.Compare(a.sequence, b.sequence)
 // gathered adds the latest mails about a tenant's new licenses to the hash.
 func (h *stateHasher) gathered(t *tenant) {
 	for _, g := range slices.SortedFunc(maps.Values(t.gathered), bySequence) {
-		h.number(g.sequence)
-		h.add(&g.gatheredRecord)
+		h.Number(g.sequence)
+		h.Add(&g.gatheredRecord)
 	}
 }

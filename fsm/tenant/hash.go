@@ -4,14 +4,12 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
-	"hash"
 	"maps"
 	"slices"
 
-	"github.com/tinylib/msgp/msgp"
-
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -19,25 +17,12 @@ func init() { answer(license.QueryHash, (*question).hash) }
 
 // stateHasher hashes the logical state in a defined order. The hash depends neither on what
 // has been written to disk nor on how the state came about.
-type stateHasher struct {
-	h      hash.Hash
-	buf    []byte
-	format fsm.Format // of the records, so that nodes of two releases get the same hash
-}
-
-func (h *stateHasher) add(r msgp.Marshaler) {
-	h.buf = appendRecord(h.buf[:0], r, h.format)
-	h.h.Write(h.buf)
-}
-
-func (h *stateHasher) number(n uint64) {
-	h.h.Write(binary.BigEndian.AppendUint64(h.buf[:0], n))
-}
+type stateHasher struct{ *txn.Hasher }
 
 // hash returns the SHA-256 of the whole state. The caller holds mu for reading.
-func (s *state) hash(f fsm.Format) (sum [32]byte) {
-	h := &stateHasher{h: sha256.New(), format: f}
-	h.add(s.meta())
+func (s *state) hash(f fsm.Format) [32]byte {
+	h := &stateHasher{txn.NewHasher(f)}
+	h.Add(s.meta())
 	for _, name := range slices.Sorted(maps.Keys(s.tenants)) {
 		s.hashTenant(h, s.tenants[name])
 	}
@@ -46,14 +31,13 @@ func (s *state) hash(f fsm.Format) (sum [32]byte) {
 		case t.place == placeFenced:
 			s.hashTenant(h, t)
 		case t.removed || t.place != placeHere:
-			h.add(t.record())
+			h.Add(t.record())
 		}
 	}
 	h.signUps(&s.signUps)
 	s.hashIntents(h)
 	s.hashStaleAttempts(h)
-	h.h.Sum(sum[:0])
-	return sum
+	return h.Sum()
 }
 
 // people adds a license's users. Those turned away count only where there are any, as earlier
@@ -65,40 +49,40 @@ func (h *stateHasher) people(r *recent) {
 		}
 		for g := range p.sets {
 			if crowd(c) == served || p.sets[g].count() > 0 {
-				h.add(p.sets[g].record())
+				h.Add(p.sets[g].record())
 			}
 		}
 	}
 }
 
 func (s *state) hashTenant(h *stateHasher, t *tenant) {
-	h.number(uint64(t.number))
-	h.add(t.record())
+	h.Number(uint64(t.number))
+	h.Add(t.record())
 	for _, l := range t.licenseByNumber {
-		h.add(&l.License)
-		h.number(uint64(l.seats.Commit))
-		h.number(uint64(l.seats.Overage))
-		h.add(l.latest(&latestRecord{}))
+		h.Add(&l.License)
+		h.Number(uint64(l.seats.Commit))
+		h.Number(uint64(l.seats.Overage))
+		h.Add(l.latest(&latestRecord{}))
 		if l.recent != nil {
 			h.people(l.recent)
 		}
 		if r := t.seatRequests[l]; r != nil {
-			h.add(r)
+			h.Add(r)
 		}
 		if l.watchers != nil {
-			h.add(l.watchers)
+			h.Add(l.watchers)
 		}
 	}
 	for _, k := range t.keyByNumber {
-		h.add(&k.Key)
-		h.add(&k.spent)
-		h.add(k.useRecord())
+		h.Add(&k.Key)
+		h.Add(&k.spent)
+		h.Add(k.useRecord())
 	}
 	var r leaseRecord
 	for _, slot := range t.leases.order {
 		if slot.lease != nil {
 			slot.lease.record(&r)
-			h.add(&r)
+			h.Add(&r)
 		}
 	}
 	var credits []*credit
@@ -107,21 +91,19 @@ func (s *state) hashTenant(h *stateHasher, t *tenant) {
 	}
 	slices.SortFunc(credits, func(a, b *credit) int { return cmp.Compare(a.sequence, b.sequence) })
 	for _, c := range credits {
-		h.add(c.record())
+		h.Add(c.record())
 	}
 	h.openCharges(t)
 	h.causes(t)
 	h.budgets(t)
 	h.seats(t)
-	h.users(&t.users)
-	if t.sso.Revision > 0 {
-		h.add(&t.sso)
-	}
-	h.endpoints(t.hooks)
+	t.users.Hash(h.Hasher)
+	t.endpoints.Hash(h.Hasher)
 	h.provisioning(t)
-	h.vendor(&t.vendor)
-	h.fingerprints(t)
-	h.alerts(t)
+	t.book.Hash(h.Hasher)
+	t.endpoints.HashVendor(h.Hasher)
+	t.catalog.Hash(h.Hasher)
+	t.alerts.Hash(h.Hasher)
 	h.clientCAs(t.cas)
 }
 
@@ -133,8 +115,8 @@ func (h *stateHasher) openCharges(t *tenant) {
 		}
 	}
 	for _, sequence := range slices.Sorted(maps.Keys(open)) {
-		h.number(sequence)
-		h.add(open[sequence])
+		h.Number(sequence)
+		h.Add(open[sequence])
 	}
 }
 
@@ -155,9 +137,9 @@ func (s *state) hashIntents(h *stateHasher) {
 			}
 		}
 	}
-	h.number(uint64(count))
+	h.Number(uint64(count))
 	for _, n := range sum {
-		h.number(n)
+		h.Number(n)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/delivery"
 )
 
 // TestHashCoversWhatNoAuditRecordTells changes one thing at a time. Replicas that differ in it have to notice.
@@ -19,9 +20,11 @@ func TestHashCoversWhatNoAuditRecordTells(t *testing.T) {
 		func() { acme.budgets = []license.Budget{{Minor: 1}} },
 		func() { acme.seatRequests = map[*pool]*license.SeatRequest{l: {ID: "request-1"}} },
 		func() { l.watchers = &license.Watchers{} },
-		func() { acme.vendor.book.endpoint = &endpoint{} },
-		func() { acme.vendor.book.month++ },
-		func() { acme.vendor.told++ },
+		func() {
+			acme.endpoints.LoadInvoiceEndpoint(&delivery.EndpointRecord{Endpoint: license.Endpoint{ID: license.InvoiceEndpoint}})
+		},
+		func() { applyTo(t, m, acme, license.OpInvoiced.Op, &license.Invoiced{Month: 1}) },
+		func() { require.NoError(t, m.on(acme).view().delivery().LoadTold(nil, []byte{0x91, 1})) },
 		func() { s.staleAttempts.admit(intentKey{1}, staleAttemptRecord{}) },
 		func() { s.staleAttempts.tries = map[intentKey]staleAttemptRecord{{2}: {}} },
 		func() { s.staleAttempts.admit(intentKey{2}, staleAttemptRecord{Try: 1}) },

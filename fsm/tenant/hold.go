@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 )
 
 // hold is a claim on seats that is no lease yet:
@@ -117,7 +119,7 @@ func (h *hold) count(sign int64) {
 func (m *Machine) keepHold(h *hold) {
 	h.track()
 	m.state.time(h)
-	m.keyBytes = key48(m.keyBytes, prefixHold, h.tenant().number, h.number)
+	m.keyBytes = layout.Key48(m.keyBytes, layout.PrefixHold, h.tenant().number, h.number)
 	m.put(m.keyBytes, &h.holdRecord)
 }
 
@@ -125,7 +127,7 @@ func (m *Machine) keepHold(h *hold) {
 func (m *Machine) dropHold(h *hold) {
 	h.untrack()
 	m.state.timersOf(h).set(h.timerID(), never)
-	m.keyBytes = key48(m.keyBytes, prefixHold, h.tenant().number, h.number)
+	m.keyBytes = layout.Key48(m.keyBytes, layout.PrefixHold, h.tenant().number, h.number)
 	m.store.Delete(m.keyBytes)
 	for _, number := range h.Licenses {
 		m.stir(h.pool(number))
@@ -143,7 +145,7 @@ func (m *Machine) auditHold(action string, h *hold) {
 	}
 	lic := h.pool(number)
 	m.entry = license.Audit{
-		Action: action, Result: resultSuccess, KeyID: h.asker.key.ID, LicenseID: lic.ID, ProductID: lic.ProductID,
+		Action: action, Result: audit.Success, KeyID: h.asker.key.ID, LicenseID: lic.ID, ProductID: lic.ProductID,
 		User: h.User, Hostname: h.Hostname, Count: h.seats(), OverageCount: h.Overage,
 	}
 	m.recordAudit(lic.tenant)

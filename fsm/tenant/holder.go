@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -60,7 +62,7 @@ func admitCredit(c *credit) {
 }
 
 func (m *Machine) storeCredit(c *credit) {
-	m.keyBytes = key48(m.keyBytes, prefixCredit, c.tenant.number, c.sequence)
+	m.keyBytes = layout.Key48(m.keyBytes, layout.PrefixCredit, c.tenant.number, c.sequence)
 	if c.seats == 0 {
 		m.store.Delete(m.keyBytes)
 		return
@@ -164,7 +166,7 @@ func (t *tenant) admitOpenCharge(c *openCharge) {
 }
 
 func (m *Machine) storeOpenCharge(c *openCharge) {
-	m.keyBytes = key48(m.keyBytes, prefixOpenCharge, c.holder.pool.tenant.number, c.sequence)
+	m.keyBytes = layout.Key48(m.keyBytes, layout.PrefixOpenCharge, c.holder.pool.tenant.number, c.sequence)
 	if c.uses == 0 {
 		m.store.Delete(m.keyBytes)
 		return
@@ -317,8 +319,8 @@ func (m *Machine) takeBack(l *lease, c *openCharge, uses int64) (int64, error) {
 	}
 	m.adjust(t, l.pool, o, &license.Adjust{Month: month, Sequence: c.sequence, Uses: uses})
 	taken.Uses += uses
-	m.put(key48(nil, prefixAdjusted, t.number, c.sequence), taken)
-	m.describeLease(actionContinue, resultSuccess, l)
+	m.put(layout.Key48(nil, layout.PrefixAdjusted, t.number, c.sequence), taken)
+	m.describeLease(audit.ActionContinue, audit.Success, l)
 	m.entry.LeaseID, m.entry.Count, m.entry.OverageCount = o.LeaseID, uses, -uses
 	m.recordAudit(t)
 	return uses, nil

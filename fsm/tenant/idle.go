@@ -5,10 +5,9 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
-
-const actionReclaim = "reclaim" // an idle lease is released for a ticket
 
 // setIdle notes whether anybody uses a lease's program.
 func (m *Machine) setIdle(l *lease, idle bool) {
@@ -48,7 +47,7 @@ func (m *Machine) reclaim(lic *pool, w *want, kept *ahead) bool {
 		m.unseat(l)
 		l.extra.Reclaimed = true
 		m.endLease(l, core.EndReleased)
-		m.describeLease(actionReclaim, resultSuccess, l)
+		m.describeLease(audit.ActionReclaim, audit.Success, l)
 		m.recordAudit(lic.tenant)
 	}
 	return enough

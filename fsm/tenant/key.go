@@ -7,10 +7,13 @@ import (
 	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() {
+	handle(license.OpTouchKey, (*Machine).applyTouchKey)
 	handle(license.OpKey, (*Machine).applyKey)
 	handle(license.OpRestrictKey, (*Machine).applyRestrictKey)
 	handle(license.OpRotateKey, (*Machine).applyRotateKey)
@@ -137,13 +140,13 @@ func (t *tenant) admitKey(k *key) {
 }
 
 func (m *Machine) storeKey(k *key) {
-	m.keyBytes = key44(m.keyBytes, prefixKey, k.tenant.number, k.number)
+	m.keyBytes = layout.Key44(m.keyBytes, layout.PrefixKey, k.tenant.number, k.number)
 	m.put(m.keyBytes, &k.Key)
 }
 
 // auditKey records an action on a key in the audit log.
 func (m *Machine) auditKey(action string, k *key, actor string, by *license.By) {
-	m.entry = license.Audit{Action: action, Result: resultSuccess, KeyID: k.ID, Actor: actor, Address: by.Address}
+	m.entry = license.Audit{Action: action, Result: audit.Success, KeyID: k.ID, Actor: actor, Address: by.Address}
 	m.recordAudit(k.tenant)
 }
 
@@ -244,7 +247,7 @@ func (m *Machine) applyRevokeKey(t *tenant, r *license.RevokeKey) (*license.KeyR
 		k.RevokedMillis = m.state.clock
 		m.storeKey(k)
 		m.auditKey(actionKeyRevoke, k, actor, &r.By)
-		m.resolveAlerts(t, k.ID, actor)
+		m.on(t).alerts().KeyRevoked(k.ID, actor)
 	}
 	if r.ReleaseLeases {
 		for _, slot := range slices.Clone(t.leases.order) {
@@ -320,4 +323,14 @@ func (q *question) key(ask *license.FindKey) (*license.KeyFacts, error) {
 		facts.Code = code
 	}
 	return facts, err
+}
+
+// applyTouchKey records the use of a key.
+func (m *Machine) applyTouchKey(t *tenant, p *license.TouchKey) (*license.Ack, error) {
+	k := t.keyByHash[p.Hash]
+	if k == nil {
+		return m.acked(core.NotFound, core.WhyKeyMissing.Text()), nil
+	}
+	m.use(k)
+	return m.acked(core.OK, ""), nil
 }

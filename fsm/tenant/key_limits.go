@@ -13,7 +13,7 @@ import (
 
 // keyOf returns the key that made the request, or nil if a user or the platform did.
 func (m *Machine) keyOf(t *tenant, by *license.By) *key {
-	if _, session := t.users.session(by.Session, m.state.clock); by.Platform || session != nil {
+	if by.Platform || t.users.BySession(by.Session, m.state.clock) != nil {
 		return nil
 	}
 	return t.keyByHash[by.Session]

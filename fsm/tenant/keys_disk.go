@@ -1,6 +1,10 @@
 package tenant
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
+)
 
 // useRecord returns the key's use, which is stored apart from the key itself.
 func (k *key) useRecord() *keyUseRecord {
@@ -13,7 +17,7 @@ func (l *loader) key(k, value []byte) error {
 		return err
 	}
 	loaded := &key{tenant: t, number: number}
-	if err := decode(&loaded.Key, value); err != nil {
+	if err := txn.Decode(&loaded.Key, value); err != nil {
 		return err
 	}
 	if int(number) != len(t.keyByNumber)+1 {
@@ -45,7 +49,7 @@ func (l *loader) spend(k, value []byte) error {
 	if err != nil {
 		return err
 	}
-	return decode(&of.spent, value)
+	return txn.Decode(&of.spent, value)
 }
 
 func (l *loader) use(k, value []byte) error {
@@ -54,7 +58,7 @@ func (l *loader) use(k, value []byte) error {
 		return err
 	}
 	var r keyUseRecord
-	if err := decode(&r, value); err != nil {
+	if err := txn.Decode(&r, value); err != nil {
 		return err
 	}
 	if len(r.Minute.Counts) > windowSlots || len(r.Hour.Counts) > windowSlots {

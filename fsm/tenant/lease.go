@@ -9,6 +9,9 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -28,7 +31,7 @@ const (
 // applyHeartbeat extends a lease by its TTL. A lease lives until it is ended explicitly, so a
 // heartbeat still saves an overdue lease if it is applied before the Expire.
 func (m *Machine) applyHeartbeat(t *tenant, h *license.Heartbeat) (*license.LeaseResult, error) {
-	l, done, err := m.ownLease(t, actionHeartbeat, &h.Caller, h.LeaseID, core.ScopeCheckout, core.EndNone)
+	l, done, err := m.ownLease(t, audit.ActionHeartbeat, &h.Caller, h.LeaseID, core.ScopeCheckout, core.EndNone)
 	if done || err != nil {
 		return &m.result, err
 	}
@@ -56,12 +59,12 @@ func (m *Machine) applyReturn(t *tenant, r *license.Return) (*license.LeaseResul
 	if r.Crashed {
 		repeats = core.EndExpired
 	}
-	l, done, err := m.ownLease(t, actionReturn, &r.Caller, r.LeaseID, core.ScopeReturn, repeats)
+	l, done, err := m.ownLease(t, audit.ActionReturn, &r.Caller, r.LeaseID, core.ScopeReturn, repeats)
 	if done || err != nil {
 		return &m.result, err
 	}
 	if r.Crashed && l.borrowed() {
-		m.refuseLease(t, actionReturn, l.key, &r.Caller, r.LeaseID, l.pool, core.LeaseBorrowed, core.LayerNone)
+		m.refuseLease(t, audit.ActionReturn, l.key, &r.Caller, r.LeaseID, l.pool, core.LeaseBorrowed, core.LayerNone)
 		return &m.result, nil
 	}
 	if r.Crashed {
@@ -75,7 +78,7 @@ func (m *Machine) applyReturn(t *tenant, r *license.Return) (*license.LeaseResul
 	if l.pool.Seats.LingerSeconds > 0 {
 		m.linger(l, int64(l.overage)-l.extras().Uncounted)
 	}
-	m.describeLease(actionReturn, resultSuccess, l)
+	m.describeLease(audit.ActionReturn, audit.Success, l)
 	m.entry.Address, m.entry.LibVersion = r.Caller.Address, r.Caller.LibVersion
 	m.recordAudit(t)
 	m.result = license.LeaseResult{Lease: m.endedPublic(l, core.EndReturned)}
@@ -167,7 +170,7 @@ func (m *Machine) applyRelease(t *tenant, r *license.Release) (*license.LeaseRes
 // release ends a live lease against its holder's will.
 func (m *Machine) release(l *lease, actor string) {
 	m.endLease(l, core.EndReleased)
-	m.describeLease(actionRelease, resultSuccess, l)
+	m.describeLease(audit.ActionRelease, audit.Success, l)
 	m.entry.Actor = actor
 	m.recordAudit(l.pool.tenant)
 }
@@ -189,14 +192,14 @@ func (m *Machine) endLease(l *lease, reason core.EndReason) {
 	s.intents.ended(l, s.clock)
 	l.ended = true
 	if l.stored {
-		m.keyBytes = key48(m.keyBytes, prefixLease, t.number, l.id)
+		m.keyBytes = layout.Key48(m.keyBytes, layout.PrefixLease, t.number, l.id)
 		m.store.Delete(m.keyBytes)
 	}
 	r := &m.record
 	l.record(r)
 	r.EndedMillis, r.End = s.clock, reason
 	m.keyBytes = endedKey(m.keyBytes, s.clock/millisPerHour, t.number, l.id)
-	m.bytes = appendRecord(m.bytes[:0], r, m.store.Format())
+	m.bytes = txn.Append(m.bytes[:0], r, m.store.Format())
 	m.store.Add(m.keyBytes, m.bytes)
 }
 
@@ -207,7 +210,7 @@ const endedTogether = 64
 // endedKey is the key of the list for a lease that ended in the given hour. With id 0, it is
 // the tenant's first key in that hour.
 func endedKey(b []byte, hour int64, tenant uint32, id uint64) []byte {
-	return key448(b, prefixEnded, uint32(hour), tenant, id/endedTogether)
+	return layout.Key448(b, layout.PrefixEnded, uint32(hour), tenant, id/endedTogether)
 }
 
 // findEnded looks up an ended lease and reads it into m.record. Ended leases are bucketed by
@@ -264,18 +267,8 @@ func endedLeases(list []byte, r *leaseRecord) iter.Seq[error] {
 
 // put encodes a record in the scratch buffer and writes it to the store.
 func (m *Machine) put(key []byte, r msgp.Marshaler) {
-	m.bytes = appendRecord(m.bytes[:0], r, m.store.Format())
+	m.bytes = txn.Append(m.bytes[:0], r, m.store.Format())
 	m.store.Set(key, m.bytes)
-}
-
-// appendRecord appends an encoded record. Records consist of strings, numbers and lists of
-// them, so encoding can't fail.
-func appendRecord(b []byte, r msgp.Marshaler, f fsm.Format) []byte {
-	b, err := fsm.Append(b, r, f)
-	if err != nil {
-		panic("encode a record: " + err.Error())
-	}
-	return b
 }
 
 // record fills r from a live lease.

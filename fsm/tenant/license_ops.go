@@ -6,6 +6,8 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -164,7 +166,7 @@ func (s *state) shareTexts(l *pool) {
 }
 
 func (m *Machine) storeLicense(l *pool) {
-	m.keyBytes = key44(m.keyBytes, prefixLicense, l.tenant.number, l.number)
+	m.keyBytes = layout.Key44(m.keyBytes, layout.PrefixLicense, l.tenant.number, l.number)
 	m.put(m.keyBytes, &l.License)
 }
 
@@ -179,9 +181,9 @@ func (l *pool) whyInactive(clock int64) string {
 	case l.Status == core.LicenseRevoked:
 		return core.WhyLicenseRevoked.Text()
 	case l.ended(clock):
-		return core.WhyLicenseEnded.Text(day(l.EndMillis - 1))
+		return core.WhyLicenseEnded.Text(calendar.FormatDay(l.EndMillis - 1))
 	case clock < l.StartMillis:
-		return core.WhyLicenseBegins.Text(day(l.StartMillis))
+		return core.WhyLicenseBegins.Text(calendar.FormatDay(l.StartMillis))
 	}
 	return core.WhyLicenseSuspended.Text()
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -54,24 +55,24 @@ func (m *Machine) applyTerms(t *tenant, p *license.SetTerms) (*license.TermsResu
 func (m *Machine) takeTerms(t *tenant, p *license.SetTerms) {
 	s := m.state
 	actor := p.Actor
-	if u := t.users.byID[core.UserID(actor)]; u != nil {
-		actor = u.User.Email
+	if u := t.users.ByID(core.UserID(actor)); u != nil {
+		actor = u.Email
 	}
 	t.revision = p.Revision
 	if p.Plan != t.plan {
-		result := resultSuccess
+		result := audit.Success
 		if use := s.planUse(t, p.Plan, nil); exceedsPlan(&use) {
 			result = string(core.PlanLimitExceeded)
 		} else {
 			t.plan = p.Plan
-			m.keepAudit(t)
+			t.audit.Retain(t.plan, m.store.Format())
 		}
 		m.entry = license.Audit{Action: actionPlan + " " + string(p.Plan), Result: result, Actor: actor}
 		m.recordAudit(t)
 	}
 	if p.Status != t.status {
 		t.status = p.Status
-		m.entry = license.Audit{Action: actionStanding + " " + string(p.Status), Result: resultSuccess, Actor: actor}
+		m.entry = license.Audit{Action: actionStanding + " " + string(p.Status), Result: audit.Success, Actor: actor}
 		m.recordAudit(t)
 	}
 	s.touchTenant(t)
@@ -79,7 +80,7 @@ func (m *Machine) takeTerms(t *tenant, p *license.SetTerms) {
 
 func (s *state) terms(t *tenant) *license.TermsResult {
 	return &license.TermsResult{
-		Revision: t.revision, Status: t.status, Use: s.planUse(t, t.plan, nil), Country: t.country, TaxID: t.taxID, AuditDays: t.audit.days,
+		Revision: t.revision, Status: t.status, Use: s.planUse(t, t.plan, nil), Country: t.country, TaxID: t.taxID, AuditDays: t.audit.State().Days,
 	}
 }
 

@@ -10,6 +10,8 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -18,18 +20,18 @@ import (
 func loading(t *testing.T) *loader {
 	l := &loader{s: newState()}
 	for _, r := range []storedRecord{
-		{[]byte{prefixMeta}, &metaRecord{Tenants: 3}},
-		{key4(prefixTenant, 1), &tenantRecord{Name: "acme", LeaseSequence: 9, Licenses: 2, Keys: 1}},
-		{key4(prefixTenant, 2), &tenantRecord{Name: "removed", Removed: true}},
-		{key4(prefixTenant, 3), &tenantRecord{Name: "left", Place: uint8(placeLeft)}},
-		{key44(nil, prefixLicense, 1, 1), &license.License{ID: "lic-1"}},
-		{key44(nil, prefixLicense, 1, 2), &license.License{ID: "lic-2"}},
-		{key44(nil, prefixLatest, 1, 1), &latestRecord{Hour: usageRecord{Period: 7}}},
-		{key44(nil, prefixKey, 1, 1), &license.Key{ID: "k1"}},
-		{key48(nil, prefixAlert, 1, 5), &license.Alert{ID: 5}},
-		{key48(nil, prefixFingerprint, 1, 5), &license.Fingerprint{ID: 5, Uses: make([]license.FingerprintUse, 1)}},
-		{key44(nil, prefixClientCA, 1, 5), &clientCARecord{CA: license.ClientCA{ID: "ca"}}},
-		{key48(nil, prefixCause, 1, 5), &license.Cause{User: "alice"}},
+		{[]byte{layout.PrefixMeta}, &metaRecord{Tenants: 3}},
+		{layout.Key4(layout.PrefixTenant, 1), &tenantRecord{Name: "acme", LeaseSequence: 9, Licenses: 2, Keys: 1}},
+		{layout.Key4(layout.PrefixTenant, 2), &tenantRecord{Name: "removed", Removed: true}},
+		{layout.Key4(layout.PrefixTenant, 3), &tenantRecord{Name: "left", Place: uint8(placeLeft)}},
+		{layout.Key44(nil, layout.PrefixLicense, 1, 1), &license.License{ID: "lic-1"}},
+		{layout.Key44(nil, layout.PrefixLicense, 1, 2), &license.License{ID: "lic-2"}},
+		{layout.Key44(nil, layout.PrefixLatest, 1, 1), &latestRecord{Hour: usageRecord{Period: 7}}},
+		{layout.Key44(nil, layout.PrefixKey, 1, 1), &license.Key{ID: "k1"}},
+		{layout.Key48(nil, layout.PrefixAlert, 1, 5), &license.Alert{ID: 5}},
+		{layout.Key48(nil, layout.PrefixFingerprint, 1, 5), &license.Fingerprint{ID: 5, Uses: make([]license.FingerprintUse, 1)}},
+		{layout.Key44(nil, layout.PrefixClientCA, 1, 5), &clientCARecord{CA: license.ClientCA{ID: "ca"}}},
+		{layout.Key48(nil, layout.PrefixCause, 1, 5), &license.Cause{User: "alice"}},
 	} {
 		require.NoError(t, r.into(l))
 	}
@@ -42,7 +44,7 @@ type storedRecord struct {
 }
 
 func (r storedRecord) into(l *loader) error {
-	return l.take(r.key, appendRecord(nil, r.value, fsm.LatestFormat))
+	return l.take(r.key, txn.Append(nil, r.value, fsm.LatestFormat))
 }
 
 // requireOnlyFirstLoads gives each record to a loader of its own.
@@ -57,47 +59,49 @@ func requireOnlyFirstLoads(t *testing.T, records ...storedRecord) {
 var overlongWindow = windowRecord{Counts: make([]uint32, windowSlots+1)}
 
 func TestTenantsAndTheirPartsAreLoadedInOrder(t *testing.T) {
-	fourth := func(r tenantRecord) storedRecord { return storedRecord{key4(prefixTenant, 4), &r} }
+	fourth := func(r tenantRecord) storedRecord { return storedRecord{layout.Key4(layout.PrefixTenant, 4), &r} }
 	requireOnlyFirstLoads(t, fourth(tenantRecord{Name: "new"}),
 		fourth(tenantRecord{Name: "acme"}), fourth(tenantRecord{Name: "removed"}), fourth(tenantRecord{Name: "left"}),
 		fourth(tenantRecord{Name: "new", Place: uint8(placeLeft) + 1}), fourth(tenantRecord{Name: "new", Minute: overlongWindow}),
-		storedRecord{key4(prefixTenant, 5), &tenantRecord{Name: "new"}}, storedRecord{key44(nil, prefixTenant, 4, 0), &tenantRecord{Name: "new"}})
+		storedRecord{layout.Key4(layout.PrefixTenant, 5), &tenantRecord{Name: "new"}}, storedRecord{layout.Key44(nil, layout.PrefixTenant, 4, 0), &tenantRecord{Name: "new"}})
 	for _, c := range []struct {
 		prefix byte
 		value  msgp.Marshaler
 		fits   uint32
 	}{
-		{prefixLicense, &license.License{}, 3}, {prefixLatest, &latestRecord{}, 2}, {prefixMinClient, &license.MinClientVersion{}, 1},
-		{prefixLink, &linkRecord{}, 1}, {prefixProduct, &license.Product{}, 1}, {prefixWatchers, &license.Watchers{}, 2}, {prefixSeatRequest, &license.SeatRequest{}, 2},
-		{prefixKey, &license.Key{}, 2}, {prefixSpend, &spendRecord{}, 1}, {prefixKeyUse, &keyUseRecord{}, 1}, {prefixHabit, &license.Habit{}, 1},
+		{layout.PrefixLicense, &license.License{}, 3}, {layout.PrefixLatest, &latestRecord{}, 2}, {layout.PrefixMinClient, &license.MinClientVersion{}, 1},
+		{layout.PrefixLink, &linkRecord{}, 1}, {layout.PrefixProduct, &license.Product{}, 1}, {layout.PrefixWatchers, &license.Watchers{}, 2}, {layout.PrefixSeatRequest, &license.SeatRequest{}, 2},
+		{layout.PrefixKey, &license.Key{}, 2}, {layout.PrefixSpend, &spendRecord{}, 1}, {layout.PrefixKeyUse, &keyUseRecord{}, 1}, {layout.PrefixHabit, &license.Habit{}, 1},
 	} {
 		under := func(tenant, number uint32) storedRecord {
-			return storedRecord{key44(nil, c.prefix, tenant, number), c.value}
+			return storedRecord{layout.Key44(nil, c.prefix, tenant, number), c.value}
 		}
 		requireOnlyFirstLoads(t, under(1, c.fits), under(1, c.fits+1), under(1, 0), under(0, c.fits), under(4, c.fits))
 	}
-	requireOnlyFirstLoads(t, storedRecord{key44(nil, prefixLicense, 1, 3), &license.License{}},
-		storedRecord{key44(nil, prefixLicense, 1, 3), &license.License{Terms: license.Terms{Constraint: "new"}}})
-	requireOnlyFirstLoads(t, storedRecord{key44(nil, prefixMinClient, 1, 1), &license.MinClientVersion{}},
-		storedRecord{key44(nil, prefixMinClient, 1, 1), &license.MinClientVersion{MinLibVersion: "new"}})
-	requireOnlyFirstLoads(t, storedRecord{key48(nil, prefixCredit, 1, 1), &creditRecord{License: 1, Key: 1}}, storedRecord{key48(nil, prefixCredit, 1, 1), &creditRecord{}},
-		storedRecord{key48(nil, prefixOpenCharge, 1, 1), &openChargeRecord{}}, storedRecord{endedKey(nil, 0, 1, 9), &leaseRecord{ID: 9}})
-	use := func(r keyUseRecord) storedRecord { return storedRecord{key44(nil, prefixKeyUse, 1, 1), &r} }
+	requireOnlyFirstLoads(t, storedRecord{layout.Key44(nil, layout.PrefixLicense, 1, 3), &license.License{}},
+		storedRecord{layout.Key44(nil, layout.PrefixLicense, 1, 3), &license.License{Terms: license.Terms{Constraint: "new"}}})
+	requireOnlyFirstLoads(t, storedRecord{layout.Key44(nil, layout.PrefixMinClient, 1, 1), &license.MinClientVersion{}},
+		storedRecord{layout.Key44(nil, layout.PrefixMinClient, 1, 1), &license.MinClientVersion{MinLibVersion: "new"}})
+	requireOnlyFirstLoads(t, storedRecord{layout.Key48(nil, layout.PrefixCredit, 1, 1), &creditRecord{License: 1, Key: 1}}, storedRecord{layout.Key48(nil, layout.PrefixCredit, 1, 1), &creditRecord{}},
+		storedRecord{layout.Key48(nil, layout.PrefixOpenCharge, 1, 1), &openChargeRecord{}}, storedRecord{endedKey(nil, 0, 1, 9), &leaseRecord{ID: 9}})
+	use := func(r keyUseRecord) storedRecord {
+		return storedRecord{layout.Key44(nil, layout.PrefixKeyUse, 1, 1), &r}
+	}
 	requireOnlyFirstLoads(t, use(keyUseRecord{}), use(keyUseRecord{Minute: overlongWindow}), use(keyUseRecord{Hour: overlongWindow}),
-		storedRecord{key44(nil, prefixKey, 1, 2), &license.Key{Restrictions: license.Restrictions{Networks: []string{"anywhere"}}}})
+		storedRecord{layout.Key44(nil, layout.PrefixKey, 1, 2), &license.Key{Restrictions: license.Restrictions{Networks: []string{"anywhere"}}}})
 }
 
 func TestNumberedRecordsAreLoadedOnce(t *testing.T) {
 	under := func(prefix byte, number uint64, value msgp.Marshaler) storedRecord {
-		return storedRecord{key48(nil, prefix, 1, number), value}
+		return storedRecord{layout.Key48(nil, prefix, 1, number), value}
 	}
 	uses := make([]license.FingerprintUse, 1)
-	requireOnlyFirstLoads(t, under(prefixAlert, 6, &license.Alert{ID: 6}), under(prefixAlert, 6, &license.Alert{ID: 7}), under(prefixAlert, 5, &license.Alert{ID: 5}))
-	requireOnlyFirstLoads(t, under(prefixFingerprint, 6, &license.Fingerprint{ID: 6, Uses: uses}), under(prefixFingerprint, 6, &license.Fingerprint{ID: 7, Uses: uses}),
-		under(prefixFingerprint, 5, &license.Fingerprint{ID: 5, Uses: uses}), under(prefixFingerprint, 6, &license.Fingerprint{ID: 6, Text: "fp"}))
-	requireOnlyFirstLoads(t, under(prefixCause, 6, &license.Cause{User: "bob"}), under(prefixCause, 6, &license.Cause{User: "alice"}))
+	requireOnlyFirstLoads(t, under(layout.PrefixAlert, 6, &license.Alert{ID: 6}), under(layout.PrefixAlert, 6, &license.Alert{ID: 7}), under(layout.PrefixAlert, 5, &license.Alert{ID: 5}))
+	requireOnlyFirstLoads(t, under(layout.PrefixFingerprint, 6, &license.Fingerprint{ID: 6, Uses: uses}), under(layout.PrefixFingerprint, 6, &license.Fingerprint{ID: 7, Uses: uses}),
+		under(layout.PrefixFingerprint, 5, &license.Fingerprint{ID: 5, Uses: uses}), under(layout.PrefixFingerprint, 6, &license.Fingerprint{ID: 6, Text: "fp"}))
+	requireOnlyFirstLoads(t, under(layout.PrefixCause, 6, &license.Cause{User: "bob"}), under(layout.PrefixCause, 6, &license.Cause{User: "alice"}))
 	ca := func(number uint32, id core.ClientCAID) storedRecord {
-		return storedRecord{key44(nil, prefixClientCA, 1, number), &clientCARecord{CA: license.ClientCA{ID: id}}}
+		return storedRecord{layout.Key44(nil, layout.PrefixClientCA, 1, number), &clientCARecord{CA: license.ClientCA{ID: id}}}
 	}
 	requireOnlyFirstLoads(t, ca(6, "other"), ca(5, "other"), ca(6, "ca"))
 }
@@ -106,7 +110,7 @@ func TestImpossibleLeasesAreNotLoaded(t *testing.T) {
 	live := func(change func(*leaseRecord)) storedRecord {
 		r := &leaseRecord{ID: 9, License: 2, Key: 1, CommitSeats: 2, OverageSeats: 2}
 		change(r)
-		return storedRecord{key48(nil, prefixLease, 1, max(9, r.ID)), r}
+		return storedRecord{layout.Key48(nil, layout.PrefixLease, 1, max(9, r.ID)), r}
 	}
 	requireOnlyFirstLoads(t, live(func(*leaseRecord) {}),
 		live(func(r *leaseRecord) { r.ID = 8 }), live(func(r *leaseRecord) { r.ID = 10 }), live(func(r *leaseRecord) { r.End = core.EndReturned }),
@@ -127,7 +131,7 @@ func TestImpossibleUsersAreNotLoaded(t *testing.T) {
 	set := func(r usersRecord) storedRecord { return storedRecord{usersKey(used, served, grainDay), &r} }
 	requireOnlyFirstLoads(t, set(usersRecord{Dense: dense}),
 		set(usersRecord{Dense: dense, Sparse: []uint32{1}}), set(usersRecord{Dense: dense[1:]}), set(usersRecord{Sparse: make([]uint32, sparseUsers+1)}),
-		under(key44(nil, prefixUsers, 1, 1)), under(usersKey(used, crowds, grainDay)), under(usersKey(used, served, grainHour)), under(usersKey(used, served, grains)),
+		under(layout.Key44(nil, layout.PrefixUsers, 1, 1)), under(usersKey(used, crowds, grainDay)), under(usersKey(used, served, grainHour)), under(usersKey(used, served, grains)),
 		under(usersKey(numbered(0), served, grainDay)), under(usersKey(numbered(2), served, grainDay)), under(usersKey(numbered(3), served, grainDay)))
 	requireOnlyFirstLoads(t, under(additionKey(used, turnedAway, 7, 0)), under(additionKey(used, turnedAway, 6, 0)), under(additionKey(used, turnedAway, 7, 1)),
 		under(append(usersKey(used, served, grainDay), 0, 0, 0, 7, 0, 0, 0, 0)))
@@ -150,10 +154,10 @@ func TestMissingRecordsShow(t *testing.T) {
 // TestArrivalForgetsWhatARangeDeletes, from its first key up to its end.
 func TestArrivalForgetsWhatARangeDeletes(t *testing.T) {
 	a := newArrival(0)
-	live := func(n int64) []byte { return key48(nil, prefixLease, 1, uint64(n)) }
+	live := func(n int64) []byte { return layout.Key48(nil, layout.PrefixLease, 1, uint64(n)) }
 	ended := func(n int64) []byte { return endedKey(nil, n, 1, 0) }
 	for n := range int64(4) {
-		value := appendRecord(nil, &leaseRecord{ID: uint64(n)}, fsm.LatestFormat)
+		value := txn.Append(nil, &leaseRecord{ID: uint64(n)}, fsm.LatestFormat)
 		require.NoError(t, a.keep(live(n), value, 0))
 		require.NoError(t, a.keep(ended(n), value, 0))
 		require.Error(t, a.keep(live(n+1), value, 0), "under another's key")

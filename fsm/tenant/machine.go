@@ -14,6 +14,9 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/plant"
 )
@@ -76,8 +79,8 @@ type Machine struct {
 	audited   []*tenant // tenants with audit records in this entry
 	stirred   []*pool   // whose queues are served at the end of this command
 	watched   []*pool   // stirred, and with watchers; may have repetitions
-	blocks    [][]byte  // free buffers for audit blocks
-	replySize int       // average size of a result in the previous entry
+	auditor   audit.Writer
+	replySize int // average size of a result in the previous entry
 }
 
 // Open opens the machine in cfg.Dir, creating it if needed. It refuses a directory that is
@@ -103,8 +106,8 @@ func Open(cfg Config) (*Machine, error) {
 func (cfg *Config) store() fsm.StoreConfig {
 	return fsm.StoreConfig{
 		Dir: cfg.Dir, FS: cfg.FS, Kind: diskKind, Group: cfg.Group, Options: cfg.Store, Logger: cfg.Logger,
-		Lists:   []byte{prefixEnded},
-		Sealing: &fsm.Sealing{Sealer: cfg.Sealer, Scope: scopeOf, KeyPrefix: prefixDataKey},
+		Lists:   []byte{layout.PrefixEnded},
+		Sealing: &fsm.Sealing{Sealer: cfg.Sealer, Scope: scopeOf, KeyPrefix: layout.PrefixDataKey},
 	}
 }
 
@@ -276,7 +279,7 @@ func (m *Machine) acked(code core.Code, detail string) *license.Ack {
 // command encodes a command of the machine itself.
 func (m *Machine) command(op fsm.Op, payload msgp.Marshaler) []byte {
 	f := fsm.Format(m.Format())
-	return appendRecord(fsm.Header{Op: op, Format: f}.Append(nil), payload, f)
+	return txn.Append(fsm.Header{Op: op, Format: f}.Append(nil), payload, f)
 }
 
 // Format implements cluster.Machine.
@@ -368,3 +371,7 @@ func (m *Machine) Close() error {
 	m.mu.Unlock()
 	return m.store.Close()
 }
+
+// OutboxHead returns a number that changes whenever a delivery is scheduled. It has no other
+// meaning.
+func (m *Machine) OutboxHead() uint64 { return m.outboxHead.Load() }

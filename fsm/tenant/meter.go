@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -217,7 +218,7 @@ func (m *Machine) topUp(mt *meter, l *lease, at int64, goesOn bool) {
 		m.charge(lic.tenant, l.key, lic, l, cause, needs-mt.Paid)
 	}
 	mt.Paid = max(mt.Paid, needs)
-	m.put(key48(nil, prefixMeter, lic.tenant.number, mt.number), &mt.meterRecord)
+	m.put(layout.Key48(nil, layout.PrefixMeter, lic.tenant.number, mt.number), &mt.meterRecord)
 	m.state.timers.set(mt.timerID(), mt.due())
 }
 
@@ -266,7 +267,7 @@ func (m *Machine) turnMeter(mt *meter, at int64) {
 	delete(lic.seating.meters, mt.Person)
 	delete(lic.tenant.seats.meters, mt.number)
 	m.state.timers.set(mt.timerID(), never)
-	m.store.Delete(key48(nil, prefixMeter, lic.tenant.number, mt.number))
+	m.store.Delete(layout.Key48(nil, layout.PrefixMeter, lic.tenant.number, mt.number))
 }
 
 // continueMetered lets leases that count, or will, go on with a dead lease of their holder that was still there when

@@ -117,10 +117,8 @@ func (m *Machine) resume(t *tenant) {
 		}
 	}
 	s.timeTenant(t)
-	if len(t.notes) > 0 {
-		s.noting = append(s.noting, t)
-	}
-	if t.reviewed.Sequence < t.audit.sequence {
+	s.noteIntents(t)
+	if t.alerts.Unreviewed(&t.audit) {
 		s.noteUnreviewed(t)
 	}
 	s.leadSince = s.clock // as after a time without a leader: its leases could not be extended

@@ -9,6 +9,8 @@ import (
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -32,17 +34,17 @@ func newArrival(pages uint64) *arrival {
 // keep decodes a record, if it is of those kinds. An empty value deletes it.
 func (a *arrival) keep(key, value []byte, now int64) error {
 	switch {
-	case key[0] == prefixLease && len(key) == 13:
+	case key[0] == layout.PrefixLease && len(key) == 13:
 		id, r := binary.BigEndian.Uint64(key[5:]), &leaseRecord{}
 		if len(value) == 0 {
 			delete(a.leases, id)
 			return nil
 		}
-		if err := decode(r, value); err != nil || r.ID != id {
+		if err := txn.Decode(r, value); err != nil || r.ID != id {
 			return errors.Join(fmt.Errorf("lease %d makes no sense", id), err)
 		}
 		a.leases[id] = r
-	case key[0] == prefixEnded:
+	case key[0] == layout.PrefixEnded:
 		var r leaseRecord
 		var intents []storedIntent
 		for err := range endedLeases(value, &r) {
@@ -54,8 +56,8 @@ func (a *arrival) keep(key, value []byte, now int64) error {
 			}
 		}
 		setList(a.ended, string(key), intents)
-	case len(value) > 0 && (key[0] == prefixDelivery || key[0] == prefixArriving && !bytes.HasSuffix(key, make([]byte, 8))):
-		return decode(&license.Outgoing{}, value) // only checked: they are few
+	case len(value) > 0 && (key[0] == layout.PrefixDelivery || key[0] == layout.PrefixArriving && !bytes.HasSuffix(key, make([]byte, 8))):
+		return txn.Decode(&license.Outgoing{}, value) // only checked: they are few
 	}
 	return nil
 }
@@ -64,15 +66,17 @@ func (a *arrival) keep(key, value []byte, now int64) error {
 func (a *arrival) drop(tenant uint32, from, to []byte) {
 	within := func(key string) bool { return key >= string(from) && key < string(to) }
 	switch from[0] {
-	case prefixLease:
-		maps.DeleteFunc(a.leases, func(id uint64, _ *leaseRecord) bool { return within(string(key48(nil, prefixLease, tenant, id))) })
-	case prefixEnded:
+	case layout.PrefixLease:
+		maps.DeleteFunc(a.leases, func(id uint64, _ *leaseRecord) bool {
+			return within(string(layout.Key48(nil, layout.PrefixLease, tenant, id)))
+		})
+	case layout.PrefixEnded:
 		maps.DeleteFunc(a.ended, func(key string, _ []storedIntent) bool { return within(key) })
 	}
 }
 
 func arrivingKey(tenant uint32, sequence uint64) []byte {
-	return key48(nil, prefixArriving, tenant, sequence)
+	return layout.Key48(nil, layout.PrefixArriving, tenant, sequence)
 }
 
 func (m *Machine) applyExpect(p *license.Expect) (*license.Ack, error) {
@@ -92,7 +96,7 @@ func (m *Machine) applyExpect(p *license.Expect) (*license.Ack, error) {
 	}
 	t.place, t.arrival = placeArriving, newArrival(0)
 	if len(p.DataKey) > 0 {
-		m.store.Set(key4(prefixDataKey, t.number), p.DataKey)
+		m.store.Set(layout.Key4(layout.PrefixDataKey, t.number), p.DataKey)
 	}
 	return m.acked(core.OK, ""), nil
 }
@@ -141,13 +145,13 @@ func (m *Machine) refuseCopy(t *tenant, err error) (*license.Ack, error) {
 
 // endsLater reports whether a record has leases that ended in an hour that the clock has not reached.
 func (s *state) endsLater(r license.Record) bool {
-	return len(r.Key) >= 5 && r.Key[0] == prefixEnded && int64(binary.BigEndian.Uint32(r.Key[1:])) > s.clock/millisPerHour
+	return len(r.Key) >= 5 && r.Key[0] == layout.PrefixEnded && int64(binary.BigEndian.Uint32(r.Key[1:])) > s.clock/millisPerHour
 }
 
 // renumbered returns a copy of a tenant's key with another tenant's number; nil: it is not of a kind that
 // moves.
 func renumbered(key []byte, number uint32) []byte {
-	if len(key) == 0 || key[0] == prefixTenant || key[0] == prefixDataKey {
+	if len(key) == 0 || key[0] == layout.PrefixTenant || key[0] == layout.PrefixDataKey {
 		return nil
 	}
 	kind := kindByPrefix[key[0]]
@@ -169,7 +173,7 @@ func (m *Machine) storePage(t *tenant, p *license.Page) error {
 			return fmt.Errorf("%w: range from %x", errCopy, r.From)
 		}
 		if to == nil {
-			to = successor(tenantPrefix(from))
+			to = layout.Successor(tenantPrefix(from))
 		}
 		t.arrival.drop(t.number, from, to)
 		m.store.DeleteRange(from, to)
@@ -183,7 +187,7 @@ func (m *Machine) storePage(t *tenant, p *license.Page) error {
 			return fmt.Errorf("%w: key %x: %w", errCopy, r.Key, err)
 		}
 		switch {
-		case key[0] == prefixEnded && int64(binary.BigEndian.Uint32(key[1:])) < m.state.endedFloor:
+		case key[0] == layout.PrefixEnded && int64(binary.BigEndian.Uint32(key[1:])) < m.state.endedFloor:
 		case len(r.Value) == 0:
 			m.store.Delete(key)
 		default:
@@ -226,7 +230,7 @@ func (m *Machine) arrivedRecord(slot *tenant) (*tenantRecord, error) {
 		return nil, err
 	}
 	r := &tenantRecord{}
-	if err := decode(r, value); err != nil || r.Name != slot.name || r.Removed || len(r.Minute.Counts) > windowSlots {
+	if err := txn.Decode(r, value); err != nil || r.Name != slot.name || r.Removed || len(r.Minute.Counts) > windowSlots {
 		return nil, fmt.Errorf("%w: the tenant's own record", errCopy)
 	}
 	r.Epoch, r.Place = slot.epoch, uint8(placeHere)
@@ -245,10 +249,10 @@ func (m *Machine) loadArrived(slot *tenant) (*tenant, *loader, error) {
 	l.s.byNumber[t.number-1] = t
 	for i := range recordKinds {
 		kind := &recordKinds[i]
-		if kind.load == nil || kind.tenantAt == 0 || kind.prefix == prefixTenant || kind.prefix == prefixLease {
+		if kind.load == nil || kind.tenantAt == 0 || kind.prefix == layout.PrefixTenant || kind.prefix == layout.PrefixLease {
 			continue
 		}
-		err := each(m.store, key4(kind.prefix, t.number), func(key, value []byte) error {
+		err := txn.Each(m.store, layout.Key4(kind.prefix, t.number), func(key, value []byte) error {
 			if err := kind.load(l, key, value); err != nil {
 				return fmt.Errorf("%w: %w", errCopy, err)
 			}
@@ -289,45 +293,23 @@ func (m *Machine) moveIn(slot *tenant) error {
 	return m.adoptOutgoing(t, l.gathered)
 }
 
-// adoptOutgoing gives a tenant's pending deliveries their place in this group's outbox. They get new numbers,
-// in the same order, and after those in the tenant's log of deliveries.
+// adoptOutgoing moves a tenant's pending deliveries into this group's outbox, and renumbers its gathered mails.
 func (m *Machine) adoptOutgoing(t *tenant, mails []*gathered) error {
-	s := m.state
 	m.store.Delete(arrivingKey(t.number, 0))
-	pending := make(map[uint64]*license.Outgoing)
-	err := m.eachOutgoing(key4(prefixArriving, t.number), func(key []byte, o *license.Outgoing) {
-		m.store.Delete(key)
-		pending[o.Sequence] = o
-	})
-	if err == nil {
-		err = m.eachOutgoing(key4(prefixDelivery, t.number), func(key []byte, o *license.Outgoing) {
-			s.outboxSequence = max(s.outboxSequence, o.Sequence)
-			if pending[o.Sequence] != nil {
-				m.store.Delete(key)
-			}
-		})
+	slices.SortFunc(mails, bySequence)
+	var sequences []uint64
+	for _, g := range mails {
+		m.store.Delete(layout.Key48(nil, layout.PrefixGathered, t.number, g.sequence))
+		sequences = append(sequences, g.sequence)
 	}
+	numbers, err := m.on(t).delivery().Adopt(sequences)
 	if err != nil {
 		return err
 	}
-	sequences, latest := slices.Collect(maps.Keys(pending)), make(map[uint64]*gathered)
 	for _, g := range mails {
-		m.store.Delete(key48(nil, prefixGathered, t.number, g.sequence))
-		sequences, latest[g.sequence] = append(sequences, g.sequence), g
+		g.sequence = numbers[g.sequence]
+		m.state.admitGathered(g)
+		m.put(layout.Key48(nil, layout.PrefixGathered, t.number, g.sequence), &g.gatheredRecord)
 	}
-	slices.Sort(sequences)
-	for _, before := range slices.Compact(sequences) {
-		s.outboxSequence++
-		if o := pending[before]; o != nil && (o.EndpointID == "" || t.endpoint(o.EndpointID) != nil) {
-			o.Sequence = s.outboxSequence
-			s.pending(o, 1)
-			m.schedule(t, t.endpoint(o.EndpointID), o)
-		}
-		if g := latest[before]; g != nil {
-			g.sequence = s.outboxSequence
-			s.admitGathered(g)
-			m.put(key48(nil, prefixGathered, t.number, g.sequence), &g.gatheredRecord)
-		}
-	}
-	return m.countDeadWebhooks(t, 1)
+	return nil
 }

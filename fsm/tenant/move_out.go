@@ -9,6 +9,8 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -77,8 +79,8 @@ func (m *Machine) exportOf(ask *license.GetPage) *export {
 	}
 	e := &export{attempt: ask.Attempt, number: t.number}
 	e.watch = m.store.Watch(e.wants)
-	for _, prefix := range append(m.state.prefixesOf(t), []byte{prefixOutbox}) {
-		e.unread = append(e.unread, [2][]byte{prefix, successor(prefix)})
+	for _, prefix := range append(m.state.prefixesOf(t), []byte{layout.PrefixOutbox}) {
+		e.unread = append(e.unread, [2][]byte{prefix, layout.Successor(prefix)})
 	}
 	m.export.Store(e)
 	return e
@@ -94,7 +96,7 @@ func (m *Machine) endExport(a *license.Attempt) {
 // wants reports whether a key may be one of the tenant's. Only the value says whose a pending delivery is.
 func (e *export) wants(key []byte) bool {
 	number, _, _ := scopeOf(key)
-	return number == e.number && key[0] != prefixTenant && key[0] != prefixDataKey || key[0] == prefixOutbox
+	return number == e.number && key[0] != layout.PrefixTenant && key[0] != layout.PrefixDataKey || key[0] == layout.PrefixOutbox
 }
 
 // fill fills the latest page.
@@ -141,7 +143,7 @@ func (e *export) beginRound(m *Machine) error {
 	m.reading(func() {
 		t, applied = m.state.leaving(&e.attempt), m.state.applied
 		if t != nil && t.place == placeFenced {
-			own := license.Record{Key: arrivingKey(0, 0), Value: appendRecord(nil, t.record(), m.store.Format())}
+			own := license.Record{Key: arrivingKey(0, 0), Value: txn.Append(nil, t.record(), m.store.Format())}
 			end = &license.Page{Records: []license.Record{own}, ClockMillis: m.state.clock, Leases: int64(len(t.leases.byID))}
 			for _, pool := range t.licenseByNumber {
 				end.Seats += pool.seats.InUse()
@@ -184,9 +186,9 @@ func (e *export) add(key, value []byte) bool {
 		return false
 	}
 	e.size += len(key) + len(value)
-	if key[0] == prefixOutbox {
+	if key[0] == layout.PrefixOutbox {
 		var o license.Outgoing
-		if value != nil && (decode(&o, value) != nil || o.TenantID != e.attempt.TenantID) {
+		if value != nil && (txn.Decode(&o, value) != nil || o.TenantID != e.attempt.TenantID) {
 			return true
 		}
 		key = arrivingKey(0, binary.BigEndian.Uint64(key[1:]))

@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -33,7 +35,7 @@ func (m *Machine) name(l *pool, user string) {
 	}
 	u := &namedUser{namedRecord{l.number, user, m.state.clock}, m.nextNumber(l.tenant)}
 	l.seating.named[user] = u
-	m.put(key48(nil, prefixNamed, l.tenant.number, u.number), &u.namedRecord)
+	m.put(layout.Key48(nil, layout.PrefixNamed, l.tenant.number, u.number), &u.namedRecord)
 }
 
 func (st *seating) sortedNamed() (all []*namedUser) {
@@ -78,13 +80,13 @@ func (m *Machine) applyNamedUsers(t *tenant, p *license.PutNamedUsers) (*license
 	}
 	for _, u := range leaving {
 		delete(l.seating.named, u.User)
-		m.store.Delete(key48(nil, prefixNamed, t.number, u.number))
+		m.store.Delete(layout.Key48(nil, layout.PrefixNamed, t.number, u.number))
 	}
 	for _, user := range users {
 		m.name(l, user)
 	}
 	m.entry = license.Audit{
-		Action: actionNamedUsers, Result: resultSuccess, LicenseID: l.ID, ProductID: l.ProductID, Count: int64(len(users)), Actor: actor, Address: p.By.Address,
+		Action: actionNamedUsers, Result: audit.Success, LicenseID: l.ID, ProductID: l.ProductID, Count: int64(len(users)), Actor: actor, Address: p.By.Address,
 	}
 	m.recordAudit(t)
 	m.stir(l)

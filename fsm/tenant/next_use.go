@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -14,7 +16,7 @@ func init() { answer(license.QueryNextUses, (*question).nextUses) }
 func (q *question) nextUses(ask *license.ListNextUses) (page *license.NextUses, err error) {
 	page = &license.NextUses{}
 	page.Code, err = q.read(func(v view) error {
-		now, all := max(v.state.clock, min(ask.NowMillis, maxStamp)), v.tenant.licenseOrder
+		now, all := max(v.state.clock, min(ask.NowMillis, calendar.End)), v.tenant.licenseOrder
 		from, found := slices.BinarySearchFunc(all, ask.Cursor, func(l *pool, id string) int { return strings.Compare(string(l.ID), id) })
 		if found {
 			from++
@@ -23,7 +25,7 @@ func (q *question) nextUses(ask *license.ListNextUses) (page *license.NextUses, 
 			if !l.inForce(now) || ask.LicenseID != "" && l.ID != ask.LicenseID {
 				continue
 			}
-			if len(page.Items) == pageSize(ask.Limit) {
+			if len(page.Items) == txn.PageSize(ask.Limit) {
 				page.Next = string(page.Items[len(page.Items)-1].LicenseID)
 				break
 			}

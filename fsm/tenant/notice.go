@@ -7,6 +7,8 @@ import (
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -29,7 +31,7 @@ func (t *tenant) findNotice(key []byte) int {
 }
 
 func (m *Machine) removeNotice(t *tenant, at int) {
-	m.store.Delete(key48(nil, prefixNotice, t.number, t.notices[at].number))
+	m.store.Delete(layout.Key48(nil, layout.PrefixNotice, t.number, t.notices[at].number))
 	t.notices = slices.Delete(t.notices, at, at+1)
 }
 
@@ -50,7 +52,7 @@ func (m *Machine) applyPutNotice(t *tenant, p *license.PutNotice) (*license.Ack,
 	}
 	n := &notice{PutNotice: *p, number: t.nextNotice()}
 	t.notices = append(t.notices, n)
-	m.put(key48(nil, prefixNotice, t.number, n.number), &n.PutNotice)
+	m.put(layout.Key48(nil, layout.PrefixNotice, t.number, n.number), &n.PutNotice)
 	return m.acked(core.OK, ""), nil
 }
 
@@ -118,7 +120,7 @@ func (l *loader) notice(key, value []byte) error {
 		return err
 	}
 	n := &notice{number: binary.BigEndian.Uint64(key[5:])}
-	if err := decode(&n.PutNotice, value); err != nil {
+	if err := txn.Decode(&n.PutNotice, value); err != nil {
 		return err
 	}
 	if n.number < t.nextNotice() {
@@ -134,7 +136,7 @@ func (l *loader) link(key, value []byte) error {
 		return err
 	}
 	var r linkRecord
-	if err := decode(&r, value); err != nil {
+	if err := txn.Decode(&r, value); err != nil {
 		return err
 	}
 	if int(number) != len(t.links)+1 {
@@ -148,18 +150,18 @@ func (l *loader) link(key, value []byte) error {
 // revisions and the latest mails about new licenses.
 func (h *stateHasher) provisioning(t *tenant) {
 	for _, f := range t.minClients {
-		h.add(&f.MinClientVersion)
+		h.Add(&f.MinClientVersion)
 	}
 	for i := range t.links {
-		h.add(&t.links[i])
+		h.Add(&t.links[i])
 	}
 	for _, n := range t.notices {
-		h.number(n.number)
-		h.add(&n.PutNotice)
+		h.Number(n.number)
+		h.Add(&n.PutNotice)
 	}
 	for _, r := range t.rejected {
-		h.number(r.number)
-		h.add(&r.rejectedRecord)
+		h.Number(r.number)
+		h.Add(&r.rejectedRecord)
 	}
 	h.gathered(t)
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -48,28 +49,31 @@ var (
 // Errors for commands that can't be decoded.
 var (
 	errUnknownOp = errors.New("unknown command")
-	errTrailing  = errors.New("bytes left over after the payload")
 	errTenant    = errors.New("the header names a tenant and must not, or the reverse")
 )
 
-// decode decodes a payload and fails if any bytes are left over.
-func decode(into msgp.Unmarshaler, payload []byte) error {
-	rest, err := into.UnmarshalMsg(payload)
-	if err == nil && len(rest) > 0 {
-		err = errTrailing
-	}
-	return err
-}
-
-// register adds a command to the table. It panics if the number is taken.
+// register adds a command to the table.
 func register[P, R any](c license.Command[P, R], o operation) *operation {
 	o.name = reflect.TypeFor[P]().Name()
 	_, o.leased = any((*R)(nil)).(*license.LeaseResult)
-	if operations[c.Op] != nil {
-		panic(fmt.Sprintf("command %d is registered twice: %s and %s", c.Op, operations[c.Op].name, o.name))
+	return addOperation(c.Op, &o)
+}
+
+// addOperation panics if the number is taken.
+func addOperation(op fsm.Op, o *operation) *operation {
+	if operations[op] != nil {
+		panic(fmt.Sprintf("command %d is registered twice: %s and %s", op, operations[op].name, o.name))
 	}
-	operations[c.Op] = &o
-	return &o
+	operations[op] = o
+	return o
+}
+
+// addAnswer panics if the number is taken.
+func addAnswer(op fsm.Op, answer func(*question, []byte) (msgp.Marshaler, error)) {
+	if answers[op] != nil {
+		panic(fmt.Sprintf("query %d is answered twice", op))
+	}
+	answers[op] = answer
 }
 
 // handle registers the handler of a command for an existing tenant.
@@ -83,7 +87,7 @@ func handleInto[P, R any, PM fsm.Message[P], RM fsm.Result[R]](c license.Command
 	return register(c, operation{subject: subjectTenant, apply: func(m *Machine, _ core.TenantID, t *tenant, payload []byte) (msgp.Marshaler, error) {
 		command := into(m)
 		*command = *new(P) // fields of later formats may be missing in the payload
-		if err := decode(command, payload); err != nil {
+		if err := txn.Decode(command, payload); err != nil {
 			return nil, err
 		}
 		return apply(m, t, command)
@@ -94,7 +98,7 @@ func handleInto[P, R any, PM fsm.Message[P], RM fsm.Result[R]](c license.Command
 func handleNamed[P, R any, PM fsm.Message[P], RM fsm.Result[R]](c license.Command[P, R], apply func(*Machine, core.TenantID, PM) (RM, error)) *operation {
 	return register(c, operation{subject: subjectName, apply: func(m *Machine, name core.TenantID, _ *tenant, payload []byte) (msgp.Marshaler, error) {
 		command := PM(new(P))
-		if err := decode(command, payload); err != nil {
+		if err := txn.Decode(command, payload); err != nil {
 			return nil, err
 		}
 		return apply(m, name, command)
@@ -105,28 +109,44 @@ func handleNamed[P, R any, PM fsm.Message[P], RM fsm.Result[R]](c license.Comman
 func handleGroup[P, R any, PM fsm.Message[P], RM fsm.Result[R]](c license.Command[P, R], apply func(*Machine, PM) (RM, error)) *operation {
 	return register(c, operation{apply: func(m *Machine, _ core.TenantID, _ *tenant, payload []byte) (msgp.Marshaler, error) {
 		command := PM(new(P))
-		if err := decode(command, payload); err != nil {
+		if err := txn.Decode(command, payload); err != nil {
 			return nil, err
 		}
 		return apply(m, command)
 	}})
 }
 
-// grows makes Admit refuse commands that have grown too long to be decoded.
-func grows[P, R any, PM fsm.Message[P]](_ license.Command[P, R], o *operation) {
-	o.check = func(payload []byte) error { return decode(PM(new(P)), payload) }
-}
-
 // answer registers the handler of a query.
 func answer[P, R any, PM fsm.Message[P], RM fsm.Message[R]](q license.Query[P, R], look func(*question, PM) (RM, error)) {
-	if answers[q.Op] != nil {
-		panic(fmt.Sprintf("query %d is answered twice", q.Op))
-	}
-	answers[q.Op] = func(asked *question, payload []byte) (msgp.Marshaler, error) {
+	addAnswer(q.Op, func(asked *question, payload []byte) (msgp.Marshaler, error) {
 		query := PM(new(P))
-		if err := decode(query, payload); err != nil {
-			return nil, fmt.Errorf("%w: %w", errQuery, err)
+		if err := txn.Decode(query, payload); err != nil {
+			return nil, fmt.Errorf("%w: %w", txn.ErrQuery, err)
 		}
 		return look(asked, query)
+	})
+}
+
+// mount registers the handlers of a part whose commands and queries are about one tenant.
+func mount[T, V any](part *txn.Part[T, V], begin func(change) T, narrow func(view) V) {
+	mountAs(subjectTenant, part, begin, func(q *question, look func(V) error) (core.Code, error) {
+		return q.read(func(v view) error { return look(narrow(v)) })
+	})
+}
+
+func mountAs[T, V any](about subject, part *txn.Part[T, V], begin func(change) T, read func(*question, func(V) error) (core.Code, error)) {
+	for _, c := range part.Commands {
+		o := addOperation(c.Op, &operation{name: c.Name, subject: about, small: c.Small})
+		o.apply = func(m *Machine, _ core.TenantID, t *tenant, payload []byte) (msgp.Marshaler, error) {
+			return c.Apply(begin(m.on(t)), payload)
+		}
+		if c.Grows {
+			o.check = c.Decode
+		}
+	}
+	for _, query := range part.Queries {
+		addAnswer(query.Op, func(q *question, payload []byte) (msgp.Marshaler, error) {
+			return query.Answer(func(look func(V) error) (core.Code, error) { return read(q, look) }, payload)
+		})
 	}
 }

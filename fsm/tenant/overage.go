@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -78,7 +79,7 @@ func (m *Machine) book(t *tenant, k *key, l *pool, lease *lease, cause license.C
 		Sequence: t.overageSequence, LicenseID: l.ID, LeaseID: core.LeaseID(lease.id), KeyID: k.ID,
 		Uses: uses, PriceMinor: fee, Currency: l.Currency, AtMillis: s.clock, Cause: m.causeNumber(t, cause),
 	}
-	m.keyBytes = key448(m.keyBytes, prefixOverage, t.number, s.now[grainMonth].number, t.overageSequence)
+	m.keyBytes = layout.Key448(m.keyBytes, layout.PrefixOverage, t.number, s.now[grainMonth].number, t.overageSequence)
 	m.put(m.keyBytes, &m.overage)
 	m.openCharge(lease, uses)
 	m.warnCaps(t, k, l, uses, minor)

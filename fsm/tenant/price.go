@@ -5,6 +5,8 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -62,13 +64,13 @@ func (m *Machine) priceChange(before, now *license.License) *license.PriceChange
 
 // mailRaise tells those who pay of a raise.
 func (m *Machine) mailRaise(t *tenant, l *license.License, vendor string, p *license.PriceChange) {
-	for _, u := range t.mailed((*user).pays) {
-		m.send(t, license.MailPriceRaise, mustJSON(&raiseMail{
-			TenantID: t.name, TenantURL: t.url, UserID: u.User.ID, Email: u.User.Email, Name: u.User.Name,
+	for _, u := range t.users.Recipients((*license.User).Pays) {
+		m.on(t).Mail(license.MailPriceRaise, &raiseMail{
+			TenantID: t.name, TenantURL: t.url, UserID: u.ID, Email: u.Email, Name: u.Name,
 			VendorID: l.VendorID, VendorName: vendor, LicenseID: l.ID, Product: l.ProductName, Currency: p.Currency,
-			CommitFee: amount(p.CommitFeeMinor, p.Currency), CommitFeeBefore: amount(p.Former.CommitFeeMinor, p.Currency),
-			UseFee: amount(p.OverageFeeMinor, p.Currency), UseFeeBefore: amount(p.Former.OverageFeeMinor, p.Currency),
-			From: day(p.Former.UntilMillis),
-		}))
+			CommitFee: txn.Amount(p.CommitFeeMinor, p.Currency), CommitFeeBefore: txn.Amount(p.Former.CommitFeeMinor, p.Currency),
+			UseFee: txn.Amount(p.OverageFeeMinor, p.Currency), UseFeeBefore: txn.Amount(p.Former.OverageFeeMinor, p.Currency),
+			From: calendar.FormatDay(p.Former.UntilMillis),
+		}, 0)
 	}
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -158,12 +159,12 @@ func (t *tenant) owns(email, domain string) bool {
 	_, at, _ := strings.Cut(email, "@")
 	within := func(domain string) bool { return at == domain || strings.HasSuffix(at, "."+domain) }
 	led := false
-	for _, u := range t.users.order {
-		_, theirs, _ := strings.Cut(u.User.Email, "@")
-		if u.User.Email == email || domain == "" && u.leads() && (within(theirs) || strings.HasSuffix(theirs, "."+at)) {
+	for u := range t.users.All {
+		_, theirs, _ := strings.Cut(u.Email, "@")
+		if u.Email == email || domain == "" && u.Leads() && (within(theirs) || strings.HasSuffix(theirs, "."+at)) {
 			return true
 		}
-		led = led || u.leads()
+		led = led || u.Leads()
 	}
 	if domain == "" {
 		return !led
@@ -191,18 +192,18 @@ func (m *Machine) applyLinkVendor(t *tenant, p *license.LinkVendor) (*license.Ac
 		}
 	}
 	t.links = append(t.links, linkRecord{VendorID: p.VendorID, Name: p.Name, AtMillis: m.state.clock})
-	m.keyBytes = key44(m.keyBytes, prefixLink, t.number, uint32(len(t.links)))
+	m.keyBytes = layout.Key44(m.keyBytes, layout.PrefixLink, t.number, uint32(len(t.links)))
 	m.put(m.keyBytes, &t.links[len(t.links)-1])
 	kind := mailLinked
 	if p.Asks {
 		kind = mailAsks
 		m.vendorAsks(t, p)
 	}
-	for _, u := range t.mailed((*user).leads) {
-		m.send(t, kind, mustJSON(&linkMail{
-			TenantID: t.name, TenantURL: t.url, UserID: u.User.ID, Email: u.User.Email, Name: u.User.Name, VendorID: p.VendorID, VendorName: p.Name,
+	for _, u := range t.users.Recipients((*license.User).Leads) {
+		m.on(t).Mail(kind, &linkMail{
+			TenantID: t.name, TenantURL: t.url, UserID: u.ID, Email: u.Email, Name: u.Name, VendorID: p.VendorID, VendorName: p.Name,
 			Domain: p.Domain,
-		}))
+		}, 0)
 	}
 	return m.acked(core.OK, ""), nil
 }

@@ -11,10 +11,10 @@ import (
 
 // TestOwnedAddresses checks which addresses count as the tenant's, so that a vendor can't mail strangers.
 func TestOwnedAddresses(t *testing.T) {
-	made := &tenant{}
+	m, made := bareTenant(t)
 	require.True(t, made.owns("x@other.example", ""), "nobody can tell")
 	add := func(email string, role core.Role) {
-		made.users.order = append(made.users.order, &user{userRecord: userRecord{User: license.User{Email: email, Role: role, Status: core.UserActive}}})
+		applyTo(t, m, made, license.OpPutUser.Op, &license.PutUser{By: license.By{Platform: true}, ID: core.UserID(email), Email: email, Role: role})
 	}
 	add("dev@dev.example", core.RoleViewer)
 	require.True(t, made.owns("x@other.example", ""))

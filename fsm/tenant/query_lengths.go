@@ -5,6 +5,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -12,7 +13,7 @@ func init() { answer(license.QueryLogLengths, (*question).logLengths) }
 
 // logLengths answers QueryLogLengths. The cursor is the number of the last tenant seen.
 func (q *question) logLengths(ask *license.ListLogLengths) (*license.LogLengths, error) {
-	after, ok := parseCursor(ask.Cursor)
+	after, ok := txn.ParseCursor(ask.Cursor)
 	if !ok {
 		return &license.LogLengths{Code: core.InvalidField}, nil
 	}
@@ -27,11 +28,11 @@ func (q *question) logLengths(ask *license.ListLogLengths) (*license.LogLengths,
 		if s.tenants[t.name] != t || !t.isCustomer() {
 			continue
 		}
-		if len(page.Items) == pageSize(ask.Limit) {
+		if len(page.Items) == txn.PageSize(ask.Limit) {
 			page.Next = strconv.FormatUint(uint64(t.number-1), 10)
 			break
 		}
-		page.Items = append(page.Items, license.LogLength{TenantID: t.name, Records: t.audit.sequence})
+		page.Items = append(page.Items, license.LogLength{TenantID: t.name, Records: t.audit.Len()})
 	}
 	return page, nil
 }

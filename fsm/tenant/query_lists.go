@@ -7,6 +7,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -35,7 +36,7 @@ func (q *question) licenses(ask *license.ListLicenses) (*license.LicensePage, er
 			page.Items = []license.LicenseState{v.state.shown(l)}
 			return nil
 		}
-		limit := pageSize(ask.Limit)
+		limit := txn.PageSize(ask.Limit)
 		for _, l := range v.tenant.licenseOrder[v.tenant.licensesAfter(ask.Cursor):] {
 			if len(page.Items) == limit {
 				page.Next = string(page.Items[limit-1].License.ID)
@@ -80,12 +81,12 @@ func (s *state) shown(l *pool) license.LicenseState {
 // leases answers QueryLeases.
 func (q *question) leases(ask *license.ListLeases) (*license.LeasePage, error) {
 	page := &license.LeasePage{}
-	after, ok := parseCursor(ask.Cursor)
+	after, ok := txn.ParseCursor(ask.Cursor)
 	if !ok {
 		page.Code, page.Detail = core.InvalidField, core.WhyNotACursor.In("cursor")
 		return page, nil
 	}
-	limit, search := pageSize(ask.Limit), fsm.ParseSearch(ask.Search)
+	limit, search := txn.PageSize(ask.Limit), fsm.ParseSearch(ask.Search)
 	for scanned, more := 0, true; more; {
 		code, err := q.read(func(v view) error {
 			var k *key
@@ -101,7 +102,7 @@ func (q *question) leases(ask *license.ListLeases) (*license.LeasePage, error) {
 			}
 			table := &v.tenant.leases
 			order := table.order[table.after(after):]
-			for _, slot := range order[:min(len(order), stretch)] {
+			for _, slot := range order[:min(len(order), txn.Stretch)] {
 				l := slot.lease
 				if l != nil && (k == nil || l.key == k) && wantsLease(ask, l) && search.Finds(l.user, l.hostname) {
 					if len(page.Items) == limit {
@@ -113,9 +114,9 @@ func (q *question) leases(ask *license.ListLeases) (*license.LeasePage, error) {
 				}
 				after = slot.id
 			}
-			scanned += stretch
-			more = len(order) > stretch
-			if more && scanned >= maxScanned {
+			scanned += txn.Stretch
+			more = len(order) > txn.Stretch
+			if more && scanned >= txn.MaxScanned {
 				page.Next = strconv.FormatUint(after, 10)
 				more = false
 			}
@@ -135,18 +136,9 @@ func wantsLease(ask *license.ListLeases, l *lease) bool {
 	return (ask.LicenseID == "" || l.pool.ID == ask.LicenseID) && (ask.User == "" || l.user == ask.User)
 }
 
-// parseCursor parses a decimal cursor. An empty one is the beginning.
-func parseCursor(text string) (uint64, bool) {
-	if text == "" {
-		return 0, true
-	}
-	n, err := strconv.ParseUint(text, 10, 64)
-	return n, err == nil
-}
-
 // keys answers QueryKeys.
 func (q *question) keys(ask *license.ListKeys) (*license.KeyPage, error) {
-	limit := pageSize(ask.Limit)
+	limit := txn.PageSize(ask.Limit)
 	ids, code, err := q.firstKeys(ask, limit+1)
 	page := &license.KeyPage{Code: code}
 	if err != nil || code != core.OK {
@@ -176,11 +168,11 @@ func (q *question) firstKeys(ask *license.ListKeys, n int) (ids []core.KeyID, co
 	}
 	var names []named
 	search := fsm.ParseSearch(ask.Search)
-	for from := 0; from == 0 || len(names) == stretch; from += stretch {
+	for from := 0; from == 0 || len(names) == txn.Stretch; from += txn.Stretch {
 		code, err = q.read(func(v view) error {
 			all := v.tenant.keyByNumber
 			names = names[:0]
-			for _, k := range all[min(from, len(all)):min(from+stretch, len(all))] {
+			for _, k := range all[min(from, len(all)):min(from+txn.Stretch, len(all))] {
 				names = append(names, named{k.ID, k.AppName})
 			}
 			return nil

@@ -1,48 +1,27 @@
 package tenant
 
 import (
-	"errors"
 	"fmt"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
-
-// stretch is how many records a query reads each time it holds the lock, so that long lists
-// don't block Apply.
-const stretch = 2048
-
-// maxScanned limits how many records are examined for one page of a filtered list. The page
-// then ends early, and its cursor continues from there.
-const maxScanned = 200_000
-
-// maxPage limits the size of a page, regardless of the requested limit.
-const maxPage = 10_000
-
-func pageSize(limit int64) int {
-	if limit <= 0 {
-		return core.DefaultListLimit
-	}
-	return int(min(limit, maxPage))
-}
-
-// errQuery is returned for queries that can't be decoded.
-var errQuery = errors.New("undecodable query")
 
 // Query answers a read from local state (see cluster.Machine). An error means that the query
 // can't be decoded or a read failed.
 func (m *Machine) Query(query []byte) ([]byte, error) {
 	h, name, payload, err := fsm.SplitHeader(query)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", errQuery, err)
+		return nil, fmt.Errorf("%w: %w", txn.ErrQuery, err)
 	}
 	if err := h.Format.Check(); err != nil {
-		return nil, fmt.Errorf("%w: %w", errQuery, err)
+		return nil, fmt.Errorf("%w: %w", txn.ErrQuery, err)
 	}
 	known := answers[h.Op]
 	if known == nil {
-		return nil, fmt.Errorf("query %d: %w: unknown number", h.Op, errQuery)
+		return nil, fmt.Errorf("query %d: %w: unknown number", h.Op, txn.ErrQuery)
 	}
 	q := &question{m: m, name: core.TenantID(name), epoch: h.Epoch}
 	r, err := known(q, payload)

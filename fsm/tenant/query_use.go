@@ -7,6 +7,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -36,7 +37,7 @@ func (q *question) use(ask *license.SumUse) (*license.UsePage, error) {
 			return page, err
 		}
 	}
-	limit := pageSize(ask.Limit)
+	limit := txn.PageSize(ask.Limit)
 	for scan.tenant < scan.end {
 		if err := scan.advance(q.m); err != nil {
 			return nil, err
@@ -61,7 +62,7 @@ func (u *useScan) advance(m *Machine) error {
 	}
 	s := m.state
 	u.end = min(u.end, len(s.byNumber))
-	for n := 0; n < stretch && u.tenant < u.end; n++ {
+	for n := 0; n < txn.Stretch && u.tenant < u.end; n++ {
 		t := s.byNumber[u.tenant]
 		if u.license >= len(t.licenseByNumber) || u.license == 0 && s.tenants[t.name] != t {
 			u.tenant, u.license = u.tenant+1, 0

@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -14,7 +15,7 @@ func init() { answer(license.QueryQueue, (*question).queue) }
 // queue answers QueryQueue.
 func (q *question) queue(ask *license.ListQueue) (*license.TicketPage, error) {
 	page := &license.TicketPage{}
-	after, ok := parseCursor(ask.Cursor)
+	after, ok := txn.ParseCursor(ask.Cursor)
 	if !ok {
 		page.Code, page.Detail = core.InvalidField, core.WhyNotACursor.In("cursor")
 		return page, nil
@@ -30,7 +31,7 @@ func (q *question) queue(ask *license.ListQueue) (*license.TicketPage, error) {
 			return nil
 		}
 		found := v.tenant.findTickets(k, ask, after)
-		if limit := pageSize(ask.Limit); len(found) > limit {
+		if limit := txn.PageSize(ask.Limit); len(found) > limit {
 			found, page.Next = found[:limit], strconv.FormatUint(found[limit-1].number, 10)
 		}
 		for _, h := range found {

@@ -4,6 +4,7 @@ import (
 	"sync"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -36,7 +37,7 @@ func (m *Machine) applyLimitTenant(t *tenant, p *license.LimitTenant) (*license.
 		k.refused = limitRefusals{}
 	}
 	m.state.touchTenant(t)
-	m.entry = license.Audit{Action: actionTenantLimit, Result: resultSuccess, Actor: actorPlatform, Address: p.By.Address}
+	m.entry = license.Audit{Action: actionTenantLimit, Result: audit.Success, Actor: audit.ActorPlatform, Address: p.By.Address}
 	m.recordAudit(t)
 	return m.acked(core.OK, ""), nil
 }

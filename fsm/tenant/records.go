@@ -2,25 +2,20 @@ package tenant
 
 import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/delivery"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 //go:generate go run github.com/tinylib/msgp@v1.6.5 -file=records.go -o=records_gen.go -io=false -tests=false -unexported
 //msgp:limit arrays:65536 maps:0
-//msgp:shim core.Code as:string using:string/core.Code mode:cast
 //msgp:shim core.Currency as:string using:string/core.Currency mode:cast
 //msgp:shim core.EndReason as:uint8 using:uint8/core.EndReason mode:cast
-//msgp:shim core.KeyID as:string using:string/core.KeyID mode:cast
-//msgp:shim core.Layer as:string using:string/core.Layer mode:cast
 //msgp:shim core.LicenseID as:string using:string/core.LicenseID mode:cast
 //msgp:shim core.Plan as:string using:string/core.Plan mode:cast
-//msgp:shim core.ProductID as:string using:string/core.ProductID mode:cast
-//msgp:shim core.Role as:string using:string/core.Role mode:cast
 //msgp:shim core.TenantID as:string using:string/core.TenantID mode:cast
 //msgp:shim core.TenantStatus as:string using:string/core.TenantStatus mode:cast
-//msgp:shim core.TokenPurpose as:string using:string/core.TokenPurpose mode:cast
 //msgp:shim core.UserID as:string using:string/core.UserID mode:cast
-//msgp:shim core.UserStatus as:string using:string/core.UserStatus mode:cast
 //msgp:shim core.VendorID as:string using:string/core.VendorID mode:cast
 
 // metaRecord is the state of the machine as a whole.
@@ -31,18 +26,8 @@ type metaRecord struct {
 	LeadSinceMillis int64
 	Tenants         uint32 // highest tenant number
 	OutboxSequence  uint64 // last one assigned
-	Outbox          outboxCounts
+	Outbox          delivery.Counts
 	EndedFloor      int64 // Unix hours; ended leases of earlier hours are deleted
-}
-
-// outboxCounts counts the outbox's deliveries by state.
-//
-//msgp:tuple outboxCounts
-type outboxCounts struct {
-	Mails        int64 // pending
-	Webhooks     int64 // pending
-	DeadMails    int64 // failed permanently
-	DeadWebhooks int64 // failed permanently
 }
 
 // tenantRecord is a tenant without the records that belong to it.
@@ -69,37 +54,14 @@ type tenantRecord struct {
 	Country            string
 	TaxID              string
 	Removed            bool // a tombstone: only the name is left
-	Notes              []intentRecord
-	AuditDays          int64              `since:"2"` // this and the next two: see auditChain
-	AuditFrom          auditMark          `since:"2"`
-	AuditMarks         []auditMark        `since:"2"`
+	Notes              []audit.Intent
+	AuditDays          int64              `since:"2"` // this and the next two: see audit.State
+	AuditFrom          audit.Mark         `since:"2"`
+	AuditMarks         []audit.Mark       `since:"2"`
 	Logins             license.LoginRules `since:"2"`
 	Place              uint8              `since:"2"` // a presence, see move.go
 	Pages              uint64             `since:"2"` // received, of a tenant that moves here
 	SeatSequence       uint64             `since:"2"` // the last number of a hold, meter, named user, group or product's rules
-}
-
-// auditMark is a place in an audit log: before the first record since a time.
-//
-//msgp:tuple auditMark
-type auditMark struct {
-	AtMillis int64
-	Sequence uint64   // of the last record before it
-	Head     [32]byte // hash of the last block before it
-}
-
-// intentRecord is an action that is about to be taken elsewhere, see external_action.go.
-//
-//msgp:tuple intentRecord
-type intentRecord struct {
-	ID        [16]byte
-	AtMillis  int64
-	Action    string
-	LicenseID core.LicenseID
-	ProductID core.ProductID
-	Subject   string
-	Actor     string
-	Address   string
 }
 
 // keyUseRecord is the recent use of a key.
@@ -343,14 +305,6 @@ type staleAttemptRecord struct {
 	AtMillis int64
 }
 
-// bookRecord is the state of an account's invoicing.
-//
-//msgp:tuple bookRecord
-type bookRecord struct {
-	Month    uint32 // latest month whose invoices have all been issued
-	Endpoint endpointRecord
-}
-
 // linkRecord is a vendor that was announced to the tenant. Its key is its number, in order of
 // creation.
 //
@@ -402,143 +356,10 @@ type signUpRecord struct {
 	Right      int64
 }
 
-// toldRecord is the sequence number of the last event that a vendor's account received from
-// the directory.
-//
-//msgp:tuple toldRecord
-type toldRecord struct {
-	Sequence uint64
-}
-
-// reviewRecord is how far a tenant's audit log has been reviewed, see review.go.
-//
-//msgp:tuple reviewRecord
-type reviewRecord struct {
-	Sequence     uint64 // of the last record reviewed
-	Millis       int64  // of its block, at least
-	ForgotMillis int64  // when unused fingerprints were last forgotten for want of room
-	Salt         [16]byte
-	Facts        int64 // how many are known
-	HeadDay      int64 // when the head was last sent, see audit_head.go
-	MailedMonday int64 // the last week that is done, see weekly.go
-}
-
-// factRecord is a fact that is known, see lookout.go.
-//
-//msgp:tuple factRecord
-type factRecord struct {
-	AtMillis int64 // since when
-}
-
-// userRecord is a user with all sessions, tokens and credentials.
-//
-//msgp:vartuple userRecord
-type userRecord struct {
-	User         license.User
-	PasswordHash []byte
-	Secret       []byte // of the second factor, encrypted by the sender
-	Pending      []byte // secret of a second factor that hasn't been confirmed yet
-	Step         int64  // time step of the last code accepted
-	LastToken    [32]byte
-	Tokens       []tokenRecord   // oldest first
-	Sessions     []sessionRecord // oldest first
-	Logins       []loginRecord   // oldest first
-	Identity     identityRecord
-	Passkeys     []license.Passkey `since:"2"` // oldest first
-	Groups       []string          `since:"2"` // as in the latest license.SSOLogin
-}
-
-// identityRecord is the user's identity at an OpenID provider, recorded at the first single
-// sign-on. The provider may reassign an e-mail address to another person, but never a subject
-// (OpenID Connect Core 1.0, 5.7). Empty: none yet.
-//
-//msgp:tuple identityRecord
-type identityRecord struct {
-	Issuer  string
-	Subject string
-}
-
-// loginRecord is a completed single sign-on, or an answer of a passkey, stored so that its state or
-// challenge can't be used again.
-//
-//msgp:tuple loginRecord
-type loginRecord struct {
-	State       [32]byte
-	UntilMillis int64 // after this time it would be refused as too old anyway
-}
-
-// tokenRecord is a one-time token that was sent by mail.
-//
-//msgp:tuple tokenRecord
-type tokenRecord struct {
-	Hash          [32]byte // SHA-256
-	Purpose       core.TokenPurpose
-	ExpiresMillis int64
-}
-
-// sessionRecord is a live session.
-//
-//msgp:tuple sessionRecord
-type sessionRecord struct {
-	Hash    [32]byte // SHA-256 of the session's token
-	Session license.Session
-}
-
-// guardRecord counts failed log-ins for one address, whether or not it belongs to a user.
-//
-//msgp:vartuple guardRecord
-type guardRecord struct {
-	Email        [32]byte // SHA-256 of the address
-	Last         [16]byte // the latest attempt, so that it isn't counted twice
-	Known        bool     // the address belongs, or belonged, to a user
-	Failures     int64    // since SinceMillis, of all sources but known browsers
-	SinceMillis  int64
-	LockedMillis int64          // end of the lock-out of them all; 0: not locked
-	Sources      []sourceRecord `since:"2"` // oldest first
-}
-
-// sourceRecord counts the failed log-ins of one source for an address.
-//
-//msgp:tuple sourceRecord
-type sourceRecord struct {
-	Source       license.Source
-	Failures     int64 // since SinceMillis
-	SinceMillis  int64
-	LockedMillis int64 // end of the lock-out; 0: not locked
-}
-
-// invitationRecord is the last invitation mailed to an address, whether or not the address
-// still belongs to a user.
-//
-//msgp:tuple invitationRecord
-type invitationRecord struct {
-	Email         [32]byte // SHA-256 of the address
-	ExpiresMillis int64    // expiry of its token
-}
-
-// endpointRecord is a webhook endpoint with its secrets and the state of its deliveries.
-//
-//msgp:tuple endpointRecord
-type endpointRecord struct {
-	Endpoint   license.Endpoint
-	Secrets    []endpointSecret // newest first
-	Deliveries uint64           // last number assigned
-	Pending    int64
-	Settled    []uint64 // sequence numbers of the deliveries in the log, ascending
-}
-
 // clientCARecord is a CA of client certificates with its revocation list.
 //
 //msgp:tuple clientCARecord
 type clientCARecord struct {
 	CA      license.ClientCA
 	Serials []byte `msg:"Serials,limit=1048576"` // as in license.PutClientCRL
-}
-
-// endpointSecret signs webhook deliveries.
-//
-//msgp:tuple endpointSecret
-type endpointSecret struct {
-	Text        string // "whsec_…"
-	UntilMillis int64  // end of its validity; 0: no end, as for the newest
 }

@@ -6,10 +6,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/Masterminds/semver/v3"
-
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -63,37 +63,7 @@ func (m *Machine) keepRejection(t *tenant, l *license.License) {
 	}
 	r := &rejectedRevision{rejectedRecord{LicenseID: l.ID, Revision: l.Revision, AtMillis: m.state.clock, Ack: m.ack}, t.nextRejected()}
 	t.rejected = append(t.rejected, r)
-	m.put(key48(nil, prefixRejected, t.number, r.number), &r.rejectedRecord)
-}
-
-// firstWords returns the sentence that is stored in place of a Reason in the first format, so that
-// replicas of the first release have the same records.
-func firstWords(l *license.License, detail string) string {
-	r, _ := core.ParseReason(detail)
-	args := make([]any, len(r.Args))
-	for i, arg := range r.Args {
-		args[i] = arg
-	}
-	switch r.Why {
-	case core.WhyLicenseOverlaps:
-		return "a license of this product is in force in that time"
-	case core.WhyPlanVendorsExceeded:
-		return fmt.Sprintf("the plan %s of %s allows licenses of %s vendors, and these would be of %s: the customer has to choose a larger plan", args...)
-	case core.WhyPlanSeatsExceeded:
-		return fmt.Sprintf("the plan %s of %s allows %s seats in all, and these would be %s: the customer has to choose a larger plan", args...)
-	case core.WhySeatsDontFit:
-		return "want 0 ≤ commit_qty ≤ total_licenses, max_overage ≥ 0 and total_licenses ≤ commit_qty + max_overage"
-	case core.WhyEndsBeforeStart:
-		return "contract dates: the end is not after the start"
-	case core.WhyNegative:
-		return "fees: want no negative amount"
-	case core.WhyNotAVersionRange:
-		if _, err := semver.NewConstraint(l.Constraint); err != nil {
-			return "version: " + err.Error()
-		}
-	default:
-	}
-	return detail
+	m.put(layout.Key48(nil, layout.PrefixRejected, t.number, r.number), &r.rejectedRecord)
 }
 
 func (t *tenant) nextRejected() uint64 {
@@ -104,7 +74,7 @@ func (t *tenant) nextRejected() uint64 {
 }
 
 func (m *Machine) removeRejected(t *tenant, at int) {
-	m.store.Delete(key48(nil, prefixRejected, t.number, t.rejected[at].number))
+	m.store.Delete(layout.Key48(nil, layout.PrefixRejected, t.number, t.rejected[at].number))
 	t.rejected = slices.Delete(t.rejected, at, at+1)
 }
 
@@ -114,7 +84,7 @@ func (l *loader) rejected(key, value []byte) error {
 		return err
 	}
 	r := &rejectedRevision{number: binary.BigEndian.Uint64(key[5:])}
-	if err := decode(&r.rejectedRecord, value); err != nil {
+	if err := txn.Decode(&r.rejectedRecord, value); err != nil {
 		return err
 	}
 	if r.number < t.nextRejected() {

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -49,7 +50,7 @@ func (s *state) suspend(t *tenant) {
 func (m *Machine) erase(t, tombstone *tenant) error {
 	s := m.state
 	s.intents.forgetTenant(t)
-	if err := m.removeOutgoing(t); err != nil {
+	if err := m.on(t).delivery().Erase(t.arrival == nil); err != nil {
 		return err
 	}
 	for _, list := range t.credits { // in any order: the queue skips credits without seats
@@ -58,9 +59,9 @@ func (m *Machine) erase(t, tombstone *tenant) error {
 		}
 	}
 	clear(t.gathered) // the queue skips them
-	m.store.Delete(key4(prefixDataKey, t.number))
+	m.store.Delete(layout.Key4(layout.PrefixDataKey, t.number))
 	for _, prefix := range s.prefixesOf(t) {
-		m.store.DeleteRange(prefix, successor(prefix))
+		m.store.DeleteRange(prefix, layout.Successor(prefix))
 	}
 	s.forgetDirty(t)
 	s.byNumber[t.number-1] = tombstone
@@ -69,63 +70,19 @@ func (m *Machine) erase(t, tombstone *tenant) error {
 	return nil
 }
 
-// removeOutgoing removes the tenant's pending deliveries and failed mails from the outbox. The
-// log of its webhook deliveries is deleted with the tenant's other records.
-func (m *Machine) removeOutgoing(t *tenant) error {
-	s := m.state
-	err := m.eachOutgoing([]byte{prefixOutbox}, func(_ []byte, o *license.Outgoing) {
-		if o.TenantID == t.name {
-			m.unscheduleDelivery(o)
-			s.pending(o, -1)
-		}
-	})
-	if err == nil {
-		err = m.eachOutgoing([]byte{prefixSchedule, laneDead}, func(key []byte, o *license.Outgoing) {
-			if o.TenantID == t.name {
-				m.store.Delete(slices.Clone(key))
-				s.outbox.DeadMails--
-			}
-		})
-	}
-	if err == nil && t.arrival == nil { // those of a tenant that never arrived were not counted
-		err = m.countDeadWebhooks(t, -1)
-	}
-	return err
-}
-
-// countDeadWebhooks adds a tenant's failed webhook deliveries to the group's count, or subtracts them.
-func (m *Machine) countDeadWebhooks(t *tenant, by int64) error {
-	return m.eachOutgoing(key4(prefixDelivery, t.number), func(_ []byte, o *license.Outgoing) {
-		if o.State == core.DeliveryFailed {
-			m.state.outbox.DeadWebhooks += by
-		}
-	})
-}
-
-func (m *Machine) eachOutgoing(prefix []byte, take func(key []byte, o *license.Outgoing)) error {
-	return each(m.store, prefix, func(key, value []byte) error {
-		var o license.Outgoing
-		if err := decode(&o, value); err != nil {
-			return err
-		}
-		take(key, &o)
-		return nil
-	})
-}
-
 // prefixesOf returns what the keys of a tenant's records begin with, except for its tenantRecord and its
 // data key.
 func (s *state) prefixesOf(t *tenant) (prefixes [][]byte) {
 	hour := s.clock / millisPerHour
 	for i := range recordKinds {
 		switch k := &recordKinds[i]; {
-		case k.prefix == prefixTenant || k.prefix == prefixDataKey || k.tenantAt == 0:
-		case k.prefix == prefixEnded:
+		case k.prefix == layout.PrefixTenant || k.prefix == layout.PrefixDataKey || k.tenantAt == 0:
+		case k.prefix == layout.PrefixEnded:
 			for h := max(0, hour-endedBuckets); h <= hour; h++ {
 				prefixes = append(prefixes, endedKey(nil, h, t.number, 0)[:9])
 			}
 		default:
-			prefixes = append(prefixes, key4(k.prefix, t.number))
+			prefixes = append(prefixes, layout.Key4(k.prefix, t.number))
 		}
 	}
 	return prefixes

@@ -2,10 +2,10 @@ package tenant
 
 import (
 	"slices"
-	"sync"
 
-	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/alerts"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -13,14 +13,6 @@ func init() {
 	handleGroup(license.OpReview, (*Machine).applyReview)
 	answer(license.QueryUnreviewed, (*question).unreviewed)
 }
-
-var reviewBack = core.ReviewBack.Milliseconds()
-
-// maxFindings ends a review early, so that its command stays small.
-const maxFindings = 2000
-
-// reviewRooms are for the records of a review. Growing a new list takes longer than decoding them.
-var reviewRooms = sync.Pool{New: func() any { return new([]license.Audit) }}
 
 // noteUnreviewed notes that a tenant's log has new records, so that the query need not look at every
 // tenant. The list is not part of the state. Vendors' accounts are not reviewed.
@@ -37,7 +29,7 @@ func (q *question) unreviewed(ask *license.ListUnreviewed) (*license.Review, err
 	var names []core.TenantID
 	m.reading(func() {
 		waiting := m.state.unreviewed
-		names = make([]core.TenantID, min(len(waiting), pageSize(ask.Tenants)))
+		names = make([]core.TenantID, min(len(waiting), txn.PageSize(ask.Tenants)))
 		for i := range names {
 			names[i] = waiting[i].name
 		}
@@ -50,11 +42,11 @@ func (q *question) unreviewed(ask *license.ListUnreviewed) (*license.Review, err
 		return q.endings(ask)
 	}
 	for _, name := range names {
-		if found > maxFindings {
+		if found > alerts.MaxFindings {
 			review.More = true
 			break
 		}
-		log, more, err := q.review(name, ask)
+		log, more, err := alerts.Review(q.m.alertsOf(name), ask)
 		if err != nil {
 			return nil, err
 		}
@@ -67,79 +59,65 @@ func (q *question) unreviewed(ask *license.ListUnreviewed) (*license.Review, err
 	return review, nil
 }
 
-// review reads what is new in a tenant's log, and returns what there is to remember of it. Through is 0
-// if nothing is new.
-func (q *question) review(name core.TenantID, ask *license.ListUnreviewed) (log license.ReviewedLog, more bool, err error) {
-	m, list := q.m, &license.ListAudit{Limit: ask.Records}
-	var scan *fsm.Scan
-	m.reading(func() {
-		t := m.state.tenants[name]
-		if !m.closed && t != nil && t.reviewed.Sequence < t.audit.sequence {
-			log = license.ReviewedLog{TenantID: name, After: t.reviewed.Sequence, Through: t.audit.sequence, ThroughMillis: m.state.clock}
-			scan, err = scanAudit(list, view{m.state, t, m.store}, max(t.reviewed.Millis, m.state.clock-reviewBack), 0)
+// endings finds the licenses that are about to end and weren't announced yet. It looks through all
+// licenses of the group, some at a time.
+func (q *question) endings(ask *license.ListUnreviewed) (*license.Review, error) {
+	m, review := q.m, &license.Review{}
+	for number := 0; len(review.Logs) < alerts.MaxFindings; number++ {
+		m.mu.RLock()
+		over := m.closed || number >= len(m.state.byNumber)
+		var t *tenant
+		if !over {
+			t = m.state.byNumber[number]
 		}
-	})
-	if scan == nil || err != nil {
-		return log, false, err
-	}
-	room, _ := reviewRooms.Get().(*[]license.Audit) // the pool holds nothing else
-	page, err := auditPage(list, scan, log.After, *room)
-	defer func() {
-		clear(page.Items)
-		*room = page.Items[:0]
-		reviewRooms.Put(room)
-	}()
-	if closeErr := scan.Close(); err == nil {
-		err = closeErr
-	}
-	if err != nil {
-		return log, false, err
-	}
-	if more = page.Next != ""; more {
-		last := &page.Items[len(page.Items)-1]
-		log.Through, log.ThroughMillis = last.Sequence, last.AtMillis
-	}
-	look := newLookout(&log, ask)
-	for records := range slices.Chunk(page.Items, recordsPerLook) {
-		m.reading(func() {
-			if t := m.state.tenants[name]; t != nil && !m.closed {
-				t.reviewFingerprints(&log, records)
-				err = look.lookAt(view{m.state, t, m.store}, records)
-			}
-		})
+		m.mu.RUnlock()
+		if over {
+			break
+		}
+		if !t.isCustomer() {
+			continue // a vendor's account
+		}
+		log, err := alerts.Endings(m.alertsOf(t.name), t.name, ask)
 		if err != nil {
-			return log, false, err
+			return nil, err
+		}
+		if len(log.Facts) > 0 {
+			review.Logs = append(review.Logs, log)
 		}
 	}
-	look.finish()
-	return log, more, nil
+	return review, nil
 }
 
-// applyReview stores a review, except for logs that were reviewed differently in the meantime.
+// alertsOf reads a tenant's alerts, whatever its epoch, as long as the tenant is here.
+func (m *Machine) alertsOf(name core.TenantID) txn.Reader[alerts.View] {
+	return func(look func(alerts.View) error) (code core.Code, err error) {
+		code = core.StalePlacement
+		m.reading(func() {
+			if t := m.state.tenants[name]; t != nil && !m.closed {
+				code, err = core.OK, look(view{m.state, t, m.store}.alerts())
+			}
+		})
+		return code, err
+	}
+}
+
+// applyReview stores the reviews of some tenants.
 func (m *Machine) applyReview(r *license.Review) (*license.Ack, error) {
 	s := m.state
 	var behind []*tenant
 	for i := range r.Logs {
-		log := &r.Logs[i]
-		t := s.tenants[log.TenantID]
-		if t != nil && t.reviewed.Salt == ([16]byte{}) {
-			t.reviewed.Salt = r.Salt
-		}
-		if t != nil && log.Timed {
-			if err := m.applyTimed(t, log); err != nil {
-				return nil, err
-			}
+		t := s.tenants[r.Logs[i].TenantID]
+		if t == nil {
 			continue
 		}
-		if t == nil || log.After != t.reviewed.Sequence || log.Through <= log.After || log.Through > t.audit.sequence {
+		advanced, err := m.on(t).alerts().ApplyReview(&r.Logs[i], r.Salt)
+		if err != nil {
+			return nil, err
+		}
+		if !advanced {
 			continue
 		}
-		t.reviewed.Sequence, t.reviewed.Millis = log.Through, max(t.reviewed.Millis, log.ThroughMillis)
-		for j := range log.Fingerprints {
-			m.learnFingerprint(t, &log.Fingerprints[j])
-		}
-		m.applyFindings(t, log)
-		if t.unreviewed = false; t.reviewed.Sequence < t.audit.sequence {
+		if t.unreviewed = false; t.alerts.Unreviewed(&t.audit) {
 			behind = append(behind, t)
 		}
 	}
@@ -150,40 +128,47 @@ func (m *Machine) applyReview(r *license.Review) (*license.Ack, error) {
 	return m.acked(core.OK, ""), nil
 }
 
-// applyFindings stores what a lookout has found. Alerts are raised last, as they are news to the log.
-func (m *Machine) applyFindings(t *tenant, log *license.ReviewedLog) {
-	for i := range log.Habits {
-		if k := t.keyByID[log.Habits[i].KeyID]; k != nil {
-			k.habit = log.Habits[i]
-			m.put(key44(nil, prefixHabit, t.number, k.number), &k.habit)
-		}
-	}
-	if len(log.Facts) > 0 {
-		m.learnFacts(t, log.Facts)
-	}
-	m.put(key4(prefixReviewed, t.number), &t.reviewed)
-	for i := range log.Alerts {
-		m.raise(t, &log.Alerts[i])
-	}
+// inventory implements alerts.Inventory.
+type inventory struct {
+	s *state
+	t *tenant
 }
 
-// applyTimed stores findings that are not from the log, unless another leader has stored them.
-func (m *Machine) applyTimed(t *tenant, log *license.ReviewedLog) error {
-	if len(log.Facts) == 0 {
-		return nil
+func (i inventory) Rules() *license.Rules { return &i.t.rules }
+
+func (i inventory) Keys() int { return len(i.t.keyByNumber) }
+
+func (i inventory) Key(id core.KeyID) (*license.Key, uint32) {
+	if k := i.t.keyByID[id]; k != nil {
+		return &k.Key, k.number
 	}
-	known, err := knows(m.store, t, log.Facts[0])
-	if err != nil || known {
-		return err
+	return nil, 0
+}
+
+func (i inventory) License(id core.LicenseID) *license.License {
+	if l := i.t.licenses[id]; l != nil {
+		return &l.License
 	}
-	m.applyFindings(t, log)
 	return nil
 }
 
-func (l *loader) reviewed(key, value []byte) error {
-	t, _, err := l.keyNumbers(key, 5)
-	if err != nil {
-		return err
+func (i inventory) LicenseAt(index int) *license.License {
+	if index >= len(i.t.licenseByNumber) {
+		return nil
 	}
-	return decode(&t.reviewed, value)
+	return &i.t.licenseByNumber[index].License
+}
+
+func (i inventory) Followed(id core.LicenseID) bool { return i.t.licenses[id].followed() }
+
+func (i inventory) OverageMark(id core.LicenseID) int64 {
+	l := i.t.licenses[id]
+	if l == nil || l.usage.Period != i.s.now[grainMonth].number {
+		return 0
+	}
+	return reached(0, l.usage.OveragePeak, l.entitlement().OverageCapacity())
+}
+
+func (i inventory) Release(product core.ProductID, binary string) string {
+	return i.t.releaseOf(product, binary)
 }

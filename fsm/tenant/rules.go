@@ -4,6 +4,7 @@ import (
 	"strconv"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -45,7 +46,7 @@ func (m *Machine) applyRules(t *tenant, r *license.SetRules) (*license.Ack, erro
 	t.rules = r.Over(&t.rules)
 	m.stirWatched(t)
 	m.state.touchTenant(t)
-	m.entry = license.Audit{Action: actionSettings, Result: resultSuccess, Actor: actor, Address: r.By.Address}
+	m.entry = license.Audit{Action: audit.ActionSettings, Result: audit.Success, Actor: actor, Address: r.By.Address}
 	m.recordAudit(t)
 	return m.acked(core.OK, ""), nil
 }
@@ -140,3 +141,24 @@ func (s *state) capPassed(t *tenant, k *key, l *pool, charged int64) bool {
 	}
 	return false
 }
+
+// refuseAlertRules returns the Reason why the rules about alerts are not valid, or "". The sender has
+// checked the time zone.
+func refuseAlertRules(r *license.AlertRules) string {
+	for _, rule := range r.Off {
+		if !rule.Valid() {
+			return core.WhyUnknown.In("alerts/rules")
+		}
+	}
+	for _, minute := range []int64{r.BusinessFrom, r.BusinessTo, r.QuietFrom, r.QuietTo} {
+		if minute < 0 || minute > minutesPerDay {
+			return core.WhyOutOfRange.In("alerts", 0, minutesPerDay)
+		}
+	}
+	if len(r.TimeZone) > core.MaxIDLength || r.BusinessDays > 0x7f {
+		return core.WhyUnknown.In("alerts")
+	}
+	return ""
+}
+
+const minutesPerDay = 24 * 60

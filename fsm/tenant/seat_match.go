@@ -194,11 +194,7 @@ func (g *group) has(t *tenant, a *asker) bool {
 			return true
 		}
 	}
-	u := t.users.byEmail[a.user]
-	return u != nil && u.User.SSO && u.User.Status != core.UserDisabled && slices.ContainsFunc(g.SSOGroups, func(name string) bool {
-		_, found := slices.BinarySearch(u.Groups, name)
-		return found
-	})
+	return t.users.InSSOGroup(a.user, g.SSOGroups)
 }
 
 // nameSet looks up plain names, and tries patterns one by one.
@@ -220,4 +216,14 @@ func newNameSet(names []string) (s nameSet) {
 
 func (s *nameSet) has(name string) bool {
 	return s.plain[name] || slices.ContainsFunc(s.patterns, func(pattern string) bool { return matches(pattern, name) })
+}
+
+// usesSSOGroups reports whether any group takes its members from the groups of single sign-on.
+func (t *tenant) usesSSOGroups() bool {
+	for _, g := range t.seats.groups {
+		if len(g.SSOGroups) > 0 {
+			return true
+		}
+	}
+	return false
 }

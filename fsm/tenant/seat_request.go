@@ -8,6 +8,10 @@ import (
 	"unicode/utf8"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -68,12 +72,12 @@ func (s *state) shownRequest(l *pool) (r license.SeatRequest) {
 
 func (m *Machine) storeRequest(l *pool, r license.SeatRequest) *license.SeatRequestResult {
 	setIn(&l.tenant.seatRequests, l, &r)
-	m.put(key44(nil, prefixSeatRequest, l.tenant.number, l.number), &r)
+	m.put(layout.Key44(nil, layout.PrefixSeatRequest, l.tenant.number, l.number), &r)
 	return &license.SeatRequestResult{Request: r}
 }
 
 func (m *Machine) auditRequest(action string, l *pool, actor, address string) {
-	m.entry = license.Audit{Action: action, Result: resultSuccess, LicenseID: l.ID, ProductID: l.ProductID, Actor: actor, Address: address}
+	m.entry = license.Audit{Action: action, Result: audit.Success, LicenseID: l.ID, ProductID: l.ProductID, Actor: actor, Address: address}
 	m.recordAudit(l.tenant)
 }
 
@@ -162,9 +166,9 @@ func (m *Machine) answerRequest(l *pool, vendor string) {
 	if (l.CommitQty > r.BeforeQty) != (r.CommitQty > r.BeforeQty) {
 		r.Status = license.RequestClosed
 	}
-	letter := seatRequestMail{Party: cmp.Or(vendor, string(l.VendorID)), Currency: l.Currency, CommitFee: amount(l.CommitFeeMinor, l.Currency)}
+	letter := seatRequestMail{Party: cmp.Or(vendor, string(l.VendorID)), Currency: l.Currency, CommitFee: txn.Amount(l.CommitFeeMinor, l.Currency)}
 	if l.Former.UntilMillis > m.state.clock && l.Former.CommitFeeMinor < l.CommitFeeMinor {
-		letter.From = day(l.Former.UntilMillis)
+		letter.From = calendar.FormatDay(l.Former.UntilMillis)
 	}
 	m.mailRequest(l.tenant, license.MailSeatAnswer, &r, letter)
 	m.storeRequest(l, r)
@@ -182,9 +186,9 @@ func (m *Machine) applyAnnounceRequest(t *tenant, p *license.AnnounceRequest) (*
 func (m *Machine) mailRequest(t *tenant, kind string, r *license.SeatRequest, letter seatRequestMail) {
 	letter.TenantURL, letter.LicenseID, letter.Product, letter.Status, letter.AskedBy = t.url, r.LicenseID, r.ProductName, r.Status, r.AskedBy
 	letter.BeforeQty, letter.CommitQty, letter.GrantedQty = r.BeforeQty, r.CommitQty, r.GrantedQty
-	for _, u := range t.mailed(active((*user).leads)) {
-		letter.UserID, letter.Email, letter.Name = u.User.ID, u.User.Email, u.User.Name
-		m.send(t, kind, mustJSON(&letter))
+	for _, u := range t.users.Recipients(active((*license.User).Leads)) {
+		letter.UserID, letter.Email, letter.Name = u.ID, u.Email, u.Name
+		m.on(t).Mail(kind, &letter, 0)
 	}
 }
 
@@ -222,5 +226,5 @@ func (l *loader) seatRequest(key, value []byte) error {
 	}
 	r := &license.SeatRequest{}
 	setIn(&lic.tenant.seatRequests, lic, r)
-	return decode(r, value)
+	return txn.Decode(r, value)
 }

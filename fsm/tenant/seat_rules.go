@@ -7,6 +7,9 @@ import (
 	"strconv"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -36,7 +39,7 @@ func (m *Machine) applySeatRules(t *tenant, p *license.PutSeatRules) (*license.A
 	}
 	product, action := p.Rules.ProductID, actionDeleteRules
 	if old := t.seats.rules[product]; old != nil {
-		m.store.Delete(key48(nil, prefixSeatRules, t.number, old.number))
+		m.store.Delete(layout.Key48(nil, layout.PrefixSeatRules, t.number, old.number))
 		delete(t.seats.rules, product)
 	} else if p.Rules.Empty() {
 		return m.acked(core.OK, ""), nil
@@ -44,10 +47,10 @@ func (m *Machine) applySeatRules(t *tenant, p *license.PutSeatRules) (*license.A
 	if !p.Rules.Empty() {
 		rules := newProductRules(&p.Rules, m.nextNumber(t))
 		setIn(&t.seats.rules, product, rules)
-		m.put(key48(nil, prefixSeatRules, t.number, rules.number), &p.Rules)
+		m.put(layout.Key48(nil, layout.PrefixSeatRules, t.number, rules.number), &p.Rules)
 		action = actionSetRules
 	}
-	m.entry = license.Audit{Action: action, Result: resultSuccess, ProductID: product, Actor: actor, Address: p.By.Address}
+	m.entry = license.Audit{Action: action, Result: audit.Success, ProductID: product, Actor: actor, Address: p.By.Address}
 	if lic, _, _ := m.state.findLicense(t, "", product); lic != nil {
 		m.entry.LicenseID = lic.ID
 	}
@@ -146,16 +149,16 @@ func (m *Machine) applyGroup(t *tenant, p *license.PutGroup) (*license.Ack, erro
 		return m.acked(core.InvalidField, core.WhyTooManyPatterns.Text(core.MaxGroupPatterns)), nil
 	}
 	if old != nil {
-		m.store.Delete(key48(nil, prefixGroup, t.number, old.number))
+		m.store.Delete(layout.Key48(nil, layout.PrefixGroup, t.number, old.number))
 		delete(t.seats.groups, name)
 	}
 	if !p.Delete {
 		g := newGroup(&p.Group, m.nextNumber(t))
 		setIn(&t.seats.groups, name, g)
-		m.put(key48(nil, prefixGroup, t.number, g.number), &p.Group)
+		m.put(layout.Key48(nil, layout.PrefixGroup, t.number, g.number), &p.Group)
 		action = actionSetGroup
 	}
-	m.entry = license.Audit{Action: action, Result: resultSuccess, User: name, Actor: actor, Address: p.By.Address}
+	m.entry = license.Audit{Action: action, Result: audit.Success, User: name, Actor: actor, Address: p.By.Address}
 	m.recordAudit(t)
 	for _, product := range products {
 		m.recount(t, product)
@@ -195,7 +198,7 @@ func pageByName[K ~string, V, T any](all map[K]V, ask *license.ListByName, show 
 		if string(name) <= ask.Cursor || ask.Name != "" && string(name) != ask.Name {
 			continue
 		}
-		if len(items) == pageSize(ask.Limit) || entries >= maxPageEntries {
+		if len(items) == txn.PageSize(ask.Limit) || entries >= maxPageEntries {
 			return items, last
 		}
 		item, size := show(all[name])

@@ -10,6 +10,7 @@ import (
 	"github.com/tinylib/msgp/msgp"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 )
 
 var errSeatRecord = errors.New("names a number, license or key that is missing, or repeats a name")
@@ -22,7 +23,7 @@ func (l *loader) numbered(key, value []byte, into msgp.Unmarshaler) (t *tenant, 
 	if number = binary.BigEndian.Uint64(key[5:]); number > t.seats.sequence {
 		return nil, 0, errSeatRecord
 	}
-	return t, number, decode(into, value)
+	return t, number, txn.Decode(into, value)
 }
 
 func (t *tenant) lacksLicense(number uint32) bool {
@@ -90,18 +91,18 @@ func (l *loader) hold(key, value []byte) error {
 // seats adds a tenant's seatTables, and what its pools have counted of its leases and holds.
 func (h *stateHasher) seats(t *tenant) {
 	for _, one := range t.seats.sortedHolds() {
-		h.number(one.number)
-		h.add(&one.holdRecord)
+		h.Number(one.number)
+		h.Add(&one.holdRecord)
 	}
 	for _, number := range slices.Sorted(maps.Keys(t.seats.meters)) {
-		h.number(number)
-		h.add(&t.seats.meters[number].meterRecord)
+		h.Number(number)
+		h.Add(&t.seats.meters[number].meterRecord)
 	}
 	for _, name := range slices.Sorted(maps.Keys(t.seats.groups)) {
-		h.add(&t.seats.groups[name].Group)
+		h.Add(&t.seats.groups[name].Group)
 	}
 	for _, product := range slices.Sorted(maps.Keys(t.seats.rules)) {
-		h.add(&t.seats.rules[product].SeatRules)
+		h.Add(&t.seats.rules[product].SeatRules)
 	}
 	for _, l := range t.licenseByNumber {
 		if l.seating != nil {
@@ -113,7 +114,7 @@ func (h *stateHasher) seats(t *tenant) {
 // seating adds nothing for an empty one, which only some replicas may have.
 func (h *stateHasher) seating(st *seating) {
 	for _, u := range st.sortedNamed() {
-		h.add(&u.namedRecord)
+		h.Add(&u.namedRecord)
 	}
 	tallied := int64(0)
 	for key, seats := range st.tallies {
@@ -121,8 +122,8 @@ func (h *stateHasher) seating(st *seating) {
 	}
 	for i, n := range []int64{tallied, st.aside.Commit, st.aside.Overage, st.borrowed, st.uncounted, int64(len(st.waiting))} {
 		if n != 0 {
-			h.number(uint64(i))
-			h.number(uint64(n))
+			h.Number(uint64(i))
+			h.Number(uint64(n))
 		}
 	}
 }

@@ -8,12 +8,14 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // The usage of a license is counted by hour, day and month, in UTC. The record of a period is
 // written once, when the period ends. The current periods are held in memory and in the record
-// under prefixLatest.
+// under layout.PrefixLatest.
 
 // grain is the length of a series' periods.
 type grain uint8
@@ -25,7 +27,7 @@ const (
 	grains     = grainMonth + 1
 )
 
-const millisPerDay = 24 * millisPerHour
+const millisPerDay = calendar.Day
 
 // hoursKept is the minimum number of hours for which the hourly series is kept.
 const hoursKept = int64(core.HourSeriesKept / time.Hour)
@@ -171,7 +173,7 @@ func (l *pool) closeUsers(store *fsm.Store, c crowd, g grain, number uint32) int
 //
 //	'v' tenant(4) license(4) crowd × (grains + 1) + grain (1)
 func usersKey(l *pool, c crowd, g grain) []byte {
-	return append(key44(nil, prefixUsers, l.tenant.number, l.number), uint8(c)*uint8(grains+1)+uint8(g))
+	return append(layout.Key44(nil, layout.PrefixUsers, l.tenant.number, l.number), uint8(c)*uint8(grains+1)+uint8(g))
 }
 
 // additionKey is the key of an addition to a crowd's users in the current hour. It is that of
@@ -214,11 +216,11 @@ func (p *people) write(l *pool, c crowd, set func(key []byte, r msgp.Marshaler))
 func seriesKey(g grain, l *pool, number uint32) []byte {
 	switch g {
 	case grainHour:
-		return key444(nil, prefixHour, l.tenant.number, l.number, number)
+		return layout.Key444(nil, layout.PrefixHour, l.tenant.number, l.number, number)
 	case grainDay:
-		return key444(nil, prefixDay, l.tenant.number, l.number, number)
+		return layout.Key444(nil, layout.PrefixDay, l.tenant.number, l.number, number)
 	default:
-		return key444(nil, prefixUsage, l.tenant.number, number, l.number)
+		return layout.Key444(nil, layout.PrefixUsage, l.tenant.number, number, l.number)
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -111,7 +112,7 @@ func (q *question) periods(ask *license.GetSeries, refusal *core.Code, take func
 func takeAll(scan *fsm.Scan, take func(*usageRecord)) (err error) {
 	for scan.Next() {
 		var u usageRecord
-		if err = decode(&u, scan.Value()); err != nil {
+		if err = txn.Decode(&u, scan.Value()); err != nil {
 			break
 		}
 		take(&u)

@@ -7,6 +7,8 @@ import (
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -59,7 +61,7 @@ func (m *Machine) removeSignUp(u *signUp) {
 	if found {
 		g.order = slices.Delete(g.order, at, at+1)
 	}
-	m.store.Delete(key8(prefixSignUp, u.number))
+	m.store.Delete(layout.Key8(layout.PrefixSignUp, u.number))
 }
 
 // expireSignUps deletes the sign-ups whose tokens have expired.
@@ -83,7 +85,7 @@ func (m *Machine) applyPutSignUp(name core.TenantID, p *license.PutSignUp) (*lic
 	}
 	u := &signUp{number: s.signUps.next(), signUpRecord: signUpRecord{Tenant: name, Put: *p}}
 	s.signUps.admit(u)
-	m.put(key8(prefixSignUp, u.number), &u.signUpRecord)
+	m.put(layout.Key8(layout.PrefixSignUp, u.number), &u.signUpRecord)
 	return m.acked(core.OK, ""), nil
 }
 
@@ -105,7 +107,7 @@ func (m *Machine) applyTrySignUp(name core.TenantID, p *license.TrySignUp) (*lic
 		return m.acked(core.RateLimited, core.WhyTooManyTries.Text()), nil
 	}
 	*tries++
-	m.put(key8(prefixSignUp, u.number), &u.signUpRecord)
+	m.put(layout.Key8(layout.PrefixSignUp, u.number), &u.signUpRecord)
 	if !right {
 		return m.acked(core.VerificationFailed, core.WhyRegistrationToken.Text()), nil
 	}
@@ -119,21 +121,11 @@ func (m *Machine) applyOwnSignUp(t *tenant, p *license.OwnSignUp) (*license.Ack,
 		return m.acked(core.OK, ""), nil
 	}
 	who := &signUp.Put
-	if t.users.byEmail[who.Email] == nil && t.users.byID[core.UserID(p.UserID)] == nil {
-		u := &user{number: t.users.next()}
-		u.User = license.User{
-			ID: core.UserID(p.UserID), Email: who.Email, Name: who.Name, Role: core.RoleOwner,
-			Status: core.UserInvited, CreatedMillis: s.clock, Language: who.Language,
-		}
-		t.users.admit(u)
-		m.auditUser(t, actionUserCreate, resultSuccess, actorPlatform, "", u)
-		m.mail(t, u, &license.Mail{Token: p.Token, Purpose: core.TokenWelcome, ExpiresMillis: p.ExpiresMillis, Company: p.Company}, actorPlatform)
-		m.storeUser(t, u)
-	}
+	m.on(t).users().Welcome(who, p)
 	t.country, t.taxID = who.Country, who.TaxID
 	s.touchTenant(t)
 	who.Email, who.Name, who.Country, who.TaxID = "", "", "", ""
-	m.put(key8(prefixSignUp, signUp.number), &signUp.signUpRecord)
+	m.put(layout.Key8(layout.PrefixSignUp, signUp.number), &signUp.signUpRecord)
 	return m.acked(core.OK, ""), nil
 }
 
@@ -142,7 +134,7 @@ func (l *loader) signUp(key, value []byte) error {
 		return fmt.Errorf("want 9 bytes")
 	}
 	u := &signUp{number: binary.BigEndian.Uint64(key[1:])}
-	if err := decode(&u.signUpRecord, value); err != nil {
+	if err := txn.Decode(&u.signUpRecord, value); err != nil {
 		return err
 	}
 	if u.number < l.s.signUps.next() || l.s.signUps.byTenant[u.Tenant] != nil {
@@ -155,7 +147,7 @@ func (l *loader) signUp(key, value []byte) error {
 // signUps adds all sign-ups to the hash.
 func (h *stateHasher) signUps(g *signUps) {
 	for _, u := range g.order {
-		h.number(u.number)
-		h.add(&u.signUpRecord)
+		h.Number(u.number)
+		h.Add(&u.signUpRecord)
 	}
 }

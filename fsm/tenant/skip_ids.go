@@ -16,7 +16,7 @@ func afterGap(last uint64) uint64 { return (last/idGap + 2) * idGap }
 
 func (m *Machine) applySkipIDs(*license.SkipIDs) (*license.Ack, error) {
 	s := m.state
-	s.outboxSequence = afterGap(s.outboxSequence)
+	s.outbox.Sequence = afterGap(s.outbox.Sequence)
 	for _, t := range s.byNumber {
 		switch {
 		case t.place == placeArrived:

@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 )
 
 // staleAttempts remembers requests with a refused try. An earlier try of the same request may
@@ -58,7 +60,9 @@ func (m *Machine) forgetStaleAttempts() {
 	}
 }
 
-func staleAttemptKey(request intentKey) []byte { return append([]byte{prefixVoid}, request[:]...) }
+func staleAttemptKey(request intentKey) []byte {
+	return append([]byte{layout.PrefixVoid}, request[:]...)
+}
 
 // staleAttempt loads a record; finishStaleAttempts puts the records in order.
 func (l *loader) staleAttempt(key, value []byte) error {
@@ -66,7 +70,7 @@ func (l *loader) staleAttempt(key, value []byte) error {
 		return fmt.Errorf("a key of %d bytes", len(key))
 	}
 	var r staleAttemptRecord
-	if err := decode(&r, value); err != nil {
+	if err := txn.Decode(&r, value); err != nil {
 		return err
 	}
 	l.staleAttempts = append(l.staleAttempts, loadedStaleAttempt{intentKey(key[1:]), r})
@@ -99,7 +103,7 @@ func (s *state) hashStaleAttempts(h *stateHasher) {
 	slices.SortFunc(keys, func(a, b intentKey) int { return bytes.Compare(a[:], b[:]) })
 	for _, key := range keys {
 		r := s.staleAttempts.tries[key]
-		h.h.Write(key[:])
-		h.add(&r)
+		h.Bytes(key[:])
+		h.Add(&r)
 	}
 }

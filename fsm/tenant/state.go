@@ -3,10 +3,16 @@ package tenant
 import (
 	"math"
 	"net/netip"
-	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/alerts"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/delivery"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/invoices"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/users"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/vendors"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -22,9 +28,8 @@ type state struct {
 	removed  map[core.TenantID]bool
 	away     map[core.TenantID]*tenant // those that move, or have left; not in tenants
 
-	outboxSequence uint64
-	outbox         outboxCounts
-	endedFloor     int64 // Unix hours; ended leases of earlier hours are deleted
+	outbox     delivery.Outbox
+	endedFloor int64 // Unix hours; ended leases of earlier hours are deleted
 
 	due           poolHeap // by lower bound of their next expiry; includes idle pools
 	idle          int      // number of pools in due without leases
@@ -35,7 +40,7 @@ type state struct {
 	credits       fifo[*credit] // ordered by expiry
 	signUps       signUps
 	gathered      fifo[*gathered] // by sequence, including forgotten ones
-	noting        []*tenant       // tenants with notes, in any order
+	noting        []*tenant       // tenants whose audit logs have intents, in any order
 	unreviewed    []*tenant       // tenants with records to be reviewed; not part of the state
 
 	now [grains]period // the periods that the clock is in
@@ -71,7 +76,6 @@ type tenant struct {
 	epoch  uint32 // also guarded by admission
 	url    string
 	rules  license.Rules
-	logins license.LoginRules
 
 	plan     core.Plan
 	status   core.TenantStatus
@@ -94,17 +98,12 @@ type tenant struct {
 
 	leases leaseTable
 	seats  seatTables
-	users  userTable
-	sso    license.SSO
-	hooks  []*endpoint // ordered by number, which is creation order
 	cas    []*clientCA // of client certificates; ordered by number, which is creation order
-	vendor catalog     // for a vendor's account only
 
 	minClients []*minClientVersion // ordered by number, which is creation order
 
-	links   []linkRecord   // vendors known to the tenant, in order of creation
-	notes   []intentRecord // intents to act elsewhere, in order of time
-	notices []*notice      // mails for the contacts of licenses yet to be provisioned, by number
+	links   []linkRecord // vendors known to the tenant, in order of creation
+	notices []*notice    // mails for the contacts of licenses yet to be provisioned, by number
 
 	rejected []*rejectedRevision     // refused license revisions by number, which is order of time
 	gathered map[recipient]*gathered // latest mails about new licenses; nil: none yet
@@ -118,11 +117,15 @@ type tenant struct {
 	causes          map[license.Cause]uint64 // their numbers, see cause.go
 	budgets         []license.Budget         // by number
 
-	audit        auditChain
-	reviewed     reviewRecord
-	unreviewed   bool // in state.unreviewed
-	fingerprints fingerprintTable
-	alerts       []*license.Alert // by id
+	// The parts' state, see parts.go.
+	users     users.Table
+	audit     audit.Log
+	endpoints delivery.Endpoints
+	book      invoices.Book
+	catalog   vendors.Catalog
+	alerts    alerts.State
+
+	unreviewed bool // in state.unreviewed
 
 	checkoutsPerMinute int64   // across all keys; 0: no limit
 	minute             *window // nil: no checkouts counted
@@ -172,7 +175,6 @@ type key struct {
 	networks []netip.Prefix // Restrictions.Networks
 	spent    spendRecord
 	lastUsed int64 // Unix ms, to the minute
-	habit    license.Habit
 
 	minute, hour *window // checkouts, counted while there is a limit; nil: none counted
 
@@ -237,23 +239,9 @@ func (s *state) setClock(now int64) {
 }
 
 const (
-	millisPerHour = int64(time.Hour / time.Millisecond)
+	millisPerHour = calendar.Hour
 	never         = int64(math.MaxInt64)
 )
-
-// monthText formats a month, such as "2025-11".
-func monthText(month uint32) string {
-	return time.Date(int(month/12), time.Month(month%12+1), 1, 0, 0, 0, 0, time.UTC).Format("2006-01")
-}
-
-// parseMonth is the reverse of monthText.
-func parseMonth(text string) (uint32, bool) {
-	t, err := time.Parse("2006-01", text)
-	if err != nil || monthText(grainMonth.number(t.UnixMilli())) != text {
-		return 0, false
-	}
-	return grainMonth.number(t.UnixMilli()), true
-}
 
 // share returns the interned copy of a string that many licenses have in common.
 func (s *state) share(text string) string {

@@ -5,6 +5,8 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -18,15 +20,15 @@ func (q *question) tail(ask *license.TailAudit) (*license.Tail, error) {
 	tail, list := &license.Tail{}, license.ListAudit{Limit: ask.Limit}
 	var scan *fsm.Scan
 	code, err := q.read(func(v view) (err error) {
-		tail.Head, tail.HeadMillis = v.tenant.audit.sequence, v.state.clock
+		tail.Head, tail.HeadMillis = v.tenant.audit.Len(), v.state.clock
 		if ask.Limit == 0 || tail.Head <= ask.After {
 			return nil
 		}
-		tail.Skipped = tail.Head-ask.After > uint64(pageSize(ask.Limit))
+		tail.Skipped = tail.Head-ask.After > uint64(txn.PageSize(ask.Limit))
 		if list.Newest = tail.Skipped; list.Newest {
 			ask.AfterMillis, ask.After = 0, 0
 		}
-		scan, err = scanAudit(&list, v, ask.AfterMillis, ask.After)
+		scan, err = v.audit().Scan(&list, ask.AfterMillis, ask.After)
 		return err
 	})
 	if err != nil || code != core.OK {
@@ -35,10 +37,7 @@ func (q *question) tail(ask *license.TailAudit) (*license.Tail, error) {
 	if scan == nil {
 		return tail, nil
 	}
-	page, err := auditPage(&list, scan, ask.After, nil)
-	if closeErr := scan.Close(); err == nil {
-		err = closeErr
-	}
+	page, err := audit.ReadPage(&list, scan, ask.After, nil)
 	if err != nil {
 		return nil, err
 	}

@@ -2,6 +2,9 @@ package tenant
 
 import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/users"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -22,12 +25,10 @@ func (m *Machine) applyTenant(name core.TenantID, p *license.PutTenant) (*licens
 		t = newTenant(name, uint32(len(s.byNumber))+1)
 		t.epoch, t.url, t.checkoutsPerMinute = p.Epoch, p.URL, p.CheckoutsPerMinute
 		t.plan = p.Plan
-		m.keepAudit(t)
-		if m.store.Format() >= 2 {
-			t.logins = license.LoginRules{LifeMillis: sessionLife, IdleMillis: sessionIdle}
-		}
+		t.audit.Retain(t.plan, m.store.Format())
+		t.users = users.NewTable(users.DefaultRules(m.store.Format()))
 		if len(p.DataKey) > 0 {
-			m.store.Set(key4(prefixDataKey, t.number), p.DataKey)
+			m.store.Set(layout.Key4(layout.PrefixDataKey, t.number), p.DataKey)
 		}
 		m.admission.Lock()
 		s.tenants[name] = t
@@ -55,14 +56,15 @@ func newTenant(name core.TenantID, number uint32) *tenant {
 }
 
 func (t *tenant) record() *tenantRecord {
+	log := t.audit.State()
 	r := &tenantRecord{
 		Name: t.name, Epoch: t.epoch, URL: t.url, Rules: t.rules,
 		Licenses: uint32(len(t.licenseByNumber)), Keys: uint32(len(t.keyByNumber)),
 		LeaseSequence: t.leaseSequence, OverageSequence: t.overageSequence, CreditSequence: t.creditSequence,
-		AuditSequence: t.audit.sequence, AuditHead: t.audit.head,
+		AuditSequence: log.Sequence, AuditHead: log.Head,
 		CheckoutsPerMinute: t.checkoutsPerMinute, Minute: t.minute.record(),
 		Plan: t.plan, Status: t.status, Revision: t.revision, Country: t.country, TaxID: t.taxID, Removed: t.removed,
-		Notes: t.notes, AuditDays: t.audit.days, AuditFrom: t.audit.from, AuditMarks: t.audit.marks, Logins: t.logins,
+		Notes: log.Intents, AuditDays: log.Days, AuditFrom: log.From, AuditMarks: log.Marks, Logins: t.users.Rules(),
 		Place: uint8(t.place), SeatSequence: t.seats.sequence,
 	}
 	if t.arrival != nil {
@@ -74,10 +76,10 @@ func (t *tenant) record() *tenantRecord {
 // tenantOf is the reverse of record. The tenant has none of its other records yet.
 func tenantOf(r *tenantRecord, number uint32) *tenant {
 	t := newTenant(r.Name, number)
-	t.epoch, t.url, t.rules, t.logins, t.notes = r.Epoch, r.URL, r.Rules, r.Logins, r.Notes
+	t.epoch, t.url, t.rules, t.users = r.Epoch, r.URL, r.Rules, users.NewTable(r.Logins)
 	t.leaseSequence, t.overageSequence, t.creditSequence = r.LeaseSequence, r.OverageSequence, r.CreditSequence
 	t.seats.sequence = r.SeatSequence
-	t.audit = auditChain{sequence: r.AuditSequence, head: r.AuditHead, days: r.AuditDays, from: r.AuditFrom, marks: r.AuditMarks}
+	t.audit = audit.Open(audit.State{Sequence: r.AuditSequence, Head: r.AuditHead, Days: r.AuditDays, From: r.AuditFrom, Marks: r.AuditMarks, Intents: r.Notes})
 	t.checkoutsPerMinute, t.minute = r.CheckoutsPerMinute, newWindow(r.Minute)
 	t.plan, t.status, t.revision, t.country, t.taxID, t.removed = r.Plan, r.Status, r.Revision, r.Country, r.TaxID, r.Removed
 	if t.place = presence(r.Place); t.place == placeArriving || t.place == placeArrived {

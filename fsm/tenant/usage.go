@@ -6,6 +6,8 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -36,7 +38,7 @@ func (s *state) roll(store *fsm.Store, l *pool, g grain, u *usageRecord) {
 		closed.Users = l.closeUsers(store, served, g, u.Period)
 		closed.TurnedAway = l.closeUsers(store, turnedAway, g, u.Period)
 		if closed.used() {
-			store.Set(seriesKey(g, l, u.Period), appendRecord(nil, &closed, store.Format()))
+			store.Set(seriesKey(g, l, u.Period), txn.Append(nil, &closed, store.Format()))
 		}
 		if inUse == 0 {
 			*u = usageRecord{Period: now.number, ChangedMillis: now.start}
@@ -118,7 +120,7 @@ func (m *Machine) countRefusal(lic *pool, code core.Code) {
 // public returns the public view of a month's record.
 func (u *usageRecord) public(id core.LicenseID) license.Usage {
 	return license.Usage{
-		LicenseID: id, Month: monthText(u.Period),
+		LicenseID: id, Month: calendar.FormatMonth(u.Period),
 		CommitCheckouts: u.CommitCheckouts, OverageCheckouts: u.OverageCheckouts, OverageUses: u.OverageUses,
 		Refusals: slices.Clone(u.Refusals), PeakInUse: u.PeakInUse, SeatMillis: u.SeatMillis,
 	}

@@ -5,6 +5,8 @@ import (
 	"strconv"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -88,7 +90,7 @@ func (m *Machine) warnCaps(t *tenant, k *key, l *pool, charged, cost int64) {
 		}
 		if percent := reached(minor-cost, minor, c.MaxMinor); percent > 0 && countsMoney(c, l.Currency) {
 			m.warn(t, l, &warning{
-				KeyID: c.KeyID, Meter: meterCost, Percent: percent, Used: amount(minor, l.Currency), Limit: amount(c.MaxMinor, l.Currency), Currency: l.Currency,
+				KeyID: c.KeyID, Meter: meterCost, Percent: percent, Used: txn.Amount(minor, l.Currency), Limit: txn.Amount(c.MaxMinor, l.Currency), Currency: l.Currency,
 			})
 		}
 	}
@@ -96,37 +98,18 @@ func (m *Machine) warnCaps(t *tenant, k *key, l *pool, charged, cost int64) {
 
 func count(n int64) json.Number { return json.Number(strconv.FormatInt(n, 10)) }
 
-func amount(minor int64, c core.Currency) json.Number {
-	return json.Number(core.Money{Minor: minor, Currency: c}.String())
-}
-
 // warn adds a warning to the outbox: for endpoints, owners and billing users.
 func (m *Machine) warn(t *tenant, l *pool, w *warning) {
 	w.TenantID, w.LicenseID, w.VendorID, w.ProductID, w.Product = t.name, l.ID, l.VendorID, l.ProductID, l.ProductName
-	w.Period = monthText(m.state.now[grainMonth].number)
-	m.emit(t, core.EventOverageWarning, w)
-	for _, u := range t.mailed((*user).pays) {
-		m.send(t, license.MailOverage, mustJSON(&overageMail{*w, t.url, u.User.ID, u.User.Email, u.User.Name}))
+	w.Period = calendar.FormatMonth(m.state.now[grainMonth].number)
+	m.on(t).Emit(core.EventOverageWarning, w, 0)
+	for _, u := range t.users.Recipients((*license.User).Pays) {
+		m.on(t).Mail(license.MailOverage, &overageMail{*w, t.url, u.ID, u.Email, u.Name}, 0)
 	}
-}
-
-// pays reports whether a user gets mails about money.
-func (u *user) pays() bool {
-	return (u.User.Role == core.RoleOwner || u.User.Role == core.RoleBilling) && u.User.Status != core.UserDisabled
 }
 
 // active narrows the recipients of a mail to those who have accepted their invitation. Anybody can be invited, so
 // a mail that a user words and can cause again and again must not go to the others.
-func active(wanted func(*user) bool) func(*user) bool {
-	return func(u *user) bool { return u.User.Status == core.UserActive && wanted(u) }
-}
-
-// mailed returns the users who get a mail that is for such ones, at most MaxNotified.
-func (t *tenant) mailed(wanted func(*user) bool) (all []*user) {
-	for _, u := range t.users.order {
-		if wanted(u) && len(all) < core.MaxNotified {
-			all = append(all, u)
-		}
-	}
-	return all
+func active(wanted func(*license.User) bool) func(*license.User) bool {
+	return func(u *license.User) bool { return u.Status == core.UserActive && wanted(u) }
 }

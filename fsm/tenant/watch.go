@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -81,18 +83,18 @@ func (m *Machine) applyWatchSeats(t *tenant, p *license.WatchSeats) (*license.Wa
 	var users []license.Watcher
 	if l.watchers != nil {
 		users = slices.DeleteFunc(slices.Clone(l.watchers.Users), func(w license.Watcher) bool {
-			return w.UserID == u.User.ID || w.UntilMillis <= now || t.users.byID[w.UserID] == nil
+			return w.UserID == u.ID || w.UntilMillis <= now || t.users.ByID(w.UserID) == nil
 		})
 	}
 	if free := m.state.freeSeats(l, ""); !p.Off && free.Commit+free.Overage == 0 {
-		users = append(users, license.Watcher{UserID: u.User.ID, UntilMillis: now + core.WatchLife.Milliseconds()})
+		users = append(users, license.Watcher{UserID: u.ID, UntilMillis: now + core.WatchLife.Milliseconds()})
 	}
 	m.setWatchers(l, users)
-	return &license.WatchResult{Seats: m.state.freeSeats(l, u.User.ID)}, nil
+	return &license.WatchResult{Seats: m.state.freeSeats(l, u.ID)}, nil
 }
 
 func (m *Machine) setWatchers(l *pool, users []license.Watcher) {
-	at := key44(nil, prefixWatchers, l.tenant.number, l.number)
+	at := layout.Key44(nil, layout.PrefixWatchers, l.tenant.number, l.number)
 	switch {
 	case len(users) > 0:
 		l.watchers = &license.Watchers{Users: users}
@@ -116,10 +118,10 @@ func (m *Machine) tellWatchers() {
 			continue
 		}
 		for _, w := range l.watchers.Users {
-			if u := t.users.byID[w.UserID]; u != nil && u.User.Status == core.UserActive && w.UntilMillis > s.clock {
-				m.send(t, license.MailSeatFree, mustJSON(&seatFreeMail{
-					TenantURL: t.url, UserID: u.User.ID, Email: u.User.Email, Name: u.User.Name, LicenseID: l.ID, Product: free.ProductName, Overage: free.Commit == 0,
-				}))
+			if u := t.users.ByID(w.UserID); u != nil && u.Status == core.UserActive && w.UntilMillis > s.clock {
+				m.on(t).Mail(license.MailSeatFree, &seatFreeMail{
+					TenantURL: t.url, UserID: u.ID, Email: u.Email, Name: u.Name, LicenseID: l.ID, Product: free.ProductName, Overage: free.Commit == 0,
+				}, 0)
 			}
 		}
 		m.setWatchers(l, nil)
@@ -138,7 +140,7 @@ func (m *Machine) stirWatched(t *tenant) {
 
 // freeSeats answers QueryFreeSeats.
 func (q *question) freeSeats(ask *license.ListFreeSeats) (*license.FreeSeatsPage, error) {
-	page, limit := &license.FreeSeatsPage{}, pageSize(ask.Limit)
+	page, limit := &license.FreeSeatsPage{}, txn.PageSize(ask.Limit)
 	code, err := q.read(func(v view) error {
 		for _, l := range v.tenant.licenseOrder[v.tenant.licensesAfter(ask.Cursor):] {
 			if len(page.Items) == limit {
@@ -161,5 +163,5 @@ func (l *loader) watchers(key, value []byte) error {
 		return err
 	}
 	lic.watchers = &license.Watchers{}
-	return decode(lic.watchers, value)
+	return txn.Decode(lic.watchers, value)
 }

@@ -2,10 +2,10 @@ package tenant
 
 import (
 	"encoding/json"
-	"slices"
 	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -37,9 +37,9 @@ type operatorsMail struct {
 }
 
 // readsWeekly returns whether a user gets the weekly mail that was due at a time.
-func readsWeekly(dueMillis int64) func(*user) bool {
-	return func(u *user) bool {
-		return u.leads() && u.User.Status == core.UserActive && !u.User.NoWeeklyMail && u.User.CreatedMillis < dueMillis
+func readsWeekly(dueMillis int64) func(*license.User) bool {
+	return func(u *license.User) bool {
+		return u.Leads() && u.Status == core.UserActive && !u.NoWeeklyMail && u.CreatedMillis < dueMillis
 	}
 }
 
@@ -53,11 +53,11 @@ func (q *question) dueWeeks(ask *license.ListDueWeeks) (*license.DueWeeks, error
 	defer m.mu.RUnlock()
 	all := m.state.byNumber
 	from := int(min(max(0, ask.From), int64(len(all))))
-	if from+stretch < len(all) {
-		all, due.Next = all[:from+stretch], int64(from+stretch)
+	if from+txn.Stretch < len(all) {
+		all, due.Next = all[:from+txn.Stretch], int64(from+txn.Stretch)
 	}
 	for _, t := range all[from:] {
-		if m.state.tenants[t.name] != t || t.status != core.TenantActive || t.reviewed.MailedMonday >= monday {
+		if m.state.tenants[t.name] != t || t.status != core.TenantActive || t.alerts.MailedMonday() >= monday {
 			continue
 		}
 		if _, vendor := t.name.Vendor(); !vendor && !t.isCustomer() {
@@ -68,7 +68,7 @@ func (q *question) dueWeeks(ask *license.ListDueWeeks) (*license.DueWeeks, error
 			mornings[zone] = t.rules.Alerts.HourOn(time.UnixMilli(monday*millisPerDay).UTC(), weeklyHour)
 		}
 		at := mornings[zone]
-		if at <= ask.NowMillis && ask.NowMillis < at+weeklyLate && slices.ContainsFunc(t.users.order, readsWeekly(at)) {
+		if at <= ask.NowMillis && ask.NowMillis < at+weeklyLate && len(t.users.Recipients(readsWeekly(at))) > 0 {
 			due.Items = append(due.Items, license.DueWeek{TenantID: t.name, Monday: monday, DueMillis: at})
 		}
 	}
@@ -80,18 +80,17 @@ func (m *Machine) applyMailWeek(t *tenant, p *license.MailWeek) (*license.Ack, e
 	switch {
 	case len(p.Today) > 0 && !json.Valid(p.Today):
 		return m.acked(core.InvalidField, core.WhyUnknown.In("today")), nil
-	case p.Monday <= t.reviewed.MailedMonday:
+	case p.Monday <= t.alerts.MailedMonday():
 		return m.acked(core.OK, ""), nil
 	}
-	t.reviewed.MailedMonday = p.Monday
-	m.put(key4(prefixReviewed, t.number), &t.reviewed)
+	m.on(t).alerts().SetMailedMonday(p.Monday)
 	switch {
 	case len(p.Today) == 0:
 	case p.To != "":
-		m.send(t, license.MailOperatorsWeek, mustJSON(&operatorsMail{p.To, p.Today}))
+		m.on(t).Mail(license.MailOperatorsWeek, &operatorsMail{p.To, p.Today}, 0)
 	default:
-		for _, u := range t.mailed(readsWeekly(p.DueMillis)) {
-			m.send(t, license.MailWeekly, mustJSON(&weeklyMail{t.url, u.User.ID, u.User.Email, u.User.Name, p.Today}))
+		for _, u := range t.users.Recipients(readsWeekly(p.DueMillis)) {
+			m.on(t).Mail(license.MailWeekly, &weeklyMail{t.url, u.ID, u.Email, u.Name, p.Today}, 0)
 		}
 	}
 	return m.acked(core.OK, ""), nil

@@ -86,13 +86,13 @@ func (k *kept) answers(lastMonth time.Time) map[string]any {
 
 // inFlight are the kinds of records that a cluster at rest doesn't have.
 var inFlight = map[string]bool{
-	"prefixArriving": true, // only while a tenant moves
-	"prefixVoid":     true, // only for minutes, after a checkout was refused during a change of leader
+	"PrefixArriving": true, // only while a tenant moves
+	"PrefixVoid":     true, // only for minutes, after a checkout was refused during a change of leader
 }
 
 // missingKinds returns the kinds of records that the machines of this tree declare and a data folder lacks.
 func missingKinds(t *testing.T, data string) (missing []string) {
-	const directory, tenant = "../../fsm/directory/records.go", "../../fsm/tenant/layout.go"
+	const directory, tenant = "../../fsm/directory/records.go", "../../fsm/tenant/internal/layout/layout.go"
 	stored := map[string]map[string]bool{directory: {}, tenant: {}}
 	for line := range bytes.Lines(run(t, nil, "debug", "dump", "records", "--data-dir", filepath.Join(data, "n1"), "--kek-file", filepath.Join(data, "kek.key"))) {
 		var record struct {
@@ -106,7 +106,7 @@ func missingKinds(t *testing.T, data string) (missing []string) {
 			stored[tenant][record.Kind] = true
 		}
 	}
-	declaration := regexp.MustCompile(`(?m)^\t((?:prefix|kind)\w+) += '(.)'`)
+	declaration := regexp.MustCompile(`(?m)^\t((?:Prefix|kind)\w+) += '(.)'`)
 	for file, kinds := range stored {
 		source, err := os.ReadFile(file)
 		require.NoError(t, err)

@@ -44,7 +44,7 @@ func (m *Machine) applyNextCheckout(t *tenant, c *license.Checkout) (*license.Le
 }
 
 // expiry returns when`},
-	{"fsm/tenant/state.go", "	outboxSequence uint64\n", "	outboxSequence uint64\n	zoned          uint64\n"},
+	{"fsm/tenant/state.go", "	applied   uint64\n", "	applied   uint64\n	zoned     uint64\n"},
 	{"fsm/tenant/records.go", "//msgp:tuple metaRecord\n", "//msgp:vartuple metaRecord\n"},
 	{"fsm/tenant/records.go", "// Unix hours; ended leases of earlier hours are deleted\n", "\n	Zoned uint64 `since:\"NEXT\"`\n"},
 	{"fsm/tenant/disk.go", "EndedFloor: s.endedFloor,", "EndedFloor: s.endedFloor, Zoned: s.zoned,"},

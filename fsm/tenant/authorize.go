@@ -1,0 +1,50 @@
+package tenant
+
+import (
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+// asker identifies who made the request and checks that their role allows the action. The user
+// is nil for the platform itself and for a vendor's key.
+func (m *Machine) asker(t *tenant, by *license.By, action core.Action) (u *license.User, name string, code core.Code) {
+	if by.Platform {
+		return nil, audit.ActorPlatform, core.OK
+	}
+	u = t.users.BySession(by.Session, m.state.clock)
+	switch {
+	case u == nil:
+		k, code := m.vendorKey(t, by.Session, action)
+		if code != core.OK {
+			return nil, "", code
+		}
+		return nil, string(k.ID), core.OK
+	case !u.Role.May(action):
+		return nil, "", core.ForbiddenRole
+	}
+	return u, u.Email, core.OK
+}
+
+// vendorKey returns the account's key with this hash if it is currently valid and allows the
+// action. A key may do anything on behalf of its vendor except manage users.
+func (m *Machine) vendorKey(t *tenant, hash [32]byte, action core.Action) (*key, core.Code) {
+	_, isVendor := t.name.Vendor()
+	k := t.keyByHash[hash]
+	if !isVendor || k == nil {
+		return nil, core.Unauthenticated
+	}
+	a := asking{key: k, caller: &license.Caller{KeyHash: hash}, now: m.state.clock}
+	for _, refuse := range []func(asking) core.Code{refuseExpiredKey, refuseRevokedKey} {
+		if code := refuse(a); code != core.OK {
+			return nil, code
+		}
+	}
+	if k.Scopes.Has(core.ScopeMetrics) {
+		return nil, core.MissingScope
+	}
+	if !core.VendorKeyMay(action) {
+		return nil, core.ForbiddenRole
+	}
+	return k, core.OK
+}

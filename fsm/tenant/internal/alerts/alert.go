@@ -1,0 +1,268 @@
+package alerts
+
+import (
+	"cmp"
+	"encoding/binary"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+func init() {
+	txn.Handle(&Part, license.OpHandleAlert, (*Txn).applyHandleAlert)
+	txn.Answer(&Part, license.QueryAlerts, queryAlerts)
+}
+
+// actionAlert, followed by the rule, is the action in the audit record of an alert. Actor is the
+// alert's id.
+const actionAlert = "alert."
+
+var alertMemory = core.AlertMemory.Milliseconds()
+
+// alertData is the payload of events about an alert, and part of the mail's.
+type alertData struct {
+	TenantID    core.TenantID    `json:"tenant_id"`
+	TenantURL   string           `json:"tenant_url"`
+	ID          string           `json:"alert_id"`
+	Rule        core.AlertRule   `json:"rule"`
+	Status      core.AlertStatus `json:"status"`
+	Count       int64            `json:"count"`
+	At          string           `json:"occurred_at"`
+	KeyID       core.KeyID       `json:"api_key_id,omitempty"`
+	AppName     string           `json:"app_name,omitempty"`
+	LicenseID   core.LicenseID   `json:"license_id,omitempty"`
+	ProductID   core.ProductID   `json:"product_id,omitempty"`
+	Product     string           `json:"product_name,omitempty"`
+	User        string           `json:"user,omitempty"`
+	Hostname    string           `json:"hostname,omitempty"`
+	Address     string           `json:"ip_address,omitempty"`
+	Fingerprint string           `json:"fingerprint,omitempty"`
+	New         []string         `json:"new,omitempty"` // members above that the key never had before
+	Value       int64            `json:"value,omitempty"`
+	Usual       int64            `json:"usual,omitempty"`
+	Asker       string           `json:"asked_by,omitempty"`
+	LeaseID     string           `json:"lease_id,omitempty"`
+}
+
+// alertMail is the JSON payload of mail.alert.
+type alertMail struct {
+	alertData
+	UserID core.UserID `json:"user_id"`
+	Email  string      `json:"email"`
+	Name   string      `json:"name"`
+}
+
+func (t *Txn) alertData(a *license.Alert) *alertData {
+	d := &alertData{
+		TenantID: t.Name, TenantURL: t.URL, ID: a.ID.String(), Rule: a.Rule, Status: a.Status, Count: a.Count,
+		At: time.UnixMilli(a.LastMillis).UTC().Format(time.RFC3339), KeyID: a.KeyID, LicenseID: a.LicenseID, ProductID: a.ProductID,
+		User: a.User, Hostname: a.Hostname, Address: a.Address, Fingerprint: a.Fingerprint, New: a.News.Members(), Value: a.Value, Usual: a.Usual,
+		Asker: a.Asker,
+	}
+	if a.LeaseID != 0 {
+		d.LeaseID = a.LeaseID.String()
+	}
+	if k, _ := t.Key(a.KeyID); k != nil {
+		d.AppName = k.AppName
+	}
+	if l := t.License(a.LicenseID); l != nil {
+		d.Product = l.ProductName
+	}
+	return d
+}
+
+func (t *State) nextAlert() core.AlertID {
+	if n := len(t.alerts); n > 0 {
+		return t.alerts[n-1].ID + 1
+	}
+	return 1
+}
+
+func (t *State) findAlert(id core.AlertID) *license.Alert {
+	at, found := slices.BinarySearchFunc(t.alerts, id, func(a *license.Alert, id core.AlertID) int { return cmp.Compare(a.ID, id) })
+	if !found {
+		return nil
+	}
+	return t.alerts[at]
+}
+
+func (t *Txn) storeAlert(a *license.Alert) {
+	t.Put(layout.Key48(nil, layout.PrefixAlert, t.Number, uint64(a.ID)), a)
+}
+
+// raise raises an alert, or counts it if the same one isn't over. One that is found resolved ends that.
+func (t *Txn) raise(found *license.Alert) {
+	now := t.Now
+	at := slices.IndexFunc(t.alerts, func(a *license.Alert) bool {
+		return a.Status != core.AlertResolved && a.Rule == found.Rule && a.Subject == found.Subject
+	})
+	if found.Status == core.AlertResolved {
+		if at >= 0 {
+			t.settleAlert(t.alerts[at], found.Status, found.HandledBy)
+		}
+		return
+	}
+	if at >= 0 {
+		same := t.alerts[at]
+		if found.LastMillis < same.LastMillis+alertMemory {
+			next := *found
+			next.ID, next.Status, next.Count, next.News = same.ID, same.Status, same.Count+found.Count, same.News|found.News
+			next.FirstMillis, next.LastMillis = same.FirstMillis, max(same.LastMillis, found.LastMillis)
+			next.QuietMillis, next.HandledBy, next.HandledMillis = same.QuietMillis, same.HandledBy, same.HandledMillis
+			*same = next
+			t.storeAlert(same)
+			return
+		}
+		t.settleAlert(same, core.AlertResolved, audit.ActorPlatform)
+	}
+	told := 0
+	for i := len(t.alerts) - 1; i >= 0 && t.alerts[i].FirstMillis > now-calendar.Hour; i-- {
+		if t.alerts[i].Rule.IsRequest() == found.Rule.IsRequest() { // any user can make requests, and must not silence the rest
+			told++
+		}
+	}
+	a := *found
+	a.ID, a.Status = t.nextAlert(), core.AlertOpen
+	if t.alerts = append(t.alerts, &a); len(t.alerts) > core.MaxAlerts {
+		at := t.alertToForget()
+		t.Store.Delete(layout.Key48(nil, layout.PrefixAlert, t.Number, uint64(t.alerts[at].ID)))
+		t.alerts = slices.Delete(t.alerts, at, at+1)
+	}
+	t.storeAlert(&a)
+	t.Audit(&license.Audit{
+		Action: actionAlert + string(a.Rule), Result: audit.Success, KeyID: a.KeyID, LicenseID: a.LicenseID, ProductID: a.ProductID,
+		User: a.User, Hostname: a.Hostname, Address: a.Address, Fingerprint: a.Fingerprint, Actor: a.ID.String(),
+	})
+	if told < core.MaxAlertsTold {
+		t.tellAlert(&a)
+	}
+}
+
+// alertToForget returns the index of the oldest alert, or of the oldest request if most alerts are
+// requests: any user can make those, and must not push out the rest.
+func (t *State) alertToForget() int {
+	oldest, requests := 0, 0
+	for i, a := range slices.Backward(t.alerts) {
+		if a.Rule.IsRequest() {
+			oldest, requests = i, requests+1
+		}
+	}
+	if requests > len(t.alerts)/2 {
+		return oldest
+	}
+	return 0
+}
+
+// tellAlert sends messages about a new alert. Those to people wait for the end of the quiet hours.
+func (t *Txn) tellAlert(a *license.Alert) {
+	data := t.alertData(a)
+	t.Emit(core.EventAlertRaised, data, a.QuietMillis)
+	if t.Rules().Alerts.NoMail || a.Rule == core.AlertOverage || a.Rule == core.AlertVendorWaits { // these have mails of their own
+		return
+	}
+	holds := func(u *license.User) bool {
+		return a.Rule == core.AlertSeatWanted && u.Status == core.UserActive && strings.EqualFold(u.Email, a.User)
+	}
+	for _, u := range t.Recipients(func(u *license.User) bool { return u.Leads() || holds(u) }) {
+		t.Mail(license.MailAlert, &alertMail{*data, u.ID, u.Email, u.Name}, a.QuietMillis)
+	}
+}
+
+// settleAlert acknowledges or resolves an alert, and tells those who were told of it.
+func (t *Txn) settleAlert(a *license.Alert, status core.AlertStatus, by string) {
+	a.Status, a.HandledBy, a.HandledMillis = status, by, t.Now
+	t.storeAlert(a)
+	kind := core.EventAlertAcknowledged
+	if status == core.AlertResolved {
+		kind = core.EventAlertResolved
+	}
+	t.Emit(kind, t.alertData(a), a.QuietMillis)
+}
+
+// KeyRevoked resolves the alerts about a key that was revoked.
+func (t *Txn) KeyRevoked(id core.KeyID, by string) {
+	for _, a := range t.alerts {
+		if a.KeyID == id && a.Status != core.AlertResolved {
+			t.settleAlert(a, core.AlertResolved, by)
+		}
+	}
+}
+
+// applyHandleAlert acknowledges or resolves an alert. What has been done stays as it is.
+func (t *Txn) applyHandleAlert(p *license.HandleAlert) (*license.AlertResult, error) {
+	actor, code := t.Authorize(&p.By, core.ActManageAlerts)
+	a := t.findAlert(p.ID)
+	switch {
+	case code != core.OK:
+		return &license.AlertResult{Code: code}, nil
+	case a == nil:
+		return &license.AlertResult{Code: core.NotFound, Detail: core.WhyAlertMissing.Text()}, nil
+	case p.Status != core.AlertAcknowledged && p.Status != core.AlertResolved:
+		return &license.AlertResult{Code: core.InvalidField, Detail: core.WhyUnknown.In("status")}, nil
+	case a.Status == core.AlertOpen, a.Status == core.AlertAcknowledged && p.Status == core.AlertResolved:
+		t.settleAlert(a, p.Status, actor)
+	}
+	return &license.AlertResult{Alert: *a}, nil
+}
+
+// queryAlerts answers QueryAlerts. The cursor is the last id seen.
+func queryAlerts(read txn.Reader[View], ask *license.ListAlerts) (*license.AlertPage, error) {
+	page := &license.AlertPage{}
+	before, ok := txn.ParseCursor(ask.Cursor)
+	if !ok {
+		page.Code = core.InvalidField
+		return page, nil
+	}
+	code, err := read(func(v View) error {
+		for _, a := range slices.Backward(v.alerts) {
+			if before > 0 && uint64(a.ID) >= before || ask.Status != "" && ask.Status != a.Status || ask.Rule != "" && ask.Rule != a.Rule {
+				continue
+			}
+			if len(page.Items) == txn.PageSize(ask.Limit) {
+				page.Next = strconv.FormatUint(uint64(page.Items[len(page.Items)-1].ID), 10)
+				return nil
+			}
+			page.Items = append(page.Items, *a)
+		}
+		return nil
+	})
+	page.Code = code
+	return page, err
+}
+
+// LoadAlert loads a record of layout.PrefixAlert.
+func (v View) LoadAlert(key, value []byte) error {
+	a := &license.Alert{}
+	if err := txn.Decode(a, value); err != nil {
+		return err
+	}
+	if uint64(a.ID) != binary.BigEndian.Uint64(key[5:]) || a.ID < v.nextAlert() {
+		return fmt.Errorf("alert %d makes no sense", a.ID)
+	}
+	v.alerts = append(v.alerts, a)
+	return nil
+}
+
+// CountOpen counts the open alerts about wanted seats, and those that no Concern or link tells of.
+func (t *State) CountOpen() (wanted, others int64) {
+	told := []core.AlertRule{core.AlertSeatsRefused, core.AlertLicenseEnds, core.AlertVendorWaits}
+	for _, a := range t.alerts {
+		switch {
+		case a.Status != core.AlertOpen, slices.Contains(told, a.Rule):
+		case a.Rule == core.AlertSeatWanted:
+			wanted++
+		default:
+			others++
+		}
+	}
+	return wanted, others
+}

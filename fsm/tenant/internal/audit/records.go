@@ -1,0 +1,33 @@
+package audit
+
+import (
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+//go:generate go run github.com/tinylib/msgp@v1.6.5 -file=records.go -o=records_gen.go -io=false -tests=false -unexported
+//msgp:limit arrays:65536 maps:0
+//msgp:shim core.LicenseID as:string using:string/core.LicenseID mode:cast
+//msgp:shim core.ProductID as:string using:string/core.ProductID mode:cast
+
+// Mark is a place in an audit log: before the first record since a time.
+//
+//msgp:tuple Mark
+type Mark struct {
+	AtMillis int64
+	Sequence uint64   // of the last record before it
+	Head     [32]byte // hash of the last block before it
+}
+
+// Intent is an action that is about to be taken elsewhere, see intent.go.
+//
+//msgp:tuple Intent
+type Intent struct {
+	ID        [16]byte
+	AtMillis  int64
+	Action    string
+	LicenseID core.LicenseID
+	ProductID core.ProductID
+	Subject   string
+	Actor     string
+	Address   string
+}

@@ -1,0 +1,196 @@
+package invoices
+
+import (
+	"slices"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+// The settings of invoices, buyers and the corrections of drafts are needed once a month, so they stay
+// on disk, like the invoices.
+
+func init() {
+	txn.Handle(&Part, license.OpInvoiceSettings, (*Txn).applyInvoiceSettings)
+	txn.Handle(&Part, license.OpBuyer, (*Txn).applyBuyer)
+	txn.Handle(&Part, license.OpCorrections, (*Txn).applyCorrections)
+	txn.Answer(&Part, license.QueryInvoiceTerms, queryInvoiceTerms)
+	txn.Answer(&Part, license.QueryInvoicesLike, queryInvoicesLike)
+}
+
+// Actions in audit records. User is the customer, or the draft's id.
+const (
+	actionInvoiceSettings = "invoice.settings"
+	actionInvoiceBuyer    = "invoice.buyer"
+	actionInvoiceCorrect  = "invoice.correct"
+)
+
+func buyerKey(account uint32, customer string) []byte {
+	return append(layout.Key4(layout.PrefixBuyer, account), customer...)
+}
+
+func correctionsKey(account uint32, id string) []byte {
+	return append(layout.Key4(layout.PrefixCorrections, account), id...)
+}
+
+func refusedTerms(code core.Code, detail string) *license.InvoiceTerms {
+	return &license.InvoiceTerms{Code: code, Detail: detail}
+}
+
+func (t *Txn) auditTerms(action, about, actor string, by *license.By) {
+	t.Audit(&license.Audit{Action: action, Result: audit.Success, User: about, Actor: actor, Address: by.Address})
+}
+
+// applyInvoiceSettings replaces a vendor's settings, and chooses the series of its numbers.
+func (t *Txn) applyInvoiceSettings(p *license.SetInvoiceSettings) (*license.InvoiceTerms, error) {
+	actor, code := t.Authorize(&p.By, core.ActManageBilling)
+	_, isVendor := t.Name.Vendor()
+	switch {
+	case code != core.OK:
+		return refusedTerms(code, ""), nil
+	case !isVendor:
+		return refusedTerms(core.InvalidField, core.WhyVendorsOnly.Text()), nil
+	case !core.ValidNumberPrefix(p.Prefix):
+		return refusedTerms(core.InvalidField, core.WhyNotANumberPrefix.In("number_prefix")), nil
+	case p.First < 0 || p.First > core.MaxFirstNumber:
+		return refusedTerms(core.InvalidField, core.WhyOutOfRange.In("first_number", 1, core.MaxFirstNumber)), nil
+	}
+	var before license.InvoiceSettings
+	if err := txn.Get(t.Store, layout.Key4(layout.PrefixInvoicing, t.Number), &before); err != nil {
+		return nil, err
+	}
+	series := []license.NumberSeries{{Prefix: p.Prefix, First: 1}}
+	for _, s := range before.Series {
+		if s.Prefix == p.Prefix {
+			series[0] = s
+		} else if s.Issued > 0 {
+			series = append(series, s)
+		}
+	}
+	switch now := &series[0]; {
+	case len(series) > core.MaxNumberSeries:
+		return refusedTerms(core.InvalidField, core.WhyTooMany.In("number_prefix", core.MaxNumberSeries)), nil
+	case p.First == 0 || p.First == now.First:
+	case now.Issued > 0:
+		return refusedTerms(core.InvalidField, core.WhySeriesBegun.In("first_number", now.First)), nil
+	default:
+		now.First = p.First
+	}
+	p.Settings.Series = series
+	t.Put(layout.Key4(layout.PrefixInvoicing, t.Number), &p.Settings)
+	t.auditTerms(actionInvoiceSettings, "", actor, &p.By)
+	return &license.InvoiceTerms{Settings: p.Settings}, nil
+}
+
+// assignNumber gives an invoice that is being stored the next number.
+func (t *Txn) assignNumber(v *license.Invoice) error {
+	var s license.InvoiceSettings
+	if err := txn.Get(t.Store, layout.Key4(layout.PrefixInvoicing, t.Number), &s); err != nil {
+		return err
+	}
+	if len(s.Series) == 0 {
+		s.Series = []license.NumberSeries{s.Numbering()}
+	}
+	v.Details.Number = s.Series[0].Next()
+	s.Series[0].Issued++
+	t.Put(layout.Key4(layout.PrefixInvoicing, t.Number), &s)
+	return nil
+}
+
+// applyBuyer replaces what a vendor has entered about a customer, or a tenant about itself.
+func (t *Txn) applyBuyer(p *license.SetBuyer) (*license.InvoiceTerms, error) {
+	actor, code := t.Authorize(&p.By, core.ActManageBilling)
+	_, isVendor := t.Name.Vendor()
+	switch {
+	case code != core.OK:
+		return refusedTerms(code, ""), nil
+	case isVendor == (p.Customer == ""):
+		return refusedTerms(core.NotFound, core.WhyCustomerMissing.Text()), nil
+	}
+	t.Put(buyerKey(t.Number, p.Customer), &p.Buyer)
+	t.auditTerms(actionInvoiceBuyer, p.Customer, actor, &p.By)
+	return &license.InvoiceTerms{Buyer: p.Buyer}, nil
+}
+
+// applyCorrections replaces the corrections of a draft.
+func (t *Txn) applyCorrections(p *license.SetCorrections) (*license.InvoiceTerms, error) {
+	actor, code := t.Authorize(&p.By, core.ActManageBilling)
+	if code != core.OK {
+		return refusedTerms(code, ""), nil
+	}
+	issued, err := invoice(t.View, p.ID)
+	if err != nil {
+		return nil, err
+	}
+	switch _, valid := invoiceMonth(p.ID); {
+	case !valid || issued != nil:
+		return refusedTerms(core.NotFound, core.WhyDraftMissing.Text()), nil
+	case len(p.Items) > core.MaxCorrections:
+		return refusedTerms(core.InvalidField, core.WhyTooMany.In("items", core.MaxCorrections)), nil
+	case len(p.Items) == 0:
+		t.Store.Delete(correctionsKey(t.Number, p.ID))
+	default:
+		t.Put(correctionsKey(t.Number, p.ID), &license.SetCorrections{Items: p.Items})
+	}
+	t.auditTerms(actionInvoiceCorrect, p.ID, actor, &p.By)
+	return &license.InvoiceTerms{Corrections: p.Items}, nil
+}
+
+// hasCorrections reports whether a new invoice has exactly the corrections of its draft, which may have
+// changed since its sender read them.
+func (t *Txn) hasCorrections(v *license.Invoice) (bool, error) {
+	var draft license.SetCorrections
+	err := txn.Get(t.Store, correctionsKey(t.Number, v.ID), &draft)
+	var has []license.Correction
+	for i := range v.Lines {
+		if l := &v.Lines[i]; l.Facts.Kind == license.LineCorrection {
+			has = append(has, license.Correction{Description: l.Description, Amount: l.Amount})
+		}
+	}
+	return slices.Equal(has, draft.Items), err
+}
+
+// queryInvoiceTerms answers QueryInvoiceTerms.
+func queryInvoiceTerms(read txn.Reader[View], ask *license.GetInvoiceTerms) (*license.InvoiceTerms, error) {
+	terms := &license.InvoiceTerms{}
+	var draft license.SetCorrections
+	code, err := read(func(v View) error {
+		if err := txn.Get(v.Store, layout.Key4(layout.PrefixInvoicing, v.Number), &terms.Settings); err != nil {
+			return err
+		}
+		if err := txn.Get(v.Store, buyerKey(v.Number, ask.Customer), &terms.Buyer); err != nil {
+			return err
+		}
+		return txn.Get(v.Store, correctionsKey(v.Number, ask.ID), &draft)
+	})
+	terms.Code, terms.Corrections = code, draft.Items
+	return terms, err
+}
+
+// queryInvoicesLike answers QueryInvoicesLike.
+func queryInvoicesLike(read txn.Reader[View], ask *license.FindInvoices) (*license.InvoicePage, error) {
+	page := &license.InvoicePage{}
+	take := func(_, value []byte) error {
+		page.Items = append(page.Items, license.Invoice{})
+		return txn.Decode(&page.Items[len(page.Items)-1], value)
+	}
+	for _, id := range ask.IDs {
+		month, ok := invoiceMonth(id)
+		if !ok || len(ask.IDs) > core.MaxListLimit {
+			return &license.InvoicePage{Code: core.InvalidField}, nil
+		}
+		code, err := read(func(v View) error { // one at a time, so that commands get their turn
+			if err := txn.Each(v.Store, invoiceKey(v.Number, month, id), take); err != nil {
+				return err
+			}
+			return txn.Each(v.Store, invoiceKey(v.Number, month, "void-"+id), take)
+		})
+		if err != nil || code != core.OK {
+			return &license.InvoicePage{Code: code}, err
+		}
+	}
+	return page, nil
+}

@@ -1,0 +1,53 @@
+// Package txn is what the tenant machine gives its parts: a tenant as a query or a command sees it, and
+// the means to register handlers, encode records and hash state.
+package txn
+
+import (
+	"github.com/tinylib/msgp/msgp"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+// View is a tenant at one moment. It is valid only while the machine is locked.
+type View struct {
+	Number uint32 // in the keys of its records
+	Name   core.TenantID
+	URL    string
+	Now    int64 // the machine's clock, in Unix ms
+	Store  *fsm.Store
+}
+
+// Format returns the format in which the machine applies entries.
+func (v View) Format() fsm.Format { return v.Store.Format() }
+
+// Txn is a tenant while one command is applied to it.
+type Txn struct {
+	View
+	Machine
+}
+
+// Put stores a record.
+func (t *Txn) Put(key []byte, r msgp.Marshaler) { Put(t.Store, key, r) }
+
+// Machine is what every part may have the rest of the machine do for the tenant.
+type Machine interface {
+	// Authorize checks that whoever sent a command may take an action, and returns their name for the
+	// audit log.
+	Authorize(by *license.By, action core.Action) (actor string, code core.Code)
+	// Audit appends a record to the audit log.
+	Audit(record *license.Audit)
+	// Recipients returns the users who get a mail that is for such ones.
+	Recipients(wanted func(*license.User) bool) []*license.User
+	// Mail adds a mail to the outbox. It is due at once, or at a later time in Unix ms.
+	Mail(kind string, payload any, notBefore int64)
+	// Emit adds an event to the outbox, for each endpoint that subscribes to its kind. Endpoints that
+	// notify people get it no earlier than a time in Unix ms.
+	Emit(kind core.EventKind, data any, peopleNotBefore int64)
+	// Touch has the tenant's own record written, after a change to what a part keeps in it.
+	Touch()
+}
+
+// Ack returns the result of a command that has no other.
+func Ack(code core.Code, detail string) *license.Ack { return &license.Ack{Code: code, Detail: detail} }

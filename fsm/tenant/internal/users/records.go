@@ -1,0 +1,96 @@
+package users
+
+import (
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+//go:generate go run github.com/tinylib/msgp@v1.6.5 -file=records.go -o=records_gen.go -io=false -tests=false -unexported
+//msgp:limit arrays:65536 maps:0
+//msgp:shim core.TokenPurpose as:string using:string/core.TokenPurpose mode:cast
+
+// userRecord is a user with all sessions, tokens and credentials.
+//
+//msgp:vartuple userRecord
+type userRecord struct {
+	User         license.User
+	PasswordHash []byte
+	Secret       []byte // of the second factor, encrypted by the sender
+	Pending      []byte // secret of a second factor that hasn't been confirmed yet
+	Step         int64  // time step of the last code accepted
+	LastToken    [32]byte
+	Tokens       []tokenRecord   // oldest first
+	Sessions     []sessionRecord // oldest first
+	Logins       []loginRecord   // oldest first
+	Identity     identityRecord
+	Passkeys     []license.Passkey `since:"2"` // oldest first
+	Groups       []string          `since:"2"` // as in the latest license.SSOLogin
+}
+
+// identityRecord is the user's identity at an OpenID provider, recorded at the first single
+// sign-on. The provider may reassign an e-mail address to another person, but never a subject
+// (OpenID Connect Core 1.0, 5.7). Empty: none yet.
+//
+//msgp:tuple identityRecord
+type identityRecord struct {
+	Issuer  string
+	Subject string
+}
+
+// loginRecord is a completed single sign-on, or an answer of a passkey, stored so that its state or
+// challenge can't be used again.
+//
+//msgp:tuple loginRecord
+type loginRecord struct {
+	State       [32]byte
+	UntilMillis int64 // after this time it would be refused as too old anyway
+}
+
+// tokenRecord is a one-time token that was sent by mail.
+//
+//msgp:tuple tokenRecord
+type tokenRecord struct {
+	Hash          [32]byte // SHA-256
+	Purpose       core.TokenPurpose
+	ExpiresMillis int64
+}
+
+// sessionRecord is a live session.
+//
+//msgp:tuple sessionRecord
+type sessionRecord struct {
+	Hash    [32]byte // SHA-256 of the session's token
+	Session license.Session
+}
+
+// guardRecord counts failed log-ins for one address, whether or not it belongs to a user.
+//
+//msgp:vartuple guardRecord
+type guardRecord struct {
+	Email        [32]byte // SHA-256 of the address
+	Last         [16]byte // the latest attempt, so that it isn't counted twice
+	Known        bool     // the address belongs, or belonged, to a user
+	Failures     int64    // since SinceMillis, of all sources but known browsers
+	SinceMillis  int64
+	LockedMillis int64          // end of the lock-out of them all; 0: not locked
+	Sources      []sourceRecord `since:"2"` // oldest first
+}
+
+// sourceRecord counts the failed log-ins of one source for an address.
+//
+//msgp:tuple sourceRecord
+type sourceRecord struct {
+	Source       license.Source
+	Failures     int64 // since SinceMillis
+	SinceMillis  int64
+	LockedMillis int64 // end of the lock-out; 0: not locked
+}
+
+// invitationRecord is the last invitation mailed to an address, whether or not the address
+// still belongs to a user.
+//
+//msgp:tuple invitationRecord
+type invitationRecord struct {
+	Email         [32]byte // SHA-256 of the address
+	ExpiresMillis int64    // expiry of its token
+}

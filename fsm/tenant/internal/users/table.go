@@ -1,0 +1,135 @@
+package users
+
+import (
+	"slices"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+// user is a user of a tenant.
+type user struct {
+	userRecord
+	number uint32
+}
+
+func (u *user) owns() bool {
+	return u.User.Role == core.RoleOwner && u.User.Status != core.UserDisabled
+}
+
+// Table holds the users of a tenant, and how they log in. Its maps are nil until there is a user.
+type Table struct {
+	order   []*user // by number, which is in order of creation
+	byID    map[core.UserID]*user
+	byEmail map[string]*user
+	// Keyed by the hashes of sessions and tokens that are live or have recently expired.
+	bySession map[[32]byte]*user
+	byToken   map[[32]byte]*user
+
+	guards      guardTable
+	invitations invitationTable
+	sso         license.SSO
+	rules       license.LoginRules // stored in the tenant's own record
+}
+
+func (t *Table) next() uint32 {
+	if n := len(t.order); n > 0 {
+		return t.order[n-1].number + 1
+	}
+	return 1
+}
+
+// admit adds a user to the tables. Its number must be the highest.
+func (t *Table) admit(u *user) {
+	if t.byID == nil {
+		t.byID = make(map[core.UserID]*user)
+		t.byEmail = make(map[string]*user)
+		t.bySession = make(map[[32]byte]*user)
+		t.byToken = make(map[[32]byte]*user)
+	}
+	t.order = append(t.order, u)
+	t.byID[u.User.ID], t.byEmail[u.User.Email] = u, u
+	for i := range u.Sessions {
+		t.bySession[u.Sessions[i].Hash] = u
+	}
+	for i := range u.Tokens {
+		t.byToken[u.Tokens[i].Hash] = u
+	}
+}
+
+// dropSessions removes the sessions for which ends returns true.
+func (t *Table) dropSessions(u *user, ends func(*sessionRecord) bool) {
+	u.Sessions = slices.DeleteFunc(u.Sessions, func(s sessionRecord) bool {
+		if !ends(&s) {
+			return false
+		}
+		delete(t.bySession, s.Hash)
+		return true
+	})
+}
+
+func everySession(*sessionRecord) bool { return true }
+
+// dropTokens removes the tokens for which ends returns true.
+func (t *Table) dropTokens(u *user, ends func(*tokenRecord) bool) {
+	u.Tokens = slices.DeleteFunc(u.Tokens, func(k tokenRecord) bool {
+		if !ends(&k) {
+			return false
+		}
+		delete(t.byToken, k.Hash)
+		return true
+	})
+}
+
+func everyToken(*tokenRecord) bool { return true }
+
+// otherOwner reports whether there is another active owner.
+func (t *Table) otherOwner(than *user) bool {
+	return slices.ContainsFunc(t.order, func(u *user) bool {
+		return u != than && u.owns() && u.User.Status == core.UserActive
+	})
+}
+
+// ByID returns a user, or nil.
+func (t *Table) ByID(id core.UserID) *license.User {
+	if u := t.byID[id]; u != nil {
+		return &u.User
+	}
+	return nil
+}
+
+// BySession returns the user of a live session, or nil.
+func (t *Table) BySession(hash [32]byte, now int64) *license.User {
+	if u, s := t.session(hash, now); s != nil {
+		return &u.User
+	}
+	return nil
+}
+
+// All yields the users in order of creation.
+func (t *Table) All(yield func(*license.User) bool) {
+	for _, u := range t.order {
+		if !yield(&u.User) {
+			return
+		}
+	}
+}
+
+// Recipients returns the users who get a mail that is for such ones, at most MaxNotified.
+func (t *Table) Recipients(wanted func(*license.User) bool) (all []*license.User) {
+	for _, u := range t.order {
+		if wanted(&u.User) && len(all) < core.MaxNotified {
+			all = append(all, &u.User)
+		}
+	}
+	return all
+}
+
+// InSSOGroup reports whether the provider named one of some groups at a user's latest single sign-on.
+func (t *Table) InSSOGroup(email string, groups []string) bool {
+	u := t.byEmail[email]
+	return u != nil && u.User.SSO && u.User.Status != core.UserDisabled && slices.ContainsFunc(groups, func(name string) bool {
+		_, found := slices.BinarySearch(u.Groups, name)
+		return found
+	})
+}

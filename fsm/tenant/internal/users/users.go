@@ -1,0 +1,346 @@
+package users
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"slices"
+	"time"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+func init() {
+	txn.Handle(&Part, license.OpPutUser, (*Txn).applyPutUser)
+	txn.Handle(&Part, license.OpUpdateUser, (*Txn).applyUpdateUser)
+	txn.Handle(&Part, license.OpRemoveUser, (*Txn).applyRemoveUser)
+	txn.Handle(&Part, license.OpMailToken, (*Txn).applyMailToken)
+}
+
+// Actions in audit records about users. User is the user affected, Actor the one who did it.
+const (
+	actionUserCreate   = "user.create"
+	actionUserUpdate   = "user.update"
+	actionUserRemove   = "user.remove"
+	actionUserMail     = "user.mail"
+	actionUserPassword = "user.password"
+	actionUserFactor   = "user.second_factor"
+	actionUserBind     = "user.sso_bind"
+	actionUserUnbind   = "user.sso_unbind"
+	actionLogout       = "logout"
+)
+
+func (t *Txn) storeUser(u *user) {
+	t.Put(layout.Key44(nil, layout.PrefixUser, t.Number, u.number), &u.userRecord)
+}
+
+// wrongRole is the Reason for refusing a role.
+var wrongRole = core.WhyNotOneOf.In("role", core.RoleOwner, core.RoleAdmin, core.RoleBilling, core.RoleViewer)
+
+func refusedUser(code core.Code, detail string) *license.UserResult {
+	return &license.UserResult{Code: code, Detail: detail}
+}
+
+func (u *user) result() *license.UserResult { return &license.UserResult{User: u.User} }
+
+// auditUser records an action on a user in the audit log.
+func (t *Txn) auditUser(action, result, actor, address string, u *user) {
+	t.Audit(&license.Audit{Action: action, Result: result, User: u.User.Email, Actor: actor, Address: address})
+}
+
+// manageRoles returns the action required to manage users with these roles.
+func manageRoles(roles ...core.Role) core.Action {
+	if slices.Contains(roles, core.RoleOwner) {
+		return core.ActManageOwners
+	}
+	return core.ActManageUsers
+}
+
+// applyPutUser creates a user. An existing one is left unchanged, or invited again.
+func (t *Txn) applyPutUser(p *license.PutUser) (*license.UserResult, error) {
+	actor, code := t.Authorize(&p.By, manageRoles(p.Role))
+	same, taken := t.Users.byID[p.ID], t.Users.byEmail[p.Email]
+	switch {
+	case code != core.OK:
+		return refusedUser(code, ""), nil
+	case same != nil && same.User.Email == p.Email:
+		return same.result(), nil
+	case same != nil:
+		return refusedUser(core.AlreadyExists, core.WhyIDTaken.Text()), nil
+	case p.ID == "":
+		return refusedUser(core.InvalidField, core.WhyMissing.In("id")), nil
+	case p.Email == "":
+		return refusedUser(core.InvalidField, core.WhyMissing.In("email")), nil
+	case taken != nil && (taken.User.Status != core.UserInvited || p.Mail.Token == ""):
+		return refusedUser(core.AlreadyExists, core.WhyEmailTaken.Text()), nil
+	case !p.Role.Valid():
+		return refusedUser(core.InvalidField, wrongRole), nil
+	case p.Mail.Token != "" && !p.Mail.Purpose.Valid():
+		return refusedUser(core.InvalidField, core.WhyUnknown.In("purpose")), nil
+	case taken != nil:
+		return t.inviteAgain(taken, p)
+	case t.mustProve(&p.By, p.Role):
+		return refusedUser(core.Unauthenticated, core.WhyProofMissing.Text()), nil
+	case len(t.Users.order) >= core.MaxUsers:
+		return refusedUser(core.PlanLimitExceeded, core.WhyUsersFull.Text()), nil
+	}
+	if wait := t.invitedLately(p.Email, &p.Mail); wait > 0 {
+		return t.refusedInvitation(wait), nil
+	}
+	u := &user{number: t.Users.next()}
+	u.User = license.User{
+		ID: p.ID, Email: p.Email, Name: p.Name, Role: p.Role,
+		Status: core.UserInvited, CreatedMillis: t.Now, Language: p.Language,
+	}
+	if len(p.PasswordHash) > 0 {
+		u.PasswordHash, u.User.Status = bytes.Clone(p.PasswordHash), core.UserActive
+	}
+	t.Users.admit(u)
+	t.auditUser(actionUserCreate, audit.Success, actor, p.By.Address, u)
+	t.userEvent(core.EventUserCreated, u)
+	if p.Mail.Token != "" {
+		t.mail(u, &p.Mail, actor)
+	}
+	t.storeUser(u)
+	return u.result(), nil
+}
+
+// applyUpdateUser changes a user's name, role or status, or drops the second factor or
+// identity.
+func (t *Txn) applyUpdateUser(p *license.UpdateUser) (*license.UserResult, error) {
+	asker, actor, code := t.asker(&p.By, core.ActManageUsers)
+	if code != core.OK {
+		return refusedUser(code, ""), nil
+	}
+	u := t.Users.byID[p.ID]
+	switch {
+	case u == nil:
+		return refusedUser(core.NotFound, core.WhyUserMissing.Text()), nil
+	case p.DropFactor && u == asker:
+		return refusedUser(core.InvalidField, core.WhyOwnSecondFactor.In("totp")), nil
+	}
+	changed := u.User
+	changed.SSO = u.User.SSO && !p.DropIdentity
+	if p.DropFactor {
+		changed.SecondFactor, changed.Passkeys = false, 0
+	}
+	if p.Name != "" {
+		changed.Name = p.Name
+	}
+	if p.Role != "" {
+		changed.Role = p.Role
+	}
+	if changed.Role == core.RoleOwner && u.User.Role != changed.Role {
+		changed.Passkeys = 0 // an administrator's own OpenID provider may have let somebody else add them
+	}
+	switch {
+	case p.Status == core.UserDisabled:
+		changed.Status = p.Status
+	case p.Status == core.UserActive && (len(u.PasswordHash) > 0 || changed.Passkeys > 0):
+		changed.Status = p.Status
+	case p.Status == core.UserActive:
+		changed.Status = core.UserInvited // becomes active once there is a password
+	case p.Status != "":
+		return refusedUser(core.InvalidField, core.WhyNotOneOf.In("status", core.UserActive, core.UserDisabled)), nil
+	}
+	_, code = t.Authorize(&p.By, manageRoles(u.User.Role, changed.Role))
+	after := user{userRecord: userRecord{User: changed}}
+	switch {
+	case code != core.OK:
+		return refusedUser(code, ""), nil
+	case !changed.Role.Valid():
+		return refusedUser(core.InvalidField, wrongRole), nil
+	case u.owns() && !after.owns() && !t.Users.otherOwner(u):
+		return refusedUser(core.ForbiddenRole, core.WhyLastOwner.Text()), nil
+	case changed == u.User:
+		return u.result(), nil
+	case !onlyRenamed(changed, u.User) && t.mustProve(&p.By, u.User.Role, changed.Role):
+		return refusedUser(core.Unauthenticated, core.WhyProofMissing.Text()), nil
+	}
+	lost := t.dropFactors(u, &changed, actor, p.By.Address)
+	unbound := changed.SSO != u.User.SSO
+	if changed.Role != u.User.Role || changed.Status == core.UserDisabled || lost || unbound {
+		t.Users.dropSessions(u, everySession)
+	}
+	if p.DropFactor { // keep the step, so that no code is accepted twice
+		u.Secret = nil
+	}
+	if changed.Status == core.UserDisabled {
+		t.Users.dropTokens(u, everyToken)
+	}
+	if unbound {
+		u.Identity = identityRecord{}
+		t.auditUser(actionUserUnbind, audit.Success, actor, p.By.Address, u)
+	}
+	u.User = changed
+	if !u.User.Leads() {
+		if err := t.Demoted(&u.User); err != nil {
+			return nil, err
+		}
+	}
+	t.auditUser(actionUserUpdate, audit.Success, actor, p.By.Address, u)
+	t.storeUser(u)
+	return u.result(), nil
+}
+
+// dropFactors tells a user, and the audit log, which factors the change takes away. It reports whether
+// there are any.
+func (t *Txn) dropFactors(u *user, changed *license.User, actor, address string) bool {
+	factor, passkeys := u.User.SecondFactor && !changed.SecondFactor, u.User.Passkeys > changed.Passkeys
+	if factor && t.Format() >= 2 {
+		t.auditUser(actionUserFactor, audit.Success, actor, address, u)
+		t.mailAccount(u, license.AccountFactorRemoved, address)
+		t.forgive(sha256.Sum256([]byte(u.User.Email)), license.Source{})
+	}
+	if passkeys {
+		t.auditUser(actionPasskeyRemove, audit.Success, actor, address, u)
+		t.mailAccount(u, license.AccountPasskeyGone, address, u.passkeyNames()...)
+		u.setPasskeys(nil)
+	}
+	return factor || passkeys
+}
+
+func onlyRenamed(changed, from license.User) bool {
+	changed.Name = from.Name
+	return changed == from
+}
+
+// applyRemoveUser removes a user with all sessions and tokens.
+func (t *Txn) applyRemoveUser(p *license.RemoveUser) (*license.UserResult, error) {
+	actor, code := t.Authorize(&p.By, core.ActManageUsers)
+	if code != core.OK {
+		return refusedUser(code, ""), nil
+	}
+	u := t.Users.byID[p.ID]
+	if u == nil {
+		return refusedUser(core.NotFound, core.WhyUserMissing.Text()), nil
+	}
+	_, code = t.Authorize(&p.By, manageRoles(u.User.Role))
+	switch {
+	case code != core.OK:
+		return refusedUser(code, ""), nil
+	case u.owns() && !t.Users.otherOwner(u):
+		return refusedUser(core.ForbiddenRole, core.WhyLastOwner.Text()), nil
+	case t.mustProve(&p.By, u.User.Role):
+		return refusedUser(core.Unauthenticated, core.WhyProofMissing.Text()), nil
+	}
+	t.Users.dropSessions(u, everySession)
+	t.Users.dropTokens(u, everyToken)
+	t.Users.order = slices.DeleteFunc(t.Users.order, func(other *user) bool { return other == u })
+	delete(t.Users.byID, u.User.ID)
+	delete(t.Users.byEmail, u.User.Email)
+	t.Store.Delete(layout.Key44(nil, layout.PrefixUser, t.Number, u.number))
+	t.auditUser(actionUserRemove, audit.Success, actor, p.By.Address, u)
+	t.userEvent(core.EventUserRemoved, u)
+	return u.result(), t.Demoted(&u.User)
+}
+
+// again is the minimum time, in ms, between two mails requested by address alone.
+const again = int64(time.Minute / time.Millisecond)
+
+// applyMailToken mails a one-time token. If requested by address alone, the reply reveals
+// neither whether there is such a user nor whether a mail was sent recently.
+func (t *Txn) applyMailToken(p *license.MailToken) (*license.UserResult, error) {
+	actor, code := t.Authorize(&p.By, core.ActManageUsers)
+	switch {
+	case code != core.OK:
+		return refusedUser(code, ""), nil
+	case p.Mail.Token == "":
+		return refusedUser(core.InvalidField, core.WhyMissing.In("token")), nil
+	case !p.Mail.Purpose.Valid():
+		return refusedUser(core.InvalidField, core.WhyUnknown.In("purpose")), nil
+	case p.ID == "":
+		u := t.Users.byEmail[p.Email]
+		if u != nil && u.User.Status != core.UserDisabled && u.tooSoon(&p.Mail, again) == 0 {
+			t.mail(u, &p.Mail, actor)
+			t.storeUser(u)
+		}
+		return &license.UserResult{}, nil
+	}
+	u := t.Users.byID[p.ID]
+	if u == nil {
+		return refusedUser(core.NotFound, core.WhyUserMissing.Text()), nil
+	}
+	_, code = t.Authorize(&p.By, manageRoles(u.User.Role))
+	switch {
+	case code != core.OK:
+		return refusedUser(code, ""), nil
+	case u.User.Status == core.UserDisabled:
+		return refusedUser(core.InvalidField, core.WhyUserDisabled.In("status")), nil
+	}
+	if t.Users.byToken[sha256.Sum256([]byte(p.Mail.Token))] != u { // not a repeated command
+		t.mail(u, &p.Mail, actor)
+		t.storeUser(u)
+	}
+	return u.result(), nil
+}
+
+// tooSoon returns how many ms must pass before mail may be sent, given a minimum pause after
+// the last mail of its kind, or 0 if it may be sent now. It compares expiry times, as all
+// tokens of a kind have the same lifetime.
+func (u *user) tooSoon(mail *license.Mail, pause int64) (wait int64) {
+	for i := range u.Tokens {
+		if k := &u.Tokens[i]; k.Purpose == mail.Purpose {
+			wait = max(wait, k.ExpiresMillis+pause-mail.ExpiresMillis)
+		}
+	}
+	return wait
+}
+
+// tokenMail is the JSON payload of mail.welcome, mail.invite and mail.reset.
+type tokenMail struct {
+	TenantID  core.TenantID `json:"tenant_id,omitempty"`
+	VendorID  core.VendorID `json:"vendor_id,omitempty"` // for vendors' users
+	TenantURL string        `json:"tenant_url"`          // or the vendors' host
+	Company   string        `json:"company,omitempty"`
+	UserID    core.UserID   `json:"user_id"`
+	Email     string        `json:"email"`
+	Name      string        `json:"name"`
+	Role      core.Role     `json:"role"`
+	InvitedBy string        `json:"invited_by,omitempty"`
+	Token     string        `json:"token"`
+	ExpiresAt string        `json:"expires_at"`
+}
+
+// mail adds a token to the outbox and stores its hash. It replaces an earlier token of the
+// same kind.
+func (t *Txn) mail(u *user, mail *license.Mail, actor string) {
+	t.Users.dropTokens(u, func(k *tokenRecord) bool {
+		return k.Purpose == mail.Purpose || k.ExpiresMillis <= t.Now
+	})
+	if mail.Purpose == core.TokenInvite {
+		t.invited(u.User.Email, mail.ExpiresMillis)
+	}
+	token := tokenRecord{sha256.Sum256([]byte(mail.Token)), mail.Purpose, mail.ExpiresMillis}
+	u.Tokens = append(u.Tokens, token)
+	t.Users.byToken[token.Hash] = u
+	letter := tokenMail{
+		TenantID: t.Name, TenantURL: t.URL, Company: mail.Company, UserID: u.User.ID, Email: u.User.Email, Name: u.User.Name,
+		Role: u.User.Role, Token: mail.Token, ExpiresAt: time.UnixMilli(mail.ExpiresMillis).UTC().Format(time.RFC3339),
+	}
+	if vendor, ok := t.Name.Vendor(); ok {
+		letter.TenantID, letter.VendorID = "", vendor
+	}
+	if actor != audit.ActorPlatform {
+		letter.InvitedBy = actor
+	}
+	t.auditUser(actionUserMail, audit.Success, actor, "", u)
+	t.Mail(license.MailPrefix+string(mail.Purpose), &letter, 0)
+}
+
+// userData is the payload of events about a user.
+type userData struct {
+	TenantID core.TenantID `json:"tenant_id"`
+	UserID   core.UserID   `json:"user_id"`
+	Email    string        `json:"email"`
+	Name     string        `json:"name"`
+	Role     core.Role     `json:"role"`
+}
+
+// userEvent notifies the account's endpoints of an event about a user.
+func (t *Txn) userEvent(kind core.EventKind, u *user) {
+	t.Emit(kind, &userData{TenantID: t.Name, UserID: u.User.ID, Email: u.User.Email, Name: u.User.Name, Role: u.User.Role}, 0)
+}

@@ -1,0 +1,143 @@
+package tenant
+
+import (
+	"github.com/cloudlicenses/cloudlicenses/fsm"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/alerts"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/delivery"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/invoices"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/users"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/vendors"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+// The parts of the machine are the packages in internal. Each owns its state, records and handlers, and
+// sees the rest of the machine only through what this file hands it.
+
+func init() {
+	mount(&users.Part, change.users, view.users)
+	mount(&audit.Part, change.audit, view.audit)
+	mount(&delivery.Part, change.delivery, view.delivery)
+	mount(&invoices.Part, change.invoices, view.invoices)
+	mount(&vendors.Part, change.vendors, view.vendors)
+	mount(&alerts.Part, change.alerts, view.alerts)
+	mountAs(subjectGroup, &delivery.GroupPart, func(c change) *delivery.Group { return c.m.outbox() }, (*question).outbox)
+}
+
+// change is a tenant while a command is applied to it. It implements txn.Machine.
+type change struct {
+	m *Machine
+	t *tenant
+}
+
+func (m *Machine) on(t *tenant) change { return change{m, t} }
+
+func (c change) view() view { return view{c.m.state, c.t, c.m.store} }
+
+func (c change) txn() txn.Txn { return txn.Txn{View: c.view().base(), Machine: c} }
+
+func (v view) base() txn.View {
+	return txn.View{Number: v.tenant.number, Name: v.tenant.name, URL: v.tenant.url, Now: v.state.clock, Store: v.store}
+}
+
+func (c change) Authorize(by *license.By, action core.Action) (actor string, code core.Code) {
+	_, actor, code = c.m.asker(c.t, by, action)
+	return actor, code
+}
+
+func (c change) Audit(record *license.Audit) {
+	c.m.entry = *record
+	c.m.recordAudit(c.t)
+}
+
+func (c change) Recipients(wanted func(*license.User) bool) []*license.User {
+	return c.t.users.Recipients(wanted)
+}
+
+func (c change) Mail(kind string, payload any, notBefore int64) {
+	c.delivery().Send(kind, payload, notBefore)
+}
+
+func (c change) Emit(kind core.EventKind, data any, peopleNotBefore int64) {
+	c.delivery().Publish(kind, data, peopleNotBefore)
+}
+
+func (c change) Touch() { c.m.state.touchTenant(c.t) }
+
+func (c change) users() *users.Txn {
+	return &users.Txn{Txn: c.txn(), Users: &c.t.users, Demoted: func(u *license.User) error { return c.m.withdrawProvisioned(c.t, u) }}
+}
+
+func (v view) users() users.View {
+	return users.View{View: v.base(), Users: &v.tenant.users, UsesGroups: v.tenant.usesSSOGroups}
+}
+
+func (c change) audit() *audit.Txn {
+	return &audit.Txn{Txn: c.txn(), Log: &c.t.audit, IntentsChanged: func() {
+		c.m.state.noteIntents(c.t)
+		c.Touch()
+	}}
+}
+
+func (v view) audit() audit.View { return audit.View{View: v.base(), Log: &v.tenant.audit} }
+
+func (c change) delivery() *delivery.Txn {
+	return &delivery.Txn{Txn: c.txn(), Endpoints: &c.t.endpoints, Group: c.m.outbox(), Invoices: c}
+}
+
+func (v view) delivery() delivery.View {
+	return delivery.View{View: v.base(), Endpoints: &v.tenant.endpoints}
+}
+
+func (c change) InvoiceEndpointChanged() { c.invoices().StoreBook() }
+
+func (c change) InvoiceTried(o *license.Outgoing) error { return c.invoices().Tried(o) }
+
+func (m *Machine) outbox() *delivery.Group {
+	s := m.state
+	return &delivery.Group{Outbox: &s.outbox, Store: m.store, Now: s.clock, Head: &m.outboxHead, Tenant: func(name core.TenantID) (*delivery.Txn, bool) {
+		if t := s.tenants[name]; t != nil {
+			return m.on(t).delivery(), false
+		}
+		return nil, s.away[name] != nil
+	}}
+}
+
+func (q *question) outbox(look func(delivery.GroupView) error) (core.Code, error) {
+	m := q.m
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	if m.closed {
+		return "", fsm.ErrClosed
+	}
+	s := m.state
+	return core.OK, look(delivery.GroupView{Outbox: &s.outbox, Store: m.store, Now: s.clock, Dir: m.cfg.Dir, Tenant: func(name core.TenantID) (*delivery.Receiver, bool) {
+		if t := s.tenants[name]; t != nil {
+			return &delivery.Receiver{Endpoints: &t.endpoints, InvoiceHook: t.book.Hook(), Language: t.users.Language}, false
+		}
+		return nil, s.away[name] != nil
+	}})
+}
+
+func (c change) invoices() *invoices.Txn {
+	return &invoices.Txn{Txn: c.txn(), Book: &c.t.book, Delivery: c.delivery()}
+}
+
+func (v view) invoices() invoices.View {
+	return invoices.View{View: v.base(), Book: &v.tenant.book, Endpoints: &v.tenant.endpoints}
+}
+
+func (c change) vendors() *vendors.Txn { return &vendors.Txn{Txn: c.txn(), Catalog: &c.t.catalog} }
+
+func (v view) vendors() vendors.View { return vendors.View{View: v.base(), Catalog: &v.tenant.catalog} }
+
+func (c change) alerts() *alerts.Txn {
+	return &alerts.Txn{Txn: c.txn(), Tenant: c.view().alerts().Tenant}
+}
+
+func (v view) alerts() alerts.View {
+	t := v.tenant
+	return alerts.View{View: v.base(), Tenant: alerts.Tenant{Inventory: inventory{v.state, t}, State: &t.alerts, Log: &t.audit}}
+}
