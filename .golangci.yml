@@ -46,6 +46,7 @@ linters:
           allow:
             - $gostd
             - github.com/cloudlicenses/cloudlicenses/internal/core$
+            - github.com/cloudlicenses/cloudlicenses/internal/delivery/mails$
             - github.com/cloudlicenses/cloudlicenses/fsm
             - github.com/cloudlicenses/cloudlicenses/internal/testing/plant
             - github.com/cloudlicenses/cloudlicenses/internal/telemetry/panics
@@ -184,6 +185,7 @@ linters:
           allow:
             - $gostd
             - github.com/cloudlicenses/cloudlicenses/internal/core$
+            - github.com/cloudlicenses/cloudlicenses/internal/delivery/mails$
             - github.com/wneessen/go-mail
             - golang.org/x/net/idna
           deny:

@@ -11,8 +11,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses/api/wire"
-	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/apitest"
 )
 
@@ -221,7 +221,7 @@ func TestLongTenantSettings(t *testing.T) {
 // warnings are the mails that the tenant's owner is to get.
 func warnings(t *testing.T, tenant core.TenantID) (all []string) {
 	for _, o := range apitest.Outgoing(t) {
-		if o.TenantID != tenant || o.Kind != license.MailOverage {
+		if o.TenantID != tenant || o.Kind != mails.KindOverage {
 			continue
 		}
 		var w struct {

@@ -8,8 +8,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/apitest"
 )
 
@@ -40,7 +40,7 @@ func TestRaisedPrice(t *testing.T) {
 	require.Equal(t, both, tenant.As(session, "GET", at+"?consistency=linearizable", "").Wants(t, 200, "").Body["pricing"])
 	told := 0
 	for _, o := range apitest.Outgoing(t) {
-		if o.Kind == license.MailPriceRaise && o.TenantID == tenant.Tenant && strings.Contains(string(o.Payload), owner.Email) {
+		if o.Kind == mails.KindPriceRaise && o.TenantID == tenant.Tenant && strings.Contains(string(o.Payload), owner.Email) {
 			told++
 			require.Contains(t, string(o.Payload), `"overage_per_use":5000.00,"overage_before":500.00`)
 		}

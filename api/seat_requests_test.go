@@ -11,6 +11,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/apitest"
 )
 
@@ -104,7 +105,7 @@ func TestSeatRequestIsGranted(t *testing.T) {
 	a.ask(5).Wants(t, 422, "invalid_field")
 	id := a.ask(13).Wants(t, 200, "").Text("request_id")
 	require.Equal(t, id, a.ask(13).Wants(t, 200, "").Text("request_id"))
-	require.Len(t, a.vendor.MailsOf(t, license.MailSeatRequest), 1)
+	require.Len(t, a.vendor.MailsOf(t, mails.KindSeatRequest), 1)
 	listed := vendorsRequests(a.vendor)[0].(map[string]any)
 	require.Equal(t, []any{"New team", json.Number("13000.00")}, []any{listed["note"], number(t, listed, "license", "proposed_commit_fee_monthly")})
 	rival, _ := apitest.NewVendor(t)
@@ -123,7 +124,7 @@ func TestSeatRequestIsGranted(t *testing.T) {
 	require.Equal(t, []any{json.Number("13"), json.Number("28"), json.Number("15")}, []any{now["commit_qty"], now["total_licenses"], now["max_overage"]})
 	require.Equal(t, json.Number("13000.00"), number(t, now, "pricing", "commit_fee_monthly"))
 	require.Equal(t, json.Number("5000.00"), number(t, now, "pricing", "former", "commit_fee_monthly"), "until the month ends")
-	answers := a.tenant.MailsOf(t, license.MailSeatAnswer)
+	answers := a.tenant.MailsOf(t, mails.KindSeatAnswer)
 	require.Len(t, answers, 1)
 	require.Contains(t, answers[0], `"commit_fee_monthly":13000.00,"from":"`)
 	require.Equal(t, "too_early", a.get(a.at + "/right-size")["advice"], "the overage of the smaller commitment asks for no more seats")
@@ -154,7 +155,7 @@ func TestSeatRequestMeetsChanges(t *testing.T) {
 	for range 2 {
 		require.Equal(t, "Next year", a.answer("decline", id, `,"answer":"Next year"`).Wants(t, 200, "").Text("answer"))
 	}
-	require.Len(t, a.tenant.MailsOf(t, license.MailSeatAnswer), 1)
+	require.Len(t, a.tenant.MailsOf(t, mails.KindSeatAnswer), 1)
 
 	fewer := a.answer("grant", a.ask(2).Wants(t, 200, "").Text("request_id"), `,"commit_qty":3`).Wants(t, 200, "")
 	require.Equal(t, json.Number("3"), fewer.Body["granted_commit_qty"])
@@ -199,15 +200,15 @@ func TestWatchedSeat(t *testing.T) {
 		require.Equal(t, watches, strings.Contains(string(all.Raw), `"watched_until":"`))
 	}
 	give(overage)
-	require.Empty(t, p.MailsOf(t, license.MailSeatFree), "overage is denied")
+	require.Empty(t, p.MailsOf(t, mails.KindSeatFree), "overage is denied")
 	give(commit)
 	give(take())
-	mails := p.MailsOf(t, license.MailSeatFree)
-	require.Len(t, mails, 1)
-	require.Contains(t, mails[0], `"email":"vera@acme.example"`)
+	sent := p.MailsOf(t, mails.KindSeatFree)
+	require.Len(t, sent, 1)
+	require.Contains(t, sent[0], `"email":"vera@acme.example"`)
 
 	take()
 	watch(ben, "PUT")
 	p.As(a.session, "PATCH", "/api/v1/settings", `{"overage":{"deny":false}}`).Wants(t, 200, "")
-	require.Contains(t, strings.Join(p.MailsOf(t, license.MailSeatFree), ""), `"overage":true`)
+	require.Contains(t, strings.Join(p.MailsOf(t, mails.KindSeatFree), ""), `"overage":true`)
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/apitest"
 )
 
@@ -69,7 +70,7 @@ func TestSeatAskedBack(t *testing.T) {
 	var told []string
 	for _, o := range apitest.Outgoing(t) {
 		var mail struct{ Email string }
-		if o.TenantID == p.Tenant && o.Kind == license.MailAlert && json.Unmarshal(o.Payload, &mail) == nil {
+		if o.TenantID == p.Tenant && o.Kind == mails.KindAlert && json.Unmarshal(o.Payload, &mail) == nil {
 			told = append(told, mail.Email)
 		}
 	}

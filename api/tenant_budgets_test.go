@@ -13,6 +13,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/billing/invoicing"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/apitest"
 )
 
@@ -120,13 +121,13 @@ func TestBudgets(t *testing.T) {
 	watching.Go(func() { invoicing.WatchBudgets(ctx, apitest.Live.Shard) })
 	defer watching.Wait()
 	defer stop()
-	mails := func() (all []string) {
+	sent := func() (all []string) {
 		for _, o := range apitest.Outgoing(t) {
 			var mail struct {
 				Email   string
 				Budgets json.RawMessage
 			}
-			if o.TenantID == p.Tenant && o.Kind == license.MailBudget && json.Unmarshal(o.Payload, &mail) == nil && mail.Email == payer.Email {
+			if o.TenantID == p.Tenant && o.Kind == mails.KindBudget && json.Unmarshal(o.Payload, &mail) == nil && mail.Email == payer.Email {
 				all = append(all, string(mail.Budgets))
 			}
 		}
@@ -136,7 +137,7 @@ func TestBudgets(t *testing.T) {
 		for range uses {
 			p.GiveBack(p.Checkout("ANNA").Wants(t, 201, ""))
 		}
-		require.Eventually(t, func() bool { return len(mails()) == wantMails }, time.Minute, 250*time.Millisecond)
+		require.Eventually(t, func() bool { return len(sent()) == wantMails }, time.Minute, 250*time.Millisecond)
 	}
 	put := func(body string) *apitest.Reply { return p.As(session, "PUT", "/api/v1/budgets", body) }
 
@@ -145,9 +146,9 @@ func TestBudgets(t *testing.T) {
 	put(`{"by":"person","id":"anna","currency":"USD","amount":1}`).Wants(t, 200, "")
 	spend(4, 1)
 	spend(2, 2) // beyond the budget: nothing is refused
-	require.Contains(t, mails()[0], `[{"by":"person","name":"Anna","percent":80,"spent":2000.00,"amount":2500.00,"currency":"EUR"}]`)
-	require.Contains(t, mails()[1], `"percent":100`)
-	require.Len(t, p.MailsOf(t, license.MailBudget), 2, "none to who is only invited")
+	require.Contains(t, sent()[0], `[{"by":"person","name":"Anna","percent":80,"spent":2000.00,"amount":2500.00,"currency":"EUR"}]`)
+	require.Contains(t, sent()[1], `"percent":100`)
+	require.Len(t, p.MailsOf(t, mails.KindBudget), 2, "none to who is only invited")
 	require.Contains(t, todayOf(t, p.As(session, "GET", pathToday, "")), core.TodayItem{
 		Kind: "budget_near", Severity: "warning", Budget: "Anna", Percent: 120, Used: "3000.00", Limit: "2500.00", Currency: "EUR",
 	})
@@ -158,7 +159,7 @@ func TestBudgets(t *testing.T) {
 
 	// Another leader reports the same.
 	apitest.Committed(p, license.OpBudgetsSpent, &license.BudgetsSpent{Month: uint32(apitest.ThisMonth()), Items: []license.BudgetSpent{{Number: 1, Minor: 300_000}}})
-	require.Len(t, mails(), 2)
+	require.Len(t, sent(), 2)
 
 	for body, pointer := range map[string]string{
 		`{"by":"host","id":"a","currency":"EUR","amount":1}`:       "/by",

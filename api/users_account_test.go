@@ -16,8 +16,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
-	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
 	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/accounts"
 	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/apitest"
@@ -171,7 +171,7 @@ func TestLoginRulesAreMerged(t *testing.T) {
 func told(t *testing.T, p *apitest.Pool, email string) (events []string) {
 	t.Helper()
 	for _, o := range apitest.Outgoing(t) {
-		if o.Kind == license.MailAccount && o.TenantID == p.Tenant && strings.Contains(string(o.Payload), `"`+email+`"`) {
+		if o.Kind == mails.KindAccount && o.TenantID == p.Tenant && strings.Contains(string(o.Payload), `"`+email+`"`) {
 			_, event, _ := strings.Cut(string(o.Payload), `"event":"`)
 			event, _, _ = strings.Cut(event, `"`)
 			events = append(events, event)

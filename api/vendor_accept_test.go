@@ -6,8 +6,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/apitest"
 )
 
@@ -143,7 +143,7 @@ func TestNoticesGoToTheCustomer(t *testing.T) {
 	require.False(t, provisioned("fourth", "victim@notacme.example"))
 	found := 0
 	for _, o := range apitest.Outgoing(t) {
-		if o.TenantID == tenant.Tenant && o.Kind == license.MailProvisioned {
+		if o.TenantID == tenant.Tenant && o.Kind == mails.KindProvisioned {
 			found++
 			require.Contains(t, string(o.Payload), " ("+id+`.com)"`)
 			require.NotContains(t, string(o.Payload), "victim@")

@@ -12,6 +12,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/apitest"
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/shardtest"
 )
@@ -144,7 +145,7 @@ func TestCustomersAreInvited(t *testing.T) {
 	for group := cluster.GroupID(1); group <= 2; group++ {
 		for _, o := range shardtest.Outbox(t, apitest.Live.Shard, group) {
 			var to struct{ Email string }
-			if o.TenantID == vendor.Tenant && o.Kind == license.MailSignUpInvitation && json.Unmarshal(o.Payload, &to) == nil {
+			if o.TenantID == vendor.Tenant && o.Kind == mails.KindSignUpInvitation && json.Unmarshal(o.Payload, &to) == nil {
 				mailed = append(mailed, to.Email)
 			}
 		}

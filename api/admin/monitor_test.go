@@ -19,6 +19,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/api/wire"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
 	"github.com/cloudlicenses/cloudlicenses/internal/delivery/notify"
 	"github.com/cloudlicenses/cloudlicenses/internal/node/engine"
 	"github.com/cloudlicenses/cloudlicenses/internal/telemetry/monitor"
@@ -38,7 +39,7 @@ func TestOperatorsGetOneMailAWeek(t *testing.T) {
 	for range 2 {
 		require.NoError(t, liveAdmin().mailWeek(ctx, due, address, "http://127.0.0.1:8081"))
 	}
-	group, mails := apitest.Live.Shard.Group(core.OperatorsAccount), 0
+	group, sent := apitest.Live.Shard.Group(core.OperatorsAccount), 0
 	ask := license.ListDue{Lane: license.LaneMail, NowMillis: due.UnixMilli(), Limit: 100}
 	for more := true; more; more = len(ask.Cursor) > 0 {
 		page, err := apitest.Live.Shard.Due(ctx, group, &ask)
@@ -46,7 +47,7 @@ func TestOperatorsGetOneMailAWeek(t *testing.T) {
 		for _, item := range page.Items {
 			found, err := apitest.Live.Shard.Delivery(ctx, group, item.Sequence)
 			if err == nil && strings.Contains(string(found.Outgoing.Payload), address) {
-				require.Equal(t, license.MailOperatorsWeek, found.Outgoing.Kind)
+				require.Equal(t, mails.KindOperatorsWeek, found.Outgoing.Kind)
 				require.Contains(t, string(found.Outgoing.Payload), `"week":{"portal_url":"http://127.0.0.1:8081"`)
 				var mail struct{ Week notify.OperatorsWeek }
 				require.NoError(t, json.Unmarshal(found.Outgoing.Payload, &mail))
@@ -54,12 +55,12 @@ func TestOperatorsGetOneMailAWeek(t *testing.T) {
 				require.True(t, week.Since.After(edge.Started), "nothing is known of the time before")
 				require.Positive(t, min(week.Checkouts, week.Failures, worst.Failures))
 				require.True(t, worst.Kind != "" && len(worst.Hurt) > 0 && worst.From.After(edge.Started.Add(-time.Minute)), worst)
-				mails++
+				sent++
 			}
 		}
 		ask.Cursor = page.Cursor
 	}
-	require.Equal(t, 1, mails)
+	require.Equal(t, 1, sent)
 }
 
 func TestRatesOfALoad(t *testing.T) {

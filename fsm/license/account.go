@@ -109,7 +109,7 @@ func SessionID(hash [32]byte) string { return "session-" + hex.EncodeToString(ha
 // AccountEvent is something that a user is told about their own account.
 type AccountEvent string
 
-// What mails of the kind MailAccount are about.
+// What mails of the kind mails.KindAccount are about.
 const (
 	AccountLocked        AccountEvent = "login_locked"
 	AccountPassword      AccountEvent = "password_changed"

@@ -14,9 +14,6 @@ var (
 	QueryAlerts   = Query[ListAlerts, AlertPage]{Op: 132, Since: 2}
 )
 
-// MailAlert is the kind of mail about an alert.
-const MailAlert = MailPrefix + "alert"
-
 // AlertRules say when and how a tenant is alerted. Hours are minutes of the day in TimeZone.
 //
 //msgp:tuple AlertRules

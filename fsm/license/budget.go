@@ -17,9 +17,6 @@ var (
 	QueryNextUses   = Query[ListNextUses, NextUses]{Op: 209, Since: 2}
 )
 
-// MailBudget is the kind of the mail about a budget that is 80 or 100 % spent.
-const MailBudget = MailPrefix + "budget"
-
 // Cause is for whom overage was charged, as the checkout named them.
 //
 //msgp:tuple Cause

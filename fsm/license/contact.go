@@ -12,9 +12,6 @@ var (
 	QueryContacts = Query[ListContacts, ContactPage]{Op: 227, Since: 2}
 )
 
-// MailSignUpInvitation is the kind of the mail that invites a vendor's customer to sign up.
-const MailSignUpInvitation = MailPrefix + "sign_up_invitation"
-
 // Contact is whom a vendor talks to at a customer. The tenant need not exist.
 //
 //msgp:tuple Contact

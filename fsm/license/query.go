@@ -341,15 +341,6 @@ type Outgoing struct {
 	Error       string
 }
 
-// Kinds of mail, each MailPrefix plus the mail's name.
-const (
-	MailPrefix      = "mail."
-	MailOverage     = MailPrefix + "overage_warning" // sent along with the warning event
-	MailPriceRaise  = MailPrefix + "price_raise"
-	MailProvisioned = MailPrefix + "provisioned" // sent along with the event for new licenses
-	MailAccount     = MailPrefix + "account"     // an AccountEvent
-)
-
 // StateHash is a hash over the whole logical state. It is equal on all replicas that have
 // applied the same entries.
 //

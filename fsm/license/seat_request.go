@@ -16,12 +16,6 @@ var (
 	QuerySeatRequests = Query[ListSeatRequests, SeatRequests]{Op: 195, Since: 2}
 )
 
-// The kinds of mail about a request: to the vendor, and to the customer.
-const (
-	MailSeatRequest = MailPrefix + "seat_request"
-	MailSeatAnswer  = MailPrefix + "seat_answer"
-)
-
 // RequestStatus says what has become of a request.
 type RequestStatus string
 

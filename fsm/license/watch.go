@@ -10,9 +10,6 @@ var (
 	QueryFreeSeats = Query[ListFreeSeats, FreeSeatsPage]{Op: 199, Since: 2}
 )
 
-// MailSeatFree is the kind of mail that ends a watch.
-const MailSeatFree = MailPrefix + "seat_free"
-
 // WatchSeats has a user mailed once when a license has a free seat, or with Off not any more. If it has one
 // now, nothing is watched.
 //

@@ -10,12 +10,6 @@ var (
 	QueryDueWeeks = Query[ListDueWeeks, DueWeeks]{Op: 215, Since: 2} // no tenant
 )
 
-// The kinds of the weekly mails.
-const (
-	MailWeekly        = MailPrefix + "weekly"
-	MailOperatorsWeek = MailPrefix + "operators_week"
-)
-
 // ListDueWeeks asks for the accounts whose weekly mail is due.
 //
 //msgp:tuple ListDueWeeks

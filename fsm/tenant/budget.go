@@ -2,7 +2,6 @@ package tenant
 
 import (
 	"cmp"
-	"encoding/json"
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
@@ -10,6 +9,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
 )
 
 // No checkout looks at a budget. The group's leader adds up the overage records of tenants that have
@@ -31,26 +31,6 @@ const (
 
 // mailedBudgets limits how many budgets one mail lists.
 const mailedBudgets = 20
-
-// budgetMail is the JSON payload of mail.budget.
-type budgetMail struct {
-	TenantID  core.TenantID `json:"tenant_id"`
-	TenantURL string        `json:"tenant_url"`
-	UserID    core.UserID   `json:"user_id"`
-	Email     string        `json:"email"`
-	Name      string        `json:"name"`
-	Budgets   []budgetLine  `json:"budgets"` // the first mailedBudgets
-	Count     int           `json:"count"`   // of all that have reached a mark
-}
-
-type budgetLine struct {
-	Axis     core.CostAxis `json:"by"`
-	Name     string        `json:"name"`
-	Percent  int64         `json:"percent"`
-	Spent    json.Number   `json:"spent"`
-	Amount   json.Number   `json:"amount"`
-	Currency core.Currency `json:"currency"`
-}
 
 func (m *Machine) applyBudget(t *tenant, p *license.PutBudget) (*license.BudgetResult, error) {
 	_, actor, code := m.asker(t, &p.By, core.ActManageBilling)
@@ -112,7 +92,7 @@ func (t *tenant) budgetLabel(b *license.Budget) string {
 
 // applyBudgetsSpent sends those who pay one mail about the budgets that have reached a new mark.
 func (m *Machine) applyBudgetsSpent(t *tenant, p *license.BudgetsSpent) (*license.Ack, error) {
-	letter := budgetMail{TenantID: t.name, TenantURL: t.url}
+	letter := mails.Budget{TenantID: t.name, TenantURL: t.url}
 	for _, spent := range p.Items {
 		at, found := t.findBudget(spent.Number)
 		if !found || p.Month != m.state.now[grainMonth].number {
@@ -126,13 +106,13 @@ func (m *Machine) applyBudgetsSpent(t *tenant, p *license.BudgetsSpent) (*licens
 		b.MailedMonth, b.MailedPercent = p.Month, mark
 		m.put(layout.Key48(nil, layout.PrefixBudget, t.number, b.Number), b)
 		if letter.Count++; letter.Count <= mailedBudgets {
-			letter.Budgets = append(letter.Budgets, budgetLine{b.Axis, t.budgetLabel(b), mark, txn.Amount(spent.Minor, b.Currency), txn.Amount(b.Minor, b.Currency), b.Currency})
+			letter.Budgets = append(letter.Budgets, mails.ReachedBudget{b.Axis, t.budgetLabel(b), mark, txn.Amount(spent.Minor, b.Currency), txn.Amount(b.Minor, b.Currency), b.Currency})
 		}
 	}
 	if letter.Count > 0 {
 		for _, u := range t.users.Recipients(active((*license.User).Pays)) {
 			letter.UserID, letter.Email, letter.Name = u.ID, u.Email, u.Name
-			m.on(t).Mail(license.MailBudget, &letter, 0)
+			m.on(t).Mail(mails.KindBudget, &letter, 0)
 		}
 	}
 	return m.acked(core.OK, ""), nil

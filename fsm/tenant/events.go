@@ -1,13 +1,12 @@
 package tenant
 
 import (
-	"encoding/json"
-
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
 )
 
 // licenseData is the payload of events about a license.
@@ -24,32 +23,6 @@ type licenseData struct {
 	MaxOverage    int64              `json:"max_overage"`
 	StartDate     string             `json:"start_date"`
 	EndDate       *string            `json:"end_date"` // inclusive; null: open-ended
-}
-
-// provisionedMail is the JSON payload of mail.provisioned. The recipient is a user, or a
-// license's contact, who may not be one.
-type provisionedMail struct {
-	TenantID   core.TenantID     `json:"tenant_id"`
-	TenantURL  string            `json:"tenant_url"`
-	UserID     core.UserID       `json:"user_id,omitempty"`
-	Email      string            `json:"email"`
-	Name       string            `json:"name,omitempty"`
-	Message    string            `json:"message,omitempty"`   // written by the vendor
-	VendorID   core.VendorID     `json:"vendor_id,omitempty"` // if the same for all licenses
-	VendorName string            `json:"vendor_name,omitempty"`
-	Licenses   []provisionedLine `json:"licenses"` // the first announcedLicenses
-	Count      int               `json:"count"`    // of all licenses
-}
-
-type provisionedLine struct {
-	ID         core.LicenseID `json:"license_id"`
-	Product    string         `json:"product_name"`
-	Seats      int64          `json:"total_licenses"`
-	CommitQty  int64          `json:"commit_qty"`
-	MaxOverage int64          `json:"max_overage"`
-	Currency   core.Currency  `json:"currency,omitempty"`
-	CommitFee  json.Number    `json:"commit_fee_monthly,omitempty"`
-	UseFee     json.Number    `json:"overage_per_use,omitempty"`
 }
 
 // announcedLicenses limits how many licenses one mail lists.
@@ -94,10 +67,10 @@ func (m *Machine) announceProvisioned(t *tenant, licenses []*license.License, ve
 	for _, l := range licenses {
 		m.licenseEvent(t, core.EventLicenseProvisioned, l, m.firstPrice(l))
 	}
-	letter := provisionedMail{TenantID: t.name, TenantURL: t.url, VendorID: licenses[0].VendorID, VendorName: vendor, Count: len(licenses)}
+	letter := mails.Provisioned{TenantID: t.name, TenantURL: t.url, VendorID: licenses[0].VendorID, VendorName: vendor, Count: len(licenses)}
 	for _, u := range t.users.Recipients((*license.User).Leads) {
 		if letter.Licenses == nil {
-			letter.list(licenses)
+			listLicenses(&letter, licenses)
 			for i := range letter.Licenses {
 				if p := m.firstPrice(licenses[i]); p != nil { // the license's contact may not see prices
 					letter.Licenses[i].Currency = p.Currency
@@ -113,13 +86,14 @@ func (m *Machine) announceProvisioned(t *tenant, licenses []*license.License, ve
 	return nil
 }
 
-func (p *provisionedMail) list(licenses []*license.License) {
+// listLicenses fills in the first licenses of a mail.
+func listLicenses(p *mails.Provisioned, licenses []*license.License) {
 	for i, l := range licenses {
 		if l.VendorID != p.VendorID {
 			p.VendorID = ""
 		}
 		if i < announcedLicenses {
-			p.Licenses = append(p.Licenses, provisionedLine{ID: l.ID, Product: l.ProductName, Seats: l.Total, CommitQty: l.CommitQty, MaxOverage: l.MaxOverage})
+			p.Licenses = append(p.Licenses, mails.ProvisionedLicense{ID: l.ID, Product: l.ProductName, Seats: l.Total, CommitQty: l.CommitQty, MaxOverage: l.MaxOverage})
 		}
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
 )
 
 // Vendors provision hundreds of licenses one by one. Whoever is told about them gets a mail about the
@@ -35,9 +36,9 @@ type gathered struct {
 }
 
 // mailProvisioned sends a mail about new licenses, or adds them to the one that is waiting.
-func (m *Machine) mailProvisioned(t *tenant, letter *provisionedMail) error {
+func (m *Machine) mailProvisioned(t *tenant, letter *mails.Provisioned) error {
 	if m.store.Format() == fsm.FirstFormat {
-		m.on(t).Mail(license.MailProvisioned, letter, 0)
+		m.on(t).Mail(mails.KindProvisioned, letter, 0)
 		return nil
 	}
 	now := m.state.clock
@@ -52,19 +53,19 @@ func (m *Machine) mailProvisioned(t *tenant, letter *provisionedMail) error {
 		due = max(now, latest.DueMillis+gatherMillis)
 		m.forgetGathered(latest)
 	}
-	g := &gathered{gatheredRecord{to, due}, t, m.on(t).delivery().Send(license.MailProvisioned, letter, due)}
+	g := &gathered{gatheredRecord{to, due}, t, m.on(t).delivery().Send(mails.KindProvisioned, letter, due)}
 	m.state.admitGathered(g)
 	m.put(layout.Key48(nil, layout.PrefixGathered, t.number, g.sequence), &g.gatheredRecord)
 	return nil
 }
 
 // addProvisioned adds the licenses of a letter to a mail, unless it has left.
-func (m *Machine) addProvisioned(sequence uint64, letter *provisionedMail) (added bool, err error) {
+func (m *Machine) addProvisioned(sequence uint64, letter *mails.Provisioned) (added bool, err error) {
 	o, err := delivery.Pending(m.store, sequence)
 	if err != nil || o == nil || o.TenantID != letter.TenantID || o.Attempts > 0 {
 		return false, err
 	}
-	var all provisionedMail
+	var all mails.Provisioned
 	if err := json.Unmarshal(o.Payload, &all); err != nil {
 		return false, fmt.Errorf("mail %d of the outbox: %w", sequence, err)
 	}

@@ -294,11 +294,11 @@ func (m *Machine) moveIn(slot *tenant) error {
 }
 
 // adoptOutgoing moves a tenant's pending deliveries into this group's outbox, and renumbers its gathered mails.
-func (m *Machine) adoptOutgoing(t *tenant, mails []*gathered) error {
+func (m *Machine) adoptOutgoing(t *tenant, latest []*gathered) error {
 	m.store.Delete(arrivingKey(t.number, 0))
-	slices.SortFunc(mails, bySequence)
+	slices.SortFunc(latest, bySequence)
 	var sequences []uint64
-	for _, g := range mails {
+	for _, g := range latest {
 		m.store.Delete(layout.Key48(nil, layout.PrefixGathered, t.number, g.sequence))
 		sequences = append(sequences, g.sequence)
 	}
@@ -306,7 +306,7 @@ func (m *Machine) adoptOutgoing(t *tenant, mails []*gathered) error {
 	if err != nil {
 		return err
 	}
-	for _, g := range mails {
+	for _, g := range latest {
 		g.sequence = numbers[g.sequence]
 		m.state.admitGathered(g)
 		m.put(layout.Key48(nil, layout.PrefixGathered, t.number, g.sequence), &g.gatheredRecord)

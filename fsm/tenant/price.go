@@ -1,33 +1,12 @@
 package tenant
 
 import (
-	"encoding/json"
-
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
-	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
 )
-
-// raiseMail is the JSON payload of mail.price_raise.
-type raiseMail struct {
-	TenantID        core.TenantID  `json:"tenant_id"`
-	TenantURL       string         `json:"tenant_url"`
-	UserID          core.UserID    `json:"user_id"`
-	Email           string         `json:"email"`
-	Name            string         `json:"name"`
-	VendorID        core.VendorID  `json:"vendor_id"`
-	VendorName      string         `json:"vendor_name"`
-	LicenseID       core.LicenseID `json:"license_id"`
-	Product         string         `json:"product_name"`
-	Currency        core.Currency  `json:"currency"`
-	CommitFee       json.Number    `json:"commit_fee_monthly"`
-	CommitFeeBefore json.Number    `json:"commit_fee_before"`
-	UseFee          json.Number    `json:"overage_per_use"`
-	UseFeeBefore    json.Number    `json:"overage_before"`
-	From            string         `json:"from"` // the first day on which it counts
-}
 
 // overageFee returns what an overage use costs at a time.
 func (l *pool) overageFee(clock int64) int64 {
@@ -65,7 +44,7 @@ func (m *Machine) priceChange(before, now *license.License) *license.PriceChange
 // mailRaise tells those who pay of a raise.
 func (m *Machine) mailRaise(t *tenant, l *license.License, vendor string, p *license.PriceChange) {
 	for _, u := range t.users.Recipients((*license.User).Pays) {
-		m.on(t).Mail(license.MailPriceRaise, &raiseMail{
+		m.on(t).Mail(mails.KindPriceRaise, &mails.PriceRaise{
 			TenantID: t.name, TenantURL: t.url, UserID: u.ID, Email: u.Email, Name: u.Name,
 			VendorID: l.VendorID, VendorName: vendor, LicenseID: l.ID, Product: l.ProductName, Currency: p.Currency,
 			CommitFee: txn.Amount(p.CommitFeeMinor, p.Currency), CommitFeeBefore: txn.Amount(p.Former.CommitFeeMinor, p.Currency),

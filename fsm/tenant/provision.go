@@ -7,29 +7,12 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
 )
 
 func init() {
 	handle(license.OpProvision, (*Machine).applyProvision)
 	handle(license.OpLinkVendor, (*Machine).applyLinkVendor)
-}
-
-// The kinds of the mails that announce a vendor: one who is accepted, or who asks to be.
-const (
-	mailLinked = license.MailPrefix + "vendor_linked"
-	mailAsks   = license.MailPrefix + "vendor_asks"
-)
-
-// linkMail is the JSON payload of these mails.
-type linkMail struct {
-	TenantID   core.TenantID `json:"tenant_id"`
-	TenantURL  string        `json:"tenant_url"`
-	UserID     core.UserID   `json:"user_id"`
-	Email      string        `json:"email"`
-	Name       string        `json:"name"`
-	VendorID   core.VendorID `json:"vendor_id"`
-	VendorName string        `json:"vendor_name"`
-	Domain     string        `json:"domain,omitempty"`
 }
 
 func (m *Machine) applyProvision(t *tenant, p *license.Provision) (*license.Ack, error) {
@@ -177,10 +160,10 @@ func (m *Machine) mailNotice(t *tenant, l *license.License, vendor string, n lic
 	if n.Email == "" {
 		return nil
 	}
-	letter := provisionedMail{
+	letter := mails.Provisioned{
 		TenantID: t.name, TenantURL: t.url, Email: n.Email, Message: n.Message, VendorID: l.VendorID, VendorName: vendor, Count: 1,
 	}
-	letter.list([]*license.License{l})
+	listLicenses(&letter, []*license.License{l})
 	return m.mailProvisioned(t, &letter)
 }
 
@@ -194,13 +177,13 @@ func (m *Machine) applyLinkVendor(t *tenant, p *license.LinkVendor) (*license.Ac
 	t.links = append(t.links, linkRecord{VendorID: p.VendorID, Name: p.Name, AtMillis: m.state.clock})
 	m.keyBytes = layout.Key44(m.keyBytes, layout.PrefixLink, t.number, uint32(len(t.links)))
 	m.put(m.keyBytes, &t.links[len(t.links)-1])
-	kind := mailLinked
+	kind := mails.KindVendorLinked
 	if p.Asks {
-		kind = mailAsks
+		kind = mails.KindVendorAsks
 		m.vendorAsks(t, p)
 	}
 	for _, u := range t.users.Recipients((*license.User).Leads) {
-		m.on(t).Mail(kind, &linkMail{
+		m.on(t).Mail(kind, &mails.VendorLink{
 			TenantID: t.name, TenantURL: t.url, UserID: u.ID, Email: u.Email, Name: u.Name, VendorID: p.VendorID, VendorName: p.Name,
 			Domain: p.Domain,
 		}, 0)

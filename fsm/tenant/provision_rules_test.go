@@ -9,6 +9,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
 )
 
 // TestLicenseMadeWithTheTenantIsInTheWay of one for the same vendor, product and time.
@@ -45,7 +46,7 @@ func TestVendorIsAnnouncedOnce(t *testing.T) {
 
 // TestRaiseIsMailedToThoseWhoPay, to 20 at most, and not in the first format.
 func TestRaiseIsMailedToThoseWhoPay(t *testing.T) {
-	for d, mails := range map[*desk]int{newDesk(t, "acme"): 20, firstFormatDesk(t): 0} {
+	for d, sent := range map[*desk]int{newDesk(t, "acme"): 20, firstFormatDesk(t): 0} {
 		d.provide("lic-1", 1, 0)
 		d.user("adam", core.RoleAdmin)
 		d.user("gone", core.RoleBilling)
@@ -53,12 +54,12 @@ func TestRaiseIsMailedToThoseWhoPay(t *testing.T) {
 		var want []string
 		for i := range 21 {
 			d.user(fmt.Sprint(i), core.RoleBilling)
-			if i < mails {
+			if i < sent {
 				want = append(want, fmt.Sprint(i, "@acme.example"))
 			}
 		}
 		d.provide("lic-1", 1, 0, func(l *license.License) { l.OverageFeeMinor++ })
-		require.Equal(t, want, d.recipients(license.MailPriceRaise))
+		require.Equal(t, want, d.recipients(mails.KindPriceRaise))
 	}
 }
 
@@ -82,7 +83,7 @@ func TestFeesAreMailedFromTheSecondFormatOn(t *testing.T) {
 		d.provide("lic-1", 1, 0)
 		require.Equal(t, told, strings.Contains(d.mails()[0], `"commit_fee_monthly":5000.00,"overage_per_use":500.00`))
 		d.provide("lic-1", 1, 0, func(l *license.License) { l.CommitFeeMinor++ })
-		require.Equal(t, told, len(d.recipients(license.MailPriceRaise)) == 1)
+		require.Equal(t, told, len(d.recipients(mails.KindPriceRaise)) == 1)
 	}
 }
 

@@ -2,7 +2,6 @@ package tenant
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"unicode/utf8"
@@ -13,6 +12,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
 )
 
 func init() {
@@ -29,26 +29,6 @@ const (
 	actionWithdrawRequest = "seats.withdraw"
 	actionDeclineRequest  = "seats.decline"
 )
-
-// seatRequestMail is the JSON payload of mail.seat_request and mail.seat_answer.
-type seatRequestMail struct {
-	TenantURL  string                `json:"tenant_url"`
-	UserID     core.UserID           `json:"user_id"`
-	Email      string                `json:"email"`
-	Name       string                `json:"name"`
-	Party      string                `json:"party"` // the customer or the vendor
-	LicenseID  core.LicenseID        `json:"license_id"`
-	Product    string                `json:"product_name"`
-	Status     license.RequestStatus `json:"status"`
-	BeforeQty  int64                 `json:"commit_qty_before"`
-	CommitQty  int64                 `json:"commit_qty"`
-	GrantedQty int64                 `json:"granted_commit_qty,omitempty"`
-	AskedBy    string                `json:"asked_by"`
-	Message    string                `json:"message,omitempty"`
-	Currency   core.Currency         `json:"currency,omitempty"`
-	CommitFee  json.Number           `json:"commit_fee_monthly,omitempty"`
-	From       string                `json:"from,omitempty"` // the day from which a raised fee counts
-}
 
 func refusedRequest(code core.Code, detail string) *license.SeatRequestResult {
 	return &license.SeatRequestResult{Code: code, Detail: detail}
@@ -151,7 +131,7 @@ func (m *Machine) applyDeclineRequest(t *tenant, p *license.DeclineRequest) (*li
 	}
 	r.Status, r.Answer, r.AnsweredMillis = license.RequestDeclined, p.Answer, m.state.clock
 	m.auditRequest(actionDeclineRequest, l, string(l.VendorID), "")
-	m.mailRequest(t, license.MailSeatAnswer, &r, seatRequestMail{Party: cmp.Or(p.VendorName, string(l.VendorID)), Message: r.Answer})
+	m.mailRequest(t, mails.KindSeatAnswer, &r, mails.SeatRequest{Party: cmp.Or(p.VendorName, string(l.VendorID)), Message: r.Answer})
 	return m.storeRequest(l, r), nil
 }
 
@@ -166,11 +146,11 @@ func (m *Machine) answerRequest(l *pool, vendor string) {
 	if (l.CommitQty > r.BeforeQty) != (r.CommitQty > r.BeforeQty) {
 		r.Status = license.RequestClosed
 	}
-	letter := seatRequestMail{Party: cmp.Or(vendor, string(l.VendorID)), Currency: l.Currency, CommitFee: txn.Amount(l.CommitFeeMinor, l.Currency)}
+	letter := mails.SeatRequest{Party: cmp.Or(vendor, string(l.VendorID)), Currency: l.Currency, CommitFee: txn.Amount(l.CommitFeeMinor, l.Currency)}
 	if l.Former.UntilMillis > m.state.clock && l.Former.CommitFeeMinor < l.CommitFeeMinor {
 		letter.From = calendar.FormatDay(l.Former.UntilMillis)
 	}
-	m.mailRequest(l.tenant, license.MailSeatAnswer, &r, letter)
+	m.mailRequest(l.tenant, mails.KindSeatAnswer, &r, letter)
 	m.storeRequest(l, r)
 }
 
@@ -178,13 +158,13 @@ func (m *Machine) applyAnnounceRequest(t *tenant, p *license.AnnounceRequest) (*
 	if _, isVendor := t.name.Vendor(); !isVendor {
 		return m.acked(core.InvalidField, core.WhyVendorsOnly.Text()), nil
 	}
-	m.mailRequest(t, license.MailSeatRequest, &p.Request, seatRequestMail{Party: p.Company, Message: p.Request.Note})
+	m.mailRequest(t, mails.KindSeatRequest, &p.Request, mails.SeatRequest{Party: p.Company, Message: p.Request.Note})
 	return m.acked(core.OK, ""), nil
 }
 
 // mailRequest completes a letter about a request, and sends it to an account's owners and administrators.
-func (m *Machine) mailRequest(t *tenant, kind string, r *license.SeatRequest, letter seatRequestMail) {
-	letter.TenantURL, letter.LicenseID, letter.Product, letter.Status, letter.AskedBy = t.url, r.LicenseID, r.ProductName, r.Status, r.AskedBy
+func (m *Machine) mailRequest(t *tenant, kind string, r *license.SeatRequest, letter mails.SeatRequest) {
+	letter.TenantURL, letter.LicenseID, letter.Product, letter.Status, letter.AskedBy = t.url, r.LicenseID, r.ProductName, string(r.Status), r.AskedBy
 	letter.BeforeQty, letter.CommitQty, letter.GrantedQty = r.BeforeQty, r.CommitQty, r.GrantedQty
 	for _, u := range t.users.Recipients(active((*license.User).Leads)) {
 		letter.UserID, letter.Email, letter.Name = u.ID, u.Email, u.Name

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
 )
 
 func (d *desk) token(token string, purpose core.TokenPurpose, life int64) license.Mail {
@@ -183,5 +184,5 @@ func TestAnotherRoleEndsWhatAnInvitedUserHad(t *testing.T) {
 	require.Equal(t, core.OK, again(core.RoleAdmin))
 	require.Equal(t, core.NotFound, inquire(d, license.QueryToken, &license.FindToken{TokenHash: sum("reset")}).Code)
 	require.Equal(t, core.Unauthenticated, again(core.RoleViewer))
-	require.Empty(t, d.recipients(license.MailProvisioned))
+	require.Empty(t, d.recipients(mails.KindProvisioned))
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
 )
 
 // When overage reaches 50, 80 or 100 % of its limit, the tenant is warned, once a month for
@@ -17,38 +18,6 @@ import (
 
 // marks are percentages of a limit, in descending order.
 var marks = [...]int64{100, 80, 50}
-
-// What a warning is about.
-const (
-	meterSeats = "seats" // overage seats in use at once
-	meterUses  = "uses"  // overage uses charged in the month
-	meterCost  = "cost"  // overage charged in the month
-)
-
-// warning is the payload of the event overage.warning, and part of the mail's.
-type warning struct {
-	TenantID  core.TenantID  `json:"tenant_id"`
-	LicenseID core.LicenseID `json:"license_id"`
-	VendorID  core.VendorID  `json:"vendor_id"`
-	ProductID core.ProductID `json:"product_id"`
-	Product   string         `json:"product_name"`
-	KeyID     core.KeyID     `json:"key_id,omitempty"` // if it is a key's cap
-	Period    string         `json:"period"`
-	Meter     string         `json:"meter"`
-	Percent   int64          `json:"percent"`
-	Used      json.Number    `json:"used"`
-	Limit     json.Number    `json:"limit"`
-	Currency  core.Currency  `json:"currency,omitempty"` // if Meter is cost
-}
-
-// overageMail is the JSON payload of mail.overage_warning.
-type overageMail struct {
-	warning
-	TenantURL string      `json:"tenant_url"`
-	UserID    core.UserID `json:"user_id"`
-	Email     string      `json:"email"`
-	Name      string      `json:"name"`
-}
 
 // reached returns the highest mark crossed by a rise from before to after, or 0. There are no
 // marks for a limit of 0.
@@ -72,7 +41,7 @@ func (m *Machine) warnSeats(t *tenant, l *pool) {
 	before := u.OveragePeak
 	u.OveragePeak = max(before, now)
 	if percent := reached(before, now, limit); percent > 0 {
-		m.warn(t, l, &warning{Meter: meterSeats, Percent: percent, Used: count(now), Limit: count(limit)})
+		m.warn(t, l, &mails.Warning{Meter: mails.MeterSeats, Percent: percent, Used: count(now), Limit: count(limit)})
 	}
 }
 
@@ -86,11 +55,11 @@ func (m *Machine) warnCaps(t *tenant, k *key, l *pool, charged, cost int64) {
 			continue
 		}
 		if percent := reached(uses-charged, uses, c.MaxUses); percent > 0 {
-			m.warn(t, l, &warning{KeyID: c.KeyID, Meter: meterUses, Percent: percent, Used: count(uses), Limit: count(c.MaxUses)})
+			m.warn(t, l, &mails.Warning{KeyID: c.KeyID, Meter: mails.MeterUses, Percent: percent, Used: count(uses), Limit: count(c.MaxUses)})
 		}
 		if percent := reached(minor-cost, minor, c.MaxMinor); percent > 0 && countsMoney(c, l.Currency) {
-			m.warn(t, l, &warning{
-				KeyID: c.KeyID, Meter: meterCost, Percent: percent, Used: txn.Amount(minor, l.Currency), Limit: txn.Amount(c.MaxMinor, l.Currency), Currency: l.Currency,
+			m.warn(t, l, &mails.Warning{
+				KeyID: c.KeyID, Meter: mails.MeterCost, Percent: percent, Used: txn.Amount(minor, l.Currency), Limit: txn.Amount(c.MaxMinor, l.Currency), Currency: l.Currency,
 			})
 		}
 	}
@@ -99,12 +68,12 @@ func (m *Machine) warnCaps(t *tenant, k *key, l *pool, charged, cost int64) {
 func count(n int64) json.Number { return json.Number(strconv.FormatInt(n, 10)) }
 
 // warn adds a warning to the outbox: for endpoints, owners and billing users.
-func (m *Machine) warn(t *tenant, l *pool, w *warning) {
+func (m *Machine) warn(t *tenant, l *pool, w *mails.Warning) {
 	w.TenantID, w.LicenseID, w.VendorID, w.ProductID, w.Product = t.name, l.ID, l.VendorID, l.ProductID, l.ProductName
 	w.Period = calendar.FormatMonth(m.state.now[grainMonth].number)
 	m.on(t).Emit(core.EventOverageWarning, w, 0)
 	for _, u := range t.users.Recipients((*license.User).Pays) {
-		m.on(t).Mail(license.MailOverage, &overageMail{*w, t.url, u.ID, u.Email, u.Name}, 0)
+		m.on(t).Mail(mails.KindOverage, &mails.Overage{Warning: *w, TenantURL: t.url, UserID: u.ID, Email: u.Email, Name: u.Name}, 0)
 	}
 }
 

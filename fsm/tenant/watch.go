@@ -8,6 +8,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
 )
 
 // A user who finds no seat can watch the license. The command that frees one mails everybody who does, and
@@ -16,17 +17,6 @@ import (
 func init() {
 	handle(license.OpWatchSeats, (*Machine).applyWatchSeats)
 	answer(license.QueryFreeSeats, (*question).freeSeats)
-}
-
-// seatFreeMail is the JSON payload of mail.seat_free.
-type seatFreeMail struct {
-	TenantURL string         `json:"tenant_url"`
-	UserID    core.UserID    `json:"user_id"`
-	Email     string         `json:"email"`
-	Name      string         `json:"name"`
-	LicenseID core.LicenseID `json:"license_id"`
-	Product   string         `json:"product_name"`
-	Overage   bool           `json:"overage"` // no committed seat is free
 }
 
 // freeSeats returns what somebody whom no rule names could check out of a license in force, and until when a
@@ -119,7 +109,7 @@ func (m *Machine) tellWatchers() {
 		}
 		for _, w := range l.watchers.Users {
 			if u := t.users.ByID(w.UserID); u != nil && u.Status == core.UserActive && w.UntilMillis > s.clock {
-				m.on(t).Mail(license.MailSeatFree, &seatFreeMail{
+				m.on(t).Mail(mails.KindSeatFree, &mails.SeatFree{
 					TenantURL: t.url, UserID: u.ID, Email: u.Email, Name: u.Name, LicenseID: l.ID, Product: free.ProductName, Overage: free.Commit == 0,
 				}, 0)
 			}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
 )
 
 // watched returns a rig whose one license has no seats, and is watched by a viewer. The function gives the license seats.
@@ -28,7 +29,7 @@ func watched(t *testing.T) (*rig, func(r *rig, epoch uint32)) {
 
 func freeSeatMails(t *testing.T, r *rig) (count int) {
 	for _, o := range outbox(t, r.m) {
-		if o.Kind == license.MailSeatFree {
+		if o.Kind == mails.KindSeatFree {
 			count++
 		}
 	}
@@ -187,6 +188,6 @@ func TestRulesFreeTheSeatsOfSeveralLicenses(t *testing.T) {
 	}
 	d.provide("lic-0", 0, 1, licensedStatus(core.LicenseSuspended))
 	d.setRules(license.Rules{})
-	require.Len(t, d.recipients(license.MailSeatFree), 2)
+	require.Len(t, d.recipients(mails.KindSeatFree), 2)
 	d.reopen()
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
 )
 
 func init() {
@@ -20,21 +21,6 @@ const (
 	weeklyHour = 6
 	weeklyLate = millisPerDay
 )
-
-// weeklyMail is the JSON payload of mail.weekly.
-type weeklyMail struct {
-	TenantURL string          `json:"tenant_url"`
-	UserID    core.UserID     `json:"user_id"`
-	Email     string          `json:"email"`
-	Name      string          `json:"name"`
-	Today     json.RawMessage `json:"today"`
-}
-
-// operatorsMail is the JSON payload of mail.operators_week.
-type operatorsMail struct {
-	Email string          `json:"email"`
-	Week  json.RawMessage `json:"week"`
-}
 
 // readsWeekly returns whether a user gets the weekly mail that was due at a time.
 func readsWeekly(dueMillis int64) func(*license.User) bool {
@@ -87,10 +73,10 @@ func (m *Machine) applyMailWeek(t *tenant, p *license.MailWeek) (*license.Ack, e
 	switch {
 	case len(p.Today) == 0:
 	case p.To != "":
-		m.on(t).Mail(license.MailOperatorsWeek, &operatorsMail{p.To, p.Today}, 0)
+		m.on(t).Mail(mails.KindOperatorsWeek, &mails.OperatorsWeek[json.RawMessage]{Email: p.To, Week: p.Today}, 0)
 	default:
 		for _, u := range t.users.Recipients(readsWeekly(p.DueMillis)) {
-			m.on(t).Mail(license.MailWeekly, &weeklyMail{t.url, u.ID, u.Email, u.Name, p.Today}, 0)
+			m.on(t).Mail(mails.KindWeekly, &mails.Weekly[json.RawMessage]{TenantURL: t.url, UserID: u.ID, Email: u.Email, Name: u.Name, Today: p.Today}, 0)
 		}
 	}
 	return m.acked(core.OK, ""), nil

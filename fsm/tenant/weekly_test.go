@@ -9,6 +9,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
 )
 
 // TestWeekIsDueOnMondayMorning: in the tenant's time zone, for a day, and until it is done.
@@ -104,5 +105,5 @@ func TestEachTenantHasItsOwnMorning(t *testing.T) {
 		{TenantID: "acme", Monday: firstMonday, DueMillis: firstMondayMorning}, {TenantID: "tokyo", Monday: firstMonday, DueMillis: firstMondayMorning - 9*hour},
 	}, inquire(d.of(""), license.QueryDueWeeks, &license.ListDueWeeks{NowMillis: firstMondayMorning}).Items)
 	carryOut(d, license.OpMailWeek, &license.MailWeek{Monday: firstMonday, DueMillis: firstMondayMorning, Today: []byte(`{}`)})
-	require.Equal(t, []string{"ann@acme.example", "adam@acme.example"}, d.recipients(license.MailWeekly))
+	require.Equal(t, []string{"ann@acme.example", "adam@acme.example"}, d.recipients(mails.KindWeekly))
 }

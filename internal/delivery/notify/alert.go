@@ -8,31 +8,11 @@ import (
 	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
 )
 
-// Alert is an alert of a tenant, with the members of the event's data.
-type Alert struct {
-	TenantID    core.TenantID  `json:"tenant_id"`
-	TenantURL   string         `json:"tenant_url"` // base URL
-	ID          string         `json:"alert_id"`
-	Rule        core.AlertRule `json:"rule"`
-	Count       int64          `json:"count"`
-	At          time.Time      `json:"occurred_at"`
-	KeyID       core.KeyID     `json:"api_key_id"`
-	AppName     string         `json:"app_name"`
-	LicenseID   core.LicenseID `json:"license_id"`
-	ProductID   core.ProductID `json:"product_id"`
-	Product     string         `json:"product_name"`
-	User        string         `json:"user"`
-	Hostname    string         `json:"hostname"`
-	Address     string         `json:"ip_address"`
-	Fingerprint string         `json:"fingerprint"`
-	New         []string       `json:"new"`
-	Value       int64          `json:"value"`
-	Usual       int64          `json:"usual"`
-	Asker       string         `json:"asked_by"`
-	LeaseID     string         `json:"lease_id"`
-}
+// Alert is an alert of a tenant.
+type Alert mails.Alert
 
 // ofKey reports whether revoking the API key may be the answer.
 func (a *Alert) ofKey() bool {
@@ -146,7 +126,7 @@ func (a Alert) Letter(lang core.Language) (Letter, error) {
 		items = append(items, fields{"Fact": core.In(lang, fact.name, germanFactNames[fact.name]) + ": " + fact.value})
 	}
 	_, query := a.link()
-	return letter.render(lang, a.TenantURL, "/alerts", query, fields{"Title": words(core.In(lang, a.title, a.germanTitle)()), "At": a.At}, items)
+	return letter.render(lang, a.TenantURL, "/alerts", query, fields{"Title": words(core.In(lang, a.title, a.germanTitle)()), "At": a.At.UTC()}, items)
 }
 
 // slackEscapes are the characters that Slack wants escaped in its markup.

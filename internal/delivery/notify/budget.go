@@ -5,22 +5,11 @@ import (
 	"net/url"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
 )
 
-// BudgetWarning tells of the budgets that have reached 80 or 100 %.
-type BudgetWarning struct {
-	TenantURL string          // base URL
-	Budgets   []ReachedBudget // the first ones
-	Count     int             // of all
-}
-
-// ReachedBudget is an entry in the list of budgets.
-type ReachedBudget struct {
-	Axis          core.CostAxis
-	Name          string
-	Percent       int
-	Spent, Amount string // such as "EUR 5000.00"
-}
+// budgetWarning tells of the budgets that have reached 80 or 100 %.
+type budgetWarning mails.Budget
 
 var budgetLetter = parse(text{
 	subject: "{{if gt .Count 1}}{{.Count}} budgets are nearly or fully spent{{else if eq .Percent 100}}The budget for {{.Name}} is spent{{else}}{{.Percent}}% of the budget for {{.Name}} is spent{{end}}",
@@ -47,14 +36,14 @@ var axisNames = map[core.CostAxis][2]string{
 }
 
 // Letter returns the mail's content, or an error if the URL is invalid or there is no budget.
-func (w BudgetWarning) Letter(lang core.Language) (Letter, error) {
+func (w budgetWarning) Letter(lang core.Language) (Letter, error) {
 	if len(w.Budgets) == 0 {
 		return Letter{}, errors.New("a warning about no budget")
 	}
 	items := make([]fields, len(w.Budgets))
 	for i, b := range w.Budgets {
 		names := axisNames[b.Axis]
-		items[i] = fields{"Axis": core.In(lang, names[0], names[1]), "Name": b.Name, "Spent": amount(b.Spent), "Amount": amount(b.Amount)}
+		items[i] = fields{"Axis": core.In(lang, names[0], names[1]), "Name": b.Name, "Spent": priced(b.Currency, b.Spent), "Amount": priced(b.Currency, b.Amount)}
 	}
 	first := w.Budgets[0]
 	return budgetLetter.render(lang, w.TenantURL, "/costs", url.Values{"tab": {"budgets"}},

@@ -2,115 +2,38 @@ package notify
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	htmltemplate "html/template"
 	"net/url"
 	"strings"
 	"text/template"
-	"time"
 	"unicode/utf8"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
 )
 
 // Letter is the content of a mail, as plain text and as HTML.
 type Letter struct{ Subject, Text, HTML string }
 
-// A base URL below is a tenant's URL without a path: "https://<tenant>.<domain>". Text
-// chosen by people (names, products) may contain anything: it is cut to one line of 100
-// characters, and escaped in HTML.
-
-// Mails with a token go to users of tenants and of vendors. Those to a vendor's users
-// have the base URL of the vendors' host, and a VendorID that is added to the link, since
-// the host does not identify the vendor.
-
-// TenantWelcome tells the administrator of a tenant or a vendor that it has been created.
-type TenantWelcome struct {
-	TenantURL string // base URL
-	VendorID  core.VendorID
-	Company   string // may be empty
-	Token     string // one-time token for POST /api/v1/password
-	Expires   time.Time
-}
-
-// UserInvitation invites somebody to join a tenant.
-type UserInvitation struct {
-	TenantURL string // base URL
-	VendorID  core.VendorID
-	Name      string // name of the person invited; may be empty
-	InvitedBy string // may be empty
-	Role      string // for display; may be empty
-	Token     string // one-time token for POST /api/v1/password
-	Expires   time.Time
-}
-
-// PasswordReset contains the link for setting a new password.
-type PasswordReset struct {
-	TenantURL string // base URL
-	VendorID  core.VendorID
-	Token     string // one-time token for POST /api/v1/password
-	Expires   time.Time
-}
-
-// LicenseProvisioned informs a tenant of new licenses.
-type LicenseProvisioned struct {
-	TenantURL string               // base URL
-	Vendor    string               // the vendor's name; may be empty
-	Message   string               // written by the vendor; may be empty
-	Licenses  []ProvisionedLicense // the first ones
-	Count     int                  // the total number of licenses
-}
-
-// ProvisionedLicense is an entry in the list of licenses.
-type ProvisionedLicense struct {
-	ID                        core.LicenseID
-	Product                   string // the product's name; may be empty
-	Seats, Commit, MaxOverage int    // total, committed and overage seats; Seats 0: not shown
-	CommitFee, UseFee         string // per month and per overage use, such as "EUR 5000.00"; empty: not shown
-}
-
-// Meter is the quantity that an overage warning is about.
-type Meter int
-
-const (
-	// OverageSeats is the number of overage seats in use, against the license's maximum.
-	OverageSeats Meter = iota + 1
-	// MonthlyUses is the month's overage uses, against the tenant's cap.
-	MonthlyUses
-	// MonthlyAmount is the month's overage cost, against the tenant's cap.
-	MonthlyAmount
+// The kinds of letters, each with the fields of its payload. Text chosen by people (names, products) may
+// contain anything: it is cut to one line of 100 characters, and escaped in HTML.
+type (
+	tenantWelcome  mails.Token // a tenant or a vendor has been created
+	userInvitation mails.Token
+	passwordReset  mails.Token
+	accountNotice  mails.Account
+	vendorLinked   mails.VendorLink // a vendor can now provision licenses
+	vendorAsks     mails.VendorLink // a vendor asks to be accepted
+	provisioned    mails.Provisioned
+	priceRaise     mails.PriceRaise
+	overageWarning mails.Overage
 )
 
-// OverageWarning warns that a certain share of the permitted overage has been used.
-type OverageWarning struct {
-	TenantURL   string // base URL
-	Percent     int    // the threshold that was passed: 50, 80 or 100
-	License     core.LicenseID
-	Product     string // the product's name
-	Meter       Meter
-	Used, Limit string // for display: "12", "EUR 6000.00"
-}
-
-// VendorLinked informs a tenant that a vendor can now provision licenses to it.
-type VendorLinked struct {
-	TenantURL string // base URL
-	Vendor    string // the vendor's name
-	VendorID  core.VendorID
-	Domain    string // that it owns; empty: an operator made its account
-}
-
-// AccountNotice tells a user what has happened to their account.
-type AccountNotice struct {
-	TenantURL string // base URL
-	Event     string // a key of accountTexts
-	Address   string // of the client that caused it; may be empty
-	At        time.Time
-	Passkeys  []string // names of those that it is about
-}
-
 // Letter returns the mail's content, or an error if the URL is invalid or the event is unknown.
-func (a AccountNotice) Letter(lang core.Language) (Letter, error) {
+func (a accountNotice) Letter(lang core.Language) (Letter, error) {
 	l := accountLetters[a.Event]
 	if l == nil {
 		return Letter{}, fmt.Errorf("account notice: event %q", a.Event)
@@ -119,91 +42,72 @@ func (a AccountNotice) Letter(lang core.Language) (Letter, error) {
 	for _, name := range a.Passkeys {
 		items = append(items, fields{"Name": name})
 	}
-	return l.render(lang, a.TenantURL, "/reset", nil, fields{"Address": a.Address, "At": a.At, "Passkeys": len(items)}, items)
-}
-
-// VendorAsks tells a tenant that a vendor asks to be accepted.
-type VendorAsks struct {
-	TenantURL string // base URL
-	Vendor    string // the vendor's name, as it calls itself
-	Domain    string // that it owns
-}
-
-// PriceRaise tells a tenant that a vendor raises the price of a license.
-type PriceRaise struct {
-	TenantURL string // base URL
-	Vendor    string // the vendor's name
-	License   core.LicenseID
-	Product   string // the product's name
-	From      string // the day from which the new price counts, such as 2026-01-01
-	// Amounts for display, such as "EUR 5000.00".
-	CommitFee, CommitFeeBefore string // per month
-	UseFee, UseFeeBefore       string // per overage use
+	return l.render(lang, a.TenantURL, "/reset", nil, fields{"Address": a.Address, "At": a.At.UTC(), "Passkeys": len(items)}, items)
 }
 
 // Letter returns the mail's content, or an error if the URL is invalid.
-func (w TenantWelcome) Letter(lang core.Language) (Letter, error) {
+func (w tenantWelcome) Letter(lang core.Language) (Letter, error) {
 	l := welcomeLetter
 	if w.VendorID != "" {
 		l = vendorWelcomeLetter
 	}
-	return l.render(lang, w.TenantURL, "/welcome", oneTime(w.VendorID, w.Token), fields{"Company": w.Company, "Expires": w.Expires}, nil)
+	return l.render(lang, w.TenantURL, "/welcome", oneTime(w.VendorID, w.Token), fields{"Company": w.Company, "Expires": w.ExpiresAt.UTC()}, nil)
 }
 
 // Letter returns the mail's content, or an error if the URL is invalid.
-func (i UserInvitation) Letter(lang core.Language) (Letter, error) {
+func (i userInvitation) Letter(lang core.Language) (Letter, error) {
 	return invitationLetter.render(lang, i.TenantURL, "/welcome", oneTime(i.VendorID, i.Token),
-		fields{"Name": i.Name, "InvitedBy": i.InvitedBy, "Role": core.In(lang, i.Role, germanRoles[core.Role(i.Role)]), "Expires": i.Expires}, nil)
+		fields{"Name": i.Name, "InvitedBy": i.InvitedBy, "Role": core.In(lang, string(i.Role), germanRoles[i.Role]), "Expires": i.ExpiresAt.UTC()}, nil)
 }
 
 // Letter returns the mail's content, or an error if the URL is invalid.
-func (p PasswordReset) Letter(lang core.Language) (Letter, error) {
-	return resetLetter.render(lang, p.TenantURL, "/welcome", oneTime(p.VendorID, p.Token), fields{"Expires": p.Expires}, nil)
+func (p passwordReset) Letter(lang core.Language) (Letter, error) {
+	return resetLetter.render(lang, p.TenantURL, "/welcome", oneTime(p.VendorID, p.Token), fields{"Expires": p.ExpiresAt.UTC()}, nil)
 }
 
 // Letter returns the mail's content, or an error if the URL is invalid.
-func (p LicenseProvisioned) Letter(lang core.Language) (Letter, error) {
+func (p provisioned) Letter(lang core.Language) (Letter, error) {
 	var items []fields
 	for _, l := range p.Licenses {
-		items = append(items, fields{"ID": string(l.ID), "Product": l.Product, "Seats": l.Seats, "Commit": l.Commit, "MaxOverage": l.MaxOverage, "CommitFee": amount(l.CommitFee), "UseFee": amount(l.UseFee)})
+		items = append(items, fields{"ID": string(l.ID), "Product": l.Product, "Seats": l.Seats, "Commit": l.CommitQty, "MaxOverage": l.MaxOverage, "CommitFee": priced(l.Currency, l.CommitFee), "UseFee": priced(l.Currency, l.UseFee)})
 	}
 	count, product := max(p.Count, len(p.Licenses)), ""
 	if count == 1 && len(p.Licenses) == 1 {
 		product = p.Licenses[0].Product
 	}
 	return provisionedLetter.render(lang, p.TenantURL, "/licenses", nil,
-		fields{"Vendor": p.Vendor, "Product": product, "Message": words(p.Message), "Count": count, "More": count - len(p.Licenses)}, items)
+		fields{"Vendor": cmp.Or(p.VendorName, string(p.VendorID)), "Product": product, "Message": words(p.Message), "Count": count, "More": count - len(p.Licenses)}, items)
 }
 
 // Letter returns the mail's content, or an error if the URL is invalid or the threshold
 // or meter is unknown.
-func (o OverageWarning) Letter(lang core.Language) (Letter, error) {
+func (o overageWarning) Letter(lang core.Language) (Letter, error) {
 	if meterTexts[o.Meter] == "" || o.Percent != 50 && o.Percent != 80 && o.Percent != 100 {
-		return Letter{}, fmt.Errorf("overage warning: meter %d at %d %%", o.Meter, o.Percent)
+		return Letter{}, fmt.Errorf("overage warning: meter %q at %d %%", o.Meter, o.Percent)
 	}
 	return overageLetter.render(lang, o.TenantURL, "/licenses", nil, fields{
-		"Percent": o.Percent, "License": string(o.License), "Product": o.Product,
-		"Meter": core.In(lang, meterTexts, germanMeterTexts)[o.Meter], "Used": amount(o.Used), "Limit": amount(o.Limit),
+		"Percent": o.Percent, "License": string(o.LicenseID), "Product": o.Product,
+		"Meter": core.In(lang, meterTexts, germanMeterTexts)[o.Meter], "Used": priced(o.Currency, o.Used), "Limit": priced(o.Currency, o.Limit),
 	}, nil)
 }
 
 // Letter returns the mail's content, or an error if the URL is invalid.
-func (v VendorLinked) Letter(lang core.Language) (Letter, error) {
-	return vendorLetter.render(lang, v.TenantURL, "/settings", url.Values{"tab": {"vendors"}}, fields{"Vendor": v.Vendor, "VendorID": string(v.VendorID), "Domain": v.Domain}, nil)
+func (v vendorLinked) Letter(lang core.Language) (Letter, error) {
+	return vendorLetter.render(lang, v.TenantURL, "/settings", url.Values{"tab": {"vendors"}}, fields{"Vendor": v.VendorName, "VendorID": string(v.VendorID), "Domain": v.Domain}, nil)
 }
 
 // Letter returns the mail's content, or an error if the URL is invalid.
-func (v VendorAsks) Letter(lang core.Language) (Letter, error) {
-	return askingVendorLetter.render(lang, v.TenantURL, "/settings", url.Values{"tab": {"vendors"}}, fields{"Vendor": v.Vendor, "Domain": v.Domain}, nil)
+func (v vendorAsks) Letter(lang core.Language) (Letter, error) {
+	return askingVendorLetter.render(lang, v.TenantURL, "/settings", url.Values{"tab": {"vendors"}}, fields{"Vendor": v.VendorName, "Domain": v.Domain}, nil)
 }
 
 // Letter returns the mail's content, or an error if the URL is invalid.
-func (r PriceRaise) Letter(lang core.Language) (Letter, error) {
-	return raiseLetter.render(lang, r.TenantURL, "/licenses/"+url.PathEscape(string(r.License)), nil,
-		fields{"Vendor": r.Vendor, "License": string(r.License), "Product": r.Product, "From": day(r.From)},
+func (r priceRaise) Letter(lang core.Language) (Letter, error) {
+	return raiseLetter.render(lang, r.TenantURL, "/licenses/"+url.PathEscape(string(r.LicenseID)), nil,
+		fields{"Vendor": cmp.Or(r.VendorName, string(r.VendorID)), "License": string(r.LicenseID), "Product": r.Product, "From": day(r.From)},
 		[]fields{
-			{"Monthly": true, "Price": amount(r.CommitFee), "Before": amount(r.CommitFeeBefore)},
-			{"Monthly": false, "Price": amount(r.UseFee), "Before": amount(r.UseFeeBefore)},
+			{"Monthly": true, "Price": priced(r.Currency, r.CommitFee), "Before": priced(r.Currency, r.CommitFeeBefore)},
+			{"Monthly": false, "Price": priced(r.Currency, r.UseFee), "Before": priced(r.Currency, r.UseFeeBefore)},
 		})
 }
 

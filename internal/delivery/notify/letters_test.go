@@ -1,6 +1,7 @@
 package notify
 
 import (
+	"encoding/json"
 	"net/url"
 	"os"
 	"regexp"
@@ -12,41 +13,37 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
 )
 
-var expires = time.Date(2026, 11, 30, 10, 0, 0, 0, time.FixedZone("", 3600))
+var expires = mails.Time(time.Date(2026, 11, 30, 9, 0, 0, 0, time.UTC).UnixMilli())
 
 const tenantURL = "https://mercedes.cloudlicenses.com"
 
 var languages = []core.Language{core.English, core.German}
 
-// letterer is implemented by every kind of mail.
-type letterer interface {
-	Letter(core.Language) (Letter, error)
-}
-
 var letters = map[string]letterer{
-	"welcome":           TenantWelcome{TenantURL: tenantURL, Company: "Mercedes-Benz AG", Token: "t0k-en_A", Expires: expires},
-	"welcome-vendor":    TenantWelcome{TenantURL: "https://vendors.cloudlicenses.com", VendorID: "vector-de", Company: "Vector Informatik GmbH", Token: "t0k", Expires: expires},
-	"invitation-vendor": UserInvitation{TenantURL: "https://vendors.cloudlicenses.com", VendorID: "a&b", Token: "t0k", Expires: expires},
-	"reset-vendor":      PasswordReset{TenantURL: "https://vendors.cloudlicenses.com", VendorID: "vector-de", Token: "t0k", Expires: expires},
-	"welcome-dev":       TenantWelcome{TenantURL: "http://mercedes.localhost:8080", Token: "a+b/c=&d", Expires: expires},
-	"invitation":        UserInvitation{TenantURL: tenantURL, Name: "Alice", InvitedBy: "License Administrator", Role: "viewer", Token: "t0k", Expires: expires},
-	"invitation-min":    UserInvitation{TenantURL: tenantURL, Token: "t0k", Expires: expires},
-	"reset":             PasswordReset{TenantURL: tenantURL, Token: "t0k", Expires: expires},
-	"provisioned": LicenseProvisioned{TenantURL: tenantURL, Vendor: "Vector Informatik GmbH", Count: 1, Licenses: []ProvisionedLicense{
-		{ID: "lic-vector-mercedes-2025-0001", Product: "DaVinci Configurator SE", Seats: 20, Commit: 5, MaxOverage: 15, CommitFee: "EUR 5000.00", UseFee: "EUR 500.00"},
+	"welcome":           tenantWelcome{TenantURL: tenantURL, Company: "Mercedes-Benz AG", Token: "t0k-en_A", ExpiresAt: expires},
+	"welcome-vendor":    tenantWelcome{TenantURL: "https://vendors.cloudlicenses.com", VendorID: "vector-de", Company: "Vector Informatik GmbH", Token: "t0k", ExpiresAt: expires},
+	"invitation-vendor": userInvitation{TenantURL: "https://vendors.cloudlicenses.com", VendorID: "a&b", Token: "t0k", ExpiresAt: expires},
+	"reset-vendor":      passwordReset{TenantURL: "https://vendors.cloudlicenses.com", VendorID: "vector-de", Token: "t0k", ExpiresAt: expires},
+	"welcome-dev":       tenantWelcome{TenantURL: "http://mercedes.localhost:8080", Token: "a+b/c=&d", ExpiresAt: expires},
+	"invitation":        userInvitation{TenantURL: tenantURL, Name: "Alice", InvitedBy: "License Administrator", Role: "viewer", Token: "t0k", ExpiresAt: expires},
+	"invitation-min":    userInvitation{TenantURL: tenantURL, Token: "t0k", ExpiresAt: expires},
+	"reset":             passwordReset{TenantURL: tenantURL, Token: "t0k", ExpiresAt: expires},
+	"provisioned": provisioned{TenantURL: tenantURL, VendorName: "Vector Informatik GmbH", Count: 1, Licenses: []mails.ProvisionedLicense{
+		{ID: "lic-vector-mercedes-2025-0001", Product: "DaVinci Configurator SE", Seats: 20, CommitQty: 5, MaxOverage: 15, Currency: "EUR", CommitFee: "5000.00", UseFee: "500.00"},
 	}},
-	"provisioned-many": LicenseProvisioned{TenantURL: tenantURL, Count: 1000, Licenses: []ProvisionedLicense{
+	"provisioned-many": provisioned{TenantURL: tenantURL, Count: 1000, Licenses: []mails.ProvisionedLicense{
 		{ID: "lic-vector-mercedes-2025-0001"}, {ID: "lic-vector-mercedes-2025-0002", Product: "CANoe"},
 	}},
-	"provisioned-one-of-many": LicenseProvisioned{TenantURL: tenantURL, Count: 3, Licenses: []ProvisionedLicense{{ID: "lic-vector-mercedes-2025-0001", Product: "CANoe"}}},
-	"provisioned-words": LicenseProvisioned{TenantURL: tenantURL, Vendor: "Vector Informatik GmbH", Count: 1,
+	"provisioned-one-of-many": provisioned{TenantURL: tenantURL, Count: 3, Licenses: []mails.ProvisionedLicense{{ID: "lic-vector-mercedes-2025-0001", Product: "CANoe"}}},
+	"provisioned-words": provisioned{TenantURL: tenantURL, VendorName: "Vector Informatik GmbH", Count: 1,
 		Message:  "Your DaVinci Configurator SE licenses are ready!\n\nSee you at https://vector.com/support <today>, where somebody will answer whatever you would like to ask of us.",
-		Licenses: []ProvisionedLicense{{ID: "lic-vector-mercedes-2025-0001"}}},
-	"overage-50":  OverageWarning{TenantURL: tenantURL, Percent: 50, License: "lic-vector-mercedes-2025-0001", Product: "DaVinci Configurator SE", Meter: OverageSeats, Used: "8", Limit: "15"},
-	"overage-80":  OverageWarning{TenantURL: tenantURL, Percent: 80, License: "lic-vector-mercedes-2025-0001", Product: "DaVinci Configurator SE", Meter: MonthlyAmount, Used: "EUR 8000.00", Limit: "EUR 10000.00"},
-	"overage-100": OverageWarning{TenantURL: tenantURL, Percent: 100, License: "lic-vector-mercedes-2025-0001", Product: "DaVinci Configurator SE", Meter: MonthlyUses, Used: "44", Limit: "44"},
+		Licenses: []mails.ProvisionedLicense{{ID: "lic-vector-mercedes-2025-0001"}}},
+	"overage-50":  overageWarning{TenantURL: tenantURL, Warning: mails.Warning{Percent: 50, LicenseID: "lic-vector-mercedes-2025-0001", Product: "DaVinci Configurator SE", Meter: mails.MeterSeats, Used: "8", Limit: "15"}},
+	"overage-80":  overageWarning{TenantURL: tenantURL, Warning: mails.Warning{Percent: 80, LicenseID: "lic-vector-mercedes-2025-0001", Product: "DaVinci Configurator SE", Meter: mails.MeterCost, Currency: "EUR", Used: "8000.00", Limit: "10000.00"}},
+	"overage-100": overageWarning{TenantURL: tenantURL, Warning: mails.Warning{Percent: 100, LicenseID: "lic-vector-mercedes-2025-0001", Product: "DaVinci Configurator SE", Meter: mails.MeterUses, Used: "44", Limit: "44"}},
 	"alert-key": Alert{
 		TenantURL: tenantURL, ID: "alert-7", Rule: core.AlertNewSource, KeyID: "key-1", AppName: "CI", ProductID: "cad", Product: "CAD", User: "alice",
 		Hostname: "thief", Address: "203.0.113.9", New: []string{"ip_address", "hostname"}, At: expires,
@@ -56,52 +53,52 @@ var letters = map[string]letterer{
 		TenantURL: tenantURL, Rule: core.AlertSeatWanted, Product: "CAD", LicenseID: "lic-1", User: "alice", Asker: "bob", Fingerprint: "sha256:abc", LeaseID: "lease-1", At: expires,
 	},
 	"alert-vendor":        Alert{TenantURL: tenantURL, Rule: core.AlertVendorWaits, Asker: "Vector", At: expires},
-	"provisioned-unnamed": LicenseProvisioned{TenantURL: tenantURL, Count: 1},
-	"invitation-billing":  UserInvitation{TenantURL: tenantURL, Role: "billing", Token: "t0k", Expires: expires},
-	"budget-spent": BudgetWarning{TenantURL: tenantURL, Count: 1, Budgets: []ReachedBudget{
-		{Axis: core.CostByProject, Name: "ADAS", Percent: 100, Spent: "EUR 1234567.00", Amount: "EUR 500.00"},
+	"provisioned-unnamed": provisioned{TenantURL: tenantURL, Count: 1},
+	"invitation-billing":  userInvitation{TenantURL: tenantURL, Role: "billing", Token: "t0k", ExpiresAt: expires},
+	"budget-spent": budgetWarning{TenantURL: tenantURL, Count: 1, Budgets: []mails.ReachedBudget{
+		{Axis: core.CostByProject, Name: "ADAS", Percent: 100, Currency: "EUR", Spent: "1234567.00", Amount: "500.00"},
 	}},
-	"seats-changed": Seats{
+	"seats-changed": seatRequest{
 		TenantURL: tenantURL, Status: "closed", Party: "Vector", LicenseID: "lic-1", Product: "CANoe", BeforeQty: 5, CommitQty: 2, GrantedQty: 3,
 		AskedBy: "ann@mercedes.com", Currency: "EUR", CommitFee: "300.00",
 	},
-	"sign-up": SignUpInvitation{BaseURL: "https://cloudlicenses.com", Tenant: "hella", Company: "HELLA & Co", Name: "Ann", Vendor: "Vector", Count: 2},
-	"seats-request": Seats{
+	"sign-up": signUpInvitation{BaseURL: "https://cloudlicenses.com", Customer: "hella", Company: "HELLA & Co", Name: "Ann", VendorName: "Vector", Count: 2},
+	"seats-request": seatRequest{
 		TenantURL: "https://vendors.cloudlicenses.com", Status: "open", Party: "Mercedes-Benz AG", LicenseID: "lic-1", Product: "CANoe", BeforeQty: 5, CommitQty: 13,
 		AskedBy: "ann@mercedes.com", Message: "Two <b>new</b>\nteams",
 	},
-	"seats-granted": Seats{
+	"seats-granted": seatRequest{
 		TenantURL: tenantURL, Status: "granted", Party: "Vector", LicenseID: "lic-1", Product: "CANoe", BeforeQty: 5, CommitQty: 13, GrantedQty: 12,
 		AskedBy: "ann@mercedes.com", Currency: "EUR", CommitFee: "12000.00", From: "2027-01-01",
 	},
-	"seats-declined": Seats{
+	"seats-declined": seatRequest{
 		TenantURL: tenantURL, Status: "declined", Party: "Vector", LicenseID: "lic-1", Product: "CANoe", BeforeQty: 5, CommitQty: 2,
 		AskedBy: "ann@mercedes.com", Message: "At the renewal.",
 	},
-	"seats-free": Seats{TenantURL: tenantURL, LicenseID: "lic-1", Product: "CANoe", Overage: true},
-	"budget": BudgetWarning{TenantURL: tenantURL, Count: 1, Budgets: []ReachedBudget{
-		{Axis: core.CostByDepartment, Name: "ADAS", Percent: 80, Spent: "EUR 4200.00", Amount: "EUR 5000.00"},
+	"seats-free": seatFree{TenantURL: tenantURL, LicenseID: "lic-1", Product: "CANoe", Overage: true},
+	"budget": budgetWarning{TenantURL: tenantURL, Count: 1, Budgets: []mails.ReachedBudget{
+		{Axis: core.CostByDepartment, Name: "ADAS", Percent: 80, Currency: "EUR", Spent: "4200.00", Amount: "5000.00"},
 	}},
-	"budgets": BudgetWarning{TenantURL: tenantURL, Count: 3, Budgets: []ReachedBudget{
-		{Axis: core.CostByKey, Name: "Nightly build", Percent: 100, Spent: "JPY 1200", Amount: "JPY 1000"},
+	"budgets": budgetWarning{TenantURL: tenantURL, Count: 3, Budgets: []mails.ReachedBudget{
+		{Axis: core.CostByKey, Name: "Nightly build", Percent: 100, Currency: "JPY", Spent: "1200", Amount: "1000"},
 	}},
-	"budgets-listed": BudgetWarning{TenantURL: tenantURL, Count: 2, Budgets: []ReachedBudget{
-		{Axis: core.CostByPerson, Name: "ann", Spent: "EUR 4.00", Amount: "EUR 5.00"}, {Axis: core.CostByPerson, Name: "bob", Spent: "EUR 7.00", Amount: "EUR 6.00"},
+	"budgets-listed": budgetWarning{TenantURL: tenantURL, Count: 2, Budgets: []mails.ReachedBudget{
+		{Axis: core.CostByPerson, Name: "ann", Currency: "EUR", Spent: "4.00", Amount: "5.00"}, {Axis: core.CostByPerson, Name: "bob", Currency: "EUR", Spent: "7.00", Amount: "6.00"},
 	}},
-	"raise": PriceRaise{
-		TenantURL: tenantURL, Vendor: "Vector Informatik GmbH", License: "lic-vector-mercedes-2025-001", Product: "CANoe", From: "2026-01-01",
-		CommitFee: "EUR 5000.00", CommitFeeBefore: "EUR 5000.00", UseFee: "EUR 600.00", UseFeeBefore: "EUR 500.00",
+	"raise": priceRaise{
+		TenantURL: tenantURL, VendorName: "Vector Informatik GmbH", LicenseID: "lic-vector-mercedes-2025-001", Product: "CANoe", From: "2026-01-01",
+		Currency: "EUR", CommitFee: "5000.00", CommitFeeBefore: "5000.00", UseFee: "600.00", UseFeeBefore: "500.00",
 	},
-	"asking":                    VendorAsks{TenantURL: tenantURL, Vendor: "Vector Informatik GmbH", Domain: "vector.com"},
-	"vendor":                    VendorLinked{TenantURL: tenantURL, Vendor: "Vector Informatik GmbH", VendorID: "vector-de"},
-	"account-locked":            AccountNotice{TenantURL: tenantURL, Event: "login_locked", Address: "192.0.2.7", At: expires},
-	"account-password":          AccountNotice{TenantURL: tenantURL, Event: "password_changed", At: expires},
-	"account-password-passkeys": AccountNotice{TenantURL: tenantURL, Event: "password_changed", At: expires, Passkeys: []string{"Phone", "<b>Stick</b>"}},
-	"account-passkey":           AccountNotice{TenantURL: tenantURL, Event: "passkey_added", Address: "192.0.2.7", At: expires, Passkeys: []string{"Phone"}},
-	"account-no-passkey":        AccountNotice{TenantURL: tenantURL, Event: "passkey_removed", Address: "192.0.2.7", At: expires, Passkeys: []string{"Phone"}},
-	"account-copied-passkey":    AccountNotice{TenantURL: tenantURL, Event: "passkey_copied", Address: "192.0.2.7", At: expires, Passkeys: []string{"Stick"}},
-	"account-factor":            AccountNotice{TenantURL: tenantURL, Event: "second_factor_added", Address: "192.0.2.7", At: expires},
-	"account-no-factor":         AccountNotice{TenantURL: "https://vendors.cloudlicenses.com", Event: "second_factor_removed", Address: "192.0.2.7", At: expires},
+	"asking":                    vendorAsks{TenantURL: tenantURL, VendorName: "Vector Informatik GmbH", Domain: "vector.com"},
+	"vendor":                    vendorLinked{TenantURL: tenantURL, VendorName: "Vector Informatik GmbH", VendorID: "vector-de"},
+	"account-locked":            accountNotice{TenantURL: tenantURL, Event: "login_locked", Address: "192.0.2.7", At: expires},
+	"account-password":          accountNotice{TenantURL: tenantURL, Event: "password_changed", At: expires},
+	"account-password-passkeys": accountNotice{TenantURL: tenantURL, Event: "password_changed", At: expires, Passkeys: []string{"Phone", "<b>Stick</b>"}},
+	"account-passkey":           accountNotice{TenantURL: tenantURL, Event: "passkey_added", Address: "192.0.2.7", At: expires, Passkeys: []string{"Phone"}},
+	"account-no-passkey":        accountNotice{TenantURL: tenantURL, Event: "passkey_removed", Address: "192.0.2.7", At: expires, Passkeys: []string{"Phone"}},
+	"account-copied-passkey":    accountNotice{TenantURL: tenantURL, Event: "passkey_copied", Address: "192.0.2.7", At: expires, Passkeys: []string{"Stick"}},
+	"account-factor":            accountNotice{TenantURL: tenantURL, Event: "second_factor_added", Address: "192.0.2.7", At: expires},
+	"account-no-factor":         accountNotice{TenantURL: "https://vendors.cloudlicenses.com", Event: "second_factor_removed", Address: "192.0.2.7", At: expires},
 }
 
 // TestLetters compares the plain part of every mail, and the HTML part of one, with the
@@ -185,15 +182,15 @@ func readSource(t *testing.T, path string) string {
 func TestLettersOfHostileNames(t *testing.T) {
 	evil := "<script>alert(1)</script>\r\nBcc: x@y.com\n\n{{.Token}} \"'" + strings.Repeat("x", 500)
 	for _, of := range []letterer{
-		TenantWelcome{TenantURL: tenantURL, Company: evil, Token: evil, Expires: expires},
-		UserInvitation{TenantURL: tenantURL, Name: evil, InvitedBy: evil, Role: evil, Token: "t", Expires: expires},
-		LicenseProvisioned{TenantURL: tenantURL, Vendor: evil, Message: evil, Licenses: []ProvisionedLicense{{ID: core.LicenseID(evil), Product: evil}}},
-		OverageWarning{TenantURL: tenantURL, Percent: 80, License: core.LicenseID(evil), Product: evil, Meter: OverageSeats, Used: evil, Limit: evil},
-		VendorLinked{TenantURL: tenantURL, Vendor: evil, VendorID: core.VendorID(evil)},
-		AccountNotice{TenantURL: tenantURL, Event: "login_locked", Address: evil},
-		VendorAsks{TenantURL: tenantURL, Vendor: evil, Domain: "evil.example"},
-		BudgetWarning{TenantURL: tenantURL, Count: 1, Budgets: []ReachedBudget{{Name: evil, Spent: evil}}},
-		PriceRaise{TenantURL: tenantURL, Vendor: evil, License: core.LicenseID(evil), Product: evil, From: evil, CommitFee: evil, UseFee: evil},
+		tenantWelcome{TenantURL: tenantURL, Company: evil, Token: evil, ExpiresAt: expires},
+		userInvitation{TenantURL: tenantURL, Name: evil, InvitedBy: evil, Role: core.Role(evil), Token: "t", ExpiresAt: expires},
+		provisioned{TenantURL: tenantURL, VendorName: evil, Message: evil, Licenses: []mails.ProvisionedLicense{{ID: core.LicenseID(evil), Product: evil}}},
+		overageWarning{TenantURL: tenantURL, Warning: mails.Warning{Percent: 80, LicenseID: core.LicenseID(evil), Product: evil, Meter: mails.MeterSeats, Used: json.Number(evil), Limit: json.Number(evil)}},
+		vendorLinked{TenantURL: tenantURL, VendorName: evil, VendorID: core.VendorID(evil)},
+		accountNotice{TenantURL: tenantURL, Event: "login_locked", Address: evil},
+		vendorAsks{TenantURL: tenantURL, VendorName: evil, Domain: "evil.example"},
+		budgetWarning{TenantURL: tenantURL, Count: 1, Budgets: []mails.ReachedBudget{{Name: evil, Spent: json.Number(evil)}}},
+		priceRaise{TenantURL: tenantURL, VendorName: evil, LicenseID: core.LicenseID(evil), Product: evil, From: evil, CommitFee: json.Number(evil), UseFee: json.Number(evil)},
 	} {
 		for _, lang := range languages {
 			l, err := of.Letter(lang)
@@ -213,19 +210,19 @@ func TestVariantsOfLetters(t *testing.T) {
 		of              letterer
 		english, german string
 	}{
-		{VendorLinked{TenantURL: tenantURL + "/", Vendor: "V", VendorID: "v", Domain: "v.example"}, "V (v.example) has", "V (v.example) hat"},
-		{SignUpInvitation{BaseURL: tenantURL, Vendor: "V", Count: 1}, "V has a license ready", "V hält eine Lizenz für"},
-		{Seats{TenantURL: tenantURL, Status: "open", BeforeQty: 5, CommitQty: 4}, "asks for fewer seats", "bittet um weniger Plätze"},
-		{Seats{TenantURL: tenantURL, Status: "open", AskedBy: "Ann"}, "Ann sent the request.", "Die Anfrage stammt von Ann."},
-		{Seats{TenantURL: tenantURL}, "soon.\n\nShow the seats", "bald.\n\nPlätze anzeigen"},
-		{UserInvitation{TenantURL: tenantURL, Token: "t", Role: "owner"}, "as owner.", "„Inhaber“"},
-		{UserInvitation{TenantURL: tenantURL, Token: "t", Role: "admin"}, "as admin.", "„Administrator“"},
-		{AccountNotice{TenantURL: tenantURL, Event: "password_changed", Address: "192.0.2.7"}, "from the address 192.0.2.7.", "von der Adresse 192.0.2.7 aus"},
-		{LicenseProvisioned{TenantURL: tenantURL, Licenses: make([]ProvisionedLicense, 2)}, "2 new licenses are", "2 neue Lizenzen"},
-		{LicenseProvisioned{TenantURL: tenantURL, Licenses: []ProvisionedLicense{{Seats: 1}}, Message: "Hi"}, "The vendor writes: Hi", "Der Hersteller schreibt: Hi\n\n- : 1 Platz,"},
-		{LicenseProvisioned{TenantURL: tenantURL, Message: "a\xff" + strings.Repeat("x", 1999)}, "a\ufffd" + strings.Repeat("x", 1997) + "…\n", "x…\n"},
-		{VendorAsks{TenantURL: "https://" + strings.Repeat("x", 100), Vendor: strings.Repeat("v", 100)}, " to " + strings.Repeat("x", 70) + "…\n", "x…\n"},
-		{PriceRaise{TenantURL: tenantURL, From: "soon", CommitFee: "EUR -123456.00", UseFee: "free"}, "EUR -123456.00", "-123.456,00 EUR statt \n- Je Mehrnutzung: free"},
+		{vendorLinked{TenantURL: tenantURL + "/", VendorName: "V", VendorID: "v", Domain: "v.example"}, "V (v.example) has", "V (v.example) hat"},
+		{signUpInvitation{BaseURL: tenantURL, VendorName: "V", Count: 1}, "V has a license ready", "V hält eine Lizenz für"},
+		{seatRequest{TenantURL: tenantURL, Status: "open", BeforeQty: 5, CommitQty: 4}, "asks for fewer seats", "bittet um weniger Plätze"},
+		{seatRequest{TenantURL: tenantURL, Status: "open", AskedBy: "Ann"}, "Ann sent the request.", "Die Anfrage stammt von Ann."},
+		{seatFree{TenantURL: tenantURL}, "soon.\n\nShow the seats", "bald.\n\nPlätze anzeigen"},
+		{userInvitation{TenantURL: tenantURL, Token: "t", Role: "owner"}, "as owner.", "„Inhaber“"},
+		{userInvitation{TenantURL: tenantURL, Token: "t", Role: "admin"}, "as admin.", "„Administrator“"},
+		{accountNotice{TenantURL: tenantURL, Event: "password_changed", Address: "192.0.2.7"}, "from the address 192.0.2.7.", "von der Adresse 192.0.2.7 aus"},
+		{provisioned{TenantURL: tenantURL, Licenses: make([]mails.ProvisionedLicense, 2)}, "2 new licenses are", "2 neue Lizenzen"},
+		{provisioned{TenantURL: tenantURL, Licenses: []mails.ProvisionedLicense{{Seats: 1}}, Message: "Hi"}, "The vendor writes: Hi", "Der Hersteller schreibt: Hi\n\n- : 1 Platz,"},
+		{provisioned{TenantURL: tenantURL, Message: "a\xff" + strings.Repeat("x", 1999)}, "a\ufffd" + strings.Repeat("x", 1997) + "…\n", "x…\n"},
+		{vendorAsks{TenantURL: "https://" + strings.Repeat("x", 100), VendorName: strings.Repeat("v", 100)}, " to " + strings.Repeat("x", 70) + "…\n", "x…\n"},
+		{priceRaise{TenantURL: tenantURL, From: "soon", Currency: "EUR", CommitFee: "-123456.00", UseFee: "free"}, "EUR -123456.00", "-123.456,00 EUR statt EUR\n- Je Mehrnutzung: EUR free"},
 	} {
 		for i, want := range []string{c.english, c.german} {
 			l, err := c.of.Letter(languages[i])
@@ -237,13 +234,13 @@ func TestVariantsOfLetters(t *testing.T) {
 
 func TestLettersNeedWhatTheySay(t *testing.T) {
 	for _, base := range []string{"", "mercedes.cloudlicenses.com", "javascript:alert(1)", "ftp://x", "https://", "https://u:p@x", "https://x/path", "https://x?q", "https://x#f"} {
-		_, err := VendorLinked{TenantURL: base, Vendor: "V", VendorID: "v"}.Letter(core.English)
+		_, err := vendorLinked{TenantURL: base, VendorName: "V", VendorID: "v"}.Letter(core.English)
 		require.Error(t, err, base)
 	}
 	for _, of := range []letterer{
-		TenantWelcome{TenantURL: tenantURL}, UserInvitation{TenantURL: tenantURL}, PasswordReset{TenantURL: tenantURL},
-		Digest{}, Weekly{}, BudgetWarning{TenantURL: tenantURL}, Alert{TenantURL: tenantURL + "/path"},
-		AccountNotice{TenantURL: tenantURL, Event: "renamed"}, OverageWarning{TenantURL: tenantURL, Percent: 80}, OverageWarning{TenantURL: tenantURL, Percent: 60, Meter: OverageSeats},
+		tenantWelcome{TenantURL: tenantURL}, userInvitation{TenantURL: tenantURL}, passwordReset{TenantURL: tenantURL},
+		Digest{}, weekly{}, budgetWarning{TenantURL: tenantURL}, Alert{TenantURL: tenantURL + "/path"},
+		accountNotice{TenantURL: tenantURL, Event: "renamed"}, overageWarning{TenantURL: tenantURL, Warning: mails.Warning{Percent: 80}}, overageWarning{TenantURL: tenantURL, Warning: mails.Warning{Percent: 60, Meter: mails.MeterSeats}},
 	} {
 		_, err := of.Letter(core.English)
 		require.Error(t, err)

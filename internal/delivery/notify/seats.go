@@ -1,49 +1,34 @@
 package notify
 
 import (
-	"encoding/json"
 	"net/url"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
 )
 
-// Seats is what the mails about requests for seats and about a free seat say, with the members of their
-// payloads.
-type Seats struct {
-	TenantURL  string         `json:"tenant_url"` // base URL
-	Party      string         `json:"party"`      // the customer or the vendor
-	LicenseID  core.LicenseID `json:"license_id"`
-	Product    string         `json:"product_name"`
-	Status     string         `json:"status"` // of the request; empty: a seat is free
-	BeforeQty  int64          `json:"commit_qty_before"`
-	CommitQty  int64          `json:"commit_qty"`
-	GrantedQty int64          `json:"granted_commit_qty"`
-	AskedBy    string         `json:"asked_by"`
-	Message    string         `json:"message"`
-	Currency   core.Currency  `json:"currency"`
-	CommitFee  json.Number    `json:"commit_fee_monthly"`
-	From       string         `json:"from"`    // the day from which a raised fee counts
-	Overage    bool           `json:"overage"` // the free seat is not a committed one
-}
+type (
+	seatRequest mails.SeatRequest // or the answer to one
+	seatFree    mails.SeatFree
+)
 
-func (s Seats) fields() fields {
-	return fields{
-		"Party": s.Party, "License": string(s.LicenseID), "Product": s.Product, "Declined": s.Status == "declined", "Granted": s.Status == "granted",
+// Letter returns the mail's content, or an error if the URL is invalid.
+func (s seatRequest) Letter(lang core.Language) (Letter, error) {
+	id := string(s.LicenseID)
+	f := fields{
+		"Party": s.Party, "License": id, "Product": s.Product, "Declined": s.Status == "declined", "Granted": s.Status == "granted",
 		"Before": s.BeforeQty, "Wanted": s.CommitQty, "Now": s.GrantedQty, "AskedBy": s.AskedBy, "Message": words(s.Message),
-		"Fee": amount(string(s.Currency) + " " + s.CommitFee.String()), "From": day(s.From), "Overage": s.Overage,
+		"Fee": priced(s.Currency, s.CommitFee), "From": day(s.From),
 	}
+	if s.Status == "open" {
+		return seatRequestLetter.render(lang, s.TenantURL, "/requests", url.Values{"license": {id}}, f, nil)
+	}
+	return seatAnswerLetter.render(lang, s.TenantURL, "/licenses/"+url.PathEscape(id), nil, f, nil)
 }
 
 // Letter returns the mail's content, or an error if the URL is invalid.
-func (s Seats) Letter(lang core.Language) (Letter, error) {
-	id := string(s.LicenseID)
-	switch s.Status {
-	case "":
-		return seatFreeLetter.render(lang, s.TenantURL, "/seats/"+url.PathEscape(id), nil, s.fields(), nil)
-	case "open":
-		return seatRequestLetter.render(lang, s.TenantURL, "/requests", url.Values{"license": {id}}, s.fields(), nil)
-	}
-	return seatAnswerLetter.render(lang, s.TenantURL, "/licenses/"+url.PathEscape(id), nil, s.fields(), nil)
+func (s seatFree) Letter(lang core.Language) (Letter, error) {
+	return seatFreeLetter.render(lang, s.TenantURL, "/seats/"+url.PathEscape(string(s.LicenseID)), nil, fields{"Product": s.Product, "Overage": s.Overage}, nil)
 }
 
 var seatRequestLetter = parse(text{

@@ -1,20 +1,15 @@
 package notify
 
 import (
+	"cmp"
 	"net/url"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
 )
 
-// SignUpInvitation invites a vendor's customer to sign up, since licenses wait for it.
-type SignUpInvitation struct {
-	BaseURL string // of the platform's own host
-	Tenant  core.TenantID
-	Company string // the customer's name
-	Name    string // the contact's name; may be empty
-	Vendor  string // the vendor's name
-	Count   int    // of the licenses that wait
-}
+// signUpInvitation invites a vendor's customer to sign up, since licenses wait for it.
+type signUpInvitation mails.SignUpInvitation
 
 var signUpInvitationLetter = parse(text{
 	subject: "{{.Vendor}} has {{if eq .Count 1}}a license{{else}}{{.Count}} licenses{{end}} ready for {{.Company}}",
@@ -34,8 +29,9 @@ var signUpInvitationLetter = parse(text{
 	after: []string{"Die Domain Ihres Unternehmens bestätigen Sie mit einem DNS-Eintrag, den Ihre IT anlegen kann. Wenn Sie diesen Hersteller nicht kennen, ignorieren Sie diese E-Mail."},
 }, needsNone)
 
-// Letter returns the mail's content, or an error if the URL is invalid.
-func (i SignUpInvitation) Letter(lang core.Language) (Letter, error) {
-	return signUpInvitationLetter.render(lang, i.BaseURL, "/signup", url.Values{"tenant": {string(i.Tenant)}, "company": {i.Company}},
-		fields{"Tenant": string(i.Tenant), "Company": i.Company, "Name": i.Name, "Vendor": i.Vendor, "Count": i.Count}, nil)
+// Letter returns the mail's content, or an error if the URL is invalid. The recipient is no user, so the
+// vendor may have chosen the language.
+func (i signUpInvitation) Letter(lang core.Language) (Letter, error) {
+	return signUpInvitationLetter.render(cmp.Or(core.Language(i.Language), lang), i.BaseURL, "/signup", url.Values{"tenant": {string(i.Customer)}, "company": {i.Company}},
+		fields{"Tenant": string(i.Customer), "Company": i.Company, "Name": i.Name, "Vendor": i.VendorName, "Count": i.Count}, nil)
 }

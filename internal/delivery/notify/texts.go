@@ -1,5 +1,7 @@
 package notify
 
+import "github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
+
 // This file contains the English wording of all mails; both parts of a mail are generated from
 // it. Texts are templates for text/template, with the fields provided by letters.go, each
 // reduced to a single line. Empty paragraphs are omitted.
@@ -89,10 +91,10 @@ var overageText = text{
 }
 
 // meterTexts describe the meters in an overage warning.
-var meterTexts = map[Meter]string{
-	OverageSeats:  "overage seats are in use",
-	MonthlyUses:   "overage uses of this month are spent",
-	MonthlyAmount: "for overage this month are spent",
+var meterTexts = map[mails.Meter]string{
+	mails.MeterSeats: "overage seats are in use",
+	mails.MeterUses:  "overage uses of this month are spent",
+	mails.MeterCost:  "for overage this month are spent",
 }
 
 var askingVendorText = text{

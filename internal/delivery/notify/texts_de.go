@@ -1,6 +1,9 @@
 package notify
 
-import "github.com/cloudlicenses/cloudlicenses/internal/core"
+import (
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
+)
 
 // This file has the German of texts.go, in the same order.
 
@@ -73,10 +76,10 @@ var germanOverageText = text{
 	after: []string{"In den Einstellungen legen Sie fest, wer wie viel Mehrnutzung in Anspruch nehmen darf."},
 }
 
-var germanMeterTexts = map[Meter]string{
-	OverageSeats:  "Plätzen für Mehrnutzung sind belegt",
-	MonthlyUses:   "Mehrnutzungen dieses Monats sind verbraucht",
-	MonthlyAmount: "für Mehrnutzung sind in diesem Monat ausgegeben",
+var germanMeterTexts = map[mails.Meter]string{
+	mails.MeterSeats: "Plätzen für Mehrnutzung sind belegt",
+	mails.MeterUses:  "Mehrnutzungen dieses Monats sind verbraucht",
+	mails.MeterCost:  "für Mehrnutzung sind in diesem Monat ausgegeben",
 }
 
 var germanAskingVendorText = text{

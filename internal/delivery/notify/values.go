@@ -1,6 +1,7 @@
 package notify
 
 import (
+	"encoding/json"
 	"regexp"
 	"strings"
 	"time"
@@ -11,6 +12,11 @@ import (
 // amount is a number as the API writes it, with a currency before it if it is money: "12",
 // "EUR 5000.00".
 type amount string
+
+// priced returns a number with its currency, if it has one.
+func priced(currency core.Currency, n json.Number) amount {
+	return amount(strings.TrimSpace(string(currency) + " " + n.String()))
+}
 
 var amountParts = regexp.MustCompile(`^(?:([A-Z]{3}) )?(-?)(\d+)(?:\.(\d+))?$`)
 

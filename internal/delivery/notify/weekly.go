@@ -8,18 +8,18 @@ import (
 	"text/template"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
 )
 
-// Weekly tells the owners and administrators of a tenant or a vendor what needs them.
-type Weekly struct {
-	TenantURL string        // base URL
-	VendorID  core.VendorID // empty: it goes to a tenant's user
-	Today     core.Today
+// weekly tells the owners and administrators of a tenant or a vendor what needs them.
+type weekly struct {
+	mails.Weekly[core.Today]
+	VendorID core.VendorID `json:"-"` // empty: it goes to a tenant's user
 }
 
 // Letter returns the mail's content, or an error if the URL is invalid. Items of a kind that a later
 // release has added are only counted.
-func (w Weekly) Letter(lang core.Language) (Letter, error) {
+func (w weekly) Letter(lang core.Language) (Letter, error) {
 	var failed error
 	say := func(t both, f fields) string {
 		clean(lang, f)
@@ -52,11 +52,10 @@ func (w Weekly) Letter(lang core.Language) (Letter, error) {
 }
 
 func fieldsOf(it *core.TodayItem) fields {
-	shown := func(n string) amount { return amount(strings.TrimSpace(string(it.Currency) + " " + n)) }
 	return fields{
 		"Product": it.Product, "Vendor": it.Vendor, "Domain": it.Domain, "Customer": it.Customer, "App": it.AppName, "Budget": it.Budget,
 		"Count": it.Count, "Seats": it.Seats, "Wanted": it.Wanted, "People": it.People, "Waiting": it.Waiting, "Days": it.Days, "Date": day(it.Date),
-		"Percent": it.Percent, "Used": shown(it.Used.String()), "Limit": shown(it.Limit.String()),
+		"Percent": it.Percent, "Used": priced(it.Currency, it.Used), "Limit": priced(it.Currency, it.Limit),
 	}
 }
 

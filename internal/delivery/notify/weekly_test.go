@@ -12,14 +12,15 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
 )
 
 // weeklyOfAll returns a mail with an item of every kind, whose names end alike. Its counts are 1 if n is, and
 // else all differ.
-func weeklyOfAll(vendor bool, n int64, name string) Weekly {
-	w, known, of := Weekly{TenantURL: tenantURL}, tenantLines, core.VendorID("vector-de")
+func weeklyOfAll(vendor bool, n int64, name string) weekly {
+	w, known, of := weeklyOf(tenantURL, ""), tenantLines, core.VendorID("vector-de")
 	if vendor {
-		w, known, of = Weekly{TenantURL: "https://vendors.cloudlicenses.com", VendorID: "vector-de"}, vendorLines, ""
+		w, known, of = weeklyOf("https://vendors.cloudlicenses.com", "vector-de"), vendorLines, ""
 	}
 	for _, kind := range append(slices.Sorted(maps.Keys(known)), "of_a_later_release") {
 		w.Today.Items = append(w.Today.Items, core.TodayItem{
@@ -52,12 +53,13 @@ func TestWeekly(t *testing.T) {
 }
 
 func TestWeeklyOfItemsThatSayLess(t *testing.T) {
-	w := Weekly{TenantURL: tenantURL, Today: core.Today{Omitted: 2, Items: []core.TodayItem{
+	w := weeklyOf(tenantURL, "")
+	w.Today = core.Today{Omitted: 2, Items: []core.TodayItem{
 		{Kind: "of_a_later_release"},
 		{Kind: core.TodaySeatsShort, Severity: core.SeverityUrgent, Product: "CAD", LicenseID: "a/b", People: 1200},
 		{Kind: core.TodaySeatsShort, Product: "CAD", Waiting: 2},
 		{Kind: core.TodayCapNear, AppName: "CI", Percent: 80, Used: "1600", Limit: "2000"},
-	}}}
+	}}
 	for i, texts := range [][]string{
 		{"6 things", "CAD: 1200 people were turned away today\n", "CAD: 2 are waiting", "CI has used 80%", ": 1600 of 2000\n", "And 3 more.", "/licenses/a%2Fb\n"},
 		{"CAD: 1.200 Personen wurden heute abgewiesen\n", "CAD: 2 warten", "CI hat 80 %", ": 1.600 von 2.000\n"},
@@ -83,4 +85,8 @@ func TestWeeklyOfHostileNames(t *testing.T) {
 		m.Subject, m.Text, m.HTML = l.Subject, l.Text, l.HTML
 		require.NoError(t, m.check())
 	}
+}
+
+func weeklyOf(url string, vendor core.VendorID) weekly {
+	return weekly{mails.Weekly[core.Today]{TenantURL: url}, vendor}
 }

@@ -2,7 +2,6 @@ package outbox
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -385,16 +384,14 @@ func TestMailWhileANodeStarts(t *testing.T) {
 // a newer version waits for that version.
 func TestLetters(t *testing.T) {
 	datadriven.RunTest(t, "testdata/letters", func(t *testing.T, d *datadriven.TestData) string {
-		var in letter
-		require.NoError(t, json.Unmarshal([]byte(d.Input), &in))
 		var account string
 		d.MaybeScanArgs(t, "account", &account)
-		words, err := in.words(d.Cmd, core.VendorID(account), core.English)
+		words, err := notify.Compose(d.Cmd, []byte(d.Input), core.VendorID(account), core.English)
 		if errors.Is(err, errUnknown) {
 			return "unknown\n"
 		}
 		require.NoError(t, err)
-		german, err := in.words(d.Cmd, core.VendorID(account), core.German)
+		german, err := notify.Compose(d.Cmd, []byte(d.Input), core.VendorID(account), core.German)
 		require.NoError(t, err)
 		require.Contains(t, german.HTML, `lang="de"`)
 		return words.Subject + "\n" + strings.ReplaceAll(words.Text, "\n\n", "\n")

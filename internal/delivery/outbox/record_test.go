@@ -13,6 +13,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
 	"github.com/cloudlicenses/cloudlicenses/internal/delivery/notify"
 )
 
@@ -49,7 +50,7 @@ func TestRecords(t *testing.T) {
 		"invoice that is no JSON":   {invoice, "error: an invoice's body"},
 		"removed endpoint":          {gone, "error: " + errGone.Error()},
 		"disabled endpoint":         {disabled, "error: " + errDisabled.Error()},
-		"mail of an alert":          {mail(license.MailAlert, alert), "ann is locked out"},
+		"mail of an alert":          {mail(mails.KindAlert, alert), "ann is locked out"},
 		"mail without a token":      {mail("mail.vendor_asks", `{"tenant_url":"https://acme.example","vendor_name":"Vector"}`), "Vector"},
 		"mail that is no JSON":      {mail("mail.vendor_asks", "canary"), "error: a mail's payload can't be read"},
 	} {
@@ -135,8 +136,8 @@ cloudlicenses_mail_configured 0
 	}
 }
 
-// TestPayloadsOfMails checks that a mail says everything that its payload does. The wording is notify's.
-func TestPayloadsOfMails(t *testing.T) {
+// TestEnvelopesOfMails checks where a mail goes, and until when. The wording is notify's.
+func TestEnvelopesOfMails(t *testing.T) {
 	const url, de = "https://acme.example", core.German
 	d := New(Config{Sender: &notify.Sender{Now: func() time.Time { return time.Unix(60, 0) }}, From: notify.Address{Email: "from@example.test"}})
 	defer d.Close(t.Context())
@@ -147,63 +148,16 @@ func TestPayloadsOfMails(t *testing.T) {
 		}})
 		return r.Mail, err
 	}
-	const seats = `"party":"Vector","license_id":"lic-1","product_name":"CAD","status":"granted","commit_qty_before":5,"commit_qty":9,"granted_commit_qty":8,` +
-		`"asked_by":"Bob","message":"Yes","currency":"EUR","commit_fee_monthly":80.00,"from":"2027-01-01"`
-	ofSeats := notify.Seats{
-		TenantURL: url, Party: "Vector", LicenseID: "lic-1", Product: "CAD", Status: "granted", BeforeQty: 5, CommitQty: 9, GrantedQty: 8,
-		AskedBy: "Bob", Message: "Yes", Currency: "EUR", CommitFee: "80.00", From: "2027-01-01",
-	}.Letter
-	in := func(lang core.Language, letter func(core.Language) (notify.Letter, error)) notify.Letter {
-		l, err := letter(lang)
-		require.NoError(t, err)
-		return l
-	}
-	for _, c := range []struct {
-		kind, members string
-		want          notify.Letter
-	}{
-		{"mail.reset", `"token":"t","expires_at":"1970-01-01T00:01:01Z"`, in(de, notify.PasswordReset{TenantURL: url, VendorID: "vector", Token: "t", Expires: time.Unix(61, 0)}.Letter)},
-		{"mail.vendor_linked", `"vendor_name":"V","domain":"v.example"`, in(de, notify.VendorLinked{TenantURL: url, Vendor: "V", Domain: "v.example"}.Letter)},
-		{"mail.vendor_asks", `"vendor_name":"V","domain":"v.example"`, in(de, notify.VendorAsks{TenantURL: url, Vendor: "V", Domain: "v.example"}.Letter)},
-		{"mail.seat_request", seats, in(de, ofSeats)},
-		{"mail.seat_answer", seats, in(de, ofSeats)},
-		{"mail.seat_free", `"overage":true`, in(de, notify.Seats{TenantURL: url, Overage: true}.Letter)},
-		{"mail.alert", `"rule":"lock_out","user":"bob"`, in(de, notify.Alert{TenantURL: url, Rule: core.AlertLockOut, User: "bob"}.Letter)},
-		{"mail.sign_up_invitation", `"base_url":"https://example.test"`, in(de, notify.SignUpInvitation{BaseURL: "https://example.test", Name: "Ann Lee"}.Letter)},
-		{
-			"mail.provisioned", `"licenses":[{"license_id":"lic-1"},{"license_id":"lic-2"}]`,
-			in(de, notify.LicenseProvisioned{TenantURL: url, Licenses: []notify.ProvisionedLicense{{ID: "lic-1"}, {ID: "lic-2"}}}.Letter),
-		},
-		{
-			"mail.budget", `"count":3,"budgets":[{"name":"A"},{"name":"B"}]`,
-			in(de, notify.BudgetWarning{TenantURL: url, Count: 3, Budgets: []notify.ReachedBudget{{Name: "A"}, {Name: "B"}}}.Letter),
-		},
-		{
-			"mail.sign_up_invitation", `"base_url":"https://example.test","customer_tenant_id":"acme","company":"Acme","vendor_name":"V","count":2,"language":"en"`,
-			in(core.English, notify.SignUpInvitation{BaseURL: "https://example.test", Tenant: "acme", Company: "Acme", Name: "Ann Lee", Vendor: "V", Count: 2}.Letter),
-		},
-		{"mail.weekly", `"today":{"omitted":3}`, in(de, notify.Weekly{TenantURL: url, VendorID: "vector", Today: core.Today{Omitted: 3}}.Letter)},
-		{"mail.operators_week", `"week":{"portal_url":"https://n1.example","checkouts":9}`, in(de, func(core.Language) (notify.Letter, error) {
-			return (&notify.OperatorsWeek{PortalURL: "https://n1.example", Checkouts: 9}).Letter()
-		})},
-		{
-			"mail.budget", `"count":1,"budgets":[{"by":"project","name":"ADAS","percent":80,"spent":4200.00,"amount":5000.00,"currency":"EUR"}]`,
-			in(de, notify.BudgetWarning{TenantURL: url, Count: 1, Budgets: []notify.ReachedBudget{
-				{Axis: core.CostByProject, Name: "ADAS", Percent: 80, Spent: "EUR 4200.00", Amount: "EUR 5000.00"},
-			}}.Letter),
-		},
-		{
-			"mail.overage_warning", `"meter":"uses","percent":100,"used":44,"limit":45`,
-			in(de, notify.OverageWarning{TenantURL: url, Meter: notify.MonthlyUses, Percent: 100, Used: "44", Limit: "45"}.Letter),
-		},
-	} {
-		got, err := mailOf(c.kind, c.members)
-		require.NoError(t, err, c.kind)
-		require.Equal(t, &notify.Message{
-			ID: notify.ID("g7-3").For("ann@acme.example"), From: d.cfg.From, To: notify.Address{Name: "Ann Lee", Email: "ann@acme.example"},
-			Subject: c.want.Subject, Text: c.want.Text, HTML: c.want.HTML, Date: time.UnixMilli(5),
-		}, got, c.kind)
-	}
-	_, err := mailOf("mail.reset", `"token":"t","expires_at":"1970-01-01T00:01:00Z"`)
+	got, err := mailOf("mail.weekly", `"today":{"omitted":3}`)
+	require.NoError(t, err)
+	want, err := notify.Compose("mail.weekly", []byte(`{"tenant_url":"`+url+`","today":{"omitted":3}}`), "vector", de)
+	require.NoError(t, err)
+	require.Equal(t, &notify.Message{
+		ID: notify.ID("g7-3").For("ann@acme.example"), From: d.cfg.From, To: notify.Address{Name: "Ann Lee", Email: "ann@acme.example"},
+		Subject: want.Subject, Text: want.Text, HTML: want.HTML, Date: time.UnixMilli(5),
+	}, got)
+	_, err = mailOf("mail.reset", `"token":"t","expires_at":"1970-01-01T00:01:01Z"`)
+	require.NoError(t, err)
+	_, err = mailOf("mail.reset", `"token":"t","expires_at":"1970-01-01T00:01:00Z"`)
 	require.ErrorIs(t, err, errExpired)
 }

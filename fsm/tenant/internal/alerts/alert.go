@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
@@ -15,6 +14,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
 )
 
 func init() {
@@ -28,43 +28,10 @@ const actionAlert = "alert."
 
 var alertMemory = core.AlertMemory.Milliseconds()
 
-// alertData is the payload of events about an alert, and part of the mail's.
-type alertData struct {
-	TenantID    core.TenantID    `json:"tenant_id"`
-	TenantURL   string           `json:"tenant_url"`
-	ID          string           `json:"alert_id"`
-	Rule        core.AlertRule   `json:"rule"`
-	Status      core.AlertStatus `json:"status"`
-	Count       int64            `json:"count"`
-	At          string           `json:"occurred_at"`
-	KeyID       core.KeyID       `json:"api_key_id,omitempty"`
-	AppName     string           `json:"app_name,omitempty"`
-	LicenseID   core.LicenseID   `json:"license_id,omitempty"`
-	ProductID   core.ProductID   `json:"product_id,omitempty"`
-	Product     string           `json:"product_name,omitempty"`
-	User        string           `json:"user,omitempty"`
-	Hostname    string           `json:"hostname,omitempty"`
-	Address     string           `json:"ip_address,omitempty"`
-	Fingerprint string           `json:"fingerprint,omitempty"`
-	New         []string         `json:"new,omitempty"` // members above that the key never had before
-	Value       int64            `json:"value,omitempty"`
-	Usual       int64            `json:"usual,omitempty"`
-	Asker       string           `json:"asked_by,omitempty"`
-	LeaseID     string           `json:"lease_id,omitempty"`
-}
-
-// alertMail is the JSON payload of mail.alert.
-type alertMail struct {
-	alertData
-	UserID core.UserID `json:"user_id"`
-	Email  string      `json:"email"`
-	Name   string      `json:"name"`
-}
-
-func (t *Txn) alertData(a *license.Alert) *alertData {
-	d := &alertData{
+func (t *Txn) alertData(a *license.Alert) *mails.Alert {
+	d := &mails.Alert{
 		TenantID: t.Name, TenantURL: t.URL, ID: a.ID.String(), Rule: a.Rule, Status: a.Status, Count: a.Count,
-		At: time.UnixMilli(a.LastMillis).UTC().Format(time.RFC3339), KeyID: a.KeyID, LicenseID: a.LicenseID, ProductID: a.ProductID,
+		At: mails.Time(a.LastMillis), KeyID: a.KeyID, LicenseID: a.LicenseID, ProductID: a.ProductID,
 		User: a.User, Hostname: a.Hostname, Address: a.Address, Fingerprint: a.Fingerprint, New: a.News.Members(), Value: a.Value, Usual: a.Usual,
 		Asker: a.Asker,
 	}
@@ -173,7 +140,7 @@ func (t *Txn) tellAlert(a *license.Alert) {
 		return a.Rule == core.AlertSeatWanted && u.Status == core.UserActive && strings.EqualFold(u.Email, a.User)
 	}
 	for _, u := range t.Recipients(func(u *license.User) bool { return u.Leads() || holds(u) }) {
-		t.Mail(license.MailAlert, &alertMail{*data, u.ID, u.Email, u.Name}, a.QuietMillis)
+		t.Mail(mails.KindAlert, &mails.AlertMail{Alert: *data, UserID: u.ID, Email: u.Email, Name: u.Name}, a.QuietMillis)
 	}
 }
 

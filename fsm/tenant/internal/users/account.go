@@ -11,6 +11,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
 )
 
 func init() {
@@ -188,32 +189,18 @@ func queryLoginRules(read txn.Reader[View], _ *license.GetLoginRules) (*license.
 	return r, err
 }
 
-// accountMail is the JSON payload of mail.account.
-type accountMail struct {
-	TenantID  core.TenantID        `json:"tenant_id,omitempty"`
-	VendorID  core.VendorID        `json:"vendor_id,omitempty"` // for vendors' users
-	TenantURL string               `json:"tenant_url"`          // or the vendors' host
-	UserID    core.UserID          `json:"user_id"`
-	Email     string               `json:"email"`
-	Name      string               `json:"name"`
-	Event     license.AccountEvent `json:"event"`
-	Address   string               `json:"address,omitempty"` // of the client that caused it
-	At        string               `json:"at"`
-	Passkeys  []string             `json:"passkeys,omitempty"` // names of those that it is about
-}
-
 // mailAccount tells a user what has happened to their account. A new password leaves the passkeys as
 // they are: the mail names them, so that the user misses no stranger's.
 func (t *Txn) mailAccount(u *user, event license.AccountEvent, address string, passkeys ...string) {
 	if t.Format() < 2 || u.User.Status != core.UserActive {
 		return
 	}
-	letter := accountMail{
+	letter := mails.Account{
 		TenantID: t.Name, TenantURL: t.URL, UserID: u.User.ID, Email: u.User.Email, Name: u.User.Name,
-		Event: event, Address: address, At: time.UnixMilli(t.Now).UTC().Format(time.RFC3339), Passkeys: passkeys,
+		Event: string(event), Address: address, At: mails.Time(t.Now), Passkeys: passkeys,
 	}
 	if vendor, ok := t.Name.Vendor(); ok {
 		letter.TenantID, letter.VendorID = "", vendor
 	}
-	t.Mail(license.MailAccount, &letter, 0)
+	t.Mail(mails.KindAccount, &letter, 0)
 }

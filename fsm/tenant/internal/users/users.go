@@ -11,6 +11,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
 )
 
 func init() {
@@ -290,21 +291,6 @@ func (u *user) tooSoon(mail *license.Mail, pause int64) (wait int64) {
 	return wait
 }
 
-// tokenMail is the JSON payload of mail.welcome, mail.invite and mail.reset.
-type tokenMail struct {
-	TenantID  core.TenantID `json:"tenant_id,omitempty"`
-	VendorID  core.VendorID `json:"vendor_id,omitempty"` // for vendors' users
-	TenantURL string        `json:"tenant_url"`          // or the vendors' host
-	Company   string        `json:"company,omitempty"`
-	UserID    core.UserID   `json:"user_id"`
-	Email     string        `json:"email"`
-	Name      string        `json:"name"`
-	Role      core.Role     `json:"role"`
-	InvitedBy string        `json:"invited_by,omitempty"`
-	Token     string        `json:"token"`
-	ExpiresAt string        `json:"expires_at"`
-}
-
 // mail adds a token to the outbox and stores its hash. It replaces an earlier token of the
 // same kind.
 func (t *Txn) mail(u *user, mail *license.Mail, actor string) {
@@ -317,9 +303,9 @@ func (t *Txn) mail(u *user, mail *license.Mail, actor string) {
 	token := tokenRecord{sha256.Sum256([]byte(mail.Token)), mail.Purpose, mail.ExpiresMillis}
 	u.Tokens = append(u.Tokens, token)
 	t.Users.byToken[token.Hash] = u
-	letter := tokenMail{
+	letter := mails.Token{
 		TenantID: t.Name, TenantURL: t.URL, Company: mail.Company, UserID: u.User.ID, Email: u.User.Email, Name: u.User.Name,
-		Role: u.User.Role, Token: mail.Token, ExpiresAt: time.UnixMilli(mail.ExpiresMillis).UTC().Format(time.RFC3339),
+		Role: u.User.Role, Token: mail.Token, ExpiresAt: mails.Time(mail.ExpiresMillis),
 	}
 	if vendor, ok := t.Name.Vendor(); ok {
 		letter.TenantID, letter.VendorID = "", vendor
@@ -328,7 +314,7 @@ func (t *Txn) mail(u *user, mail *license.Mail, actor string) {
 		letter.InvitedBy = actor
 	}
 	t.auditUser(actionUserMail, audit.Success, actor, "", u)
-	t.Mail(license.MailPrefix+string(mail.Purpose), &letter, 0)
+	t.Mail(mails.KindPrefix+string(mail.Purpose), &letter, 0)
 }
 
 // userData is the payload of events about a user.

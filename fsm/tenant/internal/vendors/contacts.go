@@ -10,6 +10,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
 )
 
 // A vendor's account keeps one contact for each customer, until the customer's tenant is removed.
@@ -25,18 +26,6 @@ const (
 	actionContactUpdate = "contact.update"
 	actionContactInvite = "contact.invite"
 )
-
-// signUpInvitationMail is the JSON payload of mail.sign_up_invitation.
-type signUpInvitationMail struct {
-	BaseURL    string        `json:"base_url"`
-	Customer   core.TenantID `json:"customer_tenant_id"`
-	Company    string        `json:"company"`
-	Email      string        `json:"email"`
-	Name       string        `json:"name,omitempty"`
-	VendorName string        `json:"vendor_name"`
-	Language   string        `json:"language,omitempty"`
-	Count      int64         `json:"count"`
-}
 
 func contactKey(account uint32, customer core.TenantID) []byte {
 	return append(layout.Key4(layout.PrefixContact, account), customer...)
@@ -108,7 +97,7 @@ func (t *Txn) applyInviteContact(p *license.InviteContact) (*license.ContactResu
 	c.InvitedMillis = t.Now
 	t.Put(contactKey(t.Number, p.TenantID), c)
 	t.auditContact(actionContactInvite, actor, &p.By, p.TenantID)
-	t.Mail(license.MailSignUpInvitation, &signUpInvitationMail{
+	t.Mail(mails.KindSignUpInvitation, &mails.SignUpInvitation{
 		BaseURL: p.BaseURL, Customer: p.TenantID, Company: p.Company, Email: c.Email, Name: c.Name, VendorName: p.VendorName, Language: p.Language, Count: p.Licenses,
 	}, 0)
 	return r, nil

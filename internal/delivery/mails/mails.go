@@ -1,0 +1,55 @@
+// Package mails defines each kind of mail once. The tenant machine stores a mail's payload in its outbox as
+// JSON, and package notify turns it into words.
+//
+// Payloads are part of the replicated state: the order, names and omission of their members must stay as
+// they are in each format. A URL is a tenant's, or the vendors' host, without a path.
+package mails
+
+import "time"
+
+// The kinds of mail.
+const (
+	KindPrefix = "mail."
+
+	KindWelcome          = KindPrefix + "welcome" // this and the next two: KindPrefix and a core.TokenPurpose
+	KindInvite           = KindPrefix + "invite"
+	KindReset            = KindPrefix + "reset"
+	KindAccount          = KindPrefix + "account"
+	KindSignUpInvitation = KindPrefix + "sign_up_invitation"
+	KindVendorLinked     = KindPrefix + "vendor_linked"
+	KindVendorAsks       = KindPrefix + "vendor_asks"
+	KindProvisioned      = KindPrefix + "provisioned"
+	KindPriceRaise       = KindPrefix + "price_raise"
+	KindOverage          = KindPrefix + "overage_warning"
+	KindBudget           = KindPrefix + "budget"
+	KindSeatRequest      = KindPrefix + "seat_request" // to the vendor
+	KindSeatAnswer       = KindPrefix + "seat_answer"  // to the customer
+	KindSeatFree         = KindPrefix + "seat_free"
+	KindAlert            = KindPrefix + "alert"
+	KindWeekly           = KindPrefix + "weekly"
+	KindOperatorsWeek    = KindPrefix + "operators_week"
+)
+
+// Envelope has the members of any payload that say where it goes, and until when that is of use.
+type Envelope struct {
+	Email     string `json:"email"`
+	Name      string `json:"name"`
+	Token     string `json:"token"` // empty: the mail doesn't expire
+	ExpiresAt Time   `json:"expires_at"`
+}
+
+// Time is a time in Unix milliseconds. JSON has it to the second, as in RFC 3339.
+type Time int64
+
+// UTC returns it as a time.Time.
+func (t Time) UTC() time.Time { return time.UnixMilli(int64(t)).UTC() }
+
+// MarshalText implements encoding.TextMarshaler. Unlike that of time.Time it never fails.
+func (t Time) MarshalText() ([]byte, error) { return t.UTC().AppendFormat(nil, time.RFC3339), nil }
+
+// UnmarshalText implements encoding.TextUnmarshaler.
+func (t *Time) UnmarshalText(text []byte) error {
+	parsed, err := time.Parse(time.RFC3339, string(text))
+	*t = Time(parsed.UnixMilli())
+	return err
+}

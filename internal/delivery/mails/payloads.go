@@ -1,0 +1,241 @@
+package mails
+
+import (
+	"encoding/json"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+// Token is the JSON payload of mail.welcome, mail.invite and mail.reset.
+type Token struct {
+	TenantID  core.TenantID `json:"tenant_id,omitempty"`
+	VendorID  core.VendorID `json:"vendor_id,omitempty"` // for vendors' users
+	TenantURL string        `json:"tenant_url"`          // or the vendors' host
+	Company   string        `json:"company,omitempty"`
+	UserID    core.UserID   `json:"user_id"`
+	Email     string        `json:"email"`
+	Name      string        `json:"name"`
+	Role      core.Role     `json:"role"`
+	InvitedBy string        `json:"invited_by,omitempty"`
+	Token     string        `json:"token"`
+	ExpiresAt Time          `json:"expires_at"`
+}
+
+// Account is the JSON payload of mail.account.
+type Account struct {
+	TenantID  core.TenantID `json:"tenant_id,omitempty"`
+	VendorID  core.VendorID `json:"vendor_id,omitempty"` // for vendors' users
+	TenantURL string        `json:"tenant_url"`          // or the vendors' host
+	UserID    core.UserID   `json:"user_id"`
+	Email     string        `json:"email"`
+	Name      string        `json:"name"`
+	Event     string        `json:"event"`
+	Address   string        `json:"address,omitempty"` // of the client that caused it
+	At        Time          `json:"at"`
+	Passkeys  []string      `json:"passkeys,omitempty"` // names of those that it is about
+}
+
+// SignUpInvitation is the JSON payload of mail.sign_up_invitation.
+type SignUpInvitation struct {
+	BaseURL    string        `json:"base_url"`
+	Customer   core.TenantID `json:"customer_tenant_id"`
+	Company    string        `json:"company"`
+	Email      string        `json:"email"`
+	Name       string        `json:"name,omitempty"`
+	VendorName string        `json:"vendor_name"`
+	Language   string        `json:"language,omitempty"`
+	Count      int64         `json:"count"`
+}
+
+// VendorLink is the JSON payload of mail.vendor_linked and mail.vendor_asks.
+type VendorLink struct {
+	TenantID   core.TenantID `json:"tenant_id"`
+	TenantURL  string        `json:"tenant_url"`
+	UserID     core.UserID   `json:"user_id"`
+	Email      string        `json:"email"`
+	Name       string        `json:"name"`
+	VendorID   core.VendorID `json:"vendor_id"`
+	VendorName string        `json:"vendor_name"`
+	Domain     string        `json:"domain,omitempty"`
+}
+
+// Provisioned is the JSON payload of mail.provisioned. The recipient is a user, or a
+// license's contact, who may not be one.
+type Provisioned struct {
+	TenantID   core.TenantID        `json:"tenant_id"`
+	TenantURL  string               `json:"tenant_url"`
+	UserID     core.UserID          `json:"user_id,omitempty"`
+	Email      string               `json:"email"`
+	Name       string               `json:"name,omitempty"`
+	Message    string               `json:"message,omitempty"`   // written by the vendor
+	VendorID   core.VendorID        `json:"vendor_id,omitempty"` // if the same for all licenses
+	VendorName string               `json:"vendor_name,omitempty"`
+	Licenses   []ProvisionedLicense `json:"licenses"` // the first ones
+	Count      int                  `json:"count"`    // of all licenses
+}
+
+// ProvisionedLicense is a line of Provisioned. A contact is not told the fees.
+type ProvisionedLicense struct {
+	ID         core.LicenseID `json:"license_id"`
+	Product    string         `json:"product_name"`
+	Seats      int64          `json:"total_licenses"`
+	CommitQty  int64          `json:"commit_qty"`
+	MaxOverage int64          `json:"max_overage"`
+	Currency   core.Currency  `json:"currency,omitempty"`
+	CommitFee  json.Number    `json:"commit_fee_monthly,omitempty"`
+	UseFee     json.Number    `json:"overage_per_use,omitempty"`
+}
+
+// PriceRaise is the JSON payload of mail.price_raise.
+type PriceRaise struct {
+	TenantID        core.TenantID  `json:"tenant_id"`
+	TenantURL       string         `json:"tenant_url"`
+	UserID          core.UserID    `json:"user_id"`
+	Email           string         `json:"email"`
+	Name            string         `json:"name"`
+	VendorID        core.VendorID  `json:"vendor_id"`
+	VendorName      string         `json:"vendor_name"`
+	LicenseID       core.LicenseID `json:"license_id"`
+	Product         string         `json:"product_name"`
+	Currency        core.Currency  `json:"currency"`
+	CommitFee       json.Number    `json:"commit_fee_monthly"`
+	CommitFeeBefore json.Number    `json:"commit_fee_before"`
+	UseFee          json.Number    `json:"overage_per_use"`
+	UseFeeBefore    json.Number    `json:"overage_before"`
+	From            string         `json:"from"` // the first day on which it counts
+}
+
+// Warning is the payload of the event overage.warning, and part of the mail's.
+type Warning struct {
+	TenantID  core.TenantID  `json:"tenant_id"`
+	LicenseID core.LicenseID `json:"license_id"`
+	VendorID  core.VendorID  `json:"vendor_id"`
+	ProductID core.ProductID `json:"product_id"`
+	Product   string         `json:"product_name"`
+	KeyID     core.KeyID     `json:"key_id,omitempty"` // if it is a key's cap
+	Period    string         `json:"period"`
+	Meter     Meter          `json:"meter"`
+	Percent   int64          `json:"percent"`
+	Used      json.Number    `json:"used"`
+	Limit     json.Number    `json:"limit"`
+	Currency  core.Currency  `json:"currency,omitempty"` // if Meter is cost
+}
+
+// Overage is the JSON payload of mail.overage_warning.
+type Overage struct {
+	Warning
+	TenantURL string      `json:"tenant_url"`
+	UserID    core.UserID `json:"user_id"`
+	Email     string      `json:"email"`
+	Name      string      `json:"name"`
+}
+
+// Budget is the JSON payload of mail.budget.
+type Budget struct {
+	TenantID  core.TenantID   `json:"tenant_id"`
+	TenantURL string          `json:"tenant_url"`
+	UserID    core.UserID     `json:"user_id"`
+	Email     string          `json:"email"`
+	Name      string          `json:"name"`
+	Budgets   []ReachedBudget `json:"budgets"` // the first ones
+	Count     int             `json:"count"`   // of all that have reached a mark
+}
+
+// ReachedBudget is a line of Budget.
+type ReachedBudget struct {
+	Axis     core.CostAxis `json:"by"`
+	Name     string        `json:"name"`
+	Percent  int64         `json:"percent"`
+	Spent    json.Number   `json:"spent"`
+	Amount   json.Number   `json:"amount"`
+	Currency core.Currency `json:"currency"`
+}
+
+// SeatRequest is the JSON payload of mail.seat_request and mail.seat_answer.
+type SeatRequest struct {
+	TenantURL  string         `json:"tenant_url"`
+	UserID     core.UserID    `json:"user_id"`
+	Email      string         `json:"email"`
+	Name       string         `json:"name"`
+	Party      string         `json:"party"` // the customer or the vendor
+	LicenseID  core.LicenseID `json:"license_id"`
+	Product    string         `json:"product_name"`
+	Status     string         `json:"status"`
+	BeforeQty  int64          `json:"commit_qty_before"`
+	CommitQty  int64          `json:"commit_qty"`
+	GrantedQty int64          `json:"granted_commit_qty,omitempty"`
+	AskedBy    string         `json:"asked_by"`
+	Message    string         `json:"message,omitempty"`
+	Currency   core.Currency  `json:"currency,omitempty"`
+	CommitFee  json.Number    `json:"commit_fee_monthly,omitempty"`
+	From       string         `json:"from,omitempty"` // the day from which a raised fee counts
+}
+
+// SeatFree is the JSON payload of mail.seat_free.
+type SeatFree struct {
+	TenantURL string         `json:"tenant_url"`
+	UserID    core.UserID    `json:"user_id"`
+	Email     string         `json:"email"`
+	Name      string         `json:"name"`
+	LicenseID core.LicenseID `json:"license_id"`
+	Product   string         `json:"product_name"`
+	Overage   bool           `json:"overage"` // no committed seat is free
+}
+
+// Alert is the payload of events about an alert, and part of the mail's.
+type Alert struct {
+	TenantID    core.TenantID    `json:"tenant_id"`
+	TenantURL   string           `json:"tenant_url"`
+	ID          string           `json:"alert_id"`
+	Rule        core.AlertRule   `json:"rule"`
+	Status      core.AlertStatus `json:"status"`
+	Count       int64            `json:"count"`
+	At          Time             `json:"occurred_at"`
+	KeyID       core.KeyID       `json:"api_key_id,omitempty"`
+	AppName     string           `json:"app_name,omitempty"`
+	LicenseID   core.LicenseID   `json:"license_id,omitempty"`
+	ProductID   core.ProductID   `json:"product_id,omitempty"`
+	Product     string           `json:"product_name,omitempty"`
+	User        string           `json:"user,omitempty"`
+	Hostname    string           `json:"hostname,omitempty"`
+	Address     string           `json:"ip_address,omitempty"`
+	Fingerprint string           `json:"fingerprint,omitempty"`
+	New         []string         `json:"new,omitempty"` // members above that the key never had before
+	Value       int64            `json:"value,omitempty"`
+	Usual       int64            `json:"usual,omitempty"`
+	Asker       string           `json:"asked_by,omitempty"`
+	LeaseID     string           `json:"lease_id,omitempty"`
+}
+
+// AlertMail is the JSON payload of mail.alert.
+type AlertMail struct {
+	Alert
+	UserID core.UserID `json:"user_id"`
+	Email  string      `json:"email"`
+	Name   string      `json:"name"`
+}
+
+// Weekly is the JSON payload of mail.weekly. The machine passes Today on as it gets it, without decoding it.
+type Weekly[T any] struct {
+	TenantURL string      `json:"tenant_url"`
+	UserID    core.UserID `json:"user_id"`
+	Email     string      `json:"email"`
+	Name      string      `json:"name"`
+	Today     T           `json:"today"`
+}
+
+// OperatorsWeek is the JSON payload of mail.operators_week, likewise.
+type OperatorsWeek[T any] struct {
+	Email string `json:"email"`
+	Week  T      `json:"week"`
+}
+
+// Meter is what a warning is about.
+type Meter string
+
+// The meters.
+const (
+	MeterSeats Meter = "seats" // overage seats in use at once
+	MeterUses  Meter = "uses"  // overage uses charged in the month
+	MeterCost  Meter = "cost"  // overage charged in the month
+)
