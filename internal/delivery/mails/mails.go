@@ -5,15 +5,19 @@
 // they are in each format. A URL is a tenant's, or the vendors' host, without a path.
 package mails
 
-import "time"
+import (
+	"time"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
 
 // The kinds of mail.
 const (
 	KindPrefix = "mail."
 
-	KindWelcome          = KindPrefix + "welcome" // this and the next two: KindPrefix and a core.TokenPurpose
-	KindInvite           = KindPrefix + "invite"
-	KindReset            = KindPrefix + "reset"
+	KindWelcome          = KindPrefix + string(core.TokenWelcome)
+	KindInvite           = KindPrefix + string(core.TokenInvite)
+	KindReset            = KindPrefix + string(core.TokenReset)
 	KindAccount          = KindPrefix + "account"
 	KindSignUpInvitation = KindPrefix + "sign_up_invitation"
 	KindVendorLinked     = KindPrefix + "vendor_linked"

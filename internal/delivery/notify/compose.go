@@ -22,7 +22,8 @@ type letterer interface {
 	Letter(core.Language) (Letter, error)
 }
 
-// Compose returns the letter for a mail of the outbox. vendor is the one whose account sends it, if any.
+// Compose returns the letter for a mail of the outbox. vendor is the one whose account sends it, if any:
+// the weekly mail's payload doesn't say.
 func Compose(kind string, payload []byte, vendor core.VendorID, lang core.Language) (Letter, error) {
 	into := map[string]letterer{
 		mails.KindWelcome: new(tenantWelcome), mails.KindInvite: new(userInvitation), mails.KindReset: new(passwordReset),

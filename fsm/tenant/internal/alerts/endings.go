@@ -20,7 +20,7 @@ func Endings(read txn.Reader[View], name core.TenantID, ask *license.ListUnrevie
 	for from, more := 0, true; more && len(log.Facts) < MaxFindings; from += txn.Stretch {
 		more = false
 		_, err := read(func(v View) error {
-			look.View, look.now = v, max(look.now, v.Now)
+			look.View, look.latest = v, max(look.latest, v.Now)
 			for at := from; at < from+txn.Stretch; at++ {
 				l := v.LicenseAt(at)
 				if more = l != nil; !more {
@@ -40,7 +40,7 @@ func Endings(read txn.Reader[View], name core.TenantID, ask *license.ListUnrevie
 // ending raises an alert if a license ends soon, will not be renewed, and no other follows it. Those
 // that end on the same day share one.
 func (o *lookout) ending(l *license.License) {
-	left := l.EndMillis - o.now
+	left := l.EndMillis - o.latest
 	if l.EndMillis == 0 || l.AutoRenew || left <= 0 || left > endingDays[len(endingDays)-1]*calendar.Day || l.Status != core.LicenseProvisioned || o.Followed(l.ID) {
 		return
 	}
@@ -50,7 +50,7 @@ func (o *lookout) ending(l *license.License) {
 		return
 	}
 	alert := o.raise(core.AlertLicenseEnds, fmt.Sprintf("%s %d", calendar.FormatDay(l.EndMillis-1), days), &license.Audit{
-		AtMillis: o.now, LicenseID: l.ID, ProductID: l.ProductID,
+		AtMillis: o.latest, LicenseID: l.ID, ProductID: l.ProductID,
 	})
 	if alert != nil {
 		alert.Value = (left + calendar.Day - 1) / calendar.Day

@@ -17,13 +17,13 @@ import (
 // from then on. It is part of a query: what it finds takes effect by the review's command.
 type lookout struct {
 	View
-	log    *license.ReviewedLog
-	known  map[string]bool // facts looked up or found, and whether they are known by now
-	usual  map[source]bool // where granted checkouts came from: nothing is new about the next ones
-	habits map[core.KeyID]*license.Habit
-	wanted map[core.LeaseID]bool // those that were asked back; nil: not looked up yet
-	now    int64
-	err    error
+	findings *license.ReviewedLog
+	known    map[string]bool               // facts looked up or found, and whether they are known by now
+	usual    map[source]bool               // where granted checkouts came from: nothing is new about the next ones
+	changed  map[core.KeyID]*license.Habit // the habits of the keys seen so far
+	wanted   map[core.LeaseID]bool         // those that were asked back; nil: not looked up yet
+	latest   int64                         // the later of the machine's clock and the asker's
+	err      error
 }
 
 // source is what a checkout says of where it comes from.
@@ -43,12 +43,12 @@ const (
 )
 
 func newLookout(log *license.ReviewedLog, ask *license.ListUnreviewed) *lookout {
-	return &lookout{log: log, now: ask.NowMillis, known: make(map[string]bool), usual: make(map[source]bool), habits: make(map[core.KeyID]*license.Habit)}
+	return &lookout{findings: log, latest: ask.NowMillis, known: make(map[string]bool), usual: make(map[source]bool), changed: make(map[core.KeyID]*license.Habit)}
 }
 
 // lookAt looks at some records. The machine is locked for reading.
 func (o *lookout) lookAt(v View, records []license.Audit) error {
-	o.View, o.now = v, max(o.now, v.Now)
+	o.View, o.latest = v, max(o.latest, v.Now)
 	for i := range records {
 		a := &records[i]
 		switch success := a.Result == audit.Success; {
@@ -69,20 +69,20 @@ func (o *lookout) lookAt(v View, records []license.Audit) error {
 
 // finish adds the habits to the findings, in a defined order.
 func (o *lookout) finish() {
-	for _, h := range o.habits {
-		o.log.Habits = append(o.log.Habits, *h)
+	for _, h := range o.changed {
+		o.findings.Habits = append(o.findings.Habits, *h)
 	}
-	slices.SortFunc(o.log.Habits, func(a, b license.Habit) int { return cmp.Compare(a.KeyID, b.KeyID) })
+	slices.SortFunc(o.findings.Habits, func(a, b license.Habit) int { return cmp.Compare(a.KeyID, b.KeyID) })
 }
 
 // habit returns the habit of a key as of the records looked at so far, or nil if the key is gone.
 func (o *lookout) habit(id core.KeyID) *license.Habit {
-	h := o.habits[id]
+	h := o.changed[id]
 	if k, number := o.Key(id); h == nil && k != nil {
-		now := o.State.habits[number]
+		now := o.habits[number]
 		now.KeyID = id
 		h = &now
-		o.habits[id] = h
+		o.changed[id] = h
 	}
 	return h
 }
@@ -188,15 +188,15 @@ func (o *lookout) loggedIn(a *license.Audit) {
 // doesn't want it, or if the record is too old to alert anybody.
 func (o *lookout) raise(rule core.AlertRule, subject string, a *license.Audit) *found {
 	rules := &o.Rules().Alerts
-	if !rules.Wants(rule) || a.AtMillis < o.now-recentMillis {
+	if !rules.Wants(rule) || a.AtMillis < o.latest-recentMillis {
 		return nil
 	}
-	at := slices.IndexFunc(o.log.Alerts, func(f license.Alert) bool { return f.Rule == rule && f.Subject == subject })
+	at := slices.IndexFunc(o.findings.Alerts, func(f license.Alert) bool { return f.Rule == rule && f.Subject == subject })
 	if at < 0 {
-		at = len(o.log.Alerts)
-		o.log.Alerts = append(o.log.Alerts, license.Alert{Rule: rule, Subject: subject, FirstMillis: a.AtMillis, QuietMillis: rules.QuietUntil(o.now)})
+		at = len(o.findings.Alerts)
+		o.findings.Alerts = append(o.findings.Alerts, license.Alert{Rule: rule, Subject: subject, FirstMillis: a.AtMillis, QuietMillis: rules.QuietUntil(o.latest)})
 	}
-	f := &o.log.Alerts[at]
+	f := &o.findings.Alerts[at]
 	f.Count++
 	f.LastMillis = max(f.LastMillis, a.AtMillis)
 	f.KeyID, f.LicenseID, f.ProductID, f.User = a.KeyID, a.LicenseID, a.ProductID, a.User
@@ -219,7 +219,7 @@ func (o *lookout) learn(fact string) bool {
 		return false
 	}
 	o.known[fact] = true
-	o.log.Facts = append(o.log.Facts, fact)
+	o.findings.Facts = append(o.findings.Facts, fact)
 	return true
 }
 

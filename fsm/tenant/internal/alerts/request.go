@@ -49,8 +49,8 @@ func (o *lookout) request(a *license.Audit) {
 
 // decided adds to the findings that a request is over. Nobody is told of one that is among them.
 func (o *lookout) decided(rule core.AlertRule, subject string, a *license.Audit) {
-	o.log.Alerts = slices.DeleteFunc(o.log.Alerts, func(f license.Alert) bool { return f.Rule == rule && f.Subject == subject })
-	o.log.Alerts = append(o.log.Alerts, license.Alert{
+	o.findings.Alerts = slices.DeleteFunc(o.findings.Alerts, func(f license.Alert) bool { return f.Rule == rule && f.Subject == subject })
+	o.findings.Alerts = append(o.findings.Alerts, license.Alert{
 		Rule: rule, Subject: subject, Status: core.AlertResolved, HandledBy: cmp.Or(a.Actor, audit.ActorPlatform),
 	})
 }

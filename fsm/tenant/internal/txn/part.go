@@ -40,7 +40,7 @@ type Query[V any] struct {
 }
 
 // Reader runs look while the machine is locked for reading. It returns core.StalePlacement instead if the
-// query is about a tenant that is not here.
+// query is about a tenant that is not here. Once the machine is closed it doesn't run look either.
 type Reader[V any] func(look func(V) error) (core.Code, error)
 
 // ErrQuery is returned for queries that can't be decoded.

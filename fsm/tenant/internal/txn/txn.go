@@ -15,8 +15,8 @@ type View struct {
 	Number uint32 // in the keys of its records
 	Name   core.TenantID
 	URL    string
-	Now    int64 // the machine's clock, in Unix ms
-	Store  *fsm.Store
+	Now    int64      // the machine's clock, in Unix ms
+	Store  *fsm.Store // nil while records are loaded
 }
 
 // Format returns the format in which the machine applies entries.
