@@ -2,6 +2,7 @@ package client
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -112,11 +113,12 @@ func TestOutboxOutlivesItsLeader(t *testing.T) {
 	}
 	defer box.Close()
 	var welcomed atomic.Bool
-	taken, release := make(chan struct{}, 1), make(chan struct{})
+	taken := make(chan struct{}, 1)
+	held, release := context.WithCancel(t.Context())
 	box.Taken = func(*mail.Message) error {
 		if welcomed.CompareAndSwap(false, true) {
 			taken <- struct{}{}
-			<-release
+			<-held.Done()
 		}
 		return nil
 	}
@@ -141,7 +143,7 @@ func TestOutboxOutlivesItsLeader(t *testing.T) {
 	<-taken
 	dead := s.leaderOf(0, "globex")
 	s.processes[dead].kill()
-	close(release)
+	release()
 	alive := (dead + 1) % nodes
 	waitFor(t, 60*time.Second, "the mail once more", func() bool { return len(box.To("carla@globex.example")) == 2 })
 	mails := box.To("carla@globex.example")

@@ -3,6 +3,7 @@ package outbox
 import (
 	"context"
 	"log/slog"
+	"maps"
 	"math"
 	"sync"
 	"sync/atomic"
@@ -232,19 +233,17 @@ type run struct {
 // passLane starts a run for each receiver that is not busy. It returns when the lane's
 // next record is due, as far as that is known: the end of each run triggers another pass.
 func (g *drain) passLane(lane uint8) (next int64, err error) {
+	// A run that ends while the schedule is being read leaves entries in it that are no longer due.
+	busy, room := g.occupied(lane)
 	var fresh []*run
 	query := &license.ListDue{Lane: lane, NowMillis: max(g.now.Load(), g.d.now().UnixMilli()), Limit: pageSize}
 	next = math.MaxInt64
-	for {
-		free := g.room(lane) - len(fresh)
-		if free <= 0 {
-			break
-		}
+	for len(fresh) < room {
 		page, err := g.door.Due(g.d.ctx, g.group, query)
 		if err != nil {
 			return 0, err
 		}
-		fresh = g.choose(fresh, page.Items, free)
+		fresh = choose(fresh, page.Items, busy, room)
 		if page.NextMillis > 0 {
 			next = page.NextMillis
 		}
@@ -258,23 +257,21 @@ func (g *drain) passLane(lane uint8) (next int64, err error) {
 	return next, nil
 }
 
-// room returns how many more runs a lane may have.
-func (g *drain) room(lane uint8) int {
+// occupied returns the receivers that have a run, and how many more runs a lane may have.
+func (g *drain) occupied(lane uint8) (busy map[receiver]bool, room int) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	return slots[lane] - g.runs[lane]
+	return maps.Clone(g.busy), slots[lane] - g.runs[lane]
 }
 
-// choose sorts a page into runs, with at most free new receivers.
-func (g *drain) choose(runs []*run, items []license.DueItem, free int) []*run {
-	g.mu.Lock()
-	defer g.mu.Unlock()
+// choose sorts a page into at most limit runs, for receivers that are not busy.
+func choose(runs []*run, items []license.DueItem, busy map[receiver]bool, limit int) []*run {
 	for _, item := range items {
 		to := receiver{endpoint: item.Receiver}
 		if item.Receiver == 0 {
 			to.mail = item.Sequence
 		}
-		if g.busy[to] {
+		if busy[to] {
 			continue
 		}
 		var mine *run
@@ -284,10 +281,9 @@ func (g *drain) choose(runs []*run, items []license.DueItem, free int) []*run {
 			}
 		}
 		if mine == nil {
-			if free == 0 {
+			if len(runs) == limit {
 				continue
 			}
-			free--
 			mine = &run{to: to}
 			runs = append(runs, mine)
 		}

@@ -28,6 +28,7 @@ type shelf struct {
 	// unread and unrecorded are the errors of Delivery and Tried.
 	unread, unrecorded error
 	change             func(*license.Outgoing) // of each record; may be nil
+	listing            time.Duration           // until a list that was read arrives
 
 	mu    sync.Mutex
 	due   map[uint8][]license.DueItem
@@ -60,6 +61,7 @@ func canceledContext() context.Context {
 func (s *shelf) Send(ctx context.Context, _ *notify.Message) error { return s.sends(ctx) }
 
 func (s *shelf) Due(_ context.Context, _ cluster.GroupID, query *license.ListDue) (*license.DuePage, error) {
+	defer time.Sleep(s.listing)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.lists, s.asOf = s.lists+1, query.NowMillis
@@ -227,12 +229,26 @@ func TestHowManyReceiversAreServedAtOnce(t *testing.T) {
 	}
 }
 
+// TestOutdatedListStartsNothing checks that an attempt that ends while the schedule is being read is not repeated.
+func TestOutdatedListStartsNothing(t *testing.T) {
+	onShelf(t, func(t *testing.T, s *shelf, d *Drainer) {
+		s.due[license.LaneMail], s.listing = []license.DueItem{{Sequence: 1}}, 2*time.Second
+		s.sends = func(context.Context) error { time.Sleep(9 * time.Second); return nil }
+		d.Pulse(testGroup, 1, time.Now().UnixMilli())
+		time.Sleep(10 * time.Second) // the attempt lasts from 2 s to 11 s
+		d.Pulse(testGroup, 2, time.Now().UnixMilli())
+		time.Sleep(time.Hour)
+		synctest.Wait()
+		require.Equal(t, []uint64{1}, s.read)
+	})
+}
+
 func TestRunIsBounded(t *testing.T) {
 	items := make([]license.DueItem, 65)
 	for i := range items {
 		items[i].Receiver = 1
 	}
-	require.Len(t, new(drain).choose(nil, items, 1)[0].sequences, 64)
+	require.Len(t, choose(nil, items, nil, 1)[0].sequences, 64)
 }
 
 func TestRunEndsWithTheLeadership(t *testing.T) {

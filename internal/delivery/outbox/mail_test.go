@@ -147,10 +147,11 @@ func TestSlowMailHoldsUpNoOther(t *testing.T) {
 // TestCloseBeginsNoMore checks that a node that stops ends the delivery in progress, and leaves the next
 // ones to others.
 func TestCloseBeginsNoMore(t *testing.T) {
-	g, posted, release := newGroup(t), make(chan struct{}, 3), make(chan struct{})
+	g, posted := newGroup(t), make(chan struct{}, 3)
+	held, release := context.WithCancel(t.Context())
 	receiver := newHook(t, func(int, http.ResponseWriter) {
 		posted <- struct{}{}
-		<-release
+		<-held.Done()
 	})
 	g.endpoint("wh-1", receiver.URL)
 	g.events(3)
@@ -162,7 +163,7 @@ func TestCloseBeginsNoMore(t *testing.T) {
 		l.Close(context.Background())
 	}()
 	<-l.Drainer.stop
-	close(release)
+	release()
 	<-closed
 	require.Equal(t, []string{"wh-1-1: 1"}, receiver.received())
 	require.EqualValues(t, 2, g.state().Webhooks)

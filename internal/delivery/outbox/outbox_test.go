@@ -96,15 +96,16 @@ var boundary = regexp.MustCompile(`[0-9a-f]{60}`)
 // sends the same again with the same ids, and nothing is lost.
 func TestLeaderDies(t *testing.T) {
 	g := newGroup(t)
-	taken, posted, release := make(chan struct{}, 10), make(chan struct{}, 10), make(chan struct{})
+	taken, posted := make(chan struct{}, 10), make(chan struct{}, 10)
+	held, release := context.WithCancel(t.Context())
 	box := newBox(t, func(*mail.Message) error {
 		taken <- struct{}{}
-		<-release
+		<-held.Done()
 		return nil
 	})
 	receiver := newHook(t, func(int, http.ResponseWriter) {
 		posted <- struct{}{}
-		<-release
+		<-held.Done()
 	})
 	g.endpoint("wh-1", receiver.URL)
 	withMail := func(c *Config) { c.Sender.Mail = smtpTo(t, box) }
@@ -116,7 +117,7 @@ func TestLeaderDies(t *testing.T) {
 	first.stop()
 	require.EqualValues(t, 1, g.state().Mails, "nobody knows whether it arrived")
 	require.EqualValues(t, 1, g.state().Webhooks)
-	close(release)
+	release()
 	g.leader(withMail)
 	g.settled()
 	mails := box.To("u1@acme.example")
@@ -185,11 +186,11 @@ func TestLeadershipComesBack(t *testing.T) {
 // of which gets one delivery at a time.
 func TestSlowReceiversHoldUpNobody(t *testing.T) {
 	g := newGroup(t)
-	release := make(chan struct{})
+	held, release := context.WithCancel(t.Context())
 	var open, most atomic.Int64
 	slow := newHook(t, func(int, http.ResponseWriter) {
 		most.Store(max(most.Load(), open.Add(1)))
-		<-release
+		<-held.Done()
 		open.Add(-1)
 	})
 	fast := newHook(t, nil)
@@ -199,7 +200,7 @@ func TestSlowReceiversHoldUpNobody(t *testing.T) {
 	g.events(200)
 	require.Eventually(t, func() bool { return len(fast.received()) == 200 }, 10*time.Second, time.Millisecond)
 	require.Len(t, slow.received(), 1)
-	close(release)
+	release()
 	g.settled()
 	require.Len(t, slow.received(), 200)
 	require.EqualValues(t, 1, most.Load())
@@ -210,12 +211,12 @@ func TestSlowReceiversHoldUpNobody(t *testing.T) {
 // slots from working ones, however many there are.
 func TestFailingReceiversHaveALaneOfTheirOwn(t *testing.T) {
 	g := newGroup(t)
-	release := make(chan struct{})
+	held, release := context.WithCancel(t.Context())
 	failing := make([]*hook, core.MaxWebhookEndpoints-1)
 	for i := range failing {
 		failing[i] = newHook(t, func(n int, w http.ResponseWriter) {
 			if n > 1 {
-				<-release
+				<-held.Done()
 			}
 			w.WriteHeader(http.StatusInternalServerError)
 		})
@@ -239,7 +240,7 @@ func TestFailingReceiversHaveALaneOfTheirOwn(t *testing.T) {
 	g.events(50)
 	require.Eventually(t, func() bool { return len(fast.received()) == 50 }, 10*time.Second, time.Millisecond)
 	l.stop()
-	close(release)
+	release()
 }
 
 // TestGone checks that a 410 disables the endpoint, and that its pending deliveries are
