@@ -123,7 +123,7 @@ func TestOperations(t *testing.T) {
 		{Checkout, `{"product_id":"p","user":"u"}{}`, "unexpected data after the value at byte 29", nil},
 	} {
 		d.DecodeOperation([]byte(c.text), c.kind, &o)
-		require.Equal(t, c.problem, d.Problem, c.text)
+		require.Equal(t, c.problem, fmt.Sprintf(d.Problem, d.Args...), c.text)
 		require.Equal(t, c.invalid, faults(d.Invalid), c.text)
 	}
 }
@@ -171,7 +171,7 @@ func TestBatches(t *testing.T) {
 		`{"operations":[{"op":"return","lease_id":"lease-1","user":"u","count":1}]}`: `unknown member "user" of this op`,
 	} {
 		require.LessOrEqual(t, len(d.DecodeBatch([]byte(text), ops)), 1001, "what is too many is not kept")
-		got := d.Problem
+		got := fmt.Sprintf(d.Problem, d.Args...)
 		if got == "" {
 			got = strings.Join(faults(d.Invalid), ", ")
 		}

@@ -177,7 +177,7 @@ func TestRefusalsArePaced(t *testing.T) {
 func TestOverloadedNode(t *testing.T) {
 	t.Parallel()
 	p := apitest.NewPool(t, 5, 0)
-	s := New(Config{Shard: apitest.Live.Shard, Node: apitest.Live.Node, NodeID: "n1", Domain: "localhost", Scheme: "http", Logger: slog.New(slog.DiscardHandler)})
+	s := withAllRoutes(slog.New(slog.DiscardHandler))
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	served := make(chan error, 1)

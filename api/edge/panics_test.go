@@ -21,7 +21,7 @@ import (
 // TestPanicEndsOnlyItsRequest plants panics in a handler, in a body's writer and in the handshake.
 func TestPanicEndsOnlyItsRequest(t *testing.T) {
 	var log apitest.LockedBuffer
-	s := New(Config{Shard: apitest.Live.Shard, Node: apitest.Live.Node, NodeID: "n1", Domain: "localhost", Logger: slog.New(slog.NewTextHandler(&log, nil))})
+	s := withAllRoutes(slog.New(slog.NewTextHandler(&log, nil)))
 	row := s.router.exact[apitest.PathCheckout][0]
 	checkout := row.Handle
 	row.Handle = func(c *Call) {
@@ -98,7 +98,7 @@ func TestPanicEndsOnlyItsRequest(t *testing.T) {
 
 func TestPanicInTheGuard(t *testing.T) {
 	var log apitest.LockedBuffer
-	s := New(Config{Shard: apitest.Live.Shard, Node: apitest.Live.Node, NodeID: "n1", Domain: "localhost", Logger: slog.New(slog.NewTextHandler(&log, nil))})
+	s := withAllRoutes(slog.New(slog.NewTextHandler(&log, nil)))
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	byHead := func(net.Conn, []byte) (int64, []byte, bool) { panic("in-guard") }

@@ -1,6 +1,7 @@
 package edge
 
 import (
+	"log/slog"
 	"time"
 
 	"github.com/valyala/fasthttp"
@@ -31,3 +32,10 @@ func refusalOf(c *Call) string { return apitest.TakeRefusal(&c.HTTP.Response) }
 func edgeOf(s *apitest.Server) *Server { return apitest.Part[*Server](s) }
 
 func liveEdge() *Server { return edgeOf(apitest.Live.Server) }
+
+// withAllRoutes returns the edge of a new API on the live node.
+func withAllRoutes(logger *slog.Logger) *Server {
+	return apitest.Part[*Server](apitest.New(apitest.Config{
+		Shard: apitest.Live.Shard, Node: apitest.Live.Node, NodeID: "n1", Domain: "localhost", Scheme: "http", Logger: logger,
+	}))
+}

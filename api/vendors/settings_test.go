@@ -6,7 +6,9 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+	"github.com/valyala/fasthttp"
 
+	"github.com/cloudlicenses/cloudlicenses/api/edge"
 	"github.com/cloudlicenses/cloudlicenses/api/problem"
 	"github.com/cloudlicenses/cloudlicenses/api/wire"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
@@ -35,8 +37,9 @@ func TestSettingsAtAPlatformWithHTTPS(t *testing.T) {
 		require.Equal(t, want, apitest.FaultsAt(w), host)
 	}
 	plain := edgetest.DecodedAs[settingsChange](t, `{"invoice_webhook":{"url":"http://127.0.0.1/invoices"}}`)
-	for want, network := range map[string]notify.WebhookConfig{"must be an https URL": {}, "not a public address": apitest.Live.Server.Config.Webhooks} {
-		_, w := plain.check(edgetest.TenantsCall(), network)
+	withoutTLS := apitest.Part[*edge.Server](apitest.Live.Server).Acquire(&fasthttp.RequestCtx{})
+	for want, c := range map[string]*edge.Call{"must be an https URL": edgetest.TenantsCall(), "not a public address": withoutTLS} {
+		_, w := plain.check(c, notify.WebhookConfig{})
 		require.Len(t, w, 1)
 		require.Contains(t, problem.Message{Key: w[0].Detail, Args: w[0].Args}.Error(), want)
 	}

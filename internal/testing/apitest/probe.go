@@ -177,7 +177,7 @@ func (p *Probe) Ask(host, token, method, path, body string, headers ...Header) *
 			recorded.Header().Add(string(name), string(value))
 		}
 		recorded.WriteHeader(ctx.Response.StatusCode())
-		if method != http.MethodHead {
+		if method != http.MethodHead && (ctx.Response.IsBodyStream() || len(ctx.Response.Body()) > 0) {
 			require.NoError(p.t, ctx.Response.BodyWriteTo(recorded))
 		}
 	}
