@@ -354,3 +354,8 @@ formatters:
   enable: [gofmt]
   exclusions:
     generated: strict
+
+issues:
+  max-same-issues: 0
+  max-issues-per-linter: 0
+  uniq-by-line: false

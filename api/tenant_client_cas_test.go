@@ -143,7 +143,7 @@ func TestCertificatesEndWithinConnections(t *testing.T) {
 		revoked := tls.Certificate{Leaf: issuing.Cert}
 		p.As(session, "POST", apitest.PathCRL, apitest.Member("crl", apitest.PEMOf(edge.PEMCRL, root.CRL(int64(10*number+1), time.Now().Add(time.Hour), lost)))).Wants(t, 200, "")
 		got := apitest.CheckoutBy(t, owner, address, host, key)
-		require.Equal(t, apitest.Outcome{403, "client_certificate_mismatch", "certificate", "the client certificate is revoked", true}, got)
+		require.Equal(t, apitest.Outcome{Status: 403, Code: "client_certificate_mismatch", Layer: "certificate", Detail: "the client certificate is revoked", Reused: true}, got)
 		require.False(t, apitest.CheckoutBy(t, owner, address, host, key).Reused, "the next connection can have another certificate")
 		got = apitest.CheckoutBy(t, colleague, address, host, key)
 		require.Equal(t, apitest.Outcome{Status: 201, Reused: true}, got)

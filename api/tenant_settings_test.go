@@ -61,7 +61,7 @@ func TestRulesAsTheyAreSet(t *testing.T) {
 
 	reviewed := func(body string) bool {
 		set(body)
-		return slices.Contains(node.Steps, apitest.Step{"license.QueryUnreviewed", false})
+		return slices.Contains(node.Steps, apitest.Step{Name: "license.QueryUnreviewed", Replica: false})
 	}
 	require.Equal(t, []bool{false, true, false}, []bool{reviewed(`{"fingerprints":{"mode":"learn"}}`), reviewed(`{"fingerprints":{"mode":"alert"}}`), reviewed(`{}`)})
 	require.Empty(t, failSteps(t, node, &routeCall{p.Host(), "PATCH", "", always(session), userRow{

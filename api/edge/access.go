@@ -44,6 +44,7 @@ var (
 		Code: core.WrongTenant, Layer: core.LayerHost,
 		Detail: "the API key belongs to a different tenant than the host",
 	}
+	// ErrNotReady answers requests until the node has joined its cluster.
 	ErrNotReady = &problem.Problem{Code: core.NoLeader, Detail: "the node has not joined its cluster yet; nothing was done"}
 )
 

@@ -126,7 +126,7 @@ func TestWhatTheLogIsToldBeforeAnAction(t *testing.T) {
 		}
 		if r := node.Ask(host, token, method, "/api/v1/"+path, row[1]); row[2] == "" {
 			r.Wants(t, 404, "not_found")
-			require.NotContains(t, node.Steps, apitest.Step{"license.OpLogIntent", false}, path)
+			require.NotContains(t, node.Steps, apitest.Step{Name: "license.OpLogIntent", Replica: false}, path)
 			continue
 		}
 		a := apitest.Proposed[license.ExternalAction](node, "OpLogIntent")

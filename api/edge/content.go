@@ -15,7 +15,8 @@ import (
 var (
 	problemTooLarge = &problem.Problem{Code: core.BodyTooLarge, Detail: problem.BodyTooLarge}
 	problemOpenBody = &problem.Problem{Code: core.BodyTooLarge, Detail: guard.OpenBodyTooLarge}
-	ErrCoding       = &problem.Problem{
+	// ErrCoding refuses a body whose Content-Encoding is not supported.
+	ErrCoding = &problem.Problem{
 		Code: core.UnsupportedMediaType, Detail: "the body has a Content-Encoding other than gzip: send it as it is, or compressed with gzip",
 	}
 )

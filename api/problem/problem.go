@@ -241,5 +241,5 @@ func SecondsUntil(millis int64) int {
 	return max(1, int((time.Until(time.UnixMilli(millis))+time.Second-1)/time.Second))
 }
 
-// ParamConfirm, at PathSSOLogin, has the provider ask the person to log in, even if it knows them already.
+// ParamConfirm at PathSSOLogin has the provider ask the person to log in, even if it knows them already.
 const ParamConfirm = "confirm"

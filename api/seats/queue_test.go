@@ -29,7 +29,7 @@ func TestTooManyWaitAtANode(t *testing.T) {
 	serviceOf(node.Server).waiters.count.Store(core.MaxWaitingRequests)
 	const wanted = `"product_id":"cad","user":"bob",`
 	ticket := node.Ask(p.Host(), p.Key, "POST", apitest.PathCheckout, `{`+wanted+`"wait_seconds":20}`).Wants(t, 202, "").Text("ticket_id")
-	require.Equal(t, []apitest.Step{{"license.OpCheckout", false}}, node.Steps)
+	require.Equal(t, []apitest.Step{{Name: "license.OpCheckout", Replica: false}}, node.Steps)
 	require.EqualValues(t, core.MaxWaitingRequests, serviceOf(node.Server).waiters.count.Load())
 
 	p.GiveBack(held)

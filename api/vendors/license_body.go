@@ -239,7 +239,7 @@ func showLicense(c *edge.Call, l *directory.License) wire.ShownLicense {
 	offer := wire.ShowOffer(l, c.Shard.Now().UnixMilli())
 	return wire.ShownLicense{
 		LicenseID: l.ID, OpportunityID: l.OpportunityID, Status: l.Status,
-		Customer: wire.ShownLicensee{l.Account(), l.Company, l.TenantID, c.URLs.TenantURL(l.TenantID)},
+		Customer: wire.ShownLicensee{CRMAccount: l.Account(), Name: l.Company, TenantID: l.TenantID, TenantURL: c.URLs.TenantURL(l.TenantID)},
 		Product:  offer.Product, Entitlement: offer.Entitlement, Contract: offer.Contract,
 		PackageURL: packageURL(c, l.ID),
 		CreatedAt:  wire.TimeText(l.CreatedMillis), ProvisionedAt: wire.TimeText(l.ProvisionedMillis),

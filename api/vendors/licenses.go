@@ -318,7 +318,7 @@ func inUse(c *edge.Call, l *directory.License, shown *wire.ShownLicense, o edge.
 		pool := wire.ShowPool(s)
 		shown.Pool = &pool
 		cost := core.Money{Minor: s.OverageMinor, Currency: s.License.Currency}
-		shown.ThisMonth = &wire.ShownMonth{s.OverageUses, json.Number(cost.String())}
+		shown.ThisMonth = &wire.ShownMonth{OverageUses: s.OverageUses, OverageCost: json.Number(cost.String())}
 	}
 	return true
 }

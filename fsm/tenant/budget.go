@@ -106,7 +106,7 @@ func (m *Machine) applyBudgetsSpent(t *tenant, p *license.BudgetsSpent) (*licens
 		b.MailedMonth, b.MailedPercent = p.Month, mark
 		m.put(layout.Key48(nil, layout.PrefixBudget, t.number, b.Number), b)
 		if letter.Count++; letter.Count <= mailedBudgets {
-			letter.Budgets = append(letter.Budgets, mails.ReachedBudget{b.Axis, t.budgetLabel(b), mark, txn.Amount(spent.Minor, b.Currency), txn.Amount(b.Minor, b.Currency), b.Currency})
+			letter.Budgets = append(letter.Budgets, mails.ReachedBudget{Axis: b.Axis, Name: t.budgetLabel(b), Percent: mark, Spent: txn.Amount(spent.Minor, b.Currency), Amount: txn.Amount(b.Minor, b.Currency), Currency: b.Currency})
 		}
 	}
 	if letter.Count > 0 {

@@ -47,19 +47,19 @@ func (t *Txn) alertData(a *license.Alert) *mails.Alert {
 	return d
 }
 
-func (t *State) nextAlert() core.AlertID {
-	if n := len(t.alerts); n > 0 {
-		return t.alerts[n-1].ID + 1
+func (s *State) nextAlert() core.AlertID {
+	if n := len(s.alerts); n > 0 {
+		return s.alerts[n-1].ID + 1
 	}
 	return 1
 }
 
-func (t *State) findAlert(id core.AlertID) *license.Alert {
-	at, found := slices.BinarySearchFunc(t.alerts, id, func(a *license.Alert, id core.AlertID) int { return cmp.Compare(a.ID, id) })
+func (s *State) findAlert(id core.AlertID) *license.Alert {
+	at, found := slices.BinarySearchFunc(s.alerts, id, func(a *license.Alert, id core.AlertID) int { return cmp.Compare(a.ID, id) })
 	if !found {
 		return nil
 	}
-	return t.alerts[at]
+	return s.alerts[at]
 }
 
 func (t *Txn) storeAlert(a *license.Alert) {
@@ -116,14 +116,14 @@ func (t *Txn) raise(found *license.Alert) {
 
 // alertToForget returns the index of the oldest alert, or of the oldest request if most alerts are
 // requests: any user can make those, and must not push out the rest.
-func (t *State) alertToForget() int {
+func (s *State) alertToForget() int {
 	oldest, requests := 0, 0
-	for i, a := range slices.Backward(t.alerts) {
+	for i, a := range slices.Backward(s.alerts) {
 		if a.Rule.IsRequest() {
 			oldest, requests = i, requests+1
 		}
 	}
-	if requests > len(t.alerts)/2 {
+	if requests > len(s.alerts)/2 {
 		return oldest
 	}
 	return 0
@@ -220,9 +220,9 @@ func (v View) LoadAlert(key, value []byte) error {
 }
 
 // CountOpen counts the open alerts about wanted seats, and those that no Concern or link tells of.
-func (t *State) CountOpen() (wanted, others int64) {
+func (s *State) CountOpen() (wanted, others int64) {
 	told := []core.AlertRule{core.AlertSeatsRefused, core.AlertLicenseEnds, core.AlertVendorWaits}
-	for _, a := range t.alerts {
+	for _, a := range s.alerts {
 		switch {
 		case a.Status != core.AlertOpen, slices.Contains(told, a.Rule):
 		case a.Rule == core.AlertSeatWanted:
