@@ -12,9 +12,10 @@ export GOFLAGS += '-gcflags=github.com/grafana/...=-N -l -dwarf=false'
 
 check: lint test
 
+# The linters that are left out would take minutes to analyze the libraries.
 lint: current rules
 	! gofmt -l . | grep .
-	$$($(ROOT)/.ci/tool golangci-lint) run --allow-parallel-runners --config $(ROOT)/.golangci.yml --build-tags pictures ./...
+	$$($(ROOT)/.ci/tool golangci-lint) run --allow-parallel-runners --disable staticcheck,bodyclose,wastedassign --config $(ROOT)/.golangci.yml --build-tags pictures ./...
 
 current:
 	rm -rf build/dashboards && mkdir -p build/dashboards

@@ -5,12 +5,11 @@ run:
 
 linters:
   default: none
-  enable: [errcheck, errorlint, funlen, govet, ineffassign, misspell, revive, staticcheck, unconvert, unused]
+  # Without staticcheck, which takes minutes to analyze Kubernetes' libraries.
+  enable: [errcheck, errorlint, funlen, govet, ineffassign, misspell, revive, unconvert, unused]
   settings:
     funlen: {lines: 70, statements: -1, ignore-comments: true}
     misspell: {locale: US}
-    staticcheck:
-      checks: [all, -QF1001, -QF1008, -ST1000]
     revive:
       rules:
         - {name: exported, arguments: [disableStutteringCheck]}

@@ -24,9 +24,9 @@ install:
 
 check: lint test
 
-# The repository's configuration includes gofmt and vet.
+# The repository's configuration includes gofmt and vet. These linters would take minutes to analyze Terraform's libraries.
 lint:
-	$(GOLANGCI_LINT) run --allow-parallel-runners ./...
+	$(GOLANGCI_LINT) run --allow-parallel-runners --disable staticcheck,bodyclose,wastedassign ./...
 	$(TOFU) fmt -check -diff -recursive examples
 
 test:
