@@ -7,7 +7,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 	"strconv"
 	"sync/atomic"
@@ -16,6 +15,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/cloudlicenses/cloudlicenses/bench/load"
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
 const (
@@ -76,11 +76,9 @@ type biller struct {
 // overage.
 func (b *biller) sell(ctx context.Context, tenants int, progress Progress) error {
 	begin := time.Now()
-	var vendor struct {
-		APIKey string `json:"api_key"`
-	}
-	request := map[string]any{"id": billingVendor, "name": "Bench", "license_prefix": "bench", "with_key": true}
-	if err := b.rig.call(ctx, b.rig.servers[0], http.MethodPost, "/v1/vendors", request, &vendor); err != nil {
+	request := mgmt.NewVendor{ID: billingVendor, Name: new("Bench"), LicensePrefix: new("bench"), WithKey: new(true)}
+	vendor, err := b.rig.admin(b.rig.servers[0]).CreateVendor(ctx, request)
+	if err != nil {
 		return err
 	}
 	b.key, b.tenants = vendor.APIKey, make([]Tenant, tenants)
@@ -104,28 +102,23 @@ func (b *biller) sell(ctx context.Context, tenants int, progress Progress) error
 // generate generates a tenant's license.
 func (b *biller) generate(ctx context.Context, i int, tenant string) error {
 	first := firstOfMonth()
-	body, err := json.Marshal(map[string]any{
-		"crm_opportunity_id": "SF-" + strconv.Itoa(i), "auto_provision": true,
-		"customer": map[string]any{"crm_account_id": "ACC-" + strconv.Itoa(i), "name": tenant, "tenant_id": tenant, "contact_email": "it@bench.example"},
-		"product":  map[string]any{"id": billingProduct + "-0000", "name": "Billed"},
-		"entitlement": map[string]any{
-			"total_licenses": seats, "commit_qty": 0, "max_overage": seats,
-			"pricing": map[string]any{"commit_fee_monthly": json.Number("0.00"), "overage_per_use": json.Number("1.25"), "currency": "EUR"},
+	_, err := b.vendor(0).GenerateLicense(ctx, mgmt.NewLicense{
+		CRMOpportunityID: "SF-" + strconv.Itoa(i), AutoProvision: new(true),
+		Customer: mgmt.NewLicenseCustomer{CRMAccountID: "ACC-" + strconv.Itoa(i), Name: tenant, TenantID: &tenant, ContactEmail: new("it@bench.example")},
+		Product:  mgmt.NewLicenseProduct{ID: billingProduct + "-0000", Name: new("Billed")},
+		Entitlement: mgmt.NewLicenseEntitlement{
+			TotalLicenses: seats, MaxOverage: seats, Pricing: mgmt.NewLicensePricing{CommitFeeMonthly: "0.00", OveragePerUse: "1.25", Currency: "EUR"},
 		},
-		"contract": map[string]any{
-			"start_date": first.Format(time.DateOnly), "end_date": first.AddDate(1, 0, -1).Format(time.DateOnly), "auto_renew": false, "billing_cycle": "monthly",
+		Contract: mgmt.NewLicenseContract{
+			StartDate: first.Format(time.DateOnly), EndDate: new(first.AddDate(1, 0, -1).Format(time.DateOnly)), AutoRenew: new(false), BillingCycle: "monthly",
 		},
 	})
-	if err != nil {
-		return err
-	}
-	_, err = b.ask(ctx, 0, http.MethodPost, "/api/v1/licenses/generate", body)
 	return err
 }
 
-// ask sends a request to a node as the vendor.
-func (b *biller) ask(ctx context.Context, node int, method, path string, body []byte) ([]byte, error) {
-	return b.rig.ask(ctx, b.rig.servers[node].http, "vendors."+domain, b.key, method, path, body)
+// vendor returns a client that calls a node as the vendor.
+func (b *biller) vendor(node int) mgmt.Client {
+	return b.rig.api(b.rig.servers[node].http, "vendors."+domain, b.key)
 }
 
 // charge lets the tenants check out and return overage seats until there are as many
@@ -185,7 +178,7 @@ func (b *biller) measureExports(ctx context.Context, figures map[string]float64)
 		var took []float64
 		for i := range exports {
 			begin := time.Now()
-			body, err := b.ask(ctx, i%len(b.rig.servers), http.MethodGet, month(format), nil)
+			body, err := b.vendor(i%len(b.rig.servers)).Fetch(ctx, month(format))
 			if err != nil {
 				return err
 			}
@@ -245,7 +238,7 @@ func (r *runner) beside(ctx context.Context, s *subject, b *biller, figures map[
 		go func() {
 			var err error
 			for n := 0; err == nil && exporting.Err() == nil; n++ {
-				if _, err = b.ask(exporting, n%len(b.rig.servers), http.MethodGet, month("csv"), nil); err == nil {
+				if _, err = b.vendor(n%len(b.rig.servers)).Fetch(exporting, month("csv")); err == nil {
 					made++
 				}
 			}

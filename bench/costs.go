@@ -8,7 +8,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"os"
 	"strconv"
 	"strings"
@@ -76,7 +75,7 @@ func (c costs) since(before costs) map[string]float64 {
 
 // metrics reads a node's /metrics, summing each metric over all of its labels.
 func (c *rig) metrics(ctx context.Context, s *server) (map[string]float64, error) {
-	text, err := c.fetch(ctx, s, http.MethodGet, "/metrics", nil)
+	text, err := c.admin(s).Fetch(ctx, "/metrics")
 	if err != nil {
 		return nil, err
 	}

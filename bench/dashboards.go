@@ -6,11 +6,9 @@ import (
 	"bufio"
 	"context"
 	"crypto/tls"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net"
-	"net/http"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -22,6 +20,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/cloudlicenses/cloudlicenses/bench/load"
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
 const (
@@ -135,26 +134,12 @@ func (c *rig) owned(ctx context.Context) (Tenant, string, error) {
 	if err != nil {
 		return tenant, "", err
 	}
-	if _, err := c.askTenant(ctx, "/api/v1/password", map[string]string{"token": token, "password": ownerPassword}); err != nil {
+	api := c.api(c.servers[0].http, watchedTenant+"."+domain, "")
+	if _, err := api.SetPassword(ctx, mgmt.NewPassword{Token: token, Password: ownerPassword}); err != nil {
 		return tenant, "", err
 	}
-	reply, err := c.askTenant(ctx, "/api/v1/login", map[string]string{"email": ownerEmail, "password": ownerPassword})
-	var login struct {
-		Token string `json:"token"`
-	}
-	if err == nil {
-		err = json.Unmarshal(reply, &login)
-	}
+	login, err := api.Login(ctx, mgmt.Login{Email: ownerEmail, Password: ownerPassword})
 	return tenant, login.Token, err
-}
-
-// askTenant sends a POST to the watched tenant's host, without a key.
-func (c *rig) askTenant(ctx context.Context, path string, in any) ([]byte, error) {
-	body, err := json.Marshal(in)
-	if err != nil {
-		return nil, err
-	}
-	return c.ask(ctx, c.servers[0].http, watchedTenant+"."+domain, "", http.MethodPost, path, body)
 }
 
 // watch opens n event streams, spread evenly over the nodes, and sends the reads that the
@@ -216,7 +201,7 @@ func (c *rig) readPages(ctx context.Context, session string, n int) error {
 		case <-ticker.C:
 		}
 		node, path := c.servers[i%len(c.servers)], lists[i%len(lists)]
-		if _, err := c.ask(ctx, node.http, watchedTenant+"."+domain, session, http.MethodGet, path, nil); err != nil && ctx.Err() == nil {
+		if _, err := c.api(node.http, watchedTenant+"."+domain, session).Fetch(ctx, path); err != nil && ctx.Err() == nil {
 			return fmt.Errorf("read %s: %w", path, err)
 		}
 	}

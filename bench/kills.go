@@ -11,11 +11,12 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"slices"
-	"strconv"
 	"sync"
 	"sync/atomic"
 	"syscall"
 	"time"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
 const (
@@ -282,14 +283,12 @@ func (k *killing) account(ctx context.Context) (lost, doubled int, err error) {
 }
 
 // groupOf returns the group that holds a tenant.
-func (c *rig) groupOf(ctx context.Context, tenant string) (int, error) {
-	var info struct {
-		Group int `json:"group"`
-	}
+func (c *rig) groupOf(ctx context.Context, tenant string) (int64, error) {
 	err := errors.New("no node runs")
 	for _, s := range c.servers {
 		if s.running() {
-			if err = c.call(ctx, s, http.MethodGet, "/v1/tenants/"+tenant, nil, &info); err == nil {
+			var info mgmt.Tenant
+			if info, err = c.admin(s).ShowTenant(ctx, tenant); err == nil {
 				return info.Group, nil
 			}
 		}
@@ -303,13 +302,13 @@ func (c *rig) awaitReady(ctx context.Context, s *server) error {
 		if !s.running() {
 			return fmt.Errorf("%s has ended: %s", s.id, s.lastLines(lastWords))
 		}
-		if _, err := c.fetch(ctx, s, http.MethodGet, "/readyz", nil); err != nil {
+		if _, err := c.admin(s).Fetch(ctx, "/readyz"); err != nil {
 			return err
 		}
 		groups, err := c.state(ctx)
 		for _, g := range groups {
 			if g.Leader == nil {
-				return errors.New("group " + strconv.Itoa(g.ID) + " has no leader")
+				return fmt.Errorf("group %d has no leader", g.ID)
 			}
 		}
 		return err

@@ -5,7 +5,6 @@ package bench
 import (
 	"context"
 	"fmt"
-	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -286,7 +285,7 @@ func (r *runner) restart(ctx context.Context, s *subject, figures map[string]flo
 			if !n.running() {
 				return fmt.Errorf("%s has ended: %s", n.id, n.lastLines(lastWords))
 			}
-			_, err := s.rig.fetch(ctx, n, http.MethodGet, "/readyz", nil)
+			_, err := s.rig.admin(n).Fetch(ctx, "/readyz")
 			return err
 		})
 		if err != nil {

@@ -4,14 +4,14 @@ package bench
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 	"time"
 
 	"golang.org/x/sync/errgroup"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
 const (
@@ -94,35 +94,28 @@ func (r *runner) watchMoves(ctx context.Context, c *rig, t *httpTarget, figures 
 
 // move moves a tenant from group 1 to group 2, or from any other to group 1, and waits until that is over.
 func (c *rig) move(ctx context.Context, tenant string) error {
-	var now struct {
-		Group  int               `json:"group"`
-		Moving []json.RawMessage `json:"moving"`
-	}
-	read := func(path string) error {
-		reply, err := c.fetch(ctx, c.servers[0], http.MethodGet, path+"?consistency=linearizable", nil)
-		if err != nil {
-			return err
-		}
-		return json.Unmarshal(reply, &now)
-	}
-	if err := read("/v1/tenants/" + tenant); err != nil {
+	admin := c.admin(c.servers[0])
+	admin.Consistency = mgmt.Linearizable
+	now, err := admin.ShowTenant(ctx, tenant)
+	if err != nil {
 		return err
 	}
-	to := 1
+	to := int64(1)
 	if now.Group == 1 {
 		to = 2
 	}
-	if _, err := c.fetch(ctx, c.servers[0], http.MethodPost, "/v1/tenants/"+tenant+"/move", fmt.Appendf(nil, `{"group":%d}`, to)); err != nil {
+	if _, err := admin.MoveTenant(ctx, tenant, mgmt.NewTenantMove{Group: to}); err != nil {
 		return err
 	}
-	err := await(ctx, "end of the move", moveWithin, func() error {
-		if err := read("/v1/cluster/placement"); err != nil || len(now.Moving) == 0 {
+	err = await(ctx, "end of the move", moveWithin, func() error {
+		all, err := admin.Placement(ctx)
+		if err != nil || len(all.Moving) == 0 {
 			return err
 		}
-		return fmt.Errorf("still moving: %s", now.Moving[0])
+		return fmt.Errorf("still moving: %+v", all.Moving[0].Move)
 	})
 	if err == nil {
-		err = read("/v1/tenants/" + tenant)
+		now, err = admin.ShowTenant(ctx, tenant)
 	}
 	if err == nil && now.Group != to {
 		err = fmt.Errorf("%s stays in group %d", tenant, now.Group)

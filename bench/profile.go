@@ -72,7 +72,7 @@ func (c *rig) profile(ctx context.Context, s *server, kind string, length time.D
 	if kind == "cpu" {
 		name = "profile"
 	}
-	data, err := c.fetch(ctx, s, http.MethodGet, fmt.Sprintf("/debug/pprof/%s?seconds=%d", name, wholeSeconds(length)), nil)
+	data, err := c.admin(s).Fetch(ctx, fmt.Sprintf("/debug/pprof/%s?seconds=%d", name, wholeSeconds(length)))
 	if err != nil {
 		return err
 	}

@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -92,13 +91,8 @@ func (c *rig) startReady(ctx context.Context, nodes []*server) error {
 
 // allVote returns an error unless every node has a voting replica of every group.
 func (c *rig) allVote(ctx context.Context) error {
-	var view struct {
-		Groups []struct {
-			ID       int
-			Replicas []struct{ Role string }
-		}
-	}
-	if err := c.call(ctx, c.servers[0], http.MethodGet, "/v1/cluster", nil, &view); err != nil {
+	view, err := c.admin(c.servers[0]).Cluster(ctx)
+	if err != nil {
 		return err
 	}
 	for _, g := range view.Groups {

@@ -3,13 +3,11 @@
 package bench
 
 import (
-	"bytes"
 	"context"
 	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"os"
 	"os/exec"
@@ -20,6 +18,8 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
 const (
@@ -77,7 +77,7 @@ func startRig(ctx context.Context, cfg rigConfig) (*rig, error) {
 			return nil, err
 		}
 	}
-	c.client = &http.Client{Transport: &http.Transport{TLSClientConfig: c.tls}}
+	c.client = &http.Client{Timeout: adminTimeout, Transport: &http.Transport{TLSClientConfig: c.tls}}
 	if err := c.layOut(); err != nil {
 		return nil, err
 	}
@@ -204,60 +204,17 @@ func (c *rig) pids() []int {
 	return pids
 }
 
-// call sends a request to a node's admin address. in is sent as JSON unless it is nil,
-// and the reply is decoded into out unless that is nil.
-func (c *rig) call(ctx context.Context, s *server, method, path string, in, out any) error {
-	ctx, cancel := context.WithTimeout(ctx, adminTimeout)
-	defer cancel()
-	var body []byte
-	if in != nil {
-		var err error
-		if body, err = json.Marshal(in); err != nil {
-			return err
-		}
-	}
-	reply, err := c.fetch(ctx, s, method, path, body)
-	if err != nil || out == nil {
-		return err
-	}
-	return json.Unmarshal(reply, out)
-}
+// admin returns a client for a node's admin address.
+func (c *rig) admin(s *server) mgmt.Client { return c.api(s.admin, "", c.token) }
 
-// fetch sends a request to a node's admin address and returns the response body.
-func (c *rig) fetch(ctx context.Context, s *server, method, path string, body []byte) ([]byte, error) {
-	return c.ask(ctx, s.admin, "", c.token, method, path, body)
-}
-
-// ask sends a request to an address, with the given Host header and bearer token unless
-// they are empty.
-func (c *rig) ask(ctx context.Context, addr, host, token, method, path string, body []byte) ([]byte, error) {
+// api returns a client for an address, with this Host header and token unless they are empty.
+func (c *rig) api(addr, host, token string) mgmt.Client {
 	scheme := "http://"
 	if c.cfg.secured {
 		scheme = "https://"
 	}
-	req, err := http.NewRequestWithContext(ctx, method, scheme+addr+path, bytes.NewReader(body))
-	if err != nil {
-		return nil, err
-	}
-	req.Host = host
 	// like a page on that host, which is required to log in
-	req.Header.Set("Sec-Fetch-Site", "same-origin")
-	if token != "" {
-		req.Header.Set("Authorization", "Bearer "+token)
-	}
-	resp, err := c.client.Do(req)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { _ = resp.Body.Close() }()
-	reply, err := io.ReadAll(resp.Body)
-	if err != nil {
-		return nil, err
-	}
-	if resp.StatusCode >= http.StatusBadRequest {
-		return nil, fmt.Errorf("%s %s: %d: %.300s", method, path, resp.StatusCode, reply)
-	}
-	return reply, nil
+	return mgmt.Client{URL: scheme + addr, Host: host, Token: token, HTTP: c.client, Header: http.Header{"Sec-Fetch-Site": {"same-origin"}}}
 }
 
 // seats is the size of a pool, more than enough for any load.
@@ -271,22 +228,11 @@ func (c *rig) createTenant(ctx context.Context, id, product string, pools int) (
 
 // createTenantFor is createTenant with an owner, who is sent a mail.
 func (c *rig) createTenantFor(ctx context.Context, id, product string, pools int, owner string) (Tenant, error) {
-	type licenses struct {
-		Product    string `json:"product"`
-		Commit     int64  `json:"commit"`
-		MaxOverage int64  `json:"max_overage"`
-		Count      int    `json:"count"`
-	}
-	request := struct {
-		ID       string   `json:"id"`
-		Plan     string   `json:"plan"`
-		Owner    string   `json:"owner_email,omitempty"`
-		Licenses licenses `json:"licenses"`
-	}{id, "enterprise", owner, licenses{product, seats, 0, pools}}
-	var created struct {
-		APIKey string `json:"api_key"`
-	}
-	if err := c.call(ctx, c.servers[0], http.MethodPost, "/v1/tenants", request, &created); err != nil {
+	created, err := c.admin(c.servers[0]).CreateTenant(ctx, mgmt.NewTenant{
+		ID: id, Plan: "enterprise", OwnerEmail: mgmt.Optional(owner),
+		Licenses: mgmt.NewTenantLicenses{Product: product, Commit: new(int64(seats)), Count: new(int64(pools))},
+	})
+	if err != nil {
 		return Tenant{}, fmt.Errorf("tenant %s: %w", id, err)
 	}
 	if created.APIKey == "" {

@@ -7,11 +7,11 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net/http"
 	"slices"
 	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/bench/load"
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
 // study is a scenario that does more than alternate checkouts and returns.
@@ -246,7 +246,7 @@ func (c *rig) awaitSpread(ctx context.Context) error {
 }
 
 // isSpread reports whether all license groups are led, and no node leads two more of them than another.
-func isSpread(groups []groupState, nodes int) bool {
+func isSpread(groups []mgmt.Group, nodes int) bool {
 	leads := map[string]int{}
 	for _, g := range groups {
 		if g.Leader == nil {
@@ -260,23 +260,14 @@ func isSpread(groups []groupState, nodes int) bool {
 	return slices.Max(counts)-slices.Min(counts) < 2
 }
 
-// groupState is a group in the reply to GET /v1/cluster.
-type groupState struct {
-	ID     int     `json:"id"`
-	Leader *string `json:"leader"` // nil: none
-	Term   float64 `json:"term"`
-}
-
 // state returns the state of the groups from the first node that answers.
-func (c *rig) state(ctx context.Context) (groups []groupState, err error) {
-	var view struct {
-		Groups []groupState `json:"groups"`
-	}
+func (c *rig) state(ctx context.Context) (groups []mgmt.Group, err error) {
 	for _, s := range c.servers {
 		if !s.running() {
 			continue
 		}
-		if err = c.call(ctx, s, http.MethodGet, "/v1/cluster", nil, &view); err == nil {
+		var view mgmt.Cluster
+		if view, err = c.admin(s).Cluster(ctx); err == nil {
 			return view.Groups, nil
 		}
 	}
@@ -288,7 +279,7 @@ func (c *rig) state(ctx context.Context) (groups []groupState, err error) {
 func (c *rig) terms(ctx context.Context) (sum float64, err error) {
 	groups, err := c.state(ctx)
 	for _, g := range groups {
-		sum += g.Term
+		sum += float64(g.Term)
 	}
 	return sum, err
 }

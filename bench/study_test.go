@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses/bench/load"
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
 // TestEngine puts the engine under load with two different numbers of groups, and its
@@ -133,9 +134,9 @@ func TestSpreadLeaders(t *testing.T) {
 		"aabc": true, "aa": true, "aab": true, "aabca": true,
 		"aaab": false, "abbb": false, "caa": false, "aab-": false, "aabcaa": false,
 	} {
-		var groups []groupState
+		var groups []mgmt.Group
 		for id, node := range strings.Split(leaders, "") {
-			groups = append(groups, groupState{ID: id})
+			groups = append(groups, mgmt.Group{ID: int64(id)})
 			if node != "-" {
 				groups[id].Leader = &node
 			}

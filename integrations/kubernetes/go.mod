@@ -3,6 +3,7 @@ module github.com/cloudlicenses/cloudlicenses/integrations/kubernetes
 go 1.26.0
 
 require (
+	github.com/cloudlicenses/cloudlicenses v0.0.0-20261127134009-2dec8a81790c
 	github.com/cloudlicenses/cloudlicenses/clients/go v0.0.0-20261227123111-108c460819f2
 	github.com/go-logr/logr v1.4.4
 	github.com/stretchr/testify v1.12.1
@@ -70,4 +71,8 @@ require (
 	sigs.k8s.io/yaml v1.6.0 // indirect
 )
 
-replace github.com/cloudlicenses/cloudlicenses/clients/go => ../../clients/go
+// Of the server's module, only internal/mgmt is imported.
+replace (
+	github.com/cloudlicenses/cloudlicenses => ../..
+	github.com/cloudlicenses/cloudlicenses/clients/go => ../../clients/go
+)

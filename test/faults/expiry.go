@@ -8,6 +8,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
 const (
@@ -202,7 +204,7 @@ func (s *seatWatch) free(ctx context.Context) (bool, time.Time) {
 	op := &operation{client: -1, pool: s.pool, req: request{Kind: opRead}}
 	ans := s.rig.gate.do(s.rng.IntN(len(s.rig.nodes)), op.attempt(), attemptTimeout)
 	at := time.Now() // no earlier than the state that was read
-	var row licenseRow
+	var row mgmt.License
 	if ans.fate != definite || ans.status != http.StatusOK || json.Unmarshal(ans.body, &row) != nil {
 		return false, at
 	}

@@ -9,6 +9,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
 const (
@@ -193,7 +195,7 @@ func (g *gauge) read(node int) {
 	op := &operation{client: -1, pool: g.tenant.pools[0], req: request{Kind: opRead}}
 	ans := g.rig.gate.do(node, op.attempt(), attemptTimeout)
 	to := g.begun.Load()
-	var row licenseRow
+	var row mgmt.License
 	if ans.fate != definite || ans.status != http.StatusOK || json.Unmarshal(ans.body, &row) != nil {
 		return
 	}

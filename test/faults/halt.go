@@ -93,5 +93,5 @@ func (n *nemesis) restart(ctx context.Context, p *process) error {
 	if err := errors.Join(p.terminate(drainWithin), p.start()); err != nil {
 		return err
 	}
-	return await(ctx, p.id+" is ready", readyWithin, func() error { return n.rig.op.get(ctx, p.admin, "/readyz", nil) })
+	return await(ctx, p.id+" is ready", readyWithin, func() error { return n.rig.op.ready(ctx, p.admin) })
 }

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/anishathalye/porcupine"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
 // forever is the return time of an operation whose effect nobody waited for.
@@ -89,13 +91,13 @@ func (p *pool) suspect(d doubt) {
 
 // definite returns what happened to the pool: what clients were told, and the
 // checkouts nobody was told about that did take effect, by user.
-func (p *pool) definite(late map[string]auditRecord) []event {
+func (p *pool) definite(late map[string]mgmt.Audit) []event {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	events := slices.Clone(p.events)
 	for _, d := range p.doubts {
 		if r, ok := late[d.request.User]; ok {
-			out := outcome{Lease: r.LeaseID, Commit: r.Count - r.OverageCount, Overage: r.OverageCount}
+			out := outcome{Lease: mgmt.Value(r.LeaseID), Commit: r.Count - r.OverageCount, Overage: r.OverageCount}
 			events = append(events, event{d.client, d.request, d.call, out, forever})
 		}
 	}
@@ -103,7 +105,7 @@ func (p *pool) definite(late map[string]auditRecord) []event {
 }
 
 // history is definite in Porcupine's form.
-func (p *pool) history(late map[string]auditRecord) []porcupine.Operation {
+func (p *pool) history(late map[string]mgmt.Audit) []porcupine.Operation {
 	var ops []porcupine.Operation
 	for _, e := range p.definite(late) {
 		ops = append(ops, porcupine.Operation{ClientId: e.Client, Input: e.Request, Call: e.Call, Output: e.Outcome, Return: e.Return})
@@ -113,7 +115,7 @@ func (p *pool) history(late map[string]auditRecord) []porcupine.Operation {
 
 // dump writes the history as JSON lines in order of call and returns the
 // file's path.
-func (p *pool) dump(dir string, late map[string]auditRecord) (string, error) {
+func (p *pool) dump(dir string, late map[string]mgmt.Audit) (string, error) {
 	events := p.definite(late)
 	slices.SortFunc(events, func(a, b event) int { return cmp.Compare(a.Call, b.Call) })
 	path := filepath.Join(dir, fmt.Sprintf("history-%s-%s.jsonl", p.tenant.id, p.product))

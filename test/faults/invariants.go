@@ -3,6 +3,8 @@ package main
 import (
 	"fmt"
 	"strings"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
 // judge holds a replica against what clients were told.
@@ -31,7 +33,7 @@ func newJudge(found *findings, t *tenant, grants []grant) *judge {
 
 // look checks one replica's whole view and returns the checkouts that took
 // effect without anybody being told, by user.
-func (j *judge) look(node string, v *replicaView) map[string]auditRecord {
+func (j *judge) look(node string, v *replicaView) map[string]mgmt.Audit {
 	at := fmt.Sprintf("%s on %s", j.tenant.id, node)
 	granted, late := j.auditedGrants(at, v)
 	j.acknowledgedAreThere(at, v, granted)
@@ -45,8 +47,8 @@ func (j *judge) look(node string, v *replicaView) map[string]auditRecord {
 
 // auditedGrants maps users to their grant in the audit log: one at most, and
 // none that was neither acknowledged nor in doubt.
-func (j *judge) auditedGrants(at string, v *replicaView) (granted, late map[string]auditRecord) {
-	granted, late = map[string]auditRecord{}, map[string]auditRecord{}
+func (j *judge) auditedGrants(at string, v *replicaView) (granted, late map[string]mgmt.Audit) {
+	granted, late = map[string]mgmt.Audit{}, map[string]mgmt.Audit{}
 	acknowledged := map[string]bool{}
 	for _, g := range j.grants {
 		acknowledged[g.user] = true
@@ -57,21 +59,21 @@ func (j *judge) auditedGrants(at string, v *replicaView) (granted, late map[stri
 			continue
 		}
 		if was, twice := granted[a.User]; twice {
-			j.found.add(flawDoubled, "%s: %s was granted %s and %s", at, a.User, was.LeaseID, a.LeaseID)
+			j.found.add(flawDoubled, "%s: %s was granted %s and %s", at, a.User, mgmt.Value(was.LeaseID), mgmt.Value(a.LeaseID))
 		}
-		if other, twice := leases[a.LeaseID]; twice {
-			j.found.add(flawDoubled, "%s: %s was given to %s and %s", at, a.LeaseID, other, a.User)
+		if other, twice := leases[mgmt.Value(a.LeaseID)]; twice {
+			j.found.add(flawDoubled, "%s: %s was given to %s and %s", at, mgmt.Value(a.LeaseID), other, a.User)
 		}
-		granted[a.User], leases[a.LeaseID] = a, a.User
+		granted[a.User], leases[mgmt.Value(a.LeaseID)] = a, a.User
 		if acknowledged[a.User] {
 			continue
 		}
 		d, doubted := j.doubts[a.User]
 		switch {
 		case !doubted:
-			j.found.add(flawDoubled, "%s: %s holds %s, which nobody asked for or which was refused", at, a.User, a.LeaseID)
+			j.found.add(flawDoubled, "%s: %s holds %s, which nobody asked for or which was refused", at, a.User, mgmt.Value(a.LeaseID))
 		case d.denied:
-			j.found.add(flawPromise, "%s: %s was told that nothing happened, and has %s: %q", at, a.User, a.LeaseID, d.trail)
+			j.found.add(flawPromise, "%s: %s was told that nothing happened, and has %s: %q", at, a.User, mgmt.Value(a.LeaseID), d.trail)
 		}
 		late[a.User] = a
 	}
@@ -83,11 +85,11 @@ const untracked = "beacon"
 
 // acknowledgedAreThere: each acknowledged lease is in the audit log as it was
 // granted, and is live or has ended by the log.
-func (j *judge) acknowledgedAreThere(at string, v *replicaView, granted map[string]auditRecord) {
+func (j *judge) acknowledgedAreThere(at string, v *replicaView, granted map[string]mgmt.Audit) {
 	ended := map[string]bool{}
 	for _, a := range v.audit {
 		if a.Result == "success" && (a.Action == "return" || a.Action == "expire" || a.Action == "release") {
-			ended[a.LeaseID] = true
+			ended[mgmt.Value(a.LeaseID)] = true
 		}
 	}
 	for _, g := range j.grants {
@@ -96,7 +98,7 @@ func (j *judge) acknowledgedAreThere(at string, v *replicaView, granted map[stri
 			j.found.add(flawLost, "%s: %s of %s is not in the audit log", at, g.lease, g.user)
 			continue
 		}
-		if a.LeaseID != g.lease || a.Count != g.count || a.OverageCount != g.overage || a.LicenseID != g.license {
+		if mgmt.Value(a.LeaseID) != g.lease || a.Count != g.count || a.OverageCount != g.overage || a.LicenseID != g.license {
 			j.found.add(flawLost, "%s: %s of %s was acknowledged as %+v and is recorded as %+v", at, g.lease, g.user, g, a)
 		}
 		if _, live := v.leases[g.lease]; !live && !ended[g.lease] {
@@ -122,7 +124,7 @@ func (j *judge) poolsAddUp(at string, v *replicaView) {
 			continue
 		}
 		c, o, e := commit[p.license], overage[p.license], p.entitlement
-		if row.CommitInUse != c || row.OverageInUse != o || row.InUse != c+o || row.AvailableSeats != e.Commit+e.Overage-c-o-row.Held-row.Reserved {
+		if row.CommitInUse != c || row.OverageInUse != o || row.InUse != c+o || row.Available != e.Commit+e.Overage-c-o-row.Held-row.Reserved {
 			j.found.add(flawOver, "%s: live leases of %s hold %d+%d seats, its counters say %+v", at, p.license, c, o, row)
 		}
 		if c > e.Commit || o > e.Overage {
@@ -133,7 +135,7 @@ func (j *judge) poolsAddUp(at string, v *replicaView) {
 
 // charges: one overage record for each grant with overage, with its uses, and
 // counters that say the same.
-func (j *judge) charges(at string, v *replicaView, granted map[string]auditRecord) {
+func (j *judge) charges(at string, v *replicaView, granted map[string]mgmt.Audit) {
 	charged := map[string]int64{}
 	uses := map[string]int64{}
 	for _, o := range v.overage {
@@ -144,10 +146,10 @@ func (j *judge) charges(at string, v *replicaView, granted map[string]auditRecor
 		uses[o.LicenseID] += o.Uses
 	}
 	for user, a := range granted {
-		if charged[a.LeaseID] != a.OverageCount {
-			j.found.add(flawCharge, "%s: %s of %s took %d overage seats and is charged %d", at, a.LeaseID, user, a.OverageCount, charged[a.LeaseID])
+		if charged[mgmt.Value(a.LeaseID)] != a.OverageCount {
+			j.found.add(flawCharge, "%s: %s of %s took %d overage seats and is charged %d", at, mgmt.Value(a.LeaseID), user, a.OverageCount, charged[mgmt.Value(a.LeaseID)])
 		}
-		delete(charged, a.LeaseID)
+		delete(charged, mgmt.Value(a.LeaseID))
 	}
 	for lease, n := range charged {
 		j.found.add(flawCharge, "%s: %s is charged %d uses and was never granted", at, lease, n)

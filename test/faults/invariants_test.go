@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
 // healthyReplica is a tenant with one pool of 1+1 seats: alice holds the
@@ -18,21 +20,21 @@ func healthyReplica() (*tenant, []grant, *replicaView) {
 	t.pools = []*pool{p}
 	grants := []grant{{"acme", "lic", "alice", "lease-1", 1, 0}, {"acme", "lic", "bob", "lease-2", 1, 1}}
 	v := &replicaView{
-		licenses: map[string]licenseRow{"lic": {LicenseID: "lic", TotalLicenses: 2, InUse: 2, CommitInUse: 1, OverageInUse: 1}},
-		leases: map[string]leaseRow{
+		licenses: map[string]mgmt.License{"lic": {LicenseID: "lic", TotalLicenses: 2, InUse: 2, CommitInUse: 1, OverageInUse: 1}},
+		leases: map[string]mgmt.TenantLease{
 			"lease-1": {LeaseID: "lease-1", LicenseID: "lic", Count: 1},
 			"lease-3": {LeaseID: "lease-3", LicenseID: "lic", Count: 1, OverageCount: 1},
 		},
-		usage:   map[string]usageRow{"lic": {LicenseID: "lic", OverageUses: 2}},
-		overage: []overageRow{{"lic", "lease-2", 1}, {"lic", "lease-3", 1}},
-		audit: []auditRecord{
-			{Action: "checkout", Result: "success", LicenseID: "lic", LeaseID: "lease-1", User: "alice", Count: 1},
-			{Action: "checkout", Result: "success", LicenseID: "lic", LeaseID: "lease-2", User: "bob", Count: 1, OverageCount: 1},
+		usage:   map[string]mgmt.Usage{"lic": {LicenseID: "lic", OverageUses: 2}},
+		overage: []mgmt.Overage{{LicenseID: "lic", LeaseID: "lease-2", Uses: 1}, {LicenseID: "lic", LeaseID: "lease-3", Uses: 1}},
+		audit: []mgmt.Audit{
+			{Action: "checkout", Result: "success", LicenseID: "lic", LeaseID: new("lease-1"), User: "alice", Count: 1},
+			{Action: "checkout", Result: "success", LicenseID: "lic", LeaseID: new("lease-2"), User: "bob", Count: 1, OverageCount: 1},
 			{Action: "checkout", Result: "overage_max_exceeded", LicenseID: "lic", User: "dave", Count: 1},
-			{Action: "return", Result: "success", LicenseID: "lic", LeaseID: "lease-2", User: "bob", Count: 1, OverageCount: 1},
-			{Action: "checkout", Result: "success", LicenseID: "lic", LeaseID: "lease-3", User: "carol", Count: 1, OverageCount: 1},
+			{Action: "return", Result: "success", LicenseID: "lic", LeaseID: new("lease-2"), User: "bob", Count: 1, OverageCount: 1},
+			{Action: "checkout", Result: "success", LicenseID: "lic", LeaseID: new("lease-3"), User: "carol", Count: 1, OverageCount: 1},
 		},
-		proof: proof{Valid: true, Records: 5, Head: "h"},
+		proof: mgmt.AuditProof{Valid: true, Records: 5, Head: "h"},
 	}
 	return t, grants, v
 }
@@ -48,26 +50,26 @@ func TestJudge(t *testing.T) {
 		{"grant gone from the log", func(_ *tenant, v *replicaView) { v.audit = v.audit[1:] }, []flaw{flawLost}},
 		{"lease vanished", func(_ *tenant, v *replicaView) {
 			delete(v.leases, "lease-1")
-			v.licenses["lic"] = licenseRow{LicenseID: "lic", TotalLicenses: 2, InUse: 1, OverageInUse: 1, AvailableSeats: 1}
+			v.licenses["lic"] = mgmt.License{LicenseID: "lic", TotalLicenses: 2, InUse: 1, OverageInUse: 1, Available: 1}
 		}, []flaw{flawLost}},
 		{"lease came back", func(_ *tenant, v *replicaView) {
-			v.leases["lease-2"] = leaseRow{LeaseID: "lease-2", LicenseID: "lic", Count: 1, OverageCount: 1}
+			v.leases["lease-2"] = mgmt.TenantLease{LeaseID: "lease-2", LicenseID: "lic", Count: 1, OverageCount: 1}
 		}, []flaw{flawLost, flawOver}},
-		{"counter off", func(_ *tenant, v *replicaView) { v.licenses["lic"] = licenseRow{LicenseID: "lic", InUse: 1} }, []flaw{flawOver}},
+		{"counter off", func(_ *tenant, v *replicaView) { v.licenses["lic"] = mgmt.License{LicenseID: "lic", InUse: 1} }, []flaw{flawOver}},
 		{"charged twice", func(_ *tenant, v *replicaView) {
 			v.overage = append(v.overage, v.overage[0])
 		}, []flaw{flawCharge, flawDoubled}},
 		{"charge lost", func(_ *tenant, v *replicaView) { v.overage = v.overage[:1] }, []flaw{flawCharge}},
-		{"usage miscounted", func(_ *tenant, v *replicaView) { v.usage["lic"] = usageRow{OverageUses: 3} }, []flaw{flawCharge}},
+		{"usage miscounted", func(_ *tenant, v *replicaView) { v.usage["lic"] = mgmt.Usage{OverageUses: 3} }, []flaw{flawCharge}},
 		{"charge without a grant", func(_ *tenant, v *replicaView) {
-			v.overage = append(v.overage, overageRow{"lic", "lease-9", 1})
-			v.usage["lic"] = usageRow{OverageUses: 3}
+			v.overage = append(v.overage, mgmt.Overage{LicenseID: "lic", LeaseID: "lease-9", Uses: 1})
+			v.usage["lic"] = mgmt.Usage{OverageUses: 3}
 		}, []flaw{flawCharge}},
 		{"one intent, two leases", func(_ *tenant, v *replicaView) {
-			v.audit = append(v.audit, auditRecord{Action: "checkout", Result: "success", LicenseID: "lic", LeaseID: "lease-4", User: "alice", Count: 1})
+			v.audit = append(v.audit, mgmt.Audit{Action: "checkout", Result: "success", LicenseID: "lic", LeaseID: new("lease-4"), User: "alice", Count: 1})
 		}, []flaw{flawDoubled, flawLost}},
 		{"refused and granted", func(_ *tenant, v *replicaView) {
-			v.audit = append(v.audit, auditRecord{Action: "checkout", Result: "success", LicenseID: "lic", LeaseID: "lease-4", User: "dave", Count: 1})
+			v.audit = append(v.audit, mgmt.Audit{Action: "checkout", Result: "success", LicenseID: "lic", LeaseID: new("lease-4"), User: "dave", Count: 1})
 		}, []flaw{flawDoubled}},
 		{"told that nothing happened", func(tn *tenant, _ *replicaView) { tn.pools[0].doubts[0].denied = true }, []flaw{flawPromise}},
 		{"broken chain", func(_ *tenant, v *replicaView) { v.proof.Valid = false }, []flaw{flawChain}},

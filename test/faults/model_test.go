@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
 // TestDecideAgreesWithPool compares the two seat tables, written apart, for
@@ -103,6 +104,6 @@ func TestDoubtsAreResolvedByTheAuditLog(t *testing.T) {
 	p.suspect(doubt{request: request{Kind: opCheckout, User: "u1", Count: 1}, call: 1})
 	p.record(event{Request: request{Kind: opCheckout, User: "u2", Count: 1}, Call: 5, Outcome: outcome{Code: "license_unavailable"}, Return: 6})
 	require.Equal(t, porcupine.Illegal, p.entitlement.linearizable(p.history(nil)))
-	late := map[string]auditRecord{"u1": {LeaseID: "lease-1", Count: 1}}
+	late := map[string]mgmt.Audit{"u1": {LeaseID: new("lease-1"), Count: 1}}
 	require.Equal(t, porcupine.Ok, p.entitlement.linearizable(p.history(late)))
 }

@@ -2,12 +2,13 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
 	"strconv"
 	"time"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
 // moveKinds change in which groups tenants are.
@@ -23,20 +24,6 @@ const (
 	// tenantMovedWithin bounds a tenant's move, with the attempts that a kill spoils.
 	tenantMovedWithin = 2 * readyWithin
 )
-
-// placement is the reply to GET /v1/cluster/placement.
-type placement struct {
-	Moving []struct {
-		Move struct {
-			Stage string `json:"stage"`
-		} `json:"move"`
-	} `json:"moving"`
-}
-
-func (r *rig) placement(ctx context.Context, p *process) (now placement, err error) {
-	err = r.op.get(ctx, p.admin, "/v1/cluster/placement?consistency=linearizable", &now)
-	return now, err
-}
 
 // addGroup adds a group, unless there are enough, and moves a tenant to the latest one.
 func (n *nemesis) addGroup(ctx context.Context) (strike, error) {
@@ -74,17 +61,18 @@ func (n *nemesis) moveTenant(ctx context.Context, to int, kill bool) (strike, er
 	}
 	_, failed := n.rig.operate(asked, "cluster", "move-tenant", t.id, "--to", target, "--wait", tenantMovedWithin.String())
 	err = <-killed
-	var now struct{ Group json.Number }
-	if over := await(ctx, "the end of the move", tenantMovedWithin, func() error {
-		if all, err := n.rig.placement(ctx, asked); err != nil || len(all.Moving) > 0 {
+	var now mgmt.Tenant
+	if over := await(ctx, "the end of the move", tenantMovedWithin, func() (err error) {
+		if all, err := n.rig.op.linearizable(asked.admin).Placement(ctx); err != nil || len(all.Moving) > 0 {
 			return errors.Join(errors.New("a tenant still moves"), err)
 		}
-		return n.rig.op.get(ctx, asked.admin, "/v1/tenants/"+t.id+"?consistency=linearizable", &now)
+		now, err = n.rig.op.linearizable(asked.admin).ShowTenant(ctx, t.id)
+		return err
 	}); over != nil {
 		n.found.add(flawRecovery, "%s %s: %v", t.id, s.Detail, over)
 		return s, over
 	}
-	t.group = now.Group.String()
+	t.group = strconv.FormatInt(now.Group, 10)
 	s.Effective = t.group == target
 	return s, errors.Join(failed, err)
 }
@@ -92,7 +80,7 @@ func (n *nemesis) moveTenant(ctx context.Context, to int, kill bool) (strike, er
 // killWhileCopying kills a node some time after a copy has begun, and starts it again.
 func (n *nemesis) killWhileCopying(ctx context.Context, asked, victim *process, wait time.Duration) error {
 	for giveUp := time.Now().Add(5 * time.Second); time.Now().Before(giveUp) && ctx.Err() == nil; sleep(ctx, 2*time.Millisecond) {
-		if now, err := n.rig.placement(ctx, asked); err == nil && len(now.Moving) > 0 && now.Moving[0].Move.Stage != "waiting" {
+		if now, err := n.rig.op.linearizable(asked.admin).Placement(ctx); err == nil && len(now.Moving) > 0 && mgmt.Value(now.Moving[0].Move).Stage != "waiting" {
 			break
 		}
 	}

@@ -10,6 +10,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
 // strike is one fault and what came of it.
@@ -198,9 +200,9 @@ func (n *nemesis) other(not *process) *process {
 // follower returns a node that votes in a group which p leads; any other than p
 // where none is known.
 func (n *nemesis) follower(ctx context.Context, p *process) *process {
-	view, _ := n.rig.op.cluster(ctx, p.admin)
+	view, _ := n.rig.op.at(p.admin).Cluster(ctx)
 	for _, g := range view.Groups {
-		if g.leader() != p.id {
+		if mgmt.Value(g.Leader) != p.id {
 			continue
 		}
 		for _, i := range n.rng.Perm(len(g.Replicas)) {
@@ -352,7 +354,7 @@ func refuses(url string) bool {
 // last is.
 func (n *nemesis) silent(ctx context.Context, p *process) bool {
 	for range 20 {
-		if n.rig.op.getWithin(ctx, p.admin, "/healthz", 300*time.Millisecond, nil) != nil {
+		if _, err := n.rig.op.within(p.admin, 300*time.Millisecond).Health(ctx); err != nil {
 			return true
 		}
 		sleep(ctx, 5*time.Millisecond)
@@ -367,13 +369,13 @@ func (n *nemesis) deposed(ctx context.Context, p *process) bool {
 			if q == p || !q.serving() {
 				continue
 			}
-			view, err := n.rig.op.cluster(ctx, q.admin)
+			view, err := n.rig.op.at(q.admin).Cluster(ctx)
 			if err != nil {
 				return err
 			}
 			for _, g := range view.Groups {
-				if g.leader() == p.id {
-					return fmt.Errorf("%s still sees it lead group %s", q.id, g.ID)
+				if mgmt.Value(g.Leader) == p.id {
+					return fmt.Errorf("%s still sees it lead group %d", q.id, g.ID)
 				}
 			}
 			return nil

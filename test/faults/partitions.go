@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
 // partitionKinds need network namespaces. Clients reach every node throughout,
@@ -101,8 +103,8 @@ func (n *nemesis) split(ctx context.Context) (strike, error) {
 	s.Effective = !n.rig.cfg.network.reaches(apart[0], n.rig.address(rest[0]).raft) && !n.rig.cfg.network.reaches(rest[1], n.rig.address(apart[1]).raft)
 	sleep(ctx, lasts)
 	s.Detail = fmt.Sprintf("for %.0f s", lasts.Seconds())
-	if view, err := n.rig.op.cluster(ctx, n.rig.nodes[apart[0]].admin); err == nil {
-		s.Detail += ", the others are then " + view.member(n.rig.nodes[rest[0]].id).State
+	if view, err := n.rig.op.at(n.rig.nodes[apart[0]].admin).Cluster(ctx); err == nil {
+		s.Detail += ", the others are then " + member(view, n.rig.nodes[rest[0]].id).State
 	}
 	return s, n.rig.cfg.network.split(apart, false)
 }
@@ -171,6 +173,6 @@ func (n *nemesis) gag(leader, follower int, cut bool) error {
 
 // leadsSomething reports whether a node holds itself for a group's leader.
 func (n *nemesis) leadsSomething(ctx context.Context, p *process) bool {
-	view, err := n.rig.op.cluster(ctx, p.admin)
-	return err == nil && slices.ContainsFunc(view.Groups, func(g groupView) bool { return g.leader() == p.id })
+	view, err := n.rig.op.at(p.admin).Cluster(ctx)
+	return err == nil && slices.ContainsFunc(view.Groups, func(g mgmt.Group) bool { return mgmt.Value(g.Leader) == p.id })
 }

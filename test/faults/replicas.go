@@ -4,33 +4,34 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/url"
 	"strconv"
 	"sync"
 	"time"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
 // replicaView is everything a node's replica says about a tenant.
 type replicaView struct {
-	licenses map[string]licenseRow
-	leases   map[string]leaseRow
-	usage    map[string]usageRow
-	overage  []overageRow
-	audit    []auditRecord
-	proof    proof
+	licenses map[string]mgmt.License
+	leases   map[string]mgmt.TenantLease
+	usage    map[string]mgmt.Usage
+	overage  []mgmt.Overage
+	audit    []mgmt.Audit
+	proof    mgmt.AuditProof
 }
 
 // readReplica reads a tenant's whole state on one node.
 func readReplica(ctx context.Context, o *operator, base string, t *tenant, months []string) (*replicaView, error) {
-	v := &replicaView{licenses: map[string]licenseRow{}, leases: map[string]leaseRow{}, usage: map[string]usageRow{}}
-	licenses, err := list[licenseRow](ctx, o, base, t.id, "licenses", nil)
+	v := &replicaView{licenses: map[string]mgmt.License{}, leases: map[string]mgmt.TenantLease{}, usage: map[string]mgmt.Usage{}}
+	licenses, err := mgmt.All(o.at(base).TenantLicenses(ctx, t.id))
 	if err != nil {
 		return nil, err
 	}
 	for _, l := range licenses {
 		v.licenses[l.LicenseID] = l
 	}
-	leases, err := list[leaseRow](ctx, o, base, t.id, "leases", nil)
+	leases, err := mgmt.All(o.at(base).TenantLeases(ctx, t.id, mgmt.TenantLeasesParams{}))
 	if err != nil {
 		return nil, err
 	}
@@ -40,15 +41,16 @@ func readReplica(ctx context.Context, o *operator, base string, t *tenant, month
 	if err := v.readMonths(ctx, o, base, t, months); err != nil {
 		return nil, err
 	}
-	if v.audit, err = list[auditRecord](ctx, o, base, t.id, "audit", nil); err != nil {
+	if v.audit, err = mgmt.All(o.at(base).TenantAudit(ctx, t.id, mgmt.TenantAuditParams{})); err != nil {
 		return nil, err
 	}
-	return v, o.getWithin(ctx, base, "/v1/tenants/"+t.id+"/audit/verify", time.Minute, &v.proof)
+	v.proof, err = o.within(base, time.Minute).VerifyAudit(ctx, t.id)
+	return v, err
 }
 
 func (v *replicaView) readMonths(ctx context.Context, o *operator, base string, t *tenant, months []string) error {
 	for _, m := range months {
-		usage, err := list[usageRow](ctx, o, base, t.id, "usage", url.Values{"month": {m}})
+		usage, err := mgmt.All(o.at(base).TenantUsage(ctx, t.id, mgmt.TenantUsageParams{Month: m}))
 		if err != nil {
 			return err
 		}
@@ -60,7 +62,7 @@ func (v *replicaView) readMonths(ctx context.Context, o *operator, base string, 
 			sum.PeakInUse = max(sum.PeakInUse, u.PeakInUse)
 			v.usage[u.LicenseID] = sum
 		}
-		overage, err := list[overageRow](ctx, o, base, t.id, "overage", url.Values{"month": {m}})
+		overage, err := mgmt.All(o.at(base).TenantOverage(ctx, t.id, mgmt.TenantOverageParams{Month: m}))
 		if err != nil {
 			return err
 		}
@@ -105,10 +107,10 @@ func (r *rig) compareHashes(ctx context.Context, group string) error {
 	if err != nil {
 		return err
 	}
-	var first stateHash
+	var first mgmt.StateHash
 	for i, n := range holders {
-		var h stateHash
-		if err := r.op.get(ctx, n.admin, "/v1/groups/"+group+"/hash", &h); err != nil {
+		h, err := r.op.at(n.admin).GroupHash(ctx, group)
+		if err != nil {
 			return err
 		}
 		switch {
@@ -133,7 +135,7 @@ func (r *rig) holders(ctx context.Context, group string) ([]*process, error) {
 	}
 	var nodes []*process
 	for _, g := range view.Groups {
-		if g.ID.String() != group {
+		if groupID(g) != group {
 			continue
 		}
 		for _, rep := range g.Replicas {

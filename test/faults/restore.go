@@ -86,7 +86,7 @@ func (r *rig) startRestored(ctx context.Context, backups, kek string) error {
 	if err := first.start(); err != nil {
 		return err
 	}
-	if err := await(ctx, "a restored node", 2*readyWithin, func() error { return r.op.get(ctx, first.admin, "/readyz", nil) }); err != nil {
+	if err := await(ctx, "a restored node", 2*readyWithin, func() error { return r.op.ready(ctx, first.admin) }); err != nil {
 		return fmt.Errorf("%w\n%s", err, first.logTail(8))
 	}
 	for _, p := range r.nodes[1:] {

@@ -18,6 +18,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/freeport"
 )
 
@@ -234,7 +235,7 @@ func (r *rig) awaitHealthy(ctx context.Context) error {
 			if !n.serving() {
 				return fmt.Errorf("%s does not run", n.id)
 			}
-			if err := r.op.get(ctx, n.admin, "/readyz", nil); err != nil {
+			if err := r.op.ready(ctx, n.admin); err != nil {
 				return err
 			}
 		}
@@ -250,18 +251,18 @@ func (r *rig) awaitHealthy(ctx context.Context) error {
 // address where that one is, and knows all voters of each group.
 func (r *rig) seesEveryone(ctx context.Context) error {
 	for _, n := range r.nodes {
-		view, err := r.op.cluster(ctx, n.admin)
+		view, err := r.op.at(n.admin).Cluster(ctx)
 		if err != nil {
 			return err
 		}
 		for i, other := range r.nodes {
-			if m := view.member(other.id); m.State != "alive" || m.Raft != r.address(i).raft {
+			if m := member(view, other.id); m.State != "alive" || m.Raft != r.address(i).raft {
 				return fmt.Errorf("%s sees %s %q at %s, and it runs at %s", n.id, other.id, m.State, m.Raft, r.address(i).raft)
 			}
 		}
 		for _, g := range view.Groups {
-			if voters := g.voters(); voters < min(3, r.cfg.founders) {
-				return fmt.Errorf("%s sees %d voters of group %s", n.id, voters, g.ID)
+			if voters := votersOf(g); voters < min(3, r.cfg.founders) {
+				return fmt.Errorf("%s sees %d voters of group %d", n.id, voters, g.ID)
 			}
 		}
 	}
@@ -277,11 +278,11 @@ func (r *rig) leaders(ctx context.Context) (map[string]*process, error) {
 	}
 	byGroup := map[string]*process{}
 	for _, g := range view.Groups {
-		n := r.node(g.leader())
+		n := r.node(mgmt.Value(g.Leader))
 		if n == nil {
-			return nil, fmt.Errorf("group %s has no leader", g.ID)
+			return nil, fmt.Errorf("group %d has no leader", g.ID)
 		}
-		byGroup[g.ID.String()] = n
+		byGroup[groupID(g)] = n
 	}
 	if want := r.cfg.groups + r.added + 1; len(byGroup) < want {
 		return nil, fmt.Errorf("%d groups are known, want %d", len(byGroup), want)
@@ -290,18 +291,18 @@ func (r *rig) leaders(ctx context.Context) (map[string]*process, error) {
 }
 
 // view asks the first node that answers for the state of the cluster.
-func (r *rig) view(ctx context.Context) (clusterView, error) {
+func (r *rig) view(ctx context.Context) (mgmt.Cluster, error) {
 	err := errors.New("no node runs")
 	for _, n := range r.nodes {
 		if !n.serving() {
 			continue
 		}
-		var v clusterView
-		if v, err = r.op.cluster(ctx, n.admin); err == nil {
+		var v mgmt.Cluster
+		if v, err = r.op.at(n.admin).Cluster(ctx); err == nil {
 			return v, nil
 		}
 	}
-	return clusterView{}, err
+	return mgmt.Cluster{}, err
 }
 
 // node finds a node by id; nil: none.
@@ -319,7 +320,7 @@ func (r *rig) terms(ctx context.Context) (uint64, error) {
 	view, err := r.view(ctx)
 	var sum uint64
 	for _, g := range view.Groups {
-		sum += g.Term
+		sum += uint64(g.Term)
 	}
 	return sum, err
 }

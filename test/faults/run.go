@@ -14,6 +14,7 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/plant"
 )
 
@@ -346,7 +347,7 @@ func (f *faultRun) judge(ctx context.Context, months []string) {
 // judgeTenant compares every replica with what clients were told and returns
 // what took effect without anybody being told; false: a replica can't be read.
 // Each of first gets every replica before.
-func (f *faultRun) judgeTenant(ctx context.Context, t *tenant, months []string, first ...func(string, *replicaView)) (late map[string]auditRecord, read bool) {
+func (f *faultRun) judgeTenant(ctx context.Context, t *tenant, months []string, first ...func(string, *replicaView)) (late map[string]mgmt.Audit, read bool) {
 	views, err := f.rig.readAll(ctx, t, months)
 	if err != nil {
 		f.found.add(flawRecovery, "read %s on every replica: %v", t.id, err)
@@ -355,13 +356,13 @@ func (f *faultRun) judgeTenant(ctx context.Context, t *tenant, months []string, 
 	f.work.mu.Lock()
 	j := newJudge(f.found, t, f.work.grants)
 	f.work.mu.Unlock()
-	var head proof
+	var head mgmt.AuditProof
 	for node, v := range views {
 		for _, look := range first {
 			look(node, v)
 		}
 		late = j.look(node, v)
-		if head != (proof{}) && v.proof != head {
+		if head != (mgmt.AuditProof{}) && v.proof != head {
 			f.found.add(flawDiverged, "%s: audit heads differ between replicas: %+v, %+v", t.id, head, v.proof)
 		}
 		head = v.proof
@@ -370,7 +371,7 @@ func (f *faultRun) judgeTenant(ctx context.Context, t *tenant, months []string, 
 }
 
 // checkHistories looks for a linearization of each pool, two pools at a time.
-func (f *faultRun) checkHistories(t *tenant, late map[string]auditRecord) {
+func (f *faultRun) checkHistories(t *tenant, late map[string]mgmt.Audit) {
 	slots := make(chan struct{}, 2)
 	var wg sync.WaitGroup
 	for _, p := range t.pools {

@@ -13,6 +13,8 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
 // busy runs the clients for a while, with meanwhile beside them.
@@ -249,7 +251,7 @@ func (f *faultRun) wake(sleeper *process, p *pool) (bool, error) {
 			op := &operation{client: -1, pool: p, req: request{Kind: opRead}}
 			sent.Done()
 			ans := f.rig.gate.do(node, op.attempt(), 5*time.Second)
-			var row licenseRow
+			var row mgmt.License
 			if ans.fate == definite && ans.status == http.StatusOK && json.Unmarshal(ans.body, &row) == nil && row.InUse == 0 {
 				wrong.Store(true)
 				f.found.add(flawStale, "%s read %.200s after a seat was granted elsewhere", sleeper.id, ans.body)

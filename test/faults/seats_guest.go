@@ -7,6 +7,8 @@ import (
 	"net/http"
 	"sync"
 	"time"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
 const (
@@ -319,13 +321,13 @@ func (c *seatClient) read() {
 	if ans.fate != definite {
 		return
 	}
-	var row licenseRow
+	var row mgmt.License
 	if ans.status != http.StatusOK || json.Unmarshal(ans.body, &row) != nil {
 		c.work.found.add(flawReply, "license %s: %d %.300s", c.pool.license, ans.status, ans.body)
 		return
 	}
 	c.count(&c.tally.Reads)
-	if row.InUse+row.Held+row.Reserved+row.AvailableSeats != seatsOfPool || min(row.InUse, row.Held, row.Reserved, row.AvailableSeats) < 0 ||
+	if row.InUse+row.Held+row.Reserved+row.Available != seatsOfPool || min(row.InUse, row.Held, row.Reserved, row.Available) < 0 ||
 		row.Borrowed > min(row.InUse, c.pool.terms.borrowable) {
 		c.work.found.add(flawOver, "%s seats do not add up to %d: %+v", c.pool.terms.name, seatsOfPool, row)
 	}

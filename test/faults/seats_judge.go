@@ -9,6 +9,8 @@ import (
 	"net/http"
 	"slices"
 	"time"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
 // seatTally counts what the guests did.
@@ -234,16 +236,17 @@ func (f *faultRun) judgeSeats(ctx context.Context, months []string) {
 
 // endsAsTold: a lease is live unless it was returned, borrowed for as long as was acknowledged, and nothing is kept
 // for anybody but the owner of a reservation.
-func (s *seatTerms) endsAsTold(found *findings, node string, visits []visit, v *replicaView, row licenseRow) {
+func (s *seatTerms) endsAsTold(found *findings, node string, visits []visit, v *replicaView, row mgmt.License) {
 	for i := range visits {
 		told := &visits[i]
 		l, live := v.leases[told.lease]
+		expires, _ := time.Parse(time.RFC3339, mgmt.Value(l.ExpiresAt)) // what is no time counts as too early
 		switch {
 		case told.granted == 0:
 		case live != (told.returned == 0):
 			found.add(flawLost, "%s seats on %s: %s of %v: live %t, returned %t", s.name, node, told.lease, told, live, told.returned > 0)
-		case live && (l.Borrowed != (told.manner == borrows) || l.ExpiresAt.Before(told.expires)):
-			found.add(flawLost, "%s seats on %s: %v was told of a lease until %s, and has %+v", s.name, node, told, told.expires, l)
+		case live && (l.Borrowed != (told.manner == borrows) || expires.Before(told.expires)):
+			found.add(flawLost, "%s seats on %s: %v was told of a lease until %s, and has %+v until %s", s.name, node, told, told.expires, l, expires)
 		}
 	}
 	reserved, borrowed := s.reserved, int64(0)

@@ -11,6 +11,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
 // tenantSpec is a tenant to create.
@@ -52,6 +54,9 @@ func (r *rig) createTenant(ctx context.Context, spec tenantSpec, flags ...string
 	return t, nil
 }
 
+// maxPages bounds a list: a cursor that never ends is a fault of its own.
+const maxPages = 20_000
+
 // loadPools lists the tenant's licenses and finds its group.
 func (r *rig) loadPools(ctx context.Context, t *tenant) error {
 	cursor := ""
@@ -61,8 +66,8 @@ func (r *rig) loadPools(ctx context.Context, t *tenant) error {
 			return err
 		}
 		var page struct {
-			Items []licenseRow `json:"items"`
-			Next  *string      `json:"next_cursor"`
+			Items []mgmt.License `json:"items"`
+			Next  *string        `json:"next_cursor"`
 		}
 		if err := json.Unmarshal(ans.body, &page); err != nil {
 			return fmt.Errorf("licenses: %w in %.300s", err, ans.body)

@@ -1,11 +1,10 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"fmt"
-	"net/http"
-	"strings"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
 // upgradeSteps take a cluster from one release to the next while clients work: there,
@@ -36,7 +35,7 @@ func (n *nemesis) roll(ctx context.Context, older bool) (strike, error) {
 		if older {
 			continue
 		}
-		if err := n.rig.op.upgrade(ctx, p.admin, `{"hold":true}`); err != nil {
+		if _, err := n.rig.op.at(p.admin).UpgradeCluster(ctx, mgmt.Upgrade{Hold: new(true)}); err != nil {
 			return s, err
 		}
 	}
@@ -51,13 +50,13 @@ func (n *nemesis) finishUpgrade(ctx context.Context) (strike, error) {
 		return s, err
 	}
 	for _, p := range n.rig.nodes {
-		if err := n.rig.op.upgrade(ctx, p.admin, `{"hold":false}`); err != nil {
+		if _, err := n.rig.op.at(p.admin).UpgradeCluster(ctx, mgmt.Upgrade{Hold: new(false)}); err != nil {
 			return s, err
 		}
 	}
 	err = await(ctx, "the next format", readyWithin, func() error {
 		for _, p := range n.rig.nodes {
-			v, err := n.rig.op.cluster(ctx, p.admin)
+			v, err := n.rig.op.at(p.admin).Cluster(ctx)
 			if err != nil {
 				return err
 			}
@@ -93,27 +92,4 @@ func (n *nemesis) goBackLate(context.Context) (strike, error) {
 	}
 	p.older = false
 	return s, p.start()
-}
-
-// upgrade sends POST /v1/cluster/upgrade.
-func (o *operator) upgrade(ctx context.Context, base, body string) error {
-	ctx, cancel := context.WithTimeout(ctx, operatorTimeout)
-	defer cancel()
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, base+"/v1/cluster/upgrade", strings.NewReader(body))
-	if err != nil {
-		return err
-	}
-	req.Header.Set("Authorization", "Bearer "+o.token)
-	req.Header.Set("Content-Type", "application/json")
-	resp, err := o.client.Do(req)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = resp.Body.Close() }()
-	if resp.StatusCode != http.StatusOK {
-		var answer bytes.Buffer
-		_, _ = answer.ReadFrom(resp.Body)
-		return fmt.Errorf("POST /v1/cluster/upgrade %s: %s: %.300s", body, resp.Status, answer.String())
-	}
-	return nil
 }

@@ -7,6 +7,8 @@ import (
 	"net/http"
 	"net/url"
 	"time"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
 // held is a live lease of a client.
@@ -181,7 +183,7 @@ func (c *client) readOwnWrite(h held, user, applied string) {
 		return
 	}
 	c.w.tally.freshReads.Add(1)
-	var page struct{ Items []leaseRow }
+	var page struct{ Items []mgmt.TenantLease }
 	if ans.status != http.StatusOK || json.Unmarshal(ans.body, &page) != nil {
 		c.w.found.add(flawReply, "leases of %s: %d %.300s", user, ans.status, ans.body)
 		return
@@ -209,7 +211,7 @@ func (w *workload) readPool(id int, p *pool, node int, within time.Duration) boo
 	if ans.fate != definite {
 		return false
 	}
-	var row licenseRow
+	var row mgmt.License
 	if ans.status != http.StatusOK || json.Unmarshal(ans.body, &row) != nil {
 		w.found.add(flawReply, "license %s: %d %.300s", p.license, ans.status, ans.body)
 		return false

@@ -1,7 +1,7 @@
 # `make check` lints api/openapi.yaml, generates a client of it in four languages, and has each
 # check a seat out of a real server. Needs Go, Node.js 20, Python 3.11, a JDK 17 and Maven.
 # Tools and generated code are in build/. The versions are in package.json, python/requirements.txt,
-# go/go.mod and java/pom.xml.
+# java/pom.xml and ../../.ci/tool.
 
 SHELL := bash
 .SHELLFLAGS := -euo pipefail -c
@@ -78,8 +78,7 @@ build/go.built: $(SPEC) $(wildcard go/*) | build/go.mod
 	rm -rf build/go
 	cp -r go build/go
 	mkdir build/go/api
-	cd build/go && GOGC=400 go build $(GO) -buildvcs=false -o generate tool
-	cd build/go && ./generate -config config.yaml $(abspath $(SPEC))
+	cd build/go && "$$($(abspath ../../.ci/tool) oapi-codegen)" -config config.yaml $(abspath $(SPEC))
 	cd build/go && GOGC=400 go build $(GO) -buildvcs=false -o check .
 	touch $@
 

@@ -3,14 +3,13 @@ package manage
 import (
 	"cmp"
 	"fmt"
-	"net/http"
-	"net/url"
 	"strconv"
 
 	"github.com/spf13/cobra"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
 // NewAuditCommand returns the command `audit`.
@@ -23,10 +22,7 @@ func NewAuditCommand() *cobra.Command {
 // auditProof is the result of verifying a hash chain.
 type auditProof struct {
 	TenantID string `json:"tenant_id,omitempty"` // empty: the operators' log
-	Valid    bool   `json:"valid"`
-	Records  int64  `json:"records"`
-	Head     string `json:"head"`
-	Detail   string `json:"detail,omitempty"`
+	mgmt.AuditProof
 }
 
 func newAuditVerifyCommand() *cobra.Command {
@@ -47,12 +43,10 @@ replica, run it against each node: logs with the same head are identical.
   cloudlicenses audit verify --operators`,
 		Args: cmdutil.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			path := "/v1/tenants/" + url.PathEscape(tenant) + "/audit/verify"
 			switch err := core.TenantID(tenant).Validate(); {
 			case operators && tenant != "":
 				return cmdutil.Usagef("use either --tenant or --operators")
 			case operators:
-				path = "/v1/audit/verify"
 			case tenant == "":
 				return cmdutil.Usagef("--tenant is missing: set the tenant's ID, or --operators")
 			case err != nil:
@@ -62,7 +56,13 @@ replica, run it against each node: logs with the same head are identical.
 				return err
 			}
 			proof := auditProof{TenantID: tenant}
-			if err := op.call(cmd.Context(), http.MethodGet, path, nil, &proof); err != nil {
+			var err error
+			if operators {
+				proof.AuditProof, err = op.local().VerifyOperatorsAudit(cmd.Context())
+			} else {
+				proof.AuditProof, err = op.local().VerifyAudit(cmd.Context(), tenant)
+			}
+			if err != nil {
 				return err
 			}
 			if err := proof.print(cmd, op.output); err != nil || proof.Valid {

@@ -1,10 +1,7 @@
 package manage
 
 import (
-	"encoding/json"
 	"fmt"
-	"net/http"
-	"net/url"
 	"strconv"
 	"strings"
 	"time"
@@ -14,6 +11,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
 // NewBillingCommand returns the command `billing`.
@@ -30,32 +28,11 @@ func (p *periodFlag) addTo(fs *pflag.FlagSet) {
 	fs.StringVar((*string)(p), "period", "", "month of the statement, such as 2025-11 (default: the current month)")
 }
 
-// query validates the period and appends it to path.
-func (p periodFlag) query(path string) (string, error) {
-	if p == "" {
-		return path, nil
+func (p periodFlag) check() error {
+	if _, err := time.Parse("2006-01", string(p)); err != nil && p != "" {
+		return cmdutil.Usagef("--period %q: want a month such as 2025-11", string(p))
 	}
-	if _, err := time.Parse("2006-01", string(p)); err != nil {
-		return "", cmdutil.Usagef("--period %q: want a month such as 2025-11", string(p))
-	}
-	return path + "?" + url.Values{"period": {string(p)}}.Encode(), nil
-}
-
-// revenueShare is the reply to GET /v1/billing/revenue-share.
-type revenueShare struct {
-	Period  string `json:"period"`
-	Vendors []struct {
-		VendorID    string      `json:"vendor_id"`
-		Revenue     json.Number `json:"overage_revenue"`
-		BasisPoints int64       `json:"basis_points"`
-		Share       json.Number `json:"share"`
-		Currency    string      `json:"currency"`
-	} `json:"vendors"`
-	Totals []struct {
-		Currency string      `json:"currency"`
-		Share    json.Number `json:"share"`
-	} `json:"totals"`
-	Failed []string `json:"failed"`
+	return nil
 }
 
 func percent(basisPoints int64) string {
@@ -72,15 +49,14 @@ func newRevenueShareCommand() *cobra.Command {
   cloudlicenses billing revenue-share --output json`,
 		Args: cmdutil.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			path, err := period.query("/v1/billing/revenue-share")
-			if err != nil {
+			if err := period.check(); err != nil {
 				return err
 			}
 			if err := op.connect(); err != nil {
 				return err
 			}
-			var s revenueShare
-			if err := op.call(cmd.Context(), http.MethodGet, path, nil, &s); err != nil {
+			s, err := op.local().RevenueShare(cmd.Context(), mgmt.RevenueShareParams{Period: string(period)})
+			if err != nil {
 				return err
 			}
 			if op.output == cmdutil.OutputJSON {
@@ -88,7 +64,7 @@ func newRevenueShareCommand() *cobra.Command {
 			}
 			t := cmdutil.Table{Header: []string{"PERIOD", "VENDOR", "OVERAGE REVENUE", "RATE", "SHARE", "CURRENCY"}}
 			for _, v := range s.Vendors {
-				t.Add(s.Period, v.VendorID, v.Revenue.String(), percent(v.BasisPoints), v.Share.String(), v.Currency)
+				t.Add(s.Period, v.VendorID, v.OverageRevenue.String(), percent(v.BasisPoints), v.Share.String(), v.Currency)
 			}
 			for _, vendor := range s.Failed {
 				t.Add(s.Period, vendor, "does not add up", "", "", "")
@@ -102,19 +78,6 @@ func newRevenueShareCommand() *cobra.Command {
 	op.addTo(cmd)
 	period.addTo(cmd.Flags())
 	return cmd
-}
-
-// planFee is an item of GET /v1/billing/plans.
-type planFee struct {
-	TenantID string `json:"tenant_id"`
-	Lines    []struct {
-		Plan   string      `json:"plan"`
-		Start  string      `json:"start"`
-		End    string      `json:"end"`
-		Amount json.Number `json:"amount"`
-	} `json:"lines"`
-	Total    json.Number `json:"total"`
-	Currency string      `json:"currency"`
 }
 
 func newPlanFeesCommand() *cobra.Command {
@@ -131,14 +94,13 @@ func newPlanFeesCommand() *cobra.Command {
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			path, err := period.query("/v1/billing/plans")
-			if err != nil {
+			if err := period.check(); err != nil {
 				return err
 			}
 			if err := op.connect(); err != nil {
 				return err
 			}
-			fees, err := listAll[planFee](cmd.Context(), op, path)
+			fees, err := mgmt.All(op.PlanFees(cmd.Context(), mgmt.PlanFeesParams{Period: string(period)}))
 			if err != nil {
 				return err
 			}
@@ -165,8 +127,8 @@ func newPlanFeesCommand() *cobra.Command {
 	return cmd
 }
 
-func feesOf(fees []planFee, tenant string) []planFee {
-	var of []planFee
+func feesOf(fees []mgmt.PlanFee, tenant string) []mgmt.PlanFee {
+	var of []mgmt.PlanFee
 	for _, f := range fees {
 		if f.TenantID == tenant {
 			of = append(of, f)
@@ -192,12 +154,8 @@ func newSetShareCommand() *cobra.Command {
 			if err := op.connect(); err != nil {
 				return err
 			}
-			var set struct {
-				VendorID    string `json:"vendor_id"`
-				BasisPoints int64  `json:"basis_points"`
-			}
-			body := map[string]int64{"basis_points": points}
-			if err := op.call(cmd.Context(), http.MethodPut, "/v1/vendors/"+url.PathEscape(args[0])+"/revenue-share", body, &set); err != nil {
+			set, err := op.SetRevenueShare(cmd.Context(), args[0], mgmt.RevenueShareChange{BasisPoints: points})
+			if err != nil {
 				return err
 			}
 			if op.output == cmdutil.OutputJSON {

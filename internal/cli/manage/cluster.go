@@ -4,15 +4,14 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
 
-	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil"
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
 // NewClusterCommand returns the command `cluster`.
@@ -26,47 +25,17 @@ func NewClusterCommand() *cobra.Command {
 		newClusterRecoverCommand(), newClusterSkipEntryCommand())
 }
 
-// clusterStatus is the reply to GET /v1/cluster.
+// clusterStatus is a cluster as one node sees it, and what askNodes adds.
 type clusterStatus struct {
-	Format uint8         `json:"format"`
-	Nodes  []nodeStatus  `json:"nodes"`
-	Groups []groupStatus `json:"groups"`
+	mgmt.Cluster
 
 	warnings map[string][]string // what is wrong with a node alone
 	since    map[string]string   // since when something is as it is, such as "node n3 dead"
 }
 
-type nodeStatus struct {
-	ID          string `json:"id"`
-	State       string `json:"state"`
-	HTTP        string `json:"http"`
-	Admin       string `json:"admin,omitempty"`
-	Region      string `json:"region"`
-	Zone        string `json:"zone"`
-	Version     string `json:"version"`
-	Format      uint8  `json:"format"`
-	HoldsFormat bool   `json:"holds_format"`
-	Since       string `json:"since,omitempty"`
-	Leaves      bool   `json:"leaves,omitempty"`
-	Drained     bool   `json:"drained,omitempty"`
-}
-
-type groupStatus struct {
-	ID          uint32          `json:"id"`
-	Kind        string          `json:"kind"`
-	Leader      *string         `json:"leader"`
-	Term        uint64          `json:"term"`
-	CommitIndex uint64          `json:"commit_index"`
-	Replicas    []replicaStatus `json:"replicas"`
-}
-
-type replicaStatus struct {
-	Node         string        `json:"node"`
-	Role         string        `json:"role"`
-	AppliedIndex uint64        `json:"applied_index"`
-	DiffersFrom  []string      `json:"differs_from,omitempty"`
-	Behind       bool          `json:"behind,omitempty"`
-	Halt         *cluster.Halt `json:"halt,omitempty"`
+func (o *operator) status(ctx context.Context) (*clusterStatus, error) {
+	cluster, err := o.Cluster(ctx)
+	return &clusterStatus{Cluster: cluster}, err
 }
 
 func newClusterStatusCommand() *cobra.Command {
@@ -82,8 +51,8 @@ func newClusterStatusCommand() *cobra.Command {
 			if err := op.connect(); err != nil {
 				return err
 			}
-			var status clusterStatus
-			if err := op.call(cmd.Context(), http.MethodGet, "/v1/cluster", nil, &status); err != nil {
+			status, err := op.status(cmd.Context())
+			if err != nil {
 				return err
 			}
 			if op.output == cmdutil.OutputJSON {
@@ -93,18 +62,18 @@ func newClusterStatusCommand() *cobra.Command {
 			if err := status.print(cmd); err != nil {
 				return err
 			}
-			var left outboxStatus
 			patience := operatorTimeout
-			if slices.ContainsFunc(status.Groups, func(g groupStatus) bool { return g.Leader == nil }) {
+			if slices.ContainsFunc(status.Groups, func(g mgmt.Group) bool { return g.Leader == nil }) {
 				patience = nodePatience
 			}
 			ctx, cancel := context.WithTimeout(cmd.Context(), patience)
 			defer cancel()
-			if err := op.call(ctx, http.MethodGet, "/v1/outbox", nil, &left); err != nil {
+			left, err := op.local().Outbox(ctx)
+			if err != nil {
 				_, err = fmt.Fprintf(cmd.ErrOrStderr(), "\nThe outbox can't be read: %v\n", err) // a group may have no leader
 				return err
 			}
-			return left.print(cmd.OutOrStdout())
+			return printOutbox(cmd.OutOrStdout(), left)
 		},
 	}
 	op.addTo(cmd)
@@ -128,10 +97,6 @@ func (s *clusterStatus) print(cmd *cobra.Command) error {
 	}
 	groups := cmdutil.Table{Header: []string{"GROUP", "KIND", "LEADER", "TERM", "COMMIT", "REPLICAS (applied)"}}
 	for _, g := range s.Groups {
-		leader := ""
-		if g.Leader != nil {
-			leader = *g.Leader
-		}
 		replicas := make([]string, len(g.Replicas))
 		for i, r := range g.Replicas {
 			if r.Halt != nil {
@@ -139,8 +104,7 @@ func (s *clusterStatus) print(cmd *cobra.Command) error {
 			}
 			replicas[i] = fmt.Sprintf("%s:%s(%d)", r.Node, r.Role, r.AppliedIndex)
 		}
-		groups.Add(strconv.FormatUint(uint64(g.ID), 10), g.Kind, leader, strconv.FormatUint(g.Term, 10),
-			strconv.FormatUint(g.CommitIndex, 10), strings.Join(replicas, " "))
+		groups.Add(number(g.ID), g.Kind, mgmt.Value(g.Leader), number(g.Term), number(g.CommitIndex), strings.Join(replicas, " "))
 	}
 	if _, err := fmt.Fprintln(cmd.OutOrStdout()); err != nil {
 		return err
@@ -148,34 +112,16 @@ func (s *clusterStatus) print(cmd *cobra.Command) error {
 	return groups.Print(cmd.OutOrStdout())
 }
 
-// outboxStatus is the reply to GET /v1/outbox.
-type outboxStatus struct {
-	Groups []struct {
-		ID       uint32       `json:"id"`
-		Pending  outboxCounts `json:"pending"`
-		Dead     outboxCounts `json:"dead"`
-		OldestAt *string      `json:"oldest_at"`
-	} `json:"groups"`
-}
+func number(n int64) string { return strconv.FormatInt(n, 10) }
 
-type outboxCounts struct {
-	Mails    int64 `json:"mails"`
-	Webhooks int64 `json:"webhooks"`
-}
-
-// print lists what is pending or has failed; it prints nothing if everything was delivered.
-func (s *outboxStatus) print(w io.Writer) error {
+// printOutbox lists what is pending or has failed; it prints nothing if everything was delivered.
+func printOutbox(w io.Writer, s mgmt.Outbox) error {
 	left := cmdutil.Table{Header: []string{"OUTBOX OF GROUP", "MAILS", "WEBHOOKS", "OLDEST", "FAILED MAILS", "FAILED WEBHOOKS"}}
 	for _, g := range s.Groups {
-		if g.Pending == (outboxCounts{}) && g.Dead == (outboxCounts{}) {
+		if g.Pending == (mgmt.OutboxCounts{}) && g.Dead == (mgmt.OutboxCounts{}) {
 			continue
 		}
-		oldest := ""
-		if g.OldestAt != nil {
-			oldest = *g.OldestAt
-		}
-		number := func(n int64) string { return strconv.FormatInt(n, 10) }
-		left.Add(number(int64(g.ID)), number(g.Pending.Mails), number(g.Pending.Webhooks), oldest, number(g.Dead.Mails), number(g.Dead.Webhooks))
+		left.Add(number(g.ID), number(g.Pending.Mails), number(g.Pending.Webhooks), mgmt.Value(g.OldestAt), number(g.Dead.Mails), number(g.Dead.Webhooks))
 	}
 	if len(left.Rows) == 0 {
 		return nil
@@ -210,19 +156,14 @@ func newClusterJoinCommand() *cobra.Command {
 			if err := op.connect(); err != nil {
 				return err
 			}
-			request := struct {
-				Addresses []string `json:"addresses"`
-			}{args}
-			var reply struct {
-				Joined int `json:"joined"`
-			}
-			if err := op.call(cmd.Context(), http.MethodPost, "/v1/cluster/join", request, &reply); err != nil {
+			reply, err := op.JoinCluster(cmd.Context(), mgmt.Join{Addresses: args})
+			if err != nil {
 				return err
 			}
 			if op.output == cmdutil.OutputJSON {
 				return cmdutil.PrintJSON(cmd.OutOrStdout(), reply)
 			}
-			_, err := fmt.Fprintf(cmd.OutOrStdout(), "%d of %d addresses answered.\n", reply.Joined, len(args))
+			_, err = fmt.Fprintf(cmd.OutOrStdout(), "%d of %d addresses answered.\n", reply.Joined, len(args))
 			return err
 		},
 	}

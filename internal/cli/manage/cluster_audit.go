@@ -1,16 +1,15 @@
 package manage
 
 import (
-	"net/url"
-
 	"github.com/spf13/cobra"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil"
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
-// operatorsRecord is a record of the operators' audit log.
+// operatorsRecord is an audit record in the output, without the members that only tenants' records have.
 type operatorsRecord struct {
-	Sequence uint64  `json:"sequence"`
+	Sequence int64   `json:"sequence"`
 	At       *string `json:"timestamp"`
 	Operator string  `json:"actor"`
 	Address  string  `json:"ip_address"`
@@ -38,20 +37,19 @@ verify the log's hash chain: audit verify --operators
 			if err := op.connect(); err != nil {
 				return err
 			}
-			records, err := listAll[operatorsRecord](cmd.Context(), op, "/v1/audit?"+url.Values{"from": {from}, "to": {to}}.Encode())
-			if err != nil {
-				return err
+			records := []operatorsRecord{}
+			for r, err := range op.OperatorsAudit(cmd.Context(), mgmt.OperatorsAuditParams{From: from, To: to}) {
+				if err != nil {
+					return err
+				}
+				records = append(records, operatorsRecord{r.Sequence, r.Timestamp, r.Actor, r.IPAddress, r.Action, r.User, r.Result})
 			}
 			if op.output == cmdutil.OutputJSON {
 				return cmdutil.PrintJSON(cmd.OutOrStdout(), records)
 			}
 			t := cmdutil.Table{Header: []string{"TIME", "OPERATOR", "ADDRESS", "ACTION", "RESULT", "CHANGED"}}
 			for _, r := range records {
-				at := ""
-				if r.At != nil {
-					at = *r.At
-				}
-				t.Add(at, r.Operator, r.Address, r.Action, r.Result, r.Changed)
+				t.Add(mgmt.Value(r.At), r.Operator, r.Address, r.Action, r.Result, r.Changed)
 			}
 			return t.Print(cmd.OutOrStdout())
 		},

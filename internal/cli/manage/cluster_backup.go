@@ -3,7 +3,6 @@ package manage
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -19,6 +18,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
 	"github.com/cloudlicenses/cloudlicenses/internal/transfer/backup"
 )
@@ -177,7 +177,7 @@ func (o *operator) takeSteady(ctx context.Context, store *countingStore) ([]back
 		if groups, err = o.takeGroups(ctx, store); err != nil {
 			return nil, err
 		}
-		var after placementView
+		var after mgmt.Placement
 		if after, err = o.placementNow(ctx); err == nil && after.Revision == before.Revision && len(groups) > len(after.Groups) {
 			return groups, nil
 		}
@@ -187,23 +187,22 @@ func (o *operator) takeSteady(ctx context.Context, store *countingStore) ([]back
 }
 
 // placementNow returns the cluster's placement. That of a cluster that can't change it yet is empty.
-func (o *operator) placementNow(ctx context.Context) (now placementView, err error) {
+func (o *operator) placementNow(ctx context.Context) (mgmt.Placement, error) {
 	var r *refusal
-	if err = o.try(ctx, http.MethodGet, placementPath, nil, &now); !errors.As(err, &r) {
+	if now, err := o.once().Placement(ctx); !errors.As(err, &r) {
 		return now, err
 	}
-	if r.Code == core.NotCaughtUp || r.Status == http.StatusNotFound {
-		return now, nil
+	if r.is(core.NotCaughtUp) || r.Status == http.StatusNotFound {
+		return mgmt.Placement{}, nil
 	}
-	err = o.call(ctx, http.MethodGet, placementPath, nil, &now)
-	return now, err
+	return o.Placement(ctx)
 }
 
 // takeGroups gets the states of all groups from as few nodes as possible. The directory comes last, so that
 // it knows every tenant that the others have.
 func (o *operator) takeGroups(ctx context.Context, store *countingStore) ([]backup.Group, error) {
-	var status clusterStatus
-	if err := o.call(ctx, http.MethodGet, "/v1/cluster", nil, &status); err != nil {
+	status, err := o.status(ctx)
+	if err != nil {
 		return nil, err
 	}
 	var missing []uint32
@@ -211,11 +210,11 @@ func (o *operator) takeGroups(ctx context.Context, store *countingStore) ([]back
 		if g.Leader == nil {
 			return nil, errors.New(status.troubles()[0])
 		}
-		missing = append(missing, g.ID)
+		missing = append(missing, uint32(g.ID))
 	}
-	urls := []string{o.url}
+	urls := []string{o.URL}
 	for _, n := range status.Nodes {
-		if n.State == "alive" && n.Admin != "" && n.Admin != o.url {
+		if n.State == "alive" && n.Admin != "" && n.Admin != o.URL {
 			urls = append(urls, n.Admin)
 		}
 	}
@@ -251,18 +250,14 @@ func (o *operator) fetchGroups(ctx context.Context, url string, ids []uint32, st
 	for object := range store.have {
 		request.Have = append(request.Have, object)
 	}
-	payload, err := json.Marshal(&request)
-	if err != nil {
-		return nil, err
-	}
-	node := *o
-	node.url = url
+	node := o.Client
+	node.URL = url
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	go node.watch(ctx, cancel)
-	resp, err := node.send(ctx, http.MethodPost, "/v1/cluster/backup", payload)
+	go watch(ctx, node, cancel)
+	resp, err := node.Open(ctx, mgmt.Request{Method: http.MethodPost, Path: "/v1/cluster/backup", Body: request})
 	if err != nil {
-		return nil, err
+		return nil, explain(url, err)
 	}
 	defer func() { _ = resp.Body.Close() }()
 	_, params, err := mime.ParseMediaType(resp.Header.Get("Content-Type"))

@@ -3,14 +3,16 @@ package manage
 import (
 	"slices"
 	"strings"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
 // difference says which replicas of a group are from different times, with %s in place of its name; empty: none.
 // known are nodes that were outvoted in some group: they end before all their groups have been compared.
-func (g *groupStatus) difference(known []string) string {
+func difference(g *mgmt.Group, known []string) string {
 	var odd, pairs []string
 	for i, r := range g.Replicas {
-		if g.outvoted(&g.Replicas[i]) || len(r.DiffersFrom) > 0 && slices.Contains(known, r.Node) {
+		if outvoted(g, &g.Replicas[i]) || len(r.DiffersFrom) > 0 && slices.Contains(known, r.Node) {
 			odd = append(odd, r.Node)
 		}
 		for _, other := range r.DiffersFrom {
@@ -34,7 +36,7 @@ func (g *groupStatus) difference(known []string) string {
 func (s *clusterStatus) outvoted() (nodes []string) {
 	for _, g := range s.Groups {
 		for i := range g.Replicas {
-			if g.outvoted(&g.Replicas[i]) {
+			if outvoted(&g, &g.Replicas[i]) {
 				nodes = append(nodes, g.Replicas[i].Node)
 			}
 		}
@@ -43,7 +45,7 @@ func (s *clusterStatus) outvoted() (nodes []string) {
 }
 
 // outvoted reports whether most voters differ from a replica, and not from each other.
-func (g *groupStatus) outvoted(r *replicaStatus) bool {
+func outvoted(g *mgmt.Group, r *mgmt.Replica) bool {
 	voters, against := 0, 0
 	for _, other := range g.Replicas {
 		if other.Role == "learner" {

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/http"
 	"os"
 	"slices"
 	"strings"
@@ -95,8 +94,8 @@ func (r *doctorReport) text() string {
 
 // examine asks all nodes and writes the archive.
 func (o *operator) examine(ctx context.Context, now time.Time, to string) (*doctorReport, error) {
-	var status clusterStatus
-	if err := o.call(ctx, http.MethodGet, "/v1/cluster", nil, &status); err != nil {
+	status, err := o.status(ctx)
+	if err != nil {
 		return nil, err
 	}
 	status.askNodes(ctx, o)
@@ -137,12 +136,7 @@ func (o *operator) examine(ctx context.Context, now time.Time, to string) (*doct
 func (o *operator) fetch(ctx context.Context, path string) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, doctorPatience)
 	defer cancel()
-	resp, err := o.send(ctx, http.MethodGet, path, nil)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { _ = resp.Body.Close() }()
-	return io.ReadAll(io.LimitReader(resp.Body, maxAdminReply))
+	return o.once().Fetch(ctx, path)
 }
 
 // pack writes files into a compressed archive, all within one folder.

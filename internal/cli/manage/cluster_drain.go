@@ -3,15 +3,14 @@ package manage
 import (
 	"context"
 	"fmt"
-	"net/http"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil"
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
 func newClusterDrainCommand() *cobra.Command {
@@ -59,20 +58,17 @@ The node goes on serving requests, and leads nothing until it is restarted, or u
 
 // drain drains a node, or cancels that. It returns once the node can be stopped.
 func (o *operator) drain(ctx context.Context, node string, cancel bool, wait time.Duration) error {
-	var status clusterStatus
-	if err := o.call(ctx, http.MethodGet, "/v1/cluster", nil, &status); err != nil {
+	status, err := o.status(ctx)
+	if err != nil {
 		return err
 	}
-	at := slices.IndexFunc(status.Nodes, func(n nodeStatus) bool { return n.ID == node && n.Admin != "" })
+	at := slices.IndexFunc(status.Nodes, func(n mgmt.Node) bool { return n.ID == node && n.Admin != "" })
 	if at < 0 {
 		return fmt.Errorf("there is no node %s", node)
 	}
 	its := *o
-	its.url = status.Nodes[at].Admin
-	request := struct {
-		Cancel bool `json:"cancel"`
-	}{cancel}
-	if err := its.call(ctx, http.MethodPost, "/v1/cluster/drain", &request, nil); err != nil {
+	its.URL = status.Nodes[at].Admin
+	if _, err := its.Drain(ctx, mgmt.Drain{Cancel: &cancel}); err != nil {
 		if state := status.Nodes[at].State; state != "alive" {
 			return fmt.Errorf("can't reach %s, whose state is %q: %w", node, state, err)
 		}
@@ -82,8 +78,8 @@ func (o *operator) drain(ctx context.Context, node string, cancel bool, wait tim
 		return nil
 	}
 	return o.await(ctx, wait, func(s *clusterStatus) string {
-		lack := s.needs(node, &status)
-		status = *s
+		lack := s.needs(node, status)
+		status = s
 		return lack
 	})
 }
@@ -92,7 +88,7 @@ func (o *operator) drain(ctx context.Context, node string, cancel bool, wait tim
 // Under load no follower has the very latest entry, so it must have what was committed in an earlier status.
 func (s *clusterStatus) needs(node string, earlier *clusterStatus) string {
 	var leads, majority, drained, behind []string
-	committed := map[uint32]uint64{}
+	committed := map[int64]int64{}
 	for _, g := range earlier.Groups {
 		committed[g.ID] = g.CommitIndex
 	}
@@ -102,7 +98,7 @@ func (s *clusterStatus) needs(node string, earlier *clusterStatus) string {
 		}
 	}
 	for _, g := range s.Groups {
-		id := strconv.FormatUint(uint64(g.ID), 10)
+		id := number(g.ID)
 		if g.Leader != nil && *g.Leader == node {
 			leads = append(leads, id)
 		}

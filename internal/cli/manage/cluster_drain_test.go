@@ -13,6 +13,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/internal/cli/clitest"
 	"github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil"
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
 func TestDrain(t *testing.T) {
@@ -46,7 +47,7 @@ func TestDrain(t *testing.T) {
 
 func TestCallsEndWhenTheirNodeHangs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		o := &operator{url: "http://n1", http: &http.Client{Transport: hangingNode{"n3"}}}
+		o := &operator{Client: adminClient("http://n1", "", hangingNode{"n3"})}
 		began := time.Now()
 		err := o.drain(t.Context(), "n3", false, time.Second)
 		require.ErrorIs(t, err, errNodeHangs)
@@ -75,12 +76,12 @@ func (h hangingNode) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 func TestDrainWaitsForReplicasThatAreBehind(t *testing.T) {
-	status := func(committed, atN3 uint64) *clusterStatus {
-		return &clusterStatus{Groups: []groupStatus{{ID: 1, Leader: new("n1"), CommitIndex: committed, Replicas: []replicaStatus{
+	status := func(committed, atN3 int64) *clusterStatus {
+		return &clusterStatus{Cluster: mgmt.Cluster{Groups: []mgmt.Group{{ID: 1, Leader: new("n1"), CommitIndex: committed, Replicas: []mgmt.Replica{
 			{Node: "n1", Role: "leader", AppliedIndex: committed},
 			{Node: "n2", Role: "follower", AppliedIndex: committed - 1},
 			{Node: "n3", Role: "follower", AppliedIndex: atN3},
-		}}}}
+		}}}}}
 	}
 	earlier := status(900, 10)
 	require.Equal(t, "don't stop n2 yet: replicas are still catching up (group 1 on n3)", status(1000, 899).needs("n2", earlier))

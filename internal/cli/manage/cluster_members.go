@@ -4,31 +4,19 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil"
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
-// groupMoves is the reply to requests that move groups between nodes.
-type groupMoves struct {
-	Moves []groupMove `json:"moves"`
-}
-
-type groupMove struct {
-	Group uint32 `json:"group"`
-	From  string `json:"from"`
-	To    string `json:"to"`
-}
-
-func (m *groupMoves) print(cmd *cobra.Command) error {
+func printMoves(cmd *cobra.Command, m mgmt.Moves) error {
 	moves := cmdutil.Table{Header: []string{"GROUP", "FROM", "TO"}}
 	for _, move := range m.Moves {
-		moves.Add(strconv.FormatUint(uint64(move.Group), 10), move.From, move.To)
+		moves.Add(number(move.Group), move.From, move.To)
 	}
 	return moves.Print(cmd.OutOrStdout())
 }
@@ -51,11 +39,8 @@ stay in their region. Groups that lack replicas get them without this command.
 			if err := op.connect(); err != nil {
 				return err
 			}
-			request := struct {
-				DryRun bool `json:"dry_run"`
-			}{dry}
-			var planned groupMoves
-			if err := op.call(cmd.Context(), http.MethodPost, "/v1/cluster/rebalance", &request, &planned); err != nil {
+			planned, err := op.Rebalance(cmd.Context(), mgmt.Rebalance{DryRun: &dry})
+			if err != nil {
 				return err
 			}
 			if !dry {
@@ -71,10 +56,10 @@ stay in their region. Groups that lack replicas get them without this command.
 				_, err := fmt.Fprintln(cmd.OutOrStdout(), "The groups are spread evenly: nothing has to move.")
 				return err
 			}
-			if err := planned.print(cmd); err != nil || dry {
+			if err := printMoves(cmd, planned); err != nil || dry {
 				return err
 			}
-			_, err := fmt.Fprintln(cmd.OutOrStdout(), "All replicas have moved.")
+			_, err = fmt.Fprintln(cmd.OutOrStdout(), "All replicas have moved.")
 			return err
 		},
 	}
@@ -105,12 +90,8 @@ is refused if a group would then lack a majority. Repeat it to go on waiting.
 			if err := op.leaveOut(cmd.Context(), args[0]); err != nil {
 				return err
 			}
-			request := struct {
-				Node   string `json:"node"`
-				Cancel bool   `json:"cancel"`
-			}{args[0], cancel}
-			var planned groupMoves
-			if err := op.call(cmd.Context(), http.MethodPost, "/v1/cluster/remove", &request, &planned); err != nil {
+			planned, err := op.RemoveNode(cmd.Context(), mgmt.NodeRemoval{Node: args[0], Cancel: &cancel})
+			if err != nil {
 				return err
 			}
 			text := args[0] + " has left the cluster."
@@ -123,11 +104,11 @@ is refused if a group would then lack a majority. Repeat it to go on waiting.
 				return cmdutil.PrintJSON(cmd.OutOrStdout(), planned)
 			}
 			if len(planned.Moves) > 0 {
-				if err := planned.print(cmd); err != nil {
+				if err := printMoves(cmd, planned); err != nil {
 					return err
 				}
 			}
-			_, err := fmt.Fprintln(cmd.OutOrStdout(), text)
+			_, err = fmt.Fprintln(cmd.OutOrStdout(), text)
 			return err
 		},
 	}
@@ -141,7 +122,7 @@ is refused if a group would then lack a majority. Repeat it to go on waiting.
 func (o *operator) awaitRemoval(ctx context.Context, node string, patience time.Duration) error {
 	leaves, canceled := false, false
 	err := o.await(ctx, patience, func(s *clusterStatus) string {
-		at := slices.IndexFunc(s.Nodes, func(n nodeStatus) bool { return n.ID == node })
+		at := slices.IndexFunc(s.Nodes, func(n mgmt.Node) bool { return n.ID == node })
 		canceled = leaves && at >= 0 && !s.Nodes[at].Leaves
 		leaves = leaves || at >= 0 && s.Nodes[at].Leaves
 		if canceled {
@@ -157,14 +138,14 @@ func (o *operator) awaitRemoval(ctx context.Context, node string, patience time.
 
 // leaveOut makes o talk to another node than one that is about to stop.
 func (o *operator) leaveOut(ctx context.Context, node string) error {
-	var status clusterStatus
-	if err := o.call(ctx, http.MethodGet, "/v1/cluster", nil, &status); err != nil {
+	status, err := o.status(ctx)
+	if err != nil {
 		return err
 	}
-	leaves := slices.IndexFunc(status.Nodes, func(n nodeStatus) bool { return n.ID == node && n.Admin == o.url })
-	other := slices.IndexFunc(status.Nodes, func(n nodeStatus) bool { return n.ID != node && n.State == "alive" && n.Admin != "" })
+	leaves := slices.IndexFunc(status.Nodes, func(n mgmt.Node) bool { return n.ID == node && n.Admin == o.URL })
+	other := slices.IndexFunc(status.Nodes, func(n mgmt.Node) bool { return n.ID != node && n.State == "alive" && n.Admin != "" })
 	if leaves >= 0 && other >= 0 {
-		o.url = status.Nodes[other].Admin
+		o.URL = status.Nodes[other].Admin
 	}
 	return nil
 }
@@ -172,20 +153,20 @@ func (o *operator) leaveOut(ctx context.Context, node string) error {
 // await asks for the cluster's status until lacks returns nothing. At the end of patience, what it returns is
 // the error.
 func (o *operator) await(ctx context.Context, patience time.Duration, lacks func(*clusterStatus) string) error {
-	return awaitReply(ctx, o, "/v1/cluster", patience, lacks)
+	return awaitReply(ctx, o.status, patience, lacks)
 }
 
-// awaitReply is await for the reply to any path.
-func awaitReply[T any](ctx context.Context, o *operator, path string, patience time.Duration, lacks func(*T) string) error {
+// awaitReply is await for the reply to any call.
+func awaitReply[T any](ctx context.Context, read func(context.Context) (T, error), patience time.Duration, lacks func(T) string) error {
 	giveUp := time.Now().Add(patience)
 	pause := time.NewTicker(retryPause)
 	defer pause.Stop()
 	for {
-		var reply T
-		if err := o.call(ctx, http.MethodGet, path, nil, &reply); err != nil {
+		reply, err := read(ctx)
+		if err != nil {
 			return err
 		}
-		lack := lacks(&reply)
+		lack := lacks(reply)
 		if lack == "" {
 			return nil
 		}
@@ -201,16 +182,16 @@ func awaitReply[T any](ctx context.Context, o *operator, path string, patience t
 }
 
 // moving says which groups have not moved yet; empty: all have.
-func (s *clusterStatus) moving(moves []groupMove) string {
+func (s *clusterStatus) moving(moves []mgmt.ReplicaMove) string {
 	var left []string
 	open := 0
 	for _, g := range s.Groups {
 		votes := func(node string) bool {
-			return slices.ContainsFunc(g.Replicas, func(r replicaStatus) bool { return r.Node == node && r.Role != "learner" })
+			return slices.ContainsFunc(g.Replicas, func(r mgmt.Replica) bool { return r.Node == node && r.Role != "learner" })
 		}
 		for _, m := range moves {
 			if m.Group == g.ID && (m.To != "" && !votes(m.To) || m.From != "" && votes(m.From)) {
-				left, open = append(left, strconv.FormatUint(uint64(g.ID), 10)), open+1
+				left, open = append(left, number(g.ID)), open+1
 			}
 		}
 	}
@@ -224,11 +205,11 @@ func (s *clusterStatus) moving(moves []groupMove) string {
 func (s *clusterStatus) holds(node string) string {
 	var groups []string
 	for _, g := range s.Groups {
-		if slices.ContainsFunc(g.Replicas, func(r replicaStatus) bool { return r.Node == node }) {
-			groups = append(groups, strconv.FormatUint(uint64(g.ID), 10))
+		if slices.ContainsFunc(g.Replicas, func(r mgmt.Replica) bool { return r.Node == node }) {
+			groups = append(groups, number(g.ID))
 		}
 	}
-	there := slices.ContainsFunc(s.Nodes, func(n nodeStatus) bool { return n.ID == node })
+	there := slices.ContainsFunc(s.Nodes, func(n mgmt.Node) bool { return n.ID == node })
 	if len(groups) == 0 && !there {
 		return ""
 	}

@@ -2,9 +2,10 @@ package manage
 
 import (
 	"context"
-	"net/http"
 	"sync"
 	"time"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
 // nodePatience is how long a node may take to say how it is: a cluster in trouble is no reason to
@@ -12,17 +13,14 @@ import (
 const nodePatience = 3 * time.Second
 
 // eachNode calls ask for all of the nodes at the same time, with an operator that talks to the node.
-func (o *operator) eachNode(ctx context.Context, nodes []nodeStatus, ask func(its *operator, node string)) {
+func (o *operator) eachNode(ctx context.Context, nodes []mgmt.Node, ask func(its *operator, node string)) {
 	// The node at --admin may be at another address for the operator, such as that of a tunnel.
-	var own struct {
-		Node string `json:"node"`
-	}
-	_ = o.try(ctx, http.MethodGet, "/healthz", nil, &own) // at worst its advertised address is used
+	own, _ := o.once().Health(ctx) // at worst its advertised address is used
 	var asked sync.WaitGroup
 	for _, n := range nodes {
 		its := *o
 		if n.ID != own.Node {
-			its.url = n.Admin
+			its.URL = n.Admin
 		}
 		asked.Go(func() { ask(&its, n.ID) })
 	}
@@ -30,7 +28,7 @@ func (o *operator) eachNode(ctx context.Context, nodes []nodeStatus, ask func(it
 }
 
 // alive returns the nodes that run, as far as the others know.
-func (s *clusterStatus) alive() (nodes []nodeStatus) {
+func (s *clusterStatus) alive() (nodes []mgmt.Node) {
 	for _, n := range s.Nodes {
 		if n.State == "alive" {
 			nodes = append(nodes, n)
@@ -45,25 +43,19 @@ func (s *clusterStatus) askNodes(ctx context.Context, o *operator) {
 	ctx, cancel := context.WithTimeout(ctx, nodePatience)
 	defer cancel()
 	s.since, s.warnings = map[string]string{}, map[string][]string{}
-	var past struct {
-		Items []struct{ What, Of, State, From, To string }
-	}
-	_ = o.try(ctx, http.MethodGet, "/v1/history", nil, &past) // an earlier release has none
+	past, _ := o.once().History(ctx) // an earlier release has none
 	for _, span := range past.Items {
-		if span.To == "" {
+		if mgmt.Value(span.To) == "" {
 			s.since[span.What+" "+span.Of+" "+span.State] = toSecond(span.From)
 		}
 	}
 	var mu sync.Mutex
 	o.eachNode(ctx, s.alive(), func(its *operator, node string) {
-		var own struct {
-			Troubles []struct{ Text, Since string }
-		}
-		_ = its.try(ctx, http.MethodGet, "/v1/node", nil, &own)
+		own, _ := its.once().Node(ctx)
 		mu.Lock()
 		defer mu.Unlock()
 		for _, trouble := range own.Troubles {
-			s.warnings[node] = append(s.warnings[node], trouble.Text+sinceThen(toSecond(trouble.Since)))
+			s.warnings[node] = append(s.warnings[node], trouble.Text+sinceThen(toSecond(mgmt.Value(trouble.Since))))
 		}
 	})
 }

@@ -6,7 +6,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"net/http"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -16,6 +15,12 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/internal/cli/clitest"
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
+)
+
+const (
+	placementPath = "/v1/cluster/placement?consistency=linearizable"
+	pathKEKs      = "/v1/cluster/keks"
 )
 
 // statusOf makes a status of nodes such as "n1 n2=dead n3=drained n4=leaves", and of groups such as
@@ -24,7 +29,7 @@ func statusOf(nodes, groups string) *clusterStatus {
 	s := &clusterStatus{}
 	for _, n := range strings.Fields(nodes) {
 		id, state, _ := strings.Cut(n, "=")
-		node := nodeStatus{ID: id, State: "alive", Admin: "$URL", Drained: state == "drained", Leaves: state == "leaves"}
+		node := mgmt.Node{ID: id, State: "alive", Admin: "$URL", Drained: state == "drained", Leaves: state == "leaves"}
 		if state == "dead" {
 			node.State = state
 		}
@@ -32,12 +37,12 @@ func statusOf(nodes, groups string) *clusterStatus {
 	}
 	for i, g := range strings.Fields(groups) {
 		leader, members, _ := strings.Cut(g, ":")
-		group := groupStatus{ID: uint32(i)}
+		group := mgmt.Group{ID: int64(i)}
 		if leader != "-" {
 			group.Leader = &leader
 		}
 		for r := range strings.SplitSeq(members, ",") {
-			replica := replicaStatus{Node: strings.ToLower(strings.TrimSuffix(r, "+")), Role: "follower"}
+			replica := mgmt.Replica{Node: strings.ToLower(strings.TrimSuffix(r, "+")), Role: "follower"}
 			if strings.HasSuffix(r, "+") {
 				replica.Role = "learner"
 			} else if replica.Node != r {
@@ -93,14 +98,14 @@ func TestDrainAsksTheNodeItself(t *testing.T) {
 
 func TestWhatIsStillMoving(t *testing.T) {
 	s := statusOf("n1 n2 n3 n4", "n1:n1,n2,n3+ n1:n1,n2")
-	for move, done := range map[groupMove]bool{
-		{0, "", "n2"}: true, {0, "n4", ""}: true, {0, "n3", "n2"}: true, {0, "", "n3"}: false, {0, "n1", "n2"}: false, {0, "n1", ""}: false, {0, "n4", "n3"}: false,
+	for move, done := range map[mgmt.ReplicaMove]bool{
+		{Group: 0, From: "", To: "n2"}: true, {Group: 0, From: "n4", To: ""}: true, {Group: 0, From: "n3", To: "n2"}: true, {Group: 0, From: "", To: "n3"}: false, {Group: 0, From: "n1", To: "n2"}: false, {Group: 0, From: "n1", To: ""}: false, {Group: 0, From: "n4", To: "n3"}: false,
 	} {
-		require.Equal(t, done, s.moving([]groupMove{move}) == "", move)
+		require.Equal(t, done, s.moving([]mgmt.ReplicaMove{move}) == "", move)
 	}
-	require.Equal(t, "1 of 3 replicas have moved; group 1 still on the way", s.moving([]groupMove{{0, "", "n2"}, {1, "", "n3"}, {1, "", "n4"}}))
+	require.Equal(t, "1 of 3 replicas have moved; group 1 still on the way", s.moving([]mgmt.ReplicaMove{{Group: 0, From: "", To: "n2"}, {Group: 1, From: "", To: "n3"}, {Group: 1, From: "", To: "n4"}}))
 	require.Equal(t, "n2 still has replicas of groups 0, 1: they go on moving", s.holds("n2"))
-	require.Equal(t, "0 of 2 replicas have moved; groups 0, 1 still on the way", s.moving([]groupMove{{0, "", "n4"}, {1, "", "n3"}}))
+	require.Equal(t, "0 of 2 replicas have moved; groups 0, 1 still on the way", s.moving([]mgmt.ReplicaMove{{Group: 0, From: "", To: "n4"}, {Group: 1, From: "", To: "n3"}}))
 	require.Equal(t, "n4 is still a member", s.holds("n4"))
 	require.Empty(t, s.holds("n5"))
 	require.NotEmpty(t, statusOf("n1", "n1:n1,N2").holds("n2"), "a node that is lost is not listed")
@@ -109,7 +114,7 @@ func TestWhatIsStillMoving(t *testing.T) {
 func TestAWaitEndsWithItsContext(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	op := operator{http: &http.Client{Transport: clitest.InMemory{Handler: clitest.NewScripted(clitest.Script{"GET /v1/cluster": {"{}"}})}}}
+	op := operator{Client: adminClient("", "", clitest.InMemory{Handler: clitest.NewScripted(clitest.Script{"GET /v1/cluster": {"{}"}})})}
 	require.ErrorIs(t, op.await(ctx, time.Second, func(*clusterStatus) string { return "not yet" }), context.Canceled)
 	require.ErrorIs(t, sleep(ctx, time.Second), context.Canceled)
 }
@@ -143,20 +148,20 @@ func TestRemoveTellsHowItEnded(t *testing.T) {
 }
 
 func TestRemoveAsksANodeThatStays(t *testing.T) {
-	own, other := nodeStatus{ID: "n1", State: "alive", Admin: "$URL"}, nodeStatus{ID: "n4", State: "alive", Admin: "other"}
-	away, mute := nodeStatus{ID: "n2", State: "dead", Admin: "away"}, nodeStatus{ID: "n3", State: "alive"}
+	own, other := mgmt.Node{ID: "n1", State: "alive", Admin: "$URL"}, mgmt.Node{ID: "n4", State: "alive", Admin: "other"}
+	away, mute := mgmt.Node{ID: "n2", State: "dead", Admin: "away"}, mgmt.Node{ID: "n3", State: "alive"}
 	for _, c := range []struct {
-		nodes        []nodeStatus
+		nodes        []mgmt.Node
 		leaves, want string
 	}{
-		{[]nodeStatus{own, away, mute, other}, "n1", "other"}, {[]nodeStatus{other, own}, "n1", "other"},
-		{[]nodeStatus{own, away}, "n1", ""}, {[]nodeStatus{other, own, away}, "n2", ""},
+		{[]mgmt.Node{own, away, mute, other}, "n1", "other"}, {[]mgmt.Node{other, own}, "n1", "other"},
+		{[]mgmt.Node{own, away}, "n1", ""}, {[]mgmt.Node{other, own, away}, "n2", ""},
 	} {
-		s := playAdmin(t, clitest.Script{"GET /v1/cluster": statuses(t, &clusterStatus{Nodes: c.nodes})})
+		s := playAdmin(t, clitest.Script{"GET /v1/cluster": statuses(t, &clusterStatus{Cluster: mgmt.Cluster{Nodes: c.nodes}})})
 		var op operator
 		require.NoError(t, op.connect())
 		require.NoError(t, op.leaveOut(t.Context(), c.leaves))
-		require.Equal(t, cmp.Or(c.want, s.URL), op.url, c)
+		require.Equal(t, cmp.Or(c.want, s.URL), op.URL, c)
 	}
 }
 
@@ -265,7 +270,7 @@ func TestTopRemembersAnyNodesRefusal(t *testing.T) {
 	var view topView
 	tenants := map[string]*topTenant{}
 	for _, item := range []string{`"refused_ip_address":"192.0.2.1","slowest_ms":9`, `"slowest_ms":7`} {
-		var seen nodeTraffic
+		var seen mgmt.Traffic
 		require.NoError(t, json.Unmarshal([]byte(`{"seconds":1,"items":[{"requests":1,`+item+`}]}`), &seen))
 		view.add(&seen, tenants)
 	}
@@ -397,16 +402,16 @@ func TestRecoverNeedsAWholeNode(t *testing.T) {
 }
 
 func TestOutboxStatus(t *testing.T) {
-	var status outboxStatus
+	var status mgmt.Outbox
 	require.NoError(t, json.Unmarshal([]byte(`{"groups":[
 		{"id":1,"pending":{"mails":0,"webhooks":0},"dead":{"mails":0,"webhooks":0},"oldest_at":null},
 		{"id":2,"pending":{"mails":3,"webhooks":1},"dead":{"mails":0,"webhooks":7},"oldest_at":"2026-11-26T01:00:00Z"}]}`), &status))
 	var out bytes.Buffer
-	require.NoError(t, status.print(&out))
+	require.NoError(t, printOutbox(&out, status))
 	require.Regexp(t, `(?m)^2 +3 +1 +2026-11-26T01:00:00Z +0 +7`, out.String())
 	require.NotRegexp(t, `(?m)^1 `, out.String())
 	status.Groups = status.Groups[:1]
 	out.Reset()
-	require.NoError(t, status.print(&out))
+	require.NoError(t, printOutbox(&out, status))
 	require.Empty(t, out.String(), "where all has left there is nothing to say")
 }

@@ -4,8 +4,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"net/http"
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,40 +12,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil"
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
-const placementPath = "/v1/cluster/placement?consistency=linearizable"
-
-// placementView is the reply to GET /v1/cluster/placement.
-type placementView struct {
-	Revision uint64        `json:"revision"`
-	Groups   []placedGroup `json:"groups"`
-	Moving   []tenantPlace `json:"moving"`
-}
-
-type placedGroup struct {
-	ID      uint32   `json:"id"`
-	Region  string   `json:"region"`
-	Nodes   []string `json:"nodes"`
-	Tenants int64    `json:"tenants"`
-}
-
-// tenantPlace is where a tenant is, and where it is going.
-type tenantPlace struct {
-	TenantID string `json:"tenant_id"`
-	Group    uint32 `json:"group"`
-	Move     *struct {
-		From     uint32 `json:"from"`
-		To       uint32 `json:"to"`
-		Stage    string `json:"stage"`
-		Attempts int64  `json:"attempts"`
-		Canceled bool   `json:"canceled"`
-		Since    string `json:"since"`
-	} `json:"move"`
-}
-
 // progress says what the move of a tenant is at.
-func (p *tenantPlace) progress() string {
+func progress(p mgmt.TenantPlace) string {
 	m := p.Move
 	switch {
 	case p.Group == m.To:
@@ -76,26 +45,26 @@ tenants it has, and then the tenants that are being moved.
 			if err := op.connect(); err != nil {
 				return err
 			}
-			var now placementView
-			if err := op.call(cmd.Context(), http.MethodGet, placementPath, nil, &now); err != nil {
+			now, err := op.Placement(cmd.Context())
+			if err != nil {
 				return err
 			}
 			if op.output == cmdutil.OutputJSON {
 				return cmdutil.PrintJSON(cmd.OutOrStdout(), now)
 			}
-			var status clusterStatus
-			if err := op.call(cmd.Context(), http.MethodGet, "/v1/cluster", nil, &status); err != nil {
+			status, err := op.status(cmd.Context())
+			if err != nil {
 				return err
 			}
-			return now.print(cmd.OutOrStdout(), status.Nodes)
+			return printPlacement(cmd.OutOrStdout(), now, status.Nodes)
 		},
 	}
 	op.addTo(cmd)
 	return cmd
 }
 
-// print lists the groups, those that are not wholly in their regions, and the tenants that move.
-func (p *placementView) print(w io.Writer, nodes []nodeStatus) error {
+// printPlacement lists the groups, those that are not wholly in their regions, and the tenants that move.
+func printPlacement(w io.Writer, p mgmt.Placement, nodes []mgmt.Node) error {
 	groups := cmdutil.Table{Header: []string{"GROUP", "REGION", "NODES", "TENANTS"}}
 	var remarks strings.Builder
 	for _, g := range p.Groups {
@@ -111,7 +80,7 @@ func (p *placementView) print(w io.Writer, nodes []nodeStatus) error {
 		}
 	}
 	for i := range p.Moving {
-		fmt.Fprintln(&remarks, p.Moving[i].progress()+".")
+		fmt.Fprintln(&remarks, progress(p.Moving[i])+".")
 	}
 	if err := groups.Print(w); err != nil {
 		return err
@@ -159,20 +128,18 @@ A group can't be removed.
 }
 
 // addGroup adds a group and waits for its leader. It names the id, so that a repeated request adds no other.
-func (o *operator) addGroup(ctx context.Context, region string, patience time.Duration) (added placedGroup, err error) {
-	var now placementView
-	if err := o.call(ctx, http.MethodGet, placementPath, nil, &now); err != nil {
+func (o *operator) addGroup(ctx context.Context, region string, patience time.Duration) (added mgmt.PlacedGroup, err error) {
+	now, err := o.Placement(ctx)
+	if err != nil {
 		return added, err
 	}
-	request := struct {
-		ID     int    `json:"id"`
-		Region string `json:"region,omitempty"`
-	}{len(now.Groups) + 1, region}
-	if err := o.call(ctx, http.MethodPost, "/v1/groups", &request, &added); err != nil {
+	group, err := o.AddGroup(ctx, mgmt.NewGroup{ID: new(int64(len(now.Groups) + 1)), Region: mgmt.Optional(region)})
+	added = mgmt.PlacedGroup{ID: group.ID, Region: group.Region, Nodes: group.Nodes}
+	if err != nil {
 		return added, err
 	}
 	return added, o.await(ctx, patience, func(s *clusterStatus) string {
-		if slices.ContainsFunc(s.Groups, func(g groupStatus) bool { return g.ID == added.ID && g.Leader != nil }) {
+		if slices.ContainsFunc(s.Groups, func(g mgmt.Group) bool { return g.ID == added.ID && g.Leader != nil }) {
 			return ""
 		}
 		return fmt.Sprintf("group %d has been added, but has no leader yet: see 'cluster status'", added.ID)
@@ -202,7 +169,7 @@ moment. The cluster finishes the move by itself: repeat the command to go on wai
 			if err := op.connect(); err != nil {
 				return err
 			}
-			place, err := op.moveTenant(cmd, args[0], uint32(to), wait)
+			place, err := op.moveTenant(cmd, args[0], int64(to), wait)
 			if err != nil {
 				return err
 			}
@@ -221,30 +188,31 @@ moment. The cluster finishes the move by itself: repeat the command to go on wai
 }
 
 // moveTenant moves a tenant or, if to is 0, cancels that. It returns where the tenant is once the move is over.
-func (o *operator) moveTenant(cmd *cobra.Command, tenant string, to uint32, patience time.Duration) (place tenantPlace, err error) {
-	ctx, path := cmd.Context(), "/v1/tenants/"+url.PathEscape(tenant)
+func (o *operator) moveTenant(cmd *cobra.Command, tenant string, to int64, patience time.Duration) (place mgmt.TenantPlace, err error) {
+	ctx := cmd.Context()
 	if to == 0 {
-		err = o.call(ctx, http.MethodDelete, path+"/move", nil, &place)
+		place, err = o.CancelMove(ctx, tenant)
 	} else {
-		err = o.call(ctx, http.MethodPost, path+"/move", map[string]uint32{"group": to}, &place)
+		place, err = o.MoveTenant(ctx, tenant, mgmt.NewTenantMove{Group: to})
 	}
 	if err != nil || place.Move == nil {
 		return place, err
 	}
 	tell := progressOf(cmd)
-	err = awaitReply(ctx, o, placementPath, patience, func(now *placementView) string {
-		if at := slices.IndexFunc(now.Moving, func(p tenantPlace) bool { return p.TenantID == tenant }); at >= 0 {
-			return tell(now.Moving[at].progress())
+	err = awaitReply(ctx, o.Placement, patience, func(now mgmt.Placement) string {
+		if at := slices.IndexFunc(now.Moving, func(p mgmt.TenantPlace) bool { return p.TenantID == tenant }); at >= 0 {
+			return tell(progress(now.Moving[at]))
 		}
 		return ""
 	})
 	if err != nil {
 		return place, fmt.Errorf("%w; the cluster goes on by itself: see 'cluster status', or repeat this command at any node to go on waiting", err)
 	}
-	place.Move = nil
-	if err := o.call(ctx, http.MethodGet, path+"?consistency=linearizable", nil, &place); err != nil {
+	moved, err := o.ShowTenant(ctx, tenant)
+	if err != nil {
 		return place, err
 	}
+	place.Group, place.Move = moved.Group, nil
 	if to > 0 && place.Group != to {
 		return place, fmt.Errorf("%s stays in group %d: the move was canceled, or failed too often; the log of that group's leader says why", tenant, place.Group)
 	}

@@ -66,7 +66,7 @@ func recoverCluster(w io.Writer, left *cluster.StoppedNode, confirm string) erro
 		if !g.At.IsZero() {
 			at = g.At.UTC().Format(time.RFC3339)
 		}
-		groups.Add(strconv.FormatUint(uint64(g.ID), 10), strconv.FormatUint(g.Index, 10), at)
+		groups.Add(number(int64(g.ID)), strconv.FormatUint(g.Index, 10), at)
 	}
 	if _, err := fmt.Fprintf(w, "Node %s of cluster %s has:\n\n", left.NodeID, left.ClusterID); err != nil {
 		return err

@@ -3,7 +3,6 @@ package manage
 import (
 	"context"
 	"fmt"
-	"net/http"
 	"slices"
 	"time"
 
@@ -11,6 +10,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
 func newClusterRewrapCommand() *cobra.Command {
@@ -52,45 +52,30 @@ run it again.
 	return cmd
 }
 
-// nodeKEKs is the reply of /v1/cluster/keks.
-type nodeKEKs struct {
-	InUse string   `json:"in_use"`
-	Known []string `json:"known"`
-	Done  bool     `json:"done"`
-}
-
 // rewrapped is the outcome of 'cluster rewrap'.
 type rewrapped struct {
 	InUse    string   `json:"in_use"`
 	Unneeded []string `json:"unneeded"`
 }
 
-// useKEK is the body of POST /v1/cluster/keks.
-type useKEK struct {
-	Use    string `json:"use"`
-	Finish bool   `json:"finish"`
-}
-
-const pathKEKs = "/v1/cluster/keks"
-
 // rewrapPause is the time between two looks at a node that encrypts its data anew.
 const rewrapPause = time.Second
 
-// rewrap makes every node use the first key of the node at o.url.
+// rewrap makes every node use the first key of the node at o.URL.
 func (o *operator) rewrap(ctx context.Context, say func(string)) (*rewrapped, error) {
 	nodes, err := o.everyNode(ctx)
 	if err != nil {
 		return nil, err
 	}
-	var first nodeKEKs
-	if err := o.call(ctx, http.MethodGet, pathKEKs, nil, &first); err != nil {
+	first, err := o.ShowKEKs(ctx)
+	if err != nil {
 		return nil, err
 	}
-	use := useKEK{Use: first.Known[0]}
+	use := mgmt.KEKChange{Use: first.Known[0]}
 	result := &rewrapped{InUse: use.Use, Unneeded: []string{}}
 	for _, n := range nodes {
-		var its nodeKEKs
-		if err := n.call(ctx, http.MethodGet, pathKEKs, nil, &its); err != nil {
+		its, err := n.ShowKEKs(ctx)
+		if err != nil {
 			return nil, fmt.Errorf("node %s: %w", n.id, err)
 		}
 		if !slices.Contains(its.Known, use.Use) {
@@ -103,7 +88,7 @@ func (o *operator) rewrap(ctx context.Context, say func(string)) (*rewrapped, er
 		}
 	}
 	for _, n := range nodes {
-		if err := n.call(ctx, http.MethodPost, pathKEKs, &use, nil); err != nil {
+		if _, err := n.UseKEK(ctx, use); err != nil {
 			return nil, fmt.Errorf("node %s: %w", n.id, err)
 		}
 	}
@@ -124,15 +109,15 @@ func (o *operator) rewrap(ctx context.Context, say func(string)) (*rewrapped, er
 // finishRewrap returns once the node has removed everything that lies under earlier keys.
 func (n *nodeOperator) finishRewrap(ctx context.Context, id string) error {
 	for {
-		var its nodeKEKs
-		if err := n.call(ctx, http.MethodPost, pathKEKs, &useKEK{Use: id, Finish: true}, &its); err != nil || its.Done {
+		its, err := n.UseKEK(ctx, mgmt.KEKChange{Use: id, Finish: new(true)})
+		if err != nil || its.Done {
 			return err
 		}
 		for !its.Done {
 			if err := sleep(ctx, rewrapPause); err != nil {
 				return err
 			}
-			if err := n.call(ctx, http.MethodGet, pathKEKs, nil, &its); err != nil {
+			if its, err = n.ShowKEKs(ctx); err != nil {
 				return err
 			}
 		}
@@ -156,8 +141,8 @@ type nodeOperator struct {
 
 // everyNode returns the cluster's nodes. All of them must be there.
 func (o *operator) everyNode(ctx context.Context) (nodes []nodeOperator, err error) {
-	var status clusterStatus
-	if err := o.call(ctx, http.MethodGet, "/v1/cluster", nil, &status); err != nil {
+	status, err := o.status(ctx)
+	if err != nil {
 		return nil, err
 	}
 	there := map[string]bool{}
@@ -167,7 +152,7 @@ func (o *operator) everyNode(ctx context.Context) (nodes []nodeOperator, err err
 		}
 		there[n.ID] = true
 		its := nodeOperator{*o, n.ID}
-		its.url = n.Admin
+		its.URL = n.Admin
 		nodes = append(nodes, its)
 	}
 	for _, g := range status.Groups {

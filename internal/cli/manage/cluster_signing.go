@@ -2,8 +2,6 @@ package manage
 
 import (
 	"fmt"
-	"net/http"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -27,17 +25,14 @@ If a new key waits already, nothing changes.
 			if err := op.connect(); err != nil {
 				return err
 			}
-			var key struct {
-				ID   string    `json:"kid"`
-				From time.Time `json:"signs_from"`
-			}
-			if err := op.call(cmd.Context(), http.MethodPost, "/v1/cluster/signing-keys", nil, &key); err != nil {
+			key, err := op.RotateSigningKey(cmd.Context())
+			if err != nil {
 				return err
 			}
 			if op.output == cmdutil.OutputJSON {
 				return cmdutil.PrintJSON(cmd.OutOrStdout(), key)
 			}
-			_, err := fmt.Fprintf(cmd.OutOrStdout(), "The key %s is published, and signs from %s.\n", key.ID, key.From.Format(time.RFC3339))
+			_, err = fmt.Fprintf(cmd.OutOrStdout(), "The key %s is published, and signs from %s.\n", key.Kid, toSecond(key.SignsFrom))
 			return err
 		},
 	}

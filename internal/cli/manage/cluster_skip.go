@@ -8,6 +8,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil"
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
 func newClusterSkipEntryCommand() *cobra.Command {
@@ -45,9 +46,9 @@ has this approval and all others have halted at it, too. So all must be running.
 }
 
 // halts is trouble for a group with halted replicas.
-func (g *groupStatus) halts() string {
+func halts(g *mgmt.Group) string {
 	var nodes []string
-	var halt *cluster.Halt
+	var halt *mgmt.ReplicaHalt
 	for _, r := range g.Replicas {
 		if r.Halt != nil {
 			nodes, halt = append(nodes, r.Node), r.Halt

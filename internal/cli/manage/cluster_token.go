@@ -4,14 +4,12 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"net/http"
-	"net/url"
-	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
 func newClusterTokenCommand() *cobra.Command {
@@ -27,32 +25,6 @@ Nodes join with another token, --join-token of 'server'. It is a setting that al
 nodes share, so it is not in this list.
 `+operatorEnvironment,
 		newTokenCreateCommand(), newTokenListCommand(), newTokenRevokeCommand(), newTokenLoginCommand(), newTokenLogoutCommand())
-}
-
-// adminToken is an operator's token in replies.
-type adminToken struct {
-	Name       string            `json:"name"`
-	Scope      string            `json:"scope"`
-	TOTP       bool              `json:"totp"`
-	Email      string            `json:"email,omitempty"` // of who logs in by OpenID in its place
-	Group      string            `json:"group,omitempty"` // whose people do
-	CreatedAt  *string           `json:"created_at"`
-	ExpiresAt  *string           `json:"expires_at"`
-	RevokedAt  *string           `json:"revoked_at"`
-	LastUsedAt *string           `json:"last_used_at"`
-	Sessions   []operatorSession `json:"sessions"`
-	// Only when it is created:
-	Token     string `json:"token,omitempty"`
-	Secret    string `json:"secret,omitempty"` // of the second factor
-	SecretURL string `json:"otpauth_url,omitempty"`
-}
-
-// operatorSession is one of a token's sessions in replies.
-type operatorSession struct {
-	ID        string  `json:"id"`
-	Email     string  `json:"email,omitempty"`
-	CreatedAt *string `json:"created_at"`
-	ExpiresAt *string `json:"expires_at"`
 }
 
 func newTokenCreateCommand() *cobra.Command {
@@ -87,27 +59,19 @@ that group, logs in to the operators' portal at the OpenID provider of the serve
 			if email != "" && group != "" {
 				return cmdutil.Usagef("--email can't be used with --group")
 			}
-			request := struct {
-				Name  string `json:"name"`
-				Scope string `json:"scope"`
-				Days  *int   `json:"expires_in_days,omitempty"`
-				TOTP  bool   `json:"totp,omitempty"`
-				Email string `json:"email,omitempty"`
-				Group string `json:"group,omitempty"`
-			}{args[0], scope, nil, factor, email, group}
+			request := mgmt.NewAdminToken{Name: args[0], Scope: scope, TOTP: mgmt.Optional(factor), Email: mgmt.Optional(email), Group: mgmt.Optional(group)}
 			if cmd.Flags().Changed("expires-in-days") {
 				if days < 1 || days > core.MaxKeyDays {
 					return cmdutil.Usagef("--expires-in-days %d: want 1 to %d", days, core.MaxKeyDays)
 				}
-				request.Days = &days
+				request.ExpiresInDays = new(int64(days))
 			}
 			if err := op.connect(); err != nil {
 				return err
 			}
-			var made adminToken
-			err := op.call(cmd.Context(), http.MethodPost, "/v1/tokens", request, &made)
+			made, err := op.CreateAdminToken(cmd.Context(), request)
 			var r *refusal
-			if errors.As(err, &r) && r.Code == core.AlreadyExists {
+			if errors.As(err, &r) && r.is(core.AlreadyExists) {
 				return fmt.Errorf("%w; if an attempt to create it was cut off, revoke it and create it again", err)
 			}
 			if err != nil {
@@ -120,11 +84,11 @@ that group, logs in to the operators' portal at the OpenID provider of the serve
 			if made.Token == "" {
 				t.Header[3] = "LOGS IN BY OPENID"
 			}
-			t.Add(made.Name, made.Scope, orNever(made.ExpiresAt), made.Token+made.people())
+			t.Add(made.Name, made.Scope, orNever(made.ExpiresAt), made.Token+people(made))
 			if err := t.Print(cmd.OutOrStdout()); err != nil || !made.TOTP {
 				return err
 			}
-			_, err = fmt.Fprintf(cmd.OutOrStdout(), "\nSecond factor, also shown only now: enter %s in an authenticator app, or open\n%s\n", made.Secret, made.SecretURL)
+			_, err = fmt.Fprintf(cmd.OutOrStdout(), "\nSecond factor, also shown only now: enter %s in an authenticator app, or open\n%s\n", made.Secret, made.OtpauthURL)
 			return err
 		},
 	}
@@ -138,7 +102,7 @@ that group, logs in to the operators' portal at the OpenID provider of the serve
 }
 
 // people returns who logs in by OpenID in place of the token, or "".
-func (t *adminToken) people() string {
+func people(t mgmt.AdminToken) string {
 	if t.Group != "" {
 		return "group " + t.Group
 	}
@@ -177,7 +141,7 @@ is logged in: with a second factor, or at the OpenID provider.
 			if err := op.connect(); err != nil {
 				return err
 			}
-			tokens, err := listAll[adminToken](cmd.Context(), op, "/v1/tokens")
+			tokens, err := mgmt.All(op.AdminTokens(cmd.Context()))
 			if err != nil {
 				return err
 			}
@@ -191,9 +155,9 @@ is logged in: with a second factor, or at the OpenID provider.
 				if token.TOTP {
 					factor = "yes"
 				}
-				t.Add(token.Name, token.Scope, factor, orNever(token.LastUsedAt), orNever(token.ExpiresAt), strings.TrimSuffix(orNever(token.RevokedAt), "never"), token.people())
+				t.Add(token.Name, token.Scope, factor, orNever(token.LastUsedAt), orNever(token.ExpiresAt), mgmt.Value(token.RevokedAt), people(token))
 				for _, s := range token.Sessions {
-					open.Add(cmp.Or(s.Email, token.Name), token.Name, strings.TrimSuffix(orNever(s.CreatedAt), "never"), s.ID)
+					open.Add(cmp.Or(s.Email, token.Name), token.Name, mgmt.Value(s.CreatedAt), s.ID)
 				}
 			}
 			if err := t.Print(cmd.OutOrStdout()); err != nil || len(open.Rows) == 0 {
@@ -227,14 +191,14 @@ one must have the scope all, no second factor and no expiry, and have been used.
 			if err := op.connect(); err != nil {
 				return err
 			}
-			var revoked adminToken
-			if err := op.call(cmd.Context(), http.MethodPost, "/v1/tokens/"+url.PathEscape(args[0])+"/revoke", nil, &revoked); err != nil {
+			revoked, err := op.RevokeAdminToken(cmd.Context(), args[0])
+			if err != nil {
 				return err
 			}
 			if op.output == cmdutil.OutputJSON {
 				return cmdutil.PrintJSON(cmd.OutOrStdout(), revoked)
 			}
-			_, err := fmt.Fprintf(cmd.OutOrStdout(), "The token %s is revoked.\n", revoked.Name)
+			_, err = fmt.Fprintf(cmd.OutOrStdout(), "The token %s is revoked.\n", revoked.Name)
 			return err
 		},
 	}
@@ -260,20 +224,14 @@ token for all other commands.
 			if err := op.connect(); err != nil {
 				return err
 			}
-			request := struct {
-				Code string `json:"totp"`
-			}{code}
-			var session struct {
-				Token     string `json:"token"`
-				ExpiresAt string `json:"expires_at"`
-			}
-			if err := op.call(cmd.Context(), http.MethodPost, "/v1/login", request, &session); err != nil {
+			session, err := op.LogInOperator(cmd.Context(), mgmt.OperatorLogin{TOTP: code})
+			if err != nil {
 				return err
 			}
 			if op.output == cmdutil.OutputJSON {
 				return cmdutil.PrintJSON(cmd.OutOrStdout(), session)
 			}
-			_, err := fmt.Fprintln(cmd.OutOrStdout(), session.Token)
+			_, err = fmt.Fprintln(cmd.OutOrStdout(), session.Token)
 			return err
 		},
 	}
@@ -301,8 +259,7 @@ had it can log in again; to prevent that, revoke the token.
 			if err := op.connect(); err != nil {
 				return err
 			}
-			path := "/v1/tokens/" + url.PathEscape(args[0]) + "/sessions/" + url.PathEscape(args[1])
-			if err := op.call(cmd.Context(), http.MethodDelete, path, nil, nil); err != nil || op.output == cmdutil.OutputJSON {
+			if err := op.EndOperatorSession(cmd.Context(), args[0], args[1]); err != nil || op.output == cmdutil.OutputJSON {
 				return err
 			}
 			_, err := fmt.Fprintln(cmd.OutOrStdout(), "The session has ended.")

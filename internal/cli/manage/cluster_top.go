@@ -8,7 +8,6 @@ import (
 	"io"
 	"maps"
 	"math"
-	"net/http"
 	"os"
 	"os/signal"
 	"slices"
@@ -23,6 +22,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
 // topRows is how many tenants are shown on a terminal.
@@ -113,25 +113,13 @@ var topOrders = map[string]func(a, b *topTenant) int{
 	"slowest":  func(a, b *topTenant) int { return cmp.Compare(b.Slowest, a.Slowest) },
 }
 
-// nodeTraffic is the reply to GET /v1/traffic.
-type nodeTraffic struct {
-	Seconds figure `json:"seconds"`
-	Items   []struct {
-		Tenant   string              `json:"tenant_id"`
-		Requests figure              `json:"requests"`
-		Refused  map[core.Code]int64 `json:"refused"`
-		Address  string              `json:"refused_ip_address"`
-		Mean     figure              `json:"mean_ms"`
-		Slowest  figure              `json:"slowest_ms"`
-	} `json:"items"`
-}
-
 // top asks all nodes and adds up their answers.
 func (o *operator) top(ctx context.Context, compare func(a, b *topTenant) int) (*topView, error) {
-	var status clusterStatus
-	if err := o.try(ctx, http.MethodGet, "/v1/cluster", nil, &status); err != nil {
+	cluster, err := o.once().Cluster(ctx)
+	if err != nil {
 		return nil, err
 	}
+	status := clusterStatus{Cluster: cluster}
 	view := &topView{Missing: map[string]string{}, Tenants: []*topTenant{}}
 	for _, n := range status.Nodes {
 		if n.State != "alive" {
@@ -143,8 +131,7 @@ func (o *operator) top(ctx context.Context, compare func(a, b *topTenant) int) (
 	var mu sync.Mutex
 	tenants := map[string]*topTenant{}
 	o.eachNode(ctx, status.alive(), func(its *operator, node string) {
-		var seen nodeTraffic
-		err := its.try(ctx, http.MethodGet, "/v1/traffic", nil, &seen)
+		seen, err := its.once().Traffic(ctx)
 		mu.Lock()
 		defer mu.Unlock()
 		if err != nil {
@@ -165,22 +152,22 @@ func (o *operator) top(ctx context.Context, compare func(a, b *topTenant) int) (
 }
 
 // add adds what one node has seen.
-func (v *topView) add(seen *nodeTraffic, tenants map[string]*topTenant) {
+func (v *topView) add(seen *mgmt.Traffic, tenants map[string]*topTenant) {
 	for _, item := range seen.Items {
-		t := tenants[item.Tenant]
+		t := tenants[item.TenantID]
 		if t == nil {
-			t = &topTenant{Tenant: item.Tenant, Codes: map[core.Code]figure{}}
-			tenants[item.Tenant] = t
+			t = &topTenant{Tenant: item.TenantID, Codes: map[core.Code]figure{}}
+			tenants[item.TenantID] = t
 		}
-		requests := item.Requests / seen.Seconds
-		t.Mean = (t.Mean*t.Requests + item.Mean*requests) / (t.Requests + requests)
+		requests := figure(float64(item.Requests) / seen.Seconds)
+		t.Mean = (t.Mean*t.Requests + figure(item.MeanMs)*requests) / (t.Requests + requests)
 		t.Requests += requests
 		v.Requests += requests
-		t.Slowest = max(t.Slowest, item.Slowest)
-		t.Address = cmp.Or(item.Address, t.Address)
+		t.Slowest = max(t.Slowest, figure(item.SlowestMs))
+		t.Address = cmp.Or(item.RefusedIPAddress, t.Address)
 		for code, count := range item.Refused {
-			refused := figure(count) / seen.Seconds
-			t.Codes[code] += refused
+			refused := figure(float64(count) / seen.Seconds)
+			t.Codes[core.Code(code)] += refused
 			t.Refused += refused
 			v.Refused += refused
 		}

@@ -5,9 +5,10 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
 // troubles says what is wrong with a cluster, since when, whom it hurts and what to do, a line each.
@@ -21,13 +22,13 @@ func (s *clusterStatus) troubles() []string {
 	}
 	found := map[string][]string{} // groups, by what is wrong with them
 	since := map[string]string{}   // the first of them
-	outvoted := s.outvoted()
+	odd := s.outvoted()
 	for _, g := range s.Groups {
-		trouble := cmp.Or(g.halts(), g.difference(outvoted), g.trouble(away))
+		trouble := cmp.Or(halts(&g), difference(&g, odd), weakness(&g, away))
 		if trouble == "" {
 			continue
 		}
-		id := strconv.FormatUint(uint64(g.ID), 10)
+		id := number(g.ID)
 		found[trouble] = append(found[trouble], id)
 		if leaderless := s.since["leader "+id+" "]; g.Leader == nil && leaderless != "" && (since[trouble] == "" || leaderless < since[trouble]) {
 			since[trouble] = leaderless
@@ -71,8 +72,8 @@ func sinceThen(at string) string {
 	return " (since " + at + ")"
 }
 
-// trouble says what is wrong with a group, with %s in place of its name; empty: nothing.
-func (g *groupStatus) trouble(away map[string]string) string {
+// weakness says what is wrong with a group, with %s in place of its name; empty: nothing.
+func weakness(g *mgmt.Group, away map[string]string) string {
 	voters, learners := 0, 0
 	var missing, behind []string
 	for _, r := range g.Replicas {

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
 func TestDifference(t *testing.T) {
@@ -16,14 +18,14 @@ func TestDifference(t *testing.T) {
 		"n1:n2,n3 n2:n1,n3 n3:n1,n2": "no majority agrees: %s. Data folders from different times: n1 from n2, n1 from n3, n2 from n3.",
 		"n1:n3,n4,n5 n2:n3,n4,n5 n3:n1,n2 n4:n1,n2 n5:n1,n2": "From another time than the majority: n1, n2.",
 	} {
-		var g groupStatus
+		var g mgmt.Group
 		for _, r := range strings.Fields(replicas) {
 			node, others, _ := strings.Cut(r, ":")
-			g.Replicas = append(g.Replicas, replicaStatus{Node: node, DiffersFrom: strings.Fields(strings.ReplaceAll(others, ",", " "))})
+			g.Replicas = append(g.Replicas, mgmt.Replica{Node: node, DiffersFrom: strings.Fields(strings.ReplaceAll(others, ",", " "))})
 		}
-		require.Contains(t, g.difference(nil), want)
-		require.Equal(t, want == "", g.difference(nil) == "")
-		require.Equal(t, want != "", strings.Contains(g.difference([]string{"n1"}), "than the majority: n1"), "if another group has outvoted n1")
+		require.Contains(t, difference(&g, nil), want)
+		require.Equal(t, want == "", difference(&g, nil) == "")
+		require.Equal(t, want != "", strings.Contains(difference(&g, []string{"n1"}), "than the majority: n1"), "if another group has outvoted n1")
 	}
 }
 
@@ -93,9 +95,11 @@ func TestTroubles(t *testing.T) {
 		require.Equal(t, c.want, status.troubles(), c)
 	}
 	status := clusterStatus{
-		Nodes:  []nodeStatus{{ID: "n1", State: "alive"}, {ID: "n2", State: "dead", Since: "2026-12-24T20:19:17.307723495Z"}, {ID: "n3", State: "dead"}},
-		Groups: []groupStatus{{ID: 0}, {ID: 1}},
-		since:  map[string]string{"leader 0 ": "T2", "leader 1 ": "T1", "node n3 dead": "T0"},
+		Cluster: mgmt.Cluster{
+			Nodes:  []mgmt.Node{{ID: "n1", State: "alive"}, {ID: "n2", State: "dead", Since: "2026-12-24T20:19:17.307723495Z"}, {ID: "n3", State: "dead"}},
+			Groups: []mgmt.Group{{ID: 0}, {ID: 1}},
+		},
+		since: map[string]string{"leader 0 ": "T2", "leader 1 ": "T1", "node n3 dead": "T0"},
 	}
 	for i := range status.Groups {
 		require.NoError(t, json.Unmarshal([]byte(`[{"node":"n1","role":"follower"},{"node":"n2","role":"unknown"},{"node":"n3","role":"unknown"}]`), &status.Groups[i].Replicas))
@@ -118,7 +122,7 @@ func TestAnOutvotedNodeIsTheOddOneEverywhere(t *testing.T) {
 func TestLearnersOutvoteNobody(t *testing.T) {
 	g := statusOf("", "n1:n1,n2,n3+,n4+").Groups[0]
 	g.Replicas[0].DiffersFrom = []string{"n2", "n3", "n4"}
-	require.Contains(t, g.difference([]string{"n2"}), "no majority agrees")
+	require.Contains(t, difference(&g, []string{"n2"}), "no majority agrees")
 }
 
 // TestSinceWhenATroubleLasts: a group with a leader has none to tell, and one that is unknown hides no other.

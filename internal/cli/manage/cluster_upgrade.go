@@ -3,20 +3,13 @@ package manage
 import (
 	"errors"
 	"fmt"
-	"net/http"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil"
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
-
-// upgradeRequest is the body of POST /v1/cluster/upgrade.
-type upgradeRequest struct {
-	Hold   *bool `json:"hold,omitempty"`
-	Finish bool  `json:"finish,omitempty"`
-}
 
 func newClusterUpgradeCommand() *cobra.Command {
 	op := &operator{}
@@ -49,11 +42,11 @@ although nodes are away or hold it; all nodes that run must know the new release
 			var err error
 			switch {
 			case holds:
-				err = op.call(cmd.Context(), http.MethodPost, "/v1/cluster/upgrade", upgradeRequest{Hold: &hold}, &status)
+				status.Cluster, err = op.UpgradeCluster(cmd.Context(), mgmt.Upgrade{Hold: &hold})
 			case finish:
-				err = op.call(cmd.Context(), http.MethodPost, "/v1/cluster/upgrade", upgradeRequest{Finish: true}, &status)
+				status.Cluster, err = op.UpgradeCluster(cmd.Context(), mgmt.Upgrade{Finish: &finish})
 			default:
-				err = op.call(cmd.Context(), http.MethodGet, "/v1/cluster", nil, &status)
+				status.Cluster, err = op.Cluster(cmd.Context())
 			}
 			if err != nil {
 				return err
@@ -92,7 +85,7 @@ func (s *clusterStatus) printUpgrade(cmd *cobra.Command) error {
 		if n.Format < newest || n.State != "alive" {
 			waiting = append(waiting, n.ID)
 		}
-		nodes.Add(n.ID, n.State, n.Version, strconv.Itoa(int(n.Format)), holds)
+		nodes.Add(n.ID, n.State, n.Version, number(n.Format), holds)
 	}
 	for _, g := range s.Groups {
 		for _, r := range g.Replicas {

@@ -1,13 +1,13 @@
 package manage
 
 import (
+	"context"
 	"fmt"
-	"net/http"
-	"net/url"
 
 	"github.com/spf13/cobra"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil"
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
 // newRotateDataKeyCommand returns the command for the accounts of a "tenant" or "vendor".
@@ -29,18 +29,18 @@ the old key. Meanwhile nothing is interrupted.
 			if err := op.connect(); err != nil {
 				return err
 			}
-			path := "/v1/" + kind + "s"
+			rotate, list := op.RotateTenantDataKey, op.tenantIDs
+			if kind == "vendor" {
+				rotate, list = op.RotateVendorDataKey, op.vendorIDs
+			}
 			if all {
-				accounts, err := listAll[struct{ ID string }](cmd.Context(), op, path)
-				if err != nil {
+				var err error
+				if ids, err = list(cmd.Context()); err != nil {
 					return err
-				}
-				for _, a := range accounts {
-					ids = append(ids, a.ID)
 				}
 			}
 			for _, id := range ids {
-				if err := op.call(cmd.Context(), http.MethodPost, path+"/"+url.PathEscape(id)+"/data-keys", nil, nil); err != nil {
+				if err := rotate(cmd.Context(), id); err != nil {
 					return fmt.Errorf("%s: %w", id, err)
 				}
 				if op.output == cmdutil.OutputJSON {
@@ -59,4 +59,22 @@ the old key. Meanwhile nothing is interrupted.
 	op.addTo(cmd)
 	cmd.Flags().BoolVar(&all, "all", false, "replace the keys of all "+kind+"s")
 	return cmd
+}
+
+func (o *operator) tenantIDs(ctx context.Context) ([]string, error) {
+	tenants, err := mgmt.All(o.ListTenants(ctx))
+	ids := make([]string, len(tenants))
+	for i, t := range tenants {
+		ids[i] = t.ID
+	}
+	return ids, err
+}
+
+func (o *operator) vendorIDs(ctx context.Context) ([]string, error) {
+	vendors, err := mgmt.All(o.ListVendors(ctx))
+	ids := make([]string, len(vendors))
+	for i, v := range vendors {
+		ids[i] = v.ID
+	}
+	return ids, err
 }

@@ -2,12 +2,11 @@ package manage
 
 import (
 	"fmt"
-	"net/http"
-	"net/url"
 
 	"github.com/spf13/cobra"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil"
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
 // newResetFactorCommand returns the command for users of a "tenant" or "vendor".
@@ -27,17 +26,18 @@ log records it.
 			if err := op.connect(); err != nil {
 				return err
 			}
-			body := struct {
-				Email string `json:"email"`
-			}{args[1]}
-			var user map[string]any
-			if err := op.call(cmd.Context(), http.MethodDelete, "/v1/"+kind+"s/"+url.PathEscape(args[0])+"/totp", body, &user); err != nil {
+			reset := op.ResetTenantTOTP
+			if kind == "vendor" {
+				reset = op.ResetVendorTOTP
+			}
+			user, err := reset(cmd.Context(), args[0], mgmt.TOTPReset{Email: args[1]})
+			if err != nil {
 				return err
 			}
 			if op.output == cmdutil.OutputJSON {
 				return cmdutil.PrintJSON(cmd.OutOrStdout(), user)
 			}
-			_, err := fmt.Fprintf(cmd.OutOrStdout(), "%s can log in without a second factor.\n", args[1])
+			_, err = fmt.Fprintf(cmd.OutOrStdout(), "%s can log in without a second factor.\n", args[1])
 			return err
 		},
 	}

@@ -5,12 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
-	"net/url"
 	"slices"
 	"strings"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil"
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 	"github.com/cloudlicenses/cloudlicenses/internal/transfer/importer"
 )
 
@@ -102,14 +101,12 @@ func (j *importJob) run(ctx context.Context) error {
 func (j *importJob) compare(ctx context.Context, vendor, tenant *publicAPI) error {
 	j.knownIDs = map[string][]string{}
 	if tenant != nil {
-		var host struct {
-			TenantID string `json:"tenant_id"`
-		}
-		if err := tenant.call(ctx, http.MethodGet, "/api/v1/login", nil, &host); err != nil {
+		host, err := tenant.LoginWays(ctx)
+		if err != nil {
 			return err
 		}
 		if j.tenant = cmp.Or(j.tenant, host.TenantID); j.tenant != host.TenantID || j.tenant == "" {
-			return cmdutil.Usagef("%s is not the URL of the tenant %s", tenant.url, j.tenant)
+			return cmdutil.Usagef("%s is not the URL of the tenant %s", tenant.URL, j.tenant)
 		}
 	}
 	if vendor != nil {
@@ -195,9 +192,7 @@ func (j *importJob) productID(p *importer.Product) (id string, exists bool) {
 
 // compareTenant finds the changes of groups and seat rules.
 func (j *importJob) compareTenant(ctx context.Context, a *publicAPI, withVendor bool) error {
-	licenses, err := listPublic[struct {
-		ProductID string `json:"product_id"`
-	}](ctx, a, "/api/v1/licenses", url.Values{})
+	licenses, err := mgmt.All(a.ListLicenses(ctx, mgmt.ListLicensesParams{}))
 	if err != nil {
 		return err
 	}
@@ -207,23 +202,27 @@ func (j *importJob) compareTenant(ctx context.Context, a *publicAPI, withVendor 
 	if err := j.compareGroups(ctx, a); err != nil {
 		return err
 	}
-	type productRules struct {
-		ProductID string `json:"product_id"`
-		importer.Rules
-	}
-	all, err := listPublic[productRules](ctx, a, "/api/v1/seat-rules", url.Values{})
+	all, err := mgmt.All(a.ListSeatRules(ctx))
 	if err != nil {
 		return err
 	}
 	existing := map[string][]string{}
-	for _, rules := range all {
-		existing[rules.ProductID] = rules.Describe()
+	for _, remote := range all {
+		rules, err := recode[importer.Rules](remote)
+		if err != nil {
+			return err
+		}
+		existing[remote.ProductID] = rules.Describe()
 	}
 	for _, p := range j.plan.Products {
 		id, licensed := j.productID(&p)
 		have, want := existing[id], p.Rules.Describe()
 		c := &importChange{Kind: "seat rules", Name: id, make: func(ctx context.Context) error {
-			return a.call(ctx, http.MethodPut, "/api/v1/seat-rules/"+url.PathEscape(id), p.Rules, nil)
+			rules, err := recode[mgmt.NewSeatRules](p.Rules)
+			if err == nil {
+				_, err = a.PutSeatRules(ctx, id, rules)
+			}
+			return err
 		}}
 		switch {
 		case len(want) == 0 && len(have) == 0:
@@ -242,7 +241,11 @@ func (j *importJob) compareTenant(ctx context.Context, a *publicAPI, withVendor 
 }
 
 func (j *importJob) compareGroups(ctx context.Context, a *publicAPI) error {
-	groups, err := listPublic[importer.Group](ctx, a, "/api/v1/groups", url.Values{})
+	remote, err := mgmt.All(a.ListSeatGroups(ctx))
+	if err != nil {
+		return err
+	}
+	groups, err := recode[[]importer.Group](remote)
 	if err != nil {
 		return err
 	}
@@ -258,7 +261,11 @@ func (j *importJob) compareGroups(ctx context.Context, a *publicAPI) error {
 			c.Remark = "has no members yet"
 		}
 		c.make = func(ctx context.Context) error {
-			return a.call(ctx, http.MethodPut, "/api/v1/groups/"+url.PathEscape(want.Name), want, nil)
+			group, err := recode[mgmt.NewSeatGroup](want)
+			if err == nil {
+				_, err = a.PutSeatGroup(ctx, want.Name, group)
+			}
+			return err
 		}
 		j.add(c, at >= 0)
 	}

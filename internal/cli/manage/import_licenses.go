@@ -4,44 +4,31 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"net/http"
-	"net/url"
 	"slices"
 	"strings"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 	"github.com/cloudlicenses/cloudlicenses/internal/transfer/importer"
 )
 
-// issuedLicense is a license in replies to its vendor.
+// issuedLicense is a license that its vendor has issued.
 type issuedLicense struct {
-	ID       string             `json:"license_id"`
-	Status   core.LicenseStatus `json:"status"`
-	Customer struct {
-		Account string `json:"crm_account_id"`
-		Name    string `json:"name"`
-	} `json:"customer"`
-	Product struct {
-		ID      string `json:"id"`
-		Version string `json:"version"`
-	} `json:"product"`
-	Entitlement struct {
-		Seats   int64          `json:"commit_qty"`
-		Overage int64          `json:"max_overage"`
-		Terms   importer.Terms `json:"seat_terms"`
-	} `json:"entitlement"`
-	Contract struct {
-		Start string `json:"start_date"`
-		End   string `json:"end_date"`
-	} `json:"contract"`
+	importer.License
+	ID     string
+	Status core.LicenseStatus
 }
 
-func (l *issuedLicense) license() importer.License {
-	e := l.Entitlement
-	return importer.License{
-		Start: l.Contract.Start, End: cmp.Or(l.Contract.End, importer.Forever), Seats: e.Seats, Overage: e.Overage, Version: l.Product.Version, Terms: e.Terms,
-	}
+func issuedOf(l *mgmt.AnyLicense) issuedLicense {
+	e, t := &l.Entitlement, &l.Entitlement.SeatTerms
+	return issuedLicense{ID: l.LicenseID, Status: core.LicenseStatus(l.Status), License: importer.License{
+		Start: mgmt.Value(l.Contract.StartDate), End: cmp.Or(mgmt.Value(l.Contract.EndDate), importer.Forever),
+		Seats: e.CommitQty, Overage: e.MaxOverage, Version: mgmt.Value(l.Product.Version),
+		Terms: importer.Terms{
+			Share: t.Share, LingerSeconds: t.LingerSeconds, BorrowDays: t.MaxBorrowDays, NamedUsers: t.NamedUsers, NamedChangeDays: t.NamedUserChangeDays,
+		},
+	}}
 }
 
 // compareVendor finds the changes of products and licenses.
@@ -52,13 +39,11 @@ func (j *importJob) compareVendor(ctx context.Context, a *publicAPI) error {
 	if j.tenant == "" {
 		return cmdutil.Usagef("--tenant is missing: set the tenant that gets the licenses")
 	}
-	products, err := listPublic[struct {
-		ID string `json:"product_id"`
-	}](ctx, a, "/api/v1/products", url.Values{})
+	products, err := mgmt.All(a.Products(ctx))
 	if err != nil {
 		return err
 	}
-	licenses, err := listPublic[issuedLicense](ctx, a, "/api/v1/licenses", url.Values{"tenant_id": {j.tenant}})
+	licenses, err := mgmt.All(a.ListLicenses(ctx, mgmt.ListLicensesParams{TenantID: j.tenant}))
 	if err != nil {
 		return err
 	}
@@ -67,12 +52,12 @@ func (j *importJob) compareVendor(ctx context.Context, a *publicAPI) error {
 	}
 	listed, issued := map[string]bool{}, map[string][]issuedLicense{}
 	for _, l := range licenses {
-		issued[l.Product.ID] = append(issued[l.Product.ID], l)
+		issued[l.Product.ID] = append(issued[l.Product.ID], issuedOf(&l))
 		j.know(l.Product.ID)
 	}
 	for _, p := range products {
-		listed[p.ID] = true
-		j.know(p.ID)
+		listed[p.ProductID] = true
+		j.know(p.ProductID)
 	}
 	for _, p := range j.plan.Products {
 		if len(p.Licenses) == 0 {
@@ -80,7 +65,8 @@ func (j *importJob) compareVendor(ctx context.Context, a *publicAPI) error {
 		}
 		p.ID, _ = j.productID(&p)
 		j.add(&importChange{Kind: "product", Name: p.ID, make: func(ctx context.Context) error {
-			return a.call(ctx, http.MethodPost, "/api/v1/products", map[string]string{"product_id": p.ID, "name": p.Name}, nil)
+			_, err := a.CreateProduct(ctx, mgmt.NewProduct{ProductID: p.ID, Name: p.Name})
+			return err
 		}}, listed[p.ID])
 		j.compareLicenses(a, &p, issued[p.ID])
 	}
@@ -88,25 +74,19 @@ func (j *importJob) compareVendor(ctx context.Context, a *publicAPI) error {
 }
 
 // findCustomer looks up the tenant's account. A new one must be named, so that a mistyped tenant gets nothing.
-func (j *importJob) findCustomer(ctx context.Context, a *publicAPI, licenses []issuedLicense) error {
+func (j *importJob) findCustomer(ctx context.Context, a *publicAPI, licenses []mgmt.AnyLicense) error {
 	// The search does not find a customer that has not signed up yet.
 	for _, l := range licenses {
-		if l.Status != core.LicenseRevoked {
-			j.crmAccount, j.customerName = cmp.Or(j.crmAccount, l.Customer.Account), cmp.Or(j.customerName, l.Customer.Name)
+		if l.Status != string(core.LicenseRevoked) {
+			j.crmAccount, j.customerName = cmp.Or(j.crmAccount, l.Customer.CRMAccountID), cmp.Or(j.customerName, l.Customer.Name)
 		}
 	}
-	var found struct {
-		Customer struct {
-			Account string `json:"crm_account_id"`
-			Name    string `json:"company_name"`
-		} `json:"customer"`
-	}
-	query := url.Values{"tenant_id": {j.tenant}, "consistency": {"linearizable"}}
-	if err := a.call(ctx, http.MethodGet, "/api/v1/customers/search?"+query.Encode(), nil, &found); err != nil {
+	found, err := a.SearchCustomers(ctx, mgmt.SearchCustomersParams{TenantID: j.tenant})
+	if err != nil {
 		return err
 	}
-	j.crmAccount = cmp.Or(j.crmAccount, found.Customer.Account)
-	j.customerName = cmp.Or(j.customerName, cmp.Or(found.Customer.Name, j.tenant))
+	j.crmAccount = cmp.Or(j.crmAccount, found.Customer.CRMAccountID)
+	j.customerName = cmp.Or(j.customerName, cmp.Or(found.Customer.CompanyName, j.tenant))
 	if j.crmAccount == "" {
 		return cmdutil.Usagef("the tenant %s is not a customer of this vendor yet: add --crm-account with its account in the CRM, or any id of your own", j.tenant)
 	}
@@ -118,14 +98,14 @@ func (j *importJob) compareLicenses(a *publicAPI, p *importer.Product, issued []
 	var live []issuedLicense
 	var have, want, revoked []string
 	describe := func(l importer.License) string { return l.Period(j.today) + ": " + l.Describe() }
-	slices.SortFunc(issued, func(a, b issuedLicense) int { return strings.Compare(a.Contract.Start, b.Contract.Start) })
+	slices.SortFunc(issued, func(a, b issuedLicense) int { return strings.Compare(a.Start, b.Start) })
 	for _, l := range issued {
 		switch {
-		case !slices.ContainsFunc(p.Licenses, l.license().Overlaps):
+		case !slices.ContainsFunc(p.Licenses, l.Overlaps):
 		case l.Status == core.LicenseRevoked:
 			revoked = append(revoked, "revoked "+l.ID)
 		default:
-			live, have = append(live, l), append(have, describe(l.license()))
+			live, have = append(live, l), append(have, describe(l.License))
 		}
 	}
 	for _, l := range p.Licenses {
@@ -143,17 +123,18 @@ func (j *importJob) compareLicenses(a *publicAPI, p *importer.Product, issued []
 	switch {
 	case len(live) > len(want):
 		c.Remark = "revoke " + live[len(live)-1].ID + " first"
-	case len(live) > 0 && live[0].Contract.Start <= j.today && p.Licenses[0].Start > j.today:
+	case len(live) > 0 && live[0].Start <= j.today && p.Licenses[0].Start > j.today:
 		c.Remark = "let " + live[0].ID + " end before " + p.Licenses[0].Start + " first"
 	default:
 		c.make = func(ctx context.Context) error {
 			err := j.amend(ctx, a, p.Licenses, live)
 			for i := len(live); i < len(p.Licenses) && err == nil; i++ {
-				var made issuedLicense
+				var made mgmt.GeneratedLicense
 				// The same id for the same attempt: two imports at once make one license.
 				opportunity := fmt.Sprintf("import-%s-%d", j.tenant, len(issued)+1)
-				if err = a.call(ctx, http.MethodPost, "/api/v1/licenses/generate", j.newLicense(p, p.Licenses[i], opportunity), &made); err == nil {
-					issued, live = append(issued, made), append(live, made)
+				if made, err = a.GenerateLicense(ctx, j.newLicense(p, p.Licenses[i], opportunity)); err == nil {
+					l := issuedLicense{License: p.Licenses[i], ID: made.LicenseID, Status: core.LicenseStatus(made.Status)}
+					issued, live = append(issued, l), append(live, l)
 				}
 			}
 			c.Remark = licenseStates(live)
@@ -180,7 +161,7 @@ func licenseStates(licenses []issuedLicense) string {
 func (j *importJob) amend(ctx context.Context, a *publicAPI, planned []importer.License, live []issuedLicense) error {
 	var order, longer []int
 	for i := range live {
-		switch have, want := live[i].license(), planned[i]; {
+		switch have, want := live[i].License, planned[i]; {
 		case want.End > have.End:
 			longer = slices.Insert(longer, 0, i)
 		case have.Period(j.today) != want.Period(j.today) || have.Describe() != want.Describe():
@@ -189,34 +170,42 @@ func (j *importJob) amend(ctx context.Context, a *publicAPI, planned []importer.
 	}
 	for _, i := range append(order, longer...) {
 		want := planned[i]
-		contract := map[string]any{"end_date": want.End}
+		change := mgmt.LicenseChange{
+			Product: mgmt.LicenseChangeProduct{Version: &want.Version},
+			Entitlement: mgmt.LicenseChangeEntitlement{
+				TotalLicenses: new(want.Seats + want.Overage), CommitQty: &want.Seats, MaxOverage: &want.Overage, SeatTerms: seatTerms(want.Terms),
+			},
+			Contract: mgmt.LicenseChangeContract{EndDate: &want.End},
+		}
 		if want.End == importer.Forever {
-			contract["auto_renew"] = false
+			change.Contract.AutoRenew = new(false)
 		}
-		if live[i].Contract.Start > j.today {
-			contract["start_date"] = want.Start
+		if live[i].Start > j.today {
+			change.Contract.StartDate = &want.Start
 		}
-		body := map[string]any{"product": map[string]string{"version": want.Version}, "entitlement": entitlementOf(want), "contract": contract}
-		if err := a.call(ctx, http.MethodPatch, "/api/v1/licenses/"+url.PathEscape(live[i].ID), body, nil); err != nil {
+		if _, err := a.AmendLicense(ctx, live[i].ID, change); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func entitlementOf(l importer.License) map[string]any {
-	return map[string]any{"total_licenses": l.Seats + l.Overage, "commit_qty": l.Seats, "max_overage": l.Overage, "seat_terms": l.Terms}
+func seatTerms(t importer.Terms) mgmt.NewSeatTerms {
+	return mgmt.NewSeatTerms{
+		Share: t.Share, LingerSeconds: &t.LingerSeconds, MaxBorrowDays: &t.BorrowDays, NamedUsers: &t.NamedUsers, NamedUserChangeDays: &t.NamedChangeDays,
+	}
 }
 
-// newLicense returns the body that generates a license.
-func (j *importJob) newLicense(p *importer.Product, l importer.License, opportunity string) map[string]any {
-	entitlement := entitlementOf(l)
-	entitlement["pricing"] = map[string]any{"commit_fee_monthly": 0, "overage_per_use": 0, "currency": j.currency}
-	return map[string]any{
-		"crm_opportunity_id": opportunity,
-		"customer":           map[string]string{"crm_account_id": j.crmAccount, "name": j.customerName, "tenant_id": j.tenant},
-		"product":            map[string]string{"id": p.ID, "name": p.Name, "version": l.Version},
-		"entitlement":        entitlement,
-		"contract":           map[string]string{"start_date": l.Start, "end_date": l.End},
+// newLicense returns the request that generates a license.
+func (j *importJob) newLicense(p *importer.Product, l importer.License, opportunity string) mgmt.NewLicense {
+	return mgmt.NewLicense{
+		CRMOpportunityID: opportunity,
+		Customer:         mgmt.NewLicenseCustomer{CRMAccountID: j.crmAccount, Name: j.customerName, TenantID: &j.tenant},
+		Product:          mgmt.NewLicenseProduct{ID: p.ID, Name: &p.Name, Version: &l.Version},
+		Entitlement: mgmt.NewLicenseEntitlement{
+			TotalLicenses: l.Seats + l.Overage, CommitQty: l.Seats, MaxOverage: l.Overage, SeatTerms: seatTerms(l.Terms),
+			Pricing: mgmt.NewLicensePricing{CommitFeeMonthly: "0", OveragePerUse: "0", Currency: j.currency},
+		},
+		Contract: mgmt.NewLicenseContract{StartDate: l.Start, EndDate: &l.End},
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"io"
 	"net/http"
-	"net/url"
 	"os"
 	"strings"
 	"testing"
@@ -17,6 +16,7 @@ import (
 	licenseclient "github.com/cloudlicenses/cloudlicenses/clients/go"
 	"github.com/cloudlicenses/cloudlicenses/internal/cli/clitest"
 	"github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil"
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 	"github.com/cloudlicenses/cloudlicenses/internal/transfer/importer"
 )
 
@@ -148,7 +148,7 @@ func TestImportExplainsRefusals(t *testing.T) {
 		importWith(t, map[string]string{vendorURLEnv: address + "/", vendorKeyEnv: " key\n"})
 		a, err := connectVendor("")
 		require.NoError(t, err)
-		err = a.call(t.Context(), http.MethodGet, "/a", nil, new(any))
+		err = a.Do(t.Context(), mgmt.Request{Method: http.MethodGet, Path: "/a", Reply: new(any)})
 		require.Equal(t, c.code, clitest.ProcessExitCode(err), err)
 		if err != nil {
 			require.ErrorContains(t, err, address+c.want)
@@ -163,25 +163,15 @@ func TestImportWaitsAsItIsTold(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := clitest.NewScripted(clitest.Script{"GET /a": {clitest.NoLeader}})
 		retryAfter := ""
-		a := &publicAPI{http: &http.Client{Transport: clitest.InMemory{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		a := mgmt.Client{Intercept: new(publicAPI).retry, HTTP: &http.Client{Transport: clitest.InMemory{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			w.Header().Set("Retry-After", retryAfter)
 			retryAfter = "40"
 			s.ServeHTTP(w, r)
 		})}}}
-		require.ErrorContains(t, a.call(t.Context(), http.MethodGet, "/a", nil, nil), "503 no_leader")
+		require.ErrorContains(t, a.Do(t.Context(), mgmt.Request{Method: http.MethodGet, Path: "/a"}), "503 no_leader")
 		require.Equal(t, "0s 200ms 40.2s 1m20.2s", s.AskedAt())
 		require.Equal(t, 90*time.Second, time.Since(s.Began))
 	})
-}
-
-func TestImportReadsAllPagesFromTheLeader(t *testing.T) {
-	s := clitest.Play(t, clitest.Script{
-		"GET /a?consistency=linearizable&limit=100":          {`{"items":[1,2],"next_cursor":"c"}`},
-		"GET /a?consistency=linearizable&cursor=c&limit=100": {`{"items":[3],"next_cursor":""}`},
-	})
-	all, err := listPublic[int](t.Context(), &publicAPI{url: s.URL, http: http.DefaultClient}, "/a", url.Values{})
-	require.NoError(t, err)
-	require.Equal(t, []int{1, 2, 3}, all)
 }
 
 // An import ends a session that it has begun, and no other.
@@ -200,7 +190,7 @@ func TestImportLogsInAndOut(t *testing.T) {
 	require.ErrorContains(t, err, "set both")
 	a, err := connect("given", "", "")
 	require.NoError(t, err)
-	require.Equal(t, []string{"given", sessionEnv}, []string{a.token, a.credentials})
+	require.Equal(t, []string{"given", sessionEnv}, []string{a.Token, a.credentials})
 	require.Empty(t, s.Changed())
 
 	a, err = connect("", "ann@example.com", "pw")

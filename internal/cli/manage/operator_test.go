@@ -20,6 +20,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/cli/clitest"
 	"github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil"
 	"github.com/cloudlicenses/cloudlicenses/internal/files"
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 	"github.com/cloudlicenses/cloudlicenses/internal/security/pki"
 )
 
@@ -224,7 +225,8 @@ func TestRefusalsNameFields(t *testing.T) {
 		"<html>" + strings.Repeat("a", 300): "<html>" + strings.Repeat("a", 194) + " (400)",
 		"":                                  "Bad Request (400)",
 	} {
-		require.Equal(t, want, newRefusal(http.StatusBadRequest, []byte(body)).Error())
+		c := adminClient("", "", clitest.InMemory{Handler: clitest.NewScripted(clitest.Script{"GET /a": {"400 " + body}})})
+		require.EqualError(t, c.Do(t.Context(), mgmt.Request{Method: http.MethodGet, Path: "/a"}), want)
 	}
 }
 
@@ -379,7 +381,7 @@ func TestAdminURL(t *testing.T) {
 		t.Setenv(cmdutil.AdminURLEnv, variable)
 		var op operator
 		require.NoError(t, op.connect())
-		require.Equal(t, want, op.url)
+		require.Equal(t, want, op.URL)
 	}
 	t.Setenv(cmdutil.AdminURLEnv, "n1")
 	clitest.Misused(t, "plan list", cmdutil.AdminURLEnv+` "n1": want a URL`)
@@ -400,8 +402,8 @@ func TestOperatorsWaitForALeader(t *testing.T) {
 			s := clitest.NewScripted(clitest.Script{"GET /a": {clitest.NoLeader}})
 			ctx, cancel := context.WithTimeout(t.Context(), limit)
 			defer cancel()
-			op := operator{http: &http.Client{Transport: clitest.InMemory{Handler: s}}}
-			require.ErrorContains(t, op.call(ctx, http.MethodGet, "/a", nil, nil), "503 no_leader")
+			op := operator{Client: adminClient("", "", clitest.InMemory{Handler: s})}
+			require.ErrorContains(t, op.Do(ctx, mgmt.Request{Method: http.MethodGet, Path: "/a"}), "503 no_leader")
 			require.Equal(t, want, time.Since(s.Began))
 		})
 	}
@@ -412,7 +414,7 @@ func TestTokenAndCASavedOnWindows(t *testing.T) {
 	for _, save := range clitest.SavedOnWindows(t) {
 		op := operator{tokenFile: clitest.FileWith(t, save("secret\n")), caFile: clitest.FileWith(t, save(ca))}
 		require.NoError(t, op.connect())
-		require.Equal(t, "secret", op.token)
+		require.Equal(t, "secret", op.Token)
 	}
 }
 

@@ -1,15 +1,14 @@
 package manage
 
 import (
-	"encoding/json"
 	"fmt"
-	"net/http"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
 // NewPlanCommand returns the command `plan`.
@@ -19,27 +18,12 @@ func NewPlanCommand() *cobra.Command {
 		newPlanListCommand(), newPlanShowCommand())
 }
 
-// planInfo is a plan in replies of the admin address.
-type planInfo struct {
-	Plan       string       `json:"plan"`
-	MaxVendors *int64       `json:"max_vendors"`
-	MaxSeats   *int64       `json:"max_seats"`
-	Price      *json.Number `json:"price_monthly"`
-	Currency   string       `json:"currency"`
-	Support    string       `json:"support"`
-}
-
-// planPage is the reply to GET /v1/plans.
-type planPage struct {
-	Items []planInfo `json:"items"`
-}
-
-func planTable(plans ...planInfo) *cmdutil.Table {
+func planTable(plans ...mgmt.PlanOffer) *cmdutil.Table {
 	t := &cmdutil.Table{Header: []string{"PLAN", "VENDORS", "SEATS", "PER MONTH", "SUPPORT"}}
 	for _, p := range plans {
 		price := "custom"
-		if p.Price != nil {
-			price = p.Price.String() + " " + p.Currency
+		if p.PriceMonthly != nil {
+			price = p.PriceMonthly.String() + " " + p.Currency
 		}
 		t.Add(p.Plan, limitText(p.MaxVendors), limitText(p.MaxSeats), price, p.Support)
 	}
@@ -105,10 +89,9 @@ func newPlanShowCommand() *cobra.Command {
 	return cmd
 }
 
-func readPlans(cmd *cobra.Command, op *operator) (planPage, error) {
-	var page planPage
+func readPlans(cmd *cobra.Command, op *operator) (mgmt.PlanPage, error) {
 	if err := op.connect(); err != nil {
-		return page, err
+		return mgmt.PlanPage{}, err
 	}
-	return page, op.call(cmd.Context(), http.MethodGet, "/v1/plans", nil, &page)
+	return op.ListPlans(cmd.Context())
 }

@@ -16,6 +16,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 	"github.com/cloudlicenses/cloudlicenses/internal/transfer/sqlsync"
 )
 
@@ -96,11 +97,11 @@ func (s *sqlSync) run(cmd *cobra.Command) error {
 func (s *sqlSync) read(ctx context.Context, path string, out any) error {
 	ctx, cancel := context.WithTimeout(ctx, syncReadTimeout)
 	defer cancel()
-	err := s.call(ctx, http.MethodGet, path, nil, out)
+	err := s.Do(ctx, mgmt.Request{Method: http.MethodGet, Path: path, Reply: out})
 	var r *refusal
 	switch {
 	case !errors.As(err, &r):
-	case r.Code == core.TenantNotFound && r.Layer != core.LayerHost:
+	case r.is(core.TenantNotFound) && r.Layer != string(core.LayerHost):
 		return sqlsync.ErrNoTenant
 	case r.Status == http.StatusUnauthorized:
 		return sqlsync.Final(err)

@@ -3,8 +3,6 @@ package manage
 import (
 	"fmt"
 	"io"
-	"net/http"
-	"net/url"
 	"slices"
 	"strings"
 
@@ -12,6 +10,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
 // NewTenantCommand returns the command `tenant`.
@@ -22,25 +21,14 @@ func NewTenantCommand() *cobra.Command {
 		newResetFactorCommand("tenant", "mercedes ann@mercedes.com"), newRotateDataKeyCommand("tenant", "mercedes"))
 }
 
-// createTenant is the body of POST /v1/tenants.
-type createTenant struct {
-	ID       string         `json:"id"`
-	Company  string         `json:"company,omitempty"`
-	Region   string         `json:"region,omitempty"`
-	Plan     string         `json:"plan,omitempty"`
-	Owner    string         `json:"owner_email,omitempty"`
-	Licenses *createLicense `json:"licenses,omitempty"`
+// tenantFlags are the flags of `tenant create`.
+type tenantFlags struct {
+	id, company, region, plan, owner string
+	product                          string
+	commit, maxOverage, count        int64
 }
 
-// createLicense describes the licenses for a new tenant.
-type createLicense struct {
-	Product    string `json:"product"`
-	Commit     int64  `json:"commit"`
-	MaxOverage int64  `json:"max_overage"`
-	Count      int64  `json:"count,omitempty"`
-}
-
-// createdTenant is the reply, and the command's output as JSON.
+// createdTenant is the command's output as JSON.
 type createdTenant struct {
 	TenantID  string `json:"tenant_id"`
 	LicenseID string `json:"license_id,omitempty"`
@@ -60,8 +48,7 @@ func (c *createdTenant) print(w io.Writer, url string, licenses int64) error {
 
 func newTenantCreateCommand() *cobra.Command {
 	op := &operator{}
-	var req createTenant
-	var lic createLicense
+	var f tenantFlags
 	cmd := &cobra.Command{
 		Use:   "create",
 		Short: "Create a verified tenant with an API key and, optionally, licenses",
@@ -85,62 +72,67 @@ and invite other users. Without an owner, nobody can log in.
   cloudlicenses tenant create --id load --license p --commit 10 --max-overage 0 --count 1000 --output json`,
 		Args: cmdutil.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := completeTenant(cmd, &req, &lic); err != nil {
+			if err := f.check(cmd); err != nil {
 				return err
 			}
 			if err := op.connect(); err != nil {
 				return err
 			}
-			var created struct {
-				createdTenant
-				URL string `json:"tenant_url"`
-			}
-			if err := op.call(cmd.Context(), http.MethodPost, "/v1/tenants", req, &created); err != nil {
+			made, err := op.CreateTenant(cmd.Context(), f.request())
+			if err != nil {
 				return err
 			}
+			created := createdTenant{made.TenantID, made.LicenseID, made.APIKey}
 			if op.output == cmdutil.OutputJSON {
-				return cmdutil.PrintJSON(cmd.OutOrStdout(), created.createdTenant)
+				return cmdutil.PrintJSON(cmd.OutOrStdout(), created)
 			}
-			return created.print(cmd.OutOrStdout(), created.URL, lic.Count)
+			return created.print(cmd.OutOrStdout(), made.TenantURL, f.count)
 		},
 	}
 	op.addTo(cmd)
 	fs := cmd.Flags()
-	fs.StringVar(&req.ID, "id", "", "tenant ID, which is also its subdomain (required)")
-	fs.StringVar(&req.Company, "company", "", "company name (default: the tenant ID)")
-	fs.StringVar(&req.Region, "region", "", "region that stores the tenant's data (default: the region of the node at --admin)")
-	fs.StringVar(&req.Owner, "owner-email", "", "email address of the tenant's owner, who gets an invitation (default: none)")
-	fs.StringVar(&req.Plan, "plan", string(core.DefaultPlan), "plan: "+strings.Join(core.PlanNames(), ", "))
-	fs.StringVar(&lic.Product, "license", "", "product to create a license for")
-	fs.Int64Var(&lic.Commit, "commit", 0, "number of committed seats (with --license)")
-	fs.Int64Var(&lic.MaxOverage, "max-overage", 0, "number of additional overage seats (with --license)")
-	fs.Int64Var(&lic.Count, "count", 0, "create this many licenses, for products PRODUCT-0000, … (with --license)")
+	fs.StringVar(&f.id, "id", "", "tenant ID, which is also its subdomain (required)")
+	fs.StringVar(&f.company, "company", "", "company name (default: the tenant ID)")
+	fs.StringVar(&f.region, "region", "", "region that stores the tenant's data (default: the region of the node at --admin)")
+	fs.StringVar(&f.owner, "owner-email", "", "email address of the tenant's owner, who gets an invitation (default: none)")
+	fs.StringVar(&f.plan, "plan", string(core.DefaultPlan), "plan: "+strings.Join(core.PlanNames(), ", "))
+	fs.StringVar(&f.product, "license", "", "product to create a license for")
+	fs.Int64Var(&f.commit, "commit", 0, "number of committed seats (with --license)")
+	fs.Int64Var(&f.maxOverage, "max-overage", 0, "number of additional overage seats (with --license)")
+	fs.Int64Var(&f.count, "count", 0, "create this many licenses, for products PRODUCT-0000, … (with --license)")
 	return cmd
 }
 
-// completeTenant checks the flags of `tenant create` against each other.
-func completeTenant(cmd *cobra.Command, req *createTenant, lic *createLicense) error {
+func (f *tenantFlags) request() mgmt.NewTenant {
+	r := mgmt.NewTenant{ID: f.id, Plan: f.plan, Company: mgmt.Optional(f.company), Region: mgmt.Optional(f.region), OwnerEmail: mgmt.Optional(f.owner)}
+	if f.product != "" {
+		r.Licenses = mgmt.NewTenantLicenses{Product: f.product, Commit: &f.commit, MaxOverage: &f.maxOverage, Count: mgmt.Optional(f.count)}
+	}
+	return r
+}
+
+// check checks the flags against each other.
+func (f *tenantFlags) check(cmd *cobra.Command) error {
 	switch {
-	case req.ID == "":
+	case f.id == "":
 		return cmdutil.Usagef("--id is missing: set the tenant's ID")
-	case !slices.Contains(core.PlanNames(), req.Plan):
-		return cmdutil.Usagef("--plan %q: want one of %s", req.Plan, strings.Join(core.PlanNames(), ", "))
-	case lic.Commit < 0:
-		return cmdutil.Usagef("--commit %d: want 0 or more", lic.Commit)
-	case lic.MaxOverage < 0:
-		return cmdutil.Usagef("--max-overage %d: want 0 or more", lic.MaxOverage)
+	case !slices.Contains(core.PlanNames(), f.plan):
+		return cmdutil.Usagef("--plan %q: want one of %s", f.plan, strings.Join(core.PlanNames(), ", "))
+	case f.commit < 0:
+		return cmdutil.Usagef("--commit %d: want 0 or more", f.commit)
+	case f.maxOverage < 0:
+		return cmdutil.Usagef("--max-overage %d: want 0 or more", f.maxOverage)
 	}
-	if err := core.TenantID(req.ID).Validate(); err != nil {
-		return cmdutil.Usagef("--id %q: %w", req.ID, err)
+	if err := core.TenantID(f.id).Validate(); err != nil {
+		return cmdutil.Usagef("--id %q: %w", f.id, err)
 	}
-	if lic.Product != "" {
-		if cmd.Flags().Changed("count") && lic.Count < 1 {
-			return cmdutil.Usagef("--count %d: want 1 or more", lic.Count)
+	if f.product != "" {
+		if cmd.Flags().Changed("count") && f.count < 1 {
+			return cmdutil.Usagef("--count %d: want 1 or more", f.count)
 		}
-		if lic.Commit == 0 && lic.MaxOverage == 0 {
-			return cmdutil.Usagef("--license %s would have no seats: set --commit or --max-overage", lic.Product)
+		if f.commit == 0 && f.maxOverage == 0 {
+			return cmdutil.Usagef("--license %s would have no seats: set --commit or --max-overage", f.product)
 		}
-		req.Licenses = lic
 		return nil
 	}
 	for _, name := range []string{"commit", "max-overage", "count"} {
@@ -151,23 +143,10 @@ func completeTenant(cmd *cobra.Command, req *createTenant, lic *createLicense) e
 	return nil
 }
 
-// tenantInfo is a tenant in replies of the admin address.
-type tenantInfo struct {
-	ID         string `json:"id"`
-	CustomerID string `json:"customer_id"`
-	Company    string `json:"company"`
-	Region     string `json:"region"`
-	Plan       string `json:"plan"`
-	Status     string `json:"status"`
-	Group      uint32 `json:"group"`
-	URL        string `json:"url"`
-	CreatedAt  string `json:"created_at"`
-}
-
-func tenantTable(tenants ...tenantInfo) *cmdutil.Table {
+func tenantTable(tenants ...mgmt.Tenant) *cmdutil.Table {
 	t := &cmdutil.Table{Header: []string{"TENANT", "CUSTOMER", "COMPANY", "REGION", "PLAN", "STATUS", "GROUP", "CREATED"}}
 	for _, i := range tenants {
-		t.Add(i.ID, i.CustomerID, i.Company, i.Region, i.Plan, i.Status, fmt.Sprint(i.Group), i.CreatedAt)
+		t.Add(i.ID, i.CustomerID, i.Company, i.Region, i.Plan, i.Status, fmt.Sprint(i.Group), mgmt.Value(i.CreatedAt))
 	}
 	return t
 }
@@ -184,7 +163,7 @@ func newTenantListCommand() *cobra.Command {
 			if err := op.connect(); err != nil {
 				return err
 			}
-			tenants, err := listAll[tenantInfo](cmd.Context(), op, "/v1/tenants")
+			tenants, err := mgmt.All(op.ListTenants(cmd.Context()))
 			if err != nil {
 				return err
 			}
@@ -210,8 +189,8 @@ func newTenantShowCommand() *cobra.Command {
 			if err := op.connect(); err != nil {
 				return err
 			}
-			var t tenantInfo
-			if err := op.call(cmd.Context(), http.MethodGet, "/v1/tenants/"+url.PathEscape(args[0])+"?consistency=linearizable", nil, &t); err != nil {
+			t, err := op.ShowTenant(cmd.Context(), args[0])
+			if err != nil {
 				return err
 			}
 			if op.output == cmdutil.OutputJSON {

@@ -1,9 +1,6 @@
 package manage
 
 import (
-	"cmp"
-	"net/http"
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,33 +10,21 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
-// changedTenant is the reply to a change of a tenant.
-type changedTenant struct {
-	tenantInfo
-	DeletesAt string `json:"deletes_at,omitempty"`
-}
-
 // printChanged prints a tenant after a change.
-func printChanged(cmd *cobra.Command, op *operator, t *changedTenant) error {
+func printChanged(cmd *cobra.Command, op *operator, t *mgmt.Tenant) error {
 	if op.output == cmdutil.OutputJSON {
 		return cmdutil.PrintJSON(cmd.OutOrStdout(), t)
 	}
-	shown := tenantTable(t.tenantInfo)
+	shown := tenantTable(*t)
 	shown.Header = append(shown.Header, "DELETES AT")
-	shown.Rows[0] = append(shown.Rows[0], cmp.Or(t.DeletesAt, "-"))
+	shown.Rows[0] = append(shown.Rows[0], mgmt.Value(t.DeletesAt))
 	return shown.Print(cmd.OutOrStdout())
 }
 
-// tenantChange is a change made by `tenant set`.
-type tenantChange struct {
-	Plan   string `json:"plan,omitempty"`
-	Status string `json:"status,omitempty"`
-}
-
-// check validates the change.
-func (c *tenantChange) check() error {
+func checkChange(c mgmt.TenantChange) error {
 	switch {
 	case c.Plan != "" && !slices.Contains(core.PlanNames(), c.Plan):
 		return cmdutil.Usagef("--plan %q: want one of %s", c.Plan, strings.Join(core.PlanNames(), ", "))
@@ -51,7 +36,7 @@ func (c *tenantChange) check() error {
 
 func newTenantSetCommand() *cobra.Command {
 	op := &operator{}
-	var change tenantChange
+	var change mgmt.TenantChange
 	var perMinute int64
 	cmd := &cobra.Command{
 		Use:   "set ID",
@@ -75,25 +60,24 @@ one. Tenants set the limits of individual keys themselves.
 		RunE: func(cmd *cobra.Command, args []string) error {
 			limits := cmd.Flags().Changed("checkouts-per-minute")
 			switch {
-			case change == (tenantChange{}) && !limits:
+			case change == (mgmt.TenantChange{}) && !limits:
 				return cmdutil.Usagef("nothing to change: set --plan, --status or --checkouts-per-minute")
 			case limits && (perMinute < 0 || perMinute > core.MaxRateLimit):
 				return cmdutil.Usagef("--checkouts-per-minute %d: want 0 (no limit) to %d", perMinute, core.MaxRateLimit)
 			}
-			if err := change.check(); err != nil {
+			if err := checkChange(change); err != nil {
 				return err
 			}
 			if err := op.connect(); err != nil {
 				return err
 			}
-			path := "/v1/tenants/" + url.PathEscape(args[0])
 			if limits {
-				if err := limitTenant(cmd, op, path, args[0], perMinute); err != nil || change == (tenantChange{}) {
+				if err := limitTenant(cmd, op, args[0], perMinute); err != nil || change == (mgmt.TenantChange{}) {
 					return err
 				}
 			}
-			var t changedTenant
-			if err := op.call(cmd.Context(), http.MethodPatch, path, change, &t); err != nil {
+			t, err := op.SetTenant(cmd.Context(), args[0], change)
+			if err != nil {
 				return err
 			}
 			return printChanged(cmd, op, &t)
@@ -107,12 +91,9 @@ one. Tenants set the limits of individual keys themselves.
 }
 
 // limitTenant sets a tenant's checkout limit and prints it.
-func limitTenant(cmd *cobra.Command, op *operator, path, tenant string, perMinute int64) error {
-	body := struct {
-		PerMinute int64 `json:"checkouts_per_minute"`
-	}{perMinute}
-	var done map[string]any
-	if err := op.call(cmd.Context(), http.MethodPut, path+"/limits", body, &done); err != nil {
+func limitTenant(cmd *cobra.Command, op *operator, tenant string, perMinute int64) error {
+	done, err := op.LimitTenant(cmd.Context(), tenant, mgmt.TenantLimits{CheckoutsPerMinute: perMinute})
+	if err != nil {
 		return err
 	}
 	if op.output == cmdutil.OutputJSON {
@@ -145,26 +126,22 @@ its domain can.
 			if !cancel && confirm != args[0] {
 				return cmdutil.Usagef("--confirm %s is missing: repeat the tenant's ID to confirm the deletion", args[0])
 			}
-			body := struct {
-				GraceSeconds *int64 `json:"grace_seconds,omitempty"`
-			}{}
+			var body mgmt.DeletionGrace
 			if cmd.Flags().Changed("grace") {
 				if grace > core.MaxDeletionGrace {
 					return cmdutil.Usagef("--grace %s: want 0 to a year", grace)
 				}
-				seconds := int64(grace / time.Second)
-				body.GraceSeconds = &seconds
+				body.GraceSeconds = new(int64(grace / time.Second))
 			}
 			if err := op.connect(); err != nil {
 				return err
 			}
-			var t changedTenant
+			var t mgmt.Tenant
 			var err error
-			path := "/v1/tenants/" + url.PathEscape(args[0]) + "/deletion"
 			if cancel {
-				err = op.call(cmd.Context(), http.MethodDelete, path, nil, &t)
+				t, err = op.OperatorKeepsTenant(cmd.Context(), args[0])
 			} else {
-				err = op.call(cmd.Context(), http.MethodPost, path, body, &t)
+				t, err = op.OperatorDeletesTenant(cmd.Context(), args[0], body)
 			}
 			if err != nil {
 				return err

@@ -3,12 +3,11 @@ package manage
 import (
 	"cmp"
 	"fmt"
-	"net/http"
-	"net/url"
 
 	"github.com/spf13/cobra"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil"
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
 // NewVendorCommand returns the command `vendor`.
@@ -19,33 +18,18 @@ func NewVendorCommand() *cobra.Command {
 		newResetFactorCommand("vendor", "vector-de ann@vector.com"), newRotateDataKeyCommand("vendor", "vector-de"))
 }
 
-// vendorInfo is a vendor in requests to and replies of the admin address.
-type vendorInfo struct {
-	ID            string `json:"id"`
-	Name          string `json:"name"`
-	LicensePrefix string `json:"license_prefix,omitempty"` // default: chosen by the server
-	Region        string `json:"region,omitempty"`         // default: the node's region
-	Status        string `json:"status,omitempty"`
-	Group         uint32 `json:"group,omitempty"` // where its account is stored
-	Epoch         uint32 `json:"epoch,omitempty"`
-	AutoProvision bool   `json:"auto_provision,omitempty"`
-	Host          string `json:"white_label_host,omitempty"`
-	CreatedAt     string `json:"created_at,omitempty"`
-	WithKey       bool   `json:"with_key,omitempty"` // in requests only
-	APIKey        string `json:"api_key,omitempty"`
-}
-
-func vendorTable(vendors ...vendorInfo) *cmdutil.Table {
+func vendorTable(vendors ...mgmt.Vendor) *cmdutil.Table {
 	t := &cmdutil.Table{Header: []string{"VENDOR", "NAME", "LICENSE PREFIX", "REGION", "STATUS", "CREATED"}}
 	for _, v := range vendors {
-		t.Add(v.ID, v.Name, v.LicensePrefix, v.Region, v.Status, v.CreatedAt)
+		t.Add(v.ID, v.Name, v.LicensePrefix, v.Region, v.Status, mgmt.Value(v.CreatedAt))
 	}
 	return t
 }
 
 func newVendorCreateCommand() *cobra.Command {
 	op := &operator{}
-	var vendor vendorInfo
+	var id, name, region, prefix string
+	var withKey bool
 	cmd := &cobra.Command{
 		Use:   "create",
 		Short: "Create a vendor",
@@ -64,22 +48,27 @@ If the vendor already exists with the same attributes, the command prints it, an
 		Example: `  cloudlicenses vendor create --id vector-de --name "Vector Informatik GmbH" --license-prefix vector --with-key`,
 		Args:    cmdutil.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if vendor.ID == "" {
+			if id == "" {
 				return cmdutil.Usagef("--id is missing: set the vendor's ID")
 			}
 			if err := op.connect(); err != nil {
 				return err
 			}
-			vendor.Name = cmp.Or(vendor.Name, vendor.ID)
-			return op.vendor(cmd, http.MethodPost, "/v1/vendors", vendor)
+			v, err := op.CreateVendor(cmd.Context(), mgmt.NewVendor{
+				ID: id, Name: new(cmp.Or(name, id)), Region: mgmt.Optional(region), LicensePrefix: mgmt.Optional(prefix), WithKey: mgmt.Optional(withKey),
+			})
+			if err != nil {
+				return err
+			}
+			return op.printVendor(cmd, v)
 		},
 	}
 	op.addTo(cmd)
-	cmd.Flags().StringVar(&vendor.ID, "id", "", "vendor ID (required)")
-	cmd.Flags().StringVar(&vendor.Name, "name", "", "vendor name (default: the ID)")
-	cmd.Flags().StringVar(&vendor.Region, "region", "", "region that stores the vendor's account (default: the node's region)")
-	cmd.Flags().StringVar(&vendor.LicensePrefix, "license-prefix", "", "prefix of the vendor's license IDs: a–z and 0–9 (default: the vendor ID up to its first hyphen)")
-	cmd.Flags().BoolVar(&vendor.WithKey, "with-key", false, "create an API key for the vendor and print it")
+	cmd.Flags().StringVar(&id, "id", "", "vendor ID (required)")
+	cmd.Flags().StringVar(&name, "name", "", "vendor name (default: the ID)")
+	cmd.Flags().StringVar(&region, "region", "", "region that stores the vendor's account (default: the node's region)")
+	cmd.Flags().StringVar(&prefix, "license-prefix", "", "prefix of the vendor's license IDs: a–z and 0–9 (default: the vendor ID up to its first hyphen)")
+	cmd.Flags().BoolVar(&withKey, "with-key", false, "create an API key for the vendor and print it")
 	return cmd
 }
 
@@ -95,7 +84,7 @@ func newVendorListCommand() *cobra.Command {
 			if err := op.connect(); err != nil {
 				return err
 			}
-			vendors, err := listAll[vendorInfo](cmd.Context(), op, "/v1/vendors")
+			vendors, err := mgmt.All(op.ListVendors(cmd.Context()))
 			if err != nil {
 				return err
 			}
@@ -121,7 +110,11 @@ func newVendorShowCommand() *cobra.Command {
 			if err := op.connect(); err != nil {
 				return err
 			}
-			return op.vendor(cmd, http.MethodGet, vendorPath(args[0])+"?consistency=linearizable", nil)
+			v, err := op.ShowVendor(cmd.Context(), args[0])
+			if err != nil {
+				return err
+			}
+			return op.printVendor(cmd, v)
 		},
 	}
 	op.addTo(cmd)
@@ -130,11 +123,7 @@ func newVendorShowCommand() *cobra.Command {
 
 func newVendorSetCommand() *cobra.Command {
 	op := &operator{}
-	var change struct {
-		Name    string `json:"name,omitempty"`
-		Status  string `json:"status,omitempty"`
-		Trusted *bool  `json:"trusted,omitempty"`
-	}
+	var name, status string
 	trusted := false
 	cmd := &cobra.Command{
 		Use:   "set ID",
@@ -149,33 +138,31 @@ unless an operator vouches for it by --trusted.
 		Example: `  cloudlicenses vendor set vector-de --status suspended`,
 		Args:    cmdutil.ExactArgs(1, "the vendor's ID"),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			change := mgmt.VendorChange{Name: mgmt.Optional(name), Status: status}
 			if cmd.Flags().Changed("trusted") {
 				change.Trusted = &trusted
 			}
-			if change.Name == "" && change.Status == "" && change.Trusted == nil {
+			if change == (mgmt.VendorChange{}) {
 				return cmdutil.Usagef("nothing to change: set --name, --status or --trusted")
 			}
 			if err := op.connect(); err != nil {
 				return err
 			}
-			return op.vendor(cmd, http.MethodPatch, vendorPath(args[0]), change)
+			v, err := op.SetVendor(cmd.Context(), args[0], change)
+			if err != nil {
+				return err
+			}
+			return op.printVendor(cmd, v)
 		},
 	}
 	op.addTo(cmd)
-	cmd.Flags().StringVar(&change.Name, "name", "", "new name")
-	cmd.Flags().StringVar(&change.Status, "status", "", "status: active or suspended")
+	cmd.Flags().StringVar(&name, "name", "", "new name")
+	cmd.Flags().StringVar(&status, "status", "", "status: active or suspended")
 	cmd.Flags().BoolVar(&trusted, "trusted", false, "tenants need not accept the vendor")
 	return cmd
 }
 
-func vendorPath(id string) string { return "/v1/vendors/" + url.PathEscape(id) }
-
-// vendor sends a request whose reply is a vendor, and prints it.
-func (o *operator) vendor(cmd *cobra.Command, method, path string, body any) error {
-	var v vendorInfo
-	if err := o.call(cmd.Context(), method, path, body, &v); err != nil {
-		return err
-	}
+func (o *operator) printVendor(cmd *cobra.Command, v mgmt.Vendor) error {
 	if o.output == cmdutil.OutputJSON {
 		return cmdutil.PrintJSON(cmd.OutOrStdout(), v)
 	}

@@ -2,8 +2,6 @@ module check
 
 go 1.26.0
 
-tool github.com/oapi-codegen/oapi-codegen/v2/cmd/oapi-codegen
-
 require (
 	github.com/oapi-codegen/runtime v1.10.0
 	go.yaml.in/yaml/v3 v3.0.5

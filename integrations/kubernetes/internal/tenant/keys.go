@@ -7,34 +7,50 @@ import (
 	"net/http"
 	"net/url"
 	"time"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
-const (
-	keysPath = "/api/v1/keys"
-	// ownerMember is the member of a key's metadata that has the UID of its LicenseKey.
-	ownerMember = "kubernetes_uid"
-	// maxPages is a hundred times the active keys that a tenant may have.
-	maxPages = 10_000
-)
+// ownerMember is the member of a key's metadata that has the UID of its LicenseKey.
+const ownerMember = "kubernetes_uid"
 
 // Restrictions say from where and how often a key can be used.
 type Restrictions struct {
-	AllowedIPRanges    []string `json:"allowed_ip_ranges"` // nil leaves them as they are
-	CheckoutsPerMinute int32    `json:"checkouts_per_minute"`
-	RequestsPerHour    int32    `json:"requests_per_hour"`
+	AllowedIPRanges    []string // nil leaves them as they are
+	CheckoutsPerMinute int32
+	RequestsPerHour    int32
 }
 
-// Key is an API key. Only Generate and Rotate return its Secret, and they leave out Status, Metadata and
-// Restrictions.
+func (r Restrictions) request() mgmt.Restrictions {
+	return mgmt.Restrictions{
+		AllowedIPRanges: r.AllowedIPRanges, CheckoutsPerMinute: new(int64(r.CheckoutsPerMinute)), RequestsPerHour: new(int64(r.RequestsPerHour)),
+	}
+}
+
+// Key is an API key. Only Generate and Rotate return its Secret, and they leave out its Restrictions.
 type Key struct {
-	ID                 string         `json:"key_id"`
-	Secret             string         `json:"api_key"`
-	Status             string         `json:"status"`
-	CreatedAt          time.Time      `json:"created_at"`
-	RotatedAt          time.Time      `json:"rotated_at"`
-	PreviousValidUntil time.Time      `json:"previous_valid_until"`
-	Metadata           map[string]any `json:"metadata"`
+	ID, Secret                               string
+	CreatedAt, RotatedAt, PreviousValidUntil time.Time
 	Restrictions
+}
+
+func listed(k *mgmt.Key) *Key {
+	return &Key{
+		ID: k.KeyID, CreatedAt: timeOf(k.CreatedAt), RotatedAt: timeOf(k.RotatedAt), PreviousValidUntil: timeOf(k.PreviousValidUntil),
+		Restrictions: Restrictions{k.AllowedIPRanges, int32(mgmt.Value(k.CheckoutsPerMinute)), int32(mgmt.Value(k.RequestsPerHour))},
+	}
+}
+
+func issued(k mgmt.GeneratedKey, err error) (*Key, error) {
+	return &Key{
+		ID: k.KeyID, Secret: k.APIKey, CreatedAt: timeOf(&k.CreatedAt), RotatedAt: timeOf(&k.RotatedAt), PreviousValidUntil: timeOf(&k.PreviousValidUntil),
+	}, err
+}
+
+// timeOf returns the zero time for a member that is null or absent.
+func timeOf(member *string) time.Time {
+	at, _ := time.Parse(time.RFC3339, mgmt.Value(member))
+	return at
 }
 
 // IssuedAt returns when the key got its present secret.
@@ -47,67 +63,50 @@ func (k *Key) IssuedAt() time.Time {
 
 // Check reports whether the login works, and may manage keys.
 func (c *Client) Check(ctx context.Context) error {
-	return c.do(ctx, call{method: http.MethodGet, path: keysPath + "?limit=1"}, &struct{}{})
+	return c.api.Do(ctx, mgmt.Request{Method: http.MethodGet, Path: "/api/v1/keys?limit=1"})
 }
 
 // Find returns an owner's active key, or nil and the number of keys that it has had.
 func (c *Client) Find(ctx context.Context, owner string) (active *Key, ended int, err error) {
-	query := url.Values{"limit": {"100"}, "consistency": {"linearizable"}}
-	for range maxPages {
-		var page struct {
-			Items []Key
-			Next  string `json:"next_cursor"`
-		}
-		if err := c.do(ctx, call{method: http.MethodGet, path: keysPath + "?" + query.Encode()}, &page); err != nil {
+	for key, err := range c.api.ListKeys(ctx, mgmt.ListKeysParams{}) {
+		if err != nil {
 			return nil, 0, err
 		}
-		for _, key := range page.Items {
-			if key.Metadata[ownerMember] != owner {
-				continue
-			}
-			if key.Status == "active" {
-				return &key, 0, nil
-			}
-			ended++
+		var its string
+		if json.Unmarshal(key.Metadata[ownerMember], &its) != nil || its != owner {
+			continue
 		}
-		if page.Next == "" {
-			return nil, ended, nil
+		if key.Status == "active" {
+			return listed(&key), 0, nil
 		}
-		query.Set("cursor", page.Next)
+		ended++
 	}
-	return nil, 0, errors.New("the list of keys does not end")
+	return nil, ended, nil
 }
 
 // Generate makes a key for an owner that has had ended keys before. Repeating it makes no second one.
 func (c *Client) Generate(ctx context.Context, owner string, ended int, name string, r Restrictions) (*Key, error) {
-	body := struct {
-		Name     string            `json:"app_name"`
-		Type     string            `json:"app_type"`
-		Metadata map[string]string `json:"metadata"`
-		Restrictions
-	}{fmt.Sprintf("%.100s", name), "cloud_service", map[string]string{ownerMember: owner}, r}
-	var key Key
-	return &key, c.do(ctx, call{http.MethodPost, keysPath + "/generate", body, fmt.Sprintf("%s-%d", owner, ended)}, &key)
+	uid, _ := json.Marshal(owner) // a string always has an encoding
+	limits := r.request()
+	return issued(c.api.GenerateKey(ctx, fmt.Sprintf("%s-%d", owner, ended), mgmt.KeyRequest{
+		AppName: fmt.Sprintf("%.100s", name), AppType: "cloud_service", Metadata: map[string]json.RawMessage{ownerMember: uid},
+		AllowedIPRanges: limits.AllowedIPRanges, CheckoutsPerMinute: limits.CheckoutsPerMinute, RequestsPerHour: limits.RequestsPerHour,
+	}))
 }
 
 // Rotate gives a key a new secret. The old one works for overlap more.
 func (c *Client) Rotate(ctx context.Context, id string, overlap time.Duration) (*Key, error) {
-	return c.change(ctx, id, "rotate", map[string]int64{"overlap_seconds": int64(overlap / time.Second)})
+	return issued(c.api.RotateKey(ctx, id, mgmt.Rotation{OverlapSeconds: new(int64(overlap / time.Second))}))
 }
 
 // Restrict replaces a key's restrictions.
 func (c *Client) Restrict(ctx context.Context, id string, r Restrictions) error {
-	_, err := c.change(ctx, id, "restrictions", r)
+	_, err := c.api.RestrictKey(ctx, id, r.request())
 	return err
 }
 
 // Revoke ends a key for good. Its leases end at once if release is set, and otherwise expire.
 func (c *Client) Revoke(ctx context.Context, id string, release bool) error {
-	_, err := c.change(ctx, id, "revoke", map[string]bool{"release_leases": release})
+	_, err := c.api.RevokeKey(ctx, id, mgmt.Revocation{ReleaseLeases: &release})
 	return err
-}
-
-func (c *Client) change(ctx context.Context, id, action string, body any) (*Key, error) {
-	var key Key
-	return &key, c.do(ctx, call{method: http.MethodPost, path: keysPath + "/" + url.PathEscape(id) + "/" + action, body: body}, &key)
 }

@@ -1,5 +1,4 @@
-// Package client sends requests to the management API of cloudlicenses: it logs in, repeats what
-// failed for a passing reason, and reads lists page by page.
+// Package client connects the provider to the management API: it logs in, and retries after temporary failures.
 package client
 
 import (
@@ -18,20 +17,19 @@ import (
 	"strings"
 	"sync/atomic"
 	"time"
-)
 
-const maxReplyBytes = 32 << 20
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
+)
 
 // Object is a JSON object.
 type Object = map[string]any
 
 // Client is safe for concurrent use.
 type Client struct {
+	mgmt.Client
 	config  Config
-	base    string
-	http    *http.Client
 	session session
-	reached atomic.Bool // the server has answered once
+	reached atomic.Bool // the server has accepted a connection once
 }
 
 // New checks the configuration. It sends nothing.
@@ -47,7 +45,12 @@ func New(config Config) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Client{config: config, base: u.String() + "/api/v1", http: httpClient}, nil
+	c := &Client{config: config, Client: mgmt.Client{
+		URL: u.String(), HTTP: httpClient, Header: http.Header{"Accept": {"application/json"}, "User-Agent": {config.UserAgent}},
+		Consistency: mgmt.Linearizable, // a replica that lags would look like drift
+	}}
+	c.Client = c.Unless(nil)
+	return c, nil
 }
 
 // IsVendor reports whether the credentials are a vendor's, and not a tenant's.
@@ -64,90 +67,49 @@ func (c *Client) IsUser() bool { return c.config.APIKey == "" }
 // LogsIn reports whether the client gets its sessions by a password.
 func (c *Client) LogsIn() bool { return c.config.Password != "" }
 
-// Request is a call of the API.
-type Request struct {
-	Method         string
-	Path           string // below /api/v1, escaped
-	Query          url.Values
-	Body           any
-	Reply          any // decoded into, with numbers as json.Number
-	IdempotencyKey string
-	// Arrived is for requests that the server would carry out twice. It is asked before each
-	// repetition whether the request took effect although its reply was lost.
-	Arrived func() (bool, error)
-}
-
-// Do sends a request until it is answered for good, or the patience is over.
-func (c *Client) Do(ctx context.Context, r Request) error {
-	repeated := false
-	return c.retry(ctx, func() error {
-		if repeated && r.Arrived != nil {
-			if arrived, err := r.Arrived(); arrived || err != nil {
-				return err
+// Unless returns a client for requests that the server would carry out twice. Before each retry it asks arrived,
+// unless that is nil, whether the request took effect although its reply was lost.
+func (c *Client) Unless(arrived func() (bool, error)) mgmt.Client {
+	api := c.Client
+	api.Intercept = func(ctx context.Context, _ mgmt.Client, r mgmt.Request) error {
+		repeated := false
+		return c.retry(ctx, func() error {
+			if repeated && arrived != nil {
+				if done, err := arrived(); done || err != nil {
+					return err
+				}
 			}
-		}
-		repeated = true
-		return c.sendAuthorized(ctx, &r)
-	})
+			repeated = true
+			return c.sendAuthorized(ctx, r)
+		})
+	}
+	return api
 }
 
-// Send is Do for a request that does no harm when it arrives twice.
-func (c *Client) Send(ctx context.Context, method, path string, body, reply any) error {
-	return c.Do(ctx, Request{Method: method, Path: path, Body: body, Reply: reply})
+// Get reads an object for a data source, which takes members by their names in the API. The path is below /api/v1.
+func (c *Client) Get(ctx context.Context, path string, query url.Values) (Object, error) {
+	return mgmt.Reply[Object](ctx, c.Client, c.read(path, query))
 }
 
-// Get reads from the leader: a replica that lags would look like drift.
-func (c *Client) Get(ctx context.Context, path string, query url.Values, reply any) error {
-	fresh := url.Values{"consistency": {"linearizable"}}
+// List is Get for the items of a list.
+func (c *Client) List(ctx context.Context, path string, query url.Values) iter.Seq2[Object, error] {
+	return mgmt.Items[Object](ctx, c.Client, c.read(path, query))
+}
+
+func (c *Client) read(path string, query url.Values) mgmt.Request {
+	fresh := url.Values{"consistency": {c.Consistency}}
 	maps.Copy(fresh, query)
-	return c.Do(ctx, Request{Method: http.MethodGet, Path: path, Query: fresh, Reply: reply})
-}
-
-// List returns the items of all pages.
-func List[T any](ctx context.Context, c *Client, path string, query url.Values) (all []T, err error) {
-	err = each(ctx, c, path, query, func(item T) bool {
-		all = append(all, item)
-		return true
-	})
-	return all, err
+	return mgmt.Request{Method: http.MethodGet, Path: "/api/v1" + path, Query: fresh}
 }
 
 // Find returns the first item of a list that matches, or ErrGone.
-func Find[T any](ctx context.Context, c *Client, path string, query url.Values, matches func(T) bool) (found T, err error) {
-	missing := ErrGone
-	err = each(ctx, c, path, query, func(item T) bool {
-		if matches(item) {
-			found, missing = item, nil
+func Find[T any](list iter.Seq2[T, error], matches func(T) bool) (none T, err error) {
+	for item, err := range list {
+		if err != nil || matches(item) {
+			return item, err
 		}
-		return missing != nil
-	})
-	if err != nil {
-		return found, err
 	}
-	return found, missing
-}
-
-func each[T any](ctx context.Context, c *Client, path string, query url.Values, more func(T) bool) error {
-	paged := url.Values{"limit": {"100"}}
-	maps.Copy(paged, query)
-	for {
-		var page struct {
-			Items []T    `json:"items"`
-			Next  string `json:"next_cursor"`
-		}
-		if err := c.Get(ctx, path, paged, &page); err != nil {
-			return err
-		}
-		for _, item := range page.Items {
-			if !more(item) {
-				return nil
-			}
-		}
-		if page.Next == "" {
-			return nil
-		}
-		paged.Set("cursor", page.Next)
-	}
+	return none, ErrGone
 }
 
 func (c *Client) retry(ctx context.Context, attempt func() error) error {
@@ -156,7 +118,7 @@ func (c *Client) retry(ctx context.Context, attempt func() error) error {
 		err := attempt()
 		wait := pause/2 + rand.N(pause)
 		if p, ok := errors.AsType[*Problem](err); ok {
-			wait = max(wait, p.retryAfter)
+			wait = max(wait, p.RetryAfter)
 		}
 		if !c.passing(err) || time.Until(deadline) < wait {
 			return err
@@ -172,67 +134,36 @@ func (c *Client) retry(ctx context.Context, attempt func() error) error {
 // passing reports whether another attempt may succeed.
 func (c *Client) passing(err error) bool {
 	if p, ok := errors.AsType[*Problem](err); ok {
-		return p.Retryable
+		return p.Retryable || p.Code == "" && (p.Status >= 500 || p.Status == http.StatusTooManyRequests)
 	}
 	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok || errors.Is(err, http.ErrSchemeMismatch) {
 		return false
 	}
-	if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "dial" {
+	if dialing(err) {
 		return c.reached.Load() // a server that was never there is most likely a mistyped one
 	}
 	_, ok := errors.AsType[*url.Error](err)
 	return ok
 }
 
-// send makes one attempt.
-func (c *Client) send(ctx context.Context, r *Request, bearer string) error {
-	request, err := c.newRequest(ctx, r, bearer)
-	if err != nil {
+// as returns a client that makes one attempt with this token.
+func (c *Client) as(token string) mgmt.Client {
+	api := c.Client
+	api.Token = token
+	api.Intercept = func(ctx context.Context, api mgmt.Client, r mgmt.Request) error {
+		err := api.Send(ctx, r)
+		if !dialing(err) {
+			c.reached.Store(true)
+		}
+		if refusal, ok := errors.AsType[*mgmt.Refusal](err); ok {
+			return (*Problem)(refusal)
+		}
 		return err
 	}
-	reply, err := c.http.Do(request)
-	if err != nil {
-		return err
-	}
-	defer reply.Body.Close()
-	c.reached.Store(true)
-	body, err := io.ReadAll(io.LimitReader(reply.Body, maxReplyBytes))
-	switch {
-	case err != nil:
-		return &url.Error{Op: r.Method, URL: request.URL.String(), Err: err}
-	case reply.StatusCode >= 300:
-		return newProblem(reply, body)
-	case r.Reply == nil:
-		return nil
-	}
-	decoder := json.NewDecoder(bytes.NewReader(body))
-	decoder.UseNumber()
-	if err := decoder.Decode(r.Reply); err != nil {
-		return fmt.Errorf("the reply to %s %s is not that of a cloudlicenses server: %w", r.Method, r.Path, err)
-	}
-	return nil
+	return api
 }
 
-func (c *Client) newRequest(ctx context.Context, r *Request, bearer string) (*http.Request, error) {
-	var body bytes.Buffer
-	if r.Body != nil {
-		if err := json.NewEncoder(&body).Encode(r.Body); err != nil {
-			return nil, fmt.Errorf("encode the request: %w", err)
-		}
-	}
-	request, err := http.NewRequestWithContext(ctx, r.Method, c.base+r.Path, &body)
-	if err != nil {
-		return nil, err
-	}
-	request.URL.RawQuery = r.Query.Encode()
-	request.Header.Set("Accept", "application/json")
-	request.Header.Set("Content-Type", "application/json")
-	request.Header.Set("User-Agent", c.config.UserAgent)
-	if bearer != "" {
-		request.Header.Set("Authorization", "Bearer "+bearer)
-	}
-	if r.IdempotencyKey != "" {
-		request.Header.Set("Idempotency-Key", r.IdempotencyKey)
-	}
-	return request, nil
+func dialing(err error) bool {
+	op, ok := errors.AsType[*net.OpError](err)
+	return ok && op.Op == "dial"
 }

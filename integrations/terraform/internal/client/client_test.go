@@ -51,7 +51,7 @@ func get(t *testing.T, server *httptest.Server, caFile string) error {
 	require.NoError(t, err)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	err = c.Get(ctx, "/licenses", nil, nil)
+	err = c.RemoveSSO(ctx)
 	require.NoError(t, ctx.Err())
 	return err
 }

@@ -6,6 +6,8 @@ import (
 	"net/http"
 	"sync"
 	"time"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
 // session is the login that all requests of a run share.
@@ -19,21 +21,21 @@ type session struct {
 
 // sendAuthorized makes one attempt, and another after a new login if the session has ended or is
 // too old for the request, as it is for changes of owners after ten minutes.
-func (c *Client) sendAuthorized(ctx context.Context, r *Request) error {
+func (c *Client) sendAuthorized(ctx context.Context, r mgmt.Request) error {
 	if !c.LogsIn() {
-		return c.send(ctx, r, c.config.APIKey+c.config.Token)
+		return c.as(c.config.APIKey+c.config.Token).Do(ctx, r)
 	}
 	token, err := c.logIn(ctx, "")
 	if err != nil {
 		return err
 	}
-	if err = c.send(ctx, r, token); Refused(err, "unauthenticated") == nil {
+	if err = c.as(token).Do(ctx, r); Refused(err, "unauthenticated") == nil {
 		return err
 	}
 	if token, err = c.logIn(ctx, token); err != nil {
 		return err
 	}
-	return c.send(ctx, r, token)
+	return c.as(token).Do(ctx, r)
 }
 
 // logIn returns the token of a session other than stale.
@@ -44,14 +46,7 @@ func (c *Client) logIn(ctx context.Context, stale string) (string, error) {
 	if s.token != stale || s.refusal != nil {
 		return s.token, s.refusal
 	}
-	body := Object{"email": c.config.Email, "password": c.config.Password}
-	if c.config.VendorID != "" {
-		body["vendor_id"] = c.config.VendorID
-	}
-	var reply struct {
-		Token string `json:"token"`
-	}
-	err := c.send(ctx, &Request{Method: http.MethodPost, Path: "/login", Body: body, Reply: &reply}, "")
+	reply, err := c.as("").Login(ctx, mgmt.Login{Email: c.config.Email, Password: c.config.Password, VendorID: c.config.VendorID})
 	if err == nil {
 		s.token = reply.Token
 		return s.token, nil
@@ -76,6 +71,6 @@ func (c *Client) Close() {
 	ctx, cancel := context.WithTimeout(context.Background(), 1500*time.Millisecond)
 	defer cancel()
 	// If this fails, the session ends by being idle.
-	_ = c.send(ctx, &Request{Method: http.MethodPost, Path: "/logout"}, c.session.token)
+	_ = c.as(c.session.token).Logout(ctx)
 	c.session.token = ""
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/types"
 
 	"github.com/cloudlicenses/cloudlicenses/integrations/terraform/internal/client"
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
 type vendorModel struct {
@@ -18,13 +19,6 @@ type vendorModel struct {
 	EndLicenses types.Bool   `tfsdk:"end_licenses_on_destroy"`
 	Name        types.String `tfsdk:"name"`
 	Domain      types.String `tfsdk:"domain"`
-}
-
-type remoteVendor struct {
-	ID     string `json:"vendor_id"`
-	Name   string `json:"name"`
-	Domain string `json:"domain"`
-	Status string `json:"status"`
 }
 
 func newAcceptedVendor() resource.Resource {
@@ -36,7 +30,7 @@ func newAcceptedVendor() resource.Resource {
 		// Only end_licenses_on_destroy can change, which the server doesn't keep.
 		update: func(context.Context, *client.Client, change[vendorModel]) error { return nil },
 		remove: func(ctx context.Context, api *client.Client, m *vendorModel) error {
-			return api.Send(ctx, http.MethodPost, below("/vendors", m.ID)+"/block", client.Object{"end_licenses": m.EndLicenses.ValueBool()}, nil)
+			return failure(api.BlockVendor(ctx, m.ID.ValueString(), mgmt.VendorBlock{EndLicenses: new(m.EndLicenses.ValueBool())}))
 		},
 		attributes: map[string]schema.Attribute{
 			"id":                      stable("The same as `vendor_id`."),
@@ -48,14 +42,13 @@ func newAcceptedVendor() resource.Resource {
 	}
 }
 
-func (m *vendorModel) take(v *remoteVendor) {
-	m.ID, m.VendorID, m.Name, m.Domain = types.StringValue(v.ID), types.StringValue(v.ID), types.StringValue(v.Name), textOrNull(v.Domain)
+func (m *vendorModel) take(v *mgmt.LinkedVendor) {
+	m.ID, m.VendorID, m.Name, m.Domain = types.StringValue(v.VendorID), types.StringValue(v.VendorID), types.StringValue(v.Name), textOrNull(mgmt.Value(v.Domain))
 	m.EndLicenses = types.BoolValue(m.EndLicenses.ValueBool()) // null after an import
 }
 
 func acceptVendor(ctx context.Context, api *client.Client, c change[vendorModel]) error {
-	var vendor remoteVendor
-	err := api.Send(ctx, http.MethodPost, below("/vendors", c.plan.VendorID)+"/accept", nil, &vendor)
+	vendor, err := api.AcceptVendor(ctx, c.plan.VendorID.ValueString())
 	if client.Gone(err) {
 		return fmt.Errorf("%s has offered the tenant no license yet; cloudlicenses_vendor_rules accepts vendors in advance: %w", c.plan.VendorID, err)
 	}
@@ -66,7 +59,7 @@ func acceptVendor(ctx context.Context, api *client.Client, c change[vendorModel]
 }
 
 func readVendor(ctx context.Context, api *client.Client, m *vendorModel) error {
-	vendor, err := client.Find(ctx, api, "/vendors", nil, func(v remoteVendor) bool { return v.ID == m.ID.ValueString() && v.Status == "accepted" })
+	vendor, err := client.Find(api.ListLinkedVendors(ctx), func(v mgmt.LinkedVendor) bool { return v.VendorID == m.ID.ValueString() && v.Status == "accepted" })
 	m.take(&vendor)
 	return err
 }

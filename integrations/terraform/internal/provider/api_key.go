@@ -24,6 +24,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/types"
 
 	"github.com/cloudlicenses/cloudlicenses/integrations/terraform/internal/client"
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
 const (
@@ -56,27 +57,6 @@ type keyModel struct {
 	CreatedAt      types.String `tfsdk:"created_at"`
 	ExpiresAt      types.String `tfsdk:"expires_at"`
 	RotatedAt      types.String `tfsdk:"rotated_at"`
-}
-
-// remoteKey is a key in a list, or with its secret in the reply to a generation or rotation.
-type remoteKey struct {
-	ID          string                     `json:"key_id"`
-	APIKey      string                     `json:"api_key"`
-	AppName     string                     `json:"app_name"`
-	AppType     string                     `json:"app_type"`
-	Status      string                     `json:"status"`
-	Scopes      []string                   `json:"scopes"`
-	Metadata    map[string]json.RawMessage `json:"metadata"`
-	Hostnames   []string                   `json:"allowed_hostnames"`
-	Networks    []string                   `json:"allowed_ip_ranges"`
-	RequireMTLS bool                       `json:"require_mtls"`
-	CertName    string                     `json:"client_cert_cn"`
-	CertSAN     string                     `json:"client_cert_san"`
-	PerMinute   *int64                     `json:"checkouts_per_minute"`
-	PerHour     *int64                     `json:"requests_per_hour"`
-	CreatedAt   string                     `json:"created_at"`
-	ExpiresAt   string                     `json:"expires_at"`
-	RotatedAt   string                     `json:"rotated_at"`
 }
 
 func newAPIKey() resource.Resource {
@@ -135,36 +115,49 @@ func planKey(_ context.Context, _ *client.Client, c change[keyModel]) error {
 	return nil
 }
 
-func (m *keyModel) restrictions() client.Object {
-	return client.Object{
-		"allowed_hostnames": textsOf(m.Hostnames), "allowed_ip_ranges": textsOf(m.Networks),
-		"require_mtls": m.RequireMTLS.ValueBool(), "client_cert_cn": m.CertName.ValueString(), "client_cert_san": m.CertSAN.ValueString(),
-		"checkouts_per_minute": m.PerMinute.ValueInt64(), "requests_per_hour": m.PerHour.ValueInt64(),
+func (m *keyModel) restrictions() mgmt.Restrictions {
+	return mgmt.Restrictions{
+		AllowedHostnames: textsOf(m.Hostnames), AllowedIPRanges: textsOf(m.Networks),
+		RequireMTLS: new(m.RequireMTLS.ValueBool()), ClientCertCN: new(m.CertName.ValueString()), ClientCertSAN: new(m.CertSAN.ValueString()),
+		CheckoutsPerMinute: new(m.PerMinute.ValueInt64()), RequestsPerHour: new(m.PerHour.ValueInt64()),
+	}
+}
+
+func (m *keyModel) request() mgmt.KeyRequest {
+	metadata := map[string]json.RawMessage{}
+	for name, text := range textMapOf(m.Metadata) {
+		metadata[name], _ = json.Marshal(text) // a string always has an encoding
+	}
+	r := m.restrictions()
+	return mgmt.KeyRequest{
+		AppName: m.AppName.ValueString(), AppType: m.AppType.ValueString(), Scopes: textsOf(m.Scopes),
+		ExpiresInDays: m.ExpiresInDays.ValueInt64Pointer(), Metadata: metadata,
+		AllowedHostnames: r.AllowedHostnames, AllowedIPRanges: r.AllowedIPRanges,
+		RequireMTLS: r.RequireMTLS, ClientCertCN: r.ClientCertCN, ClientCertSAN: r.ClientCertSAN,
+		CheckoutsPerMinute: r.CheckoutsPerMinute, RequestsPerHour: r.RequestsPerHour,
 	}
 }
 
 var keyIDPattern = regexp.MustCompile(`key-[0-9a-f-]{36}`)
 
 func createKey(ctx context.Context, api *client.Client, c change[keyModel]) error {
-	m, body := c.plan, c.plan.restrictions()
-	body["app_name"], body["app_type"], body["scopes"] = m.AppName.ValueString(), m.AppType.ValueString(), textsOf(m.Scopes)
-	body["expires_in_days"], body["metadata"] = m.ExpiresInDays.ValueInt64Pointer(), textMapOf(m.Metadata)
-	var key remoteKey
-	err := api.Do(ctx, client.Request{Method: http.MethodPost, Path: "/keys/generate", Body: body, Reply: &key, IdempotencyKey: rand.Text()})
+	m := c.plan
+	key, err := api.GenerateKey(ctx, rand.Text(), m.request())
 	if p := client.Refused(err, "already_exists"); p != nil && keyIDPattern.MatchString(p.Detail) {
 		// The reply with the secret was lost: the key gets another, and the lost one ends at once.
-		key.ID = keyIDPattern.FindString(p.Detail)
-		err = api.Send(ctx, http.MethodPost, "/keys/"+key.ID+"/rotate", client.Object{"overlap_seconds": 0}, &key)
+		id := keyIDPattern.FindString(p.Detail)
+		key, err = api.RotateKey(ctx, id, mgmt.Rotation{OverlapSeconds: new(int64(0))})
+		key.KeyID = id
 	}
-	if key.ID != "" {
-		m.ID, m.APIKey = types.StringValue(key.ID), textOrNull(key.APIKey)
-		m.CreatedAt, m.ExpiresAt, m.RotatedAt = textOrNull(key.CreatedAt), textOrNull(key.ExpiresAt), textOrNull(key.RotatedAt)
+	if key.KeyID != "" {
+		m.ID, m.APIKey = types.StringValue(key.KeyID), textOrNull(key.APIKey)
+		m.CreatedAt, m.ExpiresAt, m.RotatedAt = textOrNull(key.CreatedAt), types.StringPointerValue(key.ExpiresAt), textOrNull(key.RotatedAt)
 	}
 	return err
 }
 
 func readKey(ctx context.Context, api *client.Client, m *keyModel) error {
-	key, err := client.Find(ctx, api, "/keys", nil, func(k remoteKey) bool { return k.ID == m.ID.ValueString() })
+	key, err := client.Find(api.ListKeys(ctx, mgmt.ListKeysParams{}), func(k mgmt.Key) bool { return k.KeyID == m.ID.ValueString() })
 	if err != nil {
 		return err
 	}
@@ -173,33 +166,33 @@ func readKey(ctx context.Context, api *client.Client, m *keyModel) error {
 	}
 	if m.AppName.IsNull() { // an import
 		m.SecretVersion, m.OverlapSeconds, m.ReleaseLeases = types.Int64Value(firstSecret), types.Int64Value(defaultOverlapSeconds), types.BoolValue(false)
-		m.AppType, m.ExpiresInDays = types.StringValue("desktop"), key.days()
+		m.AppType, m.ExpiresInDays = types.StringValue("desktop"), daysOf(&key)
 	}
-	if known(m.APIKey) && m.RotatedAt.ValueString() != key.RotatedAt {
+	if known(m.APIKey) && m.RotatedAt.ValueString() != mgmt.Value(key.RotatedAt) {
 		m.APIKey, m.SecretVersion = types.StringNull(), types.Int64Value(lostSecret)
 	}
 	if key.AppType != "" { // the keys that operators make have none
 		m.AppType = types.StringValue(key.AppType)
 	}
-	m.AppName, m.Scopes, m.Metadata = types.StringValue(key.AppName), setOf(key.Scopes), key.metadata()
-	m.Hostnames, m.Networks = spelledSet(m.Hostnames, key.Hostnames, strings.ToLower), spelledSet(m.Networks, key.Networks, normalNetwork)
-	m.RequireMTLS, m.CertName, m.CertSAN = types.BoolValue(key.RequireMTLS), textOrNull(key.CertName), spelled(m.CertSAN, key.CertSAN, normalSAN)
-	m.PerMinute, m.PerHour = types.Int64PointerValue(key.PerMinute), types.Int64PointerValue(key.PerHour)
-	m.CreatedAt, m.ExpiresAt, m.RotatedAt = textOrNull(key.CreatedAt), textOrNull(key.ExpiresAt), textOrNull(key.RotatedAt)
+	m.AppName, m.Scopes, m.Metadata = types.StringValue(key.AppName), setOf(key.Scopes), metadataOf(&key)
+	m.Hostnames, m.Networks = spelledSet(m.Hostnames, key.AllowedHostnames, strings.ToLower), spelledSet(m.Networks, key.AllowedIPRanges, normalNetwork)
+	m.RequireMTLS, m.CertName, m.CertSAN = types.BoolValue(key.RequireMTLS), textOrNull(key.ClientCertCN), spelled(m.CertSAN, key.ClientCertSAN, normalSAN)
+	m.PerMinute, m.PerHour = types.Int64PointerValue(key.CheckoutsPerMinute), types.Int64PointerValue(key.RequestsPerHour)
+	m.CreatedAt, m.ExpiresAt, m.RotatedAt = types.StringPointerValue(key.CreatedAt), types.StringPointerValue(key.ExpiresAt), types.StringPointerValue(key.RotatedAt)
 	return nil
 }
 
-func (k *remoteKey) days() types.Int64 {
-	created, _ := time.Parse(time.RFC3339, k.CreatedAt)
-	expires, err := time.Parse(time.RFC3339, k.ExpiresAt)
+func daysOf(k *mgmt.Key) types.Int64 {
+	created, _ := time.Parse(time.RFC3339, mgmt.Value(k.CreatedAt))
+	expires, err := time.Parse(time.RFC3339, mgmt.Value(k.ExpiresAt))
 	if err != nil {
 		return types.Int64Null()
 	}
 	return types.Int64Value(int64(math.Round(expires.Sub(created).Hours() / 24)))
 }
 
-// metadata shows values that are no strings, which an imported key may have, as JSON.
-func (k *remoteKey) metadata() types.Map {
+// metadataOf shows values that are no strings, which an imported key may have, as JSON.
+func metadataOf(k *mgmt.Key) types.Map {
 	all := map[string]string{}
 	for name, raw := range k.Metadata {
 		var text string
@@ -212,20 +205,19 @@ func (k *remoteKey) metadata() types.Map {
 }
 
 func updateKey(ctx context.Context, api *client.Client, c change[keyModel]) error {
-	m, path := c.plan, below("/keys", c.state.ID)
-	if err := api.Send(ctx, http.MethodPost, path+"/restrictions", m.restrictions(), nil); err != nil {
+	m, id := c.plan, c.state.ID.ValueString()
+	if _, err := api.RestrictKey(ctx, id, m.restrictions()); err != nil {
 		return err
 	}
 	if m.SecretVersion.Equal(c.state.SecretVersion) {
 		return nil
 	}
 	// This comes last: a failure after it would lose the secret.
-	var key remoteKey
-	err := api.Send(ctx, http.MethodPost, path+"/rotate", client.Object{"overlap_seconds": m.OverlapSeconds.ValueInt64()}, &key)
+	key, err := api.RotateKey(ctx, id, mgmt.Rotation{OverlapSeconds: new(m.OverlapSeconds.ValueInt64())})
 	m.APIKey, m.RotatedAt = textOrNull(key.APIKey), textOrNull(key.RotatedAt)
 	return err
 }
 
 func revokeKey(ctx context.Context, api *client.Client, m *keyModel) error {
-	return api.Send(ctx, http.MethodPost, below("/keys", m.ID)+"/revoke", client.Object{"release_leases": m.ReleaseLeases.ValueBool()}, nil)
+	return failure(api.RevokeKey(ctx, m.ID.ValueString(), mgmt.Revocation{ReleaseLeases: new(m.ReleaseLeases.ValueBool())}))
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/types"
 
 	"github.com/cloudlicenses/cloudlicenses/integrations/terraform/internal/client"
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
 type customerModel struct {
@@ -21,14 +22,6 @@ type customerModel struct {
 	Company       types.String `tfsdk:"company_name"`
 }
 
-type remoteCustomer struct {
-	CRMAccount    string `json:"crm_account_id"`
-	AutoProvision *bool  `json:"auto_provision"`
-	TenantID      string `json:"tenant_id"`
-	TenantURL     string `json:"tenant_url"`
-	Company       string `json:"company_name"`
-}
-
 func newCustomer() resource.Resource {
 	return &managed[customerModel]{
 		name: "customer", access: anyVendor,
@@ -36,7 +29,7 @@ func newCustomer() resource.Resource {
 			"Destroying the resource resets the settings; the customer and its licenses stay.",
 		create: putCustomer, read: readCustomer, update: putCustomer,
 		remove: func(ctx context.Context, api *client.Client, m *customerModel) error {
-			return api.Send(ctx, http.MethodPatch, below("/customers", m.ID), client.Object{"auto_provision": nil}, nil)
+			return failure(api.UpdateCustomer(ctx, m.ID.ValueString(), mgmt.CustomerChange{AutoProvision: nil}))
 		},
 		attributes: map[string]schema.Attribute{
 			"id":             stable("The CRM account, as the server spells it."),
@@ -51,14 +44,13 @@ func newCustomer() resource.Resource {
 	}
 }
 
-func (m *customerModel) take(c *remoteCustomer) {
-	m.ID, m.CRMAccount, m.AutoProvision = types.StringValue(c.CRMAccount), spelled(m.CRMAccount, c.CRMAccount, normalCRMID), types.BoolPointerValue(c.AutoProvision)
-	m.TenantID, m.TenantURL, m.Company = types.StringValue(c.TenantID), types.StringValue(c.TenantURL), types.StringValue(c.Company)
+func (m *customerModel) take(c *mgmt.Customer) {
+	m.ID, m.CRMAccount, m.AutoProvision = types.StringValue(c.CRMAccountID), spelled(m.CRMAccount, c.CRMAccountID, normalCRMID), types.BoolPointerValue(c.AutoProvision)
+	m.TenantID, m.TenantURL, m.Company = types.StringValue(c.TenantID), types.StringValue(c.TenantURL), types.StringValue(c.CompanyName)
 }
 
 func putCustomer(ctx context.Context, api *client.Client, c change[customerModel]) error {
-	var customer remoteCustomer
-	err := api.Send(ctx, http.MethodPatch, below("/customers", c.plan.CRMAccount), client.Object{"auto_provision": c.plan.AutoProvision.ValueBoolPointer()}, &customer)
+	customer, err := api.UpdateCustomer(ctx, c.plan.CRMAccount.ValueString(), mgmt.CustomerChange{AutoProvision: c.plan.AutoProvision.ValueBoolPointer()})
 	if client.Gone(err) {
 		return fmt.Errorf("%s is no customer yet: it needs a license, and a tenant that has accepted the vendor: %w", c.plan.CRMAccount, err)
 	}
@@ -69,7 +61,7 @@ func putCustomer(ctx context.Context, api *client.Client, c change[customerModel
 }
 
 func readCustomer(ctx context.Context, api *client.Client, m *customerModel) error {
-	customer, err := client.Find(ctx, api, "/customers", nil, func(c remoteCustomer) bool { return sameCRMID(c.CRMAccount, m.ID.ValueString()) })
+	customer, err := client.Find(api.ListCustomers(ctx), func(c mgmt.Customer) bool { return sameCRMID(c.CRMAccountID, m.ID.ValueString()) })
 	m.take(&customer)
 	return err
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/types"
 
 	"github.com/cloudlicenses/cloudlicenses/integrations/terraform/internal/client"
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
 type licenseModel struct {
@@ -108,7 +109,7 @@ func planLicense(ctx context.Context, api *client.Client, c change[licenseModel]
 		if !known(m.Opportunity, m.ProductID, m.CRMAccount) {
 			return nil // the creation checks again
 		}
-		over, err := checkOpportunity(ctx, api, m, m.ofAccount())
+		over, err := checkOpportunity(ctx, api, m, m.CRMAccount.ValueString())
 		if over {
 			// Nothing is at stake, and an error would also stop `destroy`, which plans like this first.
 			return warning{fmt.Errorf("creating it will fail: %w", err)}
@@ -141,23 +142,18 @@ func planReplacement(ctx context.Context, api *client.Client, m *licenseModel, i
 		return fmt.Errorf("crm_opportunity_id or product_id is known only after apply, so %s would be revoked for good even if both stay the same. "+
 			"Apply their sources first, with -target, or refer to a product's product_id instead of its id", id)
 	}
-	if _, err := checkOpportunity(ctx, api, m, url.Values{}); err != nil {
+	if _, err := checkOpportunity(ctx, api, m, ""); err != nil {
 		return err
 	}
 	return warning{fmt.Errorf("this revokes %s at once and for good, even if the new license starts later or is refused. "+
 		"For a contract that follows it, add another resource instead", id)}
 }
 
-// ofAccount narrows a search to the licenses that the server could take for a repetition of m.
-func (m *licenseModel) ofAccount() url.Values {
-	return url.Values{"crm_account_id": {m.CRMAccount.ValueString()}}
-}
-
-// checkOpportunity fails if the opportunity has a license of the product among those of query, so that
-// the server would generate no new one. over says that this license is revoked or expired.
-func checkOpportunity(ctx context.Context, api *client.Client, m *licenseModel, query url.Values) (over bool, err error) {
-	query.Set("product_id", m.ProductID.ValueString())
-	l, err := client.Find(ctx, api, "/licenses", query, func(l remoteLicense) bool { return sameCRMID(l.Opportunity, m.Opportunity.ValueString()) })
+// checkOpportunity fails if the opportunity has a license of the product among those of a CRM account (empty:
+// of all), so that the server would generate no new one. over says that this license is revoked or expired.
+func checkOpportunity(ctx context.Context, api *client.Client, m *licenseModel, account string) (over bool, err error) {
+	licenses := api.ListLicenses(ctx, mgmt.ListLicensesParams{CRMAccountID: account, ProductID: m.ProductID.ValueString()})
+	l, err := client.Find(licenses, func(l mgmt.AnyLicense) bool { return sameCRMID(l.CRMOpportunityID, m.Opportunity.ValueString()) })
 	switch {
 	case errors.Is(err, client.ErrGone):
 		return false, nil
@@ -165,7 +161,7 @@ func checkOpportunity(ctx context.Context, api *client.Client, m *licenseModel, 
 		return false, err
 	case l.Status == statusRevoked:
 		return true, fmt.Errorf("the license %s of this opportunity and product was revoked, which is for good. "+
-			"Remove the resource, or give it a new crm_opportunity_id to generate another", l.ID)
+			"Remove the resource, or give it a new crm_opportunity_id to generate another", l.LicenseID)
 	}
-	return l.Status == statusExpired, fmt.Errorf("%w. To replace it, give a new crm_opportunity_id", errExists("this opportunity has a license of the product", l.ID))
+	return l.Status == statusExpired, fmt.Errorf("%w. To replace it, give a new crm_opportunity_id", errExists("this opportunity has a license of the product", l.LicenseID))
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/types"
 
 	"github.com/cloudlicenses/cloudlicenses/integrations/terraform/internal/client"
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
 type productModel struct {
@@ -20,13 +21,6 @@ type productModel struct {
 	Archived      types.Bool   `tfsdk:"archived"`
 }
 
-type remoteProduct struct {
-	Name          string `json:"name"`
-	Version       string `json:"version"`
-	MinLibVersion string `json:"min_lib_version"`
-	Archived      bool   `json:"archived"`
-}
-
 func newProduct() resource.Resource {
 	return &managed[productModel]{
 		name: "product", access: anyVendor,
@@ -34,10 +28,10 @@ func newProduct() resource.Resource {
 			"and creating one takes over an archived product of that ID.",
 		create: createProduct, read: readProduct,
 		update: func(ctx context.Context, api *client.Client, c change[productModel]) error {
-			return api.Send(ctx, http.MethodPatch, below("/products", c.plan.ID), c.plan.body(), nil)
+			return failure(api.ChangeProduct(ctx, c.plan.ID.ValueString(), c.plan.body()))
 		},
 		remove: func(ctx context.Context, api *client.Client, m *productModel) error {
-			return api.Send(ctx, http.MethodPatch, below("/products", m.ID), client.Object{"archived": true}, nil)
+			return failure(api.ChangeProduct(ctx, m.ID.ValueString(), mgmt.ProductChange{Archived: new(true)}))
 		},
 		attributes: map[string]schema.Attribute{
 			"id":              stable("The same as `product_id`."),
@@ -50,24 +44,22 @@ func newProduct() resource.Resource {
 	}
 }
 
-func (m *productModel) body() client.Object {
-	return client.Object{
-		"name": m.Name.ValueString(), "version": m.Version.ValueString(), "min_lib_version": m.MinLibVersion.ValueString(), "archived": m.Archived.ValueBool(),
+func (m *productModel) body() mgmt.ProductChange {
+	return mgmt.ProductChange{
+		Name: new(m.Name.ValueString()), Version: new(m.Version.ValueString()), MinLibVersion: new(m.MinLibVersion.ValueString()), Archived: new(m.Archived.ValueBool()),
 	}
 }
 
 func createProduct(ctx context.Context, api *client.Client, c change[productModel]) error {
-	m, body := c.plan, c.plan.body()
-	var old remoteProduct
-	err := api.Get(ctx, below("/products", m.ProductID), nil, &old)
+	m, id, body := c.plan, c.plan.ProductID.ValueString(), c.plan.body()
+	old, err := api.Product(ctx, id)
 	switch {
 	case client.Gone(err):
-		body["product_id"] = m.ProductID.ValueString()
-		err = api.Send(ctx, http.MethodPost, "/products", body, nil)
+		_, err = api.CreateProduct(ctx, mgmt.NewProduct{ProductID: id, Name: *body.Name, Version: body.Version, MinLibVersion: body.MinLibVersion, Archived: body.Archived})
 	case err == nil && old.Archived:
-		err = api.Send(ctx, http.MethodPatch, below("/products", m.ProductID), body, nil)
+		_, err = api.ChangeProduct(ctx, id, body)
 	case err == nil:
-		err = errExists("this product exists", m.ProductID.ValueString())
+		err = errExists("this product exists", id)
 	}
 	if err == nil {
 		m.ID = m.ProductID
@@ -76,8 +68,7 @@ func createProduct(ctx context.Context, api *client.Client, c change[productMode
 }
 
 func readProduct(ctx context.Context, api *client.Client, m *productModel) error {
-	var p remoteProduct
-	err := api.Get(ctx, below("/products", m.ID), nil, &p)
+	p, err := api.Product(ctx, m.ID.ValueString())
 	m.ProductID, m.Name, m.Archived = m.ID, types.StringValue(p.Name), types.BoolValue(p.Archived)
 	m.Version, m.MinLibVersion = textOrNull(p.Version), textOrNull(p.MinLibVersion)
 	return err

@@ -18,6 +18,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/types"
 
 	"github.com/cloudlicenses/cloudlicenses/integrations/terraform/internal/client"
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
 // A tenant's rules on overage and on vendors, which are parts of its settings.
@@ -25,30 +26,8 @@ import (
 // singletonID is the ID of the resources that a tenant has one of.
 const singletonID = "default"
 
-type remoteSettings struct {
-	Overage struct {
-		Deny bool `json:"deny"`
-		Caps []struct {
-			LicenseID string      `json:"license_id"`
-			KeyID     string      `json:"key_id"`
-			MaxUses   *int64      `json:"max_uses"`
-			MaxCost   json.Number `json:"max_cost"`
-			Currency  string      `json:"currency"`
-		} `json:"caps"`
-	} `json:"overage"`
-	Vendors struct {
-		AcceptDomains []string          `json:"accept_domains"`
-		Defaults      map[string]string `json:"defaults"`
-	} `json:"vendors"`
-}
-
-func getSettings(ctx context.Context, api *client.Client) (s remoteSettings, err error) {
-	err = api.Get(ctx, "/settings", nil, &s)
-	return s, err
-}
-
-func patchSettings(ctx context.Context, api *client.Client, part string, rules client.Object, id *types.String) error {
-	err := api.Send(ctx, http.MethodPatch, "/settings", client.Object{part: rules}, nil)
+func patchSettings(ctx context.Context, api *client.Client, change mgmt.TenantSettingsChange, id *types.String) error {
+	_, err := api.ChangeSettings(ctx, change)
 	if err == nil {
 		*id = types.StringValue(singletonID)
 	}
@@ -101,7 +80,7 @@ func newOverageRules() resource.Resource {
 }
 
 func createOverage(ctx context.Context, api *client.Client, c change[overageModel]) error {
-	s, err := getSettings(ctx, api)
+	s, err := api.Settings(ctx)
 	if err != nil {
 		return err
 	}
@@ -112,25 +91,26 @@ func createOverage(ctx context.Context, api *client.Client, c change[overageMode
 }
 
 func putOverage(ctx context.Context, api *client.Client, m *overageModel) error {
-	caps := []client.Object{}
+	caps := []mgmt.NewOverageCap{}
 	for _, element := range m.Caps.Elements() {
 		limit := element.(types.Object).Attributes()
-		one := client.Object{"max_uses": limit["max_uses"].(types.Int64).ValueInt64Pointer(), "max_cost": amountOf(limit["max_cost"].(types.Number))}
-		for _, name := range []string{"license_id", "key_id", "currency"} {
-			one[name] = limit[name].(types.String).ValueStringPointer()
-		}
-		caps = append(caps, one)
+		text := func(name string) *string { return limit[name].(types.String).ValueStringPointer() }
+		caps = append(caps, mgmt.NewOverageCap{
+			LicenseID: text("license_id"), KeyID: text("key_id"), Currency: text("currency"),
+			MaxUses: limit["max_uses"].(types.Int64).ValueInt64Pointer(), MaxCost: amountOf(limit["max_cost"].(types.Number)),
+		})
 	}
-	return patchSettings(ctx, api, "overage", client.Object{"deny": m.Deny.ValueBool(), "caps": caps}, &m.ID)
+	overage := mgmt.TenantSettingsChangeOverage{Deny: new(m.Deny.ValueBool()), Caps: caps}
+	return patchSettings(ctx, api, mgmt.TenantSettingsChange{Overage: overage}, &m.ID)
 }
 
 func readOverage(ctx context.Context, api *client.Client, m *overageModel) error {
-	s, err := getSettings(ctx, api)
+	s, err := api.Settings(ctx)
 	var caps []attr.Value
 	for _, limit := range s.Overage.Caps {
 		caps = append(caps, types.ObjectValueMust(capTypes, map[string]attr.Value{
 			"license_id": textOrNull(limit.LicenseID), "key_id": textOrNull(limit.KeyID),
-			"max_uses": types.Int64PointerValue(limit.MaxUses), "max_cost": numberOf(limit.MaxCost), "currency": textOrNull(limit.Currency),
+			"max_uses": types.Int64PointerValue(limit.MaxUses), "max_cost": numberOf(mgmt.Value(limit.MaxCost)), "currency": textOrNull(limit.Currency),
 		}))
 	}
 	m.ID, m.Deny = types.StringValue(singletonID), types.BoolValue(s.Overage.Deny)
@@ -171,7 +151,7 @@ func newVendorRules() resource.Resource {
 }
 
 func createVendorRules(ctx context.Context, api *client.Client, c change[vendorRulesModel]) error {
-	s, err := getSettings(ctx, api)
+	s, err := api.Settings(ctx)
 	if err != nil {
 		return err
 	}
@@ -182,11 +162,12 @@ func createVendorRules(ctx context.Context, api *client.Client, c change[vendorR
 }
 
 func putVendorRules(ctx context.Context, api *client.Client, m *vendorRulesModel) error {
-	return patchSettings(ctx, api, "vendors", client.Object{"accept_domains": textsOf(m.AcceptDomains), "defaults": textMapOf(m.Defaults)}, &m.ID)
+	vendors := mgmt.TenantSettingsChangeVendors{AcceptDomains: textsOf(m.AcceptDomains), Defaults: textMapOf(m.Defaults)}
+	return patchSettings(ctx, api, mgmt.TenantSettingsChange{Vendors: vendors}, &m.ID)
 }
 
 func readVendorRules(ctx context.Context, api *client.Client, m *vendorRulesModel) error {
-	s, err := getSettings(ctx, api)
+	s, err := api.Settings(ctx)
 	m.ID, m.Defaults = types.StringValue(singletonID), mapOf(s.Vendors.Defaults)
 	m.AcceptDomains = spelledSet(m.AcceptDomains, s.Vendors.AcceptDomains, normalDomain)
 	return err

@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-go/tftypes"
 
 	"github.com/cloudlicenses/cloudlicenses/integrations/terraform/internal/client"
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
 // fields are the attributes of a data source, or of an object in it.
@@ -85,6 +86,10 @@ func valueOf(t tftypes.Type, decoded any) tftypes.Value {
 		}
 	case tftypes.List:
 		items, _ := decoded.([]any)
+		objects, _ := decoded.([]client.Object)
+		for _, object := range objects {
+			items = append(items, object)
+		}
 		elements := make([]tftypes.Value, len(items))
 		for i, item := range items {
 			elements[i] = valueOf(t.ElementType, item)
@@ -105,7 +110,7 @@ func valueOf(t tftypes.Type, decoded any) tftypes.Value {
 // listing fetches all items of a list as the field name.
 func listing(name string) func(context.Context, *client.Client, url.Values) (client.Object, error) {
 	return func(ctx context.Context, api *client.Client, _ url.Values) (client.Object, error) {
-		items, err := client.List[any](ctx, api, "/"+name, nil)
+		items, err := mgmt.All(api.List(ctx, "/"+name, nil))
 		return client.Object{name: items}, err
 	}
 }

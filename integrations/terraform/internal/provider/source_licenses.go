@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/datasource"
 
 	"github.com/cloudlicenses/cloudlicenses/integrations/terraform/internal/client"
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
 func licenseFields() fields {
@@ -56,8 +57,7 @@ func newLicenseSource() datasource.DataSource {
 	return &source{
 		name: "license", about: "A license of the tenant or the vendor, with the seats in use.", access: anybody, fields: all,
 		fetch: func(ctx context.Context, api *client.Client, arguments url.Values) (client.Object, error) {
-			license := client.Object{}
-			err := api.Get(ctx, "/licenses/"+url.PathEscape(arguments.Get("license_id")), nil, &license)
+			license, err := api.Get(ctx, "/licenses/"+url.PathEscape(arguments.Get("license_id")), nil)
 			return flatten(license), err
 		},
 	}
@@ -89,7 +89,7 @@ func fetchLicenses(ctx context.Context, api *client.Client, arguments url.Values
 	if foreign {
 		return nil, errors.New("vendor_id is a filter for tenants; tenant_id and crm_account_id are filters for vendors")
 	}
-	all, err := client.List[client.Object](ctx, api, "/licenses", there)
+	all, err := mgmt.All(api.List(ctx, "/licenses", there))
 	var licenses []any
 	for _, license := range all {
 		wanted := true

@@ -39,9 +39,8 @@ func newCostsSource() datasource.DataSource {
 				"products":    listField("The costs by license.", product),
 			}),
 		},
-		fetch: func(ctx context.Context, api *client.Client, arguments url.Values) (costs client.Object, err error) {
-			err = api.Get(ctx, "/costs", arguments, &costs)
-			return costs, err
+		fetch: func(ctx context.Context, api *client.Client, arguments url.Values) (client.Object, error) {
+			return api.Get(ctx, "/costs", arguments)
 		},
 	}
 }
@@ -77,10 +76,9 @@ func fetchUsage(ctx context.Context, api *client.Client, arguments url.Values) (
 	if !api.IsVendor() {
 		query := maps.Clone(arguments)
 		query.Del("license_id")
-		err = api.Get(ctx, "/licenses/"+url.PathEscape(id)+"/usage", query, &usage)
-		return usage, err
+		return api.Get(ctx, "/licenses/"+url.PathEscape(id)+"/usage", query)
 	}
-	usage, err = client.Find(ctx, api, "/analytics/usage", arguments, func(item client.Object) bool { return item["license_id"] == id })
+	usage, err = client.Find(api.List(ctx, "/analytics/usage", arguments), func(item client.Object) bool { return item["license_id"] == id })
 	if client.Gone(err) {
 		return nil, fmt.Errorf("the vendor has no license %s that has come into force", id)
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/types"
 
 	"github.com/cloudlicenses/cloudlicenses/integrations/terraform/internal/client"
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
 type ssoModel struct {
@@ -29,24 +30,13 @@ type ssoModel struct {
 	LoginURL      types.String `tfsdk:"login_url"`
 }
 
-type remoteSSO struct {
-	Issuer       string   `json:"issuer"`
-	ClientID     string   `json:"client_id"`
-	EmailDomains []string `json:"email_domains"`
-	DefaultRole  string   `json:"default_role"`
-	Enforce      bool     `json:"enforce"`
-	TrustEmail   bool     `json:"trust_email"`
-	RedirectURI  string   `json:"redirect_uri"`
-	LoginURL     string   `json:"login_url"`
-}
-
 func newSSO() resource.Resource {
 	return &managed[ssoModel]{
 		name: "sso", access: tenantUser,
 		about:  "Single sign-on through a tenant's OpenID provider, on the plan `enterprise`. A tenant has one such resource.",
 		create: createSSO, read: readSSO, update: putSSO, plan: planSSO,
 		remove: func(ctx context.Context, api *client.Client, _ *ssoModel) error {
-			return api.Send(ctx, http.MethodDelete, "/sso", nil, nil)
+			return api.RemoveSSO(ctx)
 		},
 		attributes: map[string]schema.Attribute{
 			"id":               stable("Always `default`."),
@@ -75,10 +65,8 @@ func planSSO(ctx context.Context, api *client.Client, c change[ssoModel]) error 
 	if !c.plan.Enforce.ValueBool() || !api.LogsIn() {
 		return nil
 	}
-	var me struct {
-		User remoteUser `json:"user"`
-	}
-	if err := api.Send(ctx, http.MethodGet, "/me", nil, &me); err != nil {
+	me, err := api.Me(ctx)
+	if err != nil {
 		return err
 	}
 	if me.User.Role != "owner" {
@@ -88,7 +76,7 @@ func planSSO(ctx context.Context, api *client.Client, c change[ssoModel]) error 
 }
 
 func createSSO(ctx context.Context, api *client.Client, c change[ssoModel]) error {
-	if err := api.Get(ctx, "/sso", nil, nil); err == nil {
+	if _, err := api.GetSSO(ctx); err == nil {
 		return errExists("the tenant has single sign-on", singletonID)
 	} else if !client.Gone(err) {
 		return err
@@ -98,12 +86,11 @@ func createSSO(ctx context.Context, api *client.Client, c change[ssoModel]) erro
 
 func putSSO(ctx context.Context, api *client.Client, c change[ssoModel]) error {
 	m := c.plan
-	var sso remoteSSO
-	err := api.Send(ctx, http.MethodPut, "/sso", client.Object{
-		"issuer": m.Issuer.ValueString(), "client_id": m.ClientID.ValueString(), "client_secret": c.config.Secret.ValueString(),
-		"email_domains": textsOf(m.EmailDomains), "default_role": m.DefaultRole.ValueString(),
-		"enforce": m.Enforce.ValueBool(), "trust_email": m.TrustEmail.ValueBool(),
-	}, &sso)
+	sso, err := api.SetSSO(ctx, mgmt.NewSSO{
+		Issuer: m.Issuer.ValueString(), ClientID: m.ClientID.ValueString(), ClientSecret: new(c.config.Secret.ValueString()),
+		EmailDomains: textsOf(m.EmailDomains), DefaultRole: m.DefaultRole.ValueString(),
+		Enforce: new(m.Enforce.ValueBool()), TrustEmail: new(m.TrustEmail.ValueBool()),
+	})
 	if err == nil {
 		m.ID, m.RedirectURI, m.LoginURL = types.StringValue(singletonID), types.StringValue(sso.RedirectURI), types.StringValue(sso.LoginURL)
 	}
@@ -111,8 +98,7 @@ func putSSO(ctx context.Context, api *client.Client, c change[ssoModel]) error {
 }
 
 func readSSO(ctx context.Context, api *client.Client, m *ssoModel) error {
-	var sso remoteSSO
-	err := api.Get(ctx, "/sso", nil, &sso)
+	sso, err := api.GetSSO(ctx)
 	m.ID, m.Issuer, m.ClientID = types.StringValue(singletonID), types.StringValue(sso.Issuer), types.StringValue(sso.ClientID)
 	m.EmailDomains, m.DefaultRole = spelledSet(m.EmailDomains, sso.EmailDomains, normalDomain), textOrNull(sso.DefaultRole)
 	m.Enforce, m.TrustEmail = types.BoolValue(sso.Enforce), types.BoolValue(sso.TrustEmail)

@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/types"
 
 	"github.com/cloudlicenses/cloudlicenses/integrations/terraform/internal/client"
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
 type userModel struct {
@@ -23,14 +24,6 @@ type userModel struct {
 	Status   types.String `tfsdk:"status"`
 }
 
-type remoteUser struct {
-	ID     string `json:"id"`
-	Email  string `json:"email"`
-	Name   string `json:"name"`
-	Role   string `json:"role"`
-	Status string `json:"status"`
-}
-
 func newUser() resource.Resource {
 	return &managed[userModel]{
 		name: "user", access: tenantUser | vendorUser,
@@ -38,7 +31,7 @@ func newUser() resource.Resource {
 			"An address can be invited once in ten minutes, even if its user was destroyed in between.",
 		create: inviteUser, read: readUser, update: updateUser,
 		remove: func(ctx context.Context, api *client.Client, m *userModel) error {
-			return api.Send(ctx, http.MethodDelete, below("/users", m.ID), nil, nil)
+			return api.RemoveUser(ctx, m.ID.ValueString())
 		},
 		attributes: map[string]schema.Attribute{
 			"id":       stable("The user's ID."),
@@ -64,9 +57,9 @@ func replacingUnlessSpelled(a schema.StringAttribute, normal func(string) string
 }
 
 // findUser finds a user by ID or by email address.
-func findUser(ctx context.Context, api *client.Client, name types.String) (remoteUser, error) {
+func findUser(ctx context.Context, api *client.Client, name types.String) (mgmt.User, error) {
 	email := normalEmail(name.ValueString())
-	return client.Find(ctx, api, "/users", nil, func(u remoteUser) bool { return u.ID == name.ValueString() || u.Email == email })
+	return client.Find(api.ListUsers(ctx), func(u mgmt.User) bool { return u.ID == name.ValueString() || u.Email == email })
 }
 
 func inviteUser(ctx context.Context, api *client.Client, c change[userModel]) error {
@@ -78,22 +71,19 @@ func inviteUser(ctx context.Context, api *client.Client, c change[userModel]) er
 	} else if !client.Gone(err) {
 		return err
 	}
-	err = api.Do(ctx, client.Request{
-		Method: http.MethodPost, Path: "/users", Reply: &user,
-		Body: client.Object{"email": m.Email.ValueString(), "name": m.Name.ValueString(), "role": m.Role.ValueString()},
-		Arrived: func() (_ bool, err error) {
-			if user, err = findUser(ctx, api, m.Email); client.Gone(err) {
-				return false, nil
-			}
-			return err == nil, err
-		},
-	})
+	invited, err := api.Unless(func() (_ bool, err error) {
+		if user, err = findUser(ctx, api, m.Email); client.Gone(err) {
+			return false, nil
+		}
+		return err == nil, err
+	}).InviteUser(ctx, mgmt.Invitation{Email: m.Email.ValueString(), Name: m.Name.ValueString(), Role: m.Role.ValueString()})
 	if err != nil {
 		return err
 	}
+	user = cmp.Or(invited, user)
 	m.ID, m.Status = types.StringValue(user.ID), types.StringValue(user.Status)
 	if m.Disabled.ValueBool() {
-		return patchUser(ctx, api, m, client.Object{"status": "disabled"})
+		return patchUser(ctx, api, m, mgmt.UserChange{Status: "disabled"})
 	}
 	return nil
 }
@@ -106,19 +96,18 @@ func readUser(ctx context.Context, api *client.Client, m *userModel) error {
 }
 
 func updateUser(ctx context.Context, api *client.Client, c change[userModel]) error {
-	body := client.Object{"name": c.plan.Name.ValueString(), "role": c.plan.Role.ValueString()}
+	body := mgmt.UserChange{Name: new(c.plan.Name.ValueString()), Role: c.plan.Role.ValueString()}
 	// "active" would make a user of single sign-on, who has no password, an invited one again.
 	if c.plan.Disabled.ValueBool() {
-		body["status"] = "disabled"
+		body.Status = "disabled"
 	} else if c.state.Disabled.ValueBool() {
-		body["status"] = "active"
+		body.Status = "active"
 	}
 	return patchUser(ctx, api, c.plan, body)
 }
 
-func patchUser(ctx context.Context, api *client.Client, m *userModel, body client.Object) error {
-	var user remoteUser
-	err := api.Send(ctx, http.MethodPatch, below("/users", m.ID), body, &user)
+func patchUser(ctx context.Context, api *client.Client, m *userModel, body mgmt.UserChange) error {
+	user, err := api.UpdateUser(ctx, m.ID.ValueString(), body)
 	m.Status = types.StringValue(user.Status)
 	return err
 }

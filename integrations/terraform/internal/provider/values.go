@@ -18,10 +18,8 @@ func known(values ...attr.Value) bool {
 	return !slices.ContainsFunc(values, func(v attr.Value) bool { return v.IsNull() || v.IsUnknown() })
 }
 
-// below returns the path of an object in a collection.
-func below(collection string, id types.String) string {
-	return collection + "/" + url.PathEscape(id.ValueString())
-}
+// failure drops a reply that is not needed.
+func failure[T any](_ T, err error) error { return err }
 
 func textOrNull(text string) types.String {
 	if text == "" {
@@ -64,11 +62,11 @@ func mapOf(all map[string]string) types.Map {
 }
 
 // amountOf returns the decimal digits of an amount, or nil. Money never passes through a float64.
-func amountOf(n types.Number) any {
+func amountOf(n types.Number) *json.Number {
 	if n.IsNull() {
 		return nil
 	}
-	return json.Number(n.ValueBigFloat().Text('f', -1))
+	return new(json.Number(n.ValueBigFloat().Text('f', -1)))
 }
 
 // parseNumber rounds as Terraform does, so that 0.10 from the server equals 0.1 from a

@@ -21,6 +21,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/types"
 
 	"github.com/cloudlicenses/cloudlicenses/integrations/terraform/internal/client"
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
 const (
@@ -46,16 +47,6 @@ type webhookModel struct {
 	SecretCreatedAt   types.String `tfsdk:"secret_created_at"`
 }
 
-type remoteWebhook struct {
-	ID              string   `json:"id"`
-	Format          string   `json:"format"`
-	URL             string   `json:"url"`
-	Events          []string `json:"events"`
-	Enabled         bool     `json:"enabled"`
-	Secret          string   `json:"secret"`
-	SecretCreatedAt string   `json:"secret_created_at"`
-}
-
 func newWebhook() resource.Resource {
 	const aboutVersion = "Required with `routing_key_wo`. Change it to send a new key, which replaces the resource."
 	return &managed[webhookModel]{
@@ -63,7 +54,7 @@ func newWebhook() resource.Resource {
 		about:  "An endpoint that gets a tenant's or a vendor's events, or a tenant's alerts in Slack or PagerDuty. An account has up to ten.",
 		create: createWebhook, read: readWebhook, update: updateWebhook, validate: validateWebhook, plan: planWebhook,
 		remove: func(ctx context.Context, api *client.Client, m *webhookModel) error {
-			return api.Send(ctx, http.MethodDelete, below("/webhooks", m.ID), nil, nil)
+			return api.RemoveWebhook(ctx, m.ID.ValueString())
 		},
 		attributes: map[string]schema.Attribute{
 			"id":         stable("The endpoint's ID."),
@@ -133,16 +124,16 @@ func planWebhook(_ context.Context, _ *client.Client, c change[webhookModel]) er
 
 func createWebhook(ctx context.Context, api *client.Client, c change[webhookModel]) error {
 	m := c.plan
-	hook, err := addWebhook(ctx, api, c.config.target(), client.Object{
-		"format": m.Format.ValueString(), "events": textsOf(m.Events), "routing_key": c.config.RoutingKey.ValueStringPointer(),
+	hook, err := addWebhook(ctx, api, mgmt.NewWebhook{
+		URL: new(c.config.target()), Format: m.Format.ValueString(), Events: textsOf(m.Events), RoutingKey: c.config.RoutingKey.ValueStringPointer(),
 	})
 	if err != nil {
 		return err
 	}
 	m.ID, m.URLHash = types.StringValue(hook.ID), hashOf(hook.URL)
-	m.Secret, m.SecretCreatedAt = textOrNull(hook.Secret), textOrNull(hook.SecretCreatedAt)
+	m.Secret, m.SecretCreatedAt = textOrNull(hook.Secret), textOrNull(mgmt.Value(hook.SecretCreatedAt))
 	if !m.Enabled.ValueBool() { // a new endpoint is always enabled
-		err = api.Send(ctx, http.MethodPatch, below("/webhooks", m.ID), client.Object{"enabled": false}, nil)
+		_, err = api.UpdateWebhook(ctx, hook.ID, mgmt.WebhookChange{Enabled: new(false)})
 	}
 	if err == nil && hook.Format == formatStandard && hook.Secret == "" { // it was in a reply that got lost
 		err = rotateWebhook(ctx, api, m)
@@ -155,32 +146,32 @@ var addingWebhook sync.Mutex
 
 // addWebhook creates one endpoint even if a reply is lost. The route takes no Idempotency-Key, so
 // an endpoint with this URL that was not there before counts as the one that was asked for.
-func addWebhook(ctx context.Context, api *client.Client, url string, body client.Object) (hook remoteWebhook, err error) {
+func addWebhook(ctx context.Context, api *client.Client, body mgmt.NewWebhook) (hook mgmt.WebhookWithSecret, err error) {
 	addingWebhook.Lock()
 	defer addingWebhook.Unlock()
-	before, err := client.List[remoteWebhook](ctx, api, "/webhooks", nil)
+	before, err := mgmt.All(api.ListWebhooks(ctx))
 	if err != nil {
 		return hook, err
 	}
-	isNew := func(w remoteWebhook) bool {
-		return w.URL == url && !slices.ContainsFunc(before, func(old remoteWebhook) bool { return old.ID == w.ID })
+	isNew := func(w mgmt.Webhook) bool {
+		return w.URL == *body.URL && !slices.ContainsFunc(before, func(old mgmt.Webhook) bool { return old.ID == w.ID })
 	}
-	body["url"] = url
-	err = api.Do(ctx, client.Request{
-		Method: http.MethodPost, Path: "/webhooks", Body: body, Reply: &hook,
-		Arrived: func() (_ bool, err error) {
-			if hook, err = client.Find(ctx, api, "/webhooks", nil, isNew); client.Gone(err) {
-				return false, nil
-			}
-			return err == nil, err
-		},
-	})
+	var found mgmt.Webhook
+	hook, err = api.Unless(func() (_ bool, err error) {
+		if found, err = client.Find(api.ListWebhooks(ctx), isNew); client.Gone(err) {
+			return false, nil
+		}
+		return err == nil, err
+	}).CreateWebhook(ctx, body)
+	if found.ID != "" {
+		hook = mgmt.WebhookWithSecret{ID: found.ID, URL: found.URL, Format: found.Format, SecretCreatedAt: found.SecretCreatedAt}
+	}
 	return hook, err
 }
 
 func readWebhook(ctx context.Context, api *client.Client, m *webhookModel) error {
-	var hook remoteWebhook
-	if err := api.Get(ctx, below("/webhooks", m.ID), nil, &hook); err != nil {
+	hook, err := api.GetWebhook(ctx, m.ID.ValueString())
+	if err != nil {
 		return err
 	}
 	imported := m.Format.IsNull()
@@ -190,24 +181,24 @@ func readWebhook(ctx context.Context, api *client.Client, m *webhookModel) error
 	if known(m.URL) || imported && hook.Format != formatSlack && hook.URL != pagerDutyURL {
 		m.URL = types.StringValue(hook.URL)
 	}
-	if known(m.Secret) && m.SecretCreatedAt.ValueString() != hook.SecretCreatedAt {
+	if known(m.Secret) && m.SecretCreatedAt.ValueString() != mgmt.Value(hook.SecretCreatedAt) {
 		m.Secret, m.SecretVersion = types.StringNull(), types.Int64Value(lostSecret)
 	}
 	if hook.Format == formatStandard { // the others choose their events themselves
 		m.Events = setOf(hook.Events)
 	}
 	m.Format, m.URLHash = types.StringValue(hook.Format), hashOf(hook.URL)
-	m.Enabled, m.SecretCreatedAt = types.BoolValue(hook.Enabled), textOrNull(hook.SecretCreatedAt)
+	m.Enabled, m.SecretCreatedAt = types.BoolValue(hook.Enabled), textOrNull(mgmt.Value(hook.SecretCreatedAt))
 	return nil
 }
 
 func updateWebhook(ctx context.Context, api *client.Client, c change[webhookModel]) error {
 	m := c.plan
-	body := client.Object{"url": c.config.target(), "enabled": m.Enabled.ValueBool()}
+	body := mgmt.WebhookChange{URL: new(c.config.target()), Enabled: new(m.Enabled.ValueBool())}
 	if m.Format.ValueString() == formatStandard {
-		body["events"] = textsOf(m.Events)
+		body.Events = textsOf(m.Events)
 	}
-	if err := api.Send(ctx, http.MethodPatch, below("/webhooks", m.ID), body, nil); err != nil {
+	if _, err := api.UpdateWebhook(ctx, m.ID.ValueString(), body); err != nil {
 		return err
 	}
 	if m.URLHash = hashOf(c.config.target()); m.SecretVersion.Equal(c.state.SecretVersion) {
@@ -217,8 +208,7 @@ func updateWebhook(ctx context.Context, api *client.Client, c change[webhookMode
 }
 
 func rotateWebhook(ctx context.Context, api *client.Client, m *webhookModel) error {
-	var hook remoteWebhook
-	err := api.Send(ctx, http.MethodPost, below("/webhooks", m.ID)+"/rotate", nil, &hook)
-	m.Secret, m.SecretCreatedAt = textOrNull(hook.Secret), textOrNull(hook.SecretCreatedAt)
+	hook, err := api.RotateWebhook(ctx, m.ID.ValueString())
+	m.Secret, m.SecretCreatedAt = textOrNull(hook.Secret), textOrNull(mgmt.Value(hook.SecretCreatedAt))
 	return err
 }
