@@ -161,6 +161,10 @@ linters:
               desc: node tells acme by Config.Serves who is served
             - pkg: github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform
               desc: node tells acme by Config.Serves who is served
+        "mgmt (the integrations' modules import it)":
+          list-mode: strict
+          files: ["**/internal/mgmt/*.go", "!$test"]
+          allow: [$gostd]
         "sqlsync (a client of the admin address)":
           list-mode: strict
           files: ["**/sqlsync/*.go", "!$test"]

@@ -91,7 +91,7 @@ bench: build ## measure the whole performance table into bench/results (ARGS: fl
 soak: ## chaos for an hour, with a new seed, in a secured cluster whose keys are replaced
 	$(GO) run ./test/faults --seed $(SEED) --duration 1h --secure $(ARGS)
 
-generate: ## regenerate the codecs of commands and records, and the clients' error codes
+generate: ## regenerate the codecs of commands and records, the management client and the clients' error codes
 	for m in $(MODULES); do (cd $$m && $(GO) generate ./...); done
 
 clean: ## remove what was built; data folders stay
