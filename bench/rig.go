@@ -213,8 +213,10 @@ func (c *rig) api(addr, host, token string) mgmt.Client {
 	if c.cfg.secured {
 		scheme = "https://"
 	}
-	// like a page on that host, which is required to log in
-	return mgmt.Client{URL: scheme + addr, Host: host, Token: token, HTTP: c.client, Header: http.Header{"Sec-Fetch-Site": {"same-origin"}}}
+	return mgmt.Client{
+		URL: scheme + addr, Host: host, Token: token, HTTP: c.client, Intercept: mgmt.Verbose,
+		Header: http.Header{"Sec-Fetch-Site": {"same-origin"}}, // like a page on that host, which is required to log in
+	}
 }
 
 // seats is the size of a pool, more than enough for any load.

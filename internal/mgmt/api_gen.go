@@ -1268,10 +1268,10 @@ type SeatRule struct {
 	Group   string      `json:"group,omitzero"`
 	Host    string      `json:"host,omitzero"`
 	KeyID   string      `json:"key_id,omitzero"`
-	Level   int64       `json:"level,omitzero"`
+	Level   *int64      `json:"level,omitzero"`
 	Per     SeatRulePer `json:"per,omitzero"`
 	Project string      `json:"project,omitzero"`
-	Seats   int64       `json:"seats,omitzero"`
+	Seats   *int64      `json:"seats,omitzero"`
 	User    string      `json:"user,omitzero"`
 }
 
@@ -1571,7 +1571,7 @@ type User struct {
 	SSO         bool       `json:"sso"`
 	Status      UserStatus `json:"status"`
 	TOTP        bool       `json:"totp"`
-	WeeklyMail  bool       `json:"weekly_mail,omitzero"`
+	WeeklyMail  *bool      `json:"weekly_mail,omitzero"`
 }
 
 // UserChange defines model for UserChange.

@@ -78,13 +78,16 @@ func TestLists(t *testing.T) {
 }
 
 func TestFailures(t *testing.T) {
-	c, _ := serve(t, `429 {"code":"rate_limited","detail":"slow down","status":1}`, "502 <html>secret", "200 <html>")
+	c, _ := serve(t, `429 {"code":"rate_limited","detail":"slow down","status":1}`, "502 <html>secret", "200 <html>", "503 behind")
 	_, err := c.Me(t.Context())
 	require.Equal(t, &Refusal{Problem: Problem{Code: "rate_limited", Detail: "slow down", Status: 429}, RetryAfter: 3 * time.Second}, err)
 	_, err = c.Me(t.Context())
 	require.EqualError(t, err, "HTTP 502")
 	_, err = c.Me(t.Context())
 	require.ErrorIs(t, err, ErrReply)
+	c.Intercept = Verbose
+	_, err = c.Fetch(t.Context(), "/readyz")
+	require.EqualError(t, err, "GET "+c.URL+"/readyz: HTTP 503 [] behind")
 }
 
 func TestInterceptRetries(t *testing.T) {

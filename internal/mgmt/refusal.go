@@ -1,7 +1,9 @@
 package mgmt
 
 import (
+	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"strconv"
@@ -9,7 +11,7 @@ import (
 )
 
 // maxForeignBytes is how much is kept of a refusal that is no Problem.
-const maxForeignBytes = 200
+const maxForeignBytes = 1000
 
 // Refusal is a reply whose status is 300 or more. If something else than the server has answered, such as a proxy, the
 // Problem has only its Status.
@@ -37,4 +39,13 @@ func (r *Refusal) Error() string {
 		return fmt.Sprintf("HTTP %d", r.Status)
 	}
 	return fmt.Sprintf("%s (HTTP %d %s)", r.Detail, r.Status, r.Code)
+}
+
+// Verbose is a Client's Intercept for tests and benchmarks. Its errors name the request, and show all of a refusal.
+func Verbose(ctx context.Context, c Client, r Request) error {
+	err := c.Send(ctx, r)
+	if refusal, ok := errors.AsType[*Refusal](err); ok {
+		return fmt.Errorf("%s %s%s: %w %v %s", r.Method, c.URL, r.Path, err, refusal.Errors, refusal.Foreign)
+	}
+	return err
 }

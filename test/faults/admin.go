@@ -25,7 +25,7 @@ func (o *operator) at(base string) mgmt.Client { return o.within(base, operatorT
 func (o *operator) within(base string, timeout time.Duration) mgmt.Client {
 	client := *o.client
 	client.Timeout = timeout
-	return mgmt.Client{URL: base, Token: o.token, HTTP: &client}
+	return mgmt.Client{URL: base, Token: o.token, HTTP: &client, Intercept: mgmt.Verbose}
 }
 
 // linearizable is at for reads from the leader.

@@ -208,3 +208,15 @@ func TestImportLogsInAndOut(t *testing.T) {
 	require.EqualError(t, err, s.URL+": No; check "+emailEnv+" and "+passwordEnv)
 	require.ErrorContains(t, (&importJob{importFlags: &importFlags{}, plan: plannedCAD()}).run(t.Context()), ": No; check ")
 }
+
+// TestImportRecognizesItsRules: also those with the number 0, or a second run would report a conflict.
+func TestImportRecognizesItsRules(t *testing.T) {
+	var remote mgmt.SeatRules
+	require.NoError(t, json.Unmarshal([]byte(`{"max":[{"project":"film","seats":0}],"priority":[{"user":"ann","level":0}]}`), &remote))
+	rules, err := recode[importer.Rules](remote)
+	require.NoError(t, err)
+	require.Equal(t, importer.Rules{
+		Max:      []importer.Rule{{Who: importer.Who{Project: "film"}, Seats: new(int64(0))}},
+		Priority: []importer.Rule{{Who: importer.Who{User: "ann"}, Level: new(int64(0))}},
+	}, rules)
+}

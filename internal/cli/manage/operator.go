@@ -204,7 +204,7 @@ func (r *refusal) is(code core.Code) bool { return r.Code == string(code) }
 
 // Error says what was refused and, for an invalid token, what to do.
 func (r *refusal) Error() string {
-	msg := cmp.Or(r.Detail, r.Title, strings.TrimSpace(r.Foreign), http.StatusText(int(r.Status)), "refused")
+	msg := cmp.Or(r.Detail, r.Title, strings.TrimSpace(r.Foreign[:min(len(r.Foreign), 200)]), http.StatusText(int(r.Status)), "refused")
 	between := ": "
 	for _, e := range r.Errors {
 		name := strings.TrimPrefix(e.Pointer, "/")

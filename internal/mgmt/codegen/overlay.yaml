@@ -13,6 +13,9 @@ actions:
     update: {x-go-type-skip-optional-pointer: false}
   - target: $.components.schemas['TenantPlace','Replica'].properties['move','halt']
     update: {x-go-type-skip-optional-pointer: false}
+  - description: These replies have members whose 0 or false differs from their absence.
+    target: $.components.schemas['SeatRule','User'].properties['seats','level','weekly_mail']
+    update: {x-go-type-skip-optional-pointer: false}
   - description: The first release lacks these members, but commands print them always.
     target: $.components.schemas['Cluster','Node'].required
     update: [format]

@@ -2,10 +2,9 @@ package tenant
 
 import (
 	"context"
-	"errors"
+	"encoding/json"
 	"fmt"
 	"net/http"
-	"net/url"
 	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"

@@ -2,13 +2,10 @@
 package client
 
 import (
-	"bytes"
 	"context"
 	"crypto/tls"
-	"encoding/json"
 	"errors"
-	"fmt"
-	"io"
+	"iter"
 	"maps"
 	"math/rand/v2"
 	"net"

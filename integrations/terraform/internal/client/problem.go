@@ -1,13 +1,9 @@
 package client
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
-	"net/http"
-	"strconv"
 	"strings"
-	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )

@@ -5,8 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"net/http"
-	"reflect"
 	"time"
 
 	"github.com/hashicorp/terraform-plugin-framework/types"
