@@ -317,7 +317,9 @@ func TestNodeThatStopsHandsOver(t *testing.T) {
 		s.pass(0)
 		for _, g := range groups {
 			require.True(t, nodes[1].Leads(g.id) || nodes[2].Leads(g.id), g.id)
-			require.Equal(t, []any{raft.Shutdown, int32(1)}, []any{g.raft.State(), g.machine.(*journal).closes.Load()})
+			// Not by State: a message that Raft handles while it shuts down sets that back to Follower.
+			require.ErrorIs(t, g.raft.Snapshot().Error(), raft.ErrRaftShutdown)
+			require.EqualValues(t, 1, g.machine.(*journal).closes.Load())
 		}
 		require.Less(t, time.Since(began), TickInterval, "nobody waits for a timeout")
 		require.True(t, connection.closed)

@@ -200,7 +200,8 @@ func TestCrashWhileTheServerIsAway(t *testing.T) {
 	s.setFault(nil)
 	before := len(s.returns())
 	mustCheckout(t, s.client(here), ask("alice"))
-	if got := s.returns()[before:]; len(got) != 1 || !strings.Contains(got[0], left) {
+	// A request that the hurried client has given up may arrive only now.
+	if got := s.returns()[before:]; len(got) == 0 || !strings.Contains(got[0], left) {
 		t.Errorf("returned %q", got)
 	}
 }
