@@ -15,10 +15,10 @@ import (
 
 // TestTenantsAreShown: a list has a line for each tenant, and JSON all that the server says.
 func TestTenantsAreShown(t *testing.T) {
-	const tenant = `{"id":"acme","customer_id":"CUST-00001","company":"Acme","region":"eu-central","plan":"startup","status":"active","group":2,"url":"https://acme.example.com","created_at":"2026-01-02T03:04:05Z"}`
+	const tenant = `{"id":"acme","customer_id":"CUST-00001","company":"Acme","region":"eu-central","plan":"startup","status":"active","group":2,"epoch":1,"verified_at":null,"url":"https://acme.example.com","created_at":"2026-01-02T03:04:05Z"}`
 	f := newFakeAdmin(t, map[string]string{
-		"GET /v1/tenants/acme?consistency=linearizable":              tenant,
-		"GET /v1/tenants?consistency=linearizable&cursor=&limit=100": `{"items":[` + tenant + `],"next_cursor":null}`,
+		"GET /v1/tenants/acme?consistency=linearizable":      tenant,
+		"GET /v1/tenants?consistency=linearizable&limit=100": `{"items":[` + tenant + `],"next_cursor":null}`,
 	})
 	const line = `(?m)^acme +CUST-00001 +Acme +eu-central +startup +active +2 +2026-01-02T03:04:05Z$`
 	require.Regexp(t, line, clitest.MustRun(t, "tenant", "show", "acme", "--admin", f.URL))
@@ -35,10 +35,10 @@ func TestTenantsAreShown(t *testing.T) {
 
 // TestVendorCommands: what operators change is sent alone, and a new key is shown once.
 func TestVendorCommands(t *testing.T) {
-	const vendor = `{"id":"vector-de","name":"Vector","license_prefix":"vector","region":"eu-central","status":"active","group":2,"epoch":1,"created_at":"2026-01-02T03:04:05Z"}`
+	const vendor = `{"id":"vector-de","name":"Vector","license_prefix":"vector","region":"eu-central","status":"active","group":2,"epoch":1,"auto_provision":false,"created_at":"2026-01-02T03:04:05Z"}`
 	f := newFakeAdmin(t, map[string]string{
 		"GET /v1/vendors/vector-de?consistency=linearizable": vendor, "PATCH /v1/vendors/vector-de": vendor,
-		"GET /v1/vendors?consistency=linearizable&cursor=&limit=100": `{"items":[` + vendor + `],"next_cursor":null}`,
+		"GET /v1/vendors?consistency=linearizable&limit=100": `{"items":[` + vendor + `],"next_cursor":null}`,
 		"POST /v1/vendors": vendor[:len(vendor)-1] + `,"api_key":"clvk_vector-de_x"}`,
 	})
 	const line = `(?m)^vector-de +Vector +vector +eu-central +active +2026-01-02T03:04:05Z$`
@@ -56,7 +56,7 @@ func TestVendorCommands(t *testing.T) {
 		require.Regexp(t, line, clitest.MustRun(t, append([]string{"vendor", "set", "vector-de", "--admin", f.URL}, change...)...))
 	}
 	require.Equal(t, []string{
-		`POST /v1/vendors {"id":"vector-de","name":"Vector","license_prefix":"vector","with_key":true}`,
+		`POST /v1/vendors {"id":"vector-de","license_prefix":"vector","name":"Vector","with_key":true}`,
 		`PATCH /v1/vendors/vector-de {"name":"V"}`, `PATCH /v1/vendors/vector-de {"status":"suspended"}`,
 		`PATCH /v1/vendors/vector-de {"trusted":true}`, `PATCH /v1/vendors/vector-de {"trusted":false}`,
 	}, f.requests)

@@ -13,8 +13,8 @@ func TestBilling(t *testing.T) {
 	f := newFakeAdmin(t, map[string]string{
 		"GET /v1/billing/revenue-share?period=2025-11": `{"period":"2025-11","vendors":[
 			{"vendor_id":"vector-de","overage_revenue":22000.00,"basis_points":275,"share":605.00,"currency":"EUR"}],"totals":[{"currency":"EUR","share":605.00}],"failed":["absurd"]}`,
-		"GET /v1/billing/plans?consistency=linearizable&cursor=&limit=100": `{"items":[{"tenant_id":"acme","lines":[],"total":0.00,"currency":"USD"}],"next_cursor":null}`,
-		"GET /v1/billing/plans?period=2025-11&consistency=linearizable&cursor=&limit=100": `{"items":[
+		"GET /v1/billing/plans?consistency=linearizable&limit=100": `{"items":[{"tenant_id":"acme","lines":[],"total":0.00,"currency":"USD"}],"next_cursor":null}`,
+		"GET /v1/billing/plans?consistency=linearizable&limit=100&period=2025-11": `{"items":[
 			{"tenant_id":"acme","lines":[],"total":0.00,"currency":"USD"},
 			{"tenant_id":"mercedes","lines":[{"plan":"startup","start":"2025-11-01","end":"2025-11-30","amount":499.00}],"total":499.00,"currency":"USD"}],"next_cursor":null}`,
 		"PUT /v1/vendors/vector-de/revenue-share": `{"vendor_id":"vector-de","basis_points":275}`,

@@ -139,7 +139,7 @@ func TestRemoveTellsHowItEnded(t *testing.T) {
 	require.Equal(t, "0 GROUP|FROM|TO\n0|n1|n2\nn1 has left the cluster.\n", clitest.Said(t, "cluster remove n1"))
 	require.Equal(t, "0 n1 stays. 'cluster rebalance' gives it groups again.\n", clitest.Said(t, "cluster remove n1 --cancel"))
 	require.JSONEq(t, moves, clitest.MustRun(t, "cluster", "remove", "n1", "-o", "json"))
-	require.Equal(t, []string{`POST /v1/cluster/remove {"node":"n1","cancel":false}`, `POST /v1/cluster/remove {"node":"n1","cancel":true}`}, s.Changed()[:2])
+	require.Equal(t, []string{`POST /v1/cluster/remove {"cancel":false,"node":"n1"}`, `POST /v1/cluster/remove {"cancel":true,"node":"n1"}`}, s.Changed()[:2])
 
 	playAdmin(t, clitest.Script{"GET /v1/cluster": statuses(t, stays, leaves, stays)})
 	require.Equal(t, "1 cloudlicenses: n1 stays: its removal was canceled\n", clitest.Said(t, "cluster remove n1"))
@@ -354,7 +354,7 @@ func TestRewrapNeedsEveryNodeAndItsKey(t *testing.T) {
 // TestRewrapGoesNodeByNode: all use the key before the first one finishes, which is asked until it is done.
 func TestRewrapGoesNodeByNode(t *testing.T) {
 	const get, post, done = "GET " + pathKEKs, "POST " + pathKEKs, `{"done":true}`
-	const use, finish, keys = post + ` {"use":"new","finish":false}`, post + ` {"use":"new","finish":true}`, `{"known":["new","old"]}`
+	const use, finish, keys = post + ` {"use":"new"}`, post + ` {"finish":true,"use":"new"}`, `{"known":["new","old"]}`
 	slow := clitest.Play(t, clitest.Script{get: {`{"known":["older","old","new"]}`, "{}", done, keys}, post: {"{}", "{}", done}})
 	status := statusOf("n1 n2", "n1:n1,n2")
 	status.Nodes[1].Admin = slow.URL

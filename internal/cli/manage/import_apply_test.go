@@ -18,7 +18,7 @@ const (
 	importHeader = "KIND|NAME|RESULT|REMARK\n"
 	leftToTenant = "\nGroups and seat rules are left to the tenant: CLOUDLICENSES_EMAIL is not set.\n"
 	leftToVendor = "\nProducts and licenses are left to the vendor: CLOUDLICENSES_VENDOR_KEY is not set.\n"
-	noTerms      = `"seat_terms":{"share":"","linger_seconds":0,"max_borrow_days":0,"named_users":0,"named_user_change_days":0}`
+	noTerms      = `"seat_terms":{"linger_seconds":0,"max_borrow_days":0,"named_user_change_days":0,"named_users":0}`
 )
 
 func listOf(items ...string) []string {
@@ -253,9 +253,9 @@ func TestImportSettlesConflicts(t *testing.T) {
 		"seat rules|other|%[2]s|no license of this product yet; if it has another id, use --product\n" +
 		"\ngroup crash:\n  - user ann\n  + user ben\n\nseat rules CAD:\n  - idle_timeout_seconds 600\n  + idle_timeout_seconds 900\n" + leftToVendor
 	const (
-		crash   = `PUT /api/v1/groups/crash {"name":"crash","users":["ben"],"email_domains":["a.example"],"sso_groups":["cae"]}`
+		crash   = `PUT /api/v1/groups/crash {"email_domains":["a.example"],"name":"crash","sso_groups":["cae"],"users":["ben"]}`
 		empty   = `PUT /api/v1/groups/empty {"name":"empty"}`
-		created = `PUT /api/v1/groups/new {"name":"new","hosts":["h"]}`
+		created = `PUT /api/v1/groups/new {"hosts":["h"],"name":"new"}`
 		cad     = `PUT /api/v1/seat-rules/CAD {"idle_timeout_seconds":900}`
 		other   = `PUT /api/v1/seat-rules/other {"idle_timeout_seconds":900}`
 	)

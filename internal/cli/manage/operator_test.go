@@ -62,12 +62,12 @@ func TestTenantCreatePrintsThreeFieldsAlone(t *testing.T) {
 	var got map[string]any
 	require.NoError(t, json.Unmarshal([]byte(out), &got))
 	require.Equal(t, map[string]any{"tenant_id": "acme", "license_id": "lic-operator-acme-2026-001", "api_key": "clsk_acme_x"}, got)
-	require.Equal(t, []string{`POST /v1/tenants {"id":"acme","plan":"enterprise","licenses":{"product":"cad","commit":3,"max_overage":4,"count":2}}`}, f.requests)
+	require.Equal(t, []string{`POST /v1/tenants {"id":"acme","licenses":{"commit":3,"count":2,"max_overage":4,"product":"cad"},"plan":"enterprise"}`}, f.requests)
 }
 
 func TestListsAreFollowedToTheirEnd(t *testing.T) {
 	f := newFakeAdmin(t, map[string]string{
-		"GET /v1/vendors?consistency=linearizable&cursor=&limit=100":  `{"items":[{"id":"a","name":"A"}],"next_cursor":"a"}`,
+		"GET /v1/vendors?consistency=linearizable&limit=100":          `{"items":[{"id":"a","name":"A"}],"next_cursor":"a"}`,
 		"GET /v1/vendors?consistency=linearizable&cursor=a&limit=100": `{"items":[{"id":"b","name":"B"}],"next_cursor":null}`,
 	})
 	out := clitest.MustRun(t, "vendor", "list", "--admin", f.URL)
@@ -121,7 +121,7 @@ func TestTokenCommands(t *testing.T) {
 		"POST /v1/tokens":            `{"name":"ann","scope":"all","totp":true,"expires_at":null,"token":"clat_x","secret":"ABC","otpauth_url":"otpauth://totp/x"}`,
 		"POST /v1/login":             `{"token":"clat_s","expires_at":"2026-12-24T12:00:00Z"}`,
 		"POST /v1/tokens/ann/revoke": `{"name":"ann","scope":"all","revoked_at":"2026-12-24T12:00:00Z"}`,
-		"GET /v1/tokens?consistency=linearizable&cursor=&limit=100": `{"items":[{"name":"admin","scope":"all","totp":false,"last_used_at":null,"expires_at":null,"revoked_at":null},` +
+		"GET /v1/tokens?consistency=linearizable&limit=100": `{"items":[{"name":"admin","scope":"all","totp":false,"last_used_at":null,"expires_at":null,"revoked_at":null},` +
 			`{"name":"ann","scope":"all","totp":true,"last_used_at":"2026-12-24T10:00:00Z","expires_at":"2026-12-31T10:00:00Z","revoked_at":"2026-12-24T12:00:00Z"},` +
 			`{"name":"ops","scope":"read","group":"ops","sessions":[{"id":"session-1","email":"bob@example.com","created_at":"2026-12-24T11:00:00Z"}]}],"next_cursor":null}`,
 		"DELETE /v1/tokens/ops/sessions/session-1": ``,
