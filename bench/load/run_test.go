@@ -8,14 +8,16 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
-// desk is an in-memory system whose calls block while stalled is locked.
+// desk is an in-memory system.
 type desk struct {
-	stalled sync.RWMutex
+	resumes func() time.Time // calls block until then; nil: none does
 	inUse   atomic.Int64
 	calls   atomic.Int64
 	highest atomic.Int64 // the highest pool requested
@@ -63,8 +65,9 @@ func (v *visitor) Checkout(pool int) error {
 }
 
 func (d *desk) call(pool int) {
-	d.stalled.RLock()
-	defer d.stalled.RUnlock()
+	if d.resumes != nil {
+		time.Sleep(time.Until(d.resumes()))
+	}
 	d.calls.Add(1)
 	d.highest.Store(max(d.highest.Load(), int64(pool)))
 	time.Sleep(50 * time.Microsecond)
@@ -118,26 +121,23 @@ func TestClosedLoop(t *testing.T) {
 // In an open loop, the latency of operations that become due during a stall includes the
 // wait. In a closed loop, the stall shows only once per caller, as an outlier.
 func TestStallShowsInOpenLoopOnly(t *testing.T) {
-	measure := func(rate float64) Result {
-		d := &desk{}
-		stall := sync.OnceFunc(func() {
-			d.stalled.Lock()
-			time.AfterFunc(300*time.Millisecond, d.stalled.Unlock)
-		})
-		r, err := Run(t.Context(), d, Options{
-			Scenario: "hot", Callers: 8, Rate: rate, Duration: time.Second, Measuring: stall,
-		})
+	measure := func(t *testing.T, rate float64) Result {
+		// The stall begins with the first call.
+		d := &desk{resumes: sync.OnceValue(func() time.Time { return time.Now().Add(300 * time.Millisecond) })}
+		r, err := Run(t.Context(), d, Options{Scenario: "hot", Callers: 8, Rate: rate, Duration: time.Second})
 		require.NoError(t, err)
 		require.Empty(t, r.Errors)
 		return r
 	}
-	open := measure(1000)
+	open := measure(t, 1000) // paced by a timer of the kernel, so in real time
 	require.Greater(t, open.Latency.P90, 100_000.0, "30 % of the operations were due during the stall")
 	require.Greater(t, open.Latency.P99, 200_000.0)
 	require.InDelta(t, 1000, open.Operations, 10, "none is skipped")
-	closed := measure(0)
-	require.Less(t, closed.Latency.P99, 100_000.0)
-	require.Greater(t, closed.Latency.Max, 200_000.0)
+	synctest.Test(t, func(t *testing.T) {
+		closed := measure(t, 0)
+		require.Less(t, closed.Latency.P99, 100_000.0)
+		require.Greater(t, closed.Latency.Max, 200_000.0)
+	})
 }
 
 // A rate that exceeds the system's capacity shows as latency, not as a lower rate.
@@ -150,26 +150,32 @@ func TestOverload(t *testing.T) {
 }
 
 func TestRefusalsAreNoOperations(t *testing.T) {
-	r, err := Run(t.Context(), &desk{full: true}, Options{Scenario: "hot", Callers: 2, Duration: 50 * time.Millisecond})
-	require.NoError(t, err)
-	require.Zero(t, r.Operations)
-	require.Zero(t, r.Failed)
-	require.Positive(t, r.Refused)
+	synctest.Test(t, func(t *testing.T) {
+		r, err := Run(t.Context(), &desk{full: true}, Options{Scenario: "hot", Callers: 2, Duration: 50 * time.Millisecond})
+		require.NoError(t, err)
+		require.Zero(t, r.Operations)
+		require.Zero(t, r.Failed)
+		require.Positive(t, r.Refused)
+	})
 }
 
 func TestFailuresAreTold(t *testing.T) {
-	r, err := Run(t.Context(), &desk{broken: errors.New("out of order")}, Options{Scenario: "hot", Callers: 2, Duration: 50 * time.Millisecond})
-	require.NoError(t, err)
-	require.Zero(t, r.Operations)
-	require.Positive(t, r.Failed)
-	require.Equal(t, []string{"out of order"}, r.Errors)
+	synctest.Test(t, func(t *testing.T) {
+		r, err := Run(t.Context(), &desk{broken: errors.New("out of order")}, Options{Scenario: "hot", Callers: 2, Duration: 50 * time.Millisecond})
+		require.NoError(t, err)
+		require.Zero(t, r.Operations)
+		require.Positive(t, r.Failed)
+		require.Equal(t, []string{"out of order"}, r.Errors)
+	})
 }
 
 func TestAccountsThatDisagreeAreAnError(t *testing.T) {
-	r, err := Run(t.Context(), &desk{drift: 1}, Options{Scenario: "hot", Callers: 2, Duration: 50 * time.Millisecond})
-	require.ErrorContains(t, err, "counters and leases differ")
-	require.Positive(t, r.Operations)
-	require.Equal(t, r.Account.Leases+1, r.Account.Counted)
+	synctest.Test(t, func(t *testing.T) {
+		r, err := Run(t.Context(), &desk{drift: 1}, Options{Scenario: "hot", Callers: 2, Duration: 50 * time.Millisecond})
+		require.ErrorContains(t, err, "counters and leases differ")
+		require.Positive(t, r.Operations)
+		require.Equal(t, r.Account.Leases+1, r.Account.Counted)
+	})
 }
 
 // If a system's counters agree with its leases, but a lease is missing or superfluous,
@@ -194,8 +200,13 @@ func TestLeasesThatNobodyHoldsAreAnError(t *testing.T) {
 // Operations are counted individually, whatever the batch size.
 func TestBatches(t *testing.T) {
 	var last Progress
-	r, err := Run(t.Context(), &desk{batch: 10}, Options{
+	d := &desk{batch: 10}
+	r, err := Run(t.Context(), d, Options{
 		Scenario: "hot", Callers: 2, Batch: 10, Rate: 1000, Duration: 500 * time.Millisecond, Progress: func(p Progress) { last = p },
+		// The last progress follows an edge. By the third call, one of the two callers has counted its first.
+		Edge: func(int64) {
+			assert.Eventually(t, func() bool { return d.calls.Load() > 2 }, time.Minute, time.Millisecond)
+		},
 	})
 	require.NoError(t, err)
 	require.Zero(t, r.Operations%10)

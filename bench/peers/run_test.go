@@ -23,9 +23,10 @@ import (
 func TestRun(t *testing.T) {
 	dir := diskDir(t)
 	var out, progress strings.Builder
+	// Only operations that end within the duration count, and each waits for the disk.
 	o := &runOptions{
 		peer: "redis", schemes: []string{"all"}, scenarios: []string{scenarioHot}, callers: []int{2},
-		duration: 200 * time.Millisecond, pools: 3, dir: dir, commit: "abc",
+		duration: 2 * time.Second, pools: 3, dir: dir, commit: "abc",
 	}
 	require.NoError(t, run(t.Context(), o, &out, &progress), progress.String())
 	results := decodeResults(t, out.String())

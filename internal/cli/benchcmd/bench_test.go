@@ -212,7 +212,8 @@ func TestBenchRefusesFlagsWithoutEffect(t *testing.T) {
 // TestBenchKeepsItsResults measures the engine for a moment.
 func TestBenchKeepsItsResults(t *testing.T) {
 	out := t.TempDir()
-	const line = "bench --mode engine --nodes 1 --groups 1 --scenario hot --callers 1 --pools 1 --duration 100ms --warmup 0s --dir "
+	// A run fails unless an operation ends within the duration, and each waits for the disk.
+	const line = "bench --mode engine --nodes 1 --groups 1 --scenario hot --callers 1 --pools 1 --duration 2s --warmup 0s --dir "
 	code, printed, errs := clitest.RunCommand(t, strings.Fields(line+t.TempDir()+" -o json --out "+out)...)
 	if strings.Contains(errs, "is in memory") {
 		t.Skip("the temporary folder is on no disk")
