@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/http"
 	"net/http/httptest"
+	"net/http/httptrace"
 	"os"
 	"strings"
 	"sync"
@@ -211,9 +212,18 @@ func TestRetryAfter(t *testing.T) {
 
 func TestNothingSentIsNotUnknown(t *testing.T) {
 	s := newTestServer(t, 1)
-	c := s.client(func(o *Options) { o.Timeout = 200 * time.Millisecond })
+	c := s.client()
 	s.nodes[0].Close()
-	_, err := c.Checkout(t.Context(), ask("alice"))
+	// The caller gives up as the third attempt begins.
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	attempts := 0
+	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GetConn: func(string) {
+		if attempts++; attempts == 3 {
+			cancel()
+		}
+	}})
+	_, err := c.Checkout(ctx, ask("alice"))
 	var unfinished *UnfinishedError
 	if !errors.As(err, &unfinished) || unfinished.Unknown || errors.Is(err, ErrOutcomeUnknown) {
 		t.Errorf("%v", err)

@@ -102,7 +102,7 @@ func TestFailureCountsOnce(t *testing.T) {
 func TestLeaderHangs(t *testing.T) {
 	s := newTestServer(t, 2)
 	s.leader = 1
-	c := s.client(func(o *Options) { o.AttemptTimeout = 200 * time.Millisecond })
+	c := s.client()
 	if _, err := c.Checkout(t.Context(), ask("alice")); err != nil {
 		t.Fatal(err)
 	}
@@ -115,6 +115,8 @@ func TestLeaderHangs(t *testing.T) {
 	if _, err := c.Checkout(t.Context(), ask("alice")); err != nil {
 		t.Fatal(err)
 	}
+	// The request that the client has given up may arrive last.
+	waitFor(t, "the request to the leader", func() bool { return len(s.seen()) >= 3 })
 	seen := s.seen()
 	if len(seen) != 3 || seen[1].Header.Get("Idempotency-Key") != seen[2].Header.Get("Idempotency-Key") {
 		t.Errorf("%d requests", len(seen))

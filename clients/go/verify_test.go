@@ -144,7 +144,8 @@ func TestKeysAreFetchedAnew(t *testing.T) {
 	s := newTestServer(t, 1)
 	s.ttl = 3 * time.Hour
 	now := time.Now()
-	v := s.client(func(o *Options) { o.Timeout = 100 * time.Millisecond }).Verifier(VerifierOptions{
+	c := s.client()
+	v := c.Verifier(VerifierOptions{
 		Now: func() time.Time { return now },
 	})
 	lease := &grant{LeaseID: "lease-1", IssuedAt: now, ExpiresAt: now.Add(s.ttl)}
@@ -175,6 +176,7 @@ func TestKeysAreFetchedAnew(t *testing.T) {
 	check("fetched again after its time", renewed, nil, 3)
 	// While the server is down, the cached keys are used.
 	s.nodes[0].Close()
+	c.options.Timeout = 100 * time.Millisecond
 	now = now.Add(keysFresh + time.Second)
 	check("the server is away", renewed, nil, 3)
 

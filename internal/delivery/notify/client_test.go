@@ -160,7 +160,6 @@ func answer(t *testing.T, head string, on string) string {
 // endless responses nor with silence.
 func TestPostBoundsAnswers(t *testing.T) {
 	t.Parallel()
-	client := NewWebhookClient(WebhookConfig{Timeout: time.Second, AllowNetworks: loopback, AllowHTTP: true})
 	for name, c := range map[string]struct {
 		head, on string
 		want     int
@@ -178,6 +177,11 @@ func TestPostBoundsAnswers(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
+			timeout := time.Second
+			if c.want != 0 { // the head has to arrive before the time is over
+				timeout = 5 * time.Second
+			}
+			client := NewWebhookClient(WebhookConfig{Timeout: timeout, AllowNetworks: loopback, AllowHTTP: true})
 			reply := client.Post(context.Background(), testWebhook(answer(t, c.head, c.on)), time.Now())
 			require.Equal(t, c.want, reply.Status, "%v", reply.Err)
 			require.Equal(t, c.want == 0, reply.Err != nil)
