@@ -117,13 +117,25 @@ func hangUp(t *testing.T) {
 	require.NoError(t, self.Signal(syscall.SIGHUP))
 }
 
-// replace writes a file of a node, and returns once the node has read it.
+// replace writes a file of a node, and returns once the node uses it.
 func (s *securedCluster) replace(n *clitest.TestNode, name string, lines ...string) {
 	s.t.Helper()
-	reloaded := strings.Count(n.Stderr.String(), "were reloaded")
 	s.write(n, name, lines...)
-	hangUp(s.t) // the others read theirs again, too
-	n.AwaitLog(s.t, "were reloaded", reloaded+1)
+	s.reload()
+	s.reload() // a node logs a reload before it uses the keys, and begins the next one only after that
+}
+
+// reload makes all nodes read their files, and waits for each, so that no late reload is taken for the next one.
+func (s *securedCluster) reload() {
+	s.t.Helper()
+	reloaded := make([]int, len(s.nodes))
+	for i, n := range s.nodes {
+		reloaded[i] = strings.Count(n.Stderr.String(), "were reloaded")
+	}
+	hangUp(s.t)
+	for i, n := range s.nodes {
+		n.AwaitLog(s.t, "were reloaded", reloaded[i]+1)
+	}
 }
 
 // stopClient stops the client, which was served all the time.
