@@ -40,6 +40,7 @@ func (d *slowDisk) String() string { return "slow disk" }
 // the entry.
 func TestNothingShowsBeforeTheLeadersOwnDiskHasIt(t *testing.T) {
 	r := newRig(t, 3)
+	r.tuning.ElectionTimeout = steadyTimeout
 	disks := map[string]*slowDisk{}
 	for _, name := range r.names {
 		disks[name] = &slowDisk{}

@@ -15,6 +15,9 @@ func (n *Node) LogRange(id GroupID) (first, last uint64) {
 	return first, last
 }
 
+// Term returns the current term of a replica.
+func (n *Node) Term(id GroupID) uint64 { return n.group(id).raft.CurrentTerm() }
+
 // Pause makes a node take the last moments for a time in which its process did not run.
 func (n *Node) Pause() { n.ticked.Add(-int64(2 * longPause)) }
 

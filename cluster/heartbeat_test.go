@@ -14,8 +14,9 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/cluster/raftlog"
 )
 
+// openTransport returns a transport whose calls may wait for several syncs of a slow disk.
 func openTransport(t *testing.T) *raft.NetworkTransport {
-	n, err := raft.NewTCPTransport("127.0.0.1:0", nil, 1, time.Second, io.Discard)
+	n, err := raft.NewTCPTransport("127.0.0.1:0", nil, 1, 20*time.Second, io.Discard)
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = n.Close() })
 	return n

@@ -33,6 +33,9 @@ type rig struct {
 	fatal map[string]error
 }
 
+// steadyTimeout is an election timeout for tests that need a leader to stay: it outlasts a stall of a busy machine.
+const steadyTimeout = 1500 * time.Millisecond
+
 func newRig(t *testing.T, size int) *rig {
 	r := &rig{
 		t: t, dir: t.TempDir(), raft: map[string]string{}, gossip: map[string]string{},

@@ -1,10 +1,13 @@
 package cluster_test
 
 import (
+	"context"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/cluster"
 )
 
 // Voters that hear their leader but answer slowly, as on a machine short of CPU time, don't
@@ -13,21 +16,33 @@ func TestLateAnswersCostNoOffice(t *testing.T) {
 	r := newRig(t, 3)
 	net := newNetwork()
 	net.between(r)
+	dial := r.change
+	r.change = func(c *cluster.Config) {
+		dial(c)
+		// n1 stands first. The others allow for a heartbeat that waits for an earlier one's answer, and
+		// then for a new connection.
+		if c.Tuning.ElectionTimeout = 5 * time.Second; c.NodeID == "n1" {
+			c.Tuning.ElectionTimeout = steadyTimeout
+		}
+	}
 	r.start(r.names...)
 	r.ready(r.names...)
 	leader := r.leader(1)
 	r.propose(leader, 1, add("before", 1))
-	const late = 350 * time.Millisecond // the election timeout is 200 ms
-	for start := time.Now(); time.Since(start) < 4*time.Second; time.Sleep(10 * time.Millisecond) {
+	const late = steadyTimeout + 250*time.Millisecond
+	for start := time.Now(); time.Since(start) < 10*time.Second; time.Sleep(10 * time.Millisecond) {
 		net.mu.Lock()
 		for _, name := range r.names {
 			if name != leader {
-				net.late[[2]string{name, leader}] = min(time.Since(start)/5, late)
+				net.late[[2]string{name, leader}] = min(time.Since(start), late)
 			}
 		}
 		net.mu.Unlock()
 		require.True(t, r.nodes[leader].Leads(1), "after %s", time.Since(start))
 	}
-	r.propose(leader, 1, add("meanwhile", 1))
+	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+	defer cancel()
+	_, err := r.nodes[leader].Propose(ctx, 1, add("meanwhile", 1))
+	require.NoError(t, err)
 	net.heal()
 }

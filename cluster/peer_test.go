@@ -52,9 +52,18 @@ func hush(got chan<- struct{}) func(net.Conn, time.Time) {
 }
 
 func TestPeerTellsUnsentFromUnknown(t *testing.T) {
-	got := make(chan struct{}, 100)
-	far := testPort(t, "", "", hush(got))
-	near := testPort(t, "", "", hush(got))
+	// Only one call asks for the status. Those that were given up before it may arrive at any time.
+	arrived := make(chan struct{}, 1)
+	far := testPort(t, "", "", func(c net.Conn, _ time.Time) {
+		defer c.Close()
+		var head [21]byte // no request has a payload
+		for failureOf(io.ReadFull(c, head[:])) == nil {
+			if method(head[12]) == methodStatus {
+				poke(arrived)
+			}
+		}
+	})
+	near := testPort(t, "", "", nil)
 	addr := far.listener.Addr().String()
 
 	p := &peer{addr: addr, port: near}
@@ -69,11 +78,12 @@ func TestPeerTellsUnsentFromUnknown(t *testing.T) {
 	require.ErrorIs(t, err, ErrOutcomeUnknown)
 
 	lost := make(chan error, 1)
-	for range len(got) {
-		<-got
+	go func() { _, err := p.call(context.Background(), methodStatus, 0); lost <- err }()
+	select {
+	case <-arrived:
+	case err := <-lost:
+		t.Fatalf("the call ended before it arrived: %v", err)
 	}
-	go func() { _, err := p.call(context.Background(), methodClock, 0); lost <- err }()
-	<-got
 	far.close()
 	require.ErrorIs(t, <-lost, ErrOutcomeUnknown, "the connection broke after it was sent")
 	require.Eventually(t, func() bool {

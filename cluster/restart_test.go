@@ -112,9 +112,13 @@ func TestFollowerInALaterTermOfAnIdleGroupIsFound(t *testing.T) {
 	net.mu.Lock()
 	net.delay[[2]string{leader, far}] = 15 * time.Millisecond
 	net.mu.Unlock()
+	term := r.nodes[leader].Term(1)
 	require.NoError(t, r.nodes[leader].AskForVote(1, far, r.raft[far], others[1]))
-	require.Eventually(t, func() bool { return r.nodes[far].LeaderOf(1) == "" }, 5*time.Second, time.Millisecond, "it has left its leader")
-	require.Eventually(t, func() bool { return r.nodes[far].LeaderOf(1) != "" }, 20*time.Second, 5*time.Millisecond)
+	require.Greater(t, r.nodes[far].Term(1), term, "it has left its leader")
+	require.Eventually(t, func() bool {
+		next := r.nodes[far].LeaderOf(1)
+		return next != "" && r.nodes[next].Term(1) > term
+	}, 20*time.Second, 5*time.Millisecond)
 }
 
 func TestNodeThatLostItsFolderLearnsBeforeItVotes(t *testing.T) {

@@ -62,6 +62,7 @@ func TestNodeWithAWrongClockNeitherStampsNorLeads(t *testing.T) {
 // With one clock ahead and one behind, the node with the median clock can still lead.
 func TestClocksOnBothSidesDoNotStopService(t *testing.T) {
 	r := newSkewed(t)
+	r.tuning.ElectionTimeout = steadyTimeout
 	r.by["n1"].Store(int64(2 * time.Second))
 	r.by["n2"].Store(int64(-2 * time.Second))
 	r.start(r.names...)

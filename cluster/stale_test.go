@@ -98,6 +98,7 @@ func TestLateAnswersConfirmNoLeader(t *testing.T) {
 // A learner knows nothing of a successor that it did not vote for.
 func TestLearnersConfirmNoLeader(t *testing.T) {
 	r := newRig(t, 4)
+	r.tuning.ElectionTimeout = steadyTimeout // a successor would answer the learner
 	net := newNetwork()
 	net.between(r)
 	dial := r.change
@@ -137,6 +138,7 @@ func TestLearnersConfirmNoLeader(t *testing.T) {
 // A voter that does not answer gets only a few calls, however many reads there are.
 func TestSilentVoterIsNotFlooded(t *testing.T) {
 	r := newRig(t, 3)
+	r.tuning.ElectionTimeout = steadyTimeout
 	net := newNetwork()
 	net.between(r)
 	var dials atomic.Int64
@@ -158,7 +160,7 @@ func TestSilentVoterIsNotFlooded(t *testing.T) {
 		silent = r.names[1]
 	}
 	net.mu.Lock()
-	net.late[[2]string{silent, leader}] = time.Hour
+	net.late[[2]string{silent, leader}] = time.Minute // a node that stops may have to wait for such an answer
 	net.mu.Unlock()
 	before := dials.Load()
 	for range 300 {

@@ -8,7 +8,6 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 	"time"
 
@@ -105,31 +104,22 @@ func TestClusterServesThroughEveryNode(t *testing.T) {
 // interrupts; and that they send the heads of audit logs once an hour, not at every review.
 func TestLeaderTellsWhatFails(t *testing.T) {
 	t.Parallel()
-	c := shardtest.New(t)
-	c.Start(0, 1, 2)
-	var log bytes.Buffer
-	booted := func(group cluster.GroupID) *shard.Shard {
-		leader := c.Leader(group)
-		s := shard.New(shard.Config{
-			Node: c.Nodes[leader], Logger: slog.New(slog.NewTextHandler(&log, nil)), Domain: "example.test",
-			Now: func() time.Time { return time.Now().Add(24 * time.Hour) }, // heads are due the day after
-		})
-		require.NoError(t, s.Boot(t.Context(), c.Boot(leader)))
-		return s
-	}
+	alone := shardtest.NewScript(t).Join()
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
 	calls := 0
-	booted(shard.DirectoryGroup).WhileLeading(ctx, time.Millisecond, "the work failed", func(ctx context.Context) error {
+	alone.Shard.WhileLeading(ctx, time.Millisecond, "the work failed", func(ctx context.Context) error {
 		if calls++; calls == 1 {
 			return errors.New("no luck")
 		}
 		stop()
 		return ctx.Err()
 	})
-	require.Equal(t, 1, strings.Count(log.String(), "the work failed"), log.String())
-	require.Contains(t, log.String(), "no luck")
+	require.Equal(t, []string{`WARN msg="the work failed" error="no luck"`}, alone.Logged())
 
+	c := shardtest.New(t)
+	c.Replicas = 1 // so that the reviewer's node stays the group's leader
+	c.Start(0, 1, 2)
 	_, err := platform.CreateTenant(t.Context(), c.Shards[0], platform.CreateTenantRequest{ID: "mercedes"})
 	require.NoError(t, err)
 	put := &license.PutEndpoint{By: license.By{Platform: true}, ID: "wh-1", URL: "https://mercedes.example", Secret: "s", Kinds: []core.EventKind{core.EventAuditHead}}
@@ -139,7 +129,13 @@ func TestLeaderTellsWhatFails(t *testing.T) {
 	signed, ended := make(chan core.TenantID, 100), make(chan struct{})
 	_, _, err = shard.Do(ctx, c.Shards[0], "mercedes", license.OpPutEndpoint, put)
 	require.NoError(t, err)
-	reviewer := booted(group)
+	var log bytes.Buffer
+	leader := c.Leader(group)
+	reviewer := shard.New(shard.Config{
+		Node: c.Nodes[leader], Logger: slog.New(slog.NewTextHandler(&log, nil)), Domain: "example.test",
+		Now: func() time.Time { return time.Now().Add(24 * time.Hour) }, // heads are due the day after
+	})
+	require.NoError(t, reviewer.Boot(t.Context(), c.Boot(leader)))
 	go func() {
 		defer close(ended)
 		reviewer.ReviewLogs(ctx, func(account core.TenantID, _ int64, _ string) (string, error) {

@@ -1,6 +1,7 @@
 package raftlog
 
 import (
+	"context"
 	"errors"
 	"io"
 	"sync/atomic"
@@ -52,7 +53,24 @@ func TestCommitsGoOnWhileEntriesAreMoved(t *testing.T) {
 	const segment = 8 << 20
 	var s *Store
 	var longest atomic.Uint64 // most bytes that a sync has had to write
-	fs := slowWrites(vfs.NewMem(), func() { longest.Store(max(longest.Load(), s.position()-s.synced.Load())) })
+	// Once for each piece, the move waits for a commit: it is not over before the writer has had its turn.
+	patience, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	committed := make(chan struct{})
+	var reads atomic.Int64
+	paced := errorfs.Wrap(vfs.NewMem(), errorfs.InjectorFunc(func(op errorfs.Op) error {
+		if op.Kind != errorfs.OpFileReadAt {
+			return nil
+		}
+		if moved := reads.Add(1) - 1; moved < manyEntries && moved%(pieceBytes/64) == 0 {
+			select {
+			case <-committed:
+			case <-patience.Done():
+			}
+		}
+		return nil
+	}))
+	fs := slowWrites(paced, func() { longest.Store(max(longest.Load(), s.position()-s.synced.Load())) })
 	s, err := Open("log", fs, segment, func(err error) { t.Error(err) })
 	require.NoError(t, err)
 	idle, busy := s.Group(1), s.Group(2)
@@ -71,6 +89,7 @@ func TestCommitsGoOnWhileEntriesAreMoved(t *testing.T) {
 	for oldest := segmentsOf(t, fs)[0]; s.err() == nil && segmentsOf(t, fs)[0] == oldest; {
 		commits++
 		require.NoError(t, busy.StoreLogs(logtest.Entries(1000+commits, 1000+commits, 1)))
+		wake(committed)
 	}
 	require.Greater(t, commits, uint64(manyEntries*64/pieceBytes), "one for each piece at least")
 	require.Less(t, longest.Load(), uint64(2*pieceBytes))

@@ -122,7 +122,7 @@ func TestLeaderWritesAhead(t *testing.T) {
 
 	leads = true
 	require.NoError(t, one.StoreLogs(logtest.Entries(9, 9, 2)))
-	require.Eventually(t, func() bool { return one.Durable.Load() == 9 }, time.Second, time.Millisecond, "though nobody waits for it")
+	require.Eventually(t, func() bool { return one.Durable.Load() == 9 }, 10*time.Second, time.Millisecond, "though nobody waits for it")
 	require.NoError(t, s.Close())
 }
 

@@ -1,7 +1,6 @@
 package raftlog
 
 import (
-	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -49,28 +48,25 @@ func TestLogCallThatHangs(t *testing.T) {
 
 // What waits to be written may take long together if each call returns in time.
 func TestLogCallsThatAreSlow(t *testing.T) {
-	const limit, groups = 250 * time.Millisecond, 10
-	fs := errorfs.Wrap(vfs.NewMem(), errorfs.InjectorFunc(func(op errorfs.Op) error {
-		if op.Kind == errorfs.OpFileWriteAt {
-			time.Sleep(limit / 5)
+	synctest.Test(t, func(t *testing.T) {
+		const limit, groups = 250 * time.Millisecond, 10
+		s := restingLog(t, errorfs.Wrap(vfs.NewMem(), errorfs.InjectorFunc(func(op errorfs.Op) error {
+			if op.Kind == errorfs.OpFileWriteAt {
+				time.Sleep(limit / 5)
+			}
+			return nil
+		})))
+		defer func() { require.NoError(t, s.Close()) }()
+		// Only the watchdog runs: a goroutine that waits for the writer's lock would stop the fake clock.
+		s.stopped.Add(1)
+		go s.watch(limit)
+		for id := range GroupID(groups) {
+			require.NoError(t, goAhead(s.Group(id)).StoreLogs(logtest.Entries(1, testSegmentBytes/100, 1)))
 		}
-		return nil
-	}))
-	s, err := openLogStore("log", fs, testSegmentBytes, limit, func(err error) { t.Error(err) })
-	require.NoError(t, err)
-	s.written.Lock() // until all of them wait
-	var writers sync.WaitGroup
-	for id := range GroupID(groups) {
-		writers.Go(func() {
-			require.NoError(t, s.Group(id).StoreLogs(logtest.Entries(1, testSegmentBytes/100, 1)))
-		})
-	}
-	require.Eventually(t, func() bool { s.mu.Lock(); defer s.mu.Unlock(); return len(s.unwritten) == groups }, 10*time.Second, time.Millisecond)
-	began := time.Now()
-	s.written.Unlock()
-	writers.Wait()
-	require.Greater(t, time.Since(began), 3*limit)
-	require.NoError(t, s.Close())
+		began := time.Now()
+		require.NoError(t, s.sync(s.position()))
+		require.Greater(t, time.Since(began), 3*limit)
+	})
 }
 
 // The watchdog only counts time during which the process ran, separately for each call.
