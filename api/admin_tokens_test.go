@@ -11,8 +11,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses/api/wire"
+	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/apitest"
+	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
 // TestRevokedWhileTheBodyArrives: what a token may do is decided once the request is complete. A revoked
@@ -42,8 +43,10 @@ func TestRevokedWhileTheBodyArrives(t *testing.T) {
 	defer func() { _ = response.Body.Close() }()
 	require.Equal(t, 401, response.StatusCode)
 
-	applied := func() string {
-		return apitest.AdminDo(t, "GET", "/v1/vendors?consistency=linearizable", "").Wants(t, 200, "").Header.Get(wire.HeaderApplied)
+	applied := func() string { // without a token, whose use the directory records once a minute
+		_, fresh, err := shard.ReadDirectory(t.Context(), apitest.Live.Shard, directory.QueryCluster, nil, shard.ReadOptions{Linearizable: true})
+		require.NoError(t, err)
+		return fresh.Applied
 	}
 	before := applied()
 	for range 5 {

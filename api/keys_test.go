@@ -282,6 +282,7 @@ func TestRates(t *testing.T) {
 	p := apitest.NewPool(t, 50, 0)
 	session := p.Admin()
 	key, id := p.Generate(session, `,"checkouts_per_minute":3`)
+	began := time.Now()
 	first := p.With(key, apitest.Header{wire.HeaderIdempotency, "a"}).Wants(t, 201, "")
 	require.Equal(t, `"key-minute";q=3;w=60`, first.Header.Get("RateLimit-Policy"))
 	require.Regexp(t, `^"key-minute";r=2;t=6[01]$`, first.Header.Get("RateLimit"))
@@ -307,7 +308,8 @@ func TestRates(t *testing.T) {
 	require.Regexp(t, `^"key-minute";r=0;t=\d+$`, over.Header.Get("RateLimit"))
 	seconds, err := strconv.Atoi(over.Header.Get("Retry-After"))
 	require.NoError(t, err)
-	require.InDelta(t, 60, seconds, 2)
+	require.LessOrEqual(t, seconds, 61)
+	require.Greater(t, float64(seconds), 59-time.Since(began).Seconds(), "until a minute after the first checkout")
 	p.With(key, apitest.Header{wire.HeaderIdempotency, "a"}).Wants(t, 201, "") // a replay
 	p.Do("GET", "/api/v1/leases", "", authorization).Wants(t, 200, "")
 	unlimited := p.Checkout("u").Wants(t, 201, "")

@@ -155,7 +155,8 @@ func TestCertificatesEndWithinConnections(t *testing.T) {
 		p.As(session, "POST", apitest.PathCRL, apitest.Member("crl", apitest.PEMOf(edge.PEMCRL, root.CRL(int64(10*number+3), time.Now().Add(time.Hour))))).Wants(t, 200, "")
 	}
 
-	short := root.Client("short", func(cert *x509.Certificate) { cert.NotAfter = time.Now().Add(3 * time.Second) })
+	// It must outlast two handshakes and a write, and its end is rounded down to a second.
+	short := root.Client("short", func(cert *x509.Certificate) { cert.NotAfter = time.Now().Add(6 * time.Second) })
 	visitors := []*http.Client{apitest.MachineOf(t, host, roots, false, &short), apitest.MachineOf(t, host, roots, true, &short)}
 	for _, visitor := range visitors {
 		require.Equal(t, 201, apitest.CheckoutBy(t, visitor, address, host, key).Status)

@@ -227,8 +227,9 @@ func TestSecondFactor(t *testing.T) {
 	p.As(session, "POST", "/api/v1/me/totp/confirm", `{"code":"`+code(time.Now())+`"}`).Wants(t, 200, "")
 	remove(`{"code":"`+code(time.Now().Add(30*time.Second))+`"}`).Wants(t, 204, "")
 	begun = p.As(session, "POST", "/api/v1/me/totp", "").Wants(t, 200, "")
-	p.As(session, "POST", "/api/v1/me/totp/confirm", `{"code":"`+code(time.Now())+`"}`).Wants(t, 200, "")
-	remove(`{"code":"`+code(time.Now())+`"}`).Wants(t, 422, "invalid_field") // replayed
+	used = code(time.Now())
+	p.As(session, "POST", "/api/v1/me/totp/confirm", `{"code":"`+used+`"}`).Wants(t, 200, "")
+	remove(`{"code":"`+used+`"}`).Wants(t, 422, "invalid_field") // replayed
 	require.NotEmpty(t, remove(`{"code":"`+code(time.Now())+`"}`).Wants(t, 429, "rate_limited").Header.Get("Retry-After"))
 }
 

@@ -10,6 +10,7 @@ import (
 	"net/url"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -184,7 +185,10 @@ func FuzzChunks(f *testing.F) {
 	})
 }
 
-func TestDeadlines(t *testing.T) {
+// TestDeadlines runs on a clock that stands still, since it measures each deadline from now.
+func TestDeadlines(t *testing.T) { synctest.Test(t, testDeadlines) }
+
+func testDeadlines(t *testing.T) {
 	require.Equal(t, 10*time.Second, core.HeaderTimeout)
 	client, server := net.Pipe()
 	defer client.Close()

@@ -104,6 +104,7 @@ func TestUsageAnalytics(t *testing.T) {
 // TestHeatmap: use is attributed to the hour of the week in which it happened.
 func TestHeatmap(t *testing.T) {
 	vendor, mercedes, _ := apitest.Licensed(t, "/product/id", `"ide"`)
+	began := time.Now().UTC()
 	mercedes.Uses("ide", 2)
 	mercedes.Post(apitest.PathCheckout, `{"product_id":"ide","user":"u","count":21}`).Wants(t, 409, "overage_max_exceeded")
 	now := time.Now().UTC()
@@ -120,7 +121,7 @@ func TestHeatmap(t *testing.T) {
 	for i, cell := range got.Cells {
 		require.Equal(t, i, (cell.Weekday-1)*24+cell.Hour)
 		if cell.Checkouts > 0 {
-			require.Contains(t, []int{int(now.Weekday()+6)%7*24 + now.Hour(), (int(now.Weekday()+6)%7*24 + now.Hour() + 1) % 168}, i)
+			require.Contains(t, []int{int(began.Weekday()+6)%7*24 + began.Hour(), int(now.Weekday()+6)%7*24 + now.Hour()}, i)
 		}
 		checkouts, overage, refusals = checkouts+cell.Checkouts, overage+cell.OverageUses, refusals+cell.Refusals
 	}
