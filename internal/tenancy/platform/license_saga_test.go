@@ -257,11 +257,6 @@ func TestContractsEndByThemselves(t *testing.T) {
 	require.NoError(t, err)
 	_, _, err = CreateVendor(ctx, c.Shards[0], CreateVendorRequest{ID: "vector-de", Name: "Vector", LicensePrefix: "vector"})
 	require.NoError(t, err)
-	resuming, cancel := context.WithCancel(ctx)
-	defer cancel()
-	for _, s := range c.Shards {
-		go ResumeLicenses(resuming, s)
-	}
 	ended := func(name string, renews bool) directory.License {
 		g, contact := shardtest.Wish("mercedes", name)
 		start := time.Date(2024, time.February, 29, 0, 0, 0, 0, time.UTC)
@@ -273,6 +268,12 @@ func TestContractsEndByThemselves(t *testing.T) {
 		return made.License
 	}
 	renewing, expiring := ended("renewing", true), ended("expiring", false)
+	// Only now, or a pass could overtake a request, which would return its license as it is after its end.
+	resuming, cancel := context.WithCancel(ctx)
+	defer cancel()
+	for _, s := range c.Shards {
+		go ResumeLicenses(resuming, s)
+	}
 	r, _ := c.Checkout(2, tenant.APIKey, "renewing", 1)
 	require.Equal(t, core.OK, r.Code, r.Detail)
 	r, _ = c.Checkout(2, tenant.APIKey, "expiring", 2)

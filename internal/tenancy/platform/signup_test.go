@@ -89,9 +89,9 @@ func TestSignUpSurvivesTheLossOfANode(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, []string{"CUST-00001", "CUST-00002", "CUST-00003", "", "", ""}[n], tenant.CustomerID)
 		require.Equal(t, core.TenantActive, tenant.Status)
-		_, _, err = shard.Read(t.Context(), c.Shards[other], id, license.QueryLicenses, &license.ListLicenses{}, shard.ReadOptions{})
+		_, _, err = shard.Read(t.Context(), c.Shards[other], id, license.QueryLicenses, &license.ListLicenses{}, shard.ReadOptions{Linearizable: true})
 		require.NoError(t, err)
-		users, _, err := shard.Read(t.Context(), c.Shards[other], id, license.QueryUsers, &license.ListUsers{Limit: 10}, shard.ReadOptions{})
+		users, _, err := shard.Read(t.Context(), c.Shards[other], id, license.QueryUsers, &license.ListUsers{Limit: 10}, shard.ReadOptions{Linearizable: true})
 		require.NoError(t, err)
 		require.Len(t, users.Items, 1)
 		owner := users.Items[0]

@@ -43,6 +43,10 @@ func TestVendorsAreTold(t *testing.T) {
 		require.NoError(t, err)
 		return len(page.Items)
 	}
+	tell := func(door *shard.Shard) error {
+		require.NoError(t, s.CatchUp(ctx)) // a pass reads this node's replica, which may be a follower
+		return tellVendors(ctx, door)
+	}
 
 	g, contact := shardtest.Wish("mercedes", "cad")
 	done, _, err := GenerateLicense(ctx, s, g, contact)
@@ -51,7 +55,7 @@ func TestVendorsAreTold(t *testing.T) {
 	for left := 0; waiting() > 0; left++ {
 		require.Less(t, left, 10)
 		for _, late := range []bool{false, true} {
-			_ = tellVendors(ctx, c.Mortal(left, late)) // it may die or finish
+			_ = tell(c.Mortal(left, late)) // it may die or finish
 		}
 	}
 	require.Equal(t, []core.EventKind{core.EventCustomerLinked, core.EventLicenseProvisioned}, told())
@@ -60,14 +64,14 @@ func TestVendorsAreTold(t *testing.T) {
 	require.NoError(t, err)
 	_, _, err = shard.DoDirectory(ctx, s, directory.OpVendorBlock, &directory.BlockVendor{TenantID: "mercedes", VendorID: "vector-de", Blocked: true})
 	require.NoError(t, err)
-	require.NoError(t, tellVendors(ctx, s), "nobody is to be warned of a suspension")
+	require.NoError(t, tell(s), "nobody is to be warned of a suspension")
 	require.Zero(t, waiting(), "it is not gone through at each pass")
 	_, _, err = SetVendor(ctx, s, "vector-de", "", core.TenantActive, nil)
 	require.NoError(t, err)
 	require.Equal(t, 1, waiting())
 	_, _, err = SetLicenseStatus(ctx, s, directory.SetLicenseStatus{VendorID: "vector-de", ID: done.License.ID, Status: core.LicenseRevoked})
 	require.NoError(t, err)
-	require.NoError(t, tellVendors(ctx, s))
+	require.NoError(t, tell(s))
 	require.Zero(t, waiting())
 	require.Equal(t, []core.EventKind{
 		core.EventCustomerLinked, core.EventLicenseProvisioned, core.EventCustomerBlocked, core.EventLicenseRevoked,
