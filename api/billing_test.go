@@ -29,7 +29,7 @@ func TestOverageExport(t *testing.T) {
 	bmw.Uses("davinci-configurator-se", 12)
 	// Overage from other vendors at the same customer must not be included.
 	other, _ := apitest.NewVendor(t)
-	other.NewLicense(apitest.Generation(mercedes.Tenant, "canoe")).Wants(t, 201, "")
+	other.NewLicense(apitest.Generation(mercedes.Tenant, "canoe", "/contract/start_date", `"2025-01-01"`)).Wants(t, 201, "") // so that last month has costs in January, too
 	mercedes.Uses("canoe", 3)
 
 	month := apitest.ThisMonth()

@@ -97,7 +97,7 @@ func TestSeatRules(t *testing.T) {
 // TestSeatTerms follows a vendor's terms to the tenant's seats.
 func TestSeatTerms(t *testing.T) {
 	const terms = `{"share":"user_host","linger_seconds":0,"max_borrow_days":7,"named_users":2,"named_user_change_days":30}`
-	vendor, p, id := apitest.Licensed(t, "/entitlement/seat_terms", terms)
+	vendor, p, id := apitest.Licensed(t, "/entitlement/seat_terms", terms, "/contract/end_date", `"2099-12-31"`) // a borrowing ends with the contract
 	p.Product = "davinci"
 	path, ws := "/api/v1/licenses/"+id, apitest.Header{wire.HeaderHostname, "ws-1"}
 	termsAt := func() string {

@@ -196,7 +196,7 @@ func (c *Trio) SameState(group cluster.GroupID) {
 }
 
 // Wish returns a request of the vendor "vector-de" for a license of a product, and the notice to
-// its contact.
+// its contact. The contract has begun, and ends too far ahead for any test to see it renewed.
 func Wish(tenant core.TenantID, name string) (directory.GenerateLicense, license.Notice) {
 	start := time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC)
 	return directory.GenerateLicense{
@@ -204,7 +204,7 @@ func Wish(tenant core.TenantID, name string) (directory.GenerateLicense, license
 		CRMAccount: "ACC-" + string(tenant), Company: "C", TenantID: tenant, RequestHash: [32]byte{1}, AutoProvision: true,
 		Terms: license.Contract{
 			Terms: license.Terms{Total: 20, CommitQty: 5, MaxOverage: 15, CommitFeeMinor: 500_000, OverageFeeMinor: 50_000, Currency: "EUR",
-				StartMillis: start.UnixMilli(), EndMillis: start.AddDate(1, 0, 0).UnixMilli(), AutoRenew: true}, Cycle: core.BillingMonthly,
+				StartMillis: start.UnixMilli(), EndMillis: start.AddDate(100, 0, 0).UnixMilli(), AutoRenew: true}, Cycle: core.BillingMonthly,
 		},
 	}, license.Notice{Email: name + "@mercedes.com", Message: "Ready!"}
 }
