@@ -57,7 +57,8 @@ test('costs are shown by product, as a forecast and as a file', async () => {
   await page.getByLabel('Month', { exact: true }).selectOption('2026-01');
   await page.waitForURL('**month=2026-01*');
   await page.getByText('Forecast to month’s end').waitFor({ state: 'detached' });
-  await row.getByText('€5,000.00').last().waitFor();
+  await row.getByText('€6,000.00').waitFor({ state: 'detached' });
+  await page.getByRole('row').filter({ hasText: 'Multi 8.2' }).getByText('€8,000.00').last().waitFor();
   noErrors();
   await context.close();
 });

@@ -84,7 +84,7 @@ export async function makeLicenses(cluster: Cluster): Promise<void> {
         customer: { crm_account_id: 'ACC-98765', name: 'Mercedes-Benz AG', tenant_id: demo.tenant_id },
         product: { id: m.product, name: m.name },
         entitlement: { total_licenses: m.total, commit_qty: m.commit, max_overage: m.overage, pricing: { commit_fee_monthly: m.fee, overage_per_use: m.use, currency: 'EUR' } },
-        contract: { start_date: '2026-01-01', end_date: '2027-12-31' },
+        contract: { start_date: '2026-01-01', end_date: '2099-12-31' },
       },
     });
     expect(made.status, made.body).toBe(201);

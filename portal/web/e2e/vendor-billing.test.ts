@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import { axe, enter, fits, openBrowser, openPage, phone } from './browser';
 import { Cluster } from './cluster';
-import { asVendor, checkOut, makeCustomers, people, type Customer } from './vendor-data';
+import { asVendor, checkOut, lastMonthsYear, licenseLastMonth, makeCustomers, people, type Customer } from './vendor-data';
 
 let cluster: Cluster;
 let browser: Browser;
@@ -14,7 +14,8 @@ let customers: Customer[];
 beforeAll(async () => {
   cluster = await Cluster.start();
   browser = await openBrowser();
-  customers = await makeCustomers(cluster);
+  customers = await makeCustomers(cluster, lastMonthsYear());
+  await licenseLastMonth(cluster);
   const { demo } = cluster.ready;
   await checkOut(cluster, demo.tenant_id, demo.api_key, demo.product_id, people(21)); // one too many
 });

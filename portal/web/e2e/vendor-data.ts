@@ -40,6 +40,26 @@ export function people(count: number): string[] {
   return Array.from({ length: count }, (_, i) => `user-${i + 1}`);
 }
 
+/** The year of the month before this one. Contracts that begin with it have a month to invoice, in January too. */
+export function lastMonthsYear(): number {
+  const now = new Date();
+  return now.getUTCFullYear() - (now.getUTCMonth() === 0 ? 1 : 0);
+}
+
+/** The demo's license begins with this year. In January, this adds one like it for the month before. */
+export async function licenseLastMonth(cluster: Cluster): Promise<void> {
+  const year = lastMonthsYear();
+  if (year === new Date().getUTCFullYear()) return;
+  const { demo } = cluster.ready;
+  must(await asVendor(cluster, 'POST', '/api/v1/licenses/generate', {
+    crm_opportunity_id: 'SF-last-year',
+    customer: { crm_account_id: 'ACC-98765', name: 'Mercedes-Benz AG', tenant_id: demo.tenant_id },
+    product: { id: demo.product_id, name: 'DaVinci Configurator SE' },
+    entitlement: { total_licenses: 20, commit_qty: 5, max_overage: 15, pricing: { commit_fee_monthly: 5000, overage_per_use: 500, currency: 'EUR' } },
+    contract: { start_date: `${year}-12-01`, end_date: `${year}-12-31` },
+  }), 201);
+}
+
 /** Other customers of the demo's vendor, so that lists have something to tell. */
 export async function makeCustomers(cluster: Cluster, year = new Date().getUTCFullYear()): Promise<Customer[]> {
   const made: Customer[] = [];

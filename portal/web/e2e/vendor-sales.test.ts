@@ -19,8 +19,10 @@ const year = new Date().getUTCFullYear();
 beforeAll(async () => {
   cluster = await Cluster.start();
   browser = await openBrowser();
-  const [bmw] = await makeCustomers(cluster);
+  const [bmw, bosch] = await makeCustomers(cluster);
   if (bmw !== undefined) await checkOut(cluster, bmw.tenant, bmw.key, bmw.product, ['ann', 'bob', 'ann']);
+  // With this overage Bosch is ahead of BMW even in January, after one month's fees.
+  if (bosch !== undefined) await checkOut(cluster, bosch.tenant, bosch.key, bosch.product, ['cem']);
   ({ page, noErrors } = await openPage(browser));
   await enter(page, cluster, 'vendor');
 });
