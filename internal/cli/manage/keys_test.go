@@ -121,13 +121,7 @@ func hangUp(t *testing.T) {
 func (s *securedCluster) replace(n *clitest.TestNode, name string, lines ...string) {
 	s.t.Helper()
 	s.write(n, name, lines...)
-	s.reload()
-	s.reload() // a node logs a reload before it uses the keys, and begins the next one only after that
-}
-
-// reload makes all nodes read their files, and waits for each, so that no late reload is taken for the next one.
-func (s *securedCluster) reload() {
-	s.t.Helper()
+	// All nodes read theirs again. Each is awaited, so that no late reload is taken for the next one.
 	reloaded := make([]int, len(s.nodes))
 	for i, n := range s.nodes {
 		reloaded[i] = strings.Count(n.Stderr.String(), "were reloaded")

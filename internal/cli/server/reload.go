@@ -161,8 +161,6 @@ func (c *certificates) reloadAndTell(logger *slog.Logger) {
 		return
 	}
 	sec := c.now.Load()
-	logger.Info("the certificates were reloaded",
-		"node_expires", sec.Admin.Certificates[0].Leaf.NotAfter, "http_expires", sec.Edge.Certificates[0].Leaf.NotAfter, "revoked", len(sec.revoked))
 	c.warnOfHosts(logger)
 	if n := c.node.Load(); n != nil {
 		if closed := n.Node.CloseConnections(func(cs tls.ConnectionState) bool { return sec.revoked.Check(cs) != nil }); closed > 0 {
@@ -172,4 +170,7 @@ func (c *certificates) reloadAndTell(logger *slog.Logger) {
 			logger.Warn("keys must be replaced step by step on all nodes", "error", err)
 		}
 	}
+	// Last, since operators take this line to mean that the keys are in use.
+	logger.Info("the certificates were reloaded",
+		"node_expires", sec.Admin.Certificates[0].Leaf.NotAfter, "http_expires", sec.Edge.Certificates[0].Leaf.NotAfter, "revoked", len(sec.revoked))
 }
