@@ -3,7 +3,6 @@ package platform
 import (
 	"context"
 	"fmt"
-	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
@@ -95,7 +94,7 @@ func generated(ctx context.Context, s *shard.Shard, tenant *directory.Tenant, re
 			return l.ID, nil
 		}
 	}
-	l := spec.license(0, req.VendorID, "", spec.start(time.Now()))
+	l := spec.license(0, req.VendorID, "", spec.start(s.Now()))
 	result, _, err := GenerateLicense(ctx, s, directory.GenerateLicense{
 		VendorID: req.VendorID, OpportunityID: opportunity, ProductID: spec.ProductID, ProductName: l.ProductName,
 		CRMAccount: req.CRMAccount, Company: tenant.Company, TenantID: tenant.ID, AutoProvision: true,
