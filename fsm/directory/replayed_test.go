@@ -21,7 +21,7 @@ func init() { licenseDirectives["replay"] = (*session).replay }
 //
 // During an upgrade the directory's replicas are of two releases, and apply the same log. So a
 // command that a release knows has to lead to the same state and results in every later one, unless
-// the cluster's format has risen (docs/adr/0026-one-format.md). A new fsm.LatestFormat changes all
+// the cluster's format has risen (docs/adr/0026-one-format.md). Behavior of a new format changes
 // digests: `make golden` writes them anew. With first, the cluster still uses the first release's
 // format, in which nothing may ever change.
 func (s *session) replay(d *datadriven.TestData) (out string) {

@@ -19,8 +19,8 @@ import (
 // state after every entry, and beside it the hash of the records that are stored in the end, such as
 // mails and past usage. During an upgrade the replicas of a group are of two releases, and apply the
 // same log. So a command that a release knows has to lead to the same state and results in every
-// later one, unless the cluster's format has risen (docs/adr/0026-one-format.md). A new
-// fsm.LatestFormat changes all digests: `make golden` writes them anew.
+// later one, unless the cluster's format has risen (docs/adr/0026-one-format.md). Behavior
+// that depends on a new format changes digests: `make golden` writes them anew.
 //
 // Directives:
 //
