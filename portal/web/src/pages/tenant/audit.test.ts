@@ -2,11 +2,11 @@ import { expect, test } from 'vitest';
 
 import { nameOfAction, nameOfResult } from './audit-names';
 
-const sources: Readonly<Record<string, string>> = import.meta.glob(['../../../../../fsm/tenant/*.go', '../../../../../api/*.go', '!**/*_test.go'], { query: '?raw', import: 'default', eager: true });
+const sources: Readonly<Record<string, string>> = import.meta.glob(['../../../../../fsm/tenant/**/*.go', '../../../../../api/**/*.go', '!**/*_test.go'], { query: '?raw', import: 'default', eager: true });
 
 test('every action that the server writes has a name', () => {
   // const actionLogin = "login"; license.Audit{Action: "overage.adjust"}; action := "vendor.block"
-  const written = /\b(?:action[A-Z]\w*\s*=|Action:|action :?=) "([^"]+)"/g;
+  const written = /\b(?:[aA]ction[A-Z]\w*\s*=|Action:|action :?=) "([^"]+)"/g;
   const actions = new Set(Object.values(sources).flatMap((source) => [...source.matchAll(written)].map((m) => m[1] ?? '')));
   expect(actions.size).toBeGreaterThan(40);
   expect([...actions].filter((action) => nameOfAction(action) === action)).toEqual([]);
