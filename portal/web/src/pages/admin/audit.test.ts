@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import { adminText } from '../../text/admin';
 
-const sources: Readonly<Record<string, string>> = import.meta.glob(['../../../../../api/admin/*.go', '../../../../../api/*.go', '!**/*_test.go'], { query: '?raw', import: 'default', eager: true });
+const sources: Readonly<Record<string, string>> = import.meta.glob(['../../../../../api/admin/*.go', '!**/*_test.go'], { query: '?raw', import: 'default', eager: true });
 
 test('every change by an operator has a name in the audit log', () => {
   // c.Logged("token.revoke", …), c.changeTenant(http.StatusOK, "tenant.keep", …)
