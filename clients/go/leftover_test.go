@@ -198,10 +198,15 @@ func TestCrashWhileTheServerIsAway(t *testing.T) {
 		t.Error("no error without a server")
 	}
 	s.setFault(nil)
-	before := len(s.returns())
-	mustCheckout(t, s.client(here), ask("alice"))
-	// A request that the hurried client has given up may arrive only now.
-	if got := s.returns()[before:]; len(got) == 0 || !strings.Contains(got[0], left) {
+	// A request that the hurried client has given up may arrive only now, so the next client marks its own.
+	mustCheckout(t, s.client(here, func(o *Options) { o.Fingerprint = "next" }), ask("alice"))
+	var got []string
+	for _, r := range s.seen() {
+		if r.Header.Get("X-App-Fingerprint") == "next" && strings.HasSuffix(r.Path, "/batch") {
+			got = append(got, r.Body)
+		}
+	}
+	if len(got) != 1 || !strings.Contains(got[0], left) {
 		t.Errorf("returned %q", got)
 	}
 }
