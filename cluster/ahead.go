@@ -132,6 +132,9 @@ func (t cappedTransport) AppendEntries(id raft.ServerID, target raft.ServerAddre
 	}
 	for began := time.Now(); ; {
 		err := t.NetworkTransport.AppendEntries(id, target, args, resp)
+		if err == nil && !resp.Success {
+			resp.Success, err = t.continueAtItsEnd(id, target, args, resp)
+		}
 		if err == nil || !unreached(err) || !t.log.Leads() || time.Since(began) > unreachPatience {
 			return err
 		}

@@ -57,6 +57,7 @@ type simNode struct {
 	free         atomic.Uint64
 	cut          atomic.Bool
 	noForwarding atomic.Bool // its new forwarding connections lose everything
+	mute         atomic.Bool // its answers are lost
 	fatal        atomic.Pointer[error]
 	diary        diary
 }
@@ -346,12 +347,25 @@ func (s *sim) dial(from *simNode, addr string) (net.Conn, error) {
 	if to != nil && !to.cut.Load() && !from.cut.Load() {
 		near, far := net.Pipe()
 		select {
-		case to.accepted <- far:
+		case to.accepted <- muted{far, &to.mute}:
 			return noForwarding{near, &from.noForwarding}, nil
 		case <-to.closed:
 		}
 	}
 	return nil, &net.OpError{Op: "dial", Err: errors.New("no route")}
+}
+
+// muted is a connection that loses what is written while on is set.
+type muted struct {
+	net.Conn
+	on *atomic.Bool
+}
+
+func (c muted) Write(b []byte) (int, error) {
+	if c.on.Load() {
+		return len(b), nil
+	}
+	return c.Conn.Write(b)
 }
 
 type simListener struct{ node *simNode }

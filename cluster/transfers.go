@@ -31,6 +31,10 @@ func (t *transfers) holdLog() bool {
 
 // InstallSnapshot implements raft.Transport.
 func (t *patientTransport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
+	if needless, err := t.overtookSnapshot(id, target, args); needless || err != nil {
+		*resp = raft.InstallSnapshotResponse{Term: args.Term, Success: needless}
+		return err
+	}
 	t.transfers.running.Add(1)
 	defer t.transfers.running.Add(-1)
 	err := t.cappedTransport.InstallSnapshot(id, target, args, resp, data)

@@ -1,0 +1,43 @@
+package cluster
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestFollowerThatCompactedUnheardCatchesUp(t *testing.T) {
+	for name, leaderCompacts := range map[string]bool{"the leader has its log": false, "the leader has an older snapshot": true} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, func(t *testing.T, s *sim) {
+				s.form(3)
+				leader, others := s.leader(1)
+				follower := others[0]
+				follower.mute.Store(true)
+				const unheard = 8
+				for i := range unheard {
+					s.propose(leader, "a")
+					s.pass(time.Millisecond)
+					if leaderCompacts && i == 2 {
+						require.NoError(t, leader.group(1).store(0))
+					}
+				}
+				require.NoError(t, follower.group(1).store(1))
+				first, _ := follower.group(1).log.FirstIndex()
+				require.Greater(t, first, leader.group(1).raft.LastIndex()-3, "it has compacted what the leader will send again")
+				follower.cutOff()
+				follower.mute.Store(false)
+				follower.cut.Store(false)
+
+				term := leader.term(1)
+				index := s.propose(leader, "a").Index
+				s.until("it has caught up", func() bool { return follower.journal(1).AppliedIndex() >= index })
+				require.Equal(t, term, leader.term(1))
+				s.restart(follower)
+				s.allHave(strings.Repeat("a ", unheard+1) + "b")
+			})
+		})
+	}
+}
