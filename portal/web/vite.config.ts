@@ -20,5 +20,5 @@ export default defineConfig({
   server: { proxy, ...(process.env.VITEST === undefined ? {} : { fs: { allow: ['../..'] } }) },
   preview: { proxy },
   // A worker loads jsdom once, and gives each file a context of its own; a single worker would give all the same.
-  test: { environment: 'jsdom', pool: 'vmThreads', maxWorkers: 2, testTimeout: 30_000, include: ['src/**/*.test.{ts,tsx}'] },
+  test: { environment: 'jsdom', pool: 'vmThreads', maxWorkers: 2, testTimeout: 30_000, expect: { poll: { timeout: 20_000 } }, include: ['src/**/*.test.{ts,tsx}'] },
 });

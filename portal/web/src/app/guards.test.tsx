@@ -32,9 +32,7 @@ const sessionOf = (id: string): Session => ({
   operator: false,
 });
 
-// Dialogs are loaded when they are needed, which can take a while.
-const patience = { timeout: 10_000 };
-const shows = (text: string): Promise<void> => vi.waitFor(() => expect(document.body.textContent).toContain(text), patience);
+const shows = (text: string): Promise<void> => expect.poll(() => document.body.textContent).toContain(text);
 
 test.each([
   ['the session is gone', null],
@@ -61,7 +59,7 @@ test.each([
   await shows('Confirm it’s you');
   expect(answered).not.toHaveBeenCalled();
   queryClient.setQueryData(meKey, next);
-  await vi.waitFor(() => expect(answered).toHaveBeenCalledExactlyOnceWith(false));
-  await vi.waitFor(() => expect(document.body.textContent).not.toContain('Confirm it’s you'));
+  await expect.poll(() => answered.mock.calls).toEqual([[false]]);
+  await expect.poll(() => document.body.textContent).not.toContain('Confirm it’s you');
   root.unmount();
 });

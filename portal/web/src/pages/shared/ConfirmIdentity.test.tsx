@@ -37,7 +37,7 @@ test.each([
       </QueryClientProvider>
     </MantineProvider>,
   );
-  await vi.waitFor(() => expect(buttons('Log in again instead')).toBe(1));
+  await expect.poll(() => buttons('Log in again instead')).toBe(1);
   expect(buttons('Use a passkey')).toBe(1);
   root.unmount();
 });

@@ -24,18 +24,15 @@ test('what somebody else changed meanwhile is shown, and not sent', async () => 
   createRoot(box).render(
     <MantineProvider env="test"><QueryClientProvider client={queryClient}><LoginRules /></QueryClientProvider></MantineProvider>,
   );
-  const [factor, idle, life] = await vi.waitFor(() => {
-    const inputs = [...box.querySelectorAll('input')];
-    expect(inputs).toHaveLength(3);
-    return inputs as [HTMLInputElement, HTMLInputElement, HTMLInputElement];
-  });
+  await expect.poll(() => box.querySelectorAll('input')).toHaveLength(3);
+  const [factor, idle, life] = [...box.querySelectorAll('input')] as [HTMLInputElement, HTMLInputElement, HTMLInputElement];
   const button = box.querySelector('button') as HTMLButtonElement;
   const type = async (value: string, changes: boolean): Promise<void> => {
     Object.getOwnPropertyDescriptor(HTMLInputElement.prototype, 'value')?.set?.call(idle, value);
     idle.dispatchEvent(new Event('input', { bubbles: true }));
-    await vi.waitFor(() => expect(button.disabled).toBe(!changes));
+    await expect.poll(() => button.disabled).toBe(!changes);
   };
-  const shows = (...values: [boolean, string, string]): Promise<void> => vi.waitFor(() => expect([factor.checked, idle.value, life.value]).toEqual(values));
+  const shows = (...values: [boolean, string, string]): Promise<void> => expect.poll(() => [factor.checked, idle.value, life.value]).toEqual(values);
 
   await type('45', true);
   saved = { ...saved, require_totp: true }; // by somebody else
