@@ -164,11 +164,14 @@ func TestLogIsHeldForASnapshotOnItsWay(t *testing.T) {
 			success bool
 			err     error
 		}{{true, nil}, {false, nil}, {true, io.EOF}} {
-			l.answers(time.Second, &raft.InstallSnapshotResponse{Success: c.success}, c.err)
-			sent := make(chan error)
+			l.answers(0, &raft.AppendEntriesResponse{}, nil) // it lacks the snapshot's entries
+			sent := make(chan error, 1)
 			go func() {
-				sent <- l.InstallSnapshot("n2", "n2@n2", &raft.InstallSnapshotRequest{RPCHeader: headerOf("n1")}, new(raft.InstallSnapshotResponse), strings.NewReader(""))
+				snapshot := &raft.InstallSnapshotRequest{RPCHeader: headerOf("n1"), Term: 2, LastLogIndex: 7}
+				sent <- l.InstallSnapshot("n2", "n2@n2", snapshot, new(raft.InstallSnapshotResponse), strings.NewReader(""))
 			}()
+			s.pass(0)
+			l.answers(time.Second, &raft.InstallSnapshotResponse{Success: c.success}, c.err)
 			s.pass(0)
 			require.True(t, l.transfers.holdLog())
 			require.Equal(t, c.err == nil, <-sent == nil)
