@@ -41,7 +41,10 @@ const (
 	//	   licenses seat terms; invoices have numbers, parties and tax, and bill fees in advance; charges
 	//	   name who caused them, and tenants have budgets; users have a language and a weekly mail, and can
 	//	   watch for a free seat; tenants can ask vendors for seats; vendors keep contacts; lists can be searched
-	LatestFormat Format = 2
+	//	3: the licenses of a vendor's product share one pool, and can be add-ons; ends have a grace; meters
+	//	   of time count use above the commitment; administrators can end tickets and lingering seats;
+	//	   work that grows with a tenant is done in steps; nodes send control messages as MessagePack
+	LatestFormat Format = 3
 )
 
 // ErrNewer means that something is of a later format than this release knows.

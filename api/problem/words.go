@@ -189,6 +189,9 @@ var Words = map[core.Why]string{
 	core.WhyEndpointDisabled: "the endpoint is disabled: enable it first",
 
 	core.WhyMeteringFixed:    "cannot change once the contract has begun: end this license, and generate one that follows it",
+	core.WhyNotThePools:      "must be the same as that of %s, since the seats of both licenses are in one pool",
+	core.WhyOverageWhileKept: "committed seats are kept for others, and the tenant's settings decline overage while that is so",
+	core.WhyRecounting:       "the product's seat rules have just changed, and its leases are being counted",
 	core.WhySeatsKept:        "the free seats are kept for those who wait in the queue",
 	core.WhySeatsReserved:    "the free seats are reserved for others",
 	core.WhySeatsLinger:      "the free seats linger for their last users, for %s seconds after each return",

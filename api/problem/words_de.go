@@ -186,6 +186,9 @@ var germanWords = map[core.Why]string{
 	core.WhyEndpointDisabled: "der Endpunkt ist deaktiviert: Aktivieren Sie ihn zuerst",
 
 	core.WhyMeteringFixed:    "lässt sich nach Vertragsbeginn nicht mehr ändern: Beenden Sie diese Lizenz und erstellen Sie eine Folgelizenz",
+	core.WhyNotThePools:      "muss mit %s übereinstimmen, weil die Plätze beider Lizenzen einen Pool bilden",
+	core.WhyOverageWhileKept: "feste Plätze werden für andere freigehalten, und die Einstellungen des Mandanten lehnen so lange Mehrnutzung ab",
+	core.WhyRecounting:       "die Platzregeln des Produkts wurden gerade geändert, und seine Belegungen werden neu gezählt",
 	core.WhySeatsKept:        "die freien Plätze sind den Wartenden vorbehalten",
 	core.WhySeatsReserved:    "die freien Plätze sind für andere reserviert",
 	core.WhySeatsLinger:      "die freien Plätze werden nach jeder Freigabe %s Sekunden für ihre letzten Benutzer freigehalten",

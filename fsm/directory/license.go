@@ -109,7 +109,7 @@ func (s *state) refuseGeneration(c *GenerateLicense, customer *Customer) *Licens
 	if other := s.licenses.inTheWay(c.TenantID, c.VendorID, c.ProductID, &c.Terms); other != nil {
 		return refuseOverlap(other)
 	}
-	return nil
+	return s.refuseBeside(s.licenses.ofProduct(c.TenantID, c.VendorID, c.ProductID), nil, &c.Terms)
 }
 
 func refuseOverlap(other *License) *LicenseResult {
@@ -161,7 +161,7 @@ func (s *state) newLicense(v *Vendor, c *GenerateLicense) *License {
 // takes their place. The caller stores l.
 func (s *state) supersede(l *License, terms *license.Contract) {
 	for _, o := range s.licenses.beside(l) {
-		if o != l && o.Terms.AutoRenew && !o.over() && o.Terms.EndMillis <= terms.StartMillis {
+		if o != l && o.Terms.AutoRenew && !o.over() && follows(terms, &o.Terms) {
 			s.changeLicense(o, func() {
 				o.Terms.AutoRenew = false
 				o.revise()

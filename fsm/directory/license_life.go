@@ -92,6 +92,9 @@ func (s *state) refuseAmendment(l *License, terms *license.Contract) *LicenseRes
 	if other := s.licenses.holder(l, terms); other != nil {
 		return refuseOverlap(other)
 	}
+	if refusal := s.refuseBeside(s.licenses.beside(l), l, terms); refusal != nil {
+		return refusal
+	}
 	if terms.AutoRenew && s.superseded(l, terms) {
 		return refuseLicense(core.InvalidField, core.WhyLicenseFollows.In("contract/auto_renew"))
 	}
@@ -108,7 +111,7 @@ func (s *state) refuseAmendment(l *License, terms *license.Contract) *LicenseRes
 // begins after terms end.
 func (s *state) superseded(l *License, terms *license.Contract) bool {
 	for _, o := range s.licenses.beside(l) {
-		if o != l && !o.over() && !o.refused() && o.Terms.StartMillis >= terms.EndMillis {
+		if o != l && !o.over() && !o.refused() && follows(&o.Terms, terms) {
 			return true
 		}
 	}

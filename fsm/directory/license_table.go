@@ -210,9 +210,15 @@ func (s *state) changeLicense(l *License, change func()) {
 	s.put(keyLicense(l.ID), l)
 }
 
-// overlap reports whether the intervals [start, end) overlap; end 0: open-ended.
+// overlap reports whether two contracts exclude each other: neither is an add-on, and their intervals
+// [start, end) overlap; end 0: open-ended.
 func overlap(a, b *license.Contract) bool {
-	return (a.EndMillis == 0 || b.StartMillis < a.EndMillis) && (b.EndMillis == 0 || a.StartMillis < b.EndMillis)
+	return !a.AddOn && !b.AddOn && (a.EndMillis == 0 || b.StartMillis < a.EndMillis) && (b.EndMillis == 0 || a.StartMillis < b.EndMillis)
+}
+
+// follows reports whether a contract takes the place of an earlier one. An add-on takes no place, and keeps its own.
+func follows(later, earlier *license.Contract) bool {
+	return !later.AddOn && !earlier.AddOn && earlier.EndMillis <= later.StartMillis
 }
 
 // inTheWay returns a license of the same tenant, vendor and product whose contract overlaps

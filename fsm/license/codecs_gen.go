@@ -3455,6 +3455,48 @@ func (z Changed) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z ChargeRef) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 2
+	o = append(o, 0x92)
+	o = msgp.AppendUint32(o, z.Month)
+	o = msgp.AppendUint64(o, z.Sequence)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *ChargeRef) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 2 {
+		err = msgp.ArrayError{Wanted: 2, Got: zb0001}
+		return
+	}
+	z.Month, bts, err = msgp.ReadUint32Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Month")
+		return
+	}
+	z.Sequence, bts, err = msgp.ReadUint64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Sequence")
+		return
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z ChargeRef) Msgsize() (s int) {
+	s = 1 + msgp.Uint32Size + msgp.Uint64Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z *Checkout) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// array header, size 15
@@ -4112,8 +4154,8 @@ func (z *Concern) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *Concerns) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 5
-	o = append(o, 0x95)
+	// array header, size 7
+	o = append(o, 0x97)
 	o = msgp.AppendString(o, string(z.Code))
 	o = msgp.AppendArrayHeader(o, uint32(len(z.Licenses)))
 	for za0001 := range z.Licenses {
@@ -4133,6 +4175,20 @@ func (z *Concerns) MarshalMsg(b []byte) (o []byte, err error) {
 	}
 	o = msgp.AppendInt64(o, z.Wanted)
 	o = msgp.AppendInt64(o, z.Alerts)
+	o = msgp.AppendArrayHeader(o, uint32(len(z.WaitingCosts)))
+	for za0003 := range z.WaitingCosts {
+		// array header, size 2
+		o = append(o, 0x92)
+		o = msgp.AppendString(o, string(z.WaitingCosts[za0003].Currency))
+		o = msgp.AppendInt64(o, z.WaitingCosts[za0003].Minor)
+	}
+	o = msgp.AppendArrayHeader(o, uint32(len(z.KeptCosts)))
+	for za0004 := range z.KeptCosts {
+		// array header, size 2
+		o = append(o, 0x92)
+		o = msgp.AppendString(o, string(z.KeptCosts[za0004].Currency))
+		o = msgp.AppendInt64(o, z.KeptCosts[za0004].Minor)
+	}
 	return
 }
 
@@ -4144,72 +4200,180 @@ func (z *Concerns) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err)
 		return
 	}
-	if zb0001 != 5 {
-		err = msgp.ArrayError{Wanted: 5, Got: zb0001}
-		return
-	}
-	{
-		var zb0002 string
-		zb0002, bts, err = msgp.ReadStringBytes(bts)
+	for zb0001 > 0 {
+		{
+			var zb0002 string
+			zb0002, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Code")
+				return
+			}
+			z.Code = core.Code(zb0002)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		var zb0003 uint32
+		zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "Code")
+			err = msgp.WrapError(err, "Licenses")
 			return
 		}
-		z.Code = core.Code(zb0002)
-	}
-	var zb0003 uint32
-	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Licenses")
-		return
-	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
-		return
-	}
-	if cap(z.Licenses) >= int(zb0003) {
-		z.Licenses = (z.Licenses)[:zb0003]
-	} else {
-		z.Licenses = make([]Concern, zb0003)
-	}
-	for za0001 := range z.Licenses {
-		bts, err = z.Licenses[za0001].UnmarshalMsg(bts)
-		if err != nil {
-			err = msgp.WrapError(err, "Licenses", za0001)
+		if zb0003 > zf95c3605limitArrays {
+			err = msgp.ErrLimitExceeded
 			return
 		}
-	}
-	var zb0004 uint32
-	zb0004, bts, err = msgp.ReadArrayHeaderBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Caps")
-		return
-	}
-	if zb0004 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
-		return
-	}
-	if cap(z.Caps) >= int(zb0004) {
-		z.Caps = (z.Caps)[:zb0004]
-	} else {
-		z.Caps = make([]CapUse, zb0004)
-	}
-	for za0002 := range z.Caps {
-		bts, err = z.Caps[za0002].UnmarshalMsg(bts)
+		if cap(z.Licenses) >= int(zb0003) {
+			z.Licenses = (z.Licenses)[:zb0003]
+		} else {
+			z.Licenses = make([]Concern, zb0003)
+		}
+		for za0001 := range z.Licenses {
+			bts, err = z.Licenses[za0001].UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Licenses", za0001)
+				return
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		var zb0004 uint32
+		zb0004, bts, err = msgp.ReadArrayHeaderBytes(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "Caps", za0002)
+			err = msgp.WrapError(err, "Caps")
 			return
 		}
-	}
-	z.Wanted, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Wanted")
-		return
-	}
-	z.Alerts, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Alerts")
-		return
+		if zb0004 > zf95c3605limitArrays {
+			err = msgp.ErrLimitExceeded
+			return
+		}
+		if cap(z.Caps) >= int(zb0004) {
+			z.Caps = (z.Caps)[:zb0004]
+		} else {
+			z.Caps = make([]CapUse, zb0004)
+		}
+		for za0002 := range z.Caps {
+			bts, err = z.Caps[za0002].UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Caps", za0002)
+				return
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Wanted, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Wanted")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Alerts, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Alerts")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		var zb0005 uint32
+		zb0005, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "WaitingCosts")
+			return
+		}
+		if zb0005 > zf95c3605limitArrays {
+			err = msgp.ErrLimitExceeded
+			return
+		}
+		if cap(z.WaitingCosts) >= int(zb0005) {
+			z.WaitingCosts = (z.WaitingCosts)[:zb0005]
+		} else {
+			z.WaitingCosts = make([]Cost, zb0005)
+		}
+		for za0003 := range z.WaitingCosts {
+			var zb0006 uint32
+			zb0006, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "WaitingCosts", za0003)
+				return
+			}
+			if zb0006 != 2 {
+				err = msgp.ArrayError{Wanted: 2, Got: zb0006}
+				return
+			}
+			{
+				var zb0007 string
+				zb0007, bts, err = msgp.ReadStringBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "WaitingCosts", za0003, "Currency")
+					return
+				}
+				z.WaitingCosts[za0003].Currency = core.Currency(zb0007)
+			}
+			z.WaitingCosts[za0003].Minor, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "WaitingCosts", za0003, "Minor")
+				return
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		var zb0008 uint32
+		zb0008, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "KeptCosts")
+			return
+		}
+		if zb0008 > zf95c3605limitArrays {
+			err = msgp.ErrLimitExceeded
+			return
+		}
+		if cap(z.KeptCosts) >= int(zb0008) {
+			z.KeptCosts = (z.KeptCosts)[:zb0008]
+		} else {
+			z.KeptCosts = make([]Cost, zb0008)
+		}
+		for za0004 := range z.KeptCosts {
+			var zb0009 uint32
+			zb0009, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "KeptCosts", za0004)
+				return
+			}
+			if zb0009 != 2 {
+				err = msgp.ArrayError{Wanted: 2, Got: zb0009}
+				return
+			}
+			{
+				var zb0010 string
+				zb0010, bts, err = msgp.ReadStringBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "KeptCosts", za0004, "Currency")
+					return
+				}
+				z.KeptCosts[za0004].Currency = core.Currency(zb0010)
+			}
+			z.KeptCosts[za0004].Minor, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "KeptCosts", za0004, "Minor")
+				return
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
 	}
 	o = bts
 	return
@@ -4225,7 +4389,14 @@ func (z *Concerns) Msgsize() (s int) {
 	for za0002 := range z.Caps {
 		s += z.Caps[za0002].Msgsize()
 	}
-	s += msgp.Int64Size + msgp.Int64Size
+	s += msgp.Int64Size + msgp.Int64Size + msgp.ArrayHeaderSize
+	for za0003 := range z.WaitingCosts {
+		s += 1 + msgp.StringPrefixSize + len(string(z.WaitingCosts[za0003].Currency)) + msgp.Int64Size
+	}
+	s += msgp.ArrayHeaderSize
+	for za0004 := range z.KeptCosts {
+		s += 1 + msgp.StringPrefixSize + len(string(z.KeptCosts[za0004].Currency)) + msgp.Int64Size
+	}
 	return
 }
 
@@ -4478,8 +4649,8 @@ func (z *ContactResult) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *Contract) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 13
-	o = append(o, 0x9d)
+	// array header, size 14
+	o = append(o, 0x9e)
 	o = msgp.AppendString(o, z.Constraint)
 	o = msgp.AppendInt64(o, z.Total)
 	o = msgp.AppendInt64(o, z.CommitQty)
@@ -4501,6 +4672,7 @@ func (z *Contract) MarshalMsg(b []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Seats")
 		return
 	}
+	o = msgp.AppendBool(o, z.AddOn)
 	return
 }
 
@@ -4645,6 +4817,14 @@ func (z *Contract) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		z.AddOn, bts, err = msgp.ReadBoolBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "AddOn")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -4659,7 +4839,7 @@ func (z *Contract) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Contract) Msgsize() (s int) {
-	s = 1 + msgp.StringPrefixSize + len(z.Constraint) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.StringPrefixSize + len(string(z.Currency)) + msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.StringPrefixSize + len(string(z.Cycle)) + 1 + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + z.Seats.Msgsize()
+	s = 1 + msgp.StringPrefixSize + len(z.Constraint) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.StringPrefixSize + len(string(z.Currency)) + msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.StringPrefixSize + len(string(z.Cycle)) + 1 + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + z.Seats.Msgsize() + msgp.BoolSize
 	return
 }
 
@@ -5907,6 +6087,58 @@ func (z *DueWeeks) Msgsize() (s int) {
 		s += 1 + msgp.StringPrefixSize + len(string(z.Items[za0001].TenantID)) + msgp.Int64Size + msgp.Int64Size
 	}
 	s += msgp.Int64Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *EndHold) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 3
+	o = append(o, 0x93)
+	o, err = z.By.MarshalMsg(o)
+	if err != nil {
+		err = msgp.WrapError(err, "By")
+		return
+	}
+	o = msgp.AppendBytes(o, (z.Intent)[:])
+	o = msgp.AppendUint64(o, z.Number)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *EndHold) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 3 {
+		err = msgp.ArrayError{Wanted: 3, Got: zb0001}
+		return
+	}
+	bts, err = z.By.UnmarshalMsg(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "By")
+		return
+	}
+	bts, err = msgp.ReadExactBytes(bts, (z.Intent)[:])
+	if err != nil {
+		err = msgp.WrapError(err, "Intent")
+		return
+	}
+	z.Number, bts, err = msgp.ReadUint64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Number")
+		return
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *EndHold) Msgsize() (s int) {
+	s = 1 + z.By.Msgsize() + msgp.ArrayHeaderSize + (16 * (msgp.ByteSize)) + msgp.Uint64Size
 	return
 }
 
@@ -8064,6 +8296,34 @@ func (z *GetTerms) UnmarshalMsg(bts []byte) (o []byte, err error) {
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z GetTerms) Msgsize() (s int) {
 	s = 1 + msgp.BoolSize
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z Grace) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	o = msgp.AppendInt32(o, int32(z))
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *Grace) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	{
+		var zb0001 int32
+		zb0001, bts, err = msgp.ReadInt32Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		(*z) = Grace(zb0001)
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z Grace) Msgsize() (s int) {
+	s = msgp.Int32Size
 	return
 }
 
@@ -11125,12 +11385,23 @@ func (z *Lease) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *LeaseExtra) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 4
-	o = append(o, 0x94)
+	// array header, size 8
+	o = append(o, 0x98)
 	o = msgp.AppendString(o, z.Project)
 	o = msgp.AppendInt64(o, z.SharedCount)
 	o = msgp.AppendBool(o, z.Borrowed)
 	o = msgp.AppendInt64(o, z.IdleMillis)
+	o = msgp.AppendBool(o, z.Shortened)
+	o = msgp.AppendArrayHeader(o, uint32(len(z.Parts)))
+	for za0001 := range z.Parts {
+		// array header, size 3
+		o = append(o, 0x93)
+		o = msgp.AppendString(o, string(z.Parts[za0001].LicenseID))
+		o = msgp.AppendInt64(o, z.Parts[za0001].Count)
+		o = msgp.AppendInt64(o, z.Parts[za0001].OverageCount)
+	}
+	o = msgp.AppendInt64(o, z.EndsMillis)
+	o = msgp.AppendInt64(o, z.GraceMillis)
 	return
 }
 
@@ -11175,6 +11446,79 @@ func (z *LeaseExtra) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		z.Shortened, bts, err = msgp.ReadBoolBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Shortened")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		var zb0002 uint32
+		zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Parts")
+			return
+		}
+		if zb0002 > zf95c3605limitArrays {
+			err = msgp.ErrLimitExceeded
+			return
+		}
+		if cap(z.Parts) >= int(zb0002) {
+			z.Parts = (z.Parts)[:zb0002]
+		} else {
+			z.Parts = make([]LeasePart, zb0002)
+		}
+		for za0001 := range z.Parts {
+			var zb0003 uint32
+			zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Parts", za0001)
+				return
+			}
+			if zb0003 != 3 {
+				err = msgp.ArrayError{Wanted: 3, Got: zb0003}
+				return
+			}
+			{
+				var zb0004 string
+				zb0004, bts, err = msgp.ReadStringBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Parts", za0001, "LicenseID")
+					return
+				}
+				z.Parts[za0001].LicenseID = core.LicenseID(zb0004)
+			}
+			z.Parts[za0001].Count, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Parts", za0001, "Count")
+				return
+			}
+			z.Parts[za0001].OverageCount, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Parts", za0001, "OverageCount")
+				return
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.EndsMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "EndsMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.GraceMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "GraceMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -11189,7 +11533,11 @@ func (z *LeaseExtra) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *LeaseExtra) Msgsize() (s int) {
-	s = 1 + msgp.StringPrefixSize + len(z.Project) + msgp.Int64Size + msgp.BoolSize + msgp.Int64Size
+	s = 1 + msgp.StringPrefixSize + len(z.Project) + msgp.Int64Size + msgp.BoolSize + msgp.Int64Size + msgp.BoolSize + msgp.ArrayHeaderSize
+	for za0001 := range z.Parts {
+		s += 1 + msgp.StringPrefixSize + len(string(z.Parts[za0001].LicenseID)) + msgp.Int64Size + msgp.Int64Size
+	}
+	s += msgp.Int64Size + msgp.Int64Size
 	return
 }
 
@@ -11296,6 +11644,58 @@ func (z *LeasePage) Msgsize() (s int) {
 		s += z.Items[za0001].Msgsize()
 	}
 	s += msgp.StringPrefixSize + len(z.Next) + z.Rate.Msgsize()
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z LeasePart) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 3
+	o = append(o, 0x93)
+	o = msgp.AppendString(o, string(z.LicenseID))
+	o = msgp.AppendInt64(o, z.Count)
+	o = msgp.AppendInt64(o, z.OverageCount)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *LeasePart) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 3 {
+		err = msgp.ArrayError{Wanted: 3, Got: zb0001}
+		return
+	}
+	{
+		var zb0002 string
+		zb0002, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "LicenseID")
+			return
+		}
+		z.LicenseID = core.LicenseID(zb0002)
+	}
+	z.Count, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Count")
+		return
+	}
+	z.OverageCount, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "OverageCount")
+		return
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z LeasePart) Msgsize() (s int) {
+	s = 1 + msgp.StringPrefixSize + len(string(z.LicenseID)) + msgp.Int64Size + msgp.Int64Size
 	return
 }
 
@@ -11502,8 +11902,8 @@ func (z *LeaveQueue) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *License) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 19
-	o = append(o, 0xdc, 0x0, 0x13)
+	// array header, size 21
+	o = append(o, 0xdc, 0x0, 0x15)
 	o = msgp.AppendString(o, string(z.ID))
 	o = msgp.AppendString(o, string(z.VendorID))
 	o = msgp.AppendString(o, string(z.ProductID))
@@ -11531,6 +11931,8 @@ func (z *License) MarshalMsg(b []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Seats")
 		return
 	}
+	o = msgp.AppendBool(o, z.AddOn)
+	o = msgp.AppendInt64(o, z.EndedMillis)
 	return
 }
 
@@ -11735,6 +12137,22 @@ func (z *License) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		z.AddOn, bts, err = msgp.ReadBoolBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "AddOn")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.EndedMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "EndedMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -11749,7 +12167,7 @@ func (z *License) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *License) Msgsize() (s int) {
-	s = 3 + msgp.StringPrefixSize + len(string(z.ID)) + msgp.StringPrefixSize + len(string(z.VendorID)) + msgp.StringPrefixSize + len(string(z.ProductID)) + msgp.StringPrefixSize + len(z.ProductName) + msgp.StringPrefixSize + len(z.Constraint) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.StringPrefixSize + len(string(z.Currency)) + msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.StringPrefixSize + len(string(z.Status)) + msgp.Uint64Size + msgp.BoolSize + 1 + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + z.Seats.Msgsize()
+	s = 3 + msgp.StringPrefixSize + len(string(z.ID)) + msgp.StringPrefixSize + len(string(z.VendorID)) + msgp.StringPrefixSize + len(string(z.ProductID)) + msgp.StringPrefixSize + len(z.ProductName) + msgp.StringPrefixSize + len(z.Constraint) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.StringPrefixSize + len(string(z.Currency)) + msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.StringPrefixSize + len(string(z.Status)) + msgp.Uint64Size + msgp.BoolSize + 1 + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + z.Seats.Msgsize() + msgp.BoolSize + msgp.Int64Size
 	return
 }
 
@@ -11908,8 +12326,8 @@ func (z *LicensePage) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *LicenseState) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 9
-	o = append(o, 0x99)
+	// array header, size 10
+	o = append(o, 0x9a)
 	o, err = z.License.MarshalMsg(o)
 	if err != nil {
 		err = msgp.WrapError(err, "License")
@@ -11923,6 +12341,7 @@ func (z *LicenseState) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendInt64(o, z.Held)
 	o = msgp.AppendInt64(o, z.Reserved)
 	o = msgp.AppendInt64(o, z.Borrowed)
+	o = msgp.AppendInt64(o, z.Carried)
 	return
 }
 
@@ -12007,6 +12426,14 @@ func (z *LicenseState) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		z.Carried, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Carried")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -12021,7 +12448,7 @@ func (z *LicenseState) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *LicenseState) Msgsize() (s int) {
-	s = 1 + z.License.Msgsize() + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size
+	s = 1 + z.License.Msgsize() + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size
 	return
 }
 
@@ -16282,8 +16709,8 @@ func (z *Outgoing) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *Overage) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 11
-	o = append(o, 0x9b)
+	// array header, size 13
+	o = append(o, 0x9d)
 	o = msgp.AppendUint64(o, z.Sequence)
 	o = msgp.AppendString(o, string(z.LicenseID))
 	o = msgp.AppendUint64(o, uint64(z.LeaseID))
@@ -16295,6 +16722,11 @@ func (z *Overage) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendUint64(o, z.Adjusts)
 	o = msgp.AppendUint32(o, z.AdjustsMonth)
 	o = msgp.AppendUint64(o, z.Cause)
+	o = msgp.AppendInt64(o, z.Kept)
+	// array header, size 2
+	o = append(o, 0x92)
+	o = msgp.AppendUint32(o, z.Previous.Month)
+	o = msgp.AppendUint64(o, z.Previous.Sequence)
 	return
 }
 
@@ -16411,6 +16843,37 @@ func (z *Overage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		z.Kept, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Kept")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		var zb0006 uint32
+		zb0006, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Previous")
+			return
+		}
+		if zb0006 != 2 {
+			err = msgp.ArrayError{Wanted: 2, Got: zb0006}
+			return
+		}
+		z.Previous.Month, bts, err = msgp.ReadUint32Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Previous", "Month")
+			return
+		}
+		z.Previous.Sequence, bts, err = msgp.ReadUint64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Previous", "Sequence")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -16425,7 +16888,7 @@ func (z *Overage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Overage) Msgsize() (s int) {
-	s = 1 + msgp.Uint64Size + msgp.StringPrefixSize + len(string(z.LicenseID)) + msgp.Uint64Size + msgp.StringPrefixSize + len(string(z.KeyID)) + msgp.Int64Size + msgp.Int64Size + msgp.StringPrefixSize + len(string(z.Currency)) + msgp.Int64Size + msgp.Uint64Size + msgp.Uint32Size + msgp.Uint64Size
+	s = 1 + msgp.Uint64Size + msgp.StringPrefixSize + len(string(z.LicenseID)) + msgp.Uint64Size + msgp.StringPrefixSize + len(string(z.KeyID)) + msgp.Int64Size + msgp.Int64Size + msgp.StringPrefixSize + len(string(z.Currency)) + msgp.Int64Size + msgp.Uint64Size + msgp.Uint32Size + msgp.Uint64Size + msgp.Int64Size + 1 + msgp.Uint32Size + msgp.Uint64Size
 	return
 }
 
@@ -21183,8 +21646,8 @@ func (z *Restrictions) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *Return) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 3
-	o = append(o, 0x93)
+	// array header, size 4
+	o = append(o, 0x94)
 	o, err = z.Caller.MarshalMsg(o)
 	if err != nil {
 		err = msgp.WrapError(err, "Caller")
@@ -21192,6 +21655,7 @@ func (z *Return) MarshalMsg(b []byte) (o []byte, err error) {
 	}
 	o = msgp.AppendUint64(o, uint64(z.LeaseID))
 	o = msgp.AppendBool(o, z.Crashed)
+	o = msgp.AppendBool(o, z.Settled)
 	return
 }
 
@@ -21232,6 +21696,14 @@ func (z *Return) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		z.Settled, bts, err = msgp.ReadBoolBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Settled")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -21246,7 +21718,7 @@ func (z *Return) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Return) Msgsize() (s int) {
-	s = 1 + z.Caller.Msgsize() + msgp.Uint64Size + msgp.BoolSize
+	s = 1 + z.Caller.Msgsize() + msgp.Uint64Size + msgp.BoolSize + msgp.BoolSize
 	return
 }
 
@@ -21771,8 +22243,8 @@ func (z RuleParts) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *Rules) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 6
-	o = append(o, 0x96)
+	// array header, size 8
+	o = append(o, 0x98)
 	o = msgp.AppendBool(o, z.DenyOverage)
 	o = msgp.AppendArrayHeader(o, uint32(len(z.Caps)))
 	for za0001 := range z.Caps {
@@ -21799,6 +22271,8 @@ func (z *Rules) MarshalMsg(b []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Alerts")
 		return
 	}
+	o = msgp.AppendBool(o, z.DenyWaiting)
+	o = msgp.AppendBool(o, z.DenyKept)
 	return
 }
 
@@ -21937,6 +22411,22 @@ func (z *Rules) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		z.DenyWaiting, bts, err = msgp.ReadBoolBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "DenyWaiting")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.DenyKept, bts, err = msgp.ReadBoolBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "DenyKept")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -21963,7 +22453,7 @@ func (z *Rules) Msgsize() (s int) {
 	for za0003 := range z.DefaultVendors {
 		s += 1 + msgp.StringPrefixSize + len(string(z.DefaultVendors[za0003].ProductID)) + msgp.StringPrefixSize + len(string(z.DefaultVendors[za0003].VendorID))
 	}
-	s += msgp.StringPrefixSize + len(string(z.Fingerprints)) + z.Alerts.Msgsize()
+	s += msgp.StringPrefixSize + len(string(z.Fingerprints)) + z.Alerts.Msgsize() + msgp.BoolSize + msgp.BoolSize
 	return
 }
 
@@ -22719,13 +23209,14 @@ func (z *SeatRequests) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *SeatRule) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 5
-	o = append(o, 0x95)
+	// array header, size 6
+	o = append(o, 0x96)
 	o = msgp.AppendString(o, string(z.Kind))
 	o = msgp.AppendString(o, string(z.By))
 	o = msgp.AppendString(o, z.Name)
 	o = msgp.AppendString(o, string(z.Per))
 	o = msgp.AppendInt64(o, z.Number)
+	o = msgp.AppendBool(o, z.Overrides)
 	return
 }
 
@@ -22790,6 +23281,14 @@ func (z *SeatRule) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		z.Overrides, bts, err = msgp.ReadBoolBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Overrides")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -22804,7 +23303,7 @@ func (z *SeatRule) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *SeatRule) Msgsize() (s int) {
-	s = 1 + msgp.StringPrefixSize + len(string(z.Kind)) + msgp.StringPrefixSize + len(string(z.By)) + msgp.StringPrefixSize + len(z.Name) + msgp.StringPrefixSize + len(string(z.Per)) + msgp.Int64Size
+	s = 1 + msgp.StringPrefixSize + len(string(z.Kind)) + msgp.StringPrefixSize + len(string(z.By)) + msgp.StringPrefixSize + len(z.Name) + msgp.StringPrefixSize + len(string(z.Per)) + msgp.Int64Size + msgp.BoolSize
 	return
 }
 
@@ -22994,8 +23493,8 @@ func (z *SeatRulesPage) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *SeatTerms) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 6
-	o = append(o, 0x96)
+	// array header, size 8
+	o = append(o, 0x98)
 	o = msgp.AppendUint8(o, uint8(z.Share))
 	o = msgp.AppendInt32(o, z.LingerSeconds)
 	o = msgp.AppendInt32(o, z.BorrowDays)
@@ -23006,6 +23505,8 @@ func (z *SeatTerms) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendUint8(o, uint8(z.Metering.Unit))
 	o = msgp.AppendInt32(o, z.Metering.FreeMinutes)
 	o = msgp.AppendInt32(o, z.Metering.IncludedUses)
+	o = msgp.AppendInt32(o, int32(z.ExpiryGrace))
+	o = msgp.AppendInt32(o, int32(z.RevocationGrace))
 	return
 }
 
@@ -23108,6 +23609,30 @@ func (z *SeatTerms) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		{
+			var zb0005 int32
+			zb0005, bts, err = msgp.ReadInt32Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "ExpiryGrace")
+				return
+			}
+			z.ExpiryGrace = Grace(zb0005)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		{
+			var zb0006 int32
+			zb0006, bts, err = msgp.ReadInt32Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "RevocationGrace")
+				return
+			}
+			z.RevocationGrace = Grace(zb0006)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -23122,7 +23647,7 @@ func (z *SeatTerms) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *SeatTerms) Msgsize() (s int) {
-	s = 1 + msgp.Uint8Size + msgp.Int32Size + msgp.Int32Size + msgp.Int32Size + msgp.Int32Size + 1 + msgp.Uint8Size + msgp.Int32Size + msgp.Int32Size
+	s = 1 + msgp.Uint8Size + msgp.Int32Size + msgp.Int32Size + msgp.Int32Size + msgp.Int32Size + 1 + msgp.Uint8Size + msgp.Int32Size + msgp.Int32Size + msgp.Int32Size + msgp.Int32Size
 	return
 }
 
@@ -25632,8 +26157,8 @@ func (z Tick) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *Ticket) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 13
-	o = append(o, 0x9d)
+	// array header, size 14
+	o = append(o, 0x9e)
 	o = msgp.AppendBytes(o, (z.Intent)[:])
 	o = msgp.AppendString(o, string(z.LicenseID))
 	o = msgp.AppendString(o, string(z.ProductID))
@@ -25647,6 +26172,7 @@ func (z *Ticket) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendInt64(o, z.EstimateMillis)
 	o = msgp.AppendInt64(o, z.QueuedMillis)
 	o = msgp.AppendInt64(o, z.ExpiresMillis)
+	o = msgp.AppendUint64(o, z.Number)
 	return
 }
 
@@ -25775,6 +26301,14 @@ func (z *Ticket) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		z.Number, bts, err = msgp.ReadUint64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Number")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -25789,7 +26323,7 @@ func (z *Ticket) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Ticket) Msgsize() (s int) {
-	s = 1 + msgp.ArrayHeaderSize + (16 * (msgp.ByteSize)) + msgp.StringPrefixSize + len(string(z.LicenseID)) + msgp.StringPrefixSize + len(string(z.ProductID)) + msgp.StringPrefixSize + len(string(z.KeyID)) + msgp.StringPrefixSize + len(z.User) + msgp.StringPrefixSize + len(z.Hostname) + msgp.StringPrefixSize + len(z.Project) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size
+	s = 1 + msgp.ArrayHeaderSize + (16 * (msgp.ByteSize)) + msgp.StringPrefixSize + len(string(z.LicenseID)) + msgp.StringPrefixSize + len(string(z.ProductID)) + msgp.StringPrefixSize + len(string(z.KeyID)) + msgp.StringPrefixSize + len(z.User) + msgp.StringPrefixSize + len(z.Hostname) + msgp.StringPrefixSize + len(z.Project) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Uint64Size
 	return
 }
 

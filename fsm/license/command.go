@@ -103,6 +103,9 @@ type Return struct {
 	Caller  Caller
 	LeaseID core.LeaseID
 	Crashed bool `since:"2"` // its program ended without returning it
+	// Settled says that the sender has verified a site's signed settlement for the lease, and that the caller's
+	// fingerprint is that site's. A borrowed lease can then be returned with any key.
+	Settled bool `since:"3"`
 }
 
 // Release ends a lease at the request of the tenant's administrator, named by Actor.
@@ -157,11 +160,15 @@ type License struct {
 	Notified bool       // a mail to its contact is, or was, in the outbox
 	Former   FormerFees `since:"2"`
 	Seats    SeatTerms  `since:"2"`
+	AddOn    bool       `since:"3"` // it may overlap the product's other licenses
+	// EndedMillis is when the machine learned that the license is revoked, or had expired before its pool had
+	// a grace. The machine sets it; 0: neither.
+	EndedMillis int64 `since:"3"`
 }
 
 // PutLicenses provisions licenses, all or none. Idempotent by license id: existing licenses
-// are left unchanged. Only one license per vendor and product may be in force at a time; an
-// overlap fails the whole command with already_exists.
+// are left unchanged. Apart from add-ons, only one license per vendor and product may be in force
+// at a time; an overlap fails the whole command with already_exists.
 //
 //msgp:tuple PutLicenses
 type PutLicenses struct {
@@ -183,6 +190,10 @@ type Rules struct {
 	// Fingerprints is what happens to unknown application fingerprints; empty: learn.
 	Fingerprints core.FingerprintMode `since:"2"`
 	Alerts       AlertRules           `since:"2"`
+	// DenyWaiting declines overage for checkouts that wait, and DenyKept while committed seats are not in use
+	// but reserved, lingering or kept for a ticket.
+	DenyWaiting bool `since:"3"`
+	DenyKept    bool `since:"3"`
 }
 
 // DefaultVendor is the vendor of a product for checkouts that name none.
@@ -209,7 +220,7 @@ func (r *Rules) VendorOf(product core.ProductID) core.VendorID {
 	return r.DefaultVendors[at].VendorID
 }
 
-// Cap limits the monthly overage of a license or of a key. Exactly one of LicenseID and KeyID
+// Cap limits the monthly overage of a license's pool or of a key. Exactly one of LicenseID and KeyID
 // is set.
 //
 //msgp:tuple Cap
@@ -245,6 +256,8 @@ const (
 	RuleDefaultVendors
 	RuleFingerprints
 	RuleAlerts
+	RuleDenyWaiting
+	RuleDenyKept
 )
 
 // Over returns the rules that result where old are in force.
@@ -267,6 +280,12 @@ func (s *SetRules) Over(old *Rules) Rules {
 	}
 	if s.Keep&RuleAlerts != 0 {
 		r.Alerts = old.Alerts
+	}
+	if s.Keep&RuleDenyWaiting != 0 {
+		r.DenyWaiting = old.DenyWaiting
+	}
+	if s.Keep&RuleDenyKept != 0 {
+		r.DenyKept = old.DenyKept
 	}
 	return r
 }
@@ -361,6 +380,23 @@ type LeaseExtra struct {
 	SharedCount int64 // of Count: held by another lease
 	Borrowed    bool
 	IdleMillis  int64 // since when; 0: it is in use
+	// Shortened says that the lease is borrowed for less time than was last asked for.
+	Shortened bool `since:"3"`
+	// Parts lists the lease's own seats by license, if they are of several.
+	Parts []LeasePart `since:"3"`
+	// EndsMillis is when the last license that could serve the lease ends, if that is within core.EndWarning or
+	// has passed, and GraceMillis when heartbeats stop extending the lease; 0: no end is near.
+	EndsMillis  int64 `since:"3"`
+	GraceMillis int64 `since:"3"`
+}
+
+// LeasePart is the seats that a lease has of one license.
+//
+//msgp:tuple LeasePart
+type LeasePart struct {
+	LicenseID    core.LicenseID
+	Count        int64
+	OverageCount int64 // of Count
 }
 
 // Borrowed reports whether the lease is for use without a network.

@@ -10,6 +10,7 @@ package license
 //msgp:ignore Command Query InvoiceMessage Terms
 //msgp:shim AmendFields as:uint32 using:uint32/AmendFields mode:cast
 //msgp:shim Changed as:uint8 using:uint8/Changed mode:cast
+//msgp:shim Grace as:int32 using:int32/Grace mode:cast
 //msgp:shim RatePolicy as:uint8 using:uint8/RatePolicy mode:cast
 //msgp:shim RequestStatus as:string using:string/RequestStatus mode:cast
 //msgp:shim Restricted as:uint8 using:uint8/Restricted mode:cast

@@ -58,11 +58,13 @@ type LicenseState struct {
 	Held         int64 `since:"2"` // seats that are offered or linger
 	Reserved     int64 `since:"2"` // reserved seats that are free
 	Borrowed     int64 `since:"2"` // of CommitInUse
+	// Carried is how many of its free seats make up for seats that are in use beyond the pool's other licenses.
+	Carried int64 `since:"3"`
 }
 
-// Available returns the seats that are neither in use, held nor reserved.
+// Available returns the seats that are neither in use, held, reserved nor carried.
 func (s *LicenseState) Available() int64 {
-	return max(0, s.License.Total-s.CommitInUse-s.OverageInUse-s.Held-s.Reserved)
+	return max(0, s.License.Total-s.CommitInUse-s.OverageInUse-s.Held-s.Reserved-s.Carried)
 }
 
 // LicensePage is a page of licenses. Next is the cursor of the next page, empty on the last.
@@ -195,6 +197,18 @@ type Overage struct {
 	AdjustsMonth uint32
 	// Cause is the number of the Cause that it was charged for; 0: unknown.
 	Cause uint64 `since:"2"`
+	// Kept is how many of the uses were charged while committed seats were kept for others.
+	Kept int64 `since:"3"`
+	// Previous is the charge before this one, if both are of a pool's meters of time.
+	Previous ChargeRef `since:"3"`
+}
+
+// ChargeRef locates an overage record. The zero value is none.
+//
+//msgp:tuple ChargeRef
+type ChargeRef struct {
+	Month    uint32
+	Sequence uint64
 }
 
 // Price returns the price of a number of uses. It saturates at the largest amount instead of

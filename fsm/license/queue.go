@@ -8,6 +8,7 @@ import (
 // continues it, and once it has its seats, repeats the reply.
 var (
 	OpLeaveQueue = Command[LeaveQueue, LeaseResult]{Op: 170, Since: 2}
+	OpEndHold    = Command[EndHold, Ack]{Op: 174, Since: 3}
 	QueryQueue   = Query[ListQueue, TicketPage]{Op: 170, Since: 2}
 )
 
@@ -39,6 +40,16 @@ type Ticket struct {
 	EstimateMillis int64 // how long it may still wait; −1: unknown
 	QueuedMillis   int64
 	ExpiresMillis  int64
+	Number         uint64 `since:"3"` // identifies lingering seats within their tenant
+}
+
+// EndHold ends a ticket or lingering seats at an administrator's request. Idempotent.
+//
+//msgp:tuple EndHold
+type EndHold struct {
+	By     By
+	Intent [16]byte // of a ticket
+	Number uint64   // of lingering seats; 0: a ticket is meant
 }
 
 // LeaveQueue ends a ticket of the caller's key. Idempotent.

@@ -48,6 +48,8 @@ type SeatRule struct {
 	Name   string // in lower case, unless it is a key's id; * stands for any text
 	Per    Trait  // of a max: each value has a count of its own; empty: all together
 	Number int64  // seats, or the level of a priority
+	// Overrides exempts those that a max names from the other limits that have a Per.
+	Overrides bool `since:"3"`
 }
 
 // SeatRules are a tenant's rules for the licenses of a product.
@@ -121,7 +123,7 @@ type GroupPage struct {
 	Next  string
 }
 
-// PutNamedUsers replaces the named users of a license.
+// PutNamedUsers replaces the named users of a license's pool.
 //
 //msgp:tuple PutNamedUsers
 type PutNamedUsers struct {

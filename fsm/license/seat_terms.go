@@ -17,6 +17,30 @@ type SeatTerms struct {
 	NamedUsers      int32 // 0: anybody
 	NamedChangeDays int32
 	Metering        Metering
+	// These say for how long live leases are extended after the license has expired, or was revoked.
+	ExpiryGrace     Grace `since:"3"`
+	RevocationGrace Grace `since:"3"`
+}
+
+// Grace is a number of seconds. 0 stands for the default, and NoGrace for none.
+type Grace int32
+
+// NoGrace is a grace of 0 seconds.
+const NoGrace Grace = -1
+
+// Or returns the grace, given its default.
+func (g Grace) Or(standard time.Duration) time.Duration {
+	if g == 0 {
+		return standard
+	}
+	return time.Duration(max(0, g)) * time.Second
+}
+
+func (g Grace) seconds() int32 {
+	if g == NoGrace {
+		return 0
+	}
+	return int32(g)
 }
 
 // Metering says which overage is charged.
@@ -47,6 +71,12 @@ func (s SeatTerms) amended(fields AmendFields, to *SeatTerms) SeatTerms {
 	if fields&AmendMetering != 0 {
 		s.Metering = to.Metering
 	}
+	if fields&AmendExpiryGrace != 0 {
+		s.ExpiryGrace = to.ExpiryGrace
+	}
+	if fields&AmendRevocationGrace != 0 {
+		s.RevocationGrace = to.RevocationGrace
+	}
 	return s
 }
 
@@ -66,6 +96,8 @@ func (s *SeatTerms) Check() string {
 		{"seat_terms/max_borrow_days", s.BorrowDays, core.MaxBorrowDays},
 		{"seat_terms/named_users", s.NamedUsers, core.MaxNamedUsers},
 		{"seat_terms/named_user_change_days", s.NamedChangeDays, core.MaxNamedChangeDays},
+		{"seat_terms/expiry_grace_seconds", s.ExpiryGrace.seconds(), int32(core.MaxGrace / time.Second)},
+		{"seat_terms/revocation_grace_seconds", s.RevocationGrace.seconds(), int32(core.MaxGrace / time.Second)},
 		{"metering/free_minutes", s.Metering.FreeMinutes, core.MaxFreeMinutes},
 		{"metering/included_uses", s.Metering.IncludedUses, core.MaxIncludedUses},
 	} {

@@ -61,6 +61,7 @@ type Contract struct {
 	Cycle  core.BillingCycle
 	Former FormerFees `since:"2"`
 	Seats  SeatTerms  `since:"2"`
+	AddOn  bool       `since:"3"` // its seats add to those of the product's other licenses; never amended
 }
 
 // AmendFields is the set of fields that an amendment changes.
@@ -85,6 +86,8 @@ const (
 	AmendNamedUsers
 	AmendNamedChange
 	AmendMetering
+	AmendExpiryGrace // this and the following: since format 3
+	AmendRevocationGrace
 )
 
 // Amended returns c with these fields taken from to.

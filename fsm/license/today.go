@@ -19,13 +19,17 @@ type ListConcerns struct {
 
 // Concerns is what needs attention. A vendor gets only Licenses.
 //
-//msgp:tuple Concerns
+//msgp:vartuple Concerns
 type Concerns struct {
 	Code     core.Code
 	Licenses []Concern
 	Caps     []CapUse // that are nearly used
 	Wanted   int64    // open alerts about a seat that somebody asks for
 	Alerts   int64    // other open alerts, but those about seats, contracts and vendors
+	// What this month's overage has cost that Rules.DenyWaiting, or Rules.DenyKept, would have declined. Empty
+	// if that rule is on.
+	WaitingCosts []Cost `since:"3"`
+	KeptCosts    []Cost `since:"3"`
 }
 
 // Concern is what is the matter with a license. Days are those of UTC.

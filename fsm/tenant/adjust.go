@@ -67,7 +67,7 @@ func (m *Machine) chargeOf(t *tenant, month uint32, sequence uint64) (*license.O
 }
 
 // adjust writes the adjustment in the current month, as past months have been billed.
-func (m *Machine) adjust(t *tenant, l *pool, o *license.Overage, p *license.Adjust) license.Overage {
+func (m *Machine) adjust(t *tenant, l *supply, o *license.Overage, p *license.Adjust) license.Overage {
 	month := m.state.now[grainMonth].number
 	t.overageSequence++
 	m.state.touchTenant(t)
@@ -92,7 +92,7 @@ func (m *Machine) adjust(t *tenant, l *pool, o *license.Overage, p *license.Adju
 // freeCaps stops reversed uses of the current month from counting against this month's caps.
 // Adjustments to earlier months free nothing: those uses counted against the caps of their own
 // month.
-func (m *Machine) freeCaps(t *tenant, l *pool, o *license.Overage, uses, minor int64) {
+func (m *Machine) freeCaps(t *tenant, l *supply, o *license.Overage, uses, minor int64) {
 	month := m.state.now[grainMonth].number
 	taken := l.takenIn(month)
 	taken.Uses, taken.Minor = taken.Uses+uses, addUp(taken.Minor, minor)
@@ -107,7 +107,7 @@ func (m *Machine) freeCaps(t *tenant, l *pool, o *license.Overage, uses, minor i
 }
 
 // takenIn returns what was reversed in the current month, to be added to.
-func (l *pool) takenIn(month uint32) *takenRecord {
+func (l *supply) takenIn(month uint32) *takenRecord {
 	if l.taken.Month != month {
 		l.taken = takenRecord{Month: month}
 	}

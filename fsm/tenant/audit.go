@@ -59,7 +59,7 @@ func (m *Machine) forgetIntended() {
 // describeLease initializes m.entry from a lease.
 func (m *Machine) describeLease(action, result string, l *lease) {
 	m.entry = license.Audit{
-		Action: action, Result: result, KeyID: l.key.ID, LicenseID: l.pool.ID, ProductID: l.pool.ProductID,
+		Action: action, Result: result, KeyID: l.key.ID, LicenseID: l.supply.ID, ProductID: l.supply.ProductID,
 		LeaseID: core.LeaseID(l.id), User: l.user, Hostname: l.hostname, Fingerprint: l.fingerprint,
 		Count: l.seats(), OverageCount: int64(l.overage),
 	}

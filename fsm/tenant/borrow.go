@@ -14,7 +14,7 @@ const actionBorrow = "borrow" // an extension; the first borrowing is a checkout
 func (l *lease) borrowed() bool { return l.extra != nil && l.extra.Borrowed }
 
 // lends checks a license's terms for borrowing so long.
-func (l *pool) lends(millis int64) (core.Code, string) {
+func (l *supply) lends(millis int64) (core.Code, string) {
 	switch days := int64(l.Seats.BorrowDays); {
 	case days == 0:
 		return core.BorrowNotAllowed, core.WhyNoBorrowing.Text()
@@ -25,76 +25,104 @@ func (l *pool) lends(millis int64) (core.Code, string) {
 }
 
 // borrowable returns how many seats can be borrowed at a time.
-func (l *pool) borrowable() int64 { return max(0, l.CommitQty-l.seating.rules.BorrowLowWater) }
+func (p *pool) borrowable() int64 { return max(0, p.limit.CommitQty-p.rules().BorrowLowWater) }
 
-// lentUntil returns when a borrowing ends that begins now. A contract that renews itself can still be canceled,
-// so its end counts too.
-func (s *state) lentUntil(l *pool, millis int64) int64 {
-	if l.EndMillis > s.clock {
-		return min(s.clock+millis, l.EndMillis)
+// lend lets a borrowed lease last for so long from now, as far as its pool's licenses will have its seats: those that
+// follow, and those that renew themselves. It never shortens a lease, as the earlier token stays valid.
+func (m *Machine) lend(l *lease, millis int64) {
+	p, now := l.pool, m.state.clock
+	until := now + millis
+	if !p.pooled && l.supply.EndMillis > now {
+		until = min(until, l.supply.EndMillis)
 	}
-	return s.clock + millis
+	for at := p.boundary; at < until; at = p.boundaryAfter(at) {
+		if !m.lendsAt(l, at) {
+			until = at
+		}
+	}
+	l.expires = max(l.expires, until)
+	l.extra.Shortened = p.pooled && l.expires < now+millis
+}
+
+// lendsAt reports whether the licenses in force at a later time have room for a borrowed lease, beside the others that last until then.
+func (m *Machine) lendsAt(l *lease, at int64) bool {
+	p := l.pool
+	room := -p.rules().BorrowLowWater - l.ownSeats()
+	for _, lic := range p.supplies {
+		if code, _ := lic.acceptsVersion(l.version, m.store.Format()); code == core.OK && lic.inForce(at) && lic.Seats.BorrowDays > 0 {
+			room += lic.CommitQty
+		}
+	}
+	if room >= p.seating.borrowed {
+		return true
+	}
+	for _, other := range p.leases {
+		if other != l && other.borrowed() && other.expires > at {
+			room -= other.ownSeats()
+		}
+	}
+	return room >= 0
 }
 
 // refuseExtension returns why a lease can't be borrowed for longer, or OK.
 func (m *Machine) refuseExtension(l *lease, h *license.Heartbeat) (core.Code, string) {
-	lic, clock := l.pool, m.state.clock
+	p, clock, a := l.pool, m.state.clock, l.asker()
 	switch {
 	case !l.borrowed():
 		return core.BorrowNotAllowed, core.WhyNotBorrowed.Text()
 	case h.Caller.Fingerprint != l.fingerprint:
 		return core.BorrowNotAllowed, core.WhyOtherFingerprint.Text()
-	case !lic.inForce(clock):
-		return core.LicenseNotActive, lic.whyInactive(clock)
 	}
-	if code, detail := lic.tenant.refuseStanding(); code != core.OK {
-		return code, detail
+	named := true
+	for _, s := range l.stakes() {
+		lic := p.tenant.supply(s.License)
+		if !lic.inForce(clock) {
+			return core.LicenseNotActive, lic.whyInactive(clock)
+		}
+		if code, detail := p.tenant.refuseStanding(); code != core.OK {
+			return code, detail
+		}
+		if code, detail := lic.lends(h.BorrowMillis); code != core.OK {
+			return code, detail
+		}
+		named = named && lic.admits(a.user)
 	}
-	if code, detail := lic.lends(h.BorrowMillis); code != core.OK {
-		return code, detail
-	}
-	a := l.asker()
-	switch f := lic.seating.rules.fit(lic.tenant, a); {
+	switch f := p.rules().fit(p.tenant, a); {
 	case f.refusal != "":
 		return core.SeatNotAllowed, f.refusal
-	case !lic.hasRoomFor(a.user):
-		return core.SeatNotAllowed, core.WhyNotNamed.Text(lic.Seats.NamedUsers)
-	case lic.seating.borrowed > lic.borrowable():
-		return core.BorrowNotAllowed, core.WhyBorrowFloor.Text(lic.borrowable())
+	case !named:
+		return core.SeatNotAllowed, core.WhyNotNamed.Text(p.named)
+	case p.seating.borrowed > p.borrowable():
+		return core.BorrowNotAllowed, core.WhyBorrowFloor.Text(p.borrowable())
+	case p.Recounting:
+		return core.Overloaded, core.WhyRecounting.Text()
 	}
-	return lic.refuseKeeping(l)
+	return p.refuseKeeping(l)
 }
 
 // refuseKeeping refuses more time to a borrowed lease that is over a limit, or has seats that a reservation lacks.
-func (l *pool) refuseKeeping(borrowed *lease) (core.Code, string) {
-	st := l.seating
-	f := st.rules.fit(l.tenant, borrowed.asker())
-	if _, detail := st.overLimit(&f, nil, 0, &ahead{}); detail != "" {
+func (p *pool) refuseKeeping(borrowed *lease) (core.Code, string) {
+	st := p.seating
+	f := st.rules.fit(p.tenant, borrowed.asker())
+	if _, detail := p.overLimit(&f, nil, 0, &ahead{}); detail != "" {
 		return core.SeatLimitReached, detail
 	}
-	unreserved := int64(borrowed.commit)
-	for _, t := range borrowed.extra.Tallies {
-		if t.Reserved {
-			unreserved -= t.Seats
-		}
-	}
-	if lacking := st.unusedInAll(); unreserved > 0 && lacking > max(0, l.CommitQty-l.seats.Commit-st.aside.Commit) {
+	if int64(borrowed.commit) > reservedIn(borrowed.extra.Tallies) && st.unusedInAll() > max(0, p.limit.CommitQty-p.taken().Commit) {
 		return core.BorrowNotAllowed, core.WhyReservationLacks.Text()
 	}
 	return core.OK, ""
 }
 
-// extendBorrowing answers a heartbeat that asks to borrow for longer. It never shortens a lease, as the earlier
-// token stays valid.
+// extendBorrowing answers a heartbeat that asks to borrow for longer.
 func (m *Machine) extendBorrowing(l *lease, h *license.Heartbeat) {
 	s, t := m.state, l.pool.tenant
 	if code, detail := m.refuseExtension(l, h); code != core.OK {
-		m.refuseLease(t, actionBorrow, l.key, &h.Caller, h.LeaseID, l.pool, code, core.LayerNone)
+		m.refuseLease(t, actionBorrow, l.key, &h.Caller, h.LeaseID, l.supply, code, core.LayerNone)
 		m.result.Detail = detail
 		return
 	}
-	m.name(l.pool, l.asker().user)
-	l.expires = max(l.expires, s.lentUntil(l.pool, h.BorrowMillis))
+	m.nameFor(l)
+	m.lend(l, h.BorrowMillis)
 	s.touchLease(l)
 	m.describeLease(actionBorrow, audit.Success, l)
 	m.entry.Address = h.Caller.Address

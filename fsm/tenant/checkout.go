@@ -52,7 +52,7 @@ func (m *Machine) applyCheckout(t *tenant, c *license.Checkout) (*license.LeaseR
 	}
 	var err error
 	switch lic, code, detail := m.licenseFor(t, c, c.ProductID); {
-	case c.Options != nil, code == core.OK && lic.seating != nil:
+	case c.Options != nil, code == core.OK && lic.pool.seating != nil:
 		err = m.seatCheckout(t, k, c)
 	case code != core.OK:
 		m.refuseCheckout(t, k, lic, code, core.LayerNone, detail)
@@ -79,17 +79,17 @@ func checkNumbers(c *license.Checkout) (detail string) {
 }
 
 // takeSeats grants the seats of a pool without a seating, or refuses the checkout.
-func (m *Machine) takeSeats(t *tenant, k *key, lic *pool, c *license.Checkout) error {
+func (m *Machine) takeSeats(t *tenant, k *key, lic *supply, c *license.Checkout) error {
 	s := m.state
 	s.accrue(m.store, lic)
 	if plant.On(plant.LocalExpiry) {
-		if _, err := m.collect(lic, time.Now().UnixMilli()); err != nil { //nolint:forbidigo // the planted bug: a replica's own clock
+		if _, err := m.collect(lic.pool, time.Now().UnixMilli()); err != nil { //nolint:forbidigo // the planted bug: a replica's own clock
 			return err
 		}
 	}
 	commit, overage, credited, code := m.seats(t, k, lic, c)
 	if code != core.OK {
-		ended, err := m.collect(lic, s.clock)
+		ended, err := m.collect(lic.pool, s.clock)
 		if err != nil {
 			return err
 		}
@@ -106,7 +106,7 @@ func (m *Machine) takeSeats(t *tenant, k *key, lic *pool, c *license.Checkout) e
 		m.spendCredit(l, credited)
 	}
 	if charged := overage - credited; charged > 0 {
-		m.charge(t, k, lic, l, l.cause(), charged)
+		m.charge(lic, l, l.cause(), charged)
 	}
 	m.result.Lease = s.public(l)
 	// excludes the grace period after a time without a leader
@@ -117,14 +117,14 @@ func (m *Machine) takeSeats(t *tenant, k *key, lic *pool, c *license.Checkout) e
 // seats decides by the license's entitlement and the tenant's rules and caps, without changing
 // anything. Of the overage seats, credited ones continue an earlier use and are not charged
 // again.
-func (m *Machine) seats(t *tenant, k *key, lic *pool, c *license.Checkout) (commit, overage, credited int64, code core.Code) {
+func (m *Machine) seats(t *tenant, k *key, lic *supply, c *license.Checkout) (commit, overage, credited int64, code core.Code) {
 	allow := c.AllowOverage && !t.rules.DenyOverage
-	commit, overage, code = lic.seats.Grant(lic.entitlement(), c.Count, allow)
+	commit, overage, code = lic.pool.seats.Grant(lic.pool.limit, c.Count, allow)
 	if code != core.OK || overage == 0 {
 		return commit, overage, 0, code
 	}
-	credited = min(overage, m.credit(holder{lic, k, c.User}, c.Caller.Hostname))
-	if charged := overage - credited; charged > 0 && m.state.capPassed(t, k, lic, charged) {
+	credited = min(overage, m.credit(holder{lic.pool, k, c.User}, c.Caller.Hostname))
+	if charged := overage - credited; charged > 0 && m.state.capPassed(k, lic.pool, []stake{{lic.number, commit, overage}}, charged) {
 		return 0, 0, 0, core.OverageCapReached
 	}
 	return commit, overage, credited, core.OK
@@ -134,30 +134,29 @@ func (m *Machine) seats(t *tenant, k *key, lic *pool, c *license.Checkout) (comm
 func firstExpiry(issued, ttl int64) int64 { return issued + ttl }
 
 // grant creates the lease. x may be nil.
-func (m *Machine) grant(t *tenant, k *key, lic *pool, c *license.Checkout, commit, overage int64, x *leaseExtra) *lease {
+func (m *Machine) grant(t *tenant, k *key, lic *supply, c *license.Checkout, commit, overage int64, x *leaseExtra) *lease {
 	s := m.state
 	t.leaseSequence++
 	l := &lease{
-		id: t.leaseSequence, pool: lic, key: k,
+		id: t.leaseSequence, pool: lic.pool, supply: lic, key: k, version: m.versionOf(c),
 		user: c.User, hostname: c.Caller.Hostname, fingerprint: c.Caller.Fingerprint, metadata: string(c.Metadata),
 		issued: s.clock, expires: firstExpiry(s.clock, c.TTLMillis), ttl: int32(c.TTLMillis),
 		intent: c.Intent, byClient: c.IntentByClient, bodyHash: c.BodyHash,
 		commit: int32(commit), overage: int32(overage), extra: x,
 	}
 	if l.borrowed() {
-		l.expires = s.lentUntil(lic, c.Options.BorrowMillis)
+		l.expires = 0
+		m.lend(l, c.Options.BorrowMillis)
 	}
 	s.admitLease(t, l)
 	s.intents.granted(l)
 	s.touchLease(l)
-	s.touchLicense(lic)
 	s.touchTenant(t)
 
-	lic.seats.Commit += commit
-	lic.seats.Overage += overage
+	m.occupy(l, 1)
 	s.countGrant(lic, c.User, overage > 0)
-	if overage > 0 {
-		m.warnSeats(t, lic)
+	if overage > 0 || x != nil && x.Stakes != nil {
+		m.countPeaks(l)
 	}
 
 	m.describeLease(audit.ActionCheckout, audit.Success, l)
@@ -178,7 +177,7 @@ func (s *state) admitLease(t *tenant, l *lease) {
 }
 
 // refuseCheckout records the refusal of a known key and returns the reply. lic may be nil.
-func (m *Machine) refuseCheckout(t *tenant, k *key, lic *pool, code core.Code, layer core.Layer, detail string) *license.LeaseResult {
+func (m *Machine) refuseCheckout(t *tenant, k *key, lic *supply, code core.Code, layer core.Layer, detail string) *license.LeaseResult {
 	c := &m.checkout
 	m.refuseEarlierAttempts(k, c)
 	m.countRefusal(lic, code)
@@ -197,8 +196,8 @@ func (m *Machine) refuseCheckout(t *tenant, k *key, lic *pool, code core.Code, l
 
 // findLicense finds the license in force for a checkout of the product. If there is none, it
 // returns the latest license along with the refusal.
-func (s *state) findLicense(t *tenant, vendor core.VendorID, product core.ProductID) (*pool, core.Code, string) {
-	var latest, current *pool
+func (s *state) findLicense(t *tenant, vendor core.VendorID, product core.ProductID) (*supply, core.Code, string) {
+	var latest, current *supply
 	several := false
 	for _, l := range t.products[product] {
 		if vendor != "" && l.VendorID != vendor {
@@ -216,6 +215,9 @@ func (s *state) findLicense(t *tenant, vendor core.VendorID, product core.Produc
 				continue
 			}
 		}
+		if current != nil && current.pool == l.pool && l.AddOn {
+			continue
+		}
 		current = l
 	}
 	switch {
@@ -230,13 +232,13 @@ func (s *state) findLicense(t *tenant, vendor core.VendorID, product core.Produc
 }
 
 // inForce reports whether seats of l may be granted at a time.
-func (l *pool) inForce(clock int64) bool {
+func (l *supply) inForce(clock int64) bool {
 	return l.Status == core.LicenseProvisioned && clock >= l.StartMillis && !l.ended(clock)
 }
 
 // acceptsVersion checks an application's version against the license's constraint, by the rules of
 // a format.
-func (l *pool) acceptsVersion(version string, f fsm.Format) (core.Code, string) {
+func (l *supply) acceptsVersion(version string, f fsm.Format) (core.Code, string) {
 	if l.constraint == nil || version == "" {
 		return core.OK, ""
 	}

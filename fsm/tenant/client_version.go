@@ -73,7 +73,7 @@ func (f *minClientVersion) allows(library string, format fsm.Format) bool {
 }
 
 // refuses returns the Reason why a library may not check out the license, or "" if it may.
-func (l *pool) refuses(library string, format fsm.Format) string {
+func (l *supply) refuses(library string, format fsm.Format) string {
 	switch {
 	case l.minClient.allows(library, format):
 		return ""

@@ -71,6 +71,9 @@ func (c *concernScan) advance(m *Machine) (more bool, err error) {
 			continue
 		}
 		l, now := t.licenseByNumber[c.license], max(s.clock, c.NowMillis)
+		if c.only != nil {
+			c.avoidable(l, grainMonth.number(now))
+		}
 		if c.license++; c.only == nil && l.VendorID != c.VendorID || l.over(now) {
 			continue
 		}
@@ -82,8 +85,24 @@ func (c *concernScan) advance(m *Machine) (more bool, err error) {
 	return true, nil
 }
 
+// avoidable adds what a license has charged in a month that a rule of the tenant would have declined.
+func (c *concernScan) avoidable(l *supply, month uint32) {
+	add := func(costs *[]license.Cost, minor int64, declined bool) {
+		if minor == 0 || declined || l.taken.Month != month || l.tenant.rules.DenyOverage {
+			return
+		}
+		at := slices.IndexFunc(*costs, func(c license.Cost) bool { return c.Currency == l.Currency })
+		if at < 0 {
+			at, *costs = len(*costs), append(*costs, license.Cost{Currency: l.Currency})
+		}
+		(*costs)[at].Minor = addUp((*costs)[at].Minor, minor)
+	}
+	add(&c.found.WaitingCosts, l.taken.WaitingMinor, l.tenant.rules.DenyWaiting)
+	add(&c.found.KeptCosts, l.taken.KeptMinor, l.tenant.rules.DenyKept)
+}
+
 // look adds a license if anything is the matter with it.
-func (c *concernScan) look(v view, l *pool, now int64) error {
+func (c *concernScan) look(v view, l *supply, now int64) error {
 	var found license.Concern
 	c.request(v.state.shownRequest(l), l, now, &found)
 	if l.inForce(now) {
@@ -100,7 +119,7 @@ func (c *concernScan) look(v view, l *pool, now int64) error {
 }
 
 // request fills in a request for seats that is open, or was answered lately.
-func (c *concernScan) request(r license.SeatRequest, l *pool, now int64, found *license.Concern) {
+func (c *concernScan) request(r license.SeatRequest, l *supply, now int64, found *license.Concern) {
 	answered := r.Status == license.RequestGranted || r.Status == license.RequestDeclined
 	if r.Status == license.RequestOpen || answered && c.only != nil && now-r.AnsweredMillis < core.AnswerDays*millisPerDay {
 		found.Request, found.RequestMillis, found.WantedQty, found.CommitQty = r.Status, max(r.AskedMillis, r.AnsweredMillis), r.CommitQty, l.CommitQty
@@ -108,7 +127,7 @@ func (c *concernScan) request(r license.SeatRequest, l *pool, now int64, found *
 }
 
 // inForce fills in what can be the matter with a license in force.
-func (c *concernScan) inForce(v view, l *pool, now int64, found *license.Concern) error {
+func (c *concernScan) inForce(v view, l *supply, now int64, found *license.Concern) error {
 	if l.EndMillis != 0 && l.EndMillis-now <= core.ContractEndsDays*millisPerDay && !l.followed() {
 		found.EndMillis, found.Renews = l.EndMillis, l.AutoRenew
 	}
@@ -122,14 +141,14 @@ func (c *concernScan) inForce(v view, l *pool, now int64, found *license.Concern
 }
 
 // followed reports whether the vendor has another license for the product that begins after this one.
-func (l *pool) followed() bool {
-	return slices.ContainsFunc(l.tenant.products[l.ProductID], func(next *pool) bool {
-		return next.VendorID == l.VendorID && next.StartMillis >= l.EndMillis && next.Status != core.LicenseRevoked
+func (l *supply) followed() bool {
+	return slices.ContainsFunc(l.tenant.products[l.ProductID], func(next *supply) bool {
+		return next.VendorID == l.VendorID && next.AddOn == l.AddOn && next.StartMillis >= l.EndMillis && next.Status != core.LicenseRevoked
 	})
 }
 
 // lostDemand fills in who found no seat lately. Most licenses are ruled out by their month's counters.
-func (v view) lostDemand(l *pool, now int64, c *license.Concern) error {
+func (v view) lostDemand(l *supply, now int64, c *license.Concern) error {
 	from := max(0, now-(core.LostDemandDays-1)*millisPerDay)
 	refused := false
 	for month := grainMonth.number(from); l.recent != nil && !refused && month <= grainMonth.number(now); month++ {
@@ -153,9 +172,14 @@ func (v view) lostDemand(l *pool, now int64, c *license.Concern) error {
 }
 
 // shortage fills in whether seats are short now, or were today.
-func (v view) shortage(l *pool, now int64, c *license.Concern) error {
+func (v view) shortage(l *supply, now int64, c *license.Concern) error {
 	state := v.state.shown(l)
-	c.Full, c.Waiting = l.seats.InUse() > 0 && state.Available() == 0, state.Waiting
+	c.Full, c.Waiting = l == l.pool.lead && l.pool.seats.InUse() > 0, state.Waiting
+	for _, one := range l.pool.force {
+		if shown := v.state.shown(one); shown.Available() > 0 && (one == l || one.Seats.NamedUsers == 0) {
+			c.Full = false
+		}
+	}
 	today := grainDay.number(now)
 	u, err := v.usageOf(l, grainDay, today)
 	if err != nil {
@@ -209,9 +233,9 @@ func (v view) spentUnder(c *license.Cap, month uint32, now int64) (string, []spe
 	if k := v.tenant.keyByID[c.KeyID]; k != nil && k.spent.Month == month && !k.ended(now) {
 		return cmp.Or(k.AppName, string(k.ID)), k.spent.Sums
 	}
-	if l := v.tenant.licenses[c.LicenseID]; l != nil && l.usage.Period == month && l.inForce(now) {
-		uses, minor, _ := v.state.under(c, &key{}, l)
-		return cmp.Or(l.ProductName, string(l.ProductID)), []spend{{Currency: l.Currency, Uses: uses, Minor: minor}}
+	if l := v.tenant.licenses[c.LicenseID]; l != nil && l.pool.lead.inForce(now) && l.pool.heeds(l.ID) {
+		uses, minor := l.pool.spent(month, l.pool.lead.Currency)
+		return cmp.Or(l.ProductName, string(l.ProductID)), []spend{{Currency: l.pool.lead.Currency, Uses: uses, Minor: minor}}
 	}
 	return "", nil
 }

@@ -83,7 +83,7 @@ func (s *state) meta() *metaRecord {
 // load reads the whole live state from an opened store and checks that it is consistent.
 func load(store *fsm.Store) (*state, error) {
 	s := newState()
-	s.applied = store.Applied()
+	s.applied, s.pooling = store.Applied(), store.Format() >= pooledFormat
 	if s.applied == 0 {
 		return s, nil
 	}
@@ -188,7 +188,7 @@ func (l *loader) license(key, value []byte) error {
 	if err != nil {
 		return err
 	}
-	lic := &pool{tenant: t, number: number}
+	lic := &supply{tenant: t, number: number}
 	if err := txn.Decode(&lic.License, value); err != nil {
 		return err
 	}
@@ -199,6 +199,26 @@ func (l *loader) license(key, value []byte) error {
 		return err
 	}
 	l.s.admitLicense(t, lic)
+	return nil
+}
+
+// pool merges the pools of a product's licenses, which have nothing in them yet.
+func (l *loader) pool(key, value []byte) error {
+	lic, err := l.licenseOf(key)
+	if err != nil {
+		return err
+	}
+	p := lic.pool
+	if p.pooled {
+		return fmt.Errorf("license %d has two pools", lic.number)
+	}
+	if err := txn.Decode(&p.poolRecord, value); err != nil {
+		return err
+	}
+	line := lic.line()
+	p.stored = p.poolRecord
+	p.unite(line, len(line))
+	p.survey()
 	return nil
 }
 
@@ -267,7 +287,7 @@ func (l *loader) users(key, value []byte) error {
 }
 
 // parts finds the license and the key that a record refers to.
-func (t *tenant) parts(lic, k uint32) (*pool, *key, error) {
+func (t *tenant) parts(lic, k uint32) (*supply, *key, error) {
 	if lic == 0 || int(lic) > len(t.licenseByNumber) || k == 0 || int(k) > len(t.keyByNumber) {
 		return nil, nil, fmt.Errorf("names license %d and key %d, which are missing", lic, k)
 	}
@@ -300,8 +320,12 @@ func (t *tenant) checkLease(r *leaseRecord) error {
 		return fmt.Errorf("lease %d makes no sense", r.ID)
 	}
 	lic, _, err := t.parts(r.License, r.Key)
-	if x := r.Extra; err == nil && x != nil && x.Counting && lic.seated().meters[x.Person] == nil {
+	switch x := r.Extra; {
+	case err != nil || x == nil:
+	case x.Counting && lic.pool.seated().meters[x.Person] == nil:
 		return fmt.Errorf("lease %d has no meter", r.ID)
+	case t.lacksStakes(x.Stakes):
+		return fmt.Errorf("lease %d has seats of a license that is missing", r.ID)
 	}
 	return err
 }
@@ -309,14 +333,14 @@ func (t *tenant) checkLease(r *leaseRecord) error {
 // admitLease adds a lease that has been checked, after those with lower ids.
 func (l *loader) admitLease(t *tenant, r *leaseRecord) {
 	lic := t.licenseByNumber[r.License-1]
-	l.s.admitLease(t, &lease{
-		id: r.ID, pool: lic, key: t.keyByNumber[r.Key-1], user: r.User, hostname: r.Hostname, fingerprint: r.Fingerprint, metadata: r.Metadata,
+	live := &lease{
+		id: r.ID, pool: lic.pool, supply: lic, version: r.Version, key: t.keyByNumber[r.Key-1], user: r.User, hostname: r.Hostname, fingerprint: r.Fingerprint, metadata: r.Metadata,
 		issued: r.IssuedMillis, expires: r.ExpiresMillis, ttl: int32(r.TTLMillis),
 		intent: r.Intent, byClient: r.IntentByClient, bodyHash: r.BodyHash,
 		commit: int32(r.CommitSeats), overage: int32(r.OverageSeats), takenOver: int32(r.TakenOver), stored: true, extra: r.Extra,
-	})
-	lic.seats.Commit += r.CommitSeats
-	lic.seats.Overage += r.OverageSeats
+	}
+	l.s.admitLease(t, live)
+	lic.pool.add(live.stakes(), 1)
 	l.intent(t, r.storedIntent())
 }
 
@@ -375,7 +399,7 @@ func (l *loader) credit(key, value []byte) error {
 	}
 	l.credits = append(l.credits, &credit{
 		sequence: r.Sequence, tenant: t, seats: r.Seats, ended: r.EndedMillis,
-		holder: holder{lic, k, r.User}, hostname: r.Hostname, lease: r.Lease,
+		holder: holder{lic.pool, k, r.User}, hostname: r.Hostname, lease: r.Lease,
 	})
 	return nil
 }
@@ -394,7 +418,7 @@ func (l *loader) openCharge(key, value []byte) error {
 		return err
 	}
 	t.admitOpenCharge(&openCharge{
-		sequence: binary.BigEndian.Uint64(key[5:]), holder: holder{lic, k, r.User}, lease: r.Lease, at: r.AtMillis, issued: r.IssuedMillis, uses: r.Uses,
+		sequence: binary.BigEndian.Uint64(key[5:]), holder: holder{lic.pool, k, r.User}, lease: r.Lease, at: r.AtMillis, issued: r.IssuedMillis, uses: r.Uses,
 	})
 	return nil
 }

@@ -94,11 +94,11 @@ func (m *Machine) applyExpire(e *license.Expire) (*license.Ack, error) {
 	return m.acked(core.OK, ""), nil
 }
 
-// collect ends all leases of a pool that are due at now and returns how many.
-func (m *Machine) collect(lic *pool, now int64) (ended int, err error) {
-	for len(lic.leases) > 0 && lic.leases[0].bound <= now {
-		if !m.state.raise(lic) {
-			if err := m.expire(lic.leases[0], nil); err != nil {
+// collect ends the leases of a pool that are due at now, no more than an Expire, and returns how many.
+func (m *Machine) collect(p *pool, now int64) (ended int, err error) {
+	for len(p.leases) > 0 && p.leases[0].bound <= now && (ended < expireBatch || !p.pooled) {
+		if !m.state.raise(p) {
+			if err := m.expire(p.leases[0], nil); err != nil {
 				return ended, err
 			}
 			ended++
@@ -109,11 +109,10 @@ func (m *Machine) collect(lic *pool, now int64) (ended int, err error) {
 
 // expire ends a lease that was not extended in time, or whose program is said to have crashed.
 func (m *Machine) expire(l *lease, by *license.Caller) error {
-	overage, err := m.handOver(l)
+	overage, err := m.endDead(l, core.EndExpired)
 	if err != nil {
 		return err
 	}
-	m.endLease(l, core.EndExpired)
 	if overage > 0 {
 		m.addCredit(l, overage)
 	}

@@ -13,12 +13,12 @@ import (
 // TestHashCoversWhatNoAuditRecordTells changes one thing at a time. Replicas that differ in it have to notice.
 func TestHashCoversWhatNoAuditRecordTells(t *testing.T) {
 	m, acme := bareTenant(t)
-	s, l := m.state, &pool{tenant: acme}
-	acme.licenseByNumber = []*pool{l}
+	s, l := m.state, &supply{tenant: acme}
+	acme.licenseByNumber = []*supply{l}
 	before := s.hash(fsm.LatestFormat)
 	for i, change := range []func(){
 		func() { acme.budgets = []license.Budget{{Minor: 1}} },
-		func() { acme.seatRequests = map[*pool]*license.SeatRequest{l: {ID: "request-1"}} },
+		func() { acme.seatRequests = map[*supply]*license.SeatRequest{l: {ID: "request-1"}} },
 		func() { l.watchers = &license.Watchers{} },
 		func() {
 			acme.endpoints.LoadInvoiceEndpoint(&delivery.EndpointRecord{Endpoint: license.Endpoint{ID: license.InvoiceEndpoint}})

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
@@ -18,7 +17,7 @@ import (
 //   - before that, and be charged because the dead lease still has its seats: the charge is open, and
 //     is taken back when the dead lease expires. The later lease then takes its committed seats over.
 
-// holder is who uses a license: a person or a service, with a key.
+// holder is who uses a pool: a person or a service, with a key.
 type holder struct {
 	pool *pool
 	key  *key
@@ -146,14 +145,14 @@ const openCharges = 1000
 // counted by user alone, which is cheap.
 func (m *Machine) openCharge(l *lease, uses int64) {
 	t := l.pool.tenant
-	if m.store.Format() < 2 || t.held[l.user] < 2 || l.pool.Seats.Metering.Unit != core.UnitUse {
+	if m.store.Format() < 2 || t.held[l.user] < 2 || l.pool.Metering.Unit != core.UnitUse {
 		return
 	}
 	c := &openCharge{sequence: t.overageSequence, holder: l.holder(), lease: l.id, at: m.state.clock, issued: l.issued, uses: uses}
 	t.admitOpenCharge(c)
 	m.storeOpenCharge(c)
 	if list := t.openCharges[l.user]; len(list) > openCharges {
-		m.settle(list[0])
+		m.closeCharge(list[0])
 		t.openCharges[l.user] = list[1:]
 	}
 }
@@ -174,8 +173,8 @@ func (m *Machine) storeOpenCharge(c *openCharge) {
 	m.put(m.keyBytes, c.record())
 }
 
-// settle leaves a charge as it stands. The caller removes it from its list.
-func (m *Machine) settle(c *openCharge) {
+// closeCharge leaves a charge as it stands. The caller removes it from its list.
+func (m *Machine) closeCharge(c *openCharge) {
 	c.uses = 0
 	m.storeOpenCharge(c)
 }
@@ -204,9 +203,12 @@ func (m *Machine) letGo(l *lease) {
 	}
 	delete(t.held, l.user)
 	for _, c := range t.openCharges[l.user] {
-		m.settle(c)
+		m.closeCharge(c)
 	}
 	delete(t.openCharges, l.user)
+	if len(t.restarts) > 0 {
+		m.dropRestarts(t, l.user, len(t.restarts[l.user]))
+	}
 }
 
 // handOver lets later leases of the holder continue a lease that is about to end by expiry. What they
@@ -237,11 +239,13 @@ func (m *Machine) handOver(l *lease) (overage int64, err error) {
 		if commit == 0 && overage == 0 {
 			continue // it stays open for another dead lease
 		}
-		uses, err := m.takeBack(l, c, min(c.uses, int64(commit)+overage))
+		uses, err := m.takeBack(l, license.ChargeRef{Month: grainMonth.number(c.at), Sequence: c.sequence}, min(c.uses, int64(commit)+overage))
 		if err != nil {
 			return 0, err
 		}
-		c.uses -= uses
+		if c.uses -= uses; uses == 0 {
+			c.uses = 0
+		}
 		m.storeOpenCharge(c)
 		taken := min(uses, int64(commit))
 		if uses > taken {
@@ -257,7 +261,7 @@ func (m *Machine) handOver(l *lease) (overage int64, err error) {
 			}
 			slices.Sort(free)
 		}
-		m.endCharge(t, c, uses, taken)
+		m.endCharge(l, c, uses, taken)
 	}
 	setList(t.openCharges, l.user, slices.DeleteFunc(t.openCharges[l.user], func(c *openCharge) bool { return c.uses == 0 }))
 	if heir != 0 && overage == 0 {
@@ -292,9 +296,10 @@ func (m *Machine) heldUntil(t *tenant, id uint64) (int64, error) {
 
 // endCharge settles with whoever has a use that is no longer charged: its lease takes over committed
 // seats, or, if it has ended, nobody can continue it any more.
-func (m *Machine) endCharge(t *tenant, c *openCharge, uses, committed int64) {
+func (m *Machine) endCharge(dead *lease, c *openCharge, uses, committed int64) {
+	t := dead.pool.tenant
 	if later := t.leases.byID[c.lease]; later != nil {
-		m.commitSeats(later, min(committed, later.paidOverage()))
+		m.commitSeats(later, dead, min(committed, later.paidOverage()))
 		return
 	}
 	for _, credit := range t.credits[c.holder] {
@@ -303,45 +308,4 @@ func (m *Machine) endCharge(t *tenant, c *openCharge, uses, committed int64) {
 		}
 	}
 	t.dropSpent(c.holder)
-}
-
-// takeBack reverses uses of a charge that continued l, unless the vendor has taken them back already. It
-// returns how many it reversed.
-func (m *Machine) takeBack(l *lease, c *openCharge, uses int64) (int64, error) {
-	t, month := l.pool.tenant, grainMonth.number(c.at)
-	o, taken, err := m.chargeOf(t, month, c.sequence)
-	if err != nil {
-		return 0, err
-	}
-	if uses = min(uses, o.Uses-taken.Uses); uses == 0 {
-		c.uses = 0
-		return 0, nil
-	}
-	m.adjust(t, l.pool, o, &license.Adjust{Month: month, Sequence: c.sequence, Uses: uses})
-	taken.Uses += uses
-	m.put(layout.Key48(nil, layout.PrefixAdjusted, t.number, c.sequence), taken)
-	m.describeLease(audit.ActionContinue, audit.Success, l)
-	m.entry.LeaseID, m.entry.Count, m.entry.OverageCount = o.LeaseID, uses, -uses
-	m.recordAudit(t)
-	return uses, nil
-}
-
-// commitSeats turns overage seats of a live lease into committed ones.
-func (m *Machine) commitSeats(l *lease, seats int64) {
-	m.state.accrue(m.store, l.pool)
-	if l.tracked {
-		m.stopCounting(l, m.state.clock)
-		l.untrack()
-	}
-	l.commit += int32(seats)
-	l.overage -= int32(seats)
-	l.takenOver += int32(seats)
-	l.pool.seats.Commit += seats
-	l.pool.seats.Overage -= seats
-	m.state.touchLease(l)
-	m.state.touchLicense(l.pool)
-	if l.pool.seating != nil {
-		m.retrack(l)
-		m.meterLease(l, m.state.clock)
-	}
 }

@@ -2,7 +2,6 @@ package tenant
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
@@ -17,19 +16,33 @@ func (m *Machine) setIdle(l *lease, idle bool) {
 	l.untrack()
 	if l.extras().IdleMillis = 0; idle {
 		l.extra.IdleMillis = m.state.clock
+		m.free(l.pool, l.extra.Tallies, l.extra.Generation)
 		m.stir(l.pool)
 	}
 	l.track()
 }
 
+// requoteFromIdle serves a want that waits from idle leases, if its quote has no seats or has overage that would be charged.
+func (m *Machine) requoteFromIdle(p *pool, w *want, q *quote, kept *ahead) {
+	if kept.commit || len(p.seating.idle) == 0 {
+		return
+	}
+	lacks := noSeat(q.code) && (p.pooled || !q.limited())
+	thrifty := *w
+	thrifty.overage = false
+	if p.pooled && w.overage && (lacks || q.overage > q.paid+q.credited) && m.reclaim(p, &thrifty, q, kept) || lacks && m.reclaim(p, w, q, kept) {
+		*q = m.quote(p, w, kept)
+	}
+}
+
 // reclaim releases idle leases if that serves a want, the longest idle first, and no more than it takes. It
 // reports whether it did.
-func (m *Machine) reclaim(lic *pool, w *want, kept *ahead) bool {
-	served := func() bool { return m.quote(lic, w, kept).code == core.OK }
+func (m *Machine) reclaim(p *pool, w *want, q *quote, kept *ahead) bool {
+	served := func() bool { return m.quote(p, w, kept).code == core.OK }
 	var taken [][]*lease
 	enough := false
-	for _, leases := range m.reclaimable(lic, w) {
-		setAside(leases, -1)
+	for _, leases := range m.reclaimable(p, w, q) {
+		leaveOut(leases, -1)
 		taken = append(taken, leases)
 		if enough = served(); enough {
 			break
@@ -37,48 +50,57 @@ func (m *Machine) reclaim(lic *pool, w *want, kept *ahead) bool {
 	}
 	var needed []*lease
 	for _, leases := range slices.Backward(taken) {
-		if setAside(leases, 1); enough && !served() {
-			setAside(leases, -1)
+		if leaveOut(leases, 1); enough && !served() {
+			leaveOut(leases, -1)
 			needed = append(leases, needed...)
 		}
 	}
-	setAside(needed, 1)
+	leaveOut(needed, 1)
 	for _, l := range needed {
 		m.unseat(l)
 		l.extra.Reclaimed = true
 		m.endLease(l, core.EndReleased)
 		m.describeLease(audit.ActionReclaim, audit.Success, l)
-		m.recordAudit(lic.tenant)
+		m.recordAudit(p.tenant)
 	}
 	return enough
 }
 
-// setAside takes leases out of their pool's counts on trial with the sign −1, and puts them back with 1.
-func setAside(leases []*lease, sign int64) {
+// leaveOut takes leases out of their pool's counts on trial with the sign −1, and puts them back with 1.
+func leaveOut(leases []*lease, sign int64) {
 	for _, l := range leases {
 		l.pool.seating.count(l, sign)
-		l.pool.seats.Commit += sign * int64(l.commit)
-		l.pool.seats.Overage += sign * int64(l.overage)
+		l.pool.add(l.stakes(), sign)
 	}
 }
 
-// reclaimable returns the leases that have been idle for long enough, the longest first. Those that share their
-// seats go together, if all of them have.
-func (m *Machine) reclaimable(lic *pool, w *want) (all [][]*lease) {
-	st := lic.seating
+func longestIdleFirst(a, b *lease) int {
+	return cmp.Or(cmp.Compare(a.extra.IdleMillis, b.extra.IdleMillis), cmp.Compare(a.id, b.id))
+}
+
+// mostReclaimed bounds the idle leases that are considered for one ticket.
+const mostReclaimed = 1024
+
+// reclaimable returns the leases that have been idle for long enough, the longest first, and that count for the limit
+// that refuses a quote, if one does. Those that share their seats go together, if all of them have.
+func (m *Machine) reclaimable(p *pool, w *want, q *quote) (all [][]*lease) {
+	st := p.seating
 	busy := func(l *lease) bool {
 		return l.extra.IdleMillis == 0 || m.state.clock-l.extra.IdleMillis < st.rules.IdleMillis
 	}
-	idle := slices.DeleteFunc(slices.Collect(maps.Keys(st.idle)), busy)
-	slices.SortFunc(idle, func(a, b *lease) int {
-		return cmp.Or(cmp.Compare(a.extra.IdleMillis, b.extra.IdleMillis), cmp.Compare(a.id, b.id))
-	})
-	seen := map[string]bool{lic.shareKey(w): true}
-	for _, l := range idle {
-		key := l.extra.ShareKey
-		if key == "" {
+	seen := map[string]bool{}
+	for _, l := range q.licenses {
+		seen[l.shareKey(w)] = true
+	}
+	for _, l := range st.idle {
+		if busy(l) || p.pooled && len(all) == mostReclaimed {
+			break
+		}
+		switch key := l.extra.ShareKey; {
+		case q.limited() && !slices.ContainsFunc(l.extra.Tallies, func(t tally) bool { return tallyKey{t.Rule, t.Name} == q.over }):
+		case key == "":
 			all = append(all, []*lease{l})
-		} else if !seen[key] {
+		case !seen[key]:
 			seen[key] = true
 			if set := byID(st.shares[key].leases); !slices.ContainsFunc(set, busy) {
 				all = append(all, set)

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/plant"
 )
@@ -156,7 +157,8 @@ func (m *Machine) replay(t *tenant, k *key, c *license.Checkout) (bool, error) {
 		return false, nil
 	}
 	r := &m.record
-	if l := t.leases.byID[id]; l != nil {
+	l := t.leases.byID[id]
+	if l != nil {
 		l.record(r)
 	} else if found, err := m.findEnded(t, id); err != nil || !found {
 		return false, err
@@ -169,6 +171,9 @@ func (m *Machine) replay(t *tenant, k *key, c *license.Checkout) (bool, error) {
 		m.refuseCheckout(t, k, lic, core.IdempotencyKeyReused, core.LayerNone, "")
 		return true, nil
 	}
+	if l != nil && m.refusePastGrace(audit.ActionCheckout, l, &c.Caller) {
+		return true, nil
+	}
 	if m.store.Format() < 2 {
 		r.EndedMillis, r.End = 0, core.EndNone
 	}
@@ -177,5 +182,8 @@ func (m *Machine) replay(t *tenant, k *key, c *license.Checkout) (bool, error) {
 	}
 	r.CommitSeats, r.OverageSeats = r.CommitSeats-r.TakenOver, r.OverageSeats+r.TakenOver
 	m.result = license.LeaseResult{Replayed: true, Lease: t.publicRecord(r)}
+	if l != nil {
+		m.state.warnOfEnd(l, &m.result.Lease)
+	}
 	return true, nil
 }

@@ -2,6 +2,7 @@ package tenant
 
 import (
 	"bytes"
+	"maps"
 	"net/netip"
 	"slices"
 	"time"
@@ -250,18 +251,53 @@ func (m *Machine) applyRevokeKey(t *tenant, r *license.RevokeKey) (*license.KeyR
 		m.on(t).alerts().KeyRevoked(k.ID, actor)
 	}
 	if r.ReleaseLeases {
-		for _, slot := range slices.Clone(t.leases.order) {
-			if slot.lease != nil && slot.lease.key == k && !slot.lease.borrowed() {
-				m.release(slot.lease, actorRevocation)
-			}
-		}
-		for _, h := range t.seats.sortedHolds() {
-			if h.asker.key == k && !h.isTicket() {
-				m.endLingering(h)
-			}
-		}
+		k.releasing = 1
+		m.releaseSome(k)
 	}
 	return k.result(), nil
+}
+
+// releaseSome goes on releasing a revoked key's leases, and then its lingering seats, while there is effort left.
+func (m *Machine) releaseSome(k *key) {
+	t := k.tenant
+	spent := func(effort int) bool {
+		m.effort -= effort
+		return m.effort <= 0 && m.state.pooling
+	}
+	defer func() {
+		if m.state.timeKey(k); m.state.pooling {
+			m.state.touchKey(k)
+		}
+	}()
+	for at := t.leases.after(k.releasing - 1); at < len(t.leases.order); at++ {
+		l, effort := t.leases.order[at].lease, 1
+		if l == nil {
+			continue
+		}
+		if k.releasing = l.id + 1; l.key == k && !l.borrowed() {
+			m.release(l, actorRevocation)
+			at, effort = t.leases.after(l.id)-1, changeCost // the table may have been compacted
+		}
+		if spent(effort) {
+			return
+		}
+	}
+	holds := slices.DeleteFunc(slices.Collect(maps.Values(t.seats.holds)), func(h *hold) bool { return h.asker.key != k || h.isTicket() })
+	slices.SortFunc(holds, byNumber)
+	for _, h := range holds {
+		if m.endLingering(h); spent(changeCost) {
+			return
+		}
+	}
+	k.releasing = 0
+}
+
+func (s *state) timeKey(k *key) {
+	at := never
+	if k.releasing != 0 {
+		at = k.RevokedMillis
+	}
+	s.timers.set(k.timerID(), at)
 }
 
 // use records the use of a key, with a resolution of one minute, so that a busy key is not

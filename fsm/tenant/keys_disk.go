@@ -8,7 +8,7 @@ import (
 
 // useRecord returns the key's use, which is stored apart from the key itself.
 func (k *key) useRecord() *keyUseRecord {
-	return &keyUseRecord{LastUsedMillis: k.lastUsed, Minute: k.minute.record(), Hour: k.hour.record()}
+	return &keyUseRecord{LastUsedMillis: k.lastUsed, Minute: k.minute.record(), Hour: k.hour.record(), Releasing: k.releasing}
 }
 
 func (l *loader) key(k, value []byte) error {
@@ -64,6 +64,7 @@ func (l *loader) use(k, value []byte) error {
 	if len(r.Minute.Counts) > windowSlots || len(r.Hour.Counts) > windowSlots {
 		return fmt.Errorf("its windows are too long")
 	}
+	of.releasing = r.Releasing
 	of.lastUsed, of.minute, of.hour = r.LastUsedMillis, newWindow(r.Minute), newWindow(r.Hour)
 	return nil
 }

@@ -38,6 +38,7 @@ var recordKinds = []recordKind{
 	{prefix: layout.PrefixTenant, tenantAt: 1, sealed: true, load: (*loader).tenant},
 	{prefix: layout.PrefixDataKey, tenantAt: 1},
 	{prefix: layout.PrefixLicense, tenantAt: 1, load: (*loader).license},
+	{prefix: layout.PrefixPool, tenantAt: 1, load: (*loader).pool},
 	{prefix: layout.PrefixLatest, tenantAt: 1, load: (*loader).latest},
 	{prefix: layout.PrefixUsers, tenantAt: 1, sealed: true, load: (*loader).users},
 	{prefix: layout.PrefixUsage, tenantAt: 1},
@@ -58,6 +59,7 @@ var recordKinds = []recordKind{
 	{prefix: layout.PrefixEnded, tenantAt: 5, sealed: true}, // of the latest, finish loads the intents
 	{prefix: layout.PrefixCredit, tenantAt: 1, sealed: true, load: (*loader).credit},
 	{prefix: layout.PrefixOpenCharge, tenantAt: 1, sealed: true, load: (*loader).openCharge},
+	{prefix: layout.PrefixRestart, tenantAt: 1, sealed: true, load: (*loader).restart},
 	{prefix: layout.PrefixOverage, tenantAt: 1},
 	{prefix: layout.PrefixCause, tenantAt: 1, sealed: true, load: (*loader).cause},
 	{prefix: layout.PrefixBudget, tenantAt: 1, sealed: true, load: (*loader).budget},

@@ -31,9 +31,15 @@ const (
 // applyHeartbeat extends a lease by its TTL. A lease lives until it is ended explicitly, so a
 // heartbeat still saves an overdue lease if it is applied before the Expire.
 func (m *Machine) applyHeartbeat(t *tenant, h *license.Heartbeat) (*license.LeaseResult, error) {
-	l, done, err := m.ownLease(t, audit.ActionHeartbeat, &h.Caller, h.LeaseID, core.ScopeCheckout, core.EndNone)
+	l, done, err := m.ownLease(t, audit.ActionHeartbeat, &h.Caller, h.LeaseID, core.ScopeCheckout, core.EndNone, false)
 	if done || err != nil {
 		return &m.result, err
+	}
+	if m.catchUp(l.supply) && l.ended { // it was idle, and a ticket has its seats
+		return m.applyHeartbeat(t, h)
+	}
+	if m.rehome(l); m.refusePastGrace(audit.ActionHeartbeat, l, &h.Caller) {
+		return &m.result, nil
 	}
 	if h.BorrowMillis > 0 {
 		m.extendBorrowing(l, h)
@@ -51,6 +57,16 @@ func (m *Machine) applyHeartbeat(t *tenant, h *license.Heartbeat) (*license.Leas
 	return &m.result, nil
 }
 
+// refusePastGrace refuses a request that would extend a lease or sign its token after its grace, and reports whether it did.
+func (m *Machine) refusePastGrace(action string, l *lease, c *license.Caller) bool {
+	detail := l.pastGrace(m.state.clock)
+	if detail != "" {
+		m.refuseLease(l.pool.tenant, action, l.key, c, core.LeaseID(l.id), l.supply, core.LicenseNotActive, core.LayerNone)
+		m.result.Detail = detail
+	}
+	return detail != ""
+}
+
 // applyReturn ends a lease at its holder's request. If the lease was already returned, it
 // repeats the reply. The lease of a crashed program ends as if it had expired by now, so that its
 // use can be continued.
@@ -59,12 +75,12 @@ func (m *Machine) applyReturn(t *tenant, r *license.Return) (*license.LeaseResul
 	if r.Crashed {
 		repeats = core.EndExpired
 	}
-	l, done, err := m.ownLease(t, audit.ActionReturn, &r.Caller, r.LeaseID, core.ScopeReturn, repeats)
+	l, done, err := m.ownLease(t, audit.ActionReturn, &r.Caller, r.LeaseID, core.ScopeReturn, repeats, r.Settled)
 	if done || err != nil {
 		return &m.result, err
 	}
 	if r.Crashed && l.borrowed() {
-		m.refuseLease(t, audit.ActionReturn, l.key, &r.Caller, r.LeaseID, l.pool, core.LeaseBorrowed, core.LayerNone)
+		m.refuseLease(t, audit.ActionReturn, l.key, &r.Caller, r.LeaseID, l.supply, core.LeaseBorrowed, core.LayerNone)
 		return &m.result, nil
 	}
 	if r.Crashed {
@@ -75,7 +91,7 @@ func (m *Machine) applyReturn(t *tenant, r *license.Return) (*license.LeaseResul
 		return &m.result, nil
 	}
 	m.endLease(l, core.EndReturned)
-	if l.pool.Seats.LingerSeconds > 0 {
+	if l.supply.Seats.LingerSeconds > 0 {
 		m.linger(l, int64(l.overage)-l.extras().Uncounted)
 	}
 	m.describeLease(audit.ActionReturn, audit.Success, l)
@@ -85,45 +101,54 @@ func (m *Machine) applyReturn(t *tenant, r *license.Return) (*license.LeaseResul
 	return &m.result, nil
 }
 
-// ownLease finds a live lease held by the caller's key. If there is none, done is true and the
-// reply is in m.result: for a lease that has ended in the way that the request repeats, the first one.
-func (m *Machine) ownLease(t *tenant, action string, c *license.Caller, id core.LeaseID, scope core.Scope, repeats core.EndReason) (l *lease, done bool, err error) {
+// ownLease finds a live lease held by the caller's key, or that the caller has borrowed and settled. If there is none, done is
+// true and the reply is in m.result: for a lease that has ended in the way that the request repeats, the first one.
+func (m *Machine) ownLease(t *tenant, action string, c *license.Caller, id core.LeaseID, scope core.Scope, repeats core.EndReason, settled bool) (l *lease, done bool, err error) {
 	k, layer, code := t.admitted(c, scope, m.state.clock, m.store.Format())
 	if k == nil {
 		m.result = license.LeaseResult{Code: code, Layer: layer}
 		return nil, true, nil
 	}
-	if code == core.OK {
+	expired := code == core.KeyExpired && scope == core.ScopeReturn && m.state.pooling
+	if code != core.OK && !expired {
+		m.refuseLease(t, action, k, c, id, nil, code, layer)
+		return nil, true, nil
+	}
+	if !expired {
 		m.use(k)
-		if l = t.leases.byID[uint64(id)]; l != nil && l.key == k {
-			return l, false, nil
-		}
 		code = core.LeaseNotFound
-		found := false
-		if l == nil {
-			if found, err = m.findEnded(t, uint64(id)); err != nil {
-				return nil, true, err
-			}
-		}
-		if found && m.record.Key == k.number {
-			if m.record.End == repeats {
-				m.result = license.LeaseResult{Lease: t.publicRecord(&m.record)}
-				return nil, true, nil
-			}
-			code = endCode(m.record.End)
-			m.refuseLease(t, action, k, c, id, t.licenseByNumber[m.record.License-1], code, layer)
-			if x := m.record.Extra; x != nil && x.Reclaimed {
-				m.result.Detail = core.WhyReclaimed.Text()
-			}
-			return nil, true, nil
+	}
+	r, found := &m.record, false
+	if l = t.leases.byID[uint64(id)]; l != nil && l.key == k && !expired {
+		return l, false, nil
+	} else if l != nil {
+		l.record(r)
+	} else if found, err = m.findEnded(t, uint64(id)); err != nil {
+		return nil, true, err
+	}
+	own := (l != nil || found) && (r.Key == k.number || settled && !expired && r.Extra != nil && r.Extra.Borrowed && r.Fingerprint == c.Fingerprint)
+	if own && expired { // a secret can return what it could have taken
+		_, _, then := t.admitted(c, scope, r.IssuedMillis, m.store.Format())
+		own = then == core.OK
+	}
+	switch {
+	case !own:
+		m.refuseLease(t, action, k, c, id, nil, code, layer)
+	case l != nil:
+		return l, false, nil
+	case r.End == repeats:
+		m.result = license.LeaseResult{Lease: t.publicRecord(r)}
+	default:
+		m.refuseLease(t, action, k, c, id, t.supply(r.License), endCode(r.End), core.LayerNone)
+		if r.Extra != nil && r.Extra.Reclaimed {
+			m.result.Detail = core.WhyReclaimed.Text()
 		}
 	}
-	m.refuseLease(t, action, k, c, id, nil, code, layer)
 	return nil, true, nil
 }
 
 // refuseLease records the refusal of a known key and sets the reply.
-func (m *Machine) refuseLease(t *tenant, action string, k *key, c *license.Caller, id core.LeaseID, lic *pool, code core.Code, layer core.Layer) {
+func (m *Machine) refuseLease(t *tenant, action string, k *key, c *license.Caller, id core.LeaseID, lic *supply, code core.Code, layer core.Layer) {
 	m.countRefusal(lic, code)
 	m.describeCaller(action, code, k, c)
 	m.entry.LeaseID = id
@@ -149,10 +174,10 @@ func (m *Machine) applyRelease(t *tenant, r *license.Release) (*license.LeaseRes
 			m.result = license.LeaseResult{Code: core.LeaseBorrowed}
 			return &m.result, nil
 		}
-		if _, err := m.handOver(l); err != nil { // it may be what a dead program left
+		if _, err := m.endDead(l, core.EndReleased); err != nil { // it may be what a dead program left
 			return nil, err
 		}
-		m.release(l, r.Actor)
+		m.auditRelease(l, r.Actor)
 		m.result = license.LeaseResult{Lease: m.endedPublic(l, core.EndReleased)}
 		return &m.result, nil
 	}
@@ -170,6 +195,10 @@ func (m *Machine) applyRelease(t *tenant, r *license.Release) (*license.LeaseRes
 // release ends a live lease against its holder's will.
 func (m *Machine) release(l *lease, actor string) {
 	m.endLease(l, core.EndReleased)
+	m.auditRelease(l, actor)
+}
+
+func (m *Machine) auditRelease(l *lease, actor string) {
 	m.describeLease(audit.ActionRelease, audit.Success, l)
 	m.entry.Actor = actor
 	m.recordAudit(l.pool.tenant)
@@ -177,14 +206,17 @@ func (m *Machine) release(l *lease, actor string) {
 
 // endLease frees a live lease's seats and moves its record to the ended leases.
 func (m *Machine) endLease(l *lease, reason core.EndReason) {
-	s, lic := m.state, l.pool
-	t := lic.tenant
-	s.accrue(m.store, lic)
+	s, p := m.state, l.pool
+	t := p.tenant
 	m.unseat(l)
-	m.stir(lic)
-	lic.seats.Commit -= int64(l.commit)
-	lic.seats.Overage -= int64(l.overage)
-	s.touchLicense(lic)
+	m.occupy(l, -1)
+	m.stir(p)
+	if p.pooled && l.extra != nil && l.extra.ShareKey != "" {
+		m.completeOffers(l)
+	}
+	if len(t.restarts) > 0 {
+		m.endRestart(l)
+	}
 
 	t.leases.remove(l)
 	m.letGo(l)
@@ -274,11 +306,11 @@ func (m *Machine) put(key []byte, r msgp.Marshaler) {
 // record fills r from a live lease.
 func (l *lease) record(r *leaseRecord) {
 	*r = leaseRecord{
-		ID: l.id, License: l.pool.number, Key: l.key.number,
+		ID: l.id, License: l.supply.number, Key: l.key.number,
 		User: l.user, Hostname: l.hostname, Fingerprint: l.fingerprint, Metadata: l.metadata,
 		CommitSeats: int64(l.commit), OverageSeats: int64(l.overage),
 		TTLMillis: int64(l.ttl), IssuedMillis: l.issued, ExpiresMillis: l.expires,
-		Intent: l.intent, IntentByClient: l.byClient, BodyHash: l.bodyHash, TakenOver: int64(l.takenOver),
+		Intent: l.intent, IntentByClient: l.byClient, BodyHash: l.bodyHash, TakenOver: int64(l.takenOver), Version: l.version,
 	}
 	if l.extra != nil && !l.extra.empty() {
 		r.Extra = l.extra
@@ -287,13 +319,17 @@ func (l *lease) record(r *leaseRecord) {
 
 // public returns the public view of a live lease, with its effective expiry.
 func (s *state) public(l *lease) license.Lease {
-	extra, _ := l.extra.public()
-	return license.Lease{
-		ID: core.LeaseID(l.id), LicenseID: l.pool.ID, VendorID: l.pool.VendorID, ProductID: l.pool.ProductID,
+	extra, _ := l.extra.public(l.pool.tenant)
+	shown := license.Lease{
+		ID: core.LeaseID(l.id), LicenseID: l.supply.ID, VendorID: l.supply.VendorID, ProductID: l.supply.ProductID,
 		KeyID: l.key.ID, User: l.user, Hostname: l.hostname, Fingerprint: l.fingerprint,
 		Count: l.seats(), OverageCount: int64(l.overage), TTLMillis: int64(l.ttl),
 		IssuedMillis: l.issued, ExpiresMillis: s.expiry(l), Extra: extra,
 	}
+	if !l.ended {
+		s.warnOfEnd(l, &shown)
+	}
+	return shown
 }
 
 func (m *Machine) endedPublic(l *lease, reason core.EndReason) license.Lease {
@@ -306,7 +342,7 @@ func (m *Machine) endedPublic(l *lease, reason core.EndReason) license.Lease {
 // publicRecord returns the public view of a lease record.
 func (t *tenant) publicRecord(r *leaseRecord) license.Lease {
 	lic, k := t.licenseByNumber[r.License-1], t.keyByNumber[r.Key-1]
-	extra, shared := r.Extra.public()
+	extra, shared := r.Extra.public(t)
 	return license.Lease{
 		ID: core.LeaseID(r.ID), LicenseID: lic.ID, VendorID: lic.VendorID, ProductID: lic.ProductID,
 		KeyID: k.ID, User: r.User, Hostname: r.Hostname, Fingerprint: r.Fingerprint,

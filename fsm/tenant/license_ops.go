@@ -53,7 +53,7 @@ func (m *Machine) applyLicenses(t *tenant, p *license.PutLicenses) (*license.Ack
 	if before, after, over := m.state.overPlan(t, nil, fresh...); over {
 		return m.refuseOverPlan(t, before, after), nil
 	}
-	provisioned := make([]*pool, 0, len(fresh))
+	provisioned := make([]*supply, 0, len(fresh))
 	for _, l := range fresh {
 		provisioned = append(provisioned, m.provision(t, l))
 	}
@@ -118,45 +118,51 @@ func (t *tenant) overlapping(l *license.License) core.LicenseID {
 	return ""
 }
 
-// overlap compares the contract periods [start, end); an end of 0 means open-ended.
+// overlap reports whether two licenses exclude each other: neither is an add-on, and their periods [start, end)
+// overlap. An end of 0 means open-ended.
 func overlap(a, b *license.License) bool {
-	return (a.EndMillis == 0 || b.StartMillis < a.EndMillis) && (b.EndMillis == 0 || a.StartMillis < b.EndMillis)
+	return !a.AddOn && !b.AddOn && (a.EndMillis == 0 || b.StartMillis < a.EndMillis) && (b.EndMillis == 0 || a.StartMillis < b.EndMillis)
 }
 
 // provision creates a license that has passed every check.
-func (m *Machine) provision(t *tenant, p *license.License) *pool {
+func (m *Machine) provision(t *tenant, p *license.License) *supply {
 	s := m.state
-	l := &pool{
+	l := &supply{
 		License: *p, number: uint32(len(t.licenseByNumber)) + 1, tenant: t,
 		usage: usageRecord{Period: s.now[grainMonth].number, ChangedMillis: s.clock},
 	}
+	l.EndedMillis = 0
 	s.admitLicense(t, l)
 	m.storeLicense(l)
+	if s.pooling {
+		m.merge(l)
+	}
 	s.touchLicense(l)
 	return l
 }
 
-// admitLicense adds a license to all tables except the order by id. Its constraint must be
+// admitLicense adds a license to all tables except the order by id, with a pool of its own. Its constraint must be
 // valid.
-func (s *state) admitLicense(t *tenant, l *pool) {
-	l.heapPos = -1
+func (s *state) admitLicense(t *tenant, l *supply) {
+	l.pool = &pool{tenant: t, number: l.number, supplies: []*supply{l}, heapPos: -1}
+	t.unpooled++
 	s.shareTexts(l)
 	t.licenseByNumber = append(t.licenseByNumber, l)
 	t.licenses[l.ID] = l
 	l.minClient = t.minClientOf(l.VendorID, l.ProductID)
 	t.products[l.ProductID] = append(t.products[l.ProductID], l)
-	l.adoptTerms()
+	l.pool.survey()
 }
 
 // order merges new licenses into the order by id.
-func (t *tenant) order(fresh []*pool) {
-	byID := func(a, b *pool) int { return strings.Compare(string(a.ID), string(b.ID)) }
+func (t *tenant) order(fresh []*supply) {
+	byID := func(a, b *supply) int { return strings.Compare(string(a.ID), string(b.ID)) }
 	slices.SortFunc(fresh, byID)
 	t.licenseOrder = fsm.Merge(t.licenseOrder, fresh, byID)
 }
 
 // shareTexts interns the license's strings, since many licenses share those of a few vendors.
-func (s *state) shareTexts(l *pool) {
+func (s *state) shareTexts(l *supply) {
 	l.VendorID = core.VendorID(s.share(string(l.VendorID)))
 	l.Currency = core.Currency(s.share(string(l.Currency)))
 	l.Status = core.LicenseStatus(s.share(string(l.Status)))
@@ -165,18 +171,18 @@ func (s *state) shareTexts(l *pool) {
 	l.lastVersion, l.lastVerdict = "", core.OK
 }
 
-func (m *Machine) storeLicense(l *pool) {
+func (m *Machine) storeLicense(l *supply) {
 	m.keyBytes = layout.Key44(m.keyBytes, layout.PrefixLicense, l.tenant.number, l.number)
 	m.put(m.keyBytes, &l.License)
 }
 
 // ended reports whether a license's contract has ended.
-func (l *pool) ended(clock int64) bool {
+func (l *supply) ended(clock int64) bool {
 	return l.EndMillis != 0 && clock >= l.EndMillis && !l.AutoRenew
 }
 
 // whyInactive says why a license is not in force.
-func (l *pool) whyInactive(clock int64) string {
+func (l *supply) whyInactive(clock int64) string {
 	switch {
 	case l.Status == core.LicenseRevoked:
 		return core.WhyLicenseRevoked.Text()
@@ -189,7 +195,7 @@ func (l *pool) whyInactive(clock int64) string {
 }
 
 // statusAt returns the public status of a license.
-func (l *pool) statusAt(clock int64) core.LicenseStatus {
+func (l *supply) statusAt(clock int64) core.LicenseStatus {
 	if l.Status != core.LicenseRevoked && l.ended(clock) {
 		return core.LicenseExpired
 	}

@@ -125,7 +125,7 @@ func TestImpossibleLeasesAreNotLoaded(t *testing.T) {
 }
 
 func TestImpossibleUsersAreNotLoaded(t *testing.T) {
-	numbered := func(number uint32) *pool { return &pool{tenant: &tenant{number: 1}, number: number} }
+	numbered := func(number uint32) *supply { return &supply{tenant: &tenant{number: 1}, number: number} }
 	used, dense := numbered(1), make([]byte, registers)
 	under := func(key []byte) storedRecord { return storedRecord{key, &usersRecord{}} }
 	set := func(r usersRecord) storedRecord { return storedRecord{usersKey(used, served, grainDay), &r} }

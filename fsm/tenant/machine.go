@@ -77,7 +77,8 @@ type Machine struct {
 	bytes     []byte
 	keyBytes  []byte
 	audited   []*tenant // tenants with audit records in this entry
-	stirred   []*pool   // whose queues are served at the end of this command
+	effort    int       // that this command has left, see settle.go
+	stirred   []*pool   // that are settled at the end of this command
 	watched   []*pool   // stirred, and with watchers; may have repetitions
 	auditor   audit.Writer
 	replySize int // average size of a result in the previous entry
@@ -164,9 +165,7 @@ func (m *Machine) applyLocked(index uint64, stampMillis int64, commands [][]byte
 	case index <= s.applied:
 		return nil, fmt.Errorf("entry %d: the machine has applied %d already", index, s.applied)
 	}
-	s.setClock(stampMillis)
-	m.forget()
-	m.runTimers()
+	m.advance(stampMillis)
 	s.keepUp(2 + len(commands))
 	var buffer []byte
 	var ends []int
@@ -175,14 +174,14 @@ func (m *Machine) applyLocked(index uint64, stampMillis int64, commands [][]byte
 		ends = make([]int, 0, len(commands))
 	}
 	for i, command := range commands {
-		current = command
+		current, m.effort = command, fullEffort
 		result, err := m.applyCommand(command)
 		if err == nil && wantResults {
 			buffer, err = fsm.Append(buffer, result, fsm.FormatOf(command))
 			ends = append(ends, len(buffer))
 		}
 		if len(m.stirred) > 0 && err == nil {
-			m.serveQueues()
+			m.settleStirred()
 		}
 		if len(m.watched) > 0 && err == nil {
 			m.tellWatchers()
@@ -241,6 +240,9 @@ func (m *Machine) applyCommand(command []byte) (msgp.Marshaler, error) {
 	}
 	if err := m.store.Raise(h.Format); err != nil {
 		return nil, err
+	}
+	if !m.state.pooling && m.store.Format() >= pooledFormat {
+		m.state.beginPooling()
 	}
 	o := operations[h.Op]
 	switch {
@@ -350,8 +352,7 @@ func (s *state) installHalf() {
 	for _, t := range s.byNumber {
 		for i, slot := range slices.Clone(t.leases.order) {
 			if i%2 == 1 {
-				slot.lease.pool.seats.Commit -= int64(slot.lease.commit)
-				slot.lease.pool.seats.Overage -= int64(slot.lease.overage)
+				slot.lease.pool.add(slot.lease.stakes(), -1)
 				t.leases.remove(slot.lease)
 				s.unschedule(slot.lease)
 			}

@@ -1,6 +1,9 @@
 package tenant
 
 import (
+	"cmp"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
@@ -9,11 +12,11 @@ import (
 )
 
 // Unless overage is counted by use, a meter charges it. It knows until when its period runs and how many uses of
-// that are paid; whenever its leases need more, the difference is charged. A license has one meter, or one for
+// that are paid; whenever its leases need more, the difference is charged. A pool has one meter, or one for
 // each person.
 //
-// A lease counts from the end of its free minutes until it ends or is overdue. So nobody pays for a time in
-// which the group was away and could expire nothing.
+// Meters count use above the commitment: overage seats, less the committed ones that are not in use. A pool's meter
+// subtracts those, and the meters of persons leave as many seats out as Spared.
 
 // meter is a meterRecord in memory.
 type meter struct {
@@ -25,10 +28,18 @@ type meter struct {
 // meterPause is the least time between two charges that time alone causes in a meter of hours.
 const meterPause = 60_000
 
-// personOf returns whose meter a lease counts in; empty: the license's.
-func (l *pool) personOf(a *asker, shareKey string) string {
+// meter returns the one that is no person's, or nil.
+func (p *pool) meter() *meter {
+	if p.seating == nil {
+		return nil
+	}
+	return p.seating.meters[""]
+}
+
+// personOf returns whose meter a lease counts in; empty: the pool's.
+func (p *pool) personOf(a *asker, shareKey string) string {
 	switch {
-	case !l.Seats.Metering.Unit.ByPerson():
+	case !p.Metering.Unit.ByPerson():
 		return ""
 	case shareKey != "":
 		return sharersOf(shareKey)
@@ -40,8 +51,8 @@ func (l *pool) personOf(a *asker, shareKey string) string {
 // program that has died costs nothing; those that share own no more between them anyway.
 const alone = "p"
 
-// countedSeats returns how many seats a person's leases, or all of a license, count for.
-func (st *seating) countedSeats(person string) (seats int64) {
+// countingSeats returns how many overage seats a person's leases, or all of a pool, count for.
+func (st *seating) countingSeats(person string) (seats int64) {
 	set := st.counting[person]
 	switch {
 	case set == nil:
@@ -50,24 +61,32 @@ func (st *seating) countedSeats(person string) (seats int64) {
 		return set.seats
 	}
 	for l := range set.leases {
-		seats = max(seats, int64(l.overage))
+		seats = max(seats, l.countedSeats())
 	}
 	return seats
 }
 
+// countedSeats returns how many of those a meter counts.
+func (p *pool) countedSeats(person string) int64 {
+	if person != "" || !p.pooled {
+		return p.seating.countingSeats(person)
+	}
+	return max(0, p.seating.countingSeats("")-p.unusedCommitted())
+}
+
 // usesFor returns how many uses the caps take a quote's overage for.
-func (l *pool) usesFor(w *want, q *quote) int64 {
-	unit := l.Seats.Metering.Unit
+func (p *pool) usesFor(w *want, q *quote) int64 {
+	unit := p.Metering.Unit
 	if unit == core.UnitUse || q.overage == 0 {
 		return q.overage - q.paid - q.credited
 	}
-	person := l.personOf(w.asker, l.shareKey(w))
-	mt, seats := l.seating.meters[person], q.overage
+	person := p.personOf(w.asker, q.shareKey)
+	mt, seats := p.seating.meters[person], q.overage
 	if unit == core.UnitSeatHour { // an hour for each seat, of which one has been charged if any counts
-		return seats + max(0, l.seating.countedSeats(person)-1)
+		return seats + max(0, p.seating.countingSeats(person)-1)
 	}
 	if !strings.HasPrefix(person, alone) {
-		seats += l.seating.countedSeats(person)
+		seats += p.seating.countingSeats(person)
 	}
 	if mt == nil {
 		return seats
@@ -75,101 +94,17 @@ func (l *pool) usesFor(w *want, q *quote) int64 {
 	return seats - mt.Paid
 }
 
-// beginUse charges a new lease, now or after its free minutes. By use, that is so many seats.
-func (m *Machine) beginUse(l *lease, uses int64) {
-	terms := &l.pool.Seats.Metering
-	if terms.Unit != core.UnitUse {
-		uses = int64(l.overage)
-	}
-	if uses == 0 {
-		return
-	}
-	l.untrack()
-	if l.extra.Uncounted = uses; terms.FreeMinutes > 0 {
-		l.extra.FreeUntilMillis = m.state.clock + int64(terms.FreeMinutes)*60_000
-	}
-	l.track()
-	m.meterLease(l, m.state.clock)
-}
-
-// meterLease brings a lease up to a time: it begins to count, or goes on, unless it is still free or
-// overdue.
-func (m *Machine) meterLease(l *lease, at int64) {
-	x, lic := l.extras(), l.pool
-	l.track()
-	switch {
-	case at >= l.expires:
-		m.stopCounting(l, at)
-	case at < x.FreeUntilMillis || x.Counting:
-	default:
-		uses := x.Uncounted
-		l.untrack()
-		x.FreeUntilMillis, x.Uncounted = 0, 0
-		l.track()
-		m.state.touchLease(l)
-		if lic.Seats.Metering.Unit != core.UnitUse {
-			m.startCounting(l, at)
-		} else if uses > 0 {
-			m.charge(lic.tenant, l.key, lic, l, l.cause(), uses)
-		}
-	}
-	m.state.timers.set(l.timerID(), l.meterDue())
-}
-
-// meterDue returns when a lease begins or ceases to count unless something else happens.
-func (l *lease) meterDue() int64 {
-	switch x := l.extra; {
-	case x.Counting:
-		return l.expires
-	case x.FreeUntilMillis != 0 && x.FreeUntilMillis < l.expires:
-		return x.FreeUntilMillis
-	}
-	return never
-}
-
-func (m *Machine) startCounting(l *lease, at int64) {
-	if l.overage == 0 {
-		return
-	}
-	lic, x := l.pool, l.extra
-	person := lic.personOf(l.asker(), x.ShareKey)
-	mt := lic.seating.meters[person]
-	if mt == nil {
-		mt = &meter{meterRecord{License: lic.number, Person: person, UntilMillis: lic.periodEnd(at), ChangedMillis: at}, m.nextNumber(lic.tenant), lic}
-		mt.admit()
-	}
-	mt.run(at)
-	l.untrack()
-	x.Counting, x.Person = true, person
-	l.track()
-	m.topUp(mt, l, at, true)
-}
-
-func (m *Machine) stopCounting(l *lease, at int64) {
-	x := l.extra
-	if !x.Counting {
-		return
-	}
-	mt := l.pool.seating.meters[x.Person]
-	mt.run(at)
-	l.untrack()
-	x.Counting, x.Person = false, ""
-	l.track()
-	m.state.touchLease(l)
-	m.topUp(mt, l, at, false)
-}
-
 func (mt *meter) admit() {
 	mt.pool.seated().meters[mt.Person] = mt
 	setIn(&mt.pool.tenant.seats.meters, mt.number, mt)
 }
 
-func (mt *meter) byHours() bool { return mt.pool.Seats.Metering.Unit == core.UnitSeatHour }
+func (mt *meter) byHours() bool { return mt.pool.Metering.Unit == core.UnitSeatHour }
 
 // periodEnd returns when a meter's period ends that begins at a time.
-func (l *pool) periodEnd(at int64) int64 {
+func (p *pool) periodEnd(at int64) int64 {
 	g := grainMonth
-	switch l.Seats.Metering.Unit {
+	switch p.Metering.Unit {
 	case core.UnitPersonHour:
 		return at + millisPerHour
 	case core.UnitPersonDay:
@@ -182,43 +117,85 @@ func (l *pool) periodEnd(at int64) int64 {
 	return end
 }
 
+// running returns how many seats a pool's meter has counted since it last changed.
+func (mt *meter) running() int64 {
+	if mt.pool.pooled {
+		return mt.Seats
+	}
+	return mt.pool.countedSeats(mt.Person)
+}
+
 // run adds up seat time. It comes before any change of the leases that count.
 func (mt *meter) run(at int64) {
 	if mt.byHours() && at > mt.ChangedMillis {
-		mt.SeatMillis += mt.pool.seating.countedSeats(mt.Person) * (at - mt.ChangedMillis)
+		if mt.SeatMillis += mt.running() * (at - mt.ChangedMillis); mt.Seats > 0 {
+			mt.BusyMillis += at - mt.ChangedMillis
+		}
 		mt.ChangedMillis = at
 	}
 }
 
-// topUp charges what a meter's period needs beyond what is paid, to a lease, or with nil to the oldest that counts.
-// If the seats go on, an hour that is just complete begins the next. Leases outlive their license, but nothing is
-// charged while that is not in force.
-func (m *Machine) topUp(mt *meter, l *lease, at int64, goesOn bool) {
-	lic, needs := mt.pool, int64(0)
+// needs returns how many uses a meter's period has come to. If the seats go on, an hour that is just complete begins the
+// next. l is the lease that has begun to count, or nil.
+func (mt *meter) needs(l *lease, goesOn bool) int64 {
 	switch {
 	case mt.byHours() && goesOn:
-		needs = mt.SeatMillis/millisPerHour + 1
+		return mt.SeatMillis/millisPerHour + 1
 	case mt.byHours():
-		needs = (mt.SeatMillis + millisPerHour - 1) / millisPerHour
+		return (mt.SeatMillis + millisPerHour - 1) / millisPerHour
 	case !goesOn:
+		return 0
 	case l != nil && strings.HasPrefix(mt.Person, alone): // the person's other leases are paid for
-		needs = int64(l.overage)
-	default:
-		needs = lic.seating.countedSeats(mt.Person)
+		return l.countedSeats()
 	}
-	if needs > mt.Paid && lic.inForce(at) {
-		cause := license.Cause{Shared: true}
-		shared := mt.isShared(l, goesOn)
-		if l == nil {
-			l = lic.seating.counting[mt.Person].oldest()
+	return mt.pool.countedSeats(mt.Person)
+}
+
+// topUp charges what a meter's period needs beyond what is paid, to a lease, or with nil to the oldest that counts.
+func (m *Machine) topUp(mt *meter, l *lease, at int64, goesOn bool) {
+	p, seats := mt.pool, mt.Seats
+	if p.pooled && mt.Person == "" {
+		if mt.Seats = p.countedSeats(""); goesOn {
+			seats, goesOn = mt.Seats, mt.Seats > 0 && p.Work != workLeases // until then their licenses are not settled
 		}
-		if !shared {
-			cause = l.cause()
-		}
-		m.charge(lic.tenant, l.key, lic, l, cause, needs-mt.Paid)
 	}
-	mt.Paid = max(mt.Paid, needs)
-	m.put(layout.Key48(nil, layout.PrefixMeter, lic.tenant.number, mt.number), &mt.meterRecord)
+	if needs := mt.needs(l, goesOn); needs > mt.Paid {
+		m.chargeMeter(mt, l, at, goesOn, max(1, seats), needs)
+		mt.Paid = needs
+	}
+	m.storeMeter(mt)
+}
+
+// chargeMeter charges the uses that a meter needs beyond those paid. Each is of a seat, and has the price of that seat's license:
+// the seats of a peak in their order, and hours in turn. Nothing is charged while a license is suspended.
+func (m *Machine) chargeMeter(mt *meter, l *lease, at int64, goesOn bool, seats, needs int64) {
+	p, cause := mt.pool, license.Cause{Shared: true}
+	shared := mt.isShared(l, goesOn)
+	if l == nil {
+		l = p.seating.counting[mt.Person].oldest()
+	}
+	if !shared {
+		cause = l.cause()
+	}
+	stakes := l.stakes()
+	if mt.Person == "" {
+		stakes = nil
+		for _, lic := range p.supplies {
+			stakes = append(stakes, stake{License: lic.number, Overage: lic.seats.Overage})
+		}
+	}
+	if !mt.byHours() || !p.pooled {
+		seats = needs
+	}
+	for _, part := range m.state.deal(l, stakes, seats, mt.Paid, needs) {
+		if part.license.meters(at) {
+			m.charge(part.license, l, cause, part.seats)
+		}
+	}
+}
+
+func (m *Machine) storeMeter(mt *meter) {
+	m.put(layout.Key48(nil, layout.PrefixMeter, mt.pool.tenant.number, mt.number), &mt.meterRecord)
 	m.state.timers.set(mt.timerID(), mt.due())
 }
 
@@ -240,87 +217,97 @@ func (s *leaseSet) oldest() (first *lease) {
 	return first
 }
 
-// due returns when a meter's period ends, or its paid hours are used up.
+// due returns when a meter's period ends, or its paid hours are used up. The hours of a period are charged within it.
 func (mt *meter) due() int64 {
-	if !mt.byHours() || mt.pool.seating.counting[mt.Person] == nil {
+	if !mt.byHours() || mt.running() == 0 {
 		return mt.UntilMillis
 	}
-	seats := mt.pool.seating.countedSeats(mt.Person)
-	left := (mt.Paid*millisPerHour - mt.SeatMillis + seats - 1) / seats
-	return min(mt.UntilMillis, mt.ChangedMillis+max(left, meterPause))
+	left := (mt.Paid*millisPerHour - mt.SeatMillis + mt.running() - 1) / mt.running()
+	end := mt.UntilMillis
+	if mt.pool.pooled && mt.ChangedMillis+max(0, left) < end && mt.ChangedMillis < end-1 {
+		end--
+	}
+	return min(end, mt.ChangedMillis+max(left, meterPause))
 }
 
 // turnMeter brings a meter up to the time at which it is due.
 func (m *Machine) turnMeter(mt *meter, at int64) {
-	lic := mt.pool
+	p := mt.pool
 	mt.run(at)
-	if at < mt.UntilMillis {
-		m.topUp(mt, nil, at, true)
-		return
-	}
-	if lic.seating.countedSeats(mt.Person) > 0 {
-		m.topUp(mt, nil, at, false)
-		mt.UntilMillis, mt.Paid, mt.SeatMillis = lic.periodEnd(at), 0, 0
-		m.topUp(mt, nil, at, true)
-		return
-	}
-	delete(lic.seating.meters, mt.Person)
-	delete(lic.tenant.seats.meters, mt.number)
-	m.state.timers.set(mt.timerID(), never)
-	m.store.Delete(layout.Key48(nil, layout.PrefixMeter, lic.tenant.number, mt.number))
-}
-
-// continueMetered lets leases that count, or will, go on with a dead lease of their holder that was still there when
-// they began: they take over its committed seats, and by use its paid overage. It returns what is left of both.
-func (m *Machine) continueMetered(l *lease, commit, overage int64) (commitLeft, overageLeft int64) {
-	if l.pool.seating == nil || l.pool.tenant.held[l.user] < 2 {
-		return commit, overage
-	}
-	for _, later := range byID(l.pool.seating.metered[l.holder()]) {
-		if later.issued <= l.expires-int64(l.ttl) || !l.leavesTo(later) {
-			continue
-		}
-		seats := int64(later.overage)
-		if l.pool.Seats.Metering.Unit == core.UnitUse {
-			seats = later.extra.Uncounted
-		}
-		taken := min(commit, seats)
-		paid := min(overage, max(0, later.extra.Uncounted-taken))
-		later.untrack()
-		later.extra.Uncounted = max(0, later.extra.Uncounted-taken-paid)
-		later.track()
-		m.commitSeats(later, taken)
-		commit, overage = commit-taken, overage-paid
-	}
-	return commit, overage
-}
-
-// leavesTo reports whether the seats of a dead lease can go to a later one of its holder: they may be reserved for
-// its host or its project.
-func (l *lease) leavesTo(later *lease) bool {
-	if later == nil || l.extra == nil || len(l.extra.Tallies) == 0 {
-		return true
-	}
-	a, b := l.asker(), later.asker()
-	return a.host == b.host && a.project == b.project
-}
-
-// paidOverage returns the overage seats of a lease whose use has been charged, and can go on. A meter needs none.
-func (l *lease) paidOverage() int64 {
+	set := p.seating.counting[mt.Person]
 	switch {
-	case l.pool.Seats.Metering.Unit != core.UnitUse:
-		return 0
-	case l.extra != nil:
-		return int64(l.overage) - l.extra.Uncounted
+	case at < mt.UntilMillis:
+		m.topUp(mt, nil, at, true)
+		return
+	case set == nil:
+		m.dropMeter(mt)
+		return
 	}
-	return int64(l.overage)
+	m.topUp(mt, nil, at, false)
+	mt.UntilMillis, mt.Paid, mt.SeatMillis, mt.BusyMillis = p.periodEnd(at), 0, 0, 0
+	if p.pooled && mt.Person != "" {
+		m.reconsider(byID(set.leases), at)
+		m.storeMeter(mt)
+		return
+	}
+	m.topUp(mt, nil, at, true)
+}
+
+func (m *Machine) dropMeter(mt *meter) {
+	p := mt.pool
+	delete(p.seating.meters, mt.Person)
+	delete(p.tenant.seats.meters, mt.number)
+	m.state.timers.set(mt.timerID(), never)
+	m.store.Delete(layout.Key48(nil, layout.PrefixMeter, p.tenant.number, mt.number))
+}
+
+// closeMeters ends the periods of a pool's meters. Its leases begin to count anew when they are reviewed.
+func (m *Machine) closeMeters(p *pool) {
+	if p.seating == nil {
+		return
+	}
+	for _, mt := range slices.SortedFunc(maps.Values(p.seating.meters), func(a, b *meter) int { return cmp.Compare(a.number, b.number) }) {
+		if set := p.seating.counting[mt.Person]; set != nil {
+			for _, l := range byID(set.leases) {
+				m.stopCounting(l, m.state.clock)
+				m.state.timers.set(l.timerID(), never)
+			}
+		}
+		m.dropMeter(mt)
+	}
+}
+
+// balanceMeters has a pool's meters count what is in use above the commitment.
+func (m *Machine) balanceMeters(p *pool) {
+	st, now := p.seating, m.state.clock
+	for st.spared > 0 && st.spared > p.unusedCommitted() {
+		l := st.sparing[len(st.sparing)-1]
+		seats := min(l.extra.Spared, st.spared-p.unusedCommitted())
+		l.untrack()
+		l.extra.Spared -= seats
+		l.track()
+		m.state.touchLease(l)
+		m.topUpPerson(st.meters[l.extra.Person], l, now)
+	}
+	raiser := st.raiser
+	if st.raiser = nil; raiser != nil && !raiser.extra.Counting {
+		raiser = nil
+	}
+	if mt := p.meter(); mt != nil && now < mt.UntilMillis {
+		if seats := p.countedSeats(""); seats != mt.Seats || seats > 0 && mt.needs(nil, true) > mt.Paid && (raiser != nil || !mt.byHours() || mt.Paid == 0) {
+			mt.run(now)
+			m.topUp(mt, raiser, now, true)
+		}
+	}
 }
 
 // includedLeft returns how many uses of a month are still free.
-func (l *pool) includedLeft(month uint32) int64 {
-	left := int64(l.Seats.Metering.IncludedUses)
-	if l.taken.Month == month {
-		left -= l.taken.Included
+func (p *pool) includedLeft(month uint32) int64 {
+	left := int64(p.Metering.IncludedUses)
+	for _, l := range p.supplies {
+		if left > 0 && l.taken.Month == month {
+			left -= l.taken.Included
+		}
 	}
 	return max(0, left)
 }

@@ -109,7 +109,7 @@ func (m *Machine) resume(t *tenant) {
 	m.admission.Lock()
 	s.tenants[t.name] = t
 	m.admission.Unlock()
-	for _, pool := range t.licenseByNumber {
+	for pool := range t.pools() {
 		if pool.heapPos < 0 && len(pool.leases) > 0 {
 			pool.bound, pool.heapPos = pool.leases[0].bound, int32(len(s.due))
 			s.due = append(s.due, pool)

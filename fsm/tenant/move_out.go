@@ -145,7 +145,7 @@ func (e *export) beginRound(m *Machine) error {
 		if t != nil && t.place == placeFenced {
 			own := license.Record{Key: arrivingKey(0, 0), Value: txn.Append(nil, t.record(), m.store.Format())}
 			end = &license.Page{Records: []license.Record{own}, ClockMillis: m.state.clock, Leases: int64(len(t.leases.byID))}
-			for _, pool := range t.licenseByNumber {
+			for pool := range t.pools() {
 				end.Seats += pool.seats.InUse()
 			}
 		}

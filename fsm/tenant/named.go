@@ -23,19 +23,66 @@ type namedUser struct {
 	number uint64
 }
 
-// hasRoomFor reports whether a user is among a license's named users, or can become one.
-func (l *pool) hasRoomFor(user string) bool {
-	return l.Seats.NamedUsers == 0 || l.seating.named[user] != nil || len(l.seating.named) < int(l.Seats.NamedUsers)
+// admits reports whether a license is for anybody, or a user is among its pool's named users or can become one. Of a
+// list that is longer than the licenses allow, those count who were named first.
+func (l *supply) admits(user string) bool {
+	if l.Seats.NamedUsers == 0 {
+		return true
+	}
+	p, st := l.pool, l.pool.seated()
+	u := st.named[user]
+	if u == nil || len(st.named) <= p.named || !p.pooled {
+		return u != nil || len(st.named) < p.named
+	}
+	if st.namedUpTo == 0 && p.named > 0 {
+		numbers := make([]uint64, 0, len(st.named))
+		for _, u := range st.named { // sorted below
+			numbers = append(numbers, u.number)
+		}
+		slices.Sort(numbers)
+		st.namedUpTo = numbers[p.named-1]
+	}
+	return u.number <= st.namedUpTo
 }
 
-// name adds a user to a license's named users, if it has such.
-func (m *Machine) name(l *pool, user string) {
-	if l.Seats.NamedUsers == 0 || l.seating.named[user] != nil {
-		return
+// sparingNames puts the licenses for named users last, unless a user is named already.
+func (p *pool) sparingNames(licenses []*supply, user string) []*supply {
+	if len(licenses) > 1 && p.named > 0 && p.seating.named[user] == nil {
+		slices.SortStableFunc(licenses, func(a, b *supply) int { return first(a.Seats.NamedUsers == 0, b.Seats.NamedUsers == 0) })
 	}
-	u := &namedUser{namedRecord{l.number, user, m.state.clock}, m.nextNumber(l.tenant)}
-	l.seating.named[user] = u
-	m.put(layout.Key48(nil, layout.PrefixNamed, l.tenant.number, u.number), &u.namedRecord)
+	return licenses
+}
+
+// nameFor names the user of a lease that has seats of a license for named users, if there is room.
+func (m *Machine) nameFor(l *lease) {
+	p := l.pool
+	if p.named > 0 && len(p.seating.named) < p.named &&
+		slices.ContainsFunc(l.stakes(), func(s stake) bool { return p.tenant.supply(s.License).Seats.NamedUsers > 0 }) {
+		m.name(p, l.asker().user, m.state.clock)
+	}
+}
+
+// name adds a user to a pool's named users.
+func (m *Machine) name(p *pool, user string, since int64) {
+	if st := p.seated(); st.named[user] == nil {
+		u := &namedUser{namedRecord{p.number, user, since}, m.nextNumber(p.tenant)}
+		st.named[user], st.namedUpTo = u, 0
+		m.put(layout.Key48(nil, layout.PrefixNamed, p.tenant.number, u.number), &u.namedRecord)
+	}
+}
+
+func (m *Machine) unname(p *pool, u *namedUser) {
+	delete(p.seating.named, u.User)
+	p.seating.namedUpTo = 0
+	m.store.Delete(layout.Key48(nil, layout.PrefixNamed, p.tenant.number, u.number))
+}
+
+// mostNamed returns how many names the list of a license's pool can have, with that license in force.
+func (l *supply) mostNamed() int {
+	if l.serving && l.Seats.NamedUsers > 0 {
+		return l.pool.named
+	}
+	return int(l.Seats.NamedUsers)
 }
 
 func (st *seating) sortedNamed() (all []*namedUser) {
@@ -45,17 +92,17 @@ func (st *seating) sortedNamed() (all []*namedUser) {
 	return all
 }
 
-func (l *pool) namedUsers() *license.NamedUsers {
-	shown := &license.NamedUsers{Max: int64(l.Seats.NamedUsers), ChangeDays: int64(l.Seats.NamedChangeDays)}
-	if shown.Max > 0 {
-		for _, u := range l.seating.sortedNamed() {
+func (l *supply) namedUsers() *license.NamedUsers {
+	shown := &license.NamedUsers{Max: int64(l.mostNamed()), ChangeDays: int64(l.Seats.NamedChangeDays)}
+	if shown.Max > 0 && l.pool.seating != nil {
+		for _, u := range l.pool.seating.sortedNamed() {
 			shown.Users = append(shown.Users, license.NamedUser{User: u.User, SinceMillis: u.SinceMillis})
 		}
 	}
 	return shown
 }
 
-// applyNamedUsers replaces a license's named users. Those who stay keep the time since when they are named.
+// applyNamedUsers replaces the named users of a license's pool. Those who stay keep the time since when they are named.
 func (m *Machine) applyNamedUsers(t *tenant, p *license.PutNamedUsers) (*license.NamedUsers, error) {
 	_, actor, code := m.asker(t, &p.By, core.ActManageSettings)
 	l, users := t.licenses[p.LicenseID], slices.Compact(slices.Sorted(slices.Values(p.Users)))
@@ -66,30 +113,39 @@ func (m *Machine) applyNamedUsers(t *tenant, p *license.PutNamedUsers) (*license
 		return &license.NamedUsers{Code: core.NotFound, Detail: core.WhyLicenseMissing.Text()}, nil
 	case l.Seats.NamedUsers == 0:
 		return &license.NamedUsers{Code: core.InvalidField, Detail: core.WhyNoNamedUsers.Text()}, nil
-	case len(users) > int(l.Seats.NamedUsers):
-		return &license.NamedUsers{Code: core.InvalidField, Detail: core.WhyTooMany.In("users", l.Seats.NamedUsers)}, nil
 	}
-	leaving := slices.DeleteFunc(l.seating.sortedNamed(), func(u *namedUser) bool {
+	if m.catchUp(l); len(users) > l.mostNamed() {
+		return &license.NamedUsers{Code: core.InvalidField, Detail: core.WhyTooMany.In("users", l.mostNamed())}, nil
+	}
+	pool := l.pool
+	leaving := slices.DeleteFunc(pool.seated().sortedNamed(), func(u *namedUser) bool {
 		_, stays := slices.BinarySearch(users, u.User)
 		return stays
 	})
+	beyond := 0 // so many can go at any time
+	if pool.pooled {
+		beyond = len(pool.seating.named) - l.mostNamed()
+	}
 	for _, u := range leaving {
 		if until := u.SinceMillis + int64(l.Seats.NamedChangeDays)*millisPerDay; until > m.state.clock {
-			return &license.NamedUsers{Code: core.InvalidField, Detail: core.WhyNamedLately.In("users", u.User, rfc3339(until))}, nil
+			if beyond--; beyond < 0 {
+				return &license.NamedUsers{Code: core.InvalidField, Detail: core.WhyNamedLately.In("users", u.User, rfc3339(until))}, nil
+			}
 		}
 	}
 	for _, u := range leaving {
-		delete(l.seating.named, u.User)
-		m.store.Delete(layout.Key48(nil, layout.PrefixNamed, t.number, u.number))
+		m.unname(pool, u)
 	}
 	for _, user := range users {
-		m.name(l, user)
+		m.name(pool, user, m.state.clock)
 	}
 	m.entry = license.Audit{
 		Action: actionNamedUsers, Result: audit.Success, LicenseID: l.ID, ProductID: l.ProductID, Count: int64(len(users)), Actor: actor, Address: p.By.Address,
 	}
 	m.recordAudit(t)
-	m.stir(l)
+	if m.stir(pool); pool.pooled {
+		m.unsettle(pool)
+	}
 	return l.namedUsers(), nil
 }
 

@@ -17,7 +17,7 @@ func (q *question) nextUses(ask *license.ListNextUses) (page *license.NextUses, 
 	page = &license.NextUses{}
 	page.Code, err = q.read(func(v view) error {
 		now, all := max(v.state.clock, min(ask.NowMillis, calendar.End)), v.tenant.licenseOrder
-		from, found := slices.BinarySearchFunc(all, ask.Cursor, func(l *pool, id string) int { return strings.Compare(string(l.ID), id) })
+		from, found := slices.BinarySearchFunc(all, ask.Cursor, func(l *supply, id string) int { return strings.Compare(string(l.ID), id) })
 		if found {
 			from++
 		}
@@ -29,9 +29,10 @@ func (q *question) nextUses(ask *license.ListNextUses) (page *license.NextUses, 
 				page.Next = string(page.Items[len(page.Items)-1].LicenseID)
 				break
 			}
+			outcome, by := v.state.nextOutcome(l, now)
 			page.Items = append(page.Items, license.NextUse{
-				LicenseID: l.ID, Outcome: v.state.nextOutcome(l, now), PriceMinor: l.overageFee(now), Currency: l.Currency,
-				Metering: l.Seats.Metering, IncludedLeft: l.includedLeft(grainMonth.number(now)),
+				LicenseID: l.ID, Outcome: outcome, PriceMinor: by.overageFee(now), Currency: l.Currency,
+				Metering: l.Seats.Metering, IncludedLeft: l.pool.includedLeft(grainMonth.number(now)),
 			})
 		}
 		return nil
@@ -39,33 +40,37 @@ func (q *question) nextUses(ask *license.ListNextUses) (page *license.NextUses, 
 	return page, err
 }
 
-// nextOutcome decides a checkout of one seat by somebody who has none and whom no rule names, without changing anything.
-func (s *state) nextOutcome(l *pool, now int64) string {
-	taken, month := l.seats, grainMonth.number(now)
-	if l.seating != nil {
-		taken = l.takenFrom(&fit{}, nil, &ahead{})
+// nextOutcome decides a checkout of one seat by somebody who has none, whom no rule names and whom a license would serve,
+// without changing anything. It also returns whose overage that would be.
+func (s *state) nextOutcome(l *supply, now int64) (outcome string, by *supply) {
+	p, month := l.pool, grainMonth.number(now)
+	licenses := slices.DeleteFunc(slices.Clone(p.force), func(o *supply) bool {
+		return o != l && (o.Seats.NamedUsers > 0 && l.Seats.NamedUsers == 0 || o.constraint != nil && o.Constraint != l.Constraint)
+	})
+	taken, e := p.open(licenses, &fit{}, nil, &ahead{})
+	_, overage, code := taken.Grant(e, 1, !l.tenant.rules.DenyOverage)
+	if code != core.OK || len(licenses) == 0 {
+		return license.NextRefused, l
 	}
-	_, overage, code := taken.Grant(l.entitlement(), 1, !l.tenant.rules.DenyOverage)
-	switch {
-	case code != core.OK:
-		return license.NextRefused
-	case overage == 0:
-		return license.NextCommitted
-	case l.belowPaidPeak(now):
-		return license.NextPaid
-	case month == s.now[grainMonth].number && s.capPassed(l.tenant, &key{}, l, 1):
-		return license.NextRefused
-	case l.includedLeft(month) > 0:
-		return license.NextIncluded
+	if overage == 0 {
+		return license.NextCommitted, l
 	}
-	return license.NextCharged
+	stakes := s.stakesFor(licenses, core.Pool{Overage: 1}, nil, &ahead{})
+	switch by = p.tenant.supply(stakes[0].License); {
+	case p.tenant.rules.DenyKept && p.notInUse(licenses).Commit > 0:
+		return license.NextRefused, by
+	case p.belowPaidPeak(now):
+		return license.NextPaid, by
+	case month == s.now[grainMonth].number && s.capPassed(&key{}, p, stakes, 1):
+		return license.NextRefused, by
+	case p.includedLeft(month) > 0:
+		return license.NextIncluded, by
+	}
+	return license.NextCharged, by
 }
 
-// belowPaidPeak reports whether a license that is charged by its peak has been charged for one more seat than count now.
-func (l *pool) belowPaidPeak(now int64) bool {
-	if unit := l.Seats.Metering.Unit; l.seating == nil || unit != core.UnitPeakDay && unit != core.UnitPeakMonth {
-		return false
-	}
-	mt := l.seating.meters[""]
-	return mt != nil && now < mt.UntilMillis && l.seating.countedSeats("") < mt.Paid
+// belowPaidPeak reports whether a pool that is charged by its peak has been charged for one more seat than count now.
+func (p *pool) belowPaidPeak(now int64) bool {
+	mt := p.meter()
+	return mt != nil && !mt.byHours() && now < mt.UntilMillis && p.countedSeats("") < mt.Paid
 }

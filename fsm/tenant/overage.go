@@ -48,23 +48,23 @@ func (k *key) spend(month uint32, currency core.Currency, uses, minor int64) {
 	k.spent.Sums = append(k.spent.Sums, spend{currency, uses, minor})
 }
 
-// charge charges uses to a lease. Those that the license includes have the price 0.
-func (m *Machine) charge(t *tenant, k *key, l *pool, lease *lease, cause license.Cause, uses int64) {
+// charge charges uses of a license to a lease. Those that the pool includes have the price 0.
+func (m *Machine) charge(l *supply, lease *lease, cause license.Cause, uses int64) {
 	s := m.state
 	s.accrue(m.store, l)
-	included := min(uses, l.includedLeft(s.now[grainMonth].number))
+	included := min(uses, l.pool.includedLeft(s.now[grainMonth].number))
 	if included > 0 {
 		l.takenIn(s.now[grainMonth].number).Included += included
-		m.book(t, k, l, lease, cause, included, 0)
+		m.book(l, lease, cause, included, 0)
 	}
 	if uses > included {
-		m.book(t, k, l, lease, cause, uses-included, l.overageFee(s.clock))
+		m.book(l, lease, cause, uses-included, l.overageFee(s.clock))
 	}
 }
 
 // book writes an immutable overage record.
-func (m *Machine) book(t *tenant, k *key, l *pool, lease *lease, cause license.Cause, uses, fee int64) {
-	s := m.state
+func (m *Machine) book(l *supply, lease *lease, cause license.Cause, uses, fee int64) {
+	s, t, k, p := m.state, l.tenant, lease.key, l.pool
 	minor := license.Price(fee, uses)
 	l.usage.charged(uses, minor)
 	r := s.recentOf(l)
@@ -79,10 +79,29 @@ func (m *Machine) book(t *tenant, k *key, l *pool, lease *lease, cause license.C
 		Sequence: t.overageSequence, LicenseID: l.ID, LeaseID: core.LeaseID(lease.id), KeyID: k.ID,
 		Uses: uses, PriceMinor: fee, Currency: l.Currency, AtMillis: s.clock, Cause: m.causeNumber(t, cause),
 	}
+	if x := lease.extra; x != nil && (x.Kept > 0 || x.Waited) {
+		m.noteAvoidable(l, lease)
+	}
+	if p.timed() {
+		m.overage.Previous, p.LastCharge = p.LastCharge, license.ChargeRef{Month: s.now[grainMonth].number, Sequence: t.overageSequence}
+		m.keepPool(p)
+	}
 	m.keyBytes = layout.Key448(m.keyBytes, layout.PrefixOverage, t.number, s.now[grainMonth].number, t.overageSequence)
 	m.put(m.keyBytes, &m.overage)
 	m.openCharge(lease, uses)
 	m.warnCaps(t, k, l, uses, minor)
+}
+
+// noteAvoidable says in m.overage how much of it was for seats that were kept, and adds up what the tenant's rules could have declined.
+func (m *Machine) noteAvoidable(l *supply, lease *lease) {
+	o, x, month := &m.overage, lease.extra, l.takenIn(m.state.now[grainMonth].number)
+	o.Kept = min(o.Uses, x.Kept)
+	x.Kept -= o.Kept
+	month.KeptMinor = addUp(month.KeptMinor, license.Price(o.PriceMinor, o.Kept))
+	if x.Waited {
+		month.WaitingMinor = addUp(month.WaitingMinor, o.Cost())
+	}
+	m.state.touchLease(lease)
 }
 
 // forget drops whatever has become too old. It runs at the start of every entry.

@@ -9,7 +9,7 @@ import (
 )
 
 // overageFee returns what an overage use costs at a time.
-func (l *pool) overageFee(clock int64) int64 {
+func (l *supply) overageFee(clock int64) int64 {
 	if clock < l.Former.UntilMillis {
 		return l.Former.OverageFeeMinor
 	}

@@ -46,7 +46,7 @@ func (m *Machine) applyProvision(t *tenant, p *license.Provision) (*license.Ack,
 	}
 	notice := m.noticeFor(t, p, p.Notice)
 	l.Notified = notice.Email != "" && l.Status != core.LicenseRevoked
-	t.order([]*pool{m.provision(t, l)})
+	t.order([]*supply{m.provision(t, l)})
 	m.state.touchTenant(t)
 	if l.Status != core.LicenseRevoked {
 		if err := m.announceProvisioned(t, []*license.License{l}, p.VendorName); err != nil {
@@ -61,7 +61,7 @@ func (m *Machine) applyProvision(t *tenant, p *license.Provision) (*license.Ack,
 
 // refuseProvision checks a revision against the current state. If it is refused, m.ack has the
 // reason.
-func (m *Machine) refuseProvision(t *tenant, known *pool, l *license.License) bool {
+func (m *Machine) refuseProvision(t *tenant, known *supply, l *license.License) bool {
 	if code, detail := m.checkLicense(l); code != core.OK {
 		m.acked(code, detail)
 		return true
@@ -100,21 +100,27 @@ func (t *tenant) foreign(l *license.License) core.LicenseID {
 }
 
 // revise replaces the changeable fields of a license, effective from now on.
-func (m *Machine) revise(t *tenant, l *pool, next *license.License, vendor string) {
+func (m *Machine) revise(t *tenant, l *supply, next *license.License, vendor string) {
+	m.catchUp(l)
 	m.state.accrue(m.store, l)
-	next.VendorID, next.ProductID, next.Notified = l.VendorID, l.ProductID, l.Notified
-	if len(l.leases) > 0 || l.seating != nil && len(l.seating.meters) > 0 { // the contract began while the amendment was on its way
+	p, before := l.pool, l.License
+	next.VendorID, next.ProductID, next.Notified, next.AddOn = l.VendorID, l.ProductID, l.Notified, l.AddOn
+	if l.serving && (len(p.leases) > 0 || p.seating != nil && len(p.seating.meters) > 0) { // the contract began while the amendment was on its way
 		next.Seats.Metering = l.Seats.Metering
 	}
-	before := l.License
 	l.License = *next
 	m.state.shareTexts(l)
-	l.adoptTerms()
-	m.limitLingering(l)
-	m.stir(l)
+	if p.pooled {
+		l.noteEnd(m.state.clock, &before)
+		m.resupply(p)
+	} else {
+		p.survey()
+		m.limitLingering(p)
+		m.stir(p)
+	}
 	m.storeLicense(l)
 	m.statusEvent(t, before.Status, &l.License)
-	before.Status, before.Revision = l.Status, l.Revision
+	before.Status, before.Revision, before.EndedMillis = l.Status, l.Revision, l.EndedMillis
 	if before == l.License {
 		return
 	}

@@ -57,7 +57,7 @@ func (q *question) usage(ask *license.ListUsage) (*license.UsagePage, error) {
 }
 
 // usageOf reads a license's record for a period from memory or from disk.
-func (v view) usageOf(l *pool, g grain, number uint32) (usageRecord, error) {
+func (v view) usageOf(l *supply, g grain, number uint32) (usageRecord, error) {
 	u, inMemory := v.state.usageIn(l, g, number)
 	if inMemory {
 		return u, nil

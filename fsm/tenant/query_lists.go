@@ -54,18 +54,16 @@ func (q *question) licenses(ask *license.ListLicenses) (*license.LicensePage, er
 
 // licensesAfter returns the index of the first license with a larger id.
 func (t *tenant) licensesAfter(cursor string) int {
-	i, found := slices.BinarySearchFunc(t.licenseOrder, cursor, func(l *pool, id string) int { return strings.Compare(string(l.ID), id) })
+	i, found := slices.BinarySearchFunc(t.licenseOrder, cursor, func(l *supply, id string) int { return strings.Compare(string(l.ID), id) })
 	if found {
 		i++
 	}
 	return i
 }
 
-func (s *state) shown(l *pool) license.LicenseState {
+func (s *state) shown(l *supply) license.LicenseState {
 	shown := license.LicenseState{License: l.License, CommitInUse: l.seats.Commit, OverageInUse: l.seats.Overage}
-	if l.seating != nil {
-		l.seating.show(l, &shown)
-	}
+	l.pool.show(l, &shown)
 	shown.License.Status = l.statusAt(s.clock)
 	month := s.now[grainMonth].number
 	if u, running := s.usageIn(l, grainMonth, month); running {
@@ -133,7 +131,8 @@ func (q *question) leases(ask *license.ListLeases) (*license.LeasePage, error) {
 }
 
 func wantsLease(ask *license.ListLeases, l *lease) bool {
-	return (ask.LicenseID == "" || l.pool.ID == ask.LicenseID) && (ask.User == "" || l.user == ask.User)
+	return (ask.User == "" || l.user == ask.User) &&
+		(ask.LicenseID == "" || slices.ContainsFunc(l.stakes(), func(s stake) bool { return l.pool.tenant.supply(s.License).ID == ask.LicenseID }))
 }
 
 // keys answers QueryKeys.

@@ -75,10 +75,10 @@ func (u *useScan) advance(m *Machine) error {
 }
 
 // look sums the licenses for a product when it comes to the first of them.
-func (u *useScan) look(s *state, first *pool) {
+func (u *useScan) look(s *state, first *supply) {
 	now := max(s.clock, u.Access.NowMillis)
 	month := grainMonth.number(now)
-	counts := func(l *pool) bool {
+	counts := func(l *supply) bool {
 		return l.VendorID == first.VendorID &&
 			(l.seats.InUse() > 0 || l.usage.Period == month && l.usage.used() || !u.UsedOnly && l.inForce(now))
 	}
@@ -100,16 +100,15 @@ func (u *useScan) look(s *state, first *pool) {
 
 // addUse adds a license to the sum of its product. The machine's clock stands still without writes,
 // so now may be in a later month.
-func (s *state) addUse(sum *license.ProductUse, l *pool, now int64) {
+func (s *state) addUse(sum *license.ProductUse, l *supply, now int64) {
 	if l.inForce(now) {
 		sum.Total += l.Total
 		sum.CommitQty += l.CommitQty
 	}
 	sum.CommitInUse += l.seats.Commit
 	sum.OverageInUse += l.seats.Overage
-	if l.seating != nil {
-		sum.Waiting += int64(len(l.seating.waiting))
-	}
+	shown := s.shown(l)
+	sum.Waiting += shown.Waiting
 	at := slices.IndexFunc(sum.OverageCosts, func(c license.Cost) bool { return c.Currency == l.Currency })
 	if at < 0 {
 		at, sum.OverageCosts = len(sum.OverageCosts), append(sum.OverageCosts, license.Cost{Currency: l.Currency})
@@ -128,7 +127,6 @@ func (s *state) addUse(sum *license.ProductUse, l *pool, now int64) {
 			sum.OtherRefusals += r.Count
 		}
 	}
-	shown := s.shown(l)
 	sum.OverageUses += shown.OverageUses
 	sum.OverageCosts[at].Minor = addUp(sum.OverageCosts[at].Minor, shown.OverageMinor)
 }

@@ -11,6 +11,7 @@ import (
 func init() {
 	leave := handle(license.OpLeaveQueue, (*Machine).applyLeaveQueue)
 	leave.byKey, leave.small = true, true
+	handle(license.OpEndHold, (*Machine).applyEndHold).small = true
 }
 
 // Actions in audit records.
@@ -18,6 +19,7 @@ const (
 	actionJoin        = "queue.join"
 	actionOffer       = "queue.offer"
 	actionLeave       = "queue.leave"
+	actionRemove      = "queue.remove"
 	actionTicketEnded = "queue.expire"
 )
 
@@ -26,133 +28,15 @@ var (
 	offerLife  = core.OfferLife.Milliseconds()
 )
 
-// rank returns the priority of a checkout in the queue. One that doesn't wait comes after all that do.
-func (m *Machine) rank(a *attempt) int64 {
-	if !a.options.Waits {
-		return math.MinInt64
-	}
-	first := a.pools[0]
-	return first.seating.rules.fit(first.tenant, a.asker).priority
-}
-
-// aheadOf returns which free seats are kept for the tickets of a priority or a higher one.
-func (m *Machine) aheadOf(lic *pool, priority int64) *ahead {
-	kept := &ahead{}
-	for _, h := range lic.seating.waiting {
-		if h.Priority < priority {
-			break
-		}
-		if m.hasChance(lic, h, kept) {
-			q := m.quote(lic, h.want(), kept)
-			m.keepFor(lic, h, &q, kept)
-		}
-	}
-	return kept
-}
-
-// hasChance reports whether any free seat of a pool could be a ticket's. In a long queue, few have to be
-// looked at more closely.
-func (m *Machine) hasChance(lic *pool, h *hold, kept *ahead) bool {
-	st := lic.seating
+// rank returns the priority of a checkout in a pool's queue. One that doesn't wait comes after all that do.
+func (a *attempt) rank(p *pool) int64 {
 	switch {
-	case h.asker.key.ended(m.state.clock):
-		return false
-	case !kept.commit, h.AllowOverage && !kept.overage && m.mayHaveOverage(lic, h.want(), 1),
-		len(st.lingering) > 0 && st.lingering[h.asker.user] != nil, len(st.shares) > 0 && st.shares[lic.shareKey(h.want())] != nil:
-		return true
-	case st.unusedInAll() == 0 || lic.seats.Commit+st.aside.Commit >= lic.CommitQty:
-		return false
+	case !a.options.Waits:
+		return math.MinInt64
+	case !p.pooled:
+		p = a.pools[0]
 	}
-	return slices.ContainsFunc(st.rules.fit(lic.tenant, h.asker).reserves, func(rule uint32) bool {
-		return st.unused(rule) > 0 && !slices.Contains(kept.reserves, rule)
-	})
-}
-
-// keepFor keeps for a ticket what it waits for: room under a limit, or the free seats that it can use. Nothing is kept
-// while it depends on seats that linger for hours.
-func (m *Machine) keepFor(lic *pool, h *hold, q *quote, kept *ahead) {
-	w, gone := h.want(), int64(0)
-	if int64(lic.Seats.LingerSeconds) > int64(core.MaxWait.Seconds()) {
-		gone = lic.seating.lingered
-		for _, own := range lic.seating.lingering[h.asker.user] {
-			gone -= own.Commit
-		}
-	}
-	if q.code == core.SeatNotAllowed || !m.withinReach(lic, w, &q.fit, gone) {
-		return
-	}
-	if q.code == core.SeatLimitReached {
-		if !kept.commit {
-			setIn(&kept.room, q.over, kept.room[q.over]+h.Count)
-		}
-		return
-	}
-	kept.commit, kept.overage = true, kept.overage || m.mayHaveOverage(lic, w, 1)
-	for _, rule := range q.fit.reserves {
-		if !slices.Contains(kept.reserves, rule) {
-			kept.reserves = append(kept.reserves, rule)
-		}
-	}
-}
-
-// stir notes that tickets of a pool may be served now, or its watchers told. That happens at the end of the
-// command.
-func (m *Machine) stir(lic *pool) {
-	if lic.watchers != nil {
-		m.watched = append(m.watched, lic)
-	}
-	if st := lic.seating; st != nil && len(st.waiting) > 0 && !st.stirred {
-		st.stirred = true
-		m.stirred = append(m.stirred, lic)
-	}
-}
-
-// serveQueues makes the offers that have become possible.
-func (m *Machine) serveQueues() {
-	for i := 0; i < len(m.stirred); i++ { // an offer stirs the other queues of its ticket
-		lic := m.stirred[i]
-		if code, _ := lic.tenant.refuseStanding(); code == core.OK && lic.inForce(m.state.clock) {
-			m.serve(lic)
-		}
-		lic.seating.stirred = false
-	}
-	m.stirred = reuse(m.stirred)
-}
-
-// serve goes through a queue, and offers seats to each ticket that can have all that it wants.
-func (m *Machine) serve(lic *pool) {
-	m.state.accrue(m.store, lic)
-	st, kept := lic.seating, &ahead{}
-	for i := 0; i < len(st.waiting); {
-		h := st.waiting[i]
-		if !m.hasChance(lic, h, kept) {
-			i++
-			continue
-		}
-		q := m.quote(lic, h.want(), kept)
-		if !kept.commit && noSeat(q.code) && q.code != core.SeatLimitReached && m.reclaim(lic, h.want(), kept) {
-			q = m.quote(lic, h.want(), kept)
-		}
-		if q.code == core.OK {
-			m.offer(lic, h, &q)
-			continue
-		}
-		m.keepFor(lic, h, &q, kept)
-		i++
-	}
-}
-
-// offer sets seats aside for a ticket, which leaves its queues.
-func (m *Machine) offer(lic *pool, h *hold, q *quote) {
-	h.untrack()
-	m.stopLingering(lic, h.asker.user, q)
-	h.License, h.Commit, h.Overage, h.Paid = lic.number, q.commit, q.overage, q.paid
-	h.Tallies, h.UntilMillis = lic.seating.talliesFor(&q.fit, q.commit, q.overage), m.state.clock+offerLife
-	m.keepHold(h)
-	m.auditHold(actionOffer, h)
-	for _, number := range h.Licenses {
-		m.stir(h.pool(number))
-	}
+	return a.fitIn(p).priority
 }
 
 // continueTicket answers the checkout of a ticket. It reports whether there is one, or should have been.
@@ -167,7 +51,7 @@ func (m *Machine) continueTicket(t *tenant, k *key, c *license.Checkout) bool {
 	case h.BodyHash != c.BodyHash:
 		m.refuseCheckout(t, k, nil, core.IdempotencyKeyReused, core.LayerNone, "")
 	default:
-		if a := m.newAttempt(t, k, c, h); !m.claim(a) {
+		if a := m.newAttempt(t, k, c, h); !m.refuseRecounting(a) && !m.claim(a) {
 			m.wait(a)
 		}
 	}
@@ -180,10 +64,10 @@ func (m *Machine) claim(a *attempt) bool {
 	if h.waits() || !slices.Contains(a.pools, h.pool(h.License)) {
 		return false
 	}
-	lic := h.pool(h.License)
-	q := m.quote(lic, &a.want, m.aheadOf(lic, math.MinInt64))
+	p := h.pool(h.License)
+	q := m.quote(p, &a.want, m.aheadOf(p, math.MinInt64))
 	if q.code == core.OK {
-		m.seat(lic, a, &q)
+		m.seat(p, a, &q)
 	}
 	return q.code == core.OK
 }
@@ -199,49 +83,59 @@ func (m *Machine) wait(a *attempt) {
 		m.refuseAttempt(a)
 		return
 	}
-	same := h != nil && h.waits() && slices.Equal(h.Licenses, licenses)
 	if h == nil {
 		h = m.newHold(a.asker)
-		h.Count, h.AllowOverage, h.Priority, h.Licenses = a.count, a.overage, m.rank(a), licenses
+		h.Count, h.AllowOverage, h.Priority, h.Licenses = a.count, a.overage, a.rank(a.pools[0]), licenses
 		h.Intent, h.BodyHash, a.ticket = a.checkout.Intent, a.checkout.BodyHash, h
 		m.auditHold(actionJoin, h)
 	}
-	before := h.Licenses
-	h.untrack()
-	h.asker, h.User, h.Hostname, h.Project = a.asker, a.sent, a.sentHost, a.sentProject
-	h.Licenses, h.License, h.Commit, h.Overage, h.Paid, h.Tallies = licenses, 0, 0, 0, 0, nil
+	h.asker, h.User, h.Hostname, h.Project, h.Version = a.asker, a.sent, a.sentHost, a.sentProject, a.version
 	h.UntilMillis = m.state.clock + ticketLife
-	m.keepHold(h)
-	for _, number := range slices.Concat(licenses, before) {
-		if lic := h.pool(number); !same || lic.seating.waiting[0] == h { // the first looks whether time has made a difference
-			m.stir(lic)
-		}
-	}
-	if m.serveQueues(); !m.claim(a) {
+	m.requeue(h, licenses)
+	if m.settleStirred(); !m.claim(a) {
 		m.refuseEarlierAttempts(a.key, a.checkout)
 		ticket := m.state.publicTicket(h)
 		m.result = license.LeaseResult{Ticket: &ticket}
 	}
 }
 
-// worthWaitingFor returns the numbers of the licenses that may serve a checkout later. If there are none, it
+// requeue lets a ticket wait in the queues of some licenses' pools, without an offer.
+func (m *Machine) requeue(h *hold, licenses []uint32) {
+	before := h.Licenses
+	same := h.tracked && h.waits() && slices.Equal(before, licenses) && !slices.ContainsFunc(h.Places, func(at queuePlace) bool { return at.Parked })
+	if h.untrack(); !h.waits() {
+		m.free(h.pool(h.License), h.Tallies, h.Generation)
+	}
+	h.Licenses, h.License, h.Commit, h.Overage, h.Paid, h.Tallies, h.Stakes, h.Generation, h.Places = licenses, 0, 0, 0, 0, nil, nil, 0, nil
+	if m.state.pooling {
+		h.takePlace(h.pool(licenses[0]))
+	}
+	m.keepHold(h)
+	for _, number := range slices.Concat(licenses, before) {
+		if p := h.pool(number); !same || p.seating.ready[0] == h { // the first looks whether time has made a difference
+			m.stir(p)
+		}
+	}
+}
+
+// worthWaitingFor returns the numbers of the pools that may serve a checkout later. If there are none, it
 // has its refusal.
 func (m *Machine) worthWaitingFor(a *attempt) (licenses []uint32) {
-	for _, lic := range a.pools {
-		q := m.quote(lic, &a.want, &ahead{commit: true, overage: true})
+	for _, p := range a.pools {
+		q := m.quote(p, &a.want, &ahead{commit: true, overage: true})
 		switch {
 		case q.code != core.OK && !noSeat(q.code):
-		case q.code != core.OK && !m.withinReach(lic, &a.want, &q.fit, 0):
-			if q.code != core.SeatLimitReached {
+		case q.code != core.OK && !m.withinReach(p, &a.want, &q, 0):
+			if !q.limited() {
 				q = q.refused(core.LicenseUnavailable, core.WhyNeverEnough.Text())
 			}
-		case a.ticket == nil && len(lic.seating.waiting) >= core.MaxWaiting:
+		case a.ticket == nil && len(p.seating.waiting) >= core.MaxWaiting:
 			q = q.refused(core.LicenseUnavailable, core.WhyQueueFull.Text())
 		default:
-			licenses = append(licenses, lic.number)
+			licenses = append(licenses, p.number)
 			continue
 		}
-		if lic == a.by {
+		if a.by != nil && p == a.by.pool {
 			a.quote = q
 		}
 	}
@@ -259,9 +153,34 @@ func (m *Machine) applyLeaveQueue(t *tenant, p *license.LeaveQueue) (*license.Le
 	return &license.LeaseResult{Code: code, Layer: layer, Detail: k.refusal(code, &p.Caller, m.state.clock)}, nil
 }
 
+// applyEndHold ends a ticket or lingering seats at an administrator's request.
+func (m *Machine) applyEndHold(t *tenant, p *license.EndHold) (*license.Ack, error) {
+	_, actor, code := m.asker(t, &p.By, core.ActReleaseLease)
+	if code != core.OK {
+		return m.acked(code, ""), nil
+	}
+	var found []*hold
+	action := actionRemove
+	if h := t.seats.holds[p.Number]; h != nil && !h.isTicket() {
+		found, action = append(found, h), actionLingerRelease
+	}
+	for _, k := range t.keyByNumber { // two keys can choose the same intent
+		if h := t.seats.tickets[ticketKey{k, p.Intent}]; h != nil && p.Number == 0 {
+			found = append(found, h)
+		}
+	}
+	for _, h := range found {
+		m.describeHold(action, h)
+		m.entry.Actor, m.entry.Address = actor, p.By.Address
+		m.recordAudit(t)
+		m.dropHold(h)
+	}
+	return m.acked(core.OK, ""), nil
+}
+
 // giveUp ends a ticket that was not served. It is demand that found no seat, as a refusal is.
 func (m *Machine) giveUp(action string, h *hold) {
-	lic := h.pool(h.Licenses[0])
+	lic := h.pool(h.Licenses[0]).lead
 	m.countRefusal(lic, core.LicenseUnavailable)
 	lic.recent.of(turnedAway).count(h.User)
 	m.auditHold(action, h)

@@ -58,7 +58,7 @@ func (t *tenant) findTickets(k *key, ask *license.ListQueue, after uint64) (foun
 		holds = maps.Values(t.seats.holds)
 	}
 	for h := range holds {
-		of := ask.LicenseID == "" || lic != nil && (h.License == lic.number || h.waits() && slices.Contains(h.Licenses, lic.number))
+		of := ask.LicenseID == "" || lic != nil && h.isOf(lic)
 		if of && h.isTicket() != ask.Lingering && h.number > after && (k == nil || h.asker.key == k) {
 			found = append(found, h)
 		}
@@ -67,37 +67,56 @@ func (t *tenant) findTickets(k *key, ask *license.ListQueue, after uint64) (foun
 	return found
 }
 
+// isOf reports whether a hold has seats of a license, or waits for some.
+func (h *hold) isOf(l *supply) bool {
+	if !h.waits() {
+		return slices.ContainsFunc(h.stakes(), func(s stake) bool { return s.License == l.number })
+	}
+	return (l.serving || l == l.pool.lead) && slices.ContainsFunc(h.Licenses, func(number uint32) bool { return h.pool(number) == l.pool })
+}
+
 func (s *state) publicTicket(h *hold) license.Ticket {
-	number, place := h.License, 0
+	var lic *supply
+	place, priority := 0, h.Priority
 	if h.waits() {
-		for _, n := range h.Licenses {
-			if at, _ := slices.BinarySearchFunc(h.pool(n).seating.waiting, h, inQueue); place == 0 || at+1 < place {
-				number, place = n, at+1
+		for _, number := range h.Licenses {
+			p := h.pool(number)
+			if at, _ := slices.BinarySearchFunc(p.seating.waiting, h, p.inQueue); place == 0 || at+1 < place {
+				lic, place, priority = p.lead, at+1, h.positionIn(p).priority
 			}
 		}
+	} else {
+		lic = h.tenant().supply(h.License)
 	}
-	lic, until := h.pool(number), h.UntilMillis
-	if h.isTicket() {
-		until = max(until, s.leadSince+offerLife)
-	}
-	return license.Ticket{
+	ticket := license.Ticket{
 		Intent: h.Intent, LicenseID: lic.ID, ProductID: lic.ProductID, KeyID: h.asker.key.ID, User: h.User, Hostname: h.Hostname, Project: h.Project,
-		Count: h.seats(), Priority: h.Priority, Place: int64(place), EstimateMillis: lic.estimate(int64(place), h.Count),
-		QueuedMillis: h.SinceMillis, ExpiresMillis: until,
+		Count: h.seats(), Priority: priority, Place: int64(place), EstimateMillis: lic.pool.estimate(int64(place), h.Count),
+		QueuedMillis: h.SinceMillis, ExpiresMillis: h.UntilMillis,
 	}
+	if h.isTicket() {
+		ticket.ExpiresMillis = max(h.UntilMillis, s.leadSince+offerLife)
+	} else {
+		ticket.Number = h.number
+	}
+	return ticket
 }
 
 // estimate returns how long it takes until the tickets up to a place have their seats, if each of the others
 // wants one and seats are held as long as they were this month; −1: no lease has ended yet.
-func (l *pool) estimate(place, count int64) int64 {
-	ended := l.usage.CommitCheckouts + l.usage.OverageCheckouts - int64(len(l.leases))
+func (p *pool) estimate(place, count int64) int64 {
+	ended, seatMillis := -int64(len(p.leases)), int64(0)
+	for _, l := range p.supplies {
+		if u := &l.usage; u.Period >= p.lead.usage.Period {
+			ended, seatMillis = ended+u.CommitCheckouts+u.OverageCheckouts, seatMillis+u.SeatMillis
+		}
+	}
 	switch {
 	case place == 0:
 		return 0
 	case ended <= 0:
 		return -1
 	}
-	taken := l.seats.InUse() + l.seating.aside.InUse()
-	held, wanted := l.usage.SeatMillis/ended+int64(l.Seats.LingerSeconds)*1000, max(1, place-1+count-max(0, l.CommitQty-taken))
+	taken := p.taken().InUse()
+	held, wanted := seatMillis/ended+int64(p.lingerSeconds())*1000, max(1, place-1+count-max(0, p.limit.CommitQty-taken))
 	return license.Price(held/max(1, taken), wanted) // which can't overflow
 }

@@ -11,11 +11,11 @@ import (
 // TestFullQueueTakesNoNewTicket, but keeps those that it has. Filling one by checkouts would take long.
 func TestFullQueueTakesNoNewTicket(t *testing.T) {
 	m := &Machine{state: newState()}
-	lic := &pool{number: 1, tenant: newTenant("acme", 1), seats: core.Pool{Commit: 1}}
+	lic := &supply{number: 1, tenant: newTenant("acme", 1), seats: core.Pool{Commit: 1}}
 	lic.Total, lic.CommitQty = 1, 1
 	waitsIn := func(waiting int, ticket *hold) ([]uint32, quote) {
 		lic.seated().waiting = make([]*hold, waiting)
-		a := &attempt{want: want{asker: newAsker(&key{}, "ann", "", ""), count: 1, ticket: ticket}, pools: []*pool{lic}, by: lic}
+		a := &attempt{want: want{asker: newAsker(&key{}, "ann", "", ""), count: 1, ticket: ticket}, pools: []*supply{lic}, by: lic}
 		licenses := m.worthWaitingFor(a)
 		return licenses, a.quote
 	}

@@ -9,6 +9,7 @@ import (
 
 //go:generate go run github.com/tinylib/msgp@v1.6.5 -file=records.go -o=records_gen.go -io=false -tests=false -unexported
 //msgp:limit arrays:65536 maps:0
+//msgp:shim work as:uint8 using:uint8/work mode:cast
 //msgp:shim core.Currency as:string using:string/core.Currency mode:cast
 //msgp:shim core.EndReason as:uint8 using:uint8/core.EndReason mode:cast
 //msgp:shim core.LicenseID as:string using:string/core.LicenseID mode:cast
@@ -66,11 +67,13 @@ type tenantRecord struct {
 
 // keyUseRecord is the recent use of a key.
 //
-//msgp:tuple keyUseRecord
+//msgp:vartuple keyUseRecord
 type keyUseRecord struct {
 	LastUsedMillis int64
 	Minute         windowRecord // checkouts by second
 	Hour           windowRecord // checkouts by minute
+	// Releasing is the id of the next lease to look at, while those of a revoked key are released; 0: none are.
+	Releasing uint64 `since:"3"`
 }
 
 // windowRecord counts events per slot, beginning with slot First, see window.go. The first and
@@ -103,6 +106,9 @@ type takenRecord struct {
 	// EarlierMinor sums charges of earlier months, which do not count toward this month's caps.
 	EarlierMinor int64 `since:"2"`
 	Included     int64 `since:"2"` // how many of the license's included uses are spent
+	// What was charged to checkouts that waited, and while committed seats were kept for others.
+	WaitingMinor int64 `since:"3"`
+	KeptMinor    int64 `since:"3"`
 }
 
 // usersRecord is a userSet as stored.
@@ -174,6 +180,7 @@ type leaseRecord struct {
 	BodyHash       uint64
 	TakenOver      int64       `since:"2"` // of CommitSeats: granted as overage
 	Extra          *leaseExtra `since:"2"` // nil: a plain lease
+	Version        string      `since:"3"` // of the application
 }
 
 // leaseExtra is what a plain lease doesn't have.
@@ -192,7 +199,73 @@ type leaseExtra struct {
 	FreeUntilMillis int64
 	Uncounted       int64
 	Counting        bool
-	Person          string // whose meter that is; empty: the license's
+	Person          string // whose meter that is; empty: the pool's
+
+	Stakes     []stake  `since:"3"` // nil: all seats are of the lease's license
+	Standby    []uint32 `since:"3"` // reservations that name the lease, if it has seats that none counts
+	Generation uint32   `since:"3"` // of the pool's rules that Tallies and Standby refer to
+	Spared     int64    `since:"3"` // overage seats that a person's meter leaves out, since committed ones are not in use
+	Kept       int64    `since:"3"` // overage seats to be charged that were granted while committed ones were kept
+	Waited     bool     `since:"3"` // it took overage with a checkout that would have waited
+	Shortened  bool     `since:"3"` // it is borrowed for less time than was asked for
+}
+
+// stake is the seats that a lease or a hold has of one license.
+//
+//msgp:tuple stake
+type stake struct {
+	License uint32
+	Commit  int64
+	Overage int64
+}
+
+// poolRecord is what a pool has of its own, see pool.go.
+//
+//msgp:vartuple poolRecord
+type poolRecord struct {
+	SettledMillis int64            // it serves from the licenses that were in force then
+	Metering      license.Metering // theirs, or that of the last ones
+	LastCharge    license.ChargeRef
+
+	// What is left to do after a change, see settle.go.
+	Work       work
+	Cursor     uint64 // the last lease or hold that was reviewed
+	Generation uint32 // rises when the indexes of the rules that count seats change their meaning
+	Recounting bool   // some leases or holds are not counted for this generation yet
+}
+
+// work is a step of settling a pool. Values are stored.
+type work uint8
+
+const (
+	workNone work = iota
+	workLeases
+	workHolds
+	workOffers
+)
+
+// restartRecord is a lease that may turn out to have continued a dead one of its holder, see restart.go.
+//
+//msgp:tuple restartRecord
+type restartRecord struct {
+	License      uint32
+	Key          uint32
+	User         string
+	Seats        int64 // that have continued none yet
+	Overage      int64 // as granted
+	IssuedMillis int64
+	From         reading // when it began to count
+	To           reading // when it ended; zero: it lives
+}
+
+// reading is the state of a pool's meter at a time.
+//
+//msgp:tuple reading
+type reading struct {
+	AtMillis    int64
+	UntilMillis int64
+	SeatMillis  int64
+	BusyMillis  int64
 }
 
 // tally is what a lease or a hold counts for in a rule that reserves or limits seats.
@@ -222,16 +295,33 @@ type holdRecord struct {
 	Priority     int64
 	Intent       [16]byte
 	BodyHash     uint64
-	Licenses     []uint32 // that can serve it
+	Licenses     []uint32 // one of each pool that can serve it
 
 	License uint32 // whose seats are set aside; 0: none yet
 	Commit  int64
 	Overage int64
 	Paid    int64 // of Overage: uses that go on
 	Tallies []tally
+
+	Version    string       `since:"3"` // of the application
+	Places     []queuePlace `since:"3"` // of a ticket that waits, one for each of Licenses
+	Stakes     []stake      `since:"3"` // nil: all seats are of License
+	Generation uint32       `since:"3"` // of the pool's rules that Tallies refer to
 }
 
-// meterRecord is the running period of a person's or a license's overage, see meter.go.
+// queuePlace is what a pool's rules say about a ticket in its queue.
+//
+//msgp:tuple queuePlace
+type queuePlace struct {
+	Priority int64
+	Reserves []uint32
+	// A Parked ticket waits for room under the limit that Rule and Name identify, see park.go.
+	Parked bool
+	Rule   uint32
+	Name   string
+}
+
+// meterRecord is the running period of a person's or a pool's overage, see meter.go.
 //
 //msgp:vartuple meterRecord
 type meterRecord struct {
@@ -241,9 +331,11 @@ type meterRecord struct {
 	Paid          int64 // uses charged for the period
 	SeatMillis    int64 // in the period, up to ChangedMillis; only if hours are counted
 	ChangedMillis int64
+	Seats         int64 `since:"3"` // that have counted since ChangedMillis; not in a person's meter
+	BusyMillis    int64 `since:"3"` // like SeatMillis: the time in which any seat counted
 }
 
-// namedRecord is a named user of a license.
+// namedRecord is a named user of a pool.
 //
 //msgp:tuple namedRecord
 type namedRecord struct {

@@ -390,8 +390,8 @@ func (z *gatheredRecord) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *holdRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 17
-	o = append(o, 0xdc, 0x0, 0x11)
+	// array header, size 21
+	o = append(o, 0xdc, 0x0, 0x15)
 	o = msgp.AppendUint32(o, z.Key)
 	o = msgp.AppendString(o, z.User)
 	o = msgp.AppendString(o, z.Hostname)
@@ -419,6 +419,24 @@ func (z *holdRecord) MarshalMsg(b []byte) (o []byte, err error) {
 			return
 		}
 	}
+	o = msgp.AppendString(o, z.Version)
+	o = msgp.AppendArrayHeader(o, uint32(len(z.Places)))
+	for za0004 := range z.Places {
+		o, err = z.Places[za0004].MarshalMsg(o)
+		if err != nil {
+			err = msgp.WrapError(err, "Places", za0004)
+			return
+		}
+	}
+	o = msgp.AppendArrayHeader(o, uint32(len(z.Stakes)))
+	for za0005 := range z.Stakes {
+		// array header, size 3
+		o = append(o, 0x93)
+		o = msgp.AppendUint32(o, z.Stakes[za0005].License)
+		o = msgp.AppendInt64(o, z.Stakes[za0005].Commit)
+		o = msgp.AppendInt64(o, z.Stakes[za0005].Overage)
+	}
+	o = msgp.AppendUint32(o, z.Generation)
 	return
 }
 
@@ -601,6 +619,92 @@ func (z *holdRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		z.Version, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Version")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		var zb0004 uint32
+		zb0004, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Places")
+			return
+		}
+		if zb0004 > z0b4f9ce8limitArrays {
+			err = msgp.ErrLimitExceeded
+			return
+		}
+		if cap(z.Places) >= int(zb0004) {
+			z.Places = (z.Places)[:zb0004]
+		} else {
+			z.Places = make([]queuePlace, zb0004)
+		}
+		for za0004 := range z.Places {
+			bts, err = z.Places[za0004].UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Places", za0004)
+				return
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		var zb0005 uint32
+		zb0005, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Stakes")
+			return
+		}
+		if zb0005 > z0b4f9ce8limitArrays {
+			err = msgp.ErrLimitExceeded
+			return
+		}
+		if cap(z.Stakes) >= int(zb0005) {
+			z.Stakes = (z.Stakes)[:zb0005]
+		} else {
+			z.Stakes = make([]stake, zb0005)
+		}
+		for za0005 := range z.Stakes {
+			var zb0006 uint32
+			zb0006, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Stakes", za0005)
+				return
+			}
+			if zb0006 != 3 {
+				err = msgp.ArrayError{Wanted: 3, Got: zb0006}
+				return
+			}
+			z.Stakes[za0005].License, bts, err = msgp.ReadUint32Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Stakes", za0005, "License")
+				return
+			}
+			z.Stakes[za0005].Commit, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Stakes", za0005, "Commit")
+				return
+			}
+			z.Stakes[za0005].Overage, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Stakes", za0005, "Overage")
+				return
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Generation, bts, err = msgp.ReadUint32Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Generation")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -619,14 +723,19 @@ func (z *holdRecord) Msgsize() (s int) {
 	for za0003 := range z.Tallies {
 		s += z.Tallies[za0003].Msgsize()
 	}
+	s += msgp.StringPrefixSize + len(z.Version) + msgp.ArrayHeaderSize
+	for za0004 := range z.Places {
+		s += z.Places[za0004].Msgsize()
+	}
+	s += msgp.ArrayHeaderSize + (len(z.Stakes) * (24 + msgp.Uint32Size + msgp.Int64Size + msgp.Int64Size)) + msgp.Uint32Size
 	return
 }
 
 // MarshalMsg implements msgp.Marshaler
 func (z *keyUseRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 3
-	o = append(o, 0x93)
+	// array header, size 4
+	o = append(o, 0x94)
 	o = msgp.AppendInt64(o, z.LastUsedMillis)
 	// array header, size 2
 	o = append(o, 0x92)
@@ -642,6 +751,7 @@ func (z *keyUseRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	for za0002 := range z.Hour.Counts {
 		o = msgp.AppendUint32(o, z.Hour.Counts[za0002])
 	}
+	o = msgp.AppendUint64(o, z.Releasing)
 	return
 }
 
@@ -653,87 +763,109 @@ func (z *keyUseRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err)
 		return
 	}
-	if zb0001 != 3 {
-		err = msgp.ArrayError{Wanted: 3, Got: zb0001}
-		return
-	}
-	z.LastUsedMillis, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "LastUsedMillis")
-		return
-	}
-	var zb0002 uint32
-	zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Minute")
-		return
-	}
-	if zb0002 != 2 {
-		err = msgp.ArrayError{Wanted: 2, Got: zb0002}
-		return
-	}
-	z.Minute.First, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Minute", "First")
-		return
-	}
-	var zb0003 uint32
-	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Minute", "Counts")
-		return
-	}
-	if zb0003 > z0b4f9ce8limitArrays {
-		err = msgp.ErrLimitExceeded
-		return
-	}
-	if cap(z.Minute.Counts) >= int(zb0003) {
-		z.Minute.Counts = (z.Minute.Counts)[:zb0003]
-	} else {
-		z.Minute.Counts = make([]uint32, zb0003)
-	}
-	for za0001 := range z.Minute.Counts {
-		z.Minute.Counts[za0001], bts, err = msgp.ReadUint32Bytes(bts)
+	for zb0001 > 0 {
+		z.LastUsedMillis, bts, err = msgp.ReadInt64Bytes(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "Minute", "Counts", za0001)
+			err = msgp.WrapError(err, "LastUsedMillis")
 			return
 		}
-	}
-	var zb0004 uint32
-	zb0004, bts, err = msgp.ReadArrayHeaderBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Hour")
-		return
-	}
-	if zb0004 != 2 {
-		err = msgp.ArrayError{Wanted: 2, Got: zb0004}
-		return
-	}
-	z.Hour.First, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Hour", "First")
-		return
-	}
-	var zb0005 uint32
-	zb0005, bts, err = msgp.ReadArrayHeaderBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Hour", "Counts")
-		return
-	}
-	if zb0005 > z0b4f9ce8limitArrays {
-		err = msgp.ErrLimitExceeded
-		return
-	}
-	if cap(z.Hour.Counts) >= int(zb0005) {
-		z.Hour.Counts = (z.Hour.Counts)[:zb0005]
-	} else {
-		z.Hour.Counts = make([]uint32, zb0005)
-	}
-	for za0002 := range z.Hour.Counts {
-		z.Hour.Counts[za0002], bts, err = msgp.ReadUint32Bytes(bts)
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		var zb0002 uint32
+		zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "Hour", "Counts", za0002)
+			err = msgp.WrapError(err, "Minute")
 			return
+		}
+		if zb0002 != 2 {
+			err = msgp.ArrayError{Wanted: 2, Got: zb0002}
+			return
+		}
+		z.Minute.First, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Minute", "First")
+			return
+		}
+		var zb0003 uint32
+		zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Minute", "Counts")
+			return
+		}
+		if zb0003 > z0b4f9ce8limitArrays {
+			err = msgp.ErrLimitExceeded
+			return
+		}
+		if cap(z.Minute.Counts) >= int(zb0003) {
+			z.Minute.Counts = (z.Minute.Counts)[:zb0003]
+		} else {
+			z.Minute.Counts = make([]uint32, zb0003)
+		}
+		for za0001 := range z.Minute.Counts {
+			z.Minute.Counts[za0001], bts, err = msgp.ReadUint32Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Minute", "Counts", za0001)
+				return
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		var zb0004 uint32
+		zb0004, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Hour")
+			return
+		}
+		if zb0004 != 2 {
+			err = msgp.ArrayError{Wanted: 2, Got: zb0004}
+			return
+		}
+		z.Hour.First, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Hour", "First")
+			return
+		}
+		var zb0005 uint32
+		zb0005, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Hour", "Counts")
+			return
+		}
+		if zb0005 > z0b4f9ce8limitArrays {
+			err = msgp.ErrLimitExceeded
+			return
+		}
+		if cap(z.Hour.Counts) >= int(zb0005) {
+			z.Hour.Counts = (z.Hour.Counts)[:zb0005]
+		} else {
+			z.Hour.Counts = make([]uint32, zb0005)
+		}
+		for za0002 := range z.Hour.Counts {
+			z.Hour.Counts[za0002], bts, err = msgp.ReadUint32Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Hour", "Counts", za0002)
+				return
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Releasing, bts, err = msgp.ReadUint64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Releasing")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
 		}
 	}
 	o = bts
@@ -742,7 +874,7 @@ func (z *keyUseRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *keyUseRecord) Msgsize() (s int) {
-	s = 1 + msgp.Int64Size + 1 + msgp.Int64Size + msgp.ArrayHeaderSize + (len(z.Minute.Counts) * (msgp.Uint32Size)) + 1 + msgp.Int64Size + msgp.ArrayHeaderSize + (len(z.Hour.Counts) * (msgp.Uint32Size))
+	s = 1 + msgp.Int64Size + 1 + msgp.Int64Size + msgp.ArrayHeaderSize + (len(z.Minute.Counts) * (msgp.Uint32Size)) + 1 + msgp.Int64Size + msgp.ArrayHeaderSize + (len(z.Hour.Counts) * (msgp.Uint32Size)) + msgp.Uint64Size
 	return
 }
 
@@ -819,8 +951,8 @@ func (z *latestRecord) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *leaseExtra) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 11
-	o = append(o, 0x9b)
+	// array header, size 18
+	o = append(o, 0xdc, 0x0, 0x12)
 	o = msgp.AppendString(o, z.Project)
 	o = msgp.AppendBool(o, z.Borrowed)
 	o = msgp.AppendInt64(o, z.IdleMillis)
@@ -839,6 +971,23 @@ func (z *leaseExtra) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendInt64(o, z.Uncounted)
 	o = msgp.AppendBool(o, z.Counting)
 	o = msgp.AppendString(o, z.Person)
+	o = msgp.AppendArrayHeader(o, uint32(len(z.Stakes)))
+	for za0002 := range z.Stakes {
+		// array header, size 3
+		o = append(o, 0x93)
+		o = msgp.AppendUint32(o, z.Stakes[za0002].License)
+		o = msgp.AppendInt64(o, z.Stakes[za0002].Commit)
+		o = msgp.AppendInt64(o, z.Stakes[za0002].Overage)
+	}
+	o = msgp.AppendArrayHeader(o, uint32(len(z.Standby)))
+	for za0003 := range z.Standby {
+		o = msgp.AppendUint32(o, z.Standby[za0003])
+	}
+	o = msgp.AppendUint32(o, z.Generation)
+	o = msgp.AppendInt64(o, z.Spared)
+	o = msgp.AppendInt64(o, z.Kept)
+	o = msgp.AppendBool(o, z.Waited)
+	o = msgp.AppendBool(o, z.Shortened)
 	return
 }
 
@@ -956,6 +1105,116 @@ func (z *leaseExtra) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		var zb0003 uint32
+		zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Stakes")
+			return
+		}
+		if zb0003 > z0b4f9ce8limitArrays {
+			err = msgp.ErrLimitExceeded
+			return
+		}
+		if cap(z.Stakes) >= int(zb0003) {
+			z.Stakes = (z.Stakes)[:zb0003]
+		} else {
+			z.Stakes = make([]stake, zb0003)
+		}
+		for za0002 := range z.Stakes {
+			var zb0004 uint32
+			zb0004, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Stakes", za0002)
+				return
+			}
+			if zb0004 != 3 {
+				err = msgp.ArrayError{Wanted: 3, Got: zb0004}
+				return
+			}
+			z.Stakes[za0002].License, bts, err = msgp.ReadUint32Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Stakes", za0002, "License")
+				return
+			}
+			z.Stakes[za0002].Commit, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Stakes", za0002, "Commit")
+				return
+			}
+			z.Stakes[za0002].Overage, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Stakes", za0002, "Overage")
+				return
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		var zb0005 uint32
+		zb0005, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Standby")
+			return
+		}
+		if zb0005 > z0b4f9ce8limitArrays {
+			err = msgp.ErrLimitExceeded
+			return
+		}
+		if cap(z.Standby) >= int(zb0005) {
+			z.Standby = (z.Standby)[:zb0005]
+		} else {
+			z.Standby = make([]uint32, zb0005)
+		}
+		for za0003 := range z.Standby {
+			z.Standby[za0003], bts, err = msgp.ReadUint32Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Standby", za0003)
+				return
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Generation, bts, err = msgp.ReadUint32Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Generation")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Spared, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Spared")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Kept, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Kept")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Waited, bts, err = msgp.ReadBoolBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Waited")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Shortened, bts, err = msgp.ReadBoolBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Shortened")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -970,19 +1229,19 @@ func (z *leaseExtra) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *leaseExtra) Msgsize() (s int) {
-	s = 1 + msgp.StringPrefixSize + len(z.Project) + msgp.BoolSize + msgp.Int64Size + msgp.BoolSize + msgp.StringPrefixSize + len(z.ShareKey) + msgp.Int64Size + msgp.ArrayHeaderSize
+	s = 3 + msgp.StringPrefixSize + len(z.Project) + msgp.BoolSize + msgp.Int64Size + msgp.BoolSize + msgp.StringPrefixSize + len(z.ShareKey) + msgp.Int64Size + msgp.ArrayHeaderSize
 	for za0001 := range z.Tallies {
 		s += z.Tallies[za0001].Msgsize()
 	}
-	s += msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.StringPrefixSize + len(z.Person)
+	s += msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.StringPrefixSize + len(z.Person) + msgp.ArrayHeaderSize + (len(z.Stakes) * (24 + msgp.Uint32Size + msgp.Int64Size + msgp.Int64Size)) + msgp.ArrayHeaderSize + (len(z.Standby) * (msgp.Uint32Size)) + msgp.Uint32Size + msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.BoolSize
 	return
 }
 
 // MarshalMsg implements msgp.Marshaler
 func (z *leaseRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 19
-	o = append(o, 0xdc, 0x0, 0x13)
+	// array header, size 20
+	o = append(o, 0xdc, 0x0, 0x14)
 	o = msgp.AppendUint64(o, z.ID)
 	o = msgp.AppendUint32(o, z.License)
 	o = msgp.AppendUint32(o, z.Key)
@@ -1010,6 +1269,7 @@ func (z *leaseRecord) MarshalMsg(b []byte) (o []byte, err error) {
 			return
 		}
 	}
+	o = msgp.AppendString(o, z.Version)
 	return
 }
 
@@ -1189,6 +1449,14 @@ func (z *leaseRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		z.Version, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Version")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -1209,6 +1477,7 @@ func (z *leaseRecord) Msgsize() (s int) {
 	} else {
 		s += z.Extra.Msgsize()
 	}
+	s += msgp.StringPrefixSize + len(z.Version)
 	return
 }
 
@@ -1337,14 +1606,16 @@ func (z *metaRecord) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *meterRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 6
-	o = append(o, 0x96)
+	// array header, size 8
+	o = append(o, 0x98)
 	o = msgp.AppendUint32(o, z.License)
 	o = msgp.AppendString(o, z.Person)
 	o = msgp.AppendInt64(o, z.UntilMillis)
 	o = msgp.AppendInt64(o, z.Paid)
 	o = msgp.AppendInt64(o, z.SeatMillis)
 	o = msgp.AppendInt64(o, z.ChangedMillis)
+	o = msgp.AppendInt64(o, z.Seats)
+	o = msgp.AppendInt64(o, z.BusyMillis)
 	return
 }
 
@@ -1405,6 +1676,22 @@ func (z *meterRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		z.Seats, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Seats")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.BusyMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "BusyMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -1419,7 +1706,7 @@ func (z *meterRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *meterRecord) Msgsize() (s int) {
-	s = 1 + msgp.Uint32Size + msgp.StringPrefixSize + len(z.Person) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size
+	s = 1 + msgp.Uint32Size + msgp.StringPrefixSize + len(z.Person) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size
 	return
 }
 
@@ -1544,6 +1831,250 @@ func (z *openChargeRecord) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z *poolRecord) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 7
+	o = append(o, 0x97)
+	o = msgp.AppendInt64(o, z.SettledMillis)
+	o, err = z.Metering.MarshalMsg(o)
+	if err != nil {
+		err = msgp.WrapError(err, "Metering")
+		return
+	}
+	o, err = z.LastCharge.MarshalMsg(o)
+	if err != nil {
+		err = msgp.WrapError(err, "LastCharge")
+		return
+	}
+	o = msgp.AppendUint8(o, uint8(z.Work))
+	o = msgp.AppendUint64(o, z.Cursor)
+	o = msgp.AppendUint32(o, z.Generation)
+	o = msgp.AppendBool(o, z.Recounting)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *poolRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		z.SettledMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "SettledMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		bts, err = z.Metering.UnmarshalMsg(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Metering")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		bts, err = z.LastCharge.UnmarshalMsg(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "LastCharge")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		{
+			var zb0002 uint8
+			zb0002, bts, err = msgp.ReadUint8Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Work")
+				return
+			}
+			z.Work = work(zb0002)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Cursor, bts, err = msgp.ReadUint64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Cursor")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Generation, bts, err = msgp.ReadUint32Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Generation")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Recounting, bts, err = msgp.ReadBoolBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Recounting")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *poolRecord) Msgsize() (s int) {
+	s = 1 + msgp.Int64Size + z.Metering.Msgsize() + z.LastCharge.Msgsize() + msgp.Uint8Size + msgp.Uint64Size + msgp.Uint32Size + msgp.BoolSize
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *queuePlace) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 5
+	o = append(o, 0x95)
+	o = msgp.AppendInt64(o, z.Priority)
+	o = msgp.AppendArrayHeader(o, uint32(len(z.Reserves)))
+	for za0001 := range z.Reserves {
+		o = msgp.AppendUint32(o, z.Reserves[za0001])
+	}
+	o = msgp.AppendBool(o, z.Parked)
+	o = msgp.AppendUint32(o, z.Rule)
+	o = msgp.AppendString(o, z.Name)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *queuePlace) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 5 {
+		err = msgp.ArrayError{Wanted: 5, Got: zb0001}
+		return
+	}
+	z.Priority, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Priority")
+		return
+	}
+	var zb0002 uint32
+	zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Reserves")
+		return
+	}
+	if zb0002 > z0b4f9ce8limitArrays {
+		err = msgp.ErrLimitExceeded
+		return
+	}
+	if cap(z.Reserves) >= int(zb0002) {
+		z.Reserves = (z.Reserves)[:zb0002]
+	} else {
+		z.Reserves = make([]uint32, zb0002)
+	}
+	for za0001 := range z.Reserves {
+		z.Reserves[za0001], bts, err = msgp.ReadUint32Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Reserves", za0001)
+			return
+		}
+	}
+	z.Parked, bts, err = msgp.ReadBoolBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Parked")
+		return
+	}
+	z.Rule, bts, err = msgp.ReadUint32Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Rule")
+		return
+	}
+	z.Name, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Name")
+		return
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *queuePlace) Msgsize() (s int) {
+	s = 1 + msgp.Int64Size + msgp.ArrayHeaderSize + (len(z.Reserves) * (msgp.Uint32Size)) + msgp.BoolSize + msgp.Uint32Size + msgp.StringPrefixSize + len(z.Name)
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *reading) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 4
+	o = append(o, 0x94)
+	o = msgp.AppendInt64(o, z.AtMillis)
+	o = msgp.AppendInt64(o, z.UntilMillis)
+	o = msgp.AppendInt64(o, z.SeatMillis)
+	o = msgp.AppendInt64(o, z.BusyMillis)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *reading) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 4 {
+		err = msgp.ArrayError{Wanted: 4, Got: zb0001}
+		return
+	}
+	z.AtMillis, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "AtMillis")
+		return
+	}
+	z.UntilMillis, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "UntilMillis")
+		return
+	}
+	z.SeatMillis, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "SeatMillis")
+		return
+	}
+	z.BusyMillis, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "BusyMillis")
+		return
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *reading) Msgsize() (s int) {
+	s = 1 + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z recipient) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// array header, size 3
@@ -1654,6 +2185,92 @@ func (z *rejectedRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *rejectedRecord) Msgsize() (s int) {
 	s = 1 + msgp.StringPrefixSize + len(string(z.LicenseID)) + msgp.Uint64Size + msgp.Int64Size + z.Ack.Msgsize()
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *restartRecord) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 8
+	o = append(o, 0x98)
+	o = msgp.AppendUint32(o, z.License)
+	o = msgp.AppendUint32(o, z.Key)
+	o = msgp.AppendString(o, z.User)
+	o = msgp.AppendInt64(o, z.Seats)
+	o = msgp.AppendInt64(o, z.Overage)
+	o = msgp.AppendInt64(o, z.IssuedMillis)
+	o, err = z.From.MarshalMsg(o)
+	if err != nil {
+		err = msgp.WrapError(err, "From")
+		return
+	}
+	o, err = z.To.MarshalMsg(o)
+	if err != nil {
+		err = msgp.WrapError(err, "To")
+		return
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *restartRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 8 {
+		err = msgp.ArrayError{Wanted: 8, Got: zb0001}
+		return
+	}
+	z.License, bts, err = msgp.ReadUint32Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "License")
+		return
+	}
+	z.Key, bts, err = msgp.ReadUint32Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Key")
+		return
+	}
+	z.User, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "User")
+		return
+	}
+	z.Seats, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Seats")
+		return
+	}
+	z.Overage, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Overage")
+		return
+	}
+	z.IssuedMillis, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "IssuedMillis")
+		return
+	}
+	bts, err = z.From.UnmarshalMsg(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "From")
+		return
+	}
+	bts, err = z.To.UnmarshalMsg(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "To")
+		return
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *restartRecord) Msgsize() (s int) {
+	s = 1 + msgp.Uint32Size + msgp.Uint32Size + msgp.StringPrefixSize + len(z.User) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + z.From.Msgsize() + z.To.Msgsize()
 	return
 }
 
@@ -1871,6 +2488,54 @@ func (z *spendRecord) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z stake) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 3
+	o = append(o, 0x93)
+	o = msgp.AppendUint32(o, z.License)
+	o = msgp.AppendInt64(o, z.Commit)
+	o = msgp.AppendInt64(o, z.Overage)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *stake) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 3 {
+		err = msgp.ArrayError{Wanted: 3, Got: zb0001}
+		return
+	}
+	z.License, bts, err = msgp.ReadUint32Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "License")
+		return
+	}
+	z.Commit, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Commit")
+		return
+	}
+	z.Overage, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Overage")
+		return
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z stake) Msgsize() (s int) {
+	s = 1 + msgp.Uint32Size + msgp.Int64Size + msgp.Int64Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z staleAttemptRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// array header, size 2
@@ -1915,13 +2580,15 @@ func (z staleAttemptRecord) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *takenRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 5
-	o = append(o, 0x95)
+	// array header, size 7
+	o = append(o, 0x97)
 	o = msgp.AppendUint32(o, z.Month)
 	o = msgp.AppendInt64(o, z.Uses)
 	o = msgp.AppendInt64(o, z.Minor)
 	o = msgp.AppendInt64(o, z.EarlierMinor)
 	o = msgp.AppendInt64(o, z.Included)
+	o = msgp.AppendInt64(o, z.WaitingMinor)
+	o = msgp.AppendInt64(o, z.KeptMinor)
 	return
 }
 
@@ -1974,6 +2641,22 @@ func (z *takenRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		z.WaitingMinor, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "WaitingMinor")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.KeptMinor, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "KeptMinor")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -1988,7 +2671,7 @@ func (z *takenRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *takenRecord) Msgsize() (s int) {
-	s = 1 + msgp.Uint32Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size
+	s = 1 + msgp.Uint32Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size
 	return
 }
 
@@ -2759,5 +3442,33 @@ func (z *windowRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *windowRecord) Msgsize() (s int) {
 	s = 1 + msgp.Int64Size + msgp.ArrayHeaderSize + (len(z.Counts) * (msgp.Uint32Size))
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z work) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	o = msgp.AppendUint8(o, uint8(z))
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *work) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	{
+		var zb0001 uint8
+		zb0001, bts, err = msgp.ReadUint8Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		(*z) = work(zb0001)
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z work) Msgsize() (s int) {
+	s = msgp.Uint8Size
 	return
 }

@@ -30,7 +30,7 @@ type rejectedRevision struct {
 // rejection returns the earlier refusal of a revision, or nil. If the license doesn't exist
 // here, earlier revisions are refused as well: the directory may already have dropped the
 // license.
-func (m *Machine) rejection(t *tenant, l *license.License, known *pool) *rejectedRevision {
+func (m *Machine) rejection(t *tenant, l *license.License, known *supply) *rejectedRevision {
 	at := t.findRejected(l.ID)
 	if at < 0 {
 		return nil

@@ -29,7 +29,7 @@ func (m *Machine) withdraw(t *tenant) {
 
 // suspend takes a tenant off the lists of what is to be done.
 func (s *state) suspend(t *tenant) {
-	for _, pool := range t.licenseByNumber {
+	for pool := range t.pools() {
 		switch {
 		case pool.heapPos < 0:
 		case len(pool.leases) == 0:
@@ -91,7 +91,7 @@ func (s *state) prefixesOf(t *tenant) (prefixes [][]byte) {
 // forgetDirty drops a tenant's changes that haven't been written yet.
 func (s *state) forgetDirty(t *tenant) {
 	s.dirtyTenants = slices.DeleteFunc(s.dirtyTenants, func(other *tenant) bool { return other == t })
-	s.dirtyLicenses = slices.DeleteFunc(s.dirtyLicenses, func(l *pool) bool { return l.tenant == t })
+	s.dirtyLicenses = slices.DeleteFunc(s.dirtyLicenses, func(l *supply) bool { return l.tenant == t })
 	s.dirtyKeys = slices.DeleteFunc(s.dirtyKeys, func(k *key) bool { return k.tenant == t })
 	s.dirtyLeases = slices.DeleteFunc(s.dirtyLeases, func(l *lease) bool { return l.pool.tenant == t })
 }

@@ -87,61 +87,6 @@ func (t *tenant) refuseCap(c *license.Cap, at string) (detail string) {
 	return ""
 }
 
-// under returns the usage that counts against a cap in the current month: charges less
-// adjustments. concerned is false if the cap doesn't apply to charges of this key and license.
-// The license's counters must be up to date.
-func (s *state) under(c *license.Cap, k *key, l *pool) (uses, minor int64, concerned bool) {
-	switch {
-	case c.LicenseID == l.ID && c.KeyID == "":
-		uses, minor = l.usage.OverageUses, l.usage.OverageMinor
-		if l.taken.Month == s.now[grainMonth].number {
-			uses, minor = uses-l.taken.Uses, addUp(minor, -l.taken.Minor)
-		}
-		return uses, minor, true
-	case c.KeyID == k.ID && c.LicenseID == "":
-		uses, minor = k.spentIn(s.now[grainMonth].number, l.Currency)
-		return uses, minor, true
-	}
-	return 0, 0, false
-}
-
-// uncountedUnder returns the uses that will count against a cap once their free minutes are over.
-func (l *pool) uncountedUnder(c *license.Cap, k *key) int64 {
-	switch {
-	case l.seating == nil:
-		return 0
-	case c.KeyID != "":
-		return l.seating.uncountedOf[k]
-	}
-	return l.seating.uncounted
-}
-
-// countsMoney reports whether charges in a currency count against the cap's amount.
-func countsMoney(c *license.Cap, in core.Currency) bool {
-	return c.MaxMinor >= 0 && (c.Currency == "" || c.Currency == in)
-}
-
-// capPassed reports whether charging the given uses would exceed one of the tenant's monthly
-// caps.
-func (s *state) capPassed(t *tenant, k *key, l *pool, charged int64) bool {
-	for i := range t.rules.Caps {
-		c := &t.rules.Caps[i]
-		uses, minor, concerned := s.under(c, k, l)
-		if !concerned {
-			continue
-		}
-		charged := charged + l.uncountedUnder(c, k)
-		if c.MaxUses >= 0 && uses+charged > c.MaxUses {
-			return true
-		}
-		priced := max(0, charged-l.includedLeft(s.now[grainMonth].number))
-		if countsMoney(c, l.Currency) && addUp(minor, license.Price(l.overageFee(s.clock), priced)) > c.MaxMinor {
-			return true
-		}
-	}
-	return false
-}
-
 // refuseAlertRules returns the Reason why the rules about alerts are not valid, or "". The sender has
 // checked the time zone.
 func refuseAlertRules(r *license.AlertRules) string {

@@ -8,17 +8,33 @@ import (
 )
 
 // licenseFor finds the license of a product that can serve a checkout. It may return one with a refusal.
-func (m *Machine) licenseFor(t *tenant, c *license.Checkout, product core.ProductID) (*pool, core.Code, string) {
+func (m *Machine) licenseFor(t *tenant, c *license.Checkout, product core.ProductID) (*supply, core.Code, string) {
 	lic, code, detail := m.state.findLicense(t, c.VendorID, product)
 	if lic == nil {
 		return nil, code, detail
 	}
-	code, detail = m.accepts(lic, c)
+	return m.inPoolOf(lic, c)
+}
+
+// inPoolOf returns a license that accepts a checkout: lic, or else another of its pool. If none does, it returns a refusal.
+func (m *Machine) inPoolOf(lic *supply, c *license.Checkout) (*supply, core.Code, string) {
+	m.catchUp(lic)
+	code, detail := m.accepts(lic, c)
+	for _, other := range lic.pool.force {
+		if code == core.OK {
+			break
+		}
+		if other != lic {
+			if its, why := m.accepts(other, c); its == core.OK || !lic.serving {
+				lic, code, detail = other, its, why
+			}
+		}
+	}
 	return lic, code, detail
 }
 
 // accepts checks a license and its tenant, and the versions of a checkout.
-func (m *Machine) accepts(lic *pool, c *license.Checkout) (code core.Code, detail string) {
+func (m *Machine) accepts(lic *supply, c *license.Checkout) (code core.Code, detail string) {
 	format := m.store.Format()
 	if !lic.inForce(m.state.clock) {
 		if format >= 2 {
@@ -49,7 +65,7 @@ type attempt struct {
 	pools    []*pool // that may serve it, in order
 
 	// The refusal that it gets unless it is served.
-	by    *pool // may be nil
+	by    *supply // may be nil
 	quote quote
 }
 
@@ -58,50 +74,59 @@ func (m *Machine) newAttempt(t *tenant, k *key, c *license.Checkout, ticket *hol
 	if c.Options != nil {
 		a.options = *c.Options
 	}
-	borrows := a.options.BorrowMillis > 0
-	a.want = want{newAsker(k, c.User, c.Caller.Hostname, a.options.Project), c.Count, c.AllowOverage && !borrows, borrows, ticket}
+	a.want = want{asker: newAsker(k, c.User, c.Caller.Hostname, a.options.Project), count: c.Count, borrowMillis: a.options.BorrowMillis, ticket: ticket}
+	a.version, a.overage = m.versionOf(c), c.AllowOverage && !a.borrows() && !(a.options.Waits && t.rules.DenyWaiting)
 	a.by, a.quote.code, a.quote.detail = m.licenseFor(t, c, c.ProductID)
 	switch a.quote.code {
 	case core.InvalidField: // the caller's mistake, which a fallback would hide
 		return a
 	case core.OK:
-		a.pools = append(a.pools, a.by)
+		a.pools = append(a.pools, a.by.pool)
 	default:
 	}
 	for _, name := range a.options.Fallbacks {
 		var code core.Code
 		lic := t.licenses[core.LicenseID(name)]
 		if lic != nil && (c.VendorID == "" || c.VendorID == lic.VendorID) {
-			code, _ = m.accepts(lic, c)
+			lic, code, _ = m.inPoolOf(lic, c)
 		} else {
 			lic, code, _ = m.licenseFor(t, c, core.ProductID(name))
 		}
-		if code == core.OK && !slices.Contains(a.pools, lic) {
-			a.pools = append(a.pools, lic)
+		if code == core.OK && !slices.Contains(a.pools, lic.pool) {
+			a.pools = append(a.pools, lic.pool)
 		}
 	}
-	for _, lic := range a.pools {
-		lic.seated()
-		m.state.accrue(m.store, lic)
+	for _, p := range a.pools {
+		if p.seated(); !p.pooled {
+			m.state.accrue(m.store, p.lead)
+		}
 	}
 	return a
+}
+
+// versionOf returns the application's version, as leases and tickets keep it.
+func (m *Machine) versionOf(c *license.Checkout) string {
+	if !m.state.pooling {
+		return ""
+	}
+	return c.AppVersion
 }
 
 // seatCheckout grants a checkout, queues it or refuses it.
 func (m *Machine) seatCheckout(t *tenant, k *key, c *license.Checkout) error {
 	a := m.newAttempt(t, k, c, nil)
-	if m.try(a) {
+	if m.refuseRecounting(a) || m.try(a) {
 		return nil
 	}
 	ended := 0
-	for _, lic := range a.pools {
-		n, err := m.collect(lic, m.state.clock)
+	for _, p := range a.pools {
+		n, err := m.collect(p, m.state.clock)
 		if err != nil {
 			return err
 		}
 		ended += n
 	}
-	if m.serveQueues(); ended > 0 && m.try(a) {
+	if m.settleStirred(); ended > 0 && m.try(a) {
 		return nil
 	}
 	if a.options.Waits {
@@ -112,51 +137,73 @@ func (m *Machine) seatCheckout(t *tenant, k *key, c *license.Checkout) error {
 	return nil
 }
 
+// refuseRecounting has a checkout try again if one of its pools doesn't know yet what new rules leave, and reports whether it did.
+func (m *Machine) refuseRecounting(a *attempt) bool {
+	busy := slices.ContainsFunc(a.pools, func(p *pool) bool { return p.Recounting })
+	if busy {
+		m.refuseEarlierAttempts(a.key, a.checkout)
+		m.result = license.LeaseResult{Code: core.Overloaded, Detail: core.WhyRecounting.Text()}
+	}
+	return busy
+}
+
 func (m *Machine) refuseAttempt(a *attempt) {
 	m.refuseCheckout(a.key.tenant, a.key, a.by, a.quote.code, core.LayerNone, a.quote.detail)
 }
 
-// try grants a checkout without a ticket if it can, from committed seats of any pool before overage.
+// try grants a checkout without a ticket if it can, from committed seats of any pool before overage. One that would wait
+// takes idle seats before overage, too.
 func (m *Machine) try(a *attempt) bool {
 	var served *pool
 	var best quote
-	for _, lic := range a.pools {
-		q := m.quote(lic, &a.want, m.aheadOf(lic, m.rank(a)))
-		switch {
+	for _, p := range a.pools {
+		q := m.quote(p, &a.want, m.aheadOf(p, a.rank(p)))
+		switch own := a.by != nil && p == a.by.pool; {
 		case q.code == core.OK && (served == nil || q.overage == 0):
-			served, best = lic, q
-		case q.code != core.OK && (lic == a.by || noSeat(q.code) && !noSeat(a.quote.code)):
-			a.by, a.quote = lic, q
+			served, best = p, q
+		case q.code != core.OK && own:
+			a.quote = q
+		case noSeat(q.code) && !noSeat(a.quote.code):
+			a.by, a.quote = p.lead, q
 		}
 		if served != nil && best.overage == 0 {
 			break
 		}
 	}
-	if served != nil {
-		m.seat(served, a, &best)
+	if served == nil {
+		return false
 	}
-	return served != nil
+	if a.options.Waits && best.overage > 0 && served.pooled {
+		m.requoteFromIdle(served, &a.want, &best, m.aheadOf(served, a.rank(served)))
+	}
+	m.seat(served, a, &best)
+	return true
 }
 
 // seat grants what a pool has quoted.
-func (m *Machine) seat(lic *pool, a *attempt, q *quote) {
-	s, t := m.state, lic.tenant
+func (m *Machine) seat(p *pool, a *attempt, q *quote) {
 	if a.ticket != nil {
 		m.dropHold(a.ticket)
 	} else {
-		m.stopLingering(lic, a.user, q)
+		m.stopLingering(p, a.user, q)
 	}
-	m.name(lic, a.user)
-	x := &leaseExtra{
-		Project: a.options.Project, Borrowed: a.borrows, ShareKey: lic.shareKey(&a.want), Shared: q.shared,
-		Tallies: lic.seating.talliesFor(&q.fit, q.commit, q.overage),
+	x := &leaseExtra{Project: a.options.Project, Borrowed: a.borrows(), ShareKey: q.shareKey, Shared: q.shared, Stakes: several(q.stakes)}
+	x.tally(p, &q.fit, q.commit, q.overage)
+	if x.Waited = p.pooled && a.options.Waits && q.overage > 0; !p.timed() {
+		x.Kept = q.kept
 	}
-	l := m.grant(t, a.key, lic, a.checkout, q.commit, q.overage, x)
+	lic := p.tenant.supply(q.stakes[0].License)
+	l := m.grant(p.tenant, a.key, lic, a.checkout, q.commit, q.overage, x)
+	m.nameFor(l)
 	if q.credited > 0 {
 		m.spendCredit(l, q.credited)
 	}
 	m.beginUse(l, q.overage-q.paid-q.credited)
-	m.result = license.LeaseResult{Lease: s.public(l)}
+	m.noteRestart(l)
+	m.result = license.LeaseResult{Lease: m.state.public(l)}
 	m.result.Lease.ExpiresMillis = l.expires
-	m.stir(lic) // a ticket may share its seats
+	if q.shareKey != "" && q.shared < a.count {
+		m.wakeLike(p, a.asker, lic.Seats.Share == core.ShareHost)
+	}
+	m.stir(p) // a ticket may share its seats
 }

@@ -13,12 +13,14 @@ type asker struct {
 	key                 *key
 	user, host, project string // in lower case
 
+	version string // of the application; empty: any
+
 	sent, sentHost, sentProject string // the same, as they were sent
 }
 
 func newAsker(k *key, user, host, project string) *asker {
 	lower := core.LowerName
-	return &asker{k, lower(user), lower(strings.TrimSuffix(host, ".")), lower(project), user, host, project}
+	return &asker{k, lower(user), lower(strings.TrimSuffix(host, ".")), lower(project), "", user, host, project}
 }
 
 func (l *lease) asker() *asker {
@@ -26,7 +28,9 @@ func (l *lease) asker() *asker {
 	if l.extra != nil {
 		project = l.extra.Project
 	}
-	return newAsker(l.key, l.user, l.hostname, project)
+	a := newAsker(l.key, l.user, l.hostname, project)
+	a.version = l.version
+	return a
 }
 
 func (a *asker) trait(t license.Trait) string {
@@ -50,6 +54,7 @@ type productRules struct {
 	number        uint64
 	reserves      []uint32 // indexes of the reservations
 	closed        bool     // it has a rule that includes
+	counts        bool     // it has a reservation or a limit
 	reservedSeats int64
 
 	// The indexes of the rules by whom they name, so that a checkout needn't read a thousand rules for others. Those in
@@ -75,9 +80,42 @@ func newProductRules(r *license.SeatRules, number uint64) *productRules {
 		if p.Rules[i].Kind == license.RuleReserve {
 			p.reserves = append(p.reserves, uint32(i))
 		}
+		p.counts = p.counts || countsSeats(&p.Rules[i])
 		p.closed = p.closed || p.Rules[i].Kind == license.RuleInclude
 	}
 	return p
+}
+
+func countsSeats(r *license.SeatRule) bool {
+	return r.Kind == license.RuleReserve || r.Kind == license.RuleMax
+}
+
+// countsLike reports whether tallies by other rules mean the same by these, whatever their numbers of seats.
+func (p *productRules) countsLike(other *productRules) bool {
+	at := func(rules []license.SeatRule, i int) (r license.SeatRule) {
+		if i < len(rules) && countsSeats(&rules[i]) {
+			r = rules[i]
+			r.Number = 0
+		}
+		return r
+	}
+	for i := range max(len(p.Rules), len(other.Rules)) {
+		if at(p.Rules, i) != at(other.Rules, i) {
+			return false
+		}
+	}
+	return true
+}
+
+// cost returns the effort of finding out what the rules say about somebody.
+func (p *productRules) cost(t *tenant) int {
+	tried := len(p.tried)
+	for _, s := range p.tried {
+		if g := t.seats.groups[s.name]; g != nil && s.by == license.TraitGroup {
+			tried += g.patterns()
+		}
+	}
+	return tried * patternCost
 }
 
 // fit is what a product's rules say about an asker.
@@ -108,13 +146,14 @@ func (p *productRules) about(t *tenant, a *asker) (rules []uint32) {
 }
 
 func (p *productRules) fit(t *tenant, a *asker) (f fit) {
-	included, ranked := !p.closed, false
+	included, ranked, overridden := !p.closed, false, false
 	for _, i := range p.about(t, a) {
 		r := &p.Rules[i]
 		switch r.Kind {
 		case license.RuleReserve:
 			f.reserves = append(f.reserves, i)
 		case license.RuleMax:
+			overridden = overridden || r.Overrides
 			if name := a.trait(r.Per); name != "" || r.Per != license.TraitProject { // without a project, it is in none
 				f.limits = append(f.limits, tallyKey{i, name})
 			}
@@ -127,6 +166,9 @@ func (p *productRules) fit(t *tenant, a *asker) (f fit) {
 				f.priority, ranked = r.Number, true
 			}
 		}
+	}
+	if overridden {
+		f.limits = slices.DeleteFunc(f.limits, func(limit tallyKey) bool { return p.Rules[limit.rule].Per != "" && !p.Rules[limit.rule].Overrides })
 	}
 	if !included && f.refusal == "" {
 		f.refusal = core.WhyNotIncluded.Text()

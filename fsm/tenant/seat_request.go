@@ -35,12 +35,12 @@ func refusedRequest(code core.Code, detail string) *license.SeatRequestResult {
 }
 
 // over reports whether a license has ended for good.
-func (l *pool) over(clock int64) bool {
+func (l *supply) over(clock int64) bool {
 	return l.Status == core.LicenseRevoked || l.ended(clock)
 }
 
 // shownRequest returns a license's request, which ends with the license; without one its ID is empty.
-func (s *state) shownRequest(l *pool) (r license.SeatRequest) {
+func (s *state) shownRequest(l *supply) (r license.SeatRequest) {
 	if kept := l.tenant.seatRequests[l]; kept != nil {
 		r = *kept
 	}
@@ -50,13 +50,13 @@ func (s *state) shownRequest(l *pool) (r license.SeatRequest) {
 	return r
 }
 
-func (m *Machine) storeRequest(l *pool, r license.SeatRequest) *license.SeatRequestResult {
+func (m *Machine) storeRequest(l *supply, r license.SeatRequest) *license.SeatRequestResult {
 	setIn(&l.tenant.seatRequests, l, &r)
 	m.put(layout.Key44(nil, layout.PrefixSeatRequest, l.tenant.number, l.number), &r)
 	return &license.SeatRequestResult{Request: r}
 }
 
-func (m *Machine) auditRequest(action string, l *pool, actor, address string) {
+func (m *Machine) auditRequest(action string, l *supply, actor, address string) {
 	m.entry = license.Audit{Action: action, Result: audit.Success, LicenseID: l.ID, ProductID: l.ProductID, Actor: actor, Address: address}
 	m.recordAudit(l.tenant)
 }
@@ -137,7 +137,7 @@ func (m *Machine) applyDeclineRequest(t *tenant, p *license.DeclineRequest) (*li
 
 // answerRequest ends a license's open request if a revision has changed the committed seats, whether or
 // not the vendor had the request in mind. So a request can't outlive the number that it was about.
-func (m *Machine) answerRequest(l *pool, vendor string) {
+func (m *Machine) answerRequest(l *supply, vendor string) {
 	r := m.state.shownRequest(l)
 	if r.Status != license.RequestOpen || l.CommitQty == r.BeforeQty {
 		return
@@ -187,8 +187,8 @@ func (q *question) seatRequests(ask *license.ListSeatRequests) (*license.SeatReq
 	return &license.SeatRequests{Code: code, Items: all[:min(len(all), core.MaxSeatRequestsListed)]}, err
 }
 
-// poolOf returns the license that a record's key names after its tenant.
-func (l *loader) poolOf(key []byte) (*pool, error) {
+// licenseOf returns the license that a record's key names after its tenant.
+func (l *loader) licenseOf(key []byte) (*supply, error) {
 	t, number, err := l.keyNumbers(key, 9)
 	if err != nil {
 		return nil, err
@@ -200,7 +200,7 @@ func (l *loader) poolOf(key []byte) (*pool, error) {
 }
 
 func (l *loader) seatRequest(key, value []byte) error {
-	lic, err := l.poolOf(key)
+	lic, err := l.licenseOf(key)
 	if err != nil {
 		return err
 	}

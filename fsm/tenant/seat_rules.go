@@ -38,7 +38,13 @@ func (m *Machine) applySeatRules(t *tenant, p *license.PutSeatRules) (*license.A
 		return m.acked(core.InvalidField, detail), nil
 	}
 	product, action := p.Rules.ProductID, actionDeleteRules
-	if old := t.seats.rules[product]; old != nil {
+	for _, l := range t.products[product] {
+		if m.state.pooling && !l.pool.pooled {
+			m.merge(l)
+		}
+	}
+	old := t.seats.rules[product]
+	if old != nil {
 		m.store.Delete(layout.Key48(nil, layout.PrefixSeatRules, t.number, old.number))
 		delete(t.seats.rules, product)
 	} else if p.Rules.Empty() {
@@ -55,7 +61,7 @@ func (m *Machine) applySeatRules(t *tenant, p *license.PutSeatRules) (*license.A
 		m.entry.LicenseID = lic.ID
 	}
 	m.recordAudit(t)
-	m.recount(t, product)
+	m.recount(t, product, cmp.Or(t.seats.rules[product], noRules).countsLike(cmp.Or(old, noRules)))
 	return m.acked(core.OK, ""), nil
 }
 
@@ -84,8 +90,8 @@ func (s *state) refuseSeatRules(t *tenant, r *license.SeatRules) string {
 	}
 	// A license may shrink below what is reserved; other changes of its rules must still be possible.
 	lic, code, _ := s.findLicense(t, "", r.ProductID)
-	if seats := reservedBy(r); code == core.OK && seats > lic.CommitQty && seats > cmp.Or(old, noRules).reservedSeats {
-		return core.WhyReservesTooMany.In("reserve", seats, lic.CommitQty)
+	if seats := reservedBy(r); code == core.OK && seats > lic.pool.limit.CommitQty && seats > cmp.Or(old, noRules).reservedSeats {
+		return core.WhyReservesTooMany.In("reserve", seats, lic.pool.limit.CommitQty)
 	}
 	return ""
 }
@@ -99,36 +105,28 @@ func reservedBy(r *license.SeatRules) (seats int64) {
 	return seats
 }
 
-// recount tallies the leases and holds of a product anew, oldest first, and puts its tickets in order.
-func (m *Machine) recount(t *tenant, product core.ProductID) {
-	for _, lic := range t.products[product] {
-		lic.adoptTerms()
-		st := lic.seated()
-		leases := slices.SortedFunc(slices.Values(lic.leases), func(a, b *lease) int { return cmp.Compare(a.id, b.id) })
-		for _, l := range leases {
-			l.untrack()
-		}
-		own := slices.DeleteFunc(t.seats.sortedHolds(), func(h *hold) bool {
-			return h.License != lic.number && (!h.waits() || h.Licenses[0] != lic.number)
-		})
-		for _, h := range own {
-			h.untrack()
-		}
-		lic.rekeyShares(leases)
-		for _, l := range leases {
-			m.retrack(l)
-		}
-		for _, h := range own {
-			if f := st.rules.fit(t, h.asker); h.waits() {
-				h.Priority = f.priority
-			} else {
-				h.Tallies = st.talliesFor(&f, h.Commit, h.Overage)
+// recount has the pools of a product follow its rules. Unless tallies mean the same as before, they are dropped.
+func (m *Machine) recount(t *tenant, product core.ProductID, alike bool) {
+	for p := range poolsOf(t.products[product]) {
+		if p.adoptTerms(); !m.state.pooling {
+			m.recountAtOnce(p)
+		} else if p.pooled { // the others are reviewed when they are merged
+			if !alike {
+				p.dropTallies()
 			}
-			m.keepHold(h)
+			m.unsettle(p)
 		}
-		m.limitLingering(lic)
-		m.stir(lic)
 	}
+}
+
+// dropTallies begins a generation in which none of a pool's leases and holds count for a rule yet.
+func (p *pool) dropTallies() {
+	st := p.seated()
+	p.Generation, p.Recounting = p.Generation+1, st.rules.counts
+	clear(st.tallies)
+	clear(st.standby)
+	clear(st.borrowedFor)
+	st.reserved, st.borrowedReserved, st.freed = 0, 0, nil
 }
 
 // applyGroup makes, replaces or deletes a group.
@@ -161,7 +159,7 @@ func (m *Machine) applyGroup(t *tenant, p *license.PutGroup) (*license.Ack, erro
 	m.entry = license.Audit{Action: action, Result: audit.Success, User: name, Actor: actor, Address: p.By.Address}
 	m.recordAudit(t)
 	for _, product := range products {
-		m.recount(t, product)
+		m.recount(t, product, true)
 	}
 	return m.acked(core.OK, ""), nil
 }
@@ -180,7 +178,7 @@ func (s *seatTables) patternsWith(g *license.Group) int {
 // naming returns the products whose rules name a group, in order.
 func (s *seatTables) naming(group string) (products []core.ProductID) {
 	for product, rules := range s.rules {
-		if slices.ContainsFunc(rules.Rules, func(r license.SeatRule) bool { return r.By == license.TraitGroup && r.Name == group }) {
+		if rules.naming[ruleSubject{license.TraitGroup, group}] != nil {
 			products = append(products, product)
 		}
 	}

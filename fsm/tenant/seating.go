@@ -12,30 +12,43 @@ import (
 // seating is what a pool needs once it is more than a count of seats. A pool without one takes the short way
 // through a checkout, which must decide as the long one does with an empty seating.
 //
-// Only meters and named users have records. The rest follows from the pool's leases and holds.
+// Only meters and named users have records. The rest follows from the pool's leases and holds. Lists of leases have the
+// oldest first.
 type seating struct {
 	rules            *productRules
 	tallies          map[tallyKey]int64
-	aside            core.Pool // seats of holds
+	standby          map[uint32][]*lease // by reservation: those that it names, with committed seats that none counts
+	aside            core.Pool           // seats of holds
 	borrowed         int64
 	borrowedFor      map[tallyKey]int64 // of the tallies
 	borrowedReserved int64
 	reserved         int64 // reserved seats that are taken
 	lingered         int64 // committed seats that linger
 
-	waiting   []*hold            // tickets without an offer, in their order
-	lingering map[string][]*hold // by user in lower case, oldest first
+	holds     []*hold              // all, by number
+	waiting   []*hold              // tickets without an offer, in their order
+	ready     []*hold              // of those, the ones that are not parked
+	willing   int64                // of those, how many would take overage
+	parked    map[tallyKey][]*hold // the others
+	leaning   []*hold              // offers that count on shared seats, by number
+	lingering map[string][]*hold   // by user in lower case, oldest first
 	shares    map[string]*leaseSet
-	idle      map[*lease]struct{}
+	idle      []*lease // the longest first
 	named     map[string]*namedUser
+	namedUpTo uint64 // the number of the last name within the limit; 0: not worked out
 
 	meters      map[string]*meter              // by person
 	counting    map[string]*leaseSet           // by person
 	metered     map[holder]map[*lease]struct{} // those that count, or will
-	uncounted   int64                          // overage seats in their free minutes
+	overage     map[uint32][]*lease            // by license: of those, the ones that may be promoted
+	sparing     []*lease                       // with seats that a person's meter leaves out
+	spared      int64
+	uncounted   int64 // overage seats in their free minutes
 	uncountedOf map[*key]int64
 
-	stirred bool // in Machine.stirred
+	// What the running command leaves to settle.
+	freed  []tally
+	raiser *lease // the last that began to count
 }
 
 type tallyKey struct {
@@ -52,26 +65,16 @@ type leaseSet struct {
 var noRules = &productRules{}
 
 // seated returns a pool's seating, to be added to.
-func (l *pool) seated() *seating {
-	if l.seating == nil {
-		l.seating = &seating{
-			rules: noRules, tallies: map[tallyKey]int64{}, borrowedFor: map[tallyKey]int64{}, uncountedOf: map[*key]int64{},
-			lingering: map[string][]*hold{}, shares: map[string]*leaseSet{},
-			idle: map[*lease]struct{}{}, named: map[string]*namedUser{},
+func (p *pool) seated() *seating {
+	if p.seating == nil {
+		p.seating = &seating{
+			rules: noRules, tallies: map[tallyKey]int64{}, standby: map[uint32][]*lease{}, borrowedFor: map[tallyKey]int64{},
+			parked: map[tallyKey][]*hold{}, lingering: map[string][]*hold{}, shares: map[string]*leaseSet{}, named: map[string]*namedUser{},
 			meters: map[string]*meter{}, counting: map[string]*leaseSet{}, metered: map[holder]map[*lease]struct{}{},
+			overage: map[uint32][]*lease{}, uncountedOf: map[*key]int64{},
 		}
 	}
-	return l.seating
-}
-
-// adoptTerms gives a pool a seating if its terms or its product's rules need one.
-func (l *pool) adoptTerms() {
-	switch rules := l.tenant.seats.rules[l.ProductID]; {
-	case rules != nil:
-		l.seated().rules = rules
-	case l.seating != nil || l.Seats != license.SeatTerms{}:
-		l.seated().rules = noRules
-	}
+	return p.seating
 }
 
 // seatTables are a tenant's holds, meters, rules and groups. Each has a number of the same sequence.
@@ -109,19 +112,19 @@ func (l *lease) extras() *leaseExtra {
 
 func (x *leaseExtra) empty() bool {
 	return x.Project == "" && !x.Borrowed && x.IdleMillis == 0 && !x.Reclaimed && x.ShareKey == "" && len(x.Tallies) == 0 &&
-		x.FreeUntilMillis == 0 && x.Uncounted == 0 && !x.Counting
+		x.FreeUntilMillis == 0 && x.Uncounted == 0 && !x.Counting && x.Stakes == nil && len(x.Standby) == 0 && x.Kept == 0 && !x.Waited
 }
 
 // public returns what callers see of x, and how many seats it adds to the lease's own.
-func (x *leaseExtra) public() (*license.LeaseExtra, int64) {
-	if x == nil {
+func (x *leaseExtra) public(t *tenant) (*license.LeaseExtra, int64) {
+	if x == nil || x.Project == "" && x.Shared == 0 && !x.Borrowed && x.IdleMillis == 0 && x.Stakes == nil {
 		return nil, 0
 	}
-	shown := license.LeaseExtra{Project: x.Project, SharedCount: x.Shared, Borrowed: x.Borrowed, IdleMillis: x.IdleMillis}
-	if shown == (license.LeaseExtra{}) {
-		return nil, 0
+	shown := &license.LeaseExtra{Project: x.Project, SharedCount: x.Shared, Borrowed: x.Borrowed, IdleMillis: x.IdleMillis, Shortened: x.Shortened}
+	for _, s := range x.Stakes {
+		shown.Parts = append(shown.Parts, license.LeasePart{LicenseID: t.supply(s.License).ID, Count: s.Commit + s.Overage, OverageCount: s.Overage})
 	}
-	return &shown, x.Shared
+	return shown, x.Shared
 }
 
 // track adds a lease to its pool's seating.
@@ -143,19 +146,19 @@ func (l *lease) untrack() {
 // count adds a lease, or with the sign −1 removes it.
 func (st *seating) count(l *lease, sign int64) {
 	x := l.extra
-	st.addTallies(x.Tallies, sign)
+	if x.Generation == l.pool.Generation {
+		st.countForRules(l, sign)
+	}
 	st.uncounted += sign * x.Uncounted
 	addTo(st.uncountedOf, l.key, sign*x.Uncounted)
 	if x.Borrowed {
 		st.borrowed += sign * int64(l.commit)
-		for _, t := range x.Tallies {
-			if addTo(st.borrowedFor, tallyKey{t.Rule, t.Name}, sign*t.Seats); t.Reserved {
-				st.borrowedReserved += sign * t.Seats
-			}
+		for _, s := range l.stakes() {
+			l.pool.tenant.supply(s.License).borrowed += sign * s.Commit
 		}
 	}
 	if x.IdleMillis != 0 {
-		mark(st.idle, l, sign)
+		st.idle = placed(st.idle, l, sign, longestIdleFirst)
 	}
 	if x.Counting || x.FreeUntilMillis != 0 {
 		if st.metered[l.holder()] == nil {
@@ -164,14 +167,50 @@ func (st *seating) count(l *lease, sign int64) {
 		if mark(st.metered[l.holder()], l, sign); len(st.metered[l.holder()]) == 0 {
 			delete(st.metered, l.holder())
 		}
+		if l.overage > 0 && (x.Person == "" || x.Spared > 0) { // a person who is charged stays so until the period ends
+			_, last := divided(l.stakes(), 0, 1)
+			setList(st.overage, last[0].License, placed(st.overage[last[0].License], l, sign, oldestFirst))
+		}
 	}
 	if x.ShareKey != "" {
 		addToSet(st.shares, x.ShareKey, l, l.ownSeats(), sign)
 	}
 	if x.Counting {
-		addToSet(st.counting, x.Person, l, int64(l.overage), sign)
+		addToSet(st.counting, x.Person, l, l.countedSeats(), sign)
+	}
+	if x.Spared > 0 {
+		st.spared, st.sparing = st.spared+sign*x.Spared, placed(st.sparing, l, sign, oldestFirst)
 	}
 }
+
+func (st *seating) countForRules(l *lease, sign int64) {
+	x := l.extra
+	st.addTallies(x.Tallies, sign)
+	for _, t := range x.Tallies {
+		if !x.Borrowed {
+			break
+		}
+		if addTo(st.borrowedFor, tallyKey{t.Rule, t.Name}, sign*t.Seats); t.Reserved {
+			st.borrowedReserved += sign * t.Seats
+		}
+	}
+	if int64(l.commit) > reservedIn(x.Tallies) {
+		for _, rule := range x.Standby {
+			setList(st.standby, rule, placed(st.standby[rule], l, sign, oldestFirst))
+		}
+	}
+}
+
+func reservedIn(tallies []tally) (seats int64) {
+	for _, t := range tallies {
+		if t.Reserved {
+			seats += t.Seats
+		}
+	}
+	return seats
+}
+
+func oldestFirst(a, b *lease) int { return cmp.Compare(a.id, b.id) }
 
 func mark(set map[*lease]struct{}, l *lease, sign int64) {
 	if sign > 0 {
@@ -195,7 +234,7 @@ func addToSet(sets map[string]*leaseSet, key string, l *lease, seats, sign int64
 
 // byID returns a set's leases in the order in which they were granted.
 func byID(set map[*lease]struct{}) []*lease {
-	return slices.SortedFunc(maps.Keys(set), func(a, b *lease) int { return cmp.Compare(a.id, b.id) })
+	return slices.SortedFunc(maps.Keys(set), oldestFirst)
 }
 
 func (st *seating) addTallies(tallies []tally, sign int64) {
@@ -245,12 +284,27 @@ func (st *seating) talliesFor(f *fit, commit, overage int64) (tallies []tally) {
 	return tallies
 }
 
+// tally makes x say what a lease's own seats count for, while it is untracked.
+func (x *leaseExtra) tally(p *pool, f *fit, commit, overage int64) {
+	x.Tallies, x.Standby, x.Generation = p.seating.talliesFor(f, commit, overage), nil, 0
+	if p.pooled && commit+overage > reservedIn(x.Tallies) {
+		x.Standby = f.reserves
+	}
+	if len(x.Tallies)+len(x.Standby) > 0 {
+		x.Generation = p.Generation
+	}
+}
+
 // retrack tallies an untracked lease anew, and tracks it.
 func (m *Machine) retrack(l *lease) {
-	st := l.pool.seated()
-	f := st.rules.fit(l.pool.tenant, l.asker())
-	if tallies := st.talliesFor(&f, int64(l.commit), int64(l.overage)); l.extra != nil || tallies != nil {
-		l.extras().Tallies = tallies
+	p := l.pool
+	f := p.seated().rules.fit(p.tenant, l.asker())
+	if l.extra != nil || len(f.limits)+len(f.reserves) > 0 {
+		x := l.extras()
+		before, generation := x.Tallies, x.Generation
+		if x.tally(p, &f, int64(l.commit), int64(l.overage)); !slices.Equal(before, x.Tallies) {
+			m.free(p, before, generation)
+		}
 	}
 	l.track()
 	m.state.touchLease(l)
@@ -262,16 +316,11 @@ func (m *Machine) unseat(l *lease) {
 	if !l.tracked {
 		return
 	}
-	m.state.accrue(m.store, l.pool)
+	m.state.accrue(m.store, l.supply)
 	counted := l.extra.FreeUntilMillis == 0
 	m.stopCounting(l, m.state.clock)
 	l.untrack()
 	m.state.timers.set(l.timerID(), never)
+	m.free(l.pool, l.extra.Tallies, l.extra.Generation)
 	m.passSeats(l, counted)
-}
-
-// show adds the seating's numbers to a license's state.
-func (st *seating) show(l *pool, to *license.LicenseState) {
-	to.Waiting, to.Held, to.Borrowed = int64(len(st.waiting)), st.aside.InUse(), st.borrowed
-	to.Reserved = min(st.unusedInAll(), max(0, l.CommitQty-l.seats.Commit-st.aside.Commit))
 }

@@ -30,6 +30,10 @@ func (t *tenant) lacksLicense(number uint32) bool {
 	return number == 0 || int(number) > len(t.licenseByNumber)
 }
 
+func (t *tenant) lacksStakes(stakes []stake) bool {
+	return slices.ContainsFunc(stakes, func(s stake) bool { return t.lacksLicense(s.License) })
+}
+
 func (l *loader) group(key, value []byte) error {
 	var r license.Group
 	t, number, err := l.numbered(key, value, &r)
@@ -47,8 +51,8 @@ func (l *loader) seatRules(key, value []byte) error {
 		return cmp.Or(err, errSeatRecord)
 	}
 	setIn(&t.seats.rules, r.ProductID, newProductRules(&r, number))
-	for _, lic := range t.products[r.ProductID] {
-		lic.adoptTerms()
+	for p := range poolsOf(t.products[r.ProductID]) {
+		p.adoptTerms()
 	}
 	return nil
 }
@@ -56,20 +60,20 @@ func (l *loader) seatRules(key, value []byte) error {
 func (l *loader) named(key, value []byte) error {
 	var r namedRecord
 	t, number, err := l.numbered(key, value, &r)
-	if err != nil || t.lacksLicense(r.License) || t.licenseByNumber[r.License-1].seated().named[r.User] != nil {
+	if err != nil || t.lacksLicense(r.License) || t.supply(r.License).pool.seated().named[r.User] != nil {
 		return cmp.Or(err, errSeatRecord)
 	}
-	t.licenseByNumber[r.License-1].seated().named[r.User] = &namedUser{r, number}
+	t.supply(r.License).pool.seated().named[r.User] = &namedUser{r, number}
 	return nil
 }
 
 func (l *loader) meter(key, value []byte) error {
 	var r meterRecord
 	t, number, err := l.numbered(key, value, &r)
-	if err != nil || t.lacksLicense(r.License) || t.licenseByNumber[r.License-1].seated().meters[r.Person] != nil {
+	if err != nil || t.lacksLicense(r.License) || t.supply(r.License).pool.seated().meters[r.Person] != nil {
 		return cmp.Or(err, errSeatRecord)
 	}
-	(&meter{r, number, t.licenseByNumber[r.License-1]}).admit()
+	(&meter{r, number, t.supply(r.License).pool}).admit()
 	return nil
 }
 
@@ -80,10 +84,12 @@ func (l *loader) hold(key, value []byte) error {
 	case err != nil:
 		return err
 	case h.Key == 0 || int(h.Key) > len(t.keyByNumber), slices.ContainsFunc(h.Licenses, t.lacksLicense),
+		t.lacksStakes(h.Stakes), len(h.Places) > 0 && len(h.Places) != len(h.Licenses),
 		h.isTicket() && len(h.Licenses) == 0, (!h.isTicket() || !h.waits()) && t.lacksLicense(h.License):
 		return errSeatRecord
 	}
 	h.number, h.asker = number, newAsker(t.keyByNumber[h.Key-1], h.User, h.Hostname, h.Project)
+	h.asker.version = h.Version
 	h.track()
 	return nil
 }
@@ -104,11 +110,15 @@ func (h *stateHasher) seats(t *tenant) {
 	for _, product := range slices.Sorted(maps.Keys(t.seats.rules)) {
 		h.Add(&t.seats.rules[product].SeatRules)
 	}
-	for _, l := range t.licenseByNumber {
-		if l.seating != nil {
-			h.seating(l.seating)
+	for p := range t.pools() {
+		if p.pooled {
+			h.Add(&p.poolRecord)
+		}
+		if p.seating != nil {
+			h.seating(p.seating)
 		}
 	}
+	h.restarts(t)
 }
 
 // seating adds nothing for an empty one, which only some replicas may have.

@@ -40,7 +40,7 @@ func TestRecordsMustFitTheirTenant(t *testing.T) {
 		{layout.PrefixBudget, records{&license.Budget{Number: 1}, &license.Budget{Number: 1}}},
 	} {
 		acme := newTenant("acme", 1)
-		acme.seats.sequence, acme.licenseByNumber, acme.keyByNumber = 2, []*pool{{number: 1, tenant: acme}}, []*key{{number: 1, tenant: acme}}
+		acme.seats.sequence, acme.licenseByNumber, acme.keyByNumber = 2, []*supply{{number: 1, tenant: acme}}, []*key{{number: 1, tenant: acme}}
 		l := &loader{s: newState()}
 		l.s.byNumber = []*tenant{acme}
 		for at, r := range c.records {

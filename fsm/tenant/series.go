@@ -83,7 +83,7 @@ type people struct {
 
 // recentOf returns a license's current counters, creating them on first use. The license must
 // be up to date with the clock.
-func (s *state) recentOf(l *pool) *recent {
+func (s *state) recentOf(l *supply) *recent {
 	if l.recent == nil {
 		l.recent = &recent{
 			hour: usageRecord{Period: s.now[grainHour].number, ChangedMillis: s.clock},
@@ -94,7 +94,7 @@ func (s *state) recentOf(l *pool) *recent {
 }
 
 // counters returns the current record of a grain, or nil if the license was never used.
-func (l *pool) counters(g grain) *usageRecord {
+func (l *supply) counters(g grain) *usageRecord {
 	switch {
 	case g == grainMonth:
 		return &l.usage
@@ -108,7 +108,7 @@ func (l *pool) counters(g grain) *usageRecord {
 }
 
 // countGrant counts a granted checkout in every grain.
-func (s *state) countGrant(l *pool, user string, overage bool) {
+func (s *state) countGrant(l *supply, user string, overage bool) {
 	inUse, r := l.seats.InUse(), s.recentOf(l)
 	l.usage.granted(overage, inUse)
 	r.day.granted(overage, inUse)
@@ -116,6 +116,21 @@ func (s *state) countGrant(l *pool, user string, overage bool) {
 	r.day.OveragePeak = max(r.day.OveragePeak, l.seats.Overage)
 	r.hour.OveragePeak = max(r.hour.OveragePeak, l.seats.Overage)
 	r.of(served).count(user)
+}
+
+// countPeaks counts the seats that a lease has just been given in the peaks of their licenses.
+func (m *Machine) countPeaks(l *lease) {
+	for _, s := range l.stakes() {
+		lic := l.pool.tenant.supply(s.License)
+		r := m.state.recentOf(lic)
+		lic.usage.PeakInUse = max(lic.usage.PeakInUse, lic.seats.InUse())
+		for _, u := range []*usageRecord{&r.day, &r.hour} {
+			u.PeakInUse, u.OveragePeak = max(u.PeakInUse, lic.seats.InUse()), max(u.OveragePeak, lic.seats.Overage)
+		}
+		if s.Overage > 0 {
+			m.warnSeats(lic.tenant, lic)
+		}
+	}
 }
 
 // of returns a crowd's users, to be added to.
@@ -144,7 +159,7 @@ func (p *people) see(h uint32) bool {
 }
 
 // countUsers returns the number of a crowd's users in the current period of a grain.
-func (l *pool) countUsers(c crowd, g grain) int64 {
+func (l *supply) countUsers(c crowd, g grain) int64 {
 	if l.recent == nil || l.recent.people[c] == nil {
 		return 0
 	}
@@ -153,7 +168,7 @@ func (l *pool) countUsers(c crowd, g grain) int64 {
 
 // closeUsers returns the number of users like countUsers, and starts a new period. The
 // additions in the store are deleted when their hour ends.
-func (l *pool) closeUsers(store *fsm.Store, c crowd, g grain, number uint32) int64 {
+func (l *supply) closeUsers(store *fsm.Store, c crowd, g grain, number uint32) int64 {
 	n := l.countUsers(c, g)
 	if l.recent == nil || l.recent.people[c] == nil {
 		return n
@@ -172,7 +187,7 @@ func (l *pool) closeUsers(store *fsm.Store, c crowd, g grain, number uint32) int
 // usersKey is the key of a crowd's users in the current day or month:
 //
 //	'v' tenant(4) license(4) crowd × (grains + 1) + grain (1)
-func usersKey(l *pool, c crowd, g grain) []byte {
+func usersKey(l *supply, c crowd, g grain) []byte {
 	return append(layout.Key44(nil, layout.PrefixUsers, l.tenant.number, l.number), uint8(c)*uint8(grains+1)+uint8(g))
 }
 
@@ -180,12 +195,12 @@ func usersKey(l *pool, c crowd, g grain) []byte {
 // a set, with grains for the grain, followed by
 //
 //	hour(4) number(4)
-func additionKey(l *pool, c crowd, hour, number uint32) []byte {
+func additionKey(l *supply, c crowd, hour, number uint32) []byte {
 	return binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(usersKey(l, c, grains), hour), number)
 }
 
 // writeUsers writes the changes to a license's users that the store doesn't have yet.
-func (l *pool) writeUsers(set func(key []byte, r msgp.Marshaler)) {
+func (l *supply) writeUsers(set func(key []byte, r msgp.Marshaler)) {
 	for c, p := range l.recent.people {
 		if p != nil {
 			p.write(l, crowd(c), set)
@@ -193,7 +208,7 @@ func (l *pool) writeUsers(set func(key []byte, r msgp.Marshaler)) {
 	}
 }
 
-func (p *people) write(l *pool, c crowd, set func(key []byte, r msgp.Marshaler)) {
+func (p *people) write(l *supply, c crowd, set func(key []byte, r msgp.Marshaler)) {
 	if len(p.fresh) > 0 {
 		set(additionKey(l, c, l.recent.hour.Period, p.additions), &usersRecord{Sparse: p.fresh})
 		p.fresh = p.fresh[:0]
@@ -213,7 +228,7 @@ func (p *people) write(l *pool, c crowd, set func(key []byte, r msgp.Marshaler))
 
 // seriesKey is the key of a completed period's record. Months sort by month first, for
 // billing; hours and days sort by license first, for the license's history.
-func seriesKey(g grain, l *pool, number uint32) []byte {
+func seriesKey(g grain, l *supply, number uint32) []byte {
 	switch g {
 	case grainHour:
 		return layout.Key444(nil, layout.PrefixHour, l.tenant.number, l.number, number)
@@ -227,14 +242,14 @@ func seriesKey(g grain, l *pool, number uint32) []byte {
 // forgetHours deletes the hourly records that become older than hoursKept when the clock moves
 // on from hour from to hour to. It deletes them one by one, as each hour comes up only once,
 // and range deletions get more expensive the more of them are pending.
-func forgetHours(store *fsm.Store, l *pool, from, to uint32) {
+func forgetHours(store *fsm.Store, l *supply, from, to uint32) {
 	for old := max(int64(from)-hoursKept, l.StartMillis/millisPerHour); old < int64(to)-hoursKept; old++ {
 		store.Delete(seriesKey(grainHour, l, uint32(old)))
 	}
 }
 
 // latest fills r with what the store keeps of the current periods.
-func (l *pool) latest(r *latestRecord) *latestRecord {
+func (l *supply) latest(r *latestRecord) *latestRecord {
 	*r = latestRecord{Month: l.usage, Taken: l.taken}
 	if l.recent != nil {
 		r.Day, r.Hour = l.recent.day, l.recent.hour

@@ -10,31 +10,97 @@ import (
 // The leases of a set that shares own, between them, as many seats as the largest of them counts. What a lease
 // counts beyond its own seats is Shared.
 
-// shareKey returns what the leases have in common whose seats a want can share; empty: none. That includes the
-// reservations that name them, or a reserved seat could pass to somebody whom it is not for.
-func (l *pool) shareKey(w *want) string {
+// shareKey returns what the leases of a license have in common whose seats a want can share; empty: none. That includes
+// the reservations that name them, or a reserved seat could pass to somebody whom it is not for.
+func (l *supply) shareKey(w *want) string {
 	sharers := l.sharers(w)
 	if sharers == "" {
 		return ""
 	}
-	key := l.withReservations(sharers, w.asker)
-	if set := l.seating.shares[key]; set != nil && len(set.leases) >= core.MaxSharing {
+	key := l.pool.withReservations(sharers, w)
+	if set := l.pool.seating.shares[key]; set != nil && len(set.leases) >= core.MaxSharing {
 		return ""
 	}
 	return key
 }
 
+// mayShare reports whether a pool may have leases whose seats a want can share.
+func (p *pool) mayShare(w *want) bool {
+	if w.ticket != nil && w.ticket.placeIn(p) != nil { // it knows its reservations
+		w = &want{asker: w.asker, fitted: p, fit: fit{reserves: w.ticket.placeIn(p).Reserves}}
+	}
+	return slices.ContainsFunc(p.force, func(l *supply) bool { return p.seating.shares[l.shareKey(w)] != nil })
+}
+
+// joinShare adds to a quote the seats that it shares with other leases, and returns how many. Those must be of
+// licenses that could serve it.
+func (p *pool) joinShare(w *want, q *quote) int64 {
+	for _, l := range q.licenses {
+		key := l.shareKey(w)
+		if set := p.seating.shares[key]; set != nil && (len(p.supplies) == 1 || set.allOf(q.licenses)) {
+			q.shareKey, q.shared, q.stakes = key, min(w.count, set.seats), []stake{{License: l.number}}
+			break
+		}
+	}
+	return q.shared
+}
+
+func (s *leaseSet) allOf(licenses []*supply) bool {
+	for l := range s.leases { // in any order: the result is the same
+		for _, one := range l.stakes() {
+			if !slices.Contains(licenses, l.pool.tenant.supply(one.License)) {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// beginShare lets later leases share the seats of a quote that shares none, if all of their licenses say so.
+func (p *pool) beginShare(w *want, q *quote) {
+	first := p.tenant.supply(q.stakes[0].License)
+	if q.shareKey == "" && !slices.ContainsFunc(q.stakes, func(s stake) bool { return p.tenant.supply(s.License).Seats.Share != first.Seats.Share }) {
+		if key := first.shareKey(w); p.seating.shares[key] == nil {
+			q.shareKey = key
+		}
+	}
+}
+
 // beforeReservations divides a share key. No name has a control character.
 const beforeReservations = "\x01"
 
-func (l *pool) withReservations(sharers string, a *asker) string {
-	key, rules := sharers, l.seating.rules
+func (p *pool) withReservations(sharers string, w *want) string {
+	key, rules := sharers, p.rules()
 	if len(rules.reserves) > 0 {
-		for _, i := range rules.fit(l.tenant, a).reserves {
+		for _, i := range w.fitIn(p).reserves {
 			key += beforeReservations + string(rules.Rules[i].By) + " " + rules.Rules[i].Name
 		}
 	}
 	return key
+}
+
+// shareKeyNow returns the key that a lease that shares would have under its pool's present rules.
+func (l *lease) shareKeyNow() string {
+	return l.pool.withReservations(sharersOf(l.extra.ShareKey), &want{asker: l.asker()})
+}
+
+// rekeyShare lets the set of a lease go on sharing with later ones under new rules. It keeps its key if the rules
+// divide it, or another has the new one.
+func (m *Machine) rekeyShare(l *lease) {
+	st, key := l.pool.seating, l.shareKeyNow()
+	if set := st.shares[l.extra.ShareKey]; st.shares[key] == nil && set.oldest() == l {
+		leases := byID(set.leases)
+		m.effort -= len(leases) * (changeCost + st.rules.cost(l.pool.tenant))
+		if slices.ContainsFunc(leases, func(one *lease) bool { return one.shareKeyNow() != key }) {
+			return
+		}
+		for _, one := range leases {
+			one.untrack()
+			one.extra.ShareKey = key
+			one.track()
+			m.state.touchLease(one)
+		}
+	}
 }
 
 func sharersOf(shareKey string) string {
@@ -42,38 +108,11 @@ func sharersOf(shareKey string) string {
 	return sharers
 }
 
-// rekeyShares lets untracked leases go on sharing with later ones under new rules. A set keeps its key if the rules
-// divide it, or another has the new one.
-func (l *pool) rekeyShares(leases []*lease) {
-	var keys []string
-	sets := make(map[string][]*lease)
-	for _, one := range leases {
-		if x := one.extra; x != nil && x.ShareKey != "" {
-			if sets[x.ShareKey] == nil {
-				keys = append(keys, x.ShareKey)
-			}
-			sets[x.ShareKey] = append(sets[x.ShareKey], one)
-		}
-	}
-	for _, old := range keys {
-		keyOf := func(one *lease) string { return l.withReservations(sharersOf(old), one.asker()) }
-		set := sets[old]
-		key := keyOf(set[0])
-		if sets[key] != nil || slices.ContainsFunc(set, func(one *lease) bool { return keyOf(one) != key }) {
-			continue
-		}
-		sets[key], sets[old] = set, nil
-		for _, one := range set {
-			one.extra.ShareKey = key
-		}
-	}
-}
-
 // sharers names those who share with a want by the license's terms.
-func (l *pool) sharers(w *want) string {
+func (l *supply) sharers(w *want) string {
 	share := l.Seats.Share
 	switch {
-	case share == core.ShareNone, w.borrows, share&core.ShareHost != 0 && w.host == "":
+	case share == core.ShareNone, w.borrows(), share&core.ShareHost != 0 && w.host == "":
 		return ""
 	case share == core.ShareUser:
 		return "u" + w.user
@@ -104,7 +143,9 @@ func (m *Machine) passSeats(l *lease, counted bool) {
 		return
 	}
 	uncounted := max(0, overage-(int64(l.overage)-x.Uncounted)) // seats that are paid for pass first
-	l.commit, l.overage, x.Shared, x.Uncounted = l.commit-int32(commit), l.overage-int32(overage), x.Shared+commit+overage, x.Uncounted-uncounted
+	rest, passed := divided(l.stakes(), commit, overage)
+	l.assign(rest)
+	x.Shared, x.Uncounted = x.Shared+commit+overage, x.Uncounted-uncounted
 	l.takenOver = min(l.takenOver, l.commit)
 
 	m.stopCounting(heir, m.state.clock)
@@ -112,10 +153,10 @@ func (m *Machine) passSeats(l *lease, counted bool) {
 	to := heir.extra
 	if overage > 0 && !counted && (heir.overage == 0 || to.FreeUntilMillis != 0) {
 		to.FreeUntilMillis = x.FreeUntilMillis
-	} else if overage > 0 && l.pool.Seats.Metering.Unit != core.UnitUse {
+	} else if overage > 0 && l.pool.Metering.Unit != core.UnitUse {
 		to.FreeUntilMillis = 0
 	}
-	heir.commit, heir.overage = heir.commit+int32(commit), heir.overage+int32(overage)
+	heir.assign(joined(heir.stakes(), passed...))
 	to.Shared, to.Uncounted = to.Shared-commit-overage, to.Uncounted+uncounted
 	m.retrack(heir)
 	m.meterLease(heir, m.state.clock)

@@ -22,6 +22,7 @@ type state struct {
 	clock     int64 // Unix ms, never goes back
 	leadSince int64 // clock at the latest Lead
 	applied   uint64
+	pooling   bool // the format has a pool for each product, see format2.go
 
 	tenants  map[core.TenantID]*tenant // also guarded by admission
 	byNumber []*tenant                 // [number − 1]; removed tenants leave a tombstone
@@ -33,7 +34,7 @@ type state struct {
 
 	due           poolHeap // by lower bound of their next expiry; includes idle pools
 	idle          int      // number of pools in due without leases
-	timers        timers   // of meters, metered leases and lingering seats
+	timers        timers   // of all else but tickets
 	tickets       timers
 	intents       intents
 	staleAttempts staleAttempts
@@ -47,7 +48,7 @@ type state struct {
 
 	// Changes in memory that the store doesn't have yet.
 	dirtyTenants  []*tenant
-	dirtyLicenses []*pool
+	dirtyLicenses []*supply
 	dirtyLeases   []*lease
 	dirtyKeys     []*key
 
@@ -86,11 +87,13 @@ type tenant struct {
 	place    presence
 	arrival  *arrival // nil unless it moves here
 
-	licenses        map[core.LicenseID]*pool
-	products        map[core.ProductID][]*pool     // in order of creation
-	licenseByNumber []*pool                        // [number − 1]
-	licenseOrder    []*pool                        // by id
-	seatRequests    map[*pool]*license.SeatRequest // the latest of each license
+	licenses        map[core.LicenseID]*supply
+	products        map[core.ProductID][]*supply     // in order of creation
+	licenseByNumber []*supply                        // [number − 1]
+	licenseOrder    []*supply                        // by id
+	seatRequests    map[*supply]*license.SeatRequest // the latest of each license
+
+	unpooled int // licenses that still have a pool of their own
 
 	keyByHash   map[[32]byte]*key // also guarded by admission
 	keyByID     map[core.KeyID]*key
@@ -114,6 +117,7 @@ type tenant struct {
 	held            map[string]int32         // live leases by user
 	credits         map[holder][]*credit     // oldest first
 	openCharges     map[string][]*openCharge // by user, oldest first
+	restarts        map[string][]*restart    // by user, oldest first
 	causes          map[license.Cause]uint64 // their numbers, see cause.go
 	budgets         []license.Budget         // by number
 
@@ -137,17 +141,21 @@ type tenant struct {
 // may have no name, since OpSettle does not check it.
 func (t *tenant) isCustomer() bool { return t.name != "" && t.name[0] != '@' }
 
-// pool is a license with its seats and usage counters.
-type pool struct {
+// supply is a license, which adds seats to its pool for a time, with its usage counters.
+type supply struct {
 	license.License
 	number uint32
 	tenant *tenant
+	pool   *pool
 
-	seats   core.Pool
-	usage   usageRecord // for the current month
-	taken   takenRecord // charges reversed in a month
-	recent  *recent     // nil: never used
-	seating *seating    // nil: it has only ever had plain leases
+	serving  bool      // in pool.force
+	seats    core.Pool // in use
+	aside    core.Pool // offered, or lingering
+	borrowed int64
+
+	usage  usageRecord // for the current month
+	taken  takenRecord // charges reversed in a month
+	recent *recent     // nil: never used
 
 	watchers *license.Watchers // nil: nobody waits for a mail about a free seat
 
@@ -157,13 +165,10 @@ type pool struct {
 	lastVerdict core.Code
 	lastFormat  fsm.Format
 
-	leases  []*lease // heap, ordered by lower bound of expiry; see expiry.go
-	bound   int64    // lower bound of the next expiry, the key in state.due
-	heapPos int32    // in state.due; −1: not in it
-	dirty   bool
+	dirty bool
 }
 
-func (l *pool) entitlement() core.Entitlement {
+func (l *supply) entitlement() core.Entitlement {
 	return core.Entitlement{Total: l.Total, CommitQty: l.CommitQty, MaxOverage: l.MaxOverage}
 }
 
@@ -176,6 +181,8 @@ type key struct {
 	spent    spendRecord
 	lastUsed int64 // Unix ms, to the minute
 
+	releasing uint64 // see keyUseRecord
+
 	minute, hour *window // checkouts, counted while there is a limit; nil: none counted
 
 	// local to this replica, not part of the state
@@ -187,15 +194,17 @@ type key struct {
 
 // lease is a live lease. There are often a million of them, so it has no maps or slices.
 type lease struct {
-	id    uint64
-	pool  *pool
-	key   *key
-	extra *leaseExtra // nil: a plain lease
+	id     uint64
+	pool   *pool
+	supply *supply // the license that serves it, or the first of several
+	key    *key
+	extra  *leaseExtra // nil: a plain lease
 
 	user        string
 	hostname    string
 	fingerprint string
 	metadata    string
+	version     string
 
 	issued  int64 // Unix ms
 	expires int64 // Unix ms, without the grace period after a time without a leader
@@ -259,7 +268,7 @@ func (s *state) touchTenant(t *tenant) {
 	}
 }
 
-func (s *state) touchLicense(l *pool) {
+func (s *state) touchLicense(l *supply) {
 	if !l.dirty {
 		l.dirty = true
 		s.dirtyLicenses = append(s.dirtyLicenses, l)

@@ -48,8 +48,8 @@ func (m *Machine) applyTenant(name core.TenantID, p *license.PutTenant) (*licens
 func newTenant(name core.TenantID, number uint32) *tenant {
 	return &tenant{
 		number: number, name: name, status: core.TenantActive,
-		licenses:  make(map[core.LicenseID]*pool),
-		products:  make(map[core.ProductID][]*pool),
+		licenses:  make(map[core.LicenseID]*supply),
+		products:  make(map[core.ProductID][]*supply),
 		keyByHash: make(map[[32]byte]*key),
 		keyByID:   make(map[core.KeyID]*key),
 	}

@@ -15,14 +15,20 @@ type timerID struct {
 
 type timerKind uint8
 
-// A lease that ceases to count at the end of a period is not charged for the next.
+// A lease that ceases to count at the end of a period is not charged for the next, and a license that begins with a
+// period has its charges.
 const (
 	timerLease timerKind = iota
+	timerPool
 	timerMeter
 	timerHold
+	timerKey
+	timerMerge
 )
 
 func (l *lease) timerID() timerID  { return timerID{timerLease, l.pool.tenant.number, l.id} }
+func (p *pool) timerID() timerID   { return timerID{timerPool, p.tenant.number, uint64(p.number)} }
+func (k *key) timerID() timerID    { return timerID{timerKey, k.tenant.number, uint64(k.number)} }
 func (mt *meter) timerID() timerID { return timerID{timerMeter, mt.pool.tenant.number, mt.number} }
 func (h *hold) timerID() timerID   { return timerID{timerHold, h.tenant().number, h.number} }
 
@@ -110,11 +116,15 @@ func (s *state) timeTenant(t *tenant) {
 	for _, mt := range t.seats.meters {
 		s.timers.set(mt.timerID(), mt.due())
 	}
-	for _, lic := range t.licenseByNumber {
-		if lic.seating == nil {
+	for _, k := range t.keyByNumber {
+		s.timeKey(k)
+	}
+	s.timeMerging(t)
+	for p := range t.pools() {
+		if s.timers.set(p.timerID(), p.due()); p.seating == nil {
 			continue
 		}
-		for _, leases := range lic.seating.metered {
+		for _, leases := range p.seating.metered {
 			for l := range leases {
 				s.timers.set(l.timerID(), l.meterDue())
 			}
@@ -125,23 +135,55 @@ func (s *state) timeTenant(t *tenant) {
 // ticketsDue returns when the next ticket ends. Under a new leader none does before its caller had time to ask again.
 func (s *state) ticketsDue() int64 { return max(s.tickets.next(), s.leadSince+offerLife) }
 
-// runTimers does what has fallen due, in order of time. It runs at the start of every entry, so no command sees a meter or
-// a lingering seat whose time is over.
-func (m *Machine) runTimers() {
+// advance brings the machine to the time of an entry. What falls due on the way happens at its own time, so it is
+// charged in its own month and at that day's price. If that is more than one entry's work, the next ones go on.
+func (m *Machine) advance(stampMillis int64) {
 	s := m.state
-	for s.timers.next() <= s.clock {
-		due := s.timers.heap[0]
-		t := s.byNumber[due.tenant-1]
-		switch due.kind {
-		case timerLease:
-			m.meterLease(t.leases.byID[due.number], due.at)
-		case timerMeter:
-			m.turnMeter(t.seats.meters[due.number], due.at)
-		case timerHold:
-			m.endLingering(t.seats.holds[due.number])
-		}
+	if !s.pooling {
+		s.setClock(stampMillis)
+		m.forget()
+		m.runTimersLate()
+		return
 	}
-	m.serveQueues()
+	m.effort = fullEffort
+	for s.timers.next() <= max(stampMillis, s.clock) && m.effort > 0 {
+		m.moveClock(s.timers.next())
+		for s.timers.next() <= s.clock && m.effort > 0 {
+			m.runTimer()
+			m.effort -= changeCost
+		}
+		m.settleStirred()
+	}
+	m.moveClock(stampMillis)
+	m.forget()
+}
+
+// moveClock advances the clock within an entry. A block of an audit log has one time.
+func (m *Machine) moveClock(to int64) {
+	if to > m.state.clock {
+		m.sealAudit()
+		m.state.setClock(to)
+	}
+}
+
+// runTimer does what is due first.
+func (m *Machine) runTimer() {
+	due := m.state.timers.heap[0]
+	t := m.state.byNumber[due.tenant-1]
+	switch due.kind {
+	case timerLease:
+		m.meterLease(t.leases.byID[due.number], due.at)
+	case timerPool:
+		m.settle(t.supply(uint32(due.number)).pool)
+	case timerMeter:
+		m.turnMeter(t.seats.meters[due.number], due.at)
+	case timerHold:
+		m.endLingering(t.seats.holds[due.number])
+	case timerKey:
+		m.releaseSome(t.keyByNumber[due.number-1])
+	case timerMerge:
+		m.mergeSome(t)
+	}
 }
 
 // expireTickets ends up to so many tickets that are due. Unlike other timers, these wait for an Expire, which comes

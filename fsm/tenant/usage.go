@@ -14,7 +14,7 @@ import (
 // accrue brings a license's counters up to the clock. It must run before the license changes:
 // it adds up seat time, and if a month, day or hour has ended, closes its record exactly at
 // the boundary.
-func (s *state) accrue(store *fsm.Store, l *pool) {
+func (s *state) accrue(store *fsm.Store, l *supply) {
 	if u := &l.usage; u.Period == s.now[grainMonth].number && u.ChangedMillis == s.clock {
 		return
 	}
@@ -27,7 +27,7 @@ func (s *state) accrue(store *fsm.Store, l *pool) {
 }
 
 // roll brings the counters of one grain up to the clock.
-func (s *state) roll(store *fsm.Store, l *pool, g grain, u *usageRecord) {
+func (s *state) roll(store *fsm.Store, l *supply, g grain, u *usageRecord) {
 	now, inUse := &s.now[g], l.seats.InUse()
 	if g == grainHour {
 		forgetHours(store, l, u.Period, now.number)
@@ -54,7 +54,7 @@ func (s *state) roll(store *fsm.Store, l *pool, g grain, u *usageRecord) {
 }
 
 // held returns a new record for a period that begins while seats of l are in use.
-func (l *pool) held(g grain, number uint32, start int64) usageRecord {
+func (l *supply) held(g grain, number uint32, start int64) usageRecord {
 	u := usageRecord{Period: number, ChangedMillis: start, PeakInUse: l.seats.InUse()}
 	if g == grainMonth { // its peak is that after grants, see warning.go
 		u.OverageHeld = l.seats.Overage
@@ -105,7 +105,7 @@ func (u *usageRecord) refused(code core.Code) {
 }
 
 // countRefusal counts a refusal of a known key. lic is nil if no license was involved.
-func (m *Machine) countRefusal(lic *pool, code core.Code) {
+func (m *Machine) countRefusal(lic *supply, code core.Code) {
 	if lic == nil {
 		return
 	}
@@ -129,7 +129,7 @@ func (u *usageRecord) public(id core.LicenseID) license.Usage {
 // usageIn returns the usage of l in a period without changing l: if the counters are not up to
 // date, the result is computed up to the clock. inMemory is false if the record is only on
 // disk.
-func (s *state) usageIn(l *pool, g grain, number uint32) (u usageRecord, inMemory bool) {
+func (s *state) usageIn(l *supply, g grain, number uint32) (u usageRecord, inMemory bool) {
 	from := l.counters(g)
 	switch {
 	case from == nil || number > s.now[g].number:

@@ -36,7 +36,7 @@ func reached(before, after, limit int64) int64 {
 
 // warnSeats updates the month's peak of overage seats after a grant, and warns if a mark was
 // reached.
-func (m *Machine) warnSeats(t *tenant, l *pool) {
+func (m *Machine) warnSeats(t *tenant, l *supply) {
 	u, now, limit := &l.usage, l.seats.Overage, l.entitlement().OverageCapacity()
 	before := u.OveragePeak
 	u.OveragePeak = max(before, now)
@@ -47,7 +47,7 @@ func (m *Machine) warnSeats(t *tenant, l *pool) {
 
 // warnCaps warns if a charge has reached a mark of a monthly cap. The counters already include
 // the charge.
-func (m *Machine) warnCaps(t *tenant, k *key, l *pool, charged, cost int64) {
+func (m *Machine) warnCaps(t *tenant, k *key, l *supply, charged, cost int64) {
 	for i := range t.rules.Caps {
 		c := &t.rules.Caps[i]
 		uses, minor, concerned := m.state.under(c, k, l)
@@ -68,7 +68,7 @@ func (m *Machine) warnCaps(t *tenant, k *key, l *pool, charged, cost int64) {
 func count(n int64) json.Number { return json.Number(strconv.FormatInt(n, 10)) }
 
 // warn adds a warning to the outbox: for endpoints, owners and billing users.
-func (m *Machine) warn(t *tenant, l *pool, w *mails.Warning) {
+func (m *Machine) warn(t *tenant, l *supply, w *mails.Warning) {
 	w.TenantID, w.LicenseID, w.VendorID, w.ProductID, w.Product = t.name, l.ID, l.VendorID, l.ProductID, l.ProductName
 	w.Period = calendar.FormatMonth(m.state.now[grainMonth].number)
 	m.on(t).Emit(core.EventOverageWarning, w, 0)

@@ -21,21 +21,20 @@ func init() {
 
 // freeSeats returns what somebody whom no rule names could check out of a license in force, and until when a
 // user watches it.
-func (s *state) freeSeats(l *pool, id core.UserID) license.FreeSeats {
+func (s *state) freeSeats(l *supply, id core.UserID) license.FreeSeats {
 	free := license.FreeSeats{
 		LicenseID: l.ID, VendorID: l.VendorID, ProductID: l.ProductID, ProductName: cmp.Or(l.ProductName, string(l.ProductID)), InUse: l.seats.InUse(),
 	}
-	taken := l.seats
-	if st := l.seating; st != nil {
-		free.Waiting = int64(len(st.waiting))
-		taken = l.takenFrom(&fit{}, nil, &ahead{
-			commit: free.Waiting > 0, overage: slices.ContainsFunc(st.waiting, func(h *hold) bool { return h.AllowOverage }),
-		})
+	p, kept := l.pool, &ahead{}
+	if st := p.seating; st != nil {
+		if kept.commit, kept.overage = len(st.ready) > 0, st.willing > 0; l == p.lead {
+			free.Waiting = int64(len(st.waiting))
+		}
 	}
-	room := taken.Available(l.entitlement())
-	free.Commit = min(room, max(0, l.CommitQty-taken.Commit))
-	if !l.tenant.rules.DenyOverage && !s.capped(l) {
-		free.Overage = min(room-free.Commit, max(0, l.entitlement().OverageCapacity()-taken.Overage))
+	seats := p.within(p.takenFrom(&fit{}, nil, kept), []*supply{l}, func(l *supply) core.Pool { return l.room(nil) })
+	free.Commit = seats.Commit
+	if !l.tenant.rules.DenyOverage && !s.capPassed(&key{}, p, []stake{{License: l.number, Overage: 1}}, 1) {
+		free.Overage = seats.Overage
 	}
 	if l.watchers != nil {
 		for _, w := range l.watchers.Users {
@@ -45,16 +44,6 @@ func (s *state) freeSeats(l *pool, id core.UserID) license.FreeSeats {
 		}
 	}
 	return free
-}
-
-// capped reports whether a cap on a license refuses another overage use. Its counters may be of an earlier month.
-func (s *state) capped(l *pool) bool {
-	if len(l.tenant.rules.Caps) == 0 {
-		return false
-	}
-	now := *l
-	now.usage, _ = s.usageIn(l, grainMonth, s.now[grainMonth].number)
-	return s.capPassed(l.tenant, &key{}, &now, 1)
 }
 
 func (m *Machine) applyWatchSeats(t *tenant, p *license.WatchSeats) (*license.WatchResult, error) {
@@ -83,47 +72,62 @@ func (m *Machine) applyWatchSeats(t *tenant, p *license.WatchSeats) (*license.Wa
 	return &license.WatchResult{Seats: m.state.freeSeats(l, u.ID)}, nil
 }
 
-func (m *Machine) setWatchers(l *pool, users []license.Watcher) {
+func (m *Machine) setWatchers(l *supply, users []license.Watcher) {
 	at := layout.Key44(nil, layout.PrefixWatchers, l.tenant.number, l.number)
 	switch {
 	case len(users) > 0:
+		if l.watchers == nil {
+			l.pool.watched++
+		}
 		l.watchers = &license.Watchers{Users: users}
 		m.put(at, l.watchers)
 	case l.watchers != nil:
 		l.watchers = nil
+		l.pool.watched--
 		m.store.Delete(at)
 	}
 }
 
-// tellWatchers looks at the watched licenses that a command has stirred. It runs after the queues are served.
+// tellWatchers looks at the watched pools that a command has stirred. It runs after they are settled.
 func (m *Machine) tellWatchers() {
-	s := m.state
-	for _, l := range m.watched {
-		t := l.tenant
-		if code, _ := t.refuseStanding(); code != core.OK || l.watchers == nil || s.tenants[t.name] != t || !l.inForce(s.clock) {
+	for _, p := range m.watched {
+		if code, _ := p.tenant.refuseStanding(); code != core.OK || m.state.tenants[p.tenant.name] != p.tenant {
 			continue
 		}
+		for _, l := range p.supplies {
+			if l.watchers != nil {
+				m.tellWatchersOf(l)
+			}
+		}
+	}
+	m.watched = reuse(m.watched)
+}
+
+// tellWatchersOf mails who watches a license if it has a free seat, or another of its pool that is for anybody.
+func (m *Machine) tellWatchersOf(watched *supply) {
+	s, t := m.state, watched.tenant
+	for _, l := range watched.pool.force {
 		free := s.freeSeats(l, "")
-		if free.Commit+free.Overage == 0 {
+		if free.Commit+free.Overage == 0 || !l.inForce(s.clock) || l != watched && watched.serving && l.Seats.NamedUsers > 0 {
 			continue
 		}
-		for _, w := range l.watchers.Users {
+		for _, w := range watched.watchers.Users {
 			if u := t.users.ByID(w.UserID); u != nil && u.Status == core.UserActive && w.UntilMillis > s.clock {
 				m.on(t).Mail(mails.KindSeatFree, &mails.SeatFree{
 					TenantURL: t.url, UserID: u.ID, Email: u.Email, Name: u.Name, LicenseID: l.ID, Product: free.ProductName, Overage: free.Commit == 0,
 				}, 0)
 			}
 		}
-		m.setWatchers(l, nil)
+		m.setWatchers(watched, nil)
+		return
 	}
-	m.watched = reuse(m.watched)
 }
 
 // stirWatched notes that a change of a tenant's rules may have freed seats.
 func (m *Machine) stirWatched(t *tenant) {
-	for _, l := range t.licenseByNumber {
-		if l.watchers != nil {
-			m.watched = append(m.watched, l)
+	for p := range t.pools() {
+		if p.watched > 0 {
+			m.watched = append(m.watched, p)
 		}
 	}
 }
@@ -148,10 +152,11 @@ func (q *question) freeSeats(ask *license.ListFreeSeats) (*license.FreeSeatsPage
 }
 
 func (l *loader) watchers(key, value []byte) error {
-	lic, err := l.poolOf(key)
+	lic, err := l.licenseOf(key)
 	if err != nil {
 		return err
 	}
 	lic.watchers = &license.Watchers{}
+	lic.pool.watched++
 	return txn.Decode(lic.watchers, value)
 }

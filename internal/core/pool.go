@@ -18,9 +18,8 @@ func (e Entitlement) Valid() bool {
 // OverageCapacity returns O = min(M, T − C).
 func (e Entitlement) OverageCapacity() int64 { return min(e.MaxOverage, e.Total-e.CommitQty) }
 
-// Pool counts the seats of one license that are in use, by the type they were granted as. A
-// lease keeps the types of its seats for life, so after an amendment either count may exceed
-// the entitlement.
+// Pool counts seats that are in use, by their type. An amendment ends no lease, so either count
+// may exceed the entitlement.
 type Pool struct {
 	Commit  int64 // committed seats in use
 	Overage int64 // overage seats in use

@@ -198,8 +198,9 @@ const (
 const (
 	WhySeatsDontFit      Why = "seats_dont_fit"
 	WhyLicenseOverlaps   Why = "license_overlaps"
-	WhyLicenseIs         Why = "license_is"   // its status
-	WhyLicenseOver       Why = "license_over" // its status
+	WhyLicenseIs         Why = "license_is"    // its status
+	WhyLicenseOver       Why = "license_over"  // its status
+	WhyNotThePools       Why = "not_the_pools" // a license whose term differs
 	WhyLicenseFollows    Why = "license_follows"
 	WhyOtherCustomer     Why = "other_customer"
 	WhyCustomerNotLinked Why = "customer_not_linked"
@@ -236,6 +237,8 @@ const (
 	WhyTooManyPatterns  Why = "too_many_patterns" // how many there may be
 	WhyNotBorrowed      Why = "not_borrowed"
 	WhyOtherFingerprint Why = "other_fingerprint"
+	WhyOverageWhileKept Why = "overage_while_kept"
+	WhyRecounting       Why = "recounting"
 	WhyReclaimed        Why = "reclaimed"
 	WhyGroupMissing     Why = "group_missing"     // its name
 	WhyGroupInUse       Why = "group_in_use"      // a product whose rules name it

@@ -10,7 +10,7 @@ const (
 	// are offered to it (410 ticket_expired).
 	TicketLife = 60 * time.Second
 	OfferLife  = 30 * time.Second
-	// MaxWaiting bounds the queue of a license (409), and MaxWaitingRequests the requests that a node
+	// MaxWaiting bounds the queue of a pool (409), and MaxWaitingRequests the requests that a node
 	// keeps open for their seats (202 at once).
 	MaxWaiting         = 10_000
 	MaxWaitingRequests = 10_000
@@ -25,6 +25,14 @@ const (
 	MaxNamedChangeDays = 3650
 	MaxFreeMinutes     = 1440
 	MaxIncludedUses    = 1_000_000_000
+
+	// ExpiryGrace and RevocationGrace are for how long live leases are extended after their license has ended,
+	// unless its terms say otherwise, and MaxGrace bounds those (422).
+	ExpiryGrace     = 7 * 24 * time.Hour
+	RevocationGrace = 24 * time.Hour
+	MaxGrace        = 90 * 24 * time.Hour
+	// EndWarning is how long before a product's licenses end grants and heartbeats say so.
+	EndWarning = 14 * 24 * time.Hour
 
 	// MaxSeatRules bounds the rules of a product, MaxRuledProducts the products that have any, and
 	// MaxPriority a rule's level either way (422).

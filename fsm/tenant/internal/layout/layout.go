@@ -15,6 +15,7 @@ const (
 	PrefixTenant      = 'T' // tenant(4): tenantRecord, also of one that is removed or away
 	PrefixDataKey     = 'k' // tenant(4): the tenant's data key, wrapped
 	PrefixLicense     = 'P' // tenant(4) license(4): License
+	PrefixPool        = '5' // tenant(4) license(4): poolRecord of that license's vendor and product
 	PrefixLatest      = 'V' // tenant(4) license(4): latestRecord
 	PrefixUsers       = 'v' // see usersKey and additionKey: usersRecord of a current period
 	PrefixUsage       = 'U' // tenant(4) month(4) license(4): usageRecord of an earlier month
@@ -35,6 +36,7 @@ const (
 	PrefixEnded       = 'E' // hour(4) tenant(4) lease/64(8): leaseRecords, ended in that hour: a list
 	PrefixCredit      = 'C' // tenant(4) credit(8): creditRecord
 	PrefixOpenCharge  = 'o' // tenant(4) overage(8): openChargeRecord
+	PrefixRestart     = '6' // tenant(4) lease(8): restartRecord
 	PrefixOverage     = 'O' // tenant(4) month(4) sequence(8): Overage
 	PrefixCause       = '3' // tenant(4) overage(8): Cause, first charged by that record
 	PrefixBudget      = '4' // tenant(4) number(8): Budget

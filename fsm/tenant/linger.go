@@ -1,0 +1,164 @@
+package tenant
+
+import (
+	"slices"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+// Actions in audit records.
+const (
+	actionLingerEnd     = "linger.end"
+	actionLingerRelease = "linger.release"
+)
+
+// linger sets the seats of a lease that has just ended aside for its user, as far as they are free.
+func (m *Machine) linger(l *lease, overage int64) {
+	p := l.pool
+	if l.supply.Seats.LingerSeconds == 0 || l.borrowed() {
+		return
+	}
+	p.seated()
+	w := &want{asker: l.asker()}
+	stakes := m.lingerable(p, w, core.Pool{Commit: int64(l.commit), Overage: overage}, l.stakes())
+	if len(stakes) == 0 {
+		return
+	}
+	h := m.newHold(w.asker)
+	h.assign(stakes)
+	h.UntilMillis, h.Paid = h.lingersUntil(), h.Overage
+	f := w.fitIn(p)
+	h.tally(p, &f)
+	m.keepHold(h)
+	m.wakeLike(p, w.asker, false)
+}
+
+func (h *hold) lingersUntil() int64 {
+	return h.SinceMillis + int64(h.tenant().supply(h.License).Seats.LingerSeconds)*1000
+}
+
+// lingerable returns how many of some seats can linger for somebody: no more than they could check out. The seats stay
+// of the licenses that they were of, while those are in force.
+func (m *Machine) lingerable(p *pool, w *want, seats core.Pool, were []stake) []stake {
+	f, licenses := w.fitIn(p), p.force
+	if p.pooled {
+		licenses, _, _ = m.serving(p, w)
+		stays := !slices.ContainsFunc(were, func(s stake) bool { return !p.tenant.supply(s.License).serving })
+		licenses = slices.DeleteFunc(slices.Clone(licenses), func(l *supply) bool {
+			return l.Seats.LingerSeconds == 0 || stays && !slices.ContainsFunc(were, func(s stake) bool { return s.License == l.number })
+		})
+		if len(licenses) == 0 || f.refusal != "" {
+			return nil
+		}
+	}
+	taken, e := p.open(licenses, &f, nil, &ahead{})
+	seats.Commit = min(seats.Commit, max(0, e.CommitQty-taken.Commit))
+	seats.Overage = min(seats.Overage, max(0, e.OverageCapacity()-taken.Overage))
+	if p.pooled {
+		most := taken.Available(e)
+		for _, limit := range f.limits {
+			most = min(most, max(0, p.seating.roomUnder(limit)))
+		}
+		seats.Commit = min(seats.Commit, most)
+		seats.Overage = min(seats.Overage, most-seats.Commit)
+	}
+	if seats.InUse() == 0 {
+		return nil
+	}
+	return m.state.stakesFor(licenses, seats, nil, &ahead{})
+}
+
+// trimLingering ends what lingers beyond a pool's licenses and rules as they are now. Without a license in force nobody
+// else could have the seats, and the license may only be suspended.
+func (m *Machine) trimLingering(p *pool, h *hold) {
+	h.untrack()
+	w, stakes := &want{asker: h.asker}, h.stakes()
+	if len(p.force) > 0 {
+		stakes = m.lingerable(p, w, core.Pool{Commit: h.Commit, Overage: h.Overage}, stakes)
+	}
+	if len(stakes) == 0 {
+		m.endLingering(h)
+		return
+	}
+	h.assign(stakes)
+	m.free(p, h.Tallies, h.Generation)
+	f := w.fitIn(p)
+	h.tally(p, &f)
+	if h.Paid, h.UntilMillis = h.Overage, min(h.UntilMillis, h.lingersUntil()); h.UntilMillis <= m.state.clock {
+		m.endLingering(h)
+		return
+	}
+	m.keepHold(h)
+}
+
+// lingeringFor returns the lingering seats that a user can come back to. Reserved ones are there only for a checkout
+// that the reservation names: it may be for a host, a project or a key.
+func (st *seating) lingeringFor(user string, f *fit) []*hold {
+	return slices.DeleteFunc(slices.Clone(st.lingering[user]), func(h *hold) bool {
+		return slices.ContainsFunc(h.Tallies, func(t tally) bool {
+			return t.Reserved && !slices.Contains(f.reserves, t.Rule)
+		})
+	})
+}
+
+// stopLingering takes as many lingering seats from a user as are granted or offered to them: first those of the same
+// license and type, then of the same license, and the oldest first.
+func (m *Machine) stopLingering(p *pool, user string, q *quote) {
+	holds, wanted := p.seating.lingeringFor(user, &q.fit), slices.Clone(q.stakes)
+	for pass := range 4 {
+		crossed, anywhere := pass%2 == 1, pass >= 2
+		for _, h := range holds {
+			if stakes, changed := without(h.stakes(), wanted, crossed, anywhere); changed {
+				h.untrack()
+				h.assign(stakes)
+			}
+		}
+	}
+	for _, h := range holds {
+		if h.tracked {
+			continue
+		}
+		if h.Commit+h.Overage == 0 {
+			m.dropHold(h)
+			continue
+		}
+		m.free(p, h.Tallies, h.Generation)
+		f := p.rules().fit(p.tenant, h.asker)
+		h.Paid = h.Overage
+		h.tally(p, &f)
+		m.keepHold(h)
+	}
+}
+
+// without takes seats off both lists, of which it changes wanted in place: seats of the same license or of any, and of
+// the same type or, if crossed, of the other.
+func without(stakes, wanted []stake, crossed, anywhere bool) (rest []stake, changed bool) {
+	if sumOfStakes(wanted).InUse() == 0 {
+		return nil, false
+	}
+	rest = slices.Clone(stakes)
+	take := func(from, wanted *int64) {
+		seats := min(*from, *wanted)
+		*from, *wanted, changed = *from-seats, *wanted-seats, changed || seats > 0
+	}
+	for i := range rest {
+		for j := range wanted {
+			switch s, w := &rest[i], &wanted[j]; {
+			case s.License != w.License && !anywhere:
+			case crossed:
+				take(&s.Commit, &w.Overage)
+				take(&s.Overage, &w.Commit)
+			default:
+				take(&s.Commit, &w.Commit)
+				take(&s.Overage, &w.Overage)
+			}
+		}
+	}
+	return joined(rest), changed
+}
+
+// endLingering ends a hold of lingering seats.
+func (m *Machine) endLingering(h *hold) {
+	m.auditHold(actionLingerEnd, h)
+	m.dropHold(h)
+}

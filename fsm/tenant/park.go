@@ -1,0 +1,159 @@
+package tenant
+
+import (
+	"cmp"
+	"math"
+	"slices"
+)
+
+// A ticket that waits for room under a limit is parked there, and costs other checkouts nothing. It is looked at again
+// when seats under that limit come free, when its user gets seats that it may use, when it asks again, and after a change
+// of rules or licenses.
+
+// barred is where tickets are parked that the pool can't serve at all.
+var barred = tallyKey{rule: math.MaxUint32}
+
+// position is where somebody stands in a queue, or would.
+type position struct {
+	priority int64
+	number   uint64
+}
+
+func (a position) compare(b position) int {
+	return cmp.Or(cmp.Compare(b.priority, a.priority), cmp.Compare(a.number, b.number))
+}
+
+// placeIn returns a ticket's place in a pool; nil: it joined in an earlier format, and has not been reviewed.
+func (h *hold) placeIn(p *pool) *queuePlace {
+	for i := range h.Places {
+		if h.pool(h.Licenses[i]) == p {
+			return &h.Places[i]
+		}
+	}
+	return nil
+}
+
+func (h *hold) positionIn(p *pool) position {
+	if at := h.placeIn(p); at != nil {
+		return position{at.Priority, h.number}
+	}
+	return position{h.Priority, h.number}
+}
+
+// inQueue is the order of a pool's queue.
+func (p *pool) inQueue(a, b *hold) int { return a.positionIn(p).compare(b.positionIn(p)) }
+
+// takePlace gives an untracked ticket its place by a pool's rules, and unparks it there.
+func (h *hold) takePlace(p *pool) {
+	if len(h.Places) == 0 {
+		for _, number := range h.Licenses {
+			f := h.pool(number).rules().fit(p.tenant, h.asker)
+			h.Places = append(h.Places, queuePlace{Priority: f.priority, Reserves: f.reserves})
+		}
+	} else {
+		f := p.rules().fit(p.tenant, h.asker)
+		*h.placeIn(p) = queuePlace{Priority: f.priority, Reserves: f.reserves}
+	}
+	h.Priority = h.Places[0].Priority
+}
+
+// park parks a ticket that a quote refuses for a limit or for good, and reports whether it did.
+func (m *Machine) park(p *pool, h *hold, q *quote) bool {
+	at, under := h.placeIn(p), q.over
+	switch {
+	case !p.pooled || at == nil || noSeat(q.code) && !q.limited():
+		return false
+	case !q.limited() || !m.withinReach(p, h.want(), q, 0):
+		under = barred
+	}
+	h.untrack()
+	at.Parked, at.Rule, at.Name = true, under.rule, under.name
+	m.keepHold(h)
+	for _, limit := range q.fit.limits { // it may have been woken in place of another
+		if first := p.seating.parked[limit]; limit != under && len(first) > 0 && first[0].Count <= p.seating.roomUnder(limit) {
+			m.free(p, []tally{{Rule: limit.rule, Name: limit.name}}, p.Generation)
+		}
+	}
+	return true
+}
+
+func (m *Machine) unpark(p *pool, h *hold) {
+	h.untrack()
+	at := h.placeIn(p)
+	at.Parked, at.Rule, at.Name = false, 0, ""
+	m.keepHold(h)
+}
+
+func (st *seating) roomUnder(limit tallyKey) int64 {
+	return st.rules.Rules[limit.rule].Number - st.tallies[limit]
+}
+
+// wakeUnder unparks the first ticket under a limit, which may be served from idle leases, and as many more as there is room for.
+func (m *Machine) wakeUnder(p *pool, limit tallyKey) {
+	st := p.seating
+	if len(st.parked[limit]) == 0 {
+		return
+	}
+	for room, woken := st.roomUnder(limit), 0; len(st.parked[limit]) > 0 && woken < mostWoken; woken++ {
+		h := st.parked[limit][0]
+		if room -= h.Count; room < 0 && woken > 0 {
+			return
+		}
+		m.unpark(p, h)
+	}
+}
+
+// mostWoken bounds the tickets that are unparked at once. Each that leaves the queue wakes the next.
+const mostWoken = 64
+
+// wakeLike unparks the tickets of somebody's user or host, whose seats they may have now.
+func (m *Machine) wakeLike(p *pool, a *asker, byHost bool) {
+	st := p.seating
+	if len(st.ready) == len(st.waiting) {
+		return
+	}
+	var woken []*hold
+	for _, h := range st.waiting {
+		if (byHost && h.asker.host == a.host || !byHost && h.asker.user == a.user) && h.placeIn(p) != nil && h.placeIn(p).Parked {
+			if woken = append(woken, h); len(woken) == mostWoken {
+				break
+			}
+		}
+	}
+	for _, h := range woken {
+		m.unpark(p, h)
+	}
+	m.stir(p)
+}
+
+// makeWay wakes those who are parked under the limits of a ticket that leaves its queues.
+func (m *Machine) makeWay(h *hold) {
+	for _, number := range h.Licenses {
+		if p := h.pool(number); len(p.seated().parked) > 0 {
+			for _, limit := range p.rules().fit(p.tenant, h.asker).limits {
+				m.free(p, []tally{{Rule: limit.rule, Name: limit.name}}, p.Generation)
+			}
+		}
+	}
+}
+
+// parkedBefore returns how many seats under a limit are kept for the tickets that are parked before a position. It stops
+// counting once that is more than most.
+func (p *pool) parkedBefore(limit tallyKey, behind *position, most int64) (seats int64) {
+	for _, h := range p.seating.parked[limit] {
+		if behind == nil || seats > most || h.positionIn(p).compare(*behind) >= 0 {
+			break
+		}
+		seats += h.Count
+	}
+	return seats
+}
+
+// placed adds to a sorted list, or with the sign −1 removes from it.
+func placed[T any](list []T, item T, sign int64, order func(a, b T) int) []T {
+	at, _ := slices.BinarySearchFunc(list, item, order)
+	if sign < 0 {
+		return slices.Delete(list, at, at+1)
+	}
+	return slices.Insert(list, at, item)
+}

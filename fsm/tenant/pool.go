@@ -1,0 +1,204 @@
+package tenant
+
+import (
+	"cmp"
+	"iter"
+	"slices"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+// pool is a tenant's seats of a vendor's product. Licenses add seats to it for a time. Leases, tickets,
+// holds, named users, caps and meters are the pool's, and so outlast a license.
+type pool struct {
+	poolRecord
+	stored   poolRecord
+	tenant   *tenant
+	number   uint32    // that of one of its licenses
+	supplies []*supply // in order of creation
+	pooled   bool      // false: it has one license and the rules of earlier formats, see format2.go
+
+	// What follows from the licenses at SettledMillis.
+	force    []*supply        // those in force, in the order in which their committed seats are taken
+	lead     *supply          // stands for the pool: one in force, or else the latest
+	limit    core.Entitlement // the sum of force
+	named    int              // how many named users there may be
+	boundary int64            // when the next license begins or ends
+	last     *supply          // after whose end none is in force; nil: no such end is ahead
+
+	seats   core.Pool // in use, also of licenses that are not in force
+	seating *seating  // nil: it has only ever had plain leases
+	watched int       // licenses with watchers
+	stirred bool      // in Machine.stirred
+
+	leases  []*lease // heap, ordered by lower bound of expiry; see expiry.go
+	bound   int64    // lower bound of the next expiry, the key in state.due
+	heapPos int32    // in state.due; −1: not in it
+}
+
+func (t *tenant) supply(number uint32) *supply { return t.licenseByNumber[number-1] }
+
+// poolsOf returns the pools of some licenses, each once. They must include all licenses of each.
+func poolsOf(licenses []*supply) iter.Seq[*pool] {
+	return func(yield func(*pool) bool) {
+		for _, l := range licenses {
+			if l.pool.number == l.number && !yield(l.pool) {
+				return
+			}
+		}
+	}
+}
+
+func (t *tenant) pools() iter.Seq[*pool] { return poolsOf(t.licenseByNumber) }
+
+// survey works out what the pool's licenses add up to, and gives it a seating if it needs one.
+func (p *pool) survey() {
+	at := p.SettledMillis
+	p.force, p.lead, p.limit, p.named, p.boundary = p.force[:0], nil, core.Entitlement{}, 0, never
+	for _, l := range p.supplies {
+		if l.serving = !p.pooled || l.inForce(at); l.serving {
+			p.force = append(p.force, l)
+			p.limit.Total += l.Total
+			p.limit.CommitQty += l.CommitQty
+			p.limit.MaxOverage += l.entitlement().OverageCapacity()
+			p.named += int(l.Seats.NamedUsers)
+		}
+		if p.lead == nil || l.leads(p.lead, at) {
+			p.lead = l
+		}
+	}
+	// Seats that fewer can use go first.
+	slices.SortStableFunc(p.force, func(a, b *supply) int {
+		return cmp.Or(first(a.Seats.NamedUsers > 0, b.Seats.NamedUsers > 0), first(a.constraint != nil, b.constraint != nil),
+			first(a.Seats.BorrowDays == 0, b.Seats.BorrowDays == 0))
+	})
+	if p.pooled {
+		p.boundary, p.last = p.boundaryAfter(at), p.lastAfter(at)
+	} else {
+		p.Metering = p.lead.Seats.Metering
+	}
+	p.adoptTerms()
+}
+
+// first orders what is true before what is not.
+func first(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case a:
+		return -1
+	}
+	return 1
+}
+
+// leads reports whether l stands for its pool rather than an older license.
+func (l *supply) leads(older *supply, at int64) bool {
+	return cmp.Or(first(l.serving, older.serving), first(l.StartMillis <= at, older.StartMillis <= at),
+		first(!l.over(at), !older.over(at)), first(!l.AddOn, !older.AddOn), cmp.Compare(older.StartMillis, l.StartMillis)) < 0
+}
+
+// boundaryAfter returns when one of the pool's licenses next begins or ends.
+func (p *pool) boundaryAfter(at int64) int64 {
+	next := never
+	for _, l := range p.supplies {
+		switch {
+		case l.Status != core.LicenseProvisioned:
+		case l.StartMillis > at:
+			next = min(next, l.StartMillis)
+		case l.EndMillis > at && !l.AutoRenew:
+			next = min(next, l.EndMillis)
+		}
+	}
+	return next
+}
+
+// lastAfter follows the licenses that are in force one after the other from a time on, and returns the last; nil: there
+// is none, or it has no end.
+func (p *pool) lastAfter(at int64) (last *supply) {
+	for more := true; more; {
+		more = false
+		for _, l := range p.supplies {
+			switch {
+			case !l.inForce(at):
+			case l.EndMillis == 0 || l.AutoRenew:
+				return nil
+			default:
+				last, at, more = l, l.EndMillis, true
+			}
+		}
+	}
+	return last
+}
+
+// adoptTerms gives a pool a seating if its licenses or its product's rules need one.
+func (p *pool) adoptTerms() {
+	plain := func(l *supply) bool {
+		terms := l.Seats
+		terms.ExpiryGrace, terms.RevocationGrace = 0, 0
+		return terms == license.SeatTerms{}
+	}
+	switch rules := p.tenant.seats.rules[p.lead.ProductID]; {
+	case rules != nil:
+		p.seated().rules = rules
+	case p.seating != nil || len(p.force) > 1 || !plain(p.lead) || p.Metering != license.Metering{}:
+		p.seated().rules = noRules
+	}
+	if p.seating != nil {
+		p.seating.namedUpTo = 0
+	}
+}
+
+// rules returns those of the pool's product.
+func (p *pool) rules() *productRules {
+	if p.seating == nil {
+		return noRules
+	}
+	return p.seating.rules
+}
+
+// timed reports whether a meter of time counts the pool's use above its commitment.
+func (p *pool) timed() bool { return p.pooled && p.Metering.Unit != core.UnitUse }
+
+// unusedCommitted returns how many committed seats are not in use, for whomever they are kept. Once no license
+// is in force, those count that still have leases.
+func (p *pool) unusedCommitted() int64 {
+	committed := p.limit.CommitQty
+	for _, l := range p.supplies {
+		if len(p.force) == 0 && l.seats.InUse() > 0 {
+			committed += l.CommitQty
+		}
+	}
+	return max(0, committed-p.seats.Commit)
+}
+
+// lingerSeconds returns the longest time for which seats of the pool linger.
+func (p *pool) lingerSeconds() (seconds int32) {
+	for _, l := range p.force {
+		seconds = max(seconds, l.Seats.LingerSeconds)
+	}
+	return seconds
+}
+
+// show adds a license's share of the pool's numbers to its state.
+func (p *pool) show(l *supply, to *license.LicenseState) {
+	to.Held, to.Borrowed = l.aside.InUse(), l.borrowed
+	free := func(l *supply) int64 { return max(0, l.Total-l.seats.InUse()-l.aside.InUse()) }
+	taken, reserved := p.seats, int64(0)
+	if st := p.seating; st != nil {
+		taken = core.Pool{Commit: taken.Commit + st.aside.Commit, Overage: taken.Overage + st.aside.Overage}
+		if reserved = min(max(0, st.unusedInAll()), max(0, p.limit.CommitQty-taken.Commit)); l == p.lead {
+			to.Waiting = int64(len(st.waiting))
+		}
+	}
+	carried := -taken.Available(p.limit)
+	for _, one := range p.force {
+		carried += free(one)
+	}
+	for _, one := range p.force {
+		c, r := min(carried, free(one)), min(reserved, max(0, one.CommitQty-one.seats.Commit-one.aside.Commit))
+		if carried, reserved = carried-c, reserved-r; one == l {
+			to.Carried, to.Reserved = c, r
+		}
+	}
+}

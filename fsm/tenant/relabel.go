@@ -1,0 +1,161 @@
+package tenant
+
+import (
+	"math"
+	"slices"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+// A live lease passes to another license when its own ends. Under a meter of time its seats also change their type,
+// so that those beyond the commitment are overage. By use they keep it: the use has been paid for.
+
+// restake gives a live lease other seats, as many as it had.
+func (m *Machine) restake(l *lease, stakes []stake) {
+	s, commit := m.state, l.commit
+	if retyped := sumOfStakes(stakes).Commit != int64(commit); l.tracked && (retyped || !l.pool.pooled) {
+		m.stopCounting(l, s.clock)
+	}
+	l.untrack()
+	m.occupy(l, -1)
+	l.assign(stakes)
+	m.occupy(l, 1)
+	l.takenOver = max(0, l.takenOver+l.commit-commit)
+	s.touchLease(l)
+	if l.pool.pooled {
+		m.countPeaks(l)
+		m.stir(l.pool)
+	}
+	if x := l.extra; x != nil && l.pool.timed() {
+		x.Uncounted = min(x.Uncounted, int64(l.overage))
+	}
+	if l.extra != nil || l.pool.seating != nil {
+		m.retrack(l)
+		m.meterLease(l, s.clock)
+	}
+}
+
+// stranded reports whether a lease has seats of a license that is not in force.
+func (l *lease) stranded() bool {
+	return slices.ContainsFunc(l.stakes(), func(s stake) bool { return !l.pool.tenant.supply(s.License).serving })
+}
+
+// homes returns the licenses in force that can serve a lease. One with the terms of its own always can.
+func (m *Machine) homes(l *lease) (homes []*supply) {
+	a := l.asker()
+	for _, lic := range l.pool.force {
+		code, _ := lic.acceptsVersion(l.version, m.store.Format())
+		if (code == core.OK || lic.Constraint == l.supply.Constraint) && (l.supply.Seats.NamedUsers > 0 || lic.admits(a.user)) {
+			homes = append(homes, lic)
+		}
+	}
+	return l.pool.sparingNames(homes, a.user)
+}
+
+// rehome lets a lease pass from licenses that have ended to those in force, if these have room for it; its seats
+// count against the pool either way. Then it turns seats beyond the commitment into overage.
+func (m *Machine) rehome(l *lease) {
+	p := l.pool
+	if len(p.force) == 0 || !p.pooled {
+		return
+	}
+	if l.stranded() {
+		homes := m.homes(l)
+		kept := slices.DeleteFunc(slices.Clone(l.stakes()), func(s stake) bool { return !p.tenant.supply(s.License).serving })
+		stays := sumOfStakes(kept)
+		moving := core.Pool{Commit: int64(l.commit) - stays.Commit, Overage: int64(l.overage) - stays.Overage}
+		stakes, left := m.state.spread(homes, moving, func(lic *supply) core.Pool { return lic.roomBeside(lic.seats) })
+		if len(homes) == 0 || left.InUse() > 0 {
+			return
+		}
+		if stakes = joined(kept, stakes...); len(stakes) == 0 {
+			stakes = []stake{{License: homes[0].number}}
+		}
+		m.restake(l, stakes)
+		m.nameFor(l)
+	}
+	if p.seats.Commit > p.limit.CommitQty && p.timed() && !l.borrowed() && !p.tenant.rules.DenyOverage {
+		m.demote(l)
+	}
+}
+
+// demote turns committed seats that a lease has beyond the commitment into overage, as far as their licenses have any.
+func (m *Machine) demote(l *lease) {
+	p, stakes := l.pool, slices.Clone(l.stakes())
+	beyond := p.seats.Commit - p.limit.CommitQty
+	for i := range stakes {
+		s, lic := &stakes[i], p.tenant.supply(stakes[i].License)
+		n := max(0, min(beyond, s.Commit, lic.seats.Commit-lic.CommitQty, lic.entitlement().OverageCapacity()-lic.seats.Overage))
+		s.Commit, s.Overage, beyond = s.Commit-n, s.Overage+n, beyond-n
+	}
+	if slices.Equal(stakes, l.stakes()) {
+		return
+	}
+	if until := l.issued + int64(p.Metering.FreeMinutes)*60_000; l.overage == 0 && until > m.state.clock {
+		l.untrack()
+		l.extras().FreeUntilMillis = until
+	}
+	m.restake(l, stakes)
+}
+
+// mostMisses is after how many leases of a license that can't have better seats the others are left as they are. Meters
+// leave unused committed seats out in any case.
+const mostMisses = 16
+
+// promote gives free committed seats, and cheaper overage, to leases that have overage: the dearest first, and of those
+// the oldest. It reports whether it is done.
+func (m *Machine) promote(p *pool) (done bool) {
+	st := p.seating
+	if !p.timed() || len(st.overage) == 0 {
+		return true
+	}
+	var kept *ahead
+	for _, lic := range slices.Backward(m.state.cheapestFirst(p.force)) {
+		for missed := 0; missed < min(mostMisses, len(st.overage[lic.number])); {
+			l := st.overage[lic.number][missed]
+			if !m.mayImprove(l, lic) {
+				missed++
+				continue
+			}
+			if kept == nil {
+				kept = m.aheadOf(p, math.MinInt64)
+			}
+			if !m.improve(l, kept) {
+				missed++
+			} else if m.effort -= changeCost + st.rules.cost(p.tenant); m.effort <= 0 {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// mayImprove reports whether there is a seat that may be better than the overage that a lease has of a license.
+func (m *Machine) mayImprove(l *lease, of *supply) bool {
+	p, st, now := l.pool, l.pool.seating, m.state.clock
+	free := p.limit.CommitQty - p.seats.Commit - st.aside.Commit
+	return free > st.unusedInAll() || free > 0 && len(l.extra.Standby) > 0 ||
+		slices.ContainsFunc(p.force, func(lic *supply) bool { return lic.overageFee(now) < of.overageFee(now) && lic.room(nil).Overage > 0 })
+}
+
+// improve gives a lease better seats for its overage if it can have any, and reports whether it did.
+func (m *Machine) improve(l *lease, kept *ahead) bool {
+	p, s, homes := l.pool, m.state, m.homes(l)
+	if len(homes) == 0 || p.Recounting || l.stranded() {
+		return false
+	}
+	f := p.rules().fit(p.tenant, l.asker())
+	committed, overage := divided(l.stakes(), 0, int64(l.overage))
+	p.add(overage, -1)
+	taken, e := p.open(homes, &f, nil, kept)
+	seats := core.Pool{Commit: min(int64(l.overage), max(0, e.CommitQty-taken.Commit))}
+	seats.Overage = int64(l.overage) - seats.Commit
+	better, left := s.spread(homes, seats, func(lic *supply) core.Pool { return kept.leaves(lic, nil) })
+	p.add(overage, 1)
+	if seats.Commit == 0 && (left.InUse() > 0 || s.price(s.tiersOf(p.tenant, better)) >= s.price(s.tiersOf(p.tenant, overage))) {
+		return false
+	}
+	m.restake(l, joined(committed, append(better, stake{overage[0].License, left.Commit, left.Overage})...))
+	m.nameFor(l)
+	return true
+}

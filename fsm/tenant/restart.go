@@ -1,0 +1,263 @@
+package tenant
+
+import (
+	"cmp"
+	"encoding/binary"
+	"maps"
+	"slices"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+// Under a meter of time, a program that starts again while its dead lease is still there counts twice, and anybody
+// may be charged for that. So each lease whose holder may have another is noted as a restart, with the meter's readings.
+// When a lease turns out to have been dead, what the meters counted for both is taken back.
+
+// restart is a restartRecord in memory.
+type restart struct {
+	restartRecord
+	lease  uint64
+	holder holder
+}
+
+const (
+	// mostRestarts limits the restarts of one user; the oldest are dropped.
+	mostRestarts = 1000
+	// mostForgiven limits how many charges are looked at for one dead lease.
+	mostForgiven = 256
+)
+
+// read returns the reading of a pool's meter now.
+func (m *Machine) read(p *pool) reading {
+	r := reading{AtMillis: m.state.clock}
+	if mt := p.meter(); mt != nil {
+		now := *mt
+		now.run(r.AtMillis)
+		r.UntilMillis, r.SeatMillis, r.BusyMillis = now.UntilMillis, now.SeatMillis, now.BusyMillis
+	}
+	return r
+}
+
+func (m *Machine) noteRestart(l *lease) {
+	p, t := l.pool, l.pool.tenant
+	if !p.timed() || t.held[l.user] < 2 || l.ownSeats() == 0 || l.borrowed() || p.limit.MaxOverage == 0 {
+		return
+	}
+	r := &restart{restartRecord{
+		License: p.number, Key: l.key.number, User: l.user, Seats: l.ownSeats(), Overage: int64(l.overage), IssuedMillis: l.issued, From: m.read(p),
+	}, l.id, l.holder()}
+	r.From.AtMillis = max(r.From.AtMillis, l.extra.FreeUntilMillis)
+	setIn(&t.restarts, l.user, append(t.restarts[l.user], r))
+	m.storeRestart(r)
+	m.dropRestarts(t, l.user, len(t.restarts[l.user])-mostRestarts)
+}
+
+func (m *Machine) storeRestart(r *restart) {
+	m.put(layout.Key48(nil, layout.PrefixRestart, r.holder.pool.tenant.number, r.lease), &r.restartRecord)
+}
+
+// dropRestarts drops so many of a user's restarts, the oldest first.
+func (m *Machine) dropRestarts(t *tenant, user string, n int) {
+	if n <= 0 {
+		return
+	}
+	for _, r := range t.restarts[user][:n] {
+		m.store.Delete(layout.Key48(nil, layout.PrefixRestart, t.number, r.lease))
+	}
+	setList(t.restarts, user, t.restarts[user][n:])
+}
+
+// endRestart notes that a lease ends, if it is a restart.
+func (m *Machine) endRestart(l *lease) {
+	list := l.pool.tenant.restarts[l.user]
+	if at, found := slices.BinarySearchFunc(list, l.id, func(r *restart, id uint64) int { return cmp.Compare(r.lease, id) }); found {
+		list[at].To = m.read(l.pool)
+		m.storeRestart(list[at])
+	}
+}
+
+// takeRestarts returns the leases that have continued a dead one, each with the seats that it continued. They continue
+// no other with those. counted says whether the dead lease's overage was past its free minutes.
+func (m *Machine) takeRestarts(dead *lease, counted bool) (taken []restart) {
+	seats := int64(dead.commit)
+	if counted {
+		seats = dead.ownSeats()
+	}
+	if !dead.pool.timed() || dead.borrowed() {
+		return nil
+	}
+	for _, r := range dead.pool.tenant.restarts[dead.user] {
+		if r.holder != dead.holder() || r.IssuedMillis <= dead.expires-int64(dead.ttl) || r.Seats == 0 {
+			continue
+		}
+		one := *r
+		one.Seats = seats
+		for i := range taken { // the seats of those that have ended before are free again
+			if taken[i].To.AtMillis > r.IssuedMillis || taken[i].To == (reading{}) {
+				one.Seats -= taken[i].Seats
+			}
+		}
+		if one.Seats = min(one.Seats, r.Seats); one.Seats > 0 {
+			r.Seats -= one.Seats
+			m.storeRestart(r)
+			taken = append(taken, one)
+		}
+	}
+	return taken
+}
+
+// forgive takes back what a pool's meters have charged because a lease that has now ended stood beside its restarts.
+func (m *Machine) forgive(dead *lease, restarts []restart) error {
+	p := dead.pool
+	for i := range restarts {
+		if restarts[i].To == (reading{}) {
+			restarts[i].To = m.read(p)
+		}
+	}
+	restarts = slices.DeleteFunc(restarts, func(r restart) bool { return r.From.AtMillis > r.To.AtMillis })
+	if len(restarts) == 0 {
+		return nil
+	}
+	f := forgiveness{m: m, dead: dead, restarts: restarts, given: map[int64]int64{}}
+	if mt := p.meter(); mt != nil {
+		f.recount(mt)
+	}
+	for at, n := p.LastCharge, 0; at.Sequence != 0 && n < mostForgiven; n++ {
+		o, _, err := m.chargeOf(p.tenant, at.Month, at.Sequence)
+		if err != nil {
+			return err
+		}
+		if o.AtMillis < restarts[0].IssuedMillis && f.hours == 0 {
+			break
+		}
+		if uses := f.share(o); uses > 0 {
+			if uses, err = m.takeBack(dead, at, uses); err != nil {
+				return err
+			}
+			f.gave(o, uses)
+		}
+		at = o.Previous
+	}
+	f.finish()
+	return nil
+}
+
+// forgiveness is a forgive under way, which goes through the pool's charges from the latest back.
+type forgiveness struct {
+	m        *Machine
+	dead     *lease
+	restarts []restart
+
+	hours  int64           // of the running month, that are paid and were not used
+	given  map[int64]int64 // uses taken back, by the end of their period; 0 for persons
+	others []*lease        // whose persons' charges were taken back
+}
+
+// recount takes the time that counted twice off a meter of hours.
+func (f *forgiveness) recount(mt *meter) {
+	if mt.run(f.m.state.clock); !mt.byHours() {
+		return
+	}
+	for _, r := range f.restarts {
+		if r.From.UntilMillis != mt.UntilMillis {
+			r.From.SeatMillis, r.From.BusyMillis = 0, 0
+		}
+		if r.To.UntilMillis == mt.UntilMillis {
+			twice := min(r.Seats*min(r.To.BusyMillis-r.From.BusyMillis, r.To.AtMillis-r.From.AtMillis), r.To.SeatMillis-r.From.SeatMillis)
+			mt.SeatMillis -= max(0, min(twice, mt.SeatMillis))
+		}
+	}
+	f.hours = max(0, mt.Paid-mt.needs(nil, mt.pool.countedSeats("") > 0))
+}
+
+// share returns how many uses of a charge are to be taken back.
+func (f *forgiveness) share(o *license.Overage) (uses int64) {
+	p := f.dead.pool
+	mt, period := p.meter(), f.periodOf(o)
+	running := mt != nil && period == mt.UntilMillis
+	if running && mt.byHours() {
+		return f.hours
+	}
+	for _, r := range f.restarts {
+		seats := r.Seats
+		switch {
+		case o.AtMillis < r.From.AtMillis || o.AtMillis > r.To.AtMillis:
+			continue
+		case p.Metering.Unit == core.UnitSeatHour:
+			seats *= (min(period, r.To.AtMillis) - r.From.AtMillis + millisPerHour - 1) / millisPerHour
+		case !p.Metering.Unit.ByPerson():
+		case uint64(o.LeaseID) != r.lease: // somebody else's, for the committed seats that the holder had twice
+			seats = min(int64(f.dead.commit), seats-r.Overage)
+		case o.AtMillis > r.From.AtMillis: // a further period, which the holder would have begun with the dead lease's overage too
+			seats = min(int64(f.dead.commit), seats)
+		}
+		uses = max(uses, seats-f.given[period])
+	}
+	if running {
+		uses = min(uses, mt.Paid-p.countedSeats(""))
+	}
+	return uses
+}
+
+func (f *forgiveness) periodOf(o *license.Overage) int64 {
+	if p := f.dead.pool; !p.Metering.Unit.ByPerson() {
+		return p.periodEnd(o.AtMillis)
+	}
+	return 0
+}
+
+// gave notes that uses of a charge are taken back, and so are no longer paid.
+func (f *forgiveness) gave(o *license.Overage, uses int64) {
+	p, period := f.dead.pool, f.periodOf(o)
+	f.given[period] += uses
+	if mt := p.meter(); mt != nil && period == mt.UntilMillis {
+		mt.Paid, f.hours = max(0, mt.Paid-uses), max(0, f.hours-uses)
+	}
+	l := p.tenant.leases.byID[uint64(o.LeaseID)]
+	if l == nil || period != 0 || f.dead.commit == 0 { // in the last case its person goes on with the dead lease's period
+		return
+	}
+	if mt := p.seating.meters[p.personOf(l.asker(), l.extras().ShareKey)]; mt != nil {
+		mt.Paid = max(0, mt.Paid-uses)
+		f.m.storeMeter(mt)
+		f.others = append(f.others, l)
+	}
+}
+
+func (f *forgiveness) finish() {
+	if mt := f.dead.pool.meter(); mt != nil {
+		mt.Seats = mt.pool.countedSeats("")
+		f.m.storeMeter(mt)
+	}
+	f.m.reconsider(f.others, f.m.state.clock)
+}
+
+func (l *loader) restart(key, value []byte) error {
+	t, _, err := l.keyNumbers(key, 13)
+	if err != nil {
+		return err
+	}
+	r := &restart{lease: binary.BigEndian.Uint64(key[5:])}
+	if err := txn.Decode(&r.restartRecord, value); err != nil {
+		return err
+	}
+	lic, k, err := t.parts(r.License, r.Key)
+	if err != nil {
+		return err
+	}
+	r.holder = holder{lic.pool, k, r.User}
+	setIn(&t.restarts, r.User, append(t.restarts[r.User], r))
+	return nil
+}
+
+func (h *stateHasher) restarts(t *tenant) {
+	for _, user := range slices.Sorted(maps.Keys(t.restarts)) {
+		for _, r := range t.restarts[user] {
+			h.Number(r.lease)
+			h.Add(&r.restartRecord)
+		}
+	}
+}

@@ -1,0 +1,227 @@
+package tenant
+
+import (
+	"cmp"
+	"iter"
+	"slices"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+)
+
+// Whatever changes a pool's licenses, rules or holders stirs it, and the command ends by settling it.
+//
+// That may be much work, so it is counted in effort, alike on every replica. Once a command has used its effort up,
+// the pool's record says what is left, and its timer goes on with that in the next entries.
+
+// Effort is in units of roughly 100 ns.
+const (
+	fullEffort  = 60_000 // of a command, and of the timers before an entry
+	changeCost  = 50     // of changing a lease or a hold
+	patternCost = 1      // of trying a rule or a group's pattern on somebody
+)
+
+// stir notes that a pool may have to be settled, or its watchers told. That happens at the end of the command.
+func (m *Machine) stir(p *pool) {
+	if p.watched > 0 {
+		m.watched = append(m.watched, p)
+	}
+	st := p.seating
+	if !p.stirred && (p.Work != workNone || p.timed() || st != nil && len(st.waiting)+len(st.freed) > 0) {
+		p.stirred = true
+		m.stirred = append(m.stirred, p)
+	}
+}
+
+func (m *Machine) settleStirred() {
+	for i := 0; i < len(m.stirred); i++ { // an offer stirs the other queues of its ticket
+		if p := m.stirred[i]; p.pooled {
+			p.stirred = false
+			m.settle(p)
+		} else {
+			m.serve(p)
+			p.stirred = false
+		}
+	}
+	m.stirred = reuse(m.stirred)
+}
+
+// settle decides which license serves each lease, what lingers, what reservations still lack, who gets an offer,
+// who is committed, and what the meters count.
+func (m *Machine) settle(p *pool) {
+	if p.boundary <= m.state.clock {
+		m.resupply(p)
+	}
+	m.reviewHolders(p)
+	if p.seating != nil {
+		m.passFreed(p)
+		if done := p.Recounting || m.serve(p) && m.promote(p); !done && p.Work == workNone {
+			p.Work = workOffers
+		}
+		m.balanceMeters(p)
+	}
+	if p.Work != workNone {
+		p.SettledMillis = m.state.clock
+	}
+	m.keepPool(p)
+}
+
+// catchUp settles a license's pool before a command uses it, if its timer has not got to that. It reports whether it did.
+func (m *Machine) catchUp(l *supply) bool {
+	switch p := l.pool; {
+	case !m.state.pooling, p.pooled && p.due() > m.state.clock:
+		return false
+	case !p.pooled:
+		m.merge(l)
+	}
+	m.settle(l.pool)
+	m.settleStirred()
+	return true
+}
+
+// due returns when a pool has to be settled although nothing else happens.
+func (p *pool) due() int64 {
+	if p.Work != workNone {
+		return p.SettledMillis
+	}
+	return p.boundary
+}
+
+// keepPool stores a pool's record if it has changed, and sets its timer.
+func (m *Machine) keepPool(p *pool) {
+	if p.poolRecord != p.stored {
+		p.stored = p.poolRecord
+		m.put(layout.Key44(nil, layout.PrefixPool, p.tenant.number, p.number), &p.poolRecord)
+	}
+	m.state.timers.set(p.timerID(), p.due())
+}
+
+// resupply makes a pool serve from the licenses that are in force now.
+func (m *Machine) resupply(p *pool) {
+	p.SettledMillis = m.state.clock
+	if p.survey(); len(p.force) > 0 && p.lead.Seats.Metering != p.Metering {
+		if p.lead.Seats.Metering.Unit != p.Metering.Unit {
+			m.closeMeters(p)
+		}
+		p.Metering = p.lead.Seats.Metering
+	}
+	m.unsettle(p)
+}
+
+// unsettle has all leases and holds of a pool reviewed.
+func (m *Machine) unsettle(p *pool) {
+	p.Work, p.Cursor = workLeases, 0
+	if len(p.leases) == 0 && (p.seating == nil || len(p.seating.holds) == 0) {
+		p.Work, p.Recounting = workNone, false
+	}
+	m.stir(p)
+	if !p.stirred {
+		m.keepPool(p)
+	}
+}
+
+// reviewHolders goes on with the review of a pool's leases, and then of its holds, oldest first.
+func (m *Machine) reviewHolders(p *pool) {
+	if p.Work == workNone || m.effort <= 0 {
+		return
+	}
+	cost := changeCost + p.rules().cost(p.tenant)
+	if p.Work == workLeases {
+		for l := range m.leasesAfter(p, p.Cursor) {
+			if p.Cursor = l.id; l.pool == p {
+				m.reviewLease(l)
+				m.effort -= cost
+			}
+			if m.effort--; m.effort <= 0 {
+				return
+			}
+		}
+		p.Work, p.Cursor = workHolds, 0
+	}
+	for st := p.seating; p.Work == workHolds && st != nil; {
+		at, _ := slices.BinarySearchFunc(st.holds, p.Cursor+1, func(h *hold, n uint64) int { return cmp.Compare(h.number, n) })
+		if at == len(st.holds) {
+			break
+		}
+		p.Cursor = st.holds[at].number
+		m.reviewHold(p, st.holds[at])
+		if m.effort -= cost; m.effort <= 0 {
+			return
+		}
+	}
+	p.Work, p.Cursor, p.Recounting = workNone, 0, false
+}
+
+// sortedAtOnce is up to how many leases a pool has for sorting them to be cheaper than going through its tenant's.
+const sortedAtOnce = 2048
+
+// leasesAfter returns a pool's leases with larger ids in order, and maybe other pools' between them.
+func (m *Machine) leasesAfter(p *pool, id uint64) iter.Seq[*lease] {
+	if len(p.leases) <= sortedAtOnce {
+		m.effort -= len(p.leases)
+		return slices.Values(slices.SortedFunc(slices.Values(slices.DeleteFunc(slices.Clone(p.leases), func(l *lease) bool { return l.id <= id })), oldestFirst))
+	}
+	return func(yield func(*lease) bool) {
+		table := &p.tenant.leases
+		for _, slot := range table.order[table.after(id):] {
+			if slot.lease != nil && !yield(slot.lease) {
+				return
+			}
+		}
+	}
+}
+
+func (m *Machine) reviewLease(l *lease) {
+	p := l.pool
+	m.rehome(l)
+	if x := l.extra; x != nil && x.ShareKey != "" {
+		m.rekeyShare(l)
+	}
+	if p.rules().counts || l.extra != nil && len(l.extra.Tallies)+len(l.extra.Standby) > 0 {
+		l.untrack()
+		m.retrack(l)
+	}
+	if p.timed() && l.overage > 0 {
+		m.meterLease(l, m.state.clock)
+	}
+}
+
+func (m *Machine) reviewHold(p *pool, h *hold) {
+	switch {
+	case h.waits():
+		h.untrack()
+		h.takePlace(p)
+		m.keepHold(h)
+	case h.isTicket():
+		if !m.reoffer(p, h) {
+			m.requeue(h, h.Licenses)
+		}
+	default:
+		m.trimLingering(p, h)
+	}
+}
+
+// free notes that seats no longer count for some rules, so that others can have them.
+func (m *Machine) free(p *pool, tallies []tally, generation uint32) {
+	if p.pooled && len(tallies) > 0 && generation == p.Generation {
+		p.seating.freed = append(p.seating.freed, tallies...)
+		m.stir(p)
+	}
+}
+
+// passFreed lets a reservation count the other seats of those it names, and wakes the tickets that wait for a limit.
+// It leaves nothing for a later entry, since the list is not stored.
+func (m *Machine) passFreed(p *pool) {
+	st := p.seating
+	for i := 0; i < len(st.freed) && !p.Recounting; i++ {
+		t := st.freed[i]
+		if !t.Reserved {
+			m.wakeUnder(p, tallyKey{t.Rule, t.Name})
+		}
+		for t.Reserved && len(st.standby[t.Rule]) > 0 && st.unused(t.Rule) > 0 {
+			l := st.standby[t.Rule][0]
+			l.untrack()
+			m.retrack(l)
+		}
+	}
+	st.freed = nil
+}

@@ -1,0 +1,116 @@
+package tenant
+
+import (
+	"slices"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+// endDead ends a lease whose program may have died, so that later leases of its holder go on with its use. It returns
+// the overage seats that nobody has continued yet.
+func (m *Machine) endDead(l *lease, reason core.EndReason) (overage int64, err error) {
+	counted := l.extra == nil || l.extra.FreeUntilMillis == 0
+	if overage, err = m.handOver(l); err != nil {
+		return 0, err
+	}
+	restarts := m.takeRestarts(l, counted)
+	m.endLease(l, reason)
+	return overage, m.forgive(l, restarts)
+}
+
+// continueMetered lets leases that count, or will, go on with a dead lease of their holder that was still there when
+// they began: they take over its committed seats, and by use its paid overage. It returns what is left of both.
+func (m *Machine) continueMetered(l *lease, commit, overage int64) (commitLeft, overageLeft int64) {
+	if l.pool.seating == nil || l.pool.tenant.held[l.user] < 2 {
+		return commit, overage
+	}
+	for _, later := range byID(l.pool.seating.metered[l.holder()]) {
+		if later.issued <= l.expires-int64(l.ttl) || !l.leavesTo(later) {
+			continue
+		}
+		seats := int64(later.overage)
+		if l.pool.Metering.Unit == core.UnitUse {
+			seats = later.extra.Uncounted
+		}
+		taken := min(commit, seats)
+		paid := min(overage, max(0, later.extra.Uncounted-taken))
+		later.untrack()
+		later.extra.Uncounted = max(0, later.extra.Uncounted-taken-paid)
+		later.track()
+		m.commitSeats(later, l, taken)
+		commit, overage = commit-taken, overage-paid
+	}
+	return commit, overage
+}
+
+// leavesTo reports whether the seats of a dead lease can go to a later one of its holder: their license may have ended
+// or be for other versions, and they may be reserved for its host or its project.
+func (l *lease) leavesTo(later *lease) bool {
+	switch {
+	case later == nil:
+		return true
+	case l.stranded() && !later.stranded(), later.supply != l.supply && later.version != l.version && l.supply.constraint != nil:
+		return false
+	case l.extra == nil || len(l.extra.Tallies) == 0:
+		return true
+	}
+	a, b := l.asker(), later.asker()
+	return a.host == b.host && a.project == b.project
+}
+
+// paidOverage returns the overage seats of a lease whose use has been charged, and can go on. A meter needs none.
+func (l *lease) paidOverage() int64 {
+	switch {
+	case l.pool.Metering.Unit != core.UnitUse:
+		return 0
+	case l.extra != nil:
+		return int64(l.overage) - l.extra.Uncounted
+	}
+	return int64(l.overage)
+}
+
+// commitSeats turns overage seats of a live lease into committed ones, which a dead lease is about to leave.
+func (m *Machine) commitSeats(l, dead *lease, seats int64) {
+	rest, _ := divided(l.stakes(), 0, seats)
+	left := dead.stakes()
+	at := max(0, slices.IndexFunc(left, func(s stake) bool { return s.Commit > 0 }))
+	m.restake(l, joined(rest, stake{License: left[at].License, Commit: seats}))
+}
+
+// takeBack reverses uses of a charge that continued l, unless the vendor has taken them back already. It
+// returns how many it reversed.
+func (m *Machine) takeBack(l *lease, charge license.ChargeRef, uses int64) (int64, error) {
+	t := l.pool.tenant
+	o, taken, err := m.chargeOf(t, charge.Month, charge.Sequence)
+	if err != nil {
+		return 0, err
+	}
+	if uses = min(uses, o.Uses-taken.Uses); uses == 0 {
+		return 0, nil
+	}
+	lic, priced := t.licenses[o.LicenseID], uses
+	if month := m.state.now[grainMonth].number; l.pool.pooled && l.pool.Metering.IncludedUses > 0 && charge.Month == month {
+		// One use fewer is one priced use fewer, whichever of them were included.
+		if _, minor := l.pool.spent(month, o.Currency); o.PriceMinor > 0 || lic.overageFee(m.state.clock) > 0 {
+			if o.PriceMinor == 0 {
+				o.PriceMinor = lic.overageFee(m.state.clock)
+			}
+			priced = min(uses, max(0, minor)/o.PriceMinor)
+		}
+	}
+	if priced > 0 {
+		m.adjust(t, lic, o, &license.Adjust{Month: charge.Month, Sequence: charge.Sequence, Uses: priced})
+	}
+	if o.PriceMinor = 0; uses > priced {
+		m.adjust(t, lic, o, &license.Adjust{Month: charge.Month, Sequence: charge.Sequence, Uses: uses - priced})
+	}
+	taken.Uses += uses
+	m.put(layout.Key48(nil, layout.PrefixAdjusted, t.number, charge.Sequence), taken)
+	m.describeLease(audit.ActionContinue, audit.Success, l)
+	m.entry.LeaseID, m.entry.Count, m.entry.OverageCount = o.LeaseID, uses, -uses
+	m.recordAudit(t)
+	return uses, nil
+}
