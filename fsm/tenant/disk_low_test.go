@@ -13,7 +13,7 @@ import (
 // TestSmallCommands checks that commands accepted when disk space is low create nothing new.
 func TestSmallCommands(t *testing.T) {
 	r := newRig(t, fastStore())
-	small := map[fsm.Op]bool{license.OpHeartbeat.Op: true, license.OpReturn.Op: true, license.OpRelease.Op: true, license.OpOutboxTried.Op: true, license.OpSettle.Op: true, license.OpLeaveQueue.Op: true}
+	small := map[fsm.Op]bool{license.OpHeartbeat.Op: true, license.OpReturn.Op: true, license.OpRelease.Op: true, license.OpOutboxTried.Op: true, license.OpSettle.Op: true, license.OpLeaveQueue.Op: true, license.OpEndHold.Op: true}
 	for _, s := range samples() {
 		tenant, epoch := core.TenantID(""), uint32(0)
 		if s.ofTenant {

@@ -372,7 +372,9 @@ func generate(t rapid.TB, seed uint64, n int, look func(*rig)) *rig {
 		}
 		commands := make([][]byte, len(steps))
 		for j, s := range steps {
-			commands[j] = s.encode()
+			if commands[j] = s.encode(); seed%3 == 0 && i < n/2 { // so the format rises halfway
+				commands[j] = encodeIn(modelFormat, s.op, s.tenant, s.epoch, s.body)
+			}
 		}
 		r.now = stamp
 		for j, result := range r.apply(commands...) {

@@ -14,11 +14,15 @@ import (
 func TestHashCoversWhatNoAuditRecordTells(t *testing.T) {
 	m, acme := bareTenant(t)
 	s, l := m.state, &supply{tenant: acme}
-	acme.licenseByNumber = []*supply{l}
+	l.number = 1
+	s.admitLicense(acme, l)
 	before := s.hash(fsm.LatestFormat)
 	for i, change := range []func(){
 		func() { acme.budgets = []license.Budget{{Minor: 1}} },
 		func() { acme.seatRequests = map[*supply]*license.SeatRequest{l: {ID: "request-1"}} },
+		func() { l.pool.pooled = true },
+		func() { l.pool.Cursor++ },
+		func() { acme.restarts = map[string][]*restart{"ann": {{lease: 1}}} },
 		func() { l.watchers = &license.Watchers{} },
 		func() {
 			acme.endpoints.LoadInvoiceEndpoint(&delivery.EndpointRecord{Endpoint: license.Endpoint{ID: license.InvoiceEndpoint}})

@@ -87,7 +87,7 @@ func applyLikeModel(t rapid.TB, g *generator, r *rig, m *model, stamp int64, ste
 	r.now = stamp
 	commands := make([][]byte, len(steps))
 	for i, s := range steps {
-		commands[i] = s.encode()
+		commands[i] = encodeIn(modelFormat, s.op, s.tenant, s.epoch, s.body)
 	}
 	results := r.apply(commands...)
 	for i, want := range m.apply(stamp, steps) {

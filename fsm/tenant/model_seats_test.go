@@ -1,6 +1,7 @@
 package tenant_test
 
 import (
+	"reflect"
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
@@ -68,7 +69,7 @@ func (l *modelLease) commit() int64 { return l.Count - l.OverageCount - l.extra.
 // shown is the lease as callers see it.
 func (l *modelLease) shown() license.Lease {
 	shown, extra := l.Lease, l.extra
-	if extra != (license.LeaseExtra{}) {
+	if !reflect.ValueOf(extra).IsZero() {
 		shown.Extra = &extra
 	}
 	return shown

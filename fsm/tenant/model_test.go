@@ -22,7 +22,10 @@ type step struct {
 
 func (s step) encode() []byte { return encode(s.op, s.tenant, s.epoch, s.body) }
 
-// model specifies what a group's machine must do, as plainly as possible: it searches whole
+// modelFormat is the last format in which each license has its own pool. Later ones are judged by test/promises.
+const modelFormat = 2
+
+// model specifies what a group's machine must do in modelFormat, as plainly as possible: it searches whole
 // lists, caches nothing, and forgets only what expires.
 type model struct {
 	clock     int64

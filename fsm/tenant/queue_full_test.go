@@ -11,11 +11,13 @@ import (
 // TestFullQueueTakesNoNewTicket, but keeps those that it has. Filling one by checkouts would take long.
 func TestFullQueueTakesNoNewTicket(t *testing.T) {
 	m := &Machine{state: newState()}
-	lic := &supply{number: 1, tenant: newTenant("acme", 1), seats: core.Pool{Commit: 1}}
+	lic := &supply{number: 1, tenant: newTenant("acme", 1)}
 	lic.Total, lic.CommitQty = 1, 1
+	m.state.admitLicense(lic.tenant, lic)
+	lic.pool.add([]stake{{License: 1, Commit: 1}}, 1)
 	waitsIn := func(waiting int, ticket *hold) ([]uint32, quote) {
-		lic.seated().waiting = make([]*hold, waiting)
-		a := &attempt{want: want{asker: newAsker(&key{}, "ann", "", ""), count: 1, ticket: ticket}, pools: []*supply{lic}, by: lic}
+		lic.pool.seated().waiting = make([]*hold, waiting)
+		a := &attempt{want: want{asker: newAsker(&key{}, "ann", "", ""), count: 1, ticket: ticket}, pools: []*pool{lic.pool}, by: lic}
 		licenses := m.worthWaitingFor(a)
 		return licenses, a.quote
 	}
@@ -25,5 +27,5 @@ func TestFullQueueTakesNoNewTicket(t *testing.T) {
 	require.Equal(t, []uint32{1}, licenses)
 	licenses, refusal := waitsIn(core.MaxWaiting, nil)
 	require.Empty(t, licenses)
-	require.Equal(t, quote{code: core.LicenseUnavailable, detail: core.WhyQueueFull.Text()}, refusal)
+	require.Equal(t, quote{licenses: lic.pool.force, code: core.LicenseUnavailable, detail: core.WhyQueueFull.Text()}, refusal)
 }

@@ -40,8 +40,9 @@ func TestRecordsMustFitTheirTenant(t *testing.T) {
 		{layout.PrefixBudget, records{&license.Budget{Number: 1}, &license.Budget{Number: 1}}},
 	} {
 		acme := newTenant("acme", 1)
-		acme.seats.sequence, acme.licenseByNumber, acme.keyByNumber = 2, []*supply{{number: 1, tenant: acme}}, []*key{{number: 1, tenant: acme}}
+		acme.seats.sequence, acme.keyByNumber = 2, []*key{{number: 1, tenant: acme}}
 		l := &loader{s: newState()}
+		l.s.admitLicense(acme, &supply{number: 1, tenant: acme})
 		l.s.byNumber = []*tenant{acme}
 		for at, r := range c.records {
 			under := layout.Key48(nil, c.prefix, 1, uint64(at+1))

@@ -15,6 +15,7 @@ import (
 
 func seatSamples() []sample {
 	return []sample{
+		{"OpEndHold", license.OpEndHold.Op, true, &license.EndHold{By: platform, Number: 7}},
 		{"OpLeaveQueue", license.OpLeaveQueue.Op, true, &license.LeaveQueue{Caller: sampleCaller(), Intent: []byte("0123456789abcdef")}},
 		{"OpRequestSeats", license.OpRequestSeats.Op, true, &license.RequestSeats{By: platform, ID: "request-1", LicenseID: sampleLicense().ID, CommitQty: 8, Note: "n"}},
 		{"OpDeclineRequest", license.OpDeclineRequest.Op, true, &license.DeclineRequest{VendorID: "vector", VendorName: "Vector", LicenseID: sampleLicense().ID, ID: "request-1", Answer: "a"}},

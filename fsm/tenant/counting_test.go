@@ -1,0 +1,154 @@
+package tenant_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+func eachTimedUnit(t *testing.T, test func(t *testing.T, d *desk, unit core.OverageUnit)) {
+	for unit := core.UnitUse + 1; unit.Valid(); unit++ {
+		t.Run(unit.Noun(), func(t *testing.T) { test(t, poolDesk(t), unit) })
+	}
+}
+
+func TestMetersCountUseAboveTheCommitment(t *testing.T) {
+	for name, relieve := range map[string]func(d *desk, ids []core.LeaseID){
+		"the others leave": func(d *desk, ids []core.LeaseID) { d.giveAllBack(ids[:5]) },
+		"more seats":       func(d *desk, _ []core.LeaseID) { d.provide("lic", 10, 0) },
+		"a seat is reserved": func(d *desk, ids []core.LeaseID) {
+			d.setSeatRules(reserve("ci", 5))
+			d.giveAllBack(ids[:5])
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			eachTimedUnit(t, func(t *testing.T, d *desk, unit core.OverageUnit) {
+				d.provide("lic", 5, 5, metered(unit))
+				ids := d.seats("u", 6)
+				relieve(d, ids)
+				d.work(40*day, ids[5])
+				require.EqualValues(t, 10, d.cost(), "the first period alone")
+			})
+		})
+	}
+}
+
+func TestReservedSeatCountsOnceItIsUsed(t *testing.T) {
+	eachTimedUnit(t, func(t *testing.T, d *desk, unit core.OverageUnit) {
+		d.provide("lic", 1, 1, metered(unit))
+		d.setSeatRules(reserve("ci", 1))
+		d.seat("ann", 1)
+		require.Zero(t, d.cost())
+		d.seat("ci", 1)
+		require.EqualValues(t, 10, d.cost())
+	})
+}
+
+func TestPersonWhoIsPaidForStaysTheOneAbove(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("lic", 1, 1, metered(core.UnitPersonDay))
+	id := d.seat("ann", 1)
+	d.seat("bob", 1)
+	for _, user := range []string{"cid", "dan", "eve"} {
+		d.giveBack(id)
+		id = d.seat(user, 1)
+	}
+	require.EqualValues(t, 10, d.cost())
+}
+
+func TestSmallerCommitmentIsMetered(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("lic", 5, 5, metered(core.UnitSeatHour))
+	ids := d.seats("u", 5)
+	d.provide("lic", 3, 7)
+	d.work(10*hour-second, ids...)
+	require.Equal(t, []int64{2, 200}, []int64{d.state("lic").OverageInUse, d.cost()})
+}
+
+func TestEachLicenseHasItsPriceUnderMeters(t *testing.T) {
+	for unit, want := range map[core.OverageUnit]int64{core.UnitSeatHour: 10 * 30, core.UnitPeakMonth: 30, core.UnitPersonMonth: 30} {
+		d := poolDesk(t)
+		d.provide("base", 1, 1, metered(unit), priced(20))
+		d.provide("more", 0, 1, metered(unit), addOn)
+		ids := d.seats("u", 3)
+		d.work(10*hour-second, ids...)
+		require.Equal(t, want, d.cost(), unit.Noun())
+	}
+}
+
+func TestCrashAddsNoUse(t *testing.T) {
+	short := func(d *desk, user string) core.LeaseID {
+		c := d.wish(user, 1)
+		c.TTLMillis = 5 * minute
+		return carryOut(d, license.OpCheckout, c).Lease.ID
+	}
+	for name, committed := range map[string]int64{"the restart is charged": 1, "somebody else is": 2} {
+		t.Run(name, func(t *testing.T) {
+			eachTimedUnit(t, func(t *testing.T, d *desk, unit core.OverageUnit) {
+				d.provide("lic", committed, 5, metered(unit))
+				short(d, "ann")
+				d.now += minute
+				ids := append([]core.LeaseID{d.seat("ann", 1)}, d.seats("u", int(committed-1))...)
+				require.EqualValues(t, 10, d.cost())
+				d.reopen()
+				d.work(5*minute, ids...)
+				d.work(3*day, ids...)
+				require.Zero(t, d.cost())
+				d.seat("zoe", 1)
+				require.EqualValues(t, 10, d.cost(), "what was taken back is not paid")
+			})
+		})
+	}
+	t.Run("included uses", func(t *testing.T) {
+		d := poolDesk(t)
+		d.provide("lic", 0, 5, priced(500), licensedTerms(license.SeatTerms{Metering: license.Metering{IncludedUses: 2}}))
+		short(d, "ann")
+		d.now += minute
+		d.seat("ann", 1)
+		d.seat("bob", 1)
+		d.work(5 * minute)
+		require.Zero(t, d.cost())
+		d.seat("cid", 1)
+		require.EqualValues(t, 500, d.cost())
+	})
+}
+
+func TestPeriodAndCapGoOnUnderASuccessor(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("old", 0, 9, metered(core.UnitPeakMonth), until(midnight))
+	d.provide("new", 0, 9, metered(core.UnitPeakMonth), from(midnight))
+	d.setRules(license.Rules{Caps: []license.Cap{{LicenseID: "old", MaxUses: -1, MaxMinor: 40}}})
+	d.giveBack(d.seat("ann", 3))
+	d.work(2 * day)
+	d.seat("ann", 3)
+	require.EqualValues(t, 30, d.cost())
+	require.Equal(t, core.OverageCapReached, d.try(d.wish("bob", 2)).Code)
+	d.setRules(license.Rules{Caps: []license.Cap{{LicenseID: "old", MaxUses: -1, MaxMinor: 40}, {LicenseID: "new", MaxUses: -1, MaxMinor: 50}}})
+	d.seat("bob", 2)
+}
+
+func TestGraceIsMetered(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("lic", 1, 1, metered(core.UnitSeatHour))
+	ids := d.seats("u", 2)
+	d.provide("lic", 1, 1, licensedStatus(core.LicenseRevoked))
+	d.work(day-second, ids...)
+	d.work(2 * day)
+	require.EqualValues(t, 240, d.cost())
+}
+
+func TestChargesAreBookedWhenTheyFellDue(t *testing.T) {
+	december := time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC).UnixMilli()
+	d := poolDesk(t)
+	d.now = december - 12*minute
+	d.provide("lic", 0, 20, metered(core.UnitSeatHour), priced(99), func(l *license.License) {
+		l.Former = license.FormerFees{UntilMillis: december, OverageFeeMinor: 10}
+	})
+	d.seat("solver", 15)
+	d.pass(13 * minute)
+	require.Equal(t, []int64{3 * 10, 99}, []int64{d.cost("2026-11"), d.cost("2026-12")})
+}

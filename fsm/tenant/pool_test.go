@@ -1,0 +1,201 @@
+package tenant_test
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+func TestSuccessorTakesOverLeasesTicketsAndLimits(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("old", 5, 0, until(midnight))
+	d.provide("new", 5, 0, from(midnight))
+	d.setSeatRules(license.SeatRule{Kind: license.RuleMax, Per: license.TraitUser, Number: 1})
+	ids := d.seats("u", 5)
+	require.Nil(t, d.beat(ids[0]).Lease.Extra, "no end is near")
+	d.work(midnight-second-d.now, ids...)
+	d.enqueue(d.patientWish("zoe", 1))
+	d.work(2*second, ids...)
+
+	require.Equal(t, core.SeatLimitReached, d.try(d.wish("u0", 1)).Code)
+	require.Equal(t, core.LicenseUnavailable, d.try(d.wish("bob", 1)).Code)
+	require.EqualValues(t, "new", d.beat(ids[0]).Lease.LicenseID)
+	require.Equal(t, []int64{0, 5, 1}, []int64{d.state("old").CommitInUse, d.state("new").CommitInUse, d.state("new").Waiting})
+	d.giveBack(ids[0])
+	require.Equal(t, core.LicenseUnavailable, d.try(d.wish("bob", 1)).Code)
+	require.EqualValues(t, "new", d.try(d.patientWish("zoe", 1)).Lease.LicenseID)
+}
+
+func TestSmallerSuccessorCountsTheLeasesItHasNoRoomFor(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("old", 3, 0, until(midnight))
+	d.provide("new", 2, 0, from(midnight))
+	ids := d.seats("u", 3)
+	d.work(day, ids...)
+	last := d.beat(ids[2]).Lease
+	require.EqualValues(t, "old", last.LicenseID)
+	require.Equal(t, &license.LeaseExtra{EndsMillis: midnight, GraceMillis: midnight + 7*day}, last.Extra)
+
+	d.giveBack(ids[0])
+	require.Equal(t, core.LicenseUnavailable, d.try(d.wish("bob", 1)).Code)
+	state := d.state("new")
+	require.Zero(t, state.Available())
+	require.EqualValues(t, "new", d.beat(ids[2]).Lease.LicenseID)
+	d.work(10*day, ids[1:]...)
+}
+
+func TestNamedUsersPassToASuccessor(t *testing.T) {
+	d := poolDesk(t)
+	named := licensedTerms(license.SeatTerms{NamedUsers: 2, NamedChangeDays: 90})
+	d.provide("old", 5, 0, named, until(midnight))
+	d.provide("new", 5, 0, named, from(midnight))
+	d.seats("u", 2)
+	d.work(3 * day)
+	require.Equal(t, core.SeatNotAllowed, d.try(d.wish("root", 1)).Code)
+	d.seat("u1", 1)
+}
+
+func TestLowerLimitOfNamedUsersHolds(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("lic", 9, 0, licensedTerms(license.SeatTerms{NamedUsers: 5, NamedChangeDays: 90}))
+	d.seats("u", 5)
+	d.provide("lic", 9, 0, licensedTerms(license.SeatTerms{NamedUsers: 2, NamedChangeDays: 90}))
+	require.Equal(t, []core.Code{core.OK, core.SeatNotAllowed}, []core.Code{d.try(d.wish("u1", 1)).Code, d.try(d.wish("u2", 1)).Code})
+	put := func(users ...string) core.Code {
+		return submit(d, license.OpNamedUsers, &license.PutNamedUsers{By: platform, LicenseID: "lic", Users: users}).Code
+	}
+	require.Equal(t, core.InvalidField, put("u4", "zoe"), "that also replaces a name")
+	require.Equal(t, core.OK, put("u3", "u4"))
+	d.seat("u4", 1)
+}
+
+func TestGrace(t *testing.T) {
+	for name, c := range map[string]struct {
+		end   func(*license.License)
+		terms license.SeatTerms
+		over  int64
+	}{
+		"expiry":      {until(midnight), license.SeatTerms{}, midnight + 7*day},
+		"revocation":  {licensedStatus(core.LicenseRevoked), license.SeatTerms{}, epochStart + day},
+		"as agreed":   {until(midnight), license.SeatTerms{ExpiryGrace: 60}, midnight + minute},
+		"none at all": {licensedStatus(core.LicenseRevoked), license.SeatTerms{RevocationGrace: license.NoGrace}, epochStart},
+	} {
+		t.Run(name, func(t *testing.T) {
+			d := poolDesk(t)
+			d.provide("lic", 1, 0, licensedTerms(c.terms))
+			wish := d.wish("ann", 1)
+			wish.IntentByClient = true
+			id := d.try(wish).Lease.ID
+			d.provide("lic", 1, 0, c.end)
+			if d.work(c.over-1-d.now, id); c.over > epochStart {
+				require.Equal(t, c.over, d.beat(id).Lease.Extra.GraceMillis)
+			}
+			d.now = c.over
+			require.Equal(t, core.LicenseNotActive, d.beat(id).Code)
+			require.Equal(t, core.LicenseNotActive, d.try(wish).Code, "a repeated checkout would be signed")
+			d.giveBack(id)
+		})
+	}
+}
+
+func TestGrantWarnsOfTheLastEnd(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("old", 9, 0, until(midnight))
+	require.Equal(t, midnight, d.try(d.wish("ann", 1)).Lease.Extra.EndsMillis)
+	d.provide("new", 9, 0, from(midnight), until(midnight+20*day))
+	require.Nil(t, d.try(d.wish("ann", 1)).Lease.Extra)
+	d.work(7 * day)
+	require.Equal(t, midnight+20*day, d.try(d.wish("ann", 1)).Lease.Extra.EndsMillis)
+}
+
+func TestBorrowingReachesIntoWhatFollows(t *testing.T) {
+	lends := licensedTerms(license.SeatTerms{BorrowDays: 30})
+	borrow := func(d *desk, count int64) license.Lease {
+		c := d.wish("site", count)
+		c.Options = &license.CheckoutOptions{BorrowMillis: 14 * day}
+		return carryOut(d, license.OpCheckout, c).Lease
+	}
+	d := poolDesk(t)
+	d.provide("old", 5, 0, lends, until(midnight))
+	d.provide("new", 3, 0, lends, from(midnight))
+	whole, cut := borrow(d, 2), borrow(d, 2)
+	require.Equal(t, []any{d.now + 14*day, false, midnight, true}, []any{whole.ExpiresMillis, whole.Extra.Shortened, cut.ExpiresMillis, cut.Extra.Shortened})
+
+	d = poolDesk(t)
+	d.provide("lic", 1, 0, lends, until(midnight), func(l *license.License) { l.AutoRenew = true })
+	require.Equal(t, d.now+14*day, borrow(d, 1).ExpiresMillis)
+	d.provide("lic", 1, 0, until(midnight))
+	d.provide("later", 1, 0, from(midnight+day))
+	d.work(10 * day)
+	require.Equal(t, core.LicenseUnavailable, d.try(d.wish("ann", 1)).Code, "its token is still valid")
+}
+
+func TestAddOnsAddUp(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("base", 5, 2, priced(20))
+	d.provide("more", 5, 1, priced(10), addOn, until(midnight))
+	wide := d.try(d.wish("solver", 8)).Lease
+	require.Equal(t, []license.LeasePart{{LicenseID: "base", Count: 5}, {LicenseID: "more", Count: 3}}, wide.Extra.Parts)
+	d.seat("ann", 2)
+	require.Zero(t, d.cost(), "committed seats come first")
+	require.EqualValues(t, "more", d.try(d.wish("bob", 1)).Lease.LicenseID, "and then the cheaper overage")
+	d.seat("cid", 2)
+	require.EqualValues(t, 10+2*20, d.cost())
+	require.Equal(t, core.OverageMaxExceeded, d.try(d.wish("dan", 1)).Code)
+}
+
+func TestNamedSeatsBesideFloatingOnes(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("named", 4, 0, licensedTerms(license.SeatTerms{NamedUsers: 4}))
+	d.provide("floating", 1, 0, addOn)
+	carryOut(d, license.OpNamedUsers, &license.PutNamedUsers{By: platform, LicenseID: "named", Users: []string{"u0", "u1", "u2", "u3"}})
+	require.EqualValues(t, "named", d.try(d.wish("u0", 1)).Lease.LicenseID)
+	stranger := d.try(d.wish("xia", 1)).Lease
+	require.EqualValues(t, "floating", stranger.LicenseID)
+	require.Equal(t, core.LicenseUnavailable, d.try(d.wish("yan", 1)).Code)
+	d.enqueue(d.patientWish("yan", 1))
+	require.EqualValues(t, "named", d.try(d.wish("u1", 1)).Lease.LicenseID, "a ticket keeps only seats that it can use")
+	d.giveBack(stranger.ID)
+	require.EqualValues(t, "floating", d.try(d.patientWish("yan", 1)).Lease.LicenseID)
+}
+
+func TestEachLicenseHasItsVersions(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("any", 1, 0)
+	d.provide("old", 1, 0, addOn, func(l *license.License) { l.Constraint = "<2" })
+	of := func(version string) license.LeaseResult {
+		c := d.wish("ann", 1)
+		c.AppVersion = version
+		return d.try(c)
+	}
+	first := of("1.0").Lease
+	require.EqualValues(t, []core.LicenseID{"old", "any"}, []core.LicenseID{first.LicenseID, of("2.0").Lease.LicenseID})
+	d.giveBack(first.ID)
+	require.Equal(t, core.LicenseUnavailable, of("2.0").Code)
+}
+
+// TestUpgradeMergesPools begins with what the earlier rules allowed: twice the seats after a renewal.
+func TestUpgradeMergesPools(t *testing.T) {
+	d := (&desk{rig: newRig(t, fastStore()), format: 2}).open("acme")
+	d.provide("old", 2, 0, until(midnight))
+	d.provide("new", 2, 0, from(midnight))
+	ids := d.seats("u", 2)
+	d.work(30*day, ids...)
+	ids = append(ids, d.seats("v", 2)...)
+	d.enqueue(d.patientWish("zoe", 1))
+
+	d.format = 3
+	d.pass(0)
+	d.tick()
+	d.reopen()
+	require.Equal(t, d.now+7*day, d.beat(ids[0]).Lease.Extra.GraceMillis, "the grace counts from the upgrade")
+	d.giveBack(ids[2])
+	d.giveBack(ids[3])
+	require.NotNil(t, d.try(d.patientWish("zoe", 1)).Ticket)
+	d.giveBack(ids[0])
+	require.EqualValues(t, "new", d.try(d.patientWish("zoe", 1)).Lease.LicenseID)
+	d.reopen()
+}

@@ -1,0 +1,104 @@
+package tenant_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+const day = 24 * hour
+
+// midnight is the first one after epochStart.
+var midnight = epochStart/day*day + day
+
+// poolDesk is a desk whose machine is restarted at the end, which must change nothing.
+func poolDesk(t *testing.T) *desk {
+	d := newDesk(t, "acme")
+	t.Cleanup(func() {
+		if !t.Failed() {
+			d.reopen()
+		}
+	})
+	return d
+}
+
+func addOn(l *license.License) { l.AddOn = true }
+
+func from(start int64) func(*license.License) {
+	return func(l *license.License) { l.StartMillis = start }
+}
+
+func until(end int64) func(*license.License) {
+	return func(l *license.License) { l.EndMillis, l.AutoRenew = end, false }
+}
+
+func priced(fee int64) func(*license.License) {
+	return func(l *license.License) { l.OverageFeeMinor = fee }
+}
+
+func metered(unit core.OverageUnit) func(*license.License) {
+	return func(l *license.License) { l.Seats.Metering.Unit, l.OverageFeeMinor = unit, 10 }
+}
+
+func (d *desk) try(c *license.Checkout) license.LeaseResult {
+	d.t.Helper()
+	return submit(d, license.OpCheckout, c)
+}
+
+// seats checks one seat out for each of so many users, whose names begin alike.
+func (d *desk) seats(name string, users int) (ids []core.LeaseID) {
+	d.t.Helper()
+	for i := range users {
+		ids = append(ids, d.seat(fmt.Sprint(name, i), 1))
+	}
+	return ids
+}
+
+func (d *desk) beat(id core.LeaseID) license.LeaseResult {
+	d.t.Helper()
+	return submit(d, license.OpHeartbeat, &license.Heartbeat{Caller: license.Caller{KeyHash: keyHash("k1")}, LeaseID: id})
+}
+
+// work lets time pass while some leases are kept alive.
+func (d *desk) work(millis int64, ids ...core.LeaseID) {
+	d.t.Helper()
+	for end := d.now + millis; d.now < end; {
+		d.now = min(end, d.now+12*hour)
+		d.tick()
+		for _, id := range ids {
+			require.Equal(d.t, core.OK, d.beat(id).Code)
+		}
+	}
+}
+
+func (d *desk) state(id core.LicenseID) license.LicenseState {
+	d.t.Helper()
+	return inquire(d, license.QueryLicenses, &license.ListLicenses{ID: id}).Items[0]
+}
+
+// charges returns the overage records of a month, or without one of all months so far.
+func (d *desk) charges(months ...string) (all []license.Overage) {
+	d.t.Helper()
+	if len(months) == 0 {
+		for at := time.Date(2026, 11, 1, 0, 0, 0, 0, time.UTC); at.UnixMilli() <= d.now; at = at.AddDate(0, 1, 0) {
+			months = append(months, at.Format("2006-01"))
+		}
+	}
+	for _, month := range months {
+		all = append(all, inquire(d, license.QueryOverage, &license.ListOverage{Month: month, Limit: 1000}).Items...)
+	}
+	return all
+}
+
+func (d *desk) cost(months ...string) (minor int64) {
+	d.t.Helper()
+	for _, o := range d.charges(months...) {
+		minor += o.Cost()
+	}
+	return minor
+}
