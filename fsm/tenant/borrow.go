@@ -49,7 +49,7 @@ func (m *Machine) lendsAt(l *lease, at int64) bool {
 	p := l.pool
 	room := -p.rules().BorrowLowWater - l.ownSeats()
 	for _, lic := range p.supplies {
-		if code, _ := lic.acceptsVersion(l.version, m.store.Format()); code == core.OK && lic.inForce(at) && lic.Seats.BorrowDays > 0 {
+		if code, _ := lic.acceptsVersion(l.version, m.store.Format()); code == core.OK && lic.inForce(at) && !lic.superseded(at) && lic.Seats.BorrowDays > 0 {
 			room += lic.CommitQty
 		}
 	}

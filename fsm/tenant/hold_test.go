@@ -36,7 +36,7 @@ func TestShorterLingerCountsAtOnce(t *testing.T) {
 	require.Equal(t, []int64{0, 1}, []int64{o.pool("lic-cad").Held, o.pool("lic-cam").Held})
 	require.Equal(t, license.Audit{
 		Action: "linger.end", Result: succeeded, KeyID: "k1", LicenseID: "lic-cad", ProductID: "cad", User: "Alice", Hostname: "ws-1", Count: 3, OverageCount: 2,
-	}, o.logged()[0])
+	}, o.logged()[1])
 }
 
 func TestBorrowedSeatDoesNotLinger(t *testing.T) {

@@ -57,7 +57,7 @@ func (p *pool) survey() {
 	at := p.SettledMillis
 	p.force, p.lead, p.limit, p.named, p.boundary = p.force[:0], nil, core.Entitlement{}, 0, never
 	for _, l := range p.supplies {
-		if l.serving = !p.pooled || l.inForce(at); l.serving {
+		if l.serving = !p.pooled || l.inForce(at) && !l.superseded(at); l.serving {
 			p.force = append(p.force, l)
 			p.limit.Total += l.Total
 			p.limit.CommitQty += l.CommitQty
@@ -79,6 +79,14 @@ func (p *pool) survey() {
 		p.Metering = p.lead.Seats.Metering
 	}
 	p.adoptTerms()
+}
+
+// superseded reports whether a later license has taken the place of one that is in force. They overlap only until the
+// directory's revision arrives that ends the earlier one, and must not add up meanwhile.
+func (l *supply) superseded(at int64) bool {
+	return !l.AddOn && slices.ContainsFunc(l.pool.supplies, func(o *supply) bool {
+		return !o.AddOn && o.inForce(at) && cmp.Or(cmp.Compare(o.StartMillis, l.StartMillis), cmp.Compare(o.number, l.number)) > 0
+	})
 }
 
 // first orders what is true before what is not.

@@ -29,6 +29,17 @@ func TestSuccessorTakesOverLeasesTicketsAndLimits(t *testing.T) {
 	require.EqualValues(t, "new", d.try(d.patientWish("zoe", 1)).Lease.LicenseID)
 }
 
+// TestLicensesThatOverlapByAccidentDontAddUp: the revision that stops the old one from renewing itself may be late.
+func TestLicensesThatOverlapByAccidentDontAddUp(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("new", 2, 0, from(midnight))
+	d.provide("old", 2, 0, until(midnight), func(l *license.License) { l.AutoRenew = true })
+	id := d.seat("ann", 1)
+	d.work(day, id)
+	require.EqualValues(t, "new", d.try(d.wish("bob", 1)).Lease.LicenseID)
+	require.Equal(t, core.LicenseUnavailable, d.try(d.wish("cid", 1)).Code)
+}
+
 func TestSmallerSuccessorCountsTheLeasesItHasNoRoomFor(t *testing.T) {
 	d := poolDesk(t)
 	d.provide("old", 3, 0, until(midnight))

@@ -65,7 +65,7 @@ func TestUseSumsTheLicensesOfAProduct(t *testing.T) {
 		d := newDesk(t, "acme")
 		d.open("bmw").provide("lic-1", 9, 0)
 		d.provide("ended", 1, 1, func(l *license.License) { l.EndMillis, l.Constraint = epochStart+hour, ">=8" })
-		d.provide("now", 4, 3, func(l *license.License) {
+		d.provide("now", 5, 3, func(l *license.License) {
 			l.StartMillis, l.EndMillis, l.Currency, l.OverageFeeMinor = epochStart+hour, epochStart+2*hour, currency, 70_000
 		})
 		d.provide("next", 100, 0, func(l *license.License) { l.StartMillis, l.Currency = epochStart+2*hour, "CHF" })
@@ -83,7 +83,7 @@ func TestUseSumsTheLicensesOfAProduct(t *testing.T) {
 		d.enqueue(d.patientWish("gus", 1))
 		d.key("metrics", core.ScopeMetrics)
 		require.Equal(t, license.UsePage{Items: []license.ProductUse{{
-			TenantID: "acme", VendorID: "vector", ProductID: "cad", Total: 7, CommitQty: 4, CommitInUse: 5, OverageInUse: 3, Waiting: 1,
+			TenantID: "acme", VendorID: "vector", ProductID: "cad", Total: 8, CommitQty: 5, CommitInUse: 5, OverageInUse: 3, Waiting: 1,
 			CommitCheckouts: 3, OverageCheckouts: 2, NoSeat: 1, OtherRefusals: 2, OverageUses: 3, OverageCosts: costs,
 		}}}, d.use("acme", license.SumUse{Access: d.asKey("metrics")}))
 		refused := d.use("acme", license.SumUse{Access: d.asKey("k1")})
@@ -112,7 +112,7 @@ func TestUseAddsUpLicensesThatAreInForceTogether(t *testing.T) {
 	d := newDesk(t, "acme")
 	for i, id := range []core.LicenseID{"lic-1", "lic-2"} {
 		seats := int64(i + 1)
-		d.provide(id, seats, 1, func(l *license.License) { l.Constraint = ">=8" })
+		d.provide(id, seats, 1, func(l *license.License) { l.Constraint, l.AddOn = ">=8", true })
 		d.seat("ann", seats+1)
 		turnDown(d, license.OpCheckout, d.wish("bob", 1), core.OverageMaxExceeded, "")
 		for _, version := range []string{"7", "seven"} {
@@ -120,8 +120,9 @@ func TestUseAddsUpLicensesThatAreInForceTogether(t *testing.T) {
 			c.AppVersion = version
 			require.NotEqual(t, core.OK, submit(d, license.OpCheckout, c).Code)
 		}
-		d.enqueue(d.patientWish(string(id), 1))
 	}
+	d.enqueue(d.patientWish("dan", 1))
+	d.enqueue(d.patientWish("eve", 1))
 	d.open("bmw").provide("lic-1", 9, 0)
 	costs := func(minor int64) []license.Cost { return []license.Cost{{Currency: "EUR", Minor: minor}} }
 	require.Equal(t, []license.ProductUse{{

@@ -18,15 +18,17 @@ func (m *Machine) licenseFor(t *tenant, c *license.Checkout, product core.Produc
 
 // inPoolOf returns a license that accepts a checkout: lic, or else another of its pool. If none does, it returns a refusal.
 func (m *Machine) inPoolOf(lic *supply, c *license.Checkout) (*supply, core.Code, string) {
-	m.catchUp(lic)
+	if m.catchUp(lic); !lic.serving && lic.pool.lead.serving {
+		lic = lic.pool.lead
+	}
 	code, detail := m.accepts(lic, c)
 	for _, other := range lic.pool.force {
 		if code == core.OK {
 			break
 		}
 		if other != lic {
-			if its, why := m.accepts(other, c); its == core.OK || !lic.serving {
-				lic, code, detail = other, its, why
+			if its, _ := m.accepts(other, c); its == core.OK {
+				lic, code, detail = other, its, ""
 			}
 		}
 	}

@@ -192,7 +192,7 @@ func (m *Machine) reviewHold(p *pool, h *hold) {
 		h.takePlace(p)
 		m.keepHold(h)
 	case h.isTicket():
-		if !m.reoffer(p, h) {
+		if len(p.force) > 0 && !m.reoffer(p, h) {
 			m.requeue(h, h.Licenses)
 		}
 	default:
