@@ -1,0 +1,19 @@
+// Package promises tests what customers may rely on, whichever features meet and however much time passes.
+//
+//	S1  No grant takes the live seats of a product past what its licenses in force allow.
+//	S2  A renewal changes nothing for those at work: a contract that is cut in two grants and charges what the whole does.
+//	S3  After its license's grace no lease is extended.
+//	S4  A free seat goes to somebody who may have it. An administrator sees what keeps a seat, and can end it.
+//	M1  Overage is use above the commitment.
+//	M2  A crash, a retry or an outage adds no use.
+//	C1  A restart, a snapshot, a move or an upgrade loses nothing.
+//
+// A seed gives a history: steps of programs, of a vendor, of a tenant's administrator and of the cluster. A tenant
+// machine lives through it. The judges know what was sent, the replies and the public lists. They share no code with
+// the machine or its reference model, and where a promise leaves the machine a choice, they accept every choice.
+// A history that breaks a promise is shrunk to the steps that matter, and printed with its replies.
+//
+//	go test ./test/promises                                    # a few hundred seeds
+//	go test ./test/promises -run TestPromises -seeds 10000     # more
+//	go test ./test/promises -run TestPromises -seed 42 -seeds 1
+package promises

@@ -1,0 +1,352 @@
+package promises
+
+import (
+	"slices"
+	"time"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+// sample bounds the seats of a product that are in use above the commitment, from a time until the next sample.
+type sample struct {
+	at          int64
+	least, most int64
+	overdue     int64   // of most: seats of dead programs that only an outage has kept
+	twice       []again // of most
+}
+
+// again is seats that a program holds both before and after its crash.
+type again struct {
+	dead  *program
+	seats int64
+}
+
+// fair returns most without what a crash or an outage has added. A crash is known once the dead lease has expired.
+func (s *sample) fair() int64 {
+	seats := s.most - s.overdue
+	for _, a := range s.twice {
+		if a.dead.expired != 0 {
+			seats -= a.seats
+		}
+	}
+	return max(0, seats)
+}
+
+func (w *world) metering(product core.ProductID) license.Metering {
+	return w.pools[product][0].Seats.Metering
+}
+
+// measure takes a sample of each product from the latest lists.
+func (w *world) measure(at int64, unsure bool) {
+	by := useByLicense(w.seen.leases)
+	for _, product := range products {
+		if len(w.pools[product]) == 0 || w.metering(product).Unit == core.UnitUse {
+			continue
+		}
+		s, even := w.excess(product, at, by)
+		for i := range w.seen.leases {
+			l := &w.seen.leases[i]
+			even = even && (l.ProductID != product || own(l) == l.Count)
+		}
+		var all int64
+		for i := range w.seen.leases {
+			l := &w.seen.leases[i]
+			if l.ProductID != product {
+				continue
+			}
+			p, overdue := w.byLease[l.ID], l.ExpiresMillis <= at
+			if all += l.Count; overdue || p.dead || at < l.IssuedMillis+int64(w.metering(product).FreeMinutes)*minute {
+				s.least -= own(l)
+			}
+			switch next := p.again; {
+			case !even:
+			case p.dead && overdue:
+				s.overdue += l.Count
+			case next != nil && next.lease.ProductID == product && w.seen.lease(next.lease.ID) != nil && next.lease.ExpiresMillis > at:
+				s.twice = append(s.twice, again{p, l.Count})
+			}
+		}
+		if s.least = max(0, s.least); unsure {
+			s = sample{at: at, most: all}
+		}
+		w.samples[product] = append(w.samples[product], s)
+	}
+}
+
+// excess compares each license's seats with its commitment. It also reports whether any seat could serve any lease.
+func (w *world) excess(product core.ProductID, at int64, by map[core.LicenseID]use) (s sample, even bool) {
+	s.at, even = at, true
+	var spare, orphans int64
+	for _, l := range w.pools[product] {
+		u, inForce := by[l.ID], l.inForce(at)
+		if u.all == 0 && !inForce {
+			continue
+		}
+		open := inForce && !slices.ContainsFunc(w.programs, func(p *program) bool { return p.lease.ProductID == product && !w.serves(l, p) })
+		even = even && open
+		above := u.all - l.CommitQty
+		if above > 0 && l.Status != core.LicenseSuspended && at < w.graceEnd(l) {
+			s.most += above
+			if !w.settings.DenyOverage {
+				s.least += min(above, l.MaxOverage, u.all-u.borrowed)
+			}
+		}
+		s.least += min(0, above)
+		if !inForce {
+			orphans += u.all
+		} else if open {
+			spare += max(0, -above)
+		}
+	}
+	s.most = max(0, s.most-max(0, spare-orphans))
+	return s, even
+}
+
+// serves reports whether a license can surely serve a running program.
+func (w *world) serves(l *sold, p *program) bool {
+	is, canBe := w.named(l, p.wish.User)
+	return is && canBe && w.fits(l, p)
+}
+
+func month(at int64) string { return time.UnixMilli(at).UTC().Format("2006-01") }
+
+func nextMonth(at int64) int64 {
+	t := time.UnixMilli(at).UTC()
+	return time.Date(t.Year(), t.Month()+1, 1, 0, 0, 0, 0, time.UTC).UnixMilli()
+}
+
+func (w *world) chargesOf(month string) (all []license.Overage) {
+	for query := (license.ListOverage{Month: month, Limit: 1000}); ; {
+		page := ask(w, license.QueryOverage, &query)
+		if all, query.Cursor = append(all, page.Items...), page.Next; page.Next == "" {
+			return all
+		}
+	}
+}
+
+func (w *world) charges() (all []license.Overage) {
+	for at := firstDay; at <= w.now; at = nextMonth(at) {
+		all = append(all, w.chargesOf(month(at))...)
+	}
+	return all
+}
+
+// judgeOverage judges a grant by the room that there was before it.
+func (w *world) judgeOverage(p *program, before room) {
+	l := &p.lease
+	if l.OverageCount == 0 || w.metering(l.ProductID).Unit != core.UnitUse {
+		return
+	}
+	var uses, kept int64
+	for _, c := range w.chargesOf(month(w.now)) {
+		if c.LeaseID == l.ID {
+			uses, kept = uses+c.Uses, kept+c.Kept
+		}
+	}
+	switch {
+	case uses > 0 && uses > own(l)-before.committed:
+		w.broken("M1", "a use is charged beside a free committed seat", "%s pays for %d, and there were %+v", p.name, uses, before)
+	case w.format >= 3 && uses > 0 && kept == 0 && uses > own(l)-before.unused && !p.wish.Options.Waits:
+		w.broken("M1", "a charge doesn't say that seats were kept for others", "%s, and there were %+v", p.name, before)
+	case kept > 0 && before.kept == 0 && len(w.seen.lingering) == 0 && w.rules[l.ProductID].Rules == nil:
+		w.broken("M1", "a charge says that seats were kept, and none were", "%s, and there were %+v", p.name, before)
+	}
+}
+
+// judgeCharges judges all overage records, each less what was taken back of it.
+func (w *world) judgeCharges() {
+	all := w.charges()
+	for _, c := range w.earlier {
+		if !slices.Contains(all, c) {
+			w.broken("C1", "the upgrade changes a charge", "%+v", c)
+		}
+	}
+	index := map[uint64]int{}
+	for i, c := range all {
+		if index[c.Sequence] = i; w.verbose && (i < 12 || c.Uses < 0) {
+			w.story = append(w.story, "      "+clock(c.AtMillis)+"  charged"+details("record", c.Sequence, "uses", c.Uses, "at", c.PriceMinor,
+				"of", c.LicenseID, "to", w.byLease[c.LeaseID].name, "kept", c.Kept, "adjusts", c.Adjusts))
+		}
+	}
+	net := slices.Clone(all)
+	for _, c := range all {
+		if c.Adjusts != 0 {
+			net[index[c.Adjusts]].Uses += c.Uses
+		}
+	}
+	for _, product := range products {
+		charges := slices.DeleteFunc(slices.Clone(net), func(c license.Overage) bool {
+			return c.Adjusts != 0 || w.licenses[c.LicenseID].ProductID != product ||
+				slices.ContainsFunc(w.earlier, func(e license.Overage) bool { return e.Sequence == c.Sequence })
+		})
+		if len(w.pools[product]) == 0 || !w.judged() {
+			continue
+		}
+		if m := w.metering(product); m.Unit == core.UnitUse {
+			w.judgeUses(product, charges)
+		} else if m.Unit.ByPerson() {
+			w.judgePersons(product, charges)
+		}
+		for from := max(firstDay, w.upgraded); from <= w.now; from = nextMonth(from) {
+			w.judgeMonth(product, from, charges)
+		}
+	}
+}
+
+// forgiven reports whether a program of a product has died around a time, and its user has had another lease. The
+// customer may then pay less than was used.
+func (w *world) forgiven(product core.ProductID, from, until int64) bool {
+	for _, p := range w.byLease {
+		if p.lease.ProductID != product || !p.dead || p.lease.IssuedMillis > until+ttl || max(p.expired, p.lease.ExpiresMillis)+31*day < from {
+			continue
+		}
+		for _, o := range w.byLease {
+			if o != p && o.wish.User == p.wish.User && o.lease.IssuedMillis >= p.lease.IssuedMillis {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+func (w *world) judgeUses(product core.ProductID, charges []license.Overage) {
+	uses := map[*program]int64{}
+	for _, c := range charges {
+		uses[w.byLease[c.LeaseID]] += c.Uses
+	}
+	for _, p := range w.granted {
+		l, dead := &p.lease, p.earlier
+		switch {
+		case l.ProductID != product || l.IssuedMillis <= w.upgraded:
+		case uses[p] > l.Count:
+			w.broken("M2", "a lease is charged more uses than it has seats", "%s: %d", p.name, uses[p])
+		case dead != nil && dead.lease.ProductID == product && dead.expired != 0 && uses[p] > l.Count-own(&dead.lease) && dead.lease.IssuedMillis > w.upgraded &&
+			len(w.pools[product]) == 1 && w.pools[product][0].Revision == 1 && w.metering(product).FreeMinutes == 0:
+			w.broken("M2", "a restart is charged as another use", "%s: %d", p.name, uses[p])
+		case uses[p] < l.OverageCount && w.metering(product).FreeMinutes == 0 && !w.lingered && own(l) == l.Count &&
+			!w.forgiven(product, l.IssuedMillis, l.IssuedMillis):
+			w.broken("M1", "an overage seat is not charged", "%s: %d of %d", p.name, uses[p], l.OverageCount)
+		}
+	}
+}
+
+func periodEnd(unit core.OverageUnit, from int64) int64 {
+	switch unit { //nolint:exhaustive // the others go by the month
+	case core.UnitPersonHour:
+		return from + hour
+	case core.UnitPersonDay:
+		return from + day
+	case core.UnitPeakDay:
+		return (from/day + 1) * day
+	}
+	return nextMonth(from)
+}
+
+// judgePersons wants a charge only while use is above the commitment, none twice in a period, and one for all such time.
+func (w *world) judgePersons(product core.ProductID, charges []license.Overage) {
+	unit, samples := w.metering(product).Unit, w.samples[product]
+	for i, c := range charges {
+		var most, fair int64
+		first, _ := slices.BinarySearchFunc(samples, c.AtMillis, func(s sample, at int64) int { return int(s.at - at) })
+		for j := max(0, first-1); j < len(samples) && samples[j].at <= c.AtMillis; j++ {
+			most, fair = max(most, samples[j].most), max(fair, samples[j].fair())
+		}
+		p, paid := w.byLease[c.LeaseID], c.Uses
+		for j := i - 1; j >= 0 && periodEnd(unit, charges[j].AtMillis) > c.AtMillis; j-- {
+			if o := w.byLease[charges[j].LeaseID]; o.wish.User == p.wish.User && o.wish.Caller.Hostname == p.wish.Caller.Hostname {
+				paid += charges[j].Uses
+			}
+		}
+		switch {
+		case c.Uses > most:
+			w.broken("M1", "a person is charged within the commitment", "%d at %s for %s, and %d seats were above it", c.Uses, clock(c.AtMillis), p.name, most)
+		case c.Uses > fair:
+			w.broken("M2", "a person is charged for a crash or an outage", "%d at %s for %s", c.Uses, clock(c.AtMillis), p.name)
+		case paid > w.largest(p) && !w.shares(product):
+			w.broken("M1", "a person is charged twice in a period", "at %s for %s", clock(c.AtMillis), p.name)
+		}
+	}
+	for i := 1; i < len(samples); i++ {
+		s := samples[i-1]
+		if s.least > 0 && samples[i].at > s.at && (w.upgraded == 0 || s.at > w.upgraded+31*day) && !w.forgiven(product, s.at, s.at) &&
+			!slices.ContainsFunc(charges, func(c license.Overage) bool { return c.AtMillis <= s.at && s.at < periodEnd(unit, c.AtMillis) }) {
+			w.broken("M1", "no person is charged for use above the commitment", "at %s", clock(s.at))
+		}
+	}
+}
+
+func (w *world) shares(product core.ProductID) bool {
+	return slices.ContainsFunc(w.pools[product], func(l *sold) bool { return l.everShared })
+}
+
+// largest returns the most seats that a lease of a program's user has had.
+func (w *world) largest(p *program) (seats int64) {
+	for _, o := range w.granted {
+		if o.wish.User == p.wish.User {
+			seats = max(seats, o.lease.Count)
+		}
+	}
+	return seats
+}
+
+// judgeMonth judges the charges from a time to the end of its month.
+func (w *world) judgeMonth(product core.ProductID, from int64, charges []license.Overage) {
+	m, until, partly := w.metering(product), nextMonth(from), from == w.upgraded
+	var uses, free, cost int64
+	for _, c := range charges {
+		if from <= c.AtMillis && c.AtMillis < until {
+			if uses, cost = uses+c.Uses, cost+c.Uses*c.PriceMinor; c.PriceMinor == 0 {
+				free += c.Uses
+			}
+			if p := w.byLease[c.LeaseID]; c.Uses > 0 && c.AtMillis < p.lease.IssuedMillis+int64(m.FreeMinutes)*minute && !w.lingered && !w.shares(product) && !w.forgiven(product, from, until) {
+				w.broken("M1", "a lease is charged within its free minutes", "%s at %s", p.name, clock(c.AtMillis))
+			}
+		}
+	}
+	if uses > 0 {
+		w.note(outcome{who: month(from), what: "uses and cost of " + string(product), numbers: [4]int64{uses, cost}})
+	}
+	if !partly && free != min(uses, int64(m.IncludedUses)) {
+		w.broken("M1", "other uses are free than are included", "%s of %s: %d of %d", month(from), product, free, uses)
+	}
+	if m.Unit == core.UnitUse || m.Unit.ByPerson() {
+		return
+	}
+	least := w.count(product, from, until, func(s *sample, millis int64) int64 { return s.least * min(1, millis) })
+	most := w.count(product, from, until, func(s *sample, _ int64) int64 { return s.most })
+	fair := w.count(product, from, until, func(s *sample, _ int64) int64 { return s.fair() })
+	switch {
+	case uses > most:
+		w.broken("M1", "more is charged than was used above the commitment", "%s of %s: %d, not %d", month(from), product, uses, most)
+	case uses > fair:
+		w.broken("M2", "a crash or an outage is charged", "%s of %s: %d, not %d", month(from), product, uses, fair)
+	case uses < least && !partly && !w.forgiven(product, from, until):
+		w.broken("M1", "less is charged than was used above the commitment", "%s of %s: %d, not %d", month(from), product, uses, least)
+	}
+}
+
+// count returns the uses of some seats within a month: the hours begun, or the sum of the periods' peaks.
+func (w *world) count(product core.ProductID, from, until int64, seats func(s *sample, millis int64) int64) (uses int64) {
+	unit, samples := w.metering(product).Unit, w.samples[product]
+	peaks, seatMillis := map[int64]int64{}, int64(0)
+	for i := 1; i < len(samples); i++ {
+		s, end := &samples[i-1], min(samples[i].at, until)
+		if s.most+s.least == 0 || s.at >= until || samples[i].at < from {
+			continue
+		}
+		for at := max(s.at, from); at <= end && at < until; at = periodEnd(unit, at) {
+			period := periodEnd(unit, at)
+			millis := min(period, end) - at
+			n := seats(s, millis)
+			peaks[period], seatMillis = max(peaks[period], n), seatMillis+n*millis
+		}
+	}
+	if unit == core.UnitSeatHour {
+		return (seatMillis + hour - 1) / hour
+	}
+	for _, peak := range peaks {
+		uses += peak
+	}
+	return uses
+}

@@ -1,0 +1,262 @@
+package promises
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+// program is one run of an application.
+type program struct {
+	name     string
+	slot     int // of its key
+	wish     license.Checkout
+	patience int64 // for how long it waits
+	slow     bool  // it takes an offer only with its next request
+
+	key            core.KeyID
+	began, polled  int64
+	lease          license.Lease // as it was granted, but for its expiry
+	idle           bool
+	dead           bool     // it sends nothing any more
+	ended          bool     // its lease was returned or released
+	expired        int64    // when its lease did
+	again, earlier *program // the runs after and before a crash
+}
+
+func (p *program) granted() bool { return p.lease.Count > 0 }
+
+func (p *program) beats() bool { return p.granted() && !p.dead && !p.ended && !p.lease.Borrowed() }
+
+// products returns those that may serve it.
+func (p *program) products() []core.ProductID {
+	all := []core.ProductID{p.wish.ProductID}
+	for _, f := range p.wish.Options.Fallbacks {
+		all = append(all, core.ProductID(f))
+	}
+	return all
+}
+
+// outcome is what twins must agree on.
+type outcome struct {
+	step      int
+	at        int64
+	who, what string
+	code      core.Code
+	numbers   [4]int64
+}
+
+func (w *world) note(o outcome) {
+	o.step, o.at = w.step, w.now
+	w.outcomes = append(w.outcomes, o)
+}
+
+// on acts on a program that has a ticket or a lease, and is alive.
+func (w *world) on(name string, act func(*program)) {
+	if p := w.byName[name]; slices.Contains(w.programs, p) && !p.dead {
+		act(p)
+	}
+}
+
+func (w *world) start(plan program) *program {
+	if len(w.programs) >= 40 {
+		return nil
+	}
+	p := &program{name: plan.name, slot: plan.slot, wish: plan.wish, patience: plan.patience, slow: plan.slow, began: w.now}
+	p.key, p.wish.Caller.KeyHash = w.keys[p.slot].ID, w.keys[p.slot].Hash
+	p.wish.Intent = [16]byte{byte(w.step), byte(w.step >> 8), 1}
+	w.byName[p.name], w.byIntent[p.wish.Intent] = p, p
+	w.programs = append(w.programs, p)
+	w.checkOut(p, false)
+	return p
+}
+
+func (w *world) request(p *program, continues bool) license.LeaseResult {
+	wish, options := p.wish, *p.wish.Options
+	if options.Continues = continues; options.Waits {
+		w.waited = w.now
+	}
+	if wish.Options = &options; !options.Waits && options.Project == "" && options.BorrowMillis == 0 && options.Fallbacks == nil {
+		wish.Options = nil
+	}
+	return try(w, license.OpCheckout, &wish)
+}
+
+func (w *world) checkOut(p *program, continues bool) {
+	before := w.seen
+	var free map[core.ProductID]room
+	if w.judged() {
+		free = w.rooms(p)
+	}
+	r := w.request(p, continues)
+	p.polled = w.now
+	l := &r.Lease
+	switch {
+	case r.Code != core.OK:
+		w.say("%s is refused: %s %s", p.name, r.Code, r.Detail)
+		if w.judged() && (r.Code != core.TicketExpired || before.ticket(p) != nil) && r.Code != core.Overloaded {
+			w.judgeWant(p, free, "a checkout is refused beside a free seat")
+		}
+	case r.Ticket != nil:
+		if !continues {
+			w.say("%s waits in place %d", p.name, r.Ticket.Place)
+		}
+	default:
+		p.lease, w.byLease[l.ID], w.granted = *l, p, append(w.granted, p)
+		if w.verbose {
+			w.say("%s gets %d of %s until %s%s", p.name, l.Count, l.LicenseID, clock(l.ExpiresMillis), details("overage", l.OverageCount, "shared", l.Count-own(l), "parts", extra(l).Parts))
+		}
+	}
+	w.note(outcome{who: p.name, what: "seats, overage, own seats, expiry " + string(l.ProductID), code: r.Code, numbers: [4]int64{l.Count, l.OverageCount, own(l), l.ExpiresMillis}})
+	w.look()
+	if p.granted() && w.judged() {
+		w.judgeGrant(p)
+		w.judgeOverage(p, free[l.ProductID])
+	}
+}
+
+// retry repeats a checkout whose reply was lost.
+func (w *world) retry(p *program) {
+	if !p.granted() {
+		w.checkOut(p, false)
+	} else if r := w.request(p, false); r.Code == core.OK && r.Lease.ID != p.lease.ID {
+		w.broken("M2", "a retry gets another lease", "%s", p.name)
+	}
+}
+
+func (w *world) poll(p *program) {
+	if w.now-p.began > p.patience {
+		w.stop(p)
+	} else if slices.Contains(w.programs, p) {
+		w.checkOut(p, true)
+	}
+}
+
+// claim lets those who watch their tickets take what is offered.
+func (w *world) claim() {
+	for range 100 {
+		at := slices.IndexFunc(w.seen.tickets, func(t license.Ticket) bool {
+			p := w.byIntent[t.Intent]
+			return t.Place == 0 && !p.slow && !p.dead
+		})
+		if at < 0 {
+			return
+		}
+		w.checkOut(w.byIntent[w.seen.tickets[at].Intent], true)
+	}
+	w.broken("S4", "an offer can't be taken", "%+v", w.seen.tickets)
+}
+
+// beat sends the heartbeats of those programs that have a lease.
+func (w *world) beat(programs ...*program) {
+	var replies []license.LeaseResult
+	programs = slices.DeleteFunc(slices.Clone(programs), func(p *program) bool { return !p.beats() })
+	for _, p := range programs {
+		replies = append(replies, w.extend(p, 0))
+	}
+	if len(programs) > 0 {
+		w.look()
+	}
+	for i, p := range programs {
+		w.judgeHeartbeat(p, &replies[i])
+	}
+}
+
+func (w *world) extend(p *program, borrowMillis int64) license.LeaseResult {
+	r := try(w, license.OpHeartbeat, &license.Heartbeat{Caller: p.wish.Caller, LeaseID: p.lease.ID, Idle: p.idle, BorrowMillis: borrowMillis})
+	if r.Code == core.OK {
+		p.lease.ExpiresMillis = r.Lease.ExpiresMillis
+	} else {
+		w.say("%s is not extended: %s %s", p.name, r.Code, r.Detail)
+		p.dead = borrowMillis == 0
+	}
+	w.note(outcome{who: p.name, what: "extension", code: r.Code, numbers: [4]int64{p.lease.ExpiresMillis}})
+	return r
+}
+
+func (w *world) borrowLonger(p *program, millis int64) {
+	if until := p.lease.ExpiresMillis; p.lease.Borrowed() && w.extend(p, millis).Code == core.OK && p.lease.ExpiresMillis > until {
+		w.say("%s has its seats until %s", p.name, clock(p.lease.ExpiresMillis))
+		w.look()
+		w.judgeBorrowing(p, until)
+	}
+}
+
+// stop returns a program's lease, or leaves the queue.
+func (w *world) stop(p *program) {
+	if p.dead || !slices.Contains(w.programs, p) {
+		return
+	}
+	if p.ended = true; p.granted() {
+		do(w, license.OpReturn, &license.Return{Caller: p.wish.Caller, LeaseID: p.lease.ID})
+	} else {
+		w.say("%s leaves the queue", p.name)
+		do(w, license.OpLeaveQueue, &license.LeaveQueue{Caller: p.wish.Caller, Intent: p.wish.Intent[:]})
+	}
+	w.look()
+}
+
+// crash kills a program and starts it again, which a client library may begin with a return of the dead lease.
+func (w *world) crash(p *program, returns bool) {
+	if !p.granted() || p.lease.Borrowed() {
+		return
+	}
+	if p.dead = true; returns {
+		p.ended = true
+		do(w, license.OpReturn, &license.Return{Caller: p.wish.Caller, LeaseID: p.lease.ID, Crashed: true})
+		w.look()
+	}
+	if p.again = w.start(*p); p.again != nil {
+		p.again.earlier = p
+	}
+}
+
+// release has the administrator end a lease.
+func (w *world) release(p *program) {
+	if p.granted() && !p.lease.Borrowed() && slices.Contains(w.programs, p) {
+		p.ended = true
+		do(w, license.OpRelease, &license.Release{Actor: "admin", LeaseID: p.lease.ID})
+		w.look()
+	}
+}
+
+// gone reports whether the lists no longer have a program, and judges that.
+func (w *world) gone(p *program, before *view) bool {
+	if !p.granted() {
+		return w.seen.ticket(p) == nil
+	}
+	listed, due := w.seen.lease(p.lease.ID) != nil, p.lease.ExpiresMillis
+	switch {
+	case listed && (p.ended || w.now >= max(due, w.elected+cmp.Or(p.lease.TTLMillis, ttl)/3)):
+		w.broken("S4", "a lease outlives its end", "%s", p.name)
+	case listed, p.ended:
+	case w.now >= due && !p.beats():
+		w.say("the lease of %s has expired", p.name)
+		p.expired = w.now
+	case p.idle && (len(before.tickets) > 0 || w.waited == w.now):
+		w.say("%s was idle, and has lost its lease", p.name)
+	default:
+		w.broken("S2", "a lease is lost", "%s", p.name)
+	}
+	return !listed
+}
+
+func extra(l *license.Lease) license.LeaseExtra { return *cmp.Or(l.Extra, &license.LeaseExtra{}) }
+
+// own returns the seats of a lease that no other one holds.
+func own(l *license.Lease) int64 {
+	if l.Extra == nil {
+		return l.Count
+	}
+	return l.Count - l.Extra.SharedCount
+}
+
+// parts returns a lease's own seats by license.
+func parts(l *license.Lease) []license.LeasePart {
+	if l.Extra != nil && len(l.Extra.Parts) > 0 {
+		return l.Extra.Parts
+	}
+	return []license.LeasePart{{LicenseID: l.LicenseID, Count: own(l), OverageCount: l.OverageCount}}
+}

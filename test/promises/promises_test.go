@@ -1,0 +1,142 @@
+package promises
+
+import (
+	"flag"
+	"fmt"
+	"runtime/debug"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm"
+)
+
+var (
+	firstSeed = flag.Uint64("seed", 1, "the first seed")
+	seeds     = flag.Uint64("seeds", 300, "how many seeds to run")
+	examples  = flag.Int("examples", 1, "how many histories to shrink and print for each kind of breach")
+)
+
+// TestPromises lives through histories in the latest format. Every fourth begins in format 2.
+func TestPromises(t *testing.T) {
+	found := map[string][]uint64{}
+	for seed := *firstSeed; seed < *firstSeed+*seeds; seed++ {
+		v := variant{format: fsm.LatestFormat, finalFormat: fsm.LatestFormat}
+		if seed%4 == 0 {
+			v.format = 2
+		}
+		steps := history(seed, v.format != v.finalFormat)
+		if b, _ := judge(steps, v); b != nil {
+			kind := b.promise + ": " + b.what
+			if found[kind] = append(found[kind], seed); len(found[kind]) <= *examples {
+				t.Errorf("seed %d breaks %s", seed, explain(steps, v, b))
+			}
+		}
+	}
+	for kind, seeds := range found {
+		t.Errorf("%s: %d seeds, such as %v", kind, len(seeds), seeds[:min(8, len(seeds))])
+	}
+}
+
+// TestFormat2BreaksThem shows that the judges find what was wrong with the rules of format 2.
+func TestFormat2BreaksThem(t *testing.T) {
+	for _, c := range []struct {
+		seed          uint64
+		promise, what string
+	}{
+		{1, "S1", "a grant exceeds what was bought"},
+	} {
+		v := variant{format: 2, finalFormat: 2, only: c.promise}
+		steps := history(c.seed, false)
+		b, _ := judge(steps, v)
+		require.NotNil(t, b, "%+v", c)
+		require.Equal(t, c.promise+c.what, b.promise+b.what)
+	}
+}
+
+// run lives through a history until a promise is broken.
+func run(steps []step, v variant) (w *world, b *breach) {
+	w = newWorld(v)
+	defer func() {
+		switch r := recover().(type) {
+		case nil:
+		case *breach:
+			b = r
+		default: // the machine may be locked
+			b = &breach{"C3", "a panic", fmt.Sprintf("%v\n%s", r, debug.Stack())}
+			return
+		}
+		check(w.home.Close())
+	}()
+	w.live(steps)
+	return w, nil
+}
+
+// judge lives through a history, and again with whole contracts and a machine that is left alone. It returns the first
+// breach, and the worlds that show it.
+func judge(steps []step, v variant) (*breach, []*world) {
+	w, b := run(steps, v)
+	if b != nil {
+		return b, []*world{w}
+	}
+	v.calm, v.whole = true, true
+	whole, b := run(steps, v)
+	if b != nil {
+		return b, []*world{whole}
+	}
+	if difference(w, whole) == "" {
+		return nil, nil
+	}
+	v.whole = false
+	calm, _ := run(steps, v)
+	if d := difference(w, calm); d != "" && (v.only == "" || v.only == "C1") {
+		return &breach{"C1", "a restart or a move changes later replies", d}, []*world{w, calm}
+	}
+	if v.only == "" || v.only == "S2" {
+		return &breach{"S2", "a contract that is cut in two differs from the whole", difference(w, whole)}, []*world{w, whole}
+	}
+	return nil, nil
+}
+
+// difference words the first outcome on which twins disagree.
+func difference(a, b *world) string {
+	words := func(o outcome) string {
+		return fmt.Sprintf("step %d, %s: %s %s: %s %v", o.step, clock(o.at), o.who, o.what, o.code, o.numbers)
+	}
+	ours, theirs := append(a.outcomes, outcome{}), append(b.outcomes, outcome{})
+	for i := range min(len(ours), len(theirs)) {
+		if ours[i] != theirs[i] {
+			return words(ours[i]) + "\nand in the twin\n" + words(theirs[i])
+		}
+	}
+	return ""
+}
+
+// explain leaves out all steps that a breach doesn't need, and tells the rest.
+func explain(steps []step, v variant, b *breach) string {
+	for size, before := 16, 0; size > 1 || len(steps) != before; size = max(1, size/2) {
+		if before = len(steps); size > 1 {
+			before = 0
+		}
+		for at := len(steps) - size; at >= 0; at = min(at, len(steps)) - size {
+			fewer := slices.Delete(slices.Clone(steps), at, at+size)
+			if still, _ := judge(fewer, v); still != nil && still.what == b.what {
+				steps = fewer
+			}
+		}
+	}
+	v.verbose = true
+	b, worlds := judge(steps, v)
+	text := fmt.Sprintf("%s, %s: %s\n%s\n", b.promise, b.what, b.detail, strings.Join(worlds[0].story, "\n"))
+	if len(worlds) > 1 {
+		text += "only in the twin:\n"
+		for _, line := range worlds[1].story {
+			if !slices.Contains(worlds[0].story, line) {
+				text += line + "\n"
+			}
+		}
+	}
+	return text
+}

@@ -1,0 +1,350 @@
+package promises
+
+import (
+	"slices"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+// use is seats in use.
+type use struct{ all, overage, borrowed int64 }
+
+func (u use) committed() int64 { return u.all - u.overage }
+
+func useByLicense(leases []license.Lease) map[core.LicenseID]use {
+	by := map[core.LicenseID]use{}
+	for i := range leases {
+		for _, part := range parts(&leases[i]) {
+			u := by[part.LicenseID]
+			u.all, u.overage = u.all+part.Count, u.overage+part.OverageCount
+			if leases[i].Borrowed() {
+				u.borrowed += part.Count
+			}
+			by[part.LicenseID] = u
+		}
+	}
+	return by
+}
+
+// person is whom a seat rule can name.
+type person struct{ user, project string }
+
+func (p *program) person() person { return person{p.wish.User, p.wish.Options.Project} }
+
+func (w *world) names(r license.SeatRule, who person) bool {
+	return r.By == "" || r.By == license.TraitUser && r.Name == who.user || r.By == license.TraitProject && r.Name == who.project ||
+		r.By == license.TraitGroup && slices.Contains(w.team, who.user)
+}
+
+// rulesFor returns a product's rules of a kind that name somebody.
+func (w *world) rulesFor(product core.ProductID, kind license.RuleKind, who person) (rules []license.SeatRule) {
+	for _, r := range w.rules[product].Rules {
+		if r.Kind == kind && w.names(r, who) {
+			rules = append(rules, r)
+		}
+	}
+	if slices.ContainsFunc(rules, func(r license.SeatRule) bool { return r.Overrides }) {
+		rules = slices.DeleteFunc(rules, func(r license.SeatRule) bool { return r.Per != "" })
+	}
+	return rules
+}
+
+func (w *world) shutOut(product core.ProductID, who person) bool {
+	return len(w.rulesFor(product, license.RuleExclude, who)) > 0 ||
+		len(w.rulesFor(product, license.RuleInclude, who)) == 0 &&
+			slices.ContainsFunc(w.rules[product].Rules, func(r license.SeatRule) bool { return r.Kind == license.RuleInclude })
+}
+
+// under returns the seats that count against a rule together with somebody's: in use, and held.
+func (w *world) under(r license.SeatRule, who person, product core.ProductID, leases []license.Lease, holds []license.Ticket) (u use, held int64) {
+	counts := func(o person) bool { return w.names(r, o) && (r.Per == "" || o.user == who.user) }
+	for i := range leases {
+		if l := &leases[i]; l.ProductID == product && counts(w.byLease[l.ID].person()) {
+			u.all, u.overage = u.all+own(l), u.overage+l.OverageCount
+		}
+	}
+	for _, t := range holds {
+		if counts(person{t.User, t.Project}) {
+			held += t.Count
+		}
+	}
+	return u, held
+}
+
+// reserved returns the free seats of a product that are reserved, but not for somebody.
+func (w *world) reserved(product core.ProductID, leases []license.Lease, who person) (seats int64) {
+	for _, r := range w.rules[product].Rules {
+		if r.Kind == license.RuleReserve && !w.names(r, who) {
+			u, _ := w.under(r, who, product, leases, nil)
+			seats += max(0, r.Number-u.committed())
+		}
+	}
+	return seats
+}
+
+// named reports whether a license is open to a user as it is, and whether it would take the user.
+func (w *world) named(l *sold, user string) (is, canBe bool) {
+	if l.Seats.NamedUsers == 0 {
+		return true, true
+	}
+	list := ask(w, license.QueryNamedUsers, &license.ListByName{Name: string(l.ID)}).Users
+	is = slices.ContainsFunc(list, func(n license.NamedUser) bool { return n.User == user })
+	return is, len(list) < int(l.Seats.NamedUsers) || is && len(list) == int(l.Seats.NamedUsers)
+}
+
+// The histories have the versions 1.0.0 and 2.0.0, and the ranges <2.0.0 and >=2.0.0.
+func hasVersion(l *sold, p *program) bool {
+	return l.Constraint == "" || p.wish.AppVersion == "" || (l.Constraint[0] == '<') == (p.wish.AppVersion[0] == '1')
+}
+
+func (w *world) fits(l *sold, p *program) bool {
+	if !hasVersion(l, p) || int64(l.Seats.BorrowDays)*day < p.wish.Options.BorrowMillis {
+		return false
+	}
+	_, canBe := w.named(l, p.wish.User)
+	return canBe
+}
+
+// room is how many seats a program can surely have. It may get more.
+type room struct {
+	committed, all int64
+	unused         int64 // committed seats, with those that are kept for others
+	kept           int64 // seats that are reserved, linger or may be kept for tickets
+}
+
+func (w *world) rooms(p *program) map[core.ProductID]room {
+	rooms := map[core.ProductID]room{}
+	for _, product := range p.products() {
+		if !w.shutOut(product, p.person()) && (p.wish.Options.BorrowMillis == 0 || w.rules[product].BorrowLowWater == 0) {
+			rooms[product] = w.room(p, product)
+		}
+	}
+	return rooms
+}
+
+func (w *world) room(p *program, product core.ProductID) (r room) {
+	holds, first := w.holdsAgainst(p, product)
+	leases := w.seen.leases
+	if first && p.wish.Options.Waits {
+		leases = w.withoutIdle(product)
+	}
+	by := useByLicense(leases)
+	for _, l := range w.pools[product] {
+		u := by[l.ID]
+		committed, all := min(l.CommitQty-u.committed(), l.Total-u.all), l.Total-u.all
+		switch {
+		case !l.inForce(w.now):
+			committed, all = -u.all, -u.all
+		case !w.fits(l, p):
+			committed, all = min(0, committed), min(0, all)
+		}
+		r.unused, r.all = r.unused+committed, r.all+all
+	}
+	r.kept = sum(holds) + w.reserved(product, leases, p.person())
+	r.committed, r.all = r.unused-r.kept, r.all-r.kept
+	for _, rule := range w.rulesFor(product, license.RuleMax, p.person()) {
+		u, held := w.under(rule, p.person(), product, leases, holds)
+		left := rule.Number - u.all - held
+		r.committed, r.all = min(r.committed, left), min(r.all, left)
+	}
+	return r
+}
+
+// holdsAgainst returns the tickets and lingering seats that may come before a program, and whether no ticket does.
+func (w *world) holdsAgainst(p *program, product core.ProductID) (holds []license.Ticket, first bool) {
+	mine := w.seen.ticket(p)
+	leads := mine != nil && mine.Place == 1 && w.licenses[mine.LicenseID].ProductID == product
+	for _, t := range w.seen.tickets {
+		if o := w.byIntent[t.Intent]; o != p && slices.Contains(o.products(), product) && (t.Place == 0 || !leads) {
+			holds = append(holds, t)
+		}
+	}
+	first = len(holds) == 0
+	var back int64
+	var others []license.Ticket
+	for _, t := range w.seen.lingering {
+		l := w.licenses[t.LicenseID]
+		switch {
+		case l.ProductID != product:
+		case (person{t.User, t.Project}) == p.person() && t.Hostname == p.wish.Caller.Hostname && l.inForce(w.now) && w.fits(l, p) &&
+			p.wish.Options.BorrowMillis == 0 && (w.mayPay(p) || !w.hasOverage(product)):
+			back += t.Count
+		default:
+			others = append(others, t)
+		}
+	}
+	if back >= p.wish.Count { // the seats are its own, whoever else has some
+		return holds, first
+	}
+	return append(holds, others...), first
+}
+
+func (w *world) hasOverage(product core.ProductID) bool {
+	return slices.ContainsFunc(w.pools[product], func(l *sold) bool { return l.MaxOverage > 0 })
+}
+
+// withoutIdle returns the leases but those that surely yield to a ticket.
+func (w *world) withoutIdle(product core.ProductID) []license.Lease {
+	if slices.ContainsFunc(w.seen.leases, func(l license.Lease) bool { return own(&l) < l.Count }) {
+		return w.seen.leases
+	}
+	return slices.DeleteFunc(slices.Clone(w.seen.leases), func(l license.Lease) bool {
+		since := extra(&l).IdleMillis
+		return l.ProductID == product && since != 0 && since+w.rules[product].IdleMillis <= w.now && l.OverageCount == 0
+	})
+}
+
+// mayPay reports whether nothing speaks against overage for a program.
+func (w *world) mayPay(p *program) bool {
+	s := &w.settings
+	return p.wish.AllowOverage && p.wish.Options.BorrowMillis == 0 && !s.DenyOverage && !s.DenyKept && len(s.Caps) == 0 &&
+		!(s.DenyWaiting && p.wish.Options.Waits)
+}
+
+// couldEver reports whether waiting can surely help a program.
+func (w *world) couldEver(p *program) bool {
+	seen := w.seen
+	defer func() { w.seen = seen }()
+	w.seen = &view{leases: slices.DeleteFunc(slices.Clone(seen.leases), func(l license.Lease) bool { return !l.Borrowed() })}
+	return !p.dead && w.rooms(p)[p.wish.ProductID].committed >= p.wish.Count
+}
+
+// judgeWant judges that a program has got no seat.
+func (w *world) judgeWant(p *program, rooms map[core.ProductID]room, what string) {
+	for _, product := range p.products() {
+		if r := rooms[product]; r.committed >= p.wish.Count || r.all >= p.wish.Count && w.mayPay(p) {
+			w.broken("S4", what, "%s wants %d, and %s has for it %+v", p.name, p.wish.Count, product, r)
+		}
+	}
+}
+
+// judgeLists judges what is so between commands.
+func (w *world) judgeLists() {
+	v := w.seen
+	held, by := sum(v.lingering), useByLicense(v.leases)
+	for _, t := range v.tickets {
+		if p := w.byIntent[t.Intent]; t.Place == 0 {
+			held += t.Count
+		} else if !p.dead {
+			w.judgeWant(p, w.rooms(p), "a ticket waits beside a free seat")
+		}
+	}
+	reserved := map[core.ProductID]int64{}
+	for _, l := range v.licenses {
+		held -= l.Held
+		reserved[l.License.ProductID] += l.Reserved
+		if u := by[l.License.ID]; u.committed() != l.CommitInUse || u.overage != l.OverageInUse {
+			w.broken("S4", "a license counts other seats than its leases have", "%s: %d+%d, and the leases %+v", l.License.ID, l.CommitInUse, l.OverageInUse, u)
+		}
+	}
+	if held < 0 {
+		w.broken("S4", "seats are held that no list shows", "%d", -held)
+	}
+	for _, product := range products {
+		if most := w.reserved(product, v.leases, person{}); reserved[product] > most {
+			w.broken("S4", "seats are reserved for those who have theirs", "%s: %d, not %d", product, reserved[product], most)
+		}
+	}
+	for _, t := range v.lingering {
+		l := w.licenses[t.LicenseID]
+		if is, canBe := w.named(l, t.User); l.inForce(w.now) && (!is && !canBe || w.shutOut(l.ProductID, person{t.User, t.Project})) {
+			w.broken("S4", "a seat lingers for somebody who is shut out", "%s for %s", l.ID, t.User)
+		}
+	}
+	for i := range v.leases {
+		l, others := &v.leases[i], int64(0)
+		for j := 0; j < len(v.leases) && own(l) < l.Count; j++ {
+			if o := &v.leases[j]; j != i && o.ProductID == l.ProductID && (o.User == l.User || o.Hostname == l.Hostname) {
+				others += own(o)
+			}
+		}
+		if l.Count-own(l) > others {
+			w.broken("S1", "a lease shares seats that nobody holds", "%s", w.byLease[l.ID].name)
+		}
+	}
+}
+
+// judgeGrant judges the lists after a grant.
+func (w *world) judgeGrant(p *program) {
+	lease, product, by := &p.lease, p.lease.ProductID, useByLicense(w.seen.leases)
+	if w.shutOut(product, p.person()) || lease.OverageCount > 0 && (!p.wish.AllowOverage || lease.Borrowed()) {
+		w.broken("S1", "a grant is against a rule or the caller's wish", "%s", p.name)
+	}
+	for _, part := range parts(lease) {
+		l := w.licenses[part.LicenseID]
+		if is, _ := w.named(l, p.wish.User); !l.inForce(w.now) || !hasVersion(l, p) || !is {
+			w.broken("S1", "a grant is of a license that is closed to the caller", "%s gets %s", p.name, l)
+		}
+		if u := by[l.ID]; part.Count > 0 && u.all > l.Total || part.Count > part.OverageCount && u.committed() > l.CommitQty {
+			w.broken("S1", "a grant exceeds its license", "%+v of %s", u, l)
+		}
+	}
+	var live, bought int64
+	for _, l := range w.pools[product] {
+		if live += by[l.ID].all; l.inForce(w.now) {
+			bought += l.Total
+		}
+	}
+	if own(lease) > 0 && live > bought {
+		w.broken("S1", "a grant exceeds what was bought", "%d seats of %s are in use, and %d are licensed", live, product, bought)
+	}
+	for _, rule := range w.rulesFor(product, license.RuleMax, p.person()) {
+		if u, _ := w.under(rule, p.person(), product, w.seen.leases, nil); own(lease) > 0 && u.all > rule.Number {
+			w.broken("S1", "a grant exceeds a max", "%d seats under %+v", u.all, rule)
+		}
+	}
+	if lease.Borrowed() {
+		w.judgeBorrowing(p, w.now)
+	}
+}
+
+// judgeBorrowing judges the time from which on a program has newly borrowed its seats.
+func (w *world) judgeBorrowing(p *program, from int64) {
+	pool := w.pools[p.lease.ProductID]
+	for _, ending := range pool {
+		at := max(from, ending.end())
+		if at >= p.lease.ExpiresMillis || !w.judged() {
+			continue
+		}
+		var left int64
+		for _, l := range pool {
+			if l.runs(at) {
+				left += l.CommitQty
+			}
+		}
+		for _, l := range w.seen.leases {
+			if l.ProductID == p.lease.ProductID && l.Borrowed() && l.ExpiresMillis > at {
+				left -= l.Count
+			}
+		}
+		if left < 0 {
+			w.broken("S1", "more is borrowed than was bought for that time", "%s: %d too many at %s", p.name, -left, clock(at))
+		}
+	}
+}
+
+// judgeHeartbeat judges a reply by the licenses that the lease is of.
+func (w *world) judgeHeartbeat(p *program, r *license.LeaseResult) {
+	lease := w.seen.lease(p.lease.ID)
+	if lease == nil || !w.judged() {
+		return
+	}
+	over := slices.ContainsFunc(parts(lease), func(part license.LeasePart) bool { return w.now >= w.graceEnd(w.licenses[part.LicenseID]) })
+	switch {
+	case over && r.Code == core.OK:
+		w.broken("S3", "a lease is extended after its grace", "%s has %+v", p.name, parts(lease))
+	case !over && r.Code != core.OK:
+		w.broken("S2", "a heartbeat is refused before the grace is over", "%s has %+v", p.name, parts(lease))
+	case over:
+		by, free := useByLicense(w.seen.leases), own(lease)
+		for _, l := range w.pools[lease.ProductID] {
+			if free -= by[l.ID].all; l.inForce(w.now) && w.fits(l, p) {
+				free += l.CommitQty
+			}
+		}
+		if free-sum(w.seen.lingering)-sum(w.seen.tickets)-w.reserved(lease.ProductID, w.seen.leases, p.person()) >= lease.Count {
+			w.broken("S2", "a lease ends although a license in force has room for it", "%s", p.name)
+		}
+	}
+}
