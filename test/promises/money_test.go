@@ -1,7 +1,8 @@
 package promises
 
 import (
-	"slices"
+	"fmt"
+"slices"
 	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
@@ -154,7 +155,29 @@ func (w *world) judgeOverage(p *program, before room) {
 	}
 }
 
-// judgeCharges judges all overage records, each less what was taken back of it.
+// tellCharges tells the first and the last record of each row of like ones.
+func (w *world) tellCharges(all []license.Overage) {
+	words := func(i int) string {
+		if i < 0 || i == len(all) {
+			return ""
+		}
+		c := &all[i]
+		return details("uses", c.Uses, "at", c.PriceMinor, "of", c.LicenseID, "to", w.byLease[c.LeaseID].name, "kept", c.Kept, "adjusts", c.Adjusts)
+	}
+	for i := 0; i < len(all) && w.verbose; i++ {
+		if words(i) != words(i-1) || words(i) != words(i+1) {
+			w.story = append(w.story, fmt.Sprintf("      %s  charge %d%s", clock(all[i].AtMillis), all[i].Sequence, words(i)))
+		}
+	}
+}
+
+// charge is an overage record, less what was taken back of it.
+type charge struct {
+	license.Overage
+	cost, priced int64 // priced uses are not included ones
+}
+
+// judgeCharges judges all overage records.
 func (w *world) judgeCharges() {
 	all := w.charges()
 	for _, c := range w.earlier {
@@ -164,19 +187,19 @@ func (w *world) judgeCharges() {
 	}
 	index := map[uint64]int{}
 	for i, c := range all {
-		if index[c.Sequence] = i; w.verbose && (i < 12 || c.Uses < 0) {
-			w.story = append(w.story, "      "+clock(c.AtMillis)+"  charged"+details("record", c.Sequence, "uses", c.Uses, "at", c.PriceMinor,
-				"of", c.LicenseID, "to", w.byLease[c.LeaseID].name, "kept", c.Kept, "adjusts", c.Adjusts))
-		}
+		index[c.Sequence] = i
 	}
-	net := slices.Clone(all)
-	for _, c := range all {
-		if c.Adjusts != 0 {
-			net[index[c.Adjusts]].Uses += c.Uses
+	w.tellCharges(all)
+	net := make([]charge, len(all))
+	for i, c := range all {
+		if net[i].Overage = c; c.Adjusts != 0 {
+			i = index[c.Adjusts]
+			net[i].Uses += c.Uses
 		}
+		net[i].cost, net[i].priced = net[i].cost+c.Cost(), net[i].priced+c.Uses*min(1, c.PriceMinor)
 	}
 	for _, product := range products {
-		charges := slices.DeleteFunc(slices.Clone(net), func(c license.Overage) bool {
+		charges := slices.DeleteFunc(slices.Clone(net), func(c charge) bool {
 			return c.Adjusts != 0 || w.licenses[c.LicenseID].ProductID != product ||
 				slices.ContainsFunc(w.earlier, func(e license.Overage) bool { return e.Sequence == c.Sequence })
 		})
@@ -210,7 +233,7 @@ func (w *world) forgiven(product core.ProductID, from, until int64) bool {
 	return false
 }
 
-func (w *world) judgeUses(product core.ProductID, charges []license.Overage) {
+func (w *world) judgeUses(product core.ProductID, charges []charge) {
 	uses := map[*program]int64{}
 	for _, c := range charges {
 		uses[w.byLease[c.LeaseID]] += c.Uses
@@ -244,7 +267,7 @@ func periodEnd(unit core.OverageUnit, from int64) int64 {
 }
 
 // judgePersons wants a charge only while use is above the commitment, none twice in a period, and one for all such time.
-func (w *world) judgePersons(product core.ProductID, charges []license.Overage) {
+func (w *world) judgePersons(product core.ProductID, charges []charge) {
 	unit, samples := w.metering(product).Unit, w.samples[product]
 	for i, c := range charges {
 		var most, fair int64
@@ -270,7 +293,7 @@ func (w *world) judgePersons(product core.ProductID, charges []license.Overage) 
 	for i := 1; i < len(samples); i++ {
 		s := samples[i-1]
 		if s.least > 0 && samples[i].at > s.at && (w.upgraded == 0 || s.at > w.upgraded+31*day) && !w.forgiven(product, s.at, s.at) &&
-			!slices.ContainsFunc(charges, func(c license.Overage) bool { return c.AtMillis <= s.at && s.at < periodEnd(unit, c.AtMillis) }) {
+			!slices.ContainsFunc(charges, func(c charge) bool { return c.AtMillis <= s.at && s.at < periodEnd(unit, c.AtMillis) }) {
 			w.broken("M1", "no person is charged for use above the commitment", "at %s", clock(s.at))
 		}
 	}
@@ -291,14 +314,12 @@ func (w *world) largest(p *program) (seats int64) {
 }
 
 // judgeMonth judges the charges from a time to the end of its month.
-func (w *world) judgeMonth(product core.ProductID, from int64, charges []license.Overage) {
+func (w *world) judgeMonth(product core.ProductID, from int64, charges []charge) {
 	m, until, partly := w.metering(product), nextMonth(from), from == w.upgraded
 	var uses, free, cost int64
 	for _, c := range charges {
 		if from <= c.AtMillis && c.AtMillis < until {
-			if uses, cost = uses+c.Uses, cost+c.Uses*c.PriceMinor; c.PriceMinor == 0 {
-				free += c.Uses
-			}
+			uses, cost, free = uses+c.Uses, cost+c.cost, free+c.Uses-c.priced
 			if p := w.byLease[c.LeaseID]; c.Uses > 0 && c.AtMillis < p.lease.IssuedMillis+int64(m.FreeMinutes)*minute && !w.lingered && !w.shares(product) && !w.forgiven(product, from, until) {
 				w.broken("M1", "a lease is charged within its free minutes", "%s at %s", p.name, clock(c.AtMillis))
 			}
@@ -313,9 +334,9 @@ func (w *world) judgeMonth(product core.ProductID, from int64, charges []license
 	if m.Unit == core.UnitUse || m.Unit.ByPerson() {
 		return
 	}
-	least := w.count(product, from, until, func(s *sample, millis int64) int64 { return s.least * min(1, millis) })
-	most := w.count(product, from, until, func(s *sample, _ int64) int64 { return s.most })
-	fair := w.count(product, from, until, func(s *sample, _ int64) int64 { return s.fair() })
+	least := w.count(product, from, until, 0, func(s *sample) int64 { return s.least })
+	most := w.count(product, from, until, 1, func(s *sample) int64 { return s.most })
+	fair := w.count(product, from, until, 1, (*sample).fair)
 	switch {
 	case uses > most:
 		w.broken("M1", "more is charged than was used above the commitment", "%s of %s: %d, not %d", month(from), product, uses, most)
@@ -327,7 +348,8 @@ func (w *world) judgeMonth(product core.ProductID, from int64, charges []license
 }
 
 // count returns the uses of some seats within a month: the hours begun, or the sum of the periods' peaks.
-func (w *world) count(product core.ProductID, from, until int64, seats func(s *sample, millis int64) int64) (uses int64) {
+// With a moment of 1, an hour or a period begins also with use that lasts no time.
+func (w *world) count(product core.ProductID, from, until, moment int64, seats func(*sample) int64) (uses int64) {
 	unit, samples := w.metering(product).Unit, w.samples[product]
 	peaks, seatMillis := map[int64]int64{}, int64(0)
 	for i := 1; i < len(samples); i++ {
@@ -338,15 +360,15 @@ func (w *world) count(product core.ProductID, from, until int64, seats func(s *s
 		for at := max(s.at, from); at <= end && at < until; at = periodEnd(unit, at) {
 			period := periodEnd(unit, at)
 			millis := min(period, end) - at
-			n := seats(s, millis)
+			n := seats(s) * min(1, millis+moment)
 			peaks[period], seatMillis = max(peaks[period], n), seatMillis+n*millis
 		}
 	}
-	if unit == core.UnitSeatHour {
-		return (seatMillis + hour - 1) / hour
-	}
 	for _, peak := range peaks {
 		uses += peak
+	}
+	if unit == core.UnitSeatHour && uses > 0 {
+		return (seatMillis + hour - 1 + moment) / hour
 	}
 	return uses
 }

@@ -100,9 +100,13 @@ func (w *world) checkOut(p *program, continues bool) {
 			w.judgeWant(p, free, "a checkout is refused beside a free seat")
 		}
 	case r.Ticket != nil:
-		if !continues {
+		if t := before.ticket(p); t == nil || t.Place == 0 {
 			w.say("%s waits in place %d", p.name, r.Ticket.Place)
+			if t != nil && w.judged() {
+				w.broken("S4", "an offer can't be taken", "by %s, of %s", p.name, t.LicenseID)
+			}
 		}
+		w.judgeWant(p, free, "a checkout has to wait beside a free seat")
 	default:
 		p.lease, w.byLease[l.ID], w.granted = *l, p, append(w.granted, p)
 		if w.verbose {
@@ -136,7 +140,7 @@ func (w *world) poll(p *program) {
 
 // claim lets those who watch their tickets take what is offered.
 func (w *world) claim() {
-	for range 100 {
+	for range 100 { // format 2 may go on offering
 		at := slices.IndexFunc(w.seen.tickets, func(t license.Ticket) bool {
 			p := w.byIntent[t.Intent]
 			return t.Place == 0 && !p.slow && !p.dead
@@ -146,7 +150,6 @@ func (w *world) claim() {
 		}
 		w.checkOut(w.byIntent[w.seen.tickets[at].Intent], true)
 	}
-	w.broken("S4", "an offer can't be taken", "%+v", w.seen.tickets)
 }
 
 // beat sends the heartbeats of those programs that have a lease.
@@ -227,7 +230,11 @@ func (w *world) gone(p *program, before *view) bool {
 	if !p.granted() {
 		return w.seen.ticket(p) == nil
 	}
-	listed, due := w.seen.lease(p.lease.ID) != nil, p.lease.ExpiresMillis
+	was, is := before.lease(p.lease.ID), w.seen.lease(p.lease.ID)
+	listed, due := is != nil, p.lease.ExpiresMillis
+	if w.verbose && listed && was != nil && !slices.Equal(parts(was), parts(is)) {
+		w.say("%s now has {license, seats, overage} %v", p.name, parts(is))
+	}
 	switch {
 	case listed && (p.ended || w.now >= max(due, w.elected+cmp.Or(p.lease.TTLMillis, ttl)/3)):
 		w.broken("S4", "a lease outlives its end", "%s", p.name)

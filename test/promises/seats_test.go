@@ -88,9 +88,10 @@ func (w *world) named(l *sold, user string) (is, canBe bool) {
 	if l.Seats.NamedUsers == 0 {
 		return true, true
 	}
-	list := ask(w, license.QueryNamedUsers, &license.ListByName{Name: string(l.ID)}).Users
-	is = slices.ContainsFunc(list, func(n license.NamedUser) bool { return n.User == user })
-	return is, len(list) < int(l.Seats.NamedUsers) || is && len(list) == int(l.Seats.NamedUsers)
+	list := ask(w, license.QueryNamedUsers, &license.ListByName{Name: string(l.ID)})
+	is = slices.ContainsFunc(list.Users, func(n license.NamedUser) bool { return n.User == user })
+	places := int(max(list.Max, int64(l.Seats.NamedUsers))) - len(list.Users) // the pool's licenses share the list
+	return is, places > 0 || is && places == 0
 }
 
 // The histories have the versions 1.0.0 and 2.0.0, and the ranges <2.0.0 and >=2.0.0.
@@ -227,7 +228,8 @@ func (w *world) judgeLists() {
 		if p := w.byIntent[t.Intent]; t.Place == 0 {
 			held += t.Count
 		} else if !p.dead {
-			w.judgeWant(p, w.rooms(p), "a ticket waits beside a free seat")
+			product := w.licenses[t.LicenseID].ProductID // fallbacks that were closed to it count from its next request
+			w.judgeWant(p, map[core.ProductID]room{product: w.rooms(p)[product]}, "a ticket waits beside a free seat")
 		}
 	}
 	reserved := map[core.ProductID]int64{}
