@@ -2,7 +2,7 @@ package promises
 
 import (
 	"fmt"
-"slices"
+	"slices"
 	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
@@ -78,7 +78,7 @@ func (w *world) measure(at int64, unsure bool) {
 // excess compares each license's seats with its commitment. It also reports whether any seat could serve any lease.
 func (w *world) excess(product core.ProductID, at int64, by map[core.LicenseID]use) (s sample, even bool) {
 	s.at, even = at, true
-	var spare, orphans int64
+	var spare, orphans, beyond, labeled int64
 	for _, l := range w.pools[product] {
 		u, inForce := by[l.ID], l.inForce(at)
 		if u.all == 0 && !inForce {
@@ -86,21 +86,28 @@ func (w *world) excess(product core.ProductID, at int64, by map[core.LicenseID]u
 		}
 		open := inForce && !slices.ContainsFunc(w.programs, func(p *program) bool { return p.lease.ProductID == product && !w.serves(l, p) })
 		even = even && open
-		above := u.all - l.CommitQty
-		if above > 0 && l.Status != core.LicenseSuspended && at < w.graceEnd(l) {
+		above, metered := u.all-l.CommitQty, l.Status != core.LicenseSuspended && at < w.graceEnd(l)
+		if above > 0 && metered {
 			s.most += above
 			if !w.settings.DenyOverage {
 				s.least += min(above, l.MaxOverage, u.all-u.borrowed)
 			}
 		}
 		s.least += min(0, above)
-		if !inForce {
+		if beyond += u.all; inForce {
+			beyond -= l.CommitQty
+		} else {
 			orphans += u.all
-		} else if open {
+		}
+		if open {
 			spare += max(0, -above)
 		}
+		if metered {
+			labeled += u.overage
+		}
 	}
-	s.most = max(0, s.most-max(0, spare-orphans))
+	// An ended license's commitment covers the leases that it has, but need not cover those that were overage before.
+	s.most = max(0, s.most-max(0, spare-orphans), min(labeled, beyond))
 	return s, even
 }
 
@@ -165,7 +172,7 @@ func (w *world) tellCharges(all []license.Overage) {
 		return details("uses", c.Uses, "at", c.PriceMinor, "of", c.LicenseID, "to", w.byLease[c.LeaseID].name, "kept", c.Kept, "adjusts", c.Adjusts)
 	}
 	for i := 0; i < len(all) && w.verbose; i++ {
-		if words(i) != words(i-1) || words(i) != words(i+1) {
+		if words(i) != words(i-1) && words(i) != words(max(-1, i-2)) || words(i) != words(i+1) && words(i) != words(min(len(all), i+2)) {
 			w.story = append(w.story, fmt.Sprintf("      %s  charge %d%s", clock(all[i].AtMillis), all[i].Sequence, words(i)))
 		}
 	}
@@ -269,24 +276,33 @@ func periodEnd(unit core.OverageUnit, from int64) int64 {
 // judgePersons wants a charge only while use is above the commitment, none twice in a period, and one for all such time.
 func (w *world) judgePersons(product core.ProductID, charges []charge) {
 	unit, samples := w.metering(product).Unit, w.samples[product]
-	for i, c := range charges {
+	type period struct{ until, paid int64 }
+	periods := map[string]period{}
+	who := func(c *license.Overage) string { l := &w.byLease[c.LeaseID].lease; return l.User + l.Hostname }
+	for _, c := range w.earlier {
+		if unit == core.UnitPersonMonth && w.licenses[c.LicenseID].ProductID == product && c.Adjusts == 0 {
+			periods[who(&c)] = period{nextMonth(c.AtMillis), c.Uses}
+		}
+	}
+	for _, c := range charges {
 		var most, fair int64
 		first, _ := slices.BinarySearchFunc(samples, c.AtMillis, func(s sample, at int64) int { return int(s.at - at) })
 		for j := max(0, first-1); j < len(samples) && samples[j].at <= c.AtMillis; j++ {
 			most, fair = max(most, samples[j].most), max(fair, samples[j].fair())
 		}
-		p, paid := w.byLease[c.LeaseID], c.Uses
-		for j := i - 1; j >= 0 && periodEnd(unit, charges[j].AtMillis) > c.AtMillis; j-- {
-			if o := w.byLease[charges[j].LeaseID]; o.wish.User == p.wish.User && o.wish.Caller.Hostname == p.wish.Caller.Hostname {
-				paid += charges[j].Uses
-			}
+		p, now := w.byLease[c.LeaseID], periods[who(&c.Overage)]
+		if now.until <= c.AtMillis {
+			now = period{until: periodEnd(unit, c.AtMillis)}
+		}
+		if now.paid += c.Uses; unit == core.UnitPersonMonth || w.upgraded == 0 || p.began > w.upgraded+day {
+			periods[who(&c.Overage)] = now
 		}
 		switch {
 		case c.Uses > most:
 			w.broken("M1", "a person is charged within the commitment", "%d at %s for %s, and %d seats were above it", c.Uses, clock(c.AtMillis), p.name, most)
 		case c.Uses > fair:
 			w.broken("M2", "a person is charged for a crash or an outage", "%d at %s for %s", c.Uses, clock(c.AtMillis), p.name)
-		case paid > w.largest(p) && !w.shares(product):
+		case now.paid > w.largest(p) && !w.shares(product) && !w.forgiven(product, c.AtMillis, c.AtMillis):
 			w.broken("M1", "a person is charged twice in a period", "at %s for %s", clock(c.AtMillis), p.name)
 		}
 	}
@@ -320,6 +336,9 @@ func (w *world) judgeMonth(product core.ProductID, from int64, charges []charge)
 	for _, c := range charges {
 		if from <= c.AtMillis && c.AtMillis < until {
 			uses, cost, free = uses+c.Uses, cost+c.cost, free+c.Uses-c.priced
+			if c.Uses > 0 && !w.licenses[c.LicenseID].everOverage {
+				w.broken("M1", "overage is charged under a license that never had any", "%s at %s", c.LicenseID, clock(c.AtMillis))
+			}
 			if p := w.byLease[c.LeaseID]; c.Uses > 0 && c.AtMillis < p.lease.IssuedMillis+int64(m.FreeMinutes)*minute && !w.lingered && !w.shares(product) && !w.forgiven(product, from, until) {
 				w.broken("M1", "a lease is charged within its free minutes", "%s at %s", p.name, clock(c.AtMillis))
 			}

@@ -206,7 +206,8 @@ func (w *world) crash(p *program, returns bool) {
 	if !p.granted() || p.lease.Borrowed() {
 		return
 	}
-	if p.dead = true; returns {
+	p.dead = true
+	if w.pass(w.now + second); returns && slices.Contains(w.programs, p) {
 		p.ended = true
 		do(w, license.OpReturn, &license.Return{Caller: p.wish.Caller, LeaseID: p.lease.ID, Crashed: true})
 		w.look()

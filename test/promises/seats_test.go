@@ -191,8 +191,11 @@ func (w *world) withoutIdle(product core.ProductID) []license.Lease {
 		return w.seen.leases
 	}
 	return slices.DeleteFunc(slices.Clone(w.seen.leases), func(l license.Lease) bool {
-		since := extra(&l).IdleMillis
-		return l.ProductID == product && since != 0 && since+w.rules[product].IdleMillis <= w.now && l.OverageCount == 0
+		since, timeout := extra(&l).IdleMillis, w.rules[product].IdleMillis
+		if timeout > 0 {
+			timeout += pollEvery // it may be noticed with the ticket's next request
+		}
+		return l.ProductID == product && since != 0 && since+timeout <= w.now && l.OverageCount == 0
 	})
 }
 
@@ -215,7 +218,7 @@ func (w *world) couldEver(p *program) bool {
 func (w *world) judgeWant(p *program, rooms map[core.ProductID]room, what string) {
 	for _, product := range p.products() {
 		if r := rooms[product]; r.committed >= p.wish.Count || r.all >= p.wish.Count && w.mayPay(p) {
-			w.broken("S4", what, "%s wants %d, and %s has for it %+v", p.name, p.wish.Count, product, r)
+			w.broken("S4", what, "%s wants %d, and %s has for it %+v\n%s", p.name, p.wish.Count, product, r, w.seen)
 		}
 	}
 }

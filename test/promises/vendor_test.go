@@ -16,8 +16,8 @@ const never = math.MaxInt64 / 2
 // sold is a license as its vendor knows it.
 type sold struct {
 	license.License
-	revoked    int64 // when; 0: it is not
-	everShared bool
+	revoked                 int64 // when; 0: it is not
+	everShared, everOverage bool
 }
 
 func (l *sold) end() int64 { return cmp.Or(l.revoked, l.EndMillis, never) }
@@ -72,14 +72,14 @@ func (w *world) provision(l *sold) {
 		l.Seats.ExpiryGrace, l.Seats.RevocationGrace = 0, 0
 	}
 	l.Revision++
-	l.everShared = l.everShared || l.Seats.Share != core.ShareNone
+	l.everShared, l.everOverage = l.everShared || l.Seats.Share != core.ShareNone, l.everOverage || l.MaxOverage > 0
 	l.Total = l.CommitQty + l.MaxOverage
 	w.say("%s", l)
 	do(w, license.OpProvision, &license.Provision{License: l.License, VendorName: "Vector"})
 }
 
-func (w *world) issue(c *contract, terms license.License) {
-	l := &sold{License: terms}
+func (w *world) issue(c *contract, terms sold) {
+	l := &terms
 	l.Revision = 0
 	l.ID = core.LicenseID(fmt.Sprintf("%s-%02d%c", l.ProductID, slices.Index(w.contracts, c)+1, 'a'+len(c.pieces)))
 	c.pieces, w.licenses[l.ID] = append(c.pieces, l), l
@@ -107,7 +107,7 @@ func (w *world) sell(terms license.License, begins, lasts int64) {
 		terms.EndMillis = terms.StartMillis + lasts*day
 	}
 	w.contracts = append(w.contracts, &contract{cutAt: terms.StartMillis})
-	w.issue(w.contracts[len(w.contracts)-1], terms)
+	w.issue(w.contracts[len(w.contracts)-1], sold{License: terms})
 }
 
 // endBy brings a contract's end forward, as far as it can be.
@@ -136,7 +136,7 @@ func (w *world) cut(c *contract, days int64) {
 	}
 	c.cutAt, w.cuts = at, append(w.cuts, at)
 	if !w.whole {
-		rest := l.License
+		rest := *l
 		rest.StartMillis, l.EndMillis = at, at
 		w.provision(l)
 		w.issue(c, rest)

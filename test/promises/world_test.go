@@ -122,6 +122,15 @@ type view struct {
 	tickets, lingering []license.Ticket
 }
 
+func (v *view) String() (text string) {
+	for _, l := range v.licenses {
+		if shown := details("in use", l.CommitInUse, "overage", l.OverageInUse, "held", l.Held, "reserved", l.Reserved, "waiting", l.Waiting); shown != "" {
+			text += fmt.Sprint(l.License.ID, shown, ". ")
+		}
+	}
+	return text
+}
+
 func (v *view) lease(id core.LeaseID) *license.Lease {
 	if at := slices.IndexFunc(v.leases, func(l license.Lease) bool { return l.ID == id }); at >= 0 {
 		return &v.leases[at]
