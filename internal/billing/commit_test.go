@@ -185,6 +185,11 @@ func TestDaysAreBilledOnce(t *testing.T) {
 		}
 		return c
 	}
+	addOn := func(madeOn, revoked string) *ContractLine {
+		c := made("2026-12-01", revoked)
+		c.AddOn, c.MadeMillis, c.RevokedMillis = true, day(t, madeOn).UnixMillis(), c.RevokedOn.UnixMillis()
+		return c
+	}
 	other, free := made("2026-12-01", "2026-12-18"), made("2026-12-01", "2026-12-18")
 	other.Product, free.Prices[0].CommitFeeMonthly = "ide", 0
 	last := made("2026-12-01", "2026-12-18")
@@ -208,6 +213,10 @@ func TestDaysAreBilledOnce(t *testing.T) {
 		"two tenants":          {[]*ContractLine{foreign, made("2026-12-18", "")}, []int64{180_00, 140_00}},
 		"two vendors":          {[]*ContractLine{rival, made("2026-12-18", "")}, []int64{180_00, 140_00}},
 		"none is revoked":      {[]*ContractLine{made("2026-12-01", ""), made("2026-12-18", "")}, []int64{310_00, 140_00}},
+		"an add-on beside it":  {[]*ContractLine{made("2026-12-01", "2026-12-18"), addOn("2026-12-19", "")}, []int64{180_00, 310_00}},
+		"beside an add-on":     {[]*ContractLine{addOn("2026-12-01", "2026-12-18"), made("2026-12-01", "")}, []int64{180_00, 310_00}},
+		"two add-ons":          {[]*ContractLine{addOn("2026-12-01", "2026-12-18"), addOn("2026-12-17", "")}, []int64{180_00, 310_00}},
+		"an add-on anew":       {[]*ContractLine{addOn("2026-12-01", "2026-12-18"), addOn("2026-12-18", "")}, []int64{180_00, 130_00}},
 		"but for its last day": {[]*ContractLine{last, made("2026-12-18", "")}, []int64{10_00, 130_00}},
 	} {
 		MarkPaid(c.contracts)

@@ -56,6 +56,9 @@ type ContractLine struct {
 	Start, End   Day     // both inclusive
 	Cycle        Cycle
 	Unit         core.OverageUnit // what one overage use is
+	AddOn        bool             // it may run beside other licenses of the product
+	// MadeMillis and RevokedMillis are when the license was generated and revoked, in Unix ms.
+	MadeMillis, RevokedMillis int64
 	// RevokedOn is the license's last day, which is billed in full; the contract does not
 	// cover the days after it. Zero: not revoked.
 	RevokedOn Day
@@ -118,25 +121,27 @@ func (c *ContractLine) covered() Range {
 }
 
 // MarkPaid sets Paid in the contracts of a vendor or a tenant, which are in the order in which
-// they were made. A product has one license at a time, but the next one may begin on the day of
-// the revocation, or before. What the revoked one bills is not billed again.
+// they were made. A license that replaces a revoked one may begin on the day of the revocation, or
+// before. What the revoked one bills is not billed again. An add-on replaces only add-ons that were
+// revoked before it was made; otherwise licenses that run side by side each bill their own days.
 func MarkPaid(contracts []*ContractLine) {
 	type product struct {
 		tenant  core.TenantID
 		vendor  core.VendorID
 		product core.ProductID
+		addOn   bool
 	}
-	revoked := make(map[product][]Range)
+	revoked := make(map[product][]*ContractLine)
 	for _, c := range contracts {
-		of, days := product{c.Tenant, c.Vendor, c.Product}, c.covered()
-		for _, paid := range revoked[of] {
-			if paid.intersect(days).Count() > 0 {
+		of, days := product{c.Tenant, c.Vendor, c.Product, c.AddOn}, c.covered()
+		for _, old := range revoked[of] {
+			if paid := old.covered(); paid.intersect(days).Count() > 0 && (!c.AddOn || old.RevokedMillis <= c.MadeMillis) {
 				c.Paid = append(c.Paid, paid)
 			}
 		}
 		free := !slices.ContainsFunc(c.Prices, func(p Price) bool { return p.CommitFeeMonthly != 0 && p.From <= days.End })
 		if c.RevokedOn != 0 && !free {
-			revoked[of] = append(revoked[of], days)
+			revoked[of] = append(revoked[of], c)
 		}
 	}
 }

@@ -27,14 +27,12 @@ type reader struct {
 	*shard.Reader
 	ends int64 // Unix ms when the first active contract ends; 0: none
 
-	made map[core.LicenseID]int64 // Unix ms when each license that was read was generated
-
 	month     billing.Month // the running one
 	formatOne bool          // invoices have no details yet
 }
 
 func newReader(s *shard.Shard, opt shard.ReadOptions) *reader {
-	return &reader{Reader: s.NewReader(opt), made: make(map[core.LicenseID]int64), month: today(s).Month(), formatOne: !hasDetails(s)}
+	return &reader{Reader: s.NewReader(opt), month: today(s).Month(), formatOne: !hasDetails(s)}
 }
 
 // contractOf returns the billing contract of a license in the directory.
@@ -44,6 +42,7 @@ func contractOf(l *directory.License, vendorName string) billing.ContractLine {
 		License: l.ID, Vendor: l.VendorID, VendorName: vendorName, Tenant: l.TenantID, CRMAccount: l.CRMAccount, CustomerName: l.Company,
 		Product: l.ProductID, ProductName: cmp.Or(l.ProductName, string(l.ProductID)), Currency: t.Currency,
 		Start: billing.DayAt(t.StartMillis), End: billing.LastDay, Cycle: billing.Cycle(t.Cycle), Unit: t.Seats.Metering.Unit,
+		AddOn: t.AddOn, MadeMillis: l.CreatedMillis, RevokedMillis: l.RevokedMillis,
 	}
 	if t.EndMillis != 0 {
 		c.End = billing.DayAt(t.EndMillis - 1)
@@ -106,7 +105,7 @@ func (r *reader) contracts(ctx context.Context, list directory.ListLicenses) (al
 				}
 				names[l.VendorID] = name
 			}
-			all, r.made[l.ID] = append(all, contractOf(l, name)), l.CreatedMillis
+			all = append(all, contractOf(l, name))
 		}
 		list.Cursor, more = page.Next, page.Next != ""
 	}
@@ -119,7 +118,7 @@ func (r *reader) contracts(ctx context.Context, list directory.ListLicenses) (al
 	for i := range all {
 		inOrder[i] = &all[i]
 	}
-	slices.SortStableFunc(inOrder, func(a, b *billing.ContractLine) int { return cmp.Compare(r.made[a.License], r.made[b.License]) })
+	slices.SortStableFunc(inOrder, func(a, b *billing.ContractLine) int { return cmp.Compare(a.MadeMillis, b.MadeMillis) })
 	billing.MarkPaid(inOrder)
 	return all, nil
 }

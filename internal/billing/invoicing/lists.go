@@ -91,7 +91,7 @@ func (r *reader) issued(ctx context.Context, vendor core.VendorID, customer stri
 	if err != nil {
 		return nil, err
 	}
-	to := r.addressesOf(contracts)
+	to := addressesOf(contracts)
 	if vendor == core.OperatorVendor {
 		if err := r.addPlatformAddresses(ctx, to, core.TenantID(customer)); err != nil {
 			return nil, err

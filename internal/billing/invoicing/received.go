@@ -32,13 +32,13 @@ func (all addresses) add(a address, first billing.Month) {
 	}
 }
 
-func (r *reader) addressesOf(contracts []billing.ContractLine) addresses {
+func addressesOf(contracts []billing.ContractLine) addresses {
 	all := make(addresses)
 	for i := range contracts {
 		c := &contracts[i]
-		first := c.Start.Month() - 1              // in advance
-		if made := r.made[c.License]; made != 0 { // its start may have been put off since it was billed
-			first = min(first, billing.DayAt(made).Month()-1)
+		first := c.Start.Month() - 1 // in advance
+		if c.MadeMillis != 0 {       // its start may have been put off since it was billed
+			first = min(first, billing.DayAt(c.MadeMillis).Month()-1)
 		}
 		if c.CRMAccount == "" {
 			all.add(address{vendor: c.Vendor, tenant: c.Tenant, currency: c.Currency}, first)
@@ -156,7 +156,7 @@ func (r *reader) received(ctx context.Context, account core.TenantID, f Filter, 
 			return page, err
 		}
 	}
-	to := r.addressesOf(contracts)
+	to := addressesOf(contracts)
 	if err := r.addPlatformAddresses(ctx, to, account); err != nil {
 		return page, err
 	}

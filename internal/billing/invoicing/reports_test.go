@@ -298,7 +298,7 @@ func TestHistoriesOfRunningLicenses(t *testing.T) {
 	history := func(at int, vendor string, since billing.Day, h billing.History) SizingHistory {
 		h.Today, h.Within = billing.Price{CommitFeeMonthly: 1000_00, OveragePerUse: 10_00, CommitQty: 5}, billing.Range{Start: since, End: now}
 		h.Prices = []billing.Price{{From: january.First(), CommitQty: 5}}
-		return SizingHistory{h, contractOf(&m.licenses[at], vendor), h.NetUses * 10_00}
+		return SizingHistory{h, contractOf(&m.licenses[at], vendor), h.NetUses * 10_00, []core.LicenseID{m.licenses[at].ID}, false}
 	}
 	want := []SizingHistory{
 		history(0, "Vector", now-89, billing.History{OverageSeats: 15, Reserved: 3, NetUses: 39 + 128, Days: []billing.DayUse{
@@ -308,6 +308,7 @@ func TestHistoriesOfRunningLicenses(t *testing.T) {
 		history(3, "Rival", february.First(), billing.History{Unit: core.UnitPeakDay, IncludedUses: 9, Lingers: true, OverageSeats: 15, NetUses: 18}),
 		history(8, "Vector", now, billing.History{OverageSeats: 15}),
 	}
+	want[3].pool = []core.LicenseID{"lic-6", "lic-9"}
 	require.Equal(t, want, read(""))
 	rules.DenyOverage, want[0].OverageSeats = true, 0
 	require.Equal(t, want[:1], read("lic-1"))

@@ -17,6 +17,9 @@ type SizingHistory struct {
 	billing.History
 	Contract    billing.ContractLine
 	OverageCost int64 // what NetUses were charged, in minor units
+
+	pool []core.LicenseID // the licenses of its product that have begun, itself included
+	cut  bool             // the history begins when another of those began or ended
 }
 
 // ReadHistories returns the histories of a tenant's running licenses in order of id, or of the one with an
@@ -38,7 +41,12 @@ func ReadHistories(ctx context.Context, s *shard.Shard, tenant core.TenantID, id
 
 // running returns the terms of the licenses that have begun and not ended.
 func (r *reader) running(ctx context.Context, tenant core.TenantID, id core.LicenseID, today billing.Day) (all []SizingHistory, err error) {
-	names := make(map[core.VendorID]string)
+	type product struct {
+		vendor core.VendorID
+		id     core.ProductID
+	}
+	pools := make(map[product][]*directory.License)
+	var found []*directory.License
 	list := directory.ListLicenses{TenantID: tenant, Limit: core.MaxListLimit}
 	for more := true; more; {
 		page, err := shard.FromDirectory(ctx, r.Reader, directory.QueryLicenses, &list)
@@ -47,31 +55,70 @@ func (r *reader) running(ctx context.Context, tenant core.TenantID, id core.Lice
 		}
 		for i := range page.Items {
 			l := &page.Items[i]
-			runs := l.Status == core.LicenseProvisioned || l.Status == core.LicenseSuspended
-			if !runs || l.Synced == 0 || id != "" && l.ID != id || billing.DayAt(l.Terms.StartMillis) > today {
+			if l.Synced == 0 || billing.DayAt(l.Terms.StartMillis) > today {
 				continue
 			}
-			if names[l.VendorID] == "" {
-				if names[l.VendorID], err = r.vendorName(ctx, l.VendorID); err != nil {
-					return nil, err
-				}
+			of := product{l.VendorID, l.ProductID}
+			pools[of] = append(pools[of], l)
+			if runs(l) && (id == "" || l.ID == id) {
+				found = append(found, l)
 			}
-			all = append(all, historyOf(l, names[l.VendorID], today))
 		}
 		list.Cursor, more = page.Next, page.Next != ""
+	}
+	names := make(map[core.VendorID]string)
+	for _, l := range found {
+		if names[l.VendorID] == "" {
+			if names[l.VendorID], err = r.vendorName(ctx, l.VendorID); err != nil {
+				return nil, err
+			}
+		}
+		all = append(all, historyOf(l, pools[product{l.VendorID, l.ProductID}], names[l.VendorID], today))
 	}
 	return all, nil
 }
 
+func runs(l *directory.License) bool {
+	return l.Status == core.LicenseProvisioned || l.Status == core.LicenseSuspended
+}
+
+// firstDay returns the day from which a license could be used.
+func firstDay(l *directory.License) billing.Day {
+	return billing.DayAt(max(l.Terms.StartMillis, cmp.Or(l.ProvisionedMillis, l.CreatedMillis)))
+}
+
+// steadySince returns the day from which a license has had the same others beside it. Its use before that says nothing
+// about today: an add-on may have been bought to end its overage.
+func steadySince(l *directory.License, pool []*directory.License) billing.Day {
+	first := firstDay(l)
+	since := first
+	for _, o := range pool {
+		switch c := contractOf(o, ""); {
+		case !l.Terms.AddOn && !c.AddOn:
+		case !runs(o):
+			if last := min(c.End, cmp.Or(c.RevokedOn, c.End)); last >= firstDay(o) {
+				since = max(since, last+1)
+			}
+		case firstDay(o) > first:
+			since = max(since, firstDay(o)+1)
+		}
+	}
+	return since
+}
+
 // historyOf returns the part of a history that the directory knows.
-func historyOf(l *directory.License, vendor string, today billing.Day) SizingHistory {
+func historyOf(l *directory.License, pool []*directory.License, vendor string, today billing.Day) SizingHistory {
 	t, c := &l.Terms, contractOf(l, vendor)
-	since, included := billing.DayAt(max(t.StartMillis, cmp.Or(l.ProvisionedMillis, l.CreatedMillis))), int64(t.Seats.Metering.IncludedUses)
+	since, included := steadySince(l, pool), int64(t.Seats.Metering.IncludedUses)
 	h := SizingHistory{Contract: c, History: billing.History{
 		Unit: c.Unit, IncludedUses: included, Lingers: t.Seats.LingerSeconds > 0, Within: billing.SizingRange(since, today, c.Unit, included),
 		Today:        billing.Price{CommitFeeMonthly: t.CommitFeeMinor, OveragePerUse: t.OverageFeeMinor, CommitQty: t.CommitQty},
 		OverageSeats: core.Entitlement{Total: t.Total, CommitQty: t.CommitQty, MaxOverage: t.MaxOverage}.OverageCapacity(),
 	}}
+	h.cut = since > firstDay(l) && h.Within.Start > today-billing.SizingDays+1
+	for _, o := range pool {
+		h.pool = append(h.pool, o.ID)
+	}
 	for _, p := range l.Prices { // unlike the contract's, these have what was replaced on its first day
 		h.Prices = append(h.Prices, billing.Price{From: billing.DayAt(p.FromMillis), CommitQty: p.CommitQty})
 	}
@@ -103,23 +150,27 @@ func (r *reader) addRules(ctx context.Context, tenant core.TenantID, all []Sizin
 	for i := range all {
 		h := &all[i]
 		h.Reserved = reserved[h.Contract.Product]
-		if set.Rules.DenyOverage || slices.ContainsFunc(set.Rules.Caps, func(c license.Cap) bool { return c.LicenseID == h.Contract.License }) {
+		if set.Rules.DenyOverage || slices.ContainsFunc(set.Rules.Caps, func(c license.Cap) bool { return slices.Contains(h.pool, c.LicenseID) }) {
 			h.OverageSeats = 0
 		}
 	}
 	return nil
 }
 
-// addCharges adds the overage records, as costs and invoices do.
+// addCharges adds the overage records, as costs and invoices do. Sums are by month, so a history that is cut
+// needs its own.
 func (r *reader) addCharges(ctx context.Context, tenant core.TenantID, all []SizingHistory, today billing.Day) error {
-	sums, _, err := r.sums(ctx, tenant, "", billing.Range{Start: today - billing.SizingDays + 1, End: today})
-	for _, sum := range sums {
-		at, found := slices.BinarySearchFunc(all, sum.License, func(h SizingHistory, id core.LicenseID) int { return cmp.Compare(h.Contract.License, id) })
-		if !found || sum.Month < all[at].Within.Start.Month() {
-			continue
+	whole := billing.Range{Start: today - billing.SizingDays + 1, End: today}
+	shared, _, err := r.sums(ctx, tenant, "", whole)
+	for i := 0; i < len(all) && err == nil; i++ {
+		h, sums := &all[i], shared
+		if h.cut {
+			sums, _, err = r.sums(ctx, tenant, h.Contract.Vendor, h.Within)
 		}
-		if err := all[at].charge(&sum); err != nil {
-			return err
+		for j := 0; j < len(sums) && err == nil; j++ {
+			if sum := &sums[j]; sum.License == h.Contract.License && sum.Month >= h.Within.Start.Month() {
+				err = h.charge(sum)
+			}
 		}
 	}
 	return err
