@@ -55,6 +55,7 @@ func TestSQLSync(t *testing.T) {
 	t.Run("the story", c.story)
 	t.Run("the busy tenant", c.busy)
 	t.Run("roles", c.roles)
+	t.Run("tables of version 1", c.migrated)
 	t.Run("rebuild", c.rebuild)
 	t.Run("a deleted tenant", c.deleted)
 	t.Run("mistakes", c.mistakes)
@@ -215,6 +216,20 @@ func (c *sqlCopy) roles(t *testing.T) {
 	require.NotContains(t, c.db.ask(t, mercedes, `SELECT rolname FROM pg_roles UNION SELECT nspname FROM pg_namespace`), "bmw")
 	require.Empty(t, c.db.ask(t, mercedes, `SELECT viewname FROM pg_views WHERE definition LIKE '%bmw%'
 		UNION SELECT tablename FROM pg_stats WHERE schemaname = 'public' AND tablename <> 'sync'`))
+}
+
+// migrated takes the columns of version 2 from the tables and the tenants' views, and has them added again.
+func (c *sqlCopy) migrated(t *testing.T) {
+	own := c.db.ask(t, "sync", "SELECT schema_name FROM tenants WHERE tenant_id = 'mercedes'")
+	c.db.ask(t, "sync", `ALTER TABLE licenses DROP add_on CASCADE; ALTER TABLE overage DROP kept_uses CASCADE; UPDATE sync SET version = 1;
+		DO $$ DECLARE r record; BEGIN
+			FOR r IN SELECT schema_name, role_name, t FROM tenants, unnest(ARRAY['licenses', 'overage']) t LOOP
+				EXECUTE format('CREATE VIEW %I.%I AS SELECT * FROM public.%2$I; GRANT SELECT ON %1$I.%2$I TO %3$I', r.schema_name, r.t, r.role_name);
+			END LOOP;
+		END $$`)
+	c.catchUp(t)
+	require.Equal(t, "mercedes|f|0|2", c.db.ask(t, "mercedes_bi", fmt.Sprintf(
+		"SELECT DISTINCT l.tenant_id, add_on, kept_uses, sync.version FROM %s.licenses l, %[1]s.overage, public.sync", own)))
 }
 
 // rebuild: what was copied bit by bit equals what is copied at once.

@@ -25,7 +25,7 @@ func statement(name string) string {
 
 const (
 	// version is that of the tables. A release that changes them raises it, and migrates.
-	version = 1
+	version = 2
 	// lockID names the advisory lock that lets one process write at a time.
 	lockID = "7163371412"
 	// maxDatabaseName leaves room for what roles add to it; PostgreSQL cuts names at 63 bytes.
@@ -82,7 +82,7 @@ func (d database) locked(ctx context.Context, do func() error) error {
 	return err
 }
 
-// prepare creates the tables, unless they are there.
+// prepare creates the tables, or migrates those of an earlier release.
 func (d database) prepare(ctx context.Context) error {
 	rows, err := d.query(ctx, "SELECT current_database(), current_setting('server_encoding'), to_regclass('sync_positions')")
 	if err != nil {
@@ -99,10 +99,14 @@ func (d database) prepare(ctx context.Context) error {
 	if rows, err = d.query(ctx, "SELECT max(version) FROM sync"); err != nil {
 		return setup(err)
 	}
-	if found := string(rows[0][0]); found != strconv.Itoa(version) {
+	switch found := string(rows[0][0]); found {
+	case strconv.Itoa(version):
+		return nil
+	case "1":
+		return inUse(setup(d.script(ctx, statement("version2"))), "the tables can't get their new columns")
+	default:
 		return fmt.Errorf("%w: its tables are of version %s, and this release knows %d", errSetup, found, version)
 	}
-	return nil
 }
 
 func (d database) create(ctx context.Context) error {

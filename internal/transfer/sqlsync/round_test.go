@@ -209,7 +209,9 @@ func TestDatabasesThatCannotBeUsed(t *testing.T) {
 		{"inspect", strings.Repeat("n", 40) + "|UTF8|NULL", "", ""},
 		{"inspect", strings.Repeat("n", 41) + "|UTF8|NULL", "", cannot + "its name has more than 40 bytes, which leaves no room for those of its roles"},
 		{"inspect", "bi|LATIN1|NULL", "", cannot + "its encoding is LATIN1; create it with ENCODING 'UTF8'"},
-		{"version", "2", "", cannot + "its tables are of version 2, and this release knows 1"},
+		{"version", "1", "", ""},
+		{"version2", "", "55P03", "the tables can't get their new columns while a reader has an open transaction; pg_stat_activity shows who"},
+		{"version", "3", "", cannot + "its tables are of version 3, and this release knows 2"},
 		{"version", "", "42P01", cannot + "it fails"},
 		{"version", "", "4", "ERROR: it fails (SQLSTATE 4)"},
 		{"connect", "", "28P01", cannot + "it fails"},
@@ -221,6 +223,9 @@ func TestDatabasesThatCannotBeUsed(t *testing.T) {
 			r.rows[c.step], r.fails = []string{c.row}, failing(map[string]string{c.step: c.code})
 			if c.step == "create" {
 				r.rows["inspect"] = []string{"bi|UTF8|NULL"}
+			}
+			if c.step == "version2" {
+				r.rows["version"] = []string{"1"}
 			}
 			if c.want == "" {
 				require.NoError(t, r.open(t.Context()))

@@ -44,6 +44,7 @@ CREATE TABLE licenses (
     commit_fee_monthly        numeric,
     overage_per_use           numeric,
     currency                  text,
+    add_on                    boolean NOT NULL DEFAULT false,
     UNIQUE (tenant_id, id)
 );
 
@@ -106,6 +107,7 @@ CREATE TABLE overage (
     unit_price numeric NOT NULL,
     amount     numeric GENERATED ALWAYS AS (uses * unit_price) STORED,
     currency   text NOT NULL,
+    kept_uses  bigint NOT NULL DEFAULT 0,
     PRIMARY KEY (tenant_id, month, sequence)
 );
 

@@ -1,0 +1,21 @@
+-- Brings tables of version 1 to version 2. It commits after each tenant, since a transaction can hold only so many
+-- locks, and can be repeated. Readers queue behind a statement that waits for a lock, so none waits long.
+DO $$
+DECLARE
+    own text;
+    t   text;
+BEGIN
+    SET LOCAL lock_timeout = '2s';
+    ALTER TABLE licenses ADD IF NOT EXISTS add_on boolean NOT NULL DEFAULT false, ALTER add_on SET STATISTICS 0;
+    ALTER TABLE overage ADD IF NOT EXISTS kept_uses bigint NOT NULL DEFAULT 0, ALTER kept_uses SET STATISTICS 0;
+    FOR own IN SELECT schema_name FROM tenants LOOP
+        COMMIT;
+        SET LOCAL lock_timeout = '2s';
+        FOREACH t IN ARRAY ARRAY['licenses', 'overage'] LOOP
+            EXECUTE format('CREATE OR REPLACE VIEW %I.%I WITH (security_barrier) AS SELECT * FROM public.%2$I
+                WHERE tenant_id = (SELECT tenant_id FROM public.tenants WHERE schema_name = %1$L)', own, t);
+        END LOOP;
+    END LOOP;
+    UPDATE sync_positions SET refreshed_at = '-infinity'; -- so that the licenses are copied again
+    UPDATE sync SET version = 2;
+END $$
