@@ -32,6 +32,9 @@ const (
 	TodaySeatsGranted  TodayKind = "seats_granted"  // the vendor has answered a request for Wanted committed seats with Seats
 	TodaySeatsDeclined TodayKind = "seats_declined" // the vendor has declined a request for Wanted committed seats
 	TodayAlertsOpen    TodayKind = "alerts_open"    // Count alerts are open that are no item of their own
+
+	TodayOverageWhileWaiting TodayKind = "overage_while_waiting" // declining overage for checkouts that wait would have saved Amount this month
+	TodayOverageWhileKept    TodayKind = "overage_while_kept"    // so would declining it while committed seats are kept
 )
 
 // What needs a vendor's people.
@@ -94,7 +97,8 @@ type TodayItem struct {
 	Percent  int64       `json:"percent,omitempty"`
 	Used     json.Number `json:"used,omitempty"`
 	Limit    json.Number `json:"limit,omitempty"`
-	Currency Currency    `json:"currency,omitempty"` // of Used and Limit; empty: they are counts
+	Amount   json.Number `json:"amount,omitempty"`
+	Currency Currency    `json:"currency,omitempty"` // of Amount, Used and Limit; empty: they are counts
 }
 
 // Today is what needs an account's people, the most pressing first.

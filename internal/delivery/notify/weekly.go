@@ -55,7 +55,7 @@ func fieldsOf(it *core.TodayItem) fields {
 	return fields{
 		"Product": it.Product, "Vendor": it.Vendor, "Domain": it.Domain, "Customer": it.Customer, "App": it.AppName, "Budget": it.Budget,
 		"Count": it.Count, "Seats": it.Seats, "Wanted": it.Wanted, "People": it.People, "Waiting": it.Waiting, "Days": it.Days, "Date": day(it.Date),
-		"Percent": it.Percent, "Used": priced(it.Currency, it.Used), "Limit": priced(it.Currency, it.Limit),
+		"Percent": it.Percent, "Used": priced(it.Currency, it.Used), "Limit": priced(it.Currency, it.Limit), "Amount": priced(it.Currency, it.Amount),
 	}
 }
 

@@ -51,6 +51,14 @@ var tenantLines = map[core.TodayKind]weeklyLine{
 		`{{.Budget}} has used {{.Percent}}% of this month’s budget: {{.Used}} of {{.Limit}}`,
 		`{{.Budget}} hat {{.Percent}} % des Monatsbudgets verbraucht: {{.Used}} von {{.Limit}}`,
 	), inBoth("View costs", "Kosten ansehen"), to("/costs")},
+	core.TodayOverageWhileWaiting: {inBoth(
+		`Checkouts that could have waited for a seat have cost {{.Amount}} in overage this month`,
+		`Belegungen, die auf einen Platz hätten warten können, haben in diesem Monat {{.Amount}} an Mehrnutzung gekostet`,
+	), inBoth("Let them wait", "Warten lassen"), to("/settings?tab=overage")},
+	core.TodayOverageWhileKept: {inBoth(
+		`Overage has cost {{.Amount}} this month while committed seats were kept for others`,
+		`Mehrnutzung hat in diesem Monat {{.Amount}} gekostet, während feste Plätze für andere freigehalten wurden`,
+	), inBoth("Decline such overage", "Diese Mehrnutzung ablehnen"), to("/settings?tab=overage")},
 	core.TodaySeatsWanted: {inBoth(
 		`Colleagues are asking for {{some .Count "seat" "seats"}} that others hold`,
 		`Es gibt {{some .Count "Bitte um einen Platz, der belegt ist" "Bitten um Plätze, die belegt sind"}}`,

@@ -32,6 +32,8 @@ var (
 		core.TodayContractEnds,
 		core.TodayCapNear,
 		core.TodayBudgetNear,
+		core.TodayOverageWhileWaiting,
+		core.TodayOverageWhileKept,
 		core.TodayVendorWaits,
 		core.TodayPriceRaised,
 		core.TodaySeatsDeclined,

@@ -90,6 +90,8 @@ func (t *tenantList) addConcerns(ctx context.Context) error {
 	for i := 0; i < len(found.Caps) && t.may(core.ActViewCosts); i++ {
 		t.addCap(&found.Caps[i])
 	}
+	t.addSavings(core.TodayOverageWhileWaiting, found.WaitingCosts)
+	t.addSavings(core.TodayOverageWhileKept, found.KeptCosts)
 	if found.Wanted > 0 && t.may(core.ActReleaseLease) {
 		t.add(item{Kind: core.TodaySeatsWanted, Severity: core.SeverityWarning, Count: found.Wanted}, 0)
 	}
@@ -97,6 +99,15 @@ func (t *tenantList) addConcerns(ctx context.Context) error {
 		t.add(item{Kind: core.TodayAlertsOpen, Severity: core.SeverityWarning, Count: found.Alerts}, 0)
 	}
 	return nil
+}
+
+// addSavings offers a rule on overage to those who can set it, with what it would have saved in each currency.
+func (t *tenantList) addSavings(kind core.TodayKind, saved []license.Cost) {
+	for _, c := range saved {
+		if t.may(core.ActManageSettings) {
+			t.add(item{Kind: kind, Severity: core.SeverityWarning, Amount: number(c.Minor, c.Currency), Currency: c.Currency}, c.Minor)
+		}
+	}
 }
 
 // addSeats adds the most pressing thing that there is to say about a license's seats.

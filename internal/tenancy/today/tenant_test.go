@@ -186,3 +186,14 @@ func TestWhatNeedsACustomer(t *testing.T) {
 	s.Now = s.Now.AddDate(0, 1, 0)
 	require.False(t, slices.ContainsFunc(read(core.RoleAdmin.May).Items, func(it item) bool { return it.Kind == "budget_near" }), "none has reached a mark in May")
 }
+
+func TestSavingsAreOfferedToThoseWhoSetRules(t *testing.T) {
+	for role, want := range map[core.Role][]item{
+		core.RoleAdmin:   {{Kind: "overage_while_kept", Severity: "warning", Amount: "12.50", Currency: "EUR"}},
+		core.RoleBilling: {},
+	} {
+		list := tenantList{may: role.May}
+		list.addSavings(core.TodayOverageWhileKept, []license.Cost{{Currency: "EUR", Minor: 12_50}})
+		require.Equal(t, want, list.ordered().Items, role)
+	}
+}
