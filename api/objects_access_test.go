@@ -15,7 +15,7 @@ import (
 )
 
 // ownNames are the routes whose ids each account counts or chooses by itself: another's may be one's own.
-var ownNames = []string{"/api/v1/leases/", "/api/v1/budgets/", "/api/v1/products/", "/api/v1/seat-rules/", "/api/v1/groups/"}
+var ownNames = []string{"/api/v1/leases/", "/api/v1/budgets/", "/api/v1/products/", "/api/v1/seat-rules/", "/api/v1/groups/", "/api/v1/queue/"}
 
 // TestObjectsOfOthers asks every route that has an id for an object of another account, and for one that
 // does not exist. Nobody can tell the two apart.
@@ -48,6 +48,7 @@ func TestObjectsOfOthers(t *testing.T) {
 		asked := 0
 		for _, route := range liveAPI().Routes() {
 			before, after, hasID := strings.Cut(route.Path, "{id}")
+			after = strings.Replace(after, "{lingering_id}", "1", 1)
 			if route.Action == 0 || !host.serves(route.On) || !hasID || slices.Contains(ownNames, before) {
 				continue
 			}

@@ -30,18 +30,20 @@ func seatRows(p *apitest.Pool) map[string]userRow {
 		return "/api/v1/licenses/" + made.Text("license_id") + "/named-users"
 	})
 	return map[string]userRow{
-		"GET /api/v1/queue":                     {path(apitest.PathQueue), path(""), 200},
-		"GET /api/v1/licenses/{id}/lingering":   {path("/api/v1/licenses/" + string(p.License) + "/lingering"), path(""), 200},
-		"GET /api/v1/seat-rules":                {path("/api/v1/seat-rules"), path(""), 200},
-		"GET /api/v1/seat-rules/{id}":           {path("/api/v1/seat-rules/sim"), path(""), 200},
-		"PUT /api/v1/seat-rules/{id}":           {path("/api/v1/seat-rules/sim"), path(`{"borrow_lowwater":1}`), 200},
-		"DELETE /api/v1/seat-rules/{id}":        {path("/api/v1/seat-rules/sim"), path(""), 204},
-		"GET /api/v1/groups":                    {path("/api/v1/groups"), path(""), 200},
-		"GET /api/v1/groups/{id}":               {group, path(""), 200},
-		"PUT /api/v1/groups/{id}":               {group, path(`{"users":["anna"]}`), 200},
-		"DELETE /api/v1/groups/{id}":            {group, path(""), 204},
-		"GET /api/v1/licenses/{id}/named-users": {named, path(""), 200},
-		"PUT /api/v1/licenses/{id}/named-users": {named, path(`{"users":["anna"]}`), 200},
+		"GET /api/v1/queue":                                     {path(apitest.PathQueue), path(""), 200},
+		"GET /api/v1/licenses/{id}/lingering":                   {path("/api/v1/licenses/" + string(p.License) + "/lingering"), path(""), 200},
+		"DELETE /api/v1/queue/{id}":                             {path(apitest.PathQueue + "/ticket-" + strings.Repeat("0a", 16)), path(""), 204},
+		"DELETE /api/v1/licenses/{id}/lingering/{lingering_id}": {path("/api/v1/licenses/" + string(p.License) + "/lingering/1"), path(""), 204},
+		"GET /api/v1/seat-rules":                                {path("/api/v1/seat-rules"), path(""), 200},
+		"GET /api/v1/seat-rules/{id}":                           {path("/api/v1/seat-rules/sim"), path(""), 200},
+		"PUT /api/v1/seat-rules/{id}":                           {path("/api/v1/seat-rules/sim"), path(`{"borrow_lowwater":1}`), 200},
+		"DELETE /api/v1/seat-rules/{id}":                        {path("/api/v1/seat-rules/sim"), path(""), 204},
+		"GET /api/v1/groups":                                    {path("/api/v1/groups"), path(""), 200},
+		"GET /api/v1/groups/{id}":                               {group, path(""), 200},
+		"PUT /api/v1/groups/{id}":                               {group, path(`{"users":["anna"]}`), 200},
+		"DELETE /api/v1/groups/{id}":                            {group, path(""), 204},
+		"GET /api/v1/licenses/{id}/named-users":                 {named, path(""), 200},
+		"PUT /api/v1/licenses/{id}/named-users":                 {named, path(`{"users":["anna"]}`), 200},
 	}
 }
 
@@ -85,6 +87,7 @@ func TestSeatRules(t *testing.T) {
 		`{"include":[{"user":"a"},{"group":"none"}]}`:                             "/include/1/group",
 		`{"exclude":[{"key_id":"key-none"}]}`:                                     "/exclude/0/key_id",
 		`{"exclude":[{"user":"a","seats":1}]}`:                                    "/exclude/0/seats",
+		`{"exclude":[{"user":"a","overrides":true}]}`:                             "/exclude/0/overrides",
 		`{"priority":[{"user":"a","level":101}]}`:                                 "/priority/0/level",
 		`{"idle_timeout_seconds":-1}`:                                             "/idle_timeout_seconds",
 		`{"product_id":"other"}`:                                                  "/product_id",
@@ -141,12 +144,14 @@ func TestSeatTerms(t *testing.T) {
 	p.Checkout("carl").Wants(t, 201, "")
 
 	for change, pointer := range map[string]string{
-		`"seat_terms":{"share":"display"}`:           "/entitlement/seat_terms/share",
-		`"seat_terms":{"max_borrow_days":31}`:        "/entitlement/seat_terms/max_borrow_days",
-		`"seat_terms":{"linger_seconds":4294967297}`: "/entitlement/seat_terms/linger_seconds",
-		`"metering":{"by":"peak"}`:                   "/entitlement/metering/period",
-		`"metering":{"by":"tokens"}`:                 "/entitlement/metering/by",
-		`"metering":{"by":"hours"}`:                  "/entitlement/metering", // the contract has begun
+		`"seat_terms":{"share":"display"}`:                  "/entitlement/seat_terms/share",
+		`"seat_terms":{"max_borrow_days":31}`:               "/entitlement/seat_terms/max_borrow_days",
+		`"seat_terms":{"linger_seconds":4294967297}`:        "/entitlement/seat_terms/linger_seconds",
+		`"seat_terms":{"expiry_grace_seconds":-1}`:          "/entitlement/seat_terms/expiry_grace_seconds",
+		`"seat_terms":{"revocation_grace_seconds":7776001}`: "/entitlement/seat_terms/revocation_grace_seconds",
+		`"metering":{"by":"peak"}`:                          "/entitlement/metering/period",
+		`"metering":{"by":"tokens"}`:                        "/entitlement/metering/by",
+		`"metering":{"by":"hours"}`:                         "/entitlement/metering", // the contract has begun
 	} {
 		require.Contains(t, string(apitest.VendorDo(t, vendor.Key, "PATCH", path, `{"entitlement":{`+change+`}}`).Wants(t, 422, "invalid_field").Raw), `"`+pointer+`"`)
 	}

@@ -76,12 +76,27 @@ type leaseView struct {
 	Fingerprint  string         `json:"fingerprint"`
 	IssuedAt     *string        `json:"issued_at"`
 	ExpiresAt    *string        `json:"expires_at"`
+	EndsAt       *string        `json:"license_ends_at,omitempty"`
+	GraceEndsAt  *string        `json:"grace_ends_at,omitempty"`
+	Shortened    bool           `json:"shortened,omitempty"`
+	Parts        []partView     `json:"parts,omitempty"`
+}
+
+type partView struct {
+	LicenseID    core.LicenseID `json:"license_id"`
+	Count        int64          `json:"count"`
+	OverageCount int64          `json:"overage_count"`
 }
 
 func showLease(l *license.Lease) leaseView {
 	extra := cmp.Or(l.Extra, &license.LeaseExtra{})
+	var parts []partView
+	for _, part := range extra.Parts {
+		parts = append(parts, partView(part))
+	}
 	return leaseView{
-		SharedCount: extra.SharedCount, Borrowed: extra.Borrowed,
+		SharedCount: extra.SharedCount, Borrowed: extra.Borrowed, Shortened: extra.Shortened, Parts: parts,
+		EndsAt: wire.TimeText(extra.EndsMillis), GraceEndsAt: wire.TimeText(extra.GraceMillis),
 		ID: l.ID.String(), LicenseID: l.LicenseID, VendorID: l.VendorID, ProductID: l.ProductID, KeyID: l.KeyID,
 		User: l.User, Type: l.Type(), Count: l.Count, OverageCount: l.OverageCount, Hostname: l.Hostname,
 		Fingerprint: l.Fingerprint, IssuedAt: wire.TimeText(l.IssuedMillis), ExpiresAt: wire.TimeText(l.ExpiresMillis),
@@ -153,6 +168,7 @@ type overageView struct {
 	LeaseID   string         `json:"lease_id"`
 	KeyID     core.KeyID     `json:"key_id"`
 	Uses      int64          `json:"uses"`
+	KeptUses  int64          `json:"kept_uses,omitempty"`
 	UnitPrice json.Number    `json:"unit_price"`
 	Currency  core.Currency  `json:"currency"`
 	At        *string        `json:"at"`
@@ -161,7 +177,7 @@ type overageView struct {
 func showOverage(o *license.Overage) overageView {
 	price := core.Money{Minor: o.PriceMinor, Currency: o.Currency}
 	return overageView{
-		Sequence: o.Sequence, LicenseID: o.LicenseID, LeaseID: o.LeaseID.String(), KeyID: o.KeyID, Uses: o.Uses,
+		Sequence: o.Sequence, LicenseID: o.LicenseID, LeaseID: o.LeaseID.String(), KeyID: o.KeyID, Uses: o.Uses, KeptUses: o.Kept,
 		UnitPrice: json.Number(price.String()), Currency: o.Currency, At: wire.TimeText(o.AtMillis),
 	}
 }

@@ -46,7 +46,7 @@ func (a Audience) open() bool {
 // access rules.
 type Route struct {
 	Method string
-	Path   string // as in openapi.yaml, with at most one {id}
+	Path   string // as in openapi.yaml, with at most one {id}; after that it may end in another parameter
 	Name   string // in metrics and logs
 	On     Audience
 	// Scope that a key needs. For a tenant's key, its group checks it; here it is only documentation.
@@ -67,6 +67,7 @@ type router struct {
 // prefixed holds the routes of a path that contains {id}.
 type prefixed struct {
 	prefix, suffix string // before and after the {id}
+	endsInID       bool   // another parameter follows the suffix
 	routes         []*Route
 }
 
@@ -92,14 +93,15 @@ func newRouter(table []Route, serves func(Audience) bool) *router {
 			r.exact[row.Path] = append(r.exact[row.Path], row)
 			continue
 		}
+		suffix, _, endsInID := strings.Cut(suffix, "/{")
 		at := -1
 		for j := range r.prefixed {
-			if r.prefixed[j].prefix == prefix && r.prefixed[j].suffix == suffix {
+			if r.prefixed[j].prefix == prefix && r.prefixed[j].suffix == suffix && r.prefixed[j].endsInID == endsInID {
 				at = j
 			}
 		}
 		if at < 0 {
-			at, r.prefixed = len(r.prefixed), append(r.prefixed, prefixed{prefix: prefix, suffix: suffix})
+			at, r.prefixed = len(r.prefixed), append(r.prefixed, prefixed{prefix: prefix, suffix: suffix, endsInID: endsInID})
 		}
 		r.prefixed[at].routes = append(r.prefixed[at].routes, row)
 	}
@@ -113,7 +115,14 @@ func (r *router) find(path []byte) (rows []*Route, id []byte) {
 		return rows, nil
 	}
 	for i := range r.prefixed {
-		p := &r.prefixed[i]
+		p, path := &r.prefixed[i], path
+		if p.endsInID {
+			last := lastSegment(path)
+			if len(last) == 0 || len(last) == len(path) {
+				continue
+			}
+			path = path[:len(path)-len(last)-1]
+		}
 		if len(path) <= len(p.prefix)+len(p.suffix) || string(path[:len(p.prefix)]) != p.prefix ||
 			string(path[len(path)-len(p.suffix):]) != p.suffix {
 			continue
@@ -125,6 +134,11 @@ func (r *router) find(path []byte) (rows []*Route, id []byte) {
 	}
 	return nil, nil
 }
+
+func lastSegment(path []byte) []byte { return path[bytes.LastIndexByte(path, '/')+1:] }
+
+// LastID returns the parameter in which the path ends, on a route that has one after its {id}.
+func (c *Call) LastID() string { return string(lastSegment(c.HTTP.URI().Path())) }
 
 // choose returns the route for a method; GET routes also answer HEAD.
 func choose(rows []*Route, method []byte) *Route {

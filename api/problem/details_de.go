@@ -202,6 +202,7 @@ var germanDetails = map[string]string{
 	"makes it more than %d rules: put users and hosts into groups":        "ergibt mehr als %s Regeln: Fassen Sie Benutzer und Hosts zu Gruppen zusammen",
 	"must name one user, host, project, key_id or group":                  "muss genau einen Benutzer, Host, API-Schlüssel, ein Projekt oder eine Gruppe nennen",
 	"is only for max":                                                     "gibt es nur für Limits",
+	"that is not the id of lingering seats":                               "das ist keine ID freigehaltener Plätze",
 	"is only for reserve and max":                                         "gibt es nur für Reservierungen und Limits",
 	"is only for priority":                                                "gibt es nur für Prioritäten",
 	"must map product ids to vendor ids":                                  "muss Produkt-IDs Hersteller-IDs zuordnen",

@@ -113,7 +113,7 @@ var Words = map[core.Why]string{
 	core.WhyPlanTooSmall:        "current usage exceeds the plan: revoke licenses, or wait until they end",
 
 	core.WhySeatsDontFit:      "must satisfy 0 ≤ commit_qty ≤ total_licenses ≤ commit_qty + max_overage",
-	core.WhyLicenseOverlaps:   "the tenant already has a license of this product for that period: amend or revoke it, or start the new one after it ends",
+	core.WhyLicenseOverlaps:   "the tenant already has a license of this product for that period: amend or revoke it, start the new one after it ends, or make the new one an add-on",
 	core.WhyLicenseIs:         "the license is %s",
 	core.WhyLicenseOver:       "the license is %s: generate a new one",
 	core.WhyLicenseFollows:    "another license follows this one",

@@ -110,7 +110,7 @@ var germanWords = map[core.Why]string{
 	core.WhyPlanTooSmall:        "die aktuelle Nutzung übersteigt den Tarif: Lassen Sie Lizenzen widerrufen oder warten Sie, bis sie enden",
 
 	core.WhySeatsDontFit:      "die Gesamtzahl muss mindestens die festen Plätze und höchstens feste Plätze plus maximale Mehrnutzung betragen",
-	core.WhyLicenseOverlaps:   "der Kunde hat für diesen Zeitraum schon eine Lizenz dieses Produkts: Ändern oder widerrufen Sie sie, oder lassen Sie die neue danach beginnen",
+	core.WhyLicenseOverlaps:   "der Kunde hat für diesen Zeitraum schon eine Lizenz dieses Produkts: Ändern oder widerrufen Sie sie, lassen Sie die neue danach beginnen, oder erstellen Sie die neue als Zusatzlizenz",
 	core.WhyLicenseIs:         "die Lizenz ist %s",
 	core.WhyLicenseOver:       "die Lizenz ist %s: Erstellen Sie eine neue",
 	core.WhyLicenseFollows:    "auf diese Lizenz folgt eine weitere",

@@ -2,6 +2,7 @@ package seats
 
 import (
 	"context"
+	"strconv"
 	"sync/atomic"
 	"time"
 
@@ -75,7 +76,7 @@ func (c *call) awaitSeat() bool {
 		}
 		c.checkout.Request, c.lease = edge.NewUUID(time.Now()), license.LeaseResult{}
 		written, err := c.Shard.Commit(c.Context(), c.Tenant, shard.CommandOf(license.OpCheckout, &c.checkout, &c.lease))
-		if err != nil { // a 503 would not tell the caller its ticket
+		if err != nil || c.lease.Code == core.Overloaded { // a 503 would not tell the caller its ticket
 			continue
 		}
 		if !c.accepted(written) {
@@ -154,21 +155,31 @@ func (c *call) serveQueue() {
 	c.finishPage(page.Next)
 }
 
-// serveLeaveQueue handles DELETE /api/v1/queue/{id}.
+// serveLeaveQueue handles DELETE /api/v1/queue/{id}: a ticket of the key; for administrators, any of the tenant's.
 func (c *call) serveLeaveQueue() {
 	ticket, ok := body.ParseTicketID(string(c.PathID)) // the key is checked first
-	if !commit(c, license.OpLeaveQueue, &license.LeaveQueue{Caller: c.Caller, Intent: ticket[:]}) {
+	if c.User == nil && !commit(c, license.OpLeaveQueue, &license.LeaveQueue{Caller: c.Caller, Intent: ticket[:]}) {
 		return
 	}
-	if !ok {
+	switch {
+	case !ok:
 		c.Refuse(&problem.Problem{Code: core.NotFound, Detail: "that is not a ticket's id"})
-		return
+	case c.User == nil:
+		c.Done()
+	default:
+		c.endHold(&license.EndHold{By: c.By(), Intent: ticket})
 	}
-	c.Done()
+}
+
+func (c *call) endHold(end *license.EndHold) {
+	if _, ok := edge.Do(c.Call, license.OpEndHold, end); ok {
+		c.Done()
+	}
 }
 
 // shownLingering is seats that linger, in replies.
 type shownLingering struct {
+	ID       uint64  `json:"lingering_id,string,omitempty"`
 	User     string  `json:"user"`
 	Hostname string  `json:"hostname"`
 	Count    int64   `json:"count"`
@@ -177,7 +188,7 @@ type shownLingering struct {
 }
 
 func showLingering(t *license.Ticket) shownLingering {
-	return shownLingering{t.User, t.Hostname, t.Count, wire.TimeText(t.QueuedMillis), wire.TimeText(t.ExpiresMillis)}
+	return shownLingering{t.Number, t.User, t.Hostname, t.Count, wire.TimeText(t.QueuedMillis), wire.TimeText(t.ExpiresMillis)}
 }
 
 // serveLingering handles GET /api/v1/licenses/{id}/lingering.
@@ -189,5 +200,24 @@ func (c *call) serveLingering() {
 	query := &license.ListQueue{LicenseID: core.LicenseID(c.PathID), Lingering: true, Cursor: o.Cursor, Limit: o.Limit}
 	if found, ok := edge.Read(c.Call, license.QueryQueue, query, o); ok {
 		c.Send(fasthttp.StatusOK, wire.NewPage(found.Items, found.Next, showLingering))
+	}
+}
+
+// serveReleaseLingering handles DELETE /api/v1/licenses/{id}/lingering/{lingering_id}.
+func (c *call) serveReleaseLingering() {
+	number, err := strconv.ParseUint(c.LastID(), 10, 64)
+	if err != nil || number == 0 {
+		c.Refuse(&problem.Problem{Code: core.NotFound, Detail: "that is not the id of lingering seats"})
+		return
+	}
+	// The command knows no license, and must not end seats that linger in another.
+	query := &license.ListQueue{LicenseID: core.LicenseID(c.PathID), Lingering: true, Cursor: strconv.FormatUint(number-1, 10), Limit: 1}
+	found, ok := edge.Read(c.Call, license.QueryQueue, query, edge.ListOptions{Read: shard.ReadOptions{Linearizable: true}})
+	switch {
+	case !ok:
+	case len(found.Items) == 0 || found.Items[0].Number > number:
+		c.Done()
+	default:
+		c.endHold(&license.EndHold{By: c.By(), Number: number})
 	}
 }

@@ -39,8 +39,9 @@ func (s *Service) Routes() []edge.Route {
 		{Method: "GET", Path: "/api/v1/leases", Name: "leases", On: key, Scope: checkout, Action: core.ActViewLeases, Handle: s.handler((*call).serveLeases)},
 		{Method: "POST", Path: "/api/v1/leases/{id}/release", Name: "release", On: users, Action: core.ActReleaseLease, Handle: s.handler((*call).serveRelease)},
 		{Method: "GET", Path: "/api/v1/queue", Name: "queue", On: key, Scope: checkout, Action: core.ActViewLeases, Handle: s.handler((*call).serveQueue)},
-		{Method: "DELETE", Path: "/api/v1/queue/{id}", Name: "queue_leave", On: key, Scope: checkout, Handle: s.handler((*call).serveLeaveQueue)},
+		{Method: "DELETE", Path: "/api/v1/queue/{id}", Name: "queue_leave", On: key, Scope: checkout, Action: core.ActReleaseLease, Handle: s.handler((*call).serveLeaveQueue)},
 		{Method: "GET", Path: "/api/v1/licenses/{id}/lingering", Name: "lingering", On: users, Action: core.ActViewLeases, Handle: s.handler((*call).serveLingering)},
+		{Method: "DELETE", Path: "/api/v1/licenses/{id}/lingering/{lingering_id}", Name: "lingering_release", On: users, Action: core.ActReleaseLease, Handle: s.handler((*call).serveReleaseLingering)},
 	}
 }
 

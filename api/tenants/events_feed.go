@@ -398,6 +398,8 @@ func eventOf(a *license.Audit) (name, reason string) {
 		return "queue.offered", ""
 	case a.Action == "queue.leave":
 		return "queue.left", "left"
+	case a.Action == "queue.remove":
+		return "queue.left", "removed"
 	case a.Action == "queue.expire":
 		return "queue.left", "expired"
 	case a.Action == "expire":

@@ -218,7 +218,7 @@ func TestStreamsAreBounded(t *testing.T) {
 func TestNamesOfQueueEvents(t *testing.T) {
 	for action, want := range map[string][2]string{
 		"reclaim": {"lease.returned", "idle"}, "queue.join": {"queue.joined"}, "queue.offer": {"queue.offered"},
-		"queue.leave": {"queue.left", "left"}, "queue.expire": {"queue.left", "expired"}, "overage": {},
+		"queue.leave": {"queue.left", "left"}, "queue.expire": {"queue.left", "expired"}, "queue.remove": {"queue.left", "removed"}, "overage": {},
 	} {
 		name, reason := eventOf(&license.Audit{Action: action, Result: "success"})
 		require.Equal(t, want, [2]string{name, reason})

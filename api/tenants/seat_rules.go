@@ -44,14 +44,15 @@ type shownSeatRules struct {
 }
 
 type shownSeatRule struct {
-	User    string        `json:"user,omitempty"`
-	Host    string        `json:"host,omitempty"`
-	Project string        `json:"project,omitempty"`
-	KeyID   string        `json:"key_id,omitempty"`
-	Group   string        `json:"group,omitempty"`
-	Per     license.Trait `json:"per,omitempty"`
-	Seats   *int64        `json:"seats,omitempty"`
-	Level   *int64        `json:"level,omitempty"`
+	User      string        `json:"user,omitempty"`
+	Host      string        `json:"host,omitempty"`
+	Project   string        `json:"project,omitempty"`
+	KeyID     string        `json:"key_id,omitempty"`
+	Group     string        `json:"group,omitempty"`
+	Per       license.Trait `json:"per,omitempty"`
+	Seats     *int64        `json:"seats,omitempty"`
+	Level     *int64        `json:"level,omitempty"`
+	Overrides bool          `json:"overrides,omitempty"`
 }
 
 var (
@@ -74,7 +75,7 @@ func showSeatRules(r *license.SeatRules) shownSeatRules {
 		*shown.list(kind) = []shownSeatRule{}
 	}
 	for i := range r.Rules {
-		rule, one := &r.Rules[i], shownSeatRule{Per: r.Rules[i].Per}
+		rule, one := &r.Rules[i], shownSeatRule{Per: r.Rules[i].Per, Overrides: r.Rules[i].Overrides}
 		if rule.By != "" {
 			*one.name(rule.By) = rule.Name
 		}
@@ -110,7 +111,7 @@ func (s *shownSeatRules) check(product core.ProductID) (r license.SeatRules, w p
 }
 
 func (s *shownSeatRule) check(w *problem.Fields, kind license.RuleKind, at string) license.SeatRule {
-	r, names := license.SeatRule{Kind: kind, Per: s.Per}, 0
+	r, names := license.SeatRule{Kind: kind, Per: s.Per, Overrides: s.Overrides}, 0
 	for _, by := range traits {
 		if name := *s.name(by); name != "" {
 			w.Text(at+"/"+string(by), name, core.MaxUserLength)
@@ -123,6 +124,7 @@ func (s *shownSeatRule) check(w *problem.Fields, kind license.RuleKind, at strin
 	if kind == license.RuleMax && r.Name == "*" && r.Per == "" && slices.Contains(traits[:3], r.By) { // nobody means all of them together
 		r.By, r.Name, r.Per = "", "", r.By
 	}
+	w.Check(s.Overrides && kind != license.RuleMax, at+"/overrides", "is only for max")
 	seats := kind == license.RuleReserve || kind == license.RuleMax
 	w.Check(!seats && s.Seats != nil, at+"/seats", "is only for reserve and max")
 	w.Check(kind != license.RulePriority && s.Level != nil, at+"/level", "is only for priority")

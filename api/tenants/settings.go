@@ -41,8 +41,10 @@ type shownVendorRules struct {
 }
 
 type shownRules struct {
-	Deny bool       `json:"deny"`
-	Caps []shownCap `json:"caps"`
+	Deny        bool       `json:"deny"`
+	DenyWaiting bool       `json:"deny_waiting"`
+	DenyKept    bool       `json:"deny_while_kept"`
+	Caps        []shownCap `json:"caps"`
 }
 
 // shownCap is a monthly cap for a license or a key.
@@ -68,10 +70,7 @@ func showCap(c *license.Cap) shownCap {
 
 // tenantSettingsChange is the body of PATCH /api/v1/settings on a tenant's host.
 type tenantSettingsChange struct {
-	Overage *struct {
-		Deny *bool     `json:"deny"`
-		Caps *[]capSet `json:"caps"`
-	} `json:"overage"`
+	Overage overageChange `json:"overage"`
 	Vendors *struct {
 		AcceptDomains *[]string                         `json:"accept_domains"`
 		Defaults      *map[core.ProductID]core.VendorID `json:"defaults"`
@@ -80,6 +79,22 @@ type tenantSettingsChange struct {
 		Mode *core.FingerprintMode `json:"mode"`
 	} `json:"fingerprints"`
 	Alerts *alertRulesChange `json:"alerts"`
+}
+
+type overageChange struct {
+	Deny        *bool     `json:"deny"`
+	DenyWaiting *bool     `json:"deny_waiting"`
+	DenyKept    *bool     `json:"deny_while_kept"`
+	Caps        *[]capSet `json:"caps"`
+}
+
+func (in *overageChange) apply(c *edge.Call, w *problem.Fields, r *license.Rules) {
+	r.DenyOverage = *cmp.Or(in.Deny, &r.DenyOverage)
+	r.DenyWaiting = *cmp.Or(in.DenyWaiting, &r.DenyWaiting)
+	r.DenyKept = *cmp.Or(in.DenyKept, &r.DenyKept)
+	if in.Caps != nil {
+		r.Caps = newCaps(c, w, *in.Caps)
+	}
 }
 
 type capSet struct {
@@ -98,7 +113,7 @@ func rulesNow(c *edge.Call, o edge.ListOptions) (license.Rules, bool) {
 
 func sendTenantSettings(c *edge.Call, r *license.Rules) {
 	shown := shownTenantSettings{
-		shownRules{Deny: r.DenyOverage, Caps: []shownCap{}},
+		shownRules{Deny: r.DenyOverage, DenyWaiting: r.DenyWaiting, DenyKept: r.DenyKept, Caps: []shownCap{}},
 		shownVendorRules{append([]string{}, r.AcceptDomains...), make(map[core.ProductID]core.VendorID, len(r.DefaultVendors))},
 		shownFingerprintRules{cmp.Or(r.Fingerprints, core.FingerprintsLearn)}, showAlertRules(&r.Alerts),
 	}
@@ -125,8 +140,10 @@ func serveTenantSettings(c *edge.Call) {
 // omitted returns the parts of the rules that the change says nothing about.
 func (in *tenantSettingsChange) omitted() (parts license.RuleParts) {
 	for part, omitted := range map[license.RuleParts]bool{
-		license.RuleDenyOverage:    in.Overage == nil || in.Overage.Deny == nil,
-		license.RuleCaps:           in.Overage == nil || in.Overage.Caps == nil,
+		license.RuleDenyOverage:    in.Overage.Deny == nil,
+		license.RuleDenyWaiting:    in.Overage.DenyWaiting == nil,
+		license.RuleDenyKept:       in.Overage.DenyKept == nil,
+		license.RuleCaps:           in.Overage.Caps == nil,
 		license.RuleAcceptDomains:  in.Vendors == nil || in.Vendors.AcceptDomains == nil,
 		license.RuleDefaultVendors: in.Vendors == nil || in.Vendors.Defaults == nil,
 		license.RuleFingerprints:   in.Fingerprints == nil || in.Fingerprints.Mode == nil,
@@ -152,12 +169,7 @@ func serveChangeTenantSettings(c *edge.Call) {
 		return
 	}
 	var w problem.Fields
-	if in.Overage != nil && in.Overage.Deny != nil {
-		rules.DenyOverage = *in.Overage.Deny
-	}
-	if in.Overage != nil && in.Overage.Caps != nil {
-		rules.Caps = newCaps(c, &w, *in.Overage.Caps)
-	}
+	in.Overage.apply(c, &w, &rules)
 	if in.Vendors != nil && in.Vendors.AcceptDomains != nil {
 		rules.AcceptDomains = acceptedDomains(&w, *in.Vendors.AcceptDomains)
 	}

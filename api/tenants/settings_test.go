@@ -17,10 +17,12 @@ import (
 
 // TestWhatAChangeLeavesAlone: the machine keeps these parts, which somebody else may change at the same time.
 func TestWhatAChangeLeavesAlone(t *testing.T) {
-	const all = license.RuleDenyOverage | license.RuleCaps | license.RuleAcceptDomains | license.RuleDefaultVendors | license.RuleFingerprints | license.RuleAlerts
+	const all = license.RuleDenyOverage | license.RuleCaps | license.RuleAcceptDomains | license.RuleDefaultVendors | license.RuleFingerprints |
+		license.RuleAlerts | license.RuleDenyWaiting | license.RuleDenyKept
 	for text, changed := range map[string]license.RuleParts{
 		`{}`: 0, `{"overage":{},"vendors":{},"fingerprints":{}}`: 0,
 		`{"overage":{"deny":false}}`: license.RuleDenyOverage, `{"overage":{"caps":[]}}`: license.RuleCaps,
+		`{"overage":{"deny_waiting":false}}`: license.RuleDenyWaiting, `{"overage":{"deny_while_kept":true}}`: license.RuleDenyKept,
 		`{"vendors":{"accept_domains":[]}}`: license.RuleAcceptDomains, `{"vendors":{"defaults":{}}}`: license.RuleDefaultVendors,
 		`{"fingerprints":{"mode":"learn"}}`: license.RuleFingerprints, `{"alerts":{}}`: license.RuleAlerts,
 	} {

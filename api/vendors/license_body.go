@@ -56,6 +56,7 @@ type newLicense struct {
 	Entitlement   bodyEntitlement `json:"entitlement"`
 	Contract      bodyContract    `json:"contract"`
 	AutoProvision *bool           `json:"auto_provision"`
+	AddOn         bool            `json:"add_on"`
 }
 
 // check returns the request, and the errors in its fields. Checks that need the directory are
@@ -79,7 +80,7 @@ func (n *newLicense) check() (g directory.GenerateLicense, contact license.Notic
 		g.ProductName = n.Product.ID
 	}
 	t := &g.Terms
-	t.Constraint = n.Product.Version
+	t.Constraint, t.AddOn = n.Product.Version, n.AddOn
 	t.Total = readSeats(&w, n.Entitlement.Total, "total_licenses")
 	t.CommitQty = readSeats(&w, n.Entitlement.CommitQty, "commit_qty")
 	t.MaxOverage = readSeats(&w, n.Entitlement.MaxOverage, "max_overage")
@@ -104,16 +105,22 @@ func (n *newLicense) check() (g directory.GenerateLicense, contact license.Notic
 }
 
 // hashGeneration hashes a decoded request, so that equivalent requests have the same hash. It
-// may be compared with hashes made long ago, so its format must never change.
+// may be compared with hashes made long ago, so the text of a request must never change: a new member is
+// added to it only if it is set.
 func hashGeneration(g *directory.GenerateLicense, contact license.Notice) [32]byte {
 	t := &g.Terms
 	text := fmt.Appendf(nil, "1 %q %q %q %q %q %q %q %q %d %d %d %d %d %q %d %d %t %q %t",
 		g.VendorID, g.OpportunityID, g.ProductID, g.ProductName, g.CRMAccount, g.Company, g.TenantID,
 		t.Constraint, t.Total, t.CommitQty, t.MaxOverage, t.CommitFeeMinor, t.OverageFeeMinor, t.Currency,
 		t.StartMillis, t.EndMillis, t.AutoRenew, string(t.Cycle)+" "+contact.Email, g.AutoProvision)
-	if s := &t.Seats; *s != (license.SeatTerms{}) {
+	s := &t.Seats
+	graces := license.SeatTerms{ExpiryGrace: s.ExpiryGrace, RevocationGrace: s.RevocationGrace}
+	if *s != graces {
 		text = fmt.Appendf(text, " %d %d %d %d %d %d %d %d", s.Share, s.LingerSeconds, s.BorrowDays, s.NamedUsers, s.NamedChangeDays,
 			s.Metering.Unit, s.Metering.FreeMinutes, s.Metering.IncludedUses)
+	}
+	if t.AddOn || graces != (license.SeatTerms{}) {
+		text = fmt.Appendf(text, " %t %d %d", t.AddOn, s.ExpiryGrace, s.RevocationGrace)
 	}
 	return sha256.Sum256(text)
 }
@@ -238,7 +245,7 @@ func readCycle(w *problem.Fields, sent *string) core.BillingCycle {
 func showLicense(c *edge.Call, l *directory.License) wire.ShownLicense {
 	offer := wire.ShowOffer(l, c.Shard.Now().UnixMilli())
 	return wire.ShownLicense{
-		LicenseID: l.ID, OpportunityID: l.OpportunityID, Status: l.Status,
+		LicenseID: l.ID, OpportunityID: l.OpportunityID, Status: l.Status, AddOn: offer.AddOn,
 		Customer: wire.ShownLicensee{CRMAccount: l.Account(), Name: l.Company, TenantID: l.TenantID, TenantURL: c.URLs.TenantURL(l.TenantID)},
 		Product:  offer.Product, Entitlement: offer.Entitlement, Contract: offer.Contract,
 		PackageURL: packageURL(c, l.ID),

@@ -116,7 +116,8 @@ func TestHashOfAGeneration(t *testing.T) {
 		"entitlement":{"total_licenses":3,"commit_qty":1,"max_overage":2,"pricing":{"commit_fee_monthly":4,"overage_per_use":5,"currency":"JPY"}`
 	const hashed = `1 "vector" "SF" "cad" "cad" "ACC" "Acme" "acme" ">=8" 3 1 2 4 5 "JPY" 86400000 172800000 false "monthly it@acme.example" `
 	for rest, want := range map[string]string{
-		`}`: "true",
+		`}`: "true", `},"add_on":false`: "true", `},"add_on":true`: "true true 0 0",
+		`,"seat_terms":{"expiry_grace_seconds":0,"revocation_grace_seconds":9}}`: "true false -1 9",
 		`,"seat_terms":{"share":"user","linger_seconds":2,"max_borrow_days":3,"named_users":4,"named_user_change_days":5},
 			"metering":{"by":"hours","free_minutes":7,"included_uses":8}},"auto_provision":false`: "false 1 2 3 4 5 6 7 8",
 	} {

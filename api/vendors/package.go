@@ -29,6 +29,7 @@ type packageClaims struct {
 	Opportunity string               `json:"crm_opportunity_id"`
 	CRMAccount  string               `json:"crm_account_id"`
 	Status      core.LicenseStatus   `json:"status"`
+	AddOn       bool                 `json:"add_on,omitempty"`
 	Product     wire.LicensedProduct `json:"product"`
 	Entitlement packageEntitlement   `json:"entitlement"`
 	Contract    wire.ShownContract   `json:"contract"`
@@ -80,7 +81,7 @@ func claims(c *edge.Call, l *directory.License) packageClaims {
 	claims := packageClaims{
 		ID: l.ID, Issuer: c.URLs.VendorsURL(), Subject: l.TenantID, Audience: shown.Customer.TenantURL,
 		IssuedAt: c.Shard.Now().Unix(), NotBefore: l.Terms.StartMillis / 1000,
-		VendorID: l.VendorID, Opportunity: l.OpportunityID, CRMAccount: l.Account(), Status: l.Status, Product: shown.Product,
+		VendorID: l.VendorID, Opportunity: l.OpportunityID, CRMAccount: l.Account(), Status: l.Status, AddOn: shown.AddOn, Product: shown.Product,
 		Entitlement: packageEntitlement{l.Terms.Total, l.Terms.CommitQty, l.Terms.MaxOverage, shown.Entitlement.SeatTerms}, Contract: shown.Contract,
 	}
 	if !l.Terms.AutoRenew {

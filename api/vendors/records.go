@@ -32,6 +32,7 @@ type shownRecord struct {
 	LicenseID core.LicenseID `json:"license_id"`
 	LeaseID   string         `json:"lease_id"`
 	Uses      int64          `json:"uses"` // negative: a credit
+	KeptUses  int64          `json:"kept_uses,omitempty"`
 	UnitPrice json.Number    `json:"unit_price"`
 	Amount    json.Number    `json:"amount"`
 	Currency  core.Currency  `json:"currency"`
@@ -60,7 +61,7 @@ func showRecord(o *license.Overage) shownRecord {
 		return json.Number(core.Money{Minor: minor, Currency: o.Currency}.String())
 	}
 	shown := shownRecord{
-		ID: recordID(uint32(billing.DayAt(o.AtMillis).Month()), o.Sequence), LicenseID: o.LicenseID, LeaseID: o.LeaseID.String(), Uses: o.Uses,
+		ID: recordID(uint32(billing.DayAt(o.AtMillis).Month()), o.Sequence), LicenseID: o.LicenseID, LeaseID: o.LeaseID.String(), Uses: o.Uses, KeptUses: o.Kept,
 		UnitPrice: money(o.PriceMinor), Amount: money(o.Cost()), Currency: o.Currency, At: wire.TimeText(o.AtMillis),
 	}
 	if o.Adjusts != 0 {

@@ -18,10 +18,23 @@ type bodySeatTerms struct {
 	BorrowDays      *int64  `json:"max_borrow_days"`
 	NamedUsers      *int64  `json:"named_users"`
 	NamedChangeDays *int64  `json:"named_user_change_days"`
+	ExpiryGrace     *int64  `json:"expiry_grace_seconds"`
+	RevocationGrace *int64  `json:"revocation_grace_seconds"`
 }
 
 // clipped narrows a number so that it stays out of any term's range if it is.
 func clipped(n int64) int32 { return int32(min(max(n, -1), math.MaxInt32)) }
+
+// graceOf returns the grace of so many seconds. It is out of range if they are.
+func graceOf(seconds int64) license.Grace {
+	switch {
+	case seconds == 0:
+		return license.NoGrace
+	case seconds < 0:
+		return license.NoGrace - 1
+	}
+	return license.Grace(clipped(seconds))
+}
 
 // readSeatTerms returns the terms that a body has, and which they are.
 func readSeatTerms(w *problem.Fields, sent *bodyEntitlement) (s license.SeatTerms, fields license.AmendFields) {
@@ -43,6 +56,12 @@ func readSeatTerms(w *problem.Fields, sent *bodyEntitlement) (s license.SeatTerm
 		if term.sent != nil {
 			*term.into, fields = clipped(*term.sent), fields|term.field
 		}
+	}
+	if seconds := sent.SeatTerms.ExpiryGrace; seconds != nil {
+		s.ExpiryGrace, fields = graceOf(*seconds), fields|license.AmendExpiryGrace
+	}
+	if seconds := sent.SeatTerms.RevocationGrace; seconds != nil {
+		s.RevocationGrace, fields = graceOf(*seconds), fields|license.AmendRevocationGrace
 	}
 	if m := sent.Metering; m != nil {
 		s.Metering = license.Metering{Unit: readOverageUnit(w, m), FreeMinutes: clipped(m.FreeMinutes), IncludedUses: clipped(m.IncludedUses)}

@@ -41,13 +41,41 @@ func appendExtra(b []byte, x *license.LeaseExtra) []byte {
 	if x.Borrowed {
 		b = append(b, `,"borrowed":true`...)
 	}
-	return appendUnlessZero(b, `,"shared_count":`, x.SharedCount)
+	return appendSupply(appendUnlessZero(b, `,"shared_count":`, x.SharedCount), x)
+}
+
+// appendSupply appends the members that say of which licenses a lease has its seats, and for how long.
+func appendSupply(b []byte, x *license.LeaseExtra) []byte {
+	if x.EndsMillis != 0 {
+		b = AppendTime(append(b, `,"license_ends_at":`...), x.EndsMillis)
+		b = AppendTime(append(b, `,"grace_ends_at":`...), x.GraceMillis)
+	}
+	if x.Shortened {
+		b = append(b, `,"shortened":true`...)
+	}
+	if len(x.Parts) == 0 {
+		return b
+	}
+	b = append(b, `,"parts":[`...)
+	for i, part := range x.Parts {
+		if i > 0 {
+			b = append(b, ',')
+		}
+		b = AppendMember(b, `{"license_id":`, string(part.LicenseID))
+		b = AppendNumber(b, `,"count":`, part.Count)
+		b = append(AppendNumber(b, `,"overage_count":`, part.OverageCount), '}')
+	}
+	return append(b, ']')
 }
 
 // AppendBeat appends the members of a heartbeat's reply.
 func AppendBeat(b []byte, l *license.Lease) []byte {
 	b = AppendLeaseID(append(b, `"lease_id":`...), l.ID)
-	return AppendTime(append(b, `,"expires_at":`...), l.ExpiresMillis)
+	b = AppendTime(append(b, `,"expires_at":`...), l.ExpiresMillis)
+	if l.Extra != nil {
+		b = appendSupply(b, l.Extra)
+	}
+	return b
 }
 
 // AppendReturned appends the members of a return's reply.
@@ -98,6 +126,9 @@ func AppendLicense(b []byte, s *license.LicenseState, prices *ShownPricing) []by
 		b = AppendString(b, l.Constraint)
 	}
 	b = AppendMember(b, `,"status":`, string(l.Status))
+	if l.AddOn {
+		b = append(b, `,"add_on":true`...)
+	}
 	b = AppendNumber(b, `,"total_licenses":`, l.Total)
 	b = AppendNumber(b, `,"commit_qty":`, l.CommitQty)
 	b = AppendNumber(b, `,"max_overage":`, l.MaxOverage)

@@ -13,6 +13,7 @@ type ShownLicense struct {
 	LicenseID     core.LicenseID     `json:"license_id"`
 	OpportunityID string             `json:"crm_opportunity_id"`
 	Status        core.LicenseStatus `json:"status"`
+	AddOn         bool               `json:"add_on,omitempty"`
 	Customer      ShownLicensee      `json:"customer"`
 	Product       LicensedProduct    `json:"product"`
 	Entitlement   shownEntitlement   `json:"entitlement"`
@@ -109,6 +110,7 @@ type ShownOffer struct {
 	Product     LicensedProduct  `json:"product"`
 	Entitlement shownEntitlement `json:"entitlement"`
 	Contract    ShownContract    `json:"contract"`
+	AddOn       bool             `json:"add_on,omitempty"`
 }
 
 // ShowOffer shows a license's terms as they are at a time, in Unix milliseconds.
@@ -117,7 +119,7 @@ func ShowOffer(l *directory.License, now int64) ShownOffer {
 	shown := ShownOffer{
 		l.ID, LicensedProduct{ID: l.ProductID, Name: l.ProductName},
 		shownEntitlement{t.Total, t.CommitQty, t.MaxOverage, *ShowPricing(&t.Terms, &t.Former, now), ShowSeatTerms(&t.Seats)},
-		ShownContract{DateText(t.StartMillis), nil, t.AutoRenew, t.Cycle},
+		ShownContract{DateText(t.StartMillis), nil, t.AutoRenew, t.Cycle}, t.AddOn,
 	}
 	if t.Constraint != "" {
 		shown.Product.Version = &t.Constraint
@@ -147,6 +149,8 @@ type ShownSeatTerms struct {
 	BorrowDays      int32  `json:"max_borrow_days"`
 	NamedUsers      int32  `json:"named_users"`
 	NamedChangeDays int32  `json:"named_user_change_days"`
+	ExpiryGrace     *int32 `json:"expiry_grace_seconds,omitempty"`
+	RevocationGrace *int32 `json:"revocation_grace_seconds,omitempty"`
 }
 
 // ShownMetering is entitlement.metering, in bodies too.
@@ -160,11 +164,21 @@ type ShownMetering struct {
 // ShowSeatTerms shows seat terms and metering, and leaves out what is not set.
 func ShowSeatTerms(s *license.SeatTerms) (shown ShownTerms) {
 	if *s != (license.SeatTerms{Metering: s.Metering}) {
-		shown.SeatTerms = &ShownSeatTerms{core.ShareNames[s.Share], s.LingerSeconds, s.BorrowDays, s.NamedUsers, s.NamedChangeDays}
+		shown.SeatTerms = &ShownSeatTerms{
+			core.ShareNames[s.Share], s.LingerSeconds, s.BorrowDays, s.NamedUsers, s.NamedChangeDays, showGrace(s.ExpiryGrace), showGrace(s.RevocationGrace),
+		}
 	}
 	if m := s.Metering; m != (license.Metering{}) {
 		by, period := m.Unit.Metering()
 		shown.Metering = &ShownMetering{by, period, int64(m.FreeMinutes), int64(m.IncludedUses)}
 	}
 	return shown
+}
+
+// showGrace returns a grace's seconds, or nil unless the vendor has set it.
+func showGrace(g license.Grace) *int32 {
+	if g == 0 {
+		return nil
+	}
+	return new(max(0, int32(g)))
 }
