@@ -116,6 +116,11 @@ func chaos(ctx context.Context, opt options, dir string) error {
 			return err
 		}
 	}
+	if view.Format > 2 { // earlier ones have no add-ons, and count each license alone
+		if f.contracts, err = newContractWork(ctx, f.rig, f.work); err != nil {
+			return err
+		}
+	}
 	fmt.Printf("%s %d nodes serve, %d pools of %d tenants, data in %s\n", f.stamp(), len(f.rig.nodes), len(f.work.pools), len(f.tenants), dir)
 	if err := f.storm(ctx); err != nil {
 		return err

@@ -38,7 +38,8 @@ type report struct {
 	Late     int   `json:"took_effect_untold"`
 	Expiries int64 `json:"expiries_watched"`
 
-	Seats *seatTally `json:"seats,omitempty"`
+	Seats     *seatTally     `json:"seats,omitempty"`
+	Contracts *contractTally `json:"contracts,omitempty"`
 
 	// StuckDisk counts nodes that ended because the machine's disk took more
 	// than two seconds for a write, as they must, and were started again.
@@ -145,6 +146,9 @@ func (r *report) print(w io.Writer) {
 	if s := r.Seats; s != nil {
 		p("seats        %d granted, %d refused, %d reads · %d tickets: %d served, %d left, %d continued by another leader", s.Granted, s.Refused, s.Reads, s.Tickets, s.Waited, s.Left, s.AcrossLeaders)
 		p("             %d borrowed, %d extended, %d returned early · %d reserved · %d over a limit · %d shared · %d lingering", s.Borrowed, s.Extended, s.ReturnedEarly, s.Reserved, s.Limited, s.Shared, s.Lingered)
+	}
+	if c := r.Contracts; c != nil {
+		p("contracts    %d granted, %d refused · %d amendments, %d add-ons revoked, %d licenses revoked for a successor", c.Granted, c.Refused, c.Amendments, c.AddOns, c.Successors)
 	}
 	p("histories    %d pools, %d operations checked", r.Pools, r.Operations)
 	p("faults       effective/injected · longest time in which a group acknowledged no write · how long it lasted: median, longest")

@@ -55,20 +55,21 @@ var entitlements = []entitlement{{3, 4}, {2, 0}, {1, 2}, {4, 3}, {0, 3}, {2, 2}}
 
 // faultRun is one run against one cluster.
 type faultRun struct {
-	opt      options
-	dir      string
-	found    *findings
-	clock    clock
-	network  *network
-	rig      *rig
-	tenants  []*tenant
-	work     *workload
-	prober   *prober
-	gauges   []*gauge
-	watchers *expiryWatch
-	seats    *seatWork     // nil: none
-	stormed  time.Duration // for about how long clients worked under faults
-	report   report
+	opt       options
+	dir       string
+	found     *findings
+	clock     clock
+	network   *network
+	rig       *rig
+	tenants   []*tenant
+	work      *workload
+	prober    *prober
+	gauges    []*gauge
+	watchers  *expiryWatch
+	seats     *seatWork     // nil: none
+	contracts *contractWork // nil: none
+	stormed   time.Duration // for about how long clients worked under faults
+	report    report
 }
 
 // build compiles the server as a user would, with what the run needs.
@@ -201,6 +202,7 @@ func (f *faultRun) storm(parent context.Context) error {
 	}
 	clients := f.work.start(ctx, hard, f.opt.clients, f.opt.rate, f.opt.seed)
 	guests, began := f.seats.start(ctx, hard, f.opt.seed), time.Now()
+	customers := f.contracts.start(ctx, hard, f.opt.seed)
 	watching := f.watchers.start(ctx, hard)
 	gauging := f.startGauges(ctx, hard, nem.outage)
 	var striking sync.WaitGroup
@@ -215,6 +217,7 @@ func (f *faultRun) storm(parent context.Context) error {
 	striking.Wait()
 	clients.Wait()
 	guests.Wait()
+	customers.Wait()
 	gauging.Wait()
 	fmt.Printf("%s clients have settled; waiting for the last expiries\n", f.stamp())
 	watching.Wait()
@@ -337,6 +340,9 @@ func (f *faultRun) judge(ctx context.Context, months []string) {
 	}
 	if f.seats != nil {
 		f.judgeSeats(ctx, months)
+	}
+	if f.contracts != nil {
+		f.judgeContracts()
 	}
 	f.report.StuckDisk = f.rig.stuckDisk.Load()
 	if f.report.Granted = f.work.tally.granted.Load(); f.report.Granted == 0 {

@@ -145,7 +145,7 @@ func newSeatWork(ctx context.Context, r *rig, work *workload) (*seatWork, error)
 	if err != nil {
 		return nil, err
 	}
-	vendor, err := r.operatorsVendor()
+	vendor, err := r.createVendor("operator", "Operator") // whose licenses `tenant create` makes
 	if err != nil {
 		return nil, err
 	}
@@ -174,9 +174,9 @@ func newSeatWork(ctx context.Context, r *rig, work *workload) (*seatWork, error)
 	return s, nil
 }
 
-// operatorsVendor returns the vendors' host with a key of the vendor whose licenses `tenant create` makes.
-func (r *rig) operatorsVendor() (*tenant, error) {
-	out, err := r.operate(r.nodes[0], "vendor", "create", "--id", "operator", "--name", "Operator", "--with-key", "--output", "json")
+// createVendor returns the vendors' host with a key of a vendor.
+func (r *rig) createVendor(id, name string) (*tenant, error) {
+	out, err := r.operate(r.nodes[0], "vendor", "create", "--id", id, "--name", name, "--with-key", "--output", "json")
 	if err != nil {
 		return nil, err
 	}

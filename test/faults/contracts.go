@@ -1,0 +1,233 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"net/http"
+	"sync"
+	"time"
+)
+
+const (
+	contractProduct = "plm"
+	// contractClients are more than the product ever has seats.
+	contractClients = 10
+	// changeEvery is shorter than most leases last, so that they meet changes.
+	changeEvery = 700 * time.Millisecond
+)
+
+// contractWork is the clients of a product whose vendor keeps changing its licenses.
+type contractWork struct {
+	rig            *rig
+	work           *workload
+	tenant, vendor *tenant
+	sold           int // licenses so far
+
+	mu       sync.Mutex
+	licensed []licensed // in order of time
+	holdings []holding
+	tally    contractTally
+}
+
+// contractTally counts what the vendor has done, and what the clients got.
+type contractTally struct {
+	Amendments int `json:"amendments"`
+	AddOns     int `json:"add_ons_revoked"`
+	Successors int `json:"successors"`
+	Granted    int `json:"granted"`
+	Refused    int `json:"refused"`
+}
+
+// licensed is the most seats that can be in force from a time on. It rises before a change is sent, and falls
+// once the tenant has seen it.
+type licensed struct{ from, seats int64 }
+
+// holding is a lease of one seat: when it was first asked for, granted, and first sent back.
+type holding struct {
+	lease                     string
+	asked, granted, returning int64
+}
+
+func newContractWork(ctx context.Context, r *rig, work *workload) (c *contractWork, err error) {
+	c = &contractWork{rig: r, work: work}
+	if c.tenant, err = r.createTenant(ctx, tenantSpec{"tenant-contracts", entitlement{Commit: 1}, 1}); err != nil {
+		return nil, err
+	}
+	c.vendor, err = r.createVendor("seller", "Seller")
+	return c, err
+}
+
+// start runs vendor and clients until ctx ends and they have settled what they began; hard bounds that as well.
+func (c *contractWork) start(ctx, hard context.Context, seed uint64) *sync.WaitGroup {
+	var wg sync.WaitGroup
+	if c == nil {
+		return &wg
+	}
+	wg.Go(func() { c.sell(ctx) })
+	for i := range contractClients {
+		rng := rand.New(rand.NewPCG(seed, uint64(2000+i)))
+		wg.Go(func() {
+			for ctx.Err() == nil {
+				c.visit(hard, rng)
+				sleep(ctx, time.Duration(100+rng.IntN(400))*time.Millisecond)
+			}
+		})
+	}
+	return &wg
+}
+
+// settle repeats a request at random nodes until it has a definite answer, or ctx ends.
+func (c *contractWork) settle(ctx context.Context, a attempt) answer {
+	for {
+		ans := c.rig.gate.do(rand.IntN(len(c.rig.gate.nodes)), a, attemptTimeout)
+		if ans.fate == definite || ctx.Err() != nil {
+			return ans
+		}
+		sleep(ctx, 100*time.Millisecond)
+	}
+}
+
+func (c *contractWork) locked(change func()) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	change()
+}
+
+func (c *contractWork) atMost(seats int64) {
+	c.locked(func() { c.licensed = append(c.licensed, licensed{c.work.clock.now(), seats}) })
+}
+
+// seatsOf is the entitlement of so many seats, of which one is overage.
+func seatsOf(total int64) map[string]any {
+	return map[string]any{"total_licenses": total, "commit_qty": total - 1, "max_overage": 1}
+}
+
+// sell goes round: a license is amended, gets an add-on, loses it, and is revoked for a successor. Each license is
+// amended only once, so a request that arrives late undoes nothing.
+func (c *contractWork) sell(ctx context.Context) {
+	const addOnSeats = 2
+	for first, then := int64(3), int64(5); ctx.Err() == nil; first, then = then, first {
+		c.atMost(first)
+		base := c.generate(ctx, first, false)
+		c.atMost(max(first, then))
+		c.change(ctx, &c.tally.Amendments, base, attempt{method: "PATCH", body: map[string]any{"entitlement": seatsOf(then)}}, then, then)
+		c.atMost(then + addOnSeats)
+		addOn := c.generate(ctx, addOnSeats, true)
+		c.change(ctx, &c.tally.AddOns, addOn, attempt{method: "POST", path: "/revoke"}, 0, then)
+		c.change(ctx, &c.tally.Successors, base, attempt{method: "POST", path: "/revoke"}, 0, 0)
+	}
+}
+
+// send sends a request of the vendor, which must not be refused, unless the run is over.
+func (c *contractWork) send(ctx context.Context, a attempt) (ans answer, done bool) {
+	if ctx.Err() != nil {
+		return ans, false
+	}
+	a.tenant = c.vendor
+	if ans = c.settle(ctx, a); ans.fate == definite && ans.status >= http.StatusMultipleChoices {
+		c.work.found.add(flawReply, "%s %s: %d %.300s", a.method, a.path, ans.status, ans.body)
+		<-ctx.Done()
+	}
+	return ans, ctx.Err() == nil
+}
+
+func (c *contractWork) generate(ctx context.Context, seats int64, addOn bool) (id string) {
+	c.sold++
+	terms := seatsOf(seats)
+	terms["pricing"] = map[string]any{"commit_fee_monthly": 100, "overage_per_use": 1, "currency": "EUR"}
+	ans, _ := c.send(ctx, attempt{method: "POST", path: "/api/v1/licenses/generate", body: map[string]any{
+		"crm_opportunity_id": fmt.Sprint("deal-", c.sold), "add_on": addOn, "entitlement": terms,
+		"customer": map[string]any{"crm_account_id": "account-1", "name": "Customer", "tenant_id": c.tenant.id},
+		"product":  map[string]any{"id": contractProduct},
+		"contract": map[string]any{"start_date": time.Now().UTC().AddDate(0, 0, -1).Format(time.DateOnly), "end_date": nil},
+	}})
+	var made struct {
+		ID string `json:"license_id"`
+	}
+	_ = json.Unmarshal(ans.body, &made) // without an id, the next change is refused
+	sleep(ctx, changeEvery)
+	return made.ID
+}
+
+// change changes a license, and waits until the tenant sees it with so many seats (0: revoked). From then on the
+// product has what is left.
+func (c *contractWork) change(ctx context.Context, count *int, id string, a attempt, seats, left int64) {
+	a.path = "/api/v1/licenses/" + id + a.path
+	for _, done := c.send(ctx, a); done && ctx.Err() == nil; sleep(ctx, 50*time.Millisecond) {
+		var seen struct {
+			Status string `json:"status"`
+			Total  int64  `json:"total_licenses"`
+		}
+		ans := c.settle(ctx, attempt{tenant: c.tenant, method: "GET", path: "/api/v1/licenses/" + id + "?consistency=linearizable"})
+		if ans.status == http.StatusOK && json.Unmarshal(ans.body, &seen) == nil && (seen.Status == "revoked" || seats > 0 && seen.Total == seats) {
+			c.atMost(left)
+			c.locked(func() { *count++ })
+			if left > 0 {
+				sleep(ctx, changeEvery)
+			}
+			return
+		}
+	}
+}
+
+// visit takes a seat, extends it and returns it. No change of a license may end a lease within its grace.
+func (c *contractWork) visit(ctx context.Context, rng *rand.Rand) {
+	h, user := holding{asked: c.work.clock.now()}, c.work.newUser()
+	ans := c.settle(ctx, attempt{tenant: c.tenant, method: "POST", path: "/api/v1/licenses/checkout", key: user, body: map[string]any{
+		"product_id": contractProduct, "user": user, "allow_overage": true, "ttl_seconds": leaseTTLSeconds,
+	}})
+	var lease struct {
+		ID string `json:"lease_id"`
+	}
+	if ans.status != http.StatusCreated || json.Unmarshal(ans.body, &lease) != nil {
+		c.locked(func() { c.tally.Refused++ })
+		return
+	}
+	h.lease, h.granted = lease.ID, c.work.clock.now()
+	for _, verb := range []string{"heartbeat", "return"} {
+		sleep(ctx, time.Duration(rng.Int64N(int64(2*changeEvery))))
+		h.returning = c.work.clock.now()
+		ans := c.settle(ctx, attempt{tenant: c.tenant, method: "POST", path: "/api/v1/licenses/" + verb, body: map[string]any{"lease_id": h.lease}})
+		if ans.fate == definite && ans.status != http.StatusOK {
+			c.work.found.add(flawLost, "%s of %s while its licenses change: %d %s", verb, h.lease, ans.status, ans.code)
+		}
+	}
+	c.locked(func() { c.holdings = append(c.holdings, h); c.tally.Granted++ })
+}
+
+// judgeHoldings finds the grants that took the seats in use past what was licensed. It counts only the leases that
+// were surely live whenever the grant was made, against the most that was licensed in that time.
+func judgeHoldings(found *findings, holdings []holding, history []licensed) {
+	for _, h := range holdings {
+		var most, live int64 = 0, 1
+		for i, l := range history {
+			until := int64(math.MaxInt64)
+			if i+1 < len(history) {
+				until = history[i+1].from
+			}
+			if l.from <= h.granted && until >= h.asked {
+				most = max(most, l.seats)
+			}
+		}
+		for _, o := range holdings {
+			if o.granted < h.asked && o.returning > h.granted {
+				live++
+			}
+		}
+		if live > most {
+			found.add(flawOver, "%s at %.1f s: %d seats of %s are in use, and at most %d are licensed", h.lease, float64(h.granted)/1e9, live, contractProduct, most)
+		}
+	}
+}
+
+func (f *faultRun) judgeContracts() {
+	c := f.contracts
+	judgeHoldings(f.found, c.holdings, c.licensed)
+	f.report.Contracts = &c.tally
+	if f.stormed >= time.Minute && (c.tally.Successors == 0 || c.tally.Granted == 0) {
+		f.found.add(flawNoFault, "the run tested no lease under a license that ends: %+v", c.tally)
+	}
+}
