@@ -119,7 +119,7 @@ func (m *Machine) takeSeats(t *tenant, k *key, lic *supply, c *license.Checkout)
 // again.
 func (m *Machine) seats(t *tenant, k *key, lic *supply, c *license.Checkout) (commit, overage, credited int64, code core.Code) {
 	allow := c.AllowOverage && !t.rules.DenyOverage
-	commit, overage, code = lic.pool.seats.Grant(lic.pool.limit, c.Count, allow)
+	commit, overage, code = lic.pool.taken().Grant(lic.pool.limit, c.Count, allow)
 	if code != core.OK || overage == 0 {
 		return commit, overage, 0, code
 	}

@@ -37,7 +37,10 @@ func (l *supply) endMillis() int64 {
 
 // meters reports whether a meter of time charges a license's overage at a time.
 func (l *supply) meters(at int64) bool {
-	return l.inForce(at) || l.pool.pooled && l.over(at) && at < l.graceEnd()
+	if !l.pool.pooled {
+		return l.inForce(at)
+	}
+	return l.Total > l.CommitQty && (l.inForce(at) || l.over(at) && at < l.graceEnd())
 }
 
 // ending returns the license that has ended under a lease, or of several the one whose grace is over first; nil: none has.

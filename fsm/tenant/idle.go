@@ -41,7 +41,7 @@ func (m *Machine) reclaim(p *pool, w *want, q *quote, kept *ahead) bool {
 	served := func() bool { return m.quote(p, w, kept).code == core.OK }
 	var taken [][]*lease
 	enough := false
-	for _, leases := range m.reclaimable(p, w, q) {
+	for _, leases := range m.shedReservations(m.reclaimable(p, w, q)) {
 		leaveOut(leases, -1)
 		taken = append(taken, leases)
 		if enough = served(); enough {
@@ -64,6 +64,25 @@ func (m *Machine) reclaim(p *pool, w *want, q *quote, kept *ahead) bool {
 		m.recordAudit(p.tenant)
 	}
 	return enough
+}
+
+// shedReservations lets busy leases fill reservations in place of idle ones, whose seats can then go to anybody.
+func (m *Machine) shedReservations(idle [][]*lease) [][]*lease {
+	for _, leases := range idle {
+		for _, l := range leases {
+			for _, t := range l.extra.Tallies {
+				standby := l.pool.seating.standby[t.Rule]
+				if at := slices.IndexFunc(standby, func(o *lease) bool { return o.extra.IdleMillis == 0 }); t.Reserved && at >= 0 {
+					busy := standby[at]
+					l.untrack()
+					busy.untrack()
+					m.retrack(busy)
+					m.retrack(l)
+				}
+			}
+		}
+	}
+	return idle
 }
 
 // leaveOut takes leases out of their pool's counts on trial with the sign −1, and puts them back with 1.

@@ -81,12 +81,18 @@ func (w *crowded) timed(name string, command []byte) {
 	}
 }
 
-func (w *crowded) do(name string, op fsm.Op, body msgp.Marshaler) { w.timed(name, encode(op, w.name, 1, body)) }
+func (w *crowded) do(name string, op fsm.Op, body msgp.Marshaler) {
+	w.timed(name, encode(op, w.name, 1, body))
+}
 
 func (w *crowded) rules(ci int64) license.SeatRules {
 	rules := []license.SeatRule{maxFor("ci*", ci)}
 	for i := 1; i < w.of(core.MaxSeatRules); i++ {
-		rules = append(rules, license.SeatRule{Kind: license.RuleMax, By: license.TraitGroup, Name: fmt.Sprint("dept", i), Number: 100_000})
+		rule := maxFor(fmt.Sprint("u", i), 100_000)
+		if i <= w.of(200) {
+			rule.By, rule.Name = license.TraitGroup, fmt.Sprint("dept", i)
+		}
+		rules = append(rules, rule)
 	}
 	return license.SeatRules{ProductID: "cad", Rules: rules}
 }

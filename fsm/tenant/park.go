@@ -63,7 +63,7 @@ func (m *Machine) park(p *pool, h *hold, q *quote) bool {
 	switch {
 	case !p.pooled || at == nil || noSeat(q.code) && !q.limited():
 		return false
-	case !q.limited() || !m.withinReach(p, h.want(), q, 0):
+	case !q.limited() || h.Count > p.rules().Rules[under.rule].Number:
 		under = barred
 	}
 	h.untrack()

@@ -55,6 +55,7 @@ func (t *tenant) pools() iter.Seq[*pool] { return poolsOf(t.licenseByNumber) }
 // survey works out what the pool's licenses add up to, and gives it a seating if it needs one.
 func (p *pool) survey() {
 	at := p.SettledMillis
+	p.findHeirs()
 	p.force, p.lead, p.limit, p.named, p.boundary = p.force[:0], nil, core.Entitlement{}, 0, never
 	for _, l := range p.supplies {
 		if l.serving = !p.pooled || l.inForce(at) && !l.superseded(at); l.serving {
@@ -71,7 +72,7 @@ func (p *pool) survey() {
 	// Seats that fewer can use go first.
 	slices.SortStableFunc(p.force, func(a, b *supply) int {
 		return cmp.Or(first(a.Seats.NamedUsers > 0, b.Seats.NamedUsers > 0), first(a.constraint != nil, b.constraint != nil),
-			first(a.Seats.BorrowDays == 0, b.Seats.BorrowDays == 0))
+			first(a.Seats.BorrowDays == 0, b.Seats.BorrowDays == 0), cmp.Compare(a.origin(), b.origin()))
 	})
 	if p.pooled {
 		p.boundary, p.last = p.boundaryAfter(at), p.lastAfter(at)
@@ -111,7 +112,7 @@ func (p *pool) boundaryAfter(at int64) int64 {
 	next := never
 	for _, l := range p.supplies {
 		switch {
-		case l.Status != core.LicenseProvisioned:
+		case l.Status == core.LicenseRevoked:
 		case l.StartMillis > at:
 			next = min(next, l.StartMillis)
 		case l.EndMillis > at && !l.AutoRenew:
@@ -192,9 +193,8 @@ func (p *pool) lingerSeconds() (seconds int32) {
 func (p *pool) show(l *supply, to *license.LicenseState) {
 	to.Held, to.Borrowed = l.aside.InUse(), l.borrowed
 	free := func(l *supply) int64 { return max(0, l.Total-l.seats.InUse()-l.aside.InUse()) }
-	taken, reserved := p.seats, int64(0)
+	taken, reserved := p.taken(), int64(0)
 	if st := p.seating; st != nil {
-		taken = core.Pool{Commit: taken.Commit + st.aside.Commit, Overage: taken.Overage + st.aside.Overage}
 		if reserved = min(max(0, st.unusedInAll()), max(0, p.limit.CommitQty-taken.Commit)); l == p.lead {
 			to.Waiting = int64(len(st.waiting))
 		}

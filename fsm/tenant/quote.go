@@ -171,7 +171,7 @@ func (m *Machine) priced(p *pool, w *want, own []*hold, q quote) quote {
 
 // notInUse returns the seats of some licenses that no lease has.
 func (p *pool) notInUse(licenses []*supply) core.Pool {
-	return p.within(p.seats, licenses, func(l *supply) core.Pool { return l.roomBeside(l.seats) })
+	return p.within(p.occupied(p.seats, false), licenses, func(l *supply) core.Pool { return l.roomBeside(l.seats) })
 }
 
 // within returns how many seats of some licenses are free, and free in the pool beside those that are taken.
@@ -213,7 +213,7 @@ func (p *pool) whoHas(q *quote, own []*hold, n int64, allowOverage bool) string 
 		return code == core.OK
 	}
 	switch st := p.seating; {
-	case !enough(p.narrowed(p.seats, q.licenses, func(l *supply) core.Pool { return l.roomBeside(l.seats) })):
+	case !enough(p.narrowed(p.occupied(p.seats, false), q.licenses, func(l *supply) core.Pool { return l.roomBeside(l.seats) })):
 		return ""
 	case enough(p.open(q.licenses, &q.fit, own, &ahead{})):
 		return core.WhySeatsKept.Text()
@@ -228,9 +228,31 @@ func (p *pool) whoHas(q *quote, own []*hold, n int64, allowOverage bool) string 
 // taken returns the seats that are in use or set aside.
 func (p *pool) taken() core.Pool {
 	if p.seating == nil {
-		return p.seats
+		return p.occupied(p.seats, false)
 	}
-	return core.Pool{Commit: p.seats.Commit + p.seating.aside.Commit, Overage: p.seats.Overage + p.seating.aside.Overage}
+	return p.occupied(core.Pool{Commit: p.seats.Commit + p.seating.aside.Commit, Overage: p.seats.Overage + p.seating.aside.Overage}, true)
+}
+
+// occupied returns which seats the pool's leases, or also its holds, take the place of. Those of a type beyond what their
+// license has of it, such as after an amendment, take seats of the other type.
+func (p *pool) occupied(seats core.Pool, withHolds bool) core.Pool {
+	if !p.pooled {
+		return seats
+	}
+	fit := func(has core.Pool, e core.Entitlement) {
+		commit, overage := has.Commit-e.CommitQty, has.Overage-e.OverageCapacity() // beyond
+		n := max(0, min(commit, -overage)) - max(0, min(overage, -commit))
+		seats.Commit, seats.Overage = seats.Commit-n, seats.Overage+n
+	}
+	for _, l := range p.force {
+		has := l.seats
+		if withHolds {
+			has = core.Pool{Commit: has.Commit + l.aside.Commit, Overage: has.Overage + l.aside.Overage}
+		}
+		fit(has, l.entitlement())
+	}
+	fit(seats, p.limit)
+	return seats
 }
 
 // takenFrom returns the seats that somebody can't have: those in use, and those that are set aside, reserved

@@ -239,6 +239,7 @@ type work uint8
 
 const (
 	workNone work = iota
+	workHeirs
 	workLeases
 	workHolds
 	workOffers

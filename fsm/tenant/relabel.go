@@ -53,9 +53,12 @@ func (m *Machine) homes(l *lease) (homes []*supply) {
 }
 
 // rehome lets a lease pass from licenses that have ended to those in force, if these have room for it; its seats
-// count against the pool either way. Then it turns seats beyond the commitment into overage.
+// count against the pool either way. Then its seats get the types that their licenses have.
 func (m *Machine) rehome(l *lease) {
 	p := l.pool
+	if !l.supply.serving || l.extra != nil && l.extra.Stakes != nil {
+		m.passToHeirs(l)
+	}
 	if len(p.force) == 0 || !p.pooled {
 		return
 	}
@@ -74,21 +77,28 @@ func (m *Machine) rehome(l *lease) {
 		m.restake(l, stakes)
 		m.nameFor(l)
 	}
-	if p.seats.Commit > p.limit.CommitQty && p.timed() && !l.borrowed() && !p.tenant.rules.DenyOverage {
-		m.demote(l)
+	if p.timed() {
+		m.retype(l)
 	}
 }
 
-// demote turns committed seats that a lease has beyond the commitment into overage, as far as their licenses have any.
-func (m *Machine) demote(l *lease) {
-	p, stakes := l.pool, slices.Clone(l.stakes())
-	beyond := p.seats.Commit - p.limit.CommitQty
+// retype changes the type of the seats that a lease has beyond what their license has of it, as far as the license has room
+// for the other. Nobody is made to pay for a borrowed seat, or whose tenant denies overage.
+func (m *Machine) retype(l *lease) {
+	p, changed := l.pool, false
+	stakes := slices.Clone(l.stakes())
 	for i := range stakes {
 		s, lic := &stakes[i], p.tenant.supply(stakes[i].License)
-		n := max(0, min(beyond, s.Commit, lic.seats.Commit-lic.CommitQty, lic.entitlement().OverageCapacity()-lic.seats.Overage))
-		s.Commit, s.Overage, beyond = s.Commit-n, s.Overage+n, beyond-n
+		commit, overage := lic.CommitQty-lic.seats.Commit, lic.entitlement().OverageCapacity()-lic.seats.Overage // room
+		n := -max(0, min(s.Overage, -overage, commit))
+		if !l.borrowed() && !p.tenant.rules.DenyOverage {
+			n += max(0, min(s.Commit, -commit, overage))
+		}
+		if n != 0 && lic.serving {
+			s.Commit, s.Overage, changed = s.Commit-n, s.Overage+n, true
+		}
 	}
-	if slices.Equal(stakes, l.stakes()) {
+	if !changed {
 		return
 	}
 	if until := l.issued + int64(p.Metering.FreeMinutes)*60_000; l.overage == 0 && until > m.state.clock {

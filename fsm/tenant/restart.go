@@ -121,7 +121,7 @@ func (m *Machine) forgive(dead *lease, restarts []restart) error {
 	if len(restarts) == 0 {
 		return nil
 	}
-	f := forgiveness{m: m, dead: dead, restarts: restarts, given: map[int64]int64{}}
+	f := forgiveness{m: m, dead: dead, restarts: restarts}
 	if mt := p.meter(); mt != nil {
 		f.recount(mt)
 	}
@@ -133,11 +133,15 @@ func (m *Machine) forgive(dead *lease, restarts []restart) error {
 		if o.AtMillis < restarts[0].IssuedMillis && f.hours == 0 {
 			break
 		}
-		if uses := f.share(o); uses > 0 {
-			if uses, err = m.takeBack(dead, at, uses); err != nil {
+		span, err := f.spanOf(o)
+		if err != nil {
+			return err
+		}
+		if uses := f.share(o, span); uses > 0 {
+			if span.uses, err = m.takeBack(dead, at, uses); err != nil {
 				return err
 			}
-			f.gave(o, uses)
+			f.gave(o, span)
 		}
 		at = o.Previous
 	}
@@ -151,9 +155,9 @@ type forgiveness struct {
 	dead     *lease
 	restarts []restart
 
-	hours  int64           // of the running month, that are paid and were not used
-	given  map[int64]int64 // uses taken back, by the end of their period; 0 for persons
-	others []*lease        // whose persons' charges were taken back
+	hours  int64    // of the running month, that are paid and were not used
+	given  []span   // what has been taken back
+	others []*lease // whose persons' charges were taken back
 }
 
 // recount takes the time that counted twice off a meter of hours.
@@ -174,10 +178,15 @@ func (f *forgiveness) recount(mt *meter) {
 }
 
 // share returns how many uses of a charge are to be taken back.
-func (f *forgiveness) share(o *license.Overage) (uses int64) {
-	p := f.dead.pool
-	mt, period := p.meter(), f.periodOf(o)
-	running := mt != nil && period == mt.UntilMillis
+func (f *forgiveness) share(o *license.Overage, s span) (uses int64) {
+	p, given := f.dead.pool, int64(0)
+	for _, g := range f.given {
+		if g.from < s.to || g.from == s.from {
+			given += g.uses
+		}
+	}
+	mt := p.meter()
+	running := mt != nil && s.to == mt.UntilMillis
 	if running && mt.byHours() {
 		return f.hours
 	}
@@ -187,14 +196,14 @@ func (f *forgiveness) share(o *license.Overage) (uses int64) {
 		case o.AtMillis < r.From.AtMillis || o.AtMillis > r.To.AtMillis:
 			continue
 		case p.Metering.Unit == core.UnitSeatHour:
-			seats *= (min(period, r.To.AtMillis) - r.From.AtMillis + millisPerHour - 1) / millisPerHour
+			seats *= (min(s.to, r.To.AtMillis) - r.From.AtMillis + millisPerHour - 1) / millisPerHour
 		case !p.Metering.Unit.ByPerson():
 		case uint64(o.LeaseID) != r.lease: // somebody else's, for the committed seats that the holder had twice
 			seats = min(int64(f.dead.commit), seats-r.Overage)
 		case o.AtMillis > r.From.AtMillis: // a further period, which the holder would have begun with the dead lease's overage too
 			seats = min(int64(f.dead.commit), seats)
 		}
-		uses = max(uses, seats-f.given[period])
+		uses = max(uses, seats-given)
 	}
 	if running {
 		uses = min(uses, mt.Paid-p.countedSeats(""))
@@ -202,26 +211,33 @@ func (f *forgiveness) share(o *license.Overage) (uses int64) {
 	return uses
 }
 
-func (f *forgiveness) periodOf(o *license.Overage) int64 {
-	if p := f.dead.pool; !p.Metering.Unit.ByPerson() {
-		return p.periodEnd(o.AtMillis)
+// span is the time for which uses of a charge stood for seats: until the end of its period or, for a person, of its lease.
+type span struct{ from, to, uses int64 }
+
+func (f *forgiveness) spanOf(o *license.Overage) (span, error) {
+	p := f.dead.pool
+	s := span{from: o.AtMillis, to: p.periodEnd(o.AtMillis)}
+	if !p.Metering.Unit.ByPerson() {
+		return s, nil
 	}
-	return 0
+	until, err := f.m.heldUntil(p.tenant, uint64(o.LeaseID))
+	s.to = min(s.to, until)
+	return s, err
 }
 
 // gave notes that uses of a charge are taken back, and so are no longer paid.
-func (f *forgiveness) gave(o *license.Overage, uses int64) {
-	p, period := f.dead.pool, f.periodOf(o)
-	f.given[period] += uses
-	if mt := p.meter(); mt != nil && period == mt.UntilMillis {
-		mt.Paid, f.hours = max(0, mt.Paid-uses), max(0, f.hours-uses)
+func (f *forgiveness) gave(o *license.Overage, s span) {
+	p := f.dead.pool
+	f.given = append(f.given, s)
+	if mt := p.meter(); mt != nil && s.to == mt.UntilMillis {
+		mt.Paid, f.hours = max(0, mt.Paid-s.uses), max(0, f.hours-s.uses)
 	}
 	l := p.tenant.leases.byID[uint64(o.LeaseID)]
-	if l == nil || period != 0 || f.dead.commit == 0 { // in the last case its person goes on with the dead lease's period
+	if l == nil || !p.Metering.Unit.ByPerson() || f.dead.commit == 0 { // in the last case its person goes on with the dead lease's period
 		return
 	}
-	if mt := p.seating.meters[p.personOf(l.asker(), l.extras().ShareKey)]; mt != nil {
-		mt.Paid = max(0, mt.Paid-uses)
+	if mt := p.seating.meters[p.personOf(l.asker(), l.extras().ShareKey)]; mt != nil && s.to >= mt.UntilMillis {
+		mt.Paid = max(0, mt.Paid-s.uses)
 		f.m.storeMeter(mt)
 		f.others = append(f.others, l)
 	}

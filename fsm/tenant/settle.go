@@ -109,7 +109,9 @@ func (m *Machine) resupply(p *pool) {
 
 // unsettle has all leases and holds of a pool reviewed.
 func (m *Machine) unsettle(p *pool) {
-	p.Work, p.Cursor = workLeases, 0
+	if p.Work, p.Cursor = workLeases, 0; p.leftToHeirs() {
+		p.Work = workHeirs
+	}
 	if len(p.leases) == 0 && (p.seating == nil || len(p.seating.holds) == 0) {
 		p.Work, p.Recounting = workNone, false
 	}
@@ -125,9 +127,14 @@ func (m *Machine) reviewHolders(p *pool) {
 		return
 	}
 	cost := changeCost + p.rules().cost(p.tenant)
-	if p.Work == workLeases {
+	for ; p.Work < workHolds; p.Work, p.Cursor = p.Work+1, 0 {
 		for l := range m.leasesAfter(p, p.Cursor) {
-			if p.Cursor = l.id; l.pool == p {
+			switch p.Cursor = l.id; {
+			case l.pool != p:
+			case p.Work == workHeirs:
+				m.passToHeirs(l)
+				m.effort -= changeCost
+			default:
 				m.reviewLease(l)
 				m.effort -= cost
 			}
@@ -135,7 +142,6 @@ func (m *Machine) reviewHolders(p *pool) {
 				return
 			}
 		}
-		p.Work, p.Cursor = workHolds, 0
 	}
 	for st := p.seating; p.Work == workHolds && st != nil; {
 		at, _ := slices.BinarySearchFunc(st.holds, p.Cursor+1, func(h *hold, n uint64) int { return cmp.Compare(h.number, n) })
@@ -186,6 +192,13 @@ func (m *Machine) reviewLease(l *lease) {
 }
 
 func (m *Machine) reviewHold(p *pool, h *hold) {
+	if !h.waits() {
+		if stakes, changed := p.tenant.inherited(h.stakes()); changed {
+			h.untrack()
+			h.assign(stakes)
+			m.keepHold(h)
+		}
+	}
 	switch {
 	case h.waits():
 		h.untrack()

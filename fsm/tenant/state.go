@@ -148,6 +148,8 @@ type supply struct {
 	tenant *tenant
 	pool   *pool
 
+	heir, forebear *supply // see heir.go; nil: none
+
 	serving  bool      // in pool.force
 	seats    core.Pool // in use
 	aside    core.Pool // offered, or lingering

@@ -123,10 +123,12 @@ func (m *Machine) tellWatchersOf(watched *supply) {
 	}
 }
 
-// stirWatched notes that a change of a tenant's rules may have freed seats.
+// stirWatched notes that a change of a tenant's rules may have freed seats, for watchers and for tickets.
 func (m *Machine) stirWatched(t *tenant) {
 	for p := range t.pools() {
-		if p.watched > 0 {
+		if p.pooled && p.seating != nil && len(p.seating.ready) > 0 {
+			m.stir(p)
+		} else if p.watched > 0 {
 			m.watched = append(m.watched, p)
 		}
 	}

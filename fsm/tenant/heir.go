@@ -1,0 +1,87 @@
+package tenant
+
+import (
+	"slices"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+// A license that begins when another ends, and allows all that the other did, is its heir. It takes the other's place with
+// all of its seats as they are, so that a contract cut in two does what the whole one would.
+
+// findHeirs pairs a pool's licenses with their heirs, those of equal terms first.
+func (p *pool) findHeirs() {
+	for _, l := range p.supplies {
+		l.heir, l.forebear = nil, nil
+	}
+	for _, fits := range []func(l, next *supply) bool{(*supply).equals, (*supply).isWithin} {
+		for _, l := range p.supplies {
+			for _, next := range p.supplies {
+				if l.EndMillis == next.StartMillis && l.heir == nil && next.forebear == nil && l.AddOn == next.AddOn &&
+					l.EndMillis != 0 && l.Status != core.LicenseRevoked && next.Status != core.LicenseRevoked && fits(l, next) {
+					l.heir, next.forebear = next, l
+				}
+			}
+		}
+	}
+}
+
+func (l *supply) isWithin(next *supply) bool {
+	return l.CommitQty <= next.CommitQty && l.Total-l.CommitQty <= next.Total-next.CommitQty &&
+		(next.Constraint == "" || next.Constraint == l.Constraint) && (next.Seats.NamedUsers == 0 || l.Seats.NamedUsers > 0)
+}
+
+func (l *supply) equals(next *supply) bool {
+	return l.isWithin(next) && next.isWithin(l) && l.Seats == next.Seats && l.OverageFeeMinor == next.OverageFeeMinor
+}
+
+// origin returns the number of the first license whose place l has.
+func (l *supply) origin() uint32 {
+	for l.forebear != nil {
+		l = l.forebear
+	}
+	return l.number
+}
+
+// succeeded returns the license that has the place of l by now.
+func (l *supply) succeeded() *supply {
+	for l.heir != nil && l.heir.StartMillis <= l.pool.SettledMillis {
+		l = l.heir
+	}
+	return l
+}
+
+// leftToHeirs reports whether some of a pool's seats in use have yet to pass to an heir.
+func (p *pool) leftToHeirs() bool {
+	return slices.ContainsFunc(p.supplies, func(l *supply) bool { return l.seats.InUse() > 0 && l.succeeded() != l })
+}
+
+// inherited returns stakes with heirs in the places of their licenses, and whether that is a change.
+func (t *tenant) inherited(stakes []stake) ([]stake, bool) {
+	if !slices.ContainsFunc(stakes, func(s stake) bool { return t.supply(s.License).succeeded().number != s.License }) {
+		return stakes, false
+	}
+	stakes = slices.Clone(stakes)
+	for i := range stakes {
+		stakes[i].License = t.supply(stakes[i].License).succeeded().number
+	}
+	if len(stakes) > 1 {
+		stakes = joined(stakes)
+	}
+	return stakes, true
+}
+
+// passToHeirs lets the seats of a live lease pass to the heirs of their licenses.
+func (m *Machine) passToHeirs(l *lease) {
+	stakes, changed := l.pool.tenant.inherited(l.stakes())
+	if !changed {
+		return
+	}
+	l.untrack()
+	m.occupy(l, -1)
+	l.assign(stakes)
+	m.occupy(l, 1)
+	l.track()
+	m.countPeaks(l)
+	m.state.touchLease(l)
+}
