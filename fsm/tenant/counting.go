@@ -49,7 +49,9 @@ func (m *Machine) meterLease(l *lease, at int64) {
 		} else if uses > 0 {
 			seats := max(uses, int64(l.overage))
 			for _, part := range m.state.deal(l, l.stakes(), seats, seats-uses, seats) {
-				m.charge(part.license, l, l.cause(), part.seats)
+				if part.license.Total > part.license.CommitQty || !l.pool.pooled {
+					m.charge(part.license, l, l.cause(), part.seats)
+				}
 			}
 		}
 	}
@@ -100,7 +102,7 @@ func (m *Machine) startCounting(l *lease, at int64) {
 
 // topUpPerson charges a person, whose period begins with its first charge.
 func (m *Machine) topUpPerson(mt *meter, l *lease, at int64) {
-	if mt.Paid == 0 {
+	if mt.Paid == 0 && l.countedSeats() > 0 {
 		mt.UntilMillis = mt.pool.periodEnd(at)
 	}
 	m.topUp(mt, l, at, true)

@@ -45,7 +45,7 @@ func (m *Machine) lingerable(p *pool, w *want, seats core.Pool, were []stake) []
 		licenses, _, _ = m.serving(p, w)
 		stays := !slices.ContainsFunc(were, func(s stake) bool { return !p.tenant.supply(s.License).serving })
 		licenses = slices.DeleteFunc(slices.Clone(licenses), func(l *supply) bool {
-			return l.Seats.LingerSeconds == 0 || l.Seats.NamedUsers > 0 && p.seating.named[w.user] == nil ||
+			return l.Seats.LingerSeconds == 0 || l.wouldName(w.user) ||
 				stays && !slices.ContainsFunc(were, func(s stake) bool { return s.License == l.number })
 		})
 		if len(licenses) == 0 || f.refusal != "" {

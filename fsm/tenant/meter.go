@@ -160,15 +160,15 @@ func (m *Machine) topUp(mt *meter, l *lease, at int64, goesOn bool) {
 		}
 	}
 	if needs := mt.needs(l, goesOn); needs > mt.Paid {
-		m.chargeMeter(mt, l, at, goesOn, max(1, seats), needs)
-		mt.Paid = needs
+		mt.Paid = m.chargeMeter(mt, l, at, goesOn, max(1, seats), needs)
 	}
 	m.storeMeter(mt)
 }
 
 // chargeMeter charges the uses that a meter needs beyond those paid. Each is of a seat, and has the price of that seat's license:
-// the seats of a peak in their order, and hours in turn. Nothing is charged while a license is suspended.
-func (m *Machine) chargeMeter(mt *meter, l *lease, at int64, goesOn bool, seats, needs int64) {
+// the seats of a peak in their order, and hours in turn. It returns how many are paid then. Nothing is charged while a license
+// is suspended: those hours are free, and a period is charged once its seats are of a license in force.
+func (m *Machine) chargeMeter(mt *meter, l *lease, at int64, goesOn bool, seats, needs int64) (paid int64) {
 	p, cause := mt.pool, license.Cause{Shared: true}
 	shared := mt.isShared(l, goesOn)
 	if l == nil {
@@ -184,6 +184,12 @@ func (m *Machine) chargeMeter(mt *meter, l *lease, at int64, goesOn bool, seats,
 			stakes = append(stakes, stake{License: lic.number, Overage: lic.seats.Overage})
 		}
 	}
+	if !mt.byHours() && p.pooled {
+		stakes = slices.DeleteFunc(slices.Clone(stakes), func(s stake) bool { return !p.tenant.supply(s.License).meters(at) })
+		if chargeable := sumOfStakes(stakes).Overage; mt.Person == "" || chargeable == 0 {
+			needs = max(mt.Paid, min(needs, chargeable))
+		}
+	}
 	if !mt.byHours() || !p.pooled {
 		seats = needs
 	}
@@ -192,6 +198,7 @@ func (m *Machine) chargeMeter(mt *meter, l *lease, at int64, goesOn bool, seats,
 			m.charge(part.license, l, cause, part.seats)
 		}
 	}
+	return needs
 }
 
 func (m *Machine) storeMeter(mt *meter) {

@@ -45,6 +45,11 @@ func (l *supply) admits(user string) bool {
 	return u.number <= st.namedUpTo
 }
 
+// wouldName reports whether a seat of a license would take a place among the named users for somebody.
+func (l *supply) wouldName(user string) bool {
+	return l.Seats.NamedUsers > 0 && l.pool.seating.named[user] == nil
+}
+
 // sparingNames puts the licenses for named users last, unless a user is named already.
 func (p *pool) sparingNames(licenses []*supply, user string) []*supply {
 	if len(licenses) > 1 && p.named > 0 && p.seating.named[user] == nil {

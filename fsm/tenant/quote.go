@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
-	"github.com/cloudlicenses/cloudlicenses/internal/testing/plant"
 )
 
 // want is a checkout or a ticket, as far as seats are concerned. It lasts no longer than a command.
@@ -169,43 +168,6 @@ func (m *Machine) priced(p *pool, w *want, own []*hold, q quote) quote {
 	return q
 }
 
-// notInUse returns the seats of some licenses that no lease has.
-func (p *pool) notInUse(licenses []*supply) core.Pool {
-	return p.within(p.occupied(p.seats, false), licenses, func(l *supply) core.Pool { return l.roomBeside(l.seats) })
-}
-
-// within returns how many seats of some licenses are free, and free in the pool beside those that are taken.
-func (p *pool) within(taken core.Pool, licenses []*supply, roomOf func(*supply) core.Pool) (free core.Pool) {
-	for _, l := range licenses {
-		room := roomOf(l)
-		free.Commit, free.Overage = free.Commit+room.Commit, free.Overage+room.Overage
-	}
-	all := taken.Available(p.limit)
-	free.Commit = min(all, free.Commit, max(0, p.limit.CommitQty-taken.Commit))
-	free.Overage = min(all-free.Commit, free.Overage, max(0, p.limit.MaxOverage-taken.Overage))
-	return free
-}
-
-// open returns the seats of some licenses that somebody can have, in the form that core.Pool.Grant decides by.
-func (p *pool) open(licenses []*supply, f *fit, own []*hold, before *ahead) (core.Pool, core.Entitlement) {
-	return p.narrowed(p.takenFrom(f, own, before), licenses, func(l *supply) core.Pool { return before.leaves(l, own) })
-}
-
-func (p *pool) narrowed(taken core.Pool, licenses []*supply, roomOf func(*supply) core.Pool) (core.Pool, core.Entitlement) {
-	if len(p.force) < 2 {
-		return taken, p.limit
-	}
-	free, capacity := p.within(taken, licenses, roomOf), entitlementOf(licenses).MaxOverage
-	return core.Pool{Overage: max(0, capacity-free.Overage)}, core.Entitlement{Total: free.Commit + capacity, CommitQty: free.Commit, MaxOverage: capacity}
-}
-
-func entitlementOf(licenses []*supply) (sum core.Entitlement) {
-	for _, l := range licenses {
-		sum.Total, sum.CommitQty, sum.MaxOverage = sum.Total+l.Total, sum.CommitQty+l.CommitQty, sum.MaxOverage+l.entitlement().OverageCapacity()
-	}
-	return sum
-}
-
 // whoHas returns the Reason why seats are refused although they are not in use; "": they are in use.
 func (p *pool) whoHas(q *quote, own []*hold, n int64, allowOverage bool) string {
 	enough := func(taken core.Pool, e core.Entitlement) bool {
@@ -213,7 +175,7 @@ func (p *pool) whoHas(q *quote, own []*hold, n int64, allowOverage bool) string 
 		return code == core.OK
 	}
 	switch st := p.seating; {
-	case !enough(p.narrowed(p.occupied(p.seats, false), q.licenses, func(l *supply) core.Pool { return l.roomBeside(l.seats) })):
+	case !enough(p.narrowed(p.inUse(), q.licenses, func(l *supply) core.Pool { return l.roomBeside(l.seats) })):
 		return ""
 	case enough(p.open(q.licenses, &q.fit, own, &ahead{})):
 		return core.WhySeatsKept.Text()
@@ -223,66 +185,6 @@ func (p *pool) whoHas(q *quote, own []*hold, n int64, allowOverage bool) string 
 		return core.WhySeatsLinger.Text(p.lingerSeconds())
 	}
 	return core.WhySeatsKept.Text()
-}
-
-// taken returns the seats that are in use or set aside.
-func (p *pool) taken() core.Pool {
-	if p.seating == nil {
-		return p.occupied(p.seats, false)
-	}
-	return p.occupied(core.Pool{Commit: p.seats.Commit + p.seating.aside.Commit, Overage: p.seats.Overage + p.seating.aside.Overage}, true)
-}
-
-// occupied returns which seats the pool's leases, or also its holds, take the place of. Those of a type beyond what their
-// license has of it, such as after an amendment, take seats of the other type.
-func (p *pool) occupied(seats core.Pool, withHolds bool) core.Pool {
-	if !p.pooled {
-		return seats
-	}
-	fit := func(has core.Pool, e core.Entitlement) {
-		commit, overage := has.Commit-e.CommitQty, has.Overage-e.OverageCapacity() // beyond
-		n := max(0, min(commit, -overage)) - max(0, min(overage, -commit))
-		seats.Commit, seats.Overage = seats.Commit-n, seats.Overage+n
-	}
-	for _, l := range p.force {
-		has := l.seats
-		if withHolds {
-			has = core.Pool{Commit: has.Commit + l.aside.Commit, Overage: has.Overage + l.aside.Overage}
-		}
-		fit(has, l.entitlement())
-	}
-	fit(seats, p.limit)
-	return seats
-}
-
-// takenFrom returns the seats that somebody can't have: those in use, and those that are set aside, reserved
-// or kept for others.
-func (p *pool) takenFrom(f *fit, own []*hold, before *ahead) core.Pool {
-	st, taken := p.seating, p.taken()
-	if st == nil {
-		return taken
-	}
-	if plant.On(plant.OfferNotKept) && len(own) == 0 && len(st.lingering) == 0 {
-		taken = p.seats
-	}
-	var mine core.Pool
-	for _, h := range own {
-		mine.Commit, mine.Overage = mine.Commit+h.Commit, mine.Overage+h.Overage
-	}
-	free, open := max(0, p.limit.CommitQty-taken.Commit), int64(0)
-	if !before.commit {
-		open = max(0, free-st.unusedInAll())
-	}
-	for _, rule := range f.reserves {
-		if !slices.Contains(before.reserves, rule) {
-			open += st.unused(rule)
-		}
-	}
-	taken.Commit += free - min(free, open)
-	if before.overage {
-		taken.Overage = max(taken.Overage, p.limit.MaxOverage)
-	}
-	return core.Pool{Commit: taken.Commit - mine.Commit, Overage: taken.Overage - mine.Overage}
 }
 
 // overLimit returns a limit that so many more seats would pass, and the Reason; "": none. The seats of one's own

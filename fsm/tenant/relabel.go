@@ -150,7 +150,8 @@ func (m *Machine) mayImprove(l *lease, of *supply) bool {
 
 // improve gives a lease better seats for its overage if it can have any, and reports whether it did.
 func (m *Machine) improve(l *lease, kept *ahead) bool {
-	p, s, homes := l.pool, m.state, m.homes(l)
+	p, s, user := l.pool, m.state, l.asker().user
+	homes := slices.DeleteFunc(m.homes(l), func(lic *supply) bool { return lic != l.supply && lic.wouldName(user) })
 	if len(homes) == 0 || p.Recounting || l.stranded() {
 		return false
 	}
@@ -166,6 +167,5 @@ func (m *Machine) improve(l *lease, kept *ahead) bool {
 		return false
 	}
 	m.restake(l, joined(committed, append(better, stake{overage[0].License, left.Commit, left.Overage})...))
-	m.nameFor(l)
 	return true
 }

@@ -125,14 +125,15 @@ func (m *Machine) forgive(dead *lease, restarts []restart) error {
 	if mt := p.meter(); mt != nil {
 		f.recount(mt)
 	}
-	for at, n := p.LastCharge, 0; at.Sequence != 0 && n < mostForgiven; n++ {
-		o, _, err := m.chargeOf(p.tenant, at.Month, at.Sequence)
-		if err != nil {
-			return err
-		}
-		if o.AtMillis < restarts[0].IssuedMillis && f.hours == 0 {
-			break
-		}
+	charges, err := m.chargesSince(p, restarts[0].IssuedMillis, f.hours)
+	if err != nil {
+		return err
+	}
+	if p.Metering.Unit.ByPerson() { // it is the first who would have had a committed seat
+		slices.Reverse(charges)
+	}
+	for _, o := range charges {
+		at := license.ChargeRef{Month: grainMonth.number(o.AtMillis), Sequence: o.Sequence}
 		span, err := f.spanOf(o)
 		if err != nil {
 			return err
@@ -143,13 +144,27 @@ func (m *Machine) forgive(dead *lease, restarts []restart) error {
 			}
 			f.gave(o, span)
 		}
-		at = o.Previous
 	}
 	f.finish()
 	return nil
 }
 
-// forgiveness is a forgive under way, which goes through the pool's charges from the latest back.
+// chargesSince returns the charges of a pool's meters from the latest back to a time, and further until they have so many uses.
+func (m *Machine) chargesSince(p *pool, since, uses int64) (charges []*license.Overage, err error) {
+	for at := p.LastCharge; at.Sequence != 0 && len(charges) < mostForgiven; {
+		o, taken, err := m.chargeOf(p.tenant, at.Month, at.Sequence)
+		if err != nil {
+			return nil, err
+		}
+		if o.AtMillis < since && uses <= 0 {
+			break
+		}
+		charges, uses, at = append(charges, o), uses-(o.Uses-taken.Uses), o.Previous
+	}
+	return charges, nil
+}
+
+// forgiveness is a forgive under way.
 type forgiveness struct {
 	m        *Machine
 	dead     *lease
@@ -181,7 +196,7 @@ func (f *forgiveness) recount(mt *meter) {
 func (f *forgiveness) share(o *license.Overage, s span) (uses int64) {
 	p, given := f.dead.pool, int64(0)
 	for _, g := range f.given {
-		if g.from < s.to || g.from == s.from {
+		if g.from < s.to && s.from < g.to || g.from == s.from {
 			given += g.uses
 		}
 	}

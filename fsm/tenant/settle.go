@@ -187,7 +187,9 @@ func (m *Machine) reviewLease(l *lease) {
 		m.retrack(l)
 	}
 	if p.timed() && l.overage > 0 {
-		m.meterLease(l, m.state.clock)
+		if m.meterLease(l, m.state.clock); l.extra.Person != "" { // its license may not have been in force
+			m.topUpPerson(p.seating.meters[l.extra.Person], l, m.state.clock)
+		}
 	}
 }
 

@@ -105,13 +105,17 @@ func (m *Machine) occupy(l *lease, sign int64) {
 	l.pool.add(stakes, sign)
 }
 
-// room returns the free seats of a license, if those of some holds were free too.
-func (l *supply) room(own []*hold) core.Pool {
-	taken := core.Pool{Commit: l.seats.Commit + l.aside.Commit, Overage: l.seats.Overage + l.aside.Overage}
-	mine := l.heldBy(own)
-	taken.Commit, taken.Overage = taken.Commit-mine.Commit, taken.Overage-mine.Overage
-	return l.roomBeside(taken)
+func plus(a, b core.Pool, sign int64) core.Pool {
+	return core.Pool{Commit: a.Commit + sign*b.Commit, Overage: a.Overage + sign*b.Overage}
 }
+
+// takenBut returns the seats of a license that are in use or set aside, but for some holds.
+func (l *supply) takenBut(own []*hold) core.Pool {
+	return plus(plus(l.seats, l.aside, 1), l.heldBy(own), -1)
+}
+
+// room returns the free seats of a license, if those of some holds were free too.
+func (l *supply) room(own []*hold) core.Pool { return l.roomBeside(l.takenBut(own)) }
 
 func (l *supply) roomBeside(taken core.Pool) core.Pool {
 	free := taken.Available(l.entitlement())
