@@ -287,8 +287,10 @@ func (w *world) judgePersons(product core.ProductID, charges []charge) {
 	for _, c := range charges {
 		var most, fair int64
 		first, _ := slices.BinarySearchFunc(samples, c.AtMillis, func(s sample, at int64) int { return int(s.at - at) })
-		for j := max(0, first-1); j < len(samples) && samples[j].at <= c.AtMillis; j++ {
-			most, fair = max(most, samples[j].most), max(fair, samples[j].fair())
+		for j := max(0, first-1); j < len(samples) && samples[j].at < periodEnd(unit, c.AtMillis); j++ {
+			if fair = max(fair, samples[j].fair()); samples[j].at <= c.AtMillis { // another person's charge may be taken back in its place
+				most = max(most, samples[j].most)
+			}
 		}
 		p, now := w.byLease[c.LeaseID], periods[who(&c.Overage)]
 		if now.until <= c.AtMillis {
