@@ -9,17 +9,20 @@ import (
 // A license that begins when another ends, and allows all that the other did, is its heir. It takes the other's place with
 // all of its seats as they are, so that a contract cut in two does what the whole one would.
 
-// findHeirs pairs a pool's licenses with their heirs, those of equal terms first.
+// findHeirs pairs a pool's licenses with those that follow them, on equal terms first, and notes which of these are heirs.
 func (p *pool) findHeirs() {
 	for _, l := range p.supplies {
 		l.heir, l.forebear = nil, nil
 	}
-	for _, fits := range []func(l, next *supply) bool{(*supply).equals, (*supply).isWithin} {
+	followed := map[*supply]bool{}
+	for _, fits := range []func(l, next *supply) bool{(*supply).equals, (*supply).isWithin, func(_, _ *supply) bool { return true }} {
 		for _, l := range p.supplies {
 			for _, next := range p.supplies {
-				if l.EndMillis == next.StartMillis && l.heir == nil && next.forebear == nil && l.AddOn == next.AddOn &&
+				if l.EndMillis == next.StartMillis && !followed[l] && next.forebear == nil && l.AddOn == next.AddOn &&
 					l.EndMillis != 0 && l.Status != core.LicenseRevoked && next.Status != core.LicenseRevoked && fits(l, next) {
-					l.heir, next.forebear = next, l
+					if followed[l], next.forebear = true, l; l.isWithin(next) {
+						l.heir = next
+					}
 				}
 			}
 		}

@@ -22,9 +22,10 @@ import (
 )
 
 // BenchmarkLimits prints the processor time of commands and queries for a tenant at a tenth of its limits and at the limits: of the
-// changes that concern most of its seats, and of every sample. For work that is done in steps, that is the longest entry.
+// changes that concern most of its seats, and of every sample. For work that is done in steps, that is the longest entry. A query
+// is timed whole, although a long one holds the machine only for a stretch at a time.
 //
-//	go test ./fsm/tenant -run '^$' -bench Limits -benchtime 1x
+//	go test ./fsm/tenant -run '^$' -bench Limits -benchtime 1x -v
 func BenchmarkLimits(b *testing.B) {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()

@@ -56,30 +56,65 @@ func (m *Machine) homes(l *lease) (homes []*supply) {
 // count against the pool either way. Then its seats get the types that their licenses have.
 func (m *Machine) rehome(l *lease) {
 	p := l.pool
-	if !l.supply.serving || l.extra != nil && l.extra.Stakes != nil {
+	if !l.supply.serving || l.extra != nil && (l.extra.Stakes != nil || l.extra.Stranded) {
 		m.passToHeirs(l)
-	}
-	if len(p.force) == 0 || !p.pooled {
-		return
-	}
-	if l.stranded() {
-		homes := m.homes(l)
-		kept := slices.DeleteFunc(slices.Clone(l.stakes()), func(s stake) bool { return !p.tenant.supply(s.License).serving })
-		stays := sumOfStakes(kept)
-		moving := core.Pool{Commit: int64(l.commit) - stays.Commit, Overage: int64(l.overage) - stays.Overage}
-		stakes, left := m.state.spread(homes, moving, func(lic *supply) core.Pool { return lic.roomBeside(lic.seats) })
-		if len(homes) == 0 || left.InUse() > 0 {
-			return
+		stranded := l.stranded() && !m.passOn(l)
+		if stranded != (l.extra != nil && l.extra.Stranded) {
+			l.untrack()
+			l.extras().Stranded = stranded
+			l.track()
+			m.state.touchLease(l)
 		}
-		if stakes = joined(kept, stakes...); len(stakes) == 0 {
-			stakes = []stake{{License: homes[0].number}}
-		}
-		m.restake(l, stakes)
-		m.nameFor(l)
 	}
 	if p.timed() {
 		m.retype(l)
 	}
+}
+
+// passOn gives a stranded lease seats of licenses in force, and reports whether they had room. A borrowed one takes
+// only committed seats, or another lease would have to pay for it.
+func (m *Machine) passOn(l *lease) bool {
+	t := l.pool.tenant
+	if len(l.pool.force) == 0 {
+		return false
+	}
+	homes := m.homes(l)
+	kept := slices.DeleteFunc(slices.Clone(l.stakes()), func(s stake) bool { return !t.supply(s.License).serving })
+	stakes, left := m.state.spread(homes, plus(sumOfStakes(l.stakes()), sumOfStakes(kept), -1), func(lic *supply) core.Pool {
+		room := lic.roomBeside(lic.seats)
+		if l.borrowed() {
+			room.Overage = 0
+		}
+		return room
+	})
+	if len(homes) == 0 || left.InUse() > 0 {
+		return false
+	}
+	if stakes = joined(kept, stakes...); len(stakes) == 0 {
+		stakes = []stake{{License: homes[0].number}}
+	}
+	m.restake(l, stakes)
+	m.nameFor(l)
+	return true
+}
+
+// rehomeStranded gives seats that have come free to the oldest stranded leases, and reports whether it is done. Those that
+// it leaves out try at their heartbeats.
+func (m *Machine) rehomeStranded(p *pool) (done bool) {
+	st := p.seating
+	room := func(l *supply) bool { return l.seats.InUse() < l.Total }
+	for missed := 0; missed < min(mostMisses, len(st.stranded)) && slices.ContainsFunc(p.force, room); {
+		if m.effort <= 0 {
+			return false
+		}
+		l := st.stranded[missed]
+		if m.rehome(l); l.extra.Stranded {
+			missed++
+		} else {
+			m.effort -= changeCost + st.rules.cost(p.tenant)
+		}
+	}
+	return true
 }
 
 // retype changes the type of the seats that a lease has beyond what their license has of it, as far as the license has room
@@ -127,13 +162,16 @@ func (m *Machine) promote(p *pool) (done bool) {
 				missed++
 				continue
 			}
+			if m.effort <= 0 {
+				return false
+			}
 			if kept == nil {
 				kept = m.aheadOf(p, math.MinInt64)
 			}
 			if !m.improve(l, kept) {
 				missed++
-			} else if m.effort -= changeCost + st.rules.cost(p.tenant); m.effort <= 0 {
-				return false
+			} else {
+				m.effort -= 2*changeCost + st.rules.cost(p.tenant)
 			}
 		}
 	}

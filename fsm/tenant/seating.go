@@ -33,6 +33,7 @@ type seating struct {
 	leaning   []*hold              // offers that count on shared seats, by number
 	lingering map[string][]*hold   // by user in lower case, oldest first
 	shares    map[string]*leaseSet
+	stranded  []*lease
 	idle      []*lease // the longest first
 	named     map[string]*namedUser
 	namedUpTo uint64 // the number of the last name within the limit; 0: not worked out
@@ -112,7 +113,7 @@ func (l *lease) extras() *leaseExtra {
 
 func (x *leaseExtra) empty() bool {
 	return x.Project == "" && !x.Borrowed && x.IdleMillis == 0 && !x.Reclaimed && x.ShareKey == "" && len(x.Tallies) == 0 &&
-		x.FreeUntilMillis == 0 && x.Uncounted == 0 && !x.Counting && x.Stakes == nil && len(x.Standby) == 0 && x.Kept == 0 && !x.Waited
+		x.FreeUntilMillis == 0 && x.Uncounted == 0 && !x.Counting && x.Stakes == nil && len(x.Standby) == 0 && x.Kept == 0 && !x.Waited && !x.Stranded
 }
 
 // public returns what callers see of x, and how many seats it adds to the lease's own.
@@ -177,6 +178,9 @@ func (st *seating) count(l *lease, sign int64) {
 	}
 	if x.Counting {
 		addToSet(st.counting, x.Person, l, l.countedSeats(), sign)
+	}
+	if x.Stranded {
+		st.stranded = placed(st.stranded, l, sign, oldestFirst)
 	}
 	if x.Spared > 0 {
 		st.spared, st.sparing = st.spared+sign*x.Spared, placed(st.sparing, l, sign, oldestFirst)

@@ -26,7 +26,7 @@ func (m *Machine) stir(p *pool) {
 		m.watched = append(m.watched, p)
 	}
 	st := p.seating
-	if !p.stirred && (p.Work != workNone || p.timed() || st != nil && len(st.waiting)+len(st.freed) > 0) {
+	if !p.stirred && (p.Work != workNone || p.timed() || st != nil && len(st.waiting)+len(st.freed)+len(st.stranded) > 0) {
 		p.stirred = true
 		m.stirred = append(m.stirred, p)
 	}
@@ -53,8 +53,9 @@ func (m *Machine) settle(p *pool) {
 	}
 	m.reviewHolders(p)
 	if p.seating != nil {
+		done := p.Work != workNone || m.rehomeStranded(p)
 		m.passFreed(p)
-		if done := p.Recounting || m.serve(p) && m.promote(p); !done && p.Work == workNone {
+		if done = done && (p.Recounting || m.serve(p) && m.promote(p)); !done && p.Work == workNone {
 			p.Work = workOffers
 		}
 		m.balanceMeters(p)
