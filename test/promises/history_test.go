@@ -68,6 +68,13 @@ func history(seed uint64, upgrades bool) []step {
 	if upgrades {
 		steps = slices.Insert(steps, 10+a.IntN(60), step{"the cluster is upgraded", (*world).upgrade})
 	}
+	if seed%5 == 0 { // a successor has another meter
+		a.metering["cad"] = license.Metering{Unit: core.OverageUnit(a.IntN(7)), IncludedUses: pick[int32](a, 0, 2)}
+		steps = append(steps, sale(a.terms("cad"), 1, 0))
+		for range 30 {
+			steps = append(steps, pick(a, kinds...)())
+		}
+	}
 	return steps
 }
 

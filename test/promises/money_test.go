@@ -38,6 +38,11 @@ func (w *world) metering(product core.ProductID) license.Metering {
 	return w.pools[product][0].Seats.Metering
 }
 
+// oneMeter reports whether all licenses of a product count alike. If not, only twins judge its charges.
+func (w *world) oneMeter(product core.ProductID) bool {
+	return !slices.ContainsFunc(w.pools[product], func(l *sold) bool { return l.Seats.Metering != w.metering(product) })
+}
+
 // measure takes a sample of each product from the latest lists.
 func (w *world) measure(at int64, unsure bool) {
 	by := useByLicense(w.seen.leases)
@@ -143,7 +148,7 @@ func (w *world) charges() (all []license.Overage) {
 // judgeOverage judges a grant by the room that there was before it.
 func (w *world) judgeOverage(p *program, before room) {
 	l := &p.lease
-	if l.OverageCount == 0 || w.metering(l.ProductID).Unit != core.UnitUse {
+	if l.OverageCount == 0 || !w.oneMeter(l.ProductID) || w.metering(l.ProductID).Unit != core.UnitUse {
 		return
 	}
 	var uses, kept int64
@@ -213,9 +218,11 @@ func (w *world) judgeCharges() {
 		if len(w.pools[product]) == 0 || !w.judged() {
 			continue
 		}
-		if m := w.metering(product); m.Unit == core.UnitUse {
+		switch unit := w.metering(product).Unit; {
+		case !w.oneMeter(product):
+		case unit == core.UnitUse:
 			w.judgeUses(product, charges)
-		} else if m.Unit.ByPerson() {
+		case unit.ByPerson():
 			w.judgePersons(product, charges)
 		}
 		for from := max(firstDay, w.upgraded); from <= w.now; from = nextMonth(from) {
@@ -341,13 +348,17 @@ func (w *world) judgeMonth(product core.ProductID, from int64, charges []charge)
 			if c.Uses > 0 && !w.licenses[c.LicenseID].everOverage {
 				w.broken("M1", "overage is charged under a license that never had any", "%s at %s", c.LicenseID, clock(c.AtMillis))
 			}
-			if p := w.byLease[c.LeaseID]; c.Uses > 0 && c.AtMillis < p.lease.IssuedMillis+int64(m.FreeMinutes)*minute && !w.lingered && !w.shares(product) && !w.forgiven(product, from, until) {
+			if p := w.byLease[c.LeaseID]; c.Uses > 0 && c.AtMillis < p.lease.IssuedMillis+int64(m.FreeMinutes)*minute &&
+				w.oneMeter(product) && !w.lingered && !w.shares(product) && !w.forgiven(product, from, until) {
 				w.broken("M1", "a lease is charged within its free minutes", "%s at %s", p.name, clock(c.AtMillis))
 			}
 		}
 	}
 	if uses > 0 {
 		w.note(outcome{who: month(from), what: "uses and cost of " + string(product), numbers: [4]int64{uses, cost}})
+	}
+	if !w.oneMeter(product) {
+		return
 	}
 	if !partly && free != min(uses, int64(m.IncludedUses)) {
 		w.broken("M1", "other uses are free than are included", "%s of %s: %d of %d", month(from), product, free, uses)

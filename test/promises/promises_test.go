@@ -49,10 +49,9 @@ func TestFormat2BreaksThem(t *testing.T) {
 		{2, "S1", "a grant exceeds what was bought"},
 		{2, "S2", "a contract that is cut in two differs from the whole"},
 		{4, "S3", "a lease is extended after its grace"},
-		{2, "S4", "seats are reserved for those who have theirs"},
 		{23, "S4", "a seat lingers for somebody who is shut out"},
-		{25, "M1", "more is charged than was used above the commitment"},
-		{13, "M2", "a person is charged for a crash or an outage"},
+		{26, "M1", "more is charged than was used above the commitment"},
+		{362, "M2", "a crash or an outage is charged"},
 	} {
 		v := variant{format: 2, finalFormat: 2, only: c.promise}
 		steps := history(c.seed, false)

@@ -93,6 +93,11 @@ func (w *world) sell(terms license.License, begins, lasts int64) {
 	if terms.AddOn && w.format < 3 || len(w.licenses) > 80 {
 		return
 	}
+	for _, c := range w.running(terms.ProductID) {
+		if l := c.last(); (terms.AddOn || l.AddOn) && l.Seats.Metering != terms.Seats.Metering {
+			return // the directory refuses two meters at a time
+		}
+	}
 	terms.StartMillis = w.midnight(begins)
 	for _, c := range slices.Backward(w.running(terms.ProductID)) {
 		if !terms.AddOn && !c.last().AddOn {
