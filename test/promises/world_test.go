@@ -323,7 +323,7 @@ func (w *world) clear() {
 	for _, t := range w.seen.tickets {
 		w.endHold(t, false)
 	}
-	for _, p := range slices.Clone(w.programs) {
+	for _, p := range slices.Backward(w.granted) { // so that no lease looks like the restart of a released one
 		w.release(p)
 	}
 	for _, t := range w.seen.lingering {
