@@ -40,7 +40,7 @@ func (l *supply) meters(at int64) bool {
 	if !l.pool.pooled {
 		return l.inForce(at)
 	}
-	return l.Total > l.CommitQty && (l.inForce(at) || l.over(at) && at < l.graceEnd())
+	return l.Total > l.CommitQty && (l.inForce(at) || l.Status != core.LicenseSuspended && l.over(at) && at < l.graceEnd())
 }
 
 // ending returns the license that has ended under a lease, or of several the one whose grace is over first; nil: none has.

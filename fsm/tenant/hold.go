@@ -105,6 +105,9 @@ func (h *hold) count(sign int64) {
 	if h.Generation == p.Generation {
 		st.addTallies(h.Tallies, sign)
 	}
+	if h.isTicket() {
+		st.offers += int(sign)
+	}
 	switch {
 	case !h.isTicket():
 		st.lingered += sign * h.Commit

@@ -88,7 +88,13 @@ func (m *Machine) absorb(p *pool, l *supply) {
 		p.watched += from.watched
 		return
 	}
-	m.closeMeters(from)
+	for _, mt := range m.closeMeters(from) {
+		if from.Metering.Unit == p.Metering.Unit && p.seated().meters[mt.Person] == nil { // its period goes on
+			mt.pool, mt.License = p, p.number
+			mt.admit()
+			m.storeMeter(mt)
+		}
+	}
 	st := from.seated()
 	holds, leases := slices.Clone(st.holds), slices.SortedFunc(slices.Values(from.leases), oldestFirst)
 	for _, h := range holds {

@@ -268,12 +268,13 @@ func (m *Machine) dropMeter(mt *meter) {
 	m.store.Delete(layout.Key48(nil, layout.PrefixMeter, p.tenant.number, mt.number))
 }
 
-// closeMeters ends the periods of a pool's meters. Its leases begin to count anew when they are reviewed.
-func (m *Machine) closeMeters(p *pool) {
+// closeMeters ends the periods of a pool's meters, and returns them. Its leases begin to count anew when they are reviewed.
+func (m *Machine) closeMeters(p *pool) []*meter {
 	if p.seating == nil {
-		return
+		return nil
 	}
-	for _, mt := range slices.SortedFunc(maps.Values(p.seating.meters), func(a, b *meter) int { return cmp.Compare(a.number, b.number) }) {
+	meters := slices.SortedFunc(maps.Values(p.seating.meters), func(a, b *meter) int { return cmp.Compare(a.number, b.number) })
+	for _, mt := range meters {
 		if set := p.seating.counting[mt.Person]; set != nil {
 			for _, l := range byID(set.leases) {
 				m.stopCounting(l, m.state.clock)
@@ -282,6 +283,7 @@ func (m *Machine) closeMeters(p *pool) {
 		}
 		m.dropMeter(mt)
 	}
+	return meters
 }
 
 // balanceMeters has a pool's meters count what is in use above the commitment.

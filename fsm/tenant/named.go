@@ -31,8 +31,11 @@ func (l *supply) admits(user string) bool {
 	}
 	p, st := l.pool, l.pool.seated()
 	u := st.named[user]
-	if u == nil || len(st.named) <= p.named || !p.pooled {
-		return u != nil || len(st.named) < p.named
+	if u == nil {
+		return len(st.named) < p.named && (!p.pooled || len(st.named)+st.offers < p.named || len(st.named)+p.promisedNames(user) < p.named)
+	}
+	if len(st.named) <= p.named || !p.pooled {
+		return true
 	}
 	if st.namedUpTo == 0 && p.named > 0 {
 		numbers := make([]uint64, 0, len(st.named))
@@ -43,6 +46,18 @@ func (l *supply) admits(user string) bool {
 		st.namedUpTo = numbers[p.named-1]
 	}
 	return u.number <= st.namedUpTo
+}
+
+// promisedNames returns how many others will be named when they take the seats that are offered to them.
+func (p *pool) promisedNames(user string) int {
+	others := map[string]bool{}
+	for _, h := range p.seating.holds {
+		if h.isTicket() && !h.waits() && h.asker.user != user &&
+			slices.ContainsFunc(h.stakes(), func(s stake) bool { return p.tenant.supply(s.License).wouldName(h.asker.user) }) {
+			others[h.asker.user] = true
+		}
+	}
+	return len(others)
 }
 
 // wouldName reports whether a seat of a license would take a place among the named users for somebody.

@@ -85,7 +85,7 @@ func (m *Machine) wait(a *attempt) {
 	}
 	if h == nil {
 		h = m.newHold(a.asker)
-		h.Count, h.AllowOverage, h.Priority, h.Licenses = a.count, a.overage, a.rank(a.pools[0]), licenses
+		h.Count, h.AllowOverage, h.Priority, h.Licenses = a.count, a.checkout.AllowOverage, a.rank(a.pools[0]), licenses
 		h.Intent, h.BodyHash, a.ticket = a.checkout.Intent, a.checkout.BodyHash, h
 		m.auditHold(actionJoin, h)
 	}

@@ -206,19 +206,20 @@ func (f *forgiveness) share(o *license.Overage, s span) (uses int64) {
 		return f.hours
 	}
 	for _, r := range f.restarts {
-		seats := r.Seats
+		seats, most := r.Seats, r.Seats
 		switch {
 		case o.AtMillis < r.From.AtMillis || o.AtMillis > r.To.AtMillis:
 			continue
 		case p.Metering.Unit == core.UnitSeatHour:
 			seats *= (min(s.to, r.To.AtMillis) - r.From.AtMillis + millisPerHour - 1) / millisPerHour
+			most = seats
 		case !p.Metering.Unit.ByPerson():
 		case uint64(o.LeaseID) != r.lease: // somebody else's, for the committed seats that the holder had twice
 			seats = min(int64(f.dead.commit), seats-r.Overage)
 		case o.AtMillis > r.From.AtMillis: // a further period, which the holder would have begun with the dead lease's overage too
 			seats = min(int64(f.dead.commit), seats)
 		}
-		uses = max(uses, seats-given)
+		uses = max(uses, min(seats, most-given))
 	}
 	if running {
 		uses = min(uses, mt.Paid-p.countedSeats(""))

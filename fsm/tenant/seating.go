@@ -30,6 +30,7 @@ type seating struct {
 	ready     []*hold              // of those, the ones that are not parked
 	willing   int64                // of those, how many would take overage
 	parked    map[tallyKey][]*hold // the others
+	offers int
 	leaning   []*hold              // offers that count on shared seats, by number
 	lingering map[string][]*hold   // by user in lower case, oldest first
 	shares    map[string]*leaseSet

@@ -49,6 +49,7 @@ func (m *Machine) settleStirred() {
 // who is committed, and what the meters count.
 func (m *Machine) settle(p *pool) {
 	if p.boundary <= m.state.clock {
+		m.endBorrowings(p)
 		m.resupply(p)
 	}
 	m.reviewHolders(p)

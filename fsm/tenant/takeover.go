@@ -76,7 +76,13 @@ func (l *lease) paidOverage() int64 {
 func (m *Machine) commitSeats(l, dead *lease, seats int64) {
 	rest, _ := divided(l.stakes(), 0, seats)
 	left := dead.stakes()
-	at := max(0, slices.IndexFunc(left, func(s stake) bool { return s.Commit > 0 }))
+	at := slices.IndexFunc(left, func(s stake) bool { // others may have taken some of them over already
+		lic := l.pool.tenant.supply(s.License)
+		return s.Commit > 0 && lic.seats.Commit-s.Commit+seats <= lic.CommitQty
+	})
+	if at < 0 {
+		at = max(0, slices.IndexFunc(left, func(s stake) bool { return s.Commit > 0 }))
+	}
 	m.restake(l, joined(rest, stake{License: left[at].License, Commit: seats}))
 }
 
