@@ -295,10 +295,7 @@ func (a *author) administer() step {
 			w.say("of %s %s", w.current(c).ID, r.Detail)
 		})
 	case 2:
-		return a.programStep("is released", true, func(w *world, p *program) {
-			p.dead = p.granted() && !p.lease.Borrowed() // for the meters, as if it had crashed
-			w.release(p)
-		})
+		return a.programStep("is released", true, (*world).release)
 	}
 	return step{"the administrator ends a ticket or lingering seats", func(w *world) {
 		if all := slices.Concat(w.seen.tickets, w.seen.lingering); len(all) > 0 {

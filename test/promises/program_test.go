@@ -220,7 +220,7 @@ func (w *world) crash(p *program, returns bool) {
 // release has the administrator end a lease.
 func (w *world) release(p *program) {
 	if p.granted() && !p.lease.Borrowed() && slices.Contains(w.programs, p) {
-		p.ended = true
+		p.ended, p.dead = true, true // the meters take it for a crash
 		do(w, license.OpRelease, &license.Release{Actor: "admin", LeaseID: p.lease.ID})
 		w.look()
 	}

@@ -315,7 +315,7 @@ func (w *world) endHold(t license.Ticket, lingering bool) {
 	}
 }
 
-// clear lets the dead leases expire, then ends all that an administrator can end. Only borrowed seats may be left.
+// clear lets the dead leases expire and the programs stop, then ends all that an administrator can end. Only borrowed seats may be left.
 func (w *world) clear() {
 	if slices.ContainsFunc(w.programs, func(p *program) bool { return p.dead }) {
 		w.pass(w.now + ttl + minute)
@@ -323,7 +323,10 @@ func (w *world) clear() {
 	for _, t := range w.seen.tickets {
 		w.endHold(t, false)
 	}
-	for _, p := range slices.Backward(w.granted) { // so that no lease looks like the restart of a released one
+	for _, p := range slices.Clone(w.programs) {
+		if !p.lease.Borrowed() {
+			w.stop(p) // a release would be forgiven like a crash
+		}
 		w.release(p)
 	}
 	for _, t := range w.seen.lingering {
