@@ -80,7 +80,9 @@ func (m *Machine) commitSeats(l, dead *lease, seats int64) {
 		lic := l.pool.tenant.supply(s.License)
 		return s.Commit > 0 && lic.seats.Commit-s.Commit+seats <= lic.CommitQty
 	})
-	if at < 0 {
+	if at < 0 && l.pool.timed() { // the commitment has shrunk
+		return
+	} else if at < 0 {
 		at = max(0, slices.IndexFunc(left, func(s stake) bool { return s.Commit > 0 }))
 	}
 	m.restake(l, joined(rest, stake{License: left[at].License, Commit: seats}))
