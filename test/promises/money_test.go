@@ -174,11 +174,11 @@ func (w *world) tellCharges(all []license.Overage) {
 			return ""
 		}
 		c := &all[i]
-		return details("uses", c.Uses, "at", c.PriceMinor, "of", c.LicenseID, "to", w.byLease[c.LeaseID].name, "kept", c.Kept, "adjusts", c.Adjusts)
+		return details("uses", c.Uses, "at", c.PriceMinor, "of", c.LicenseID, "to", w.byLease[c.LeaseID].name, "kept", c.Kept)
 	}
 	for i := 0; i < len(all) && w.verbose; i++ {
 		if words(i) != words(i-1) && words(i) != words(max(-1, i-2)) || words(i) != words(i+1) && words(i) != words(min(len(all), i+2)) {
-			w.story = append(w.story, fmt.Sprintf("      %s  charge %d%s", clock(all[i].AtMillis), all[i].Sequence, words(i)))
+			w.story = append(w.story, fmt.Sprintf("      %s  charge %d%s%s", clock(all[i].AtMillis), all[i].Sequence, words(i), details("adjusts", all[i].Adjusts)))
 		}
 	}
 }
