@@ -144,7 +144,7 @@ func TestTenantSettings(t *testing.T) {
 		require.NoError(t, err)
 		return string(shown)
 	}
-	require.JSONEq(t, `{"deny":false,"caps":[]}`, get())
+	require.JSONEq(t, `{"deny":false,"deny_waiting":false,"deny_while_kept":false,"caps":[]}`, get())
 	seats := func(n int) *apitest.Reply {
 		return tenant.Post(apitest.PathCheckout, fmt.Sprintf(`{"product_id":"davinci","user":"u","count":%d}`, n))
 	}
@@ -153,7 +153,7 @@ func TestTenantSettings(t *testing.T) {
 	_, key := tenant.NewKey(core.ScopeCheckout, time.Time{})
 	caps := fmt.Sprintf(`{"overage":{"deny":false,"caps":[{"license_id":%q,"max_cost":1000.00},{"key_id":%q,"max_uses":7,"max_cost":30000,"currency":"JPY"}]}}`, id, key)
 	change(caps).Wants(t, 200, "")
-	require.JSONEq(t, fmt.Sprintf(`{"deny":false,"caps":[{"license_id":%q,"max_uses":null,"max_cost":1000.00,"currency":"EUR"},`+
+	require.JSONEq(t, fmt.Sprintf(`{"deny":false,"deny_waiting":false,"deny_while_kept":false,"caps":[{"license_id":%q,"max_uses":null,"max_cost":1000.00,"currency":"EUR"},`+
 		`{"key_id":%q,"max_uses":7,"max_cost":30000,"currency":"JPY"}]}`, id, key), get())
 	change(`{}`).Wants(t, 200, "")
 	seats(8).Wants(t, 409, "overage_cap_reached")

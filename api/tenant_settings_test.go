@@ -50,7 +50,7 @@ func TestRulesAsTheyAreSet(t *testing.T) {
 	node.ClusterFormat = fsm.LatestFormat
 	sent := set(fmt.Sprintf(`{"vendors":{"accept_domains":["b.example","a.example"],"defaults":{"d":"v","b":"w","c":"v","a":"x"}},"fingerprints":{"mode":"learn"},
 		"overage":{"caps":[{"license_id":%q,"max_cost":3},{"license_id":%q,"max_cost":3},{"key_id":%q,"max_uses":2,"max_cost":null}]}}`, yen, p.License, key))
-	require.Equal(t, license.RuleDenyOverage|license.RuleAlerts, sent.Keep)
+	require.Equal(t, license.RuleDenyOverage|license.RuleDenyWaiting|license.RuleDenyKept|license.RuleAlerts, sent.Keep)
 	require.Empty(t, sent.Rules.Fingerprints)
 	require.Equal(t, []string{"b.example", "a.example"}, sent.Rules.AcceptDomains)
 	require.Equal(t, "[{a x} {b w} {c v} {d v}]", fmt.Sprint(sent.Rules.DefaultVendors))

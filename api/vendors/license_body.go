@@ -132,6 +132,7 @@ type changedLicense struct {
 	} `json:"product"`
 	Entitlement bodyEntitlement `json:"entitlement"`
 	Contract    bodyContract    `json:"contract"`
+	AddOn       *bool           `json:"add_on"` // only as it is
 }
 
 // check returns the amendment, and the errors in its fields.

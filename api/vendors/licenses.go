@@ -3,6 +3,7 @@ package vendors
 import (
 	"encoding/json"
 	"errors"
+	"strconv"
 	"time"
 
 	"github.com/valyala/fasthttp"
@@ -213,6 +214,7 @@ func serveAmend(c *edge.Call) {
 		return
 	}
 	a, w := n.check(before.Terms.Currency)
+	w.Check(n.AddOn != nil && *n.AddOn != before.Terms.AddOn, "add_on", "can't change: it is %s", strconv.FormatBool(before.Terms.AddOn))
 	if !c.Valid(w) {
 		return
 	}

@@ -13,7 +13,7 @@ import (
 func TestViews(t *testing.T) {
 	seats := func(l *license.Lease) { l.TTLMillis, l.End = 61_000, core.EndExpired }
 	pool := func(s *license.LicenseState) {
-		s.License.Total, s.CommitInUse, s.OverageInUse, s.Held, s.Reserved = 100, 20, 3, 4, 5
+		s.License.Total, s.CommitInUse, s.OverageInUse, s.Held, s.Reserved, s.Carried = 100, 20, 3, 4, 5, 6
 		s.License.Seats.Share, s.License.Seats.Metering.Unit = 1, core.UnitPersonDay
 	}
 	scopes := func(k *license.KeyState) { k.Key.Scopes = core.ScopeReturn }

@@ -118,6 +118,9 @@ func contractsAfterUpgrade(t *testing.T, c *shardtest.Trio, month billing.Month)
 	}, 30*time.Second, 20*time.Millisecond)
 	v, _, err := invoicing.ReadVendorCharges(ctx, c.Shards[0], core.OperatorVendor, "", month.Days(), now)
 	require.NoError(t, err)
+	for i := range v.Contracts {
+		v.Contracts[i].MadeMillis = 0 // only the directory knows it
+	}
 	return v.Contracts
 }
 
