@@ -60,6 +60,7 @@ type Amount = json.Number
 
 // AnyLicense defines model for AnyLicense.
 type AnyLicense struct {
+	AddOn            bool                     `json:"add_on,omitzero"`
 	Available        int64                    `json:"available,omitzero"`
 	Borrowed         int64                    `json:"borrowed,omitzero"`
 	CommitInUse      int64                    `json:"commit_in_use,omitzero"`
@@ -286,6 +287,9 @@ type GeneratedLicense struct {
 	Status           LicenseStatus `json:"status"`
 }
 
+// GraceEndsAt defines model for GraceEndsAt.
+type GraceEndsAt = string
+
 // Group defines model for Group.
 type Group struct {
 	CommitIndex int64     `json:"commit_index"`
@@ -422,11 +426,22 @@ type KeyStatus = string
 // Layer defines model for Layer.
 type Layer = string
 
+// LeasePart defines model for LeasePart.
+type LeasePart struct {
+	Count        int64 `json:"count"`
+	LicenseID    ID    `json:"license_id"`
+	OverageCount int64 `json:"overage_count"`
+}
+
+// LeaseParts defines model for LeaseParts.
+type LeaseParts = []LeasePart
+
 // LeaseType defines model for LeaseType.
 type LeaseType = string
 
 // License defines model for License.
 type License struct {
+	AddOn         bool          `json:"add_on,omitzero"`
 	Available     int64         `json:"available"`
 	Borrowed      int64         `json:"borrowed,omitzero"`
 	CommitInUse   int64         `json:"commit_in_use"`
@@ -453,6 +468,7 @@ type License struct {
 
 // LicenseChange defines model for LicenseChange.
 type LicenseChange struct {
+	AddOn       *bool                    `json:"add_on,omitzero"`
 	Contract    LicenseChangeContract    `json:"contract,omitzero"`
 	Entitlement LicenseChangeEntitlement `json:"entitlement,omitzero"`
 	Product     LicenseChangeProduct     `json:"product,omitzero"`
@@ -487,6 +503,9 @@ type LicenseChangePricing struct {
 type LicenseChangeProduct struct {
 	Version *string `json:"version,omitzero"`
 }
+
+// LicenseEndsAt defines model for LicenseEndsAt.
+type LicenseEndsAt = string
 
 // LicensePage defines model for LicensePage.
 type LicensePage struct {
@@ -609,6 +628,7 @@ type NewGroup struct {
 
 // NewLicense defines model for NewLicense.
 type NewLicense struct {
+	AddOn            *bool                 `json:"add_on,omitzero"`
 	AutoProvision    *bool                 `json:"auto_provision,omitzero"`
 	Contract         NewLicenseContract    `json:"contract"`
 	CRMOpportunityID OpportunityID         `json:"crm_opportunity_id"`
@@ -736,14 +756,15 @@ type NewSeatGroup struct {
 
 // NewSeatRule defines model for NewSeatRule.
 type NewSeatRule struct {
-	Group   *string             `json:"group,omitzero"`
-	Host    *string             `json:"host,omitzero"`
-	KeyID   *string             `json:"key_id,omitzero"`
-	Level   *int64              `json:"level,omitzero"`
-	Per     OptionalSeatRulePer `json:"per,omitzero"`
-	Project *string             `json:"project,omitzero"`
-	Seats   *int64              `json:"seats,omitzero"`
-	User    *string             `json:"user,omitzero"`
+	Group     *string             `json:"group,omitzero"`
+	Host      *string             `json:"host,omitzero"`
+	KeyID     *string             `json:"key_id,omitzero"`
+	Level     *int64              `json:"level,omitzero"`
+	Overrides *bool               `json:"overrides,omitzero"`
+	Per       OptionalSeatRulePer `json:"per,omitzero"`
+	Project   *string             `json:"project,omitzero"`
+	Seats     *int64              `json:"seats,omitzero"`
+	User      *string             `json:"user,omitzero"`
 }
 
 // NewSeatRules defines model for NewSeatRules.
@@ -760,11 +781,13 @@ type NewSeatRules struct {
 
 // NewSeatTerms defines model for NewSeatTerms.
 type NewSeatTerms struct {
-	LingerSeconds       *int64            `json:"linger_seconds,omitzero"`
-	MaxBorrowDays       *int64            `json:"max_borrow_days,omitzero"`
-	NamedUserChangeDays *int64            `json:"named_user_change_days,omitzero"`
-	NamedUsers          *int64            `json:"named_users,omitzero"`
-	Share               OptionalSeatShare `json:"share,omitzero"`
+	ExpiryGraceSeconds     *int64            `json:"expiry_grace_seconds,omitzero"`
+	LingerSeconds          *int64            `json:"linger_seconds,omitzero"`
+	MaxBorrowDays          *int64            `json:"max_borrow_days,omitzero"`
+	NamedUserChangeDays    *int64            `json:"named_user_change_days,omitzero"`
+	NamedUsers             *int64            `json:"named_users,omitzero"`
+	RevocationGraceSeconds *int64            `json:"revocation_grace_seconds,omitzero"`
+	Share                  OptionalSeatShare `json:"share,omitzero"`
 }
 
 // NewTenant defines model for NewTenant.
@@ -932,6 +955,7 @@ type OutboxGroup struct {
 type Overage struct {
 	At        *string `json:"at"`
 	Currency  string  `json:"currency"`
+	KeptUses  int64   `json:"kept_uses,omitzero"`
 	KeyID     string  `json:"key_id"`
 	LeaseID   string  `json:"lease_id"`
 	LicenseID string  `json:"license_id"`
@@ -1265,14 +1289,15 @@ type SeatGroupPage struct {
 
 // SeatRule defines model for SeatRule.
 type SeatRule struct {
-	Group   string      `json:"group,omitzero"`
-	Host    string      `json:"host,omitzero"`
-	KeyID   string      `json:"key_id,omitzero"`
-	Level   *int64      `json:"level,omitzero"`
-	Per     SeatRulePer `json:"per,omitzero"`
-	Project string      `json:"project,omitzero"`
-	Seats   *int64      `json:"seats,omitzero"`
-	User    string      `json:"user,omitzero"`
+	Group     string      `json:"group,omitzero"`
+	Host      string      `json:"host,omitzero"`
+	KeyID     string      `json:"key_id,omitzero"`
+	Level     *int64      `json:"level,omitzero"`
+	Overrides bool        `json:"overrides,omitzero"`
+	Per       SeatRulePer `json:"per,omitzero"`
+	Project   string      `json:"project,omitzero"`
+	Seats     *int64      `json:"seats,omitzero"`
+	User      string      `json:"user,omitzero"`
 }
 
 // SeatRulePer defines model for SeatRulePer.
@@ -1301,11 +1326,13 @@ type SeatShare = string
 
 // SeatTerms defines model for SeatTerms.
 type SeatTerms struct {
-	LingerSeconds       int64     `json:"linger_seconds"`
-	MaxBorrowDays       int64     `json:"max_borrow_days"`
-	NamedUserChangeDays int64     `json:"named_user_change_days"`
-	NamedUsers          int64     `json:"named_users"`
-	Share               SeatShare `json:"share"`
+	ExpiryGraceSeconds     int64     `json:"expiry_grace_seconds,omitzero"`
+	LingerSeconds          int64     `json:"linger_seconds"`
+	MaxBorrowDays          int64     `json:"max_borrow_days"`
+	NamedUserChangeDays    int64     `json:"named_user_change_days"`
+	NamedUsers             int64     `json:"named_users"`
+	RevocationGraceSeconds int64     `json:"revocation_grace_seconds,omitzero"`
+	Share                  SeatShare `json:"share"`
 }
 
 // Seats defines model for Seats.
@@ -1329,6 +1356,9 @@ type Settings struct {
 	Vendors        TenantSettingsVendors        `json:"vendors,omitzero"`
 	WhiteLabel     VendorSettingsWhiteLabel     `json:"white_label,omitzero"`
 }
+
+// Shortened defines model for Shortened.
+type Shortened = bool
 
 // SigningKey defines model for SigningKey.
 type SigningKey struct {
@@ -1388,21 +1418,25 @@ type TenantChange struct {
 
 // TenantLease defines model for TenantLease.
 type TenantLease struct {
-	Borrowed     bool      `json:"borrowed,omitzero"`
-	Count        int64     `json:"count"`
-	ExpiresAt    *string   `json:"expires_at"`
-	Fingerprint  string    `json:"fingerprint"`
-	Hostname     string    `json:"hostname"`
-	IssuedAt     *string   `json:"issued_at"`
-	KeyID        string    `json:"key_id"`
-	LeaseID      string    `json:"lease_id"`
-	LicenseID    string    `json:"license_id"`
-	OverageCount int64     `json:"overage_count"`
-	ProductID    string    `json:"product_id"`
-	SharedCount  int64     `json:"shared_count,omitzero"`
-	Type         LeaseType `json:"type"`
-	User         string    `json:"user"`
-	VendorID     string    `json:"vendor_id"`
+	Borrowed      bool          `json:"borrowed,omitzero"`
+	Count         int64         `json:"count"`
+	ExpiresAt     *string       `json:"expires_at"`
+	Fingerprint   string        `json:"fingerprint"`
+	GraceEndsAt   GraceEndsAt   `json:"grace_ends_at,omitzero"`
+	Hostname      string        `json:"hostname"`
+	IssuedAt      *string       `json:"issued_at"`
+	KeyID         string        `json:"key_id"`
+	LeaseID       string        `json:"lease_id"`
+	LicenseEndsAt LicenseEndsAt `json:"license_ends_at,omitzero"`
+	LicenseID     string        `json:"license_id"`
+	OverageCount  int64         `json:"overage_count"`
+	Parts         LeaseParts    `json:"parts,omitzero"`
+	ProductID     string        `json:"product_id"`
+	SharedCount   int64         `json:"shared_count,omitzero"`
+	Shortened     Shortened     `json:"shortened,omitzero"`
+	Type          LeaseType     `json:"type"`
+	User          string        `json:"user"`
+	VendorID      string        `json:"vendor_id"`
 }
 
 // TenantLeasePage defines model for TenantLeasePage.
@@ -1476,8 +1510,10 @@ type TenantSettingsChangeFingerprints struct {
 
 // TenantSettingsChangeOverage defines model for TenantSettingsChangeOverage.
 type TenantSettingsChangeOverage struct {
-	Caps []NewOverageCap `json:"caps,omitzero"`
-	Deny *bool           `json:"deny,omitzero"`
+	Caps          []NewOverageCap `json:"caps,omitzero"`
+	Deny          *bool           `json:"deny,omitzero"`
+	DenyWaiting   *bool           `json:"deny_waiting,omitzero"`
+	DenyWhileKept *bool           `json:"deny_while_kept,omitzero"`
 }
 
 // TenantSettingsChangeVendors defines model for TenantSettingsChangeVendors.
@@ -1493,8 +1529,10 @@ type TenantSettingsFingerprints struct {
 
 // TenantSettingsOverage defines model for TenantSettingsOverage.
 type TenantSettingsOverage struct {
-	Caps []OverageCap `json:"caps"`
-	Deny bool         `json:"deny"`
+	Caps          []OverageCap `json:"caps"`
+	Deny          bool         `json:"deny"`
+	DenyWaiting   bool         `json:"deny_waiting"`
+	DenyWhileKept bool         `json:"deny_while_kept"`
 }
 
 // TenantSettingsVendors defines model for TenantSettingsVendors.
@@ -1625,6 +1663,7 @@ type VendorID = string
 
 // VendorLicense defines model for VendorLicense.
 type VendorLicense struct {
+	AddOn            bool                     `json:"add_on,omitzero"`
 	Contract         VendorLicenseContract    `json:"contract"`
 	CreatedAt        *string                  `json:"created_at"`
 	CRMOpportunityID OpportunityID            `json:"crm_opportunity_id"`
@@ -1716,6 +1755,7 @@ type WaitReason = string
 
 // WaitingLicense defines model for WaitingLicense.
 type WaitingLicense struct {
+	AddOn       bool                     `json:"add_on,omitzero"`
 	Contract    VendorLicenseContract    `json:"contract"`
 	Entitlement VendorLicenseEntitlement `json:"entitlement"`
 	LicenseID   ID                       `json:"license_id"`

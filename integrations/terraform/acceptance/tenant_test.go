@@ -89,7 +89,7 @@ func TestRules(t *testing.T) {
 	require.Equal(t, "overage_declined", tenant.checkout(tenant.appKey, "sim"))
 
 	w.destroy()
-	tenant.get("/settings").has(t, "overage", `{"caps":[],"deny":false}`, "vendors", `{"accept_domains":[],"defaults":{}}`)
+	tenant.get("/settings").has(t, "overage", `{"caps":[],"deny":false,"deny_waiting":false,"deny_while_kept":false}`, "vendors", `{"accept_domains":[],"defaults":{}}`)
 }
 
 func TestAcceptedVendor(t *testing.T) {

@@ -105,12 +105,15 @@ func TestLicenseIsNotRevokedInVain(t *testing.T) {
 	w.fails("apply -auto-approve -replace=cloudlicenses_license.l", "give a new crm_opportunity_id")
 	w.write("%s", newTerms(tenant, terms{"currency": "USD"}))
 	w.fails("apply -auto-approve", `currency of a license can't change from "EUR" to "USD"`)
+	w.write("%s", newTerms(tenant, terms{"add_on": true}))
+	w.fails("plan", "add_on of a license can't change from false to true")
 	vendor.get(first).has(t, "status", "suspended")
 
-	second := newTerms(tenant, terms{"currency": "USD", "crm_opportunity_id": "second", "end_date": "9999-12-31"})
+	second := newTerms(tenant, terms{"currency": "USD", "add_on": true, "crm_opportunity_id": "second", "end_date": "9999-12-31"})
 	w.write("%s", second)
 	w.apply(actions{"license.l": "replace"})
 	vendor.get(first).has(t, "status", "revoked")
+	vendor.get("/licenses/"+w.state("license.l").text("id")).has(t, "add_on", "true")
 
 	w.write("%s", newTerms(tenant, nil))
 	w.fails("apply -auto-approve", "was revoked, which is for good")

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/hashicorp/terraform-plugin-framework-validators/int64validator"
+	"github.com/hashicorp/terraform-plugin-framework/attr"
 	"github.com/hashicorp/terraform-plugin-framework/resource"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema"
 	"github.com/hashicorp/terraform-plugin-framework/schema/validator"
@@ -25,6 +26,7 @@ type licenseModel struct {
 	ProductID      types.String `tfsdk:"product_id"`
 	ProductName    types.String `tfsdk:"product_name"`
 	Version        types.String `tfsdk:"version"`
+	AddOn          types.Bool   `tfsdk:"add_on"`
 	Total          types.Int64  `tfsdk:"total_licenses"`
 	Commit         types.Int64  `tfsdk:"commit_qty"`
 	MaxOverage     types.Int64  `tfsdk:"max_overage"`
@@ -64,6 +66,7 @@ func newLicense() resource.Resource {
 			"product_id":         replacing(required("The product's ID.", isID)),
 			"product_name":       productName,
 			"version":            optional("The range of application versions that the license covers, such as `>=8.0.0`. Default: any."),
+			"add_on":             flag("Whether the license may overlap others of the product, and adds its seats to theirs."+fixed, false),
 			"total_licenses":     seats("The most seats in use at a time: from `commit_qty` to `commit_qty + max_overage`."),
 			"commit_qty":         seats("The seats that the monthly fee covers."),
 			"max_overage":        seats("The seats beyond those, which are paid by use."),
@@ -120,8 +123,9 @@ func planLicense(ctx context.Context, api *client.Client, c change[licenseModel]
 	}
 	for _, fixed := range []struct {
 		name     string
-		was, now types.String
+		was, now attr.Value
 	}{
+		{"add_on", types.BoolValue(old.AddOn.ValueBool()), m.AddOn}, // null in the state of an earlier release
 		{"crm_account_id", spelled(m.CRMAccount, old.CRMAccount.ValueString(), normalCRMID), m.CRMAccount},
 		{"tenant_id", old.TenantID, m.TenantID}, {"currency", old.Currency, m.Currency},
 		{"customer_name", old.CustomerName, m.CustomerName}, {"product_name", old.ProductName, m.ProductName},

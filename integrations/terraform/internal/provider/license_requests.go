@@ -57,7 +57,7 @@ func (m *licenseModel) end() string { return cmp.Or(m.EndDate.ValueString(), end
 
 func (m *licenseModel) request() mgmt.NewLicense {
 	return mgmt.NewLicense{
-		CRMOpportunityID: m.Opportunity.ValueString(), AutoProvision: new(m.AutoProvision.ValueBool()),
+		CRMOpportunityID: m.Opportunity.ValueString(), AutoProvision: new(m.AutoProvision.ValueBool()), AddOn: changed(false, m.AddOn.ValueBool()),
 		Product: mgmt.NewLicenseProduct{ID: m.ProductID.ValueString(), Name: new(m.ProductName.ValueString()), Version: m.Version.ValueStringPointer()},
 		Customer: mgmt.NewLicenseCustomer{
 			CRMAccountID: m.CRMAccount.ValueString(), Name: m.CustomerName.ValueString(),
@@ -117,6 +117,7 @@ func readLicense(ctx context.Context, api *client.Client, m *licenseModel) error
 	}
 	seats, prices, contract := &l.Entitlement, &l.Entitlement.Pricing, &l.Contract
 	m.Opportunity, m.CRMAccount = spelled(m.Opportunity, l.CRMOpportunityID, normalCRMID), spelled(m.CRMAccount, l.Customer.CRMAccountID, normalCRMID)
+	m.AddOn = types.BoolValue(l.AddOn)
 	m.CustomerName, m.TenantID = types.StringValue(l.Customer.Name), types.StringValue(l.Customer.TenantID)
 	m.ProductID, m.ProductName, m.Version = types.StringValue(l.Product.ID), types.StringValue(l.Product.Name), textOrNull(mgmt.Value(l.Product.Version))
 	m.Total, m.Commit, m.MaxOverage = types.Int64Value(seats.TotalLicenses), types.Int64Value(seats.CommitQty), types.Int64Value(seats.MaxOverage)

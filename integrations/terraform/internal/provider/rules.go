@@ -33,9 +33,11 @@ func patchSettings(ctx context.Context, api *client.Client, change mgmt.TenantSe
 }
 
 type overageModel struct {
-	ID   types.String `tfsdk:"id"`
-	Deny types.Bool   `tfsdk:"deny"`
-	Caps types.Set    `tfsdk:"caps"`
+	ID          types.String `tfsdk:"id"`
+	Deny        types.Bool   `tfsdk:"deny"`
+	DenyWaiting types.Bool   `tfsdk:"deny_waiting"`
+	DenyKept    types.Bool   `tfsdk:"deny_while_kept"`
+	Caps        types.Set    `tfsdk:"caps"`
 }
 
 var capTypes = map[string]attr.Type{
@@ -54,8 +56,10 @@ func newOverageRules() resource.Resource {
 			return putOverage(ctx, api, &overageModel{})
 		},
 		attributes: map[string]schema.Attribute{
-			"id":   stable("Always `default`."),
-			"deny": flag("Whether every checkout that needs an overage seat is refused.", false),
+			"id":              stable("Always `default`."),
+			"deny":            flag("Whether every checkout that needs an overage seat is refused.", false),
+			"deny_waiting":    flag("Whether checkouts that wait get no overage seats.", false),
+			"deny_while_kept": flag("Whether overage is refused while committed seats are reserved, linger or are offered to a ticket.", false),
 			"caps": schema.SetNestedAttribute{
 				Optional: true, Validators: []validator.Set{setvalidator.NoNullValues()},
 				MarkdownDescription: "Caps for each calendar month (UTC). Each names a license or a key, and has `max_uses`, `max_cost` or both.",
@@ -82,7 +86,7 @@ func createOverage(ctx context.Context, api *client.Client, c change[overageMode
 	if err != nil {
 		return err
 	}
-	if s.Overage.Deny || len(s.Overage.Caps) > 0 {
+	if s.Overage.Deny || s.Overage.DenyWaiting || s.Overage.DenyWhileKept || len(s.Overage.Caps) > 0 {
 		return errExists("the tenant has a set of overage rules", singletonID)
 	}
 	return putOverage(ctx, api, c.plan)
@@ -98,7 +102,9 @@ func putOverage(ctx context.Context, api *client.Client, m *overageModel) error 
 			MaxUses: limit["max_uses"].(types.Int64).ValueInt64Pointer(), MaxCost: amountOf(limit["max_cost"].(types.Number)),
 		})
 	}
-	overage := mgmt.TenantSettingsChangeOverage{Deny: new(m.Deny.ValueBool()), Caps: caps}
+	overage := mgmt.TenantSettingsChangeOverage{
+		Deny: new(m.Deny.ValueBool()), DenyWaiting: new(m.DenyWaiting.ValueBool()), DenyWhileKept: new(m.DenyKept.ValueBool()), Caps: caps,
+	}
 	return patchSettings(ctx, api, mgmt.TenantSettingsChange{Overage: overage}, &m.ID)
 }
 
@@ -112,6 +118,7 @@ func readOverage(ctx context.Context, api *client.Client, m *overageModel) error
 		}))
 	}
 	m.ID, m.Deny = types.StringValue(singletonID), types.BoolValue(s.Overage.Deny)
+	m.DenyWaiting, m.DenyKept = types.BoolValue(s.Overage.DenyWaiting), types.BoolValue(s.Overage.DenyWhileKept)
 	if caps != nil || !m.Caps.IsNull() {
 		m.Caps = types.SetValueMust(types.ObjectType{AttrTypes: capTypes}, caps)
 	}
