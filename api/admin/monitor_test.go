@@ -17,6 +17,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/api/edge"
 	"github.com/cloudlicenses/cloudlicenses/api/wire"
+	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
@@ -95,7 +96,7 @@ func TestFailuresAreRememberedApart(t *testing.T) {
 		text, err := node.Server.AnswerNode(question)
 		require.NoError(t, err)
 		var a nodeAnswer
-		require.NoError(t, json.Unmarshal(text, &a))
+		require.NoError(t, cluster.Unmarshal(text, &a))
 		shown := wire.ShowRefused(a.Request)
 		require.Equal(t, fmt.Sprint(id, " 192.0.2.7 ", want), fmt.Sprintf("%s %s %s %d %s", shown.ID, shown.Address, shown.Route, shown.Status, shown.Code))
 		require.WithinDuration(t, time.Now(), a.Request.At, time.Hour)

@@ -114,6 +114,9 @@ func charges(c *shardtest.Trio) []billing.Charge {
 	found, _, err := invoicing.ReadVendorCharges(c.T.Context(), c.Shards[0], core.OperatorVendor, "", month.Days(), shard.ReadOptions{Linearizable: true})
 	require.NoError(c.T, err)
 	require.Len(c.T, found.Charges, 1203)
+	for i := range found.Contracts {
+		found.Contracts[i].MadeMillis = 0 // only the directory knows it
+	}
 	return found.Charges
 }
 
