@@ -53,42 +53,87 @@ func (m *Machine) homes(l *lease) (homes []*supply) {
 }
 
 // rehome lets a lease pass from licenses that have ended to those in force, if these have room for it; its seats
-// count against the pool either way. Then it turns seats beyond the commitment into overage.
+// count against the pool either way. Then its seats get the types that their licenses have.
 func (m *Machine) rehome(l *lease) {
 	p := l.pool
-	if len(p.force) == 0 || !p.pooled {
-		return
-	}
-	if l.stranded() {
-		homes := m.homes(l)
-		kept := slices.DeleteFunc(slices.Clone(l.stakes()), func(s stake) bool { return !p.tenant.supply(s.License).serving })
-		stays := sumOfStakes(kept)
-		moving := core.Pool{Commit: int64(l.commit) - stays.Commit, Overage: int64(l.overage) - stays.Overage}
-		stakes, left := m.state.spread(homes, moving, func(lic *supply) core.Pool { return lic.roomBeside(lic.seats) })
-		if len(homes) == 0 || left.InUse() > 0 {
-			return
+	if !l.supply.serving || l.extra != nil && (l.extra.Stakes != nil || l.extra.Stranded) {
+		m.passToHeirs(l)
+		stranded := l.stranded() && !m.passOn(l)
+		if stranded != (l.extra != nil && l.extra.Stranded) {
+			l.untrack()
+			l.extras().Stranded = stranded
+			l.track()
+			m.state.touchLease(l)
 		}
-		if stakes = joined(kept, stakes...); len(stakes) == 0 {
-			stakes = []stake{{License: homes[0].number}}
-		}
-		m.restake(l, stakes)
-		m.nameFor(l)
 	}
-	if p.seats.Commit > p.limit.CommitQty && p.timed() && !l.borrowed() && !p.tenant.rules.DenyOverage {
-		m.demote(l)
+	if p.timed() {
+		m.retype(l)
 	}
 }
 
-// demote turns committed seats that a lease has beyond the commitment into overage, as far as their licenses have any.
-func (m *Machine) demote(l *lease) {
-	p, stakes := l.pool, slices.Clone(l.stakes())
-	beyond := p.seats.Commit - p.limit.CommitQty
+// passOn gives a stranded lease seats of licenses in force, and reports whether they had room. A borrowed one takes
+// only committed seats, or another lease would have to pay for it.
+func (m *Machine) passOn(l *lease) bool {
+	t := l.pool.tenant
+	if len(l.pool.force) == 0 {
+		return false
+	}
+	homes := m.homes(l)
+	kept := slices.DeleteFunc(slices.Clone(l.stakes()), func(s stake) bool { return !t.supply(s.License).serving })
+	stakes, left := m.state.spread(homes, plus(sumOfStakes(l.stakes()), sumOfStakes(kept), -1), func(lic *supply) core.Pool {
+		room := lic.roomBeside(lic.seats)
+		if l.borrowed() {
+			room.Overage = 0
+		}
+		return room
+	})
+	if len(homes) == 0 || left.InUse() > 0 {
+		return false
+	}
+	if stakes = joined(kept, stakes...); len(stakes) == 0 {
+		stakes = []stake{{License: homes[0].number}}
+	}
+	m.restake(l, stakes)
+	m.nameFor(l)
+	return true
+}
+
+// rehomeStranded gives seats that have come free to the oldest stranded leases, and reports whether it is done. Those that
+// it leaves out try at their heartbeats.
+func (m *Machine) rehomeStranded(p *pool) (done bool) {
+	st := p.seating
+	room := func(l *supply) bool { return l.seats.InUse() < l.Total }
+	for missed := 0; missed < min(mostMisses, len(st.stranded)) && slices.ContainsFunc(p.force, room); {
+		if m.effort <= 0 {
+			return false
+		}
+		l := st.stranded[missed]
+		if m.rehome(l); l.extra.Stranded {
+			missed++
+		} else {
+			m.effort -= changeCost + st.rules.cost(p.tenant)
+		}
+	}
+	return true
+}
+
+// retype changes the type of the seats that a lease has beyond what their license has of it, as far as the license has room
+// for the other. Nobody is made to pay for a borrowed seat, or whose tenant denies overage.
+func (m *Machine) retype(l *lease) {
+	p, changed := l.pool, false
+	stakes := slices.Clone(l.stakes())
 	for i := range stakes {
 		s, lic := &stakes[i], p.tenant.supply(stakes[i].License)
-		n := max(0, min(beyond, s.Commit, lic.seats.Commit-lic.CommitQty, lic.entitlement().OverageCapacity()-lic.seats.Overage))
-		s.Commit, s.Overage, beyond = s.Commit-n, s.Overage+n, beyond-n
+		commit, overage := lic.CommitQty-lic.seats.Commit, lic.entitlement().OverageCapacity()-lic.seats.Overage // room
+		n := -max(0, min(s.Overage, -overage, commit))
+		if !l.borrowed() && !p.tenant.rules.DenyOverage {
+			n += max(0, min(s.Commit, -commit, overage))
+		}
+		if n != 0 && lic.serving {
+			s.Commit, s.Overage, changed = s.Commit-n, s.Overage+n, true
+		}
 	}
-	if slices.Equal(stakes, l.stakes()) {
+	if !changed {
 		return
 	}
 	if until := l.issued + int64(p.Metering.FreeMinutes)*60_000; l.overage == 0 && until > m.state.clock {
@@ -117,13 +162,16 @@ func (m *Machine) promote(p *pool) (done bool) {
 				missed++
 				continue
 			}
+			if m.effort <= 0 {
+				return false
+			}
 			if kept == nil {
 				kept = m.aheadOf(p, math.MinInt64)
 			}
 			if !m.improve(l, kept) {
 				missed++
-			} else if m.effort -= changeCost + st.rules.cost(p.tenant); m.effort <= 0 {
-				return false
+			} else {
+				m.effort -= 2*changeCost + st.rules.cost(p.tenant)
 			}
 		}
 	}
@@ -140,7 +188,8 @@ func (m *Machine) mayImprove(l *lease, of *supply) bool {
 
 // improve gives a lease better seats for its overage if it can have any, and reports whether it did.
 func (m *Machine) improve(l *lease, kept *ahead) bool {
-	p, s, homes := l.pool, m.state, m.homes(l)
+	p, s, user := l.pool, m.state, l.asker().user
+	homes := slices.DeleteFunc(m.homes(l), func(lic *supply) bool { return lic != l.supply && lic.wouldName(user) })
 	if len(homes) == 0 || p.Recounting || l.stranded() {
 		return false
 	}
@@ -156,6 +205,5 @@ func (m *Machine) improve(l *lease, kept *ahead) bool {
 		return false
 	}
 	m.restake(l, joined(committed, append(better, stake{overage[0].License, left.Commit, left.Overage})...))
-	m.nameFor(l)
 	return true
 }

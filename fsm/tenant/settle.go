@@ -26,7 +26,7 @@ func (m *Machine) stir(p *pool) {
 		m.watched = append(m.watched, p)
 	}
 	st := p.seating
-	if !p.stirred && (p.Work != workNone || p.timed() || st != nil && len(st.waiting)+len(st.freed) > 0) {
+	if !p.stirred && (p.Work != workNone || p.timed() || st != nil && len(st.waiting)+len(st.freed)+len(st.stranded) > 0) {
 		p.stirred = true
 		m.stirred = append(m.stirred, p)
 	}
@@ -49,12 +49,14 @@ func (m *Machine) settleStirred() {
 // who is committed, and what the meters count.
 func (m *Machine) settle(p *pool) {
 	if p.boundary <= m.state.clock {
+		m.endBorrowings(p)
 		m.resupply(p)
 	}
 	m.reviewHolders(p)
 	if p.seating != nil {
+		done := p.Work != workNone || m.rehomeStranded(p)
 		m.passFreed(p)
-		if done := p.Recounting || m.serve(p) && m.promote(p); !done && p.Work == workNone {
+		if done = done && (p.Recounting || m.serve(p) && m.promote(p)); !done && p.Work == workNone {
 			p.Work = workOffers
 		}
 		m.balanceMeters(p)
@@ -109,7 +111,9 @@ func (m *Machine) resupply(p *pool) {
 
 // unsettle has all leases and holds of a pool reviewed.
 func (m *Machine) unsettle(p *pool) {
-	p.Work, p.Cursor = workLeases, 0
+	if p.Work, p.Cursor = workLeases, 0; p.leftToHeirs() {
+		p.Work = workHeirs
+	}
 	if len(p.leases) == 0 && (p.seating == nil || len(p.seating.holds) == 0) {
 		p.Work, p.Recounting = workNone, false
 	}
@@ -125,9 +129,14 @@ func (m *Machine) reviewHolders(p *pool) {
 		return
 	}
 	cost := changeCost + p.rules().cost(p.tenant)
-	if p.Work == workLeases {
+	for ; p.Work < workHolds; p.Work, p.Cursor = p.Work+1, 0 {
 		for l := range m.leasesAfter(p, p.Cursor) {
-			if p.Cursor = l.id; l.pool == p {
+			switch p.Cursor = l.id; {
+			case l.pool != p:
+			case p.Work == workHeirs:
+				m.passToHeirs(l)
+				m.effort -= changeCost
+			default:
 				m.reviewLease(l)
 				m.effort -= cost
 			}
@@ -135,7 +144,6 @@ func (m *Machine) reviewHolders(p *pool) {
 				return
 			}
 		}
-		p.Work, p.Cursor = workHolds, 0
 	}
 	for st := p.seating; p.Work == workHolds && st != nil; {
 		at, _ := slices.BinarySearchFunc(st.holds, p.Cursor+1, func(h *hold, n uint64) int { return cmp.Compare(h.number, n) })
@@ -181,11 +189,20 @@ func (m *Machine) reviewLease(l *lease) {
 		m.retrack(l)
 	}
 	if p.timed() && l.overage > 0 {
-		m.meterLease(l, m.state.clock)
+		if m.meterLease(l, m.state.clock); l.extra.Person != "" { // its license may not have been in force
+			m.topUpPerson(p.seating.meters[l.extra.Person], l, m.state.clock)
+		}
 	}
 }
 
 func (m *Machine) reviewHold(p *pool, h *hold) {
+	if !h.waits() {
+		if stakes, changed := p.tenant.inherited(h.stakes()); changed {
+			h.untrack()
+			h.assign(stakes)
+			m.keepHold(h)
+		}
+	}
 	switch {
 	case h.waits():
 		h.untrack()
