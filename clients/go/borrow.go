@@ -20,9 +20,9 @@ const (
 // reason, such as ErrTokenExpired.
 var ErrNotBorrowed = errors.New("no seat is borrowed")
 
-// Borrow takes committed seats for use without a network, for d or until the license ends, and saves their
-// proof in Options.LeaseDir. They need no heartbeats, outlast this process, and are found by Borrowed. It needs
-// Options.Fingerprint, and the vendor's leave (ErrBorrowNotAllowed).
+// Borrow takes committed seats for use without a network, for d or until the licenses end (see Shortened), and
+// saves their proof in Options.LeaseDir. They need no heartbeats, outlast this process, and are found by Borrowed.
+// It needs Options.Fingerprint, and the vendor's leave (ErrBorrowNotAllowed).
 //
 // If the product is borrowed already, that seat is extended, whatever else the request says. One that was
 // borrowed with another fingerprint is returned first. So is one whose grant was never heard of, which is why
@@ -100,7 +100,7 @@ func (c *Client) takeLoan(ctx context.Context, file loanFile, productID string, 
 		}
 		return err
 	}
-	taken := &loan{ProductID: productID, LeaseID: g.LeaseID, ExpiresAt: g.ExpiresAt, Token: g.Token, Keys: keys}
+	taken := &loan{ProductID: productID, LeaseID: g.LeaseID, ExpiresAt: g.ExpiresAt, Token: g.Token, Keys: keys, Shortened: g.Shortened, End: g.licenseEnd()}
 	if err := c.saveLoan(file, taken); err != nil {
 		// A seat that can't be proved is of no use here, and its token is nowhere.
 		if _, failed := c.Return(ctx, g.LeaseID); failed == nil {
@@ -122,7 +122,10 @@ func (c *Client) extendLoan(ctx context.Context, file loanFile, old *loan, d tim
 	} else if err != nil {
 		return err
 	}
-	return c.saveLoan(file, &loan{ProductID: old.ProductID, LeaseID: old.LeaseID, ExpiresAt: beat.ExpiresAt, Token: beat.Token, Keys: keys})
+	return c.saveLoan(file, &loan{
+		ProductID: old.ProductID, LeaseID: old.LeaseID, ExpiresAt: beat.ExpiresAt, Token: beat.Token, Keys: keys,
+		Shortened: beat.Shortened, End: beat.licenseEnd(),
+	})
 }
 
 // ended reports whether a refusal means that a borrowed seat is over. That the server doesn't know it before

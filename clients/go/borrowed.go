@@ -34,6 +34,8 @@ type BorrowedSeat struct {
 	expiresAt time.Time
 	latest    time.Time // that was known at that check
 	checked   time.Time // by the monotonic clock
+	shortened bool
+	end       LicenseEnd
 }
 
 // Borrowed returns the borrowed seat of a product, without a network. It verifies the token's signature,
@@ -97,6 +99,7 @@ func (s *BorrowedSeat) check() (*Claims, error) {
 		return nil, fmt.Errorf("%w: %w", ErrNotBorrowed, err)
 	}
 	s.token, s.expiresAt, s.latest, s.checked = l.Token, claims.ExpiresAt, latestOf(c.now(), l.Seen, claims.IssuedAt), time.Now()
+	s.shortened, s.end = l.Shortened, l.End
 	return claims, nil
 }
 
@@ -151,6 +154,21 @@ func (s *BorrowedSeat) ExpiresAt() time.Time {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.expiresAt
+}
+
+// Shortened reports whether the seat ends earlier than Borrow or Extend last asked for, since no license lends
+// it for so long.
+func (s *BorrowedSeat) Shortened() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.shortened
+}
+
+// LicenseEnd returns what the server said of the end of the seat's licenses when it was last borrowed or extended.
+func (s *BorrowedSeat) LicenseEnd() LicenseEnd {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.end
 }
 
 // Remaining counts down to ExpiresAt; setting the clock back does not add to it. It is 0 if any call or

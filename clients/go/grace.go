@@ -98,6 +98,7 @@ func (l *Lease) askAgain(ctx context.Context, again operation) (replayed bool, e
 		l.client.notes.remove(l.id)
 	}
 	l.id, l.token, l.expiresAt = g.LeaseID, g.Token, g.ExpiresAt
+	l.noteEnd(g.licenseEnd())
 	if !got.replayed {
 		l.lapsesAt = asked.Add(l.ttl)
 		l.lapsesWall = l.lapsesAt.Round(0)

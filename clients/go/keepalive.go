@@ -1,6 +1,7 @@
 package licenseclient
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -38,8 +39,9 @@ func (l *Lease) Token() string {
 
 // Lost is closed when the lease has ended without being returned: either the server said so,
 // or no heartbeat of KeepAlive succeeded within the TTL and Options.Grace, counted from when the
-// last successful one was sent. Stop using the product then. A machine that was asleep notices when
-// it wakes up. Return does not close Lost if it succeeds.
+// last successful one was sent. Options.Grace doesn't count once the server has said that the license is
+// over. Stop using the product then. A machine that was asleep notices when it wakes up.
+// Return does not close Lost if it succeeds.
 func (l *Lease) Lost() <-chan struct{} {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -53,9 +55,9 @@ func (l *Lease) lostLocked() chan struct{} {
 	return l.lost
 }
 
-// Err returns why the lease was lost. It wraps ErrLeaseLapsed, or matches ErrLeaseExpired,
-// ErrLeaseReleased or ErrLeaseNotFound, or is the refusal of its replacement (Options.Grace). It is
-// nil until Lost is closed.
+// Err returns why the lease was lost. It wraps ErrLeaseLapsed and what kept the heartbeats from
+// succeeding, such as ErrLicenseNotActive; or matches ErrLeaseExpired, ErrLeaseReleased or
+// ErrLeaseNotFound; or is the refusal of its replacement (Options.Grace). It is nil until Lost is closed.
 func (l *Lease) Err() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -93,6 +95,7 @@ func (l *Lease) extend(ctx context.Context, body leaseBody) error {
 	if beat.Token != "" {
 		l.token = beat.Token
 	}
+	l.noteEnd(beat.licenseEnd())
 	return nil
 }
 
@@ -123,9 +126,10 @@ func (l *Lease) beat(ctx context.Context, cancel context.CancelFunc, stopped cha
 	}()
 	wait := l.untilFirstBeat()
 	var slept time.Duration // the sleep that a heartbeat has already been sent for
+	var refused error       // the server's last word since the lease was extended
 	for l.rest(ctx, wait, slept) {
 		slept = l.slept()
-		lapsesAt := l.lapses().Add(l.client.options.Grace)
+		lapsesAt := l.lostAt(refused)
 		limit := time.Now().Add(l.client.options.Timeout)
 		if lapsesAt.Before(limit) {
 			limit = lapsesAt
@@ -136,20 +140,35 @@ func (l *Lease) beat(ctx context.Context, cancel context.CancelFunc, stopped cha
 		if l.replaceable(err) && ctx.Err() == nil {
 			err = l.replace(ctx, limit)
 		}
-		left := time.Until(l.lapses().Add(l.client.options.Grace)) - l.slept()
+		if refusal, ok := errors.AsType[*Error](err); err == nil || ok && refusal.Code != "" && !refusal.Retryable {
+			refused = err
+		}
+		left := time.Until(l.lostAt(refused)) - l.slept()
 		switch {
 		case err == nil:
 			wait, slept = l.client.gather.untilBeat(spread(l.HeartbeatInterval), l.HeartbeatInterval), 0
 		case ctx.Err() != nil, l.Err() != nil:
 			return
 		case left <= 0:
-			l.lose(fmt.Errorf("%w: %w", ErrLeaseLapsed, err))
+			l.lose(fmt.Errorf("%w: %w", ErrLeaseLapsed, cmp.Or(refused, err))) // the last try may have had no time
 			return
+		case errors.Is(err, ErrLicenseNotActive):
+			// Only a renewal helps, and the server records every refusal.
+			wait = min(spread(l.HeartbeatInterval/4), left)
 		default:
 			// Half of the remaining time leaves room for more tries, ever closer together.
 			wait = min(jitter(min(l.HeartbeatInterval/2, longestBeatPause)), left/2+time.Millisecond)
 		}
 	}
+}
+
+// lostAt returns when the lease is lost unless it is extended. Options.Grace is for a server that is away, not for
+// a license that is over.
+func (l *Lease) lostAt(refused error) time.Time {
+	if errors.Is(refused, ErrLicenseNotActive) {
+		return l.lapses()
+	}
+	return l.lapses().Add(l.client.options.Grace)
 }
 
 // untilFirstBeat returns the pause before KeepAlive's first heartbeat. It is 0 for a replayed

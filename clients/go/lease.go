@@ -65,6 +65,13 @@ type CheckoutRequest struct {
 	AllowOverage bool
 }
 
+// LeasePart is the seats that a lease has of one license.
+type LeasePart struct {
+	LicenseID    string `json:"license_id"`
+	Count        int    `json:"count"`
+	OverageCount int    `json:"overage_count"` // part of Count
+}
+
 // grant is the wire form of a granted checkout.
 type grant struct {
 	LeaseID          string    `json:"lease_id"`
@@ -79,6 +86,12 @@ type grant struct {
 	ExpiresAt        time.Time `json:"expires_at"`
 	HeartbeatSeconds float64   `json:"heartbeat_seconds"`
 	Token            string    `json:"token"`
+
+	LicenseEndsAt time.Time   `json:"license_ends_at,omitzero"`
+	GraceEndsAt   time.Time   `json:"grace_ends_at,omitzero"`
+	Shortened     bool        `json:"shortened,omitempty"`
+	Parts         []LeasePart `json:"parts,omitempty"`
+
 	// Of a replayed grant whose lease has ended since.
 	EndedAt time.Time `json:"ended_at,omitzero"`
 	Reason  string    `json:"reason,omitempty"`
@@ -114,6 +127,14 @@ func (g *grant) set(name string, value jsonValue) bool {
 		return value.fraction(&g.HeartbeatSeconds)
 	case "token":
 		return value.text(&g.Token)
+	case "license_ends_at":
+		return value.moment(&g.LicenseEndsAt)
+	case "grace_ends_at":
+		return value.moment(&g.GraceEndsAt)
+	case "shortened":
+		return value.truth(&g.Shortened)
+	case "parts":
+		return false // rare, and left to encoding/json
 	case "ended_at":
 		return value.moment(&g.EndedAt)
 	case "reason":
@@ -134,6 +155,8 @@ type Lease struct {
 	OverageCount int
 	SharedCount  int       // seats that another lease of the same user or host held already
 	IssuedAt     time.Time // by the server's clock
+	// Parts lists the seats by license, as they were granted; nil if all are of LicenseID.
+	Parts []LeasePart
 	// HeartbeatInterval is how often the server expects a heartbeat: a third of the TTL.
 	HeartbeatInterval time.Duration
 	// Replayed reports that this grant was made by an earlier request with the same
@@ -161,6 +184,8 @@ type Lease struct {
 	unanswered bool               // that replacement may have been granted
 	idle       bool
 	idleUntold bool // the server may not know of idle's last change
+	end        LicenseEnd
+	endChanged chan struct{} // closed when end changes; nil until somebody asks for it
 }
 
 // newLease makes a Lease from a grant. asked is when its first request was sent.
@@ -171,6 +196,7 @@ func (c *Client) newLease(g *grant, request *CheckoutRequest, replayed bool, ask
 		ID: g.LeaseID, LicenseID: g.LicenseID, ProductID: g.ProductID, User: g.User,
 		Type: g.Type, Count: g.Count, OverageCount: g.OverageCount, SharedCount: g.SharedCount, IssuedAt: g.IssuedAt,
 		HeartbeatInterval: time.Duration(g.HeartbeatSeconds * float64(time.Second)),
+		Parts:             g.Parts,
 		Replayed:          replayed,
 		client:            c,
 		withToken:         request.Token,
@@ -180,6 +206,7 @@ func (c *Client) newLease(g *grant, request *CheckoutRequest, replayed bool, ask
 		lapsesAt:          lapsesAt,
 		lapsesWall:        lapsesAt.Round(0),
 		token:             g.Token,
+		end:               g.licenseEnd(),
 	}
 	if c.options.Grace > 0 {
 		l.again = request.replacement(g)
@@ -238,6 +265,13 @@ type Beat struct {
 	LeaseID   string    `json:"lease_id"`
 	ExpiresAt time.Time `json:"expires_at"`
 	Token     string    `json:"token"` // if requested
+	// LicenseEndsAt and GraceEndsAt are zero unless the lease's licenses end soon or have ended: see LicenseEnd.
+	LicenseEndsAt time.Time `json:"license_ends_at,omitzero"`
+	GraceEndsAt   time.Time `json:"grace_ends_at,omitzero"`
+	// Shortened reports that the lease is borrowed for less time than was last asked for.
+	Shortened bool `json:"shortened,omitempty"`
+	// Parts lists the seats by license if they are of several. It is a pointer so that Beats can be compared.
+	Parts *[]LeasePart `json:"parts,omitempty"`
 }
 
 func (b *Beat) complete() bool { return b.LeaseID != "" && !b.ExpiresAt.IsZero() }
@@ -250,12 +284,21 @@ func (b *Beat) set(name string, value jsonValue) bool {
 		return value.moment(&b.ExpiresAt)
 	case "token":
 		return value.text(&b.Token)
+	case "license_ends_at":
+		return value.moment(&b.LicenseEndsAt)
+	case "grace_ends_at":
+		return value.moment(&b.GraceEndsAt)
+	case "shortened":
+		return value.truth(&b.Shortened)
+	case "parts":
+		return false // rare, and left to encoding/json
 	}
 	return true
 }
 
 // Heartbeat extends a lease by its TTL. If the lease has ended, the error matches
-// ErrLeaseExpired, ErrLeaseReleased or ErrLeaseNotFound.
+// ErrLeaseExpired, ErrLeaseReleased or ErrLeaseNotFound. After its license's grace period the error is
+// ErrLicenseNotActive, and the lease lasts until it expires.
 func (c *Client) Heartbeat(ctx context.Context, leaseID string, withToken bool) (*Beat, error) {
 	beat, _, err := c.heartbeat(ctx, leaseBody{id: leaseID, token: withToken})
 	return beat, err

@@ -52,6 +52,11 @@ type LeaseInfo struct {
 	SharedCount  int       `json:"shared_count,omitempty"`
 	Borrowed     bool      `json:"borrowed,omitempty"`
 	IdleSince    time.Time `json:"idle_since,omitzero"` // zero unless it is idle
+	// The rest is as in a Beat.
+	LicenseEndsAt time.Time    `json:"license_ends_at,omitzero"`
+	GraceEndsAt   time.Time    `json:"grace_ends_at,omitzero"`
+	Shortened     bool         `json:"shortened,omitempty"`
+	Parts         *[]LeasePart `json:"parts,omitempty"`
 }
 
 // LeaseFilter narrows a list of leases; the zero value matches all of them.

@@ -26,8 +26,10 @@ type loan struct {
 	Request   string `json:"request,omitempty"` // the checkout's body
 	Key       string `json:"idempotency_key,omitempty"`
 
-	LeaseID   string    `json:"lease_id,omitempty"`
-	ExpiresAt time.Time `json:"expires_at,omitzero"` // proves nothing
+	LeaseID   string     `json:"lease_id,omitempty"`
+	ExpiresAt time.Time  `json:"expires_at,omitzero"` // proves nothing
+	Shortened bool       `json:"shortened,omitempty"`
+	End       LicenseEnd `json:"end,omitzero"`
 
 	Token       string                       `json:"token,omitempty"`
 	Keys        map[string]ed25519.PublicKey `json:"keys,omitempty"`
