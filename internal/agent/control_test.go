@@ -64,7 +64,7 @@ func TestControl(t *testing.T) {
 	require.Contains(t, string(file), `"extend": []`)
 
 	token := signToken(serverKey, s.claims("lease-1", 3, time.Hour))
-	held, err := control.Load(ctx, encode(allotmentFile{[]string{token}}))
+	held, err := control.Load(ctx, encode(allotmentFile{Tokens: []string{token}}))
 	require.NoError(t, err)
 	require.Equal(t, []*Allotment{s.allotments["lease-1"]}, held)
 	_, err = control.Load(ctx, []byte(`{}`))

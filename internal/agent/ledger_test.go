@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/files/sitefile"
 )
 
 func TestSiteSurvivesACrash(t *testing.T) {
@@ -17,7 +19,7 @@ func TestSiteSurvivesACrash(t *testing.T) {
 		fingerprint := s.Fingerprint()
 		s.crash()
 		require.Equal(t, fingerprint, s.Fingerprint())
-		require.NotEqual(t, fingerprintOf(publicOf(serverKey)), fingerprint, "the seed is not all zeros")
+		require.NotEqual(t, sitefile.Fingerprint(publicOf(serverKey)), fingerprint, "the seed is not all zeros")
 
 		s.allot("lease-1", 2, time.Hour)
 		lease, returned := s.post(opCheckout, oneSeat, headerIdempotency, "k").body, s.do(201, opCheckout, oneSeat)

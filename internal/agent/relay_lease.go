@@ -24,9 +24,10 @@ type kept struct {
 	confirmed time.Time // the server's TTL counts from no earlier than this; zero: unknown
 	expiresAt time.Time // by the server's clock
 	token     string
-	expired   bool // says the server
-	stale     bool // the server has not answered the last heartbeat
-	requests  int  // heartbeats and returns that are on their way
+	licenses  object // what the server has last said of them
+	expired   bool   // says the server
+	stale     bool   // the server has not answered the last heartbeat
+	requests  int    // heartbeats and returns that are on their way
 
 	idle bool // says the application
 	// Heartbeats are numbered. The server may take the lease for idle while idleBeat, the last one that
@@ -38,6 +39,9 @@ type kept struct {
 	over    *reply     // what heartbeats get once the lease has ended
 	owed    object     // a return that the server has not answered
 }
+
+// ofLicenses are the members of a grant or a heartbeat that tell of the lease's licenses.
+var ofLicenses = []string{"license_ends_at", "grace_ends_at", "parts"}
 
 // elapsed returns the time since t by whichever clock says more: the monotonic one stops while the
 // machine sleeps, and the other may be set back.
@@ -61,6 +65,7 @@ func (l *kept) shortened(got reply) reply {
 func (l *kept) granted(grant object, since time.Time) {
 	l.grant, l.confirmed, l.stale = grant, since, since.IsZero()
 	l.expiresAt, l.token, l.expired = grant.moment("expires_at"), grant.text("token"), grant.has("ended_at")
+	l.licenses = grant.only(ofLicenses...)
 	// A site's agent grants less than was asked for when its allotment ends.
 	whole := l.expiresAt.Sub(grant.moment("issued_at"))
 	l.ttl = min(l.ttl, whole)
@@ -243,7 +248,7 @@ func (r *Relay) renew(l *kept, fields object) func() (got reply, expired string)
 			return got, id
 		case got.expired() || got.code() == core.LeaseReleased:
 			l.finish(got)
-		case !got.outage(): // such as a key that is revoked, and may have lost its leases
+		case !got.outage(): // such as a license that is over, or a key that is revoked and may have lost its leases
 			l.confirmed = time.Time{}
 		}
 		return got, ""
@@ -257,7 +262,7 @@ func (l *kept) extended(got reply, beat int, idle bool) {
 	if got.sentAt.Before(l.confirmed) {
 		return
 	}
-	l.confirmed, l.expiresAt = got.sentAt, got.body.moment("expires_at")
+	l.confirmed, l.expiresAt, l.licenses = got.sentAt, got.body.moment("expires_at"), got.body.only(ofLicenses...)
 	if token := got.body.text("token"); token != "" {
 		l.token = token
 	}
@@ -276,7 +281,7 @@ func (r *Relay) answerAlone(l *kept, outage reply) reply {
 // beat returns the answer to a heartbeat from what the server has confirmed.
 func (l *kept) beat() reply {
 	expiresAt := l.expiresAt.Add(min(0, elapsed(l.confirmed)-l.hold))
-	got := reply{status: http.StatusOK, body: objectOf(map[string]any{"expires_at": stamp(expiresAt)})}
+	got := reply{status: http.StatusOK, body: l.licenses.with("expires_at", stamp(expiresAt))}
 	if l.token != "" {
 		got.body["token"] = encode(l.token)
 	}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/files/sitefile"
 	"github.com/cloudlicenses/cloudlicenses/internal/telemetry/panics"
 )
 
@@ -122,7 +123,7 @@ func (s *Site) restore() error {
 }
 
 // Fingerprint returns the X-App-Fingerprint that the site's allotments are bound to.
-func (s *Site) Fingerprint() string { return fingerprintOf(publicOf(s.key)) }
+func (s *Site) Fingerprint() string { return sitefile.Fingerprint(publicOf(s.key)) }
 
 // Close notes the time, and frees the folder.
 func (s *Site) Close() error {

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/files/sitefile"
 )
 
 // request returns the file that asks for a wish: it extends the allotments that the site has, and adds what
@@ -25,11 +27,24 @@ func (s *Site) request(wish Wish) ([]byte, error) {
 	case wish.Seats < has:
 		return nil, fmt.Errorf("the site has %d seats of %s: to have fewer, settle them first", has, wish.ProductID)
 	}
-	r := request{Wish: wish, ID: rand.Text(), Add: wish.Seats - has, Extend: []string{}}
+	r := request{Wish: wish, ID: rand.Text(), Add: wish.Seats - has, Extend: []string{}, Settled: s.settledLately(wish.ProductID)}
 	for _, a := range held {
 		r.Extend = append(r.Extend, a.Token)
 	}
-	return signFile(s.key, kindRequest, r), nil
+	return signFile(s.key, sitefile.KindRequest, r), nil
+}
+
+// settledLately returns the ids of a product's settled allotments that may still be borrowed at the server: their
+// settlement may be on its way, and a refill that was never loaded may have extended them.
+func (s *Site) settledLately(product string) []string {
+	ids, since := []string{}, s.clock.now().Add(-settlementReach)
+	for _, a := range s.allotments {
+		if a.ProductID == product && a.Settled && a.EndsAt.After(since) {
+			ids = append(ids, a.ID)
+		}
+	}
+	slices.Sort(ids)
+	return ids
 }
 
 // news says why an allotment is of no use; nil if it adds seats or time.
@@ -57,6 +72,7 @@ func (s *Site) load(text []byte) ([]Allotment, error) {
 		if err != nil {
 			return nil, err
 		}
+		a.Notice = file.Notices[a.ID]
 		verified = append(verified, a)
 	}
 	s.mu.Lock()
@@ -99,7 +115,7 @@ func (s *Site) settle(product string, force bool) ([]byte, error) {
 		if s.settlements[product] == nil {
 			return nil, fmt.Errorf("the site has no allotment of %s", product)
 		}
-		return signFile(s.key, kindSettlement, s.settlements[product]), s.commit()
+		return signFile(s.key, sitefile.KindSettlement, s.settlements[product]), s.commit()
 	}
 	slices.Sort(settlement.Tokens)
 	for _, l := range s.live {
@@ -118,7 +134,7 @@ func (s *Site) settle(product string, force bool) ([]byte, error) {
 	s.ledger.put(recordSettlement, product, settlement)
 	s.wake()
 	s.log.Info("allotments are settled", "product", product)
-	return signFile(s.key, kindSettlement, settlement), s.commit()
+	return signFile(s.key, sitefile.KindSettlement, settlement), s.commit()
 }
 
 // settlementReach is how long before a product's last allotment another may have ended and still be listed in

@@ -191,6 +191,24 @@ func (s *Site) licenseOf(product string) string {
 	return ""
 }
 
+// withEnd adds to a grant or a heartbeat when the product's licenses end, if the server has warned of that. No
+// lease outlasts the allotments, so a site has no grace beyond them.
+func (s *Site) withEnd(body object, product string) object {
+	held := s.held(product)
+	if len(held) == 0 {
+		return body
+	}
+	last := held[len(held)-1]
+	if last.LicenseEndsAt.IsZero() {
+		return body
+	}
+	graceEnd := last.LicenseEndsAt
+	if last.EndsAt.After(graceEnd) {
+		graceEnd = last.EndsAt
+	}
+	return body.with("license_ends_at", last.LicenseEndsAt).with("grace_ends_at", graceEnd)
+}
+
 func (l *siteLease) shown(expiresAt time.Time) object {
 	return objectOf(map[string]any{
 		"lease_id": l.ID, "license_id": l.LicenseID, "product_id": l.ProductID, "user": l.User, "type": "commit",
@@ -201,11 +219,12 @@ func (l *siteLease) shown(expiresAt time.Time) object {
 func (s *Site) grantReply(c *call, op *operation, l *siteLease) reply {
 	body := l.shown(l.IssuedAt.Add(l.ttl())).with("heartbeat_seconds", l.TTLSeconds/3)
 	if l.End != "" {
-		body = body.with("ended_at", l.EndedAt).with("reason", l.End)
-	} else if op.fields.flag("token") {
+		return reply{status: http.StatusCreated, body: body.with("ended_at", l.EndedAt).with("reason", l.End)}
+	}
+	if op.fields.flag("token") {
 		body = body.with("token", s.token(c, l, l.IssuedAt))
 	}
-	return reply{status: http.StatusCreated, body: body}
+	return reply{status: http.StatusCreated, body: s.withEnd(body, l.ProductID)}
 }
 
 // token proves a lease for its TTL from a time on. Its issuer is the agent by the name that the caller
@@ -264,7 +283,7 @@ func (s *Site) heartbeat(c *call, op *operation) reply {
 	if op.fields.flag("token") {
 		body["token"] = encode(s.token(c, l, now))
 	}
-	return reply{status: http.StatusOK, body: body}
+	return reply{status: http.StatusOK, body: s.withEnd(body, l.ProductID)}
 }
 
 func (s *Site) giveBack(c *call, op *operation) reply {

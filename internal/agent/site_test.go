@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/files/sitefile"
 )
 
 // allotOther loads one seat of another product.
@@ -33,7 +35,7 @@ func (s *testSite) listed(path, name string, headers ...string) (values []string
 
 // contentOf verifies a site's file and decodes it.
 func contentOf[T any](t *testing.T, text []byte) (content T) {
-	file, err := openFile(text)
+	file, err := sitefile.Open(text)
 	require.NoError(t, err)
 	require.NoError(t, json.Unmarshal(file.Content, &content))
 	return content
@@ -294,9 +296,9 @@ func TestLoadTakesWhatIsNew(t *testing.T) {
 		now := stamp(time.Now())
 		late, early := signToken(serverKey, s.claims("lease-1", 2, 2*time.Hour)), signToken(serverKey, s.claims("lease-2", 3, time.Hour))
 		ended := signToken(serverKey, s.claims("lease-0", 1, 0))
-		_, err := s.load(encode(allotmentFile{[]string{late, "none"}}))
+		_, err := s.load(encode(allotmentFile{Tokens: []string{late, "none"}}))
 		require.ErrorContains(t, err, "not the token")
-		file := encode(allotmentFile{[]string{ended, late, early}})
+		file := encode(allotmentFile{Tokens: []string{ended, late, early}})
 		held, err := s.load(file)
 		require.NoError(t, err)
 		require.Equal(t, []Allotment{
@@ -313,12 +315,12 @@ func TestLoadTakesWhatIsNew(t *testing.T) {
 		require.NoError(t, err)
 		asked := contentOf[request](t, text)
 		require.NotEmpty(t, asked.ID)
-		require.Equal(t, request{Wish: Wish{Site: "ship", ProductID: "cad", Seats: 5, Seconds: 600}, ID: asked.ID, Extend: []string{early, late}}, asked)
+		require.Equal(t, request{Wish: Wish{Site: "ship", ProductID: "cad", Seats: 5, Seconds: 600}, ID: asked.ID, Extend: []string{early, late}, Settled: []string{}}, asked)
 	})
 }
 
 func TestSignedFiles(t *testing.T) {
-	text := signFile(serverKey, kindRequest, map[string]int{"add": 3})
+	text := signFile(serverKey, sitefile.KindRequest, map[string]int{"add": 3})
 	signature := ed25519.Sign(serverKey, []byte("cloudlicenses agent request\n"+`{"add":3}`))
 	require.Equal(t, `{
   "kind": "request",
@@ -327,9 +329,9 @@ func TestSignedFiles(t *testing.T) {
   },
   "public_key": "O2onvM62pC1io6jQKm8Nc2UyFXcd4kOmOsBIoYtZ2ik=",
   "signature": `+string(encode(signature))+"\n}\n", string(text))
-	_, err := openFile(bytes.Replace(text, []byte(`"add": 3`), []byte(`"add": 4`), 1))
+	_, err := sitefile.Open(bytes.Replace(text, []byte(`"add": 3`), []byte(`"add": 4`), 1))
 	require.ErrorContains(t, err, "the file was changed")
-	_, err = openFile(signFile(serverKey, "allotment", nil))
+	_, err = sitefile.Open(signFile(serverKey, "allotment", nil))
 	require.ErrorContains(t, err, "not a request")
 }
 
@@ -361,7 +363,7 @@ func TestWhatIsNoAllotment(t *testing.T) {
 		_, err := NewTrust(tenantURL, encode(map[string]any{"keys": []jwk{key}}))
 		require.ErrorContains(t, err, "no Ed25519 key")
 	}
-	_, err := openFile([]byte(`{"kind":"request","public_key":"AAAA"}`))
+	_, err := sitefile.Open([]byte(`{"kind":"request","public_key":"AAAA"}`))
 	require.ErrorContains(t, err, "not a request")
 }
 

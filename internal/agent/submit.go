@@ -10,10 +10,11 @@ import (
 	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/files/sitefile"
 )
 
-// Submitter takes a site's files to the server. A lease is its API key's, so all files of a site need the
-// same key.
+// Submitter takes a site's files to the server. A lease is its API key's, so all requests of a site need the
+// same key. A settlement counts with any key of the tenant.
 type Submitter struct {
 	Server    *url.URL
 	Transport http.RoundTripper
@@ -56,7 +57,7 @@ type submission struct {
 	up    *upstream
 	who   caller
 	trust *Trust
-	file  *signedFile
+	file  *sitefile.File
 	Submitted
 }
 
@@ -64,13 +65,13 @@ type submission struct {
 // until ctx ends, which must have a deadline, and can be repeated. With an error it also returns what
 // has succeeded.
 func (s Submitter) Submit(ctx context.Context, text []byte) (Submitted, error) {
-	file, err := openFile(text)
+	file, err := sitefile.Open(text)
 	if err != nil {
 		return Submitted{}, err
 	}
 	sub := &submission{
 		up: newUpstream(s.Server, s.Transport), file: file,
-		who: caller{key: s.APIKey, hostname: s.Hostname, fingerprint: fingerprintOf(file.PublicKey)},
+		who: caller{key: s.APIKey, hostname: s.Hostname, fingerprint: sitefile.Fingerprint(file.PublicKey)},
 	}
 	keys := persist(ctx, func() reply { return sub.up.do(ctx, http.MethodGet, pathJWKS, http.Header{}, nil, serverPatience) })
 	if !keys.ok() {
@@ -79,14 +80,17 @@ func (s Submitter) Submit(ctx context.Context, text []byte) (Submitted, error) {
 	if sub.trust, err = NewTrust(s.Server, encode(keys.body)); err != nil {
 		return Submitted{}, err
 	}
-	if file.Kind == kindSettlement {
+	if file.Kind == sitefile.KindSettlement {
 		err = sub.settle(ctx)
 		return sub.Submitted, err
 	}
 	err = sub.allot(ctx)
-	var answer allotmentFile
+	answer := allotmentFile{Notices: map[string]Notice{}}
 	for _, a := range sub.Allotments {
 		answer.Tokens = append(answer.Tokens, a.Token)
+		if a.Notice != (Notice{}) {
+			answer.Notices[a.ID] = a.Notice
+		}
 	}
 	if answer.Tokens != nil {
 		sub.File = indented(answer)
@@ -131,54 +135,6 @@ func ranOut(a *Allotment, got reply) bool {
 	return got.code() == core.LeaseExpired || (got.expired() && time.Now().After(a.EndsAt))
 }
 
-func (s *submission) allot(ctx context.Context) error {
-	var r request
-	if err := json.Unmarshal(s.file.Content, &r); err != nil {
-		return fmt.Errorf("the request: %w", err)
-	}
-	held, err := s.verified(r.Extend)
-	if err != nil {
-		return err
-	}
-	borrow := func(seats int64, key string) reply {
-		fields := map[string]any{"product_id": r.ProductID, "user": r.Site, "count": seats, "borrow_seconds": r.Seconds}
-		if r.VendorID != "" {
-			fields["vendor_id"] = r.VendorID
-		}
-		return s.send(ctx, opCheckout, "allot-"+hash(s.who.fingerprint+r.ID+key), fields)
-	}
-	for _, a := range held {
-		got := s.send(ctx, opHeartbeat, "", map[string]any{"lease_id": a.ID, "borrow_seconds": r.Seconds})
-		if ranOut(a, got) { // while the request was on its way
-			got = borrow(a.Seats, a.ID)
-		}
-		if err := s.take(got); err != nil {
-			return fmt.Errorf("extending %s: %w", a.ID, err)
-		}
-	}
-	if r.Add > 0 {
-		if err := s.take(borrow(r.Add, "")); err != nil {
-			return fmt.Errorf("borrowing %d seats of %s: %w", r.Add, r.ProductID, err)
-		}
-	}
-	return nil
-}
-
-// take notes the allotment that a reply has.
-func (s *submission) take(got reply) error {
-	if !got.ok() {
-		return refusalOf(got)
-	}
-	if got.body.has("ended_at") {
-		return errors.New("the request was answered before, and that allotment has ended: make a new one")
-	}
-	a, err := s.trust.allotment(got.body.text("token"), s.file.PublicKey)
-	if err == nil {
-		s.Allotments = append(s.Allotments, a)
-	}
-	return err
-}
-
 func (s *submission) settle(ctx context.Context) error {
 	var settlement Settlement
 	if err := json.Unmarshal(s.file.Content, &settlement); err != nil {
@@ -193,11 +149,24 @@ func (s *submission) settle(ctx context.Context) error {
 	}
 	s.Settlement = &settlement
 	for _, a := range given {
-		if got := s.send(ctx, opReturn, "", map[string]any{"lease_id": a.ID}); got.ok() || ranOut(a, got) {
+		if got := s.giveBack(ctx, a); got.ok() || ranOut(a, got) {
 			s.Allotments = append(s.Allotments, a)
 		} else {
 			err = errors.Join(err, fmt.Errorf("returning %s: %w", a.ID, refusalOf(got)))
 		}
 	}
 	return err
+}
+
+// giveBack returns a settled allotment. The settlement goes along only if the lease is another key's: a server of
+// an earlier release doesn't take one, nor does a cluster that is being upgraded.
+func (s *submission) giveBack(ctx context.Context, a *Allotment) reply {
+	got := s.send(ctx, opReturn, "", map[string]any{"lease_id": a.ID})
+	if got.code() != core.LeaseNotFound || ranOut(a, got) {
+		return got
+	}
+	if signed := s.send(ctx, opReturn, "", map[string]any{"lease_id": a.ID, "settlement": s.file}); signed.code() != core.MalformedRequest {
+		return signed
+	}
+	return got
 }

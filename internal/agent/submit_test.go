@@ -3,11 +3,14 @@ package agent
 import (
 	"context"
 	"crypto/ed25519"
+	"encoding/json"
 	"net/http"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/files/sitefile"
 )
 
 // An allotment that has ended on the way is borrowed anew, but not one that is another key's.
@@ -21,6 +24,8 @@ func TestSubmitAfterAnAllotmentsEnd(t *testing.T) {
 			switch r.URL.Path {
 			case pathJWKS:
 				_, _ = w.Write(serverKeys)
+			case pathLicenses, pathLeases:
+				noItems(w)
 			case pathLicenses + "/" + opCheckout:
 				require.Equal(t, caller{key: "key", hostname: "office", fingerprint: s.Fingerprint()}, callerOf(r.Header))
 				require.NotEmpty(t, r.Header.Get(headerIdempotency))
@@ -42,7 +47,7 @@ func TestSubmitAfterAnAllotmentsEnd(t *testing.T) {
 		require.ErrorContains(t, err, "can't reach the server")
 		time.AfterFunc(30*time.Second, func() { server.down.Store(false) })
 		_, err = submit()
-		require.EqualError(t, err, "extending lease-1: No such lease (lease_not_found)")
+		require.EqualError(t, err, "extending lease-1: No such lease (lease_not_found); use the API key that has borrowed it, or settle the site's seats and request them anew")
 
 		time.Sleep(time.Hour)
 		got, err := submit()
@@ -53,6 +58,8 @@ func TestSubmitAfterAnAllotmentsEnd(t *testing.T) {
 		require.Equal(t, "lease-2", held[0].ID)
 	})
 }
+
+var noItems = saying(200, `{"items":[]}`)
 
 // submitFile submits a file to a server that has its keys, and then gives these answers.
 func submitFile(t *testing.T, way *tap, file []byte, answers ...func(http.ResponseWriter)) (Submitted, error) {
@@ -77,10 +84,10 @@ func TestSubmitARequest(t *testing.T) {
 			}
 		}
 		expired := saying(410, `{"code":"lease_expired"}`)
-		got, err := submitFile(t, way, file, expired, lending("lease-3"), saying(503, `{"code":"no_leader","retryable":true}`), lending("lease-1"), lending("lease-4"))
+		got, err := submitFile(t, way, file, noItems, noItems, expired, lending("lease-3"), saying(503, `{"code":"no_leader","retryable":true}`), lending("lease-1"), lending("lease-4"))
 		require.NoError(t, err)
 		require.Equal(t, []string{
-			"GET /.well-known/jwks.json",
+			"GET /.well-known/jwks.json", "GET /api/v1/licenses?consistency=linearizable&limit=100", "GET /api/v1/leases?consistency=linearizable&limit=100&user=ship",
 			`heartbeat {"borrow_seconds":600,"lease_id":"lease-2"}`, `checkout {"borrow_seconds":600,"count":2,"product_id":"cad","user":"ship"}`,
 			`heartbeat {"borrow_seconds":600,"lease_id":"lease-1"}`, `heartbeat {"borrow_seconds":600,"lease_id":"lease-1"}`,
 			`checkout {"borrow_seconds":600,"count":1,"product_id":"cad","user":"ship"}`,
@@ -91,7 +98,7 @@ func TestSubmitARequest(t *testing.T) {
 		require.Nil(t, got.Settlement)
 		require.NotEqual(t, keys[0], keys[2])
 
-		got, err = submitFile(t, way, file, lending("lease-2"), lending("lease-1"),
+		got, err = submitFile(t, way, file, noItems, noItems, lending("lease-2"), lending("lease-1"),
 			saying(422, `{"code":"invalid_field","detail":"wrong","errors":[{"pointer":"/count","detail":"is high"},{"header":"X-Hostname","detail":"is long"}]}`))
 		require.EqualError(t, err, "borrowing 1 seats of cad: wrong; /count is high; X-Hostname is long (invalid_field)")
 		var refusal *Refusal
@@ -102,13 +109,40 @@ func TestSubmitARequest(t *testing.T) {
 
 		another, err := s.request(wish)
 		require.NoError(t, err)
-		_, err = submitFile(t, way, another, lending("lease-2"), lending("lease-1"), saying(201, `{"ended_at":"2000-01-01T00:00:00Z"}`))
+		_, err = submitFile(t, way, another, noItems, noItems, lending("lease-2"), lending("lease-1"), saying(201, `{"ended_at":"2000-01-01T00:00:00Z"}`))
 		require.ErrorContains(t, err, "the request was answered before")
 		require.NotEqual(t, keys[2], way.header.Get(headerIdempotency))
 
-		got, err = submitFile(t, way, file, saying(200, `{"token":"none"}`))
+		got, err = submitFile(t, way, file, noItems, noItems, saying(200, `{"token":"none"}`))
 		require.EqualError(t, err, "extending lease-2: the allotment is not the token of a lease")
 		require.Zero(t, got)
+	})
+}
+
+// A refill that was submitted and never loaded stands in for seats that have ended since, on whichever page it is listed.
+func TestSubmitFindsAnUnloadedAllotment(t *testing.T) {
+	withRelay(t, func(t *testing.T, s *testSite, way *tap, _ *door) {
+		file, err := s.request(Wish{Site: "ship", ProductID: "cad", Seats: 12, Seconds: 600})
+		require.NoError(t, err)
+		lent := func(id string, seats int64) func(http.ResponseWriter) {
+			return saying(200, `{"token":"`+signToken(serverKey, s.claims(id, seats, time.Hour))+`"}`)
+		}
+		got, err := submitFile(t, way, file, noItems,
+			saying(200, `{"items":[{"lease_id":"lease-2","product_id":"cam","borrowed":true},{"lease_id":"lease-3","product_id":"cad"}],"next_cursor":"3"}`),
+			saying(200, `{"items":[{"lease_id":"lease-4","product_id":"cad","borrowed":true}]}`),
+			lent("lease-4", 11), saying(410, `{"code":"lease_expired"}`), lent("lease-4", 11), lent("lease-5", 1))
+		require.NoError(t, err)
+		require.Equal(t, []string{
+			"GET /api/v1/leases?consistency=linearizable&cursor=3&limit=100&user=ship", `heartbeat {"lease_id":"lease-4"}`,
+			`heartbeat {"borrow_seconds":600,"lease_id":"lease-1"}`, `heartbeat {"borrow_seconds":600,"lease_id":"lease-4"}`,
+			`checkout {"borrow_seconds":600,"count":1,"product_id":"cad","user":"ship"}`,
+		}, way.seen()[3:])
+		require.EqualValues(t, 12, seatsOf(got.Allotments))
+
+		// Of an agent that doesn't say what it has settled, nothing is known.
+		_, err = submitFile(t, way, signFile(s.key, sitefile.KindRequest, map[string]any{"product_id": "cad", "add": 1}), noItems, lent("lease-6", 1))
+		require.NoError(t, err)
+		require.Len(t, way.seen(), 3)
 	})
 }
 
@@ -118,20 +152,23 @@ func TestSubmitASettlement(t *testing.T) {
 		for _, id := range []string{"lease-1", "lease-2", "lease-3", "lease-4"} {
 			settlement.Tokens = append(settlement.Tokens, signToken(serverKey, s.claims(id, 1, time.Hour)))
 		}
-		file := signFile(s.key, kindSettlement, settlement)
+		file := signFile(s.key, sitefile.KindSettlement, settlement)
 		_, err := submitFile(t, way, file)
 		require.ErrorContains(t, err, "may use the seats until 2000-01-01T00:01:00Z")
 		require.Len(t, way.seen(), 1)
 
 		after(time.Minute)
 		notFound := saying(404, `{"code":"lease_not_found","detail":"no"}`)
-		got, err := submitFile(t, way, file, notFound, saying(200, `{}`), notFound, saying(410, `{"code":"lease_expired"}`))
-		require.EqualError(t, err, "returning lease-1: no (lease_not_found)\nreturning lease-3: no (lease_not_found)")
+		unknownMember := saying(400, `{"code":"malformed_request"}`) // of an earlier release
+		got, err := submitFile(t, way, file, notFound, unknownMember, saying(200, `{}`), notFound, saying(200, `{}`), saying(410, `{"code":"lease_expired"}`))
+		require.EqualError(t, err, "returning lease-1: no (lease_not_found)")
+		signed := `,"settlement":` + string(encode(json.RawMessage(file))) + "}"
 		require.Equal(t, []string{
-			`return {"lease_id":"lease-1"}`, `return {"lease_id":"lease-2"}`, `return {"lease_id":"lease-3"}`, `return {"lease_id":"lease-4"}`,
+			`return {"lease_id":"lease-1"}`, `return {"lease_id":"lease-1"` + signed, `return {"lease_id":"lease-2"}`,
+			`return {"lease_id":"lease-3"}`, `return {"lease_id":"lease-3"` + signed, `return {"lease_id":"lease-4"}`,
 		}, way.seen()[1:])
-		require.Len(t, got.Allotments, 2)
-		require.Equal(t, []string{"lease-2", "lease-4"}, []string{got.Allotments[0].ID, got.Allotments[1].ID})
+		require.Len(t, got.Allotments, 3)
+		require.Equal(t, []string{"lease-2", "lease-3", "lease-4"}, []string{got.Allotments[0].ID, got.Allotments[1].ID, got.Allotments[2].ID})
 		require.Equal(t, settlement, *got.Settlement)
 		require.Nil(t, got.File)
 	})
@@ -145,17 +182,17 @@ func TestSubmitSendsNothingOfABadFile(t *testing.T) {
 			says string
 		}{
 			{[]byte(`{}`), "not a request or a settlement"},
-			{signFile(s.key, kindRequest, "text"), "the request: "},
-			{signFile(s.key, kindSettlement, "text"), "the settlement: "},
-			{signFile(stranger, kindRequest, request{Extend: tokens}), "for another agent"},
-			{signFile(stranger, kindSettlement, Settlement{Tokens: tokens}), "for another agent"},
+			{signFile(s.key, sitefile.KindRequest, "text"), "the request: "},
+			{signFile(s.key, sitefile.KindSettlement, "text"), "the settlement: "},
+			{signFile(stranger, sitefile.KindRequest, request{Extend: tokens}), "for another agent"},
+			{signFile(stranger, sitefile.KindSettlement, Settlement{Tokens: tokens}), "for another agent"},
 		} {
 			_, err := submitFile(t, way, c.file)
 			require.ErrorContains(t, err, c.says)
 			require.LessOrEqual(t, len(way.seen()), 1)
 		}
 		way.set(0, saying(200, `{"keys":[]}`))
-		_, err := Submitter{Server: tenantURL, Transport: way.door}.Submit(t.Context(), signFile(s.key, kindRequest, request{}))
+		_, err := Submitter{Server: tenantURL, Transport: way.door}.Submit(t.Context(), signFile(s.key, sitefile.KindRequest, request{}))
 		require.ErrorContains(t, err, "no Ed25519 key")
 	})
 }

@@ -173,7 +173,7 @@ func (s *testSite) claims(id string, seats int64, life time.Duration) *claims {
 }
 
 func (s *testSite) loadToken(token string) error {
-	_, err := s.load(encode(allotmentFile{[]string{token}}))
+	_, err := s.load(encode(allotmentFile{Tokens: []string{token}}))
 	return err
 }
 

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/golang-jwt/jwt/v5"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/files/sitefile"
 )
 
 var base64url = base64.RawURLEncoding.Strict()
@@ -26,6 +28,7 @@ type Allotment struct {
 	EndsAt    time.Time `json:"ends_at"`
 	Token     string    `json:"token"`
 	Settled   bool      `json:"settled,omitempty"`
+	Notice
 }
 
 // claims are those of a lease's token.
@@ -66,9 +69,6 @@ func publicOf(key ed25519.PrivateKey) ed25519.PublicKey {
 	return ed25519.PublicKey(key[ed25519.SeedSize:])
 }
 
-// fingerprintOf returns the X-App-Fingerprint of the agent that has a key.
-func fingerprintOf(key ed25519.PublicKey) string { return "agent:" + hash(string(key)) }
-
 func signToken(key ed25519.PrivateKey, c *claims) string {
 	token := jwt.NewWithClaims(jwt.SigningMethodEdDSA, c)
 	token.Header["kid"] = jwkOf(key).ID
@@ -102,7 +102,10 @@ func NewTrust(tenant *url.URL, jwks []byte) (*Trust, error) {
 	return t, nil
 }
 
-var errNoToken = errors.New("the allotment is not the token of a lease")
+var (
+	errNoToken    = errors.New("the allotment is not the token of a lease")
+	errOtherAgent = errors.New("is for another agent")
+)
 
 // keyOf returns the key that a token says it is signed by.
 func (t *Trust) keyOf(token *jwt.Token) (ed25519.PublicKey, error) {
@@ -136,8 +139,8 @@ func (t *Trust) allotment(token string, agent ed25519.PublicKey) (*Allotment, er
 		return nil, fmt.Errorf("the allotment is of %s, not of %s", c.Issuer, t.tenant)
 	case !c.Borrowed || c.Count < 1:
 		return nil, fmt.Errorf("%s is not a borrowed lease", c.ID)
-	case c.Fingerprint != fingerprintOf(agent):
-		return nil, fmt.Errorf("%s is for another agent", c.ID)
+	case c.Fingerprint != sitefile.Fingerprint(agent):
+		return nil, fmt.Errorf("%s %w", c.ID, errOtherAgent)
 	}
 	return &Allotment{
 		ID: c.ID, LicenseID: c.LicenseID, ProductID: c.ProductID, Seats: c.Count, Token: token,

@@ -106,6 +106,16 @@ func (o object) without(names ...string) object {
 	return c
 }
 
+// only returns a copy with just some members; nil if it has none of them.
+func (o object) only(names ...string) (c object) {
+	for _, name := range names {
+		if o.has(name) {
+			c = c.with(name, o[name])
+		}
+	}
+	return c
+}
+
 // stamp returns a time as the API shows it.
 func stamp(t time.Time) time.Time { return t.UTC().Truncate(time.Millisecond) }
 

@@ -80,6 +80,15 @@ func printAllotments(w io.Writer, allotments []*agent.Allotment) error {
 	return t.Print(w)
 }
 
+// tellShortened prints a line for each allotment that ends earlier than was asked for.
+func tellShortened(stderr io.Writer, allotments []*agent.Allotment) {
+	for _, a := range allotments {
+		if a.Shortened {
+			workstation.TellShortened(stderr, a.ID, a.ProductID, a.EndsAt)
+		}
+	}
+}
+
 func newAgentRequestCommand() *cobra.Command {
 	var wish agent.Wish
 	var days int64
@@ -137,6 +146,7 @@ the allotments that the site has of the product.`,
 		if err != nil {
 			return fmt.Errorf("%s: %w", args[0], err)
 		}
+		tellShortened(cmd.ErrOrStderr(), held)
 		return printAllotments(cmd.OutOrStdout(), held)
 	})
 }
@@ -174,8 +184,9 @@ func newAgentSubmitCommand() *cobra.Command {
 		Use:   "submit FILE",
 		Short: "Take a site's request or settlement to the server",
 		Long: `Verifies a site's file. For a request, it borrows the seats and writes the allotment. For a
-settlement, it returns them and prints their usage. Submitting a file again takes no more
-seats. Use the same API key for all files of a site.
+settlement, it returns them and prints their usage. Neither submitting a file again nor a
+corrected request takes seats twice. Use the same API key for all requests of a site; a
+settlement counts with any key of the tenant. A license for named users can't be allotted.
 
 The exit code is 75 if too few seats are free, 77 if the license or the API key doesn't
 allow it, and 69 if no server answers.
@@ -241,6 +252,7 @@ func printSubmitted(cmd *cobra.Command, done agent.Submitted, out string) error 
 		return err
 	}
 	if done.Settlement == nil {
+		tellShortened(cmd.ErrOrStderr(), done.Allotments)
 		return writeCarried(cmd, out, done.File, "At the site, run: cloudlicenses agent load --data-dir DIR")
 	}
 	usage := done.Settlement.Usage

@@ -79,7 +79,8 @@ func NewBorrowCommand() *cobra.Command {
 	cmd := cmdutil.NewGroup("borrow", "Borrow a license for use without a network",
 		`Borrows committed seats for up to 30 days, if the vendor allows it. Until then,
 'cloudlicenses run' starts programs on this machine, for this user, without asking the
-server. If the product is borrowed already, that seat is extended.
+server. If the product is borrowed already, that seat is extended. If the licenses end
+before the time is up, the seat ends with them, and borrow says so.
 
 Nobody else can release a borrowed seat, so return it when you are back. Its proof is in
 cloudlicenses/leases in your cache folder: don't clear that meanwhile.
@@ -98,7 +99,7 @@ and 69 if no server answers.
 		if err != nil {
 			return explainCheckout(client, &f.request, err)
 		}
-		return printBorrowed(cmd.OutOrStdout(), f.output, seat)
+		return printBorrowed(cmd, f.output, seat)
 	})
 	f.addTo(cmd)
 	addSeatFlags(cmd, &f.request, "product to borrow (required)")
@@ -153,7 +154,7 @@ func newBorrowExtendCommand() *cobra.Command {
 			if err != nil {
 				return cmdutil.CodedError{Err: fmt.Errorf("extension of %s: %w", f.request.ProductID, explainServer(client, err)), Code: exitCodeOf(err)}
 			}
-			return printBorrowed(cmd.OutOrStdout(), f.output, seat)
+			return printBorrowed(cmd, f.output, seat)
 		}),
 	}
 	f.addTo(cmd)
@@ -212,6 +213,9 @@ type borrowedRow struct {
 	Count            int       `json:"count"`
 	ExpiresAt        time.Time `json:"expires_at,omitzero"`
 	RemainingSeconds int64     `json:"remaining_seconds"`
+	Shortened        bool      `json:"shortened,omitempty"`
+	LicenseEndsAt    time.Time `json:"license_ends_at,omitzero"`
+	GraceEndsAt      time.Time `json:"grace_ends_at,omitzero"`
 	Problem          string    `json:"problem,omitempty"` // why it can't be used
 }
 
@@ -221,6 +225,8 @@ func describeBorrowed(seat *licenseclient.BorrowedSeat) borrowedRow {
 		row.Problem = whyUnusable(err)
 	}
 	row.ExpiresAt, row.RemainingSeconds = seat.ExpiresAt(), int64(seat.Remaining()/time.Second)
+	end := seat.LicenseEnd()
+	row.Shortened, row.LicenseEndsAt, row.GraceEndsAt = seat.Shortened(), end.At, end.GraceEndsAt
 	return row
 }
 
@@ -229,7 +235,13 @@ func whyUnusable(err error) string {
 	return strings.TrimPrefix(err.Error(), licenseclient.ErrNotBorrowed.Error()+": ")
 }
 
-func printBorrowed(w io.Writer, output cmdutil.OutputFormat, seat *licenseclient.BorrowedSeat) error {
+// printBorrowed prints a seat that has just been borrowed or extended.
+func printBorrowed(cmd *cobra.Command, output cmdutil.OutputFormat, seat *licenseclient.BorrowedSeat) error {
+	TellEnd(cmd.ErrOrStderr(), seat.ProductID, seat.LicenseEnd())
+	if seat.Shortened() {
+		TellShortened(cmd.ErrOrStderr(), seat.ID, seat.ProductID, seat.ExpiresAt())
+	}
+	w := cmd.OutOrStdout()
 	if output == cmdutil.OutputJSON {
 		return cmdutil.PrintJSON(w, describeBorrowed(seat))
 	}

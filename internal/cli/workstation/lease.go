@@ -213,6 +213,8 @@ as a program runs, use 'cloudlicenses run'.
 }
 
 func printLease(cmd *cobra.Command, output cmdutil.OutputFormat, lease *licenseclient.Lease) error {
+	end, _ := lease.LicenseEnd()
+	TellEnd(cmd.ErrOrStderr(), lease.ProductID, end)
 	if output == cmdutil.OutputJSON {
 		return cmdutil.PrintJSON(cmd.OutOrStdout(), struct {
 			LeaseID          string    `json:"lease_id"`
@@ -227,9 +229,13 @@ func printLease(cmd *cobra.Command, output cmdutil.OutputFormat, lease *licensec
 			ExpiresAt        time.Time `json:"expires_at"`
 			HeartbeatSeconds float64   `json:"heartbeat_seconds"`
 			Token            string    `json:"token,omitempty"`
+
+			LicenseEndsAt time.Time                 `json:"license_ends_at,omitzero"`
+			GraceEndsAt   time.Time                 `json:"grace_ends_at,omitzero"`
+			Parts         []licenseclient.LeasePart `json:"parts,omitempty"`
 		}{
 			lease.ID, lease.LicenseID, lease.ProductID, lease.User, string(lease.Type), lease.Count, lease.OverageCount, lease.SharedCount,
-			lease.IssuedAt, lease.ExpiresAt(), lease.HeartbeatInterval.Seconds(), lease.Token(),
+			lease.IssuedAt, lease.ExpiresAt(), lease.HeartbeatInterval.Seconds(), lease.Token(), end.At, end.GraceEndsAt, lease.Parts,
 		})
 	}
 	t := cmdutil.Table{Header: []string{"LEASE", "LICENSE", "TYPE", "SEATS", "OVERAGE", "USER", "EXPIRES"}}

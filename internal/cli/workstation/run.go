@@ -53,7 +53,8 @@ On Linux the license is kept for as long as CMD runs, or anything that it has st
 session, as a launcher does: also if run itself is killed. --return-at-exit turns that off.
 
 Put one run around a whole build, such as 'make -j8': each run is a use of its own, and
-beyond the committed seats each use is charged.
+beyond the committed seats each use is charged. run prints a line when it takes such overage,
+and when the license ends within 14 days or has ended.
 
 Signals are forwarded to CMD, and run exits with CMD's exit code. If no license is
 granted, CMD is not started.
@@ -146,6 +147,7 @@ type licensedRun struct {
 	started child
 	onLost  string
 	product string // that the program was started with
+	toldEnd licenseclient.LicenseEnd
 }
 
 // run runs the program on a borrowed seat if there is one, and else under a lease.
@@ -174,6 +176,7 @@ func (r *licensedRun) runLeased(ctx context.Context) error {
 	keep, stopKeeping := context.WithCancel(context.WithoutCancel(ctx))
 	defer stopKeeping()
 	lease.KeepAlive(keep)
+	r.announce(lease)
 
 	if err := r.start(lease.ID, lease.ProductID); err != nil {
 		giveBack(context.WithoutCancel(ctx), lease, false, r.program.Stderr)
@@ -277,9 +280,9 @@ func (r *licensedRun) attend(keep context.Context, lease *licenseclient.Lease, o
 	program, stderr := r.started, r.program.Stderr
 	exited := make(chan error, 1)
 	go func() { exited <- program.Wait() }()
-	var lost <-chan struct{}
+	var lost, news <-chan struct{}
 	if lease != nil {
-		lost = lease.Lost()
+		lost, news = lease.Lost(), r.tellEnd(lease)
 	}
 	lose := func(why error) {
 		_, _ = fmt.Fprintf(stderr, "cloudlicenses: %v\n", why)
@@ -289,7 +292,7 @@ func (r *licensedRun) attend(keep context.Context, lease *licenseclient.Lease, o
 		case !errors.Is(why, licenseclient.ErrLeaseReleased):
 			regained = r.regain(keep, lease)
 		}
-		lost, lease = nil, nil
+		lost, news, lease = nil, nil, nil
 	}
 	for {
 		select {
@@ -302,6 +305,8 @@ func (r *licensedRun) attend(keep context.Context, lease *licenseclient.Lease, o
 			_ = program.Signal(s) // it may just have ended
 		case <-lost:
 			lose(fmt.Errorf("%s is lost: %w", lease.ID, lease.Err()))
+		case <-news:
+			news = r.tellEnd(lease)
 		case why := <-over:
 			lose(why)
 		case again, ok := <-regained:
@@ -309,6 +314,7 @@ func (r *licensedRun) attend(keep context.Context, lease *licenseclient.Lease, o
 			if ok {
 				lost, lease = again.Lost(), again
 				_, _ = fmt.Fprintf(stderr, "cloudlicenses: the program goes on with %s\n", lease.ID)
+				news = r.announce(lease)
 			}
 		}
 	}

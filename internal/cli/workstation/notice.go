@@ -1,0 +1,59 @@
+package workstation
+
+import (
+	"fmt"
+	"io"
+	"time"
+
+	licenseclient "github.com/cloudlicenses/cloudlicenses/clients/go"
+)
+
+func utc(t time.Time) string { return t.UTC().Format(time.RFC3339) }
+
+// TellEnd prints a line if the license of a product ends soon, or has ended.
+func TellEnd(stderr io.Writer, product string, end licenseclient.LicenseEnd) {
+	if end.IsZero() {
+		return
+	}
+	verb, grace := "ends", "it has no grace period"
+	if !end.At.After(time.Now()) {
+		verb = "ended"
+	}
+	if end.GraceEndsAt.After(end.At) {
+		grace = "its grace period lasts until " + utc(end.GraceEndsAt)
+	}
+	_, _ = fmt.Fprintf(stderr, "cloudlicenses: the license of %s %s at %s; %s\n", product, verb, utc(end.At), grace)
+}
+
+// TellShortened prints that a lease is borrowed for less time than was asked for.
+func TellShortened(stderr io.Writer, leaseID, product string, until time.Time) {
+	_, _ = fmt.Fprintf(stderr, "cloudlicenses: %s is borrowed only until %s: no license of %s lends its seats after that\n", leaseID, utc(until), product)
+}
+
+// tellOverage prints a line if a lease has overage seats.
+func tellOverage(stderr io.Writer, lease *licenseclient.Lease) {
+	if lease.OverageCount == 0 {
+		return
+	}
+	seats := "1 seat"
+	if lease.OverageCount > 1 {
+		seats = fmt.Sprintf("%d seats", lease.OverageCount)
+	}
+	_, _ = fmt.Fprintf(stderr, "cloudlicenses: %s takes %s of %s as overage, which can cost extra; --no-overage declines it\n", lease.ID, seats, lease.ProductID)
+}
+
+// announce tells what a program's new lease costs and when its license ends. It returns what tellEnd does.
+func (r *licensedRun) announce(lease *licenseclient.Lease) <-chan struct{} {
+	tellOverage(r.program.Stderr, lease)
+	return r.tellEnd(lease)
+}
+
+// tellEnd tells of the end of a lease's license, unless the user knows of it. The channel is closed when there is news.
+func (r *licensedRun) tellEnd(lease *licenseclient.Lease) <-chan struct{} {
+	end, changed := lease.LicenseEnd()
+	if !end.IsZero() && !end.Equal(r.toldEnd) {
+		r.toldEnd = end
+		TellEnd(r.program.Stderr, lease.ProductID, end)
+	}
+	return changed
+}
