@@ -41,19 +41,20 @@ const (
 	fieldProject
 	fieldBorrow
 	fieldIdle
+	fieldSettlement
 )
 
 var fieldNames = [...]string{"op", "idempotency_key", "product_id", "user", "vendor_id", "count",
 	"version", "ttl_seconds", "allow_overage", "token", "metadata", "lease_id", "crashed",
-	"wait_seconds", "ticket_id", "fallbacks", "project", "borrow_seconds", "idle"}
+	"wait_seconds", "ticket_id", "fallbacks", "project", "borrow_seconds", "idle", "settlement"}
 
 // fieldsOf are the members that an Operation may have, requiredOf those that it must have.
 var (
 	fieldsOf = [...]field{
-		None:      ^field(0),
+		None:      ^fieldSettlement, // too costly to verify for a batch
 		Checkout:  fieldProduct | fieldUser | fieldVendor | fieldCount | fieldVersion | fieldTTL | fieldOverage | fieldToken | fieldMetadata | fieldsOfSeats,
 		Heartbeat: fieldLease | fieldToken | fieldBorrow | fieldIdle,
-		Return:    fieldLease | fieldCrashed,
+		Return:    fieldLease | fieldCrashed | fieldSettlement,
 	}
 	requiredOf = [...]field{
 		None:      fieldOp,
@@ -78,7 +79,7 @@ type Operation struct {
 	Version      []byte
 	Key          []byte // idempotency_key in a batch
 	Metadata     []byte // the JSON object as sent
-	// Seats is nil unless the body has a member that a plain checkout or heartbeat doesn't.
+	// Seats is nil unless the body has a member that a plain checkout, heartbeat or return doesn't.
 	Seats *SeatOptions
 	// Lease is 0 if the text is not a lease id.
 	Lease core.LeaseID

@@ -20,6 +20,7 @@ type SeatOptions struct {
 	Project       []byte
 	BorrowSeconds int64
 	Idle          bool
+	Settlement    []byte // of a return: the JSON object as sent
 }
 
 // Continues reports whether a checkout names its ticket. s may be nil.
@@ -63,6 +64,8 @@ func (d *Decoder) seatMember(f field, o *Operation) {
 		s.Project = d.text("/project", core.MaxUserLength, utf8.RuneCount)
 	case fieldBorrow:
 		s.BorrowSeconds = d.number64("/borrow_seconds", int64(core.MinTTL.Seconds()), core.MaxBorrowDays*24*60*60)
+	case fieldSettlement:
+		s.Settlement = d.object("/settlement", core.MaxBodyBytes)
 	default:
 		s.Idle = d.boolean("/idle")
 	}
@@ -95,7 +98,7 @@ func (d *Decoder) finishSeats(o *Operation) {
 		d.complain("/wait_seconds", "can't go with borrow_seconds: a checkout that borrows doesn't wait")
 	case s.Waits() && o.seen&fieldOverage == 0:
 		o.AllowOverage = false
-	case !s.Waits() && !s.Idle && s.BorrowSeconds == 0 && s.Project == nil && len(s.Fallbacks) == 0:
+	case !s.Waits() && !s.Idle && s.BorrowSeconds == 0 && s.Project == nil && len(s.Fallbacks) == 0 && s.Settlement == nil:
 		o.Seats = nil
 	}
 }

@@ -62,6 +62,11 @@ func (c *call) serveReturn() {
 		return
 	}
 	c.giveBack = license.Return{Caller: c.Caller, LeaseID: c.Op.Lease, Crashed: c.Op.Crashed}
+	if s := c.Op.Seats; s != nil {
+		if c.giveBack.Settled = c.settled(s.Settlement); !c.giveBack.Settled {
+			return
+		}
+	}
 	if !commit(c, license.OpReturn, &c.giveBack) {
 		return
 	}
