@@ -167,7 +167,9 @@ func (k *kept) settlesSite(folder string, facts *keptFacts) {
 	site.do(200, "return", second.leaseOf())
 	leases, settlement := len(k.items("tenant", "leases")), filepath.Join(k.t.TempDir(), "settlement.json")
 	k.command(binary, "agent", "settle", "--data-dir", dir, "--product", "portable", "--out", settlement)
-	k.command(binary, "agent", "submit", settlement)
+	other := *k
+	other.ready.Demo.APIKey = k.send("tenant POST /api/v1/keys/generate", `{"app_name":"office"}`).text("api_key")
+	other.command(binary, "agent", "submit", settlement)
 	require.Len(k.t, k.items("tenant", "leases"), leases-1)
 }
 

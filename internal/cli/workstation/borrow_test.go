@@ -23,9 +23,15 @@ import (
 // generateSeat gives the demo tenant a license with one seat, which can be borrowed for a week.
 func generateSeat(t *testing.T, file *cmdutil.ReadyFile, product string) {
 	t.Helper()
+	generateSeatUntil(t, file, product, "null")
+}
+
+// generateSeatUntil is generateSeat with the contract's end_date, as JSON.
+func generateSeatUntil(t *testing.T, file *cmdutil.ReadyFile, product, endDate string) {
+	t.Helper()
 	request, err := http.NewRequestWithContext(t.Context(), http.MethodPost, file.Nodes[0].HTTP+"/api/v1/licenses/generate", strings.NewReader(`{
 		"crm_opportunity_id": "SF-`+product+`", "customer": {"crm_account_id": "ACC-98765", "name": "Mercedes-Benz AG", "tenant_id": "mercedes"},
-		"product": {"id": "`+product+`", "name": "`+product+`"}, "contract": {"start_date": "2025-01-01", "end_date": null}, "auto_provision": true,
+		"product": {"id": "`+product+`", "name": "`+product+`"}, "contract": {"start_date": "2025-01-01", "end_date": `+endDate+`}, "auto_provision": true,
 		"entitlement": {"total_licenses": 1, "commit_qty": 1, "max_overage": 0, "seat_terms": {"max_borrow_days": 7},
 			"pricing": {"commit_fee_monthly": 1, "overage_per_use": 0, "currency": "EUR"}}}`))
 	require.NoError(t, err)
@@ -162,6 +168,22 @@ func borrowTwoProducts(t *testing.T) {
 
 	clitest.MustRun(t, "return", sim.LeaseID)
 	require.Regexp(t, `^0 LEASE.*\n`+fem.LeaseID+`\|fem\|.*\n$`, clitest.Said(t, "borrow list"))
+}
+
+// borrowToTheEnd borrows for longer than the license lasts.
+func borrowToTheEnd(t *testing.T, file *cmdutil.ReadyFile) {
+	end := time.Now().UTC().Truncate(cmdutil.Day).Add(3 * cmdutil.Day)
+	generateSeatUntil(t, file, "cfd", end.Add(-time.Hour).Format(`"2006-01-02"`))
+	warning := "cloudlicenses: the license of cfd ends at " + utc(end) + "; its grace period lasts until " + utc(end.Add(7*cmdutil.Day)) + "\n"
+	shortened := warning + `cloudlicenses: lease-\d+ is borrowed only until ` + utc(end) + ": no license of cfd lends its seats after that\n"
+	for _, c := range [][2]string{{"borrow --for 7d", shortened}, {"borrow return", ""}, {"borrow --for 1d", warning}, {"borrow extend --for 7d", shortened}} {
+		code, _, errs := clitest.RunCommand(t, strings.Fields(c[0]+" --product cfd")...)
+		require.Zero(t, code, errs)
+		require.Regexp(t, "^"+c[1]+"$", errs, c[0])
+	}
+	var rows []borrowedRow
+	require.NoError(t, json.Unmarshal([]byte(clitest.MustRun(t, "borrow", "list", "-o", "json")), &rows))
+	require.Equal(t, []any{"cfd", true, end, end}, []any{rows[0].ProductID, rows[0].Shortened, rows[0].ExpiresAt, rows[0].LicenseEndsAt})
 }
 
 // TestWaitWithoutAQueue: a server of an earlier release is asked again and again, as is one in an upgrade.

@@ -72,7 +72,7 @@ func NewRunCommand() *cobra.Command {
 		Long:  runHelp + checkoutExitCodes + EnvironmentHelp,
 		Example: `  export LICENSE_SERVER_URL=https://mercedes.cloudlicenses.com LICENSE_API_KEY=clsk_mercedes_…
   cloudlicenses run --product davinci-configurator-se -- davinci --project door.dpa
-  cloudlicenses run --product davinci-configurator-se --wait 30m -- make -j8`,
+  cloudlicenses run --product davinci-configurator-se --wait 30m --no-overage -- make -j8`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) == 0 {
 				return cmdutil.Usagef("no command to run: put it after --, as in 'cloudlicenses run --product P -- CMD ARGS'")

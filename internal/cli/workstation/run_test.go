@@ -45,6 +45,7 @@ func TestWorkstation(t *testing.T) {
 	t.Run("queue", waitInTheQueue)
 	t.Run("borrow", borrowAndRunOffline)
 	t.Run("borrow two", borrowTwoProducts)
+	t.Run("borrow to the end", func(t *testing.T) { borrowToTheEnd(t, &file) })
 }
 
 // passSignalsOn uses a separate process, since signals are per process.
