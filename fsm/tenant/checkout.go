@@ -156,7 +156,7 @@ func (m *Machine) grant(t *tenant, k *key, lic *supply, c *license.Checkout, com
 	m.occupy(l, 1)
 	s.countGrant(lic, c.User, overage > 0)
 	if overage > 0 || x != nil && x.Stakes != nil {
-		m.countPeaks(l)
+		m.countPeaks(l, true)
 	}
 
 	m.describeLease(audit.ActionCheckout, audit.Success, l)

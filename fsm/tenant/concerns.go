@@ -142,8 +142,11 @@ func (c *concernScan) inForce(v view, l *supply, now int64, found *license.Conce
 
 // followed reports whether the vendor has another license for the product that begins after this one.
 func (l *supply) followed() bool {
+	if l.AddOn {
+		return l.heir != nil
+	}
 	return slices.ContainsFunc(l.tenant.products[l.ProductID], func(next *supply) bool {
-		return next.VendorID == l.VendorID && next.AddOn == l.AddOn && next.StartMillis >= l.EndMillis && next.Status != core.LicenseRevoked
+		return next.VendorID == l.VendorID && !next.AddOn && next.StartMillis >= l.EndMillis && next.Status != core.LicenseRevoked
 	})
 }
 
@@ -165,10 +168,20 @@ func (v view) lostDemand(l *supply, now int64, c *license.Concern) error {
 		}
 		if people := u.turnedAway(); people > 0 {
 			c.LostDays++
-			c.LostPeople, c.Missing = max(c.LostPeople, people), max(c.Missing, u.PeakInUse+people-l.Total)
+			c.LostPeople, c.Missing = max(c.LostPeople, people), max(c.Missing, u.PeakInUse+people-l.Total-l.addedSince(int64(day)*millisPerDay))
 		}
 	}
 	return nil
+}
+
+// addedSince returns the seats that the other licenses in force have brought to a license's pool since a day began.
+func (l *supply) addedSince(day int64) (seats int64) {
+	for _, other := range l.pool.force {
+		if other != l && other.StartMillis >= day {
+			seats += other.Total
+		}
+	}
+	return seats
 }
 
 // shortage fills in whether seats are short now, or were today.

@@ -49,7 +49,7 @@ func (m *Machine) meterLease(l *lease, at int64) {
 		} else if uses > 0 {
 			seats := max(uses, int64(l.overage))
 			for _, part := range m.state.deal(l, l.stakes(), seats, seats-uses, seats) {
-				if part.license.Total > part.license.CommitQty || !l.pool.pooled {
+				if part.license.sellsOverage() || !l.pool.pooled {
 					m.charge(part.license, l, l.cause(), part.seats)
 				}
 			}

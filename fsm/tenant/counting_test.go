@@ -152,3 +152,24 @@ func TestChargesAreBookedWhenTheyFellDue(t *testing.T) {
 	d.pass(13 * minute)
 	require.Equal(t, []int64{3 * 10, 99}, []int64{d.cost("2026-11"), d.cost("2026-12")})
 }
+
+func TestPriceOfAUseIsNotChargedByTheHour(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("old", 0, 2, priced(50_000), until(midnight))
+	d.provide("new", 0, 1, metered(core.UnitSeatHour), from(midnight))
+	ids := d.seats("u", 2)
+	d.work(day, ids...)
+	require.EqualValues(t, 100_000, d.state("old").OverageMinor)
+}
+
+func TestRestartBeyondAShrunkCommitmentIsStored(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("lic", 2, 1, licensedTerms(license.SeatTerms{Metering: license.Metering{Unit: core.UnitSeatHour, FreeMinutes: 30}}))
+	dead := d.seats("u", 2)[0]
+	d.now++
+	d.seat("u0", 1)
+	d.provide("lic", 1, 1)
+	d.reopen()
+	carryOut(d, license.OpReturn, &license.Return{Caller: license.Caller{KeyHash: keyHash("k1")}, LeaseID: dead, Crashed: true})
+	require.EqualValues(t, 1, d.state("lic").OverageInUse)
+}

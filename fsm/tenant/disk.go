@@ -56,7 +56,8 @@ func (m *Machine) writeDirty(w *fsm.Writer) {
 		l.stored = true
 		l.record(&r)
 		key = layout.Key48(key, layout.PrefixLease, l.pool.tenant.number, l.id)
-		set(key, &r)
+		value = r.encode(value, m.store.Format())
+		w.Set(key, value)
 	}
 	s.dirtyTenants = reuse(s.dirtyTenants)
 	s.dirtyLicenses = reuse(s.dirtyLicenses)

@@ -35,12 +35,17 @@ func (l *supply) endMillis() int64 {
 	return l.EndMillis
 }
 
+// sellsOverage reports whether a license has overage, with a price for what its pool counts.
+func (l *supply) sellsOverage() bool {
+	return l.Total > l.CommitQty && l.Seats.Metering.Unit == l.pool.Metering.Unit
+}
+
 // meters reports whether a meter of time charges a license's overage at a time.
 func (l *supply) meters(at int64) bool {
 	if !l.pool.pooled {
 		return l.inForce(at)
 	}
-	return l.Total > l.CommitQty && (l.inForce(at) || l.Status != core.LicenseSuspended && l.over(at) && at < l.graceEnd())
+	return l.sellsOverage() && (l.inForce(at) || l.Status != core.LicenseSuspended && l.over(at) && at < l.graceEnd())
 }
 
 // ending returns the license that has ended under a lease, or of several the one whose grace is over first; nil: none has.

@@ -31,7 +31,8 @@ func (p *pool) findHeirs() {
 
 func (l *supply) isWithin(next *supply) bool {
 	return l.CommitQty <= next.CommitQty && l.Total-l.CommitQty <= next.Total-next.CommitQty &&
-		(next.Constraint == "" || next.Constraint == l.Constraint) && (next.Seats.NamedUsers == 0 || l.Seats.NamedUsers > 0)
+		(next.Constraint == "" || next.Constraint == l.Constraint) && (l.Seats.Share == core.ShareNone || next.Seats.Share == l.Seats.Share) &&
+		(next.Seats.NamedUsers == 0 || l.Seats.NamedUsers > 0 && l.Seats.NamedUsers <= next.Seats.NamedUsers)
 }
 
 func (l *supply) equals(next *supply) bool {
@@ -81,10 +82,6 @@ func (m *Machine) passToHeirs(l *lease) {
 		return
 	}
 	l.untrack()
-	m.occupy(l, -1)
-	l.assign(stakes)
-	m.occupy(l, 1)
+	m.move(l, stakes)
 	l.track()
-	m.countPeaks(l)
-	m.state.touchLease(l)
 }

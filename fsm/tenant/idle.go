@@ -38,7 +38,10 @@ func (m *Machine) requoteFromIdle(p *pool, w *want, q *quote, kept *ahead) {
 // reclaim releases idle leases if that serves a want, the longest idle first, and no more than it takes. It
 // reports whether it did.
 func (m *Machine) reclaim(p *pool, w *want, q *quote, kept *ahead) bool {
-	served := func() bool { return m.quote(p, w, kept).code == core.OK }
+	served := func() bool {
+		m.effort -= quoteCost
+		return m.quote(p, w, kept).code == core.OK
+	}
 	var taken [][]*lease
 	enough := false
 	for _, leases := range m.shedReservations(m.reclaimable(p, w, q)) {

@@ -231,7 +231,7 @@ func (m *Machine) endLease(l *lease, reason core.EndReason) {
 	l.record(r)
 	r.EndedMillis, r.End = s.clock, reason
 	m.keyBytes = endedKey(m.keyBytes, s.clock/millisPerHour, t.number, l.id)
-	m.bytes = txn.Append(m.bytes[:0], r, m.store.Format())
+	m.bytes = r.encode(m.bytes, m.store.Format())
 	m.store.Add(m.keyBytes, m.bytes)
 }
 
@@ -315,6 +315,16 @@ func (l *lease) record(r *leaseRecord) {
 	if l.extra != nil && !l.extra.empty() {
 		r.Extra = l.extra
 	}
+}
+
+// encode encodes a record into a buffer. Its last field, the version, is left out if it is empty, as in earlier formats.
+func (r *leaseRecord) encode(b []byte, f fsm.Format) []byte {
+	b = txn.Append(b[:0], r, f)
+	if f < pooledFormat || r.Version != "" {
+		return b
+	}
+	b[2]-- // the low byte of an array16's length
+	return b[:len(b)-1]
 }
 
 // public returns the public view of a live lease, with its effective expiry.

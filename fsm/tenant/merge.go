@@ -54,7 +54,6 @@ func (m *Machine) merge(l *supply) {
 	if mt := p.meter(); mt != nil && !p.pooled {
 		mt.run(s.clock)
 		mt.Seats = p.countedSeats("")
-		m.storeMeter(mt)
 	}
 	loose := slices.DeleteFunc(slices.Clone(line), func(one *supply) bool { return one.pool.pooled })
 	for _, one := range loose {
@@ -67,6 +66,9 @@ func (m *Machine) merge(l *supply) {
 		}
 	}
 	p.unite(line, len(loose))
+	if mt := p.meter(); mt != nil {
+		m.storeMeter(mt)
+	}
 	m.resupply(p)
 	m.keepPool(p)
 	s.timeMerging(l.tenant)

@@ -97,12 +97,18 @@ func (m *Machine) unname(p *pool, u *namedUser) {
 	m.store.Delete(layout.Key48(nil, layout.PrefixNamed, p.tenant.number, u.number))
 }
 
-// mostNamed returns how many names the list of a license's pool can have, with that license in force.
-func (l *supply) mostNamed() int {
-	if l.serving && l.Seats.NamedUsers > 0 {
-		return l.pool.named
+// mostNamed returns how many names the list of a license's pool can have, and for how many days each must stay. The licenses in
+// force say so, if any of them has named users.
+func (l *supply) mostNamed() (names int, days int64) {
+	if l.pool.named == 0 || l.Seats.NamedUsers == 0 {
+		return int(l.Seats.NamedUsers), int64(l.Seats.NamedChangeDays)
 	}
-	return int(l.Seats.NamedUsers)
+	for _, one := range l.pool.force {
+		if one.Seats.NamedUsers > 0 {
+			days = max(days, int64(one.Seats.NamedChangeDays))
+		}
+	}
+	return l.pool.named, days
 }
 
 func (st *seating) sortedNamed() (all []*namedUser) {
@@ -113,7 +119,8 @@ func (st *seating) sortedNamed() (all []*namedUser) {
 }
 
 func (l *supply) namedUsers() *license.NamedUsers {
-	shown := &license.NamedUsers{Max: int64(l.mostNamed()), ChangeDays: int64(l.Seats.NamedChangeDays)}
+	most, days := l.mostNamed()
+	shown := &license.NamedUsers{Max: int64(most), ChangeDays: days}
 	if shown.Max > 0 && l.pool.seating != nil {
 		for _, u := range l.pool.seating.sortedNamed() {
 			shown.Users = append(shown.Users, license.NamedUser{User: u.User, SinceMillis: u.SinceMillis})
@@ -134,8 +141,10 @@ func (m *Machine) applyNamedUsers(t *tenant, p *license.PutNamedUsers) (*license
 	case l.Seats.NamedUsers == 0:
 		return &license.NamedUsers{Code: core.InvalidField, Detail: core.WhyNoNamedUsers.Text()}, nil
 	}
-	if m.catchUp(l); len(users) > l.mostNamed() {
-		return &license.NamedUsers{Code: core.InvalidField, Detail: core.WhyTooMany.In("users", l.mostNamed())}, nil
+	m.catchUp(l)
+	most, days := l.mostNamed()
+	if len(users) > most {
+		return &license.NamedUsers{Code: core.InvalidField, Detail: core.WhyTooMany.In("users", most)}, nil
 	}
 	pool := l.pool
 	leaving := slices.DeleteFunc(pool.seated().sortedNamed(), func(u *namedUser) bool {
@@ -144,10 +153,10 @@ func (m *Machine) applyNamedUsers(t *tenant, p *license.PutNamedUsers) (*license
 	})
 	beyond := 0 // so many can go at any time
 	if pool.pooled {
-		beyond = len(pool.seating.named) - l.mostNamed()
+		beyond = len(pool.seating.named) - most
 	}
 	for _, u := range leaving {
-		if until := u.SinceMillis + int64(l.Seats.NamedChangeDays)*millisPerDay; until > m.state.clock {
+		if until := u.SinceMillis + days*millisPerDay; until > m.state.clock {
 			if beyond--; beyond < 0 {
 				return &license.NamedUsers{Code: core.InvalidField, Detail: core.WhyNamedLately.In("users", u.User, rfc3339(until))}, nil
 			}

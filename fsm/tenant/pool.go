@@ -103,7 +103,8 @@ func first(a, b bool) int {
 
 // leads reports whether l stands for its pool rather than an older license.
 func (l *supply) leads(older *supply, at int64) bool {
-	return cmp.Or(first(l.serving, older.serving), first(l.StartMillis <= at, older.StartMillis <= at),
+	begun := func(l *supply) bool { return l.StartMillis <= at && l.Status != core.LicenseRevoked }
+	return cmp.Or(first(l.serving, older.serving), first(begun(l), begun(older)),
 		first(!l.over(at), !older.over(at)), first(!l.AddOn, !older.AddOn), cmp.Compare(older.StartMillis, l.StartMillis)) < 0
 }
 

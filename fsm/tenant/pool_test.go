@@ -210,3 +210,72 @@ func TestUpgradeMergesPools(t *testing.T) {
 	require.EqualValues(t, "new", d.try(d.patientWish("zoe", 1)).Lease.LicenseID)
 	d.reopen()
 }
+
+func TestSeatsOfAnEndedAddOn(t *testing.T) {
+	for name, c := range map[string]struct {
+		unit     core.OverageUnit
+		declines bool
+		rules    license.Rules
+		after    core.Code
+	}{
+		"by use they have a grace":             {after: core.LicenseNotActive},
+		"a meter counts them":                  {unit: core.UnitPeakMonth},
+		"unless the checkout declined overage": {unit: core.UnitPeakMonth, declines: true, after: core.LicenseNotActive},
+		"or the tenant does":                   {unit: core.UnitPeakMonth, rules: license.Rules{DenyOverage: true}, after: core.LicenseNotActive},
+		"or a cap":                             {unit: core.UnitPeakMonth, rules: license.Rules{Caps: []license.Cap{{LicenseID: "base", MaxMinor: -1}}}, after: core.LicenseNotActive},
+	} {
+		t.Run(name, func(t *testing.T) {
+			d := poolDesk(t)
+			d.provide("base", 0, 5, metered(c.unit))
+			d.provide("more", 1, 0, metered(c.unit), addOn, until(midnight))
+			d.setRules(c.rules)
+			wish := d.wish("ann", 1)
+			wish.AllowOverage = !c.declines
+			id := d.try(wish).Lease.ID
+			d.work(midnight+7*day-1-d.now, id)
+			d.now++
+			require.Equal(t, c.after, d.beat(id).Code)
+			require.Equal(t, c.after == core.OK, d.cost() > 0)
+		})
+	}
+}
+
+func TestStricterSuccessorLeavesLeasesTheGrace(t *testing.T) {
+	for name, terms := range map[string][2]license.SeatTerms{
+		"fewer names":      {{NamedUsers: 2}, {NamedUsers: 1}},
+		"named users only": {{}, {NamedUsers: 2}},
+		"no sharing":       {{Share: core.ShareHost}, {}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			d := poolDesk(t)
+			d.provide("old", 5, 0, licensedTerms(terms[0]), until(midnight))
+			d.provide("new", 5, 0, licensedTerms(terms[1]), from(midnight))
+			ids := d.seats("u", 2)
+			d.work(day, ids...)
+			require.Equal(t, midnight+7*day, d.beat(ids[1]).Lease.Extra.GraceMillis)
+		})
+	}
+}
+
+func TestEndedLicenseDoesNotChangeTheNames(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("trial", 5, 0, licensedTerms(license.SeatTerms{NamedUsers: 1}), until(midnight))
+	d.provide("lic", 5, 0, licensedTerms(license.SeatTerms{NamedUsers: 2, NamedChangeDays: 90}), from(midnight))
+	d.work(day)
+	d.seats("u", 2)
+	require.Equal(t, core.InvalidField, submit(d, license.OpNamedUsers, &license.PutNamedUsers{By: platform, LicenseID: "trial", Users: []string{"zoe"}}).Code)
+}
+
+func TestPoolIsNotCountedTwice(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("old", 5, 0, until(midnight))
+	d.provide("new", 5, 0, from(midnight))
+	d.provide("more", 5, 0, addOn)
+	d.setSeatRules(reserve("ci", 6))
+	free := inquire(d, license.QueryFreeSeats, &license.ListFreeSeats{}).Items
+	require.EqualValues(t, 4, free[0].Commit+free[1].Commit)
+	d.work(day-hour, d.seats("u", 4)...)
+	for _, point := range inquire(d, license.QueryLastDay, &license.SumLastDay{NowMillis: d.now}).Points {
+		require.EqualValues(t, 4, point.PeakInUse)
+	}
+}

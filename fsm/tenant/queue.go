@@ -108,10 +108,11 @@ func (m *Machine) requeue(h *hold, licenses []uint32) {
 	}
 	h.Licenses, h.License, h.Commit, h.Overage, h.Paid, h.Tallies, h.Stakes, h.Generation, h.Places = licenses, 0, 0, 0, 0, nil, nil, 0, nil
 	if m.state.pooling {
+		h.leaveRepeated()
 		h.takePlace(h.pool(licenses[0]))
 	}
 	m.keepHold(h)
-	for _, number := range slices.Concat(licenses, before) {
+	for _, number := range slices.Concat(h.Licenses, before) {
 		if p := h.pool(number); !same || p.seating.ready[0] == h { // the first looks whether time has made a difference
 			m.stir(p)
 		}

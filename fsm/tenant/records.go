@@ -207,6 +207,7 @@ type leaseExtra struct {
 	Spared     int64    `since:"3"` // overage seats that a person's meter leaves out, since committed ones are not in use
 	Kept       int64    `since:"3"` // overage seats to be charged that were granted while committed ones were kept
 	Waited     bool     `since:"3"` // it took overage with a checkout that would have waited
+	Declines   bool     `since:"3"` // its checkout declined overage; noted only under a meter of time
 	Stranded   bool     `since:"3"` // it waits for room in a license in force
 	Shortened  bool     `since:"3"` // it is borrowed for less time than was asked for
 }

@@ -951,8 +951,8 @@ func (z *latestRecord) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *leaseExtra) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 19
-	o = append(o, 0xdc, 0x0, 0x13)
+	// array header, size 20
+	o = append(o, 0xdc, 0x0, 0x14)
 	o = msgp.AppendString(o, z.Project)
 	o = msgp.AppendBool(o, z.Borrowed)
 	o = msgp.AppendInt64(o, z.IdleMillis)
@@ -987,6 +987,7 @@ func (z *leaseExtra) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendInt64(o, z.Spared)
 	o = msgp.AppendInt64(o, z.Kept)
 	o = msgp.AppendBool(o, z.Waited)
+	o = msgp.AppendBool(o, z.Declines)
 	o = msgp.AppendBool(o, z.Stranded)
 	o = msgp.AppendBool(o, z.Shortened)
 	return
@@ -1208,6 +1209,14 @@ func (z *leaseExtra) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		z.Declines, bts, err = msgp.ReadBoolBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Declines")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		z.Stranded, bts, err = msgp.ReadBoolBytes(bts)
 		if err != nil {
 			err = msgp.WrapError(err, "Stranded")
@@ -1242,7 +1251,7 @@ func (z *leaseExtra) Msgsize() (s int) {
 	for za0001 := range z.Tallies {
 		s += z.Tallies[za0001].Msgsize()
 	}
-	s += msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.StringPrefixSize + len(z.Person) + msgp.ArrayHeaderSize + (len(z.Stakes) * (24 + msgp.Uint32Size + msgp.Int64Size + msgp.Int64Size)) + msgp.ArrayHeaderSize + (len(z.Standby) * (msgp.Uint32Size)) + msgp.Uint32Size + msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.BoolSize + msgp.BoolSize
+	s += msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.StringPrefixSize + len(z.Person) + msgp.ArrayHeaderSize + (len(z.Stakes) * (24 + msgp.Uint32Size + msgp.Int64Size + msgp.Int64Size)) + msgp.ArrayHeaderSize + (len(z.Standby) * (msgp.Uint32Size)) + msgp.Uint32Size + msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.BoolSize + msgp.BoolSize + msgp.BoolSize
 	return
 }
 

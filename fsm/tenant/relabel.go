@@ -10,6 +10,20 @@ import (
 // A live lease passes to another license when its own ends. Under a meter of time its seats also change their type,
 // so that those beyond the commitment are overage. By use they keep it: the use has been paid for.
 
+// move gives an untracked lease other seats, in the counters of its licenses too.
+func (m *Machine) move(l *lease, stakes []stake) {
+	before := l.stakes()
+	m.occupy(l, -1)
+	l.assign(stakes)
+	m.occupy(l, 1)
+	if m.state.touchLease(l); l.pool.pooled {
+		m.countPeaks(l, false)
+		for _, s := range before {
+			m.state.uncountHandedOver(l.pool.tenant.supply(s.License))
+		}
+	}
+}
+
 // restake gives a live lease other seats, as many as it had.
 func (m *Machine) restake(l *lease, stakes []stake) {
 	s, commit := m.state, l.commit
@@ -17,13 +31,9 @@ func (m *Machine) restake(l *lease, stakes []stake) {
 		m.stopCounting(l, s.clock)
 	}
 	l.untrack()
-	m.occupy(l, -1)
-	l.assign(stakes)
-	m.occupy(l, 1)
+	m.move(l, stakes)
 	l.takenOver = max(0, l.takenOver+l.commit-commit)
-	s.touchLease(l)
 	if l.pool.pooled {
-		m.countPeaks(l)
 		m.stir(l.pool)
 	}
 	if x := l.extra; x != nil && l.pool.timed() {
@@ -40,16 +50,26 @@ func (l *lease) stranded() bool {
 	return slices.ContainsFunc(l.stakes(), func(s stake) bool { return !l.pool.tenant.supply(s.License).serving })
 }
 
-// homes returns the licenses in force that can serve a lease. One with the terms of its own always can.
+// homes returns the licenses in force that can serve a lease. One with the terms of its own always can. Nobody becomes a
+// named user by this, since a name may have to stay for months.
 func (m *Machine) homes(l *lease) (homes []*supply) {
-	a := l.asker()
+	user, own := l.asker().user, &l.supply.Seats
 	for _, lic := range l.pool.force {
 		code, _ := lic.acceptsVersion(l.version, m.store.Format())
-		if (code == core.OK || lic.Constraint == l.supply.Constraint) && (l.supply.Seats.NamedUsers > 0 || lic.admits(a.user)) {
+		named := own.NamedUsers > 0 && own.NamedUsers <= lic.Seats.NamedUsers || !lic.wouldName(user) && lic.admits(user)
+		shares := l.extra == nil || l.extra.Shared == 0 || lic.Seats.Share == own.Share
+		if (code == core.OK || lic.Constraint == l.supply.Constraint) && named && shares {
 			homes = append(homes, lic)
 		}
 	}
-	return l.pool.sparingNames(homes, a.user)
+	return homes
+}
+
+// mayPay reports whether so many committed seats of a lease may become overage of a license, which a meter of time then counts.
+func (m *Machine) mayPay(l *lease, lic *supply, seats int64) bool {
+	p := l.pool
+	return p.timed() && !l.borrowed() && (l.extra == nil || !l.extra.Declines) && !p.tenant.rules.DenyOverage &&
+		!m.state.capPassed(l.key, p, []stake{{License: lic.number, Overage: seats}}, seats)
 }
 
 // rehome lets a lease pass from licenses that have ended to those in force, if these have room for it; its seats
@@ -71,8 +91,8 @@ func (m *Machine) rehome(l *lease) {
 	}
 }
 
-// passOn gives a stranded lease seats of licenses in force, and reports whether they had room. A borrowed one takes
-// only committed seats, or another lease would have to pay for it.
+// passOn gives a stranded lease seats of licenses in force, and reports whether they had room. Committed
+// seats take overage ones only to be metered, or under a successor, which is like an amendment.
 func (m *Machine) passOn(l *lease) bool {
 	t := l.pool.tenant
 	if len(l.pool.force) == 0 {
@@ -80,10 +100,12 @@ func (m *Machine) passOn(l *lease) bool {
 	}
 	homes := m.homes(l)
 	kept := slices.DeleteFunc(slices.Clone(l.stakes()), func(s stake) bool { return !t.supply(s.License).serving })
-	stakes, left := m.state.spread(homes, plus(sumOfStakes(l.stakes()), sumOfStakes(kept), -1), func(lic *supply) core.Pool {
+	moving := plus(sumOfStakes(l.stakes()), sumOfStakes(kept), -1)
+	stakes, left := m.state.spread(homes, moving, func(lic *supply) core.Pool {
 		room := lic.roomBeside(lic.seats)
-		if l.borrowed() {
-			room.Overage = 0
+		succeeds := !lic.AddOn && !l.supply.AddOn && !l.borrowed()
+		if !succeeds && (!l.supply.over(m.state.clock) || !m.mayPay(l, lic, max(1, moving.Commit-room.Commit))) {
+			room.Overage = min(room.Overage, moving.Overage)
 		}
 		return room
 	})
@@ -94,7 +116,6 @@ func (m *Machine) passOn(l *lease) bool {
 		stakes = []stake{{License: homes[0].number}}
 	}
 	m.restake(l, stakes)
-	m.nameFor(l)
 	return true
 }
 
@@ -118,7 +139,7 @@ func (m *Machine) rehomeStranded(p *pool) (done bool) {
 }
 
 // retype changes the type of the seats that a lease has beyond what their license has of it, as far as the license has room
-// for the other. Nobody is made to pay for a borrowed seat, or whose tenant denies overage.
+// for the other.
 func (m *Machine) retype(l *lease) {
 	p, changed := l.pool, false
 	stakes := slices.Clone(l.stakes())
@@ -126,8 +147,8 @@ func (m *Machine) retype(l *lease) {
 		s, lic := &stakes[i], p.tenant.supply(stakes[i].License)
 		commit, overage := lic.CommitQty-lic.seats.Commit, lic.entitlement().OverageCapacity()-lic.seats.Overage // room
 		n := -max(0, min(s.Overage, -overage, commit))
-		if !l.borrowed() && !p.tenant.rules.DenyOverage {
-			n += max(0, min(s.Commit, -commit, overage))
+		if beyond := min(s.Commit, -commit, overage); beyond > 0 && m.mayPay(l, lic, beyond) {
+			n = beyond
 		}
 		if n != 0 && lic.serving {
 			s.Commit, s.Overage, changed = s.Commit-n, s.Overage+n, true
@@ -188,8 +209,7 @@ func (m *Machine) mayImprove(l *lease, of *supply) bool {
 
 // improve gives a lease better seats for its overage if it can have any, and reports whether it did.
 func (m *Machine) improve(l *lease, kept *ahead) bool {
-	p, s, user := l.pool, m.state, l.asker().user
-	homes := slices.DeleteFunc(m.homes(l), func(lic *supply) bool { return lic != l.supply && lic.wouldName(user) })
+	p, s, homes := l.pool, m.state, m.homes(l)
 	if len(homes) == 0 || p.Recounting || l.stranded() {
 		return false
 	}

@@ -177,6 +177,9 @@ func (m *Machine) try(a *attempt) bool {
 	}
 	if a.options.Waits && best.overage > 0 && served.pooled {
 		m.requoteFromIdle(served, &a.want, &best, m.aheadOf(served, a.rank(served)))
+		if best.code != core.OK { // the idle seats have gone to an offer that shared them
+			return m.try(a)
+		}
 	}
 	m.seat(served, a, &best)
 	return true
@@ -191,7 +194,9 @@ func (m *Machine) seat(p *pool, a *attempt, q *quote) {
 	}
 	x := &leaseExtra{Project: a.options.Project, Borrowed: a.borrows(), ShareKey: q.shareKey, Shared: q.shared, Stakes: several(q.stakes)}
 	x.tally(p, &q.fit, q.commit, q.overage)
-	if x.Waited = p.pooled && a.options.Waits && q.overage > 0; !p.timed() {
+	if x.Waited = p.pooled && a.options.Waits && q.overage > 0; p.timed() {
+		x.Declines = !a.overage
+	} else {
 		x.Kept = q.kept
 	}
 	lic := p.tenant.supply(q.stakes[0].License)

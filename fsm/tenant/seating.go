@@ -30,9 +30,9 @@ type seating struct {
 	ready     []*hold              // of those, the ones that are not parked
 	willing   int64                // of those, how many would take overage
 	parked    map[tallyKey][]*hold // the others
-	offers int
-	leaning   []*hold              // offers that count on shared seats, by number
-	lingering map[string][]*hold   // by user in lower case, oldest first
+	offers    int
+	leaning   []*hold            // offers that count on shared seats, by number
+	lingering map[string][]*hold // by user in lower case, oldest first
 	shares    map[string]*leaseSet
 	stranded  []*lease
 	idle      []*lease // the longest first
@@ -114,7 +114,7 @@ func (l *lease) extras() *leaseExtra {
 
 func (x *leaseExtra) empty() bool {
 	return x.Project == "" && !x.Borrowed && x.IdleMillis == 0 && !x.Reclaimed && x.ShareKey == "" && len(x.Tallies) == 0 &&
-		x.FreeUntilMillis == 0 && x.Uncounted == 0 && !x.Counting && x.Stakes == nil && len(x.Standby) == 0 && x.Kept == 0 && !x.Waited && !x.Stranded
+		x.FreeUntilMillis == 0 && x.Uncounted == 0 && !x.Counting && x.Stakes == nil && len(x.Standby) == 0 && x.Kept == 0 && !x.Waited && !x.Stranded && !x.Declines
 }
 
 // public returns what callers see of x, and how many seats it adds to the lease's own.

@@ -118,8 +118,8 @@ func (s *state) countGrant(l *supply, user string, overage bool) {
 	r.of(served).count(user)
 }
 
-// countPeaks counts the seats that a lease has just been given in the peaks of their licenses.
-func (m *Machine) countPeaks(l *lease) {
+// countPeaks counts the seats that a lease has just been given in the peaks of their licenses. Only a grant warns of them.
+func (m *Machine) countPeaks(l *lease, granted bool) {
 	for _, s := range l.stakes() {
 		lic := l.pool.tenant.supply(s.License)
 		r := m.state.recentOf(lic)
@@ -127,8 +127,26 @@ func (m *Machine) countPeaks(l *lease) {
 		for _, u := range []*usageRecord{&r.day, &r.hour} {
 			u.PeakInUse, u.OveragePeak = max(u.PeakInUse, lic.seats.InUse()), max(u.OveragePeak, lic.seats.Overage)
 		}
-		if s.Overage > 0 {
+		if s.Overage > 0 && granted {
 			m.warnSeats(lic.tenant, lic)
+		} else if s.Overage > 0 {
+			lic.usage.OveragePeak = max(lic.usage.OveragePeak, lic.seats.Overage)
+		}
+	}
+}
+
+// handOverTime is how long after the end of a license its leases may take to pass on, without counting for its peaks.
+const handOverTime = 60_000
+
+// uncountHandedOver takes the seats that a license has just handed over off the peaks of the periods that began with its end.
+func (s *state) uncountHandedOver(l *supply) {
+	if l.serving || l.recent == nil || s.clock-l.EndMillis >= handOverTime {
+		return
+	}
+	for g := range grains {
+		if u := l.counters(g); s.now[g].start == l.EndMillis {
+			now := l.held(g, u.Period, 0)
+			u.PeakInUse, u.OveragePeak, u.OverageHeld = now.PeakInUse, now.OveragePeak, now.OverageHeld
 		}
 	}
 }

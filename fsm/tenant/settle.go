@@ -17,6 +17,7 @@ import (
 const (
 	fullEffort  = 60_000 // of a command, and of the timers before an entry
 	changeCost  = 50     // of changing a lease or a hold
+	quoteCost   = 15     // of deciding a want whose fit is known
 	patternCost = 1      // of trying a rule or a group's pattern on somebody
 )
 

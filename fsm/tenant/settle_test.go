@@ -264,3 +264,19 @@ func TestCheckoutWaitsForARecount(t *testing.T) {
 	d.tick()
 	require.Equal(t, core.SeatLimitReached, d.try(d.wish("uwe", 1)).Code)
 }
+
+func TestIdleSeatThatAnOfferSharesIsNotGrantedTwice(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("lic", 1, 1, licensedTerms(license.SeatTerms{Share: core.ShareHost}))
+	d.setSeatRules(maxFor("u*", 1))
+	elsewhere := func(c *license.Checkout) *license.Checkout { c.Caller.Hostname = "ws-2"; return c }
+	first := d.try(elsewhere(d.wish("bob", 1))).Lease.ID
+	d.enqueue(d.patientWish("ann", 1))
+	d.enqueue(d.patientWish("u1", 1))
+	d.giveBack(first)
+	d.idle(d.try(d.patientWish("ann", 1)).Lease.ID)
+	late := elsewhere(d.patientWish("u2", 1))
+	late.AllowOverage = true
+	d.enqueue(late)
+	require.Nil(t, d.try(d.patientWish("u1", 1)).Ticket)
+}

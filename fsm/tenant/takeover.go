@@ -40,6 +40,7 @@ func (m *Machine) continueMetered(l *lease, commit, overage int64) (commitLeft, 
 		later.untrack()
 		later.extra.Uncounted = max(0, later.extra.Uncounted-taken-paid)
 		later.track()
+		m.state.touchLease(later)
 		m.commitSeats(later, l, taken)
 		commit, overage = commit-taken, overage-paid
 	}

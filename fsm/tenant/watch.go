@@ -31,10 +31,14 @@ func (s *state) freeSeats(l *supply, id core.UserID) license.FreeSeats {
 			free.Waiting = int64(len(st.waiting))
 		}
 	}
-	seats := p.within(p.takenFrom(&fit{}, nil, kept), []*supply{l}, func(l *supply) core.Pool { return l.room(nil) })
+	taken, at := p.takenFrom(&fit{}, nil, kept), slices.Index(p.force, l)
+	upTo := func(n int) core.Pool {
+		return p.within(taken, p.force[:n], func(l *supply) core.Pool { return l.room(nil) })
+	}
+	seats := plus(upTo(at+1), upTo(max(0, at)), -1) // its share of the pool's
 	free.Commit = seats.Commit
 	if !l.tenant.rules.DenyOverage && !s.capPassed(&key{}, p, []stake{{License: l.number, Overage: 1}}, 1) {
-		free.Overage = seats.Overage
+		free.Overage = max(0, seats.Overage)
 	}
 	if l.watchers != nil {
 		for _, w := range l.watchers.Users {

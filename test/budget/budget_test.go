@@ -21,10 +21,10 @@ type cost struct {
 var budgets = map[string]cost{
 	"checkout":        {8, 6, 138, 213},
 	"heartbeat":       {6, 3, 66, 91},
-	"return":          {6, 3, 65, 204},
+	"return":          {6, 3, 66, 204},
 	"batch/checkout":  {7, 4, 138, 191},
 	"batch/heartbeat": {5, 1, 67, 92},
-	"batch/return":    {5, 1, 66, 184},
+	"batch/return":    {5, 1, 67, 184},
 }
 
 const requests = 101
