@@ -13,6 +13,9 @@
 // the machine or its reference model, and where a promise leaves the machine a choice, they accept every choice.
 // A history that breaks a promise is shrunk to the steps that matter, and printed with its replies.
 //
+// The machine has two known limits of M2, which the judges allow: an included use that is taken back in a later month
+// is not passed on to another charge, and a program that started again before the upgrade to format 3 counts twice.
+//
 //	go test ./test/promises                                    # a few hundred seeds
 //	go test ./test/promises -run TestPromises -seeds 10000     # more
 //	go test ./test/promises -run TestPromises -seed 42 -seeds 1

@@ -69,7 +69,7 @@ func (w *world) measure(at int64, unsure bool) {
 			case !even:
 			case p.dead && overdue:
 				s.overdue += l.Count
-			case next != nil && next.lease.ProductID == product && w.seen.lease(next.lease.ID) != nil && next.lease.ExpiresMillis > at:
+			case next != nil && next.format == w.format && next.lease.ProductID == product && w.seen.lease(next.lease.ID) != nil && next.lease.ExpiresMillis > at:
 				s.twice = append(s.twice, again{p, l.Count})
 			}
 		}
@@ -187,6 +187,7 @@ func (w *world) tellCharges(all []license.Overage) {
 type charge struct {
 	license.Overage
 	cost, priced int64 // priced uses are not included ones
+	late         bool  // some of it was taken back in a later month
 }
 
 // judgeCharges judges all overage records.
@@ -207,6 +208,7 @@ func (w *world) judgeCharges() {
 		if net[i].Overage = c; c.Adjusts != 0 {
 			i = index[c.Adjusts]
 			net[i].Uses += c.Uses
+			net[i].late = net[i].late || c.AtMillis >= nextMonth(net[i].AtMillis)
 		}
 		net[i].cost, net[i].priced = net[i].cost+c.Cost(), net[i].priced+c.Uses*min(1, c.PriceMinor)
 	}
@@ -341,10 +343,13 @@ func (w *world) largest(p *program) (seats int64) {
 // judgeMonth judges the charges from a time to the end of its month.
 func (w *world) judgeMonth(product core.ProductID, from int64, charges []charge) {
 	m, until, partly := w.metering(product), nextMonth(from), from == w.upgraded
-	var uses, free, cost int64
+	var uses, free, cost, lapsed int64
 	for _, c := range charges {
 		if from <= c.AtMillis && c.AtMillis < until {
 			uses, cost, free = uses+c.Uses, cost+c.cost, free+c.Uses-c.priced
+			if c.late && c.PriceMinor == 0 {
+				lapsed = int64(m.IncludedUses)
+			}
 			if c.Uses > 0 && !w.licenses[c.LicenseID].everOverage {
 				w.broken("M1", "overage is charged under a license that never had any", "%s at %s", c.LicenseID, clock(c.AtMillis))
 			}
@@ -360,7 +365,7 @@ func (w *world) judgeMonth(product core.ProductID, from int64, charges []charge)
 	if !w.oneMeter(product) {
 		return
 	}
-	if !partly && free != min(uses, int64(m.IncludedUses)) {
+	if due := min(uses, int64(m.IncludedUses)); !partly && (free > due || free < due-lapsed) {
 		w.broken("M1", "other uses are free than are included", "%s of %s: %d of %d", month(from), product, free, uses)
 	}
 	if m.Unit == core.UnitUse || m.Unit.ByPerson() {

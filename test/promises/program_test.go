@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
@@ -17,6 +18,7 @@ type program struct {
 	slow     bool  // it takes an offer only with its next request
 
 	key            core.KeyID
+	format         fsm.Format // in which it began
 	began, polled  int64
 	lease          license.Lease // as it was granted, but for its expiry
 	idle           bool
@@ -64,7 +66,7 @@ func (w *world) start(plan program) *program {
 	if len(w.programs) >= 40 {
 		return nil
 	}
-	p := &program{name: plan.name, slot: plan.slot, wish: plan.wish, patience: plan.patience, slow: plan.slow, began: w.now}
+	p := &program{name: plan.name, slot: plan.slot, wish: plan.wish, patience: plan.patience, slow: plan.slow, began: w.now, format: w.format}
 	p.key, p.wish.Caller.KeyHash = w.keys[p.slot].ID, w.keys[p.slot].Hash
 	p.wish.Intent = [16]byte{byte(w.step), byte(w.step >> 8), 1}
 	w.byName[p.name], w.byIntent[p.wish.Intent] = p, p

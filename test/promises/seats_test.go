@@ -83,14 +83,20 @@ func (w *world) reserved(product core.ProductID, leases []license.Lease, who per
 	return seats
 }
 
-// named reports whether a license is open to a user as it is, and whether it would take the user.
-func (w *world) named(l *sold, user string) (is, canBe bool) {
+// named reports whether a license is open to a user as it is, and whether it would take the user beside those
+// tickets that have an offer.
+func (w *world) named(l *sold, user string, tickets ...license.Ticket) (is, canBe bool) {
 	if l.Seats.NamedUsers == 0 {
 		return true, true
 	}
 	list := ask(w, license.QueryNamedUsers, &license.ListByName{Name: string(l.ID)})
 	is = slices.ContainsFunc(list.Users, func(n license.NamedUser) bool { return n.User == user })
 	places := int(max(list.Max, int64(l.Seats.NamedUsers))) - len(list.Users) // the pool's licenses share the list
+	for _, t := range tickets {
+		if !is && t.Place == 0 && t.User != user && w.licenses[t.LicenseID].Seats.NamedUsers > 0 {
+			places--
+		}
+	}
 	return is, places > 0 || is && places == 0
 }
 
@@ -103,7 +109,7 @@ func (w *world) fits(l *sold, p *program) bool {
 	if !hasVersion(l, p) || int64(l.Seats.BorrowDays)*day < p.wish.Options.BorrowMillis {
 		return false
 	}
-	_, canBe := w.named(l, p.wish.User)
+	_, canBe := w.named(l, p.wish.User, w.seen.tickets...)
 	return canBe
 }
 
