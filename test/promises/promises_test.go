@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 var (
@@ -99,8 +100,15 @@ func judge(steps []step, v variant) (*breach, []*world) {
 	if d := difference(w, calm); d != "" && (v.only == "" || v.only == "C1") {
 		return &breach{"C1", "a restart or a move changes later replies", d}, []*world{w, calm}
 	}
-	if v.only == "" || v.only == "S2" {
-		return &breach{"S2", "a contract that is cut in two differs from the whole", difference(w, whole)}, []*world{w, whole}
+	for _, twin := range []*world{w, whole} {
+		for i := range twin.outcomes { // of several reasons for a refusal, any may be given
+			if o := &twin.outcomes[i]; o.code != core.OK {
+				o.code = "refused"
+			}
+		}
+	}
+	if d := difference(w, whole); d != "" && (v.only == "" || v.only == "S2") {
+		return &breach{"S2", "a contract that is cut in two differs from the whole", d}, []*world{w, whole}
 	}
 	return nil, nil
 }
