@@ -193,8 +193,11 @@ func TestUpgradeMergesPools(t *testing.T) {
 	d := (&desk{rig: newRig(t, fastStore()), format: 2}).open("acme")
 	d.provide("old", 2, 0, until(midnight))
 	d.provide("new", 2, 0, from(midnight))
-	ids := d.seats("u", 2)
-	d.work(30*day, ids...)
+	d.provide("trial", 1, 0, until(midnight), licensedProduct("cam"))
+	cam := d.wish("ann", 1)
+	cam.ProductID = "cam"
+	ids, trial := d.seats("u", 2), d.try(cam).Lease.ID
+	d.work(30*day, trial, ids[0], ids[1])
 	ids = append(ids, d.seats("v", 2)...)
 	d.enqueue(d.patientWish("zoe", 1))
 
@@ -202,7 +205,7 @@ func TestUpgradeMergesPools(t *testing.T) {
 	d.pass(0)
 	d.tick()
 	d.reopen()
-	require.Equal(t, d.now+7*day, d.beat(ids[0]).Lease.Extra.GraceMillis, "the grace counts from the upgrade")
+	require.Equal(t, d.now+7*day, d.beat(trial).Lease.Extra.GraceMillis, "the grace counts from the upgrade")
 	d.giveBack(ids[2])
 	d.giveBack(ids[3])
 	require.NotNil(t, d.try(d.patientWish("zoe", 1)).Ticket)
