@@ -19,7 +19,7 @@ func (p *pool) findHeirs() {
 		for _, l := range p.supplies {
 			for _, next := range p.supplies {
 				if l.EndMillis == next.StartMillis && !followed[l] && next.forebear == nil && l.AddOn == next.AddOn &&
-					l.EndMillis != 0 && l.Status != core.LicenseRevoked && next.Status != core.LicenseRevoked && fits(l, next) {
+					l.EndMillis != 0 && !l.revokedBefore(l.EndMillis) && !next.revokedBefore(l.EndMillis) && fits(l, next) {
 					if followed[l], next.forebear = true, l; l.isWithin(next) {
 						l.heir = next
 					}
@@ -27,6 +27,10 @@ func (p *pool) findHeirs() {
 			}
 		}
 	}
+}
+
+func (l *supply) revokedBefore(at int64) bool {
+	return l.Status == core.LicenseRevoked && l.EndedMillis < at
 }
 
 func (l *supply) isWithin(next *supply) bool {

@@ -134,6 +134,11 @@ func (m *Machine) quote(p *pool, w *want, before *ahead) quote {
 	if q.over, q.detail = p.overLimit(&q.fit, own, n, before); q.detail != "" {
 		return q.refused(core.SeatLimitReached, q.detail)
 	}
+	if len(before.commitOf) > 0 && slices.ContainsFunc(q.fit.reserves, func(rule uint32) bool { return st.unused(rule) > 0 && !slices.Contains(before.reserves, rule) }) {
+		reserved := *before // its reserved seats may be of those licenses
+		reserved.commitOf = nil
+		before = &reserved
+	}
 	allow := w.overage && !p.tenant.rules.DenyOverage
 	taken, e := p.open(q.licenses, &q.fit, own, before)
 	if q.commit, q.overage, q.code = taken.Grant(e, n, allow); q.code != core.OK {

@@ -214,6 +214,8 @@ func (f *forgiveness) share(o *license.Overage, s span) (uses int64) {
 			seats *= (min(s.to, r.To.AtMillis) - r.From.AtMillis + millisPerHour - 1) / millisPerHour
 			most = seats
 		case !p.Metering.Unit.ByPerson():
+		case uint64(o.LeaseID) == f.dead.id: // it went on counting, while the holder had committed seats
+			seats -= r.Overage
 		case uint64(o.LeaseID) != r.lease: // somebody else's, for the committed seats that the holder had twice
 			seats = min(int64(f.dead.commit), seats-r.Overage)
 		case o.AtMillis > r.From.AtMillis: // a further period, which the holder would have begun with the dead lease's overage too

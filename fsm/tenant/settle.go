@@ -190,8 +190,9 @@ func (m *Machine) reviewLease(l *lease) {
 		m.retrack(l)
 	}
 	if p.timed() && l.overage > 0 {
-		if m.meterLease(l, m.state.clock); l.extra.Person != "" { // its license may not have been in force
-			m.topUpPerson(p.seating.meters[l.extra.Person], l, m.state.clock)
+		m.meterLease(l, m.state.clock)
+		if mt := p.seating.meters[l.extra.Person]; l.extra.Person != "" && mt.needs(l, true) > mt.Paid { // its license was not in force
+			m.reconsider([]*lease{l}, m.state.clock)
 		}
 	}
 }

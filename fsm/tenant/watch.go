@@ -127,10 +127,12 @@ func (m *Machine) tellWatchersOf(watched *supply) {
 	}
 }
 
-// stirWatched notes that a change of a tenant's rules may have freed seats, for watchers and for tickets.
+// stirWatched notes that a change of a tenant's rules may have freed seats, for watchers and for tickets, or allow overage.
 func (m *Machine) stirWatched(t *tenant) {
 	for p := range t.pools() {
-		if p.pooled && p.seating != nil && len(p.seating.ready) > 0 {
+		if p.timed() && p.seats.Commit > p.limit.CommitQty {
+			m.unsettle(p)
+		} else if p.pooled && p.seating != nil && len(p.seating.ready) > 0 {
 			m.stir(p)
 		} else if p.watched > 0 {
 			m.watched = append(m.watched, p)
