@@ -5,7 +5,7 @@ import { axe, enter, fits, laptop, openBrowser, openPage, phone, shoot } from '.
 import { Cluster, until, type Reply } from './cluster';
 import { ownerToken, read, type Granted } from './tenant-data';
 
-// One license with every seat term, from the vendor's form to the customer's queue and costs.
+// One license with every seat term, from the vendor's form to the customer's queue and costs, and an add-on to it.
 
 const product = { id: 'canoe-pro', name: 'CANoe Pro' };
 
@@ -133,6 +133,8 @@ async function watchSeats(page: Page, license: string): Promise<string> {
   await page.goto(cluster.url(cluster.ready.demo.tenant_id, license));
   await page.locator('[data-live="live"]').waitFor();
   await page.getByText('Reserved 1').waitFor();
+  const greta = await take('greta', 201); // the month's peak: two above the commitment
+  expect((await asApplication('return', { lease_id: greta.lease_id }, 'greta')).status).toBe(200);
   const borrowed = rowOf(page, 'Current leases', 'anna');
   await borrowed.getByRole('cell', { name: 'Borrowed', exact: true }).waitFor();
   expect(await borrowed.getByRole('button', { name: /^Release/ }).count()).toBe(0);
@@ -155,6 +157,9 @@ async function watchSeats(page: Page, license: string): Promise<string> {
   await cluster.ask(cluster.ready.demo.tenant_id, 'DELETE', `/api/v1/queue/${farid.ticket_id}`, { token: cluster.ready.demo.api_key });
   await page.getByText('1 waiting').first().waitFor({ state: 'detached' });
   await page.goBack();
+  await page.getByRole('button', { name: 'Remove ines from the queue' }).click();
+  await submit(page, 'Remove');
+  await page.getByRole('region', { name: 'Waiting for a seat' }).waitFor({ state: 'detached' });
   return dario.lease_id;
 }
 
@@ -169,6 +174,30 @@ async function nameUsers(page: Page): Promise<void> {
   await fits(page, laptop);
   await fits(page, phone);
   await axe(page);
+}
+
+/** Five more seats for anybody, beside the base license's four for named users. */
+async function addOn(vendor: Page, tenant: Page): Promise<void> {
+  await vendor.goto(new URL(`/licenses/new?crm=ACC-98765&name=Mercedes-Benz+AG&tenant=${cluster.ready.demo.tenant_id}`, vendor.url()).href);
+  await vendor.getByRole('combobox', { name: 'Product ID' }).fill(product.id);
+  const typed = { 'Product name': product.name, 'Total seats': '5', 'Committed seats': '5', 'Maximum overage': '0', 'Grace after revocation': '2', 'Opportunity ID': 'five-more' };
+  for (const [name, value] of Object.entries(typed)) await vendor.getByRole('textbox', { name }).fill(value);
+  await vendor.getByRole('button', { name: 'Generate license' }).click();
+  await vendor.getByRole('button', { name: 'Make it an add-on' }).click();
+  await vendor.getByText('Each month includes 1 monthly peak seat at no charge.').waitFor();
+  await vendor.getByRole('button', { name: 'Generate license' }).click();
+  await vendor.getByRole('link', { name: 'Open the license' }).click();
+  await vendor.getByText('or 2 days after it is revoked').waitFor();
+  await vendor.getByText('Add-on', { exact: true }).waitFor();
+
+  // Of nine committed seats three are in use and one is reserved.
+  await tenant.goto(cluster.url(cluster.ready.demo.tenant_id, '/seats'));
+  await tenant.getByRole('row').filter({ hasText: product.name }).getByRole('cell', { name: '5 free', exact: true }).click();
+  await tenant.getByRole('region', { name: 'Free seats' }).getByText('3 in use').waitFor();
+  await tenant.getByRole('region', { name: 'Not every seat is for everyone' }).getByText('Add-on').waitFor();
+  await axe(tenant);
+  await tenant.goto(cluster.url(cluster.ready.demo.tenant_id, new URL(vendor.url()).pathname));
+  await tenant.getByText('Together: 3 of 11 in use, 7 free.').waitFor();
 }
 
 test('a vendor sets seat terms, and its customer sets rules and sees who holds and who waits', async () => {
@@ -195,6 +224,10 @@ test('a vendor sets seat terms, and its customer sets rules and sees who holds a
   expect((await asApplication('return', { lease_id: dario }, 'dario')).status).toBe(200);
   const freeAgain = await rowOf(page, 'Kept for their last user', 'ws-dario.mercedes.com').locator('time').getAttribute('datetime');
   expect((Date.parse(freeAgain ?? '') - Date.now()) / 3_600_000).toBeCloseTo(2, 1);
+  await page.getByRole('button', { name: 'Release the seats kept for dario' }).click();
+  await submit(page, 'Release');
+  await page.getByRole('region', { name: 'Kept for their last user' }).waitFor({ state: 'detached' });
+  await addOn(vendor.page, page);
   vendor.noErrors();
   tenant.noErrors();
 });

@@ -6,7 +6,7 @@ import { Cluster } from './cluster';
 import { checkout, checkouts, ownerToken, read } from './tenant-data';
 
 interface Rules {
-  overage: { deny: boolean; caps: { license_id?: string; max_uses: number | null; max_cost: number | null }[] };
+  overage: { deny: boolean; deny_waiting: boolean; deny_while_kept: boolean; caps: { license_id?: string; max_uses: number | null; max_cost: number | null }[] };
 }
 
 interface Standing {
@@ -82,6 +82,9 @@ test('overage is capped, and refused as a whole', async () => {
   expect((await checkout(cluster, 'g')).json<{ code: string }>().code).toBe('overage_cap_reached');
   await axe(page);
 
+  await page.getByRole('switch', { name: 'No overage for checkouts that can wait' }).click({ force: true });
+  await page.getByText('The overage rule is saved.').waitFor();
+  expect((await read<Rules>(cluster, token, '/api/v1/settings')).overage).toMatchObject({ deny: false, deny_waiting: true, deny_while_kept: false });
   await page.getByRole('switch', { name: 'Refuse all overage' }).click({ force: true });
   await page.getByText('Overage is refused from now on.').waitFor();
   expect((await read<Rules>(cluster, token, '/api/v1/settings')).overage.deny).toBe(true);

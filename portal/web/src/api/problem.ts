@@ -17,6 +17,8 @@ export class Problem extends Error {
   readonly limits: Schemas['Problem']['limits'];
   /** The path of a request after which the same one succeeds. */
   readonly remedy: string | undefined;
+  /** The license that is in the way. */
+  readonly licenseId: string | undefined;
 
   constructor(from: Refusal, status: number, retryAfterSeconds = 0) {
     super(formatSentence(from.detail ?? text.problem.noDetail(status)));
@@ -29,6 +31,7 @@ export class Problem extends Error {
     this.retryAfterSeconds = retryAfterSeconds;
     this.limits = from.limits;
     this.remedy = from.remedy;
+    this.licenseId = from.license_id;
     this.fields = new Map(
       (from.errors ?? []).map((e) => [('pointer' in e && e.pointer ? e.pointer : '/').slice(1), formatSentence(e.detail)] as const),
     );

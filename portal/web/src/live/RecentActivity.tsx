@@ -37,7 +37,7 @@ function sentence(a: Activity, named: Named): string {
     case 'queue.offered':
       return text.offered(a.user, product);
     case 'queue.left':
-      return a.reason === 'expired' ? text.lapsed(a.user, product) : text.left(a.user, product);
+      return a.reason === 'expired' || a.reason === 'removed' ? text.lapsed(a.user, product) : text.left(a.user, product);
     case 'checkout.denied':
       return text.denied(a.user, product, text.reasons[a.reason ?? ''] ?? a.reason ?? '');
   }

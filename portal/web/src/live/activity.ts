@@ -11,9 +11,9 @@ type Entry = Schemas['Audit'];
 
 const types: Readonly<Record<string, Activity['type']>> = {
   checkout: 'lease.granted', return: 'lease.returned', release: 'lease.returned', reclaim: 'lease.returned', expire: 'lease.expired',
-  'queue.join': 'queue.joined', 'queue.offer': 'queue.offered', 'queue.leave': 'queue.left', 'queue.expire': 'queue.left',
+  'queue.join': 'queue.joined', 'queue.offer': 'queue.offered', 'queue.leave': 'queue.left', 'queue.expire': 'queue.left', 'queue.remove': 'queue.left',
 };
-const reasons: Readonly<Record<string, string>> = { release: 'released', reclaim: 'idle', 'queue.leave': 'left', 'queue.expire': 'expired' };
+const reasons: Readonly<Record<string, string>> = { release: 'released', reclaim: 'idle', 'queue.leave': 'left', 'queue.expire': 'expired', 'queue.remove': 'removed' };
 
 /** The event that the stream makes of a record of the audit log; of other records there is none. */
 export function activityOf(e: Entry): Activity | undefined {

@@ -65,7 +65,7 @@ const en = {
   licenses: {
     suspend: {
       question: (count: number) => `Suspend ${licenses(count)}?`,
-      text: 'New checkouts are refused until you resume them. Existing leases continue.',
+      text: 'New checkouts are refused until you resume them. Existing leases continue, but not beyond their contracts and graces.',
       done: (count: number) => `${licenses(count)} suspended.`,
     },
     resume: {
@@ -140,7 +140,7 @@ const de: typeof en = {
   licenses: {
     suspend: {
       question: (count) => `${lizenzen(count)} sperren?`,
-      text: 'Neue Belegungen werden abgelehnt, bis Sie die Lizenzen entsperren. Laufende Belegungen bleiben bestehen.',
+      text: 'Neue Belegungen werden abgelehnt, bis Sie die Lizenzen entsperren. Laufende Belegungen bleiben bestehen, längstens bis zum Ende von Vertrag und Nachfrist.',
       done: (count) => `${lizenzen(count)} gesperrt.`,
     },
     resume: {

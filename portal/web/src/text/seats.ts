@@ -71,6 +71,8 @@ export const unitsText = inLanguage({ en: unitsEn, de: unitsDe });
 
 const seatsEn = {
   title: 'Seat and overage terms',
+  addOn: 'Add-on',
+  graceUntil: (time: string) => `License ended, runs until ${time}`,
   shares: {
     none: 'Every checkout takes its own seats.',
     user: 'All checkouts of one user share their seats.',
@@ -82,6 +84,7 @@ const seatsEn = {
   noBorrow: 'Seats can’t be borrowed for offline use.',
   named: (n: string) => (n === '1' ? 'Only 1 named user can use the license.' : `Only ${n} named users can use the license.`),
   namedChange: (time: string) => `A name can be removed after ${time}.`,
+  grace: (expired: string, revoked: string) => `Unless another license takes it over, running work goes on for ${expired} after the license expires, or ${revoked} after it is revoked.`,
   person: {
     none: 'A user counts once on each host.',
     user: 'A user counts once, on any number of hosts.',
@@ -106,6 +109,8 @@ const seatsEn = {
 
 const seatsDe: typeof seatsEn = {
   title: 'Bedingungen für Plätze und Mehrnutzung',
+  addOn: 'Zusatzlizenz',
+  graceUntil: (time) => `Lizenz beendet, läuft bis ${time}`,
   shares: {
     none: 'Jede Belegung braucht eigene Plätze.',
     user: 'Alle Belegungen eines Benutzers teilen sich ihre Plätze.',
@@ -117,6 +122,7 @@ const seatsDe: typeof seatsEn = {
   noBorrow: 'Plätze können nicht zur Offline-Nutzung ausgeliehen werden.',
   named: (n) => (n === '1' ? 'Nur 1 benannter Benutzer kann die Lizenz nutzen.' : `Nur ${n} benannte Benutzer können die Lizenz nutzen.`),
   namedChange: (time) => `Ein Name bleibt mindestens ${time} eingetragen.`,
+  grace: (expired, revoked) => `Übernimmt keine andere Lizenz, laufen Belegungen nach dem Ablauf der Lizenz noch ${expired} weiter, nach einem Widerruf ${revoked}.`,
   person: {
     none: 'Ein Benutzer zählt auf jedem Host einmal.',
     user: 'Ein Benutzer zählt einmal, egal auf wie vielen Hosts.',

@@ -36,6 +36,7 @@ const en = {
   actions: {
     checkout: 'Checkout', heartbeat: 'Heartbeat', return: 'Return', expire: 'Lease expired', release: 'Lease released',
     'queue.join': 'Joined the queue', 'queue.offer': 'Seat offered', 'queue.leave': 'Left the queue', 'queue.expire': 'Place in the queue expired',
+    'queue.remove': 'Removed from the queue', 'linger.release': 'Held seat released',
     'linger.end': 'Held seat freed', borrow: 'Borrowing extended', reclaim: 'Idle seat taken back',
     'budget.set': 'Budget set', 'budget.delete': 'Budget deleted',
     'seat_rules.set': 'Seat rules changed', 'seat_rules.delete': 'Seat rules removed', 'group.set': 'Group saved', 'group.delete': 'Group deleted', 'named_users.set': 'Named users changed',
@@ -108,6 +109,7 @@ const de: typeof en = {
   actions: {
     checkout: 'Belegung', heartbeat: 'Heartbeat', return: 'Freigabe', expire: 'Belegung abgelaufen', release: 'Belegung freigegeben',
     'queue.join': 'In Warteschlange eingereiht', 'queue.offer': 'Platz angeboten', 'queue.leave': 'Warteschlange verlassen', 'queue.expire': 'Position in der Warteschlange verfallen',
+    'queue.remove': 'Aus der Warteschlange entfernt', 'linger.release': 'Freigehaltener Platz freigegeben',
     'linger.end': 'Freigehaltener Platz wieder frei', borrow: 'Ausleihe verlängert', reclaim: 'Ungenutzter Platz eingezogen',
     'budget.set': 'Budget festgelegt', 'budget.delete': 'Budget gelöscht',
     'seat_rules.set': 'Platzregeln geändert', 'seat_rules.delete': 'Platzregeln entfernt', 'group.set': 'Gruppe gespeichert', 'group.delete': 'Gruppe gelöscht', 'named_users.set': 'Benannte Benutzer geändert',

@@ -4,7 +4,7 @@ import { useMemo, useState, type ReactNode } from 'react';
 import { api, type Schemas } from '../../api/client';
 import { useWrite } from '../../api/hooks';
 import { useMay } from '../../api/session';
-import { formatCount } from '../../format';
+import { formatClock, formatCount } from '../../format';
 import { Clip } from '../../parts/Clip';
 import { ConfirmByName } from '../../parts/ConfirmByName';
 import { DataTable, buttonsColumn, type BulkAction, type Column } from '../../parts/DataTable';
@@ -13,9 +13,11 @@ import { When } from '../../parts/When';
 import { useSearchedList } from '../../parts/table/searched';
 import { text as shared } from '../../text/common';
 import { listsText } from '../../text/lists';
+import { seatsText } from '../../text/seats';
 import { tenantText as text } from '../../text/tenant';
 import { auditText } from '../../text/tenant-audit';
 import type { License } from './data';
+import { graceOf } from './pools';
 
 export type Lease = Schemas['Lease'];
 
@@ -90,11 +92,15 @@ function LeaseType({ lease }: { lease: Lease }) {
   return <StatusBadge status={lease.type} mood={lease.type === 'overage' ? 'warn' : 'quiet'} />;
 }
 
-function Marks({ lease: { shared_count: seats = 0, count, idle_since: idle } }: { lease: Lease }) {
+function Marks({ lease }: { lease: Lease }) {
+  const { shared_count: seats = 0, count, idle_since: idle, parts = [] } = lease;
+  const grace = graceOf(lease);
   return (
     <>
       {count > 1 && <Text size="xs" c="dimmed">{text.license.seats(formatCount(count))}</Text>}
+      {parts.map((p) => <Text key={p.license_id} size="xs" c="dimmed" style={{ overflowWrap: 'anywhere' }}>{text.license.part(formatCount(p.count), p.license_id)}{p.overage_count > 0 && ` ${text.license.partOverage(formatCount(p.overage_count))}`}</Text>)}
       {seats > 0 && <Text size="xs" c="dimmed">{seats === count ? text.license.shared : text.license.sharedSome(formatCount(seats))}</Text>}
+      {grace !== undefined && <Text size="xs" c="var(--portal-warn)">{seatsText.graceUntil(formatClock(grace))}</Text>}
       {idle ? <Text size="xs" c="var(--portal-warn)" component="div">{text.license.idle} <When at={idle} /></Text> : null}
     </>
   );

@@ -8,12 +8,13 @@ import { useWrite } from '../../api/hooks';
 import { useMay } from '../../api/session';
 import { formatCount, formatDay, formatMoney } from '../../format';
 import { RecentActivity } from '../../live/RecentActivity';
+import { AddOn } from '../../parts/AddOn';
 import { Facts } from '../../parts/Facts';
 import { Loading } from '../../parts/Loading';
 import { pricedUnit, unitOf } from '../../parts/metering';
 import { Notice } from '../../parts/Notice';
 import { PageHeader } from '../../parts/PageHeader';
-import { PoolBar, PoolLegend, Waiting } from '../../parts/PoolBar';
+import { PoolBar, PoolLegend, PoolUse, Waiting } from '../../parts/PoolBar';
 import { ProblemAlert } from '../../parts/ProblemAlert';
 import { Restricted } from '../../parts/Restricted';
 import { StatusBadge } from '../../parts/StatusBadge';
@@ -31,7 +32,9 @@ import { NamedUsers } from './NamedUsers';
 import { QueueTable } from './QueueTable';
 import { useNextUses } from './costs/data';
 import { NextPrice } from './costs/NextPrice';
-import { useCostsByLicense, useLicense, useVendorName, type License } from './data';
+import { useCostsByLicense, useLicense, useLicenses, usePool, useVendorName, type License } from './data';
+import { licensePath } from './license-columns';
+import { counts, inForce, sumOf } from './pools';
 import { RulesCard } from './rules/RulesCard';
 import { AskVendor } from './size/AskVendor';
 import { RequestState } from './size/RequestState';
@@ -43,15 +46,16 @@ export default function LicensePage() {
   const { data: license, error, refetch } = useLicense(id);
   const requests = useSeatRequests();
   const usage = useUsage(id);
-  // Both decide how high the top of the page is, so it waits for them, once.
+  const licenses = useLicenses();
+  // These decide how high the top of the page is, so it waits for them, once.
   const [shown, setShown] = useState<string>();
-  if (shown !== id && [requests, usage].every((query) => !query.isLoading || query.failureCount > 0)) setShown(id);
+  if (shown !== id && [requests, usage, licenses].every((query) => !query.isLoading || query.failureCount > 0)) setShown(id);
   return (
     <>
       <Anchor component={Link} to="/licenses" size="sm" mb="xs" display="inline-flex" style={{ alignItems: 'center', gap: 4 }}><IconArrowLeft size={14} aria-hidden />{text.license.back}</Anchor>
       {license !== undefined && shown === id ? (
         <>
-          <PageHeader title={license.product_name || license.product_id} description={<span className="mono">{license.license_id}</span>} actions={<ChangeSeats license={license} />} />
+          <PageHeader title={license.product_name || license.product_id} description={<><span className="mono">{license.license_id}</span> <AddOn of={license} /></>} actions={<ChangeSeats license={license} />} />
           <Body license={license} request={requests.data?.items.find((r) => r.license_id === id)} />
         </>
       ) : (
@@ -78,16 +82,18 @@ function ChangeSeats({ license }: { license: License }) {
 }
 
 function Body({ license, request }: { license: License; request: SeatRequest | undefined }) {
+  const others = usePool(license.license_id).filter((l) => l.license_id !== license.license_id && counts(l));
   return (
     <Grid gap="md">
       <Grid.Col span={{ base: 12, lg: 8 }}>
         <Stack gap="md">
           <RaisedPrice license={license} />
           {request !== undefined && <RequestState request={request} />}
-          <PoolCard license={license} />
+          <PoolCard license={license} others={others} />
+          {others.length > 0 && <WholePool license={license} others={others} />}
           <LicenseUsage license={license} />
           <Restricted to="view_leases">
-            <QueueTable license={license} />
+            <QueueTable license={license} waiting={sumOf([license, ...(inForce(license) ? others : [])], (l) => l.waiting ?? 0)} />
             <LeaseTable license={license} />
             <LingeringTable license={license} />
             {(license.seat_terms?.named_users ?? 0) > 0 && <NamedUsers license={license.license_id} />}
@@ -126,8 +132,31 @@ function RaisedPrice({ license: { license_id: id, pricing, metering } }: { licen
   );
 }
 
-function PoolCard({ license }: { license: License }) {
-  const excess = license.in_use - license.total_licenses;
+/** The other licenses that a product's seats come from, and their sum with this one. */
+function WholePool({ license, others }: { license: License; others: License[] }) {
+  const all = [license, ...others];
+  const force = all.filter(inForce);
+  const sums = [sumOf(all, (l) => l.in_use), sumOf(force, (l) => l.total_licenses), sumOf(force, (l) => l.available)] as const;
+  return (
+    <Stack className="card" p="md" gap="xs" component="section" aria-label={text.license.wholePool}>
+      <Title order={2} size="h3">{text.license.wholePool}</Title>
+      <Text size="sm" className="num">{text.license.together(formatCount(sums[0]), formatCount(sums[1]), formatCount(sums[2]))}</Text>
+      {others.map((l) => (
+        <Group key={l.license_id} gap="xs" justify="space-between" fz="sm">
+          <Group gap="xs">
+            <Anchor component={Link} to={licensePath(l.license_id)} className="mono" style={{ overflowWrap: 'anywhere' }}>{l.license_id}</Anchor>
+            <AddOn of={l} />
+            {l.status !== 'provisioned' && <StatusBadge status={l.status} />}
+          </Group>
+          <PoolUse pool={l} />
+        </Group>
+      ))}
+    </Stack>
+  );
+}
+
+function PoolCard({ license, others }: { license: License; others: License[] }) {
+  const excess = sumOf([license, ...others], (l) => l.in_use) - sumOf([license, ...others.filter(inForce)], (l) => l.total_licenses);
   const { waiting = 0, held = 0, borrowed = 0 } = license;
   return (
     <Stack className="card" p="md" gap="sm" component="section" aria-label={text.license.pool}>

@@ -1,13 +1,16 @@
-import { Stack, Text, Title } from '@mantine/core';
+import { Button, Stack, Text, Title } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
+import { useMemo, useState } from 'react';
 
 import { api, type Schemas } from '../../api/client';
-import { listOf } from '../../api/hooks';
+import { listOf, useWrite } from '../../api/hooks';
 import type { Problem } from '../../api/problem';
+import { useMay } from '../../api/session';
 import { walk } from '../../api/walk';
 import { formatCount } from '../../format';
 import { Clip } from '../../parts/Clip';
-import { DataTable, type Column } from '../../parts/DataTable';
+import { ConfirmByName } from '../../parts/ConfirmByName';
+import { DataTable, buttonsColumn, type Column } from '../../parts/DataTable';
 import { When } from '../../parts/When';
 import { Count } from '../../parts/numbers';
 import { tenantText } from '../../text/tenant';
@@ -20,7 +23,7 @@ type Lingering = Schemas['Lingering'];
 const mostRows = 1_000;
 const refreshMillis = 30_000;
 
-const columns: Column<Lingering>[] = [
+const facts: Column<Lingering>[] = [
   {
     accessor: 'user',
     title: tenantText.license.userAtHost,
@@ -36,8 +39,15 @@ const columns: Column<Lingering>[] = [
   { accessor: 'until', title: text.until, number: true, date: true, render: (l) => <When at={l.until} /> },
 ];
 
+function releaseColumn(ask: (seats: Lingering) => void): Column<Lingering> {
+  return buttonsColumn((l) => l.lingering_id !== undefined && <Button size="compact-xs" variant="default" aria-label={text.releaseOf(l.user)} onClick={() => ask(l)}>{tenantText.license.release}</Button>);
+}
+
 /** Whose returned seats linger; nothing while none do. */
 export function LingeringTable({ license: { license_id: id, held = 0 } }: { license: License }) {
+  const releases = useMay('release_lease');
+  const [asked, setAsked] = useState<Lingering>();
+  const columns = useMemo(() => (releases ? [...facts, releaseColumn(setAsked)] : facts), [releases]);
   // No event says that a seat has stopped lingering, but the pool's count of held seats changes.
   const query = useQuery<{ items: Lingering[]; more: boolean }, Problem>({
     queryKey: ['lingering', id, held],
@@ -49,12 +59,27 @@ export function LingeringTable({ license: { license_id: id, held = 0 } }: { lice
   });
   const seats = query.data?.items ?? [];
   const list = listOf(query, seats);
-  if (seats.length === 0 && query.error === null) return null;
+  if (seats.length === 0 && query.error === null && asked === undefined) return null;
   return (
     <Stack gap="xs" component="section" aria-label={text.title}>
       <Title order={2}>{text.title}</Title>
       <DataTable<Lingering> label={text.title} name="lingering" pageSize={10} list={list} columns={columns} id={(l) => String(seats.indexOf(l))} empty={{ title: text.emptyTitle, text: text.emptyText }} />
       {query.data?.more === true && <Text size="sm" c="dimmed">{text.more(formatCount(seats.length))}</Text>}
+      {asked !== undefined && <Release license={id} seats={asked} onClose={() => setAsked(undefined)} />}
     </Stack>
+  );
+}
+
+function Release({ license, seats: { lingering_id: id = '', user }, onClose }: { license: string; seats: Lingering; onClose: () => void }) {
+  const release = useWrite(() => api.DELETE('/api/v1/licenses/{id}/lingering/{lingering_id}', { params: { path: { id: license, lingering_id: id } } }), {
+    stale: ['lingering', 'license', 'licenses', 'queue'],
+    done: text.released(user),
+    failed: 'self',
+    onSuccess: onClose,
+  });
+  return (
+    <ConfirmByName opened onClose={onClose} title={text.releaseTitle(user)} action={tenantText.license.release} busy={release.isPending} error={release.error} onConfirm={() => release.mutate(undefined)}>
+      {text.releaseText}
+    </ConfirmByName>
   );
 }

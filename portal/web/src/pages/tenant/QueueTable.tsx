@@ -1,10 +1,13 @@
-import { Stack, Text, Title } from '@mantine/core';
-import { useMemo } from 'react';
+import { Button, Stack, Text, Title } from '@mantine/core';
+import { useMemo, useState } from 'react';
 
-import { listOf } from '../../api/hooks';
+import { api } from '../../api/client';
+import { listOf, useWrite } from '../../api/hooks';
+import { useMay } from '../../api/session';
 import { formatCount } from '../../format';
 import { Clip } from '../../parts/Clip';
-import { DataTable, type Column } from '../../parts/DataTable';
+import { ConfirmByName } from '../../parts/ConfirmByName';
+import { DataTable, buttonsColumn, type Column } from '../../parts/DataTable';
 import { formatRoughly } from '../../parts/duration';
 import { StatusBadge } from '../../parts/StatusBadge';
 import { When } from '../../parts/When';
@@ -15,44 +18,57 @@ import { queueText as text } from '../../text/tenant-seats';
 import type { License } from './data';
 import { useQueue, type Ticket } from './queue';
 
-/** Who waits for a license's seats, in their order; nothing while nobody does. */
-export function QueueTable({ license }: { license: License }) {
+/** Who waits for a license's seats, in their order; nothing while nobody does. `waiting` is the count of its whole pool. */
+export function QueueTable({ license, waiting }: { license: License; waiting: number }) {
   // A ticket that has an offer no longer counts as waiting: its seats are held.
-  return (license.waiting ?? 0) + (license.held ?? 0) > 0 ? <Queue license={license} /> : null;
+  return waiting + (license.held ?? 0) > 0 ? <Queue license={license} /> : null;
 }
 
 function Queue({ license }: { license: License }) {
-  const id = license.license_id;
-  const queue = useQueue(id);
+  const removes = useMay('release_lease');
+  const [asked, setAsked] = useState<Ticket>();
+  const product = license.product_id;
+  const queue = useQueue(license.license_id);
   const tickets = queue.data?.items ?? [];
   const list = listOf(queue, tickets);
-  const columns = useMemo(() => ticketColumns(id), [id]);
-  if (tickets.length === 0 && queue.error === null) return null;
+  const columns = useMemo(() => ticketColumns(product, removes ? setAsked : undefined), [product, removes]);
+  if (tickets.length === 0 && queue.error === null && asked === undefined) return null;
   return (
     <Stack gap="xs" component="section" aria-label={text.title}>
       <Title order={2}>{text.title}</Title>
       <DataTable<Ticket> name="queue" pageSize={10} label={text.title} list={list} columns={columns} id={(t) => t.ticket_id} empty={{ title: text.emptyTitle, text: text.emptyText }} />
       {queue.data?.more === true && <Text size="sm" c="dimmed">{text.more(formatCount(tickets.length))}</Text>}
+      {asked !== undefined && <Remove ticket={asked} onClose={() => setAsked(undefined)} />}
     </Stack>
   );
 }
 
-function ticketColumns(license: string): Column<Ticket>[] {
+function Remove({ ticket: { ticket_id: id, user }, onClose }: { ticket: Ticket; onClose: () => void }) {
+  const remove = useWrite(() => api.DELETE('/api/v1/queue/{id}', { params: { path: { id } } }), { stale: ['queue', 'license', 'licenses'], done: text.removed(user), failed: 'self', onSuccess: onClose });
+  return (
+    <ConfirmByName opened onClose={onClose} title={text.removeTitle(user)} action={text.remove} busy={remove.isPending} error={remove.error} onConfirm={() => remove.mutate(undefined)}>
+      {text.removeText}
+    </ConfirmByName>
+  );
+}
+
+function ticketColumns(product: string, remove: ((ticket: Ticket) => void) | undefined): Column<Ticket>[] {
   return [
-    { accessor: 'place', title: text.place, render: (t) => <Place ticket={t} license={license} /> },
+    { accessor: 'place', title: text.place, render: (t) => <Place ticket={t} product={product} /> },
     { accessor: 'user', title: tenantText.license.userAtHost, also: [{ title: freeText.host, value: (t) => t.hostname }], render: (t) => <Waiter ticket={t} /> },
     { accessor: 'count', title: tenantText.license.count, number: true, wide: true, render: (t) => <Count value={t.count} /> },
     { accessor: 'queued_at', title: text.since, date: true, number: true, wide: true, render: (t) => <Times ticket={t} /> },
+    ...(remove === undefined ? [] : [buttonsColumn<Ticket>((t) => <Button size="compact-xs" variant="default" aria-label={text.removeOf(t.user)} onClick={() => remove(t)}>{text.remove}</Button>)]),
   ];
 }
 
-function Place({ ticket, license }: { ticket: Ticket; license: string }) {
+function Place({ ticket, product }: { ticket: Ticket; product: string }) {
   const priority = ticket.priority ?? 0;
   return (
     <>
       {ticket.status === 'offered' ? <StatusBadge status="offered" mood="good" label={text.offered} /> : <Text span inherit fw={600}><Count value={ticket.place} /></Text>}
       {/* With fallbacks a ticket has the best of its places. */}
-      {ticket.license_id !== license && <Text size="xs" c="dimmed">{text.elsewhere(ticket.product_id)}</Text>}
+      {ticket.product_id !== product && <Text size="xs" c="dimmed">{text.elsewhere(ticket.product_id)}</Text>}
       {priority !== 0 && <Text size="xs" c="dimmed" style={{ whiteSpace: 'nowrap' }}>{text.priority(formatCount(priority))}</Text>}
     </>
   );

@@ -8,6 +8,7 @@ import { VendorOffer } from './AskingVendors';
 import { RaiseLimit } from './LimitedKeys';
 import { useLicenseOf, type License } from './data';
 import { licensePath } from './license-columns';
+import { useChangeRules } from './settings/caps';
 
 // Refusals by a rate limit are no events.
 const everyMillis = 10_000;
@@ -62,6 +63,22 @@ function aboutSeats(item: TodayItem, license: License | undefined, allowed: May)
   }
 }
 
+type Rule = keyof typeof text.offers;
+
+/** Offers a rule that would have saved money. */
+function offer(rule: Rule, says: string, allowed: May): ReturnType<Wording> {
+  return {
+    text: says,
+    detail: text.offers[rule],
+    actions: <>{allowed('manage_settings') && <TurnOn rule={rule} />}<Action to="/costs">{text.actions.costs}</Action></>,
+  };
+}
+
+function TurnOn({ rule }: { rule: Rule }) {
+  const change = useChangeRules({ done: text.ruleOn });
+  return <Action busy={change.isPending} onClick={() => change.mutate({ [rule]: true })}>{text.actions[rule]}</Action>;
+}
+
 function aboutAccount(item: TodayItem, allowed: May, open: () => void): ReturnType<Wording> {
   const { product_name: product, vendor_name: vendor, count } = item;
   const view = count > 1
@@ -79,6 +96,10 @@ function aboutAccount(item: TodayItem, allowed: May, open: () => void): ReturnTy
       };
     case 'budget_near':
       return { text: text.budgetNear(item.budget_name, { ...item, currency: item.currency }), actions: <Action to="/costs?tab=budgets">{text.actions.budgets}</Action> };
+    case 'overage_while_waiting':
+      return offer('deny_waiting', text.paidWaiting(item.amount, item.currency), allowed);
+    case 'overage_while_kept':
+      return offer('deny_while_kept', text.paidKept(item.amount, item.currency), allowed);
     case 'contract_ends':
       return { text: text.licenseEnds(vendor, product, count, item.days), actions: view };
     case 'price_raised':

@@ -8,6 +8,7 @@ import { useMay } from '../../api/session';
 import { walk } from '../../api/walk';
 import { allUnits, unitNamed, type Unit } from '../../parts/metering';
 import { month } from '../../parts/period';
+import { poolKey } from './pools';
 
 // What several pages of a tenant read. On a tenant's host licenses and settings
 // have the tenant's form, which the API describes beside the vendor's.
@@ -40,8 +41,8 @@ export const allLicenses = queryOptions<AllLicenses, Problem>({
   refetchInterval: licensesMillis,
 });
 
-export function useLicenses(): UseQueryResult<AllLicenses, Problem> {
-  return useQuery(allLicenses);
+export function useLicenses(enabled = true): UseQueryResult<AllLicenses, Problem> {
+  return useQuery({ ...allLicenses, enabled });
 }
 
 export function useLicense(id: string): UseQueryResult<License, Problem> {
@@ -106,6 +107,15 @@ export function useLicenseOf(): (id: string | undefined) => License | undefined 
     const byId = new Map((data?.items ?? []).map((l) => [l.license_id, l] as const));
     return (id) => byId.get(id ?? '');
   }, [data]);
+}
+
+/** All licenses of the same vendor and product as one, itself included, once the licenses are read. */
+export function usePool(id: string): License[] {
+  const { data } = useLicenses();
+  return useMemo(() => {
+    const one = data?.items.find((l) => l.license_id === id);
+    return data === undefined || one === undefined ? [] : data.items.filter((l) => poolKey(l) === poolKey(one));
+  }, [data, id]);
 }
 
 /** A month's overage for each unit that has any: hours and persons don't add up. */

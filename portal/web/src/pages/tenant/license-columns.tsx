@@ -4,6 +4,7 @@ import { Link } from 'react-router';
 
 import { useMay } from '../../api/session';
 import { formatDay } from '../../format';
+import { AddOn } from '../../parts/AddOn';
 import { Clip } from '../../parts/Clip';
 import { currencyFact, type Column } from '../../parts/DataTable';
 import { PoolUse } from '../../parts/PoolBar';
@@ -12,10 +13,15 @@ import { Money } from '../../parts/numbers';
 import { text as shared } from '../../text/common';
 import { listsText } from '../../text/lists';
 import { tenantText as text } from '../../text/tenant';
-import { useCostsByLicense, useVendorName, type License } from './data';
+import { useCostsByLicense, useLicenses, useVendorName, type License } from './data';
 
 export function licensePath(id: string): string {
   return `/licenses/${encodeURIComponent(id)}`;
+}
+
+/** The mark of an add-on, for a row that has only its license's id. */
+export function AddOnById({ id }: { id: string }) {
+  return <AddOn of={useLicenses().data?.items.find((l) => l.license_id === id)} />;
 }
 
 /** Columns of licenses: at home what is used and costs, in the catalog the contract besides. */
@@ -57,6 +63,7 @@ function Product({ license, status, vendor }: { license: License; status: boolea
     <Box miw={{ base: 0, sm: 150 }}>
       <Group gap="xs">
         <Anchor component={Link} to={licensePath(license.license_id)} size="sm" fw={500} style={{ overflowWrap: 'anywhere' }}>{license.product_name || license.product_id}</Anchor>
+        <AddOn of={license} />
         {status && license.status !== 'provisioned' && <Text span size="xs"><StatusBadge status={license.status} /></Text>}
       </Group>
       <Clip size="xs" c="dimmed" maw={240}>{vendor}</Clip>

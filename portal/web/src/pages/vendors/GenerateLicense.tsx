@@ -14,6 +14,7 @@ import { text as shared } from '../../text/common';
 import { salesText } from '../../text/sales';
 import { salesNav } from '../../text/sales-nav';
 import { vendorText as text } from '../../text/vendors';
+import { AddOnField } from './AddOnField';
 import { useLicense, type License } from './data';
 import { GeneratedCard } from './GeneratedCard';
 import { CustomerFields, ProductFields } from './GenerateFields';
@@ -87,6 +88,7 @@ interface GenerateFormProps {
 function GenerateForm({ form, onChange, busy, error, onSubmit, onCancel }: GenerateFormProps) {
   const backwards = form.end !== '' && form.end < form.start;
   const over = form.end !== '' && !backwards && !form.renew && form.end < today(); // as in an import: the server takes it
+  const overlapped = error?.code === 'already_exists' ? error.licenseId : undefined;
   const lacks = lacking(form);
   const ready = lacks.length === 0;
   const submit = (event: FormEvent): void => {
@@ -98,7 +100,10 @@ function GenerateForm({ form, onChange, busy, error, onSubmit, onCancel }: Gener
     <form onSubmit={submit} className={classes['form']}>
       <Stack gap="md" maw={880}>
         <Section title={text.generate.customer}><CustomerFields form={form} onChange={onChange} wrong={wrong} /></Section>
-        <Section title={text.generate.product}><ProductFields form={form} onChange={onChange} wrong={wrong} /></Section>
+        <Section title={text.generate.product}>
+          <ProductFields form={form} onChange={onChange} wrong={wrong} />
+          <AddOnField form={form} onChange={onChange} />
+        </Section>
         <Section title={text.generate.entitlement}><EntitlementFields value={form} onChange={onChange} wrong={wrong} /></Section>
         <Section title={text.generate.seats}><SeatFields value={form} onChange={onChange} wrong={wrong} /></Section>
         <Section title={text.generate.contract}>
@@ -109,6 +114,12 @@ function GenerateForm({ form, onChange, busy, error, onSubmit, onCancel }: Gener
         </Section>
         {over && <Notice mood="warn" title={text.generate.over(formatDay(form.end))}>{text.generate.overText}</Notice>}
         {error !== null && <ProblemAlert error={error} />}
+        {overlapped !== undefined && (
+          <Group gap="sm" role="status">
+            <Text size="sm">{form.addOn ? text.generate.nowAddOn : text.generate.overlaps(overlapped)}</Text>
+            {!form.addOn && <Button size="xs" variant="default" onClick={() => onChange({ addOn: true })}>{text.generate.makeAddOn}</Button>}
+          </Group>
+        )}
         <Group className="card" p="md" justify="space-between" gap="sm" pos={{ base: 'static', sm: 'sticky' }} bottom={8} style={{ zIndex: 2, boxShadow: 'var(--mantine-shadow-md)' }}>
           <Stack gap={2} flex={1} miw={260} mih={62}>
             <Quote terms={form} />

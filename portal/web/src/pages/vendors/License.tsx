@@ -3,6 +3,7 @@ import { Link, useParams } from 'react-router';
 
 import { useApi, type Page } from '../../api/hooks';
 import { formatCount } from '../../format';
+import { AddOn } from '../../parts/AddOn';
 import { AreaCommitOverage } from '../../parts/charts';
 import { Facts } from '../../parts/Facts';
 import { PageHeader } from '../../parts/PageHeader';
@@ -37,7 +38,7 @@ export default function LicensePage() {
     <>
       <PageHeader
         title={license.license_id}
-        description={<Group gap="sm" component="span"><span>{license.product.name} · {license.customer.name}</span><StatusBadge status={license.status} /></Group>}
+        description={<Group gap="sm" component="span"><span>{license.product.name} · {license.customer.name}</span><AddOn of={license} /><StatusBadge status={license.status} /></Group>}
         actions={<><AnswerButton license={id} /><LicenseActions license={license} /></>}
       />
       <Stack gap="md">

@@ -7,6 +7,8 @@ import { api } from '../../api/client';
 import { useWrite } from '../../api/hooks';
 import { useMay } from '../../api/session';
 import { ConfirmByName } from '../../parts/ConfirmByName';
+import { formatDuration } from '../../parts/duration';
+import { gracesOf } from '../../parts/seat-terms';
 import { text as shared } from '../../text/common';
 import { salesText } from '../../text/sales';
 import { vendorText as text } from '../../text/vendors';
@@ -33,6 +35,7 @@ export function LicenseActions({ license }: { license: License }) {
   const revoke = useWrite(() => api.POST('/api/v1/licenses/{id}/revoke', path), { stale, done: text.license.revoked(id), failed: 'self', onSuccess: close });
   if (!manages) return null;
   const { status } = license;
+  const { revocationGrace } = gracesOf(license.entitlement.seat_terms);
   const inLink = encodeURIComponent(id);
   return (
     <>
@@ -55,7 +58,7 @@ export function LicenseActions({ license }: { license: License }) {
         {text.license.suspendText}
       </ConfirmByName>
       <ConfirmByName opened={asked === 'revoke'} onClose={close} title={text.license.revokeTitle(id)} name={id} action={text.license.revoke} busy={revoke.isPending} error={revoke.error} onConfirm={() => revoke.mutate(undefined)}>
-        {text.license.revokeText}
+        {revocationGrace === 0 ? text.license.revokeAtOnceText : text.license.revokeText(formatDuration(revocationGrace))}
       </ConfirmByName>
     </>
   );

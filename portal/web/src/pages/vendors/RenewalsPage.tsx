@@ -7,6 +7,7 @@ import { retryWhereItHelps } from '../../api/hooks';
 import { useMay } from '../../api/session';
 import { walk } from '../../api/walk';
 import { formatDay, formatMoney } from '../../format';
+import { AddOn } from '../../parts/AddOn';
 import { currencyFact, DataTable, type BulkAction, type Column } from '../../parts/DataTable';
 import { InboxAction } from '../../parts/Inbox';
 import { PageHeader } from '../../parts/PageHeader';
@@ -104,6 +105,7 @@ const facts: readonly Column<Row>[] = [
     render: ({ license: l, days, sequel }) => (
       <>
         <NameLink to={licensePath(l.license_id)} below={l.product.name}>{l.customer.name}</NameLink>
+        <AddOn of={l} />
         <Box hiddenFrom="sm" fz="xs"><Sequel sequel={sequel} /> · {text.left(days)}</Box>
       </>
     ),

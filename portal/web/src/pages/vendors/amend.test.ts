@@ -19,6 +19,12 @@ test('seat terms are amended one by one, and the metering as a whole', () => {
   expect(changeOf({ ...hourly, unit: 'seatHour' }, hourly)).toEqual({ entitlement: { metering: { by: 'hours', free_minutes: 5, included_uses: 0 } } });
 });
 
+test('a grace can be taken away, and is its default when it is left empty', () => {
+  expect(changeOf({ ...was, revocationGrace: 0 }, was)).toEqual({ entitlement: { seat_terms: { revocation_grace_seconds: 0 } } });
+  expect(changeOf({ ...was, expiryGrace: '' }, { ...was, expiryGrace: 60 })).toEqual({ entitlement: { seat_terms: { expiry_grace_seconds: 604_800 } } });
+  expect([90, 91].map((days) => areTerms({ ...was, expiryGrace: days * 86_400 }))).toEqual([true, false]);
+});
+
 test('seat terms may be left empty, but not be too large or no number', () => {
   expect(areTerms({ ...was, linger: '', borrowDays: 30 })).toBe(true);
   expect(areTerms({ ...was, linger: 31 * 86_400 })).toBe(false);

@@ -34,6 +34,12 @@ export function useLicense(id: string): UseQueryResult<License, Problem> {
   return useApi<License>(['licenses', 'one', id], (signal) => api.GET('/api/v1/licenses/{id}', { params: { path: { id } }, signal }) as Promise<Answer<License>>);
 }
 
+/** A customer's licenses of a product, for choices: a hundred at most. */
+export function useLicensesOf(crm: string, product: string, enabled: boolean): UseQueryResult<Page<License>, Problem> {
+  const query = { crm_account_id: crm, product_id: product, limit: 100 };
+  return useApi<Page<License>>(['licenses', 'choices', query], (signal) => api.GET('/api/v1/licenses', { params: { query }, signal }) as Promise<Answer<Page<License>>>, { enabled });
+}
+
 /** The catalog, for choices: a hundred products at most. */
 export function useProducts(): UseQueryResult<Page<Product>, Problem> {
   return useApi(['products', 'choices'], (signal) => api.GET('/api/v1/products', { params: { query: { limit: 100 } }, signal }), { staleTime: 60_000 });

@@ -2,6 +2,7 @@ import { Anchor, Text } from '@mantine/core';
 import { Link } from 'react-router';
 
 import { formatCount, formatDay } from '../../format';
+import { AddOn } from '../../parts/AddOn';
 import { Clip } from '../../parts/Clip';
 import { currencyFact, type Column } from '../../parts/DataTable';
 import { formatUses, unitOf } from '../../parts/metering';
@@ -10,6 +11,7 @@ import { PoolUse } from '../../parts/PoolBar';
 import { StatusBadge } from '../../parts/StatusBadge';
 import { text as shared } from '../../text/common';
 import { listsText } from '../../text/lists';
+import { seatsText } from '../../text/seats';
 import { tableText } from '../../text/table';
 import { vendorText as text } from '../../text/vendors';
 import type { License } from './data';
@@ -33,12 +35,12 @@ const customer: Column<License> = {
   render: (l) => (
     <>
       <Anchor component={Link} to={licensePath(l.license_id)} fw={500} size="sm" c="var(--mantine-color-text)" style={breaks}>{l.customer.name}</Anchor>
-      <Text size="xs" c="dimmed" hiddenFrom="sm" style={breaks}>{l.product.name}</Text>
+      <Text size="xs" c="dimmed" hiddenFrom="sm" style={breaks}>{l.product.name} <AddOn of={l} /></Text>
     </>
   ),
 };
 const id: Column<License> = { accessor: 'license_id', title: text.licenses.id, also: [productName, opportunityId], render: (l) => <Named license={l} /> };
-const product: Column<License> = { accessor: 'product', ...productName, wide: true, render: (l) => <Text span inherit style={breaks}>{l.product.name}</Text> };
+const product: Column<License> = { accessor: 'product', ...productName, wide: true, render: (l) => <Text span inherit style={breaks}>{l.product.name} <AddOn of={l} /></Text> };
 const use: Column<License> = { accessor: 'pool', title: text.licenses.use, number: true, value: (l) => l.pool?.in_use, also: [seats], render: (l) => <Seats license={l} /> };
 const overage: Column<License> = {
   accessor: 'this_month', title: text.licenses.overage, number: true, wide: true, value: (l) => l.this_month?.overage_cost, also: [currency], render: (l) => <Overage license={l} />,
@@ -57,6 +59,7 @@ const opportunity: Column<License> = { accessor: 'crm_opportunity_id', title: te
 const details: readonly Column<License>[] = [
   { accessor: 'start', title: text.generate.start, optional: true, date: true, value: (l) => l.contract.start_date, render: (l) => l.contract.start_date && formatDay(l.contract.start_date) },
   { accessor: 'renews', title: text.license.renew, optional: true, value: (l) => (l.contract.auto_renew ? tableText.yes : tableText.no) },
+  { accessor: 'add_on', title: seatsText.addOn, optional: true, value: (l) => (l.add_on === true ? tableText.yes : tableText.no) },
   { accessor: 'commit', title: listsText.committed, optional: true, number: true, value: (l) => l.entitlement.commit_qty },
   {
     accessor: 'fee', title: listsText.commitFee, optional: true, number: true, value: (l) => l.entitlement.pricing.commit_fee_monthly, also: [currency],
@@ -81,7 +84,7 @@ function Named({ license: l, own = false }: { license: License; own?: boolean })
   return (
     <>
       <Anchor component={Link} to={licensePath(l.license_id)} className="mono" display="inline-block" w={{ sm: 'max-content' }} style={breaks}>{l.license_id}</Anchor>
-      <Text size="xs" c="dimmed" style={breaks}>{l.product.name}</Text>
+      <Text size="xs" c="dimmed" style={breaks}>{l.product.name} <AddOn of={l} /></Text>
       {!own && <Text size="xs" c="dimmed" component="div" hiddenFrom="sm" style={breaks}>{l.customer.name}</Text>}
       <Text size="xs" component="div" hiddenFrom="sm"><StatusBadge status={l.status} /></Text>
     </>

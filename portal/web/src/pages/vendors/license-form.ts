@@ -4,6 +4,7 @@ import type { Schemas } from '../../api/client';
 import { fitsCurrency, isNumber } from '../../numbers';
 import { pricedUnit } from '../../parts/metering';
 import { today } from '../../parts/period';
+import { defaultGraces } from '../../parts/seat-terms';
 import { vendorText as text } from '../../text/vendors';
 import type { License } from './data';
 import { wrongQuantities } from './entitlement';
@@ -17,6 +18,7 @@ export type Body = Schemas['NewLicense'];
 export interface Form extends WhatFor, Terms {
   opportunity: string;
   provision: boolean;
+  addOn: boolean;
 }
 
 // A person without a CRM has no opportunity: this one says where it came from.
@@ -24,14 +26,24 @@ export function newForm(given: Partial<Form> = {}): Form {
   const now = new Date().toISOString();
   return {
     ...newTerms(),
-    kind: 'linked', crm: '', name: '', tenant: '', email: '', productId: '', productName: '', provision: true,
+    kind: 'linked', crm: '', name: '', tenant: '', email: '', productId: '', productName: '', provision: true, addOn: false,
     opportunity: `portal-${now.slice(0, 19).replace(/\D/g, '')}`,
     ...given,
   };
 }
 
+function unless<T>(standard: T, value: T): T | undefined {
+  return value === standard ? undefined : value;
+}
+
+/** Defaults of graces and add-on are left out: a cluster that is being upgraded doesn't take them yet. */
 export function requestOf(f: Form): Body {
   const terms = bodyOf(f);
+  const seats = terms.entitlement.seat_terms;
+  const graces = {
+    expiry_grace_seconds: unless(defaultGraces.expiryGrace, seats.expiry_grace_seconds),
+    revocation_grace_seconds: unless(defaultGraces.revocationGrace, seats.revocation_grace_seconds),
+  };
   return {
     crm_opportunity_id: f.opportunity.trim(),
     customer: {
@@ -42,14 +54,29 @@ export function requestOf(f: Form): Body {
     },
     ...terms,
     product: { id: f.productId.trim(), name: f.productName.trim() || undefined, ...terms.product, version: f.version.trim() || undefined },
+    entitlement: { ...terms.entitlement, seat_terms: { ...seats, ...graces } },
     auto_provision: f.provision,
+    add_on: unless(false, f.addOn),
   };
+}
+
+/** A license of the customer that an add-on would be in force with. */
+export function besideOf(f: Form, licenses: readonly License[]): License | undefined {
+  return licenses.find(({ status, product, customer, contract: c }) =>
+    status !== 'revoked' && status !== 'expired' && product.id === f.productId.trim() && customer.crm_account_id === f.crm.trim()
+    && (c.start_date ?? '') <= f.end && (c.end_date === null || c.auto_renew || c.end_date >= f.start));
+}
+
+/** What all licenses of a pool must agree on. */
+export function poolTermsOf(l: License): Partial<Form> {
+  const { currency, unit, freeMinutes, included } = termsOf(l);
+  return { currency, unit, freeMinutes, included };
 }
 
 /** A license's product and terms for another customer. Its dates stay unless they are past. */
 export function copyOf(l: License): Partial<Form> {
   const { start, end, ...terms } = termsOf(l);
-  return { ...terms, ...(start >= today() && { start, end }), productId: l.product.id, productName: l.product.name };
+  return { ...terms, ...(start >= today() && { start, end }), productId: l.product.id, productName: l.product.name, addOn: l.add_on === true };
 }
 
 /** The license that follows another. */

@@ -3,9 +3,9 @@ import { expect, test } from 'vitest';
 import type { License } from './data';
 import { renewalsOf, termAfter } from './renewals';
 
-function license(id: string, product: string, start: string, end: string | null, more: { renew?: boolean; status?: string } = {}): License {
+function license(id: string, product: string, start: string, end: string | null, more: { renew?: boolean; status?: string; addOn?: true } = {}): License {
   return {
-    license_id: id, status: more.status ?? 'provisioned', customer: { tenant_id: 'acme' }, product: { id: product },
+    license_id: id, add_on: more.addOn, status: more.status ?? 'provisioned', customer: { tenant_id: 'acme' }, product: { id: product },
     entitlement: { pricing: { commit_fee_monthly: 1 } }, contract: { start_date: start, end_date: end, auto_renew: more.renew ?? false },
   } as License;
 }
@@ -28,6 +28,16 @@ test('each contract says what follows it', () => {
     ['renewed', 11, 'renewed', 'next'],
     ['automatic', 101, 'renews', undefined],
   ]);
+});
+
+test('an add-on renews only an add-on', () => {
+  const found = renewalsOf([
+    license('base', 'a', '2026-01-01', '2026-12-30'),
+    license('later add-on', 'a', '2027-01-01', null, { addOn: true }),
+    license('add-on', 'b', '2026-10-01', '2026-12-31', { addOn: true }),
+    license('later base', 'b', '2027-01-01', null),
+  ], '2026-12-20');
+  expect(found.map((r) => [r.license.license_id, r.sequel])).toEqual([['base', 'ends'], ['add-on', 'ends']]);
 });
 
 test('the next term is as long as the last', () => {

@@ -22,8 +22,9 @@ function daysBetween(from: string, to: string): number {
   return Math.round((Date.parse(to) - Date.parse(from)) / dayMillis);
 }
 
+/** Only an add-on follows an add-on. */
 function ownerOf(l: License): string {
-  return `${l.customer.tenant_id} ${l.product.id}`;
+  return `${l.customer.tenant_id} ${l.product.id} ${l.add_on === true}`;
 }
 
 /** The contracts that have a last day, the earliest first. Those that are over are left out once they are renewed or long past. */

@@ -7,7 +7,7 @@ import { DurationField } from '../../parts/DurationField';
 import { allUnits, unitOf, units, type Unit } from '../../parts/metering';
 import { NumberField } from '../../parts/NumberField';
 import { today } from '../../parts/period';
-import { meteringSentences } from '../../parts/seat-terms';
+import { defaultGraces, gracesOf, meteringSentences } from '../../parts/seat-terms';
 import { unitsText } from '../../text/seats';
 import { vendorText as text } from '../../text/vendors';
 import type { License } from './data';
@@ -16,7 +16,7 @@ import type { License } from './data';
 
 type Share = keyof typeof text.generate.shares;
 
-/** As a form has them. A number that is left empty is 0. */
+/** As a form has them. A number that is left empty is 0, but a grace is then its default. */
 export interface SeatTerms {
   share: Share;
   /** In seconds. */
@@ -24,6 +24,9 @@ export interface SeatTerms {
   borrowDays: Typed;
   namedUsers: Typed;
   namedDays: Typed;
+  /** Both in seconds. */
+  expiryGrace: Typed;
+  revocationGrace: Typed;
   unit: Unit;
   freeMinutes: Typed;
   included: Typed;
@@ -32,14 +35,22 @@ export interface SeatTerms {
 export function seatTermsOf({ seat_terms: s, metering: m }: Pick<License['entitlement'], 'seat_terms' | 'metering'>): SeatTerms {
   return {
     share: s?.share ?? 'none', linger: s?.linger_seconds ?? 0, borrowDays: s?.max_borrow_days ?? 0, namedUsers: s?.named_users ?? 0, namedDays: s?.named_user_change_days ?? 0,
+    ...gracesOf(s),
     unit: unitOf(m), freeMinutes: m?.free_minutes ?? 0, included: m?.included_uses ?? 0,
   };
+}
+
+function graceOf(t: SeatTerms, name: keyof typeof defaultGraces): number {
+  return t[name] === '' ? defaultGraces[name] : t[name];
 }
 
 /** As an entitlement in a request has them. */
 export function seatBodyOf(t: SeatTerms) {
   return {
-    seat_terms: { share: t.share, linger_seconds: Number(t.linger), max_borrow_days: Number(t.borrowDays), named_users: Number(t.namedUsers), named_user_change_days: Number(t.namedDays) },
+    seat_terms: {
+      share: t.share, linger_seconds: Number(t.linger), max_borrow_days: Number(t.borrowDays), named_users: Number(t.namedUsers), named_user_change_days: Number(t.namedDays),
+      expiry_grace_seconds: graceOf(t, 'expiryGrace'), revocation_grace_seconds: graceOf(t, 'revocationGrace'),
+    },
     metering: { ...units[t.unit], free_minutes: Number(t.freeMinutes), included_uses: Number(t.included) },
   };
 }
@@ -47,10 +58,16 @@ export function seatBodyOf(t: SeatTerms) {
 /** The terms that are no plain number, as they are read. */
 export function shownSeatTerms(t: SeatTerms): Partial<Record<string, string>> {
   const linger = Number(t.linger);
-  return { share: text.generate.shares[t.share], unit: unitsText[t.unit].choice, linger: linger > 0 ? formatDuration(linger) : formatCount(0) };
+  return {
+    share: text.generate.shares[t.share], unit: unitsText[t.unit].choice, linger: linger > 0 ? formatDuration(linger) : formatCount(0),
+    expiryGrace: formatDuration(graceOf(t, 'expiryGrace')), revocationGrace: formatDuration(graceOf(t, 'revocationGrace')),
+  };
 }
 
-const most = { linger: 30 * timeUnits.day, borrowDays: 30, namedUsers: 10_000, namedDays: 3_650, freeMinutes: 1_440, included: 1_000_000_000 } as const;
+const most = {
+  linger: 30 * timeUnits.day, borrowDays: 30, namedUsers: 10_000, namedDays: 3_650, expiryGrace: 90 * timeUnits.day, revocationGrace: 90 * timeUnits.day,
+  freeMinutes: 1_440, included: 1_000_000_000,
+} as const;
 
 /** Whether the server would take the numbers. */
 export function areSeatTerms(t: SeatTerms): boolean {
@@ -73,7 +90,7 @@ function numberProps({ value, onChange, wrong }: Props, name: keyof typeof most,
   return { label: text.generate[name], value: value[name], most: most[name], error: wrong(`entitlement/${pointer}`), onChange: (to: Typed) => onChange({ [name]: to }) };
 }
 
-/** Sharing, linger, borrowing and named users. */
+/** Sharing, linger, named users, graces and borrowing. */
 export function SeatFields(props: Props) {
   const { value, onChange } = props;
   const shares = Object.entries(text.generate.shares).map(([share, label]) => ({ value: share, label }));
@@ -83,6 +100,8 @@ export function SeatFields(props: Props) {
       <DurationField {...numberProps(props, 'linger', 'seat_terms/linger_seconds')} description={text.generate.lingerHint} />
       <NumberField {...numberProps(props, 'namedUsers', 'seat_terms/named_users')} below decimals={0} description={text.generate.namedUsersHint} />
       <NumberField {...numberProps(props, 'namedDays', 'seat_terms/named_user_change_days')} below decimals={0} description={text.generate.namedDaysHint} unit={text.generate.days} disabled={Number(value.namedUsers) === 0 && Number(value.namedDays) === 0} />
+      <DurationField {...numberProps(props, 'expiryGrace', 'seat_terms/expiry_grace_seconds')} description={text.generate.graceHint(formatDuration(defaultGraces.expiryGrace))} />
+      <DurationField {...numberProps(props, 'revocationGrace', 'seat_terms/revocation_grace_seconds')} description={text.generate.graceHint(formatDuration(defaultGraces.revocationGrace))} />
       <NumberField {...numberProps(props, 'borrowDays', 'seat_terms/max_borrow_days')} below decimals={0} description={text.generate.borrowDaysHint} unit={text.generate.days} />
     </SimpleGrid>
   );

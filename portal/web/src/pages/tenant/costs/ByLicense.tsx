@@ -22,7 +22,7 @@ import { CapFacts } from '../CapFacts';
 import { costsCSV } from '../costs-csv';
 import { useCosts, useLicenseOf, useLicenses, type Costs, type ProductCost } from '../data';
 import { forecast, isMonthly, type Charged } from '../forecast';
-import { licensePath } from '../license-columns';
+import { AddOnById, licensePath } from '../license-columns';
 import { useNextUses, type NextUse } from './data';
 import { NextPrice, nextUseInWords } from './NextPrice';
 
@@ -142,6 +142,7 @@ function Product({ row }: { row: Row }) {
     <>
       <Anchor component={Link} to={licensePath(row.license_id)} size="sm" fw={500} style={{ overflowWrap: 'anywhere' }}>{row.product_name || row.product_id}</Anchor>
       <Text size="xs" c="dimmed" lineClamp={1} style={{ overflowWrap: 'anywhere' }}>{row.vendor}</Text>
+      <AddOnById id={row.license_id} />
       {row.suspended_on !== undefined && <Text size="xs" c="var(--portal-warn)">{text.suspended(formatDay(row.suspended_on))}</Text>}
       <Text size="xs" c="dimmed" hiddenFrom="sm" className="num">
         {formatMoney(row.commit_fee, row.currency)} + {formatMoney(row.overage_cost, row.currency)} ({formatUses(row.overage_checkouts, unitNamed(row.overage_unit))})

@@ -1,4 +1,4 @@
-import { Modal, NativeSelect, Select, Stack, Text, TextInput } from '@mantine/core';
+import { Checkbox, Modal, NativeSelect, Select, Stack, Text, TextInput } from '@mantine/core';
 import { useState, type FormEvent } from 'react';
 
 import { NumberField } from '../../../parts/NumberField';
@@ -91,6 +91,7 @@ function Effect({ kind, draft, set }: FieldProps) {
     <>
       <NumberField {...amount} label={text.seatsLabel} most={mostSeats} />
       {kind === 'max' && <NativeSelect label={text.counted} data={pers} value={draft.per} onChange={(e) => set({ per: e.currentTarget.value as Draft['per'] })} />}
+      {kind === 'max' && <Checkbox label={text.overrides} description={text.overridesHint} checked={draft.overrides} onChange={(e) => set({ overrides: e.currentTarget.checked })} />}
     </>
   );
 }

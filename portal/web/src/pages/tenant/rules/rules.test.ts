@@ -7,7 +7,7 @@ import { draftOf, effectOf, kinds, moveUp, replace, ruleOf, summaryOf, whoOf, ty
 const rules: Rules = {
   product_id: 'cad',
   reserve: [{ group: 'adas', seats: 5 }, { host: 'hil-*', seats: 2 }],
-  max: [{ per: 'user', seats: 1 }, { project: 'eq-2027', seats: 10 }],
+  max: [{ per: 'user', seats: 1 }, { project: 'eq-2027', seats: 10 }, { user: 'ci', seats: 8, overrides: true }],
   include: [{ key_id: 'key-1' }],
   exclude: [{ user: 'intern*' }],
   priority: [{ group: 'release', level: 10 }, { user: 'nightly', level: -5 }],
@@ -30,9 +30,10 @@ test('rules are said in words', () => {
   const said = kinds.flatMap((kind) => rules[kind].map((rule) => [...Object.values(whoOf(rule, () => 'Jenkins')), effectOf(kind, rule)].join(' ').trim()));
   expect(said).toEqual([
     'Group adas 5 seats', 'Hosts matching hil-* 2 seats', 'Everyone 1 seat per user', 'Project eq-2027 10 seats in total',
+    'User ci 8 seats in total, instead of other limits per user, host or project',
     'API key Jenkins', 'Users matching intern*', 'Group release Level 10', 'User nightly Level -5',
   ]);
-  expect(summaryOf(rules)).toEqual(['7 seats reserved', '2 limits', 'Restricted access', '1 exclusion', '2 priorities', '3 seats not for borrowing', 'Idle timeout 15 minutes']);
+  expect(summaryOf(rules)).toEqual(['7 seats reserved', '3 limits', 'Restricted access', '1 exclusion', '2 priorities', '3 seats not for borrowing', 'Idle timeout 15 minutes']);
 });
 
 test('a change finds its rule wherever it stands now, and leaves the others', () => {

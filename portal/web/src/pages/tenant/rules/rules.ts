@@ -35,7 +35,10 @@ export function whoOf(rule: Rule, keyName: (id: string) => string): { what: stri
 export function effectOf(kind: Kind, rule: Rule): string {
   const seats = formatCount(rule.seats ?? 0);
   if (kind === 'reserve') return text.seats(seats);
-  if (kind === 'max') return rule.per === undefined ? text.together(seats) : text.each(seats, rule.per);
+  if (kind === 'max') {
+    const limit = rule.per === undefined ? text.together(seats) : text.each(seats, rule.per);
+    return rule.overrides === true ? text.overriding(limit) : limit;
+  }
   return kind === 'priority' ? text.level(formatCount(rule.level ?? 0)) : '';
 }
 
@@ -64,7 +67,7 @@ export function sameSubject(a: Rule, b: Rule): boolean {
 }
 
 function indexIn(list: readonly Rule[], rule: Rule): number {
-  return list.findIndex((r) => sameSubject(r, rule) && r.seats === rule.seats && r.level === rule.level);
+  return list.findIndex((r) => sameSubject(r, rule) && r.seats === rule.seats && r.level === rule.level && r.overrides === rule.overrides);
 }
 
 /** A change of a product's rules; undefined if the rule that it is about is no longer there. */
@@ -96,23 +99,24 @@ export interface Draft {
   /** Seats, or levels. */
   amount: Typed;
   behind: boolean;
+  overrides: boolean;
 }
 
 export function draftOf(kind: Kind, rule: Rule | undefined, hasGroups: boolean): Draft {
   if (rule === undefined) {
     const whom = kind === 'max' ? { trait: 'everyone', per: 'user' } as const : { trait: hasGroups ? 'group' : 'user', per: '' } as const;
-    return { ...whom, name: '', amount: kind === 'priority' ? 10 : 1, behind: false };
+    return { ...whom, name: '', amount: kind === 'priority' ? 10 : 1, behind: false, overrides: false };
   }
   const { trait = 'everyone', name = '' } = subjectOf(rule) ?? {};
-  return { trait, name, per: rule.per ?? '', amount: rule.seats ?? Math.abs(rule.level ?? 0), behind: (rule.level ?? 0) < 0 };
+  return { trait, name, per: rule.per ?? '', amount: rule.seats ?? Math.abs(rule.level ?? 0), behind: (rule.level ?? 0) < 0, overrides: rule.overrides === true };
 }
 
 /** The rule of a form; undefined while something is missing. */
-export function ruleOf(kind: Kind, { trait, name, per, amount, behind }: Draft): Rule | undefined {
+export function ruleOf(kind: Kind, { trait, name, per, amount, behind, overrides }: Draft): Rule | undefined {
   if (trait === 'everyone' ? per === '' : name.trim() === '') return undefined;
   const whom: Rule = trait === 'everyone' ? {} : { [trait]: name.trim() };
   if (kind === 'include' || kind === 'exclude') return whom;
   if (!isNumber(amount)) return undefined;
   if (kind === 'priority') return { ...whom, level: behind && amount > 0 ? -amount : amount };
-  return { ...whom, ...(kind === 'max' && per !== '' ? { per } : {}), seats: amount };
+  return { ...whom, ...(kind === 'max' && per !== '' ? { per } : {}), seats: amount, ...(overrides && { overrides }) };
 }

@@ -4,9 +4,10 @@ import { useMemo } from 'react';
 import { Link, useParams } from 'react-router';
 
 import { api, type Schemas } from '../../../api/client';
-import { useList, useWrite } from '../../../api/hooks';
+import { useWrite } from '../../../api/hooks';
 import { useSession } from '../../../api/session';
-import { formatTime } from '../../../format';
+import { formatClock, formatCount, formatTime } from '../../../format';
+import { AddOn } from '../../../parts/AddOn';
 import { Clip } from '../../../parts/Clip';
 import { DataTable, type Column } from '../../../parts/DataTable';
 import { EmptyState } from '../../../parts/EmptyState';
@@ -16,7 +17,10 @@ import { ProblemAlert } from '../../../parts/ProblemAlert';
 import { When } from '../../../parts/When';
 import { text as shared } from '../../../text/common';
 import { freeText as text } from '../../../text/free-seats';
-import { Availability, Watch, seatsMillis, useFreeSeats, type FreeSeats } from './free';
+import { seatsText } from '../../../text/seats';
+import { useLicenses, usePool, type License } from '../data';
+import { counts, freeInPool, graceOf } from '../pools';
+import { Availability, Watch, isComing, useListOfEach, type FreeSeats } from './free';
 
 type Lease = Schemas['Lease'];
 
@@ -25,24 +29,29 @@ function byEase(a: Lease, b: Lease): number {
   return Number(a.idle_since === undefined) - Number(b.idle_since === undefined) || Date.parse(a.issued_at) - Date.parse(b.issued_at);
 }
 
-/** Whether a product has a free seat, and who holds the others. */
+/** Whether a product has a free seat, and who holds the others. The URL names any of its licenses. */
 export default function Holders() {
   const { id = '' } = useParams();
-  const free = useFreeSeats(id);
-  const leases = useList<Lease>(['leases', 'holders', id], (page, signal) => api.GET('/api/v1/leases', { params: { query: { license_id: id, ...page } }, signal }), { refetchInterval: seatsMillis });
+  const pool = usePool(id);
+  const ids = useLicenses().isLoading ? [] : [id, ...pool.filter((l) => l.license_id !== id && counts(l)).map((l) => l.license_id)];
+  const free = useListOfEach<FreeSeats>('free', ids, (query, signal) => api.GET('/api/v1/free-seats', { params: { query }, signal }));
+  const leases = useListOfEach<Lease>('holders', ids, (query, signal) => api.GET('/api/v1/leases', { params: { query }, signal }));
   const me = useSession().data?.user?.email;
-  const items = useMemo(() => leases.items.toSorted(byEase), [leases.items]);
+  // A lease with seats of several licenses is in the list of each.
+  const items = useMemo(() => [...new Map(leases.items.map((l) => [l.lease_id, l])).values()].toSorted(byEase), [leases.items]);
   const columns = useMemo(() => holderColumns(me), [me]);
-  const [seats] = free.items;
+  const pending = free.pending || isComing(free);
+  const seats = pending || free.items.length === 0 ? undefined : freeInPool(free.items, pool);
   return (
     <>
       <Anchor component={Link} to="/seats" size="sm" mb="xs" display="inline-flex" style={{ alignItems: 'center', gap: 4 }}><IconArrowLeft size={14} aria-hidden />{text.all}</Anchor>
       <PageHeader title={seats?.product_name ?? text.title} />
-      {free.pending && <Loading />}
-      {seats === undefined && !free.pending && (free.error === null ? <EmptyState title={text.missing}>{text.missingText}</EmptyState> : <ProblemAlert error={free.error} onRetry={free.retry} />)}
+      {pending && <Loading />}
+      {seats === undefined && !pending && (free.error === null ? <EmptyState title={text.missing}>{text.missingText}</EmptyState> : <ProblemAlert error={free.error} onRetry={free.retry} />)}
       {seats !== undefined && (
         <Stack gap="md">
           <Summary seats={seats} />
+          {free.items.length > 1 && <Restrictions rows={free.items} pool={pool} />}
           <Stack gap={2}>
             <Title order={2}>{text.holders}</Title>
             <Text size="xs" c="dimmed">{text.askBackText}</Text>
@@ -67,6 +76,28 @@ function Summary({ seats }: { seats: FreeSeats }) {
   );
 }
 
+/** Says so if some of a product's seats are not for everybody. */
+function Restrictions({ rows, pool }: { rows: FreeSeats[]; pool: License[] }) {
+  const shown = rows.map((seats) => ({ seats, license: pool.find((l) => l.license_id === seats.license_id) }));
+  if (new Set(shown.map(({ license }) => restrictionsOf(license))).size === 1) return null;
+  return (
+    <Stack className="card" p="md" gap="xs" component="section" aria-label={text.byLicense}>
+      <Title order={2} size="h3">{text.byLicense}</Title>
+      {shown.map(({ seats, license }) => (
+        <Group key={seats.license_id} gap="xs" justify="space-between" fz="sm">
+          <span>{restrictionsOf(license) || text.unrestricted} <AddOn of={license} /></span>
+          <Availability seats={seats} />
+        </Group>
+      ))}
+    </Stack>
+  );
+}
+
+function restrictionsOf(license: License | undefined): string {
+  const named = license?.seat_terms?.named_users ?? 0;
+  return [named > 0 && seatsText.named(formatCount(named)), license?.version && text.versions(license.version)].filter(Boolean).join(' ');
+}
+
 function holderColumns(me: string | undefined): Column<Lease>[] {
   const mine = (l: Lease): boolean => l.user.toLowerCase() === me;
   return [
@@ -87,7 +118,8 @@ function holderColumns(me: string | undefined): Column<Lease>[] {
 }
 
 function Marks({ lease }: { lease: Lease }) {
-  const marks = [lease.idle_since !== undefined && text.idle, lease.borrowed === true && text.borrowed, lease.count > 1 && text.seats(lease.count), lease.project].filter(Boolean);
+  const grace = graceOf(lease);
+  const marks = [grace && seatsText.graceUntil(formatClock(grace)), lease.idle_since !== undefined && text.idle, lease.borrowed === true && text.borrowed, lease.count > 1 && text.seats(lease.count), lease.project].filter(Boolean);
   return marks.length > 0 && <Clip size="xs" c={lease.idle_since === undefined ? 'dimmed' : 'var(--portal-warn)'}>{marks.join(' · ')}</Clip>;
 }
 

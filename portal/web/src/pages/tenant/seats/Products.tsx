@@ -7,7 +7,9 @@ import { PageHeader } from '../../../parts/PageHeader';
 import { Count } from '../../../parts/numbers';
 import { text as shared } from '../../../text/common';
 import { freeText as text } from '../../../text/free-seats';
-import { Availability, Watch, freeOf, useFreeSeats, type FreeSeats } from './free';
+import { useLicenses } from '../data';
+import { byPool, freeInPool, poolKey } from '../pools';
+import { Availability, Watch, freeOf, isComing, useFreeSeats, type FreeSeats } from './free';
 
 const pathOf = (seats: FreeSeats): string => `/seats/${encodeURIComponent(seats.license_id)}`;
 
@@ -38,13 +40,18 @@ function byNeed(a: FreeSeats, b: FreeSeats): number {
 export default function Products() {
   const list = useFreeSeats();
   const navigate = useNavigate();
+  const pools = useMemo(() => byPool(list.items), [list.items]);
+  const { data: licenses, isLoading } = useLicenses(pools.size < list.items.length);
   // Rows of later pages would push the first ones around.
-  const coming = list.more === true && list.fetching && list.loadMore === undefined;
-  const items = useMemo(() => (coming ? [] : list.items.toSorted(byNeed)), [coming, list.items]);
+  const coming = isComing(list) || isLoading;
+  const items = useMemo(() => {
+    const known = byPool(licenses?.items ?? []);
+    return coming ? [] : [...pools].map(([key, rows]) => freeInPool(rows, known.get(key) ?? [])).toSorted(byNeed);
+  }, [coming, pools, licenses]);
   return (
     <>
       <PageHeader title={text.title} description={text.description} />
-      <DataTable<FreeSeats> label={text.products} list={{ ...list, items }} columns={columns} id={(s) => s.license_id} empty={{ title: text.empty, text: text.emptyText }} onRowClick={(s) => void navigate(pathOf(s))} />
+      <DataTable<FreeSeats> label={text.products} list={{ ...list, items, pending: list.pending || isLoading }} columns={columns} id={poolKey} empty={{ title: text.empty, text: text.emptyText }} onRowClick={(s) => void navigate(pathOf(s))} />
     </>
   );
 }

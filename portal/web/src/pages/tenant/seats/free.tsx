@@ -2,7 +2,8 @@ import { Button } from '@mantine/core';
 import { IconBell, IconBellOff } from '@tabler/icons-react';
 
 import { api, type Schemas } from '../../../api/client';
-import { useList, useWrite, type List } from '../../../api/hooks';
+import { useList, useWrite, type List, type Page } from '../../../api/hooks';
+import type { Answer } from '../../../api/problem';
 import { StatusBadge } from '../../../parts/StatusBadge';
 import { freeText as text } from '../../../text/free-seats';
 
@@ -11,9 +12,27 @@ export type FreeSeats = Schemas['FreeSeats'];
 /** Seats linger, and leases become idle, without an event. */
 export const seatsMillis = 30_000;
 
-/** The licenses in force, or one of them. Its key has it read anew whenever leases change. */
-export function useFreeSeats(license?: string): List<FreeSeats> {
-  return useList<FreeSeats>(['leases', 'free', license ?? ''], (page, signal) => api.GET('/api/v1/free-seats', { params: { query: { license_id: license, ...page } }, signal }), { refetchInterval: seatsMillis });
+/** The licenses in force. Its key has it read anew whenever leases change. */
+export function useFreeSeats(): List<FreeSeats> {
+  return useList<FreeSeats>(['leases', 'free'], (query, signal) => api.GET('/api/v1/free-seats', { params: { query }, signal }), { refetchInterval: seatsMillis });
+}
+
+type Ask<T> = (query: { license_id: string | undefined; cursor: string | undefined; limit: number }, signal: AbortSignal) => Promise<Answer<Page<T>>>;
+
+/** The lists of several licenses as one. Its cursors are a license's index and that license's own cursor. */
+export function useListOfEach<T>(name: string, licenses: readonly string[], ask: Ask<T>): List<T> {
+  return useList<T>(['leases', name, ...licenses], async ({ cursor = '0', limit }, signal) => {
+    const [index, own] = cursor.split(' ');
+    const at = Number(index);
+    const { data, ...rest } = await ask({ license_id: licenses[at], cursor: own, limit }, signal);
+    const following = at + 1 < licenses.length ? String(at + 1) : null;
+    return { ...rest, data: data && { items: data.items, next_cursor: data.next_cursor === null ? following : `${at} ${data.next_cursor}` } };
+  }, { enabled: licenses.length > 0, refetchInterval: seatsMillis });
+}
+
+/** Whether more of a list is on its way. */
+export function isComing(list: List<unknown>): boolean {
+  return list.more === true && list.fetching && list.loadMore === undefined;
 }
 
 export function freeOf(seats: FreeSeats): number {

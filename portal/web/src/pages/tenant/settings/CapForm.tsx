@@ -59,7 +59,7 @@ function Form({ was, caps, onClose }: { was: Cap | undefined; caps: Cap[]; onClo
     <form onSubmit={submit}>
       <Stack gap="md">
         <SegmentedControl aria-label={text.subject} disabled={was !== undefined} value={kind} onChange={(k) => { setKind(k); setWhich(null); }} data={[{ value: 'license', label: text.license }, { value: 'key', label: text.key }]} />
-        <Select data-autofocus label={text.which} searchable disabled={was !== undefined} data={choices} value={which} onChange={setWhich} />
+        <Select data-autofocus label={text.which} description={kind === 'license' ? text.wholePool : undefined} searchable disabled={was !== undefined} data={choices} value={which} onChange={setWhich} />
         <NumberField label={text.uses(formatSentence(unitsText[unit].many))} value={uses} onChange={setUses} decimals={0} />
         <SimpleGrid cols={2} spacing="md">
           <NumberField label={text.cost} value={cost} onChange={setCost} decimals={decimalsOf(currency.trim())} />

@@ -11,35 +11,43 @@ import { ProblemAlert } from '../../../parts/ProblemAlert';
 import { text as shared } from '../../../text/common';
 import { settingsText } from '../../../text/tenant-settings';
 import { useCapLimits } from '../CapFacts';
-import { useCapName, useSettings, type Cap } from '../data';
+import { useCapName, useSettings, type Cap, type Settings } from '../data';
 import { CapForm } from './CapForm';
 import { capId, toChange, useChangeRules } from './caps';
 
 const text = settingsText.overage;
 
-/** The tenant's own rules on overage: refuse all of it, or cap it. */
+/** The tenant's own rules on overage: refuse all or some of it, or cap it. */
 export default function Overage() {
   const settings = useSettings();
   const { data, error } = settings;
   if (data === undefined) return error === null ? <Skeleton h={160} /> : <ProblemAlert error={error} onRetry={() => void settings.refetch()} />;
   return (
     <Stack gap="lg">
-      <Deny deny={data.overage.deny} />
+      <Deny overage={data.overage} />
       <Caps caps={data.overage.caps} />
       <Facts title={text.warnings} facts={[]}><Text size="sm" c="dimmed">{text.warningsText}</Text></Facts>
     </Stack>
   );
 }
 
-function Deny({ deny }: { deny: boolean }) {
+function Deny({ overage }: { overage: Settings['overage'] }) {
+  const { deny } = overage;
   const manages = useMay('manage_settings');
   const change = useChangeRules({ done: (s) => (s.overage.deny ? text.denied : text.allowed) });
   return (
     <Stack className="card" p="md" gap="sm" component="section" aria-label={text.rule}>
       <Title order={2} size="h3">{text.rule}</Title>
       <Switch label={text.deny} description={text.denyText} checked={change.isPending ? !deny : deny} disabled={!manages || change.isPending} onChange={(e) => change.mutate({ deny: e.currentTarget.checked })} />
+      <DenySome rule="deny_waiting" on={overage.deny_waiting} disabled={!manages || deny} />
+      <DenySome rule="deny_while_kept" on={overage.deny_while_kept} disabled={!manages || deny} />
     </Stack>
   );
+}
+
+function DenySome({ rule, on, disabled }: { rule: keyof typeof text.some; on: boolean; disabled: boolean }) {
+  const change = useChangeRules({ done: text.ruleSaved });
+  return <Switch {...text.some[rule]} checked={change.isPending ? !on : on} disabled={disabled || change.isPending} onChange={(e) => change.mutate({ [rule]: e.currentTarget.checked })} />;
 }
 
 function Caps({ caps }: { caps: Cap[] }) {

@@ -11,7 +11,7 @@ export function capId(cap: Pick<Cap, 'license_id' | 'key_id'>): string {
 
 /** A change of the rules; caps are always sent as a whole. */
 export function useChangeRules(options: { done: string | ((s: Settings, change: Change) => string); failed?: 'self' | 'notify'; onSuccess?: () => void }) {
-  return useWrite((overage: Change) => api.PATCH('/api/v1/settings', { body: { overage } }) as Promise<Answer<Settings>>, { stale: ['settings'], ...options });
+  return useWrite((overage: Change) => api.PATCH('/api/v1/settings', { body: { overage } }) as Promise<Answer<Settings>>, { stale: ['settings', 'today'], ...options });
 }
 
 /** As the API takes a cap: a limit that is not set is left out. */

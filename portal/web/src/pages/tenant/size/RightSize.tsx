@@ -15,6 +15,7 @@ import { formatUses } from '../../../parts/metering';
 import { Count, Money } from '../../../parts/numbers';
 import { text as shared } from '../../../text/common';
 import { sizeText as text } from '../../../text/right-size';
+import { AddOnById } from '../license-columns';
 import { AskVendor } from './AskVendor';
 import { Withdraw } from './RequestState';
 import { comparison, formatResting, unitOfSize, useSeatRequests, type SeatRequest, type Size } from './data';
@@ -63,6 +64,7 @@ function sizeColumns(action: (size: Size) => ReactNode): Column<Size>[] {
         <>
           <Anchor component={Link} to={`/licenses/${encodeURIComponent(s.license_id)}`} size="sm" fw={500} miw={150} lineClamp={2}>{s.product_name}</Anchor>
           <Clip size="xs" c="dimmed" maw={200}>{s.vendor_name}</Clip>
+          <AddOnById id={s.license_id} />
           <Stack hiddenFrom="sm" gap={6} mt={6} align="flex-start"><Peak size={s} /><Advice size={s} />{action(s)}</Stack>
         </>
       ),

@@ -1,0 +1,30 @@
+import { expect, test } from 'vitest';
+
+import type { License } from './data';
+import { besideOf, newForm, poolTermsOf, renewalOf, requestOf } from './license-form';
+
+function license(start: string, end: string, more: Partial<License> = {}): License {
+  return {
+    license_id: start, status: 'provisioned', customer: { crm_account_id: 'ACC-1', name: 'Acme', tenant_id: 'acme' }, product: { id: 'cad', name: 'CAD' },
+    entitlement: { pricing: { currency: 'CHF' }, metering: { by: 'hours', free_minutes: 5, included_uses: 2 } }, contract: { start_date: start, end_date: end, auto_renew: false },
+    ...more,
+  } as License;
+}
+
+test('a request names graces and add-on only where they are not the defaults', () => {
+  expect(JSON.stringify(requestOf(newForm()))).not.toMatch(/grace|add_on/);
+  expect(requestOf(newForm({ addOn: true, expiryGrace: 0, revocationGrace: 60 }))).toMatchObject({ add_on: true, entitlement: { seat_terms: { expiry_grace_seconds: 0, revocation_grace_seconds: 60 } } });
+});
+
+test('the renewal of an add-on is an add-on', () => {
+  expect([true, undefined].map((on) => renewalOf(license('2027-01-01', '2027-03-31', { add_on: on })).addOn)).toEqual([true, false]);
+});
+
+test('an add-on takes metering and currency from a license of its own time', () => {
+  const form = newForm({ crm: 'ACC-1', productId: 'cad', start: '2027-02-01', end: '2027-04-30' });
+  const current = license('2027-01-01', '2027-12-31');
+  const others = [license('2026-01-01', '2027-01-31'), license('2027-05-01', '2027-12-31'), license('2027-01-02', '2027-12-31', { status: 'revoked' })];
+  expect(besideOf(form, [...others, current])).toBe(current);
+  expect(besideOf({ ...form, productId: 'cam' }, [current])).toBeUndefined();
+  expect(poolTermsOf(current)).toEqual({ currency: 'CHF', unit: 'seatHour', freeMinutes: 5, included: 2 });
+});
