@@ -331,7 +331,7 @@ func (c *chaos) check() {
 		}
 		sums[a.sum] = a
 	}
-	var latest time.Time // latest start among smaller sums
+	var latest time.Time               // latest start among smaller sums
 	c.propose("n1", 1, add("last", 0)) // after it, no abandoned addition can still take effect
 	first := c.state("n1", 1)
 	for sum := int64(1); sum <= first.Sum; sum++ {
