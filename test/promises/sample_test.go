@@ -1,0 +1,121 @@
+package promises
+
+import (
+	"slices"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+// sample bounds the seats of a product that are in use above the commitment, from a time until the next sample.
+type sample struct {
+	at          int64
+	least, most int64
+	overdue     int64   // of most: seats of dead programs that only an outage has kept
+	twice       []again // of most
+}
+
+// again is seats that a program holds both before and after its crash.
+type again struct {
+	dead  *program
+	seats int64
+}
+
+// fair returns most without what a crash or an outage has added. A crash is known once the dead lease has expired.
+func (s *sample) fair() int64 {
+	seats := s.most - s.overdue
+	for _, a := range s.twice {
+		if a.dead.expired != 0 {
+			seats -= a.seats
+		}
+	}
+	return max(0, seats)
+}
+
+func (w *world) metering(product core.ProductID) license.Metering {
+	return w.pools[product][0].Seats.Metering
+}
+
+// oneMeter reports whether all licenses of a product count alike. If not, only twins judge its charges.
+func (w *world) oneMeter(product core.ProductID) bool {
+	return !slices.ContainsFunc(w.pools[product], func(l *sold) bool { return l.Seats.Metering != w.metering(product) })
+}
+
+// measure takes a sample of each product from the latest lists.
+func (w *world) measure(at int64, unsure bool) {
+	by := useByLicense(w.seen.leases)
+	for _, product := range products {
+		if len(w.pools[product]) == 0 || w.metering(product).Unit == core.UnitUse {
+			continue
+		}
+		s, even := w.excess(product, at, by)
+		for i := range w.seen.leases {
+			l := &w.seen.leases[i]
+			even = even && (l.ProductID != product || own(l) == l.Count)
+		}
+		var all int64
+		for i := range w.seen.leases {
+			l := &w.seen.leases[i]
+			if l.ProductID != product {
+				continue
+			}
+			p, overdue := w.byLease[l.ID], l.ExpiresMillis <= at
+			if all += l.Count; overdue || p.dead || at < l.IssuedMillis+int64(w.metering(product).FreeMinutes)*minute {
+				s.least -= own(l)
+			}
+			switch next := p.again; {
+			case !even:
+			case p.dead && overdue:
+				s.overdue += l.Count
+			case next != nil && next.format == w.format && next.lease.ProductID == product && w.seen.lease(next.lease.ID) != nil && next.lease.ExpiresMillis > at:
+				s.twice = append(s.twice, again{p, l.Count})
+			}
+		}
+		if s.least = max(0, s.least); unsure {
+			s = sample{at: at, most: all}
+		}
+		w.samples[product] = append(w.samples[product], s)
+	}
+}
+
+// excess compares each license's seats with its commitment. It also reports whether any seat could serve any lease.
+func (w *world) excess(product core.ProductID, at int64, by map[core.LicenseID]use) (s sample, even bool) {
+	s.at, even = at, true
+	var spare, orphans, beyond, labeled int64
+	for _, l := range w.pools[product] {
+		u, inForce := by[l.ID], l.inForce(at)
+		if u.all == 0 && !inForce {
+			continue
+		}
+		open := inForce && !slices.ContainsFunc(w.programs, func(p *program) bool { return p.lease.ProductID == product && !w.serves(l, p) })
+		even = even && open
+		above, metered := u.all-l.CommitQty, l.Status != core.LicenseSuspended && at < w.graceEnd(l)
+		if above > 0 && metered {
+			s.most += above
+			if !w.settings.DenyOverage {
+				s.least += min(above, l.MaxOverage, u.all-u.borrowed)
+			}
+		}
+		s.least += min(0, above)
+		if beyond += u.all; inForce {
+			beyond -= l.CommitQty
+		} else {
+			orphans += u.all
+		}
+		if open {
+			spare += max(0, -above)
+		}
+		if metered {
+			labeled += u.overage
+		}
+	}
+	// An ended license's commitment covers the leases that it has, but need not cover those that were overage before.
+	s.most = max(0, s.most-max(0, spare-orphans), min(labeled, beyond))
+	return s, even
+}
+
+// serves reports whether a license can surely serve a running program.
+func (w *world) serves(l *sold, p *program) bool {
+	is, canBe := w.named(l, p.wish.User)
+	return is && canBe && w.fits(l, p)
+}
