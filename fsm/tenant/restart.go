@@ -43,7 +43,7 @@ func (m *Machine) read(p *pool) reading {
 
 func (m *Machine) noteRestart(l *lease) {
 	p, t := l.pool, l.pool.tenant
-	if !p.timed() || t.held[l.user] < 2 || l.ownSeats() == 0 || l.borrowed() || p.limit.MaxOverage == 0 {
+	if !p.timed() || t.held[l.user] < 2 || l.ownSeats() == 0 || l.borrowed() {
 		return
 	}
 	r := &restart{restartRecord{
