@@ -92,8 +92,8 @@ func (w *world) excess(product core.ProductID, at int64, by map[core.LicenseID]u
 		above, metered := u.all-l.CommitQty, l.Status != core.LicenseSuspended && at < w.graceEnd(l)
 		if above > 0 && metered {
 			s.most += above
-			if !w.settings.DenyOverage {
-				s.least += min(above, l.MaxOverage, u.all-u.borrowed)
+			if !w.settings.DenyOverage && len(w.settings.Caps) == 0 {
+				s.least += min(above, l.MaxOverage, w.willing(l))
 			}
 		}
 		s.least += min(0, above)
@@ -112,6 +112,21 @@ func (w *world) excess(product core.ProductID, at int64, by map[core.LicenseID]u
 	// An ended license's commitment covers the leases that it has, but need not cover those that were overage before.
 	s.most = max(0, s.most-max(0, spare-orphans), min(labeled, beyond))
 	return s, even
+}
+
+// willing returns the seats of a license that are overage, or whose checkouts are known to have allowed it.
+func (w *world) willing(l *sold) (seats int64) {
+	for i := range w.seen.leases {
+		lease := &w.seen.leases[i]
+		for _, part := range parts(lease) {
+			if p := w.byLease[lease.ID]; part.LicenseID == l.ID && p.wish.AllowOverage && p.format == w.format && !lease.Borrowed() {
+				seats += part.Count
+			} else if part.LicenseID == l.ID {
+				seats += part.OverageCount
+			}
+		}
+	}
+	return seats
 }
 
 // serves reports whether a license can surely serve a running program.

@@ -8,7 +8,7 @@ import (
 )
 
 // use is seats in use.
-type use struct{ all, overage, borrowed int64 }
+type use struct{ all, overage int64 }
 
 func (u use) committed() int64 { return u.all - u.overage }
 
@@ -18,9 +18,6 @@ func useByLicense(leases []license.Lease) map[core.LicenseID]use {
 		for _, part := range parts(&leases[i]) {
 			u := by[part.LicenseID]
 			u.all, u.overage = u.all+part.Count, u.overage+part.OverageCount
-			if leases[i].Borrowed() {
-				u.borrowed += part.Count
-			}
 			by[part.LicenseID] = u
 		}
 	}
@@ -350,7 +347,7 @@ func (w *world) judgeHeartbeat(p *program, r *license.LeaseResult) {
 	case over:
 		by, free := useByLicense(w.seen.leases), own(lease)
 		for _, l := range w.pools[lease.ProductID] {
-			if free -= by[l.ID].all; l.inForce(w.now) && w.fits(l, p) {
+			if free -= by[l.ID].all; l.inForce(w.now) && w.serves(l, p) && (!w.shares(l.ProductID) || l.Seats.Share == w.licenses[lease.LicenseID].Seats.Share) {
 				free += l.CommitQty
 			}
 		}
