@@ -66,13 +66,13 @@ func (m *Machine) lendsAt(l *lease, at int64) bool {
 	return room >= 0
 }
 
-// endBorrowings ends those of a pool that have run out, ahead of the next Expire: a shortened one ends with its license,
-// and must not stand in the way of the leases that pass on then.
+// endBorrowings ends those of a pool that run out at its boundary, ahead of the next Expire: a shortened one ends with
+// its license, and must not stand in the way of the leases that pass on then.
 func (m *Machine) endBorrowings(p *pool) {
 	if p.seating == nil || p.seating.borrowed == 0 {
 		return
 	}
-	over := slices.DeleteFunc(slices.Clone(p.leases), func(l *lease) bool { return !l.borrowed() || l.expires > m.state.clock })
+	over := slices.DeleteFunc(slices.Clone(p.leases), func(l *lease) bool { return !l.borrowed() || l.expires != p.boundary })
 	slices.SortFunc(over, oldestFirst)
 	for _, l := range over[:min(len(over), expireBatch)] {
 		m.endLease(l, core.EndExpired)

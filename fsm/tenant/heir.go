@@ -59,10 +59,6 @@ func (l *supply) succeeded() *supply {
 	return l
 }
 
-// leftToHeirs reports whether some of a pool's seats in use have yet to pass to an heir.
-func (p *pool) leftToHeirs() bool {
-	return slices.ContainsFunc(p.supplies, func(l *supply) bool { return l.seats.InUse() > 0 && l.succeeded() != l })
-}
 
 // inherited returns stakes with heirs in the places of their licenses, and whether that is a change.
 func (t *tenant) inherited(stakes []stake) ([]stake, bool) {

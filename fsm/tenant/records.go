@@ -242,6 +242,7 @@ type work uint8
 const (
 	workNone work = iota
 	workHeirs
+	workStranded
 	workLeases
 	workHolds
 	workOffers

@@ -50,6 +50,11 @@ func (l *lease) stranded() bool {
 	return slices.ContainsFunc(l.stakes(), func(s stake) bool { return !l.pool.tenant.supply(s.License).serving })
 }
 
+// hasStranded reports whether some of a pool's seats in use are of licenses that are not in force.
+func (p *pool) hasStranded() bool {
+	return slices.ContainsFunc(p.supplies, func(l *supply) bool { return !l.serving && l.seats.InUse() > 0 })
+}
+
 // homes returns the licenses in force that can serve a lease. One with the terms of its own always can. Nobody becomes a
 // named user by this, since a name may have to stay for months.
 func (m *Machine) homes(l *lease) (homes []*supply) {
@@ -131,8 +136,11 @@ func (m *Machine) rehomeStranded(p *pool) (done bool) {
 		l := st.stranded[missed]
 		if m.rehome(l); l.extra.Stranded {
 			missed++
-		} else {
-			m.effort -= changeCost + st.rules.cost(p.tenant)
+			continue
+		}
+		m.effort -= changeCost + st.rules.cost(p.tenant)
+		if p.timed() && l.supply.seats.Commit > l.supply.CommitQty { // another may pay for it
+			m.unsettle(p)
 		}
 	}
 	return true

@@ -112,7 +112,7 @@ func (m *Machine) resupply(p *pool) {
 
 // unsettle has all leases and holds of a pool reviewed.
 func (m *Machine) unsettle(p *pool) {
-	if p.Work, p.Cursor = workLeases, 0; p.leftToHeirs() {
+	if p.Work, p.Cursor = workLeases, 0; p.hasStranded() {
 		p.Work = workHeirs
 	}
 	if len(p.leases) == 0 && (p.seating == nil || len(p.seating.holds) == 0) {
@@ -124,19 +124,26 @@ func (m *Machine) unsettle(p *pool) {
 	}
 }
 
-// reviewHolders goes on with the review of a pool's leases, and then of its holds, oldest first.
+// reviewHolders goes on with the review of a pool's leases, and then of its holds, oldest first. Leases pass to heirs
+// before others take the room there, and all have passed on before any changes the type of its seats for them.
 func (m *Machine) reviewHolders(p *pool) {
 	if p.Work == workNone || m.effort <= 0 {
 		return
 	}
 	cost := changeCost + p.rules().cost(p.tenant)
 	for ; p.Work < workHolds; p.Work, p.Cursor = p.Work+1, 0 {
+		if p.Work < workLeases && !p.hasStranded() {
+			continue
+		}
 		for l := range m.leasesAfter(p, p.Cursor) {
 			switch p.Cursor = l.id; {
 			case l.pool != p:
 			case p.Work == workHeirs:
 				m.passToHeirs(l)
 				m.effort -= changeCost
+			case p.Work == workStranded:
+				m.rehome(l)
+				m.effort -= cost
 			default:
 				m.reviewLease(l)
 				m.effort -= cost

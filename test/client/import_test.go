@@ -264,5 +264,6 @@ func (s *importSite) testRevoked(t *testing.T) {
 	require.Contains(t, s.imports(t, 1, s.both(), "flexnet a.lic --apply"), "- revoked "+id)
 	require.Len(t, s.licenses(t, "viewer"), 1)
 	require.Contains(t, s.applies(t, s.both(), "flexnet a.lic --on-conflict overwrite"), "license viewer overwritten")
-	require.Equal(t, "granted", s.checkout(t, "viewer", "carl", ""))
+	require.Equal(t, "granted", s.checkout(t, "viewer", "ben", ""))
+	require.Equal(t, "seat_not_allowed", s.checkout(t, "viewer", "carl", ""), "the named users pass to the new license")
 }
