@@ -51,7 +51,9 @@ func (m *Machine) lendsAt(l *lease, at int64) bool {
 	p := l.pool
 	room := -p.rules().BorrowLowWater - l.ownSeats()
 	for _, lic := range p.supplies {
-		if code, _ := lic.acceptsVersion(l.version, m.store.Format()); code == core.OK && lic.inForce(at) && !lic.superseded(at) && lic.Seats.BorrowDays > 0 {
+		code, _ := lic.acceptsVersion(l.version, m.store.Format())
+		named := lic.Seats.NamedUsers == 0 || l.supply.Seats.NamedUsers > 0
+		if code == core.OK && named && lic.inForce(at) && !lic.superseded(at) && lic.Seats.BorrowDays > 0 {
 			room += lic.CommitQty
 		}
 	}
