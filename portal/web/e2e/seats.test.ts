@@ -227,6 +227,7 @@ test('a vendor sets seat terms, and its customer sets rules and sees who holds a
   await page.getByRole('button', { name: 'Release the seats kept for dario' }).click();
   await submit(page, 'Release');
   await page.getByRole('region', { name: 'Kept for their last user' }).waitFor({ state: 'detached' });
+  await page.clock.setSystemTime(new Date());
   await addOn(vendor.page, page);
   vendor.noErrors();
   tenant.noErrors();

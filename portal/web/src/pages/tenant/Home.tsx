@@ -26,6 +26,7 @@ import { overageUses, useCosts, useLicenses, type License } from './data';
 import { mainCurrencyFirst, useFullestFirst } from './home-order';
 import { licensePath, useLicenseColumns } from './license-columns';
 import { noLicenses } from './no-licenses';
+import { inForce } from './pools';
 import { useWaiting } from './queue';
 
 /** The tenant's dashboard: what needs the reader, what is in use, what it costs, and what happens now. */
@@ -109,7 +110,7 @@ function Figures() {
           label={text.inUse}
           pending={pending}
           value={<Count value={sum((l) => l.in_use)} />}
-          hint={<>{text.ofSeats(formatCount(sum((l) => l.total_licenses)))} · {text.freeSeats(formatCount(sum((l) => l.available)))}{waiting > 0 && <> · <Waiting count={waiting} /></>}</>}
+          hint={<>{text.ofSeats(formatCount(sum((l) => (inForce(l) ? l.total_licenses : 0))))} · {text.freeSeats(formatCount(sum((l) => (inForce(l) ? l.available : 0))))}{waiting > 0 && <> · <Waiting count={waiting} /></>}</>}
         />
         <Stat label={text.overageNow} pending={pending} value={<Count value={sum((l) => l.overage_in_use)} />} hint={text.overageNowHint} />
         {seesCosts && (

@@ -41,8 +41,8 @@ export const allLicenses = queryOptions<AllLicenses, Problem>({
   refetchInterval: licensesMillis,
 });
 
-export function useLicenses(enabled = true): UseQueryResult<AllLicenses, Problem> {
-  return useQuery({ ...allLicenses, enabled });
+export function useLicenses(): UseQueryResult<AllLicenses, Problem> {
+  return useQuery(allLicenses);
 }
 
 export function useLicense(id: string): UseQueryResult<License, Problem> {

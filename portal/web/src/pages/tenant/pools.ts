@@ -34,24 +34,9 @@ export function graceOf({ license_ends_at: ends, grace_ends_at: grace, borrowed 
   return ends !== undefined && Date.parse(ends) <= Date.now() && borrowed !== true ? grace : undefined;
 }
 
-/**
- * A pool's free seats, from those of its licenses in force, of which there is at least one. A license shows what it could
- * grant alone, so their sum is too high where the pool has reservations, or leases of a license that has ended.
- */
-export function freeInPool(rows: readonly FreeSeats[], licenses: readonly License[]): FreeSeats {
+/** A pool's free seats, from the shares of its licenses in force, of which there is at least one. */
+export function freeInPool(rows: readonly FreeSeats[]): FreeSeats {
+  const sum = (of: 'in_use' | 'waiting' | 'free_commit' | 'free_overage'): number => sumOf(rows, (r) => r[of]);
   const first = rows.find((r) => r.watched_until !== null) ?? (rows[0] as FreeSeats);
-  const force = licenses.filter((l) => rows.some((r) => r.license_id === l.license_id));
-  const ended = licenses.filter((l) => !force.includes(l));
-  const free = (of: (r: FreeSeats) => number, most: number): number =>
-    rows.length === 1 || force.length < rows.length ? sumOf(rows, of) : Math.min(sumOf(rows, of), Math.max(0, most));
-  const unkept = sumOf(force, (l) => l.commit_qty) - sumOf(licenses, (l) => l.commit_in_use + (l.held ?? 0) + (l.reserved ?? 0));
-  const available = sumOf(force, (l) => l.available);
-  const commit = free((r) => r.free_commit, Math.max(Math.min(unkept, available), ...rows.map((r) => r.free_commit)));
-  return {
-    ...first,
-    in_use: sumOf(rows, (r) => r.in_use) + sumOf(ended, (l) => l.in_use),
-    waiting: sumOf(rows, (r) => r.waiting),
-    free_commit: commit,
-    free_overage: free((r) => r.free_overage, available - commit),
-  };
+  return { ...first, in_use: sum('in_use'), waiting: sum('waiting'), free_commit: sum('free_commit'), free_overage: sum('free_overage') };
 }

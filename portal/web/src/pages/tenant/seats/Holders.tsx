@@ -19,7 +19,7 @@ import { text as shared } from '../../../text/common';
 import { freeText as text } from '../../../text/free-seats';
 import { seatsText } from '../../../text/seats';
 import { useLicenses, usePool, type License } from '../data';
-import { counts, freeInPool, graceOf } from '../pools';
+import { freeInPool, graceOf } from '../pools';
 import { Availability, Watch, isComing, useListOfEach, type FreeSeats } from './free';
 
 type Lease = Schemas['Lease'];
@@ -33,7 +33,7 @@ function byEase(a: Lease, b: Lease): number {
 export default function Holders() {
   const { id = '' } = useParams();
   const pool = usePool(id);
-  const ids = useLicenses().isLoading ? [] : [id, ...pool.filter((l) => l.license_id !== id && counts(l)).map((l) => l.license_id)];
+  const ids = useLicenses().isLoading ? [] : [id, ...pool.filter((l) => l.license_id !== id && (l.status === 'provisioned' || l.in_use > 0)).map((l) => l.license_id)];
   const free = useListOfEach<FreeSeats>('free', ids, (query, signal) => api.GET('/api/v1/free-seats', { params: { query }, signal }));
   const leases = useListOfEach<Lease>('holders', ids, (query, signal) => api.GET('/api/v1/leases', { params: { query }, signal }));
   const me = useSession().data?.user?.email;
@@ -41,7 +41,7 @@ export default function Holders() {
   const items = useMemo(() => [...new Map(leases.items.map((l) => [l.lease_id, l])).values()].toSorted(byEase), [leases.items]);
   const columns = useMemo(() => holderColumns(me), [me]);
   const pending = free.pending || isComing(free);
-  const seats = pending || free.items.length === 0 ? undefined : freeInPool(free.items, pool);
+  const seats = pending || free.items.length === 0 ? undefined : freeInPool(free.items);
   return (
     <>
       <Anchor component={Link} to="/seats" size="sm" mb="xs" display="inline-flex" style={{ alignItems: 'center', gap: 4 }}><IconArrowLeft size={14} aria-hidden />{text.all}</Anchor>

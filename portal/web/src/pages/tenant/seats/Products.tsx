@@ -7,7 +7,6 @@ import { PageHeader } from '../../../parts/PageHeader';
 import { Count } from '../../../parts/numbers';
 import { text as shared } from '../../../text/common';
 import { freeText as text } from '../../../text/free-seats';
-import { useLicenses } from '../data';
 import { byPool, freeInPool, poolKey } from '../pools';
 import { Availability, Watch, freeOf, isComing, useFreeSeats, type FreeSeats } from './free';
 
@@ -40,18 +39,13 @@ function byNeed(a: FreeSeats, b: FreeSeats): number {
 export default function Products() {
   const list = useFreeSeats();
   const navigate = useNavigate();
-  const pools = useMemo(() => byPool(list.items), [list.items]);
-  const { data: licenses, isLoading } = useLicenses(pools.size < list.items.length);
   // Rows of later pages would push the first ones around.
-  const coming = isComing(list) || isLoading;
-  const items = useMemo(() => {
-    const known = byPool(licenses?.items ?? []);
-    return coming ? [] : [...pools].map(([key, rows]) => freeInPool(rows, known.get(key) ?? [])).toSorted(byNeed);
-  }, [coming, pools, licenses]);
+  const coming = isComing(list);
+  const items = useMemo(() => (coming ? [] : [...byPool(list.items).values()].map(freeInPool).toSorted(byNeed)), [coming, list.items]);
   return (
     <>
       <PageHeader title={text.title} description={text.description} />
-      <DataTable<FreeSeats> label={text.products} list={{ ...list, items, pending: list.pending || isLoading }} columns={columns} id={poolKey} empty={{ title: text.empty, text: text.emptyText }} onRowClick={(s) => void navigate(pathOf(s))} />
+      <DataTable<FreeSeats> label={text.products} list={{ ...list, items }} columns={columns} id={poolKey} empty={{ title: text.empty, text: text.emptyText }} onRowClick={(s) => void navigate(pathOf(s))} />
     </>
   );
 }
