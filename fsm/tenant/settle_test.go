@@ -54,7 +54,9 @@ func TestOverageWhileSeatsAreKept(t *testing.T) {
 
 	d.setRules(license.Rules{DenyKept: true})
 	turnDown(d, license.OpCheckout, d.wish("cid", 1), core.OverageDeclined, core.WhyOverageWhileKept.Text())
+	require.Zero(t, inquire(d, license.QueryFreeSeats, &license.ListFreeSeats{}).Items[0].Overage, "is not offered")
 	d.seat("ci", 1)
+	require.EqualValues(t, 2, inquire(d, license.QueryFreeSeats, &license.ListFreeSeats{}).Items[0].Overage)
 	d.seat("cid", 1)
 	d.setRules(license.Rules{DenyWaiting: true})
 	waits = d.patientWish("dan", 1)

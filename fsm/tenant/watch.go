@@ -37,7 +37,8 @@ func (s *state) freeSeats(l *supply, id core.UserID) license.FreeSeats {
 	}
 	seats := plus(upTo(at+1), upTo(max(0, at)), -1) // its share of the pool's
 	free.Commit = seats.Commit
-	if !l.tenant.rules.DenyOverage && !s.capPassed(&key{}, p, []stake{{License: l.number, Overage: 1}}, 1) {
+	declined := l.tenant.rules.DenyOverage || l.tenant.rules.DenyKept && p.notInUse(p.force).Commit > upTo(len(p.force)).Commit
+	if !declined && !s.capPassed(&key{}, p, []stake{{License: l.number, Overage: 1}}, 1) {
 		free.Overage = max(0, seats.Overage)
 	}
 	if l.watchers != nil {
