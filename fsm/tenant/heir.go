@@ -59,7 +59,6 @@ func (l *supply) succeeded() *supply {
 	return l
 }
 
-
 // inherited returns stakes with heirs in the places of their licenses, and whether that is a change.
 func (t *tenant) inherited(stakes []stake) ([]stake, bool) {
 	if !slices.ContainsFunc(stakes, func(s stake) bool { return t.supply(s.License).succeeded().number != s.License }) {
