@@ -49,14 +49,19 @@ func (m *Machine) lend(l *lease, millis int64) {
 // lendsAt reports whether the licenses in force at a later time have room for a borrowed lease, beside the others that last until then.
 func (m *Machine) lendsAt(l *lease, at int64) bool {
 	p := l.pool
-	room := -p.rules().BorrowLowWater - l.ownSeats()
+	var committed, lent int64
 	for _, lic := range p.supplies {
+		if !lic.inForce(at) || lic.superseded(at) {
+			continue
+		}
+		committed += lic.CommitQty
 		code, _ := lic.acceptsVersion(l.version, m.store.Format())
 		named := lic.Seats.NamedUsers == 0 || l.supply.Seats.NamedUsers > 0
-		if code == core.OK && named && lic.inForce(at) && !lic.superseded(at) && lic.Seats.BorrowDays > 0 {
-			room += lic.CommitQty
+		if code == core.OK && named && lic.Seats.BorrowDays > 0 {
+			lent += lic.CommitQty
 		}
 	}
+	room := min(lent, committed-p.rules().BorrowLowWater) - l.ownSeats()
 	if room >= p.seating.borrowed {
 		return true
 	}

@@ -105,7 +105,7 @@ func (m *Machine) topUpPerson(mt *meter, l *lease, at int64) {
 	if mt.Paid == 0 && l.countedSeats() > 0 {
 		mt.UntilMillis = mt.pool.periodEnd(at)
 	}
-	m.topUp(mt, l, at, true)
+	m.topUp(mt, l, at, at < mt.UntilMillis) // else its timer is about to begin the next period
 }
 
 func (m *Machine) stopCounting(l *lease, at int64) {

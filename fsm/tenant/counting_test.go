@@ -60,6 +60,16 @@ func TestPersonWhoIsPaidForStaysTheOneAbove(t *testing.T) {
 	require.EqualValues(t, 10, d.cost())
 }
 
+func TestPeriodThatEndsWithItsLicenseIsNotToppedUp(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("old", 2, 1, metered(core.UnitPersonDay), until(midnight+day))
+	d.provide("new", 0, 3, metered(core.UnitPersonDay), from(midnight+day))
+	d.work(midnight - d.now)
+	ids := []core.LeaseID{d.seat("ben", 2), d.seat("ben", 1)}
+	d.work(day+hour, ids...)
+	require.EqualValues(t, 10+2*10, d.cost())
+}
+
 func TestSmallerCommitmentIsMetered(t *testing.T) {
 	d := poolDesk(t)
 	d.provide("lic", 5, 5, metered(core.UnitSeatHour))

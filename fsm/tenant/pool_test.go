@@ -142,6 +142,13 @@ func TestBorrowingReachesIntoWhatFollows(t *testing.T) {
 	d.provide("later", 1, 0, from(midnight+day))
 	d.work(10 * day)
 	require.Equal(t, core.LicenseUnavailable, d.try(d.wish("ann", 1)).Code, "its token is still valid")
+
+	d = poolDesk(t)
+	d.provide("lic", 1, 0, lends)
+	d.provide("more", 2, 0, addOn, until(midnight))
+	d.provide("again", 1, 0, addOn, from(midnight))
+	carryOut(d, license.OpSeatRules, &license.PutSeatRules{By: platform, Rules: license.SeatRules{ProductID: "cad", BorrowLowWater: 1}})
+	require.Equal(t, d.now+14*day, borrow(d, 1).ExpiresMillis, "a license that doesn't lend can have the seats that must stay")
 }
 
 func TestAddOnsAddUp(t *testing.T) {
