@@ -121,7 +121,17 @@ func (m *Machine) passOn(l *lease) bool {
 		stakes = []stake{{License: homes[0].number}}
 	}
 	m.restake(l, stakes)
+	if p := l.pool; (p.Work == workNone || p.Work >= workHolds) && slices.ContainsFunc(homes, (*supply).overbooked) {
+		p.Work, p.Cursor = workHolds, 0 // offers and lingering seats yield to those at work
+		m.stir(p)
+	}
 	return true
+}
+
+// overbooked reports whether a license has more seats set aside than are left beside those in use.
+func (l *supply) overbooked() bool {
+	room := l.roomBeside(l.seats)
+	return l.aside.Commit > room.Commit || l.aside.InUse() > room.InUse()
 }
 
 // rehomeStranded gives seats that have come free to the oldest stranded leases, and reports whether it is done. Those that

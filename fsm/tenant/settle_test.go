@@ -97,6 +97,17 @@ func TestLingeringYieldsToNewLimits(t *testing.T) {
 	}
 }
 
+func TestLingeringYieldsToALeaseThatPassesOn(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("old", 2, 0, until(midnight))
+	d.provide("new", 1, 0, lingersLong, from(midnight))
+	d.provide("named", 5, 0, addOn, from(midnight), licensedTerms(license.SeatTerms{NamedUsers: 5}))
+	ids := d.seats("u", 2)
+	d.work(day, ids...)
+	d.giveBack(ids[0])
+	require.Equal(t, []int64{1, 0}, []int64{d.state("new").CommitInUse, d.state("new").Held})
+}
+
 func TestNothingLingersForWhoIsShutOut(t *testing.T) {
 	d := poolDesk(t)
 	d.provide("lic", 1, 0, lingersLong)
