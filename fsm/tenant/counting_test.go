@@ -70,6 +70,17 @@ func TestPeriodThatEndsWithItsLicenseIsNotToppedUp(t *testing.T) {
 	require.EqualValues(t, 10+2*10, d.cost())
 }
 
+func TestHoursStandStillDuringASuspension(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("lic", 1, 1, metered(core.UnitSeatHour))
+	ids := d.seats("u", 2)
+	d.provide("lic", 1, 1, func(l *license.License) { l.Status = core.LicenseSuspended })
+	d.work(5*hour-second, ids...)
+	d.provide("lic", 1, 1, func(l *license.License) { l.Status = core.LicenseProvisioned })
+	d.work(hour/2, ids...)
+	require.EqualValues(t, 10, d.cost())
+}
+
 func TestSmallerCommitmentIsMetered(t *testing.T) {
 	d := poolDesk(t)
 	d.provide("lic", 5, 5, metered(core.UnitSeatHour))

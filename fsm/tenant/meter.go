@@ -71,7 +71,18 @@ func (p *pool) countedSeats(person string) int64 {
 	if person != "" || !p.pooled {
 		return p.seating.countingSeats(person)
 	}
-	return max(0, p.seating.countingSeats("")-p.unusedCommitted())
+	seats := p.seating.countingSeats("") - p.unusedCommitted()
+	for _, l := range p.supplies {
+		if l.stopsTheClock() {
+			seats -= l.seats.Overage
+		}
+	}
+	return max(0, seats)
+}
+
+// stopsTheClock reports whether a meter of hours leaves a license's seats out.
+func (l *supply) stopsTheClock() bool {
+	return l.Status == core.LicenseSuspended && l.pool.pooled && l.pool.Metering.Unit == core.UnitSeatHour
 }
 
 // usesFor returns how many uses the caps take a quote's overage for.
@@ -167,7 +178,7 @@ func (m *Machine) topUp(mt *meter, l *lease, at int64, goesOn bool) {
 
 // chargeMeter charges the uses that a meter needs beyond those paid. Each is of a seat, and has the price of that seat's license:
 // the seats of a peak in their order, and hours in turn. It returns how many are paid then. Nothing is charged while a license
-// is suspended: those hours are free, and a period is charged once its seats are of a license in force.
+// is suspended: a period is charged once its seats are of a license in force.
 func (m *Machine) chargeMeter(mt *meter, l *lease, at int64, goesOn bool, seats, needs int64) (paid int64) {
 	p, cause := mt.pool, license.Cause{Shared: true}
 	shared := mt.isShared(l, goesOn)
@@ -181,7 +192,9 @@ func (m *Machine) chargeMeter(mt *meter, l *lease, at int64, goesOn bool, seats,
 	if mt.Person == "" {
 		stakes = nil
 		for _, lic := range p.supplies {
-			stakes = append(stakes, stake{License: lic.number, Overage: lic.seats.Overage})
+			if !lic.stopsTheClock() {
+				stakes = append(stakes, stake{License: lic.number, Overage: lic.seats.Overage})
+			}
 		}
 	}
 	if !mt.byHours() && p.pooled {

@@ -22,6 +22,7 @@ type program struct {
 	began, polled  int64
 	lease          license.Lease // as it was granted, but for its expiry
 	idle           bool
+	declined       bool     // the settings declined overage for it, since it waited
 	dead           bool     // it sends nothing any more
 	ended          bool     // its lease was returned or released
 	expired        int64    // when its lease did
@@ -111,6 +112,7 @@ func (w *world) checkOut(p *program, continues bool) {
 		w.judgeWant(p, free, "a checkout has to wait beside a free seat")
 	default:
 		p.lease, w.byLease[l.ID], w.granted = *l, p, append(w.granted, p)
+		p.declined = p.wish.Options.Waits && w.settings.DenyWaiting
 		if w.verbose {
 			w.say("%s gets %d of %s until %s%s", p.name, l.Count, l.LicenseID, clock(l.ExpiresMillis), details("overage", l.OverageCount, "shared", l.Count-own(l), "parts", extra(l).Parts))
 		}

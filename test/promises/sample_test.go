@@ -119,7 +119,7 @@ func (w *world) willing(l *sold) (seats int64) {
 	for i := range w.seen.leases {
 		lease := &w.seen.leases[i]
 		for _, part := range parts(lease) {
-			if p := w.byLease[lease.ID]; part.LicenseID == l.ID && p.wish.AllowOverage && p.format == w.format && !lease.Borrowed() {
+			if p := w.byLease[lease.ID]; part.LicenseID == l.ID && p.wish.AllowOverage && p.format == w.format && !lease.Borrowed() && !p.declined {
 				seats += part.Count
 			} else if part.LicenseID == l.ID {
 				seats += part.OverageCount
