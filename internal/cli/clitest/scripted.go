@@ -88,6 +88,10 @@ type InMemory struct{ http.Handler }
 
 // RoundTrip implements http.RoundTripper.
 func (m InMemory) RoundTrip(r *http.Request) (*http.Response, error) {
+	if r.Body == nil { // a server's request always has one
+		r = r.Clone(r.Context())
+		r.Body = http.NoBody
+	}
 	w := httptest.NewRecorder()
 	m.ServeHTTP(w, r)
 	return w.Result(), nil

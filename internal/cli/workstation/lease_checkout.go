@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"os"
 	"os/signal"
 	"sync"
@@ -78,15 +79,13 @@ func (f *checkoutFlags) checkout(ctx context.Context, client *licenseclient.Clie
 		_, _ = fmt.Fprintf(stderr, "cloudlicenses: no seat of %s is free, waiting for one for up to %s\n", f.request.ProductID, f.wait)
 	})
 	tell := tellPlace(stderr)
-	// The server counts a refusal as lost demand, so the queue comes first, unless the wait would end
-	// before --timeout does: an outage is retried for that long.
-	until, hasQueue := time.Now().Add(f.wait), true
-	queues := f.wait > 0 && f.wait >= f.timeout
+	// The queue comes first: the server counts a refusal as lost demand, and has its own rules of overage for who waits.
+	until, hasQueue, queues := time.Now().Add(f.wait), true, f.wait > 0
 	for pause := firstPause; ; {
 		var lease *licenseclient.Lease
 		var err error
 		if queues {
-			lease, err = f.queue(ctx, client, time.Until(until), func(ticket licenseclient.Ticket) { announce(); tell(ticket) })
+			lease, err = f.queue(ctx, client, until, func(ticket licenseclient.Ticket) { announce(); tell(ticket) })
 			hasQueue = !errors.Is(err, licenseclient.ErrMalformedRequest)
 		}
 		upgrading := errors.Is(err, licenseclient.ErrNotCaughtUp) && !errors.Is(err, licenseclient.ErrOutcomeUnknown)
@@ -110,20 +109,32 @@ func (f *checkoutFlags) checkout(ctx context.Context, client *licenseclient.Clie
 	}
 }
 
-// queue is a checkout that waits in the queue. A server that gives no place is given up after --timeout.
-func (f *checkoutFlags) queue(ctx context.Context, client *licenseclient.Client, wait time.Duration, tell func(licenseclient.Ticket)) (*licenseclient.Lease, error) {
+var errWaitOver = errors.New("no seat came free in time")
+
+// queue is a checkout that waits in the queue. A server that gives no place is given up after --timeout, however short the wait is.
+func (f *checkoutFlags) queue(ctx context.Context, client *licenseclient.Client, until time.Time, tell func(licenseclient.Ticket)) (*licenseclient.Lease, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	const least = 2 * time.Second // the server keeps the first request for one
-	silence := time.AfterFunc(max(f.timeout, least), func() { cancel(context.DeadlineExceeded) })
-	defer silence.Stop()
-	request := f.request
-	request.Wait, request.AllowOverage = max(wait, time.Millisecond), !request.NoOverage
+	limit := time.AfterFunc(max(f.timeout, least), func() { cancel(context.DeadlineExceeded) })
+	defer func() { limit.Stop() }()
+	request, wait, place := f.request, time.Until(until), 0
+	request.Wait, request.AllowOverage = max(wait, f.timeout, time.Millisecond), !request.NoOverage
 	request.OnWait = func(ticket licenseclient.Ticket) {
-		silence.Stop()
+		if limit.Stop(); wait < f.timeout {
+			limit = time.AfterFunc(time.Until(until), func() { cancel(errWaitOver) })
+		}
+		place = ticket.Place
 		tell(ticket)
 	}
-	return client.Checkout(ctx, request)
+	lease, err := client.Checkout(ctx, request)
+	if errors.Is(err, errWaitOver) && !errors.Is(err, licenseclient.ErrOutcomeUnknown) {
+		err = &licenseclient.Error{
+			Status: http.StatusConflict, Code: licenseclient.ErrLicenseUnavailable, Title: "License unavailable",
+			Detail: fmt.Sprintf("%v, at place %d in the queue", errWaitOver, place),
+		}
+	}
+	return lease, err
 }
 
 // tellPlace returns a function that prints the place in the queue whenever that has changed.

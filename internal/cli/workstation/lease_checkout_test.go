@@ -46,7 +46,7 @@ func TestHowACheckoutWaits(t *testing.T) {
 	}{
 		"not at all":               {0, []string{clitest.NoSeat}, "-", "0s", cmdutil.ExitNoSeat},
 		"without a queue":          {40 * time.Second, []string{noQueue, clitest.NoSeat}, "q--------", "0s 0s 1s 3s 7s 15s 25s 35s 40s", cmdutil.ExitNoSeat},
-		"less than the timeout":    {2 * time.Second, []string{clitest.NoSeat, granted(1)}, "-q", "0s 0s", cmdutil.ExitOK},
+		"less than the timeout":    {2 * time.Second, []string{place, granted(1)}, "qq", "0s 1s", cmdutil.ExitOK},
 		"as long as the timeout":   {3 * time.Second, []string{granted(1)}, "q", "0s", cmdutil.ExitOK},
 		"with a place, for longer": {time.Minute, []string{place, place, place, place, granted(1)}, "qqqqq", "0s 1s 2s 3s 4s", cmdutil.ExitOK},
 		"during an upgrade":        {time.Minute, []string{upgrading, clitest.NoSeat, granted(1)}, "q-q", "0s 0s 1s", cmdutil.ExitOK},
@@ -73,11 +73,18 @@ func TestHowACheckoutWaits(t *testing.T) {
 	}
 }
 
-func TestAWaitShorterThanTheTimeoutBeginsOutsideTheQueue(t *testing.T) {
-	for _, line := range []string{"checkout --product cad --wait 1m --timeout 2m", "run --product cad --wait 1m --timeout 2m true"} {
-		s := clitest.PlayLicenses(t, clitest.Script{clitest.Checkouts: {granted(1)}, clitest.Returns: {clitest.Receipt}})
-		clitest.MustRun(t, strings.Fields(line)...)
-		require.NotContains(t, s.Changed()[0], "wait_seconds", line)
+// TestAWaitShorterThanTheTimeout ends in time with a place, while an outage is retried for the whole timeout.
+func TestAWaitShorterThanTheTimeout(t *testing.T) {
+	for reply, want := range map[string][]any{
+		`202 {"ticket_id":"t","place":4}`: {cmdutil.ExitNoSeat, 2500 * time.Millisecond},
+		clitest.NoLeader:                  {cmdutil.ExitNoServer, 30 * time.Second},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			s := clitest.NewScripted(clitest.Script{clitest.Checkouts: {reply}})
+			_, err := (&checkoutFlags{wait: 2500 * time.Millisecond, timeout: 30 * time.Second}).checkout(t.Context(), clientOf(t, s), io.Discard)
+			require.Equal(t, want, []any{exitCodeOf(err), time.Since(s.Began)}, "%v", err)
+			require.Contains(t, s.Changed()[0], "wait_seconds")
+		})
 	}
 }
 
