@@ -101,6 +101,22 @@ func TestEachLicenseHasItsPriceUnderMeters(t *testing.T) {
 	}
 }
 
+func TestOutageAddsNoUseBesideADeadLease(t *testing.T) {
+	eachTimedUnit(t, func(t *testing.T, d *desk, unit core.OverageUnit) {
+		d.provide("lic", 1, 2, metered(unit))
+		d.work(midnight - hour - d.now)
+		dead := d.wish("ann", 1)
+		dead.TTLMillis = 10 * minute
+		carryOut(d, license.OpCheckout, dead)
+		id := d.seat("bob", 1)
+		d.now += 6 * hour
+		d.apply(d.m.Lead("n2"))
+		d.work(5*minute, id)
+		d.work(day, id)
+		require.EqualValues(t, 10, d.cost(), "the first period alone")
+	})
+}
+
 func TestCrashAddsNoUse(t *testing.T) {
 	short := func(d *desk, user string) core.LeaseID {
 		c := d.wish(user, 1)

@@ -109,6 +109,31 @@ func (m *Machine) takeRestarts(dead *lease, counted bool) (taken []restart) {
 	return taken
 }
 
+// withOutage adds to the restarts of a dead lease the time for which only an outage has kept its other committed seats.
+// Those were free then, as if the restart of another lease had had them twice.
+func (m *Machine) withOutage(dead *lease, restarts []restart) []restart {
+	s, p, seats := m.state, dead.pool, int64(dead.commit)
+	for i := range restarts {
+		seats -= restarts[i].Seats
+	}
+	if !p.timed() || seats <= 0 || dead.expires >= s.clock || s.expiry(dead) == dead.expires {
+		return restarts
+	}
+	// The meter's reading of then is not known, so its hours are bounded by when it can have run.
+	from, to := reading{AtMillis: dead.expires}, m.read(p)
+	if mt := p.meter(); mt != nil && mt.byHours() {
+		if set := p.seating.counting[""]; set != nil {
+			from.AtMillis = max(from.AtMillis, set.oldest().issued)
+		}
+		if mt.Seats == 0 {
+			to.AtMillis = mt.ChangedMillis
+		}
+	}
+	restarts = append(restarts, restart{restartRecord: restartRecord{Seats: seats, IssuedMillis: from.AtMillis, From: from, To: to}})
+	slices.SortStableFunc(restarts, func(a, b restart) int { return cmp.Compare(a.IssuedMillis, b.IssuedMillis) })
+	return restarts
+}
+
 // forgive takes back what a pool's meters have charged because a lease that has now ended stood beside its restarts.
 func (m *Machine) forgive(dead *lease, restarts []restart) error {
 	p := dead.pool

@@ -16,7 +16,7 @@ func (m *Machine) endDead(l *lease, reason core.EndReason) (overage int64, err e
 	if overage, err = m.handOver(l); err != nil {
 		return 0, err
 	}
-	restarts := m.takeRestarts(l, counted)
+	restarts := m.withOutage(l, m.takeRestarts(l, counted))
 	m.endLease(l, reason)
 	return overage, m.forgive(l, restarts)
 }
