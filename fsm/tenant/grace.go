@@ -66,9 +66,39 @@ func (l *lease) pastGrace(clock int64) string {
 	return ""
 }
 
+// leftBehindBy returns a lease's license, or the last heir of that, if it ends by a time and the licenses that fit the lease
+// then have no room for all of its seats in use.
+func (l *lease) leftBehindBy(at int64) *supply {
+	lic := l.supply
+	for lic.heir != nil {
+		lic = lic.heir
+	}
+	if !l.pool.pooled || l.borrowed() || lic.EndMillis == 0 || lic.EndMillis > at || lic.AutoRenew || lic.Status == core.LicenseRevoked {
+		return nil
+	}
+	room := -l.supply.seats.InUse()
+	for _, next := range l.pool.supplies {
+		if !next.inForce(lic.EndMillis) || next.constraint != nil && l.version != "" && next.constraint.Check(l.version, pooledFormat) != core.OK {
+			continue
+		}
+		seats := next.Total
+		if lic.AddOn || next.AddOn {
+			seats = next.CommitQty
+		}
+		room += max(0, seats-next.seats.InUse())
+	}
+	if room >= 0 {
+		return nil
+	}
+	return lic
+}
+
 // warnOfEnd adds to the public view of a live lease when its licenses end, if that is near or past.
 func (s *state) warnOfEnd(l *lease, to *license.Lease) {
 	lic := l.ending(s.clock)
+	if lic == nil {
+		lic = l.leftBehindBy(s.clock + core.EndWarning.Milliseconds())
+	}
 	if lic == nil {
 		if lic = l.pool.last; lic == nil || lic.EndMillis-s.clock > core.EndWarning.Milliseconds() {
 			return

@@ -122,6 +122,26 @@ func TestGrantWarnsOfTheLastEnd(t *testing.T) {
 	require.Equal(t, midnight+20*day, d.try(d.wish("ann", 1)).Lease.Extra.EndsMillis)
 }
 
+func TestLeaseThatMayBeLeftBehindIsWarned(t *testing.T) {
+	for name, c := range map[string]struct {
+		seats  int64
+		terms  func(*license.License)
+		warned bool
+	}{
+		"a smaller successor":     {1, from(midnight), true},
+		"one with room for all":   {2, from(midnight), false},
+		"one for another version": {9, func(l *license.License) { l.StartMillis, l.Constraint = midnight, ">=9.0.0" }, true},
+	} {
+		d := poolDesk(t)
+		d.provide("old", 3, 0, until(midnight))
+		d.provide("new", c.seats, 0, c.terms)
+		wish := d.wish("ann", 2)
+		wish.AppVersion = "8.1.0"
+		extra := carryOut(d, license.OpCheckout, wish).Lease.Extra
+		require.Equal(t, c.warned, extra != nil && extra.EndsMillis == midnight, name)
+	}
+}
+
 func TestBorrowingReachesIntoWhatFollows(t *testing.T) {
 	lends := licensedTerms(license.SeatTerms{BorrowDays: 30})
 	borrow := func(d *desk, count int64) license.Lease {
