@@ -102,19 +102,39 @@ func TestEachLicenseHasItsPriceUnderMeters(t *testing.T) {
 }
 
 func TestOutageAddsNoUseBesideADeadLease(t *testing.T) {
-	eachTimedUnit(t, func(t *testing.T, d *desk, unit core.OverageUnit) {
-		d.provide("lic", 1, 2, metered(unit))
-		d.work(midnight - hour - d.now)
-		dead := d.wish("ann", 1)
-		dead.TTLMillis = 10 * minute
-		carryOut(d, license.OpCheckout, dead)
-		id := d.seat("bob", 1)
-		d.now += 6 * hour
-		d.apply(d.m.Lead("n2"))
-		d.work(5*minute, id)
-		d.work(day, id)
-		require.EqualValues(t, 10, d.cost(), "the first period alone")
-	})
+	for name, restarts := range map[string]bool{"for good": false, "until a restart": true} {
+		t.Run(name, func(t *testing.T) {
+			eachTimedUnit(t, func(t *testing.T, d *desk, unit core.OverageUnit) {
+				d.provide("lic", 1, 2, metered(unit))
+				d.work(midnight - hour - d.now)
+				dead := d.wish("ann", 1)
+				dead.TTLMillis = 10 * minute
+				carryOut(d, license.OpCheckout, dead)
+				id := d.seat("bob", 1)
+				d.now += 6 * hour
+				d.apply(d.m.Lead("n2"))
+				if d.now += second; restarts {
+					d.giveBack(id)
+					id = d.seat("ann", 1)
+				}
+				d.work(5*minute, id)
+				d.work(day, id)
+				require.EqualValues(t, 10, d.cost(), "the first period alone")
+			})
+		})
+	}
+}
+
+func TestOutageTakesNoEarlierHoursBack(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("lic", 3, 1, metered(core.UnitSeatHour))
+	ids := d.seats("u", 4)
+	d.work(100*hour-minute, ids...)
+	d.now += 3 * day // all are overdue after one
+	d.apply(d.m.Lead("n2"))
+	d.work(second, ids[3])
+	d.work(day, ids[3])
+	require.EqualValues(t, (100+24)*10, d.cost())
 }
 
 func TestCrashAddsNoUse(t *testing.T) {

@@ -67,7 +67,7 @@ func (l *lease) pastGrace(clock int64) string {
 }
 
 // leftBehindBy returns a lease's license, or the last heir of that, if it ends by a time and the licenses that fit the lease
-// then have no room for all of its seats in use.
+// then have no room for all seats in use that pass on.
 func (l *lease) leftBehindBy(at int64) *supply {
 	lic := l.supply
 	for lic.heir != nil {
@@ -76,9 +76,13 @@ func (l *lease) leftBehindBy(at int64) *supply {
 	if !l.pool.pooled || l.borrowed() || lic.EndMillis == 0 || lic.EndMillis > at || lic.AutoRenew || lic.Status == core.LicenseRevoked {
 		return nil
 	}
-	room := -l.supply.seats.InUse()
+	var room int64
 	for _, next := range l.pool.supplies {
-		if !next.inForce(lic.EndMillis) || next.constraint != nil && l.version != "" && next.constraint.Check(l.version, pooledFormat) != core.OK {
+		if !next.inForce(lic.EndMillis) {
+			room -= next.seats.InUse()
+			continue
+		}
+		if next.constraint != nil && l.version != "" && next.constraint.Check(l.version, pooledFormat) != core.OK {
 			continue
 		}
 		seats := next.Total

@@ -140,6 +140,14 @@ func TestLeaseThatMayBeLeftBehindIsWarned(t *testing.T) {
 		extra := carryOut(d, license.OpCheckout, wish).Lease.Extra
 		require.Equal(t, c.warned, extra != nil && extra.EndsMillis == midnight, name)
 	}
+
+	d := poolDesk(t)
+	d.provide("old", 3, 0, until(midnight))
+	d.provide("more", 2, 0, addOn, until(midnight))
+	d.provide("new", 3, 0, from(midnight))
+	ids := d.seats("u", 5)
+	require.Nil(t, d.beat(ids[0]).Lease.Extra)
+	require.Equal(t, midnight, d.beat(ids[4]).Lease.Extra.EndsMillis, "the renewal drops its add-on")
 }
 
 func TestBorrowingReachesIntoWhatFollows(t *testing.T) {

@@ -109,29 +109,38 @@ func (m *Machine) takeRestarts(dead *lease, counted bool) (taken []restart) {
 	return taken
 }
 
-// withOutage adds to the restarts of a dead lease the time for which only an outage has kept its other committed seats.
-// Those were free then, as if the restart of another lease had had them twice.
-func (m *Machine) withOutage(dead *lease, restarts []restart) []restart {
-	s, p, seats := m.state, dead.pool, int64(dead.commit)
+// withOutage adds to the restarts of a dead lease the time for which only an outage has kept its committed seats, until
+// a restart went on with them. They were free then, as if another lease's restart had had them twice.
+func (m *Machine) withOutage(dead *lease, restarts []restart) ([]restart, error) {
+	s, p := m.state, dead.pool
+	if !p.timed() || dead.expires >= s.clock || s.expiry(dead) == dead.expires {
+		return restarts, nil
+	}
+	seats, to := int64(dead.commit), m.read(p)
 	for i := range restarts {
-		seats -= restarts[i].Seats
-	}
-	if !p.timed() || seats <= 0 || dead.expires >= s.clock || s.expiry(dead) == dead.expires {
-		return restarts
-	}
-	// The meter's reading of then is not known, so its hours are bounded by when it can have run.
-	from, to := reading{AtMillis: dead.expires}, m.read(p)
-	if mt := p.meter(); mt != nil && mt.byHours() {
-		if set := p.seating.counting[""]; set != nil {
-			from.AtMillis = max(from.AtMillis, set.oldest().issued)
+		switch r := &restarts[i]; {
+		case r.From.AtMillis > dead.expires:
+			if r.From.AtMillis < to.AtMillis {
+				to = r.From
+			}
+		case r.To == (reading{}) || r.To.AtMillis > dead.expires:
+			seats -= r.Seats
 		}
-		if mt.Seats == 0 {
-			to.AtMillis = mt.ChangedMillis
+	}
+	if seats <= 0 {
+		return restarts, nil
+	}
+	// The meter was not read when the lease ran out. It has counted no more since than what is charged for that time.
+	from := reading{AtMillis: dead.expires, UntilMillis: to.UntilMillis, SeatMillis: to.SeatMillis}
+	charges, left, err := m.chargesSince(p, from.AtMillis, 0)
+	for i, o := range charges {
+		if o.AtMillis <= to.AtMillis && p.periodEnd(o.AtMillis) == to.UntilMillis {
+			from.SeatMillis -= left[i] * millisPerHour
 		}
 	}
 	restarts = append(restarts, restart{restartRecord: restartRecord{Seats: seats, IssuedMillis: from.AtMillis, From: from, To: to}})
 	slices.SortStableFunc(restarts, func(a, b restart) int { return cmp.Compare(a.IssuedMillis, b.IssuedMillis) })
-	return restarts
+	return restarts, err
 }
 
 // forgive takes back what a pool's meters have charged because a lease that has now ended stood beside its restarts.
@@ -150,7 +159,7 @@ func (m *Machine) forgive(dead *lease, restarts []restart) error {
 	if mt := p.meter(); mt != nil {
 		f.recount(mt)
 	}
-	charges, err := m.chargesSince(p, restarts[0].IssuedMillis, f.hours)
+	charges, _, err := m.chargesSince(p, restarts[0].IssuedMillis, f.hours)
 	if err != nil {
 		return err
 	}
@@ -175,18 +184,20 @@ func (m *Machine) forgive(dead *lease, restarts []restart) error {
 }
 
 // chargesSince returns the charges of a pool's meters from the latest back to a time, and further until they have so many uses.
-func (m *Machine) chargesSince(p *pool, since, uses int64) (charges []*license.Overage, err error) {
+// left has the uses of each that are not taken back.
+func (m *Machine) chargesSince(p *pool, since, uses int64) (charges []*license.Overage, left []int64, err error) {
 	for at := p.LastCharge; at.Sequence != 0 && len(charges) < mostForgiven; {
 		o, taken, err := m.chargeOf(p.tenant, at.Month, at.Sequence)
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		if o.AtMillis < since && uses <= 0 {
 			break
 		}
-		charges, uses, at = append(charges, o), uses-(o.Uses-taken.Uses), o.Previous
+		charges, left = append(charges, o), append(left, o.Uses-taken.Uses)
+		uses, at = uses-(o.Uses-taken.Uses), o.Previous
 	}
-	return charges, nil
+	return charges, left, nil
 }
 
 // forgiveness is a forgive under way.

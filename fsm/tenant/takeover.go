@@ -16,7 +16,10 @@ func (m *Machine) endDead(l *lease, reason core.EndReason) (overage int64, err e
 	if overage, err = m.handOver(l); err != nil {
 		return 0, err
 	}
-	restarts := m.withOutage(l, m.takeRestarts(l, counted))
+	restarts, err := m.withOutage(l, m.takeRestarts(l, counted))
+	if err != nil {
+		return 0, err
+	}
 	m.endLease(l, reason)
 	return overage, m.forgive(l, restarts)
 }
