@@ -24,12 +24,12 @@ func sealedFolder(t *testing.T) (fs *vfs.MemFS, records []string) {
 	s.commitMu.Lock()
 	s.resealing = true // replaced keys stay as they are
 	s.commitMu.Unlock()
-	want := map[string]string{}
+	want := map[string]string{} // under the owner's lock, since the write-behind adds to it
 	for _, wrapped := range []string{"first", "second"} {
 		text := func(key []byte, i int) []byte {
 			return fmt.Appendf(nil, "value of %q under the %s key. %s", key, wrapped, strings.Repeat("long ", i%2*packFrom))
 		}
-		s.owner.(*idleOwner).dirty = func(w *Writer) { //nolint:forcetypeassert // openSealed's
+		dirty := func(w *Writer) {
 			for i := range 10 {
 				for _, key := range [][]byte{fmt.Appendf(nil, "owned %d", i), tenantKey('s', 1, 100+i)} {
 					w.Set(key, text(key, i))
@@ -40,8 +40,11 @@ func sealedFolder(t *testing.T) (fs *vfs.MemFS, records []string) {
 			delete(want, "owned 5")
 		}
 		key := dataKey(1)
-		s.change(func() { s.Set(key, []byte(wrapped)) })
-		want[string(key)] = wrapped
+		s.change(func() {
+			s.owner.(*idleOwner).dirty = dirty //nolint:forcetypeassert // openSealed's
+			s.Set(key, []byte(wrapped))
+			want[string(key)] = wrapped
+		})
 		require.NoError(t, s.WriteBehind())
 		s.change(func() {
 			for i := range 20 {
