@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/golang-jwt/jwt/v5"
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/apitest"
@@ -67,6 +68,20 @@ func TestGraceOfARevokedLicense(t *testing.T) {
 	require.Equal(t, 24*time.Hour, over.Sub(ended))
 	batch := p.Post("/api/v1/licenses/batch", `{"operations":[{"op":"heartbeat",`+lease[1:]+`]}`).Wants(t, 200, "")
 	require.Contains(t, string(batch.Raw), `"grace_ends_at":"`+beat.Text("grace_ends_at")+`"`)
+}
+
+func TestTokenEndsWithTheGrace(t *testing.T) {
+	vendor, p, id := apitest.Licensed(t, endlessWith(1, 0, "/entitlement/seat_terms", `{"revocation_grace_seconds":60}`)...)
+	p.Product = "davinci"
+	lease := p.Checkout("anna").Wants(t, 201, "").Text("lease_id")
+	apitest.VendorDo(t, vendor.Key, "POST", "/api/v1/licenses/"+id+"/revoke", "").Wants(t, 200, "")
+	beat := p.Post(apitest.PathHeartbeat, `{"lease_id":"`+lease+`","token":true}`).Wants(t, 200, "")
+	var claims jwt.RegisteredClaims
+	_, _, err := jwt.NewParser().ParseUnverified(beat.Text("token"), &claims)
+	require.NoError(t, err)
+	over, err := time.Parse(time.RFC3339, beat.Text("grace_ends_at"))
+	require.NoError(t, err)
+	require.Equal(t, over.Unix(), claims.ExpiresAt.Unix())
 }
 
 func TestRevocationWithoutGrace(t *testing.T) {

@@ -176,7 +176,7 @@ func TestAmendedLicense(t *testing.T) {
 	require.Nil(t, resumed.Body["suspended_at"])
 	tenant.Checkout("alice").Wants(t, 201, "")
 	require.NotNil(t, apitest.VendorDo(t, vendor.Key, "POST", at+"/revoke", "").Wants(t, 200, "").Body["revoked_at"])
-	require.Equal(t, "the vendor has revoked the license", tenant.Checkout("alice").Wants(t, 409, "license_not_active").Text("detail"))
+	require.Equal(t, "the license has been revoked", tenant.Checkout("alice").Wants(t, 409, "license_not_active").Text("detail"))
 	next := strconv.Itoa(time.Now().UTC().Year() + 1)
 	vendor.NewLicense(apitest.Generation(tenant.Tenant, "soon", "/contract/start_date", `"`+next+`-02-01"`, "/contract/end_date", `"`+next+`-12-31"`)).Wants(t, 201, "")
 	require.Equal(t, "the license begins on "+next+"-02-01 at 00:00 UTC", tenant.Post(apitest.PathCheckout, `{"product_id":"soon","user":"alice"}`).Wants(t, 409, "license_not_active").Text("detail"))

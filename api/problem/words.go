@@ -130,7 +130,7 @@ var Words = map[core.Why]string{
 	core.WhyLaterTryRefused:   "a later try of this request was refused",
 
 	core.WhyLicenseSuspended: "the vendor has suspended the license",
-	core.WhyLicenseRevoked:   "the vendor has revoked the license",
+	core.WhyLicenseRevoked:   "the license has been revoked",
 	core.WhyLicenseBegins:    "the license begins on %s at 00:00 UTC",
 	core.WhyLicenseEnded:     "the license ended on %s at 24:00 UTC",
 

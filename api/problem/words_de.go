@@ -127,7 +127,7 @@ var germanWords = map[core.Why]string{
 	core.WhyLaterTryRefused:   "ein späterer Versuch dieser Anfrage wurde abgewiesen",
 
 	core.WhyLicenseSuspended: "der Hersteller hat die Lizenz gesperrt",
-	core.WhyLicenseRevoked:   "der Hersteller hat die Lizenz widerrufen",
+	core.WhyLicenseRevoked:   "die Lizenz wurde widerrufen",
 	core.WhyLicenseBegins:    "die Lizenz beginnt am %s um 00:00 Uhr UTC",
 	core.WhyLicenseEnded:     "die Lizenz endete am %s um 24:00 Uhr UTC",
 

@@ -6,18 +6,20 @@ import (
 )
 
 // appendToken appends a signed token for a lease. It is valid from when the lease was granted
-// or, unless it is borrowed, last extended, until it expires.
+// or, unless it is borrowed, last extended, until it expires or the grace of its ended license is over.
 func (c *call) appendToken(b []byte, l *license.Lease) []byte {
 	s := c.service.signers.Current()
 	claims := wire.AppendLeaseID(append(make([]byte, 0, 512), `{"jti":`...), l.ID)
 	claims = wire.AppendMember(claims, `,"sub":`, l.User)
 	claims = wire.AppendMember(claims, `,"iss":`, c.URLs.TenantURL(c.Tenant))
-	from := l.ExpiresMillis - l.TTLMillis
+	from, until := l.ExpiresMillis-l.TTLMillis, l.ExpiresMillis
 	if l.Borrowed() {
 		claims, from = append(claims, `,"brw":true`...), l.IssuedMillis
+	} else if x := l.Extra; x != nil && x.GraceMillis != 0 && x.EndsMillis <= from {
+		until = min(until, x.GraceMillis)
 	}
 	claims = wire.AppendNumber(claims, `,"iat":`, from/1000)
-	claims = wire.AppendNumber(claims, `,"exp":`, l.ExpiresMillis/1000)
+	claims = wire.AppendNumber(claims, `,"exp":`, until/1000)
 	claims = wire.AppendMember(claims, `,"lic":`, string(l.LicenseID))
 	claims = wire.AppendMember(claims, `,"prd":`, string(l.ProductID))
 	claims = wire.AppendMember(claims, `,"typ":`, string(l.Type()))

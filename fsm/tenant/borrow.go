@@ -38,16 +38,15 @@ func (m *Machine) lend(l *lease, millis int64) {
 		until = min(until, l.supply.EndMillis)
 	}
 	for at := p.boundary; at < until; at = p.boundaryAfter(at) {
-		if !m.lendsAt(l, at) {
-			until = at
-		}
+		until = min(until, at+m.daysLentAt(l, at)*millisPerDay)
 	}
 	l.expires = max(l.expires, until)
 	l.extra.Shortened = p.pooled && l.expires < now+millis
 }
 
-// lendsAt reports whether the licenses in force at a later time have room for a borrowed lease, beside the others that last until then.
-func (m *Machine) lendsAt(l *lease, at int64) bool {
+// daysLentAt returns for how long the licenses in force at a later time lend their seats, if they have room for a borrowed
+// lease beside the others that last until then; else 0.
+func (m *Machine) daysLentAt(l *lease, at int64) (days int64) {
 	p := l.pool
 	var committed, lent int64
 	for _, lic := range p.supplies {
@@ -58,19 +57,22 @@ func (m *Machine) lendsAt(l *lease, at int64) bool {
 		code, _ := lic.acceptsVersion(l.version, m.store.Format())
 		named := lic.Seats.NamedUsers == 0 || l.supply.Seats.NamedUsers > 0
 		if code == core.OK && named && lic.Seats.BorrowDays > 0 {
-			lent += lic.CommitQty
+			lent, days = lent+lic.CommitQty, max(days, int64(lic.Seats.BorrowDays))
 		}
 	}
 	room := min(lent, committed-p.rules().BorrowLowWater) - l.ownSeats()
 	if room >= p.seating.borrowed {
-		return true
+		return days
 	}
 	for _, other := range p.leases {
 		if other != l && other.borrowed() && other.expires > at {
 			room -= other.ownSeats()
 		}
 	}
-	return room >= 0
+	if room < 0 {
+		return 0
+	}
+	return days
 }
 
 // endBorrowings ends those of a pool that run out at its boundary, ahead of the next Expire: a shortened one ends with

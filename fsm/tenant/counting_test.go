@@ -81,6 +81,30 @@ func TestHoursStandStillDuringASuspension(t *testing.T) {
 	require.EqualValues(t, 10, d.cost())
 }
 
+func TestHourBegunIsChargedBeforeAnAmendment(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("lic", 0, 2, metered(core.UnitSeatHour))
+	d.seat("ann", 1)
+	d.work(hour - 20*second)
+	d.seat("bob", 1)
+	d.work(40 * second)
+	d.provide("lic", 2, 0, metered(core.UnitSeatHour))
+	require.EqualValues(t, 20, d.cost())
+}
+
+func TestHoursStandStillAfterTheGrace(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("lic", 0, 1, metered(core.UnitSeatHour))
+	d.provide("more", 0, 1, addOn, metered(core.UnitSeatHour))
+	ids := d.seats("u", 2)
+	d.provide("more", 0, 1, licensedStatus(core.LicenseRevoked), func(l *license.License) { l.Seats.RevocationGrace = 90 * 60 })
+	d.work(2 * hour)
+	d.reopen()
+	d.work(8*hour + hour/4)
+	d.giveBack(ids[0])
+	require.EqualValues(t, 120, d.cost(), "10.25 hours, and 1.5 of the grace")
+}
+
 func TestSmallerCommitmentIsMetered(t *testing.T) {
 	d := poolDesk(t)
 	d.provide("lic", 5, 5, metered(core.UnitSeatHour))
@@ -160,6 +184,20 @@ func TestCrashAddsNoUse(t *testing.T) {
 			})
 		})
 	}
+	t.Run("the restart has got a committed seat", func(t *testing.T) {
+		d := poolDesk(t)
+		terms := func(l *license.License) { l.Seats.Metering.FreeMinutes = 2 }
+		d.provide("lic", 1, 5, metered(core.UnitPersonDay), terms)
+		short(d, "ann")
+		d.now += second
+		d.seat("ann", 1)
+		d.provide("lic", 2, 5, metered(core.UnitPersonDay), terms)
+		d.seat("bob", 1)
+		d.work(3 * minute)
+		require.EqualValues(t, 10, d.cost())
+		d.work(3 * minute)
+		require.Zero(t, d.cost())
+	})
 	t.Run("included uses", func(t *testing.T) {
 		d := poolDesk(t)
 		d.provide("lic", 0, 5, priced(500), licensedTerms(license.SeatTerms{Metering: license.Metering{IncludedUses: 2}}))

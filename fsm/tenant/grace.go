@@ -27,6 +27,17 @@ func (l *supply) graceEnd() int64 {
 	return max(l.EndMillis, l.EndedMillis) + l.Seats.ExpiryGrace.Or(core.ExpiryGrace).Milliseconds()
 }
 
+// graceEndAfter returns when the grace of one of the pool's ended licenses is next over, if the pool counts hours.
+func (p *pool) graceEndAfter(at int64) int64 {
+	next := never
+	for _, l := range p.supplies {
+		if p.pooled && p.Metering.Unit == core.UnitSeatHour && l.over(at) && l.graceEnd() > at {
+			next = min(next, l.graceEnd())
+		}
+	}
+	return next
+}
+
 // endMillis returns when a license that is over has ended.
 func (l *supply) endMillis() int64 {
 	if l.Status == core.LicenseRevoked && !l.ended(l.EndedMillis) {
@@ -66,35 +77,41 @@ func (l *lease) pastGrace(clock int64) string {
 	return ""
 }
 
-// leftBehindBy returns a lease's license, or the last heir of that, if it ends by a time and the licenses that fit the lease
-// then have no room for all seats in use that pass on.
-func (l *lease) leftBehindBy(at int64) *supply {
-	lic := l.supply
-	for lic.heir != nil {
-		lic = lic.heir
-	}
-	if !l.pool.pooled || l.borrowed() || lic.EndMillis == 0 || lic.EndMillis > at || lic.AutoRenew || lic.Status == core.LicenseRevoked {
+// leftBehindBy returns the first of a lease's licenses, or of their last heirs, that ends by a time and may leave it behind.
+func (l *lease) leftBehindBy(at int64) (first *supply) {
+	if !l.pool.pooled || l.borrowed() {
 		return nil
 	}
+	for _, s := range l.stakes() {
+		lic := l.pool.tenant.supply(s.License)
+		for lic.heir != nil {
+			lic = lic.heir
+		}
+		if lic.EndMillis != 0 && lic.EndMillis <= at && !lic.AutoRenew && lic.Status != core.LicenseRevoked && !l.roomAfter(lic) {
+			first, at = lic, lic.EndMillis
+		}
+	}
+	return first
+}
+
+// roomAfter reports whether the licenses that fit a lease have room, when one ends, for all seats in use that pass on then.
+func (l *lease) roomAfter(lic *supply) bool {
 	var room int64
 	for _, next := range l.pool.supplies {
-		if !next.inForce(lic.EndMillis) {
-			room -= next.seats.InUse()
-			continue
-		}
-		if next.constraint != nil && l.version != "" && next.constraint.Check(l.version, pooledFormat) != core.OK {
-			continue
-		}
 		seats := next.Total
 		if lic.AddOn || next.AddOn {
 			seats = next.CommitQty
 		}
-		room += max(0, seats-next.seats.InUse())
+		switch {
+		case !next.inForce(lic.EndMillis):
+			room -= next.seats.InUse()
+		case !next.covers(l.version):
+		case next.Seats.NamedUsers > 0 && !lic.namesPassTo(next) && (l.pool.seating == nil || next.wouldName(l.asker().user)):
+		default:
+			room += max(0, seats-next.seats.InUse())
+		}
 	}
-	if room >= 0 {
-		return nil
-	}
-	return lic
+	return room >= 0
 }
 
 // warnOfEnd adds to the public view of a live lease when its licenses end, if that is near or past.

@@ -36,7 +36,7 @@ func (l *supply) revokedBefore(at int64) bool {
 func (l *supply) isWithin(next *supply) bool {
 	return l.CommitQty <= next.CommitQty && l.Total-l.CommitQty <= next.Total-next.CommitQty &&
 		(next.Constraint == "" || next.Constraint == l.Constraint) && (l.Seats.Share == core.ShareNone || next.Seats.Share == l.Seats.Share) &&
-		(next.Seats.NamedUsers == 0 || l.Seats.NamedUsers > 0 && l.Seats.NamedUsers <= next.Seats.NamedUsers)
+		(next.Seats.NamedUsers == 0 || l.namesPassTo(next))
 }
 
 func (l *supply) equals(next *supply) bool {

@@ -172,7 +172,7 @@ func (m *Machine) auditHold(action string, h *hold) {
 func (m *Machine) describeHold(action string, h *hold) {
 	var lic *supply
 	if h.waits() {
-		lic = h.pool(h.Licenses[0]).lead
+		lic = h.pool(h.Licenses[0]).leadFor(h.asker.version)
 	} else {
 		lic = h.tenant().supply(h.License)
 	}

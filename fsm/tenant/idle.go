@@ -2,6 +2,7 @@ package tenant
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
@@ -28,32 +29,43 @@ func (m *Machine) requoteFromIdle(p *pool, w *want, q *quote, kept *ahead) {
 		return
 	}
 	lacks := noSeat(q.code) && (p.pooled || !q.limited())
-	thrifty := *w
-	thrifty.overage = false
-	if p.pooled && w.overage && (lacks || q.overage > q.paid+q.credited) && m.reclaim(p, &thrifty, q, kept) || lacks && m.reclaim(p, w, q, kept) {
+	if (lacks || p.pooled && q.code == core.OK && p.shortfall(q) > 0) && m.reclaim(p, w, q, kept) {
 		*q = m.quote(p, w, kept)
 	}
 }
 
-// reclaim releases idle leases if that serves a want, the longest idle first, and no more than it takes. It
-// reports whether it did.
+// shortfall says how far a quote is from seats that cost nothing.
+func (p *pool) shortfall(q *quote) int64 {
+	switch {
+	case q.code != core.OK:
+		return math.MaxInt64
+	case !p.pooled:
+		return 0
+	}
+	return q.overage - q.paid - q.credited
+}
+
+// reclaim releases idle leases if that serves a want, or serves it with less overage: the longest idle first, and no more
+// than it takes. It reports whether it did.
 func (m *Machine) reclaim(p *pool, w *want, q *quote, kept *ahead) bool {
-	served := func() bool {
+	shortfall := func() int64 {
 		m.effort -= quoteCost
-		return m.quote(p, w, kept).code == core.OK
+		now := m.quote(p, w, kept)
+		return p.shortfall(&now)
 	}
 	var taken [][]*lease
-	enough := false
+	least := p.shortfall(q)
 	for _, leases := range m.shedReservations(m.reclaimable(p, w, q)) {
 		leaveOut(leases, -1)
 		taken = append(taken, leases)
-		if enough = served(); enough {
+		if least = min(least, shortfall()); least == 0 {
 			break
 		}
 	}
 	var needed []*lease
+	helps := least < p.shortfall(q)
 	for _, leases := range slices.Backward(taken) {
-		if leaveOut(leases, 1); enough && !served() {
+		if leaveOut(leases, 1); helps && shortfall() > least {
 			leaveOut(leases, -1)
 			needed = append(leases, needed...)
 		}
@@ -66,7 +78,7 @@ func (m *Machine) reclaim(p *pool, w *want, q *quote, kept *ahead) bool {
 		m.describeLease(audit.ActionReclaim, audit.Success, l)
 		m.recordAudit(p.tenant)
 	}
-	return enough
+	return helps
 }
 
 // shedReservations lets busy leases fill reservations in place of idle ones, whose seats can then go to anybody.

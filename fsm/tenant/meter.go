@@ -80,9 +80,9 @@ func (p *pool) countedSeats(person string) int64 {
 	return max(0, seats)
 }
 
-// stopsTheClock reports whether a meter of hours leaves a license's seats out.
+// stopsTheClock reports whether a meter of hours leaves a license's seats out, as it charges nothing for them.
 func (l *supply) stopsTheClock() bool {
-	return l.Status == core.LicenseSuspended && l.pool.pooled && l.pool.Metering.Unit == core.UnitSeatHour
+	return l.pool.pooled && l.pool.Metering.Unit == core.UnitSeatHour && !l.meters(l.pool.SettledMillis)
 }
 
 // usesFor returns how many uses the caps take a quote's overage for.
@@ -212,6 +212,14 @@ func (m *Machine) chargeMeter(mt *meter, l *lease, at int64, goesOn bool, seats,
 		}
 	}
 	return needs
+}
+
+// chargeHoursBegun charges what meterPause has put off, before the terms change under which it was used.
+func (m *Machine) chargeHoursBegun(p *pool) {
+	if mt, now := p.meter(), m.state.clock; mt != nil && mt.byHours() && mt.Seats > 0 && now < mt.UntilMillis {
+		mt.run(now)
+		m.topUp(mt, nil, now, false)
+	}
 }
 
 func (m *Machine) storeMeter(mt *meter) {

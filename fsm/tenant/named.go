@@ -65,6 +65,11 @@ func (l *supply) wouldName(user string) bool {
 	return l.Seats.NamedUsers > 0 && l.pool.seating.named[user] == nil
 }
 
+// namesPassTo reports whether another license has places for all named users of l.
+func (l *supply) namesPassTo(next *supply) bool {
+	return l.Seats.NamedUsers > 0 && l.Seats.NamedUsers <= next.Seats.NamedUsers
+}
+
 // sparingNames puts the licenses for named users last, unless a user is named already.
 func (p *pool) sparingNames(licenses []*supply, user string) []*supply {
 	if len(licenses) > 1 && p.named > 0 && p.seating.named[user] == nil {

@@ -25,6 +25,7 @@ type pool struct {
 	limit    core.Entitlement // the sum of force
 	named    int              // how many named users there may be
 	boundary int64            // when the next license begins or ends
+	graceEnd int64            // when a meter of hours next stops for a license whose grace is over
 	last     *supply          // after whose end none is in force; nil: no such end is ahead
 
 	seats   core.Pool // in use, also of licenses that are not in force
@@ -74,7 +75,7 @@ func (p *pool) survey() {
 		return cmp.Or(first(a.Seats.NamedUsers > 0, b.Seats.NamedUsers > 0), first(a.constraint != nil, b.constraint != nil),
 			first(a.Seats.BorrowDays == 0, b.Seats.BorrowDays == 0), cmp.Compare(a.origin(), b.origin()))
 	})
-	if p.pooled {
+	if p.graceEnd = p.graceEndAfter(at); p.pooled {
 		p.boundary, p.last = p.boundaryAfter(at), p.lastAfter(at)
 	} else {
 		p.Metering = p.lead.Seats.Metering
@@ -106,6 +107,19 @@ func (l *supply) leads(older *supply, at int64) bool {
 	begun := func(l *supply) bool { return l.StartMillis <= at && l.Status != core.LicenseRevoked }
 	return cmp.Or(first(l.serving, older.serving), first(begun(l), begun(older)),
 		first(!l.over(at), !older.over(at)), first(!l.AddOn, !older.AddOn), cmp.Compare(older.StartMillis, l.StartMillis)) < 0
+}
+
+// leadFor returns the license that stands for the pool towards somebody who asks for a version.
+func (p *pool) leadFor(version string) *supply {
+	if at := slices.IndexFunc(p.force, func(l *supply) bool { return l.covers(version) }); at >= 0 && !p.lead.covers(version) {
+		return p.force[at]
+	}
+	return p.lead
+}
+
+// covers is acceptsVersion for queries, which must not write to its cache.
+func (l *supply) covers(version string) bool {
+	return l.constraint == nil || version == "" || l.constraint.Check(version, pooledFormat) == core.OK
 }
 
 // boundaryAfter returns when one of the pool's licenses next begins or ends.

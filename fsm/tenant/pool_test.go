@@ -131,6 +131,7 @@ func TestLeaseThatMayBeLeftBehindIsWarned(t *testing.T) {
 		"a smaller successor":     {1, from(midnight), true},
 		"one with room for all":   {2, from(midnight), false},
 		"one for another version": {9, func(l *license.License) { l.StartMillis, l.Constraint = midnight, ">=9.0.0" }, true},
+		"one for named users":     {9, func(l *license.License) { l.StartMillis, l.Seats.NamedUsers = midnight, 9 }, true},
 	} {
 		d := poolDesk(t)
 		d.provide("old", 3, 0, until(midnight))
@@ -148,6 +149,11 @@ func TestLeaseThatMayBeLeftBehindIsWarned(t *testing.T) {
 	ids := d.seats("u", 5)
 	require.Nil(t, d.beat(ids[0]).Lease.Extra)
 	require.Equal(t, midnight, d.beat(ids[4]).Lease.Extra.EndsMillis, "the renewal drops its add-on")
+
+	d = poolDesk(t)
+	d.provide("lic", 1, 0)
+	d.provide("more", 1, 0, addOn, until(midnight))
+	require.Equal(t, midnight, d.try(d.wish("ann", 2)).Lease.Extra.EndsMillis, "one of its two seats")
 }
 
 func TestBorrowingReachesIntoWhatFollows(t *testing.T) {
@@ -162,6 +168,11 @@ func TestBorrowingReachesIntoWhatFollows(t *testing.T) {
 	d.provide("new", 3, 0, lends, from(midnight))
 	whole, cut := borrow(d, 2), borrow(d, 2)
 	require.Equal(t, []any{d.now + 14*day, false, midnight, true}, []any{whole.ExpiresMillis, whole.Extra.Shortened, cut.ExpiresMillis, cut.Extra.Shortened})
+
+	d = poolDesk(t)
+	d.provide("old", 1, 0, lends, until(midnight))
+	d.provide("new", 1, 0, licensedTerms(license.SeatTerms{BorrowDays: 3}), from(midnight))
+	require.Equal(t, midnight+3*day, borrow(d, 1).ExpiresMillis)
 
 	d = poolDesk(t)
 	d.provide("lic", 1, 0, lends, until(midnight), func(l *license.License) { l.AutoRenew = true })
@@ -221,6 +232,16 @@ func TestEachLicenseHasItsVersions(t *testing.T) {
 	require.EqualValues(t, []core.LicenseID{"old", "any"}, []core.LicenseID{first.LicenseID, of("2.0").Lease.LicenseID})
 	d.giveBack(first.ID)
 	require.Equal(t, core.LicenseUnavailable, of("2.0").Code)
+}
+
+func TestTicketNamesALicenseOfItsVersion(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("old", 1, 0, func(l *license.License) { l.Constraint = "<2" })
+	d.provide("new", 1, 0, addOn, func(l *license.License) { l.Constraint = ">=2" })
+	first, second := d.wish("ann", 1), d.patientWish("bob", 1)
+	first.AppVersion, second.AppVersion = "2.0", "2.0"
+	carryOut(d, license.OpCheckout, first)
+	require.EqualValues(t, "new", d.enqueue(second).LicenseID)
 }
 
 // TestUpgradeMergesPools begins with what the earlier rules allowed: twice the seats after a renewal.

@@ -104,6 +104,7 @@ func (m *Machine) revise(t *tenant, l *supply, next *license.License, vendor str
 	m.catchUp(l)
 	m.state.accrue(m.store, l)
 	p, before := l.pool, l.License
+	m.chargeHoursBegun(p)
 	next.VendorID, next.ProductID, next.Notified, next.AddOn = l.VendorID, l.ProductID, l.Notified, l.AddOn
 	if l.serving && (len(p.leases) > 0 || p.seating != nil && len(p.seating.meters) > 0) { // the contract began while the amendment was on its way
 		next.Seats.Metering = l.Seats.Metering

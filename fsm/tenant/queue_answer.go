@@ -82,7 +82,7 @@ func (s *state) publicTicket(h *hold) license.Ticket {
 		for _, number := range h.Licenses {
 			p := h.pool(number)
 			if at, _ := slices.BinarySearchFunc(p.seating.waiting, h, p.inQueue); place == 0 || at+1 < place {
-				lic, place, priority = p.lead, at+1, h.positionIn(p).priority
+				lic, place, priority = p.leadFor(h.asker.version), at+1, h.positionIn(p).priority
 			}
 		}
 	} else {

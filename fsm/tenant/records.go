@@ -256,7 +256,8 @@ type restartRecord struct {
 	Key          uint32
 	User         string
 	Seats        int64 // that have continued none yet
-	Overage      int64 // as granted
+	Overage      int64 // as granted, less what was spared
+	Promoted     int64 // when those seats became committed ones, in Unix ms; 0: they have not
 	IssuedMillis int64
 	From         reading // when it began to count
 	To           reading // when it ended; zero: it lives

@@ -2209,13 +2209,14 @@ func (z *rejectedRecord) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *restartRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 8
-	o = append(o, 0x98)
+	// array header, size 9
+	o = append(o, 0x99)
 	o = msgp.AppendUint32(o, z.License)
 	o = msgp.AppendUint32(o, z.Key)
 	o = msgp.AppendString(o, z.User)
 	o = msgp.AppendInt64(o, z.Seats)
 	o = msgp.AppendInt64(o, z.Overage)
+	o = msgp.AppendInt64(o, z.Promoted)
 	o = msgp.AppendInt64(o, z.IssuedMillis)
 	o, err = z.From.MarshalMsg(o)
 	if err != nil {
@@ -2238,8 +2239,8 @@ func (z *restartRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err)
 		return
 	}
-	if zb0001 != 8 {
-		err = msgp.ArrayError{Wanted: 8, Got: zb0001}
+	if zb0001 != 9 {
+		err = msgp.ArrayError{Wanted: 9, Got: zb0001}
 		return
 	}
 	z.License, bts, err = msgp.ReadUint32Bytes(bts)
@@ -2267,6 +2268,11 @@ func (z *restartRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Overage")
 		return
 	}
+	z.Promoted, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Promoted")
+		return
+	}
 	z.IssuedMillis, bts, err = msgp.ReadInt64Bytes(bts)
 	if err != nil {
 		err = msgp.WrapError(err, "IssuedMillis")
@@ -2288,7 +2294,7 @@ func (z *restartRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *restartRecord) Msgsize() (s int) {
-	s = 1 + msgp.Uint32Size + msgp.Uint32Size + msgp.StringPrefixSize + len(z.User) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + z.From.Msgsize() + z.To.Msgsize()
+	s = 1 + msgp.Uint32Size + msgp.Uint32Size + msgp.StringPrefixSize + len(z.User) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + z.From.Msgsize() + z.To.Msgsize()
 	return
 }
 

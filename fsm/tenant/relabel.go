@@ -42,6 +42,7 @@ func (m *Machine) restake(l *lease, stakes []stake) {
 	if l.extra != nil || l.pool.seating != nil {
 		m.retrack(l)
 		m.meterLease(l, s.clock)
+		m.notePromotion(l)
 	}
 }
 
@@ -58,11 +59,11 @@ func (p *pool) hasStranded() bool {
 // homes returns the licenses in force that can serve a lease. One with the terms of its own always can. Nobody becomes a
 // named user by this, since a name may have to stay for months.
 func (m *Machine) homes(l *lease) (homes []*supply) {
-	user, own := l.asker().user, &l.supply.Seats
+	user := l.asker().user
 	for _, lic := range l.pool.force {
 		code, _ := lic.acceptsVersion(l.version, m.store.Format())
-		named := own.NamedUsers > 0 && own.NamedUsers <= lic.Seats.NamedUsers || !lic.wouldName(user) && lic.admits(user)
-		shares := l.extra == nil || l.extra.Shared == 0 || lic.Seats.Share == own.Share
+		named := l.supply.namesPassTo(lic) || !lic.wouldName(user) && lic.admits(user)
+		shares := l.extra == nil || l.extra.Shared == 0 || lic.Seats.Share == l.supply.Seats.Share
 		if (code == core.OK || lic.Constraint == l.supply.Constraint) && named && shares {
 			homes = append(homes, lic)
 		}

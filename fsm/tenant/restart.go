@@ -47,7 +47,7 @@ func (m *Machine) noteRestart(l *lease) {
 		return
 	}
 	r := &restart{restartRecord{
-		License: p.number, Key: l.key.number, User: l.user, Seats: l.ownSeats(), Overage: int64(l.overage), IssuedMillis: l.issued, From: m.read(p),
+		License: p.number, Key: l.key.number, User: l.user, Seats: l.ownSeats(), Overage: l.countedSeats(), IssuedMillis: l.issued, From: m.read(p),
 	}, l.id, l.holder()}
 	r.From.AtMillis = max(r.From.AtMillis, l.extra.FreeUntilMillis)
 	setIn(&t.restarts, l.user, append(t.restarts[l.user], r))
@@ -70,12 +70,28 @@ func (m *Machine) dropRestarts(t *tenant, user string, n int) {
 	setList(t.restarts, user, t.restarts[user][n:])
 }
 
-// endRestart notes that a lease ends, if it is a restart.
-func (m *Machine) endRestart(l *lease) {
+// asRestart returns the restart that a lease is, or nil.
+func (l *lease) asRestart() *restart {
 	list := l.pool.tenant.restarts[l.user]
 	if at, found := slices.BinarySearchFunc(list, l.id, func(r *restart, id uint64) int { return cmp.Compare(r.lease, id) }); found {
-		list[at].To = m.read(l.pool)
-		m.storeRestart(list[at])
+		return list[at]
+	}
+	return nil
+}
+
+// endRestart notes that a lease ends, if it is a restart.
+func (m *Machine) endRestart(l *lease) {
+	if r := l.asRestart(); r != nil {
+		r.To = m.read(l.pool)
+		m.storeRestart(r)
+	}
+}
+
+// notePromotion notes when a restart has no overage left. From then on, others pay for the seats that its holder has twice.
+func (m *Machine) notePromotion(l *lease) {
+	if r := l.asRestart(); r != nil && r.Overage > 0 && r.Promoted == 0 && l.overage == 0 {
+		r.Promoted = m.state.clock
+		m.storeRestart(r)
 	}
 }
 
@@ -243,6 +259,9 @@ func (f *forgiveness) share(o *license.Overage, s span) (uses int64) {
 	}
 	for _, r := range f.restarts {
 		seats, most := r.Seats, r.Seats
+		if r.Promoted != 0 && r.Promoted <= o.AtMillis {
+			r.Overage = 0
+		}
 		switch {
 		case o.AtMillis < r.From.AtMillis || o.AtMillis > r.To.AtMillis:
 			continue

@@ -52,6 +52,8 @@ func (m *Machine) settle(p *pool) {
 	if p.boundary <= m.state.clock {
 		m.endBorrowings(p)
 		m.resupply(p)
+	} else if p.graceEnd <= m.state.clock {
+		p.SettledMillis, p.graceEnd = m.state.clock, p.graceEndAfter(m.state.clock)
 	}
 	m.reviewHolders(p)
 	if p.seating != nil {
@@ -86,7 +88,7 @@ func (p *pool) due() int64 {
 	if p.Work != workNone {
 		return p.SettledMillis
 	}
-	return p.boundary
+	return min(p.boundary, p.graceEnd)
 }
 
 // keepPool stores a pool's record if it has changed, and sets its timer.
@@ -106,6 +108,7 @@ func (m *Machine) resupply(p *pool) {
 			m.closeMeters(p)
 		}
 		p.Metering = p.lead.Seats.Metering
+		p.graceEnd = p.graceEndAfter(p.SettledMillis)
 	}
 	m.unsettle(p)
 }

@@ -73,6 +73,11 @@ func TestIdleSeatGoesBeforeOverage(t *testing.T) {
 	waits.AllowOverage = true
 	require.Zero(t, carryOut(d, license.OpCheckout, waits).Lease.OverageCount)
 	require.Equal(t, core.LeaseReleased, d.beat(ids[1]).Code)
+
+	d.idle(ids[0])
+	waits = d.patientWish("bob", 2)
+	waits.AllowOverage = true
+	require.EqualValues(t, 1, carryOut(d, license.OpCheckout, waits).Lease.OverageCount, "also for a part of its seats")
 }
 
 func TestLingeringYieldsToNewLimits(t *testing.T) {

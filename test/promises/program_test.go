@@ -88,7 +88,7 @@ func (w *world) request(p *program, continues bool) license.LeaseResult {
 }
 
 func (w *world) checkOut(p *program, continues bool) {
-	before := w.seen
+	before, polled := w.seen, p.polled
 	var free map[core.ProductID]room
 	if w.judged() {
 		free = w.rooms(p)
@@ -105,7 +105,9 @@ func (w *world) checkOut(p *program, continues bool) {
 	case r.Ticket != nil:
 		if t := before.ticket(p); t == nil || t.Place == 0 {
 			w.say("%s waits in place %d", p.name, r.Ticket.Place)
-			if t != nil && w.judged() {
+			// A cap may have been reached since the offer, and a ticket of format 2 tells its version with its next request.
+			capped, untold := len(w.settings.Caps) > 0 && p.wish.AllowOverage, polled <= w.upgraded && p.format != w.format
+			if t != nil && w.judged() && !capped && (!untold || hasVersion(w.licenses[t.LicenseID], p)) {
 				w.broken("S4", "an offer can't be taken", "by %s, of %s", p.name, t.LicenseID)
 			}
 		}

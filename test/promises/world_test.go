@@ -198,7 +198,7 @@ func (w *world) next(after, until int64) int64 {
 	for _, p := range w.programs {
 		switch {
 		case p.granted():
-			soonest(p.lease.ExpiresMillis, w.elected+p.lease.TTLMillis/3)
+			soonest(p.lease.ExpiresMillis, w.elected+p.lease.TTLMillis/3, p.lease.IssuedMillis+int64(w.metering(p.lease.ProductID).FreeMinutes)*minute)
 			if p.beats() {
 				soonest((after/beatEvery + 1) * beatEvery)
 			}
