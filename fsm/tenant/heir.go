@@ -1,8 +1,10 @@
 package tenant
 
 import (
+	"cmp"
 	"slices"
 
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -83,4 +85,30 @@ func (m *Machine) passToHeirs(l *lease) {
 	l.untrack()
 	m.move(l, stakes)
 	l.track()
+}
+
+// hasBequest reports whether a license still has seats in use or set aside that are its heir's by now.
+func (l *supply) hasBequest() bool { return l.succeeded() != l && l.takenBut(nil).InUse() > 0 }
+
+// footing is what a license means to the holders of its seats. It is the same under an heir on equal terms.
+type footing struct {
+	origin             uint32
+	serving, over      bool
+	status             core.LicenseStatus
+	commit, total, fee int64
+	versions           string
+	seats              license.SeatTerms
+}
+
+// outline returns the footings of a pool's licenses that have begun and have no heir in their place. While it stays the
+// same, a change of licenses is none for those at work.
+func (p *pool) outline() []footing {
+	all := []footing{}
+	for _, l := range p.supplies {
+		if at := p.SettledMillis; l.StartMillis <= at && l.succeeded() == l {
+			all = append(all, footing{l.origin(), l.serving, l.over(at), l.Status, l.CommitQty, l.Total, l.OverageFeeMinor, l.Constraint, l.Seats})
+		}
+	}
+	slices.SortStableFunc(all, func(a, b footing) int { return cmp.Compare(a.origin, b.origin) })
+	return all
 }

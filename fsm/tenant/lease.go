@@ -91,7 +91,7 @@ func (m *Machine) applyReturn(t *tenant, r *license.Return) (*license.LeaseResul
 		return &m.result, nil
 	}
 	m.endLease(l, core.EndReturned)
-	if l.supply.Seats.LingerSeconds > 0 {
+	if l.lingers() {
 		m.linger(l, int64(l.overage)-l.extras().Uncounted)
 	}
 	m.describeLease(audit.ActionReturn, audit.Success, l)

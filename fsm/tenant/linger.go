@@ -12,25 +12,35 @@ const (
 	actionLingerRelease = "linger.release"
 )
 
-// linger sets the seats of a lease that has just ended aside for its user, as far as they are free.
+// lingers reports whether any license of a lease lets seats linger.
+func (l *lease) lingers() bool {
+	return slices.ContainsFunc(l.stakes(), func(s stake) bool { return l.pool.tenant.supply(s.License).Seats.LingerSeconds > 0 })
+}
+
+// linger sets the seats of a lease that has just ended aside for its user, as far as they are free: its committed ones,
+// and so many of its overage. Those of each license linger for that license's time.
 func (m *Machine) linger(l *lease, overage int64) {
 	p := l.pool
-	if l.supply.Seats.LingerSeconds == 0 || l.borrowed() {
+	if !l.lingers() || l.borrowed() {
 		return
 	}
 	p.seated()
-	w := &want{asker: l.asker()}
-	stakes := m.lingerable(p, w, core.Pool{Commit: int64(l.commit), Overage: overage}, l.stakes())
-	if len(stakes) == 0 {
-		return
+	w, lingered := &want{asker: l.asker()}, false
+	for _, s := range l.stakes() {
+		seats := core.Pool{Commit: s.Commit, Overage: min(overage, s.Overage)}
+		overage -= seats.Overage
+		if stakes := m.lingerable(p, w, seats, []stake{s}); len(stakes) > 0 {
+			h := m.newHold(w.asker)
+			h.assign(stakes)
+			h.UntilMillis, h.Paid, lingered = h.lingersUntil(), h.Overage, true
+			f := w.fitIn(p)
+			h.tally(p, &f)
+			m.keepHold(h)
+		}
 	}
-	h := m.newHold(w.asker)
-	h.assign(stakes)
-	h.UntilMillis, h.Paid = h.lingersUntil(), h.Overage
-	f := w.fitIn(p)
-	h.tally(p, &f)
-	m.keepHold(h)
-	m.wakeLike(p, w.asker, false)
+	if lingered {
+		m.wakeLike(p, w.asker, false)
+	}
 }
 
 func (h *hold) lingersUntil() int64 {

@@ -51,7 +51,10 @@ func (m *Machine) merge(l *supply) {
 			first(a.StartMillis <= s.clock, b.StartMillis <= s.clock), first(!a.over(s.clock), !b.over(s.clock)), cmp.Compare(b.StartMillis, a.StartMillis))
 	})
 	p := main.pool
-	if mt := p.meter(); mt != nil && !p.pooled {
+	var was []footing
+	if p.pooled {
+		was = p.outline()
+	} else if mt := p.meter(); mt != nil {
 		mt.run(s.clock)
 		mt.Seats = p.countedSeats("")
 	}
@@ -69,7 +72,7 @@ func (m *Machine) merge(l *supply) {
 	if mt := p.meter(); mt != nil {
 		m.storeMeter(mt)
 	}
-	m.resupply(p)
+	m.resupply(p, was)
 	m.keepPool(p)
 	s.timeMerging(l.tenant)
 }

@@ -86,12 +86,12 @@ func (l *supply) stopsTheClock() bool {
 }
 
 // usesFor returns how many uses the caps take a quote's overage for.
-func (p *pool) usesFor(w *want, q *quote) int64 {
+func (p *pool) usesFor(a *asker, q *quote, at int64) int64 {
 	unit := p.Metering.Unit
 	if unit == core.UnitUse || q.overage == 0 {
 		return q.overage - q.paid - q.credited
 	}
-	person := p.personOf(w.asker, q.shareKey)
+	person := p.personOf(a, q.shareKey)
 	mt, seats := p.seating.meters[person], q.overage
 	if unit == core.UnitSeatHour { // an hour for each seat, of which one has been charged if any counts
 		return seats + max(0, p.seating.countingSeats(person)-1)
@@ -99,7 +99,7 @@ func (p *pool) usesFor(w *want, q *quote) int64 {
 	if !strings.HasPrefix(person, alone) {
 		seats += p.seating.countingSeats(person)
 	}
-	if mt == nil {
+	if mt == nil || p.pooled && mt.UntilMillis <= at { // the next period is about to be charged
 		return seats
 	}
 	return seats - mt.Paid

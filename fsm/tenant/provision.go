@@ -103,7 +103,7 @@ func (t *tenant) foreign(l *license.License) core.LicenseID {
 func (m *Machine) revise(t *tenant, l *supply, next *license.License, vendor string) {
 	m.catchUp(l)
 	m.state.accrue(m.store, l)
-	p, before := l.pool, l.License
+	p, before, was := l.pool, l.License, l.pool.outline()
 	m.chargeHoursBegun(p)
 	next.VendorID, next.ProductID, next.Notified, next.AddOn = l.VendorID, l.ProductID, l.Notified, l.AddOn
 	if l.serving && (len(p.leases) > 0 || p.seating != nil && len(p.seating.meters) > 0) { // the contract began while the amendment was on its way
@@ -113,7 +113,7 @@ func (m *Machine) revise(t *tenant, l *supply, next *license.License, vendor str
 	m.state.shareTexts(l)
 	if p.pooled {
 		l.noteEnd(m.state.clock, &before)
-		m.resupply(p)
+		m.resupply(p, was)
 	} else {
 		p.survey()
 		m.limitLingering(p)

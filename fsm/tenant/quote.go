@@ -167,7 +167,7 @@ func (m *Machine) priced(p *pool, w *want, own []*hold, q quote) quote {
 	if q.kept > 0 && p.tenant.rules.DenyKept {
 		return q.refused(core.OverageDeclined, core.WhyOverageWhileKept.Text())
 	}
-	if uses := p.usesFor(w, &q); uses > 0 && m.state.capPassed(w.key, p, q.stakes, uses) {
+	if uses := p.usesFor(w.asker, &q, m.state.clock); uses > 0 && m.state.capPassed(w.key, p, q.stakes, uses) {
 		return q.refused(core.OverageCapReached, "")
 	}
 	return q

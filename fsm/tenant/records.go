@@ -234,6 +234,7 @@ type poolRecord struct {
 	Cursor     uint64 // the last lease or hold that was reviewed
 	Generation uint32 // rises when the indexes of the rules that count seats change their meaning
 	Recounting bool   // some leases or holds are not counted for this generation yet
+	HeirsOnly  bool   // nothing has changed but that heirs have taken the places of licenses
 }
 
 // work is a step of settling a pool. Values are stored.

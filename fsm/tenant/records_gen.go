@@ -1851,8 +1851,8 @@ func (z *openChargeRecord) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *poolRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 7
-	o = append(o, 0x97)
+	// array header, size 8
+	o = append(o, 0x98)
 	o = msgp.AppendInt64(o, z.SettledMillis)
 	o, err = z.Metering.MarshalMsg(o)
 	if err != nil {
@@ -1868,6 +1868,7 @@ func (z *poolRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendUint64(o, z.Cursor)
 	o = msgp.AppendUint32(o, z.Generation)
 	o = msgp.AppendBool(o, z.Recounting)
+	o = msgp.AppendBool(o, z.HeirsOnly)
 	return
 }
 
@@ -1940,6 +1941,14 @@ func (z *poolRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		z.HeirsOnly, bts, err = msgp.ReadBoolBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "HeirsOnly")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -1954,7 +1963,7 @@ func (z *poolRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *poolRecord) Msgsize() (s int) {
-	s = 1 + msgp.Int64Size + z.Metering.Msgsize() + z.LastCharge.Msgsize() + msgp.Uint8Size + msgp.Uint64Size + msgp.Uint32Size + msgp.BoolSize
+	s = 1 + msgp.Int64Size + z.Metering.Msgsize() + z.LastCharge.Msgsize() + msgp.Uint8Size + msgp.Uint64Size + msgp.Uint32Size + msgp.BoolSize + msgp.BoolSize
 	return
 }
 

@@ -74,8 +74,15 @@ func (m *Machine) homes(l *lease) (homes []*supply) {
 // mayPay reports whether so many committed seats of a lease may become overage of a license, which a meter of time then counts.
 func (m *Machine) mayPay(l *lease, lic *supply, seats int64) bool {
 	p := l.pool
-	return p.timed() && !l.borrowed() && (l.extra == nil || !l.extra.Declines) && !p.tenant.rules.DenyOverage &&
-		!m.state.capPassed(l.key, p, []stake{{License: lic.number, Overage: seats}}, seats)
+	if !p.timed() || l.borrowed() || l.extra != nil && l.extra.Declines || p.tenant.rules.DenyOverage {
+		return false
+	}
+	q := quote{overage: seats}
+	if l.extra != nil {
+		q.shareKey = l.extra.ShareKey
+	}
+	uses := p.usesFor(l.asker(), &q, m.state.clock)
+	return uses <= 0 || !m.state.capPassed(l.key, p, []stake{{License: lic.number, Overage: seats}}, uses)
 }
 
 // rehome lets a lease pass from licenses that have ended to those in force, if these have room for it; its seats
@@ -123,7 +130,7 @@ func (m *Machine) passOn(l *lease) bool {
 	}
 	m.restake(l, stakes)
 	if p := l.pool; (p.Work == workNone || p.Work >= workHolds) && slices.ContainsFunc(homes, (*supply).overbooked) {
-		p.Work, p.Cursor = workHolds, 0 // offers and lingering seats yield to those at work
+		p.Work, p.Cursor, p.HeirsOnly = workHolds, 0, false // offers and lingering seats yield to those at work
 		m.stir(p)
 	}
 	return true

@@ -51,7 +51,7 @@ func (m *Machine) settleStirred() {
 func (m *Machine) settle(p *pool) {
 	if p.boundary <= m.state.clock {
 		m.endBorrowings(p)
-		m.resupply(p)
+		m.resupply(p, p.outline())
 	} else if p.graceEnd <= m.state.clock {
 		p.SettledMillis, p.graceEnd = m.state.clock, p.graceEndAfter(m.state.clock)
 	}
@@ -100,8 +100,8 @@ func (m *Machine) keepPool(p *pool) {
 	m.state.timers.set(p.timerID(), p.due())
 }
 
-// resupply makes a pool serve from the licenses that are in force now.
-func (m *Machine) resupply(p *pool) {
+// resupply makes a pool serve from the licenses that are in force now. Its holders are reviewed if its outline is not what it was.
+func (m *Machine) resupply(p *pool, was []footing) {
 	p.SettledMillis = m.state.clock
 	if p.survey(); len(p.force) > 0 && p.lead.Seats.Metering != p.Metering {
 		if p.lead.Seats.Metering.Unit != p.Metering.Unit {
@@ -110,19 +110,33 @@ func (m *Machine) resupply(p *pool) {
 		p.Metering = p.lead.Seats.Metering
 		p.graceEnd = p.graceEndAfter(p.SettledMillis)
 	}
-	m.unsettle(p)
+	switch {
+	case was == nil || !slices.Equal(was, p.outline()):
+		m.unsettle(p)
+	case !slices.ContainsFunc(p.supplies, (*supply).hasBequest):
+		m.stirOrKeep(p)
+	case p.Work == workNone || p.HeirsOnly:
+		p.Work, p.Cursor, p.HeirsOnly = workHeirs, 0, true
+		m.stirOrKeep(p)
+	default:
+		m.unsettle(p)
+	}
 }
 
 // unsettle has all leases and holds of a pool reviewed.
 func (m *Machine) unsettle(p *pool) {
-	if p.Work, p.Cursor = workLeases, 0; p.hasStranded() {
+	if p.Work, p.Cursor, p.HeirsOnly = workLeases, 0, false; p.hasStranded() {
 		p.Work = workHeirs
 	}
 	if len(p.leases) == 0 && (p.seating == nil || len(p.seating.holds) == 0) {
 		p.Work, p.Recounting = workNone, false
 	}
-	m.stir(p)
-	if !p.stirred {
+	m.stirOrKeep(p)
+}
+
+// stirOrKeep has a pool settled, or else stored, after a change to its record.
+func (m *Machine) stirOrKeep(p *pool) {
+	if m.stir(p); !p.stirred {
 		m.keepPool(p)
 	}
 }
@@ -135,7 +149,7 @@ func (m *Machine) reviewHolders(p *pool) {
 	}
 	cost := changeCost + p.rules().cost(p.tenant)
 	for ; p.Work < workHolds; p.Work, p.Cursor = p.Work+1, 0 {
-		if p.Work < workLeases && !p.hasStranded() {
+		if p.Work < workLeases && !p.hasStranded() || p.Work > workHeirs && p.HeirsOnly {
 			continue
 		}
 		for l := range m.leasesAfter(p, p.Cursor) {
@@ -167,7 +181,7 @@ func (m *Machine) reviewHolders(p *pool) {
 			return
 		}
 	}
-	p.Work, p.Cursor, p.Recounting = workNone, 0, false
+	p.Work, p.Cursor, p.Recounting, p.HeirsOnly = workNone, 0, false, false
 }
 
 // sortedAtOnce is up to how many leases a pool has for sorting them to be cheaper than going through its tenant's.
@@ -216,6 +230,7 @@ func (m *Machine) reviewHold(p *pool, h *hold) {
 		}
 	}
 	switch {
+	case p.HeirsOnly:
 	case h.waits():
 		h.untrack()
 		h.takePlace(p)

@@ -113,6 +113,18 @@ func TestLingeringYieldsToALeaseThatPassesOn(t *testing.T) {
 	require.Equal(t, []int64{1, 0}, []int64{d.state("new").CommitInUse, d.state("new").Held})
 }
 
+func TestEachLicenseHasItsLinger(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("a", 1, 0)
+	d.provide("b", 1, 0, addOn, licensedTerms(license.SeatTerms{LingerSeconds: 60}))
+	d.provide("c", 1, 0, addOn, licensedTerms(license.SeatTerms{LingerSeconds: 600}))
+	d.giveBack(d.seat("ann", 3))
+	held := func() []int64 { return []int64{d.state("a").Held, d.state("b").Held, d.state("c").Held} }
+	require.Equal(t, []int64{0, 1, 1}, held())
+	d.work(minute)
+	require.Equal(t, []int64{0, 0, 1}, held())
+}
+
 func TestNothingLingersForWhoIsShutOut(t *testing.T) {
 	d := poolDesk(t)
 	d.provide("lic", 1, 0, lingersLong)
@@ -259,6 +271,8 @@ func TestLargeChangesGoInSteps(t *testing.T) {
 		}
 		return n
 	}
+	d.provide("later", 1, 0, addOn, from(midnight+30*day))
+	require.Zero(t, steps(), "it changes nothing yet")
 	d.now = midnight
 	require.Greater(t, steps(), 1)
 	require.EqualValues(t, leases, d.state("new").CommitInUse)
