@@ -55,6 +55,27 @@ func (l *Lease) lostLocked() chan struct{} {
 	return l.lost
 }
 
+// Refused receives the first refusal of KeepAlive's heartbeats since the lease was last extended, such as ErrKeyExpired
+// or ErrLicenseNotActive. The lease is lost when it expires unless the cause goes away, so tell the user at once.
+func (l *Lease) Refused() <-chan error { return l.refusalChannel() }
+
+func (l *Lease) refusalChannel() chan error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.refusals == nil {
+		l.refusals = make(chan error, 1)
+	}
+	return l.refusals
+}
+
+// tellRefusal never waits for a receiver.
+func (l *Lease) tellRefusal(err error) {
+	select {
+	case l.refusalChannel() <- err:
+	default:
+	}
+}
+
 // Err returns why the lease was lost. It wraps ErrLeaseLapsed and what kept the heartbeats from
 // succeeding, such as ErrLicenseNotActive; or matches ErrLeaseExpired, ErrLeaseReleased or
 // ErrLeaseNotFound; or is the refusal of its replacement (Options.Grace). It is nil until Lost is closed.
@@ -141,6 +162,9 @@ func (l *Lease) beat(ctx context.Context, cancel context.CancelFunc, stopped cha
 			err = l.replace(ctx, limit)
 		}
 		if refusal, ok := errors.AsType[*Error](err); err == nil || ok && refusal.Code != "" && !refusal.Retryable {
+			if err != nil && refused == nil && l.Err() == nil {
+				l.tellRefusal(err)
+			}
 			refused = err
 		}
 		left := time.Until(l.lostAt(refused)) - l.slept()

@@ -186,6 +186,7 @@ type Lease struct {
 	idleUntold bool // the server may not know of idle's last change
 	end        LicenseEnd
 	endChanged chan struct{} // closed when end changes; nil until somebody asks for it
+	refusals   chan error    // buffered 1; nil until it is needed
 }
 
 // newLease makes a Lease from a grant. asked is when its first request was sent.
