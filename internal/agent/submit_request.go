@@ -129,7 +129,7 @@ func (r *allotting) findUnloaded(ctx context.Context, held []*Allotment) error {
 	if r.Settled == nil {
 		return nil
 	}
-	leases, err := r.list(ctx, pathLeases, url.Values{"user": {r.Site}})
+	leases, err := r.list(ctx, pathLeases, url.Values{}) // the site may have had another name
 	if err != nil {
 		return err
 	}

@@ -87,7 +87,7 @@ func TestSubmitARequest(t *testing.T) {
 		got, err := submitFile(t, way, file, noItems, noItems, expired, lending("lease-3"), saying(503, `{"code":"no_leader","retryable":true}`), lending("lease-1"), lending("lease-4"))
 		require.NoError(t, err)
 		require.Equal(t, []string{
-			"GET /.well-known/jwks.json", "GET /api/v1/licenses?consistency=linearizable&limit=100", "GET /api/v1/leases?consistency=linearizable&limit=100&user=ship",
+			"GET /.well-known/jwks.json", "GET /api/v1/licenses?consistency=linearizable&limit=100", "GET /api/v1/leases?consistency=linearizable&limit=100",
 			`heartbeat {"borrow_seconds":600,"lease_id":"lease-2"}`, `checkout {"borrow_seconds":600,"count":2,"product_id":"cad","user":"ship"}`,
 			`heartbeat {"borrow_seconds":600,"lease_id":"lease-1"}`, `heartbeat {"borrow_seconds":600,"lease_id":"lease-1"}`,
 			`checkout {"borrow_seconds":600,"count":1,"product_id":"cad","user":"ship"}`,
@@ -133,7 +133,7 @@ func TestSubmitFindsAnUnloadedAllotment(t *testing.T) {
 			lent("lease-4", 11), saying(410, `{"code":"lease_expired"}`), lent("lease-4", 11), lent("lease-5", 1))
 		require.NoError(t, err)
 		require.Equal(t, []string{
-			"GET /api/v1/leases?consistency=linearizable&cursor=3&limit=100&user=ship", `heartbeat {"lease_id":"lease-4"}`,
+			"GET /api/v1/leases?consistency=linearizable&cursor=3&limit=100", `heartbeat {"lease_id":"lease-4"}`,
 			`heartbeat {"borrow_seconds":600,"lease_id":"lease-1"}`, `heartbeat {"borrow_seconds":600,"lease_id":"lease-4"}`,
 			`checkout {"borrow_seconds":600,"count":1,"product_id":"cad","user":"ship"}`,
 		}, way.seen()[3:])
