@@ -354,6 +354,20 @@ func TestRates(t *testing.T) {
 	require.NotEmpty(t, over.Header.Get("Retry-After"))
 }
 
+func TestEarlierSecretReturnsInABatch(t *testing.T) {
+	p := apitest.NewPool(t, 9, 0)
+	session := p.Admin()
+	old, id := p.Generate(session, "")
+	lease := p.With(old).Wants(t, 201, "").Text("lease_id")
+	p.As(session, "POST", "/api/v1/keys/"+id+"/rotate", `{"overlap_seconds":0}`).Wants(t, 200, "")
+	batch := func(ops string) *apitest.Reply {
+		return p.As(old, "POST", "/api/v1/licenses/batch", `{"operations":[`+ops+`]}`)
+	}
+	beat := `{"op":"heartbeat","lease_id":"` + lease + `"}`
+	batch(beat).Wants(t, 401, "key_expired")
+	require.Regexp(t, `^\{"results":\[\{"status":401,.*\},\{"status":200,`, string(batch(beat+`,{"op":"return","lease_id":"`+lease+`"}`).Wants(t, 200, "").Raw))
+}
+
 // TestRotation: the previous secret works for the overlap, leases stay with the key, and a
 // revoked key never works again.
 func TestRotation(t *testing.T) {

@@ -87,12 +87,15 @@ func (c *call) serveBatch() {
 
 // mayBatch checks whether the key may use batches at all (license:checkout). The operations
 // don't imply that, since returns need a different scope. Each operation's own scope is
-// checked when it is applied.
+// checked when it is applied. So is an expired secret, which can still return what it took.
 func (c *call) mayBatch() bool {
 	access := c.Access()
 	access.Uncounted = true // its checkouts are counted individually
 	page, _, err := shard.Read(c.Context(), c.Shard, c.Tenant, license.QueryLicenses, &license.ListLicenses{Access: access, Limit: 1}, shard.ReadOptions{})
 	if shard.IsRefusal(err) {
+		if page.Code == core.KeyExpired && slices.ContainsFunc(c.batch.ops, func(o body.Operation) bool { return o.Kind == body.Return }) {
+			return true
+		}
 		c.Refuse(problem.OfDecision(page.Code, page.Layer, page.Detail, problem.InQuery))
 	} else if err != nil {
 		c.Fail(err)
