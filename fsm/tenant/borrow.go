@@ -45,10 +45,12 @@ func (m *Machine) lend(l *lease, millis int64) {
 }
 
 // daysLentAt returns for how long the licenses in force at a later time lend their seats, if they have room for a borrowed
-// lease beside the others that last until then; else 0.
+// lease beside the others that last until then; else 0. Past the end of its own license it needs new seats: who will have the
+// others is unknown.
 func (m *Machine) daysLentAt(l *lease, at int64) (days int64) {
 	p := l.pool
-	var committed, lent int64
+	homeless, since := l.homelessAt(at)
+	var committed, lent, fresh int64
 	for _, lic := range p.supplies {
 		if !lic.inForce(at) || lic.superseded(at) {
 			continue
@@ -57,22 +59,33 @@ func (m *Machine) daysLentAt(l *lease, at int64) (days int64) {
 		code, _ := lic.acceptsVersion(l.version, m.store.Format())
 		named := lic.Seats.NamedUsers == 0 || l.supply.Seats.NamedUsers > 0
 		if code == core.OK && named && lic.Seats.BorrowDays > 0 {
-			lent, days = lent+lic.CommitQty, max(days, int64(lic.Seats.BorrowDays))
+			lent, fresh, days = lent+lic.CommitQty, fresh+lic.newSeatsSince(since), max(days, int64(lic.Seats.BorrowDays))
 		}
 	}
-	room := min(lent, committed-p.rules().BorrowLowWater) - l.ownSeats()
-	if room >= p.seating.borrowed {
+	room, fresh := min(lent, committed-p.rules().BorrowLowWater)-l.ownSeats(), fresh-homeless
+	if room >= p.seating.borrowed && (homeless == 0 || fresh >= p.seating.borrowed) {
 		return days
 	}
 	for _, other := range p.leases {
 		if other != l && other.borrowed() && other.expires > at {
-			room -= other.ownSeats()
+			seats, _ := other.homelessAt(at)
+			room, fresh = room-other.ownSeats(), fresh-seats
 		}
 	}
-	if room < 0 {
+	if room < 0 || homeless > 0 && fresh < 0 {
 		return 0
 	}
 	return days
+}
+
+// homelessAt returns the seats of a lease whose licenses have ended without an heir by a time, and when the last of them did.
+func (l *lease) homelessAt(at int64) (seats, since int64) {
+	for _, s := range l.stakes() {
+		if end := l.pool.tenant.supply(s.License).placeEnds(); end <= at {
+			seats, since = seats+s.Commit, max(since, end)
+		}
+	}
+	return seats, since
 }
 
 // endBorrowings ends those of a pool that run out at its boundary, ahead of the next Expire: a shortened one ends with
@@ -81,7 +94,7 @@ func (m *Machine) endBorrowings(p *pool) {
 	if p.seating == nil || p.seating.borrowed == 0 {
 		return
 	}
-	over := slices.DeleteFunc(slices.Clone(p.leases), func(l *lease) bool { return !l.borrowed() || l.expires != p.boundary })
+	over := slices.DeleteFunc(slices.Clone(p.leases), func(l *lease) bool { return !l.borrowed() || !l.extra.Shortened || l.expires != p.boundary })
 	slices.SortFunc(over, oldestFirst)
 	for _, l := range over[:min(len(over), expireBatch)] {
 		m.endLease(l, core.EndExpired)

@@ -1,6 +1,7 @@
 package tenant_test
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -210,6 +211,43 @@ func TestCrashAddsNoUse(t *testing.T) {
 		d.seat("cid", 1)
 		require.EqualValues(t, 500, d.cost())
 	})
+}
+
+func TestCrashesThatOverlapAddNoUse(t *testing.T) {
+	for name, order := range map[string][]int{"in order": {0, 1, 2}, "in reverse": {2, 1, 0}, "mixed": {1, 2, 0}} {
+		t.Run(name, func(t *testing.T) {
+			eachTimedUnit(t, func(t *testing.T, d *desk, unit core.OverageUnit) {
+				d.provide("lic", 3, 3, metered(unit))
+				dead := d.seats("u", 3)
+				for i := range dead {
+					d.work(minute)
+					d.seat(fmt.Sprint("u", i), 1)
+				}
+				for _, i := range order {
+					d.work(minute)
+					d.reopen()
+					carryOut(d, license.OpReturn, &license.Return{Caller: license.Caller{KeyHash: keyHash("k1")}, LeaseID: dead[i], Crashed: true})
+				}
+				require.Zero(t, d.cost())
+			})
+		})
+	}
+}
+
+func TestCrashesTakeNoEarlierHoursBack(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("lic", 3, 3, metered(core.UnitSeatHour))
+	earlier := d.seat("zoe", 4)
+	d.work(5*hour - second)
+	d.giveBack(earlier)
+	dead := d.seats("u", 2)
+	d.work(minute)
+	d.seats("u", 2)
+	d.work(3 * hour)
+	for _, id := range dead {
+		carryOut(d, license.OpReturn, &license.Return{Caller: license.Caller{KeyHash: keyHash("k1")}, LeaseID: id, Crashed: true})
+	}
+	require.EqualValues(t, 50, d.cost())
 }
 
 func TestPeriodAndCapGoOnUnderASuccessor(t *testing.T) {

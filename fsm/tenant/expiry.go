@@ -82,7 +82,7 @@ func (m *Machine) someDue(at int64) bool {
 
 func (m *Machine) applyExpire(e *license.Expire) (*license.Ack, error) {
 	s := m.state
-	for left := e.Limit; left > 0 && s.due.bound() <= s.clock; {
+	for left := e.Limit; left > 0 && s.due.bound() <= s.clock && (m.effort > 0 || !s.pooling); {
 		if pool := s.due[0]; !s.raise(pool) {
 			if err := m.expire(pool.leases[0], nil); err != nil {
 				return nil, err
@@ -96,7 +96,7 @@ func (m *Machine) applyExpire(e *license.Expire) (*license.Ack, error) {
 
 // collect ends the leases of a pool that are due at now, no more than an Expire, and returns how many.
 func (m *Machine) collect(p *pool, now int64) (ended int, err error) {
-	for len(p.leases) > 0 && p.leases[0].bound <= now && (ended < expireBatch || !p.pooled) {
+	for len(p.leases) > 0 && p.leases[0].bound <= now && (ended < expireBatch && (ended == 0 || m.effort > 0) || !p.pooled) {
 		if !m.state.raise(p) {
 			if err := m.expire(p.leases[0], nil); err != nil {
 				return ended, err

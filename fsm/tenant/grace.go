@@ -83,11 +83,7 @@ func (l *lease) leftBehindBy(at int64) (first *supply) {
 		return nil
 	}
 	for _, s := range l.stakes() {
-		lic := l.pool.tenant.supply(s.License)
-		for lic.heir != nil {
-			lic = lic.heir
-		}
-		if lic.EndMillis != 0 && lic.EndMillis <= at && !lic.AutoRenew && lic.Status != core.LicenseRevoked && !l.roomAfter(lic) {
+		if lic := l.pool.tenant.supply(s.License).lastHeir(); lic.placeEnds() <= at && !l.roomAfter(lic) {
 			first, at = lic, lic.EndMillis
 		}
 	}
@@ -99,7 +95,7 @@ func (l *lease) roomAfter(lic *supply) bool {
 	var room int64
 	for _, next := range l.pool.supplies {
 		seats := next.Total
-		if lic.AddOn || next.AddOn {
+		if lic.AddOn || next.AddOn || l.extra != nil && l.extra.Declines {
 			seats = next.CommitQty
 		}
 		switch {

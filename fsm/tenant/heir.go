@@ -22,7 +22,7 @@ func (p *pool) findHeirs() {
 			for _, next := range p.supplies {
 				if l.EndMillis == next.StartMillis && !followed[l] && next.forebear == nil && l.AddOn == next.AddOn &&
 					l.EndMillis != 0 && !l.revokedBefore(l.EndMillis) && !next.revokedBefore(l.EndMillis) && fits(l, next) {
-					if followed[l], next.forebear = true, l; l.isWithin(next) {
+					if followed[l], next.forebear = true, l; l.isWithin(next) && !l.endedUnnoticed() {
 						l.heir = next
 					}
 				}
@@ -33,6 +33,39 @@ func (p *pool) findHeirs() {
 
 func (l *supply) revokedBefore(at int64) bool {
 	return l.Status == core.LicenseRevoked && l.EndedMillis < at
+}
+
+// endedUnnoticed reports whether a license has expired before it had a pool. Its successor's seats may be in use too.
+func (l *supply) endedUnnoticed() bool {
+	return l.Status != core.LicenseRevoked && l.EndedMillis > l.EndMillis
+}
+
+// lastHeir returns the license that will have the place of l in the end.
+func (l *supply) lastHeir() *supply {
+	for l.heir != nil {
+		l = l.heir
+	}
+	return l
+}
+
+// placeEnds returns when a license's seats end, under whichever heir.
+func (l *supply) placeEnds() int64 {
+	if l = l.lastHeir(); l.EndMillis == 0 || l.AutoRenew || l.Status == core.LicenseRevoked {
+		return never
+	}
+	return l.EndMillis
+}
+
+// newSeatsSince returns the committed seats of a license that no leases from before a time have a claim to.
+func (l *supply) newSeatsSince(at int64) int64 {
+	for was := l; ; was = was.forebear {
+		switch {
+		case was.StartMillis < at:
+			return l.CommitQty - was.CommitQty
+		case was.forebear == nil || was.forebear.heir != was:
+			return l.CommitQty
+		}
+	}
 }
 
 func (l *supply) isWithin(next *supply) bool {

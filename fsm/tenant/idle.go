@@ -48,10 +48,14 @@ func (p *pool) shortfall(q *quote) int64 {
 // reclaim releases idle leases if that serves a want, or serves it with less overage: the longest idle first, and no more
 // than it takes. It reports whether it did.
 func (m *Machine) reclaim(p *pool, w *want, q *quote, kept *ahead) bool {
+	overage := p.seats.Overage
 	shortfall := func() int64 {
 		m.effort -= quoteCost
 		now := m.quote(p, w, kept)
-		return p.shortfall(&now)
+		if now.code == core.OK && p.timed() && !p.Metering.Unit.ByPerson() { // the meter counts no more if other overage ends
+			now.overage = max(0, now.overage-(overage-p.seats.Overage))
+		}
+		return max(0, p.shortfall(&now))
 	}
 	var taken [][]*lease
 	least := p.shortfall(q)

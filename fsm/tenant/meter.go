@@ -272,7 +272,7 @@ func (m *Machine) turnMeter(mt *meter, at int64) {
 		return
 	}
 	m.topUp(mt, nil, at, false)
-	mt.UntilMillis, mt.Paid, mt.SeatMillis, mt.BusyMillis = p.periodEnd(at), 0, 0, 0
+	mt.UntilMillis, mt.Paid, mt.SeatMillis, mt.BusyMillis, mt.Floor = p.periodEnd(at), 0, 0, 0, 0
 	if p.pooled && mt.Person != "" {
 		m.reconsider(byID(set.leases), at)
 		m.storeMeter(mt)

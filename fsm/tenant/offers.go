@@ -139,6 +139,7 @@ func (m *Machine) serve(p *pool) (done bool) {
 		}
 		w := h.want()
 		q := m.quote(p, w, kept)
+		m.requoteAfterShifting(p, w, &q, kept)
 		m.requoteFromIdle(p, w, &q, kept)
 		if q.code == core.OK {
 			m.offer(p, h, &q)

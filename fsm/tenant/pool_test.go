@@ -270,6 +270,86 @@ func TestUpgradeMergesPools(t *testing.T) {
 	d.reopen()
 }
 
+func TestSeatsThatWereGrantedTwiceEndWithTheGrace(t *testing.T) {
+	d := (&desk{rig: newRig(t, fastStore()), format: 2}).open("acme")
+	d.provide("old", 2, 0, until(midnight))
+	d.provide("new", 2, 0, from(midnight))
+	ids := d.seats("u", 2)
+	d.work(day, ids...)
+	ids = append(ids, d.seats("v", 2)...)
+	d.format = 3
+	d.pass(0)
+	d.tick()
+	d.giveBack(ids[3])
+	d.work(7*day-second, ids[:3]...)
+	d.work(second, ids[0], ids[2])
+	require.Equal(t, core.LicenseNotActive, d.beat(ids[1]).Code)
+}
+
+func TestLeaseThatDeclinesOverageEndsUnderASmallerSuccessor(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("old", 3, 0, metered(core.UnitSeatHour), until(midnight))
+	d.provide("new", 1, 2, metered(core.UnitSeatHour), from(midnight))
+	ids, thrifty := d.seats("u", 2), d.try(d.patientWish("ann", 1)).Lease
+	require.Equal(t, midnight+7*day, thrifty.Extra.GraceMillis)
+	d.work(midnight+7*day-second-d.now, append(ids, thrifty.ID)...)
+	d.work(second, ids...)
+	require.Equal(t, core.LicenseNotActive, d.beat(thrifty.ID).Code)
+	require.EqualValues(t, 10*(7*24+1), d.cost())
+}
+
+func TestBorrowedSeatsAreNotGrantedTwiceAfterAnEnd(t *testing.T) {
+	lends := licensedTerms(license.SeatTerms{BorrowDays: 30})
+	borrow := func(d *desk, count int64) license.Lease {
+		c := d.wish("site", count)
+		c.Options = &license.CheckoutOptions{BorrowMillis: 30 * day}
+		return carryOut(d, license.OpCheckout, c).Lease
+	}
+	d := poolDesk(t)
+	d.provide("old", 4, 0, lends, until(midnight))
+	d.provide("new", 2, 0, lends, from(midnight))
+	online := d.seat("ann", 2)
+	require.False(t, borrow(d, 2).Extra.Shortened)
+	d.work(midnight+7*day-second-d.now, online)
+	d.work(second)
+	require.Equal(t, core.LicenseNotActive, d.beat(online).Code)
+
+	d = poolDesk(t)
+	d.provide("more", 1, 0, addOn, lends, until(midnight))
+	d.provide("lic", 1, 0, lends)
+	require.EqualValues(t, "lic", borrow(d, 1).LicenseID, "it lasts")
+	d.provide("lic", 2, 0, lends)
+	d.seat("ann", 2)
+	d.provide("more", 2, 0, addOn, lends, until(midnight))
+	require.Equal(t, midnight, borrow(d, 1).ExpiresMillis, "others may have the seats that remain")
+
+	d = poolDesk(t)
+	d.provide("old", 1, 0, lends, until(midnight))
+	d.provide("more", 1, 0, addOn, lends, until(midnight))
+	d.provide("both", 2, 0, lends, from(midnight))
+	require.False(t, borrow(d, 2).Extra.Shortened)
+}
+
+func TestLeaseMovesOverForWhoHasNoOtherSeat(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("new", 1, 1, func(l *license.License) { l.Constraint = ">=1" })
+	d.provide("old", 1, 0, addOn, func(l *license.License) { l.Constraint = ">=1 <3" })
+	first, second := d.wish("ann", 1), d.wish("bob", 1)
+	first.AppVersion, second.AppVersion = "2.0", "5.0"
+	id := d.try(first).Lease.ID
+	require.Zero(t, carryOut(d, license.OpCheckout, second).Lease.OverageCount)
+	require.EqualValues(t, "old", d.beat(id).Lease.LicenseID)
+
+	d = poolDesk(t)
+	d.provide("named", 1, 0, licensedTerms(license.SeatTerms{NamedUsers: 2}))
+	d.provide("floating", 1, 0, addOn)
+	carryOut(d, license.OpNamedUsers, &license.PutNamedUsers{By: platform, LicenseID: "named", Users: []string{"u0", "u1"}})
+	ids := d.seats("u", 2)
+	d.enqueue(d.patientWish("zoe", 1))
+	d.giveBack(ids[0])
+	require.EqualValues(t, "floating", d.try(d.patientWish("zoe", 1)).Lease.LicenseID)
+}
+
 func TestSeatsOfAnEndedAddOn(t *testing.T) {
 	for name, c := range map[string]struct {
 		unit     core.OverageUnit

@@ -110,6 +110,9 @@ func (m *Machine) serving(p *pool, w *want) (licenses []*supply, code core.Code,
 	if len(licenses) == 0 {
 		return nil, code, detail
 	}
+	if until := m.state.clock + w.borrowMillis; w.borrows() { // those that last first
+		slices.SortStableFunc(licenses, func(a, b *supply) int { return first(a.placeEnds() >= until, b.placeEnds() >= until) })
+	}
 	return p.sparingNames(licenses, w.user), core.OK, ""
 }
 

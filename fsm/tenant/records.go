@@ -243,6 +243,7 @@ type work uint8
 const (
 	workNone work = iota
 	workHeirs
+	workBorrowed
 	workStranded
 	workLeases
 	workHolds
@@ -339,6 +340,10 @@ type meterRecord struct {
 	ChangedMillis int64
 	Seats         int64 `since:"3"` // that have counted since ChangedMillis; not in a person's meter
 	BusyMillis    int64 `since:"3"` // like SeatMillis: the time in which any seat counted
+	// TakenOffMillis is when time that counted twice was last taken off SeatMillis, and Floor what that was when the
+	// first of those crashes began which overlap the last.
+	TakenOffMillis int64 `since:"3"`
+	Floor          int64 `since:"3"`
 }
 
 // namedRecord is a named user of a pool.

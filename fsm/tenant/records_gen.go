@@ -1624,8 +1624,8 @@ func (z *metaRecord) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *meterRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 8
-	o = append(o, 0x98)
+	// array header, size 10
+	o = append(o, 0x9a)
 	o = msgp.AppendUint32(o, z.License)
 	o = msgp.AppendString(o, z.Person)
 	o = msgp.AppendInt64(o, z.UntilMillis)
@@ -1634,6 +1634,8 @@ func (z *meterRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendInt64(o, z.ChangedMillis)
 	o = msgp.AppendInt64(o, z.Seats)
 	o = msgp.AppendInt64(o, z.BusyMillis)
+	o = msgp.AppendInt64(o, z.TakenOffMillis)
+	o = msgp.AppendInt64(o, z.Floor)
 	return
 }
 
@@ -1710,6 +1712,22 @@ func (z *meterRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		z.TakenOffMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "TakenOffMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Floor, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Floor")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -1724,7 +1742,7 @@ func (z *meterRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *meterRecord) Msgsize() (s int) {
-	s = 1 + msgp.Uint32Size + msgp.StringPrefixSize + len(z.Person) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size
+	s = 1 + msgp.Uint32Size + msgp.StringPrefixSize + len(z.Person) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size
 	return
 }
 

@@ -105,7 +105,7 @@ func (m *Machine) rehome(l *lease) {
 }
 
 // passOn gives a stranded lease seats of licenses in force, and reports whether they had room. Committed
-// seats take overage ones only to be metered, or under a successor, which is like an amendment.
+// seats take overage ones only to be metered, or by use under a successor, which is like an amendment.
 func (m *Machine) passOn(l *lease) bool {
 	t := l.pool.tenant
 	if len(l.pool.force) == 0 {
@@ -116,7 +116,7 @@ func (m *Machine) passOn(l *lease) bool {
 	moving := plus(sumOfStakes(l.stakes()), sumOfStakes(kept), -1)
 	stakes, left := m.state.spread(homes, moving, func(lic *supply) core.Pool {
 		room := lic.roomBeside(lic.seats)
-		succeeds := !lic.AddOn && !l.supply.AddOn && !l.borrowed()
+		succeeds := !lic.AddOn && !l.supply.AddOn && !l.borrowed() && !l.pool.timed()
 		if !succeeds && (!l.supply.over(m.state.clock) || !m.mayPay(l, lic, max(1, moving.Commit-room.Commit))) {
 			room.Overage = min(room.Overage, moving.Overage)
 		}

@@ -179,8 +179,14 @@ func (m *Machine) forgive(dead *lease, restarts []restart) error {
 	if err != nil {
 		return err
 	}
-	if p.Metering.Unit.ByPerson() { // it is the first who would have had a committed seat
+	switch unit := p.Metering.Unit; {
+	case unit.ByPerson(): // it is the first who would have had a committed seat
 		slices.Reverse(charges)
+	case unit != core.UnitSeatHour: // the dearest seat of a peak, and of those the first: later ones may be of later crashes
+		fee := func(o *license.Overage) int64 { return p.tenant.licenses[o.LicenseID].overageFee(o.AtMillis) }
+		slices.SortFunc(charges, func(a, b *license.Overage) int {
+			return cmp.Or(cmp.Compare(fee(b), fee(a)), cmp.Compare(a.Sequence, b.Sequence))
+		})
 	}
 	for _, o := range charges {
 		at := license.ChargeRef{Month: grainMonth.number(o.AtMillis), Sequence: o.Sequence}
@@ -189,6 +195,7 @@ func (m *Machine) forgive(dead *lease, restarts []restart) error {
 			return err
 		}
 		if uses := f.share(o, span); uses > 0 {
+			m.effort -= readCost
 			if span.uses, err = m.takeBack(dead, at, uses); err != nil {
 				return err
 			}
@@ -210,6 +217,7 @@ func (m *Machine) chargesSince(p *pool, since, uses int64) (charges []*license.O
 		if o.AtMillis < since && uses <= 0 {
 			break
 		}
+		m.effort -= readCost
 		charges, left = append(charges, o), append(left, o.Uses-taken.Uses)
 		uses, at = uses-(o.Uses-taken.Uses), o.Previous
 	}
@@ -236,9 +244,16 @@ func (f *forgiveness) recount(mt *meter) {
 		if r.From.UntilMillis != mt.UntilMillis {
 			r.From.SeatMillis, r.From.BusyMillis = 0, 0
 		}
-		if r.To.UntilMillis == mt.UntilMillis {
-			twice := min(r.Seats*min(r.To.BusyMillis-r.From.BusyMillis, r.To.AtMillis-r.From.AtMillis), r.To.SeatMillis-r.From.SeatMillis)
-			mt.SeatMillis -= max(0, min(twice, mt.SeatMillis))
+		if r.To.UntilMillis != mt.UntilMillis {
+			continue
+		}
+		floor := r.From.SeatMillis
+		if r.From.AtMillis <= mt.TakenOffMillis { // its reading may have time in it that is taken off by now
+			floor = min(floor, mt.Floor)
+		}
+		twice := r.Seats * min(r.To.BusyMillis-r.From.BusyMillis, r.To.AtMillis-r.From.AtMillis)
+		if twice = min(twice, min(r.To.SeatMillis, mt.SeatMillis)-max(0, floor)); twice > 0 {
+			mt.SeatMillis, mt.TakenOffMillis, mt.Floor = mt.SeatMillis-twice, f.m.state.clock, floor
 		}
 	}
 	f.hours = max(0, mt.Paid-mt.needs(nil, mt.pool.countedSeats("") > 0))

@@ -159,7 +159,9 @@ func (m *Machine) try(a *attempt) bool {
 	var served *pool
 	var best quote
 	for _, p := range a.pools {
-		q := m.quote(p, &a.want, m.aheadOf(p, a.rank(p)))
+		kept := m.aheadOf(p, a.rank(p))
+		q := m.quote(p, &a.want, kept)
+		m.requoteAfterShifting(p, &a.want, &q, kept)
 		switch own := a.by != nil && p == a.by.pool; {
 		case q.code == core.OK && (served == nil || q.overage == 0):
 			served, best = p, q

@@ -17,6 +17,7 @@ import (
 const (
 	fullEffort  = 60_000 // of a command, and of the timers before an entry
 	changeCost  = 50     // of changing a lease or a hold
+	readCost    = 30     // of looking a charge up
 	quoteCost   = 15     // of deciding a want whose fit is known
 	patternCost = 1      // of trying a rule or a group's pattern on somebody
 )
@@ -142,14 +143,14 @@ func (m *Machine) stirOrKeep(p *pool) {
 }
 
 // reviewHolders goes on with the review of a pool's leases, and then of its holds, oldest first. Leases pass to heirs
-// before others take the room there, and all have passed on before any changes the type of its seats for them.
+// before others take the room there, borrowed ones before those that can be ended, and all have passed on before any changes the type of its seats for them.
 func (m *Machine) reviewHolders(p *pool) {
 	if p.Work == workNone || m.effort <= 0 {
 		return
 	}
 	cost := changeCost + p.rules().cost(p.tenant)
 	for ; p.Work < workHolds; p.Work, p.Cursor = p.Work+1, 0 {
-		if p.Work < workLeases && !p.hasStranded() || p.Work > workHeirs && p.HeirsOnly {
+		if p.skips() {
 			continue
 		}
 		for l := range m.leasesAfter(p, p.Cursor) {
@@ -158,7 +159,8 @@ func (m *Machine) reviewHolders(p *pool) {
 			case p.Work == workHeirs:
 				m.passToHeirs(l)
 				m.effort -= changeCost
-			case p.Work == workStranded:
+			case p.Work == workBorrowed && !l.borrowed():
+			case p.Work < workLeases:
 				m.rehome(l)
 				m.effort -= cost
 			default:
@@ -182,6 +184,12 @@ func (m *Machine) reviewHolders(p *pool) {
 		}
 	}
 	p.Work, p.Cursor, p.Recounting, p.HeirsOnly = workNone, 0, false, false
+}
+
+// skips reports whether a pool's next step of reviewing its leases would change nothing.
+func (p *pool) skips() bool {
+	return p.Work < workLeases && !p.hasStranded() || p.Work > workHeirs && p.HeirsOnly ||
+		p.Work == workBorrowed && (p.seating == nil || p.seating.borrowed == 0)
 }
 
 // sortedAtOnce is up to how many leases a pool has for sorting them to be cheaper than going through its tenant's.

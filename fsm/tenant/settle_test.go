@@ -80,6 +80,17 @@ func TestIdleSeatGoesBeforeOverage(t *testing.T) {
 	require.EqualValues(t, 1, carryOut(d, license.OpCheckout, waits).Lease.OverageCount, "also for a part of its seats")
 }
 
+func TestIdleOverageYieldsUnderAMeter(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("lic", 1, 2, metered(core.UnitSeatHour))
+	ids := d.seats("u", 2)
+	d.idle(ids[1])
+	waits := d.patientWish("ann", 1)
+	waits.AllowOverage = true
+	carryOut(d, license.OpCheckout, waits)
+	require.EqualValues(t, 1, d.state("lic").OverageInUse)
+}
+
 func TestLingeringYieldsToNewLimits(t *testing.T) {
 	for name, change := range map[string]func(*desk){
 		"fewer seats": func(d *desk) { d.provide("lic", 3, 0) },
