@@ -61,9 +61,10 @@ func TestRunTellsOfAnEndOnce(t *testing.T) {
 	}
 }
 
-// TestRunAfterTheGrace: the lease is lost when it expires, the user hears why, and the server is left alone.
+// TestRunAfterTheGrace: the lease is lost when it expires, the user hears why at once, and the server is left alone.
 func TestRunAfterTheGrace(t *testing.T) {
-	const lost = `^cloudlicenses: lease-1 is lost: .*the license is revoked \(license_not_active.*\n`
+	const lost = `^cloudlicenses: lease-1 is not extended, and expires at .*: .*the license is revoked.*\n` +
+		`cloudlicenses: lease-1 is lost: .*the license is revoked \(license_not_active.*\n`
 	for onLost, want := range map[string]struct {
 		told  string
 		ended error

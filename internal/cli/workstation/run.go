@@ -54,7 +54,7 @@ session, as a launcher does: also if run itself is killed. --return-at-exit turn
 
 Put one run around a whole build, such as 'make -j8': each run is a use of its own, and
 beyond the committed seats each use is charged. run prints a line when it takes such overage,
-and when the license ends within 14 days or has ended.
+when the license ends within 14 days or has ended, and when the server refuses to renew the lease.
 
 Signals are forwarded to CMD, and run exits with CMD's exit code. If no license is
 granted, CMD is not started.
@@ -281,8 +281,9 @@ func (r *licensedRun) attend(keep context.Context, lease *licenseclient.Lease, o
 	exited := make(chan error, 1)
 	go func() { exited <- program.Wait() }()
 	var lost, news <-chan struct{}
+	var refused <-chan error
 	if lease != nil {
-		lost, news = lease.Lost(), r.tellEnd(lease)
+		lost, news, refused = lease.Lost(), r.tellEnd(lease), lease.Refused()
 	}
 	lose := func(why error) {
 		_, _ = fmt.Fprintf(stderr, "cloudlicenses: %v\n", why)
@@ -292,7 +293,7 @@ func (r *licensedRun) attend(keep context.Context, lease *licenseclient.Lease, o
 		case !errors.Is(why, licenseclient.ErrLeaseReleased):
 			regained = r.regain(keep, lease)
 		}
-		lost, news, lease = nil, nil, nil
+		lost, news, refused, lease = nil, nil, nil, nil
 	}
 	for {
 		select {
@@ -307,12 +308,14 @@ func (r *licensedRun) attend(keep context.Context, lease *licenseclient.Lease, o
 			lose(fmt.Errorf("%s is lost: %w", lease.ID, lease.Err()))
 		case <-news:
 			news = r.tellEnd(lease)
+		case why := <-refused:
+			_, _ = fmt.Fprintf(stderr, "cloudlicenses: %s is not extended, and expires at %s: %v\n", lease.ID, lease.ExpiresAt().UTC().Format(time.RFC3339), why)
 		case why := <-over:
 			lose(why)
 		case again, ok := <-regained:
 			regained = nil
 			if ok {
-				lost, lease = again.Lost(), again
+				lost, refused, lease = again.Lost(), again.Refused(), again
 				_, _ = fmt.Fprintf(stderr, "cloudlicenses: the program goes on with %s\n", lease.ID)
 				news = r.announce(lease)
 			}
