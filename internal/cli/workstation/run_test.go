@@ -12,6 +12,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"os/exec"
+	"os/signal"
 	"path/filepath"
 	"runtime"
 	"strings"
@@ -127,6 +128,9 @@ func keepTheLicenseOfWhatRuns(t *testing.T, file *cmdutil.ReadyFile) {
 	require.Equal(t, []string{"launched", "killed"}, users())
 
 	// A signal that doesn't ask it to end means the program alone.
+	hangups := make(chan os.Signal, 1)
+	signal.Notify(hangups, syscall.SIGHUP) // children would inherit that nohup ignores it
+	defer signal.Stop(hangups)
 	reloaded := exec.CommandContext(t.Context(), binary, "run", "--product", file.Demo.ProductID, "--user", "reloaded", "--", "sh", "-c",
 		"trap 'exit 0' HUP; ("+until("launched")+") & touch "+filepath.Join(dir, "trapped")+"; while :; do sleep 0.02; done")
 	require.NoError(t, reloaded.Start())
