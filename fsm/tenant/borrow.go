@@ -94,7 +94,13 @@ func (m *Machine) endBorrowings(p *pool) {
 	if p.seating == nil || p.seating.borrowed == 0 {
 		return
 	}
-	over := slices.DeleteFunc(slices.Clone(p.leases), func(l *lease) bool { return !l.borrowed() || !l.extra.Shortened || l.expires != p.boundary })
+	over := slices.DeleteFunc(slices.Clone(p.leases), func(l *lease) bool {
+		if !l.borrowed() || l.expires != p.boundary {
+			return true
+		}
+		homeless, _ := l.homelessAt(p.boundary)
+		return homeless == 0 && !l.extra.Shortened
+	})
 	slices.SortFunc(over, oldestFirst)
 	for _, l := range over[:min(len(over), expireBatch)] {
 		m.endLease(l, core.EndExpired)

@@ -106,6 +106,33 @@ func TestHoursStandStillAfterTheGrace(t *testing.T) {
 	require.EqualValues(t, 120, d.cost(), "10.25 hours, and 1.5 of the grace")
 }
 
+func TestFreeMinutesOfASuspendedLicenseHideNoHours(t *testing.T) {
+	d := poolDesk(t)
+	terms := func(l *license.License) { l.Seats.Metering.FreeMinutes = 180 }
+	d.provide("lic", 0, 1, metered(core.UnitSeatHour), terms)
+	d.provide("more", 0, 1, addOn, metered(core.UnitSeatHour), terms)
+	d.seat("ann", 1)
+	d.work(3*hour + minute)
+	d.seat("bob", 1)
+	d.provide("more", 0, 1, licensedStatus(core.LicenseSuspended))
+	d.work(2 * hour)
+	require.EqualValues(t, 30, d.cost())
+}
+
+func TestPersonsOfALargePoolPayAfterARenewal(t *testing.T) {
+	const persons = 6000
+	d := poolDesk(t)
+	terms := func(l *license.License) { l.Seats.ExpiryGrace = license.NoGrace }
+	d.provide("old", 0, persons, metered(core.UnitPersonHour), terms, until(midnight))
+	d.provide("new", 0, persons, metered(core.UnitPersonHour), terms, from(midnight))
+	d.now = midnight - hour
+	carryOutMany(d, license.OpCheckout, persons, func(i int) *license.Checkout { return d.wish(fmt.Sprint("u", i), 1) })
+	for d.now = midnight + second; d.m.Due(d.now) != nil; {
+		d.apply(d.m.Due(d.now))
+	}
+	require.EqualValues(t, persons, d.state("new").OverageUses)
+}
+
 func TestSmallerCommitmentIsMetered(t *testing.T) {
 	d := poolDesk(t)
 	d.provide("lic", 5, 5, metered(core.UnitSeatHour))

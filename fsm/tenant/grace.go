@@ -95,7 +95,7 @@ func (l *lease) roomAfter(lic *supply) bool {
 	var room int64
 	for _, next := range l.pool.supplies {
 		seats := next.Total
-		if lic.AddOn || next.AddOn || l.extra != nil && l.extra.Declines {
+		if lic.AddOn || next.AddOn || l.pool.timed() && l.declinesOverage() {
 			seats = next.CommitQty
 		}
 		switch {

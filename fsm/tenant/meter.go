@@ -74,7 +74,7 @@ func (p *pool) countedSeats(person string) int64 {
 	seats := p.seating.countingSeats("") - p.unusedCommitted()
 	for _, l := range p.supplies {
 		if l.stopsTheClock() {
-			seats -= l.seats.Overage
+			seats -= l.counting
 		}
 	}
 	return max(0, seats)
@@ -188,7 +188,7 @@ func (m *Machine) chargeMeter(mt *meter, l *lease, at int64, goesOn bool, seats,
 	if !shared {
 		cause = l.cause()
 	}
-	stakes := l.stakes()
+	stakes, _ := p.tenant.inherited(l.stakes()) // in a large pool it may not have passed on yet
 	if mt.Person == "" {
 		stakes = nil
 		for _, lic := range p.supplies {

@@ -350,6 +350,21 @@ func TestLeaseMovesOverForWhoHasNoOtherSeat(t *testing.T) {
 	require.EqualValues(t, "floating", d.try(d.patientWish("zoe", 1)).Lease.LicenseID)
 }
 
+func TestLeaseStaysUnlessItsMoveServesSomebody(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("new", 2, 0, func(l *license.License) { l.Constraint = ">=1" })
+	d.provide("old", 1, 0, addOn, func(l *license.License) { l.Constraint = ">=1 <3" })
+	of := func(version string, count int64) license.LeaseResult {
+		c := d.wish("ann", count)
+		c.AppVersion = version
+		return d.try(c)
+	}
+	id := of("2.0", 1).Lease.ID
+	of("5.0", 1)
+	require.Equal(t, core.LicenseUnavailable, of("5.0", 2).Code)
+	require.EqualValues(t, "new", d.beat(id).Lease.LicenseID)
+}
+
 func TestSeatsOfAnEndedAddOn(t *testing.T) {
 	for name, c := range map[string]struct {
 		unit     core.OverageUnit

@@ -35,6 +35,7 @@ type ahead struct {
 	reserves            []uint32
 	room                map[tallyKey]int64 // under limits
 	behind              *position          // of whom they are ahead; nil: parked tickets don't count
+	searches            int                // for leases that could move over, in this pass through the queue
 }
 
 // leaves returns the free seats of a license that are not kept, with those of one's own holds.

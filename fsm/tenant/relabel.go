@@ -71,10 +71,15 @@ func (m *Machine) homes(l *lease) (homes []*supply) {
 	return homes
 }
 
+// declinesOverage reports whether a lease's checkout or its tenant rules out that its seats become overage.
+func (l *lease) declinesOverage() bool {
+	return l.borrowed() || l.extra != nil && l.extra.Declines || l.pool.tenant.rules.DenyOverage
+}
+
 // mayPay reports whether so many committed seats of a lease may become overage of a license, which a meter of time then counts.
 func (m *Machine) mayPay(l *lease, lic *supply, seats int64) bool {
 	p := l.pool
-	if !p.timed() || l.borrowed() || l.extra != nil && l.extra.Declines || p.tenant.rules.DenyOverage {
+	if !p.timed() || l.declinesOverage() {
 		return false
 	}
 	q := quote{overage: seats}
@@ -129,8 +134,10 @@ func (m *Machine) passOn(l *lease) bool {
 		stakes = []stake{{License: homes[0].number}}
 	}
 	m.restake(l, stakes)
-	if p := l.pool; (p.Work == workNone || p.Work >= workHolds) && slices.ContainsFunc(homes, (*supply).overbooked) {
-		p.Work, p.Cursor, p.HeirsOnly = workHolds, 0, false // offers and lingering seats yield to those at work
+	if p := l.pool; slices.ContainsFunc(homes, (*supply).overbooked) { // offers and lingering seats yield to those at work
+		if p.HeirsOnly = false; p.Work == workNone || p.Work >= workHolds {
+			p.Work, p.Cursor = workHolds, 0
+		}
 		m.stir(p)
 	}
 	return true

@@ -148,15 +148,20 @@ func (m *Machine) withOutage(dead *lease, restarts []restart) ([]restart, error)
 	}
 	// The meter was not read when the lease ran out. It has counted no more since than what is charged for that time.
 	from := reading{AtMillis: dead.expires, UntilMillis: to.UntilMillis, SeatMillis: to.SeatMillis}
-	charges, left, err := m.chargesSince(p, from.AtMillis, 0)
-	for i, o := range charges {
-		if o.AtMillis <= to.AtMillis && p.periodEnd(o.AtMillis) == to.UntilMillis {
-			from.SeatMillis -= left[i] * millisPerHour
+	if p.Metering.Unit == core.UnitSeatHour {
+		charges, left, err := m.chargesSince(p, from.AtMillis, 0)
+		if err != nil {
+			return nil, err
+		}
+		for i, o := range charges {
+			if o.AtMillis <= to.AtMillis && p.periodEnd(o.AtMillis) == to.UntilMillis {
+				from.SeatMillis -= left[i] * millisPerHour
+			}
 		}
 	}
 	restarts = append(restarts, restart{restartRecord: restartRecord{Seats: seats, IssuedMillis: from.AtMillis, From: from, To: to}})
 	slices.SortStableFunc(restarts, func(a, b restart) int { return cmp.Compare(a.IssuedMillis, b.IssuedMillis) })
-	return restarts, err
+	return restarts, nil
 }
 
 // forgive takes back what a pool's meters have charged because a lease that has now ended stood beside its restarts.

@@ -179,6 +179,9 @@ func (st *seating) count(l *lease, sign int64) {
 	}
 	if x.Counting {
 		addToSet(st.counting, x.Person, l, l.countedSeats(), sign)
+		for _, s := range l.stakes() {
+			l.pool.tenant.supply(s.License).counting += sign * s.Overage
+		}
 	}
 	if x.Stranded {
 		st.stranded = placed(st.stranded, l, sign, oldestFirst)

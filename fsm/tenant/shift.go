@@ -9,29 +9,61 @@ import (
 // A free seat may be of a license that a caller can't use, for its versions or its named users, while a lease that
 // could have it is on a license that the caller can use. That lease then moves over.
 
-// mostShifted is up to how many leases a pool has for one to be looked for.
-const mostShifted = 2048
+const (
+	// mostShifted is up to how many leases a pool has for one to be looked for.
+	mostShifted = 2048
+	// mostSearches is for how many tickets of a queue that is done at a time.
+	mostSearches = 4
+)
 
-// requoteAfterShifting moves leases out of the way of a want whose quote lacks committed seats, the oldest first.
+// shift is a lease's move to another license.
+type shift struct {
+	lease *lease
+	to    []stake
+}
+
+// try counts the seats as moved, or with the sign −1 as moved back.
+func (s shift) try(sign int64) {
+	s.lease.pool.add(s.lease.stakes(), -sign)
+	s.lease.pool.add(s.to, sign)
+}
+
+// requoteAfterShifting moves leases out of the way of a want, the oldest first, if that serves it or serves it with less overage.
 func (m *Machine) requoteAfterShifting(p *pool, w *want, q *quote, kept *ahead) {
 	lacks := q.code == core.OK && q.overage > 0 || noSeat(q.code) && !q.limited()
-	if !lacks || kept.commit || len(q.licenses) == len(p.force) || len(p.leases) > mostShifted {
+	if !lacks || kept.commit || len(q.licenses) == len(p.force) || len(p.leases) > mostShifted || kept.searches >= mostSearches {
 		return
 	}
-	wanted := w.count - q.shared - q.commit
-	missing := wanted
+	var shifts []shift
+	best, needed := *q, 0
 	for _, to := range p.force {
 		if slices.Contains(q.licenses, to) || kept.leaves(to, nil).Commit == 0 || to.placeEnds() <= m.state.clock+core.EndWarning.Milliseconds() {
 			continue
 		}
+		kept.searches++
 		for _, l := range m.movable(q.licenses, to) {
-			if seats := int64(l.commit); missing > 0 && seats <= kept.leaves(to, nil).Commit && to.admits(l.asker().user) {
-				m.restake(l, []stake{{License: to.number, Commit: seats}})
-				missing, m.effort = missing-seats, m.effort-changeCost
+			if p.shortfall(&best) == 0 || len(shifts) == int(w.count) {
+				break
+			}
+			moved := slices.ContainsFunc(shifts, func(s shift) bool { return s.lease == l })
+			if seats := int64(l.commit); !moved && seats <= kept.leaves(to, nil).Commit {
+				shifts = append(shifts, shift{l, []stake{{License: to.number, Commit: seats}}})
+				shifts[len(shifts)-1].try(1)
+				m.effort -= quoteCost
+				if now := m.quote(p, w, kept); p.shortfall(&now) < p.shortfall(&best) {
+					best, needed = now, len(shifts)
+				}
 			}
 		}
 	}
-	if missing < wanted {
+	for _, s := range shifts {
+		s.try(-1)
+	}
+	for _, s := range shifts[:needed] {
+		m.restake(s.lease, s.to)
+		m.effort -= changeCost
+	}
+	if needed > 0 {
 		*q = m.quote(p, w, kept)
 	}
 }
@@ -39,11 +71,15 @@ func (m *Machine) requoteAfterShifting(p *pool, w *want, q *quote, kept *ahead) 
 // movable returns the leases with only committed seats of one of some licenses that another could serve, the oldest first.
 // Nobody becomes a named user by this, and a token that is out of reach keeps its license.
 func (m *Machine) movable(from []*supply, to *supply) (leases []*lease) {
+	covered := map[string]bool{}
 	for _, l := range to.pool.leases {
 		if x := l.extra; l.overage > 0 || !slices.Contains(from, l.supply) || x != nil && (x.Borrowed || x.ShareKey != "" || x.Stakes != nil) {
 			continue
 		}
-		if code, _ := to.acceptsVersion(l.version, m.store.Format()); code == core.OK && !to.wouldName(core.LowerName(l.user)) {
+		if _, known := covered[l.version]; !known {
+			covered[l.version] = to.covers(l.version)
+		}
+		if user := core.LowerName(l.user); covered[l.version] && !to.wouldName(user) && to.admits(user) {
 			leases = append(leases, l)
 		}
 	}

@@ -154,6 +154,7 @@ type supply struct {
 	seats    core.Pool // in use
 	aside    core.Pool // offered, or lingering
 	borrowed int64
+	counting int64 // overage seats past their free minutes, under a meter of time
 
 	usage  usageRecord // for the current month
 	taken  takenRecord // charges reversed in a month

@@ -15,6 +15,8 @@
 //
 // The machine has two known limits of M2, which the judges allow: an included use that is taken back in a later month
 // is not passed on to another charge, and a program that started again before the upgrade to format 3 counts twice.
+// Of the first 10,000 seeds, two differ from their twins with whole contracts. In 6918 the cut makes an offer one request
+// sooner when a new month lifts a cap. In 8819 an add-on that is sold with a past start takes the place of an ended one.
 //
 //	go test ./test/promises                                    # a few hundred seeds
 //	go test ./test/promises -run TestPromises -seeds 10000     # more
